@@ -36,13 +36,13 @@ type Options struct {
 
 // inMemoryURL is the address of the node for requests sent through HTTPClient. Names under .invalid
 // never resolve on a real network (RFC 6761, section 6.4).
-const url = "http://rookery.invalid"
+const inMemoryURL = "http://rookery.invalid"
 
 // A Node is a running embedded server. It is safe for concurrent use by multiple goroutines.
 type Node struct {
-	node  *node.Node
-	http  *http.Client
-	close func() error // calls shutDown once
+	node      *node.Node
+	http      *http.Client
+	closeOnce func() error // calls shutDown once
 
 	mu     sync.Mutex // guards stores
 	stores []*client.Store
@@ -63,14 +63,14 @@ func Open(o Options) (*Node, error) {
 	}
 	pipe := node.NewPipe()
 	running, err := node.Start(node.Options{
-		Config: settings, Logger: log, Version: release.Version(), URL: url, Listeners: []net.Listener{pipe},
+		Config: settings, Logger: log, Version: release.Version(), URL: inMemoryURL, Listeners: []net.Listener{pipe},
 		OpenTarget: remote.Connect, Drivers: drivers.All(), Consumers: drivers.Consumers(),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}
 	n := &Node{node: running, http: pipe.HTTPClient()}
-	n.close = sync.OnceValue(n.shutDown)
+	n.closeOnce = sync.OnceValue(n.shutDown)
 	return n, nil
 }
 
@@ -100,7 +100,7 @@ func (n *Node) Store(ctx context.Context, database string) (*client.Store, error
 // store connects to the node in memory. Otherwise it uses those URLs.
 func (n *Node) StoreWith(ctx context.Context, c client.Config) (*client.Store, error) {
 	if len(c.URLs) == 0 {
-		c.URLs, c.HTTPClient = []string{url}, n.http
+		c.URLs, c.HTTPClient = []string{inMemoryURL}, n.http
 	}
 	store, err := client.Open(ctx, c)
 	if err != nil {
@@ -141,7 +141,7 @@ func (n *Node) Handler() http.Handler { return n.node.Handler() }
 
 // Close closes the stores that the node has returned, waits for running requests to finish, and
 // closes the data files. Later calls return the same result as the first.
-func (n *Node) Close() error { return n.close() }
+func (n *Node) Close() error { return n.closeOnce() }
 
 func (n *Node) shutDown() error {
 	n.mu.Lock()

@@ -48,17 +48,17 @@ func Example() {
 // Saved documents survive a restart, and only one node at a time can open the directory.
 func TestOpen_PersistsDataInDir(t *testing.T) {
 	o := rookery.Options{Dir: t.TempDir()}
-	node := open(t, o)
+	node := openNode(t, o)
 	store, err := node.Store(t.Context(), "shop")
 	must(t, err)
-	save(t, store, "teas/1", "Assam")
+	saveTea(t, store, "teas/1", "Assam")
 	if second, err := rookery.Open(o); err == nil {
 		t.Error("a second node opened the same directory", second.Close())
 	}
 	must(t, node.Close())
 	must(t, node.Close()) // Close is idempotent
 
-	node = open(t, o)
+	node = openNode(t, o)
 	store, err = node.Store(t.Context(), "shop")
 	must(t, err)
 	got, ok, err := client.Load[tea](t.Context(), store.Session(), "teas/1")
@@ -99,18 +99,18 @@ func TestOpen_AcceptsMasterKey(t *testing.T) {
 func TestNode_ServesConcurrentRequests(t *testing.T) {
 	store := rookerytest.New(t)
 	large := fmt.Sprintf("%0200000d", 7)
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range 32 {
-		all.Go(func() {
+		wg.Go(func() {
 			id := fmt.Sprint("teas/", i)
-			save(t, store, id, large)
+			saveTea(t, store, id, large)
 			got, ok, err := client.Load[tea](t.Context(), store.Session(), id)
 			if err != nil || !ok || got.Name != large {
 				t.Errorf("Load(%s): found = %v, error = %v, want the saved document", id, ok, err)
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 }
 
 // The in-memory pipe supports connections that are upgraded from HTTP.
@@ -128,7 +128,7 @@ func TestNode_SupportsWebSocket(t *testing.T) {
 	must(t, err)
 	_, confirmed, err := conn.Read(t.Context())
 	must(t, err)
-	save(t, store, "teas/1", "Assam")
+	saveTea(t, store, "teas/1", "Assam")
 	_, change, err := conn.Read(t.Context())
 	must(t, err)
 	if !strings.Contains(string(confirmed), `"Confirm"`) || !strings.Contains(string(change), `"teas/1"`) {
@@ -137,8 +137,8 @@ func TestNode_SupportsWebSocket(t *testing.T) {
 }
 
 // After Close, a request fails instead of hanging.
-func TestNode_RefusesAfterClose(t *testing.T) {
-	node := open(t, rookery.Options{})
+func TestNode_RequestFailsAfterClose(t *testing.T) {
+	node := openNode(t, rookery.Options{})
 	resp, err := node.HTTPClient().Get("http://any.invalid/build/version")
 	must(t, err)
 	_, err = io.Copy(io.Discard, resp.Body)
@@ -165,14 +165,14 @@ func BenchmarkNew(b *testing.B) {
 func BenchmarkGet(b *testing.B) {
 	node := rookerytest.Node(b)
 	store := rookerytest.Open(b, node, client.Config{})
-	save(b, store, "teas/1", "Assam")
-	for name, via := range map[string]struct {
+	saveTea(b, store, "teas/1", "Assam")
+	for name, transport := range map[string]struct {
 		client *http.Client
 		url    string
 	}{"memory": {node.HTTPClient(), "http://any.invalid"}, "loopback": {&http.Client{}, rookerytest.URL(b, node)}} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				resp, err := via.client.Get(via.url + "/databases/test/docs?id=teas/1")
+				resp, err := transport.client.Get(transport.url + "/databases/test/docs?id=teas/1")
 				must(b, err)
 				_, _ = io.Copy(io.Discard, resp.Body)
 				_ = resp.Body.Close()
@@ -181,14 +181,14 @@ func BenchmarkGet(b *testing.B) {
 	}
 }
 
-func open(tb testing.TB, o rookery.Options) *rookery.Node {
+func openNode(tb testing.TB, o rookery.Options) *rookery.Node {
 	tb.Helper()
 	node, err := rookery.Open(o)
 	must(tb, err)
 	return node
 }
 
-func save(tb testing.TB, store *client.Store, id, name string) {
+func saveTea(tb testing.TB, store *client.Store, id, name string) {
 	tb.Helper()
 	s := store.Session()
 	if err := s.Store(tb.Context(), &tea{Name: name}, id); err != nil {

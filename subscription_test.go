@@ -11,17 +11,17 @@ import (
 
 // A worker runs without a socket, stops when its node is closed, and after a restart resumes with
 // the documents that it had not acknowledged.
-func TestOpen_RunsWorkers(t *testing.T) {
+func TestOpen_SubscriptionWorkerResumesAfterRestart(t *testing.T) {
 	o := rookery.Options{Dir: t.TempDir()}
 	for _, want := range [][2]string{{"teas/1", "teas/2"}, {"teas/2", "teas/3"}} {
-		node := open(t, o)
+		node := openNode(t, o)
 		store, err := node.Store(t.Context(), "shop")
 		must(t, err)
 		must(t, store.Subscriptions().CreateOrUpdate(t.Context(), client.Subscription{Name: "teas", Query: "from @all_docs"}))
-		got, ended := make(chan string), make(chan error, 1)
+		deliveredIDs, consumeErr := make(chan string), make(chan error, 1)
 		go func() {
-			ended <- client.Consume(t.Context(), store, "teas", client.WorkerOptions{MaxDocs: 1}, func(ctx context.Context, b *client.Batch[tea]) error {
-				if got <- b.Items[0].Doc.ID; b.Items[0].ID == want[1] {
+			consumeErr <- client.Consume(t.Context(), store, "teas", client.WorkerOptions{MaxDocs: 1}, func(ctx context.Context, b *client.Batch[tea]) error {
+				if deliveredIDs <- b.Items[0].Doc.ID; b.Items[0].ID == want[1] {
 					<-ctx.Done()
 				}
 				return ctx.Err()
@@ -29,19 +29,19 @@ func TestOpen_RunsWorkers(t *testing.T) {
 		}()
 		for i, id := range want {
 			if i > 0 || id == "teas/1" {
-				save(t, store, id, "Assam")
+				saveTea(t, store, id, "Assam")
 			}
 			select {
-			case delivered := <-got:
+			case delivered := <-deliveredIDs:
 				if delivered != id {
 					t.Errorf("delivered document = %s, want %s", delivered, id)
 				}
-			case err := <-ended:
+			case err := <-consumeErr:
 				t.Fatal(err)
 			}
 		}
 		must(t, node.Close())
-		if err := <-ended; !errors.Is(err, client.ErrClosed) {
+		if err := <-consumeErr; !errors.Is(err, client.ErrClosed) {
 			t.Errorf("Consume() after Close = %v, want ErrClosed", err)
 		}
 	}

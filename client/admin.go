@@ -53,21 +53,21 @@ func (s *Store) DeleteDatabase(ctx context.Context, name string) error {
 // ID, so it takes effect once no matter how often it is sent.
 func (s *Store) sendClusterCommand(ctx context.Context, c *call) error {
 	c.serverWide, c.effect = true, idempotent
-	c.query.Set("raft-request-id", requestID())
-	a, err := s.do(ctx, c)
+	c.query.Set("raft-request-id", newRequestID())
+	resp, err := s.do(ctx, c)
 	if err != nil {
 		return err
 	}
-	var done struct{ RaftCommandIndex int64 }
-	if err := json.Unmarshal(a.body, &done); err != nil {
-		return &AnswerError{a.url, err}
+	var result struct{ RaftCommandIndex int64 }
+	if err := json.Unmarshal(resp.body, &result); err != nil {
+		return &AnswerError{resp.url, err}
 	}
-	s.observeRaftIndex(done.RaftCommandIndex)
+	s.observeRaftIndex(result.RaftCommandIndex)
 	return nil
 }
 
 // newRequestID returns a unique ID made of 128 random bits.
-func requestID() string {
+func newRequestID() string {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // rand.Read never fails
 	return hex.EncodeToString(id[:])
@@ -75,17 +75,17 @@ func requestID() string {
 
 // Databases returns the sorted names of all databases.
 func (s *Store) Databases(ctx context.Context) ([]string, error) {
-	a, err := s.do(ctx, &call{
+	resp, err := s.do(ctx, &call{
 		method: http.MethodGet, path: "/databases", query: url.Values{"namesOnly": {"true"}}, serverWide: true, effect: readOnly,
 	})
 	if err != nil {
 		return nil, err
 	}
-	var found struct{ Databases []string }
-	if err := json.Unmarshal(a.body, &found); err != nil {
-		return nil, &AnswerError{a.url, err}
+	var result struct{ Databases []string }
+	if err := json.Unmarshal(resp.body, &result); err != nil {
+		return nil, &AnswerError{resp.url, err}
 	}
-	return found.Databases, nil
+	return result.Databases, nil
 }
 
 // Stats holds the statistics of a database.
@@ -120,13 +120,13 @@ func (s *Store) Stats(ctx context.Context) (Stats, error) {
 }
 
 // getJSON sends a GET request to the database and decodes the response into dst.
-func (s *Store) getJSON(ctx context.Context, path string, into any) error {
-	a, err := s.get(ctx, path)
+func (s *Store) getJSON(ctx context.Context, path string, dst any) error {
+	resp, err := s.get(ctx, path)
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(a.body, into); err != nil {
-		return &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, dst); err != nil {
+		return &AnswerError{resp.url, err}
 	}
 	return nil
 }

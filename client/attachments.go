@@ -40,9 +40,9 @@ type attachmentCommand struct {
 //
 // [Session.SaveChanges] reads content but does not close it. A failed save can be retried only if
 // content implements [io.Seeker], as files do.
-func (a Attachments) Put(name string, in io.Reader, contentType string) error {
+func (a Attachments) Put(name string, content io.Reader, contentType string) error {
 	c := &attachmentCommand{Type: "AttachmentPUT", ID: a.id, Name: name, ContentType: contentType}
-	return a.session.deferCommand(&deferredCommand{id: a.id, body: c, content: newContent(in), writesDocument: true})
+	return a.session.deferCommand(&deferredCommand{id: a.id, body: c, content: newAttachmentContent(content), writesDocument: true})
 }
 
 // Delete queues the deletion of the named attachment. It is not an error if the attachment does not
@@ -54,13 +54,13 @@ func (a Attachments) Delete(name string) error {
 }
 
 // Copy queues a command that copies the named attachment to the document toID, under the name
-// toName. The destination may be the same document. The server stores the content only once.
+// newName. The destination may be the same document. The server stores the content only once.
 func (a Attachments) Copy(name, toID, toName string) error {
 	c := &attachmentCommand{Type: "AttachmentCOPY", ID: a.id, Name: name, DestinationID: toID, DestinationName: toName}
 	return a.session.deferCommand(&deferredCommand{id: toID, body: c, writesDocument: true})
 }
 
-// Move queues commands that move the named attachment to the document toID, under the name toName.
+// Move queues commands that move the named attachment to the document toID, under the name newName.
 // To rename an attachment, pass the ID of the same document.
 func (a Attachments) Move(name, toID, toName string) error {
 	if err := a.Copy(name, toID, toName); err != nil || sameID(a.id, toID) && sameID(name, toName) {
@@ -109,11 +109,11 @@ func (f attachmentOptionFunc) applyAttachment(c *call) { f(c) }
 // to resume a download. A length of 0 reads to the end.
 func FromByte(off, length int64) AttachmentOption {
 	return attachmentOptionFunc(func(c *call) {
-		part := "bytes=" + strconv.FormatInt(off, 10) + "-"
+		byteRange := "bytes=" + strconv.FormatInt(off, 10) + "-"
 		if length > 0 {
-			part += strconv.FormatInt(off+length-1, 10)
+			byteRange += strconv.FormatInt(off+length-1, 10)
 		}
-		c.header = http.Header{"Range": {part}}
+		c.header = http.Header{"Range": {byteRange}}
 	})
 }
 
@@ -132,7 +132,7 @@ func OfRevision(changeVector string) AttachmentOption {
 // The content is streamed from the server as it is read. It reflects the stored state, not the
 // unsaved changes of the session. Size is the size of the whole attachment, even if [FromByte]
 // selects a part of it.
-func (a Attachments) Get(ctx context.Context, name string, options ...AttachmentOption) (found *Attachment, ok bool, err error) {
+func (a Attachments) Get(ctx context.Context, name string, options ...AttachmentOption) (attachment *Attachment, ok bool, err error) {
 	c := &call{
 		method: http.MethodGet, path: "/attachments", query: url.Values{"id": {a.id}, "name": {name}}, effect: readOnly, stream: true,
 	}
@@ -162,13 +162,13 @@ func (a Attachments) Get(ctx context.Context, name string, options ...Attachment
 
 // closeNotFound closes a streamed response with status 404. It returns nil if the response means
 // that the item does not exist, and an error if the node does not support the route.
-func closeNotFound(a *response) error {
-	defer func() { _ = a.stream.Close() }()
-	text, err := io.ReadAll(io.LimitReader(a.stream, errorBytesMax))
+func closeNotFound(resp *response) error {
+	defer func() { _ = resp.stream.Close() }()
+	text, err := io.ReadAll(io.LimitReader(resp.stream, errorBytesMax))
 	if err != nil {
-		return &AnswerError{a.url, err}
+		return &AnswerError{resp.url, err}
 	}
-	if err := serverError(a.status, a.header, text, a.url, ""); is[*UnsupportedError](err) {
+	if err := serverError(resp.status, resp.header, text, resp.url, ""); is[*UnsupportedError](err) {
 		return err
 	}
 	return nil

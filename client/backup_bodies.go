@@ -42,20 +42,20 @@ type SFTPTarget struct {
 
 // targets returns the settings of each configured target, keyed by its kind.
 func (b Backup) targets() map[string]any {
-	all := map[string]any{}
+	targets := map[string]any{}
 	if b.Folder != "" {
-		all["Local"] = map[string]string{"FolderPath": b.Folder}
+		targets["Local"] = map[string]string{"FolderPath": b.Folder}
 	}
 	if b.S3 != nil {
-		all["S3"] = b.S3
+		targets["S3"] = b.S3
 	}
 	if b.Azure != nil {
-		all["Azure"] = b.Azure
+		targets["Azure"] = b.Azure
 	}
 	if b.SFTP != nil {
-		all["Sftp"] = b.SFTP
+		targets["Sftp"] = b.SFTP
 	}
-	return all
+	return targets
 }
 
 // withKey adds the encryption key to a request body. An empty but non-nil key is sent too, so that

@@ -85,21 +85,21 @@ func (b Backups) Create(ctx context.Context, backup Backup) (*Operation, error) 
 // Schedule creates a backup schedule, or replaces one if s.ID is not zero. It returns the ID of the
 // schedule.
 func (b Backups) Schedule(ctx context.Context, s BackupSchedule) (id int64, err error) {
-	query := url.Values{"raft-request-id": {requestID()}}
-	var done struct{ TaskID, RaftCommandIndex int64 }
+	query := url.Values{"raft-request-id": {newRequestID()}}
+	var result struct{ TaskID, RaftCommandIndex int64 }
 	_, err = b.store.doJSON(ctx,
 		&call{method: http.MethodPost, path: "/admin/periodic-backup", query: query, body: mustJSON(s.body()), effect: idempotent},
-		&done)
-	b.store.observeRaftIndex(done.RaftCommandIndex)
-	return done.TaskID, err
+		&result)
+	b.store.observeRaftIndex(result.RaftCommandIndex)
+	return result.TaskID, err
 }
 
 // Delete deletes the schedule with the given ID. Its backup files are kept.
 func (b Backups) Delete(ctx context.Context, id int64) error {
-	query := url.Values{"id": {strconv.FormatInt(id, 10)}, "type": {"Backup"}, "raft-request-id": {requestID()}}
-	var done struct{ RaftCommandIndex int64 }
-	_, err := b.store.doJSON(ctx, &call{method: http.MethodDelete, path: "/admin/tasks", query: query, effect: idempotent}, &done)
-	b.store.observeRaftIndex(done.RaftCommandIndex)
+	query := url.Values{"id": {strconv.FormatInt(id, 10)}, "type": {"Backup"}, "raft-request-id": {newRequestID()}}
+	var result struct{ RaftCommandIndex int64 }
+	_, err := b.store.doJSON(ctx, &call{method: http.MethodDelete, path: "/admin/tasks", query: query, effect: idempotent}, &result)
+	b.store.observeRaftIndex(result.RaftCommandIndex)
 	return err
 }
 

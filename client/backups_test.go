@@ -14,7 +14,7 @@ import (
 func TestBackups_ScheduleAndRestore(t *testing.T) {
 	ctx, node := t.Context(), rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})
-	wait := func(o *client.Operation, err error) {
+	waitForOperation := func(o *client.Operation, err error) {
 		t.Helper()
 		must(t, err)
 		_, err = o.Wait(ctx)
@@ -24,10 +24,10 @@ func TestBackups_ScheduleAndRestore(t *testing.T) {
 	storeMembers(t, store, "ash")
 	id, err := store.Backups().Schedule(ctx, client.BackupSchedule{Backup: target, Name: "yearly", Full: "0 0 29 2 *", Keep: 48 * time.Hour})
 	must(t, err)
-	wait(store.Backups().Run(ctx, id, true))
+	waitForOperation(store.Backups().Run(ctx, id, true))
 	storeMembers(t, store, "birch")
-	wait(store.Backups().Run(ctx, id, false))
-	wait(store.Backups().Drill(ctx, id))
+	waitForOperation(store.Backups().Run(ctx, id, false))
+	waitForOperation(store.Backups().Drill(ctx, id))
 	status, err := store.Backups().Status(ctx)
 	if must(t, err); status.LastProven.IsZero() || len(status.Schedules) != 1 || status.Schedules[0].ID != id || status.Schedules[0].LastIncremental.IsZero() {
 		t.Errorf("Status = %+v, want a successful drill and one schedule with an incremental backup", status)
@@ -43,7 +43,7 @@ func TestBackups_ScheduleAndRestore(t *testing.T) {
 	if _, err := store.Restore(ctx, client.Restore{Database: "copy"}); !errors.As(err, new(*client.UsageError)) {
 		t.Errorf("Restore without a target = %v, want a *UsageError", err)
 	}
-	wait(store.Restore(ctx, client.Restore{From: target, Database: "copy"}))
+	waitForOperation(store.Restore(ctx, client.Restore{From: target, Database: "copy"}))
 	restored := rookerytest.Open(t, node, client.Config{Database: "copy"})
 	must(t, restored.Backups().ResumeTasks(ctx))
 	stats, err := restored.Stats(ctx)

@@ -95,16 +95,16 @@ func (b *Batch[T]) SessionWith(o SessionOptions, items ...*Item[T]) (*Session, e
 // for change detection, because the handler may have modified item.Doc before it opened the
 // session.
 func trackItem[T any](s *Session, item *Item[T]) error {
-	d, err := parseDocument(item.JSON)
+	raw, err := parseDocument(item.JSON)
 	if err != nil {
 		return &DecodeError{item.ID, err}
 	}
-	delivered, err := decode[T](s, &d)
+	delivered, err := decode[T](s, &raw)
 	if err != nil {
 		return err
 	}
-	e := &entity{id: d.id, doc: delivered, changeVector: d.changeVector, metadata: d.metadata}
-	if err := e.setBaseline(d.text); err != nil {
+	e := &entity{id: raw.id, doc: delivered, changeVector: raw.changeVector, metadata: raw.metadata}
+	if err := e.setBaseline(raw.text); err != nil {
 		return err
 	}
 	if item.Doc != nil {
@@ -160,8 +160,8 @@ func (b *Batch[T]) Counters(id string) (map[string]int64, error) {
 func (b *Batch[T]) TimeSeries(id, name string) ([]Entry, error) {
 	all, err := b.series()
 	var entries []Entry
-	for included, ranges := range all[idKey(id)] {
-		if !strings.EqualFold(included, name) {
+	for seriesName, ranges := range all[idKey(id)] {
+		if !strings.EqualFold(seriesName, name) {
 			continue
 		}
 		for _, r := range ranges {
@@ -175,16 +175,16 @@ func (b *Batch[T]) TimeSeries(id, name string) ([]Entry, error) {
 
 // Extend resets the visibility timeout of the batch (see [Subscription.VisibilityTimeout]) to
 // expire d from now. If the timeout has already expired, Extend returns a [*BatchExpiredError].
-func (b *Batch[T]) Extend(ctx context.Context, by time.Duration) error {
-	if by <= 0 {
-		return &UsageError{"Extend by " + by.String(), "pass a positive duration"}
+func (b *Batch[T]) Extend(ctx context.Context, d time.Duration) error {
+	if d <= 0 {
+		return &UsageError{"Extend by " + d.String(), "pass a positive duration"}
 	}
-	return b.conn.post(ctx, "/subscriptions/extend", url.Values{"batch": {b.raw.ID}, "by": {wiretime.Format(by)}}, nil)
+	return b.conn.post(ctx, "/subscriptions/extend", url.Values{"batch": {b.raw.ID}, "by": {wiretime.Format(d)}}, nil)
 }
 
 // ackBody returns the body of the request that acknowledges a batch. The body lists the failed
 // items, and is nil if no item has failed.
-func acknowledgement[T any](items []*Item[T]) []byte {
+func ackBody[T any](items []*Item[T]) []byte {
 	var failed []*failure
 	for _, item := range items {
 		if item.failure != nil {

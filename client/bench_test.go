@@ -31,7 +31,7 @@ func BenchmarkLoad(b *testing.B) {
 	for name, cacheBytes := range map[string]int64{"cached": 0, "uncached": -1} {
 		b.Run("cache="+name, func(b *testing.B) {
 			store := rookerytest.Open(b, rookerytest.Node(b), client.Config{CacheBytes: cacheBytes})
-			put(b, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36}})
+			putDocuments(b, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36}})
 			b.ReportAllocs()
 			for b.Loop() {
 				load[user](b, store.Session(), "users/1")

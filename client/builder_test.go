@@ -72,61 +72,61 @@ func newTeaStore(t *testing.T) *client.Store {
 func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
 	store := newTeaStore(t)
 	must(t, store.PutIndexes(t.Context(), client.Index{Name: "Teas/ByName", Maps: []string{"from t in docs.Teas select new { t.Name }"}}))
-	f := func(results int, written string, built rql.Builder) {
+	checkQuery := func(wantCount int, handwritten string, built rql.Builder) {
 		t.Helper()
-		want, err := client.All(client.Query[object](t.Context(), store.Session(), written, nonStale))
+		want, err := client.All(client.Query[object](t.Context(), store.Session(), handwritten, nonStale))
 		must(t, err)
 		got, err := client.All(rql.Query[object](t.Context(), store.Session(), built, nonStale))
 		must(t, err)
-		if diff := cmp.Diff(want, got); diff != "" || len(got) != results {
-			t.Errorf("%s: %d results, want %d\n%s", built, len(got), results, diff)
+		if diff := cmp.Diff(want, got); diff != "" || len(got) != wantCount {
+			t.Errorf("%s: %d results, want %d\n%s", built, len(got), wantCount, diff)
 		}
 	}
 	name, price, tags, country, note := rql.Field("Name"), rql.Field("Price"), rql.Field("Tags"), rql.Field("Origin.Country"), rql.Field("Note")
 	all := rql.From("Teas")
-	where := func(results int, written string, c ...rql.Condition) {
+	checkWhere := func(wantCount int, handwritten string, c ...rql.Condition) {
 		t.Helper()
-		f(results, "from Teas where "+written+" order by Price", all.Where(c...).OrderBy(price))
+		checkQuery(wantCount, "from Teas where "+handwritten+" order by Price", all.Where(c...).OrderBy(price))
 	}
 	// This query comes first, so that its auto-index serves all the others.
-	where(2, "Origin.Country = 'india' and (Tags = 'tea' or Note = 1 or Picked = 1 or Name = 1 or exact(Name = 1) or search(Name, 'x'))",
+	checkWhere(2, "Origin.Country = 'india' and (Tags = 'tea' or Note = 1 or Picked = 1 or Name = 1 or exact(Name = 1) or search(Name, 'x'))",
 		country.Equal("india"),
 		rql.Or(tags.Equal("tea"), note.Equal(1), rql.Field("Picked").Equal(1), name.Equal(1), rql.Exact(name.Equal(1)), name.Search("x")))
-	where(4, "Price != 2", price.NotEqual(2))
-	where(1, "Price > 2 and Price < 6", price.Greater(2), price.Less(6))
-	where(3, "Price >= 2 and Price <= 6", price.GreaterOrEqual(2), price.LessOrEqual(6))
-	where(3, "Price between 2 and 6", price.Between(2, 6))
-	where(2, "Picked >= '2023-01-01T00:00:00Z'", rql.Field("Picked").GreaterOrEqual(time.Date(2023, 1, 1, 2, 0, 0, 0, time.FixedZone("", 7200))))
-	where(3, "Price in (0, 2, 8)", price.In([]int{0, 2}, 8))
-	where(0, "Note in ()", note.In([]string(nil)))
-	where(0, "Note in ()", note.In())
-	where(2, "Tags all in ('tea', 't1')", tags.AllIn("tea", "t1"))
-	where(1, "Note = null", note.Equal(nil))
-	where(1, "exists(Note)", note.Exists())
-	where(2, "startsWith(Name, 'green')", name.StartsWith("green"))
-	where(1, "exact(startsWith(Name, 'green'))", rql.Exact(name.StartsWith("green")))
-	where(2, "endsWith(Name, 'mint')", name.EndsWith("mint"))
-	where(3, "search(Name, 'black mint')", name.Search("black mint"))
-	where(1, "search(Name, 'black mint', and)", name.SearchAll("black mint"))
-	where(1, "(Price = 0 or Price = 2) and Origin.Country = 'India'", rql.Or(price.Equal(0), price.Equal(2)), country.Equal("India"))
-	where(3, "not (Price = 0 or Price = 2)", rql.Not(rql.Or(price.Equal(0), price.Equal(2))))
-	where(1, "Price = 0", rql.Not(rql.Not(price.Equal(0))), rql.And())
-	where(0, "Price = 99", rql.Or())
+	checkWhere(4, "Price != 2", price.NotEqual(2))
+	checkWhere(1, "Price > 2 and Price < 6", price.Greater(2), price.Less(6))
+	checkWhere(3, "Price >= 2 and Price <= 6", price.GreaterOrEqual(2), price.LessOrEqual(6))
+	checkWhere(3, "Price between 2 and 6", price.Between(2, 6))
+	checkWhere(2, "Picked >= '2023-01-01T00:00:00Z'", rql.Field("Picked").GreaterOrEqual(time.Date(2023, 1, 1, 2, 0, 0, 0, time.FixedZone("", 7200))))
+	checkWhere(3, "Price in (0, 2, 8)", price.In([]int{0, 2}, 8))
+	checkWhere(0, "Note in ()", note.In([]string(nil)))
+	checkWhere(0, "Note in ()", note.In())
+	checkWhere(2, "Tags all in ('tea', 't1')", tags.AllIn("tea", "t1"))
+	checkWhere(1, "Note = null", note.Equal(nil))
+	checkWhere(1, "exists(Note)", note.Exists())
+	checkWhere(2, "startsWith(Name, 'green')", name.StartsWith("green"))
+	checkWhere(1, "exact(startsWith(Name, 'green'))", rql.Exact(name.StartsWith("green")))
+	checkWhere(2, "endsWith(Name, 'mint')", name.EndsWith("mint"))
+	checkWhere(3, "search(Name, 'black mint')", name.Search("black mint"))
+	checkWhere(1, "search(Name, 'black mint', and)", name.SearchAll("black mint"))
+	checkWhere(1, "(Price = 0 or Price = 2) and Origin.Country = 'India'", rql.Or(price.Equal(0), price.Equal(2)), country.Equal("India"))
+	checkWhere(3, "not (Price = 0 or Price = 2)", rql.Not(rql.Or(price.Equal(0), price.Equal(2))))
+	checkWhere(1, "Price = 0", rql.Not(rql.Not(price.Equal(0))), rql.And())
+	checkWhere(0, "Price = 99", rql.Or())
 	chain := rql.Or()
 	for i := range 200 { // exceeds the nesting limit of a query
 		chain = rql.Or(chain, price.Equal(i+5))
 	}
-	where(2, "Price > 4", chain)
+	checkWhere(2, "Price > 4", chain)
 
-	f(6, "from @all_docs", rql.FromAll())
-	f(1, "from Teas where id() = 'teas/1'", all.Where(rql.ID().Equal("teas/1")))
-	f(1, "from index 'Teas/ByName' where Name = 'black mint'", rql.FromIndex("Teas/ByName").Where(name.Equal("black mint")))
-	f(2, "from Teas order by Origin.Country, Price desc limit 1, 2", all.OrderBy(country, price.Descending()).Offset(1).Limit(2))
-	f(1, "from Teas offset 4", all.Offset(4))
-	f(3, "from Teas where search(Name, 'black mint') order by score()", all.Where(name.Search("black mint")).OrderBy(rql.Score()))
-	f(5, "from Teas select Name, Origin.Country, Tags[] as Labels", all.Select(name, country, rql.Field("Tags[]").As("Labels")))
-	f(2, "from Teas select distinct Origin.Country", all.Select(country).Distinct())
-	f(1, "from Teas group by Origin.Country where count() > 2 order by count() desc select key() as Country, count() as Teas, sum(Price) as Total",
+	checkQuery(6, "from @all_docs", rql.FromAll())
+	checkQuery(1, "from Teas where id() = 'teas/1'", all.Where(rql.ID().Equal("teas/1")))
+	checkQuery(1, "from index 'Teas/ByName' where Name = 'black mint'", rql.FromIndex("Teas/ByName").Where(name.Equal("black mint")))
+	checkQuery(2, "from Teas order by Origin.Country, Price desc limit 1, 2", all.OrderBy(country, price.Descending()).Offset(1).Limit(2))
+	checkQuery(1, "from Teas offset 4", all.Offset(4))
+	checkQuery(3, "from Teas where search(Name, 'black mint') order by score()", all.Where(name.Search("black mint")).OrderBy(rql.Score()))
+	checkQuery(5, "from Teas select Name, Origin.Country, Tags[] as Labels", all.Select(name, country, rql.Field("Tags[]").As("Labels")))
+	checkQuery(2, "from Teas select distinct Origin.Country", all.Select(country).Distinct())
+	checkQuery(1, "from Teas group by Origin.Country where count() > 2 order by count() desc select key() as Country, count() as Teas, sum(Price) as Total",
 		all.GroupBy("Origin.Country").Where(rql.Count().Greater(2)).OrderBy(rql.Count().Descending()).
 			Select(rql.Key().As("Country"), rql.Count().As("Teas"), rql.Sum("Price").As("Total")))
 }
@@ -161,12 +161,12 @@ func TestBuilder_EscapesNamesAndValues(t *testing.T) {
 	s := store.Session()
 	const collection = "Ann's teas"
 	names := []string{"select", "true", "count()", "Unit Price", "it's", `back\`, `"q"`, "a' or 'b", "$p0", "// x", "two\nlines", "größe", "7"}
-	odd, conditions, columns := object{}, []rql.Condition{}, []rql.Column{}
+	doc, conditions, columns := object{}, []rql.Condition{}, []rql.Column{}
 	for _, name := range names {
-		odd[name] = name
+		doc[name] = name
 		conditions, columns = append(conditions, rql.Field(name).Equal(name)), append(columns, rql.Field(name).As(name))
 	}
-	must(t, s.Store(t.Context(), &odd, "odd", client.InCollection(collection)))
+	must(t, s.Store(t.Context(), &doc, "odd", client.InCollection(collection)))
 	must(t, s.Store(t.Context(), &object{"b": 1}, "other", client.InCollection(collection)))
 	must(t, s.SaveChanges(t.Context()))
 	got, err := client.All(rql.Query[object](t.Context(), s, rql.From(collection).Where(conditions...).Select(columns...), nonStale))

@@ -43,16 +43,16 @@ type BulkInsert struct {
 func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 	in, pipe := io.Pipe()
 	b := &BulkInsert{store: s, out: bufio.NewWriterSize(pipe, insertBufferBytes), pipe: pipe, done: make(chan struct{})}
-	send := func(stop context.Context) {
+	send := func(storeCtx context.Context) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		defer context.AfterFunc(stop, cancel)()
+		defer context.AfterFunc(storeCtx, cancel)()
 		// Even after cancellation, net/http waits for its read of the request body to return. That
 		// read blocks until the caller writes, so close the pipe to unblock it.
 		defer context.AfterFunc(ctx, func() { _ = in.Close() })()
 		_, err := s.do(ctx, &call{method: http.MethodPost, path: "/bulk_insert", effect: nonIdempotent, upload: insertUpload(in)})
 		switch {
-		case stop.Err() != nil:
+		case storeCtx.Err() != nil:
 			err = ErrClosed
 		case err != nil && ctx.Err() != nil: // the transport may have seen the closed pipe before the cancellation
 			err = ctx.Err()
@@ -105,7 +105,7 @@ func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 		return err
 	}
 	conventions := b.store.config.Conventions
-	if field, ok, err := conventions.idOf(doc); err != nil {
+	if field, ok, err := conventions.findIDField(doc); err != nil {
 		return err
 	} else if id == "" && ok {
 		id = field.String()
@@ -120,7 +120,7 @@ func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 			return err
 		}
 	}
-	text, err := documentText(doc, collection)
+	text, err := encodeDocument(doc, collection)
 	if err != nil {
 		return &DecodeError{id, err}
 	}
@@ -134,7 +134,7 @@ func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 
 // encodeDocument encodes doc as JSON and adds @metadata with the collection. An existing @metadata
 // property is kept unchanged.
-func documentText(doc any, collection string) ([]byte, error) {
+func encodeDocument(doc any, collection string) ([]byte, error) {
 	text, err := jsonedit.Marshal(doc)
 	if err != nil || collection == "" {
 		return text, err
@@ -159,7 +159,7 @@ func (b *BulkInsert) AppendEntries(id, name string, entries ...Entry) error {
 		Name    string
 		Appends [][]any
 	}
-	c := struct {
+	cmd := struct {
 		ID         string `json:"Id"`
 		Type       string
 		TimeSeries series
@@ -172,28 +172,28 @@ func (b *BulkInsert) AppendEntries(id, name string, entries ...Entry) error {
 		if e.Tag != "" {
 			row = append(row, e.Tag)
 		}
-		c.TimeSeries.Appends = append(c.TimeSeries.Appends, row)
+		cmd.TimeSeries.Appends = append(cmd.TimeSeries.Appends, row)
 	}
-	return b.writeJSON(c)
+	return b.writeJSON(cmd)
 }
 
 // PutAttachment adds an attachment to a document that already exists or was written earlier in this
 // bulk insert. It reads exactly details.Size bytes from r, so that field must be set.
-func (b *BulkInsert) PutAttachment(id string, a AttachmentDetails, in io.Reader) error {
+func (b *BulkInsert) PutAttachment(id string, details AttachmentDetails, r io.Reader) error {
 	err := b.writeJSON(struct {
 		ID                      string `json:"Id"`
 		Type, Name, ContentType string
 		ContentLength           int64
-	}{id, "AttachmentPUT", a.Name, a.ContentType, a.Size})
+	}{id, "AttachmentPUT", details.Name, details.ContentType, details.Size})
 	if err != nil {
 		return err
 	}
-	content := requestbody.Borrow(in, nil)
-	if n, err := io.CopyN(b.out, content, a.Size); err != nil {
+	content := requestbody.Borrow(r, nil)
+	if n, err := io.CopyN(b.out, content, details.Size); err != nil {
 		if readErr := content.Release(); readErr != nil {
 			err = &ContentError{readErr}
 		} else if errors.Is(err, io.EOF) {
-			err = &ContentError{fmt.Errorf("%d bytes instead of %d", n, a.Size)}
+			err = &ContentError{fmt.Errorf("%d bytes instead of %d", n, details.Size)}
 		}
 		return b.fail(err)
 	}

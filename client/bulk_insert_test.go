@@ -13,7 +13,7 @@ import (
 )
 
 // After Close, all documents and their extensions are stored.
-func TestBulkInsert(t *testing.T) {
+func TestBulkInsert_StoresDocumentsAndExtensions(t *testing.T) {
 	store := rookerytest.New(t)
 	b := store.BulkInsert(t.Context())
 	const count = 5_000
@@ -35,20 +35,20 @@ func TestBulkInsert(t *testing.T) {
 	s := store.Session()
 	n, err := client.Count(t.Context(), s, "from Users")
 	must(t, err)
-	want(t, n, count+1)
-	want(t, load[user](t, s, generated.ID).Name, "Ada")
-	want(t, loadRaw(t, store, "things/1")["a"], any("<b>"))
-	want(t, readAttachment(t, s, "users/7", "p"), photo)
+	wantEqual(t, n, count+1)
+	wantEqual(t, load[user](t, s, generated.ID).Name, "Ada")
+	wantEqual(t, loadRaw(t, store, "things/1")["a"], any("<b>"))
+	wantEqual(t, readAttachment(t, s, "users/7", "p"), photo)
 	likes, _, err := s.Counters("users/7").Get(t.Context(), "likes")
 	must(t, err)
-	want(t, likes, 5)
+	wantEqual(t, likes, 5)
 	entries, err := client.All(s.TimeSeries("users/7", "HR").Range(t.Context(), time.Time{}, time.Time{}))
 	must(t, err)
-	want(t, entries, []client.Entry{{At: at, Values: []float64{1, 2}, Tag: "x"}, {At: at.Add(time.Second), Values: []float64{3}}})
+	wantEqual(t, entries, []client.Entry{{At: at, Values: []float64{1, 2}, Tag: "x"}, {At: at.Add(time.Second), Values: []float64{3}}})
 }
 
 // An error is returned by later writes and by Close. Data stored before the error is kept.
-func TestBulkInsert_Fails(t *testing.T) {
+func TestBulkInsert_ReportsErrorsAndKeepsStoredData(t *testing.T) {
 	store := rookerytest.New(t)
 	b := store.BulkInsert(t.Context())
 	must(t, b.Store(t.Context(), &user{Name: "Ada"}, "users/1"))
@@ -60,7 +60,7 @@ func TestBulkInsert_Fails(t *testing.T) {
 	}
 	wantAs[*client.DocumentMissingError](t, err)
 	wantAs[*client.DocumentMissingError](t, b.Close())
-	want(t, loadRaw(t, store, "users/1")["Name"], any("Ada"))
+	wantEqual(t, loadRaw(t, store, "users/1")["Name"], any("Ada"))
 
 	b = store.BulkInsert(t.Context())
 	must(t, b.Increment("users/none", "likes", 1))
@@ -76,12 +76,12 @@ func TestBulkInsert_Fails(t *testing.T) {
 // A bulk insert is aborted when its context is canceled or its store is closed, even while the
 // request is waiting for more data.
 func TestBulkInsert_AbortsOnCancelOrStoreClose(t *testing.T) {
-	for _, waits := range []bool{false, true} {
+	for _, flush := range []bool{false, true} {
 		store := rookerytest.New(t)
 		begin := func(ctx context.Context) *client.BulkInsert {
 			b := store.BulkInsert(ctx)
 			must(t, b.Store(t.Context(), &user{}, "users/1"))
-			if waits {
+			if flush {
 				must(t, b.Flush())
 			}
 			return b

@@ -27,13 +27,13 @@ func (c *notModifiedCounter) RoundTrip(req *http.Request) (*http.Response, error
 
 // Unchanged data is not transferred again, and changed data is never served from the cache.
 func TestCache_RevalidatesAndIsNeverStale(t *testing.T) {
-	for bytes, want := range map[int64]int{0: 5, -1: 0} {
-		w := &notModifiedCounter{}
+	for cacheBytes, want := range map[int64]int{0: 5, -1: 0} {
+		counter := &notModifiedCounter{}
 		node := rookerytest.Node(t)
 		store := rookerytest.Open(t, node, client.Config{
-			URLs: []string{rookerytest.URL(t, node)}, CacheBytes: bytes, HTTPClient: &http.Client{Transport: w},
+			URLs: []string{rookerytest.URL(t, node)}, CacheBytes: cacheBytes, HTTPClient: &http.Client{Transport: counter},
 		})
-		put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
+		putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
 		check := func(name string) {
 			t.Helper()
 			if u := load[user](t, store.Session(), "users/1"); u.Name != name {
@@ -49,11 +49,11 @@ func TestCache_RevalidatesAndIsNeverStale(t *testing.T) {
 		if u := load[user](t, store.Session(), "users/1"); u.Name != "Ada" {
 			t.Error(u) // this load gets the third 304 response
 		}
-		put(t, store, map[string]any{"users/1": &user{Name: "Ada Lovelace"}})
+		putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada Lovelace"}})
 		check("Ada Lovelace")
 		check("Ada Lovelace") // two more 304 responses
-		if w.notModified != want {
-			t.Errorf("cache of %d: %d responses with status 304, want %d", bytes, w.notModified, want)
+		if counter.notModified != want {
+			t.Errorf("cache of %d: %d responses with status 304, want %d", cacheBytes, counter.notModified, want)
 		}
 	}
 }

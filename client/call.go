@@ -65,7 +65,7 @@ func (r *response) found() bool { return r.status != http.StatusNotFound }
 func (c *call) url(n node) string {
 	address := n.url
 	if !c.serverWide {
-		address += "/databases/" + url.PathEscape(n.name)
+		address += "/databases/" + url.PathEscape(n.database)
 	}
 	address += c.path
 	if len(c.query) > 0 {

@@ -49,7 +49,7 @@ func (s *Session) HasChanges() (bool, error) {
 // HasChanged reports whether doc, which the session must track, is new, modified or marked for
 // deletion.
 func (s *Session) HasChanged(doc any) (bool, error) {
-	e, err := s.entityOf(doc)
+	e, err := s.lookupEntity(doc)
 	if err != nil {
 		return false, err
 	}
@@ -75,8 +75,8 @@ func (s *Session) WhatChanged() ([]DocumentChange, error) {
 	for _, d := range s.deletes {
 		changes = append(changes, DocumentChange{ID: d.id, Kind: Removed})
 	}
-	for _, a := range s.deferred {
-		changes = append(changes, DocumentChange{ID: a.id, Kind: Changed})
+	for _, cmd := range s.deferred {
+		changes = append(changes, DocumentChange{ID: cmd.id, Kind: Changed})
 	}
 	return changes, nil
 }
@@ -106,34 +106,34 @@ func (e *entity) marshal() (text, metadata []byte, err error) {
 
 // change returns the unsaved change to e. Its Kind is empty if there is none.
 func (e *entity) change() (DocumentChange, error) {
-	c := DocumentChange{ID: e.id}
+	change := DocumentChange{ID: e.id}
 	switch {
 	case e.deleted:
-		c.Kind = Removed
-		return c, nil
+		change.Kind = Removed
+		return change, nil
 	case e.isNew:
-		c.Kind = Added
-		return c, nil
+		change.Kind = Added
+		return change, nil
 	}
 	text, metadata, err := e.marshal()
 	if err != nil {
-		return c, err
+		return change, err
 	}
-	if c.Fields, err = appendFields(nil, "", e.baseline, text); err != nil {
-		return c, err
+	if change.Fields, err = appendFieldChanges(nil, "", e.baseline, text); err != nil {
+		return change, err
 	}
-	if c.Fields, err = appendFields(c.Fields, metaKey, e.metadataBaseline, metadata); err != nil {
-		return c, err
+	if change.Fields, err = appendFieldChanges(change.Fields, metaKey, e.metadataBaseline, metadata); err != nil {
+		return change, err
 	}
-	if len(c.Fields) > 0 {
-		c.Kind = Changed
+	if len(change.Fields) > 0 {
+		change.Kind = Changed
 	}
-	return c, nil
+	return change, nil
 }
 
 // appendFieldChanges appends the differences between two JSON texts to fields, adding prefix to
 // their paths.
-func appendFields(fields []FieldChange, prefix string, before, after []byte) ([]FieldChange, error) {
+func appendFieldChanges(fields []FieldChange, prefix string, before, after []byte) ([]FieldChange, error) {
 	differences, err := jsonedit.Differences(before, after)
 	if err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ type Watch struct {
 
 // Documents returns a Watch for the documents whose IDs start with prefix. An empty prefix matches
 // all documents.
-func Documents(prefix string) Watch { return watchOne("watch-docs", "watch-prefix", prefix) }
+func Documents(prefix string) Watch { return newWatch("watch-docs", "watch-prefix", prefix) }
 
 // Document returns a Watch for the document with the given ID.
 func Document(id string) Watch { return Watch{"watch-doc", id} }
@@ -29,20 +29,20 @@ func Collection(name string) Watch { return Watch{"watch-collection", name} }
 
 // CountersOf returns a Watch for the counters of the given document, or of all documents if id is
 // empty.
-func CountersOf(id string) Watch { return watchOne("watch-counters", "watch-document-counters", id) }
+func CountersOf(id string) Watch { return newWatch("watch-counters", "watch-document-counters", id) }
 
 // TimeSeriesOf returns a Watch for the time series of the given document, or of all documents if id
 // is empty.
 func TimeSeriesOf(id string) Watch {
-	return watchOne("watch-all-timeseries", "watch-all-document-timeseries", id)
+	return newWatch("watch-all-timeseries", "watch-all-document-timeseries", id)
 }
 
 // newWatch returns a Watch that sends filteredCommand with param, or allCommand if param is empty.
-func watchOne(all, one, param string) Watch {
+func newWatch(allCommand, filteredCommand, param string) Watch {
 	if param == "" {
-		return Watch{all, ""}
+		return Watch{allCommand, ""}
 	}
-	return Watch{one, param}
+	return Watch{filteredCommand, param}
 }
 
 // A Change is a notification about a write to the database.
@@ -110,11 +110,11 @@ func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change,
 // followChanges passes changes to emit, reconnecting as needed. It returns errStopped when emit
 // returns false.
 func (s *Store) followChanges(ctx context.Context, watches []Watch, emit func(Change) bool) error {
-	wait, everWatched := reconnectDelayMin, false
+	delay, everWatched := reconnectDelayMin, false
 	for {
 		watched, err := s.listen(ctx, watches, emit)
 		if watched {
-			wait, everWatched = reconnectDelayMin, true
+			delay, everWatched = reconnectDelayMin, true
 		}
 		switch {
 		case errors.Is(err, errStopped):
@@ -124,10 +124,10 @@ func (s *Store) followChanges(ctx context.Context, watches []Watch, emit func(Ch
 		case !everWatched || !isTransient(err):
 			return err
 		}
-		if err := sleep(ctx, wait); err != nil {
+		if err := sleep(ctx, delay); err != nil {
 			return context.Cause(ctx)
 		}
-		wait = min(2*wait, reconnectDelayMax)
+		delay = min(2*delay, reconnectDelayMax)
 	}
 }
 
@@ -158,11 +158,11 @@ func (s *Store) listen(ctx context.Context, watches []Watch, emit func(Change) b
 		if err != nil {
 			return watched, err
 		}
-		var list []notification
-		if err := json.Unmarshal(text, &list); err != nil {
+		var notifications []notification
+		if err := json.Unmarshal(text, &notifications); err != nil {
 			return watched, &AnswerError{url, err}
 		}
-		for _, n := range list {
+		for _, n := range notifications {
 			c, ok := n.change()
 			if n.Type == "Confirm" {
 				confirmed++
@@ -199,10 +199,10 @@ type notification struct {
 
 // change converts n to a Change. ok is false if n does not describe a write.
 func (n *notification) change() (c Change, ok bool) {
-	of, ok := strings.CutSuffix(n.Type, "Change")
+	subject, ok := strings.CutSuffix(n.Type, "Change")
 	v := &n.Value
 	c = Change{
-		Type: ChangeType(of + v.Type), ID: cmp.Or(v.ID, v.DocumentID), Collection: v.CollectionName,
+		Type: ChangeType(subject + v.Type), ID: cmp.Or(v.ID, v.DocumentID), Collection: v.CollectionName,
 		ChangeVector: v.ChangeVector, Name: v.Name, Value: v.Value,
 	}
 	if v.From != nil {
@@ -211,5 +211,5 @@ func (n *notification) change() (c Change, ok bool) {
 	if v.To != nil {
 		c.To = *v.To
 	}
-	return c, ok && (of == "Document" || of == "Counter" || of == "TimeSeries")
+	return c, ok && (subject == "Document" || subject == "Counter" || subject == "TimeSeries")
 }

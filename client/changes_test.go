@@ -51,7 +51,7 @@ func (r changeReader) want(want client.Change) {
 
 // Only watched changes are reported, in order. A lost connection is reestablished and reported as
 // Watching.
-func TestChanges(t *testing.T) {
+func TestChanges_ReportsWatchedWritesAndReconnects(t *testing.T) {
 	node := rookerytest.Node(t)
 	transport := &socketRecorder{RoundTripper: node.HTTPClient().Transport}
 	store := rookerytest.Open(t, node, client.Config{})
@@ -59,19 +59,19 @@ func TestChanges(t *testing.T) {
 	next, stop := iter.Pull2(other.Changes(t.Context(), client.Documents("users/"), client.Collection("Companies"),
 		client.CountersOf("users/1"), client.TimeSeriesOf("")))
 	defer stop()
-	w := changeReader{t, next}
-	w.want(client.Change{Type: client.Watching})
-	put(t, store, map[string]any{"things/1": &map[string]any{}})
-	put(t, store, map[string]any{"users/1": &user{}})
-	w.want(client.Change{Type: client.DocumentPut, ID: "users/1", Collection: "Users"})
-	put(t, store, map[string]any{"c/1": &company{}})
-	w.want(client.Change{Type: client.DocumentPut, ID: "c/1", Collection: "companies"})
+	changes := changeReader{t, next}
+	changes.want(client.Change{Type: client.Watching})
+	putDocuments(t, store, map[string]any{"things/1": &map[string]any{}})
+	putDocuments(t, store, map[string]any{"users/1": &user{}})
+	changes.want(client.Change{Type: client.DocumentPut, ID: "users/1", Collection: "Users"})
+	putDocuments(t, store, map[string]any{"c/1": &company{}})
+	changes.want(client.Change{Type: client.DocumentPut, ID: "c/1", Collection: "companies"})
 
 	_ = transport.socket.Close()
-	w.want(client.Change{Type: client.Watching})
+	changes.want(client.Change{Type: client.Watching})
 	s := store.Session()
 	must(t, errors.Join(s.DeleteID("c/1"), s.SaveChanges(t.Context())))
-	w.want(client.Change{Type: client.DocumentDelete, ID: "c/1", Collection: "companies"})
+	changes.want(client.Change{Type: client.DocumentDelete, ID: "c/1", Collection: "companies"})
 	for _, want := range []int64{2, 5} {
 		_, err := s.Counters("users/1").IncrementNow(t.Context(), "likes", 2+(want-2)/3)
 		must(t, err)
@@ -105,10 +105,10 @@ func TestChanges(t *testing.T) {
 
 // The iteration ends when its context is canceled, when its store is closed, and on errors that
 // reconnecting cannot resolve.
-func TestChanges_End(t *testing.T) {
+func TestChanges_EndsOnCancelCloseOrFatalError(t *testing.T) {
 	node := rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})
-	run := func(ctx context.Context, onWatching func()) (last error) {
+	watchUntilError := func(ctx context.Context, onWatching func()) (last error) {
 		for change, err := range store.Changes(ctx, client.Documents("")) {
 			if last = err; err == nil && change.Type == client.Watching {
 				onWatching()
@@ -117,15 +117,15 @@ func TestChanges_End(t *testing.T) {
 		return last
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	if err := run(ctx, cancel); !errors.Is(err, context.Canceled) {
+	if err := watchUntilError(ctx, cancel); !errors.Is(err, context.Canceled) {
 		t.Errorf("Changes after cancellation: error = %v, want context.Canceled", err)
 	}
-	wantAs[*client.DatabaseMissingError](t, run(t.Context(), func() { must(t, store.DeleteDatabase(t.Context(), rookerytest.Database)) }))
+	wantAs[*client.DatabaseMissingError](t, watchUntilError(t.Context(), func() { must(t, store.DeleteDatabase(t.Context(), rookerytest.Database)) }))
 	must(t, store.CreateDatabase(t.Context(), rookerytest.Database, client.DatabaseOptions{}))
-	if err := run(t.Context(), func() { must(t, store.Close(t.Context())) }); !errors.Is(err, client.ErrClosed) {
+	if err := watchUntilError(t.Context(), func() { must(t, store.Close(t.Context())) }); !errors.Is(err, client.ErrClosed) {
 		t.Errorf("Changes during Store.Close: error = %v, want ErrClosed", err)
 	}
-	if err := run(t.Context(), func() {}); !errors.Is(err, client.ErrClosed) {
+	if err := watchUntilError(t.Context(), func() {}); !errors.Is(err, client.ErrClosed) {
 		t.Errorf("Changes on a closed store: error = %v, want ErrClosed", err)
 	}
 	for _, err := range store.Changes(t.Context()) {

@@ -12,11 +12,11 @@ import (
 
 // A compare-exchange value changes only if the caller has its current index. Otherwise the caller
 // gets the current value.
-func TestValues(t *testing.T) {
+func TestValues_ChangeOnlyWithCurrentIndex(t *testing.T) {
 	store := rookerytest.New(t)
 	_, ok, err := client.LoadValue[string](t.Context(), store, "email/ada")
 	must(t, err)
-	want(t, ok, false)
+	wantEqual(t, ok, false)
 	first, ok, err := client.PutValue(t.Context(), store, client.Value[string]{Key: "email/ada", Value: "users/1"})
 	must(t, err)
 	if !ok || first.Index == 0 || first.Value != "users/1" {
@@ -24,21 +24,21 @@ func TestValues(t *testing.T) {
 	}
 	current, ok, err := client.PutValue(t.Context(), store, client.Value[string]{Key: "email/ada", Value: "users/2"})
 	must(t, err)
-	want(t, ok, false)
-	want(t, current, first)
+	wantEqual(t, ok, false)
+	wantEqual(t, current, first)
 	current.Value = "users/3"
 	current, ok, err = client.PutValue(t.Context(), store, current)
 	must(t, err)
-	want(t, ok, true)
+	wantEqual(t, ok, true)
 	all, err := client.All(client.Values[string](t.Context(), store, "email/"))
 	must(t, err)
-	want(t, all, []client.Value[string]{current})
+	wantEqual(t, all, []client.Value[string]{current})
 	_, ok, err = client.DeleteValue[string](t.Context(), store, "email/ada", first.Index)
 	must(t, err)
-	want(t, ok, false)
+	wantEqual(t, ok, false)
 	_, ok, err = client.DeleteValue[string](t.Context(), store, "email/ada", current.Index)
 	must(t, err)
-	want(t, ok, true)
+	wantEqual(t, ok, true)
 }
 
 // If two cluster-wide sessions change the same document, one of them fails and writes nothing.
@@ -51,48 +51,48 @@ func TestSession_ClusterWide(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 	v, _, err := client.LoadValue[string](t.Context(), store, "email/ada")
 	must(t, err)
-	want(t, v.Value, "users/1")
+	wantEqual(t, v.Value, "users/1")
 
-	one, two := begin(), begin()
-	a, b := load[user](t, one, "users/1"), load[user](t, two, "users/1")
+	first, second := begin(), begin()
+	a, b := load[user](t, first, "users/1"), load[user](t, second, "users/1")
 	a.Age, b.Age = 1, 2
-	must(t, one.SaveChanges(t.Context()))
-	must(t, two.PutValue("other", 1, 0))
-	wantAs[*client.ConcurrencyError](t, two.SaveChanges(t.Context()))
-	want(t, loadRaw(t, store, "users/1")["Age"], any(1.0))
+	must(t, first.SaveChanges(t.Context()))
+	must(t, second.PutValue("other", 1, 0))
+	wantAs[*client.ConcurrencyError](t, second.SaveChanges(t.Context()))
+	wantEqual(t, loadRaw(t, store, "users/1")["Age"], any(1.0))
 	_, ok, err := client.LoadValue[int](t.Context(), store, "other")
 	must(t, err)
-	want(t, ok, false)
+	wantEqual(t, ok, false)
 	a.Age = 3
-	must(t, one.SaveChanges(t.Context()))
-	must(t, one.Delete(a))
-	must(t, one.DeleteValue("email/ada", v.Index))
-	must(t, one.SaveChanges(t.Context()))
+	must(t, first.SaveChanges(t.Context()))
+	must(t, first.Delete(a))
+	must(t, first.DeleteValue("email/ada", v.Index))
+	must(t, first.SaveChanges(t.Context()))
 	_, ok, err = client.Load[user](t.Context(), begin(), "users/1")
 	must(t, err)
-	want(t, ok, false)
+	wantEqual(t, ok, false)
 
-	one, two = begin(), begin() // both expect that the document does not exist
-	must(t, errors.Join(one.Store(t.Context(), &user{Name: "Eve"}, "users/2"), two.Store(t.Context(), &user{Name: "Bob"}, "users/2")))
-	must(t, one.SaveChanges(t.Context()))
-	wantAs[*client.ConcurrencyError](t, two.SaveChanges(t.Context()))
+	first, second = begin(), begin() // both expect that the document does not exist
+	must(t, errors.Join(first.Store(t.Context(), &user{Name: "Eve"}, "users/2"), second.Store(t.Context(), &user{Name: "Bob"}, "users/2")))
+	must(t, first.SaveChanges(t.Context()))
+	wantAs[*client.ConcurrencyError](t, second.SaveChanges(t.Context()))
 
-	one.Clear()
-	must(t, one.Counters("users/1").Increment("likes", 1))
-	wantAs[*client.UsageError](t, one.SaveChanges(t.Context()))
+	first.Clear()
+	must(t, first.Counters("users/1").Increment("likes", 1))
+	wantAs[*client.UsageError](t, first.SaveChanges(t.Context()))
 	s = store.Session()
 	must(t, s.PutValue("x", 1, 0))
 	wantAs[*client.UsageError](t, s.SaveChanges(t.Context()))
 }
 
 // Wait returns the result of an operation, or a typed error.
-func TestOperation(t *testing.T) {
+func TestOperation_WaitReturnsResultOrError(t *testing.T) {
 	node, err := rookery.Open(rookery.Options{Dir: t.TempDir()})
 	must(t, err)
 	defer func() { must(t, node.Close()) }()
 	store, err := node.Store(t.Context(), "shop")
 	must(t, err)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	o, err := store.Compact(t.Context(), "shop")
 	must(t, err)
 	result, err := o.Wait(t.Context())
@@ -100,7 +100,7 @@ func TestOperation(t *testing.T) {
 	if !strings.Contains(string(result), "BytesAfter") {
 		t.Errorf("Wait = %s, want a result with BytesAfter", result)
 	}
-	want(t, loadRaw(t, store, "users/1")["Name"], any("Ada"))
+	wantEqual(t, loadRaw(t, store, "users/1")["Name"], any("Ada"))
 
 	// an in-memory database has no files to compact
 	o, err = rookerytest.New(t).Compact(t.Context(), rookerytest.Database)

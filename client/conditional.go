@@ -24,19 +24,19 @@ func LoadIfChanged[T any](ctx context.Context, s *Session, id, changeVector stri
 	}
 	c := s.loadCall([]string{id}, nil)
 	c.cacheable, c.ifNoneMatch = false, changeVector
-	a, err := s.read(ctx, c)
+	resp, err := s.read(ctx, c)
 	if err != nil {
 		return Version[T]{}, err
 	}
-	if a.status == http.StatusNotModified {
+	if resp.status == http.StatusNotModified {
 		s.recordRead(id, changeVector)
 		return Version[T]{ChangeVector: changeVector}, nil
 	}
-	found, err := s.parseLoad([]string{id}, a)
+	loaded, err := s.parseLoad([]string{id}, resp)
 	if err != nil {
 		return Version[T]{}, err
 	}
-	d := found.results[0]
+	d := loaded.results[0]
 	if d == nil {
 		return Version[T]{Missing: true}, nil
 	}
@@ -53,29 +53,29 @@ func (s *Session) Exists(ctx context.Context, id string) (bool, error) {
 	if err := s.countRequest(); err != nil {
 		return false, err
 	}
-	a, err := s.read(ctx, &call{method: http.MethodHead, path: "/docs", query: url.Values{"id": {id}}, effect: readOnly})
+	resp, err := s.read(ctx, &call{method: http.MethodHead, path: "/docs", query: url.Values{"id": {id}}, effect: readOnly})
 	if err != nil {
 		return false, err
 	}
-	s.recordRead(id, strings.Trim(a.header.Get("ETag"), `"`))
-	return a.found(), nil
+	s.recordRead(id, strings.Trim(resp.header.Get("ETag"), `"`))
+	return resp.found(), nil
 }
 
 // Refresh reloads the tracked document doc from the server, discarding its unsaved changes. If the
 // document no longer exists, ok is false, doc is left unchanged, and the session stops tracking it.
 func (s *Session) Refresh(ctx context.Context, doc any) (ok bool, err error) {
-	e, err := s.entityOf(doc)
+	e, err := s.lookupEntity(doc)
 	if err != nil {
 		return false, err
 	}
 	if e.isNew {
 		return false, &UsageError{"a document that was never saved", "there is nothing to read yet"}
 	}
-	found, err := s.fetch(ctx, []string{e.id}, nil)
+	loaded, err := s.fetch(ctx, []string{e.id}, nil)
 	if err != nil {
 		return false, err
 	}
-	d := found.results[0]
+	d := loaded.results[0]
 	if d == nil {
 		s.untrack(e)
 		return false, nil

@@ -69,12 +69,12 @@ func (c Config) withDefaults() (Config, error) {
 		return c, &UsageError{"Config.URLs is empty", "give the address of a node, such as http://127.0.0.1:8080"}
 	}
 	c.URLs = slices.Clone(c.URLs)
-	for i, text := range c.URLs {
-		u, err := url.Parse(text)
+	for i, rawURL := range c.URLs {
+		u, err := url.Parse(rawURL)
 		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return c, &UsageError{"Config.URLs has " + text, "an address begins with http:// or https:// and has a host"}
+			return c, &UsageError{"Config.URLs has " + rawURL, "an address begins with http:// or https:// and has a host"}
 		}
-		c.URLs[i] = strings.TrimRight(text, "/")
+		c.URLs[i] = strings.TrimRight(rawURL, "/")
 	}
 	if c.HTTPClient == nil {
 		c.HTTPClient = newHTTPClient(c.TLS)
@@ -109,7 +109,7 @@ func newHTTPClient(config *tls.Config) *http.Client {
 	if config != nil {
 		transport.TLSClientConfig = config.Clone()
 	}
-	return &http.Client{Transport: transport, CheckRedirect: followNoRedirect}
+	return &http.Client{Transport: transport, CheckRedirect: refuseRedirect}
 }
 
-func followNoRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+func refuseRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

@@ -93,7 +93,7 @@ func IDPrefix(collection string) string {
 }
 
 func taggedIDField(t reflect.Type) string {
-	for field := range fieldsOf(t) {
+	for field := range exportedFields(t) {
 		if field.Tag.Get("rookery") == "id" {
 			return field.Name
 		}
@@ -102,7 +102,7 @@ func taggedIDField(t reflect.Type) string {
 }
 
 // exportedFields yields the exported, visible fields of a struct type.
-func fieldsOf(t reflect.Type) func(yield func(reflect.StructField) bool) {
+func exportedFields(t reflect.Type) func(yield func(reflect.StructField) bool) {
 	return func(yield func(reflect.StructField) bool) {
 		for _, field := range reflect.VisibleFields(t) {
 			if field.IsExported() && !yield(field) {
@@ -114,7 +114,7 @@ func fieldsOf(t reflect.Type) func(yield func(reflect.StructField) bool) {
 
 // findIDField returns the ID field of doc, which must be a non-nil pointer. ok is false if the type
 // has no such field.
-func (c Conventions) idOf(doc any) (field reflect.Value, ok bool, err error) {
+func (c Conventions) findIDField(doc any) (field reflect.Value, ok bool, err error) {
 	v := reflect.ValueOf(doc).Elem()
 	if v.Kind() != reflect.Struct {
 		return reflect.Value{}, false, nil
@@ -123,25 +123,25 @@ func (c Conventions) idOf(doc any) (field reflect.Value, ok bool, err error) {
 	if name == "" {
 		return reflect.Value{}, false, nil
 	}
-	found, ok := v.Type().FieldByName(name)
-	if !ok || found.Type.Kind() != reflect.String || !found.IsExported() {
+	structField, ok := v.Type().FieldByName(name)
+	if !ok || structField.Type.Kind() != reflect.String || !structField.IsExported() {
 		return reflect.Value{}, false, &UsageError{
 			"field " + name + " of " + v.Type().String(), "the field of the id is an exported string",
 		}
 	}
 	// The ID is stored in the metadata, not in the document body. A second copy in the body would
 	// become wrong when the server completes the ID.
-	if found.Tag.Get("json") != "-" {
+	if structField.Tag.Get("json") != "-" {
 		return reflect.Value{}, false, &UsageError{
 			"field " + name + " of " + v.Type().String(), "the field of the id needs the tag json:\"-\" as well",
 		}
 	}
-	return v.FieldByIndex(found.Index), true, nil
+	return v.FieldByIndex(structField.Index), true, nil
 }
 
 // setID assigns id to the ID field of doc, if it has one.
 func (c Conventions) setID(doc any, id string) error {
-	field, ok, err := c.idOf(doc)
+	field, ok, err := c.findIDField(doc)
 	if ok {
 		field.SetString(id)
 	}

@@ -68,25 +68,25 @@ func (c Counters) IncrementNow(ctx context.Context, name string, delta int64) (i
 	increment := &deferredCommand{
 		id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{{"Increment", name, delta}}}},
 	}
-	cmd := command{json: mustJSON(increment.body), entity: c.session.entityOfDeferred(increment), deferred: increment}
-	a, err := c.session.write(ctx, &call{
+	cmd := command{json: mustJSON(increment.body), entity: c.session.deferredEntity(increment), deferred: increment}
+	resp, err := c.session.write(ctx, &call{
 		method: http.MethodPost, path: "/bulk_docs", body: batchBody([]command{cmd}, nil), effect: nonIdempotent,
 	})
 	if err != nil {
 		return 0, err
 	}
 	var body struct{ Results []batchResult }
-	if err := json.Unmarshal(a.body, &body); err != nil || len(body.Results) != 1 {
-		return 0, &AnswerError{a.url, cmp.Or(err, errOneResult)}
+	if err := json.Unmarshal(resp.body, &body); err != nil || len(body.Results) != 1 {
+		return 0, &AnswerError{resp.url, cmp.Or(err, errNotOneResult)}
 	}
-	values, err := counterValues(&response{url: a.url, body: body.Results[0].CountersDetail})
+	values, err := decodeCounterValues(&response{url: resp.url, body: body.Results[0].CountersDetail})
 	if err != nil {
 		return 0, err
 	}
 	return values[strings.ToLower(name)], c.session.applyDeferredResult(cmd, body.Results[0])
 }
 
-var errOneResult = errors.New("one command must have one result")
+var errNotOneResult = errors.New("one command must have one result")
 
 // Get fetches the value of the named counter from the server. If the counter does not exist, ok is
 // false.
@@ -105,24 +105,24 @@ func (c Counters) fetch(ctx context.Context, names ...string) (map[string]int64,
 	if len(names) > 0 {
 		q["counter"] = names
 	}
-	a, err := c.session.readExtension(ctx, &call{method: http.MethodGet, path: "/counters", query: q, effect: readOnly})
+	resp, err := c.session.readExtension(ctx, &call{method: http.MethodGet, path: "/counters", query: q, effect: readOnly})
 	if err != nil {
 		return nil, err
 	}
-	return counterValues(a)
+	return decodeCounterValues(resp)
 }
 
 // decodeCounterValues decodes a response that lists counters. The list contains null for a counter
 // that does not exist.
-func counterValues(a *response) (map[string]int64, error) {
+func decodeCounterValues(resp *response) (map[string]int64, error) {
 	var body struct {
 		Counters []*struct {
 			CounterName string
 			TotalValue  int64
 		}
 	}
-	if err := json.Unmarshal(a.body, &body); err != nil {
-		return nil, &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &body); err != nil {
+		return nil, &AnswerError{resp.url, err}
 	}
 	values := make(map[string]int64, len(body.Counters))
 	for _, c := range body.Counters {

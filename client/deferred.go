@@ -20,13 +20,13 @@ type deferredCommand struct {
 // checkDeferred returns an error if a deferred command is not allowed in the session's transaction
 // mode.
 func (s *Session) checkDeferred() error {
-	for _, a := range s.deferred {
+	for _, cmd := range s.deferred {
 		switch {
-		case a.isCompareExchange && !s.options.ClusterWide:
-			return &UsageError{"value " + a.id, "compare-exchange values are saved by a session that is ClusterWide"}
-		case !a.isCompareExchange && s.options.ClusterWide:
+		case cmd.isCompareExchange && !s.options.ClusterWide:
+			return &UsageError{"value " + cmd.id, "compare-exchange values are saved by a session that is ClusterWide"}
+		case !cmd.isCompareExchange && s.options.ClusterWide:
 			return &UsageError{
-				"what belongs to document " + a.id, "a session that is ClusterWide saves documents and compare-exchange values only",
+				"what belongs to document " + cmd.id, "a session that is ClusterWide saves documents and compare-exchange values only",
 			}
 		}
 	}
@@ -34,11 +34,11 @@ func (s *Session) checkDeferred() error {
 }
 
 // deferCommand queues a command for the next SaveChanges.
-func (s *Session) deferCommand(a *deferredCommand) error {
-	if s.completedByServer(a.id) {
-		return &UsageError{"id " + a.id, "name a document by its whole id: one that the server completes has none before it is saved"}
+func (s *Session) deferCommand(cmd *deferredCommand) error {
+	if s.completedByServer(cmd.id) {
+		return &UsageError{"id " + cmd.id, "name a document by its whole id: one that the server completes has none before it is saved"}
 	}
-	s.deferred = append(s.deferred, a)
+	s.deferred = append(s.deferred, cmd)
 	return nil
 }
 
@@ -63,34 +63,34 @@ func (s *Session) deferredCommands(puts []command) ([]command, error) {
 		checked[p.entity] = true
 	}
 	lastPatch := map[*entity]*patchCommand{} // each document's last patch, whose result updates the tracked value
-	for _, a := range s.deferred {
-		e := s.entityOfDeferred(a)
-		if p, ok := a.body.(*patchCommand); ok && e != nil {
+	for _, cmd := range s.deferred {
+		e := s.deferredEntity(cmd)
+		if p, ok := cmd.body.(*patchCommand); ok && e != nil {
 			lastPatch[e] = p
 		}
-		if a.writesDocument || lastPatch[e] != nil {
+		if cmd.writesDocument || lastPatch[e] != nil {
 			checked[e] = true // versionChecks covers it, or the patch returns the document
 		}
 	}
 	commands := make([]command, 0, len(s.deferred))
-	for _, a := range s.deferred {
-		e := s.entityOfDeferred(a)
-		if p, ok := a.body.(*patchCommand); ok {
+	for _, cmd := range s.deferred {
+		e := s.deferredEntity(cmd)
+		if p, ok := cmd.body.(*patchCommand); ok {
 			p.ReturnDocument = e != nil && lastPatch[e] == p
 		}
-		text, err := jsonedit.Marshal(a.body)
+		text, err := jsonedit.Marshal(cmd.body)
 		if err != nil {
-			return nil, &UsageError{"document " + a.id, err.Error()}
+			return nil, &UsageError{"document " + cmd.id, err.Error()}
 		}
-		commands = append(commands, command{json: text, entity: e, deferred: a, checked: checked[e]})
+		commands = append(commands, command{json: text, entity: e, deferred: cmd, checked: checked[e]})
 	}
 	return commands, nil
 }
 
 // deferredEntity returns the tracked document that cmd refers to. It returns nil if the document is
 // not tracked or is marked for deletion.
-func (s *Session) entityOfDeferred(a *deferredCommand) *entity {
-	if e := s.byID[idKey(a.id)]; e != nil && !e.deleted && !a.isCompareExchange {
+func (s *Session) deferredEntity(cmd *deferredCommand) *entity {
+	if e := s.byID[idKey(cmd.id)]; e != nil && !e.deleted && !cmd.isCompareExchange {
 		return e
 	}
 	return nil
@@ -120,21 +120,21 @@ func (s *Session) versionChecks(commands []command) []readDocument {
 }
 
 // applyDeferredResult updates the tracked document, if any, with the result of a deferred command.
-func (s *Session) applyDeferredResult(c command, r batchResult) error {
+func (s *Session) applyDeferredResult(c command, result batchResult) error {
 	e := c.entity
 	if e == nil {
 		return nil
 	}
-	if len(r.ModifiedDocument) > 0 && string(r.ModifiedDocument) != "null" {
-		return s.reloadFromJSON(e, r.ModifiedDocument, r.PatchedVector)
+	if len(result.ModifiedDocument) > 0 && string(result.ModifiedDocument) != "null" {
+		return s.reloadFromJSON(e, result.ModifiedDocument, result.PatchedVector)
 	}
 	// A counter or time series command writes the document only when it creates or removes a
 	// counter or series. The session may adopt the new change vector only if no other client has
 	// written the document, which is the case if the batch checked the version or the command found
 	// the session's version. Otherwise the session keeps the old change vector, so that a later
 	// save fails instead of overwriting the other write.
-	if r.DocumentChangeVector != "" && (c.checked || r.PreviousDocumentChangeVector == e.changeVector) {
-		e.setChangeVector(r.DocumentChangeVector)
+	if result.DocumentChangeVector != "" && (c.checked || result.PreviousDocumentChangeVector == e.changeVector) {
+		e.setChangeVector(result.DocumentChangeVector)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 func TestDocs_ReferToExistingNames(t *testing.T) {
 	text, err := os.ReadFile("../docs/client.md")
 	must(t, err)
-	exported := exportedNames(t)
+	declared := topLevelNames(t)
 	methods := map[string]reflect.Type{"store": reflect.TypeFor[*client.Store](), "s": reflect.TypeFor[*client.Session]()}
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(text), -1)
 	if len(blocks) < 10 {
@@ -37,14 +37,14 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 			if !ok {
 				return true
 			}
-			of, _ := selector.X.(*ast.Ident)
-			if of == nil {
+			qualifier, _ := selector.X.(*ast.Ident)
+			if qualifier == nil {
 				return true
 			}
-			if of.Name == "client" && !exported[selector.Sel.Name] {
+			if qualifier.Name == "client" && !declared[selector.Sel.Name] {
 				t.Errorf("docs/client.md refers to client.%s, which does not exist", selector.Sel.Name)
 			}
-			if typ, ok := methods[of.Name]; ok {
+			if typ, ok := methods[qualifier.Name]; ok {
 				if _, ok := typ.MethodByName(selector.Sel.Name); !ok {
 					t.Errorf("%s has no method %s", typ, selector.Sel.Name)
 				}
@@ -55,7 +55,7 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 }
 
 // topLevelNames returns the top-level names declared in this directory, except methods.
-func exportedNames(t *testing.T) map[string]bool {
+func topLevelNames(t *testing.T) map[string]bool {
 	t.Helper()
 	files, err := filepath.Glob("*.go")
 	must(t, err)

@@ -162,11 +162,11 @@ func (e *NodesDownError) Error() string {
 
 // Unwrap returns the errors of the individual nodes.
 func (e *NodesDownError) Unwrap() []error {
-	reasons := make([]error, len(e.Failures))
+	errs := make([]error, len(e.Failures))
 	for i, f := range e.Failures {
-		reasons[i] = f.Err
+		errs[i] = f.Err
 	}
-	return reasons
+	return errs
 }
 
 // An UncertainError reports that a write was sent but no response arrived, so the write may or may

@@ -118,23 +118,23 @@ func ExampleStore_Transact() {
 
 	goHome := func(id string) error {
 		return store.Transact(ctx, func(s *client.Session) error {
-			n := 0
-			var me *Doctor
+			onCall := 0
+			var leaving *Doctor
 			for doctor, err := range client.Query[Doctor](ctx, s, "from Doctors") {
 				if err != nil {
 					return err
 				}
 				if doctor.OnCall {
-					n++
+					onCall++
 				}
-				if here, _ := s.ID(doctor); here == id {
-					me = doctor
+				if doctorID, _ := s.ID(doctor); doctorID == id {
+					leaving = doctor
 				}
 			}
-			if n < 2 {
+			if onCall < 2 {
 				return errors.New("somebody has to stay")
 			}
-			me.OnCall = false
+			leaving.OnCall = false
 			return nil
 		})
 	}

@@ -36,7 +36,7 @@ func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 	}
 	var tried []string
 	var diskFullErr error // error from the first node whose disk was full
-	down := &NodesDownError{}
+	downErr := &NodesDownError{}
 	for {
 		if err := ctx.Err(); err != nil {
 			return nil, err // checked before sending, so this attempt has written nothing
@@ -46,30 +46,30 @@ func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 		}
 		n, ok := s.nodes.next(c.route, tried)
 		if c.node != "" {
-			n, ok = node{url: c.node, name: s.config.Database}, len(tried) == 0
+			n, ok = node{url: c.node, database: s.config.Database}, len(tried) == 0
 		}
 		if !ok && diskFullErr != nil {
 			return nil, diskFullErr
 		}
 		if !ok {
-			return nil, down
+			return nil, downErr
 		}
 		tried = append(tried, n.url)
-		a, err := s.watchedAttempt(ctx, n, c)
+		resp, err := s.watchedAttempt(ctx, n, c)
 		if err == nil {
 			s.nodes.markHealthy(n.url)
-			return a, nil
+			return resp, nil
 		}
-		if c.upload != nil && len(down.Failures) > 0 && is[*UsageError](err) {
-			return nil, down // the previous attempt consumed the body, which cannot be replayed
+		if c.upload != nil && len(downErr.Failures) > 0 && is[*UsageError](err) {
+			return nil, downErr // the previous attempt consumed the body, which cannot be replayed
 		}
 		if s.canRetryDiskFull(c, err) {
-			s.nodeFailed(n)
+			s.markNodeFailed(n)
 			diskFullErr = cmp.Or(diskFullErr, err)
 		} else if err := s.handleFailure(ctx, n, c, err); err != nil {
 			return nil, err
 		}
-		down.Failures = append(down.Failures, NodeFailure{n.url, err})
+		downErr.Failures = append(downErr.Failures, NodeFailure{n.url, err})
 	}
 }
 
@@ -78,7 +78,7 @@ func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 func (s *Store) roundTrip(req *http.Request, c *call) (*http.Response, error) {
 	if c.noRedirect {
 		direct := *s.config.HTTPClient
-		direct.CheckRedirect = followNoRedirect
+		direct.CheckRedirect = refuseRedirect
 		return direct.Do(req)
 	}
 	u := c.upload
@@ -111,13 +111,13 @@ func (s *Store) handleFailure(ctx context.Context, n node, c *call, err error) e
 		return s.refreshTopology(ctx)
 	case status == http.StatusTooEarly:
 		return nil
-	case status != 0 && !nodeIsDown(status), is[*DatabaseMissingError](err), is[*AnswerError](err), isCallerError(err):
+	case status != 0 && !isNodeDownStatus(status), is[*DatabaseMissingError](err), is[*AnswerError](err), isCallerError(err):
 		if c.write != nil && !is[*loginError](err) {
 			c.write.recordFinalError(n, err)
 		}
 		return err
 	case ctx.Err() == nil:
-		s.nodeFailed(n)
+		s.markNodeFailed(n)
 	}
 	if c.effect == nonIdempotent && mayHaveArrived(status, err) {
 		if c.write == nil {
@@ -143,7 +143,7 @@ func isCallerError(err error) bool { return is[*UsageError](err) || is[*ContentE
 
 // isNodeDownStatus reports whether an HTTP status indicates a problem with the node rather than
 // with the request.
-func nodeIsDown(status int) bool {
+func isNodeDownStatus(status int) bool {
 	switch status {
 	case http.StatusRequestTimeout, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return true
@@ -196,21 +196,21 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*response, error)
 		s.probes.recordResponse(n.url)
 	}
 	s.handleHeaders(resp.Header)
-	a, err := s.readResponse(c, n, address, resp)
+	result, err := s.readResponse(c, n, address, resp)
 	if err != nil {
 		return nil, err
 	}
 	if !c.cacheable {
-		return a, nil
+		return result, nil
 	}
-	if a.status == http.StatusNotModified {
-		a.status, a.body = http.StatusOK, cached.Body
-		return a, nil
+	if result.status == http.StatusNotModified {
+		result.status, result.body = http.StatusOK, cached.Body
+		return result, nil
 	}
-	if etag := a.header.Get("ETag"); etag != "" && a.found() {
-		s.cache.Put(c.cacheKey(address), httpcache.Entry{ETag: etag, Body: a.body})
+	if etag := result.header.Get("ETag"); etag != "" && result.found() {
+		s.cache.Put(c.cacheKey(address), httpcache.Entry{ETag: etag, Body: result.body})
 	}
-	return a, nil
+	return result, nil
 }
 
 func (s *Store) newRequest(ctx context.Context, c *call, address string) (*http.Request, error) {
@@ -264,12 +264,12 @@ func (s *Store) handleHeaders(h http.Header) {
 // readResponse converts resp to a response or a typed error. It closes the body unless the body is
 // returned as a stream.
 func (s *Store) readResponse(c *call, n node, address string, resp *http.Response) (*response, error) {
-	a := &response{status: resp.StatusCode, header: resp.Header, url: address, node: n.url}
-	lookup := c.effect == readOnly && (a.status == http.StatusNotFound || a.status == http.StatusNotModified)
-	failed := a.status >= 300 && !lookup
+	result := &response{status: resp.StatusCode, header: resp.Header, url: address, node: n.url}
+	isReadResult := c.effect == readOnly && (result.status == http.StatusNotFound || result.status == http.StatusNotModified)
+	failed := result.status >= 300 && !isReadResult
 	if c.stream && !failed {
-		a.stream = resp.Body
-		return a, nil
+		result.stream = resp.Body
+		return result, nil
 	}
 	defer func() { _ = resp.Body.Close() }()
 	limit := int64(responseBytesMax)
@@ -279,16 +279,16 @@ func (s *Store) readResponse(c *call, n node, address string, resp *http.Respons
 	body, err := readAll(resp, limit)
 	switch {
 	case failed:
-		return nil, serverError(a.status, a.header, body, address, n.tag)
+		return nil, serverError(result.status, result.header, body, address, n.tag)
 	case err != nil:
 		return nil, err
 	case int64(len(body)) > limit:
 		return nil, &AnswerError{address, fmt.Errorf("more than %d bytes: stream it instead", limit)}
-	case !a.found() && hasErrorClass(body):
-		return nil, serverError(a.status, a.header, body, address, n.tag)
+	case !result.found() && hasErrorClass(body):
+		return nil, serverError(result.status, result.header, body, address, n.tag)
 	}
-	a.body = body
-	return a, nil
+	result.body = body
+	return result, nil
 }
 
 // hasErrorClass reports whether body names an error class. That distinguishes a 404 that is an

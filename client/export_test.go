@@ -7,7 +7,7 @@ import (
 )
 
 // ExpireSnapshot makes the server release the snapshot of s, as if it had expired.
-func ForgetSnapshot(ctx context.Context, s *Session) error {
+func ExpireSnapshot(ctx context.Context, s *Session) error {
 	_, err := s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: idempotent, snapshot: s.snapshot.token})
 	return err
 }

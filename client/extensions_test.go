@@ -30,7 +30,7 @@ func readAttachment(tb testing.TB, s *client.Session, id, name string, options .
 	return string(text)
 }
 
-func want[T any](tb testing.TB, got, want T) {
+func wantEqual[T any](tb testing.TB, got, want T) {
 	tb.Helper()
 	if diff := cmp.Diff(want, got); diff != "" {
 		tb.Errorf("got differs from want (-want +got):\n%s", diff)
@@ -59,12 +59,12 @@ func TestAttachments_SavedWithTheirDocument(t *testing.T) {
 	if !ok || string(got) != large || a.Size != int64(len(large)) || a.ContentType != "image/png" || a.ChangeVector == "" || a.Hash == "" {
 		t.Errorf("Get = %d bytes, ok %v, details %+v, want the stored photo with all details set", len(got), ok, a.AttachmentDetails)
 	}
-	want(t, readAttachment(t, s, "users/1", "photo.png", client.FromByte(3, 4)), "3456")
-	want(t, readAttachment(t, s, "users/1", "photo.png", client.FromByte(int64(len(large))-2, 0)), "ef")
-	want(t, readAttachment(t, s, "users/1", "note"), "(none)")
-	want(t, readAttachment(t, s, "users/2", "copied"), "a note")
-	want(t, readAttachment(t, s, "users/2", "moved"), "a note")
-	want(t, readAttachment(t, s, "users/3", "x"), "(none)")
+	wantEqual(t, readAttachment(t, s, "users/1", "photo.png", client.FromByte(3, 4)), "3456")
+	wantEqual(t, readAttachment(t, s, "users/1", "photo.png", client.FromByte(int64(len(large))-2, 0)), "ef")
+	wantEqual(t, readAttachment(t, s, "users/1", "note"), "(none)")
+	wantEqual(t, readAttachment(t, s, "users/2", "copied"), "a note")
+	wantEqual(t, readAttachment(t, s, "users/2", "moved"), "a note")
+	wantEqual(t, readAttachment(t, s, "users/3", "x"), "(none)")
 
 	other := store.Session()
 	u := load[user](t, other, "users/2")
@@ -79,10 +79,10 @@ func TestAttachments_SavedWithTheirDocument(t *testing.T) {
 // document. A session with a stale version of the document cannot add an attachment.
 func TestAttachments_AdvanceChangeVector(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
-	s, slow := store.Session(), store.Session()
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	s, stale := store.Session(), store.Session()
 	u := load[user](t, s, "users/1")
-	load[user](t, slow, "users/1")
+	load[user](t, stale, "users/1")
 	must(t, s.Attachments("users/1").Put("a", strings.NewReader("1"), ""))
 	must(t, s.SaveChanges(t.Context()))
 	u.Name = "Ada L."
@@ -91,46 +91,46 @@ func TestAttachments_AdvanceChangeVector(t *testing.T) {
 	u.Name = "Lovelace"
 	must(t, s.SaveChanges(t.Context()))
 
-	must(t, slow.Attachments("users/1").Put("a", strings.NewReader("2"), ""))
-	wantAs[*client.ConcurrencyError](t, slow.SaveChanges(t.Context()))
-	want(t, readAttachment(t, s, "users/1", "a"), "(none)")
+	must(t, stale.Attachments("users/1").Put("a", strings.NewReader("2"), ""))
+	wantAs[*client.ConcurrencyError](t, stale.SaveChanges(t.Context()))
+	wantEqual(t, readAttachment(t, s, "users/1", "a"), "(none)")
 }
 
 // failingReader returns errReadFailed instead of io.EOF.
-type badReader struct{ io.Reader }
+type failingReader struct{ io.Reader }
 
-func (r badReader) Read(p []byte) (int, error) {
+func (r failingReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	if errors.Is(err, io.EOF) {
-		return n, errBad
+		return n, errReadFailed
 	}
 	return n, err
 }
 
-var errBad = errors.New("bad disk")
+var errReadFailed = errors.New("bad disk")
 
 // A failed save can be retried if the attachment content can be rewound. A failed save writes
 // nothing.
-func TestAttachments_Fail(t *testing.T) {
+func TestAttachments_FailedSaveWritesNothing(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
 	must(t, s.Attachments("users/2").Put("a", bytes.NewReader([]byte("again")), ""))
 	wantAs[*client.DocumentMissingError](t, s.SaveChanges(t.Context()))
-	put(t, store, map[string]any{"users/2": &user{Name: "Eve"}})
+	putDocuments(t, store, map[string]any{"users/2": &user{Name: "Eve"}})
 	must(t, s.SaveChanges(t.Context()))
-	want(t, readAttachment(t, s, "users/2", "a"), "again")
+	wantEqual(t, readAttachment(t, s, "users/2", "a"), "again")
 
 	must(t, s.Attachments("users/3").Put("a", io.MultiReader(strings.NewReader("x")), ""))
 	wantAs[*client.DocumentMissingError](t, s.SaveChanges(t.Context()))
 	wantAs[*client.UsageError](t, s.SaveChanges(t.Context()))
 	s.Clear()
 
-	must(t, s.Attachments("users/1").Put("a", badReader{strings.NewReader(strings.Repeat("x", 1<<20))}, ""))
-	if err := s.SaveChanges(t.Context()); !errors.Is(err, errBad) {
+	must(t, s.Attachments("users/1").Put("a", failingReader{strings.NewReader(strings.Repeat("x", 1<<20))}, ""))
+	if err := s.SaveChanges(t.Context()); !errors.Is(err, errReadFailed) {
 		t.Errorf("got error %v, want the reader's error", err)
 	}
-	want(t, readAttachment(t, s, "users/1", "a"), "(none)")
+	wantEqual(t, readAttachment(t, s, "users/1", "a"), "(none)")
 	s.Clear()
 
 	must(t, s.Attachments("users/1").Copy("none", "users/2", "b"))
@@ -141,7 +141,7 @@ func TestAttachments_Fail(t *testing.T) {
 // Increments accumulate, whether they are saved with SaveChanges or applied immediately.
 func TestCounters_AddUp(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
 	c := s.Counters("users/1")
 	must(t, errors.Join(c.Increment("Likes", 2), c.Increment("likes", 3), c.Increment("Views", 1)))
@@ -151,7 +151,7 @@ func TestCounters_AddUp(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 	n, err := c.IncrementNow(t.Context(), "LIKES", -10)
 	must(t, err)
-	want(t, n, -5)
+	wantEqual(t, n, -5)
 	all, err := c.All(t.Context())
 	must(t, err)
 	if !maps.Equal(all, map[string]int64{"likes": -5, "views": 1}) {
@@ -161,7 +161,7 @@ func TestCounters_AddUp(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 	_, ok, err := c.Get(t.Context(), "views")
 	must(t, err)
-	want(t, ok, false)
+	wantEqual(t, ok, false)
 	must(t, c.Increment("likes", -1<<62))
 	must(t, c.Increment("likes", -1<<62))
 	wantAs[*client.OverflowError](t, s.SaveChanges(t.Context()))
@@ -171,47 +171,47 @@ func TestCounters_AddUp(t *testing.T) {
 // change to that document.
 func TestCounters_DoNotMaskConcurrentWrites(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
 	u := load[user](t, s, "users/1")
-	put(t, store, map[string]any{"users/1": &user{Name: "Lovelace"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Lovelace"}})
 	must(t, s.Counters("users/1").Increment("likes", 1))
 	must(t, s.SaveChanges(t.Context()))
 	u.Age = 36
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
-	want(t, loadRaw(t, store, "users/1")["Name"], any("Lovelace"))
+	wantEqual(t, loadRaw(t, store, "users/1")["Name"], any("Lovelace"))
 }
 
 // Creating or removing a counter or time series writes the document. A session that had the latest
 // version adopts the new one, so it can still save the document.
 func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
 	u := load[user](t, s, "users/1")
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	save := func(what string, change func() error) {
+	checkSaveAfter := func(description string, change func() error) {
 		t.Helper()
 		must(t, change())
 		must(t, s.SaveChanges(t.Context()))
 		u.Age++
 		if err := s.SaveChanges(t.Context()); err != nil {
-			t.Errorf("SaveChanges after %s = %v, want nil", what, err)
+			t.Errorf("SaveChanges after %s = %v, want nil", description, err)
 		}
 	}
 	likes, rates := s.Counters("users/1"), s.TimeSeries("users/1", "HeartRate")
-	save("a new counter", func() error { return likes.Increment("likes", 1) })
-	save("an increment", func() error { return likes.Increment("likes", 1) })
-	save("a new series, and counters around it", func() error {
+	checkSaveAfter("a new counter", func() error { return likes.Increment("likes", 1) })
+	checkSaveAfter("an increment", func() error { return likes.Increment("likes", 1) })
+	checkSaveAfter("a new series, and counters around it", func() error {
 		return errors.Join(likes.Increment("views", 1), rates.Append(now, 60), likes.Delete("likes"))
 	})
-	save("deleting a series", func() error { return rates.Delete(time.Time{}, time.Time{}) })
-	save("IncrementNow", func() error {
+	checkSaveAfter("deleting a series", func() error { return rates.Delete(time.Time{}, time.Time{}) })
+	checkSaveAfter("IncrementNow", func() error {
 		_, err := likes.IncrementNow(t.Context(), "new", 3)
 		return err
 	})
 
-	put(t, store, map[string]any{"users/1": &user{Name: "Lovelace"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Lovelace"}})
 	must(t, likes.Increment("newer", 1))
 	must(t, s.SaveChanges(t.Context()))
 	u.Age++
@@ -219,9 +219,9 @@ func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 }
 
 // A patch runs on the server, and the tracked value is updated with its result.
-func TestPatch(t *testing.T) {
+func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36, Address: address{City: "London"}}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36, Address: address{City: "London"}}})
 	s := store.Session()
 	u := load[user](t, s, "users/1")
 	u.Company = "companies/1"
@@ -232,9 +232,9 @@ func TestPatch(t *testing.T) {
 	must(t, s.Patch("users/2", "throw 1", client.IfMissing("this.Name = args.name"), client.Param("name", "Eve")))
 	must(t, s.Patch("users/3", "throw 1"))
 	must(t, s.SaveChanges(t.Context()))
-	want(t, *u, user{ID: "users/1", Name: "Ada L.", Age: 37, Address: address{City: "London"}, Company: "companies/1"})
-	want(t, loadRaw(t, store, "users/1")["Address"], any(map[string]any{"City": "London", "Visits": 2.0}))
-	want(t, loadRaw(t, store, "users/2")["Name"], any("Eve"))
+	wantEqual(t, *u, user{ID: "users/1", Name: "Ada L.", Age: 37, Address: address{City: "London"}, Company: "companies/1"})
+	wantEqual(t, loadRaw(t, store, "users/1")["Address"], any(map[string]any{"City": "London", "Visits": 2.0}))
+	wantEqual(t, loadRaw(t, store, "users/2")["Name"], any("Eve"))
 	u.Age++
 	must(t, s.SaveChanges(t.Context()))
 
@@ -249,7 +249,7 @@ func TestPatch(t *testing.T) {
 	}
 	p, err = client.PatchNow[user](t.Context(), s, "users/9", "this.Age = 1")
 	must(t, err)
-	want(t, p, client.Patched[user]{Status: client.NothingToPatch})
+	wantEqual(t, p, client.Patched[user]{Status: client.NothingToPatch})
 }
 
 // pulse names the values of a time series entry in tests.
@@ -257,9 +257,9 @@ type pulse struct{ Rate, Effort float64 }
 
 // Entries in a range are returned in chronological order, and queued commands are applied in the
 // order of the calls.
-func TestTimeSeries(t *testing.T) {
+func TestTimeSeries_AppliesCommandsInOrder(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	at := func(second int) time.Time { return time.Date(2026, 3, 1, 12, 0, second, 0, time.UTC) }
 	s := store.Session()
 	rates := s.TimeSeries("users/1", "HeartRate")
@@ -272,22 +272,22 @@ func TestTimeSeries(t *testing.T) {
 	must(t, errors.Join(total.Increment(at(0), 2), total.Increment(at(0), 3)))
 	must(t, s.SaveChanges(t.Context()))
 
-	read := func(ts client.TimeSeries, from, to time.Time) []client.Entry {
+	readRange := func(ts client.TimeSeries, from, to time.Time) []client.Entry {
 		t.Helper()
 		entries, err := client.All(ts.Range(t.Context(), from, to))
 		must(t, err)
 		return entries
 	}
-	want(t, read(rates, at(1), time.Time{}), []client.Entry{
+	wantEqual(t, readRange(rates, at(1), time.Time{}), []client.Entry{
 		{At: at(1), Values: []float64{61, math.Inf(-1)}},
 		{At: at(2), Values: []float64{62, math.Inf(-1)}},
 		{At: at(9), Values: []float64{99}, Tag: "watches/1"},
 	})
-	want(t, len(read(rates, time.Time{}, at(1))), 2)
-	if sum := read(total, time.Time{}, time.Time{}); len(sum) != 1 || !slices.Equal(sum[0].Values, []float64{5}) {
+	wantEqual(t, len(readRange(rates, time.Time{}, at(1))), 2)
+	if sum := readRange(total, time.Time{}, time.Time{}); len(sum) != 1 || !slices.Equal(sum[0].Values, []float64{5}) {
 		t.Errorf("incremental series = %v, want one entry with the value 5", sum)
 	}
-	want(t, len(read(s.TimeSeries("users/1", "none"), at(0), at(1))), 0)
+	wantEqual(t, len(readRange(s.TimeSeries("users/1", "none"), at(0), at(1))), 0)
 
 	effort := s.TimeSeries("users/1", "Effort")
 	points := []client.Point[pulse]{{At: at(0), Value: pulse{61, 0.5}}, {At: at(1), Value: pulse{Rate: 62}, Tag: "x"}}
@@ -295,15 +295,15 @@ func TestTimeSeries(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 	got, err := client.All(client.Points[pulse](t.Context(), effort, time.Time{}, time.Time{}))
 	must(t, err)
-	want(t, got, points)
+	wantEqual(t, got, points)
 	_, err = client.PointOf[user](client.Entry{Values: []float64{1}})
 	wantAs[*client.UsageError](t, err)
 }
 
 // Revisions are kept according to the configuration, or on request with KeepRevision.
-func TestRevisions(t *testing.T) {
+func TestRevisions_KeptByPolicyOrOnRequest(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Eve"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Eve"}})
 	must(t, store.ConfigureRevisions(t.Context(), nil, map[string]client.RevisionsPolicy{"Users": {AtLeast: 10}}))
 	s := store.Session()
 	u := load[user](t, s, "users/1")
@@ -326,14 +326,14 @@ func TestRevisions(t *testing.T) {
 			ages = append(ages, r.Doc.Age)
 		}
 	}
-	want(t, ages, []int{2, 1, 0}[:len(ages)])
+	wantEqual(t, ages, []int{2, 1, 0}[:len(ages)])
 	if len(ages) < 2 || !list[0].Deleted {
 		t.Errorf("got %d revisions, want the deletion followed by at least two versions", len(list))
 	}
 	r, ok, err := client.RevisionAt[user](t.Context(), s, list[1].ChangeVector)
 	must(t, err)
-	want(t, r, list[1])
-	want(t, ok, true)
+	wantEqual(t, r, list[1])
+	wantEqual(t, ok, true)
 	r, ok, err = client.RevisionAsOf[user](t.Context(), s, "users/1", list[1].Modified)
 	must(t, err)
 	if !ok || r.Modified.After(list[1].Modified) {
@@ -341,11 +341,11 @@ func TestRevisions(t *testing.T) {
 	}
 	_, ok, err = client.RevisionAsOf[user](t.Context(), s, "users/1", time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC))
 	must(t, err)
-	want(t, ok, false)
+	wantEqual(t, ok, false)
 	_, ok, err = client.RevisionAt[user](t.Context(), s, "A:999999-AAAAAAAAAAAAAAAAAAAAAA")
 	must(t, err)
-	want(t, ok, false)
+	wantEqual(t, ok, false)
 	kept, err := client.All(client.Revisions[user](t.Context(), s, "users/2"))
 	must(t, err)
-	want(t, len(kept), 1)
+	wantEqual(t, len(kept), 1)
 }

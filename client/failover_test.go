@@ -56,7 +56,7 @@ func (f *fakeCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 		if o.err != nil {
 			return nil, o.err
 		}
-		return reply(o.status, o.body), nil
+		return newResponse(o.status, o.body), nil
 	}
 	body := `{"Results":[{"Name":"Ada","@metadata":{"@id":"users/1","@change-vector":"A:1-x"}}],"Includes":{}}`
 	switch path {
@@ -67,7 +67,7 @@ func (f *fakeCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 	case "/bulk_docs":
 		body = `{"Results":[{"@id":"users/1","@change-vector":"A:1-x"}]}`
 	}
-	resp := reply(200, body)
+	resp := newResponse(200, body)
 	if addHeaders != nil {
 		addHeaders(req.URL.Host, req, resp.Header)
 	}
@@ -89,11 +89,11 @@ type outcome struct {
 	err    error
 }
 
-func reply(status int, body string) *http.Response {
+func newResponse(status int, body string) *http.Response {
 	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body)), ContentLength: int64(len(body))}
 }
 
-func (f *fakeCluster) set(node string, handler func(*http.Request) outcome) {
+func (f *fakeCluster) setHandler(node string, handler func(*http.Request) outcome) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.handlers[node] = handler
@@ -108,21 +108,21 @@ func (f *fakeCluster) takeLog() []string {
 	return log
 }
 
-func status(code int, class string) func(*http.Request) outcome {
+func failWithStatus(code int, class string) func(*http.Request) outcome {
 	return func(*http.Request) outcome {
 		return outcome{status: code, body: fmt.Sprintf(`{"Type":"Raven.Client.Exceptions.%s","Message":"no"}`, class)}
 	}
 }
 
-func refused(*http.Request) outcome {
+func refuseConnection(*http.Request) outcome {
 	return outcome{err: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}}
 }
 
-func broken(*http.Request) outcome {
+func resetConnection(*http.Request) outcome {
 	return outcome{err: &net.OpError{Op: "read", Err: syscall.ECONNRESET}}
 }
 
-func read(ctx context.Context, store *client.Store) error {
+func loadUser(ctx context.Context, store *client.Store) error {
 	_, ok, err := client.Load[user](ctx, store.Session(), "users/1")
 	if err == nil && !ok {
 		err = errors.New("users/1 not found")
@@ -130,7 +130,7 @@ func read(ctx context.Context, store *client.Store) error {
 	return err
 }
 
-func write(ctx context.Context, store *client.Store) error {
+func saveUser(ctx context.Context, store *client.Store) error {
 	s := store.Session()
 	return errors.Join(s.Store(ctx, &user{}, "users/1"), s.SaveChanges(ctx))
 }
@@ -142,26 +142,26 @@ func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
 		handler     func(*http.Request) outcome
 		read, write string
 	}{
-		"connection refused": {refused, next, next},
-		"connection broken":  {broken, next, uncertain},
-		"408":                {status(408, "TimeoutException"), next, next},
-		"502":                {status(502, ""), next, uncertain},
-		"503":                {status(503, "Database.DatabaseDisabledException"), next, next},
-		"504":                {status(504, ""), next, uncertain},
-		"425":                {status(425, ""), next, next},
-		"500":                {status(500, "RavenException"), fails, fails},
-		"409":                {status(409, "ConcurrencyException"), fails, fails},
-		"403":                {status(403, "Security.AuthorizationException"), fails, fails},
-		"503 missing":        {status(503, "Database.DatabaseDoesNotExistException"), fails, fails},
+		"connection refused": {refuseConnection, next, next},
+		"connection broken":  {resetConnection, next, uncertain},
+		"408":                {failWithStatus(408, "TimeoutException"), next, next},
+		"502":                {failWithStatus(502, ""), next, uncertain},
+		"503":                {failWithStatus(503, "Database.DatabaseDisabledException"), next, next},
+		"504":                {failWithStatus(504, ""), next, uncertain},
+		"425":                {failWithStatus(425, ""), next, next},
+		"500":                {failWithStatus(500, "RavenException"), fails, fails},
+		"409":                {failWithStatus(409, "ConcurrencyException"), fails, fails},
+		"403":                {failWithStatus(403, "Security.AuthorizationException"), fails, fails},
+		"503 missing":        {failWithStatus(503, "Database.DatabaseDoesNotExistException"), fails, fails},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				for what, want := range map[string]string{"read": c.read, "write": c.write} {
+				for opName, want := range map[string]string{"read": c.read, "write": c.write} {
 					f := newFakeCluster("a", "b")
 					store := f.open(t, client.Config{})
 					f.takeLog()
-					f.set("a", c.handler)
-					op := map[string]func(context.Context, *client.Store) error{"read": read, "write": write}[what]
+					f.setHandler("a", c.handler)
+					op := map[string]func(context.Context, *client.Store) error{"read": loadUser, "write": saveUser}[opName]
 					err := op(t.Context(), store)
 					got := fails
 					switch _, ok := errors.AsType[*client.UncertainError](err); {
@@ -170,9 +170,9 @@ func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
 					case err == nil:
 						got = next
 					}
-					asked := len(slices.DeleteFunc(f.takeLog(), func(s string) bool { return !strings.HasPrefix(s, "b ") }))
-					if got != want || (asked == 1) != (want == next) {
-						t.Errorf("%s: %s (%v), %d requests to b, want %s", what, got, err, asked, want)
+					requestsToB := len(slices.DeleteFunc(f.takeLog(), func(s string) bool { return !strings.HasPrefix(s, "b ") }))
+					if got != want || (requestsToB == 1) != (want == next) {
+						t.Errorf("%s: %s (%v), %d requests to b, want %s", opName, got, err, requestsToB, want)
 					}
 					must(t, store.Close(t.Context()))
 				}
@@ -185,9 +185,9 @@ func TestFailover_AllNodesDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a", "b")
 		store := f.open(t, client.Config{})
-		f.set("a", refused)
-		f.set("b", status(503, "Database.DatabaseDisabledException"))
-		e := errorAs[*client.NodesDownError](t, read(t.Context(), store))
+		f.setHandler("a", refuseConnection)
+		f.setHandler("b", failWithStatus(503, "Database.DatabaseDisabledException"))
+		e := errorAs[*client.NodesDownError](t, loadUser(t.Context(), store))
 		if len(e.Failures) != 2 || e.Failures[0].URL != "http://a" || e.Failures[1].URL != "http://b" {
 			t.Errorf("Failures = %v, want one for a and then one for b", e.Failures)
 		}
@@ -207,10 +207,10 @@ func TestHealth_FailedNodeRecovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a", "b")
 		store := f.open(t, client.Config{})
-		f.set("a", refused)
-		must(t, read(t.Context(), store))
+		f.setHandler("a", refuseConnection)
+		must(t, loadUser(t.Context(), store))
 		f.takeLog()
-		must(t, read(t.Context(), store))
+		must(t, loadUser(t.Context(), store))
 		if diff := cmp.Diff(f.takeLog(), []string{"b GET /docs"}); diff != "" {
 			t.Errorf("requests while a is down (-got +want):\n%s", diff)
 		}
@@ -223,11 +223,11 @@ func TestHealth_FailedNodeRecovers(t *testing.T) {
 		if want := slices.Repeat([]string{"a GET /healthcheck"}, 7); !slices.Equal(checks, want) {
 			t.Errorf("health checks in 15 seconds = %v, want %v", checks, want)
 		}
-		f.set("a", nil)
+		f.setHandler("a", nil)
 		<-time.After(5 * time.Second)
 		synctest.Wait()
 		f.takeLog()
-		must(t, read(t.Context(), store))
+		must(t, loadUser(t.Context(), store))
 		if diff := cmp.Diff(f.takeLog(), []string{"a GET /docs"}); diff != "" {
 			t.Errorf("requests after a has recovered (-got +want):\n%s", diff)
 		}
@@ -252,9 +252,9 @@ func TestTopology_RefreshedOnServerRequest(t *testing.T) {
 		}
 		f.mu.Unlock()
 		f.takeLog()
-		must(t, read(t.Context(), store))
+		must(t, loadUser(t.Context(), store))
 		synctest.Wait()
-		must(t, read(t.Context(), store))
+		must(t, loadUser(t.Context(), store))
 		synctest.Wait()
 		if diff := cmp.Diff(f.takeLog(), []string{"a GET /docs", "a GET /topology", "b GET /docs"}); diff != "" {
 			t.Errorf("requests (-got +want):\n%s", diff)
@@ -272,14 +272,14 @@ func TestTopology_RefreshedWhenDatabaseMoves(t *testing.T) {
 		f.etag, f.nodes = 2, []string{"c"}
 		topology := f.topologyLocked()
 		f.mu.Unlock()
-		f.set("a", func(req *http.Request) outcome {
+		f.setHandler("a", func(req *http.Request) outcome {
 			if req.URL.Path == "/topology" {
 				return outcome{status: 200, body: topology}
 			}
 			return outcome{status: http.StatusGone}
 		})
 		f.takeLog()
-		must(t, write(t.Context(), store))
+		must(t, saveUser(t.Context(), store))
 		if diff := cmp.Diff(f.takeLog(), []string{"a POST /bulk_docs", "a GET /topology", "c POST /bulk_docs"}); diff != "" {
 			t.Errorf("requests (-got +want):\n%s", diff)
 		}
@@ -293,9 +293,9 @@ func TestReadBalance_RoundRobinOverSessions(t *testing.T) {
 		store := f.open(t, client.Config{ReadBalance: client.RoundRobin})
 		f.takeLog()
 		for range 4 {
-			must(t, read(t.Context(), store))
+			must(t, loadUser(t.Context(), store))
 		}
-		must(t, write(t.Context(), store))
+		must(t, saveUser(t.Context(), store))
 		want := []string{"a GET /docs", "b GET /docs", "c GET /docs", "a GET /docs", "a POST /bulk_docs"}
 		if diff := cmp.Diff(f.takeLog(), want); diff != "" {
 			t.Errorf("requests (-got +want):\n%s", diff)
@@ -317,22 +317,22 @@ func TestContext_CancelsRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a", "b")
 		store := f.open(t, client.Config{FailoverTimeout: time.Minute})
-		f.set("a", func(req *http.Request) outcome {
+		f.setHandler("a", func(req *http.Request) outcome {
 			<-req.Context().Done()
 			return outcome{err: req.Context().Err()}
 		})
 		f.takeLog()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := read(ctx, store); !errors.Is(err, context.DeadlineExceeded) {
+		if err := loadUser(ctx, store); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("read = %v, want context.DeadlineExceeded", err)
 		}
-		if err := write(ctx, store); !errors.Is(err, context.DeadlineExceeded) || as[*client.UncertainError](err) {
+		if err := saveUser(ctx, store); !errors.Is(err, context.DeadlineExceeded) || isErrorType[*client.UncertainError](err) {
 			t.Errorf("write after the deadline = %v, want context.DeadlineExceeded and no UncertainError", err)
 		}
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		err := write(ctx, store)
+		err := saveUser(ctx, store)
 		wantAs[*client.UncertainError](t, err)
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("write = %v, want context.DeadlineExceeded", err)
@@ -346,62 +346,62 @@ func TestContext_CancelsRequest(t *testing.T) {
 	})
 }
 
-func TestResponses_Malformed(t *testing.T) {
+func TestLoadAndStream_ReportMalformedResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a")
 		store := f.open(t, client.Config{})
 		for _, body := range []string{"", "<html>", `{"Results":[]}`, `{"Results":[3]}`, `[]`} {
-			f.set("a", func(*http.Request) outcome { return outcome{status: 200, body: body} })
-			wantAs[*client.AnswerError](t, read(t.Context(), store))
+			f.setHandler("a", func(*http.Request) outcome { return outcome{status: 200, body: body} })
+			wantAs[*client.AnswerError](t, loadUser(t.Context(), store))
 		}
-		f.set("a", func(*http.Request) outcome { return outcome{status: 500, body: "<html>Bad things"} })
-		if e := errorAs[*client.ServerError](t, read(t.Context(), store)); e.Message != "<html>Bad things" || e.Status != 500 {
+		f.setHandler("a", func(*http.Request) outcome { return outcome{status: 500, body: "<html>Bad things"} })
+		if e := errorAs[*client.ServerError](t, loadUser(t.Context(), store)); e.Message != "<html>Bad things" || e.Status != 500 {
 			t.Errorf("error = %+v, want status 500 with the body as its message", e)
 		}
 		// A truncated stream is distinguished from a complete one.
 		for _, body := range []string{`{"Results":[{"Name":"Ada"}`, `{"Results":[{"Name":"Ada"}],"TotalResults"`, `{"Results":[{"Name":"Ada"}]`} {
-			f.set("a", func(*http.Request) outcome { return outcome{status: 200, body: body} })
+			f.setHandler("a", func(*http.Request) outcome { return outcome{status: 200, body: body} })
 			rows, err := client.All(client.Stream[user](t.Context(), store.Session(), "from Users"))
 			if e := errorAs[*client.AnswerError](t, err); !errors.Is(e, io.ErrUnexpectedEOF) || len(rows) != 1 {
 				t.Errorf("Stream of %s = %v after %d results, want io.ErrUnexpectedEOF after 1", body, err, len(rows))
 			}
 		}
-		f.set("a", nil)
+		f.setHandler("a", nil)
 		must(t, store.Close(t.Context()))
 	})
 }
 
 // Each error class of the server maps to its own type, and each type wraps a *ServerError.
-func TestErrors_HaveTypes(t *testing.T) {
+func TestServerError_ClassMapsToType(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a")
 		store := f.open(t, client.Config{})
-		check := func(class string, is func(error) bool) {
+		check := func(class string, hasWantedType func(error) bool) {
 			t.Helper()
-			f.set("a", status(400, class))
-			err := read(t.Context(), store)
-			if e := errorAs[*client.ServerError](t, err); !is(err) || e.Message != "no" || e.Node != "A" || !strings.Contains(e.URL, "/docs?id=users%2F1") {
+			f.setHandler("a", failWithStatus(400, class))
+			err := loadUser(t.Context(), store)
+			if e := errorAs[*client.ServerError](t, err); !hasWantedType(err) || e.Message != "no" || e.Node != "A" || !strings.Contains(e.URL, "/docs?id=users%2F1") {
 				t.Errorf("class %s: got %T %+v, want the matching type with message, node and URL set", class, err, e)
 			}
 		}
-		check("ConcurrencyException", as[*client.ConcurrencyError])
-		check("ClusterTransactionConcurrencyException", as[*client.ConcurrencyError])
-		check("Documents.DocumentConflictException", as[*client.ConflictError])
-		check("Database.DatabaseDoesNotExistException", as[*client.DatabaseMissingError])
-		check("Database.DatabaseDisabledException", as[*client.DatabaseUnavailableError])
-		check("RavenTimeoutException", as[*client.TimeoutError])
-		check("NotSupportedException", as[*client.UnsupportedError])
-		check("Documents.Patching.JavaScriptException", as[*client.ScriptError])
-		check("InvalidQueryException", as[*client.QueryError])
-		check("Documents.Indexes.IndexDoesNotExistException", as[*client.IndexMissingError])
-		check("Security.AuthorizationException", as[*client.AuthorizationError])
-		check("BadRequestException", as[*client.ServerError])
-		f.set("a", nil)
+		check("ConcurrencyException", isErrorType[*client.ConcurrencyError])
+		check("ClusterTransactionConcurrencyException", isErrorType[*client.ConcurrencyError])
+		check("Documents.DocumentConflictException", isErrorType[*client.ConflictError])
+		check("Database.DatabaseDoesNotExistException", isErrorType[*client.DatabaseMissingError])
+		check("Database.DatabaseDisabledException", isErrorType[*client.DatabaseUnavailableError])
+		check("RavenTimeoutException", isErrorType[*client.TimeoutError])
+		check("NotSupportedException", isErrorType[*client.UnsupportedError])
+		check("Documents.Patching.JavaScriptException", isErrorType[*client.ScriptError])
+		check("InvalidQueryException", isErrorType[*client.QueryError])
+		check("Documents.Indexes.IndexDoesNotExistException", isErrorType[*client.IndexMissingError])
+		check("Security.AuthorizationException", isErrorType[*client.AuthorizationError])
+		check("BadRequestException", isErrorType[*client.ServerError])
+		f.setHandler("a", nil)
 		must(t, store.Close(t.Context()))
 	})
 }
 
-func as[E error](err error) bool {
+func isErrorType[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
 }

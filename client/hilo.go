@@ -33,7 +33,7 @@ type hiloRange struct {
 
 // nextID generates an ID for a document of collection.
 func (s *Store) nextID(ctx context.Context, collection string) (string, error) {
-	h := s.hiloOf(s.config.Conventions.IDPrefix(collection))
+	h := s.hiloGenerator(s.config.Conventions.IDPrefix(collection))
 	select {
 	case h.sem <- struct{}{}:
 	case <-ctx.Done():
@@ -49,7 +49,7 @@ func (s *Store) nextID(ctx context.Context, collection string) (string, error) {
 	return h.Prefix + strconv.FormatInt(h.last, 10) + "-" + h.ServerTag, nil
 }
 
-func (s *Store) hiloOf(prefix string) *hilo {
+func (s *Store) hiloGenerator(prefix string) *hilo {
 	s.hiloMu.Lock()
 	defer s.hiloMu.Unlock()
 	h, ok := s.hilo[prefix]
@@ -63,7 +63,7 @@ func (s *Store) hiloOf(prefix string) *hilo {
 // nextRange fetches the next range into h. Repeating the request is harmless; it only leaves a gap
 // in the numbers.
 func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
-	a, err := s.do(ctx, &call{
+	resp, err := s.do(ctx, &call{
 		method: http.MethodGet, path: "/hilo/next", effect: idempotent,
 		query: url.Values{
 			"tag": {prefix}, "lastBatchSize": {strconv.FormatInt(h.LastSize, 10)}, "lastRangeAt": {h.LastRangeAt},
@@ -74,11 +74,11 @@ func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
 		return err
 	}
 	var next hiloRange
-	if err := json.Unmarshal(a.body, &next); err != nil {
-		return &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &next); err != nil {
+		return &AnswerError{resp.url, err}
 	}
 	if next.Low < 1 || next.High < next.Low || next.Prefix == "" {
-		return &AnswerError{a.url, errors.New("a range of ids that is empty")}
+		return &AnswerError{resp.url, errors.New("a range of ids that is empty")}
 	}
 	h.hiloRange, h.last = next, next.Low-1
 	return nil
@@ -88,11 +88,11 @@ func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
 // nextID.
 func (s *Store) releaseRanges(ctx context.Context) error {
 	s.hiloMu.Lock()
-	all := s.hilo
+	generators := s.hilo
 	s.hilo = map[string]*hilo{}
 	s.hiloMu.Unlock()
 	var errs []error
-	for prefix, h := range all {
+	for prefix, h := range generators {
 		select {
 		case h.sem <- struct{}{}:
 		case <-ctx.Done():

@@ -44,19 +44,19 @@ func (s *Store) PutIndexes(ctx context.Context, indexes ...Index) error {
 	if err != nil {
 		return &UsageError{"Index", err.Error()}
 	}
-	a, err := s.do(ctx, &call{
-		method: http.MethodPut, path: "/admin/indexes", query: url.Values{"raft-request-id": {requestID()}}, body: body, effect: idempotent,
+	resp, err := s.do(ctx, &call{
+		method: http.MethodPut, path: "/admin/indexes", query: url.Values{"raft-request-id": {newRequestID()}}, body: body, effect: idempotent,
 	})
 	if err != nil {
 		return err
 	}
-	var done struct {
+	var result struct {
 		Results []struct{ RaftCommandIndex int64 }
 	}
-	if err := json.Unmarshal(a.body, &done); err != nil {
-		return &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &result); err != nil {
+		return &AnswerError{resp.url, err}
 	}
-	for _, r := range done.Results {
+	for _, r := range result.Results {
 		s.observeRaftIndex(r.RaftCommandIndex)
 	}
 	return nil

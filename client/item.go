@@ -45,12 +45,12 @@ type failure struct {
 func (i *Item[T]) Fail(reason error) { i.RetryAfter(0, reason) }
 
 // RetryAfter is like [Item.Fail] but specifies the delay before the next delivery.
-func (i *Item[T]) RetryAfter(pause time.Duration, reason error) {
+func (i *Item[T]) RetryAfter(delay time.Duration, reason error) {
 	text := "the worker failed the document"
 	if reason != nil {
 		text = reason.Error()
 	}
-	i.failure = &failure{i.ID, text[:min(len(text), failureBytesMax)], wiretime.Span(max(pause, 0))}
+	i.failure = &failure{i.ID, text[:min(len(text), failureBytesMax)], wiretime.Span(max(delay, 0))}
 }
 
 // Metadata decodes and returns the item's metadata.
@@ -90,34 +90,34 @@ func decodeItems[T any](s *Store, raw []batchstream.Item) []*Item[T] {
 			pointers[i] = &items[i]
 		}
 	}
-	var others sync.WaitGroup
+	var wg sync.WaitGroup
 	for part := 1; part < parts; part++ {
-		others.Go(func() { decodePart(part) })
+		wg.Go(func() { decodePart(part) })
 	}
 	decodePart(0)
-	others.Wait()
+	wg.Wait()
 	return pointers
 }
 
 // decode fills i from raw. It returns the scratch buffer for reuse with the next item.
-func (i *Item[T]) decode(s *Store, r *batchstream.Item, scratch []byte) []byte {
-	*i = Item[T]{ID: r.ID, ChangeVector: r.ChangeVector, Deleted: r.Deleted, Try: max(r.Try, 1), JSON: r.JSON}
-	if r.Exception != "" {
-		i.Err = &ScriptError{&ServerError{Message: r.Exception}}
+func (i *Item[T]) decode(s *Store, raw *batchstream.Item, scratch []byte) []byte {
+	*i = Item[T]{ID: raw.ID, ChangeVector: raw.ChangeVector, Deleted: raw.Deleted, Try: max(raw.Try, 1), JSON: raw.JSON}
+	if raw.Exception != "" {
+		i.Err = &ScriptError{&ServerError{Message: raw.Exception}}
 		return scratch
 	}
-	if r.Deleted && !r.IsRevisionPair {
+	if raw.Deleted && !raw.IsRevisionPair {
 		return scratch
 	}
 	doc := new(T)
 	if text, ok := any(doc).(*json.RawMessage); ok {
-		*text = r.AppendContent(make([]byte, 0, r.ContentBytes()))
+		*text = raw.AppendContent(make([]byte, 0, raw.ContentBytes()))
 	} else {
-		scratch = r.AppendContent(scratch)
-		i.Err = decodeItem(s.config.Conventions, scratch, doc, r.ID)
+		scratch = raw.AppendContent(scratch)
+		i.Err = decodeItem(s.config.Conventions, scratch, doc, raw.ID)
 	}
 	if i.Err == nil {
-		i.Doc, i.trackable = doc, !r.IsProjection && !r.IsRevisionPair
+		i.Doc, i.trackable = doc, !raw.IsProjection && !raw.IsRevisionPair
 	}
 	return scratch
 }

@@ -49,8 +49,8 @@ func newKeyTransport(key string, do sender) (*KeyTransport, error) {
 
 // UseKey replaces the API key for all subsequent requests. If the new key is malformed, UseKey
 // returns a [*UsageError] and keeps the old one.
-func (t *KeyTransport) UseKey(text string) error {
-	key, ok := login.ParseKey(strings.TrimSpace(text))
+func (t *KeyTransport) UseKey(apiKey string) error {
+	key, ok := login.ParseKey(strings.TrimSpace(apiKey))
 	if !ok {
 		return &UsageError{"the API key is incomplete or has a typo", "copy the whole key, which begins with rk1-"}
 	}
@@ -89,17 +89,17 @@ func (t *KeyTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // token returns a token for the origin of u. If rejected is not empty, it is a token that the
 // server has rejected and that must be replaced.
-func (t *KeyTransport) token(ctx context.Context, u *url.URL, refused string) (string, error) {
+func (t *KeyTransport) token(ctx context.Context, u *url.URL, rejected string) (string, error) {
 	for {
-		current := t.tokens.Load()
-		token, err := current.Get(ctx, u.Scheme+"://"+u.Host, refused)
+		cache := t.tokens.Load()
+		token, err := cache.Get(ctx, u.Scheme+"://"+u.Host, rejected)
 		if err == nil {
 			return token, nil
 		}
 		if e, ok := errors.AsType[*login.ProtocolError](err); ok {
 			err = &AnswerError{e.URL, e.Err}
 		}
-		if t.tokens.Load() == current { // if the key was replaced during the login, retry with the new key
+		if t.tokens.Load() == cache { // if the key was replaced during the login, retry with the new key
 			return "", &loginError{err}
 		}
 	}
@@ -129,9 +129,9 @@ func (t *KeyTransport) sendLogin(ctx context.Context, method, address string, me
 // send sends req with a token. A request with a rejected token has not been executed, so send
 // repeats it with a new token if canResend is true.
 func (t *KeyTransport) send(req *http.Request, do sender, canResend bool) (*http.Response, error) {
-	refused := ""
+	rejected := ""
 	for attempt := 1; ; attempt++ {
-		token, err := t.token(req.Context(), req.URL, refused)
+		token, err := t.token(req.Context(), req.URL, rejected)
 		if err != nil {
 			return nil, err
 		}
@@ -150,7 +150,7 @@ func (t *KeyTransport) send(req *http.Request, do sender, canResend bool) (*http
 			t.tokens.Load().Drop(req.URL.Scheme+"://"+req.URL.Host, token)
 			return resp, nil
 		}
-		refused = token
+		rejected = token
 	}
 }
 

@@ -46,14 +46,14 @@ func (i *interceptor) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 	}
 	if req.URL.Path == "/topology" {
-		return reply(200, strings.ReplaceAll(newFakeCluster("a", "b").topologyLocked(), "http:", "https:")), nil
+		return newResponse(200, strings.ReplaceAll(newFakeCluster("a", "b").topologyLocked(), "http:", "https:")), nil
 	}
 	req.Header.Del("Topology-Etag") // otherwise the node would request a topology refresh
 	req.URL.Scheme, req.URL.Host = "https", strings.TrimPrefix(i.node.URL, "https://")
 	return i.transport.RoundTrip(req)
 }
 
-func (i *interceptor) set(intercept func(*http.Request) (*http.Response, error)) {
+func (i *interceptor) setIntercept(intercept func(*http.Request) (*http.Response, error)) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.intercept = intercept
@@ -61,7 +61,7 @@ func (i *interceptor) set(intercept func(*http.Request) (*http.Response, error))
 
 // wantRequests checks the requests made since the last call, ignoring background health checks. The
 // pattern "*" matches any requests.
-func (i *interceptor) want(t *testing.T, requests string) {
+func (i *interceptor) wantRequests(t *testing.T, requests string) {
 	t.Helper()
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -102,7 +102,7 @@ func (i *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Dura
 }
 
 // runUnderLoad calls step repeatedly during concurrent reads and writes, none of which may fail.
-func underLoad(t *testing.T, store *client.Store, step func()) {
+func runUnderLoad(t *testing.T, store *client.Store, step func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	var workers sync.WaitGroup
@@ -112,7 +112,7 @@ func underLoad(t *testing.T, store *client.Store, step func()) {
 	for i := range 8 {
 		workers.Go(func() {
 			for ctx.Err() == nil {
-				if err := []func(context.Context, *client.Store) error{read, overwrite}[i%2](t.Context(), store); err != nil {
+				if err := []func(context.Context, *client.Store) error{loadUser, overwriteUser}[i%2](t.Context(), store); err != nil {
 					t.Errorf("a request failed: %v", err)
 				}
 				select {
@@ -130,7 +130,7 @@ func underLoad(t *testing.T, store *client.Store, step func()) {
 	}
 }
 
-func overwrite(ctx context.Context, store *client.Store) error {
+func overwriteUser(ctx context.Context, store *client.Store) error {
 	s := store.SessionWith(client.SessionOptions{LastWriteWins: true})
 	if err := s.Store(ctx, &user{Name: "Ada"}, "users/1"); err != nil {
 		return err
@@ -149,145 +149,145 @@ func TestKey(t *testing.T) {
 	run := func(name string, test func(*testing.T, *interceptor)) {
 		t.Run(name, func(t *testing.T) { test(t, &interceptor{node: n, transport: transport}) })
 	}
-	run("one round trip after the first login", keyRoundTrips)
-	run("a refused token is replaced", keyRefusedToken)
-	run("renewal under load", keyRenewal)
-	run("rotation under load", keyRotation)
-	run("failover", keyFailover)
-	run("relays and impostors", keyImpostors)
-	run("streams", keyStreams)
+	run("one round trip after the first login", testKeyRoundTrips)
+	run("a refused token is replaced", testKeyRejectedToken)
+	run("renewal under load", testKeyRenewal)
+	run("rotation under load", testKeyRotation)
+	run("failover", testKeyFailover)
+	run("relays and impostors", testKeyImpostors)
+	run("streams", testKeyStreams)
 }
 
-func keyRoundTrips(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
-	store, advanceClock := f.openWithClock(t)
-	f.want(t, "a /.well-known/rookery-login, a /login, a /topology")
+func testKeyRoundTrips(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
+	store, advanceClock := proxy.openWithClock(t)
+	proxy.wantRequests(t, "a /.well-known/rookery-login, a /login, a /topology")
 	advanceClock(10 * time.Minute)
-	must(t, read(t.Context(), store))
-	f.want(t, "a /docs")
+	must(t, loadUser(t.Context(), store))
+	proxy.wantRequests(t, "a /docs")
 	advanceClock(11 * time.Minute)
-	must(t, read(t.Context(), store))
-	f.want(t, "a /login, a /docs")
+	must(t, loadUser(t.Context(), store))
+	proxy.wantRequests(t, "a /login, a /docs")
 
 	// Simulate a restart, after which the node no longer has the public key that the client knows.
 	advanceClock(time.Hour)
-	f.set(func(req *http.Request) (*http.Response, error) {
-		f.set(nil)
+	proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
+		proxy.setIntercept(nil)
 		req.Body = io.NopCloser(bytes.NewReader(make([]byte, req.ContentLength)))
 		return nil, nil
 	})
-	must(t, read(t.Context(), store))
-	f.want(t, "a /login, a /login, a /docs")
+	must(t, loadUser(t.Context(), store))
+	proxy.wantRequests(t, "a /login, a /login, a /docs")
 
 	advanceClock(21 * time.Minute)
-	f.set(func(req *http.Request) (*http.Response, error) {
+	proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 		if req.URL.Path == "/login" {
-			return reply(500, ""), nil
+			return newResponse(500, ""), nil
 		}
 		return nil, nil
 	})
-	must(t, read(t.Context(), store))
-	f.want(t, "a /login, a /docs") // the old token is still valid
+	must(t, loadUser(t.Context(), store))
+	proxy.wantRequests(t, "a /login, a /docs") // the old token is still valid
 }
 
-func keyRefusedToken(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
-	store, _ := f.openWithClock(t)
-	f.want(t, "*")
-	f.set(func(req *http.Request) (*http.Response, error) {
-		f.set(nil)
+func testKeyRejectedToken(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
+	store, _ := proxy.openWithClock(t)
+	proxy.wantRequests(t, "*")
+	proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
+		proxy.setIntercept(nil)
 		req.Header.Set("Authorization", "Bearer damaged")
 		return nil, nil
 	})
-	must(t, overwrite(t.Context(), store))
-	f.want(t, "a /bulk_docs, a /login, a /bulk_docs")
-	f.set(func(*http.Request) (*http.Response, error) {
-		return reply(403, `{"Type":"Security.AuthorizationException"}`), nil
+	must(t, overwriteUser(t.Context(), store))
+	proxy.wantRequests(t, "a /bulk_docs, a /login, a /bulk_docs")
+	proxy.setIntercept(func(*http.Request) (*http.Response, error) {
+		return newResponse(403, `{"Type":"Security.AuthorizationException"}`), nil
 	})
-	wantAs[*client.AuthorizationError](t, read(t.Context(), store))
-	f.want(t, "a /docs") // a new token would not help
+	wantAs[*client.AuthorizationError](t, loadUser(t.Context(), store))
+	proxy.wantRequests(t, "a /docs") // a new token would not help
 }
 
-func keyRenewal(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
-	store, advanceClock := f.openWithClock(t)
-	underLoad(t, store, func() { advanceClock(21 * time.Minute) })
-	if logins := strings.Count(f.wire.String(), "POST /login"); logins < 2 || logins > 6 {
+func testKeyRenewal(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
+	store, advanceClock := proxy.openWithClock(t)
+	runUnderLoad(t, store, func() { advanceClock(21 * time.Minute) })
+	if logins := strings.Count(proxy.wire.String(), "POST /login"); logins < 2 || logins > 6 {
 		t.Errorf("got %d logins for five renewals, want 2 to 6", logins)
 	}
 }
 
-func keyRotation(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
-	key, revoke := f.newKey(t)
-	store, err := f.open(t, "https://a", key)
+func testKeyRotation(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
+	key, revoke := proxy.newKey(t)
+	store, err := proxy.open(t, "https://a", key)
 	must(t, err)
 	wantAs[*client.UsageError](t, store.UseKey(key[1:]))
 	rotate := func() (revokeOld func()) {
 		revokeOld = revoke
-		key, revoke = f.newKey(t)
+		key, revoke = proxy.newKey(t)
 		must(t, store.UseKey(key))
 		return revokeOld
 	}
 	revokeOld := func() {}
-	underLoad(t, store, func() {
+	runUnderLoad(t, store, func() {
 		revokeOld()
 		revokeOld = rotate()
 	})
 	for _, path := range []string{"/bulk_docs", "/login"} { // revoke the key while a request is in flight
-		f.set(func(req *http.Request) (*http.Response, error) {
+		proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 			if strings.HasSuffix(req.URL.Path, path) {
-				f.set(nil)
+				proxy.setIntercept(nil)
 				rotate()()
 			}
 			return nil, nil
 		})
 		rotate()
-		must(t, overwrite(t.Context(), store))
+		must(t, overwriteUser(t.Context(), store))
 	}
 	seed := strings.Split(key, "-")[2]
-	if raw, _ := hex.DecodeString(seed); strings.Contains(f.wire.String(), seed) || bytes.Contains(f.wire.Bytes(), raw) {
+	if raw, _ := hex.DecodeString(seed); strings.Contains(proxy.wire.String(), seed) || bytes.Contains(proxy.wire.Bytes(), raw) {
 		t.Error("the secret was sent")
 	}
 }
 
-func keyFailover(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
-	store, advanceClock := f.openWithClock(t)
-	f.want(t, "*")
+func testKeyFailover(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
+	store, advanceClock := proxy.openWithClock(t)
+	proxy.wantRequests(t, "*")
 	advanceClock(time.Hour)
-	f.set(func(req *http.Request) (*http.Response, error) {
+	proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 		if req.URL.Host == "a" {
-			return nil, broken(req).err
+			return nil, resetConnection(req).err
 		}
 		return nil, nil
 	})
 	// without a write ID, the write fails over only because it was never sent
-	must(t, overwrite(t.Context(), store))
-	if log := func() string { f.mu.Lock(); defer f.mu.Unlock(); return fmt.Sprint(f.log) }(); !strings.Contains(log, "b /bulk_docs") {
+	must(t, overwriteUser(t.Context(), store))
+	if log := func() string { proxy.mu.Lock(); defer proxy.mu.Unlock(); return fmt.Sprint(proxy.log) }(); !strings.Contains(log, "b /bulk_docs") {
 		t.Errorf("requests = %s, want the write to fail over to b", log)
 	}
 }
 
-func keyImpostors(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
-	key, _ := f.newKey(t)
+func testKeyImpostors(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
+	key, _ := proxy.newKey(t)
 	for url, code := range map[string]string{"https://relay": "api-key-wrong-host", "http://a": "api-key-over-http"} {
-		if _, err := f.open(t, url, key); !strings.Contains(errorAs[*client.AuthorizationError](t, err).Message, code) {
+		if _, err := proxy.open(t, url, key); !strings.Contains(errorAs[*client.AuthorizationError](t, err).Message, code) {
 			t.Errorf("Open(%s) = %v, want the error code for that address", url, err)
 		}
 	}
-	f.set(func(req *http.Request) (*http.Response, error) {
+	proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 		if req.URL.Path == "/login" {
-			return reply(200, strings.Repeat("x", 160)), nil
+			return newResponse(200, strings.Repeat("x", 160)), nil
 		}
 		return nil, nil
 	})
-	if _, err := f.open(t, "https://a", key); err == nil || !strings.Contains(err.Error(), "has not proved") {
+	if _, err := proxy.open(t, "https://a", key); err == nil || !strings.Contains(err.Error(), "has not proved") {
 		t.Errorf("Open on an impostor = %v, want an error that the server is unverified", err)
 	}
-	if strings.Contains(f.wire.String(), "Bearer") || strings.Contains(f.wire.String(), "/topology") {
+	if strings.Contains(proxy.wire.String(), "Bearer") || strings.Contains(proxy.wire.String(), "/topology") {
 		t.Error("a relay or an impostor received a request")
 	}
 }
 
-func keyStreams(t *testing.T, f *interceptor) { //nolint:thelper // this function is the body of a test
-	key, revoke := f.newKey(t)
-	store, err := client.Open(t.Context(), client.Config{URLs: []string{f.node.URL}, Database: "shop", Key: key, TLS: f.node.TLS(nil)})
+func testKeyStreams(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
+	key, revoke := proxy.newKey(t)
+	store, err := client.Open(t.Context(), client.Config{URLs: []string{proxy.node.URL}, Database: "shop", Key: key, TLS: proxy.node.TLS(nil)})
 	must(t, err)
 	defer store.Close(t.Context())
 	insert := store.BulkInsert(t.Context())

@@ -53,16 +53,16 @@ func LazyLoad[T any](b *LazyBatch, ids []string, options ...LoadOption) *Lazy[ma
 	if len(toFetch) > 0 {
 		l.call.call = s.loadCall(toFetch, settings.include)
 	}
-	l.call.handle = func(a *response) error {
-		found := fetchResult{}
-		if a != nil {
+	l.call.handle = func(resp *response) error {
+		fetched := fetchResult{}
+		if resp != nil {
 			var err error
-			if found, err = s.parseLoad(toFetch, a); err != nil {
+			if fetched, err = s.parseLoad(toFetch, resp); err != nil {
 				return err
 			}
 		}
 		var err error
-		l.value, err = loadResult[T](s, ids, found, settings)
+		l.value, err = loadResult[T](s, ids, fetched, settings)
 		return err
 	}
 	return l
@@ -74,12 +74,12 @@ func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]
 	settings := s.querySettings(rql, options)
 	l := &Lazy[[]*T]{}
 	c, err := queryCall(settings)
-	l.call = &lazyCall{call: c, err: err, done: err != nil, handle: func(a *response) error {
-		rows, err := s.parseQueryResponse(settings, a)
+	l.call = &lazyCall{call: c, err: err, done: err != nil, handle: func(resp *response) error {
+		results, err := s.parseQueryResponse(settings, resp)
 		if err != nil {
 			return err
 		}
-		for _, d := range rows {
+		for _, d := range results {
 			doc, err := resultValue[T](s, d, settings.untracked)
 			if err != nil {
 				return err
@@ -139,13 +139,13 @@ type lazyResponse struct {
 	url        string
 }
 
-func (l *lazyCall) finish(a lazyResponse) {
+func (l *lazyCall) finish(resp lazyResponse) {
 	l.done = true
-	if a.StatusCode >= 400 && (a.StatusCode != http.StatusNotFound || hasErrorClass(a.Result)) {
-		l.err = serverError(a.StatusCode, nil, a.Result, a.url, "")
+	if resp.StatusCode >= 400 && (resp.StatusCode != http.StatusNotFound || hasErrorClass(resp.Result)) {
+		l.err = serverError(resp.StatusCode, nil, resp.Result, resp.url, "")
 		return
 	}
-	l.err = l.handle(&response{status: a.StatusCode, body: a.Result, url: a.url})
+	l.err = l.handle(&response{status: resp.StatusCode, body: resp.Result, url: resp.url})
 }
 
 // multiGet sends calls in a single request. It sends nothing if calls is empty.
@@ -170,23 +170,23 @@ func (s *Session) multiGet(ctx context.Context, calls []*lazyCall) ([]lazyRespon
 	if err != nil {
 		return nil, &UsageError{"a lazy request", err.Error()}
 	}
-	a, err := s.read(ctx, &call{method: http.MethodPost, path: "/multi_get", body: body, effect: readOnly})
+	resp, err := s.read(ctx, &call{method: http.MethodPost, path: "/multi_get", body: body, effect: readOnly})
 	if err != nil {
 		return nil, err
 	}
-	return parseMultiGet(a, len(calls))
+	return parseMultiGet(resp, len(calls))
 }
 
-func parseMultiGet(a *response, count int) ([]lazyResponse, error) {
-	var found struct{ Results []lazyResponse }
-	if err := json.NewDecoder(bytes.NewReader(a.body)).Decode(&found); err != nil {
-		return nil, &AnswerError{a.url, err}
+func parseMultiGet(resp *response, count int) ([]lazyResponse, error) {
+	var body struct{ Results []lazyResponse }
+	if err := json.NewDecoder(bytes.NewReader(resp.body)).Decode(&body); err != nil {
+		return nil, &AnswerError{resp.url, err}
 	}
-	if len(found.Results) != count {
-		return nil, &AnswerError{a.url, fmt.Errorf("%d results for %d requests", len(found.Results), count)}
+	if len(body.Results) != count {
+		return nil, &AnswerError{resp.url, fmt.Errorf("%d results for %d requests", len(body.Results), count)}
 	}
-	for i := range found.Results {
-		found.Results[i].url = a.url
+	for i := range body.Results {
+		body.Results[i].url = resp.url
 	}
-	return found.Results, nil
+	return body.Results, nil
 }

@@ -50,7 +50,7 @@ const (
 	// With FastestNode, a speed test times speedTestRounds health checks of each member. It takes
 	// at most speedTestTimeout, and is repeated after speedTestInterval.
 	speedTestRounds   = 3
-	speedTestMax      = 2 * time.Second
+	speedTestTimeout  = 2 * time.Second
 	speedTestInterval = time.Minute
 
 	// snapshotSeconds is how long the server holds the snapshot of a SnapshotSession. It is the

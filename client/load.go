@@ -65,14 +65,14 @@ func LoadMany[T any](ctx context.Context, s *Session, ids []string, options ...L
 	if settings.untracked {
 		toFetch = distinct(ids)
 	}
-	found := fetchResult{}
+	fetched := fetchResult{}
 	if len(toFetch) > 0 {
 		var err error
-		if found, err = s.fetch(ctx, toFetch, settings.include); err != nil {
+		if fetched, err = s.fetch(ctx, toFetch, settings.include); err != nil {
 			return nil, err
 		}
 	}
-	return loadResult[T](s, ids, found, settings)
+	return loadResult[T](s, ids, fetched, settings)
 }
 
 func (s *Session) loadSettings(options []LoadOption) loadSettings {
@@ -85,15 +85,15 @@ func (s *Session) loadSettings(options []LoadOption) loadSettings {
 
 // loadResult builds the result of a load of ids from the fetched documents and, unless the load is
 // untracked, from the documents that the session already has.
-func loadResult[T any](s *Session, ids []string, found fetchResult, settings loadSettings) (map[string]*T, error) {
+func loadResult[T any](s *Session, ids []string, fetched fetchResult, settings loadSettings) (map[string]*T, error) {
 	docs := make(map[string]*T, len(ids))
 	for _, id := range ids {
 		docs[id] = nil
 	}
 	if settings.untracked {
-		return docs, decodeFound(s, docs, found)
+		return docs, decodeFetched(s, docs, fetched)
 	}
-	s.cacheFetched(found)
+	s.cacheFetched(fetched)
 	for id := range docs {
 		doc, err := loadFromSession[T](s, id)
 		if err != nil {
@@ -105,8 +105,8 @@ func loadResult[T any](s *Session, ids []string, found fetchResult, settings loa
 }
 
 // decodeFetched decodes the fetched documents into docs, without tracking them.
-func decodeFound[T any](s *Session, docs map[string]*T, found fetchResult) error {
-	for i, d := range found.results {
+func decodeFetched[T any](s *Session, docs map[string]*T, fetched fetchResult) error {
+	for i, d := range fetched.results {
 		if d == nil {
 			continue
 		}
@@ -114,7 +114,7 @@ func decodeFound[T any](s *Session, docs map[string]*T, found fetchResult) error
 		if err != nil {
 			return err
 		}
-		docs[found.ids[i]] = doc
+		docs[fetched.ids[i]] = doc
 	}
 	return nil
 }
@@ -162,11 +162,11 @@ func (s *Session) fetch(ctx context.Context, ids, include []string) (fetchResult
 	if err := s.countRequest(); err != nil {
 		return fetchResult{}, err
 	}
-	a, err := s.read(ctx, s.loadCall(ids, include))
+	resp, err := s.read(ctx, s.loadCall(ids, include))
 	if err != nil {
 		return fetchResult{}, err
 	}
-	return s.parseLoad(ids, a)
+	return s.parseLoad(ids, resp)
 }
 
 // loadCall returns the request that loads documents by ID. A long list of IDs is sent in the body.
@@ -178,11 +178,11 @@ func (s *Session) loadCall(ids, include []string) *call {
 	if len(include) > 0 {
 		c.query["include"] = include
 	}
-	bytes := 0
+	idBytes := 0
 	for _, id := range ids {
-		bytes += len(id)
+		idBytes += len(id)
 	}
-	if bytes < idsInURLBytesMax {
+	if idBytes < idsInURLBytesMax {
 		c.query["id"] = ids
 		return c
 	}
@@ -198,35 +198,35 @@ func (s *Session) loadCall(ids, include []string) *call {
 
 // parseLoad parses the response to loadCall, and adds the documents to the read set of a snapshot
 // session.
-func (s *Session) parseLoad(ids []string, a *response) (fetchResult, error) {
-	found, err := parseLoad(ids, a)
+func (s *Session) parseLoad(ids []string, resp *response) (fetchResult, error) {
+	fetched, err := parseLoad(ids, resp)
 	if err == nil {
-		s.recordLoad(found)
+		s.recordLoad(fetched)
 	}
-	return found, err
+	return fetched, err
 }
 
-func parseLoad(ids []string, a *response) (fetchResult, error) {
-	found := fetchResult{ids: ids, results: make([]*rawDocument, len(ids))}
-	if !a.found() {
-		return found, nil
+func parseLoad(ids []string, resp *response) (fetchResult, error) {
+	fetched := fetchResult{ids: ids, results: make([]*rawDocument, len(ids))}
+	if !resp.found() {
+		return fetched, nil
 	}
-	results, includes, err := parseResults(a)
+	results, includes, err := parseResults(resp)
 	if err != nil {
-		return found, err
+		return fetched, err
 	}
 	if len(results) != len(ids) {
-		return found, &AnswerError{a.url, errResultCount}
+		return fetched, &AnswerError{resp.url, errResultCount}
 	}
 	return fetchResult{ids: ids, results: results, includes: includes}, nil
 }
 
 // cacheFetched caches the fetched documents in the session until they are decoded.
-func (s *Session) cacheFetched(found fetchResult) {
-	for i, id := range found.ids {
-		s.cacheDocument(id, found.results[i])
+func (s *Session) cacheFetched(fetched fetchResult) {
+	for i, id := range fetched.ids {
+		s.cacheDocument(id, fetched.results[i])
 	}
-	s.cacheIncludes(found.includes)
+	s.cacheIncludes(fetched.includes)
 }
 
 func (s *Session) cacheIncludes(includes []*rawDocument) {

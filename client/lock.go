@@ -90,9 +90,9 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bo
 	if name == "" || lease < lockLeaseMin {
 		return nil, &UsageError{"lock " + name, "it needs a name, and a lease of at least " + lockLeaseMin.String()}
 	}
-	own := lockValue{Token: requestID(), Holder: o.Holder, LeaseInMs: lease.Milliseconds()}
-	var seen int64      // index of the holder's value
-	var since time.Time // when seenIndex was first observed, which is after the holder sent that renewal
+	newValue := lockValue{Token: newRequestID(), Holder: o.Holder, LeaseInMs: lease.Milliseconds()}
+	var seenIndex int64  // index of the holder's value
+	var seenAt time.Time // when seenIndex was first observed, which is after the holder sent that renewal
 	for {
 		current, exists, err := LoadValue[lockValue](ctx, s, lockPrefix+name)
 		switch {
@@ -102,19 +102,19 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bo
 			return nil, &UsageError{
 				"lock " + name, "the compare-exchange value " + lockPrefix + name + " is no lock: delete it, or use another name",
 			}
-		case exists && current.Index > seen: // a lower index comes from a lagging node
-			if seen != 0 && !wait {
+		case exists && current.Index > seenIndex: // a lower index comes from a lagging node
+			if seenIndex != 0 && !wait {
 				return nil, nil
 			}
-			seen, since = current.Index, time.Now()
-		case !exists || current.Index == seen && time.Since(since) >= current.Value.lease():
-			sent := time.Now()
-			got, ok, err := PutValue(ctx, s, Value[lockValue]{Key: lockPrefix + name, Index: current.Index, Value: own})
-			if err != nil || !ok && !wait && got.Index > 0 { // another process won the race
+			seenIndex, seenAt = current.Index, time.Now()
+		case !exists || current.Index == seenIndex && time.Since(seenAt) >= current.Value.lease():
+			sentAt := time.Now()
+			stored, ok, err := PutValue(ctx, s, Value[lockValue]{Key: lockPrefix + name, Index: current.Index, Value: newValue})
+			if err != nil || !ok && !wait && stored.Index > 0 { // another process won the race
 				return nil, err
 			}
 			if ok {
-				return s.newLock(name, got, sent)
+				return s.newLock(name, stored, sentAt)
 			}
 			continue
 		}
@@ -126,10 +126,10 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bo
 
 // newLock returns a Lock for a value that was just stored, and starts renewing it. sentAt is when
 // the request to store the value was sent.
-func (s *Store) newLock(name string, stored Value[lockValue], sent time.Time) (*Lock, error) {
+func (s *Store) newLock(name string, stored Value[lockValue], sentAt time.Time) (*Lock, error) {
 	l := &Lock{store: s, name: name, value: stored.Value, fence: stored.Index, index: stored.Index, sem: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
-	l.extend(sent)
+	l.extend(sentAt)
 	if !s.goroutines.Start(l.renewLoop) {
 		l.expiry.Stop()
 		return nil, ErrClosed
@@ -159,16 +159,16 @@ func (l *Lock) Err() error {
 	return context.Cause(l.ctx)
 }
 
-func (l *Lock) expire() { l.lose("it was not renewed in time") }
+func (l *Lock) expire() { l.markLost("it was not renewed in time") }
 
-func (l *Lock) lose(reason string) { l.cancel(&LockLostError{Name: l.name, Why: reason}) }
+func (l *Lock) markLost(reason string) { l.cancel(&LockLostError{Name: l.name, Why: reason}) }
 
 // extend restarts the lease from sentAt, the time at which a successful request was sent. The
 // holder does not use the last tenth of the lease, to allow for clock drift.
-func (l *Lock) extend(sent time.Time) {
+func (l *Lock) extend(sentAt time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.expires = sent.Add(l.value.lease() * 9 / 10)
+	l.expires = sentAt.Add(l.value.lease() * 9 / 10)
 	if l.expiry != nil {
 		l.expiry.Stop()
 	}
@@ -177,7 +177,7 @@ func (l *Lock) extend(sent time.Time) {
 
 // renewLoop renews the lock until it is released or lost, or the store is closed.
 func (l *Lock) renewLoop(storeCtx context.Context) {
-	defer context.AfterFunc(storeCtx, func() { l.lose("the store is closed") })()
+	defer context.AfterFunc(storeCtx, func() { l.markLost("the store is closed") })()
 	for pause := l.value.lease() / 3; sleep(l.ctx, pause) == nil; {
 		pause = l.value.lease() / 3
 		if err := l.withSemaphore(l.ctx, l.renew); err != nil {
@@ -200,16 +200,16 @@ func (l *Lock) withSemaphore(ctx context.Context, change func(context.Context) e
 // renew stores the value again, which gives it a new index.
 func (l *Lock) renew(ctx context.Context) error {
 	for l.Err() == nil {
-		sent := time.Now()
+		sentAt := time.Now()
 		current, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: l.index, Value: l.value})
 		switch {
 		case err != nil:
 			return err
 		case current.Value.Token != l.value.Token:
-			l.lose("it was taken over or deleted")
+			l.markLost("it was taken over or deleted")
 		case ok:
 			l.index = current.Index
-			l.extend(sent)
+			l.extend(sentAt)
 			return nil
 		default: // the index was advanced by one of our own requests whose response was lost
 			l.index = current.Index
@@ -229,12 +229,12 @@ func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 	}
 	return l.withSemaphore(ctx, func(ctx context.Context) error {
 		for l.Err() == nil {
-			used := l.index
-			err := l.saveAt(ctx, s)
+			usedIndex := l.index
+			err := l.saveFenced(ctx, s)
 			if !is[*ConcurrencyError](err) {
 				return err
 			}
-			if moved, resyncErr := l.resyncIndex(ctx, used); resyncErr != nil || !moved {
+			if indexChanged, resyncErr := l.resyncIndex(ctx, usedIndex); resyncErr != nil || !indexChanged {
 				return cmp.Or(l.Err(), err)
 			}
 		}
@@ -245,7 +245,7 @@ func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 // saveFenced saves s together with a write of the lock's value, so the save fails unless the value
 // still has l.index. It does not extend the lease, because the response may belong to an earlier
 // attempt.
-func (l *Lock) saveAt(ctx context.Context, s *Session) error {
+func (l *Lock) saveFenced(ctx context.Context, s *Session) error {
 	before := s.deferred
 	if err := s.PutValue(lockPrefix+l.name, l.value, l.index); err != nil {
 		return err
@@ -261,13 +261,13 @@ func (l *Lock) saveAt(ctx context.Context, s *Session) error {
 // resyncIndex updates l.index after a save with usedIndex has failed with a concurrency error. It
 // reports whether the value still belongs to this holder but had another index, in which case the
 // save should be retried. It checks by renewing the lock, because a read may be stale.
-func (l *Lock) resyncIndex(ctx context.Context, used int64) (bool, error) {
-	current, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: used, Value: l.value})
+func (l *Lock) resyncIndex(ctx context.Context, usedIndex int64) (bool, error) {
+	current, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: usedIndex, Value: l.value})
 	if err != nil {
 		return false, err
 	}
 	if current.Value.Token != l.value.Token {
-		l.lose("it was taken over or deleted")
+		l.markLost("it was taken over or deleted")
 		return false, l.Err()
 	}
 	l.index = current.Index
@@ -278,7 +278,7 @@ func (l *Lock) resyncIndex(ctx context.Context, used int64) (bool, error) {
 // it over. If Release returns an error, the lock becomes free when its lease expires. Release may
 // be called more than once.
 func (l *Lock) Release(ctx context.Context) error {
-	l.lose("it was released")
+	l.markLost("it was released")
 	return l.withSemaphore(ctx, func(ctx context.Context) error {
 		for {
 			current, ok, err := DeleteValue[lockValue](ctx, l.store, lockPrefix+l.name, l.index)

@@ -52,7 +52,7 @@ func (p *process) mustLock(t *testing.T) *client.Lock {
 }
 
 // writeUnderLock stores a document on the condition that l is still held.
-func (p *process) write(ctx context.Context, l *client.Lock, id string) error {
+func (p *process) writeUnderLock(ctx context.Context, l *client.Lock, id string) error {
 	s := p.SessionWith(client.SessionOptions{ClusterWide: true})
 	if err := s.Store(ctx, &user{Name: "Ada"}, id); err != nil {
 		return err
@@ -62,7 +62,7 @@ func (p *process) write(ctx context.Context, l *client.Lock, id string) error {
 
 // startProcesses returns two processes that share a database. The test must run in a synctest
 // bubble.
-func startProcesses(t *testing.T) (one, two *process) {
+func startProcesses(t *testing.T) (p1, p2 *process) {
 	t.Helper()
 	node, err := rookery.Open(rookery.Options{})
 	must(t, err)
@@ -80,34 +80,34 @@ func startProcesses(t *testing.T) (one, two *process) {
 
 func TestLock_HasOneHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		one, two := startProcesses(t)
-		first := one.mustLock(t)
-		_, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{})
+		p1, p2 := startProcesses(t)
+		first := p1.mustLock(t)
+		_, ok, err := p2.TryLock(t.Context(), "report", client.LockOptions{})
 		must(t, err)
-		want(t, ok, false)
-		waiting, cancel := context.WithTimeout(t.Context(), 5*lease)
+		wantEqual(t, ok, false)
+		waitCtx, cancel := context.WithTimeout(t.Context(), 5*lease)
 		defer cancel()
-		if _, err := two.Lock(waiting, "report", client.LockOptions{Lease: time.Second}); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := p2.Lock(waitCtx, "report", client.LockOptions{Lease: time.Second}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Fatalf("Lock while the holder keeps renewing = %v, want context.DeadlineExceeded", err)
 		}
 		must(t, first.Err())
-		must(t, one.write(t.Context(), first, "users/1"))
-		must(t, one.write(t.Context(), first, "users/2"))
+		must(t, p1.writeUnderLock(t.Context(), first, "users/1"))
+		must(t, p1.writeUnderLock(t.Context(), first, "users/2"))
 		// the conflict is on the document, so the lock stays held
-		wantAs[*client.ConcurrencyError](t, one.write(t.Context(), first, "users/1"))
-		must(t, one.write(t.Context(), first, "users/3"))
-		wantAs[*client.UsageError](t, first.SaveChanges(t.Context(), one.Session()))
+		wantAs[*client.ConcurrencyError](t, p1.writeUnderLock(t.Context(), first, "users/1"))
+		must(t, p1.writeUnderLock(t.Context(), first, "users/3"))
+		wantAs[*client.UsageError](t, first.SaveChanges(t.Context(), p1.Session()))
 
 		must(t, first.Release(t.Context()))
 		wantAs[*client.LockLostError](t, context.Cause(first.Context()))
-		second, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{})
+		second, ok, err := p2.TryLock(t.Context(), "report", client.LockOptions{})
 		must(t, err)
 		if !ok || second.Fence() <= first.Fence() {
 			t.Fatalf("TryLock after Release = %t, want true and a higher fencing token", ok)
 		}
 		must(t, first.Release(t.Context()))
-		must(t, two.write(t.Context(), second, "users/4"))
-		must(t, two.Close(t.Context()))
+		must(t, p2.writeUnderLock(t.Context(), second, "users/4"))
+		must(t, p2.Close(t.Context()))
 		wantAs[*client.LockLostError](t, second.Err())
 	})
 }
@@ -115,41 +115,41 @@ func TestLock_HasOneHolder(t *testing.T) {
 // The holder is paused after its last check of the lock, with a write in flight.
 func TestLock_RefusesAFrozenHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		one, two := startProcesses(t)
-		first := one.mustLock(t)
-		thaw := one.freeze()
-		late := make(chan error)
-		go func() { late <- one.write(t.Context(), first, "users/late") }()
+		p1, p2 := startProcesses(t)
+		first := p1.mustLock(t)
+		thaw := p1.freeze()
+		lateWriteErr := make(chan error)
+		go func() { lateWriteErr <- p1.writeUnderLock(t.Context(), first, "users/late") }()
 		synctest.Wait()
 
 		// the holder's lease applies, not this one
-		second, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{Lease: 100 * time.Millisecond})
+		second, ok, err := p2.TryLock(t.Context(), "report", client.LockOptions{Lease: 100 * time.Millisecond})
 		must(t, err)
 		if !ok || second.Fence() <= first.Fence() || first.Context().Err() == nil {
 			t.Errorf("TryLock = %t, old holder's context error = %v, want true, a higher fencing token and a canceled context", ok, first.Context().Err())
 		}
 		thaw()
-		wantAs[*client.LockLostError](t, <-late)
+		wantAs[*client.LockLostError](t, <-lateWriteErr)
 		must(t, first.Release(t.Context()))
-		must(t, two.write(t.Context(), second, "users/second"))
-		exists, err := two.Session().Exists(t.Context(), "users/late")
+		must(t, p2.writeUnderLock(t.Context(), second, "users/second"))
+		exists, err := p2.Session().Exists(t.Context(), "users/late")
 		must(t, err)
-		want(t, exists, false)
+		wantEqual(t, exists, false)
 	})
 }
 
 // A request whose response is lost changes the index without the holder's knowledge.
 func TestLock_SurvivesLostResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		one, _ := startProcesses(t)
-		l := one.mustLock(t)
-		one.dropResponses.Store(true)
+		p1, _ := startProcesses(t)
+		l := p1.mustLock(t)
+		p1.dropResponses.Store(true)
 		<-time.After(lease / 2)
-		one.dropResponses.Store(false)
-		must(t, one.write(t.Context(), l, "users/1"))
-		one.dropResponses.Store(true)
+		p1.dropResponses.Store(false)
+		must(t, p1.writeUnderLock(t.Context(), l, "users/1"))
+		p1.dropResponses.Store(true)
 		<-time.After(lease / 4)
-		one.dropResponses.Store(false)
+		p1.dropResponses.Store(false)
 		<-time.After(3 * lease)
 		must(t, l.Err())
 	})
@@ -157,27 +157,27 @@ func TestLock_SurvivesLostResponses(t *testing.T) {
 
 func TestLock_IsLostWhenValueIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		one, two := startProcesses(t)
-		l := one.mustLock(t)
-		_, ok, err := client.DeleteValue[any](t.Context(), two.Store, "locks/report", l.Fence())
+		p1, p2 := startProcesses(t)
+		l := p1.mustLock(t)
+		_, ok, err := client.DeleteValue[any](t.Context(), p2.Store, "locks/report", l.Fence())
 		must(t, err)
-		want(t, ok, true)
+		wantEqual(t, ok, true)
 		<-l.Context().Done()
 		if err := l.Err(); !strings.Contains(err.Error(), "deleted") {
 			t.Error(err)
 		}
-		_, err = two.Lock(t.Context(), "report", client.LockOptions{Lease: time.Millisecond})
+		_, err = p2.Lock(t.Context(), "report", client.LockOptions{Lease: time.Millisecond})
 		wantAs[*client.UsageError](t, err)
 	})
 }
 
 func TestLock_IsMutuallyExclusive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		one, two := startProcesses(t)
+		p1, p2 := startProcesses(t)
 		var holders, fence atomic.Int64
-		var all sync.WaitGroup
-		for _, p := range []*process{one, two, one, two, one, two} {
-			all.Go(func() {
+		var wg sync.WaitGroup
+		for _, p := range []*process{p1, p2, p1, p2, p1, p2} {
+			wg.Go(func() {
 				l, err := p.Lock(t.Context(), "report", client.LockOptions{Lease: lease})
 				if err != nil {
 					t.Error(err)
@@ -193,6 +193,6 @@ func TestLock_IsMutuallyExclusive(t *testing.T) {
 				}
 			})
 		}
-		all.Wait()
+		wg.Wait()
 	})
 }

@@ -28,7 +28,7 @@ type Metadata map[string]any
 
 // serverOwnedMetadata lists the metadata properties that the server maintains. The client does not
 // send them.
-var serverOwned = [...]string{
+var serverOwnedMetadata = [...]string{
 	metaID, metaChangeVector, metaLastModified, "@flags", "@attachments", "@counters", "@timeseries", "@index-score",
 	"@spatial", metaProjection,
 }
@@ -58,26 +58,26 @@ func parseDocument(text json.RawMessage) (rawDocument, error) {
 			return rawDocument{}, err
 		}
 	}
-	d.id = d.metadata.text(metaID)
-	d.changeVector = d.metadata.text(metaChangeVector)
+	d.id = d.metadata.stringValue(metaID)
+	d.changeVector = d.metadata.stringValue(metaChangeVector)
 	d.projection, _ = d.metadata[metaProjection].(bool)
 	return d, nil
 }
 
-func (m Metadata) text(name string) string {
+func (m Metadata) stringValue(name string) string {
 	s, _ := m[name].(string)
 	return s
 }
 
 // Collection returns the name of the document's collection. It is empty for an unsaved document
 // that has no collection.
-func (m Metadata) Collection() string { return m.text(metaCollection) }
+func (m Metadata) Collection() string { return m.stringValue(metaCollection) }
 
 // marshalForSave returns the JSON of the metadata that is sent to the server. Properties are sorted
 // by name, so equal JSON means unchanged metadata.
 func (m Metadata) marshalForSave() ([]byte, error) {
 	writable := maps.Clone(m)
-	for _, name := range serverOwned {
+	for _, name := range serverOwnedMetadata {
 		delete(writable, name)
 	}
 	return jsonedit.Marshal(writable)

@@ -13,7 +13,7 @@ import (
 
 // openSessionWithEmployee opens a store, saves one employee as employees/1, and returns the
 // session.
-func openWith(ctx context.Context, name string) (s *client.Session, closeAll func()) {
+func openSessionWithEmployee(ctx context.Context, name string) (s *client.Session, closeAll func()) {
 	store, closeAll := openShop(ctx)
 	s = store.Session()
 	check(errors.Join(s.Store(ctx, &Employee{Name: name}, "employees/1"), s.SaveChanges(ctx)))
@@ -22,7 +22,7 @@ func openWith(ctx context.Context, name string) (s *client.Session, closeAll fun
 
 func ExampleSession_Attachments() {
 	ctx := context.Background()
-	s, closeAll := openWith(ctx, "Nancy")
+	s, closeAll := openSessionWithEmployee(ctx, "Nancy")
 	defer closeAll()
 
 	files := s.Attachments("employees/1")
@@ -42,7 +42,7 @@ func ExampleSession_Attachments() {
 
 func ExampleSession_Counters() {
 	ctx := context.Background()
-	s, closeAll := openWith(ctx, "Nancy")
+	s, closeAll := openSessionWithEmployee(ctx, "Nancy")
 	defer closeAll()
 
 	counters := s.Counters("employees/1")
@@ -58,7 +58,7 @@ func ExampleSession_Counters() {
 
 func ExampleSession_TimeSeries() {
 	ctx := context.Background()
-	s, closeAll := openWith(ctx, "Nancy")
+	s, closeAll := openSessionWithEmployee(ctx, "Nancy")
 	defer closeAll()
 
 	rate := s.TimeSeries("employees/1", "HeartRate")
@@ -80,7 +80,7 @@ func ExampleSession_TimeSeries() {
 func ExamplePoints() {
 	type Place struct{ Latitude, Longitude float64 }
 	ctx := context.Background()
-	s, closeAll := openWith(ctx, "Nancy")
+	s, closeAll := openSessionWithEmployee(ctx, "Nancy")
 	defer closeAll()
 
 	route := s.TimeSeries("employees/1", "Way")
@@ -198,9 +198,9 @@ func ExamplePutValue() {
 
 	seats, _, err := client.PutValue(ctx, store, client.Value[int]{Key: "seats", Value: 10})
 	check(err)
-	for taken := false; !taken; { // if another client was faster, retry with the current value
+	for stored := false; !stored; { // if another client was faster, retry with the current value
 		seats.Value--
-		seats, taken, err = client.PutValue(ctx, store, seats)
+		seats, stored, err = client.PutValue(ctx, store, seats)
 		check(err)
 	}
 	fmt.Println(seats.Value)

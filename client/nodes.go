@@ -9,10 +9,10 @@ import (
 
 // A node is a server that holds the database.
 type node struct {
-	url  string // without a trailing slash
-	tag  string // such as "A"; empty if only the URL is known
-	name string // name of the database, as this node spells it
-	role string // "Member"; nodes in other roles are used only if no member is available
+	url      string // without a trailing slash
+	tag      string // such as "A"; empty if only the URL is known
+	database string // name of the database, as this node spells it
+	role     string // "Member"; nodes in other roles are used only if no member is available
 }
 
 // A topology lists the nodes of a database in order of preference. It is immutable.
@@ -32,7 +32,7 @@ type route struct {
 }
 
 // sort sorts members by preference, in place.
-func (r route) order(members []node) {
+func (r route) sort(members []node) {
 	if len(members) < 2 {
 		return
 	}
@@ -97,7 +97,7 @@ func (n *nodeSelector) next(r route, tried []string) (node, bool) {
 		}
 		ranks[rank] = append(ranks[rank], candidate)
 	}
-	r.order(ranks[0])
+	r.sort(ranks[0])
 	for _, candidate := range slices.Concat(ranks[0], ranks[1], ranks[2]) {
 		if !slices.Contains(tried, candidate.url) {
 			return candidate, true

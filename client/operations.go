@@ -35,14 +35,14 @@ type OperationState struct {
 func (o *Operation) States(ctx context.Context) iter.Seq2[OperationState, error] {
 	return func(yield func(OperationState, error) bool) {
 		var last []byte
-		for wait := operationPollMin; ; wait = min(2*wait, operationPollMax) {
+		for interval := operationPollMin; ; interval = min(2*interval, operationPollMax) {
 			state, text, err := o.state(ctx)
 			changed := !bytes.Equal(text, last)
 			last = text
 			if (changed || err != nil) && !yield(state, err) || err != nil || state.Status != "InProgress" {
 				return
 			}
-			if err := sleep(ctx, wait); err != nil {
+			if err := sleep(ctx, interval); err != nil {
 				yield(state, err)
 				return
 			}
@@ -83,22 +83,22 @@ func (o *Operation) call(method, path string, e effect) *call {
 
 // state fetches the current state. text is the whole response body.
 func (o *Operation) state(ctx context.Context) (state OperationState, text []byte, err error) {
-	a, err := o.store.do(ctx, o.call(http.MethodGet, "/operations/state", readOnly))
+	resp, err := o.store.do(ctx, o.call(http.MethodGet, "/operations/state", readOnly))
 	if err != nil {
 		return state, nil, err
 	}
-	if err := json.Unmarshal(a.body, &state); err != nil {
-		return state, nil, &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &state); err != nil {
+		return state, nil, &AnswerError{resp.url, err}
 	}
 	switch state.Status {
 	case "Canceled":
-		return state, a.body, &KilledError{&ServerError{Message: "the operation was ended from outside", URL: a.url}}
+		return state, resp.body, &KilledError{&ServerError{Message: "the operation was ended from outside", URL: resp.url}}
 	case "Faulted":
 		var failed struct{ StatusCode int }
 		_ = json.Unmarshal(state.Result, &failed) // best effort; serverError parses the rest
-		return state, a.body, serverError(failed.StatusCode, nil, state.Result, a.url, "")
+		return state, resp.body, serverError(failed.StatusCode, nil, state.Result, resp.url, "")
 	}
-	return state, a.body, nil
+	return state, resp.body, nil
 }
 
 // Compact starts compacting the named database on one node, which rewrites its files so that they
@@ -125,16 +125,16 @@ func (s *Store) startOperation(ctx context.Context, c *call) (*Operation, error)
 
 // doJSON sends c, decodes the response into dst, and returns the URL of the node that responded. It
 // treats status 404 as an error.
-func (s *Store) doJSON(ctx context.Context, c *call, into any) (node string, err error) {
-	a, err := s.do(ctx, c)
+func (s *Store) doJSON(ctx context.Context, c *call, dst any) (node string, err error) {
+	resp, err := s.do(ctx, c)
 	switch {
 	case err != nil:
 		return "", err
-	case !a.found():
-		return "", serverError(a.status, a.header, a.body, a.url, "")
+	case !resp.found():
+		return "", serverError(resp.status, resp.header, resp.body, resp.url, "")
 	}
-	if err := json.Unmarshal(a.body, into); err != nil {
-		return "", &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, dst); err != nil {
+		return "", &AnswerError{resp.url, err}
 	}
-	return a.node, nil
+	return resp.node, nil
 }

@@ -73,8 +73,8 @@ at[last] = (at[last] || 0) + args.by;`
 // Increment queues a patch that adds delta to the numeric field at path, such as "Stock" or
 // "Address.Visits". The addition uses the value that the field has on the server when the patch
 // runs.
-func (s *Session) Increment(id, path string, by float64) error {
-	return s.Patch(id, incrementScript, Param("path", strings.Split(path, ".")), Param("by", by))
+func (s *Session) Increment(id, path string, delta float64) error {
+	return s.Patch(id, incrementScript, Param("path", strings.Split(path, ".")), Param("by", delta))
 }
 
 // Patched is the result of [PatchNow].
@@ -105,22 +105,22 @@ func PatchNow[T any](ctx context.Context, s *Session, id, script string, options
 	if err != nil {
 		return Patched[T]{}, &UsageError{"a parameter of a patch", err.Error()}
 	}
-	a, err := s.write(ctx, &call{method: http.MethodPatch, path: "/docs", query: url.Values{"id": {id}}, body: body, effect: nonIdempotent})
+	resp, err := s.write(ctx, &call{method: http.MethodPatch, path: "/docs", query: url.Values{"id": {id}}, body: body, effect: nonIdempotent})
 	if err != nil {
 		return Patched[T]{}, err
 	}
-	var out struct {
+	var result struct {
 		Status           PatchStatus
 		ModifiedDocument json.RawMessage
 		ChangeVector     string
 	}
-	if err := json.Unmarshal(a.body, &out); err != nil {
-		return Patched[T]{}, &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &result); err != nil {
+		return Patched[T]{}, &AnswerError{resp.url, err}
 	}
-	p := Patched[T]{Status: out.Status, ChangeVector: out.ChangeVector}
-	d, err := parseOrNull(out.ModifiedDocument)
+	p := Patched[T]{Status: result.Status, ChangeVector: result.ChangeVector}
+	d, err := parseOrNull(result.ModifiedDocument)
 	if err != nil {
-		return p, &AnswerError{a.url, err}
+		return p, &AnswerError{resp.url, err}
 	}
 	if d == nil {
 		return p, nil

@@ -54,16 +54,16 @@ func (s *Session) Store(ctx context.Context, doc any, id string, options ...Stor
 	if err := checkPointer(doc); err != nil {
 		return err
 	}
-	id, err := s.givenID(doc, id)
+	id, err := s.explicitID(doc, id)
 	if err != nil {
 		return err
 	}
 	if e, ok := s.byDoc[doc]; ok {
-		return e.storeAgain(id)
+		return e.checkRepeatedStore(id)
 	}
 	o := s.storeSettings(options)
 	e := &entity{doc: doc, isNew: true, expected: o.expected, metadata: Metadata{}}
-	if name := s.collectionOf(doc, o); name != "" {
+	if name := s.collectionName(doc, o); name != "" {
 		e.metadata[metaCollection] = name
 	}
 	if id == "" && !o.serverID {
@@ -96,8 +96,8 @@ func (s *Session) storeSettings(options []StoreOption) storeSettings {
 }
 
 // explicitID returns the ID that the caller specified, either in id or in the ID field of doc.
-func (s *Session) givenID(doc any, id string) (string, error) {
-	field, ok, err := s.store.config.Conventions.idOf(doc)
+func (s *Session) explicitID(doc any, id string) (string, error) {
+	field, ok, err := s.store.config.Conventions.findIDField(doc)
 	if err != nil {
 		return "", err
 	}
@@ -112,7 +112,7 @@ func (s *Session) givenID(doc any, id string) (string, error) {
 
 // checkRepeatedStore validates a call of Store for a document that is already tracked. A valid call
 // has no effect.
-func (e *entity) storeAgain(id string) error {
+func (e *entity) checkRepeatedStore(id string) error {
 	if e.deleted {
 		return &UsageError{"document " + e.id, "it was deleted in this session: save first"}
 	}
@@ -122,7 +122,7 @@ func (e *entity) storeAgain(id string) error {
 	return nil
 }
 
-func (s *Session) collectionOf(doc any, o storeSettings) string {
+func (s *Session) collectionName(doc any, o storeSettings) string {
 	if o.collection != "" {
 		return o.collection
 	}
@@ -156,7 +156,7 @@ func (s *Session) checkIDAvailable(id string) error {
 // Delete marks doc, which the session must track, for deletion by the next [Session.SaveChanges].
 // With optimistic concurrency, the deletion requires the change vector that was loaded.
 func (s *Session) Delete(doc any) error {
-	e, err := s.entityOf(doc)
+	e, err := s.lookupEntity(doc)
 	if err != nil {
 		return err
 	}

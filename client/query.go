@@ -54,7 +54,7 @@ func (p Parameter) applyQuery(s *querySettings) {
 	s.body.QueryParameters[p.name] = p.value
 }
 
-func (p Parameter) applyPatch(to *patch) { to.Patch.Values[p.name] = p.value }
+func (p Parameter) applyPatch(dst *patch) { dst.Patch.Values[p.name] = p.value }
 
 // Page returns an option that skips the first start results and returns at most size of the rest. A
 // limit clause in the query applies as well.
@@ -65,9 +65,9 @@ func Page(start, size int) QueryOption {
 // WaitForNonStale returns an option that makes the server wait, for at most timeout, until the
 // index has processed all earlier writes. If the results are still stale after that time, the query
 // returns a [*StaleError].
-func WaitForNonStale(atMost time.Duration) QueryOption {
+func WaitForNonStale(timeout time.Duration) QueryOption {
 	return queryOptionFunc(func(s *querySettings) {
-		s.body.WaitForNonStaleResults, s.body.WaitForNonStaleResultsTimeout = true, max(atMost.Milliseconds(), 1)
+		s.body.WaitForNonStaleResults, s.body.WaitForNonStaleResultsTimeout = true, max(timeout.Milliseconds(), 1)
 	})
 }
 
@@ -103,14 +103,14 @@ func (s QueryStats) Hints() []QueryHint {
 
 // Warnings returns an option that stores the node's warnings about the query in *dst. For example,
 // a node that is cut off from its cluster warns that it had to scan the documents.
-func Warnings(into *[]string) QueryOption {
-	return queryOptionFunc(func(s *querySettings) { s.warnings = into })
+func Warnings(dst *[]string) QueryOption {
+	return queryOptionFunc(func(s *querySettings) { s.warnings = dst })
 }
 
 // Statistics returns an option that stores the statistics of the query in *dst before the first
 // result is yielded.
-func Statistics(into *QueryStats) QueryOption {
-	return queryOptionFunc(func(s *querySettings) { s.stats = into })
+func Statistics(dst *QueryStats) QueryOption {
+	return queryOptionFunc(func(s *querySettings) { s.stats = dst })
 }
 
 // A StaleError reports that the index was still stale when the timeout of [WaitForNonStale]
@@ -137,12 +137,12 @@ func (e *StaleError) Error() string {
 func Query[T any](ctx context.Context, s *Session, rql string, options ...QueryOption) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		settings := s.querySettings(rql, options)
-		rows, err := s.query(ctx, settings)
+		results, err := s.query(ctx, settings)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		for _, d := range rows {
+		for _, d := range results {
 			doc, err := resultValue[T](s, d, settings.untracked)
 			if err == nil && doc == nil {
 				continue // marked for deletion in this session
@@ -183,11 +183,11 @@ func (s *Session) query(ctx context.Context, settings querySettings) ([]*rawDocu
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.read(ctx, c)
+	resp, err := s.read(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	return s.parseQueryResponse(settings, a)
+	return s.parseQueryResponse(settings, resp)
 }
 
 // queryCall returns the request for a query. It is read-only although its method is POST.
@@ -201,17 +201,17 @@ func queryCall(settings querySettings) (*call, error) {
 
 // parseQueryResponse parses the response to queryCall. It fills in the statistics and warnings,
 // updates the read set, and caches the included documents in the session.
-func (s *Session) parseQueryResponse(settings querySettings, a *response) ([]*rawDocument, error) {
-	if !a.found() {
-		return nil, &IndexMissingError{&ServerError{Status: a.status, Message: "the query names an index that is not there", URL: a.url}}
+func (s *Session) parseQueryResponse(settings querySettings, resp *response) ([]*rawDocument, error) {
+	if !resp.found() {
+		return nil, &IndexMissingError{&ServerError{Status: resp.status, Message: "the query names an index that is not there", URL: resp.url}}
 	}
 	var stats struct {
 		QueryStats
 		Warnings []string
 		Hints    *[]QueryHint
 	}
-	if err := json.Unmarshal(a.body, &stats); err != nil {
-		return nil, &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &stats); err != nil {
+		return nil, &AnswerError{resp.url, err}
 	}
 	if settings.stats != nil {
 		*settings.stats = stats.QueryStats
@@ -223,31 +223,31 @@ func (s *Session) parseQueryResponse(settings querySettings, a *response) ([]*ra
 	if wait := settings.body.WaitForNonStaleResultsTimeout; wait > 0 && stats.IsStale {
 		return nil, &StaleError{Index: stats.IndexName, Waited: time.Duration(wait) * time.Millisecond}
 	}
-	rows, includes, err := parseResults(a)
+	results, includes, err := parseResults(resp)
 	if err != nil {
 		return nil, err
 	}
-	for _, d := range rows {
+	for _, d := range results {
 		if d == nil {
-			return nil, &AnswerError{a.url, errors.New("a result that is null")}
+			return nil, &AnswerError{resp.url, errors.New("a result that is null")}
 		}
 	}
 	if err := s.recordQuery(settings.body.Query, stats.IndexName); err != nil {
 		return nil, err
 	}
-	s.recordReads(rows)
+	s.recordReads(results)
 	s.recordReads(includes)
 	if !settings.untracked {
 		s.cacheIncludes(includes)
 	}
-	return rows, nil
+	return results, nil
 }
 
 // All collects the values of an iterator, such as one returned by [Query] or [Stream], into a
 // slice. If the iterator yields an error, All returns it together with the preceding values.
-func All[T any](rows iter.Seq2[T, error]) ([]T, error) {
+func All[T any](results iter.Seq2[T, error]) ([]T, error) {
 	var all []T
-	for item, err := range rows {
+	for item, err := range results {
 		if err != nil {
 			return all, err
 		}
@@ -259,8 +259,8 @@ func All[T any](rows iter.Seq2[T, error]) ([]T, error) {
 // First returns the first value of an iterator. If the iterator is empty, ok is false.
 //
 // Pass Page(0, 1) to the query so that the server sends only that result.
-func First[T any](rows iter.Seq2[*T, error]) (doc *T, ok bool, err error) {
-	for doc, err := range rows {
+func First[T any](results iter.Seq2[*T, error]) (doc *T, ok bool, err error) {
+	for doc, err := range results {
 		return doc, err == nil, err
 	}
 	return nil, false, nil

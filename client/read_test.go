@@ -21,12 +21,12 @@ func newUserStore(tb testing.TB, n int) *client.Store {
 	for i := 1; i <= n; i++ {
 		docs[fmt.Sprintf("users/%d", i)] = &user{Name: fmt.Sprint("user ", i), Company: "companies/1"}
 	}
-	put(tb, store, docs)
+	putDocuments(tb, store, docs)
 	return store
 }
 
 // collectIDs collects the IDs of the users that rows yields.
-func ids(tb testing.TB, rows iter.Seq2[*user, error]) []string {
+func collectIDs(tb testing.TB, rows iter.Seq2[*user, error]) []string {
 	tb.Helper()
 	var list []string
 	for u, err := range rows {
@@ -45,7 +45,7 @@ func TestLoadMany_OneRequestAndNilForMissing(t *testing.T) {
 	if docs["users/1"] != first || docs["users/2"] == nil || docs["Users/2"] != docs["users/2"] || docs["users/nobody"] != nil {
 		t.Errorf("LoadMany = %v, want one pointer per document and nil for the missing ID", docs)
 	}
-	if _, there := docs["users/nobody"]; !there || len(docs) != 5 {
+	if _, ok := docs["users/nobody"]; !ok || len(docs) != 5 {
 		t.Errorf("loaded %v, want an entry for each id", docs)
 	}
 	_, ok, err := client.Load[user](t.Context(), s, "users/NOBODY")
@@ -102,7 +102,7 @@ func TestLoad_UntrackedIsNotTracked(t *testing.T) {
 	}
 }
 
-func TestQuery(t *testing.T) {
+func TestQuery_TracksResultsAndReportsStatistics(t *testing.T) {
 	store := newUserStore(t, 5)
 	s := store.Session()
 	tracked := load[user](t, s, "users/3")
@@ -127,7 +127,7 @@ func TestQuery(t *testing.T) {
 	if n, err := client.Count(t.Context(), s, "from Users"); n != 5 || err != nil {
 		t.Errorf("Count = %d, %v, want 5", n, err)
 	}
-	if got := ids(t, client.Query[user](t.Context(), s, "from Users", client.Page(1, 2))); len(got) != 2 {
+	if got := collectIDs(t, client.Query[user](t.Context(), s, "from Users", client.Page(1, 2))); len(got) != 2 {
 		t.Errorf("Page(1, 2) = %v, want 2 results", got)
 	}
 	u, ok, err := client.First(client.Query[user](t.Context(), s, "from Users where id() = 'users/2'"))
@@ -148,21 +148,21 @@ func TestQuery(t *testing.T) {
 
 func TestLoadStartingWith(t *testing.T) {
 	store := newUserStore(t, 12)
-	f := func(q client.PrefixQuery, want ...string) {
+	check := func(q client.PrefixQuery, want ...string) {
 		t.Helper()
 		s := store.Session()
-		if diff := cmp.Diff(ids(t, client.LoadStartingWith[user](t.Context(), s, q)), want); diff != "" {
+		if diff := cmp.Diff(collectIDs(t, client.LoadStartingWith[user](t.Context(), s, q)), want); diff != "" {
 			t.Errorf("%+v (-got +want):\n%s", q, diff)
 		}
-		if diff := cmp.Diff(ids(t, client.StreamStartingWith[user](t.Context(), s, q)), want); diff != "" {
+		if diff := cmp.Diff(collectIDs(t, client.StreamStartingWith[user](t.Context(), s, q)), want); diff != "" {
 			t.Errorf("streamed %+v (-got +want):\n%s", q, diff)
 		}
 	}
-	f(client.PrefixQuery{Prefix: "users/1"}, "users/1", "users/10", "users/11", "users/12")
-	f(client.PrefixQuery{Prefix: "users/", Matches: "1?|2", Exclude: "*1"}, "users/10", "users/12", "users/2")
-	f(client.PrefixQuery{Prefix: "USERS/", StartAfter: "users/7", PageSize: 1}, "users/8")
-	f(client.PrefixQuery{Prefix: "users/1", Start: 2}, "users/11", "users/12")
-	f(client.PrefixQuery{Prefix: "nothing"})
+	check(client.PrefixQuery{Prefix: "users/1"}, "users/1", "users/10", "users/11", "users/12")
+	check(client.PrefixQuery{Prefix: "users/", Matches: "1?|2", Exclude: "*1"}, "users/10", "users/12", "users/2")
+	check(client.PrefixQuery{Prefix: "USERS/", StartAfter: "users/7", PageSize: 1}, "users/8")
+	check(client.PrefixQuery{Prefix: "users/1", Start: 2}, "users/11", "users/12")
+	check(client.PrefixQuery{Prefix: "nothing"})
 	for _, err := range client.LoadStartingWith[user](t.Context(), store.Session(), client.PrefixQuery{Prefix: "users/"}) {
 		must(t, err)
 		break // breaking out early is allowed
@@ -174,7 +174,7 @@ func TestLoadStartingWith(t *testing.T) {
 func TestStream_YieldsUntrackedResults(t *testing.T) {
 	store := newUserStore(t, 300)
 	s := store.Session()
-	if n := len(ids(t, client.Stream[user](t.Context(), s, "from Users"))); n != 300 {
+	if n := len(collectIDs(t, client.Stream[user](t.Context(), s, "from Users"))); n != 300 {
 		t.Errorf("%d rows, want 300", n)
 	}
 	n := 0
@@ -251,7 +251,7 @@ func TestLoadIfChanged(t *testing.T) {
 	}
 }
 
-func TestAdmin(t *testing.T) {
+func TestStore_CreatesListsAndDeletesDatabases(t *testing.T) {
 	store := rookerytest.New(t)
 	must(t, store.CreateDatabase(t.Context(), "Second", client.DatabaseOptions{Settings: map[string]string{"Odd": "1"}}))
 	wantAs[*client.ConcurrencyError](t, store.CreateDatabase(t.Context(), "second", client.DatabaseOptions{}))
@@ -260,7 +260,7 @@ func TestAdmin(t *testing.T) {
 	if diff := cmp.Diff(names, []string{"Second", rookerytest.Database}); diff != "" {
 		t.Errorf("databases (-got +want):\n%s", diff)
 	}
-	put(t, store, map[string]any{"users/1": &user{}, "c/1": &company{}})
+	putDocuments(t, store, map[string]any{"users/1": &user{}, "c/1": &company{}})
 	stats, err := store.Stats(t.Context())
 	must(t, err)
 	if stats.CountOfDocuments != 2 || stats.DatabaseID == "" || stats.Collections["Users"] != 1 || stats.SizeOnDisk.SizeInBytes == 0 {

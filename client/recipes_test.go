@@ -17,15 +17,15 @@ import (
 
 // The tests in this file run code from docs/client.md. This test checks that the two copies match.
 func TestRecipes_MatchManual(t *testing.T) {
-	words := func(name string) string {
+	readCollapsingSpace := func(name string) string {
 		text, err := os.ReadFile(name)
 		must(t, err)
 		return strings.Join(strings.Fields(string(text)), " ")
 	}
-	manual, here := words("../docs/client.md"), words("recipes_test.go")
+	manual, source := readCollapsingSpace("../docs/client.md"), readCollapsingSpace("recipes_test.go")
 	for _, heading := range []string{"Numbers without gaps", "Replace a document", "Build a query", "Define an index"} {
 		block := regexp.MustCompile("(?s)# " + heading + ".*?```go(.*?)```").FindStringSubmatch(manual)
-		if block == nil || !strings.Contains(here, block[1]) {
+		if block == nil || !strings.Contains(source, block[1]) {
 			t.Errorf("the code under %q differs from the code in this file", heading)
 		}
 	}
@@ -105,7 +105,7 @@ func TestRecipe_BuildAQueryAndDefineAnIndex(t *testing.T) {
 	}
 	ctx, store := t.Context(), rookerytest.New(t)
 	spain := object{"Country": "Spain"}
-	put(t, store, map[string]any{"o/1": &Order{"a", 20, spain}, "o/2": &Order{"a", 30, spain}, "o/3": &Order{"b", 200, spain}})
+	putDocuments(t, store, map[string]any{"o/1": &Order{"a", 20, spain}, "o/2": &Order{"a", 30, spain}, "o/3": &Order{"b", 200, spain}})
 	s := store.Session()
 	err := store.PutIndexes(ctx, client.Index{
 		Name: "Orders/ByCompany",

@@ -10,7 +10,7 @@ import (
 )
 
 // With a single node, waiting for a majority succeeds, and waiting for one other replica fails.
-func TestSession_Replicas(t *testing.T) {
+func TestSaveChanges_WaitsForReplicasOnSingleNode(t *testing.T) {
 	store := rookerytest.New(t)
 	save := func(o client.SessionOptions) error {
 		s := store.SessionWith(o)

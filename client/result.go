@@ -10,24 +10,24 @@ var errResultCount = errors.New("not one result for each id")
 
 // parseResults parses the results and the included documents of a response. A null result becomes
 // nil.
-func parseResults(a *response) (results, includes []*rawDocument, err error) {
+func parseResults(resp *response) (results, includes []*rawDocument, err error) {
 	var body struct {
 		Results  []json.RawMessage
 		Includes map[string]json.RawMessage
 	}
-	if err := json.Unmarshal(a.body, &body); err != nil {
-		return nil, nil, &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &body); err != nil {
+		return nil, nil, &AnswerError{resp.url, err}
 	}
 	results = make([]*rawDocument, len(body.Results))
 	for i, text := range body.Results {
 		if results[i], err = parseOrNull(text); err != nil {
-			return nil, nil, &AnswerError{a.url, err}
+			return nil, nil, &AnswerError{resp.url, err}
 		}
 	}
 	for _, text := range body.Includes {
 		d, err := parseOrNull(text)
 		if err != nil {
-			return nil, nil, &AnswerError{a.url, err}
+			return nil, nil, &AnswerError{resp.url, err}
 		}
 		if d != nil && d.id != "" && d.metadata["@conflict"] == nil {
 			includes = append(includes, d)

@@ -105,7 +105,7 @@ func (p *writerPool) get() *writeID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.idle) == 0 {
-		return &writeID{writer: requestID(), number: 1, started: time.Now()}
+		return &writeID{writer: newRequestID(), number: 1, started: time.Now()}
 	}
 	w := p.idle[len(p.idle)-1]
 	p.idle = p.idle[:len(p.idle)-1]

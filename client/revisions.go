@@ -30,9 +30,9 @@ func Revisions[T any](ctx context.Context, s *Session, id string) iter.Seq2[Revi
 		c := revisionCall("id", id)
 		c.query.Set("pageSize", strconv.Itoa(math.MaxInt32))
 		c.stream = true
-		a, err := s.readExtension(ctx, c)
-		if err == nil && !a.found() {
-			if err = closeNotFound(a); err == nil {
+		resp, err := s.readExtension(ctx, c)
+		if err == nil && !resp.found() {
+			if err = closeNotFound(resp); err == nil {
 				return
 			}
 		}
@@ -40,11 +40,11 @@ func Revisions[T any](ctx context.Context, s *Session, id string) iter.Seq2[Revi
 			yield(Revision[T]{}, err)
 			return
 		}
-		defer func() { _ = a.stream.Close() }()
-		for d, err := range streamArray(a, "Results", parseDocument) {
+		defer func() { _ = resp.stream.Close() }()
+		for d, err := range streamArray(resp, "Results", parseDocument) {
 			var r Revision[T]
 			if err == nil {
-				r, err = revision[T](s, &d)
+				r, err = decodeRevision[T](s, &d)
 			}
 			if !yield(r, err) || err != nil {
 				return
@@ -58,35 +58,35 @@ func Revisions[T any](ctx context.Context, s *Session, id string) iter.Seq2[Revi
 func RevisionAsOf[T any](ctx context.Context, s *Session, id string, at time.Time) (r Revision[T], ok bool, err error) {
 	c := revisionCall("id", id)
 	c.query.Set("before", at.UTC().Format(dateFormat))
-	return oneRevision[T](ctx, s, c)
+	return loadRevision[T](ctx, s, c)
 }
 
 // RevisionAt returns the revision with the given change vector. If the server does not have it, ok
 // is false.
 func RevisionAt[T any](ctx context.Context, s *Session, changeVector string) (r Revision[T], ok bool, err error) {
-	return oneRevision[T](ctx, s, revisionCall("changeVector", changeVector))
+	return loadRevision[T](ctx, s, revisionCall("changeVector", changeVector))
 }
 
 func revisionCall(name, value string) *call {
 	return &call{method: http.MethodGet, path: "/revisions", query: url.Values{name: {value}}, effect: readOnly}
 }
 
-func oneRevision[T any](ctx context.Context, s *Session, c *call) (r Revision[T], ok bool, err error) {
-	a, err := s.readExtension(ctx, c)
-	if err != nil || !a.found() {
+func loadRevision[T any](ctx context.Context, s *Session, c *call) (r Revision[T], ok bool, err error) {
+	resp, err := s.readExtension(ctx, c)
+	if err != nil || !resp.found() {
 		return r, false, err
 	}
-	found, _, err := parseResults(a)
-	if err != nil || len(found) == 0 || found[0] == nil {
+	results, _, err := parseResults(resp)
+	if err != nil || len(results) == 0 || results[0] == nil {
 		return r, false, err
 	}
-	r, err = revision[T](s, found[0])
+	r, err = decodeRevision[T](s, results[0])
 	return r, err == nil, err
 }
 
-func revision[T any](s *Session, d *rawDocument) (r Revision[T], err error) {
-	r = Revision[T]{ID: d.id, ChangeVector: d.changeVector, Deleted: strings.Contains(d.metadata.text("@flags"), "DeleteRevision")}
-	if r.Modified, err = time.Parse(time.RFC3339, d.metadata.text(metaLastModified)); err != nil {
+func decodeRevision[T any](s *Session, d *rawDocument) (r Revision[T], err error) {
+	r = Revision[T]{ID: d.id, ChangeVector: d.changeVector, Deleted: strings.Contains(d.metadata.stringValue("@flags"), "DeleteRevision")}
+	if r.Modified, err = time.Parse(time.RFC3339, d.metadata.stringValue(metaLastModified)); err != nil {
 		return r, &DecodeError{d.id, err}
 	}
 	if !r.Deleted {
@@ -120,19 +120,19 @@ type RevisionsPolicy struct {
 // ConfigureRevisions sets the revision policies of the database for future writes. The policies in
 // collections apply to the named collections, and defaultPolicy applies to all other documents. If
 // defaultPolicy is nil, no revisions of those documents are kept.
-func (s *Store) ConfigureRevisions(ctx context.Context, all *RevisionsPolicy, collections map[string]RevisionsPolicy) error {
+func (s *Store) ConfigureRevisions(ctx context.Context, defaultPolicy *RevisionsPolicy, collections map[string]RevisionsPolicy) error {
 	body := mustJSON(struct {
 		Default     *RevisionsPolicy
 		Collections map[string]RevisionsPolicy
-	}{all, collections})
-	a, err := s.do(ctx, &call{method: http.MethodPost, path: "/admin/revisions/config", body: body, effect: idempotent})
+	}{defaultPolicy, collections})
+	resp, err := s.do(ctx, &call{method: http.MethodPost, path: "/admin/revisions/config", body: body, effect: idempotent})
 	if err != nil {
 		return err
 	}
-	var done struct{ RaftCommandIndex int64 }
-	if err := json.Unmarshal(a.body, &done); err != nil {
-		return &AnswerError{a.url, err}
+	var result struct{ RaftCommandIndex int64 }
+	if err := json.Unmarshal(resp.body, &result); err != nil {
+		return &AnswerError{resp.url, err}
 	}
-	s.observeRaftIndex(done.RaftCommandIndex)
+	s.observeRaftIndex(result.RaftCommandIndex)
 	return nil
 }

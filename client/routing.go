@@ -26,11 +26,11 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 	if c.effect == nonIdempotent {
 		s.store.assignWriteID(c)
 	}
-	a, err := s.do(ctx, c)
+	resp, err := s.do(ctx, c)
 	if w := c.write; w != nil {
 		// Retry once: the receipt may have replicated by now, or the node may have recovered.
 		if w.uncertain != nil && is[*NodesDownError](err) {
-			a, err = s.do(ctx, c)
+			resp, err = s.do(ctx, c)
 		}
 		if err != nil && w.uncertain != nil {
 			return nil, w.wrapError(err)
@@ -39,9 +39,9 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 		s.store.writers.put(w)
 	}
 	if err == nil {
-		s.pinnedNode, s.position = a.node, advancePosition(s.position, a.header.Get(positionHeader))
+		s.pinnedNode, s.position = resp.node, advancePosition(s.position, resp.header.Get(positionHeader))
 	}
-	return a, err
+	return resp, err
 }
 
 // Position returns an opaque token that covers all writes saved by the session, as well as the

@@ -19,7 +19,7 @@ const oneUser = `{"Results":[{"Name":"Ada","@metadata":{"@id":"users/1","@change
 
 // delayRequests returns a handler that delays requests whose path ends in suffix by d, and responds
 // to other requests immediately.
-func delayed(suffix string, d time.Duration) func(*http.Request) outcome {
+func delayRequests(suffix string, d time.Duration) func(*http.Request) outcome {
 	return func(req *http.Request) outcome {
 		if strings.HasSuffix(req.URL.Path, suffix) {
 			select {
@@ -34,7 +34,7 @@ func delayed(suffix string, d time.Duration) func(*http.Request) outcome {
 
 // takeServingNodes returns the nodes that received loads and saves since the last call, as one
 // letter per request.
-func (f *fakeCluster) served() (nodes string) {
+func (f *fakeCluster) takeServingNodes() (nodes string) {
 	for _, line := range f.takeLog() {
 		if strings.HasSuffix(line, "docs") {
 			nodes += line[:1]
@@ -43,7 +43,7 @@ func (f *fakeCluster) served() (nodes string) {
 	return nodes
 }
 
-func threeNodes(t *testing.T, c client.Config) (*fakeCluster, *client.Store) {
+func openThreeNodeCluster(t *testing.T, c client.Config) (*fakeCluster, *client.Store) {
 	t.Helper()
 	f := newFakeCluster("a", "b", "c")
 	store := f.open(t, c)
@@ -56,25 +56,25 @@ func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 		a, others func(*http.Request) outcome
 		timeout   time.Duration
 		want      string
-		took      time.Duration // in virtual time
+		elapsed   time.Duration // in virtual time
 	}{
-		"silent":            {delayed("", time.Hour), nil, 0, "ab", 600 * time.Millisecond},
-		"longer timeout":    {delayed("", time.Hour), nil, time.Minute, "ab", time.Minute},
-		"failover disabled": {delayed("", time.Hour), nil, -1, "a", time.Hour},
-		"slow request":      {delayed("/docs", time.Minute), nil, 0, "a", time.Minute},
-		"slow links":        {delayed("", 2*time.Second), delayed("", time.Second), 0, "a", 2 * time.Second},
-		"client is cut off": {delayed("", time.Minute), delayed("", time.Minute), 0, "a", time.Minute},
+		"silent":            {delayRequests("", time.Hour), nil, 0, "ab", 600 * time.Millisecond},
+		"longer timeout":    {delayRequests("", time.Hour), nil, time.Minute, "ab", time.Minute},
+		"failover disabled": {delayRequests("", time.Hour), nil, -1, "a", time.Hour},
+		"slow request":      {delayRequests("/docs", time.Minute), nil, 0, "a", time.Minute},
+		"slow links":        {delayRequests("", 2*time.Second), delayRequests("", time.Second), 0, "a", 2 * time.Second},
+		"client is cut off": {delayRequests("", time.Minute), delayRequests("", time.Minute), 0, "a", time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f, store := threeNodes(t, client.Config{FailoverTimeout: c.timeout})
-				f.set("a", c.a)
-				f.set("b", c.others)
-				f.set("c", c.others)
+				f, store := openThreeNodeCluster(t, client.Config{FailoverTimeout: c.timeout})
+				f.setHandler("a", c.a)
+				f.setHandler("b", c.others)
+				f.setHandler("c", c.others)
 				start := time.Now()
-				must(t, read(t.Context(), store))
-				if got, took := f.served(), time.Since(start); got != c.want || took != c.took {
-					t.Errorf("request went to nodes %q and took %v, want %q and %v", got, took, c.want, c.took)
+				must(t, loadUser(t.Context(), store))
+				if got, elapsed := f.takeServingNodes(), time.Since(start); got != c.want || elapsed != c.elapsed {
+					t.Errorf("request went to nodes %q and took %v, want %q and %v", got, elapsed, c.want, c.elapsed)
 				}
 			})
 		})
@@ -84,14 +84,14 @@ func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 // Requests that started at different times all fail over as soon as the node is found to be silent.
 func TestSilence_RequestsShareAProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, store := threeNodes(t, client.Config{})
-		f.set("a", delayed("", time.Hour))
+		f, store := openThreeNodeCluster(t, client.Config{})
+		f.setHandler("a", delayRequests("", time.Hour))
 		ctx, cancel := context.WithTimeout(t.Context(), 800*time.Millisecond)
 		defer cancel()
 		errs := make([]error, 50)
 		var readers sync.WaitGroup
 		for i := range errs {
-			readers.Go(func() { errs[i] = read(ctx, store) })
+			readers.Go(func() { errs[i] = loadUser(ctx, store) })
 			<-time.After(11 * time.Millisecond)
 		}
 		readers.Wait()
@@ -105,12 +105,12 @@ func TestSilence_RequestsShareAProbe(t *testing.T) {
 // The fake nodes do not recognize write IDs, so a save cannot fail over.
 func TestSilence_NonRetryableWriteWaitsLonger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, store := threeNodes(t, client.Config{})
-		f.set("a", delayed("", 15*time.Second))
-		must(t, write(t.Context(), store))
-		f.set("a", delayed("", time.Minute))
-		wantAs[*client.UncertainError](t, write(t.Context(), store))
-		if got := f.served(); got != "aa" {
+		f, store := openThreeNodeCluster(t, client.Config{})
+		f.setHandler("a", delayRequests("", 15*time.Second))
+		must(t, saveUser(t.Context(), store))
+		f.setHandler("a", delayRequests("", time.Minute))
+		wantAs[*client.UncertainError](t, saveUser(t.Context(), store))
+		if got := f.takeServingNodes(); got != "aa" {
 			t.Errorf("writes went to nodes %q, want only a", got)
 		}
 	})
@@ -118,16 +118,16 @@ func TestSilence_NonRetryableWriteWaitsLonger(t *testing.T) {
 
 func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, store := threeNodes(t, client.Config{ReadBalance: client.FastestNode})
+		f, store := openThreeNodeCluster(t, client.Config{ReadBalance: client.FastestNode})
 		for _, fastest := range []string{"c", "b"} {
 			for _, n := range f.nodes {
-				f.set(n, delayed("", 20*time.Millisecond))
+				f.setHandler(n, delayRequests("", 20*time.Millisecond))
 			}
-			f.set(fastest, delayed("", time.Millisecond))
+			f.setHandler(fastest, delayRequests("", time.Millisecond))
 			store.Session() // starts the speed test
 			<-time.After(time.Second)
-			must(t, errors.Join(read(t.Context(), store), write(t.Context(), store)))
-			if got, want := f.served(), fastest+"a"; got != want {
+			must(t, errors.Join(loadUser(t.Context(), store), saveUser(t.Context(), store)))
+			if got, want := f.takeServingNodes(), fastest+"a"; got != want {
 				t.Errorf("a read and a write went to %q, want %q", got, want)
 			}
 			<-time.After(time.Minute)
@@ -137,7 +137,7 @@ func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 
 func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, store := threeNodes(t, client.Config{ReadBalance: client.RoundRobin})
+		f, store := openThreeNodeCluster(t, client.Config{ReadBalance: client.RoundRobin})
 		tenantNodes := func() (all string) {
 			for i := range 90 {
 				s := store.SessionWith(client.SessionOptions{RoutingKey: fmt.Sprint("tenant ", i)})
@@ -145,7 +145,7 @@ func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 				must(t, err)
 				u.Name = "Grace"
 				must(t, s.SaveChanges(t.Context()))
-				got := f.served()
+				got := f.takeServingNodes()
 				if got = got[len(got)-2:]; got[0] != got[1] {
 					t.Errorf("tenant %d read and wrote on nodes %q, want the same node", i, got)
 				}
@@ -159,13 +159,13 @@ func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 				t.Errorf("node %s has fewer than 15 tenants in %s", n, before)
 			}
 		}
-		f.set("b", refused)
+		f.setHandler("b", refuseConnection)
 		for i, n := range tenantNodes() {
 			if before[i] != 'b' && n != rune(before[i]) {
 				t.Errorf("tenant %d moved from %c, which is healthy", i, before[i])
 			}
 		}
-		f.set("b", nil)
+		f.setHandler("b", nil)
 		<-time.After(time.Minute)
 		if after := tenantNodes(); after != before {
 			t.Errorf("tenants are on %s, want them back on %s", after, before)

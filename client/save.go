@@ -64,7 +64,7 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 	if err := s.countRequest(); err != nil {
 		return err
 	}
-	a, err := s.sendBatch(ctx, commands)
+	resp, err := s.sendBatch(ctx, commands)
 	if err != nil {
 		return err
 	}
@@ -73,11 +73,11 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 		Results          []batchResult
 		TransactionIndex int64
 	}
-	if err := json.Unmarshal(a.body, &body); err != nil {
-		return &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &body); err != nil {
+		return &AnswerError{resp.url, err}
 	}
 	if len(body.Results) != len(commands) {
-		return &AnswerError{a.url, fmt.Errorf("%d results for %d commands", len(body.Results), len(commands))}
+		return &AnswerError{resp.url, fmt.Errorf("%d results for %d commands", len(body.Results), len(commands))}
 	}
 	s.store.observeRaftIndex(body.TransactionIndex)
 	s.transactionIndex = body.TransactionIndex
@@ -96,12 +96,12 @@ func (s *Session) sendBatch(ctx context.Context, commands []command) (*response,
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.write(ctx, c)
+	resp, err := s.write(ctx, c)
 	s.pending = pendingSave{}
-	if refused := is[*ServerError](err) && !is[*NodesDownError](err) && !is[*TimeoutError](err); c.write != nil || err != nil && !refused {
+	if rejected := is[*ServerError](err) && !is[*NodesDownError](err) && !is[*TimeoutError](err); c.write != nil || err != nil && !rejected {
 		s.pending = pendingSave{sum: sha256.Sum256(body), write: c.write, requestID: c.query.Get("raft-request-id")}
 	}
-	return a, err
+	return resp, err
 }
 
 // batchCall returns the request that executes commands.
@@ -112,7 +112,7 @@ func (s *Session) batchCall(commands []command, body []byte, last pendingSave) (
 	if s.options.ClusterWide {
 		c.body = append(slices.Clip(body[:len(body)-1]), `,"TransactionMode":"`+clusterWide+`"}`...)
 		c.effect = idempotent
-		c.query.Set("raft-request-id", cmp.Or(last.requestID, requestID()))
+		c.query.Set("raft-request-id", cmp.Or(last.requestID, newRequestID()))
 		return c, nil
 	}
 	var contents []*attachmentContent
@@ -153,11 +153,11 @@ func (o *SessionOptions) waitParams() url.Values {
 func (s *Session) commands() ([]command, error) {
 	var deletes, puts []command
 	for _, d := range s.deletes {
-		deletes = append(deletes, command{json: deleteJSON(d.id, d.expected), deleted: true})
+		deletes = append(deletes, command{json: encodeDelete(d.id, d.expected), deleted: true})
 	}
 	for _, e := range s.entities {
 		if e.deleted {
-			deletes = append(deletes, command{json: s.deleteEntity(e), entity: e, deleted: true})
+			deletes = append(deletes, command{json: s.encodeEntityDelete(e), entity: e, deleted: true})
 			continue
 		}
 		changed, err := e.changed()
@@ -204,11 +204,11 @@ func (s *Session) appendVersion(out []byte, e *entity) []byte {
 	return jsonedit.AppendString(append(out, `,"OriginalChangeVector":`...), seen)
 }
 
-func (s *Session) deleteEntity(e *entity) []byte {
+func (s *Session) encodeEntityDelete(e *entity) []byte {
 	return append(s.appendVersion(jsonedit.AppendString([]byte(`{"Type":"DELETE","Id":`), e.id), e), '}')
 }
 
-func deleteJSON(id string, expected *string) []byte {
+func encodeDelete(id string, expected *string) []byte {
 	out := jsonedit.AppendString([]byte(`{"Type":"DELETE","Id":`), id)
 	return append(appendExpected(out, expected), '}')
 }

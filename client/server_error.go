@@ -21,12 +21,12 @@ type errorBody struct {
 // Property names are matched case-sensitively. The body has both "Type" and the "type" of RFC 9457,
 // which encoding/json would confuse when decoding into a struct.
 func parseErrorBody(text []byte) (body errorBody, ok bool) {
-	var members map[string]json.RawMessage
-	if err := json.Unmarshal(text, &members); err != nil || members == nil {
+	var properties map[string]json.RawMessage
+	if err := json.Unmarshal(text, &properties); err != nil || properties == nil {
 		return errorBody{}, false
 	}
-	member := func(name string) (s string) {
-		_ = json.Unmarshal(members[name], &s) // a value that is not a string counts as absent
+	stringProperty := func(name string) (s string) {
+		_ = json.Unmarshal(properties[name], &s) // a value that is not a string counts as absent
 		return s
 	}
 	var moved struct {
@@ -35,15 +35,15 @@ func parseErrorBody(text []byte) (body errorBody, ok bool) {
 		}
 		Prefixes, Collections []string
 	}
-	_ = json.Unmarshal(members["Moved"], &moved)
+	_ = json.Unmarshal(properties["Moved"], &moved)
 	var names []string
 	for _, d := range moved.Documents {
 		names = append(names, d.ID)
 	}
 	return errorBody{
 		moved: slices.Concat(names, moved.Prefixes, moved.Collections),
-		class: member("Type"), message: member("Message"), id: cmp.Or(member("Id"), member("DocId")),
-		expected: member("ExpectedChangeVector"), actual: member("ActualChangeVector"),
+		class: stringProperty("Type"), message: stringProperty("Message"), id: cmp.Or(stringProperty("Id"), stringProperty("DocId")),
+		expected: stringProperty("ExpectedChangeVector"), actual: stringProperty("ActualChangeVector"),
 	}, true
 }
 

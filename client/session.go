@@ -80,7 +80,7 @@ func (s *Session) countRequest() error {
 }
 
 // lookupEntity returns the entity for doc, which must be a pointer that the session tracks.
-func (s *Session) entityOf(doc any) (*entity, error) {
+func (s *Session) lookupEntity(doc any) (*entity, error) {
 	if err := checkPointer(doc); err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func checkPointer(doc any) error {
 // [Session.Store] and [ServerID]) is final only after the document has been saved. Until then, ID
 // returns the incomplete ID, or "" for a generated one.
 func (s *Session) ID(doc any) (string, error) {
-	e, err := s.entityOf(doc)
+	e, err := s.lookupEntity(doc)
 	if err != nil {
 		return "", err
 	}
@@ -115,7 +115,7 @@ func (s *Session) ID(doc any) (string, error) {
 // ChangeVector returns the change vector, or version, that a tracked document had when it was last
 // loaded or saved. It is empty for a document that has never been saved.
 func (s *Session) ChangeVector(doc any) (string, error) {
-	e, err := s.entityOf(doc)
+	e, err := s.lookupEntity(doc)
 	if err != nil {
 		return "", err
 	}
@@ -125,7 +125,7 @@ func (s *Session) ChangeVector(doc any) (string, error) {
 // Metadata returns the metadata of a tracked document. Changes to the returned map are saved by
 // [Session.SaveChanges].
 func (s *Session) Metadata(doc any) (Metadata, error) {
-	e, err := s.entityOf(doc)
+	e, err := s.lookupEntity(doc)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (s *Session) Metadata(doc any) (Metadata, error) {
 // Evict stops tracking doc. Changes to it are not saved, and the next load of its ID fetches the
 // document from the server.
 func (s *Session) Evict(doc any) error {
-	e, err := s.entityOf(doc)
+	e, err := s.lookupEntity(doc)
 	if err == nil {
 		s.untrack(e)
 	}
@@ -177,7 +177,7 @@ func (s *Session) completedByServer(id string) bool {
 // setBaseline records the current state of e as the state on the server, against which changes are
 // detected. text is the JSON that the server has.
 func (e *entity) setBaseline(text []byte) error {
-	before, err := jsonedit.Marshal(e.doc)
+	baseline, err := jsonedit.Marshal(e.doc)
 	if err != nil {
 		return &DecodeError{e.id, err}
 	}
@@ -185,6 +185,6 @@ func (e *entity) setBaseline(text []byte) error {
 	if err != nil {
 		return &DecodeError{e.id, err}
 	}
-	e.original, e.baseline, e.metadataBaseline = text, before, metadata
+	e.original, e.baseline, e.metadataBaseline = text, baseline, metadata
 	return nil
 }

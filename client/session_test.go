@@ -51,7 +51,7 @@ func errorAs[E error](tb testing.TB, err error) E {
 }
 
 // putDocuments stores documents in a separate session, overwriting existing ones.
-func put(tb testing.TB, store *client.Store, docs map[string]any) {
+func putDocuments(tb testing.TB, store *client.Store, docs map[string]any) {
 	tb.Helper()
 	s := store.SessionWith(client.SessionOptions{LastWriteWins: true})
 	for id, doc := range docs {
@@ -95,14 +95,14 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 	}
 
 	s = store.Session()
-	again := load[user](t, s, "USERS/1-a")
-	if diff := cmp.Diff(again, ada); diff != "" {
+	reloaded := load[user](t, s, "USERS/1-a")
+	if diff := cmp.Diff(reloaded, ada); diff != "" {
 		t.Errorf("loaded (-got +want):\n%s", diff)
 	}
-	if load[user](t, s, "users/1-A") != again {
+	if load[user](t, s, "users/1-A") != reloaded {
 		t.Error("loading the same ID twice returned different pointers")
 	}
-	again.Age++
+	reloaded.Age++
 	must(t, s.SaveChanges(t.Context()))
 	must(t, s.SaveChanges(t.Context())) // no changes, so no request
 	if s.Requests() != 2 {
@@ -112,7 +112,7 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 		t.Errorf("Age = %v, want 37", got)
 	}
 
-	must(t, s.Delete(again))
+	must(t, s.Delete(reloaded))
 	must(t, s.SaveChanges(t.Context()))
 	if _, ok, err := client.Load[user](t.Context(), store.Session(), "users/1-A"); ok || err != nil {
 		t.Errorf("Load of a deleted document = %v, %v, want false, nil", ok, err)
@@ -124,7 +124,7 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 
 func TestSaveChanges_PreservesUnknownProperties(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/7": &map[string]any{
+	putDocuments(t, store, map[string]any{"users/7": &map[string]any{
 		"name": "Ada", "Extra": []int{1, 2}, "Address": map[string]any{"City": "London", "Zip": "N1"},
 	}})
 	s := store.Session()
@@ -148,10 +148,10 @@ func TestSaveChanges_PreservesUnknownProperties(t *testing.T) {
 
 func TestSaveChanges_RejectsConcurrentChanges(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
 	s := store.Session()
 	ada, grace := load[user](t, s, "users/1"), load[user](t, s, "users/2")
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada Lovelace"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada Lovelace"}})
 	ada.Age, grace.Age = 36, 85
 	e := errorAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 	seen, err := s.ChangeVector(ada)
@@ -180,13 +180,13 @@ func TestSaveChanges_RejectsConcurrentChanges(t *testing.T) {
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 	s = store.Session()
 	must(t, s.Delete(load[user](t, s, "users/1")))
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 }
 
 func TestStore_ConcurrencyOptions(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
 	must(t, s.Store(t.Context(), &user{Name: "Grace"}, "users/1", client.Overwrite()))
 	must(t, s.SaveChanges(t.Context()))
@@ -206,21 +206,21 @@ func TestStore_ConcurrencyOptions(t *testing.T) {
 
 	s = store.SessionWith(client.SessionOptions{LastWriteWins: true})
 	u := load[user](t, s, "users/1")
-	put(t, store, map[string]any{"users/1": &user{Name: "Barbara"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Barbara"}})
 	u.Age = 1
 	must(t, s.SaveChanges(t.Context()))
 }
 
-func TestStore_IDs(t *testing.T) {
+func TestStore_GeneratesAndCompletesIDs(t *testing.T) {
 	store := rookerytest.New(t)
 	s := store.Session()
-	numbered, guid, own, tagged := &user{}, &user{}, &company{}, &user{ID: "users/ada"}
+	numbered, guid, customCollection, tagged := &user{}, &user{}, &company{}, &user{ID: "users/ada"}
 	must(t, s.Store(t.Context(), numbered, "users/"))
 	must(t, s.Store(t.Context(), &user{}, "users/")) // a second document with the same prefix
 	must(t, s.Store(t.Context(), guid, "", client.ServerID()))
-	must(t, s.Store(t.Context(), own, "", client.InCollection("FooBars")))
+	must(t, s.Store(t.Context(), customCollection, "", client.InCollection("FooBars")))
 	must(t, s.Store(t.Context(), tagged, ""))
-	if id, _ := s.ID(own); id != "FooBars/1-A" {
+	if id, _ := s.ID(customCollection); id != "FooBars/1-A" {
 		t.Errorf("id %q, want FooBars/1-A", id)
 	}
 	must(t, s.SaveChanges(t.Context()))
@@ -240,27 +240,27 @@ func TestStore_IDs(t *testing.T) {
 
 func TestSession_RejectsInvalidUsage(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
 	ctx := t.Context()
-	type openID struct {
+	type idWithoutJSONTag struct {
 		ID string `rookery:"id"`
 	}
 	ada := load[user](t, s, "users/1")
-	for what, err := range map[string]error{
+	for name, err := range map[string]error{
 		"not a pointer":                 s.Store(ctx, user{}, "users/2"),
 		"nil":                           s.Store(ctx, (*user)(nil), "users/2"),
 		"second value for a tracked ID": s.Store(ctx, &user{}, "USERS/1"),
 		"second ID for a tracked value": s.Store(ctx, ada, "users/2"),
 		"no collection":                 s.Store(ctx, &map[string]any{}, ""),
-		"ID field without the json tag": s.Store(ctx, &openID{}, "x"),
+		"ID field without the json tag": s.Store(ctx, &idWithoutJSONTag{}, "x"),
 		"a long id":                     s.Store(ctx, &user{}, string(make([]byte, 513))),
 		"an untracked value":            s.Delete(&user{}),
 		"no id":                         s.DeleteID(""),
 		"refresh of untracked":          func() error { _, err := s.Refresh(ctx, &user{}); return err }(),
 	} {
 		if _, ok := errors.AsType[*client.UsageError](err); !ok {
-			t.Errorf("%s: error %v, want a UsageError", what, err)
+			t.Errorf("%s: error %v, want a UsageError", name, err)
 		}
 	}
 	ada.Age = 36
@@ -273,7 +273,7 @@ func TestSession_RejectsInvalidUsage(t *testing.T) {
 	load[user](t, s, "users/1")
 	_, _, err = client.Load[company](ctx, s, "users/1")
 	wantAs[*client.TypeError](t, err)
-	put(t, store, map[string]any{"users/9": &map[string]any{"Age": "old"}})
+	putDocuments(t, store, map[string]any{"users/9": &map[string]any{"Age": "old"}})
 	_, _, err = client.Load[user](ctx, s, "users/9")
 	wantAs[*client.DecodeError](t, err)
 }
@@ -296,9 +296,9 @@ func TestSession_RequestLimit(t *testing.T) {
 	}
 }
 
-func TestWhatChanged(t *testing.T) {
+func TestWhatChanged_ListsDocumentsAndFields(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada", Company: "companies/1"}, "users/2": &user{}, "users/3": &user{}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada", Company: "companies/1"}, "users/2": &user{}, "users/3": &user{}})
 	s := store.Session()
 	docs, err := client.LoadMany[user](t.Context(), s, []string{"users/1", "users/2"})
 	must(t, err)
@@ -339,7 +339,7 @@ func TestWhatChanged(t *testing.T) {
 		t.Errorf("HasChanges after saving = %v, %v, want false, nil", changed, err)
 	}
 	stored := loadRaw(t, store, "users/1")
-	if _, there := stored["Company"]; there {
+	if _, ok := stored["Company"]; ok {
 		t.Errorf("stored document = %v, want no Company", stored)
 	}
 	s = store.Session()
@@ -352,23 +352,23 @@ func TestWhatChanged(t *testing.T) {
 
 func TestEvict_DiscardsChanges(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
 	u := load[user](t, s, "users/1")
 	u.Age = 1
 	must(t, s.Evict(u))
 	must(t, s.SaveChanges(t.Context()))
-	again := load[user](t, s, "users/1")
-	if again == u || again.Age != 0 {
-		t.Errorf("after Evict: same pointer = %v, Age = %d, want false and 0", again == u, again.Age)
+	reloaded := load[user](t, s, "users/1")
+	if reloaded == u || reloaded.Age != 0 {
+		t.Errorf("after Evict: same pointer = %v, Age = %d, want false and 0", reloaded == u, reloaded.Age)
 	}
 
 	// After Evict, a copy that was included earlier must not be mistaken for the current version.
-	put(t, store, map[string]any{"users/2": &user{Company: "users/1"}})
+	putDocuments(t, store, map[string]any{"users/2": &user{Company: "users/1"}})
 	_, _, err := client.Load[user](t.Context(), s, "users/2", client.Include("Company"))
 	must(t, err)
-	put(t, store, map[string]any{"users/1": &user{Name: "Grace"}})
-	must(t, s.Evict(again))
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Grace"}})
+	must(t, s.Evict(reloaded))
 	if u := load[user](t, s, "users/1"); u.Name != "Grace" {
 		t.Errorf("after Evict: %q, want the current version", u.Name)
 	}

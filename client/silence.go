@@ -26,27 +26,27 @@ func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*response,
 	if !s.failoverEnabled() {
 		return s.attempt(ctx, n, c)
 	}
-	watched, cancel := context.WithCancelCause(ctx)
+	attemptCtx, cancel := context.WithCancelCause(ctx)
 	silenceMin := time.Duration(0)
 	if !c.canFailOver() {
 		silenceMin = silenceMax
 	}
 	stop := s.watchSilence(n, silenceMin, cancel)
-	a, err := s.attempt(watched, n, c)
+	resp, err := s.attempt(attemptCtx, n, c)
 	stop()
-	if err == nil && a.stream != nil {
+	if err == nil && resp.stream != nil {
 		stop = func() {}
-		if a.status != http.StatusSwitchingProtocols { // a WebSocket detects silence through its own pings
+		if resp.status != http.StatusSwitchingProtocols { // a WebSocket detects silence through its own pings
 			stop = s.watchSilence(n, silenceMax, cancel)
 		}
-		a.stream = &watchedStream{a.stream, func() { stop(); cancel(nil) }}
-		return a, nil
+		resp.stream = &watchedStream{resp.stream, func() { stop(); cancel(nil) }}
+		return resp, nil
 	}
-	if err != nil && errors.Is(context.Cause(watched), errSilent) {
+	if err != nil && errors.Is(context.Cause(attemptCtx), errSilent) {
 		err = errSilent
 	}
 	cancel(nil)
-	return a, err
+	return resp, err
 }
 
 // failoverEnabled reports whether requests are moved from a silent node to another node.
@@ -58,18 +58,18 @@ func (s *Store) failoverEnabled() bool {
 // closed.
 type watchedStream struct {
 	io.ReadCloser
-	done func()
+	onClose func()
 }
 
 func (w *watchedStream) Close() error {
-	defer w.done()
+	defer w.onClose()
 	return w.ReadCloser.Close()
 }
 
 // Write writes to the body of an upgraded connection, such as a WebSocket.
 func (w *watchedStream) Write(p []byte) (int, error) {
-	if to, ok := w.ReadCloser.(io.Writer); ok {
-		return to.Write(p)
+	if writer, ok := w.ReadCloser.(io.Writer); ok {
+		return writer.Write(p)
 	}
 	return 0, errors.ErrUnsupported
 }
@@ -77,13 +77,13 @@ func (w *watchedStream) Write(p []byte) (int, error) {
 // watchSilence calls cancel once n has been silent for FailoverTimeout, and for at least
 // silenceMin. It starts no goroutine if stop is called soon, so fast requests stay cheap.
 func (s *Store) watchSilence(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
-	interval, alive, done := max(s.config.FailoverTimeout, silenceMin)/4, time.Now(), make(chan struct{})
+	interval, lastAlive, done := max(s.config.FailoverTimeout, silenceMin)/4, time.Now(), make(chan struct{})
 	timer := time.AfterFunc(interval, func() {
 		s.goroutines.Start(func(ctx context.Context) {
 			for {
 				if !s.isSilent(ctx, n) {
-					alive = time.Now()
-				} else if time.Since(alive) >= silenceMin {
+					lastAlive = time.Now()
+				} else if time.Since(lastAlive) >= silenceMin {
 					cancel(errSilent)
 					return
 				}
@@ -107,14 +107,14 @@ func (s *Store) watchSilence(n node, silenceMin time.Duration, cancel context.Ca
 type probeState struct {
 	mu           sync.Mutex // guards the fields below
 	lastResponse map[string]time.Time
-	last         map[string]*probeResult
+	lastProbe    map[string]*probeResult
 }
 
 // probeResult is the outcome of a probe.
 type probeResult struct {
-	done   chan struct{} // closed when the fields below are set
-	silent bool
-	at     time.Time
+	done       chan struct{} // closed when the fields below are set
+	silent     bool
+	finishedAt time.Time
 }
 
 // recordResponse records that a node has responded to any request.
@@ -134,25 +134,25 @@ func (p *probeState) respondedSince(url string, t time.Time) bool {
 // share a running probe. A result of "silent" is also reused for a short time, so that requests
 // sent just before the probe ended do not have to wait for another one.
 func (s *Store) isSilent(ctx context.Context, n node) bool {
-	p, recently := &s.probes, time.Now().Add(-s.config.FailoverTimeout/2)
+	p, reuseCutoff := &s.probes, time.Now().Add(-s.config.FailoverTimeout/2)
 	if p.respondedSince(n.url, time.Now().Add(-s.config.FailoverTimeout/8)) {
 		return false
 	}
 	p.mu.Lock()
-	v := p.last[n.url]
-	if v != nil && (v.at.IsZero() || v.silent && v.at.After(recently) && v.at.After(p.lastResponse[n.url])) {
+	result := p.lastProbe[n.url]
+	if result != nil && (result.finishedAt.IsZero() || result.silent && result.finishedAt.After(reuseCutoff) && result.finishedAt.After(p.lastResponse[n.url])) {
 		p.mu.Unlock()
-		<-v.done
-		return v.silent
+		<-result.done
+		return result.silent
 	}
-	v = &probeResult{done: make(chan struct{})}
-	p.last[n.url] = v
+	result = &probeResult{done: make(chan struct{})}
+	p.lastProbe[n.url] = result
 	p.mu.Unlock()
-	defer close(v.done)
+	defer close(result.done)
 	silent := s.probe(ctx, n)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	v.silent, v.at = silent, time.Now()
+	result.silent, result.finishedAt = silent, time.Now()
 	return silent
 }
 
@@ -170,20 +170,20 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 			cancel()
 		}
 	})
-	others := s.nodes.topology().nodes
-	witness := make(chan time.Duration, len(others)) // buffered for all senders; only the first value is read
-	for _, n := range others {
+	nodes := s.nodes.topology().nodes
+	peerLatency := make(chan time.Duration, len(nodes)) // buffered for all senders; only the first value is read
+	for _, n := range nodes {
 		if n.url != suspect.url {
 			wg.Go(func() {
 				if s.responds(ctx, n) {
-					witness <- time.Since(start)
+					peerLatency <- time.Since(start)
 				}
 			})
 		}
 	}
 	select {
-	case took := <-witness:
-		return sleep(ctx, max(s.config.FailoverTimeout*3/4, 4*took)-took) == nil && !s.probes.respondedSince(suspect.url, start)
+	case latency := <-peerLatency:
+		return sleep(ctx, max(s.config.FailoverTimeout*3/4, 4*latency)-latency) == nil && !s.probes.respondedSince(suspect.url, start)
 	case <-ctx.Done():
 		return false
 	}
@@ -192,6 +192,6 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 // responds reports whether n sends any response to a request that needs neither a database nor the
 // cluster.
 func (s *Store) responds(ctx context.Context, n node) bool {
-	a, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/build/version", serverWide: true, effect: readOnly, probe: true})
-	return err == nil && a.header.Get(diskHeader) == "" || is[*ServerError](err)
+	resp, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/build/version", serverWide: true, effect: readOnly, probe: true})
+	return err == nil && resp.header.Get(diskHeader) == "" || is[*ServerError](err)
 }

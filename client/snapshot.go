@@ -53,17 +53,17 @@ func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 	if err := session.countRequest(); err != nil {
 		return nil, err
 	}
-	a, err := s.do(ctx, &call{
+	resp, err := s.do(ctx, &call{
 		method: http.MethodPost, path: "/snapshots", query: url.Values{"seconds": {snapshotSeconds}}, effect: idempotent,
 	})
 	if err != nil {
 		return nil, err
 	}
 	var opened struct{ Token, State string }
-	if err := json.Unmarshal(a.body, &opened); err != nil {
-		return nil, &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &opened); err != nil {
+		return nil, &AnswerError{resp.url, err}
 	}
-	session.pinnedNode = a.node // the snapshot exists only on this node
+	session.pinnedNode = resp.node // the snapshot exists only on this node
 	session.snapshot = &snapshot{
 		token: opened.Token, state: opened.State,
 		documents: map[string]readDocument{}, prefixes: map[string]bool{}, collections: map[string]bool{},
@@ -78,10 +78,10 @@ func (s *Session) End() {
 		return
 	}
 	s.snapshot.ended = true
-	token, home := s.snapshot.token, s.pinnedNode
+	token, nodeURL := s.snapshot.token, s.pinnedNode
 	s.store.goroutines.Start(func(ctx context.Context) {
 		// If this fails, the snapshot expires on its own.
-		_, _ = s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: idempotent, snapshot: token, node: home})
+		_, _ = s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: idempotent, snapshot: token, node: nodeURL})
 	})
 }
 
@@ -130,14 +130,14 @@ func (s *Session) recordReads(documents []*rawDocument) {
 }
 
 // recordLoad adds the result of a load by ID to the read set.
-func (s *Session) recordLoad(found fetchResult) {
-	for i, id := range found.ids {
-		if found.results[i] == nil {
+func (s *Session) recordLoad(fetched fetchResult) {
+	for i, id := range fetched.ids {
+		if fetched.results[i] == nil {
 			s.recordRead(id, "")
 		}
 	}
-	s.recordReads(found.results)
-	s.recordReads(found.includes)
+	s.recordReads(fetched.results)
+	s.recordReads(fetched.includes)
 }
 
 func (s *Session) recordPrefix(prefix string) {
@@ -161,12 +161,12 @@ func (s *Session) recordQuery(rql, index string) error {
 	if s.snapshot == nil {
 		return nil
 	}
-	if found := nonDocumentReadPattern.FindString(rql); found != "" {
-		return &UsageError{"a query with " + found + "…) in a SnapshotSession", "read it in another session: a save checks documents only"}
+	if match := nonDocumentReadPattern.FindString(rql); match != "" {
+		return &UsageError{"a query with " + match + "…) in a SnapshotSession", "read it in another session: a save checks documents only"}
 	}
 	name, isCollection := strings.CutPrefix(index, "collection/")
-	if found := autoIndexPattern.FindStringSubmatch(index); found != nil {
-		name, isCollection = found[1], true
+	if match := autoIndexPattern.FindStringSubmatch(index); match != nil {
+		name, isCollection = match[1], true
 		// the name is ambiguous, so assume all collections
 		if name == "AllDocs" || strings.Count(index, "/By") > 1 {
 			name = allDocuments

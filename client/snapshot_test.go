@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-func snapshotSession(tb testing.TB, store *client.Store) *client.Session {
+func newSnapshotSession(tb testing.TB, store *client.Store) *client.Session {
 	tb.Helper()
 	s, err := store.SnapshotSession(tb.Context())
 	must(tb, err)
@@ -94,14 +94,14 @@ func TestSnapshotSession_ValidatesEveryKindOfRead(t *testing.T) {
 	for name, read := range read {
 		t.Run(name, func(t *testing.T) {
 			store := rookerytest.New(t)
-			put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace", Company: "users/1"}})
+			putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace", Company: "users/1"}})
 			for _, changed := range []bool{false, true} {
-				s := snapshotSession(t, store)
+				s := newSnapshotSession(t, store)
 				must(t, read(t.Context(), s))
 				if changed {
-					put(t, store, map[string]any{"users/1": &user{Name: "Ada L."}, "users/3": &user{Name: "Edsger"}})
+					putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada L."}, "users/3": &user{Name: "Edsger"}})
 				} else {
-					put(t, store, map[string]any{"other": &company{Name: "x"}})
+					putDocuments(t, store, map[string]any{"other": &company{Name: "x"}})
 					if name == "query of everything" || name == "query that loads others" {
 						continue
 					}
@@ -131,9 +131,9 @@ func errorUnless(ok bool, text string) error {
 // after it has been saved.
 func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
-	s := snapshotSession(t, store)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada L."}})
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
+	s := newSnapshotSession(t, store)
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada L."}})
 	if u := load[user](t, s, "users/1"); u.Name != "Ada" {
 		t.Errorf("Name = %q, want Ada from the snapshot", u.Name)
 	}
@@ -144,25 +144,25 @@ func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 		t.Errorf("Moved = %v, ID = %q, want users/1 for both", e.Moved, e.ID)
 	}
 
-	s = snapshotSession(t, store)
+	s = newSnapshotSession(t, store)
 	load[user](t, s, "users/2").Name = "Grace H."
 	must(t, s.SaveChanges(t.Context()))
 	_, _, err := client.Load[user](t.Context(), s, "users/1")
 	wantAs[*client.UsageError](t, err)
 	load[user](t, s, "users/2").Name = "Grace"
 	wantAs[*client.UsageError](t, s.SaveChanges(t.Context()))
-	_, err = client.All(client.Stream[user](t.Context(), snapshotSession(t, store), "from Users"))
+	_, err = client.All(client.Stream[user](t.Context(), newSnapshotSession(t, store), "from Users"))
 	wantAs[*client.UsageError](t, err)
 }
 
 // After the server has released a snapshot, reads fail, but documents that were read earlier can
 // still be saved.
-func TestSnapshotSession_Expired(t *testing.T) {
+func TestSnapshotSession_CanSaveAfterExpiry(t *testing.T) {
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
-	s := snapshotSession(t, store)
+	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
+	s := newSnapshotSession(t, store)
 	load[user](t, s, "users/1").Name = "Ada L."
-	must(t, client.ForgetSnapshot(t.Context(), s))
+	must(t, client.ExpireSnapshot(t.Context(), s))
 	_, _, err := client.Load[user](t.Context(), s, "users/2")
 	wantAs[*client.SnapshotOverError](t, err)
 	must(t, s.SaveChanges(t.Context()))
@@ -173,18 +173,18 @@ func TestSnapshotSession_Expired(t *testing.T) {
 func TestTransact_PreventsWriteSkew(t *testing.T) {
 	type account struct{ Balance int }
 	store := rookerytest.New(t)
-	put(t, store, map[string]any{"a": &account{100}, "b": &account{100}})
+	putDocuments(t, store, map[string]any{"a": &account{100}, "b": &account{100}})
 	var workers sync.WaitGroup
-	for p := range 4 {
+	for worker := range 4 {
 		workers.Go(func() {
 			for range 10 {
 				err := store.Transact(t.Context(), func(s *client.Session) error {
-					both, err := client.LoadMany[account](t.Context(), s, []string{"a", "b"})
+					accounts, err := client.LoadMany[account](t.Context(), s, []string{"a", "b"})
 					if err != nil {
 						return err
 					}
-					if both["a"].Balance+both["b"].Balance >= 10 { // the combined balance must not become negative
-						both[[]string{"a", "b"}[p%2]].Balance -= 10
+					if accounts["a"].Balance+accounts["b"].Balance >= 10 { // the combined balance must not become negative
+						accounts[[]string{"a", "b"}[worker%2]].Balance -= 10
 					}
 					return nil
 				})
@@ -203,13 +203,13 @@ func TestTransact_PreventsWriteSkew(t *testing.T) {
 
 func TestTransact_StopsOnErrorOrAfterLastAttempt(t *testing.T) {
 	store := rookerytest.New(t)
-	wrong, runs := errors.New("wrong"), 0
+	errWork, runs := errors.New("wrong"), 0
 	err := store.Transact(t.Context(), func(s *client.Session) error {
 		runs++
 		must(t, s.Store(t.Context(), &user{}, "users/1"))
-		return wrong
+		return errWork
 	})
-	if !errors.Is(err, wrong) || runs != 1 {
+	if !errors.Is(err, errWork) || runs != 1 {
 		t.Errorf("Transact = %v after %d attempts, want the function's error after 1", err, runs)
 	}
 	if ok, err := store.Session().Exists(t.Context(), "users/1"); ok || err != nil {
@@ -219,7 +219,7 @@ func TestTransact_StopsOnErrorOrAfterLastAttempt(t *testing.T) {
 	err = store.Transact(t.Context(), func(s *client.Session) error { // every attempt conflicts
 		runs++
 		_, err := s.Exists(t.Context(), "users/1")
-		put(t, store, map[string]any{"users/1": &user{Age: runs}})
+		putDocuments(t, store, map[string]any{"users/1": &user{Age: runs}})
 		return errors.Join(err, s.Store(t.Context(), &user{}, fmt.Sprint("users/2/", runs)))
 	})
 	wantAs[*client.ConcurrencyError](t, err)

@@ -25,10 +25,10 @@ type pipeListener struct {
 }
 
 func (l *pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	near, far := net.Pipe()
+	clientConn, serverConn := net.Pipe()
 	select {
-	case l.conns <- far:
-		return near, nil
+	case l.conns <- serverConn:
+		return clientConn, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

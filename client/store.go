@@ -53,7 +53,7 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 		config: c, keys: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes),
 		goroutines: background.NewGroup(), hilo: map[string]*hilo{},
 	}
-	s.probes.lastResponse, s.probes.last = map[string]time.Time{}, map[string]*probeResult{}
+	s.probes.lastResponse, s.probes.lastProbe = map[string]time.Time{}, map[string]*probeResult{}
 	if c.Database == "" {
 		return s, nil
 	}

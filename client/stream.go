@@ -53,12 +53,12 @@ type PrefixQuery struct {
 // all of them in one request. For large results, use [StreamStartingWith].
 func LoadStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
-		rows, err := s.startingWith(ctx, q)
+		results, err := s.fetchByPrefix(ctx, q)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		for _, d := range rows {
+		for _, d := range results {
 			doc, err := resultValue[T](s, d, q.Untracked || s.options.Untracked)
 			if err == nil && doc == nil {
 				continue // marked for deletion in this session
@@ -84,7 +84,7 @@ func StreamStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) i
 	}
 }
 
-func (s *Session) startingWith(ctx context.Context, q PrefixQuery) ([]*rawDocument, error) {
+func (s *Session) fetchByPrefix(ctx context.Context, q PrefixQuery) ([]*rawDocument, error) {
 	c, err := q.call()
 	if err != nil {
 		return nil, err
@@ -93,18 +93,18 @@ func (s *Session) startingWith(ctx context.Context, q PrefixQuery) ([]*rawDocume
 		return nil, err
 	}
 	c.cacheable = true
-	a, err := s.read(ctx, c)
+	resp, err := s.read(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	s.recordPrefix(q.Prefix)
-	rows, _, err := parseResults(a)
-	for _, d := range rows {
+	results, _, err := parseResults(resp)
+	for _, d := range results {
 		if d == nil {
-			return nil, &AnswerError{a.url, errors.New("a result that is null")}
+			return nil, &AnswerError{resp.url, errors.New("a result that is null")}
 		}
 	}
-	return rows, err
+	return results, err
 }
 
 // call returns the request for the documents that q selects.
@@ -135,17 +135,17 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 		return
 	}
 	c.stream, c.cacheable = true, false
-	a, err := s.read(ctx, c)
+	resp, err := s.read(ctx, c)
 	if err != nil {
 		yield(nil, err)
 		return
 	}
-	defer func() { _ = a.stream.Close() }()
-	if !a.found() {
-		yield(nil, &IndexMissingError{&ServerError{Status: a.status, Message: "the query names an index that is not there", URL: a.url}})
+	defer func() { _ = resp.stream.Close() }()
+	if !resp.found() {
+		yield(nil, &IndexMissingError{&ServerError{Status: resp.status, Message: "the query names an index that is not there", URL: resp.url}})
 		return
 	}
-	for d, err := range streamArray(a, "Results", parseDocument) {
+	for d, err := range streamArray(resp, "Results", parseDocument) {
 		if err != nil {
 			yield(nil, err)
 			return
@@ -159,9 +159,9 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 
 // streamArray yields the parsed elements of the array in the named property of a streamed response.
 // It reads the rest of the response too, in order to detect truncation.
-func streamArray[T any](a *response, member string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
+func streamArray[T any](resp *response, property string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		err := forEachInProperty(json.NewDecoder(a.stream), member, func(text json.RawMessage) error {
+		err := forEachInProperty(json.NewDecoder(resp.stream), property, func(text json.RawMessage) error {
 			item, err := parse(text)
 			if err == nil && !yield(item, nil) {
 				err = errStopped
@@ -170,7 +170,7 @@ func streamArray[T any](a *response, member string, parse func(json.RawMessage) 
 		})
 		if err != nil && !errors.Is(err, errStopped) {
 			var none T
-			yield(none, &AnswerError{a.url, err})
+			yield(none, &AnswerError{resp.url, err})
 		}
 	}
 }
@@ -180,8 +180,8 @@ var errStopped = errors.New("stopped")
 
 // forEachInProperty reads a JSON object from dec, and calls fn for each element of the array in the
 // named property. It stops at the first error.
-func forEachInProperty(dec *json.Decoder, member string, fn func(json.RawMessage) error) error {
-	if err := expect(dec, json.Delim('{')); err != nil {
+func forEachInProperty(dec *json.Decoder, property string, fn func(json.RawMessage) error) error {
+	if err := expectDelim(dec, json.Delim('{')); err != nil {
 		return err
 	}
 	for dec.More() {
@@ -189,7 +189,7 @@ func forEachInProperty(dec *json.Decoder, member string, fn func(json.RawMessage
 		if err != nil {
 			return err
 		}
-		if name != member {
+		if name != property {
 			var skipped json.RawMessage
 			if err := dec.Decode(&skipped); err != nil {
 				return unexpectedEOF(err)
@@ -200,12 +200,12 @@ func forEachInProperty(dec *json.Decoder, member string, fn func(json.RawMessage
 			return err
 		}
 	}
-	return expect(dec, json.Delim('}'))
+	return expectDelim(dec, json.Delim('}'))
 }
 
 // forEachElement reads a JSON array from dec, and calls fn for each element.
 func forEachElement(dec *json.Decoder, fn func(json.RawMessage) error) error {
-	if err := expect(dec, json.Delim('[')); err != nil {
+	if err := expectDelim(dec, json.Delim('[')); err != nil {
 		return err
 	}
 	for dec.More() {
@@ -217,10 +217,10 @@ func forEachElement(dec *json.Decoder, fn func(json.RawMessage) error) error {
 			return err
 		}
 	}
-	return expect(dec, json.Delim(']'))
+	return expectDelim(dec, json.Delim(']'))
 }
 
-func expect(dec *json.Decoder, want json.Delim) error {
+func expectDelim(dec *json.Decoder, want json.Delim) error {
 	got, err := dec.Token()
 	if err != nil {
 		return unexpectedEOF(err)

@@ -32,16 +32,16 @@ type definitionBody struct {
 	CreateNew          bool   `json:",omitempty"`
 }
 
-func (d *Subscription) body() definitionBody {
+func (s *Subscription) body() definitionBody {
 	hook := &webhookBody{}
-	if w := d.Webhook; w != nil {
+	if w := s.Webhook; w != nil {
 		hook = &webhookBody{w.URL, w.SecretName, w.PreviousSecretName, w.MaxDocs, wiretime.Span(w.Timeout)}
 	}
-	return definitionBody{Name: d.Name, ChangeVector: d.From, optionsBody: optionsBody{
-		Query: d.Query, MentorNode: d.MentorNode, PinToMentorNode: d.Pinned, Disabled: d.Disabled, Deletes: d.Deletes,
-		Delayed: d.Delayed, OrderBy: d.OrderBy,
-		Retries: d.Retries, VisibilityTimeout: wiretime.Span(d.VisibilityTimeout), RetryAfter: wiretime.Span(d.RetryAfter),
-		RetryAfterMax: wiretime.Span(d.RetryAfterMax), Webhook: hook,
+	return definitionBody{Name: s.Name, ChangeVector: s.From, optionsBody: optionsBody{
+		Query: s.Query, MentorNode: s.MentorNode, PinToMentorNode: s.Pinned, Disabled: s.Disabled, Deletes: s.Deletes,
+		Delayed: s.Delayed, OrderBy: s.OrderBy,
+		Retries: s.Retries, VisibilityTimeout: wiretime.Span(s.VisibilityTimeout), RetryAfter: wiretime.Span(s.RetryAfter),
+		RetryAfterMax: wiretime.Span(s.RetryAfterMax), Webhook: hook,
 	}}
 }
 
@@ -54,14 +54,14 @@ type stateBody struct {
 }
 
 func (b *stateBody) state() SubscriptionState {
-	d := Subscription{
+	def := Subscription{
 		Name: b.SubscriptionName, Query: b.Query, MentorNode: b.MentorNode, Pinned: b.PinToMentorNode,
 		Disabled: b.Disabled, Deletes: b.Deletes, Delayed: b.Delayed,
 		OrderBy: b.OrderBy, Retries: b.Retries, VisibilityTimeout: time.Duration(b.VisibilityTimeout),
 		RetryAfter: time.Duration(b.RetryAfter), RetryAfterMax: time.Duration(b.RetryAfterMax),
 	}
 	if w := b.Webhook; w != nil && w.URL != "" {
-		d.Webhook = &Webhook{w.URL, w.SecretName, w.PreviousSecretName, w.MaxDocs, time.Duration(w.Timeout)}
+		def.Webhook = &Webhook{w.URL, w.SecretName, w.PreviousSecretName, w.MaxDocs, time.Duration(w.Timeout)}
 	}
-	return SubscriptionState{d, b.SubscriptionID, b.ChangeVectorForNextBatchStartingPoint, b.LastBatchAckTime, b.LastClientConnectionTime}
+	return SubscriptionState{def, b.SubscriptionID, b.ChangeVectorForNextBatchStartingPoint, b.LastBatchAckTime, b.LastClientConnectionTime}
 }

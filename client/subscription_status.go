@@ -90,13 +90,13 @@ type Trial[T any] struct {
 // examines only those documents.
 //
 // TrySubscription does not create a subscription. It uses only def.Query, def.From and def.Deletes.
-func TrySubscription[T any](ctx context.Context, s *Store, d Subscription, limit int, ids ...string) (Trial[T], error) {
+func TrySubscription[T any](ctx context.Context, s *Store, def Subscription, limit int, ids ...string) (Trial[T], error) {
 	c := &call{method: http.MethodPost, path: "/subscriptions/try", query: url.Values{}, effect: readOnly, body: mustJSON(struct {
 		Query        string
 		ChangeVector string   `json:",omitempty"`
 		IDs          []string `json:"Ids,omitempty"`
 		Deletes      bool
-	}{d.Query, d.From, ids, d.Deletes})}
+	}{def.Query, def.From, ids, def.Deletes})}
 	if limit > 0 {
 		c.query.Set("pageSize", strconv.Itoa(limit))
 	}

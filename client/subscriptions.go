@@ -80,9 +80,9 @@ func (s *Store) Subscriptions() Subscriptions { return Subscriptions{s} }
 
 // Create creates a subscription and returns its name. It is not an error if a subscription with the
 // same name and the same definition already exists.
-func (s Subscriptions) Create(ctx context.Context, d Subscription) (name string, err error) {
-	body := d.body()
-	if d.Webhook == nil {
+func (s Subscriptions) Create(ctx context.Context, def Subscription) (name string, err error) {
+	body := def.body()
+	if def.Webhook == nil {
 		body.Webhook = nil
 	}
 	return s.sendClusterCommand(ctx, http.MethodPut, "/subscriptions", url.Values{}, mustJSON(body))
@@ -90,14 +90,14 @@ func (s Subscriptions) Create(ctx context.Context, d Subscription) (name string,
 
 // Update replaces the definition of the subscription named def.Name. The subscription keeps its
 // position unless def.From is set. Connected workers continue with the new definition.
-func (s Subscriptions) Update(ctx context.Context, d Subscription) error {
-	return s.update(ctx, d.body())
+func (s Subscriptions) Update(ctx context.Context, def Subscription) error {
+	return s.update(ctx, def.body())
 }
 
 // CreateOrUpdate is like [Subscriptions.Update] but creates the subscription if it does not exist.
 // If def.From is empty, a program can safely call CreateOrUpdate each time it starts.
-func (s Subscriptions) CreateOrUpdate(ctx context.Context, d Subscription) error {
-	body := d.body()
+func (s Subscriptions) CreateOrUpdate(ctx context.Context, def Subscription) error {
+	body := def.body()
 	body.CreateNew = true
 	return s.update(ctx, body)
 }
@@ -186,27 +186,27 @@ func (s Subscriptions) List(ctx context.Context) ([]SubscriptionState, error) {
 func (s Subscriptions) sendClusterCommand(
 	ctx context.Context, method, path string, query url.Values, body []byte,
 ) (name string, err error) {
-	query.Set("raft-request-id", requestID())
-	var done struct {
+	query.Set("raft-request-id", newRequestID())
+	var result struct {
 		Name             string
 		RaftCommandIndex int64
 	}
-	err = s.doJSON(ctx, &call{method: method, path: path, query: query, body: body, effect: idempotent}, &done)
-	s.store.observeRaftIndex(done.RaftCommandIndex)
-	return done.Name, err
+	err = s.doJSON(ctx, &call{method: method, path: path, query: query, body: body, effect: idempotent}, &result)
+	s.store.observeRaftIndex(result.RaftCommandIndex)
+	return result.Name, err
 }
 
 // doJSON sends c and decodes the response body, if there is one, into dst.
-func (s Subscriptions) doJSON(ctx context.Context, c *call, into any) error {
-	a, err := s.store.do(ctx, c)
+func (s Subscriptions) doJSON(ctx context.Context, c *call, dst any) error {
+	resp, err := s.store.do(ctx, c)
 	if e, ok := err.(*ServerError); ok && e.Status == http.StatusNotModified { //nolint:errorlint // only the response itself: an update that changes nothing
 		return nil
 	}
-	if err != nil || into == nil || len(a.body) == 0 {
+	if err != nil || dst == nil || len(resp.body) == 0 {
 		return err
 	}
-	if err := json.Unmarshal(a.body, into); err != nil {
-		return &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, dst); err != nil {
+		return &AnswerError{resp.url, err}
 	}
 	return nil
 }

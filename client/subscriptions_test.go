@@ -51,7 +51,7 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
 		subs := store.Subscriptions()
-		d := client.Subscription{
+		def := client.Subscription{
 			Name: "a/b 100% 🐦", Query: "from Members", MentorNode: "A", Pinned: true, Deletes: true, OrderBy: "Name", Delayed: true,
 			VisibilityTimeout: 1500 * time.Millisecond, Retries: 4, RetryAfter: time.Minute, RetryAfterMax: 24 * time.Hour,
 		}
@@ -59,27 +59,27 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 			t.Helper()
 			list, err := subs.List(ctx)
 			must(t, err)
-			got, err := subs.State(ctx, d.Name)
+			got, err := subs.State(ctx, def.Name)
 			must(t, err)
-			if diff := cmp.Diff(got.Subscription, d); diff != "" || got.ID == 0 || len(list) != 1 || list[0] != got {
+			if diff := cmp.Diff(got.Subscription, def); diff != "" || got.ID == 0 || len(list) != 1 || list[0] != got {
 				t.Errorf("got %+v (-got +want):\n%s", list, diff)
 			}
 		}
-		_, err := subs.State(ctx, d.Name)
+		_, err := subs.State(ctx, def.Name)
 		wantAs[*client.SubscriptionMissingError](t, err)
-		wantAs[*client.SubscriptionMissingError](t, subs.Update(ctx, d))
-		must(t, subs.CreateOrUpdate(ctx, d))
-		must(t, subs.CreateOrUpdate(ctx, d))
+		wantAs[*client.SubscriptionMissingError](t, subs.Update(ctx, def))
+		must(t, subs.CreateOrUpdate(ctx, def))
+		must(t, subs.CreateOrUpdate(ctx, def))
 		wantState()
-		d = client.Subscription{Name: d.Name, Query: "from Members where Name != 'bo'"}
-		must(t, subs.Update(ctx, d))
+		def = client.Subscription{Name: def.Name, Query: "from Members where Name != 'bo'"}
+		must(t, subs.Update(ctx, def))
 		wantState()
 
 		storeMembers(t, store, "ann", "bo", "cy")
-		wantItems(t, catchUp[member](t, store, d.Name, nil), "members/ann", "members/cy")
-		must(t, subs.CreateOrUpdate(ctx, d))
-		wantItems(t, catchUp[member](t, store, d.Name, nil))
-		state, err := subs.State(ctx, d.Name)
+		wantItems(t, catchUp[member](t, store, def.Name, nil), "members/ann", "members/cy")
+		must(t, subs.CreateOrUpdate(ctx, def))
+		wantItems(t, catchUp[member](t, store, def.Name, nil))
+		state, err := subs.State(ctx, def.Name)
 		must(t, err)
 		storeMembers(t, store, "di")
 		second, err := subs.Create(ctx, client.Subscription{Query: "from Members", From: state.Position})
@@ -87,12 +87,12 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 		wantItems(t, catchUp[member](t, store, second, nil), "members/di")
 		must(t, errors.Join(subs.Delete(ctx, second), subs.Delete(ctx, second)))
 
-		must(t, subs.Disable(ctx, d.Name))
-		wantAs[*client.SubscriptionClosedError](t, client.Consume(ctx, store, d.Name, client.WorkerOptions{}, acceptAll))
-		must(t, subs.Enable(ctx, d.Name))
-		d.From = client.FromBeginning
-		must(t, subs.Update(ctx, d))
-		wantItems(t, catchUp[member](t, store, d.Name, nil), "members/ann", "members/cy", "members/di")
+		must(t, subs.Disable(ctx, def.Name))
+		wantAs[*client.SubscriptionClosedError](t, client.Consume(ctx, store, def.Name, client.WorkerOptions{}, acceptAll))
+		must(t, subs.Enable(ctx, def.Name))
+		def.From = client.FromBeginning
+		must(t, subs.Update(ctx, def))
+		wantItems(t, catchUp[member](t, store, def.Name, nil), "members/ann", "members/cy", "members/di")
 
 		const query = `declare function f(m) { if (m.Name == 'bo') throw new Error('no'); return m.Name == 'ann'; } from Members as m where f(m)`
 		trial, err := client.TrySubscription[member](ctx, store, client.Subscription{Query: query}, 10)
@@ -179,11 +179,11 @@ func TestConsume_SeesIncludesDeletesAndRevisions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
 		must(t, store.ConfigureRevisions(ctx, &client.RevisionsPolicy{}, nil))
-		for _, d := range []client.Subscription{
+		for _, def := range []client.Subscription{
 			{Name: "all", Query: "from Members as m include m.Name, counters(), timeseries('Pulse', last(1))", Deletes: true},
 			{Name: "revisions", Query: "from Members (Revisions = true)"},
 		} {
-			must(t, store.Subscriptions().CreateOrUpdate(ctx, d))
+			must(t, store.Subscriptions().CreateOrUpdate(ctx, def))
 		}
 		s, ann := store.Session(), &member{Name: "ann"}
 		must(t, errors.Join(s.Store(ctx, ann, "members/ann", client.InCollection("Members")), s.SaveChanges(ctx)))

@@ -113,12 +113,12 @@ func (ts TimeSeries) AppendEntries(entries ...Entry) error {
 // Increment queues a command that adds deltas to the values at the given time. It requires an
 // incremental series (one whose name starts with "INC:"), which many clients can write to
 // concurrently.
-func (ts TimeSeries) Increment(at time.Time, by ...float64) error {
+func (ts TimeSeries) Increment(at time.Time, deltas ...float64) error {
 	c, err := ts.command(false)
 	if err != nil {
 		return err
 	}
-	c.TimeSeries.Increments = append(c.TimeSeries.Increments, wireEntry(Entry{At: at, Values: by}))
+	c.TimeSeries.Increments = append(c.TimeSeries.Increments, wireEntry(Entry{At: at, Values: deltas}))
 	return nil
 }
 
@@ -129,12 +129,12 @@ func (ts TimeSeries) Delete(from, to time.Time) error {
 	if err != nil {
 		return err
 	}
-	c.TimeSeries.Deletes = append(c.TimeSeries.Deletes, seriesRange{bound(from), bound(to)})
+	c.TimeSeries.Deletes = append(c.TimeSeries.Deletes, seriesRange{rangeBound(from), rangeBound(to)})
 	return nil
 }
 
 // rangeBound returns the wire form of one end of a range, which is nil if that end is unbounded.
-func bound(t time.Time) *time.Time {
+func rangeBound(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}
@@ -168,11 +168,11 @@ func (ts TimeSeries) Range(ctx context.Context, from, to time.Time) iter.Seq2[En
 				q.Set(name, at.UTC().Format(dateFormat))
 			}
 		}
-		a, err := ts.session.readExtension(ctx, &call{
+		resp, err := ts.session.readExtension(ctx, &call{
 			method: http.MethodGet, path: "/timeseries", query: q, effect: readOnly, stream: true,
 		})
-		if err == nil && !a.found() {
-			if err = closeNotFound(a); err == nil {
+		if err == nil && !resp.found() {
+			if err = closeNotFound(resp); err == nil {
 				return
 			}
 		}
@@ -180,9 +180,9 @@ func (ts TimeSeries) Range(ctx context.Context, from, to time.Time) iter.Seq2[En
 			yield(Entry{}, err)
 			return
 		}
-		defer func() { _ = a.stream.Close() }()
-		for w, err := range streamArray(a, "Entries", parseEntry) {
-			if !yield(w, err) || err != nil {
+		defer func() { _ = resp.stream.Close() }()
+		for entry, err := range streamArray(resp, "Entries", parseEntry) {
+			if !yield(entry, err) || err != nil {
 				return
 			}
 		}
@@ -223,7 +223,7 @@ type Point[T any] struct {
 // extra values are ignored.
 func PointOf[T any](e Entry) (Point[T], error) {
 	p := Point[T]{At: e.At, Tag: e.Tag}
-	fields, err := floatsOf(&p.Value)
+	fields, err := floatFields(&p.Value)
 	for i, f := range fields[:min(len(fields), len(e.Values))] {
 		*f = e.Values[i]
 	}
@@ -232,7 +232,7 @@ func PointOf[T any](e Entry) (Point[T], error) {
 
 // Entry converts p to an [Entry].
 func (p Point[T]) Entry() (Entry, error) {
-	fields, err := floatsOf(&p.Value)
+	fields, err := floatFields(&p.Value)
 	e := Entry{At: p.At, Tag: p.Tag, Values: make([]float64, len(fields))}
 	for i, f := range fields {
 		e.Values[i] = *f
@@ -269,14 +269,14 @@ func Points[T any](ctx context.Context, ts TimeSeries, from, to time.Time) iter.
 
 // floatFields returns pointers to the fields of the struct that value points to. All fields must be
 // exported and of type float64.
-func floatsOf(value any) ([]*float64, error) {
+func floatFields(value any) ([]*float64, error) {
 	v := reflect.ValueOf(value).Elem()
 	if v.Kind() != reflect.Struct {
 		return nil, &UsageError{"values of type " + v.Type().String(), "a struct of float64 fields"}
 	}
 	fields := make([]*float64, 0, v.NumField())
 	for _, f := range v.Fields() {
-		p, ok := addrOf(f).(*float64)
+		p, ok := fieldPointer(f).(*float64)
 		if !ok {
 			return nil, &UsageError{"values of type " + v.Type().String(), "all its fields are exported and float64"}
 		}
@@ -286,7 +286,7 @@ func floatsOf(value any) ([]*float64, error) {
 }
 
 // fieldPointer returns a pointer to the field f, or nil if f is not exported.
-func addrOf(f reflect.Value) any {
+func fieldPointer(f reflect.Value) any {
 	if !f.CanSet() {
 		return nil
 	}

@@ -24,7 +24,7 @@ type topologyBody struct {
 func seedTopology(c Config) topology {
 	t := topology{}
 	for _, u := range c.URLs {
-		t.nodes = append(t.nodes, node{url: u, name: c.Database, role: "Member"})
+		t.nodes = append(t.nodes, node{url: u, database: c.Database, role: "Member"})
 	}
 	return t
 }
@@ -44,7 +44,7 @@ func (s *Store) ensureTopology(ctx context.Context) error {
 // refreshTopology fetches the topology, trying the known nodes first and then the configured URLs.
 // It uses the first response, even if that says that the database does not exist.
 func (s *Store) refreshTopology(ctx context.Context) error {
-	down := &NodesDownError{}
+	downErr := &NodesDownError{}
 	var tried []string
 	known := s.nodes.topology().nodes
 	for _, n := range append(slices.Clip(known), seedTopology(s.config).nodes...) {
@@ -60,9 +60,9 @@ func (s *Store) refreshTopology(ctx context.Context) error {
 		if is[*DatabaseMissingError](err) || is[*AuthorizationError](err) || ctx.Err() != nil {
 			return err
 		}
-		down.Failures = append(down.Failures, NodeFailure{n.url, err})
+		downErr.Failures = append(downErr.Failures, NodeFailure{n.url, err})
 	}
-	return down
+	return downErr
 }
 
 // containsFold reports whether urls contains url, ignoring case.
@@ -82,23 +82,23 @@ func (s *Store) fetchTopology(ctx context.Context, n node) (topology, error) {
 	c := &call{
 		method: http.MethodGet, path: "/topology", query: url.Values{"name": {s.config.Database}}, serverWide: true, effect: readOnly,
 	}
-	a, err := s.watchedAttempt(ctx, n, c)
+	resp, err := s.watchedAttempt(ctx, n, c)
 	if err != nil {
 		return topology{}, err
 	}
 	var body topologyBody
-	if err := json.Unmarshal(a.body, &body); err != nil {
-		return topology{}, &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &body); err != nil {
+		return topology{}, &AnswerError{resp.url, err}
 	}
 	t := topology{etag: body.Etag, retryableWrites: body.RetryableWrites}
 	for _, n := range body.Nodes {
 		if s.config.onlyTLS() && !isTLS(n.URL) {
 			continue // never downgrade a client that was configured for TLS to plain text
 		}
-		t.nodes = append(t.nodes, node{url: strings.TrimRight(n.URL, "/"), tag: n.ClusterTag, name: n.Database, role: n.ServerRole})
+		t.nodes = append(t.nodes, node{url: strings.TrimRight(n.URL, "/"), tag: n.ClusterTag, database: n.Database, role: n.ServerRole})
 	}
 	if t.etag < 1 || len(t.nodes) == 0 {
-		return topology{}, &AnswerError{a.url, errors.New("a topology without an etag or without nodes that can be used")}
+		return topology{}, &AnswerError{resp.url, errors.New("a topology without an etag or without nodes that can be used")}
 	}
 	return t, nil
 }
@@ -119,7 +119,7 @@ func (s *Store) refreshInBackground() {
 }
 
 // markNodeFailed marks n as failed, and checks its health in the background until it recovers.
-func (s *Store) nodeFailed(n node) {
+func (s *Store) markNodeFailed(n node) {
 	if s.nodes.markFailed(n.url) {
 		s.goroutines.Start(func(ctx context.Context) { s.watchHealth(ctx, n) })
 	}
@@ -128,8 +128,8 @@ func (s *Store) nodeFailed(n node) {
 // watchHealth checks the health of n with exponential backoff. It returns when n is healthy, has
 // left the topology, or has served some other request.
 func (s *Store) watchHealth(ctx context.Context, n node) {
-	pause := healthCheckDelayMin
-	timer := time.NewTimer(pause)
+	delay := healthCheckDelayMin
+	timer := time.NewTimer(delay)
 	defer timer.Stop()
 	for {
 		select {
@@ -145,14 +145,14 @@ func (s *Store) watchHealth(ctx context.Context, n node) {
 			s.nodes.markHealthy(n.url)
 			return
 		}
-		pause = min(2*pause, healthCheckDelayMax)
-		timer.Reset(pause)
+		delay = min(2*delay, healthCheckDelayMax)
+		timer.Reset(delay)
 	}
 }
 
 func (s *Store) isHealthy(ctx context.Context, n node) bool {
 	ctx, cancel := context.WithTimeout(ctx, healthCheckTimeout)
 	defer cancel()
-	a, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/healthcheck", effect: readOnly})
-	return err == nil && a.found()
+	resp, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/healthcheck", effect: readOnly})
+	return err == nil && resp.found()
 }

@@ -20,16 +20,16 @@ type upload struct {
 
 // attachmentContent is the content of an attachment, which is read when the session is saved.
 type attachmentContent struct {
-	in    io.Reader
-	start int64 // initial offset of reader, or -1 if it cannot seek
-	used  bool
+	reader io.Reader
+	start  int64 // initial offset of reader, or -1 if it cannot seek
+	used   bool
 }
 
-func newContent(in io.Reader) *attachmentContent {
-	c := &attachmentContent{in: in, start: -1}
+func newAttachmentContent(in io.Reader) *attachmentContent {
+	c := &attachmentContent{reader: in, start: -1}
 	if seeker, ok := in.(io.Seeker); ok {
-		if at, err := seeker.Seek(0, io.SeekCurrent); err == nil {
-			c.start = at
+		if offset, err := seeker.Seek(0, io.SeekCurrent); err == nil {
+			c.start = offset
 		}
 	}
 	return c
@@ -39,16 +39,16 @@ func newContent(in io.Reader) *attachmentContent {
 func (c *attachmentContent) open() (io.Reader, error) {
 	if !c.used {
 		c.used = true
-		return c.in, nil
+		return c.reader, nil
 	}
-	seeker, ok := c.in.(io.Seeker)
+	seeker, ok := c.reader.(io.Seeker)
 	if !ok || c.start < 0 {
 		return nil, &UsageError{
 			"the content of an attachment", "it was read by an earlier attempt to save, and has no Seek to read it again",
 		}
 	}
 	_, err := seeker.Seek(c.start, io.SeekStart)
-	return c.in, err
+	return c.reader, err
 }
 
 // newMultipartUpload returns the body of a batch with attachments.
@@ -59,14 +59,14 @@ func newMultipartUpload(batch []byte, contents []*attachmentContent) (*upload, e
 	}
 	rewindable := !slices.ContainsFunc(contents, func(c *attachmentContent) bool { return c.start < 0 })
 	return &upload{contentType: form.ContentType, rewindable: rewindable, open: func() (io.Reader, error) {
-		var all []io.Reader
+		var readers []io.Reader
 		for _, c := range contents {
 			in, err := c.open()
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, in)
+			readers = append(readers, in)
 		}
-		return form.Reader(all), nil
+		return form.Reader(readers), nil
 	}}, nil
 }

@@ -27,7 +27,7 @@ type wireValue struct {
 	Value struct{ Object json.RawMessage }
 }
 
-func valueOf[T any](w wireValue) (Value[T], error) {
+func decodeValue[T any](w wireValue) (Value[T], error) {
 	v := Value[T]{Key: w.Key, Index: w.Index}
 	if len(w.Value.Object) == 0 {
 		return v, nil
@@ -41,7 +41,7 @@ func valueOf[T any](w wireValue) (Value[T], error) {
 // LoadValue returns the compare-exchange value with the given key. If it does not exist, ok is
 // false.
 func LoadValue[T any](ctx context.Context, s *Store, key string) (v Value[T], ok bool, err error) {
-	for v, err := range values[T](ctx, s, url.Values{"key": {key}}) {
+	for v, err := range streamValues[T](ctx, s, url.Values{"key": {key}}) {
 		return v, err == nil, err
 	}
 	return Value[T]{Key: key}, false, nil
@@ -50,14 +50,14 @@ func LoadValue[T any](ctx context.Context, s *Store, key string) (v Value[T], ok
 // Values returns an iterator over the compare-exchange values whose keys start with prefix, ordered
 // by key. The values are decoded as they arrive.
 func Values[T any](ctx context.Context, s *Store, prefix string) iter.Seq2[Value[T], error] {
-	return values[T](ctx, s, url.Values{"startsWith": {prefix}})
+	return streamValues[T](ctx, s, url.Values{"startsWith": {prefix}})
 }
 
-func values[T any](ctx context.Context, s *Store, q url.Values) iter.Seq2[Value[T], error] {
+func streamValues[T any](ctx context.Context, s *Store, q url.Values) iter.Seq2[Value[T], error] {
 	return func(yield func(Value[T], error) bool) {
-		a, err := s.do(ctx, &call{method: http.MethodGet, path: "/cmpxchg", query: q, effect: readOnly, stream: true})
-		if err == nil && !a.found() {
-			if err = closeNotFound(a); err == nil {
+		resp, err := s.do(ctx, &call{method: http.MethodGet, path: "/cmpxchg", query: q, effect: readOnly, stream: true})
+		if err == nil && !resp.found() {
+			if err = closeNotFound(resp); err == nil {
 				return
 			}
 		}
@@ -65,12 +65,12 @@ func values[T any](ctx context.Context, s *Store, q url.Values) iter.Seq2[Value[
 			yield(Value[T]{}, err)
 			return
 		}
-		defer func() { _ = a.stream.Close() }()
+		defer func() { _ = resp.stream.Close() }()
 		parse := func(text json.RawMessage) (w wireValue, err error) { return w, json.Unmarshal(text, &w) }
-		for w, err := range streamArray(a, "Results", parse) {
+		for w, err := range streamArray(resp, "Results", parse) {
 			var v Value[T]
 			if err == nil {
-				v, err = valueOf[T](w)
+				v, err = decodeValue[T](w)
 			}
 			if !yield(v, err) || err != nil {
 				return
@@ -102,23 +102,23 @@ func changeValue[T any](
 	ctx context.Context, s *Store, method, key string, index int64, body []byte,
 ) (current Value[T], ok bool, err error) {
 	// the request ID makes retries idempotent
-	q := url.Values{"key": {key}, "index": {strconv.FormatInt(index, 10)}, "raft-request-id": {requestID()}}
-	a, err := s.do(ctx, &call{method: method, path: "/cmpxchg", query: q, body: body, effect: idempotent})
+	q := url.Values{"key": {key}, "index": {strconv.FormatInt(index, 10)}, "raft-request-id": {newRequestID()}}
+	resp, err := s.do(ctx, &call{method: method, path: "/cmpxchg", query: q, body: body, effect: idempotent})
 	if err != nil {
 		return current, false, err
 	}
-	var out struct {
+	var result struct {
 		wireValue
 
 		Successful bool
 	}
-	if err := json.Unmarshal(a.body, &out); err != nil {
-		return current, false, &AnswerError{a.url, err}
+	if err := json.Unmarshal(resp.body, &result); err != nil {
+		return current, false, &AnswerError{resp.url, err}
 	}
-	s.observeRaftIndex(out.Index)
-	out.Key = key
-	current, err = valueOf[T](out.wireValue)
-	return current, out.Successful, err
+	s.observeRaftIndex(result.Index)
+	result.Key = key
+	current, err = decodeValue[T](result.wireValue)
+	return current, result.Successful, err
 }
 
 // valueCommand is a batch command that changes a compare-exchange value.

@@ -74,7 +74,7 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 	if !s.cancelOnClose(ctx.Done(), cancel) {
 		return ErrClosed
 	}
-	o.ID = cmp.Or(o.ID, requestID()[:12])
+	o.ID = cmp.Or(o.ID, newRequestID()[:12])
 	w := &worker{store: s, name: name, options: o, silentSince: map[string]time.Time{}}
 	w.handle = func(ctx context.Context, conn *connection, raw *batchstream.Batch) ([]byte, error) {
 		b := newBatch[T](conn, raw)
@@ -82,7 +82,7 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 		if err := handle(ctx, b); err != nil {
 			return nil, err
 		}
-		return acknowledgement(items), nil
+		return ackBody(items), nil
 	}
 	return w.run(ctx)
 }
@@ -90,9 +90,9 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 // cancelOnClose arranges for cancel to be called with ErrClosed if the store is closed while done
 // is still open. It returns false if the store is already closed.
 func (s *Store) cancelOnClose(done <-chan struct{}, cancel context.CancelCauseFunc) bool {
-	return s.goroutines.Start(func(stop context.Context) {
+	return s.goroutines.Start(func(storeCtx context.Context) {
 		select {
-		case <-stop.Done():
+		case <-storeCtx.Done():
 			cancel(ErrClosed)
 		case <-done:
 		}
@@ -133,8 +133,8 @@ func (w *worker) run(ctx context.Context) error {
 		}
 		err = w.serve(ctx, c)
 		c.close()
-		if failed, ok := errors.AsType[*handlerError](err); ok && (ctx.Err() == nil || !errors.Is(failed.err, ctx.Err())) {
-			return failed.err
+		if handlerErr, ok := errors.AsType[*handlerError](err); ok && (ctx.Err() == nil || !errors.Is(handlerErr.err, ctx.Err())) {
+			return handlerErr.err
 		}
 		switch {
 		case errors.Is(err, errNoDocsLeft):
@@ -146,7 +146,7 @@ func (w *worker) run(ctx context.Context) error {
 		}
 		w.lastNode, w.lostAt = c.node.url, time.Now()
 		w.recordFailure(c.node, err)
-		w.report(fmt.Errorf("connection to %s: %w", c.node.url, err))
+		w.notifyRetry(fmt.Errorf("connection to %s: %w", c.node.url, err))
 		// Reset the backoff if the connection lasted a while or a batch was confirmed on it.
 		if time.Since(connectedAt) > workerPauseMax || !w.confirmedAt.Before(connectedAt) {
 			pause = 0
@@ -158,7 +158,7 @@ func (w *worker) run(ctx context.Context) error {
 	}
 }
 
-func (w *worker) report(err error) {
+func (w *worker) notifyRetry(err error) {
 	if w.options.OnRetry != nil {
 		w.options.OnRetry(err)
 	}
@@ -185,21 +185,21 @@ func (w *worker) serve(ctx context.Context, c *connection) error {
 
 // deliver passes a batch to the handler and acknowledges it.
 func (w *worker) deliver(ctx context.Context, c *connection, raw *batchstream.Batch) error {
-	handling, stop := c.whileOpen(ctx, 0)
-	body, err := w.handle(handling, c, raw)
+	handlerCtx, stop := c.childContext(ctx, 0)
+	body, err := w.handle(handlerCtx, c, raw)
 	stop()
 	switch {
 	case c.hasEnded():
 		return c.err
 	case is[*BatchExpiredError](err): // the handler returned the error from Extend
-		w.report(err)
+		w.notifyRetry(err)
 		return nil
 	case err != nil:
 		return &handlerError{err}
 	}
 	switch err := c.acknowledge(ctx, raw.ID, body); {
 	case is[*BatchExpiredError](err):
-		w.report(err)
+		w.notifyRetry(err)
 	case err != nil:
 		return err
 	default:
@@ -222,7 +222,7 @@ func isFatal(err error) bool {
 		return is[*AnswerError](err) || isCallerError(err) || errors.Is(err, ErrClosed)
 	case is[*DatabaseMissingError](err), is[*UnsupportedError](err), is[*AuthorizationError](err):
 		return true
-	case nodeIsDown(e.Status), e.Status == http.StatusGone, e.Status == http.StatusTooEarly, e.Status == http.StatusTooManyRequests:
+	case isNodeDownStatus(e.Status), e.Status == http.StatusGone, e.Status == http.StatusTooEarly, e.Status == http.StatusTooManyRequests:
 		return false
 	}
 	return subscriptionErrorForClass(e) != nil || e.Status < http.StatusInternalServerError

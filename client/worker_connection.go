@@ -122,7 +122,7 @@ func (c *connection) watchHeartbeats(ctx context.Context) {
 
 // childContext returns a child of ctx that is canceled when the connection ends: immediately if the
 // connection broke, and after grace if the server closed it.
-func (c *connection) whileOpen(ctx context.Context, grace time.Duration) (_ context.Context, stop func()) {
+func (c *connection) childContext(ctx context.Context, grace time.Duration) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	c.running.Go(func() {
 		select {
@@ -140,14 +140,14 @@ func (c *connection) whileOpen(ctx context.Context, grace time.Duration) (_ cont
 // acknowledge acknowledges a batch, even if ctx has just been canceled. After any error other than
 // a *BatchExpiredError, the connection must be abandoned, because the server may still be waiting
 // for the acknowledgement.
-func (c *connection) acknowledge(ctx context.Context, batch string, body []byte) error {
-	acking, stop := c.whileOpen(context.WithoutCancel(ctx), lastAckTimeout)
+func (c *connection) acknowledge(ctx context.Context, batchID string, body []byte) error {
+	ackCtx, stop := c.childContext(context.WithoutCancel(ctx), lastAckTimeout)
 	defer stop()
 	defer context.AfterFunc(ctx, func() {
-		_ = sleep(acking, lastAckTimeout)
+		_ = sleep(ackCtx, lastAckTimeout)
 		stop()
 	})()
-	err := c.post(acking, "/subscriptions/ack", url.Values{"batch": {batch}}, body)
+	err := c.post(ackCtx, "/subscriptions/ack", url.Values{"batch": {batchID}}, body)
 	if err == nil || is[*BatchExpiredError](err) {
 		return err
 	}

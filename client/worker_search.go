@@ -16,7 +16,7 @@ var errConnectTimeout = errors.New("the node has not accepted the worker in time
 // findOwner tries all nodes repeatedly until the node that owns the subscription accepts the
 // worker.
 func (w *worker) findOwner(ctx context.Context) (*connection, error) {
-	start, reported := time.Now(), time.Now()
+	start, lastReported := time.Now(), time.Now()
 	for {
 		c, err := w.tryNodes(ctx)
 		switch limit := w.options.GiveUpAfter; {
@@ -27,10 +27,10 @@ func (w *worker) findOwner(ctx context.Context) (*connection, error) {
 		case isFatal(err), limit > 0 && time.Since(start) >= limit:
 			return nil, err
 		}
-		if time.Since(reported) >= workerPauseMax { // a normal failover takes less time, and is not reported
-			reported = time.Now()
+		if time.Since(lastReported) >= workerPauseMax { // a normal failover takes less time, and is not reported
+			lastReported = time.Now()
 			w.store.refreshInBackground()
-			w.report(err)
+			w.notifyRetry(err)
 		}
 		if sleep(ctx, min(max(time.Since(start)/10, workerPauseMin), workerPauseMax)) != nil {
 			return nil, context.Cause(ctx)
@@ -44,11 +44,11 @@ func (w *worker) tryNodes(ctx context.Context) (*connection, error) {
 	if err := w.store.ensureTopology(ctx); err != nil {
 		return nil, err
 	}
-	down := &NodesDownError{}
+	downErr := &NodesDownError{}
 	var tried []string
 	for address, at := range w.silentSince {
 		if time.Since(at) < silentNodeBackoff {
-			tried, down.Failures = append(tried, address), append(down.Failures, NodeFailure{address, errSilent})
+			tried, downErr.Failures = append(tried, address), append(downErr.Failures, NodeFailure{address, errSilent})
 		}
 	}
 	for ctx.Err() == nil {
@@ -68,15 +68,15 @@ func (w *worker) tryNodes(ctx context.Context) (*connection, error) {
 			return nil, err
 		}
 		w.recordFailure(n, err)
-		down.Failures = append(down.Failures, NodeFailure{n.url, err})
+		downErr.Failures = append(downErr.Failures, NodeFailure{n.url, err})
 	}
-	return nil, down
+	return nil, downErr
 }
 
 // recordFailure uses an error from n to update the choice of the next node.
 func (w *worker) recordFailure(n node, err error) {
-	if moved, ok := errors.AsType[*redirectError](err); ok {
-		w.followRedirect(moved.location)
+	if redirect, ok := errors.AsType[*redirectError](err); ok {
+		w.followRedirect(redirect.location)
 		return
 	}
 	if errors.Is(err, errSilent) {
@@ -85,7 +85,7 @@ func (w *worker) recordFailure(n node, err error) {
 	if errors.Is(err, errConnectTimeout) { // the node may have accepted the worker just as the timeout expired
 		w.lostAt = time.Now()
 	} else if e, ok := errors.AsType[*ServerError](err); !ok {
-		w.store.nodeFailed(n)
+		w.store.markNodeFailed(n)
 	} else if e.Status == http.StatusGone {
 		w.store.refreshInBackground()
 	}
@@ -109,7 +109,7 @@ func (w *worker) followRedirect(address string) {
 // connect opens the stream from one node. The stream outlives ctx, so that a batch that has been
 // handled can still be acknowledged.
 func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
-	streaming, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	streamCtx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
 	silenceMin, timeout := time.Duration(0), workerConnectTimeout
 	if w.options.Strategy == WaitForFree { // a standby may wait for days, so use no timeout and fewer probes
@@ -122,19 +122,19 @@ func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 	}
 	defer time.AfterFunc(timeout, func() { cancel(errConnectTimeout) }).Stop()
 	defer w.store.watchOwner(n, silenceMin, cancel)()
-	a, err := w.store.attempt(streaming, n, &call{
+	resp, err := w.store.attempt(streamCtx, n, &call{
 		method: http.MethodPost, path: "/subscriptions/stream", query: w.query(), effect: idempotent, stream: true, noRedirect: true,
 		header: http.Header{"Accept-Encoding": {"identity"}},
 	})
 	if err != nil {
-		if streaming.Err() != nil {
-			err = context.Cause(streaming)
+		if streamCtx.Err() != nil {
+			err = context.Cause(streamCtx)
 		}
 		cancel(nil)
 		return nil, err
 	}
-	c := &connection{store: w.store, name: w.name, node: n, url: a.url, cancel: cancel}
-	c.start(streaming, a.stream)
+	c := &connection{store: w.store, name: w.name, node: n, url: resp.url, cancel: cancel}
+	c.start(streamCtx, resp.stream)
 	return c, nil
 }
 

@@ -67,13 +67,13 @@ func (f *fakeSubscriptionNodes) RoundTrip(req *http.Request) (*http.Response, er
 		node := func(host string) string {
 			return fmt.Sprintf(`{"Url":"http://%s","ClusterTag":%q,"Database":"shop","ServerRole":"Member"}`, host, strings.ToUpper(host))
 		}
-		return reply(200, `{"Etag":1,"Nodes":[`+node("a")+","+node("b")+","+node("c")+`]}`), nil
+		return newResponse(200, `{"Etag":1,"Nodes":[`+node("a")+","+node("b")+","+node("c")+`]}`), nil
 	case route == "bulk_docs":
-		return reply(201, `{"Results":[{}]}`), nil
+		return newResponse(201, `{"Results":[{}]}`), nil
 	case (route == "ack" || route == "extend") && f.ack != nil:
 		return f.ack(req.URL.Query().Get("batch")), nil
 	}
-	return reply(204, ""), nil
+	return newResponse(204, ""), nil
 }
 
 func (f *fakeSubscriptionNodes) wantLog(t *testing.T, want ...string) {
@@ -87,7 +87,7 @@ func (f *fakeSubscriptionNodes) wantLog(t *testing.T, want ...string) {
 
 // streamResponse returns a response that sends the parts at intervals of one second, and then stays
 // silent. An empty part breaks the connection.
-func streamOf(req *http.Request, parts ...string) (*http.Response, error) {
+func streamResponse(req *http.Request, parts ...string) (*http.Response, error) {
 	in, out := io.Pipe()
 	context.AfterFunc(req.Context(), func() { out.CloseWithError(req.Context().Err()) })
 	go func() {
@@ -104,7 +104,7 @@ func streamOf(req *http.Request, parts ...string) (*http.Response, error) {
 			}
 		}
 	}()
-	resp := reply(200, "")
+	resp := newResponse(200, "")
 	resp.Body = struct {
 		io.Reader
 		io.Closer
@@ -113,20 +113,20 @@ func streamOf(req *http.Request, parts ...string) (*http.Response, error) {
 }
 
 func redirectTo(host string) (*http.Response, error) {
-	resp := reply(307, `{"Message":"not the owner"}`)
+	resp := newResponse(307, `{"Message":"not the owner"}`)
 	resp.Header.Set("Location", "http://"+host+"/databases/shop/subscriptions/stream?name=s")
 	return resp, nil
 }
 
-func refusal(status int, class string) *http.Response {
-	return reply(status, `{"Type":"Raven.`+class+`","Message":"no"}`)
+func errorResponse(status int, class string) *http.Response {
+	return newResponse(status, `{"Type":"Raven.`+class+`","Message":"no"}`)
 }
 
-func batchOf(id string, lines ...string) string {
+func batchText(id string, lines ...string) string {
 	return fmt.Sprintf("{\"Batch\":%q,\"Size\":%d}\n%s\n{\"EndOfBatch\":%[1]q}\n", id, len(lines), strings.Join(lines, "\n"))
 }
 
-func itemOf(id string) string {
+func itemLine(id string) string {
 	return `{"Item":{"Name":"Ann","@metadata":{"@id":"` + id + `","@change-vector":"A:1-x","@collection":"Members"}},"Try":1}`
 }
 
@@ -146,8 +146,8 @@ func TestConsume_DecodesItemsAndFailsSome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		long := strings.Repeat("x", 300<<10)
 		f := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
-			return streamOf(req, heartbeat, batchOf("1",
-				itemOf("m/1"),
+			return streamResponse(req, heartbeat, batchText("1",
+				itemLine("m/1"),
 				`{"Try":3,"New":[1],"Item":{"@metadata":{"@id":"m/\"2\u00e4"},"Name":"`+long+`","In":{"@metadata":{"@id":"other"}}}}`,
 				`{"Item":{"@metadata":{"@id":"m/3","@deleted":true}}}`,
 				`{"Item":{"@metadata":{"@id":"m/4"}},"Exception":"boom"}`,
@@ -156,10 +156,10 @@ func TestConsume_DecodesItemsAndFailsSome(t *testing.T) {
 		}}
 		var got []string
 		must(t, client.Consume(t.Context(), f.open(t), "s", client.WorkerOptions{}, func(_ context.Context, b *client.Batch[member]) error {
-			for _, i := range b.Items {
-				line := fmt.Sprintf("%s %d %t %T", i.ID, i.Try, i.Deleted, i.Err)
-				if i.Doc != nil {
-					line += fmt.Sprint(" ", i.Doc.ID, " ", len(i.Doc.Name))
+			for _, item := range b.Items {
+				line := fmt.Sprintf("%s %d %t %T", item.ID, item.Try, item.Deleted, item.Err)
+				if item.Doc != nil {
+					line += fmt.Sprint(" ", item.Doc.ID, " ", len(item.Doc.Name))
 				}
 				got = append(got, line)
 			}
@@ -187,7 +187,7 @@ func TestConsume_KeepsItemsValid(t *testing.T) {
 			lines = append(lines, fmt.Sprintf(`{"Item":{"N":%d,"@metadata":{"@id":"m/%[1]d"},"After":1}}`, i))
 		}
 		f := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
-			return streamOf(req, batchOf("1", lines[:301]...), batchOf("2", lines[301:]...), noDocsLeft)
+			return streamResponse(req, batchText("1", lines[:301]...), batchText("2", lines[301:]...), noDocsLeft)
 		}}
 		var items []*client.Item[json.RawMessage]
 		must(t, client.Consume(t.Context(), f.open(t), "s", client.WorkerOptions{}, func(_ context.Context, b *client.Batch[json.RawMessage]) error {
@@ -204,7 +204,7 @@ func TestConsume_KeepsItemsValid(t *testing.T) {
 
 //nolint:bodyclose // the worker closes what the scripted nodes answer
 func TestConsume_EndsWithTypedErrors(t *testing.T) {
-	f := func(want string, stream func(*http.Request) (*http.Response, error)) {
+	wantError := func(want string, stream func(*http.Request) (*http.Response, error)) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			nodes := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) { return stream(req) }}
@@ -214,25 +214,25 @@ func TestConsume_EndsWithTypedErrors(t *testing.T) {
 			}
 		})
 	}
-	refused := func(status int, class string) func(*http.Request) (*http.Response, error) {
-		return func(*http.Request) (*http.Response, error) { return refusal(status, class), nil }
+	rejectWith := func(status int, class string) func(*http.Request) (*http.Response, error) {
+		return func(*http.Request) (*http.Response, error) { return errorResponse(status, class), nil }
 	}
-	sends := func(line string) func(*http.Request) (*http.Response, error) {
-		return func(req *http.Request) (*http.Response, error) { return streamOf(req, line+"\n") }
+	sendLine := func(line string) func(*http.Request) (*http.Response, error) {
+		return func(req *http.Request) (*http.Response, error) { return streamResponse(req, line+"\n") }
 	}
-	f("SubscriptionMissingError", refused(500, "SubscriptionDoesNotExistException"))
-	f("SubscriptionInUseError", refused(409, "SubscriptionInUseException"))
-	f("SubscriptionClosedError", refused(409, "SubscriptionClosedException"))
-	f("SubscriptionInvalidError", refused(400, "SubscriptionInvalidStateException"))
-	f("AuthorizationError", refused(403, "AuthorizationException"))
-	f("DatabaseMissingError", refused(503, "DatabaseDoesNotExistException"))
-	f("UnsupportedError", refused(404, "RouteNotFoundException"))
-	f("NodesDownError", refused(503, "DatabaseDisabledException"))
-	f("SubscriptionInUseError", sends(`{"Closed":"taken over","Type":"Raven.SubscriptionInUseException"}`))
-	f("SubscriptionClosedError", sends(`{"Closed":"dropped"}`))
-	f("AnswerError", sends(`<html>`))
-	f("AnswerError", sends(`{"Item":{"Name":"no metadata"}}`))
-	f("AnswerError", sends(`{"EndOfBatch":"1"}`))
+	wantError("SubscriptionMissingError", rejectWith(500, "SubscriptionDoesNotExistException"))
+	wantError("SubscriptionInUseError", rejectWith(409, "SubscriptionInUseException"))
+	wantError("SubscriptionClosedError", rejectWith(409, "SubscriptionClosedException"))
+	wantError("SubscriptionInvalidError", rejectWith(400, "SubscriptionInvalidStateException"))
+	wantError("AuthorizationError", rejectWith(403, "AuthorizationException"))
+	wantError("DatabaseMissingError", rejectWith(503, "DatabaseDoesNotExistException"))
+	wantError("UnsupportedError", rejectWith(404, "RouteNotFoundException"))
+	wantError("NodesDownError", rejectWith(503, "DatabaseDisabledException"))
+	wantError("SubscriptionInUseError", sendLine(`{"Closed":"taken over","Type":"Raven.SubscriptionInUseException"}`))
+	wantError("SubscriptionClosedError", sendLine(`{"Closed":"dropped"}`))
+	wantError("AnswerError", sendLine(`<html>`))
+	wantError("AnswerError", sendLine(`{"Item":{"Name":"no metadata"}}`))
+	wantError("AnswerError", sendLine(`{"EndOfBatch":"1"}`))
 }
 
 func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
@@ -242,13 +242,13 @@ func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
 			case 1:
 				return redirectTo("c")
 			case 2:
-				return streamOf(req, batchOf("1", itemOf("m/1")), `{"Closed":"moved","Url":"http://b","CanReconnect":true}`+"\n")
+				return streamResponse(req, batchText("1", itemLine("m/1")), `{"Closed":"moved","Url":"http://b","CanReconnect":true}`+"\n")
 			case 3:
 				return redirectTo("c.example")
 			case 4:
-				return streamOf(req, `{"Closed":"moved","Url":"http://elsewhere.example","CanReconnect":true}`+"\n")
+				return streamResponse(req, `{"Closed":"moved","Url":"http://elsewhere.example","CanReconnect":true}`+"\n")
 			}
-			return streamOf(req, noDocsLeft)
+			return streamResponse(req, noDocsLeft)
 		}}
 		must(t, client.Consume(t.Context(), f.open(t), "s", client.WorkerOptions{}, acceptAll))
 		f.wantLog(t, "a stream", "c stream", "c ack 1", "b stream", "a stream", "a stream")
@@ -257,39 +257,39 @@ func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
 
 // The other nodes keep redirecting to the lost owner for 600 ms.
 func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
-	f := func(vanishes bool, within time.Duration, parts ...string) {
+	checkFailover := func(goesSilent bool, within time.Duration, parts ...string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
-			var lost time.Time
+			var lostAt time.Time
 			nodes := &fakeSubscriptionNodes{}
 			nodes.stream = func(n int, req *http.Request) (*http.Response, error) {
 				switch {
 				case n == 1:
-					return streamOf(req, parts...)
+					return streamResponse(req, parts...)
 				case req.URL.Host == "a":
 					return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
-				case time.Since(lost) < 600*time.Millisecond:
+				case time.Since(lostAt) < 600*time.Millisecond:
 					return redirectTo("a")
 				}
-				return streamOf(req, noDocsLeft)
+				return streamResponse(req, noDocsLeft)
 			}
 			connected := func(node string) {
 				nodes.mu.Lock()
 				defer nodes.mu.Unlock()
 				if node == "A" {
-					lost = time.Now()
-					nodes.silent = map[bool]string{true: "a"}[vanishes]
+					lostAt = time.Now()
+					nodes.silent = map[bool]string{true: "a"}[goesSilent]
 				}
 			}
 			must(t, client.Consume(t.Context(), nodes.open(t), "s", client.WorkerOptions{OnConnect: connected}, acceptAll))
-			if took := time.Since(lost); took > within {
+			if took := time.Since(lostAt); took > within {
 				t.Errorf("%q: took %v, want %v at most", parts, took, within)
 			}
 		})
 	}
-	f(false, 700*time.Millisecond, "")                         // the process is killed
-	f(true, 700*time.Millisecond, batchOf("1", itemOf("m/1"))) // silent before the acknowledgement
-	f(true, 2*time.Second, heartbeat)                          // silent while idle
+	checkFailover(false, 700*time.Millisecond, "")                             // the process is killed
+	checkFailover(true, 700*time.Millisecond, batchText("1", itemLine("m/1"))) // silent before the acknowledgement
+	checkFailover(true, 2*time.Second, heartbeat)                              // silent while idle
 }
 
 func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
@@ -297,14 +297,14 @@ func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
 		f := &fakeSubscriptionNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
 			switch {
 			case n == 1:
-				return streamOf(req, batchOf("1", itemOf("m/1")), "")
+				return streamResponse(req, batchText("1", itemLine("m/1")), "")
 			case n == 2:
-				return streamOf(req) // half-open: the node responds, but the stream has no heartbeats
+				return streamResponse(req) // half-open: the node responds, but the stream has no heartbeats
 			case n < 10:
 				// the server still counts the previous connection
-				return refusal(409, "SubscriptionInUseException"), nil
+				return errorResponse(409, "SubscriptionInUseException"), nil
 			}
-			return streamOf(req, noDocsLeft)
+			return streamResponse(req, noDocsLeft)
 		}}
 		retries := 0
 		o := client.WorkerOptions{OnRetry: func(error) { retries++ }, OnAcknowledge: func(int) { t.Error("a lost batch was acknowledged") }}
@@ -320,9 +320,9 @@ func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
 
 func TestConsume_ContinuesAfterExpiredBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fakeSubscriptionNodes{ack: func(string) *http.Response { return refusal(409, "BatchExpiredException") }}
+		f := &fakeSubscriptionNodes{ack: func(string) *http.Response { return errorResponse(409, "BatchExpiredException") }}
 		f.stream = func(_ int, req *http.Request) (*http.Response, error) {
-			return streamOf(req, batchOf("1", itemOf("m/1")), batchOf("2", itemOf("m/2")), noDocsLeft)
+			return streamResponse(req, batchText("1", itemLine("m/1")), batchText("2", itemLine("m/2")), noDocsLeft)
 		}
 		expired := 0
 		o := client.WorkerOptions{OnRetry: func(err error) { wantAs[*client.BatchExpiredError](t, err); expired++ }}
@@ -338,12 +338,12 @@ func TestConsume_ContinuesAfterExpiredBatch(t *testing.T) {
 	})
 }
 
-func TestConsume_Ends(t *testing.T) {
-	f := func(handle func(ctx context.Context, store *client.Store, cancel func()) error, want error, wantLog ...string) {
+func TestConsume_StopsOnCancelHandlerErrorOrClose(t *testing.T) {
+	check := func(handle func(ctx context.Context, store *client.Store, cancel func()) error, want error, wantLog ...string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			nodes := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
-				return streamOf(req, batchOf("1", itemOf("m/1")))
+				return streamResponse(req, batchText("1", itemLine("m/1")))
 			}}
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
@@ -355,9 +355,9 @@ func TestConsume_Ends(t *testing.T) {
 			nodes.wantLog(t, wantLog...)
 		})
 	}
-	f(func(_ context.Context, _ *client.Store, cancel func()) error { cancel(); return nil }, context.Canceled, "a stream", "a ack 1")
-	f(func(context.Context, *client.Store, func()) error { return io.ErrUnexpectedEOF }, io.ErrUnexpectedEOF, "a stream")
-	f(func(ctx context.Context, s *client.Store, _ func()) error { return s.Close(ctx) }, client.ErrClosed, "a stream", "a ack 1")
+	check(func(_ context.Context, _ *client.Store, cancel func()) error { cancel(); return nil }, context.Canceled, "a stream", "a ack 1")
+	check(func(context.Context, *client.Store, func()) error { return io.ErrUnexpectedEOF }, io.ErrUnexpectedEOF, "a stream")
+	check(func(ctx context.Context, s *client.Store, _ func()) error { return s.Close(ctx) }, client.ErrClosed, "a stream", "a ack 1")
 }
 
 func TestBatch_SessionTracksItemsAndIncludes(t *testing.T) {
@@ -366,7 +366,7 @@ func TestBatch_SessionTracksItemsAndIncludes(t *testing.T) {
 			if n == 1 {
 				return redirectTo("b")
 			}
-			return streamOf(req, batchOf("1", itemOf("m/1"), itemOf("m/2"),
+			return streamResponse(req, batchText("1", itemLine("m/1"), itemLine("m/2"),
 				`{"Item":{"Name":"part","@metadata":{"@id":"m/3","@projection":true}}}`,
 				`{"Item":{"Current":{},"Previous":null,"@metadata":{"@id":"m/4"}}}`,
 				`{"Includes":{"M/9":{"Name":"Bo","@metadata":{"@id":"M/9","@change-vector":"A:9-x"}},"m/8":null}}`,
@@ -410,7 +410,7 @@ func BenchmarkConsume(b *testing.B) {
 	item := `{"Item":{"Company":"companies/85-A","Note":"` + strings.Repeat("n", 500) + `","Lines":[` + strings.Repeat(line+",", 5) + line +
 		`],"@metadata":{"@id":"orders/1","@change-vector":"A:1-kR0AAAAAAAAAAAAAAAAAAA","@collection":"Orders","@last-modified":"2030-01-01T00:00:00.0000000Z"}},"Try":1}`
 	const count = 4096
-	batch := batchOf("1", strings.Repeat(item+"\n", count-1)+item)
+	batch := batchText("1", strings.Repeat(item+"\n", count-1)+item)
 	b.Run("as=RawMessage", func(b *testing.B) { benchmarkConsume[json.RawMessage](b, batch, count) })
 	b.Run("as=struct", func(b *testing.B) { benchmarkConsume[order](b, batch, count) })
 }

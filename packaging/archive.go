@@ -45,7 +45,7 @@ func withDirectories(files []file) []file {
 
 // buildTar returns a tar archive of files. They are owned by root, unless owners maps their name to
 // a user ID.
-func tarOf(files []file, modTime time.Time, owners map[string]int) []byte {
+func buildTar(files []file, modTime time.Time, owners map[string]int) []byte {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	for _, f := range slices.SortedFunc(slices.Values(files), func(a, b file) int { return strings.Compare(a.name, b.name) }) {
@@ -62,7 +62,7 @@ func tarOf(files []file, modTime time.Time, owners map[string]int) []byte {
 	return out.Bytes()
 }
 
-func gzipOf(data []byte, level int) []byte {
+func gzipBytes(data []byte, level int) []byte {
 	var out bytes.Buffer
 	w, err := gzip.NewWriterLevel(&out, level)
 	must(err)
@@ -73,7 +73,7 @@ func gzipOf(data []byte, level int) []byte {
 }
 
 // buildAr returns an ar archive, with the files in the given order. See deb(5).
-func arOf(modTime time.Time, files ...file) []byte {
+func buildAr(modTime time.Time, files ...file) []byte {
 	out := []byte("!<arch>\n")
 	for _, f := range files {
 		out = fmt.Appendf(out, "%-16s%-12d%-6d%-6d%-8o%-10d`\n%s", f.name, modTime.Unix(), 0, 0, 0o100000|f.mode, len(f.data), f.data)

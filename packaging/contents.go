@@ -26,7 +26,7 @@ func systemdUnit(prefix string) []byte {
 
 // programFiles returns the binary and the licenses that must ship with it. Their names are relative
 // to a prefix such as /usr.
-func (b build) program() ([]file, error) {
+func (b build) programFiles() ([]file, error) {
 	binary, err := os.ReadFile(b.binary)
 	if err != nil {
 		return nil, err
@@ -37,8 +37,8 @@ func (b build) program() ([]file, error) {
 
 // installedFiles returns all files to install under prefix. zshDir is a parameter because Debian's
 // zsh uses a different directory for completions.
-func (b build) installation(prefix, zshDir string) ([]file, error) {
-	files, err := b.program()
+func (b build) installedFiles(prefix, zshDir string) ([]file, error) {
+	files, err := b.programFiles()
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (b build) installation(prefix, zshDir string) ([]file, error) {
 		"bash": "share/bash-completion/completions/rookery", "zsh": "share/zsh/" + zshDir + "/_rookery",
 		"fish": "share/fish/vendor_completions.d/rookery.fish",
 	} {
-		script, err := output(b.sources, b.host, "completion", shell)
+		script, err := runCommand(b.sourceDir, b.hostBinary, "completion", shell)
 		if err != nil {
 			return nil, err
 		}
@@ -67,7 +67,7 @@ func (b build) manPages() (pages []file, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if _, err := output(b.sources, b.host, "man", dir); err != nil {
+	if _, err := runCommand(b.sourceDir, b.hostBinary, "man", dir); err != nil {
 		return nil, err
 	}
 	names, err := fs.Glob(os.DirFS(dir), "*.1")
@@ -76,7 +76,7 @@ func (b build) manPages() (pages []file, err error) {
 		if err != nil {
 			return nil, err
 		}
-		pages = append(pages, file{"share/man/man1/" + name + ".gz", 0o644, gzipOf(page, gzip.BestCompression)})
+		pages = append(pages, file{"share/man/man1/" + name + ".gz", 0o644, gzipBytes(page, gzip.BestCompression)})
 	}
 	return pages, err
 }
@@ -84,6 +84,6 @@ func (b build) manPages() (pages []file, err error) {
 // tarFile builds the tar file, which is meant to be unpacked into /usr/local. It has no directory
 // entries, so that unpacking does not change the permissions of existing directories.
 func tarFile(b build) (file, error) {
-	files, err := b.installation("/usr/local", "site-functions")
-	return file{b.name() + ".tar.gz", 0o644, gzipOf(tarOf(withPrefix(b.name()+"/", files), b.time, nil), gzip.DefaultCompression)}, err
+	files, err := b.installedFiles("/usr/local", "site-functions")
+	return file{b.name() + ".tar.gz", 0o644, gzipBytes(buildTar(withPrefix(b.name()+"/", files), b.time, nil), gzip.DefaultCompression)}, err
 }

@@ -50,13 +50,13 @@ func debianPackage(b build) (file, error) {
 		return file{}, fmt.Errorf("no Debian package for %s: set GOARCH to one of %s", b.arch,
 			strings.Join(slices.Sorted(maps.Keys(debianArchitectures)), ", "))
 	}
-	files, err := b.installation("/usr", "vendor-completions")
+	files, err := b.installedFiles("/usr", "vendor-completions")
 	if err != nil {
 		return file{}, err
 	}
 	changelog := fmt.Appendf(nil, "rookery (%s) unstable; urgency=medium\n\n  * Built from Rookery %s.\n\n -- %s  %s\n",
 		version, b.version, b.maintainer, b.time.Format(time.RFC1123Z))
-	files = append(withPrefix("usr/", files), file{"usr/share/doc/rookery/changelog.gz", 0o644, gzipOf(changelog, gzip.BestCompression)})
+	files = append(withPrefix("usr/", files), file{"usr/share/doc/rookery/changelog.gz", 0o644, gzipBytes(changelog, gzip.BestCompression)})
 	var sums []string
 	var kib int
 	for _, f := range files {
@@ -80,8 +80,8 @@ func debianPackage(b build) (file, error) {
 	}
 	member := func(name string, files []file) file {
 		files = append(withPrefix("./", withDirectories(files)), file{name: "./", mode: 0o755})
-		return file{name, 0o644, gzipOf(tarOf(files, b.time, nil), gzip.DefaultCompression)}
+		return file{name, 0o644, gzipBytes(buildTar(files, b.time, nil), gzip.DefaultCompression)}
 	}
-	deb := arOf(b.time, file{"debian-binary", 0o644, []byte("2.0\n")}, member("control.tar.gz", meta), member("data.tar.gz", files))
+	deb := buildAr(b.time, file{"debian-binary", 0o644, []byte("2.0\n")}, member("control.tar.gz", meta), member("data.tar.gz", files))
 	return file{fmt.Sprintf("rookery_%s_%s.deb", version, arch), 0o644, deb}, nil
 }

@@ -36,14 +36,14 @@ func imageArchive(b build) (file, error) {
 		return file{}, err
 	}
 	var files []file
-	blob := func(kind string, data []byte) object {
+	addBlob := func(kind string, data []byte) object {
 		files = append(files, file{"blobs/" + strings.Replace(digest(data), ":", "/", 1), 0o644, data})
 		return object{"mediaType": "application/vnd.oci.image." + kind, "digest": digest(data), "size": len(data)}
 	}
-	layer := blob("layer.v1.tar+gzip", gzipOf(root, gzip.DefaultCompression))
-	config := blob("config.v1+json", jsonOf(b.imageConfig(digest(root))))
-	forDocker := object{"Layers": []string{files[0].name}, "Config": files[1].name, "RepoTags": []string{b.image}}
-	manifest := blob("manifest.v1+json", jsonOf(object{
+	layer := addBlob("layer.v1.tar+gzip", gzipBytes(root, gzip.DefaultCompression))
+	config := addBlob("config.v1+json", mustMarshal(b.imageConfig(digest(root))))
+	dockerManifest := object{"Layers": []string{files[0].name}, "Config": files[1].name, "RepoTags": []string{b.image}}
+	manifest := addBlob("manifest.v1+json", mustMarshal(object{
 		"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": config, "layers": []object{layer},
 	}))
 	manifest["platform"] = object{"os": b.os, "architecture": b.arch}
@@ -51,15 +51,15 @@ func imageArchive(b build) (file, error) {
 		"io.containerd.image.name": fullName(name[1], name[2]) + ":" + name[3], "org.opencontainers.image.ref.name": name[3],
 	}
 	files = append(files,
-		file{"oci-layout", 0o644, jsonOf(object{"imageLayoutVersion": "1.0.0"})},
+		file{"oci-layout", 0o644, mustMarshal(object{"imageLayoutVersion": "1.0.0"})},
 		file{
-			"index.json", 0o644, jsonOf(object{
+			"index.json", 0o644, mustMarshal(object{
 				"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []object{manifest},
 			}),
 		},
-		file{"manifest.json", 0o644, jsonOf([]object{forDocker})},
+		file{"manifest.json", 0o644, mustMarshal([]object{dockerManifest})},
 	)
-	return file{b.name() + ".oci.tar", 0o644, tarOf(withDirectories(files), b.time, nil)}, nil
+	return file{b.name() + ".oci.tar", 0o644, buildTar(withDirectories(files), b.time, nil)}, nil
 }
 
 // fullName expands a short image name as Docker does, because containerd stores only full names.
@@ -104,7 +104,7 @@ func (b build) imageConfig(layer string) object {
 // rootFileSystem returns the image's only layer. It has no time zone data, which is embedded in the
 // binary.
 func (b build) rootFileSystem() ([]byte, error) {
-	program, err := b.program()
+	program, err := b.programFiles()
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func (b build) rootFileSystem() ([]byte, error) {
 		files = append(files, file{name: dir[1:] + "/", mode: 0o700})
 		owners[dir[1:]+"/"] = imageUser
 	}
-	return tarOf(withDirectories(files), b.time, owners), nil
+	return buildTar(withDirectories(files), b.time, owners), nil
 }
 
 // rootCertificates returns Mozilla's root certificates in the version that go.mod pins, regardless
@@ -139,7 +139,7 @@ func rootCertificates() []byte {
 
 func digest(data []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(data)) }
 
-func jsonOf(v any) []byte {
+func mustMarshal(v any) []byte {
 	text, err := json.Marshal(v)
 	must(err)
 	return text

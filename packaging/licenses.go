@@ -15,25 +15,25 @@ var licenseName = regexp.MustCompile(`(?i)^(licen[cs]es?|copying|notice|patents)
 // licenses returns Rookery's license and the licenses of everything in the binary: Go, the linked
 // modules, and the Studio's libraries.
 func (b build) licenses() ([]byte, error) {
-	list := []string{"list", "-m", "-f", "{{.Path}} {{.Version}}\t{{.Dir}}"}
+	args := []string{"list", "-m", "-f", "{{.Path}} {{.Version}}\t{{.Dir}}"}
 	for _, m := range b.info.Deps {
-		list = append(list, m.Path)
+		args = append(args, m.Path)
 	}
-	modules, err := output(b.sources, "go", list...)
+	modules, err := runCommand(b.sourceDir, "go", args...)
 	if err != nil {
 		return nil, err
 	}
-	goRoot, err := output(b.sources, "go", "env", "GOROOT")
+	goRoot, err := runCommand(b.sourceDir, "go", "env", "GOROOT")
 	if err != nil {
 		return nil, err
 	}
 	var text []byte
-	for line := range strings.Lines(fmt.Sprintf("Rookery\t%s\nGo\t%s%sLibraries of the Studio\t%s", b.sources, goRoot,
-		modules, filepath.Join(b.sources, "studio", "dist"))) {
+	for line := range strings.Lines(fmt.Sprintf("Rookery\t%s\nGo\t%s%sLibraries of the Studio\t%s", b.sourceDir, goRoot,
+		modules, filepath.Join(b.sourceDir, "studio", "dist"))) {
 		name, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
-		found, err := licensesIn(dir)
+		found, err := readLicenses(dir)
 		if err == nil && found == nil && name == "Go" { // Homebrew moves Go's license one level up
-			found, err = licensesIn(filepath.Dir(dir))
+			found, err = readLicenses(filepath.Dir(dir))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read the license of %s: %w", name, err)
@@ -46,7 +46,7 @@ func (b build) licenses() ([]byte, error) {
 	return text, nil
 }
 
-func licensesIn(dir string) (text []byte, err error) {
+func readLicenses(dir string) (text []byte, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		if e.IsDir() || !licenseName.MatchString(e.Name()) || filepath.Ext(e.Name()) == ".go" {

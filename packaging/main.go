@@ -22,9 +22,9 @@ import (
 
 // build describes the binary to package.
 type build struct {
-	sources    string // the root of the repository
+	sourceDir  string // the root of the repository
 	binary     string // path of the binary for the target system
-	host       string // path of the same program built for this machine; it generates man pages and completions
+	hostBinary string // path of the same program built for this machine; it generates man pages and completions
 	info       *buildinfo.BuildInfo
 	os, arch   string
 	version    string
@@ -37,9 +37,9 @@ var formats = map[string]func(build) (file, error){"deb": debianPackage, "tar": 
 
 func main() {
 	var b build
-	flag.StringVar(&b.sources, "sources", "..", "root of the repository")
+	flag.StringVar(&b.sourceDir, "sources", "..", "root of the repository")
 	flag.StringVar(&b.binary, "binary", "", "the program to pack")
-	flag.StringVar(&b.host, "host", "", "the same program, built for this machine")
+	flag.StringVar(&b.hostBinary, "host", "", "the same program, built for this machine")
 	flag.StringVar(&b.image, "image", "", "name and tag of the image")
 	flag.StringVar(&b.maintainer, "maintainer", "", "name and address in the Debian package")
 	seconds := flag.Int64("time", 0, "time of all files, in seconds since 1970")
@@ -54,7 +54,7 @@ func main() {
 
 func run(b build, format, out string) error {
 	if format == "systemd" {
-		return write(out, file{"rookery.service", 0o644, systemdUnit("/usr/local")},
+		return writeFiles(out, file{"rookery.service", 0o644, systemdUnit("/usr/local")},
 			file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environment})
 	}
 	pack, ok := formats[format]
@@ -71,7 +71,7 @@ func run(b build, format, out string) error {
 	if err != nil {
 		return err
 	}
-	return write(out, packed)
+	return writeFiles(out, packed)
 }
 
 // versionPattern matches versions that are valid both in a file name and in a Debian package.
@@ -91,7 +91,7 @@ func (b *build) inspect() (err error) {
 			b.arch = s.Value
 		}
 	}
-	version, err := output(b.sources, b.host, "--version")
+	version, err := runCommand(b.sourceDir, b.hostBinary, "--version")
 	if b.version = strings.TrimSpace(string(version)); err == nil && !versionPattern.MatchString(b.version) {
 		err = fmt.Errorf("the version %q cannot name a package: use letters, digits, and . + -", b.version)
 	}
@@ -101,7 +101,7 @@ func (b *build) inspect() (err error) {
 // name returns the name of the tar file and of the image archive, without an extension.
 func (b build) name() string { return fmt.Sprintf("rookery-%s-%s-%s", b.version, b.os, b.arch) }
 
-func write(dir string, files ...file) error {
+func writeFiles(dir string, files ...file) error {
 	err := os.MkdirAll(dir, 0o755)
 	for _, f := range files {
 		name := filepath.Join(dir, f.name)
@@ -113,7 +113,7 @@ func write(dir string, files ...file) error {
 }
 
 // runCommand runs a command in dir and returns its standard output.
-func output(dir, name string, args ...string) ([]byte, error) {
+func runCommand(dir, name string, args ...string) ([]byte, error) {
 	cmd := exec.Command(name, args...)
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stderr = dir, &stderr

@@ -23,19 +23,19 @@ type manualPage struct {
 func addManual(assets map[string]func() asset, pages fs.FS) {
 	names := fileNames(pages)
 	for _, name := range names {
-		assets[manualPath+name] = sync.OnceValue(func() asset { return newAsset("text/markdown; charset=utf-8", read(pages, name)) })
+		assets[manualPath+name] = sync.OnceValue(func() asset { return newAsset("text/markdown; charset=utf-8", mustReadFile(pages, name)) })
 	}
 	assets[contentsName] = sync.OnceValue(func() asset {
 		list := make([]manualPage, len(names))
 		for i, name := range names {
-			list[i] = manualPage{name, headingsOf(string(read(pages, name)))}
+			list[i] = manualPage{name, parseHeadings(string(mustReadFile(pages, name)))}
 		}
 		text, _ := json.Marshal(list) // cannot fail for strings
 		return newAsset("application/json", text)
 	})
 }
 
-func headingsOf(page string) []string {
+func parseHeadings(page string) []string {
 	headings, inCode := []string{}, false
 	for line := range strings.Lines(page) {
 		if strings.HasPrefix(line, "```") {

@@ -12,8 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestHeadings_SkipCode(t *testing.T) {
-	got := headingsOf("# Title\r\n\n#hash\n```sh\n# a comment\n```\n### `GET /x`")
+func TestParseHeadings_SkipsCodeBlocks(t *testing.T) {
+	got := parseHeadings("# Title\r\n\n#hash\n```sh\n# a comment\n```\n### `GET /x`")
 	if diff := cmp.Diff(got, []string{"Title", "`GET /x`"}); diff != "" {
 		t.Errorf("(-got +want):\n%s", diff)
 	}
@@ -45,11 +45,11 @@ func TestManual_HasHelpForEveryView(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	helps := regexp.MustCompile(`(?m)^    help: "(.*)",$`).FindAllSubmatch(source, -1)
-	if views := strings.Count(string(source), "\n    path: "); len(helps) != views || views == 0 {
-		t.Errorf("%d of %d views have a help link, want all", len(helps), views)
+	helpLinks := regexp.MustCompile(`(?m)^    help: "(.*)",$`).FindAllSubmatch(source, -1)
+	if views := strings.Count(string(source), "\n    path: "); len(helpLinks) != views || views == 0 {
+		t.Errorf("%d of %d views have a help link, want all", len(helpLinks), views)
 	}
-	for _, help := range helps {
+	for _, help := range helpLinks {
 		if !anchors[string(help[1])] {
 			t.Errorf("views.ts names %s, which is not in docs", help[1])
 		}

@@ -49,7 +49,7 @@ func Handler() http.Handler {
 func newHandler(files, manual fs.FS) http.Handler {
 	assets := map[string]func() asset{}
 	for _, name := range fileNames(files) {
-		assets[name] = sync.OnceValue(func() asset { return newAsset(mime.TypeByExtension(path.Ext(name)), read(files, name)) })
+		assets[name] = sync.OnceValue(func() asset { return newAsset(mime.TypeByExtension(path.Ext(name)), mustReadFile(files, name)) })
 	}
 	addManual(assets, manual)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, assets) })
@@ -68,7 +68,7 @@ func fileNames(files fs.FS) (names []string) {
 	return names
 }
 
-func read(files fs.FS, name string) []byte {
+func mustReadFile(files fs.FS, name string) []byte {
 	text, err := fs.ReadFile(files, name)
 	if err != nil {
 		panic("BUG: cannot read embedded file: " + err.Error())
@@ -111,15 +111,15 @@ func serve(w http.ResponseWriter, r *http.Request, assets map[string]func() asse
 	if name == "" {
 		name = "index.html"
 	}
-	get, ok := assets[name]
+	loadAsset, ok := assets[name]
 	if !ok {
 		http.NotFound(w, r)
 		return
 	}
-	send(w, r, name, get())
+	sendAsset(w, r, name, loadAsset())
 }
 
-func send(w http.ResponseWriter, r *http.Request, name string, a asset) {
+func sendAsset(w http.ResponseWriter, r *http.Request, name string, a asset) {
 	header := w.Header()
 	header.Set("Content-Type", a.contentType)
 	header.Set("ETag", a.etag)

@@ -10,24 +10,24 @@ import (
 	"testing/fstest"
 )
 
-var files = fstest.MapFS{
+var testFiles = fstest.MapFS{
 	"index.html":    {Data: []byte("<!doctype html>" + strings.Repeat("<p>", 100))},
 	"assets/a-1.js": {Data: []byte("1")}, // compression would make it larger
 }
 
-func get(t *testing.T, method, path string, header ...string) *httptest.ResponseRecorder {
+func serveRequest(t *testing.T, method, path string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(method, path, nil)
 	for i := 0; i < len(header); i += 2 {
 		r.Header.Set(header[i], header[i+1])
 	}
 	w := httptest.NewRecorder()
-	newHandler(files, fstest.MapFS{}).ServeHTTP(w, r)
+	newHandler(testFiles, fstest.MapFS{}).ServeHTTP(w, r)
 	return w
 }
 
 func TestHandler_ServesEmbeddedFiles(t *testing.T) {
-	page := get(t, "GET", "/studio/", "Accept-Encoding", "gzip")
+	page := serveRequest(t, "GET", "/studio/", "Accept-Encoding", "gzip")
 	if page.Code != http.StatusOK || page.Header().Get("Content-Type") != "text/html; charset=utf-8" || page.Header().Get("Content-Encoding") != "gzip" {
 		t.Fatalf("GET /studio/ returned status %d with headers %v, want 200 and gzipped HTML", page.Code, page.Header())
 	}
@@ -35,26 +35,26 @@ func TestHandler_ServesEmbeddedFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if body, err := io.ReadAll(text); err != nil || string(body) != string(files["index.html"].Data) {
+	if body, err := io.ReadAll(text); err != nil || string(body) != string(testFiles["index.html"].Data) {
 		t.Errorf("decompressed page = %q, %v; want index.html", body, err)
 	}
 	if policy := page.Header().Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") {
 		t.Errorf("Content-Security-Policy = %q, want default-src 'none' and nothing unsafe", policy)
 	}
 
-	script := get(t, "GET", "/studio/assets/a-1.js", "Accept-Encoding", "gzip")
+	script := serveRequest(t, "GET", "/studio/assets/a-1.js", "Accept-Encoding", "gzip")
 	if script.Header().Get("Content-Encoding") != "" || !strings.Contains(script.Header().Get("Cache-Control"), "immutable") {
 		t.Errorf("headers of the script = %v, want it uncompressed and immutable", script.Header())
 	}
-	known := get(t, "GET", "/studio/", "If-None-Match", page.Header().Get("ETag"))
-	if known.Code != http.StatusNotModified {
-		t.Errorf("conditional request: got status %d, want 304", known.Code)
+	conditional := serveRequest(t, "GET", "/studio/", "If-None-Match", page.Header().Get("ETag"))
+	if conditional.Code != http.StatusNotModified {
+		t.Errorf("conditional request: got status %d, want 304", conditional.Code)
 	}
 }
 
 func TestHandler_SetsSecurityHeaders(t *testing.T) {
 	for _, path := range []string{"/studio", "/studio/", "/studio/assets/a-1.js", "/studio/nothing"} {
-		head := get(t, "GET", path).Header()
+		header := serveRequest(t, "GET", path).Header()
 		for _, c := range [][2]string{
 			{"Content-Security-Policy", "script-src 'self';"},
 			{"Content-Security-Policy", "connect-src 'self';"},
@@ -63,7 +63,7 @@ func TestHandler_SetsSecurityHeaders(t *testing.T) {
 			{"Cross-Origin-Resource-Policy", "same-origin"},
 			{"X-Content-Type-Options", "nosniff"},
 		} {
-			if got := head.Get(c[0]); !strings.Contains(got, c[1]) {
+			if got := header.Get(c[0]); !strings.Contains(got, c[1]) {
 				t.Errorf("%s: %s is %q, want %q in it", path, c[0], got, c[1])
 			}
 		}
@@ -80,7 +80,7 @@ func TestHandler_RejectsUnknownPathsAndMethods(t *testing.T) {
 		{"GET", "/studio/../studio.go", http.StatusNotFound},
 		{"POST", "/studio/", http.StatusMethodNotAllowed},
 	} {
-		if got := get(t, c.method, c.path).Code; got != c.want {
+		if got := serveRequest(t, c.method, c.path).Code; got != c.want {
 			t.Errorf("%s %s: status %d, want %d", c.method, c.path, got, c.want)
 		}
 	}

@@ -77,7 +77,7 @@ func (a *appender) append(data []byte) error {
 
 // write writes record, padded to whole blocks. It wraps around at the end of the file.
 func (a *appender) write(record []byte) error {
-	size := (len(record) + limitBlock - 1) / limitBlock * limitBlock
+	size := (len(record) + limitBlockBytes - 1) / limitBlockBytes * limitBlockBytes
 	if a.off+int64(size) > limitJournalBytes {
 		a.off = 0
 	}

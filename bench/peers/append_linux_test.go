@@ -19,9 +19,9 @@ func TestAppender_WritesDataBeforeReturning(t *testing.T) {
 	if err != nil {
 		t.Skipf("the appender is not supported on this file system: %v", err)
 	}
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for g := range 16 {
-		all.Go(func() {
+		wg.Go(func() {
 			for i := range 50 {
 				text := fmt.Appendf(nil, "<%d/%d>", g, i)
 				if err := a.append(text); err != nil {
@@ -34,7 +34,7 @@ func TestAppender_WritesDataBeforeReturning(t *testing.T) {
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	if err := a.append(make([]byte, limitBufferBytes+1)); err == nil {
 		t.Error("append accepted more data than the buffer holds")
 	}
@@ -50,7 +50,7 @@ func readJournalHead(t *testing.T, name string) []byte {
 		return nil
 	}
 	defer f.Close()
-	text := make([]byte, 801*limitBlock)
+	text := make([]byte, 801*limitBlockBytes)
 	if _, err := f.ReadAt(text, 0); err != nil {
 		t.Error(err)
 	}

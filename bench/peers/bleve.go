@@ -10,11 +10,11 @@ import (
 )
 
 // bleveBatchSize is the number of texts per indexing batch. Larger batches were no faster.
-const bleveBatch = 1000
+const bleveBatchSize = 1000
 
 // bleveIndex is an on-disk bleve index. It stores no documents: the texts are generated as they are
 // indexed.
-type bleveTexts struct {
+type bleveIndex struct {
 	index bleve.Index
 	texts *workload.Texts
 	count uint64
@@ -29,18 +29,18 @@ func openBleve(dir string, texts *workload.Texts) (workload.TextDatabase, error)
 	if err != nil {
 		return nil, err
 	}
-	return &bleveTexts{index: index, texts: texts}, nil
+	return &bleveIndex{index: index, texts: texts}, nil
 }
 
-func (b *bleveTexts) Store(count uint64) error {
+func (b *bleveIndex) Store(count uint64) error {
 	b.count = count
 	return nil
 }
 
-func (b *bleveTexts) Index() error {
+func (b *bleveIndex) Index() error {
 	for i := uint64(0); i < b.count; {
 		batch := b.index.NewBatch()
-		for ; i < b.count && batch.Size() < bleveBatch; i++ {
+		for ; i < b.count && batch.Size() < bleveBatchSize; i++ {
 			if err := batch.Index(strconv.FormatUint(i, 10), map[string]any{"Text": b.texts.Text(i)}); err != nil {
 				return err
 			}
@@ -52,7 +52,7 @@ func (b *bleveTexts) Index() error {
 	return nil
 }
 
-func (b *bleveTexts) Search(words string) error {
+func (b *bleveIndex) Search(words string) error {
 	query := bleve.NewMatchQuery(words)
 	query.SetField("Text")
 	result, err := b.index.Search(bleve.NewSearchRequestOptions(query, 10, 0, false))
@@ -65,4 +65,4 @@ func (b *bleveTexts) Search(words string) error {
 	return nil
 }
 
-func (b *bleveTexts) Close() error { return b.index.Close() }
+func (b *bleveIndex) Close() error { return b.index.Close() }

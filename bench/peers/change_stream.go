@@ -20,14 +20,14 @@ import (
 // which change streams require.
 type changeStream struct {
 	replicaSet
-	texts       workload.Orders
-	resumeToken bson.Raw // position before the first order
+	generateOrder workload.OrderGenerator
+	resumeToken   bson.Raw // position before the first order
 }
 
 const changeStreamTimeout = 5 * time.Minute // for one Load or Read
 
-func openChangeStream(dir string, orders workload.Orders) (workload.Feed, error) {
-	s := &changeStream{texts: orders}
+func openChangeStream(dir string, orders workload.OrderGenerator) (workload.Feed, error) {
+	s := &changeStream{generateOrder: orders}
 	if err := s.open(dir, 1); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -49,7 +49,7 @@ func (s *changeStream) Load(count uint64) error {
 	var batch []bson.Raw
 	for i := uint64(1); i <= count; i++ {
 		var order bson.Raw
-		if err := bson.UnmarshalExtJSON(s.texts(nil, i), false, &order); err != nil {
+		if err := bson.UnmarshalExtJSON(s.generateOrder(nil, i), false, &order); err != nil {
 			return err
 		}
 		if batch = append(batch, withID(order, i)); len(batch) < 1000 && i < count {
@@ -75,9 +75,9 @@ func (s *changeStream) Read(count uint64, decode bool, each func(no string)) err
 	}
 	defer stream.Close(ctx)
 	var batch []bson.Raw // points into the driver's buffer, which is valid until the next batch is fetched
-	for got := uint64(0); got < count; got++ {
+	for received := uint64(0); received < count; received++ {
 		if !stream.Next(ctx) {
-			return errors.Join(errors.New("the change stream ended after "+strconv.FormatUint(got, 10)+" orders"), stream.Err())
+			return errors.Join(errors.New("the change stream ended after "+strconv.FormatUint(received, 10)+" orders"), stream.Err())
 		}
 		order, ok := stream.Current.Lookup("fullDocument").DocumentOK()
 		if !ok {
@@ -100,18 +100,18 @@ func (s *changeStream) Read(count uint64, decode bool, each func(no string)) err
 // decodeOrders decodes a batch in parallel on all CPUs, as Rookery's client does.
 func decodeOrders(batch []bson.Raw, each func(no string)) error {
 	orders, parts := make([]workload.Order, len(batch)), runtime.GOMAXPROCS(0)
-	failures := make([]error, parts)
-	var all sync.WaitGroup
+	errs := make([]error, parts)
+	var wg sync.WaitGroup
 	for part := range parts {
-		all.Go(func() {
-			for i := len(batch) * part / parts; i < len(batch)*(part+1)/parts && failures[part] == nil; i++ {
-				failures[part] = bson.Unmarshal(batch[i], &orders[i])
+		wg.Go(func() {
+			for i := len(batch) * part / parts; i < len(batch)*(part+1)/parts && errs[part] == nil; i++ {
+				errs[part] = bson.Unmarshal(batch[i], &orders[i])
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	for i := range orders {
 		each(orders[i].No)
 	}
-	return errors.Join(failures...)
+	return errors.Join(errs...)
 }

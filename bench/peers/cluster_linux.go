@@ -87,17 +87,17 @@ func newCluster(dir string) (*cluster, error) {
 
 // postgresBinDir returns the binary directory of the newest installed PostgreSQL.
 func postgresBinDir() (string, error) {
-	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
+	if paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(paths) > 0 {
 		// Sort by version number: 9.6 before 15 before 17.
-		slices.SortFunc(found, func(a, b string) int { return len(a) - len(b) + strings.Compare(a, b) })
-		return filepath.Dir(found[len(found)-1]), nil
+		slices.SortFunc(paths, func(a, b string) int { return len(a) - len(b) + strings.Compare(a, b) })
+		return filepath.Dir(paths[len(paths)-1]), nil
 	}
 	name, err := exec.LookPath("initdb")
 	if err == nil {
 		name, err = filepath.EvalSymlinks(name)
 	}
 	if err != nil {
-		return "", &missingError{message: "PostgreSQL is not on this machine; to install it: apt-get install postgresql"}
+		return "", &notInstalledError{message: "PostgreSQL is not on this machine; to install it: apt-get install postgresql"}
 	}
 	return filepath.Dir(name), nil
 }
@@ -130,7 +130,7 @@ func (cl *cluster) command(name string, args ...string) *exec.Cmd {
 
 // runClient runs a PostgreSQL client program against the server, as the user that runs the
 // benchmark.
-func (cl *cluster) client(name string, args ...string) error {
+func (cl *cluster) runClient(name string, args ...string) error {
 	args = append([]string{"--host=127.0.0.1", "--port=" + strconv.Itoa(cl.port), "--username=bench"}, args...)
 	if out, err := exec.Command(filepath.Join(cl.bin, name), args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", name, err, out)
@@ -151,9 +151,9 @@ func (cl *cluster) start() error {
 	if err := cl.cmd.Start(); err != nil {
 		return err
 	}
-	go func(cmd *exec.Cmd, ended chan struct{}) {
+	go func(cmd *exec.Cmd, exited chan struct{}) {
 		_ = cmd.Wait() // stderr has the reason for the exit
-		close(ended)
+		close(exited)
 	}(cl.cmd, cl.exited)
 	ticker := time.NewTicker(readyPollInterval)
 	defer ticker.Stop()
@@ -183,9 +183,9 @@ func (cl *cluster) Started() time.Duration { return cl.startupTime }
 
 // Memory returns the private memory of all server processes plus their shared memory.
 func (cl *cluster) Memory() (int64, bool) {
-	own, ok := workload.MemoryOf(cl.cmd.Process.Pid)
+	private, ok := workload.MemoryOf(cl.cmd.Process.Pid)
 	shared, err := sharedMemory(cl.cmd.Process.Pid)
-	return own + shared, ok && err == nil
+	return private + shared, ok && err == nil
 }
 
 // sharedMemory returns the resident size of the System V segments that process pid created.

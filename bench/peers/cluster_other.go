@@ -16,10 +16,10 @@ var errLinuxOnly = errors.New("PostgreSQL is measured on Linux only: its memory 
 
 func newCluster(string) (*cluster, error) { return nil, errLinuxOnly }
 
-func (cl *cluster) client(string, ...string) error { return errLinuxOnly }
-func (cl *cluster) start() error                   { return errLinuxOnly }
-func (cl *cluster) dial() (*pgconn.PgConn, error)  { return nil, errLinuxOnly }
-func (cl *cluster) Started() time.Duration         { return 0 }
-func (cl *cluster) Memory() (bytes int64, ok bool) { return 0, false }
-func (cl *cluster) crash() error                   { return errLinuxOnly }
-func (cl *cluster) Close() error                   { return errLinuxOnly }
+func (cl *cluster) runClient(string, ...string) error { return errLinuxOnly }
+func (cl *cluster) start() error                      { return errLinuxOnly }
+func (cl *cluster) dial() (*pgconn.PgConn, error)     { return nil, errLinuxOnly }
+func (cl *cluster) Started() time.Duration            { return 0 }
+func (cl *cluster) Memory() (bytes int64, ok bool)    { return 0, false }
+func (cl *cluster) crash() error                      { return errLinuxOnly }
+func (cl *cluster) Close() error                      { return errLinuxOnly }

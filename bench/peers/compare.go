@@ -28,7 +28,7 @@ type subject struct {
 
 // baselineWorkloads returns the workloads for the baseline servers, which cannot read back what
 // they store.
-func bareWorkloads() []string {
+func baselineWorkloads() []string {
 	return []string{
 		workload.HTTPGet1, workload.HTTPGet32, workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128,
 		workload.HTTPP99, workload.HTTPStall,
@@ -81,7 +81,7 @@ func compare(args []string) error {
 		{"engine", "limit", []string{self, "engine", "-subject", "limit"}, nil},
 		{"http", "rookery", []string{*bench, "http", "-bin", *server}, nil},
 		{"http", "postgres", []string{self, "postgres"}, nil},
-		{"http", "durable", []string{*bench, "http", "-subject", "durable", "-bin", self, "-args", durableFlag}, bareWorkloads()},
+		{"http", "durable", []string{*bench, "http", "-subject", "durable", "-bin", self, "-args", durableFlag}, baselineWorkloads()},
 		{"http", "nethttp", []string{*bench, "http", "-subject", "nethttp", "-bin", self}, []string{workload.HTTPGet1, workload.HTTPGet32}},
 		{"http", "mongodb", []string{self, "mongodb-load"}, loadWorkloads},
 		{"http", "secured", []string{*bench, "http", "-subject", "secured", "-secured", "-bin", *server}, mainWorkloads()},
@@ -96,74 +96,74 @@ func compare(args []string) error {
 		{"subscriptions", "mongodb", []string{self, "change-stream"}, []string{workload.ReadRaw, workload.ReadDecoded}},
 		{"backups", "rookery", []string{*bench, "backups", "-bin", *server}, nil},
 		{"backups", "postgres", []string{self, "pg-dump"}, []string{workload.BackupLogical, workload.RestoreLogical, workload.SizeLogical}},
-		{"etl", "rookery", []string{*bench, "etl", "-bin", *server}, workload.ETLToRookery()},
-		{"etl", "postgres", []string{self, "etl", "-bin", *server}, workload.ETLToPostgres()},
+		{"etl", "rookery", []string{*bench, "etl", "-bin", *server}, workload.RookeryETLWorkloads()},
+		{"etl", "postgres", []string{self, "etl", "-bin", *server}, workload.PostgresETLWorkloads()},
 	}, func(s subject) bool {
-		return *kind != "" && s.kind != *kind || len(config.Only) > 0 && s.only(config.Only) == ""
+		return *kind != "" && s.kind != *kind || len(config.Only) > 0 && s.onlyFlag(config.Only) == ""
 	})
 
-	var all []measurement
-	var failed error // a failing subject must not lose the results of the others
+	var measurements []measurement
+	var errs error // a failing subject must not lose the results of the others
 	for round := range config.Rounds {
 		for i := range subjects {
 			s := subjects[(i+round)%len(subjects)]
-			got, err := s.round(config)
-			if _, missing := errors.AsType[*missingError](err); missing {
+			measured, err := s.runRound(config)
+			if _, missing := errors.AsType[*notInstalledError](err); missing {
 				fmt.Fprintf(os.Stderr, "%s %s is left out: %v\n", s.kind, s.name, err)
 				continue
 			}
 			if err != nil {
-				failed = errors.Join(failed, fmt.Errorf("%s %s, round %d: %w", s.kind, s.name, round+1, err))
+				errs = errors.Join(errs, fmt.Errorf("%s %s, round %d: %w", s.kind, s.name, round+1, err))
 			}
-			all = append(all, got...)
+			measurements = append(measurements, measured...)
 		}
 	}
-	results, verdicts := medians(all), evaluateGoals(all)
-	if err := errors.Join(report(results, verdicts, config.JSON), failed); err != nil || *history == "" {
+	results, verdicts := medians(measurements), evaluateGoals(measurements)
+	if err := errors.Join(report(results, verdicts, config.JSON), errs); err != nil || *history == "" {
 		return err
 	}
 	return compareWithHistory(os.Stderr, *history, *tolerance, *record, results, verdicts)
 }
 
 // runRound runs the subject's command for one round and parses the results that it prints.
-func (s subject) round(c *workload.Config) ([]measurement, error) {
+func (s subject) runRound(c *workload.Config) ([]measurement, error) {
 	args := append(slices.Clone(s.command[1:]), "-json", "-rounds", "1", "-dir", c.Dir)
 	if c.Short {
 		args = append(args, "-short")
 	}
-	if only := s.only(c.Only); only != "" {
+	if only := s.onlyFlag(c.Only); only != "" {
 		args = append(args, "-only", only)
 	}
 	cmd := exec.Command(s.command[0], args...)
 	var out, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &stderr
-	before, began := busyTime(), time.Now()
+	busyBefore, began := busyTime(), time.Now()
 	if err := cmd.Run(); err != nil {
-		if cmd.ProcessState != nil && cmd.ProcessState.ExitCode() == exitMissing {
-			return nil, &missingError{message: stderr.String()}
+		if cmd.ProcessState != nil && cmd.ProcessState.ExitCode() == exitNotInstalled {
+			return nil, &notInstalledError{message: stderr.String()}
 		}
 		return nil, fmt.Errorf("%w: %s", err, stderr.String())
 	}
-	own := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	backgroundLoad := backgroundLoadOf(busyTime()-before, own, time.Since(began))
+	ownCPU := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	backgroundLoad := backgroundCPUFraction(busyTime()-busyBefore, ownCPU, time.Since(began))
 	fmt.Fprintf(os.Stderr, "%s %s: %.0f s, others used %.0f %% of the machine\n", s.kind, s.name,
 		time.Since(began).Seconds(), 100*backgroundLoad)
 
-	var got []measurement
+	var measurements []measurement
 	for lines := json.NewDecoder(&out); lines.More(); {
 		m := measurement{kind: s.kind, backgroundLoad: backgroundLoad}
 		if err := lines.Decode(&m.result); err != nil {
 			return nil, fmt.Errorf("read figures: %w", err)
 		}
-		got = append(got, m)
+		measurements = append(measurements, m)
 	}
-	return got, nil
+	return measurements, nil
 }
 
 // onlyFlag returns the value of the -only flag for this subject: the comma-separated names in
 // wanted that the subject supports. If wanted is empty, it returns s.workloads, which is empty for
 // a subject that supports all workloads.
-func (s subject) only(wanted []string) string {
+func (s subject) onlyFlag(wanted []string) string {
 	if len(wanted) == 0 {
 		return strings.Join(s.workloads, ",")
 	}
@@ -174,49 +174,49 @@ func (s subject) only(wanted []string) string {
 
 // usableRounds returns the values that a workload measured on a subject. It drops the rounds that
 // background load disturbed, provided that at least two undisturbed rounds remain.
-func usableRounds(all []measurement, kind, name, subject string) []float64 {
-	var every, quiet []float64
-	for _, m := range all {
+func usableRounds(measurements []measurement, kind, name, subject string) []float64 {
+	var allRounds, undisturbed []float64
+	for _, m := range measurements {
 		if m.kind != kind || m.result.Name != name || m.result.Subject != subject {
 			continue
 		}
-		every = append(every, m.result.Rounds...)
+		allRounds = append(allRounds, m.result.Rounds...)
 		if m.backgroundLoad <= backgroundLoadMax {
-			quiet = append(quiet, m.result.Rounds...)
+			undisturbed = append(undisturbed, m.result.Rounds...)
 		}
 	}
-	if len(quiet) >= 2 {
-		return quiet
+	if len(undisturbed) >= 2 {
+		return undisturbed
 	}
-	return every
+	return allRounds
 }
 
 // medians returns one result for each workload and subject, with the median of its usable rounds.
-func medians(all []measurement) (list []workload.Result) {
+func medians(measurements []measurement) (results []workload.Result) {
 	type key struct{ kind, name, subject string }
 	seen := map[key]bool{}
-	for _, m := range all {
+	for _, m := range measurements {
 		k := key{m.kind, m.result.Name, m.result.Subject}
 		if seen[k] {
 			continue
 		}
 		seen[k] = true
 		r := m.result
-		r.Rounds = usableRounds(all, k.kind, k.name, k.subject)
+		r.Rounds = usableRounds(measurements, k.kind, k.name, k.subject)
 		r.Value = workload.Median(r.Rounds)
 		r.Kind = m.kind
-		list = append(list, r)
+		results = append(results, r)
 	}
-	return list
+	return results
 }
 
 // report prints the results of all subjects, and how Rookery's ratios compare with the goals.
-func report(list []workload.Result, verdicts []goalResult, asJSON bool) error {
+func report(results []workload.Result, verdicts []goalResult, asJSON bool) error {
 	if asJSON {
-		return errors.Join(workload.Print(os.Stdout, list, true), printGoalResultsJSON(os.Stdout, verdicts))
+		return errors.Join(workload.Print(os.Stdout, results, true), printGoalResultsJSON(os.Stdout, verdicts))
 	}
-	list = slices.SortedStableFunc(slices.Values(list), func(a, b workload.Result) int { return strings.Compare(a.Kind+a.Name, b.Kind+b.Name) })
-	if err := workload.Print(os.Stdout, list, false); err != nil {
+	results = slices.SortedStableFunc(slices.Values(results), func(a, b workload.Result) int { return strings.Compare(a.Kind+a.Name, b.Kind+b.Name) })
+	if err := workload.Print(os.Stdout, results, false); err != nil {
 		return err
 	}
 	return printGoalResults(os.Stdout, verdicts)

@@ -43,7 +43,7 @@ func busyTime() time.Duration {
 // backgroundCPUFraction returns the fraction of the machine's CPU, from 0 to 1, that other
 // processes used during elapsed. busy is the CPU time of all processes, and ownCPU is the CPU time
 // of the benchmark.
-func backgroundLoadOf(busy, own, elapsed time.Duration) float64 {
-	whole := elapsed * time.Duration(runtime.NumCPU())
-	return min(1, max(0, float64(busy-own)/float64(whole)))
+func backgroundCPUFraction(busy, ownCPU, elapsed time.Duration) float64 {
+	capacity := elapsed * time.Duration(runtime.NumCPU())
+	return min(1, max(0, float64(busy-ownCPU)/float64(capacity)))
 }

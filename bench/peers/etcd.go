@@ -19,7 +19,7 @@ type etcdCluster struct {
 	client *etcd.Client
 }
 
-func openEtcd(dir string, _ workload.Orders) (workload.Cluster, error) {
+func openEtcd(dir string, _ workload.OrderGenerator) (workload.Cluster, error) {
 	c := &etcdCluster{}
 	if err := c.open(dir); err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -64,8 +64,8 @@ func (c *etcdCluster) Writer(name string) (func(uint64) error, error) {
 	}
 	return func(number uint64) error {
 		key := "keys/" + strconv.FormatUint(number, 10)
-		done, err := c.client.Txn(context.Background()).If(etcd.Compare(etcd.CreateRevision(key), "=", 0)).Then(etcd.OpPut(key, workload.RaftValue)).Commit()
-		if err == nil && !done.Succeeded {
+		resp, err := c.client.Txn(context.Background()).If(etcd.Compare(etcd.CreateRevision(key), "=", 0)).Then(etcd.OpPut(key, workload.RaftValue)).Commit()
+		if err == nil && !resp.Succeeded {
 			err = errors.New("a new key exists")
 		}
 		return err

@@ -18,11 +18,11 @@ type goal struct {
 	kind, name string
 	// subject to compare with; if peer and baselineWorkload are empty, the absolute value is
 	// bounded
-	peer    string
-	other   string  // another workload of Rookery to compare with, instead of a peer
-	atLeast float64 // lower bound; 0 means none
-	atMost  float64 // upper bound; 0 means none, unless mustBeZero is set
-	zero    bool
+	peer             string
+	baselineWorkload string  // another workload of Rookery to compare with, instead of a peer
+	atLeast          float64 // lower bound; 0 means none
+	atMost           float64 // upper bound; 0 means none, unless mustBeZero is set
+	mustBeZero       bool
 }
 
 // goals lists the rows of the table of goals, in order. E1 to E8 cover the storage engine, H1 to
@@ -52,7 +52,7 @@ var goals = []goal{
 	{label: "E5", kind: "engine", name: workload.Memory, peer: "pebble", atMost: 1.1},
 	{label: "E6", kind: "engine", name: workload.Open1, atMost: 100},
 	{label: "E6", kind: "engine", name: workload.Open64, atMost: 100},
-	{label: "E6", kind: "engine", name: workload.OpenAllocs, zero: true},
+	{label: "E6", kind: "engine", name: workload.OpenAllocs, mustBeZero: true},
 	{label: "E8", kind: "engine", name: workload.Recovery, atLeast: 500},
 	{label: "E8", kind: "engine", name: workload.Check, atLeast: 300},
 	{label: "N1", kind: "http", name: workload.HTTPPut1, peer: "postgres", atLeast: 1.15},
@@ -69,16 +69,16 @@ var goals = []goal{
 	{label: "N6", kind: "http", name: workload.HTTPBulk4, peer: "mongodb", atLeast: 3},
 	{label: "N7", kind: "http", name: workload.HTTPIndex1M, peer: "postgres", atLeast: 0.6},
 	{label: "N8", kind: "http", name: workload.HTTPPatchAll, peer: "postgres", atLeast: 2},
-	{kind: "http", name: workload.HTTPPutRevisions, other: workload.HTTPPut32},
+	{kind: "http", name: workload.HTTPPutRevisions, baselineWorkload: workload.HTTPPut32},
 	{label: "H1", kind: "http", name: workload.HTTPPut32, peer: "postgres", atLeast: 1.5},
 	{label: "H1", kind: "http", name: workload.HTTPPut32, peer: "mariadb", atLeast: 1.2},
 	{label: "H2", kind: "http", name: workload.HTTPGet32, peer: "postgres", atLeast: 1.1},
-	{label: "H2", kind: "http", name: workload.HTTPGet304, other: workload.HTTPGet32, atLeast: 1.0},
+	{label: "H2", kind: "http", name: workload.HTTPGet304, baselineWorkload: workload.HTTPGet32, atLeast: 1.0},
 	{label: "H2", kind: "http", name: workload.HTTPGet1M, peer: "postgres", atLeast: 1.7},
 	{label: "H3", kind: "http", name: workload.HTTPBulk1M, peer: "postgres", atLeast: 2.5},
-	{label: "H4", kind: "http", name: workload.HTTPBatch100, other: workload.HTTPBulk1, atLeast: 0.6},
-	{label: "H6", kind: "http", name: workload.HTTPIndexLINQ, other: workload.HTTPIndex1M, atLeast: 0.7},
-	{label: "H6", kind: "http", name: workload.HTTPIndexJS, other: workload.HTTPIndex1M, atLeast: 0.35},
+	{label: "H4", kind: "http", name: workload.HTTPBatch100, baselineWorkload: workload.HTTPBulk1, atLeast: 0.6},
+	{label: "H6", kind: "http", name: workload.HTTPIndexLINQ, baselineWorkload: workload.HTTPIndex1M, atLeast: 0.7},
+	{label: "H6", kind: "http", name: workload.HTTPIndexJS, baselineWorkload: workload.HTTPIndex1M, atLeast: 0.35},
 	{label: "H6", kind: "text", name: workload.TextIndex, peer: "bleve", atLeast: 5},
 	{kind: "text", name: workload.TextSearch, peer: "bleve"},
 	{label: "H7", kind: "http", name: workload.HTTPGroup, peer: "postgres", atMost: 1.0 / 40},
@@ -90,43 +90,43 @@ var goals = []goal{
 	{label: "H9", kind: "http", name: workload.ServerDisk, peer: "postgres", atMost: 1.0},
 	{label: "H11", kind: "http", name: workload.ServerStart, atMost: 100},
 	{label: "H11", kind: "http", name: workload.Restart, atMost: 2000},
-	{label: "H13", kind: "http", name: workload.HTTPPutIndexed, other: workload.HTTPPut32, atLeast: 0.6},
+	{label: "H13", kind: "http", name: workload.HTTPPutIndexed, baselineWorkload: workload.HTTPPut32, atLeast: 0.6},
 	{label: "H13", kind: "http", name: workload.HTTPFresh, atMost: 100},
 	{label: "C1", kind: "cluster", name: workload.KillGap, atMost: 100},
-	{label: "C1", kind: "cluster", name: workload.KillErrors, zero: true},
+	{label: "C1", kind: "cluster", name: workload.KillErrors, mustBeZero: true},
 	{label: "C2", kind: "cluster", name: workload.StopGap, atMost: 1000},
-	{label: "C2", kind: "cluster", name: workload.StopErrors, zero: true},
+	{label: "C2", kind: "cluster", name: workload.StopErrors, mustBeZero: true},
 	{label: "C3", kind: "cluster", name: workload.Raft32, peer: "etcd", atLeast: 1.5},
 	{label: "C3", kind: "cluster", name: workload.Raft256, peer: "etcd", atLeast: 1.5},
 	{label: "C4", kind: "cluster", name: workload.PutLocal, peer: "mongodb", atLeast: 1.5},
 	{label: "C4", kind: "cluster", name: workload.PutMajority, peer: "mongodb", atLeast: 1.5},
-	{label: "C5", kind: "cluster", name: workload.LagMedian, other: workload.FloorMedian, atMost: 1},
-	{label: "C5", kind: "cluster", name: workload.LagP99, other: workload.FloorP99, atMost: 1},
-	{label: "C6", kind: "cluster", name: workload.CatchUp, other: workload.BulkAlone, atLeast: 0.8},
-	{label: "C7", kind: "cluster", name: workload.PutSlowMember, other: workload.PutMajority, atLeast: 0.95},
+	{label: "C5", kind: "cluster", name: workload.LagMedian, baselineWorkload: workload.LagBaselineMedian, atMost: 1},
+	{label: "C5", kind: "cluster", name: workload.LagP99, baselineWorkload: workload.LagBaselineP99, atMost: 1},
+	{label: "C6", kind: "cluster", name: workload.CatchUp, baselineWorkload: workload.BulkUnreplicated, atLeast: 0.8},
+	{label: "C7", kind: "cluster", name: workload.PutSlowMember, baselineWorkload: workload.PutMajority, atLeast: 0.95},
 	{label: "S1", kind: "subscriptions", name: workload.CommitMedian, atMost: 5},
 	{label: "S1", kind: "subscriptions", name: workload.CommitP99, atMost: 25},
 	{label: "S1", kind: "subscriptions", name: workload.WriteMedian, atMost: 5},
 	{label: "S1", kind: "subscriptions", name: workload.WriteP99, atMost: 25},
 	{label: "S2", kind: "subscriptions", name: workload.ReadRaw, peer: "mongodb", atLeast: 2},
 	{label: "S2", kind: "subscriptions", name: workload.ReadDecoded, peer: "mongodb", atLeast: 2},
-	{label: "S3", kind: "subscriptions", name: workload.Workers4, other: workload.Workers1, atLeast: 3},
+	{label: "S3", kind: "subscriptions", name: workload.Workers4, baselineWorkload: workload.Workers1, atLeast: 3},
 	{label: "S4", kind: "subscriptions", name: workload.BacklogSteady, atLeast: 0.7},
-	{kind: "subscriptions", name: workload.PutMany, other: workload.PutWithout},
-	{kind: "subscriptions", name: workload.PutManyWorkers, other: workload.PutWithout},
-	{label: "B1", kind: "backups", name: workload.BackupSnapshot, other: workload.CopyFiles, atLeast: 0.8},
-	{label: "B1", kind: "backups", name: workload.RestoreSnapshot, other: workload.CopyFiles, atLeast: 0.8},
+	{kind: "subscriptions", name: workload.PutMany, baselineWorkload: workload.PutBaseline},
+	{kind: "subscriptions", name: workload.PutManyWorkers, baselineWorkload: workload.PutBaseline},
+	{label: "B1", kind: "backups", name: workload.BackupSnapshot, baselineWorkload: workload.CopyFiles, atLeast: 0.8},
+	{label: "B1", kind: "backups", name: workload.RestoreSnapshot, baselineWorkload: workload.CopyFiles, atLeast: 0.8},
 	{label: "B2", kind: "backups", name: workload.BackupLogical, peer: "postgres", atLeast: 2},
 	{label: "B2", kind: "backups", name: workload.RestoreLogical, peer: "postgres", atLeast: 2},
-	{label: "B3", kind: "backups", name: workload.BackupP99During, other: workload.BackupP99Alone, atMost: 1.2},
-	{label: "B3", kind: "backups", name: workload.BackupP99Log, other: workload.BackupP99Alone, atMost: 1.2},
-	{kind: "etl", name: workload.ETLPostgres, other: workload.ETLCopy},
-	{kind: "etl", name: workload.ETLPostgresJS, other: workload.ETLCopy},
-	{kind: "etl", name: workload.ETLPostgresReplace, other: workload.ETLCopy},
-	{kind: "etl", name: workload.ETLRookery, other: workload.ETLBulk},
-	{kind: "etl", name: workload.ETLP99Running, other: workload.ETLControl + workload.ETLP99Running},
-	{kind: "etl", name: workload.ETLP99CatchUp, other: workload.ETLControl + workload.ETLP99CatchUp},
-	{kind: "etl", name: workload.ETLP99Outage, other: workload.ETLControl + workload.ETLP99Outage},
+	{label: "B3", kind: "backups", name: workload.BackupP99During, baselineWorkload: workload.BackupP99Baseline, atMost: 1.2},
+	{label: "B3", kind: "backups", name: workload.BackupP99Log, baselineWorkload: workload.BackupP99Baseline, atMost: 1.2},
+	{kind: "etl", name: workload.ETLPostgres, baselineWorkload: workload.ETLCopy},
+	{kind: "etl", name: workload.ETLPostgresJS, baselineWorkload: workload.ETLCopy},
+	{kind: "etl", name: workload.ETLPostgresReplace, baselineWorkload: workload.ETLCopy},
+	{kind: "etl", name: workload.ETLRookery, baselineWorkload: workload.ETLBulk},
+	{kind: "etl", name: workload.ETLP99Running, baselineWorkload: workload.ETLControl + workload.ETLP99Running},
+	{kind: "etl", name: workload.ETLP99CatchUp, baselineWorkload: workload.ETLControl + workload.ETLP99CatchUp},
+	{kind: "etl", name: workload.ETLP99Outage, baselineWorkload: workload.ETLControl + workload.ETLP99Outage},
 }
 
 // unavailablePeers lists the peers that this program cannot run: two libraries that would need cgo,
@@ -149,39 +149,39 @@ type goalResult struct {
 
 // evaluateGoals compares the measurements with the goals. It omits a goal if either side was not
 // measured, except that goals against unavailablePeers are listed as such.
-func evaluateGoals(all []measurement) []goalResult {
-	var list []goalResult
+func evaluateGoals(measurements []measurement) []goalResult {
+	var results []goalResult
 	for _, g := range goals {
-		v := goalResult{Goal: g.label, Kind: g.kind, Name: g.name, Against: g.peer, Wanted: g.bound()}
-		ours := usableRounds(all, g.kind, g.name, "rookery")
-		if len(ours) == 0 {
+		result := goalResult{Goal: g.label, Kind: g.kind, Name: g.name, Against: g.peer, Wanted: g.formatBound()}
+		rookeryRounds := usableRounds(measurements, g.kind, g.name, "rookery")
+		if len(rookeryRounds) == 0 {
 			continue
 		}
-		v.Figure = workload.Median(ours)
+		result.Figure = workload.Median(rookeryRounds)
 		if slices.Contains(unavailablePeers, g.peer) {
-			v.Figure, v.Verdict = 0, "not on this machine"
+			result.Figure, result.Verdict = 0, "not on this machine"
 		} else if against, name, subject := g.baseline(); against != "" {
-			v.Against = against
-			theirs := workload.Median(usableRounds(all, g.kind, name, subject))
-			if theirs == 0 {
+			result.Against = against
+			baselineMedian := workload.Median(usableRounds(measurements, g.kind, name, subject))
+			if baselineMedian == 0 {
 				continue
 			}
-			v.Figure /= theirs
+			result.Figure /= baselineMedian
 		}
-		if v.Verdict == "" {
-			v.Verdict = g.evaluate(v.Figure)
+		if result.Verdict == "" {
+			result.Verdict = g.evaluate(result.Figure)
 		}
-		list = append(list, v)
+		results = append(results, result)
 	}
-	return list
+	return results
 }
 
 // baseline returns the divisor of the goal's ratio: its display name, its workload and its subject.
 // All are empty for a goal that bounds an absolute value.
-func (g goal) baseline() (what, name, subject string) {
+func (g goal) baseline() (displayName, name, subject string) {
 	switch {
-	case g.other != "":
-		return "own " + g.other, g.other, "rookery"
+	case g.baselineWorkload != "":
+		return "own " + g.baselineWorkload, g.baselineWorkload, "rookery"
 	case g.peer != "":
 		return g.peer, g.name, g.peer
 	}
@@ -189,10 +189,10 @@ func (g goal) baseline() (what, name, subject string) {
 }
 
 // formatBound formats the goal's bound, such as ">= 1.25". It returns "" if there is none.
-func (g goal) bound() string {
+func (g goal) formatBound() string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	switch {
-	case g.zero:
+	case g.mustBeZero:
 		return "0"
 	case g.atLeast > 0:
 		return ">= " + number(g.atLeast)
@@ -204,11 +204,11 @@ func (g goal) bound() string {
 }
 
 // evaluate returns "reached" or "missed" for a measured value, or "" if the goal has no bound.
-func (g goal) evaluate(figure float64) string {
+func (g goal) evaluate(value float64) string {
 	switch {
-	case g.bound() == "":
+	case g.formatBound() == "":
 		return ""
-	case g.zero && figure >= zeroThreshold, g.atLeast > 0 && figure < g.atLeast, g.atMost > 0 && figure > g.atMost:
+	case g.mustBeZero && value >= zeroThreshold, g.atLeast > 0 && value < g.atLeast, g.atMost > 0 && value > g.atMost:
 		return "missed"
 	default:
 		return "reached"
@@ -216,26 +216,26 @@ func (g goal) evaluate(figure float64) string {
 }
 
 // printGoalResults prints a table with one row per goal.
-func printGoalResults(w io.Writer, list []goalResult) error {
+func printGoalResults(w io.Writer, results []goalResult) error {
 	fmt.Fprintln(w)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(table, "goal\trookery\tagainst\tfigure\twanted\t\t")
-	for _, v := range list {
-		figure := workload.FormatNumber(v.Figure)
-		if v.Figure == 0 && v.Verdict != "reached" {
+	for _, result := range results {
+		figure := workload.FormatNumber(result.Figure)
+		if result.Figure == 0 && result.Verdict != "reached" {
 			figure = ""
 		}
-		fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\t%s\t%s\t\n", v.Goal, v.Kind, v.Name, v.Against, figure, v.Wanted, v.Verdict)
+		fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\t%s\t%s\t\n", result.Goal, result.Kind, result.Name, result.Against, figure, result.Wanted, result.Verdict)
 	}
 	return table.Flush()
 }
 
 // printGoalResultsJSON prints one JSON object per goal. The objects follow the workload results in
 // the output.
-func printGoalResultsJSON(w io.Writer, list []goalResult) error {
+func printGoalResultsJSON(w io.Writer, results []goalResult) error {
 	e := json.NewEncoder(w)
-	for _, v := range list {
-		if err := e.Encode(v); err != nil {
+	for _, result := range results {
+		if err := e.Encode(result); err != nil {
 			return err
 		}
 	}

@@ -27,7 +27,7 @@ type historyEntry struct {
 }
 
 // parseHistory parses the format that appendHistory writes.
-func readHistory(text string) ([]historyEntry, error) {
+func parseHistory(text string) ([]historyEntry, error) {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if lines[0] != historyColumns {
 		return nil, fmt.Errorf("history: line 1 does not name the columns %q", historyColumns)
@@ -69,33 +69,33 @@ type drift struct {
 
 // computeDrifts compares each ratio of the current run with its newest value in the history. It
 // skips absolute values, which depend on the machine as much as on Rookery.
-func drifts(history []historyEntry, current []goalResult) []drift {
+func computeDrifts(history []historyEntry, current []goalResult) []drift {
 	type ratio struct{ kind, name, against string }
 	last := map[ratio]drift{}
 	for len(history) > 0 {
 		run := history[0].run
-		end := slices.IndexFunc(history, func(p historyEntry) bool { return p.run != run })
+		end := slices.IndexFunc(history, func(entry historyEntry) bool { return entry.run != run })
 		if end < 0 {
 			end = len(history)
 		}
-		var all []measurement
-		for _, p := range history[:end] {
-			all = append(all, p.measurement)
+		var measurements []measurement
+		for _, entry := range history[:end] {
+			measurements = append(measurements, entry.measurement)
 		}
 		history = history[end:]
-		for _, v := range evaluateGoals(all) {
-			last[ratio{v.Kind, v.Name, v.Against}] = drift{previous: v.Figure, run: run}
+		for _, result := range evaluateGoals(measurements) {
+			last[ratio{result.Kind, result.Name, result.Against}] = drift{previous: result.Figure, run: run}
 		}
 	}
 	var list []drift
-	for _, v := range current {
-		d := last[ratio{v.Kind, v.Name, v.Against}]
-		if v.Against == "" || v.Figure == 0 || d.previous == 0 {
+	for _, result := range current {
+		d := last[ratio{result.Kind, result.Name, result.Against}]
+		if result.Against == "" || result.Figure == 0 || d.previous == 0 {
 			continue
 		}
-		d.goalResult = v
-		if d.regression = 1 - v.Figure/d.previous; strings.HasPrefix(v.Wanted, "<=") { // lower is better
-			d.regression = 1 - d.previous/v.Figure
+		d.goalResult = result
+		if d.regression = 1 - result.Figure/d.previous; strings.HasPrefix(result.Wanted, "<=") { // lower is better
+			d.regression = 1 - d.previous/result.Figure
 		}
 		list = append(list, d)
 	}
@@ -143,7 +143,7 @@ func compareWithHistory(w io.Writer, file string, tolerance float64, commit stri
 	if err != nil {
 		return fmt.Errorf("read the history: %w", err)
 	}
-	history, err := readHistory(string(text))
+	history, err := parseHistory(string(text))
 	if err != nil {
 		return err
 	}
@@ -155,5 +155,5 @@ func compareWithHistory(w io.Writer, file string, tolerance float64, commit stri
 			return fmt.Errorf("write the history: %w", err)
 		}
 	}
-	return printDrifts(w, drifts(history, current), tolerance)
+	return printDrifts(w, computeDrifts(history, current), tolerance)
 }

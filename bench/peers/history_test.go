@@ -30,14 +30,14 @@ func httpMeasurement(subject, name string, value float64) measurement {
 
 // Each ratio is compared with the newest run that has it, regardless of the machine. Absolute
 // values are not compared.
-func TestDrifts(t *testing.T) {
-	history, err := readHistory(sampleHistory)
+func TestDrifts_CompareWithNewestRecordedRatio(t *testing.T) {
+	history, err := parseHistory(sampleHistory)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(current []measurement, tolerance float64, wantWorse ...string) {
+	check := func(current []measurement, tolerance float64, wantWorse ...string) {
 		t.Helper()
-		err := printDrifts(&strings.Builder{}, drifts(history, evaluateGoals(current)), tolerance)
+		err := printDrifts(&strings.Builder{}, computeDrifts(history, evaluateGoals(current)), tolerance)
 		var got []string
 		if worse, ok := errors.AsType[*regressionError](err); ok {
 			got = worse.ratios
@@ -48,36 +48,36 @@ func TestDrifts(t *testing.T) {
 			t.Errorf("regressed ratios = %q, want %q", got, wantWorse)
 		}
 	}
-	put := func(rookery, postgres, durable float64) []measurement {
+	putRates := func(rookery, postgres, durable float64) []measurement {
 		return []measurement{
 			httpMeasurement("rookery", workload.HTTPPut32, rookery),
 			httpMeasurement("postgres", workload.HTTPPut32, postgres),
 			httpMeasurement("durable", workload.HTTPPut32, durable),
 		}
 	}
-	f(put(300, 100, 600), 0.1)                                 // ratios 3 and 0.5, unchanged
-	f(put(300, 125, 600), 0.3)                                 // 2.4 instead of 3
-	f(put(300, 125, 600), 0.1, "http put/32 against postgres") // the same, with a lower tolerance
+	check(putRates(300, 100, 600), 0.1)                                 // ratios 3 and 0.5, unchanged
+	check(putRates(300, 125, 600), 0.3)                                 // 2.4 instead of 3
+	check(putRates(300, 125, 600), 0.1, "http put/32 against postgres") // the same, with a lower tolerance
 	// The ratio is 0.3 instead of 0.5. The older run's 0.75 no longer counts.
-	f(put(300, 50, 1000), 0.3, "http put/32 against durable")
-	f([]measurement{httpMeasurement("rookery", workload.HTTPPatch100, 9)}, 0.1) // an absolute value
+	check(putRates(300, 50, 1000), 0.3, "http put/32 against durable")
+	check([]measurement{httpMeasurement("rookery", workload.HTTPPatch100, 9)}, 0.1) // an absolute value
 
-	disk := func(rookery float64) []measurement { // lower is better
+	diskUsage := func(rookery float64) []measurement { // lower is better
 		return []measurement{httpMeasurement("rookery", workload.ServerDisk, rookery), httpMeasurement("postgres", workload.ServerDisk, 100)}
 	}
-	f(disk(10), 0.1)
-	f(disk(80), 0.3, "http disk against postgres")
+	check(diskUsage(10), 0.1)
+	check(diskUsage(80), 0.3, "http disk against postgres")
 }
 
 // A recorded run becomes the baseline for the next run.
-func TestCompareWithHistory_Records(t *testing.T) {
+func TestCompareWithHistory_RecordsRunAsNextBaseline(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "history.tsv")
 	if err := os.WriteFile(file, []byte(sampleHistory), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	run := func(rookery float64, commit string) error {
-		all := []measurement{httpMeasurement("rookery", workload.HTTPPut32, rookery), httpMeasurement("postgres", workload.HTTPPut32, 100)}
-		return compareWithHistory(&strings.Builder{}, file, 0.3, commit, medians(all), evaluateGoals(all))
+		measurements := []measurement{httpMeasurement("rookery", workload.HTTPPut32, rookery), httpMeasurement("postgres", workload.HTTPPut32, 100)}
+		return compareWithHistory(&strings.Builder{}, file, 0.3, commit, medians(measurements), evaluateGoals(measurements))
 	}
 	if err := run(100, ""); err == nil {
 		t.Error("a ratio of 1 instead of 3 was not reported as worse")
@@ -90,17 +90,17 @@ func TestCompareWithHistory_Records(t *testing.T) {
 	}
 }
 
-func TestReadHistory_RejectsMalformedLines(t *testing.T) {
-	f := func(text, want string) {
+func TestParseHistory_RejectsMalformedLines(t *testing.T) {
+	wantError := func(text, want string) {
 		t.Helper()
-		if _, err := readHistory(text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := parseHistory(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("parseHistory(%q) error = %v, want it to contain %q", text, err, want)
 		}
 	}
-	f("", "line 1")
-	f(historyColumns+"\n2026-01-01\tx\thttp put/32\n", "line 2 has 3 columns")
-	f(historyColumns+"\n2026-01-01\tx\thttp put/33\trookery\t1\t1/s\n", "line 2")
-	f(historyColumns+"\n2026-01-01\tx\thttp put/32\trookery\tfast\t1/s\n", "line 2")
+	wantError("", "line 1")
+	wantError(historyColumns+"\n2026-01-01\tx\thttp put/32\n", "line 2 has 3 columns")
+	wantError(historyColumns+"\n2026-01-01\tx\thttp put/33\trookery\t1\t1/s\n", "line 2")
+	wantError(historyColumns+"\n2026-01-01\tx\thttp put/32\trookery\tfast\t1/s\n", "line 2")
 }
 
 // The history file in the repository parses, and its runs are sorted by date.
@@ -109,7 +109,7 @@ func TestHistory_CommittedFileIsValid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	history, err := readHistory(string(text))
+	history, err := parseHistory(string(text))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ type limitEngine struct {
 }
 
 const (
-	limitBlock        = 4096
+	limitBlockBytes   = 4096
 	limitJournalBytes = 512 << 20
 	limitBufferBytes  = 4 << 20
 )
@@ -46,7 +46,7 @@ func (e *limitEngine) Commit(rows []workload.Row) error {
 	for _, row := range rows {
 		record = append(append(record, row.Key...), row.Value...)
 	}
-	size := (len(record) + limitBlock - 1) / limitBlock * limitBlock
+	size := (len(record) + limitBlockBytes - 1) / limitBlockBytes * limitBlockBytes
 	if size > limitBufferBytes {
 		return fmt.Errorf("%d bytes in one commit: the limit's buffer has %d", size, limitBufferBytes)
 	}
@@ -107,7 +107,7 @@ func writeZeros(name string) error {
 
 // alignedBuffer returns a buffer of size bytes whose address is a multiple of limitBlockBytes.
 func alignedBuffer(size int) []byte {
-	b := make([]byte, size+limitBlock)
-	skip := limitBlock - int(uintptr(unsafe.Pointer(&b[0]))%limitBlock)
+	b := make([]byte, size+limitBlockBytes)
+	skip := limitBlockBytes - int(uintptr(unsafe.Pointer(&b[0]))%limitBlockBytes)
 	return b[skip : skip+size]
 }

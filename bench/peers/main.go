@@ -40,8 +40,8 @@ var engines = []struct {
 func main() {
 	if err := run(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "peers:", err)
-		if _, missing := errors.AsType[*missingError](err); missing {
-			os.Exit(exitMissing)
+		if _, missing := errors.AsType[*notInstalledError](err); missing {
+			os.Exit(exitNotInstalled)
 		}
 		os.Exit(1)
 	}
@@ -49,12 +49,12 @@ func main() {
 
 // exitNotInstalled is the exit code for a subject that is not installed. compare skips such a
 // subject.
-const exitMissing = 3
+const exitNotInstalled = 3
 
 // notInstalledError reports that a subject is not installed, and how to install it.
-type missingError struct{ message string }
+type notInstalledError struct{ message string }
 
-func (e *missingError) Error() string { return strings.TrimSpace(e.message) }
+func (e *notInstalledError) Error() string { return strings.TrimSpace(e.message) }
 
 func run(args []string) error {
 	if len(args) == 0 {

@@ -11,7 +11,7 @@ import (
 )
 
 // runCluster measures a three-node cluster of a peer.
-func runCluster(subject, program string, open func(string, workload.Orders) (workload.Cluster, error), args []string) error {
+func runCluster(subject, program string, open func(string, workload.OrderGenerator) (workload.Cluster, error), args []string) error {
 	return runInstalled(subject, program, args, func(c *workload.Config) ([]workload.Result, error) { return workload.RunCluster(c, subject, open) })
 }
 
@@ -23,7 +23,7 @@ func runInstalled(subject, program string, args []string, measure func(*workload
 		return err
 	}
 	if _, err := exec.LookPath(program); err != nil {
-		return &missingError{
+		return &notInstalledError{
 			message: fmt.Sprintf("%s is not on PATH: install it, for example the package %s of conda-forge", program, subject),
 		}
 	}

@@ -24,7 +24,7 @@ type replicaSet struct {
 }
 
 // newReplicaSet returns a replicaSet with no members yet.
-func newReplicaSet(orders workload.Orders) (*replicaSet, error) {
+func newReplicaSet(orders workload.OrderGenerator) (*replicaSet, error) {
 	s := &replicaSet{orders: make([]bson.Raw, 4096)}
 	for i := range s.orders {
 		if err := bson.UnmarshalExtJSON(orders(nil, uint64(i)), false, &s.orders[i]); err != nil {
@@ -34,7 +34,7 @@ func newReplicaSet(orders workload.Orders) (*replicaSet, error) {
 	return s, nil
 }
 
-func openMongoDB(dir string, orders workload.Orders) (workload.Cluster, error) {
+func openMongoDB(dir string, orders workload.OrderGenerator) (workload.Cluster, error) {
 	s, err := newReplicaSet(orders)
 	if err != nil {
 		return nil, err
@@ -50,23 +50,23 @@ func (s *replicaSet) open(dir string, count int) error {
 	if err != nil {
 		return err
 	}
-	var list bson.A
+	var memberConfigs bson.A
 	for i, address := range addrs {
 		host, port, _ := strings.Cut(address, ":")
 		if err := s.start(fmt.Sprint(dir, "/", i), "mongod", "--dbpath", ".", "--bind_ip", host, "--port", port,
 			"--replSet", "bench", "--wiredTigerCacheSizeGB", "2", "--nounixsocket"); err != nil {
 			return err
 		}
-		list = append(list, bson.M{"_id": i, "host": address})
+		memberConfigs = append(memberConfigs, bson.M{"_id": i, "host": address})
 	}
 	ctx := context.Background()
-	first, err := mongo.Connect(options.Client().SetHosts(addrs[:1]).SetDirect(true))
+	seedClient, err := mongo.Connect(options.Client().SetHosts(addrs[:1]).SetDirect(true))
 	if err != nil {
 		return err
 	}
-	defer first.Disconnect(ctx)
+	defer seedClient.Disconnect(ctx)
 	if err := workload.WaitUntil("the replica set is initiated", func() bool {
-		return first.Database("admin").RunCommand(ctx, bson.M{"replSetInitiate": bson.M{"_id": "bench", "members": list}}).Err() == nil
+		return seedClient.Database("admin").RunCommand(ctx, bson.M{"replSetInitiate": bson.M{"_id": "bench", "members": memberConfigs}}).Err() == nil
 	}); err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ var loadWorkloads = []string{workload.HTTPBulk1, workload.HTTPBulk4}
 // the driver's connection pool.
 type standalone struct{ *replicaSet }
 
-func openStandalone(dir string, orders workload.Orders) (workload.Database, error) {
+func openStandalone(dir string, orders workload.OrderGenerator) (workload.Database, error) {
 	s, err := newReplicaSet(orders)
 	if err != nil {
 		return nil, err

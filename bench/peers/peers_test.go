@@ -59,47 +59,47 @@ func TestEngines_StoreFindAndScan(t *testing.T) {
 }
 
 func TestUsableRounds_DropsDisturbedRoundsIfTwoRemain(t *testing.T) {
-	one := func(value, backgroundLoad float64) measurement {
+	round := func(value, backgroundLoad float64) measurement {
 		return measurement{
 			kind: "engine", backgroundLoad: backgroundLoad, result: workload.Result{Subject: "rookery", Name: workload.Put1, Rounds: []float64{value}},
 		}
 	}
-	f := func(all []measurement, want ...float64) {
+	check := func(measurements []measurement, want ...float64) {
 		t.Helper()
-		if got := usableRounds(all, "engine", workload.Put1, "rookery"); !slices.Equal(got, want) {
+		if got := usableRounds(measurements, "engine", workload.Put1, "rookery"); !slices.Equal(got, want) {
 			t.Errorf("usableRounds() = %v, want %v", got, want)
 		}
 	}
-	f([]measurement{one(1, 0), one(2, 0.9), one(3, 0.1)}, 1, 3)
+	check([]measurement{round(1, 0), round(2, 0.9), round(3, 0.1)}, 1, 3)
 	// One undisturbed round is too few for a median, so all rounds are kept.
-	f([]measurement{one(1, 0.5), one(2, 0.9), one(3, 0.1)}, 1, 2, 3)
-	f(nil)
+	check([]measurement{round(1, 0.5), round(2, 0.9), round(3, 0.1)}, 1, 2, 3)
+	check(nil)
 }
 
-func TestOnly_FiltersByKind(t *testing.T) {
-	f := func(kind, want string, names ...string) {
+func TestOnlyFlag_FiltersByKind(t *testing.T) {
+	check := func(kind, want string, names ...string) {
 		t.Helper()
-		if got := (subject{kind: kind}).only(names); got != want {
+		if got := (subject{kind: kind}).onlyFlag(names); got != want {
 			t.Errorf("kind %s: onlyFlag(%v) = %q, want %q", kind, names, got, want)
 		}
 	}
-	f("engine", "")
-	f("engine", "put/1,bulk", workload.Put1, workload.HTTPGet1, workload.Bulk)
-	f("http", "put/1,get/1", workload.Put1, workload.HTTPGet1, workload.Bulk)
+	check("engine", "")
+	check("engine", "put/1,bulk", workload.Put1, workload.HTTPGet1, workload.Bulk)
+	check("http", "put/1,get/1", workload.Put1, workload.HTTPGet1, workload.Bulk)
 }
 
 func TestEvaluateGoals_ReportsReachedAndMissed(t *testing.T) {
-	one := func(subject, name string, value float64) measurement {
+	onEngine := func(subject, name string, value float64) measurement {
 		return measurement{kind: "engine", result: workload.Result{Subject: subject, Name: name, Rounds: []float64{value}}}
 	}
 	onServer := func(name string, value float64) measurement {
 		return measurement{kind: "http", result: workload.Result{Subject: "rookery", Name: name, Rounds: []float64{value}}}
 	}
 	got := evaluateGoals([]measurement{
-		one("rookery", workload.Put64, 100), one("limit", workload.Put64, 200), one("bbolt", workload.Put64, 20),
-		one("rookery", workload.Memory, 300), one("pebble", workload.Memory, 290),
-		one("rookery", workload.OpenAllocs, 0.001), one("rookery", workload.Open1, 120),
-		one("pebble", workload.Scan, 5), // Rookery's side was not measured
+		onEngine("rookery", workload.Put64, 100), onEngine("limit", workload.Put64, 200), onEngine("bbolt", workload.Put64, 20),
+		onEngine("rookery", workload.Memory, 300), onEngine("pebble", workload.Memory, 290),
+		onEngine("rookery", workload.OpenAllocs, 0.001), onEngine("rookery", workload.Open1, 120),
+		onEngine("pebble", workload.Scan, 5), // Rookery's side was not measured
 		onServer(workload.HTTPBulk1, 400), onServer(workload.HTTPBatch100, 300),
 	})
 	want := []goalResult{
@@ -116,16 +116,16 @@ func TestEvaluateGoals_ReportsReachedAndMissed(t *testing.T) {
 	}
 }
 
-func TestBackgroundLoadOf(t *testing.T) {
-	f := func(busy, own, elapsed time.Duration, low, high float64) {
+func TestBackgroundCPUFraction_IsClampedToZeroAndOne(t *testing.T) {
+	check := func(busy, own, elapsed time.Duration, low, high float64) {
 		t.Helper()
-		if got := backgroundLoadOf(busy, own, elapsed); got < low || got > high {
+		if got := backgroundCPUFraction(busy, own, elapsed); got < low || got > high {
 			t.Errorf("backgroundCPUFraction(%v, %v, %v) = %v, want %v to %v", busy, own, elapsed, got, low, high)
 		}
 	}
-	f(0, time.Second, time.Second, 0, 0) // the system does not report CPU time
-	f(time.Second, time.Second, time.Second, 0, 0)
-	f(time.Hour, 0, time.Second, 1, 1)
+	check(0, time.Second, time.Second, 0, 0) // the system does not report CPU time
+	check(time.Second, time.Second, time.Second, 0, 0)
+	check(time.Hour, 0, time.Second, 1, 1)
 }
 
 func TestBleve_FindsIndexedTexts(t *testing.T) {

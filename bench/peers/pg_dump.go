@@ -15,7 +15,7 @@ func runPgDump(args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	list, err := workload.RunBackups(config, "postgres", func(dir string, orders workload.Orders) (workload.Dumper, error) {
+	list, err := workload.RunBackups(config, "postgres", func(dir string, orders workload.OrderGenerator) (workload.Dumper, error) {
 		db, err := openPostgres(dir, orders)
 		dumper, _ := db.(workload.Dumper) // nil after an error
 		return dumper, err
@@ -32,17 +32,17 @@ func (db *postgres) Dump(folder string) error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
-	return db.client("pg_dump", "--format=custom", "--compress=1", "--file="+filepath.Join(folder, "dump"), "postgres")
+	return db.runClient("pg_dump", "--format=custom", "--compress=1", "--file="+filepath.Join(folder, "dump"), "postgres")
 }
 
 // RestoreDump restores the table with its primary key.
 func (db *postgres) RestoreDump(folder string, count uint64) error {
-	if err := db.run("create database restored"); err != nil {
+	if err := db.exec("create database restored"); err != nil {
 		return err
 	}
-	if err := db.client("pg_restore", "--exit-on-error", "--dbname=restored", filepath.Join(folder, "dump")); err != nil {
+	if err := db.runClient("pg_restore", "--exit-on-error", "--dbname=restored", filepath.Join(folder, "dump")); err != nil {
 		return err
 	}
 	// Check only the last order. Counting all of them would add a table scan to the measured time.
-	return db.client("psql", "--dbname=restored", "--command", fmt.Sprintf("select 1 / count(*) from orders where id = 'orders/%d'", count))
+	return db.runClient("psql", "--dbname=restored", "--command", fmt.Sprintf("select 1 / count(*) from orders where id = 'orders/%d'", count))
 }

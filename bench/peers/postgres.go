@@ -33,24 +33,24 @@ const copyRows = 10_000
 // postgres is a workload.Database on a PostgreSQL cluster that was started for it.
 type postgres struct {
 	*cluster
-	orders workload.Orders
+	orders workload.OrderGenerator
 }
 
 // openPostgres creates a cluster in dir, with the table of orders.
-func openPostgres(dir string, orders workload.Orders) (workload.Database, error) {
+func openPostgres(dir string, orders workload.OrderGenerator) (workload.Database, error) {
 	cl, err := newCluster(dir)
 	if err != nil {
 		return nil, err
 	}
 	db := &postgres{cluster: cl, orders: orders}
-	if err := db.run(createOrders); err != nil {
+	if err := db.exec(createOrders); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return db, nil
 }
 
 // exec executes sql on a new connection.
-func (db *postgres) run(sql string) error {
+func (db *postgres) exec(sql string) error {
 	conn, err := db.dial()
 	if err != nil {
 		return err
@@ -60,14 +60,14 @@ func (db *postgres) run(sql string) error {
 }
 
 // CreateIndex creates an expression index, which serves queries on the same expression.
-func (db *postgres) Index(field string) error {
-	return db.run(fmt.Sprintf("create index on orders ((doc->>'%s')); analyze orders", field))
+func (db *postgres) CreateIndex(field string) error {
+	return db.exec(fmt.Sprintf("create index on orders ((doc->>'%s')); analyze orders", field))
 }
 
-func (db *postgres) Define(field string) error { return db.Index(field) }
+func (db *postgres) DefineIndex(field string) error { return db.CreateIndex(field) }
 
 func (db *postgres) PatchAll() error {
-	return db.run(`update orders set doc = jsonb_set(doc, '{Freight}', to_jsonb((doc->>'Freight')::numeric + 1))`)
+	return db.exec(`update orders set doc = jsonb_set(doc, '{Freight}', to_jsonb((doc->>'Freight')::numeric + 1))`)
 }
 
 // WaitForIndexes does nothing, because PostgreSQL updates indexes together with the table.
@@ -75,8 +75,8 @@ func (db *postgres) WaitForIndexes() error { return nil }
 
 // DiskUsage returns the disk usage after a checkpoint, which releases the log files that are no
 // longer needed.
-func (db *postgres) Disk() (int64, error) {
-	if err := db.run("checkpoint"); err != nil {
+func (db *postgres) DiskUsage() (int64, error) {
+	if err := db.exec("checkpoint"); err != nil {
 		return 0, err
 	}
 	return workload.AllocatedBytes(db.dir)
@@ -118,7 +118,7 @@ func (db *postgres) Connect() (workload.Conn, error) {
 // values.
 type postgresConn struct {
 	conn   *pgconn.PgConn
-	orders workload.Orders
+	orders workload.OrderGenerator
 	id     []byte
 	body   []byte
 }
@@ -144,14 +144,14 @@ func (c *postgresConn) Get(order uint64) error {
 
 func (c *postgresConn) Find(order uint64) error {
 	c.body = c.orders(c.body[:0], order)
-	return c.rows("find", workload.CompanyOf(c.body))
+	return c.queryNonEmpty("find", workload.ExtractCompany(c.body))
 }
 
-func (c *postgresConn) Group() error { return c.rows("group") }
+func (c *postgresConn) Group() error { return c.queryNonEmpty("group") }
 
 // queryNonEmpty runs a prepared statement and reads all rows. It returns an error if there are
 // none.
-func (c *postgresConn) rows(statement string, params ...[]byte) error {
+func (c *postgresConn) queryNonEmpty(statement string, params ...[]byte) error {
 	rows := c.conn.ExecPrepared(context.Background(), statement, params, nil, nil)
 	count := 0
 	for rows.NextRow() {

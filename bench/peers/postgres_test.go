@@ -26,7 +26,7 @@ func TestPostgres_StoresAndFinds(t *testing.T) {
 	}
 	defer os.RemoveAll(dir)
 	opened, err := openPostgres(dir+"/cluster", smallOrder)
-	if _, missing := errors.AsType[*missingError](err); missing {
+	if _, missing := errors.AsType[*notInstalledError](err); missing {
 		t.Skip(err)
 	}
 	if err != nil {
@@ -71,23 +71,23 @@ func TestPostgres_StoresAndFinds(t *testing.T) {
 	if bytes, ok := db.Memory(); !ok || bytes < 4<<20 || bytes > 1<<30 {
 		t.Errorf("Memory() = %d, %v, want 4 MiB to 1 GiB", bytes, ok)
 	}
-	if bytes, err := db.Disk(); err != nil || bytes < 16<<20 {
+	if bytes, err := db.DiskUsage(); err != nil || bytes < 16<<20 {
 		t.Errorf("Disk() = %d, %v, want at least 16 MiB", bytes, err)
 	}
 }
 
-func TestSubject_OnlySelectsSupportedWorkloads(t *testing.T) {
-	f := func(want string, wanted ...string) {
+func TestOnlyFlag_SelectsSupportedWorkloads(t *testing.T) {
+	check := func(want string, wanted ...string) {
 		t.Helper()
 		s := subject{kind: "http", workloads: []string{workload.HTTPGet1, workload.HTTPPut1}}
-		if got := s.only(wanted); got != want {
+		if got := s.onlyFlag(wanted); got != want {
 			t.Errorf("onlyFlag(%v) = %q, want %q", wanted, got, want)
 		}
 	}
-	f("get/1,put/1")
-	f("put/1", workload.HTTPPut1, workload.HTTPBulk1)
-	f("", workload.HTTPBulk1)
-	if all := bareWorkloads(); slices.Contains(all, workload.HTTPGet304) {
+	check("get/1,put/1")
+	check("put/1", workload.HTTPPut1, workload.HTTPBulk1)
+	check("", workload.HTTPBulk1)
+	if workloads := baselineWorkloads(); slices.Contains(workloads, workload.HTTPGet304) {
 		t.Error("baselineWorkloads() includes conditional reads, which the baseline servers do not support")
 	}
 }

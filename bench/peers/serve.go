@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	responseBytes = 1024
-	bodyBytes     = 64 << 10 // maximum size of a durable PUT; other bodies are read in pieces and discarded
+	responseBytes   = 1024
+	bodyBufferBytes = 64 << 10 // maximum size of a durable PUT; other bodies are read in pieces and discarded
 )
 
 // durableFlag makes PUTs durable.
@@ -28,8 +28,8 @@ func serve(args []string) error {
 	if err != nil {
 		return err
 	}
-	s := bareServer{
-		response: []byte(strings.Repeat("x", responseBytes)), buffers: sync.Pool{New: func() any { return new([bodyBytes]byte) }},
+	s := baselineServer{
+		response: []byte(strings.Repeat("x", responseBytes)), buffers: sync.Pool{New: func() any { return new([bodyBufferBytes]byte) }},
 	}
 	if slices.Contains(args, durableFlag) {
 		if s.journal, err = newAppender(dataDir(args)); err != nil {
@@ -51,19 +51,19 @@ func dataDir(args []string) string {
 }
 
 // baselineServer is the HTTP handler of serve.
-type bareServer struct {
+type baselineServer struct {
 	response []byte
 	buffers  sync.Pool // holds *[bodyBufferBytes]byte
 	journal  *appender // nil without --durable
 }
 
-func (s *bareServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *baselineServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = w.Write(s.response)
 		return
 	}
-	buffer := s.buffers.Get().(*[bodyBytes]byte)
+	buffer := s.buffers.Get().(*[bodyBufferBytes]byte)
 	defer s.buffers.Put(buffer)
 	n, err := io.ReadFull(r.Body, buffer[:])
 	complete := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)

@@ -21,16 +21,16 @@ const (
 	SizeSnapshot    = "size/snapshot" // size of a snapshot, in megabytes
 	SizeData        = "size/data"     // size of the data file, in megabytes
 	// p99 latency in microseconds at 1,000 requests per second, a fifth of them puts
-	BackupP99Alone  = "p99/without"
-	BackupP99During = "p99/backup"     // the same, during a full snapshot
-	BackupP99Log    = "p99/continuous" // the same, during log shipping
-	BackupBusy      = "backup/busy"    // rate of a snapshot under this client load
+	BackupP99Baseline = "p99/without"
+	BackupP99During   = "p99/backup"     // the same, during a full snapshot
+	BackupP99Log      = "p99/continuous" // the same, during log shipping
+	BackupBusy        = "backup/busy"    // rate of a snapshot under this client load
 )
 
 func backupWorkloads() []string {
 	return []string{
 		BackupLogical, RestoreLogical, BackupSnapshot, RestoreSnapshot, CopyFiles, SizeLogical, SizeSnapshot, SizeData,
-		BackupP99Alone, BackupP99During, BackupP99Log, BackupBusy,
+		BackupP99Baseline, BackupP99During, BackupP99Log, BackupBusy,
 	}
 }
 
@@ -46,7 +46,7 @@ type Dumper interface {
 
 // RunBackups measures backups and restores. For each round, it calls open to create a database in a
 // new directory.
-func RunBackups(c *Config, subject string, open func(dir string, orders Orders) (Dumper, error)) ([]Result, error) {
+func RunBackups(c *Config, subject string, open func(dir string, orders OrderGenerator) (Dumper, error)) ([]Result, error) {
 	dir, err := c.prepare(backupWorkloads())
 	if err != nil {
 		return nil, err
@@ -55,9 +55,9 @@ func RunBackups(c *Config, subject string, open func(dir string, orders Orders) 
 	if dir, err = filepath.Abs(dir); err != nil { // servers have a different working directory
 		return nil, err
 	}
-	all := results{subject: subject}
+	collected := results{subject: subject}
 	for n := range c.Rounds {
-		r := &backupRound{config: c, results: &all, dir: filepath.Join(dir, fmt.Sprint("backups-", n)), count: c.bulkCount() / 2}
+		r := &backupRound{config: c, results: &collected, dir: filepath.Join(dir, fmt.Sprint("backups-", n)), count: c.bulkCount() / 2}
 		data := filepath.Join(dir, fmt.Sprint("data-", n))
 		db, err := open(data, distinctOrder)
 		if err != nil {
@@ -67,7 +67,7 @@ func RunBackups(c *Config, subject string, open func(dir string, orders Orders) 
 			return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
 // distinctOrder generates every order from scratch. The other workloads reuse templates, which
@@ -75,7 +75,7 @@ func RunBackups(c *Config, subject string, open func(dir string, orders Orders) 
 func distinctOrder(dst []byte, order uint64) []byte {
 	start := len(dst)
 	dst = append(dst, newTemplate(rand.New(rand.NewPCG(seed, order)), orderBytes)...)
-	putNumber(dst[start+numberOffset:], order)
+	writeHexNumber(dst[start+numberOffset:], order)
 	return dst
 }
 
@@ -96,33 +96,33 @@ func (r *backupRound) run(db Dumper) error {
 	if conn.Close(); err != nil {
 		return err
 	}
-	<-time.After(r.config.span()) // wait until the load is flushed and the database counts as idle
-	if err := r.logicalBackups(db); err != nil {
+	<-time.After(r.config.duration()) // wait until the load is flushed and the database counts as idle
+	if err := r.measureLogicalBackups(db); err != nil {
 		return err
 	}
 	if s, ok := db.(*backupDatabase); ok {
-		return r.snapshots(s)
+		return r.measureSnapshots(s)
 	}
 	return nil
 }
 
-func (r *backupRound) logicalBackups(db Dumper) error {
+func (r *backupRound) measureLogicalBackups(db Dumper) error {
 	if !r.config.wants(BackupLogical, RestoreLogical, SizeLogical) {
 		return nil
 	}
 	folder := filepath.Join(r.dir, "logical")
-	if err := r.rate(BackupLogical, func() error { return db.Dump(folder) }); err != nil {
+	if err := r.measureRate(BackupLogical, func() error { return db.Dump(folder) }); err != nil {
 		return err
 	}
-	if err := r.size(SizeLogical, folder); err != nil {
+	if err := r.recordSize(SizeLogical, folder); err != nil {
 		return err
 	}
-	return r.rate(RestoreLogical, func() error { return db.RestoreDump(folder, r.count) })
+	return r.measureRate(RestoreLogical, func() error { return db.RestoreDump(folder, r.count) })
 }
 
 // measureRate times work, which processes all orders, and records its rate. It first syncs the
 // disks, so that earlier writes are not measured.
-func (r *backupRound) rate(name string, work func() error) error {
+func (r *backupRound) measureRate(name string, work func() error) error {
 	syncDisks()
 	began := time.Now()
 	if err := work(); err != nil {
@@ -132,7 +132,7 @@ func (r *backupRound) rate(name string, work func() error) error {
 	return nil
 }
 
-func (r *backupRound) size(name, path string) error {
+func (r *backupRound) recordSize(name, path string) error {
 	bytes, err := AllocatedBytes(path)
 	r.results.add(name, "MB", float64(bytes)/1e6)
 	return err

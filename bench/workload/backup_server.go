@@ -12,7 +12,7 @@ func RunServerBackups(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}
-	return RunBackups(c, subject, func(dir string, orders Orders) (Dumper, error) {
+	return RunBackups(c, subject, func(dir string, orders OrderGenerator) (Dumper, error) {
 		db, err := startHTTPDatabase(s, dir, orders)
 		return &backupDatabase{db}, err
 	})

@@ -32,87 +32,87 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	all := results{subject: subject}
+	collected := results{subject: subject}
 	for round := range c.Rounds {
-		n := &httpCluster{server: s, dir: fmt.Sprint(dir, "/", round), orders: newDocuments(orderBytes).appendTo}
-		r := &catchUpRound{config: c, nodes: n, steadyClients: steadyClients{count: c.bulkCount() / 40}}
-		if err = n.start(); err == nil {
-			err = r.run(&all)
+		cluster := &httpCluster{server: s, dir: fmt.Sprint(dir, "/", round), orders: newDocumentGenerator(orderBytes).appendTo}
+		r := &catchUpRound{config: c, cluster: cluster, steadyClients: steadyClients{orderCount: c.bulkCount() / 40}}
+		if err = cluster.start(); err == nil {
+			err = r.run(&collected)
 		}
-		if err := errors.Join(err, n.Close()); err != nil {
+		if err := errors.Join(err, cluster.Close()); err != nil {
 			return nil, err
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
 // catchUpRound is one round of RunCatchUp. The database is on nodes A and B, the clients use A, and
 // C gets the new replica.
 type catchUpRound struct {
-	config *Config
-	nodes  *httpCluster
+	config  *Config
+	cluster *httpCluster
 	steadyClients
 }
 
-func (r *catchUpRound) run(all *results) error {
+func (r *catchUpRound) run(collected *results) error {
 	if err := r.load(); err != nil {
 		return err
 	}
-	var without, with latencies
-	if err := errors.Join(r.serve(r.config.span(), &latencies{}), r.serve(2*r.config.span(), &without)); err != nil {
+	var baseline, duringCatchUp latencies
+	if err := errors.Join(r.generateLoad(r.config.duration(), &latencies{}), r.generateLoad(2*r.config.duration(), &baseline)); err != nil {
 		return err
 	}
-	busy, err := r.addReplica(func() error { return r.serve(r.config.span()/12, &with) })
+	busy, err := r.addReplica(func() error { return r.generateLoad(r.config.duration()/12, &duringCatchUp) })
 	if err := errors.Join(err, r.removeReplica()); err != nil {
 		return err
 	}
-	if err := r.serve(2*r.config.span(), &without); err != nil {
+	if err := r.generateLoad(2*r.config.duration(), &baseline); err != nil {
 		return err
 	}
 	idle, err := r.addReplica(func() error { <-time.After(20 * time.Millisecond); return nil })
 	if err != nil {
 		return err
 	}
-	all.add(CatchUpP99Before, "µs", float64(without.percentile(99).Microseconds()))
-	all.add(CatchUpP99During, "µs", float64(with.percentile(99).Microseconds()))
-	all.add(CatchUpP99Ratio, "times", with.percentile(99).Seconds()/without.percentile(99).Seconds())
-	all.add(CatchUpBusy, "s", busy.Seconds())
-	all.add(CatchUpIdle, "s", idle.Seconds())
+	collected.add(CatchUpP99Before, "µs", float64(baseline.percentile(99).Microseconds()))
+	collected.add(CatchUpP99During, "µs", float64(duringCatchUp.percentile(99).Microseconds()))
+	collected.add(CatchUpP99Ratio, "times", duringCatchUp.percentile(99).Seconds()/baseline.percentile(99).Seconds())
+	collected.add(CatchUpBusy, "s", busy.Seconds())
+	collected.add(CatchUpIdle, "s", idle.Seconds())
 	return nil
 }
 
 func (r *catchUpRound) load() error {
-	if err := r.nodes.databaseOn(0, catchUpDatabase).createOn(`"A","B"`); err != nil {
+	if err := r.cluster.database(0, catchUpDatabase).createOnNodes(`"A","B"`); err != nil {
 		return err
 	}
 	for range steadyConns {
-		c, err := r.nodes.connect(0, catchUpDatabase)
+		c, err := r.cluster.connect(0, catchUpDatabase)
 		if err != nil {
 			return err
 		}
 		r.conns = append(r.conns, c)
 	}
-	if err := r.conns[0].Load(1, r.count); err != nil {
+	if err := r.conns[0].Load(1, r.orderCount); err != nil {
 		return err
 	}
-	return WaitUntil("node B has the orders", func() bool { return r.hasAll(1) })
+	return WaitUntil("node B has the orders", func() bool { return r.hasAllOrders(1) })
 }
 
 // hasAllOrders reports whether a node has as many orders as were loaded. The clients' puts only
 // overwrite existing orders.
-func (r *catchUpRound) hasAll(node int) bool {
+func (r *catchUpRound) hasAllOrders(node int) bool {
 	var stats struct{ CountOfDocuments uint64 }
-	return r.nodes.databaseOn(node, catchUpDatabase).doJSON("GET", "/collections/stats", "", &stats) == nil &&
-		stats.CountOfDocuments >= r.count
+	return r.cluster.database(node, catchUpDatabase).doJSON("GET", "/collections/stats", "", &stats) == nil &&
+		stats.CountOfDocuments >= r.orderCount
 }
 
 // addReplica adds a replica on C with A as its mentor, and calls meanwhile repeatedly until the
 // replica has all orders. It returns how long that took.
 func (r *catchUpRound) addReplica(meanwhile func() error) (time.Duration, error) {
 	began := time.Now()
-	err := r.nodes.databaseOn(2, catchUpDatabase).admin("PUT", "/admin/databases/node?node=C&mentor=A&name="+catchUpDatabase, nil)
+	err := r.cluster.database(2, catchUpDatabase).doOnNewConn("PUT", "/admin/databases/node?node=C&mentor=A&name="+catchUpDatabase, nil)
 	for err == nil {
-		if err = meanwhile(); r.hasAll(2) {
+		if err = meanwhile(); r.hasAllOrders(2) {
 			break
 		}
 		if time.Since(began) > requestTimeout {
@@ -124,8 +124,8 @@ func (r *catchUpRound) addReplica(meanwhile func() error) (time.Duration, error)
 
 // removeReplica deletes the replica on C.
 func (r *catchUpRound) removeReplica() error {
-	first := r.nodes.databaseOn(0, catchUpDatabase)
-	if err := first.admin("DELETE", "/admin/databases",
+	dbOnA := r.cluster.database(0, catchUpDatabase)
+	if err := dbOnA.doOnNewConn("DELETE", "/admin/databases",
 		[]byte(`{"DatabaseNames":["`+catchUpDatabase+`"],"HardDelete":true,"FromNodes":["C"]}`)); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (r *catchUpRound) removeReplica() error {
 		var status struct {
 			Databases []struct{ Leaving []string }
 		}
-		err := (&httpDatabase{host: first.host}).doJSON("GET", "/admin/cluster/status", "", &status)
+		err := (&httpDatabase{host: dbOnA.host}).doJSON("GET", "/admin/cluster/status", "", &status)
 		return err == nil && !slices.ContainsFunc(status.Databases, func(d struct{ Leaving []string }) bool { return len(d.Leaving) > 0 })
 	})
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // measureCheck measures how fast the engine verifies its contents, if it is a Checker.
-func (r *engineRound) check() error {
+func (r *engineRound) measureCheck() error {
 	e, ok := r.engine.(Checker)
 	if !ok || !r.config.wants(Check) {
 		return nil
@@ -22,7 +22,7 @@ func (r *engineRound) check() error {
 }
 
 // measureRecovery measures how fast the engine replays its journal, if it is a Recoverer.
-func (r *engineRound) recovery() error {
+func (r *engineRound) measureRecovery() error {
 	e, ok := r.engine.(Recoverer)
 	if !ok {
 		return nil

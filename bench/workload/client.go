@@ -35,7 +35,7 @@ type client struct {
 }
 
 // parseHost returns the host:port of an http URL.
-func hostOf(address string) (string, error) {
+func parseHost(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" || u.Host == "" {
 		return "", fmt.Errorf("-url %q: want http://host:port", address)
@@ -55,8 +55,8 @@ func dial(host string) (*client, error) {
 }
 
 // startTLS switches the client to TLS. Call it before the first request.
-func (c *client) startTLS(settings *tls.Config) *tls.Conn {
-	conn := tls.Client(c.conn, settings)
+func (c *client) startTLS(config *tls.Config) *tls.Conn {
+	conn := tls.Client(c.conn, config)
 	c.conn = conn
 	c.in.Reset(conn)
 	return conn
@@ -73,7 +73,7 @@ func (c *client) do(method, base, path string, id uint64, body []byte) (int, err
 }
 
 // doExpectSuccess sends a request, and returns an error unless the response status is 2xx.
-func (c *client) expect(method, target string, body []byte) error {
+func (c *client) doExpectSuccess(method, target string, body []byte) error {
 	if err := c.conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return err
 	}
@@ -114,13 +114,13 @@ func (c *client) finishRequest(body []byte) (int, error) {
 // stream sends a request with a chunked body, calling nextChunk for each chunk until it returns
 // false. It returns an error unless the response status is 2xx. The server may close the connection
 // afterwards.
-func (c *client) stream(method, target string, part func(dst []byte) (_ []byte, more bool)) error {
+func (c *client) stream(method, target string, nextChunk func(dst []byte) (_ []byte, more bool)) error {
 	c.startRequest(method)
 	c.out = append(append(c.out, target...), " HTTP/1.1\r\nHost: "...)
 	c.out = append(append(c.out, c.host...), "\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n"...)
 	var body []byte
 	for more := true; more; c.out = c.out[:0] {
-		body, more = part(body[:0])
+		body, more = nextChunk(body[:0])
 		c.out = fmt.Appendf(c.out, "%x\r\n", len(body))
 		c.out = append(append(c.out, body...), "\r\n"...)
 		if !more {

@@ -22,19 +22,19 @@ const (
 	LagP99    = "lag/p99" // the same, 99th percentile
 	// baseline for lag/p50: microseconds for a put and a get (two round trips and a flush) in an
 	// unreplicated database
-	FloorMedian = "floor/p50"
-	FloorP99    = "floor/p99"   // the same, 99th percentile
-	BulkAlone   = "bulk/alone"  // orders per second loaded into an unreplicated database
-	CatchUp     = "catch-up"    // orders per second that a restarted node receives
-	KillGap     = "kill/gap"    // longest load or save in milliseconds, while each node in turn is killed
-	KillErrors  = "kill/errors" // number of loads and saves that failed meanwhile
-	StopGap     = "stop/gap"    // like kill/gap, but each node in turn is paused, with its connections left open
-	StopErrors  = "stop/errors"
+	LagBaselineMedian = "floor/p50"
+	LagBaselineP99    = "floor/p99"   // the same, 99th percentile
+	BulkUnreplicated  = "bulk/alone"  // orders per second loaded into an unreplicated database
+	CatchUp           = "catch-up"    // orders per second that a restarted node receives
+	KillGap           = "kill/gap"    // longest load or save in milliseconds, while each node in turn is killed
+	KillErrors        = "kill/errors" // number of loads and saves that failed meanwhile
+	StopGap           = "stop/gap"    // like kill/gap, but each node in turn is paused, with its connections left open
+	StopErrors        = "stop/errors"
 )
 
 func clusterWorkloads() []string {
 	return []string{
-		Raft32, Raft256, PutLocal, PutMajority, PutSlowMember, LagMedian, LagP99, FloorMedian, FloorP99, BulkAlone,
+		Raft32, Raft256, PutLocal, PutMajority, PutSlowMember, LagMedian, LagP99, LagBaselineMedian, LagBaselineP99, BulkUnreplicated,
 		CatchUp, KillGap, KillErrors, StopGap, StopErrors,
 	}
 }
@@ -55,32 +55,32 @@ type Cluster interface {
 }
 
 // RunCluster measures a cluster. For each round, it calls open to start one in a new directory.
-func RunCluster(c *Config, subject string, open func(dir string, orders Orders) (Cluster, error)) ([]Result, error) {
+func RunCluster(c *Config, subject string, open func(dir string, orders OrderGenerator) (Cluster, error)) ([]Result, error) {
 	dir, err := c.prepare(clusterWorkloads())
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	all := results{subject: subject}
+	collected := results{subject: subject}
 	for n := range c.Rounds {
-		cluster, err := open(fmt.Sprint(dir, "/", n), newDocuments(orderBytes).appendTo)
+		cluster, err := open(fmt.Sprint(dir, "/", n), newDocumentGenerator(orderBytes).appendTo)
 		if err != nil {
 			return nil, err
 		}
-		r := &clusterRound{config: c, cluster: cluster, all: &all}
+		r := &clusterRound{config: c, cluster: cluster, results: &collected}
 		if err := errors.Join(r.run(), cluster.Close()); err != nil {
 			return nil, err
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
 // clusterRound is one pass over the workloads on one cluster.
 type clusterRound struct {
-	config  *Config
-	cluster Cluster
-	all     *results
-	next    atomic.Uint64 // number of the last key or order written
+	config     *Config
+	cluster    Cluster
+	results    *results
+	lastNumber atomic.Uint64 // number of the last key or order written
 }
 
 func (r *clusterRound) run() error {
@@ -91,18 +91,18 @@ func (r *clusterRound) run() error {
 		if !r.config.wants(w.name) {
 			continue
 		}
-		if err := errors.Join(r.writes(w.name, w.name, w.clients), r.cluster.Settle()); err != nil {
+		if err := errors.Join(r.measureWrites(w.name, w.name, w.clients), r.cluster.Settle()); err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
 	}
-	if own, ok := r.cluster.(*httpCluster); ok {
-		return r.faults(own)
+	if rookery, ok := r.cluster.(*httpCluster); ok {
+		return r.measureFaults(rookery)
 	}
 	return nil
 }
 
 // measureWrites measures the rate of a workload, and records it under name.
-func (r *clusterRound) writes(name, workload string, clients int) (err error) {
+func (r *clusterRound) measureWrites(name, workload string, clients int) (err error) {
 	writers := make([]func(uint64) error, clients)
 	for i := range writers {
 		if writers[i], err = r.cluster.Writer(workload); err != nil || writers[i] == nil {
@@ -110,8 +110,8 @@ func (r *clusterRound) writes(name, workload string, clients int) (err error) {
 		}
 	}
 	rate, err := measure(r.config, clients, func(g int) (func() error, int) {
-		return func() error { return writers[g](r.next.Add(1)) }, 1
+		return func() error { return writers[g](r.lastNumber.Add(1)) }, 1
 	}, nil)
-	r.all.add(name, "1/s", rate)
+	r.results.add(name, "1/s", rate)
 	return err
 }

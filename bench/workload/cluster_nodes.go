@@ -21,15 +21,15 @@ func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}
-	return RunCluster(c, subject, func(dir string, orders Orders) (Cluster, error) {
-		n := &httpCluster{server: s, dir: dir, orders: orders}
-		if err := n.start(); err != nil {
-			return nil, errors.Join(err, n.Close())
+	return RunCluster(c, subject, func(dir string, orders OrderGenerator) (Cluster, error) {
+		cluster := &httpCluster{server: s, dir: dir, orders: orders}
+		if err := cluster.start(); err != nil {
+			return nil, errors.Join(err, cluster.Close())
 		}
 		if subject == "go-client" {
-			return sessionCluster{n}, nil
+			return sessionCluster{cluster}, nil
 		}
-		return n, nil
+		return cluster, nil
 	})
 }
 
@@ -38,7 +38,7 @@ func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 type httpCluster struct {
 	server    Server
 	dir       string
-	orders    Orders
+	orders    OrderGenerator
 	processes []*process
 	conns     []*httpConn
 	store     *goclient.Store
@@ -54,17 +54,17 @@ func (h *httpCluster) start() (err error) {
 		h.processes = append(h.processes, p)
 		join = []string{"--join", h.processes[0].url}
 	}
-	first := h.databaseOn(0, replicatedName)
+	dbOnLeader := h.database(0, replicatedName)
 	if err := WaitUntil("all nodes vote", func() bool {
 		var response struct {
 			Topology struct{ Members map[string]string }
 		}
-		return (&httpDatabase{host: first.host}).doJSON("GET", "/cluster/topology", "", &response) == nil &&
+		return (&httpDatabase{host: dbOnLeader.host}).doJSON("GET", "/cluster/topology", "", &response) == nil &&
 			len(response.Topology.Members) == 3
 	}); err != nil {
 		return err
 	}
-	if err := first.createOn(`"A","B","C"`); err != nil {
+	if err := dbOnLeader.createOnNodes(`"A","B","C"`); err != nil {
 		return err
 	}
 	h.store, err = goclient.Open(context.Background(), goclient.Config{URLs: []string{h.processes[0].url}, Database: replicatedName})
@@ -85,20 +85,20 @@ func (h *httpCluster) restart(i int) error {
 }
 
 // database returns a handle that accesses the named database through node i.
-func (h *httpCluster) databaseOn(i int, name string) *httpDatabase {
+func (h *httpCluster) database(i int, name string) *httpDatabase {
 	return &httpDatabase{host: strings.TrimPrefix(h.processes[i].url, "http://"), name: name, base: "/databases/" + name, orders: h.orders}
 }
 
 // createOnNodes creates the database on the nodes in tags, a comma-separated list of quoted node
 // tags.
-func (d *httpDatabase) createOn(tags string) error {
-	return d.admin("PUT", "/admin/databases?name="+d.name,
+func (d *httpDatabase) createOnNodes(tags string) error {
+	return d.doOnNewConn("PUT", "/admin/databases?name="+d.name,
 		fmt.Appendf(nil, `{"DatabaseName":%q,"Topology":{"Members":[%s]}}`, d.name, tags))
 }
 
 // connect returns a connection to node i, which is closed together with the cluster.
 func (h *httpCluster) connect(i int, name string) (*httpConn, error) {
-	db := h.databaseOn(i, name)
+	db := h.database(i, name)
 	c, err := dial(db.host)
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 	}
 	value := []byte(`{"Object":"` + RaftValue + `"}`)
 	return func(key uint64) error {
-		return c.expect("PUT", fmt.Sprintf("%s/cmpxchg?index=0&key=keys%%2F%d&raft-request-id=%016x", c.db.base, key, mix(key)), value)
+		return c.doExpectSuccess("PUT", fmt.Sprintf("%s/cmpxchg?index=0&key=keys%%2F%d&raft-request-id=%016x", c.db.base, key, mix(key)), value)
 	}, nil
 }
 
@@ -129,7 +129,7 @@ func (c *httpConn) save(order uint64, query string) error {
 	c.extraHeader = fmt.Appendf(c.extraHeader[:0], "Rookery-Write-Id: %p/%d", c, order)
 	c.body = append(c.appendPut(append(c.body[:0], `{"Commands":[`...), order, false), `]}`...)
 	defer func() { c.extraHeader = c.extraHeader[:0] }()
-	return c.expect("POST", c.db.base+"/bulk_docs"+query, c.body)
+	return c.doExpectSuccess("POST", c.db.base+"/bulk_docs"+query, c.body)
 }
 
 func (h *httpCluster) Settle() error { return h.awaitSameCount(0, 1, 2) }
@@ -139,7 +139,7 @@ func (h *httpCluster) awaitSameCount(indexes ...int) error {
 	return WaitUntil("the nodes have the same orders", func() bool {
 		counts := make([]struct{ CountOfDocuments int }, len(indexes))
 		for i, node := range indexes {
-			if h.databaseOn(node, replicatedName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
+			if h.database(node, replicatedName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
 				return false
 			}
 		}

@@ -17,8 +17,8 @@ type Config struct {
 	Only   []string // names of workloads; empty means all
 	Rounds int      // number of times that each workload is measured; 0 means 3, or 1 with Short
 
-	spanOverride time.Duration // replaces the default duration if positive; for tests and short runs
-	quiet        bool          // do not print the description of the machine
+	durationOverride time.Duration // replaces the default duration if positive; for tests and short runs
+	quiet            bool          // do not print the description of the machine
 }
 
 // Flags defines the flags that all benchmark commands share. The returned Config is filled in when
@@ -63,10 +63,10 @@ func (c *Config) wantsOtherThan(names ...string) bool {
 }
 
 // duration returns how long a time-bounded workload is measured, not counting the warm-up.
-func (c *Config) span() time.Duration {
+func (c *Config) duration() time.Duration {
 	switch {
-	case c.spanOverride > 0:
-		return c.spanOverride
+	case c.durationOverride > 0:
+		return c.durationOverride
 	case c.Short:
 		return time.Second
 	}
@@ -77,13 +77,13 @@ func (c *Config) span() time.Duration {
 // for a server to release unused memory.
 func (c *Config) idleTime() time.Duration {
 	if c.Short {
-		return c.span()
+		return c.duration()
 	}
 	return 20 * time.Second
 }
 
 // warmUp returns how long a time-bounded workload runs before the measurement starts.
-func (c *Config) warmUp() time.Duration { return c.span() / 5 }
+func (c *Config) warmUp() time.Duration { return c.duration() / 5 }
 
 // prepare creates a temporary data directory on the disk to measure, and prints a description of
 // the machine. It rejects workloads that are not in known, and in-memory file systems, on which

@@ -44,9 +44,9 @@ type IndexedDatabase interface {
 	Database
 	// CreateIndex creates an index on a field of the orders, in the way that takes a user the least
 	// effort, and waits until all orders are indexed.
-	Index(field string) error
+	CreateIndex(field string) error
 	// DefineIndex creates a user-defined index on a field. It is separate from any existing index.
-	Define(field string) error
+	DefineIndex(field string) error
 	// PatchAll changes one field of every order on the server with a single statement, and waits
 	// until it has finished.
 	PatchAll() error
@@ -59,7 +59,7 @@ type ScriptedDatabase interface {
 	IndexedDatabase
 	// DefineScriptedIndex creates an index on a field from a program in the given language, and
 	// waits until all orders are indexed.
-	DefineAs(language Language, field string) error
+	DefineScriptedIndex(language Language, field string) error
 }
 
 // VersionedDatabase is a Database that can keep every revision of an order.
@@ -94,14 +94,14 @@ type LocalDatabase interface {
 	// cache. ok is false if the system does not report memory usage.
 	Memory() (bytes int64, ok bool)
 	// DiskUsage returns the disk space that all of the server's files occupy.
-	Disk() (bytes int64, err error)
+	DiskUsage() (bytes int64, err error)
 	// Restart crashes the server and starts it again. It returns the time from that start until an
 	// order has been read.
 	Restart() (time.Duration, error)
 }
 
 // An OrderGenerator appends the JSON of an order, 1 KB in size, to dst.
-type Orders func(dst []byte, order uint64) []byte
+type OrderGenerator func(dst []byte, order uint64) []byte
 
 // Names of the server workloads, in the order in which a round runs them.
 const (
@@ -179,15 +179,15 @@ func IsWorkload(kind, name string) bool {
 //
 // Each round uses three new databases: one is loaded, read and written, one keeps revisions, and
 // one receives a million orders.
-func RunDatabase(c *Config, subject string, open func(dir string, orders Orders) (Database, error)) ([]Result, error) {
+func RunDatabase(c *Config, subject string, open func(dir string, orders OrderGenerator) (Database, error)) ([]Result, error) {
 	dir, err := c.prepare(databaseWorkloads())
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
 
-	all := results{subject: subject}
-	orders := newDocuments(orderBytes).appendTo
+	collected := results{subject: subject}
+	orders := newDocumentGenerator(orderBytes).appendTo
 	for n := range c.Rounds {
 		for _, part := range []struct {
 			name   string
@@ -195,14 +195,14 @@ func RunDatabase(c *Config, subject string, open func(dir string, orders Orders)
 			run    func(*databaseRound) error
 		}{
 			{"round-%d", c.wantsOtherThan(slices.Concat(millionWorkloads, []string{HTTPPutRevisions})...), (*databaseRound).run},
-			{"round-%d-revisions", c.wants(HTTPPutRevisions), (*databaseRound).putsWithRevisions},
-			{"round-%d-million", c.wants(millionWorkloads...), (*databaseRound).million},
+			{"round-%d-revisions", c.wants(HTTPPutRevisions), (*databaseRound).measurePutsWithRevisions},
+			{"round-%d-million", c.wants(millionWorkloads...), (*databaseRound).measureMillion},
 		} {
 			if !part.wanted {
 				continue
 			}
 			data := filepath.Join(dir, fmt.Sprintf(part.name, n+1))
-			r := &databaseRound{config: c, results: &all}
+			r := &databaseRound{config: c, results: &collected}
 			if err := r.withDatabase(func() (Database, error) { return open(data, orders) }, part.run); err != nil {
 				return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
 			}
@@ -211,5 +211,5 @@ func RunDatabase(c *Config, subject string, open func(dir string, orders Orders)
 			}
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }

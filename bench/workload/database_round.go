@@ -43,7 +43,7 @@ func (r *databaseRound) withDatabase(open func() (Database, error), run func(*da
 // run runs the workloads of the round's first database, which need neither revisions nor a million
 // orders.
 func (r *databaseRound) run() error {
-	for _, step := range []func() error{r.idle, r.bulk, r.requests, r.latencyAtHalfLoad, r.memory, r.patchAll, r.indexes} {
+	for _, step := range []func() error{r.measureIdle, r.measureBulk, r.measureRequests, r.measureLatencyAtHalfLoad, r.measureMemory, r.measurePatchAll, r.measureIndexes} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func (r *databaseRound) add(name, unit string, value float64) {
 }
 
 // measureIdle measures the startup time and the memory of the server before any workload has run.
-func (r *databaseRound) idle() error {
+func (r *databaseRound) measureIdle() error {
 	if r.local == nil {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (r *databaseRound) idle() error {
 }
 
 // measureBulk loads the database. It always runs, because the other workloads need the orders.
-func (r *databaseRound) bulk() error {
+func (r *databaseRound) measureBulk() error {
 	count := uint64(100_000)
 	if r.config.Short {
 		count = 10_000
@@ -93,31 +93,31 @@ func (r *databaseRound) bulk() error {
 // load stores count new orders, split evenly among the clients, and returns the rate in orders per
 // second.
 func (r *databaseRound) load(clients int, count uint64) (float64, error) {
-	part := count / uint64(clients)
+	perClient := count / uint64(clients)
 	first := r.next.Load()
 	var took time.Duration
 	err := r.withConns(clients, func(conns []Conn) error {
-		var all sync.WaitGroup
-		failures := make([]error, clients)
+		var wg sync.WaitGroup
+		errs := make([]error, clients)
 		began := time.Now()
 		for g, c := range conns {
-			all.Go(func() { failures[g] = c.Load(first+uint64(g)*part, part) })
+			wg.Go(func() { errs[g] = c.Load(first+uint64(g)*perClient, perClient) })
 		}
-		all.Wait()
-		err := cmp.Or(firstError(failures), r.settle())
+		wg.Wait()
+		err := cmp.Or(firstError(errs), r.settle())
 		took = time.Since(began)
 		return err
 	})
-	r.loaded = first + part*uint64(clients)
+	r.loaded = first + perClient*uint64(clients)
 	r.next.Store(r.loaded)
 	return float64(r.loaded-first) / took.Seconds(), err
 }
 
-func (r *databaseRound) disk() error {
+func (r *databaseRound) measureDisk() error {
 	if r.local == nil || !r.config.wants(ServerDisk) {
 		return nil
 	}
-	bytes, err := r.local.Disk()
+	bytes, err := r.local.DiskUsage()
 	if err != nil {
 		return err
 	}
@@ -127,26 +127,26 @@ func (r *databaseRound) disk() error {
 
 // measureRequests runs the closed-loop workloads, in which each client sends its next request as
 // soon as it has a response.
-func (r *databaseRound) requests() error {
+func (r *databaseRound) measureRequests() error {
 	for _, w := range []struct {
 		name    string
 		clients int
 		ops     int // orders per request
 		newStep func(c Conn, g int) func() error
 	}{
-		{HTTPGet1, 1, 1, r.newGet},
-		{HTTPGet32, 32, 1, r.newGet},
-		{HTTPGet304, 32, 1, r.newGetIfChanged},
-		{HTTPPut1, 1, 1, r.newPut},
-		{HTTPPut32, 32, 1, r.newPut},
-		{HTTPPut128, 128, 1, r.newPut},
-		{HTTPBatch100, 1, batchCount, r.newBatch},
-		{HTTPPatch100, 1, batchCount, r.newPatch},
+		{HTTPGet1, 1, 1, r.newGetStep},
+		{HTTPGet32, 32, 1, r.newGetStep},
+		{HTTPGet304, 32, 1, r.newGetIfChangedStep},
+		{HTTPPut1, 1, 1, r.newPutStep},
+		{HTTPPut32, 32, 1, r.newPutStep},
+		{HTTPPut128, 128, 1, r.newPutStep},
+		{HTTPBatch100, 1, batchCount, r.newBatchStep},
+		{HTTPPatch100, 1, batchCount, r.newPatchStep},
 	} {
 		if !r.config.wants(w.name) {
 			continue
 		}
-		rate, err := r.rate(w.clients, w.ops, w.newStep)
+		rate, err := r.measureRate(w.clients, w.ops, w.newStep)
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
@@ -160,7 +160,7 @@ func (r *databaseRound) requests() error {
 
 // measureRate returns the throughput in orders per second of the given number of clients, each with
 // its own connection.
-func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
+func (r *databaseRound) measureRate(clients, ops int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
 	err = r.withConns(clients, func(conns []Conn) (err error) {
 		rate, err = measure(r.config, clients, func(g int) (func() error, int) { return newStep(conns[g], g), ops }, nil)
 		return err
@@ -170,7 +170,7 @@ func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func(
 
 // withConns opens one connection per client, calls fn, and closes the connections. It samples the
 // server's memory while they are still open.
-func (r *databaseRound) withConns(clients int, do func(conns []Conn) error) error {
+func (r *databaseRound) withConns(clients int, fn func(conns []Conn) error) error {
 	if err := r.settle(); err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (r *databaseRound) withConns(clients int, do func(conns []Conn) error) erro
 		defer c.Close()
 		conns[i] = c
 	}
-	if err := do(conns); err != nil {
+	if err := fn(conns); err != nil {
 		return err
 	}
 	if r.local != nil && r.config.wants(MemoryPeak) {
@@ -201,7 +201,7 @@ func (r *databaseRound) settle() error {
 }
 
 // measurePutsWithRevisions measures puts that also create a revision.
-func (r *databaseRound) putsWithRevisions() error {
+func (r *databaseRound) measurePutsWithRevisions() error {
 	db, ok := r.db.(VersionedDatabase)
 	if !ok {
 		return nil
@@ -209,7 +209,7 @@ func (r *databaseRound) putsWithRevisions() error {
 	if err := db.EnableRevisions(); err != nil {
 		return fmt.Errorf("%s: %w", HTTPPutRevisions, err)
 	}
-	rate, err := r.rate(32, 1, r.newPut)
+	rate, err := r.measureRate(32, 1, r.newPutStep)
 	if err != nil {
 		return fmt.Errorf("%s: %w", HTTPPutRevisions, err)
 	}
@@ -218,14 +218,14 @@ func (r *databaseRound) putsWithRevisions() error {
 }
 
 // newGetStep returns a step that reads a random stored order.
-func (r *databaseRound) newGet(c Conn, g int) func() error {
+func (r *databaseRound) newGetStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	return func() error { return c.Get(rng.Uint64N(r.loaded)) }
 }
 
 // newGetIfChangedStep returns a step that reads one of a small set of orders. After the first read
 // of an order, the client has it cached.
-func (r *databaseRound) newGetIfChanged(c Conn, g int) func() error {
+func (r *databaseRound) newGetIfChangedStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	cached := make([]uint64, cachedCount)
 	for i := range cached {
@@ -235,17 +235,17 @@ func (r *databaseRound) newGetIfChanged(c Conn, g int) func() error {
 }
 
 // newPutStep returns a step that stores one new order.
-func (r *databaseRound) newPut(c Conn, _ int) func() error {
+func (r *databaseRound) newPutStep(c Conn, _ int) func() error {
 	return func() error { return c.Put(r.next.Add(1) - 1) }
 }
 
 // newBatchStep returns a step that stores batchCount new orders in one transaction.
-func (r *databaseRound) newBatch(c Conn, _ int) func() error {
+func (r *databaseRound) newBatchStep(c Conn, _ int) func() error {
 	return func() error { return c.Batch(r.next.Add(batchCount)-batchCount, batchCount) }
 }
 
 // newPatchStep returns a step that patches batchCount stored orders in one transaction.
-func (r *databaseRound) newPatch(c Conn, g int) func() error {
+func (r *databaseRound) newPatchStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	orders := make([]uint64, batchCount)
 	return func() error {
@@ -259,7 +259,7 @@ func (r *databaseRound) newPatch(c Conn, g int) func() error {
 
 // measureMemory records the peak memory of the server, and its memory once the clients have
 // disconnected and the server has had time to release unused memory.
-func (r *databaseRound) memory() error {
+func (r *databaseRound) measureMemory() error {
 	if r.local == nil || !r.config.wants(MemoryPeak, MemoryAfter) {
 		return nil
 	}
@@ -277,7 +277,7 @@ func (r *databaseRound) memory() error {
 
 // measureMillion loads a million orders, and runs the workloads that depend on the size of the
 // database.
-func (r *databaseRound) million() error {
+func (r *databaseRound) measureMillion() error {
 	count := uint64(1_000_000)
 	if r.config.Short {
 		count = 50_000
@@ -287,11 +287,11 @@ func (r *databaseRound) million() error {
 		return fmt.Errorf("%s: %w", HTTPBulk1M, err)
 	}
 	r.add(HTTPBulk1M, "1/s", rate)
-	if err := r.disk(); err != nil {
+	if err := r.measureDisk(); err != nil {
 		return err
 	}
 	if r.config.wants(HTTPGet1M) {
-		rate, err := r.rate(32, 1, r.newGet)
+		rate, err := r.measureRate(32, 1, r.newGetStep)
 		if err != nil {
 			return fmt.Errorf("%s: %w", HTTPGet1M, err)
 		}
@@ -304,13 +304,13 @@ func (r *databaseRound) million() error {
 		}
 		r.add(Restart, "ms", milliseconds(took))
 	}
-	return r.millionIndexed()
+	return r.measureMillionIndexes()
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-func firstError(all []error) error {
-	for _, err := range all {
+func firstError(errs []error) error {
+	for _, err := range errs {
 		if err != nil {
 			return err
 		}

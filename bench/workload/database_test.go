@@ -17,16 +17,16 @@ import (
 // memoryDatabase is a fake database that tracks the numbers of the stored orders. It fails the test
 // if a workload makes an invalid request.
 type memoryDatabase struct {
-	t      *testing.T
-	mu     sync.Mutex // guards orders
-	orders map[uint64]bool
-	open   atomic.Int64 // number of open connections
-	closed bool
+	t         *testing.T
+	mu        sync.Mutex // guards orders
+	orders    map[uint64]bool
+	openConns atomic.Int64 // number of open connections
+	closed    bool
 }
 
 func (d *memoryDatabase) Connect() (Conn, error) {
-	d.open.Add(1)
-	return &memoryConn{d: d, known: map[uint64]bool{}}, nil
+	d.openConns.Add(1)
+	return &memoryConn{db: d, known: map[uint64]bool{}}, nil
 }
 
 func (d *memoryDatabase) Close() error {
@@ -38,15 +38,15 @@ func (d *memoryDatabase) Started() time.Duration { return time.Millisecond }
 
 func (d *memoryDatabase) Memory() (int64, bool) { return 1e6, true }
 
-func (d *memoryDatabase) Disk() (int64, error) { return 1e6, nil }
+func (d *memoryDatabase) DiskUsage() (int64, error) { return 1e6, nil }
 
 func (d *memoryDatabase) Restart() (time.Duration, error) { return time.Millisecond, nil }
 
-func (d *memoryDatabase) Index(string) error { return nil }
+func (d *memoryDatabase) CreateIndex(string) error { return nil }
 
-func (d *memoryDatabase) Define(string) error { return nil }
+func (d *memoryDatabase) DefineIndex(string) error { return nil }
 
-func (d *memoryDatabase) DefineAs(Language, string) error { return nil }
+func (d *memoryDatabase) DefineScriptedIndex(Language, string) error { return nil }
 
 func (d *memoryDatabase) PatchAll() error { return nil }
 
@@ -55,11 +55,11 @@ func (d *memoryDatabase) EnableRevisions() error { return nil }
 func (d *memoryDatabase) WaitForIndexes() error { return nil }
 
 type memoryConn struct {
-	d     *memoryDatabase
+	db    *memoryDatabase
 	known map[uint64]bool
 }
 
-func (c *memoryConn) Close() { c.d.open.Add(-1) }
+func (c *memoryConn) Close() { c.db.openConns.Add(-1) }
 
 func (c *memoryConn) Get(order uint64) error { return c.Patch([]uint64{order}) }
 
@@ -74,40 +74,40 @@ func (c *memoryConn) Find(order uint64) error { return c.Get(order) }
 func (c *memoryConn) Group() error { return nil }
 
 func (c *memoryConn) Patch(orders []uint64) error {
-	c.d.mu.Lock()
-	defer c.d.mu.Unlock()
+	c.db.mu.Lock()
+	defer c.db.mu.Unlock()
 	for _, order := range orders {
-		if !c.d.orders[order] {
-			c.d.t.Errorf("order %d was requested, but never stored", order)
+		if !c.db.orders[order] {
+			c.db.t.Errorf("order %d was requested, but never stored", order)
 		}
 	}
 	if sorted := slices.Sorted(slices.Values(orders)); len(slices.Compact(sorted)) != len(orders) {
-		c.d.t.Errorf("one order is patched twice: %v", orders)
+		c.db.t.Errorf("one order is patched twice: %v", orders)
 	}
 	return nil
 }
 
 func (c *memoryConn) Load(first, count uint64) error {
-	c.d.mu.Lock()
-	defer c.d.mu.Unlock()
+	c.db.mu.Lock()
+	defer c.db.mu.Unlock()
 	<-time.After(10 * time.Microsecond) // without a delay, the workloads would exhaust the memory
 	for i := first; i < first+count; i++ {
-		if c.d.orders[i] {
-			c.d.t.Errorf("order %d was inserted twice", i)
+		if c.db.orders[i] {
+			c.db.t.Errorf("order %d was inserted twice", i)
 		}
-		c.d.orders[i] = true
+		c.db.orders[i] = true
 	}
 	return nil
 }
 
 // The database grows to the requested size, and every size has its results.
 func TestRunGrowth_MeasuresEachSize(t *testing.T) {
-	c := &Config{Dir: t.TempDir(), Short: true, spanOverride: 5 * time.Millisecond}
+	c := &Config{Dir: t.TempDir(), Short: true, durationOverride: 5 * time.Millisecond}
 	if kind := fileSystem(c.Dir); kind == "tmpfs" {
 		t.Skip("temporary folder is in memory")
 	}
 	d := &memoryDatabase{t: t, orders: map[uint64]bool{}}
-	got, err := RunGrowth(c, "memory", Growth{From: 5000, To: 120_000}, func(string, Orders) (Database, error) { return d, nil })
+	got, err := RunGrowth(c, "memory", Growth{From: 5000, To: 120_000}, func(string, OrderGenerator) (Database, error) { return d, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,13 +128,13 @@ func TestRunGrowth_MeasuresEachSize(t *testing.T) {
 }
 
 // Every workload runs, and requests only orders that exist.
-func TestRunDatabase_MeasuresEverything(t *testing.T) {
-	c := &Config{Dir: t.TempDir(), Short: true, spanOverride: 50 * time.Millisecond}
+func TestRunDatabase_RunsEveryWorkload(t *testing.T) {
+	c := &Config{Dir: t.TempDir(), Short: true, durationOverride: 50 * time.Millisecond}
 	if kind := fileSystem(c.Dir); kind == "tmpfs" {
 		t.Skip("temporary folder is in memory")
 	}
 	var opened []*memoryDatabase
-	got, err := RunDatabase(c, "memory", func(string, Orders) (Database, error) {
+	got, err := RunDatabase(c, "memory", func(string, OrderGenerator) (Database, error) {
 		d := &memoryDatabase{t: t, orders: map[uint64]bool{}}
 		opened = append(opened, d)
 		return d, nil
@@ -152,7 +152,7 @@ func TestRunDatabase_MeasuresEverything(t *testing.T) {
 		t.Errorf("workloads (-got +want):\n%s", diff)
 	}
 	for _, d := range opened {
-		if open := d.open.Load(); open != 0 || !d.closed {
+		if open := d.openConns.Load(); open != 0 || !d.closed {
 			t.Errorf("open connections = %d, database closed = %v, want 0, true", open, d.closed)
 		}
 	}
@@ -160,9 +160,9 @@ func TestRunDatabase_MeasuresEverything(t *testing.T) {
 
 // One slow response adds to the latency of all requests that became due meanwhile.
 func TestOpenLoop_MeasuresLatencyFromDueTime(t *testing.T) {
-	const span, stall = 200 * time.Millisecond, 100 * time.Millisecond
+	const duration, stall = 200 * time.Millisecond, 100 * time.Millisecond
 	var steps atomic.Int64
-	times, err := openLoop(span, 1000, 1, func(int) func() error {
+	times, err := runOpenLoop(duration, 1000, 1, func(int) func() error {
 		return func() error {
 			if steps.Add(1) == 10 {
 				<-time.After(stall)
@@ -186,18 +186,18 @@ func TestOpenLoop_MeasuresLatencyFromDueTime(t *testing.T) {
 
 func TestOpenLoop_ReturnsStepError(t *testing.T) {
 	refused := errors.New("refused")
-	if _, err := openLoop(time.Second, 1000, 2, func(int) func() error { return func() error { return refused } }); !errors.Is(err, refused) {
+	if _, err := runOpenLoop(time.Second, 1000, 2, func(int) func() error { return func() error { return refused } }); !errors.Is(err, refused) {
 		t.Errorf("runOpenLoop() error = %v, want %v", err, refused)
 	}
 }
 
 func TestClient_StreamsChunkedBody(t *testing.T) {
-	c, seen := newRecordingServer(t, func(w http.ResponseWriter, r *http.Request) {
+	c, requests := newRecordingServer(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/bad") {
 			w.WriteHeader(http.StatusBadRequest)
 		}
 	})
-	f := func(path, want string) {
+	check := func(path, want string) {
 		t.Helper()
 		n := 0
 		err := c.stream("POST", path, func(dst []byte) ([]byte, bool) {
@@ -208,10 +208,10 @@ func TestClient_StreamsChunkedBody(t *testing.T) {
 			t.Errorf("stream(%s) error = %v, want %q", path, err, want)
 		}
 	}
-	f("/good", "")
-	f("/bad", "POST /bad: status 400")
-	f("/good", "")
-	if diff := cmp.Diff(*seen, []string{"POST /good [1,2]", "POST /bad [1,2]", "POST /good [1,2]"}); diff != "" {
+	check("/good", "")
+	check("/bad", "POST /bad: status 400")
+	check("/good", "")
+	if diff := cmp.Diff(*requests, []string{"POST /good [1,2]", "POST /bad [1,2]", "POST /good [1,2]"}); diff != "" {
 		t.Errorf("requests (-got +want):\n%s", diff)
 	}
 }

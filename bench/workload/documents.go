@@ -42,15 +42,15 @@ func mix(x uint64) uint64 {
 
 // documentGenerator holds pregenerated templates, so that producing a document costs the measured
 // loop only a copy.
-type documents struct {
+type documentGenerator struct {
 	templates [][]byte
 }
 
 // newDocumentGenerator generates templates for JSON documents of exactly size bytes that compress
 // about as well as real ones.
-func newDocuments(size int) *documents {
+func newDocumentGenerator(size int) *documentGenerator {
 	r := rand.New(rand.NewPCG(seed, uint64(size)))
-	d := &documents{}
+	d := &documentGenerator{}
 	for range templateCount {
 		d.templates = append(d.templates, newTemplate(r, size))
 	}
@@ -59,15 +59,15 @@ func newDocuments(size int) *documents {
 
 // appendTo appends document i to dst. The document contains its number, so that a reader can verify
 // that it got the right one.
-func (d *documents) appendTo(dst []byte, i uint64) []byte {
+func (d *documentGenerator) appendTo(dst []byte, i uint64) []byte {
 	start := len(dst)
 	dst = append(dst, d.templates[i%templateCount]...)
-	putNumber(dst[start+numberOffset:], i)
+	writeHexNumber(dst[start+numberOffset:], i)
 	return dst
 }
 
 // writeHexNumber writes i to dst as 16 hexadecimal digits.
-func putNumber(dst []byte, i uint64) {
+func writeHexNumber(dst []byte, i uint64) {
 	for k := numberBytes - 1; k >= 0; k-- {
 		dst[k] = "0123456789abcdef"[i&15]
 		i >>= 4
@@ -77,7 +77,7 @@ func putNumber(dst []byte, i uint64) {
 // isDocument reports whether text is document i. It checks only the embedded number.
 func isDocument(text []byte, i uint64) bool {
 	var number [numberBytes]byte
-	putNumber(number[:], i)
+	writeHexNumber(number[:], i)
 	return len(text) >= numberOffset+numberBytes && string(text[numberOffset:numberOffset+numberBytes]) == string(number[:])
 }
 

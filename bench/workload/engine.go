@@ -125,9 +125,9 @@ func RunEngine(c *Config, subject string, open func(dir string) (Engine, error))
 	}
 	defer os.RemoveAll(dir)
 
-	all := results{subject: subject}
+	collected := results{subject: subject}
 	for n := range c.Rounds {
-		r := &engineRound{config: c, open: open, documents: newDocuments(documentBytes), results: &all}
+		r := &engineRound{config: c, open: open, documents: newDocumentGenerator(documentBytes), results: &collected}
 		data := filepath.Join(dir, fmt.Sprintf("round-%d", n+1))
 		if err := r.run(data); err != nil {
 			return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
@@ -136,7 +136,7 @@ func RunEngine(c *Config, subject string, open func(dir string) (Engine, error))
 			return nil, err
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
 // engineRound is one pass over the workloads on one engine.
@@ -145,7 +145,7 @@ type engineRound struct {
 	open      func(dir string) (Engine, error)
 	engine    Engine
 	dir       string // directory of engine
-	documents *documents
+	documents *documentGenerator
 	results   *results
 	loaded    uint64 // measureBulk has stored the documents 0 to loaded-1
 }
@@ -154,9 +154,9 @@ type engineRound struct {
 // database; bulk/ascending and recovery each get their own.
 func (r *engineRound) run(dir string) error {
 	if r.config.wantsOtherThan(BulkInOrder, Recovery) {
-		peak := startMemorySampler()
-		err := r.withEngine(filepath.Join(dir, "random"), r.bulk, r.disk, r.opens, r.reads, r.scan, r.check, r.puts)
-		if bytes, ok := peak.stop(); ok && err == nil {
+		sampler := startMemorySampler()
+		err := r.withEngine(filepath.Join(dir, "random"), r.measureBulk, r.measureDisk, r.measureReadTransactions, r.measureReads, r.measureScan, r.measureCheck, r.measurePuts)
+		if bytes, ok := sampler.stop(); ok && err == nil {
 			r.add(Memory, "MB", float64(bytes)/1e6)
 		}
 		if err != nil {
@@ -164,12 +164,12 @@ func (r *engineRound) run(dir string) error {
 		}
 	}
 	if r.config.wants(BulkInOrder) {
-		if err := r.withEngine(filepath.Join(dir, "ascending"), r.bulkInOrder); err != nil {
+		if err := r.withEngine(filepath.Join(dir, "ascending"), r.measureBulkInOrder); err != nil {
 			return err
 		}
 	}
 	if r.config.wants(Recovery) {
-		return r.withEngine(filepath.Join(dir, "recovery"), r.recovery)
+		return r.withEngine(filepath.Join(dir, "recovery"), r.measureRecovery)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 const (
 	ETLBulk            = "bulk"         // a bulk insert into the source
 	ETLRookery         = "to/rookery"   // to a database on another server, without a script
-	ETLP99Alone        = "p99/without"  // p99 latency in microseconds at 1,000 puts per second
+	ETLP99Baseline     = "p99/without"  // p99 latency in microseconds at 1,000 puts per second
 	ETLP99Running      = "p99/running"  // the same, while a task with a script sends each put
 	ETLP99CatchUp      = "p99/catch-up" // the same, while the task sends all existing orders
 	ETLP99Outage       = "p99/absent"   // the same, while the task's destination is down
@@ -27,19 +27,19 @@ const (
 )
 
 // RookeryETLWorkloads returns the workloads that RunETL measures.
-func ETLToRookery() []string {
+func RookeryETLWorkloads() []string {
 	return []string{
-		ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Outage, ETLControl + ETLP99Running,
+		ETLBulk, ETLRookery, ETLP99Baseline, ETLP99Running, ETLP99CatchUp, ETLP99Outage, ETLControl + ETLP99Running,
 		ETLControl + ETLP99CatchUp, ETLControl + ETLP99Outage,
 	}
 }
 
 // PostgresETLWorkloads returns the workloads that RunETLToWarehouse measures.
-func ETLToPostgres() []string {
+func PostgresETLWorkloads() []string {
 	return []string{ETLCopy, ETLPostgres, ETLPostgresJS, ETLPostgresReplace}
 }
 
-func etlWorkloads() []string { return slices.Concat(ETLToRookery(), ETLToPostgres()) }
+func etlWorkloads() []string { return slices.Concat(RookeryETLWorkloads(), PostgresETLWorkloads()) }
 
 // etlScript copies every field of an order. The call to trim keeps it from being a plain
 // projection, which would not need the script engine.
@@ -47,29 +47,29 @@ const etlScript = `loadToOrders({No: this.No, Company: this.Company.trim(), Empl
 
 // RunETL measures ETL from s.Bin to a second server.
 func RunETL(c *Config, subject string, s Server) ([]Result, error) {
-	list, err := runETL(c, subject, s, ETLToRookery(), (*etlRound).toRookery)
+	list, err := runETL(c, subject, s, RookeryETLWorkloads(), (*etlRound).measureRookeryETL)
 	if err != nil || !c.wants(ETLControl+ETLP99Running, ETLControl+ETLP99CatchUp, ETLControl+ETLP99Outage) {
 		return list, err
 	}
 	// Repeat the run without a task, as a control. The source's own flushes and syncs vary from
 	// phase to phase by more than a task costs.
-	control, err := runETL(c, subject, s, ETLToRookery(), func(r *etlRound) error {
+	control, err := runETL(c, subject, s, RookeryETLWorkloads(), func(r *etlRound) error {
 		r.isControl = true
-		return r.toRookery()
+		return r.measureRookeryETL()
 	})
 	return append(list, slices.DeleteFunc(control, func(r Result) bool { return !strings.HasPrefix(r.Name, ETLControl) })...), err
 }
 
 // etlRound is one pass over the ETL workloads on one source database.
 type etlRound struct {
-	config   *Config
-	results  *results
-	server   Server
-	dir      string
-	count    uint64 // number of orders
-	source   *localHTTPDatabase
-	loadTime time.Duration // duration of the bulk insert
-	tasks    int
+	config    *Config
+	results   *results
+	server    Server
+	dir       string
+	count     uint64 // number of orders
+	source    *localHTTPDatabase
+	loadTime  time.Duration // duration of the bulk insert
+	taskCount int
 
 	isControl bool // measure the clients without a task
 }
@@ -87,9 +87,9 @@ func runETL(c *Config, subject string, s Server, known []string, measure func(*e
 		return nil, err
 	}
 	s.Args = append(slices.Clone(s.Args), "--Outgoing.AllowLoopback=true")
-	all := results{subject: subject}
+	collected := results{subject: subject}
 	for n := range c.Rounds {
-		r := &etlRound{config: c, results: &all, server: s, dir: filepath.Join(dir, fmt.Sprint(n)), count: c.bulkCount() / 10}
+		r := &etlRound{config: c, results: &collected, server: s, dir: filepath.Join(dir, fmt.Sprint(n)), count: c.bulkCount() / 10}
 		if r.source, err = startHTTPDatabase(s, r.dir+"-source", distinctOrder); err != nil {
 			return nil, err
 		}
@@ -100,7 +100,7 @@ func runETL(c *Config, subject string, s Server, known []string, measure func(*e
 			return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
 // loadSource loads the orders into the source database. It generates them first, so that generating
@@ -121,11 +121,11 @@ func (r *etlRound) loadSource() error {
 	began := time.Now()
 	err = conn.Load(1, r.count)
 	r.loadTime = time.Since(began)
-	<-time.After(r.config.span()) // wait until the load is flushed and the database counts as idle
+	<-time.After(r.config.duration()) // wait until the load is flushed and the database counts as idle
 	return err
 }
 
-func (r *etlRound) rate(name string, work func() error) error {
+func (r *etlRound) measureRate(name string, work func() error) error {
 	syncDisks()
 	began := time.Now()
 	if err := work(); err != nil {
@@ -138,9 +138,9 @@ func (r *etlRound) rate(name string, work func() error) error {
 // createTask creates a connection string with the JSON properties in connection, and an ETL task
 // that uses it. extraProperties is appended to the task's JSON properties, and starts with a comma
 // unless it is empty. createTask returns a function that deletes the task.
-func (r *etlRound) createTask(kind, connection, script, more string) (remove func() error, _ error) {
-	r.tasks++
-	name := fmt.Sprint("task-", r.tasks)
+func (r *etlRound) createTask(kind, connection, script, extraProperties string) (remove func() error, _ error) {
+	r.taskCount++
+	name := fmt.Sprint("task-", r.taskCount)
 	if err := r.source.doJSON("PUT", "/admin/connection-strings",
 		fmt.Sprintf(`{"Name":%q,"Type":%q,%s}`, name, kind, connection), &struct{}{}); err != nil {
 		return nil, err
@@ -150,22 +150,22 @@ func (r *etlRound) createTask(kind, connection, script, more string) (remove fun
 	}
 	err := r.source.doJSON("PUT", "/admin/etl",
 		fmt.Sprintf(`{"Name":%q,"EtlType":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"orders","Collections":["Orders"],"Script":%[3]q}]%s}`,
-			name, kind, script, more), &task)
+			name, kind, script, extraProperties), &task)
 	return func() error {
-		return r.source.admin("DELETE", fmt.Sprintf("%s/admin/tasks?id=%d&type=%sEtl", r.source.base, task.ID, kind), nil)
+		return r.source.doOnNewConn("DELETE", fmt.Sprintf("%s/admin/tasks?id=%d&type=%sEtl", r.source.base, task.ID, kind), nil)
 	}, err
 }
 
 // startTaskAndWait creates an ETL task to another Rookery database, and waits until that database
 // has all orders.
-func (r *etlRound) sendTo(to *httpDatabase, script string) (remove func() error, _ error) {
-	remove, err := r.createTask("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, to.name, to.host), script, "")
+func (r *etlRound) startTaskAndWait(destination *httpDatabase, script string) (remove func() error, _ error) {
+	remove, err := r.createTask("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, destination.name, destination.host), script, "")
 	if err != nil {
 		return nil, err
 	}
 	return remove, r.waitUntil("the destination has all orders", func() bool {
 		var stats struct{ Collections struct{ Orders uint64 } }
-		return to.doJSON("GET", "/collections/stats", "", &stats) == nil && stats.Collections.Orders == r.count
+		return destination.doJSON("GET", "/collections/stats", "", &stats) == nil && stats.Collections.Orders == r.count
 	})
 }
 
@@ -183,41 +183,41 @@ func (r *etlRound) waitUntil(what string, cond func() bool) error {
 	return err
 }
 
-func (r *etlRound) toRookery() error {
+func (r *etlRound) measureRookeryETL() error {
 	r.results.add(ETLBulk, "1/s", float64(r.count)/r.loadTime.Seconds())
-	to, err := startHTTPDatabase(r.server, r.dir, nil)
+	destination, err := startHTTPDatabase(r.server, r.dir, nil)
 	if err != nil {
 		return err
 	}
-	defer to.process.stop()
+	defer destination.process.stop()
 	if r.config.wants(ETLRookery) {
 		var remove func() error
-		err := r.rate(ETLRookery, func() (err error) {
-			remove, err = r.sendTo(to.httpDatabase, "")
+		err := r.measureRate(ETLRookery, func() (err error) {
+			remove, err = r.startTaskAndWait(destination.httpDatabase, "")
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(remove(), to.httpDatabase.Close()); err != nil {
+		if err := errors.Join(remove(), destination.httpDatabase.Close()); err != nil {
 			return err
 		}
 	}
 	if !r.config.wantsOtherThan(ETLBulk, ETLRookery) {
 		return nil
 	}
-	return r.clientLatency(to.process)
+	return r.measureClientLatency(destination.process)
 }
 
 // measureClientLatency measures the latency of puts in four phases: without a task, while a task
 // catches up, while it is up to date, and while its destination is down.
-func (r *etlRound) clientLatency(destination *process) error {
-	to, err := newHTTPDatabase(destination.url, nil)
+func (r *etlRound) measureClientLatency(destination *process) error {
+	destinationDB, err := newHTTPDatabase(destination.url, nil)
 	if err != nil {
 		return err
 	}
-	clients, span := &steadyClients{count: r.count, onlyPuts: true}, r.config.span()
-	period := span
+	clients, duration := &steadyClients{orderCount: r.count, onlyPuts: true}, r.config.duration()
+	period := duration
 	if !r.config.Short {
 		// The data file is synced every 30 seconds, and a phase without a sync would look better
 		// than the others.
@@ -232,31 +232,31 @@ func (r *etlRound) clientLatency(destination *process) error {
 		clients.conns = append(clients.conns, conn)
 	}
 	syncDisks()
-	var without, catchUp, running, outage latencies
+	var baseline, catchUp, running, outage latencies
 	var remove func() error
 	send := func() (err error) {
-		remove, err = r.sendTo(to, etlScript)
+		remove, err = r.startTaskAndWait(destinationDB, etlScript)
 		return err
 	}
 	prefix := ""
 	if r.isControl {
 		prefix, remove = ETLControl, func() error { return nil }
-		send = func() error { <-time.After(span * 5 / 3); return nil } // about as long as a catch-up
+		send = func() error { <-time.After(duration * 5 / 3); return nil } // about as long as a catch-up
 	}
 	for _, step := range []func() error{
-		func() error { return clients.serve(span/2, &latencies{}) },
-		func() error { return clients.serve(period, &without) },
+		func() error { return clients.generateLoad(duration/2, &latencies{}) },
+		func() error { return clients.generateLoad(period, &baseline) },
 		func() error { return clients.runDuring(send, &catchUp) },
-		func() error { syncDisks(); return clients.serve(span/2, &latencies{}) },
-		func() error { return clients.serve(period, &running) },
-		func() error { destination.kill(); syncDisks(); return clients.serve(period, &outage) },
+		func() error { syncDisks(); return clients.generateLoad(duration/2, &latencies{}) },
+		func() error { return clients.generateLoad(period, &running) },
+		func() error { destination.kill(); syncDisks(); return clients.generateLoad(period, &outage) },
 		func() error { return remove() },
 	} {
 		if err := step(); err != nil {
 			return fmt.Errorf("clients beside a task: %w", err)
 		}
 	}
-	r.results.add(ETLP99Alone, "µs", float64(without.percentile(99).Microseconds()))
+	r.results.add(ETLP99Baseline, "µs", float64(baseline.percentile(99).Microseconds()))
 	r.results.add(prefix+ETLP99Running, "µs", float64(running.percentile(99).Microseconds()))
 	r.results.add(prefix+ETLP99CatchUp, "µs", float64(catchUp.percentile(99).Microseconds()))
 	r.results.add(prefix+ETLP99Outage, "µs", float64(outage.percentile(99).Microseconds()))

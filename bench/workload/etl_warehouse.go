@@ -17,23 +17,23 @@ type Warehouse interface {
 }
 
 // recreateOrdersTable recreates the destination table, with one column for each field of an order.
-const emptyOrders = `drop table if exists orders;
+const recreateOrdersTable = `drop table if exists orders;
 create table orders (id text primary key, no text, company text, employee text, orderedat timestamp, freight numeric, lines jsonb, note text)`
 
 // RunETLToWarehouse measures ETL from s.Bin to PostgreSQL. For each round, it calls open to start a
 // server in a new directory.
 func RunETLToWarehouse(c *Config, subject string, s Server, open func(dir string) (Warehouse, error)) ([]Result, error) {
-	return runETL(c, subject, s, ETLToPostgres(), func(r *etlRound) error {
+	return runETL(c, subject, s, PostgresETLWorkloads(), func(r *etlRound) error {
 		w, err := open(r.dir)
 		if err != nil {
 			return err
 		}
-		return errors.Join(r.toWarehouse(w), w.Close())
+		return errors.Join(r.measureWarehouseETL(w), w.Close())
 	})
 }
 
-func (r *etlRound) toWarehouse(w Warehouse) error {
-	lines, err := r.copyLines()
+func (r *etlRound) measureWarehouseETL(w Warehouse) error {
+	lines, err := r.buildCopyInput()
 	if err != nil {
 		return err
 	}
@@ -59,17 +59,17 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 		if !r.config.wants(m.name) {
 			continue
 		}
-		_, err := w.Run(emptyOrders)
+		_, err := w.Run(recreateOrdersTable)
 		// preload all rows but the last, whose arrival marks the end
 		if err == nil && m.name == ETLPostgresReplace {
 			err = copyAll()
-			_, failed := w.Run(fmt.Sprintf("delete from orders where id = 'orders/%d'", r.count))
-			err = errors.Join(err, failed)
+			_, runErr := w.Run(fmt.Sprintf("delete from orders where id = 'orders/%d'", r.count))
+			err = errors.Join(err, runErr)
 		}
-		if _, failed := w.Run("checkpoint"); errors.Join(err, failed) != nil {
-			return errors.Join(err, failed)
+		if _, runErr := w.Run("checkpoint"); errors.Join(err, runErr) != nil {
+			return errors.Join(err, runErr)
 		}
-		if err := r.rate(m.name, m.work); err != nil {
+		if err := r.measureRate(m.name, m.work); err != nil {
 			return err
 		}
 		if rows, err := w.Run(fmt.Sprintf("select from orders having count(*) = %d", r.count)); err != nil || rows != 1 {
@@ -84,7 +84,7 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 
 // buildCopyInput returns the rows that a task would produce, as input for COPY. Orders contain no
 // characters that COPY needs escaped.
-func (r *etlRound) copyLines() (lines []byte, _ error) {
+func (r *etlRound) buildCopyInput() (lines []byte, _ error) {
 	for i := range r.count {
 		var o struct {
 			No, Company, Employee, OrderedAt, Note string

@@ -45,26 +45,26 @@ type Order struct {
 
 // RunFeed measures read/raw and read/decoded. For each round, it calls open to start a server in a
 // new directory.
-func RunFeed(c *Config, subject string, open func(dir string, orders Orders) (Feed, error)) ([]Result, error) {
+func RunFeed(c *Config, subject string, open func(dir string, orders OrderGenerator) (Feed, error)) ([]Result, error) {
 	dir, err := c.prepare([]string{ReadRaw, ReadDecoded})
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	all := results{subject: subject}
+	collected := results{subject: subject}
 	for n := range c.Rounds {
-		feed, err := open(fmt.Sprint(dir, "/", n), newDocuments(orderBytes).appendTo)
+		feed, err := open(fmt.Sprint(dir, "/", n), newDocumentGenerator(orderBytes).appendTo)
 		if err != nil {
 			return nil, err
 		}
-		if err := errors.Join(measureReads(c, feed, &all), feed.Close()); err != nil {
+		if err := errors.Join(measureReads(c, feed, &collected), feed.Close()); err != nil {
 			return nil, err
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
-func measureReads(c *Config, feed Feed, all *results) error {
+func measureReads(c *Config, feed Feed, collected *results) error {
 	count := c.bulkCount() / 5
 	if err := feed.Load(count); err != nil {
 		return fmt.Errorf("load orders: %w", err)
@@ -81,7 +81,7 @@ func measureReads(c *Config, feed Feed, all *results) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		all.add(name, "1/s", float64(count)/marks[10].Sub(marks[0]).Seconds())
+		collected.add(name, "1/s", float64(count)/marks[10].Sub(marks[0]).Seconds())
 	}
 	return nil
 }
@@ -90,25 +90,25 @@ func measureReads(c *Config, feed Feed, all *results) error {
 // followed by the time at which each tenth was complete. It returns an error unless every order
 // arrives exactly once and in order.
 func readTenths(feed Feed, count uint64, decode bool) (marks [11]time.Time, err error) {
-	var got uint64
-	var wrong error
+	var received uint64
+	var sequenceErr error
 	marks[0] = time.Now()
 	err = feed.Read(count, decode, func(no string) {
-		if got++; (numberOf(no) != got || got > count) && wrong == nil {
-			wrong = fmt.Errorf("order %q came in place %d of %d", no, got, count)
+		if received++; (parseOrderNumber(no) != received || received > count) && sequenceErr == nil {
+			sequenceErr = fmt.Errorf("order %q came in place %d of %d", no, received, count)
 		}
-		if got <= count && got%(count/10) == 0 {
-			marks[got/(count/10)] = time.Now()
+		if received <= count && received%(count/10) == 0 {
+			marks[received/(count/10)] = time.Now()
 		}
 	})
-	if err == nil && got < count {
-		err = fmt.Errorf("%d of %d orders came", got, count)
+	if err == nil && received < count {
+		err = fmt.Errorf("%d of %d orders came", received, count)
 	}
-	return marks, errors.Join(err, wrong)
+	return marks, errors.Join(err, sequenceErr)
 }
 
 // parseOrderNumber parses the field No of an order. It returns 0 if the field is not a number.
-func numberOf(no string) uint64 {
+func parseOrderNumber(no string) uint64 {
 	n, _ := strconv.ParseUint(no, 16, 64)
 	return n
 }

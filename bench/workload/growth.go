@@ -13,11 +13,11 @@ import (
 type Growth struct{ From, To uint64 }
 
 // sizes returns the number of orders at each measurement, in ascending order.
-func (g Growth) sizes() (all []uint64) {
+func (g Growth) sizes() (sizes []uint64) {
 	for n := g.From; n < g.To; n *= 10 {
-		all = append(all, n)
+		sizes = append(sizes, n)
 	}
-	return append(all, g.To)
+	return append(sizes, g.To)
 }
 
 // growthBatchOrders is the maximum number of orders in one bulk insert of RunGrowth.
@@ -29,7 +29,7 @@ var growthWorkloads = []string{HTTPPut32, HTTPGet32, HTTPFind32}
 // RunGrowth measures puts, reads and queries by 32 clients as a database grows. It also reports how
 // much of each rate remains: "get/32 kept" is the rate at the largest size divided by the rate at
 // the smallest. Each round uses a new database.
-func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, orders Orders) (Database, error)) ([]Result, error) {
+func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, orders OrderGenerator) (Database, error)) ([]Result, error) {
 	if growth.From == 0 || growth.To <= growth.From {
 		return nil, fmt.Errorf("a database cannot grow from %d to %d orders", growth.From, growth.To)
 	}
@@ -39,11 +39,11 @@ func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, o
 	}
 	defer os.RemoveAll(dir)
 
-	all := results{subject: subject}
-	orders := newDocuments(orderBytes).appendTo
+	collected := results{subject: subject}
+	orders := newDocumentGenerator(orderBytes).appendTo
 	for n := range c.Rounds {
 		data := filepath.Join(dir, fmt.Sprintf("round-%d", n+1))
-		r := &databaseRound{config: c, results: &all}
+		r := &databaseRound{config: c, results: &collected}
 		err := r.withDatabase(func() (Database, error) { return open(data, orders) }, func(r *databaseRound) error { return r.grow(growth.sizes()) })
 		if err != nil {
 			return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
@@ -52,7 +52,7 @@ func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, o
 			return nil, err
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
 // grow measures the workloads at each size. The queries use an index that is created at the first
@@ -62,31 +62,31 @@ func (r *databaseRound) grow(sizes []uint64) error {
 	if !ok {
 		return fmt.Errorf("this database finds nothing by its fields")
 	}
-	first := map[string]float64{}
+	initialRates := map[string]float64{}
 	for _, size := range sizes {
-		if err := r.loadUpTo(size); err != nil {
+		if err := r.loadToSize(size); err != nil {
 			return fmt.Errorf("load up to %d orders: %w", size, err)
 		}
-		if err := db.Index("Company"); err != nil {
+		if err := db.CreateIndex("Company"); err != nil {
 			return fmt.Errorf("index: %w", err)
 		}
-		for i, newStep := range []func(Conn, int) func() error{r.newPut, r.newGet, r.newFind} {
+		for i, newStep := range []func(Conn, int) func() error{r.newPutStep, r.newGetStep, r.newFindStep} {
 			name := growthWorkloads[i]
 			if !r.config.wants(name) {
 				continue
 			}
-			rate, err := r.rate(32, 1, newStep)
+			rate, err := r.measureRate(32, 1, newStep)
 			if err != nil {
 				return fmt.Errorf("%s among %d orders: %w", name, size, err)
 			}
 			r.results.add(name+" of "+abbreviate(size), "1/s", rate)
 			if size == sizes[0] {
-				first[name] = rate
+				initialRates[name] = rate
 			} else if size == sizes[len(sizes)-1] {
-				r.results.add(name+" kept", "x", rate/first[name])
+				r.results.add(name+" kept", "x", rate/initialRates[name])
 			}
 		}
-		if err := db.Index("Company"); err != nil { // let the index catch up with the puts before the next load
+		if err := db.CreateIndex("Company"); err != nil { // let the index catch up with the puts before the next load
 			return fmt.Errorf("index: %w", err)
 		}
 	}
@@ -94,7 +94,7 @@ func (r *databaseRound) grow(sizes []uint64) error {
 }
 
 // loadToSize stores orders until the database has size of them.
-func (r *databaseRound) loadUpTo(size uint64) error {
+func (r *databaseRound) loadToSize(size uint64) error {
 	for r.next.Load() < size {
 		began := time.Now()
 		rate, err := r.load(1, min(size-r.next.Load(), growthBatchOrders))

@@ -57,7 +57,7 @@ func (s Server) validate() error {
 }
 
 // open creates a database. If s.Bin is set, it first starts a server for it.
-func (s Server) open(dir string, orders Orders) (Database, error) {
+func (s Server) open(dir string, orders OrderGenerator) (Database, error) {
 	switch {
 	case s.URL != "":
 		return newHTTPDatabase(s.URL, orders)
@@ -72,39 +72,39 @@ type httpDatabase struct {
 	host       string // host:port
 	base       string // URL path of the database
 	name       string
-	orders     Orders
+	orders     OrderGenerator
 	tls        *tls.Config  // nil for plain HTTP
 	httpClient *http.Client // used by doJSON with TLS; created on first use
 
 	indexQueries []string // one query for each user-defined index
 }
 
-func newHTTPDatabase(address string, orders Orders) (*httpDatabase, error) {
+func newHTTPDatabase(address string, orders OrderGenerator) (*httpDatabase, error) {
 	return createDatabase(address, nil, orders)
 }
 
 // createDatabase is like newHTTPDatabase, but takes credentials for a secured server. They may be
 // nil.
-func createDatabase(address string, credentials *tls.Config, orders Orders) (*httpDatabase, error) {
-	host, err := hostOfServer(address, credentials)
+func createDatabase(address string, credentials *tls.Config, orders OrderGenerator) (*httpDatabase, error) {
+	host, err := parseServerHost(address, credentials)
 	if err != nil {
 		return nil, err
 	}
 	name := fmt.Sprintf("bench-%d-%d", os.Getpid(), time.Now().UnixNano()%1_000_000)
 	d := &httpDatabase{host: host, name: name, base: "/databases/" + name, orders: orders, tls: credentials}
-	return d, d.admin("PUT", "/admin/databases?name="+name+"&replicationFactor=1", fmt.Appendf(nil, `{"DatabaseName":%q}`, name))
+	return d, d.doOnNewConn("PUT", "/admin/databases?name="+name+"&replicationFactor=1", fmt.Appendf(nil, `{"DatabaseName":%q}`, name))
 }
 
 func (d *httpDatabase) Close() error {
-	return d.admin("DELETE", "/admin/databases", fmt.Appendf(nil, `{"DatabaseNames":[%q],"HardDelete":true}`, d.name))
+	return d.doOnNewConn("DELETE", "/admin/databases", fmt.Appendf(nil, `{"DatabaseNames":[%q],"HardDelete":true}`, d.name))
 }
 
 // parseServerHost is like parseHost, but also accepts an https URL if there are credentials.
-func hostOfServer(address string, credentials *tls.Config) (string, error) {
+func parseServerHost(address string, credentials *tls.Config) (string, error) {
 	if credentials != nil {
 		address = strings.Replace(address, "https://", "http://", 1)
 	}
-	return hostOf(address)
+	return parseHost(address)
 }
 
 // dial connects to the server. It completes the TLS handshake, so that no workload measures it.
@@ -118,13 +118,13 @@ func (d *httpDatabase) dial() (*client, error) {
 
 // doOnNewConn sends one request on a new connection. It returns an error unless the response status
 // is 2xx.
-func (d *httpDatabase) admin(method, target string, body []byte) error {
+func (d *httpDatabase) doOnNewConn(method, target string, body []byte) error {
 	c, err := d.dial()
 	if err != nil {
 		return err
 	}
 	defer c.close()
-	return c.expect(method, target, body)
+	return c.doExpectSuccess(method, target, body)
 }
 
 func (d *httpDatabase) Connect() (Conn, error) {
@@ -136,7 +136,7 @@ func (d *httpDatabase) Connect() (Conn, error) {
 }
 
 // CreateIndex runs a query that makes the server create an auto-index on field.
-func (d *httpDatabase) Index(field string) error {
+func (d *httpDatabase) CreateIndex(field string) error {
 	return d.queryNonStale("from Orders where " + field + " = 'nobody' limit 1")
 }
 
@@ -147,13 +147,13 @@ var mapTemplates = map[Language]string{
 	JavaScript: "map('Orders', o => ({ %[1]s: o.%[1]s }))",
 }
 
-func (d *httpDatabase) Define(field string) error { return d.DefineAs(LINQ, field) }
+func (d *httpDatabase) DefineIndex(field string) error { return d.DefineScriptedIndex(LINQ, field) }
 
 // DefineScriptedIndex puts an index definition in the form that the official clients send.
-func (d *httpDatabase) DefineAs(language Language, field string) error {
+func (d *httpDatabase) DefineScriptedIndex(language Language, field string) error {
 	name := "Orders/By" + field + "/" + string(language)
 	definition := fmt.Appendf(nil, `{"Indexes":[{"Name":%q,"Maps":[%q]}]}`, name, fmt.Sprintf(mapTemplates[language], field))
-	if err := d.admin("PUT", d.base+"/admin/indexes", definition); err != nil {
+	if err := d.doOnNewConn("PUT", d.base+"/admin/indexes", definition); err != nil {
 		return err
 	}
 	query := "from index '" + name + "' where " + field + " = 'nobody' limit 1"
@@ -162,7 +162,7 @@ func (d *httpDatabase) DefineAs(language Language, field string) error {
 }
 
 func (d *httpDatabase) EnableRevisions() error {
-	return d.admin("POST", d.base+"/admin/revisions/config", []byte(`{"Default":{"Disabled":false}}`))
+	return d.doOnNewConn("POST", d.base+"/admin/revisions/config", []byte(`{"Default":{"Disabled":false}}`))
 }
 
 func (d *httpDatabase) PatchAll() error {
@@ -236,7 +236,7 @@ const groupQuery = "from Orders group by Company select key() as Company, count(
 
 // queryNonStale runs a query that waits for non-stale results.
 func (d *httpDatabase) queryNonStale(query string) error {
-	return d.admin("POST", d.base+"/queries",
+	return d.doOnNewConn("POST", d.base+"/queries",
 		fmt.Appendf(nil, `{"Query":%q,"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`, query))
 }
 
@@ -249,7 +249,7 @@ type localHTTPDatabase struct {
 	startupTime time.Duration
 }
 
-func startHTTPDatabase(s Server, dir string, orders Orders) (*localHTTPDatabase, error) {
+func startHTTPDatabase(s Server, dir string, orders OrderGenerator) (*localHTTPDatabase, error) {
 	if s.Secured {
 		s.Args = slices.Concat(s.Args, securedArgs)
 	}
@@ -277,7 +277,7 @@ func (d *localHTTPDatabase) Started() time.Duration { return d.startupTime }
 
 func (d *localHTTPDatabase) Memory() (int64, bool) { return MemoryOf(d.process.cmd.Process.Pid) }
 
-func (d *localHTTPDatabase) Disk() (int64, error) { return AllocatedBytes(d.dir) }
+func (d *localHTTPDatabase) DiskUsage() (int64, error) { return AllocatedBytes(d.dir) }
 
 func (d *localHTTPDatabase) Restart() (time.Duration, error) {
 	d.process.kill()
@@ -287,7 +287,7 @@ func (d *localHTTPDatabase) Restart() (time.Duration, error) {
 		return 0, err
 	}
 	d.process = p
-	if d.host, err = hostOfServer(p.url, d.tls); err != nil {
+	if d.host, err = parseServerHost(p.url, d.tls); err != nil {
 		return 0, err
 	}
 	c, err := d.Connect()

@@ -18,7 +18,7 @@ func (c *httpConn) Close() { c.close() }
 
 func (c *httpConn) Get(order uint64) error {
 	c.ifNoneMatch = ""
-	return c.document("GET", order, nil, 200)
+	return c.requestOrder("GET", order, nil, 200)
 }
 
 func (c *httpConn) GetIfChanged(order uint64) error {
@@ -29,16 +29,16 @@ func (c *httpConn) GetIfChanged(order uint64) error {
 		return err
 	}
 	c.ifNoneMatch = tag
-	return c.document("GET", order, nil, 304)
+	return c.requestOrder("GET", order, nil, 304)
 }
 
 func (c *httpConn) Put(order uint64) error {
 	c.body = c.db.orders(c.body[:0], order)
-	return c.document("PUT", order, c.body, 201)
+	return c.requestOrder("PUT", order, c.body, 201)
 }
 
 // requestOrder sends a request for one order, and returns an error unless the status is want.
-func (c *httpConn) document(method string, order uint64, body []byte, want int) error {
+func (c *httpConn) requestOrder(method string, order uint64, body []byte, want int) error {
 	status, err := c.do(method, c.db.base, "/docs?id=orders%2F", order, body)
 	if err == nil && status != want {
 		err = fmt.Errorf("%s orders/%d: status %d, want %d", method, order, status, want)
@@ -52,7 +52,7 @@ func (c *httpConn) Batch(first, count uint64) error {
 		c.body = c.appendPut(c.body, i, i > first)
 	}
 	c.body = append(c.body, `]}`...)
-	return c.expect("POST", c.db.base+"/bulk_docs", c.body)
+	return c.doExpectSuccess("POST", c.db.base+"/bulk_docs", c.body)
 }
 
 func (c *httpConn) Patch(orders []uint64) error {
@@ -66,19 +66,19 @@ func (c *httpConn) Patch(orders []uint64) error {
 		c.body = append(c.body, `","Patch":{"Script":"this.Freight += args.more","Values":{"more":1}}}`...)
 	}
 	c.body = append(c.body, `]}`...)
-	return c.expect("POST", c.db.base+"/bulk_docs", c.body)
+	return c.doExpectSuccess("POST", c.db.base+"/bulk_docs", c.body)
 }
 
 func (c *httpConn) Find(order uint64) error {
 	c.orderBuf = c.db.orders(c.orderBuf[:0], order)
 	c.body = append(append(append(c.body[:0], `{"Query":"from 'Orders' where Company = $p0 limit $p1, $p2","QueryParameters":{"p0":"`...),
-		CompanyOf(c.orderBuf)...),
+		ExtractCompany(c.orderBuf)...),
 		`","p1":0,"p2":25}}`...)
-	return c.expect("POST", c.db.base+"/queries", c.body)
+	return c.doExpectSuccess("POST", c.db.base+"/queries", c.body)
 }
 
 func (c *httpConn) Group() error {
-	return c.expect("POST", c.db.base+"/queries", []byte(`{"Query":"`+groupQuery+`","WaitForNonStaleResults":true}`))
+	return c.doExpectSuccess("POST", c.db.base+"/queries", []byte(`{"Query":"`+groupQuery+`","WaitForNonStaleResults":true}`))
 }
 
 // Load sends one bulk insert, after which the server closes the connection.

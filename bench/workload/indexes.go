@@ -13,7 +13,7 @@ import (
 const groupRounds = 9
 
 // ExtractCompany returns the value of the field Company in the JSON of an order, without quotes.
-func CompanyOf(order []byte) []byte {
+func ExtractCompany(order []byte) []byte {
 	_, rest, _ := bytes.Cut(order, []byte(`"Company":"`))
 	company, _, _ := bytes.Cut(rest, []byte(`"`))
 	return company
@@ -21,12 +21,12 @@ func CompanyOf(order []byte) []byte {
 
 // measureIndexes measures queries by field, the group query, and puts while indexes are being
 // updated.
-func (r *databaseRound) indexes() error {
+func (r *databaseRound) measureIndexes() error {
 	db, ok := r.db.(IndexedDatabase)
 	if !ok || !r.config.wants(HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutIndexed, HTTPFresh) {
 		return nil
 	}
-	if err := r.timeAllOrders(HTTPIndex, func() error { return db.Index("Company") }); err != nil {
+	if err := r.timeAllOrders(HTTPIndex, func() error { return db.CreateIndex("Company") }); err != nil {
 		return err
 	}
 	for _, w := range []struct {
@@ -36,22 +36,22 @@ func (r *databaseRound) indexes() error {
 		if !r.config.wants(w.name) {
 			continue
 		}
-		rate, err := r.rate(w.clients, 1, r.newFind)
+		rate, err := r.measureRate(w.clients, 1, r.newFindStep)
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
 		r.add(w.name, "1/s", rate)
 	}
-	if err := r.group(HTTPGroup); err != nil {
+	if err := r.measureGroupQuery(HTTPGroup); err != nil {
 		return err
 	}
 	if !r.config.wants(HTTPPutIndexed, HTTPFresh) {
 		return nil
 	}
-	if err := db.Define("Freight"); err != nil {
+	if err := db.DefineIndex("Freight"); err != nil {
 		return fmt.Errorf("define an index: %w", err)
 	}
-	rate, err := r.rate(32, 1, r.newPut)
+	rate, err := r.measureRate(32, 1, r.newPutStep)
 	if err != nil {
 		return fmt.Errorf("%s: %w", HTTPPutIndexed, err)
 	}
@@ -66,7 +66,7 @@ func (r *databaseRound) indexes() error {
 
 // measurePatchAll measures one statement that patches all orders. It runs before any index exists,
 // so that no indexing is measured.
-func (r *databaseRound) patchAll() error {
+func (r *databaseRound) measurePatchAll() error {
 	db, ok := r.db.(IndexedDatabase)
 	if !ok || !r.config.wants(HTTPPatchAll) {
 		return nil
@@ -75,12 +75,12 @@ func (r *databaseRound) patchAll() error {
 }
 
 // timeAllOrders times work, which processes every order, and records its rate.
-func (r *databaseRound) timeAllOrders(name string, do func() error) error {
+func (r *databaseRound) timeAllOrders(name string, work func() error) error {
 	if err := r.settle(); err != nil {
 		return err
 	}
 	began := time.Now()
-	if err := cmp.Or(do(), r.settle()); err != nil {
+	if err := cmp.Or(work(), r.settle()); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	r.add(name, "1/s", float64(r.next.Load())/time.Since(began).Seconds())
@@ -89,7 +89,7 @@ func (r *databaseRound) timeAllOrders(name string, do func() error) error {
 
 // measureScriptedIndexes measures how fast indexes in C# and JavaScript are built over a million
 // orders.
-func (r *databaseRound) scriptedIndexes() error {
+func (r *databaseRound) measureScriptedIndexes() error {
 	db, ok := r.db.(ScriptedDatabase)
 	if !ok {
 		return nil
@@ -101,7 +101,7 @@ func (r *databaseRound) scriptedIndexes() error {
 		if !r.config.wants(w.name) {
 			continue
 		}
-		if err := r.timeAllOrders(w.name, func() error { return db.DefineAs(w.language, "Employee") }); err != nil {
+		if err := r.timeAllOrders(w.name, func() error { return db.DefineScriptedIndex(w.language, "Employee") }); err != nil {
 			return err
 		}
 	}
@@ -109,14 +109,14 @@ func (r *databaseRound) scriptedIndexes() error {
 }
 
 // newFindStep returns a step that picks a random order, and queries the orders of its company.
-func (r *databaseRound) newFind(c Conn, g int) func() error {
+func (r *databaseRound) newFindStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	return func() error { return c.Find(rng.Uint64N(r.loaded)) }
 }
 
 // measureGroupQuery measures the latency of the group query. The first run is not timed, since it
 // may make the server build an index.
-func (r *databaseRound) group(name string) error {
+func (r *databaseRound) measureGroupQuery(name string) error {
 	if !r.config.wants(name, HTTPPutIndexed) {
 		return nil
 	}
@@ -137,21 +137,21 @@ func (r *databaseRound) group(name string) error {
 }
 
 // measureMillionIndexes measures index builds and the group query on a million orders.
-func (r *databaseRound) millionIndexed() error {
+func (r *databaseRound) measureMillionIndexes() error {
 	db, ok := r.db.(IndexedDatabase)
 	if !ok {
 		return nil
 	}
 	if r.config.wants(HTTPIndex1M) {
-		if err := r.timeAllOrders(HTTPIndex1M, func() error { return db.Index("Company") }); err != nil {
+		if err := r.timeAllOrders(HTTPIndex1M, func() error { return db.CreateIndex("Company") }); err != nil {
 			return err
 		}
 	}
-	if err := r.scriptedIndexes(); err != nil {
+	if err := r.measureScriptedIndexes(); err != nil {
 		return err
 	}
 	if r.config.wants(HTTPGroup1M) {
-		return r.group(HTTPGroup1M)
+		return r.measureGroupQuery(HTTPGroup1M)
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-const bulkBatch = 1000
+const bulkBatchSize = 1000
 
 // bulkCount returns the number of documents that the workload bulk stores.
 func (c *Config) bulkCount() uint64 {
@@ -17,8 +17,8 @@ func (c *Config) bulkCount() uint64 {
 }
 
 // measureBulk loads the database. It always runs, because the other workloads need the documents.
-func (r *engineRound) bulk() error {
-	before, counted := bytesToDisk()
+func (r *engineRound) measureBulk() error {
+	before, haveBefore := bytesToDisk()
 	began := time.Now()
 	if err := r.load(r.config.bulkCount(), r.engine.Commit, appendKey); err != nil {
 		return err
@@ -30,7 +30,7 @@ func (r *engineRound) bulk() error {
 	if err := r.engine.Settle(); err != nil {
 		return err
 	}
-	if after, ok := bytesToDisk(); ok && counted {
+	if after, ok := bytesToDisk(); ok && haveBefore {
 		r.add(WrittenBulk, "x", float64(after-before)/r.dataBytes())
 	}
 	return nil
@@ -40,16 +40,16 @@ func (r *engineRound) bulk() error {
 func (r *engineRound) dataBytes() float64 { return float64(r.loaded) * (keyBytes + documentBytes) }
 
 // measureDisk measures the disk space that the files occupy, relative to dataBytes.
-func (r *engineRound) disk() error {
-	all := []string{r.dir}
-	data := all
+func (r *engineRound) measureDisk() error {
+	allPaths := []string{r.dir}
+	dataPaths := allPaths
 	if e, ok := r.engine.(DataFileLister); ok {
-		data = e.DataFiles()
+		dataPaths = e.DataFiles()
 	}
 	for _, w := range []struct {
 		name  string
 		paths []string
-	}{{FileLoad, data}, {DiskLoad, all}} {
+	}{{FileLoad, dataPaths}, {DiskLoad, allPaths}} {
 		var total int64
 		for _, path := range w.paths {
 			bytes, err := AllocatedBytes(path)
@@ -64,7 +64,7 @@ func (r *engineRound) disk() error {
 }
 
 // measureBulkInOrder is like measureBulk, but with ascending keys.
-func (r *engineRound) bulkInOrder() error {
+func (r *engineRound) measureBulkInOrder() error {
 	began := time.Now()
 	if err := r.load(r.config.bulkCount(), r.engine.Commit, appendAscendingKey); err != nil {
 		return err
@@ -75,7 +75,7 @@ func (r *engineRound) bulkInOrder() error {
 
 // load commits batches of documents until count documents are stored.
 func (r *engineRound) load(count uint64, commit func([]Row) error, appendKey func([]byte, uint64) []byte) error {
-	rows := make([]Row, bulkBatch)
+	rows := make([]Row, bulkBatchSize)
 	for r.loaded < count {
 		for i := range rows {
 			rows[i].Key = appendKey(rows[i].Key[:0], r.loaded+uint64(i))
@@ -84,19 +84,19 @@ func (r *engineRound) load(count uint64, commit func([]Row) error, appendKey fun
 		if err := commit(rows); err != nil {
 			return fmt.Errorf("commit a batch after %d documents: %w", r.loaded, err)
 		}
-		r.loaded += bulkBatch
+		r.loaded += bulkBatchSize
 	}
 	return nil
 }
 
 // measureScan reads all rows in key order, repeatedly, for at least a third of the usual duration.
-func (r *engineRound) scan() error {
+func (r *engineRound) measureScan() error {
 	if !r.config.wants(Scan) {
 		return nil
 	}
 	began := time.Now()
 	var rows uint64
-	for rows == 0 || time.Since(began) < r.config.span()/3 {
+	for rows == 0 || time.Since(began) < r.config.duration()/3 {
 		var n, bytes uint64
 		err := r.engine.Scan(func(key, value []byte) {
 			n++

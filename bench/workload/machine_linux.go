@@ -64,8 +64,8 @@ func MemoryOf(pid int) (bytes int64, ok bool) {
 	children, _ := os.ReadFile(fmt.Sprintf("%s/task/%d/children", proc, pid))
 	for child := range strings.FieldsSeq(string(children)) {
 		if pid, err := strconv.Atoi(child); err == nil {
-			more, _ := MemoryOf(pid) // 0 for a child that has exited meanwhile
-			bytes += more
+			childBytes, _ := MemoryOf(pid) // 0 for a child that has exited meanwhile
+			bytes += childBytes
 		}
 	}
 	return bytes, true

@@ -7,10 +7,10 @@ import (
 
 // memorySampler periodically samples the anonymous memory of this process, and tracks its peak.
 type memorySampler struct {
-	quit    chan struct{}
-	running sync.WaitGroup
-	peak    int64
-	known   bool
+	quit      chan struct{}
+	running   sync.WaitGroup
+	peak      int64
+	supported bool
 }
 
 // memorySampleInterval is the time between samples. A sample takes a few microseconds.
@@ -18,21 +18,21 @@ const memorySampleInterval = 20 * time.Millisecond
 
 // startMemorySampler starts a goroutine that samples memory until stop is called.
 func startMemorySampler() *memorySampler {
-	w := &memorySampler{quit: make(chan struct{})}
-	w.running.Go(func() {
+	s := &memorySampler{quit: make(chan struct{})}
+	s.running.Go(func() {
 		ticker := time.NewTicker(memorySampleInterval)
 		defer ticker.Stop()
 		for {
 			bytes, ok := anonymousBytes()
-			w.peak, w.known = max(w.peak, bytes), w.known || ok
+			s.peak, s.supported = max(s.peak, bytes), s.supported || ok
 			select {
-			case <-w.quit:
+			case <-s.quit:
 				return
 			case <-ticker.C:
 			}
 		}
 	})
-	return w
+	return s
 }
 
 // stop stops sampling and returns the peak, or false if the system does not report memory usage.
@@ -40,5 +40,5 @@ func startMemorySampler() *memorySampler {
 func (s *memorySampler) stop() (bytes int64, ok bool) {
 	close(s.quit)
 	s.running.Wait()
-	return s.peak, s.known
+	return s.peak, s.supported
 }

@@ -9,20 +9,20 @@ import (
 
 // measureLatencyAtHalfLoad measures the latency of puts that arrive at half of the server's peak
 // rate.
-func (r *databaseRound) latencyAtHalfLoad() error {
+func (r *databaseRound) measureLatencyAtHalfLoad() error {
 	if !r.config.wants(HTTPP99, HTTPStall) {
 		return nil
 	}
 	const clients = 128
 	if r.peakPutRate == 0 { // no earlier workload has measured the peak rate
-		rate, err := r.rate(clients, 1, r.newPut)
+		rate, err := r.measureRate(clients, 1, r.newPutStep)
 		if err != nil {
 			return err
 		}
 		r.peakPutRate = rate
 	}
 	return r.withConns(clients, func(conns []Conn) error {
-		times, err := openLoop(5*r.config.span(), r.peakPutRate/2, clients, func(g int) func() error { return r.newPut(conns[g], g) })
+		times, err := runOpenLoop(5*r.config.duration(), r.peakPutRate/2, clients, func(g int) func() error { return r.newPutStep(conns[g], g) })
 		if err != nil {
 			return fmt.Errorf("%s: %w", HTTPP99, err)
 		}
@@ -37,32 +37,32 @@ func (r *databaseRound) latencyAtHalfLoad() error {
 // users. If no goroutine is free when a step is due, its latency still counts from that time. This
 // avoids coordinated omission: a stall shows in every request that would have arrived during it,
 // not in just one.
-func openLoop(span time.Duration, rate float64, goroutines int, newStep func(g int) func() error) (*latencies, error) {
-	var all sync.WaitGroup
+func runOpenLoop(duration time.Duration, rate float64, goroutines int, newStep func(g int) func() error) (*latencies, error) {
+	var wg sync.WaitGroup
 	var count atomic.Int64
 	times := &latencies{byGoroutine: make([][]time.Duration, goroutines)}
-	failures := make([]error, goroutines)
+	errs := make([]error, goroutines)
 	began := time.Now()
 	for g := range goroutines {
-		all.Go(func() {
+		wg.Go(func() {
 			step := newStep(g)
 			for {
 				due := time.Duration(float64(count.Add(1)) / rate * float64(time.Second))
-				if due > span {
+				if due > duration {
 					return
 				}
-				from := began.Add(due)
-				if early := time.Until(from); early > 0 {
+				start := began.Add(due)
+				if early := time.Until(start); early > 0 {
 					<-time.After(early)
-					from = time.Now() // a late timer is not the server's fault
+					start = time.Now() // a late timer is not the server's fault
 				}
-				if failures[g] = step(); failures[g] != nil {
+				if errs[g] = step(); errs[g] != nil {
 					return
 				}
-				times.add(g, time.Since(from))
+				times.add(g, time.Since(start))
 			}
 		})
 	}
-	all.Wait()
-	return times, firstError(failures)
+	wg.Wait()
+	return times, firstError(errs)
 }

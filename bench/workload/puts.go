@@ -10,7 +10,7 @@ import (
 
 // measurePuts measures durable puts of new keys with 1, 64 and 512 writers, and the bytes that the
 // 64 writers cause to be written.
-func (r *engineRound) puts() error {
+func (r *engineRound) measurePuts() error {
 	next := &atomic.Uint64{}
 	next.Store(r.loaded)
 	if r.config.wants(Put1) {
@@ -21,7 +21,7 @@ func (r *engineRound) puts() error {
 		r.add(Put1, "1/s", rate)
 	}
 	if r.config.wants(Put64, P99Put64, Bytes64) {
-		if err := r.putsWithBytes(next); err != nil {
+		if err := r.measurePutsAndWrittenBytes(next); err != nil {
 			return fmt.Errorf("%s: %w", Put64, err)
 		}
 	}
@@ -37,11 +37,11 @@ func (r *engineRound) puts() error {
 
 // measurePutsAndWrittenBytes runs put/64, and counts the bytes written to the disk until everything
 // has been flushed.
-func (r *engineRound) putsWithBytes(next *atomic.Uint64) error {
+func (r *engineRound) measurePutsAndWrittenBytes(next *atomic.Uint64) error {
 	if err := r.engine.Settle(); err != nil {
 		return err
 	}
-	before, counted := bytesToDisk()
+	before, haveBefore := bytesToDisk()
 	first := next.Load()
 	var times latencies
 	rate, err := r.groupCommitRate(next, 64, &times)
@@ -53,7 +53,7 @@ func (r *engineRound) putsWithBytes(next *atomic.Uint64) error {
 	if err := r.engine.Settle(); err != nil {
 		return err
 	}
-	if after, ok := bytesToDisk(); ok && counted {
+	if after, ok := bytesToDisk(); ok && haveBefore {
 		r.add(Bytes64, "B", float64(after-before)/float64(next.Load()-first))
 	}
 	return nil
@@ -78,7 +78,7 @@ func (r *engineRound) putRate(next *atomic.Uint64, writers int, newCommitFunc fu
 func (r *engineRound) groupCommitRate(next *atomic.Uint64, writers int, times *latencies) (float64, error) {
 	gc := newGroupCommitter(r.engine)
 	var running sync.WaitGroup
-	for range gc.runners(writers) {
+	for range gc.runnerCount(writers) {
 		running.Go(gc.run)
 	}
 	rate, err := r.putRate(next, writers, gc.newCommitFunc, times)
@@ -122,7 +122,7 @@ func newGroupCommitter(e Engine) *groupCommitter {
 
 // runnerCount returns how many groups may be in flight, each with its own goroutine. Pebble is
 // fastest without a limit.
-func (gc *groupCommitter) runners(writers int) int {
+func (gc *groupCommitter) runnerCount(writers int) int {
 	if _, pipelined := gc.engine.(PipelinedEngine); pipelined {
 		return writers
 	}
@@ -171,7 +171,7 @@ func (gc *groupCommitter) runGroup(g *commitGroup) (wait func() error, err error
 	gc.commitMu.Lock()
 	defer gc.commitMu.Unlock()
 	g.puts = g.puts[:0]
-	if !gc.waitForFirst() {
+	if !gc.waitForPendingPut() {
 		return nil, nil
 	}
 	if e, pipelined := gc.engine.(PipelinedEngine); pipelined {
@@ -182,7 +182,7 @@ func (gc *groupCommitter) runGroup(g *commitGroup) (wait func() error, err error
 
 // waitForPendingPut blocks until a put is pending. It returns false if the committer is closed and
 // no puts remain.
-func (gc *groupCommitter) waitForFirst() bool {
+func (gc *groupCommitter) waitForPendingPut() bool {
 	gc.mu.Lock()
 	defer gc.mu.Unlock()
 	for len(gc.pending) == 0 && !gc.closed {

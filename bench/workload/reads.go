@@ -9,7 +9,7 @@ import (
 )
 
 // measureReads measures point reads by one and by eight goroutines.
-func (r *engineRound) reads() error {
+func (r *engineRound) measureReads() error {
 	for _, w := range []struct {
 		name       string
 		goroutines int
@@ -32,7 +32,7 @@ func (r *engineRound) readRate(goroutines int) (float64, error) {
 		rng := rand.New(rand.NewPCG(seed, uint64(g)))
 		key := make([]byte, 0, keyBytes)
 		return func() error {
-			for range readsPerCheck {
+			for range readsPerStep {
 				i := rng.Uint64N(r.loaded)
 				key = appendKey(key[:0], i)
 				correct := false
@@ -44,13 +44,13 @@ func (r *engineRound) readRate(goroutines int) (float64, error) {
 				}
 			}
 			return nil
-		}, readsPerCheck
+		}, readsPerStep
 	}, nil)
 }
 
 // readsPerStep is the number of database reads between two checks of the clock. A check costs a
 // twentieth of a read.
-const readsPerCheck = 16
+const readsPerStep = 16
 
 // measure runs steps in the given number of goroutines, first for c.warmUp and then for c.duration.
 // It returns their total operations per second after the warm-up.
@@ -59,39 +59,39 @@ const readsPerCheck = 16
 // goroutine stops at its first error, which measure returns. If latencies is not nil, it receives
 // the duration of each step.
 func measure(c *Config, goroutines int, newStep func(g int) (step func() error, ops int), latencies *latencies) (float64, error) {
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	counts := make([]int, goroutines)
-	failures := make([]error, goroutines)
+	errs := make([]error, goroutines)
 	if latencies != nil {
 		latencies.byGoroutine = make([][]time.Duration, goroutines)
 	}
-	from := time.Now().Add(c.warmUp())
-	until := from.Add(c.span())
+	measureStart := time.Now().Add(c.warmUp())
+	deadline := measureStart.Add(c.duration())
 	for g := range goroutines {
-		all.Go(func() {
+		wg.Go(func() {
 			step, ops := newStep(g)
-			for now := time.Now(); now.Before(until); {
-				if failures[g] = step(); failures[g] != nil {
+			for now := time.Now(); now.Before(deadline); {
+				if errs[g] = step(); errs[g] != nil {
 					return
 				}
 				began := now
 				now = time.Now()
-				if began.After(from) {
+				if began.After(measureStart) {
 					counts[g] += ops
 					latencies.add(g, now.Sub(began))
 				}
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	total := 0
 	for g := range goroutines {
-		if failures[g] != nil {
-			return 0, failures[g]
+		if errs[g] != nil {
+			return 0, errs[g]
 		}
 		total += counts[g]
 	}
-	return float64(total) / c.span().Seconds(), nil
+	return float64(total) / c.duration().Seconds(), nil
 }
 
 // latencies holds the durations of steps, by goroutine.

@@ -37,19 +37,19 @@ func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowdownMin }
 // RunRegress measures s and base alternately, for about length in total. The order within a pair
 // changes from one pair to the next.
 func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, error) {
-	brief := *c
-	brief.Rounds, brief.quiet = 1, true
-	if len(brief.Only) == 0 {
-		brief.Only = regressWorkloads
+	singleRound := *c
+	singleRound.Rounds, singleRound.quiet = 1, true
+	if len(singleRound.Only) == 0 {
+		singleRound.Only = regressWorkloads
 	}
-	if brief.spanOverride == 0 {
-		brief.spanOverride = time.Second
+	if singleRound.durationOverride == 0 {
+		singleRound.durationOverride = time.Second
 	}
 	return comparePairs(length, time.Now, func(isBase bool) ([]Result, error) {
 		if isBase {
-			return RunHTTP(&brief, "base", base)
+			return RunHTTP(&singleRound, "base", base)
 		}
-		return RunHTTP(&brief, "new", s)
+		return RunHTTP(&singleRound, "new", s)
 	})
 }
 
@@ -60,30 +60,30 @@ func comparePairs(length time.Duration, now func() time.Time, run func(isBase bo
 	var ratios results
 	began := now()
 	for pair := 0; pair < pairsMin || now().Sub(began)*time.Duration(pair+1)/time.Duration(pair) <= length; pair++ {
-		var both [2][]Result // the results of the new build and of the base
+		var pairResults [2][]Result // the results of the new build and of the base
 		for _, side := range []int{pair % 2, 1 - pair%2} {
 			var err error
-			if both[side], err = run(side == 1); err != nil {
+			if pairResults[side], err = run(side == 1); err != nil {
 				return nil, err
 			}
 		}
-		for i, r := range both[0] {
+		for i, r := range pairResults[0] {
 			if r.Unit != "1/s" {
 				return nil, fmt.Errorf("-only: %s is no rate", r.Name)
 			}
-			ratios.add(r.Name, "x", r.Value/both[1][i].Value)
+			ratios.add(r.Name, "x", r.Value/pairResults[1][i].Value)
 		}
 	}
 	changes := make([]Change, len(ratios.list))
 	for i, r := range ratios.list {
-		changes[i] = changeOf(r.Name, r.Rounds)
+		changes[i] = estimateChange(r.Name, r.Rounds)
 	}
 	return changes, nil
 }
 
 // estimateChange runs a paired t-test on the logarithms of ratios, of which there must be at least
 // pairsMin.
-func changeOf(name string, ratios []float64) Change {
+func estimateChange(name string, ratios []float64) Change {
 	n := float64(len(ratios))
 	var mean, squares float64
 	for _, r := range ratios {
@@ -94,8 +94,8 @@ func changeOf(name string, ratios []float64) Change {
 	}
 	// 0.995 quantiles of Student's t, for 3 to 12 degrees of freedom
 	quantiles := [...]float64{5.84, 4.60, 4.03, 3.71, 3.50, 3.36, 3.25, 3.17, 3.11, 3.05}
-	noise := quantiles[min(len(ratios)-pairsMin, len(quantiles)-1)] * math.Sqrt(squares/(n-1)/n)
-	return Change{Name: name, Ratio: math.Exp(mean), Low: math.Exp(mean - noise), High: math.Exp(mean + noise), Pairs: len(ratios)}
+	margin := quantiles[min(len(ratios)-pairsMin, len(quantiles)-1)] * math.Sqrt(squares/(n-1)/n)
+	return Change{Name: name, Ratio: math.Exp(mean), Low: math.Exp(mean - margin), High: math.Exp(mean + margin), Pairs: len(ratios)}
 }
 
 // PrintChanges writes a table of changes to w. If any workloads got slower, it returns an error

@@ -12,17 +12,17 @@ func TestComparePairs_DistinguishesSlowdownFromNoiseAndDrift(t *testing.T) {
 	rng, clock, runs := rand.New(rand.NewPCG(seed, 1)), time.Unix(0, 0), 0
 	changes, err := comparePairs(5*time.Minute, func() time.Time { return clock }, func(isBase bool) ([]Result, error) {
 		clock, runs = clock.Add(12*time.Second), runs+1
-		var list results
+		var collected results
 		for _, w := range []struct {
-			name  string
-			share float64
+			name        string
+			speedFactor float64
 		}{{"same", 1}, {"slower", 0.8}, {"faster", 1.3}} {
 			if isBase {
-				w.share = 1
+				w.speedFactor = 1
 			}
-			list.add(w.name, "1/s", w.share*(1+float64(runs)/24)*(0.9+rng.Float64()/5))
+			collected.add(w.name, "1/s", w.speedFactor*(1+float64(runs)/24)*(0.9+rng.Float64()/5))
 		}
-		return list.list, nil
+		return collected.list, nil
 	})
 	if err != nil || runs != 24 {
 		t.Fatalf("comparePairs() made %d runs with error %v, want 24 runs of 12 seconds in five minutes", runs, err)

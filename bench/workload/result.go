@@ -28,7 +28,7 @@ type results struct {
 
 // add records one round.
 func (r *results) add(name, unit string, value float64) {
-	i := slices.IndexFunc(r.list, func(one Result) bool { return one.Name == name })
+	i := slices.IndexFunc(r.list, func(result Result) bool { return result.Name == name })
 	if i < 0 {
 		i = len(r.list)
 		r.list = append(r.list, Result{Subject: r.subject, Name: name, Unit: unit})

@@ -24,9 +24,9 @@ func loadAdminCredentials(dir string) (*tls.Config, error) {
 		return nil, err
 	}
 	pair, err := tls.X509KeyPair(text, text)
-	settings := &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{pair}, ServerName: "127.0.0.1"}
-	settings.RootCAs.AppendCertsFromPEM(text)
-	return settings, err
+	config := &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{pair}, ServerName: "127.0.0.1"}
+	config.RootCAs.AppendCertsFromPEM(text)
+	return config, err
 }
 
 // replicatedDatabase is a database that is replicated to three nodes. Clients use only the first
@@ -36,12 +36,12 @@ type replicatedDatabase struct {
 	cluster *httpCluster
 }
 
-func startWithFollowers(s Server, dir string, orders Orders) (Database, error) {
-	n := &httpCluster{server: s, dir: dir, orders: orders}
-	if err := n.start(); err != nil {
-		return nil, errors.Join(err, n.Close())
+func startWithFollowers(s Server, dir string, orders OrderGenerator) (Database, error) {
+	cluster := &httpCluster{server: s, dir: dir, orders: orders}
+	if err := cluster.start(); err != nil {
+		return nil, errors.Join(err, cluster.Close())
 	}
-	return &replicatedDatabase{httpDatabase: n.databaseOn(0, replicatedName), cluster: n}, nil
+	return &replicatedDatabase{httpDatabase: cluster.database(0, replicatedName), cluster: cluster}, nil
 }
 
 // settlePause keeps the polling of Settle below 20 requests per second. From that rate on, a mentor
@@ -49,14 +49,14 @@ func startWithFollowers(s Server, dir string, orders Orders) (Database, error) {
 const settlePause = 90 * time.Millisecond
 
 func (d *replicatedDatabase) Settle() error {
-	first, err := lastEtagOf(d.httpDatabase)
+	etagA, err := fetchLastEtag(d.httpDatabase)
 	if err != nil {
 		return err
 	}
 	return WaitUntil("the followers have all writes", func() bool {
-		b, _ := lastEtagOf(d.cluster.databaseOn(1, replicatedName))
-		c, _ := lastEtagOf(d.cluster.databaseOn(2, replicatedName))
-		if b == first && c == first {
+		etagB, _ := fetchLastEtag(d.cluster.database(1, replicatedName))
+		etagC, _ := fetchLastEtag(d.cluster.database(2, replicatedName))
+		if etagB == etagA && etagC == etagA {
 			return true
 		}
 		<-time.After(settlePause)
@@ -66,7 +66,7 @@ func (d *replicatedDatabase) Settle() error {
 
 // fetchLastEtag returns the etag of the last write that a node has. All nodes reach the same value,
 // because no order is written twice between two calls of Settle.
-func lastEtagOf(d *httpDatabase) (string, error) {
+func fetchLastEtag(d *httpDatabase) (string, error) {
 	var stats struct{ DatabaseChangeVector string }
 	err := d.doJSON("GET", "/stats", "", &stats)
 	_, entry, _ := strings.Cut(stats.DatabaseChangeVector, ":")

@@ -8,33 +8,33 @@ import (
 )
 
 const (
-	steadyConns    = 16
-	steadyRequests = 1000 // per second
-	steadyPutEvery = 5
+	steadyConns       = 16
+	steadyRequestRate = 1000 // per second
+	steadyPutEvery    = 5
 )
 
 // steadyClients reads and overwrites orders at a fixed rate.
 type steadyClients struct {
-	conns []Conn
-	count uint64
-	steps atomic.Uint64
+	conns      []Conn
+	orderCount uint64
+	steps      atomic.Uint64
 
 	onlyPuts bool
 }
 
 // generateLoad sends requests for the given duration, and adds their latencies to times.
-func (c *steadyClients) serve(span time.Duration, times *latencies) error {
-	more, err := openLoop(span, steadyRequests, len(c.conns), func(g int) func() error {
+func (c *steadyClients) generateLoad(duration time.Duration, times *latencies) error {
+	measured, err := runOpenLoop(duration, steadyRequestRate, len(c.conns), func(g int) func() error {
 		return func() error {
 			step := c.steps.Add(1)
-			order := mix(step)%c.count + 1
+			order := mix(step)%c.orderCount + 1
 			if !c.onlyPuts && step%steadyPutEvery != 0 {
 				return c.conns[g].Get(order)
 			}
 			return c.conns[g].Batch(order, 1)
 		}
 	})
-	times.byGoroutine = slices.Concat(times.byGoroutine, more.byGoroutine)
+	times.byGoroutine = slices.Concat(times.byGoroutine, measured.byGoroutine)
 	return err
 }
 
@@ -43,7 +43,7 @@ func (c *steadyClients) runDuring(work func() error, times *latencies) (err erro
 	done := make(chan error, 1)
 	go func() { done <- work() }()
 	for err == nil && len(done) == 0 {
-		err = c.serve(100*time.Millisecond, times)
+		err = c.generateLoad(100*time.Millisecond, times)
 	}
 	return errors.Join(err, <-done)
 }

@@ -17,26 +17,26 @@ import (
 // subscriber is a Feed that consists of a server with one database, and a Go client store for the
 // workers.
 type subscriber struct {
-	config  *Config
-	all     *results
-	db      *localHTTPDatabase
-	store   *goclient.Store
-	created int // number of subscriptions so far
+	config            *Config
+	results           *results
+	db                *localHTTPDatabase
+	store             *goclient.Store
+	subscriptionCount int // number of subscriptions so far
 }
 
 // rawOrder is a batch item whose JSON is not decoded.
 type rawOrder = *goclient.Item[json.RawMessage]
 
 // rawOrderNo returns the field No, which is the first field of every order.
-func noOf(o rawOrder) string {
+func rawOrderNo(o rawOrder) string {
 	if len(o.JSON) < numberOffset+numberBytes {
 		return ""
 	}
 	return string(o.JSON[numberOffset : numberOffset+numberBytes])
 }
 
-func startSubscriber(c *Config, server Server, dir string, all *results) (*subscriber, error) {
-	db, err := startHTTPDatabase(server, dir, newDocuments(orderBytes).appendTo)
+func startSubscriber(c *Config, server Server, dir string, collected *results) (*subscriber, error) {
+	db, err := startHTTPDatabase(server, dir, newDocumentGenerator(orderBytes).appendTo)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func startSubscriber(c *Config, server Server, dir string, all *results) (*subsc
 		db.process.kill()
 		return nil, err
 	}
-	return &subscriber{config: c, all: all, db: db, store: store}, nil
+	return &subscriber{config: c, results: collected, db: db, store: store}, nil
 }
 
 func (s *subscriber) Close() error {
@@ -72,9 +72,9 @@ func (s *subscriber) Load(count uint64) error {
 func (s *subscriber) subscribe(where string) (string, error) {
 	ctx, cancel := newTimeoutContext()
 	defer cancel()
-	s.created++
+	s.subscriptionCount++
 	return s.store.Subscriptions().Create(ctx, goclient.Subscription{
-		Name: "orders-" + strconv.Itoa(s.created), Query: "from Orders" + where,
+		Name: "orders-" + strconv.Itoa(s.subscriptionCount), Query: "from Orders" + where,
 	})
 }
 
@@ -86,7 +86,7 @@ func (s *subscriber) Read(_ uint64, decode bool, each func(no string)) error {
 	if decode {
 		return readAll(s.store, name, func(o *goclient.Item[Order]) { each(o.Doc.No) })
 	}
-	return readAll(s.store, name, func(o rawOrder) { each(noOf(o)) })
+	return readAll(s.store, name, func(o rawOrder) { each(rawOrderNo(o)) })
 }
 
 func readAll[T any](store *goclient.Store, name string, each func(*goclient.Item[T])) error {
@@ -157,14 +157,14 @@ func (w *workers) await(count *atomic.Uint64, want uint64) error {
 
 // finish stops the workers. If err is nil, it first waits until they have received want orders, and
 // returns an error if they received more.
-func (w *workers) finish(err error, got *atomic.Uint64, want uint64) error {
+func (w *workers) finish(err error, received *atomic.Uint64, want uint64) error {
 	if err == nil {
-		err = w.await(got, want)
+		err = w.await(received, want)
 	}
 	w.stop(nil)
 	w.running.Wait()
-	if err == nil && got.Load() != want {
-		return fmt.Errorf("the workers got %d orders, want %d", got.Load(), want)
+	if err == nil && received.Load() != want {
+		return fmt.Errorf("the workers got %d orders, want %d", received.Load(), want)
 	}
 	return err
 }

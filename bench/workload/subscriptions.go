@@ -29,30 +29,30 @@ const (
 )
 
 const (
-	handlerWait = 5 * time.Millisecond
+	handlerDelay = 5 * time.Millisecond
 	// per second; far below one client's capacity, so that the worker is idle when most puts arrive
 	latencyPutRate = 200
 )
 
 // subscriptionGroup is a group of workloads that run on their own server.
-type subscriptionPart struct {
+type subscriptionGroup struct {
 	names []string
 	run   func(*subscriber) error
 }
 
-var subscriptionParts = []subscriptionPart{
-	{[]string{CommitMedian, CommitP99, WriteMedian, WriteP99}, (*subscriber).latency},
-	{[]string{ReadRaw, ReadDecoded}, func(s *subscriber) error { return measureReads(s.config, s, s.all) }},
-	{[]string{Workers1, Workers4}, (*subscriber).concurrentWorkers},
-	{[]string{PutWithout, MemoryWithout, MemoryWithoutBusy}, (*subscriber).withoutSubscriptions},
-	{[]string{PutMany, MemoryMany}, (*subscriber).manyWithoutWorkers},
-	{[]string{PutManyWorkers, MemoryManyWorkers, MemoryManyBusy, LagMany}, (*subscriber).manyWithWorkers},
-	{[]string{FanOut}, (*subscriber).fanOut},
-	{[]string{Backlog, BacklogSteady}, (*subscriber).backlog},
+var subscriptionGroups = []subscriptionGroup{
+	{[]string{CommitMedian, CommitP99, WriteMedian, WriteP99}, (*subscriber).measureLatency},
+	{[]string{ReadRaw, ReadDecoded}, func(s *subscriber) error { return measureReads(s.config, s, s.results) }},
+	{[]string{Workers1, Workers4}, (*subscriber).measureConcurrentWorkers},
+	{[]string{PutBaseline, MemoryBaseline, MemoryBaselineBusy}, (*subscriber).measureBaseline},
+	{[]string{PutMany, MemoryMany}, (*subscriber).measureManyWithoutWorkers},
+	{[]string{PutManyWorkers, MemoryManyWorkers, MemoryManyBusy, LagMany}, (*subscriber).measureManyWithWorkers},
+	{[]string{FanOut}, (*subscriber).measureFanOut},
+	{[]string{Backlog, BacklogSteady}, (*subscriber).measureBacklog},
 }
 
 func subscriptionWorkloads() (names []string) {
-	for _, part := range subscriptionParts {
+	for _, part := range subscriptionGroups {
 		names = append(names, part.names...)
 	}
 	return names
@@ -69,41 +69,41 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	all := results{subject: subject}
+	collected := results{subject: subject}
 	for range c.Rounds {
-		for _, part := range subscriptionParts {
+		for _, part := range subscriptionGroups {
 			if !c.wants(part.names...) {
 				continue
 			}
-			one, err := startSubscriber(c, s, dir+"/data", &all)
+			sub, err := startSubscriber(c, s, dir+"/data", &collected)
 			if err == nil {
-				err = errors.Join(part.run(one), one.Close())
+				err = errors.Join(part.run(sub), sub.Close())
 			}
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", part.names[0], err)
 			}
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
 // measureLatency measures the delivery latency while one client puts orders at a fixed rate and one
 // worker waits for them.
-func (s *subscriber) latency() error {
-	warm := uint64(s.config.warmUp().Seconds() * latencyPutRate)
-	count := warm + uint64(max(1, 2*s.config.span().Seconds()*latencyPutRate))
+func (s *subscriber) measureLatency() error {
+	warmUpCount := uint64(s.config.warmUp().Seconds() * latencyPutRate)
+	count := warmUpCount + uint64(max(1, 2*s.config.duration().Seconds()*latencyPutRate))
 	sent, acked, handled := make([]time.Time, count+1), make([]time.Time, count+1), make([]time.Time, count+1)
 	name, err := s.subscribe("")
 	if err != nil {
 		return err
 	}
-	var got atomic.Uint64
+	var received atomic.Uint64
 	workers, err := s.startWorkers([]string{name}, func(orders []rawOrder) {
 		now := time.Now()
 		for _, o := range orders {
-			handled[min(numberOf(noOf(o)), count)] = now
+			handled[min(parseOrderNumber(rawOrderNo(o)), count)] = now
 		}
-		got.Add(uint64(len(orders)))
+		received.Add(uint64(len(orders)))
 	})
 	if err != nil {
 		return err
@@ -119,11 +119,11 @@ func (s *subscriber) latency() error {
 		}
 		return err
 	})
-	if err := workers.finish(err, &got, count); err != nil {
+	if err := workers.finish(err, &received, count); err != nil {
 		return err
 	}
-	s.addDelays(CommitMedian, CommitP99, acked[warm+1:], handled[warm+1:])
-	s.addDelays(WriteMedian, WriteP99, sent[warm+1:], handled[warm+1:])
+	s.addDelays(CommitMedian, CommitP99, acked[warmUpCount+1:], handled[warmUpCount+1:])
+	s.addDelays(WriteMedian, WriteP99, sent[warmUpCount+1:], handled[warmUpCount+1:])
 	return nil
 }
 
@@ -132,13 +132,13 @@ func (s *subscriber) addDelays(median, p99 string, from, until []time.Time) {
 	for i := range from {
 		delays.add(0, max(0, until[i].Sub(from[i])))
 	}
-	s.all.add(median, "ms", milliseconds(delays.percentile(50)))
-	s.all.add(p99, "ms", milliseconds(delays.percentile(99)))
+	s.results.add(median, "ms", milliseconds(delays.percentile(50)))
+	s.results.add(p99, "ms", milliseconds(delays.percentile(99)))
 }
 
 // measureConcurrentWorkers delivers the same orders first to one slow worker, and then to four.
-func (s *subscriber) concurrentWorkers() error {
-	count := max(10, uint64(s.config.span()/handlerWait)*3/2)
+func (s *subscriber) measureConcurrentWorkers() error {
+	count := max(10, uint64(s.config.duration()/handlerDelay)*3/2)
 	if err := s.Load(count); err != nil {
 		return err
 	}
@@ -152,13 +152,13 @@ func (s *subscriber) concurrentWorkers() error {
 		}
 		rate, err := s.drain(slices.Repeat([]string{name}, w.workers), count, func(orders []rawOrder) {
 			for range orders {
-				<-time.After(handlerWait)
+				<-time.After(handlerDelay)
 			}
 		})
 		if err != nil {
 			return err
 		}
-		s.all.add(w.name, "1/s", rate)
+		s.results.add(w.name, "1/s", rate)
 	}
 	return nil
 }
@@ -166,22 +166,22 @@ func (s *subscriber) concurrentWorkers() error {
 // drain starts one worker for each name, waits until they have handled count orders in total, and
 // returns the rate in orders per second.
 func (s *subscriber) drain(names []string, count uint64, handle func([]rawOrder)) (float64, error) {
-	var got atomic.Uint64
+	var received atomic.Uint64
 	var took atomic.Int64
 	began := time.Now()
 	workers, err := s.startWorkers(names, func(orders []rawOrder) {
-		if handle(orders); got.Add(uint64(len(orders))) == count {
+		if handle(orders); received.Add(uint64(len(orders))) == count {
 			took.Store(int64(time.Since(began)))
 		}
 	})
 	if err == nil {
-		err = workers.finish(nil, &got, count)
+		err = workers.finish(nil, &received, count)
 	}
 	return float64(count) / time.Duration(took.Load()).Seconds(), err
 }
 
 // measureBacklog measures whether delivery slows down in the course of a large backlog.
-func (s *subscriber) backlog() error {
+func (s *subscriber) measureBacklog() error {
 	count := s.config.bulkCount()
 	if err := s.Load(count); err != nil {
 		return err
@@ -190,13 +190,13 @@ func (s *subscriber) backlog() error {
 	if err != nil {
 		return err
 	}
-	s.all.add(Backlog, "1/s", float64(count)/marks[10].Sub(marks[0]).Seconds())
+	s.results.add(Backlog, "1/s", float64(count)/marks[10].Sub(marks[0]).Seconds())
 	rates := make([]float64, 10)
 	for i := range rates {
 		rates[i] = float64(count/10) / marks[i+1].Sub(marks[i]).Seconds()
-		s.all.add(fmt.Sprintf("%s/%02d", Backlog, i+1), "1/s", rates[i])
+		s.results.add(fmt.Sprintf("%s/%02d", Backlog, i+1), "1/s", rates[i])
 	}
-	s.all.add(BacklogSteady, "times", slices.Min(rates)/Median(rates))
+	s.results.add(BacklogSteady, "times", slices.Min(rates)/Median(rates))
 	return nil
 }
 

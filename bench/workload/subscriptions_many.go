@@ -9,19 +9,19 @@ import (
 // Names of the workloads with many subscriptions on one collection. Each configuration, including
 // the baseline, runs on its own server.
 const (
-	PutWithout = "put/0"   // new orders per second by 32 clients, without subscriptions
-	PutMany    = "put/200" // the same with 200 subscriptions that have no workers
+	PutBaseline = "put/0"   // new orders per second by 32 clients, without subscriptions
+	PutMany     = "put/200" // the same with 200 subscriptions that have no workers
 	// the same with one worker per subscription; every subscription filters each order, and two
 	// match it
 	PutManyWorkers = "put/200-workers"
 	// milliseconds from the last of these puts until the workers have received all their orders
 	LagMany = "behind/200"
 
-	MemoryWithout     = "memory/0" // server memory in megabytes before the puts
-	MemoryMany        = "memory/200"
-	MemoryManyWorkers = "memory/200-workers"
-	MemoryWithoutBusy = "memory/0-busy" // server memory in megabytes at the end of the puts
-	MemoryManyBusy    = "memory/200-busy"
+	MemoryBaseline     = "memory/0" // server memory in megabytes before the puts
+	MemoryMany         = "memory/200"
+	MemoryManyWorkers  = "memory/200-workers"
+	MemoryBaselineBusy = "memory/0-busy" // server memory in megabytes at the end of the puts
+	MemoryManyBusy     = "memory/200-busy"
 
 	FanOut = "fan-out/200" // total orders per second of 200 workers that each receive every order
 )
@@ -32,45 +32,45 @@ const (
 	employeeCount     = 100 // see newTemplate
 )
 
-func (s *subscriber) withoutSubscriptions() error {
-	s.addMemory(MemoryWithout)
-	_, err := s.puts(PutWithout)
-	s.addMemory(MemoryWithoutBusy)
+func (s *subscriber) measureBaseline() error {
+	s.addMemory(MemoryBaseline)
+	_, err := s.measurePuts(PutBaseline)
+	s.addMemory(MemoryBaselineBusy)
 	return err
 }
 
-func (s *subscriber) manyWithoutWorkers() error {
-	if _, err := s.subscribeMany(byEmployee); err != nil {
+func (s *subscriber) measureManyWithoutWorkers() error {
+	if _, err := s.subscribeMany(employeeFilter); err != nil {
 		return err
 	}
 	s.addMemory(MemoryMany)
-	_, err := s.puts(PutMany)
+	_, err := s.measurePuts(PutMany)
 	return err
 }
 
-func (s *subscriber) manyWithWorkers() error {
-	names, err := s.subscribeMany(byEmployee)
+func (s *subscriber) measureManyWithWorkers() error {
+	names, err := s.subscribeMany(employeeFilter)
 	if err != nil {
 		return err
 	}
-	var got atomic.Uint64
-	workers, err := s.startWorkers(names, func(orders []rawOrder) { got.Add(uint64(len(orders))) })
+	var received atomic.Uint64
+	workers, err := s.startWorkers(names, func(orders []rawOrder) { received.Add(uint64(len(orders))) })
 	if err != nil {
 		return err
 	}
 	s.addMemory(MemoryManyWorkers)
-	count, err := s.puts(PutManyWorkers)
+	count, err := s.measurePuts(PutManyWorkers)
 	ended := time.Now()
 	s.addMemory(MemoryManyBusy)
 	want := count * manySubscriptions / employeeCount
 	if err == nil {
-		err = workers.await(&got, want)
+		err = workers.await(&received, want)
 	}
-	s.all.add(LagMany, "ms", milliseconds(time.Since(ended)))
-	return workers.finish(err, &got, want)
+	s.results.add(LagMany, "ms", milliseconds(time.Since(ended)))
+	return workers.finish(err, &received, want)
 }
 
-func (s *subscriber) fanOut() error {
+func (s *subscriber) measureFanOut() error {
 	count := s.config.bulkCount() / 500
 	if err := s.Load(count); err != nil {
 		return err
@@ -80,11 +80,11 @@ func (s *subscriber) fanOut() error {
 		return err
 	}
 	rate, err := s.drain(names, count*manySubscriptions, func([]rawOrder) {})
-	s.all.add(FanOut, "1/s", rate)
+	s.results.add(FanOut, "1/s", rate)
 	return err
 }
 
-func byEmployee(i int) string {
+func employeeFilter(i int) string {
 	return fmt.Sprintf(" where Employee = 'employees/%d-A'", i%employeeCount)
 }
 
@@ -99,7 +99,7 @@ func (s *subscriber) subscribeMany(where func(i int) string) (names []string, er
 }
 
 // measurePuts records the rate of puts under name, and returns the number of orders stored.
-func (s *subscriber) puts(name string) (uint64, error) {
+func (s *subscriber) measurePuts(name string) (uint64, error) {
 	conns := make([]Conn, manyClients)
 	for i := range conns {
 		var err error
@@ -112,12 +112,12 @@ func (s *subscriber) puts(name string) (uint64, error) {
 	rate, err := measure(s.config, len(conns), func(g int) (func() error, int) {
 		return func() error { return conns[g].Put(last.Add(1)) }, 1
 	}, nil)
-	s.all.add(name, "1/s", rate)
+	s.results.add(name, "1/s", rate)
 	return last.Load(), err
 }
 
 func (s *subscriber) addMemory(name string) {
 	if bytes, ok := s.db.Memory(); ok {
-		s.all.add(name, "MB", float64(bytes)/1e6)
+		s.results.add(name, "MB", float64(bytes)/1e6)
 	}
 }

@@ -31,9 +31,9 @@ const (
 func textWorkloads() []string { return []string{TextIndex, TextSearch} }
 
 const (
-	vocabulary = 30_000 // number of distinct words
-	textWords  = 100    // words per text
-	queryWords = 2      // words per query
+	vocabularySize = 30_000 // number of distinct words
+	textWords      = 100    // words per text
+	queryWords     = 2      // words per query
 )
 
 // Texts generates texts whose word frequencies follow a Zipf distribution, as in natural language.
@@ -42,8 +42,8 @@ type Texts struct{ words []string }
 
 func newTexts() *Texts {
 	t := &Texts{}
-	rng := rand.New(rand.NewPCG(seed, vocabulary))
-	for range vocabulary {
+	rng := rand.New(rand.NewPCG(seed, vocabularySize))
+	for range vocabularySize {
 		word := make([]byte, 3+rng.IntN(8))
 		for i := range word {
 			word[i] = byte('a' + rng.IntN(26))
@@ -54,10 +54,10 @@ func newTexts() *Texts {
 }
 
 // Text returns text i, which consists of lowercase words separated by spaces.
-func (t *Texts) Text(i uint64) string { return strings.Join(t.pick(i, textWords), " ") }
+func (t *Texts) Text(i uint64) string { return strings.Join(t.pickWords(i, textWords), " ") }
 
-func (t *Texts) pick(i uint64, count int) []string {
-	rng := rand.NewZipf(rand.New(rand.NewPCG(seed, i)), 1.1, 4, vocabulary-1)
+func (t *Texts) pickWords(i uint64, count int) []string {
+	rng := rand.NewZipf(rand.New(rand.NewPCG(seed, i)), 1.1, 4, vocabularySize-1)
 	words := make([]string, count)
 	for k := range words {
 		words[k] = t.words[rng.Uint64()]
@@ -74,7 +74,7 @@ func RunText(c *Config, subject string, open func(dir string, texts *Texts) (Tex
 	}
 	defer os.RemoveAll(dir)
 
-	all := results{subject: subject}
+	collected := results{subject: subject}
 	texts := newTexts()
 	for n := range c.Rounds {
 		data := filepath.Join(dir, fmt.Sprintf("round-%d", n+1))
@@ -82,7 +82,7 @@ func RunText(c *Config, subject string, open func(dir string, texts *Texts) (Tex
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", subject, err)
 		}
-		err = textRound(c, &all, db, texts)
+		err = runTextRound(c, &collected, db, texts)
 		if closeErr := db.Close(); err == nil {
 			err = closeErr
 		}
@@ -93,10 +93,10 @@ func RunText(c *Config, subject string, open func(dir string, texts *Texts) (Tex
 			return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
 		}
 	}
-	return all.list, nil
+	return collected.list, nil
 }
 
-func textRound(c *Config, all *results, db TextDatabase, texts *Texts) error {
+func runTextRound(c *Config, collected *results, db TextDatabase, texts *Texts) error {
 	count := uint64(200_000)
 	if c.Short {
 		count = 2_000
@@ -108,7 +108,7 @@ func textRound(c *Config, all *results, db TextDatabase, texts *Texts) error {
 	if err := db.Index(); err != nil {
 		return fmt.Errorf("%s: %w", TextIndex, err)
 	}
-	all.add(TextIndex, "1/s", float64(count)/time.Since(began).Seconds())
+	collected.add(TextIndex, "1/s", float64(count)/time.Since(began).Seconds())
 	if !c.wants(TextSearch) {
 		return nil
 	}
@@ -116,13 +116,13 @@ func textRound(c *Config, all *results, db TextDatabase, texts *Texts) error {
 	rate, err := measure(c, 1, func(int) (func() error, int) {
 		return func() error { // each query is the first words of a text, so it always has a match
 			queries++
-			return db.Search(strings.Join(texts.pick(queries%count, queryWords), " "))
+			return db.Search(strings.Join(texts.pickWords(queries%count, queryWords), " "))
 		}, 1
 	}, nil)
 	if err != nil {
 		return fmt.Errorf("%s: %w", TextSearch, err)
 	}
-	all.add(TextSearch, "1/s", rate)
+	collected.add(TextSearch, "1/s", rate)
 	return nil
 }
 
@@ -164,14 +164,14 @@ func (d *httpTexts) Store(count uint64) error {
 func (d *httpTexts) Index() error {
 	db := d.conn.db
 	const definition = `{"Indexes":[{"Name":"Texts","Maps":["from t in docs.Texts select new { t.Text }"],"Fields":{"Text":{"Indexing":"Search"}}}]}`
-	if err := db.admin("PUT", db.base+"/admin/indexes", []byte(definition)); err != nil {
+	if err := db.doOnNewConn("PUT", db.base+"/admin/indexes", []byte(definition)); err != nil {
 		return err
 	}
 	return db.queryNonStale("from index 'Texts' where search(Text, 'nothing') limit 1")
 }
 
 func (d *httpTexts) Search(words string) error {
-	return d.conn.expect("POST", d.conn.db.base+"/queries",
+	return d.conn.doExpectSuccess("POST", d.conn.db.base+"/queries",
 		fmt.Appendf(nil, `{"Query":"from index 'Texts' where search(Text, $w) order by score() limit 10","QueryParameters":{"w":%q}}`,
 			words))
 }

@@ -46,30 +46,30 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 		return nil, err
 	}
 	defer p.stop()
-	r := &tlsRound{config: c, all: results{subject: subject}, host: p.url[len("https://"):]}
-	if r.db, err = newHTTPDatabase(plain, newDocuments(orderBytes).appendTo); err != nil {
+	r := &tlsRound{config: c, results: results{subject: subject}, host: p.url[len("https://"):]}
+	if r.db, err = newHTTPDatabase(plain, newDocumentGenerator(orderBytes).appendTo); err != nil {
 		return nil, err
 	}
 	if r.tls, err = loadAdminCredentials(dir); err == nil {
 		err = r.load()
 	}
 	for n := 0; n < c.Rounds && err == nil; n++ {
-		err = cmp.Or(r.compare(HTTPGet32, n, r.get), r.handshakes(HandshakeFull, nil),
-			r.handshakes(HandshakeResumed, tls.NewLRUClientSessionCache(1)))
+		err = cmp.Or(r.comparePorts(HTTPGet32, n, r.get), r.measureHandshakes(HandshakeFull, nil),
+			r.measureHandshakes(HandshakeResumed, tls.NewLRUClientSessionCache(1)))
 	}
 	for n := 0; n < c.Rounds && err == nil; n++ { // puts run last, so that they do not slow down the reads
-		err = r.compare(HTTPPut32, n, r.put)
+		err = r.comparePorts(HTTPPut32, n, r.put)
 	}
-	return r.all.list, err
+	return r.results.list, err
 }
 
 type tlsRound struct {
-	config *Config
-	all    results
-	db     *httpDatabase // accessed through the http port
-	host   string        // host:port of the https port
-	tls    *tls.Config
-	next   atomic.Uint64
+	config  *Config
+	results results
+	db      *httpDatabase // accessed through the http port
+	host    string        // host:port of the https port
+	tls     *tls.Config
+	next    atomic.Uint64
 }
 
 func (r *tlsRound) load() error {
@@ -86,34 +86,34 @@ func (r *tlsRound) get(c Conn) error { return c.Get(mix(r.next.Add(1)) % tlsOrde
 func (r *tlsRound) put(c Conn) error { return c.Put(tlsOrders + r.next.Add(1)) }
 
 // connect returns a TLS connection whose handshake happens with the first request.
-func (r *tlsRound) connect(settings *tls.Config) (Conn, error) {
+func (r *tlsRound) connect(config *tls.Config) (Conn, error) {
 	c, err := dial(r.host)
 	if err != nil {
 		return nil, err
 	}
-	c.startTLS(settings)
+	c.startTLS(config)
 	return &httpConn{client: c, db: r.db}, nil
 }
 
 // comparePorts measures a workload on both ports. Their order alternates from round to round.
-func (r *tlsRound) compare(name string, round int, step func(Conn) error) (err error) {
+func (r *tlsRound) comparePorts(name string, round int, step func(Conn) error) (err error) {
 	if !r.config.wants(name) {
 		return nil
 	}
 	dialers := [2]func() (Conn, error){r.db.Connect, func() (Conn, error) { return r.connect(r.tls) }}
 	var rates [2]float64
 	for _, i := range []int{round % 2, 1 - round%2} {
-		if rates[i], err = r.rate(dialers[i], step); err != nil {
+		if rates[i], err = r.measureRate(dialers[i], step); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	r.all.add(name+"/plain", "1/s", rates[0])
-	r.all.add(name+"/tls", "1/s", rates[1])
-	r.all.add(name+"/ratio", "x", rates[1]/rates[0])
+	r.results.add(name+"/plain", "1/s", rates[0])
+	r.results.add(name+"/tls", "1/s", rates[1])
+	r.results.add(name+"/ratio", "x", rates[1]/rates[0])
 	return nil
 }
 
-func (r *tlsRound) rate(connect func() (Conn, error), step func(Conn) error) (float64, error) {
+func (r *tlsRound) measureRate(connect func() (Conn, error), step func(Conn) error) (float64, error) {
 	conns := make([]Conn, tlsClients)
 	for i := range conns {
 		c, err := connect()
@@ -128,21 +128,21 @@ func (r *tlsRound) rate(connect func() (Conn, error), step func(Conn) error) (fl
 	return measure(r.config, tlsClients, func(g int) (func() error, int) { return func() error { return step(conns[g]) }, 1 }, nil)
 }
 
-func (r *tlsRound) handshakes(name string, sessions tls.ClientSessionCache) error {
+func (r *tlsRound) measureHandshakes(name string, sessions tls.ClientSessionCache) error {
 	if !r.config.wants(name) {
 		return nil
 	}
-	settings := r.tls.Clone()
-	settings.ClientSessionCache = sessions
-	once := func() error {
-		c, err := r.connect(settings)
+	config := r.tls.Clone()
+	config.ClientSessionCache = sessions
+	connectAndGet := func() error {
+		c, err := r.connect(config)
 		if err != nil {
 			return err
 		}
 		defer c.Close()
 		return r.get(c)
 	}
-	rate, err := measure(r.config, tlsClients, func(int) (func() error, int) { return once, 1 }, nil)
-	r.all.add(name, "1/s", rate)
+	rate, err := measure(r.config, tlsClients, func(int) (func() error, int) { return connectAndGet, 1 }, nil)
+	r.results.add(name, "1/s", rate)
 	return err
 }

@@ -58,7 +58,7 @@ func (e *memoryEngine) Close() error { return nil }
 
 func TestDocuments_AreValidJSONOfRequestedSize(t *testing.T) {
 	for _, size := range []int{documentBytes, orderBytes} {
-		d := newDocuments(size)
+		d := newDocumentGenerator(size)
 		for i := range uint64(templateCount) {
 			text := d.appendTo(nil, i*3)
 			if len(text) != size || !json.Valid(text) {
@@ -152,7 +152,7 @@ func runWriters(t *testing.T, e Engine, writers int, write func(w int, commit fu
 	t.Helper()
 	gc := newGroupCommitter(e)
 	var running, writing sync.WaitGroup
-	for range gc.runners(writers) {
+	for range gc.runnerCount(writers) {
 		running.Go(gc.run)
 	}
 	for w := range writers {
@@ -200,20 +200,20 @@ func runShort(t *testing.T, e Engine, wanted ...string) []string {
 }
 
 func TestRunEngine_RunsSelectedWorkloads(t *testing.T) {
-	f := func(wanted ...string) {
+	check := func(wanted ...string) {
 		t.Helper()
 		got := runShort(t, &memoryEngine{rows: map[string][]byte{}}, wanted...)
 		if diff := cmp.Diff(got, wanted); diff != "" {
 			t.Errorf("workloads (-got +want):\n%s", diff)
 		}
 	}
-	f(Bulk, Read8, Put64)
-	f(BulkInOrder)
+	check(Bulk, Read8, Put64)
+	check(BulkInOrder)
 }
 
 // Every workload runs on an engine that implements the optional interfaces. Other engines skip some
 // workloads.
-func TestRunEngine_MeasuresEverything(t *testing.T) {
+func TestRunEngine_RunsEveryWorkload(t *testing.T) {
 	want := engineWorkloads()
 	if _, ok := anonymousBytes(); !ok {
 		t.Skip("the system does not report disk writes and memory usage")
@@ -290,44 +290,44 @@ func TestPrint_WritesJSONLines(t *testing.T) {
 }
 
 func TestMedian(t *testing.T) {
-	f := func(want float64, values ...float64) {
+	check := func(want float64, values ...float64) {
 		t.Helper()
 		if got := Median(values); got != want {
 			t.Errorf("Median(%v) = %v, want %v", values, got, want)
 		}
 	}
-	f(0)
-	f(7, 7)
-	f(1.5, 2, 1)
-	f(2, 9, 1, 2)
+	check(0)
+	check(7, 7)
+	check(1.5, 2, 1)
+	check(2, 9, 1, 2)
 }
 
 func TestFormatNumber(t *testing.T) {
-	f := func(v float64, want string) {
+	check := func(v float64, want string) {
 		t.Helper()
 		if got := FormatNumber(v); got != want {
 			t.Errorf("FormatNumber(%v) = %s, want %s", v, got, want)
 		}
 	}
-	f(0.494, "0.49")
-	f(12.34, "12.3")
-	f(123.4, "123")
-	f(1234567, "1,234,567")
-	f(123456, "123,456")
+	check(0.494, "0.49")
+	check(12.34, "12.3")
+	check(123.4, "123")
+	check(1234567, "1,234,567")
+	check(123456, "123,456")
 }
 
 // newRecordingServer starts a server with handler. It returns a client for the server, and the list
 // in which the server records its requests.
 func newRecordingServer(t *testing.T, handler http.HandlerFunc) (*client, *[]string) {
 	t.Helper()
-	var seen []string // written by the only connection's goroutine, before the response that the test waits for
+	var requests []string // written by the only connection's goroutine, before the response that the test waits for
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		seen = append(seen, r.Method+" "+r.RequestURI+" "+string(body))
+		requests = append(requests, r.Method+" "+r.RequestURI+" "+string(body))
 		handler(w, r)
 	}))
 	t.Cleanup(server.Close)
-	host, err := hostOf(server.URL)
+	host, err := parseHost(server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -336,11 +336,11 @@ func newRecordingServer(t *testing.T, handler http.HandlerFunc) (*client, *[]str
 		t.Fatal(err)
 	}
 	t.Cleanup(c.close)
-	return c, &seen
+	return c, &requests
 }
 
 func TestClient_ReusesConnectionAcrossResponseKinds(t *testing.T) {
-	c, seen := newRecordingServer(t, func(w http.ResponseWriter, r *http.Request) {
+	c, requests := newRecordingServer(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/chunks"):
 			for range 3 {
@@ -355,7 +355,7 @@ func TestClient_ReusesConnectionAcrossResponseKinds(t *testing.T) {
 			_, _ = io.WriteString(w, "hello")
 		}
 	})
-	f := func(method, path string, body []byte, want int) {
+	wantStatus := func(method, path string, body []byte, want int) {
 		t.Helper()
 		got, err := c.do(method, "/db", path, 7, body)
 		if err != nil || got != want {
@@ -363,20 +363,20 @@ func TestClient_ReusesConnectionAcrossResponseKinds(t *testing.T) {
 		}
 	}
 	for range 2 {
-		f("GET", "/docs?id=", nil, 200)
-		f("GET", "/chunks?n=", nil, 200)
-		f("PUT", "/docs?id=", []byte(`{"a":1}`), 204)
-		f("GET", "/missing?n=", nil, 404)
+		wantStatus("GET", "/docs?id=", nil, 200)
+		wantStatus("GET", "/chunks?n=", nil, 200)
+		wantStatus("PUT", "/docs?id=", []byte(`{"a":1}`), 204)
+		wantStatus("GET", "/missing?n=", nil, 404)
 	}
 	want := []string{"GET /db/docs?id=7 ", "GET /db/chunks?n=7 ", `PUT /db/docs?id=7 {"a":1}`, "GET /db/missing?n=7 "}
-	if diff := cmp.Diff(*seen, slices.Concat(want, want)); diff != "" {
+	if diff := cmp.Diff(*requests, slices.Concat(want, want)); diff != "" {
 		t.Errorf("requests (-got +want):\n%s", diff)
 	}
 }
 
-func TestClient_ExpectFailsOnErrorStatus(t *testing.T) {
+func TestClient_DoExpectSuccessFailsOnErrorStatus(t *testing.T) {
 	c, _ := newRecordingServer(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusServiceUnavailable) })
-	err := c.expect("POST", "/databases/a/bulk_docs", []byte("{}"))
+	err := c.doExpectSuccess("POST", "/databases/a/bulk_docs", []byte("{}"))
 	if want := "POST /databases/a/bulk_docs: status 503"; err == nil || err.Error() != want {
 		t.Errorf("error = %v, want %s", err, want)
 	}

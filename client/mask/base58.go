@@ -7,16 +7,16 @@ import (
 
 // base58Alphabet is Bitcoin's Base58 alphabet: letters and digits without the easily confused 0, O,
 // I and l.
-const base58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
+const base58Alphabet = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 // encodedLen returns the number of characters that encode n bytes. Every encoding of n bytes is
 // padded to this length with leading zeros, so its length reveals n and nothing else. Different n
 // have different lengths, because a byte takes 1.37 characters.
-func width(n int) int { return int(math.Ceil(float64(n) * 8 / math.Log2(58))) }
+func encodedLen(n int) int { return int(math.Ceil(float64(n) * 8 / math.Log2(58))) }
 
 // encodeBase58 encodes data as one base 58 number, padded to encodedLen with leading zeros.
 func encodeBase58(data []byte) string {
-	digits := make([]byte, width(len(data))) // most significant digit first
+	digits := make([]byte, encodedLen(len(data))) // most significant digit first
 	for _, b := range data {
 		carry := int(b)
 		for i := len(digits) - 1; i >= 0; i-- {
@@ -26,7 +26,7 @@ func encodeBase58(data []byte) string {
 		}
 	}
 	for i, d := range digits {
-		digits[i] = base58[d]
+		digits[i] = base58Alphabet[d]
 	}
 	return string(digits)
 }
@@ -35,12 +35,12 @@ func encodeBase58(data []byte) string {
 // text is rejected.
 func decodeBase58(text string) ([]byte, bool) {
 	n := int(float64(len(text)) * math.Log2(58) / 8)
-	if n > maskedBytesMax || width(n) != len(text) {
+	if n > maskedBytesMax || encodedLen(n) != len(text) {
 		return nil, false
 	}
 	data := make([]byte, n)
 	for _, c := range []byte(text) {
-		carry := strings.IndexByte(base58, c)
+		carry := strings.IndexByte(base58Alphabet, c)
 		if carry < 0 {
 			return nil, false
 		}

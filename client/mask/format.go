@@ -8,14 +8,14 @@ package mask
 //
 // The key version is not stored. It is authenticated as associated data, in 4 bytes, big endian.
 const (
-	tagOff    = 0
-	idOff     = 16
-	padTo     = 16   // most IDs have at most 15 bytes, and so mask to the same length
-	padMarker = 0x80 // the last such byte marks the end of the ID (ISO/IEC 7816-4)
+	tagOffset     = 0
+	idOffset      = 16
+	padBlockBytes = 16   // most IDs have at most 15 bytes, and so mask to the same length
+	padMarker     = 0x80 // the last such byte marks the end of the ID (ISO/IEC 7816-4)
 
 	// idBytesMax is the length of the longest ID that the server accepts.
 	idBytesMax = 512
 	// maskedBytesMax is the size of the longest masked ID. Longer input is rejected without being
 	// decoded.
-	maskedBytesMax = idOff + (idBytesMax/padTo+1)*padTo
+	maskedBytesMax = idOffset + (idBytesMax/padBlockBytes+1)*padBlockBytes
 )

@@ -26,13 +26,13 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
-		fmt.Sprintf("| %d | %d | synthetic IV", tagOff, idOff-tagOff),
-		fmt.Sprintf("| %d | %d·n | the id, the byte %#x, zeros up to a multiple of %d", idOff, padTo, padMarker, padTo),
-		fmt.Sprintf("| %d to %d bytes | %d | %d |", 1, padTo-1, idOff+padTo, width(idOff+padTo)),
-		fmt.Sprintf("| %d to %d bytes | %d | %d |", padTo, 2*padTo-1, idOff+2*padTo, width(idOff+2*padTo)),
-		fmt.Sprintf("| %d to %d bytes | %d | %d |", 2*padTo, 3*padTo-1, idOff+3*padTo, width(idOff+3*padTo)),
-		fmt.Sprintf("| %d bytes, the longest | %d | %d |", idBytesMax, maskedBytesMax, width(maskedBytesMax)),
-		"`" + base58 + "`", "`" + example + "`",
+		fmt.Sprintf("| %d | %d | synthetic IV", tagOffset, idOffset-tagOffset),
+		fmt.Sprintf("| %d | %d·n | the id, the byte %#x, zeros up to a multiple of %d", idOffset, padBlockBytes, padMarker, padBlockBytes),
+		fmt.Sprintf("| %d to %d bytes | %d | %d |", 1, padBlockBytes-1, idOffset+padBlockBytes, encodedLen(idOffset+padBlockBytes)),
+		fmt.Sprintf("| %d to %d bytes | %d | %d |", padBlockBytes, 2*padBlockBytes-1, idOffset+2*padBlockBytes, encodedLen(idOffset+2*padBlockBytes)),
+		fmt.Sprintf("| %d to %d bytes | %d | %d |", 2*padBlockBytes, 3*padBlockBytes-1, idOffset+3*padBlockBytes, encodedLen(idOffset+3*padBlockBytes)),
+		fmt.Sprintf("| %d bytes, the longest | %d | %d |", idBytesMax, maskedBytesMax, encodedLen(maskedBytesMax)),
+		"`" + base58Alphabet + "`", "`" + example + "`",
 	} {
 		if !strings.Contains(string(page), line) {
 			t.Errorf("docs/format/masked-id.md lacks %q", line)

@@ -106,7 +106,7 @@ func (r *Ring) Mask(id string) (string, error) {
 		return "", &IDError{len(id)}
 	}
 	k := r.keys[0]
-	return encodeBase58(k.cipher.seal(pad(id), k.associated())), nil
+	return encodeBase58(k.cipher.seal(pad(id), k.associatedData())), nil
 }
 
 // Unmask returns the ID that text represents, and the version of the key that masked it. If that is
@@ -114,11 +114,11 @@ func (r *Ring) Mask(id string) (string, error) {
 // possible error is [ErrInvalid].
 func (r *Ring) Unmask(text string) (id string, version uint32, err error) {
 	sealed, ok := decodeBase58(text)
-	if !ok || len(sealed) < idOff+padTo || (len(sealed)-idOff)%padTo != 0 {
+	if !ok || len(sealed) < idOffset+padBlockBytes || (len(sealed)-idOffset)%padBlockBytes != 0 {
 		return "", 0, ErrInvalid
 	}
 	for _, k := range r.keys {
-		padded, ok := k.cipher.open(sealed, k.associated())
+		padded, ok := k.cipher.open(sealed, k.associatedData())
 		if !ok {
 			continue
 		}
@@ -132,10 +132,10 @@ func (r *Ring) Unmask(text string) (id string, version uint32, err error) {
 }
 
 // associatedData returns the associated data that is authenticated with the ID: the key version.
-func (k ringKey) associated() []byte { return binary.BigEndian.AppendUint32(nil, k.version) }
+func (k ringKey) associatedData() []byte { return binary.BigEndian.AppendUint32(nil, k.version) }
 
 func pad(id string) []byte {
-	padded := make([]byte, (len(id)/padTo+1)*padTo)
+	padded := make([]byte, (len(id)/padBlockBytes+1)*padBlockBytes)
 	copy(padded, id)
 	padded[len(id)] = padMarker
 	return padded
@@ -145,7 +145,7 @@ func pad(id string) []byte {
 // produce invalid padding.
 func unpad(padded []byte) (string, bool) {
 	end := bytes.LastIndexByte(padded, padMarker)
-	if end <= 0 || end > idBytesMax || len(padded)-end > padTo || len(bytes.Trim(padded[end+1:], "\x00")) > 0 {
+	if end <= 0 || end > idBytesMax || len(padded)-end > padBlockBytes || len(bytes.Trim(padded[end+1:], "\x00")) > 0 {
 		return "", false
 	}
 	return string(padded[:end]), true

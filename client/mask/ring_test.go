@@ -17,18 +17,18 @@ import (
 const alphabet = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 // testKey returns a deterministic key for the given version.
-func key(version uint32) mask.Key {
+func testKey(version uint32) mask.Key {
 	secret := make([]byte, mask.SecretBytes)
 	random := rand.NewChaCha8([32]byte{byte(version), byte(version >> 8)})
 	_, _ = random.Read(secret)
 	return mask.Key{Version: version, Secret: secret}
 }
 
-func ring(tb testing.TB, versions ...uint32) *mask.Ring {
+func newTestRing(tb testing.TB, versions ...uint32) *mask.Ring {
 	tb.Helper()
 	var keys []mask.Key
 	for _, v := range versions {
-		keys = append(keys, key(v))
+		keys = append(keys, testKey(v))
 	}
 	r, err := mask.NewRing(keys...)
 	if err != nil {
@@ -37,7 +37,7 @@ func ring(tb testing.TB, versions ...uint32) *mask.Ring {
 	return r
 }
 
-func masked(tb testing.TB, r *mask.Ring, id string) string {
+func mustMask(tb testing.TB, r *mask.Ring, id string) string {
 	tb.Helper()
 	text, err := r.Mask(id)
 	if err != nil {
@@ -47,7 +47,7 @@ func masked(tb testing.TB, r *mask.Ring, id string) string {
 }
 
 func TestRing_RoundTrip(t *testing.T) {
-	r := ring(t, 1)
+	r := newTestRing(t, 1)
 	rapid.Check(t, func(t *rapid.T) {
 		id := string(rapid.SliceOfN(rapid.Byte(), 1, 512).Draw(t, "id"))
 		text, err := r.Mask(id)
@@ -64,17 +64,17 @@ func TestRing_RoundTrip(t *testing.T) {
 		if want := int(math.Ceil(float64(sealed*8) / math.Log2(58))); len(text) != want {
 			t.Fatalf("Mask() returned %d characters for %d bytes, want %d", len(text), len(id), want)
 		}
-		back, version, err := r.Unmask(text)
-		if back != id || version != 1 || err != nil {
-			t.Fatalf("Unmask(Mask(id)) = %q, %d, %v, want the ID, 1, nil", back, version, err)
+		unmasked, version, err := r.Unmask(text)
+		if unmasked != id || version != 1 || err != nil {
+			t.Fatalf("Unmask(Mask(id)) = %q, %d, %v, want the ID, 1, nil", unmasked, version, err)
 		}
 	})
 }
 
 func TestUnmask_RefusesEveryChangedCharacter(t *testing.T) {
-	r := ring(t, 1)
+	r := newTestRing(t, 1)
 	for _, id := range []string{"users/1-A", "orders/830-A", strings.Repeat("long/", 5)} {
-		text := masked(t, r, id)
+		text := mustMask(t, r, id)
 		tampered := []string{"", text[1:], text[:len(text)-1], text + "1", "1" + text, text + text, text + " ", " " + text, strings.ToUpper(text)}
 		for i := range text {
 			for _, c := range []byte(alphabet + "0OIl-/\x00\xff") {
@@ -99,24 +99,24 @@ func TestUnmask_RefusesEveryChangedCharacter(t *testing.T) {
 // than random strings would.
 func TestMask_HidesOrder(t *testing.T) {
 	const n = 20_000
-	r := ring(t, 1)
+	r := newTestRing(t, 1)
 	ascents, shared := 0, 0
-	last := masked(t, r, "orders/0-A")
-	halves := map[byte][2]int{}
+	previous := mustMask(t, r, "orders/0-A")
+	countsByHalf := map[byte][2]int{}
 	for i := range n {
-		text := masked(t, r, fmt.Sprintf("orders/%d-A", i+1))
-		if text > last {
+		text := mustMask(t, r, fmt.Sprintf("orders/%d-A", i+1))
+		if text > previous {
 			ascents++
 		}
 		for j := 2; j < len(text); j++ {
-			if text[j] == last[j] {
+			if text[j] == previous[j] {
 				shared++
 			}
 		}
-		h := halves[text[0]]
+		h := countsByHalf[text[0]]
 		h[i*2/n]++
-		halves[text[0]] = h
-		last = text
+		countsByHalf[text[0]] = h
+		previous = text
 	}
 	// In a random order, the number of ascents has mean n/2 and variance n/12, and each character
 	// matches with probability 1/58. The test allows six standard deviations, and is deterministic
@@ -128,7 +128,7 @@ func TestMask_HidesOrder(t *testing.T) {
 	if d := math.Abs(float64(shared) - positions/58); d > 6*math.Sqrt(positions/58) {
 		t.Errorf("neighbors share %d of %.0f characters, want about %.0f", shared, positions, positions/58)
 	}
-	for c, h := range halves {
+	for c, h := range countsByHalf {
 		if total := float64(h[0] + h[1]); math.Abs(float64(h[0]-h[1])) > 6*math.Sqrt(total) {
 			t.Errorf("first character %q: %d times in the first half, %d in the second, want similar counts", c, h[0], h[1])
 		}
@@ -138,40 +138,40 @@ func TestMask_HidesOrder(t *testing.T) {
 // Masked IDs of different collections have the same length, and no prefix that reveals the
 // collection.
 func TestMask_HidesCollection(t *testing.T) {
-	r := ring(t, 1)
-	for _, kind := range []string{"users/%d-A", "companies/%d-A", "o/%d", "Carts/%d-BC"} {
-		first := map[byte]int{}
+	r := newTestRing(t, 1)
+	for _, idFormat := range []string{"users/%d-A", "companies/%d-A", "o/%d", "Carts/%d-BC"} {
+		charCounts := map[byte]int{}
 		for i := range 1000 {
-			text := masked(t, r, fmt.Sprintf(kind, i))
+			text := mustMask(t, r, fmt.Sprintf(idFormat, i))
 			if len(text) != 44 {
 				t.Fatalf("%q: %d characters, want 44", text, len(text))
 			}
-			first[text[3]]++
+			charCounts[text[3]]++
 		}
-		if len(first) != 58 {
-			t.Errorf("%s: %d different characters at index 3, want all 58", kind, len(first))
+		if len(charCounts) != 58 {
+			t.Errorf("%s: %d different characters at index 3, want all 58", idFormat, len(charCounts))
 		}
 	}
 }
 
 func TestRing_OldKeysUnmaskOnly(t *testing.T) {
-	old, both, next := ring(t, 1), ring(t, 2, 1), ring(t, 2)
-	text := masked(t, old, "users/1-A")
-	id, version, err := both.Unmask(text)
+	oldRing, mixedRing, newRing := newTestRing(t, 1), newTestRing(t, 2, 1), newTestRing(t, 2)
+	text := mustMask(t, oldRing, "users/1-A")
+	id, version, err := mixedRing.Unmask(text)
 	if id != "users/1-A" || version != 1 || err != nil {
 		t.Errorf("Unmask(string masked with the old key) = %q, %d, %v, want users/1-A, 1, nil", id, version, err)
 	}
-	fresh := masked(t, both, "users/1-A")
-	if fresh == text || fresh != masked(t, next, "users/1-A") || fresh != masked(t, ring(t, 1, 2), "users/1-A") {
+	fresh := mustMask(t, mixedRing, "users/1-A")
+	if fresh == text || fresh != mustMask(t, newRing, "users/1-A") || fresh != mustMask(t, newTestRing(t, 1, 2), "users/1-A") {
 		t.Error("Mask did not use the newest key")
 	}
-	if _, _, err := next.Unmask(text); !errors.Is(err, mask.ErrInvalid) {
+	if _, _, err := newRing.Unmask(text); !errors.Is(err, mask.ErrInvalid) {
 		t.Errorf("Unmask() after the key was removed = %v, want ErrInvalid", err)
 	}
 	// The version is authenticated, so the same secret with another version is a different key.
-	moved := key(1)
-	moved.Version = 3
-	r, err := mask.NewRing(moved)
+	renumbered := testKey(1)
+	renumbered.Version = 3
+	r, err := mask.NewRing(renumbered)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -183,13 +183,13 @@ func TestRing_OldKeysUnmaskOnly(t *testing.T) {
 func TestRing_RefusesBadKeysAndIDs(t *testing.T) {
 	short := mask.Key{Version: 1, Secret: make([]byte, 32)}
 	zeros := mask.Key{Version: 1, Secret: make([]byte, mask.SecretBytes)}
-	for _, keys := range [][]mask.Key{nil, {short}, {zeros}, {key(1), key(1)}, make([]mask.Key, 65)} {
+	for _, keys := range [][]mask.Key{nil, {short}, {zeros}, {testKey(1), testKey(1)}, make([]mask.Key, 65)} {
 		if _, err := mask.NewRing(keys...); !errors.As(err, new(*mask.KeyError)) {
 			t.Errorf("NewRing(%d keys) = %v, want a KeyError", len(keys), err)
 		}
 	}
 	for _, id := range []string{"", strings.Repeat("x", 513)} {
-		if _, err := ring(t, 1).Mask(id); !errors.As(err, new(*mask.IDError)) {
+		if _, err := newTestRing(t, 1).Mask(id); !errors.As(err, new(*mask.IDError)) {
 			t.Errorf("Mask(%d bytes) = %v, want an IDError", len(id), err)
 		}
 	}
@@ -200,8 +200,8 @@ func TestRing_RefusesBadKeysAndIDs(t *testing.T) {
 
 // Unmask accepts only the exact string that Mask produces for an ID.
 func FuzzUnmask(f *testing.F) {
-	r := ring(f, 1, 2)
-	f.Add(masked(f, r, "users/1-A"))
+	r := newTestRing(f, 1, 2)
+	f.Add(mustMask(f, r, "users/1-A"))
 	f.Add("")
 	f.Add(strings.Repeat("z", 44))
 	f.Fuzz(func(t *testing.T, text string) {
@@ -209,14 +209,14 @@ func FuzzUnmask(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if version != 2 || masked(t, r, id) != text {
+		if version != 2 || mustMask(t, r, id) != text {
 			t.Errorf("%q was accepted as %q of key %d", text, id, version)
 		}
 	})
 }
 
 func BenchmarkMask(b *testing.B) {
-	r := ring(b, 1)
+	r := newTestRing(b, 1)
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := r.Mask("orders/830-A"); err != nil {
@@ -226,8 +226,8 @@ func BenchmarkMask(b *testing.B) {
 }
 
 func BenchmarkUnmask(b *testing.B) {
-	r := ring(b, 1)
-	text := masked(b, r, "orders/830-A")
+	r := newTestRing(b, 1)
+	text := mustMask(b, r, "orders/830-A")
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, _, err := r.Unmask(text); err != nil {

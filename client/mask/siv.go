@@ -9,41 +9,41 @@ import (
 // siv implements AES-SIV, the deterministic authenticated encryption mode of RFC 5297. Section
 // numbers in this file refer to that RFC.
 type siv struct {
-	mac     *cmac
-	encrypt cipher.Block
+	mac       *cmac
+	ctrCipher cipher.Block
 }
 
 // newSIV takes a key of 32, 48 or 64 bytes. The first half is used for authentication, and the
 // second for encryption (section 2.2).
 func newSIV(key []byte) (*siv, error) {
 	half := len(key) / 2
-	auth, err := aes.NewCipher(key[:half])
+	macCipher, err := aes.NewCipher(key[:half])
 	if err != nil {
 		return nil, err
 	}
-	encrypt, err := aes.NewCipher(key[half:])
+	ctrCipher, err := aes.NewCipher(key[half:])
 	if err != nil {
 		return nil, err
 	}
-	return &siv{mac: newCMAC(auth), encrypt: encrypt}, nil
+	return &siv{mac: newCMAC(macCipher), ctrCipher: ctrCipher}, nil
 }
 
 // seal returns the synthetic IV followed by the ciphertext (section 2.6). Each element of
 // associated is authenticated as a separate string.
 func (s *siv) seal(plaintext []byte, associated ...[]byte) []byte {
 	iv := s.s2v(plaintext, associated)
-	sealed := make([]byte, idOff+len(plaintext))
-	copy(sealed[tagOff:], iv[:])
-	s.crypt(sealed[idOff:], plaintext, iv)
+	sealed := make([]byte, idOffset+len(plaintext))
+	copy(sealed[tagOffset:], iv[:])
+	s.crypt(sealed[idOffset:], plaintext, iv)
 	return sealed
 }
 
 // open decrypts and verifies the output of seal (section 2.7). ok is false if the key, the
 // associated data or any bit of sealed differs. sealed must have at least 16 bytes.
 func (s *siv) open(sealed []byte, associated ...[]byte) (plaintext []byte, ok bool) {
-	iv := [aes.BlockSize]byte(sealed[tagOff:idOff])
-	plaintext = make([]byte, len(sealed)-idOff)
-	s.crypt(plaintext, sealed[idOff:], iv)
+	iv := [aes.BlockSize]byte(sealed[tagOffset:idOffset])
+	plaintext = make([]byte, len(sealed)-idOffset)
+	s.crypt(plaintext, sealed[idOffset:], iv)
 	want := s.s2v(plaintext, associated)
 	return plaintext, subtle.ConstantTimeCompare(iv[:], want[:]) == 1
 }
@@ -52,7 +52,7 @@ func (s *siv) open(sealed []byte, associated ...[]byte) (plaintext []byte, ok bo
 func (s *siv) crypt(dst, src []byte, iv [aes.BlockSize]byte) {
 	iv[8] &= 0x7f
 	iv[12] &= 0x7f
-	cipher.NewCTR(s.encrypt, iv[:]).XORKeyStream(dst, src)
+	cipher.NewCTR(s.ctrCipher, iv[:]).XORKeyStream(dst, src)
 }
 
 // s2v is the pseudorandom function over a vector of strings (section 2.4).

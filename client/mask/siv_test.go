@@ -18,7 +18,7 @@ func unhex(tb testing.TB, text string) []byte {
 
 // The test vectors are from RFC 5297, appendix A.
 func TestSIV_RFC5297Vectors(t *testing.T) {
-	f := func(key, plaintext, want string, associated ...string) {
+	check := func(key, plaintext, want string, associated ...string) {
 		t.Helper()
 		s, err := newSIV(unhex(t, key))
 		if err != nil {
@@ -38,12 +38,12 @@ func TestSIV_RFC5297Vectors(t *testing.T) {
 		}
 	}
 	// A.1: deterministic
-	f("fffefdfc fbfaf9f8 f7f6f5f4 f3f2f1f0 f0f1f2f3 f4f5f6f7 f8f9fafb fcfdfeff",
+	check("fffefdfc fbfaf9f8 f7f6f5f4 f3f2f1f0 f0f1f2f3 f4f5f6f7 f8f9fafb fcfdfeff",
 		"11223344 55667788 99aabbcc ddee",
 		"85632d07 c6e8f37f 950acd32 0a2ecc93 40c02b96 90c4dc04 daef7f6a fe5c",
 		"10111213 14151617 18191a1b 1c1d1e1f 20212223 24252627")
 	// A.2: with a nonce, which is the last associated string
-	f("7f7e7d7c 7b7a7978 77767574 73727170 40414243 44454647 48494a4b 4c4d4e4f",
+	check("7f7e7d7c 7b7a7978 77767574 73727170 40414243 44454647 48494a4b 4c4d4e4f",
 		"74686973 20697320 736f6d65 20706c61 696e7465 78742074 6f20656e 63727970 74207573 696e6720 5349562d 414553",
 		"7bdb6e3b 432667eb 06f4d14b ff2fbd0f cb900f2f ddbe4043 26601965 c889bf17 dba77ceb 094fa663 b7a3f748 ba8af829 ea64ad54 4a272e9c 485b62a3 fd5c0d",
 		"00112233 44556677 8899aabb ccddeeff deaddada deaddada ffeeddcc bbaa9988 77665544 33221100",
@@ -87,26 +87,26 @@ func TestCMAC_RFC4493Vectors(t *testing.T) {
 	}
 }
 
-func TestBase58_WidthDeterminesLength(t *testing.T) {
+func TestBase58_EncodedLenDeterminesByteCount(t *testing.T) {
 	seen := map[int]bool{}
 	for n := range maskedBytesMax + 1 {
-		if seen[width(n)] {
-			t.Fatalf("%d bytes take %d characters, the same as a smaller byte count; want a unique length", n, width(n))
+		if seen[encodedLen(n)] {
+			t.Fatalf("%d bytes take %d characters, the same as a smaller byte count; want a unique length", n, encodedLen(n))
 		}
-		seen[width(n)] = true
-		if n > 64 && n%idOff > 0 {
+		seen[encodedLen(n)] = true
+		if n > 64 && n%idOffset > 0 {
 			continue // no masked ID has this length, and the cost is quadratic
 		}
 		data := bytes.Repeat([]byte{0xff}, n)
 		text := encodeBase58(data)
-		if back, ok := decodeBase58(text); !ok || !bytes.Equal(back, data) {
-			t.Fatalf("round trip of %d bytes of 0xff = %x, %v, want the input", n, back, ok)
+		if decoded, ok := decodeBase58(text); !ok || !bytes.Equal(decoded, data) {
+			t.Fatalf("round trip of %d bytes of 0xff = %x, %v, want the input", n, decoded, ok)
 		}
-		if back, ok := decodeBase58(encodeBase58(make([]byte, n))); !ok || !bytes.Equal(back, make([]byte, n)) {
-			t.Fatalf("round trip of %d zero bytes = %x, %v, want the input", n, back, ok)
+		if decoded, ok := decodeBase58(encodeBase58(make([]byte, n))); !ok || !bytes.Equal(decoded, make([]byte, n)) {
+			t.Fatalf("round trip of %d zero bytes = %x, %v, want the input", n, decoded, ok)
 		}
 	}
-	if _, ok := decodeBase58(strings.Repeat("z", width(32))); ok {
+	if _, ok := decodeBase58(strings.Repeat("z", encodedLen(32))); ok {
 		t.Error("decodeBase58 accepted a number that does not fit in 32 bytes")
 	}
 }

@@ -21,13 +21,15 @@ type Builder struct {
 }
 
 // From returns a query over the named collection.
-func From(collection string) Builder { return Builder{source: quoted(collection)} }
+func From(collection string) Builder { return Builder{source: quotedName(collection)} }
 
 // FromIndex returns a query over the named index.
-func FromIndex(name string) Builder { return Builder{source: join(text("index "), quoted(name))} }
+func FromIndex(name string) Builder {
+	return Builder{source: join(literal("index "), quotedName(name))}
+}
 
 // FromAll returns a query over all documents.
-func FromAll() Builder { return Builder{source: text("@all_docs")} }
+func FromAll() Builder { return Builder{source: literal("@all_docs")} }
 
 // GroupBy groups the documents that have equal values in the given fields, producing one result for
 // each group. The other clauses can then refer to those fields, and to [Key], [Count] and [Sum].
@@ -88,14 +90,14 @@ func (b Builder) Offset(n int) Builder {
 // so on. Any error is a [*client.UsageError].
 func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 	w := &writer{parameters: map[string]any{}}
-	w.write(join(text("from "), b.source))
-	clauses := w.text.Len()
-	list(w, " group by ", b.groupBy, func(e Expression) fragment { return e.fragment })
+	w.write(join(literal("from "), b.source))
+	fromEnd := w.text.Len()
+	writeList(w, " group by ", b.groupBy, func(e Expression) fragment { return e.fragment })
 	if len(b.where) > 0 {
 		w.text.WriteString(" where ")
 		And(b.where...).write(w, "")
 	}
-	list(w, " order by ", b.orderBy, Order.order)
+	writeList(w, " order by ", b.orderBy, Order.order)
 	selection := " select "
 	if b.distinct {
 		selection += "distinct "
@@ -103,19 +105,19 @@ func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 			w.fail("Distinct without Select", "select the columns that are to differ")
 		}
 	}
-	list(w, selection, b.columns, Column.column)
-	list(w, " include ", b.include, quoted)
+	writeList(w, selection, b.columns, Column.column)
+	writeList(w, " include ", b.include, quotedName)
 	if b.limit != nil {
-		w.write(join(text(" limit "), b.limit))
+		w.write(join(literal(" limit "), b.limit))
 	}
 	if b.offset != nil {
-		w.write(join(text(" offset "), b.offset))
+		w.write(join(literal(" offset "), b.offset))
 	}
 	if w.err != nil {
 		return "", nil, w.err
 	}
 	if rql = w.text.String(); w.needsAlias {
-		rql = rql[:clauses] + " as " + alias + rql[clauses:]
+		rql = rql[:fromEnd] + " as " + alias + rql[fromEnd:]
 	}
 	return rql, w.parameters, nil
 }

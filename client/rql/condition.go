@@ -9,9 +9,9 @@ import (
 // and [And], [Or] and [Not] combine them. The values in a condition are encoded as JSON when the
 // query runs.
 type Condition struct {
-	test     fragment
-	operator string // "and" or "or" to combine terms; empty if predicate is set
-	terms    []Condition
+	predicate fragment
+	operator  string // "and" or "or" to combine terms; empty if predicate is set
+	terms     []Condition
 }
 
 // And returns a condition that holds if all of the conditions hold. With no conditions, it always
@@ -25,7 +25,7 @@ func Or(conditions ...Condition) Condition { return combine("or", "false", condi
 func combine(operator, ifEmpty string, terms []Condition) Condition {
 	switch len(terms) {
 	case 0:
-		return Condition{test: text(ifEmpty)}
+		return Condition{predicate: literal(ifEmpty)}
 	case 1:
 		return terms[0]
 	}
@@ -33,10 +33,12 @@ func combine(operator, ifEmpty string, terms []Condition) Condition {
 }
 
 // Not returns the negation of c.
-func Not(c Condition) Condition { return Condition{test: call("not ", c.writeStandalone)} }
+func Not(c Condition) Condition { return Condition{predicate: functionCall("not ", c.writeStandalone)} }
 
 // Exact returns a condition like c in which string comparisons are case-sensitive.
-func Exact(c Condition) Condition { return Condition{test: call("exact", c.writeStandalone)} }
+func Exact(c Condition) Condition {
+	return Condition{predicate: functionCall("exact", c.writeStandalone)}
+}
 
 func (c Condition) writeStandalone(w *writer) { c.write(w, "") }
 
@@ -44,7 +46,7 @@ func (c Condition) writeStandalone(w *writer) { c.write(w, "") }
 // parentheses if the operators are equal, so a chain that was built in a loop does not nest.
 func (c Condition) write(w *writer, outer string) {
 	if c.operator == "" {
-		w.write(c.test)
+		w.write(c.predicate)
 		return
 	}
 	if outer != "" && outer != c.operator {
@@ -60,7 +62,7 @@ func (c Condition) write(w *writer, outer string) {
 }
 
 func (e Expression) compare(operator string, value any) Condition {
-	return Condition{test: join(e.fragment, text(operator), parameter(value))}
+	return Condition{predicate: join(e.fragment, literal(operator), parameter(value))}
 }
 
 // Equal returns the condition e = value. Strings are compared case-insensitively, except inside
@@ -84,7 +86,7 @@ func (e Expression) GreaterOrEqual(value any) Condition { return e.compare(" >= 
 
 // Between returns a condition that holds if e is between low and high, inclusive.
 func (e Expression) Between(low, high any) Condition {
-	return Condition{test: join(e.fragment, text(" between "), parameter(low), text(" and "), parameter(high))}
+	return Condition{predicate: join(e.fragment, literal(" between "), parameter(low), literal(" and "), parameter(high))}
 }
 
 // In returns a condition that holds if e equals any of the values. With no values, it never holds.
@@ -97,9 +99,9 @@ func (e Expression) AllIn(values ...any) Condition { return e.membership(" all i
 
 func (e Expression) membership(operator string, values []any) Condition {
 	values = slices.Clone(values)
-	return Condition{test: func(w *writer) {
-		w.write(join(e.fragment, text(operator)))
-		list(w, "", values, func(value any) fragment {
+	return Condition{predicate: func(w *writer) {
+		w.write(join(e.fragment, literal(operator)))
+		writeList(w, "", values, func(value any) fragment {
 			if v := reflect.ValueOf(value); v.Kind() == reflect.Slice && v.IsNil() {
 				value = []any{} // a nil slice would be encoded as null, and match null
 			}
@@ -111,24 +113,26 @@ func (e Expression) membership(operator string, values []any) Condition {
 
 // StartsWith returns a condition that holds if e is a string that starts with prefix.
 func (e Expression) StartsWith(prefix string) Condition {
-	return Condition{test: call("startsWith", e.fragment, parameter(prefix))}
+	return Condition{predicate: functionCall("startsWith", e.fragment, parameter(prefix))}
 }
 
 // EndsWith returns a condition that holds if e is a string that ends with suffix.
 func (e Expression) EndsWith(suffix string) Condition {
-	return Condition{test: call("endsWith", e.fragment, parameter(suffix))}
+	return Condition{predicate: functionCall("endsWith", e.fragment, parameter(suffix))}
 }
 
 // Exists returns a condition that holds for documents that have the field e.
-func (e Expression) Exists() Condition { return Condition{test: call("exists", e.fragment)} }
+func (e Expression) Exists() Condition {
+	return Condition{predicate: functionCall("exists", e.fragment)}
+}
 
 // Search returns a full-text search condition that matches any of the words in terms.
 func (e Expression) Search(terms string) Condition {
-	return Condition{test: call("search", e.fragment, parameter(terms))}
+	return Condition{predicate: functionCall("search", e.fragment, parameter(terms))}
 }
 
 // SearchAll returns a full-text search condition that matches only if all of the words in terms
 // occur.
 func (e Expression) SearchAll(terms string) Condition {
-	return Condition{test: call("search", e.fragment, parameter(terms), text("and"))}
+	return Condition{predicate: functionCall("search", e.fragment, parameter(terms), literal("and"))}
 }

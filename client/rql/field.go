@@ -12,7 +12,7 @@ type Expression struct{ fragment fragment }
 // Field returns the field at the given path, such as "Name", "ShipTo.City" or "Lines[].Product".
 // The names are those in the JSON document, and are case-sensitive. For a name that contains a dot,
 // use [Property].
-func Field(path string) Expression { return Expression{join(rejectIDField(path), quoted(path))} }
+func Field(path string) Expression { return Expression{join(rejectIDField(path), quotedName(path))} }
 
 // Property is like [Field] but takes the path as a list of names, each of which is used literally:
 //
@@ -27,7 +27,7 @@ func Property(names ...string) Expression {
 		w.needsAlias = true
 		w.text.WriteString(alias)
 		for _, name := range names {
-			w.write(join(text("."), quoted(name)))
+			w.write(join(literal("."), quotedName(name)))
 		}
 	}}
 }
@@ -48,26 +48,26 @@ func rejectIDField(path string) fragment {
 }
 
 // ID returns an expression for the document ID.
-func ID() Expression { return Expression{text("id()")} }
+func ID() Expression { return Expression{literal("id()")} }
 
 // Score returns an expression for the relevance of a document to [Expression.Search]. As an
 // [Order], it puts the best match first.
-func Score() Expression { return Expression{text("score()")} }
+func Score() Expression { return Expression{literal("score()")} }
 
 // Key returns an expression for the key of a group, which its documents have in common. See
 // [Builder.GroupBy].
-func Key() Expression { return Expression{text("key()")} }
+func Key() Expression { return Expression{literal("key()")} }
 
 // Count returns an expression for the number of documents in a group.
-func Count() Expression { return Expression{text("count()")} }
+func Count() Expression { return Expression{literal("count()")} }
 
 // Sum returns an expression for the sum of the field at path over a group.
-func Sum(path string) Expression { return Expression{call("sum", quoted(path))} }
+func Sum(path string) Expression { return Expression{functionCall("sum", quotedName(path))} }
 
 // functionCall returns a fragment that writes function, followed by its arguments in parentheses.
-func call(function string, arguments ...fragment) fragment {
+func functionCall(function string, arguments ...fragment) fragment {
 	return func(w *writer) {
-		list(w, function+"(", arguments, func(f fragment) fragment { return f })
+		writeList(w, function+"(", arguments, func(f fragment) fragment { return f })
 		w.text.WriteString(")")
 	}
 }
@@ -81,19 +81,19 @@ type Order interface{ order() fragment }
 type Column interface{ column() fragment }
 
 type (
-	descending fragment
-	named      fragment
+	descendingOrder fragment
+	namedColumn     fragment
 )
 
-func (e Expression) order() fragment  { return e.fragment }
-func (e Expression) column() fragment { return e.fragment }
-func (d descending) order() fragment  { return fragment(d) }
-func (n named) column() fragment      { return fragment(n) }
+func (e Expression) order() fragment      { return e.fragment }
+func (e Expression) column() fragment     { return e.fragment }
+func (d descendingOrder) order() fragment { return fragment(d) }
+func (n namedColumn) column() fragment    { return fragment(n) }
 
 // Descending returns an order that sorts by e from the largest value to the smallest.
-func (e Expression) Descending() Order { return descending(join(e.fragment, text(" desc"))) }
+func (e Expression) Descending() Order { return descendingOrder(join(e.fragment, literal(" desc"))) }
 
 // As returns a column that has the value of e and the given name in the results.
 func (e Expression) As(name string) Column {
-	return named(join(e.fragment, text(" as "), quoted(name)))
+	return namedColumn(join(e.fragment, literal(" as "), quotedName(name)))
 }

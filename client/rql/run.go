@@ -11,7 +11,7 @@ import (
 func Query[T any](ctx context.Context, s *client.Session, b Builder, options ...client.QueryOption) iter.Seq2[*T, error] {
 	rql, options, err := b.Arguments(options...)
 	if err != nil {
-		return failed[T](err)
+		return errorSeq[T](err)
 	}
 	return client.Query[T](ctx, s, rql, options...)
 }
@@ -20,7 +20,7 @@ func Query[T any](ctx context.Context, s *client.Session, b Builder, options ...
 func Stream[T any](ctx context.Context, s *client.Session, b Builder, options ...client.QueryOption) iter.Seq2[*T, error] {
 	rql, options, err := b.Arguments(options...)
 	if err != nil {
-		return failed[T](err)
+		return errorSeq[T](err)
 	}
 	return client.Stream[T](ctx, s, rql, options...)
 }
@@ -37,6 +37,6 @@ func (b Builder) Arguments(options ...client.QueryOption) (rql string, all []cli
 }
 
 // errorSeq returns a sequence that yields only err.
-func failed[T any](err error) iter.Seq2[*T, error] {
+func errorSeq[T any](err error) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) { yield(nil, err) }
 }

@@ -36,17 +36,17 @@ func (w *writer) fail(what, want string) {
 
 // writeList writes clause followed by the comma-separated items. It writes nothing if there are no
 // items.
-func list[T any](w *writer, clause string, items []T, of func(T) fragment) {
+func writeList[T any](w *writer, clause string, items []T, toFragment func(T) fragment) {
 	for _, item := range items {
 		w.text.WriteString(clause)
-		w.write(of(item))
+		w.write(toFragment(item))
 		clause = ", "
 	}
 }
 
 // literal returns a fragment of literal RQL. The string must come from this package, never from its
 // caller.
-func text(rql string) fragment { return func(w *writer) { w.text.WriteString(rql) } }
+func literal(rql string) fragment { return func(w *writer) { w.text.WriteString(rql) } }
 
 func join(parts ...fragment) fragment {
 	return func(w *writer) {
@@ -56,16 +56,16 @@ func join(parts ...fragment) fragment {
 	}
 }
 
-var escapes = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`)
+var nameEscaper = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`)
 
 // quotedName returns a fragment that writes name as a quoted RQL string. An empty name or invalid
 // UTF-8 fails the query.
-func quoted(name string) fragment {
+func quotedName(name string) fragment {
 	return func(w *writer) {
 		if name == "" || !utf8.ValidString(name) { // JSON encoding would silently alter invalid UTF-8
 			w.fail("the name "+strconv.Quote(name)+" in a query", "a name is valid UTF-8, and not empty")
 		}
-		w.text.WriteString("'" + escapes.Replace(name) + "'")
+		w.text.WriteString("'" + nameEscaper.Replace(name) + "'")
 	}
 }
 

@@ -27,15 +27,15 @@ func (e *engine) DataFiles() []string { return []string{filepath.Join(e.dir, "da
 
 // Check verifies every page, structure and row.
 func (e *engine) Check() (int64, error) {
-	var problem error
+	var problems error
 	err := e.env.View(func(tx *storage.ReadTx) error {
 		for p := range storage.Check(tx) {
-			problem = errors.Join(problem, p)
+			problems = errors.Join(problems, p)
 		}
 		for p := range e.rows.Check(tx) {
-			problem = errors.Join(problem, p)
+			problems = errors.Join(problems, p)
 		}
-		return problem
+		return problems
 	})
 	return int64(e.env.Stats().UsedPages) * pageBytes, err
 }
@@ -46,23 +46,23 @@ const pageBytes = 8192
 // would leave them, and opens the copy read-only. Opening it for writing would also flush and sync,
 // which would measure the speed of the disk.
 func (e *engine) Recover(dir string, fill func(commit func([]workload.Row) error) error) (int64, time.Duration, error) {
-	before, after := filepath.Join(dir, "before"), filepath.Join(dir, "after")
-	opts := options(before)
+	originalDir, crashCopyDir := filepath.Join(dir, "before"), filepath.Join(dir, "after")
+	opts := storageOptions(originalDir)
 	opts.ManualFlush = true
-	filled, err := open(opts)
+	filled, err := openEngine(opts)
 	if err != nil {
 		return 0, 0, err
 	}
 	err = fill(filled.Commit)
 	if err == nil {
-		err = os.CopyFS(after, os.DirFS(before))
+		err = os.CopyFS(crashCopyDir, os.DirFS(originalDir))
 	}
 	if err := errors.Join(err, filled.Close()); err != nil {
 		return 0, 0, fmt.Errorf("fill the journals: %w", err)
 	}
-	opts.Dir, opts.ReadOnly = after, true
+	opts.Dir, opts.ReadOnly = crashCopyDir, true
 	began := time.Now()
-	recovered, err := open(opts)
+	recovered, err := openEngine(opts)
 	took := time.Since(began)
 	if err != nil {
 		return 0, 0, fmt.Errorf("open after the crash: %w", err)

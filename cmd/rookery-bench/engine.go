@@ -33,8 +33,8 @@ const (
 )
 
 // storageOptions returns the storage options that a server would use on a machine of this size.
-func options(dir string) storage.Options {
-	profile := memory.ProfileOf(memory.Detect(os.DirFS("/")).Limit().Bytes)
+func storageOptions(dir string) storage.Options {
+	profile := memory.NewProfile(memory.Detect(os.DirFS("/")).Limit().Bytes)
 	return storage.Options{
 		FlushAboveBytes:   profile.FlushAboveBytes,
 		MaxUnflushedBytes: profile.MaxUnflushedBytes,
@@ -63,7 +63,7 @@ func (k engineKind) subject() string {
 
 // open creates a new environment in dir.
 func (k engineKind) open(dir string) (workload.Engine, error) {
-	opts := options(dir)
+	opts := storageOptions(dir)
 	opts.NoMapping = k.unmapped
 	if k.encrypted {
 		var key [secret.KeyBytes]byte // an all-zero key, since the data is not secret
@@ -73,10 +73,10 @@ func (k engineKind) open(dir string) (workload.Engine, error) {
 		}
 		opts.Encryption = &storage.Encryption{Key: sealed, Memory: secret.NewArena(secret.Options{}), Random: cryptorand.Reader}
 	}
-	return open(opts)
+	return openEngine(opts)
 }
 
-func open(opts storage.Options) (*engine, error) {
+func openEngine(opts storage.Options) (*engine, error) {
 	env, err := storage.Open(opts)
 	if err != nil {
 		return nil, err

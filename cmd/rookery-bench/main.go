@@ -101,17 +101,17 @@ func runEngine(args []string) error {
 	if err != nil {
 		return err
 	}
-	list, err := workload.RunEngine(config, kind.subject(), kind.open)
+	results, err := workload.RunEngine(config, kind.subject(), kind.open)
 	if err := errors.Join(err, stop()); err != nil {
 		return err
 	}
-	return workload.Print(os.Stdout, list, config.JSON)
+	return workload.Print(os.Stdout, results, config.JSON)
 }
 
 func runServer(name string, measure func(*workload.Config, string, workload.Server) ([]workload.Result, error), args []string) error {
 	flags := flag.NewFlagSet("rookery-bench "+name, flag.ExitOnError)
 	config, server, subject := workload.Flags(flags), &workload.Server{}, ""
-	serverFlags(flags, server, &subject)
+	defineServerFlags(flags, server, &subject)
 	if name == "http" {
 		flags.BoolVar(&server.Secured, "secured", false, "start -bin with TLS and client certificates")
 		flags.BoolVar(&server.Followers, "followers", false, "start -bin with two more nodes that replicate the database")
@@ -119,28 +119,28 @@ func runServer(name string, measure func(*workload.Config, string, workload.Serv
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	list, err := measure(config, subject, *server)
+	results, err := measure(config, subject, *server)
 	if err != nil {
 		return err
 	}
-	return workload.Print(os.Stdout, list, config.JSON)
+	return workload.Print(os.Stdout, results, config.JSON)
 }
 
 func runGrowth(args []string) error {
 	flags := flag.NewFlagSet("rookery-bench growth", flag.ExitOnError)
 	config, server, subject := workload.Flags(flags), &workload.Server{}, ""
-	serverFlags(flags, server, &subject)
+	defineServerFlags(flags, server, &subject)
 	var growth workload.Growth
 	flags.Uint64Var(&growth.From, "from", 100_000, "documents at the first measurement; each takes about 1.3 KB of memory and disk")
 	flags.Uint64Var(&growth.To, "to", 10_000_000, "documents at the last one; those between have ten times as many each")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	list, err := workload.RunHTTPGrowth(config, subject, *server, growth)
+	results, err := workload.RunHTTPGrowth(config, subject, *server, growth)
 	if err != nil {
 		return err
 	}
-	return workload.Print(os.Stdout, list, config.JSON)
+	return workload.Print(os.Stdout, results, config.JSON)
 }
 
 func runRegress(args []string) error {
@@ -167,7 +167,7 @@ func runRegress(args []string) error {
 }
 
 // defineServerFlags defines the flags that select the server to measure.
-func serverFlags(flags *flag.FlagSet, server *workload.Server, subject *string) {
+func defineServerFlags(flags *flag.FlagSet, server *workload.Server, subject *string) {
 	flags.StringVar(&server.URL, "url", "", "address of a running server")
 	flags.StringVar(&server.Bin, "bin", "", "server program to start for each round, with its data below -dir")
 	flags.Func("args", "more arguments for it, with spaces between", func(text string) error {

@@ -20,17 +20,17 @@ func TestCommands_DeclareTheirAccess(t *testing.T) {
 	n, err := launch.Start(launch.Options{Config: cfg, Logs: launch.NewLogs(io.Discard, cfg)})
 	clitest.Must(t, err)
 	defer func() { clitest.Must(t, n.Kill()) }()
-	var served struct {
+	var routeList struct {
 		Routes []struct{ Method, Path, Needs string }
 	}
-	clitest.Must(t, cli.GetJSON(t.Context(), n.URL+"/debug/routes", &served))
+	clitest.Must(t, cli.GetJSON(t.Context(), n.URL+"/debug/routes", &routeList))
 	permissions := map[string]string{}
-	for _, r := range served.Routes {
+	for _, r := range routeList.Routes {
 		permissions[r.Method+" "+r.Path] = r.Needs
 	}
 
-	for todo := []*cobra.Command{newRootCommand()}; len(todo) > 0; todo = slices.Concat(todo[1:], todo[0].Commands()) {
-		cmd, path := todo[0], cli.CommandPath(todo[0])
+	for queue := []*cobra.Command{newRootCommand()}; len(queue) > 0; queue = slices.Concat(queue[1:], queue[0].Commands()) {
+		cmd, path := queue[0], cli.CommandPath(queue[0])
 		if cli.IsGroup(cmd) {
 			continue
 		}

@@ -15,46 +15,46 @@ import (
 func TestBackup_CreatesAndRestores(t *testing.T) {
 	t.Parallel()
 	address, folder := clitest.StartSample(t), t.TempDir()
-	node := strings.TrimSuffix(address, "/shop")
-	f := func(want string, args ...string) {
+	serverURL := strings.TrimSuffix(address, "/shop")
+	wantOutput := func(want string, args ...string) {
 		t.Helper()
-		out, notes, err := program.Run(t, "", args...)
+		out, stderr, err := program.Run(t, "", args...)
 		if err != nil {
-			notes += "error: " + err.Error()
+			stderr += "error: " + err.Error()
 		}
-		if !strings.Contains(out+notes, want) {
-			t.Errorf("rookery %q: stdout = %q, stderr = %q, want them to contain %q", args, out, notes, want)
+		if !strings.Contains(out+stderr, want) {
+			t.Errorf("rookery %q: stdout = %q, stderr = %q, want them to contain %q", args, out, stderr, want)
 		}
 	}
-	f("error: the backups need attention", "backup", "status", address, "--check")
-	f("Restore drill passed", "backup", "create", address, folder)
-	f("shop,Snapshot,", "backup", "points", node, folder, "-o", "csv")
-	f("into copy: 3 documents", "restore", node+"/copy", folder)
-	f("Resumed tasks", "task", "resume-restored", node+"/copy")
-	f("already exists", "restore", address, folder)
-	f("add --or-earlier", "restore", node+"/later", folder, "--time", "2100-01-01")
-	f("into later: 3 documents", "restore", node+"/later", folder, "--time", "2100-01-01", "--or-earlier")
-	if _, err := cli.Call(t.Context(), http.MethodDelete, node+"/databases/shop/docs?id=herons/1", ""); err != nil {
+	wantOutput("error: the backups need attention", "backup", "status", address, "--check")
+	wantOutput("Restore drill passed", "backup", "create", address, folder)
+	wantOutput("shop,Snapshot,", "backup", "points", serverURL, folder, "-o", "csv")
+	wantOutput("into copy: 3 documents", "restore", serverURL+"/copy", folder)
+	wantOutput("Resumed tasks", "task", "resume-restored", serverURL+"/copy")
+	wantOutput("already exists", "restore", address, folder)
+	wantOutput("add --or-earlier", "restore", serverURL+"/later", folder, "--time", "2100-01-01")
+	wantOutput("into later: 3 documents", "restore", serverURL+"/later", folder, "--time", "2100-01-01", "--or-earlier")
+	if _, err := cli.Call(t.Context(), http.MethodDelete, serverURL+"/databases/shop/docs?id=herons/1", ""); err != nil {
 		t.Fatal(err)
 	}
-	f(`"Ash"`, "restore", address, folder, "--id", "herons/1", "--preview")
-	f("Restored 1 ", "restore", address, folder, "--id", "herons/1")
-	f("Ash", "query", address, "from Herons")
+	wantOutput(`"Ash"`, "restore", address, folder, "--id", "herons/1", "--preview")
+	wantOutput("Restored 1 ", "restore", address, folder, "--id", "herons/1")
+	wantOutput("Ash", "query", address, "from Herons")
 
 	scheduled := t.TempDir()
 	schedule := []string{"backup", "schedule", address, "rare", scheduled, "--logical", "--full", "0 0 29 2 *", "--keep", "30d"}
-	f("Schedule rare created", schedule...)
-	f("add --replace", schedule...)
-	f("Schedule rare replaced", append(schedule, "--replace")...)
-	f("Full backup of shop written", "backup", "run", address, "RARE")
-	f("files are intact", "backup", "verify", address, "rare")
-	f("Restore drill passed", "backup", "drill", address, "rare")
-	f(scheduled, "backup", "status", address, "-o", "table")
-	f("Schedule disabled", "backup", "disable", address, "rare")
-	f(`no backup schedule "often": it has rare`, "backup", "enable", address, "often")
-	f("Schedule deleted", "backup", "delete", address, "rare")
+	wantOutput("Schedule rare created", schedule...)
+	wantOutput("add --replace", schedule...)
+	wantOutput("Schedule rare replaced", append(schedule, "--replace")...)
+	wantOutput("Full backup of shop written", "backup", "run", address, "RARE")
+	wantOutput("files are intact", "backup", "verify", address, "rare")
+	wantOutput("Restore drill passed", "backup", "drill", address, "rare")
+	wantOutput(scheduled, "backup", "status", address, "-o", "table")
+	wantOutput("Schedule disabled", "backup", "disable", address, "rare")
+	wantOutput(`no backup schedule "often": it has rare`, "backup", "enable", address, "often")
+	wantOutput("Schedule deleted", "backup", "delete", address, "rare")
 
-	f(corruptLargestFile(t, folder), "restore", node+"/damaged", folder)
+	wantOutput(corruptLargestFile(t, folder), "restore", serverURL+"/damaged", folder)
 }
 
 // corruptLargestFile changes one byte of the largest ".part" file under dir, and returns the base

@@ -65,9 +65,9 @@ func findCanary(data []byte) string {
 // administrator's certificate. The helpers search all output for the canary.
 type securedFixture struct {
 	*launch.Node
-	t        *testing.T
-	dir, pem string
-	settings []string
+	t                  *testing.T
+	dir, adminCertFile string
+	settings           []string
 }
 
 func (s *securedFixture) assertNoCanary(where string, data []byte) {
@@ -121,22 +121,22 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 	s.assertNoCanary("the error of "+method+" "+path, fmt.Append(nil, err))
 }
 
-func TestSecrets_AppearNowhere(t *testing.T) {
-	s := &securedFixture{t: t, dir: t.TempDir()}
-	s.pem = filepath.Join(s.dir, "certificates", "admin.pem")
-	t.Setenv("ROOKERY_CERT", s.pem)
-	s.settings = []string{
-		"--DataDir=" + s.dir, "--ServerUrl=https://127.0.0.1:0", "--Security.Production", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError",
+func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
+	fixture := &securedFixture{t: t, dir: t.TempDir()}
+	fixture.adminCertFile = filepath.Join(fixture.dir, "certificates", "admin.pem")
+	t.Setenv("ROOKERY_CERT", fixture.adminCertFile)
+	fixture.settings = []string{
+		"--DataDir=" + fixture.dir, "--ServerUrl=https://127.0.0.1:0", "--Security.Production", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError",
 		"--Security.Certificate.Password=" + canary, "--Backup.Azure.AccountKey=" + canary, "--Etl.ConnectionString=" + canary,
 	}
-	s.start()
-	defer func() { clitest.Must(t, s.Kill()) }()
+	fixture.start()
+	defer func() { clitest.Must(t, fixture.Kill()) }()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	ctx, err := cli.Credentials{CertFile: s.pem}.Attach(ctx)
+	ctx, err := cli.Credentials{CertFile: fixture.adminCertFile}.Attach(ctx)
 	clitest.Must(t, err)
 	client := cli.HTTPClient(ctx)
-	watch, _, err := websocket.Dial(ctx, s.URL+"/admin/traffic-watch", &websocket.DialOptions{HTTPClient: client}) //nolint:bodyclose // the connection owns it
+	watch, _, err := websocket.Dial(ctx, fixture.URL+"/admin/traffic-watch", &websocket.DialOptions{HTTPClient: client}) //nolint:bodyclose // the connection owns it
 	clitest.Must(t, err)
 	defer func() { _ = watch.CloseNow() }()
 	watch.SetReadLimit(-1)
@@ -144,82 +144,82 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	// Give secrets to the server, both in the intended ways and through user mistakes.
 	file := filepath.Join(t.TempDir(), "credentials.json")
 	clitest.Must(t, os.WriteFile(file, []byte(`{"Name":"`+canary+`"}`+"\n"), 0o600))
-	s.run(canary+"\n", noError, "secret", "set", s.URL, "etl/orders")
-	s.run("", noError, "secret", "set", s.URL, "backup/s3", "--file", file)
-	s.run(canary, noError, "secret", "set", s.URL, "old")
-	s.run("", noError, "secret", "delete", s.URL, "old")
-	s.run("", "use --file", "secret", "set", s.URL, "a", canary)
-	s.run(canary, "[secret-without-tls]", "secret", "set", strings.Replace(s.URL, "https", "http", 1), "a")
-	s.run(strings.Repeat(canary, 9000), "expected 1 to 65536", "secret", "set", s.URL, "large")
-	s.run("", "backup/s3", "secret", "list", s.URL)
+	fixture.run(canary+"\n", noError, "secret", "set", fixture.URL, "etl/orders")
+	fixture.run("", noError, "secret", "set", fixture.URL, "backup/s3", "--file", file)
+	fixture.run(canary, noError, "secret", "set", fixture.URL, "old")
+	fixture.run("", noError, "secret", "delete", fixture.URL, "old")
+	fixture.run("", "use --file", "secret", "set", fixture.URL, "a", canary)
+	fixture.run(canary, "[secret-without-tls]", "secret", "set", strings.Replace(fixture.URL, "https", "http", 1), "a")
+	fixture.run(strings.Repeat(canary, 9000), "expected 1 to 65536", "secret", "set", fixture.URL, "large")
+	fixture.run("", "backup/s3", "secret", "list", fixture.URL)
 
 	key := base64.StdEncoding.EncodeToString([]byte(strings.Repeat(canary, 3)[:32]))
-	s.request(ctx, false, "POST", "/admin/secrets?name=Safe", key+"!")
-	s.request(ctx, true, "POST", "/admin/secrets?name=Safe", key)
-	s.request(ctx, true, "PUT", "/admin/databases?name=Safe", `{"Encrypted":true}`)
-	s.request(ctx, true, "PUT", "/databases/Safe/docs?id=a", `{}`)
-	s.request(ctx, false, "GET", `/databases/Safe/smuggler/export?options={"EncryptionKey":"`+canary+`"}`, "")
-	s.request(ctx, false, "PUT", "/admin/certificates?password="+canary, `{"Password":"`+canary)
+	fixture.request(ctx, false, "POST", "/admin/secrets?name=Safe", key+"!")
+	fixture.request(ctx, true, "POST", "/admin/secrets?name=Safe", key)
+	fixture.request(ctx, true, "PUT", "/admin/databases?name=Safe", `{"Encrypted":true}`)
+	fixture.request(ctx, true, "PUT", "/databases/Safe/docs?id=a", `{}`)
+	fixture.request(ctx, false, "GET", `/databases/Safe/smuggler/export?options={"EncryptionKey":"`+canary+`"}`, "")
+	fixture.request(ctx, false, "PUT", "/admin/certificates?password="+canary, `{"Password":"`+canary)
 
 	pfx, err := nodetest.ForeignCertificate(t, time.Now()).PFX(canary)
 	clitest.Must(t, err)
 	upload := `{"Name":"app","SecurityClearance":"Operator","Certificate":"` + base64.StdEncoding.EncodeToString(pfx) + `","Password":"` + canary
-	s.request(ctx, true, "PUT", "/admin/certificates", upload+`"}`)
-	s.request(ctx, false, "PUT", "/admin/certificates", upload+`-wrong"}`)
-	s.request(ctx, false, "PUT", "/admin/certificates", `[{"Password":"`+canary+`"}]`)
+	fixture.request(ctx, true, "PUT", "/admin/certificates", upload+`"}`)
+	fixture.request(ctx, false, "PUT", "/admin/certificates", upload+`-wrong"}`)
+	fixture.request(ctx, false, "PUT", "/admin/certificates", `[{"Password":"`+canary+`"}]`)
 	if !testing.Short() {
-		s.request(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)
+		fixture.request(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)
 	}
 
 	// Search the response of every GET route that needs no further parameters. These routes include
 	// settings, logs, exports and debug packages.
-	var served struct {
+	var routeList struct {
 		Routes []struct{ Method, Path string }
 	}
-	clitest.Must(t, cli.GetJSON(ctx, s.URL+"/debug/routes", &served))
-	for _, r := range served.Routes {
+	clitest.Must(t, cli.GetJSON(ctx, fixture.URL+"/debug/routes", &routeList))
+	for _, r := range routeList.Routes {
 		if r.Method == "GET" {
-			response, err := cli.Call(ctx, "GET", s.URL+strings.Replace(r.Path, "{db}", "Safe", 1)+"?name=Safe&compression=none", "")
-			s.assertNoCanary(r.Path, response)
-			s.assertNoCanary(r.Path, fmt.Append(nil, err))
+			response, err := cli.Call(ctx, "GET", fixture.URL+strings.Replace(r.Path, "{db}", "Safe", 1)+"?name=Safe&compression=none", "")
+			fixture.assertNoCanary(r.Path, response)
+			fixture.assertNoCanary(r.Path, fmt.Append(nil, err))
 		}
 	}
-	s.request(ctx, true, "GET", "/?last", "")
-	for text := []byte(nil); !bytes.Contains(text, []byte("/?last")); s.assertNoCanary("the traffic watch", text) {
+	fixture.request(ctx, true, "GET", "/?last", "")
+	for text := []byte(nil); !bytes.Contains(text, []byte("/?last")); fixture.assertNoCanary("the traffic watch", text) {
 		_, text, err = watch.Read(ctx)
 		clitest.Must(t, err)
 	}
 
 	// The audit log has recorded these actions. Verify it with each form of the command.
-	clitest.Must(t, s.Server.AuditLog().Maintain(ctx))
-	s.run("", "name=etl/orders", "audit", "list", s.URL, "--limit=2000")
-	s.run("", "name=etl/orders", "audit", "list", s.dir)
-	s.run("", "anchored up to", "audit", "verify", s.URL)
-	s.run("", "anchored up to", "audit", "verify", s.dir, "--cluster", s.URL, "--node", "A")
-	s.run("", "without an anchor", "audit", "verify", filepath.Join(s.dir, "audit"))
-	s.run("", "no audit entries", "audit", "verify", t.TempDir())
-	clitest.Must(t, s.Kill())
-	clitest.Must(t, filepath.WalkDir(s.dir, func(name string, entry fs.DirEntry, err error) error {
+	clitest.Must(t, fixture.Server.AuditLog().Maintain(ctx))
+	fixture.run("", "name=etl/orders", "audit", "list", fixture.URL, "--limit=2000")
+	fixture.run("", "name=etl/orders", "audit", "list", fixture.dir)
+	fixture.run("", "anchored up to", "audit", "verify", fixture.URL)
+	fixture.run("", "anchored up to", "audit", "verify", fixture.dir, "--cluster", fixture.URL, "--node", "A")
+	fixture.run("", "without an anchor", "audit", "verify", filepath.Join(fixture.dir, "audit"))
+	fixture.run("", "no audit entries", "audit", "verify", t.TempDir())
+	clitest.Must(t, fixture.Kill())
+	clitest.Must(t, filepath.WalkDir(fixture.dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
 		data, err := os.ReadFile(name)
-		s.assertNoCanary(name, data)
+		fixture.assertNoCanary(name, data)
 		return err
 	}))
 
 	// The secret store still opens after the master key is rotated. The node detects that its audit
 	// log was deleted while it was stopped.
-	s.run("", noError, "key", "rotate", "--DataDir="+s.dir, "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
-	clitest.Must(t, os.RemoveAll(filepath.Join(s.dir, "audit")))
-	s.start()
+	fixture.run("", noError, "key", "rotate", "--DataDir="+fixture.dir, "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
+	clitest.Must(t, os.RemoveAll(filepath.Join(fixture.dir, "audit")))
+	fixture.start()
 	for name, want := range map[string]string{"etl/orders": canary, "backup/s3": `{"Name":"` + canary + `"}` + "\n"} {
-		if got, err := s.Server.Secret(name); err != nil || got.Reveal() != want {
+		if got, err := fixture.Server.Secret(name); err != nil || got.Reveal() != want {
 			t.Errorf("Secret(%s) = %q, %v, want the stored value", name, got.Reveal(), err)
 		}
 	}
-	clitest.Must(t, s.Server.AuditLog().Maintain(ctx))
-	s.run("", "does not match its anchor\nerror: 1 problems found", "audit", "verify", s.URL)
+	clitest.Must(t, fixture.Server.AuditLog().Maintain(ctx))
+	fixture.run("", "does not match its anchor\nerror: 1 problems found", "audit", "verify", fixture.URL)
 }
 
 func TestFindCanary_FindsEncodedAndCompressedSecret(t *testing.T) {

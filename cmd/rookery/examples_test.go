@@ -62,7 +62,7 @@ func validateInvocation(args []string) (*cobra.Command, error) {
 	return cmd, cmd.ValidateArgs(cmd.Flags().Args())
 }
 
-// This test only validates the examples. TestExamples_Run in test/e2e runs them.
+// This test only validates the examples. TestExamples_AllHelpExamplesSucceed in test/e2e runs them.
 func TestExamples_AreValidInvocations(t *testing.T) {
 	// This map avoids checking a line twice: groups share example lines with their subcommands.
 	commandsByLine := map[string][]string{}

@@ -19,10 +19,10 @@ func BenchmarkProfiles(b *testing.B) {
 		b.Run(fmt.Sprintf("payments=%d", n), func(b *testing.B) {
 			store, ctx := rookerytest.New(b), b.Context()
 			start := time.Now()
-			insert(b, store, n, 10_000)
+			insertPayments(b, store, n, 10_000)
 			inserted := time.Since(start)
 			start = time.Now()
-			build(b, store)
+			buildIndex(b, store)
 			built := time.Since(start)
 
 			random := rand.New(rand.NewPCG(9, 9))

@@ -12,7 +12,7 @@ import (
 )
 
 // insertPayments stores n generated payments, and returns the expected profile of each customer.
-func insert(tb testing.TB, store *client.Store, n, customers int) map[string]*fraud.Profile {
+func insertPayments(tb testing.TB, store *client.Store, n, customers int) map[string]*fraud.Profile {
 	tb.Helper()
 	ctx, want := tb.Context(), map[string]*fraud.Profile{}
 	bulk := store.BulkInsert(ctx)
@@ -39,14 +39,14 @@ func insert(tb testing.TB, store *client.Store, n, customers int) map[string]*fr
 	return want
 }
 
-func build(tb testing.TB, store *client.Store) {
+func buildIndex(tb testing.TB, store *client.Store) {
 	tb.Helper()
 	if err := fraud.Build(tb.Context(), store, 10*time.Minute); err != nil {
 		tb.Fatal(err)
 	}
 }
 
-func profileOf(ctx context.Context, tb testing.TB, store *client.Store, customer string) *fraud.Profile {
+func mustGetProfile(ctx context.Context, tb testing.TB, store *client.Store, customer string) *fraud.Profile {
 	tb.Helper()
 	p, ok, err := fraud.ProfileOf(ctx, store, customer)
 	if err != nil || !ok {
@@ -55,15 +55,15 @@ func profileOf(ctx context.Context, tb testing.TB, store *client.Store, customer
 	return p
 }
 
-func TestProfiles(t *testing.T) {
+func TestProfiles_MatchPaymentsAndDetectFraud(t *testing.T) {
 	store := rookerytest.New(t)
-	want := insert(t, store, 20_000, 100)
-	build(t, store)
-	for customer, w := range want {
-		got := profileOf(t.Context(), t, store, customer)
-		near := math.Abs(got.Total-w.Total) < 0.001 && math.Abs(got.Squares-w.Squares) < 0.1
-		if got.Count != w.Count || got.Abroad != w.Abroad || got.Largest != w.Largest || !near {
-			t.Errorf("profile = %+v, want %+v", got, w)
+	want := insertPayments(t, store, 20_000, 100)
+	buildIndex(t, store)
+	for customer, wantProfile := range want {
+		got := mustGetProfile(t.Context(), t, store, customer)
+		sumsMatch := math.Abs(got.Total-wantProfile.Total) < 0.001 && math.Abs(got.Squares-wantProfile.Squares) < 0.1
+		if got.Count != wantProfile.Count || got.Abroad != wantProfile.Abroad || got.Largest != wantProfile.Largest || !sumsMatch {
+			t.Errorf("profile = %+v, want %+v", got, wantProfile)
 		}
 	}
 

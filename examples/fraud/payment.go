@@ -34,11 +34,11 @@ func Payments(seed uint64, n, customers int) iter.Seq[Payment] {
 			usual, home := 5+habit.Float64()*95, countries[habit.IntN(4)]
 			p := Payment{
 				Customer: fmt.Sprintf("customers/%d", customer), Country: home, Home: home, At: start.Add(time.Duration(i) * time.Second),
-				Amount: cents(usual * (0.5 + random.Float64())),
+				Amount: roundToCents(usual * (0.5 + random.Float64())),
 			}
 			switch {
 			case random.IntN(1000) == 0:
-				p.Stolen, p.Amount, p.Country = true, cents(usual*(8+random.Float64()*20)), countries[4+random.IntN(3)]
+				p.Stolen, p.Amount, p.Country = true, roundToCents(usual*(8+random.Float64()*20)), countries[4+random.IntN(3)]
 			case random.IntN(50) == 0:
 				p.Country = countries[random.IntN(len(countries))] // the customer is traveling
 			}
@@ -49,4 +49,4 @@ func Payments(seed uint64, n, customers int) iter.Seq[Payment] {
 	}
 }
 
-func cents(amount float64) float64 { return math.Round(amount*100) / 100 }
+func roundToCents(amount float64) float64 { return math.Round(amount*100) / 100 }

@@ -40,26 +40,26 @@ type killingTransport struct {
 }
 
 func (k *killingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	fatal := false
+	shouldKill := false
 	if strings.HasSuffix(req.URL.Path, "/bulk_docs") {
 		if k.savesLeft--; k.savesLeft <= 0 {
 			body, _ := req.GetBody()
 			text, _ := io.ReadAll(body)
 			// The first command of the save deletes the payment, so it has the payment's ID.
-			_, again := k.killedOn.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true)
-			fatal = !again
+			_, alreadyKilled := k.killedOn.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true)
+			shouldKill = !alreadyKilled
 		}
 	}
-	if fatal && !k.afterSave {
+	if shouldKill && !k.afterSave {
 		k.kill()
 	}
 	if k.ctx.Err() != nil {
 		return nil, errKilled
 	}
-	ctx, cut := context.WithCancel(req.Context())
-	context.AfterFunc(k.ctx, cut)
+	ctx, cancel := context.WithCancel(req.Context())
+	context.AfterFunc(k.ctx, cancel)
 	resp, err := k.next.RoundTrip(req.WithContext(ctx))
-	if fatal && err == nil {
+	if shouldKill && err == nil {
 		k.kill()
 		return nil, errors.Join(errKilled, resp.Body.Close())
 	}
@@ -73,7 +73,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func inBothModes(t *testing.T, test func(*testing.T, client.SessionOptions)) {
+func runLocalAndClusterWide(t *testing.T, test func(*testing.T, client.SessionOptions)) {
 	t.Helper()
 	for _, clusterWide := range []bool{false, true} {
 		if clusterWide && testing.Short() {
@@ -97,7 +97,7 @@ func openAccounts(t *testing.T, q queue.Queue, n int) (ids []string) {
 	return ids
 }
 
-func accountOf(t *testing.T, q queue.Queue, id string) *queue.Account {
+func loadAccount(t *testing.T, q queue.Queue, id string) *queue.Account {
 	t.Helper()
 	account, _, err := client.Load[queue.Account](t.Context(), q.Store.Session(), id)
 	must(t, err)
@@ -111,11 +111,11 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 	}
 	t.Logf("SEED=%d", seed)
 	const producers, workers = 3, 4
-	each := 200
+	paymentsPerProducer := 200
 	if testing.Short() {
-		each = 15
+		paymentsPerProducer = 15
 	}
-	inBothModes(t, func(t *testing.T, session client.SessionOptions) {
+	runLocalAndClusterWide(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()
 		node := rookerytest.Node(t)
 		q := queue.Queue{Store: rookerytest.Open(t, node, client.Config{}), Session: session}
@@ -128,17 +128,17 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 		for w := range workers {
 			running.Go(func() {
 				for random := rand.New(rand.NewPCG(seed, uint64(w))); ctx.Err() == nil; kills.Add(1) {
-					m := &killingTransport{
+					transport := &killingTransport{
 						next: node.HTTPClient().Transport, savesLeft: 2 + random.IntN(9), afterSave: random.IntN(2) == 0, killedOn: &killedOn,
 					}
-					m.ctx, m.kill = context.WithCancel(ctx) //nolint:fatcontext // each worker has its own context
+					transport.ctx, transport.kill = context.WithCancel(ctx) //nolint:fatcontext // each worker has its own context
 					store, err := client.Open(ctx, client.Config{
-						URLs: []string{"http://node"}, Database: rookerytest.Database, HTTPClient: &http.Client{Transport: m},
+						URLs: []string{"http://node"}, Database: rookerytest.Database, HTTPClient: &http.Client{Transport: transport},
 					})
 					if err == nil {
-						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(m.ctx), store.Close(ctx))
+						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(transport.ctx), store.Close(ctx))
 					}
-					if m.ctx.Err() == nil {
+					if transport.ctx.Err() == nil {
 						t.Errorf("a worker ended without being killed: %v", err)
 						return
 					}
@@ -147,7 +147,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 		}
 		for p := range producers {
 			running.Go(func() {
-				for i := range each {
+				for i := range paymentsPerProducer {
 					payment := &queue.Payment{ID: fmt.Sprintf("payments/%d-%04d", p, i), Account: accounts[i%len(accounts)], Amount: i}
 					if err := q.Send(ctx, payment, time.Time{}); err != nil {
 						t.Error(err)
@@ -161,14 +161,14 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 		running.Wait()
 
 		t.Logf("%d workers were killed", killed)
-		if killed < producers*int64(each)/20 {
+		if killed < producers*int64(paymentsPerProducer)/20 {
 			t.Error("too few workers were killed")
 		}
 		for a, id := range accounts {
-			account, sum := accountOf(t, q, id), 0
+			account, sum := loadAccount(t, q, id), 0
 			for p := range producers {
 				var want []string
-				for i := a; i < each; i += len(accounts) {
+				for i := a; i < paymentsPerProducer; i += len(accounts) {
 					want, sum = append(want, fmt.Sprintf("payments/%d-%04d", p, i)), sum+i
 				}
 				got := slices.DeleteFunc(slices.Clone(account.Payments), func(id string) bool { return !strings.HasPrefix(id, fmt.Sprintf("payments/%d-", p)) })
@@ -186,7 +186,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 // A worker is paused while it holds a payment, loses the payment to another worker, and then
 // resumes.
 func TestQueue_LateWorkerDoesNotBookTwice(t *testing.T) {
-	inBothModes(t, func(t *testing.T, session client.SessionOptions) {
+	runLocalAndClusterWide(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()
 		q := queue.Queue{Store: rookerytest.New(t), Session: session}
 		id := openAccounts(t, q, 1)[0]
@@ -200,17 +200,17 @@ func TestQueue_LateWorkerDoesNotBookTwice(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		workFor(t, q, 5*time.Second)
-		before := accountOf(t, q, id).Balance
+		runWorker(t, q, 5*time.Second)
+		before := loadAccount(t, q, id).Balance
 		must(t, q.Book(t.Context(), late, late.Items[0]))
-		if after := accountOf(t, q, id).Balance; before != 5 || after != 5 {
+		if after := loadAccount(t, q, id).Balance; before != 5 || after != 5 {
 			t.Errorf("balance = %d before and %d after the late booking, want 5 both times", before, after)
 		}
 	})
 }
 
 func TestQueue_DelaysAPayment(t *testing.T) {
-	inBothModes(t, func(t *testing.T, session client.SessionOptions) {
+	runLocalAndClusterWide(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()
 		q := queue.Queue{Store: rookerytest.New(t), Session: session}
 		id := openAccounts(t, q, 1)[0]
@@ -220,8 +220,8 @@ func TestQueue_DelaysAPayment(t *testing.T) {
 			work time.Duration
 			want int
 		}{{9 * time.Second, 1}, {2 * time.Second, 11}} {
-			workFor(t, q, step.work)
-			if got := accountOf(t, q, id).Balance; got != step.want {
+			runWorker(t, q, step.work)
+			if got := loadAccount(t, q, id).Balance; got != step.want {
 				t.Errorf("the balance is %d, want %d", got, step.want)
 			}
 		}
@@ -230,12 +230,12 @@ func TestQueue_DelaysAPayment(t *testing.T) {
 
 // failOnceTransport fails the first save.
 type failOnceTransport struct {
-	next    http.RoundTripper
-	refused atomic.Bool
+	next      http.RoundTripper
+	hasFailed atomic.Bool
 }
 
 func (f *failOnceTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	if strings.HasSuffix(req.URL.Path, "/bulk_docs") && !f.refused.Swap(true) {
+	if strings.HasSuffix(req.URL.Path, "/bulk_docs") && !f.hasFailed.Swap(true) {
 		return nil, errors.New("refused")
 	}
 	return f.next.RoundTrip(req)
@@ -250,14 +250,14 @@ func TestQueue_KeepsTheOrderAcrossARetry(t *testing.T) {
 			must(t, q.Send(t.Context(), &queue.Payment{ID: payment, Account: id}, time.Time{}))
 		}
 		network := &http.Client{Transport: &failOnceTransport{next: node.HTTPClient().Transport}}
-		workFor(t, queue.Queue{Store: rookerytest.Open(t, node, client.Config{URLs: []string{"http://node"}, HTTPClient: network})}, 5*time.Second)
-		if got := accountOf(t, q, id).Payments; !slices.Equal(got, want) {
+		runWorker(t, queue.Queue{Store: rookerytest.Open(t, node, client.Config{URLs: []string{"http://node"}, HTTPClient: network})}, 5*time.Second)
+		if got := loadAccount(t, q, id).Payments; !slices.Equal(got, want) {
 			t.Errorf("booked payments = %v, want %v", got, want)
 		}
 	})
 }
 
-func workFor(t *testing.T, q queue.Queue, d time.Duration) {
+func runWorker(t *testing.T, q queue.Queue, d time.Duration) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()

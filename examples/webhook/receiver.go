@@ -45,7 +45,7 @@ func Receiver(secret string, handle func(id string, document json.RawMessage) er
 		}
 		var failed []map[string]string
 		for _, entry := range message.Data.Items {
-			id := idOf(entry.Item)
+			id := documentID(entry.Item)
 			if err := handle(id, entry.Item); err != nil {
 				failed = append(failed, map[string]string{"Id": id, "Error": err.Error()})
 			}
@@ -75,7 +75,7 @@ func verify(key []byte, header http.Header, body []byte) bool {
 	return false
 }
 
-func idOf(document json.RawMessage) string {
+func documentID(document json.RawMessage) string {
 	var d struct {
 		Metadata struct {
 			ID string `json:"@id"`

@@ -27,9 +27,9 @@ func must(t *testing.T, err error) {
 }
 
 func TestReceiver_GetsAFailedDocumentAgain(t *testing.T) {
-	got, calls := make(chan string, 2), atomic.Int64{}
+	receivedIDs, calls := make(chan string, 2), atomic.Int64{}
 	receiver, err := webhook.Receiver(secret, func(id string, _ json.RawMessage) error {
-		if got <- id; calls.Add(1) == 1 {
+		if receivedIDs <- id; calls.Add(1) == 1 {
 			return errors.New("not yet")
 		}
 		return nil
@@ -54,7 +54,7 @@ func TestReceiver_GetsAFailedDocumentAgain(t *testing.T) {
 	must(t, session.Store(t.Context(), &Order{}, "orders/1"))
 	must(t, session.SaveChanges(t.Context()))
 	for range 2 {
-		if id := <-got; id != "orders/1" {
+		if id := <-receivedIDs; id != "orders/1" {
 			t.Errorf("delivered document = %q, want orders/1", id)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 // deterministicPackages lists the packages whose behavior a test must be able to reproduce exactly.
 // They get their file system, clock and randomness from the caller.
-var deterministic = []string{
+var deterministicPackages = []string{
 	"internal/storage", "internal/documents/docstore", "internal/base/jsondoc", "internal/base/changevector", "internal/base/sortkey",
 	"internal/query/rql", "internal/query", "internal/documents/salvage", "internal/base/vfs/memfs", "internal/base/vfs/errorfs",
 }
@@ -26,12 +26,12 @@ var determinismExempt = []string{"internal/query/index", "internal/query/patch",
 var allowedModules = []string{"golang.org/x/sys", "golang.org/x/crypto", "github.com/klauspost/compress", "github.com/zeebo/xxh3"}
 
 // isInPackageTree reports whether pkg is one of roots or a subpackage of one.
-func within(pkg string, roots []string) bool {
+func isInPackageTree(pkg string, roots []string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool { return pkg == root || strings.HasPrefix(pkg, root+"/") })
 }
 
 // wallClockFuncs lists the functions of package time that read the clock or wait on it.
-var wallClock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
+var wallClockFuncs = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
 
 // seededRandNames lists the names in math/rand/v2 that do not use the global random source.
 var seededRandNames = []string{
@@ -44,12 +44,12 @@ var seededRandNames = []string{
 // Background flushes and syncs are driven by time, so the storage packages may create timers. They
 // may not use the clock in any other way.
 func determinismViolations(files []sourceFile) []string {
-	var found []string
+	var violations []string
 	for _, f := range files {
-		if f.test || isTestPackage(f.pkg) || !within(f.pkg, deterministic) || within(f.pkg, determinismExempt) {
+		if f.isTest || isTestPackage(f.pkg) || !isInPackageTree(f.pkg, deterministicPackages) || isInPackageTree(f.pkg, determinismExempt) {
 			continue
 		}
-		found = append(found, forbiddenImports(f)...)
+		violations = append(violations, forbiddenImports(f)...)
 		names := importNames(f)
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
 			selector, ok := n.(*ast.SelectorExpr)
@@ -61,40 +61,40 @@ func determinismViolations(files []sourceFile) []string {
 				return true
 			}
 			if fix := suggestFix(f.pkg, names[pkg.Name], selector.Sel.Name); fix != "" {
-				found = append(found, fmt.Sprintf("%s: %s.%s: %s", f.line(n.Pos()), pkg.Name, selector.Sel.Name, fix))
+				violations = append(violations, fmt.Sprintf("%s: %s.%s: %s", f.position(n.Pos()), pkg.Name, selector.Sel.Name, fix))
 			}
 			return true
 		})
 	}
-	slices.Sort(found)
-	return found
+	slices.Sort(violations)
+	return violations
 }
 
 // forbiddenImports returns a message for each package that f must not import at all.
 func forbiddenImports(f sourceFile) []string {
-	var found []string
+	var violations []string
 	for _, imported := range f.imports() {
 		switch {
 		case slices.Contains([]string{"os", "io/ioutil", "os/exec", "os/signal"}, imported):
-			found = append(found, fmt.Sprintf("%s imports %s: go through vfs, so that a test can simulate a power cut", f.name, imported))
+			violations = append(violations, fmt.Sprintf("%s imports %s: go through vfs, so that a test can simulate a power cut", f.name, imported))
 		case imported == "math/rand", imported == "crypto/rand":
-			found = append(found, fmt.Sprintf("%s imports %s: take a *rand.Rand of math/rand/v2 from the caller", f.name, imported))
+			violations = append(violations, fmt.Sprintf("%s imports %s: take a *rand.Rand of math/rand/v2 from the caller", f.name, imported))
 		case imported == "net" || strings.HasPrefix(imported, "net/"):
-			found = append(found, fmt.Sprintf("%s imports %s: these layers must not use the network", f.name, imported))
-		case within(f.pkg, []string{"internal/storage", "internal/base/sortkey"}) && isForbiddenModule(imported):
-			found = append(found, fmt.Sprintf("%s imports %s: storage layers may only use the standard library and %s",
+			violations = append(violations, fmt.Sprintf("%s imports %s: these layers must not use the network", f.name, imported))
+		case isInPackageTree(f.pkg, []string{"internal/storage", "internal/base/sortkey"}) && isForbiddenModule(imported):
+			violations = append(violations, fmt.Sprintf("%s imports %s: storage layers may only use the standard library and %s",
 				f.name, imported, strings.Join(allowedModules, ", ")))
 		}
 	}
-	return found
+	return violations
 }
 
 // isForbiddenModule reports whether imported belongs to a third-party module that is not in
 // allowedModules.
 func isForbiddenModule(imported string) bool {
 	first, _, _ := strings.Cut(imported, "/")
-	_, ours := withinModule(imported)
-	return strings.Contains(first, ".") && !ours && !within(imported, allowedModules)
+	_, inModule := moduleRelativeDir(imported)
+	return strings.Contains(first, ".") && !inModule && !isInPackageTree(imported, allowedModules)
 }
 
 // suggestFix returns what a file of package from should use instead of pkg.name, or "" if pkg.name
@@ -102,9 +102,9 @@ func isForbiddenModule(imported string) bool {
 func suggestFix(from, pkg, name string) string {
 	timers := []string{"AfterFunc", "NewTicker", "NewTimer"}
 	switch {
-	case pkg == "time" && within(from, []string{"internal/storage"}) && from != "internal/storage/table" && slices.Contains(timers, name):
+	case pkg == "time" && isInPackageTree(from, []string{"internal/storage"}) && from != "internal/storage/table" && slices.Contains(timers, name):
 		return ""
-	case pkg == "time" && slices.Contains(wallClock, name):
+	case pkg == "time" && slices.Contains(wallClockFuncs, name):
 		return "take the time from the clock in Options"
 	case pkg == "math/rand/v2" && !slices.Contains(seededRandNames, name):
 		return "draw from a *rand.Rand that the caller seeded"
@@ -136,7 +136,7 @@ func TestStorage_UsesInjectedFilesClockAndRandomness(t *testing.T) {
 }
 
 func TestStorage_DetectsDeterminismViolations(t *testing.T) {
-	f := func(name, source string, want ...string) {
+	wantViolations := func(name, source string, want ...string) {
 		t.Helper()
 		got := determinismViolations(parseTree(t, writeTree(t, map[string]string{name: source})))
 		if diff := cmp.Diff(got, want); diff != "" {
@@ -145,22 +145,22 @@ func TestStorage_DetectsDeterminismViolations(t *testing.T) {
 	}
 	const sources = "package storage\nimport (\n\"math/rand/v2\"\n\"os\"\nclock \"time\"\n)\nvar a = clock.Now()\nvar b = rand.IntN(3)\n" +
 		"var c = rand.New(rand.NewPCG(1, 2))\nvar d = os.Args\nvar e clock.Duration = clock.Second\n"
-	f("internal/storage/journal/j.go", sources,
+	wantViolations("internal/storage/journal/j.go", sources,
 		"internal/storage/journal/j.go imports os: go through vfs, so that a test can simulate a power cut",
 		"internal/storage/journal/j.go:7: clock.Now: take the time from the clock in Options",
 		"internal/storage/journal/j.go:8: rand.IntN: draw from a *rand.Rand that the caller seeded")
 	// Tests, test helpers and the real file system are exempt.
-	f("internal/storage/journal/j_test.go", sources)
-	f("internal/storage/storagetest/s.go", sources)
-	f("internal/base/vfs/real.go", sources)
+	wantViolations("internal/storage/journal/j_test.go", sources)
+	wantViolations("internal/storage/storagetest/s.go", sources)
+	wantViolations("internal/base/vfs/real.go", sources)
 	// Using a function as a value counts like calling it.
-	f("internal/documents/docstore/d.go", "package docstore\nimport \"time\"\nvar now = time.Now\n",
+	wantViolations("internal/documents/docstore/d.go", "package docstore\nimport \"time\"\nvar now = time.Now\n",
 		"internal/documents/docstore/d.go:3: time.Now: take the time from the clock in Options")
 	// Only the background loops of storage may create timers.
-	f("internal/storage/loop.go", "package storage\nimport \"time\"\nvar t = time.NewTimer(time.Second)\n")
-	f("internal/storage/table/loop.go", "package table\nimport \"time\"\nvar t = time.NewTimer(time.Second)\n",
+	wantViolations("internal/storage/loop.go", "package storage\nimport \"time\"\nvar t = time.NewTimer(time.Second)\n")
+	wantViolations("internal/storage/table/loop.go", "package table\nimport \"time\"\nvar t = time.NewTimer(time.Second)\n",
 		"internal/storage/table/loop.go:3: time.NewTimer: take the time from the clock in Options")
 	// Third-party modules are restricted.
-	f("internal/storage/z.go", "package storage\nimport (\n_ \"github.com/klauspost/compress/s2\"\n_ \"go.etcd.io/bbolt\"\n)\n",
+	wantViolations("internal/storage/z.go", "package storage\nimport (\n_ \"github.com/klauspost/compress/s2\"\n_ \"go.etcd.io/bbolt\"\n)\n",
 		"internal/storage/z.go imports go.etcd.io/bbolt: storage layers may only use the standard library and "+strings.Join(allowedModules, ", "))
 }

@@ -27,7 +27,7 @@ func anchor(heading string) string {
 
 // brokenReferences returns a message for each file, heading or test that the pages refer to but
 // that does not exist. The exists function must report true for directories as well as files.
-func brokenReferences(pages map[string]string, exists func(name string) bool, tests map[string]bool) (found []string) {
+func brokenReferences(pages map[string]string, exists func(name string) bool, tests map[string]bool) (problems []string) {
 	anchors := map[string]bool{}
 	for name, text := range pages {
 		for _, heading := range pageHeading.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
@@ -41,26 +41,26 @@ func brokenReferences(pages map[string]string, exists func(name string) bool, te
 				continue
 			}
 			file, fragment, hasFragment := strings.Cut(link[1], "#")
-			to := path.Join(path.Dir(name), file)
+			target := path.Join(path.Dir(name), file)
 			if file == "" {
-				to = name
+				target = name
 			}
-			if !exists(to) || hasFragment && !anchors[to+"#"+fragment] {
-				found = append(found, fmt.Sprintf("%s links to %s, which does not exist", name, link[1]))
+			if !exists(target) || hasFragment && !anchors[target+"#"+fragment] {
+				problems = append(problems, fmt.Sprintf("%s links to %s, which does not exist", name, link[1]))
 			}
 		}
 		for _, named := range pagePath.FindAllStringSubmatch(text, -1) {
 			if !exists(named[1]) {
-				found = append(found, fmt.Sprintf("%s names %s, which does not exist", name, named[1]))
+				problems = append(problems, fmt.Sprintf("%s names %s, which does not exist", name, named[1]))
 			}
 		}
 		for _, test := range pageTest.FindAllStringSubmatch(text, -1) {
 			if !tests[test[1]] {
-				found = append(found, fmt.Sprintf("%s names %s, and there is no such test", name, test[1]))
+				problems = append(problems, fmt.Sprintf("%s names %s, and there is no such test", name, test[1]))
 			}
 		}
 	}
-	return found
+	return problems
 }
 
 // Links between pages resolve, and the paths and tests that pages cite exist.
@@ -89,14 +89,14 @@ func TestDocs_HaveNoBrokenReferences(t *testing.T) {
 		_, err := os.Stat(path.Join(root, name))
 		return err == nil
 	}
-	for _, found := range brokenReferences(pages, exists, tests) {
-		t.Error(found)
+	for _, problem := range brokenReferences(pages, exists, tests) {
+		t.Error(problem)
 	}
 }
 
 func TestDocs_DetectsBrokenReferences(t *testing.T) {
 	pages := map[string]string{"docs/b.md": "# B\n\n### `GET /x/{y}`\n```sh\n# no heading\n```\n"}
-	f := func(text string, want int) {
+	wantBroken := func(text string, want int) {
 		t.Helper()
 		pages["docs/a.md"] = text
 		exists := func(name string) bool { return pages[name] != "" || name == "README.md" }
@@ -104,11 +104,11 @@ func TestDocs_DetectsBrokenReferences(t *testing.T) {
 			t.Errorf("brokenReferences(%q) = %q, want %d problems", text, got, want)
 		}
 	}
-	f("[b](b.md), [up](../README.md), [far](https://example.org/x), [x](b.md#get-xy), `TestX_Y`", 0)
-	f("## Own place\n[here](#own-place)", 0)
-	f("[c](c.md)", 1)
-	f("[x](b.md#no-heading) and [x](#b)", 2)
-	f("`TestX_Z` proves it", 1)
-	f("`docs/b.md` and `docs/c.md`, `go run ./docs/c.md`", 1)
-	f("```\n[c](c.md)\n```\n`is[T](err)`", 0)
+	wantBroken("[b](b.md), [up](../README.md), [far](https://example.org/x), [x](b.md#get-xy), `TestX_Y`", 0)
+	wantBroken("## Own place\n[here](#own-place)", 0)
+	wantBroken("[c](c.md)", 1)
+	wantBroken("[x](b.md#no-heading) and [x](#b)", 2)
+	wantBroken("`TestX_Z` proves it", 1)
+	wantBroken("`docs/b.md` and `docs/c.md`, `go run ./docs/c.md`", 1)
+	wantBroken("```\n[c](c.md)\n```\n`is[T](err)`", 0)
 }

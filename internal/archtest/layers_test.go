@@ -67,8 +67,8 @@ func upwardImports(files []sourceFile) []string {
 			continue
 		}
 		for _, imported := range f.imports() {
-			to, ours := withinModule(imported)
-			if ours && !f.test && layerIndex(to) < from {
+			to, inModule := moduleRelativeDir(imported)
+			if inModule && !f.isTest && layerIndex(to) < from {
 				found[fmt.Sprintf("%s imports %s, which is in a higher layer", f.name, to)] = true
 			}
 		}
@@ -79,7 +79,7 @@ func upwardImports(files []sourceFile) []string {
 // parseLayers parses the text of layers.txt. A line is either "package: allowed allowed ..." or
 // "package: !forbidden !forbidden ...", and # starts a comment.
 func parseLayers(text string) (importRules, forbiddenDeps, error) {
-	l, banned := importRules{}, forbiddenDeps{}
+	rules, forbidden := importRules{}, forbiddenDeps{}
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		line = strings.TrimSpace(line)
@@ -93,19 +93,19 @@ func parseLayers(text string) (importRules, forbiddenDeps, error) {
 		name = packageDir(name)
 		if strings.HasPrefix(strings.TrimSpace(allowed), "!") {
 			for pkg := range strings.FieldsSeq(allowed) {
-				banned[name] = append(banned[name], packageDir(strings.TrimPrefix(pkg, "!")))
+				forbidden[name] = append(forbidden[name], packageDir(strings.TrimPrefix(pkg, "!")))
 			}
 			continue
 		}
-		if _, duplicate := l[name]; duplicate {
+		if _, duplicate := rules[name]; duplicate {
 			return nil, nil, fmt.Errorf("layers.txt line %d: %s is listed twice", i+1, name)
 		}
-		l[name] = []string{}
+		rules[name] = []string{}
 		for pkg := range strings.FieldsSeq(allowed) {
-			l[name] = append(l[name], packageDir(pkg))
+			rules[name] = append(rules[name], packageDir(pkg))
 		}
 	}
-	return l, banned, nil
+	return rules, forbidden, nil
 }
 
 // violations returns a message for each forbidden package that is reachable through the imports of
@@ -114,15 +114,15 @@ func (d forbiddenDeps) violations(files []sourceFile) []string {
 	imports := map[string][]string{}
 	for _, f := range files {
 		for _, imported := range f.imports() {
-			if to, ours := withinModule(imported); ours && !f.test {
+			if to, inModule := moduleRelativeDir(imported); inModule && !f.isTest {
 				imports[f.pkg] = append(imports[f.pkg], to)
 			}
 		}
 	}
 	var found []string
-	for from, banned := range d {
+	for from, forbidden := range d {
 		chains := transitiveImports(imports, from)
-		for _, pkg := range banned {
+		for _, pkg := range forbidden {
 			if chain, ok := chains[pkg]; ok {
 				found = append(found, fmt.Sprintf("%s must not reach %s, but does: %s", from, pkg, strings.Join(chain, " -> ")))
 			}
@@ -136,11 +136,11 @@ func (d forbiddenDeps) violations(files []sourceFile) []string {
 // shortest import chain that leads to it.
 func transitiveImports(imports map[string][]string, from string) map[string][]string {
 	chains := map[string][]string{from: {from}}
-	for next := []string{from}; len(next) > 0; next = next[1:] {
-		for _, to := range imports[next[0]] {
+	for queue := []string{from}; len(queue) > 0; queue = queue[1:] {
+		for _, to := range imports[queue[0]] {
 			if _, known := chains[to]; !known {
-				chains[to] = append(slices.Clone(chains[next[0]]), to)
-				next = append(next, to)
+				chains[to] = append(slices.Clone(chains[queue[0]]), to)
+				queue = append(queue, to)
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func (r importRules) allows(from, to string, test bool) bool {
 // it. Tests may import xxxtest helpers, the in-memory file systems, the root package (a whole
 // node), and subpackages of their own package, so that one suite can run against all of them.
 func allowsTest(from, to string) bool {
-	return isTestPackage(to) || to == "." || within(to, []string{"internal/base/vfs", from})
+	return isTestPackage(to) || to == "." || isInPackageTree(to, []string{"internal/base/vfs", from})
 }
 
 // isTestPackage reports whether pkg contains only tests or is imported only by tests. Such packages
@@ -186,8 +186,8 @@ func (r importRules) violations(files []sourceFile) []string {
 			continue
 		}
 		for _, imported := range f.imports() {
-			to, ours := withinModule(imported)
-			if ours && !r.allows(f.pkg, to, f.test) {
+			to, inModule := moduleRelativeDir(imported)
+			if inModule && !r.allows(f.pkg, to, f.isTest) {
 				found = append(found, fmt.Sprintf("%s imports %s: if that is right, add it to the line of %s in layers.txt", f.name, to, f.pkg))
 			}
 		}
@@ -214,7 +214,7 @@ func (r importRules) violations(files []sourceFile) []string {
 
 // moduleRelativeDir converts an import path to a directory relative to the repository root. It
 // returns false for other modules and the standard library.
-func withinModule(imported string) (string, bool) {
+func moduleRelativeDir(imported string) (string, bool) {
 	if imported == module {
 		return ".", true
 	}
@@ -227,17 +227,17 @@ func readLayers(t *testing.T) (importRules, forbiddenDeps) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, banned, err := parseLayers(string(text))
+	rules, forbidden, err := parseLayers(string(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return l, banned
+	return rules, forbidden
 }
 
 func TestLayers_EveryImportIsAllowed(t *testing.T) {
-	l, banned := readLayers(t)
+	rules, forbidden := readLayers(t)
 	files := parseTree(t, root)
-	for _, v := range slices.Concat(upwardImports(files), l.violations(files), banned.violations(files)) {
+	for _, v := range slices.Concat(upwardImports(files), rules.violations(files), forbidden.violations(files)) {
 		t.Error(v)
 	}
 }
@@ -245,7 +245,7 @@ func TestLayers_EveryImportIsAllowed(t *testing.T) {
 // The rules in layers.txt must be acyclic. The compiler would only catch a cycle among the imports
 // that are actually used.
 func TestLayers_RulesHaveNoCycle(t *testing.T) {
-	l, _ := readLayers(t)
+	rules, _ := readLayers(t)
 	done := map[string]bool{}
 	var walk func(pkg string, chain []string)
 	walk = func(pkg string, chain []string) {
@@ -255,14 +255,14 @@ func TestLayers_RulesHaveNoCycle(t *testing.T) {
 		if done[pkg] {
 			return
 		}
-		for to := range l {
-			if to != pkg && l.allows(pkg, to, false) && !slices.Contains(alwaysAllowed, to) {
+		for to := range rules {
+			if to != pkg && rules.allows(pkg, to, false) && !slices.Contains(alwaysAllowed, to) {
 				walk(to, append(slices.Clone(chain), pkg))
 			}
 		}
 		done[pkg] = true
 	}
-	for pkg := range l {
+	for pkg := range rules {
 		walk(pkg, nil)
 	}
 }
@@ -270,45 +270,45 @@ func TestLayers_RulesHaveNoCycle(t *testing.T) {
 // This test runs the checks on source trees with deliberate violations, to prove that they detect
 // them.
 func TestLayers_DetectsViolations(t *testing.T) {
-	f := func(rules string, sources map[string]string, want ...string) {
+	wantViolations := func(layersText string, sources map[string]string, want ...string) {
 		t.Helper()
-		l, banned, err := parseLayers(rules)
+		rules, forbidden, err := parseLayers(layersText)
 		if err != nil {
 			t.Fatal(err)
 		}
 		files := parseTree(t, writeTree(t, sources))
-		got := slices.Concat(l.violations(files), banned.violations(files))
+		got := slices.Concat(rules.violations(files), forbidden.violations(files))
 		if diff := cmp.Diff(got, want); diff != "" {
 			t.Errorf("violations (-got +want):\n%s", diff)
 		}
 	}
-	const up = `import _ "` + module + `/internal/server/api"`
+	const importServerAPI = `import _ "` + module + `/internal/server/api"`
 
 	// A package in a low layer imports from a higher one.
-	f("internal/server/api:\ninternal/storage:", map[string]string{
+	wantViolations("internal/server/api:\ninternal/storage:", map[string]string{
 		"internal/server/api/a.go": "package api",
-		"internal/storage/s.go":    "package storage\n" + up,
+		"internal/storage/s.go":    "package storage\n" + importServerAPI,
 	}, "internal/storage/s.go imports internal/server/api: if that is right, add it to the line of internal/storage in layers.txt")
 	// Files for other operating systems are checked too.
-	f("internal/server/api:\ninternal/storage:", map[string]string{
+	wantViolations("internal/server/api:\ninternal/storage:", map[string]string{
 		"internal/server/api/a.go":      "package api",
-		"internal/storage/s_windows.go": "package storage\n" + up,
+		"internal/storage/s_windows.go": "package storage\n" + importServerAPI,
 	}, "internal/storage/s_windows.go imports internal/server/api: if that is right, add it to the line of internal/storage in layers.txt")
 	// A package is missing from layers.txt.
-	f("internal/server/api:", map[string]string{"internal/server/api/a.go": "package api", "internal/util/u.go": "package util"},
+	wantViolations("internal/server/api:", map[string]string{"internal/server/api/a.go": "package api", "internal/util/u.go": "package util"},
 		"package internal/util is not in layers.txt: add a line for it in its layer")
 	// The rules list a package that no longer exists, and a misspelled import.
-	f("internal/server/api: internal/sotrage\ninternal/gone:", map[string]string{"internal/server/api/a.go": "package api"},
+	wantViolations("internal/server/api: internal/sotrage\ninternal/gone:", map[string]string{"internal/server/api/a.go": "package api"},
 		"layers.txt lets internal/server/api import internal/sotrage, which it does not list",
 		"layers.txt lists internal/gone, which has no Go files")
 	// Only tests may import test helpers.
-	f("internal/server/api:", map[string]string{
+	wantViolations("internal/server/api:", map[string]string{
 		"internal/server/api/a.go":      "package api\nimport _ \"" + module + "/internal/dbtest\"",
 		"internal/server/api/a_test.go": "package api_test\nimport _ \"" + module + "/internal/dbtest\"",
-		"internal/dbtest/d.go":          "package dbtest\n" + up,
+		"internal/dbtest/d.go":          "package dbtest\n" + importServerAPI,
 	}, "internal/server/api/a.go imports internal/dbtest: if that is right, add it to the line of internal/server/api in layers.txt")
 	// The same holds for in-memory file systems and a package's own subpackages.
-	f("internal/server/api:\ninternal/server/api/part:\ninternal/base/vfs:\ninternal/base/vfs/memfs:", map[string]string{
+	wantViolations("internal/server/api:\ninternal/server/api/part:\ninternal/base/vfs:\ninternal/base/vfs/memfs:", map[string]string{
 		"internal/server/api/a.go": "package api\nimport _ \"" + module + "/internal/base/vfs/memfs\"",
 		"internal/server/api/a_test.go": "package api_test\nimport (\n_ \"" + module +
 			"/internal/base/vfs/memfs\"\n_ \"" + module + "/internal/server/api/part\"\n)",
@@ -317,7 +317,7 @@ func TestLayers_DetectsViolations(t *testing.T) {
 		"internal/base/vfs/memfs/mem.go": "package memfs",
 	}, "internal/server/api/a.go imports internal/base/vfs/memfs: if that is right, add it to the line of internal/server/api in layers.txt")
 	// A forbidden package is reached transitively. Imports of test files do not count.
-	f("internal/a: internal/b\ninternal/a: !internal/c !internal/d\ninternal/b: internal/c\ninternal/c:\ninternal/d:", map[string]string{
+	wantViolations("internal/a: internal/b\ninternal/a: !internal/c !internal/d\ninternal/b: internal/c\ninternal/c:\ninternal/d:", map[string]string{
 		"internal/a/a.go":      "package a\nimport _ \"" + module + "/internal/b\"",
 		"internal/b/b.go":      "package b\nimport _ \"" + module + "/internal/c\"",
 		"internal/b/b_test.go": "package b_test",
@@ -328,48 +328,48 @@ func TestLayers_DetectsViolations(t *testing.T) {
 	}, "internal/a must not reach internal/c, but does: internal/a -> internal/b -> internal/c")
 	// Subpackages matched by a wildcard, the always allowed packages, and nested modules are all
 	// accepted.
-	f("internal/a: internal/a/*\ninternal/a/b:\ninternal/base/fault:", map[string]string{
+	wantViolations("internal/a: internal/a/*\ninternal/a/b:\ninternal/base/fault:", map[string]string{
 		"internal/a/a.go":          "package a\nimport (\n_ \"" + module + "/internal/a/b\"\n_ \"" + module + "/internal/base/fault\"\n)",
 		"internal/a/b/b.go":        "package b",
 		"internal/base/fault/f.go": "package fault",
 		"tools/go.mod":             "module tools",
-		"tools/t.go":               "package tools\n" + up,
+		"tools/t.go":               "package tools\n" + importServerAPI,
 	})
 }
 
 func TestLayers_DetectsUpwardImports(t *testing.T) {
-	f := func(sources map[string]string, want ...string) {
+	wantViolations := func(sources map[string]string, want ...string) {
 		t.Helper()
 		if diff := cmp.Diff(upwardImports(parseTree(t, writeTree(t, sources))), want); diff != "" {
 			t.Errorf("upward imports (-got +want):\n%s", diff)
 		}
 	}
-	server := `import _ "` + module + `/internal/server/api"`
-	f(map[string]string{"internal/storage/table/t.go": "package table\n" + server},
+	importServerAPI := `import _ "` + module + `/internal/server/api"`
+	wantViolations(map[string]string{"internal/storage/table/t.go": "package table\n" + importServerAPI},
 		"internal/storage/table/t.go imports internal/server/api, which is in a higher layer")
-	f(map[string]string{"internal/storage/storagetest/s.go": "package storagetest\n" + server},
+	wantViolations(map[string]string{"internal/storage/storagetest/s.go": "package storagetest\n" + importServerAPI},
 		"internal/storage/storagetest/s.go imports internal/server/api, which is in a higher layer")
-	f(map[string]string{"internal/util/u.go": "package util"},
+	wantViolations(map[string]string{"internal/util/u.go": "package util"},
 		"package internal/util is in no layer: move it into one of the directories server, tasks, cluster, database, query, documents, storage, base")
 	// Accepted: imports from a lower layer, within a layer, from outside internal, and in tests.
-	f(map[string]string{
-		"internal/server/node/n.go":        "package node\n" + server,
-		"internal/storage/table/t_test.go": "package table_test\n" + server,
-		"cmd/rookery/main.go":              "package main\n" + server,
+	wantViolations(map[string]string{
+		"internal/server/node/n.go":        "package node\n" + importServerAPI,
+		"internal/storage/table/t_test.go": "package table_test\n" + importServerAPI,
+		"cmd/rookery/main.go":              "package main\n" + importServerAPI,
 		"internal/server/api/a.go":         "package api\nimport _ \"" + module + "/internal/base/fault\"",
 	})
 }
 
 func TestParseLayers_RejectsMalformedInput(t *testing.T) {
-	f := func(text, want string) {
+	wantError := func(text, want string) {
 		t.Helper()
 		_, _, err := parseLayers(text)
 		if err == nil || err.Error() != want {
 			t.Errorf("parseLayers(%q) error = %v, want %s", text, err, want)
 		}
 	}
-	f("internal/server/api", `layers.txt line 1: want "package: imports", have "internal/server/api"`)
-	f("# plan\na:\na: b", "layers.txt line 3: a is listed twice")
+	wantError("internal/server/api", `layers.txt line 1: want "package: imports", have "internal/server/api"`)
+	wantError("# plan\na:\na: b", "layers.txt line 3: a is listed twice")
 }
 
 // writeTree writes sources to a temporary directory and returns its path.

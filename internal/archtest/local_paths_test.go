@@ -50,18 +50,18 @@ func TestFiles_HaveNoMachineSpecificPaths(t *testing.T) {
 }
 
 func TestFiles_DetectsMachineSpecificPaths(t *testing.T) {
-	f := func(text string, want int) {
+	wantFindings := func(text string, want int) {
 		t.Helper()
 		if got := len(machineSpecificLines([]byte(text))); got != want {
 			t.Errorf("%q: got %d findings, want %d", text, got, want)
 		}
 	}
-	f("see /ho"+"me/ann/notes", 1)
-	f("-dir=/wo"+"rk/main", 1)
-	f(`"resolved": "https://regis`+`try.example.org/ravendb"`, 1)
-	f("cd /tm"+"p/x\nok\n/ro"+"ot/go", 2)
-	f("GET /databases/{db}/docs and the network/wo"+"rk/flow", 0)
-	f("https://www.apache.org/licenses/", 0)
+	wantFindings("see /ho"+"me/ann/notes", 1)
+	wantFindings("-dir=/wo"+"rk/main", 1)
+	wantFindings(`"resolved": "https://regis`+`try.example.org/ravendb"`, 1)
+	wantFindings("cd /tm"+"p/x\nok\n/ro"+"ot/go", 2)
+	wantFindings("GET /databases/{db}/docs and the network/wo"+"rk/flow", 0)
+	wantFindings("https://www.apache.org/licenses/", 0)
 }
 
 // isBinary reports whether text has a zero byte near its start, which is git's heuristic for binary

@@ -22,7 +22,7 @@ const root = "../.."
 type sourceFile struct {
 	name   string // slash-separated path relative to the root
 	pkg    string // directory relative to the root, such as "internal/storage"; "." for the root package
-	test   bool   // whether it is a _test.go file
+	isTest bool   // whether it is a _test.go file
 	syntax *ast.File
 	fset   *token.FileSet
 }
@@ -37,7 +37,7 @@ func (f sourceFile) imports() []string {
 }
 
 // position formats pos as "file:line".
-func (f sourceFile) line(pos token.Pos) string {
+func (f sourceFile) position(pos token.Pos) string {
 	return f.name + ":" + strconv.Itoa(f.fset.Position(pos).Line)
 }
 
@@ -67,7 +67,7 @@ func parseTree(t *testing.T, dir string) []sourceFile {
 			return err
 		}
 		files = append(files, sourceFile{
-			name: relative, pkg: path.Dir(relative), test: strings.HasSuffix(name, "_test.go"), syntax: syntax, fset: fset,
+			name: relative, pkg: path.Dir(relative), isTest: strings.HasSuffix(name, "_test.go"), syntax: syntax, fset: fset,
 		})
 		return nil
 	})

@@ -13,9 +13,9 @@ import (
 func BenchmarkPropose(b *testing.B) {
 	for _, proposers := range []int{1, 64} {
 		b.Run(fmt.Sprint("disk=os/proposers=", proposers), func(b *testing.B) {
-			o := options(vfs.OS())
+			o := testOptions(vfs.OS())
 			o.Dir = b.TempDir()
-			c := open(b, o)
+			c := mustOpen(b, o)
 			var n atomic.Int64
 			b.SetParallelism(proposers)
 			b.ReportAllocs()
@@ -33,7 +33,7 @@ func BenchmarkPropose(b *testing.B) {
 func BenchmarkCompareExchange(b *testing.B) {
 	for _, proposers := range []int{1, 64} {
 		b.Run(fmt.Sprint("disk=os/value=100B/proposers=", proposers), func(b *testing.B) {
-			o := options(vfs.OS())
+			o := testOptions(vfs.OS())
 			o.Dir = b.TempDir()
 			c := openWithDatabase(b, o)
 			object := `"` + strings.Repeat("x", 88) + `"`

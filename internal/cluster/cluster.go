@@ -124,8 +124,8 @@ type Cluster struct {
 	done chan struct{}  // closed when the Raft loop has exited
 	// loopErr is the error that stopped the Raft loop, or nil if Close stopped it. It is written
 	// before done is closed.
-	failed error
-	close  func() error // calls shutDown once
+	loopErr error
+	close   func() error // calls shutDown once
 }
 
 // publishedState is a State together with the channel that signals its successor.
@@ -184,14 +184,14 @@ func Open(o Options) (*Cluster, error) {
 	if err := c.openLog(ctx, truncated); err != nil {
 		stop()
 		c.closeEndpoint()
-		return nil, closeAfter(env, fmt.Errorf("open cluster log: %w", err))
+		return nil, closeOnError(env, fmt.Errorf("open cluster log: %w", err))
 	}
 	stored := c.refusals.current.Load()
 	go func() {
 		defer close(c.done)
-		c.failed = c.run(ctx)
-		if c.failed != nil {
-			o.Logger.Error("cluster log failed", "err", c.failed)
+		c.loopErr = c.run(ctx)
+		if c.loopErr != nil {
+			o.Logger.Error("cluster log failed", "err", c.loopErr)
 		}
 	}()
 	if c.endpoint != nil {
@@ -218,7 +218,7 @@ func openEnv(o Options) (env *storage.Env, truncated bool, err error) {
 
 // closeOnError closes env after the failure err, and returns err. An error from Close is dropped,
 // since it adds nothing to err.
-func closeAfter(env *storage.Env, err error) error {
+func closeOnError(env *storage.Env, err error) error {
 	_ = env.Close()
 	return err
 }
@@ -266,7 +266,7 @@ func (c *Cluster) Done() <-chan struct{} { return c.done }
 func (c *Cluster) Failed() error {
 	select {
 	case <-c.done:
-		return c.failed
+		return c.loopErr
 	default:
 		return nil
 	}
@@ -336,7 +336,7 @@ func (c *Cluster) waitIndexInEpoch(ctx context.Context, epoch int, index uint64)
 // An excluded node returns an *ExcludedError. Nodes that were left out of a recovery may still form
 // a majority, but whatever they commit is discarded when they rejoin.
 func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
-	if _, announces := p.Command.(state.SetNodeURL); !announces {
+	if _, isSetNodeURL := p.Command.(state.SetNodeURL); !isSetNodeURL {
 		if err := c.Excluded(); err != nil {
 			return Result{}, err
 		}
@@ -488,8 +488,8 @@ func (p *pendingProposal) claim() bool { return p.claimed.CompareAndSwap(false, 
 
 // stoppedError returns the error for a call after the Raft loop has exited. c.done must be closed.
 func (c *Cluster) stoppedError() error {
-	if c.failed != nil {
-		return &FailedError{Cause: c.failed}
+	if c.loopErr != nil {
+		return &FailedError{Cause: c.loopErr}
 	}
 	return &ClosedError{}
 }
@@ -504,7 +504,7 @@ func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pendingProposal, er
 		if err := state.ValidateName(cmd.Name); err != nil {
 			return nil, err
 		}
-		p.Command = c.withIDs(cmd)
+		p.Command = c.withRandomIDs(cmd)
 	}
 	if cmd, ok := p.Command.(values.Command); ok {
 		if err := values.Check(cmd); err != nil {
@@ -536,22 +536,22 @@ func (c *Cluster) seal(ctx context.Context, p *Proposal) (*values.Sealer, error)
 	if !ok {
 		return nil, nil
 	}
-	d, err := c.State().Find(values.DatabaseOf(cmd))
+	db, err := c.State().Find(values.DatabaseName(cmd))
 	if err != nil && len(c.State().Nodes) > 1 { // this node may not know the database yet, and it may be encrypted
 		if err := c.Barrier(ctx); err != nil {
 			return nil, err
 		}
-		d, err = c.State().Find(values.DatabaseOf(cmd))
+		db, err = c.State().Find(values.DatabaseName(cmd))
 	}
 	if err != nil {
 		return nil, err
 	}
-	if !d.Encrypted {
+	if !db.Encrypted {
 		return nil, nil
 	}
-	sealed, s, err := c.encryption.Seal(d, cmd)
-	p.Command, p.SealedFor = sealed, d.ID
-	return s, err
+	sealed, sealer, err := c.encryption.Seal(db, cmd)
+	p.Command, p.SealedFor = sealed, db.ID
+	return sealer, err
 }
 
 // newRand returns a separate random generator for one component, seeded from c.rand.
@@ -562,7 +562,7 @@ func (c *Cluster) newRand() *rand.Rand {
 }
 
 // withRandomIDs returns cmd with random IDs in place of its empty ones.
-func (c *Cluster) withIDs(cmd state.CreateDatabase) state.CreateDatabase {
+func (c *Cluster) withRandomIDs(cmd state.CreateDatabase) state.CreateDatabase {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()
 	for _, id := range []*string{&cmd.DatabaseID, &cmd.TopologyID, &cmd.ClusterTransactionID} {

@@ -23,14 +23,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func options(fs vfs.FS) cluster.Options {
+func testOptions(fs vfs.FS) cluster.Options {
 	return cluster.Options{
 		FS: fs, Dir: "System", Now: func() time.Time { return noon }, Rand: rand.New(rand.NewPCG(1, 2)),
 		Logger: slog.New(slog.DiscardHandler), Ticks: make(chan time.Time), NodeURL: "http://a",
 	}
 }
 
-func open(t testing.TB, o cluster.Options) *cluster.Cluster {
+func mustOpen(t testing.TB, o cluster.Options) *cluster.Cluster {
 	t.Helper()
 	c, err := cluster.Open(o)
 	if err != nil {
@@ -66,7 +66,7 @@ func stateText(s *state.State) string {
 func TestOpen_NewNodeLeadsAClusterOfOne(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	defer goleak.VerifyNone(t)
-	c, err := cluster.Open(options(memfs.New()))
+	c, err := cluster.Open(testOptions(memfs.New()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,9 +82,9 @@ func TestOpen_NewNodeLeadsAClusterOfOne(t *testing.T) {
 	}
 }
 
-func TestOpen_RefusesABadTag(t *testing.T) {
+func TestOpen_RejectsInvalidTag(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	o := options(memfs.New())
+	o := testOptions(memfs.New())
 	o.NodeTag = "node1"
 	_, err := cluster.Open(o)
 	if _, ok := errors.AsType[*state.InvalidCommandError](err); !ok {
@@ -93,7 +93,7 @@ func TestOpen_RefusesABadTag(t *testing.T) {
 }
 
 func TestPropose_ReturnsOnceApplied(t *testing.T) {
-	c := open(t, options(memfs.New()))
+	c := mustOpen(t, testOptions(memfs.New()))
 	before, changed := c.Changed()
 	r := propose(t, c, state.CreateDatabase{Name: "Shop"})
 	select {
@@ -115,20 +115,20 @@ func TestPropose_ReturnsOnceApplied(t *testing.T) {
 }
 
 func TestPropose_RejectsInvalidCommandsBeforeAppending(t *testing.T) {
-	o := options(memfs.New())
+	o := testOptions(memfs.New())
 	o.CommandBytesMax = 1000
-	c := open(t, o)
+	c := mustOpen(t, o)
 	index := c.State().Index
-	f := func(p cluster.Proposal, kind fault.Kind) {
+	wantErrorKind := func(p cluster.Proposal, kind fault.Kind) {
 		t.Helper()
 		if _, err := c.Propose(t.Context(), p); err == nil || fault.Of(err) != kind {
 			t.Errorf("err = %v, want kind %v", err, kind)
 		}
 	}
-	f(cluster.Proposal{Command: state.CreateDatabase{Name: "a/b"}}, fault.Invalid)
-	f(cluster.Proposal{Command: state.CreateDatabase{Name: "a", Record: json.RawMessage(`{`)}}, fault.Invalid)
-	f(cluster.Proposal{Command: state.SetNodeURL{Tag: "A", URL: string(make([]byte, 2000))}}, fault.TooLarge)
-	f(cluster.Proposal{Command: state.SetNodeURL{Tag: "A"}, RequestID: string(make([]byte, 300))}, fault.Invalid)
+	wantErrorKind(cluster.Proposal{Command: state.CreateDatabase{Name: "a/b"}}, fault.Invalid)
+	wantErrorKind(cluster.Proposal{Command: state.CreateDatabase{Name: "a", Record: json.RawMessage(`{`)}}, fault.Invalid)
+	wantErrorKind(cluster.Proposal{Command: state.SetNodeURL{Tag: "A", URL: string(make([]byte, 2000))}}, fault.TooLarge)
+	wantErrorKind(cluster.Proposal{Command: state.SetNodeURL{Tag: "A"}, RequestID: string(make([]byte, 300))}, fault.Invalid)
 	if got := c.State().Index; got != index {
 		t.Errorf("index moved from %d to %d, want no new log entries", index, got)
 	}
@@ -136,8 +136,8 @@ func TestPropose_RejectsInvalidCommandsBeforeAppending(t *testing.T) {
 
 func TestPropose_RepeatedRequestSurvivesRestart(t *testing.T) {
 	fs := memfs.New()
-	o := options(fs)
-	c := open(t, o)
+	o := testOptions(fs)
+	c := mustOpen(t, o)
 	p := cluster.Proposal{Command: state.CreateDatabase{Name: "a"}, RequestID: "r"}
 	first, err := c.Propose(t.Context(), p)
 	if err != nil {
@@ -147,10 +147,10 @@ func TestPropose_RepeatedRequestSurvivesRestart(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c = open(t, options(fs))
-	again, err := c.Propose(t.Context(), p)
-	if err != nil || again.Index != first.Index || mustDatabase(t, c, "a").ID != id {
-		t.Errorf("retried Propose = %+v, %v, want %+v", again, err, first)
+	c = mustOpen(t, testOptions(fs))
+	retried, err := c.Propose(t.Context(), p)
+	if err != nil || retried.Index != first.Index || mustDatabase(t, c, "a").ID != id {
+		t.Errorf("retried Propose = %+v, %v, want %+v", retried, err, first)
 	}
 }
 
@@ -170,10 +170,10 @@ func TestOpen_RestoresTheState(t *testing.T) {
 	var index uint64
 	// The values are for Options.SnapshotEvery. With the default (0), the State is replayed from
 	// the log. With 1, it comes from snapshots. With 5, both are used.
-	for i, every := range []int{0, 1, 5, 5, 1, 0} {
-		o := options(fs)
-		o.SnapshotEvery = every
-		c := open(t, o)
+	for i, snapshotEvery := range []int{0, 1, 5, 5, 1, 0} {
+		o := testOptions(fs)
+		o.SnapshotEvery = snapshotEvery
+		c := mustOpen(t, o)
 		if want != "" && stateText(c.State()) != want {
 			t.Fatalf("start %d:\ngot  %s\nwant %s", i, stateText(c.State()), want)
 		}
@@ -195,9 +195,9 @@ func TestOpen_RestoresTheState(t *testing.T) {
 func TestCluster_CompactsItsLog(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	fs := memfs.New()
-	o := options(fs)
+	o := testOptions(fs)
 	o.SnapshotEvery = 10
-	c := open(t, o)
+	c := mustOpen(t, o)
 	for i := range 35 {
 		propose(t, c, state.SetNodeURL{Tag: "A", URL: fmt.Sprint(i)})
 	}
@@ -220,16 +220,16 @@ func TestCluster_CompactsItsLog(t *testing.T) {
 	}
 }
 
-func TestCluster_ConcurrentProposers(t *testing.T) {
-	o := options(memfs.New())
+func TestCluster_ConcurrentProposalsGetDistinctIndexes(t *testing.T) {
+	o := testOptions(memfs.New())
 	o.SnapshotEvery = 50
-	c := open(t, o)
-	const proposers, each = 8, 20
+	c := mustOpen(t, o)
+	const proposers, perProposer = 8, 20
 	var wg sync.WaitGroup
 	indexes := make([][]uint64, proposers)
 	for i := range proposers {
 		wg.Go(func() {
-			for k := range each {
+			for k := range perProposer {
 				r, err := c.Propose(t.Context(), cluster.Proposal{Command: state.CreateDatabase{Name: fmt.Sprint(i, "-", k)}})
 				if err != nil {
 					t.Error(err)
@@ -252,21 +252,21 @@ func TestCluster_ConcurrentProposers(t *testing.T) {
 			seen[index] = true
 		}
 	}
-	if len(seen) != proposers*each {
-		t.Errorf("%d commands, want %d", len(seen), proposers*each)
+	if len(seen) != proposers*perProposer {
+		t.Errorf("%d commands, want %d", len(seen), proposers*perProposer)
 	}
 }
 
-func TestCluster_WaitIndex(t *testing.T) {
-	c := open(t, options(memfs.New()))
+func TestCluster_WaitIndexEndsOnApplyCancelOrClose(t *testing.T) {
+	c := mustOpen(t, testOptions(memfs.New()))
 	if err := c.WaitIndex(t.Context(), c.State().Index); err != nil {
 		t.Error(err)
 	}
 	next := c.State().Index + 1
-	waited := make(chan error, 1)
-	go func() { waited <- c.WaitIndex(t.Context(), next) }()
+	waitErr := make(chan error, 1)
+	go func() { waitErr <- c.WaitIndex(t.Context(), next) }()
 	propose(t, c, state.SetNodeURL{Tag: "A", URL: "x"})
-	if err := <-waited; err != nil {
+	if err := <-waitErr; err != nil {
 		t.Error(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -274,11 +274,11 @@ func TestCluster_WaitIndex(t *testing.T) {
 	if err := c.WaitIndex(ctx, next+10); fault.Of(err) != fault.Timeout {
 		t.Errorf("err = %v, want a timeout", err)
 	}
-	go func() { waited <- c.WaitIndex(context.Background(), next+10) }()
+	go func() { waitErr <- c.WaitIndex(context.Background(), next+10) }()
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := <-waited; !isClosed(err) {
+	if err := <-waitErr; !isClosed(err) {
 		t.Errorf("err = %v, want *ClosedError", err)
 	}
 	if _, err := c.Propose(t.Context(), cluster.Proposal{Command: state.SetNodeURL{Tag: "A"}}); !isClosed(err) {
@@ -298,7 +298,7 @@ func isClosed(err error) bool {
 func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
-	c := open(t, options(fs))
+	c := mustOpen(t, testOptions(fs))
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -318,7 +318,7 @@ func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 	if err := errors.Join(err, env.Close()); err != nil {
 		t.Fatal(err)
 	}
-	_, err = cluster.Open(options(fs))
+	_, err = cluster.Open(testOptions(fs))
 	if _, ok := errors.AsType[*state.NewerVersionError](err); !ok {
 		t.Errorf("err = %v, want *NewerVersionError", err)
 	}
@@ -328,7 +328,7 @@ func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 // published one or its successor, and the node becomes the leader again.
 func TestCluster_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	const decisions = 8
+	const commandCount = 8
 	command := func(i int) state.Command {
 		if i == 5 {
 			return state.DeleteDatabases{Names: []string{"db2"}}
@@ -337,16 +337,16 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 	}
 	// runWorkload returns the database names after each acknowledged command. The last element must
 	// survive the power cut.
-	work := func(fs vfs.FS) []string {
+	runWorkload := func(fs vfs.FS) []string {
 		acked := []string{""}
-		o := options(fs)
+		o := testOptions(fs)
 		o.SnapshotEvery = 3
 		c, err := cluster.Open(o)
 		if err != nil {
 			return acked
 		}
 		defer func() { _ = c.Close() }()
-		for i := range decisions {
+		for i := range commandCount {
 			if _, err := c.Propose(t.Context(), cluster.Proposal{Command: command(i)}); err != nil {
 				return acked
 			}
@@ -354,28 +354,28 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 		}
 		return acked
 	}
-	counting := memfs.New()
-	all := work(counting)
-	if len(all) != decisions+1 {
-		t.Fatalf("the run without a power cut stopped after %d commands", len(all)-1)
+	referenceDisk := memfs.New()
+	namesAfter := runWorkload(referenceDisk)
+	if len(namesAfter) != commandCount+1 {
+		t.Fatalf("the run without a power cut stopped after %d commands", len(namesAfter)-1)
 	}
 	step := 1
 	if testing.Short() {
 		step = 3
 	}
-	cuts := 0
-	for op := 0; op < counting.OpCount(); op += step {
+	crashImages := 0
+	for op := 0; op < referenceDisk.OpCount(); op += step {
 		disk := memfs.New(memfs.DieAtOp(op))
-		acked := len(work(disk)) - 1
+		acked := len(runWorkload(disk)) - 1
 		for _, mode := range memfs.CrashModes() {
-			cuts++
-			c, err := cluster.Open(options(disk.AfterCrash(mode, uint64(op))))
+			crashImages++
+			c, err := cluster.Open(testOptions(disk.AfterCrash(mode, uint64(op))))
 			if err != nil {
 				t.Fatalf("op %d, %v: %v", op, mode, err)
 			}
 			got := databaseNames(c.State())
-			if got != all[acked] && (acked == decisions || got != all[acked+1]) {
-				t.Errorf("op %d, %v: databases %q after %d acknowledged commands, want %q or one more", op, mode, got, acked, all[acked])
+			if got != namesAfter[acked] && (acked == commandCount || got != namesAfter[acked+1]) {
+				t.Errorf("op %d, %v: databases %q after %d acknowledged commands, want %q or one more", op, mode, got, acked, namesAfter[acked])
 			}
 			if _, err := c.Propose(t.Context(), cluster.Proposal{Command: state.CreateDatabase{Name: "after"}}); err != nil {
 				t.Errorf("op %d, %v: %v", op, mode, err)
@@ -385,7 +385,7 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d crash images", cuts)
+	t.Logf("%d crash images", crashImages)
 }
 
 func databaseNames(s *state.State) string {

@@ -32,8 +32,8 @@ func (c *Cluster) Differences() (list []Difference) {
 	for _, n := range c.State().Nodes {
 		if n.ID() == c.RaftID() {
 			nodes = append(nodes, nodeSettings{n.Tag, c.options.Settings})
-		} else if m, ok := c.peerInfo(n); ok {
-			nodes = append(nodes, nodeSettings{n.Tag, m.Settings})
+		} else if info, ok := c.peerInfo(n); ok {
+			nodes = append(nodes, nodeSettings{n.Tag, info.Settings})
 		}
 	}
 	if len(nodes) < 2 {

@@ -31,13 +31,13 @@ type Leadership struct {
 func (c *Cluster) Leadership() Leadership {
 	current := c.leadership.Load()
 	return Leadership{
-		Leader: c.tagOf(current.Leader), Term: current.Term, Role: current.Role, Since: current.since,
-		Former: c.tagOf(current.Former), Reason: current.Reason,
+		Leader: c.nodeTag(current.Leader), Term: current.Term, Role: current.Role, Since: current.since,
+		Former: c.nodeTag(current.Former), Reason: current.Reason,
 	}
 }
 
 // nodeTag returns the tag of the node with the given Raft ID, or "" if there is none.
-func (c *Cluster) tagOf(raftID uint64) string {
+func (c *Cluster) nodeTag(raftID uint64) string {
 	node, _ := c.State().NodeByID(raftID)
 	return node.Tag
 }
@@ -67,29 +67,29 @@ var reasonTexts = map[raft.Reason]string{
 }
 
 // String returns a sentence for the event log.
-func (e LeaderChange) String() string {
+func (c LeaderChange) String() string {
 	text := "The cluster has no leader"
-	if e.Leader != "" {
-		text = fmt.Sprintf("Node %s is the leader in term %d", e.Leader, e.Term)
+	if c.Leader != "" {
+		text = fmt.Sprintf("Node %s is the leader in term %d", c.Leader, c.Term)
 	}
-	format, ok := reasonTexts[e.Reason]
+	format, ok := reasonTexts[c.Reason]
 	switch {
 	case !ok:
 		return text
-	case e.Former == "":
+	case c.Former == "":
 		return text + ": " + fmt.Sprintf(format, "the former leader")
 	}
-	return text + ": " + fmt.Sprintf(format, "node "+e.Former)
+	return text + ": " + fmt.Sprintf(format, "node "+c.Former)
 }
 
 // LeaderChanges returns the leader changes with a Seq greater than after, oldest first. The node
 // keeps the last 64 changes since it started. A single-node cluster records none.
 func (c *Cluster) LeaderChanges(after uint64) []LeaderChange {
-	e := &c.elections
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	first, _ := slices.BinarySearchFunc(e.changes, after+1, func(c LeaderChange, seq uint64) int { return cmp.Compare(c.Seq, seq) })
-	return slices.Clone(e.changes[first:])
+	t := &c.elections
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	first, _ := slices.BinarySearchFunc(t.changes, after+1, func(c LeaderChange, seq uint64) int { return cmp.Compare(c.Seq, seq) })
+	return slices.Clone(t.changes[first:])
 }
 
 // electionTracker records leader changes, and watches this node's Raft loop for stalls. A leader
@@ -105,16 +105,16 @@ type electionTracker struct {
 }
 
 // onLeadershipChange publishes a new Raft status. The Raft loop calls it.
-func (c *Cluster) leadershipChanged(status raft.Status) {
-	e := &c.elections
-	e.mu.Lock()
-	defer e.mu.Unlock()
+func (c *Cluster) onLeadershipChange(status raft.Status) {
+	t := &c.elections
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if reported := c.leadership.Load(); reported.Leader == 0 && reported.Reason == raft.Stalled &&
 		(status.Reason == raft.NewerTerm || status.Reason == raft.NoMajority) {
 		// report the stall as the cause, because the Raft loop sees only its consequence
 		status.Reason = raft.Stalled
 	}
-	e.raftStatus, e.stalledTicksLeft = status, 0
+	t.raftStatus, t.stalledTicksLeft = status, 0
 	c.publishLeadershipLocked(status)
 	c.resetStallTimerLocked()
 }
@@ -123,50 +123,50 @@ func (c *Cluster) leadershipChanged(status raft.Status) {
 // the disk is stalled. If this node is still the leader stallRecoveryTicks after a stall, onTick
 // publishes its leadership again.
 func (c *Cluster) onTick() (diskStalled bool) {
-	e := &c.elections
-	e.mu.Lock()
-	if e.stalledTicksLeft > 0 {
-		if e.stalledTicksLeft--; e.stalledTicksLeft == 0 {
-			restored := e.raftStatus
+	t := &c.elections
+	t.mu.Lock()
+	if t.stalledTicksLeft > 0 {
+		if t.stalledTicksLeft--; t.stalledTicksLeft == 0 {
+			restored := t.raftStatus
 			restored.Former, restored.Reason = restored.Leader, raft.Reconnected
 			c.publishLeadershipLocked(restored)
 		}
 	}
 	c.resetStallTimerLocked()
-	e.mu.Unlock()
+	t.mu.Unlock()
 	return c.options.DiskStalled != nil && c.options.DiskStalled()
 }
 
 // resetStallTimerLocked restarts the stall timer if this node is the leader. electionTracker.mu
 // must be held.
 func (c *Cluster) resetStallTimerLocked() {
-	switch e := &c.elections; {
-	case c.options.StallTimeout == 0 || e.raftStatus.Role != raft.Leader:
-	case e.stallTimer == nil:
-		e.stallTimer = time.AfterFunc(c.options.StallTimeout, c.onStall)
+	switch t := &c.elections; {
+	case c.options.StallTimeout == 0 || t.raftStatus.Role != raft.Leader:
+	case t.stallTimer == nil:
+		t.stallTimer = time.AfterFunc(c.options.StallTimeout, c.onStall)
 	default:
-		e.stallTimer.Reset(c.options.StallTimeout)
+		t.stallTimer.Reset(c.options.StallTimeout)
 	}
 }
 
 // onStall runs when the stall timer fires. It reports a leader whose loop is blocked as a follower,
 // unless it is the only voter.
 func (c *Cluster) onStall() {
-	e := &c.elections
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.raftStatus.Role != raft.Leader || c.State().Voters() < 2 {
+	t := &c.elections
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.raftStatus.Role != raft.Leader || c.State().Voters() < 2 {
 		return
 	}
-	e.stalledTicksLeft = stallRecoveryTicks
-	c.publishLeadershipLocked(raft.Status{Term: e.raftStatus.Term, Role: raft.Follower, Former: e.raftStatus.Leader, Reason: raft.Stalled})
+	t.stalledTicksLeft = stallRecoveryTicks
+	c.publishLeadershipLocked(raft.Status{Term: t.raftStatus.Term, Role: raft.Follower, Former: t.raftStatus.Leader, Reason: raft.Stalled})
 }
 
-func (e *electionTracker) stopStallTimer() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.stallTimer != nil {
-		e.stallTimer.Stop()
+func (t *electionTracker) stopStallTimer() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.stallTimer != nil {
+		t.stallTimer.Stop()
 	}
 }
 
@@ -182,14 +182,14 @@ func (c *Cluster) publishLeadershipLocked(status raft.Status) {
 	if status.Leader == previous.Leader && (status.Leader == 0 || status.Term == previous.Term) || len(c.State().Nodes) < 2 {
 		return
 	}
-	leader := c.tagOf(status.Leader)
+	leader := c.nodeTag(status.Leader)
 	if status.Leader != 0 && leader == "" {
 		return // this node is still joining, and does not know the other nodes yet
 	}
-	e := &c.elections
-	e.seq++
+	t := &c.elections
+	t.seq++
 	change := LeaderChange{
-		Seq: e.seq, At: at.UTC(), Term: status.Term, Leader: leader, Former: c.tagOf(status.Former), Reason: status.Reason,
+		Seq: t.seq, At: at.UTC(), Term: status.Term, Leader: leader, Former: c.nodeTag(status.Former), Reason: status.Reason,
 	}
-	e.changes = append(e.changes[max(0, len(e.changes)+1-leaderChangesMax):], change)
+	t.changes = append(t.changes[max(0, len(t.changes)+1-leaderChangesMax):], change)
 }

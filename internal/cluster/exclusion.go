@@ -83,8 +83,8 @@ type refusalTracker struct {
 	current atomic.Pointer[raftstore.Refusals] // immutable, and never nil after load
 	changed chan struct{}                      // capacity 1
 
-	mu    sync.Mutex           // guards refusingSince, and serializes changes of current
-	since map[uint64]time.Time // when each member began to refuse without proof, by Raft ID
+	mu            sync.Mutex           // guards refusingSince, and serializes changes of current
+	refusingSince map[uint64]time.Time // when each member began to refuse without proof, by Raft ID
 }
 
 // load starts with the refusals that were stored before the last shutdown.
@@ -97,7 +97,7 @@ func (t *refusalTracker) load(stored raftstore.Refusals) {
 		stored.NewestVersion = state.NewestVersion
 	}
 	t.changed = make(chan struct{}, 1)
-	t.since = map[uint64]time.Time{}
+	t.refusingSince = map[uint64]time.Time{}
 	t.current.Store(&stored)
 }
 
@@ -122,20 +122,20 @@ func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedE
 	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedCopy && refused == nil && c.Failed() != nil:
 		return // a copy has stopped its Raft loop, and applies no entries until it restarts
 	case refused == nil:
-		delete(t.since, peer)
+		delete(t.refusingSince, peer)
 		if i < 0 {
 			return
 		}
 		next.Peers = slices.Delete(next.Peers, i, i+1)
-	case causeOf(refused) == raftstore.RefusedOther && (i >= 0 || !t.persistsLocked(peer, c.now())):
+	case refusalCause(refused) == raftstore.RefusedOther && (i >= 0 || !t.gracePeriodOverLocked(peer, c.now())):
 		return
-	case i >= 0 && next.Peers[i].Cause == causeOf(refused):
+	case i >= 0 && next.Peers[i].Cause == refusalCause(refused):
 		return
 	default:
 		if i >= 0 {
 			next.Peers = slices.Delete(next.Peers, i, i+1)
 		}
-		r := raftstore.Refusal{RaftID: peer, Cause: causeOf(refused), Reason: refused.Reason, Remedy: refused.Remedy}
+		r := raftstore.Refusal{RaftID: peer, Cause: refusalCause(refused), Reason: refused.Reason, Remedy: refused.Remedy}
 		next.Peers = append(next.Peers, r)
 	}
 	t.current.Store(&next)
@@ -147,15 +147,15 @@ func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedE
 
 // gracePeriodOverLocked reports whether peer has been refusing this node for at least refusalGrace.
 // The first call for a peer starts that period.
-func (t *refusalTracker) persistsLocked(peer uint64, now time.Time) bool {
-	if _, ok := t.since[peer]; !ok {
-		t.since[peer] = now
+func (t *refusalTracker) gracePeriodOverLocked(peer uint64, now time.Time) bool {
+	if _, ok := t.refusingSince[peer]; !ok {
+		t.refusingSince[peer] = now
 	}
-	return now.Sub(t.since[peer]) >= refusalGrace
+	return now.Sub(t.refusingSince[peer]) >= refusalGrace
 }
 
 // refusalCause classifies a refused handshake.
-func causeOf(refused *transport.RefusedError) raftstore.RefusalCause {
+func refusalCause(refused *transport.RefusedError) raftstore.RefusalCause {
 	switch {
 	case refused.Removed:
 		return raftstore.RefusedRemoved

@@ -13,7 +13,7 @@ import (
 )
 
 // sleepVirtual sleeps for d in the virtual time of the synctest bubble.
-func passTime(d time.Duration) { <-time.After(d) }
+func sleepVirtual(d time.Duration) { <-time.After(d) }
 
 // wantExcluded checks that n is excluded for a reason that contains text.
 func wantExcluded(t *testing.T, n *node, text string) {
@@ -37,17 +37,17 @@ func wantNotExcluded(t *testing.T, nodes ...*node) {
 func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 	for _, remedy := range []string{"rejoin", "discard the recovered node"} {
 		t.Run(remedy, func(t *testing.T) {
-			runThreeNodes(t, func(s *testCluster) {
-				t := s.t
-				recovered, leftOut := s.nodes[0], s.nodes[1:]
-				s.mustPropose(recovered, state.CreateDatabase{Name: "db"})
-				s.stop(recovered)
-				if _, err := cluster.Recover(options(recovered.disk), true); err != nil {
+			runThreeNodes(t, func(tc *testCluster) {
+				t := tc.t
+				recovered, leftOut := tc.nodes[0], tc.nodes[1:]
+				tc.mustPropose(recovered, state.CreateDatabase{Name: "db"})
+				tc.stop(recovered)
+				if _, err := cluster.Recover(testOptions(recovered.disk), true); err != nil {
 					t.Fatal(err)
 				}
 				guard := leftOut[0].WriteGuard()
-				s.start(recovered)
-				passTime(3 * time.Second)
+				tc.start(recovered)
+				sleepVirtual(3 * time.Second)
 				wantNotExcluded(t, recovered)
 				for _, n := range leftOut {
 					wantExcluded(t, n, "recovered without")
@@ -59,18 +59,18 @@ func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 
 				if remedy == "rejoin" {
 					for _, n := range leftOut {
-						if err := s.change(recovered, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
+						if err := tc.changeMembers(recovered, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 							t.Fatal(err)
 						}
 					}
 				} else {
-					s.network.Cut(recovered.address)
-					if err := s.change(leftOut[0], cluster.MemberChange{Remove: "A"}); err != nil {
+					tc.network.Cut(recovered.address)
+					if err := tc.changeMembers(leftOut[0], cluster.MemberChange{Remove: "A"}); err != nil {
 						t.Fatal(err)
 					}
 				}
-				passTime(time.Second)
-				wantNotExcluded(t, s.nodes...)
+				sleepVirtual(time.Second)
+				wantNotExcluded(t, tc.nodes...)
 				if got, want := isMoved(guard()), remedy == "rejoin"; got != want {
 					t.Errorf("write guard from before the recovery = %v, want a *MovedError only after a rejoin", guard())
 				}
@@ -80,63 +80,63 @@ func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 }
 
 func TestExcluded_NotByAnotherServerAtAMembersAddress(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		for _, n := range s.nodes[1:] {
-			s.stop(n)
+	runThreeNodes(t, func(tc *testCluster) {
+		for _, n := range tc.nodes[1:] {
+			tc.stop(n)
 			n.disk = memfs.New()
-			s.start(n)
+			tc.start(n)
 		}
-		passTime(10 * time.Second)
-		wantNotExcluded(s.t, s.nodes...)
+		sleepVirtual(10 * time.Second)
+		wantNotExcluded(tc.t, tc.nodes...)
 	})
 }
 
 func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		n := s.nodes[2]
-		s.mustPropose(n, state.CreateDatabase{Name: "db"})
-		n.FailLog(s.t.Context())
+	runThreeNodes(t, func(tc *testCluster) {
+		n := tc.nodes[2]
+		tc.mustPropose(n, state.CreateDatabase{Name: "db"})
+		n.FailLog(tc.t.Context())
 		<-n.served
-		port := s.network.Join(n.address) // a real server keeps listening
+		port := tc.network.Join(n.address) // a real server keeps listening
 		defer func() { _ = port.Close() }()
 		go func() { _ = n.Serve(port) }()
-		passTime(time.Second)
-		wantNotExcluded(s.t, n)
-		if err := s.change(s.nodes[0], cluster.MemberChange{Remove: n.Tag()}); err != nil {
-			s.t.Fatal(err)
+		sleepVirtual(time.Second)
+		wantNotExcluded(tc.t, n)
+		if err := tc.changeMembers(tc.nodes[0], cluster.MemberChange{Remove: n.Tag()}); err != nil {
+			tc.t.Fatal(err)
 		}
-		passTime(3 * time.Second)
-		wantExcluded(s.t, n, "was removed")
+		sleepVirtual(3 * time.Second)
+		wantExcluded(tc.t, n, "was removed")
 	})
 }
 
 // Node A is partitioned from the others, so the test supplies all handshake responses that it gets.
-func TestExcluded_ByCause(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		a, b, c := s.nodes[0], s.nodes[1], s.nodes[2]
-		s.network.Cut(a.address)
-		passTime(time.Second)
+func TestExcluded_DependsOnRefusalReason(t *testing.T) {
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		a, b, c := tc.nodes[0], tc.nodes[1], tc.nodes[2]
+		tc.network.Cut(a.address)
+		sleepVirtual(time.Second)
 
 		expired := &transport.RefusedError{Reason: "certificate expired"}
 		a.RecordHandshake(b.RaftID(), expired)
 		a.RecordHandshake(c.RaftID(), expired)
 		wantNotExcluded(t, a) // the refusals may be transient
-		passTime(6 * time.Second)
+		sleepVirtual(6 * time.Second)
 		a.RecordHandshake(b.RaftID(), expired)
 		wantNotExcluded(t, a) // a refusal by one node alone may be that node's fault
 		a.RecordHandshake(c.RaftID(), expired)
 		wantExcluded(t, a, "certificate expired")
-		s.stop(a)
-		s.start(a)
+		tc.stop(a)
+		tc.start(a)
 		wantExcluded(t, a, "certificate expired")
 		a.RecordHandshake(c.RaftID(), nil)
 		wantNotExcluded(t, a)
 
 		a.RecordHandshake(c.RaftID(), &transport.RefusedError{Reason: "older build", Outdated: true})
 		wantExcluded(t, a, "older build")
-		s.network.Heal(a.address)
-		passTime(5 * time.Second)
+		tc.network.Heal(a.address)
+		sleepVirtual(5 * time.Second)
 		wantNotExcluded(t, a)
 	})
 }

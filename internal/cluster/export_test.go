@@ -17,18 +17,18 @@ func (c *Cluster) Incarnation() uint32 {
 }
 
 // HasDroppedValues reports whether values of deleted databases are waiting to be purged.
-func (c *Cluster) HasDroppedValues() (gone bool) {
+func (c *Cluster) HasDroppedValues() (hasDropped bool) {
 	_ = c.env.View(func(tx *storage.ReadTx) error {
 		view, ok := tx.Tree("values-gone")
-		gone = ok && view.Entries() > 0
+		hasDropped = ok && view.Entries() > 0
 		return nil
 	})
-	return gone
+	return hasDropped
 }
 
-// ExchangeRows returns the number of compare-exchange values of all databases, including deleted
+// CountCompareExchangeRows returns the number of compare-exchange values of all databases, including deleted
 // databases.
-func (c *Cluster) ExchangeRows() (n uint64) {
+func (c *Cluster) CountCompareExchangeRows() (n uint64) {
 	exchange := table.New(table.Schema{Name: "compare-exchange", Kind: 32, Fields: 5, Primary: table.Index{Name: "key", Fields: []int{0}}})
 	_ = c.env.View(func(tx *storage.ReadTx) error {
 		n = exchange.Count(tx)
@@ -48,8 +48,8 @@ func (c *Cluster) ProposeRaw(ctx context.Context, p Proposal) (Result, error) {
 	return result, errors.Join(err, result.Err)
 }
 
-// Sealed returns cmd in the form in which it would enter the log.
-func (c *Cluster) Sealed(cmd state.Command) (state.Command, error) {
+// SealCommand returns cmd in the form in which it would enter the log.
+func (c *Cluster) SealCommand(cmd state.Command) (state.Command, error) {
 	p := Proposal{Command: cmd}
 	s, err := c.seal(context.Background(), &p)
 	s.Close()

@@ -26,7 +26,7 @@ func randomLetters(random *rand.Rand, n int) string {
 	return string(text)
 }
 
-func exists(c *cluster.Cluster, name string) bool {
+func hasDatabase(c *cluster.Cluster, name string) bool {
 	_, ok := c.State().DatabaseID(name)
 	return ok
 }
@@ -34,19 +34,19 @@ func exists(c *cluster.Cluster, name string) bool {
 // A command that was rejected on a full disk does not take effect when space becomes available,
 // either in the running node or after a restart. The clock never ticks here, so nothing may depend
 // on it.
-func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
+func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk, random := memfs.New(memfs.WithoutCrashes()), rand.New(rand.NewPCG(3, 4))
-	c := open(t, options(disk))
+	c := mustOpen(t, testOptions(disk))
 	propose(t, c, state.CreateDatabase{Name: "kept"})
 	disk.SetSizeBytesMax(disk.UsedBytes())
-	try := func(cmd state.Command) error {
+	tryPropose := func(cmd state.Command) error {
 		_, err := c.Propose(t.Context(), cluster.Proposal{Command: cmd})
 		return err
 	}
 	created := 1
 	for size := 300_000; size > 30_000; size /= 2 { // until the preallocated space is used up
-		for try(state.CreateDatabase{Name: fmt.Sprint("db", created), Record: []byte(`{"X":"` + randomLetters(random, size) + `"}`)}) == nil {
+		for tryPropose(state.CreateDatabase{Name: fmt.Sprint("db", created), Record: []byte(`{"X":"` + randomLetters(random, size) + `"}`)}) == nil {
 			created++
 		}
 	}
@@ -60,20 +60,20 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 				put.Name = "kept"
 				cmd = put
 			}
-			err := try(cmd)
+			err := tryPropose(cmd)
 			if !errors.As(err, new(*storage.DiskFullError)) || errors.As(err, new(*cluster.UncertainError)) {
 				t.Errorf("%s on a full disk: %v, want a *storage.DiskFullError that is not uncertain", cmd.Type(), err)
 			}
 		}
 	}
-	check := func(what string, more int) {
+	check := func(stage string, extraDatabases int) {
 		t.Helper()
 		d, _ := c.State().Database("kept")
-		if n := c.State().DatabaseCount(); n != created+more || d == nil || len(d.Settings) > 0 || exists(c, "refused") {
-			t.Errorf("%s: %d databases, want %d; the rejected PutSettings left %d bytes of settings, want 0", what, n, created+more, len(d.Settings))
+		if n := c.State().DatabaseCount(); n != created+extraDatabases || d == nil || len(d.Settings) > 0 || hasDatabase(c, "refused") {
+			t.Errorf("%s: %d databases, want %d; the rejected PutSettings left %d bytes of settings, want 0", stage, n, created+extraDatabases, len(d.Settings))
 		}
-		if got := contents(t, c, "kept"); got != "" {
-			t.Errorf("%s: values = %s, want none", what, got)
+		if got := formatValues(t, c, "kept"); got != "" {
+			t.Errorf("%s: values = %s, want none", stage, got)
 		}
 	}
 	check("on the full disk", 0)
@@ -86,7 +86,7 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c = open(t, options(disk))
+	c = mustOpen(t, testOptions(disk))
 	check("after a restart", 1)
 }
 
@@ -95,7 +95,7 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 func TestOpen_RestoresStateOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
-	c := open(t, options(disk))
+	c := mustOpen(t, testOptions(disk))
 	for i := range 5 {
 		propose(t, c, state.CreateDatabase{Name: fmt.Sprint("db", i)})
 	}
@@ -105,7 +105,7 @@ func TestOpen_RestoresStateOnAFullDisk(t *testing.T) {
 	for free := int64(0); ; free += 16 << 10 {
 		disk.SetSizeBytesMax(disk.UsedBytes() + free)
 		var err error
-		if c, err = cluster.Open(options(disk)); err == nil {
+		if c, err = cluster.Open(testOptions(disk)); err == nil {
 			break
 		}
 		if !errors.As(err, new(*storage.DiskFullError)) {
@@ -124,22 +124,22 @@ func TestOpen_RestoresStateOnAFullDisk(t *testing.T) {
 // gets an UncertainError at once. The other nodes continue, and the former leader follows them.
 func TestPropose_SignalsUncertaintyWhenLeaderCannotSave(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		leader := s.leader(s.nodes...)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		leader := tc.waitForLeader(tc.nodes...)
 		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
 		// Free the space soon. If Propose retried after that, it would fail because the database
 		// exists.
-		space := time.AfterFunc(time.Millisecond, func() { leader.disk.SetSizeBytesMax(0) })
-		defer space.Stop()
+		freeSpace := time.AfterFunc(time.Millisecond, func() { leader.disk.SetSizeBytesMax(0) })
+		defer freeSpace.Stop()
 		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
 		_, err := leader.Propose(t.Context(), cluster.Proposal{Command: large})
 		if !errors.As(err, new(*cluster.UncertainError)) || !errors.As(err, new(*storage.DiskFullError)) {
 			t.Fatalf("Propose = %v, want a *cluster.UncertainError that wraps a *storage.DiskFullError", err)
 		}
-		s.mustPropose(s.without(leader)[0], state.CreateDatabase{Name: "other"})
-		s.wantConverged()
+		tc.mustPropose(tc.nodesExcept(leader)[0], state.CreateDatabase{Name: "other"})
+		tc.wantConverged()
 		mustDatabase(t, leader.Cluster, "other")
 	})
 }
@@ -147,29 +147,29 @@ func TestPropose_SignalsUncertaintyWhenLeaderCannotSave(t *testing.T) {
 // A proposer that stops waiting learns whether the command may still take effect.
 func TestPropose_SeparatesUncertainFromWithdrawn(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		leader := s.leader(s.nodes...)
-		s.network.Cut(leader.address)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		leader := tc.waitForLeader(tc.nodes...)
+		tc.network.Cut(leader.address)
 		ctx, cancel := context.WithCancel(t.Context())
-		answer := make(chan error, 1)
+		proposeErr := make(chan error, 1)
 		go func() {
 			_, err := leader.Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "open"}})
-			answer <- err
+			proposeErr <- err
 		}()
 		synctest.Wait()
 		cancel()
-		if err := <-answer; !errors.As(err, new(*cluster.UncertainError)) || !errors.Is(err, context.Canceled) {
+		if err := <-proposeErr; !errors.As(err, new(*cluster.UncertainError)) || !errors.Is(err, context.Canceled) {
 			t.Errorf("a command in the log: %v, want a *cluster.UncertainError", err)
 		}
 		_, err := leader.Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})
 		if errors.As(err, new(*cluster.UncertainError)) || !errors.Is(err, context.Canceled) {
 			t.Errorf("a command that was withdrawn: %v, want only the context's error", err)
 		}
-		s.network.Heal(leader.address)
-		s.mustPropose(leader, state.CreateDatabase{Name: "later"})
-		if exists(leader.Cluster, "never") {
+		tc.network.Heal(leader.address)
+		tc.mustPropose(leader, state.CreateDatabase{Name: "later"})
+		if hasDatabase(leader.Cluster, "never") {
 			t.Error("a withdrawn command took effect")
 		}
 	})
@@ -179,20 +179,20 @@ func TestPropose_SeparatesUncertainFromWithdrawn(t *testing.T) {
 // report that nothing was changed.
 func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		leader := s.leader(s.nodes...)
+	runThreeNodes(t, func(tc *testCluster) {
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		leader := tc.waitForLeader(tc.nodes...)
 		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
-		later := time.AfterFunc(time.Millisecond, func() {
-			s.network.Cut(leader.address)
+		partition := time.AfterFunc(time.Millisecond, func() {
+			tc.network.Cut(leader.address)
 			leader.disk.SetSizeBytesMax(0)
 		})
-		defer later.Stop()
-		ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Second+7*time.Millisecond)
+		defer partition.Stop()
+		ctx, cancel := context.WithTimeout(tc.t.Context(), 2*time.Second+7*time.Millisecond)
 		defer cancel()
 		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
 		if _, err := leader.Propose(ctx, cluster.Proposal{Command: large, RequestID: "once"}); !errors.As(err, new(*cluster.UncertainError)) {
-			s.t.Errorf("Propose = %v, want a *cluster.UncertainError", err)
+			tc.t.Errorf("Propose = %v, want a *cluster.UncertainError", err)
 		}
 	})
 }

@@ -76,14 +76,14 @@ func (c *Cluster) PeerStatuses() (list []PeerStatus) {
 	byID := map[uint64]gossip.NodeStatus{}
 	c.gossip.mu.Lock()
 	if c.gossip.table != nil {
-		for _, t := range c.gossip.table.Statuses() {
-			byID[t.ID] = t
+		for _, status := range c.gossip.table.Statuses() {
+			byID[status.ID] = status
 		}
 	}
 	c.gossip.mu.Unlock()
 	for _, n := range c.State().Nodes {
-		if t, ok := byID[n.ID()]; ok {
-			list = append(list, PeerStatus{Tag: n.Tag, NodeStatus: t})
+		if status, ok := byID[n.ID()]; ok {
+			list = append(list, PeerStatus{Tag: n.Tag, NodeStatus: status})
 		}
 	}
 	return list

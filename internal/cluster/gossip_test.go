@@ -23,9 +23,9 @@ func (n *node) statusAges(t *testing.T) string {
 }
 
 func TestPublishStatus_ReachesAllNodes(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		a, b, c := s.nodes[0], s.nodes[1], s.nodes[2]
-		rounds := func(count int, nodes ...*node) {
+	runThreeNodes(t, func(tc *testCluster) {
+		a, b, c := tc.nodes[0], tc.nodes[1], tc.nodes[2]
+		publishRounds := func(count int, nodes ...*node) {
 			for range count {
 				for _, n := range nodes {
 					if err := n.PublishStatus(gossip.Record{Version: n.Tag()}); err != nil {
@@ -35,24 +35,24 @@ func TestPublishStatus_ReachesAllNodes(t *testing.T) {
 				time.Sleep(time.Second) //nolint:forbidigo // virtual time
 			}
 		}
-		wants := func(n *node, want string) {
+		wantStatusAges := func(n *node, want string) {
 			t.Helper()
 			if got := n.statusAges(t); got != want {
 				t.Errorf("status ages on node %s = %q, want %q", n.Tag(), got, want)
 			}
 		}
-		s.leader(a, b, c)
-		rounds(3, a, b, c)
-		for _, n := range s.nodes {
-			wants(n, "A. B. C. ")
+		tc.waitForLeader(a, b, c)
+		publishRounds(3, a, b, c)
+		for _, n := range tc.nodes {
+			wantStatusAges(n, "A. B. C. ")
 		}
-		s.network.Cut("c")
-		rounds(5, a, b, c)
-		wants(a, "A. B. C...... ")
-		wants(c, "A...... B...... C. ")
-		s.network.Heal("c")
-		rounds(20, a, b, c) // an idle connection times out after 15 s
-		wants(a, "A. B. C. ")
-		wants(c, "A. B. C. ")
+		tc.network.Cut("c")
+		publishRounds(5, a, b, c)
+		wantStatusAges(a, "A. B. C...... ")
+		wantStatusAges(c, "A...... B...... C. ")
+		tc.network.Heal("c")
+		publishRounds(20, a, b, c) // an idle connection times out after 15 s
+		wantStatusAges(a, "A. B. C. ")
+		wantStatusAges(c, "A. B. C. ")
 	})
 }

@@ -15,28 +15,28 @@ type transactionHolds struct {
 //
 // A row is removed only when every replica has confirmed it, so a hold works by delaying this
 // node's confirmation; see HoldsTransactions.
-func (c *Cluster) HoldTransactions(id string) (release func()) {
-	c.holds.add(id, 1)
-	return sync.OnceFunc(func() { c.holds.add(id, -1) })
+func (c *Cluster) HoldTransactions(databaseID string) (release func()) {
+	c.holds.add(databaseID, 1)
+	return sync.OnceFunc(func() { c.holds.add(databaseID, -1) })
 }
 
 // HoldsTransactions reports whether a hold currently forbids this node to confirm the transactions
 // of a database. The caller must read the index that it wants to confirm before calling
 // HoldsTransactions.
-func (c *Cluster) HoldsTransactions(id string) bool {
+func (c *Cluster) HoldsTransactions(databaseID string) bool {
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()
-	return c.holds.counts[id] > 0
+	return c.holds.counts[databaseID] > 0
 }
 
-func (h *transactionHolds) add(id string, n int) {
+func (h *transactionHolds) add(databaseID string, delta int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.counts == nil {
 		h.counts = map[string]int{}
 	}
-	h.counts[id] += n
-	if h.counts[id] == 0 {
-		delete(h.counts, id)
+	h.counts[databaseID] += delta
+	if h.counts[databaseID] == 0 {
+		delete(h.counts, databaseID)
 	}
 }

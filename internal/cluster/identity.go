@@ -16,8 +16,8 @@ import (
 // cluster in an empty store, unless the node has joined a cluster and is still waiting for that
 // cluster's snapshot.
 func (c *Cluster) openState() (*state.State, error) {
-	identity, known := c.store.Identity()
-	if known && !c.store.HasLog() {
+	identity, hasIdentity := c.store.Identity()
+	if hasIdentity && !c.store.HasLog() {
 		return joiningState(identity, c.options.NodeURL)
 	}
 	if c.store.IsEmpty() {

@@ -22,9 +22,9 @@ import (
 
 // deleteIdentity removes the stored identity, so that the log looks like one from an older version.
 // It returns the removed identity as JSON.
-func deleteIdentity(t *testing.T, disk *memfs.FS) (before string) {
+func deleteIdentity(t *testing.T, disk *memfs.FS) (deleted string) {
 	t.Helper()
-	o := options(disk)
+	o := testOptions(disk)
 	env, err := storage.Open(storage.Options{FS: disk, Dir: o.Dir, Now: o.Now, Rand: rand.New(rand.NewPCG(1, 1)), ManualFlush: true})
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func deleteIdentity(t *testing.T, disk *memfs.FS) (before string) {
 			return err
 		}
 		text, _, err := tree.View().Get([]byte("identity"))
-		before = string(text)
+		deleted = string(text)
 		if err != nil {
 			return err
 		}
@@ -45,16 +45,16 @@ func deleteIdentity(t *testing.T, disk *memfs.FS) (before string) {
 	if err := errors.Join(err, env.Close()); err != nil {
 		t.Fatal(err)
 	}
-	return before
+	return deleted
 }
 
 // A single-node cluster that was written before identities were stored keeps its tag and Raft ID.
 func TestOpen_AddsIdentityToOldData(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
-	o := options(disk)
+	o := testOptions(disk)
 	o.NodeTag = "BC"
-	c := open(t, o)
+	c := mustOpen(t, o)
 	propose(t, c, state.CreateDatabase{Name: "db"})
 	const identity = `{"Tag":"BC","RaftID":55,"Instance":"`
 	for range 2 {
@@ -64,7 +64,7 @@ func TestOpen_AddsIdentityToOldData(t *testing.T) {
 		if got := deleteIdentity(t, disk); !strings.HasPrefix(got, identity) {
 			t.Errorf("identity %s, want one that begins with %s", got, identity)
 		}
-		c = open(t, options(disk))
+		c = mustOpen(t, testOptions(disk))
 		if c.Tag() != "BC" {
 			t.Errorf("tag %q, want BC", c.Tag())
 		}
@@ -94,7 +94,7 @@ func TestOpen_JoinedNodeWithoutLog(t *testing.T) {
 	if err := env.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if c := open(t, options(disk)); c.Tag() != "D" || c.State().ClusterID != identity.ClusterID || c.State().Index != 0 {
+	if c := mustOpen(t, testOptions(disk)); c.Tag() != "D" || c.State().ClusterID != identity.ClusterID || c.State().Index != 0 {
 		t.Errorf("opened as node %s of cluster %s, at index %d; want node D of the joined cluster at index 0", c.Tag(), c.State().ClusterID, c.State().Index)
 	}
 }
@@ -105,7 +105,7 @@ func TestOpen_RefusesSeveralNodesWithoutIdentity(t *testing.T) {
 	disk := memfs.New()
 	clustertest.Bootstrap(t, disk, "System", "B", state.Node{Tag: "A"}, state.Node{Tag: "B"})
 	deleteIdentity(t, disk)
-	if _, err := cluster.Open(options(disk)); fault.Of(err) != fault.Corrupt {
+	if _, err := cluster.Open(testOptions(disk)); fault.Of(err) != fault.Corrupt {
 		t.Errorf("Open = %v, want an error of kind Corrupt", err)
 	}
 }

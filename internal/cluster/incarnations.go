@@ -29,10 +29,10 @@ import (
 // startIncarnation records this start as a new incarnation, if the node can have peers. truncated
 // reports whether the end of the log was discarded.
 func (c *Cluster) startIncarnation(truncated bool) error {
-	id, known := c.store.Identity()
+	id, hasIdentity := c.store.Identity()
 	// an existing endpoint means a later log epoch, which keeps the connections and therefore the
 	// incarnation
-	if c.options.Network == nil || !known || c.endpoint != nil {
+	if c.options.Network == nil || !hasIdentity || c.endpoint != nil {
 		return nil
 	}
 	if truncated {
@@ -59,8 +59,8 @@ type incarnationTracker struct {
 
 	mu      sync.Mutex // serializes checks, and is held until a new incarnation is saved; guards overlap
 	overlap struct {
-		run   raftstore.Incarnation // an incarnation that appeared while an earlier one was still connected
-		since time.Time
+		incarnation raftstore.Incarnation // an incarnation that appeared while an earlier one was still connected
+		since       time.Time
 	}
 }
 
@@ -111,11 +111,11 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 // overlap lasts, the old connection is not a leftover of a dead process, so the new node is refused
 // as a copy.
 func (c *Cluster) refuseOverlap(from transport.Identity, incarnation raftstore.Incarnation) error {
-	d := &c.incarnations.overlap
-	if d.run != incarnation {
-		d.run, d.since = incarnation, c.now()
+	overlap := &c.incarnations.overlap
+	if overlap.incarnation != incarnation {
+		overlap.incarnation, overlap.since = incarnation, c.now()
 	}
-	if c.now().Sub(d.since) > max(overlapGrace, 3*c.options.HeartbeatIdleTimeout) {
+	if c.now().Sub(overlap.since) > max(overlapGrace, 3*c.options.HeartbeatIdleTimeout) {
 		return copyRefusal(from)
 	}
 	return &transport.RefusedError{
@@ -140,9 +140,9 @@ func descendsFrom(from transport.Identity, seen raftstore.Incarnation) bool {
 	if from.Starts < seen.Starts {
 		return false
 	}
-	ago := from.Starts - seen.Starts
-	return ago >= uint64(len(from.Runs)) && len(from.Runs) >= incarnationsMax ||
-		ago < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(ago)] == seen.Number
+	startsSince := from.Starts - seen.Starts
+	return startsSince >= uint64(len(from.Runs)) && len(from.Runs) >= incarnationsMax ||
+		startsSince < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(startsSince)] == seen.Number
 }
 
 // stopIfCopy fails the Raft loop if another node refuses this one as a copy.

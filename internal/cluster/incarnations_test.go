@@ -27,33 +27,33 @@ func wantStopped(t *testing.T, n *node) {
 	}
 }
 
-// image returns a copy of the synced contents of the node's disk.
-func (n *node) image() *memfs.FS { return n.disk.AfterCrash(memfs.SyncedOnly, 1) }
+// diskImage returns a copy of the synced contents of the node's disk.
+func (n *node) diskImage() *memfs.FS { return n.disk.AfterCrash(memfs.SyncedOnly, 1) }
 
 // A copy of a data directory never acts as the original node, whichever of the two starts first.
 func TestCluster_RefusesACopyOfANode(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		last := s.nodes[2]
-		s.stop(last)
-		stopped := last.image()
-		s.start(last)
-		s.mustPropose(last, state.CreateDatabase{Name: "b"})
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		original := tc.nodes[2]
+		tc.stop(original)
+		stoppedImage := original.diskImage()
+		tc.start(original)
+		tc.mustPropose(original, state.CreateDatabase{Name: "b"})
 		time.Sleep(time.Second) //nolint:forbidigo // virtual time
-		for _, disk := range []*memfs.FS{stopped, last.image()} {
+		for _, disk := range []*memfs.FS{stoppedImage, original.diskImage()} {
 			copied := &node{address: "x", disk: disk}
-			s.start(copied)
+			tc.start(copied)
 			wantStopped(t, copied)
 			time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
-			if lead := copied.Leadership(); lead.Leader == copied.Tag() || last.Failed() != nil {
-				t.Errorf("leadership on the copy = %+v, Failed() on the original = %v; want another leader and nil", lead, last.Failed())
+			if lead := copied.Leadership(); lead.Leader == copied.Tag() || original.Failed() != nil {
+				t.Errorf("leadership on the copy = %+v, Failed() on the original = %v; want another leader and nil", lead, original.Failed())
 			}
-			s.stop(copied)
+			tc.stop(copied)
 		}
-		s.mustPropose(last, state.CreateDatabase{Name: "c"})
-		s.wantConverged()
+		tc.mustPropose(original, state.CreateDatabase{Name: "c"})
+		tc.wantConverged()
 	})
 }
 
@@ -61,50 +61,50 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 // often it restarts, until it is removed and joins again.
 func TestCluster_RefusesAnOldCopy(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		last := s.nodes[2]
-		old := last.image()
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		restored := tc.nodes[2]
+		oldImage := restored.diskImage()
 		for range 2 {
-			s.stop(last)
-			s.start(last)
+			tc.stop(restored)
+			tc.start(restored)
 			time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		}
-		s.stop(last)
-		last.disk = old
+		tc.stop(restored)
+		restored.disk = oldImage
 		for range 4 {
-			s.start(last)
-			wantStopped(t, last)
-			s.stop(last)
+			tc.start(restored)
+			wantStopped(t, restored)
+			tc.stop(restored)
 		}
-		first := s.nodes[0]
-		if _, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Remove: last.Tag()}); err != nil {
+		first := tc.nodes[0]
+		if _, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Remove: restored.Tag()}); err != nil {
 			t.Fatal(err)
 		}
-		s.start(last)
+		tc.start(restored)
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
-		if _, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: last.address}}); err != nil {
+		if _, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: restored.address}}); err != nil {
 			t.Fatal(err)
 		}
-		s.wantConverged()
+		tc.wantConverged()
 	})
 }
 
 // A node that has lost entries which it acknowledged during its last incarnation fails its Raft
 // loop, and does not crash the process.
 func TestCluster_DetectsLostLogTail(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		last := s.without(s.leader(s.nodes...))[0]
-		old := last.image()
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "confirmed"})
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		follower := tc.nodesExcept(tc.waitForLeader(tc.nodes...))[0]
+		oldImage := follower.diskImage()
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "confirmed"})
 		time.Sleep(time.Second) //nolint:forbidigo // virtual time
-		s.stop(last)
-		last.disk = old
-		s.start(last)
-		wantStopped(t, last)
+		tc.stop(follower)
+		follower.disk = oldImage
+		tc.start(follower)
+		wantStopped(t, follower)
 	})
 }
 
@@ -124,7 +124,7 @@ func corruptJournal(t *testing.T, image *memfs.FS) *memfs.FS {
 				})
 			}
 		}
-		c, err := cluster.Open(options(disk.AfterCrash(memfs.SyncedOnly, 1)))
+		c, err := cluster.Open(testOptions(disk.AfterCrash(memfs.SyncedOnly, 1)))
 		if storage.IsInvalidJournal(err) {
 			return disk
 		}
@@ -140,37 +140,37 @@ func corruptJournal(t *testing.T, image *memfs.FS) *memfs.FS {
 // copy.
 func TestOpen_TruncatedLogIsTreatedAsCopy(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		last := s.nodes[2]
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		damaged := tc.nodes[2]
 		time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		for i := range 40 {
-			s.mustPropose(s.nodes[0], state.CreateDatabase{Name: fmt.Sprint("db", i)})
+			tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: fmt.Sprint("db", i)})
 		}
-		left := last.image()
-		s.stop(last)
-		last.disk, last.ignoreInvalidJournal = corruptJournal(t, left), true
-		s.start(last)
-		wantStopped(t, last)
+		image := damaged.diskImage()
+		tc.stop(damaged)
+		damaged.disk, damaged.ignoreInvalidJournal = corruptJournal(t, image), true
+		tc.start(damaged)
+		wantStopped(t, damaged)
 	})
 }
 
 // Joining or leaving a cluster does not start a new incarnation. Otherwise the node's existing
 // connections would make two incarnations overlap, and peers would refuse the later one.
 func TestCluster_JoiningKeepsIncarnation(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		first := s.nodes[0]
-		n := s.add("newcomer", memfs.New())
-		s.start(n)
-		joins := cluster.MemberChange{Add: &cluster.NewNode{Address: n.address, Tag: "D"}}
-		for _, change := range []cluster.MemberChange{joins, {Remove: "D"}, joins} {
+	runThreeNodes(t, func(tc *testCluster) {
+		first := tc.nodes[0]
+		n := tc.addNode("newcomer", memfs.New())
+		tc.start(n)
+		join := cluster.MemberChange{Add: &cluster.NewNode{Address: n.address, Tag: "D"}}
+		for _, change := range []cluster.MemberChange{join, {Remove: "D"}, join} {
 			before := n.Incarnation()
-			if err := s.change(first, change); err != nil {
-				s.t.Fatal(err)
+			if err := tc.changeMembers(first, change); err != nil {
+				tc.t.Fatal(err)
 			}
 			time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 			if len(n.State().Nodes) == 1 != (change.Add == nil) || n.Incarnation() != before {
-				s.t.Errorf("after %+v: %d nodes, incarnation %d, want %d", change, len(n.State().Nodes), n.Incarnation(), before)
+				tc.t.Errorf("after %+v: %d nodes, incarnation %d, want %d", change, len(n.State().Nodes), n.Incarnation(), before)
 			}
 		}
 	})
@@ -179,35 +179,35 @@ func TestCluster_JoiningKeepsIncarnation(t *testing.T) {
 // The connections of a crashed process are closed as soon as its node is back, without waiting for
 // the idle timeout.
 func TestCluster_ClosesConnectionsOfOlderIncarnations(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		first, last := s.nodes[0], s.nodes[2]
-		conn, err := first.Dial(s.t.Context(), last.Tag(), "members")
+	runThreeNodes(t, func(tc *testCluster) {
+		first, last := tc.nodes[0], tc.nodes[2]
+		conn, err := first.Dial(tc.t.Context(), last.Tag(), "members")
 		if err != nil {
-			s.t.Fatal(err)
+			tc.t.Fatal(err)
 		}
 		last.port.Crash()
-		s.stop(last)
-		s.start(last)
-		began := time.Now()
-		if _, _, err := conn.Receive(); err == nil || time.Since(began) > time.Second {
-			s.t.Errorf("Receive returned after %v with %v, want an error within 1s", time.Since(began), err)
+		tc.stop(last)
+		tc.start(last)
+		start := time.Now()
+		if _, _, err := conn.Receive(); err == nil || time.Since(start) > time.Second {
+			tc.t.Errorf("Receive returned after %v with %v, want an error within 1s", time.Since(start), err)
 		}
 	})
 }
 
 // A dial that hangs because the other node was partitioned is retried when that node makes contact.
 func TestDial_RetriesWhenTheNodeIsBack(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		first, last := s.nodes[0], s.nodes[2]
-		s.network.Cut(last.address)
-		heal := time.AfterFunc(2*time.Second, func() { s.network.Heal(last.address) })
+	runThreeNodes(t, func(tc *testCluster) {
+		first, last := tc.nodes[0], tc.nodes[2]
+		tc.network.Cut(last.address)
+		heal := time.AfterFunc(2*time.Second, func() { tc.network.Heal(last.address) })
 		defer heal.Stop()
-		conn, err := first.Dial(s.t.Context(), last.Tag(), "members")
+		conn, err := first.Dial(tc.t.Context(), last.Tag(), "members")
 		if err != nil {
-			s.t.Fatal(err)
+			tc.t.Fatal(err)
 		}
 		if err := conn.Close(); err != nil {
-			s.t.Error(err)
+			tc.t.Error(err)
 		}
 	})
 }

@@ -10,9 +10,9 @@ import (
 
 // contactTracker records when each other node last sent a Raft message to this one.
 type contactTracker struct {
-	mu    sync.Mutex // guards the fields below
-	last  map[uint64]time.Time
-	count map[uint64]uint64 // number of messages, by Raft ID
+	mu            sync.Mutex // guards the fields below
+	lastContact   map[uint64]time.Time
+	messageCounts map[uint64]uint64 // number of messages, by Raft ID
 }
 
 // recordContact records a Raft message from another node. Empty messages do not count: they only
@@ -24,19 +24,19 @@ func (c *Cluster) recordContact(from uint64, message []byte) {
 	now := c.now()
 	c.contacts.mu.Lock()
 	defer c.contacts.mu.Unlock()
-	if c.contacts.last == nil {
-		c.contacts.last = map[uint64]time.Time{}
-		c.contacts.count = map[uint64]uint64{}
+	if c.contacts.lastContact == nil {
+		c.contacts.lastContact = map[uint64]time.Time{}
+		c.contacts.messageCounts = map[uint64]uint64{}
 	}
-	c.contacts.last[from] = now
-	c.contacts.count[from]++
+	c.contacts.lastContact[from] = now
+	c.contacts.messageCounts[from]++
 }
 
 // counts returns how many Raft messages each node has sent to this one, by Raft ID.
 func (t *contactTracker) counts() map[uint64]uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return maps.Clone(t.count)
+	return maps.Clone(t.messageCounts)
 }
 
 // LastContact returns when the node with the given Raft ID last sent a Raft message to this node,
@@ -45,7 +45,7 @@ func (t *contactTracker) counts() map[uint64]uint64 {
 func (c *Cluster) LastContact(id uint64) time.Time {
 	c.contacts.mu.Lock()
 	defer c.contacts.mu.Unlock()
-	return c.contacts.last[id]
+	return c.contacts.lastContact[id]
 }
 
 // PushStatusToLeader starts a gossip exchange with the leader, so that the leader gets this node's

@@ -32,14 +32,14 @@ const (
 	memberChangeTimeout = 15 * time.Second
 	// majorityTimeout is how long a request waits on a node that is partitioned from the majority.
 	// It is long enough to reconnect when the other nodes have just come back.
-	majorityWait = 3 * time.Second
+	majorityTimeout = 3 * time.Second
 	// refusalGrace is how long a member must keep refusing this node without proof before the
 	// refusal counts toward exclusion (see exclusion.go). The delay is needed because a node that
 	// restarts after a power cut is refused until its old connections have timed out.
 	refusalGrace = 5 * time.Second
 	// heartbeatPollInterval is the interval at which the leader checks which nodes have responded,
 	// before a membership change.
-	heartbeatPoll = 10 * time.Millisecond
+	heartbeatPollInterval = 10 * time.Millisecond
 	// pingTimeout is how long Ping waits for a node.
 	pingTimeout = 2 * time.Second
 	// loopCallTimeout is how long a status request waits for the Raft loop, which is blocked while

@@ -38,7 +38,7 @@ func (c *Cluster) openEndpoint() {
 		Network: o.Network, Authenticator: o.Authenticator, Logger: o.Logger, Now: o.Now, Rand: c.newRand(),
 		Self: c.localIdentity, Settings: o.Settings, EqualAtJoin: o.EqualAtJoin,
 		HeartbeatIdleTimeout: o.HeartbeatIdleTimeout,
-		Addresses:            c.addressesOf, Admit: c.admit, OnHandshakeResponse: c.recordHandshake, Services: services,
+		Addresses:            c.nodeAddresses, Admit: c.admit, OnHandshakeResponse: c.recordHandshake, Services: services,
 		Receive: func(from uint64, message []byte) {
 			c.recordContact(from, message)
 			select {
@@ -126,7 +126,7 @@ func (c *Cluster) localIdentity() transport.Identity {
 
 // nodeAddresses returns the address that the State records for the node with the given Raft ID, if
 // there is one.
-func (c *Cluster) addressesOf(id uint64) []string {
+func (c *Cluster) nodeAddresses(id uint64) []string {
 	if node, ok := c.State().NodeByID(id); ok && node.Address != "" {
 		return []string{node.Address}
 	}
@@ -202,7 +202,7 @@ func (c *Cluster) jsonService(handle func(ctx context.Context, request []byte) (
 		response, err := handle(ctx, request)
 		kind = responseKind
 		if err != nil {
-			kind, response = errorKind, remoteErrorOf(err)
+			kind, response = errorKind, newRemoteError(err)
 		}
 		text, err := json.Marshal(response)
 		if err == nil {
@@ -246,7 +246,7 @@ func roundTrip(ctx context.Context, conn *transport.Conn, request, response any)
 type Peer struct {
 	Tag string
 	transport.PeerState
-	Matches uint64 // index of the last log entry that the peer is known to have; set only on the leader
+	MatchIndex uint64 // index of the last log entry that the peer is known to have; set only on the leader
 }
 
 // Peers returns the state of the connections to all other nodes, sorted by tag.
@@ -258,20 +258,20 @@ func (c *Cluster) Peers(ctx context.Context) (list []Peer) {
 	for _, s := range c.endpoint.Peers() {
 		states[s.RaftID] = s
 	}
-	var members []raft.Progress
+	var followers []raft.Progress
 	result := make(chan []raft.Progress, 1)
 	ctx, cancel := context.WithTimeout(ctx, loopCallTimeout)
 	defer cancel()
 	if c.leadership.Load().Role == raft.Leader && c.runOnLoop(ctx, func() { result <- c.log.Followers() }) == nil {
-		members = <-result
+		followers = <-result
 	}
 	for _, n := range c.State().Nodes {
 		if n.ID() == c.identity.Load().RaftID {
 			continue
 		}
 		p := Peer{Tag: n.Tag, PeerState: states[n.ID()]}
-		if i := slices.IndexFunc(members, func(m raft.Progress) bool { return m.RaftID == n.ID() }); i >= 0 {
-			p.Matches = members[i].Match
+		if i := slices.IndexFunc(followers, func(m raft.Progress) bool { return m.RaftID == n.ID() }); i >= 0 {
+			p.MatchIndex = followers[i].Match
 		}
 		list = append(list, p)
 	}

@@ -60,15 +60,15 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 		c.refusals.load(stored)
 	}
 	c.openEndpoint()
-	var raftLinks raft.Transport
+	var peerTransport raft.Transport
 	var sender raft.SnapshotSender
 	if c.endpoint != nil {
-		raftLinks, sender = raftTransport{c}, &snapshotSender{c, ctx}
+		peerTransport, sender = raftTransport{c}, &snapshotSender{c, ctx}
 	}
 	c.log, err = raft.Open(raft.Options{
-		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: raftLinks, SnapshotSender: sender, Ticks: c.options.Ticks,
+		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: peerTransport, SnapshotSender: sender, Ticks: c.options.Ticks,
 		DurableIndex: c.valueStore.Applied(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.newTicket(),
-		OnStatusChange: c.leadershipChanged, DiskStalled: c.onTick,
+		OnStatusChange: c.onLeadershipChange, DiskStalled: c.onTick,
 	})
 	return err
 }

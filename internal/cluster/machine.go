@@ -41,7 +41,7 @@ func (m *stateMachine) Apply(entries []raft.Entry) (logOnly bool, err error) {
 		return false, m.publishErr
 	}
 	m.installed = nil // discard an Install that failed on a full disk
-	batch := &applyBatch{valueStore: m.valueStore, state: m.state, collect: m.onApplied != nil}
+	batch := &applyBatch{valueStore: m.valueStore, state: m.state, collectCommands: m.onApplied != nil}
 	if err := batch.run(entries); err != nil {
 		return false, err
 	}
@@ -59,12 +59,12 @@ func (m *stateMachine) Publish() {
 	batch := m.applied
 	m.state, m.applied = batch.state, nil
 	m.publish(batch.state, batch.term)
-	for _, a := range batch.results {
-		m.deliver(a)
+	for _, result := range batch.results {
+		m.deliver(result)
 	}
 	m.failSuperseded(batch.term)
-	for _, d := range batch.commands {
-		m.onApplied(d)
+	for _, command := range batch.commands {
+		m.onApplied(command)
 	}
 }
 
@@ -132,12 +132,12 @@ func (m *stateMachine) onAccepted(p *pendingProposal, term uint64, err error) {
 
 // deliver passes a result to its proposer, if the proposal was made on this node since it started.
 // That is the first pending proposal, unless a new leader has superseded earlier ones.
-func (m *stateMachine) deliver(a ticketResult) {
-	i := slices.IndexFunc(m.pending, func(p *pendingProposal) bool { return p.ticket == a.ticket })
+func (m *stateMachine) deliver(applied ticketResult) {
+	i := slices.IndexFunc(m.pending, func(p *pendingProposal) bool { return p.ticket == applied.ticket })
 	if i < 0 {
 		return
 	}
-	m.pending[i].result <- a.result
+	m.pending[i].result <- applied.result
 	m.pending = slices.Delete(m.pending, i, i+1)
 }
 
@@ -170,30 +170,30 @@ type applyBatch struct {
 	results    []ticketResult
 	writer     *values.Writer // nil until an entry changes the value store
 
-	collect  bool // whether to fill commands, for Options.OnApplied
-	commands []AppliedCommand
+	collectCommands bool // whether to fill commands, for Options.OnApplied
+	commands        []AppliedCommand
 }
 
 // run applies entries and commits the changes to the value store. After an error, nothing has
 // changed.
-func (a *applyBatch) run(entries []raft.Entry) error {
+func (b *applyBatch) run(entries []raft.Entry) error {
 	for i := range entries {
-		if err := a.apply(&entries[i]); err != nil {
-			if a.writer != nil {
-				a.writer.Rollback()
+		if err := b.apply(&entries[i]); err != nil {
+			if b.writer != nil {
+				b.writer.Rollback()
 			}
 			return fmt.Errorf("apply entry %d: %w", entries[i].Index, err)
 		}
 	}
-	if a.writer == nil {
+	if b.writer == nil {
 		return nil
 	}
-	return a.valueStore.Commit(a.writer)
+	return b.valueStore.Commit(b.writer)
 }
 
 // apply applies e and records its result under its ticket. An error means that e cannot be decoded,
 // or that storage has failed.
-func (a *applyBatch) apply(e *raft.Entry) error {
+func (b *applyBatch) apply(e *raft.Entry) error {
 	var p Proposal
 	if len(e.Data) > 0 {
 		var err error
@@ -201,47 +201,47 @@ func (a *applyBatch) apply(e *raft.Entry) error {
 			return err
 		}
 	}
-	a.term = e.Term
-	result, err := a.applyCommand(state.Entry{
+	b.term = e.Term
+	result, err := b.applyCommand(state.Entry{
 		Index: e.Index, Term: e.Term, Command: p.Command, RequestID: p.RequestID, At: p.At, SealedFor: p.SealedFor,
 	})
 	// A retried request returns the result of the first attempt and has no effect. Its
 	// configuration change must be rejected too, or Raft's membership would diverge from the State.
 	e.Rejected = e.IsConfChange && (result.Err != nil || result.Index != e.Index)
-	if a.collect && p.Command != nil {
-		a.commands = append(a.commands, AppliedCommand{
-			ClusterID: a.state.ClusterID, Index: e.Index, Term: e.Term, Ticket: p.Ticket, Command: p.Command, Err: result.Err,
+	if b.collectCommands && p.Command != nil {
+		b.commands = append(b.commands, AppliedCommand{
+			ClusterID: b.state.ClusterID, Index: e.Index, Term: e.Term, Ticket: p.Ticket, Command: p.Command, Err: result.Err,
 		})
 	}
 	if p.Ticket != 0 {
-		a.results = append(a.results, ticketResult{ticket: p.Ticket, result: result})
+		b.results = append(b.results, ticketResult{ticket: p.Ticket, result: result})
 	}
 	return err
 }
 
 // applyCommand applies e to the State or to the value store. The value store records its own
 // applied index, so each entry changes it only once, even when the log is replayed.
-func (a *applyBatch) applyCommand(e state.Entry) (Result, error) {
-	before, updateValues := a.state, a.valueStore != nil && e.Index > a.valueStore.Applied() || mutation.Is(mutation.ApplyTwice)
+func (b *applyBatch) applyCommand(e state.Entry) (Result, error) {
+	before, updateValues := b.state, b.valueStore != nil && e.Index > b.valueStore.Applied() || mutation.Is(mutation.ApplyTwice)
 	if cmd, ok := e.Command.(values.Command); ok {
-		a.state = before.WithIndex(e.Index)
+		b.state = before.WithIndex(e.Index)
 		if !updateValues {
 			return Result{Index: e.Index}, nil
 		}
-		if err := a.ensureWriter(); err != nil {
+		if err := b.ensureWriter(); err != nil {
 			return Result{}, err
 		}
-		res, err := a.writer.Apply(before, cmd, e)
+		res, err := b.writer.Apply(before, cmd, e)
 		return Result{Index: res.Index, Outcome: res.Outcome, Err: res.Err}, err
 	}
 	next, res := state.Apply(before, e)
-	a.state, a.logOnly = next, a.logOnly || e.Command != nil
+	b.state, b.logOnly = next, b.logOnly || e.Command != nil
 	result := Result{Index: res.Index, Outcomes: res.Outcomes, Err: res.Err}
 	if !updateValues {
 		return result, nil
 	}
 	for _, o := range res.Outcomes {
-		if err := a.markDropped(e.Index, before, next, o.Name); err != nil {
+		if err := b.markDropped(e.Index, before, next, o.Name); err != nil {
 			return Result{}, err
 		}
 	}
@@ -250,21 +250,21 @@ func (a *applyBatch) applyCommand(e state.Entry) (Result, error) {
 
 // markDropped schedules the values of the named database for removal, if the database is in before
 // but not in next.
-func (a *applyBatch) markDropped(index uint64, before, next *state.State, name string) error {
+func (b *applyBatch) markDropped(index uint64, before, next *state.State, name string) error {
 	id, existed := before.DatabaseID(name)
 	if _, exists := next.DatabaseID(name); !existed || exists {
 		return nil
 	}
-	if err := a.ensureWriter(); err != nil {
+	if err := b.ensureWriter(); err != nil {
 		return err
 	}
-	return a.writer.MarkDropped(index, id)
+	return b.writer.MarkDropped(index, id)
 }
 
 // ensureWriter begins the transaction of the value store, unless it has begun already.
-func (a *applyBatch) ensureWriter() (err error) {
-	if a.writer == nil {
-		a.writer, err = a.valueStore.Begin()
+func (b *applyBatch) ensureWriter() (err error) {
+	if b.writer == nil {
+		b.writer, err = b.valueStore.Begin()
 	}
 	return err
 }

@@ -20,17 +20,17 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = env.Close() }()
-	rows, err := values.Open(env)
+	valueStore, err := values.Open(env)
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, err := state.New("c", state.Node{Tag: "A"})
+	initial, err := state.New("c", state.Node{Tag: "A"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &stateMachine{valueStore: rows, state: first, publish: func(*state.State, uint64) {}}
+	m := &stateMachine{valueStore: valueStore, state: initial, publish: func(*state.State, uint64) {}}
 	const proposals = 50
-	answers := make(chan Result, proposals)
+	results := make(chan Result, proposals)
 	entries := make([]raft.Entry, proposals)
 	for i := range entries {
 		ticket := uint64(i*7919%1009 + 1) // tickets are distinct, and not in ascending order
@@ -38,7 +38,7 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.onAccepted(&pendingProposal{ticket: ticket, result: answers}, 1, nil)
+		m.onAccepted(&pendingProposal{ticket: ticket, result: results}, 1, nil)
 		entries[i] = raft.Entry{Index: uint64(i + 2), Term: 1, Data: data}
 	}
 	if _, err := m.Apply(entries); err != nil {
@@ -46,7 +46,7 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 	}
 	m.Publish()
 	for _, e := range entries {
-		if got := <-answers; got.Index != e.Index {
+		if got := <-results; got.Index != e.Index {
 			t.Fatalf("got the result of entry %d, want entry %d", got.Index, e.Index)
 		}
 	}
@@ -58,18 +58,18 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 // A membership change that a client retries has already taken effect. Raft must not apply it again,
 // or it would have a member that the State lacks.
 func TestMachine_RejectsRetriedConfChange(t *testing.T) {
-	first, err := state.New("c", state.Node{Tag: "A"})
+	initial, err := state.New("c", state.Node{Tag: "A"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	step := &applyBatch{state: first}
+	batch := &applyBatch{state: initial}
 	for i := range 2 {
 		data, err := AppendProposal(nil, Proposal{RequestID: "r", Command: state.AddNode{Address: "b", Instance: "b", RaftID: uint64(100 + i)}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		e := raft.Entry{Index: uint64(2 + i), Term: 1, Data: data, IsConfChange: true}
-		if err := step.apply(&e); err != nil {
+		if err := batch.apply(&e); err != nil {
 			t.Fatal(err)
 		}
 		if want := i > 0; e.Rejected != want {

@@ -34,9 +34,9 @@ func (c *Cluster) OfferLeadership(ctx context.Context, eligible func(tag string)
 // that the member was rebuilt. Under a new tag, the node would get none of the member's databases,
 // and the old member would remain as a voter that never returns. The node must not take the
 // member's place automatically either, because its data directory may only have failed to mount.
-func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
-	st, url := c.State(), cmp.Or(n.URL, peer.URL)
-	if n.Tag != "" || url == "" || st.ClusterVersion() < state.ObserverVersion || st.ReservedFor(url) != "" {
+func (c *Cluster) checkRebuilt(newNode NewNode, peer transport.Identity) error {
+	st, url := c.State(), cmp.Or(newNode.URL, peer.URL)
+	if newNode.Tag != "" || url == "" || st.ClusterVersion() < state.ObserverVersion || st.ReservedTag(url) != "" {
 		return nil
 	}
 	var memberTag string

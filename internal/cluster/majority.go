@@ -16,30 +16,30 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 	for _, p := range c.endpoint.Peers() {
 		connected[p.RaftID] = p.Connected
 	}
-	e := &NoMajorityError{}
+	noMajority := &NoMajorityError{}
 	for _, n := range c.State().Nodes {
 		if n.Role != state.Member {
 			continue
 		}
-		if e.Voters++; !connected[n.ID()] {
-			e.Silent = append(e.Silent, n.Tag)
+		if noMajority.Voters++; !connected[n.ID()] {
+			noMajority.Silent = append(noMajority.Silent, n.Tag)
 		}
 	}
-	if len(e.Silent) == 0 || e.Voters-len(e.Silent) > e.Voters/2 {
+	if len(noMajority.Silent) == 0 || noMajority.Voters-len(noMajority.Silent) > noMajority.Voters/2 {
 		return nil
 	}
-	return e
+	return noMajority
 }
 
 // withMajorityCheck returns a context that is canceled early, with a *NoMajorityError as its cause,
-// if majorityWait has passed and this node has neither a leader nor connections to a majority. If
+// if majorityTimeout has passed and this node has neither a leader nor connections to a majority. If
 // ctx has no deadline, it is returned unchanged, so that background work keeps waiting.
 func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, stop func()) {
 	if _, bounded := ctx.Deadline(); !bounded || c.endpoint == nil || c.IsAlone() {
 		return ctx, func() {}
 	}
 	child, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(majorityWait, func() {
+	timer := time.AfterFunc(majorityTimeout, func() {
 		for c.awaitLeaderChange(child) == nil {
 			if missing := c.missingMajority(); missing != nil && c.leadership.Load().Leader == 0 {
 				cancel(missing)
@@ -59,14 +59,14 @@ func explainNoMajority(ctx context.Context, err error) error {
 	if _, explained := errors.AsType[*NoMajorityError](err); !ok || explained {
 		return err
 	}
-	e := *missing
+	wrapped := *missing
 	switch uncertainErr, uncertain := errors.AsType[*UncertainError](err); {
 	case uncertain:
-		e.Cause = &UncertainError{Command: uncertainErr.Command, Cause: errLostContact}
+		wrapped.Cause = &UncertainError{Command: uncertainErr.Command, Cause: errLostContact}
 	case isNoLeader(err), errors.Is(err, context.Canceled):
-		e.Cause = &raft.NoLeaderError{}
+		wrapped.Cause = &raft.NoLeaderError{}
 	default:
 		return err // the command's own result arrived just in time
 	}
-	return &e
+	return &wrapped
 }

@@ -65,29 +65,29 @@ func (r *memberReconciler) probeLinks(ctx context.Context) {
 func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
 	c := r.c
 	type progress struct {
-		members []raft.Progress
-		last    uint64
+		followers []raft.Progress
+		lastIndex uint64
 	}
 	result := make(chan progress, 1)
 	if c.runOnLoop(ctx, func() { result <- progress{c.log.Followers(), c.log.LastIndex()} }) != nil {
 		return
 	}
 	current := <-result
-	members, last := current.members, current.last
-	for _, m := range members {
-		node, ok := c.State().NodeByID(m.RaftID)
+	followers, lastIndex := current.followers, current.lastIndex
+	for _, follower := range followers {
+		node, ok := c.State().NodeByID(follower.RaftID)
 		switch {
 		case !ok:
-		case !m.RecentActive && node.Instance != "" && node.Role != state.Member && r.isDue(m.RaftID):
+		case !follower.RecentActive && node.Instance != "" && node.Role != state.Member && r.tryStartAttempt(follower.RaftID):
 			if err := r.withShortTimeout(ctx, func(ctx context.Context) error { return c.adopt(ctx, node) }); err != nil {
 				c.options.Logger.Debug("failed to adopt new node", "node", node.Tag, "err", err)
 				r.removeIfRefusing(ctx, node, err)
 			}
-		case m.RecentActive && !m.IsVoter && node.Role == state.Promotable && m.Match+promotionLagMax >= last &&
-			m.Match > 0 && c.State().Voters() < votersMax:
+		case follower.RecentActive && !follower.IsVoter && node.Role == state.Promotable && follower.Match+promotionLagMax >= lastIndex &&
+			follower.Match > 0 && c.State().Voters() < votersMax:
 			promotion := Proposal{Command: state.ChangeRole{Tag: node.Tag, Role: state.Member}}
 			err := r.withTimeout(ctx, memberChangeTimeout, func(ctx context.Context) error {
-				_, err := c.proposeChange(ctx, promotion, raft.AddVoter, m.RaftID)
+				_, err := c.proposeChange(ctx, promotion, raft.AddVoter, follower.RaftID)
 				return err
 			})
 			if err != nil {
@@ -96,7 +96,7 @@ func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
 		}
 	}
 	for _, n := range c.State().Removed {
-		if r.removalNotices[n.ID()] < removalNoticesMax && r.isDue(n.ID()) {
+		if r.removalNotices[n.ID()] < removalNoticesMax && r.tryStartAttempt(n.ID()) {
 			r.removalNotices[n.ID()]++
 			err := r.withShortTimeout(ctx, func(ctx context.Context) error {
 				req := c.newJoinRequest()
@@ -142,9 +142,9 @@ func (c *Cluster) IsForming() bool {
 // and lets a removed node learn of its removal, in which case it leaves the cluster.
 func (r *memberReconciler) findPeers(ctx context.Context) {
 	c := r.c
-	self := c.identity.Load().RaftID
+	selfID := c.identity.Load().RaftID
 	for _, n := range c.State().Nodes {
-		if n.ID() == self || !r.isDue(n.ID()) {
+		if n.ID() == selfID || !r.tryStartAttempt(n.ID()) {
 			continue
 		}
 		err := r.withShortTimeout(ctx, func(ctx context.Context) error { return c.endpoint.Handshake(ctx, n.ID()) })
@@ -152,7 +152,7 @@ func (r *memberReconciler) findPeers(ctx context.Context) {
 		// removed peer.
 		if refused, ok := errors.AsType[*transport.RefusedError](err); ok && refused.Removed && refused.By != "" {
 			leave := func() error {
-				if c.identity.Load().RaftID != self {
+				if c.identity.Load().RaftID != selfID {
 					return nil // this node has already left, or has joined again
 				}
 				return c.leave()
@@ -167,7 +167,7 @@ func (r *memberReconciler) findPeers(ctx context.Context) {
 
 // tryStartAttempt reports whether the node with the given Raft ID may be contacted again, and
 // records the attempt if so.
-func (r *memberReconciler) isDue(id uint64) bool {
+func (r *memberReconciler) tryStartAttempt(id uint64) bool {
 	now := r.c.now()
 	if now.Sub(r.lastAttempt[id]) < contactInterval {
 		return false

@@ -59,7 +59,7 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 		lead := c.leadership.Load()
 		switch {
 		case lead.Role == raft.Leader:
-			result, err = c.changeMembers(ctx, change)
+			result, err = c.changeMembersAsLeader(ctx, change)
 		case lead.Leader == 0:
 			err = &raft.NoLeaderError{}
 		default:
@@ -111,11 +111,11 @@ func (c *Cluster) handleMemberChange(ctx context.Context, request []byte) (any, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, memberChangeTimeout)
 	defer cancel()
-	return c.changeMembers(ctx, change)
+	return c.changeMembersAsLeader(ctx, change)
 }
 
 // changeMembersAsLeader makes the change on this node, which must be the leader.
-func (c *Cluster) changeMembers(ctx context.Context, change MemberChange) (MemberResult, error) {
+func (c *Cluster) changeMembersAsLeader(ctx context.Context, change MemberChange) (MemberResult, error) {
 	p := Proposal{RequestID: change.Request}
 	switch {
 	case change.Reelect:
@@ -128,12 +128,12 @@ func (c *Cluster) changeMembers(ctx context.Context, change MemberChange) (Membe
 		if change.Role.Role != state.Member {
 			kind = raft.AddLearner
 		}
-		return c.changeMember(ctx, p, nodeChange{kind: kind, tag: change.Role.Tag, force: change.Force})
+		return c.changeExistingMember(ctx, p, nodeChange{kind: kind, tag: change.Role.Tag, force: change.Force})
 	case change.CheckRemoval != "":
 		return MemberResult{}, c.newQuorumCheck(raft.Remove, change.CheckRemoval).wait(ctx)
 	default:
 		p.Command = state.RemoveNode{Tag: change.Remove}
-		return c.changeMember(ctx, p, nodeChange{kind: raft.Remove, tag: change.Remove, force: change.Force})
+		return c.changeExistingMember(ctx, p, nodeChange{kind: raft.Remove, tag: change.Remove, force: change.Force})
 	}
 }
 
@@ -145,7 +145,7 @@ type nodeChange struct {
 }
 
 // changeExistingMember changes the role of a member, or removes the member.
-func (c *Cluster) changeMember(ctx context.Context, p Proposal, change nodeChange) (MemberResult, error) {
+func (c *Cluster) changeExistingMember(ctx context.Context, p Proposal, change nodeChange) (MemberResult, error) {
 	kind, tag := change.kind, change.tag
 	node, ok := c.State().Node(tag)
 	if !ok {
@@ -223,12 +223,12 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		if err := change.quorum.wait(ctx); err != nil {
 			return Result{}, err
 		}
-		pp, err := c.prepare(ctx, p)
+		pending, err := c.prepare(ctx, p)
 		if err != nil {
 			return Result{}, err
 		}
 		proposal := &raft.Proposal{
-			Data: pp.data, Claim: pp.claim, OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pp, term, err) },
+			Data: pending.data, Claim: pending.claim, OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pending, term, err) },
 		}
 		propose := func() {
 			// Another change may have been applied since the wait, so check again. On the Raft
@@ -241,9 +241,9 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 			}
 		}
 		if err := c.runOnLoop(ctx, propose); err != nil {
-			return abandonProposal(p, pp, err)
+			return abandonProposal(p, pending, err)
 		}
-		result, err := c.awaitResult(ctx, p, pp)
+		result, err := c.awaitResult(ctx, p, pending)
 		err = cmp.Or(err, result.Err)
 		if _, busy := errors.AsType[*raft.ConfChangePendingError](err); !busy || c.awaitLeaderChange(ctx) != nil {
 			return result, err
@@ -253,8 +253,8 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 
 // addNode adds a node as a learner, and returns once the node has accepted its membership (see
 // adopt). The node catches up and is promoted to voter in the background.
-func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberResult, error) {
-	peer, err := c.probeNode(ctx, n.Address)
+func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNode) (MemberResult, error) {
+	peer, err := c.probeNode(ctx, newNode.Address)
 	if err != nil {
 		return MemberResult{}, err
 	}
@@ -264,25 +264,25 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 		return MemberResult{Index: st.Index, Tag: node.Tag}, nil
 	}
 	// a new cluster starts at the highest version that both nodes support
-	if err := c.raiseIfAlone(ctx, buildOf(peer).SupportedVersion()); err != nil {
+	if err := c.raiseIfAlone(ctx, newNodeBuild(peer).SupportedVersion()); err != nil {
 		return MemberResult{}, err
 	}
-	if err := c.checkNewcomer(peer, n.Address); err != nil {
+	if err := c.checkJoiningNodeVersion(peer, newNode.Address); err != nil {
 		return MemberResult{}, err
 	}
-	if err := c.checkRebuilt(n, peer); err != nil {
+	if err := c.checkRebuilt(newNode, peer); err != nil {
 		return MemberResult{}, err
 	}
-	id := c.newTicket()
+	raftID := c.newTicket()
 	if mutation.Is(mutation.ReuseID) {
-		id = 1000 + uint64(n.Address[0])
+		raftID = 1000 + uint64(newNode.Address[0])
 	}
-	p.Command = state.AddNode{
-		Tag: n.Tag, URL: cmp.Or(n.URL, peer.URL), Address: n.Address, Instance: peer.Instance, RaftID: id, Watcher: n.Watcher,
+	proposal.Command = state.AddNode{
+		Tag: newNode.Tag, URL: cmp.Or(newNode.URL, peer.URL), Address: newNode.Address, Instance: peer.Instance, RaftID: raftID, Watcher: newNode.Watcher,
 	}
-	result, err := c.proposeChange(ctx, p, raft.AddLearner, id)
+	result, err := c.proposeChange(ctx, proposal, raft.AddLearner, raftID)
 	if exists, ok := errors.AsType[*state.NodeExistsError](err); ok && exists.Same {
-		return c.adoptAgain(ctx, exists.Tag, cmp.Or(n.URL, peer.URL), n.Address)
+		return c.adoptAgain(ctx, exists.Tag, cmp.Or(newNode.URL, peer.URL), newNode.Address)
 	}
 	if err != nil {
 		return MemberResult{}, err
@@ -290,8 +290,8 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 	tag := result.Outcomes[0].Name
 	// Check again: the cluster version may have been raised just before the commit. The node is not
 	// adopted yet, so it can simply be removed.
-	if refused := c.checkNewcomer(peer, n.Address); refused != nil {
-		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: tag}}, raft.Remove, id)
+	if refused := c.checkJoiningNodeVersion(peer, newNode.Address); refused != nil {
+		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: tag}}, raft.Remove, raftID)
 		return MemberResult{}, errors.Join(refused, err)
 	}
 	node, _ := c.State().Node(tag)
@@ -409,18 +409,18 @@ func (c *Cluster) handleJoin(ctx context.Context, request []byte) (any, error) {
 // join carries out req on the Raft loop. It reports whether this node is now a member of the
 // requesting cluster.
 func (c *Cluster) join(req joinRequest) (bool, error) {
-	st, id := c.machine.state, *c.identity.Load()
+	st, identity := c.machine.state, *c.identity.Load()
 	sameCluster, order := st.ClusterID == req.ClusterID, state.CompareRecoveries(st.Recoveries, req.Recoveries)
 	isMember := sameCluster && order == state.Same
 	switch {
 	case req.Removed:
-		if isMember && id.RaftID == req.RaftID {
+		if isMember && identity.RaftID == req.RaftID {
 			return false, c.leave()
 		}
 		return false, nil
-	case isMember && req.Adopt && id.RaftID != req.RaftID:
+	case isMember && req.Adopt && identity.RaftID != req.RaftID:
 		if st.Index > 0 {
-			return true, &JoinError{Reason: "it is in the cluster as node " + id.Tag}
+			return true, &JoinError{Reason: "it is in the cluster as node " + identity.Tag}
 		}
 		// This node was added before, and was removed again before it received any of the log.
 	case isMember:
@@ -445,9 +445,9 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 	if !req.Adopt {
 		return false, nil
 	}
-	id.Tag, id.RaftID, id.ClusterID, id.Recoveries, id.Former = req.Tag, req.RaftID, req.ClusterID, req.Recoveries, true
+	identity.Tag, identity.RaftID, identity.ClusterID, identity.Recoveries, identity.Former = req.Tag, req.RaftID, req.ClusterID, req.Recoveries, true
 	c.options.Logger.Info("joined a cluster", "cluster", req.ClusterID, "node", req.Tag)
-	return true, c.replaceLog(raftstore.Batch{Identity: &id})
+	return true, c.replaceLog(raftstore.Batch{Identity: &identity})
 }
 
 // leave makes this node a new single-node cluster after its removal. The files of its databases
@@ -456,11 +456,11 @@ func (c *Cluster) leave() error {
 	c.options.Logger.Warn("this node was removed from its cluster, and is alone now", "node", c.Tag())
 	previous := c.identity.Load()
 	// Use a new Raft ID, so that messages in flight to the old ID are dropped.
-	b := c.bootstrapBatch("A", c.newTicket(), c.options.NodeURL)
-	if b.Identity != nil {
-		b.Identity.Instance, b.Identity.Starts, b.Identity.Runs = previous.Instance, previous.Starts, previous.Runs
+	batch := c.bootstrapBatch("A", c.newTicket(), c.options.NodeURL)
+	if batch.Identity != nil {
+		batch.Identity.Instance, batch.Identity.Starts, batch.Identity.Runs = previous.Instance, previous.Starts, previous.Runs
 	}
-	return c.replaceLog(b)
+	return c.replaceLog(batch)
 }
 
 // HandOver transfers leadership to another voter, for example before a shutdown. It does nothing if
@@ -471,11 +471,11 @@ func (c *Cluster) HandOver(ctx context.Context) error {
 		hasTarget := make(chan bool, 1)
 		err := c.runOnLoop(ctx, func() {
 			var best raft.Progress
-			for _, m := range c.log.Followers() {
+			for _, follower := range c.log.Followers() {
 				// Active followers are preferred, not required: each quorum check marks all of them
 				// inactive until the next heartbeat.
-				if m.IsVoter && (m.RecentActive && !best.RecentActive || m.RecentActive == best.RecentActive && m.Match >= best.Match) {
-					best = m
+				if follower.IsVoter && (follower.RecentActive && !best.RecentActive || follower.RecentActive == best.RecentActive && follower.Match >= best.Match) {
+					best = follower
 				}
 			}
 			if best.RaftID != 0 {

@@ -18,10 +18,10 @@ import (
 )
 
 // changeMembers calls ChangeMembers on n with the timeout of an operator's request.
-func (tc *testCluster) change(n *node, c cluster.MemberChange) error {
+func (tc *testCluster) changeMembers(n *node, change cluster.MemberChange) error {
 	ctx, cancel := context.WithTimeout(tc.t.Context(), 15*time.Second+7*time.Millisecond)
 	defer cancel()
-	_, err := n.ChangeMembers(ctx, c)
+	_, err := n.ChangeMembers(ctx, change)
 	return err
 }
 
@@ -29,24 +29,24 @@ func (tc *testCluster) change(n *node, c cluster.MemberChange) error {
 // nodes become voters.
 func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		members := slices.Clone(s.nodes)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		members := slices.Clone(tc.nodes)
 		var joins sync.WaitGroup
 		for i, address := range []string{"p", "q", "r", "s", "t", "u"} {
-			n := s.add(address, memfs.New())
-			s.start(n)
+			n := tc.addNode(address, memfs.New())
+			tc.start(n)
 			joins.Go(func() {
-				if err := s.change(members[i%3], cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
+				if err := tc.changeMembers(members[i%3], cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 					t.Errorf("add node at %s: %v", n.address, err)
 				}
 			})
 		}
 		joins.Wait()
-		s.wantConverged()
-		if now := s.nodes[8].State(); len(now.Nodes) != 9 || now.Voters() != 7 {
-			t.Errorf("%d of %d nodes vote, want 7 of 9", now.Voters(), len(now.Nodes))
+		tc.wantConverged()
+		if current := tc.nodes[8].State(); len(current.Nodes) != 9 || current.Voters() != 7 {
+			t.Errorf("%d of %d nodes vote, want 7 of 9", current.Voters(), len(current.Nodes))
 		}
 	})
 }
@@ -54,72 +54,72 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 // With two voters, the leader cannot remove the other voter while it is unreachable. The error
 // explains the remedy.
 func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		first := s.leader(s.nodes...)
-		others := s.without(first)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		leader := tc.waitForLeader(tc.nodes...)
+		others := tc.nodesExcept(leader)
 		tag := others[1].Tag()
-		if err := s.change(first, cluster.MemberChange{Remove: others[0].Tag()}); err != nil {
+		if err := tc.changeMembers(leader, cluster.MemberChange{Remove: others[0].Tag()}); err != nil {
 			t.Fatal(err)
 		}
-		s.network.Cut(others[1].address)
+		tc.network.Cut(others[1].address)
 		for range 2 { // once while the node is still the leader, and once after
-			err := s.change(first, cluster.MemberChange{Remove: tag})
-			silent, ok := errors.AsType[*cluster.NoMajorityError](err)
-			if !ok || !slices.Equal(silent.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
+			err := tc.changeMembers(leader, cluster.MemberChange{Remove: tag})
+			noMajority, ok := errors.AsType[*cluster.NoMajorityError](err)
+			if !ok || !slices.Equal(noMajority.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
 				t.Errorf("got %v, want a NoMajorityError with the remedy", err)
 			}
 		}
-		s.network.Heal(others[1].address)
+		tc.network.Heal(others[1].address)
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
-		if err := s.change(first, cluster.MemberChange{Remove: tag}); err != nil {
+		if err := tc.changeMembers(leader, cluster.MemberChange{Remove: tag}); err != nil {
 			// the first attempt may have been committed by now
-			if _, gone := errors.AsType[*state.NodeMissingError](err); !gone {
+			if _, alreadyRemoved := errors.AsType[*state.NodeMissingError](err); !alreadyRemoved {
 				t.Error(err)
 			}
 		}
-		if now := first.State(); len(now.Nodes) != 1 {
-			t.Errorf("nodes = %+v, want only one", now.Nodes)
+		if current := leader.State(); len(current.Nodes) != 1 {
+			t.Errorf("nodes = %+v, want only one", current.Nodes)
 		}
 	})
 }
 
 // A node that has never responded to the current leader is not promoted to voter.
 func TestChangeMembers_PromotesOnlyReplicatingNodes(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		first := s.leader(s.nodes...)
-		absent := s.without(first)[0]
+	runThreeNodes(t, func(tc *testCluster) {
+		leader := tc.waitForLeader(tc.nodes...)
+		absent := tc.nodesExcept(leader)[0]
 		tag := absent.Tag()
-		if err := s.change(first, cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: state.Watcher}}); err != nil {
-			s.t.Fatal(err)
+		if err := tc.changeMembers(leader, cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: state.Watcher}}); err != nil {
+			tc.t.Fatal(err)
 		}
-		s.stop(absent)
-		if err := s.change(first, cluster.MemberChange{Reelect: true}); err != nil {
-			s.t.Fatal(err)
+		tc.stop(absent)
+		if err := tc.changeMembers(leader, cluster.MemberChange{Reelect: true}); err != nil {
+			tc.t.Fatal(err)
 		}
 		promotion := cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: state.Member}}
-		if err := s.change(first, promotion); err == nil || !strings.Contains(err.Error(), "does not follow the leader") {
-			s.t.Errorf("promotion of a stopped node = %v, want an error that it does not follow the leader", err)
+		if err := tc.changeMembers(leader, promotion); err == nil || !strings.Contains(err.Error(), "does not follow the leader") {
+			tc.t.Errorf("promotion of a stopped node = %v, want an error that it does not follow the leader", err)
 		}
-		s.start(absent)
-		if err := s.change(first, promotion); err != nil || first.State().Voters() != 3 {
-			s.t.Errorf("promotion after the restart = %v with %d voters, want nil with 3", err, first.State().Voters())
+		tc.start(absent)
+		if err := tc.changeMembers(leader, promotion); err != nil || leader.State().Voters() != 3 {
+			tc.t.Errorf("promotion after the restart = %v with %d voters, want nil with 3", err, leader.State().Voters())
 		}
 	})
 }
 
 // The last voter cannot be removed, and the request fails at once.
 func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		first := s.leader(s.nodes...)
-		for _, n := range s.without(first) {
-			if err := s.change(first, cluster.MemberChange{Role: &state.ChangeRole{Tag: n.Tag(), Role: state.Watcher}}); err != nil {
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		leader := tc.waitForLeader(tc.nodes...)
+		for _, n := range tc.nodesExcept(leader) {
+			if err := tc.changeMembers(leader, cluster.MemberChange{Role: &state.ChangeRole{Tag: n.Tag(), Role: state.Watcher}}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		start := time.Now()
-		err := s.change(first, cluster.MemberChange{Remove: first.Tag()})
+		err := tc.changeMembers(leader, cluster.MemberChange{Remove: leader.Tag()})
 		if _, ok := errors.AsType[*state.InvalidCommandError](err); !ok || time.Since(start) > time.Second {
 			t.Errorf("removal of the last voter returned after %v with %v, want *state.InvalidCommandError within 1s", time.Since(start), err)
 		}
@@ -128,50 +128,50 @@ func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
 
 // A leader that shuts down gracefully transfers leadership first, so no node waits for an election
 // timeout.
-func TestHandOver_LeavesALeader(t *testing.T) {
+func TestHandOver_ElectsSuccessorWithoutTimeout(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	// some phases fall right after a quorum check, when no follower counts as active
 	for phase := range time.Duration(20) {
-		runThreeNodes(t, func(s *testCluster) {
-			t := s.t
-			s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-			before := s.leader(s.nodes...)
+		runThreeNodes(t, func(tc *testCluster) {
+			t := tc.t
+			tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+			oldLeader := tc.waitForLeader(tc.nodes...)
 			<-time.After(phase * tick) // virtual time
 			start := time.Now()
-			if err := before.HandOver(t.Context()); err != nil {
+			if err := oldLeader.HandOver(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			after := s.leader(s.without(before)...)
-			if after == before || time.Since(start) > 5*tick {
-				t.Errorf("node %s succeeded node %s after %v, want another leader within 5 ticks", after.Tag(), before.Tag(), time.Since(start))
+			newLeader := tc.waitForLeader(tc.nodesExcept(oldLeader)...)
+			if newLeader == oldLeader || time.Since(start) > 5*tick {
+				t.Errorf("node %s succeeded node %s after %v, want another leader within 5 ticks", newLeader.Tag(), oldLeader.Tag(), time.Since(start))
 			}
 		})
 	}
 }
 
 // New nodes that are configured to join each other in a ring end up in one cluster.
-func TestChangeMembers_JoinEachOther(t *testing.T) {
+func TestChangeMembers_RingOfJoinsFormsOneCluster(t *testing.T) {
 	for seed := range uint64(6) {
 		cryptotest.SetGlobalRandom(t, seed)
 		synctest.Test(t, func(t *testing.T) {
-			s := &testCluster{t: t}
+			tc := &testCluster{t: t}
 			for _, address := range []string{"a", "b", "c"}[:2+seed%2] {
-				s.start(s.add(address, memfs.New()))
+				tc.start(tc.addNode(address, memfs.New()))
 			}
 			defer func() {
-				for _, n := range s.nodes {
-					s.stop(n)
+				for _, n := range tc.nodes {
+					tc.stop(n)
 				}
 			}()
 			var joins sync.WaitGroup
-			for i, n := range s.nodes { // retry in the same way as the --join flag
-				to := s.nodes[(i+1)%len(s.nodes)]
+			for i, n := range tc.nodes { // retry in the same way as the --join flag
+				target := tc.nodes[(i+1)%len(tc.nodes)]
 				joins.Go(func() {
 					for range 60 {
 						if len(n.State().Nodes) == 1 {
 							// Ignore errors: the node that adds n may itself join another cluster
 							// before it sends the log.
-							_ = s.change(to, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
+							_ = tc.changeMembers(target, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 						} else if !n.IsForming() {
 							return
 						}
@@ -181,9 +181,9 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 			}
 			joins.Wait()
 			time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
-			for _, n := range s.nodes {
-				if now := n.State(); now.ClusterID != s.nodes[0].State().ClusterID || now.Voters() != len(s.nodes) {
-					t.Errorf("seed %d: node at %s is in cluster %s with %+v, want all nodes as voters of one cluster", seed, n.address, now.ClusterID, now.Nodes)
+			for _, n := range tc.nodes {
+				if current := n.State(); current.ClusterID != tc.nodes[0].State().ClusterID || current.Voters() != len(tc.nodes) {
+					t.Errorf("seed %d: node at %s is in cluster %s with %+v, want all nodes as voters of one cluster", seed, n.address, current.ClusterID, current.Nodes)
 				}
 			}
 		})
@@ -192,10 +192,10 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 
 // Adding an existing member changes nothing. That includes the first node of the cluster.
 func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		leader := s.leader(s.nodes...)
-		for _, n := range s.without(leader) {
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		leader := tc.waitForLeader(tc.nodes...)
+		for _, n := range tc.nodesExcept(leader) {
 			result, err := leader.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 			if err != nil || result.Tag != n.Tag() || len(leader.State().Nodes) != 3 {
 				t.Errorf("adding member %s again = %+v, %v, want its current tag and no new node", n.Tag(), result, err)
@@ -207,21 +207,21 @@ func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
 // A node whose address changes before it has received its new cluster's snapshot is found when it
 // asks to join again.
 func TestChangeMembers_FindsJoiningNodeAtNewAddress(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		n := s.add("p", memfs.New())
-		s.start(n)
-		leader := s.leader(s.nodes[:3]...)
-		if err := s.change(leader, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		n := tc.addNode("p", memfs.New())
+		tc.start(n)
+		leader := tc.waitForLeader(tc.nodes[:3]...)
+		if err := tc.changeMembers(leader, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 			t.Fatal(err)
 		}
-		s.stop(n)
+		tc.stop(n)
 		n.address = "q"
-		s.start(n)
-		if err := s.change(leader, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
+		tc.start(n)
+		if err := tc.changeMembers(leader, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 			t.Fatal(err)
 		}
-		s.wantConverged()
+		tc.wantConverged()
 	})
 }

@@ -46,33 +46,33 @@ const tick = 30 * time.Millisecond
 
 // runThreeNodes runs test against a three-node cluster, once for each of several seeds. The seed
 // determines the randomized election timeouts.
-func runThreeNodes(t *testing.T, test func(s *testCluster)) {
+func runThreeNodes(t *testing.T, test func(tc *testCluster)) {
 	t.Helper()
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			cryptotest.SetGlobalRandom(t, seed)
 			synctest.Test(t, func(t *testing.T) {
-				s := &testCluster{t: t}
-				list := []state.Node{{Tag: "A", Address: "a"}, {Tag: "B", Address: "b"}, {Tag: "C", Address: "c"}}
-				for _, n := range list {
+				tc := &testCluster{t: t}
+				members := []state.Node{{Tag: "A", Address: "a"}, {Tag: "B", Address: "b"}, {Tag: "C", Address: "c"}}
+				for _, n := range members {
 					disk := memfs.New()
-					clustertest.Bootstrap(t, disk, "System", n.Tag, list...)
-					s.start(s.add(n.Address, disk))
+					clustertest.Bootstrap(t, disk, "System", n.Tag, members...)
+					tc.start(tc.addNode(n.Address, disk))
 				}
 				defer func() {
-					for _, n := range s.nodes {
+					for _, n := range tc.nodes {
 						checkValues(t, n.Cluster)
-						s.stop(n)
+						tc.stop(n)
 					}
 				}()
-				test(s)
+				test(tc)
 			})
 		})
 	}
 }
 
-// add adds a node that is not running.
-func (tc *testCluster) add(address string, disk *memfs.FS) *node {
+// addNode adds a node that is not running.
+func (tc *testCluster) addNode(address string, disk *memfs.FS) *node {
 	n := &node{address: address, disk: disk}
 	tc.nodes = append(tc.nodes, n)
 	return n
@@ -80,7 +80,7 @@ func (tc *testCluster) add(address string, disk *memfs.FS) *node {
 
 func (tc *testCluster) start(n *node) {
 	tc.t.Helper()
-	o := options(n.disk)
+	o := testOptions(n.disk)
 	n.ticks = time.NewTicker(tick)
 	n.starts++ // each start gets a different random seed
 	port := tc.network.Join(n.address)
@@ -132,7 +132,7 @@ func (tc *testCluster) mustPropose(n *node, cmd state.Command) {
 
 // waitForLeader waits until the given nodes agree that one of them is the leader, and returns that
 // node.
-func (tc *testCluster) leader(nodes ...*node) *node {
+func (tc *testCluster) waitForLeader(nodes ...*node) *node {
 	tc.t.Helper()
 	for range 1000 {
 		tag := nodes[0].Leadership().Leader
@@ -151,39 +151,39 @@ func (tc *testCluster) leader(nodes ...*node) *node {
 func (tc *testCluster) wantConverged() string {
 	tc.t.Helper()
 	time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
-	want := stateText(tc.nodes[0].State()) + contents(tc.t, tc.nodes[0].Cluster, "db")
+	want := stateText(tc.nodes[0].State()) + formatValues(tc.t, tc.nodes[0].Cluster, "db")
 	for _, n := range tc.nodes {
-		if got := stateText(n.State()) + contents(tc.t, n.Cluster, "db"); got != want {
+		if got := stateText(n.State()) + formatValues(tc.t, n.Cluster, "db"); got != want {
 			tc.t.Errorf("nodes have diverged: node %s has\n%s\nnode %s has\n%s", n.Tag(), got, tc.nodes[0].Tag(), want)
 		}
 	}
 	return want
 }
 
-func (tc *testCluster) without(n *node) []*node {
+func (tc *testCluster) nodesExcept(n *node) []*node {
 	return slices.DeleteFunc(slices.Clone(tc.nodes), func(other *node) bool { return other == n })
 }
 
 func TestCluster_SurvivesLossOfLeader(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		next := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"}) // works whether or not this node is the leader
-		s.mustPropose(s.nodes[1], next)
-		s.wantConverged()
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		nextIdentity := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"}) // works whether or not this node is the leader
+		tc.mustPropose(tc.nodes[1], nextIdentity)
+		tc.wantConverged()
 
-		leader := s.leader(s.nodes...)
-		s.stop(leader)
-		s.nodes = s.without(leader)
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "without-one"})
+		leader := tc.waitForLeader(tc.nodes...)
+		tc.stop(leader)
+		tc.nodes = tc.nodesExcept(leader)
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "without-one"})
 		for range 12 { // enough entries for several snapshots
-			s.mustPropose(s.nodes[1], next)
+			tc.mustPropose(tc.nodes[1], nextIdentity)
 		}
 
-		s.start(leader)
-		s.nodes = append(s.nodes, leader)
-		s.wantConverged()
-		if got := contents(t, leader.Cluster, "db"); got != "users| 13\n" {
+		tc.start(leader)
+		tc.nodes = append(tc.nodes, leader)
+		tc.wantConverged()
+		if got := formatValues(t, leader.Cluster, "db"); got != "users| 13\n" {
 			t.Errorf("identities on the restarted node = %q, want users| 13", got)
 		}
 		mustDatabase(t, leader.Cluster, "without-one")
@@ -193,73 +193,73 @@ func TestCluster_SurvivesLossOfLeader(t *testing.T) {
 // A partitioned leader still accepts proposals, which the next leader's entries supersede. Propose
 // retries them, and they take effect once.
 func TestPropose_RetriesSupersededEntry(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		old := s.leader(s.nodes...)
-		s.network.Cut(old.address)
-		late := make(chan error, 1)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		oldLeader := tc.waitForLeader(tc.nodes...)
+		tc.network.Cut(oldLeader.address)
+		proposeErr := make(chan error, 1)
 		go func() {
-			_, err := old.Propose(t.Context(), cluster.Proposal{
+			_, err := oldLeader.Propose(t.Context(), cluster.Proposal{
 				Command: values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "late|", Count: 1}}},
 			})
-			late <- err
+			proposeErr <- err
 		}()
 		synctest.Wait()
-		s.mustPropose(s.without(old)[0], state.CreateDatabase{Name: "won"})
+		tc.mustPropose(tc.nodesExcept(oldLeader)[0], state.CreateDatabase{Name: "won"})
 		select {
-		case err := <-late:
+		case err := <-proposeErr:
 			t.Fatalf("Propose returned during the partition: %v", err)
 		default:
 		}
-		s.network.Heal(old.address)
-		if err := <-late; err != nil {
+		tc.network.Heal(oldLeader.address)
+		if err := <-proposeErr; err != nil {
 			t.Error(err)
 		}
-		s.wantConverged()
-		mustDatabase(t, old.Cluster, "won")
-		if got := contents(t, old.Cluster, "db"); got != "late| 1\n" {
+		tc.wantConverged()
+		mustDatabase(t, oldLeader.Cluster, "won")
+		if got := formatValues(t, oldLeader.Cluster, "db"); got != "late| 1\n" {
 			t.Errorf("identities = %q, want late| 1", got)
 		}
 	})
 }
 
 // Without a majority nothing is committed, and a proposer that waits long enough gets the reason.
-func TestPropose_WithoutAMajority(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		s.network.Cut("a")
-		s.network.Cut("b")
-		s.network.Cut("c")
+func TestPropose_FailsWithoutMajority(t *testing.T) {
+	runThreeNodes(t, func(tc *testCluster) {
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		tc.network.Cut("a")
+		tc.network.Cut("b")
+		tc.network.Cut("c")
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
-		ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second+7*time.Millisecond)
+		ctx, cancel := context.WithTimeout(tc.t.Context(), 10*time.Second+7*time.Millisecond)
 		defer cancel()
-		_, err := s.nodes[0].Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})
+		_, err := tc.nodes[0].Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})
 		if _, ok := errors.AsType[*raft.NoLeaderError](err); !ok {
-			s.t.Errorf("got %v, want a NoLeaderError", err)
+			tc.t.Errorf("got %v, want a NoLeaderError", err)
 		}
-		for _, n := range s.nodes {
-			s.network.Heal(n.address)
+		for _, n := range tc.nodes {
+			tc.network.Heal(n.address)
 		}
-		s.wantConverged()
-		if _, ok := s.nodes[0].State().Database("never"); ok {
-			s.t.Error("a command that was reported as failed took effect")
+		tc.wantConverged()
+		if _, ok := tc.nodes[0].State().Database("never"); ok {
+			tc.t.Error("a command that was reported as failed took effect")
 		}
 	})
 }
 
 // After Barrier, a node sees every command that another node has acknowledged before.
 func TestBarrier_SeesWritesOfOtherNodes(t *testing.T) {
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
 		for i := range 30 {
-			writer, reader := s.nodes[i%3], s.nodes[(i+1)%3]
-			s.mustPropose(writer, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "n|", Count: 1}}})
+			writer, reader := tc.nodes[i%3], tc.nodes[(i+1)%3]
+			tc.mustPropose(writer, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "n|", Count: 1}}})
 			if err := reader.Barrier(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if got, want := contents(t, reader.Cluster, "db"), fmt.Sprintf("n| %d\n", i+1); got != want {
+			if got, want := formatValues(t, reader.Cluster, "db"), fmt.Sprintf("n| %d\n", i+1); got != want {
 				t.Fatalf("node %s reads %q after node %s acknowledged %q", reader.Tag(), got, writer.Tag(), want)
 			}
 		}
@@ -270,24 +270,24 @@ func TestBarrier_SeesWritesOfOtherNodes(t *testing.T) {
 // must survive a power cut, even if no other node is reachable.
 func TestOpen_KeepsPublishedState(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	next := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
-	for name, last := range map[string]state.Command{"a database": state.CreateDatabase{Name: "last"}, "a value": next} {
+	nextIdentity := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
+	for name, lastCommand := range map[string]state.Command{"a database": state.CreateDatabase{Name: "last"}, "a value": nextIdentity} {
 		t.Run(name, func(t *testing.T) {
-			runThreeNodes(t, func(s *testCluster) {
-				t := s.t
-				s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-				s.mustPropose(s.nodes[0], last)
+			runThreeNodes(t, func(tc *testCluster) {
+				t := tc.t
+				tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+				tc.mustPropose(tc.nodes[0], lastCommand)
 				time.Sleep(tick) //nolint:forbidigo // virtual time
 				var published []uint64
-				for _, n := range s.nodes {
+				for _, n := range tc.nodes {
 					published = append(published, n.State().Index)
-					s.network.Cut(n.address)
-					left := n.disk.AfterCrash(memfs.SyncedOnly, 1)
-					s.stop(n)
-					n.disk = left
+					tc.network.Cut(n.address)
+					image := n.disk.AfterCrash(memfs.SyncedOnly, 1)
+					tc.stop(n)
+					n.disk = image
 				}
-				for i, n := range s.nodes {
-					s.start(n)
+				for i, n := range tc.nodes {
+					tc.start(n)
 					if got := n.State().Index; got < published[i] {
 						t.Errorf("node %s had published index %d, but restarted at %d", n.Tag(), published[i], got)
 					}
@@ -303,22 +303,22 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			cryptotest.SetGlobalRandom(t, seed)
 			synctest.Test(t, func(t *testing.T) {
-				s := &testCluster{t: t}
+				tc := &testCluster{t: t}
 				for _, address := range []string{"a", "b", "c", "d", "e", "f"} {
-					s.start(s.add(address, memfs.New()))
+					tc.start(tc.addNode(address, memfs.New()))
 				}
 				defer func() {
-					for _, n := range s.nodes {
-						s.stop(n)
+					for _, n := range tc.nodes {
+						tc.stop(n)
 					}
 				}()
-				first := s.nodes[0]
-				s.mustPropose(first, state.CreateDatabase{Name: "db"})
+				first := tc.nodes[0]
+				tc.mustPropose(first, state.CreateDatabase{Name: "db"})
 				for range 20 { // so that the start of its log is compacted
-					s.mustPropose(first, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
+					tc.mustPropose(first, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
 				}
 				var joins sync.WaitGroup
-				for _, n := range s.nodes[1:] { // all nodes join concurrently
+				for _, n := range tc.nodes[1:] { // all nodes join concurrently
 					joins.Go(func() {
 						result, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 						if err != nil {
@@ -328,17 +328,17 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 					})
 				}
 				joins.Wait()
-				s.wantConverged()
+				tc.wantConverged()
 				if got := first.State().Voters(); got != 6 {
 					t.Errorf("%d nodes vote, want 6: %+v", got, first.State().Nodes)
 				}
-				last := s.nodes[5]
-				s.mustPropose(last, state.CreateDatabase{Name: "by-the-last"})
-				s.wantConverged()
+				last := tc.nodes[5]
+				tc.mustPropose(last, state.CreateDatabase{Name: "by-the-last"})
+				tc.wantConverged()
 
 				// Remove the leader through another node.
-				leader := s.leader(s.nodes...)
-				other := s.without(leader)[0]
+				leader := tc.waitForLeader(tc.nodes...)
+				other := tc.nodesExcept(leader)[0]
 				if _, err := other.ChangeMembers(t.Context(), cluster.MemberChange{Remove: leader.Tag()}); err != nil {
 					t.Fatal(err)
 				}
@@ -346,8 +346,8 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 				if got := leader.State(); len(got.Nodes) != 1 || got.ClusterID == other.State().ClusterID || got.DatabaseCount() != 0 {
 					t.Errorf("the removed node has %d nodes, %d databases, cluster %s; want a new, empty single-node cluster", len(got.Nodes), got.DatabaseCount(), got.ClusterID)
 				}
-				s.mustPropose(leader, state.CreateDatabase{Name: "alone"})
-				s.mustPropose(other, state.CreateDatabase{Name: "still-there"})
+				tc.mustPropose(leader, state.CreateDatabase{Name: "alone"})
+				tc.mustPropose(other, state.CreateDatabase{Name: "still-there"})
 				_, err := other.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: leader.address}})
 				if err == nil || !strings.Contains(err.Error(), "it has 1 databases") {
 					t.Errorf("adding a node that has databases = %v, want a refusal", err)

@@ -57,20 +57,20 @@ type commandHeader struct {
 
 // AppendProposal appends the log encoding of p, which is a JSON object, to dst.
 func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
-	h := commandHeader{
+	header := commandHeader{
 		Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor,
 	}
 	if p.SealedFor != "" {
-		h.Version = sealedVersion
+		header.Version = sealedVersion
 	}
 	if raise, ok := p.Command.(state.RaiseVersion); ok && raise.To >= state.SubscriptionsVersion {
-		h.Version = min(raise.To, commandVersion)
+		header.Version = min(raise.To, commandVersion)
 	}
-	text, err := state.Marshal(envelope[state.Command]{h, p.Command})
+	encoded, err := state.Marshal(envelope[state.Command]{header, p.Command})
 	if err != nil {
 		return dst, &state.InvalidCommandError{Field: p.Command.Type(), Why: err.Error()}
 	}
-	return append(dst, text...), nil
+	return append(dst, encoded...), nil
 }
 
 // DecodeProposal decodes the output of AppendProposal. Errors: *state.DecodeError,
@@ -79,25 +79,25 @@ func DecodeProposal(data []byte) (Proposal, error) {
 	// Every node decodes every entry. AppendProposal writes the type first, so one pass usually
 	// suffices; any other layout takes the slow path below.
 	name, _, _ := bytes.Cut(bytes.TrimPrefix(data, []byte(`{"Type":"`)), []byte(`"`))
-	h, cmd, err := decodeAs(string(name), data)
-	if err != nil || h.Type != string(name) {
-		h = commandHeader{}
-		if err := json.Unmarshal(data, &h); err != nil {
+	header, cmd, err := decodeAs(string(name), data)
+	if err != nil || header.Type != string(name) {
+		header = commandHeader{}
+		if err := json.Unmarshal(data, &header); err != nil {
 			return Proposal{}, &state.DecodeError{What: "cluster command", Cause: err}
 		}
-		_, cmd, err = decodeAs(h.Type, data)
+		_, cmd, err = decodeAs(header.Type, data)
 	}
 	switch {
-	case h.Version > commandVersion:
-		return Proposal{}, &state.NewerVersionError{What: "cluster command " + h.Type, Version: h.Version, Known: commandVersion}
-	case h.Type == "":
+	case header.Version > commandVersion:
+		return Proposal{}, &state.NewerVersionError{What: "cluster command " + header.Type, Version: header.Version, Known: commandVersion}
+	case header.Type == "":
 		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: errors.New("it has no type")}
 	case err != nil:
 		return Proposal{}, err
-	case !state.IsEncodableTime(h.At):
-		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: fmt.Errorf("its time %v has no text in UTC", h.At)}
+	case !state.IsEncodableTime(header.At):
+		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: fmt.Errorf("its time %v has no text in UTC", header.At)}
 	}
-	return Proposal{Command: cmd, RequestID: h.RequestID, At: h.At.UTC(), Ticket: h.Ticket, SealedFor: h.SealedFor}, nil
+	return Proposal{Command: cmd, RequestID: header.RequestID, At: header.At.UTC(), Ticket: header.Ticket, SealedFor: header.SealedFor}, nil
 }
 
 // decodeAs decodes data as an envelope that holds a command of the named type.

@@ -129,7 +129,7 @@ func TestProposal_RoundTrip(t *testing.T) {
 }
 
 // The encoding in the log is a stored format, and must not change.
-func TestProposal_Format(t *testing.T) {
+func TestProposal_EncodingIsStable(t *testing.T) {
 	text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: allCommands[4], RequestID: "r", At: noon, Ticket: 5})
 	if err != nil {
 		t.Fatal(err)
@@ -148,24 +148,24 @@ func TestProposal_Format(t *testing.T) {
 	}
 }
 
-func TestDecodeProposal_Refuses(t *testing.T) {
-	proposal := func(text string, kind fault.Kind) {
+func TestDecodeProposal_RejectsCorruptAndNewerEntries(t *testing.T) {
+	wantErrorKind := func(text string, kind fault.Kind) {
 		t.Helper()
 		if _, err := cluster.DecodeProposal([]byte(text)); err == nil || fault.Of(err) != kind {
 			t.Errorf("DecodeProposal(%s) = %v, want kind %v", text, err, kind)
 		}
 	}
-	proposal(``, fault.Corrupt)
-	proposal(`{"Version":1,"Command":{}}`, fault.Corrupt)
+	wantErrorKind(``, fault.Corrupt)
+	wantErrorKind(`{"Version":1,"Command":{}}`, fault.Corrupt)
 	// An unknown type means that a newer version wrote the entry, so it is not reported as corrupt.
-	proposal(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable)
-	proposal(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
-	proposal(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
-	proposal(`{"Type":"SetDisabled","Version":7,"Command":{}}`, fault.Unavailable)
+	wantErrorKind(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable)
+	wantErrorKind(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
+	wantErrorKind(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
+	wantErrorKind(`{"Type":"SetDisabled","Version":7,"Command":{}}`, fault.Unavailable)
 }
 
-// entryOf returns p as the entry that state.Apply receives.
-func entryOf(index uint64, p cluster.Proposal) state.Entry {
+// toEntry returns p as the entry that state.Apply receives.
+func toEntry(index uint64, p cluster.Proposal) state.Entry {
 	return state.Entry{Index: index, Term: 3, Command: p.Command, RequestID: p.RequestID, At: p.At}
 }
 
@@ -212,7 +212,7 @@ func TestApply_IsDeterministic(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		kept, reread := start, start
+		inMemory, decoded := start, start
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			p := cluster.Proposal{
 				Command: drawCommand(t), At: noon, RequestID: rapid.SampledFrom([]string{"", "", "r1", "r2"}).Draw(t, "request"),
@@ -225,37 +225,37 @@ func TestApply_IsDeterministic(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			index := kept.Index + 1
-			before := state.AppendState(nil, kept)
-			next, r1 := state.Apply(kept, entryOf(index, p))
-			if !bytes.Equal(state.AppendState(nil, kept), before) {
+			index := inMemory.Index + 1
+			before := state.AppendState(nil, inMemory)
+			next, r1 := state.Apply(inMemory, toEntry(index, p))
+			if !bytes.Equal(state.AppendState(nil, inMemory), before) {
 				t.Fatal("Apply changed the State it was given")
 			}
-			kept = next
+			inMemory = next
 			var r2 state.Result
-			reread, r2 = state.Apply(reread, entryOf(index, throughLog))
+			decoded, r2 = state.Apply(decoded, toEntry(index, throughLog))
 			if fmt.Sprint(r1) != fmt.Sprint(r2) {
 				t.Fatalf("results differ: %v, %v", r1, r2)
 			}
-			if kept.Index != index {
-				t.Fatalf("State.Index = %d, want %d", kept.Index, index)
+			if inMemory.Index != index {
+				t.Fatalf("State.Index = %d, want %d", inMemory.Index, index)
 			}
-			stored := state.AppendState(nil, reread)
-			if !bytes.Equal(state.AppendState(nil, kept), stored) {
-				t.Fatalf("states differ:\n%s\n%s", state.AppendState(nil, kept), stored)
+			stored := state.AppendState(nil, decoded)
+			if !bytes.Equal(state.AppendState(nil, inMemory), stored) {
+				t.Fatalf("states differ:\n%s\n%s", state.AppendState(nil, inMemory), stored)
 			}
-			if reread, err = state.DecodeState(stored); err != nil {
+			if decoded, err = state.DecodeState(stored); err != nil {
 				t.Fatal(err)
 			}
-			if again := state.AppendState(nil, reread); !bytes.Equal(again, stored) {
-				t.Fatalf("a State does not survive writing and reading:\n%s\n%s", stored, again)
+			if reencoded := state.AppendState(nil, decoded); !bytes.Equal(reencoded, stored) {
+				t.Fatalf("a State does not survive writing and reading:\n%s\n%s", stored, reencoded)
 			}
-			sameRecords(t, kept, reread)
+			wantSameRecords(t, inMemory, decoded)
 		}
 	})
 }
 
-func sameRecords(t *rapid.T, a, b *state.State) {
+func wantSameRecords(t *rapid.T, a, b *state.State) {
 	t.Helper()
 	for d := range a.Databases() {
 		other, ok := b.Database(d.Name)
@@ -291,7 +291,7 @@ func FuzzDecodeProposal(f *testing.F) {
 		if _, ok := p.Command.(values.Command); ok {
 			return
 		}
-		next, _ := state.Apply(start, entryOf(2, p)) // must not panic
+		next, _ := state.Apply(start, toEntry(2, p)) // must not panic
 		if _, err := state.DecodeState(state.AppendState(nil, next)); err != nil {
 			t.Fatalf("the State after %s cannot be read: %v", data, err)
 		}

@@ -78,33 +78,33 @@ func (q *quorumCheck) check() error {
 		return nil
 	}
 	st := q.c.State()
-	promotes := q.kind == raft.AddVoter
-	if node, ok := st.Node(q.tag); !ok || promotes == (node.Role == state.Member) {
+	isPromotion := q.kind == raft.AddVoter
+	if node, ok := st.Node(q.tag); !ok || isPromotion == (node.Role == state.Member) {
 		return nil // the voters stay the same
 	}
 	actions := map[raft.ChangeType]string{raft.AddVoter: "promote", raft.AddLearner: "demote", raft.Remove: "remove"}
-	e := &UnsafeChangeError{Action: actions[q.kind], Tag: q.tag}
+	unsafeErr := &UnsafeChangeError{Action: actions[q.kind], Tag: q.tag}
 	counts := q.c.contacts.counts()
 	for _, n := range st.Nodes {
-		votes := n.Role == state.Member
+		isVoter := n.Role == state.Member
 		if n.Tag == q.tag {
-			votes = promotes
+			isVoter = isPromotion
 		}
-		if !votes {
+		if !isVoter {
 			continue
 		}
-		e.Voters++
+		unsafeErr.Voters++
 		if n.ID() != q.c.RaftID() && counts[n.ID()] == q.initialCounts[n.ID()] {
-			e.Unreachable = append(e.Unreachable, n.Tag)
+			unsafeErr.Unreachable = append(unsafeErr.Unreachable, n.Tag)
 		}
 	}
-	if e.Voters == 0 {
+	if unsafeErr.Voters == 0 {
 		return nil // the command itself rejects the removal of the last voter
 	}
-	if e.Voters-len(e.Unreachable) > e.Voters/2 && !slices.Contains(e.Unreachable, q.tag) {
+	if unsafeErr.Voters-len(unsafeErr.Unreachable) > unsafeErr.Voters/2 && !slices.Contains(unsafeErr.Unreachable, q.tag) {
 		return nil
 	}
-	return e
+	return unsafeErr
 }
 
 // wait returns nil as soon as check does, which takes one heartbeat in a healthy cluster. It
@@ -113,7 +113,7 @@ func (q *quorumCheck) wait(ctx context.Context) error {
 	if q.check() == nil {
 		return nil
 	}
-	poll := time.NewTicker(heartbeatPoll)
+	poll := time.NewTicker(heartbeatPollInterval)
 	defer poll.Stop()
 	timeout := time.NewTimer(max(pingTimeout, q.c.options.HeartbeatIdleTimeout))
 	defer timeout.Stop()

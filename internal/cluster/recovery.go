@@ -34,15 +34,15 @@ type Recovery struct {
 //
 // The whole log is kept, including a tail that may not be committed, because that tail may contain
 // an acknowledged command.
-func Recover(o Options, commit bool) (Recovery, error) {
+func Recover(options Options, commit bool) (Recovery, error) {
 	env, err := storage.Open(storage.Options{
-		FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, ReadOnly: !commit, DeleteReserveBytesMax: reservedBytesMax,
+		FS: options.FS, Dir: options.Dir, Logger: options.Logger, Now: options.Now, Rand: options.Rand, ReadOnly: !commit, DeleteReserveBytesMax: reservedBytesMax,
 	})
 	if err != nil {
 		return Recovery{}, fmt.Errorf("open cluster log: %w", err)
 	}
-	r := recovery{env: env, at: o.Now().UTC(), batch: &applyBatch{}}
-	err = r.open(o, commit)
+	r := recoverer{env: env, at: options.Now().UTC(), batch: &applyBatch{}}
+	err = r.open(options, commit)
 	if err == nil {
 		err = r.replayLog()
 	}
@@ -56,30 +56,30 @@ func Recover(o Options, commit bool) (Recovery, error) {
 }
 
 // recoverer holds the state of one call of Recover.
-type recovery struct {
-	env   *storage.Env
-	store *raftstore.Store
-	rows  *values.Store
-	id    string // GUID of this recovery
-	at    time.Time
-	batch *applyBatch // applies the whole log; in a dry run it computes only the State
-	plan  Recovery
+type recoverer struct {
+	env        *storage.Env
+	logStore   *raftstore.Store
+	valueStore *values.Store
+	id         string // GUID of this recovery
+	at         time.Time
+	batch      *applyBatch // applies the whole log; in a dry run it computes only the State
+	plan       Recovery
 }
 
-func (r *recovery) open(o Options, commit bool) (err error) {
-	if r.store, err = raftstore.Open(r.env); err != nil {
+func (r *recoverer) open(o Options, commit bool) (err error) {
+	if r.logStore, err = raftstore.Open(r.env); err != nil {
 		return err
 	}
-	if r.rows, err = values.Open(r.env); err != nil {
+	if r.valueStore, err = values.Open(r.env); err != nil {
 		return err
 	}
 	if commit {
-		r.batch.valueStore = r.rows
+		r.batch.valueStore = r.valueStore
 	}
-	if !r.store.HasLog() {
+	if !r.logStore.HasLog() {
 		return &RecoveryError{Why: "the node knows nothing of a cluster yet: it has joined one, and never got its state"}
 	}
-	snap, err := r.store.Snapshot()
+	snap, err := r.logStore.Snapshot()
 	if err != nil {
 		return err
 	}
@@ -90,8 +90,8 @@ func (r *recovery) open(o Options, commit bool) (err error) {
 
 // replayLog applies the whole log to the State. Unless this is a dry run, it also applies the log
 // to the value store, in a transaction that forceNewCluster commits.
-func (r *recovery) replayLog() error {
-	for entries, err := range raft.ReadEntries(r.store, r.batch.state.Index+1) {
+func (r *recoverer) replayLog() error {
+	for entries, err := range raft.ReadEntries(r.logStore, r.batch.state.Index+1) {
 		if err != nil {
 			return err
 		}
@@ -106,15 +106,15 @@ func (r *recovery) replayLog() error {
 
 // forceNewCluster computes the plan. If commit is true, it also replaces the log with a snapshot in
 // which this node is the only voter.
-func (r *recovery) forceNewCluster(commit bool) error {
+func (r *recoverer) forceNewCluster(commit bool) error {
 	before := r.batch.state
-	hard, _, _ := r.store.InitialState() // never fails
-	last, _ := r.store.LastIndex()       // never fails
-	term, err := r.store.Term(last)
+	hardState, _, _ := r.logStore.InitialState() // never fails
+	lastIndex, _ := r.logStore.LastIndex()       // never fails
+	term, err := r.logStore.Term(lastIndex)
 	if err != nil {
 		return err
 	}
-	identity, _ := r.store.Identity()
+	identity, _ := r.logStore.Identity()
 	node, ok := before.NodeByID(identity.RaftID)
 	if !ok {
 		return &RecoveryError{Why: fmt.Sprintf("node %s was removed from the cluster", identity.Tag)}
@@ -122,21 +122,21 @@ func (r *recovery) forceNewCluster(commit bool) error {
 	if len(before.Nodes) == 1 {
 		return &RecoveryError{Why: "the cluster has no other node: start the server"}
 	}
-	entry := state.Entry{Index: state.IndexAfterRecovery(last), Term: max(hard.GetTerm(), term) + 1, At: r.at}
+	entry := state.Entry{Index: state.IndexAfterRecovery(lastIndex), Term: max(hardState.GetTerm(), term) + 1, At: r.at}
 	next, outcomes, err := before.Recover(entry, node.Tag, r.id)
 	if err != nil {
 		return err
 	}
-	r.plan = planOf(before, next, node)
-	r.plan.Term, r.plan.Index, r.plan.Unconfirmed = term, last, last-min(last, max(hard.GetCommit(), r.rows.Applied()))
+	r.plan = newRecoveryPlan(before, next, node)
+	r.plan.Term, r.plan.Index, r.plan.Unconfirmed = term, lastIndex, lastIndex-min(lastIndex, max(hardState.GetCommit(), r.valueStore.Applied()))
 	if !commit {
 		return nil
 	}
 	if err := r.batch.ensureWriter(); err != nil {
 		return err
 	}
-	for _, gone := range outcomes {
-		if err := r.batch.markDropped(entry.Index, before, next, gone.Name); err != nil {
+	for _, deleted := range outcomes {
+		if err := r.batch.markDropped(entry.Index, before, next, deleted.Name); err != nil {
 			return err
 		}
 	}
@@ -146,16 +146,16 @@ func (r *recovery) forceNewCluster(commit bool) error {
 		}},
 		HardState: &raftpb.HardState{Term: &entry.Term, Vote: new(uint64(0)), Commit: &entry.Index},
 	}
-	if err := r.batch.writer.WithTx(func(tx *storage.WriteTx) error { return r.store.SaveIn(tx, batch) }); err != nil {
+	if err := r.batch.writer.WithTx(func(tx *storage.WriteTx) error { return r.logStore.SaveIn(tx, batch) }); err != nil {
 		return err
 	}
 	writer := r.batch.writer
 	r.batch.writer = nil // Commit ends the transaction even if it fails
-	return r.rows.Commit(writer)
+	return r.valueStore.Commit(writer)
 }
 
 // newRecoveryPlan describes what node loses in a recovery from the State before to the State next.
-func planOf(before, next *state.State, node state.Node) Recovery {
+func newRecoveryPlan(before, next *state.State, node state.Node) Recovery {
 	plan := Recovery{Node: node}
 	for _, n := range before.Nodes {
 		if n.Tag != node.Tag {

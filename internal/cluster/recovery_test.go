@@ -18,17 +18,17 @@ import (
 
 // stopWithUncommittedEntries stops all nodes while the leader has entries that no other node has,
 // and returns that leader.
-func stopWithUncommittedEntries(s *testCluster) *node {
-	s.t.Helper()
-	s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db", ReplicationFactor: 3})
-	survivor := s.leader(s.nodes...)
-	lost := s.without(survivor)
-	s.mustPropose(survivor, state.CreateDatabase{Name: "elsewhere", Prefer: lost[0].Tag()})
+func stopWithUncommittedEntries(tc *testCluster) *node {
+	tc.t.Helper()
+	tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db", ReplicationFactor: 3})
+	survivor := tc.waitForLeader(tc.nodes...)
+	lost := tc.nodesExcept(survivor)
+	tc.mustPropose(survivor, state.CreateDatabase{Name: "elsewhere", Prefer: lost[0].Tag()})
 	time.Sleep(time.Second) //nolint:forbidigo // virtual time
 	for _, n := range lost {
-		s.network.Cut(n.address)
+		tc.network.Cut(n.address)
 	}
-	ctx, cancel := context.WithTimeout(s.t.Context(), tick)
+	ctx, cancel := context.WithTimeout(tc.t.Context(), tick)
 	defer cancel()
 	for _, cmd := range []state.Command{
 		state.CreateDatabase{Name: "unsure", ReplicationFactor: 1, Prefer: survivor.Tag()},
@@ -38,8 +38,8 @@ func stopWithUncommittedEntries(s *testCluster) *node {
 		time.Sleep(time.Millisecond)                                                 //nolint:forbidigo // virtual time
 	}
 	<-ctx.Done()
-	for _, n := range s.nodes {
-		s.stop(n)
+	for _, n := range tc.nodes {
+		tc.stop(n)
 	}
 	return survivor
 }
@@ -48,12 +48,12 @@ func stopWithUncommittedEntries(s *testCluster) *node {
 // can rejoin.
 func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		survivor := stopWithUncommittedEntries(s)
-		lost := s.without(survivor)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		survivor := stopWithUncommittedEntries(tc)
+		lost := tc.nodesExcept(survivor)
 		tag := survivor.Tag()
-		plan, err := cluster.Recover(options(survivor.disk), false)
+		plan, err := cluster.Recover(testOptions(survivor.disk), false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,25 +61,25 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 			cmp.Diff(plan.Gone, []string{"elsewhere"}) != "" || cmp.Diff(plan.Shared, []string{"db"}) != "" {
 			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, Gone [elsewhere] and Shared [db]", plan)
 		}
-		done, err := cluster.Recover(options(survivor.disk), true)
-		if err != nil || cmp.Diff(done, plan) != "" {
-			t.Fatalf("Recover = %+v, %v, want the plan of the dry run", done, err)
+		executed, err := cluster.Recover(testOptions(survivor.disk), true)
+		if err != nil || cmp.Diff(executed, plan) != "" {
+			t.Fatalf("Recover = %+v, %v, want the plan of the dry run", executed, err)
 		}
-		s.start(survivor)
-		s.network.Heal(survivor.address)
-		s.mustPropose(survivor, state.CreateDatabase{Name: "after"})
+		tc.start(survivor)
+		tc.network.Heal(survivor.address)
+		tc.mustPropose(survivor, state.CreateDatabase{Name: "after"})
 		for name, want := range map[string]bool{"db": true, "unsure": true, "after": true, "elsewhere": false} {
 			if d, ok := survivor.State().Database(name); ok != want || ok && len(d.Topology.Nodes()) != 1 {
 				t.Errorf("database %q = %v, want a single replica, or no database if it was only on a lost node", name, d)
 			}
 		}
-		if got := contents(t, survivor.Cluster, "db"); got != "users| 1\n" {
+		if got := formatValues(t, survivor.Cluster, "db"); got != "users| 1\n" {
 			t.Errorf("identities = %q, want users| 1", got)
 		}
 
 		for _, n := range lost { // they are still a majority of the old configuration
-			s.network.Heal(n.address)
-			s.start(n)
+			tc.network.Heal(n.address)
+			tc.start(n)
 		}
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		for _, p := range lost[0].Peers(t.Context()) {
@@ -96,7 +96,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 				t.Errorf("node %s does not report its pre-join databases", n.Tag())
 			}
 		}
-		s.wantConverged()
+		tc.wantConverged()
 		if got := survivor.State().Voters(); got != 3 {
 			t.Errorf("%d nodes vote, want 3", got)
 		}
@@ -106,34 +106,34 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 // A power cut during a recovery leaves the node either unchanged or fully recovered.
 func TestRecover_IsAtomic(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		survivor := stopWithUncommittedEntries(s)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		survivor := stopWithUncommittedEntries(tc)
 		defer func() {
-			for _, n := range s.nodes {
-				s.start(n)
+			for _, n := range tc.nodes {
+				tc.start(n)
 			}
 		}()
-		plan, err := cluster.Recover(options(survivor.disk), false)
+		plan, err := cluster.Recover(testOptions(survivor.disk), false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for op, before := 1, 0; ; op++ {
+		for op, crashesBeforeCommit := 1, 0; ; op++ {
 			disk := survivor.disk.AfterCrash(memfs.SyncedOnly, 1, memfs.DieAtOp(op))
-			_, failed := cluster.Recover(options(disk), true)
-			left, err := cluster.Recover(options(disk.AfterCrash(memfs.SyncedOnly, 1)), false)
+			_, recoverErr := cluster.Recover(testOptions(disk), true)
+			planAfterCrash, err := cluster.Recover(testOptions(disk.AfterCrash(memfs.SyncedOnly, 1)), false)
 			_, IsAlone := errors.AsType[*cluster.RecoveryError](err)
 			switch {
-			case failed == nil && !IsAlone:
+			case recoverErr == nil && !IsAlone:
 				t.Fatalf("power cut at operation %d: Recover succeeded, but the node is not recovered: %v", op, err)
-			case !IsAlone && (err != nil || cmp.Diff(left, plan) != ""):
-				t.Fatalf("power cut at operation %d: the node is neither unchanged nor recovered: %+v, %v", op, left, err)
+			case !IsAlone && (err != nil || cmp.Diff(planAfterCrash, plan) != ""):
+				t.Fatalf("power cut at operation %d: the node is neither unchanged nor recovered: %+v, %v", op, planAfterCrash, err)
 			case !IsAlone:
-				before++
+				crashesBeforeCommit++
 			}
-			if failed == nil {
-				if before < 3 {
-					t.Errorf("only %d power cuts came before the commit, want at least 3", before)
+			if recoverErr == nil {
+				if crashesBeforeCommit < 3 {
+					t.Errorf("only %d power cuts came before the commit, want at least 3", crashesBeforeCommit)
 				}
 				return
 			}
@@ -145,20 +145,20 @@ func TestRecover_IsAtomic(t *testing.T) {
 // outside the log. The recovered log must not use them again.
 func TestRecover_DoesNotReuseIndexes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		behind := s.without(s.leader(s.nodes...))[0]
-		s.stop(behind)
-		ahead := s.leader(s.without(behind)...)
+	runThreeNodes(t, func(tc *testCluster) {
+		behind := tc.nodesExcept(tc.waitForLeader(tc.nodes...))[0]
+		tc.stop(behind)
+		ahead := tc.waitForLeader(tc.nodesExcept(behind)...)
 		for _, name := range []string{"a", "b", "c", "d", "e"} {
-			s.mustPropose(ahead, state.CreateDatabase{Name: name})
+			tc.mustPropose(ahead, state.CreateDatabase{Name: name})
 		}
 		committed := ahead.State().Index
-		if _, err := cluster.Recover(options(behind.disk), true); err != nil {
-			s.t.Fatal(err)
+		if _, err := cluster.Recover(testOptions(behind.disk), true); err != nil {
+			tc.t.Fatal(err)
 		}
-		s.start(behind)
+		tc.start(behind)
 		if got := behind.State().Index; got <= committed {
-			s.t.Errorf("the log continues at %d, but the lost nodes have committed %d", got, committed)
+			tc.t.Errorf("the log continues at %d, but the lost nodes have committed %d", got, committed)
 		}
 	})
 }

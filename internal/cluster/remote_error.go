@@ -22,7 +22,7 @@ type RemoteError struct {
 	UnsafeChange bool `json:",omitempty"`
 }
 
-func remoteErrorOf(err error) *RemoteError {
+func newRemoteError(err error) *RemoteError {
 	_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 	join, refused := errors.AsType[*JoinError](err)
 	return &RemoteError{

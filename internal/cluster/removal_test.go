@@ -15,33 +15,33 @@ import (
 // applied to the node's new single-node cluster instead.
 func TestRemoval_FailsPendingRequests(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
-		gone := s.without(s.leader(s.nodes...))[0]
-		s.network.Cut(gone.address)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
+		removed := tc.nodesExcept(tc.waitForLeader(tc.nodes...))[0]
+		tc.network.Cut(removed.address)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		waited, proposed := make(chan error, 1), make(chan error, 1)
-		go func() { waited <- gone.Barrier(ctx) }()
+		barrierErr, proposeErr := make(chan error, 1), make(chan error, 1)
+		go func() { barrierErr <- removed.Barrier(ctx) }()
 		go func() {
-			_, err := gone.Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "late"}})
-			proposed <- err
+			_, err := removed.Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "late"}})
+			proposeErr <- err
 		}()
-		if _, err := s.without(gone)[0].ChangeMembers(t.Context(), cluster.MemberChange{Remove: gone.Tag()}); err != nil {
+		if _, err := tc.nodesExcept(removed)[0].ChangeMembers(t.Context(), cluster.MemberChange{Remove: removed.Tag()}); err != nil {
 			t.Fatal(err)
 		}
-		s.network.Heal(gone.address)
-		if err := <-waited; err != nil && !isMoved(err) { // the leader's response may already have been in flight
+		tc.network.Heal(removed.address)
+		if err := <-barrierErr; err != nil && !isMoved(err) { // the leader's response may already have been in flight
 			t.Errorf("Barrier = %v, want nil or a *MovedError", err)
 		}
-		if err := <-proposed; !isMoved(err) {
+		if err := <-proposeErr; !isMoved(err) {
 			t.Errorf("Propose = %v, want a *MovedError", err)
 		}
 		time.Sleep(tick) //nolint:forbidigo // virtual time
-		now := gone.State()
-		if len(now.Nodes) != 1 || now.DatabaseCount() != 0 || now.Nodes[0].RaftID == 0 {
-			t.Errorf("the removed node has %d databases and nodes %+v, want no databases and one node with a new Raft ID", now.DatabaseCount(), now.Nodes)
+		current := removed.State()
+		if len(current.Nodes) != 1 || current.DatabaseCount() != 0 || current.Nodes[0].RaftID == 0 {
+			t.Errorf("the removed node has %d databases and nodes %+v, want no databases and one node with a new Raft ID", current.DatabaseCount(), current.Nodes)
 		}
 	})
 }
@@ -55,23 +55,23 @@ func isMoved(err error) bool {
 // its other membership work.
 func TestRemoval_StopsDialingDeadNode(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		gone := s.without(s.leader(s.nodes...))[0]
-		s.network.Cut(gone.address)
-		if err := s.change(s.without(gone)[0], cluster.MemberChange{Remove: gone.Tag()}); err != nil {
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		removed := tc.nodesExcept(tc.waitForLeader(tc.nodes...))[0]
+		tc.network.Cut(removed.address)
+		if err := tc.changeMembers(tc.nodesExcept(removed)[0], cluster.MemberChange{Remove: removed.Tag()}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(20 * time.Second) //nolint:forbidigo // virtual time
-		before := s.network.Dials(gone.address)
+		before := tc.network.Dials(removed.address)
 		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
-		if more := s.network.Dials(gone.address) - before; more > 0 {
-			t.Errorf("the removed node was dialed %d more times, want 0", more)
+		if newDials := tc.network.Dials(removed.address) - before; newDials > 0 {
+			t.Errorf("the removed node was dialed %d more times, want 0", newDials)
 		}
-		s.network.Heal(gone.address)
+		tc.network.Heal(removed.address)
 		time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
-		if now := gone.State(); len(now.Nodes) != 1 {
-			t.Errorf("after its return, the node still acts as a member: %+v", now.Nodes)
+		if current := removed.State(); len(current.Nodes) != 1 {
+			t.Errorf("after its return, the node still acts as a member: %+v", current.Nodes)
 		}
 	})
 }
@@ -80,29 +80,29 @@ func TestRemoval_StopsDialingDeadNode(t *testing.T) {
 // reads as if it were a single-node cluster.
 func TestRemoval_PreventsStaleReads(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		leader := s.leader(s.nodes...)
-		others := s.without(leader)
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		leader := tc.waitForLeader(tc.nodes...)
+		others := tc.nodesExcept(leader)
 		for _, n := range others {
 			// The leader notifies removed nodes every 100 ms. Remove the node between two of those
 			// times, so that the link is cut before the notice is sent.
 			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(4007 * time.Millisecond))) //nolint:forbidigo // virtual time
-			if err := s.change(leader, cluster.MemberChange{Remove: n.Tag()}); err != nil {
+			if err := tc.changeMembers(leader, cluster.MemberChange{Remove: n.Tag()}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		gone := others[1]
-		for len(gone.State().Nodes) != 1 {
+		removed := others[1]
+		for len(removed.State().Nodes) != 1 {
 			time.Sleep(time.Millisecond) //nolint:forbidigo // virtual time
 		}
-		s.network.Cut(gone.address)
-		if gone.State().ClusterID != leader.State().ClusterID {
+		tc.network.Cut(removed.address)
+		if removed.State().ClusterID != leader.State().ClusterID {
 			t.Fatal("test setup failed: the node was already notified")
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := gone.Barrier(ctx); err == nil {
+		if err := removed.Barrier(ctx); err == nil {
 			t.Error("Barrier succeeded on a removed node")
 		}
 	})
@@ -112,17 +112,17 @@ func TestRemoval_PreventsStaleReads(t *testing.T) {
 // returns. That includes a node whose snapshot still lists the voters that it has removed since.
 func TestRemoval_LastNodeRestartsWithAllItsCommits(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	runThreeNodes(t, func(s *testCluster) {
-		t := s.t
-		last := s.leader(s.nodes...)
-		for _, n := range s.without(last) {
-			if err := s.change(last, cluster.MemberChange{Remove: n.Tag()}); err != nil {
+	runThreeNodes(t, func(tc *testCluster) {
+		t := tc.t
+		survivor := tc.waitForLeader(tc.nodes...)
+		for _, n := range tc.nodesExcept(survivor) {
+			if err := tc.changeMembers(survivor, cluster.MemberChange{Remove: n.Tag()}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		s.mustPropose(last, state.CreateDatabase{Name: "db"})
-		s.stop(last)
-		s.start(last)
-		mustDatabase(t, last.Cluster, "db")
+		tc.mustPropose(survivor, state.CreateDatabase{Name: "db"})
+		tc.stop(survivor)
+		tc.start(survivor)
+		mustDatabase(t, survivor.Cluster, "db")
 	})
 }

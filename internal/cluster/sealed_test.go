@@ -36,7 +36,7 @@ func withKey(t failer, o cluster.Options, n byte) cluster.Options {
 
 func openWithEncryptedDatabase(t *testing.T, fs vfs.FS) *cluster.Cluster {
 	t.Helper()
-	c := open(t, withKey(t, options(fs), 1))
+	c := mustOpen(t, withKey(t, testOptions(fs), 1))
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})
 	return c
 }
@@ -53,9 +53,9 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	value := json.RawMessage(`{"Object":"` + marker + `"}`)
 	first := propose(t, c, values.Transaction{
 		Name: "db", Exchanges: []values.ExchangeWrite{{Key: marker + "/K", Value: value}},
-		Documents: []values.DocumentWrite{document(marker+"/D", 0), {ID: marker + "/gone"}},
+		Documents: []values.DocumentWrite{documentWrite(marker+"/D", 0), {ID: marker + "/gone"}},
 	})
-	_, err := submit(values.Transaction{Name: "db", Documents: []values.DocumentWrite{document(marker+"/d", 0)}})
+	_, err := submit(values.Transaction{Name: "db", Documents: []values.DocumentWrite{documentWrite(marker+"/d", 0)}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.ID != marker+"/d" || conflict.Actual != first.Index {
 		t.Errorf("unexpected result: err = %v", err)
 	}
@@ -63,12 +63,12 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.Key != marker+"/k" {
 		t.Errorf("unexpected result: err = %v", err)
 	}
-	was, err := submit(values.PutCompareExchange{Name: "db", Key: marker + "/k", Value: value})
-	if err != nil || was.Exchange.Successful || was.Exchange.Index != first.Index || string(was.Exchange.Value) != string(value) {
-		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", was.Exchange, err)
+	result, err := submit(values.PutCompareExchange{Name: "db", Key: marker + "/k", Value: value})
+	if err != nil || result.Exchange.Successful || result.Exchange.Index != first.Index || string(result.Exchange.Value) != string(value) {
+		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", result.Exchange, err)
 	}
-	if was, err = submit(values.DeleteCompareExchange{Name: "db", Key: marker + "/K", Index: first.Index}); err != nil || string(was.Exchange.Value) != string(value) {
-		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", was.Exchange, err)
+	if result, err = submit(values.DeleteCompareExchange{Name: "db", Key: marker + "/K", Index: first.Index}); err != nil || string(result.Exchange.Value) != string(value) {
+		t.Errorf("compare-exchange result = %+v, %v, want the stored value in plaintext", result.Exchange, err)
 	}
 	put(t, c, marker+"/Second", 0, "2", `{"a":"`+marker+`"}`)
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: marker + "|", Count: 7}}})
@@ -82,10 +82,10 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 		first.Index, first.Index+5)
 	pending := fmt.Sprintf("%d: superman/D{\"of\":\"superman/D\"} superman/gone\n", first.Index)
 	for range 2 {
-		if got := contents(t, c, "db"); got != want {
+		if got := formatValues(t, c, "db"); got != want {
 			t.Errorf("got\n%swant\n%s", got, want)
 		}
-		if got := pendingOf(t, c, "db", 0); got != pending {
+		if got := formatPending(t, c, "db", 0); got != pending {
 			t.Errorf("got\n%swant\n%s", got, pending)
 		}
 		checkValues(t, c)
@@ -93,13 +93,13 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantNotOnDisk(t, disk, marker)
-		c = open(t, withKey(t, options(disk), 1))
+		c = mustOpen(t, withKey(t, testOptions(disk), 1))
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
 
-	c = open(t, withKey(t, options(disk), 2)) // the wrong key
+	c = mustOpen(t, withKey(t, testOptions(disk), 2)) // the wrong key
 	err = c.ViewValues("db", func(v *values.View) error {
 		if n, err := v.Counts(); err != nil || n.CompareExchange != 2 {
 			t.Errorf("Counts = %+v, %v; it must work without the key", n, err)
@@ -115,7 +115,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c = open(t, options(disk)) // no key
+	c = mustOpen(t, testOptions(disk)) // no key
 	_, err = c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")})
 	if !strings.Contains(fmt.Sprint(err), `"db" is encrypted`) {
 		t.Errorf("unexpected result: err = %v", err)
@@ -125,12 +125,12 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 func wantNotOnDisk(t *testing.T, disk *memfs.FS, words ...string) {
 	t.Helper()
 	for _, name := range disk.Files() {
-		f, err := vfs.ReadFile(disk, name)
+		data, err := vfs.ReadFile(disk, name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, word := range words {
-			if bytes.Contains(bytes.ToLower(f), bytes.ToLower([]byte(word))) {
+			if bytes.Contains(bytes.ToLower(data), bytes.ToLower([]byte(word))) {
 				t.Errorf("file %s contains the plaintext %q", name, word)
 			}
 		}
@@ -155,17 +155,17 @@ func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 				t.Errorf("encrypted %v, sealed for %q: got %v, want *state.DatabaseMissingError", encrypted, sealedFor, err)
 			}
 		}
-		if got := contents(t, c, "db"); got != "" {
+		if got := formatValues(t, c, "db"); got != "" {
 			t.Errorf("unexpected contents of the database: %s", got)
 		}
-		now, _ := c.State().Database("db")
+		current, _ := c.State().Database("db")
 		propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
-		propose(t, c, state.ConfirmDeletion{Name: "db", DatabaseID: now.ID, Tag: "A"})
+		propose(t, c, state.ConfirmDeletion{Name: "db", DatabaseID: current.ID, Tag: "A"})
 	}
 }
 
 // A listing that needs several sorting passes returns every name once, in order.
-func TestSealed_ListsMoreThanOneRun(t *testing.T) {
+func TestSealed_ListsInOrderAcrossSortPasses(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	c := openWithEncryptedDatabase(t, memfs.New(memfs.WithoutCrashes()))
 	const n = values.SealedNamesMax*2 + 100
@@ -173,9 +173,9 @@ func TestSealed_ListsMoreThanOneRun(t *testing.T) {
 	for i := range all {
 		all[i] = fmt.Sprintf("key/%d", i)
 	}
-	for some := range slices.Chunk(all, 8192) {
+	for chunk := range slices.Chunk(all, 8192) {
 		tx := values.Transaction{Name: "db"}
-		for _, key := range some {
+		for _, key := range chunk {
 			tx.Exchanges = append(tx.Exchanges, values.ExchangeWrite{Key: key, Value: json.RawMessage(`{"Object":1}`)})
 		}
 		propose(t, c, tx)
@@ -198,15 +198,15 @@ func TestSealed_ListsMoreThanOneRun(t *testing.T) {
 
 // The longest valid keys and IDs are also accepted when sealed, although sealing makes them longer.
 // A longer key is still rejected.
-func TestSealed_LongestNames(t *testing.T) {
+func TestSealed_AcceptsLongestNames(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	key, id := strings.Repeat("k", values.CompareExchangeKeyBytesMax), strings.Repeat("d", values.CompareExchangeKeyBytesMax-len(values.GuardPrefix))
 	propose(t, c, values.Transaction{
-		Name: "db", Documents: []values.DocumentWrite{document(id, 0)},
+		Name: "db", Documents: []values.DocumentWrite{documentWrite(id, 0)},
 		Exchanges: []values.ExchangeWrite{{Key: key, Value: json.RawMessage(`{"Object":1}`), Expires: noon}},
 	})
 	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: key[1:] + "|", Count: 1}}})
-	if got := contents(t, c, "db"); !strings.Contains(got, id) || !strings.Contains(got, key) || !strings.Contains(got, key[1:]+"|") {
+	if got := formatValues(t, c, "db"); !strings.Contains(got, id) || !strings.Contains(got, key) || !strings.Contains(got, key[1:]+"|") {
 		t.Errorf("unexpected contents of the database: %s", got)
 	}
 	checkValues(t, c)
@@ -221,25 +221,25 @@ func TestSealed_LongestNames(t *testing.T) {
 func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	d := mustDatabase(t, c, "db")
-	text := func(cmd values.Transaction) values.Transaction {
+	seal := func(cmd values.Transaction) values.Transaction {
 		t.Helper()
-		sealed, err := c.Sealed(cmd)
+		sealed, err := c.SealCommand(cmd)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return sealed.(values.Transaction)
 	}
 	value := json.RawMessage(`{"Object":1}`)
-	sealed := text(values.Transaction{
+	sealed := seal(values.Transaction{
 		Name: "db", Exchanges: []values.ExchangeWrite{{Key: "a", Value: value}, {Key: "b", Value: value}},
 		Documents: []values.DocumentWrite{{ID: "a", Document: value}},
 	})
 	a, b, doc := sealed.Exchanges[0], sealed.Exchanges[1], sealed.Documents[0]
-	const nonceText = 1 + 24*4/3 // the opening quote and the 24-byte nonce in base64
-	if a.Key != doc.ID || string(a.Value[:nonceText]) == string(b.Value[:nonceText]) {
+	const noncePrefixBytes = 1 + 24*4/3 // the opening quote and the 24-byte nonce in base64
+	if a.Key != doc.ID || string(a.Value[:noncePrefixBytes]) == string(b.Value[:noncePrefixBytes]) {
 		t.Fatalf("want deterministic names and distinct nonces for values: %+v", sealed)
 	}
-	read := func(x values.ExchangeWrite) error {
+	writeAndList := func(x values.ExchangeWrite) error {
 		t.Helper()
 		if _, err := c.ProposeRaw(t.Context(), cluster.Proposal{
 			SealedFor: d.ID, Command: values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{x}},
@@ -255,25 +255,25 @@ func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 			return nil
 		})
 	}
-	if err := read(a); err != nil {
+	if err := writeAndList(a); err != nil {
 		t.Error(err)
 	}
-	if err := read(values.ExchangeWrite{Key: b.Key, Value: a.Value}); fault.Of(err) != fault.Corrupt {
+	if err := writeAndList(values.ExchangeWrite{Key: b.Key, Value: a.Value}); fault.Of(err) != fault.Corrupt {
 		t.Errorf("reading a value that was sealed for another key = %v, want kind Corrupt", err)
 	}
 	c = openWithEncryptedDatabase(t, memfs.New())
 	d = mustDatabase(t, c, "db")
-	sealed = text(values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "a", Document: value}}})
-	if err := read(values.ExchangeWrite{Key: sealed.Documents[0].ID, Value: sealed.Documents[0].Document}); fault.Of(err) != fault.Corrupt {
+	sealed = seal(values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "a", Document: value}}})
+	if err := writeAndList(values.ExchangeWrite{Key: sealed.Documents[0].ID, Value: sealed.Documents[0].Document}); fault.Of(err) != fault.Corrupt {
 		t.Errorf("reading a sealed document as a value = %v, want kind Corrupt", err)
 	}
 }
 
 // If the source of randomness fails, the command is not sealed and does not enter the log.
 func TestSealed_FailsWithoutRandomness(t *testing.T) {
-	o := withKey(t, options(memfs.New()), 1)
+	o := withKey(t, testOptions(memfs.New()), 1)
 	o.Encryption.Random = strings.NewReader("")
-	c := open(t, o)
+	c := mustOpen(t, o)
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})
 	if _, err := c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")}); !errors.Is(err, io.EOF) {
 		t.Errorf("unexpected result: err = %v", err)

@@ -20,10 +20,10 @@ type snapshotSender struct {
 // the value store that it opens matches the State in message.
 func (s *snapshotSender) SendSnapshot(to uint64, message []byte) {
 	c := s.c
-	rows, err := c.machine.valueStore.Snapshot()
+	valueSnapshot, err := c.machine.valueStore.Snapshot()
 	c.wg.Go(func() {
 		if err == nil {
-			err = c.sendSnapshot(s.ctx, to, rows, message)
+			err = c.sendSnapshot(s.ctx, to, valueSnapshot, message)
 		}
 		if err != nil && s.ctx.Err() == nil {
 			c.options.Logger.Warn("failed to send a Raft snapshot", "raft_id", to, "err", err)
@@ -33,14 +33,14 @@ func (s *snapshotSender) SendSnapshot(to uint64, message []byte) {
 	})
 }
 
-func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, rows *values.Snapshot, message []byte) error {
-	defer rows.Close()
+func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, valueSnapshot *values.Snapshot, message []byte) error {
+	defer valueSnapshot.Close()
 	conn, err := c.endpoint.Dial(ctx, to, snapshotService)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	for chunk, err := range rows.Chunks() {
+	for chunk, err := range valueSnapshot.Chunks() {
 		if err != nil {
 			return err
 		}
@@ -74,10 +74,10 @@ func (c *Cluster) receiveSnapshot(ctx context.Context, conn *transport.Conn) {
 // readSnapshot stages the chunks from conn in the value store, and then passes the final Raft
 // message to the log. It fails if a newer transfer has started.
 func (c *Cluster) readSnapshot(ctx context.Context, conn *transport.Conn) error {
-	var transfer int64
+	var transferID int64
 	err := c.runOnLoopErr(ctx, func() error {
 		c.incomingSnapshot++
-		transfer = c.incomingSnapshot
+		transferID = c.incomingSnapshot
 		return c.machine.valueStore.DropStaged()
 	})
 	for err == nil {
@@ -87,7 +87,7 @@ func (c *Cluster) readSnapshot(ctx context.Context, conn *transport.Conn) error 
 		}
 		err = c.runOnLoopErr(ctx, func() error {
 			switch {
-			case c.incomingSnapshot != transfer:
+			case c.incomingSnapshot != transferID:
 				return errors.New("another one has begun")
 			case kind == chunkKind:
 				return c.machine.valueStore.StageChunk(body)

@@ -38,9 +38,9 @@ func (c *Cluster) Upgrade() Upgrade {
 	for i, n := range st.Nodes {
 		builds[i].Tag = n.Tag
 		if n.ID() == self.RaftID {
-			builds[i] = buildOf(self)
-		} else if m, ok := c.peerInfo(n); ok {
-			builds[i] = buildOf(m.Identity)
+			builds[i] = newNodeBuild(self)
+		} else if peer, ok := c.peerInfo(n); ok {
+			builds[i] = newNodeBuild(peer.Identity)
 		}
 	}
 	return evaluateUpgrade(st.ClusterVersion(), builds)
@@ -59,11 +59,11 @@ func (c *Cluster) fetchBuilds(ctx context.Context, st *state.State) Upgrade {
 	for i, n := range st.Nodes {
 		builds[i].Tag = n.Tag
 		if n.ID() == self.RaftID {
-			builds[i] = buildOf(self)
+			builds[i] = newNodeBuild(self)
 		} else if c.endpoint != nil {
 			wg.Go(func() {
 				if peer, err := c.endpoint.Identify(ctx, n.ID()); err == nil {
-					builds[i] = buildOf(peer)
+					builds[i] = newNodeBuild(peer)
 				}
 			})
 		}
@@ -84,56 +84,56 @@ func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade,
 		return Upgrade{}, err
 	}
 	st := c.State()
-	u := c.fetchBuilds(ctx, st)
+	upgrade := c.fetchBuilds(ctx, st)
 	switch {
-	case u.ClusterVersion >= u.NewestVersion:
-		return u, nil
-	case u.commonVersion <= u.ClusterVersion:
-		return u, &state.UpgradeError{Why: obstacles(u.Nodes)}
+	case upgrade.ClusterVersion >= upgrade.NewestVersion:
+		return upgrade, nil
+	case upgrade.commonVersion <= upgrade.ClusterVersion:
+		return upgrade, &state.UpgradeError{Why: joinObstacles(upgrade.Nodes)}
 	}
-	raise := state.RaiseVersion{To: u.commonVersion}
+	raise := state.RaiseVersion{To: upgrade.commonVersion}
 	for _, n := range st.Nodes {
 		raise.Asked = append(raise.Asked, n.ID())
 	}
 	if _, err := c.Propose(ctx, Proposal{RequestID: requestID, Command: raise}); err != nil {
-		return u, err
+		return upgrade, err
 	}
-	return evaluateUpgrade(c.State().ClusterVersion(), u.Nodes), nil
+	return evaluateUpgrade(c.State().ClusterVersion(), upgrade.Nodes), nil
 }
 
 // evaluateUpgrade returns the upgrade state of a cluster that is at version and whose nodes run
 // builds.
 func evaluateUpgrade(version int, builds []NodeBuild) Upgrade {
-	u := Upgrade{ClusterVersion: version, NewestVersion: version, Nodes: slices.Clone(builds), commonVersion: state.NewestVersion}
+	upgrade := Upgrade{ClusterVersion: version, NewestVersion: version, Nodes: slices.Clone(builds), commonVersion: state.NewestVersion}
 	for _, b := range builds {
-		u.NewestVersion, u.commonVersion = max(u.NewestVersion, b.NewestVersion), min(u.commonVersion, b.SupportedVersion())
+		upgrade.NewestVersion, upgrade.commonVersion = max(upgrade.NewestVersion, b.NewestVersion), min(upgrade.commonVersion, b.SupportedVersion())
 	}
-	for i := range u.Nodes {
-		u.Nodes[i].Obstacle = ""
-		if version < u.NewestVersion {
-			u.Nodes[i].Obstacle = u.Nodes[i].obstacleAt(version)
+	for i := range upgrade.Nodes {
+		upgrade.Nodes[i].Obstacle = ""
+		if version < upgrade.NewestVersion {
+			upgrade.Nodes[i].Obstacle = upgrade.Nodes[i].describeObstacle(version)
 		}
 	}
 	switch {
-	case version == u.NewestVersion:
-		u.State, u.Text = UpgradeDone, fmt.Sprintf("The cluster is at version %d, the newest that its nodes know.", version)
-	case len(builds) == 1 && u.commonVersion > version:
-		u.State, u.Text = UpgradeDone, fmt.Sprintf("This server is alone, and switches to cluster version %d when it first needs to.",
-			u.commonVersion)
-	case u.commonVersion > version:
-		u.State = UpgradeReady
-		u.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster upgrade' to switch on the new features; older builds cannot run afterwards.",
-			version, u.commonVersion)
+	case version == upgrade.NewestVersion:
+		upgrade.State, upgrade.Text = UpgradeDone, fmt.Sprintf("The cluster is at version %d, the newest that its nodes know.", version)
+	case len(builds) == 1 && upgrade.commonVersion > version:
+		upgrade.State, upgrade.Text = UpgradeDone, fmt.Sprintf("This server is alone, and switches to cluster version %d when it first needs to.",
+			upgrade.commonVersion)
+	case upgrade.commonVersion > version:
+		upgrade.State = UpgradeReady
+		upgrade.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster upgrade' to switch on the new features; older builds cannot run afterwards.",
+			version, upgrade.commonVersion)
 	default:
-		u.State, u.Text = UpgradeWaiting, fmt.Sprintf("The cluster stays at version %d, without the features of version %d. %s",
-			version, u.NewestVersion, obstacles(u.Nodes))
+		upgrade.State, upgrade.Text = UpgradeWaiting, fmt.Sprintf("The cluster stays at version %d, without the features of version %d. %s",
+			version, upgrade.NewestVersion, joinObstacles(upgrade.Nodes))
 	}
-	return u
+	return upgrade
 }
 
 // describeObstacle returns a sentence that explains why the node prevents an upgrade from version,
 // or "" if it does not.
-func (b NodeBuild) obstacleAt(version int) string {
+func (b NodeBuild) describeObstacle(version int) string {
 	switch {
 	case b.NewestVersion == 0:
 		return fmt.Sprintf("Node %s is unreachable: start it, or remove it from the cluster.", b.Tag)
@@ -145,7 +145,7 @@ func (b NodeBuild) obstacleAt(version int) string {
 	return ""
 }
 
-func obstacles(builds []NodeBuild) string {
+func joinObstacles(builds []NodeBuild) string {
 	var list []string
 	for _, b := range builds {
 		if b.Obstacle != "" {

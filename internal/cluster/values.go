@@ -30,7 +30,7 @@ func (c *Cluster) ReadValues(ctx context.Context, name string, read func(*values
 // ValuesChanged returns the index of the entry that last changed a compare-exchange value of the
 // database with the given ID, or a later index. A view that is opened now may not include that
 // entry yet.
-func (c *Cluster) ValuesChanged(id string) uint64 { return c.valueReader.Changed(id) }
+func (c *Cluster) ValuesChanged(id string) uint64 { return c.valueReader.LastChangeIndex(id) }
 
 // PendingTransactions calls read with the cluster-wide transactions of d whose index is greater
 // than after, in index order. It sees the entries that this node has applied. The sequence stops at
@@ -41,7 +41,7 @@ func (c *Cluster) PendingTransactions(d *state.Database, after uint64, read func
 
 // DatabasesWithTransactions returns the index of the oldest stored transaction for each database
 // that has any, by database ID.
-func (c *Cluster) DatabasesWithTransactions() (first map[string]uint64, err error) {
+func (c *Cluster) DatabasesWithTransactions() (oldestIndexes map[string]uint64, err error) {
 	return c.valueReader.DatabasesWithTransactions()
 }
 
@@ -54,6 +54,6 @@ func (c *Cluster) CheckValues() iter.Seq[error] { return c.valueReader.Check() }
 
 // RecordValues starts to record the changes of the database with the given ID, as this node applies
 // them. See values.Reader.Record.
-func (c *Cluster) RecordValues(id string, now func() values.CommitPoint) *values.Recorder {
-	return c.valueReader.Record(id, now)
+func (c *Cluster) RecordValues(id string, commitPoint func() values.CommitPoint) *values.Recorder {
+	return c.valueReader.Record(id, commitPoint)
 }

@@ -10,8 +10,8 @@ import (
 
 // ValuesChanged advances with each change of a database's compare-exchange values, and not with
 // changes in other databases.
-func TestValuesChanged(t *testing.T) {
-	c := openWithDatabase(t, options(memfs.New()))
+func TestValuesChanged_AdvancesPerDatabase(t *testing.T) {
+	c := openWithDatabase(t, testOptions(memfs.New()))
 	propose(t, c, state.CreateDatabase{Name: "other"})
 	db, _ := c.State().Database("db")
 	other, _ := c.State().Database("other")

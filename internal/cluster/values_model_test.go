@@ -156,7 +156,7 @@ func TestValues_MatchMaps(t *testing.T) {
 		var hours atomic.Int64 // atomic, because the storage environment's goroutines read it too
 		clock := func() time.Time { return noon.Add(time.Duration(hours.Load()) * time.Hour) }
 		reopen := func() *cluster.Cluster {
-			o := withKey(t, options(fs), 1)
+			o := withKey(t, testOptions(fs), 1)
 			o.SnapshotEvery, o.Now = 4, clock
 			c, err := cluster.Open(o)
 			if err != nil {
@@ -202,12 +202,12 @@ func TestValues_MatchMaps(t *testing.T) {
 				submit("", state.DeleteDatabases{Names: []string{"db"}})
 				submit("", state.ConfirmDeletion{Name: "db", DatabaseID: d.ID, Tag: "A"})
 				submit("", state.CreateDatabase{Name: "db", Encrypted: encrypted})
-				answers := m.results
+				results := m.results
 				m = newValueModel()
-				m.results, m.encrypted = answers, encrypted
+				m.results, m.encrypted = results, encrypted
 			},
 			"": func(t *rapid.T) {
-				if got, want := contents(t, c, "db"), m.contents(); got != want {
+				if got, want := formatValues(t, c, "db"), m.contents(); got != want {
 					t.Fatalf("got\n%swant\n%s", got, want)
 				}
 				for err := range c.CheckValues() {
@@ -239,8 +239,8 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 	}
 	// runWorkload returns the number of acknowledged commands, or -1 if the database was not
 	// created.
-	work := func(fs vfs.FS) int {
-		o := options(fs)
+	runWorkload := func(fs vfs.FS) int {
+		o := testOptions(fs)
 		o.SnapshotEvery = 4
 		c, err := cluster.Open(o)
 		if err != nil {
@@ -257,25 +257,25 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 		}
 		return commands
 	}
-	const all = "key0 3 {\"Object\":0}\nkey3 6 {\"Object\":3}\nkey6 9 {\"Object\":6}\nusers| 3\n"
-	counting := memfs.New()
-	if n := work(counting); n != commands {
+	const wantContents = "key0 3 {\"Object\":0}\nkey3 6 {\"Object\":3}\nkey6 9 {\"Object\":6}\nusers| 3\n"
+	referenceDisk := memfs.New()
+	if n := runWorkload(referenceDisk); n != commands {
 		t.Fatalf("the run without a power cut stopped after %d commands", n)
 	}
 	step := 1
 	if testing.Short() {
 		step = 3
 	}
-	cuts := 0
-	for op := 0; op < counting.OpCount(); op += step {
+	crashImages := 0
+	for op := 0; op < referenceDisk.OpCount(); op += step {
 		disk := memfs.New(memfs.DieAtOp(op))
-		acked := work(disk)
+		acked := runWorkload(disk)
 		if acked < 0 {
 			continue
 		}
 		for _, mode := range memfs.CrashModes() {
-			cuts++
-			c := open(t, options(disk.AfterCrash(mode, uint64(op))))
+			crashImages++
+			c := mustOpen(t, testOptions(disk.AfterCrash(mode, uint64(op))))
 			// Retry the last acknowledged command and the interrupted command, and then run the
 			// rest.
 			for i := max(acked-1, 0); i < commands; i++ {
@@ -283,7 +283,7 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 					t.Fatalf("op %d, %v, command %d: %v", op, mode, i, err)
 				}
 			}
-			if got := withoutIndexes(contents(t, c, "db")); got != withoutIndexes(all) {
+			if got := withoutIndexes(formatValues(t, c, "db")); got != withoutIndexes(wantContents) {
 				t.Errorf("op %d, %v, %d acknowledged: values = %s, want each command applied exactly once", op, mode, acked, got)
 			}
 			checkValues(t, c)
@@ -292,7 +292,7 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d crash images", cuts)
+	t.Logf("%d crash images", crashImages)
 }
 
 // withoutIndexes removes the log indexes, which each new leader's first entry shifts.

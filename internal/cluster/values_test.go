@@ -24,7 +24,7 @@ import (
 // test ends.
 func openWithDatabase(t testing.TB, o cluster.Options) *cluster.Cluster {
 	t.Helper()
-	c := open(t, o)
+	c := mustOpen(t, o)
 	t.Cleanup(func() { checkValues(t, c) })
 	propose(t, c, state.CreateDatabase{Name: "db"})
 	return c
@@ -60,8 +60,8 @@ type failer interface {
 	Fatal(...any)
 }
 
-// contents formats the compare-exchange values and identities of a database, one per line.
-func contents(t failer, c *cluster.Cluster, name string) string {
+// formatValues formats the compare-exchange values and identities of a database, one per line.
+func formatValues(t failer, c *cluster.Cluster, name string) string {
 	t.Helper()
 	var b strings.Builder
 	err := c.ViewValues(name, func(v *values.View) error {
@@ -86,41 +86,41 @@ func contents(t failer, c *cluster.Cluster, name string) string {
 }
 
 func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
-	c := openWithDatabase(t, options(memfs.New()))
+	c := openWithDatabase(t, testOptions(memfs.New()))
 	first := put(t, c, "Emails/A", 0, `{"n":1.50}`, "")
 	if !first.Successful || first.Index == 0 || string(first.Value) != `{"Object":{"n":1.50}}` {
 		t.Fatalf("first put = %+v, want success with a nonzero index and the stored value", first)
 	}
-	f := func(got *values.ExchangeOutcome, successful bool, index uint64, value string) {
+	wantOutcome := func(got *values.ExchangeOutcome, successful bool, index uint64, value string) {
 		t.Helper()
 		if got.Successful != successful || got.Index != index || string(got.Value) != value {
 			t.Errorf("got %v %d %s, want %v %d %s", got.Successful, got.Index, got.Value, successful, index, value)
 		}
 	}
-	f(put(t, c, "emails/a", 0, `2`, ""), false, first.Index, `{"Object":{"n":1.50}}`)
-	f(put(t, c, "emails/a", first.Index+1, `2`, ""), false, first.Index, `{"Object":{"n":1.50}}`)
+	wantOutcome(put(t, c, "emails/a", 0, `2`, ""), false, first.Index, `{"Object":{"n":1.50}}`)
+	wantOutcome(put(t, c, "emails/a", first.Index+1, `2`, ""), false, first.Index, `{"Object":{"n":1.50}}`)
 	second := put(t, c, "emails/a", first.Index, `2`, "")
-	f(second, true, c.State().Index, `{"Object":2}`)
-	f(put(t, c, "other", 9, `2`, ""), false, c.State().Index, "")
+	wantOutcome(second, true, c.State().Index, `{"Object":2}`)
+	wantOutcome(put(t, c, "other", 9, `2`, ""), false, c.State().Index, "")
 
 	remove := func(index uint64) *values.ExchangeOutcome {
 		t.Helper()
 		return propose(t, c, values.DeleteCompareExchange{Name: "DB", Key: "EMAILS/A", Index: index}).Exchange
 	}
-	f(remove(first.Index), false, second.Index, `{"Object":2}`)
-	if got := contents(t, c, "db"); got != fmt.Sprintf("Emails/A %d {\"Object\":2}\n", second.Index) {
+	wantOutcome(remove(first.Index), false, second.Index, `{"Object":2}`)
+	if got := formatValues(t, c, "db"); got != fmt.Sprintf("Emails/A %d {\"Object\":2}\n", second.Index) {
 		t.Errorf("values = %s, want them unchanged by the rejected or retried commands", got)
 	}
-	f(remove(second.Index), true, c.State().Index, `{"Object":2}`)
-	f(remove(second.Index), false, c.State().Index, "")
-	f(remove(0), false, c.State().Index, "")
-	if got := contents(t, c, "db"); got != "" {
+	wantOutcome(remove(second.Index), true, c.State().Index, `{"Object":2}`)
+	wantOutcome(remove(second.Index), false, c.State().Index, "")
+	wantOutcome(remove(0), false, c.State().Index, "")
+	if got := formatValues(t, c, "db"); got != "" {
 		t.Errorf("unexpected values remain: %s", got)
 	}
 }
 
-func TestCompareExchange_ListsInTheOrderOfKeys(t *testing.T) {
-	c := openWithDatabase(t, options(memfs.New()))
+func TestCompareExchange_ListsInKeyOrder(t *testing.T) {
+	c := openWithDatabase(t, testOptions(memfs.New()))
 	propose(t, c, state.CreateDatabase{Name: "db2"})
 	for _, key := range []string{"b/2", "B/1", "a", "b/10", "c"} {
 		put(t, c, key, 0, `0`, "")
@@ -142,14 +142,14 @@ func TestCompareExchange_ListsInTheOrderOfKeys(t *testing.T) {
 	if d := cmp.Diff([]string{"B/1", "b/10", "b/2"}, keys); err != nil || d != "" {
 		t.Errorf("List: error %v, keys (-want +got): %s", err, d)
 	}
-	if got := contents(t, c, "db2"); got != "" {
+	if got := formatValues(t, c, "db2"); got != "" {
 		t.Errorf("values of another database = %s, want none", got)
 	}
 }
 
-func TestCompareExchange_Refuses(t *testing.T) {
-	c := openWithDatabase(t, options(memfs.New()))
-	f := func(kind fault.Kind, cmd state.Command) {
+func TestCompareExchange_RejectsInvalidCommands(t *testing.T) {
+	c := openWithDatabase(t, testOptions(memfs.New()))
+	wantErrorKind := func(kind fault.Kind, cmd state.Command) {
 		t.Helper()
 		before := c.State().Index
 		_, err := c.Propose(t.Context(), cluster.Proposal{Command: cmd, RequestID: "same"})
@@ -160,21 +160,21 @@ func TestCompareExchange_Refuses(t *testing.T) {
 			t.Errorf("the invalid %T was appended to the log", cmd)
 		}
 	}
-	long := strings.Repeat("k", values.CompareExchangeKeyBytesMax)
-	put(t, c, long, 0, `1`, "")
-	f(fault.Invalid, newPut(t, long+"k", 0, `1`, ""))
-	f(fault.Invalid, newPut(t, "", 0, `1`, ""))
-	f(fault.Invalid, newPut(t, "\xff", 0, `1`, ""))
-	f(fault.TooLarge, newPut(t, "k", 0, `"`+strings.Repeat("x", values.CompareExchangeBytesMax)+`"`, ""))
-	f(fault.Invalid, values.DeleteCompareExchange{Name: "db"})
-	f(fault.NotFound, values.DeleteCompareExchange{Name: "nope", Key: "k"})
-	f(fault.NotFound, values.NextIdentities{Name: "nope", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
-	f(fault.Invalid, values.NextIdentities{Name: "db"})
-	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 0}}})
-	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "|", Count: 1}}})
-	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users", Count: 1}}})
-	f(fault.Invalid, values.SeedIdentity{Name: "db", Identity: "users|", Value: -1})
-	f(fault.Invalid, values.SeedIdentity{Name: "db", Identity: strings.Repeat("u", 512) + "|", Value: 1})
+	longestKey := strings.Repeat("k", values.CompareExchangeKeyBytesMax)
+	put(t, c, longestKey, 0, `1`, "")
+	wantErrorKind(fault.Invalid, newPut(t, longestKey+"k", 0, `1`, ""))
+	wantErrorKind(fault.Invalid, newPut(t, "", 0, `1`, ""))
+	wantErrorKind(fault.Invalid, newPut(t, "\xff", 0, `1`, ""))
+	wantErrorKind(fault.TooLarge, newPut(t, "k", 0, `"`+strings.Repeat("x", values.CompareExchangeBytesMax)+`"`, ""))
+	wantErrorKind(fault.Invalid, values.DeleteCompareExchange{Name: "db"})
+	wantErrorKind(fault.NotFound, values.DeleteCompareExchange{Name: "nope", Key: "k"})
+	wantErrorKind(fault.NotFound, values.NextIdentities{Name: "nope", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
+	wantErrorKind(fault.Invalid, values.NextIdentities{Name: "db"})
+	wantErrorKind(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 0}}})
+	wantErrorKind(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "|", Count: 1}}})
+	wantErrorKind(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users", Count: 1}}})
+	wantErrorKind(fault.Invalid, values.SeedIdentity{Name: "db", Identity: "users|", Value: -1})
+	wantErrorKind(fault.Invalid, values.SeedIdentity{Name: "db", Identity: strings.Repeat("u", 512) + "|", Value: 1})
 
 	if _, err := values.NewPutCompareExchange("db", "k", 0, json.RawMessage(`1`), json.RawMessage(`{"@expires":"soon"}`)); fault.Of(err) != fault.Invalid {
 		t.Errorf("NewPutCompareExchange with an invalid @expires = %v, want kind Invalid", err)
@@ -187,7 +187,7 @@ func TestCompareExchange_Refuses(t *testing.T) {
 // A command that is rejected only when it is applied shares its storage transaction with other
 // commands, so it must not leave partial changes.
 func TestIdentities_RejectOverflow(t *testing.T) {
-	c := openWithDatabase(t, options(memfs.New()))
+	c := openWithDatabase(t, testOptions(memfs.New()))
 	propose(t, c, values.SeedIdentity{Name: "db", Identity: "users|", Value: math.MaxInt64})
 	_, err := c.Propose(t.Context(), cluster.Proposal{Command: values.NextIdentities{
 		Name: "db", Takes: []values.IdentityRequest{{Identity: "orders|", Count: 1}, {Identity: "users|", Count: 1}},
@@ -195,31 +195,31 @@ func TestIdentities_RejectOverflow(t *testing.T) {
 	if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), "no numbers left") {
 		t.Errorf("Propose = %v, want an error that the identity has no numbers left", err)
 	}
-	if got, want := contents(t, c, "db"), fmt.Sprintf("users| %d\n", int64(math.MaxInt64)); got != want {
+	if got, want := formatValues(t, c, "db"), fmt.Sprintf("users| %d\n", int64(math.MaxInt64)); got != want {
 		t.Errorf("contents %s, want %s", got, want)
 	}
 }
 
 func TestIdentities_GiveEachNumberOnce(t *testing.T) {
-	c := openWithDatabase(t, options(memfs.New()))
-	f := func(cmd state.Command, want ...int64) {
+	c := openWithDatabase(t, testOptions(memfs.New()))
+	wantNumbers := func(cmd state.Command, want ...int64) {
 		t.Helper()
 		if d := cmp.Diff(want, propose(t, c, cmd).Numbers); d != "" {
 			t.Errorf("%+v (-want +got): %s", cmd, d)
 		}
 	}
-	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "Users|", Count: 1}}}, 1)
-	f(values.NextIdentities{
+	wantNumbers(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "Users|", Count: 1}}}, 1)
+	wantNumbers(values.NextIdentities{
 		Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 3}, {Identity: "orders|", Count: 2}, {Identity: "USERS|", Count: 1}},
 	},
 		4, 2, 5)
-	f(values.SeedIdentity{Name: "db", Identity: "users|", Value: 1990}, 1990)
-	f(values.SeedIdentity{Name: "db", Identity: "users|", Value: 7}, 1990)
-	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}, 1991)
-	f(values.SeedIdentity{Name: "db", Identity: "users|", Value: 7, Force: true}, 7)
-	f(values.SeedIdentity{Name: "db", Identity: "new|"}, 0)
-	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "new|", Count: 1}}}, 1)
-	if got, want := contents(t, c, "db"), "new| 1\norders| 2\nUsers| 7\n"; got != want {
+	wantNumbers(values.SeedIdentity{Name: "db", Identity: "users|", Value: 1990}, 1990)
+	wantNumbers(values.SeedIdentity{Name: "db", Identity: "users|", Value: 7}, 1990)
+	wantNumbers(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}, 1991)
+	wantNumbers(values.SeedIdentity{Name: "db", Identity: "users|", Value: 7, Force: true}, 7)
+	wantNumbers(values.SeedIdentity{Name: "db", Identity: "new|"}, 0)
+	wantNumbers(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "new|", Count: 1}}}, 1)
+	if got, want := formatValues(t, c, "db"), "new| 1\norders| 2\nUsers| 7\n"; got != want {
 		t.Errorf("contents %s, want %s", got, want)
 	}
 }
@@ -227,7 +227,7 @@ func TestIdentities_GiveEachNumberOnce(t *testing.T) {
 func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
-	o := options(fs)
+	o := testOptions(fs)
 	c := openWithDatabase(t, o)
 	submit := func(id string, cmd state.Command) cluster.Result {
 		t.Helper()
@@ -238,30 +238,30 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 		return r
 	}
 	next := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
-	store, clash := newPut(t, "k", 0, `1`, ""), newPut(t, "k", 0, `2`, "")
-	r1, r2, r3 := submit("next", next), submit("put", store), submit("clash", clash)
-	remove := values.DeleteCompareExchange{Name: "db", Key: "k", Index: r2.Index}
-	r4 := submit("delete", remove)
+	store, conflicting := newPut(t, "k", 0, `1`, ""), newPut(t, "k", 0, `2`, "")
+	nextResult, putResult, conflictResult := submit("next", next), submit("put", store), submit("clash", conflicting)
+	remove := values.DeleteCompareExchange{Name: "db", Key: "k", Index: putResult.Index}
+	deleteResult := submit("delete", remove)
 	for _, restart := range []bool{false, true} {
 		if restart {
 			if err := c.Close(); err != nil {
 				t.Fatal(err)
 			}
-			c = open(t, o)
+			c = mustOpen(t, o)
 		}
-		f := func(id string, cmd state.Command, want cluster.Result) {
+		wantSameResult := func(id string, cmd state.Command, want cluster.Result) {
 			t.Helper()
 			if d := cmp.Diff(want, submit(id, cmd)); d != "" {
 				t.Errorf("repeated %s, restart %v (-want +got):\n%s", id, restart, d)
 			}
 		}
-		f("next", next, r1)
-		f("put", store, r2)
-		r3.Exchange.Value = nil // the value has been deleted since
-		f("clash", clash, r3)
-		r4.Exchange.Value = nil // the deleted value is not stored with the result
-		f("delete", remove, r4)
-		if got := contents(t, c, "db"); got != "users| 1\n" {
+		wantSameResult("next", next, nextResult)
+		wantSameResult("put", store, putResult)
+		conflictResult.Exchange.Value = nil // the value has been deleted since
+		wantSameResult("clash", conflicting, conflictResult)
+		deleteResult.Exchange.Value = nil // the deleted value is not stored with the result
+		wantSameResult("delete", remove, deleteResult)
+		if got := formatValues(t, c, "db"); got != "users| 1\n" {
 			t.Errorf("values = %s, want them unchanged by the rejected or retried commands", got)
 		}
 	}
@@ -269,21 +269,21 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 
 // ExpireCompareExchange deletes the values that have expired, and keeps the values whose expiration
 // time was postponed or removed.
-func TestCompareExchange_Expires(t *testing.T) {
-	c := openWithDatabase(t, options(memfs.New()))
-	at := func(d time.Duration) string {
+func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
+	c := openWithDatabase(t, testOptions(memfs.New()))
+	expiresIn := func(d time.Duration) string {
 		return fmt.Sprintf(`{"@expires":%q}`, noon.Add(d).Format("2006-01-02T15:04:05.0000000Z"))
 	}
-	put(t, c, "due", 0, `1`, at(0))
-	put(t, c, "Older", 0, `1`, at(-time.Hour))
+	put(t, c, "due", 0, `1`, expiresIn(0))
+	put(t, c, "Older", 0, `1`, expiresIn(-time.Hour))
 	put(t, c, "ancient", 0, `1`, `{"@expires":"0001-01-01T00:00:00.0000000Z"}`)
-	put(t, c, "later", 0, `1`, at(time.Hour))
-	moved := put(t, c, "moved", 0, `1`, at(-time.Hour))
-	put(t, c, "moved", moved.Index, `2`, at(time.Minute))
-	kept := put(t, c, "kept", 0, `1`, at(-time.Hour))
+	put(t, c, "later", 0, `1`, expiresIn(time.Hour))
+	moved := put(t, c, "moved", 0, `1`, expiresIn(-time.Hour))
+	put(t, c, "moved", moved.Index, `2`, expiresIn(time.Minute))
+	kept := put(t, c, "kept", 0, `1`, expiresIn(-time.Hour))
 	put(t, c, "kept", kept.Index, `2`, "")
-	gone := put(t, c, "deleted", 0, `1`, at(-time.Hour))
-	propose(t, c, values.DeleteCompareExchange{Name: "db", Key: "deleted", Index: gone.Index})
+	deleted := put(t, c, "deleted", 0, `1`, expiresIn(-time.Hour))
+	propose(t, c, values.DeleteCompareExchange{Name: "db", Key: "deleted", Index: deleted.Index})
 	expire := func(want int64) {
 		t.Helper()
 		if got := propose(t, c, values.ExpireCompareExchange{Name: "db"}).Numbers[0]; got != want {
@@ -292,7 +292,7 @@ func TestCompareExchange_Expires(t *testing.T) {
 	}
 	expire(3)
 	expire(0)
-	got := contents(t, c, "db")
+	got := formatValues(t, c, "db")
 	for _, key := range []string{"kept ", "later ", "moved "} {
 		if !strings.Contains(got, key) {
 			t.Errorf("key %swas deleted before it expired; values: %s", key, got)
@@ -319,22 +319,22 @@ func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const rows = 2500
 	fs := memfs.New()
-	o := options(fs)
+	o := testOptions(fs)
 	c := openWithDatabase(t, o)
 	propose(t, c, state.CreateDatabase{Name: "stays"})
 	propose(t, c, values.NextIdentities{Name: "stays", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
 	old, _ := c.State().Database("db")
-	var wait []chan error
+	var results []chan error
 	for i := range rows {
-		answer := make(chan error, 1)
-		wait = append(wait, answer)
+		result := make(chan error, 1)
+		results = append(results, result)
 		go func() {
 			_, err := c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, fmt.Sprint("key", i), 0, `1`, `{"@expires":"2031-01-01T00:00:00Z"}`)})
-			answer <- err
+			result <- err
 		}()
 	}
-	for _, answer := range wait {
-		if err := <-answer; err != nil {
+	for _, result := range results {
+		if err := <-result; err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -345,20 +345,20 @@ func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	}
 	propose(t, c, state.ConfirmDeletion{Name: "db", DatabaseID: old.ID, Tag: "A"})
 	propose(t, c, state.CreateDatabase{Name: "db"})
-	if got := contents(t, c, "db"); got != "" {
+	if got := formatValues(t, c, "db"); got != "" {
 		t.Errorf("values of the recreated database = %s, want none", got)
 	}
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c = open(t, o) // resumes the purge
+	c = mustOpen(t, o) // resumes the purge
 	for c.HasDroppedValues() {
 		propose(t, c, state.SetDisabled{Names: []string{"db"}})
 	}
-	if got := c.ExchangeRows(); got != 0 {
+	if got := c.CountCompareExchangeRows(); got != 0 {
 		t.Errorf("%d compare-exchange rows remain after the purge, want 0", got)
 	}
-	if got := contents(t, c, "stays"); got != "users| 1\n" {
+	if got := formatValues(t, c, "stays"); got != "users| 1\n" {
 		t.Errorf("another database lost its values: %q", got)
 	}
 	checkValues(t, c)
@@ -368,23 +368,23 @@ func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 // without a snapshot.
 func TestValues_AreNotReappliedAfterRestart(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	for _, every := range []int{1, 3, 1000} {
-		o := options(memfs.New())
-		o.SnapshotEvery = every
+	for _, snapshotEvery := range []int{1, 3, 1000} {
+		o := testOptions(memfs.New())
+		o.SnapshotEvery = snapshotEvery
 		c := openWithDatabase(t, o)
 		first := put(t, c, "k", 0, `1`, "")
 		for range 3 {
 			propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
 		}
 		put(t, c, "k", first.Index, `2`, "")
-		want := contents(t, c, "db")
+		want := formatValues(t, c, "db")
 		for range 2 {
 			if err := c.Close(); err != nil {
 				t.Fatal(err)
 			}
-			c = open(t, o)
-			if got := contents(t, c, "db"); got != want {
-				t.Errorf("snapshot every %d: got %s, want %s", every, got, want)
+			c = mustOpen(t, o)
+			if got := formatValues(t, c, "db"); got != want {
+				t.Errorf("snapshot every %d: got %s, want %s", snapshotEvery, got, want)
 			}
 			checkValues(t, c)
 		}

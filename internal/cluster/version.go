@@ -19,20 +19,20 @@ func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
 			return err
 		}
 	}
-	return c.RequireVersion(ctx, cmd.Type(), state.VersionFor(cmd))
+	return c.RequireVersion(ctx, cmd.Type(), state.RequiredVersion(cmd))
 }
 
 // RequireVersion is checkVersion for any feature that older builds cannot take part in. If the
 // cluster version is too low, it returns a *state.VersionError that names the feature.
-func (c *Cluster) RequireVersion(ctx context.Context, feature string, needs int) error {
-	if needs <= c.State().ClusterVersion() {
+func (c *Cluster) RequireVersion(ctx context.Context, feature string, required int) error {
+	if required <= c.State().ClusterVersion() {
 		return nil
 	}
-	if err := c.raiseIfAlone(ctx, needs); err != nil {
+	if err := c.raiseIfAlone(ctx, required); err != nil {
 		return err
 	}
-	if found := c.State().ClusterVersion(); found < needs {
-		return &state.VersionError{Command: feature, Needs: needs, Found: found}
+	if found := c.State().ClusterVersion(); found < required {
+		return &state.VersionError{Command: feature, Needs: required, Found: found}
 	}
 	return nil
 }
@@ -45,12 +45,12 @@ func (c *Cluster) PreferVersion(ctx context.Context, version int) error {
 
 // raiseIfAlone raises a single-node cluster to the given version, or as close to it as the node's
 // settings allow.
-func (c *Cluster) raiseIfAlone(ctx context.Context, to int) error {
-	to = min(to, buildOf(c.localIdentity()).SupportedVersion())
-	if !c.IsAlone() || c.State().ClusterVersion() >= to {
+func (c *Cluster) raiseIfAlone(ctx context.Context, version int) error {
+	version = min(version, newNodeBuild(c.localIdentity()).SupportedVersion())
+	if !c.IsAlone() || c.State().ClusterVersion() >= version {
 		return nil
 	}
-	_, err := c.proposeWithRetry(ctx, Proposal{Command: state.RaiseVersion{To: to, Asked: []uint64{c.RaftID()}}})
+	_, err := c.proposeWithRetry(ctx, Proposal{Command: state.RaiseVersion{To: version, Asked: []uint64{c.RaftID()}}})
 	if _, joined := errors.AsType[*state.UpgradeError](err); joined {
 		return nil // another node has joined in the meantime
 	}
@@ -59,8 +59,8 @@ func (c *Cluster) raiseIfAlone(ctx context.Context, to int) error {
 
 // checkJoiningNodeVersion returns a *JoinError if the build or the settings of a joining node do
 // not allow the cluster's version.
-func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
-	switch b, version := buildOf(peer), c.State().ClusterVersion(); {
+func (c *Cluster) checkJoiningNodeVersion(peer transport.Identity, address string) error {
+	switch b, version := newNodeBuild(peer), c.State().ClusterVersion(); {
 	case b.NewestVersion < version:
 		return &JoinError{
 			Node: address, Reason: fmt.Sprintf("it runs an older build, which only knows cluster version %d, and the cluster is at version %d",
@@ -79,14 +79,14 @@ func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
 
 // checkOutdated refuses a member whose build does not support the cluster's version. Such a node
 // rarely gets as far as connecting, because it cannot read its own log.
-func checkOutdated(from transport.Identity, version int) *transport.RefusedError {
-	supported := buildOf(from).NewestVersion
+func checkOutdated(peer transport.Identity, version int) *transport.RefusedError {
+	supported := newNodeBuild(peer).NewestVersion
 	if supported >= version {
 		return nil
 	}
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("node %s runs an older build, which only knows cluster version %d, and the cluster is at version %d",
-			from.Tag, supported, version),
+			peer.Tag, supported, version),
 		Remedy: "upgrade that node", Outdated: true,
 	}
 }
@@ -100,7 +100,7 @@ type NodeBuild struct {
 	Obstacle       string // a sentence that explains why the node blocks an upgrade; empty if it does not
 }
 
-func buildOf(id transport.Identity) NodeBuild {
+func newNodeBuild(id transport.Identity) NodeBuild {
 	return NodeBuild{
 		Tag: id.Tag, Build: id.Build, NewestVersion: max(state.FirstVersion, id.NewestVersion), AllowedVersion: id.AllowedVersion,
 	}

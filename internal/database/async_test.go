@@ -20,14 +20,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// signaling wraps a command, and signals when it has run.
-type signaling struct {
+// signalingCommand wraps a command, and signals when it has run.
+type signalingCommand struct {
 	database.Command
 	ran  chan struct{}
 	once sync.Once // signal only once, even if a rollback makes the command run again
 }
 
-func (s *signaling) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (s *signalingCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	err := s.Command.Run(tx, store)
 	s.once.Do(func() { s.ran <- struct{}{} })
 	return err
@@ -38,19 +38,19 @@ func (s *signaling) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // of all commands in the order of the arguments.
 func runPipelined(t *testing.T, db *database.DB, disk *errorfs.FS, first database.Command, others ...database.Command) (release func(error) []error) {
 	t.Helper()
-	g := disk.Hold(storagetest.IsJournalWrite)
+	gate := disk.BlockNext(storagetest.IsJournalWrite)
 	errs := make([]error, 1+len(others))
-	var all sync.WaitGroup
-	all.Go(func() { errs[0] = db.Do(context.Background(), first) })
-	<-g.Reached
+	var wg sync.WaitGroup
+	wg.Go(func() { errs[0] = db.Do(context.Background(), first) })
+	<-gate.Reached
 	ran := make(chan struct{})
 	for i, cmd := range others {
-		all.Go(func() { errs[i+1] = db.Do(context.Background(), &signaling{Command: cmd, ran: ran}) })
+		wg.Go(func() { errs[i+1] = db.Do(context.Background(), &signalingCommand{Command: cmd, ran: ran}) })
 		<-ran
 	}
 	return func(err error) []error {
-		g.Open <- err
-		all.Wait()
+		gate.Open <- err
+		wg.Wait()
 		return errs
 	}
 }
@@ -59,15 +59,15 @@ func runPipelined(t *testing.T, db *database.DB, disk *errorfs.FS, first databas
 // them until the writes finish.
 func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 	disk := errorfs.New(memfs.New())
-	db := open(t, disk)
-	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
+	db := openDB(t, disk)
+	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
 	before := db.Env().Stats()
 	var others []database.Command
 	for i := range 5 {
-		others = append(others, put(fmt.Sprint("b", i), `{}`))
+		others = append(others, newPut(fmt.Sprint("b", i), `{}`))
 	}
-	release := runPipelined(t, db, disk, put("a", `{"v":1}`), others...)
-	if got := text(t, db, "a"); got != `{"v":0}` || text(t, db, "b0") != "" {
+	release := runPipelined(t, db, disk, newPut("a", `{"v":1}`), others...)
+	if got := documentJSON(t, db, "a"); got != `{"v":0}` || documentJSON(t, db, "b0") != "" {
 		t.Errorf("a reader sees %s, which is not durable", got)
 	}
 	for i, err := range release(nil) {
@@ -75,7 +75,7 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 			t.Errorf("command %d: %v", i, err)
 		}
 	}
-	if got := text(t, db, "a"); got != `{"v":1}` || text(t, db, "b4") == "" {
+	if got := documentJSON(t, db, "a"); got != `{"v":1}` || documentJSON(t, db, "b4") == "" {
 		t.Errorf("a reader sees a=%s after the commands completed, want the new version and all other documents", got)
 	}
 	if s := db.Env().Stats(); s.Commits != before.Commits+2 || s.CommitsAhead != 1 {
@@ -91,26 +91,26 @@ func TestDo_FailedWriteFailsNextBatch(t *testing.T) {
 			disk := errorfs.New(inner)
 			db, err := database.Open(smallOptions(disk))
 			must(t, err)
-			must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
-			conflict := put("a", `{}`)
+			must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
+			conflict := newPut("a", `{}`)
 			// matches before the first command, and again after it fails
-			conflict.In.Expected = docstore.At(vector(1))
+			conflict.In.Expected = docstore.At(changeVectorAt(1))
 			others := []database.Command{
-				put("b", `{}`), conflict, &database.Delete{ID: "a"},
+				newPut("b", `{}`), conflict, &database.Delete{ID: "a"},
 				&writeThenFail{id: "c", fail: func() error { return errors.New("injected command failure") }}, // forces a rollback
 			}
-			release := runPipelined(t, db, disk, put("a", `{"v":1}`), others...)
+			release := runPipelined(t, db, disk, newPut("a", `{"v":1}`), others...)
 			for i, err := range release(cause) {
 				if !errors.Is(err, cause) {
 					t.Errorf("command %d: got %v, want %v", i, err, cause)
 				}
 			}
-			if got := text(t, db, "a"); got != `{"v":0}` || text(t, db, "b") != "" || text(t, db, "c") != "" {
+			if got := documentJSON(t, db, "a"); got != `{"v":0}` || documentJSON(t, db, "b") != "" || documentJSON(t, db, "c") != "" {
 				t.Errorf("got a=%s, want the acknowledged state", got)
 			}
 			_ = db.Close() // reports the failure
-			again := openSmall(t, inner)
-			if got := text(t, again, "a"); got != `{"v":0}` || text(t, again, "b") != "" {
+			reopened := openSmall(t, inner)
+			if got := documentJSON(t, reopened, "a"); got != `{"v":0}` || documentJSON(t, reopened, "b") != "" {
 				t.Errorf("after reopening: a=%s, want the acknowledged state", got)
 			}
 		})
@@ -130,38 +130,38 @@ func TestDo_FullDiskFailsNextBatch(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
 	db := openSmall(t, disk)
-	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
-	g := disk.Hold(func(op errorfs.Op) bool { return op.In(errorfs.Allocate, errorfs.Rename) })
+	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
+	gate := disk.BlockNext(func(op errorfs.Op) bool { return op.HasKind(errorfs.Allocate, errorfs.Rename) })
 	var first, second, third error
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	// needs a new journal
-	all.Go(func() { first = db.Do(context.Background(), put("a", `{"s":"`+noise(60_000)+`"}`)) })
-	<-g.Reached
+	wg.Go(func() { first = db.Do(context.Background(), newPut("a", `{"s":"`+randomText(60_000)+`"}`)) })
+	<-gate.Reached
 	ran := make(chan struct{}, 1)
-	all.Go(func() { second = db.Do(context.Background(), &signaling{Command: put("b", `{}`), ran: ran}) })
+	wg.Go(func() { second = db.Do(context.Background(), &signalingCommand{Command: newPut("b", `{}`), ran: ran}) })
 	<-ran
-	all.Go(func() { third = db.Do(context.Background(), &waitsThenFails{put("b2", `{}`), g.Open}) })
-	all.Wait()
+	wg.Go(func() { third = db.Do(context.Background(), &failBaseCommand{newPut("b2", `{}`), gate.Open}) })
+	wg.Wait()
 	for i, err := range []error{first, second, third} {
 		if _, ok := errors.AsType[*storage.DiskFullError](err); !ok {
 			t.Errorf("command %d: got %v, want *storage.DiskFullError", i, err)
 		}
 	}
 	must(t, db.Failed())
-	must(t, db.Do(t.Context(), put("c", `{}`)))
-	if a, b, c := text(t, db, "a"), text(t, db, "b")+text(t, db, "b2"), text(t, db, "c"); a != `{"v":0}` || b != "" || c != "{}" {
+	must(t, db.Do(t.Context(), newPut("c", `{}`)))
+	if a, b, c := documentJSON(t, db, "a"), documentJSON(t, db, "b")+documentJSON(t, db, "b2"), documentJSON(t, db, "c"); a != `{"v":0}` || b != "" || c != "{}" {
 		t.Errorf("a=%s b=%s c=%s, want the old a, no b, and the new c", a, b, c)
 	}
 }
 
 // failBaseCommand makes the commit that its transaction is based on fail, and then fails itself to
 // force a rollback. The other commands in its batch must not run again.
-type waitsThenFails struct {
+type failBaseCommand struct {
 	database.Command
 	open chan<- error
 }
 
-func (w *waitsThenFails) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (w *failBaseCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if tx.Base() == nil {
 		return errors.New("test setup failed: the transaction has no base commit")
 	}
@@ -173,8 +173,8 @@ func (w *waitsThenFails) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return errors.New("injected command failure")
 }
 
-// noise returns n random characters, which compress poorly.
-func noise(n int) string {
+// randomText returns n random characters, which compress poorly.
+func randomText(n int) string {
 	random := rand.New(rand.NewPCG(1, uint64(n)))
 	b := make([]byte, n)
 	for i := range b {

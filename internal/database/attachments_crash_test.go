@@ -28,18 +28,18 @@ func TestUpload_SurvivesPowerCut(t *testing.T) {
 	ctx := context.Background()
 	must(t, db.Do(ctx, &database.Put{In: docstore.Put{ID: "a", Data: mustDoc(t, `{}`)}}))
 	content := strings.Repeat("0123456789abcdef", 9*bundle.ChunkBytes/16)
-	began := disk.OpCount()
+	firstOp := disk.OpCount()
 	uploads := db.NewUploads()
 	c, err := uploads.Read(ctx, strings.NewReader(content))
 	must(t, err)
 	must(t, db.Do(ctx, &database.PutAttachment{In: bundle.PutAttachment{DocumentID: "a", Name: "x", Content: c}}))
-	acked := disk.OpCount()
+	ackedOp := disk.OpCount()
 	uploads.Close()
 	must(t, db.Close())
 
-	for op := began; op <= acked; op++ {
+	for op := firstOp; op <= ackedOp; op++ {
 		for _, mode := range []memfs.CrashMode{memfs.SyncedOnly, memfs.AllWritten, memfs.Torn} {
-			wantWholeOrNothing(t, disk.CrashAt(op, mode, uint64(op)), content, op == acked)
+			wantCompleteOrAbsent(t, disk.CrashAt(op, mode, uint64(op)), content, op == ackedOp)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func (s yieldingSource) Uint64() uint64 {
 	return s.Source.Uint64()
 }
 
-func wantWholeOrNothing(t *testing.T, disk *memfs.FS, content string, acked bool) {
+func wantCompleteOrAbsent(t *testing.T, disk *memfs.FS, content string, acked bool) {
 	t.Helper()
 	o := smallOptions(disk)
 	o.Rand = rand.New(yieldingSource{rand.NewPCG(1, 2)})
@@ -70,8 +70,8 @@ func wantWholeOrNothing(t *testing.T, disk *memfs.FS, content string, acked bool
 		}
 		_, exists, err = db.Store().Attachment(tx, "a", "x")
 		chunks, _ := tx.Sections("blob-chunks")
-		if left := db.Store().Blobs().Stats(tx).Loose; left != 0 || !exists && chunks.State().Rows != 0 {
-			t.Errorf("%d unreferenced streams and %d chunks remain after the cleanup", left, chunks.State().Rows)
+		if remaining := db.Store().Blobs().Stats(tx).Unreferenced; remaining != 0 || !exists && chunks.State().Rows != 0 {
+			t.Errorf("%d unreferenced streams and %d chunks remain after the cleanup", remaining, chunks.State().Rows)
 		}
 		return err
 	}))
@@ -113,8 +113,8 @@ func TestContent_StaysWhileItIsRead(t *testing.T) {
 	r.Close()
 	db.WaitCleaned()
 	must(t, db.View(func(tx *storage.ReadTx) error {
-		if left := db.Store().Blobs().Stats(tx); left != (blob.Stats{}) {
-			t.Errorf("blob stats after the cleanup = %+v, want zero", left)
+		if remaining := db.Store().Blobs().Stats(tx); remaining != (blob.Stats{}) {
+			t.Errorf("blob stats after the cleanup = %+v, want zero", remaining)
 		}
 		return nil
 	}))

@@ -29,9 +29,9 @@ import (
 // modelAttachment is the model of an attachment.
 type modelAttachment struct{ name, contentType, content string }
 
-// attachedDocument is the model of a document: its attachments by lower-case name, and the
+// modelDocument is the model of a document: its attachments by lower-case name, and the
 // attachments of its revisions.
-type attachedDocument struct {
+type modelDocument struct {
 	exists      bool
 	attachments map[string]modelAttachment
 	revisions   [][]modelAttachment // oldest first
@@ -40,7 +40,7 @@ type attachedDocument struct {
 const revisionsKept = 3
 
 // addRevision adds the revision that a write of the document creates.
-func (d *attachedDocument) addRevision() {
+func (d *modelDocument) addRevision() {
 	current := slices.SortedFunc(maps.Values(d.attachments), func(a, b modelAttachment) int {
 		return cmp.Compare(strings.ToLower(a.name), strings.ToLower(b.name))
 	})
@@ -52,15 +52,15 @@ func (d *attachedDocument) addRevision() {
 type attachmentMachine struct {
 	disk  *memfs.FS
 	db    *database.DB
-	model map[string]*attachedDocument
+	model map[string]*modelDocument
 }
 
 var attachmentIDs = []string{"users/1", "users/2", "users/3"}
 
 func newAttachmentMachine(t *rapid.T) *attachmentMachine {
-	m := &attachmentMachine{disk: memfs.New(memfs.WithoutCrashes()), model: map[string]*attachedDocument{}}
+	m := &attachmentMachine{disk: memfs.New(memfs.WithoutCrashes()), model: map[string]*modelDocument{}}
 	for _, id := range attachmentIDs {
-		m.model[id] = &attachedDocument{attachments: map[string]modelAttachment{}}
+		m.model[id] = &modelDocument{attachments: map[string]modelAttachment{}}
 	}
 	m.open(t)
 	return m
@@ -86,7 +86,7 @@ func (m *attachmentMachine) reopen(t *rapid.T) {
 	m.open(t)
 }
 
-func drawDocument(t *rapid.T) string { return rapid.SampledFrom(attachmentIDs).Draw(t, "id") }
+func drawDocumentID(t *rapid.T) string { return rapid.SampledFrom(attachmentIDs).Draw(t, "id") }
 
 // drawName draws from a set that has one name in two casings.
 func drawName(t *rapid.T) string {
@@ -103,7 +103,7 @@ func drawContent(t *rapid.T) string {
 }
 
 func (m *attachmentMachine) putDocument(t *rapid.T) {
-	id := drawDocument(t)
+	id := drawDocumentID(t)
 	mustRapid(t, m.db.Do(context.Background(), &database.Put{
 		In: docstore.Put{ID: id, Data: mustDoc(t, `{"@metadata":{"@attachments":[{"Name":"old news"}]}}`)},
 	}))
@@ -119,40 +119,40 @@ func mustDoc(t rapid.TB, text string) jsondoc.Doc {
 }
 
 func (m *attachmentMachine) deleteDocument(t *rapid.T) {
-	id := drawDocument(t)
+	id := drawDocumentID(t)
 	mustRapid(t, m.db.Do(context.Background(), &database.Delete{ID: id}))
-	if h := m.model[id]; h.exists {
-		h.exists, h.attachments = false, map[string]modelAttachment{}
-		h.addRevision()
+	if modelDoc := m.model[id]; modelDoc.exists {
+		modelDoc.exists, modelDoc.attachments = false, map[string]modelAttachment{}
+		modelDoc.addRevision()
 	}
 }
 
 func (m *attachmentMachine) put(t *rapid.T) {
-	id, name, content := drawDocument(t), drawName(t), drawContent(t)
+	id, name, content := drawDocumentID(t), drawName(t), drawContent(t)
 	uploads := m.db.NewUploads()
 	defer uploads.Close()
 	c, err := uploads.Read(context.Background(), strings.NewReader(content))
 	mustRapid(t, err)
 	cmd := database.PutAttachment{In: bundle.PutAttachment{DocumentID: strings.ToUpper(id), Name: name, ContentType: "x/y", Content: c}}
 	err = m.db.Do(context.Background(), &cmd)
-	h := m.model[id]
-	if missing := (*docstore.MissingDocumentError)(nil); !h.exists {
+	modelDoc := m.model[id]
+	if missing := (*docstore.MissingDocumentError)(nil); !modelDoc.exists {
 		if !errors.As(err, &missing) {
 			t.Fatalf("put to a missing document = %v, want a *docstore.MissingDocumentError", err)
 		}
 		return
 	}
 	mustRapid(t, err)
-	h.attachments[strings.ToLower(name)] = modelAttachment{name, "x/y", content}
-	h.addRevision()
+	modelDoc.attachments[strings.ToLower(name)] = modelAttachment{name, "x/y", content}
+	modelDoc.addRevision()
 }
 
 func (m *attachmentMachine) abort(t *rapid.T) {
 	uploads := m.db.NewUploads()
 	defer uploads.Close()
-	broken := errors.New("client disconnected")
-	_, err := uploads.Read(context.Background(), io.MultiReader(strings.NewReader(drawContent(t)), failingReader{broken}))
-	if !errors.Is(err, broken) {
+	errDisconnected := errors.New("client disconnected")
+	_, err := uploads.Read(context.Background(), io.MultiReader(strings.NewReader(drawContent(t)), failingReader{errDisconnected}))
+	if !errors.Is(err, errDisconnected) {
 		t.Fatalf("Read of a failing stream = %v, want the stream's error", err)
 	}
 }
@@ -162,19 +162,19 @@ type failingReader struct{ err error }
 func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 
 func (m *attachmentMachine) delete(t *rapid.T) {
-	id, name := drawDocument(t), drawName(t)
+	id, name := drawDocumentID(t), drawName(t)
 	mustRapid(t, m.db.Do(context.Background(), &database.DeleteAttachment{DocumentID: id, Name: name}))
-	h := m.model[id]
-	if _, exists := h.attachments[strings.ToLower(name)]; exists {
-		delete(h.attachments, strings.ToLower(name))
-		h.addRevision()
+	modelDoc := m.model[id]
+	if _, exists := modelDoc.attachments[strings.ToLower(name)]; exists {
+		delete(modelDoc.attachments, strings.ToLower(name))
+		modelDoc.addRevision()
 	}
 }
 
-func (m *attachmentMachine) transfer(t *rapid.T, moves bool) {
-	in := bundle.AttachmentTransfer{DocumentID: drawDocument(t), Name: drawName(t), ToID: drawDocument(t), ToName: drawName(t)}
+func (m *attachmentMachine) transfer(t *rapid.T, isMove bool) {
+	in := bundle.AttachmentTransfer{DocumentID: drawDocumentID(t), Name: drawName(t), ToID: drawDocumentID(t), ToName: drawName(t)}
 	var err error
-	if moves {
+	if isMove {
 		err = m.db.Do(context.Background(), &database.MoveAttachment{In: in})
 	} else {
 		err = m.db.Do(context.Background(), &database.CopyAttachment{In: in})
@@ -183,7 +183,7 @@ func (m *attachmentMachine) transfer(t *rapid.T, moves bool) {
 	key, toKey := strings.ToLower(in.Name), strings.ToLower(in.ToName)
 	a, exists := from.attachments[key]
 	_, taken := to.attachments[toKey]
-	if moves && from == to && key == toKey && in.Name != in.ToName {
+	if isMove && from == to && key == toKey && in.Name != in.ToName {
 		taken = false // only the casing changes
 	}
 	if !from.exists || !to.exists || !exists || taken {
@@ -193,7 +193,7 @@ func (m *attachmentMachine) transfer(t *rapid.T, moves bool) {
 		return
 	}
 	mustRapid(t, err)
-	if moves {
+	if isMove {
 		delete(from.attachments, key)
 		if from != to {
 			from.addRevision()
@@ -212,8 +212,8 @@ func (m *attachmentMachine) copy(t *rapid.T) { m.transfer(t, false) }
 func (m *attachmentMachine) check(t *rapid.T) {
 	var want attachment.Stats
 	unique := map[string]bool{}
-	for _, h := range m.model {
-		for _, list := range append(h.revisions, slices.Collect(maps.Values(h.attachments))) {
+	for _, modelDoc := range m.model {
+		for _, list := range append(modelDoc.revisions, slices.Collect(maps.Values(modelDoc.attachments))) {
 			for _, a := range list {
 				want.Attachments++
 				unique[a.content] = true
@@ -227,8 +227,8 @@ func (m *attachmentMachine) check(t *rapid.T) {
 		t.Fatalf("attachment stats = %+v, want %+v", stats.Attachments, want)
 	}
 	mustRapid(t, m.db.View(func(tx *storage.ReadTx) error {
-		for id, h := range m.model {
-			m.wantDocument(t, tx, id, h)
+		for id, modelDoc := range m.model {
+			m.wantDocument(t, tx, id, modelDoc)
 		}
 		for problem := range m.db.Store().Check(tx) {
 			t.Fatalf("check: %v", problem)
@@ -237,20 +237,20 @@ func (m *attachmentMachine) check(t *rapid.T) {
 	}))
 }
 
-func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id string, h *attachedDocument) {
+func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id string, modelDoc *modelDocument) {
 	doc, ok, err := m.db.Store().Get(tx, id)
 	mustRapid(t, err)
-	if ok != h.exists {
+	if ok != modelDoc.exists {
 		t.Fatalf("document %s exists = %v, want the opposite", id, ok)
 	}
-	current := attachedDocument{attachments: h.attachments}
+	current := modelDocument{attachments: modelDoc.attachments}
 	current.addRevision()
 	m.wantList(t, doc.Extensions.Attachments, current.revisions[0])
-	i := len(h.revisions)
+	i := len(modelDoc.revisions)
 	for revision, err := range m.db.Store().Revisions(tx, id) {
 		mustRapid(t, err)
 		i--
-		m.wantList(t, revision.Extensions.Attachments, h.revisions[i])
+		m.wantList(t, revision.Extensions.Attachments, modelDoc.revisions[i])
 	}
 	if i != 0 {
 		t.Fatalf("%d revisions of %s are missing", i, id)
@@ -291,8 +291,8 @@ func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 		stats, err := m.db.Store().AttachmentStats(tx)
 		mustRapid(t, err)
 		chunks, ok := tx.Sections("blob-chunks")
-		if left := m.db.Store().Blobs().Stats(tx); stats != (attachment.Stats{}) || left != (blob.Stats{}) || ok && chunks.State().Rows != 0 {
-			t.Fatalf("after deleting everything: attachments %+v, blobs %+v, %d chunks; want none", stats, left, chunks.State().Rows)
+		if remaining := m.db.Store().Blobs().Stats(tx); stats != (attachment.Stats{}) || remaining != (blob.Stats{}) || ok && chunks.State().Rows != 0 {
+			t.Fatalf("after deleting everything: attachments %+v, blobs %+v, %d chunks; want none", stats, remaining, chunks.State().Rows)
 		}
 		return nil
 	}))

@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PositionOf returns the position of a committed batch: any replica that has reached it has the
+// BatchPosition returns the position of a committed batch: any replica that has reached it has the
 // whole batch. For a retried batch, the position may belong to the replica that ran the first
 // attempt.
-func (db *DB) PositionOf(b *Batch) changevector.Entry {
+func (db *DB) BatchPosition(b *Batch) changevector.Entry {
 	if b.Idempotency != nil {
 		v, _ := changevector.Parse(b.Idempotency.Out.Position) // a receipt has exactly one entry
 		return v[0]

@@ -39,9 +39,9 @@ func OpenReadOnly(o Options) (*DB, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open database %q: %w", o.Name, err)
 	}
-	environment := o.environment()
-	environment.ReadOnly = true
-	db, err := open(o, environment)
+	envOptions := o.storageOptions()
+	envOptions.ReadOnly = true
+	db, err := open(o, envOptions)
 	if err == nil {
 		db.cleaner.close()
 	}
@@ -66,9 +66,9 @@ func (o *Options) openExisting() (*storage.Env, error) {
 	if _, err := o.FS.Stat(path.Join(o.Dir, storage.DataFileName)); err != nil {
 		return nil, errors.Join(&storage.MissingError{Dir: o.Dir}, err)
 	}
-	environment := o.environment()
-	environment.ManualFlush = true
-	return storage.Open(environment)
+	envOptions := o.storageOptions()
+	envOptions.ManualFlush = true
+	return storage.Open(envOptions)
 }
 
 // CopyTo copies the database in from.Dir, which must not be open, into the empty directory to.Dir,
@@ -83,9 +83,9 @@ func CopyTo(ctx context.Context, from, to Options, report func(storage.CopyProgr
 		return fmt.Errorf("copy database %q: %w", from.Name, err)
 	}
 	defer func() { err = errors.Join(err, source.Close()) }()
-	environment := to.environment()
-	environment.ManualFlush = true
-	target, err := storage.Open(environment)
+	envOptions := to.storageOptions()
+	envOptions.ManualFlush = true
+	target, err := storage.Open(envOptions)
 	if err != nil {
 		return fmt.Errorf("copy database %q: %w", from.Name, err)
 	}
@@ -108,5 +108,5 @@ func CopyTo(ctx context.Context, from, to Options, report func(storage.CopyProgr
 // together with its documents. The database must not be open. An unusable index is removed, so that
 // it is rebuilt.
 func AdoptIndexes(o Options) error {
-	return index.Adopt(o.indexes(&DB{})) // Adopt reads no documents
+	return index.Adopt(o.indexOptions(&DB{})) // Adopt reads no documents
 }

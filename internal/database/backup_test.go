@@ -16,9 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-const someUser = `{"N":1,"@metadata":{"@collection":"Users"}}`
+const userJSON = `{"N":1,"@metadata":{"@collection":"Users"}}`
 
-func optionsOn(disk vfs.FS) database.Options {
+func newOptions(disk vfs.FS) database.Options {
 	return database.Options{
 		Name: "db1", Dir: "db1", FS: disk, NodeTag: "A", DatabaseID: "0123456789012345678901", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 	}
@@ -40,21 +40,21 @@ func copyDirectory(t *testing.T, from, to vfs.FS, dir string) {
 	}
 }
 
-// withUsersIndexed opens the database with an index of users, runs the commands, and purges all
+// runWithUsersIndex opens the database with an index of users, runs the commands, and purges all
 // tombstones. It returns the number of index entries and the ID of the index's environment, which
 // changes when the index is rebuilt.
-func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Command) (rows int, envID string) {
+func runWithUsersIndex(t *testing.T, o database.Options, commands ...database.Command) (entries int, envID string) {
 	t.Helper()
 	db, err := database.Open(o)
 	must(t, err)
 	defer db.Close()
 	must(t, db.Indexes().ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
-	x, err := db.Indexes().Index("A")
+	idx, err := db.Indexes().Index("A")
 	must(t, err)
 	for _, c := range commands {
 		must(t, db.Do(t.Context(), c))
 	}
-	must(t, x.Wait(t.Context()))
+	must(t, idx.Wait(t.Context()))
 	for tombstones := int64(1); tombstones > 0; { // an indexing batch in progress holds tombstones back
 		_, err = db.CleanTombstones(t.Context(), 1000)
 		must(t, errors.Join(err, db.View(func(tx *storage.ReadTx) (err error) {
@@ -62,7 +62,7 @@ func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Com
 			return err
 		})))
 	}
-	r, err := x.OpenSnapshot()
+	r, err := idx.OpenSnapshot()
 	must(t, err)
 	defer r.Close()
 	found, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}})
@@ -72,50 +72,50 @@ func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Com
 
 func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
 	disk, saved := memfs.New(), memfs.New()
-	o := optionsOn(disk)
+	o := newOptions(disk)
 	indexes := database.IndexDir(o.Dir, "")
-	withUsersIndexed(t, o, put("users/0", someUser), &database.Delete{ID: "users/0"})
+	runWithUsersIndex(t, o, newPut("users/0", userJSON), &database.Delete{ID: "users/0"})
 	must(t, disk.RemoveAll(indexes)) // so that the next index starts after a tombstone was purged
-	_, first := withUsersIndexed(t, o, put("users/1", someUser), put("users/2", someUser))
+	_, firstEnvID := runWithUsersIndex(t, o, newPut("users/1", userJSON), newPut("users/2", userJSON))
 	copyDirectory(t, disk, saved, indexes)
-	withUsersIndexed(t, o, put("users/3", someUser), put("orders/1", `{"@metadata":{"@collection":"Orders"}}`), &database.Delete{ID: "orders/1"})
+	runWithUsersIndex(t, o, newPut("users/3", userJSON), newPut("orders/1", `{"@metadata":{"@collection":"Orders"}}`), &database.Delete{ID: "orders/1"})
 	copyDirectory(t, saved, disk, indexes)
-	if rows, envID := withUsersIndexed(t, o); rows != 3 || envID != first {
-		t.Errorf("after a delete in another collection: %d index entries, want 3; rebuilt: %v", rows, envID != first)
+	if entries, envID := runWithUsersIndex(t, o); entries != 3 || envID != firstEnvID {
+		t.Errorf("after a delete in another collection: %d index entries, want 3; rebuilt: %v", entries, envID != firstEnvID)
 	}
-	withUsersIndexed(t, o, &database.Delete{ID: "users/2"})
+	runWithUsersIndex(t, o, &database.Delete{ID: "users/2"})
 	copyDirectory(t, saved, disk, indexes)
-	if rows, _ := withUsersIndexed(t, o); rows != 2 {
-		t.Errorf("after a delete of a user: %d index entries, want 2", rows)
+	if entries, _ := runWithUsersIndex(t, o); entries != 2 {
+		t.Errorf("after a delete of a user: %d index entries, want 2", entries)
 	}
 }
 
 func TestAdoptIndexes_KeepsThemUnderANewDatabaseID(t *testing.T) {
-	o := optionsOn(memfs.New())
-	_, first := withUsersIndexed(t, o, put("users/1", someUser))
+	o := newOptions(memfs.New())
+	_, firstEnvID := runWithUsersIndex(t, o, newPut("users/1", userJSON))
 	o.DatabaseID = "BBBBBBBBBBBBBBBBBBBBBA"
 	must(t, database.AdoptIndexes(o))
-	second := put("users/2", someUser)
-	if rows, envID := withUsersIndexed(t, o, second); rows != 2 || envID != first {
-		t.Errorf("%d index entries, want 2; rebuilt: %v", rows, envID != first)
+	second := newPut("users/2", userJSON)
+	if entries, envID := runWithUsersIndex(t, o, second); entries != 2 || envID != firstEnvID {
+		t.Errorf("%d index entries, want 2; rebuilt: %v", entries, envID != firstEnvID)
 	}
 }
 
 func TestCopyTo_EncryptsAndOpenReadOnlyReads(t *testing.T) {
-	from, to := optionsOn(memfs.New()), optionsOn(memfs.New())
+	from, to := newOptions(memfs.New()), newOptions(memfs.New())
 	to.Encryption = storagetest.Encryption(crypt.Preferred(), 1)
 	if _, err := database.OpenReadOnly(to); !errors.As(err, new(*storage.MissingError)) {
 		t.Fatalf("OpenReadOnly(empty directory) = %v, want a *storage.MissingError", err)
 	}
-	withUsersIndexed(t, from, put("users/1", someUser))
+	runWithUsersIndex(t, from, newPut("users/1", userJSON))
 	must(t, database.CopyTo(t.Context(), from, to, nil))
 	db, err := database.OpenReadOnly(to)
 	must(t, err)
 	defer db.Close()
-	if text(t, db, "users/1") == "" || !db.Env().Identity().Encrypted {
+	if documentJSON(t, db, "users/1") == "" || !db.Env().Identity().Encrypted {
 		t.Error("the copy lacks the document, or is not encrypted")
 	}
-	if err := db.Do(t.Context(), put("users/2", someUser)); !errors.As(err, new(*storage.ReadOnlyError)) {
+	if err := db.Do(t.Context(), newPut("users/2", userJSON)); !errors.As(err, new(*storage.ReadOnlyError)) {
 		t.Errorf("Do on a read-only database = %v, want a *storage.ReadOnlyError", err)
 	}
 }

@@ -33,8 +33,8 @@ type batch struct {
 // error, and the other commands run again without it.
 func (b *batch) run() (*storage.Pending, error) {
 	for range rollbackCountMax {
-		commit, rolledBack, err := b.try()
-		if err != nil && b.rejectGrowth(err) {
+		commit, rolledBack, err := b.runOnce()
+		if err != nil && b.failNonDeletes(err) {
 			continue
 		}
 		if err != nil || !rolledBack {
@@ -47,14 +47,14 @@ func (b *batch) run() (*storage.Pending, error) {
 // runOnce runs the commands that have not failed yet, and the commands that arrive while the
 // previous commit is being written. If a command fails after changing something, runOnce commits
 // nothing and reports rolledBack.
-func (b *batch) try() (commit *storage.Pending, rolledBack bool, err error) {
+func (b *batch) runOnce() (commit *storage.Pending, rolledBack bool, err error) {
 	b.events = b.events[:0]
 	tx, err := b.begin()
 	if err != nil {
 		return nil, false, err
 	}
 	for i := 0; i < len(b.commands) || b.grow(tx); i++ {
-		if mustRollBack := b.runIn(tx, b.commands[i]); mustRollBack {
+		if mustRollBack := b.runCommand(tx, b.commands[i]); mustRollBack {
 			tx.Rollback()
 			return nil, true, nil
 		}
@@ -63,8 +63,8 @@ func (b *batch) try() (commit *storage.Pending, rolledBack bool, err error) {
 		tx.UseDeleteReserve()
 	}
 	commit, err = tx.CommitAsync()
-	b.keepSession(tx)
-	return commit, false, b.wrap(err)
+	b.retainSession(tx)
+	return commit, false, b.wrapError(err)
 }
 
 // begin starts a write transaction. If the commit that the batch started on has failed, the batch
@@ -80,45 +80,45 @@ func (b *batch) begin() (*storage.WriteTx, error) {
 	if b.base != tx.Base() { // the base commit has finished
 		if err := b.base.Wait(); err != nil {
 			tx.Rollback()
-			return nil, b.wrap(err)
+			return nil, b.wrapError(err)
 		}
 	}
 	return tx, nil
 }
 
-// runIn runs p in tx, unless p has already failed. It reports whether p failed in a way that
+// runCommand runs p in tx, unless p has already failed. It reports whether p failed in a way that
 // requires a rollback.
-func (b *batch) runIn(tx *storage.WriteTx, p *pending) (mustRollBack bool) {
+func (b *batch) runCommand(tx *storage.WriteTx, p *pending) (mustRollBack bool) {
 	if p.err != nil {
 		return false
 	}
-	before := tx.Changes()
+	changesBefore := tx.Changes()
 	p.tx = tx.ID()
-	eventCount := b.recordEvents()
+	eventCount := b.configureEventRecording()
 	if p.err = b.db.runPending(tx, p); p.err != nil {
 		b.events = b.events[:eventCount]
 	}
-	return p.err != nil && (tx.Changes() != before || isPanic(p.err)) && !mutation.Is(mutation.KeepRefused)
+	return p.err != nil && (tx.Changes() != changesBefore || isPanic(p.err)) && !mutation.Is(mutation.CommitRejected)
 }
 
 // grow adds more commands to the batch, and returns false when the batch is complete. It takes the
 // commands that were queued when the batch started. While the previous commit is being written, it
 // also takes new arrivals, because this batch would have to wait for that commit anyway.
 func (b *batch) grow(tx *storage.WriteTx) bool {
-	q, before := b.db.queue, tx.Base()
+	q, base := b.db.queue, tx.Base()
 	for b.hasCapacity() {
-		done := before.Done()
-		if done && (len(b.commands) >= b.queuedAtStart || b.isWorthWriting()) {
+		baseDone := base.Done()
+		if baseDone && (len(b.commands) >= b.queuedAtStart || b.isLargeEnough()) {
 			return false
 		}
-		if q.takeMore(b, !done) {
+		if q.takeMore(b, !baseDone) {
 			return true
 		}
-		if done {
+		if baseDone {
 			return false
 		}
 		tx.Prepare()
-		if !before.Done() {
+		if !base.Done() {
 			<-q.wakeup
 		}
 	}
@@ -128,9 +128,9 @@ func (b *batch) grow(tx *storage.WriteTx) bool {
 // isLargeEnough reports whether the batch should be written without waiting for more commands. That
 // is the case if it has many bytes, or if it has many commands and at least as many as remain
 // queued. The remaining commands form the next batch while this one is written.
-func (b *batch) isWorthWriting() bool {
+func (b *batch) isLargeEnough() bool {
 	n := len(b.commands)
-	return b.sizeBytes >= worthWritingBytes || n >= worthWritingCount && n >= b.db.queue.count()
+	return b.sizeBytes >= largeBatchBytes || n >= largeBatchCount && n >= b.db.queue.count()
 }
 
 func (b *batch) hasCapacity() bool {
@@ -146,7 +146,7 @@ func (b *batch) runOneByOne() error {
 			return err
 		}
 		eventCount := len(b.events)
-		if mustRollBack := b.runIn(tx, p); mustRollBack {
+		if mustRollBack := b.runCommand(tx, p); mustRollBack {
 			tx.Rollback()
 			continue
 		}
@@ -157,7 +157,7 @@ func (b *batch) runOneByOne() error {
 			p.err = fmt.Errorf("commit a command: %w", err)
 			b.events = b.events[:eventCount]
 		}
-		b.keepSession(tx)
+		b.retainSession(tx)
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (b *batch) runOneByOne() error {
 // rejected on the basis of a state that never became durable. Only a panic is kept.
 func (b *batch) setOutcomes(err error) {
 	if baseErr := b.base.Wait(); baseErr != nil {
-		err = b.wrap(baseErr)
+		err = b.wrapError(baseErr)
 	}
 	for _, p := range b.commands {
 		if err != nil && !isPanic(p.err) {
@@ -176,9 +176,9 @@ func (b *batch) setOutcomes(err error) {
 	}
 }
 
-// record adds the commands to the recording. It must run before the callers are woken, because they
+// addToRecording adds the commands to the recording. It must run before the callers are woken, because they
 // may then reuse the commands' memory.
-func (b *batch) record() {
+func (b *batch) addToRecording() {
 	if b.recorder == nil {
 		return
 	}
@@ -204,8 +204,8 @@ func isHousekeeping(cmd Command) bool {
 	return false
 }
 
-// keepSession keeps the compression session of tx until the commit is durable or has failed.
-func (b *batch) keepSession(tx *storage.WriteTx) {
+// retainSession keeps the compression session of tx until the commit is durable or has failed.
+func (b *batch) retainSession(tx *storage.WriteTx) {
 	if s := b.db.store.TakeSession(tx); s != nil {
 		b.sessions = append(b.sessions, s)
 	}
@@ -226,7 +226,7 @@ func (b *batch) wakeCallers() {
 	}
 }
 
-func (b *batch) wrap(err error) error {
+func (b *batch) wrapError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -234,7 +234,7 @@ func (b *batch) wrap(err error) error {
 }
 
 func (db *DB) takeBatch() *batch {
-	b, ok := db.batches.Get().(*batch)
+	b, ok := db.batchPool.Get().(*batch)
 	if !ok {
 		b = &batch{db: db}
 	}
@@ -256,14 +256,14 @@ func (db *DB) returnBatch(b *batch) {
 	if cap(b.events) > reusedEventsMax {
 		b.events = nil
 	}
-	db.batches.Put(b)
+	db.batchPool.Put(b)
 }
 
-// recordEvents turns the recording of change events on or off for the next command, depending on
+// configureEventRecording turns the recording of change events on or off for the next command, depending on
 // whether there are subscribers. It returns the number of events so far. It runs before each
 // command, because a watch that was confirmed before a command arrived must see that command, even
 // if the batch had already started.
-func (b *batch) recordEvents() int {
+func (b *batch) configureEventRecording() int {
 	if b.db.changes.HasSubscribers() {
 		b.db.store.RecordChangesTo(&b.events)
 	} else {

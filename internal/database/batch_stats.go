@@ -39,35 +39,35 @@ type batchLog struct {
 
 // add records a batch that ran from start until now. It must be called before the batch's callers
 // are woken.
-func (l *batchLog) add(start time.Time, batch []*pending) BatchRun {
-	b := BatchRun{Start: start.UTC(), Duration: max(0, l.now().Sub(start))}
-	for _, p := range batch {
+func (l *batchLog) add(start time.Time, commands []*pending) BatchRun {
+	run := BatchRun{Start: start.UTC(), Duration: max(0, l.now().Sub(start))}
+	for _, p := range commands {
 		if errors.Is(p.err, errOutOfOrder) {
 			continue // the command will be resubmitted
 		}
-		b.Commands++
-		b.Bytes += p.cmd.SizeBytes()
+		run.Commands++
+		run.Bytes += p.cmd.SizeBytes()
 		if p.err != nil {
-			b.Refused++
+			run.Refused++
 		}
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.recent) < batchesKeptMax {
-		l.recent = append(l.recent, b)
+		l.recent = append(l.recent, run)
 	} else {
-		l.recent[l.stats.Count%batchesKeptMax] = b
+		l.recent[l.stats.Count%batchesKeptMax] = run
 	}
-	f := &l.stats
-	f.Count++
-	f.Commands += uint64(b.Commands)
-	f.Refused += uint64(b.Refused)
-	f.Bytes += int64(b.Bytes)
-	f.Time += b.Duration
-	f.Longest = max(f.Longest, b.Duration)
-	f.Largest = max(f.Largest, b.Commands)
-	f.Histogram.Add(b.Duration)
-	return b
+	stats := &l.stats
+	stats.Count++
+	stats.Commands += uint64(run.Commands)
+	stats.Refused += uint64(run.Refused)
+	stats.Bytes += int64(run.Bytes)
+	stats.Time += run.Duration
+	stats.Longest = max(stats.Longest, run.Duration)
+	stats.Largest = max(stats.Largest, run.Commands)
+	stats.Histogram.Add(run.Duration)
+	return run
 }
 
 // Batches returns the batch statistics, including the most recent batches.
@@ -75,13 +75,13 @@ func (db *DB) Batches() BatchStats {
 	l := &db.batchLog
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	b := l.stats
-	b.Recent = make([]BatchRun, 0, len(l.recent))
+	stats := l.stats
+	stats.Recent = make([]BatchRun, 0, len(l.recent))
 	if len(l.recent) < batchesKeptMax {
-		b.Recent = append(b.Recent, l.recent...)
-		return b
+		stats.Recent = append(stats.Recent, l.recent...)
+		return stats
 	}
-	oldest := b.Count % batchesKeptMax
-	b.Recent = append(append(b.Recent, l.recent[oldest:]...), l.recent[:oldest]...)
-	return b
+	oldest := stats.Count % batchesKeptMax
+	stats.Recent = append(append(stats.Recent, l.recent[oldest:]...), l.recent[:oldest]...)
+	return stats
 }

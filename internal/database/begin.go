@@ -25,28 +25,28 @@ var errOutOfOrder = errors.New("the batch before this one is not applied yet")
 // Begin is an asynchronous Do. The batch is applied only after previous, which may be nil. If
 // previous fails, the batch is not applied and fails with the same error. Begin returns at once,
 // and the caller must call Wait.
-func (db *DB) Begin(ctx context.Context, batch *Batch, after *PendingBatch) *PendingBatch {
-	b := &PendingBatch{batch: batch, done: make(chan struct{})}
-	if after != nil {
-		batch.after = after.batch
+func (db *DB) Begin(ctx context.Context, batch *Batch, previous *PendingBatch) *PendingBatch {
+	pendingBatch := &PendingBatch{batch: batch, done: make(chan struct{})}
+	if previous != nil {
+		batch.after = previous.batch
 	}
 	go func() {
-		defer close(b.done)
+		defer close(pendingBatch.done)
 		defer func() {
 			if v := recover(); v != nil { // no caller on this goroutine could recover from the panic
-				b.err = &PanicError{Value: v, Stack: debug.Stack()}
+				pendingBatch.err = &PanicError{Value: v, Stack: debug.Stack()}
 			}
 		}()
-		b.err = db.Do(ctx, batch)
+		pendingBatch.err = db.Do(ctx, batch)
 		batch.after = nil // otherwise each batch of a stream would keep all earlier ones in memory
-		if !errors.Is(b.err, errOutOfOrder) {
+		if !errors.Is(pendingBatch.err, errOutOfOrder) {
 			return
 		}
-		if b.err = after.Wait(); b.err == nil {
-			b.err = db.Do(ctx, batch)
+		if pendingBatch.err = previous.Wait(); pendingBatch.err == nil {
+			pendingBatch.err = db.Do(ctx, batch)
 		}
 	}()
-	return b
+	return pendingBatch
 }
 
 // Done returns a channel that is closed when Wait would no longer block.

@@ -14,40 +14,40 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-func batchOf(commands ...database.Command) *database.Batch {
+func newBatch(commands ...database.Command) *database.Batch {
 	return &database.Batch{Commands: commands}
 }
 
 func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
 	disk := errorfs.New(memfs.New())
-	db := open(t, disk)
-	g, ran := disk.Hold(storagetest.IsJournalWrite), make(chan struct{})
-	first := db.Begin(t.Context(), batchOf(put("a", `{"v":1}`)), nil)
-	<-g.Reached
-	second := db.Begin(t.Context(), batchOf(&signaling{Command: put("a", `{"v":2}`), ran: ran}), first)
+	db := openDB(t, disk)
+	gate, ran := disk.BlockNext(storagetest.IsJournalWrite), make(chan struct{})
+	first := db.Begin(t.Context(), newBatch(newPut("a", `{"v":1}`)), nil)
+	<-gate.Reached
+	second := db.Begin(t.Context(), newBatch(&signalingCommand{Command: newPut("a", `{"v":2}`), ran: ran}), first)
 	<-ran
-	g.Open <- nil
+	gate.Open <- nil
 	must(t, errors.Join(first.Wait(), second.Wait()))
-	if got := text(t, db, "a"); got != `{"v":2}` {
+	if got := documentJSON(t, db, "a"); got != `{"v":2}` {
 		t.Errorf("document a = %s, want the version of the second batch", got)
 	}
 }
 
 // All batches are begun at once, so they reach the queue in any order.
-func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
+func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
 	const failAt = 30
-	db, errRejected := open(t, memfs.New(memfs.WithoutCrashes())), errors.New("injected command failure")
-	var all []*database.PendingBatch
+	db, errRejected := openDB(t, memfs.New(memfs.WithoutCrashes())), errors.New("injected command failure")
+	var pending []*database.PendingBatch
 	var last *database.PendingBatch
 	for i := range 40 {
-		batch := batchOf(put("last", fmt.Sprintf(`{"v":%d}`, i)))
+		batch := newBatch(newPut("last", fmt.Sprintf(`{"v":%d}`, i)))
 		if i == failAt {
 			batch.Commands = append(batch.Commands, &writeThenFail{id: "bad", fail: func() error { return errRejected }})
 		}
 		last = db.Begin(t.Context(), batch, last)
-		all = append(all, last)
+		pending = append(pending, last)
 	}
-	for i, b := range all {
+	for i, b := range pending {
 		if err := b.Wait(); i < failAt && err != nil || i >= failAt && !errors.Is(err, errRejected) {
 			t.Errorf("batch %d: error %v, want nil before batch 30 and the injected error from there on", i, err)
 		}
@@ -56,24 +56,24 @@ func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
 		t.Errorf("%d commands, %d refused; want 31 and 1", b.Commands, b.Refused)
 	}
 	stats, err := db.Stats()
-	if got := text(t, db, "last"); err != nil || got != `{"v":29}` || stats.Documents.LastEtag != failAt {
+	if got := documentJSON(t, db, "last"); err != nil || got != `{"v":29}` || stats.Documents.LastEtag != failAt {
 		t.Errorf("document = %s, last etag %d, error %v; want version 29 at etag 30", got, stats.Documents.LastEtag, err)
 	}
 }
 
 // The first batch runs without an error, and only its commit fails. The disk would have space for
 // the second.
-func TestBegin_AppliesNothingBehindAFailedCommit(t *testing.T) {
+func TestBegin_AppliesNothingAfterFailedCommit(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
 	db := openSmall(t, disk)
-	must(t, db.Do(t.Context(), put("a", `{}`)))
+	must(t, db.Do(t.Context(), newPut("a", `{}`)))
 	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.Allocate, errorfs.Rename))
-	first := db.Begin(t.Context(), batchOf(put("a", `{"s":"`+noise(60_000)+`"}`)), nil) // needs a new journal
+	first := db.Begin(t.Context(), newBatch(newPut("a", `{"s":"`+randomText(60_000)+`"}`)), nil) // needs a new journal
 	<-first.Done()
 	disk.Fail(nil)
-	err := db.Begin(t.Context(), batchOf(put("b", `{}`)), first).Wait()
-	if _, full := errors.AsType[*storage.DiskFullError](err); !full || text(t, db, "b") != "" {
-		t.Errorf("second batch = %v, document b = %q; want a *storage.DiskFullError and no document", err, text(t, db, "b"))
+	err := db.Begin(t.Context(), newBatch(newPut("b", `{}`)), first).Wait()
+	if _, full := errors.AsType[*storage.DiskFullError](err); !full || documentJSON(t, db, "b") != "" {
+		t.Errorf("second batch = %v, document b = %q; want a *storage.DiskFullError and no document", err, documentJSON(t, db, "b"))
 	}
 }

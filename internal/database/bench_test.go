@@ -31,12 +31,12 @@ func BenchmarkDo(b *testing.B) {
 		b.Run(fmt.Sprintf("writers=%d", writers), func(b *testing.B) {
 			db := openOnDisk(b)
 			var next atomic.Int64
-			var all sync.WaitGroup
-			before, started := db.Env().Stats(), goroutineSwitches()
+			var wg sync.WaitGroup
+			before, switchesBefore := db.Env().Stats(), goroutineSwitches()
 			b.ReportAllocs()
 			b.ResetTimer()
 			for range writers {
-				all.Go(func() {
+				wg.Go(func() {
 					for i := next.Add(1); i <= int64(b.N); i = next.Add(1) {
 						cmd := database.Put{In: docstore.Put{ID: fmt.Sprintf("doc/%x", uint64(i)*0x9e3779b97f4a7c15), Data: doc}}
 						if err := db.Do(context.Background(), &cmd); err != nil {
@@ -45,9 +45,9 @@ func BenchmarkDo(b *testing.B) {
 					}
 				})
 			}
-			all.Wait()
+			wg.Wait()
 			b.StopTimer()
-			switches := goroutineSwitches() - started
+			switches := goroutineSwitches() - switchesBefore
 			s := db.Env().Stats()
 			commits := float64(s.Commits - before.Commits)
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "puts/s")
@@ -61,20 +61,20 @@ func BenchmarkDo(b *testing.B) {
 // goroutineSwitches estimates how often a runnable goroutine has started to run since the program
 // began. The runtime samples one in eight.
 func goroutineSwitches() (n uint64) {
-	const sampled = 8
+	const samplingRate = 8
 	sample := []metrics.Sample{{Name: "/sched/latencies:seconds"}}
 	metrics.Read(sample)
 	for _, count := range sample[0].Value.Float64Histogram().Counts {
 		n += count
 	}
-	return n * sampled
+	return n * samplingRate
 }
 
 // BenchmarkDo_Revisions measures the cost of revisions. 32 callers overwrite 10,000 documents of 1
 // KB that compress poorly, and either every version is kept or none.
 func BenchmarkDo_Revisions(b *testing.B) {
 	const writers, documents = 32, 10_000
-	text := noise(1 << 20)
+	text := randomText(1 << 20)
 	for _, revisions := range []bool{false, true} {
 		b.Run(fmt.Sprintf("revisions=%v", revisions), func(b *testing.B) {
 			db := openOnDisk(b)
@@ -82,19 +82,19 @@ func BenchmarkDo_Revisions(b *testing.B) {
 				db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 			}
 			var next atomic.Int64
-			var all sync.WaitGroup
+			var wg sync.WaitGroup
 			b.ResetTimer()
 			for range writers {
-				all.Go(func() {
+				wg.Go(func() {
 					for i := next.Add(1); i <= int64(b.N); i = next.Add(1) {
 						at := i * 1009 % int64(len(text)-1000)
-						if err := db.Do(context.Background(), put(fmt.Sprint("doc/", i*7919%documents), `{"text":"`+text[at:at+1000]+`"}`)); err != nil {
+						if err := db.Do(context.Background(), newPut(fmt.Sprint("doc/", i*7919%documents), `{"text":"`+text[at:at+1000]+`"}`)); err != nil {
 							b.Error(err)
 						}
 					}
 				})
 			}
-			all.Wait()
+			wg.Wait()
 			b.StopTimer()
 			must(b, db.Env().Flush())
 			s := db.Env().Stats()
@@ -114,17 +114,17 @@ func BenchmarkDo_Notification(b *testing.B) {
 		b.Run(fmt.Sprintf("busy=%d", busy), func(b *testing.B) {
 			db := openOnDisk(b)
 			ctx, stop := context.WithCancel(context.Background())
-			var others sync.WaitGroup
-			defer others.Wait()
+			var background sync.WaitGroup
+			defer background.Wait()
 			defer stop()
 			for range busy {
-				others.Go(func() {
+				background.Go(func() {
 					for ctx.Err() == nil {
 					}
 				})
 			}
 			woken := make(chan time.Time, 1)
-			others.Go(func() {
+			background.Go(func() {
 				for last, err := db.Await(ctx, 0); err == nil; last, err = db.Await(ctx, last) {
 					woken <- time.Now()
 				}
@@ -132,11 +132,11 @@ func BenchmarkDo_Notification(b *testing.B) {
 			var caller, waiter []time.Duration
 			for io := db.Environments()[0].IO; b.Loop(); {
 				before := io.Last()
-				must(b, db.Do(ctx, put("a", `{}`)))
-				answered, notified := time.Now(), <-woken
+				must(b, db.Do(ctx, newPut("a", `{}`)))
+				returned, notified := time.Now(), <-woken
 				events, _ := io.Since(before, iometrics.EventsMax, nil)
 				write := events[slices.IndexFunc(events, func(e iometrics.Event) bool { return e.Kind == iometrics.JournalWrite })]
-				caller, waiter = append(caller, answered.Sub(write.End())), append(waiter, notified.Sub(write.End()))
+				caller, waiter = append(caller, returned.Sub(write.End())), append(waiter, notified.Sub(write.End()))
 			}
 			for name, times := range map[string][]time.Duration{"caller": caller, "waiter": waiter} {
 				slices.Sort(times)

@@ -22,23 +22,23 @@ import (
 // watchAll subscribes to all document changes of db.
 func watchAll(t testing.TB, db *database.DB) *changes.Subscription {
 	t.Helper()
-	s := changes.NewSubscription()
-	must(t, s.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.AllDocuments}}))
-	db.Changes().Join(s)
-	t.Cleanup(func() { db.Changes().Leave(s) })
-	return s
+	sub := changes.NewSubscription()
+	must(t, sub.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.AllDocuments}}))
+	db.Changes().Join(sub)
+	t.Cleanup(func() { db.Changes().Leave(sub) })
+	return sub
 }
 
 // takeEvents returns the queued document events of sub in the form "Put id", followed by the etag
 // if withEtags is true.
-func takeEvents(t testing.TB, s *changes.Subscription, etags bool) (out []string) {
+func takeEvents(t testing.TB, sub *changes.Subscription, withEtags bool) (out []string) {
 	t.Helper()
-	list, err := s.Take(nil)
+	list, err := sub.Take(nil)
 	must(t, err)
 	for _, c := range list {
 		if d, ok := c.(changes.Document); ok {
 			line := string(d.Type) + " " + d.ID
-			if etags {
+			if withEtags {
 				etag, _, _ := strings.Cut(d.ChangeVector, "-")
 				line += " " + etag
 			}
@@ -48,9 +48,9 @@ func takeEvents(t testing.TB, s *changes.Subscription, etags bool) (out []string
 	return out
 }
 
-func wantEvents(t testing.TB, s *changes.Subscription, want ...string) {
+func wantEvents(t testing.TB, sub *changes.Subscription, want ...string) {
 	t.Helper()
-	if diff := cmp.Diff(want, takeEvents(t, s, false)); diff != "" {
+	if diff := cmp.Diff(want, takeEvents(t, sub, false)); diff != "" {
 		t.Errorf("events (-want +got):\n%s", diff)
 	}
 }
@@ -59,16 +59,16 @@ func wantEvents(t testing.TB, s *changes.Subscription, want ...string) {
 // changes are published only once.
 func TestChanges_OmitRejectedCommands(t *testing.T) {
 	for _, failing := range []int{1, 12} { // twelve exceed the rollback limit, so the commands run one by one
-		db := open(t, memfs.New())
-		s := watchAll(t, db)
-		cmds := []database.Command{put("a", `{}`)}
+		db := openDB(t, memfs.New())
+		sub := watchAll(t, db)
+		cmds := []database.Command{newPut("a", `{}`)}
 		for i := range failing {
 			cmds = append(cmds, &writeThenFail{id: fmt.Sprint("bad", i), fail: func() error { return errors.New("injected command failure") }})
 		}
-		cmds = append(cmds, &writeThenFail{id: "defect", fail: func() error { panic("defect") }}, put("b", `{}`))
+		cmds = append(cmds, &writeThenFail{id: "defect", fail: func() error { panic("defect") }}, newPut("b", `{}`))
 		runQueued(t, db, cmds)
 		got := map[string]int{}
-		for _, line := range takeEvents(t, s, false) {
+		for _, line := range takeEvents(t, sub, false) {
 			got[line]++
 		}
 		if diff := cmp.Diff(map[string]int{"Put a": 1, "Put b": 1}, got); diff != "" {
@@ -81,14 +81,14 @@ func TestChanges_OmitRejectedCommands(t *testing.T) {
 // order, before Do returns.
 func TestChanges_ArePublishedWhenDurable(t *testing.T) {
 	disk := errorfs.New(memfs.New())
-	db := open(t, disk)
-	s := watchAll(t, db)
-	release := runPipelined(t, db, disk, put("a", `{}`), put("b", `{}`), put("c", `{}`))
-	wantEvents(t, s)
+	db := openDB(t, disk)
+	sub := watchAll(t, db)
+	release := runPipelined(t, db, disk, newPut("a", `{}`), newPut("b", `{}`), newPut("c", `{}`))
+	wantEvents(t, sub)
 	for _, err := range release(nil) {
 		must(t, err)
 	}
-	wantEvents(t, s, "Put a", "Put b", "Put c")
+	wantEvents(t, sub, "Put a", "Put b", "Put c")
 }
 
 // The changes of a failed commit are not published, nor are the changes of the batch that ran on
@@ -98,32 +98,32 @@ func TestChanges_OmitFailedCommits(t *testing.T) {
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
 	defer db.Close()
-	s := watchAll(t, db)
-	release := runPipelined(t, db, disk, put("a", `{}`), put("b", `{}`))
+	sub := watchAll(t, db)
+	release := runPipelined(t, db, disk, newPut("a", `{}`), newPut("b", `{}`))
 	for i, err := range release(vfs.ErrNoSpace) {
 		if err == nil {
 			t.Errorf("command %d succeeded, want an error", i)
 		}
 	}
-	wantEvents(t, s)
+	wantEvents(t, sub)
 }
 
 // Many writers update one document. Each finds that its own change has been published when Do
 // returns. Run this test with the race detector.
 func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	s := watchAll(t, db)
-	const writers, each = 16, 50
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	sub := watchAll(t, db)
+	const writers, perWriter = 16, 50
 	var mu sync.Mutex // guards seen, and serializes the calls of Take
 	var seen []string
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for range writers {
-		all.Go(func() {
-			for range each {
-				cmd := put("a", `{}`)
+		wg.Go(func() {
+			for range perWriter {
+				cmd := newPut("a", `{}`)
 				must(t, db.Do(context.Background(), cmd))
 				mu.Lock()
-				seen = append(seen, takeEvents(t, s, true)...)
+				seen = append(seen, takeEvents(t, sub, true)...)
 				if n := int64(len(seen)); n < cmd.Out.Etag {
 					t.Errorf("etag %d was acknowledged when only %d changes were published", cmd.Out.Etag, n)
 				}
@@ -131,9 +131,9 @@ func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
 			}
 		})
 	}
-	all.Wait()
-	if len(seen) != writers*each {
-		t.Errorf("%d changes, want %d", len(seen), writers*each)
+	wg.Wait()
+	if len(seen) != writers*perWriter {
+		t.Errorf("%d changes, want %d", len(seen), writers*perWriter)
 	}
 	for i, line := range seen {
 		if want := fmt.Sprintf("Put a A:%d", i+1); line != want {
@@ -145,28 +145,30 @@ func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
 // A subscription that joins while a batch is running sees the commands that arrive afterwards.
 func TestChanges_WatchStartsDuringBatch(t *testing.T) {
 	disk := errorfs.New(memfs.New())
-	db := open(t, disk)
-	release := runPipelined(t, db, disk, put("a", `{}`), put("b", `{}`)) // b is in a batch that is still growing
-	s := watchAll(t, db)
-	late := make(chan error, 1)
+	db := openDB(t, disk)
+	release := runPipelined(t, db, disk, newPut("a", `{}`), newPut("b", `{}`)) // b is in a batch that is still growing
+	sub := watchAll(t, db)
+	lateErr := make(chan error, 1)
 	ran := make(chan struct{})
-	go func() { late <- db.Do(context.Background(), &signaling{Command: put("c", `{}`), ran: ran}) }()
+	go func() {
+		lateErr <- db.Do(context.Background(), &signalingCommand{Command: newPut("c", `{}`), ran: ran})
+	}()
 	<-ran
 	for _, err := range release(nil) {
 		must(t, err)
 	}
-	must(t, <-late)
-	wantEvents(t, s, "Put c")
+	must(t, <-lateErr)
+	wantEvents(t, sub, "Put c")
 }
 
 // A replay publishes the changes of the recorded commands.
-func TestChanges_OfAReplay(t *testing.T) {
+func TestChanges_ArePublishedByReplay(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
-	db := open(t, disk)
+	db := openDB(t, disk)
 	must(t, db.StartRecording("r"))
-	must(t, db.Do(t.Context(), put("a/1", `{}`)))
-	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{put("a/2", `{}`), &database.Delete{ID: "A/1"}, &database.Delete{ID: "none"}}}))
+	must(t, db.Do(t.Context(), newPut("a/1", `{}`)))
+	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{newPut("a/2", `{}`), &database.Delete{ID: "A/1"}, &database.Delete{ID: "none"}}}))
 	must(t, db.Do(t.Context(), &database.DeletePrefix{Prefix: "A"}))
 	must(t, db.StopRecording())
 	text, err := vfs.ReadFile(disk, "db1/recordings/r")
@@ -174,23 +176,23 @@ func TestChanges_OfAReplay(t *testing.T) {
 	other, err := database.Open(smallOptions(memfs.New()))
 	must(t, err)
 	defer other.Close()
-	s := watchAll(t, other)
+	sub := watchAll(t, other)
 	_, err = other.Replay(t.Context(), bytes.NewReader(text))
 	must(t, err)
-	wantEvents(t, s, "Put a/1", "Put a/2", "Delete a/1", "Delete a/2")
+	wantEvents(t, sub, "Put a/1", "Put a/2", "Delete a/1", "Delete a/2")
 }
 
 // BenchmarkDo_Watched measures in-memory puts by one caller, with varying numbers of subscribers.
 func BenchmarkDo_Watched(b *testing.B) {
 	for _, watchers := range []int{0, 1, 100} {
 		b.Run(fmt.Sprintf("watchers=%d", watchers), func(b *testing.B) {
-			db := open(b, memfs.New(memfs.WithoutCrashes()))
+			db := openDB(b, memfs.New(memfs.WithoutCrashes()))
 			for i := range watchers {
-				s := changes.NewSubscription()
-				must(b, s.Do(changes.Command{Watch: changes.Watch{Kind: changes.SingleDocument, Name: fmt.Sprint("a", i)}}))
-				db.Changes().Join(s)
+				sub := changes.NewSubscription()
+				must(b, sub.Do(changes.Command{Watch: changes.Watch{Kind: changes.SingleDocument, Name: fmt.Sprint("a", i)}}))
+				db.Changes().Join(sub)
 			}
-			cmd := put("a", `{"name":"Ada"}`)
+			cmd := newPut("a", `{"name":"Ada"}`)
 			b.ReportAllocs()
 			for b.Loop() {
 				must(b, db.Do(context.Background(), cmd))

@@ -32,7 +32,7 @@ type cleaner struct {
 	published map[*Uploads][]blob.Blob // complete uploads that other replicas may read; guarded by mu
 }
 
-func (c *cleaner) open(db *DB) {
+func (c *cleaner) init(db *DB) {
 	c.db, c.uploads, c.readers = db, map[blob.Number]*Uploads{}, map[blob.Number]int{}
 	c.idle.L = &c.mu
 }
@@ -54,7 +54,7 @@ func (c *cleaner) wake() {
 		stats = c.db.store.Blobs().Stats(tx)
 		return nil
 	})
-	if err != nil || stats.Loose == 0 {
+	if err != nil || stats.Unreferenced == 0 {
 		return
 	}
 	c.mu.Lock()
@@ -97,18 +97,18 @@ func (c *cleaner) shouldRun() bool {
 func (c *cleaner) clean() error {
 	var garbage []blob.Number
 	err := c.db.View(func(tx *storage.ReadTx) error {
-		for loose, err := range c.db.store.Blobs().LooseStreams(tx) {
+		for stream, err := range c.db.store.Blobs().UnreferencedStreams(tx) {
 			if err != nil {
 				return err
 			}
-			garbage = append(garbage, loose.Number)
+			garbage = append(garbage, stream.Number)
 		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	for _, n := range c.unused(garbage) {
+	for _, n := range c.filterUnused(garbage) {
 		for cmd := (cleanContent{number: n}); !cmd.done; {
 			if c.isClosed() {
 				return nil
@@ -121,19 +121,19 @@ func (c *cleaner) clean() error {
 	return nil
 }
 
-// unused returns the stream numbers that have neither an active upload nor a reader.
-func (c *cleaner) unused(numbers []blob.Number) []blob.Number {
+// filterUnused returns the stream numbers that have neither an active upload nor a reader.
+func (c *cleaner) filterUnused(numbers []blob.Number) []blob.Number {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	kept := numbers[:0]
+	unused := numbers[:0]
 	for _, n := range numbers {
 		if c.readers[n] > 0 && !mutation.Is(mutation.CleanUnderReader) {
 			c.skipped = true
 		} else if c.uploads[n] == nil {
-			kept = append(kept, n)
+			unused = append(unused, n)
 		}
 	}
-	return kept
+	return unused
 }
 
 func (c *cleaner) isClosed() bool {
@@ -176,10 +176,10 @@ func (c *cleaner) endRead(n blob.Number) {
 	if c.readers[n]--; c.readers[n] == 0 {
 		delete(c.readers, n)
 	}
-	spared := c.skipped
+	skipped := c.skipped
 	c.skipped = false
 	c.mu.Unlock()
-	if spared {
+	if skipped {
 		c.wake()
 	}
 }

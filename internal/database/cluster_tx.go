@@ -31,8 +31,8 @@ type ClusterTxWrite struct {
 
 // Run implements Command.
 func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	last, err := store.LastClusterTx(tx, c.Tx.ID)
-	c.written = last < c.Tx.Index || mutation.Is(mutation.DecideTwice)
+	lastApplied, err := store.LastClusterTx(tx, c.Tx.ID)
+	c.written = lastApplied < c.Tx.Index || mutation.Is(mutation.ReapplyClusterTx)
 	if err != nil || !c.written {
 		return err
 	}
@@ -48,14 +48,14 @@ func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		c.written = false
 		return store.SetLastClusterTx(tx, clusterTx)
 	}
-	known := make([]bool, len(c.Writes))
+	alreadyApplied := make([]bool, len(c.Writes))
 	for i, w := range c.Writes {
-		if known[i], err = store.HasClusterTx(tx, w.ID, clusterTx); err != nil {
+		if alreadyApplied[i], err = store.HasClusterTx(tx, w.ID, clusterTx); err != nil {
 			return err
 		}
 	}
 	for i, w := range c.Writes {
-		if clusterTx.Nth = i; known[i] {
+		if clusterTx.Nth = i; alreadyApplied[i] {
 			continue
 		}
 		if err := w.run(tx, store, clusterTx); err != nil {
@@ -75,7 +75,7 @@ func (w *ClusterTxWrite) run(tx *storage.WriteTx, store *bundle.Store, clusterTx
 	}
 	put := docstore.Put{ID: w.ID, Data: w.Data, SaveBefore: w.SaveBefore, ClusterTx: clusterTx, Separator: docstore.NoSeparator}
 	_, err := store.Put(tx, put)
-	if _, moved := errors.AsType[*docstore.CollectionMismatchError](err); moved {
+	if _, wrongCollection := errors.AsType[*docstore.CollectionMismatchError](err); wrongCollection {
 		if _, _, err = store.DeleteInClusterTx(tx, w.ID, clusterTx); err == nil {
 			_, err = store.Put(tx, put)
 		}

@@ -58,32 +58,32 @@ func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
 	db, err := database.Open(smallOptions(memfs.New()))
 	must(t, err)
 	defer func() { must(t, db.Close()) }()
-	do := func(cmd database.Command) {
+	mustDo := func(cmd database.Command) {
 		t.Helper()
 		must(t, db.Do(context.Background(), cmd))
 	}
-	want := func(want string) {
+	wantDocuments := func(wantDocuments string) {
 		t.Helper()
-		if got := describeDocuments(t, db); got != want {
-			t.Errorf("got\n%swant\n%s", got, want)
+		if got := describeDocuments(t, db); got != wantDocuments {
+			t.Errorf("got\n%swant\n%s", got, wantDocuments)
 		}
 	}
-	do(newClusterTx(t, 7, `a={"n":1}`, `b/={"n":2}`)) // in an ordinary put, the ID "b/" would be completed
-	want("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
-	do(newClusterTx(t, 7, `a={"n":3}`))
-	do(newClusterTx(t, 6, `a={"n":4}`))
-	want("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
+	mustDo(newClusterTx(t, 7, `a={"n":1}`, `b/={"n":2}`)) // in an ordinary put, the ID "b/" would be completed
+	wantDocuments("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
+	mustDo(newClusterTx(t, 7, `a={"n":3}`))
+	mustDo(newClusterTx(t, 6, `a={"n":4}`))
+	wantDocuments("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 
 	// An ordinary write keeps the entry that orders it after the transaction.
 	data, err := jsondoc.Parse([]byte(`{"n":5,"@metadata":{"@collection":"Users"}}`))
 	must(t, err)
-	do(&database.Delete{ID: "a"})
-	do(&database.Put{In: docstore.Put{ID: "a", Data: data}})
-	want("a [] [A:4-db, RAFT:7-c] {\"n\":5,\"@metadata\":{\"@collection\":\"Users\"}}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
+	mustDo(&database.Delete{ID: "a"})
+	mustDo(&database.Put{In: docstore.Put{ID: "a", Data: data}})
+	wantDocuments("a [] [A:4-db, RAFT:7-c] {\"n\":5,\"@metadata\":{\"@collection\":\"Users\"}}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 
 	// A transaction replaces that document, although it is in another collection.
-	do(&database.Batch{Commands: []database.Command{newClusterTx(t, 8, `a={"n":6}`), newClusterTx(t, 9, `b/=`, `c=`)}})
-	want("a [FromClusterTransaction] [A:4-db, RAFT:8-c] {\"n\":6}\n")
+	mustDo(&database.Batch{Commands: []database.Command{newClusterTx(t, 8, `a={"n":6}`), newClusterTx(t, 9, `b/=`, `c=`)}})
+	wantDocuments("a [FromClusterTransaction] [A:4-db, RAFT:8-c] {\"n\":6}\n")
 	if last, err := db.LastClusterTx(clusterTxID); last != 9 || err != nil {
 		t.Errorf("LastClusterTx() = %d, %v, want 9", last, err)
 	}
@@ -91,6 +91,6 @@ func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
 	// The last index from another cluster must not suppress the transactions of this one.
 	other := newClusterTx(t, 2, `a={"n":7}`)
 	other.Tx.ID = databaseID
-	do(other)
-	want("a [FromClusterTransaction] [A:4-db, RAFT:2-db, RAFT:8-c] {\"n\":7}\n")
+	mustDo(other)
+	wantDocuments("a [FromClusterTransaction] [A:4-db, RAFT:2-db, RAFT:8-c] {\"n\":7}\n")
 }

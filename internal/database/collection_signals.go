@@ -22,17 +22,17 @@ type collectionSignals struct {
 	channels map[string]chan struct{}
 }
 
-func (s *collectionSignals) next(folded string) <-chan struct{} {
+func (s *collectionSignals) next(foldedName string) <-chan struct{} {
 	s.used.Store(true)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.channels == nil {
 		s.channels = map[string]chan struct{}{}
 	}
-	c := s.channels[folded]
+	c := s.channels[foldedName]
 	if c == nil {
 		c = make(chan struct{})
-		s.channels[folded] = c
+		s.channels[foldedName] = c
 	}
 	return c
 }
@@ -45,20 +45,20 @@ func (s *collectionSignals) wake(touched []string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.close("")
+	s.closeLocked("")
 	for _, name := range touched {
 		if name == "" {
-			for each := range s.channels {
-				s.close(each)
+			for collection := range s.channels {
+				s.closeLocked(collection)
 			}
 		}
-		s.close(name)
+		s.closeLocked(name)
 	}
 }
 
-func (s *collectionSignals) close(folded string) {
-	if c := s.channels[folded]; c != nil {
+func (s *collectionSignals) closeLocked(foldedName string) {
+	if c := s.channels[foldedName]; c != nil {
 		close(c)
-		delete(s.channels, folded)
+		delete(s.channels, foldedName)
 	}
 }

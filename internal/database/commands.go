@@ -20,7 +20,7 @@ type PutResult struct {
 	Flags        docstore.Flags
 }
 
-func putResult(d docstore.Document) PutResult {
+func newPutResult(d docstore.Document) PutResult {
 	return PutResult{
 		ID: d.ID, Collection: d.Collection, ChangeVector: d.ChangeVector,
 		Etag: d.Etag, LastModified: d.LastModified, Flags: d.Flags,
@@ -40,7 +40,7 @@ func (c *Put) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	c.Out = putResult(doc)
+	c.Out = newPutResult(doc)
 	return nil
 }
 
@@ -104,7 +104,7 @@ func (c *SaveRevision) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	c.Out, c.Saved = putResult(doc), saved
+	c.Out, c.Saved = newPutResult(doc), saved
 	return nil
 }
 

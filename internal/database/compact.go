@@ -38,11 +38,11 @@ type CompactionProgress struct {
 // If the disk is full, Compact tries once more after freeing the space of the database's unused
 // pages.
 func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (storage.CompactionResult, error) {
-	result, err := compactIn(ctx, o.environment(), false, report)
+	result, err := compactEnvironment(ctx, o.storageOptions(), false, report)
 	if isDiskFull(err) {
-		lowSpace := o.environment()
+		lowSpace := o.storageOptions()
 		lowSpace.MaxUnflushedBytes, lowSpace.JournalBytesMax = lowSpaceUnflushedBytes, lowSpaceJournalBytes
-		if retryResult, retryErr := compactIn(ctx, lowSpace, true, report); retryErr == nil || ctx.Err() != nil {
+		if retryResult, retryErr := compactEnvironment(ctx, lowSpace, true, report); retryErr == nil || ctx.Err() != nil {
 			result, err = retryResult, retryErr
 		}
 	}
@@ -52,7 +52,7 @@ func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (s
 	return result, nil
 }
 
-func compactIn(
+func compactEnvironment(
 	ctx context.Context, o storage.Options, freeSpace bool, report func(CompactionProgress),
 ) (result storage.CompactionResult, err error) {
 	c, err := storage.BeginCompaction(o)
@@ -63,12 +63,12 @@ func compactIn(
 		err = c.DiscardFreePages()
 	}
 	if err == nil {
-		result, err = compact(ctx, c, report)
+		result, err = runCompaction(ctx, c, report)
 	}
 	return result, errors.Join(err, c.Close())
 }
 
-func compact(ctx context.Context, c *storage.Compaction, report func(CompactionProgress)) (storage.CompactionResult, error) {
+func runCompaction(ctx context.Context, c *storage.Compaction, report func(CompactionProgress)) (storage.CompactionResult, error) {
 	status := CompactionProgress{Stage: CompactionCopying, BytesBefore: c.BytesBefore()}
 	notify := func() {
 		if report != nil {

@@ -19,9 +19,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// manyBatches returns options under which a compaction of a few hundred kilobytes takes many
+// smallStepOptions returns options under which a compaction of a few hundred kilobytes takes many
 // transactions, with flushes and syncs between them.
-func manyBatches(fsys vfs.FS) database.Options {
+func smallStepOptions(fsys vfs.FS) database.Options {
 	o := smallOptions(fsys)
 	o.Storage.MaxUnflushedBytes = 8 << 20
 	return o
@@ -36,17 +36,17 @@ func fillDatabase(t testing.TB, fsys vfs.FS, seed uint64, commands int) *model {
 	must(t, err)
 	m := newModel()
 	for range commands {
-		s := m.next(random)
-		s.checkOn(t, db)
+		s := m.nextStep(random)
+		s.mustRun(t, db)
 		m = s.after
 	}
 	must(t, db.Close())
 	return m
 }
 
-func (s *step) checkOn(t testing.TB, db *database.DB) {
+func (s *step) mustRun(t testing.TB, db *database.DB) {
 	t.Helper()
-	if err := db.Do(context.Background(), s.cmd); err != nil && !s.refused {
+	if err := db.Do(context.Background(), s.cmd); err != nil && !s.wantConflict {
 		t.Fatal(err)
 	}
 }
@@ -62,19 +62,19 @@ func wantIntact(t *testing.T, name string, disk *memfs.FS, want *model) {
 	if _, err := disk.Stat("db1/compact.dropped"); err == nil || compactionState(disk) != "neither" {
 		t.Fatalf("%s: opening left files of the compaction, state %s", name, compactionState(disk))
 	}
-	found := read(t, db)
+	found := readModel(t, db)
 	if !found.equal(want) {
-		t.Fatalf("%s: the database changed (-found +want):\n%s", name, clip(cmp.Diff(found, want, cmp.AllowUnexported(model{}, entry{}))))
+		t.Fatalf("%s: the database changed (-found +want):\n%s", name, truncateDiff(cmp.Diff(found, want, cmp.AllowUnexported(model{}, modelEntry{}))))
 	}
 	wantConsistent(t, name, db, want)
 	must(t, db.Do(t.Context(), putCommand("after/1", `{"n":1}`, docstore.Any())))
-	cut := disk.AfterCrash(memfs.SyncedOnly, 0)
+	image := disk.AfterCrash(memfs.SyncedOnly, 0)
 	must(t, db.Close())
-	db, err = database.Open(smallOptions(cut))
+	db, err = database.Open(smallOptions(image))
 	if err != nil {
 		t.Fatalf("%s: Open after a write and a second power cut: %v", name, err)
 	}
-	if found := read(t, db); found.etag != want.etag+1 || found.documents["after/1"].etag != found.etag {
+	if found := readModel(t, db); found.etag != want.etag+1 || found.documents["after/1"].etag != found.etag {
 		t.Fatalf("%s: a write after the recovery was lost", name)
 	}
 	must(t, db.Close())
@@ -90,7 +90,7 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 		disk := memfs.New()
 		want := fillDatabase(t, disk, seed, 400)
 		var steps []database.CompactionProgress
-		result, err := database.Compact(t.Context(), manyBatches(disk), func(p database.CompactionProgress) { steps = append(steps, p) })
+		result, err := database.Compact(t.Context(), smallStepOptions(disk), func(p database.CompactionProgress) { steps = append(steps, p) })
 		must(t, err)
 		if result.BytesAfter >= result.BytesBefore {
 			t.Errorf("seed %d: %d bytes before, %d after; want a smaller size", seed, result.BytesBefore, result.BytesAfter)
@@ -129,7 +129,7 @@ func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 		want := fillDatabase(t, disk, 1, 60)
 		ctx, cancel := context.WithCancel(t.Context())
 		n := 0
-		_, err := database.Compact(ctx, manyBatches(disk), func(p database.CompactionProgress) {
+		_, err := database.Compact(ctx, smallStepOptions(disk), func(p database.CompactionProgress) {
 			if n++; n == stopAt && p.Stage != database.CompactionSwapping {
 				cancel()
 			}
@@ -156,12 +156,12 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 	if testing.Short() {
 		seeds, perOp = 1, 1
 	}
-	found := map[string]int{}
+	stateCounts := map[string]int{}
 	for seed := range seeds {
 		plain := memfs.New()
 		want := fillDatabase(t, plain, seed, 40)
 		disk := plain.AfterCrash(memfs.AllWritten, 0, memfs.Record())
-		_, err := database.Compact(t.Context(), manyBatches(disk), nil)
+		_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
 		must(t, err)
 		random := rand.New(rand.NewPCG(seed, 5))
 		for op := range disk.OpCount() + 1 {
@@ -170,9 +170,9 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 				crashSeed := random.Uint64()
 				name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, crashSeed)
 				image := disk.CrashAt(op, mode, crashSeed)
-				found[compactionState(image)]++
+				stateCounts[compactionState(image)]++
 				if random.IntN(4) == 0 {
-					image = cutAgain(t, name, image, random)
+					image = crashDuringOpen(t, name, image, random)
 				}
 				wantIntact(t, name, image, want)
 				if t.Failed() {
@@ -181,10 +181,10 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 			}
 		}
 	}
-	t.Log(found)
+	t.Log(stateCounts)
 	for _, state := range []string{"copying", "marked", "moving", "neither"} {
-		if found[state] == 0 {
-			t.Errorf("no power cut found the state %q: %v", state, found)
+		if stateCounts[state] == 0 {
+			t.Errorf("no power cut found the state %q: %v", state, stateCounts)
 		}
 	}
 }
@@ -193,30 +193,30 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 // (the copy is complete and the swap marker exists), "moving" (the swap is in progress), or
 // "neither" (there are no compaction files).
 func compactionState(disk *memfs.FS) string {
-	has := func(name string) bool {
+	exists := func(name string) bool {
 		_, err := disk.Stat("db1/" + name)
 		return err == nil
 	}
 	switch {
-	case has("swap") && has("compact/data"):
+	case exists("swap") && exists("compact/data"):
 		return "marked"
-	case has("swap"):
+	case exists("swap"):
 		return "moving"
-	case has("compact"):
+	case exists("compact"):
 		return "copying"
 	}
 	return "neither"
 }
 
-// cutAgain cuts the power while the database is being opened, and returns the resulting disk image.
-func cutAgain(t *testing.T, name string, image *memfs.FS, random *rand.Rand) *memfs.FS {
+// crashDuringOpen cuts the power while the database is being opened, and returns the resulting disk image.
+func crashDuringOpen(t *testing.T, name string, image *memfs.FS, random *rand.Rand) *memfs.FS {
 	t.Helper()
-	whole := image.AfterCrash(memfs.AllWritten, 0)
-	db, err := database.Open(smallOptions(whole))
+	referenceDisk := image.AfterCrash(memfs.AllWritten, 0)
+	db, err := database.Open(smallOptions(referenceDisk))
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
-	ops := whole.OpCount()
+	ops := referenceDisk.OpCount()
 	must(t, db.Close())
 	dying := image.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
 	if _, err := database.Open(smallOptions(dying)); err == nil {
@@ -228,25 +228,25 @@ func cutAgain(t *testing.T, name string, image *memfs.FS, random *rand.Rand) *me
 // TestCompact_SurvivesAnySingleFailedOperation makes each file operation fail once, with an I/O
 // error and with a full disk. Afterwards either the original or the copy that replaced it must
 // work.
-func TestCompact_AnySingleOperationMayFail(t *testing.T) {
+func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	step, cuts := 1, uint64(4)
+	step, crashImages := 1, uint64(4)
 	if testing.Short() {
-		step, cuts = 7, 1
+		step, crashImages = 7, 1
 	}
 	start := memfs.New()
 	want := fillDatabase(t, start, 3, 30)
-	counting := errorfs.New(start.AfterCrash(memfs.AllWritten, 0))
-	_, err := database.Compact(t.Context(), manyBatches(counting), nil)
+	referenceDisk := errorfs.New(start.AfterCrash(memfs.AllWritten, 0))
+	_, err := database.Compact(t.Context(), smallStepOptions(referenceDisk), nil)
 	must(t, err)
 	outcomes := map[string]int{}
-	for n := 0; n < counting.OpCount(); n += step {
+	for n := 0; n < referenceDisk.OpCount(); n += step {
 		for _, cause := range []error{vfs.ErrNoSpace, errors.New("input/output error")} {
 			inner := start.AfterCrash(memfs.AllWritten, 0)
 			disk := errorfs.New(inner)
 			disk.Fail(errorfs.Nth(n, cause))
 			name := fmt.Sprintf("operation %d: %v", n, cause)
-			_, err := database.Compact(t.Context(), manyBatches(disk), nil)
+			_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
 			switch {
 			case err == nil:
 				outcomes["no effect"]++
@@ -257,7 +257,7 @@ func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 			}
 			// A power cut may lose what a failed operation left behind. The database must recover
 			// in both cases.
-			for i := range cuts {
+			for i := range crashImages {
 				mode := memfs.CrashModes()[(uint64(n)+i)%4]
 				wantIntact(t, fmt.Sprintf("%s, then a power cut, %v %d", name, mode, i), inner.AfterCrash(mode, i), want)
 			}
@@ -278,7 +278,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
-	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
+	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
 	must(t, err)
 	stale := -1
 	for op := range disk.OpCount() { // find the first image with a marker and a complete copy
@@ -298,7 +298,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	db, err := database.Open(smallOptions(image))
 	must(t, err)
 	must(t, db.Do(t.Context(), putCommand("written/1", `{"n":1}`, docstore.Any())))
-	want := read(t, db)
+	want := readModel(t, db)
 	must(t, db.Close())
 	for _, name := range hidden {
 		must(t, image.Rename(name, "db1/"+name))
@@ -323,7 +323,7 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
-	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
+	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
 	must(t, err)
 	seen := map[string]bool{}
 	for op := range disk.OpCount() {
@@ -347,16 +347,16 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 	}
 }
 
-func TestCompact_Refuses(t *testing.T) {
+func TestCompact_RejectsMissingOpenOrUnknownDatabase(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
-	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
+	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {
 		t.Errorf("Compact(missing database) = %v, want a *storage.MissingError", err)
 	}
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	_, err = database.Compact(t.Context(), manyBatches(disk), nil)
+	_, err = database.Compact(t.Context(), smallStepOptions(disk), nil)
 	if _, ok := errors.AsType[*vfs.LockedError](err); !ok {
 		t.Errorf("Compact(open database) = %v, want a *vfs.LockedError", err)
 	}
@@ -365,7 +365,7 @@ func TestCompact_Refuses(t *testing.T) {
 		return err
 	}))
 	must(t, db.Close())
-	_, err = database.Compact(t.Context(), manyBatches(disk), nil)
+	_, err = database.Compact(t.Context(), smallStepOptions(disk), nil)
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "of a later version" {
 		t.Errorf("Compact(unknown structure) = %v, want a *storage.UnknownStructureError", err)
 	}

@@ -51,9 +51,9 @@ func (d *compressedDB) write(t *testing.T) {
 // dictionaries, and then a little longer.
 func (d *compressedDB) writeUntilTrained(t *testing.T, dictionaries uint64) {
 	t.Helper()
-	for known := uint64(0); known < dictionaries; {
+	for newest := uint64(0); newest < dictionaries; {
 		d.write(t)
-		known = d.newestDictionary(t)
+		newest = d.newestDictionary(t)
 	}
 	for range 13 {
 		d.write(t)
@@ -96,42 +96,42 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 func TestCompression_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
-	p := openCompressed(t, smallOptions(disk))
-	p.writeUntilTrained(t, 1)
-	must(t, p.Env().Flush())
-	p.orders.Era = 1
-	p.writeUntilTrained(t, 2)
-	must(t, p.Env().Sync())
-	must(t, p.Close())
-	wantTexts(t, "before any power cut", reopened(t, disk).DB, p.texts)
+	compressed := openCompressed(t, smallOptions(disk))
+	compressed.writeUntilTrained(t, 1)
+	must(t, compressed.Env().Flush())
+	compressed.orders.Era = 1
+	compressed.writeUntilTrained(t, 2)
+	must(t, compressed.Env().Sync())
+	must(t, compressed.Close())
+	wantTexts(t, "before any power cut", reopenCompressed(t, disk).DB, compressed.texts)
 
 	images := 120
 	if testing.Short() {
 		images = 30
 	}
-	ops, modes, compressed := disk.OpCount()+1, memfs.CrashModes(), 0
+	ops, modes, dictionaries := disk.OpCount()+1, memfs.CrashModes(), 0
 	for i := range images {
 		op, mode := i*ops/images, modes[i%len(modes)]
 		name := fmt.Sprintf("operation %d, %v", op, mode)
-		db := reopened(t, disk.CrashAt(op, mode, uint64(i)))
+		db := reopenCompressed(t, disk.CrashAt(op, mode, uint64(i)))
 		stats, err := db.Stats()
 		must(t, err)
-		wantTexts(t, name, db.DB, p.states[stats.Documents.LastEtag/16])
+		wantTexts(t, name, db.DB, compressed.states[stats.Documents.LastEtag/16])
 		if t.Failed() {
 			t.FailNow()
 		}
-		compressed += int(db.newestDictionary(t))
+		dictionaries += int(db.newestDictionary(t))
 	}
-	if compressed == 0 {
+	if dictionaries == 0 {
 		t.Error("no image had a dictionary")
 	}
 }
 
-func reopened(t *testing.T, disk *memfs.FS) *compressedDB {
+func reopenCompressed(t *testing.T, disk *memfs.FS) *compressedDB {
 	t.Helper()
-	p := openCompressed(t, smallOptions(disk))
-	t.Cleanup(func() { must(t, p.Close()) })
-	return p
+	compressed := openCompressed(t, smallOptions(disk))
+	t.Cleanup(func() { must(t, compressed.Close()) })
+	return compressed
 }
 
 // Compaction copies compressed documents unchanged, together with their dictionaries, which later
@@ -145,19 +145,19 @@ func TestCompact_KeepsCompressedDocuments(t *testing.T) {
 		if encrypted {
 			o.Encryption = storagetest.Encryption(0, 1)
 		}
-		p := openCompressed(t, o)
-		p.writeUntilTrained(t, 1)
-		must(t, p.Close())
+		compressed := openCompressed(t, o)
+		compressed.writeUntilTrained(t, 1)
+		must(t, compressed.Close())
 		_, err := database.Compact(t.Context(), o, nil)
 		must(t, err)
 		name := fmt.Sprint("encrypted ", encrypted)
 		for range 2 {
-			again := openCompressed(t, o)
-			wantTexts(t, name, again.DB, p.texts)
-			again.texts, again.orders = p.texts, p.orders
-			again.write(t)
-			wantTexts(t, name+", written", again.DB, p.texts)
-			must(t, again.Close())
+			reopened := openCompressed(t, o)
+			wantTexts(t, name, reopened.DB, compressed.texts)
+			reopened.texts, reopened.orders = compressed.texts, compressed.orders
+			reopened.write(t)
+			wantTexts(t, name+", written", reopened.DB, compressed.texts)
+			must(t, reopened.Close())
 		}
 	}
 }

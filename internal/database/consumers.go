@@ -27,7 +27,7 @@ type Consumer struct {
 }
 
 // runningConsumers tracks the running consumers. bundle.Store.Consumers lists all registered ones.
-type consumers struct {
+type runningConsumers struct {
 	mu      sync.Mutex // guards running
 	running map[string]*Consumer
 }
@@ -63,8 +63,8 @@ func (db *DB) RemoveConsumer(ctx context.Context, name string) error {
 // RemoveConsumers unregisters the consumers with the given name prefix for which shouldRemove
 // returns true. shouldRemove receives the name, and the number of deletion markers that are kept
 // for that consumer.
-func (db *DB) RemoveConsumers(ctx context.Context, prefix string, shouldRemove func(name string, heldBack int64) bool) error {
-	var all Batch
+func (db *DB) RemoveConsumers(ctx context.Context, prefix string, shouldRemove func(name string, retained int64) bool) error {
+	var batch Batch
 	err := db.View(func(tx *storage.ReadTx) error {
 		for c, err := range db.store.Consumers(tx) {
 			if err != nil {
@@ -73,20 +73,20 @@ func (db *DB) RemoveConsumers(ctx context.Context, prefix string, shouldRemove f
 			if !strings.HasPrefix(c.Name, prefix) {
 				continue
 			}
-			held, err := db.store.CountDeletionMarkers(tx, c.Position)
+			retained, err := db.store.CountDeletionMarkers(tx, c.Position)
 			if err != nil {
 				return err
 			}
-			if shouldRemove(c.Name, held) {
-				all.Commands = append(all.Commands, &unregisterConsumer{name: c.Name})
+			if shouldRemove(c.Name, retained) {
+				batch.Commands = append(batch.Commands, &unregisterConsumer{name: c.Name})
 			}
 		}
 		return nil
 	})
-	if err != nil || len(all.Commands) == 0 {
+	if err != nil || len(batch.Commands) == 0 {
 		return err
 	}
-	return db.Do(ctx, &all)
+	return db.Do(ctx, &batch)
 }
 
 // Position returns the etag after which the consumer must continue reading.
@@ -101,9 +101,9 @@ func (c *Consumer) Position() int64 {
 // call is a write, so a consumer of many small batches should not acknowledge every batch.
 //
 // It returns a *bundle.MissingConsumerError after RemoveConsumer, or an error from Do.
-func (c *Consumer) Acknowledge(ctx context.Context, upto int64, with ...Command) error {
-	ack := advanceConsumer{name: c.name, upto: upto}
-	if err := c.db.Do(ctx, &Batch{Commands: append(slices.Clip(with), &ack), Failed: -1}); err != nil {
+func (c *Consumer) Acknowledge(ctx context.Context, etag int64, commands ...Command) error {
+	ack := advanceConsumer{name: c.name, etag: etag}
+	if err := c.db.Do(ctx, &Batch{Commands: append(slices.Clip(commands), &ack), Failed: -1}); err != nil {
 		return err
 	}
 	c.advance(ack.position)
@@ -124,8 +124,8 @@ func (c *Consumer) SetStallReason(reason string) {
 	c.stallReason = reason
 }
 
-// HeldBack returns the number of tombstones that are kept for the consumer.
-func (c *Consumer) HeldBack() (n int64, err error) {
+// RetainedTombstones returns the number of tombstones that are kept for the consumer.
+func (c *Consumer) RetainedTombstones() (n int64, err error) {
 	err = c.db.View(func(tx *storage.ReadTx) (err error) {
 		n, err = c.db.store.CountTombstones(tx, c.Position())
 		return err
@@ -161,7 +161,7 @@ func (c *Consumer) status() string {
 }
 
 // add adds c, and returns false if a consumer with that name is already running.
-func (l *consumers) add(c *Consumer) bool {
+func (l *runningConsumers) add(c *Consumer) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.running[c.name] != nil {
@@ -174,7 +174,7 @@ func (l *consumers) add(c *Consumer) bool {
 	return true
 }
 
-func (l *consumers) remove(c *Consumer) {
+func (l *runningConsumers) remove(c *Consumer) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.running[c.name] == c {
@@ -182,7 +182,7 @@ func (l *consumers) remove(c *Consumer) {
 	}
 }
 
-func (l *consumers) status(name string) (status string, overdue bool) {
+func (l *runningConsumers) status(name string) (status string, overdue bool) {
 	l.mu.Lock()
 	c := l.running[name]
 	l.mu.Unlock()
@@ -205,7 +205,7 @@ type ConsumerState struct {
 // sorted by name.
 func (db *DB) Consumers() (list []ConsumerState, err error) {
 	err = db.View(func(tx *storage.ReadTx) (err error) {
-		if list, err = db.consumersIn(tx); err != nil {
+		if list, err = db.listConsumers(tx); err != nil {
 			return err
 		}
 		for i := range list {
@@ -221,13 +221,13 @@ func (db *DB) Consumers() (list []ConsumerState, err error) {
 	return list, err
 }
 
-// consumersIn returns the consumers, without setting HeldBack.
-func (db *DB) consumersIn(tx *storage.ReadTx) (list []ConsumerState, err error) {
-	followers, known, err := db.indexes.Followers(tx)
+// listConsumers returns the consumers, without setting HeldBack.
+func (db *DB) listConsumers(tx *storage.ReadTx) (list []ConsumerState, err error) {
+	followers, started, err := db.indexes.Followers(tx)
 	if err != nil {
 		return nil, err
 	}
-	if !known {
+	if !started {
 		list = append(list, ConsumerState{Name: "indexes", Status: "Starting"})
 	}
 	for _, f := range followers {
@@ -245,18 +245,18 @@ func (db *DB) consumersIn(tx *storage.ReadTx) (list []ConsumerState, err error) 
 
 // purgeLimits returns the etags up to which no consumer needs deletion markers.
 func (db *DB) purgeLimits(tx *storage.ReadTx) (bundle.PurgeLimits, error) {
-	upto := bundle.PurgeLimitsAt(math.MaxInt64)
-	list, err := db.consumersIn(tx)
+	limits := bundle.PurgeLimitsAt(math.MaxInt64)
+	list, err := db.listConsumers(tx)
 	for _, c := range list {
-		if mutation.Is(mutation.ForgetEarly) {
+		if mutation.Is(mutation.PurgeTombstonesEarly) {
 			continue
 		}
-		upto.Ranges = min(upto.Ranges, c.Position)
+		limits.Ranges = min(limits.Ranges, c.Position)
 		if !c.Overdue {
-			upto.Tombstones = min(upto.Tombstones, c.Position)
+			limits.Tombstones = min(limits.Tombstones, c.Position)
 		}
 	}
-	return upto, err
+	return limits, err
 }
 
 // registerConsumer is the command that registers a consumer.
@@ -277,12 +277,12 @@ func (c *registerConsumer) SizeBytes() int { return len(c.name) }
 // advanceConsumer is the command that advances a consumer's position.
 type advanceConsumer struct {
 	name           string
-	upto, position int64
+	etag, position int64
 }
 
 // Run implements Command.
 func (c *advanceConsumer) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.position, err = store.AdvanceConsumer(tx, c.name, c.upto)
+	c.position, err = store.AdvanceConsumer(tx, c.name, c.etag)
 	return err
 }
 

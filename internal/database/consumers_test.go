@@ -40,10 +40,10 @@ func wantConsumers(t *testing.T, db *databasetest.DB, want ...database.ConsumerS
 
 // The tombstones that a consumer has not acknowledged are retained until it is removed, whether it
 // is running or not.
-func TestFollow_HoldsBackTombstones(t *testing.T) {
+func TestConsumer_RetainsTombstones(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer func() { db.MustClose() }()
-	clean := func(want int) {
+	wantPurged := func(want int) {
 		t.Helper()
 		if got, err := db.CleanTombstones(t.Context(), 1000); got != want || err != nil {
 			t.Errorf("%d tombstones were removed, want %d; %v", got, want, err)
@@ -55,19 +55,19 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 		db.MustPut(id, `{}`)
 		db.MustDo(&database.Delete{ID: id})
 	}
-	clean(0)
+	wantPurged(0)
 	must(t, c.Acknowledge(t.Context(), 3))
 	must(t, c.Acknowledge(t.Context(), 1)) // the position never decreases
 	c.SetStallReason("disk full")
 	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "disk full"})
-	clean(1)
+	wantPurged(1)
 	c.Close()
 	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "Not running"})
 
 	db.MustReopen()
 	wantConsumers(t, db, database.ConsumerState{Name: "indexes", HeldBack: 2, Status: "Starting"}, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "Not running"})
 	must(t, db.Indexes().ApplyDefinitions(nil, nil))
-	clean(0)
+	wantPurged(0)
 	c, err = db.OpenConsumer(t.Context(), "etl/a")
 	must(t, err)
 	if c.Position() != 3 {
@@ -77,10 +77,10 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 6, Status: "Running"})
 	db.MustPut("users/4", `{}`)
 	db.MustDo(&database.Delete{ID: "users/4"})
-	clean(2)
+	wantPurged(2)
 	must(t, db.RemoveConsumer(t.Context(), "etl/a"))
 	must(t, db.RemoveConsumer(t.Context(), "etl/a"))
-	clean(1)
+	wantPurged(1)
 	if err := c.Acknowledge(t.Context(), 8); fault.Of(err) != fault.NotFound {
 		t.Errorf("Acknowledge of a removed consumer = %v, want kind NotFound", err)
 	}
@@ -88,7 +88,7 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 }
 
 // Deleted ranges of time series are retained like tombstones.
-func TestFollow_HoldsBackDeletedRanges(t *testing.T) {
+func TestConsumer_RetainsDeletedRanges(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	c, err := db.OpenConsumer(t.Context(), "backup")
@@ -110,7 +110,7 @@ func TestFollow_HoldsBackDeletedRanges(t *testing.T) {
 	}
 }
 
-func TestFollow_Refuses(t *testing.T) {
+func TestOpenConsumer_RejectsDuplicateAndInvalidNames(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	c, err := db.OpenConsumer(t.Context(), "a")
@@ -139,8 +139,8 @@ func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 	c, err := db.OpenConsumer(t.Context(), "a")
 	must(t, err)
 	db.MustPut("users/1", `{}`)
-	refused := &database.ChangeCounters{ID: "nobody", Ops: nil}
-	err = c.Acknowledge(t.Context(), 1, &database.Delete{ID: "users/1"}, refused)
+	failing := &database.ChangeCounters{ID: "nobody", Ops: nil}
+	err = c.Acknowledge(t.Context(), 1, &database.Delete{ID: "users/1"}, failing)
 	if _, ok := errors.AsType[*docstore.MissingDocumentError](err); !ok || c.Position() != 0 {
 		t.Errorf("Acknowledge = %v, position %d; want a *docstore.MissingDocumentError and 0", err, c.Position())
 	}
@@ -156,10 +156,10 @@ func TestCrash_KeepsPositions(t *testing.T) {
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
 	// the operation counts at which each position started to be written, and was acknowledged
-	var begun, acked []int
+	var startedAt, acked []int
 	step := func(fn func() error) {
 		t.Helper()
-		begun = append(begun, disk.OpCount())
+		startedAt = append(startedAt, disk.OpCount())
 		must(t, fn())
 		acked = append(acked, disk.OpCount())
 	}
@@ -176,7 +176,7 @@ func TestCrash_KeepsPositions(t *testing.T) {
 	}
 	must(t, db.Close())
 	for op := range disk.OpCount() {
-		answered, started := ackedAndStarted(acked, begun, op)
+		ackedCount, startedCount := ackedAndStarted(acked, startedAt, op)
 		db, err := database.Open(smallOptions(disk.CrashAt(op, memfs.CrashModes()[op%len(memfs.CrashModes())], uint64(op))))
 		must(t, err)
 		list, err := db.Consumers()
@@ -185,8 +185,8 @@ func TestCrash_KeepsPositions(t *testing.T) {
 		if len(list) == 2 {
 			position = int(list[1].Position)
 		}
-		if position+1 < answered || position+1 > started {
-			t.Errorf("power cut at %d: got position %d, want %d to %d", op, position, answered-1, started-1)
+		if position+1 < ackedCount || position+1 > startedCount {
+			t.Errorf("power cut at %d: got position %d, want %d to %d", op, position, ackedCount-1, startedCount-1)
 		}
 		must(t, db.Close())
 	}
@@ -216,7 +216,7 @@ func TestCompact_KeepsPositions(t *testing.T) {
 }
 
 // A waiter is woken before Do returns. Without waiters, a commit leaves no channel behind.
-func TestAwait_WakesWithTheCommit(t *testing.T) {
+func TestAwait_IsWokenByCommit(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	db.MustPut("users/1", `{}`)
@@ -244,29 +244,29 @@ func TestAwait_WakesWithTheCommit(t *testing.T) {
 }
 
 // Close wakes the waiters with an error.
-func TestAwait_EndsWithTheDatabase(t *testing.T) {
+func TestAwait_FailsWhenDatabaseCloses(t *testing.T) {
 	db := openWithoutIndexes(t)
-	ended := make(chan error)
+	awaitErr := make(chan error)
 	go func() {
 		_, err := db.Await(context.Background(), 0)
-		ended <- err
+		awaitErr <- err
 	}()
 	db.MustClose()
-	if err := <-ended; fault.Of(err) != fault.Unavailable {
+	if err := <-awaitErr; fault.Of(err) != fault.Unavailable {
 		t.Errorf("Await = %v, want the error of the canceled context or closed database", err)
 	}
 }
 
-// TestFollow_ManyAtOnce runs consumers alongside writers, tombstone cleanup and status queries.
+// TestConsumer_ConcurrentConsumersMissNothing runs consumers alongside writers, tombstone cleanup and status queries.
 // Each consumer must see the last version of every document, or its tombstone.
-func TestFollow_ManyAtOnce(t *testing.T) {
+func TestConsumer_ConcurrentConsumersMissNothing(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	const writers, writes, consumers = 3, 60, 4
 	last, data := int64(writers*writes), mustDoc(t, `{}`)
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for w := range writers {
-		all.Go(func() {
+		wg.Go(func() {
 			for i := range writes {
 				id := fmt.Sprintf("users/%d-%d", w, i/2)
 				cmd := database.Command(&database.Put{In: docstore.Put{ID: id, Data: data}})
@@ -282,7 +282,7 @@ func TestFollow_ManyAtOnce(t *testing.T) {
 	for i := range consumers {
 		c, err := db.OpenConsumer(t.Context(), fmt.Sprint("consumer ", i))
 		must(t, err)
-		all.Go(func() {
+		wg.Go(func() {
 			defer c.Close()
 			existing := map[string]bool{}
 			for c.Position() < last {
@@ -297,15 +297,15 @@ func TestFollow_ManyAtOnce(t *testing.T) {
 		})
 	}
 	done := make(chan struct{})
-	go func() { all.Wait(); close(done) }()
-	for open := true; open; {
+	go func() { wg.Wait(); close(done) }()
+	for running := true; running; {
 		_, err := db.CleanTombstones(t.Context(), last)
 		must(t, err)
 		_, err = db.Consumers()
 		must(t, err)
 		select {
 		case <-done:
-			open = false
+			running = false
 		default:
 		}
 	}
@@ -322,13 +322,13 @@ func consumeBatch(db *database.DB, c *database.Consumer, existing map[string]boo
 	if _, err := db.Await(context.Background(), c.Position()); err != nil {
 		return err
 	}
-	var upto int64
+	var position int64
 	err := db.View(func(tx *storage.ReadTx) (err error) {
-		if upto, err = db.Store().LastEtag(tx); err != nil {
+		if position, err = db.Store().LastEtag(tx); err != nil {
 			return err
 		}
 		n := 0
-		for change, err := range db.Store().Feed(tx, c.Position(), bundle.KindsOf(bundle.Documents, bundle.Tombstones)) {
+		for change, err := range db.Store().Feed(tx, c.Position(), bundle.NewKinds(bundle.Documents, bundle.Tombstones)) {
 			if err != nil {
 				return err
 			}
@@ -338,7 +338,7 @@ func consumeBatch(db *database.DB, c *database.Consumer, existing map[string]boo
 				delete(existing, id)
 			}
 			if n++; n == limit {
-				upto = change.Etag
+				position = change.Etag
 				return nil
 			}
 		}
@@ -347,7 +347,7 @@ func consumeBatch(db *database.DB, c *database.Consumer, existing map[string]boo
 	if err != nil {
 		return err
 	}
-	return c.Acknowledge(context.Background(), upto)
+	return c.Acknowledge(context.Background(), position)
 }
 
 // Indexes are listed first, sorted by name, with their status.
@@ -359,10 +359,10 @@ func TestConsumers_ListsIndexes(t *testing.T) {
 		return fmt.Sprintf(`%q:{"Name":%q,"State":%q,"Maps":["from u in docs.Users select new { u.N }"]}`, name, name, state)
 	}
 	must(t, db.Indexes().ApplyDefinitions([]byte(`{`+definition("B", "Disabled")+`,`+definition("A", "Normal")+`}`), nil))
-	x, err := db.Indexes().Index("A")
+	idx, err := db.Indexes().Index("A")
 	must(t, err)
-	must(t, x.Wait(t.Context()))
-	x.Pause()
+	must(t, idx.Wait(t.Context()))
+	idx.Pause()
 	_, err = db.OpenConsumer(t.Context(), "a")
 	must(t, err)
 	db.MustDo(&database.Delete{ID: "users/1"})

@@ -31,9 +31,9 @@ func (c *ChangeCounters) SizeBytes() int {
 	return n
 }
 
-// counterFields encodes c for a recording: the document ID, and then the kind, value and name of
+// encodeCounters encodes c for a recording: the document ID, and then the kind, value and name of
 // each operation. A command with a merge cannot be replayed, and is recorded as recording.Other.
-func counterFields(c *ChangeCounters) (recording.Kind, [][]byte) {
+func encodeCounters(c *ChangeCounters) (recording.Kind, [][]byte) {
 	fields := make([][]byte, 1, 1+len(c.Ops))
 	fields[0] = []byte(c.ID)
 	for _, op := range c.Ops {

@@ -25,8 +25,8 @@ func counterCommand(id string, kind counter.OpKind, name string, value int64) *d
 	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: kind, Name: name, Value: value}}}
 }
 
-// totals reads the counters of all documents.
-func totals(t *testing.T, db *database.DB) map[string]int64 {
+// counterTotals reads the counters of all documents.
+func counterTotals(t *testing.T, db *database.DB) map[string]int64 {
 	t.Helper()
 	all := map[string]int64{}
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -59,10 +59,10 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	must(t, err)
 	ids := []string{"a", "b", "c"}
 	for _, id := range ids {
-		must(t, db.Do(t.Context(), put(id, `{}`)))
+		must(t, db.Do(t.Context(), newPut(id, `{}`)))
 	}
-	began := disk.OpCount()
-	states, acked := []map[string]int64{{}}, []int{began}
+	firstOp := disk.OpCount()
+	states, acked := []map[string]int64{{}}, []int{firstOp}
 	for range commands {
 		state := maps.Clone(states[len(states)-1])
 		id, name, value := ids[random.IntN(len(ids))], fmt.Sprintf("counter with a long name %02d", random.IntN(90)), random.Int64N(1000)
@@ -82,18 +82,18 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	must(t, db.Close())
 	modes := memfs.CrashModes()
 	for i := range images {
-		op := began + i*(disk.OpCount()+1-began)/images
-		left := disk.CrashAt(op, modes[i%len(modes)], random.Uint64())
-		db, err := database.Open(smallOptions(left))
+		op := firstOp + i*(disk.OpCount()+1-firstOp)/images
+		image := disk.CrashAt(op, modes[i%len(modes)], random.Uint64())
+		db, err := database.Open(smallOptions(image))
 		must(t, err)
-		answered := 0
-		for answered+1 < len(acked) && acked[answered+1] <= op {
-			answered++
+		ackedCount := 0
+		for ackedCount+1 < len(acked) && acked[ackedCount+1] <= op {
+			ackedCount++
 		}
-		found := totals(t, db)
-		allowed := states[answered:min(answered+2, len(states))]
+		found := counterTotals(t, db)
+		allowed := states[ackedCount:min(ackedCount+2, len(states))]
 		if !slices.ContainsFunc(allowed, func(s map[string]int64) bool { return maps.Equal(s, found) }) {
-			t.Fatalf("operation %d, %d commands acknowledged: found %v, want %v", op, answered, found, allowed)
+			t.Fatalf("operation %d, %d commands acknowledged: found %v, want %v", op, ackedCount, found, allowed)
 		}
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			for problem := range db.Store().Check(tx) {
@@ -109,9 +109,9 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 func TestReplay_ReproducesCounters(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
-	db := open(t, disk)
+	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
-	must(t, db.Do(t.Context(), put("users/1", `{}`)))
+	must(t, db.Do(t.Context(), newPut("users/1", `{}`)))
 	must(t, db.Do(t.Context(), counterCommand("users/1", counter.Increment, "likes", -3)))
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{
 		counterCommand("users/1", counter.Put, "a/b", 1<<40), counterCommand("users/1", counter.Increment, "gone", 3),
@@ -122,10 +122,10 @@ func TestReplay_ReproducesCounters(t *testing.T) {
 		t.Error("incrementing a counter of a missing document succeeded, want an error")
 	}
 	must(t, db.StopRecording())
-	other := open(t, memfs.New())
+	other := openDB(t, memfs.New())
 	_, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
-	if got, want := totals(t, other), totals(t, db); !maps.Equal(got, want) || len(want) != 2 {
+	if got, want := counterTotals(t, other), counterTotals(t, db); !maps.Equal(got, want) || len(want) != 2 {
 		t.Errorf("replayed counters = %v, want %v", got, want)
 	}
 }
@@ -154,7 +154,7 @@ func BenchmarkChangeCounters(b *testing.B) {
 					for i := range ops {
 						ops[i] = counter.Op{Kind: counter.Increment, Name: fmt.Sprintf("counter %d", i)}
 					}
-					all.Commands = append(all.Commands, put(id, `{}`), &database.ChangeCounters{ID: id, Ops: ops})
+					all.Commands = append(all.Commands, newPut(id, `{}`), &database.ChangeCounters{ID: id, Ops: ops})
 				}
 				must(b, db.Do(b.Context(), &all))
 				var next atomic.Int64

@@ -27,13 +27,13 @@ import (
 
 // history is one run of commands on a disk that records its operations.
 type history struct {
-	disk   *memfs.FS
-	states []*model // the expected state after each number of commands
-	began  []int    // the disk operation at which each command started
-	acked  []int    // the disk operation before which each command was acknowledged
-	stats  storage.Stats
-	merged int         // commands that shared a transaction with others
-	faults *errorfs.FS // wraps disk, to block its journal writes
+	disk      *memfs.FS
+	states    []*model // the expected state after each number of commands
+	startedAt []int    // the disk operation at which each command started
+	ackedAt   []int    // the disk operation before which each command was acknowledged
+	stats     storage.Stats
+	merged    int         // commands that shared a transaction with others
+	faults    *errorfs.FS // wraps disk, to block its journal writes
 }
 
 func smallOptions(fsys vfs.FS) database.Options {
@@ -47,16 +47,16 @@ func smallOptions(fsys vfs.FS) database.Options {
 	}
 }
 
-// record runs commands, singly and in batches, with flushes, syncs and restarts between them. The
+// recordHistory runs commands, singly and in batches, with flushes, syncs and restarts between them. The
 // seed determines the whole run.
-func record(t *testing.T, seed uint64, commands int) *history {
+func recordHistory(t *testing.T, seed uint64, commands int) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record()), states: []*model{newModel()}}
 	h.faults = errorfs.New(h.disk)
 	random := rand.New(rand.NewPCG(seed, 1))
 	db, err := database.Open(smallOptions(h.faults))
 	must(t, err)
-	for len(h.acked) < commands {
+	for len(h.ackedAt) < commands {
 		switch random.IntN(8) {
 		case 0, 1:
 			h.runMerged(t, db, random, 2+random.IntN(6))
@@ -83,14 +83,14 @@ func record(t *testing.T, seed uint64, commands int) *history {
 	return h
 }
 
-func (h *history) last() *model { return h.states[len(h.states)-1] }
+func (h *history) lastState() *model { return h.states[len(h.states)-1] }
 
 func (h *history) runAlone(t *testing.T, db *database.DB, random *rand.Rand) {
 	t.Helper()
-	s := h.last().next(random)
-	h.began = append(h.began, h.disk.OpCount())
+	s := h.lastState().nextStep(random)
+	h.startedAt = append(h.startedAt, h.disk.OpCount())
 	err := db.Do(context.Background(), s.cmd)
-	h.acked = append(h.acked, h.disk.OpCount())
+	h.ackedAt = append(h.ackedAt, h.disk.OpCount())
 	s.check(t, err)
 	h.states = append(h.states, s.after)
 }
@@ -100,15 +100,15 @@ func (h *history) runAlone(t *testing.T, db *database.DB, random *rand.Rand) {
 func (h *history) runMerged(t *testing.T, db *database.DB, random *rand.Rand, n int) {
 	t.Helper()
 	b := newBlocker()
-	held := make(chan error, 1)
-	go func() { held <- db.Do(context.Background(), b) }()
+	blockerErr := make(chan error, 1)
+	go func() { blockerErr <- db.Do(context.Background(), b) }()
 	<-b.started
 	steps, errs, acked := make([]step, n), make([]error, n), make([]int, n)
 	var wg sync.WaitGroup
 	for i := range n {
-		steps[i] = h.last().next(random)
+		steps[i] = h.lastState().nextStep(random)
 		h.states = append(h.states, steps[i].after)
-		h.began = append(h.began, h.disk.OpCount())
+		h.startedAt = append(h.startedAt, h.disk.OpCount())
 		wg.Go(func() {
 			errs[i] = db.Do(context.Background(), steps[i].cmd)
 			acked[i] = h.disk.OpCount()
@@ -117,45 +117,45 @@ func (h *history) runMerged(t *testing.T, db *database.DB, random *rand.Rand, n 
 	}
 	close(b.release)
 	wg.Wait()
-	must(t, <-held)
+	must(t, <-blockerErr)
 	for i, s := range steps {
 		s.check(t, errs[i])
 	}
-	h.acked = append(h.acked, acked...)
+	h.ackedAt = append(h.ackedAt, acked...)
 	h.merged += n
 }
 
 // runPipelined runs a put, and n commands on top of it while it is being written.
 func (h *history) runPipelined(t *testing.T, db *database.DB, random *rand.Rand, n int) {
 	t.Helper()
-	steps := []step{h.last().nextPut(h.last().clone(), random)}
+	steps := []step{h.lastState().nextPut(h.lastState().clone(), random)}
 	h.states = append(h.states, steps[0].after)
 	var others []database.Command
 	for range n {
-		s := h.last().next(random)
+		s := h.lastState().nextStep(random)
 		steps, others, h.states = append(steps, s), append(others, s.cmd), append(h.states, s.after)
 	}
 	for range steps {
-		h.began = append(h.began, h.disk.OpCount())
+		h.startedAt = append(h.startedAt, h.disk.OpCount())
 	}
 	release := runPipelined(t, db, h.faults, steps[0].cmd, others...)
 	for i, err := range release(nil) {
 		steps[i].check(t, err)
-		h.acked = append(h.acked, h.disk.OpCount())
+		h.ackedAt = append(h.ackedAt, h.disk.OpCount())
 	}
 }
 
 // check compares a command's result with the model.
 func (s *step) check(t *testing.T, err error) {
 	t.Helper()
-	if s.refused {
+	if s.wantConflict {
 		if _, ok := errors.AsType[*docstore.ConflictError](err); !ok {
 			t.Fatalf("a command with a stale precondition: got %v, want a conflict", err)
 		}
 		return
 	}
 	must(t, err)
-	must(t, s.outcome())
+	must(t, s.checkResult())
 }
 
 func (h *history) addStats(db *database.DB) {
@@ -167,39 +167,39 @@ func (h *history) addStats(db *database.DB) {
 	h.stats.CommitsAhead += s.CommitsAhead
 }
 
-// allowed returns the valid states after a power cut at operation op. They include all acknowledged
+// allowedStates returns the valid states after a power cut at operation op. They include all acknowledged
 // commands, and possibly later ones that had started.
-func (h *history) allowed(op int) []*model {
-	answered, begun := ackedAndStarted(h.acked, h.began, op)
-	return h.states[answered : begun+1]
+func (h *history) allowedStates(op int) []*model {
+	ackedCount, startedCount := ackedAndStarted(h.ackedAt, h.startedAt, op)
+	return h.states[ackedCount : startedCount+1]
 }
 
 // countAckedAndStarted returns how many commands were acknowledged before disk operation op, and
 // how many had started.
-func ackedAndStarted(acked, began []int, op int) (answered, begun int) {
-	for i := range acked {
-		if acked[i] <= op {
-			answered = i + 1
+func ackedAndStarted(ackedAt, startedAt []int, op int) (ackedCount, startedCount int) {
+	for i := range ackedAt {
+		if ackedAt[i] <= op {
+			ackedCount = i + 1
 		}
-		if began[i] <= op {
-			begun = i + 1
+		if startedAt[i] <= op {
+			startedCount = i + 1
 		}
 	}
-	return answered, max(answered, begun)
+	return ackedCount, max(ackedCount, startedCount)
 }
 
 // crashCoverage counts the rare situations that a run of crash images must cover to be meaningful.
 type crashCoverage struct {
-	recycled, rotated, grown, headers, merged, pipelined    int
-	inFlightKept, inFlightLost, replayed, secondCuts, fresh int
+	recycled, rotated, grown, headers, merged, pipelined                    int
+	inFlightKept, inFlightLost, replayed, secondCrashes, beforeFirstCommand int
 }
 
-func (c *crashCoverage) want(t *testing.T) {
+func (c *crashCoverage) checkAllCovered(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
 		"journal recycled": c.recycled, "journal rotated": c.rotated, "data file grown": c.grown, "header written": c.headers,
 		"commands merged": c.merged, "pipelined commit": c.pipelined, "command in flight kept": c.inFlightKept, "command in flight lost": c.inFlightLost,
-		"records replayed": c.replayed, "second power cut": c.secondCuts, "power cut before the first command": c.fresh,
+		"records replayed": c.replayed, "second power cut": c.secondCrashes, "power cut before the first command": c.beforeFirstCommand,
 	} {
 		t.Logf("%s: %d", name, n)
 		if n == 0 {
@@ -220,22 +220,22 @@ func TestDo_SurvivesPowerCut(t *testing.T) {
 	images = max(images, int(envNumber("ROOKERY_CRASH_IMAGES", 0))/10)
 	seed := envNumber("ROOKERY_CRASH_SEED", 1)
 	const commands = 150
-	var seen crashCoverage
+	var coverage crashCoverage
 	done := 0
 	for ; done < images; seed++ {
-		h := record(t, seed, commands)
-		seen.recycled += int(h.stats.Journals.Recycled)
-		seen.rotated += int(h.stats.Journals.Rotations)
-		seen.grown += int(h.stats.FilesGrown)
-		seen.headers += int(h.stats.Syncs)
-		seen.pipelined += int(h.stats.CommitsAhead)
-		seen.merged += h.merged
+		h := recordHistory(t, seed, commands)
+		coverage.recycled += int(h.stats.Journals.Recycled)
+		coverage.rotated += int(h.stats.Journals.Rotations)
+		coverage.grown += int(h.stats.FilesGrown)
+		coverage.headers += int(h.stats.Syncs)
+		coverage.pipelined += int(h.stats.CommitsAhead)
+		coverage.merged += h.merged
 		n := min(images-done, 1000)
-		h.crash(t, seed, n, &seen)
+		h.checkCrashImages(t, seed, n, &coverage)
 		done += n
 	}
 	t.Logf("%d crash images, last seed %d", done, seed-1)
-	seen.want(t)
+	coverage.checkAllCovered(t)
 }
 
 // envNumber returns the number in an environment variable, or fallback.
@@ -246,9 +246,9 @@ func envNumber(variable string, fallback uint64) uint64 {
 	return fallback
 }
 
-// crash recovers from the given number of images, spread evenly over the operations and crash
+// checkCrashImages recovers from the given number of images, spread evenly over the operations and crash
 // modes.
-func (h *history) crash(t *testing.T, seed uint64, images int, seen *crashCoverage) {
+func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, coverage *crashCoverage) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
 	ops, modes := h.disk.OpCount()+1, memfs.CrashModes()
@@ -257,35 +257,35 @@ func (h *history) crash(t *testing.T, seed uint64, images int, seen *crashCovera
 		mode := modes[i%len(modes)]
 		crashSeed := random.Uint64()
 		name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, crashSeed)
-		h.recover(t, name, h.disk.CrashAt(op, mode, crashSeed), op, seen)
+		h.checkRecovery(t, name, h.disk.CrashAt(op, mode, crashSeed), op, coverage)
 		if t.Failed() {
 			t.FailNow()
 		}
 	}
 }
 
-// recover opens a crash image. The database must be in an allowed state, be consistent, and accept
+// checkRecovery opens a crash image. The database must be in an allowed state, be consistent, and accept
 // new writes that survive a second power cut.
-func (h *history) recover(t *testing.T, name string, image *memfs.FS, op int, seen *crashCoverage) {
+func (h *history) checkRecovery(t *testing.T, name string, image *memfs.FS, op int, coverage *crashCoverage) {
 	t.Helper()
 	db, err := database.Open(smallOptions(image))
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
-	allowed := h.allowed(op)
-	found := read(t, db)
-	at := slices.IndexFunc(allowed, found.equal)
-	if at < 0 {
+	allowed := h.allowedStates(op)
+	found := readModel(t, db)
+	stateIndex := slices.IndexFunc(allowed, found.equal)
+	if stateIndex < 0 {
 		t.Fatalf("%s: %d states are allowed; found an impossible state, or lost an acknowledged command (-found +acknowledged):\n%s",
-			name, len(allowed), clip(cmp.Diff(found, allowed[0], cmp.AllowUnexported(model{}, entry{}))))
+			name, len(allowed), truncateDiff(cmp.Diff(found, allowed[0], cmp.AllowUnexported(model{}, modelEntry{}))))
 	}
 	wantConsistent(t, name, db, found)
-	seen.add(db, allowed, at)
+	coverage.add(db, allowed, stateIndex)
 
-	found.hiLo = allowed[at].hiLo
+	found.hiLo = allowed[stateIndex].hiLo
 	last := found.etag
 	for random := rand.New(rand.NewPCG(uint64(op), 3)); found.etag < last+5; {
-		s := found.next(random)
+		s := found.nextStep(random)
 		s.check(t, db.Do(t.Context(), s.cmd))
 		found = s.after
 	}
@@ -293,37 +293,37 @@ func (h *history) recover(t *testing.T, name string, image *memfs.FS, op int, se
 	// memory.
 	if op%2 == 0 {
 		image = image.AfterCrash(memfs.SyncedOnly, 0)
-		seen.secondCuts++
+		coverage.secondCrashes++
 	}
 	must(t, db.Close())
 	db, err = database.Open(smallOptions(image))
 	if err != nil {
 		t.Fatalf("%s: open again: %v", name, err)
 	}
-	if again := read(t, db); !again.equal(found) {
+	if reopened := readModel(t, db); !reopened.equal(found) {
 		t.Fatalf("%s: writes after the recovery are lost", name)
 	}
 	wantConsistent(t, name, db, found)
 	must(t, db.Close())
 }
 
-func (c *crashCoverage) add(db *database.DB, allowed []*model, at int) {
+func (c *crashCoverage) add(db *database.DB, allowed []*model, stateIndex int) {
 	if db.Env().Stats().RecoveredRecords > 0 {
 		c.replayed++
 	}
 	if allowed[0].etag == 0 {
-		c.fresh++
+		c.beforeFirstCommand++
 	}
 	switch {
-	case at > 0:
+	case stateIndex > 0:
 		c.inFlightKept++
 	case len(allowed) > 1:
 		c.inFlightLost++
 	}
 }
 
-// read returns the contents of the database as a model. It also checks that etags increase.
-func read(t *testing.T, db *database.DB) *model {
+// readModel returns the contents of the database as a model. It also checks that etags increase.
+func readModel(t *testing.T, db *database.DB) *model {
 	t.Helper()
 	m := newModel()
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -341,7 +341,7 @@ func read(t *testing.T, db *database.DB) *model {
 				t.Errorf("document %s has etag %d and comes after %d", d.ID, d.Etag, last)
 			}
 			last = d.Etag
-			m.documents[strings.ToLower(d.ID)] = entry{
+			m.documents[strings.ToLower(d.ID)] = modelEntry{
 				id: d.ID, vector: d.ChangeVector, collection: d.Collection, text: string(d.Data.Text()), etag: d.Etag,
 			}
 		}
@@ -354,7 +354,7 @@ func read(t *testing.T, db *database.DB) *model {
 				t.Errorf("tombstone %s has etag %d and comes after %d", d.ID, d.Etag, last)
 			}
 			last = d.Etag
-			m.tombstones[strings.ToLower(d.ID)] = entry{id: d.ID, vector: d.ChangeVector, collection: d.Collection, etag: d.Etag}
+			m.tombstones[strings.ToLower(d.ID)] = modelEntry{id: d.ID, vector: d.ChangeVector, collection: d.Collection, etag: d.Etag}
 		}
 		return nil
 	}))
@@ -385,7 +385,7 @@ func wantCounts(t *testing.T, name string, db *database.DB, tx storage.Tx, m *mo
 		}
 	}
 	if m.etag > 0 {
-		want.ChangeVector = vector(m.etag)
+		want.ChangeVector = changeVectorAt(m.etag)
 	}
 	stats, err := db.Store().Stats(tx)
 	if err != nil || stats != want {
@@ -409,8 +409,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// clip truncates a diff, because documents may be long.
-func clip(s string) string {
+// truncateDiff truncates a diff, because documents may be long.
+func truncateDiff(s string) string {
 	const clipBytes = 4000
 	if len(s) <= clipBytes {
 		return s

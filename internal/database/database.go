@@ -82,8 +82,8 @@ type StorageOptions struct {
 	ManualFlush                      bool  // disables flushing and syncing in the background
 }
 
-// environment returns the options for the database's storage environment.
-func (o *Options) environment() storage.Options {
+// storageOptions returns the options for the database's storage environment.
+func (o *Options) storageOptions() storage.Options {
 	return storage.Options{
 		FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, Encryption: o.Encryption,
 		CompressAboveBytes:    o.Storage.CompressAboveBytes,
@@ -104,8 +104,8 @@ func (o *Options) environment() storage.Options {
 	}
 }
 
-// compression returns the options for the compression service of env.
-func (o *Options) compression(env *storage.Env) compression.Options {
+// compressionOptions returns the options for the compression service of env.
+func (o *Options) compressionOptions(env *storage.Env) compression.Options {
 	c := compression.Options{
 		Env: env, FS: o.FS, Dir: o.Dir, Now: o.Now, Logger: o.Logger, Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())),
 		TrainAfterValues: o.TrainAfterDocuments,
@@ -126,43 +126,43 @@ func (o *Options) DestroyKey() {
 
 // DB is an open database. It is safe for concurrent use.
 type DB struct {
-	name  string
-	id    string
-	group string // the ID of the database that this is a replica of
-	env   *storage.Env
-	store *bundle.Store
-	queue *writeQueue
+	name    string
+	id      string
+	groupID string // the ID of the database that this is a replica of
+	env     *storage.Env
+	store   *bundle.Store
+	queue   *writeQueue
 
 	patches     patch.Runner
 	compression *compression.Service // compresses document bodies
 
-	options  Options                  // as passed to Open
-	recorder atomic.Pointer[recorder] // nil unless a recording is active
-	closing  chan struct{}
-	close    func() // closes the channel closing; idempotent
+	options       Options                  // as passed to Open
+	recorder      atomic.Pointer[recorder] // nil unless a recording is active
+	closing       chan struct{}
+	signalClosing func() // closes the channel closing; idempotent
 
 	lastRefusal       atomic.Pointer[refusal] // nil if storage accepted the last write
 	commitSignal      commitSignal
 	collectionSignals collectionSignals
-	consumers         consumers
+	consumers         runningConsumers
 	replicas          atomic.Pointer[Replicas] // nil until SetReplicas
 
-	changes  changes.Hub
-	outbox   outbox
-	leases   leases
-	holders  holders
-	batchLog batchLog
-	stalls   stallLog
-	batches  sync.Pool // holds *batch values
-	pendings sync.Pool // holds *pending values
-	cleaner  cleaner
-	indexes  *index.Set
+	changes     changes.Hub
+	outbox      outbox
+	leases      leases
+	holders     snapshotHolds
+	batchLog    batchLog
+	stalls      stallLog
+	batchPool   sync.Pool // holds *batch values
+	pendingPool sync.Pool // holds *pending values
+	cleaner     cleaner
+	indexes     *index.Set
 }
 
 // Open opens the database in o.Dir, and creates it if it does not exist. Errors come from package
 // storage.
 func Open(o Options) (*DB, error) {
-	db, err := open(o, o.environment())
+	db, err := open(o, o.storageOptions())
 	if err == nil {
 		db.cleaner.wake() // last, because the cleaner starts writing at once and needs a complete database
 	}
@@ -170,26 +170,26 @@ func Open(o Options) (*DB, error) {
 }
 
 // open is Open without starting the cleaner.
-func open(o Options, environment storage.Options) (*DB, error) {
+func open(o Options, envOptions storage.Options) (*DB, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	o.Storage.HeldBackBytesMax = cmp.Or(o.Storage.HeldBackBytesMax, heldBackBytesMax)
-	env, err := storage.Open(environment)
+	env, err := storage.Open(envOptions)
 	if err != nil {
 		return nil, fmt.Errorf("open database %q: %w", o.Name, err)
 	}
-	compressionOptions := o.compression(env)
-	compressionOptions.ReadOnly = environment.ReadOnly
-	compressor, err := compression.Open(compressionOptions)
+	compressorOptions := o.compressionOptions(env)
+	compressorOptions.ReadOnly = envOptions.ReadOnly
+	compressor, err := compression.Open(compressorOptions)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), env.Close())
 	}
 	closing := make(chan struct{})
 	db := &DB{
-		options: o, closing: closing, close: sync.OnceFunc(func() { close(closing) }), batchLog: batchLog{now: o.Now},
+		options: o, closing: closing, signalClosing: sync.OnceFunc(func() { close(closing) }), batchLog: batchLog{now: o.Now},
 		name: o.Name,
-		id:   o.DatabaseID, group: cmp.Or(o.GroupID, o.DatabaseID),
+		id:   o.DatabaseID, groupID: cmp.Or(o.GroupID, o.DatabaseID),
 		env: env, compression: compressor,
 		store: bundle.New(bundle.Options{NodeTag: o.NodeTag, DatabaseID: o.DatabaseID, Now: o.Now, Rand: o.Rand, Compression: compressor}),
 		queue: newWriteQueue(o.Name, cmp.Or(o.BatchBytesMax, batchBytesMax)),
@@ -198,19 +198,19 @@ func open(o Options, environment storage.Options) (*DB, error) {
 		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), compressor.Close(), env.Close())
 	}
 	db.patches = patch.Runner{Engine: o.Scripts, Store: db.store, Limits: o.ScriptLimits, Now: o.Now}
-	db.indexes = index.Open(o.indexes(db))
-	db.cleaner.open(db)
+	db.indexes = index.Open(o.indexOptions(db))
+	db.cleaner.init(db)
 	return db, nil
 }
 
 // Close completes the queued writes, ends any recording and all leases, and closes the environment.
 // It is idempotent.
 func (db *DB) Close() error {
-	db.close()
+	db.signalClosing()
 	db.indexes.Close()
 	db.cleaner.close()
 	db.queue.close()
-	db.stopAtClose()
+	db.stopRecordingOnClose()
 	db.leases.close()
 	return errors.Join(db.compression.Close(), db.env.Close())
 }
@@ -223,7 +223,7 @@ func (db *DB) Name() string { return db.name }
 func (db *DB) ID() string { return db.id }
 
 // GroupID returns the ID of the database that this is a replica of.
-func (db *DB) GroupID() string { return db.group }
+func (db *DB) GroupID() string { return db.groupID }
 
 // Failed returns the error that has permanently stopped writes, or nil.
 func (db *DB) Failed() error { return db.env.Failed() }

@@ -52,10 +52,10 @@ func (b *batch) onlyDeletes() bool {
 	return true
 }
 
-// rejectGrowth handles a batch that failed because the disk is full. If the batch has both deletes
+// failNonDeletes handles a batch that failed because the disk is full. If the batch has both deletes
 // and other commands, it fails the others with err and returns true, so that the deletes run again
 // without them.
-func (b *batch) rejectGrowth(err error) (retry bool) {
+func (b *batch) failNonDeletes(err error) (retry bool) {
 	if !isDiskFull(err) || b.base.Wait() != nil {
 		return false
 	}

@@ -36,7 +36,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 	fill := func() (stored int) {
 		t.Helper()
 		for refused := 0; refused < 2; {
-			err := db.Do(t.Context(), put(fmt.Sprint("doc/", stored), text))
+			err := db.Do(t.Context(), newPut(fmt.Sprint("doc/", stored), text))
 			switch _, full := errors.AsType[*storage.DiskFullError](err); {
 			case full: // out of pages, or of journals, which a sync frees
 				flushAndSync()
@@ -51,14 +51,14 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		return stored
 	}
 	for range 30 { // until there are journals to recycle
-		must(t, db.Do(t.Context(), put("warm", text)))
+		must(t, db.Do(t.Context(), newPut("warm", text)))
 		flushAndSync()
 	}
 	disk.SetSizeBytesMax(disk.UsedBytes() + 1<<20)
 	stored := fill()
 	for i := range stored {
 		flushAndSync()
-		errs := runQueuedWith(t, db, db.DoOnce, []database.Command{put(fmt.Sprint("more/", i), text), &database.Delete{ID: fmt.Sprint("doc/", i)}})
+		errs := runQueuedWith(t, db, db.DoOnce, []database.Command{newPut(fmt.Sprint("more/", i), text), &database.Delete{ID: fmt.Sprint("doc/", i)}})
 		if errs[1] != nil {
 			t.Fatalf("delete %d of %d: %v", i, stored, errs[1])
 		}
@@ -66,7 +66,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 			must(t, db.Do(t.Context(), &database.Delete{ID: fmt.Sprint("more/", i)}))
 		}
 	}
-	if again := fill(); again < stored/2 {
-		t.Errorf("%d documents fit after all of %d were deleted, want at least half as many", again, stored)
+	if refilled := fill(); refilled < stored/2 {
+		t.Errorf("%d documents fit after all of %d were deleted, want at least half as many", refilled, stored)
 	}
 }

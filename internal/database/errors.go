@@ -13,21 +13,21 @@ func (e *ClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ClosedError) Error() string { return fmt.Sprintf("database %q is closed", e.Name) }
 
-// LeaseOverError reports a token whose lease has ended or never existed.
-type LeaseOverError struct{}
+// LeaseEndedError reports a token whose lease has ended or never existed.
+type LeaseEndedError struct{}
 
-func (*LeaseOverError) Kind() fault.Kind { return fault.NotFound }
+func (*LeaseEndedError) Kind() fault.Kind { return fault.NotFound }
 
-func (*LeaseOverError) Error() string {
+func (*LeaseEndedError) Error() string {
 	return "snapshot not found: it expired, was closed, was dropped to free memory for writes, or belongs to another node; open a new snapshot and read again"
 }
 
-// LeasesError reports that the limit of leased snapshots has been reached.
-type LeasesError struct{}
+// TooManyLeasesError reports that the limit of leased snapshots has been reached.
+type TooManyLeasesError struct{}
 
-func (*LeasesError) Kind() fault.Kind { return fault.Unavailable }
+func (*TooManyLeasesError) Kind() fault.Kind { return fault.Unavailable }
 
-func (*LeasesError) Error() string {
+func (*TooManyLeasesError) Error() string {
 	return fmt.Sprintf("%d snapshots of the database are open, which is the limit: close unused snapshots, or try again later", LeasesMax)
 }
 

@@ -18,7 +18,7 @@ var errDisk = errors.New("input/output error")
 
 // failJournalWrites makes every write to a journal fail.
 func failJournalWrites(op errorfs.Op) error {
-	if op.In(errorfs.WriteAt) && strings.Contains(op.Name, "journal") {
+	if op.HasKind(errorfs.WriteAt) && strings.Contains(op.Name, "journal") {
 		return errDisk
 	}
 	return nil
@@ -31,16 +31,16 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 	failing := errorfs.New(disk)
 	db, err := database.Open(smallOptions(failing))
 	must(t, err)
-	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))
+	must(t, db.Do(t.Context(), newPut("a", `{"v":1}`)))
 	failing.Fail(failJournalWrites)
-	cmds := []database.Command{put("a", `{"v":2}`), put("b", `{}`), &database.Delete{ID: "a"}}
+	cmds := []database.Command{newPut("a", `{"v":2}`), newPut("b", `{}`), &database.Delete{ID: "a"}}
 	for i, err := range runQueued(t, db, cmds) {
 		wantFailed(t, fmt.Sprint("queued command ", i), err)
 	}
 	failing.Fail(nil) // too late: the database does not retry
-	wantFailed(t, "a later put", db.Do(t.Context(), put("c", `{}`)))
+	wantFailed(t, "a later put", db.Do(t.Context(), newPut("c", `{}`)))
 	wantFailed(t, "Failed", db.Failed())
-	if got := text(t, db, "a"); got != `{"v":1}` || text(t, db, "b") != "" {
+	if got := documentJSON(t, db, "a"); got != `{"v":1}` || documentJSON(t, db, "b") != "" {
 		t.Errorf("got %q, want the acknowledged state", got)
 	}
 	if s, err := db.Stats(); err != nil || s.Documents.LastEtag != 1 || s.WritesQueued != 0 {
@@ -48,19 +48,19 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 	}
 	_ = db.Close() // reports the failure
 
-	again, err := database.Open(smallOptions(disk))
+	reopened, err := database.Open(smallOptions(disk))
 	must(t, err)
-	if got := text(t, again, "a"); got != `{"v":1}` {
+	if got := documentJSON(t, reopened, "a"); got != `{"v":1}` {
 		t.Errorf("document a after reopening = %q, want the acknowledged version", got)
 	}
-	must(t, again.Do(t.Context(), put("c", `{}`)))
-	must(t, again.Close())
+	must(t, reopened.Do(t.Context(), newPut("c", `{}`)))
+	must(t, reopened.Close())
 }
 
-func wantFailed(t *testing.T, what string, err error) {
+func wantFailed(t *testing.T, label string, err error) {
 	t.Helper()
 	if _, ok := errors.AsType[*storage.FailedError](err); !ok || !errors.Is(err, errDisk) {
-		t.Errorf("%s: %v, want a *storage.FailedError that wraps the disk's error", what, err)
+		t.Errorf("%s: %v, want a *storage.FailedError that wraps the disk's error", label, err)
 	}
 }
 
@@ -70,28 +70,28 @@ func TestDo_RecoversFromFullDisk(t *testing.T) {
 	disk := memfs.New()
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	must(t, db.Do(t.Context(), put("doc/0", `{}`)))
+	must(t, db.Do(t.Context(), newPut("doc/0", `{}`)))
 	stored := 1
 	for round := range 3 {
 		disk.SetSizeBytesMax(disk.UsedBytes() + 16<<10)
 		for err = nil; err == nil && stored < 1000; stored++ {
-			err = db.Do(t.Context(), put(fmt.Sprint("doc/", stored), `{"s":"`+strings.Repeat("x", 2000)+`"}`))
+			err = db.Do(t.Context(), newPut(fmt.Sprint("doc/", stored), `{"s":"`+strings.Repeat("x", 2000)+`"}`))
 		}
 		stored--
 		if _, ok := errors.AsType[*storage.DiskFullError](err); !ok {
 			t.Fatalf("round %d: %v, want *storage.DiskFullError", round, err)
 		}
-		if db.Failed() != nil || text(t, db, fmt.Sprint("doc/", stored)) != "" || text(t, db, "doc/0") == "" {
+		if db.Failed() != nil || documentJSON(t, db, fmt.Sprint("doc/", stored)) != "" || documentJSON(t, db, "doc/0") == "" {
 			t.Errorf("round %d: Failed() = %v; want nil, the rejected document absent, and the first document present", round, db.Failed())
 		}
 		// a write that is rejected for another reason reports that reason, even on a full disk
-		wrong := put("doc/0", `{}`)
-		wrong.In.Expected = docstore.Missing()
-		if _, ok := errors.AsType[*docstore.ConflictError](db.Do(t.Context(), wrong)); !ok {
+		conflicting := newPut("doc/0", `{}`)
+		conflicting.In.Expected = docstore.Missing()
+		if _, ok := errors.AsType[*docstore.ConflictError](db.Do(t.Context(), conflicting)); !ok {
 			t.Errorf("round %d: a put with a wrong precondition did not return a *docstore.ConflictError", round)
 		}
 		disk.SetSizeBytesMax(0)
-		must(t, db.Do(t.Context(), put(fmt.Sprint("doc/", stored), `{}`)))
+		must(t, db.Do(t.Context(), newPut(fmt.Sprint("doc/", stored), `{}`)))
 		stored++
 	}
 	s, err := db.Stats()

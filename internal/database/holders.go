@@ -60,12 +60,12 @@ func (db *DB) beginRead(token string) (*storage.ReadTx, error) {
 // Register lists the reader in Holders until its ViewHeld returns. abort is called if the reader
 // retains too many journals. It must not block, and must make the reader return soon, whatever it
 // is waiting for. Err then returns the reason.
-func (h *SnapshotHold) Register(what string, since time.Time, abort func()) {
+func (h *SnapshotHold) Register(description string, since time.Time, abort func()) {
 	if h.tx == nil || h.registered { // no snapshot is held, or it is already registered
 		return
 	}
 	h.registered, h.abort = true, abort
-	h.holder, h.journalOffset = SnapshotHolder{What: what, Since: since, State: h.tx.ID()}, h.tx.JournalOffset()
+	h.holder, h.journalOffset = SnapshotHolder{What: description, Since: since, State: h.tx.ID()}, h.tx.JournalOffset()
 	h.db.holders.add(h)
 }
 
@@ -82,30 +82,30 @@ func (h *SnapshotHold) release() {
 
 // Err returns an error of kind fault.Unavailable if the reader was aborted, and nil otherwise.
 func (h *SnapshotHold) Err() error {
-	if held := h.abortedBytes.Load(); held > 0 {
+	if retained := h.abortedBytes.Load(); retained > 0 {
 		return fault.Errorf(fault.Unavailable,
 			"the response was ended: while the client read it, its snapshot held back %d bytes of journals, and "+
 				"the limit is %d bytes, or less on a full disk (Storage.MaxHeldBackInMb)",
-			held, h.db.options.Storage.HeldBackBytesMax)
+			retained, h.db.options.Storage.HeldBackBytesMax)
 	}
 	return nil
 }
 
-// holders tracks the registered holds of a database.
-type holders struct {
+// snapshotHolds tracks the registered holds of a database.
+type snapshotHolds struct {
 	count atomic.Int32 // len(list)
 	mu    sync.Mutex   // guards list; held while a reader is aborted
 	list  []*SnapshotHold
 }
 
-func (hs *holders) add(h *SnapshotHold) {
+func (hs *snapshotHolds) add(h *SnapshotHold) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	hs.list = append(hs.list, h)
 	hs.count.Store(int32(len(hs.list)))
 }
 
-func (hs *holders) remove(h *SnapshotHold) {
+func (hs *snapshotHolds) remove(h *SnapshotHold) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	hs.list = slices.DeleteFunc(hs.list, func(other *SnapshotHold) bool { return other == h })
@@ -134,9 +134,9 @@ func (db *DB) Holders() []SnapshotHolder {
 	return list
 }
 
-// heldBackMax returns the journal bytes that one reader may retain. The limit is lower if the disk
+// retainedBytesMax returns the journal bytes that one reader may retain. The limit is lower if the disk
 // is nearly full.
-func (db *DB) heldBackMax() int64 {
+func (db *DB) retainedBytesMax() int64 {
 	if db.env.JournalSpaceLow() {
 		return db.options.Storage.HeldBackBytesMax / lowSpaceHeldBackDivisor
 	}
@@ -148,11 +148,11 @@ func (db *DB) abortHolders() {
 	if db.holders.count.Load() == 0 {
 		return
 	}
-	limit := db.heldBackMax()
+	limit := db.retainedBytesMax()
 	db.holders.mu.Lock()
 	defer db.holders.mu.Unlock()
 	for _, h := range db.holders.list {
-		if held := db.env.RetainedBytes(h.journalOffset); held > limit && h.abortedBytes.CompareAndSwap(0, held) {
+		if retained := db.env.RetainedBytes(h.journalOffset); retained > limit && h.abortedBytes.CompareAndSwap(0, retained) {
 			h.abort()
 		}
 	}

@@ -63,8 +63,8 @@ func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch
 
 // checkRetry rejects a batch that would take effect twice if another node has also run it.
 func (i *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
-	self, _ := store.LastWriter()
-	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(i.Tried), func(tag string) bool { return tag == self })}
+	selfTag, _ := store.LastWriter()
+	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(i.Tried), func(tag string) bool { return tag == selfTag })}
 	if len(r.otherNodes) == 0 {
 		return nil
 	}
@@ -97,16 +97,16 @@ func (r *retryCheck) hazard(cmd Command) string {
 		if c.In.ID == "" || c.Identity || !strings.EqualFold(c.In.ID, c.Out.ID) {
 			return "it generates a document ID"
 		}
-		return r.checkOvertaken(c.Out.ChangeVector)
+		return r.overtakenHazard(c.Out.ChangeVector)
 	case *Delete:
-		return r.checkOvertaken(c.Out.ChangeVector)
+		return r.overtakenHazard(c.Out.ChangeVector)
 	case *Patch:
 		for w := range c.plan.Writes() {
 			if !isOwnDocument(w, c.In.ID) {
 				return "its script writes more than its own document"
 			}
 		}
-		return r.checkOvertaken(c.Out.ChangeVector)
+		return r.overtakenHazard(c.Out.ChangeVector)
 	case *ChangeCounters:
 		if slices.ContainsFunc(c.Ops, func(op counter.Op) bool { return op.Kind == counter.Increment || op.Kind == counter.Put }) {
 			return "it changes a counter"
@@ -129,9 +129,9 @@ func isOwnDocument(w *patch.Write, id string) bool {
 // overtakenHazard returns a reason if the document's change vector includes a change by one of the
 // other nodes that arrived through a third node, and "" otherwise. That change may be this very
 // write, which has overtaken its receipt.
-func (r *retryCheck) checkOvertaken(vector string) string {
+func (r *retryCheck) overtakenHazard(vector string) string {
 	v, err := changevector.Parse(vector)
-	if err != nil || slices.ContainsFunc(v, r.lacks) {
+	if err != nil || slices.ContainsFunc(v, r.isUnknownChange) {
 		return "its document has a newer change from there"
 	}
 	return ""
@@ -139,7 +139,7 @@ func (r *retryCheck) checkOvertaken(vector string) string {
 
 // isUnknownChange reports whether e is a write by one of the other nodes that this replica's known
 // vector does not include.
-func (r *retryCheck) lacks(e changevector.Entry) bool {
+func (r *retryCheck) isUnknownChange(e changevector.Entry) bool {
 	if !slices.Contains(r.otherNodes, e.Tag) {
 		return false
 	}

@@ -13,8 +13,8 @@ import (
 // IndexesDirName is the subdirectory of a database that holds its indexes.
 const IndexesDirName = "Indexes"
 
-// indexes returns the options for the indexes of db.
-func (o *Options) indexes(db *DB) index.Options {
+// indexOptions returns the options for the indexes of db.
+func (o *Options) indexOptions(db *DB) index.Options {
 	return index.Options{
 		Database: o.Name, DatabaseID: o.DatabaseID, FS: o.FS, Dir: path.Join(o.Dir, IndexesDirName), Now: o.Now, Logger: o.Logger,
 		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes,
@@ -44,16 +44,16 @@ func (w reduceOutputWriter) WriteOutput(ctx context.Context, outputs []index.Out
 		remaining = append(remaining, &outputs[i])
 	}
 	for len(remaining) > 0 {
-		all := Batch{Commands: make([]Command, 0, len(remaining)), Failed: -1}
+		batch := Batch{Commands: make([]Command, 0, len(remaining)), Failed: -1}
 		for _, d := range remaining {
-			all.Commands = append(all.Commands, outputCommand(d))
+			batch.Commands = append(batch.Commands, outputCommand(d))
 		}
-		err := w.db.Do(ctx, &all)
-		if err == nil || all.Failed < 0 || ctx.Err() != nil {
+		err := w.db.Do(ctx, &batch)
+		if err == nil || batch.Failed < 0 || ctx.Err() != nil {
 			return err
 		}
-		remaining[all.Failed].Err = err
-		remaining = slices.Delete(remaining, all.Failed, all.Failed+1)
+		remaining[batch.Failed].Err = err
+		remaining = slices.Delete(remaining, batch.Failed, batch.Failed+1)
 	}
 	return nil
 }

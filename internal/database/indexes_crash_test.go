@@ -27,8 +27,8 @@ import (
 // static index.
 func definitionSteps(t testing.TB) []func(*index.Set) error {
 	t.Helper()
-	empty := open(t, memfs.New()).Indexes()
-	need := func(paths ...string) *index.AutoDefinition {
+	empty := openDB(t, memfs.New()).Indexes()
+	autoDefinition := func(paths ...string) *index.AutoDefinition {
 		n := index.Requirements{Collection: "Users"}
 		for _, path := range paths {
 			n.Fields = append(n.Fields, index.RequiredField{Path: path})
@@ -36,21 +36,21 @@ func definitionSteps(t testing.TB) []func(*index.Set) error {
 		_, a := empty.Find(n)
 		return a
 	}
-	static := func(more string) []byte {
-		d := index.Definition{Name: "ByCity", Maps: []string{`from u in docs.Users select new { city = LoadDocument(u.city, "Cities").name` + more + ` }`}}
+	staticDefinition := func(extraField string) []byte {
+		d := index.Definition{Name: "ByCity", Maps: []string{`from u in docs.Users select new { city = LoadDocument(u.city, "Cities").name` + extraField + ` }`}}
 		text, err := json.Marshal(map[string]index.Definition{d.Name: d})
 		must(t, err)
 		return text
 	}
-	narrow, wide := need("name"), need("name", "city")
+	narrow, wide := autoDefinition("name"), autoDefinition("name", "city")
 	_, groups := empty.Find(index.Requirements{Collection: "Users", GroupBy: []index.GroupKey{{Path: "name"}}})
 	return []func(*index.Set) error{
 		func(s *index.Set) error { return s.ApplyDefinitions(nil, autoIndexesJSON(t, narrow)) },
 		func(s *index.Set) error {
-			return s.ApplyDefinitions(static(""), autoIndexesJSON(t, narrow, wide, groups))
+			return s.ApplyDefinitions(staticDefinition(""), autoIndexesJSON(t, narrow, wide, groups))
 		},
 		func(s *index.Set) error {
-			return s.ApplyDefinitions(static(", more = 1"), autoIndexesJSON(t, wide, groups))
+			return s.ApplyDefinitions(staticDefinition(", more = 1"), autoIndexesJSON(t, wide, groups))
 		},
 	}
 }
@@ -66,74 +66,74 @@ func randomWrite(random *rand.Rand) database.Command {
 	case 1:
 		return &database.Delete{ID: city, Expected: docstore.Any()}
 	case 2, 3:
-		return put(city, fmt.Sprintf(`{"name":"c%d","@metadata":{"@collection":"Cities"}}`, random.IntN(5)))
+		return newPut(city, fmt.Sprintf(`{"name":"c%d","@metadata":{"@collection":"Cities"}}`, random.IntN(5)))
 	case 4:
 		return &database.Batch{Commands: []database.Command{
-			&database.Delete{ID: id, Expected: docstore.Any()}, put(id, fmt.Sprintf(`{"name":"n%d","@metadata":{"@collection":"Others"}}`, random.IntN(5))),
+			&database.Delete{ID: id, Expected: docstore.Any()}, newPut(id, fmt.Sprintf(`{"name":"n%d","@metadata":{"@collection":"Others"}}`, random.IntN(5))),
 		}}
 	case 5:
 		return &database.Batch{Commands: []database.Command{
-			&database.Delete{ID: id, Expected: docstore.Any()}, put(id, `{"@metadata":{"@collection":"Users"}}`),
+			&database.Delete{ID: id, Expected: docstore.Any()}, newPut(id, `{"@metadata":{"@collection":"Users"}}`),
 		}}
 	}
-	return put(id, fmt.Sprintf(`{"name":"n%d","city":%q,"@metadata":{"@collection":"Users"}}`, random.IntN(5), city))
+	return newPut(id, fmt.Sprintf(`{"name":"n%d","city":%q,"@metadata":{"@collection":"Users"}}`, random.IntN(5), city))
 }
 
-// isOtherCollection reports whether a write was rejected because the document is in another
+// isCollectionMismatch reports whether a write was rejected because the document is in another
 // collection.
-func isOtherCollection(err error) bool {
+func isCollectionMismatch(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "collection")
 }
 
 // wantIndexed compares all indexes with the documents.
 func wantIndexed(t testing.TB, name string, db *database.DB) {
 	t.Helper()
-	for _, x := range db.Indexes().All() {
-		err := x.Wait(t.Context())
-		var r *index.Snapshot
+	for _, idx := range db.Indexes().All() {
+		err := idx.Wait(t.Context())
+		var snapshot *index.Snapshot
 		if err == nil {
-			r, err = x.OpenSnapshot()
+			snapshot, err = idx.OpenSnapshot()
 		}
 		if _, removed := errors.AsType[*index.RemovedError](err); removed { // the index has been replaced
 			wantIndexed(t, name, db)
 			return
 		}
 		must(t, err)
-		if r.IsMapReduce() {
-			wantGrouped(t, name, db, r)
-			r.Close()
+		if snapshot.IsMapReduce() {
+			wantGrouped(t, name, db, snapshot)
+			snapshot.Close()
 			continue
 		}
 		for _, field := range []string{"name", "city"} {
-			if known, err := r.Reader.Field(field); err != nil || known == nil {
+			if known, err := snapshot.Reader.Field(field); err != nil || known == nil {
 				continue
 			}
 			got := map[string][]string{}
-			for term, err := range r.Reader.Terms(t.Context(), field, "") {
+			for term, err := range snapshot.Reader.Terms(t.Context(), field, "") {
 				must(t, err)
 				if term.Text != inverted.NullText {
-					got[term.Text] = hits(t, r, field, term.Text)
+					got[term.Text] = searchIDs(t, snapshot, field, term.Text)
 				}
 			}
-			if diff := cmp.Diff(expectedTerms(t, db, field, x.Name() == "ByCity"), got); diff != "" {
-				t.Errorf("%s: index %s, field %s (-documents +index):\n%s", name, x.Definition().Name, field, diff)
+			if diff := cmp.Diff(expectedTerms(t, db, field, idx.Name() == "ByCity"), got); diff != "" {
+				t.Errorf("%s: index %s, field %s (-documents +index):\n%s", name, idx.Definition().Name, field, diff)
 			}
 		}
-		r.Close()
+		snapshot.Close()
 	}
 }
 
 // wantGrouped compares the reduce results of an index with the number of documents that have each
 // name.
-func wantGrouped(t testing.TB, name string, db *database.DB, r *index.Snapshot) {
+func wantGrouped(t testing.TB, name string, db *database.DB, snapshot *index.Snapshot) {
 	t.Helper()
 	got, want := map[string]int64{}, map[string]int64{}
-	found, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}})
+	found, err := snapshot.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}})
 	must(t, err)
-	result := r.ResultFinder()
+	findResult := snapshot.ResultFinder()
 	for hit, err := range found.Hits() {
 		must(t, err)
-		row, ok, err := result(hit.ID)
+		row, ok, err := findResult(hit.ID)
 		must(t, err)
 		if !ok {
 			t.Errorf("%s: group %s is in the index, but has no reduce result", name, hit.ID)
@@ -159,11 +159,11 @@ func wantGrouped(t testing.TB, name string, db *database.DB, r *index.Snapshot) 
 	}
 }
 
-func hits(t testing.TB, r *index.Snapshot, field, text string) (ids []string) {
+func searchIDs(t testing.TB, snapshot *index.Snapshot, field, text string) (ids []string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`"` + text + `"`))
 	must(t, err)
-	result, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field, Value: doc.Root()}})
+	result, err := snapshot.Reader.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field, Value: doc.Root()}})
 	must(t, err)
 	for hit, err := range result.Hits() {
 		must(t, err)
@@ -213,21 +213,21 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 	}
 	images = max(images, int(envNumber("ROOKERY_CRASH_IMAGES", 0))/50)
 	seed := envNumber("ROOKERY_CRASH_SEED", 1)
-	all := definitionSteps(t)
+	steps := definitionSteps(t)
 	disk := memfs.New(memfs.Record())
 	random := rand.New(rand.NewPCG(seed, 1))
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
 	for i := range 150 {
 		if i%50 == 0 {
-			must(t, all[i/50](db.Indexes()))
+			must(t, steps[i/50](db.Indexes()))
 		}
-		if err := db.Do(t.Context(), randomWrite(random)); err != nil && !isOtherCollection(err) {
+		if err := db.Do(t.Context(), randomWrite(random)); err != nil && !isCollectionMismatch(err) {
 			t.Fatal(err)
 		}
 		if random.IntN(4) == 0 {
-			for _, x := range db.Indexes().All() {
-				if err := x.Wait(t.Context()); err != nil {
+			for _, idx := range db.Indexes().All() {
+				if err := idx.Wait(t.Context()); err != nil {
 					t.Log(err) // the index was replaced meanwhile
 				}
 			}
@@ -236,21 +236,21 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 	wantIndexed(t, "before", db)
 	must(t, db.Close())
 	ops, modes := disk.OpCount()+1, memfs.CrashModes()
-	kept := 0
+	survivedIndexes := 0
 	for i := range images {
 		op := i * ops / images
 		name := fmt.Sprintf("seed %d, operation %d, %v", seed, op, modes[i%len(modes)])
 		db, err := database.Open(smallOptions(disk.CrashAt(op, modes[i%len(modes)], random.Uint64())))
 		must(t, err)
-		must(t, all[i%len(all)](db.Indexes()))
-		for _, x := range db.Indexes().All() {
-			if s, err := x.Stats(); err == nil && s.Attempts > 0 {
-				kept++
+		must(t, steps[i%len(steps)](db.Indexes()))
+		for _, idx := range db.Indexes().All() {
+			if s, err := idx.Stats(); err == nil && s.Attempts > 0 {
+				survivedIndexes++
 			}
 		}
 		wantIndexed(t, name, db)
 		for range 5 {
-			if err := db.Do(context.Background(), randomWrite(random)); err != nil && !isOtherCollection(err) {
+			if err := db.Do(context.Background(), randomWrite(random)); err != nil && !isCollectionMismatch(err) {
 				t.Fatal(err)
 			}
 		}
@@ -260,7 +260,7 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 			return
 		}
 	}
-	if kept == 0 {
+	if survivedIndexes == 0 {
 		t.Error("no index survived any of the power cuts")
 	}
 }

@@ -43,9 +43,9 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 	id := fmt.Sprintf("users/%d", random.IntN(3))
 	switch random.IntN(12) {
 	case 0:
-		return put("cities/1", fmt.Sprintf(`{"name":"c%d","@metadata":{"@collection":"Cities"}}`, random.IntN(5)))
+		return newPut("cities/1", fmt.Sprintf(`{"name":"c%d","@metadata":{"@collection":"Cities"}}`, random.IntN(5)))
 	case 1:
-		return put(id, fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Users"}}`, n))
+		return newPut(id, fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Users"}}`, n))
 	case 2:
 		body, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"Users"}}`))
 		must(t, err)
@@ -59,9 +59,9 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 		must(t, err)
 		return &database.ApplySeriesPolicies{ID: id, Name: "HR", Policies: c, Now: timeseries.Instant(random.IntN(5000)) * 60_000}
 	case 4:
-		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, put(id, `{"@metadata":{"@collection":"Others"}}`)}}
+		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, newPut(id, `{"@metadata":{"@collection":"Others"}}`)}}
 	case 5:
-		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, put(id, `{"@metadata":{"@collection":"Users"}}`)}}
+		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, newPut(id, `{"@metadata":{"@collection":"Users"}}`)}}
 	case 6, 7:
 		op := counter.Op{Kind: counter.Increment, Name: []string{"Likes", "likes", "Visits"}[random.IntN(3)], Value: int64(random.IntN(9))}
 		if random.IntN(4) == 0 {
@@ -82,7 +82,7 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 }
 
 // After any history, indexes over counters and time series match entries computed from scratch.
-func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
+func TestIndexes_OverExtensionsMatchDocuments(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := uint64(4)
 	if !testing.Short() {
@@ -108,7 +108,7 @@ func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 		db := reopen(nil)
 		for n := range 120 {
 			err := db.Do(t.Context(), nextExtensionCommand(t, random, n))
-			if err != nil && !isOtherCollection(err) && !strings.Contains(err.Error(), "missing") &&
+			if err != nil && !isCollectionMismatch(err) && !strings.Contains(err.Error(), "missing") &&
 				!strings.Contains(err.Error(), "conflict") && !strings.Contains(err.Error(), "cannot have counters") {
 				t.Fatal(err)
 			}
@@ -130,36 +130,36 @@ func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 func wantExtensionEntries(t *testing.T, name string, db *database.DB) {
 	t.Helper()
 	want := expectedEntries(t, db)
-	for _, x := range db.Indexes().All() {
-		must(t, x.Wait(t.Context()))
-		r, err := x.OpenSnapshot()
+	for _, idx := range db.Indexes().All() {
+		must(t, idx.Wait(t.Context()))
+		snapshot, err := idx.OpenSnapshot()
 		must(t, err)
 		must(t, db.View(func(tx *storage.ReadTx) error {
-			if stale, err := r.IsStale(tx); err != nil || stale {
-				t.Errorf("%s: index %s is stale after a wait: %v", name, x.Name(), err)
+			if stale, err := snapshot.IsStale(tx); err != nil || stale {
+				t.Errorf("%s: index %s is stale after a wait: %v", name, idx.Name(), err)
 			}
 			return nil
 		}))
 		var got []string
-		found, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}, KeepDuplicates: true})
+		found, err := snapshot.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}, KeepDuplicates: true})
 		must(t, err)
 		for hit, err := range found.Hits() {
 			must(t, err)
-			if !r.IsMapReduce() {
-				row, _, err := r.Reader.Stored(hit.Row, "row")
+			if !snapshot.IsMapReduce() {
+				row, _, err := snapshot.Reader.Stored(hit.Row, "row")
 				must(t, err)
 				got = append(got, row.Str())
 				continue
 			}
-			row, _, err := r.ResultFinder()(hit.ID)
+			row, _, err := snapshot.ResultFinder()(hit.ID)
 			must(t, err)
 			got = append(got, string(row.AppendJSON(nil)))
 		}
 		slices.Sort(got)
-		r.Close()
-		if diff := cmp.Diff(want[x.Name()], got); diff != "" {
-			failures, _ := x.Failures()
-			t.Errorf("%s: index %s (-documents +index):\n%s%v", name, x.Name(), diff, failures)
+		snapshot.Close()
+		if diff := cmp.Diff(want[idx.Name()], got); diff != "" {
+			failures, _ := idx.Failures()
+			t.Errorf("%s: index %s (-documents +index):\n%s%v", name, idx.Name(), diff, failures)
 		}
 	}
 }
@@ -195,7 +195,7 @@ func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 				}
 				counted[c.Name] += c.Total
 			}
-			for s, err := range store.SeriesOf(tx, d.ID) {
+			for s, err := range store.SeriesRecords(tx, d.ID) {
 				must(t, err)
 				if d.Collection != "Users" {
 					continue
@@ -229,11 +229,11 @@ func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 }
 
 // A changed counter re-indexes only that counter, and an appended entry only its segment.
-func TestIndexes_MapOnlyWhatHasChanged(t *testing.T) {
+func TestIndexes_MapOnlyChangedItems(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	must(t, db.Do(t.Context(), put("users/1", `{"@metadata":{"@collection":"Users"}}`)))
-	series := func(from, n int) *database.ChangeSeries {
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	must(t, db.Do(t.Context(), newPut("users/1", `{"@metadata":{"@collection":"Users"}}`)))
+	appendSeries := func(from, n int) *database.ChangeSeries {
 		c := &database.ChangeSeries{}
 		c.In.ID, c.In.Name = "users/1", "HR"
 		for i := range n {
@@ -241,40 +241,40 @@ func TestIndexes_MapOnlyWhatHasChanged(t *testing.T) {
 		}
 		return c
 	}
-	count := func(names ...string) *database.ChangeCounters {
+	increment := func(names ...string) *database.ChangeCounters {
 		c := &database.ChangeCounters{ID: "users/1"}
 		for _, name := range names {
 			c.Ops = append(c.Ops, counter.Op{Kind: counter.Increment, Name: name, Value: 1})
 		}
 		return c
 	}
-	must(t, db.Do(t.Context(), series(0, 5000)))
-	must(t, db.Do(t.Context(), count("a", "b", "c", "d")))
+	must(t, db.Do(t.Context(), appendSeries(0, 5000)))
+	must(t, db.Do(t.Context(), increment("a", "b", "c", "d")))
 	must(t, db.Indexes().ApplyDefinitions([]byte(extensionIndexes), nil))
-	f := func(name string, cmd database.Command, want int64) {
+	wantMapped := func(name string, cmd database.Command, want int64) {
 		t.Helper()
-		x, err := db.Indexes().Index(name)
+		idx, err := db.Indexes().Index(name)
 		must(t, err)
-		must(t, x.Wait(t.Context()))
-		before, err := x.Stats()
+		must(t, idx.Wait(t.Context()))
+		before, err := idx.Stats()
 		must(t, err)
 		must(t, db.Do(t.Context(), cmd))
-		must(t, x.Wait(t.Context()))
-		after, err := x.Stats()
+		must(t, idx.Wait(t.Context()))
+		after, err := idx.Stats()
 		must(t, err)
 		if got := after.Attempts - before.Attempts; got != want {
 			t.Errorf("index %s mapped %d items, want %d", name, got, want)
 		}
 	}
-	f("Counters", count("b"), 1)
-	f("Counters", count("e"), 1)
-	f("Counters", put("users/1", `{"n":1,"@metadata":{"@collection":"Users"}}`), 0)
-	f("HR", series(5000, 1), 1)
-	f("HR", put("users/1", `{"n":2,"@metadata":{"@collection":"Users"}}`), 0)
-	f("HR", count("a"), 0)
-	x, err := db.Indexes().Index("HR")
+	wantMapped("Counters", increment("b"), 1)
+	wantMapped("Counters", increment("e"), 1)
+	wantMapped("Counters", newPut("users/1", `{"n":1,"@metadata":{"@collection":"Users"}}`), 0)
+	wantMapped("HR", appendSeries(5000, 1), 1)
+	wantMapped("HR", newPut("users/1", `{"n":2,"@metadata":{"@collection":"Users"}}`), 0)
+	wantMapped("HR", increment("a"), 0)
+	idx, err := db.Indexes().Index("HR")
 	must(t, err)
-	if s, err := x.Stats(); err != nil || s.Entries != 5001 || s.State != index.StateNormal {
+	if s, err := idx.Stats(); err != nil || s.Entries != 5001 || s.State != index.StateNormal {
 		t.Errorf("Stats() = %+v, %v, want 5001 entries and state Normal", s, err)
 	}
 }

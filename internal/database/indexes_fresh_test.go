@@ -22,8 +22,8 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 	if !testing.Short() {
 		rounds = 3000
 	}
-	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	x, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	const writers = 4
 	var acked [writers]atomic.Int64 // the lowest value that each writer's document can have
 	var done atomic.Bool
@@ -39,55 +39,55 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 					acked[w].Store(v)
 					continue
 				}
-				if err := db.Do(t.Context(), put(id, fmt.Sprintf(`{"v":%d,"@metadata":{"@collection":"Users"}}`, v*writers+int64(w)))); err != nil {
+				if err := db.Do(t.Context(), newPut(id, fmt.Sprintf(`{"v":%d,"@metadata":{"@collection":"Users"}}`, v*writers+int64(w)))); err != nil {
 					t.Error(err)
 				}
 				acked[w].Store(v)
 			}
 		})
 	}
-	fresh := 0
+	upToDateCount := 0
 	for range rounds {
 		before := [writers]int64{}
 		for w := range before {
 			before[w] = acked[w].Load()
 		}
-		if fresh%2 == 0 {
-			must(t, x.Wait(t.Context()))
-			for w, v := range valuesIn(t, x, writers) {
+		if upToDateCount%2 == 0 {
+			must(t, idx.Wait(t.Context()))
+			for w, v := range indexedValues(t, idx, writers) {
 				if v < before[w] && v != 0 { // 0 means that the document is currently deleted
 					t.Fatalf("after a wait, writer %d has %d, and %d was acknowledged before", w, v, before[w])
 				}
 			}
 		}
-		if wantSameIfFresh(t, db, x) {
-			fresh++
+		if checkIfUpToDate(t, db, idx) {
+			upToDateCount++
 		}
 	}
 	done.Store(true)
 	running.Wait()
-	must(t, x.Wait(t.Context()))
-	if !wantSameIfFresh(t, db, x) {
+	must(t, idx.Wait(t.Context()))
+	if !checkIfUpToDate(t, db, idx) {
 		t.Error("the index is stale although all writers have stopped")
 	}
-	t.Logf("up to date in %d of %d checks", fresh, rounds)
+	t.Logf("up to date in %d of %d checks", upToDateCount, rounds)
 }
 
 // A caller that waits after its write always finds that write in the index.
 func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	x, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	for v := range 300 {
 		if v%3 == 2 {
 			must(t, db.Do(t.Context(), &database.Delete{ID: "users/1"}))
 		} else {
-			must(t, db.Do(t.Context(), put("users/1", fmt.Sprintf(`{"v":%d,"@metadata":{"@collection":"Users"}}`, v))))
+			must(t, db.Do(t.Context(), newPut("users/1", fmt.Sprintf(`{"v":%d,"@metadata":{"@collection":"Users"}}`, v))))
 		}
 		if v%2 == 0 {
-			must(t, db.Do(t.Context(), put("others/1", `{}`))) // does not wake the index
+			must(t, db.Do(t.Context(), newPut("others/1", `{}`))) // does not wake the index
 		}
-		must(t, x.Wait(t.Context()))
-		if !wantSameIfFresh(t, db, x) {
+		must(t, idx.Wait(t.Context()))
+		if !checkIfUpToDate(t, db, idx) {
 			t.Fatalf("stale after write %d and a wait", v)
 		}
 	}
@@ -95,38 +95,38 @@ func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
 
 // Every change in its collection makes a paused index stale, and nothing else does.
 func TestIndexes_StaleAfterEachChange(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	x, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
-	f := func(want bool, commands ...database.Command) {
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
+	wantStale := func(want bool, commands ...database.Command) {
 		t.Helper()
-		x.Resume()
-		must(t, x.Wait(t.Context()))
-		x.Pause()
+		idx.Resume()
+		must(t, idx.Wait(t.Context()))
+		idx.Pause()
 		for _, cmd := range commands {
 			must(t, db.Do(t.Context(), cmd))
 		}
-		if stale := !wantSameIfFresh(t, db, x); stale != want {
+		if stale := !checkIfUpToDate(t, db, idx); stale != want {
 			t.Errorf("stale: %v, want %v", stale, want)
 		}
 	}
-	user := put("users/1", `{"v":1,"@metadata":{"@collection":"Users"}}`)
-	f(true, user)
-	f(false, put("others/1", `{}`), &database.Delete{ID: "others/1"})
-	f(true, &database.Delete{ID: "users/1"})
-	f(true, user, &database.Delete{ID: "users/1"})
-	f(true, user)
-	f(true, &database.Delete{ID: "users/1"}, put("users/1", `{"v":1}`)) // in another collection
-	f(false)
+	user := newPut("users/1", `{"v":1,"@metadata":{"@collection":"Users"}}`)
+	wantStale(true, user)
+	wantStale(false, newPut("others/1", `{}`), &database.Delete{ID: "others/1"})
+	wantStale(true, &database.Delete{ID: "users/1"})
+	wantStale(true, user, &database.Delete{ID: "users/1"})
+	wantStale(true, user)
+	wantStale(true, &database.Delete{ID: "users/1"}, newPut("users/1", `{"v":1}`)) // in another collection
+	wantStale(false)
 }
 
-// valuesIn returns the indexed value of each writer.
-func valuesIn(t testing.TB, x *index.Index, writers int64) []int64 {
+// indexedValues returns the indexed value of each writer.
+func indexedValues(t testing.TB, idx *index.Index, writers int64) []int64 {
 	t.Helper()
-	r, err := x.OpenSnapshot()
+	snapshot, err := idx.OpenSnapshot()
 	must(t, err)
-	defer r.Close()
+	defer snapshot.Close()
 	values := make([]int64, writers)
-	for term, err := range r.Reader.Terms(t.Context(), "v", "") {
+	for term, err := range snapshot.Reader.Terms(t.Context(), "v", "") {
 		must(t, err)
 		n, err := strconv.ParseInt(term.Text, 10, 64)
 		must(t, err)
@@ -137,19 +137,19 @@ func valuesIn(t testing.TB, x *index.Index, writers int64) []int64 {
 
 // checkIfUpToDate reports whether the index is up to date, and if so compares it with the
 // documents.
-func wantSameIfFresh(t testing.TB, db *database.DB, x *index.Index) (fresh bool) {
+func checkIfUpToDate(t testing.TB, db *database.DB, idx *index.Index) (upToDate bool) {
 	t.Helper()
-	r, err := x.OpenSnapshot()
+	snapshot, err := idx.OpenSnapshot()
 	must(t, err)
-	defer r.Close()
+	defer snapshot.Close()
 	must(t, db.View(func(tx *storage.ReadTx) error {
-		stale, err := r.IsStale(tx)
+		stale, err := snapshot.IsStale(tx)
 		if stale || err != nil {
 			return err
 		}
-		fresh = true
+		upToDate = true
 		got, want := map[string]int{}, map[string]int{}
-		for term, err := range r.Reader.Terms(t.Context(), "v", "") {
+		for term, err := range snapshot.Reader.Terms(t.Context(), "v", "") {
 			must(t, err)
 			got[term.Text] = term.Rows
 		}
@@ -163,5 +163,5 @@ func wantSameIfFresh(t testing.TB, db *database.DB, x *index.Index) (fresh bool)
 		}
 		return nil
 	}))
-	return fresh
+	return upToDate
 }

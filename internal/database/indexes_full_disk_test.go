@@ -22,48 +22,48 @@ func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 	for _, cause := range []error{vfs.ErrNoSpace, vfs.ErrExhausted} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
-			db := open(t, disk)
-			store := func(id string) {
+			db := openDB(t, disk)
+			putUser := func(id string) {
 				t.Helper()
-				must(t, db.Do(t.Context(), put(id, `{"name":"ada","@metadata":{"@collection":"Users"}}`)))
+				must(t, db.Do(t.Context(), newPut(id, `{"name":"ada","@metadata":{"@collection":"Users"}}`)))
 			}
-			full := func() {
+			failIndexFiles := func() {
 				disk.Fail(func(op errorfs.Op) error {
-					if strings.Contains(op.Name, "Indexes") && op.In(errorfs.Open, errorfs.Allocate, errorfs.MkdirAll, errorfs.Rename) {
+					if strings.Contains(op.Name, "Indexes") && op.HasKind(errorfs.Open, errorfs.Allocate, errorfs.MkdirAll, errorfs.Rename) {
 						return cause
 					}
 					return nil
 				})
 			}
-			need := index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}}}
+			requirements := index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}}}
 			var want []string
-			wantFound := func(what string) {
+			wantFound := func(stage string) {
 				t.Helper()
-				x, _ := db.Indexes().Find(need)
-				if got := findFresh(t, db, x, "name", `"ada"`); !slices.Equal(got, want) {
-					t.Errorf("%s: found %q, want %q", what, got, want)
+				idx, _ := db.Indexes().Find(requirements)
+				if got := waitAndQueryIndex(t, db, idx, "name", `"ada"`); !slices.Equal(got, want) {
+					t.Errorf("%s: found %q, want %q", stage, got, want)
 				}
 			}
 			want = append(want, "users/0")
-			store("users/0")
-			full()
-			x, _ := ensureAutoIndex(t, db, need)
-			if _, err := x.OpenSnapshot(); !vfs.IsTransient(err) || strings.Contains(err.Error(), "reset") {
+			putUser("users/0")
+			failIndexFiles()
+			idx, _ := ensureAutoIndex(t, db, requirements)
+			if _, err := idx.OpenSnapshot(); !vfs.IsTransient(err) || strings.Contains(err.Error(), "reset") {
 				t.Errorf("an index that could not be created: %v, want a transient error", err)
 			}
 			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			disk.Fail(nil)
 			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			wantFound("after the delayed creation")
-			full()
+			failIndexFiles()
 			for i := range 40 { // more documents than the index's journal holds
 				id := fmt.Sprintf("users/1%03d", i)
 				want = append(want, id)
-				store(id)
+				putUser(id)
 				time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			}
-			x, _ = db.Indexes().Find(need)
-			if _, stale := find(t, db, x, "name", `"ada"`); !stale {
+			idx, _ = db.Indexes().Find(requirements)
+			if _, stale := queryIndex(t, db, idx, "name", `"ada"`); !stale {
 				t.Error("the index never hit the full disk")
 			}
 			disk.Fail(nil)

@@ -12,26 +12,26 @@ import (
 
 // Reduce results become documents, which other indexes can index. These documents get no revisions.
 func TestIndexes_OutputReduceToCollection(t *testing.T) {
-	db := open(t, memfs.New())
+	db := openDB(t, memfs.New())
 	policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":{}}`))
 	must(t, err)
 	db.Store().SetRevisionPolicies(policies)
 	watch := watchAll(t, db)
-	definition := func(name, from, by, output string) string {
+	definition := func(name, from, groupBy, output string) string {
 		return `"` + name + `":{"Name":"` + name + `","OutputReduceToCollection":"` + output + `",
 			"Maps":["from o in docs.` + from + ` select new { Day = o.Day, Month = o.Month, N = o.N }"],
-			"Reduce":"from r in results group r by r.` + by +
+			"Reduce":"from r in results group r by r.` + groupBy +
 			` into g select new { Day = g.Max(x => x.Day), Month = g.Max(x => x.Month), N = g.Sum(x => x.N) }"}`
 	}
 	must(t, db.Indexes().ApplyDefinitions([]byte("{"+definition("A", "Sales", "Day", "Days")+","+definition("B", "Days", "Month", "Months")+"}"), nil))
-	sale := func(id, text string) {
-		must(t, db.Do(t.Context(), put(id, `{`+text+`,"@metadata":{"@collection":"Sales"}}`)))
+	putSale := func(id, text string) {
+		must(t, db.Do(t.Context(), newPut(id, `{`+text+`,"@metadata":{"@collection":"Sales"}}`)))
 	}
-	sale("s/1", `"Day":1,"Month":1,"N":1`)
-	sale("s/2", `"Day":2,"Month":1,"N":2`)
-	sale("s/3", `"Day":2,"Month":1,"N":4`)
+	putSale("s/1", `"Day":1,"Month":1,"N":1`)
+	putSale("s/2", `"Day":2,"Month":1,"N":2`)
+	putSale("s/3", `"Day":2,"Month":1,"N":4`)
 
-	months := func() (text string) {
+	readMonths := func() (text string) {
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			for d, err := range db.Store().InCollection(tx, "Months", 0) {
 				must(t, err)
@@ -43,13 +43,13 @@ func TestIndexes_OutputReduceToCollection(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	for want := `{"Day":2,"Month":1,"N":7,"@metadata":{"@collection":"Months"}} Artificial, FromIndex`; months() != want; {
+	for want := `{"Day":2,"Month":1,"N":7,"@metadata":{"@collection":"Months"}} Artificial, FromIndex`; readMonths() != want; {
 		select {
 		case <-watch.Ready():
 			_, err := watch.Take(nil)
 			must(t, err)
 		case <-ctx.Done():
-			t.Fatalf("output documents = %s, want %s", months(), want)
+			t.Fatalf("output documents = %s, want %s", readMonths(), want)
 		}
 	}
 }

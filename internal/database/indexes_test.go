@@ -25,11 +25,11 @@ import (
 // autoIndexesJSON returns the auto-index property of a database record with the given indexes.
 func autoIndexesJSON(t testing.TB, list ...*index.AutoDefinition) []byte {
 	t.Helper()
-	members := map[string]json.RawMessage{}
+	definitions := map[string]json.RawMessage{}
 	for _, a := range list {
-		members[a.Name] = a.JSON()
+		definitions[a.Name] = a.JSON()
 	}
-	text, err := json.Marshal(members)
+	text, err := json.Marshal(definitions)
 	must(t, err)
 	return text
 }
@@ -38,32 +38,32 @@ func autoIndexesJSON(t testing.TB, list ...*index.AutoDefinition) []byte {
 // there is none.
 func ensureAutoIndex(t testing.TB, db *database.DB, n index.Requirements, others ...*index.AutoDefinition) (*index.Index, *index.AutoDefinition) {
 	t.Helper()
-	x, missing := db.Indexes().Find(n)
-	if x != nil {
-		return x, nil
+	idx, missing := db.Indexes().Find(n)
+	if idx != nil {
+		return idx, nil
 	}
 	must(t, db.Indexes().ApplyDefinitions(nil, autoIndexesJSON(t, append(others, missing)...)))
-	x, _ = db.Indexes().Find(n)
-	if x == nil {
+	idx, _ = db.Indexes().Find(n)
+	if idx == nil {
 		t.Fatalf("no index for %+v", n)
 	}
-	return x, missing
+	return idx, missing
 }
 
-// find returns the IDs of the documents that have a value in a field, and whether the result is
+// queryIndex returns the IDs of the documents that have a value in a field, and whether the result is
 // stale.
-func find(t testing.TB, db *database.DB, x *index.Index, field, value string) (ids []string, stale bool) {
+func queryIndex(t testing.TB, db *database.DB, idx *index.Index, field, value string) (ids []string, stale bool) {
 	t.Helper()
-	r, err := x.OpenSnapshot()
+	snapshot, err := idx.OpenSnapshot()
 	must(t, err)
-	defer r.Close()
+	defer snapshot.Close()
 	must(t, db.View(func(tx *storage.ReadTx) (err error) {
-		stale, err = r.IsStale(tx)
+		stale, err = snapshot.IsStale(tx)
 		return err
 	}))
 	doc, err := jsondoc.Parse([]byte(value))
 	must(t, err)
-	result, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field, Value: doc.Root()}})
+	result, err := snapshot.Reader.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field, Value: doc.Root()}})
 	must(t, err)
 	for hit, err := range result.Hits() {
 		must(t, err)
@@ -74,10 +74,10 @@ func find(t testing.TB, db *database.DB, x *index.Index, field, value string) (i
 }
 
 // waitAndQueryIndex is like queryIndex, but first waits until the index is up to date.
-func findFresh(t testing.TB, db *database.DB, x *index.Index, field, value string) []string {
+func waitAndQueryIndex(t testing.TB, db *database.DB, idx *index.Index, field, value string) []string {
 	t.Helper()
-	must(t, x.Wait(t.Context()))
-	ids, stale := find(t, db, x, field, value)
+	must(t, idx.Wait(t.Context()))
+	ids, stale := queryIndex(t, db, idx, field, value)
 	if stale {
 		t.Fatal("the index is stale after Wait")
 	}
@@ -86,66 +86,66 @@ func findFresh(t testing.TB, db *database.DB, x *index.Index, field, value strin
 
 func TestIndexes_ReflectWrites(t *testing.T) {
 	disk := memfs.New()
-	db := open(t, disk)
+	db := openDB(t, disk)
 	users := `"@metadata":{"@collection":"Users"}`
-	do := func(cmd database.Command) {
+	mustDo := func(cmd database.Command) {
 		t.Helper()
 		must(t, db.Do(t.Context(), cmd))
 	}
-	do(put("users/1", `{"name":"Ada","tags":["a","b"],`+users+`}`))
-	do(put("users/2", `{"name":"Bob",`+users+`}`))
-	do(put("other/1", `{"name":"Ada"}`))
+	mustDo(newPut("users/1", `{"name":"Ada","tags":["a","b"],`+users+`}`))
+	mustDo(newPut("users/2", `{"name":"Bob",`+users+`}`))
+	mustDo(newPut("other/1", `{"name":"Ada"}`))
 	byName, created := ensureAutoIndex(t, db, index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}, {Path: "tags[]"}}})
-	f := func(field, value string, want ...string) {
+	wantIDs := func(field, value string, want ...string) {
 		t.Helper()
-		if diff := cmp.Diff(want, findFresh(t, db, byName, field, value)); diff != "" {
+		if diff := cmp.Diff(want, waitAndQueryIndex(t, db, byName, field, value)); diff != "" {
 			t.Errorf("query %s = %s (-want +got): %s", field, value, diff)
 		}
 	}
-	f("name", `"ada"`, "users/1")
-	f("tags[]", `"b"`, "users/1")
-	do(put("users/2", `{"name":"ADA",`+users+`}`))
-	f("name", `"ada"`, "users/1", "users/2")
-	do(&database.Delete{ID: "users/1"})
-	f("name", `"ada"`, "users/2")
-	do(&database.Delete{ID: "users/2"})
-	do(put("users/2", `{"name":"ADA"}`)) // in another collection
-	f("name", `"ada"`)
+	wantIDs("name", `"ada"`, "users/1")
+	wantIDs("tags[]", `"b"`, "users/1")
+	mustDo(newPut("users/2", `{"name":"ADA",`+users+`}`))
+	wantIDs("name", `"ada"`, "users/1", "users/2")
+	mustDo(&database.Delete{ID: "users/1"})
+	wantIDs("name", `"ada"`, "users/2")
+	mustDo(&database.Delete{ID: "users/2"})
+	mustDo(newPut("users/2", `{"name":"ADA"}`)) // in another collection
+	wantIDs("name", `"ada"`)
 
-	do(put("users/3", `{"name":"Ada",`+users+`}`))
+	mustDo(newPut("users/3", `{"name":"Ada",`+users+`}`))
 	must(t, db.Close())
-	db = open(t, disk)
+	db = openDB(t, disk)
 	must(t, db.Indexes().ApplyDefinitions(nil, autoIndexesJSON(t, created)))
 	byName, missing := db.Indexes().Find(index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "name"}}})
 	if missing != nil {
 		t.Fatalf("Find proposed the new index %s, want the existing index", missing.Name)
 	}
-	f("name", `"ada"`, "users/3")
+	wantIDs("name", `"ada"`, "users/3")
 }
 
 func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
-	db := open(t, memfs.New())
-	x, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}}})
-	must(t, x.Wait(t.Context()))
+	db := openDB(t, memfs.New())
+	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}}})
+	must(t, idx.Wait(t.Context()))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	x.Pause()
-	must(t, db.Do(t.Context(), put("users/1", `{"@metadata":{"@collection":"Users"}}`)))
-	if err := x.Wait(ctx); !errors.Is(err, context.Canceled) {
+	idx.Pause()
+	must(t, db.Do(t.Context(), newPut("users/1", `{"@metadata":{"@collection":"Users"}}`)))
+	if err := idx.Wait(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("Wait on a paused index = %v, want context.Canceled", err)
 	}
-	if _, stale := find(t, db, x, "name", `"ada"`); !stale {
+	if _, stale := queryIndex(t, db, idx, "name", `"ada"`); !stale {
 		t.Error("a paused index is not stale after a write")
 	}
 	must(t, db.Indexes().ApplyDefinitions(nil, nil))
-	if _, ok := errors.AsType[*index.RemovedError](x.Wait(t.Context())); !ok {
+	if _, ok := errors.AsType[*index.RemovedError](idx.Wait(t.Context())); !ok {
 		t.Error("Wait did not fail after the index was removed")
 	}
 }
 
 // An auto-index becomes idle if it is not queried while others are, and obsolete after three days
 // of that. A database without any queries keeps its indexes.
-func TestIndexes_IdleAndObsolete(t *testing.T) {
+func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 	var minutes atomic.Int64 // the indexing goroutines read the clock too
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	o.Now = func() time.Time { return time.Unix(1e9, 0).Add(time.Duration(minutes.Load()) * time.Minute) }
@@ -154,10 +154,10 @@ func TestIndexes_IdleAndObsolete(t *testing.T) {
 	defer func() { must(t, db.Close()) }()
 	byName, created := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "name"}}})
 	byTotal, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Orders", Fields: []index.RequiredField{{Path: "total"}}}, created)
-	want := func(state index.State, obsolete ...string) {
+	wantState := func(state index.State, obsolete ...string) {
 		t.Helper()
 		must(t, byTotal.Wait(t.Context()))
-		find(t, db, byTotal, "total", `1`)
+		queryIndex(t, db, byTotal, "total", `1`)
 		s, err := byName.Stats()
 		must(t, err)
 		names, _ := db.Indexes().Obsolete()
@@ -165,58 +165,58 @@ func TestIndexes_IdleAndObsolete(t *testing.T) {
 			t.Errorf("after %d minutes: %s, obsolete %v; want %s, %v", minutes.Load(), s.State, names, state, obsolete)
 		}
 	}
-	find(t, db, byName, "name", `"ada"`)
+	queryIndex(t, db, byName, "name", `"ada"`)
 	minutes.Add(29)
-	want(index.StateNormal)
+	wantState(index.StateNormal)
 	minutes.Add(1)
-	want(index.StateIdle)
-	find(t, db, byName, "name", `"ada"`)
-	want(index.StateNormal)
+	wantState(index.StateIdle)
+	queryIndex(t, db, byName, "name", `"ada"`)
+	wantState(index.StateNormal)
 	minutes.Add(100 * 60)
 	if names, _ := db.Indexes().Obsolete(); len(names) > 0 {
 		t.Errorf("obsolete although no index was queried: %v", names)
 	}
-	want(index.StateIdle, "Auto/Users/Byname")
+	wantState(index.StateIdle, "Auto/Users/Byname")
 }
 
 // An index with corrupt files reports the error without affecting others, and can be reset.
-func TestIndexes_DamagedOneFailsAlone(t *testing.T) {
+func TestIndexes_CorruptIndexDoesNotAffectOthers(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
-	db := open(t, disk)
-	must(t, db.Do(t.Context(), put("users/1", `{"name":"Ada","@metadata":{"@collection":"Users"}}`)))
-	need := func(collection string) index.Requirements {
+	db := openDB(t, disk)
+	must(t, db.Do(t.Context(), newPut("users/1", `{"name":"Ada","@metadata":{"@collection":"Users"}}`)))
+	requirements := func(collection string) index.Requirements {
 		return index.Requirements{Collection: collection, Fields: []index.RequiredField{{Path: "name"}}}
 	}
-	_, users := ensureAutoIndex(t, db, need("Users"))
-	_, others := ensureAutoIndex(t, db, need("Others"), users)
-	x, _ := db.Indexes().Find(need("Users"))
-	findFresh(t, db, x, "name", `"ada"`)
+	_, users := ensureAutoIndex(t, db, requirements("Users"))
+	_, others := ensureAutoIndex(t, db, requirements("Others"), users)
+	idx, _ := db.Indexes().Find(requirements("Users"))
+	waitAndQueryIndex(t, db, idx, "name", `"ada"`)
 	must(t, db.Close())
 	for _, name := range disk.Files() {
 		if strings.Contains(name, "users-byname") && (strings.Contains(name, "header") || strings.HasSuffix(name, "/data")) {
 			disk.Corrupt(name, func(b []byte) []byte { return bytes.Repeat([]byte{0xa5}, len(b)) })
 		}
 	}
-	db = open(t, disk)
+	db = openDB(t, disk)
 	must(t, db.Indexes().ApplyDefinitions(nil, autoIndexesJSON(t, users, others)))
-	x, err := db.Indexes().Index(users.Name)
+	idx, err := db.Indexes().Index(users.Name)
 	must(t, err)
-	if _, err := x.OpenSnapshot(); !isFaulty(err) {
+	if _, err := idx.OpenSnapshot(); !isFaulty(err) {
 		t.Errorf("OpenSnapshot of a corrupt index = %v, want a *index.FaultyError", err)
 	}
-	if err := x.Wait(t.Context()); !isFaulty(err) {
+	if err := idx.Wait(t.Context()); !isFaulty(err) {
 		t.Errorf("Wait on a corrupt index = %v, want a *index.FaultyError", err)
 	}
-	if s, err := x.Stats(); err != nil || s.State != index.StateError || !s.Stale {
+	if s, err := idx.Stats(); err != nil || s.State != index.StateError || !s.Stale {
 		t.Errorf("Stats of a corrupt index = %+v, %v, want state Error and stale", s, err)
 	}
 	other, err := db.Indexes().Index(others.Name)
 	must(t, err)
-	findFresh(t, db, other, "name", `"ada"`)
+	waitAndQueryIndex(t, db, other, "name", `"ada"`)
 	must(t, db.Indexes().Reset(users.Name))
-	x, err = db.Indexes().Index(users.Name)
+	idx, err = db.Indexes().Index(users.Name)
 	must(t, err)
-	if got := findFresh(t, db, x, "name", `"ada"`); len(got) != 1 {
+	if got := waitAndQueryIndex(t, db, idx, "name", `"ada"`); len(got) != 1 {
 		t.Errorf("results after a reset = %v, want one", got)
 	}
 }
@@ -228,37 +228,37 @@ func isFaulty(err error) bool {
 
 // An index over counters reflects every counter change, and the creation and deletion of documents.
 func TestIndexes_OverCounters(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	user := put("users/1", `{"@metadata":{"@collection":"Users"}}`)
-	add := func(name string, n int64) {
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	user := newPut("users/1", `{"@metadata":{"@collection":"Users"}}`)
+	increment := func(name string, n int64) {
 		t.Helper()
 		must(t, db.Do(t.Context(), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Kind: counter.Increment, Name: name, Value: n}}}))
 	}
 	must(t, db.Do(t.Context(), user))
-	add("Likes", 2)
+	increment("Likes", 2)
 	must(t, db.Indexes().ApplyDefinitions([]byte(`{"C":{"Name":"C","Maps":["from c in counters.Users select new { c.Value, c.Name }"]}}`), nil))
-	x, err := db.Indexes().Index("C")
+	idx, err := db.Indexes().Index("C")
 	must(t, err)
-	f := func(value string, want int) {
+	wantResultCount := func(value string, want int) {
 		t.Helper()
-		if got := findFresh(t, db, x, "Value", value); len(got) != want {
+		if got := waitAndQueryIndex(t, db, idx, "Value", value); len(got) != want {
 			t.Errorf("unexpected number of results for Value = %s: %v", value, got)
 		}
 	}
-	f("2", 1)
-	add("Likes", 3)
-	f("5", 1)
-	f("2", 0)
-	add("Visits", 7)
-	f("5", 1)
-	f("7", 1)
-	x.Pause()
-	add("Visits", 1)
-	if _, stale := find(t, db, x, "Value", "7"); !stale {
+	wantResultCount("2", 1)
+	increment("Likes", 3)
+	wantResultCount("5", 1)
+	wantResultCount("2", 0)
+	increment("Visits", 7)
+	wantResultCount("5", 1)
+	wantResultCount("7", 1)
+	idx.Pause()
+	increment("Visits", 1)
+	if _, stale := queryIndex(t, db, idx, "Value", "7"); !stale {
 		t.Error("not stale after a counter has changed")
 	}
-	x.Resume()
-	f("8", 1)
+	idx.Resume()
+	wantResultCount("8", 1)
 	must(t, db.Do(t.Context(), &database.Delete{ID: "users/1"}))
-	f("8", 0)
+	wantResultCount("8", 0)
 }

@@ -19,9 +19,9 @@ import (
 
 // fakeValues holds compare-exchange values without a cluster.
 type fakeValues struct {
-	mu  sync.Mutex
-	all map[string]exchangeValue // copy-on-write
-	at  uint64
+	mu        sync.Mutex
+	byKey     map[string]exchangeValue // copy-on-write
+	lastIndex uint64
 }
 
 type exchangeValue struct {
@@ -32,32 +32,32 @@ type exchangeValue struct {
 func (v *fakeValues) set(key string, object jsondoc.Doc) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.at++
+	v.lastIndex++
 	all := map[string]exchangeValue{}
-	maps.Copy(all, v.all)
+	maps.Copy(all, v.byKey)
 	if delete(all, key); object != nil {
-		all[key] = exchangeValue{object, v.at}
+		all[key] = exchangeValue{object, v.lastIndex}
 	}
-	v.all = all
+	v.byKey = all
 }
 
 func (v *fakeValues) LastChange() uint64 {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.at
+	return v.lastIndex
 }
 
 func (v *fakeValues) View(fn func(index.CompareExchangeSnapshot) error) error {
 	v.mu.Lock()
-	snapshot := fakeValues{all: v.all, at: v.at}
+	snapshot := fakeValues{byKey: v.byKey, lastIndex: v.lastIndex}
 	v.mu.Unlock()
 	return fn(&snapshot)
 }
 
-func (v *fakeValues) Index() (uint64, error) { return v.at, nil }
+func (v *fakeValues) Index() (uint64, error) { return v.lastIndex, nil }
 
 func (v *fakeValues) Get(key string) (jsondoc.Doc, uint64, bool, error) {
-	x, ok := v.all[key]
+	x, ok := v.byKey[key]
 	return x.object, x.index, ok, nil
 }
 
@@ -65,9 +65,9 @@ func (v *fakeValues) Get(key string) (jsondoc.Doc, uint64, bool, error) {
 func TestIndexes_FollowCompareExchange(t *testing.T) {
 	seed := envNumber("ROOKERY_SEED", 1)
 	random := rand.New(rand.NewPCG(seed, 2))
-	v := &fakeValues{}
+	values := &fakeValues{}
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
-	o.Values, o.BatchBytesMax = v, 1<<9 // the documents that refer to a value are mapped over several batches
+	o.Values, o.BatchBytesMax = values, 1<<9 // the documents that refer to a value are mapped over several batches
 	const record = `{"X":{"Name":"X","Fields":{"row":{"Storage":"Yes"}},
 		"Maps":["from u in docs.Users let v = LoadCompareExchangeValue(u.key) select new { row = Id(u) + \" \" + (v == null ? \"none\" : v.city) }"]}}`
 	var db *database.DB
@@ -87,12 +87,12 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 		key := keys[random.IntN(len(keys))]
 		switch random.IntN(6) {
 		case 0:
-			v.set(key, nil)
+			values.set(key, nil)
 			db.Indexes().NotifyCompareExchange()
 		case 1, 2:
 			city, err := jsondoc.Parse(fmt.Appendf(nil, `{"city":"c%d"}`, n))
 			must(t, err)
-			v.set(key, city)
+			values.set(key, city)
 			db.Indexes().NotifyCompareExchange()
 		case 3:
 			if random.IntN(8) == 0 {
@@ -101,7 +101,7 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 		default:
 			id := fmt.Sprintf("users/%d", random.IntN(40))
 			keyOfUser[id] = key
-			must(t, db.Do(t.Context(), put(id, fmt.Sprintf(`{"key":%q,"@metadata":{"@collection":"Users"}}`, key))))
+			must(t, db.Do(t.Context(), newPut(id, fmt.Sprintf(`{"key":%q,"@metadata":{"@collection":"Users"}}`, key))))
 		}
 		if n%7 != 0 {
 			continue
@@ -109,7 +109,7 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 		var want []string
 		for id, key := range keyOfUser {
 			city := "none"
-			if x, ok := v.all[key]; ok {
+			if x, ok := values.byKey[key]; ok {
 				field, _ := x.object.Root().Field("city")
 				city = field.Str()
 			}
@@ -125,17 +125,17 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 // storedRows waits for an index, and returns the sorted values of its stored field "row".
 func storedRows(t *testing.T, db *database.DB, name string) (rows []string) {
 	t.Helper()
-	x, err := db.Indexes().Index(name)
+	idx, err := db.Indexes().Index(name)
 	must(t, err)
-	must(t, x.Wait(t.Context()))
-	r, err := x.OpenSnapshot()
+	must(t, idx.Wait(t.Context()))
+	snapshot, err := idx.OpenSnapshot()
 	must(t, err)
-	defer r.Close()
-	found, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}, KeepDuplicates: true})
+	defer snapshot.Close()
+	found, err := snapshot.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}, KeepDuplicates: true})
 	must(t, err)
 	for hit, err := range found.Hits() {
 		must(t, err)
-		row, _, err := r.Reader.Stored(hit.Row, "row")
+		row, _, err := snapshot.Reader.Stored(hit.Row, "row")
 		must(t, err)
 		rows = append(rows, row.Str())
 	}

@@ -59,7 +59,7 @@ func (db *DB) beginLease(description string, duration time.Duration) (Lease, err
 		return Lease{}, err
 	}
 	l := &lease{description: description, started: now, tx: tx, Lease: Lease{Token: rand.Text(), Expires: now.Add(duration)}}
-	if l.State, err = db.stateOf(tx); err == nil {
+	if l.State, err = db.readState(tx); err == nil {
 		err = db.leases.add(db.name, l, now)
 	}
 	if err != nil {
@@ -69,9 +69,9 @@ func (db *DB) beginLease(description string, duration time.Duration) (Lease, err
 	return l.Lease, nil
 }
 
-// stateOf returns the state that tx sees. It reads in a separate transaction, so that tx holds
+// readState returns the state that tx sees. It reads in a separate transaction, so that tx holds
 // neither pages nor keys.
-func (db *DB) stateOf(tx *storage.ReadTx) (State, error) {
+func (db *DB) readState(tx *storage.ReadTx) (State, error) {
 	reader := tx.Clone()
 	defer reader.Close()
 	stats, err := db.store.Stats(reader)
@@ -86,7 +86,7 @@ func (ls *leases) add(name string, l *lease, now time.Time) error {
 	case ls.closed:
 		return &ClosedError{Name: name}
 	case len(ls.byToken) >= LeasesMax:
-		return &LeasesError{}
+		return &TooManyLeasesError{}
 	case ls.byToken == nil:
 		ls.byToken = map[string]*lease{}
 	}
@@ -140,7 +140,7 @@ func (ls *leases) read(token string, now time.Time) (*storage.ReadTx, error) {
 func (ls *leases) findLocked(token string, now time.Time) (*lease, error) {
 	l := ls.byToken[token]
 	if l == nil || !now.Before(l.Expires) {
-		return nil, &LeaseOverError{}
+		return nil, &LeaseEndedError{}
 	}
 	return l, nil
 }
@@ -164,17 +164,17 @@ func (db *DB) ExpireSnapshots() {
 	if db.leases.count.Load() == 0 {
 		return
 	}
-	now, tight, limit := db.options.Now(), db.env.MemoryIsTight(), db.heldBackMax()
+	now, memoryTight, limit := db.options.Now(), db.env.UnderMemoryPressure(), db.retainedBytesMax()
 	db.leases.mu.Lock()
 	defer db.leases.mu.Unlock()
 	db.leases.dropLocked(func(l *lease) bool {
-		return tight || !now.Before(l.Expires) || db.env.RetainedBytes(l.tx.JournalOffset()) > limit
+		return memoryTight || !now.Before(l.Expires) || db.env.RetainedBytes(l.tx.JournalOffset()) > limit
 	})
 }
 
 // MemoryIsTight reports whether old snapshots take up much of the memory for page versions. Slow
 // readers should then release their snapshots.
-func (db *DB) MemoryIsTight() bool { return db.env.MemoryIsTight() }
+func (db *DB) MemoryIsTight() bool { return db.env.UnderMemoryPressure() }
 
 // close ends all leases and rejects new ones, so that the environment can be closed.
 func (ls *leases) close() {

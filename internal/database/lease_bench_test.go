@@ -36,17 +36,17 @@ func benchOpen(b *testing.B, disk vfs.FS, documents int) *database.DB {
 }
 
 func benchPut(i int) *database.Put {
-	return put(fmt.Sprint("users/", i), `{"text":"`+strings.Repeat("x", 260)+`","@metadata":{"@collection":"Users"}}`)
+	return newPut(fmt.Sprint("users/", i), `{"text":"`+strings.Repeat("x", 260)+`","@metadata":{"@collection":"Users"}}`)
 }
 
 // BenchmarkDo_Leases overwrites random documents with 64 writers, with and without a leased
 // snapshot open at all times. Run it for 30 s, the lifetime of a lease.
 func BenchmarkDo_Leases(b *testing.B) {
-	for _, every := range []time.Duration{0, database.LeaseMax, time.Second} {
-		b.Run(fmt.Sprintf("begun-every=%v", every), func(b *testing.B) {
+	for _, interval := range []time.Duration{0, database.LeaseMax, time.Second} {
+		b.Run(fmt.Sprintf("begun-every=%v", interval), func(b *testing.B) {
 			db := benchOpen(b, vfs.OS(), 100_000)
-			stop, held := make(chan struct{}), make(chan int64)
-			go func() { held <- holdLeases(b, db, every, stop) }()
+			stop, peakBytes := make(chan struct{}), make(chan int64)
+			go func() { peakBytes <- holdLeases(b, db, interval, stop) }()
 			b.SetParallelism(32)
 			var seed atomic.Uint64
 			b.ResetTimer()
@@ -61,28 +61,28 @@ func BenchmarkDo_Leases(b *testing.B) {
 			})
 			b.StopTimer()
 			close(stop)
-			b.ReportMetric(float64(<-held)/(1<<20), "MiB-held-max")
+			b.ReportMetric(float64(<-peakBytes)/(1<<20), "MiB-held-max")
 		})
 	}
 }
 
 // holdLeases begins a lease at once, and then one per interval, until stop is closed. It returns
 // the peak memory of page versions.
-func holdLeases(b *testing.B, db *database.DB, every time.Duration, stop chan struct{}) (peak int64) {
+func holdLeases(b *testing.B, db *database.DB, interval time.Duration, stop chan struct{}) (peak int64) {
 	b.Helper()
-	clock := time.NewTicker(100 * time.Millisecond)
-	defer clock.Stop()
-	var begun time.Time
+	ticker := time.NewTicker(100 * time.Millisecond)
+	defer ticker.Stop()
+	var lastBegun time.Time
 	for {
-		if now := time.Now(); every > 0 && now.Sub(begun) >= every {
-			begun = now
+		if now := time.Now(); interval > 0 && now.Sub(lastBegun) >= interval {
+			lastBegun = now
 			if _, err := db.BeginLease(database.LeaseMax); err != nil {
 				b.Error(err)
 			}
 		}
 		peak = max(peak, db.StorageStats().HeldBytes)
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 		case <-stop:
 			return peak
 		}

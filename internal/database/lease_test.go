@@ -16,7 +16,7 @@ import (
 )
 
 // readLeased returns a document's JSON from a leased snapshot, or "ended" if the lease has ended.
-func leased(t testing.TB, db *database.DB, token, id string) (out string) {
+func readLeased(t testing.TB, db *database.DB, token, id string) (out string) {
 	t.Helper()
 	err := db.ViewLease(token, func(tx *storage.ReadTx) error {
 		doc, ok, err := db.Store().Get(tx, id)
@@ -25,20 +25,20 @@ func leased(t testing.TB, db *database.DB, token, id string) (out string) {
 		}
 		return err
 	})
-	if _, over := errors.AsType[*database.LeaseOverError](err); over {
+	if _, ended := errors.AsType[*database.LeaseEndedError](err); ended {
 		return "ended"
 	}
 	must(t, err)
 	return out
 }
 
-// openAt opens a database whose clock reads *now.
-func openAt(t testing.TB, now *time.Time, change func(*database.Options)) *database.DB {
+// openWithClock opens a database whose clock reads *now.
+func openWithClock(t testing.TB, now *time.Time, configure func(*database.Options)) *database.DB {
 	t.Helper()
 	opts := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	opts.Now = func() time.Time { return *now }
-	if change != nil {
-		change(&opts)
+	if configure != nil {
+		configure(&opts)
 	}
 	db, err := database.Open(opts)
 	must(t, err)
@@ -49,27 +49,27 @@ func openAt(t testing.TB, now *time.Time, change func(*database.Options)) *datab
 // The next write releases an expired lease.
 func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
-	db := openAt(t, &now, nil)
-	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))
-	l, err := db.BeginLease(time.Hour)
+	db := openWithClock(t, &now, nil)
+	must(t, db.Do(t.Context(), newPut("a", `{"v":1}`)))
+	lease, err := db.BeginLease(time.Hour)
 	must(t, err)
-	if got := l.Expires.Sub(now); got != database.LeaseMax {
+	if got := lease.Expires.Sub(now); got != database.LeaseMax {
 		t.Errorf("leased for %v, want no more than %v", got, database.LeaseMax)
 	}
-	must(t, db.Do(t.Context(), put("a", `{"v":2}`)))
+	must(t, db.Do(t.Context(), newPut("a", `{"v":2}`)))
 	now = now.Add(database.LeaseMax - 1)
-	must(t, db.Do(t.Context(), put("a", `{"v":3}`)))
-	if got := leased(t, db, l.Token, "a"); got != `{"v":1}` {
+	must(t, db.Do(t.Context(), newPut("a", `{"v":3}`)))
+	if got := readLeased(t, db, lease.Token, "a"); got != `{"v":1}` {
 		t.Errorf("unexpected result of a leased read: %s", got)
 	}
 	now = now.Add(1)
-	if got := leased(t, db, l.Token, "a"); got != "ended" {
+	if got := readLeased(t, db, lease.Token, "a"); got != "ended" {
 		t.Errorf("read %s after the lease expired, want a *LeaseEndedError", got)
 	}
 	if n := db.StorageStats().Readers; n != 1 {
 		t.Errorf("%d readers before a write, want the expired one", n)
 	}
-	must(t, db.Do(t.Context(), put("a", `{"v":4}`)))
+	must(t, db.Do(t.Context(), newPut("a", `{"v":4}`)))
 	if n := db.StorageStats().Readers; n != 0 {
 		t.Errorf("%d readers are still open, want 0", n)
 	}
@@ -77,18 +77,18 @@ func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 
 func TestLease_CountIsBounded(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
-	db := openAt(t, &now, nil)
+	db := openWithClock(t, &now, nil)
 	tokens := map[string]bool{}
 	for {
-		l, err := db.BeginLease(time.Second)
-		if _, full := errors.AsType[*database.LeasesError](err); full {
+		lease, err := db.BeginLease(time.Second)
+		if _, full := errors.AsType[*database.TooManyLeasesError](err); full {
 			break
 		}
 		must(t, err)
-		if tokens[l.Token] || len(l.Token) < 26 {
-			t.Fatalf("token %q is a duplicate, or shorter than 26 characters", l.Token)
+		if tokens[lease.Token] || len(lease.Token) < 26 {
+			t.Fatalf("token %q is a duplicate, or shorter than 26 characters", lease.Token)
 		}
-		tokens[l.Token] = true
+		tokens[lease.Token] = true
 		if len(tokens) > 256 {
 			t.Fatal("more than 256 leases were granted")
 		}
@@ -100,18 +100,18 @@ func TestLease_CountIsBounded(t *testing.T) {
 
 // Writes have priority over leases: all leases end before a write would be refused for lack of
 // memory.
-func TestLease_MakesRoomForWrites(t *testing.T) {
+func TestLease_EndsBeforeWritesAreRefused(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	now := time.Unix(1_700_000_000, 0)
-	db := openAt(t, &now, func(o *database.Options) { o.Storage.MaxUnflushedBytes = 4 << 20 })
-	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))
-	l, err := db.BeginLease(time.Second)
+	db := openWithClock(t, &now, func(o *database.Options) { o.Storage.MaxUnflushedBytes = 4 << 20 })
+	must(t, db.Do(t.Context(), newPut("a", `{"v":1}`)))
+	lease, err := db.BeginLease(time.Second)
 	must(t, err)
 	filler := strings.Repeat("x", 2000)
 	for i := range 6000 {
-		must(t, db.Do(t.Context(), put(fmt.Sprint("b/", i), `{"v":"`+filler+`"}`)))
+		must(t, db.Do(t.Context(), newPut(fmt.Sprint("b/", i), `{"v":"`+filler+`"}`)))
 	}
-	if got := leased(t, db, l.Token, "a"); got != "ended" {
+	if got := readLeased(t, db, lease.Token, "a"); got != "ended" {
 		t.Errorf("read %s, want the lease ended by memory pressure", got)
 	}
 }
@@ -119,61 +119,61 @@ func TestLease_MakesRoomForWrites(t *testing.T) {
 // A database with open leases closes and unlocks its directory at once.
 func TestClose_EndsLeases(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
-	db := open(t, disk)
-	l, err := db.BeginLease(time.Second)
+	db := openDB(t, disk)
+	lease, err := db.BeginLease(time.Second)
 	must(t, err)
 	must(t, db.Close())
-	if got := leased(t, db, l.Token, "a"); got != "ended" {
+	if got := readLeased(t, db, lease.Token, "a"); got != "ended" {
 		t.Errorf("unexpected result of a leased read: %s", got)
 	}
 	if _, err := db.BeginLease(time.Second); err == nil {
 		t.Error("a closed database granted a lease")
 	}
-	if got := leased(t, open(t, disk), l.Token, "a"); got != "ended" {
+	if got := readLeased(t, openDB(t, disk), lease.Token, "a"); got != "ended" {
 		t.Errorf("read %s in the reopened database, want a *LeaseEndedError", got)
 	}
 }
 
 // Many readers share a snapshot while it is overwritten and its lease ends. Each reader sees either
 // that snapshot or a *LeaseEndedError.
-func TestLease_ManyReaders(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
-	var work sync.WaitGroup
+func TestLease_ConcurrentReadersSeeOneSnapshot(t *testing.T) {
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
+	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
+	var wg sync.WaitGroup
 	for w := range 4 {
-		work.Go(func() {
+		wg.Go(func() {
 			random := rand.New(rand.NewPCG(1, uint64(w)))
 			for i := range 50 {
-				l, err := db.BeginLease(time.Second)
+				lease, err := db.BeginLease(time.Second)
 				if err != nil {
 					t.Error(err)
 					return
 				}
-				want := leased(t, db, l.Token, "a")
+				want := readLeased(t, db, lease.Token, "a")
 				var readers sync.WaitGroup
 				for range 3 {
 					readers.Go(func() {
 						for range 5 {
-							if got := leased(t, db, l.Token, "a"); got != want && got != "ended" {
+							if got := readLeased(t, db, lease.Token, "a"); got != want && got != "ended" {
 								t.Errorf("read %s, want %s", got, want)
 							}
 						}
 					})
 				}
-				if err := db.Do(t.Context(), put("a", fmt.Sprintf(`{"v":%d}`, w*1000+i))); err != nil {
+				if err := db.Do(t.Context(), newPut("a", fmt.Sprintf(`{"v":%d}`, w*1000+i))); err != nil {
 					t.Error(err)
 				}
 				if random.IntN(2) == 0 {
 					readers.Wait()
 				}
-				if err := db.EndLease(l.Token); err != nil {
+				if err := db.EndLease(lease.Token); err != nil {
 					t.Error(err)
 				}
 				readers.Wait()
 			}
 		})
 	}
-	work.Wait()
+	wg.Wait()
 	if n := db.StorageStats().Readers; n != 0 {
 		t.Errorf("%d readers are still open, want 0", n)
 	}

@@ -26,8 +26,8 @@ const (
 	takeCountMax  = 16       // commands taken from the queue at once, so that a batch can end between takes
 	// largeBatchCount is the number of commands that justify a journal write of their own, unless
 	// more commands than that remain queued.
-	worthWritingCount = 32
-	worthWritingBytes = 1 << 20 // bytes of documents that justify a journal write of their own
+	largeBatchCount = 32
+	largeBatchBytes = 1 << 20 // bytes of documents that justify a journal write of their own
 	// A batch of mergeBytesMax takes no more commands, because merging would save nothing, add
 	// latency, and outgrow the pooled buffers.
 	mergeBytesMax    = 4 << 20

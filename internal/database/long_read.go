@@ -27,7 +27,7 @@ func (db *DB) BeginLongRead() (*LongRead, error) {
 // read a limited amount and resume from a key in the next call.
 func (l *LongRead) View(fn func(tx *storage.ReadTx) error) error {
 	err := l.db.ViewLease(l.token, fn)
-	if leaseErr := (*LeaseOverError)(nil); !errors.As(err, &leaseErr) {
+	if leaseErr := (*LeaseEndedError)(nil); !errors.As(err, &leaseErr) {
 		return err
 	}
 	next, err := l.db.beginLease("export", longReadMax)

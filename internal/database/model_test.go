@@ -15,8 +15,8 @@ import (
 
 const databaseID = "0123456789012345678901"
 
-// entry is a document or a tombstone in the model. text is empty for a tombstone.
-type entry struct {
+// modelEntry is a document or a tombstone in the model. text is empty for a tombstone.
+type modelEntry struct {
 	id, vector, collection, text string
 	etag                         int64
 }
@@ -24,12 +24,14 @@ type entry struct {
 // model holds the expected contents of a database in plain maps. A model is never modified after it
 // has been returned.
 type model struct {
-	documents, tombstones map[string]entry // by lower-case ID
+	documents, tombstones map[string]modelEntry // by lower-case ID
 	etag                  int64
 	hiLo                  int64 // the highest number issued
 }
 
-func newModel() *model { return &model{documents: map[string]entry{}, tombstones: map[string]entry{}} }
+func newModel() *model {
+	return &model{documents: map[string]modelEntry{}, tombstones: map[string]modelEntry{}}
+}
 
 func (m *model) clone() *model {
 	return &model{documents: maps.Clone(m.documents), tombstones: maps.Clone(m.tombstones), etag: m.etag, hiLo: m.hiLo}
@@ -39,16 +41,16 @@ func (m *model) equal(o *model) bool {
 	return m.etag == o.etag && maps.Equal(m.documents, o.documents) && maps.Equal(m.tombstones, o.tombstones)
 }
 
-// vector returns the change vector of the write with the given etag. The model has only one
+// changeVectorAt returns the change vector of the write with the given etag. The model has only one
 // replica.
-func vector(etag int64) string { return fmt.Sprintf("A:%d-%s", etag, databaseID) }
+func changeVectorAt(etag int64) string { return fmt.Sprintf("A:%d-%s", etag, databaseID) }
 
 // put applies a put to m.
 func (m *model) put(id, collection, text string) {
 	key := strings.ToLower(id)
 	m.etag++
 	id = cmp.Or(m.documents[key].id, id)
-	m.documents[key] = entry{id: id, vector: vector(m.etag), collection: collection, text: text, etag: m.etag}
+	m.documents[key] = modelEntry{id: id, vector: changeVectorAt(m.etag), collection: collection, text: text, etag: m.etag}
 	delete(m.tombstones, key)
 }
 
@@ -60,7 +62,7 @@ func (m *model) delete(id string) {
 	}
 	m.etag++
 	delete(m.documents, key)
-	m.tombstones[key] = entry{id: old.id, vector: vector(m.etag), collection: old.collection, etag: m.etag}
+	m.tombstones[key] = modelEntry{id: old.id, vector: changeVectorAt(m.etag), collection: old.collection, etag: m.etag}
 }
 
 func (m *model) deletePrefix(prefix string) (n int) {
@@ -89,14 +91,14 @@ func (m *model) counts() map[string][2]int64 {
 
 // step holds one command, the state that it leads to, and a function that checks its result.
 type step struct {
-	cmd     database.Command
-	refused bool // the command must fail with a conflict
-	after   *model
-	outcome func() error
+	cmd          database.Command
+	wantConflict bool // the command must fail with a conflict
+	after        *model
+	checkResult  func() error
 }
 
-// next draws a command to run on the state m.
-func (m *model) next(random *rand.Rand) step {
+// nextStep draws a command to run on the state m.
+func (m *model) nextStep(random *rand.Rand) step {
 	after := m.clone()
 	switch n := random.IntN(100); {
 	case n < 45:
@@ -176,7 +178,7 @@ func (m *model) nextPut(after *model, random *rand.Rand) step {
 	cmd := putCommand(id, text, expected)
 	after.put(stored, collection, text)
 	want := after.documents[strings.ToLower(stored)]
-	return step{cmd: cmd, after: after, outcome: func() error {
+	return step{cmd: cmd, after: after, checkResult: func() error {
 		if o := cmd.Out; o.ID != want.id || o.ChangeVector != want.vector || o.Etag != want.etag || o.Collection != want.collection {
 			return fmt.Errorf("put returned %+v, want %+v", o, want)
 		}
@@ -189,8 +191,8 @@ func (m *model) nextDelete(after *model, random *rand.Rand) step {
 	cmd := &database.Delete{ID: id, Expected: m.drawExpected(id, random)}
 	after.delete(id)
 	_, existed := m.documents[strings.ToLower(id)]
-	return step{cmd: cmd, after: after, outcome: func() error {
-		if cmd.Out.Existed != existed || existed && cmd.Out.ChangeVector != vector(after.etag) {
+	return step{cmd: cmd, after: after, checkResult: func() error {
+		if cmd.Out.Existed != existed || existed && cmd.Out.ChangeVector != changeVectorAt(after.etag) {
 			return fmt.Errorf("delete of %s returned %+v, want %v", id, cmd.Out, existed)
 		}
 		return nil
@@ -201,7 +203,7 @@ func (m *model) nextDeletePrefix(after *model, random *rand.Rand) step {
 	prefix := fmt.Sprint([...]string{"USERS/", "orders/", "x/"}[random.IntN(3)], random.IntN(5), "/")
 	n := after.deletePrefix(prefix)
 	cmd := &database.DeletePrefix{Prefix: prefix}
-	return step{cmd: cmd, after: after, outcome: func() error {
+	return step{cmd: cmd, after: after, checkResult: func() error {
 		if cmd.Count != n {
 			return fmt.Errorf("delete by prefix %s returned %d, want %d", prefix, cmd.Count, n)
 		}
@@ -221,10 +223,10 @@ func (m *model) nextBatch(after *model, random *rand.Rand) step {
 			s = after.nextPut(after.clone(), random)
 		}
 		batch.Commands = append(batch.Commands, s.cmd)
-		outcomes = append(outcomes, s.outcome)
+		outcomes = append(outcomes, s.checkResult)
 		after = s.after
 	}
-	return step{cmd: &batch, after: after, outcome: func() error {
+	return step{cmd: &batch, after: after, checkResult: func() error {
 		for _, outcome := range outcomes {
 			if err := outcome(); err != nil {
 				return err
@@ -239,7 +241,7 @@ func (m *model) nextHiLo(after *model) step {
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
 	after.hiLo += size
 	after.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, after.hiLo))
-	return step{cmd: cmd, after: after, outcome: func() error {
+	return step{cmd: cmd, after: after, checkResult: func() error {
 		if cmd.Out.Low != m.hiLo+1 || cmd.Out.High != after.hiLo {
 			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, m.hiLo)
 		}
@@ -251,11 +253,11 @@ func (m *model) nextHiLo(after *model) step {
 // something by then.
 func (m *model) nextRefused(after *model, random *rand.Rand) step {
 	id, collection := drawID(random)
-	wrong := putCommand(id, drawText(collection, random), docstore.At(vector(m.etag+100)))
-	s := step{cmd: wrong, refused: true, after: m, outcome: func() error { return nil }}
+	conflicting := putCommand(id, drawText(collection, random), docstore.At(changeVectorAt(m.etag+100)))
+	s := step{cmd: conflicting, wantConflict: true, after: m, checkResult: func() error { return nil }}
 	if random.IntN(2) == 0 {
 		other := after.nextPut(after.clone(), random)
-		s.cmd = &database.Batch{Commands: []database.Command{other.cmd, wrong}}
+		s.cmd = &database.Batch{Commands: []database.Command{other.cmd, conflicting}}
 	}
 	return s
 }

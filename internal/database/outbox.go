@@ -28,7 +28,7 @@ type outbox struct {
 // commitNotification holds the change events of one commit.
 type commitNotification struct {
 	commit *storage.Pending // nil if the commit is already durable
-	list   []changes.Change
+	events []changes.Change
 }
 
 // put queues the events of the transactions that end with commit, and returns their sequence
@@ -37,10 +37,10 @@ func (o *outbox) put(commit *storage.Pending, events []changes.Change) (seq uint
 	if len(events) == 0 {
 		return 0
 	}
-	l := commitNotification{commit: commit, list: slices.Clone(events)}
+	notification := commitNotification{commit: commit, events: slices.Clone(events)}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.queue = append(o.queue, l)
+	o.queue = append(o.queue, notification)
 	return o.published + uint64(len(o.queue))
 }
 
@@ -53,12 +53,12 @@ func (o *outbox) publish(hub *changes.Hub, seq uint64) {
 	o.publishing.Lock()
 	defer o.publishing.Unlock()
 	for {
-		l, ok := o.take(seq)
+		notification, ok := o.take(seq)
 		if !ok {
 			return
 		}
-		if l.commit.Wait() == nil { // the events of a failed commit are discarded
-			hub.Publish(l.list)
+		if notification.commit.Wait() == nil { // the events of a failed commit are discarded
+			hub.Publish(notification.events)
 		}
 	}
 }

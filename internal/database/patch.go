@@ -19,17 +19,17 @@ type Patch struct {
 	In  patch.Request
 	Out patch.Outcome
 
-	runner  *patch.Runner
-	plan    *patch.Plan      // made in advance, or by the writer if there was no valid plan
-	planErr error            // why planning in advance failed
-	urgent  *patch.PlanState // the time budget in the writer, shared by all patches of one command
+	runner       *patch.Runner
+	plan         *patch.Plan      // made in advance, or by the writer if there was no valid plan
+	planErr      error            // why planning in advance failed
+	writerBudget *patch.PlanState // the time budget in the writer, shared by all patches of one command
 }
 
 // planner is a command that has work to do before the writer's turn.
 type planner interface {
 	// makePlan does that work on the newest snapshots. advanceBudget is the command's time budget
 	// for that work, and writerBudget is the budget that the command will have in the writer.
-	makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error
+	makePlan(ctx context.Context, db *DB, advanceBudget, urgent *patch.PlanState) error
 }
 
 // asPlanner returns cmd as a planner if it has scripts to run.
@@ -46,28 +46,28 @@ func asPlanner(cmd Command) (planner, bool) {
 // command fails in the writer, and doPlanned plans it again.
 func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 	for attempt := 1; ; attempt++ {
-		ahead := patch.PlanState{TimeLeft: scriptsTimeMax}
-		urgent := patch.PlanState{TimeLeft: writerScriptsTimeMax, Urgent: true}
-		if err := p.makePlan(ctx, db, &ahead, &urgent); err != nil {
+		advanceBudget := patch.PlanState{TimeLeft: scriptsTimeMax}
+		writerBudget := patch.PlanState{TimeLeft: writerScriptsTimeMax, Urgent: true}
+		if err := p.makePlan(ctx, db, &advanceBudget, &writerBudget); err != nil {
 			return err
 		}
 		err := db.commit(ctx, cmd)
-		if !isSlow(err) || attempt == planAttemptsMax {
+		if !isSlowPatch(err) || attempt == planAttemptsMax {
 			return err
 		}
 	}
 }
 
-func isSlow(err error) bool {
+func isSlowPatch(err error) bool {
 	_, ok := errors.AsType[*SlowPatchError](err)
 	return ok
 }
 
-func (c *Patch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error {
-	c.runner, c.urgent = &db.patches, urgent
+func (c *Patch) makePlan(ctx context.Context, db *DB, advanceBudget, writerBudget *patch.PlanState) error {
+	c.runner, c.writerBudget = &db.patches, writerBudget
 	c.plan = nil
 	c.planErr = db.View(func(tx *storage.ReadTx) error {
-		plan, err := c.runner.Plan(ctx, tx, &c.In, ahead)
+		plan, err := c.runner.Plan(ctx, tx, &c.In, advanceBudget)
 		if err == nil {
 			c.plan = plan
 		}
@@ -78,7 +78,7 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanS
 	}
 	for w := range c.plan.Writes() {
 		if w.IsDocument() {
-			ahead.RecordWrite(w.ID, w.Data)
+			advanceBudget.RecordWrite(w.ID, w.Data)
 		}
 	}
 	return nil
@@ -112,8 +112,8 @@ func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // replan runs the script on the current state in the writer, which blocks all other writes.
 func (c *Patch) replan(tx *storage.WriteTx) error {
-	plan, err := c.runner.Plan(context.Background(), tx, &c.In, c.urgent)
-	if err != nil && c.urgent.TimeLeft <= 0 {
+	plan, err := c.runner.Plan(context.Background(), tx, &c.In, c.writerBudget)
+	if err != nil && c.writerBudget.TimeLeft <= 0 {
 		if c.planErr != nil {
 			return c.planErr
 		}
@@ -146,15 +146,15 @@ func (b *Batch) hasPlanners() bool {
 // makePlan plans each command in turn, taking the known writes of earlier commands into account.
 // The writer handles the rest. Most planning errors are also left to the writer, because an earlier
 // command may change what the script reads, or be rejected first.
-func (b *Batch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error {
+func (b *Batch) makePlan(ctx context.Context, db *DB, advanceBudget, writerBudget *patch.PlanState) error {
 	for _, cmd := range b.Commands {
 		switch cmd := cmd.(type) {
 		case *Put:
-			ahead.RecordWrite(cmd.In.ID, cmd.In.Data)
+			advanceBudget.RecordWrite(cmd.In.ID, cmd.In.Data)
 		case *Delete:
-			ahead.RecordWrite(cmd.ID, nil)
+			advanceBudget.RecordWrite(cmd.ID, nil)
 		case planner:
-			if err := cmd.makePlan(ctx, db, ahead, urgent); ctx.Err() != nil || isPermanentScriptError(err) {
+			if err := cmd.makePlan(ctx, db, advanceBudget, writerBudget); ctx.Err() != nil || isPermanentScriptError(err) {
 				return err
 			}
 		}

@@ -40,7 +40,7 @@ func openScripted(t testing.TB, disk vfs.FS, limits script.Limits) *database.DB 
 	return db
 }
 
-func patchOf(id, source string, args ...string) *database.Patch {
+func newPatch(id, source string, args ...string) *database.Patch {
 	c := &database.Patch{In: patch.Request{ID: id, Change: patch.Change{Script: source}}}
 	if len(args) > 0 {
 		doc, err := jsondoc.Parse([]byte(args[0]))
@@ -57,21 +57,21 @@ func patchOf(id, source string, args ...string) *database.Patch {
 func TestPatch_LosesNoUpdate(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	for _, id := range []string{"a", "b"} {
-		if err := db.Do(t.Context(), put(id, `{"v":0}`)); err != nil {
+		if err := db.Do(t.Context(), newPut(id, `{"v":0}`)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	const clients, rounds = 32, 40
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range clients {
-		all.Go(func() {
+		wg.Go(func() {
 			for range rounds {
-				var cmd database.Command = patchOf("a", `this.v++`)
+				var cmd database.Command = newPatch("a", `this.v++`)
 				switch i % 3 {
 				case 1:
-					cmd = &database.Batch{Commands: []database.Command{cmd, patchOf("A", `this.v += args.n`, `{"n":1}`)}}
+					cmd = &database.Batch{Commands: []database.Command{cmd, newPatch("A", `this.v += args.n`, `{"n":1}`)}}
 				case 2:
-					cmd = patchOf("b", `const a = load('a'); a.v++; put('a', a); this.v++`)
+					cmd = newPatch("b", `const a = load('a'); a.v++; put('a', a); this.v++`)
 				}
 				if err := db.Do(t.Context(), cmd); err != nil {
 					t.Error(err)
@@ -79,12 +79,12 @@ func TestPatch_LosesNoUpdate(t *testing.T) {
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	singles, doubles, others := (clients+2)/3, (clients+1)/3, clients/3
-	if got, want := text(t, db, "a"), fmt.Sprintf(`{"v":%d}`, rounds*(singles+2*doubles+others)); got != want {
+	if got, want := documentJSON(t, db, "a"), fmt.Sprintf(`{"v":%d}`, rounds*(singles+2*doubles+others)); got != want {
 		t.Errorf("a is %s, want %s", got, want)
 	}
-	if got, want := text(t, db, "b"), fmt.Sprintf(`{"v":%d}`, rounds*others); got != want {
+	if got, want := documentJSON(t, db, "b"), fmt.Sprintf(`{"v":%d}`, rounds*others); got != want {
 		t.Errorf("b is %s, want %s", got, want)
 	}
 }
@@ -94,31 +94,31 @@ const slowScript = `/(a*)*\1b/.test('a'.repeat(29)); this.v++`
 
 func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{Steps: 100_000_000, Time: 200 * time.Millisecond})
-	if err := db.Do(t.Context(), put("a", `{"v":0}`)); err != nil {
+	if err := db.Do(t.Context(), newPut("a", `{"v":0}`)); err != nil {
 		t.Fatal(err)
 	}
 	// Before the writer's turn, a script is subject only to its own limit.
-	var limit *script.LimitError
-	if err := db.Do(t.Context(), patchOf("a", slowScript)); !errors.As(err, &limit) || limit.Limit != script.Time {
+	var limitErr *script.LimitError
+	if err := db.Do(t.Context(), newPatch("a", slowScript)); !errors.As(err, &limitErr) || limitErr.Limit != script.Time {
 		t.Errorf("alone: %v, want a *script.LimitError for the time limit", err)
 	}
-	batch := &database.Batch{Commands: []database.Command{put("new", `{"v":0}`), patchOf("new", slowScript)}}
-	if err := db.Do(t.Context(), batch); !errors.As(err, &limit) || limit.Limit != script.Time {
+	batch := &database.Batch{Commands: []database.Command{newPut("new", `{"v":0}`), newPatch("new", slowScript)}}
+	if err := db.Do(t.Context(), batch); !errors.As(err, &limitErr) || limitErr.Limit != script.Time {
 		t.Errorf("after a put: %v, want a *script.LimitError for the time limit", err)
 	}
 	// Here only the writer finds out that the document will not exist.
-	var slow *database.SlowPatchError
-	patched := patchOf("a", `this.v++`)
+	var slowErr *database.SlowPatchError
+	patched := newPatch("a", `this.v++`)
 	patched.In.IfMissing.Script = slowScript
-	batch = &database.Batch{Commands: []database.Command{put("new", `{"v":0}`), &database.DeletePrefix{Prefix: "a"}, patched}}
-	if err := db.Do(t.Context(), batch); !errors.As(err, &slow) || !strings.Contains(err.Error(), "50ms in total") {
+	batch = &database.Batch{Commands: []database.Command{newPut("new", `{"v":0}`), &database.DeletePrefix{Prefix: "a"}, patched}}
+	if err := db.Do(t.Context(), batch); !errors.As(err, &slowErr) || !strings.Contains(err.Error(), "50ms in total") {
 		t.Errorf("after a delete: %v, want a SlowPatchError", err)
 	}
-	if got := text(t, db, "new"); got != "" {
+	if got := documentJSON(t, db, "new"); got != "" {
 		t.Errorf("a refused batch left %s", got)
 	}
-	if err := db.Do(t.Context(), patchOf("a", `this.v++`)); err != nil || text(t, db, "a") != `{"v":1}` {
-		t.Errorf("fast patch after the slow ones: error %v, document %s; want nil and v = 1", err, text(t, db, "a"))
+	if err := db.Do(t.Context(), newPatch("a", `this.v++`)); err != nil || documentJSON(t, db, "a") != `{"v":1}` {
+		t.Errorf("fast patch after the slow ones: error %v, document %s; want nil and v = 1", err, documentJSON(t, db, "a"))
 	}
 }
 
@@ -126,27 +126,27 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 // Only a failure in the writer rejects it.
 func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
-	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
-	deleted := patchOf("a", `throw new Error('a is there')`)
+	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
+	deleted := newPatch("a", `throw new Error('a is there')`)
 	deleted.In.IfMissing.Script = `this.v = 2`
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{&database.DeletePrefix{Prefix: "a"}, deleted}}))
-	if got := text(t, db, "a"); got != `{"v":2}` {
+	if got := documentJSON(t, db, "a"); got != `{"v":2}` {
 		t.Errorf("document = %s, want v = 2 from the IfMissing script", got)
 	}
 
-	late := put("b", `{}`)
-	late.In.Expected = docstore.At("A:99-" + databaseID)
-	all := &database.Batch{Failed: -1, Commands: []database.Command{put("c", `{}`), late, patchOf("a", `throw new Error('never')`)}}
+	conflicting := newPut("b", `{}`)
+	conflicting.In.Expected = docstore.At("A:99-" + databaseID)
+	batch := &database.Batch{Failed: -1, Commands: []database.Command{newPut("c", `{}`), conflicting, newPatch("a", `throw new Error('never')`)}}
 	var conflict *docstore.ConflictError
-	if err := db.Do(t.Context(), all); !errors.As(err, &conflict) || all.Failed != 1 {
-		t.Errorf("batch error %v from command %d, want a conflict from command 1", err, all.Failed)
+	if err := db.Do(t.Context(), batch); !errors.As(err, &conflict) || batch.Failed != 1 {
+		t.Errorf("batch error %v from command %d, want a conflict from command 1", err, batch.Failed)
 	}
-	all = &database.Batch{Failed: -1, Commands: []database.Command{put("c", `{}`), patchOf("a", `throw new Error('always')`)}}
-	var thrown *script.ScriptError
-	if err := db.Do(t.Context(), all); !errors.As(err, &thrown) || all.Failed != 1 {
-		t.Errorf("batch error %v from command %d, want a script error from command 1", err, all.Failed)
+	batch = &database.Batch{Failed: -1, Commands: []database.Command{newPut("c", `{}`), newPatch("a", `throw new Error('always')`)}}
+	var scriptErr *script.ScriptError
+	if err := db.Do(t.Context(), batch); !errors.As(err, &scriptErr) || batch.Failed != 1 {
+		t.Errorf("batch error %v from command %d, want a script error from command 1", err, batch.Failed)
 	}
-	if got := text(t, db, "c"); got != "" {
+	if got := documentJSON(t, db, "c"); got != "" {
 		t.Errorf("refused batches left %s", got)
 	}
 }
@@ -158,9 +158,9 @@ func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, cmd := range []database.Command{
-		put("a", `{"v":1}`), patchOf("a", `this.r = Math.random(); this.made = put('x/', {})`), patchOf("a", ``), patchOf("none", `this.v = 1`),
+		newPut("a", `{"v":1}`), newPatch("a", `this.r = Math.random(); this.made = put('x/', {})`), newPatch("a", ``), newPatch("none", `this.v = 1`),
 		&database.Batch{
-			Commands: []database.Command{put("b", `{}`), &database.Batch{Commands: []database.Command{patchOf("b", `this.c = 1; del('a'); put('a', {z: 1})`)}}},
+			Commands: []database.Command{newPut("b", `{}`), &database.Batch{Commands: []database.Command{newPatch("b", `this.c = 1; del('a'); put('a', {z: 1})`)}}},
 		},
 	} {
 		if err := db.Do(t.Context(), cmd); err != nil {
@@ -171,11 +171,11 @@ func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
-	if done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil || done.Skipped > 0 {
-		t.Fatalf("Replay = %+v, %v, want nothing skipped", done, err)
+	if result, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil || result.Skipped > 0 {
+		t.Fatalf("Replay = %+v, %v, want nothing skipped", result, err)
 	}
 	for _, id := range []string{"a", "b", "x/0000000000000000002-A"} {
-		if got, want := text(t, other, id), text(t, db, id); got != want || got == "" {
+		if got, want := documentJSON(t, other, id), documentJSON(t, db, id); got != want || got == "" {
 			t.Errorf("%s: got %s, want %s", id, got, want)
 		}
 	}

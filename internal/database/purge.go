@@ -19,18 +19,18 @@ type PurgeTombstones struct {
 }
 
 // Run implements Command.
-func (t *PurgeTombstones) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	t.Out, err = store.PurgeTombstones(tx, t.Limits, t.BatchMax)
+func (c *PurgeTombstones) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	c.Out, err = store.PurgeTombstones(tx, c.Limits, c.BatchMax)
 	return err
 }
 
 // SizeBytes implements Command.
-func (t *PurgeTombstones) SizeBytes() int { return 0 }
+func (c *PurgeTombstones) SizeBytes() int { return 0 }
 
 // CleanTombstones purges the deletion markers up to the given etag that all consumers have
 // acknowledged. For tombstones it ignores overdue consumers. It returns the number of document
 // tombstones removed, and stops early if ctx ends.
-func (db *DB) CleanTombstones(ctx context.Context, upto int64) (removed int, err error) {
+func (db *DB) CleanTombstones(ctx context.Context, maxEtag int64) (removed int, err error) {
 	for {
 		var purgeable bool
 		var limits bundle.PurgeLimits
@@ -39,7 +39,7 @@ func (db *DB) CleanTombstones(ctx context.Context, upto int64) (removed int, err
 			if err != nil {
 				return err
 			}
-			limits = bundle.PurgeLimits{Tombstones: min(upto, consumed.Tombstones), Ranges: min(upto, consumed.Ranges)}
+			limits = bundle.PurgeLimits{Tombstones: min(maxEtag, consumed.Tombstones), Ranges: min(maxEtag, consumed.Ranges)}
 			purgeable, err = db.store.HasPurgeable(tx, limits)
 			return err
 		}); err != nil || !purgeable {

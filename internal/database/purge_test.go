@@ -14,7 +14,7 @@ import (
 func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer db.MustClose()
-	clean := func(want int) {
+	wantPurged := func(want int) {
 		t.Helper()
 		if got, err := db.CleanTombstones(t.Context(), 1000); got != want || err != nil {
 			t.Errorf("%d tombstones were removed, want %d; %v", got, want, err)
@@ -23,19 +23,19 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	db.MustPut("users/1", `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	db.MustPut("users/2", `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	db.MustDo(&database.Delete{ID: "users/2"})
-	clean(0) // the index definitions are not known yet
+	wantPurged(0) // the index definitions are not known yet
 	must(t, db.Indexes().ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
-	x, err := db.Indexes().Index("A")
+	idx, err := db.Indexes().Index("A")
 	must(t, err)
-	must(t, x.Wait(t.Context()))
-	clean(1)
-	x.Pause()
+	must(t, idx.Wait(t.Context()))
+	wantPurged(1)
+	idx.Pause()
 	db.MustDo(&database.Delete{ID: "users/1"})
-	clean(0)
-	x.Resume()
-	must(t, x.Wait(t.Context()))
-	clean(1)
-	snapshot, err := x.OpenSnapshot()
+	wantPurged(0)
+	idx.Resume()
+	must(t, idx.Wait(t.Context()))
+	wantPurged(1)
+	snapshot, err := idx.OpenSnapshot()
 	must(t, err)
 	defer snapshot.Close()
 	if found, err := snapshot.Reader.Search(context.Background(), inverted.Request{Query: inverted.All{}}); err != nil || found.Total != 0 {
@@ -48,7 +48,7 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer func() { db.MustClose() }()
-	clean := func(want int) {
+	wantPurged := func(want int) {
 		t.Helper()
 		if got, err := db.CleanTombstones(t.Context(), 1000); got != want || err != nil {
 			t.Errorf("%d tombstones were removed, want %d; %v", got, want, err)
@@ -57,7 +57,7 @@ func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
 	for _, id := range []string{"users/1", "users/2"} {
 		db.MustPut(id, `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	}
-	follow := func(state string) {
+	defineIndex := func(state string) {
 		t.Helper()
 		must(t, db.Indexes().ApplyDefinitions([]byte(`{"A":{"Name":"A","State":"`+state+`","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
 	}
@@ -66,23 +66,23 @@ func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
 		db.MustPut(id, `{"@metadata":{"@collection":"Sessions"}}`)
 		db.MustDo(&database.Delete{ID: id})
 	}
-	follow("Normal")
-	x, err := db.Indexes().Index("A")
+	defineIndex("Normal")
+	idx, err := db.Indexes().Index("A")
 	must(t, err)
-	must(t, x.Wait(t.Context()))
-	x.Pause() // waits for any running batch, which would hold back all later tombstones
+	must(t, idx.Wait(t.Context()))
+	idx.Pause() // waits for any running batch, which would hold back all later tombstones
 	putAndDelete("sessions/1")
-	clean(1)
+	wantPurged(1)
 	db.MustReopen()
-	follow("Disabled")
+	defineIndex("Disabled")
 	putAndDelete("sessions/2")
-	clean(1)
+	wantPurged(1)
 	db.MustDo(&database.Delete{ID: "users/1"})
 	putAndDelete("sessions/3")
-	clean(0) // purging stops at one etag, and the user was deleted first
-	follow("Normal")
-	x, err = db.Indexes().Index("A")
+	wantPurged(0) // purging stops at one etag, and the user was deleted first
+	defineIndex("Normal")
+	idx, err = db.Indexes().Index("A")
 	must(t, err)
-	must(t, x.Wait(t.Context()))
-	clean(2)
+	must(t, idx.Wait(t.Context()))
+	wantPurged(2)
 }

@@ -32,35 +32,35 @@ type ReadDocument struct {
 	Seen docstore.Expected
 }
 
-// MovedError reports the parts of a read set that have changed. Nothing was written.
-type MovedError struct {
-	Documents   []MovedDocument // all documents that have changed
+// ReadSetChangedError reports the parts of a read set that have changed. Nothing was written.
+type ReadSetChangedError struct {
+	Documents   []ChangedDocument // all documents that have changed
 	Prefixes    []string
 	Collections []string
 }
 
-// MovedDocument is a document that has changed since it was read.
-type MovedDocument struct {
+// ChangedDocument is a document that has changed since it was read.
+type ChangedDocument struct {
 	ID           string
 	Seen, Actual string // change vectors; empty if the document was, or is, missing
 }
 
-func (*MovedError) Kind() fault.Kind { return fault.Conflict }
+func (*ReadSetChangedError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *MovedError) Error() string {
-	var what []string
+func (e *ReadSetChangedError) Error() string {
+	var parts []string
 	if n := len(e.Documents); n == 1 {
-		what = append(what, fmt.Sprintf("document %q", e.Documents[0].ID))
+		parts = append(parts, fmt.Sprintf("document %q", e.Documents[0].ID))
 	} else if n > 1 {
-		what = append(what, fmt.Sprintf("document %q and %d more", e.Documents[0].ID, n-1))
+		parts = append(parts, fmt.Sprintf("document %q and %d more", e.Documents[0].ID, n-1))
 	}
 	for _, prefix := range e.Prefixes {
-		what = append(what, fmt.Sprintf("documents under %q", prefix))
+		parts = append(parts, fmt.Sprintf("documents under %q", prefix))
 	}
 	for _, name := range e.Collections {
-		what = append(what, fmt.Sprintf("collection %q", name))
+		parts = append(parts, fmt.Sprintf("collection %q", name))
 	}
-	return "changed since it was read: " + strings.Join(what, ", ") + ". Nothing was written; reload and retry"
+	return "changed since it was read: " + strings.Join(parts, ", ") + ". Nothing was written; reload and retry"
 }
 
 // check returns a *ReadSetChangedError if anything in the read set has changed.
@@ -68,14 +68,14 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	if mutation.Is(mutation.SkipReadSet) {
 		return nil
 	}
-	var moved MovedError
+	var changedErr ReadSetChangedError
 	for _, d := range r.Documents {
 		same, actual, err := store.Matches(tx, d.ID, d.Seen)
 		if err != nil {
 			return err
 		}
 		if !same {
-			moved.Documents = append(moved.Documents, MovedDocument{ID: d.ID, Seen: d.Seen.Vector(), Actual: actual})
+			changedErr.Documents = append(changedErr.Documents, ChangedDocument{ID: d.ID, Seen: d.Seen.Vector(), Actual: actual})
 		}
 	}
 	last, err := store.LastEtag(tx)
@@ -90,7 +90,7 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 			return err
 		}
 		if changed || rolledBack {
-			moved.Prefixes = append(moved.Prefixes, prefix)
+			changedErr.Prefixes = append(changedErr.Prefixes, prefix)
 		}
 	}
 	for _, name := range r.Collections {
@@ -99,11 +99,11 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 			return err
 		}
 		if changed || rolledBack {
-			moved.Collections = append(moved.Collections, name)
+			changedErr.Collections = append(changedErr.Collections, name)
 		}
 	}
-	if len(moved.Documents)+len(moved.Prefixes)+len(moved.Collections) > 0 {
-		return &moved
+	if len(changedErr.Documents)+len(changedErr.Prefixes)+len(changedErr.Collections) > 0 {
+		return &changedErr
 	}
 	return nil
 }

@@ -13,11 +13,11 @@ import (
 func (db *DB) CleanReceipts(ctx context.Context) (removed int, err error) {
 	cmd := expireReceipts{now: db.options.Now()}
 	for {
-		var due []string
+		var expired []string
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
-			due, err = db.store.Receipts().Expired(tx, cmd.now, 1)
+			expired, err = db.store.Receipts().Expired(tx, cmd.now, 1)
 			return err
-		}); err != nil || len(due) == 0 {
+		}); err != nil || len(expired) == 0 {
 			return removed, err
 		}
 		if err := db.Do(ctx, &cmd); err != nil {

@@ -45,7 +45,7 @@ func (db *DB) StartRecording(name string) error {
 	}
 	if !db.recorder.CompareAndSwap(nil, r) {
 		return errors.Join(&RecordingStateError{Why: "another recording goes on: stop it first"}, r.file.Close(),
-			db.options.FS.Remove(r.name))
+			db.options.FS.Remove(r.path))
 	}
 	return nil
 }
@@ -65,9 +65,9 @@ func (db *DB) newRecorder(name string) (*recorder, error) {
 	if err := db.options.FS.MkdirAll(dir); err != nil {
 		return nil, fmt.Errorf("make the directory of recordings: %w", wrapDiskFull(err))
 	}
-	r := &recorder{db: db, name: path.Join(dir, name), outOfOrder: map[uint64][]byte{}}
+	r := &recorder{db: db, path: path.Join(dir, name), outOfOrder: map[uint64][]byte{}}
 	r.idle.L = &r.mu
-	file, err := db.options.FS.Open(r.name, vfs.Write|vfs.Create|vfs.Exclusive)
+	file, err := db.options.FS.Open(r.path, vfs.Write|vfs.Create|vfs.Exclusive)
 	if errors.Is(err, fs.ErrExist) {
 		return nil, &RecordingStateError{Why: fmt.Sprintf("there is a recording called %q", name)}
 	}
@@ -92,8 +92,8 @@ func (db *DB) StopRecording() error {
 	return r.stop()
 }
 
-// stopAtClose stops a recording that is still active when the database closes.
-func (db *DB) stopAtClose() {
+// stopRecordingOnClose stops a recording that is still active when the database closes.
+func (db *DB) stopRecordingOnClose() {
 	if r := db.recorder.Swap(nil); r != nil {
 		_ = r.stop() // the error has been logged
 	}
@@ -104,14 +104,14 @@ func (db *DB) stopAtClose() {
 // in any order.
 type recorder struct {
 	db   *DB
-	name string
+	path string
 	file vfs.File
 
 	// guards the fields below; held while the file is written, which blocks only other batches
-	mu      sync.Mutex
-	idle    sync.Cond // signaled when a batch leaves; uses mu
-	entered uint64    // the number of batches that have entered
-	left    uint64    // the number of batches whose entries are in buf or in the file
+	mu       sync.Mutex
+	idle     sync.Cond // signaled when a batch leaves; uses mu
+	entered  uint64    // the number of batches that have entered
+	appended uint64    // the number of batches whose entries are in buf or in the file
 	// outOfOrder holds the entries of batches that wait for an earlier batch to leave, by sequence
 	// number.
 	outOfOrder map[uint64][]byte
@@ -140,12 +140,12 @@ func (r *recorder) leave(seq uint64, entries []byte) {
 	defer r.mu.Unlock()
 	r.outOfOrder[seq] = entries
 	for {
-		next, ok := r.outOfOrder[r.left]
+		next, ok := r.outOfOrder[r.appended]
 		if !ok {
 			return
 		}
-		delete(r.outOfOrder, r.left)
-		r.left++
+		delete(r.outOfOrder, r.appended)
+		r.appended++
 		r.idle.Broadcast()
 		if r.err == nil {
 			r.buf = append(r.buf, next...)
@@ -176,8 +176,8 @@ func (r *recorder) endLocked(err error) {
 	if err == nil || r.err != nil {
 		return
 	}
-	r.err = &RecordingStoppedError{File: r.name, Err: wrapDiskFull(err)}
-	r.db.options.Logger.Warn("recording of commands stopped", "db", r.db.name, "file", r.name, "err", err)
+	r.err = &RecordingStoppedError{File: r.path, Err: wrapDiskFull(err)}
+	r.db.options.Logger.Warn("recording of commands stopped", "db", r.db.name, "file", r.path, "err", err)
 }
 
 // stop waits for the batches that have entered, and closes the file.
@@ -185,7 +185,7 @@ func (r *recorder) stop() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.stopped = true
-	for r.left < r.entered {
+	for r.appended < r.entered {
 		r.idle.Wait()
 	}
 	r.writeLocked()
@@ -193,7 +193,7 @@ func (r *recorder) stop() error {
 		r.endLocked(r.file.Sync())
 	}
 	if r.err == nil {
-		r.endLocked(r.db.options.FS.SyncDir(path.Dir(r.name)))
+		r.endLocked(r.db.options.FS.SyncDir(path.Dir(r.path)))
 	}
 	r.endLocked(r.file.Close())
 	return r.err
@@ -239,21 +239,21 @@ func encodeCommand(cmd Command) (recording.Kind, [][]byte) {
 		put := Put{In: c.In.Put, Out: PutResult{ID: c.In.Put.ID}}
 		return encodeCommand(&put)
 	case *RestoreCounters:
-		return counterFields(&ChangeCounters{ID: c.ID, Ops: c.Ops})
+		return encodeCounters(&ChangeCounters{ID: c.ID, Ops: c.Ops})
 	case *NextHiLo:
 		return recording.NextHiLo, [][]byte{
-			[]byte(c.In.Tag), numberField(c.In.LastSize), timeField(c.In.LastRangeAt), numberField(c.In.LastMax),
+			[]byte(c.In.Tag), encodeNumberField(c.In.LastSize), encodeTimeField(c.In.LastRangeAt), encodeNumberField(c.In.LastMax),
 		}
 	case *ChangeCounters:
-		return counterFields(c)
+		return encodeCounters(c)
 	case *ReturnHiLo:
-		return recording.ReturnHiLo, [][]byte{[]byte(c.Tag), numberField(c.Last), numberField(c.End)}
+		return recording.ReturnHiLo, [][]byte{[]byte(c.Tag), encodeNumberField(c.Last), encodeNumberField(c.End)}
 	case *ChangeSeries:
-		return recording.ChangeSeries, seriesFields(&c.In)
+		return recording.ChangeSeries, encodeChangeSeries(&c.In)
 	case *CopySeries:
 		return recording.CopySeries, [][]byte{
 			[]byte(c.In.ID), []byte(c.In.Name), []byte(c.In.TargetID), []byte(c.In.TargetName),
-			numberField(int64(c.In.Range.From)), numberField(int64(c.In.Range.To)),
+			encodeNumberField(int64(c.In.Range.From)), encodeNumberField(int64(c.In.Range.To)),
 		}
 	}
 	return recording.Other, nil
@@ -280,7 +280,7 @@ func eachSimpleCommand(cmd Command, yield func(Command) bool) bool {
 			return true
 		}
 		for w := range c.plan.Writes() {
-			if !yield(commandOfWrite(w)) {
+			if !yield(writeToCommand(w)) {
 				return false
 			}
 		}
@@ -298,8 +298,8 @@ func eachSimpleCommand(cmd Command, yield func(Command) bool) bool {
 	return yield(cmd)
 }
 
-// commandOfWrite returns the command that is equivalent to a script's write.
-func commandOfWrite(w *patch.Write) Command {
+// writeToCommand returns the command that is equivalent to a script's write.
+func writeToCommand(w *patch.Write) Command {
 	switch {
 	case w.Counter != nil:
 		return &ChangeCounters{ID: w.ID, Ops: []counter.Op{*w.Counter}}
@@ -315,11 +315,11 @@ func commandOfWrite(w *patch.Write) Command {
 	return &Put{In: docstore.Put{ID: w.ID, Data: w.Data, Separator: '/'}, Out: PutResult{ID: w.ID}}
 }
 
-func numberField(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
+func encodeNumberField(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
 
-func timeField(t time.Time) []byte {
+func encodeTimeField(t time.Time) []byte {
 	if t.IsZero() {
 		return nil
 	}
-	return numberField(t.UnixNano())
+	return encodeNumberField(t.UnixNano())
 }

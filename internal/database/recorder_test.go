@@ -38,7 +38,7 @@ func readRecording(t *testing.T, disk vfs.FS) []byte {
 // withoutVectors returns m without change vectors, which differ between databases.
 func (m *model) withoutVectors() *model {
 	m = m.clone()
-	for _, entries := range []map[string]entry{m.documents, m.tombstones} {
+	for _, entries := range []map[string]modelEntry{m.documents, m.tombstones} {
 		for key, e := range entries {
 			e.vector = ""
 			entries[key] = e
@@ -69,22 +69,22 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 			}
 		}
 		must(t, db.StopRecording())
-		want := h.last()
+		want := h.lastState()
 		h.runAlone(t, db, random) // not recorded
 
 		opts := smallOptions(memfs.New())
 		opts.DatabaseID = "abcdefghijklmnopqrstuv"
 		other, err := database.Open(opts)
 		must(t, err)
-		done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, h.disk)))
+		result, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, h.disk)))
 		must(t, err)
-		if done.Commands == 0 || done.Transactions == 0 || done.Transactions >= done.Commands || done.Skipped == 0 || done.CutShort {
-			t.Errorf("seed %d: Replay = %+v, want a complete recording with merged and skipped commands", seed, done)
+		if result.Commands == 0 || result.Transactions == 0 || result.Transactions >= result.Commands || result.Skipped == 0 || result.CutShort {
+			t.Errorf("seed %d: Replay = %+v, want a complete recording with merged and skipped commands", seed, result)
 		}
-		got := read(t, other)
+		got := readModel(t, other)
 		if !got.withoutVectors().equal(want.withoutVectors()) {
 			t.Fatalf("seed %d: the replay led to another state (-replayed +recorded):\n%s", seed,
-				clip(cmp.Diff(got.withoutVectors(), want.withoutVectors(), cmp.AllowUnexported(model{}, entry{}))))
+				truncateDiff(cmp.Diff(got.withoutVectors(), want.withoutVectors(), cmp.AllowUnexported(model{}, modelEntry{}))))
 		}
 		must(t, other.Close())
 	}
@@ -94,9 +94,9 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
-	db := open(t, disk)
+	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
-	guid, numbered := put("", `{"v":1}`), put("users/", `{"v":2}`)
+	guid, numbered := newPut("", `{"v":1}`), newPut("users/", `{"v":2}`)
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{guid, numbered}}))
 	must(t, db.StopRecording())
 	opts := smallOptions(memfs.New())
@@ -107,7 +107,7 @@ func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 	if _, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil {
 		t.Fatal(err)
 	}
-	if text(t, other, guid.Out.ID) != `{"v":1}` || text(t, other, numbered.Out.ID) != `{"v":2}` {
+	if documentJSON(t, other, guid.Out.ID) != `{"v":1}` || documentJSON(t, other, numbered.Out.ID) != `{"v":2}` {
 		t.Errorf("the replayed database lacks document %q or %q", guid.Out.ID, numbered.Out.ID)
 	}
 }
@@ -116,16 +116,16 @@ func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	disk := memfs.New()
 	db := openSmall(t, disk)
-	must(t, db.Do(t.Context(), put("before", `{}`)))
+	must(t, db.Do(t.Context(), newPut("before", `{}`)))
 	must(t, db.StartRecording("first.rec"))
-	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))
-	wrong, other := put("a", `{}`), docstore.At(vector(99))
-	wrong.In.Expected = other
-	if err := db.Do(t.Context(), wrong); err == nil {
+	must(t, db.Do(t.Context(), newPut("a", `{"v":1}`)))
+	conflicting, other := newPut("a", `{}`), docstore.At(changeVectorAt(99))
+	conflicting.In.Expected = other
+	if err := db.Do(t.Context(), conflicting); err == nil {
 		t.Fatal("a put with a wrong precondition succeeded")
 	}
 	must(t, db.Do(t.Context(), &database.Delete{ID: "A"}))
-	must(t, db.Do(t.Context(), &counted{Command: put("c", `{}`)})) // a command type that cannot be recorded
+	must(t, db.Do(t.Context(), &countingCommand{Command: newPut("c", `{}`)})) // a command type that cannot be recorded
 	must(t, db.StopRecording())
 
 	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
@@ -153,9 +153,9 @@ func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	}
 }
 
-func TestStartRecording_RefusesPathTricks(t *testing.T) {
+func TestStartRecording_RejectsInvalidNames(t *testing.T) {
 	disk := memfs.New()
-	db := open(t, disk)
+	db := openDB(t, disk)
 	for _, name := range []string{
 		"", ".", "..", ".hidden", "../data", "a/b", `a\b`, "/etc/passwd", `C:\x`, "a\x00b", "ä", "a b", strings.Repeat("a", 201),
 	} {
@@ -169,22 +169,22 @@ func TestStartRecording_RefusesPathTricks(t *testing.T) {
 	}
 }
 
-func TestRecording_OneAtATime(t *testing.T) {
+func TestRecording_AllowsOnlyOneAtATime(t *testing.T) {
 	disk := memfs.New()
-	db := open(t, disk)
-	state := func(what string, err error) {
+	db := openDB(t, disk)
+	wantStateError := func(label string, err error) {
 		t.Helper()
 		if _, ok := errors.AsType[*database.RecordingStateError](err); !ok {
-			t.Errorf("%s: %v, want *RecordingStateError", what, err)
+			t.Errorf("%s: %v, want *RecordingStateError", label, err)
 		}
 	}
-	state("stop before start", db.StopRecording())
+	wantStateError("stop before start", db.StopRecording())
 	must(t, db.StartRecording("first.rec"))
-	state("second start", db.StartRecording("second.rec"))
+	wantStateError("second start", db.StartRecording("second.rec"))
 	must(t, db.StopRecording())
-	state("the same file", db.StartRecording("first.rec"))
+	wantStateError("the same file", db.StartRecording("first.rec"))
 	must(t, db.StartRecording("second.rec"))
-	must(t, db.Do(t.Context(), put("a", `{}`)))
+	must(t, db.Do(t.Context(), newPut("a", `{}`)))
 	must(t, db.Close()) // Close ends the recording
 	b, err := vfs.ReadFile(disk, "db1/recordings/second.rec")
 	if err != nil || len(b) <= recording.HeaderBytes {
@@ -198,7 +198,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	inner := memfs.New(memfs.WithoutCrashes())
 	disk := errorfs.New(inner)
 	disk.Fail(func(op errorfs.Op) error {
-		if op.In(errorfs.WriteAt) && strings.Contains(op.Name, "recordings") && op.Off > 0 {
+		if op.HasKind(errorfs.WriteAt) && strings.Contains(op.Name, "recordings") && op.Off > 0 {
 			return &errorfs.PartialError{Bytes: 100_000, Err: vfs.ErrNoSpace}
 		}
 		return nil
@@ -212,7 +212,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	must(t, db.StartRecording("first.rec"))
 	const commands = 40
 	for i := range commands {
-		must(t, db.Do(t.Context(), put(fmt.Sprint("doc/", i), `{"s":"`+strings.Repeat("x", 30_000)+`"}`)))
+		must(t, db.Do(t.Context(), newPut(fmt.Sprint("doc/", i), `{"s":"`+strings.Repeat("x", 30_000)+`"}`)))
 	}
 	err = db.StopRecording()
 	if _, ok := errors.AsType[*database.RecordingStoppedError](err); !ok || !errors.Is(err, vfs.ErrNoSpace) {
@@ -221,10 +221,10 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	if n := strings.Count(log.String(), "recording of commands stopped"); n != 1 {
 		t.Errorf("logged %d times, want once:\n%s", n, log.String())
 	}
-	other := open(t, memfs.New())
-	done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, inner)))
-	if err != nil || !done.CutShort || done.Commands == 0 || done.Commands >= commands {
-		t.Errorf("Replay = %+v, %v, want a truncated recording with some of the commands", done, err)
+	other := openDB(t, memfs.New())
+	result, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, inner)))
+	if err != nil || !result.CutShort || result.Commands == 0 || result.Commands >= commands {
+		t.Errorf("Replay = %+v, %v, want a truncated recording with some of the commands", result, err)
 	}
 }
 
@@ -234,30 +234,30 @@ func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	// simulate a slow disk, so that batches overlap
 	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil })
-	db := open(t, disk)
+	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
-	const writers, each = 8, 60
-	var all sync.WaitGroup
+	const writers, perWriter = 8, 60
+	var wg sync.WaitGroup
 	for w := range writers {
-		all.Go(func() {
-			for i := range each {
-				if err := db.Do(context.Background(), put(fmt.Sprintf("w/%d/%d", w, i), `{}`)); err != nil {
+		wg.Go(func() {
+			for i := range perWriter {
+				if err := db.Do(context.Background(), newPut(fmt.Sprintf("w/%d/%d", w, i), `{}`)); err != nil {
 					t.Error(err)
 				}
 			}
 		})
 	}
-	all.Wait()
-	var more sync.WaitGroup
-	more.Go(func() {
+	wg.Wait()
+	var lateWriter sync.WaitGroup
+	lateWriter.Go(func() {
 		for i := range 100 {
-			if err := db.Do(context.Background(), put(fmt.Sprint("more/", i), `{}`)); err != nil {
+			if err := db.Do(context.Background(), newPut(fmt.Sprint("more/", i), `{}`)); err != nil {
 				t.Error(err)
 			}
 		}
 	})
 	must(t, db.StopRecording())
-	more.Wait()
+	lateWriter.Wait()
 	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	n, last := 0, uint64(0)
@@ -269,28 +269,28 @@ func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
 			n++
 		}
 	}
-	if n != writers*each {
-		t.Errorf("%d of %d commands are in the recording", n, writers*each)
+	if n != writers*perWriter {
+		t.Errorf("%d of %d commands are in the recording", n, writers*perWriter)
 	}
 }
 
 // A batch that started before StopRecording is part of the recording.
 func TestStopRecording_WaitsForRunningBatch(t *testing.T) {
 	disk := memfs.New()
-	db := open(t, disk)
+	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
 	b := newBlocker()
-	held, stopped := make(chan error, 1), make(chan error, 1)
-	go func() { held <- db.Do(context.Background(), b) }()
+	blockerErr, stopErr := make(chan error, 1), make(chan error, 1)
+	go func() { blockerErr <- db.Do(context.Background(), b) }()
 	<-b.started
-	go func() { stopped <- db.StopRecording() }()
+	go func() { stopErr <- db.StopRecording() }()
 	// wait until StopRecording has detached the first recording
 	for i := 0; db.StartRecording(fmt.Sprint("next", i)) != nil; i++ {
 		runtime.Gosched()
 	}
 	close(b.release)
-	must(t, <-held)
-	must(t, <-stopped)
+	must(t, <-blockerErr)
+	must(t, <-stopErr)
 	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	if _, err := r.Next(); err != nil {
@@ -305,22 +305,22 @@ func TestStopRecording_WaitsForRunningBatch(t *testing.T) {
 func TestReplay_RejectsInvalidRecordings(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
-	db := open(t, disk)
+	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
-	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))
-	must(t, db.Do(t.Context(), put("b", `{"v":1}`)))
+	must(t, db.Do(t.Context(), newPut("a", `{"v":1}`)))
+	must(t, db.Do(t.Context(), newPut("b", `{"v":1}`)))
 	must(t, db.StopRecording())
-	whole := readRecording(t, disk)
-	flipped := bytes.Clone(whole)
+	valid := readRecording(t, disk)
+	flipped := bytes.Clone(valid)
 	flipped[len(flipped)-1]++
 	for name, b := range map[string][]byte{"nothing": nil, "text": []byte("{}"), "a flipped bit": flipped} {
-		other := open(t, memfs.New())
-		done, err := other.Replay(t.Context(), bytes.NewReader(b))
+		other := openDB(t, memfs.New())
+		result, err := other.Replay(t.Context(), bytes.NewReader(b))
 		if _, ok := errors.AsType[*recording.DecodeError](err); !ok || fault.Of(err) != fault.Invalid {
 			t.Errorf("%s: %v, want *recording.DecodeError", name, err)
 		}
-		if name == "a flipped bit" && done.Commands > 1 {
-			t.Errorf("%s: Replay = %+v, want at most one command", name, done)
+		if name == "a flipped bit" && result.Commands > 1 {
+			t.Errorf("%s: Replay = %+v, want at most one command", name, result)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func (db *DB) CanWrite() error {
 	if err := db.env.RetryAllocation(); err != nil {
 		return err
 	}
-	if _, readerTooOld := errors.AsType[*storage.ReaderTooOldError](last.err); readerTooOld && db.env.MemoryIsTight() {
+	if _, readerTooOld := errors.AsType[*storage.ReaderTooOldError](last.err); readerTooOld && db.env.UnderMemoryPressure() {
 		return last.err
 	}
 	db.lastRefusal.CompareAndSwap(last, nil)

@@ -29,27 +29,27 @@ type ReplayResult struct {
 // A *ReplayError reports how far the replay got. The commands that ran before the error remain
 // committed.
 func (db *DB) Replay(ctx context.Context, from io.Reader) (ReplayResult, error) {
-	p := replayer{db: db}
+	r := replayer{db: db}
 	reader, err := recording.NewReader(from)
 	if err != nil {
-		return p.result, err
+		return r.result, err
 	}
 	for err == nil {
 		var e recording.Entry
 		if e, err = reader.Next(); err == nil {
-			err = p.play(ctx, e)
+			err = r.addEntry(ctx, e)
 		}
 	}
-	if cut := (*recording.CutShortError)(nil); errors.As(err, &cut) {
-		p.result.CutShort, err = true, io.EOF
+	if truncated := (*recording.TruncatedError)(nil); errors.As(err, &truncated) {
+		r.result.CutShort, err = true, io.EOF
 	}
 	if errors.Is(err, io.EOF) {
-		err = p.flush(ctx)
+		err = r.flush(ctx)
 	}
 	if err != nil {
-		err = &ReplayError{Done: p.result, Err: err}
+		err = &ReplayError{Done: r.result, Err: err}
 	}
-	return p.result, err
+	return r.result, err
 }
 
 // replayer collects the commands of one recorded transaction and runs them together.
@@ -60,8 +60,8 @@ type replayer struct {
 	result ReplayResult
 }
 
-// play adds the command of e. If e starts a new transaction, it first runs the collected commands.
-func (r *replayer) play(ctx context.Context, e recording.Entry) error {
+// addEntry adds the command of e. If e starts a new transaction, it first runs the collected commands.
+func (r *replayer) addEntry(ctx context.Context, e recording.Entry) error {
 	if e.Tx != r.tx {
 		if err := r.flush(ctx); err != nil {
 			return err
@@ -119,8 +119,8 @@ func (r *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.T
 		c := &NextHiLo{In: docstore.HiLoRequest{Tag: string(f.next()), LastSize: f.number()}}
 		// preserve the age of the last range, which determines the size of the next
 		if last := f.next(); len(last) == 8 {
-			ago := at.Sub(time.Unix(0, int64(binary.BigEndian.Uint64(last))))
-			c.In.LastRangeAt = r.db.options.Now().Add(-ago)
+			age := at.Sub(time.Unix(0, int64(binary.BigEndian.Uint64(last))))
+			c.In.LastRangeAt = r.db.options.Now().Add(-age)
 		}
 		c.In.LastMax = f.number()
 		cmd = c

@@ -84,7 +84,7 @@ func (db *DB) runTracked(ctx context.Context, t *writeTracker, work func(context
 // TrackCommitted makes the enclosing WithWriteConcern wait for everything that the database has
 // committed so far. It is for a caller whose write may have been applied by another goroutine.
 func (db *DB) TrackCommitted(ctx context.Context) error {
-	t := db.trackerOf(ctx)
+	t := db.trackerFromContext(ctx)
 	if t == nil {
 		return nil
 	}
@@ -109,8 +109,8 @@ type writeTracker struct {
 	hasWrites bool
 }
 
-// trackerOf returns the tracker that ctx has for this database, or nil.
-func (db *DB) trackerOf(ctx context.Context) *writeTracker {
+// trackerFromContext returns the tracker that ctx has for this database, or nil.
+func (db *DB) trackerFromContext(ctx context.Context) *writeTracker {
 	if t, ok := ctx.Value(trackerKey{}).(*writeTracker); ok && t.replicaID == db.id {
 		return t
 	}
@@ -136,26 +136,26 @@ func (t *writeTracker) result() (w Writes, ok bool) {
 
 // throttle delays a command of a load while the majority lags.
 func (db *DB) throttle(ctx context.Context) error {
-	t, r := db.trackerOf(ctx), db.replicas.Load()
+	t, r := db.trackerFromContext(ctx), db.replicas.Load()
 	if t == nil || !t.isLoad || r == nil {
 		return nil
 	}
 	return (*r).Throttle(ctx)
 }
 
-// writesOf describes a committed command whose etags were recorded.
-func (db *DB) writesOf(p *pending) Writes {
+// describeWrites describes a committed command whose etags were recorded.
+func (db *DB) describeWrites(p *pending) Writes {
 	w := Writes{Etag: p.etagAfter, HasNoOp: p.etagAfter == p.etagBefore}
 	if b, ok := p.cmd.(*Batch); ok && b.Idempotency != nil && b.Idempotency.Replayed {
-		w.Replayed = changevector.Vector{db.PositionOf(b)}
+		w.Replayed = changevector.Vector{db.BatchPosition(b)}
 	}
 	return w
 }
 
-// untracked returns a context whose commands are neither tracked nor throttled. It is for commands
+// withoutTracker returns a context whose commands are neither tracked nor throttled. It is for commands
 // that are not replicated, such as the parts of an upload.
-func (db *DB) untracked(ctx context.Context) context.Context {
-	if db.trackerOf(ctx) == nil {
+func (db *DB) withoutTracker(ctx context.Context) context.Context {
+	if db.trackerFromContext(ctx) == nil {
 		return ctx
 	}
 	return context.WithValue(ctx, trackerKey{}, nil)

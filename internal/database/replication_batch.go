@@ -49,7 +49,7 @@ func (b *ReplicationBatch) allItems() []bundle.Item {
 
 // Run implements Command.
 func (b *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	position, err := store.PositionOf(tx, b.Source)
+	position, err := store.ReplicaPosition(tx, b.Source)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (b *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	if b.To != b.From {
-		if err := store.SetPosition(tx, b.Source, b.To); err != nil {
+		if err := store.SetReplicaPosition(tx, b.Source, b.To); err != nil {
 			return err
 		}
 	}
@@ -80,7 +80,7 @@ func (b *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
-	held, missing, err := store.RetainContents(tx, b.allItems(), b.Contents)
+	retained, missing, err := store.RetainContents(tx, b.allItems(), b.Contents)
 	if err != nil {
 		return err
 	}
@@ -109,45 +109,45 @@ func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 		}
 		if after == before {
 			b.Repeated++
-			b.RepeatedBytes += sizeOf(&b.Items[i])
+			b.RepeatedBytes += itemSizeBytes(&b.Items[i])
 		}
 		before = after
 	}
-	return store.ReleaseContents(tx, held)
+	return store.ReleaseContents(tx, retained)
 }
 
 // SizeBytes implements Command.
 func (b *ReplicationBatch) SizeBytes() (n int) {
 	for i := range b.Items {
-		n += sizeOf(&b.Items[i])
+		n += itemSizeBytes(&b.Items[i])
 	}
 	for i := 0; b.External != nil && i < len(b.External.Items); i++ {
-		n += sizeOf(&b.External.Items[i].Item)
+		n += itemSizeBytes(&b.External.Items[i].Item)
 	}
 	return n
 }
 
-func sizeOf(item *bundle.Item) int { return len(item.Data) + len(item.Row) }
+func itemSizeBytes(item *bundle.Item) int { return len(item.Data) + len(item.Row) }
 
 // AdvanceSettled records that every replica has the writes in Vector.
 type AdvanceSettled struct{ Vector changevector.Vector }
 
 // Run implements Command.
-func (s *AdvanceSettled) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.AdvanceSettled(tx, s.Vector)
+func (c *AdvanceSettled) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.AdvanceSettled(tx, c.Vector)
 }
 
 // SizeBytes implements Command.
-func (s *AdvanceSettled) SizeBytes() int { return 0 }
+func (c *AdvanceSettled) SizeBytes() int { return 0 }
 
 // AdvanceKnown records that this replica has every write in Vector, or a later version of the same
 // item.
 type AdvanceKnown struct{ Vector changevector.Vector }
 
 // Run implements Command.
-func (k *AdvanceKnown) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.AdvanceKnown(tx, k.Vector)
+func (c *AdvanceKnown) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.AdvanceKnown(tx, c.Vector)
 }
 
 // SizeBytes implements Command.
-func (k *AdvanceKnown) SizeBytes() int { return 0 }
+func (c *AdvanceKnown) SizeBytes() int { return 0 }

@@ -25,18 +25,18 @@ type Restore struct {
 	KeepOthers bool
 
 	Missing []bundle.Attachment // the attachments that were omitted because their contents are unavailable
-	Found   Found
+	Found   ExistingDocument
 }
 
-// Found describes what was stored under the ID of an imported document.
-type Found uint8
+// ExistingDocument describes what was stored under the ID of an imported document.
+type ExistingDocument uint8
 
 // The values of ExistingDocument.
 const (
-	FoundNothing   Found = iota
-	FoundSame            // the same document; nothing was written
-	FoundOther           // another version of the document
-	FoundElsewhere       // a document in another collection
+	FoundNothing   ExistingDocument = iota
+	FoundSame                       // the same document; nothing was written
+	FoundOther                      // another version of the document
+	FoundElsewhere                  // a document in another collection
 )
 
 // Run implements Command.
@@ -44,7 +44,7 @@ func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	if older, err := c.isOlderHiLo(tx, store); err != nil || older {
 		return err
 	}
-	existing, err := c.find(tx, store)
+	existing, err := c.findExisting(tx, store)
 	if err != nil {
 		return err
 	}
@@ -61,16 +61,16 @@ func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // DryRun sets Found without writing. It compares the fields and the metadata of the documents, not
 // their extensions.
 func (c *Restore) DryRun(tx storage.Tx, store *bundle.Store) error {
-	existing, err := c.find(tx, store)
+	existing, err := c.findExisting(tx, store)
 	if c.Found == FoundOther && existing.Etag != 0 && bytes.Equal(existing.Data, c.In.Put.Data) {
 		c.Found = FoundSame
 	}
 	return err
 }
 
-// find sets Found, assuming that any existing document differs from the imported one. It returns
+// findExisting sets Found, assuming that any existing document differs from the imported one. It returns
 // the existing document, unless that is in conflict.
-func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, error) {
+func (c *Restore) findExisting(tx storage.Tx, store *bundle.Store) (docstore.Document, error) {
 	if c.Found = FoundNothing; !c.Compare {
 		return docstore.Document{}, nil
 	}
@@ -82,8 +82,8 @@ func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, e
 	if err != nil || !ok {
 		return existing, err
 	}
-	given, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
-	switch collection := cmp.Or(given.Str(), docstore.EmptyCollection); {
+	importedCollection, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
+	switch collection := cmp.Or(importedCollection.Str(), docstore.EmptyCollection); {
 	case c.KeepOthers && existing.ID != c.In.Put.ID: // in the source of the import, these are two different keys
 		return existing, &docstore.InvalidIDError{
 			ID: c.In.Put.ID, Why: "IDs are case-insensitive, and " + strconv.Quote(existing.ID) +
@@ -111,10 +111,10 @@ func (c *Restore) isOlderHiLo(tx *storage.WriteTx, store *bundle.Store) (bool, e
 	if err != nil || !ok {
 		return false, err
 	}
-	ours, _ := existing.Data.Root().Field("Max")
-	theirs, _ := c.In.Put.Data.Root().Field("Max")
-	a, ok1 := ours.Int64()
-	b, ok2 := theirs.Int64()
+	storedMax, _ := existing.Data.Root().Field("Max")
+	importedMax, _ := c.In.Put.Data.Root().Field("Max")
+	a, ok1 := storedMax.Int64()
+	b, ok2 := importedMax.Int64()
 	return ok1 && ok2 && a >= b, nil
 }
 

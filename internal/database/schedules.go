@@ -20,41 +20,41 @@ type ApplySchedule struct {
 }
 
 // Run implements Command.
-func (s *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	ids := make([]string, 0, s.Limit) // collect the IDs first, because a write invalidates the cursor
-	for id, err := range store.Due(tx, s.Schedule, s.Now) {
+func (c *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	ids := make([]string, 0, c.Limit) // collect the IDs first, because a write invalidates the cursor
+	for id, err := range store.Due(tx, c.Schedule, c.Now) {
 		if err != nil {
 			return err
 		}
-		if len(ids) == s.Limit {
+		if len(ids) == c.Limit {
 			break
 		}
 		ids = append(ids, id)
 	}
-	s.Done, s.writes = len(ids), make([]Command, 0, len(ids))
+	c.Done, c.writes = len(ids), make([]Command, 0, len(ids))
 	for _, id := range ids {
-		if s.Schedule == docstore.Expiration {
+		if c.Schedule == docstore.Expiration {
 			if _, _, err := store.DeleteAutomatically(tx, id, docstore.Any()); err != nil {
 				return err
 			}
-			s.writes = append(s.writes, &Delete{ID: id})
+			c.writes = append(c.writes, &Delete{ID: id})
 			continue
 		}
-		d, touched, err := store.Touch(tx, id, s.Schedule)
+		d, touched, err := store.RemoveScheduleDate(tx, id, c.Schedule)
 		if err != nil {
 			return err
 		}
 		if touched {
 			// clone the data, because the next write reuses the buffer
 			put := docstore.Put{ID: d.ID, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator}
-			s.writes = append(s.writes, &Put{In: put, Out: PutResult{ID: d.ID}})
+			c.writes = append(c.writes, &Put{In: put, Out: PutResult{ID: d.ID}})
 		}
 	}
 	return nil
 }
 
 // SizeBytes implements Command.
-func (s *ApplySchedule) SizeBytes() int { return 0 }
+func (c *ApplySchedule) SizeBytes() int { return 0 }
 
 // TrackDates adds documents that an older release has stored to the schedule indexes.
 type TrackDates struct {

@@ -61,11 +61,11 @@ func (c *ApplySeriesPolicies) Run(tx *storage.WriteTx, store *bundle.Store) (err
 // SizeBytes implements Command.
 func (c *ApplySeriesPolicies) SizeBytes() int { return len(c.ID) }
 
-// seriesFields encodes a ChangeSeries for a recording; see recording.Kind.
-func seriesFields(in *bundle.SeriesChange) [][]byte {
+// encodeChangeSeries encodes a ChangeSeries for a recording; see recording.Kind.
+func encodeChangeSeries(in *bundle.SeriesChange) [][]byte {
 	var deletes []byte
 	for _, r := range in.Deletes {
-		deletes = append(append(deletes, numberField(int64(r.From))...), numberField(int64(r.To))...)
+		deletes = append(append(deletes, encodeNumberField(int64(r.From))...), encodeNumberField(int64(r.To))...)
 	}
 	return [][]byte{[]byte(in.ID), []byte(in.Name), deletes, appendEntries(nil, in.Appends), appendEntries(nil, in.Increments)}
 }
@@ -86,12 +86,12 @@ func appendEntries(dst []byte, entries []timeseries.Entry) []byte {
 func decodeEntries(src []byte) (entries []timeseries.Entry, err error) {
 	for len(src) > 0 {
 		var e timeseries.Entry
-		const head = 9
-		if len(src) < head || len(src) < head+8*int(src[8])+1 {
+		const headerBytes = 9
+		if len(src) < headerBytes || len(src) < headerBytes+8*int(src[8])+1 {
 			return nil, &recording.DecodeError{Reason: "an entry of a time series that is cut off"}
 		}
 		e.At, e.Values = timeseries.Instant(binary.BigEndian.Uint64(src)), make([]float64, src[8])
-		src = src[head:]
+		src = src[headerBytes:]
 		for i := range e.Values {
 			e.Values[i] = math.Float64frombits(binary.BigEndian.Uint64(src[8*i:]))
 		}
@@ -112,7 +112,7 @@ func decodeChangeSeries(f *fieldReader) (Command, error) {
 	const rangeBytes = 16
 	deletes := f.next()
 	for ; len(deletes) >= rangeBytes; deletes = deletes[rangeBytes:] {
-		c.In.Deletes = append(c.In.Deletes, seriesRange(deletes))
+		c.In.Deletes = append(c.In.Deletes, decodeSeriesRange(deletes))
 	}
 	var err error
 	if c.In.Appends, err = decodeEntries(f.next()); err == nil {
@@ -121,7 +121,7 @@ func decodeChangeSeries(f *fieldReader) (Command, error) {
 	return c, err
 }
 
-func seriesRange(src []byte) bundle.SeriesRange {
+func decodeSeriesRange(src []byte) bundle.SeriesRange {
 	return bundle.SeriesRange{
 		From: timeseries.Instant(binary.BigEndian.Uint64(src)), To: timeseries.Instant(binary.BigEndian.Uint64(src[8:])),
 	}

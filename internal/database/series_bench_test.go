@@ -22,8 +22,8 @@ import (
 // with 32 callers and various batch sizes. It also reads ranges of a thousand entries. The database
 // is in the temporary directory.
 func BenchmarkSeries(b *testing.B) {
-	for _, batch := range []int{1, 100} {
-		b.Run(fmt.Sprintf("append/entries=%d", batch), func(b *testing.B) { benchmarkAppends(b, batch) })
+	for _, batchSize := range []int{1, 100} {
+		b.Run(fmt.Sprintf("append/entries=%d", batchSize), func(b *testing.B) { benchmarkAppends(b, batchSize) })
 	}
 	b.Run("read/entries=1000", func(b *testing.B) {
 		db := openSeries(b)
@@ -73,20 +73,20 @@ func openSeries(b *testing.B) *database.DB {
 	return db
 }
 
-func benchmarkAppends(b *testing.B, batch int) {
+func benchmarkAppends(b *testing.B, batchSize int) {
 	b.Helper()
 	db := openSeries(b)
 	defer db.Close()
 	var next atomic.Int64
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	b.ReportAllocs()
 	b.ResetTimer()
 	for range 32 {
-		all.Go(func() {
+		wg.Go(func() {
 			for i := int(next.Add(1)) - 1; i < b.N; i = int(next.Add(1)) - 1 {
 				in := bundle.SeriesChange{ID: fmt.Sprintf("users/%d", i%100), Name: "HR"}
-				for n := range batch {
-					in.Appends = append(in.Appends, heartRate(i/100*batch+n))
+				for n := range batchSize {
+					in.Appends = append(in.Appends, heartRate(i/100*batchSize+n))
 				}
 				if err := db.Do(b.Context(), &database.ChangeSeries{In: in}); err != nil {
 					b.Error(err)
@@ -94,7 +94,7 @@ func benchmarkAppends(b *testing.B, batch int) {
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	b.StopTimer()
-	b.ReportMetric(float64(b.N*batch)/b.Elapsed().Seconds(), "entries/s")
+	b.ReportMetric(float64(b.N*batchSize)/b.Elapsed().Seconds(), "entries/s")
 }

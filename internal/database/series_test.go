@@ -22,7 +22,7 @@ import (
 func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 	t.Helper()
 	id := fmt.Sprintf("users/%d", random.IntN(3))
-	at := func() timeseries.Instant { return timeseries.Instant(random.IntN(5000)) * 60_000 }
+	randomInstant := func() timeseries.Instant { return timeseries.Instant(random.IntN(5000)) * 60_000 }
 	name := []string{"HR", "INC:Likes"}[random.IntN(2)]
 	in := bundle.SeriesChange{ID: id, Name: name}
 	switch random.IntN(12) {
@@ -33,19 +33,19 @@ func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 		must(t, err)
 		return &database.Put{In: docstore.Put{ID: id, Data: data}}
 	case 3:
-		from := at()
+		from := randomInstant()
 		in.Deletes = []bundle.SeriesRange{{From: from, To: from + 600*60_000}}
 	case 4:
 		return &database.CopySeries{
-			In: bundle.SeriesCopy{ID: id, Name: "HR", TargetID: "users/1", TargetName: "copy", Range: bundle.SeriesRange{From: at(), To: at()}},
+			In: bundle.SeriesCopy{ID: id, Name: "HR", TargetID: "users/1", TargetName: "copy", Range: bundle.SeriesRange{From: randomInstant(), To: randomInstant()}},
 		}
 	case 5:
 		c, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Users":{"Policies":[{"Name":"P","AggregationTime":{"Value":600,"Unit":"Second"},"RetentionTime":{"Unit":"None"}}]}}}`))
 		must(t, err)
-		return &database.ApplySeriesPolicies{ID: id, Name: "HR", Policies: c, Now: at()}
+		return &database.ApplySeriesPolicies{ID: id, Name: "HR", Policies: c, Now: randomInstant()}
 	default:
 		for range 1 + random.IntN(60) {
-			e := timeseries.Entry{At: at(), Values: []float64{float64(random.IntN(1000))}}
+			e := timeseries.Entry{At: randomInstant(), Values: []float64{float64(random.IntN(1000))}}
 			if name == "HR" {
 				in.Appends = append(in.Appends, e)
 			} else {
@@ -64,7 +64,7 @@ func dumpSeries(t *testing.T, name string, db *database.DB) string {
 		for d, err := range db.Store().Since(tx, 0, 0) {
 			must(t, err)
 			fmt.Fprintf(&text, "%s %s\n", d.ID, d.Extensions.TimeSeries)
-			for r, err := range db.Store().SeriesOf(tx, d.ID) {
+			for r, err := range db.Store().SeriesRecords(tx, d.ID) {
 				must(t, err)
 				view, _, _, err := db.Store().Series(tx, d.ID, r.Name)
 				must(t, err)
@@ -140,13 +140,13 @@ func TestSeries_AreReplayedAndCompacted(t *testing.T) {
 	want := dumpSeries(t, "original", db)
 	must(t, db.Close())
 
-	again := openSmall(t, memfs.New())
-	_, err := again.Replay(t.Context(), strings.NewReader(string(readRecording(t, disk))))
+	replayed := openSmall(t, memfs.New())
+	_, err := replayed.Replay(t.Context(), strings.NewReader(string(readRecording(t, disk))))
 	must(t, err)
-	if got := dumpSeries(t, "replayed", again); got != want {
+	if got := dumpSeries(t, "replayed", replayed); got != want {
 		t.Errorf("replayed:\n%s\nwant:\n%s", got, want)
 	}
-	must(t, again.Close())
+	must(t, replayed.Close())
 
 	_, err = database.Compact(t.Context(), smallOptions(disk), nil)
 	must(t, err)

@@ -31,10 +31,10 @@ const (
 	CauseFileGrowth Cause = "FileGrowth"
 	// CauseBackpressure means that the batch had to flush first, because memory or journals were at
 	// their limit.
-	CauseBackpressure Cause = "Backpressure"
-	CauseLarge        Cause = "LargeTransaction"
-	CauseCollector    Cause = "GarbageCollection"
-	CauseProcessor    Cause = "CPU" // commands were running, or waiting for a CPU
+	CauseBackpressure     Cause = "Backpressure"
+	CauseLargeTransaction Cause = "LargeTransaction"
+	CauseGC               Cause = "GarbageCollection"
+	CauseCPU              Cause = "CPU" // commands were running, or waiting for a CPU
 )
 
 // stallLog keeps the longest stalls of each recent minute, so that shorter stalls can be listed
@@ -49,26 +49,26 @@ func (db *DB) Stalls() []Stall {
 	l := &db.stalls
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.expire(db.options.Now())
+	l.expireLocked(db.options.Now())
 	return slices.Clone(l.longest[:min(len(l.longest), stallsMax)])
 }
 
 // recordStall records a batch if it is among the slowest. throttled reports whether storage applied
 // backpressure to it.
 func (db *DB) recordStall(run BatchRun, throttled bool) {
-	if run.Duration < stallMin || !db.stalls.qualifies(run) {
+	if run.Duration < stallMin || !db.stalls.isAmongLongest(run) {
 		return
 	}
 	end := run.Start.Add(run.Duration)
-	trace := stallTrace{throttled: throttled, documentsIO: db.env.IO().During(run.Start, end), collected: collectedBetween(run.Start, end)}
+	trace := stallTrace{throttled: throttled, documentsIO: db.env.IO().BusyTimeBetween(run.Start, end), gcEnded: gcEndedBetween(run.Start, end)}
 	for _, env := range db.Environments()[1:] {
-		spent := env.IO.During(run.Start, end)
+		spent := env.IO.BusyTimeBetween(run.Start, end)
 		if busy := spent[iometrics.JournalWrite] + spent[iometrics.JournalFill] + spent[iometrics.DataWrite] +
 			spent[iometrics.Sync]; busy > trace.indexBusy {
 			trace.index, trace.indexBusy = env.Name, busy
 		}
 	}
-	s := Stall{BatchRun: run, Cause: trace.causeOf(run)}
+	s := Stall{BatchRun: run, Cause: trace.inferCause(run)}
 	if s.Cause == CauseIndex {
 		s.Index = trace.index
 	}
@@ -77,13 +77,13 @@ func (db *DB) recordStall(run BatchRun, throttled bool) {
 
 // stallTrace holds the activity that was observed during a stall.
 type stallTrace struct {
-	throttled, collected bool
-	documentsIO          iometrics.BusyTime // the I/O time of the documents' environment
-	index                string             // the index that used the disk most
-	indexBusy            time.Duration
+	throttled, gcEnded bool
+	documentsIO        iometrics.BusyTime // the I/O time of the documents' environment
+	index              string             // the index that used the disk most
+	indexBusy          time.Duration
 }
 
-func (t *stallTrace) causeOf(run BatchRun) Cause {
+func (t *stallTrace) inferCause(run BatchRun) Cause {
 	half := run.Duration / 2
 	waitedForDisk := t.documentsIO[iometrics.JournalWrite] >= half
 	busiestCause, busy := t.busiest()
@@ -94,16 +94,16 @@ func (t *stallTrace) causeOf(run BatchRun) Cause {
 		return CauseFileGrowth
 	case waitedForDisk && busy >= half/2:
 		return busiestCause
-	case run.Bytes >= worthWritingBytes:
-		return CauseLarge
+	case run.Bytes >= largeBatchBytes:
+		return CauseLargeTransaction
 	case waitedForDisk:
 		return CauseDisk
 	case t.documentsIO[iometrics.JournalFill] >= half: // the commit had no journal file to write to
 		return CauseNewJournal
-	case t.collected:
-		return CauseCollector
+	case t.gcEnded:
+		return CauseGC
 	}
-	return CauseProcessor
+	return CauseCPU
 }
 
 // busiest returns the activity, other than journal writes, that used the disk most.
@@ -124,24 +124,24 @@ func (t *stallTrace) busiest() (cause Cause, busy time.Duration) {
 	return cause, busy
 }
 
-// collectedBetween reports whether a garbage collection ended between start and end.
-func collectedBetween(start, end time.Time) bool {
+// gcEndedBetween reports whether a garbage collection ended between start and end.
+func gcEndedBetween(start, end time.Time) bool {
 	var stats debug.GCStats
 	debug.ReadGCStats(&stats)
 	return slices.ContainsFunc(stats.PauseEnd, func(at time.Time) bool { return at.After(start) && at.Before(end) })
 }
 
-func (l *stallLog) qualifies(run BatchRun) bool {
+func (l *stallLog) isAmongLongest(run BatchRun) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.expire(run.Start)
-	last := l.nthOfMinute(stallsMax, run.Start)
+	l.expireLocked(run.Start)
+	last := l.nthLongestInMinute(stallsMax, run.Start)
 	return last < 0 || l.longest[last].Duration < run.Duration
 }
 
-// nthOfMinute returns the index of the nth longest stall that began in the same minute as at, or -1
+// nthLongestInMinute returns the index of the nth longest stall that began in the same minute as at, or -1
 // if there are fewer.
-func (l *stallLog) nthOfMinute(n int, at time.Time) int {
+func (l *stallLog) nthLongestInMinute(n int, at time.Time) int {
 	for i := range l.longest {
 		if l.longest[i].Start.Unix()/60 == at.Unix()/60 {
 			if n--; n == 0 {
@@ -157,11 +157,11 @@ func (l *stallLog) add(s Stall) {
 	defer l.mu.Unlock()
 	l.longest = append(l.longest, s)
 	slices.SortStableFunc(l.longest, func(a, b Stall) int { return cmp.Compare(b.Duration, a.Duration) })
-	if extra := l.nthOfMinute(stallsMax+1, s.Start); extra >= 0 {
+	if extra := l.nthLongestInMinute(stallsMax+1, s.Start); extra >= 0 {
 		l.longest = slices.Delete(l.longest, extra, extra+1)
 	}
 }
 
-func (l *stallLog) expire(now time.Time) {
+func (l *stallLog) expireLocked(now time.Time) {
 	l.longest = slices.DeleteFunc(l.longest, func(s Stall) bool { return now.Sub(s.Start) > stallsKeptFor })
 }

@@ -14,13 +14,13 @@ import (
 
 func TestStalls_ReportTheirCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal, data atomic.Int64 // the latency of a write or sync
+		var journalLatency, dataLatency atomic.Int64 // the latency of a write or sync
 		o := smallOptions(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, _ int) error {
 			switch {
 			case strings.HasSuffix(name, ".journal"):
-				<-time.After(time.Duration(journal.Load()))
+				<-time.After(time.Duration(journalLatency.Load()))
 			case strings.HasSuffix(name, "/data"):
-				<-time.After(time.Duration(data.Swap(0)))
+				<-time.After(time.Duration(dataLatency.Swap(0)))
 			}
 			return nil
 		}})
@@ -28,42 +28,42 @@ func TestStalls_ReportTheirCause(t *testing.T) {
 		db, err := database.Open(o)
 		must(t, err)
 		defer db.Close()
-		f := func(want database.Cause, took time.Duration, cmd database.Command, background func() error) {
+		wantStall := func(want database.Cause, duration time.Duration, cmd database.Command, background func() error) {
 			t.Helper()
-			data.Store(int64(took + time.Second))
+			dataLatency.Store(int64(duration + time.Second))
 			done := make(chan error, 1)
 			go func() { done <- background() }()
 			synctest.Wait()
 			must(t, db.Do(t.Context(), cmd))
 			must(t, <-done)
-			if got := db.Stalls(); len(got) == 0 || got[0].Cause != want || got[0].Duration != took || got[0].Commands != 1 {
-				t.Fatalf("Stalls() = %+v, want the first with cause %s and duration %v", got, want, took)
+			if got := db.Stalls(); len(got) == 0 || got[0].Cause != want || got[0].Duration != duration || got[0].Commands != 1 {
+				t.Fatalf("Stalls() = %+v, want the first with cause %s and duration %v", got, want, duration)
 			}
 		}
-		nothing := func() error { return nil }
-		slow := func(took time.Duration) time.Duration { journal.Store(int64(took)); return took }
+		noBackgroundWork := func() error { return nil }
+		setJournalLatency := func(duration time.Duration) time.Duration { journalLatency.Store(int64(duration)); return duration }
 
-		slow(9 * time.Millisecond)
-		if must(t, db.Do(t.Context(), put("a", `{}`))); len(db.Stalls()) > 0 {
+		setJournalLatency(9 * time.Millisecond)
+		if must(t, db.Do(t.Context(), newPut("a", `{}`))); len(db.Stalls()) > 0 {
 			t.Errorf("Stalls() = %+v after a batch of 9 ms, want none", db.Stalls())
 		}
-		f(database.CauseDisk, slow(20*time.Millisecond), put("b", `{}`), nothing)
-		f(database.CauseFlush, slow(30*time.Millisecond), put("c", `{}`), db.Env().Flush)
-		f(database.CauseSync, slow(40*time.Millisecond), put("d", `{}`), db.Env().Sync)
-		slow(0)
-		f(database.CauseProcessor, 50*time.Millisecond,
-			&writeThenFail{id: "e", fail: func() error { <-time.After(50 * time.Millisecond); return nil }}, nothing)
+		wantStall(database.CauseDisk, setJournalLatency(20*time.Millisecond), newPut("b", `{}`), noBackgroundWork)
+		wantStall(database.CauseFlush, setJournalLatency(30*time.Millisecond), newPut("c", `{}`), db.Env().Flush)
+		wantStall(database.CauseSync, setJournalLatency(40*time.Millisecond), newPut("d", `{}`), db.Env().Sync)
+		setJournalLatency(0)
+		wantStall(database.CauseCPU, 50*time.Millisecond,
+			&writeThenFail{id: "e", fail: func() error { <-time.After(50 * time.Millisecond); return nil }}, noBackgroundWork)
 
-		slow(15 * time.Millisecond)
+		setJournalLatency(15 * time.Millisecond)
 		for range 20 {
-			must(t, db.Do(t.Context(), put("f", `{}`)))
+			must(t, db.Do(t.Context(), newPut("f", `{}`)))
 		}
 		if got := db.Stalls(); len(got) != 10 || got[3].Cause != database.CauseDisk || got[3].Duration != 20*time.Millisecond {
 			t.Errorf("Stalls() = %+v, want the ten longest, with the disk stall of 20 ms in fourth place", got)
 		}
 		<-time.After(5 * time.Minute)
-		slow(12 * time.Millisecond)
-		must(t, db.Do(t.Context(), put("g", `{}`)))
+		setJournalLatency(12 * time.Millisecond)
+		must(t, db.Do(t.Context(), newPut("g", `{}`)))
 		if <-time.After(6 * time.Minute); len(db.Stalls()) != 1 || db.Stalls()[0].Duration != 12*time.Millisecond {
 			t.Errorf("Stalls() = %+v after the longer stalls expired, want only the stall of 12 ms", db.Stalls())
 		}

@@ -49,25 +49,25 @@ func (u *Uploads) Begin() *Upload {
 }
 
 // Write appends p to the content. The errors are the same as for Do.
-func (r *Upload) Write(ctx context.Context, p []byte) error {
-	r.hash.Write(p)
-	r.content.Length += int64(len(p))
+func (u *Upload) Write(ctx context.Context, p []byte) error {
+	u.hash.Write(p)
+	u.content.Length += int64(len(p))
 	for len(p) > 0 {
-		if len(r.part) == uploadPartBytes {
-			if err := r.writePart(ctx, r.part); err != nil {
+		if len(u.part) == uploadPartBytes {
+			if err := u.writePart(ctx, u.part); err != nil {
 				return err
 			}
-			r.part = r.part[:0]
+			u.part = u.part[:0]
 		}
-		n := min(len(p), uploadPartBytes-len(r.part))
-		r.part, p = append(r.part, p[:n]...), p[n:]
+		n := min(len(p), uploadPartBytes-len(u.part))
+		u.part, p = append(u.part, p[:n]...), p[n:]
 	}
 	return nil
 }
 
 // Finish ends the upload and returns the content, part of which may still be in memory.
-func (r *Upload) Finish(ctx context.Context) (bundle.Content, error) {
-	return r.finish(ctx, r.part)
+func (u *Upload) Finish(ctx context.Context) (bundle.Content, error) {
+	return u.finish(ctx, u.part)
 }
 
 // Flush writes the buffered parts of the given contents in one transaction, so that many short
@@ -82,15 +82,15 @@ func (u *Uploads) Flush(ctx context.Context, contents []*bundle.Content) error {
 	if len(batch.Commands) == 0 {
 		return nil
 	}
-	if err := u.db.Do(u.db.untracked(ctx), &batch); err != nil {
+	if err := u.db.Do(u.db.withoutTracker(ctx), &batch); err != nil {
 		return err
 	}
 	i := 0
 	for _, c := range contents {
 		if c.Number == 0 || len(c.Rest) > 0 {
-			done, _ := batch.Commands[i].(*writeUploadPart)
+			written, _ := batch.Commands[i].(*writeUploadPart)
 			u.bufferedBytes -= len(c.Rest)
-			*c = done.out
+			*c = written.out
 			c.Rest = nil
 			i++
 		}
@@ -106,22 +106,22 @@ var partPool = sync.Pool{New: func() any { return new([uploadPartBytes]byte) }}
 func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, error) {
 	part, _ := partPool.Get().(*[uploadPartBytes]byte)
 	defer partPool.Put(part)
-	r := uploadState{uploads: u, hash: sha256.New()}
+	state := uploadState{uploads: u, hash: sha256.New()}
 	for {
 		n, eof, err := fill(part[:], from)
 		if err != nil {
 			return bundle.Content{}, err
 		}
-		r.hash.Write(part[:n])
-		r.content.Length += int64(n)
+		state.hash.Write(part[:n])
+		state.content.Length += int64(n)
 		if eof {
-			content, err := r.finish(ctx, part[:n])
+			content, err := state.finish(ctx, part[:n])
 			if err == nil {
 				err = u.Stage(ctx, &content)
 			}
 			return content, err
 		}
-		if err := r.writePart(ctx, part[:n]); err != nil {
+		if err := state.writePart(ctx, part[:n]); err != nil {
 			return bundle.Content{}, err
 		}
 	}
@@ -153,7 +153,7 @@ type uploadState struct {
 func (s *uploadState) writePart(ctx context.Context, part []byte) error {
 	cmd := writeUploadPart{cleaner: &s.uploads.db.cleaner, uploads: s.uploads, content: s.content, part: part}
 	db := s.uploads.db
-	if err := db.Do(db.untracked(ctx), &cmd); err != nil {
+	if err := db.Do(db.withoutTracker(ctx), &cmd); err != nil {
 		return err
 	}
 	s.content = cmd.out
@@ -162,14 +162,14 @@ func (s *uploadState) writePart(ctx context.Context, part []byte) error {
 
 // finish buffers the tail of the content for the command that attaches it. If other contents have
 // used up the buffer limit, it writes the tail instead.
-func (s *uploadState) finish(ctx context.Context, rest []byte) (bundle.Content, error) {
+func (s *uploadState) finish(ctx context.Context, tail []byte) (bundle.Content, error) {
 	s.hash.Sum(s.content.Hash[:0])
-	if s.uploads.bufferedBytes+len(rest) > uploadBufferBytesMax {
-		err := s.writePart(ctx, rest)
+	if s.uploads.bufferedBytes+len(tail) > uploadBufferBytesMax {
+		err := s.writePart(ctx, tail)
 		return s.content, err
 	}
-	s.uploads.bufferedBytes += len(rest)
-	s.content.Rest = bytes.Clone(rest)
+	s.uploads.bufferedBytes += len(tail)
+	s.content.Rest = bytes.Clone(tail)
 	return s.content, nil
 }
 

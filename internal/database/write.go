@@ -50,18 +50,18 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err := db.checkGuard(cmd); err != nil {
 		return err
 	}
-	tracker := db.trackerOf(ctx)
-	p, ok := db.pendings.Get().(*pending)
+	tracker := db.trackerFromContext(ctx)
+	p, ok := db.pendingPool.Get().(*pending)
 	if !ok {
 		p = &pending{wake: make(chan signal, 1)}
 	}
 	p.cmd, p.err, p.tx = cmd, nil, 0
 	p.tracked = tracker != nil
-	leads, err := db.queue.add(p)
-	if err == nil && !leads {
-		leads, err = db.queue.wait(ctx, p)
+	isCommitter, err := db.queue.add(p)
+	if err == nil && !isCommitter {
+		isCommitter, err = db.queue.wait(ctx, p)
 	}
-	if leads {
+	if isCommitter {
 		db.commitBatch()
 		<-p.wake // receive the signal that commitBatch has sent for this command
 	}
@@ -69,10 +69,10 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 		err = p.err
 	}
 	if err == nil && tracker != nil {
-		tracker.add(db.writesOf(p))
+		tracker.add(db.describeWrites(p))
 	}
 	p.cmd = nil
-	db.pendings.Put(p)
+	db.pendingPool.Put(p)
 	db.recordRefusal(err)
 	return err
 }
@@ -83,18 +83,18 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 func (db *DB) commitBatch() {
 	start, throttles := db.batchLog.now(), db.env.Throttles()
 	db.ExpireSnapshots()
-	b := db.takeBatch()
-	commit, err := b.run()
+	batch := db.takeBatch()
+	commit, err := batch.run()
 	var seq uint64
 	if err == nil {
-		seq = db.outbox.put(commit, b.events)
+		seq = db.outbox.put(commit, batch.events)
 	}
-	if mutation.Is(mutation.TellEarly) {
-		db.changes.Publish(b.events)
+	if mutation.Is(mutation.NotifyBeforeDurable) {
+		db.changes.Publish(batch.events)
 		seq = 0
 	}
 	released := db.store.TakeReleased()
-	b.touched = db.store.TakeTouched(b.touched[:0])
+	batch.touched = db.store.TakeTouched(batch.touched[:0])
 	db.queue.handOver()
 	if err == nil {
 		err = commit.Wait()
@@ -103,18 +103,18 @@ func (db *DB) commitBatch() {
 		db.cleaner.wake()
 	}
 	if err == nil {
-		db.indexes.Notify(b.touched)
-		db.collectionSignals.wake(b.touched)
+		db.indexes.Notify(batch.touched)
+		db.collectionSignals.wake(batch.touched)
 	}
 	db.commitSignal.wake()
-	b.setOutcomes(err)
-	b.record()
+	batch.setOutcomes(err)
+	batch.addToRecording()
 	db.queue.finishWrite()
-	db.recordStall(db.batchLog.add(start, b.commands), db.env.Throttles() != throttles)
+	db.recordStall(db.batchLog.add(start, batch.commands), db.env.Throttles() != throttles)
 	db.outbox.publish(&db.changes, seq)
-	b.wakeCallers()
-	b.commitSessions()
-	db.returnBatch(b)
+	batch.wakeCallers()
+	batch.commitSessions()
+	db.returnBatch(batch)
 }
 
 // runPending runs the command of p, and records its etags if p is tracked.

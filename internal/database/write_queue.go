@@ -39,13 +39,13 @@ type writeQueue struct {
 	// write ends. It has capacity 1, so that signals coalesce.
 	wakeup chan struct{}
 
-	mu           sync.Mutex // guards the fields below
-	waiting      []*pending
-	hasCommitter bool // a caller is the committer, or has been signaled to become it
-	growing      bool // the committer is waiting on wakeup
-	writing      int  // the number of batches that have run and are not written yet
-	closed       bool
-	idle         sync.Cond // signaled when unwrittenBatches decreases; uses mu
+	mu               sync.Mutex // guards the fields below
+	waiting          []*pending
+	hasCommitter     bool // a caller is the committer, or has been signaled to become it
+	growing          bool // the committer is waiting on wakeup
+	unwrittenBatches int  // the number of batches that have run and are not written yet
+	closed           bool
+	idle             sync.Cond // signaled when unwrittenBatches decreases; uses mu
 }
 
 func newWriteQueue(name string, bytesMax int) *writeQueue {
@@ -112,7 +112,7 @@ func (q *writeQueue) withdraw(p *pending) bool {
 // takeMore moves a few queued commands into b, within the batch's limits. An empty batch always
 // gets at least one. takeMore returns false if it moved none. In that case, if wakeOnArrival is
 // true, the next command that arrives signals wakeup.
-func (q *writeQueue) takeMore(b *batch, await bool) bool {
+func (q *writeQueue) takeMore(b *batch, wakeOnArrival bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	n := 0
@@ -129,7 +129,7 @@ func (q *writeQueue) takeMore(b *batch, await bool) bool {
 	rest := copy(q.waiting, q.waiting[n:])
 	clear(q.waiting[rest:])
 	q.waiting = q.waiting[:rest]
-	q.growing = n == 0 && await
+	q.growing = n == 0 && wakeOnArrival
 	return n > 0
 }
 
@@ -138,7 +138,7 @@ func (q *writeQueue) takeMore(b *batch, await bool) bool {
 func (q *writeQueue) handOver() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.writing++
+	q.unwrittenBatches++
 	if len(q.waiting) > 0 {
 		q.waiting[0].wake <- signalCommit
 		return
@@ -159,7 +159,7 @@ func (q *writeQueue) finishWrite() {
 func (q *writeQueue) endGrowing() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.writing--
+	q.unwrittenBatches--
 	q.wakeCommitter()
 	q.idle.Broadcast()
 	return q.growing
@@ -184,7 +184,7 @@ func (q *writeQueue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.closed = true
-	for q.hasCommitter || q.writing > 0 {
+	for q.hasCommitter || q.unwrittenBatches > 0 {
 		q.idle.Wait()
 	}
 }

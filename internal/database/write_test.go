@@ -21,7 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func open(t testing.TB, fsys vfs.FS) *database.DB {
+func openDB(t testing.TB, fsys vfs.FS) *database.DB {
 	t.Helper()
 	db, err := database.Open(database.Options{
 		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: "0123456789012345678901",
@@ -38,7 +38,7 @@ func open(t testing.TB, fsys vfs.FS) *database.DB {
 	return db
 }
 
-func put(id, text string) *database.Put {
+func newPut(id, text string) *database.Put {
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
 		panic(err)
@@ -46,8 +46,8 @@ func put(id, text string) *database.Put {
 	return &database.Put{In: docstore.Put{ID: id, Expected: docstore.Any(), Data: doc}}
 }
 
-// text returns a document's stored JSON, or "" if it does not exist.
-func text(t testing.TB, db *database.DB, id string) (out string) {
+// documentJSON returns a document's stored JSON, or "" if it does not exist.
+func documentJSON(t testing.TB, db *database.DB, id string) (out string) {
 	t.Helper()
 	err := db.View(func(tx *storage.ReadTx) error {
 		doc, ok, err := db.Store().Get(tx, id)
@@ -64,18 +64,18 @@ func text(t testing.TB, db *database.DB, id string) (out string) {
 
 func TestDo_StoresAndSurvivesRestart(t *testing.T) {
 	disk := memfs.New()
-	db := open(t, disk)
-	if err := db.Do(t.Context(), put("a", `{"v":1}`)); err != nil {
+	db := openDB(t, disk)
+	if err := db.Do(t.Context(), newPut("a", `{"v":1}`)); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := db.Do(t.Context(), put("b", `{}`)); !isClosed(err) {
+	if err := db.Do(t.Context(), newPut("b", `{}`)); !isClosed(err) {
 		t.Errorf("put after close: %v, want *ClosedError", err)
 	}
-	again := open(t, disk)
-	if got := text(t, again, "a"); got != `{"v":1}` {
+	reopened := openDB(t, disk)
+	if got := documentJSON(t, reopened, "a"); got != `{"v":1}` {
 		t.Errorf("document a after a restart = %q, want it unchanged", got)
 	}
 }
@@ -113,7 +113,7 @@ type writeThenFail struct {
 
 func (w *writeThenFail) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	w.runs++
-	if err := put(w.id, `{"bad":true}`).Run(tx, store); err != nil {
+	if err := newPut(w.id, `{"bad":true}`).Run(tx, store); err != nil {
 		return err
 	}
 	return w.fail()
@@ -129,21 +129,21 @@ func runQueued(t *testing.T, db *database.DB, cmds []database.Command) []error {
 }
 
 // runQueuedWith is like runQueued, but passes each command to run instead of DB.Do.
-func runQueuedWith(t *testing.T, db *database.DB, do func(context.Context, database.Command) error, cmds []database.Command) []error {
+func runQueuedWith(t *testing.T, db *database.DB, run func(context.Context, database.Command) error, cmds []database.Command) []error {
 	t.Helper()
 	b := newBlocker()
-	held := make(chan error, 1)
-	go func() { held <- db.Do(context.Background(), b) }()
+	blockerErr := make(chan error, 1)
+	go func() { blockerErr <- db.Do(context.Background(), b) }()
 	<-b.started
 	errs := make([]error, len(cmds))
 	var wg sync.WaitGroup
 	for i, cmd := range cmds {
-		wg.Go(func() { errs[i] = do(context.Background(), cmd) })
+		wg.Go(func() { errs[i] = run(context.Background(), cmd) })
 	}
 	waitQueued(t, db, len(cmds))
 	close(b.release)
 	wg.Wait()
-	if err := <-held; err != nil {
+	if err := <-blockerErr; err != nil {
 		t.Fatal(err)
 	}
 	return errs
@@ -168,14 +168,14 @@ func waitQueued(t *testing.T, db *database.DB, n int) {
 }
 
 func TestDo_MergesWaitingCommandsIntoOneTransaction(t *testing.T) {
-	db := open(t, memfs.New())
+	db := openDB(t, memfs.New())
 	before, err := db.Stats()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var cmds []database.Command
 	for i := range 64 {
-		cmds = append(cmds, put(fmt.Sprintf("doc/%d", i), `{}`))
+		cmds = append(cmds, newPut(fmt.Sprintf("doc/%d", i), `{}`))
 	}
 	for i, err := range runQueued(t, db, cmds) {
 		if err != nil {
@@ -197,35 +197,35 @@ func TestDo_MergesWaitingCommandsIntoOneTransaction(t *testing.T) {
 
 func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
 	errFailed := errors.New("injected command failure")
-	f := func(name string, fail func() error, check func(error) bool) {
+	runCase := func(name string, fail func() error, isExpectedErr func(error) bool) {
 		t.Run(name, func(t *testing.T) {
-			db := open(t, memfs.New())
+			db := openDB(t, memfs.New())
 			var cmds []database.Command
 			for i := range 20 {
-				cmds = append(cmds, put(fmt.Sprintf("doc/%d", i), `{}`))
+				cmds = append(cmds, newPut(fmt.Sprintf("doc/%d", i), `{}`))
 			}
 			bad := map[int]bool{0: true, 7: true, 19: true}
 			for i := range bad {
 				cmds[i] = &writeThenFail{id: fmt.Sprintf("bad/%d", i), fail: fail}
 			}
 			for i, err := range runQueued(t, db, cmds) {
-				if bad[i] != check(err) || (!bad[i] && err != nil) {
+				if bad[i] != isExpectedErr(err) || (!bad[i] && err != nil) {
 					t.Errorf("command %d: error %v, want an error only from the failing commands", i, err)
 				}
 			}
 			for i := range 20 {
 				if bad[i] {
-					if got := text(t, db, fmt.Sprintf("bad/%d", i)); got != "" {
+					if got := documentJSON(t, db, fmt.Sprintf("bad/%d", i)); got != "" {
 						t.Errorf("command %d failed and left %s", i, got)
 					}
-				} else if text(t, db, fmt.Sprintf("doc/%d", i)) == "" {
+				} else if documentJSON(t, db, fmt.Sprintf("doc/%d", i)) == "" {
 					t.Errorf("doc/%d is lost", i)
 				}
 			}
 		})
 	}
-	f("error after a change", func() error { return errFailed }, func(err error) bool { return errors.Is(err, errFailed) })
-	f("panic", func() error { panic("defect") }, func(err error) bool {
+	runCase("error after a change", func() error { return errFailed }, func(err error) bool { return errors.Is(err, errFailed) })
+	runCase("panic", func() error { panic("defect") }, func(err error) bool {
 		var p *database.PanicError
 		return errors.As(err, &p)
 	})
@@ -233,15 +233,15 @@ func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
 
 // If more commands fail than a batch allows rollbacks, the rest run one by one, and each still gets
 // its own outcome.
-func TestDo_ManyFailingCommands(t *testing.T) {
-	db := open(t, memfs.New())
+func TestDo_RunsOneByOneAfterTooManyRollbacks(t *testing.T) {
+	db := openDB(t, memfs.New())
 	errFailed := errors.New("injected command failure")
 	var cmds []database.Command
 	for i := range 40 {
 		if i%2 == 0 {
 			cmds = append(cmds, &writeThenFail{id: "bad", fail: func() error { return errFailed }})
 		} else {
-			cmds = append(cmds, put(fmt.Sprintf("doc/%d", i), `{}`))
+			cmds = append(cmds, newPut(fmt.Sprintf("doc/%d", i), `{}`))
 		}
 	}
 	for i, err := range runQueued(t, db, cmds) {
@@ -249,7 +249,7 @@ func TestDo_ManyFailingCommands(t *testing.T) {
 			t.Errorf("command %d: error %v, want an error only from the failing commands", i, err)
 		}
 	}
-	if got := text(t, db, "bad"); got != "" {
+	if got := documentJSON(t, db, "bad"); got != "" {
 		t.Errorf("a failed command left %s", got)
 	}
 	s, err := db.Stats()
@@ -258,11 +258,11 @@ func TestDo_ManyFailingCommands(t *testing.T) {
 	}
 }
 
-func TestDo_RefusedCommandDoesNotDropItsBatch(t *testing.T) {
-	db := open(t, memfs.New())
-	refused := put("x", `{}`)
+func TestDo_RejectionWithoutChangesCausesNoRollback(t *testing.T) {
+	db := openDB(t, memfs.New())
+	refused := newPut("x", `{}`)
 	refused.In.Expected = docstore.At("A:1-0123456789012345678901")
-	first := &counted{Command: put("a", `{}`)}
+	first := &countingCommand{Command: newPut("a", `{}`)}
 	errs := runQueued(t, db, []database.Command{first, refused})
 	var conflict *docstore.ConflictError
 	if errs[0] != nil || !errors.As(errs[1], &conflict) {
@@ -273,56 +273,56 @@ func TestDo_RefusedCommandDoesNotDropItsBatch(t *testing.T) {
 	}
 }
 
-// counted counts how often its command runs.
-type counted struct {
+// countingCommand counts how often its command runs.
+type countingCommand struct {
 	database.Command
 	runs int
 }
 
-func (c *counted) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c *countingCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.runs++
 	return c.Command.Run(tx, store)
 }
 
 func TestDo_WithdrawsAWaitingCommandWhenItsContextEnds(t *testing.T) {
-	db := open(t, memfs.New())
+	db := openDB(t, memfs.New())
 	b := newBlocker()
-	held := make(chan error, 1)
-	go func() { held <- db.Do(context.Background(), b) }()
+	blockerErr := make(chan error, 1)
+	go func() { blockerErr <- db.Do(context.Background(), b) }()
 	<-b.started
 	ctx, cancel := context.WithCancel(t.Context())
-	waiting := make(chan error, 1)
-	go func() { waiting <- db.Do(ctx, put("a", `{}`)) }()
+	queuedErr := make(chan error, 1)
+	go func() { queuedErr <- db.Do(ctx, newPut("a", `{}`)) }()
 	waitQueued(t, db, 1)
 	cancel()
-	if err := <-waiting; !errors.Is(err, context.Canceled) {
+	if err := <-queuedErr; !errors.Is(err, context.Canceled) {
 		t.Errorf("Do of a withdrawn command = %v, want context.Canceled", err)
 	}
 	close(b.release)
-	if err := <-held; err != nil {
+	if err := <-blockerErr; err != nil {
 		t.Fatal(err)
 	}
-	if got := text(t, db, "a"); got != "" {
+	if got := documentJSON(t, db, "a"); got != "" {
 		t.Errorf("a withdrawn command was run: %s", got)
 	}
-	if err := db.Do(t.Context(), put("b", `{}`)); err != nil {
+	if err := db.Do(t.Context(), newPut("b", `{}`)); err != nil {
 		t.Errorf("the queue is stuck: %v", err)
 	}
 }
 
 func TestClose_CompletesQueuedCommands(t *testing.T) {
-	db := open(t, memfs.New())
+	db := openDB(t, memfs.New())
 	b := newBlocker()
-	held := make(chan error, 1)
-	go func() { held <- db.Do(context.Background(), b) }()
+	blockerErr := make(chan error, 1)
+	go func() { blockerErr <- db.Do(context.Background(), b) }()
 	<-b.started
-	waiting := make(chan error, 1)
-	go func() { waiting <- db.Do(context.Background(), put("a", `{}`)) }()
+	queuedErr := make(chan error, 1)
+	go func() { queuedErr <- db.Do(context.Background(), newPut("a", `{}`)) }()
 	waitQueued(t, db, 1)
 	closed := make(chan error, 1)
 	go func() { closed <- db.Close() }()
 	close(b.release)
-	for _, c := range []chan error{held, waiting, closed} {
+	for _, c := range []chan error{blockerErr, queuedErr, closed} {
 		if err := <-c; err != nil {
 			t.Error(err)
 		}
@@ -332,18 +332,18 @@ func TestClose_CompletesQueuedCommands(t *testing.T) {
 // With many concurrent writers, each sees its own writes, and the counts add up.
 func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 	disk := memfs.New()
-	db := open(t, disk)
-	const writers, each = 16, 50
+	db := openDB(t, disk)
+	const writers, perWriter = 16, 50
 	var wg sync.WaitGroup
 	for w := range writers {
 		wg.Go(func() {
-			for i := range each {
+			for i := range perWriter {
 				id := fmt.Sprintf("w/%d/%d", w, i)
-				if err := db.Do(context.Background(), put(id, `{"v":1}`)); err != nil {
+				if err := db.Do(context.Background(), newPut(id, `{"v":1}`)); err != nil {
 					t.Error(err)
 					return
 				}
-				if text(t, db, id) == "" {
+				if documentJSON(t, db, id) == "" {
 					t.Errorf("%s is missing after its write was acknowledged", id)
 				}
 			}
@@ -351,7 +351,7 @@ func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 	}
 	wg.Wait()
 	s, err := db.Stats()
-	if err != nil || s.Documents.Documents != writers*each || s.Documents.LastEtag != writers*each {
+	if err != nil || s.Documents.Documents != writers*perWriter || s.Documents.LastEtag != writers*perWriter {
 		t.Errorf("Stats() = %+v, %v, want 800 documents and last etag 800", s.Documents, err)
 	}
 }
@@ -367,7 +367,7 @@ func TestDo_RespectsBatchBytesMax(t *testing.T) {
 	defer db.Close()
 	var cmds []database.Command
 	for i := range 6 {
-		cmds = append(cmds, put(fmt.Sprint("a", i), `{"s":"`+strings.Repeat("x", 1000)+`"}`))
+		cmds = append(cmds, newPut(fmt.Sprint("a", i), `{"s":"`+strings.Repeat("x", 1000)+`"}`))
 	}
 	for _, err := range runQueued(t, db, cmds) {
 		if err != nil {

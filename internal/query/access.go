@@ -44,14 +44,14 @@ func (a accessPath) String() string {
 
 // planWhere chooses the access path for a condition that isStoreCondition has accepted. c may be
 // nil.
-func (b *planner) planWhere(c rql.Condition) accessPath {
+func (pl *planner) planWhere(c rql.Condition) accessPath {
 	switch c := c.(type) {
 	case *rql.Compare:
-		return b.byIDs([]jsondoc.Value{b.value(c.Right)})
+		return pl.accessByIDs([]jsondoc.Value{pl.evalValue(c.Right)})
 	case *rql.In:
-		return b.byIDs(b.list(c.List))
+		return pl.accessByIDs(pl.evalList(c.List))
 	case *rql.Match:
-		return accessPath{kind: accessPrefix, prefix: b.matchText(c)}
+		return accessPath{kind: accessPrefix, prefix: pl.matchText(c)}
 	case *rql.Constant:
 		if !c.Value {
 			return accessPath{kind: accessNone}
@@ -61,7 +61,7 @@ func (b *planner) planWhere(c rql.Condition) accessPath {
 }
 
 // isStoreCondition reports whether the document store can evaluate c without an index.
-func (b *planner) isStoreCondition(c rql.Condition) bool {
+func (pl *planner) isStoreCondition(c rql.Condition) bool {
 	var operand rql.Value
 	switch c := c.(type) {
 	case *rql.Constant:
@@ -80,13 +80,13 @@ func (b *planner) isStoreCondition(c rql.Condition) bool {
 		}
 	}
 	id, ok := operand.(*rql.Call)
-	return ok && b.isID(id)
+	return ok && pl.isID(id)
 }
 
 // accessByIDs returns an access path for the strings among values. No other kind of value can equal
 // an ID, and the = operator does not look inside arrays.
-func (b *planner) byIDs(values []jsondoc.Value) accessPath {
-	ids := distinctIDs(stringsOf(values))
+func (pl *planner) accessByIDs(values []jsondoc.Value) accessPath {
+	ids := distinctIDs(filterStrings(values))
 	if len(ids) == 0 {
 		return accessPath{kind: accessNone}
 	}

@@ -23,18 +23,18 @@ func BenchmarkRun(b *testing.B) {
 		{"prefix/matches=111/rows=25", "from Users where startsWith(id(), 'users/1') limit 25"},
 	} {
 		b.Run(q.name, func(b *testing.B) {
-			p, err := plan(b, q.text, "")
+			p, err := planQuery(b, q.text, "")
 			if err != nil {
 				b.Fatal(err)
 			}
 			b.ReportAllocs()
 			for b.Loop() {
 				err := d.env.View(func(tx *storage.ReadTx) error {
-					r, err := p.Run(context.Background(), tx, query.Database{Store: d.store}, wholePage)
+					r, err := p.Run(context.Background(), tx, query.Database{Store: d.store}, unlimitedPage)
 					if err != nil {
 						return err
 					}
-					_, err = read(r)
+					_, err = readOutcome(r)
 					return err
 				})
 				if err != nil {
@@ -48,7 +48,7 @@ func BenchmarkRun(b *testing.B) {
 func BenchmarkNewPlan(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := plan(b, "from 'Users' where id() = $p0", `{"p0":"users/1-A"}`); err != nil {
+		if _, err := planQuery(b, "from 'Users' where id() = $p0", `{"p0":"users/1-A"}`); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -57,7 +57,7 @@ func BenchmarkNewPlan(b *testing.B) {
 // BenchmarkProject measures the output of one 1 KiB row: whole, as selected fields, and as a
 // JavaScript projection.
 func BenchmarkProject(b *testing.B) {
-	d := newShop(b)
+	d := newShopDatabase(b)
 	lines := strings.Repeat(`{"Product":"products/11-A","ProductName":"Queso Cabrales","PricePerUnit":14.50,"Quantity":12,"Discount":0.05},`, 6)
 	d.putText(b, "orders/9", `{"Company":"companies/85-A","Employee":"employees/5-A","Freight":32.38,"Lines":[`+lines[:len(lines)-1]+
 		`],"OrderedAt":"1996-07-04T00:00:00.0000000","ShipTo":{"City":"Reims","Country":"France","Line1":"59 rue de l'Abbaye"},"@metadata":{"@collection":"Orders"}}`)
@@ -72,12 +72,12 @@ func BenchmarkProject(b *testing.B) {
 		{"fields=3/array=1", "from Orders as o where id() = 'orders/9' select o.Company, o.Freight, o.Lines[].ProductName as Names"},
 	} {
 		b.Run(q.name, func(b *testing.B) {
-			p, err := plan(b, q.text, "")
+			p, err := planQuery(b, q.text, "")
 			if err != nil {
 				b.Fatal(err)
 			}
 			err = d.env.View(func(tx *storage.ReadTx) error {
-				r, err := p.Run(context.Background(), tx, d.queryDatabase(), wholePage)
+				r, err := p.Run(context.Background(), tx, d.queryDatabase(), unlimitedPage)
 				if err != nil {
 					return err
 				}
@@ -114,13 +114,13 @@ func BenchmarkRun_OnIndex(b *testing.B) {
 		{"page=200/rows=25", "from Shops order by size as long limit 5000, 25"},
 	} {
 		b.Run(q.name, func(b *testing.B) {
-			p, err := plan(b, q.text, "")
+			p, err := planQuery(b, q.text, "")
 			if err != nil {
 				b.Fatal(err)
 			}
 			b.ReportAllocs()
 			for b.Loop() {
-				x.run(b, p, wholePage, func(*query.Result, *query.Row) {})
+				x.run(b, p, unlimitedPage, func(*query.Result, *query.Row) {})
 			}
 		})
 	}

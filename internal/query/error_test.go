@@ -13,7 +13,7 @@ import (
 )
 
 // corrupt overwrites every value of a tree with garbage.
-func (d *database) corrupt(t *testing.T, tree string) {
+func (d *testDatabase) corrupt(t *testing.T, tree string) {
 	t.Helper()
 	d.update(t, func(tx *storage.WriteTx) error {
 		w, err := tx.WriteTree(tree)
@@ -41,14 +41,14 @@ func (d *database) corrupt(t *testing.T, tree string) {
 // Unreadable data must produce an error of kind Corrupt from the step that reads it, never a
 // shorter result.
 func TestRun_ReportsCorruption(t *testing.T) {
-	f := func(tree, text, wantStep string) {
+	wantCorrupt := func(tree, text, wantStep string) {
 		t.Helper()
 		d := newDatabase(t)
 		defer d.close(t)
 		d.put(t, modelDoc{id: "users/1-A", collection: "Users", refs: []string{"users/1-A"}})
 		d.put(t, modelDoc{id: "users/2-A", collection: "Users", refs: []string{"users/1-A"}})
 		d.corrupt(t, tree)
-		p, err := plan(t, text, "")
+		p, err := planQuery(t, text, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,22 +57,22 @@ func TestRun_ReportsCorruption(t *testing.T) {
 			t.Errorf("%s damaged, %s: got %v of kind %v from %s, want one of kind corrupt from %s", tree, text, err, fault.Of(err), step, wantStep)
 		}
 	}
-	f("collections", "from Users", "Run")
-	f("docstore", "from @all_docs", "Run")
-	f("documents.collection", "from Users", "Run")
-	f("documents.collection", "from Users include one", "Run")
-	f("documents.id", "from Users where id() = 'users/1-A'", "Run")
-	f("documents.id", "from Users where startsWith(id(), 'users/')", "Run")
-	f("documents.id", "from Users order by id()", "Rows")
-	f("documents.id", "from Users order by id() desc", "Rows")
-	f("documents.id", "from Users include one", "Includes")
+	wantCorrupt("collections", "from Users", "Run")
+	wantCorrupt("docstore", "from @all_docs", "Run")
+	wantCorrupt("documents.collection", "from Users", "Run")
+	wantCorrupt("documents.collection", "from Users include one", "Run")
+	wantCorrupt("documents.id", "from Users where id() = 'users/1-A'", "Run")
+	wantCorrupt("documents.id", "from Users where startsWith(id(), 'users/')", "Run")
+	wantCorrupt("documents.id", "from Users order by id()", "Rows")
+	wantCorrupt("documents.id", "from Users order by id() desc", "Rows")
+	wantCorrupt("documents.id", "from Users include one", "Includes")
 }
 
 // runUntilError runs the plan and returns the name of the step that failed.
-func (d *database) runUntilError(p *query.Plan) (step string, err error) {
+func (d *testDatabase) runUntilError(p *query.Plan) (step string, err error) {
 	err = d.env.View(func(tx *storage.ReadTx) error {
 		step = "Run"
-		r, err := p.Run(context.Background(), tx, query.Database{Store: d.store}, wholePage)
+		r, err := p.Run(context.Background(), tx, query.Database{Store: d.store}, unlimitedPage)
 		if err != nil {
 			return err
 		}
@@ -95,15 +95,15 @@ func TestRows_LimitsInMemorySort(t *testing.T) {
 	for _, id := range []string{"a", "b", "c"} {
 		d.put(t, modelDoc{id: id, collection: "Users"})
 	}
-	p, err := plan(t, "from Users order by id() desc", "")
+	p, err := planQuery(t, "from Users order by id() desc", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(limit int, wantIDs string, wantErr error) {
+	checkLimit := func(limit int, wantIDs string, wantErr error) {
 		t.Helper()
 		var ids []string
 		err := d.env.View(func(tx *storage.ReadTx) error {
-			r, err := p.Run(context.Background(), tx, query.Database{Store: d.store}, wholePage)
+			r, err := p.Run(context.Background(), tx, query.Database{Store: d.store}, unlimitedPage)
 			if err != nil {
 				return err
 			}
@@ -123,6 +123,6 @@ func TestRows_LimitsInMemorySort(t *testing.T) {
 			t.Errorf("at most %d: got %v of kind %v, want %v", limit, err, fault.Of(err), wantErr)
 		}
 	}
-	f(3, "cba", nil)
-	f(2, "", &query.TooManyIDsError{Max: 2})
+	checkLimit(3, "cba", nil)
+	checkLimit(2, "", &query.TooManyIDsError{Max: 2})
 }

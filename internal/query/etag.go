@@ -29,7 +29,7 @@ func (p *Plan) readsRelated() bool {
 // readSourceState reads the document count and the last etag of the source. Related documents may
 // be in any collection, so a plan that reads them uses the etag of the whole store, which deletes
 // also advance.
-func (p *Plan) sourceState(tx storage.Tx, db *Database) (state sourceState, err error) {
+func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, err error) {
 	store := db.Store.Documents()
 	_, state.replica = db.Store.LastWriter()
 	if p.volatile { // the same data gives a different result at a different time

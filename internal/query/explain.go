@@ -14,7 +14,7 @@ type scoreClause struct {
 
 // scoreClauses splits q into the clauses whose scores are summed: the operands of the "and" and
 // "or" operators.
-func (r *Result) scoreClauses(found *inverted.Result, q inverted.Query) (all []scoreClause, err error) {
+func (r *Result) scoreClauses(matches *inverted.Result, q inverted.Query) (clauses []scoreClause, err error) {
 	var terms []inverted.Query
 	switch q := q.(type) {
 	case inverted.And:
@@ -30,19 +30,19 @@ func (r *Result) scoreClauses(found *inverted.Result, q inverted.Query) (all []s
 	}
 	if len(terms) > 1 {
 		for _, term := range terms {
-			parts, err := r.scoreClauses(found, term)
+			parts, err := r.scoreClauses(matches, term)
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, parts...)
+			clauses = append(clauses, parts...)
 		}
-		return all, nil
+		return clauses, nil
 	}
 	rewritten, err := r.rewrite(q)
 	if err != nil {
 		return nil, err
 	}
-	score, err := found.ClauseScorer(rewritten)
+	score, err := matches.ClauseScorer(rewritten)
 	if score == nil || err != nil {
 		return nil, err
 	}
@@ -58,13 +58,13 @@ func (r *Result) explain(row *Row) ([]string, error) {
 	if len(r.clauses) < 2 {
 		return lines, nil
 	}
-	for _, part := range r.clauses {
-		score, err := part.score(row.indexRow)
+	for _, clause := range r.clauses {
+		score, err := clause.score(row.indexRow)
 		if err != nil {
 			return nil, err
 		}
 		if score != 0 {
-			lines = append(lines, fmt.Sprintf("%v from %s", score, part.text))
+			lines = append(lines, fmt.Sprintf("%v from %s", score, clause.text))
 		}
 	}
 	return lines, nil

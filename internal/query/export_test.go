@@ -10,7 +10,7 @@ import (
 // ByIDDesc is the scan that Rows uses for order by id() desc, with a limit smaller than
 // sortedIDsMax.
 func (r *Result) ByIDDesc(limit int) iter.Seq2[docstore.Document, error] {
-	return r.byIDDesc(limit)
+	return r.scanByIDDesc(limit)
 }
 
 // Request returns the index request of the plan. ok is false if the plan uses no index.

@@ -44,26 +44,26 @@ type facetAggregation struct {
 }
 
 // translateFacet translates facet(…) into one facet, or into all the facets of a setup document.
-func (t *translator) facets(f *rql.Facet, alias string) []summary {
+func (t *translator) translateFacet(f *rql.Facet, alias string) []summary {
 	if f.Setup != nil {
 		return t.facetsFromSetup(f)
 	}
 	var o options
 	if f.Options != nil {
-		o = t.options(f.Options)
+		o = t.evalOptions(f.Options)
 	}
 	result := t.newFacet(o, f.Pos)
 	for _, c := range f.Ranges {
-		result.ranges = append(result.ranges, facetRange{text: t.formatRange(c), query: t.condition(c)})
+		result.ranges = append(result.ranges, facetRange{text: t.formatRange(c), query: t.translateCondition(c)})
 		if result.name == "" {
-			result.name = fieldOfRange(c)
+			result.name = rangeField(c)
 		}
 	}
 	if f.Field != nil {
-		result.field, result.name = t.field(f.Field, index.Plain), t.includePath(f.Field)
+		result.field, result.name = t.indexField(f.Field, index.Plain), t.relativePath(f.Field)
 	}
 	for _, a := range f.Aggregations {
-		result.addAggregation(a.Func, t.field(a.Path, index.Plain), a.Alias)
+		result.addAggregation(a.Func, t.indexField(a.Path, index.Plain), a.Alias)
 	}
 	result.finish(alias)
 	return []summary{result}
@@ -85,15 +85,15 @@ func (f *facet) addAggregation(function, field, name string) {
 	if name == "" {
 		name = field
 	}
-	sum := slices.Index(f.aggregatedFields, field)
-	if sum < 0 {
-		sum = len(f.aggregatedFields)
+	fieldIndex := slices.Index(f.aggregatedFields, field)
+	if fieldIndex < 0 {
+		fieldIndex = len(f.aggregatedFields)
 		f.aggregatedFields = append(f.aggregatedFields, field)
 	}
-	i := slices.IndexFunc(f.aggregations, func(v facetAggregation) bool { return v.name == name && v.fieldIndex == sum })
+	i := slices.IndexFunc(f.aggregations, func(v facetAggregation) bool { return v.name == name && v.fieldIndex == fieldIndex })
 	if i < 0 {
 		i = len(f.aggregations)
-		f.aggregations = append(f.aggregations, facetAggregation{name: name, fieldIndex: sum})
+		f.aggregations = append(f.aggregations, facetAggregation{name: name, fieldIndex: fieldIndex})
 	}
 	v := &f.aggregations[i]
 	switch function {
@@ -123,10 +123,10 @@ func (f *facet) finish(alias string) {
 }
 
 // rangeField returns the field that a range condition applies to.
-func fieldOfRange(c rql.Condition) string {
+func rangeField(c rql.Condition) string {
 	switch c := c.(type) {
 	case *rql.And:
-		return fieldOfRange(c.Terms[0])
+		return rangeField(c.Terms[0])
 	case *rql.Compare:
 		return rql.FormatValue(c.Left)
 	case *rql.Between:
@@ -137,11 +137,11 @@ func fieldOfRange(c rql.Condition) string {
 
 // formatRange formats a range condition with its parameters replaced by their values.
 func (t *translator) formatRange(c rql.Condition) string {
-	value := func(v rql.Value) rql.Value {
+	substitute := func(v rql.Value) rql.Value {
 		if _, ok := v.(*rql.Param); !ok {
 			return v
 		}
-		got := t.value(v)
+		got := t.evalValue(v)
 		if got.Kind() == jsondoc.String {
 			return &rql.NumberLit{Text: got.Str()} // a NumberLit is printed verbatim, without quotes
 		}
@@ -155,9 +155,9 @@ func (t *translator) formatRange(c rql.Condition) string {
 		}
 		return strings.Join(texts, " and ")
 	case *rql.Compare:
-		return rql.FormatCondition(&rql.Compare{Left: c.Left, Op: c.Op, Right: value(c.Right)})
+		return rql.FormatCondition(&rql.Compare{Left: c.Left, Op: c.Op, Right: substitute(c.Right)})
 	case *rql.Between:
-		return rql.FormatCondition(&rql.Between{Operand: c.Operand, Low: value(c.Low), High: value(c.High)})
+		return rql.FormatCondition(&rql.Between{Operand: c.Operand, Low: substitute(c.Low), High: substitute(c.High)})
 	}
 	return rql.FormatCondition(c)
 }

@@ -16,13 +16,13 @@ type facetBucket struct {
 	inverted.Bucket
 }
 
-func (f *facet) appendJSON(dst []byte, r *Result, found *inverted.Result) ([]byte, error) {
-	all, err := f.count(found)
+func (f *facet) appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]byte, error) {
+	buckets, err := f.count(matches)
 	if err != nil {
 		return dst, err
 	}
-	r.includeFacetTerms(f.field, all)
-	page := all[min(f.start, len(all)):]
+	r.includeFacetTerms(f.field, buckets)
+	page := buckets[min(f.start, len(buckets)):]
 	rest := page[min(f.pageSize, len(page)):]
 	page = page[:len(page)-len(rest)]
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), f.name)
@@ -54,22 +54,22 @@ func (f *facet) appendJSON(dst []byte, r *Result, found *inverted.Result) ([]byt
 
 // count returns the buckets of the facet. Ranges are in query order, and terms in the order that
 // the options specify.
-func (f *facet) count(found *inverted.Result) ([]facetBucket, error) {
+func (f *facet) count(matches *inverted.Result) ([]facetBucket, error) {
 	if f.field == "" {
-		return f.countRanges(found)
+		return f.countRanges(matches)
 	}
-	buckets, err := found.Buckets(f.field, f.aggregatedFields...)
+	buckets, err := matches.Buckets(f.field, f.aggregatedFields...)
 	if err != nil {
 		return nil, err
 	}
-	all := make([]facetBucket, len(buckets))
+	result := make([]facetBucket, len(buckets))
 	for i, b := range buckets {
-		all[i] = facetBucket{b.Text, b}
+		result[i] = facetBucket{b.Text, b}
 		if b.Null {
-			all[i].text = noUpperBound
+			result[i].text = noUpperBound
 		}
 	}
-	slices.SortStableFunc(all, func(a, b facetBucket) int {
+	slices.SortStableFunc(result, func(a, b facetBucket) int {
 		byText := strings.Compare(a.text, b.text)
 		switch f.order {
 		case "ValueDesc":
@@ -81,60 +81,60 @@ func (f *facet) count(found *inverted.Result) ([]facetBucket, error) {
 		}
 		return byText
 	})
-	return all, nil
+	return result, nil
 }
 
-func (f *facet) countRanges(found *inverted.Result) ([]facetBucket, error) {
+func (f *facet) countRanges(matches *inverted.Result) ([]facetBucket, error) {
 	ranges := f.ranges
 	if len(ranges) == 0 {
 		ranges = []facetRange{{allResultsFacet, inverted.All{}}}
 	}
-	all := make([]facetBucket, len(ranges))
-	for i, one := range ranges {
-		b, err := found.Bucket(one.query, f.aggregatedFields...)
+	result := make([]facetBucket, len(ranges))
+	for i, rng := range ranges {
+		b, err := matches.Bucket(rng.query, f.aggregatedFields...)
 		if err != nil {
 			return nil, err
 		}
-		all[i] = facetBucket{one.text, b}
+		result[i] = facetBucket{rng.text, b}
 	}
-	return all, nil
+	return result, nil
 }
 
 // includeFacetTerms treats the terms of a facet as document IDs and includes those documents, if
 // the include clause names the facet's field.
-func (r *Result) includeFacetTerms(field string, all []facetBucket) {
-	in := r.plan.includes
-	if in == nil || field == "" {
+func (r *Result) includeFacetTerms(field string, buckets []facetBucket) {
+	includes := r.plan.includes
+	if includes == nil || field == "" {
 		return
 	}
-	for i := range in.documents {
-		if in.documents[i].text() != field {
+	for i := range includes.documents {
+		if includes.documents[i].text() != field {
 			continue
 		}
-		for _, v := range all {
+		for _, v := range buckets {
 			r.included.addID(v.text)
 		}
 	}
 }
 
 // appendJSON appends the count and the aggregates of one bucket.
-func (a *facetAggregation) appendJSON(dst []byte, v *facetBucket) []byte {
+func (a *facetAggregation) appendJSON(dst []byte, bucket *facetBucket) []byte {
 	dst = append(dst, `{"Name":`...)
 	if a.name == "" {
 		dst = append(dst, "null"...)
 	} else {
 		dst = jsondoc.AppendString(dst, a.name)
 	}
-	dst = jsondoc.AppendString(append(dst, `,"Range":`...), v.text)
-	dst = strconv.AppendInt(append(dst, `,"Count":`...), int64(v.Rows), 10)
-	var sum inverted.Aggregate
-	if a.fieldIndex < len(v.Aggregates) {
-		sum = v.Aggregates[a.fieldIndex]
+	dst = jsondoc.AppendString(append(dst, `,"Range":`...), bucket.text)
+	dst = strconv.AppendInt(append(dst, `,"Count":`...), int64(bucket.Rows), 10)
+	var aggregate inverted.Aggregate
+	if a.fieldIndex < len(bucket.Aggregates) {
+		aggregate = bucket.Aggregates[a.fieldIndex]
 	}
-	dst = appendAggregate(dst, "Sum", a.wantSum, sum.Total)
-	dst = appendAggregate(dst, "Min", a.wantMin && sum.Count > 0, sum.Min)
-	dst = appendAggregate(dst, "Max", a.wantMax && sum.Count > 0, sum.Max)
-	dst = appendAggregate(dst, "Average", a.wantAverage && sum.Count > 0, sum.Mean())
+	dst = appendAggregate(dst, "Sum", a.wantSum, aggregate.Total)
+	dst = appendAggregate(dst, "Min", a.wantMin && aggregate.Count > 0, aggregate.Min)
+	dst = appendAggregate(dst, "Max", a.wantMax && aggregate.Count > 0, aggregate.Max)
+	dst = appendAggregate(dst, "Average", a.wantAverage && aggregate.Count > 0, aggregate.Mean())
 	return append(dst, '}')
 }
 

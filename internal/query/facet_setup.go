@@ -10,8 +10,8 @@ import (
 )
 
 // facetsFromSetup reads the facets of a facet setup document, in the format that clients store.
-func (t *translator) facetsFromSetup(f *rql.Facet) (all []summary) {
-	id, _ := t.text(f.Setup)
+func (t *translator) facetsFromSetup(f *rql.Facet) (facets []summary) {
+	id, _ := t.evalText(f.Setup)
 	var doc jsondoc.Doc
 	var found bool
 	if t.env.Document != nil && t.err == nil {
@@ -26,27 +26,27 @@ func (t *translator) facetsFromSetup(f *rql.Facet) (all []summary) {
 	}
 	setup := options{doc.Root()}
 	list, _ := setup.get("Facets")
-	for one := range list.Items() {
-		o := options{one}
+	for item := range list.Items() {
+		o := options{item}
 		result := t.newFacet(nestedOptions(o), f.Pos)
 		result.name = o.text("FieldName", "")
 		result.field = t.fieldByPath(result.name)
 		t.addAggregations(result, o)
 		result.finish(o.text("DisplayFieldName", ""))
-		all = append(all, result)
+		facets = append(facets, result)
 	}
 	list, _ = setup.get("RangeFacets")
-	for one := range list.Items() {
-		o := options{one}
+	for item := range list.Items() {
+		o := options{item}
 		result := t.newFacet(nestedOptions(o), f.Pos)
 		for _, text := range o.stringList("Ranges") {
 			t.addRangeText(result, text, f)
 		}
 		t.addAggregations(result, o)
 		result.finish(o.text("DisplayFieldName", ""))
-		all = append(all, result)
+		facets = append(facets, result)
 	}
-	return all
+	return facets
 }
 
 func nestedOptions(o options) options {
@@ -55,21 +55,21 @@ func nestedOptions(o options) options {
 }
 
 // addRangeText parses a range from a setup document and adds it to the facet.
-func (t *translator) addRangeText(to *facet, text string, f *rql.Facet) {
+func (t *translator) addRangeText(target *facet, text string, f *rql.Facet) {
 	q, err := rql.Parse("from Documents where " + text)
 	if err != nil {
 		t.reject(f.Setup.Position(), fmt.Sprintf("the range %q of this document cannot be read", text),
 			"write it like Price between 10 and 20")
 		return
 	}
-	to.ranges = append(to.ranges, facetRange{text: text, query: t.condition(q.Where)})
-	if to.name == "" {
-		to.name = fieldOfRange(q.Where)
+	target.ranges = append(target.ranges, facetRange{text: text, query: t.translateCondition(q.Where)})
+	if target.name == "" {
+		target.name = rangeField(q.Where)
 	}
 }
 
 // addAggregations parses {"Sum": ["Total", {"Name": "Total", "DisplayName": "All"}], "Max": …}.
-func (t *translator) addAggregations(to *facet, o options) {
+func (t *translator) addAggregations(target *facet, o options) {
 	functions, _ := o.get("Aggregations")
 	for i := range functions.Len() {
 		name, fields := functions.Entry(i)
@@ -79,11 +79,11 @@ func (t *translator) addAggregations(to *facet, o options) {
 		}
 		for field := range fields.Items() {
 			if field.Kind() == jsondoc.String {
-				to.addAggregation(function, t.fieldByPath(field.Str()), "")
+				target.addAggregation(function, t.fieldByPath(field.Str()), "")
 				continue
 			}
-			one := options{field}
-			to.addAggregation(function, t.fieldByPath(one.text("Name", "")), one.text("DisplayName", ""))
+			item := options{field}
+			target.addAggregation(function, t.fieldByPath(item.text("Name", "")), item.text("DisplayName", ""))
 		}
 	}
 }

@@ -68,18 +68,18 @@ func (r *Result) keepDuplicatesIfStored() error {
 		if !ok || f.source > 0 {
 			continue
 		}
-		known, err := r.db.Index.Reader.Field(f.text())
+		info, err := r.db.Index.Reader.Field(f.text())
 		if err != nil {
 			return fmt.Errorf("look for field %s: %w", f.text(), err)
 		}
-		r.page.KeepDuplicates = r.page.KeepDuplicates || known != nil && known.Options.Stored
+		r.page.KeepDuplicates = r.page.KeepDuplicates || info != nil && info.Options.Stored
 	}
 	return nil
 }
 
 func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 	if f.source > 0 {
-		dst, ok := p.loaded[f.source-1].append(dst, f.appendIn)
+		dst, ok := p.loaded[f.source-1].append(dst, f.appendFromDocument)
 		return dst, ok, nil
 	}
 	source := p.r.page.Fields
@@ -94,7 +94,7 @@ func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 		}
 	}
 	if fromIndex := p.row.Indexed && (source == FromIndex || source == FromIndexStrict); !ok && !fromIndex {
-		dst, ok = f.appendIn(dst, &p.row.Document)
+		dst, ok = f.appendFromDocument(dst, &p.row.Document)
 	}
 	if !ok && (source == FromIndexStrict || source == FromDocumentStrict) && !f.isMetadata() {
 		return dst, false, &MissingFieldError{p.row.Document.ID, f.text(), source}

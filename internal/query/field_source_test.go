@@ -19,19 +19,19 @@ func (s storedFields) Field(name string) (jsondoc.Value, bool, error) {
 }
 
 func TestSelect_HonorsFieldSource(t *testing.T) {
-	d := newShop(t)
+	d := newShopDatabase(t)
 	stored, err := jsondoc.Parse([]byte(`{"Freight":1,"Computed":2}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(behavior, fields, want string) {
+	wantRow := func(source, fields, want string) {
 		t.Helper()
-		p, err := plan(t, "from Orders where id() = 'orders/2' select "+fields, "")
+		p, err := planQuery(t, "from Orders where id() = 'orders/2' select "+fields, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		page := wholePage
-		if err := page.Fields.UnmarshalText([]byte(behavior)); err != nil {
+		page := unlimitedPage
+		if err := page.Fields.UnmarshalText([]byte(source)); err != nil {
 			t.Fatal(err)
 		}
 		err = d.env.View(func(tx *storage.ReadTx) error {
@@ -49,22 +49,22 @@ func TestSelect_HonorsFieldSource(t *testing.T) {
 					return err
 				}
 				if got := withoutMetadata(t, string(text)); got != want {
-					t.Errorf("%s, %s: got %s, want %s", behavior, fields, got, want)
+					t.Errorf("%s, %s: got %s, want %s", source, fields, got, want)
 				}
 			}
 			return nil
 		})
 		if want == "" && fault.Of(err) != fault.Invalid || want != "" && err != nil {
-			t.Errorf("%s, %s: got error %v, want fault.Invalid for a missing field and no error otherwise", behavior, fields, err)
+			t.Errorf("%s, %s: got error %v, want fault.Invalid for a missing field and no error otherwise", source, fields, err)
 		}
 	}
-	f("", "Freight, Computed, Company", `{"Freight":1,"Computed":2,"Company":"companies/2"}`)
-	f("FromIndex", "Freight, Company", `{"Freight":1}`)
-	f("fromIndexOrThrow", "Freight", `{"Freight":1}`)
-	f("FromIndexOrThrow", "Freight, Company", "")
-	f("FromDocument", "Freight, Computed", `{"Freight":11.5,"Computed":null}`)
-	f("FromDocumentOrThrow", "Freight", `{"Freight":11.5}`)
-	f("FromDocumentOrThrow", "Freight, Computed", "")
+	wantRow("", "Freight, Computed, Company", `{"Freight":1,"Computed":2,"Company":"companies/2"}`)
+	wantRow("FromIndex", "Freight, Company", `{"Freight":1}`)
+	wantRow("fromIndexOrThrow", "Freight", `{"Freight":1}`)
+	wantRow("FromIndexOrThrow", "Freight, Company", "")
+	wantRow("FromDocument", "Freight, Computed", `{"Freight":11.5,"Computed":null}`)
+	wantRow("FromDocumentOrThrow", "Freight", `{"Freight":11.5}`)
+	wantRow("FromDocumentOrThrow", "Freight, Computed", "")
 	if new(query.FieldSource).UnmarshalText([]byte("FromNowhere")) == nil {
 		t.Error("an unknown field source was accepted")
 	}

@@ -20,61 +20,61 @@ type filter struct {
 }
 
 // planFilter returns nil if the query has neither filter nor filter_limit.
-func (b *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
+func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	if c == nil && limit == nil {
 		return nil
 	}
-	f := &filter{scope: condition.Scope{Alias: b.alias, Params: b.params.doc}, limit: b.count(limit, allRows)}
-	f.cond = b.extractScriptTests(c, f)
+	f := &filter{scope: condition.Scope{Alias: pl.alias, Params: pl.params.doc}, limit: pl.evalCount(limit, allRows)}
+	f.cond = pl.extractScriptTests(c, f)
 	scope := f.scope
 	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
 		if !slices.Contains(f.calls, t) {
-			f.addTest(b, t, b.expression(t.Call))
+			f.addTest(pl, t, pl.expression(t.Call))
 		}
 		return nil, nil
 	}
 	if _, err := condition.New(f.cond, scope); err != nil {
-		b.fail(err)
+		pl.fail(err)
 	}
 	return f
 }
 
-func (f *filter) addTest(b *planner, t *rql.Test, expression string) {
+func (f *filter) addTest(pl *planner, t *rql.Test, expression string) {
 	f.calls = append(f.calls, t)
-	f.tests = append(f.tests, b.program(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
+	f.tests = append(f.tests, pl.buildProgram(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
 }
 
 // extractScriptTests returns c with a script test in place of each comparison on the result of a
 // declared function, such as total(o) > 5. Package condition can only compare fields, so the script
 // has to do the comparison.
-func (b *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition {
+func (pl *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition {
 	switch c := c.(type) {
 	case *rql.And:
-		return &rql.And{Pos: c.Pos, Terms: b.extractScriptTestsFromTerms(c.Terms, f)}
+		return &rql.And{Pos: c.Pos, Terms: pl.extractScriptTestsFromTerms(c.Terms, f)}
 	case *rql.Or:
-		return &rql.Or{Pos: c.Pos, Terms: b.extractScriptTestsFromTerms(c.Terms, f)}
+		return &rql.Or{Pos: c.Pos, Terms: pl.extractScriptTestsFromTerms(c.Terms, f)}
 	case *rql.Not:
-		return &rql.Not{Pos: c.Pos, Term: b.extractScriptTests(c.Term, f)}
+		return &rql.Not{Pos: c.Pos, Term: pl.extractScriptTests(c.Term, f)}
 	case *rql.Exact:
-		return &rql.Exact{Pos: c.Pos, Term: b.extractScriptTests(c.Term, f)}
+		return &rql.Exact{Pos: c.Pos, Term: pl.extractScriptTests(c.Term, f)}
 	case *rql.ScriptTest:
 		test := &rql.Test{Pos: c.Pos}
-		f.calls, f.tests = append(f.calls, test), append(f.tests, b.scriptTest(&c.Script))
+		f.calls, f.tests = append(f.calls, test), append(f.tests, pl.planScriptTest(&c.Script))
 		return test
 	case *rql.Compare:
-		if call, ok := c.Left.(*rql.Call); ok && b.declared(call) != nil {
+		if call, ok := c.Left.(*rql.Call); ok && pl.findDeclaration(call) != nil {
 			test := &rql.Test{Pos: c.Pos, Call: call}
-			f.addTest(b, test, b.expression(call)+" "+scriptOperators[c.Op]+" "+b.expression(c.Right))
+			f.addTest(pl, test, pl.expression(call)+" "+scriptOperators[c.Op]+" "+pl.expression(c.Right))
 			return test
 		}
 	}
 	return c
 }
 
-func (b *planner) extractScriptTestsFromTerms(terms []rql.Condition, f *filter) []rql.Condition {
+func (pl *planner) extractScriptTestsFromTerms(terms []rql.Condition, f *filter) []rql.Condition {
 	list := make([]rql.Condition, len(terms))
 	for i, t := range terms {
-		list[i] = b.extractScriptTests(t, f)
+		list[i] = pl.extractScriptTests(t, f)
 	}
 	return list
 }
@@ -85,7 +85,7 @@ var scriptOperators = [...]string{
 
 // compileCondition compiles the condition of the filter. Its declared functions run on the current
 // row of r's projector.
-func (f *filter) condition(r *Result) (*condition.Condition, error) {
+func (f *filter) compileCondition(r *Result) (*condition.Condition, error) {
 	scope := f.scope
 	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
 		source := f.tests[slices.Index(f.calls, t)]
@@ -127,20 +127,20 @@ func (r *Result) applyFilter() error {
 	var cond *condition.Condition
 	if f != nil {
 		var err error
-		if cond, err = f.condition(r); err != nil {
+		if cond, err = f.compileCondition(r); err != nil {
 			return err
 		}
 	}
-	s := &filteredMatches{}
+	matches := &filteredMatches{}
 	for row, err := range r.candidates() {
 		if err != nil {
 			return err
 		}
-		if f != nil && s.scanned == f.limit {
+		if f != nil && matches.scanned == f.limit {
 			break
 		}
-		s.scanned++
-		ok, err := r.passes(cond, &row)
+		matches.scanned++
+		ok, err := r.passesFilter(cond, &row)
 		if err != nil {
 			return fmt.Errorf("filter %s: %w", row.Document.ID, err)
 		}
@@ -151,17 +151,17 @@ func (r *Result) applyFilter() error {
 			return err
 		}
 		if ok {
-			s.keep(s.scanned - 1)
+			matches.keep(matches.scanned - 1)
 		}
 	}
-	r.filtered, r.Total = s, s.total
+	r.filtered, r.Total = matches, matches.total
 	if f != nil {
-		r.Scanned = int64(s.scanned)
+		r.Scanned = int64(matches.scanned)
 	}
 	return nil
 }
 
-func (r *Result) passes(c *condition.Condition, row *Row) (bool, error) {
+func (r *Result) passesFilter(c *condition.Condition, row *Row) (bool, error) {
 	if c == nil {
 		return true, nil
 	}

@@ -14,7 +14,7 @@ import (
 // clauses may use them.
 type groupAliases map[string]rql.Value
 
-func (b *planner) groupAliases(q *rql.Query) groupAliases {
+func (pl *planner) groupAliases(q *rql.Query) groupAliases {
 	if len(q.GroupBy) == 0 || q.Select == nil {
 		return nil
 	}
@@ -27,15 +27,17 @@ func (b *planner) groupAliases(q *rql.Query) groupAliases {
 	return names
 }
 
-func (t *translator) grouped() bool { return t.requirements != nil && len(t.requirements.GroupBy) > 0 }
+func (t *translator) isGrouped() bool {
+	return t.requirements != nil && len(t.requirements.GroupBy) > 0
+}
 
 // planGroups records the group by keys and the aggregates of the select clause as index
 // requirements.
 func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 	for _, k := range keys {
-		t.requirements.GroupBy = append(t.requirements.GroupBy, index.GroupKey{Path: t.includePath(k.Path), Array: k.Array})
+		t.requirements.GroupBy = append(t.requirements.GroupBy, index.GroupKey{Path: t.relativePath(k.Path), Array: k.Array})
 	}
-	if !t.grouped() || s == nil {
+	if !t.isGrouped() || s == nil {
 		return
 	}
 	for _, item := range s.Items {
@@ -55,13 +57,13 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 // aggregate returns the name that key(), count() or sum(field) has in a reduce result.
 func (t *translator) aggregate(c *rql.Call) string {
 	switch {
-	case !t.grouped():
+	case !t.isGrouped():
 		t.reject(c.Pos, c.Name+"() requires a group by clause", "add group by, or use the field names of a map-reduce index")
 	case c.Name == "count":
 		return t.require(index.RequiredField{Kind: index.Count})
 	case c.Name == "sum":
 		if path, ok := c.Args[0].(*rql.Path); ok {
-			return t.require(index.RequiredField{Kind: index.Sum, Path: t.includePath(path)})
+			return t.require(index.RequiredField{Kind: index.Sum, Path: t.relativePath(path)})
 		}
 	case len(t.requirements.GroupBy) > 1:
 		t.reject(c.Pos, "key() of several keys has no order and no value to compare with", "name one of the keys")
@@ -73,7 +75,7 @@ func (t *translator) aggregate(c *rql.Call) string {
 
 // isAggregate reports whether the named field of a reduce result is a count or a sum.
 func (t *translator) isAggregate(name string) bool {
-	return t.grouped() && slices.ContainsFunc(t.requirements.Fields, func(f index.RequiredField) bool {
+	return t.isGrouped() && slices.ContainsFunc(t.requirements.Fields, func(f index.RequiredField) bool {
 		return (f.Kind == index.Count || f.Kind == index.Sum) && f.Name() == name
 	})
 }
@@ -81,7 +83,7 @@ func (t *translator) isAggregate(name string) bool {
 // groupField resolves a path in a query with group by to a field of the reduce result. The path may
 // be a key, a select alias or an aggregated field.
 func (t *translator) groupField(p *rql.Path) string {
-	path := t.includePath(p)
+	path := t.relativePath(p)
 	for _, k := range t.requirements.GroupBy {
 		if k.Path == path {
 			return k.Name()
@@ -110,7 +112,7 @@ func (t *translator) column(v rql.Selected) (value columnValue, name string) {
 		if t.isLoaded(v) {
 			return t.fieldColumn(v)
 		}
-		return groupValue{t.groupField(v)}, t.includePath(v)
+		return groupValue{t.groupField(v)}, t.relativePath(v)
 	case *rql.Call:
 		switch v.Name {
 		case "key":
@@ -120,11 +122,11 @@ func (t *translator) column(v rql.Selected) (value columnValue, name string) {
 		case "sum":
 			value = groupValue{t.aggregate(v)}
 			if path, ok := v.Args[0].(*rql.Path); ok {
-				name = t.includePath(path)
+				name = t.relativePath(path)
 			}
 			return value, name
 		}
-		if t.declared(v) != nil {
+		if t.findDeclaration(v) != nil {
 			return t.callColumn(v)
 		}
 	case *rql.Facet, *rql.TimeSeries:
@@ -142,11 +144,11 @@ func (t *translator) keyColumn() (value columnValue, name string) {
 	if len(keys) == 1 {
 		return groupValue{keys[0].Name()}, keys[0].Path
 	}
-	all := make(groupKeys, len(keys))
+	names := make(groupKeys, len(keys))
 	for i, k := range keys {
-		all[i] = k.Name()
+		names[i] = k.Name()
 	}
-	return all, "key()"
+	return names, "key()"
 }
 
 // groupValue is a column that holds one field of a reduce result.

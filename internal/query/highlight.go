@@ -39,30 +39,30 @@ var (
 )
 
 // planSearchExtra plans a highlight, explanations or timings item of the include clause.
-func (b *planner) planSearchExtra(item rql.Include) {
-	if b.extras == nil {
-		b.extras = &searchExtras{}
+func (pl *planner) planSearchExtra(item rql.Include) {
+	if pl.extras == nil {
+		pl.extras = &searchExtras{}
 	}
 	switch x := item.(type) {
 	case *rql.IncludeHighlight:
-		b.extras.highlights = append(b.extras.highlights, b.highlight(x))
+		pl.extras.highlights = append(pl.extras.highlights, pl.planHighlight(x))
 	case *rql.IncludeExplanations:
-		b.extras.explanations = true
+		pl.extras.explanations = true
 		if x.Options != nil {
-			b.extras.explanationKey = b.options(x.Options).text("GroupKey", "")
+			pl.extras.explanationKey = pl.evalOptions(x.Options).text("GroupKey", "")
 		}
 	case *rql.IncludeTimings:
-		b.extras.timings = true
+		pl.extras.timings = true
 	}
 }
 
-func (b *planner) highlight(x *rql.IncludeHighlight) highlight {
-	h := highlight{name: x.Field.Text(), path: b.includePath(x.Field), post: highlightEndTag}
-	h.fragmentLength = int(b.number(x.FragmentLength, "a number of characters from 1", 1, 1<<20))
-	h.fragmentCount = int(b.number(x.FragmentCount, "a number of fragments from 1", 1, 1<<10))
+func (pl *planner) planHighlight(x *rql.IncludeHighlight) highlight {
+	h := highlight{name: x.Field.Text(), path: pl.relativePath(x.Field), post: highlightEndTag}
+	h.fragmentLength = int(pl.evalNumber(x.FragmentLength, "a number of characters from 1", 1, 1<<20))
+	h.fragmentCount = int(pl.evalNumber(x.FragmentCount, "a number of fragments from 1", 1, 1<<10))
 	h.field = h.path
-	if t := b.lookup; t != nil && t.requirements != nil {
-		h.field = t.field(x.Field, index.Search)
+	if t := pl.lookup; t != nil && t.requirements != nil {
+		h.field = t.indexField(x.Field, index.Search)
 	}
 	for _, color := range highlightColors {
 		h.pre = append(h.pre, `<b style="background:`+color+`">`)
@@ -70,7 +70,7 @@ func (b *planner) highlight(x *rql.IncludeHighlight) highlight {
 	if x.Options == nil {
 		return h
 	}
-	o := b.options(x.Options)
+	o := pl.evalOptions(x.Options)
 	h.groupKey = o.text("GroupKey", "")
 	if pre, post := o.stringList("PreTags"), o.stringList("PostTags"); len(pre) > 0 && len(post) > 0 {
 		h.pre, h.post = pre, post
@@ -92,7 +92,7 @@ func (r *Result) collectSearchExtras(row *Row) error {
 	}
 	for i := range extras.highlights {
 		h := &extras.highlights[i]
-		texts, err := r.fragments(h, row)
+		texts, err := r.findFragments(h, row)
 		if err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func rowKey(row *Row, groupKey string) string {
 
 // findFragments returns the fragments of the row's field that contain search terms, with the terms
 // wrapped in tags.
-func (r *Result) fragments(h *highlight, row *Row) (all []string, err error) {
+func (r *Result) findFragments(h *highlight, row *Row) (fragments []string, err error) {
 	visit := func(v jsondoc.Value) bool {
 		if v.Kind() != jsondoc.String {
 			return true
@@ -135,8 +135,8 @@ func (r *Result) fragments(h *highlight, row *Row) (all []string, err error) {
 		if marks, err = r.db.Index.Reader.MatchOffsets(h.field, text, r.plan.lookup.query); err != nil {
 			return false
 		}
-		all = h.appendFragments(all, text, marks)
-		return len(all) < h.fragmentCount
+		fragments = h.appendFragments(fragments, text, marks)
+		return len(fragments) < h.fragmentCount
 	}
 	if stored, ok, err := row.Stored.Field(h.field); err != nil {
 		return nil, err
@@ -145,15 +145,15 @@ func (r *Result) fragments(h *highlight, row *Row) (all []string, err error) {
 	} else {
 		row.Document.Data.Root().Walk(h.path, visit)
 	}
-	return all, err
+	return fragments, err
 }
 
 // appendFragments splits text into fragments around the marks, which are the ranges of the search
 // terms, and appends them to dst.
-func (h *highlight) appendFragments(all []string, text string, marks []inverted.TextRange) []string {
+func (h *highlight) appendFragments(dst []string, text string, marks []inverted.TextRange) []string {
 	colors := map[string]int{}
-	for len(marks) > 0 && len(all) < h.fragmentCount {
-		start, end := h.window(text, marks[0])
+	for len(marks) > 0 && len(dst) < h.fragmentCount {
+		start, end := h.fragmentBounds(text, marks[0])
 		var w strings.Builder
 		at := start
 		for len(marks) > 0 && marks[0].Start < end {
@@ -169,9 +169,9 @@ func (h *highlight) appendFragments(all []string, text string, marks []inverted.
 			at = m.End
 		}
 		w.WriteString(trimPartialWord(text[at:max(at, end)], text[max(at, end):]))
-		all = append(all, w.String())
+		dst = append(dst, w.String())
 	}
-	return all
+	return dst
 }
 
 // trimPartialWord returns s without its last word if that word continues in rest.
@@ -185,7 +185,7 @@ func trimPartialWord(s, rest string) string {
 // fragmentBounds returns the bounds of a fragment of the requested length that contains m. The mark
 // starts about a quarter into the fragment, and the fragment does not start in the middle of a
 // word.
-func (h *highlight) window(text string, m inverted.TextRange) (start, end int) {
+func (h *highlight) fragmentBounds(text string, m inverted.TextRange) (start, end int) {
 	start = m.Start
 	for range h.fragmentLength / 4 {
 		_, n := utf8.DecodeLastRuneInString(text[:start])
@@ -223,24 +223,24 @@ func (r *Result) AppendSearchExtras(dst []byte) []byte {
 				dst = append(dst, ',')
 			}
 			dst = append(jsondoc.AppendString(dst, extras.highlights[i].name), ':')
-			dst = appendKeyed(dst, r.highlights[i])
+			dst = appendKeyedTexts(dst, r.highlights[i])
 		}
 		dst = append(dst, '}')
 	}
 	if extras.explanations {
-		dst = appendKeyed(append(dst, `,"Explanations":`...), r.explanations)
+		dst = appendKeyedTexts(append(dst, `,"Explanations":`...), r.explanations)
 	}
 	return dst
 }
 
-func appendKeyed(dst []byte, all []keyedTexts) []byte {
+func appendKeyedTexts(dst []byte, rows []keyedTexts) []byte {
 	dst = append(dst, '{')
-	for i, one := range all {
+	for i, row := range rows {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = append(jsondoc.AppendString(dst, one.key), ":["...)
-		for j, text := range one.texts {
+		dst = append(jsondoc.AppendString(dst, row.key), ":["...)
+		for j, text := range row.texts {
 			if j > 0 {
 				dst = append(dst, ',')
 			}

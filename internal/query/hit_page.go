@@ -12,27 +12,27 @@ import (
 // match. Result.Skipped counts the matches that produce no row, so that a client can add them to
 // the start of its next page.
 func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
-	found, err := r.search()
+	matches, err := r.search()
 	if err != nil {
 		yield(Row{}, err)
 		return
 	}
-	p := hitBatchPool.Get().(*hitBatch)
-	p.r, p.documents, p.remaining = r, r.store.Lookups(r.tx), r.page.Size
-	defer p.release()
-	for hit, err := range found.HitsFrom(r.page.Start) {
+	batch := hitBatchPool.Get().(*hitBatch)
+	batch.r, batch.documents, batch.remaining = r, r.store.Lookups(r.tx), r.page.Size
+	defer batch.release()
+	for hit, err := range matches.HitsFrom(r.page.Start) {
 		if err != nil {
-			if p.flush(yield) {
+			if batch.flush(yield) {
 				yield(Row{}, r.wrapIndexError(err))
 			}
 			return
 		}
-		p.hits[p.count], p.ids[p.count], p.duplicates[p.count] = hit, hit.ID, found.Duplicates()
-		if p.count++; p.count == min(len(p.hits), p.remaining) && !p.flush(yield) {
+		batch.hits[batch.count], batch.ids[batch.count], batch.duplicates[batch.count] = hit, hit.ID, matches.Duplicates()
+		if batch.count++; batch.count == min(len(batch.hits), batch.remaining) && !batch.flush(yield) {
 			return
 		}
 	}
-	p.flush(yield)
+	batch.flush(yield)
 }
 
 // hitBatch collects hits so that their documents can be looked up together.
@@ -62,13 +62,13 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 	r, count := b.r, b.count
 	b.count = 0
 	i := 0
-	document := r.documentOf
+	loadDocument := r.loadHitDocument
 	if r.db.Index.Group == nil && !r.page.Entries {
 		b.documents.Find(b.ids[:count])
-		document = func(string) (docstore.Document, bool, error) { return b.documents.Get(i) }
+		loadDocument = func(string) (docstore.Document, bool, error) { return b.documents.Get(i) }
 	}
 	for ; i < count; i++ {
-		ok, err := r.readHit(&b.row, &b.hits[i], document)
+		ok, err := r.readHit(&b.row, &b.hits[i], loadDocument)
 		if !ok && err == nil {
 			b.deleted++
 			continue

@@ -13,11 +13,11 @@ import (
 
 // includePlan is the plan of the include clause, apart from its searchExtras.
 type includePlan struct {
-	documents []reference
-	counters  []counterInclude
-	series    []seriesInclude
-	exchange  []field // paths to the keys of compare-exchange values
-	revisions []revisionInclude
+	documents       []reference
+	counters        []counterInclude
+	series          []seriesInclude
+	compareExchange []field // paths to the keys of compare-exchange values
+	revisions       []revisionInclude
 	// groupErr is the error to return if the rows are reduce results. It is set if an item includes
 	// data of the row's own document, and is nil otherwise.
 	groupErr *InvalidError
@@ -30,48 +30,48 @@ type reference struct {
 	pattern docstore.Reference // builds an ID from a value; its Path is the field
 }
 
-func (b *planner) reference(p *rql.Path) reference {
+func (pl *planner) planReference(p *rql.Path) reference {
 	if len(p.Segments) != 1 || !p.Segments[0].Quoted {
-		return reference{field: b.field(p)}
+		return reference{field: pl.resolveField(p)}
 	}
 	pattern := docstore.ParseReference(p.Segments[0].Name)
 	path := &rql.Path{Pos: p.Pos, Segments: []rql.Segment{{Name: pattern.Path, Quoted: true}}}
-	return reference{b.field(path), pattern}
+	return reference{pl.resolveField(path), pattern}
 }
 
-func (b *planner) planIncludes(items []rql.Include) *includePlan {
+func (pl *planner) planIncludes(items []rql.Include) *includePlan {
 	if len(items) == 0 {
 		return nil
 	}
-	in := &includePlan{}
+	includes := &includePlan{}
 	for _, item := range items {
 		switch x := item.(type) {
 		case *rql.IncludePath:
-			in.documents = append(in.documents, b.reference(x.Path))
+			includes.documents = append(includes.documents, pl.planReference(x.Path))
 		case *rql.IncludeCounters:
-			in.counters = append(in.counters, b.includeCounters(x))
-			in.requireDocument(x.Source == nil, x.Pos, "counters()")
+			includes.counters = append(includes.counters, pl.includeCounters(x))
+			includes.requireDocument(x.Source == nil, x.Pos, "counters()")
 		case *rql.IncludeTimeSeries:
-			in.series = append(in.series, b.includeSeries(x))
-			in.requireDocument(x.Source == nil, x.Pos, "timeseries()")
+			includes.series = append(includes.series, pl.includeSeries(x))
+			includes.requireDocument(x.Source == nil, x.Pos, "timeseries()")
 		case *rql.IncludeCompareExchange:
-			in.exchange = append(in.exchange, b.field(x.Path))
-			b.readsCompareExchange = true
+			includes.compareExchange = append(includes.compareExchange, pl.resolveField(x.Path))
+			pl.readsCompareExchange = true
 		case *rql.IncludeRevisions:
-			in.revisions = append(in.revisions, b.includeRevisions(x)...)
-			in.requireDocument(slices.ContainsFunc(in.revisions, func(r revisionInclude) bool { return r.before != "" }),
+			includes.revisions = append(includes.revisions, pl.includeRevisions(x)...)
+			includes.requireDocument(slices.ContainsFunc(includes.revisions, func(r revisionInclude) bool { return r.before != "" }),
 				x.Pos, "revisions() with a date")
 		default:
-			b.planSearchExtra(item)
+			pl.planSearchExtra(item)
 		}
 	}
-	return in
+	return includes
 }
 
 // requireDocument records, if usesRowDocument is set, that an item includes data of the row's own
 // document and so cannot apply to reduce results.
-func (in *includePlan) requireDocument(ofRow bool, at rql.Pos, what string) {
-	if ofRow && in.groupErr == nil {
+func (in *includePlan) requireDocument(usesRowDocument bool, at rql.Pos, what string) {
+	if usesRowDocument && in.groupErr == nil {
 		in.groupErr = &InvalidError{
 			Pos: at, What: what + " cannot be included: the results are groups, not documents",
 			Instead: "name a field that refers to a document: counters(Company, 'likes')",
@@ -125,8 +125,8 @@ func (s *includeSet) addKey(key string) {
 
 // collectIncludes adds to r.included everything that a row of the page refers to.
 func (r *Result) collectIncludes(row *Row) error {
-	in := r.plan.includes
-	if in == nil {
+	includes := r.plan.includes
+	if includes == nil {
 		return nil
 	}
 	p := &r.projector
@@ -138,29 +138,29 @@ func (r *Result) collectIncludes(row *Row) error {
 			includedMax)
 	}
 	r.included.unresolved = r.included.unresolved[:0]
-	for i := range in.documents {
-		if f := &in.documents[i]; len(f.steps) == 0 { // an alias from the load clause
-			p.eachReference(&f.field, r.included.addID)
-		} else if !p.eachID(f, r.included.addID) {
+	for i := range includes.documents {
+		if f := &includes.documents[i]; len(f.steps) == 0 { // an alias from the load clause
+			p.forEachReference(&f.field, r.included.addID)
+		} else if !p.forEachID(f, r.included.addID) {
 			r.included.unresolved = append(r.included.unresolved, f)
 		}
 	}
-	for i := range in.exchange {
-		p.eachString(&in.exchange[i], r.included.addKey)
+	for i := range includes.compareExchange {
+		p.forEachString(&includes.compareExchange[i], r.included.addKey)
 	}
-	for i := range in.counters {
-		p.eachReference(in.counters[i].owner, func(id string) { r.included.addCounters(id, in.counters[i].names) })
+	for i := range includes.counters {
+		p.forEachReference(includes.counters[i].owner, func(id string) { r.included.addCounters(id, includes.counters[i].names) })
 	}
-	if err := p.collectSeries(in.series); err != nil {
+	if err := p.collectSeries(includes.series); err != nil {
 		return err
 	}
-	return p.collectRevisions(in.revisions)
+	return p.collectRevisions(includes.revisions)
 }
 
 // forEachID calls fn with each ID that f produces. It reports whether the path has any values.
-func (p *projector) eachID(f *reference, fn func(id string)) bool {
+func (p *projector) forEachID(f *reference, fn func(id string)) bool {
 	found := false
-	p.each(&f.field, func(v jsondoc.Value) bool {
+	p.forEachValue(&f.field, func(v jsondoc.Value) bool {
 		found = true
 		fn(f.pattern.ID(v))
 		return true
@@ -169,9 +169,9 @@ func (p *projector) eachID(f *reference, fn func(id string)) bool {
 }
 
 // forEachString calls fn with each string at f. It reports whether the path has any values.
-func (p *projector) eachString(f *field, fn func(string)) bool {
+func (p *projector) forEachString(f *field, fn func(string)) bool {
 	found := false
-	p.each(f, func(v jsondoc.Value) bool {
+	p.forEachValue(f, func(v jsondoc.Value) bool {
 		if found = true; v.Kind() == jsondoc.String {
 			fn(v.Str())
 		}
@@ -182,16 +182,16 @@ func (p *projector) eachString(f *field, fn func(string)) bool {
 
 // forEachReference calls fn with each document ID that f denotes. f is an alias, a path to IDs, or
 // nil for the row itself.
-func (p *projector) eachReference(f *field, fn func(id string)) {
+func (p *projector) forEachReference(f *field, fn func(id string)) {
 	switch {
 	case f == nil:
 		if p.row.IsDocument() {
 			fn(p.row.Document.ID)
 		}
 	case len(f.steps) > 0:
-		p.eachString(f, fn)
+		p.forEachString(f, fn)
 	default:
-		if id := p.reference(f); id != "" {
+		if id := p.referencedID(f); id != "" {
 			fn(id)
 		}
 	}
@@ -208,7 +208,7 @@ func (r *Result) collectProjectedIncludes(text []byte) error {
 		return fmt.Errorf("read a projected row: %w", err)
 	}
 	for _, f := range r.included.unresolved {
-		f.eachIn(doc.Root(), func(v jsondoc.Value) bool {
+		f.forEachValue(doc.Root(), func(v jsondoc.Value) bool {
 			r.included.addID(f.pattern.ID(v))
 			return true
 		})
@@ -247,27 +247,27 @@ type Included struct {
 
 // Included returns the included data, other than documents, of the rows read so far.
 func (r *Result) Included() Included {
-	in, s := r.plan.includes, &r.included
-	all := Included{Keys: s.keys, Counters: s.counters, Series: s.series, Revisions: s.revisions}
-	if in == nil {
-		return all
+	includes, s := r.plan.includes, &r.included
+	included := Included{Keys: s.keys, Counters: s.counters, Series: s.series, Revisions: s.revisions}
+	if includes == nil {
+		return included
 	}
-	if len(in.exchange) > 0 {
-		all.Keys = notNil(all.Keys)
+	if len(includes.compareExchange) > 0 {
+		included.Keys = emptyIfNil(included.Keys)
 	}
-	if len(in.counters) > 0 {
-		all.Counters = notNil(all.Counters)
+	if len(includes.counters) > 0 {
+		included.Counters = emptyIfNil(included.Counters)
 	}
-	if len(in.series) > 0 {
-		all.Series = notNil(all.Series)
+	if len(includes.series) > 0 {
+		included.Series = emptyIfNil(included.Series)
 	}
-	if len(in.revisions) > 0 {
-		all.Revisions = notNil(all.Revisions)
+	if len(includes.revisions) > 0 {
+		included.Revisions = emptyIfNil(included.Revisions)
 	}
-	return all
+	return included
 }
 
-func notNil[T any](list []T) []T {
+func emptyIfNil[T any](list []T) []T {
 	if list == nil {
 		return []T{}
 	}

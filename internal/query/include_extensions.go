@@ -23,28 +23,28 @@ type IncludedCounters struct {
 	Names []string // empty means all counters
 }
 
-func (b *planner) includeCounters(x *rql.IncludeCounters) counterInclude {
-	return counterInclude{b.optionalField(x.Source), b.stringArgs(x.Names)}
+func (pl *planner) includeCounters(x *rql.IncludeCounters) counterInclude {
+	return counterInclude{pl.optionalField(x.Source), pl.stringArgs(x.Names)}
 }
 
-func (b *planner) optionalField(p *rql.Path) *field {
+func (pl *planner) optionalField(p *rql.Path) *field {
 	if p == nil {
 		return nil
 	}
-	f := b.field(p)
+	f := pl.resolveField(p)
 	return &f
 }
 
 // stringArgs returns the strings among values, including the items of array parameters.
-func (b *planner) stringArgs(values []rql.Value) []string {
+func (pl *planner) stringArgs(values []rql.Value) []string {
 	var names []string
 	for _, v := range values {
 		if p, ok := v.(*rql.Param); ok {
-			value, err := b.params.get(p)
+			value, err := pl.params.get(p)
 			if err != nil {
-				b.fail(err)
+				pl.fail(err)
 			}
-			eachBelow(value, nil, func(item jsondoc.Value) bool {
+			walkPath(value, nil, func(item jsondoc.Value) bool {
 				if item.Kind() == jsondoc.String {
 					names = append(names, item.Str())
 				}
@@ -101,23 +101,23 @@ type IncludedSeries struct {
 	From, To timeseries.Instant
 }
 
-func (b *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclude {
-	in := seriesInclude{owner: b.optionalField(x.Source), kind: x.Range.Kind, from: timeseries.InstantMin, to: timeseries.InstantMax}
+func (pl *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclude {
+	in := seriesInclude{owner: pl.optionalField(x.Source), kind: x.Range.Kind, from: timeseries.InstantMin, to: timeseries.InstantMax}
 	if p, ok := x.Name.(*rql.Path); ok {
 		in.name = p.Text()
 	} else {
-		in.name = b.stringOperand(x.Name).text
+		in.name = pl.stringOperand(x.Name).text
 	}
 	switch x.Range.Kind {
 	case rql.RangeBetween:
-		in.from, in.to = b.instant(x.Range.From, in.from), b.instant(x.Range.To, in.to)
+		in.from, in.to = pl.evalInstant(x.Range.From, in.from), pl.evalInstant(x.Range.To, in.to)
 	case rql.RangeFirst, rql.RangeLast:
-		in.count = b.count(x.Range.Count, 0)
+		in.count = pl.evalCount(x.Range.Count, 0)
 		if x.Range.Unit != nil {
-			in.length = rql.Span{Count: in.count, Unit: b.unit(x.Range.Unit)}
+			in.length = rql.Span{Count: in.count, Unit: pl.timeUnit(x.Range.Unit)}
 		}
 		if in.count < 1 {
-			b.reject(x.Range.Count.Position(), "first and last count from 1", "")
+			pl.reject(x.Range.Count.Position(), "first and last count from 1", "")
 		}
 	case rql.RangeAll:
 	}
@@ -125,14 +125,14 @@ func (b *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclude {
 }
 
 // timeUnit parses the name of a time unit as clients write it, such as 'Month'.
-func (b *planner) unit(v rql.Value) rql.TimeUnit {
-	text := strings.ToLower(b.stringOperand(v).text)
+func (pl *planner) timeUnit(v rql.Value) rql.TimeUnit {
+	text := strings.ToLower(pl.stringOperand(v).text)
 	for u := rql.Millisecond; u <= rql.Year; u++ {
 		if text == u.String() || text == u.String()+"s" {
 			return u
 		}
 	}
-	b.reject(v.Position(), "unknown unit of time "+rql.FormatValue(v),
+	pl.reject(v.Position(), "unknown unit of time "+rql.FormatValue(v),
 		"the units are Millisecond, Second, Minute, Hour, Day, Month, Quarter and Year")
 	return 0
 }
@@ -141,7 +141,7 @@ func (p *projector) collectSeries(list []seriesInclude) error {
 	for i := range list {
 		in := &list[i]
 		var ids []string
-		p.eachReference(in.owner, func(id string) { ids = append(ids, id) })
+		p.forEachReference(in.owner, func(id string) { ids = append(ids, id) })
 		for _, id := range ids {
 			if err := p.addSeries(id, in); err != nil {
 				return err
@@ -155,7 +155,7 @@ func (p *projector) addSeries(id string, in *seriesInclude) error {
 	if in.name != allSeries {
 		return p.addSeriesRange(id, in.name, in)
 	}
-	for record, err := range p.r.db.Store.SeriesOf(p.r.tx, id) {
+	for record, err := range p.r.db.Store.SeriesRecords(p.r.tx, id) {
 		if err == nil {
 			err = p.addSeriesRange(id, record.Name, in)
 		}
@@ -183,8 +183,8 @@ func (p *projector) addSeriesRange(id, name string, in *seriesInclude) error {
 		case in.length.Count > 0:
 			part.To = addSpan(record.Start, in.length, true)
 		default:
-			for e, failed := range view.Page(part.From, part.To, in.count-1, 1) {
-				part.To, err = e.At, failed
+			for e, pageErr := range view.Page(part.From, part.To, in.count-1, 1) {
+				part.To, err = e.At, pageErr
 			}
 		}
 		if err != nil {
@@ -216,14 +216,14 @@ type IncludedRevision struct {
 
 // includeRevisions plans revisions(…). Clients quote paths, so a string is treated as a path unless
 // it is a date or a change vector.
-func (b *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
+func (pl *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
 	var list []revisionInclude
 	for _, arg := range x.Args {
 		if path, ok := arg.(*rql.Path); ok {
-			list = append(list, revisionInclude{path: b.optionalField(path)})
+			list = append(list, revisionInclude{path: pl.optionalField(path)})
 			continue
 		}
-		for _, text := range b.stringArgs([]rql.Value{arg}) {
+		for _, text := range pl.stringArgs([]rql.Value{arg}) {
 			_, err := timestamp.ParseDate(text)
 			switch {
 			case err == nil:
@@ -231,11 +231,11 @@ func (b *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
 			case strings.Contains(text, ":"):
 				list = append(list, revisionInclude{changeVector: text})
 			case text == "" || text[0]-'0' <= 9:
-				b.reject(arg.Position(), quoted(text)+" is neither a date nor a change vector, nor a path to one",
+				pl.reject(arg.Position(), quote(text)+" is neither a date nor a change vector, nor a path to one",
 					"write a date as '2024-03-01T10:00:00Z'")
 			default:
 				path := &rql.Path{Pos: arg.Position(), Segments: []rql.Segment{{Name: text, Quoted: true}}}
-				list = append(list, revisionInclude{path: b.optionalField(path)})
+				list = append(list, revisionInclude{path: pl.optionalField(path)})
 			}
 		}
 	}
@@ -252,7 +252,7 @@ func (p *projector) collectRevisions(list []revisionInclude) error {
 				return err
 			}
 		case in.path != nil:
-			p.eachString(in.path, func(text string) { vectors = append(vectors, text) })
+			p.forEachString(in.path, func(text string) { vectors = append(vectors, text) })
 		default:
 			vectors = append(vectors, in.changeVector)
 		}
@@ -277,11 +277,11 @@ func (p *projector) addRevisionBefore(date string) error {
 	return err
 }
 
-func (p *projector) addRevision(in IncludedRevision, ok bool) {
-	same := func(other IncludedRevision) bool {
+func (p *projector) addRevision(in IncludedRevision, exists bool) {
+	isSame := func(other IncludedRevision) bool {
 		return other.Before == in.Before && other.Revision.ChangeVector == in.Revision.ChangeVector
 	}
-	if ok && !slices.ContainsFunc(p.r.included.revisions, same) {
+	if exists && !slices.ContainsFunc(p.r.included.revisions, isSame) {
 		p.r.included.revisions = append(p.r.included.revisions, in)
 	}
 }

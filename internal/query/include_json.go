@@ -46,9 +46,9 @@ func (r *Result) AppendCounterNames(dst []byte) []byte {
 // names, and each name to its ranges.
 func (r *Result) AppendSeries(dst []byte, flush FlushFunc) (_ []byte, err error) {
 	dst = append(dst, '{')
-	for i, ofDocument := range groupSeries(r.included.series, func(s IncludedSeries) string { return s.ID }) {
-		dst = append(appendPropertyName(dst, i, ofDocument[0].ID), '{')
-		for j, ranges := range groupSeries(ofDocument, func(s IncludedSeries) string { return timeseries.FoldName(s.Name) }) {
+	for i, documentRanges := range groupSeries(r.included.series, func(s IncludedSeries) string { return s.ID }) {
+		dst = append(appendPropertyName(dst, i, documentRanges[0].ID), '{')
+		for j, ranges := range groupSeries(documentRanges, func(s IncludedSeries) string { return timeseries.FoldName(s.Name) }) {
 			dst = append(appendPropertyName(dst, j, ranges[0].Name), '[')
 			for k, part := range ranges {
 				if dst, err = r.appendIncludedRange(appendComma(dst, k), part, flush); err != nil {
@@ -85,16 +85,16 @@ func (r *Result) appendIncludedRange(dst []byte, part IncludedSeries, flush Flus
 }
 
 // groupSeries groups the ranges by key. The groups are in order of first appearance.
-func groupSeries(list []IncludedSeries, keyOf func(IncludedSeries) string) (groups [][]IncludedSeries) {
+func groupSeries(list []IncludedSeries, keyFunc func(IncludedSeries) string) (groups [][]IncludedSeries) {
 	positions := map[string]int{}
 	for _, part := range list {
-		key := keyOf(part)
-		at, ok := positions[key]
+		key := keyFunc(part)
+		i, ok := positions[key]
 		if !ok {
-			at = len(groups)
-			positions[key], groups = at, append(groups, nil)
+			i = len(groups)
+			positions[key], groups = i, append(groups, nil)
 		}
-		groups[at] = append(groups[at], part)
+		groups[i] = append(groups[i], part)
 	}
 	return groups
 }

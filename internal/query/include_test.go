@@ -15,14 +15,14 @@ import (
 )
 
 // runIncludes reads all rows of a query and returns what they include.
-func (d *database) runIncludes(t testing.TB, text, params string) (ids []string, in query.Included) {
+func (d *testDatabase) runIncludes(t testing.TB, text, params string) (ids []string, in query.Included) {
 	t.Helper()
-	p, err := plan(t, text, params)
+	p, err := planQuery(t, text, params)
 	if err != nil {
 		t.Fatal(err)
 	}
 	err = d.env.View(func(tx *storage.ReadTx) error {
-		r, err := p.Run(context.Background(), tx, d.queryDatabase(), wholePage)
+		r, err := p.Run(context.Background(), tx, d.queryDatabase(), unlimitedPage)
 		if err != nil {
 			return err
 		}
@@ -48,21 +48,21 @@ func (d *database) runIncludes(t testing.TB, text, params string) (ids []string,
 }
 
 func TestIncludes_Documents(t *testing.T) {
-	d := newShop(t)
-	f := func(text string, want ...string) {
+	d := newShopDatabase(t)
+	wantIncluded := func(text string, want ...string) {
 		t.Helper()
 		if ids, _ := d.runIncludes(t, text, ""); !gocmp.Equal(ids, want) {
 			t.Errorf("%s: included %q, want %q", text, ids, want)
 		}
 	}
-	f("from Orders include Company, 'Lines[].Product'", "companies/1", "products/1", "products/2", "companies/2")
-	f("from Orders as o load o.Company as c include c", "companies/1", "companies/2")
-	f("from Orders include 'Refs.$Values', 'Refs.$Keys', 'Number(products/)'", "products/2", "companies/2", "products/1")
+	wantIncluded("from Orders include Company, 'Lines[].Product'", "companies/1", "products/1", "products/2", "companies/2")
+	wantIncluded("from Orders as o load o.Company as c include c", "companies/1", "companies/2")
+	wantIncluded("from Orders include 'Refs.$Values', 'Refs.$Keys', 'Number(products/)'", "products/2", "companies/2", "products/1")
 	// A path that the document does not have refers to the projected row.
-	f("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
-	f("from Orders as o select o.Company as who include who limit 1", "companies/1")
-	f("declare function f(o) { include(o.Company); return { a: 1 } } from Orders as o select f(o)", "companies/1", "companies/2")
-	f("declare function f(o) { o.Lines.forEach(l => include(l.Product)); return 1 } from Orders as o where id() = 'orders/1' select f(o) as n",
+	wantIncluded("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
+	wantIncluded("from Orders as o select o.Company as who include who limit 1", "companies/1")
+	wantIncluded("declare function f(o) { include(o.Company); return { a: 1 } } from Orders as o select f(o)", "companies/1", "companies/2")
+	wantIncluded("declare function f(o) { o.Lines.forEach(l => include(l.Product)); return 1 } from Orders as o where id() = 'orders/1' select f(o) as n",
 		"products/1", "products/2")
 }
 
@@ -72,7 +72,7 @@ func TestIncludes_Extensions(t *testing.T) {
 		_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Kind: counter.Increment, Value: 3}})
 		return err
 	})
-	f := func(include, params string, want query.Included) {
+	wantIncluded := func(include, params string, want query.Included) {
 		t.Helper()
 		if _, in := d.runIncludes(t, "from People as p where id() = 'people/1' include "+include, params); !gocmp.Equal(in, want) {
 			t.Errorf("%s\n%s", include, gocmp.Diff(want, in))
@@ -81,42 +81,42 @@ func TestIncludes_Extensions(t *testing.T) {
 	counters := func(id string, names ...string) query.Included {
 		return query.Included{Counters: []query.IncludedCounters{{ID: id, Names: names}}}
 	}
-	f("counters()", "", counters("people/1"))
-	f("counters('likes'), counters($more)", `{"more":["a","b"]}`, counters("people/1", "likes", "a", "b"))
-	f("counters(Doctor, 'likes')", "", counters("people/2", "likes"))
-	f("counters(Nobody)", "", query.Included{Counters: []query.IncludedCounters{}})
+	wantIncluded("counters()", "", counters("people/1"))
+	wantIncluded("counters('likes'), counters($more)", `{"more":["a","b"]}`, counters("people/1", "likes", "a", "b"))
+	wantIncluded("counters(Doctor, 'likes')", "", counters("people/2", "likes"))
+	wantIncluded("counters(Nobody)", "", query.Included{Counters: []query.IncludedCounters{}})
 
 	at := func(clock string) timeseries.Instant {
-		when, err := time.Parse("2006-01-02T15:04", "2024-03-01T"+clock)
+		parsed, err := time.Parse("2006-01-02T15:04", "2024-03-01T"+clock)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return timeseries.InstantOf(when)
+		return timeseries.InstantOf(parsed)
 	}
 	series := func(from, to timeseries.Instant) query.Included {
 		return query.Included{Series: []query.IncludedSeries{{ID: "people/1", Name: "HeartRate", From: from, To: to}}}
 	}
-	f("timeseries('HeartRate', null, null)", "", series(timeseries.InstantMin, timeseries.InstantMax))
-	f("timeseries('HeartRate', '2024-03-01T10:00:00Z', $to)", `{"to":null}`, series(at("10:00"), timeseries.InstantMax))
-	f("timeseries('@all_timeseries', last(2))", "", series(at("11:50"), timeseries.InstantMax))
-	f("timeseries('HeartRate', last(1, 'Hour'))", "", series(at("11:10"), timeseries.InstantMax))
-	f("timeseries('HeartRate', first(3))", "", series(timeseries.InstantMin, at("10:30")))
-	f("cmpxchg(Name), cmpxchg(Doctor)", "", query.Included{Keys: []string{"Ann", "people/2"}})
+	wantIncluded("timeseries('HeartRate', null, null)", "", series(timeseries.InstantMin, timeseries.InstantMax))
+	wantIncluded("timeseries('HeartRate', '2024-03-01T10:00:00Z', $to)", `{"to":null}`, series(at("10:00"), timeseries.InstantMax))
+	wantIncluded("timeseries('@all_timeseries', last(2))", "", series(at("11:50"), timeseries.InstantMax))
+	wantIncluded("timeseries('HeartRate', last(1, 'Hour'))", "", series(at("11:10"), timeseries.InstantMax))
+	wantIncluded("timeseries('HeartRate', first(3))", "", series(timeseries.InstantMin, at("10:30")))
+	wantIncluded("cmpxchg(Name), cmpxchg(Doctor)", "", query.Included{Keys: []string{"Ann", "people/2"}})
 }
 
 // The etag must cover document extensions, because a document does not change when the value of one
 // of its counters does.
-func TestIncludes_Etag(t *testing.T) {
+func TestIncludes_EtagChangesWithExtensions(t *testing.T) {
 	d := newHeartRateDatabase(t)
-	add := func() {
+	incrementCounter := func() {
 		d.update(t, func(tx *storage.WriteTx) error {
 			_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Kind: counter.Increment, Value: 1}})
 			return err
 		})
 	}
-	add()
+	incrementCounter()
 	var at timeseries.Instant
-	measure := func() {
+	appendEntry := func() {
 		at++
 		d.update(t, func(tx *storage.WriteTx) error {
 			entry := timeseries.Entry{At: at, Values: []float64{1}}
@@ -125,16 +125,16 @@ func TestIncludes_Etag(t *testing.T) {
 		})
 	}
 	for text, change := range map[string]func(){
-		"from People include counters()":                                   add,
-		"from People select counter('likes')":                              add,
-		"from People as p select { n: counter(p, 'likes') }":               add,
-		"from People include timeseries('HeartRate', null, null)":          measure,
-		"from People select timeseries(from HeartRate)":                    measure,
+		"from People include counters()":                                   incrementCounter,
+		"from People select counter('likes')":                              incrementCounter,
+		"from People as p select { n: counter(p, 'likes') }":               incrementCounter,
+		"from People include timeseries('HeartRate', null, null)":          appendEntry,
+		"from People select timeseries(from HeartRate)":                    appendEntry,
 		"from People include cmpxchg(Name)":                                func() { d.values["new"] = "1" },
 		"from People as p select { n: cmpxchg(p.Name), m: p.Name.length }": func() { d.values["newer"] = "1" },
 	} {
-		_, before := d.run(t, text, "", wholePage)
-		if change(); before == etagOf(t, d, text) {
+		_, before := d.run(t, text, "", unlimitedPage)
+		if change(); before == queryEtag(t, d, text) {
 			t.Errorf("%s: the result changed but the etag did not", text)
 		}
 	}
@@ -143,23 +143,23 @@ func TestIncludes_Etag(t *testing.T) {
 // A script that reads the clock gives a different result later, so clients must not reuse the
 // cached one.
 func TestRun_EtagOfTimeDependentQuery(t *testing.T) {
-	d := newShop(t)
-	f := func(text string, changes bool) {
+	d := newShopDatabase(t)
+	checkEtag := func(text string, wantChange bool) {
 		t.Helper()
 		d.clockOffset = 0
-		before := etagOf(t, d, text)
+		before := queryEtag(t, d, text)
 		d.clockOffset = time.Hour
-		if after := etagOf(t, d, text); (before != after) != changes {
+		if after := queryEtag(t, d, text); (before != after) != wantChange {
 			t.Errorf("%s: the etag is %d, and %d an hour later; want a change only if the script reads the clock", text, before, after)
 		}
 	}
-	f("from Orders as o select { age: new Date() - new Date(o.OrderedAt) }", true)
-	f("from Orders as o select { at: new Date(o.OrderedAt).getTime() }", false)
-	f("from Orders", false)
+	checkEtag("from Orders as o select { age: new Date() - new Date(o.OrderedAt) }", true)
+	checkEtag("from Orders as o select { at: new Date(o.OrderedAt).getTime() }", false)
+	checkEtag("from Orders", false)
 }
 
-func etagOf(t testing.TB, d *database, text string) int64 {
+func queryEtag(t testing.TB, d *testDatabase, text string) int64 {
 	t.Helper()
-	_, etag := d.run(t, text, "", wholePage)
+	_, etag := d.run(t, text, "", unlimitedPage)
 	return etag
 }

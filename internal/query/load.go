@@ -18,31 +18,31 @@ type loadItem struct {
 	array bool
 }
 
-func (b *planner) planLoad(items []rql.LoadItem) []loadItem {
+func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
 	for _, item := range items {
 		load := loadItem{alias: item.Alias, array: item.Array}
 		if item.ID != nil {
-			ids := b.value(item.ID)
+			ids := pl.evalValue(item.ID)
 			load.ids = &ids
 		} else {
-			load.from = b.field(item.Path)
+			load.from = pl.resolveField(item.Path)
 		}
-		for _, l := range b.loads {
+		for _, l := range pl.loads {
 			if l.alias == item.Alias {
-				b.reject(item.Pos, "a second alias "+quoted(item.Alias), "each loaded document needs its own alias")
+				pl.reject(item.Pos, "a second alias "+quote(item.Alias), "each loaded document needs its own alias")
 			}
 		}
-		if item.Alias == b.alias {
-			b.reject(item.Pos, quoted(item.Alias)+" is the alias of from already", "each loaded document needs its own alias")
+		if item.Alias == pl.alias {
+			pl.reject(item.Pos, quote(item.Alias)+" is the alias of from already", "each loaded document needs its own alias")
 		}
-		b.loads = append(b.loads, load)
+		pl.loads = append(pl.loads, load)
 	}
-	return b.loads
+	return pl.loads
 }
 
 // isLoaded reports whether p starts with an alias from the load clause.
-func (b *planner) isLoaded(p *rql.Path) bool {
-	f := b.field(p)
+func (pl *planner) isLoaded(p *rql.Path) bool {
+	f := pl.resolveField(p)
 	return f.source > 0
 }
 
@@ -61,18 +61,18 @@ func (l *loadedDocs) first() *docstore.Document {
 
 // append appends the output of appendDoc for the documents: an array for an alias with [],
 // otherwise the value for the single document.
-func (l *loadedDocs) append(dst []byte, each func([]byte, *docstore.Document) ([]byte, bool)) ([]byte, bool) {
+func (l *loadedDocs) append(dst []byte, appendDoc func([]byte, *docstore.Document) ([]byte, bool)) ([]byte, bool) {
 	if !l.array {
 		if len(l.docs) == 0 {
 			return dst, false
 		}
-		return each(dst, &l.docs[0])
+		return appendDoc(dst, &l.docs[0])
 	}
 	dst = append(dst, '[')
 	start := len(dst)
 	for i := range l.docs {
 		var ok bool
-		if dst, ok = each(dst, &l.docs[i]); ok {
+		if dst, ok = appendDoc(dst, &l.docs[i]); ok {
 			dst = append(dst, ',')
 		}
 	}
@@ -95,7 +95,7 @@ func (p *projector) load() error {
 		l := &p.loaded[i]
 		l.docs, l.array = l.docs[:0], items[i].array
 		var loadErr error
-		items[i].each(p, func(v jsondoc.Value) bool {
+		items[i].forEachID(p, func(v jsondoc.Value) bool {
 			if v.Kind() != jsondoc.String {
 				return true
 			}
@@ -113,12 +113,12 @@ func (p *projector) load() error {
 }
 
 // forEachID calls fn with each ID until fn returns false.
-func (l *loadItem) each(p *projector, fn func(id jsondoc.Value) bool) {
+func (l *loadItem) forEachID(p *projector, fn func(id jsondoc.Value) bool) {
 	if l.ids != nil {
-		eachBelow(*l.ids, nil, fn)
+		walkPath(*l.ids, nil, fn)
 		return
 	}
-	p.each(&l.from, fn)
+	p.forEachValue(&l.from, fn)
 }
 
 // loadRelated returns the document with the given ID, or nil. Consecutive rows often refer to the

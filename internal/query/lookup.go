@@ -25,28 +25,28 @@ type lookup struct {
 
 // planLookup translates the where and order by clauses into an index query, and collects the fields
 // that they use.
-func (b *planner) planLookup(q *rql.Query) *lookup {
-	t := &translator{planner: b, groups: b.groupAliases(q)}
-	b.lookup = t
+func (pl *planner) planLookup(q *rql.Query) *lookup {
+	t := &translator{planner: pl, groups: pl.groupAliases(q)}
+	pl.lookup = t
 	t.namesAutoIndex = q.From.Kind == rql.Index &&
 		strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) &&
 		!strings.Contains(q.From.Name, "ReducedBy")
 	if q.From.Kind != rql.Index {
 		t.requirements = &index.Requirements{Collection: q.From.Name}
 		t.planGroups(q.GroupBy, q.Select)
-		if t.grouped() {
-			b.group = t
+		if t.isGrouped() {
+			pl.group = t
 		}
 	} else if len(q.GroupBy) > 0 {
-		b.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index",
+		pl.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index",
 			"group in the reduce of the index, or query the collection: from Orders group by Company")
 	}
 	l := &lookup{query: inverted.All{}, requirements: t.requirements}
 	if q.Where != nil {
-		l.query = t.condition(q.Where)
+		l.query = t.translateCondition(q.Where)
 	}
 	if l.summaries = t.planSummaries(q); l.summaries == nil {
-		l.order, l.sorters = t.orderings(q.OrderBy), t.sorters
+		l.order, l.sorters = t.translateOrder(q.OrderBy), t.sorters
 	}
 	l.queried = t.queried
 	return l
@@ -68,10 +68,10 @@ type translator struct {
 }
 
 // operandField returns the index field name for the left side of an operator.
-func (t *translator) operand(v rql.Value) string {
+func (t *translator) operandField(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
-		return t.field(v, t.comparisonKind())
+		return t.indexField(v, t.comparisonKind())
 	case *rql.Call:
 		t.checkBuiltIn(v)
 		switch v.Name {
@@ -98,7 +98,7 @@ func (t *translator) comparisonKind() index.FieldKind {
 
 // checkBuiltIn rejects functions that the query declares, because an index cannot evaluate them.
 func (t *translator) checkBuiltIn(c *rql.Call) {
-	if t.declared(c) != nil {
+	if t.findDeclaration(c) != nil {
 		t.reject(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name),
 			"use it in a filter clause, or compute its value in an index")
 	}
@@ -110,14 +110,14 @@ func (t *translator) checkID(c *rql.Call) {
 	case !t.isID(c):
 		t.reject(c.Args[0].Position(), fmt.Sprintf("%s is not the alias of from", rql.FormatValue(c.Args[0])),
 			"id() is the id of the document itself")
-	case t.grouped():
+	case t.isGrouped():
 		t.reject(c.Pos, "group by results have no ID", "each result combines several documents")
 	}
 }
 
 // indexField returns the index field name for p, and records that the query uses the field.
-func (t *translator) field(p *rql.Path, kind index.FieldKind) string {
-	path := t.includePath(p)
+func (t *translator) indexField(p *rql.Path, kind index.FieldKind) string {
+	path := t.relativePath(p)
 	switch {
 	case t.isAlias(p):
 		t.reject(p.Pos, path+" is the whole document", "name one of its fields: "+path+".Name")
@@ -128,7 +128,7 @@ func (t *translator) field(p *rql.Path, kind index.FieldKind) string {
 		}
 		t.queried = append(t.queried, queriedField{Pos: p.Pos, name: path})
 		return path
-	case t.grouped():
+	case t.isGrouped():
 		return t.groupField(p)
 	}
 	return t.require(index.RequiredField{Kind: kind, Path: path})
@@ -138,9 +138,9 @@ func (t *translator) field(p *rql.Path, kind index.FieldKind) string {
 func (t *translator) require(f index.RequiredField) string {
 	name := f.Name()
 	for i := range t.requirements.Fields {
-		if have := &t.requirements.Fields[i]; have.Name() == name {
-			have.Positions = have.Positions || f.Positions
-			have.Suggestions = have.Suggestions || f.Suggestions
+		if existing := &t.requirements.Fields[i]; existing.Name() == name {
+			existing.Positions = existing.Positions || f.Positions
+			existing.Suggestions = existing.Suggestions || f.Suggestions
 			return name
 		}
 	}

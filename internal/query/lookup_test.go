@@ -10,11 +10,11 @@ import (
 )
 
 // newPlanChecker returns a function that plans a query and checks the String of the plan.
-func planChecker(t *testing.T) func(text, params, want string) {
+func newPlanChecker(t *testing.T) func(text, params, want string) {
 	t.Helper()
 	return func(text, params, want string) {
 		t.Helper()
-		p, err := plan(t, text, params)
+		p, err := planQuery(t, text, params)
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 			return
@@ -26,173 +26,173 @@ func planChecker(t *testing.T) func(text, params, want string) {
 }
 
 func TestNewPlan_Conditions(t *testing.T) {
-	plans := planChecker(t)
-	f := func(where, params, wantFields, want string) {
+	wantPlan := newPlanChecker(t)
+	check := func(where, params, wantFields, want string) {
 		t.Helper()
-		plans("from Orders as o where "+where, params, "an index for Orders"+wantFields+": "+want)
+		wantPlan("from Orders as o where "+where, params, "an index for Orders"+wantFields+": "+want)
 	}
-	f("Total > 5", "", " by Total", "Total in (5, …]")
-	f("o.Total <= 007 and Total >= 1_000.5", "", " by Total", "(Total in […, 7] and Total in [1000.5, …])")
-	f("Lines[].Product = 'a''b' or not Company = $c", `{"c":"c/1"}`, " by Lines[].Product and Company", `(Lines[].Product = "a'b" or not Company = "c/1")`)
-	f("A != null", "", " by A", "(A exists and not A = null)")
-	f("A in ('x', $p, null)", `{"p":[1,[true]]}`, " by A", `(A = "x" or A = 1 or A = true or A = null)`)
-	f("A in ($p)", `{"p":[]}`, " by A", "none")
-	f("A all in ($p)", `{"p":[1,2]}`, " by A", "(A = 1 and A = 2)")
-	f("A all in ()", "", " by A", "all")
-	f("A = $p", `{"p":{"x":1}}`, " by A", `A = {"x":1}`)
-	f("A != $p", `{"p":[1]}`, " by A", "(A exists and not none)") // no indexed value is an array
-	f("exists(A) and (true or false)", "", " by A", "(A exists and (all or none))")
-	f("startsWith(A, 'x') and endsWith(A, 'y')", "", " by A", `(A begins with "x" and A ends with "y")`)
-	f("regex(A, '^x') or exact(regex(A, '^x'))", "", " by A and exact(A)", `(A fits "(?i)^x" or exact(A) fits "^x")`)
+	check("Total > 5", "", " by Total", "Total in (5, …]")
+	check("o.Total <= 007 and Total >= 1_000.5", "", " by Total", "(Total in […, 7] and Total in [1000.5, …])")
+	check("Lines[].Product = 'a''b' or not Company = $c", `{"c":"c/1"}`, " by Lines[].Product and Company", `(Lines[].Product = "a'b" or not Company = "c/1")`)
+	check("A != null", "", " by A", "(A exists and not A = null)")
+	check("A in ('x', $p, null)", `{"p":[1,[true]]}`, " by A", `(A = "x" or A = 1 or A = true or A = null)`)
+	check("A in ($p)", `{"p":[]}`, " by A", "none")
+	check("A all in ($p)", `{"p":[1,2]}`, " by A", "(A = 1 and A = 2)")
+	check("A all in ()", "", " by A", "all")
+	check("A = $p", `{"p":{"x":1}}`, " by A", `A = {"x":1}`)
+	check("A != $p", `{"p":[1]}`, " by A", "(A exists and not none)") // no indexed value is an array
+	check("exists(A) and (true or false)", "", " by A", "(A exists and (all or none))")
+	check("startsWith(A, 'x') and endsWith(A, 'y')", "", " by A", `(A begins with "x" and A ends with "y")`)
+	check("regex(A, '^x') or exact(regex(A, '^x'))", "", " by A and exact(A)", `(A fits "(?i)^x" or exact(A) fits "^x")`)
 	// Unbounded ends, as clients write them.
-	f("A between null and 5", "", " by A", "A in […, 5]")
-	f("A between $a and $b", `{"a":"*","b":"NULL"}`, " by A", "A exists")
-	f("A < 'NULL' and A > '*' and A > 'NULL'", "", " by A", `(A exists and A exists and A in ("NULL", …])`)
-	f("A < true", "", " by A", `A in […, "true")`)
+	check("A between null and 5", "", " by A", "A in […, 5]")
+	check("A between $a and $b", `{"a":"*","b":"NULL"}`, " by A", "A exists")
+	check("A < 'NULL' and A > '*' and A > 'NULL'", "", " by A", `(A exists and A exists and A in ("NULL", …])`)
+	check("A < true", "", " by A", `A in […, "true")`)
 	// The case-sensitive and the case-insensitive form of a path are separate fields.
-	f("exact(A = 'x' and (B = 'y' or exact(C = 1))) and A = 'x'", "", " by exact(A) and exact(B) and exact(C) and A",
+	check("exact(A = 'x' and (B = 'y' or exact(C = 1))) and A = 'x'", "", " by exact(A) and exact(B) and exact(C) and A",
 		`((exact(A) = "x" and (exact(B) = "y" or exact(C) = 1)) and A = "x")`)
 	// Different spellings of a name refer to the same field.
-	f("o.'Zip Code' = 1 and 'Zip Code' = 2", "", " by Zip Code", "(Zip Code = 1 and Zip Code = 2)")
-	f("o.A.'Zip Code' = 1 and 'A.Zip Code' = 2", "", " by A.Zip Code", "(A.Zip Code = 1 and A.Zip Code = 2)")
-	f("o.'v1.2' = 1 and v1.x = 2", "", " by 'v1.2' and v1.x", "('v1.2' = 1 and v1.x = 2)")
+	check("o.'Zip Code' = 1 and 'Zip Code' = 2", "", " by Zip Code", "(Zip Code = 1 and Zip Code = 2)")
+	check("o.A.'Zip Code' = 1 and 'A.Zip Code' = 2", "", " by A.Zip Code", "(A.Zip Code = 1 and A.Zip Code = 2)")
+	check("o.'v1.2' = 1 and v1.x = 2", "", " by 'v1.2' and v1.x", "('v1.2' = 1 and v1.x = 2)")
 	// id() does not require a field in the index.
-	f("id() = 'a' and id(o) != 'b'", "", "", "(ids a and not ids b)")
-	f("id() in ('a', 'A', 5) and startsWith(id(), 'x') and A = 1", "", " by A", `(ids a and id() begins with "x" and A = 1)`)
-	f("id() > 'a' and id() > null", "", "", `(id() in ("a", …] and all)`)
-	f("exact(id() = 'a') or id() = 5", "", "", "(ids a or none)")
+	check("id() = 'a' and id(o) != 'b'", "", "", "(ids a and not ids b)")
+	check("id() in ('a', 'A', 5) and startsWith(id(), 'x') and A = 1", "", " by A", `(ids a and id() begins with "x" and A = 1)`)
+	check("id() > 'a' and id() > null", "", "", `(id() in ("a", …] and all)`)
+	check("exact(id() = 'a') or id() = 5", "", "", "(ids a or none)")
 }
 
 func TestNewPlan_Searches(t *testing.T) {
-	plans := planChecker(t)
-	f := func(where, params, wantFields, want string) {
+	wantPlan := newPlanChecker(t)
+	check := func(where, params, wantFields, want string) {
 		t.Helper()
-		plans("from Posts where "+where, params, "an index for Posts"+wantFields+": "+want)
+		wantPlan("from Posts where "+where, params, "an index for Posts"+wantFields+": "+want)
 	}
-	f("search(Title, 'a b')", "", " by search(Title)", `search(Title) has a word of "a b"`)
-	f("search(Title, $w, and) and Title = 'x'", `{"w":["a","b c"]}`, " by search(Title) and Title", `(search(Title) has all words of "a b c" and Title = "x")`)
-	f("search(Title, $w)", `{"w":null}`, " by search(Title)", "none")
-	f("proximity(search(Title, 'a b'), 3) or search(Title, 'x')", "", " by search(Title) with positions",
+	check("search(Title, 'a b')", "", " by search(Title)", `search(Title) has a word of "a b"`)
+	check("search(Title, $w, and) and Title = 'x'", `{"w":["a","b c"]}`, " by search(Title) and Title", `(search(Title) has all words of "a b c" and Title = "x")`)
+	check("search(Title, $w)", `{"w":null}`, " by search(Title)", "none")
+	check("proximity(search(Title, 'a b'), 3) or search(Title, 'x')", "", " by search(Title) with positions",
 		`(search(Title) has a word of "a b" within 3 words or search(Title) has a word of "x")`)
-	f("fuzzy(Title = 'tree', 0.7)", "", " by Title", `Title is 0.7 like "tree"`)
-	f("boost(Title = 'x' or Body = 'y', $f)", `{"f":2.5}`, " by Title and Body", `2.5 times (Title = "x" or Body = "y")`)
-	f("intersect(A = 1, B = 2)", "", " by A and B", "(A = 1 beside B = 2)")
+	check("fuzzy(Title = 'tree', 0.7)", "", " by Title", `Title is 0.7 like "tree"`)
+	check("boost(Title = 'x' or Body = 'y', $f)", `{"f":2.5}`, " by Title and Body", `2.5 times (Title = "x" or Body = "y")`)
+	check("intersect(A = 1, B = 2)", "", " by A and B", "(A = 1 beside B = 2)")
 }
 
 func TestNewPlan_Lucene(t *testing.T) {
-	plans := planChecker(t)
-	f := func(text, want string) {
+	wantPlan := newPlanChecker(t)
+	check := func(text, want string) {
 		t.Helper()
-		plans("from Posts where lucene(T, $t)", `{"t":`+strconv.Quote(text)+`}`, "an index for Posts by T: "+want)
+		wantPlan("from Posts where lucene(T, $t)", `{"t":`+strconv.Quote(text)+`}`, "an index for Posts by T: "+want)
 	}
-	f("Tree", `T = "Tree"`)
-	f("a b OR c", `((T = "a" or T = "b" or T = "c"))`)
-	f("a AND b AND NOT c", `(T = "a" and T = "b" and not T = "c")`)
-	f("+a b -c", `(T = "a" and not T = "c")`)
-	f("a b !c", `(not T = "c" and (T = "a" or T = "b"))`)
-	f(`(a OR "b c"~3)^2 AND [1 TO *]`, `(2 times ((T = "a" or T has the phrase "b c")) and T in ["1", …])`)
-	f("{a TO b}", `T in ("a", "b")`)
-	f("tr* *ee *re* t?ee", `((T begins with "tr" or T ends with "ee" or T contains "re" or T fits "(?i)^t.ee$"))`)
-	f(`tre~ tree~0.8 a\*b *`, `((T is 0.5 like "tre" or T is 0.8 like "tree" or T = "a*b" or T exists))`)
+	check("Tree", `T = "Tree"`)
+	check("a b OR c", `((T = "a" or T = "b" or T = "c"))`)
+	check("a AND b AND NOT c", `(T = "a" and T = "b" and not T = "c")`)
+	check("+a b -c", `(T = "a" and not T = "c")`)
+	check("a b !c", `(not T = "c" and (T = "a" or T = "b"))`)
+	check(`(a OR "b c"~3)^2 AND [1 TO *]`, `(2 times ((T = "a" or T has the phrase "b c")) and T in ["1", …])`)
+	check("{a TO b}", `T in ("a", "b")`)
+	check("tr* *ee *re* t?ee", `((T begins with "tr" or T ends with "ee" or T contains "re" or T fits "(?i)^t.ee$"))`)
+	check(`tre~ tree~0.8 a\*b *`, `((T is 0.5 like "tre" or T is 0.8 like "tree" or T = "a*b" or T exists))`)
 }
 
 func TestNewPlan_Spatial(t *testing.T) {
-	plans := planChecker(t)
-	f := func(where, wantField, want string) {
+	wantPlan := newPlanChecker(t)
+	check := func(where, wantField, want string) {
 		t.Helper()
-		plans("from Shops where "+where, "", "an index for Shops by "+wantField+": "+want)
+		wantPlan("from Shops where "+where, "", "an index for Shops by "+wantField+": "+want)
 	}
-	f("spatial.within(spatial.point(Lat, Lng), spatial.circle(20, 47.6, -122.3, 'Miles'))", "spatial.point(Lat|Lng)",
+	check("spatial.within(spatial.point(Lat, Lng), spatial.circle(20, 47.6, -122.3, 'Miles'))", "spatial.point(Lat|Lng)",
 		"spatial.point(Lat|Lng) within 20 around 47.6 -122.3 (miles)")
-	f("spatial.disjoint(spatial.wkt(Area), spatial.wkt('2 2 4 5'), 0.1)", "spatial.wkt(Area)", "spatial.wkt(Area) disjoint from ENVELOPE(2,4,5,2)")
-	plans("from index Shops where spatial.contains(Area, spatial.point(1, 2))", "", "index Shops: Area contains 0 around 1 2")
+	check("spatial.disjoint(spatial.wkt(Area), spatial.wkt('2 2 4 5'), 0.1)", "spatial.wkt(Area)", "spatial.wkt(Area) disjoint from ENVELOPE(2,4,5,2)")
+	wantPlan("from index Shops where spatial.contains(Area, spatial.point(1, 2))", "", "index Shops: Area contains 0 around 1 2")
 }
 
-func TestNewPlan_Orders(t *testing.T) {
-	plans := planChecker(t)
-	f := func(order, params, wantFields, want string) {
+func TestNewPlan_OrderBy(t *testing.T) {
+	wantPlan := newPlanChecker(t)
+	check := func(order, params, wantFields, want string) {
 		t.Helper()
-		plans("from Orders order by "+order, params, "an index for Orders"+wantFields+": all, by "+want)
+		wantPlan("from Orders order by "+order, params, "an index for Orders"+wantFields+": all, by "+want)
 	}
-	f("Total", "", " by Total", "Total")
-	f("Total as long desc, Name, Name as alphaNumeric, Total as double", "", " by Total and Name",
+	check("Total", "", " by Total", "Total")
+	check("Total as long desc, Name, Name as alphaNumeric, Total as double", "", " by Total and Name",
 		"Total as long desc, then Name, then Name as alphaNumeric, then Total as double")
-	f("score() desc, id()", "", "", "score desc, then id")
-	f("random($s)", `{"s":"x"}`, "", `chance "x"`)
-	f("random()", "", "", `chance ""`)
-	f("spatial.distance(spatial.point(Lat, Lng), spatial.point(10.5, $x), 5) desc", `{"x":-20}`, " by spatial.point(Lat|Lng)",
+	check("score() desc, id()", "", "", "score desc, then id")
+	check("random($s)", `{"s":"x"}`, "", `chance "x"`)
+	check("random()", "", "", `chance ""`)
+	check("spatial.distance(spatial.point(Lat, Lng), spatial.point(10.5, $x), 5) desc", `{"x":-20}`, " by spatial.point(Lat|Lng)",
 		"distance of spatial.point(Lat|Lng) from 10.5 -20 in steps of 5 desc")
-	f("spatial.distance('spatial.wkt(Shape)', spatial.point(1, 2))", "", " by spatial.wkt(Shape)", "distance of spatial.wkt(Shape) from 1 2")
-	plans("from Orders where id() = 'a' order by Total limit 5", "", "an index for Orders by Total: ids a, by Total, from 0, at most 5")
-	plans("from @all_docs order by A", "", "an index for all documents by A: all, by A")
+	check("spatial.distance('spatial.wkt(Shape)', spatial.point(1, 2))", "", " by spatial.wkt(Shape)", "distance of spatial.wkt(Shape) from 1 2")
+	wantPlan("from Orders where id() = 'a' order by Total limit 5", "", "an index for Orders by Total: ids a, by Total, from 0, at most 5")
+	wantPlan("from @all_docs order by A", "", "an index for all documents by A: all, by A")
 }
 
-func TestNewPlan_Times(t *testing.T) {
-	f := planChecker(t) // the clock is at its zero value
-	f("from Orders where A = today() and B = now().Year", "", `an index for Orders by A and B: (A = "0001-01-01T00:00:00.0000000Z" and B = 1)`)
+func TestNewPlan_BindsNowAndToday(t *testing.T) {
+	check := newPlanChecker(t) // the clock is at its zero value
+	check("from Orders where A = today() and B = now().Year", "", `an index for Orders by A and B: (A = "0001-01-01T00:00:00.0000000Z" and B = 1)`)
 }
 
-func TestNewPlan_Groups(t *testing.T) {
-	f := planChecker(t)
-	f("from Orders group by Company", "", "an index for Orders in groups of Company: all")
-	f("from Orders group by Company where count() > 5 order by count() desc, sum(Total) as long select key() as C, count() as N, sum(Lines[].Q)", "",
+func TestNewPlan_GroupBy(t *testing.T) {
+	check := newPlanChecker(t)
+	check("from Orders group by Company", "", "an index for Orders in groups of Company: all")
+	check("from Orders group by Company where count() > 5 order by count() desc, sum(Total) as long select key() as C, count() as N, sum(Lines[].Q)", "",
 		"an index for Orders by Count and sum(Lines[].Q) and sum(Total) in groups of Company: Count in (5, …], by Count as double desc, then sum(Total) as long")
-	f("from Orders as o group by o.Company, array(Lines[].Product) where Company = 'x' and N = 2 order by Total select sum(o.Total), count() as N", "",
+	check("from Orders as o group by o.Company, array(Lines[].Product) where Company = 'x' and N = 2 order by Total select sum(o.Total), count() as N", "",
 		`an index for Orders by sum(Total) and Count in groups of Company and array(Lines[].Product): (Company = "x" and Count = 2), by sum(Total) as double`)
-	f("from Orders group by array(Tags) where key() = $k order by Count", `{"k":["a"]}`,
+	check("from Orders group by array(Tags) where key() = $k order by Count", `{"k":["a"]}`,
 		`an index for Orders by Count in groups of array(Tags): array(Tags) = ["a"], by Count as double`)
 }
 
 // A query that names its index uses the field names of that index, and needs no auto-index.
 func TestNewPlan_NamedIndexes(t *testing.T) {
-	f := planChecker(t)
-	f("from index 'Orders/ByTotal'", "", "index Orders/ByTotal: all")
-	f("from index 'Orders/ByTotal' as o where o.Total > 5 and search(Name, 'x') and exact(A = 'B') order by Total", "",
+	check := newPlanChecker(t)
+	check("from index 'Orders/ByTotal'", "", "index Orders/ByTotal: all")
+	check("from index 'Orders/ByTotal' as o where o.Total > 5 and search(Name, 'x') and exact(A = 'B') order by Total", "",
 		`index Orders/ByTotal: (Total in (5, …] and Name has a word of "x" and A = "B"), by Total`)
-	f("from index X where id() = 'a' order by spatial.distance(Place, spatial.point(1, 2))", "", "index X: ids a, by distance of Place from 1 2")
+	check("from index X where id() = 'a' order by spatial.distance(Place, spatial.point(1, 2))", "", "index X: ids a, by distance of Place from 1 2")
 }
 
-func TestNewPlan_Invalid(t *testing.T) {
-	f := func(text, params, want string) {
+func TestNewPlan_RejectsInvalidQueries(t *testing.T) {
+	check := func(text, params, want string) {
 		t.Helper()
-		_, err := plan(t, text, params)
+		_, err := planQuery(t, text, params)
 		if _, ok := errors.AsType[*query.InvalidError](err); !ok || err.Error() != want || fault.Of(err) != fault.Invalid {
 			t.Errorf("%s\n got %v (%T)\nwant %s", text, err, err, want)
 		}
 	}
-	f("from Orders where A = B", "",
+	check("from Orders where A = B", "",
 		"line 1, column 23: a condition compares a field with a value, and B is a field; put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
-	f("from Orders update { this.x = 1 }", "",
+	check("from Orders update { this.x = 1 }", "",
 		"line 1, column 20: a query cannot change documents; to run the update clause, send the query with PATCH instead of POST")
-	f("from Orders where 5 < A", "", "line 1, column 19: a condition starts with a field, not with 5; swap the two sides")
-	f("from Orders as o where o = 5", "", "line 1, column 24: o is the whole document; name one of its fields: o.Name")
-	f("from Orders as o where id(x) = 'a'", "", "line 1, column 27: x is not the alias of from; id() is the id of the document itself")
-	f("from Orders where A between 1 and 'b'", "", "line 1, column 35: a range cannot begin with a number and end with a text; give both bounds in one kind")
-	f("from Orders where A < $p", `{"p":{}}`, "line 1, column 23: an object is neither less nor greater than anything; compare with a number or a text")
-	f("from Orders where A = 1e999", "", "line 1, column 23: the number 1e999 is out of range; numbers reach up to 1.7e308")
-	f("from Orders where startsWith(id(), 5)", "", "line 1, column 36: startsWith() looks for a text, not for 5; put it in quotes")
+	check("from Orders where 5 < A", "", "line 1, column 19: a condition starts with a field, not with 5; swap the two sides")
+	check("from Orders as o where o = 5", "", "line 1, column 24: o is the whole document; name one of its fields: o.Name")
+	check("from Orders as o where id(x) = 'a'", "", "line 1, column 27: x is not the alias of from; id() is the id of the document itself")
+	check("from Orders where A between 1 and 'b'", "", "line 1, column 35: a range cannot begin with a number and end with a text; give both bounds in one kind")
+	check("from Orders where A < $p", `{"p":{}}`, "line 1, column 23: an object is neither less nor greater than anything; compare with a number or a text")
+	check("from Orders where A = 1e999", "", "line 1, column 23: the number 1e999 is out of range; numbers reach up to 1.7e308")
+	check("from Orders where startsWith(id(), 5)", "", "line 1, column 36: startsWith() looks for a text, not for 5; put it in quotes")
 	const lucene = "; its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words"
-	f("from Orders where lucene(A, '(a OR b')", "", "line 1, column 29: the text of lucene() cannot be read: a ) is missing"+lucene)
-	f("from Orders where lucene(A, 'a)')", "", "line 1, column 29: the text of lucene() cannot be read: there is a ) too many"+lucene)
-	f("from Orders where lucene(A, '\"a')", "", "line 1, column 29: the text of lucene() cannot be read: a quote is not closed"+lucene)
-	f("from Orders where lucene(A, '[a b]')", "", "line 1, column 29: the text of lucene() cannot be read: a range is written [a TO b]"+lucene)
-	f("from Orders where regex(A, '(')", "",
+	check("from Orders where lucene(A, '(a OR b')", "", "line 1, column 29: the text of lucene() cannot be read: a ) is missing"+lucene)
+	check("from Orders where lucene(A, 'a)')", "", "line 1, column 29: the text of lucene() cannot be read: there is a ) too many"+lucene)
+	check("from Orders where lucene(A, '\"a')", "", "line 1, column 29: the text of lucene() cannot be read: a quote is not closed"+lucene)
+	check("from Orders where lucene(A, '[a b]')", "", "line 1, column 29: the text of lucene() cannot be read: a range is written [a TO b]"+lucene)
+	check("from Orders where regex(A, '(')", "",
 		"line 1, column 28: invalid pattern: missing closing ): `(`; its syntax is that of RE2, without look-around and references back")
-	f("from Orders where boost(A = 1, 'x')", "", "line 1, column 32: found 'x', expected a factor from 0")
-	f("from Orders where fuzzy(A = 'x', 2)", "", "line 1, column 34: found 2, expected a similarity from 0 to 1")
-	f("from Orders where count() > 5", "", "line 1, column 19: count() requires a group by clause; add group by, or use the field names of a map-reduce index")
-	f("from Orders group by A where B = 1", "",
+	check("from Orders where boost(A = 1, 'x')", "", "line 1, column 32: found 'x', expected a factor from 0")
+	check("from Orders where fuzzy(A = 'x', 2)", "", "line 1, column 34: found 2, expected a similarity from 0 to 1")
+	check("from Orders where count() > 5", "", "line 1, column 19: count() requires a group by clause; add group by, or use the field names of a map-reduce index")
+	check("from Orders group by A where B = 1", "",
 		"line 1, column 30: B is neither a group by key nor an aggregate; with group by, you can use its keys, count() and sum(field)")
-	f("from Orders group by A, B order by key()", "",
+	check("from Orders group by A, B order by key()", "",
 		"line 1, column 36: key() of several keys has no order and no value to compare with; name one of the keys")
-	f("from Orders group by A where id() = 'x'", "", "line 1, column 30: group by results have no ID; each result combines several documents")
-	f("from Orders where A = now().Century", "", "line 1, column 23: \"Century\" is no part of a date; write now().Year, Month, Day or Date")
-	f("from Orders order by id() as long", "", "line 1, column 22: IDs are always sorted as strings; leave out the type")
-	f("from Orders order by spatial.distance(Place, spatial.point(1, 2))", "",
+	check("from Orders group by A where id() = 'x'", "", "line 1, column 30: group by results have no ID; each result combines several documents")
+	check("from Orders where A = now().Century", "", "line 1, column 23: \"Century\" is no part of a date; write now().Year, Month, Day or Date")
+	check("from Orders order by id() as long", "", "line 1, column 22: IDs are always sorted as strings; leave out the type")
+	check("from Orders order by spatial.distance(Place, spatial.point(1, 2))", "",
 		"line 1, column 39: Place is not a spatial field; write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
-	f("from Orders order by spatial.distance(spatial.wkt(P), spatial.point(91, 2))", "", "line 1, column 69: found 91, expected a latitude from -90 to 90")
-	f("from Orders where spatial.within(spatial.wkt(P), spatial.wkt('POINT'))", "",
+	check("from Orders order by spatial.distance(spatial.wkt(P), spatial.point(91, 2))", "", "line 1, column 69: found 91, expected a latitude from -90 to 90")
+	check("from Orders where spatial.within(spatial.wkt(P), spatial.wkt('POINT'))", "",
 		"line 1, column 62: invalid shape: shape, character 6: want (; write it like POINT(lng lat) or POLYGON((…))")
-	f("from Orders where spatial.within(spatial.wkt(P), spatial.circle(1, 2, 3, 'feet'))", "",
+	check("from Orders where spatial.within(spatial.wkt(P), spatial.circle(1, 2, 3, 'feet'))", "",
 		"line 1, column 74: \"feet\" is no unit; the units are 'Kilometers' and 'Miles'")
 }

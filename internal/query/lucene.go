@@ -16,17 +16,17 @@ import (
 type luceneParser struct {
 	t     *translator
 	field string
-	at    rql.Pos
+	pos   rql.Pos
 	text  string
 	depth int
 }
 
-func (t *translator) lucene(field string, c *rql.Match) inverted.Query {
-	p := &luceneParser{t: t, field: field, at: c.Text.Position(), text: strings.TrimSpace(t.matchText(c))}
+func (t *translator) translateLucene(field string, c *rql.Match) inverted.Query {
+	p := &luceneParser{t: t, field: field, pos: c.Text.Position(), text: strings.TrimSpace(t.matchText(c))}
 	if p.text == "" {
 		return inverted.None{}
 	}
-	q := p.clauses()
+	q := p.parseClauses()
 	if p.text != "" {
 		p.reject("there is a ) too many")
 	}
@@ -34,20 +34,20 @@ func (t *translator) lucene(field string, c *rql.Match) inverted.Query {
 }
 
 func (p *luceneParser) reject(what string) {
-	p.t.reject(p.at, "the text of lucene() cannot be read: "+what,
+	p.t.reject(p.pos, "the text of lucene() cannot be read: "+what,
 		"its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words")
 	p.text = ""
 }
 
 // parseClauses parses up to a closing parenthesis or the end of the text. Clauses without AND, + or -
 // are optional (Lucene's SHOULD). AND makes both of its operands required (MUST).
-func (p *luceneParser) clauses() inverted.Query {
+func (p *luceneParser) parseClauses() inverted.Query {
 	if p.depth++; p.depth > rql.DepthMax {
 		p.reject("it nests too deep")
 	}
 	defer func() { p.depth-- }()
 	var must, should []inverted.Query
-	and := false
+	afterAnd := false
 	for p.skipSpace(); p.text != "" && p.text[0] != ')'; p.skipSpace() {
 		switch {
 		case p.accept("AND ") || p.accept("&&"):
@@ -55,24 +55,24 @@ func (p *luceneParser) clauses() inverted.Query {
 				must = append(must, should[len(should)-1])
 				should = should[:len(should)-1]
 			}
-			and = true
+			afterAnd = true
 			continue
 		case p.accept("OR ") || p.accept("||"):
-			and = false
+			afterAnd = false
 			continue
 		case p.accept("NOT ") || p.accept("!") || p.accept("-"):
-			must = append(must, inverted.Not{Term: p.clause()})
-		case p.accept("+") || and:
-			must = append(must, p.clause())
+			must = append(must, inverted.Not{Term: p.parseClause()})
+		case p.accept("+") || afterAnd:
+			must = append(must, p.parseClause())
 		default:
-			should = append(should, p.clause())
+			should = append(should, p.parseClause())
 		}
-		and = false
+		afterAnd = false
 	}
 	switch {
 	case len(must) == 0 && len(should) == 1:
 		return should[0]
-	case len(should) > 0 && !anyPositive(must):
+	case len(should) > 0 && !hasPositiveClause(must):
 		must = append(must, inverted.Or{Terms: should})
 	}
 	return inverted.And{Terms: must}
@@ -80,7 +80,7 @@ func (p *luceneParser) clauses() inverted.Query {
 
 // hasPositiveClause reports whether terms has a clause that is not a negation. If it has none, at
 // least one optional clause must match.
-func anyPositive(terms []inverted.Query) bool {
+func hasPositiveClause(terms []inverted.Query) bool {
 	for _, q := range terms {
 		if _, ok := q.(inverted.Not); !ok {
 			return true
@@ -98,31 +98,31 @@ func (p *luceneParser) accept(s string) bool {
 }
 
 // parseClause parses one clause and its boost.
-func (p *luceneParser) clause() (q inverted.Query) {
+func (p *luceneParser) parseClause() (q inverted.Query) {
 	p.skipSpace()
 	switch {
 	case p.accept("("):
-		q = p.clauses()
+		q = p.parseClauses()
 		if !p.accept(")") {
 			p.reject("a ) is missing")
 		}
 	case p.accept(`"`):
-		q = phraseQuery{field: p.field, text: p.quoted(), distance: int(p.numberSuffix('~', 0))}
+		q = phraseQuery{field: p.field, text: p.parseQuoted(), distance: int(p.parseNumberSuffix('~', 0))}
 	case p.accept("["):
-		q = p.rangeClause("]", false)
+		q = p.parseRange("]", false)
 	case p.accept("{"):
-		q = p.rangeClause("}", true)
+		q = p.parseRange("}", true)
 	default:
-		q = p.termClause()
+		q = p.parseTerm()
 	}
-	if factor := p.numberSuffix('^', 1); factor != 1 {
+	if factor := p.parseNumberSuffix('^', 1); factor != 1 {
 		q = inverted.Boost{Term: q, Factor: factor}
 	}
 	return q
 }
 
 // parseQuoted parses up to and including the closing quote.
-func (p *luceneParser) quoted() string {
+func (p *luceneParser) parseQuoted() string {
 	var words strings.Builder
 	for i := 0; i < len(p.text); i++ {
 		switch c := p.text[i]; {
@@ -142,7 +142,7 @@ func (p *luceneParser) quoted() string {
 
 // parseNumberSuffix parses sign followed by a number. It returns fallback if the text does not
 // start with sign.
-func (p *luceneParser) numberSuffix(sign byte, fallback float64) float64 {
+func (p *luceneParser) parseNumberSuffix(sign byte, fallback float64) float64 {
 	if p.text == "" || p.text[0] != sign {
 		return fallback
 	}
@@ -159,13 +159,13 @@ func (p *luceneParser) numberSuffix(sign byte, fallback float64) float64 {
 }
 
 // parseRange parses "a TO b" and the closing bracket. An asterisk is an open end.
-func (p *luceneParser) rangeClause(closing string, open bool) inverted.Query {
+func (p *luceneParser) parseRange(closing string, exclusive bool) inverted.Query {
 	inside, rest, ok := strings.Cut(p.text, closing)
-	low, high, both := strings.Cut(inside, " TO ")
-	if p.text = rest; !ok || !both {
+	low, high, hasTo := strings.Cut(inside, " TO ")
+	if p.text = rest; !ok || !hasTo {
 		p.reject("a range is written [a TO b]")
 	}
-	r := inverted.Range{Field: p.field, LowOpen: open, HighOpen: open}
+	r := inverted.Range{Field: p.field, LowOpen: exclusive, HighOpen: exclusive}
 	if low = strings.Trim(low, ` "`); low != noLowerBound {
 		v := stringValue(low)
 		r.Low = &v
@@ -175,27 +175,27 @@ func (p *luceneParser) rangeClause(closing string, open bool) inverted.Query {
 		r.High = &v
 	}
 	if r.Low == nil && r.High == nil {
-		return exists(p.field)
+		return existsQuery(p.field)
 	}
 	return r
 }
 
 // parseTerm parses a term, which may contain wildcards or be followed by ~.
-func (p *luceneParser) termClause() inverted.Query {
-	var w, pattern strings.Builder
-	wild := false
+func (p *luceneParser) parseTerm() inverted.Query {
+	var literal, pattern strings.Builder
+	hasWildcard := false
 	i := 0
 	for ; i < len(p.text) && !strings.ContainsRune(" \t\r\n()^~\"", rune(p.text[i])); i++ {
 		switch c := p.text[i]; {
 		case c == '\\' && i+1 < len(p.text):
 			i++
-			w.WriteByte(p.text[i])
+			literal.WriteByte(p.text[i])
 			pattern.WriteString(quoteRegexByte(p.text[i]))
 		case c == '*' || c == '?':
-			wild = true
+			hasWildcard = true
 			pattern.WriteString(map[byte]string{'*': ".*", '?': "."}[c])
 		default:
-			w.WriteByte(c)
+			literal.WriteByte(c)
 			pattern.WriteString(quoteRegexByte(c))
 		}
 	}
@@ -205,25 +205,25 @@ func (p *luceneParser) termClause() inverted.Query {
 	}
 	switch {
 	case word == "*" || word == "*:*":
-		return exists(p.field)
-	case wild && strings.Trim(word, "*") == w.String():
-		m := inverted.Match{Field: p.field, Text: w.String(), Pattern: inverted.Infix}
+		return existsQuery(p.field)
+	case hasWildcard && strings.Trim(word, "*") == literal.String():
+		m := inverted.Match{Field: p.field, Text: literal.String(), Pattern: inverted.Infix}
 		if word[0] != '*' {
 			m.Pattern = inverted.Prefix
 		} else if word[len(word)-1] != '*' {
 			m.Pattern = inverted.Suffix
 		}
 		return m
-	case wild:
-		return inverted.Match{Field: p.field, Pattern: inverted.Regex, Text: p.t.pattern("^"+pattern.String()+"$", p.at)}
+	case hasWildcard:
+		return inverted.Match{Field: p.field, Pattern: inverted.Regex, Text: p.t.pattern("^"+pattern.String()+"$", p.pos)}
 	case p.text != "" && p.text[0] == '~':
-		similarity := p.numberSuffix('~', 0)
+		similarity := p.parseNumberSuffix('~', 0)
 		if similarity == 0 {
 			similarity = 0.5
 		}
-		return inverted.Fuzzy{Field: p.field, Text: w.String(), Similarity: min(similarity, 1)}
+		return inverted.Fuzzy{Field: p.field, Text: literal.String(), Similarity: min(similarity, 1)}
 	}
-	return inverted.Equal{Field: p.field, Value: stringValue(w.String())}
+	return inverted.Equal{Field: p.field, Value: stringValue(literal.String())}
 }
 
 // quoteRegexByte escapes c for use in a regular expression.

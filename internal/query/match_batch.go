@@ -119,7 +119,7 @@ func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 			r.included.truncateIDs(included)
 		}
 	}()
-	if ok, err := r.passes(b.cond, &b.row); !ok {
+	if ok, err := r.passesFilter(b.cond, &b.row); !ok {
 		return dst, false, err
 	}
 	r.included.unresolved = nil // left over from the previous row
@@ -140,7 +140,7 @@ func (b *MatchBatch) prepare() (err error) {
 		return nil
 	}
 	if f := b.r.plan.filter; f != nil && b.matcher.cond == nil {
-		b.cond, err = f.condition(&b.r)
+		b.cond, err = f.compileCondition(&b.r)
 	}
 	if err == nil {
 		err = b.r.compile()

@@ -39,24 +39,24 @@ func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := planner{alias: s.From.Alias, declarations: s.Declarations, scripts: scriptsOf(s.Query), revisions: s.Revisions}
+	pl := planner{alias: s.From.Alias, declarations: s.Declarations, scripts: collectScripts(s.Query), revisions: s.Revisions}
 	m := &Matcher{plan: Plan{revisions: s.Revisions}}
-	b.planFrom(&s.From, &m.plan)
-	m.plan.loads = b.planLoad(s.Load)
-	m.plan.filter = b.planFilter(missingAsNull(s.Where), nil)
-	m.plan.selection = b.planSelect(s.Select)
-	m.plan.includes = b.planIncludes(s.Include)
-	m.plan.series = b.series
-	if f := m.plan.filter; f != nil && len(f.tests) == 0 && b.err == nil {
-		m.cond, b.err = condition.New(f.cond, f.scope)
+	pl.planFrom(&s.From, &m.plan)
+	m.plan.loads = pl.planLoad(s.Load)
+	m.plan.filter = pl.planFilter(missingAsNull(s.Where), nil)
+	m.plan.selection = pl.planSelect(s.Select)
+	m.plan.includes = pl.planIncludes(s.Include)
+	m.plan.series = pl.series
+	if f := m.plan.filter; f != nil && len(f.tests) == 0 && pl.err == nil {
+		m.cond, pl.err = condition.New(f.cond, f.scope)
 	}
-	if b.err == nil && o.Scripts != nil {
-		b.err = m.checkScripts(&Database{Scripts: o.Scripts}, b.calledNames)
+	if pl.err == nil && o.Scripts != nil {
+		pl.err = m.checkScripts(&Database{Scripts: o.Scripts}, pl.calledNames)
 	}
-	if b.err != nil {
-		return nil, rql.WithExcerpt(b.err, text)
+	if pl.err != nil {
+		return nil, rql.WithExcerpt(pl.err, text)
 	}
-	if m.key, err = b.planKey(o.OrderBy); err != nil {
+	if m.key, err = pl.planKey(o.OrderBy); err != nil {
 		return nil, err
 	}
 	return m, nil
@@ -76,11 +76,11 @@ func (m *Matcher) checkScripts(db *Database, called []rql.Script) error {
 			return err
 		}
 	}
-	return checkCalled(db.Scripts, called)
+	return checkCalledFunctions(db.Scripts, called)
 }
 
 // planKey parses the path of the ordering key, which may start with the alias.
-func (b *planner) planKey(text string) (*field, error) {
+func (pl *planner) planKey(text string) (*field, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -88,8 +88,8 @@ func (b *planner) planKey(text string) (*field, error) {
 	if err != nil {
 		return nil, fmt.Errorf("option OrderBy: %w", err)
 	}
-	f := b.field(path)
-	if b.revisions && len(f.steps) > 1 && f.steps[0].name == "Current" {
+	f := pl.resolveField(path)
+	if pl.revisions && len(f.steps) > 1 && f.steps[0].name == "Current" {
 		f.steps = f.steps[1:]
 	}
 	if f.source > 0 || len(f.steps) == 0 {
@@ -127,7 +127,7 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 		return ""
 	}
 	var buf [128]byte
-	text, ok := m.key.appendIn(buf[:0], doc)
+	text, ok := m.key.appendFromDocument(buf[:0], doc)
 	if !ok {
 		return ""
 	}
@@ -145,12 +145,12 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 // isDocumentError reports whether err is specific to one document: it would recur for that document
 // but not for others. Errors of the server and errors in the query are not specific to a document.
 func isDocumentError(err error) bool {
-	return isA[*script.ScriptError](err) || isA[*script.LimitError](err) || isA[*script.ResultError](err) ||
-		isA[*script.EngineError](err) ||
-		!isA[*script.ParseError](err) && !isA[*ScriptsMissingError](err) && isRejection(err)
+	return hasErrorType[*script.ScriptError](err) || hasErrorType[*script.LimitError](err) || hasErrorType[*script.ResultError](err) ||
+		hasErrorType[*script.EngineError](err) ||
+		!hasErrorType[*script.ParseError](err) && !hasErrorType[*ScriptsMissingError](err) && isRejection(err)
 }
 
-func isA[E error](err error) bool {
+func hasErrorType[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
 }

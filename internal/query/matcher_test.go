@@ -22,7 +22,7 @@ import (
 
 var subscribedIDs = []string{"users/1", "users/2", "users/3", "orders/1", "orders/2", "orders/3", "people/1", "people/2", "Raven/Hilo/users"}
 
-func newSubscriptionDatabase(t testing.TB) *database {
+func newSubscriptionDatabase(t testing.TB) *testDatabase {
 	t.Helper()
 	d := newHeartRateDatabase(t)
 	d.putText(t, "users/1", `{"Name":"Ann","Age":31,"Done":true,"Tags":["a","b"],"Boss":"users/2","@metadata":{"@collection":"Users","seen":1}}`)
@@ -33,12 +33,12 @@ func newSubscriptionDatabase(t testing.TB) *database {
 }
 
 // batchOutput is the output of a subscription for the documents in subscribedIDs.
-type batch struct {
+type batchOutput struct {
 	ids, items, exceptions []string
 	includes               query.BatchIncludes
 }
 
-func (b *batch) add(t testing.TB, id string, item []byte, m query.Match) {
+func (b *batchOutput) add(t testing.TB, id string, item []byte, m query.Match) {
 	t.Helper()
 	text, ok := strings.CutPrefix(string(item), "before")
 	if !ok || m.OK != (text != "") {
@@ -52,14 +52,14 @@ func (b *batch) add(t testing.TB, id string, item []byte, m query.Match) {
 		t.Fatalf("%v in %s", err, text)
 	}
 	meta, _ := doc.Root().Field("@metadata")
-	named, _ := meta.Field("@id")
-	if vector, _ := meta.Field("@change-vector"); named.Str() != id || vector.Str() == "" {
+	gotID, _ := meta.Field("@id")
+	if vector, _ := meta.Field("@change-vector"); gotID.Str() != id || vector.Str() == "" {
 		t.Errorf("the item of %s lacks its ID or change vector: %s", id, text)
 	}
 	b.ids, b.items, b.exceptions = append(b.ids, id), append(b.items, text), append(b.exceptions, m.Exception)
 }
 
-func (d *database) matcher(t testing.TB, text string) *query.Matcher {
+func (d *testDatabase) newMatcher(t testing.TB, text string) *query.Matcher {
 	t.Helper()
 	m, err := query.NewMatcher(text, query.MatcherOptions{Scripts: d.scripts})
 	if err != nil {
@@ -68,7 +68,7 @@ func (d *database) matcher(t testing.TB, text string) *query.Matcher {
 	return m
 }
 
-func (d *database) inView(t testing.TB, fn func(tx *storage.ReadTx) error) {
+func (d *testDatabase) view(t testing.TB, fn func(tx *storage.ReadTx) error) {
 	t.Helper()
 	if err := d.env.View(fn); err != nil {
 		t.Fatal(err)
@@ -76,11 +76,11 @@ func (d *database) inView(t testing.TB, fn func(tx *storage.ReadTx) error) {
 }
 
 // match passes each document to m, each in its own snapshot.
-func (d *database) match(t testing.TB, m *query.Matcher) (b batch) {
+func (d *testDatabase) match(t testing.TB, m *query.Matcher) (b batchOutput) {
 	t.Helper()
 	var matches *query.MatchBatch
 	for _, id := range subscribedIDs {
-		d.inView(t, func(tx *storage.ReadTx) error {
+		d.view(t, func(tx *storage.ReadTx) error {
 			if matches == nil {
 				matches = m.Begin(t.Context(), tx, d.queryDatabase())
 			}
@@ -94,7 +94,7 @@ func (d *database) match(t testing.TB, m *query.Matcher) (b batch) {
 			return err
 		})
 	}
-	d.inView(t, func(tx *storage.ReadTx) (err error) {
+	d.view(t, func(tx *storage.ReadTx) (err error) {
 		matches.Resume(tx)
 		b.includes, err = matches.Includes()
 		return err
@@ -151,10 +151,10 @@ var conditionCases = [][2]string{
 func TestMatcher_Conditions(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	for _, c := range conditionCases {
-		b := d.match(t, d.matcher(t, c[0]))
+		b := d.match(t, d.newMatcher(t, c[0]))
 		got := strings.ReplaceAll(strings.Join(b.ids, ""), "users/", "")
-		if failed := strings.Join(b.exceptions, ""); got != c[1] || failed != "" {
-			t.Errorf("%s: matches %q, want %q %s", c[0], got, c[1], failed)
+		if exceptions := strings.Join(b.exceptions, ""); got != c[1] || exceptions != "" {
+			t.Errorf("%s: matches %q, want %q %s", c[0], got, c[1], exceptions)
 		}
 	}
 }
@@ -162,7 +162,7 @@ func TestMatcher_Conditions(t *testing.T) {
 func TestMatcher_NeedsNoEngineForRQL(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	d.scripts = nil
-	b := d.match(t, d.matcher(t, "from Users as u where u.Age > 20 and Done != true select { Who: u.Name } include Boss"))
+	b := d.match(t, d.newMatcher(t, "from Users as u where u.Age > 20 and Done != true select { Who: u.Name } include Boss"))
 	if len(b.items) != 1 || withoutMetadata(t, b.items[0]) != `{"Who":"Bob"}` {
 		t.Errorf("got the items %q, want one for Bob", b.items)
 	}
@@ -170,21 +170,21 @@ func TestMatcher_NeedsNoEngineForRQL(t *testing.T) {
 
 func TestMatcher_AllDocsExcludesHiLo(t *testing.T) {
 	d := newSubscriptionDatabase(t)
-	m := d.matcher(t, "from @all_docs")
+	m := d.newMatcher(t, "from @all_docs")
 	if diff := gocmp.Diff(d.match(t, m).ids, subscribedIDs[:len(subscribedIDs)-1]); diff != "" || m.Collection() != "" {
 		t.Errorf("Collection() = %q, want it empty; IDs (-got +want):\n%s", m.Collection(), diff)
 	}
-	if got := d.match(t, d.matcher(t, "from @hilo")).ids; len(got) != 1 {
+	if got := d.match(t, d.newMatcher(t, "from @hilo")).ids; len(got) != 1 {
 		t.Errorf("from @hilo matched %q, want one document", got)
 	}
 }
 
 func TestMatcher_Projections(t *testing.T) {
 	d := newSubscriptionDatabase(t)
-	f := func(text string, want ...string) {
+	wantItems := func(text string, want ...string) {
 		t.Helper()
 		var got []string
-		for _, item := range d.match(t, d.matcher(t, text)).items {
+		for _, item := range d.match(t, d.newMatcher(t, text)).items {
 			if !strings.Contains(item, `"@projection":true`) || !strings.Contains(item, `"@collection":"`) {
 				t.Errorf("%s: the metadata of %s lacks @projection or @collection", text, item)
 			}
@@ -194,42 +194,42 @@ func TestMatcher_Projections(t *testing.T) {
 			t.Errorf("%s\n%s", text, diff)
 		}
 	}
-	f("from Users as u where u.Done select { Name: u.Name, Id: id(u) }", `{"Name":"Ann","Id":"users/1"}`)
-	f("from Users where Age > 40 select Name, Age as Years", `{"Name":"Bob","Years":45}`)
-	f("from Orders as o where o.Number load o.Company as c select { City: c.City.toUpperCase() }", `{"City":"LONDON"}`)
-	f("declare function project(d) { if (d.Age > 40) return { Age: d.Age, Older: true }; return { Age: d.Age }; }\n from Users as d where d.Age > 20 select project(d)",
+	wantItems("from Users as u where u.Done select { Name: u.Name, Id: id(u) }", `{"Name":"Ann","Id":"users/1"}`)
+	wantItems("from Users where Age > 40 select Name, Age as Years", `{"Name":"Bob","Years":45}`)
+	wantItems("from Orders as o where o.Number load o.Company as c select { City: c.City.toUpperCase() }", `{"City":"LONDON"}`)
+	wantItems("declare function project(d) { if (d.Age > 40) return { Age: d.Age, Older: true }; return { Age: d.Age }; }\n from Users as d where d.Age > 20 select project(d)",
 		`{"Age":31}`, `{"Age":45,"Older":true}`)
 	// A projection that returns null or undefined skips the document.
-	f("declare function f(d) { if (d.Age == 17) return { a: 1 }; if (d.Done) return null } from Users as d select f(d)", `{"a":1}`)
+	wantItems("declare function f(d) { if (d.Age == 17) return { a: 1 }; if (d.Done) return null } from Users as d select f(d)", `{"a":1}`)
 }
 
 func TestMatcher_ScriptErrorAffectsOneDocument(t *testing.T) {
 	d := newSubscriptionDatabase(t)
-	f := func(body, want string) {
+	wantException := func(body, want string) {
 		t.Helper()
 		declared := "declare function f(d) {\n if (d.Age == 17) { " + body + " }\n for (let i = 0; i < 4000; i++); return { a: 1 } } from Users as d "
 		for _, text := range []string{declared + "where f(d) include Boss", declared + "select f(d)"} {
-			b := d.match(t, d.matcher(t, text))
+			b := d.match(t, d.newMatcher(t, text))
 			if len(b.ids) != 3 || b.exceptions[0] != "" || !strings.Contains(b.exceptions[1], want) ||
 				b.exceptions[2] != "" || withoutMetadata(t, b.items[1]) != "{}" {
 				t.Errorf("%s: got items %q and exceptions %q, want three items, of which only the second has the exception", text, b.items, b.exceptions)
 			}
 		}
 	}
-	f("throw new Error('boom')", "line 2, column 36: Error: boom")
-	f("for (let i = 0; i < 6000; i++);", "10000 steps") // steps left over by other documents do not carry over
-	f("put('a', {})", "put() is not offered")
+	wantException("throw new Error('boom')", "line 2, column 36: Error: boom")
+	wantException("for (let i = 0; i < 6000; i++);", "10000 steps") // steps left over by other documents do not carry over
+	wantException("put('a', {})", "put() is not offered")
 }
 
 func TestMatcher_CanceledContextIsNotADocumentError(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	d.inView(t, func(tx *storage.ReadTx) error {
+	d.view(t, func(tx *storage.ReadTx) error {
 		doc, _, err := d.store.Get(tx, "users/1")
-		item, m, failed := d.matcher(t, "from Users where Age + 1").Begin(ctx, tx, d.queryDatabase()).Append(nil, &doc)
-		if !errors.Is(failed, context.Canceled) || m.OK || item != nil {
-			t.Errorf("Append() = %s, %+v, %v, want no item and context.Canceled", item, m, failed)
+		item, m, appendErr := d.newMatcher(t, "from Users where Age + 1").Begin(ctx, tx, d.queryDatabase()).Append(nil, &doc)
+		if !errors.Is(appendErr, context.Canceled) || m.OK || item != nil {
+			t.Errorf("Append() = %s, %+v, %v, want no item and context.Canceled", item, m, appendErr)
 		}
 		return err
 	})
@@ -252,17 +252,17 @@ func includedIDs(t testing.TB, text []byte) (ids []string) {
 
 func TestMatcher_IncludesDocuments(t *testing.T) {
 	d := newSubscriptionDatabase(t)
-	f := func(text string, want ...string) {
+	wantIncluded := func(text string, want ...string) {
 		t.Helper()
-		if diff := gocmp.Diff(includedIDs(t, d.match(t, d.matcher(t, text)).includes.Documents), want); diff != "" {
+		if diff := gocmp.Diff(includedIDs(t, d.match(t, d.newMatcher(t, text)).includes.Documents), want); diff != "" {
 			t.Errorf("%s\n%s", text, diff)
 		}
 	}
-	f("from Orders as doc\ninclude doc.Company,doc.Lines[].Product", "companies/1", "products/1", "products/2", "companies/2")
-	f("from Orders where Freight < 20 include Company", "companies/2")
-	f("from Orders include Nothing")
-	f("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
-	f("declare function f(o) { include(o.Company); return o.Number ? null : {} } from Orders as o select f(o) include Lines[].Product", "companies/2")
+	wantIncluded("from Orders as doc\ninclude doc.Company,doc.Lines[].Product", "companies/1", "products/1", "products/2", "companies/2")
+	wantIncluded("from Orders where Freight < 20 include Company", "companies/2")
+	wantIncluded("from Orders include Nothing")
+	wantIncluded("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
+	wantIncluded("declare function f(o) { include(o.Company); return o.Number ? null : {} } from Orders as o select f(o) include Lines[].Product", "companies/2")
 }
 
 func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
@@ -277,26 +277,26 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 			c.Etag, c.ChangeVector)
 		return err
 	})
-	f := func(include, counters, names, series string) {
+	wantIncluded := func(include, counters, names, series string) {
 		t.Helper()
-		in := d.match(t, d.matcher(t, "from People as doc include "+include)).includes
+		in := d.match(t, d.newMatcher(t, "from People as doc include "+include)).includes
 		if diff := gocmp.Diff([]string{string(in.Counters), string(in.CounterNames), string(in.TimeSeries)}, []string{counters, names, series}); diff != "" {
 			t.Errorf("%s\n%s", include, diff)
 		}
 	}
-	f("counters('likes'),counters('dislikes')", `{"people/1":[`+likes+`,null],"people/2":[null,null]}`,
+	wantIncluded("counters('likes'),counters('dislikes')", `{"people/1":[`+likes+`,null],"people/2":[null,null]}`,
 		`{"people/1":["likes","dislikes"],"people/2":["likes","dislikes"]}`, "")
-	f("counters()", `{"people/1":[`+likes+`],"people/2":[]}`, `{"people/1":[],"people/2":[]}`, "")
-	f("counters(doc.Doctor, 'likes')", `{"people/2":[null]}`, `{"people/2":["likes"]}`, "")
+	wantIncluded("counters()", `{"people/1":[`+likes+`],"people/2":[]}`, `{"people/1":[],"people/2":[]}`, "")
+	wantIncluded("counters(doc.Doctor, 'likes')", `{"people/2":[null]}`, `{"people/2":["likes"]}`, "")
 
 	const entry = `{"Entries":[{"Timestamp":"2024-03-01T12:10:00.0000000Z","Tag":"watches/b","Values":[67,7],"IsRollup":false}],`
 	last := func(from string) string {
 		return `{"people/1":{"HeartRate":[` + entry + `"From":"2024-03-01T` + from + `:00.0000000Z","To":null,"TotalResults":1}]}`
 	}
-	f("timeseries('@all_timeseries', last(1))", "", "", last("12:10")+"}")
-	f("timeseries('HeartRate', last(600, 'Second'))", "", "",
+	wantIncluded("timeseries('@all_timeseries', last(1))", "", "", last("12:10")+"}")
+	wantIncluded("timeseries('HeartRate', last(600, 'Second'))", "", "",
 		last("12:00")+`,"people/2":{"HeartRate":[{"Entries":[],"From":null,"To":null,"TotalResults":0}]}}`)
-	f("timeseries('@all_timeseries', '2024-03-01T12:01:00.0000000Z', null)", "", "", last("12:01")+"}")
+	wantIncluded("timeseries('@all_timeseries', '2024-03-01T12:01:00.0000000Z', null)", "", "", last("12:01")+"}")
 }
 
 func TestMatcher_OmitsOversizedIncludes(t *testing.T) {
@@ -312,12 +312,12 @@ func TestMatcher_OmitsOversizedIncludes(t *testing.T) {
 		_, err := d.store.ChangeSeries(tx, bundle.SeriesChange{ID: "people/2", Name: "Long", Appends: entries})
 		return err
 	})
-	if b := d.match(t, d.matcher(t, "from People include Doctor, timeseries('Long', null, null)")); b.includes.TimeSeries != nil || b.includes.Documents == nil {
+	if b := d.match(t, d.newMatcher(t, "from People include Doctor, timeseries('Long', null, null)")); b.includes.TimeSeries != nil || b.includes.Documents == nil {
 		t.Errorf("included %d bytes of time series and %d of documents, want documents only", len(b.includes.TimeSeries), len(b.includes.Documents))
 	}
 }
 
-func revision(t testing.TB, n int, fields string, flags docstore.Flags) *docstore.Document {
+func newRevision(t testing.TB, n int, fields string, flags docstore.Flags) *docstore.Document {
 	t.Helper()
 	data, err := jsondoc.Parse([]byte(`{` + fields + `"@metadata":{"@collection":"Users"}}`))
 	if err != nil {
@@ -329,18 +329,18 @@ func revision(t testing.TB, n int, fields string, flags docstore.Flags) *docstor
 func TestMatcher_Revisions(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	history := []*docstore.Document{
-		nil, revision(t, 1, `"Age":1,"Boss":"users/2",`, 0), revision(t, 2, `"Age":2,"Boss":"users/3",`, 0), revision(t, 3, `"Age":2,`, 0),
-		revision(t, 4, ``, docstore.DeleteRevision), revision(t, 5, `"Age":5,`, 0),
+		nil, newRevision(t, 1, `"Age":1,"Boss":"users/2",`, 0), newRevision(t, 2, `"Age":2,"Boss":"users/3",`, 0), newRevision(t, 3, `"Age":2,`, 0),
+		newRevision(t, 4, ``, docstore.DeleteRevision), newRevision(t, 5, `"Age":5,`, 0),
 	}
-	run := func(rest string) (b batch) {
+	run := func(rest string) (b batchOutput) {
 		t.Helper()
-		m := d.matcher(t, "from 'Users' (Revisions = true) "+rest)
-		d.inView(t, func(tx *storage.ReadTx) (err error) {
+		m := d.newMatcher(t, "from 'Users' (Revisions = true) "+rest)
+		d.view(t, func(tx *storage.ReadTx) (err error) {
 			matches := m.Begin(t.Context(), tx, d.queryDatabase())
 			for i := 1; i < len(history) && err == nil; i++ {
-				item, match, failed := matches.AppendRevision([]byte("before"), history[i-1], history[i])
+				item, match, appendErr := matches.AppendRevision([]byte("before"), history[i-1], history[i])
 				b.add(t, "users/1", item, match)
-				err = failed
+				err = appendErr
 			}
 			if err == nil {
 				b.includes, err = matches.Includes()
@@ -362,17 +362,17 @@ func TestMatcher_Revisions(t *testing.T) {
 			t.Errorf("item %d = %s, want the revision paired with its predecessor", i, got)
 		}
 	}
-	f := func(rest string, want ...string) {
+	wantItems := func(rest string, want ...string) {
 		t.Helper()
 		if diff := gocmp.Diff(run(rest).items, want); diff != "" {
 			t.Errorf("%s\n%s", rest, diff)
 		}
 	}
-	f("where true", all...)
-	f("as d where d.Previous != null && d.Current.Age > d.Previous.Age", all[1])
-	f("where Previous.Age != Current.Age", all[0], all[1], all[3], all[4])
-	f("where Current = null", all[3])
-	f("as d where id(d.Previous) == id(d) && getMetadata(d.Previous)['@change-vector'] < getMetadata(d)['@change-vector'] && load(id(d)).Age == 31",
+	wantItems("where true", all...)
+	wantItems("as d where d.Previous != null && d.Current.Age > d.Previous.Age", all[1])
+	wantItems("where Previous.Age != Current.Age", all[0], all[1], all[3], all[4])
+	wantItems("where Current = null", all[3])
+	wantItems("as d where id(d.Previous) == id(d) && getMetadata(d.Previous)['@change-vector'] < getMetadata(d)['@change-vector'] && load(id(d)).Age == 31",
 		all[1:4]...)
 	if got := withoutMetadata(t, run("as d select { From: d.Previous.Age, To: d.Current.Age }").items[1]); got != `{"From":1,"To":2}` {
 		t.Errorf("projection = %s, want From 1 and To 2", got)
@@ -393,7 +393,7 @@ func TestAppendDeleted(t *testing.T) {
 }
 
 func TestMatcher_Key(t *testing.T) {
-	doc := revision(t, 1, `"Customer":"Companies/1","Order":7.0,"To":{"City":"Oslo"},"None":null,"Tags":["A",1],`, 0)
+	doc := newRevision(t, 1, `"Customer":"Companies/1","Order":7.0,"To":{"City":"Oslo"},"None":null,"Tags":["A",1],`, 0)
 	for path, want := range map[string]string{
 		"": "", "Customer": "companies/1", "u.To.City": "oslo", "Order": "7", "None": "", "Missing.Too": "", "Tags": `["a",1]`, "@metadata.@id": "users/1",
 	} {
@@ -454,7 +454,7 @@ var rejectionCases = [][2]string{
 }
 
 func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
-	d := newShop(t)
+	d := newShopDatabase(t)
 	for _, c := range rejectionCases {
 		before, after, _ := strings.Cut(c[0], "‸")
 		_, err := query.NewMatcher(before+after, query.MatcherOptions{Scripts: d.scripts})
@@ -475,9 +475,9 @@ func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
 
 func TestMatchBatch_PassThroughDoesNotAllocate(t *testing.T) {
 	d := newSubscriptionDatabase(t)
-	d.inView(t, func(tx *storage.ReadTx) error {
+	d.view(t, func(tx *storage.ReadTx) error {
 		doc, _, err := d.store.Get(tx, "users/1")
-		matches, buf := d.matcher(t, "from users").Begin(t.Context(), tx, d.queryDatabase()), make([]byte, 0, 1024)
+		matches, buf := d.newMatcher(t, "from users").Begin(t.Context(), tx, d.queryDatabase()), make([]byte, 0, 1024)
 		if n := testing.AllocsPerRun(10, func() { _, _, _ = matches.Append(buf, &doc) }); n > 0 {
 			t.Errorf("Append() made %v allocations, want 0", n)
 		}
@@ -511,11 +511,11 @@ func FuzzMatcher(f *testing.F) {
 
 func BenchmarkMatches(b *testing.B) {
 	d := newSubscriptionDatabase(b)
-	doc := revision(b, 1, `"Name":"Ann","Age":31,"Text":"`+strings.Repeat("x", 1000)+`",`, 0)
+	doc := newRevision(b, 1, `"Name":"Ann","Age":31,"Text":"`+strings.Repeat("x", 1000)+`",`, 0)
 	for _, c := range [][2]string{{"plain", ""}, {"rql", "where Age > 1"}, {"script", "where u.Name.startsWith('A')"}, {"projection", "select { N: u.Name }"}} {
 		b.Run(c[0], func(b *testing.B) {
-			d.inView(b, func(tx *storage.ReadTx) (err error) {
-				matches := d.matcher(b, "from Users as u "+c[1]).Begin(b.Context(), tx, d.queryDatabase())
+			d.view(b, func(tx *storage.ReadTx) (err error) {
+				matches := d.newMatcher(b, "from Users as u "+c[1]).Begin(b.Context(), tx, d.queryDatabase())
 				var buf []byte
 				b.ReportAllocs()
 				for b.Loop() {

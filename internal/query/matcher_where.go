@@ -62,9 +62,9 @@ func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
 // planScriptTest returns the program for a JavaScript condition. As in the surrounding RQL
 // conditions, a field needs no alias prefix: any name that is not a JavaScript global refers to a
 // field.
-func (b *planner) scriptTest(s *rql.Script) *program {
-	fields := b.freeNames(s)
-	return b.program(func(t *scriptText, tolerant bool) {
+func (pl *planner) planScriptTest(s *rql.Script) *program {
+	fields := pl.freeNames(s)
+	return pl.buildProgram(func(t *scriptText, tolerant bool) {
 		for _, name := range fields {
 			t.add("const ", name, "=globalThis.", name, "??this.", name, ";")
 		}
@@ -77,21 +77,21 @@ func (b *planner) scriptTest(s *rql.Script) *program {
 // freeNames returns the identifiers in s that the query does not define. Identifiers that s calls
 // are recorded in pl.calledNames instead. The result may contain names that s binds itself; its own
 // bindings shadow the generated ones.
-func (b *planner) freeNames(s *rql.Script) (names []string) {
+func (pl *planner) freeNames(s *rql.Script) (names []string) {
 	tokens := javascript.Tokens(s.Text)
 	seen := map[string]bool{}
 	bindsFunctions := slices.ContainsFunc(tokens, func(t javascript.Token) bool { return t.Is("{") || t.Is("=>") })
 	for i, t := range tokens {
-		member := i > 0 && (tokens[i-1].Is(".") || tokens[i-1].Is("?."))
-		if t.Kind != javascript.Name || !t.EndsValue || member || seen[t.Text] || !isIdentifier(t.Text) || b.isBound(t.Text) {
+		isMember := i > 0 && (tokens[i-1].Is(".") || tokens[i-1].Is("?."))
+		if t.Kind != javascript.Name || !t.EndsValue || isMember || seen[t.Text] || !isIdentifier(t.Text) || pl.isBound(t.Text) {
 			continue
 		}
 		seen[t.Text] = true
 		switch called := i+1 < len(tokens) && tokens[i+1].Is("("); {
 		case !called:
 			names = append(names, t.Text)
-		case !bindsFunctions && len(b.calledNames) < checkedCallsMax:
-			b.calledNames = append(b.calledNames, rql.Script{Pos: advance(s.Pos, s.Text[:t.Off]), Text: t.Text})
+		case !bindsFunctions && len(pl.calledNames) < checkedCallsMax:
+			pl.calledNames = append(pl.calledNames, rql.Script{Pos: advancePos(s.Pos, s.Text[:t.Off]), Text: t.Text})
 		}
 	}
 	return names
@@ -102,30 +102,30 @@ func (b *planner) freeNames(s *rql.Script) (names []string) {
 var reservedNames = strings.Fields(`args arguments async break continue debugger enum eval export false finally getMetadata globalThis id implements import interface
 	load null package private protected public static super this true try undefined`)
 
-func (b *planner) isBound(name string) bool {
-	return slices.Contains(reservedNames, name) || b.isDeclaredName(name)
+func (pl *planner) isBound(name string) bool {
+	return slices.Contains(reservedNames, name) || pl.isDeclaredName(name)
 }
 
 // isDeclaredName reports whether the query defines name as an alias or a function.
-func (b *planner) isDeclaredName(name string) bool {
-	return name == b.alias || slices.ContainsFunc(b.loads, func(l loadItem) bool { return l.alias == name }) ||
-		slices.ContainsFunc(b.declarations, func(d rql.Declaration) bool { return d.Name == name })
+func (pl *planner) isDeclaredName(name string) bool {
+	return name == pl.alias || slices.ContainsFunc(pl.loads, func(l loadItem) bool { return l.alias == name }) ||
+		slices.ContainsFunc(pl.declarations, func(d rql.Declaration) bool { return d.Name == name })
 }
 
 // bindRevisions makes id() and getMetadata() accept Previous and Current, which the script engine
 // sees as ordinary nested objects.
-func (b *planner) bindRevisions(t *scriptText) {
-	if !b.isDeclaredName("id") {
+func (pl *planner) bindRevisions(t *scriptText) {
+	if !pl.isDeclaredName("id") {
 		t.add(`const id=d=>globalThis.id(d)??d?.["@metadata"]?.["@id"]??null;`)
 	}
-	if !b.isDeclaredName("getMetadata") {
+	if !pl.isDeclaredName("getMetadata") {
 		t.add(`const getMetadata=d=>typeof d=="string"||globalThis.id(d)?globalThis.getMetadata(d):d?.["@metadata"];`)
 	}
 }
 
 // checkCalledFunctions returns an error for the first name that is not a JavaScript function, since
 // every document would fail on it.
-func checkCalled(engine *script.Engine, called []rql.Script) error {
+func checkCalledFunctions(engine *script.Engine, called []rql.Script) error {
 	for _, name := range called {
 		p, err := engine.Compile("typeof globalThis."+name.Text, script.Expression)
 		if err != nil {

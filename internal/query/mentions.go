@@ -25,7 +25,7 @@ type fieldMention struct {
 
 // forEachMention calls fn for each field of the collection that the plan refers to. It does not
 // cover fields that scripts read, or fields of loaded documents.
-func (p *Plan) eachMention(fn func(fieldMention)) {
+func (p *Plan) forEachMention(fn func(fieldMention)) {
 	if requirements := p.Requirements(); requirements != nil {
 		requirements.EachPath(func(path string) { fn(fieldMention{indexed: path}) })
 		if len(requirements.GroupBy) > 0 { // the other clauses refer to reduce results
@@ -41,7 +41,7 @@ func (p *Plan) eachMention(fn func(fieldMention)) {
 		visit(&p.loads[i].from)
 	}
 	if p.filter != nil {
-		eachFilterMention(p.filter.cond, fn)
+		forEachFilterMention(p.filter.cond, fn)
 	}
 	if p.selection != nil {
 		for i := range p.selection.columns {
@@ -51,7 +51,7 @@ func (p *Plan) eachMention(fn func(fieldMention)) {
 			case *counterValue:
 				visit(&v.owner)
 			case *plainField:
-				if v.of == 0 {
+				if v.source == 0 {
 					fn(fieldMention{plain: v})
 				}
 			}
@@ -63,8 +63,8 @@ func (p *Plan) eachMention(fn func(fieldMention)) {
 				visit(f)
 			}
 		}
-		for i := range in.exchange {
-			visit(&in.exchange[i])
+		for i := range in.compareExchange {
+			visit(&in.compareExchange[i])
 		}
 		for i := range in.counters {
 			visit(in.counters[i].owner)
@@ -80,21 +80,21 @@ func (p *Plan) mayBeSelected(f *field) bool {
 }
 
 // forEachFilterMention calls fn for each path in a filter condition.
-func eachFilterMention(c rql.Condition, fn func(fieldMention)) {
+func forEachFilterMention(c rql.Condition, fn func(fieldMention)) {
 	var operand rql.Value
 	switch c := c.(type) {
 	case *rql.And:
 		for _, term := range c.Terms {
-			eachFilterMention(term, fn)
+			forEachFilterMention(term, fn)
 		}
 	case *rql.Or:
 		for _, term := range c.Terms {
-			eachFilterMention(term, fn)
+			forEachFilterMention(term, fn)
 		}
 	case *rql.Not:
-		eachFilterMention(c.Term, fn)
+		forEachFilterMention(c.Term, fn)
 	case *rql.Exact:
-		eachFilterMention(c.Term, fn)
+		forEachFilterMention(c.Term, fn)
 	case *rql.Compare:
 		operand = c.Left
 	case *rql.Between:
@@ -121,21 +121,21 @@ func (p *Plan) NamesHash() uint64 {
 	sum := uint64(0)
 	add := func(name string) { sum = sum*1099511628211 + maphash.String(namesSeed, name) }
 	add(p.collection)
-	p.eachMention(func(n fieldMention) {
-		add(n.indexed)
+	p.forEachMention(func(mention fieldMention) {
+		add(mention.indexed)
 		switch {
-		case n.field != nil:
-			add(n.field.literalName)
-			for _, s := range n.field.steps {
+		case mention.field != nil:
+			add(mention.field.literalName)
+			for _, s := range mention.field.steps {
 				add(s.name)
 			}
-		case n.plain != nil:
-			for _, name := range n.plain.names {
+		case mention.plain != nil:
+			for _, name := range mention.plain.names {
 				add(name)
 			}
-		case n.filter != nil:
+		case mention.filter != nil:
 			add(p.filter.scope.Alias)
-			for _, s := range n.filter.Segments {
+			for _, s := range mention.filter.Segments {
 				add(s.Name)
 			}
 			for i := range p.loads {
@@ -149,18 +149,18 @@ func (p *Plan) NamesHash() uint64 {
 // Mentions returns the fields that the query refers to, for schema.QueryFields. It omits metadata
 // fields, because the server adds some that stored documents do not have.
 func (p *Plan) Mentions() (list []schema.Mention) {
-	p.eachMention(func(n fieldMention) {
-		m := schema.Mention{Path: n.indexed, Indexed: n.indexed != ""}
+	p.forEachMention(func(mention fieldMention) {
+		m := schema.Mention{Path: mention.indexed, Indexed: mention.indexed != ""}
 		switch {
-		case n.field != nil:
-			m.Path = n.field.path()
-			if n.field.literalName != "" {
-				m.AltPath = schema.QuoteName(n.field.literalName)
+		case mention.field != nil:
+			m.Path = mention.field.path()
+			if mention.field.literalName != "" {
+				m.AltPath = schema.QuoteName(mention.field.literalName)
 			}
-		case n.plain != nil:
-			m.Path = strings.Join(n.plain.names, ".")
-		case n.filter != nil:
-			m.Path = n.filter.WithoutAlias(p.filter.scope.Alias)
+		case mention.plain != nil:
+			m.Path = strings.Join(mention.plain.names, ".")
+		case mention.filter != nil:
+			m.Path = mention.filter.WithoutAlias(p.filter.scope.Alias)
 			first, _ := jsondoc.CutPath(m.Path)
 			if slices.ContainsFunc(p.loads, func(l loadItem) bool { return l.alias == first }) {
 				return

@@ -33,10 +33,10 @@ type moreLikeThisQuery struct {
 	pos                                 rql.Pos
 }
 
-func (t *translator) moreLikeThis(c *rql.MoreLikeThis) inverted.Query {
+func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 	var o options
 	if c.Options != nil {
-		o = t.options(c.Options)
+		o = t.evalOptions(c.Options)
 	}
 	m := moreLikeThisQuery{
 		termFreqMin: o.integer("MinimumTermFrequency", 2), docFreqMin: o.integer("MinimumDocumentFrequency", 5),
@@ -59,10 +59,10 @@ func (t *translator) moreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 			`name them in the options, {"Fields": ["Title", "Body"]}, or query an index`)
 	}
 	if c.Document == nil {
-		m.base = t.condition(c.Term)
+		m.base = t.translateCondition(c.Term)
 		return m
 	}
-	m.document = t.value(c.Document)
+	m.document = t.evalValue(c.Document)
 	if m.document.Kind() == jsondoc.String { // clients send the document as a JSON string
 		doc, err := jsondoc.Parse([]byte(m.document.Str()))
 		if err != nil {
@@ -124,7 +124,7 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 	if err != nil || m.base != nil && id == "" {
 		return inverted.None{}, err
 	}
-	stop, err := r.stopWords(m)
+	stopWords, err := r.loadStopWords(m)
 	if err != nil {
 		return nil, err
 	}
@@ -148,11 +148,11 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 		if err != nil {
 			return nil, err
 		}
-		for _, w := range words {
-			if m.accepts(&w, reader.RowCount()) && !stop[w.Text] {
+		for _, term := range words {
+			if m.accepts(&term, reader.RowCount()) && !stopWords[term.Text] {
 				terms = append(terms, weightedTerm{
-					field, w.Text, f.Options.Indexing == entry.Search,
-					float64(w.TermFreq) * math.Log(1+float64(reader.RowCount())/float64(w.DocFreq)),
+					field, term.Text, f.Options.Indexing == entry.Search,
+					float64(term.TermFreq) * math.Log(1+float64(reader.RowCount())/float64(term.DocFreq)),
 				})
 			}
 		}
@@ -163,14 +163,14 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 		return inverted.None{}, nil
 	}
 	anyTerm := inverted.Or{Terms: make([]inverted.Query, len(terms))}
-	for i, w := range terms {
-		if w.analyzed {
-			anyTerm.Terms[i] = inverted.Search{Field: w.field, Text: w.text}
+	for i, term := range terms {
+		if term.analyzed {
+			anyTerm.Terms[i] = inverted.Search{Field: term.field, Text: term.text}
 		} else {
-			anyTerm.Terms[i] = inverted.Equal{Field: w.field, Value: stringValue(w.text)}
+			anyTerm.Terms[i] = inverted.Equal{Field: term.field, Value: stringValue(term.text)}
 		}
 		if m.boost > 0 {
-			anyTerm.Terms[i] = inverted.Boost{Term: anyTerm.Terms[i], Factor: m.boost * w.weight / terms[0].weight}
+			anyTerm.Terms[i] = inverted.Boost{Term: anyTerm.Terms[i], Factor: m.boost * term.weight / terms[0].weight}
 		}
 	}
 	if id == "" {
@@ -181,10 +181,10 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 
 // accepts reports whether a term satisfies the frequency and length limits of m. rowCount is the
 // number of rows in the index.
-func (m *moreLikeThisQuery) accepts(w *inverted.TermStats, rowCount int) bool {
-	length := utf8.RuneCountInString(w.Text)
-	return w.TermFreq >= m.termFreqMin && w.DocFreq >= max(m.docFreqMin, 1) && w.DocFreq <= m.docFreqMax &&
-		w.DocFreq*100 <= rowCount*m.docFreqPercentMax &&
+func (m *moreLikeThisQuery) accepts(term *inverted.TermStats, rowCount int) bool {
+	length := utf8.RuneCountInString(term.Text)
+	return term.TermFreq >= m.termFreqMin && term.DocFreq >= max(m.docFreqMin, 1) && term.DocFreq <= m.docFreqMax &&
+		term.DocFreq*100 <= rowCount*m.docFreqPercentMax &&
 		length >= m.lengthMin && length <= m.lengthMax
 }
 
@@ -194,11 +194,11 @@ func (r *Result) baseDocumentID(m *moreLikeThisQuery) (string, error) {
 	if m.base == nil {
 		return "", nil
 	}
-	found, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: m.base})
+	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: m.base})
 	if err != nil {
 		return "", err
 	}
-	for hit, err := range found.Hits() {
+	for hit, err := range matches.Hits() {
 		return hit.ID, err
 	}
 	return "", nil
@@ -211,15 +211,15 @@ func baseTerms(reader *inverted.Reader, m *moreLikeThisQuery, id, field string) 
 		return reader.DocumentTerms(id, field)
 	}
 	name := strings.TrimSuffix(strings.TrimPrefix(field, "search("), ")")
-	found := textAt(m.document, name)
-	if found == "" { // an index often exposes a nested field as a top-level field
-		found = nestedTextAt(m.document, name)
+	text := pathText(m.document, name)
+	if text == "" { // an index often exposes a nested field as a top-level field
+		text = nestedPathText(m.document, name)
 	}
-	return reader.AnalyzeText(field, found)
+	return reader.AnalyzeText(field, text)
 }
 
 // nestedPathText returns the text at path in the objects nested in v, at any depth.
-func nestedTextAt(v jsondoc.Value, path string) string {
+func nestedPathText(v jsondoc.Value, path string) string {
 	if v.Kind() != jsondoc.Object && v.Kind() != jsondoc.Array {
 		return ""
 	}
@@ -227,21 +227,21 @@ func nestedTextAt(v jsondoc.Value, path string) string {
 	for i := range v.Len() {
 		item := v.At(i)
 		if item.Kind() == jsondoc.Object {
-			lines = append(lines, textAt(item, path))
+			lines = append(lines, pathText(item, path))
 		}
-		lines = append(lines, nestedTextAt(item, path))
+		lines = append(lines, nestedPathText(item, path))
 	}
 	return strings.Trim(strings.Join(lines, "\n"), "\n")
 }
 
 // pathText returns the values at path in v as an index sees them, one per line. Field names are
 // matched case-insensitively.
-func textAt(v jsondoc.Value, path string) string {
+func pathText(v jsondoc.Value, path string) string {
 	switch {
 	case v.Kind() == jsondoc.Array:
 		var lines []string
 		for item := range v.Items() {
-			lines = append(lines, textAt(item, path))
+			lines = append(lines, pathText(item, path))
 		}
 		return strings.Join(lines, "\n")
 	case path == "" && v.Kind() == jsondoc.String:
@@ -253,11 +253,11 @@ func textAt(v jsondoc.Value, path string) string {
 	}
 	name, rest := jsondoc.CutPath(path)
 	next, _ := options{v}.get(name)
-	return textAt(next, rest)
+	return pathText(next, rest)
 }
 
 // loadStopWords loads the stop words document of m, which has the form {"StopWords": ["a", "the"]}.
-func (r *Result) stopWords(m *moreLikeThisQuery) (map[string]bool, error) {
+func (r *Result) loadStopWords(m *moreLikeThisQuery) (map[string]bool, error) {
 	if m.stopWordsID == "" {
 		return nil, nil
 	}
@@ -272,8 +272,8 @@ func (r *Result) stopWords(m *moreLikeThisQuery) (map[string]bool, error) {
 		}
 	}
 	words := map[string]bool{}
-	for _, w := range (options{doc.Data.Root()}).stringList("StopWords") {
-		words[fold(w)] = true
+	for _, term := range (options{doc.Data.Root()}).stringList("StopWords") {
+		words[fold(term)] = true
 	}
 	return words, nil
 }

@@ -7,17 +7,17 @@ import (
 )
 
 // translateOrder translates the order by clause into index orderings.
-func (t *translator) orderings(items []rql.OrderItem) []inverted.Order {
+func (t *translator) translateOrder(items []rql.OrderItem) []inverted.Order {
 	if len(items) == 0 {
 		return nil
 	}
-	all := make([]inverted.Order, len(items))
+	orders := make([]inverted.Order, len(items))
 	for i, item := range items {
 		o := inverted.Order{By: orderTypes[item.As]}
 		switch by := item.By.(type) {
 		case *rql.Path:
-			o.Field = t.field(by, index.Plain)
-			if item.As == rql.OrderUnstated && t.isAggregate(o.Field) {
+			o.Field = t.indexField(by, index.Plain)
+			if item.As == rql.OrderDefault && t.isAggregate(o.Field) {
 				o.By = inverted.ByDouble
 			}
 		case *rql.Call:
@@ -30,9 +30,9 @@ func (t *translator) orderings(items []rql.OrderItem) []inverted.Order {
 			}
 		}
 		o.Descending, o.Nulls = item.Desc, inverted.Nulls(item.Nulls)
-		all[i] = o
+		orders[i] = o
 	}
-	return all
+	return orders
 }
 
 var orderTypes = [...]inverted.SortType{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric}
@@ -52,18 +52,18 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, as rql.OrderTyp
 	case "random":
 		o.By = inverted.ByRandom
 		if len(c.Args) > 0 {
-			o.Seed, _ = t.text(c.Args[0])
+			o.Seed, _ = t.evalText(c.Args[0])
 		}
 		t.volatile = t.volatile || o.Seed == ""
 	case "key":
 		o.Field = t.aggregate(c)
 	case "count", "sum":
 		o.Field = t.aggregate(c)
-		if as == rql.OrderUnstated {
+		if as == rql.OrderDefault {
 			o.By = inverted.ByDouble
 		}
 	case "custom":
-		if as != rql.OrderUnstated {
+		if as != rql.OrderDefault {
 			t.reject(c.Pos, "custom() has an order of its own", "leave out the type")
 		}
 	default:

@@ -17,7 +17,7 @@ func TestRun_CombinesRequestPageAndLimitClause(t *testing.T) {
 	for _, id := range []string{"a", "b", "c", "d", "e", "f"} {
 		d.put(t, modelDoc{id: id, collection: "Letters"})
 	}
-	f := func(text, params string, start, size int, want ...string) {
+	wantIDs := func(text, params string, start, size int, want ...string) {
 		t.Helper()
 		got, _ := d.run(t, text, params, query.Page{Start: start, Size: size})
 		if diff := cmp.Diff(outcome{IDs: want, Total: 6, Index: "collection/Letters"}, got); diff != "" {
@@ -25,18 +25,18 @@ func TestRun_CombinesRequestPageAndLimitClause(t *testing.T) {
 		}
 	}
 	const all = math.MaxInt
-	f("from Letters", "", 0, all, "a", "b", "c", "d", "e", "f")
-	f("from Letters", "", 2, 3, "c", "d", "e")
-	f("from Letters", "", 4, 3, "e", "f")
-	f("from Letters", "", 9, 3)
-	f("from Letters", "", 0, 0)
+	wantIDs("from Letters", "", 0, all, "a", "b", "c", "d", "e", "f")
+	wantIDs("from Letters", "", 2, 3, "c", "d", "e")
+	wantIDs("from Letters", "", 4, 3, "e", "f")
+	wantIDs("from Letters", "", 9, 3)
+	wantIDs("from Letters", "", 0, 0)
 	// The request and the clause describe the same page.
-	f("from Letters limit $p0, $p1", `{"p0":2,"p1":3}`, 2, 3, "c", "d", "e")
-	f("from Letters limit $p0, $p1", `{"p0":null,"p1":3}`, 0, 3, "a", "b", "c")
+	wantIDs("from Letters limit $p0, $p1", `{"p0":2,"p1":3}`, 2, 3, "c", "d", "e")
+	wantIDs("from Letters limit $p0, $p1", `{"p0":null,"p1":3}`, 0, 3, "a", "b", "c")
 	// Clients send a size of zero only in the limit clause.
-	f("from Letters limit $p0, $p1", `{"p0":null,"p1":0}`, 0, math.MaxInt32)
-	f("from Letters limit 1", "", 0, 1, "a")
-	f("from Letters limit 4", "", 3, 2, "a", "b")
-	f("from Letters offset 4", "", 1, all, "e", "f")
-	f("from Letters limit 2 offset 1", "", 0, all, "b", "c")
+	wantIDs("from Letters limit $p0, $p1", `{"p0":null,"p1":0}`, 0, math.MaxInt32)
+	wantIDs("from Letters limit 1", "", 0, 1, "a")
+	wantIDs("from Letters limit 4", "", 3, 2, "a", "b")
+	wantIDs("from Letters offset 4", "", 1, all, "e", "f")
+	wantIDs("from Letters limit 2 offset 1", "", 0, all, "b", "c")
 }

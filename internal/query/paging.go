@@ -28,7 +28,7 @@ type limitClause struct {
 }
 
 // apply returns the requested page with the limit clause applied.
-func (l limitClause) page(requested Page) Page {
+func (l limitClause) apply(requested Page) Page {
 	start := requested.Start
 	if l.present {
 		start = l.offset
@@ -37,28 +37,28 @@ func (l limitClause) page(requested Page) Page {
 	return requested
 }
 
-func (b *planner) planLimit(l *rql.Limit) limitClause {
-	all := limitClause{size: math.MaxInt}
+func (pl *planner) planLimit(l *rql.Limit) limitClause {
+	clause := limitClause{size: math.MaxInt}
 	if l == nil {
-		return all
+		return clause
 	}
-	all.present = true
-	all.offset = b.count(l.Offset, 0)
-	all.size = b.count(l.Size, math.MaxInt)
-	return all
+	clause.present = true
+	clause.offset = pl.evalCount(l.Offset, 0)
+	clause.size = pl.evalCount(l.Size, math.MaxInt)
+	return clause
 }
 
 // evalCount returns v as a non-negative integer, or fallback if v is null or absent. Numbers above
 // the largest int are clamped to it.
-func (b *planner) count(v rql.Value, fallback int) int {
+func (pl *planner) evalCount(v rql.Value, fallback int) int {
 	switch v := v.(type) {
 	case *rql.NumberLit:
 		n, _ := v.Int64() // validated by the parser
 		return int(n)
 	case *rql.Param:
-		value, err := b.params.get(v)
+		value, err := pl.params.get(v)
 		if err != nil {
-			b.fail(err)
+			pl.fail(err)
 			return fallback
 		}
 		if value.Kind() == jsondoc.Null {
@@ -66,7 +66,7 @@ func (b *planner) count(v rql.Value, fallback int) int {
 		}
 		n, ok := value.Int64()
 		if !ok || n < 0 {
-			b.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Why: "is not a non-negative integer, as limit and offset require"})
+			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Why: "is not a non-negative integer, as limit and offset require"})
 		}
 		return int(n)
 	}

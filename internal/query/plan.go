@@ -60,30 +60,30 @@ type PlanEnv struct {
 
 // NewPlanWith is like NewPlan for queries that may depend on the data in env.
 func NewPlanWith(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Plan, error) {
-	b := planner{env: env, params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: scriptsOf(q)}
-	b.rejectUnsupported(q)
+	pl := planner{env: env, params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: collectScripts(q)}
+	pl.rejectUnsupported(q)
 	p := &Plan{params: params}
-	b.planFrom(&q.From, p)
-	p.loads = b.planLoad(q.Load)
-	if b.needsIndex(q) {
-		p.lookup = b.planLookup(q)
+	pl.planFrom(&q.From, p)
+	p.loads = pl.planLoad(q.Load)
+	if pl.needsIndex(q) {
+		p.lookup = pl.planLookup(q)
 	} else {
-		p.access = b.planWhere(q.Where)
-		p.order = b.planOrder(q.OrderBy)
+		p.access = pl.planWhere(q.Where)
+		p.order = pl.planOrder(q.OrderBy)
 	}
-	p.filter = b.planFilter(q.Filter, q.FilterLimit)
+	p.filter = pl.planFilter(q.Filter, q.FilterLimit)
 	if !hasSummaries(q.Select) {
-		p.selection = b.planSelect(q.Select)
+		p.selection = pl.planSelect(q.Select)
 	}
-	p.includes = b.planIncludes(q.Include)
-	p.extras = b.extras
-	p.limit = b.planLimit(q.Limit)
-	p.readsCompareExchange, p.series = b.readsCompareExchange, b.series
-	p.volatile = b.volatile || b.scriptsContain("Date()") || b.scriptsContain("Date.now") || b.scriptsContain("Math.random")
-	if b.err != nil {
-		return nil, b.err
+	p.includes = pl.planIncludes(q.Include)
+	p.extras = pl.extras
+	p.limit = pl.planLimit(q.Limit)
+	p.readsCompareExchange, p.series = pl.readsCompareExchange, pl.series
+	p.volatile = pl.volatile || pl.scriptsContain("Date()") || pl.scriptsContain("Date.now") || pl.scriptsContain("Math.random")
+	if pl.err != nil {
+		return nil, pl.err
 	}
-	p.hash = queryHash(q, params, b.externalValues)
+	p.hash = queryHash(q, params, pl.externalValues)
 	return p, nil
 }
 
@@ -112,27 +112,27 @@ type planner struct {
 	err                  error
 }
 
-func (b *planner) fail(err error) {
-	if b.err == nil {
-		b.err = err
+func (pl *planner) fail(err error) {
+	if pl.err == nil {
+		pl.err = err
 	}
 }
 
 // reject records an *InvalidError that describes the problem and what to write instead.
-func (b *planner) reject(at rql.Pos, what, instead string) {
-	b.fail(&InvalidError{Pos: at, What: what, Instead: instead})
+func (pl *planner) reject(at rql.Pos, what, instead string) {
+	pl.fail(&InvalidError{Pos: at, What: what, Instead: instead})
 }
 
 // rejectUnsupported rejects clauses that a query cannot have at all.
-func (b *planner) rejectUnsupported(q *rql.Query) {
+func (pl *planner) rejectUnsupported(q *rql.Query) {
 	if q.Update != nil {
-		b.reject(q.Update.Pos, "a query cannot change documents", "to run the update clause, send the query with PATCH instead of POST")
+		pl.reject(q.Update.Pos, "a query cannot change documents", "to run the update clause, send the query with PATCH instead of POST")
 	}
 }
 
-func (b *planner) planFrom(f *rql.From, p *Plan) {
+func (pl *planner) planFrom(f *rql.From, p *Plan) {
 	if f.Filter != nil {
-		b.reject(f.Filter.Position(), "parentheses after the collection are only for subscriptions",
+		pl.reject(f.Filter.Position(), "parentheses after the collection are only for subscriptions",
 			"in a query, put conditions after where")
 	}
 	p.allDocs = f.Kind == rql.AllDocs
@@ -144,22 +144,22 @@ func (b *planner) planFrom(f *rql.From, p *Plan) {
 }
 
 // needsIndex reports whether the document store cannot evaluate q without an index.
-func (b *planner) needsIndex(q *rql.Query) bool {
-	return q.From.Kind == rql.Index || len(q.GroupBy) > 0 || q.Where != nil && !b.isStoreCondition(q.Where) ||
-		!b.isStoreOrder(q.OrderBy) || hasSummaries(q.Select)
+func (pl *planner) needsIndex(q *rql.Query) bool {
+	return q.From.Kind == rql.Index || len(q.GroupBy) > 0 || q.Where != nil && !pl.isStoreCondition(q.Where) ||
+		!pl.isStoreOrder(q.OrderBy) || hasSummaries(q.Select)
 }
 
 // isStoreOrder reports whether the document store can produce the order: either none, or by ID.
-func (b *planner) isStoreOrder(items []rql.OrderItem) bool {
+func (pl *planner) isStoreOrder(items []rql.OrderItem) bool {
 	if len(items) != 1 {
 		return len(items) == 0
 	}
 	by, ok := items[0].By.(*rql.Call)
-	return ok && b.isID(by) && items[0].As <= rql.OrderString
+	return ok && pl.isID(by) && items[0].As <= rql.OrderString
 }
 
 // planOrder plans an order by clause that isStoreOrder has accepted.
-func (b *planner) planOrder(items []rql.OrderItem) rowOrder {
+func (pl *planner) planOrder(items []rql.OrderItem) rowOrder {
 	switch {
 	case len(items) == 0:
 		return orderStored
@@ -169,14 +169,14 @@ func (b *planner) planOrder(items []rql.OrderItem) rowOrder {
 	return orderIDAsc
 }
 
-func (b *planner) isAlias(v rql.Selected) bool {
+func (pl *planner) isAlias(v rql.Selected) bool {
 	path, ok := v.(*rql.Path)
-	return ok && b.alias != "" && path.Text() == b.alias
+	return ok && pl.alias != "" && path.Text() == pl.alias
 }
 
 // isID reports whether c is id(), or id(alias) with the alias of the from clause.
-func (b *planner) isID(c *rql.Call) bool {
-	return c.Name == "id" && (len(c.Args) == 0 || b.isAlias(c.Args[0]))
+func (pl *planner) isID(c *rql.Call) bool {
+	return c.Name == "id" && (len(c.Args) == 0 || pl.isAlias(c.Args[0]))
 }
 
 // Index returns the name of the index that the query names, or "" if the server chooses.

@@ -23,13 +23,13 @@ func (l *lookup) String() string {
 }
 
 // formatRequirements describes the required index, for example "Orders by Total and search(Name)".
-func formatRequirements(n *index.Requirements) string {
-	collection := n.Collection
+func formatRequirements(req *index.Requirements) string {
+	collection := req.Collection
 	if collection == "" {
 		collection = "all documents"
 	}
-	names := make([]string, 0, len(n.Fields))
-	for _, f := range n.Fields {
+	names := make([]string, 0, len(req.Fields))
+	for _, f := range req.Fields {
 		name := f.Name()
 		if f.Positions {
 			name += " with positions"
@@ -40,7 +40,7 @@ func formatRequirements(n *index.Requirements) string {
 		names = append(names, name)
 	}
 	var keys []string
-	for _, k := range n.GroupBy {
+	for _, k := range req.GroupBy {
 		keys = append(keys, k.Name())
 	}
 	s := collection
@@ -126,7 +126,7 @@ func formatTerms(terms []inverted.Query, separator, empty string) string {
 }
 
 func formatRange(r inverted.Range) string {
-	end := func(v *jsondoc.Value) string {
+	formatBound := func(v *jsondoc.Value) string {
 		if v == nil {
 			return "…"
 		}
@@ -139,7 +139,7 @@ func formatRange(r inverted.Range) string {
 	if r.HighOpen {
 		right = ")"
 	}
-	return r.Field + " in " + left + end(r.Low) + ", " + end(r.High) + right
+	return r.Field + " in " + left + formatBound(r.Low) + ", " + formatBound(r.High) + right
 }
 
 func formatOrder(o inverted.Order) string {

@@ -137,8 +137,8 @@ func (source wholeDocument) append(dst []byte, p *projector) ([]byte, bool, erro
 }
 
 // appendFromDocument appends the value of the field in doc.
-func (f *field) appendIn(dst []byte, doc *docstore.Document) ([]byte, bool) {
-	if dst, ok := f.appendTo(dst, doc.Data.Root()); ok && (!f.isMetadata() || len(f.steps) > 1) || doc.ID == "" {
+func (f *field) appendFromDocument(dst []byte, doc *docstore.Document) ([]byte, bool) {
+	if dst, ok := f.appendFromValue(dst, doc.Data.Root()); ok && (!f.isMetadata() || len(f.steps) > 1) || doc.ID == "" {
 		return dst, ok
 	}
 	if f.isMetadata() {
@@ -164,9 +164,9 @@ func appendServerMetadata(dst []byte, doc *docstore.Document, steps []step) ([]b
 			return dst, false
 		}
 	}
-	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
+	metadata, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
 	if err != nil {
 		return dst, false
 	}
-	return appendField(dst, all.Root().At(0), steps)
+	return appendField(dst, metadata.Root().At(0), steps)
 }

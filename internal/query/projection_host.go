@@ -38,10 +38,10 @@ func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (
 		}
 		return script.Value{Doc: doc}, err
 	case "include":
-		h.eachString(args, r.included.addID)
+		h.forEachString(args, r.included.addID)
 		return script.Value{}, nil
 	case "includes.cmpxchg":
-		h.eachString(args, r.included.addKey)
+		h.forEachString(args, r.included.addKey)
 		return script.Value{}, nil
 	case "timeseries.get":
 		from, err := instantArgument(name, args, 2, timeseries.InstantMin)
@@ -62,10 +62,10 @@ func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (
 }
 
 // forEachString calls fn with each string among args, including the items of arrays.
-func (h *scriptHost) eachString(args []script.Value, fn func(string)) {
+func (h *scriptHost) forEachString(args []script.Value, fn func(string)) {
 	for _, arg := range args {
 		if arg.Doc != nil {
-			eachBelow(arg.Doc.Root(), nil, func(v jsondoc.Value) bool {
+			walkPath(arg.Doc.Root(), nil, func(v jsondoc.Value) bool {
 				if v.Kind() == jsondoc.String {
 					fn(v.Str())
 				}
@@ -109,24 +109,24 @@ func (h *scriptHost) metadata(function, id string) (script.Value, error) {
 	case function == "lastModified":
 		return parseScriptValue(strconv.AppendInt(nil, doc.LastModified.UnixMilli(), 10), nil)
 	}
-	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
+	metadata, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
 	if err != nil {
 		return script.Value{}, fmt.Errorf("metadata of %s: %w", id, err)
 	}
-	return script.Value{Doc: all.Root().At(0).Doc()}, nil
+	return script.Value{Doc: metadata.Root().At(0).Doc()}, nil
 }
 
 // counter returns the total of a counter or, for counterRaw, the contribution of each replica.
 func (h *scriptHost) counter(function, id, name string) (script.Value, error) {
-	found, ok, err := h.p.r.db.Store.Counter(h.p.r.tx, id, name)
+	counter, ok, err := h.p.r.db.Store.Counter(h.p.r.tx, id, name)
 	switch {
 	case err != nil || !ok:
 		return script.Value{Doc: jsonNull}, err
 	case function == "counter":
-		return parseScriptValue(strconv.AppendInt(nil, found.Total, 10), nil)
+		return parseScriptValue(strconv.AppendInt(nil, counter.Total, 10), nil)
 	}
 	text := []byte{'{'}
-	for replicaID, value := range found.Parts.ByReplica {
+	for replicaID, value := range counter.Parts.ByReplica {
 		if len(text) > 1 {
 			text = append(text, ',')
 		}
@@ -164,10 +164,10 @@ func instantArgument(function string, args []script.Value, i int, fallback times
 	if i >= len(args) || args[i].Doc == nil {
 		return fallback, nil
 	}
-	return instantOf(function, args[i].Doc.Root(), fallback)
+	return parseInstant(function, args[i].Doc.Root(), fallback)
 }
 
-func instantOf(function string, v jsondoc.Value, fallback timeseries.Instant) (timeseries.Instant, error) {
+func parseInstant(function string, v jsondoc.Value, fallback timeseries.Instant) (timeseries.Instant, error) {
 	if v.IsNull() {
 		return fallback, nil
 	}

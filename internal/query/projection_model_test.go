@@ -37,7 +37,7 @@ func drawJSON(t *rapid.T, depth int) string {
 // projection through the script engine. Numbers are drawn in their shortest form, which is how the
 // engine writes a number that is not nested in a copied value.
 func TestSelect_PlainObjectFastPathMatchesEngine(t *testing.T) {
-	d := newShop(t)
+	d := newShopDatabase(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		d.putText(t, "things/1", `{"a":`+drawJSON(rt, 3)+`,"b":`+drawJSON(rt, 2)+`,"to":"things/1","@metadata":{"@collection":"Things"}}`)
 		var plain, parenthesized []string

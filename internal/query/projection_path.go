@@ -20,16 +20,16 @@ type field struct {
 
 // step is one segment of a path.
 type step struct {
-	name  string
-	items bool // followed by []: continue with each item of the array
+	name     string
+	eachItem bool // followed by []: continue with each item of the array
 }
 
 // resolveField resolves p, which starts with the alias of the from clause, an alias of the load
 // clause, or a field of the row.
-func (b *planner) field(p *rql.Path) field {
+func (pl *planner) resolveField(p *rql.Path) field {
 	segments := p.Segments
 	if len(segments) == 1 && segments[0].Quoted && strings.ContainsAny(segments[0].Name, ".[") {
-		f := b.stripAlias(pathSteps(segments[0].Name))
+		f := pl.stripAlias(pathSteps(segments[0].Name))
 		f.literalName = segments[0].Name
 		return f
 	}
@@ -40,15 +40,15 @@ func (b *planner) field(p *rql.Path) field {
 	if segments[0].Quoted {
 		return field{steps: steps}
 	}
-	return b.stripAlias(steps)
+	return pl.stripAlias(steps)
 }
 
 // stripAlias returns the field for steps, removing the first step if it is an alias.
-func (b *planner) stripAlias(steps []step) field {
-	if b.alias != "" && steps[0].name == b.alias {
+func (pl *planner) stripAlias(steps []step) field {
+	if pl.alias != "" && steps[0].name == pl.alias {
 		return field{steps: steps[1:]}
 	}
-	for i, l := range b.loads {
+	for i, l := range pl.loads {
 		if steps[0].name == l.alias {
 			return field{source: i + 1, steps: steps[1:]}
 		}
@@ -74,7 +74,7 @@ func (f *field) text() string {
 			w.WriteByte('.')
 		}
 		w.WriteString(s.name)
-		if s.items {
+		if s.eachItem {
 			w.WriteString("[]")
 		}
 	}
@@ -99,7 +99,7 @@ func appendField(dst []byte, v jsondoc.Value, steps []step) ([]byte, bool) {
 			return appendEntries(dst, v, s.name, steps[i+1:])
 		}
 		v = next
-		if s.items && v.Kind() == jsondoc.Array {
+		if s.eachItem && v.Kind() == jsondoc.Array {
 			return appendItems(dst, v, steps[i+1:]), true
 		}
 	}
@@ -113,7 +113,7 @@ func appendEntries(dst []byte, v jsondoc.Value, name string, steps []step) ([]by
 		if len(dst) == start {
 			dst = append(dst, '[')
 		}
-		dst = appendBelow(dst, entry, steps)
+		dst = appendValuesAtPath(dst, entry, steps)
 	}
 	switch {
 	case len(dst) == start:
@@ -128,7 +128,7 @@ func appendEntries(dst []byte, v jsondoc.Value, name string, steps []step) ([]by
 func appendItems(dst []byte, v jsondoc.Value, steps []step) []byte {
 	dst = append(dst, '[')
 	start := len(dst)
-	dst = appendEach(dst, v, steps)
+	dst = appendItemValues(dst, v, steps)
 	if len(dst) > start {
 		dst = dst[:len(dst)-1]
 	}
@@ -137,30 +137,30 @@ func appendItems(dst []byte, v jsondoc.Value, steps []step) []byte {
 
 // appendItemValues appends the values at steps in each item of v, each followed by a comma. It
 // flattens arrays along the path.
-func appendEach(dst []byte, v jsondoc.Value, steps []step) []byte {
+func appendItemValues(dst []byte, v jsondoc.Value, steps []step) []byte {
 	for i := range v.Len() {
-		dst = appendBelow(dst, v.At(i), steps)
+		dst = appendValuesAtPath(dst, v.At(i), steps)
 	}
 	return dst
 }
 
 // appendValuesAtPath appends the values at steps in v, each followed by a comma. It flattens arrays
 // along the path.
-func appendBelow(dst []byte, v jsondoc.Value, steps []step) []byte {
+func appendValuesAtPath(dst []byte, v jsondoc.Value, steps []step) []byte {
 	for i, s := range steps {
 		if v.Kind() == jsondoc.Array {
-			return appendEach(dst, v, steps[i:])
+			return appendItemValues(dst, v, steps[i:])
 		}
 		next, ok := v.Member(s.name)
 		if !ok {
 			for entry := range v.Entries(s.name) {
-				dst = appendBelow(dst, entry, steps[i+1:])
+				dst = appendValuesAtPath(dst, entry, steps[i+1:])
 			}
 			return dst
 		}
 		v = next
-		if s.items && v.Kind() == jsondoc.Array {
-			return appendEach(dst, v, steps[i+1:])
+		if s.eachItem && v.Kind() == jsondoc.Array {
+			return appendItemValues(dst, v, steps[i+1:])
 		}
 	}
 	return append(v.AppendJSON(dst), ',')
@@ -168,7 +168,7 @@ func appendBelow(dst []byte, v jsondoc.Value, steps []step) []byte {
 
 // appendFromValue appends the value of the field in v and reports whether there is one. It tries
 // literalName before the path.
-func (f *field) appendTo(dst []byte, v jsondoc.Value) ([]byte, bool) {
+func (f *field) appendFromValue(dst []byte, v jsondoc.Value) ([]byte, bool) {
 	if f.literalName != "" {
 		if found, ok := v.Field(f.literalName); ok {
 			return found.AppendJSON(dst), true
@@ -177,12 +177,12 @@ func (f *field) appendTo(dst []byte, v jsondoc.Value) ([]byte, bool) {
 	return appendField(dst, v, f.steps)
 }
 
-func quoted(name string) string { return fmt.Sprintf("%q", name) }
+func quote(name string) string { return fmt.Sprintf("%q", name) }
 
 // find returns the first value of the field in the current row, flattening arrays. It returns false
 // if there is none.
 func (p *projector) find(f *field) (found jsondoc.Value, ok bool) {
-	p.each(f, func(v jsondoc.Value) bool {
+	p.forEachValue(f, func(v jsondoc.Value) bool {
 		found, ok = v, true
 		return false
 	})
@@ -190,34 +190,34 @@ func (p *projector) find(f *field) (found jsondoc.Value, ok bool) {
 }
 
 // forEachValue calls fn with each value of the field, flattening arrays, until fn returns false.
-func (p *projector) each(f *field, fn func(jsondoc.Value) bool) {
+func (p *projector) forEachValue(f *field, fn func(jsondoc.Value) bool) {
 	if f.source == 0 {
-		f.eachIn(p.row.Document.Data.Root(), fn)
+		f.forEachValue(p.row.Document.Data.Root(), fn)
 		return
 	}
 	for i := range p.loaded[f.source-1].docs {
-		if !f.eachIn(p.loaded[f.source-1].docs[i].Data.Root(), fn) {
+		if !f.forEachValue(p.loaded[f.source-1].docs[i].Data.Root(), fn) {
 			return
 		}
 	}
 }
 
 // forEachValue calls fn with each value of the field in v. It returns false if fn does.
-func (f *field) eachIn(v jsondoc.Value, fn func(jsondoc.Value) bool) bool {
+func (f *field) forEachValue(v jsondoc.Value, fn func(jsondoc.Value) bool) bool {
 	if f.literalName != "" {
 		if found, ok := v.Field(f.literalName); ok {
-			return eachBelow(found, nil, fn)
+			return walkPath(found, nil, fn)
 		}
 	}
-	return eachBelow(v, f.steps, fn)
+	return walkPath(v, f.steps, fn)
 }
 
 // walkPath calls fn with each value at steps in v, flattening arrays. It stops and returns false as
 // soon as fn returns false.
-func eachBelow(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool {
+func walkPath(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool {
 	if v.Kind() == jsondoc.Array {
 		for i := range v.Len() {
-			if !eachBelow(v.At(i), steps, fn) {
+			if !walkPath(v.At(i), steps, fn) {
 				return false
 			}
 		}
@@ -227,10 +227,10 @@ func eachBelow(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool 
 		return fn(v)
 	}
 	if next, ok := v.Member(steps[0].name); ok {
-		return eachBelow(next, steps[1:], fn)
+		return walkPath(next, steps[1:], fn)
 	}
 	for entry := range v.Entries(steps[0].name) {
-		if !eachBelow(entry, steps[1:], fn) {
+		if !walkPath(entry, steps[1:], fn) {
 			return false
 		}
 	}
@@ -239,7 +239,7 @@ func eachBelow(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool 
 
 // referencedID returns the ID of the document that f denotes. f is an alias or a field that holds
 // an ID.
-func (p *projector) reference(f *field) string {
+func (p *projector) referencedID(f *field) string {
 	if len(f.steps) > 0 {
 		v, _ := p.find(f)
 		return v.Str()
@@ -252,4 +252,4 @@ func (p *projector) reference(f *field) string {
 
 // relativePath returns p relative to the document, without the alias, in the syntax of
 // jsondoc.Value.Walk.
-func (b *planner) includePath(p *rql.Path) string { return p.WithoutAlias(b.alias) }
+func (pl *planner) relativePath(p *rql.Path) string { return p.WithoutAlias(pl.alias) }

@@ -72,10 +72,10 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 	if in.Background = r.background; in.Background { // one document must not use up the steps of the next
 		return r.db.Scripts.Run(r.ctx, compiled, in)
 	}
-	r.runs++
-	in.Limits.Steps = int(min((r.runs+stepCreditRuns)*int64(in.Limits.Steps)-r.steps, math.MaxInt32/2))
+	r.scriptRuns++
+	in.Limits.Steps = int(min((r.scriptRuns+stepCreditRuns)*int64(in.Limits.Steps)-r.scriptSteps, math.MaxInt32/2))
 	result, err := r.db.Scripts.Run(r.ctx, compiled, in)
-	r.steps += int64(result.Steps)
+	r.scriptSteps += int64(result.Steps)
 	return result, err
 }
 

@@ -15,7 +15,7 @@ import (
 // seriesReader reads one time series for one row.
 type seriesReader struct {
 	r          *Result
-	s          *seriesPlan
+	plan       *seriesPlan
 	tagResults map[tagResultKey]bool // cached results of conditions on tags
 	keys       map[string]string     // cached group keys, by tag
 }
@@ -54,8 +54,8 @@ func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) 
 	if !found {
 		return append(dst, `{"Count":0,"Results":[]}`...), nil
 	}
-	reader := &seriesReader{r: p.r, s: s}
-	entries := shifted(reader.entries(view.Range(from, to)), s.offset)
+	reader := &seriesReader{r: p.r, plan: s}
+	entries := shiftTimes(reader.filterEntries(view.Range(from, to)), s.offset)
 	if s.raw {
 		return reader.appendRaw(dst, id, entries)
 	}
@@ -64,7 +64,7 @@ func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) 
 
 // shiftTimes adds a UTC offset to the time of each entry, so that days and other frames follow
 // local time.
-func shifted(entries iter.Seq2[timeseries.Entry, error], offset timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
+func shiftTimes(entries iter.Seq2[timeseries.Entry, error], offset timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
 	if offset == 0 {
 		return entries
 	}
@@ -117,25 +117,25 @@ func (p *projector) resolveSeriesBound(b *seriesBound, args []jsondoc.Doc, fallb
 		if err != nil || !ok {
 			return fallback, err
 		}
-		b.field.eachIn(doc.Data.Root(), func(found jsondoc.Value) bool { v = found; return false })
+		b.field.forEachValue(doc.Data.Root(), func(found jsondoc.Value) bool { v = found; return false })
 	}
-	return instantOf("timeseries", v, fallback)
+	return parseInstant("timeseries", v, fallback)
 }
 
 // filterEntries yields the entries that satisfy the where clause, with the group key in place of
 // the tag.
-func (p *seriesReader) entries(all iter.Seq2[timeseries.Entry, error]) iter.Seq2[timeseries.Entry, error] {
-	if p.s.where == nil && p.s.groupBy == nil {
-		return all
+func (sr *seriesReader) filterEntries(entries iter.Seq2[timeseries.Entry, error]) iter.Seq2[timeseries.Entry, error] {
+	if sr.plan.where == nil && sr.plan.groupBy == nil {
+		return entries
 	}
 	return func(yield func(timeseries.Entry, error) bool) {
-		for e, err := range all {
+		for e, err := range entries {
 			ok := true
-			if err == nil && p.s.where != nil {
-				ok, err = p.s.where(p, &e)
+			if err == nil && sr.plan.where != nil {
+				ok, err = sr.plan.where(sr, &e)
 			}
-			if err == nil && ok && p.s.groupBy != nil {
-				e.Tag, err = p.key(e.Tag)
+			if err == nil && ok && sr.plan.groupBy != nil {
+				e.Tag, err = sr.groupKey(e.Tag)
 			}
 			if (ok || err != nil) && !yield(e, err) || err != nil {
 				return
@@ -146,79 +146,79 @@ func (p *seriesReader) entries(all iter.Seq2[timeseries.Entry, error]) iter.Seq2
 
 // groupKey returns the group key for a tag: the value of the group by field in the document that
 // the tag names.
-func (p *seriesReader) key(tag string) (string, error) {
-	if key, ok := p.keys[tag]; ok || tag == "" {
+func (sr *seriesReader) groupKey(tag string) (string, error) {
+	if key, ok := sr.keys[tag]; ok || tag == "" {
 		return key, nil
 	}
-	doc, err := p.r.loadRelated(tag)
+	doc, err := sr.r.loadRelated(tag)
 	if err != nil {
 		return "", err
 	}
 	key := ""
 	if doc != nil {
-		eachBelow(doc.Data.Root(), p.s.groupBy, func(v jsondoc.Value) bool {
+		walkPath(doc.Data.Root(), sr.plan.groupBy, func(v jsondoc.Value) bool {
 			if key = v.Str(); v.Kind() != jsondoc.String {
 				key = string(v.Raw())
 			}
 			return false
 		})
 	}
-	if p.keys == nil || len(p.keys) >= relatedCacheMax {
-		p.keys = map[string]string{}
+	if sr.keys == nil || len(sr.keys) >= relatedCacheMax {
+		sr.keys = map[string]string{}
 	}
-	p.keys[tag] = key
+	sr.keys[tag] = key
 	return key, nil
 }
 
-func (p *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[timeseries.Entry, error]) ([]byte, error) {
+func (sr *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[timeseries.Entry, error]) ([]byte, error) {
 	dst = append(dst, `{"Results":[`...)
-	n, rollup := 0, timeseries.IsRollup(p.s.name)
+	n, rollup := 0, timeseries.IsRollup(sr.plan.name)
 	for e, err := range entries {
 		if err == nil && n == seriesRowsMax {
-			err = &SeriesTooLongError{id, p.s.name, seriesRowsMax}
+			err = &SeriesTooLongError{id, sr.plan.name, seriesRowsMax}
 		}
 		if err != nil {
 			return dst, err
 		}
-		dst = comma(dst, n)
+		dst = appendItemSeparator(dst, n)
 		n++
 		dst = appendInstant(append(dst, `{"Timestamp":`...), e.At)
 		dst = appendTag(append(dst, `,"Tag":`...), e.Tag)
-		dst = appendValues(append(dst, `,"Values":`...), e.Values, p.s.query.Scale)
+		dst = appendValues(append(dst, `,"Values":`...), e.Values, sr.plan.query.Scale)
 		dst = strconv.AppendBool(append(dst, `,"IsRollup":`...), rollup)
 		dst = append(dst, '}')
 	}
 	return append(strconv.AppendInt(append(dst, `],"Count":`...), int64(n), 10), '}'), nil
 }
 
-func (p *seriesReader) appendBuckets(dst []byte, id string, buckets iter.Seq2[timeseries.Bucket, error]) ([]byte, error) {
+func (sr *seriesReader) appendBuckets(dst []byte, id string, buckets iter.Seq2[timeseries.Bucket, error]) ([]byte, error) {
 	dst = append(dst, `{"Results":[`...)
 	n, entries := 0, 0
 	for b, err := range buckets {
 		if err == nil && n == seriesRowsMax {
-			err = &SeriesTooLongError{id, p.s.name, seriesRowsMax}
+			err = &SeriesTooLongError{id, sr.plan.name, seriesRowsMax}
 		}
 		if err != nil {
 			return dst, err
 		}
-		dst = comma(dst, n)
+		dst = appendItemSeparator(dst, n)
 		n++
 		entries += b.Entries
-		dst = p.appendBucket(dst, &b)
+		dst = sr.appendBucket(dst, &b)
 	}
 	return append(strconv.AppendInt(append(dst, `],"Count":`...), int64(entries), 10), '}'), nil
 }
 
-func (p *seriesReader) appendBucket(dst []byte, b *timeseries.Bucket) []byte {
+func (sr *seriesReader) appendBucket(dst []byte, b *timeseries.Bucket) []byte {
 	dst = appendInstant(append(dst, `{"From":`...), b.From)
 	dst = appendInstant(append(dst, `,"To":`...), b.To)
 	dst = appendTag(append(dst, `,"Key":`...), b.Key)
 	dst = append(dst, `,"Count":[`...)
 	for i, n := range b.Counts {
-		dst = strconv.AppendInt(comma(dst, i), int64(n), 10)
+		dst = strconv.AppendInt(appendItemSeparator(dst, i), int64(n), 10)
 	}
 	dst = append(dst, ']')
-	for i, m := range p.s.query.Measures {
+	for i, m := range sr.plan.query.Measures {
 		dst = appendValues(append(append(append(dst, `,"`...), measureNames[m.Kind]...), `":`...), b.Results[i], 1)
 	}
 	return append(dst, '}')
@@ -231,7 +231,7 @@ var measureNames = [...]string{
 }
 
 // appendItemSeparator appends a comma unless i is the first item.
-func comma(dst []byte, i int) []byte {
+func appendItemSeparator(dst []byte, i int) []byte {
 	if i > 0 {
 		dst = append(dst, ',')
 	}
@@ -254,7 +254,7 @@ func appendTag(dst []byte, tag string) []byte {
 func appendValues(dst []byte, values []float64, scale float64) []byte {
 	dst = append(dst, '[')
 	for i, v := range values {
-		dst = comma(dst, i)
+		dst = appendItemSeparator(dst, i)
 		switch v *= scale; {
 		case math.IsNaN(v):
 			dst = append(dst, `"NaN"`...)

@@ -15,7 +15,7 @@ import (
 )
 
 // shopDocuments holds the documents of a small database that many select tests share.
-var shop = map[string]string{
+var shopDocuments = map[string]string{
 	"companies/1": `{"Name":"Around the Horn","City":"London","Contact":{"Name":"Thomas","Phones":["555-1","555-2"]},"@metadata":{"@collection":"Companies"}}`,
 	"companies/2": `{"Name":"Bólido","City":null,"@metadata":{"@collection":"Companies"}}`,
 	"products/1":  `{"Name":"Chai","Price":18.50,"@metadata":{"@collection":"Products"}}`,
@@ -27,7 +27,7 @@ var shop = map[string]string{
 	"orders/3": `{"Company":"companies/404","Freight":1.150e1,"OrderedAt":"2023-12-31T00:00:00.0000000Z","@metadata":{"@collection":"Orders"}}`,
 }
 
-func newShop(t testing.TB) *database {
+func newShopDatabase(t testing.TB) *testDatabase {
 	t.Helper()
 	d := newDatabase(t)
 	t.Cleanup(func() { d.close(t) })
@@ -35,12 +35,12 @@ func newShop(t testing.TB) *database {
 	t.Cleanup(d.scripts.Close)
 	d.values = compareExchangeValues{"best": `{"id":"orders/1","by":{"name":"Ann"}}`, "other": `5`}
 	for _, id := range []string{"companies/1", "companies/2", "products/1", "products/2", "orders/1", "orders/2", "orders/3"} {
-		d.putText(t, id, shop[id])
+		d.putText(t, id, shopDocuments[id])
 	}
 	return d
 }
 
-func (d *database) putText(t testing.TB, id, text string) {
+func (d *testDatabase) putText(t testing.TB, id, text string) {
 	t.Helper()
 	data, err := jsondoc.Parse([]byte(text))
 	if err != nil {
@@ -53,14 +53,14 @@ func (d *database) putText(t testing.TB, id, text string) {
 }
 
 // queryJSON runs a query and returns its rows as clients receive them.
-func (d *database) queryJSON(t testing.TB, text, params string) (rows []string, err error) {
+func (d *testDatabase) queryJSON(t testing.TB, text, params string) (rows []string, err error) {
 	t.Helper()
-	p, err := plan(t, text, params)
+	p, err := planQuery(t, text, params)
 	if err != nil {
 		return nil, err
 	}
 	err = d.env.View(func(tx *storage.ReadTx) error {
-		r, err := p.Run(context.Background(), tx, d.queryDatabase(), wholePage)
+		r, err := p.Run(context.Background(), tx, d.queryDatabase(), unlimitedPage)
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (d *database) queryJSON(t testing.TB, text, params string) (rows []string, 
 	return rows, err
 }
 
-func (d *database) queryDatabase() query.Database {
+func (d *testDatabase) queryDatabase() query.Database {
 	return query.Database{
 		Store: d.store, Scripts: d.scripts, Values: d.values, Now: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC).Add(d.clockOffset),
 		Limits: script.Limits{Time: time.Minute}, // the step limit stops scripts, even on slow machines
@@ -117,7 +117,7 @@ func withoutMetadata(t testing.TB, row string) string {
 }
 
 // wantRows runs a query and checks its rows, ignoring their metadata.
-func (d *database) wantRows(t testing.TB, text, params string, want ...string) {
+func (d *testDatabase) wantRows(t testing.TB, text, params string, want ...string) {
 	t.Helper()
 	rows, err := d.queryJSON(t, text, params)
 	if err != nil {
@@ -138,51 +138,51 @@ func (d *database) wantRows(t testing.TB, text, params string, want ...string) {
 	}
 }
 
-func TestSelect(t *testing.T) {
-	d := newShop(t)
-	f := func(text, params string, want ...string) {
+func TestSelect_ProjectsFieldsAndRelatedDocuments(t *testing.T) {
+	d := newShopDatabase(t)
+	wantRows := func(text, params string, want ...string) {
 		t.Helper()
 		d.wantRows(t, text, params, want...)
 	}
-	one := func(text, want string) {
+	wantOrderRow := func(text, want string) {
 		t.Helper()
-		f("from Orders as o where id() = 'orders/1' "+text, `{"p":"Freight","k":{"a":1}}`, want)
+		wantRows("from Orders as o where id() = 'orders/1' "+text, `{"p":"Freight","k":{"a":1}}`, want)
 	}
 	// Numbers keep their digits, and a missing value is null.
-	one("select Freight, o.Big, o.Nothing, Nothing.At.All", `{"Freight":32.380,"Big":9007199254740993,"Nothing":null,"Nothing.At.All":null}`)
-	one("select ShipTo.City, ShipTo.City as Town, ShipTo", `{"ShipTo.City":"London","Town":"London","ShipTo":{"City":"London","first.name":"Ann"}}`)
+	wantOrderRow("select Freight, o.Big, o.Nothing, Nothing.At.All", `{"Freight":32.380,"Big":9007199254740993,"Nothing":null,"Nothing.At.All":null}`)
+	wantOrderRow("select ShipTo.City, ShipTo.City as Town, ShipTo", `{"ShipTo.City":"London","Town":"London","ShipTo":{"City":"London","first.name":"Ann"}}`)
 	// A path through an array gives an array, with or without [].
-	one("select Lines[].Product, Lines.Quantity as q", `{"Lines[].Product":["products/1","products/2"],"q":[12,3,1]}`)
-	one("select Lines[].Tags as t, Lines[].Tags[] as u", `{"t":[["a","b"],[]],"u":["a","b"]}`)
+	wantOrderRow("select Lines[].Product, Lines.Quantity as q", `{"Lines[].Product":["products/1","products/2"],"q":[12,3,1]}`)
+	wantOrderRow("select Lines[].Tags as t, Lines[].Tags[] as u", `{"t":[["a","b"],[]],"u":["a","b"]}`)
 	// A quoted string is a field name or a path.
-	one("select 'first.name', ShipTo.'first.name' as f, 'ShipTo.City' as c", `{"first.name":"Bob","f":"Ann","c":"London"}`)
-	one("select id(), id() as Id, id(o) as Other", `{"id()":"orders/1","Id":"orders/1","Other":"orders/1"}`)
-	one("select 1_000 as n, true as yes, null as nothing, $k, $p as q", `{"n":1000,"yes":true,"nothing":null,"k":{"a":1},"q":"Freight"}`)
-	one("select @metadata.@collection as c, @metadata.@id as i, o.@metadata.seen as s, @metadata.@nested-object-types as __PROJECTED_NESTED_OBJECT_TYPES__",
+	wantOrderRow("select 'first.name', ShipTo.'first.name' as f, 'ShipTo.City' as c", `{"first.name":"Bob","f":"Ann","c":"London"}`)
+	wantOrderRow("select id(), id() as Id, id(o) as Other", `{"id()":"orders/1","Id":"orders/1","Other":"orders/1"}`)
+	wantOrderRow("select 1_000 as n, true as yes, null as nothing, $k, $p as q", `{"n":1000,"yes":true,"nothing":null,"k":{"a":1},"q":"Freight"}`)
+	wantOrderRow("select @metadata.@collection as c, @metadata.@id as i, o.@metadata.seen as s, @metadata.@nested-object-types as __PROJECTED_NESTED_OBJECT_TYPES__",
 		`{"c":"Orders","i":"orders/1","s":true,"__PROJECTED_NESTED_OBJECT_TYPES__":null}`)
-	one("select OrderedAt.Year as y, o.OrderedAt.DayOfWeek as d, Freight.Year as n, 'Refs.$Keys' as k, 'Refs.$Values' as v",
+	wantOrderRow("select OrderedAt.Year as y, o.OrderedAt.DayOfWeek as d, Freight.Year as n, 'Refs.$Keys' as k, 'Refs.$Values' as v",
 		`{"y":2024,"d":"Friday","n":null,"k":["companies/2"],"v":["products/2"]}`)
 	// Related documents.
-	one("load Company as c, o.Lines[].Product as ps[] select c.Name, c.Contact.Phones[] as Phones, ps[].Name as Products, id(c) as Id",
+	wantOrderRow("load Company as c, o.Lines[].Product as ps[] select c.Name, c.Contact.Phones[] as Phones, ps[].Name as Products, id(c) as Id",
 		`{"Name":"Around the Horn","Phones":["555-1","555-2"],"Products":["Chai","Tofu"],"Id":"companies/1"}`)
-	one("select cmpxchg('best').by.name, cmpxchg('other') as o, cmpxchg('none') as n, counter('likes')", `{"name":"Ann","o":5,"n":null,"likes":null}`)
-	one("load Company as c, Lines[].Product as p select c.Name, p.Name", `{"Name":"Around the Horn","p.Name":"Chai"}`)
-	f("from Orders as o load o.Company as c select c.Name as n, id(c) as i", "",
+	wantOrderRow("select cmpxchg('best').by.name, cmpxchg('other') as o, cmpxchg('none') as n, counter('likes')", `{"name":"Ann","o":5,"n":null,"likes":null}`)
+	wantOrderRow("load Company as c, Lines[].Product as p select c.Name, p.Name", `{"Name":"Around the Horn","p.Name":"Chai"}`)
+	wantRows("from Orders as o load o.Company as c select c.Name as n, id(c) as i", "",
 		`{"n":"Around the Horn","i":"companies/1"}`, `{"n":"Bólido","i":"companies/2"}`, `{"n":null,"i":null}`)
 	// With distinct, equal rows appear once, whichever page is requested.
-	f("from Orders select Freight as f", "", `{"f":32.380}`, `{"f":11.5}`, `{"f":1.150e1}`)
-	f("from Orders select distinct Freight as f", "", `{"f":32.380}`, `{"f":11.5}`)
-	f("from Orders select distinct Freight as f limit 1, 5", "", `{"f":11.5}`)
-	f("from Orders select distinct Freight as f limit 2, 5", "")
+	wantRows("from Orders select Freight as f", "", `{"f":32.380}`, `{"f":11.5}`, `{"f":1.150e1}`)
+	wantRows("from Orders select distinct Freight as f", "", `{"f":32.380}`, `{"f":11.5}`)
+	wantRows("from Orders select distinct Freight as f limit 1, 5", "", `{"f":11.5}`)
+	wantRows("from Orders select distinct Freight as f limit 2, 5", "")
 	// filter tests the documents in order.
-	f("from Orders as o filter o.Freight < 20 select id() as i", "", `{"i":"orders/2"}`, `{"i":"orders/3"}`)
-	f("from Orders filter Freight < $max select id() as i limit 1", `{"max":20}`, `{"i":"orders/2"}`)
-	f("from Orders filter Freight < 20 filter_limit 2 select id() as i", "", `{"i":"orders/2"}`)
-	f("from Orders as o load o.Company as c filter c.City = 'london' or c = null select id() as i", "", `{"i":"orders/1"}`, `{"i":"orders/3"}`)
+	wantRows("from Orders as o filter o.Freight < 20 select id() as i", "", `{"i":"orders/2"}`, `{"i":"orders/3"}`)
+	wantRows("from Orders filter Freight < $max select id() as i limit 1", `{"max":20}`, `{"i":"orders/2"}`)
+	wantRows("from Orders filter Freight < 20 filter_limit 2 select id() as i", "", `{"i":"orders/2"}`)
+	wantRows("from Orders as o load o.Company as c filter c.City = 'london' or c = null select id() as i", "", `{"i":"orders/1"}`, `{"i":"orders/3"}`)
 }
 
 func TestSelect_Metadata(t *testing.T) {
-	d := newShop(t)
+	d := newShopDatabase(t)
 	rows, err := d.queryJSON(t, "from Orders where id() = 'orders/2' select Freight", "")
 	if err != nil {
 		t.Fatal(err)
@@ -205,29 +205,29 @@ func TestSelect_Metadata(t *testing.T) {
 }
 
 func TestSelect_RejectsInvalidClauses(t *testing.T) {
-	f := func(text, want string) {
+	wantError := func(text, want string) {
 		t.Helper()
-		if _, err := plan(t, text, ""); err == nil || err.Error() != want {
+		if _, err := planQuery(t, text, ""); err == nil || err.Error() != want {
 			t.Errorf("%s\n got %v\nwant %s", text, err, want)
 		}
 	}
-	f("from Orders select Freight as a, Company as a", `line 1, column 34: a second column "a"; rename one of them with as`)
-	f("from Orders select Freight as '@metadata'", `line 1, column 20: @metadata is reserved and cannot be a column name; rename the column with as`)
-	f("from Orders as o load Company as o select o.Name", `line 1, column 23: "o" is the alias of from already; each loaded document needs its own alias`)
-	f("from Orders load Company as c, Employee as c select c.Name", `line 1, column 32: a second alias "c"; each loaded document needs its own alias`)
-	f("from Orders select $p", "line 1, column 20: parameter $p has no value")
+	wantError("from Orders select Freight as a, Company as a", `line 1, column 34: a second column "a"; rename one of them with as`)
+	wantError("from Orders select Freight as '@metadata'", `line 1, column 20: @metadata is reserved and cannot be a column name; rename the column with as`)
+	wantError("from Orders as o load Company as o select o.Name", `line 1, column 23: "o" is the alias of from already; each loaded document needs its own alias`)
+	wantError("from Orders load Company as c, Employee as c select c.Name", `line 1, column 32: a second alias "c"; each loaded document needs its own alias`)
+	wantError("from Orders select $p", "line 1, column 20: parameter $p has no value")
 }
 
 func TestRun_TotalCountsFilteredRows(t *testing.T) {
-	d := newShop(t)
-	f := func(text string, total, scanned int64) {
+	d := newShopDatabase(t)
+	wantCounts := func(text string, total, scanned int64) {
 		t.Helper()
-		p, err := plan(t, text, "")
+		p, err := planQuery(t, text, "")
 		if err != nil {
 			t.Fatal(err)
 		}
 		err = d.env.View(func(tx *storage.ReadTx) error {
-			r, err := p.Run(context.Background(), tx, d.queryDatabase(), wholePage)
+			r, err := p.Run(context.Background(), tx, d.queryDatabase(), unlimitedPage)
 			if err == nil && (r.Total != total || r.Scanned != scanned) {
 				t.Errorf("%s: %d rows of %d, want %d of %d", text, r.Total, r.Scanned, total, scanned)
 			}
@@ -237,10 +237,10 @@ func TestRun_TotalCountsFilteredRows(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f("from Orders", 3, 0)
-	f("from Orders filter Freight < 20", 2, 3)
-	f("from Orders filter Freight < 20 limit 0, 0", 2, 3)
-	f("from Orders filter Freight < 20 filter_limit 2", 1, 2)
-	f("from Orders filter_limit 1", 1, 1)
-	f("from Orders select distinct Freight", 2, 0)
+	wantCounts("from Orders", 3, 0)
+	wantCounts("from Orders filter Freight < 20", 2, 3)
+	wantCounts("from Orders filter Freight < 20 limit 0, 0", 2, 3)
+	wantCounts("from Orders filter Freight < 20 filter_limit 2", 1, 2)
+	wantCounts("from Orders filter_limit 1", 1, 1)
+	wantCounts("from Orders select distinct Freight", 2, 0)
 }

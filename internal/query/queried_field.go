@@ -23,25 +23,25 @@ type queriedField struct {
 // checkFields rejects fields that the index cannot have. Such a field is usually a typo, which an
 // empty result would hide. A field that any index entry has ever had is accepted, regardless of the
 // definition. For a facet, an unknown field produces a hint instead of an error.
-func (x *Index) checkFields(all []queriedField) (hints []schema.Hint, err error) {
+func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err error) {
 	if x.Fields == nil {
 		return nil, nil
 	}
-	for _, f := range all {
+	for _, f := range fields {
 		if strings.HasPrefix(f.name, "@") || f.name == inverted.FieldID {
 			continue
 		}
-		found, err := x.Reader.Field(f.name)
+		info, err := x.Reader.Field(f.name)
 		if err != nil {
 			return nil, fmt.Errorf("look for field %s: %w", f.name, err)
 		}
-		if found != nil && found.Options.Indexing == entry.No {
+		if info != nil && info.Options.Indexing == entry.No {
 			return nil, &InvalidError{
 				Pos: f.Pos, What: fmt.Sprintf("index %s only stores field %s", x.Name, f.name),
 				Instead: "it can be selected, but not searched or ordered by: its Indexing is No",
 			}
 		}
-		if found != nil || slices.Contains(x.Fields, f.name) {
+		if info != nil || slices.Contains(x.Fields, f.name) {
 			continue
 		}
 		suggestion := spelling.Suggest(f.name, x.Fields...)

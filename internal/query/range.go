@@ -18,8 +18,8 @@ type bounds struct {
 	lowOpen, highOpen bool
 }
 
-func (t *translator) between(c *rql.Between) inverted.Query {
-	return t.rangeQuery(t.operand(c.Operand), bounds{low: c.Low, high: c.High})
+func (t *translator) translateBetween(c *rql.Between) inverted.Query {
+	return t.rangeQuery(t.operandField(c.Operand), bounds{low: c.Low, high: c.High})
 }
 
 // rangeQuery returns a query for the values within b. Both ends must be numbers or both strings,
@@ -30,7 +30,7 @@ func (t *translator) rangeQuery(field string, b bounds) inverted.Query {
 	r.High = t.bound(b.high, noUpperBound)
 	switch {
 	case r.Low == nil && r.High == nil: // an unbounded range only requires that the field exists
-		return exists(field)
+		return existsQuery(field)
 	case r.Low != nil && r.High != nil && r.Low.Kind() != r.High.Kind():
 		t.reject(b.high.Position(), "a range cannot begin with a "+kindName(r.Low)+" and end with a "+kindName(r.High),
 			"give both bounds in one kind")
@@ -50,7 +50,7 @@ func (t *translator) bound(v rql.Value, unbounded string) *jsondoc.Value {
 	if v == nil {
 		return nil
 	}
-	value := t.value(v)
+	value := t.evalValue(v)
 	switch value.Kind() {
 	case jsondoc.Null:
 		return nil

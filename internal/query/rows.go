@@ -27,9 +27,9 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 		if r.summaries != nil {
 			return
 		}
-		skip, left := r.page.Start, r.page.Size
+		skip, remaining := r.page.Start, r.page.Size
 		if r.filtered != nil {
-			if left = min(left, int(r.filtered.total)-skip); left <= 0 {
+			if remaining = min(remaining, int(r.filtered.total)-skip); remaining <= 0 {
 				return
 			}
 		}
@@ -37,13 +37,13 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 			r.yieldIndexPage(yield)
 			return
 		}
-		at := -1
+		matchIndex := -1
 		for row, err := range r.candidates() {
 			if err != nil {
 				yield(Row{}, err)
 				return
 			}
-			if at++; r.filtered != nil && !r.filtered.has(at) {
+			if matchIndex++; r.filtered != nil && !r.filtered.has(matchIndex) {
 				continue
 			}
 			if skip > 0 {
@@ -54,8 +54,8 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 				yield(Row{}, err)
 				return
 			}
-			left--
-			if !yield(row, nil) || left == 0 {
+			remaining--
+			if !yield(row, nil) || remaining == 0 {
 				return
 			}
 		}
@@ -86,11 +86,11 @@ func (r *Result) storeMatches() iter.Seq2[docstore.Document, error] {
 	case p.access.kind == accessNone:
 		return func(func(docstore.Document, error) bool) {}
 	case p.access.kind == accessIDs:
-		return seqOf(r.found)
+		return documentSeq(r.docsByID)
 	case p.order == orderIDDesc:
-		return r.byIDDesc(sortedIDsMax)
+		return r.scanByIDDesc(sortedIDsMax)
 	case p.access.kind == accessPrefix, p.order == orderIDAsc:
-		return r.byID()
+		return r.scanByID()
 	case p.allDocs:
 		return r.store.Since(r.tx, 0, 0)
 	default:
@@ -98,7 +98,7 @@ func (r *Result) storeMatches() iter.Seq2[docstore.Document, error] {
 	}
 }
 
-func seqOf(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
+func documentSeq(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for _, doc := range docs {
 			if !yield(doc, nil) {
@@ -110,7 +110,7 @@ func seqOf(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
 
 // scanByID yields the documents of the source whose IDs start with the prefix, which may be empty,
 // in ID order. It skips the documents of other collections.
-func (r *Result) byID() iter.Seq2[docstore.Document, error] {
+func (r *Result) scanByID() iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for doc, err := range r.store.ByPrefix(r.tx, docstore.PrefixQuery{Prefix: r.plan.access.prefix}) {
 			if err == nil {
@@ -129,10 +129,10 @@ func (r *Result) byID() iter.Seq2[docstore.Document, error] {
 // scanByIDDesc is like scanByID in descending order. The store only scans IDs in ascending order,
 // so scanByIDDesc first collects the IDs, failing if there are more than limit, and then reads the
 // documents.
-func (r *Result) byIDDesc(limit int) iter.Seq2[docstore.Document, error] {
+func (r *Result) scanByIDDesc(limit int) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		var ids []string
-		for doc, err := range r.byID() {
+		for doc, err := range r.scanByID() {
 			if err == nil && len(ids) == limit {
 				err = &TooManyIDsError{Max: limit}
 			}

@@ -40,15 +40,15 @@ type Result struct {
 	db             Database
 	store          *docstore.Store
 	page           Page
-	found          []docstore.Document // the documents for accessIDs, in result order
+	docsByID       []docstore.Document // the documents for accessIDs, in result order
 	included       includeSet
 	filtered       *filteredMatches // nil if every match is in the result
 
 	program   *script.Program // the compiled program of the select clause; nil if there is none
 	projector projector
 	// cache of related documents, by ID as written; nil for a missing document
-	related     map[string]*docstore.Document
-	runs, steps int64 // number of script runs so far, and the steps that they used
+	related                 map[string]*docstore.Document
+	scriptRuns, scriptSteps int64 // number of script runs so far, and the steps that they used
 	// for a subscription: scripts run at low priority, each with its own step budget
 	background bool
 	// relatedBytes is the total size of the documents in related. They may occupy heap memory: a
@@ -64,7 +64,7 @@ type Result struct {
 // cannot have.
 func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (*Result, error) {
 	store := db.Store.Documents()
-	r := &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: store, page: p.limit.page(page)}
+	r := &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: store, page: p.limit.apply(page)}
 	if p.extras != nil {
 		r.highlights = make([][]keyedTexts, len(p.extras.highlights))
 	}
@@ -80,7 +80,7 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 			return nil, err
 		}
 	}
-	source, err := p.sourceState(tx, &r.db)
+	source, err := p.readSourceState(tx, &r.db)
 	if err != nil {
 		return nil, fmt.Errorf("read the state of %s: %w", r.IndexName, err)
 	}
@@ -114,7 +114,7 @@ func (r *Result) count(sourceCount int64) (int64, error) {
 		if err := r.findIDs(); err != nil {
 			return 0, fmt.Errorf("find documents of %s: %w", r.IndexName, err)
 		}
-		return int64(len(r.found)), nil
+		return int64(len(r.docsByID)), nil
 	case accessPrefix:
 		return r.countPrefix()
 	default:
@@ -139,18 +139,18 @@ func (r *Result) findIDs() error {
 			return err
 		}
 		if ok && r.plan.inSource(&doc) {
-			r.found = append(r.found, doc)
+			r.docsByID = append(r.docsByID, doc)
 		}
 	}
 	if r.plan.order == orderStored {
-		slices.SortFunc(r.found, func(a, b docstore.Document) int { return cmp.Compare(a.Etag, b.Etag) })
+		slices.SortFunc(r.docsByID, func(a, b docstore.Document) int { return cmp.Compare(a.Etag, b.Etag) })
 	}
 	return nil
 }
 
 func (r *Result) countPrefix() (int64, error) {
 	var n int64
-	for _, err := range r.byID() {
+	for _, err := range r.scanByID() {
 		if err != nil {
 			return 0, fmt.Errorf("count documents of %s: %w", r.IndexName, err)
 		}

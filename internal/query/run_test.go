@@ -25,7 +25,7 @@ import (
 
 // testDatabase is an in-memory store together with a naive model of it: the list of its documents
 // in the order of their last writes.
-type database struct {
+type testDatabase struct {
 	env   *storage.Env
 	store *bundle.Store
 	docs  []modelDoc
@@ -41,24 +41,24 @@ type modelDoc struct {
 	refs           []string // the array of IDs in the refs field
 }
 
-func newDatabase(t rapid.TB) *database {
+func newDatabase(t rapid.TB) *testDatabase {
 	clock := func() time.Time { return time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC) }
 	env, err := storage.Open(storage.Options{FS: memfs.New(), Dir: "db", Now: clock, Rand: rand.New(rand.NewPCG(1, 2)), ManualFlush: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	store := bundle.New(bundle.Options{NodeTag: "A", DatabaseID: "2ZYfAzcv8Ee+U/12oFmTJQ", Now: clock, Rand: rand.New(rand.NewPCG(3, 4))})
-	return &database{env: env, store: store}
+	return &testDatabase{env: env, store: store}
 }
 
-func (d *database) close(t rapid.TB) {
+func (d *testDatabase) close(t rapid.TB) {
 	if err := d.env.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // put creates or overwrites the document.
-func (d *database) put(t rapid.TB, doc modelDoc) {
+func (d *testDatabase) put(t rapid.TB, doc modelDoc) {
 	var text strings.Builder
 	text.WriteString(`{"refs":[`)
 	for i, ref := range doc.refs {
@@ -94,7 +94,7 @@ func quoteFirst(refs []string) string {
 	return fmt.Sprintf("%q", refs[0])
 }
 
-func (d *database) delete(t rapid.TB, id string) {
+func (d *testDatabase) delete(t rapid.TB, id string) {
 	d.update(t, func(tx *storage.WriteTx) error {
 		_, _, err := d.store.Delete(tx, id, docstore.Any())
 		return err
@@ -104,13 +104,13 @@ func (d *database) delete(t rapid.TB, id string) {
 	}
 }
 
-func (d *database) update(t rapid.TB, fn func(*storage.WriteTx) error) {
+func (d *testDatabase) update(t rapid.TB, fn func(*storage.WriteTx) error) {
 	if err := d.env.Update(fn); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (d *database) find(id string) int {
+func (d *testDatabase) find(id string) int {
 	return slices.IndexFunc(d.docs, func(s modelDoc) bool { return strings.EqualFold(s.id, id) })
 }
 
@@ -124,15 +124,15 @@ type outcome struct {
 
 // run parses, plans and runs a query twice, checks that both runs agree, and returns the result and
 // its etag.
-func (d *database) run(t rapid.TB, text, params string, page query.Page) (outcome, int64) {
+func (d *testDatabase) run(t rapid.TB, text, params string, page query.Page) (outcome, int64) {
 	t.Helper()
-	p, err := plan(t, text, params)
+	p, err := planQuery(t, text, params)
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
 	var first, second outcome
 	var etag int64
-	for _, a := range []*outcome{&first, &second} {
+	for _, result := range []*outcome{&first, &second} {
 		err := d.env.View(func(tx *storage.ReadTx) error {
 			r, err := p.Run(context.Background(), tx, d.queryDatabase(), page)
 			if err != nil {
@@ -142,7 +142,7 @@ func (d *database) run(t rapid.TB, text, params string, page query.Page) (outcom
 				t.Errorf("%s: the etag changed from %d to %d without a write", text, etag, r.Etag)
 			}
 			etag = r.Etag
-			*a, err = read(r)
+			*result, err = readOutcome(r)
 			return err
 		})
 		if err != nil {
@@ -155,22 +155,22 @@ func (d *database) run(t rapid.TB, text, params string, page query.Page) (outcom
 	return first, etag
 }
 
-func read(r *query.Result) (outcome, error) {
-	a := outcome{Total: r.Total, Index: r.IndexName}
+func readOutcome(r *query.Result) (outcome, error) {
+	result := outcome{Total: r.Total, Index: r.IndexName}
 	for row, err := range r.Rows() {
 		if err != nil {
-			return a, err
+			return result, err
 		}
-		a.IDs = append(a.IDs, row.Document.ID)
+		result.IDs = append(result.IDs, row.Document.ID)
 	}
 	included, err := r.Includes()
 	for _, doc := range included {
-		a.Included = append(a.Included, doc.ID)
+		result.Included = append(result.Included, doc.ID)
 	}
-	return a, err
+	return result, err
 }
 
-var wholePage = query.Page{Size: math.MaxInt}
+var unlimitedPage = query.Page{Size: math.MaxInt}
 
 // The naive evaluator.
 
@@ -230,11 +230,11 @@ func (q querySpec) params() string {
 }
 
 // runNaive evaluates q by scanning every document.
-func (d *database) naive(q querySpec) outcome {
+func (d *testDatabase) runNaive(q querySpec) outcome {
 	matches := q.filter(d.docs)
-	a := outcome{Total: int64(len(matches)), Index: "AllDocs"}
+	result := outcome{Total: int64(len(matches)), Index: "AllDocs"}
 	if q.source != "" {
-		a.Index = "collection/" + q.source
+		result.Index = "collection/" + q.source
 	}
 	start, size := q.page.Start, q.page.Size
 	if q.offset >= 0 || q.limit >= 0 {
@@ -246,7 +246,7 @@ func (d *database) naive(q querySpec) outcome {
 	matches = matches[min(start, len(matches)):]
 	matches = matches[:min(size, len(matches))]
 	for _, doc := range matches {
-		a.IDs = append(a.IDs, doc.id)
+		result.IDs = append(result.IDs, doc.id)
 		refs := doc.refs
 		switch q.include {
 		case "":
@@ -255,12 +255,12 @@ func (d *database) naive(q querySpec) outcome {
 			refs = refs[:min(1, len(refs))]
 		}
 		for _, ref := range refs {
-			if i := d.find(ref); i >= 0 && !slices.Contains(a.Included, d.docs[i].id) {
-				a.Included = append(a.Included, d.docs[i].id)
+			if i := d.find(ref); i >= 0 && !slices.Contains(result.Included, d.docs[i].id) {
+				result.Included = append(result.Included, d.docs[i].id)
 			}
 		}
 	}
-	return a
+	return result
 }
 
 func (q querySpec) filter(docs []modelDoc) []modelDoc {
@@ -294,11 +294,11 @@ func (q querySpec) filter(docs []modelDoc) []modelDoc {
 // Generators.
 
 var (
-	someIDs         = []string{"users/1-A", "users/2-A", "Users/10-A", "orders/1-A", "ORDERS/2-A", "ördérs/3", "x", "users"}
-	someCollections = []string{"Users", "Orders", docstore.EmptyCollection}
+	sampleIDs         = []string{"users/1-A", "users/2-A", "Users/10-A", "orders/1-A", "ORDERS/2-A", "ördérs/3", "x", "users"}
+	sampleCollections = []string{"Users", "Orders", docstore.EmptyCollection}
 )
 
-func anyCase(t *rapid.T, s string) string {
+func drawCasing(t *rapid.T, s string) string {
 	switch rapid.IntRange(0, 3).Draw(t, "case") {
 	case 0:
 		return strings.ToUpper(s)
@@ -309,9 +309,9 @@ func anyCase(t *rapid.T, s string) string {
 }
 
 func drawIDs(t *rapid.T, minLen int) []string {
-	ids := rapid.SliceOfN(rapid.SampledFrom(append([]string{"missing", ""}, someIDs...)), minLen, 5).Draw(t, "ids")
+	ids := rapid.SliceOfN(rapid.SampledFrom(append([]string{"missing", ""}, sampleIDs...)), minLen, 5).Draw(t, "ids")
 	for i := range ids {
-		ids[i] = anyCase(t, ids[i])
+		ids[i] = drawCasing(t, ids[i])
 	}
 	return ids
 }
@@ -321,7 +321,7 @@ func drawQuerySpec(t *rapid.T) querySpec {
 		source:  rapid.SampledFrom([]string{"", "Users", "Orders", "@empty", "Nothing", "uSERS"}).Draw(t, "source"),
 		kind:    rapid.SampledFrom([]string{"", "ids", "prefix", "true"}).Draw(t, "kind"),
 		order:   rapid.SampledFrom([]string{"", "up", "down"}).Draw(t, "order"),
-		prefix:  anyCase(t, rapid.SampledFrom([]string{"", "u", "users", "users/", "users/1", "ör", "z"}).Draw(t, "prefix")),
+		prefix:  drawCasing(t, rapid.SampledFrom([]string{"", "u", "users", "users/", "users/1", "ör", "z"}).Draw(t, "prefix")),
 		ids:     drawIDs(t, 0),
 		include: rapid.SampledFrom([]string{"", "one", "refs[].to", "'refs[].to'", "refs.to"}).Draw(t, "include"),
 		offset:  rapid.IntRange(-1, 4).Draw(t, "offset"),
@@ -348,7 +348,7 @@ func TestRun_MatchesNaive(t *testing.T) {
 		for range rapid.IntRange(1, 8).Draw(rt, "queries") {
 			q := drawQuerySpec(rt)
 			got, _ := d.run(rt, q.text(), q.params(), q.page)
-			if diff := gocmp.Diff(d.naive(q), got); diff != "" {
+			if diff := gocmp.Diff(d.runNaive(q), got); diff != "" {
 				rt.Fatalf("%s with %s, page %+v\n-naive +got:\n%s", q.text(), q.params(), q.page, diff)
 			}
 		}
@@ -356,17 +356,17 @@ func TestRun_MatchesNaive(t *testing.T) {
 }
 
 // randomWrite writes or deletes one document.
-func (d *database) randomWrite(t *rapid.T) {
-	id := rapid.SampledFrom(someIDs).Draw(t, "id")
+func (d *testDatabase) randomWrite(t *rapid.T) {
+	id := rapid.SampledFrom(sampleIDs).Draw(t, "id")
 	if rapid.IntRange(0, 3).Draw(t, "step") == 0 {
-		d.delete(t, anyCase(t, id))
+		d.delete(t, drawCasing(t, id))
 		return
 	}
-	collection := rapid.SampledFrom(someCollections).Draw(t, "collection")
+	collection := rapid.SampledFrom(sampleCollections).Draw(t, "collection")
 	if i := d.find(id); i >= 0 {
 		collection = d.docs[i].collection // a document cannot change its collection
 	}
-	d.put(t, modelDoc{id: anyCase(t, id), collection: collection, refs: drawIDs(t, 0)})
+	d.put(t, modelDoc{id: drawCasing(t, id), collection: collection, refs: drawIDs(t, 0)})
 }
 
 // The etag is stable while nothing is written, and changes whenever the result changes.
@@ -399,40 +399,40 @@ func TestRun_EtagDistinguishesQueries(t *testing.T) {
 	defer d.close(t)
 	d.put(t, modelDoc{id: "a", collection: "Users"})
 	seen := map[int64]string{}
-	f := func(text, params string, page query.Page) {
+	wantNewEtag := func(text, params string, page query.Page) {
 		t.Helper()
 		_, etag := d.run(t, text, params, page)
-		what := fmt.Sprint(text, params, page)
+		description := fmt.Sprint(text, params, page)
 		if other, ok := seen[etag]; ok {
-			t.Errorf("two different queries have the etag %d:\n%s\n%s", etag, other, what)
+			t.Errorf("two different queries have the etag %d:\n%s\n%s", etag, other, description)
 		}
-		seen[etag] = what
+		seen[etag] = description
 	}
-	f("from Users", "", wholePage)
-	f("from Users", "{}", wholePage)
-	f("from Users", "", query.Page{Start: 1, Size: math.MaxInt})
-	f("from Users", "", query.Page{Size: 1})
-	f("from @all_docs", "", wholePage)
-	f("from Users where id() = $p", `{"p":"a"}`, wholePage)
-	f("from Users where id() = $p", `{"p":"b"}`, wholePage)
+	wantNewEtag("from Users", "", unlimitedPage)
+	wantNewEtag("from Users", "{}", unlimitedPage)
+	wantNewEtag("from Users", "", query.Page{Start: 1, Size: math.MaxInt})
+	wantNewEtag("from Users", "", query.Page{Size: 1})
+	wantNewEtag("from @all_docs", "", unlimitedPage)
+	wantNewEtag("from Users where id() = $p", `{"p":"a"}`, unlimitedPage)
+	wantNewEtag("from Users where id() = $p", `{"p":"b"}`, unlimitedPage)
 }
 
 // changeVectors returns the change vectors of the documents.
-func (d *database) changeVectors(t rapid.TB, ids []string) []string {
+func (d *testDatabase) changeVectors(t rapid.TB, ids []string) []string {
 	t.Helper()
-	var all []string
+	var vectors []string
 	err := d.env.View(func(tx *storage.ReadTx) error {
 		for _, id := range ids {
 			doc, _, err := d.store.Get(tx, id)
 			if err != nil {
 				return err
 			}
-			all = append(all, doc.ChangeVector)
+			vectors = append(vectors, doc.ChangeVector)
 		}
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all
+	return vectors
 }

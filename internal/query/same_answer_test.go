@@ -30,19 +30,19 @@ func TestSameAnswer_IndexAndScan(t *testing.T) {
 	queryCount := 0
 	defer func() { t.Logf("%d queries", queryCount) }()
 	rapid.Check(t, func(t *rapid.T) {
-		l := newIndexFixture(t)
-		defer l.close(t)
+		fi := newIndexFixture(t)
+		defer fi.close(t)
 		if rapid.IntRange(0, 299).Draw(t, "many") == 299 {
-			l.copies = 400 // posting lists become bitmaps with several blocks, which use other code paths
+			fi.copies = 400 // posting lists become bitmaps with several blocks, which use other code paths
 		}
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
-			l.change(t)
+			fi.changeDocuments(t)
 			if rapid.Bool().Draw(t, "reopen") {
-				l.close(t)
-				l.open(t)
+				fi.close(t)
+				fi.open(t)
 			}
 			for range queriesPerRound {
-				l.checkQuery(t, l.docs.DrawQuery(t))
+				fi.checkQuery(t, fi.docs.DrawQuery(t))
 				queryCount++
 			}
 		}
@@ -62,9 +62,9 @@ type indexFixture struct {
 
 func newIndexFixture(t rapid.TB) *indexFixture {
 	t.Helper()
-	l := &indexFixture{docs: querytest.Model{}, copies: 1, disk: memfs.New(memfs.WithoutCrashes())}
-	l.open(t)
-	return l
+	fi := &indexFixture{docs: querytest.Model{}, copies: 1, disk: memfs.New(memfs.WithoutCrashes())}
+	fi.open(t)
+	return fi
 }
 
 func (fi *indexFixture) open(t rapid.TB) {
@@ -88,12 +88,12 @@ func (fi *indexFixture) open(t rapid.TB) {
 }
 
 func allFields() []index.RequiredField {
-	var all []index.RequiredField
+	var fields []index.RequiredField
 	for _, path := range querytest.Paths() {
-		all = append(all, index.RequiredField{Path: path}, index.RequiredField{Kind: index.Exact, Path: path},
+		fields = append(fields, index.RequiredField{Path: path}, index.RequiredField{Kind: index.Exact, Path: path},
 			index.RequiredField{Kind: index.Search, Path: path, Positions: true})
 	}
-	return all
+	return fields
 }
 
 func (fi *indexFixture) close(t rapid.TB) {
@@ -117,18 +117,18 @@ func (fi *indexFixture) view(t rapid.TB, fn func(storage.Tx) error) {
 }
 
 // changeDocuments writes and deletes some documents, in one batch.
-func (fi *indexFixture) change(t *rapid.T) {
+func (fi *indexFixture) changeDocuments(t *rapid.T) {
 	t.Helper()
 	for range rapid.IntRange(1, 8).Draw(t, "changes") {
 		first := rapid.IntRange(1, 12).Draw(t, "id")
-		_, exists := fi.docs[idOf(first)]
+		_, exists := fi.docs[documentID(first)]
 		var doc jsondoc.Doc
 		if !exists || rapid.IntRange(0, 3).Draw(t, "delete") < 3 {
 			doc = querytest.DrawDocument(t)
 		}
-		row := entryOf(doc)
+		row := buildEntry(doc)
 		for i := range fi.copies {
-			fi.write(t, idOf(first+12*i), doc, row)
+			fi.write(t, documentID(first+12*i), doc, row)
 		}
 	}
 	if err := fi.env.Update(fi.w.Flush); err != nil {
@@ -136,7 +136,7 @@ func (fi *indexFixture) change(t *rapid.T) {
 	}
 }
 
-func idOf(n int) string { return "things/" + strconv.Itoa(n) }
+func documentID(n int) string { return "things/" + strconv.Itoa(n) }
 
 // write puts a document, or deletes it if doc is nil.
 func (fi *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.Entry) {
@@ -156,7 +156,7 @@ func (fi *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.
 
 // buildEntry returns the index entry of a document, in which each field holds an array of its
 // values.
-func entryOf(doc jsondoc.Doc) entry.Entry {
+func buildEntry(doc jsondoc.Doc) entry.Entry {
 	var e entry.Entry
 	for _, f := range allFields() {
 		var values []string
@@ -167,11 +167,11 @@ func entryOf(doc jsondoc.Doc) entry.Entry {
 		if len(values) == 0 && !doc.Root().Has(f.Path) {
 			continue
 		}
-		all, err := jsondoc.Parse([]byte("[" + strings.Join(values, ",") + "]"))
+		array, err := jsondoc.Parse([]byte("[" + strings.Join(values, ",") + "]"))
 		if err != nil {
 			panic(err)
 		}
-		e.Fields = append(e.Fields, entry.Field{Name: f.Name(), Value: all.Root()})
+		e.Fields = append(e.Fields, entry.Field{Name: f.Name(), Value: array.Root()})
 	}
 	return e
 }

@@ -52,7 +52,7 @@ func (t *scriptText) copy(s *rql.Script, from, to int) {
 }
 
 // advancePos returns the position after text, which starts at p.
-func advance(p rql.Pos, text string) rql.Pos {
+func advancePos(p rql.Pos, text string) rql.Pos {
 	p.Off += len(text)
 	if n := strings.Count(text, "\n"); n > 0 {
 		p.Line += n
@@ -78,15 +78,15 @@ func (t *scriptText) queryPosition(line, col int) (rql.Pos, *rql.Script) {
 		_, n := utf8.DecodeRuneInString(text[off:])
 		off += n
 	}
-	for _, p := range slices.Backward(t.spans) {
-		if p.off > off {
+	for _, span := range slices.Backward(t.spans) {
+		if span.off > off {
 			continue
 		}
-		at := p.from + off - p.off
-		if at > len(p.script.Text) {
+		at := span.from + off - span.off
+		if at > len(span.script.Text) {
 			break
 		}
-		return advance(p.script.Pos, p.script.Text[:at]), p.script
+		return advancePos(span.script.Pos, span.script.Text[:at]), span.script
 	}
 	return rql.Pos{}, nil
 }
@@ -129,31 +129,31 @@ func isIdentifier(s string) bool {
 
 // expression returns an RQL operand as a JavaScript expression over the variables that bind
 // declares.
-func (b *planner) expression(v rql.Value) string {
+func (pl *planner) expression(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
-		return b.pathExpression(v)
+		return pl.pathExpression(v)
 	case *rql.Param:
 		return "args[" + string(jsondoc.AppendString(nil, v.Name)) + "]"
 	case *rql.Call:
 		args := make([]string, len(v.Args))
 		for i, arg := range v.Args {
-			args[i] = b.expression(arg)
+			args[i] = pl.expression(arg)
 		}
 		if v.Name == "id" && len(args) == 0 {
 			return "id(this)"
 		}
 		return v.Name + "(" + strings.Join(args, ", ") + ")"
 	default:
-		return string(b.constant(v))
+		return string(pl.constant(v))
 	}
 }
 
-func (b *planner) pathExpression(p *rql.Path) string {
-	if b.group != nil && !b.isAlias(p) { // reduce results have no nested fields
-		return "this[" + string(jsondoc.AppendString(nil, b.group.groupField(p))) + "]"
+func (pl *planner) pathExpression(p *rql.Path) string {
+	if pl.group != nil && !pl.isAlias(p) { // reduce results have no nested fields
+		return "this[" + string(jsondoc.AppendString(nil, pl.group.groupField(p))) + "]"
 	}
-	f := b.field(p)
+	f := pl.resolveField(p)
 	var w strings.Builder
 	w.WriteString("this")
 	if f.source > 0 {

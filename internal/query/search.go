@@ -40,20 +40,20 @@ func (r *Result) countInIndex() (int64, error) {
 		panic("BUG: a plan that needs an index was run without one: " + r.plan.String())
 	}
 	r.IndexName, r.IndexedAt, r.Stale = index.Name, index.IndexedAt, index.Stale
-	found, err := r.search()
+	matches, err := r.search()
 	if err != nil {
 		return 0, err
 	}
-	r.pendingSearch = found
-	return int64(found.Total), nil
+	r.pendingSearch = matches
+	return int64(matches.Total), nil
 }
 
 // search runs the index query. A search result can be read only once, so the first call after
 // countInIndex takes over its result, and later calls search again.
 func (r *Result) search() (*inverted.Result, error) {
-	if found := r.pendingSearch; found != nil {
+	if matches := r.pendingSearch; matches != nil {
 		r.pendingSearch = nil
-		return found, nil
+		return matches, nil
 	}
 	l := r.plan.lookup
 	q, err := r.rewrite(l.query)
@@ -64,16 +64,16 @@ func (r *Result) search() (*inverted.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{
+	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{
 		Query: q, Order: r.withRandomSeeds(order), KeepDuplicates: r.keepsDuplicates(), ExpectedHits: r.expectedHits(),
 	})
 	if err != nil {
 		return nil, r.wrapIndexError(err)
 	}
 	if r.plan.extras != nil && r.plan.extras.explanations && r.clauses == nil {
-		r.clauses, err = r.scoreClauses(found, l.query)
+		r.clauses, err = r.scoreClauses(matches, l.query)
 	}
-	return found, err
+	return matches, err
 }
 
 // expectedHits returns the number of hits needed to reach the end of the page, or math.MaxInt for
@@ -82,34 +82,34 @@ func (r *Result) expectedHits() int { return r.page.Start + min(r.page.Size, mat
 
 // withRandomSeeds gives each unseeded random() ordering a seed that differs between runs but is
 // constant within one result.
-func (r *Result) withRandomSeeds(all []inverted.Order) []inverted.Order {
+func (r *Result) withRandomSeeds(orders []inverted.Order) []inverted.Order {
 	if !r.plan.volatile {
-		return all
+		return orders
 	}
-	all = slices.Clone(all)
-	for i := range all {
-		if all[i].By == inverted.ByRandom && all[i].Seed == "" {
-			all[i].Seed = r.db.Now.String()
+	orders = slices.Clone(orders)
+	for i := range orders {
+		if orders[i].By == inverted.ByRandom && orders[i].Seed == "" {
+			orders[i].Seed = r.db.Now.String()
 		}
 	}
-	return all
+	return orders
 }
 
 // hits yields a row for each hit. It skips documents that were deleted after they were indexed.
 func (r *Result) hits() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
-		found, err := r.search()
+		matches, err := r.search()
 		if err != nil {
 			yield(Row{}, err)
 			return
 		}
-		for hit, err := range found.Hits() {
+		for hit, err := range matches.Hits() {
 			if err != nil {
 				yield(Row{}, r.wrapIndexError(err))
 				return
 			}
 			var row Row
-			ok, err := r.readHit(&row, &hit, r.documentOf)
+			ok, err := r.readHit(&row, &hit, r.loadHitDocument)
 			if !ok && err == nil {
 				continue
 			}
@@ -156,7 +156,7 @@ func (r *Result) collectExtras(row *Row) error {
 
 // readHit fills row, which must be empty, from hit, and calls loadDocument to read the document by
 // ID. It returns false if the document no longer exists.
-func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (docstore.Document, bool, error)) (ok bool, err error) {
+func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id string) (docstore.Document, bool, error)) (ok bool, err error) {
 	if err := r.ctx.Err(); err != nil {
 		return false, r.wrapIndexError(err)
 	}
@@ -168,8 +168,8 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (
 			return true, err
 		}
 	}
-	if row.Document, ok, err = document(hit.ID); ok {
-		row.Spatial = r.plan.lookup.distanceOf(hit, row)
+	if row.Document, ok, err = loadDocument(hit.ID); ok {
+		row.Spatial = r.plan.lookup.spatialMetadata(hit, row)
 	}
 	if err != nil {
 		return false, fmt.Errorf("read %q, which index %q has found: %w", hit.ID, r.IndexName, err)
@@ -178,7 +178,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (
 }
 
 // loadHitDocument reads the document or the reduce result that a hit names.
-func (r *Result) documentOf(id string) (d docstore.Document, ok bool, err error) {
+func (r *Result) loadHitDocument(id string) (d docstore.Document, ok bool, err error) {
 	if group := r.db.Index.Group; group != nil {
 		d.Data, ok, err = group(id)
 		return d, ok, err

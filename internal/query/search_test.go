@@ -24,24 +24,24 @@ import (
 // indexedDatabase is a database with an index that has one entry for each item in a document's
 // lines.
 type indexedDatabase struct {
-	*database
+	*testDatabase
 	indexEnv *storage.Env
 }
 
 func newIndexedDatabase(t testing.TB) *indexedDatabase {
 	t.Helper()
-	rows, err := storage.Open(storage.Options{FS: memfs.New(), Dir: "index", Now: time.Now, Rand: rand.New(rand.NewPCG(5, 6)), ManualFlush: true})
+	indexEnv, err := storage.Open(storage.Options{FS: memfs.New(), Dir: "index", Now: time.Now, Rand: rand.New(rand.NewPCG(5, 6)), ManualFlush: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &indexedDatabase{newDatabase(t), rows}
+	d := &indexedDatabase{newDatabase(t), indexEnv}
 	t.Cleanup(func() {
-		x.close(t)
-		if err := rows.Close(); err != nil {
+		d.close(t)
+		if err := indexEnv.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	return x
+	return d
 }
 
 // write stores and indexes a document. Each item of lines becomes an entry with the item and the
@@ -100,16 +100,16 @@ func (d *indexedDatabase) queryIDs(t *testing.T, text string, page query.Page) (
 
 // queryEach runs a query on snapshots of the index and the documents, and calls visit for every
 // row.
-func (d *indexedDatabase) queryEach(t *testing.T, text, params string, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
+func (d *indexedDatabase) queryEach(t *testing.T, text, params string, page query.Page, visit func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
-	p, err := plan(t, text, params)
+	p, err := planQuery(t, text, params)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return d.run(t, p, page, each)
+	return d.run(t, p, page, visit)
 }
 
-func (d *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
+func (d *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, visit func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
 	err := d.indexEnv.View(func(tx *storage.ReadTx) error {
 		reader, err := inverted.NewReader(tx)
@@ -117,15 +117,15 @@ func (d *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, each
 			return err
 		}
 		return d.env.View(func(documents *storage.ReadTx) error {
-			in := query.Database{Store: d.store, Index: &query.Index{Name: "Shops", Reader: reader, Etag: int64(tx.ID())}}
-			if r, err = p.Run(context.Background(), documents, in, page); err != nil {
+			db := query.Database{Store: d.store, Index: &query.Index{Name: "Shops", Reader: reader, Etag: int64(tx.ID())}}
+			if r, err = p.Run(context.Background(), documents, db, page); err != nil {
 				return err
 			}
 			for row, err := range r.Rows() {
 				if err != nil {
 					return err
 				}
-				each(r, &row)
+				visit(r, &row)
 			}
 			return nil
 		})
@@ -137,27 +137,27 @@ func (d *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, each
 }
 
 func TestRun_ReturnsIndexMatches(t *testing.T) {
-	x := newIndexedDatabase(t)
-	x.write(t, "Shops/1", `{"city":"Ulm","size":7}`)
-	x.write(t, "Shops/2", `{"city":"Bonn","size":30}`)
-	x.write(t, "Shops/3", `{"city":"ulm","size":12}`)
-	x.write(t, "Shops/4", `{"size":1}`)
-	f := func(text string, total int64, want ...string) {
+	d := newIndexedDatabase(t)
+	d.write(t, "Shops/1", `{"city":"Ulm","size":7}`)
+	d.write(t, "Shops/2", `{"city":"Bonn","size":30}`)
+	d.write(t, "Shops/3", `{"city":"ulm","size":12}`)
+	d.write(t, "Shops/4", `{"size":1}`)
+	check := func(text string, total int64, want ...string) {
 		t.Helper()
-		got, r := x.queryIDs(t, text, wholePage)
+		got, r := d.queryIDs(t, text, unlimitedPage)
 		if diff := cmp.Diff(want, got); diff != "" || r.Total != total || r.IndexName != "Shops" {
 			t.Errorf("%s: total %d of %s, want %d\n-want +got:\n%s", text, r.Total, r.IndexName, total, diff)
 		}
 	}
-	f("from Shops where city = 'ULM' order by size as long", 2, "Shops/1", "Shops/3")
-	f("from index Shops where size > 5 order by size as long desc limit 1, 5", 3, "Shops/3", "Shops/1")
-	f("from index Shops order by city, size as double", 4, "Shops/4", "Shops/2", "Shops/1", "Shops/3")
-	f("from Shops where id() in ('shops/4', 'shops/2', 'x') and size > 0 order by id() desc", 2, "Shops/4", "Shops/2")
-	f("from index Shops where size > 5 order by size as long filter city != 'bonn'", 2, "Shops/1", "Shops/3")
+	check("from Shops where city = 'ULM' order by size as long", 2, "Shops/1", "Shops/3")
+	check("from index Shops where size > 5 order by size as long desc limit 1, 5", 3, "Shops/3", "Shops/1")
+	check("from index Shops order by city, size as double", 4, "Shops/4", "Shops/2", "Shops/1", "Shops/3")
+	check("from Shops where id() in ('shops/4', 'shops/2', 'x') and size > 0 order by id() desc", 2, "Shops/4", "Shops/2")
+	check("from index Shops where size > 5 order by size as long filter city != 'bonn'", 2, "Shops/1", "Shops/3")
 
 	// A document that was deleted after it was indexed is skipped, and the page continues after it.
-	x.delete(t, "Shops/1")
-	got, r := x.queryIDs(t, "from Shops order by size as long", query.Page{Start: 1, Size: 2})
+	d.delete(t, "Shops/1")
+	got, r := d.queryIDs(t, "from Shops order by size as long", query.Page{Start: 1, Size: 2})
 	if diff := cmp.Diff([]string{"Shops/3", "Shops/2"}, got); diff != "" || r.Skipped != 1 || r.Total != 4 {
 		t.Errorf("Skipped = %d, Total = %d, want 1 and 4; IDs (-want +got):\n%s", r.Skipped, r.Total, diff)
 	}
@@ -166,15 +166,15 @@ func TestRun_ReturnsIndexMatches(t *testing.T) {
 // A client starts the next page after the returned and the skipped matches. It then sees each
 // document once, for any page size.
 func TestRun_PagingSkipsDuplicateDocuments(t *testing.T) {
-	x := newIndexedDatabase(t)
-	x.write(t, "a", `{"lines":[1,4,9]}`)
-	x.write(t, "b", `{"lines":[2,3]}`)
-	x.write(t, "c", `{"lines":[5]}`)
-	x.write(t, "d", `{"lines":[6,7,8]}`)
+	d := newIndexedDatabase(t)
+	d.write(t, "a", `{"lines":[1,4,9]}`)
+	d.write(t, "b", `{"lines":[2,3]}`)
+	d.write(t, "c", `{"lines":[5]}`)
+	d.write(t, "d", `{"lines":[6,7,8]}`)
 	for size := 1; size < 6; size++ {
 		var all []string
 		for start := 0; start < 9; {
-			rows, r := x.queryIDs(t, "from index X order by line as long", query.Page{Start: start, Size: size})
+			rows, r := d.queryIDs(t, "from index X order by line as long", query.Page{Start: start, Size: size})
 			if r.Total != 9 {
 				t.Fatalf("got a total of %d, want 9", r.Total)
 			}
@@ -187,7 +187,7 @@ func TestRun_PagingSkipsDuplicateDocuments(t *testing.T) {
 			t.Errorf("pages of %d: got %s, want abcd", size, got)
 		}
 	}
-	rows, r := x.queryIDs(t, "from index X order by line as long", query.Page{Start: 1, Size: 7, KeepDuplicates: true})
+	rows, r := d.queryIDs(t, "from index X order by line as long", query.Page{Start: 1, Size: 7, KeepDuplicates: true})
 	if got := strings.Join(rows, ""); got != "bbacddd" || r.Skipped != 0 {
 		t.Errorf("with KeepDuplicates: got %s and Skipped %d, want bbacddd and 0", got, r.Skipped)
 	}
@@ -195,17 +195,17 @@ func TestRun_PagingSkipsDuplicateDocuments(t *testing.T) {
 
 // Paging also works if some matches produce no row, or if a document produces several.
 func TestRun_PagingWithFilterAndDistinct(t *testing.T) {
-	x := newIndexedDatabase(t)
-	x.write(t, "a", `{"lines":[1,4,9],"kind":"x"}`)
-	x.write(t, "b", `{"lines":[2,3],"kind":"y"}`)
-	x.write(t, "c", `{"lines":[5],"kind":"x"}`)
-	x.write(t, "d", `{"lines":[6,7,8],"kind":"z"}`)
-	f := func(text, want string) {
+	d := newIndexedDatabase(t)
+	d.write(t, "a", `{"lines":[1,4,9],"kind":"x"}`)
+	d.write(t, "b", `{"lines":[2,3],"kind":"y"}`)
+	d.write(t, "c", `{"lines":[5],"kind":"x"}`)
+	d.write(t, "d", `{"lines":[6,7,8],"kind":"z"}`)
+	check := func(text, want string) {
 		t.Helper()
 		for size := 1; size < 10; size++ {
 			all := ""
 			for start := 0; ; {
-				rows, r := x.queryIDs(t, text, query.Page{Start: start, Size: size})
+				rows, r := d.queryIDs(t, text, query.Page{Start: start, Size: size})
 				if r.Total != int64(len(want)) {
 					t.Errorf("%s: got a total of %d, want %d", text, r.Total, len(want))
 				}
@@ -219,21 +219,21 @@ func TestRun_PagingWithFilterAndDistinct(t *testing.T) {
 			}
 		}
 	}
-	f("from index X order by line as long filter kind != 'y'", "acd")
-	f("from index X order by line as long select distinct kind", "abd")
-	f("from index X order by line as long filter id() != 'a' select distinct kind", "bcd")
-	f("from index X order by line as long select line, kind", "abbacddda")
-	f("from index X where line > 2 order by line as long select distinct line", "bacddda")
+	check("from index X order by line as long filter kind != 'y'", "acd")
+	check("from index X order by line as long select distinct kind", "abd")
+	check("from index X order by line as long filter id() != 'a' select distinct kind", "bcd")
+	check("from index X order by line as long select line, kind", "abbacddda")
+	check("from index X where line > 2 order by line as long select distinct line", "bacddda")
 }
 
 // The clauses of an explanation add up to the score.
 func TestRun_ExplainsScores(t *testing.T) {
-	x := newIndexedDatabase(t)
-	x.write(t, "a", `{"body":"cats and dogs chase cats","city":"Ulm"}`)
-	x.write(t, "b", `{"body":"my dogs sleep","city":"Bonn"}`)
-	x.write(t, "c", `{"body":"fish swim","city":"Ulm"}`)
+	d := newIndexedDatabase(t)
+	d.write(t, "a", `{"body":"cats and dogs chase cats","city":"Ulm"}`)
+	d.write(t, "b", `{"body":"my dogs sleep","city":"Bonn"}`)
+	d.write(t, "c", `{"body":"fish swim","city":"Ulm"}`)
 	const text = "from index X where (search(body, 'cats') or (search(body, 'dogs') and city = 'Bonn') or boost(city = 'ulm', 3)) and id() != 'z' include explanations()"
-	r := x.queryEach(t, text, "", wholePage, func(*query.Result, *query.Row) {})
+	r := d.queryEach(t, text, "", unlimitedPage, func(*query.Result, *query.Row) {})
 	extras, err := jsondoc.Parse([]byte(`{"x":0` + string(r.AppendSearchExtras(nil)) + `}`))
 	if err != nil {
 		t.Fatal(err)
@@ -259,75 +259,75 @@ func TestRun_ExplainsScores(t *testing.T) {
 }
 
 func TestRun_EtagFollowsIndexAndDocuments(t *testing.T) {
-	x := newIndexedDatabase(t)
-	x.write(t, "a", `{"n":1}`)
+	d := newIndexedDatabase(t)
+	d.write(t, "a", `{"n":1}`)
 	etag := func() int64 {
-		_, r := x.queryIDs(t, "from index X where n = 1", wholePage)
+		_, r := d.queryIDs(t, "from index X where n = 1", unlimitedPage)
 		return r.Etag
 	}
 	first := etag()
 	if second := etag(); second != first {
 		t.Errorf("the etag changed from %d to %d without a write", first, second)
 	}
-	x.delete(t, "a")
+	d.delete(t, "a")
 	deleted := etag()
-	x.write(t, "b", `{"n":1}`)
+	d.write(t, "b", `{"n":1}`)
 	if written := etag(); deleted == first || written == deleted || written == first {
 		t.Errorf("got the etags %d, %d and %d, want three different ones", first, deleted, written)
 	}
 	stored := etag()
-	if x.index(t, "b", jsondoc.Doc{}); etag() == stored { // the index catches up with an earlier write
+	if d.index(t, "b", jsondoc.Doc{}); etag() == stored { // the index catches up with an earlier write
 		t.Errorf("the etag is still %d after the index changed", stored)
 	}
 }
 
 func TestRun_MoreLikeThis(t *testing.T) {
-	x := newIndexedDatabase(t)
-	x.write(t, "a", `{"body":"cats and dogs chase cats"}`)
-	x.write(t, "b", `{"body":"my dogs sleep"}`)
-	x.write(t, "c", `{"body":"cats cats cats"}`)
-	x.write(t, "d", `{"body":"fish swim and swim"}`)
-	x.write(t, "stop", `{"StopWords":["Dogs"]}`)
-	f := func(want, text, params string) {
+	d := newIndexedDatabase(t)
+	d.write(t, "a", `{"body":"cats and dogs chase cats"}`)
+	d.write(t, "b", `{"body":"my dogs sleep"}`)
+	d.write(t, "c", `{"body":"cats cats cats"}`)
+	d.write(t, "d", `{"body":"fish swim and swim"}`)
+	d.write(t, "stop", `{"StopWords":["Dogs"]}`)
+	check := func(want, text, params string) {
 		t.Helper()
 		got := ""
-		x.queryEach(t, text, params, wholePage, func(_ *query.Result, row *query.Row) { got += row.Document.ID })
+		d.queryEach(t, text, params, unlimitedPage, func(_ *query.Result, row *query.Row) { got += row.Document.ID })
 		if got != want {
 			t.Errorf("%s with %s: got %q, want %q", text, params, got, want)
 		}
 	}
-	const all = `"MinimumTermFrequency":1,"MinimumDocumentFrequency":1`
-	f("c", "from index X where moreLikeThis(id() = 'A', $o)", `{"o":{"MinimumDocumentFrequency":1}}`)
-	f("c", `from index X where moreLikeThis(id() = 'A', '{"MinimumDocumentFrequency":1}')`, "")
-	f("cb", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+all+`,"Boost":null}}`)
-	f("c", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+all+`,"StopWordsDocumentId":"stop"}}`)
-	f("", "from index X where moreLikeThis(id() = 'nobody')", "")
+	const noMinimums = `"MinimumTermFrequency":1,"MinimumDocumentFrequency":1`
+	check("c", "from index X where moreLikeThis(id() = 'A', $o)", `{"o":{"MinimumDocumentFrequency":1}}`)
+	check("c", `from index X where moreLikeThis(id() = 'A', '{"MinimumDocumentFrequency":1}')`, "")
+	check("cb", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+noMinimums+`,"Boost":null}}`)
+	check("c", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+noMinimums+`,"StopWordsDocumentId":"stop"}}`)
+	check("", "from index X where moreLikeThis(id() = 'nobody')", "")
 	// Phrases in lucene() go through the same rewrite.
-	f("a", "from index X where lucene(body, '\"dogs chase\"')", "")
-	f("", `from index X where lucene(body, '"chase dogs" OR "cats dogs" OR "cats chase"~0')`, "")
-	f("a", `from index X where lucene(body, '"chase dogs"~1')`, "")
-	f("a", `from index X where lucene(body, '"Dogs \\"chase* cats"')`, "")
-	f("ac", "from index X where lucene(body, 'cats AND NOT sleep') order by id()", "")
-	f("d", "from index X where moreLikeThis($d, $o)", `{"d":"{\"Body\":\"do fish fly\"}","o":{`+all+`}}`)
-	f("d", "from index X where moreLikeThis($d, $o)", `{"d":"{\"Body\":[\"do fish\",\"fly\"]}","o":{`+all+`}}`)
-	f("d", "from index X where moreLikeThis($d, $o)", `{"d":"{\"Text\":[{\"Body\":\"do fish\"},7]}","o":{`+all+`}}`)
+	check("a", "from index X where lucene(body, '\"dogs chase\"')", "")
+	check("", `from index X where lucene(body, '"chase dogs" OR "cats dogs" OR "cats chase"~0')`, "")
+	check("a", `from index X where lucene(body, '"chase dogs"~1')`, "")
+	check("a", `from index X where lucene(body, '"Dogs \\"chase* cats"')`, "")
+	check("ac", "from index X where lucene(body, 'cats AND NOT sleep') order by id()", "")
+	check("d", "from index X where moreLikeThis($d, $o)", `{"d":"{\"Body\":\"do fish fly\"}","o":{`+noMinimums+`}}`)
+	check("d", "from index X where moreLikeThis($d, $o)", `{"d":"{\"Body\":[\"do fish\",\"fly\"]}","o":{`+noMinimums+`}}`)
+	check("d", "from index X where moreLikeThis($d, $o)", `{"d":"{\"Text\":[{\"Body\":\"do fish\"},7]}","o":{`+noMinimums+`}}`)
 }
 
 func TestRun_Highlights(t *testing.T) {
-	x := newIndexedDatabase(t)
-	x.write(t, "a", `{"body":"The quick brown fox jumps over the lazy dog, and another fox watches from far away"}`)
-	x.write(t, "b", `{"body":["nothing", "a dog"]}`)
-	f := func(text, params, want string) {
+	d := newIndexedDatabase(t)
+	d.write(t, "a", `{"body":"The quick brown fox jumps over the lazy dog, and another fox watches from far away"}`)
+	d.write(t, "b", `{"body":["nothing", "a dog"]}`)
+	check := func(text, params, want string) {
 		t.Helper()
-		r := x.queryEach(t, text, params, wholePage, func(*query.Result, *query.Row) {})
+		r := d.queryEach(t, text, params, unlimitedPage, func(*query.Result, *query.Row) {})
 		if got := string(r.AppendSearchExtras(nil)); got != want {
 			t.Errorf("%s\n got %s\nwant %s", text, got, want)
 		}
 	}
 	const tags = `{"o":{"preTags":["<1>","<2>"],"PostTags":["</>"],"GroupKey":null}}`
-	f("from index X where search(body, 'fox dog') order by id() include highlight(body, 20, 2, $o)", tags,
+	check("from index X where search(body, 'fox dog') order by id() include highlight(body, 20, 2, $o)", tags,
 		`,"Highlightings":{"body":{"a":["<1>fox</> jumps over the","<2>dog</>, and another <1>fox</>"],"b":["a <1>dog</>"]}}`)
-	f("from index X where search(body, 'jumps over') include highlight(body, 60, 1, $o)", tags,
+	check("from index X where search(body, 'jumps over') include highlight(body, 60, 1, $o)", tags,
 		`,"Highlightings":{"body":{"a":["brown fox <1>jumps</> <2>over</> the lazy dog, and another fox watches"]}}`)
-	f("from index X where id() = 'a' include highlight(body, 20, 2)", "", `,"Highlightings":{"body":{}}`)
+	check("from index X where id() = 'a' include highlight(body, 20, 2)", "", `,"Highlightings":{"body":{}}`)
 }

@@ -35,31 +35,31 @@ type columnValue interface {
 
 // planSelect plans the select clause. It returns nil if rows are returned unchanged, as for select *
 // or the bare alias. Whole documents are already unique, so distinct has no effect in that case.
-func (b *planner) planSelect(s *rql.Select) *selection {
+func (pl *planner) planSelect(s *rql.Select) *selection {
 	switch {
 	case s == nil:
 		return nil
 	case s.Object != nil:
-		sel := b.planObject(s.Object)
-		sel.distinct, sel.readsRelated = s.Distinct, b.readsRelated
+		sel := pl.planObject(s.Object)
+		sel.distinct, sel.readsRelated = s.Distinct, pl.readsRelated
 		return sel
-	case s.All || len(s.Items) == 1 && s.Items[0].Alias == "" && b.isAlias(s.Items[0].Value):
+	case s.All || len(s.Items) == 1 && s.Items[0].Alias == "" && pl.isAlias(s.Items[0].Value):
 		return nil
 	}
 	sel := &selection{distinct: s.Distinct}
 	for i := range s.Items {
-		b.addColumn(sel, &s.Items[i])
+		pl.addColumn(sel, &s.Items[i])
 	}
-	b.planCalls(sel, s.Items)
+	pl.planCalls(sel, s.Items)
 	if len(sel.columns) == 1 && s.Items[0].Alias == "" {
 		_, sel.flat = sel.columns[0].value.(*seriesCall)
 	}
-	sel.readsRelated = b.readsRelated
+	sel.readsRelated = pl.readsRelated
 	return sel
 }
 
-func (b *planner) addColumn(sel *selection, item *rql.SelectItem) {
-	value, name := b.columnOf(item)
+func (pl *planner) addColumn(sel *selection, item *rql.SelectItem) {
+	value, name := pl.planColumn(item)
 	if item.Alias != "" {
 		name = item.Alias
 	}
@@ -69,15 +69,15 @@ func (b *planner) addColumn(sel *selection, item *rql.SelectItem) {
 		}
 	}
 	switch {
-	case b.err != nil:
+	case pl.err != nil:
 		return
 	case sel.has(name):
-		b.reject(item.Pos, "a second column "+quoted(name), "rename one of them with as")
+		pl.reject(item.Pos, "a second column "+quote(name), "rename one of them with as")
 	case name == metadataName && isWholeMetadata(value):
 		sel.metadata = true
 		return
 	case name == metadataName:
-		b.reject(item.Pos, "@metadata is reserved and cannot be a column name", "rename the column with as")
+		pl.reject(item.Pos, "@metadata is reserved and cannot be a column name", "rename the column with as")
 	}
 	sel.columns = append(sel.columns, column{name, append(jsondoc.AppendString(nil, name), ':'), value})
 }
@@ -111,58 +111,58 @@ func (sel *selection) has(name string) bool {
 }
 
 // planColumn returns the value and the default name of a column.
-func (b *planner) columnOf(item *rql.SelectItem) (value columnValue, name string) {
-	if b.group != nil {
-		return b.group.column(item.Value)
+func (pl *planner) planColumn(item *rql.SelectItem) (value columnValue, name string) {
+	if pl.group != nil {
+		return pl.group.column(item.Value)
 	}
 	switch v := item.Value.(type) {
 	case *rql.Path:
-		return b.fieldColumn(v)
+		return pl.fieldColumn(v)
 	case *rql.Call:
-		return b.callColumn(v)
+		return pl.callColumn(v)
 	case *rql.TimeSeries:
-		s := b.planSeries(v, nil)
+		s := pl.planSeries(v, nil)
 		return &seriesCall{series: s}, s.name
 	case rql.Value:
-		return b.constant(v), strings.TrimPrefix(rql.FormatValue(v), "$")
+		return pl.constant(v), strings.TrimPrefix(rql.FormatValue(v), "$")
 	}
 	return nil, ""
 }
 
-func (b *planner) fieldColumn(p *rql.Path) (value columnValue, name string) {
-	f := b.field(p)
+func (pl *planner) fieldColumn(p *rql.Path) (value columnValue, name string) {
+	f := pl.resolveField(p)
 	if len(f.steps) == 0 {
 		return wholeDocument(f.source), p.Text()
 	}
 	return &f, f.text()
 }
 
-func (b *planner) callColumn(c *rql.Call) (value columnValue, name string) {
+func (pl *planner) callColumn(c *rql.Call) (value columnValue, name string) {
 	switch c.Name {
 	case "id":
 		if len(c.Args) == 0 {
 			return documentID(0), "id()"
 		}
 		path, _ := c.Args[0].(*rql.Path)
-		if f := b.field(path); len(f.steps) == 0 {
+		if f := pl.resolveField(path); len(f.steps) == 0 {
 			return documentID(f.source), rql.FormatValue(c)
 		}
-		b.reject(c.Args[0].Position(), "id() works only on documents", "write id() or the alias of from or load in it")
+		pl.reject(c.Args[0].Position(), "id() works only on documents", "write id() or the alias of from or load in it")
 	case "counter":
-		return b.counterColumn(c)
+		return pl.counterColumn(c)
 	case "cmpxchg":
-		return b.compareExchangeColumn(c)
+		return pl.compareExchangeColumn(c)
 	}
-	d := b.declared(c)
+	d := pl.findDeclaration(c)
 	if d == nil {
-		b.reject(c.Pos, c.Name+"() requires a group by clause", "add group by, or compute the value for each document with select { … }")
+		pl.reject(c.Pos, c.Name+"() requires a group by clause", "add group by, or compute the value for each document with select { … }")
 		return nil, ""
 	}
 	if d.TimeSeries != nil {
-		return b.seriesCall(c, d), c.Name
+		return pl.planSeriesCall(c, d), c.Name
 	}
-	b.calls = append(b.calls, c)
-	return scriptColumn(len(b.calls) - 1), c.Name
+	pl.calls = append(pl.calls, c)
+	return scriptColumn(len(pl.calls) - 1), c.Name
 }
 
 // constant is the JSON text of a value that is the same for every row.
@@ -173,7 +173,7 @@ func (c constant) append(dst []byte, _ *projector) ([]byte, bool, error) {
 }
 
 // constant returns the value of a literal or a parameter.
-func (b *planner) constant(v rql.Value) constant {
+func (pl *planner) constant(v rql.Value) constant {
 	switch v := v.(type) {
 	case *rql.StringLit:
 		return jsondoc.AppendString(nil, v.Text)
@@ -191,9 +191,9 @@ func (b *planner) constant(v rql.Value) constant {
 		}
 		return constant("false")
 	case *rql.Param:
-		value, err := b.params.get(v)
+		value, err := pl.params.get(v)
 		if err != nil {
-			b.fail(err)
+			pl.fail(err)
 		}
 		return value.AppendJSON(nil)
 	}

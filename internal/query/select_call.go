@@ -28,24 +28,24 @@ type counterValue struct {
 	name  stringOperand
 }
 
-func (b *planner) counterColumn(c *rql.Call) (value columnValue, name string) {
+func (pl *planner) counterColumn(c *rql.Call) (value columnValue, name string) {
 	v := &counterValue{}
-	b.readsRelated = true
+	pl.readsRelated = true
 	if len(c.Args) > 1 {
 		path, ok := c.Args[0].(*rql.Path)
 		if !ok {
-			b.reject(c.Args[0].Position(), "the first of two arguments of counter() is a document", "write an alias, or a field with an id")
+			pl.reject(c.Args[0].Position(), "the first of two arguments of counter() is a document", "write an alias, or a field with an id")
 			return nil, ""
 		}
-		v.owner = b.field(path)
+		v.owner = pl.resolveField(path)
 	}
 	last := c.Args[len(c.Args)-1]
-	v.name = b.stringOperand(last)
+	v.name = pl.stringOperand(last)
 	return v, v.name.columnName(last)
 }
 
 func (c *counterValue) append(dst []byte, p *projector) ([]byte, bool, error) {
-	id, name := p.reference(&c.owner), c.name.eval(p)
+	id, name := p.referencedID(&c.owner), c.name.eval(p)
 	if id == "" || name == "" {
 		return dst, false, nil
 	}
@@ -62,9 +62,9 @@ type compareExchangeValue struct {
 	path []step
 }
 
-func (b *planner) compareExchangeColumn(c *rql.Call) (value columnValue, name string) {
-	v := &compareExchangeValue{key: b.stringOperand(c.Args[0])}
-	b.readsCompareExchange = true
+func (pl *planner) compareExchangeColumn(c *rql.Call) (value columnValue, name string) {
+	v := &compareExchangeValue{key: pl.stringOperand(c.Args[0])}
+	pl.readsCompareExchange = true
 	name = v.key.columnName(c.Args[0])
 	for _, s := range c.Member {
 		v.path = append(v.path, step{s.Name, s.Array})
@@ -73,8 +73,8 @@ func (b *planner) compareExchangeColumn(c *rql.Call) (value columnValue, name st
 	return v, name
 }
 
-func (e *compareExchangeValue) append(dst []byte, p *projector) ([]byte, bool, error) {
-	key := e.key.eval(p)
+func (c *compareExchangeValue) append(dst []byte, p *projector) ([]byte, bool, error) {
+	key := c.key.eval(p)
 	if key == "" || p.r.db.Values == nil {
 		return dst, false, nil
 	}
@@ -82,7 +82,7 @@ func (e *compareExchangeValue) append(dst []byte, p *projector) ([]byte, bool, e
 	if err != nil || !ok {
 		return dst, false, err
 	}
-	dst, ok = appendField(dst, found.Root(), e.path)
+	dst, ok = appendField(dst, found.Root(), c.path)
 	return dst, ok, nil
 }
 
@@ -92,33 +92,33 @@ type stringOperand struct {
 	from *field
 }
 
-func (b *planner) stringOperand(v rql.Value) stringOperand {
+func (pl *planner) stringOperand(v rql.Value) stringOperand {
 	switch v := v.(type) {
 	case *rql.StringLit:
 		return stringOperand{text: v.Text}
 	case *rql.Path:
-		f := b.field(v)
+		f := pl.resolveField(v)
 		return stringOperand{from: &f}
 	case *rql.Param:
-		value, err := b.params.get(v)
+		value, err := pl.params.get(v)
 		if err != nil {
-			b.fail(err)
+			pl.fail(err)
 		} else if value.Kind() != jsondoc.String {
-			b.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Why: "is not a text, as it has to be here"})
+			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Why: "is not a text, as it has to be here"})
 		}
 		return stringOperand{text: value.Str()}
 	}
-	b.reject(v.Position(), "a text is needed here, not "+rql.FormatValue(v), "")
+	pl.reject(v.Position(), "a text is needed here, not "+rql.FormatValue(v), "")
 	return stringOperand{}
 }
 
 // columnName returns the default name of a column that has o as its argument. arg is that argument
 // as written in the query.
-func (o *stringOperand) columnName(written rql.Value) string {
+func (o *stringOperand) columnName(arg rql.Value) string {
 	if o.from != nil {
 		return o.from.text()
 	}
-	if p, ok := written.(*rql.Param); ok && o.text == "" {
+	if p, ok := arg.(*rql.Param); ok && o.text == "" {
 		return p.Name
 	}
 	return o.text

@@ -11,7 +11,7 @@ import (
 // whose values are only document fields, such as { Name: o.Name, City: o.ShipTo.City }. Such a
 // projection needs no script engine. planPlainObject returns nil unless text is certainly of that
 // form.
-func (b *planner) plainObject(text string) *selection {
+func (pl *planner) planPlainObject(text string) *selection {
 	rest := objectReader(strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}"))
 	sel := &selection{plain: true}
 	for rest.skipSpace(); rest != ""; rest.skipSpace() {
@@ -19,7 +19,7 @@ func (b *planner) plainObject(text string) *selection {
 		if !ok || name == "__proto__" || sel.has(name) || !rest.accept(':') {
 			return nil
 		}
-		f, ok := b.plainMember(rest.path())
+		f, ok := pl.resolvePlainField(rest.path())
 		if !ok {
 			return nil
 		}
@@ -35,32 +35,32 @@ func (b *planner) plainObject(text string) *selection {
 }
 
 // resolvePlainField resolves an alias followed by one or more field names, such as o.ShipTo.City.
-func (b *planner) plainMember(names []string) (*plainField, bool) {
+func (pl *planner) resolvePlainField(names []string) (*plainField, bool) {
 	if len(names) < 2 {
 		return nil, false
 	}
-	f := &plainField{names: names[1:], of: -1}
-	if names[0] == b.alias {
-		f.of = 0
+	f := &plainField{names: names[1:], source: -1}
+	if names[0] == pl.alias {
+		f.source = 0
 	}
-	for i, l := range b.loads {
+	for i, l := range pl.loads {
 		if l.alias == names[0] && !l.array {
-			f.of = i + 1
+			f.source = i + 1
 		}
 	}
-	return f, f.of >= 0 && !slices.Contains(f.names, "length") // may be the length of a string or an array
+	return f, f.source >= 0 && !slices.Contains(f.names, "length") // may be the length of a string or an array
 }
 
 // plainField is a document field with JavaScript semantics: its path passes only through objects,
 // never through arrays.
 type plainField struct {
 	// the document that has the field, numbered like field.source
-	of    int
-	names []string
+	source int
+	names  []string
 }
 
 func (f *plainField) append(dst []byte, p *projector) ([]byte, bool, error) {
-	doc := p.document(f.of)
+	doc := p.document(f.source)
 	if doc == nil {
 		return dst, false, nil
 	}

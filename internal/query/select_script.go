@@ -14,18 +14,18 @@ type program struct{ tolerant, strict scriptText }
 
 // buildProgram assembles a program from the bindings of the query's aliases and parameters, its
 // declared functions, and the code that addBody adds.
-func (b *planner) program(end func(t *scriptText, tolerant bool)) *program {
+func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *program {
 	p := &program{}
 	for _, tolerant := range [...]bool{true, false} {
 		t := &p.strict
 		if tolerant {
 			t = &p.tolerant
 		}
-		b.bind(t)
-		for i := range b.declarations {
-			d := &b.declarations[i]
+		pl.bind(t)
+		for i := range pl.declarations {
+			d := &pl.declarations[i]
 			if d.Function == nil {
-				b.declaredSeries(d)
+				pl.planDeclaredSeries(d)
 				t.add("const ", d.Name, "=(...a)=>declaredTimeSeries(", string(jsondoc.AppendString(nil, d.Name)), ",...a);\n")
 				continue
 			}
@@ -33,24 +33,24 @@ func (b *planner) program(end func(t *scriptText, tolerant bool)) *program {
 			t.addScript(d.Function, tolerant)
 			t.add("\n")
 		}
-		end(t, tolerant)
+		addBody(t, tolerant)
 	}
-	b.readsRelated = true // a script may read anything
-	b.readsCompareExchange = b.readsCompareExchange || b.scriptsContain("cmpxchg")
+	pl.readsRelated = true // a script may read anything
+	pl.readsCompareExchange = pl.readsCompareExchange || pl.scriptsContain("cmpxchg")
 	return p
 }
 
 // bind declares the aliases and parameters of the query as variables. It omits parameters that no
 // script mentions, because compiled programs are cached by their text and parameter lists can be
 // long.
-func (b *planner) bind(t *scriptText) {
-	if isIdentifier(b.alias) {
-		t.add("const ", b.alias, "=this;")
+func (pl *planner) bind(t *scriptText) {
+	if isIdentifier(pl.alias) {
+		t.add("const ", pl.alias, "=this;")
 	}
-	if b.revisions {
-		b.bindRevisions(t)
+	if pl.revisions {
+		pl.bindRevisions(t)
 	}
-	for i, l := range b.loads {
+	for i, l := range pl.loads {
 		argIndex := string(appendNumber(nil, float64(i+1)))
 		switch {
 		case !isIdentifier(l.alias):
@@ -60,11 +60,11 @@ func (b *planner) bind(t *scriptText) {
 			t.add("const ", l.alias, "=arguments[", argIndex, "];")
 		}
 	}
-	if len(b.params.doc) == 0 {
+	if len(pl.params.doc) == 0 {
 		return
 	}
-	for name := range b.params.doc.Root().Fields() {
-		if isIdentifier("$"+name) && b.scriptsContain("$"+name) {
+	for name := range pl.params.doc.Root().Fields() {
+		if isIdentifier("$"+name) && pl.scriptsContain("$"+name) {
 			t.add("const $", name, "=args.", name, ";")
 		}
 	}
@@ -72,8 +72,8 @@ func (b *planner) bind(t *scriptText) {
 }
 
 // scriptsContain reports whether any script of the query contains text.
-func (b *planner) scriptsContain(text string) bool {
-	for _, s := range b.scripts {
+func (pl *planner) scriptsContain(text string) bool {
+	for _, s := range pl.scripts {
 		if strings.Contains(s.Text, text) {
 			return true
 		}
@@ -82,7 +82,7 @@ func (b *planner) scriptsContain(text string) bool {
 }
 
 // collectScripts returns the JavaScript parts of q.
-func scriptsOf(q *rql.Query) []*rql.Script {
+func collectScripts(q *rql.Query) []*rql.Script {
 	var list []*rql.Script
 	for i := range q.Declarations {
 		if f := q.Declarations[i].Function; f != nil {
@@ -96,11 +96,11 @@ func scriptsOf(q *rql.Query) []*rql.Script {
 }
 
 // planObject plans select { … }.
-func (b *planner) planObject(s *rql.Script) *selection {
-	if sel := b.plainObject(s.Text); sel != nil {
+func (pl *planner) planObject(s *rql.Script) *selection {
+	if sel := pl.planPlainObject(s.Text); sel != nil {
 		return sel
 	}
-	return &selection{object: true, program: b.program(func(t *scriptText, tolerant bool) {
+	return &selection{object: true, program: pl.buildProgram(func(t *scriptText, tolerant bool) {
 		t.add("return (")
 		t.addScript(s, tolerant)
 		t.add("\n)")
@@ -109,10 +109,10 @@ func (b *planner) planObject(s *rql.Script) *selection {
 
 // findDeclaration returns the declaration of the function that c calls, or nil for a built-in
 // function.
-func (b *planner) declared(c *rql.Call) *rql.Declaration {
-	for i := range b.declarations {
-		if b.declarations[i].Name == c.Name {
-			return &b.declarations[i]
+func (pl *planner) findDeclaration(c *rql.Call) *rql.Declaration {
+	for i := range pl.declarations {
+		if pl.declarations[i].Name == c.Name {
+			return &pl.declarations[i]
 		}
 	}
 	return nil
@@ -137,18 +137,18 @@ func (i scriptColumn) append(dst []byte, p *projector) ([]byte, bool, error) {
 
 // planCalls builds the program for the columns that call declared functions. If such a call is the
 // only column, has no alias and returns an object, that object becomes the row itself.
-func (b *planner) planCalls(sel *selection, items []rql.SelectItem) {
-	if len(b.calls) == 0 {
+func (pl *planner) planCalls(sel *selection, items []rql.SelectItem) {
+	if len(pl.calls) == 0 {
 		return
 	}
-	values := make([]string, len(b.calls))
-	for i, c := range b.calls {
-		values[i] = b.expression(c)
+	values := make([]string, len(pl.calls))
+	for i, c := range pl.calls {
+		values[i] = pl.expression(c)
 	}
 	sel.object = len(items) == 1 && items[0].Alias == ""
-	end := "return [" + strings.Join(values, ",") + "]"
+	body := "return [" + strings.Join(values, ",") + "]"
 	if sel.object {
-		end = "return " + values[0]
+		body = "return " + values[0]
 	}
-	sel.program = b.program(func(t *scriptText, _ bool) { t.add(end) })
+	sel.program = pl.buildProgram(func(t *scriptText, _ bool) { t.add(body) })
 }

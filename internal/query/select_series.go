@@ -52,24 +52,24 @@ type seriesBound struct {
 }
 
 // planSeries plans t. params holds the parameter names of a declared time series.
-func (b *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
-	b.readsRelated = true
+func (pl *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
+	pl.readsRelated = true
 	s := &seriesPlan{raw: t.GroupBy == nil && len(t.Select) == 0, loadsTag: t.TagAlias != ""}
-	b.seriesSource(t.Source, params, s)
+	pl.resolveSeriesSource(t.Source, params, s)
 	s.span = seriesSpan{kind: t.Range.Kind, length: t.Range.Span}
 	if t.Range.Kind == rql.RangeBetween {
-		s.span.from = b.seriesBound(t.Range.From, params, timeseries.InstantMin)
-		s.span.to = b.seriesBound(t.Range.To, params, timeseries.InstantMax)
+		s.span.from = pl.planSeriesBound(t.Range.From, params, timeseries.InstantMin)
+		s.span.to = pl.planSeriesBound(t.Range.To, params, timeseries.InstantMax)
 	}
-	s.where = b.seriesWhere(t.Where, t.TagAlias)
+	s.where = pl.planSeriesWhere(t.Where, t.TagAlias)
 	s.query.Scale = 1
 	if t.Scale != nil {
 		s.query.Scale, _ = t.Scale.Float64()
 	}
 	if t.Offset != nil {
-		s.offset = b.seriesOffset(t.Offset)
+		s.offset = pl.seriesOffset(t.Offset)
 	}
-	b.seriesGroup(t, s)
+	pl.planSeriesGroup(t, s)
 	s.query.Measures = seriesMeasures(t)
 	return s
 }
@@ -77,7 +77,7 @@ func (b *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 // resolveSeriesSource resolves the owner of the series that p names. HeartRate belongs to the first
 // argument, if there is one, or else to the row. u.HeartRate belongs to the document that u
 // denotes.
-func (b *planner) seriesSource(p *rql.Path, params []string, s *seriesPlan) {
+func (pl *planner) resolveSeriesSource(p *rql.Path, params []string, s *seriesPlan) {
 	s.from.argument = -1
 	s.name = p.Segments[len(p.Segments)-1].Name
 	if len(p.Segments) == 1 {
@@ -93,18 +93,18 @@ func (b *planner) seriesSource(p *rql.Path, params []string, s *seriesPlan) {
 			return
 		}
 	}
-	if f := b.stripAlias([]step{{name: owner}}); len(f.steps) == 0 {
+	if f := pl.stripAlias([]step{{name: owner}}); len(f.steps) == 0 {
 		s.from.source = f.source
 		return
 	}
-	b.reject(p.Pos, quoted(owner)+" is no alias here",
+	pl.reject(p.Pos, quote(owner)+" is no alias here",
 		"write from HeartRate, or put an alias of from or load before it; names with dots stand in quotes")
 }
 
-func (b *planner) seriesBound(v rql.Value, params []string, fallback timeseries.Instant) seriesBound {
+func (pl *planner) planSeriesBound(v rql.Value, params []string, fallback timeseries.Instant) seriesBound {
 	p, ok := v.(*rql.Path)
 	if !ok {
-		return seriesBound{at: b.instant(v, fallback), argument: -1}
+		return seriesBound{at: pl.evalInstant(v, fallback), argument: -1}
 	}
 	owner := p.Segments[0].Name
 	if i := slices.Index(params, owner); i >= 0 {
@@ -114,14 +114,14 @@ func (b *planner) seriesBound(v rql.Value, params []string, fallback timeseries.
 		}
 		return bound
 	}
-	if f := b.field(p); len(f.steps) > 0 && len(b.stripAlias([]step{{name: owner}}).steps) == 0 {
+	if f := pl.resolveField(p); len(f.steps) > 0 && len(pl.stripAlias([]step{{name: owner}}).steps) == 0 {
 		return seriesBound{argument: -1, field: &f}
 	}
-	return seriesBound{at: b.instant(v, fallback), argument: -1}
+	return seriesBound{at: pl.evalInstant(v, fallback), argument: -1}
 }
 
 // evalInstant parses a date literal or parameter. It returns fallback for null.
-func (b *planner) instant(v rql.Value, fallback timeseries.Instant) timeseries.Instant {
+func (pl *planner) evalInstant(v rql.Value, fallback timeseries.Instant) timeseries.Instant {
 	text := ""
 	switch v := v.(type) {
 	case *rql.NullLit:
@@ -129,9 +129,9 @@ func (b *planner) instant(v rql.Value, fallback timeseries.Instant) timeseries.I
 	case *rql.StringLit:
 		text = v.Text
 	case *rql.Param:
-		value, err := b.params.get(v)
+		value, err := pl.params.get(v)
 		if err != nil {
-			b.fail(err)
+			pl.fail(err)
 			return fallback
 		}
 		if value.IsNull() {
@@ -141,22 +141,22 @@ func (b *planner) instant(v rql.Value, fallback timeseries.Instant) timeseries.I
 	}
 	at, err := timestamp.ParseDate(text)
 	if err != nil {
-		b.reject(v.Position(), rql.FormatValue(v)+" is no date", "write one as '2024-03-01T10:00:00Z'")
+		pl.reject(v.Position(), rql.FormatValue(v)+" is no date", "write one as '2024-03-01T10:00:00Z'")
 		return fallback
 	}
 	return timeseries.InstantOf(at)
 }
 
 // seriesOffset parses a UTC offset such as '03:00' or '-05:30:00'.
-func (b *planner) seriesOffset(v rql.Value) timeseries.Instant {
-	text := b.stringOperand(v).text
+func (pl *planner) seriesOffset(v rql.Value) timeseries.Instant {
+	text := pl.stringOperand(v).text
 	bare, negative := strings.CutPrefix(strings.TrimPrefix(text, "+"), "-")
 	if strings.Count(bare, ":") == 1 {
 		bare += ":00"
 	}
 	shift, ok := timespan.Parse(bare)
-	if !ok && strings.Trim(bare, "0:") != "" && b.err == nil {
-		b.reject(v.Position(), quoted(text)+" is no offset of time", "write hours and minutes: '03:00'")
+	if !ok && strings.Trim(bare, "0:") != "" && pl.err == nil {
+		pl.reject(v.Position(), quote(text)+" is no offset of time", "write hours and minutes: '03:00'")
 	}
 	if negative {
 		shift = -shift
@@ -164,7 +164,7 @@ func (b *planner) seriesOffset(v rql.Value) timeseries.Instant {
 	return timeseries.Instant(shift / time.Millisecond)
 }
 
-func (b *planner) seriesGroup(t *rql.TimeSeries, s *seriesPlan) {
+func (pl *planner) planSeriesGroup(t *rql.TimeSeries, s *seriesPlan) {
 	g := t.GroupBy
 	if g == nil {
 		return
@@ -184,7 +184,7 @@ func (b *planner) seriesGroup(t *rql.TimeSeries, s *seriesPlan) {
 			s.groupBy = append(s.groupBy, step{n.Name, n.Array})
 		}
 	default:
-		b.reject(g.By.Pos, "entries cannot be grouped by "+g.By.Text(),
+		pl.reject(g.By.Pos, "entries cannot be grouped by "+g.By.Text(),
 			"group by the tag, or by a member of its document after load Tag as …")
 	}
 }
@@ -254,31 +254,31 @@ type seriesCall struct {
 	constants []constant // parallel to args; set for the arguments that are constants
 }
 
-func (b *planner) seriesCall(c *rql.Call, d *rql.Declaration) *seriesCall {
-	call := &seriesCall{series: b.declaredSeries(d)}
+func (pl *planner) planSeriesCall(c *rql.Call, d *rql.Declaration) *seriesCall {
+	call := &seriesCall{series: pl.planDeclaredSeries(d)}
 	if len(c.Args) > len(d.Params) {
-		b.reject(c.Args[len(d.Params)].Position(), d.Name+"() takes fewer arguments", "")
+		pl.reject(c.Args[len(d.Params)].Position(), d.Name+"() takes fewer arguments", "")
 	}
 	for _, arg := range c.Args {
 		if path, ok := arg.(*rql.Path); ok {
-			call.args, call.constants = append(call.args, b.field(path)), append(call.constants, nil)
+			call.args, call.constants = append(call.args, pl.resolveField(path)), append(call.constants, nil)
 			continue
 		}
-		call.args, call.constants = append(call.args, field{}), append(call.constants, b.constant(arg))
+		call.args, call.constants = append(call.args, field{}), append(call.constants, pl.constant(arg))
 	}
 	return call
 }
 
 // planDeclaredSeries plans a declared time series once.
-func (b *planner) declaredSeries(d *rql.Declaration) *seriesPlan {
-	if s, ok := b.series[d.Name]; ok {
+func (pl *planner) planDeclaredSeries(d *rql.Declaration) *seriesPlan {
+	if s, ok := pl.series[d.Name]; ok {
 		return s
 	}
-	if b.series == nil {
-		b.series = map[string]*seriesPlan{}
+	if pl.series == nil {
+		pl.series = map[string]*seriesPlan{}
 	}
-	s := b.planSeries(d.TimeSeries, d.Params)
-	b.series[d.Name] = s
+	s := pl.planSeries(d.TimeSeries, d.Params)
+	pl.series[d.Name] = s
 	return s
 }
 
@@ -289,7 +289,7 @@ func (c *seriesCall) append(dst []byte, p *projector) ([]byte, bool, error) {
 		if text == nil {
 			text = []byte("null")
 			if f := &c.args[i]; len(f.steps) == 0 {
-				text = jsondoc.AppendString(nil, p.reference(f))
+				text = jsondoc.AppendString(nil, p.referencedID(f))
 			} else if v, ok := p.find(f); ok {
 				text = v.Raw()
 			}

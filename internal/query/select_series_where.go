@@ -10,71 +10,71 @@ import (
 )
 
 // seriesPredicate reports whether an entry matches. A nil predicate matches all entries.
-type seriesPredicate func(p *seriesReader, e *timeseries.Entry) (bool, error)
+type seriesPredicate func(sr *seriesReader, e *timeseries.Entry) (bool, error)
 
 // planSeriesWhere plans the where clause of a time series query. Conditions on values and times
 // become numeric comparisons. Conditions on the tag or its document are evaluated by package
 // condition, once per tag.
-func (b *planner) seriesWhere(c rql.Condition, tagAlias string) seriesPredicate {
+func (pl *planner) planSeriesWhere(c rql.Condition, tagAlias string) seriesPredicate {
 	switch c := c.(type) {
 	case nil:
 		return nil
 	case *rql.And:
-		return combinePredicates(b.seriesTerms(c.Terms, tagAlias), true)
+		return combinePredicates(pl.seriesTerms(c.Terms, tagAlias), true)
 	case *rql.Or:
-		return combinePredicates(b.seriesTerms(c.Terms, tagAlias), false)
+		return combinePredicates(pl.seriesTerms(c.Terms, tagAlias), false)
 	case *rql.Not:
-		term := b.seriesWhere(c.Term, tagAlias)
-		return func(p *seriesReader, e *timeseries.Entry) (bool, error) {
-			ok, err := term(p, e)
+		term := pl.planSeriesWhere(c.Term, tagAlias)
+		return func(sr *seriesReader, e *timeseries.Entry) (bool, error) {
+			ok, err := term(sr, e)
 			return !ok, err
 		}
 	case *rql.Constant:
 		return func(*seriesReader, *timeseries.Entry) (bool, error) { return c.Value, nil }
 	}
-	path := operandOf(c)
+	path := testedField(c)
 	if path == nil {
-		b.reject(c.Position(), rql.FormatCondition(c)+" cannot be asked of entries", seriesFieldsHint)
+		pl.reject(c.Position(), rql.FormatCondition(c)+" cannot be asked of entries", seriesFieldsHint)
 		return nil
 	}
 	first := path.Segments[0]
 	switch {
 	case tagAlias != "" && first.Name == tagAlias:
-		return b.tagTest(c, tagAlias, true)
+		return pl.tagPredicate(c, tagAlias, true)
 	case strings.EqualFold(first.Name, "tag") && len(path.Segments) == 1:
-		return b.tagTest(c, "", false)
+		return pl.tagPredicate(c, "", false)
 	case strings.EqualFold(first.Name, "value") && len(path.Segments) == 1:
-		return b.numberTest(c, func(e *timeseries.Entry) (float64, bool) { return e.Values[0], true })
+		return pl.numberPredicate(c, func(e *timeseries.Entry) (float64, bool) { return e.Values[0], true })
 	case strings.EqualFold(first.Name, "values") && first.Indexed:
-		return b.numberTest(c, func(e *timeseries.Entry) (float64, bool) {
+		return pl.numberPredicate(c, func(e *timeseries.Entry) (float64, bool) {
 			if first.Index >= len(e.Values) {
 				return 0, false
 			}
 			return e.Values[first.Index], true
 		})
 	case strings.EqualFold(first.Name, "timestamp") && len(path.Segments) == 1:
-		return b.timeTest(c)
+		return pl.timePredicate(c)
 	}
-	b.reject(path.Pos, "entries have no "+path.Text(), seriesFieldsHint)
+	pl.reject(path.Pos, "entries have no "+path.Text(), seriesFieldsHint)
 	return nil
 }
 
 const seriesFieldsHint = "there are Value, Values[n], Tag, Timestamp, and the document of the tag after load Tag as …"
 
-func (b *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesPredicate {
-	tests := make([]seriesPredicate, len(terms))
+func (pl *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesPredicate {
+	predicates := make([]seriesPredicate, len(terms))
 	for i, t := range terms {
-		tests[i] = b.seriesWhere(t, tagAlias)
+		predicates[i] = pl.planSeriesWhere(t, tagAlias)
 	}
-	return tests
+	return predicates
 }
 
 // combinePredicates returns the conjunction of predicates if all is set, and their disjunction
 // otherwise.
-func combinePredicates(tests []seriesPredicate, all bool) seriesPredicate {
-	return func(p *seriesReader, e *timeseries.Entry) (bool, error) {
-		for _, test := range tests {
-			if ok, err := test(p, e); err != nil || ok != all {
+func combinePredicates(predicates []seriesPredicate, all bool) seriesPredicate {
+	return func(sr *seriesReader, e *timeseries.Entry) (bool, error) {
+		for _, predicate := range predicates {
+			if ok, err := predicate(sr, e); err != nil || ok != all {
 				return ok, err
 			}
 		}
@@ -83,7 +83,7 @@ func combinePredicates(tests []seriesPredicate, all bool) seriesPredicate {
 }
 
 // testedField returns the field that c tests, or nil if there is none.
-func operandOf(c rql.Condition) *rql.Path {
+func testedField(c rql.Condition) *rql.Path {
 	var v rql.Value
 	switch c := c.(type) {
 	case *rql.Compare:
@@ -97,7 +97,7 @@ func operandOf(c rql.Condition) *rql.Path {
 	case *rql.Exists:
 		return c.Field
 	case *rql.Exact:
-		return operandOf(c.Term)
+		return testedField(c.Term)
 	}
 	path, _ := v.(*rql.Path)
 	return path
@@ -105,28 +105,28 @@ func operandOf(c rql.Condition) *rql.Path {
 
 // tagPredicate returns a predicate that evaluates c on the tag, presented as a field named Tag, or
 // on the document that the tag names.
-func (b *planner) tagTest(c rql.Condition, alias string, ofDocument bool) seriesPredicate {
-	cond, err := condition.New(c, condition.Scope{Alias: alias, Params: b.params.doc})
+func (pl *planner) tagPredicate(c rql.Condition, alias string, loadDocument bool) seriesPredicate {
+	cond, err := condition.New(c, condition.Scope{Alias: alias, Params: pl.params.doc})
 	if err != nil {
-		b.fail(err)
+		pl.fail(err)
 		return nil
 	}
-	condIndex := b.tagTests
-	b.tagTests++
-	return func(p *seriesReader, e *timeseries.Entry) (bool, error) {
+	condIndex := pl.tagTests
+	pl.tagTests++
+	return func(sr *seriesReader, e *timeseries.Entry) (bool, error) {
 		key := tagResultKey{e.Tag, condIndex}
-		if ok, known := p.tagResults[key]; known {
+		if ok, known := sr.tagResults[key]; known {
 			return ok, nil
 		}
-		doc, id, err := p.tagDocument(e.Tag, ofDocument)
+		doc, id, err := sr.tagDocument(e.Tag, loadDocument)
 		if err != nil {
 			return false, err
 		}
 		ok, err := cond.Holds(id, doc)
-		if p.tagResults == nil || len(p.tagResults) >= relatedCacheMax {
-			p.tagResults = map[tagResultKey]bool{}
+		if sr.tagResults == nil || len(sr.tagResults) >= relatedCacheMax {
+			sr.tagResults = map[tagResultKey]bool{}
 		}
-		p.tagResults[key] = ok
+		sr.tagResults[key] = ok
 		return ok, err
 	}
 }
@@ -139,10 +139,10 @@ type tagResultKey struct {
 
 // tagDocument returns the document that a tag condition is evaluated on. That is {"Tag": …}, unless
 // loadDocument is set: then it is the document whose ID is the tag, or {} if there is none.
-func (p *seriesReader) tagDocument(tag string, ofDocument bool) (doc jsondoc.Doc, id string, err error) {
+func (sr *seriesReader) tagDocument(tag string, loadDocument bool) (doc jsondoc.Doc, id string, err error) {
 	text := []byte("{}")
-	if ofDocument {
-		found, err := p.r.loadRelated(tag)
+	if loadDocument {
+		found, err := sr.r.loadRelated(tag)
 		if err != nil {
 			return nil, "", err
 		}
@@ -159,40 +159,40 @@ func (p *seriesReader) tagDocument(tag string, ofDocument bool) (doc jsondoc.Doc
 }
 
 // numberPredicate returns a predicate that compares one value of each entry.
-func (b *planner) numberTest(c rql.Condition, valueOf func(*timeseries.Entry) (float64, bool)) seriesPredicate {
-	matches := b.rangeTest(c, func(v rql.Value) float64 {
+func (pl *planner) numberPredicate(c rql.Condition, getValue func(*timeseries.Entry) (float64, bool)) seriesPredicate {
+	matches := pl.comparisonPredicate(c, func(v rql.Value) float64 {
 		switch v := v.(type) {
 		case *rql.NumberLit:
 			f, _ := v.Float64()
 			return f
 		case *rql.Param:
-			value, err := b.params.get(v)
+			value, err := pl.params.get(v)
 			if err != nil {
-				b.fail(err)
+				pl.fail(err)
 				return 0
 			}
 			if f, ok := value.Float64(); ok {
 				return f
 			}
 		}
-		b.reject(v.Position(), "values of a time series are compared with numbers, not with "+rql.FormatValue(v), "")
+		pl.reject(v.Position(), "values of a time series are compared with numbers, not with "+rql.FormatValue(v), "")
 		return 0
 	})
 	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) {
-		v, ok := valueOf(e)
+		v, ok := getValue(e)
 		return ok && matches(v), nil
 	}
 }
 
 // timePredicate returns a predicate that compares the time of each entry. A float64 holds Unix
 // milliseconds exactly for about 285,000 years.
-func (b *planner) timeTest(c rql.Condition) seriesPredicate {
-	matches := b.rangeTest(c, func(v rql.Value) float64 { return float64(b.instant(v, 0)) })
+func (pl *planner) timePredicate(c rql.Condition) seriesPredicate {
+	matches := pl.comparisonPredicate(c, func(v rql.Value) float64 { return float64(pl.evalInstant(v, 0)) })
 	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) { return matches(float64(e.At)), nil }
 }
 
 // comparisonPredicate converts c to a predicate on numbers. number evaluates the operands of c.
-func (b *planner) rangeTest(c rql.Condition, number func(rql.Value) float64) func(float64) bool {
+func (pl *planner) comparisonPredicate(c rql.Condition, number func(rql.Value) float64) func(float64) bool {
 	switch c := c.(type) {
 	case *rql.Compare:
 		x := number(c.Right)
@@ -222,6 +222,6 @@ func (b *planner) rangeTest(c rql.Condition, number func(rql.Value) float64) fun
 			return func(v float64) bool { return list[v] }
 		}
 	}
-	b.reject(c.Position(), rql.FormatCondition(c)+" cannot be asked of values and times", "compare them, or use between or in")
+	pl.reject(c.Position(), rql.FormatCondition(c)+" cannot be asked of values and times", "compare them, or use between or in")
 	return nil
 }

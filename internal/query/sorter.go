@@ -20,7 +20,7 @@ import (
 )
 
 // sorter is a named, user-defined JavaScript function that maps a field value to a sort key, such
-// as size => ['s', 'm', 'l'].indexOf(size). A query uses it with order by custom(field, 'name').
+// as size => ['s', 'm', 'l'].dataPageIndex(size). A query uses it with order by custom(field, 'name').
 type sorter struct{ name, code string }
 
 // SorterCodeError reports a sorter that is invalid or that failed at run time.
@@ -50,11 +50,11 @@ func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) 
 	if _, err := compileSorter(engine, name, code); err != nil {
 		return err
 	}
-	test := compiledSorter{engine: engine, name: name}
-	if err := test.compile("return typeof (\n", asExpression(code), "\n) === 'function'", script.Function); err != nil {
+	probe := compiledSorter{engine: engine, name: name}
+	if err := probe.compile("return typeof (\n", asExpression(code), "\n) === 'function'", script.Function); err != nil {
 		return err
 	}
-	text, err := test.run(func(p *script.Program, in script.Input) (script.Result, error) { return engine.Run(ctx, p, in) }, script.Input{})
+	text, err := probe.run(func(p *script.Program, in script.Input) (script.Result, error) { return engine.Run(ctx, p, in) }, script.Input{})
 	if err == nil && string(text) != "true" {
 		err = &SorterCodeError{name, errors.New("this is not a function: " + sorterHint)}
 	}
@@ -65,8 +65,8 @@ func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) 
 func asExpression(code string) string { return strings.TrimRight(code, "; \t\r\n") }
 
 func compileSorter(engine *script.Engine, name, code string) (*compiledSorter, error) {
-	w := &compiledSorter{engine: engine, name: name}
-	return w, w.compile("return (\n", asExpression(code), "\n)", script.Factory)
+	s := &compiledSorter{engine: engine, name: name}
+	return s, s.compile("return (\n", asExpression(code), "\n)", script.Factory)
 }
 
 // compiledSorter is the code of a sorter wrapped in a program. Errors are reported at their
@@ -103,9 +103,9 @@ func (s *compiledSorter) run(run func(*script.Program, script.Input) (script.Res
 func (t *translator) orderBySorter(o *inverted.Order, c *rql.Call, i int) {
 	o.By = inverted.ByKey
 	if path, ok := c.Args[0].(*rql.Path); ok {
-		o.Field = t.field(path, index.Plain)
+		o.Field = t.indexField(path, index.Plain)
 	}
-	name, _ := t.text(c.Args[1])
+	name, _ := t.evalText(c.Args[1])
 	var code string
 	var ok bool
 	if t.env.Sorter != nil {
@@ -127,16 +127,16 @@ func (r *Result) orderWithSorters(l *lookup) ([]inverted.Order, error) {
 	if len(l.sorters) == 0 {
 		return l.order, nil
 	}
-	all := slices.Clone(l.order)
+	orders := slices.Clone(l.order)
 	for _, i := range slices.Sorted(maps.Keys(l.sorters)) {
 		s := l.sorters[i]
 		compiled, err := compileSorter(r.db.Scripts, s.name, s.code)
 		if err != nil {
 			return nil, err
 		}
-		all[i].Key = r.sortKeyFunc(compiled)
+		orders[i].Key = r.sortKeyFunc(compiled)
 	}
-	return all, nil
+	return orders, nil
 }
 
 // sortKeyCacheMax limits the number of values whose sort keys are cached. There are usually far
@@ -193,7 +193,7 @@ func appendSortKey(dst []byte, v jsondoc.Value) ([]byte, error) {
 	case jsondoc.Null:
 		return append(dst, keyNull), nil
 	case jsondoc.Bool:
-		if yes, _ := v.Bool(); yes {
+		if value, _ := v.Bool(); value {
 			return append(dst, keyTrue), nil
 		}
 		return append(dst, keyFalse), nil

@@ -17,19 +17,19 @@ var spatialRelations = [...]inverted.Relation{inverted.Within, inverted.Contains
 
 // translateSpatial translates spatial.within(field, shape) and the related functions. The error
 // tolerance of the query is validated but not used, because shapes are compared exactly.
-func (t *translator) spatial(c *rql.Spatial) inverted.Query {
+func (t *translator) translateSpatial(c *rql.Spatial) inverted.Query {
 	q := inverted.Spatial{Field: t.spatialField(c.Field), Relation: spatialRelations[c.Func]}
 	args := c.Shape.Args
 	if c.Error != nil {
-		t.number(c.Error, "an error from 0 to 1", 0, 1)
+		t.evalNumber(c.Error, "an error from 0 to 1", 0, 1)
 	}
 	switch c.Shape.Name {
 	case "spatial.circle":
-		q.Radius = t.number(args[0], "a radius from 0", 0, math.MaxFloat64)
+		q.Radius = t.evalNumber(args[0], "a radius from 0", 0, math.MaxFloat64)
 		args = args[1:]
-		q.Unit = t.unit(args[2:])
+		q.Unit = t.distanceUnit(args[2:])
 	case "spatial.wkt":
-		q.WKT, q.Unit = t.wkt(args[0]), t.unit(args[1:])
+		q.WKT, q.Unit = t.wkt(args[0]), t.distanceUnit(args[1:])
 		return q
 	}
 	q.Latitude, q.Longitude = t.coordinates(args)
@@ -40,16 +40,16 @@ func (t *translator) spatial(c *rql.Spatial) inverted.Query {
 // Cartesian plane, whose coordinates are not limited to degrees.
 func (t *translator) coordinates(args []rql.Value) (latitude, longitude float64) {
 	if t.requirements == nil {
-		return t.number(args[0], "a latitude", -math.MaxFloat64, math.MaxFloat64), t.number(args[1], "a longitude", -math.MaxFloat64, math.MaxFloat64)
+		return t.evalNumber(args[0], "a latitude", -math.MaxFloat64, math.MaxFloat64), t.evalNumber(args[1], "a longitude", -math.MaxFloat64, math.MaxFloat64)
 	}
-	return t.number(args[0], "a latitude from -90 to 90", -90, 90), t.number(args[1], "a longitude from -180 to 180", -180, 180)
+	return t.evalNumber(args[0], "a latitude from -90 to 90", -90, 90), t.evalNumber(args[1], "a longitude from -180 to 180", -180, 180)
 }
 
-func (t *translator) unit(args []rql.Value) inverted.Unit {
+func (t *translator) distanceUnit(args []rql.Value) inverted.Unit {
 	if len(args) == 0 {
 		return inverted.UnitOfField
 	}
-	text, given := t.text(args[0])
+	text, given := t.evalText(args[0])
 	switch strings.ToLower(text) {
 	case "miles":
 		return inverted.Miles
@@ -64,7 +64,7 @@ func (t *translator) unit(args []rql.Value) inverted.Unit {
 
 // wkt reads a shape in WKT. A rectangle may also be written as its four bounds: 2 2 4 4.
 func (t *translator) wkt(v rql.Value) string {
-	text, _ := t.text(v)
+	text, _ := t.evalText(v)
 	if sides := strings.Fields(text); len(sides) == 4 && isNumber(sides[0]) {
 		text = "ENVELOPE(" + sides[0] + "," + sides[2] + "," + sides[3] + "," + sides[1] + ")"
 	}
@@ -87,11 +87,11 @@ func (t *translator) spatialField(v rql.Value) string {
 			t.reject(v.Pos, fmt.Sprintf("%s is not a spatial field", v.Text()),
 				"write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
 		}
-		return t.includePath(v)
+		return t.relativePath(v)
 	case *rql.Call:
-		f := index.RequiredField{Kind: index.WKT, Path: t.pathOf(v.Args[0])}
+		f := index.RequiredField{Kind: index.WKT, Path: t.argumentPath(v.Args[0])}
 		if v.Name == "spatial.point" {
-			f.Kind, f.Longitude = index.Point, t.pathOf(v.Args[1])
+			f.Kind, f.Longitude = index.Point, t.argumentPath(v.Args[1])
 		}
 		if t.requirements == nil {
 			return f.Name()
@@ -101,9 +101,9 @@ func (t *translator) spatialField(v rql.Value) string {
 	return ""
 }
 
-func (t *translator) pathOf(v rql.Value) string {
+func (t *translator) argumentPath(v rql.Value) string {
 	if p, ok := v.(*rql.Path); ok {
-		return t.includePath(p)
+		return t.relativePath(p)
 	}
 	return ""
 }
@@ -122,21 +122,21 @@ func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 		o.Latitude, o.Longitude = t.coordinates(args)
 	case "spatial.circle":
 		o.Latitude, o.Longitude = t.coordinates(args[1:])
-		o.Miles = t.unit(args[3:]) == inverted.Miles
+		o.Miles = t.distanceUnit(args[3:]) == inverted.Miles
 	default:
 		if s, err := geo.Parse(t.wkt(args[0])); err == nil {
 			o.Longitude, o.Latitude = s.Center().X, s.Center().Y
 		}
-		o.Miles = t.unit(args[1:]) == inverted.Miles
+		o.Miles = t.distanceUnit(args[1:]) == inverted.Miles
 	}
-	if len(c.Args) > 2 && !t.value(c.Args[2]).IsNull() {
-		o.RoundTo = t.number(c.Args[2], "a distance from 0", 0, math.MaxFloat64)
+	if len(c.Args) > 2 && !t.evalValue(c.Args[2]).IsNull() {
+		o.RoundTo = t.evalNumber(c.Args[2], "a distance from 0", 0, math.MaxFloat64)
 	}
 }
 
 // spatialMetadata returns the distance and location of a hit. It returns nil if the result is not
 // ordered by distance or the row has no location.
-func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
+func (l *lookup) spatialMetadata(hit *inverted.Hit, row *Row) *Spatial {
 	for _, o := range l.order {
 		if o.By != inverted.ByDistance {
 			continue
@@ -147,7 +147,7 @@ func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
 		s := &Spatial{Distance: hit.Distance}
 		if l.requirements != nil {
 			s.HasLocation = true
-			s.Latitude, s.Longitude = l.locationOf(o.Field, row.Document.Data)
+			s.Latitude, s.Longitude = l.readLocation(o.Field, row.Document.Data)
 		}
 		return s
 	}
@@ -156,7 +156,7 @@ func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
 
 // readLocation reads the location of an auto-index field from doc: either two numbers or a WKT
 // string.
-func (l *lookup) locationOf(field string, doc jsondoc.Doc) (latitude, longitude float64) {
+func (l *lookup) readLocation(field string, doc jsondoc.Doc) (latitude, longitude float64) {
 	for _, f := range l.requirements.Fields {
 		if f.Name() != field {
 			continue

@@ -14,16 +14,16 @@ import (
 type suggestion struct {
 	name       string
 	field      string
-	at         rql.Pos
+	pos        rql.Pos
 	words      []string
 	fuzzy      inverted.FuzzyOptions
 	namedIndex bool // the query names its index, whose definition must enable suggestions for the field
 }
 
-func (t *translator) suggestion(c *rql.Call, alias string) summary {
-	s := &suggestion{at: c.Pos, name: alias, namedIndex: t.requirements == nil}
+func (t *translator) translateSuggestion(c *rql.Call, alias string) summary {
+	s := &suggestion{pos: c.Pos, name: alias, namedIndex: t.requirements == nil}
 	if path, ok := c.Args[0].(*rql.Path); ok {
-		s.field = t.includePath(path)
+		s.field = t.relativePath(path)
 		if t.requirements != nil {
 			t.require(index.RequiredField{Path: s.field, Suggestions: true})
 		}
@@ -31,10 +31,10 @@ func (t *translator) suggestion(c *rql.Call, alias string) summary {
 	if s.name == "" {
 		s.name = s.field
 	}
-	s.words = stringsOf(t.list(c.Args[1:2]))
+	s.words = filterStrings(t.evalList(c.Args[1:2]))
 	var o options
 	if len(c.Args) > 2 {
-		o = t.options(c.Args[2])
+		o = t.evalOptions(c.Args[2])
 	}
 	s.fuzzy = inverted.FuzzyOptions{
 		SimilarityMin: o.number("Accuracy", 0.5), ResultsMax: o.integer("PageSize", 15),
@@ -58,7 +58,7 @@ func (s *suggestion) appendJSON(dst []byte, r *Result, _ *inverted.Result) ([]by
 		return dst, err
 	} else if s.namedIndex && f != nil && !f.Options.Suggestions {
 		return dst, &InvalidError{
-			Pos: s.at, What: fmt.Sprintf("the field %s of index %s has no suggestions", s.field, r.IndexName),
+			Pos: s.pos, What: fmt.Sprintf("the field %s of index %s has no suggestions", s.field, r.IndexName),
 			Instead: "set Suggestions for it in the definition",
 		}
 	}

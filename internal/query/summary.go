@@ -12,7 +12,7 @@ import (
 // summary produces one row of the result.
 type summary interface {
 	// appendJSON appends the row in the form that clients read.
-	appendJSON(dst []byte, r *Result, found *inverted.Result) ([]byte, error)
+	appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]byte, error)
 }
 
 // hasSummaries reports whether s selects any facets or suggestions.
@@ -39,33 +39,33 @@ func isSummary(v rql.Selected) bool {
 }
 
 // planSummaries plans the select clause of a query with summaries, which cannot have other columns.
-func (t *translator) planSummaries(q *rql.Query) (all []summary) {
+func (t *translator) planSummaries(q *rql.Query) (summaries []summary) {
 	switch {
 	case !hasSummaries(q.Select):
 		return nil
 	case q.Filter != nil:
 		t.reject(q.Filter.Position(), "facets and suggestions do not support filter", "put the condition in the where clause")
-	case t.grouped():
+	case t.isGrouped():
 		t.reject(q.GroupBy[0].Pos, "facets and suggestions do not support group by", "remove group by")
 	}
 	for _, item := range q.Select.Items {
 		switch v := item.Value.(type) {
 		case *rql.Facet:
 			before := len(t.queried)
-			all = append(all, t.facets(v, item.Alias)...)
+			summaries = append(summaries, t.translateFacet(v, item.Alias)...)
 			for i := range t.queried[before:] {
 				t.queried[before+i].optional = true
 			}
 			continue
 		case *rql.Call:
 			if v.Name == "suggest" {
-				all = append(all, t.suggestion(v, item.Alias))
+				summaries = append(summaries, t.translateSuggestion(v, item.Alias))
 				continue
 			}
 		}
 		t.reject(item.Pos, "facets and suggestions cannot be combined with other columns", "select the fields in a separate query")
 	}
-	return all
+	return summaries
 }
 
 // computeSummaries builds the rows of a query with summaries.
@@ -86,21 +86,21 @@ func (r *Result) computeSummaries() error {
 // has no object literals, so a string that contains a JSON object is also accepted.
 type options struct{ v jsondoc.Value }
 
-func (b *planner) options(v rql.Value) options {
+func (pl *planner) evalOptions(v rql.Value) options {
 	if v == nil {
 		return options{}
 	}
-	value := b.value(v)
-	if b.err == nil && value.Kind() == jsondoc.String {
+	value := pl.evalValue(v)
+	if pl.err == nil && value.Kind() == jsondoc.String {
 		doc, err := jsondoc.Parse([]byte(value.Str()))
 		if err != nil {
-			b.reject(v.Position(), "options are an object: "+err.Error(), "give a parameter, or its JSON in quotes")
+			pl.reject(v.Position(), "options are an object: "+err.Error(), "give a parameter, or its JSON in quotes")
 			return options{}
 		}
 		value = doc.Root()
 	}
-	if b.err == nil && value.Kind() != jsondoc.Object && !value.IsNull() {
-		b.reject(v.Position(), "options are an object", "give a parameter, or its JSON in quotes")
+	if pl.err == nil && value.Kind() != jsondoc.Object && !value.IsNull() {
+		pl.reject(v.Position(), "options are an object", "give a parameter, or its JSON in quotes")
 	}
 	return options{value}
 }
@@ -142,17 +142,17 @@ func (o options) number(name string, fallback float64) float64 {
 
 func (o options) boolean(name string) bool {
 	v, _ := o.get(name)
-	yes, _ := v.Bool()
-	return yes
+	value, _ := v.Bool()
+	return value
 }
 
 func (o options) stringList(name string) []string {
 	v, _ := o.get(name)
-	var all []string
+	var list []string
 	for item := range v.Items() {
 		if item.Kind() == jsondoc.String {
-			all = append(all, item.Str())
+			list = append(list, item.Str())
 		}
 	}
-	return all
+	return list
 }

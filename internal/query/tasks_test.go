@@ -8,14 +8,14 @@ import (
 
 // TestSelect_CommonArrayAndDateTasks runs the cases in testdata/tasks.txt: common operations on
 // arrays and dates, for which other query languages have dedicated functions.
-func TestTasks(t *testing.T) {
+func TestSelect_CommonArrayAndDateTasks(t *testing.T) {
 	text, err := os.ReadFile("testdata/tasks.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	head, tasks, _ := strings.Cut(string(text), "\n\n# ")
 	_, document, _ := strings.Cut(head, "\n\n")
-	d := newShop(t)
+	d := newShopDatabase(t)
 	d.putText(t, "things/1", strings.TrimSuffix(document, "}")+`,"@metadata":{"@collection":"Things"}}`)
 	n := 0
 	for task := range strings.SplitSeq(tasks, "\n\n# ") {

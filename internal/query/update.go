@@ -22,18 +22,18 @@ func NewUpdate(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Update, error) {
 	if q.Update == nil {
 		return nil, &InvalidError{Pos: q.From.Pos, What: "the query has no update clause", Instead: "add update { … } at the end"}
 	}
-	find := *q
-	find.Update, find.Load, find.Declarations = nil, nil, nil
+	findQuery := *q
+	findQuery.Update, findQuery.Load, findQuery.Declarations = nil, nil, nil
 	if q.Filter != nil { // the filter may refer to loaded documents and declared functions
-		find.Load, find.Declarations = q.Load, q.Declarations
+		findQuery.Load, findQuery.Declarations = q.Load, q.Declarations
 	}
-	plan, err := NewPlanWith(&find, params, env)
+	plan, err := NewPlanWith(&findQuery, params, env)
 	if err != nil {
 		return nil, err
 	}
-	b := planner{params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: append(scriptsOf(q), q.Update)}
+	pl := planner{params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: append(collectScripts(q), q.Update)}
 	u := &Update{Plan: plan}
-	b.bind(&u.text)
+	pl.bind(&u.text)
 	for _, d := range q.Declarations {
 		if d.Function != nil {
 			u.text.add("function ", d.Name, "(", strings.Join(d.Params, ","), ")")
@@ -41,40 +41,40 @@ func NewUpdate(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Update, error) {
 			u.text.add("\n")
 		}
 	}
-	b.bindLoads(&u.text, q.Load)
+	pl.bindLoads(&u.text, q.Load)
 	u.text.addScript(q.Update, false)
 	u.Script = u.text.text.String()
-	return u, b.err
+	return u, pl.err
 }
 
 // RelocateError returns a script error with its position translated to the query.
 func (u *Update) RelocateError(err error) error { return u.text.relocateError(err) }
 
 // bindLoads declares a variable for each item of the load clause.
-func (b *planner) bindLoads(t *scriptText, items []rql.LoadItem) {
+func (pl *planner) bindLoads(t *scriptText, items []rql.LoadItem) {
 	for _, item := range items {
-		from := b.loadExpression(item)
+		from := pl.loadExpression(item)
 		if !item.Array {
 			from = "[" + from + "].flat()[0]"
 		}
 		if !isIdentifier(item.Alias) {
-			b.reject(item.Pos, item.Alias+" cannot be a variable of a script", "choose letters and digits")
+			pl.reject(item.Pos, item.Alias+" cannot be a variable of a script", "choose letters and digits")
 		}
 		t.add("const ", item.Alias, "=", from, ";\n")
-		b.loads = append(b.loads, loadItem{alias: item.Alias, array: item.Array})
+		pl.loads = append(pl.loads, loadItem{alias: item.Alias, array: item.Array})
 	}
 }
 
 // loadExpression returns a JavaScript expression that loads the documents of one item.
-func (b *planner) loadExpression(item rql.LoadItem) string {
+func (pl *planner) loadExpression(item rql.LoadItem) string {
 	if item.ID != nil {
-		b.value(item.ID) // fails if the parameter has no value
+		pl.evalValue(item.ID) // fails if the parameter has no value
 		return "[args[" + string(jsondoc.AppendString(nil, item.ID.Name)) + "]].flat().map(id => load(id))"
 	}
 	from := "this"
 	segments := item.Path.Segments
 	if name := segments[0].Name; len(segments) > 1 &&
-		(name == b.alias || slices.ContainsFunc(b.loads, func(l loadItem) bool { return l.alias == name })) {
+		(name == pl.alias || slices.ContainsFunc(pl.loads, func(l loadItem) bool { return l.alias == name })) {
 		from, segments = name, segments[1:]
 	}
 	path := &rql.Path{Pos: item.Path.Pos, Segments: segments}

@@ -13,36 +13,36 @@ import (
 )
 
 // evalValue evaluates the right side of an operator. After an error it returns null.
-func (b *planner) value(v rql.Value) jsondoc.Value {
+func (pl *planner) evalValue(v rql.Value) jsondoc.Value {
 	switch v := v.(type) {
 	case *rql.StringLit:
 		return stringValue(v.Text)
 	case *rql.NumberLit:
-		return b.numberValue(v)
+		return pl.numberValue(v)
 	case *rql.BoolLit:
 		return mustParse(fmt.Sprint(v.Value))
 	case *rql.NullLit:
 		return mustParse("null")
 	case *rql.Param:
-		value, err := b.params.get(v)
+		value, err := pl.params.get(v)
 		if err != nil {
-			b.fail(err)
+			pl.fail(err)
 		}
 		return value
 	case *rql.Path:
-		b.reject(v.Pos, fmt.Sprintf("a condition compares a field with a value, and %s is a field", v.Text()),
+		pl.reject(v.Pos, fmt.Sprintf("a condition compares a field with a value, and %s is a field", v.Text()),
 			"put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
 	case *rql.Call:
-		return b.callValue(v)
+		return pl.callValue(v)
 	}
 	return jsondoc.Value{}
 }
 
 // evalList evaluates the operands of the in operator. Arrays are flattened at any depth.
-func (b *planner) list(all []rql.Value) []jsondoc.Value {
-	values := make([]jsondoc.Value, 0, len(all))
-	for _, v := range all {
-		b.value(v).Walk("", func(item jsondoc.Value) bool {
+func (pl *planner) evalList(operands []rql.Value) []jsondoc.Value {
+	values := make([]jsondoc.Value, 0, len(operands))
+	for _, v := range operands {
+		pl.evalValue(v).Walk("", func(item jsondoc.Value) bool {
 			values = append(values, item)
 			return true
 		})
@@ -52,8 +52,8 @@ func (b *planner) list(all []rql.Value) []jsondoc.Value {
 
 // evalText evaluates v as a string. Numbers and booleans are formatted, and the items of an array
 // are joined as words. It returns false for null and objects.
-func (b *planner) text(v rql.Value) (string, bool) {
-	value := b.value(v)
+func (pl *planner) evalText(v rql.Value) (string, bool) {
+	value := pl.evalValue(v)
 	switch value.Kind() {
 	case jsondoc.String:
 		return value.Str(), true
@@ -68,18 +68,18 @@ func (b *planner) text(v rql.Value) (string, bool) {
 
 // evalNumber evaluates v as a number from low to high, inclusive. want describes the valid range
 // for the error message.
-func (b *planner) number(v rql.Value, want string, low, high float64) float64 {
-	n, ok := b.value(v).Float64()
-	if b.err == nil && (!ok || n < low || n > high) {
-		b.reject(v.Position(), fmt.Sprintf("found %s, expected %s", rql.FormatValue(v), want), "")
+func (pl *planner) evalNumber(v rql.Value, want string, low, high float64) float64 {
+	n, ok := pl.evalValue(v).Float64()
+	if pl.err == nil && (!ok || n < low || n > high) {
+		pl.reject(v.Position(), fmt.Sprintf("found %s, expected %s", rql.FormatValue(v), want), "")
 	}
 	return n
 }
 
 // numberValue converts an RQL number, which may have forms that JSON does not allow: 007, 500_000.
-func (b *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
+func (pl *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
 	if f, _ := v.Float64(); math.IsInf(f, 0) {
-		b.reject(v.Pos, "the number "+v.Text+" is out of range", "numbers reach up to 1.7e308")
+		pl.reject(v.Pos, "the number "+v.Text+" is out of range", "numbers reach up to 1.7e308")
 		return jsondoc.Value{}
 	}
 	text := strings.ReplaceAll(v.Text, "_", "")
@@ -107,25 +107,25 @@ func mustParse(text string) jsondoc.Value {
 
 // callValue evaluates a function call on the right side of an operator. A missing compare-exchange
 // value is null.
-func (b *planner) callValue(c *rql.Call) jsondoc.Value {
+func (pl *planner) callValue(c *rql.Call) jsondoc.Value {
 	switch c.Name {
 	case "cmpxchg":
 	case "now":
-		return b.timeValue(c, b.env.Now)
+		return pl.timeValue(c, pl.env.Now)
 	case "today":
-		return b.timeValue(c, b.env.Now.UTC().Truncate(24*time.Hour))
+		return pl.timeValue(c, pl.env.Now.UTC().Truncate(24*time.Hour))
 	default:
-		b.reject(c.Pos, c.Name+"() is a field: put it on the left side of the operator", "a condition compares a field with a value")
+		pl.reject(c.Pos, c.Name+"() is a field: put it on the left side of the operator", "a condition compares a field with a value")
 		return jsondoc.Value{}
 	}
-	b.readsCompareExchange = true
-	key, _ := b.text(c.Args[0])
-	if b.env.Values == nil || b.err != nil {
+	pl.readsCompareExchange = true
+	key, _ := pl.evalText(c.Args[0])
+	if pl.env.Values == nil || pl.err != nil {
 		return mustParse("null")
 	}
-	doc, ok, err := b.env.Values.CompareExchange(key)
+	doc, ok, err := pl.env.Values.CompareExchange(key)
 	if err != nil {
-		b.fail(fmt.Errorf("read the compare-exchange value %q: %w", key, err))
+		pl.fail(fmt.Errorf("read the compare-exchange value %q: %w", key, err))
 	}
 	value := doc.Root()
 	for _, s := range c.Member {
@@ -136,21 +136,21 @@ func (b *planner) callValue(c *rql.Call) jsondoc.Value {
 	if !ok {
 		return mustParse("null")
 	}
-	b.externalValues = append(b.externalValues, value.Raw()...)
+	pl.externalValues = append(pl.externalValues, value.Raw()...)
 	return value
 }
 
 // timeValue returns at in the date format of documents, or a part of it, as in now().Year.
-func (b *planner) timeValue(c *rql.Call, at time.Time) jsondoc.Value {
+func (pl *planner) timeValue(c *rql.Call, at time.Time) jsondoc.Value {
 	value := stringValue(string(timestamp.Append(nil, at)))
 	for _, s := range c.Member {
 		part, ok := value.Member(s.Name)
 		if !ok {
-			b.reject(c.Pos, quoted(s.Name)+" is no part of a date", "write "+c.Name+"().Year, Month, Day or Date")
+			pl.reject(c.Pos, quote(s.Name)+" is no part of a date", "write "+c.Name+"().Year, Month, Day or Date")
 			return part
 		}
 		value = part
 	}
-	b.externalValues = append(b.externalValues, value.Raw()...)
+	pl.externalValues = append(pl.externalValues, value.Raw()...)
 	return value
 }

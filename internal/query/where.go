@@ -15,7 +15,7 @@ import (
 
 // translateCondition translates an RQL condition into an index query. docs/querying.md defines the
 // semantics of both.
-func (t *translator) condition(c rql.Condition) inverted.Query {
+func (t *translator) translateCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Constant:
 		if c.Value {
@@ -23,51 +23,51 @@ func (t *translator) condition(c rql.Condition) inverted.Query {
 		}
 		return inverted.None{}
 	case *rql.And:
-		return inverted.And{Terms: t.conditions(c.Terms)}
+		return inverted.And{Terms: t.translateConditions(c.Terms)}
 	case *rql.Or:
-		return inverted.Or{Terms: t.conditions(c.Terms)}
+		return inverted.Or{Terms: t.translateConditions(c.Terms)}
 	case *rql.Not:
-		return inverted.Not{Term: t.condition(c.Term)}
+		return inverted.Not{Term: t.translateCondition(c.Term)}
 	case *rql.Exact:
-		return t.exactCondition(c)
+		return t.translateExact(c)
 	case *rql.Compare:
-		return t.compare(c)
+		return t.translateCompare(c)
 	case *rql.Between:
-		return t.between(c)
+		return t.translateBetween(c)
 	case *rql.In:
-		return t.in(c)
+		return t.translateIn(c)
 	case *rql.Exists:
-		return inverted.Exists{Field: t.field(c.Field, t.comparisonKind())}
+		return inverted.Exists{Field: t.indexField(c.Field, t.comparisonKind())}
 	case *rql.Match:
-		return t.match(c)
+		return t.translateMatch(c)
 	case *rql.Search:
-		return t.search(c)
+		return t.translateSearch(c)
 	}
-	return t.searchCondition(c)
+	return t.translateSearchCondition(c)
 }
 
 // translateSearchCondition translates the conditions that involve scoring, fuzzy matching or
 // locations.
-func (t *translator) searchCondition(c rql.Condition) inverted.Query {
+func (t *translator) translateSearchCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Boost:
-		factor := t.number(c.Factor, "a factor from 0", 0, math.MaxFloat64)
-		return inverted.Boost{Term: t.condition(c.Term), Factor: factor}
+		factor := t.evalNumber(c.Factor, "a factor from 0", 0, math.MaxFloat64)
+		return inverted.Boost{Term: t.translateCondition(c.Term), Factor: factor}
 	case *rql.Intersect:
-		return inverted.Intersect{Terms: t.conditions(c.Terms)}
+		return inverted.Intersect{Terms: t.translateConditions(c.Terms)}
 	case *rql.Fuzzy:
-		similarity := t.number(c.Factor, "a similarity from 0 to 1", 0, 1)
-		text, _ := t.text(c.Term.Right)
+		similarity := t.evalNumber(c.Factor, "a similarity from 0 to 1", 0, 1)
+		text, _ := t.evalText(c.Term.Right)
 		if err := condition.CheckLength(c.Term.Right, text, "fuzzy", condition.FuzzyBytesMax); err != nil {
 			t.fail(err)
 		}
-		return inverted.Fuzzy{Field: t.operand(c.Term.Left), Text: text, Similarity: similarity}
+		return inverted.Fuzzy{Field: t.operandField(c.Term.Left), Text: text, Similarity: similarity}
 	case *rql.Proximity:
-		return t.near(c)
+		return t.translateProximity(c)
 	case *rql.Spatial:
-		return t.spatial(c)
+		return t.translateSpatial(c)
 	case *rql.MoreLikeThis:
-		return t.moreLikeThis(c)
+		return t.translateMoreLikeThis(c)
 	case *rql.Test:
 		t.checkBuiltIn(c.Call)
 	default:
@@ -77,28 +77,28 @@ func (t *translator) searchCondition(c rql.Condition) inverted.Query {
 	return inverted.None{}
 }
 
-func (t *translator) conditions(all []rql.Condition) []inverted.Query {
-	terms := make([]inverted.Query, len(all))
-	for i, c := range all {
-		terms[i] = t.condition(c)
+func (t *translator) translateConditions(conds []rql.Condition) []inverted.Query {
+	terms := make([]inverted.Query, len(conds))
+	for i, c := range conds {
+		terms[i] = t.translateCondition(c)
 	}
 	return terms
 }
 
-func (t *translator) exactCondition(c *rql.Exact) inverted.Query {
+func (t *translator) translateExact(c *rql.Exact) inverted.Query {
 	outer := t.exact
 	t.exact = true
 	defer func() { t.exact = outer }()
-	return t.condition(c.Term)
+	return t.translateCondition(c.Term)
 }
 
-func (t *translator) compare(c *rql.Compare) inverted.Query {
-	field := t.operand(c.Left)
+func (t *translator) translateCompare(c *rql.Compare) inverted.Query {
+	field := t.operandField(c.Left)
 	switch c.Op {
 	case rql.Equal:
-		return t.equal(field, t.value(c.Right))
+		return t.equalQuery(field, t.evalValue(c.Right))
 	case rql.NotEqual:
-		return notEqual(field, t.equal(field, t.value(c.Right)))
+		return notEqualQuery(field, t.equalQuery(field, t.evalValue(c.Right)))
 	case rql.Greater, rql.GreaterOrEqual:
 		return t.rangeQuery(field, bounds{low: c.Right, lowOpen: c.Op == rql.Greater})
 	default:
@@ -108,9 +108,9 @@ func (t *translator) compare(c *rql.Compare) inverted.Query {
 
 // equalQuery returns a query that compares a field with one value. IDs are looked up directly, not
 // through terms.
-func (t *translator) equal(field string, v jsondoc.Value) inverted.Query {
+func (t *translator) equalQuery(field string, v jsondoc.Value) inverted.Query {
 	switch {
-	case v.Kind() == jsondoc.Array && !t.grouped():
+	case v.Kind() == jsondoc.Array && !t.isGrouped():
 		return inverted.None{} // arrays are indexed item by item; only a group key can be a whole array
 	case field != inverted.FieldID:
 		return inverted.Equal{Field: field, Value: v}
@@ -121,29 +121,29 @@ func (t *translator) equal(field string, v jsondoc.Value) inverted.Query {
 }
 
 // notEqualQuery returns a query that matches if the field exists and equal does not match.
-func notEqual(field string, equal inverted.Query) inverted.Query {
+func notEqualQuery(field string, equal inverted.Query) inverted.Query {
 	if field == inverted.FieldID {
 		return inverted.Not{Term: equal}
 	}
-	return inverted.And{Terms: []inverted.Query{exists(field), inverted.Not{Term: equal}}}
+	return inverted.And{Terms: []inverted.Query{existsQuery(field), inverted.Not{Term: equal}}}
 }
 
-func exists(field string) inverted.Query {
+func existsQuery(field string) inverted.Query {
 	if field == inverted.FieldID {
 		return inverted.All{}
 	}
 	return inverted.Exists{Field: field}
 }
 
-func (t *translator) in(c *rql.In) inverted.Query {
-	field := t.operand(c.Operand)
-	values := t.list(c.List)
+func (t *translator) translateIn(c *rql.In) inverted.Query {
+	field := t.operandField(c.Operand)
+	values := t.evalList(c.List)
 	if field == inverted.FieldID && !c.All {
-		return inverted.IDs{IDs: distinctIDs(stringsOf(values))}
+		return inverted.IDs{IDs: distinctIDs(filterStrings(values))}
 	}
 	terms := make([]inverted.Query, len(values))
 	for i, v := range values {
-		terms[i] = t.equal(field, v)
+		terms[i] = t.equalQuery(field, v)
 	}
 	switch {
 	case c.All:
@@ -154,7 +154,7 @@ func (t *translator) in(c *rql.In) inverted.Query {
 	return inverted.Or{Terms: terms}
 }
 
-func stringsOf(values []jsondoc.Value) []string {
+func filterStrings(values []jsondoc.Value) []string {
 	var texts []string
 	for _, v := range values {
 		if v.Kind() == jsondoc.String {
@@ -164,11 +164,11 @@ func stringsOf(values []jsondoc.Value) []string {
 	return texts
 }
 
-func (t *translator) match(c *rql.Match) inverted.Query {
-	m := inverted.Match{Field: t.operand(c.Field), Pattern: inverted.Prefix, Text: t.matchText(c)}
+func (t *translator) translateMatch(c *rql.Match) inverted.Query {
+	m := inverted.Match{Field: t.operandField(c.Field), Pattern: inverted.Prefix, Text: t.matchText(c)}
 	switch c.Func {
 	case rql.Lucene:
-		return t.lucene(m.Field, c)
+		return t.translateLucene(m.Field, c)
 	case rql.StartsWith:
 	case rql.EndsWith:
 		m.Pattern = inverted.Suffix
@@ -180,10 +180,10 @@ func (t *translator) match(c *rql.Match) inverted.Query {
 }
 
 // matchText returns the string argument of startsWith and similar functions.
-func (b *planner) matchText(c *rql.Match) string {
-	text := b.value(c.Text)
-	if b.err == nil && text.Kind() != jsondoc.String {
-		b.fail(condition.NotStringError(c.Text, c.Func.String()))
+func (pl *planner) matchText(c *rql.Match) string {
+	text := pl.evalValue(c.Text)
+	if pl.err == nil && text.Kind() != jsondoc.String {
+		pl.fail(condition.NotStringError(c.Text, c.Func.String()))
 	}
 	return text.Str()
 }
@@ -203,18 +203,18 @@ func (t *translator) pattern(text string, at rql.Pos) string {
 	return "(?i)" + text
 }
 
-func (t *translator) search(c *rql.Search) inverted.Query {
-	s := inverted.Search{Field: t.field(c.Field, index.Search), AllWords: c.Operator == rql.SearchAnd}
+func (t *translator) translateSearch(c *rql.Search) inverted.Query {
+	s := inverted.Search{Field: t.indexField(c.Field, index.Search), AllWords: c.Operator == rql.SearchAnd}
 	var ok bool
-	if s.Text, ok = t.text(c.Terms); !ok {
+	if s.Text, ok = t.evalText(c.Terms); !ok {
 		return inverted.None{}
 	}
 	return s
 }
 
-func (t *translator) near(c *rql.Proximity) inverted.Query {
-	distance := t.number(c.Distance, "a number of words from 0", 0, math.MaxInt32)
-	s, ok := t.search(c.Term).(inverted.Search)
+func (t *translator) translateProximity(c *rql.Proximity) inverted.Query {
+	distance := t.evalNumber(c.Distance, "a number of words from 0", 0, math.MaxInt32)
+	s, ok := t.translateSearch(c.Term).(inverted.Search)
 	if !ok {
 		return inverted.None{}
 	}
@@ -225,7 +225,7 @@ func (t *translator) near(c *rql.Proximity) inverted.Query {
 		t.fail(err)
 	}
 	if t.requirements != nil {
-		t.require(index.RequiredField{Kind: index.Search, Path: t.includePath(c.Term.Field), Positions: true})
+		t.require(index.RequiredField{Kind: index.Search, Path: t.relativePath(c.Term.Field), Positions: true})
 	}
 	return inverted.Proximity{Search: s, Distance: int(distance)}
 }

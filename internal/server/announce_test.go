@@ -16,9 +16,9 @@ func TestOpen_AnnouncesItsAddress(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
 	for _, url := range []string{"http://a:1", "http://a:2"} {
-		o := options(disk)
+		o := testOptions(disk)
 		o.URL = url
-		s := open(t, o)
+		s := mustOpen(t, o)
 		if n, _ := s.Cluster().State().Node("A"); n.URL != url {
 			t.Errorf("the address is %q, want %q", n.URL, url)
 		}
@@ -34,14 +34,14 @@ func TestOpen_NeedsNoLeader(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
-		o := options(disk)
-		old := []state.Node{{Tag: "A", URL: "http://a"}, {Tag: "B", URL: "http://b"}, {Tag: "C", URL: "http://c"}}
-		clustertest.Bootstrap(t, disk, path.Join(o.Config.DataDir, "System"), "B", old...)
+		o := testOptions(disk)
+		nodes := []state.Node{{Tag: "A", URL: "http://a"}, {Tag: "B", URL: "http://b"}, {Tag: "C", URL: "http://c"}}
+		clustertest.Bootstrap(t, disk, path.Join(o.Config.DataDir, "System"), "B", nodes...)
 		o.URL = "http://new"
 		start := time.Now()
-		s := open(t, o)
-		if took := time.Since(start); took > 0 || s.NodeTag() != "B" {
-			t.Errorf("node %s opened after %v, want B at once", s.NodeTag(), took)
+		s := mustOpen(t, o)
+		if elapsed := time.Since(start); elapsed > 0 || s.NodeTag() != "B" {
+			t.Errorf("node %s opened after %v, want B at once", s.NodeTag(), elapsed)
 		}
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		if n, _ := s.Cluster().State().Node("B"); n.URL != "http://b" {

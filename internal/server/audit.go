@@ -34,7 +34,7 @@ func (s *Server) AuditLog() *audit.Log { return s.audit }
 func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	c := s.config.Audit
 	options := audit.Options{
-		FS: s.fs, Dir: path.Join(s.config.DataDir, AuditDirName), KeepFor: c.KeepFor, KeepBytes: c.KeepBytes, Now: s.now, Logger: s.log,
+		FS: s.fs, Dir: path.Join(s.config.DataDir, AuditDirName), KeepFor: c.Retention, KeepBytes: c.RetainedBytesMax, Now: s.now, Logger: s.log,
 	}
 	if c.Dir != "" {
 		options.FS, options.Dir = o.FS, filepath.ToSlash(c.Dir)
@@ -55,14 +55,14 @@ func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 // would use up the last free space of the Raft log, which is needed to delete a database.
 type diskAwareAnchors struct {
 	audit.Anchors
-	s *Server
+	server *Server
 }
 
 // Store stores the anchor unless the disk is full. An anchor that advances First is stored in any
 // case, because it allows old audit files to be deleted.
 func (a diskAwareAnchors) Store(ctx context.Context, next audit.Anchor, version uint64) error {
 	if old, _ := a.Load(); old.First == next.First {
-		if err := a.s.probeDiskSpace(a.s.layout.spaceCheck() + ".audit"); errors.Is(err, vfs.ErrNoSpace) {
+		if err := a.server.probeDiskSpace(a.server.layout.spaceCheck() + ".audit"); errors.Is(err, vfs.ErrNoSpace) {
 			return err
 		}
 	}

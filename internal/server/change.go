@@ -132,11 +132,11 @@ func (s *Server) DeleteDatabases(
 	}
 	waitCtx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	for _, o := range result.Outcomes {
-		if !o.Done {
+	for _, outcome := range result.Outcomes {
+		if !outcome.Done {
 			continue
 		}
-		if err := s.awaitRemoval(waitCtx, o.Name); err != nil && (waitCtx.Err() == nil || ctx.Err() != nil) {
+		if err := s.awaitRemoval(waitCtx, outcome.Name); err != nil && (waitCtx.Err() == nil || ctx.Err() != nil) {
 			return result, []string{s.NodeTag()}, err
 		}
 	}
@@ -151,9 +151,9 @@ func (s *Server) awaitRemovalOnPeers(ctx context.Context, deleted []state.Outcom
 	for {
 		st, changed := s.cluster.Changed()
 		pending = nil
-		for _, o := range deleted {
-			if o.Done {
-				pending = append(pending, st.DeletingNodes(o.Name)...)
+		for _, outcome := range deleted {
+			if outcome.Done {
+				pending = append(pending, st.DeletingNodes(outcome.Name)...)
 			}
 		}
 		slices.Sort(pending)
@@ -183,8 +183,8 @@ func (s *Server) awaitRemoval(ctx context.Context, name string) error {
 	case <-ctx.Done():
 		return fmt.Errorf("wait for the removal of database %q: %w", name, ctx.Err())
 	}
-	if failed, ok := errors.AsType[*DatabaseEraseError](r.err); ok {
-		return failed
+	if eraseErr, ok := errors.AsType[*DatabaseEraseError](r.err); ok {
+		return eraseErr
 	}
 	return nil
 }
@@ -246,7 +246,7 @@ func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap
 			return m, nil
 		}
 		select {
-		case <-m.next:
+		case <-m.superseded:
 		case <-s.closing:
 			return nil, &replica.ServerClosedError{}
 		case <-ctx.Done():

@@ -46,7 +46,7 @@ func (n *testNode) Write(line []byte) (int, error) {
 	return n.log.Write(line)
 }
 
-func (n *testNode) logged(text string) bool {
+func (n *testNode) hasLogged(text string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return strings.Contains(n.log.String(), text)
@@ -64,7 +64,7 @@ func (n *testNode) restart(settings ...string) {
 	n.t.Helper()
 	n.stop()
 	n.starts++
-	o, port := options(n.disk, settings...), n.network.Join(n.host)
+	o, port := testOptions(n.disk, settings...), n.network.Join(n.host)
 	o.Now, o.Rand, o.Logger = time.Now, rand.New(rand.NewPCG(n.starts, uint64(n.host[0]))), slog.New(slog.NewTextHandler(n, nil))
 	o.URL, o.Network, o.Version, o.Machine = "http://"+n.host, port, "build of "+n.host, n.machine
 	s, err := server.Open(o)
@@ -105,33 +105,33 @@ func (n *testNode) hasEvent(text string) bool {
 }
 
 // startThreeNodes starts a cluster with the nodes A, B and C.
-func startThreeNodes(t *testing.T, settings ...string) (all []*testNode) {
+func startThreeNodes(t *testing.T, settings ...string) (nodes []*testNode) {
 	t.Helper()
 	network := &clustertest.Network{}
 	for _, host := range []string{"a", "b", "c"} {
 		n := startNode(t, network, host, settings...)
-		if all = append(all, n); host != "a" {
-			if err := all[0].add(n); err != nil {
+		if nodes = append(nodes, n); host != "a" {
+			if err := nodes[0].add(n); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	<-time.After(3 * time.Second)
-	return all
+	return nodes
 }
 
 func TestSettings_MismatchAtJoin(t *testing.T) {
 	t.Parallel()
-	f := func(settings, refused, warned string) {
+	checkJoin := func(settings, wantRefusal, wantWarning string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			network := &clustertest.Network{}
 			a, b := startNode(t, network, "a"), startNode(t, network, "b", strings.Fields(settings)...)
 			err := a.add(b)
 			<-time.After(3 * time.Second)
-			if refused != "" {
-				if _, ok := errors.AsType[*cluster.JoinError](err); !ok || !strings.Contains(err.Error(), refused) || !b.logged(refused) {
-					t.Errorf("%s: error %v, want one with %q, also in the log", settings, err, refused)
+			if wantRefusal != "" {
+				if _, ok := errors.AsType[*cluster.JoinError](err); !ok || !strings.Contains(err.Error(), wantRefusal) || !b.hasLogged(wantRefusal) {
+					t.Errorf("%s: error %v, want one with %q, also in the log", settings, err, wantRefusal)
 				}
 				if st := a.Cluster().State(); len(st.Nodes) != 1 || st.ClusterVersion() != state.FirstVersion {
 					t.Errorf("%s: the refused join has changed the cluster", settings)
@@ -139,14 +139,14 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 				return
 			}
 			var want []string
-			if warned != "" {
-				want = []string{"B: " + warned + "."}
+			if wantWarning != "" {
+				want = []string{"B: " + wantWarning + "."}
 			}
 			for _, n := range []*testNode{a, b} {
 				if got := n.settingMismatches(); err != nil || !slices.Equal(got, want) {
 					t.Errorf("%s: node %s shows %q, want %q; error %v", settings, n.host, got, want, err)
 				}
-				if key, _, _ := strings.Cut(warned, " "); warned != "" && (!n.hasEvent(warned) || !n.logged("setting="+key+" node=B value=")) {
+				if key, _, _ := strings.Cut(wantWarning, " "); wantWarning != "" && (!n.hasEvent(wantWarning) || !n.hasLogged("setting="+key+" node=B value=")) {
 					t.Errorf("%s: node %s has no event, or no line in its log", settings, n.host)
 				}
 			}
@@ -154,24 +154,24 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 	}
 	// Settings that concern only one node, or whose mismatch shows up as errors anyway, are not
 	// compared. Different spellings of one value count as equal.
-	f("--Storage.SlowIoInMs=7 --Logs.Mode=None --PublicServerUrl=http://b:9 --Security.AllowedHosts=b --License=secret --Cluster.OperationTimeoutInSec=015",
+	checkJoin("--Storage.SlowIoInMs=7 --Logs.Mode=None --PublicServerUrl=http://b:9 --Security.AllowedHosts=b --License=secret --Cluster.OperationTimeoutInSec=015",
 		"", "")
-	f("--Cluster.ElectionTimeoutInMs=60000", "Cluster.ElectionTimeoutInMs is 300 on node A (http://a) and 60000 on the joining node (http://b)", "")
-	f("--Cluster.OperationTimeoutInSec=5", "", "Cluster.OperationTimeoutInSec is 5 on node B and 15 on node A")
-	f("--Patching.MaxStepsForScript=9", "", "Patching.MaxStepsForScript is 9 on node B and 10000 on node A")
-	f("--Cluster.MaximalAllowedClusterVersion=1", "", "Cluster.MaximalAllowedClusterVersion is 1 on node B and unset on node A")
+	checkJoin("--Cluster.ElectionTimeoutInMs=60000", "Cluster.ElectionTimeoutInMs is 300 on node A (http://a) and 60000 on the joining node (http://b)", "")
+	checkJoin("--Cluster.OperationTimeoutInSec=5", "", "Cluster.OperationTimeoutInSec is 5 on node B and 15 on node A")
+	checkJoin("--Patching.MaxStepsForScript=9", "", "Patching.MaxStepsForScript is 9 on node B and 10000 on node A")
+	checkJoin("--Cluster.MaximalAllowedClusterVersion=1", "", "Cluster.MaximalAllowedClusterVersion is 1 on node B and unset on node A")
 }
 
 // Even a setting that must match for a node to join can be changed one node at a time.
 func TestSettings_ChangeByRollingRestart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all := startThreeNodes(t)
+		nodes := startThreeNodes(t)
 		const key = "Cluster.ElectionTimeoutInMs"
 		for i, want := range [][]string{{"A: " + key + " is 1000 on node A and 300 on node B."}, {"C: " + key + " is 300 on node C and 1000 on node A."}, nil} {
-			all[i].restart("--" + key + "=1000")
+			nodes[i].restart("--" + key + "=1000")
 			<-time.After(5 * time.Second)
-			for _, n := range all {
+			for _, n := range nodes {
 				if got := n.settingMismatches(); !slices.Equal(got, want) {
 					t.Errorf("after %d restarts node %s shows %q, want %q", i+1, n.host, got, want)
 				}
@@ -180,7 +180,7 @@ func TestSettings_ChangeByRollingRestart(t *testing.T) {
 				}
 			}
 		}
-		if !all[0].hasEvent(key + " is the same on all nodes again") {
+		if !nodes[0].hasEvent(key + " is the same on all nodes again") {
 			t.Error("no event reports that the mismatch has ended")
 		}
 	})
@@ -191,10 +191,10 @@ func TestCluster_IdleHasNoElections(t *testing.T) {
 	t.Parallel()
 	const idle = 10 * time.Minute
 	synctest.Test(t, func(t *testing.T) {
-		all := startThreeNodes(t)
-		before := all[0].Cluster().Leadership()
+		nodes := startThreeNodes(t)
+		before := nodes[0].Cluster().Leadership()
 		<-time.After(idle)
-		for _, n := range all {
+		for _, n := range nodes {
 			if after := n.Cluster().Leadership(); after.Leader == "" || after.Term != before.Term || time.Since(after.Since) < idle {
 				t.Errorf("node %s: leadership = %+v, want the same term as before the idle period: %+v", n.host, after, before)
 			}
@@ -206,8 +206,8 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const capped = "--Cluster.MaximalAllowedClusterVersion=1"
-		all := startThreeNodes(t, capped)
-		a, b, c := all[0], all[1], all[2]
+		nodes := startThreeNodes(t, capped)
+		a, b, c := nodes[0], nodes[1], nodes[2]
 		wantRefused := func(reason string) {
 			t.Helper()
 			<-time.After(3 * time.Second)
@@ -220,16 +220,16 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		a.restart()
 		b.restart()
 		wantRefused("Cluster.MaximalAllowedClusterVersion is 1 on node C.")
-		if u := a.Cluster().Upgrade(); u.State != cluster.UpgradeWaiting || u.Nodes[1].Build != "build of b" || u.Nodes[1].Obstacle != "" {
-			t.Errorf("Upgrade() with one capped node = %+v, want UpgradeWaiting and no obstacle on node B", u)
+		if upgrade := a.Cluster().Upgrade(); upgrade.State != cluster.UpgradeWaiting || upgrade.Nodes[1].Build != "build of b" || upgrade.Nodes[1].Obstacle != "" {
+			t.Errorf("Upgrade() with one capped node = %+v, want UpgradeWaiting and no obstacle on node B", upgrade)
 		}
 		_, err := a.Propose(t.Context(), "", state.SetDraining{Tag: "A"})
 		wantError[*state.VersionError](t, err, fault.Conflict)
 
 		c.restart()
 		<-time.After(3 * time.Second)
-		if u := b.Cluster().Upgrade(); u.State != cluster.UpgradeReady || !b.hasEvent(u.Text) || !b.logged(u.Text) {
-			t.Errorf("upgrade is not ready, or its event or log line is missing: %+v", u)
+		if upgrade := b.Cluster().Upgrade(); upgrade.State != cluster.UpgradeReady || !b.hasEvent(upgrade.Text) || !b.hasLogged(upgrade.Text) {
+			t.Errorf("upgrade is not ready, or its event or log line is missing: %+v", upgrade)
 		}
 		c.stop() // the version that C last reported is not enough
 		wantRefused("Node C is unreachable")
@@ -238,10 +238,10 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 
 		c.restart()
 		<-time.After(3 * time.Second)
-		for _, n := range all { // repeating the upgrade changes nothing
-			if u, err := n.Membership().FinishUpgrade(t.Context(), ""); err != nil || u.State != cluster.UpgradeDone ||
-				u.ClusterVersion != state.NewestVersion {
-				t.Errorf("FinishUpgrade() on node %s = %+v, %v; want UpgradeDone at the newest version", n.host, u, err)
+		for _, n := range nodes { // repeating the upgrade changes nothing
+			if upgrade, err := n.Membership().FinishUpgrade(t.Context(), ""); err != nil || upgrade.State != cluster.UpgradeDone ||
+				upgrade.ClusterVersion != state.NewestVersion {
+				t.Errorf("FinishUpgrade() on node %s = %+v, %v; want UpgradeDone at the newest version", n.host, upgrade, err)
 			}
 		}
 		if err := a.add(startNode(t, a.network, "d", capped)); !strings.Contains(fmt.Sprint(err), "MaximalAllowedClusterVersion is 1 there") {
@@ -255,19 +255,19 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all := startThreeNodes(t)
-		c := all[2].Cluster()
+		nodes := startThreeNodes(t)
+		c := nodes[2].Cluster()
 		self := transport.Identity{ClusterID: c.State().ClusterID, RaftID: c.RaftID(), Tag: c.Tag(), Instance: c.NodeID()}
-		all[2].stop()
-		port := all[2].network.Join("c")
+		nodes[2].stop()
+		port := nodes[2].network.Join("c")
 		defer port.Close()
-		older := transport.New(transport.Options{
+		olderBuild := transport.New(transport.Options{
 			Network: port, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)),
 			Self: func() transport.Identity { return self },
 		})
-		defer older.Close()
+		defer olderBuild.Close()
 		const want = "node C runs an older build, which only knows cluster version 1"
-		if _, err := older.HandshakeAddress(t.Context(), "a"); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := olderBuild.HandshakeAddress(t.Context(), "a"); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("error %v, want one with %q", err, want)
 		}
 	})
@@ -277,7 +277,7 @@ func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t, &clustertest.Network{}, "a")
-		f := func(kind string, want int) {
+		wantVersionAfterTask := func(kind string, want int) {
 			t.Helper()
 			// The version is raised before the command is refused for its missing database.
 			_, _ = n.Propose(t.Context(), "", state.PutOngoingTask{Name: "db", Task: state.OngoingTask{Kind: kind}})
@@ -285,8 +285,8 @@ func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
 				t.Errorf("after a task of kind %s: got version %d, want %d", kind, got, want)
 			}
 		}
-		f(state.RavenEtlKind, state.OngoingVersion)
-		f(state.HubKind, state.DurabilityVersion)
+		wantVersionAfterTask(state.RavenEtlKind, state.OngoingVersion)
+		wantVersionAfterTask(state.HubKind, state.DurabilityVersion)
 	})
 }
 
@@ -297,8 +297,8 @@ func TestClusterVersion_RisesOnDemandOnASingleNode(t *testing.T) {
 		_, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"})
 		wantError[*state.VersionError](t, err, fault.Conflict)
 		n.restart()
-		if u := n.Cluster().Upgrade(); u.State != cluster.UpgradeDone || u.ClusterVersion != state.FirstVersion {
-			t.Errorf("Upgrade() before a command needs the next version = %+v, want UpgradeDone at the first version", u)
+		if upgrade := n.Cluster().Upgrade(); upgrade.State != cluster.UpgradeDone || upgrade.ClusterVersion != state.FirstVersion {
+			t.Errorf("Upgrade() before a command needs the next version = %+v, want UpgradeDone at the first version", upgrade)
 		}
 		if _, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"}); err != nil || n.Cluster().State().ClusterVersion() != state.ObserverVersion {
 			t.Errorf("without the limit: version %d, error %v; want ObserverVersion and no error", n.Cluster().State().ClusterVersion(), err)

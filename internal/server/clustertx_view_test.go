@@ -24,7 +24,7 @@ type writeFunc[S any] func(tx *storage.WriteTx) error
 func (f writeFunc[S]) Run(tx *storage.WriteTx, _ S) error { return f(tx) }
 func (writeFunc[S]) SizeBytes() int                       { return 0 }
 
-func commandFor[S any](_ S, f func(tx *storage.WriteTx) error) writeFunc[S] { return f }
+func newWriteCommand[S any](_ S, f func(tx *storage.WriteTx) error) writeFunc[S] { return f }
 
 // commitXY commits a cluster-wide transaction that writes body to x and y, or deletes them if body
 // is nil, and returns its Raft index. It does not apply the transaction to the database.
@@ -43,14 +43,14 @@ func commitXY(t *testing.T, s *server.Server, body json.RawMessage) uint64 {
 // transaction at index.
 func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index uint64, body json.RawMessage) error {
 	d, _ := s.Cluster().State().Database("db")
-	at := docstore.ClusterTx{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
+	clusterTx := docstore.ClusterTx{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
 	if body == nil {
-		_, _, err := db.Store().DeleteInClusterTx(tx, "x", at)
+		_, _, err := db.Store().DeleteInClusterTx(tx, "x", clusterTx)
 		return err
 	}
 	data, err := jsondoc.Parse(body)
 	if err == nil {
-		_, err = db.Store().Put(tx, docstore.Put{ID: "x", Data: data, ClusterTx: at})
+		_, err = db.Store().Put(tx, docstore.Put{ID: "x", Data: data, ClusterTx: clusterTx})
 	}
 	return err
 }
@@ -59,14 +59,14 @@ func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index ui
 // writes body to x and y, and only x reaches the database.
 func withReplicationAhead(t *testing.T, body json.RawMessage, request func(s *server.Server)) {
 	t.Helper()
-	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
-	db := create(t, s, "db")
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	db := mustCreate(t, s, "db")
 	if _, err := s.ClusterTx().DatabaseAt(t.Context(), "db", commitXY(t, s, json.RawMessage(`{"v":1}`))); err != nil {
 		t.Fatal(err)
 	}
 	var running sync.WaitGroup
 	defer running.Wait()
-	err := db.Do(t.Context(), commandFor(db.Store(), func(tx *storage.WriteTx) error {
+	err := db.Do(t.Context(), newWriteCommand(db.Store(), func(tx *storage.WriteTx) error {
 		commitXY(t, s, json.RawMessage(`{"v":2}`))
 		running.Go(func() { request(s) })
 		for db.WritesQueued() == 0 && !t.Failed() { // wait until the request is queued to apply that transaction
@@ -81,7 +81,7 @@ func withReplicationAhead(t *testing.T, body json.RawMessage, request func(s *se
 
 // wantSnapshotDocuments checks the contents of the documents x and y in a cluster-wide snapshot. An
 // empty string means that the document must not exist.
-func wantView(t *testing.T, s *server.Server, x, y string) {
+func wantSnapshotDocuments(t *testing.T, s *server.Server, x, y string) {
 	t.Helper()
 	got, ids := map[string]string{"x": "", "y": ""}, []string{"x", "y"}
 	err := s.ClusterTx().View(t.Context(), "db", ids, new(database.SnapshotHold), func(v clustertx.Snapshot) error {
@@ -102,7 +102,7 @@ func wantView(t *testing.T, s *server.Server, x, y string) {
 func TestView_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) {
 	t.Parallel()
 	for _, body := range []json.RawMessage{json.RawMessage(`{"v":3}`), nil} {
-		withReplicationAhead(t, body, func(s *server.Server) { wantView(t, s, string(body), string(body)) })
+		withReplicationAhead(t, body, func(s *server.Server) { wantSnapshotDocuments(t, s, string(body), string(body)) })
 	}
 }
 
@@ -110,13 +110,13 @@ func TestView_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) {
 // lost.
 func TestView_DoesNotWaitForALostTransaction(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
-	db := create(t, s, "db")
-	lost := commandFor(db.Store(), func(tx *storage.WriteTx) error { return replicateX(s, db, tx, 1000, json.RawMessage(`{"v":1}`)) })
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	db := mustCreate(t, s, "db")
+	lost := newWriteCommand(db.Store(), func(tx *storage.WriteTx) error { return replicateX(s, db, tx, 1000, json.RawMessage(`{"v":1}`)) })
 	if err := db.Do(t.Context(), lost); err != nil {
 		t.Fatal(err)
 	}
-	wantView(t, s, `{"v":1}`, "")
+	wantSnapshotDocuments(t, s, `{"v":1}`, "")
 }
 
 func TestTransact_CreatesADocumentWhoseDeletionIsAheadOfTheLog(t *testing.T) {

@@ -31,7 +31,7 @@ func putHiLo(t *testing.T, db *database.DB, tag string) {
 
 func countDocuments(t *testing.T, s *server.Server, name string) int64 {
 	t.Helper()
-	stats, err := mustFind(t, s, name).Stats()
+	stats, err := mustDatabase(t, s, name).Stats()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,8 +73,8 @@ func (c *pausedCompaction) finish() error {
 
 func TestCompact_ClosesAndReopensOnlyItsDatabase(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
-	db, other := create(t, s, "Shop"), create(t, s, "Other")
+	s := mustOpen(t, testOptions(memfs.New()))
+	db, other := mustCreate(t, s, "Shop"), mustCreate(t, s, "Other")
 	for i := range 100 {
 		putHiLo(t, db, fmt.Sprint("users", i))
 	}
@@ -84,8 +84,8 @@ func TestCompact_ClosesAndReopensOnlyItsDatabase(t *testing.T) {
 	_, err = s.Compact(t.Context(), "Shop", nil)
 	wantError[*replica.CompactingError](t, err, fault.Unavailable)
 	putHiLo(t, other, "users")
-	create(t, s, "New")
-	if got, want := status(s), "New+ Other+ Shop!"; got != want {
+	mustCreate(t, s, "New")
+	if got, want := formatStatuses(s), "New+ Other+ Shop!"; got != want {
 		t.Errorf("status during the compaction = %s, want %s", got, want)
 	}
 	if err := c.finish(); err != nil {
@@ -97,16 +97,16 @@ func TestCompact_ClosesAndReopensOnlyItsDatabase(t *testing.T) {
 	if n := countDocuments(t, s, "Shop"); n != 100 {
 		t.Errorf("got %d documents after the compaction, want all that were written", n)
 	}
-	putHiLo(t, mustFind(t, s, "Shop"), "users")
-	if got, want := status(s), "New+ Other+ Shop+"; got != want {
+	putHiLo(t, mustDatabase(t, s, "Shop"), "users")
+	if got, want := formatStatuses(s), "New+ Other+ Shop+"; got != want {
 		t.Errorf("status after the compaction = %s, want %s", got, want)
 	}
 }
 
 func TestCompact_ReopensDatabaseAfterCancel(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
-	putHiLo(t, create(t, s, "Shop"), "users")
+	s := mustOpen(t, testOptions(memfs.New()))
+	putHiLo(t, mustCreate(t, s, "Shop"), "users")
 	ctx, cancel := context.WithCancel(t.Context())
 	c := startCompaction(ctx, s, "Shop")
 	cancel()
@@ -122,13 +122,13 @@ func TestCompact_ReopensDatabaseAfterCancel(t *testing.T) {
 // waiting for it.
 func TestCompact_IsCanceledByDeleteDisableOrClose(t *testing.T) {
 	t.Parallel()
-	f := func(name string, interrupt func(s *server.Server) error, after string) {
+	checkCanceledBy := func(name string, interrupt func(s *server.Server) error, wantStatus string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
-			s := open(t, options(memfs.New()))
+			s := mustOpen(t, testOptions(memfs.New()))
 			// No writes here: the write queue keeps channels, which must not leave the synctest
 			// bubble.
-			create(t, s, "Shop")
+			mustCreate(t, s, "Shop")
 			c := startCompaction(t.Context(), s, "Shop")
 			interrupted := make(chan error, 1)
 			go func() { interrupted <- interrupt(s) }()
@@ -140,27 +140,27 @@ func TestCompact_IsCanceledByDeleteDisableOrClose(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 			synctest.Wait()
-			if got := status(s); got != after {
-				t.Errorf("%s: %q, want %q", name, got, after)
+			if got := formatStatuses(s); got != wantStatus {
+				t.Errorf("%s: %q, want %q", name, got, wantStatus)
 			}
 		})
 	}
-	f("deleted", func(s *server.Server) error {
+	checkCanceledBy("deleted", func(s *server.Server) error {
 		_, _, err := s.DeleteDatabases(context.Background(), "", state.DeleteDatabases{Names: []string{"Shop"}, HardDelete: true}, 0)
 		return err
 	}, "")
-	f("disabled", func(s *server.Server) error {
+	checkCanceledBy("disabled", func(s *server.Server) error {
 		_, err := s.SetDisabled(context.Background(), "", state.SetDisabled{Names: []string{"Shop"}, Disabled: true})
 		return err
 	}, "Shop-")
-	f("closed", func(s *server.Server) error { return s.Close() }, "")
+	checkCanceledBy("closed", func(s *server.Server) error { return s.Close() }, "")
 }
 
 // A disabled database can be compacted, and stays disabled.
-func TestCompact_DisabledDatabase(t *testing.T) {
+func TestCompact_LeavesDisabledDatabaseDisabled(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
-	putHiLo(t, create(t, s, "Shop"), "users")
+	s := mustOpen(t, testOptions(memfs.New()))
+	putHiLo(t, mustCreate(t, s, "Shop"), "users")
 	if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Shop"}, Disabled: true}); err != nil {
 		t.Fatal(err)
 	}
@@ -175,8 +175,8 @@ func TestCompact_DisabledDatabase(t *testing.T) {
 func TestCompact_WaitsForTheLastReader(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, options(memfs.New()))
-		db := create(t, s, "Shop")
+		s := mustOpen(t, testOptions(memfs.New()))
+		db := mustCreate(t, s, "Shop")
 		reading, finish, ended := make(chan struct{}), make(chan struct{}), make(chan error, 1)
 		go func() {
 			ended <- db.View(func(*storage.ReadTx) error {
@@ -204,30 +204,30 @@ func TestCompact_WaitsForTheLastReader(t *testing.T) {
 
 func TestCompact_RejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
+	s := mustOpen(t, testOptions(memfs.New()))
 	_, err := s.Compact(t.Context(), "None", nil)
 	wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
 	mustClose(t, s)
 	_, err = s.Compact(t.Context(), "None", nil)
 	wantError[*replica.ServerClosedError](t, err, fault.Unavailable)
-	inMemory := open(t, options(nil, "--RunInMemory=true"))
-	create(t, inMemory, "Shop")
+	inMemory := mustOpen(t, testOptions(nil, "--RunInMemory=true"))
+	mustCreate(t, inMemory, "Shop")
 	_, err = inMemory.Compact(t.Context(), "Shop", nil)
 	wantError[*server.InMemoryError](t, err, fault.Invalid)
 }
 
 // An encrypted database is compacted and reopened with its key, and its files contain no plaintext
 // afterwards.
-func TestCompact_EncryptedDatabase(t *testing.T) {
+func TestCompact_KeepsDatabaseEncrypted(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, "--Security.UnsecuredEncryption.Allowed=true"))
+	s := mustOpen(t, testOptions(disk, "--Security.UnsecuredEncryption.Allowed=true"))
 	_, err := s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "Shop", Record: []byte(`{"Encrypted":true}`)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	const text = "onlyinclear"
-	putHiLo(t, mustFind(t, s, "Shop"), text)
+	putHiLo(t, mustDatabase(t, s, "Shop"), text)
 	if _, err := s.Compact(t.Context(), "Shop", nil); err != nil {
 		t.Fatal(err)
 	}

@@ -57,7 +57,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	store.SetOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
 	// Invalid properties are only logged. They were stored by another version of the server, or as
 	// part of a whole record.
-	if policies, err := revisionPoliciesOf(record); err != nil {
+	if policies, err := parseRevisionPolicies(record); err != nil {
 		s.log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)
 	} else {
 		store.SetRevisionPolicies(policies)
@@ -70,7 +70,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	if c, err := resolution.Parse(record.Field("ConflictSolverConfig")); err != nil {
 		s.log.Error("failed to apply the configuration of conflict resolution", "db", record.Name, "err", err)
 	} else {
-		store.SetKeptConflicts(c.Kept())
+		store.SetKeptConflicts(c.KeptConflicts())
 	}
 	if policy, err := docstore.ParseCompressionPolicy(record.Field("DocumentsCompression")); err != nil {
 		s.log.Error("failed to apply the compression configuration", "db", record.Name, "err", err)
@@ -91,16 +91,16 @@ func (r *localReplica) applyRecord(s *Server) {
 // parseRevisionPolicies parses the revisions configuration of a record. While the tasks of a
 // restored database are disabled, the returned policies create revisions as configured, but never
 // purge any.
-func revisionPoliciesOf(record *state.Database) (*docstore.RevisionPolicies, error) {
-	all, err := docstore.ParseRevisionPolicies(record.Field("Revisions"))
-	if err != nil || all == nil || !record.KeepsExpired() {
-		return all, err
+func parseRevisionPolicies(record *state.Database) (*docstore.RevisionPolicies, error) {
+	policies, err := docstore.ParseRevisionPolicies(record.Field("Revisions"))
+	if err != nil || policies == nil || !record.KeepsExpired() {
+		return policies, err
 	}
-	if all.Default != nil {
-		all.Default = &docstore.RevisionPolicy{Disabled: all.Default.Disabled}
+	if policies.Default != nil {
+		policies.Default = &docstore.RevisionPolicy{Disabled: policies.Default.Disabled}
 	}
-	for name, p := range all.Collections {
-		all.Collections[name] = docstore.RevisionPolicy{Disabled: p.Disabled}
+	for name, p := range policies.Collections {
+		policies.Collections[name] = docstore.RevisionPolicy{Disabled: p.Disabled}
 	}
-	return all, nil
+	return policies, nil
 }

@@ -18,12 +18,12 @@ import (
 func TestServer_AppliesRevisionsConfiguration(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s, err := server.Open(options(disk))
+	s, err := server.Open(testOptions(disk))
 	if err != nil {
 		t.Fatal(err)
 	}
-	create(t, s, "db")
-	want := func(db *database.DB, count int64) {
+	mustCreate(t, s, "db")
+	putAndWantRevisions := func(db *database.DB, count int64) {
 		t.Helper()
 		data, err := jsondoc.Parse([]byte(`{}`))
 		if err != nil {
@@ -41,28 +41,28 @@ func TestServer_AppliesRevisionsConfiguration(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	put := func(s *server.Server, value string) {
+	configureRevisions := func(s *server.Server, value string) {
 		t.Helper()
 		_, err := s.PutRecordFields(t.Context(), "", state.PutRecordFields{Name: "db", Fields: fmt.Appendf(nil, `{"Revisions":%s}`, value)})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	want(mustFind(t, s, "db"), 0)
-	put(s, `{"Default":{}}`) // the next write also saves the existing version as a revision
-	want(mustFind(t, s, "db"), 2)
-	put(s, `{"Default":{"Disabled":true}}`)
-	want(mustFind(t, s, "db"), 2)
-	put(s, `{"Default":{}}`)
+	putAndWantRevisions(mustDatabase(t, s, "db"), 0)
+	configureRevisions(s, `{"Default":{}}`) // the next write also saves the existing version as a revision
+	putAndWantRevisions(mustDatabase(t, s, "db"), 2)
+	configureRevisions(s, `{"Default":{"Disabled":true}}`)
+	putAndWantRevisions(mustDatabase(t, s, "db"), 2)
+	configureRevisions(s, `{"Default":{}}`)
 	for _, disabled := range []bool{true, false} {
 		if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"db"}, Disabled: disabled}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	want(mustFind(t, s, "db"), 4)
+	putAndWantRevisions(mustDatabase(t, s, "db"), 4)
 	mustClose(t, s)
-	s = open(t, options(disk))
-	want(mustFind(t, s, "db"), 5)
-	put(s, `null`)
-	want(mustFind(t, s, "db"), 5)
+	s = mustOpen(t, testOptions(disk))
+	putAndWantRevisions(mustDatabase(t, s, "db"), 5)
+	configureRevisions(s, `null`)
+	putAndWantRevisions(mustDatabase(t, s, "db"), 5)
 }

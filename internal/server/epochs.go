@@ -13,7 +13,7 @@ import (
 // files.
 func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
-		Allowed: func() bool { return s.hasVersion(state.DurabilityVersion) },
+		Allowed: func() bool { return s.supportsClusterVersion(state.DurabilityVersion) },
 		IsNew:   !r.existed,
 		Rand:    s.newRand(),
 
@@ -33,14 +33,14 @@ func (r *localReplica) loadConsumedEtag(s *Server) {
 		return
 	}
 	for _, def := range d.Subscriptions {
-		reached := feed.Reached(r.Jobs.SavedPosition(d, def.Task())).Latest(s.NodeTag(), r.DB.ID())
+		reached := feed.UpperBound(r.Jobs.SavedPosition(d, def.Task())).Latest(s.NodeTag(), r.DB.ID())
 		r.consumedEtag.Store(max(r.consumedEtag.Load(), reached.Etag))
 	}
 }
 
 // supportsClusterVersion reports whether the cluster version is at least version, or this is a
 // single node that may raise it that far by itself.
-func (s *Server) hasVersion(version int) bool {
+func (s *Server) supportsClusterVersion(version int) bool {
 	limit := s.config.Cluster.VersionMax
 	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsAlone() && (limit == 0 || limit >= version)
 }

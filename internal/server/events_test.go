@@ -15,14 +15,14 @@ func TestEvents_DistinguishCrashFromCleanStop(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
-		s := open(t, options(disk))
+		s := mustOpen(t, testOptions(disk))
 		for range 3 {
 			s.Membership().RecordFailedJoin("http://ada:secret@b:1", errors.New("no\x1b[2J"))
 		}
 		mustClose(t, s)
-		open(t, options(disk))
+		mustOpen(t, testOptions(disk))
 		synctest.Wait()
-		list, _ := open(t, options(disk.AfterCrash(memfs.CrashModes()[0], 1))).Monitor().Events(eventlog.Query{OldestFirst: true})
+		list, _ := mustOpen(t, testOptions(disk.AfterCrash(memfs.CrashModes()[0], 1))).Monitor().Events(eventlog.Query{OldestFirst: true})
 		var got []string
 		for _, e := range list {
 			got = append(got, e.Text+strings.Repeat("+", int(e.Count)))

@@ -19,9 +19,9 @@ var errDisk = errors.New("injected disk error")
 
 // failWhile returns a rule that fails operations of the given kinds on paths that contain pathPart,
 // as long as failing is true.
-func failWhile(on *atomic.Bool, part string, kinds ...errorfs.Kind) errorfs.Rule {
+func failWhile(failing *atomic.Bool, pathPart string, kinds ...errorfs.Kind) errorfs.Rule {
 	return func(op errorfs.Op) error {
-		if on.Load() && op.In(kinds...) && strings.Contains(op.Name, part) {
+		if failing.Load() && op.HasKind(kinds...) && strings.Contains(op.Name, pathPart) {
 			return errDisk
 		}
 		return nil
@@ -32,11 +32,11 @@ func TestServer_RetriesFailedEraseAtNextStart(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []errorfs.Kind{errorfs.RemoveAll, errorfs.SyncDir} {
 		disk := errorfs.New(memfs.New())
-		var on atomic.Bool
-		s := open(t, options(disk))
-		create(t, s, "a")
-		disk.Fail(failWhile(&on, "Databases", kind))
-		on.Store(true)
+		var failing atomic.Bool
+		s := mustOpen(t, testOptions(disk))
+		mustCreate(t, s, "a")
+		disk.Fail(failWhile(&failing, "Databases", kind))
+		failing.Store(true)
 		_, pending, err := s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: []string{"a"}, HardDelete: true}, 0)
 		wantError[*server.DatabaseEraseError](t, err, fault.Unavailable)
 		if len(pending) != 1 || pending[0] != "A" || !errors.Is(err, errDisk) {
@@ -44,11 +44,11 @@ func TestServer_RetriesFailedEraseAtNextStart(t *testing.T) {
 		}
 		_, err = s.Database(t.Context(), "a")
 		wantError[*server.DatabaseEraseError](t, err, fault.Unavailable)
-		on.Store(false)
+		failing.Store(false)
 		mustClose(t, s)
-		s = open(t, options(disk))
+		s = mustOpen(t, testOptions(disk))
 		waitAllDeleted(t, s)
-		if exists(t, disk, "data/Databases/a") {
+		if pathExists(t, disk, "data/Databases/a") {
 			t.Errorf("%v: the database directory still exists after the restart", kind)
 		}
 		mustClose(t, s)
@@ -60,7 +60,7 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 	for _, kind := range []errorfs.Kind{errorfs.MkdirAll, errorfs.Lock, errorfs.WriteAt} {
 		disk := errorfs.New(memfs.New())
 		disk.Fail(errorfs.From(0, errDisk, kind))
-		s, err := server.Open(options(disk))
+		s, err := server.Open(testOptions(disk))
 		if err == nil || !errors.Is(err, errDisk) {
 			t.Errorf("%v: err = %v, want one that wraps the injected error", kind, err)
 		}
@@ -68,7 +68,7 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 			t.Errorf("%v: Open returned a server along with the error", kind)
 		}
 		disk.Fail(nil)
-		open(t, options(disk)) // the failed Open has released its locks
+		mustOpen(t, testOptions(disk)) // the failed Open has released its locks
 	}
 }
 
@@ -76,15 +76,15 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 func TestServer_FailedLogDoesNotAffectOpenDatabases(t *testing.T) {
 	t.Parallel()
 	disk := errorfs.New(memfs.New())
-	var on atomic.Bool
-	s, err := server.Open(options(disk))
+	var failing atomic.Bool
+	s, err := server.Open(testOptions(disk))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = s.Close() }() // reports the failed log
-	create(t, s, "a")
-	disk.Fail(failWhile(&on, "System", errorfs.WriteAt, errorfs.Sync))
-	on.Store(true)
+	mustCreate(t, s, "a")
+	disk.Fail(failWhile(&failing, "System", errorfs.WriteAt, errorfs.Sync))
+	failing.Store(true)
 	for range 2 { // the first call causes the failure, and the second finds the log failed
 		_, err = s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "b"})
 		wantError[*cluster.FailedError](t, err, fault.Unavailable)
@@ -92,7 +92,7 @@ func TestServer_FailedLogDoesNotAffectOpenDatabases(t *testing.T) {
 	if !errors.Is(s.Cluster().Failed(), errDisk) {
 		t.Errorf("Cluster().Failed() = %v, want the injected error", s.Cluster().Failed())
 	}
-	if db := mustFind(t, s, "a"); db.Failed() != nil {
+	if db := mustDatabase(t, s, "a"); db.Failed() != nil {
 		t.Errorf("Failed() of the open database = %v, want nil", db.Failed())
 	}
 	_, err = s.Database(t.Context(), "b")
@@ -102,15 +102,15 @@ func TestServer_FailedLogDoesNotAffectOpenDatabases(t *testing.T) {
 func TestOpen_FailsOnADamagedLog(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
-	s := open(t, options(disk))
-	create(t, s, "a")
+	s := mustOpen(t, testOptions(disk))
+	mustCreate(t, s, "a")
 	mustClose(t, s)
 	for _, name := range disk.Files() {
 		if strings.Contains(name, "/System/") {
 			disk.Corrupt(name, func(b []byte) []byte { return make([]byte, len(b)) })
 		}
 	}
-	_, err := server.Open(options(disk))
+	_, err := server.Open(testOptions(disk))
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Open() = %v, want a corruption error: a server with a damaged log must not start a new one", err)
 	}

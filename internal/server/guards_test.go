@@ -18,13 +18,13 @@ import (
 
 // saveX writes document x in a cluster-wide transaction. seenVector is the change vector that the
 // session loaded, or "" if it found no document. An empty body deletes the document.
-func saveX(t *testing.T, s *server.Server, seen, body string) error {
+func saveX(t *testing.T, s *server.Server, seenVector, body string) error {
 	t.Helper()
 	w := values.DocumentWrite{ID: "x"}
 	if body != "" {
 		w.Document = json.RawMessage(body)
 	}
-	_, _, err := s.ClusterTx().Transact(t.Context(), "", values.Transaction{Name: "db", Documents: []values.DocumentWrite{w}}, []string{seen})
+	_, _, err := s.ClusterTx().Transact(t.Context(), "", values.Transaction{Name: "db", Documents: []values.DocumentWrite{w}}, []string{seenVector})
 	return err
 }
 
@@ -33,9 +33,9 @@ func saveX(t *testing.T, s *server.Server, seen, body string) error {
 func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	const originalID = "OOOOOOOOOOOOOOOOOOOOOA"
-	const seen = "RAFT:9000-" + originalID
-	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
-	db := create(t, s, "db")
+	const seenVector = "RAFT:9000-" + originalID
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	db := mustCreate(t, s, "db")
 	data, err := jsondoc.Parse([]byte(`{"v":1}`))
 	if err == nil {
 		err = db.Do(t.Context(), &database.ApplyClusterTx{
@@ -49,19 +49,19 @@ func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 	if err := saveX(t, s, "", `{"v":2}`); fault.Of(err) != fault.Conflict {
 		t.Errorf("create over an existing document: got %v, want a conflict", err)
 	}
-	if err := saveX(t, s, seen, ""); err != nil {
+	if err := saveX(t, s, seenVector, ""); err != nil {
 		t.Errorf("delete: %v", err)
 	}
-	if err := saveX(t, s, seen, `{"v":3}`); fault.Of(err) != fault.Conflict {
+	if err := saveX(t, s, seenVector, `{"v":3}`); fault.Of(err) != fault.Conflict {
 		t.Errorf("save over a deleted version: got %v, want a conflict", err)
 	}
 }
 
 func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
-	db := create(t, s, "db")
-	err := db.Do(t.Context(), commandFor(db.Store(), func(tx *storage.WriteTx) error {
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	db := mustCreate(t, s, "db")
+	err := db.Do(t.Context(), newWriteCommand(db.Store(), func(tx *storage.WriteTx) error {
 		return replicateX(s, db, tx, 9000, json.RawMessage(`{"v":1}`))
 	}))
 	if err != nil {
@@ -74,8 +74,8 @@ func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 
 func TestApplyPending_KeepsTransactionsWhileABackupHoldsThem(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
-	db := create(t, s, "db")
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	db := mustCreate(t, s, "db")
 	release := s.Cluster().HoldTransactions(db.GroupID())
 	if err := saveX(t, s, "", `{}`); err != nil {
 		t.Fatal(err)

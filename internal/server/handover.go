@@ -71,7 +71,7 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 	for r.isLeaving(s) {
 		record := r.Latest()
 		links.SetMembers(s.peerReplicas(record, record.Topology.Members))
-		if slices.ContainsFunc(links.States(), func(l replication.LinkState) bool { return l.Whole >= lastEtag }) {
+		if slices.ContainsFunc(links.States(), func(l replication.LinkState) bool { return l.CaughtUpTo >= lastEtag }) {
 			return nil
 		}
 		select {

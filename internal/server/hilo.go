@@ -33,7 +33,7 @@ func (s *Server) HiLoTag(ctx context.Context, name string) (string, error) {
 	}
 	tag := s.NodeTag()
 	peers := slices.DeleteFunc(replica.ConfirmingNodes(&r.Latest().Topology), func(t string) bool { return t == tag })
-	if r.synced.wait(ctx, peers) {
+	if r.initialSync.wait(ctx, peers) {
 		return tag, nil
 	}
 	random := s.newRand()
@@ -55,26 +55,26 @@ type initialSync struct {
 
 // add records that the replica has received all changes that the node with the given tag had when
 // it connected.
-func (c *initialSync) add(tag string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if slices.Contains(c.sources, tag) {
+func (s *initialSync) add(tag string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if slices.Contains(s.sources, tag) {
 		return
 	}
-	c.sources = append(c.sources, tag)
-	if c.added != nil {
-		close(c.added)
-		c.added = nil
+	s.sources = append(s.sources, tag)
+	if s.added != nil {
+		close(s.added)
+		s.added = nil
 	}
 }
 
 // wait reports whether the replica has caught up with enough of its peers to form a majority with
 // them. It waits for up to initialSyncWaitMax, unless an earlier call has timed out.
-func (c *initialSync) wait(ctx context.Context, peers []string) bool {
+func (s *initialSync) wait(ctx context.Context, peers []string) bool {
 	timer := time.NewTimer(initialSyncWaitMax)
 	defer timer.Stop()
 	for {
-		done, added := c.check(peers)
+		done, added := s.check(peers)
 		if added == nil {
 			return done
 		}
@@ -83,30 +83,30 @@ func (c *initialSync) wait(ctx context.Context, peers []string) bool {
 		case <-ctx.Done():
 			return false
 		case <-timer.C:
-			c.mu.Lock()
-			c.timedOut = true
-			c.mu.Unlock()
+			s.mu.Lock()
+			s.timedOut = true
+			s.mu.Unlock()
 		}
 	}
 }
 
 // check reports whether the replica has caught up. If the caller should wait for that, it also
 // returns a channel that is closed at the next change.
-func (c *initialSync) check(peers []string) (done bool, added <-chan struct{}) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (s *initialSync) check(peers []string) (done bool, added <-chan struct{}) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	n := 0
 	for _, tag := range peers {
-		if slices.Contains(c.sources, tag) {
+		if slices.Contains(s.sources, tag) {
 			n++
 		}
 	}
-	c.done = c.done || 2*n >= len(peers)
-	if c.done || c.timedOut {
-		return c.done, nil
+	s.done = s.done || 2*n >= len(peers)
+	if s.done || s.timedOut {
+		return s.done, nil
 	}
-	if c.added == nil {
-		c.added = make(chan struct{})
+	if s.added == nil {
+		s.added = make(chan struct{})
 	}
-	return false, c.added
+	return false, s.added
 }

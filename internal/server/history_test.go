@@ -18,17 +18,17 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
-		s := open(t, o)
-		db := create(t, s, "db")
-		mustSubscribe(t, s, subscriptionTo("orders", "Orders"))
+		s := mustOpen(t, o)
+		db := mustCreate(t, s, "db")
+		mustSubscribe(t, s, newSubscriptionChange("orders", "Orders"))
 		wantEtags := func(want ...int64) {
 			t.Helper()
 			var got []int64
-			list := s.Monitor().ActivityHistory("DB")
-			for i, sample := range list {
+			samples := s.Monitor().ActivityHistory("DB")
+			for i, sample := range samples {
 				got = append(got, sample.Value.LastEtag)
-				if sample.Value.DiskBytes == 0 || i > 0 && sample.At.Sub(list[i-1].At) != 5*time.Second {
-					t.Errorf("sample %d of %+v: want nonzero disk bytes and 5 s between samples", i, list)
+				if sample.Value.DiskBytes == 0 || i > 0 && sample.At.Sub(samples[i-1].At) != 5*time.Second {
+					t.Errorf("sample %d of %+v: want nonzero disk bytes and 5 s between samples", i, samples)
 				}
 			}
 			if diff := cmp.Diff(got, want); diff != "" {
@@ -36,7 +36,7 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 			}
 		}
 		advanceSeconds(11)
-		fill(t, db, "Orders", 3)
+		putDocuments(t, db, "Orders", 3)
 		advanceSeconds(10)
 		wantEtags(0, 0, 3, 3)
 
@@ -49,9 +49,9 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 			t.Fatal(err)
 		}
 		advanceSeconds(5)
-		list, owner, err := s.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
+		samples, owner, err := s.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
 		var got [][2]int64
-		for _, sample := range list {
+		for _, sample := range samples {
 			got = append(got, [2]int64{sample.Value.Delivered, sample.Value.Lag.Items})
 		}
 		if diff := cmp.Diff(got, [][2]int64{{0, 0}, {0, 0}, {0, 3}, {0, 3}, {2, 1}}); diff != "" || owner != "A" || err != nil {
@@ -63,23 +63,23 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 func TestHistory_FetchesSubscriptionSamplesFromOwner(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all := startThreeNodes(t)
-		a, c := all[0], all[2]
+		nodes := startThreeNodes(t)
+		a, c := nodes[0], nodes[2]
 		c.machine = new(memory.Detect(&fakeMeminfo{available: 400}))
 		c.restart()
 		advanceSeconds(2)
 		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", ReplicationFactor: 3}); err != nil {
 			t.Fatal(err)
 		}
-		onC := subscriptionTo("orders", "Orders")
+		onC := newSubscriptionChange("orders", "Orders")
 		onC.Mentor = new("C")
 		mustSubscribe(t, a.Server, onC)
 		advanceSeconds(1)
-		fill(t, mustFind(t, c.Server, "db"), "Orders", 3)
+		putDocuments(t, mustDatabase(t, c.Server, "db"), "Orders", 3)
 		advanceSeconds(5)
-		list, owner, err := a.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
-		if err != nil || owner != "C" || len(list) == 0 || list[len(list)-1].Value.Lag.Items != 3 || !list[len(list)-1].Value.LagKnown {
-			t.Errorf("DeliveryHistory() on node A = %+v, owner %q, %v; want owner C and a known lag of 3", list, owner, err)
+		samples, owner, err := a.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
+		if err != nil || owner != "C" || len(samples) == 0 || samples[len(samples)-1].Value.Lag.Items != 3 || !samples[len(samples)-1].Value.LagKnown {
+			t.Errorf("DeliveryHistory() on node A = %+v, owner %q, %v; want owner C and a known lag of 3", samples, owner, err)
 		}
 	})
 }
@@ -87,8 +87,8 @@ func TestHistory_FetchesSubscriptionSamplesFromOwner(t *testing.T) {
 // BenchmarkHistory_Sample measures one round of sampling an idle database, which is the entire cost
 // of the history on an idle server.
 func BenchmarkHistory_Sample(b *testing.B) {
-	s := open(b, options(memfs.New()))
-	fill(b, create(b, s, "db"), "Orders", 100)
+	s := mustOpen(b, testOptions(memfs.New()))
+	putDocuments(b, mustCreate(b, s, "db"), "Orders", 100)
 	b.ReportAllocs()
 	for b.Loop() {
 		s.Monitor().SampleHistory()

@@ -23,37 +23,37 @@ import (
 // it is up to date, and reads from it.
 func queryAutoIndex(t *testing.T, s *server.Server, db *database.DB, collection string, paths ...string) {
 	t.Helper()
-	n := index.Requirements{Collection: collection}
+	requirements := index.Requirements{Collection: collection}
 	for _, path := range paths {
-		n.Fields = append(n.Fields, index.RequiredField{Path: path})
+		requirements.Fields = append(requirements.Fields, index.RequiredField{Path: path})
 	}
-	x, missing := db.Indexes().Find(n)
-	if x == nil {
-		text, err := json.Marshal(map[string]json.RawMessage{missing.Name: missing.JSON()})
+	idx, definition := db.Indexes().Find(requirements)
+	if idx == nil {
+		text, err := json.Marshal(map[string]json.RawMessage{definition.Name: definition.JSON()})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := s.PutIndexes(t.Context(), "", state.PutIndexes{Name: db.Name(), Automatic: text}); err != nil {
 			t.Fatal(err)
 		}
-		x, _ = db.Indexes().Find(n)
+		idx, _ = db.Indexes().Find(requirements)
 	}
-	if err := x.Wait(t.Context()); err != nil {
+	if err := idx.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	r, err := x.OpenSnapshot()
+	snapshot, err := idx.OpenSnapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Close()
+	snapshot.Close()
 }
 
 func wantIndexes(t *testing.T, db *database.DB, want ...string) {
 	t.Helper()
 	synctest.Wait()
 	var got []string
-	for _, x := range db.Indexes().All() {
-		got = append(got, x.Name())
+	for _, idx := range db.Indexes().All() {
+		got = append(got, idx.Name())
 	}
 	slices.Sort(got)
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -65,10 +65,10 @@ func wantIndexes(t *testing.T, db *database.DB, want ...string) {
 func TestServer_RemovesSupersededAutoIndexes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		o := options(memfs.New(memfs.WithoutCrashes()))
+		o := testOptions(memfs.New(memfs.WithoutCrashes()))
 		o.Now = time.Now
-		s := open(t, o)
-		db := create(t, s, "Shop")
+		s := mustOpen(t, o)
+		db := mustCreate(t, s, "Shop")
 		queryAutoIndex(t, s, db, "Users", "name")
 		queryAutoIndex(t, s, db, "Users", "age")
 		advanceSeconds(14)
@@ -84,10 +84,10 @@ func TestServer_RemovesSupersededAutoIndexes(t *testing.T) {
 func TestIndexes_AreEncryptedWithTheirDatabase(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowEncryption...))
+	s := mustOpen(t, testOptions(disk, allowEncryption...))
 	db := mustCreateEncrypted(t, s, "Secret")
-	writeMarked(t, db, "a")
-	doc, err := jsondoc.Parse([]byte(`{"sobriquet":"` + marker + `","@metadata":{"@collection":"Spies"}}`))
+	writeMarkedDocument(t, db, "a")
+	doc, err := jsondoc.Parse([]byte(`{"sobriquet":"` + plaintextMarker + `","@metadata":{"@collection":"Spies"}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,21 +96,21 @@ func TestIndexes_AreEncryptedWithTheirDatabase(t *testing.T) {
 	}
 	queryAutoIndex(t, s, db, "Spies", "sobriquet")
 	mustClose(t, s)
-	wantNotOnDisk(t, disk, []byte(marker), []byte(marker[:12]))
+	wantNotOnDisk(t, disk, []byte(plaintextMarker), []byte(plaintextMarker[:12]))
 	for _, name := range disk.Files() {
 		if strings.Contains(name, "sobriquet") {
 			t.Errorf("the file name %s reveals a field", name)
 		}
 	}
-	s = open(t, options(disk))
-	x, _ := mustFind(t, s, "Secret").Indexes().Find(index.Requirements{Collection: "Spies", Fields: []index.RequiredField{{Path: "sobriquet"}}})
-	if x == nil {
+	s = mustOpen(t, testOptions(disk))
+	idx, _ := mustDatabase(t, s, "Secret").Indexes().Find(index.Requirements{Collection: "Spies", Fields: []index.RequiredField{{Path: "sobriquet"}}})
+	if idx == nil {
 		t.Fatal("the index is missing after the restart")
 	}
-	if err := x.Wait(t.Context()); err != nil {
+	if err := idx.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if st, err := x.Stats(); err != nil || st.Entries != 1 || st.Attempts != 1 {
+	if st, err := idx.Stats(); err != nil || st.Entries != 1 || st.Attempts != 1 {
 		t.Errorf("Stats() = %d entries, %d attempts, %v; want 1 and 1", st.Entries, st.Attempts, err)
 	}
 }

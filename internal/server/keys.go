@@ -23,10 +23,10 @@ import (
 // keyringOptions returns the options of the keyring of a data directory, according to the settings.
 // dataFS is the file system of the databases. masterKeyFS is the file system of the master key
 // file, if the settings name one.
-func keyringOptions(c config.Config, data, disk vfs.FS, random io.Reader, now func() time.Time) keyring.Options {
+func keyringOptions(c config.Config, dataFS, masterKeyFS vfs.FS, random io.Reader, now func() time.Time) keyring.Options {
 	dirs := layout{root: c.DataDir}
 	o := keyring.Options{
-		FS: data, Databases: dirs.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
+		FS: dataFS, Databases: dirs.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
 		Others: []keyring.Database{security.ClusterKey(c.DataDir)},
 		Master: keyring.MasterSource{
 			Path: dirs.masterKey(), CreateIfMissing: true,
@@ -35,7 +35,7 @@ func keyringOptions(c config.Config, data, disk vfs.FS, random io.Reader, now fu
 		},
 	}
 	if keyPath := c.Encryption.MasterKeyPath; keyPath != "" {
-		o.Master.FS, o.Master.Path, o.Master.CreateIfMissing = disk, filepath.ToSlash(keyPath), false
+		o.Master.FS, o.Master.Path, o.Master.CreateIfMissing = masterKeyFS, filepath.ToSlash(keyPath), false
 	}
 	return o
 }
@@ -72,8 +72,8 @@ func KeyringDatabase(c config.Config, name string) keyring.Database {
 // checkEncryption reports whether record requests an encrypted database. It returns an
 // *EncryptionRefusedError if the record does, but the database cannot be encrypted.
 func (s *Server) checkEncryption(ctx context.Context, name string, record json.RawMessage) (bool, error) {
-	wanted, err := state.WantsEncryption(record)
-	if err != nil || !wanted {
+	requested, err := state.WantsEncryption(record)
+	if err != nil || !requested {
 		return false, err
 	}
 	if err := s.checkKeyTransport(ctx); err != nil {
@@ -123,7 +123,7 @@ func (s *Server) loadEncryption(ctx context.Context, record *state.Database) (*s
 		case len(record.Topology.Nodes()) == 1:
 			key, err = s.keys.Create(ctx, db)
 		default: // all replicas share one key
-			key, err = s.sharedKey(ctx, record, db)
+			key, err = s.obtainSharedKey(ctx, record, db)
 		}
 	}
 	if err != nil {
@@ -156,10 +156,10 @@ func (s *Server) databaseKey(d *state.Database) (*secret.Sealed, error) {
 	if _, missing := errors.AsType[*keyring.KeyMissingError](err); !missing {
 		return key, err
 	}
-	if _, cause := s.awaitReplicaMap(ctx, s.cluster.State().Index); cause != nil {
-		return nil, cause
+	if _, waitErr := s.awaitReplicaMap(ctx, s.cluster.State().Index); waitErr != nil {
+		return nil, waitErr
 	}
-	if r, cause := s.awaitSettled(ctx, d.Name); cause == nil && r.Record.ID == d.ID && r.Key != nil {
+	if r, waitErr := s.awaitSettled(ctx, d.Name); waitErr == nil && r.Record.ID == d.ID && r.Key != nil {
 		return r.Key, nil
 	}
 	return nil, err
@@ -191,8 +191,8 @@ func (s *Server) StoreKey(ctx context.Context, name string, key *[secret.KeyByte
 // lacksKey reports whether d is an encrypted database with several replicas, and the replica on
 // this node is still waiting for its key.
 func (s *Server) lacksKey(d *state.Database) bool {
-	has, err := s.keys.Has(KeyringDatabase(s.config, d.Name))
-	return err == nil && !has && d.Encrypted && d.Topology.Has(s.NodeTag()) && len(d.Topology.Nodes()) > 1
+	hasKey, err := s.keys.Has(KeyringDatabase(s.config, d.Name))
+	return err == nil && !hasKey && d.Encrypted && d.Topology.Has(s.NodeTag()) && len(d.Topology.Nodes()) > 1
 }
 
 // NewKey fills key with a new database key from the server's cryptographic random source.

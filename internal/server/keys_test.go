@@ -32,7 +32,7 @@ var allowEncryption = []string{
 
 // plaintextMarker is part of every document that these tests write, so that they can search the
 // disk for plaintext.
-const marker = "clark-kent-is-superman-"
+const plaintextMarker = "clark-kent-is-superman-"
 
 // createEncrypted creates an encrypted database in the way that clients do.
 func createEncrypted(t testing.TB, s *server.Server, name string) error {
@@ -46,21 +46,21 @@ func mustCreateEncrypted(t testing.TB, s *server.Server, name string) *database.
 	if err := createEncrypted(t, s, name); err != nil {
 		t.Fatal(err)
 	}
-	return mustFind(t, s, name)
+	return mustDatabase(t, s, name)
 }
 
 // writeMarkedDocument stores a document that contains plaintextMarker.
-func writeMarked(t *testing.T, db *database.DB, id string) {
+func writeMarkedDocument(t *testing.T, db *database.DB, id string) {
 	t.Helper()
-	putHiLo(t, db, marker+id)
+	putHiLo(t, db, plaintextMarker+id)
 }
 
 // wantMarkedDocument fails the test unless the document that writeMarkedDocument stored for id
 // exists.
-func wantDocument(t *testing.T, db *database.DB, id string) {
+func wantMarkedDocument(t *testing.T, db *database.DB, id string) {
 	t.Helper()
 	err := db.View(func(tx *storage.ReadTx) error {
-		_, ok, err := db.Store().Get(tx, "Raven/Hilo/"+marker+id)
+		_, ok, err := db.Store().Get(tx, "Raven/Hilo/"+plaintextMarker+id)
 		if err == nil && !ok {
 			t.Errorf("document %s is missing", id)
 		}
@@ -72,7 +72,7 @@ func wantDocument(t *testing.T, db *database.DB, id string) {
 }
 
 // wantNotOnDisk fails the test if any file on the disk contains one of secrets.
-func wantNotOnDisk(t testing.TB, disk *memfs.FS, words ...[]byte) {
+func wantNotOnDisk(t testing.TB, disk *memfs.FS, secrets ...[]byte) {
 	t.Helper()
 	for _, name := range disk.Files() {
 		content, err := vfs.ReadFile(disk, name)
@@ -82,8 +82,8 @@ func wantNotOnDisk(t testing.TB, disk *memfs.FS, words ...[]byte) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i, word := range words {
-			if bytes.Contains(content, word) {
+		for i, secret := range secrets {
+			if bytes.Contains(content, secret) {
 				t.Errorf("file %s contains secret %d in plaintext", name, i)
 			}
 		}
@@ -93,20 +93,20 @@ func wantNotOnDisk(t testing.TB, disk *memfs.FS, words ...[]byte) {
 func TestEncrypted_SupportsFullLifeCycle(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowEncryption...))
+	s := mustOpen(t, testOptions(disk, allowEncryption...))
 	db := mustCreateEncrypted(t, s, "Secret")
-	writeMarked(t, db, "a")
-	wantNotOnDisk(t, disk, []byte(marker))
+	writeMarkedDocument(t, db, "a")
+	wantNotOnDisk(t, disk, []byte(plaintextMarker))
 	mustClose(t, s)
-	wantNotOnDisk(t, disk, []byte(marker))
+	wantNotOnDisk(t, disk, []byte(plaintextMarker))
 
-	s = open(t, options(disk)) // an existing database opens without the setting
-	wantDocument(t, mustFind(t, s, "secret"), "a")
+	s = mustOpen(t, testOptions(disk)) // an existing database opens without the setting
+	wantMarkedDocument(t, mustDatabase(t, s, "secret"), "a")
 	if record, _ := s.Cluster().State().Database("Secret"); !record.Encrypted {
 		t.Errorf("record = %+v, want Encrypted", record)
 	}
-	writeMarked(t, mustFind(t, s, "secret"), "b")
-	if got := status(s); got != "Secret+" {
+	writeMarkedDocument(t, mustDatabase(t, s, "secret"), "b")
+	if got := formatStatuses(s); got != "Secret+" {
 		t.Error(got)
 	}
 	_, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Secret"}, Disabled: true})
@@ -116,7 +116,7 @@ func TestEncrypted_SupportsFullLifeCycle(t *testing.T) {
 	if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Secret"}}); err != nil {
 		t.Fatal(err)
 	}
-	wantDocument(t, mustFind(t, s, "Secret"), "b")
+	wantMarkedDocument(t, mustDatabase(t, s, "Secret"), "b")
 	_, _, err = s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: []string{"Secret"}, HardDelete: true}, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +128,7 @@ func TestEncrypted_SupportsFullLifeCycle(t *testing.T) {
 
 func TestEncrypted_RequiresTLSOrExplicitOptIn(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
+	s := mustOpen(t, testOptions(memfs.New()))
 	err := createEncrypted(t, s, "Secret")
 	wantError[*server.EncryptionRefusedError](t, err, fault.Invalid)
 	for _, word := range []string{"TLS", "Security.UnsecuredEncryption.Allowed=true", `"Secret"`} {
@@ -136,33 +136,33 @@ func TestEncrypted_RequiresTLSOrExplicitOptIn(t *testing.T) {
 			t.Errorf("%v: does not mention %s", err, word)
 		}
 	}
-	if got := status(s); got != "" {
+	if got := formatStatuses(s); got != "" {
 		t.Errorf("databases after the refusal = %q, want none", got)
 	}
 	wantError[*server.EncryptionRefusedError](t, s.StoreKey(t.Context(), "Secret", new([32]byte)), fault.Invalid)
 	wantError[*server.UnsecuredError](t, s.NewKey(t.Context(), new([32]byte)), fault.Invalid)
-	create(t, s, "plain")
+	mustCreate(t, s, "plain")
 }
 
 // A missing master key is reported before the cluster commits anything.
 func TestEncrypted_IsNotCreatedWithoutMasterKey(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(), append(allowEncryption, "--Security.MasterKey.Path=no/such.key")...))
+	s := mustOpen(t, testOptions(memfs.New(), append(allowEncryption, "--Security.MasterKey.Path=no/such.key")...))
 	err := createEncrypted(t, s, "Secret")
 	wantError[*server.EncryptionRefusedError](t, err, fault.Invalid)
 	wantError[*keyring.SourceError](t, err, fault.Invalid)
-	if got := status(s); got != "" {
+	if got := formatStatuses(s); got != "" {
 		t.Errorf("databases after the refusal = %q, want none", got)
 	}
 }
 
 // writeMasterKey writes a master key file, and returns the setting that selects it.
-func writeMasterKey(t testing.TB, disk vfs.FS, name string, first byte) string {
+func writeMasterKey(t testing.TB, disk vfs.FS, name string, fill byte) string {
 	t.Helper()
 	if err := disk.MkdirAll("keys"); err != nil {
 		t.Fatal(err)
 	}
-	if err := vfs.WriteFileDurable(disk, "keys/"+name, bytes.Repeat([]byte{first}, 32)); err != nil {
+	if err := vfs.WriteFileDurable(disk, "keys/"+name, bytes.Repeat([]byte{fill}, 32)); err != nil {
 		t.Fatal(err)
 	}
 	return "--Security.MasterKey.Path=keys/" + name
@@ -174,25 +174,25 @@ func TestEncrypted_WrongMasterKeyDoesNotAffectOtherDatabases(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
 	right, wrong := writeMasterKey(t, disk, "right", 1), writeMasterKey(t, disk, "wrong", 2)
-	s := open(t, options(disk, append(allowEncryption, right)...))
-	writeMarked(t, mustCreateEncrypted(t, s, "Secret"), "a")
-	writeMarked(t, create(t, s, "plain"), "a")
+	s := mustOpen(t, testOptions(disk, append(allowEncryption, right)...))
+	writeMarkedDocument(t, mustCreateEncrypted(t, s, "Secret"), "a")
+	writeMarkedDocument(t, mustCreate(t, s, "plain"), "a")
 	mustClose(t, s)
 
-	s = open(t, options(disk, append(allowEncryption, wrong)...))
+	s = mustOpen(t, testOptions(disk, append(allowEncryption, wrong)...))
 	_, err := s.Database(t.Context(), "Secret")
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
-	wantDocument(t, mustFind(t, s, "plain"), "a")
+	wantMarkedDocument(t, mustDatabase(t, s, "plain"), "a")
 	// new databases can be created under the current master key
-	writeMarked(t, mustCreateEncrypted(t, s, "other"), "a")
-	if got := status(s); got != "other+ plain+ Secret!" {
+	writeMarkedDocument(t, mustCreateEncrypted(t, s, "other"), "a")
+	if got := formatStatuses(s); got != "other+ plain+ Secret!" {
 		t.Error(got)
 	}
 	mustClose(t, s)
 
-	s = open(t, options(disk, append(allowEncryption, right)...))
-	wantDocument(t, mustFind(t, s, "Secret"), "a")
+	s = mustOpen(t, testOptions(disk, append(allowEncryption, right)...))
+	wantMarkedDocument(t, mustDatabase(t, s, "Secret"), "a")
 	_, err = s.Database(t.Context(), "other")
 	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
 }
@@ -201,8 +201,8 @@ func TestEncrypted_WrongMasterKeyDoesNotAffectOtherDatabases(t *testing.T) {
 func TestEncrypted_ReportsMissingKeyFile(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowEncryption...))
-	writeMarked(t, mustCreateEncrypted(t, s, "Secret"), "a")
+	s := mustOpen(t, testOptions(disk, allowEncryption...))
+	writeMarkedDocument(t, mustCreateEncrypted(t, s, "Secret"), "a")
 	mustClose(t, s)
 	keyFile, err := vfs.ReadFile(disk, "data/Databases/secret/key")
 	if err != nil {
@@ -211,23 +211,23 @@ func TestEncrypted_ReportsMissingKeyFile(t *testing.T) {
 	if err := disk.Remove("data/Databases/secret/key"); err != nil {
 		t.Fatal(err)
 	}
-	s = open(t, options(disk, allowEncryption...))
+	s = mustOpen(t, testOptions(disk, allowEncryption...))
 	_, err = s.Database(t.Context(), "Secret")
 	wantError[*keyring.KeyMissingError](t, err, fault.Unavailable)
 	mustClose(t, s)
 	if err := vfs.WriteFileDurable(disk, "data/Databases/secret/key", keyFile); err != nil {
 		t.Fatal(err)
 	}
-	wantDocument(t, mustFind(t, open(t, options(disk)), "Secret"), "a")
+	wantMarkedDocument(t, mustDatabase(t, mustOpen(t, testOptions(disk)), "Secret"), "a")
 }
 
 // A database accepts neither the key file nor the data files of another database.
 func TestEncrypted_SwappedFilesAreRefused(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowEncryption...))
+	s := mustOpen(t, testOptions(disk, allowEncryption...))
 	for _, name := range []string{"one", "two", "three"} {
-		writeMarked(t, mustCreateEncrypted(t, s, name), "a")
+		writeMarkedDocument(t, mustCreateEncrypted(t, s, name), "a")
 	}
 	mustClose(t, s)
 	copyFile := func(from, to string) {
@@ -243,8 +243,8 @@ func TestEncrypted_SwappedFilesAreRefused(t *testing.T) {
 	for _, name := range []string{"header.one", "header.two", "data"} {
 		copyFile("one/"+name, "three/"+name)
 	}
-	s = open(t, options(disk))
-	wantDocument(t, mustFind(t, s, "one"), "a")
+	s = mustOpen(t, testOptions(disk))
+	wantMarkedDocument(t, mustDatabase(t, s, "one"), "a")
 	_, err := s.Database(t.Context(), "two")
 	wantError[*keyring.KeyFileError](t, err, fault.Corrupt)
 	_, err = s.Database(t.Context(), "three")
@@ -254,36 +254,36 @@ func TestEncrypted_SwappedFilesAreRefused(t *testing.T) {
 func TestStoreKey_SetsKeyOfDatabaseCreatedLater(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowEncryption...))
+	s := mustOpen(t, testOptions(disk, allowEncryption...))
 	var key [32]byte
 	if err := s.NewKey(t.Context(), &key); err != nil {
 		t.Fatal(err)
 	}
-	given := key
+	original := key
 	if err := s.StoreKey(t.Context(), "Secret", &key); err != nil {
 		t.Fatal(err)
 	}
 	wantError[*keyring.KeyExistsError](t, s.StoreKey(t.Context(), "secret", new([32]byte)), fault.Conflict)
-	writeMarked(t, mustCreateEncrypted(t, s, "Secret"), "a")
+	writeMarkedDocument(t, mustCreateEncrypted(t, s, "Secret"), "a")
 	wantError[*state.DatabaseExistsError](t, s.StoreKey(t.Context(), "SECRET", new([32]byte)), fault.Conflict)
 	wantError[*state.InvalidNameError](t, s.StoreKey(t.Context(), "../x", new([32]byte)), fault.Invalid)
-	wantNotOnDisk(t, disk, given[:], []byte(base64.StdEncoding.EncodeToString(given[:])))
+	wantNotOnDisk(t, disk, original[:], []byte(base64.StdEncoding.EncodeToString(original[:])))
 	mustClose(t, s)
 
-	o := options(disk)
-	k, lock, err := server.LockKeyring(o.Config, disk, bytes.NewReader(make([]byte, 1000)), o.Now)
+	o := testOptions(disk)
+	ring, lock, err := server.LockKeyring(o.Config, disk, bytes.NewReader(make([]byte, 1000)), o.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealed, err := k.Load(t.Context(), server.KeyringDatabase(o.Config, "Secret"))
+	sealed, err := ring.Load(t.Context(), server.KeyringDatabase(o.Config, "Secret"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := *sealed.Open(); got != given {
-		t.Errorf("got %x, want %x", got, given)
+	if got := *sealed.Open(); got != original {
+		t.Errorf("got %x, want %x", got, original)
 	}
 	sealed.Close()
-	k.Close()
+	ring.Close()
 	if err := lock.Close(); err != nil {
 		t.Error(err)
 	}
@@ -292,14 +292,14 @@ func TestStoreKey_SetsKeyOfDatabaseCreatedLater(t *testing.T) {
 func TestLockKeyring_RequiresExistingUnusedDataDirectory(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	o := options(disk)
+	o := testOptions(disk)
 	if _, _, err := server.LockKeyring(o.Config, disk, nil, o.Now); err == nil || !strings.Contains(err.Error(), "no data directory") {
 		t.Errorf("LockKeyring() on a missing directory = %v, want an error that says so", err)
 	}
 	if len(disk.Files()) > 0 {
 		t.Errorf("LockKeyring created the files %q, want none", disk.Files())
 	}
-	open(t, o)
+	mustOpen(t, o)
 	_, _, err := server.LockKeyring(o.Config, disk, nil, o.Now)
 	wantError[*server.DataDirInUseError](t, err, fault.Unavailable)
 }
@@ -309,29 +309,29 @@ func TestLockKeyring_RequiresExistingUnusedDataDirectory(t *testing.T) {
 func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 	t.Parallel()
 	baseline := memfs.New()
-	mustClose(t, open(t, options(baseline, allowEncryption...)))
+	mustClose(t, mustOpen(t, testOptions(baseline, allowEncryption...)))
 	step := 1
 	if testing.Short() {
 		step = 7
 	}
 	for op := baseline.OpCount(); ; op += step {
 		disk := memfs.New(memfs.DieAtOp(op))
-		s, err := server.Open(options(disk, allowEncryption...))
+		s, err := server.Open(testOptions(disk, allowEncryption...))
 		if err != nil {
 			t.Fatalf("op %d: %v", op, err)
 		}
 		err = createEncrypted(t, s, "Secret")
 		_ = s.Close() // fails because the disk has lost power
 		for _, mode := range memfs.CrashModes() {
-			restarted := open(t, options(disk.AfterCrash(mode, uint64(op)), allowEncryption...))
-			_, known := restarted.Cluster().State().Database("Secret")
+			restarted := mustOpen(t, testOptions(disk.AfterCrash(mode, uint64(op)), allowEncryption...))
+			_, exists := restarted.Cluster().State().Database("Secret")
 			switch {
-			case known:
-				writeMarked(t, mustFind(t, restarted, "Secret"), "a")
+			case exists:
+				writeMarkedDocument(t, mustDatabase(t, restarted, "Secret"), "a")
 			case err == nil:
 				t.Errorf("op %d, %v: the database was acknowledged, but is missing after the restart", op, mode)
 			default:
-				writeMarked(t, mustCreateEncrypted(t, restarted, "Secret"), "a")
+				writeMarkedDocument(t, mustCreateEncrypted(t, restarted, "Secret"), "a")
 			}
 			mustClose(t, restarted)
 		}
@@ -345,23 +345,23 @@ func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 func TestEncrypted_IsCompactedWithItsKey(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowEncryption...))
-	writeMarked(t, mustCreateEncrypted(t, s, "Secret"), "a")
+	s := mustOpen(t, testOptions(disk, allowEncryption...))
+	writeMarkedDocument(t, mustCreateEncrypted(t, s, "Secret"), "a")
 	if _, err := s.Compact(t.Context(), "Secret", func(database.CompactionProgress) {}); err != nil {
 		t.Fatal(err)
 	}
-	wantDocument(t, mustFind(t, s, "Secret"), "a")
+	wantMarkedDocument(t, mustDatabase(t, s, "Secret"), "a")
 	mustClose(t, s)
-	wantNotOnDisk(t, disk, []byte(marker))
-	wantDocument(t, mustFind(t, open(t, options(disk)), "Secret"), "a")
+	wantNotOnDisk(t, disk, []byte(plaintextMarker))
+	wantMarkedDocument(t, mustDatabase(t, mustOpen(t, testOptions(disk)), "Secret"), "a")
 }
 
 // The server releases the memory of decrypted pages once no database uses it.
 func TestEncrypted_ReleasesPageMemory(t *testing.T) {
-	s := open(t, options(memfs.New(), allowEncryption...))
+	s := mustOpen(t, testOptions(memfs.New(), allowEncryption...))
 	db := mustCreateEncrypted(t, s, "Secret")
-	writeMarked(t, db, "a")
-	wantDocument(t, db, "a")
+	writeMarkedDocument(t, db, "a")
+	wantMarkedDocument(t, db, "a")
 	if got := s.PageMemoryStats(); got.Bytes == 0 {
 		t.Errorf("%+v: decrypted pages are not in the page memory", got)
 	}
@@ -378,7 +378,7 @@ func TestEncrypted_ReleasesPageMemory(t *testing.T) {
 // A command that reaches a new encrypted database before its key exists waits for the key.
 func TestEncrypted_ValuesWaitForKeyDuringCreation(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(), allowEncryption...))
+	s := mustOpen(t, testOptions(memfs.New(), allowEncryption...))
 	for i := range 20 {
 		name := fmt.Sprint("db", i)
 		created := make(chan error, 1)
@@ -405,18 +405,18 @@ func TestEncrypted_ValuesWaitForKeyDuringCreation(t *testing.T) {
 func TestEncrypted_ClusterStoresNoPlaintext(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowEncryption...))
+	s := mustOpen(t, testOptions(disk, allowEncryption...))
 	mustCreateEncrypted(t, s, "db")
-	session, err := loadSession(t.Context(), s, marker+"a")
+	session, err := loadSession(t.Context(), s, plaintextMarker+"a")
 	if err == nil {
-		_, err = session.save(t.Context(), "", func(string) string { return `{"is":"` + marker + `"}` })
+		_, err = session.save(t.Context(), "", func(string) string { return `{"is":"` + plaintextMarker + `"}` })
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, cmd := range []state.Command{
-		values.PutCompareExchange{Name: "db", Key: marker, Value: json.RawMessage(`{"Object":"` + marker + `"}`)},
-		values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: marker + "|", Count: 1}}},
+		values.PutCompareExchange{Name: "db", Key: plaintextMarker, Value: json.RawMessage(`{"Object":"` + plaintextMarker + `"}`)},
+		values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: plaintextMarker + "|", Count: 1}}},
 	} {
 		if _, err := s.ProposeValues(t.Context(), "", cmd); err != nil {
 			t.Fatal(err)
@@ -424,32 +424,32 @@ func TestEncrypted_ClusterStoresNoPlaintext(t *testing.T) {
 	}
 	// No request applies this transaction before the restart.
 	result, err := s.ProposeValues(t.Context(), "", values.Transaction{
-		Name: "db", Documents: []values.DocumentWrite{{ID: marker + "b", Document: json.RawMessage(`{"is":"` + marker + `"}`)}},
+		Name: "db", Documents: []values.DocumentWrite{{ID: plaintextMarker + "b", Document: json.RawMessage(`{"is":"` + plaintextMarker + `"}`)}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	mustClose(t, s)
-	wantNotOnDisk(t, disk, []byte(marker))
+	wantNotOnDisk(t, disk, []byte(plaintextMarker))
 
 	master, err := vfs.ReadFile(disk, "data/master.key")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s = open(t, options(disk, "--Security.MasterKey.Path=elsewhere"))
+	s = mustOpen(t, testOptions(disk, "--Security.MasterKey.Path=elsewhere"))
 	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", result.Index)
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
-	if _, err := s.ProposeValues(t.Context(), "", values.PutCompareExchange{Name: "db", Key: marker, Value: json.RawMessage(`{}`)}); err == nil {
+	if _, err := s.ProposeValues(t.Context(), "", values.PutCompareExchange{Name: "db", Key: plaintextMarker, Value: json.RawMessage(`{}`)}); err == nil {
 		t.Error("a value of a database without its key was accepted")
 	}
 	mustClose(t, s)
 	if err := vfs.WriteFileDurable(disk, "elsewhere", master); err != nil {
 		t.Fatal(err)
 	}
-	s = open(t, options(disk))
-	if got := documentBodies(t, mustFind(t, s, "db")); got[marker+"a"] == "" || got[marker+"b"] == "" {
+	s = mustOpen(t, testOptions(disk))
+	if got := documentBodies(t, mustDatabase(t, s, "db")); got[plaintextMarker+"a"] == "" || got[plaintextMarker+"b"] == "" {
 		t.Errorf("documents = %v, want those of both transactions", got)
 	}
 	mustClose(t, s)
-	wantNotOnDisk(t, disk, []byte(marker))
+	wantNotOnDisk(t, disk, []byte(plaintextMarker))
 }

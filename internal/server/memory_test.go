@@ -23,7 +23,7 @@ type fakeMeminfo struct {
 	available int64      // in MiB
 }
 
-func (m *fakeMeminfo) set(mib int64) {
+func (m *fakeMeminfo) withLimit(mib int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.available = mib
@@ -38,12 +38,12 @@ func (m *fakeMeminfo) Open(name string) (fs.File, error) {
 
 // monitoredOptions returns the options of a server on a machine with 512 MiB, whose available
 // memory meminfo reports. It also returns the buffer that receives the server's log.
-func monitoredOptions(g *fakeMeminfo) (server.Options, *bytes.Buffer) {
-	o, text := options(memfs.New(), "--Memory.GiveBackAfterIdleInSec=3"), &bytes.Buffer{}
-	machine := memory.Detect(g)
+func monitoredOptions(meminfo *fakeMeminfo) (server.Options, *bytes.Buffer) {
+	o, logBuf := testOptions(memfs.New(), "--Memory.GiveBackAfterIdleInSec=3"), &bytes.Buffer{}
+	machine := memory.Detect(meminfo)
 	o.Machine, o.Now = &machine, time.Now
-	o.Logger = slog.New(slog.NewTextHandler(text, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	return o, text
+	o.Logger = slog.New(slog.NewTextHandler(logBuf, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	return o, logBuf
 }
 
 func advanceSeconds(n int) {
@@ -53,11 +53,11 @@ func advanceSeconds(n int) {
 
 func TestServer_ReportsLowMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &fakeMeminfo{available: 400}
-		o, text := monitoredOptions(g)
-		s := open(t, o)
-		create(t, s, "Shop")
-		want := func(severity memory.Severity, changes int) {
+		meminfo := &fakeMeminfo{available: 400}
+		o, logBuf := monitoredOptions(meminfo)
+		s := mustOpen(t, o)
+		mustCreate(t, s, "Shop")
+		wantSeverity := func(severity memory.Severity, changes int) {
 			t.Helper()
 			got := s.Monitor().MemoryStatus()
 			if got.Severity != severity || len(got.Changes) != changes || got.LowBytes != 512<<20/10 {
@@ -65,25 +65,25 @@ func TestServer_ReportsLowMemory(t *testing.T) {
 			}
 		}
 		advanceSeconds(2)
-		want(memory.Normal, 0)
-		releases := s.Monitor().MemoryStatus().GivenBack
-		g.set(30)
+		wantSeverity(memory.Normal, 0)
+		releases := s.Monitor().MemoryStatus().Releases
+		meminfo.withLimit(30)
 		advanceSeconds(1)
-		want(memory.Low, 1)
-		if got := s.Monitor().MemoryStatus(); got.GivenBack != releases+1 || got.AvailableBytes != 30<<20 {
+		wantSeverity(memory.Low, 1)
+		if got := s.Monitor().MemoryStatus(); got.Releases != releases+1 || got.AvailableBytes != 30<<20 {
 			t.Errorf("status %+v, want one more release of memory than %d", got, releases)
 		}
-		g.set(10)
+		meminfo.withLimit(10)
 		advanceSeconds(1)
-		want(memory.ExtremelyLow, 2)
-		g.set(400)
+		wantSeverity(memory.ExtremelyLow, 2)
+		meminfo.withLimit(400)
 		advanceSeconds(1)
-		want(memory.ExtremelyLow, 2)
+		wantSeverity(memory.ExtremelyLow, 2)
 		advanceSeconds(3)
-		want(memory.Normal, 3)
+		wantSeverity(memory.Normal, 3)
 		for _, line := range []string{"memory is low", `severity="extremely low"`, "no longer low"} {
-			if !strings.Contains(text.String(), line) {
-				t.Errorf("the log does not contain %q:\n%s", line, text)
+			if !strings.Contains(logBuf.String(), line) {
+				t.Errorf("the log does not contain %q:\n%s", line, logBuf)
 			}
 		}
 	})
@@ -92,7 +92,7 @@ func TestServer_ReportsLowMemory(t *testing.T) {
 func TestServer_RecordsProcessSamples(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
-		s := open(t, o)
+		s := mustOpen(t, o)
 		advanceSeconds(12)
 		list := s.Monitor().ProcessSamples()
 		if len(list) != 3 {
@@ -112,38 +112,38 @@ func TestServer_RecordsProcessSamples(t *testing.T) {
 func TestServer_ReleasesMemoryOnceAfterAPeak(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
-		s := open(t, o)
+		s := mustOpen(t, o)
 		advanceSeconds(30) // the memory that Open allocated has been released by then
-		before := s.Monitor().MemoryStatus().GivenBack
+		before := s.Monitor().MemoryStatus().Releases
 		for range 4 {
-			peak = make([]byte, 16<<20)
+			allocationSink = make([]byte, 16<<20)
 			advanceSeconds(1)
 		}
-		if got := s.Monitor().MemoryStatus().GivenBack; got != before {
+		if got := s.Monitor().MemoryStatus().Releases; got != before {
 			t.Errorf("memory released %d times during the load, want 0", got-before)
 		}
 		advanceSeconds(30)
-		if got := s.Monitor().MemoryStatus().GivenBack; got != before+1 {
+		if got := s.Monitor().MemoryStatus().Releases; got != before+1 {
 			t.Errorf("memory released %d times after the load, want once", got-before)
 		}
 	})
 }
 
 // allocationSink keeps test allocations on the heap.
-var peak []byte
+var allocationSink []byte
 
 func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
 	o, _ := monitoredOptions(&fakeMeminfo{available: 400})
-	small := open(t, o)
-	if got, want := small.Monitor().MemoryProfile(), memory.ProfileOf(512<<20); got != want {
+	small := mustOpen(t, o)
+	if got, want := small.Monitor().MemoryProfile(), memory.NewProfile(512<<20); got != want {
 		t.Errorf("profile %+v, want %+v", got, want)
 	}
 	if got := small.Monitor().MemoryLimit(); got.Bytes != 512<<20 || got.Source != memory.Physical {
 		t.Errorf("MemoryLimit() = %+v, want 512 MiB of physical memory", got)
 	}
-	set := options(memfs.New(), "--Memory.LowMemoryLimitInMb=7")
-	large := open(t, set)
-	want := memory.ProfileOf(0)
+	withLimit := testOptions(memfs.New(), "--Memory.LowMemoryLimitInMb=7")
+	large := mustOpen(t, withLimit)
+	want := memory.NewProfile(0)
 	want.LowBytes = 7 << 20
 	if got := large.Monitor().MemoryProfile(); got != want {
 		t.Errorf("profile without a machine %+v, want %+v", got, want)
@@ -154,9 +154,9 @@ func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
 }
 
 func TestServer_ReportsMemoryPerDatabase(t *testing.T) {
-	s := open(t, options(memfs.New()))
-	create(t, s, "Shop")
-	create(t, s, "lower")
+	s := mustOpen(t, testOptions(memfs.New()))
+	mustCreate(t, s, "Shop")
+	mustCreate(t, s, "lower")
 	got := map[string]bool{}
 	for _, d := range s.Monitor().DatabaseMemory() {
 		if got[d.Name] || d.HeldBytes < d.UnflushedBytes {

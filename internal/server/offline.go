@@ -33,14 +33,14 @@ type offlineWork struct {
 // *state.RestoringError, a *replica.ServerClosedError, or the reason of other offline work that is
 // running on the database.
 func (s *Server) runOffline(
-	ctx context.Context, name string, reason error, work func(ctx context.Context, o database.Options) error,
+	ctx context.Context, name string, reason error, run func(ctx context.Context, o database.Options) error,
 ) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w := &offlineWork{name: name, reason: reason, cancel: cancel, done: make(chan error, 1)}
 	w.run = func(replicaCtx context.Context, o database.Options) error {
 		defer context.AfterFunc(replicaCtx, cancel)() // cancel the work when the server closes
-		return work(ctx, o)
+		return run(ctx, o)
 	}
 	select {
 	case s.offlineRequests <- w:
@@ -65,7 +65,7 @@ func (s *Server) awaitReopen(ctx context.Context, w *offlineWork) {
 			return
 		}
 		select {
-		case <-m.next:
+		case <-m.superseded:
 		case <-s.closing:
 			return
 		}

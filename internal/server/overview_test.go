@@ -17,16 +17,16 @@ import (
 )
 
 // A node reports a full disk as a problem, and clears the problem when there is space again.
-func TestClusterOverview_FullDisk(t *testing.T) {
+func TestClusterOverview_ReportsAndClearsFullDisk(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
-		o := options(disk)
+		o := testOptions(disk)
 		o.Now = time.Now
-		s := open(t, o)
-		db := create(t, s, "Shop")
-		wait := func(what string, cond func(monitor.NodeOverview) bool) {
+		s := mustOpen(t, o)
+		db := mustCreate(t, s, "Shop")
+		waitUntil := func(description string, cond func(monitor.NodeOverview) bool) {
 			t.Helper()
 			for deadline := time.Now().Add(time.Minute); ; <-time.After(20 * time.Millisecond) {
 				overview := s.Monitor().ClusterOverview()
@@ -34,14 +34,14 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 					return
 				}
 				if time.Now().After(deadline) {
-					t.Fatalf("timed out waiting until %s: %+v", what, overview.Nodes)
+					t.Fatalf("timed out waiting until %s: %+v", description, overview.Nodes)
 				}
 			}
 		}
 		isFull := func(p gossip.Problem) bool { return p.Kind == gossip.DiskFull && p.Database == "Shop" }
-		wait("the node has no problems", func(n monitor.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
+		waitUntil("the node has no problems", func(n monitor.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
 
-		put := func() error {
+		putLargeDocument := func() error {
 			text := make([]byte, 1<<20)
 			for i, r := 0, rand.New(rand.NewPCG(1, 1)); i < len(text); i++ {
 				text[i] = byte('a' + r.IntN(26))
@@ -54,15 +54,15 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 		}
 		disk.SetSizeBytesMax(disk.UsedBytes())
 		for range 100 {
-			if put() != nil {
+			if putLargeDocument() != nil {
 				break
 			}
 		}
-		wait("the disk is full", func(n monitor.NodeOverview) bool { return slices.ContainsFunc(n.Record.Problems, isFull) })
+		waitUntil("the disk is full", func(n monitor.NodeOverview) bool { return slices.ContainsFunc(n.Record.Problems, isFull) })
 		disk.SetSizeBytesMax(1 << 40)
-		if err := put(); err != nil {
+		if err := putLargeDocument(); err != nil {
 			t.Fatal(err)
 		}
-		wait("the disk is no longer full", func(n monitor.NodeOverview) bool { return len(n.Record.Problems) == 0 })
+		waitUntil("the disk is no longer full", func(n monitor.NodeOverview) bool { return len(n.Record.Problems) == 0 })
 	})
 }

@@ -44,15 +44,15 @@ const (
 // the topology for which the result is valid. dataAsOf and indexesAsOf are the times at which the
 // replica requested the latest mentor positions that its data and its indexes have reached.
 type catchUpProgress struct {
-	id                    string
-	stamp                 uint64
+	databaseID            string
+	topologyStamp         uint64
 	dataAsOf, indexesAsOf time.Time
 }
 
 // status returns the progress as it is reported to the leader at the given time.
 func (p *catchUpProgress) status(now time.Time) gossip.CatchUp {
 	return gossip.CatchUp{
-		ID: p.id, Stamp: p.stamp, Data: now.Sub(p.dataAsOf) < catchUpLagMax, Indexes: now.Sub(p.indexesAsOf) < catchUpLagMax,
+		ID: p.databaseID, Stamp: p.topologyStamp, Data: now.Sub(p.dataAsOf) < catchUpLagMax, Indexes: now.Sub(p.indexesAsOf) < catchUpLagMax,
 	}
 }
 
@@ -69,9 +69,9 @@ func (s *Server) runCatchUpChecks(ctx context.Context) {
 			if key != state.Key(r.Record.Name) || !r.isCatchingUp(s) {
 				continue
 			}
-			if recheck = tick.C; r.status().Loaded && r.checking.CompareAndSwap(false, true) {
+			if recheck = tick.C; r.status().Loaded && r.checkingCatchUp.CompareAndSwap(false, true) {
 				s.replicaWork.Go(func() {
-					defer r.checking.Store(false)
+					defer r.checkingCatchUp.Store(false)
 					if err := r.checkCaughtUp(ctx, s); err != nil && ctx.Err() == nil {
 						s.log.Debug("replica has not caught up yet", "db", r.Record.Name, "err", err)
 					}
@@ -79,7 +79,7 @@ func (s *Server) runCatchUpChecks(ctx context.Context) {
 			}
 		}
 		select {
-		case <-m.next:
+		case <-m.superseded:
 		case <-recheck:
 		case <-ctx.Done():
 			return
@@ -100,8 +100,8 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 	record, start := r.Latest(), s.now()
 	ctx, cancel := context.WithTimeout(ctx, catchUpLagMax)
 	defer cancel()
-	p := catchUpProgress{id: record.ID, stamp: record.Topology.Stamp.Index}
-	if prev := r.progress.Load(); prev != nil && prev.stamp == p.stamp {
+	p := catchUpProgress{databaseID: record.ID, topologyStamp: record.Topology.Stamp.Index}
+	if prev := r.progress.Load(); prev != nil && prev.topologyStamp == p.topologyStamp {
 		p = *prev
 	}
 	r.recordProgress(s, p)
@@ -145,7 +145,7 @@ func (r *localReplica) recordProgress(s *Server, p catchUpProgress) {
 
 // catchUpStatuses returns the progress of the promotables and rehabs on this node. Replicas whose
 // indexes have caught up come first.
-func (s *Server) catchUps() (list []gossip.CatchUp) {
+func (s *Server) catchUpStatuses() (list []gossip.CatchUp) {
 	now := s.now()
 	for key, r := range s.replicas.Load().byName {
 		if p := r.progress.Load(); p != nil && key == state.Key(r.Record.Name) && r.isCatchingUp(s) {
@@ -197,9 +197,9 @@ func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 	if err != nil {
 		return
 	}
-	var known changevector.Vector
-	err = r.DB.View(func(tx *storage.ReadTx) (err error) { known, err = r.DB.Store().KnownVector(tx); return err })
-	if err == nil && conn.Send(positionResponse, known.AppendText(nil)) == nil {
+	var position changevector.Vector
+	err = r.DB.View(func(tx *storage.ReadTx) (err error) { position, err = r.DB.Store().KnownVector(tx); return err })
+	if err == nil && conn.Send(positionResponse, position.AppendText(nil)) == nil {
 		_, _, _ = conn.Receive() // wait until the peer has read the response and closes
 	}
 }

@@ -59,8 +59,8 @@ func (s *Server) awaitTrigger(
 // which only the progress of tasks has changed, which no localReplica depends on.
 func (s *Server) advanceIndex(index uint64) {
 	prev := s.replicas.Load()
-	s.replicas.Store(&replicaMap{index: index, byName: prev.byName, dropped: prev.dropped, next: make(chan struct{})})
-	close(prev.next)
+	s.replicas.Store(&replicaMap{index: index, byName: prev.byName, dropped: prev.dropped, superseded: make(chan struct{})})
+	close(prev.superseded)
 }
 
 // applyState publishes the replicaMap for the cluster state st. It starts a localReplica for each
@@ -69,7 +69,7 @@ func (s *Server) advanceIndex(index uint64) {
 // closed in the background.
 func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineWork) {
 	prev := s.replicas.Load()
-	next := &replicaMap{index: st.Index, byName: make(map[string]*localReplica, len(prev.byName)), next: make(chan struct{})}
+	next := &replicaMap{index: st.Index, byName: make(map[string]*localReplica, len(prev.byName)), superseded: make(chan struct{})}
 	var started []*localReplica
 	for record := range st.AllDatabases() {
 		record, ok := record.ForNode(s.cluster.Tag())
@@ -89,7 +89,7 @@ func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineW
 	}
 	s.closeDropped(prev, next)
 	s.replicas.Store(next)
-	close(prev.next)
+	close(prev.superseded)
 	for _, r := range started {
 		s.replicaWork.Go(func() { r.run(ctx, s) })
 	}

@@ -14,7 +14,7 @@ import (
 // RecoverCluster runs cluster.Recover on o.Dir, the data directory of a stopped server. If commit
 // is false, it only returns the plan. It returns a *DataDirInUseError if a server is using the
 // directory, and otherwise the errors of cluster.Recover.
-func RecoverCluster(o cluster.Options, change bool) (plan cluster.Recovery, err error) {
+func RecoverCluster(o cluster.Options, commit bool) (plan cluster.Recovery, err error) {
 	l := layout{root: o.Dir}
 	if _, err := o.FS.Stat(path.Join(l.system(), storage.DataFileName)); errors.Is(err, fs.ErrNotExist) {
 		return plan, &cluster.RecoveryError{Why: fmt.Sprintf("%s is not the data directory of a server", o.Dir)}
@@ -28,5 +28,5 @@ func RecoverCluster(o cluster.Options, change bool) (plan cluster.Recovery, err 
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
 	o.Dir = l.system()
-	return cluster.Recover(o, change)
+	return cluster.Recover(o, commit)
 }

@@ -59,13 +59,13 @@ type localReplica struct {
 
 	clusterVersion atomic.Int64 // cluster version of the last applied state
 
-	promoting atomic.Bool                     // a PromoteReplica proposal is in flight
-	checking  atomic.Bool                     // checkCaughtUp is running
-	progress  atomic.Pointer[catchUpProgress] // result of checkCaughtUp; nil if it has never run
+	promoting       atomic.Bool                     // a PromoteReplica proposal is in flight
+	checkingCatchUp atomic.Bool                     // checkCaughtUp is running
+	progress        atomic.Pointer[catchUpProgress] // result of checkCaughtUp; nil if it has never run
 
 	handover atomic.Pointer[linkedDB] // set while a leaving replica hands over its writes
 
-	synced initialSync
+	initialSync initialSync
 
 	consumedEtag atomic.Int64 // see loadConsumedEtag
 
@@ -114,11 +114,11 @@ func newLocalReplica(record *state.Database, prev *localReplica) *localReplica {
 func (r *localReplica) isRetryable() bool {
 	select {
 	case <-r.settled:
-		if failed, ok := errors.AsType[*DatabaseEraseError](r.err); ok {
-			return fault.Of(failed.Cause) == fault.Unavailable
+		if failure, ok := errors.AsType[*DatabaseEraseError](r.err); ok {
+			return fault.Of(failure.Cause) == fault.Unavailable
 		}
-		failed, ok := errors.AsType[*replica.LoadError](r.err)
-		return ok && fault.Of(failed.Cause) == fault.Unavailable
+		failure, ok := errors.AsType[*replica.LoadError](r.err)
+		return ok && fault.Of(failure.Cause) == fault.Unavailable
 	default:
 		return false
 	}
@@ -253,7 +253,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	r.Links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
 		Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax,
-		OnCaughtUp: func(from replication.Member) { r.synced.add(from.Tag); r.promoteWithoutObserver(s, from) },
+		OnCaughtUp: func(from replication.Member) { r.initialSync.add(from.Tag); r.promoteWithoutObserver(s, from) },
 		Pacer:      s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
 		Epochs: r.epochOptions(s), IsExcluded: func() bool { return s.cluster.Excluded() != nil },
 	})
@@ -302,7 +302,7 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		Name: record.Name, Dir: s.layout.database(record.Name), FS: s.fs, NodeTag: s.cluster.Tag(),
 		DatabaseID: record.ReplicaID(node), GroupID: record.ID,
 		Now: s.now, Rand: s.newRand(), Logger: s.log, Encryption: encryption, BatchBytesMax: int(s.profile.BatchBytesMax),
-		Values: executor.ValuesOf(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
+		Values: executor.NewValues(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,
 		},
 		WriteGuard: s.cluster.WriteGuard(),

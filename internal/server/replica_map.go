@@ -22,8 +22,8 @@ type replicaMap struct {
 	byName map[string]*localReplica
 	// dropped holds the replicas of databases that are no longer in the cluster state, by
 	// state.Key, until they are closed.
-	dropped map[string]*localReplica
-	next    chan struct{} // closed when a newer replicaMap is published
+	dropped    map[string]*localReplica
+	superseded chan struct{} // closed when a newer replicaMap is published
 }
 
 // find returns the localReplica of the named database. Names are case-insensitive.
@@ -137,7 +137,7 @@ func (s *Server) elsewhereError(name string) error {
 
 // settledReplicas yields each replica that has reached its desired state or has failed to, in no
 // particular order.
-func (m *replicaMap) settled() iter.Seq[*localReplica] {
+func (m *replicaMap) settledReplicas() iter.Seq[*localReplica] {
 	return func(yield func(*localReplica) bool) {
 		for key, r := range m.byName {
 			// The map may also hold a replica under the original spelling of its name.
@@ -161,7 +161,7 @@ func (s *Server) findOpenReplica(name, id string) *localReplica {
 // OpenDatabases returns the databases that are open at the moment, in no particular order.
 func (s *Server) OpenDatabases() []*database.DB {
 	var open []*database.DB
-	for r := range s.replicas.Load().settled() {
+	for r := range s.replicas.Load().settledReplicas() {
 		if r.DB != nil {
 			open = append(open, r.DB)
 		}

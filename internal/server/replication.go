@@ -33,14 +33,14 @@ func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	if err != nil {
 		return // the peer is not waiting for a response
 	}
-	from, err := s.attachmentSource(ctx, req.Database, req.GroupID)
+	source, err := s.attachmentSource(ctx, req.Database, req.GroupID)
 	if err != nil {
 		// Close the connection without a refusal, which the peer would take to mean that the
 		// attachment no longer exists.
 		s.log.Debug("cannot send attachment to another node yet", "db", req.Database, "err", err)
 		return
 	}
-	if err := from.links.SendContent(conn, from.db, req); err != nil && ctx.Err() == nil {
+	if err := source.links.SendContent(conn, source.db, req); err != nil && ctx.Err() == nil {
 		s.log.Debug("failed to send attachment to another node", "db", req.Database, "err", err)
 	}
 }
@@ -79,7 +79,7 @@ func (s *Server) awaitOpenReplica(ctx context.Context, name, id string) (*localR
 // updateLinks makes the open database replicate with the nodes and external destinations that
 // record lists, and updates its write quorum.
 func (r *localReplica) updateLinks(s *Server, record *state.Database) {
-	r.Links.SetQuorum(quorumOf(s.config, record, s.NodeTag()))
+	r.Links.SetQuorum(writeQuorum(s.config, record, s.NodeTag()))
 	r.Links.SetLinks(ongoing.ExternalLinks(record))
 	var leaving []string
 	for _, l := range record.Topology.Leaving {

@@ -22,23 +22,23 @@ func TestServer_RetriesOpenAfterDiskFull(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := errorfs.New(memfs.New())
-		s := open(t, options(disk))
-		create(t, s, "Shop")
-		enable := func(yes bool) {
+		s := mustOpen(t, testOptions(disk))
+		mustCreate(t, s, "Shop")
+		setEnabled := func(enabled bool) {
 			t.Helper()
-			if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Shop"}, Disabled: !yes}); err != nil {
+			if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Shop"}, Disabled: !enabled}); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
 		}
-		enable(false)
+		setEnabled(false)
 		disk.Fail(func(op errorfs.Op) error {
-			if op.In(errorfs.Open) && strings.Contains(op.Name, "Databases/") {
+			if op.HasKind(errorfs.Open) && strings.Contains(op.Name, "Databases/") {
 				return vfs.ErrNoSpace
 			}
 			return nil
 		})
-		enable(true)
+		setEnabled(true)
 		_, err := s.Database(t.Context(), "Shop")
 		wantError[*replica.LoadError](t, err, fault.Unavailable)
 		if !errors.As(err, new(*storage.DiskFullError)) {
@@ -47,7 +47,7 @@ func TestServer_RetriesOpenAfterDiskFull(t *testing.T) {
 		disk.Fail(nil)
 		time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		synctest.Wait()
-		mustFind(t, s, "Shop")
+		mustDatabase(t, s, "Shop")
 	})
 }
 
@@ -57,8 +57,8 @@ func TestCreateDatabase_CreatesNothingOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
-		s := open(t, options(disk))
-		create(t, s, "Shop")
+		s := mustOpen(t, testOptions(disk))
+		mustCreate(t, s, "Shop")
 		disk.SetSizeBytesMax(disk.UsedBytes() + 16<<10)
 		_, err := s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "Refused"})
 		wantError[*storage.DiskFullError](t, err, fault.Unavailable)
@@ -67,7 +67,7 @@ func TestCreateDatabase_CreatesNothingOnAFullDisk(t *testing.T) {
 		synctest.Wait()
 		_, err = s.Database(t.Context(), "Refused")
 		wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
-		create(t, s, "Refused")
+		mustCreate(t, s, "Refused")
 	})
 }
 
@@ -75,8 +75,8 @@ func TestCreateDatabase_CreatesNothingOnAFullDisk(t *testing.T) {
 func TestServer_RetriesOpenAfterLastReaderEnds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, options(memfs.New()))
-		db := create(t, s, "Shop")
+		s := mustOpen(t, testOptions(memfs.New()))
+		db := mustCreate(t, s, "Shop")
 		reading, finish := make(chan struct{}), make(chan struct{})
 		ended := make(chan error, 1)
 		go func() {
@@ -101,6 +101,6 @@ func TestServer_RetriesOpenAfterLastReaderEnds(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 		synctest.Wait()
-		mustFind(t, s, "Shop")
+		mustDatabase(t, s, "Shop")
 	})
 }

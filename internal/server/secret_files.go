@@ -24,8 +24,8 @@ func secretFromFile(dir, name string) (redact.Value, error) {
 			name)
 	}
 	text, err := readSecretFile(dir, name)
-	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		err = failed.Err // do not reveal the server's paths in the status of a task
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathErr.Err // do not reveal the server's paths in the status of a task
 	}
 	if err != nil {
 		return redact.Value{}, errcode.NoSecretFile.Errorf("cannot read secret %q from Security.SecretsDirectory (%v)", name, err)

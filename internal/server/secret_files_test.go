@@ -16,8 +16,8 @@ func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("links need a privilege")
 	}
-	top := t.TempDir()
-	dir := filepath.Join(top, "secrets")
+	tempDir := t.TempDir()
+	dir := filepath.Join(tempDir, "secrets")
 	write := func(name, text string) error { return os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600) }
 	err := errors.Join(
 		os.MkdirAll(filepath.Join(dir, "..2030"), 0o700), os.Mkdir(filepath.Join(dir, "shop"), 0o700),
@@ -29,7 +29,7 @@ func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := open(t, options(memfs.New(), "--Security.SecretsDirectory="+dir))
+	s := mustOpen(t, testOptions(memfs.New(), "--Security.SecretsDirectory="+dir))
 	for name, want := range map[string]string{"plain": "one", "shop/hook": "two", "mounted": "three"} {
 		if got, err := s.Secret(name); got.Reveal() != want || err != nil {
 			t.Errorf("%s is %q (%v), want %q", name, got.Reveal(), err, want)
@@ -38,11 +38,11 @@ func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
 	for _, name := range []string{
 		"../outside", "shop/../../outside", "/plain", `..\outside`, "link", "..data/mounted", "shop", "empty", "large", "missing", "",
 	} {
-		if got, err := s.Secret(name); err == nil || strings.Contains(err.Error(), top) {
+		if got, err := s.Secret(name); err == nil || strings.Contains(err.Error(), tempDir) {
 			t.Errorf("Secret(%q) = %.20q, %v; want an error that does not reveal the path", name, got.Reveal(), err)
 		}
 	}
-	if _, err := open(t, options(memfs.New())).Secret("plain"); err == nil || !strings.Contains(err.Error(), "Security.SecretsDirectory") {
+	if _, err := mustOpen(t, testOptions(memfs.New())).Secret("plain"); err == nil || !strings.Contains(err.Error(), "Security.SecretsDirectory") {
 		t.Errorf("Secret() without the setting = %v, want an error that names Security.SecretsDirectory", err)
 	}
 }

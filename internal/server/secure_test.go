@@ -27,15 +27,15 @@ func TestSecure_RenewsTheCertificateWithoutARestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer func() { _ = s.Close() }()
-		for _, c := range []struct{ after, wantLeft int64 }{{59, 31}, {61, 90}} {
-			days.Store(c.after)
+		for _, c := range []struct{ afterDays, wantDaysLeft int64 }{{59, 31}, {61, 90}} {
+			days.Store(c.afterDays)
 			<-time.After(2 * time.Minute)
 			cert, err := s.Security().ServerCertificate(nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if left := int64(cert.Leaf.NotAfter.Sub(now()).Hours()/24 + 0.5); left != c.wantLeft {
-				t.Errorf("after %d days the certificate has %d left, want %d", c.after, left, c.wantLeft)
+			if daysLeft := int64(cert.Leaf.NotAfter.Sub(now()).Hours()/24 + 0.5); daysLeft != c.wantDaysLeft {
+				t.Errorf("after %d days the certificate has %d left, want %d", c.afterDays, daysLeft, c.wantDaysLeft)
 			}
 		}
 	})

@@ -157,7 +157,7 @@ type Server struct {
 func Open(o Options) (*Server, error) {
 	s := &Server{
 		config: o.Config, fs: o.FS, now: o.Now, log: o.Logger, version: o.Version, startedAt: o.Now(), rand: o.Rand,
-		layout: layout{root: o.Config.DataDir}, profile: profileOf(o), sizes: o.Sizes,
+		layout: layout{root: o.Config.DataDir}, profile: memoryProfile(o), sizes: o.Sizes,
 		loadSlots:       make(chan struct{}, o.Config.ConcurrentLoads),
 		offlineRequests: make(chan *offlineWork), reconcileWakeup: make(chan struct{}, 1), servicesReady: make(chan struct{}),
 	}
@@ -180,7 +180,7 @@ func Open(o Options) (*Server, error) {
 	streamsCtx, beginStop := context.WithCancel(ctx)
 	s.stopping, s.beginStop = streamsCtx.Done(), beginStop
 	s.close = sync.OnceValue(s.shutDown)
-	s.replicas.Store(&replicaMap{next: make(chan struct{})})
+	s.replicas.Store(&replicaMap{superseded: make(chan struct{})})
 	if err := s.start(ctx, o); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -276,8 +276,8 @@ func (s *Server) shutDown() error {
 	s.loops.Wait()
 	s.replicaWork.Wait()
 	err := s.closeAudit()
-	last := s.replicas.Swap(&replicaMap{next: make(chan struct{})})
-	close(last.next)
+	last := s.replicas.Swap(&replicaMap{superseded: make(chan struct{})})
+	close(last.superseded)
 	for name, r := range last.byName {
 		if name == state.Key(r.Record.Name) { // The map may hold a replica under two spellings of its name.
 			err = errors.Join(err, r.closeOnce())
@@ -364,12 +364,12 @@ func (s *Server) erase(name string) error {
 }
 
 // memoryProfile returns the memory profile for the machine, with the overrides from the settings.
-func profileOf(o Options) memory.Profile {
+func memoryProfile(o Options) memory.Profile {
 	var limit memory.Limit
 	if o.Machine != nil {
 		limit = o.Machine.Limit()
 	}
-	p := memory.ProfileOf(limit.Bytes)
+	p := memory.NewProfile(limit.Bytes)
 	if o.Config.Memory.LowBytes > 0 {
 		p.LowBytes = o.Config.Memory.LowBytes
 	}

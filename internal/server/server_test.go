@@ -26,7 +26,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
-func options(fs vfs.FS, args ...string) server.Options {
+func testOptions(fs vfs.FS, args ...string) server.Options {
 	cfg, _, err := config.Parse(append([]string{"--DataDir=data"}, args...), nil, nil)
 	if err != nil {
 		panic(err)
@@ -37,7 +37,7 @@ func options(fs vfs.FS, args ...string) server.Options {
 	}
 }
 
-func open(t testing.TB, o server.Options) *server.Server {
+func mustOpen(t testing.TB, o server.Options) *server.Server {
 	t.Helper()
 	s, err := server.Open(o)
 	if err != nil {
@@ -54,15 +54,15 @@ func mustClose(t testing.TB, s *server.Server) {
 	}
 }
 
-func create(t testing.TB, s *server.Server, name string) *database.DB {
+func mustCreate(t testing.TB, s *server.Server, name string) *database.DB {
 	t.Helper()
 	if _, err := s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: name}); err != nil {
 		t.Fatal(err)
 	}
-	return mustFind(t, s, name)
+	return mustDatabase(t, s, name)
 }
 
-func mustFind(t testing.TB, s *server.Server, name string) *database.DB {
+func mustDatabase(t testing.TB, s *server.Server, name string) *database.DB {
 	t.Helper()
 	db, err := s.Database(t.Context(), name)
 	if err != nil {
@@ -80,7 +80,7 @@ func wantError[E error](t testing.TB, err error, kind fault.Kind) {
 
 // formatStatuses lists the databases, each followed by a mark: + for loaded, - for disabled, ! for
 // an error, and ? for anything else.
-func status(s *server.Server) string {
+func formatStatuses(s *server.Server) string {
 	var list []string
 	for _, st := range s.Databases() {
 		mark := "?"
@@ -99,7 +99,7 @@ func status(s *server.Server) string {
 
 func TestServer_StartsEmptyAndStops(t *testing.T) {
 	defer goleak.VerifyNone(t)
-	s, err := server.Open(options(memfs.New()))
+	s, err := server.Open(testOptions(memfs.New()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,15 +123,15 @@ func TestServer_StartsEmptyAndStops(t *testing.T) {
 
 func TestServer_CreatedDatabaseCanBeUsedAtOnce(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
+	s := mustOpen(t, testOptions(memfs.New()))
 	for i := range 20 {
 		name := fmt.Sprint("Shop", i)
-		db := create(t, s, name)
+		db := mustCreate(t, s, name)
 		record, _ := s.Cluster().State().Database(name)
 		if db.ID() != record.ID || db.Failed() != nil {
 			t.Errorf("database %s has ID %s, want %s from its record; Failed() = %v", name, db.ID(), record.ID, db.Failed())
 		}
-		if other := mustFind(t, s, strings.ToUpper(name)); other != db {
+		if other := mustDatabase(t, s, strings.ToUpper(name)); other != db {
 			t.Error("the name in upper case finds a different database")
 		}
 	}
@@ -143,35 +143,35 @@ func TestServer_CreatedDatabaseCanBeUsedAtOnce(t *testing.T) {
 
 func TestServer_RepeatedRequestCreatesOnce(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
+	s := mustOpen(t, testOptions(memfs.New()))
 	first, err := s.CreateDatabase(t.Context(), "r1", state.CreateDatabase{Name: "a"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := s.CreateDatabase(t.Context(), "r1", state.CreateDatabase{Name: "a"})
-	if err != nil || !cmp.Equal(first, again) {
-		t.Errorf("repeated CreateDatabase() = %+v, %v; want %+v", again, err, first)
+	repeated, err := s.CreateDatabase(t.Context(), "r1", state.CreateDatabase{Name: "a"})
+	if err != nil || !cmp.Equal(first, repeated) {
+		t.Errorf("repeated CreateDatabase() = %+v, %v; want %+v", repeated, err, first)
 	}
 }
 
 func TestServer_RestartReopensDatabases(t *testing.T) {
 	t.Parallel()
 	fs := memfs.New()
-	s := open(t, options(fs))
+	s := mustOpen(t, testOptions(fs))
 	ids := map[string]string{}
 	for _, name := range []string{"a", "B", "c d"} {
-		ids[name] = create(t, s, name).ID()
+		ids[name] = mustCreate(t, s, name).ID()
 	}
 	if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"B"}, Disabled: true}); err != nil {
 		t.Fatal(err)
 	}
 	mustClose(t, s)
 
-	o := options(fs)
+	o := testOptions(fs)
 	o.URL = "http://a:2" // an ephemeral port differs on each start
-	s = open(t, o)
+	s = mustOpen(t, o)
 	for _, name := range []string{"a", "c d"} {
-		if got := mustFind(t, s, name).ID(); got != ids[name] {
+		if got := mustDatabase(t, s, name).ID(); got != ids[name] {
 			t.Errorf("id of %s = %s, want %s", name, got, ids[name])
 		}
 	}
@@ -180,26 +180,26 @@ func TestServer_RestartReopensDatabases(t *testing.T) {
 	if n, _ := s.Cluster().State().Node("A"); n.URL != "http://a:2" {
 		t.Errorf("node A = %+v, want the URL from the options", n)
 	}
-	if got, want := status(s), "a+ B- c d+"; got != want {
+	if got, want := formatStatuses(s), "a+ B- c d+"; got != want {
 		t.Errorf("status = %q, want %q", got, want)
 	}
 }
 
 func TestServer_DisabledDatabaseRejectsCallers(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
-	db := create(t, s, "a")
-	set := func(disabled bool) {
+	s := mustOpen(t, testOptions(memfs.New()))
+	db := mustCreate(t, s, "a")
+	setDisabled := func(disabled bool) {
 		t.Helper()
 		if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"A"}, Disabled: disabled}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	set(true)
+	setDisabled(true)
 	_, err := s.Database(t.Context(), "a")
 	wantError[*replica.DisabledError](t, err, fault.Unavailable)
-	set(false)
-	next := mustFind(t, s, "a")
+	setDisabled(false)
+	next := mustDatabase(t, s, "a")
 	if next == db || next.ID() != db.ID() {
 		t.Error("want the enabled database to be reopened with the same ID")
 	}
@@ -207,13 +207,13 @@ func TestServer_DisabledDatabaseRejectsCallers(t *testing.T) {
 		t.Error("the previous instance is still open")
 	}
 	for range 10 {
-		set(true)
-		set(false)
+		setDisabled(true)
+		setDisabled(false)
 	}
-	mustFind(t, s, "a")
+	mustDatabase(t, s, "a")
 }
 
-func exists(t testing.TB, fs vfs.FS, dir string) bool {
+func pathExists(t testing.TB, fs vfs.FS, dir string) bool {
 	t.Helper()
 	_, err := fs.Stat(dir)
 	return err == nil
@@ -222,36 +222,36 @@ func exists(t testing.TB, fs vfs.FS, dir string) bool {
 func TestServer_DeleteErasesOrLeavesFiles(t *testing.T) {
 	t.Parallel()
 	fs := memfs.New()
-	s := open(t, options(fs))
+	s := mustOpen(t, testOptions(fs))
 	for _, name := range []string{"hard", "soft", "kept"} {
-		create(t, s, name)
+		mustCreate(t, s, name)
 	}
-	del := func(hard bool, names ...string) (cluster.Result, []string, error) {
+	deleteDatabases := func(hard bool, names ...string) (cluster.Result, []string, error) {
 		return s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: names, HardDelete: hard}, 0)
 	}
 	for name, hard := range map[string]bool{"hard": true, "soft": false} {
-		if _, pending, err := del(hard, name); err != nil || len(pending) > 0 {
+		if _, pending, err := deleteDatabases(hard, name); err != nil || len(pending) > 0 {
 			t.Errorf("DeleteDatabases(%s) = pending %v, %v; want no pending nodes and no error", name, pending, err)
 		}
 		_, err := s.Database(t.Context(), name)
 		wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
 	}
-	if exists(t, fs, "data/Databases/hard") || !exists(t, fs, "data/Databases/soft") || !exists(t, fs, "data/Databases/kept") {
+	if pathExists(t, fs, "data/Databases/hard") || !pathExists(t, fs, "data/Databases/soft") || !pathExists(t, fs, "data/Databases/kept") {
 		t.Error("want the directory of hard to be removed, and those of soft and kept to exist")
 	}
-	if got := status(s); got != "kept+" {
+	if got := formatStatuses(s); got != "kept+" {
 		t.Errorf("status = %q, want kept+", got)
 	}
-	if _, _, err := del(true, "none"); err == nil {
+	if _, _, err := deleteDatabases(true, "none"); err == nil {
 		t.Error("deleting a missing database succeeded, want an error")
 	}
 	// The names are free again.
-	hard := create(t, s, "hard")
-	create(t, s, "soft")
-	if _, _, err := del(true, "hard"); err != nil {
+	hard := mustCreate(t, s, "hard")
+	mustCreate(t, s, "soft")
+	if _, _, err := deleteDatabases(true, "hard"); err != nil {
 		t.Fatal(err)
 	}
-	if create(t, s, "hard").ID() == hard.ID() {
+	if mustCreate(t, s, "hard").ID() == hard.ID() {
 		t.Error("a new database has the id of an old one")
 	}
 }
@@ -261,8 +261,8 @@ func TestServer_DeleteErasesOrLeavesFiles(t *testing.T) {
 func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	t.Parallel()
-	work := func(fs vfs.FS) (created, deleted bool) {
-		s, err := server.Open(options(fs))
+	createAndDelete := func(fs vfs.FS) (created, deleted bool) {
+		s, err := server.Open(testOptions(fs))
 		if err != nil {
 			return false, false
 		}
@@ -273,8 +273,8 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 		_, pending, err := s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: []string{"a"}, HardDelete: true}, 0)
 		return true, err == nil && len(pending) == 0
 	}
-	counting := memfs.New()
-	if created, deleted := work(counting); !created || !deleted {
+	baseline := memfs.New()
+	if created, deleted := createAndDelete(baseline); !created || !deleted {
 		t.Fatal("the run without a power cut failed")
 	}
 	step := 2
@@ -282,9 +282,9 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 		step = 7
 	}
 	// Count down, so that the last operations, which remove the files, are always covered.
-	for op := counting.OpCount(); op >= 0; op -= step {
+	for op := baseline.OpCount(); op >= 0; op -= step {
 		disk := memfs.New(memfs.DieAtOp(op))
-		created, deleted := work(disk)
+		created, deleted := createAndDelete(disk)
 		for _, mode := range memfs.CrashModes() {
 			wantDeletionDone(t, fmt.Sprint("op ", op, " ", mode), disk.AfterCrash(mode, uint64(op)), created, deleted)
 		}
@@ -293,24 +293,24 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 
 // wantDeletionDone opens a server on the disk that a power cut has left. It checks that the
 // database, which the test was creating and deleting, is either intact or completely removed.
-func wantDeletionDone(t *testing.T, where string, disk vfs.FS, created, deleted bool) {
+func wantDeletionDone(t *testing.T, label string, disk vfs.FS, created, deleted bool) {
 	t.Helper()
-	s, err := server.Open(options(disk))
+	s, err := server.Open(testOptions(disk))
 	if err != nil {
-		t.Fatalf("%s: %v", where, err)
+		t.Fatalf("%s: %v", label, err)
 	}
 	defer mustClose(t, s)
 	_, err = s.Database(t.Context(), "a")
 	_, missing := errors.AsType[*state.DatabaseMissingError](err)
 	switch {
 	case deleted && !missing:
-		t.Errorf("%s: Database() after an acknowledged deletion = %v, want DatabaseMissingError", where, err)
+		t.Errorf("%s: Database() after an acknowledged deletion = %v, want DatabaseMissingError", label, err)
 	case err != nil && !missing:
-		t.Errorf("%s: creation acknowledged = %v, Database() = %v; want success or DatabaseMissingError", where, created, err)
+		t.Errorf("%s: creation acknowledged = %v, Database() = %v; want success or DatabaseMissingError", label, created, err)
 	case missing:
 		waitAllDeleted(t, s)
-		if exists(t, disk, "data/Databases/a") {
-			t.Errorf("%s: files of a deleted database are left", where)
+		if pathExists(t, disk, "data/Databases/a") {
+			t.Errorf("%s: files of a deleted database are left", label)
 		}
 	}
 }
@@ -321,11 +321,11 @@ func waitAllDeleted(t *testing.T, s *server.Server) {
 	t.Helper()
 	for {
 		st, changed := s.Cluster().Changed()
-		left := 0
+		remaining := 0
 		for range st.AllDatabases() {
-			left++
+			remaining++
 		}
-		if left == 0 {
+		if remaining == 0 {
 			return
 		}
 		<-changed
@@ -335,9 +335,9 @@ func waitAllDeleted(t *testing.T, s *server.Server) {
 func TestServer_CorruptDatabaseDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	fs := memfs.New(memfs.WithoutCrashes())
-	s := open(t, options(fs))
-	create(t, s, "good")
-	create(t, s, "bad")
+	s := mustOpen(t, testOptions(fs))
+	mustCreate(t, s, "good")
+	mustCreate(t, s, "bad")
 	mustClose(t, s)
 	for _, name := range fs.Files() {
 		if strings.Contains(name, "Databases/bad/") {
@@ -349,41 +349,41 @@ func TestServer_CorruptDatabaseDoesNotAffectOthers(t *testing.T) {
 			})
 		}
 	}
-	s = open(t, options(fs))
-	mustFind(t, s, "good")
+	s = mustOpen(t, testOptions(fs))
+	mustDatabase(t, s, "good")
 	_, err := s.Database(t.Context(), "bad")
 	e, ok := errors.AsType[*replica.LoadError](err)
 	if !ok || e.Name != "bad" || e.Cause == nil {
 		t.Errorf("err = %v, want *replica.LoadError", err)
 	}
-	if got, want := status(s), "bad! good+"; got != want {
+	if got, want := formatStatuses(s), "bad! good+"; got != want {
 		t.Errorf("status = %q, want %q", got, want)
 	}
 	// The corrupt database can be deleted and created again.
 	if _, _, err := s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: []string{"bad"}, HardDelete: true}, 0); err != nil {
 		t.Fatal(err)
 	}
-	create(t, s, "bad")
+	mustCreate(t, s, "bad")
 }
 
 func TestServer_SecondServerOnTheSameDirectoryIsRefused(t *testing.T) {
 	t.Parallel()
 	fs := memfs.New()
-	s := open(t, options(fs))
-	_, err := server.Open(options(fs))
+	s := mustOpen(t, testOptions(fs))
+	_, err := server.Open(testOptions(fs))
 	wantError[*server.DataDirInUseError](t, err, fault.Unavailable)
 	if err == nil || !strings.Contains(err.Error(), `data directory "data" is in use by another server`) {
 		t.Errorf("Open() = %v, want an error that names the directory in use", err)
 	}
 	mustClose(t, s)
-	open(t, options(fs)) // the first server has released the lock
+	mustOpen(t, testOptions(fs)) // the first server has released the lock
 }
 
 func TestServer_RunInMemoryTouchesNoDisk(t *testing.T) {
 	t.Parallel()
 	fs := memfs.New()
-	s := open(t, options(fs, "--RunInMemory=true"))
-	create(t, s, "a")
+	s := mustOpen(t, testOptions(fs, "--RunInMemory=true"))
+	mustCreate(t, s, "a")
 	if files := fs.Files(); len(files) > 0 {
 		t.Errorf("files on disk = %v, want none", files)
 	}
@@ -392,21 +392,21 @@ func TestServer_RunInMemoryTouchesNoDisk(t *testing.T) {
 func TestServer_OpensTheDataDirOnARealDisk(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s := open(t, options(vfs.OS(), "--DataDir="+dir))
-	id := create(t, s, "Größe").ID()
+	s := mustOpen(t, testOptions(vfs.OS(), "--DataDir="+dir))
+	id := mustCreate(t, s, "Größe").ID()
 	mustClose(t, s)
-	s = open(t, options(vfs.OS(), "--DataDir="+dir))
-	if got := mustFind(t, s, "größe").ID(); got != id {
+	s = mustOpen(t, testOptions(vfs.OS(), "--DataDir="+dir))
+	if got := mustDatabase(t, s, "größe").ID(); got != id {
 		t.Errorf("id = %s, want %s", got, id)
 	}
-	if !exists(t, vfs.OS(), dir+"/Databases/gr%c3%b6%c3%9fe/data") || !exists(t, vfs.OS(), dir+"/System/data") {
+	if !pathExists(t, vfs.OS(), dir+"/Databases/gr%c3%b6%c3%9fe/data") || !pathExists(t, vfs.OS(), dir+"/System/data") {
 		t.Error("the data files are not at the paths of the documented layout")
 	}
 }
 
 func TestServer_ContextBoundsTheWait(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
+	s := mustOpen(t, testOptions(memfs.New()))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := s.CreateDatabase(ctx, "", state.CreateDatabase{Name: "a"})
@@ -417,7 +417,7 @@ func TestServer_ContextBoundsTheWait(t *testing.T) {
 
 func TestServer_ConcurrentCreateDisableAndDelete(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
@@ -441,14 +441,14 @@ func TestServer_ConcurrentCreateDisableAndDelete(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if got := status(s); got != "" {
+	if got := formatStatuses(s); got != "" {
 		t.Errorf("status = %q, want nothing", got)
 	}
 }
 
 func TestServer_FindingADatabaseAllocatesNothing(t *testing.T) {
-	s := open(t, options(memfs.New()))
-	create(t, s, "Shop")
+	s := mustOpen(t, testOptions(memfs.New()))
+	mustCreate(t, s, "Shop")
 	ctx := t.Context()
 	for _, name := range []string{"Shop", "shop"} {
 		if n := testing.AllocsPerRun(100, func() { _, _ = s.Database(ctx, name) }); n != 0 {
@@ -457,25 +457,25 @@ func TestServer_FindingADatabaseAllocatesNothing(t *testing.T) {
 	}
 }
 
-func TestDirName(t *testing.T) {
+func TestDirName_EscapesUnsafeCharacters(t *testing.T) {
 	t.Parallel()
-	f := func(name, want string) {
+	wantDirName := func(name, want string) {
 		t.Helper()
 		if got := replica.DirName(name); got != want {
 			t.Errorf("DirName(%q) = %q, want %q", name, got, want)
 		}
 	}
-	f("Shop", "shop")
-	f("a-b_c.9", "a-b_c.9")
-	f(".", "%2e")
-	f("..", "%2e.") // cannot refer to the parent directory
-	f("../etc/passwd", "%2e.%2fetc%2fpasswd")
-	f(`a\b:c`, "a%5cb%3ac")
-	f("a%2fb", "a%252fb") // a name that looks escaped is escaped again
-	f("a~b", "a%7eb")     // only long names have a "~"
-	f("a b", "a%20b")
-	f("ä", "%c3%a4")
-	f("a\x00b", "a%00b")
+	wantDirName("Shop", "shop")
+	wantDirName("a-b_c.9", "a-b_c.9")
+	wantDirName(".", "%2e")
+	wantDirName("..", "%2e.") // cannot refer to the parent directory
+	wantDirName("../etc/passwd", "%2e.%2fetc%2fpasswd")
+	wantDirName(`a\b:c`, "a%5cb%3ac")
+	wantDirName("a%2fb", "a%252fb") // a name that looks escaped is escaped again
+	wantDirName("a~b", "a%7eb")     // only long names have a "~"
+	wantDirName("a b", "a%20b")
+	wantDirName("ä", "%c3%a4")
+	wantDirName("a\x00b", "a%00b")
 	long1, long2 := replica.DirName(strings.Repeat("ä", 127)+"a"), replica.DirName(strings.Repeat("ä", 127)+"b")
 	if long1 == long2 || len(long1) > 255 || len(long2) > 255 {
 		t.Errorf("long names give %q and %q, want distinct names of at most 255 bytes", long1, long2)
@@ -498,8 +498,8 @@ func FuzzDirName(f *testing.F) {
 }
 
 func BenchmarkDatabase(b *testing.B) {
-	s := open(b, options(memfs.New(memfs.WithoutCrashes())))
-	create(b, s, "Shop")
+	s := mustOpen(b, testOptions(memfs.New(memfs.WithoutCrashes())))
+	mustCreate(b, s, "Shop")
 	ctx := b.Context()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -513,16 +513,16 @@ func BenchmarkOpen(b *testing.B) {
 	for _, databases := range []int{0, 100} {
 		b.Run(fmt.Sprint("databases=", databases), func(b *testing.B) {
 			dir := b.TempDir()
-			s, err := server.Open(options(vfs.OS(), "--DataDir="+dir))
+			s, err := server.Open(testOptions(vfs.OS(), "--DataDir="+dir))
 			if err != nil {
 				b.Fatal(err)
 			}
 			for i := range databases {
-				create(b, s, fmt.Sprint("db", i))
+				mustCreate(b, s, fmt.Sprint("db", i))
 			}
 			mustClose(b, s)
 			for b.Loop() {
-				s, err := server.Open(options(vfs.OS(), "--DataDir="+dir))
+				s, err := server.Open(testOptions(vfs.OS(), "--DataDir="+dir))
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -536,7 +536,7 @@ func BenchmarkOpen(b *testing.B) {
 
 func BenchmarkOpen_Empty(b *testing.B) {
 	for b.Loop() {
-		s, err := server.Open(options(vfs.OS(), "--DataDir="+b.TempDir()))
+		s, err := server.Open(testOptions(vfs.OS(), "--DataDir="+b.TempDir()))
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -551,8 +551,8 @@ func TestDatabase_SuggestsSettingForDamagedJournal(t *testing.T) {
 	t.Parallel()
 	const setting = "Storage.Dangerous.IgnoreInvalidJournalErrors"
 	fs := memfs.New()
-	s := open(t, options(fs))
-	create(t, s, "bad")
+	s := mustOpen(t, testOptions(fs))
+	mustCreate(t, s, "bad")
 	mustClose(t, s)
 	for _, name := range fs.Files() {
 		if strings.Contains(name, "Databases/bad/journals/0") {
@@ -561,11 +561,11 @@ func TestDatabase_SuggestsSettingForDamagedJournal(t *testing.T) {
 			}
 		}
 	}
-	s = open(t, options(fs))
+	s = mustOpen(t, testOptions(fs))
 	_, err := s.Database(t.Context(), "bad")
 	if _, ok := errors.AsType[*replica.LoadError](err); !ok || !strings.Contains(err.Error(), setting) {
 		t.Errorf("%v: want a *replica.LoadError that names %s", err, setting)
 	}
 	mustClose(t, s)
-	mustFind(t, open(t, options(fs, "--"+setting+"=true")), "bad")
+	mustDatabase(t, mustOpen(t, testOptions(fs, "--"+setting+"=true")), "bad")
 }

@@ -160,11 +160,11 @@ func (n serviceNode) Go(work func(context.Context)) { n.loops.Go(func() { work(n
 
 func (n serviceNode) NewRand() *rand.Rand { return n.newRand() }
 
-func (n serviceNode) HasVersion(version int) bool { return n.hasVersion(version) }
+func (n serviceNode) HasVersion(version int) bool { return n.supportsClusterVersion(version) }
 
 func (n serviceNode) Requests() uint64 { return n.requests.Load() }
 
-func (n serviceNode) CatchUps() []gossip.CatchUp { return n.catchUps() }
+func (n serviceNode) CatchUps() []gossip.CatchUp { return n.catchUpStatuses() }
 
 func (n serviceNode) DatabaseKey(d *state.Database) (*secret.Sealed, error) { return n.databaseKey(d) }
 
@@ -192,7 +192,7 @@ func (n serviceNode) AwaitLoad(ctx context.Context, name string) error {
 
 func (n serviceNode) LoadFailures() []gossip.Problem {
 	var list []gossip.Problem
-	for r := range n.replicas.Load().settled() {
+	for r := range n.replicas.Load().settledReplicas() {
 		if r.DB == nil && r.Record.Deletion == state.NotDeleting && !r.Record.Disabled && r.offline == nil {
 			list = append(list, gossip.Problem{Kind: gossip.DatabaseFailed, Database: r.Record.Name, Text: r.err.Error()})
 		}
@@ -230,7 +230,7 @@ func (src *replicaSource[T]) Find(name, id string) *T {
 
 func (src *replicaSource[T]) All() iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		for r := range src.server.replicas.Load().settled() {
+		for r := range src.server.replicas.Load().settledReplicas() {
 			if r.DB != nil && !yield(src.part(r)) {
 				return
 			}

@@ -32,7 +32,7 @@ const (
 
 // obtainSharedKey fetches the key of a database from another node and stores it. If all other
 // replicas confirm that they have no key, the member with the lowest tag creates it.
-func (s *Server) sharedKey(ctx context.Context, record *state.Database, db keyring.Database) (*secret.Sealed, error) {
+func (s *Server) obtainSharedKey(ctx context.Context, record *state.Database, db keyring.Database) (*secret.Sealed, error) {
 	manualHint := fmt.Errorf("store it on this node too (POST /admin/secrets?name=%s): %w", record.Name,
 		&keyring.KeyMissingError{Name: record.Name})
 	if s.security == nil {
@@ -124,11 +124,11 @@ func (s *Server) sendKey(ctx context.Context, conn *transport.Conn) {
 
 // keyForPeer returns the response to a key request from the node with the given Raft ID. Only a
 // node in the topology of the database gets the key.
-func (s *Server) keyForPeer(ctx context.Context, raftID uint64, id, name string) (kind byte, key []byte) {
+func (s *Server) keyForPeer(ctx context.Context, raftID uint64, databaseID, name string) (kind byte, key []byte) {
 	st := s.cluster.State()
 	node, isMember := st.NodeByID(raftID)
 	for d := range st.AllDatabases() {
-		if !isMember || d.ID != id || d.Name != name || !d.Encrypted || !d.Topology.Has(node.Tag) {
+		if !isMember || d.ID != databaseID || d.Name != name || !d.Encrypted || !d.Topology.Has(node.Tag) {
 			continue
 		}
 		db := keyring.Database{Name: d.Name, ID: d.ID, Dir: s.layout.database(d.Name)}

@@ -15,26 +15,26 @@ import (
 func BenchmarkAcknowledge(b *testing.B) {
 	for _, c := range []struct{ active, idle, databases int }{{1, 0, 1}, {1, 1000, 1}, {1, 0, 50}, {200, 0, 1}, {200, 1000, 1}} {
 		b.Run(fmt.Sprintf("active=%d/idle=%d/databases=%d", c.active, c.idle, c.databases), func(b *testing.B) {
-			s := open(b, options(memfs.New(memfs.WithoutCrashes())))
+			s := mustOpen(b, testOptions(memfs.New(memfs.WithoutCrashes())))
 			for i := 1; i < c.databases; i++ {
-				create(b, s, fmt.Sprint("other", i))
+				mustCreate(b, s, fmt.Sprint("other", i))
 			}
-			each := (b.N + c.active - 1) / c.active
-			fill(b, create(b, s, "db"), "Orders", each)
+			acksPerWorker := (b.N + c.active - 1) / c.active
+			putDocuments(b, mustCreate(b, s, "db"), "Orders", acksPerWorker)
 			for i := range c.idle {
-				mustSubscribe(b, s, subscriptionTo(fmt.Sprint("idle", i), "Orders"))
+				mustSubscribe(b, s, newSubscriptionChange(fmt.Sprint("idle", i), "Orders"))
 			}
 			workers := make([]*subscription.Worker, c.active)
 			for i := range workers {
-				workers[i] = mustConnect(b, s, mustSubscribe(b, s, subscriptionTo("", "Orders")).Name, subscription.WorkerOptions{MaxDocs: 1})
+				workers[i] = mustConnect(b, s, mustSubscribe(b, s, newSubscriptionChange("", "Orders")).Name, subscription.WorkerOptions{MaxDocs: 1})
 			}
-			first := s.Cluster().State().Index
-			var working sync.WaitGroup
+			startIndex := s.Cluster().State().Index
+			var wg sync.WaitGroup
 			b.ReportAllocs()
 			b.ResetTimer()
 			for _, w := range workers {
-				working.Go(func() {
-					for range each {
+				wg.Go(func() {
+					for range acksPerWorker {
 						batch, err := w.Next(b.Context())
 						if err == nil {
 							err = w.Ack(b.Context(), batch.ID, nil)
@@ -46,10 +46,10 @@ func BenchmarkAcknowledge(b *testing.B) {
 					}
 				})
 			}
-			working.Wait()
-			acks := float64(each * c.active)
+			wg.Wait()
+			acks := float64(acksPerWorker * c.active)
 			b.ReportMetric(acks/b.Elapsed().Seconds(), "acks/s")
-			b.ReportMetric(float64(s.Cluster().State().Index-first)/acks, "entries/ack")
+			b.ReportMetric(float64(s.Cluster().State().Index-startIndex)/acks, "entries/ack")
 		})
 	}
 }

@@ -23,7 +23,7 @@ import (
 )
 
 // newSubscriptionChange returns the definition of a subscription to a collection.
-func subscriptionTo(name, collection string) subscriptions.Change {
+func newSubscriptionChange(name, collection string) subscriptions.Change {
 	return subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
 		def.Query = "from " + collection
 		return def, nil
@@ -32,11 +32,11 @@ func subscriptionTo(name, collection string) subscriptions.Change {
 
 func mustSubscribe(t testing.TB, s *server.Server, c subscriptions.Change) subscriptions.Result {
 	t.Helper()
-	done, err := s.Subscriptions().Create(t.Context(), "", "db", c)
+	result, err := s.Subscriptions().Create(t.Context(), "", "db", c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return done
+	return result
 }
 
 func mustConnect(t testing.TB, s *server.Server, name string, o subscription.WorkerOptions) *subscription.Worker {
@@ -54,7 +54,7 @@ func mustConnect(t testing.TB, s *server.Server, name string, o subscription.Wor
 }
 
 // putDocuments stores count documents in a collection.
-func fill(t testing.TB, db *database.DB, collection string, count int) {
+func putDocuments(t testing.TB, db *database.DB, collection string, count int) {
 	t.Helper()
 	var batch database.Batch
 	for i := range count {
@@ -69,7 +69,7 @@ func fill(t testing.TB, db *database.DB, collection string, count int) {
 	}
 }
 
-func statusOf(t *testing.T, s *server.Server, name string) subscriptions.LiveStatus {
+func subscriptionStatus(t *testing.T, s *server.Server, name string) subscriptions.LiveStatus {
 	t.Helper()
 	list, err := s.Subscriptions().Status(t.Context(), "db", taskconfig.Ref{Name: name})
 	if err != nil {
@@ -81,16 +81,16 @@ func statusOf(t *testing.T, s *server.Server, name string) subscriptions.LiveSta
 func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all := startThreeNodes(t)
-		a, b, c := all[0], all[1], all[2]
+		nodes := startThreeNodes(t)
+		a, b, c := nodes[0], nodes[1], nodes[2]
 		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", ReplicationFactor: 3}); err != nil {
 			t.Fatal(err)
 		}
-		onC := subscriptionTo("s0", "Orders")
+		onC := newSubscriptionChange("s0", "Orders")
 		onC.Mentor = new("C")
 		mustSubscribe(t, a.Server, onC)
 		<-time.After(time.Second)
-		fill(t, mustFind(t, c.Server, "db"), "Orders", 3)
+		putDocuments(t, mustDatabase(t, c.Server, "db"), "Orders", 3)
 		w := mustConnect(t, c.Server, "s0", subscription.WorkerOptions{ID: "w", MaxDocs: 2})
 		// The timers of a cluster never stop, so synctest would not detect a deadlock.
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -102,7 +102,7 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := statusOf(t, b.Server, "S0")
+		got := subscriptionStatus(t, b.Server, "S0")
 		if len(got.OwnerStatus.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 ||
 			got.Status.DisplayPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
 			t.Errorf("status on node B = %+v with lag %+v, want 1 worker, 2 processed and a lag of 1", got, got.Status.Lag)
@@ -117,11 +117,11 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 
 		<-time.After(3 * time.Second)
 		c.stop()
-		if got := statusOf(t, a.Server, "s0"); got.OwnerErr == nil && got.Status.Owner.Tag == "C" || got.Status.Lag == nil {
+		if got := subscriptionStatus(t, a.Server, "s0"); got.OwnerErr == nil && got.Status.Owner.Tag == "C" || got.Status.Lag == nil {
 			t.Errorf("status after the owner stopped = %+v, want a lag, and an owner error or a new owner", got)
 		}
 		<-time.After(5 * time.Second)
-		if got := statusOf(t, a.Server, "s0"); !got.OwnerStatus.Running || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 {
+		if got := subscriptionStatus(t, a.Server, "s0"); !got.OwnerStatus.Running || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 {
 			t.Errorf("status after the failover = %+v, want running, 2 processed and a lag of 1", got)
 		}
 	})
@@ -133,18 +133,18 @@ func TestSubscriptions_CoalesceFailoverEvents(t *testing.T) {
 		t.Skip("starts its own cluster")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		all := startThreeNodes(t)
-		a := all[0]
+		nodes := startThreeNodes(t)
+		a := nodes[0]
 		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", Record: []byte(`{"Topology":{"Members":["A","C"]}}`)}); err != nil {
 			t.Fatal(err)
 		}
 		for i := range 40 {
-			onC := subscriptionTo(fmt.Sprint("s", i), "Orders")
+			onC := newSubscriptionChange(fmt.Sprint("s", i), "Orders")
 			onC.Mentor = new("C")
 			mustSubscribe(t, a.Server, onC)
 		}
 		<-time.After(3 * time.Second)
-		all[2].stop()
+		nodes[2].stop()
 		<-time.After(5 * time.Second)
 		events, _ := a.Monitor().Events(eventlog.Query{Limit: 1000})
 		var moves []string
@@ -161,9 +161,9 @@ func TestSubscriptions_CoalesceFailoverEvents(t *testing.T) {
 
 func TestSubscriptions_NeedClusterVersion3(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(), "--Cluster.MaximalAllowedClusterVersion=2"))
-	create(t, s, "db")
-	_, err := s.Subscriptions().Create(t.Context(), "", "db", subscriptionTo("a", "Orders"))
+	s := mustOpen(t, testOptions(memfs.New(), "--Cluster.MaximalAllowedClusterVersion=2"))
+	mustCreate(t, s, "db")
+	_, err := s.Subscriptions().Create(t.Context(), "", "db", newSubscriptionChange("a", "Orders"))
 	wantError[*state.VersionError](t, err, fault.Conflict)
 }
 
@@ -172,10 +172,10 @@ func TestSubscriptions_NeedClusterVersion3(t *testing.T) {
 func TestSubscription_KeepsEncryptedPosition(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowEncryption...))
+	s := mustOpen(t, testOptions(disk, allowEncryption...))
 	db := mustCreateEncrypted(t, s, "db")
-	fill(t, db, "Orders", 3)
-	c := subscriptionTo("a", "Orders")
+	putDocuments(t, db, "Orders", 3)
+	c := newSubscriptionChange("a", "Orders")
 	c.From = new("LastDocument")
 	c.ID = mustSubscribe(t, s, c).ID
 	c.Name, c.From = "b", nil
@@ -183,7 +183,7 @@ func TestSubscription_KeepsEncryptedPosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustClose(t, s)
-	got := statusOf(t, open(t, options(disk, allowEncryption...)), "b")
+	got := subscriptionStatus(t, mustOpen(t, testOptions(disk, allowEncryption...)), "b")
 	if got.Status.DisplayPosition() == "" || got.Status.Lag.Items != 0 || strings.Contains(string(got.Status.Task.Progress), "Position") {
 		t.Errorf("status = %+v with lag %+v, want a readable position that is stored encrypted, and no lag", got, got.Status.Lag)
 	}

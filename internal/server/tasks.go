@@ -92,7 +92,7 @@ type TaskChange struct {
 }
 
 // ChangeTask commits a change to a task. It returns the errors of Database, Task and Propose, or a
-// *job.PointError.
+// *job.StartingPointError.
 func (s *Server) ChangeTask(ctx context.Context, requestID, database, name string, change TaskChange) (cluster.Result, error) {
 	r, err := s.awaitSettled(ctx, database)
 	if err != nil {
@@ -107,8 +107,8 @@ func (s *Server) ChangeTask(ctx context.Context, requestID, database, name strin
 	}
 	// Check this before proposing, so that an invalid request does not raise the cluster version of
 	// a single node.
-	if to := change.Assign; to != nil && to.Mentor != "" && !r.Latest().Topology.Has(to.Mentor) {
-		return cluster.Result{}, &state.NodeMissingError{Tag: to.Mentor, Database: r.Record.Name}
+	if assignment := change.Assign; assignment != nil && assignment.Mentor != "" && !r.Latest().Topology.Has(assignment.Mentor) {
+		return cluster.Result{}, &state.NodeMissingError{Tag: assignment.Mentor, Database: r.Record.Name}
 	}
 	cmd := state.ChangeTask{
 		Name: r.Record.Name, DatabaseID: r.Record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign,

@@ -18,8 +18,8 @@ func BenchmarkTransact(b *testing.B) {
 	document := json.RawMessage(`{"name":"` + strings.Repeat("x", 1000) + `"}`)
 	for _, clients := range []int{1, 32} {
 		b.Run(fmt.Sprint("disk=os/document=1KB/clients=", clients), func(b *testing.B) {
-			s := open(b, options(vfs.OS(), "--DataDir="+b.TempDir()))
-			create(b, s, "db")
+			s := mustOpen(b, testOptions(vfs.OS(), "--DataDir="+b.TempDir()))
+			mustCreate(b, s, "db")
 			var n atomic.Int64
 			var wg sync.WaitGroup
 			b.ResetTimer()

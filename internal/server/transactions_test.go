@@ -31,15 +31,15 @@ import (
 // clusterSession simulates a cluster-wide session, which loads documents, changes them and saves
 // them.
 type clusterSession struct {
-	s    *server.Server
-	cmd  values.Transaction
-	seen []string
-	read map[string]string // document bodies by ID; "" for a missing document
+	server      *server.Server
+	cmd         values.Transaction
+	seenVectors []string
+	read        map[string]string // document bodies by ID; "" for a missing document
 }
 
 // loadSession loads documents as a cluster-wide session does: it reads the guards first.
 func loadSession(ctx context.Context, s *server.Server, ids ...string) (*clusterSession, error) {
-	sess := &clusterSession{s: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
+	sess := &clusterSession{server: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
 	guards, err := s.ClusterTx().Guards("db", ids)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func loadSession(ctx context.Context, s *server.Server, ids ...string) (*cluster
 				sess.read[id] = ""
 			}
 			sess.cmd.Documents = append(sess.cmd.Documents, values.DocumentWrite{ID: id})
-			sess.seen = append(sess.seen, vector)
+			sess.seenVectors = append(sess.seenVectors, vector)
 		}
 		return nil
 	})
@@ -78,13 +78,13 @@ func (sess *clusterSession) save(ctx context.Context, requestID string, body fun
 			sess.cmd.Documents[i].Document = json.RawMessage(text)
 		}
 	}
-	result, _, err := sess.s.ClusterTx().Transact(ctx, requestID, sess.cmd, sess.seen)
+	result, _, err := sess.server.ClusterTx().Transact(ctx, requestID, sess.cmd, sess.seenVectors)
 	return result.Index, err
 }
 
 func documentBodies(t testing.TB, db *database.DB) map[string]string {
 	t.Helper()
-	all := map[string]string{}
+	bodies := map[string]string{}
 	err := db.View(func(tx *storage.ReadTx) error {
 		for err := range db.Store().Check(tx) {
 			t.Errorf("check: %v", err)
@@ -93,20 +93,20 @@ func documentBodies(t testing.TB, db *database.DB) map[string]string {
 			if err != nil {
 				return err
 			}
-			all[d.ID] = string(d.Data.Text())
+			bodies[d.ID] = string(d.Data.Text())
 		}
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all
+	return bodies
 }
 
 // committedTx is an acknowledged transaction, recorded for the comparison with a serial execution.
 type committedTx struct {
-	index, after  uint64 // its Raft index, and the highest index acknowledged before it began
-	read, written map[string]string
+	index, startedAfter uint64 // its Raft index, and the highest index acknowledged before it began
+	read, written       map[string]string
 }
 
 // Concurrent sessions are equivalent to a serial execution in the order of their Raft indexes. Each
@@ -115,8 +115,8 @@ type committedTx struct {
 func TestTransactions_AreSerializable(t *testing.T) {
 	t.Parallel()
 	const sessions, rounds = 8, 60
-	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
-	db := create(t, s, "db")
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	db := mustCreate(t, s, "db")
 	var mu sync.Mutex // guards the variables below
 	var history []committedTx
 	var newest uint64
@@ -148,7 +148,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 				mu.Lock()
 				switch {
 				case err == nil:
-					history, newest = append(history, committedTx{index: index, after: after, read: sess.read, written: written}), max(newest, index)
+					history, newest = append(history, committedTx{index: index, startedAfter: after, read: sess.read, written: written}), max(newest, index)
 				case fault.Of(err) == fault.Conflict:
 					conflicts++
 				default:
@@ -165,8 +165,8 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	slices.SortFunc(history, func(a, b committedTx) int { return cmp.Compare(a.index, b.index) })
 	model := map[string]string{}
 	for _, c := range history {
-		if c.index <= c.after {
-			t.Errorf("transaction %d began after %d was acknowledged, but is not ordered after it", c.index, c.after)
+		if c.index <= c.startedAfter {
+			t.Errorf("transaction %d began after %d was acknowledged, but is not ordered after it", c.index, c.startedAfter)
 		}
 		for id, text := range c.read {
 			if model[id] != text {
@@ -209,19 +209,19 @@ func TestTransactions_SurvivePowerCuts(t *testing.T) {
 	if testing.Short() {
 		stride = 7
 	}
-	t.Run("unencrypted", func(t *testing.T) { transactionsSurvivePowerCuts(t, stride, `{}`) })
-	t.Run("encrypted", func(t *testing.T) { transactionsSurvivePowerCuts(t, 7, `{"Encrypted":true}`, allowEncryption...) })
+	t.Run("unencrypted", func(t *testing.T) { checkPowerCuts(t, stride, `{}`) })
+	t.Run("encrypted", func(t *testing.T) { checkPowerCuts(t, 7, `{"Encrypted":true}`, allowEncryption...) })
 }
 
 // checkPowerCuts runs a workload on a database with the given record, and cuts the power at every
 // stride-th disk operation.
-func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, settings ...string) {
+func checkPowerCuts(t *testing.T, stride int, record string, settings ...string) {
 	t.Helper()
 	const steps = 5
 	// runWorkload returns the number of acknowledged writes. Step i has two: a cluster-wide
 	// transaction that puts a, b and c, and then an ordinary write to c.
-	work := func(fs vfs.FS) (acked int) {
-		s, err := server.Open(options(fs, settings...))
+	runWorkload := func(fs vfs.FS) (acked int) {
+		s, err := server.Open(testOptions(fs, settings...))
 		if err != nil {
 			return 0
 		}
@@ -251,7 +251,7 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 		return acked
 	}
 	// wantDocuments returns the expected documents after n acknowledged writes.
-	stateOf := func(n int) string {
+	wantDocuments := func(n int) string {
 		if n == 0 {
 			return "map[]"
 		}
@@ -262,18 +262,18 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 		}
 		return fmt.Sprint(map[string]string{"a": fmt.Sprintf(`{"n":%d}`, i), "b": fmt.Sprintf(`{"n":%d}`, i), "c": c})
 	}
-	counting := memfs.New()
-	if n := work(counting); n != 2*steps {
+	baseline := memfs.New()
+	if n := runWorkload(baseline); n != 2*steps {
 		t.Fatalf("the run without a power cut stopped after %d writes", n)
 	}
 	images, unacknowledged := 0, 0
-	for op := 0; op < counting.OpCount(); op += stride {
+	for op := 0; op < baseline.OpCount(); op += stride {
 		disk := memfs.New(memfs.DieAtOp(op))
-		acked := work(disk)
+		acked := runWorkload(disk)
 		for _, mode := range memfs.CrashModes() {
 			images++
 			name := fmt.Sprintf("op %d, %v, %d steps acknowledged", op, mode, acked)
-			s, err := server.Open(options(disk.AfterCrash(mode, uint64(op)), settings...))
+			s, err := server.Open(testOptions(disk.AfterCrash(mode, uint64(op)), settings...))
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
@@ -283,9 +283,9 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 			case err != nil:
 				t.Errorf("%s: %v", name, err)
 			default:
-				if got := fmt.Sprint(documentBodies(t, db)); got != stateOf(acked) && got != stateOf(acked+1) {
-					t.Errorf("%s: found %s, want %s or %s", name, got, stateOf(acked), stateOf(acked+1))
-				} else if got != stateOf(acked) && acked%2 == 0 {
+				if got := fmt.Sprint(documentBodies(t, db)); got != wantDocuments(acked) && got != wantDocuments(acked+1) {
+					t.Errorf("%s: found %s, want %s or %s", name, got, wantDocuments(acked), wantDocuments(acked+1))
+				} else if got != wantDocuments(acked) && acked%2 == 0 {
 					unacknowledged++
 				}
 				retryLastTransaction(t, s, name, acked)
@@ -306,7 +306,7 @@ func retryLastTransaction(t *testing.T, s *server.Server, name string, acked int
 	if acked == 0 {
 		return
 	}
-	db := mustFind(t, s, "db")
+	db := mustDatabase(t, s, "db")
 	before := fmt.Sprint(documentBodies(t, db))
 	sess, err := loadSession(t.Context(), s, "a", "b", "c")
 	if err == nil {
@@ -320,26 +320,26 @@ func retryLastTransaction(t *testing.T, s *server.Server, name string, acked int
 func TestTransactions_WaitForAClosedDatabase(t *testing.T) {
 	t.Parallel()
 	t.Run("unencrypted", func(t *testing.T) {
-		s := open(t, options(memfs.New()))
-		create(t, s, "db")
-		transactionsWaitForAClosedDatabase(t, s)
+		s := mustOpen(t, testOptions(memfs.New()))
+		mustCreate(t, s, "db")
+		checkAppliedAfterReopen(t, s)
 	})
 	t.Run("encrypted", func(t *testing.T) {
-		s := open(t, options(memfs.New(), allowEncryption...))
+		s := mustOpen(t, testOptions(memfs.New(), allowEncryption...))
 		mustCreateEncrypted(t, s, "db")
-		transactionsWaitForAClosedDatabase(t, s)
+		checkAppliedAfterReopen(t, s)
 	})
 }
 
-func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
+func checkAppliedAfterReopen(t *testing.T, s *server.Server) {
 	t.Helper()
-	disable := func(disabled bool) {
+	setDisabled := func(disabled bool) {
 		t.Helper()
 		if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"db"}, Disabled: disabled}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	disable(true)
+	setDisabled(true)
 	result, err := s.ProposeValues(t.Context(), "", values.Transaction{ // as if another node had proposed it
 		Name: "db", Documents: []values.DocumentWrite{{ID: "a", Document: json.RawMessage(`{"n":1}`)}},
 	})
@@ -349,14 +349,14 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 	s.ClusterTx().ApplyPending(t.Context()) // does nothing while the database is closed
 	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", result.Index)
 	wantError[*replica.DisabledError](t, err, fault.Unavailable)
-	disable(false)
-	if got := documentBodies(t, mustFind(t, s, "db")); got["a"] != `{"n":1}` {
+	setDisabled(false)
+	if got := documentBodies(t, mustDatabase(t, s, "db")); got["a"] != `{"n":1}` {
 		t.Errorf("documents after reopening = %v, want the pending transaction applied", got)
 	}
 
 	// A transaction that no request waits for is applied by ApplyPending, or by a caller that knows
 	// its index.
-	for i, find := range []func(index uint64){
+	for i, apply := range []func(index uint64){
 		func(uint64) { s.ClusterTx().ApplyPending(t.Context()) },
 		func(index uint64) {
 			if _, err := s.ClusterTx().DatabaseAt(t.Context(), "db", index); err != nil {
@@ -371,8 +371,8 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		find(result.Index)
-		if got := documentBodies(t, mustFind(t, s, "db")); got[id] != `{}` {
+		apply(result.Index)
+		if got := documentBodies(t, mustDatabase(t, s, "db")); got[id] != `{}` {
 			t.Errorf("documents = %v, want the pending transaction applied", got)
 		}
 	}
@@ -380,8 +380,8 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 
 func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New()))
-	db := create(t, s, "db")
+	s := mustOpen(t, testOptions(memfs.New()))
+	db := mustCreate(t, s, "db")
 	save := func(sess *clusterSession, err error, text string) error {
 		t.Helper()
 		if err != nil {
@@ -403,11 +403,11 @@ func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 	if err := save(sess, err, `{"n":4}`); err != nil {
 		t.Error(err)
 	}
-	sess.seen[0] = "nonsense"
+	sess.seenVectors[0] = "nonsense"
 	wantError[*clustertx.StaleDocumentError](t, save(sess, nil, `{"n":5}`), fault.Conflict)
 
 	// A guard that a user has changed directly does not lock the document forever.
-	guard := func(key string) (index uint64) {
+	guardIndex := func(key string) (index uint64) {
 		err := s.Cluster().ViewValues("db", func(v *values.View) error {
 			value, _, err := v.Get(key)
 			index = value.Index
@@ -418,12 +418,12 @@ func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 		}
 		return index
 	}
-	cmd := values.DeleteCompareExchange{Name: "db", Key: "rvn-atomic/a", Index: guard("rvn-atomic/a")}
+	cmd := values.DeleteCompareExchange{Name: "db", Key: "rvn-atomic/a", Index: guardIndex("rvn-atomic/a")}
 	if _, err := s.ProposeValues(t.Context(), "", cmd); err != nil {
 		t.Fatal(err)
 	}
 	sess, err = loadSession(t.Context(), s, "a")
-	if err := save(sess, err, `{"n":6}`); err != nil || guard("rvn-atomic/a") == 0 {
+	if err := save(sess, err, `{"n":6}`); err != nil || guardIndex("rvn-atomic/a") == 0 {
 		t.Errorf("save after the guard was deleted = %v, want success and a new guard", err)
 	}
 	if got := documentBodies(t, db)["a"]; !strings.Contains(got, "6") {
@@ -433,10 +433,10 @@ func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 
 // An ordinary write that races with a cluster-wide transaction either makes it fail, or is ordered
 // before or after it. In each case the transaction is applied completely or not at all.
-func TestTransactions_BesideOrdinaryWrites(t *testing.T) {
+func TestTransactions_StayAtomicWhenRacingOrdinaryWrites(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
-	db := create(t, s, "db")
+	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
+	db := mustCreate(t, s, "db")
 	for i := range 200 {
 		sess, err := loadSession(t.Context(), s, "a", "b")
 		if err != nil {

@@ -15,19 +15,19 @@ import (
 // it shrinks neither when members move to rehab nor while a restored database has only one member.
 // A promotable that replaces another replica does not enlarge the group. With Local, a write waits
 // for replicas only if the client requests that, and the quorum then counts members and rehabs.
-func quorumOf(node config.Config, record *state.Database, self string) replication.Quorum {
-	c := node.Consistency
+func writeQuorum(nodeConfig config.Config, record *state.Database, self string) replication.Quorum {
+	consistency := nodeConfig.Consistency
 	if len(record.Settings) > 0 {
-		dbConfig, _ := node.ForDatabase(record.Settings) // invalid values are logged when the database loads
-		c = dbConfig.Consistency
+		dbConfig, _ := nodeConfig.ForDatabase(record.Settings) // invalid values are logged when the database loads
+		consistency = dbConfig.Consistency
 	}
-	t := &record.Topology
-	tags := replica.ConfirmingNodes(t)
+	topology := &record.Topology
+	tags := replica.ConfirmingNodes(topology)
 	size := len(tags)
-	if c.Majority {
-		tags = t.Nodes()
-		for _, tag := range t.Promotables {
-			if !isReplacement(t, tag) {
+	if consistency.Majority {
+		tags = topology.Nodes()
+		for _, tag := range topology.Promotables {
+			if !isReplacement(topology, tag) {
 				size++
 			}
 		}
@@ -37,17 +37,17 @@ func quorumOf(node config.Config, record *state.Database, self string) replicati
 		tags = slices.Delete(tags, i, i+1)
 		needed--
 	}
-	return replication.Quorum{Tags: tags, Needed: needed, Required: c.Majority, Timeout: c.WriteTimeout}
+	return replication.Quorum{Tags: tags, Needed: needed, Required: consistency.Majority, Timeout: consistency.WriteTimeout}
 }
 
 // isReplacement reports whether the replica on the node with the given tag is going to replace
 // another replica in the group.
-func isReplacement(t *state.Topology, tag string) bool {
-	if t.Has(t.Replacements[tag]) {
+func isReplacement(topology *state.Topology, tag string) bool {
+	if topology.Has(topology.Replacements[tag]) {
 		return true
 	}
-	for from, to := range t.Moves {
-		if to == tag && t.Has(from) {
+	for from, to := range topology.Moves {
+		if to == tag && topology.Has(from) {
 			return true
 		}
 	}

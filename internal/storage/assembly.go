@@ -50,8 +50,8 @@ func NewAssembly(fsys vfs.FS, dir string) (*Assembly, error) {
 }
 
 func (a *Assembly) createFiles() error {
-	found, err := fileExists(a.opts.FS, a.opts.path(dataName))
-	if found {
+	exists, err := fileExists(a.opts.FS, a.opts.path(dataName))
+	if exists {
 		return fmt.Errorf("the directory has one already: %w", fs.ErrExist)
 	}
 	if err == nil {

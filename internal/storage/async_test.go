@@ -22,13 +22,13 @@ func putAsync(t testing.TB, env *storage.Env, key, value string) *storage.Pendin
 	t.Helper()
 	tx, err := env.Write()
 	must(t, err)
-	putIn(t, tx, key, value)
+	putInTx(t, tx, key, value)
 	p, err := tx.CommitAsync()
 	must(t, err)
 	return p
 }
 
-func putIn(t testing.TB, tx *storage.WriteTx, key, value string) {
+func putInTx(t testing.TB, tx *storage.WriteTx, key, value string) {
 	t.Helper()
 	tree, err := tx.WriteTree("tree")
 	must(t, err)
@@ -48,25 +48,25 @@ func TestCommitAsync_OnlyNextWriterSeesPendingCommit(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	env := storagetest.Open(t, disk)
 	must(t, put(env, "a", "0"))
-	g := disk.Hold(storagetest.IsJournalWrite)
+	gate := disk.BlockNext(storagetest.IsJournalWrite)
 	first := putAsync(t, env, "a", "1")
 	done := make(chan error)
 	go func() { done <- first.Wait() }()
-	<-g.Reached
+	<-gate.Reached
 
 	tx, err := env.Write() // does not wait for the journal
 	must(t, err)
 	if got := get(t, tx, "a"); got != "1" || tx.Base() != first || first.Done() {
 		t.Errorf("the next transaction reads %q, base done = %v, want 1 from a pending base", got, first.Done())
 	}
-	putIn(t, tx, "a", "2")
+	putInTx(t, tx, "a", "2")
 	old, err := env.Read()
 	must(t, err)
 	defer old.Close()
 	if got := get(t, old, "a"); got != "0" {
 		t.Errorf("a reader sees %q, want the durable value 0", got)
 	}
-	g.Open <- nil
+	gate.Open <- nil
 	must(t, <-done)
 	if got := getLatest(t, env, "a"); got != "1" {
 		t.Errorf("after the first commit a reader sees %q, want 1", got)
@@ -82,7 +82,7 @@ func TestCommitAsync_OnlyNextWriterSeesPendingCommit(t *testing.T) {
 
 // A committer that never calls Wait must not block operations that depend on its commit.
 func TestCommitAsync_IsWrittenByDependentOperation(t *testing.T) {
-	for name, need := range map[string]func(*storage.Env) error{
+	for name, dependentOp := range map[string]func(*storage.Env) error{
 		"commit":       func(env *storage.Env) error { return put(env, "b", "1") },
 		"empty commit": func(env *storage.Env) error { return env.Update(func(*storage.WriteTx) error { return nil }) },
 		"rollback": func(env *storage.Env) error {
@@ -102,7 +102,7 @@ func TestCommitAsync_IsWrittenByDependentOperation(t *testing.T) {
 				must(t, put(env, "b", "1"))
 			}
 			p := putAsync(t, env, "a", "1")
-			must(t, need(env))
+			must(t, dependentOp(env))
 			if !p.Done() {
 				t.Error("the pending commit is not durable")
 			}
@@ -119,22 +119,22 @@ func TestCommitAsync_IsWrittenByDependentOperation(t *testing.T) {
 // however far it has progressed.
 func TestCommitAsync_FailurePropagatesToNextTransaction(t *testing.T) {
 	next := map[string]func(tx *storage.WriteTx) error{
-		"changes": func(tx *storage.WriteTx) error { putIn(t, tx, "a", "2"); return nil },
+		"changes": func(tx *storage.WriteTx) error { putInTx(t, tx, "a", "2"); return nil },
 		"many changes": func(tx *storage.WriteTx) error {
 			for i := range 300 {
-				putIn(t, tx, fmt.Sprint("b", i), string(make([]byte, 500)))
+				putInTx(t, tx, fmt.Sprint("b", i), string(make([]byte, 500)))
 			}
 			return tx.Drop("other")
 		},
 		"no changes": func(*storage.WriteTx) error { return nil },
-		"rolls back": func(tx *storage.WriteTx) error { putIn(t, tx, "b", "2"); return errors.New("refused") },
+		"rolls back": func(tx *storage.WriteTx) error { putInTx(t, tx, "b", "2"); return errors.New("refused") },
 	}
 	for name, change := range next {
 		for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 			// whether the commit fails before the next transaction begins
-			for _, before := range []bool{false, true} {
-				t.Run(fmt.Sprintf("%s/%v/early=%v", name, cause, before), func(t *testing.T) {
-					testFailurePropagates(t, change, cause, before)
+			for _, early := range []bool{false, true} {
+				t.Run(fmt.Sprintf("%s/%v/early=%v", name, cause, early), func(t *testing.T) {
+					testFailurePropagates(t, change, cause, early)
 				})
 			}
 		}
@@ -149,11 +149,11 @@ func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, ca
 	must(t, put(env, "a", "0"))
 	tx, err := env.Write()
 	must(t, err)
-	putIn(t, tx, "a", "1")
+	putInTx(t, tx, "a", "1")
 	if _, err := tx.WriteTree("other"); err != nil {
 		t.Fatal(err)
 	}
-	putIn(t, tx, "long", randomString(80_000)) // needs a new journal file
+	putInTx(t, tx, "long", randomString(80_000)) // needs a new journal file
 	p, err := tx.CommitAsync()
 	must(t, err)
 	if errors.Is(cause, vfs.ErrNoSpace) {
@@ -164,7 +164,7 @@ func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, ca
 	if early {
 		_ = p.Wait()
 	}
-	failed := env.Update(func(tx *storage.WriteTx) error {
+	nextErr := env.Update(func(tx *storage.WriteTx) error {
 		if tx.Base() != p && !early {
 			t.Error("the next transaction does not build on the pending commit")
 		}
@@ -174,8 +174,8 @@ func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, ca
 	if err == nil || !errors.Is(err, cause) {
 		t.Fatalf("first commit = %v, want %v", err, cause)
 	}
-	if !early && !errors.Is(failed, err) {
-		t.Errorf("next commit = %v, want the error of the first: %v", failed, err)
+	if !early && !errors.Is(nextErr, err) {
+		t.Errorf("next commit = %v, want the error of the first: %v", nextErr, err)
 	}
 	if got := getLatest(t, env, "a"); got != "0" && (!early || got != "2") {
 		t.Errorf("a reader sees %q, want nothing from the failed commit", got)
@@ -236,7 +236,7 @@ func randomString(n int) string {
 // Many goroutines commit, roll back and read while flushes and syncs run. Each transaction
 // increments a counter, so a reader must never see a value below one that was already acknowledged.
 func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
-	const writers, each = 8, 200
+	const writers, commitsPerWriter = 8, 200
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	// simulate disk latency, so that commits are pipelined
 	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil })
@@ -246,11 +246,11 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 	opts.FlushEvery, opts.SyncEvery = time.Millisecond, 3*time.Millisecond
 	env := storagetest.OpenWith(t, opts)
 	var acked atomic.Int64
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for w := range writers {
-		all.Go(func() {
+		wg.Go(func() {
 			random := rand.New(rand.NewPCG(uint64(w), 5))
-			for range each {
+			for range commitsPerWriter {
 				n, err := incrementCounter(env, random)
 				if err != nil {
 					t.Error(err)
@@ -267,10 +267,10 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	must(t, env.View(func(tx *storage.ReadTx) error {
-		if got := readCounter(t, tx); got != writers*each {
-			t.Errorf("counted %d, want %d", got, writers*each)
+		if got := readCounter(t, tx); got != writers*commitsPerWriter {
+			t.Errorf("counted %d, want %d", got, writers*commitsPerWriter)
 		}
 		return nil
 	}))
@@ -284,7 +284,7 @@ var errRefused = errors.New("refused")
 // incrementCounter increments the counter and returns its new value. Sometimes it rolls back a
 // first attempt.
 func incrementCounter(env *storage.Env, random *rand.Rand) (n int64, err error) {
-	for refuse := random.IntN(4) == 0; ; refuse = false {
+	for rollBack := random.IntN(4) == 0; ; rollBack = false {
 		err := env.Update(func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("tree")
 			if err != nil {
@@ -298,7 +298,7 @@ func incrementCounter(env *storage.Env, random *rand.Rand) (n int64, err error) 
 			if err := tree.Put([]byte("counter"), make([]byte, n)); err != nil {
 				return err
 			}
-			if refuse {
+			if rollBack {
 				return errRefused
 			}
 			return tree.Put(fmt.Append(nil, "key ", random.IntN(300)), make([]byte, random.IntN(400)))

@@ -13,9 +13,9 @@ import (
 // three so that a slow sync delays neither flushes nor the next journal. Each waits for a
 // notification or a timer, and exits when quit is closed.
 type background struct {
-	quit    chan struct{} // nil if the goroutines were not started
-	stopped sync.Once
-	running sync.WaitGroup
+	quit     chan struct{} // nil if the goroutines were not started
+	stopOnce sync.Once
+	wg       sync.WaitGroup
 
 	// Notification channels. Each has a capacity of one, so repeated notifications coalesce.
 	flushCh, syncCh, journalCh chan struct{}
@@ -34,9 +34,9 @@ func (e *Env) startBackground() {
 		return
 	}
 	b.quit = make(chan struct{})
-	b.running.Go(e.runFlusher)
-	b.running.Go(e.runSyncer)
-	b.running.Go(e.runPreparer)
+	b.wg.Go(e.runFlusher)
+	b.wg.Go(e.runSyncer)
+	b.wg.Go(e.runPreparer)
 }
 
 // stop stops the goroutines and waits for them to exit.
@@ -44,8 +44,8 @@ func (b *background) stop() {
 	if b.quit == nil {
 		return
 	}
-	b.stopped.Do(func() { close(b.quit) })
-	b.running.Wait()
+	b.stopOnce.Do(func() { close(b.quit) })
+	b.wg.Wait()
 }
 
 // notify sends on ch without blocking.
@@ -59,7 +59,7 @@ func notify(ch chan struct{}) {
 // wakeAfterCommit wakes the flusher and the journal preparer if the commit of snap has left work
 // for them.
 func (e *Env) wakeAfterCommit(snap *snapshot) {
-	if e.flushIsDue(snap) {
+	if e.isFlushDue(snap) {
 		notify(e.background.flushDueCh)
 	}
 	if e.log.NeedsPrepare() {
@@ -67,7 +67,7 @@ func (e *Env) wakeAfterCommit(snap *snapshot) {
 	}
 }
 
-func (e *Env) flushIsDue(snap *snapshot) bool {
+func (e *Env) isFlushDue(snap *snapshot) bool {
 	return snap.tableBytes > e.opts.FlushAboveBytes || snap.journalOffset-e.flushed.Load().journalOffset > e.opts.SyncAboveBytes/2
 }
 
@@ -83,7 +83,7 @@ func (e *Env) runFlusher() {
 			return
 		case <-e.background.flushCh:
 		case <-e.background.flushDueCh:
-			if paced = true; !e.flushIsDue(e.chain.current.Load()) {
+			if paced = true; !e.isFlushDue(e.chain.current.Load()) {
 				continue // stale notification, sent during the previous flush
 			}
 		case <-ticker.C:
@@ -104,7 +104,7 @@ func (e *Env) flushInBackground(paced bool) {
 		return // the next writer gets the error
 	}
 	if err := e.flushPaced(paced); err != nil {
-		e.warnDeferred("flush", err)
+		e.warnWillRetry("flush", err)
 		return
 	}
 	if e.flushed.Load().journalOffset-e.synced.Load().journalOffset > e.opts.SyncAboveBytes/2 || e.journalSpaceLow.Load() {
@@ -128,7 +128,7 @@ func (e *Env) runSyncer() {
 		}
 		before := e.synced.Load()
 		if err := e.sync(); err != nil {
-			e.warnDeferred("sync", err)
+			e.warnWillRetry("sync", err)
 		} else if e.journalSpaceLow.Load() && e.synced.Load() != before {
 			// otherwise no journal was freed for reuse
 			notify(e.background.journalCh)
@@ -145,19 +145,19 @@ func (e *Env) runPreparer() {
 		case <-e.background.journalCh:
 		}
 		if err := e.prepareJournal(); err != nil {
-			e.warnDeferred("next journal", err)
+			e.warnWillRetry("next journal", err)
 		}
 	}
 }
 
 // warnWillRetry logs a background error that will be retried, at most once per slowLogEvery. It
 // ignores a *FailedError, which Env.fail has already logged.
-func (e *Env) warnDeferred(what string, err error) {
+func (e *Env) warnWillRetry(operation string, err error) {
 	now, last := e.opts.Now().UnixNano(), e.background.lastWarning.Load()
 	if _, ok := errors.AsType[*FailedError](err); ok || last != 0 && now-last < int64(slowLogEvery) {
 		return
 	}
 	e.background.lastWarning.Store(now)
-	e.opts.Logger.Warn("background write failed and will be retried", "what", what, "dir", e.opts.Dir,
+	e.opts.Logger.Warn("background write failed and will be retried", "what", operation, "dir", e.opts.Dir,
 		"kind", fault.Of(err).String(), "err", err)
 }

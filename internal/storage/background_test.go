@@ -21,7 +21,7 @@ func TestBackground_FlushesAndSyncsWhenIdle(t *testing.T) {
 		env := storagetest.OpenWith(t, opts)
 		before := env.Stats()
 		must(t, put(env, "key", "value"))
-		after := func(d time.Duration, flushes, syncs uint64, unsynced bool) {
+		wantAfter := func(d time.Duration, flushes, syncs uint64, unsynced bool) {
 			t.Helper()
 			time.Sleep(d) //nolint:forbidigo // virtual time
 			synctest.Wait()
@@ -31,10 +31,10 @@ func TestBackground_FlushesAndSyncsWhenIdle(t *testing.T) {
 					s.Flushes-before.Flushes, s.Syncs-before.Syncs, s.UnsyncedBytes, flushes, syncs, unsynced)
 			}
 		}
-		after(0, 0, 0, true)
-		after(3*time.Second, 1, 0, true)
-		after(30*time.Second, 1, 1, false)
-		after(time.Hour, 1, 1, false) // no further flushes or syncs without changes
+		wantAfter(0, 0, 0, true)
+		wantAfter(3*time.Second, 1, 0, true)
+		wantAfter(30*time.Second, 1, 1, false)
+		wantAfter(time.Hour, 1, 1, false) // no further flushes or syncs without changes
 	})
 }
 
@@ -48,7 +48,7 @@ func TestBackground_RetriesFlushAfterFullDisk(t *testing.T) {
 		must(t, put(env, "large", string(make([]byte, 400_000))))
 		// on a copy-on-write file system, preallocation does not reserve space
 		disk.Fail(func(op errorfs.Op) error {
-			if op.In(errorfs.WriteAt) && op.Name == dataFile {
+			if op.HasKind(errorfs.WriteAt) && op.Name == dataFile {
 				return vfs.ErrNoSpace
 			}
 			return nil

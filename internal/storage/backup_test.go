@@ -18,14 +18,14 @@ import (
 
 // backupFixture is an environment under a random workload, together with a backup of it.
 type backupFixture struct {
-	t       *testing.T
-	random  *rand.Rand
-	disk    *memfs.FS
-	opts    storage.Options
-	env     *storage.Env
-	work    *storagetest.Workload
-	digests map[storage.TxID]uint64
-	quiet   bool // if set, nothing is committed between an export's reads
+	t                     *testing.T
+	random                *rand.Rand
+	disk                  *memfs.FS
+	opts                  storage.Options
+	env                   *storage.Env
+	workload              *storagetest.Workload
+	digests               map[storage.TxID]uint64
+	noCommitsDuringExport bool // if set, nothing is committed between an export's reads
 
 	pages   []exportedPages // pages of all exports in the chain, oldest export first
 	header  []byte
@@ -40,21 +40,21 @@ type exportedPages struct {
 }
 
 // pageModes lists the ways of storing and reading pages.
-var exportKinds = map[string]func(*storage.Options){
+var pageModes = map[string]func(*storage.Options){
 	"plain":      func(*storage.Options) {},
 	"no mapping": func(o *storage.Options) { o.NoMapping = true },
 	"encrypted":  func(o *storage.Options) { o.Encryption = storagetest.Encryption(crypt.Preferred(), 1) },
 }
 
-func newBackupFixture(t *testing.T, seed uint64, disk *memfs.FS, change func(*storage.Options)) *backupFixture {
+func newBackupFixture(t *testing.T, seed uint64, disk *memfs.FS, configure func(*storage.Options)) *backupFixture {
 	t.Helper()
 	b := &backupFixture{
 		t: t, random: rand.New(rand.NewPCG(seed, 7)), disk: disk, opts: storagetest.Options(disk),
-		work: storagetest.NewWorkload(seed), digests: map[storage.TxID]uint64{},
+		workload: storagetest.NewWorkload(seed), digests: map[storage.TxID]uint64{},
 	}
-	change(&b.opts)
+	configure(&b.opts)
 	b.open()
-	b.digests[b.env.LastCommit().Tx] = b.work.Digest()
+	b.digests[b.env.LastCommit().Tx] = b.workload.Digest()
 	t.Cleanup(func() { b.env.Close() })
 	return b
 }
@@ -81,8 +81,8 @@ func (b *backupFixture) restart(crash bool) {
 func (b *backupFixture) write(commits int) {
 	b.t.Helper()
 	for range commits {
-		must(b.t, b.work.Commit(b.env))
-		b.digests[b.env.LastCommit().Tx] = b.work.Digest()
+		must(b.t, b.workload.Commit(b.env))
+		b.digests[b.env.LastCommit().Tx] = b.workload.Digest()
 		if b.random.IntN(2) == 0 {
 			must(b.t, b.env.Flush())
 		}
@@ -115,7 +115,7 @@ func (b *backupFixture) readExport(x *storage.Export) {
 		if len(pages) > 0 {
 			b.pages = append(b.pages, exportedPages{no, pages})
 		}
-		if !b.quiet && b.random.IntN(3) == 0 {
+		if !b.noCommitsDuringExport && b.random.IntN(3) == 0 {
 			b.write(b.random.IntN(3))
 			x.DropWindow()
 		}
@@ -138,7 +138,7 @@ func (b *backupFixture) addRecord(r storage.LogRecord) {
 }
 
 // shipLog reads the new log records, and advances the hold to a random one of them.
-func (b *backupFixture) ship() {
+func (b *backupFixture) shipLog() {
 	b.t.Helper()
 	hold, err := b.env.HoldLog("log", b.shipped)
 	must(b.t, err)
@@ -187,7 +187,7 @@ func (b *backupFixture) wantRestored(disk vfs.FS, records int) {
 	defer env.Close()
 	want := b.start.Tx + storage.TxID(records)
 	must(b.t, env.View(func(tx *storage.ReadTx) error {
-		got, err := storagetest.DigestOf(tx)
+		got, err := storagetest.ReadDigest(tx)
 		if tx.ID() != want || got != b.digests[want] {
 			b.t.Errorf("restored to transaction %d with digest %x, want %d with %x", tx.ID(), got, want, b.digests[want])
 		}
@@ -215,10 +215,10 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 	if testing.Short() {
 		seeds = 1
 	}
-	for kind, change := range exportKinds {
+	for kind, configure := range pageModes {
 		for seed := range seeds {
 			t.Run(fmt.Sprintf("%s/seed=%d", kind, seed), func(t *testing.T) {
-				b := newBackupFixture(t, seed*3+uint64(len(kind)%3), memfs.New(), change)
+				b := newBackupFixture(t, seed*3+uint64(len(kind)%3), memfs.New(), configure)
 				b.write(b.random.IntN(30 + 20*int(seed)))
 				for range 3 {
 					b.export()
@@ -229,7 +229,7 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 						if b.random.IntN(2) == 0 {
 							b.restart(b.random.IntN(2) == 0)
 						}
-						b.ship()
+						b.shipLog()
 					}
 					b.restore(end + b.random.IntN(len(b.log)-end+1))
 				}
@@ -242,7 +242,7 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 // applies their changes to zeros. If it encrypted them in that state, all would be sealed as page
 // 0, with the same key and nonce.
 func TestRecovery_DoesNotEncryptPagesWithoutHeader(t *testing.T) {
-	b := newBackupFixture(t, 0, memfs.New(), exportKinds["encrypted"])
+	b := newBackupFixture(t, 0, memfs.New(), pageModes["encrypted"])
 	fill := func(value byte) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("passing")
@@ -259,7 +259,7 @@ func TestRecovery_DoesNotEncryptPagesWithoutHeader(t *testing.T) {
 	must(t, b.env.Update(fill(2)))
 	must(t, b.env.Update(func(tx *storage.WriteTx) error { return tx.Drop("passing") }))
 	must(t, b.env.Flush())
-	b.quiet = true
+	b.noCommitsDuringExport = true
 	b.readExport(x)
 	b.opts.FS, b.opts.MaxUnflushedBytes = memfs.New(), 64<<10
 	must(t, b.assemble(b.opts.FS, len(b.log)))
@@ -279,7 +279,7 @@ func BenchmarkExport(b *testing.B) {
 		b.Run(kind, func(b *testing.B) {
 			opts := storagetest.InMemory()
 			opts.FS, opts.Dir = vfs.OS(), b.TempDir()
-			exportKinds[kind](&opts)
+			pageModes[kind](&opts)
 			env := storagetest.NewEnvWith(b, opts)
 			defer env.Close()
 			env.MustUpdate(b, func(tx *storage.WriteTx) error {

@@ -58,18 +58,18 @@ func putRow(tx *storage.WriteTx, key uint64, text []byte) error {
 }
 
 // rowPool is a pool of random row data that does not repeat within a batch.
-type rows []byte
+type rowPool []byte
 
-func newRows() rows {
+func newRowPool() rowPool {
 	random := rand.New(rand.NewPCG(7, 7))
-	text := make(rows, 1<<20)
+	text := make(rowPool, 1<<20)
 	for i := range text {
 		text[i] = byte(random.Uint32N(64)) + ' '
 	}
 	return text
 }
 
-func (r rows) row(n uint64) []byte {
+func (r rowPool) row(n uint64) []byte {
 	off := n * benchRowBytes % uint64(len(r)-benchRowBytes)
 	return r[off : off+benchRowBytes]
 }
@@ -78,7 +78,7 @@ func (r rows) row(n uint64) []byte {
 func BenchmarkCommit(b *testing.B) {
 	for _, batch := range []int{1, 64, 1000} {
 		b.Run(fmt.Sprintf("row=404B/batch=%d", batch), func(b *testing.B) {
-			env, texts := openBench(b), newRows()
+			env, pool := openBench(b), newRowPool()
 			b.ReportAllocs()
 			before := env.Stats()
 			n := uint64(0)
@@ -86,7 +86,7 @@ func BenchmarkCommit(b *testing.B) {
 				must(b, env.Update(func(tx *storage.WriteTx) error {
 					for range batch {
 						n++
-						if err := putRow(tx, n, texts.row(n)); err != nil {
+						if err := putRow(tx, n, pool.row(n)); err != nil {
 							return err
 						}
 					}
@@ -108,7 +108,7 @@ func BenchmarkCommit(b *testing.B) {
 func BenchmarkCommit_Recorded(b *testing.B) {
 	for _, batch := range []int{1, 64} {
 		b.Run(fmt.Sprintf("row=404B/batch=%d", batch), func(b *testing.B) {
-			texts := newRows()
+			pool := newRowPool()
 			var envs [2]*storage.Env
 			for i := range envs {
 				opts := storage.Options{FS: vfs.OS(), Dir: b.TempDir(), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))}
@@ -120,27 +120,27 @@ func BenchmarkCommit_Recorded(b *testing.B) {
 				defer func() { must(b, env.Close()) }()
 				envs[i] = env
 			}
-			var took [2][]time.Duration
+			var durations [2][]time.Duration
 			n, first := uint64(0), 0
 			for b.Loop() {
 				first = 1 - first
-				for _, which := range []int{first, 1 - first} {
+				for _, envIndex := range []int{first, 1 - first} {
 					start := time.Now()
-					must(b, envs[which].Update(func(tx *storage.WriteTx) error {
+					must(b, envs[envIndex].Update(func(tx *storage.WriteTx) error {
 						for k := range uint64(batch) {
-							if err := putRow(tx, n+k, texts.row(n+k)); err != nil {
+							if err := putRow(tx, n+k, pool.row(n+k)); err != nil {
 								return err
 							}
 						}
 						return nil
 					}))
-					took[which] = append(took[which], time.Since(start))
+					durations[envIndex] = append(durations[envIndex], time.Since(start))
 				}
 				n += uint64(batch)
 			}
 			for i, name := range []string{"recorded-ns", "unrecorded-ns"} {
-				slices.Sort(took[i])
-				b.ReportMetric(float64(took[i][len(took[i])/2]), name)
+				slices.Sort(durations[i])
+				b.ReportMetric(float64(durations[i][len(durations[i])/2]), name)
 			}
 		})
 	}
@@ -149,12 +149,12 @@ func BenchmarkCommit_Recorded(b *testing.B) {
 // BenchmarkGet reads rows by random keys after a bulk load.
 func BenchmarkGet(b *testing.B) {
 	const count = 200_000
-	env, texts := openBench(b), newRows()
+	env, pool := openBench(b), newRowPool()
 	for n := uint64(0); n < count; {
 		must(b, env.Update(func(tx *storage.WriteTx) error {
 			for range 1000 {
 				n++
-				if err := putRow(tx, n, texts.row(n)); err != nil {
+				if err := putRow(tx, n, pool.row(n)); err != nil {
 					return err
 				}
 			}
@@ -197,10 +197,10 @@ func BenchmarkGet_InOneTransaction(b *testing.B) {
 	} {
 		b.Run(kind.name, func(b *testing.B) {
 			const count = 10_000 // 6 MB of pages
-			env, texts := openBenchWith(b, kind.opts), newRows()
+			env, pool := openBenchWith(b, kind.opts), newRowPool()
 			must(b, env.Update(func(tx *storage.WriteTx) error {
 				for n := range uint64(count) {
-					if err := putRow(tx, n, texts.row(n)); err != nil {
+					if err := putRow(tx, n, pool.row(n)); err != nil {
 						return err
 					}
 				}
@@ -209,12 +209,12 @@ func BenchmarkGet_InOneTransaction(b *testing.B) {
 			must(b, env.Flush())
 			must(b, env.View(func(tx *storage.ReadTx) error {
 				for n := range uint64(count) {
-					getRowIn(b, tx, n)
+					getRowInTx(b, tx, n)
 				}
 				n := uint64(0)
 				for b.Loop() {
 					n = (n + 7919) % count
-					getRowIn(b, tx, n)
+					getRowInTx(b, tx, n)
 				}
 				return nil
 			}))
@@ -229,10 +229,10 @@ func getRow(b *testing.B, env *storage.Env, key uint64) {
 		b.Fatal(err)
 	}
 	defer tx.Close()
-	getRowIn(b, tx, key)
+	getRowInTx(b, tx, key)
 }
 
-func getRowIn(b *testing.B, tx *storage.ReadTx, key uint64) {
+func getRowInTx(b *testing.B, tx *storage.ReadTx, key uint64) {
 	b.Helper()
 	index, _ := tx.Tree("index")
 	rows, _ := tx.Sections("rows")
@@ -298,7 +298,7 @@ func BenchmarkDisk(b *testing.B) {
 
 // BenchmarkRecover opens an environment that has about 64 MiB of journal records to replay.
 func BenchmarkRecover(b *testing.B) {
-	texts, disk := newRows(), memfs.New()
+	pool, disk := newRowPool(), memfs.New()
 	opts := storage.Options{
 		FS: disk, Dir: "env", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), ManualFlush: true,
 	}
@@ -308,7 +308,7 @@ func BenchmarkRecover(b *testing.B) {
 		must(b, env.Update(func(tx *storage.WriteTx) error {
 			for range 200 {
 				n++
-				if err := putRow(tx, n, texts.row(n)); err != nil {
+				if err := putRow(tx, n, pool.row(n)); err != nil {
 					return err
 				}
 			}

@@ -32,9 +32,9 @@ func (b *buffer) pages() int { return len(b.data) / pageBytes }
 // bufferPool keeps released single-page buffers for reuse, and counts the memory of all buffers in
 // use.
 type bufferPool struct {
-	heldBytes atomic.Int64
-	bytesMax  int64      // limit on the total size of the free list; set by Open
-	secret    pageMemory // if encrypted, the source of all page memory, which is then never pooled; otherwise nil
+	inUseBytes atomic.Int64
+	bytesMax   int64      // limit on the total size of the free list; set by Open
+	secret     pageMemory // if encrypted, the source of all page memory, which is then never pooled; otherwise nil
 
 	mu   sync.Mutex
 	free []*buffer
@@ -84,7 +84,7 @@ func (p *bufferPool) alloc(no page.No, pages int) (b *buffer, fresh bool, err er
 		b, fresh = &buffer{data: make([]byte, pages*pageBytes)}, true
 	}
 	b.no = no
-	p.heldBytes.Add(int64(pages) * pageBytes)
+	p.inUseBytes.Add(int64(pages) * pageBytes)
 	return b, fresh, nil
 }
 
@@ -111,7 +111,7 @@ func (p *bufferPool) release(buffers []*buffer) {
 		bytes += int64(len(b.data))
 		poison(b.data)
 	}
-	p.heldBytes.Add(-bytes)
+	p.inUseBytes.Add(-bytes)
 	if p.secret != nil {
 		for _, b := range buffers {
 			p.secret.free(b.data)

@@ -106,7 +106,7 @@ func (r errReader) Page(PageNo) ([]byte, error) { return nil, r.err }
 // errReader.
 var errViewState = btree.State{Root: 1, Depth: 1}
 
-func treeIn(tx Tx, name string) (btree.View, bool) {
+func lookupTree(tx Tx, name string) (btree.View, bool) {
 	s, err := tx.structure(name)
 	if err != nil {
 		return btree.NewView(errReader{err}, errViewState), true
@@ -117,7 +117,7 @@ func treeIn(tx Tx, name string) (btree.View, bool) {
 	return btree.NewView(tx.pageReader(), s.tree), true
 }
 
-func fixedTreeIn(tx Tx, name string) (btree.FixedView, bool) {
+func lookupFixedTree(tx Tx, name string) (btree.FixedView, bool) {
 	s, err := tx.structure(name)
 	if err != nil {
 		return btree.NewFixedView(errReader{err}, btree.FixedState{State: errViewState}), true
@@ -128,7 +128,7 @@ func fixedTreeIn(tx Tx, name string) (btree.FixedView, bool) {
 	return btree.NewFixedView(tx.pageReader(), s.fixed), true
 }
 
-func sectionsIn(tx Tx, name string) (section.View, bool) {
+func lookupSections(tx Tx, name string) (section.View, bool) {
 	s, err := tx.structure(name)
 	if err != nil {
 		return section.NewView(errReader{err}, section.State{First: 1, Active: 1, Sections: 1}), true
@@ -139,7 +139,7 @@ func sectionsIn(tx Tx, name string) (section.View, bool) {
 	return section.NewView(tx.pageReader(), s.sections), true
 }
 
-func namesIn(tx Tx) iter.Seq[string] {
+func structureNames(tx Tx) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		c := tx.catalogView().Cursor()
 		for ok := c.First(); ok; ok = c.Next() {

@@ -28,17 +28,17 @@ type cachedStructure struct {
 	state structureState
 }
 
-func (n *cachedName) is(name string) bool { return n.ready.Load() && n.name == name }
+func (n *cachedName) matches(name string) bool { return n.ready.Load() && n.name == name }
 
 // find returns the state of the named structure in tx's catalog, or nil if it does not exist.
 func (c *catalogCache) find(tx *ReadTx, name string) (*structureState, error) {
 	for i := 0; i < cachedStructuresMax && c.structures[i].claimed.Load(); i++ {
-		if slot := &c.structures[i]; slot.is(name) {
+		if slot := &c.structures[i]; slot.matches(name) {
 			return &slot.state, nil
 		}
 	}
 	for i := 0; i < cachedMissingMax && c.missing[i].claimed.Load(); i++ {
-		if c.missing[i].is(name) {
+		if c.missing[i].matches(name) {
 			return nil, nil
 		}
 	}
@@ -80,12 +80,12 @@ func (c *catalogCache) addMissing(name string) {
 
 // structure returns the state of the named structure, or nil if it does not exist.
 func (tx *ReadTx) structure(name string) (*structureState, error) {
-	k := tx.snap.catalogCache.Load()
-	if k == nil {
-		k = new(catalogCache) // allocated lazily, because most snapshots are never read
-		if !tx.snap.catalogCache.CompareAndSwap(nil, k) {
-			k = tx.snap.catalogCache.Load()
+	cache := tx.snap.catalogCache.Load()
+	if cache == nil {
+		cache = new(catalogCache) // allocated lazily, because most snapshots are never read
+		if !tx.snap.catalogCache.CompareAndSwap(nil, cache) {
+			cache = tx.snap.catalogCache.Load()
 		}
 	}
-	return k.find(tx, name)
+	return cache.find(tx, name)
 }

@@ -29,9 +29,9 @@ func TestRead_FindsEveryStructureOfItsSnapshot(t *testing.T) {
 			return nil
 		}))
 		var readers sync.WaitGroup
-		for g := range 4 {
+		for reader := range 4 {
 			readers.Go(func() {
-				if err := env.View(func(tx *storage.ReadTx) error { return wantTrees(tx, structures, g*7, round) }); err != nil {
+				if err := env.View(func(tx *storage.ReadTx) error { return wantTrees(tx, structures, reader*7, round) }); err != nil {
 					t.Error(err)
 				}
 			})
@@ -80,7 +80,7 @@ func TestRead_AllocatesNothingOnceWarm(t *testing.T) {
 // structure must update that cache.
 func TestWrite_InvalidatesCachedLookups(t *testing.T) {
 	env := storagetest.Open(t, memfs.New())
-	want := func(tx storage.Tx, exists bool) {
+	wantTree := func(tx storage.Tx, exists bool) {
 		t.Helper()
 		for range 2 {
 			if _, ok := tx.Tree("tree"); ok != exists {
@@ -93,24 +93,24 @@ func TestWrite_InvalidatesCachedLookups(t *testing.T) {
 	}
 	create := func(tx *storage.WriteTx) {
 		t.Helper()
-		want(tx, false)
+		wantTree(tx, false)
 		_, err := tx.WriteTree("tree")
 		must(t, err)
-		want(tx, true)
+		wantTree(tx, true)
 	}
 	tx, err := env.Write()
 	must(t, err)
 	create(tx)
 	tx.Rollback()
-	must(t, env.Update(func(tx *storage.WriteTx) error { want(tx, false); return nil }))
+	must(t, env.Update(func(tx *storage.WriteTx) error { wantTree(tx, false); return nil }))
 	must(t, env.Update(func(tx *storage.WriteTx) error { create(tx); return nil }))
-	must(t, env.View(func(tx *storage.ReadTx) error { want(tx, true); return nil }))
+	must(t, env.View(func(tx *storage.ReadTx) error { wantTree(tx, true); return nil }))
 	must(t, env.Update(func(tx *storage.WriteTx) error {
-		want(tx, true)
+		wantTree(tx, true)
 		must(t, tx.Drop("tree"))
-		want(tx, false)
+		wantTree(tx, false)
 		return nil
 	}))
 	must(t, env.Update(func(tx *storage.WriteTx) error { create(tx); return tx.Drop("tree") }))
-	must(t, env.View(func(tx *storage.ReadTx) error { want(tx, false); return nil }))
+	must(t, env.View(func(tx *storage.ReadTx) error { wantTree(tx, false); return nil }))
 }

@@ -63,7 +63,7 @@ func (c *changeSet) encode() {
 			c.payload = b.appendChange(c.payload)
 			continue
 		}
-		c.payload = append(c.payload, preEncoded[b.encoded.at:b.encoded.at+b.encoded.bytes]...)
+		c.payload = append(c.payload, preEncoded[b.encoded.offset:b.encoded.offset+b.encoded.bytes]...)
 		if invariant.Enabled {
 			current := b.appendChange(nil)
 			invariant.Assert(bytes.Equal(current, c.payload[from:]), "page %d was modified without Copy after its change was encoded", b.no)
@@ -81,8 +81,8 @@ func (c *changeSet) encodeHalfAsync() (from int, wait func()) {
 	}
 	from = c.prepared + (len(c.dirty)-c.prepared)/2
 	half := c.dirty[from:]
-	var done sync.WaitGroup
-	done.Go(func() {
+	var wg sync.WaitGroup
+	wg.Go(func() {
 		c.preEncoded = slices.Grow(c.preEncoded, newPageBytes(half))
 		for _, b := range half {
 			if !b.freed {
@@ -90,7 +90,7 @@ func (c *changeSet) encodeHalfAsync() (from int, wait func()) {
 			}
 		}
 	})
-	return from, done.Wait
+	return from, wg.Wait
 }
 
 // newPageBytes returns the total size of the pages that have no previous version. Most new pages
@@ -160,7 +160,7 @@ func (c *changeSet) preEncode(b *buffer) {
 const preEncodeBytesMax = 256 << 10
 
 // A span is a range of changeSet.preEncoded.
-type span struct{ at, bytes int }
+type span struct{ offset, bytes int }
 
 // reservePayload makes the payload large enough for the worst case. It is used for encrypted
 // environments, where growing the slice would leave plaintext behind in the old array.
@@ -181,23 +181,23 @@ func (c *changeSet) isEncrypted() bool {
 
 // freeze makes the versions immutable. It returns the versions that the transaction created and
 // then freed, which are not in the page table.
-func (c *changeSet) freeze() (dead []*buffer) {
+func (c *changeSet) freeze() (freed []*buffer) {
 	for _, b := range c.dirty {
 		b.prevData = nil
 		if b.freed {
-			dead = append(dead, b)
+			freed = append(freed, b)
 		}
 	}
-	return dead
+	return freed
 }
 
 // isEmpty reports whether there is nothing to commit.
-func (c *changeSet) empty() bool { return len(c.dirty) == 0 && len(c.freed) == 0 }
+func (c *changeSet) isEmpty() bool { return len(c.dirty) == 0 && len(c.freed) == 0 }
 
 // reset discards the changes. It keeps the slices for reuse, unless a huge transaction has made
 // them large.
 func (c *changeSet) reset() {
-	const keep = 1 << 14
+	const retainedCapMax = 1 << 14
 	c.frames.reset()
 	if c.isEncrypted() {
 		clear(c.payload)
@@ -206,7 +206,7 @@ func (c *changeSet) reset() {
 	clear(c.dirty)
 	c.dirty, c.freed, c.payload, c.bytes, c.encoded = c.dirty[:0], c.freed[:0], c.payload[:0], 0, false
 	c.preEncoded, c.prepared = c.preEncoded[:0], 0
-	if cap(c.dirty) > keep || cap(c.freed) > keep || max(cap(c.payload), cap(c.preEncoded)) > keep*pageBytes/16 {
+	if cap(c.dirty) > retainedCapMax || cap(c.freed) > retainedCapMax || max(cap(c.payload), cap(c.preEncoded)) > retainedCapMax*pageBytes/16 {
 		c.dirty, c.freed, c.payload, c.preEncoded = nil, nil, nil, nil
 	}
 }

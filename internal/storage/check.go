@@ -33,17 +33,17 @@ func (p Problem) Unwrap() error { return p.Err }
 // one structure, and that no other page is marked as in use.
 //
 // Check reads all used pages of the data file, and needs one bit of memory per page.
-func Check(tx Tx) iter.Seq[Problem] { return checkWith(tx, tx.verifyingPages()) }
+func Check(tx Tx) iter.Seq[Problem] { return checkPages(tx, tx.verifyingPages()) }
 
 // checkPages is like Check, but reads through pages, which must verify each page on every access.
-func checkWith(tx Tx, pages btree.Reader) iter.Seq[Problem] {
+func checkPages(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 	return func(yield func(Problem) bool) {
 		if err := tx.updateCatalog(); err != nil {
 			yield(Problem{Err: err})
 			return
 		}
-		c := &checker{tx: tx, pages: pages, next: tx.nextPage(), yield: yield}
-		c.reached = make([]uint64, c.next/64+1)
+		c := &checker{tx: tx, pages: pages, nextPage: tx.nextPage(), yield: yield}
+		c.reached = make([]uint64, c.nextPage/64+1)
 		c.checkStructures()
 		c.checkFreeSpace()
 	}
@@ -53,7 +53,7 @@ func checkWith(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 type checker struct {
 	tx       Tx
 	pages    btree.Reader // verifies each page on every access
-	next     PageNo
+	nextPage PageNo
 	reached  []uint64 // bitmap of the pages that belong to a structure
 	yield    func(Problem) bool
 	problems int
@@ -112,8 +112,8 @@ func (c *checker) checkStructure(s structureState) {
 
 // markReached records that a run of pages belongs to the structure being checked.
 func (c *checker) markReached(no page.No, pages int) {
-	if no < freespace.FirstPage || no >= c.next || PageNo(pages) > c.next-no {
-		c.reportf("pages %d to %d lie outside of the file, which has %d", no, no+PageNo(pages)-1, c.next)
+	if no < freespace.FirstPage || no >= c.nextPage || PageNo(pages) > c.nextPage-no {
+		c.reportf("pages %d to %d lie outside of the file, which has %d", no, no+PageNo(pages)-1, c.nextPage)
 		return
 	}
 	for i := no; i < no+PageNo(pages); i++ {
@@ -128,25 +128,25 @@ func (c *checker) isReached(no PageNo) bool { return c.reached[no/64]&(1<<(no%64
 
 // checkFreeSpace compares the free space bitmap with the pages that were reached.
 func (c *checker) checkFreeSpace() {
-	view := freespace.View{Pages: c.pages, Next: c.next}
+	view := freespace.View{Pages: c.pages, Next: c.nextPage}
 	for no := range view.BitmapPages() {
 		c.markReached(no, 1)
 	}
-	expect := freespace.FirstPage // the first page not yet accounted for
+	firstUnchecked := freespace.FirstPage // the first page not yet accounted for
 	for run, err := range view.FreeRuns() {
 		if err != nil {
 			c.report(err)
 			return
 		}
-		c.checkLeaks(expect, run.No)
+		c.checkLeaks(firstUnchecked, run.No)
 		for no := run.No; no < run.No+PageNo(run.Pages); no++ {
 			if c.isReached(no) {
 				c.reportf("page %d is in use, but marked as free", no)
 			}
 		}
-		expect = run.No + PageNo(run.Pages)
+		firstUnchecked = run.No + PageNo(run.Pages)
 	}
-	c.checkLeaks(expect, c.next)
+	c.checkLeaks(firstUnchecked, c.nextPage)
 }
 
 // checkLeaks reports the unreachable pages in [from, to), all of which are marked as in use. It

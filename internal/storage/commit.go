@@ -42,7 +42,7 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 		return nil, w.err
 	}
 	prev := w.pending
-	if w.empty() {
+	if w.isEmpty() {
 		tx.committed, tx.commit = true, prev
 		w.end()
 		tx.end()
@@ -75,8 +75,8 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 // exceed the record size limit, the error must surface before another transaction builds on this
 // one.
 func (w *writer) encodeEarly() error {
-	const mayExceed = journal.PayloadBytesMax / 2 // a payload is less than twice the size of its pages
-	if w.pending.Done() && w.bytes < mayExceed {
+	const riskyBytesMin = journal.PayloadBytesMax / 2 // a payload is less than twice the size of its pages
+	if w.pending.Done() && w.bytes < riskyBytesMin {
 		return nil
 	}
 	w.encode()

@@ -79,7 +79,7 @@ func (c *Compaction) open() (err error) {
 	if c.target, err = Open(c.targetOptions()); !vfs.IsTransient(err) {
 		return err
 	}
-	if err := errors.Join(c.DiscardFreePages(), dropCompact(&c.opts)); err != nil {
+	if err := errors.Join(c.DiscardFreePages(), removeCompactionFiles(&c.opts)); err != nil {
 		return err
 	}
 	c.target, err = Open(c.targetOptions())
@@ -159,15 +159,15 @@ func checkAll(env *Env, stop func() error) error {
 		return err
 	}
 	defer tx.Close()
-	var stopped error
-	pages := stoppableReader{pages: tx.verifyingPages(), stop: func() error { stopped = stop(); return stopped }}
-	for problem := range checkWith(tx, pages) {
-		if stopped != nil {
-			return stopped
+	var stopErr error
+	pages := stoppableReader{pages: tx.verifyingPages(), stop: func() error { stopErr = stop(); return stopErr }}
+	for problem := range checkPages(tx, pages) {
+		if stopErr != nil {
+			return stopErr
 		}
 		return &CopyError{Name: problem.Name, Reason: problem.Err.Error()}
 	}
-	return stopped
+	return stopErr
 }
 
 // stoppableReader calls stop before it reads each page.
@@ -251,7 +251,7 @@ func (c *Compaction) Swap() (CompactionResult, error) {
 	if err != nil {
 		return CompactionResult{}, err
 	}
-	if err := writeSwap(&c.opts, marker); err != nil {
+	if err := writeSwapMarker(&c.opts, marker); err != nil {
 		return CompactionResult{}, fmt.Errorf("mark the compacted environment as complete: %w", asDiskFull(err))
 	}
 	c.swapStarted = true
@@ -262,8 +262,8 @@ func (c *Compaction) Swap() (CompactionResult, error) {
 	if err := finishSwap(&c.opts, marker); err != nil {
 		return CompactionResult{}, fmt.Errorf("%w; the next open goes on with it", asDiskFull(err))
 	}
-	after, err := envBytes(&c.opts)
-	return CompactionResult{BytesBefore: c.bytesBefore, BytesAfter: after, UnshippedCommits: unshipped}, err
+	bytesAfter, err := envBytes(&c.opts)
+	return CompactionResult{BytesBefore: c.bytesBefore, BytesAfter: bytesAfter, UnshippedCommits: unshipped}, err
 }
 
 // closeSource closes the original and returns the swap marker that identifies both environments.
@@ -279,11 +279,11 @@ func (c *Compaction) closeSource() (m swapMarker, err error) {
 	if err := source.Close(); err != nil {
 		return m, err
 	}
-	old, err := headerOf(c.opts, c.opts.Dir)
+	old, err := readNewestHeader(c.opts, c.opts.Dir)
 	if err != nil {
 		return m, err
 	}
-	replacement, err := headerOf(c.opts, c.opts.compactPath(""))
+	replacement, err := readNewestHeader(c.opts, c.opts.compactPath(""))
 	return swapMarker{old: old.env, new: replacement.env, sequence: old.sequence}, err
 }
 

@@ -33,18 +33,18 @@ func fillFragmented(t *testing.T, disk *memfs.FS, n int, seed uint64) {
 	for chunk := range slices.Chunk(random.Perm(n), 500) {
 		must(t, env.Update(func(tx *storage.WriteTx) error {
 			for _, i := range chunk {
-				if err := putBoth(tx, i, random); err != nil {
+				if err := putInBothTrees(tx, i, random); err != nil {
 					return err
 				}
 			}
 			return nil
 		}))
 	}
-	must(t, env.Update(func(tx *storage.WriteTx) error { return deleteThirds(tx, n) }))
+	must(t, env.Update(func(tx *storage.WriteTx) error { return deleteEveryThird(tx, n) }))
 	must(t, env.Close())
 }
 
-func putBoth(tx *storage.WriteTx, i int, random *rand.Rand) error {
+func putInBothTrees(tx *storage.WriteTx, i int, random *rand.Rand) error {
 	tree, err := tx.WriteTree("tree")
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func putBoth(tx *storage.WriteTx, i int, random *rand.Rand) error {
 	return fixed.Put(uint64(i), fmt.Appendf(nil, "%08d", i))
 }
 
-func deleteThirds(tx *storage.WriteTx, n int) error {
+func deleteEveryThird(tx *storage.WriteTx, n int) error {
 	tree, err := tx.WriteTree("tree")
 	if err != nil {
 		return err
@@ -73,17 +73,17 @@ func deleteThirds(tx *storage.WriteTx, n int) error {
 		return err
 	}
 	for i := 0; i < n; i += 3 {
-		if err := mustHave(tree.Delete(fmt.Appendf(nil, "key %07d", i))); err != nil {
+		if err := requireFound(tree.Delete(fmt.Appendf(nil, "key %07d", i))); err != nil {
 			return err
 		}
-		if err := mustHave(fixed.Delete(uint64(i))); err != nil {
+		if err := requireFound(fixed.Delete(uint64(i))); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func mustHave(found bool, err error) error {
+func requireFound(found bool, err error) error {
 	if err == nil && !found {
 		return errors.New("an entry is missing")
 	}
@@ -91,7 +91,7 @@ func mustHave(found bool, err error) error {
 }
 
 // smallBatchOptions returns options under which even a small copy takes many transactions.
-func smallBatches(disk *memfs.FS) storage.Options {
+func smallBatchOptions(disk *memfs.FS) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.MaxUnflushedBytes = 16 << 20
 	return opts
@@ -115,12 +115,12 @@ func compact(opts storage.Options, parts []storage.Part) (result storage.Compact
 	return c.Swap()
 }
 
-func digestIn(t *testing.T, disk *memfs.FS) uint64 {
+func diskDigest(t *testing.T, disk *memfs.FS) uint64 {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(disk))
 	must(t, err)
 	storagetest.Check(t, env)
-	digest := digestOf(t, env)
+	digest := envDigest(t, env)
 	must(t, env.Close())
 	return digest
 }
@@ -129,10 +129,10 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 20_000, 1)
-	before := digestIn(t, disk)
-	result, err := compact(smallBatches(disk), treeParts())
+	before := diskDigest(t, disk)
+	result, err := compact(smallBatchOptions(disk), treeParts())
 	must(t, err)
-	if after := digestIn(t, disk); after != before {
+	if after := diskDigest(t, disk); after != before {
 		t.Error("the copy's entries differ from the original's")
 	}
 	if result.BytesAfter > result.BytesBefore*3/5 {
@@ -175,7 +175,7 @@ func TestCompaction_PreservesArbitraryEntries(t *testing.T) {
 		if err := errors.Join(err, env.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := compact(smallBatches(disk), treeParts()); err != nil {
+		if _, err := compact(smallBatchOptions(disk), treeParts()); err != nil {
 			t.Fatal(err)
 		}
 		wantEntries(t, disk, want)
@@ -212,7 +212,7 @@ func TestCompaction_OrderOfOperations(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	fillFragmented(t, disk, 10, 1)
-	_, err := compact(smallBatches(disk), treeParts())
+	_, err := compact(smallBatchOptions(disk), treeParts())
 	must(t, err)
 	var got []string
 	for _, op := range disk.Ops() {
@@ -242,15 +242,15 @@ func TestCompaction_OrderOfOperations(t *testing.T) {
 func TestCopy_RejectsMissingOrWrongPart(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 10, 1)
-	_, err := compact(smallBatches(disk), treeParts()[:1])
+	_, err := compact(smallBatchOptions(disk), treeParts()[:1])
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "fixed" {
 		t.Errorf("compaction with a missing part = %v, want *UnknownStructureError", err)
 	}
-	_, err = compact(smallBatches(disk), []storage.Part{storage.TreePart("tree"), storage.TreePart("fixed")})
+	_, err = compact(smallBatchOptions(disk), []storage.Part{storage.TreePart("tree"), storage.TreePart("fixed")})
 	if _, ok := errors.AsType[*storage.CopyError](err); !ok {
 		t.Errorf("compaction with a part of the wrong kind = %v, want *CopyError", err)
 	}
-	_, err = compact(smallBatches(disk), append(treeParts(), storage.TreePart("not there")))
+	_, err = compact(smallBatchOptions(disk), append(treeParts(), storage.TreePart("not there")))
 	must(t, err)
 }
 
@@ -258,8 +258,8 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 2000, 1)
-	before := digestIn(t, disk)
-	c, err := storage.BeginCompaction(smallBatches(disk))
+	before := diskDigest(t, disk)
+	c, err := storage.BeginCompaction(smallBatchOptions(disk))
 	must(t, err)
 	for _, err := range storage.Copy(c.Source(), c.Target(), treeParts()) {
 		must(t, err)
@@ -276,7 +276,7 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 	}
 	must(t, c.Close())
 	must(t, c.Close())
-	if digestIn(t, disk) != before {
+	if diskDigest(t, disk) != before {
 		t.Error("the original has changed")
 	}
 	if names, _ := disk.List("env"); slices.Contains(names, "compact") {
@@ -289,17 +289,17 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	fillFragmented(t, disk, 2000, 1)
-	leaf := uint64(0)
+	rootPage := uint64(0)
 	env, err := storage.Open(storagetest.Options(disk))
 	must(t, err)
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		tree, _ := tx.Tree("tree")
-		leaf = uint64(tree.State().Root)
+		rootPage = uint64(tree.State().Root)
 		return nil
 	}))
 	must(t, env.Close())
-	disk.Corrupt("env/data", func(b []byte) []byte { b[leaf*8192+4000] ^= 8; return b })
-	_, err = compact(smallBatches(disk), treeParts())
+	disk.Corrupt("env/data", func(b []byte) []byte { b[rootPage*8192+4000] ^= 8; return b })
+	_, err = compact(smallBatchOptions(disk), treeParts())
 	if _, ok := errors.AsType[*storage.CorruptError](err); !ok {
 		t.Errorf("got %v, want the error that stopped the compaction", err)
 	}
@@ -318,25 +318,25 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 	}
 	plain := memfs.New()
 	fillFragmented(t, plain, 300, 1)
-	want := digestIn(t, plain)
+	want := diskDigest(t, plain)
 	disk := plain.AfterCrash(memfs.AllWritten, 0, memfs.Record())
-	_, err := compact(smallBatches(disk), treeParts())
+	_, err := compact(smallBatchOptions(disk), treeParts())
 	must(t, err)
 	random := rand.New(rand.NewPCG(1, 5))
 	for op := range disk.OpCount() + 1 {
 		for range perOp {
-			mode, chance := memfs.CrashModes()[random.IntN(4)], random.Uint64()
-			crashed := disk.CrashAt(op, mode, chance)
-			if got := digestIn(t, crashed); got != want {
-				t.Fatalf("operation %d, %v %#x: the environment has changed", op, mode, chance)
+			mode, seed := memfs.CrashModes()[random.IntN(4)], random.Uint64()
+			crashed := disk.CrashAt(op, mode, seed)
+			if got := diskDigest(t, crashed); got != want {
+				t.Fatalf("operation %d, %v %#x: the environment has changed", op, mode, seed)
 			}
 			names, err := crashed.List("env")
 			must(t, err)
 			if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "compact") || name == "swap" }) {
-				t.Fatalf("operation %d, %v %#x: opening left %q", op, mode, chance, names)
+				t.Fatalf("operation %d, %v %#x: opening left %q", op, mode, seed, names)
 			}
 			if t.Failed() {
-				t.Fatalf("operation %d, %v %#x", op, mode, chance)
+				t.Fatalf("operation %d, %v %#x", op, mode, seed)
 			}
 		}
 	}
@@ -347,12 +347,12 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 20_000, 1)
-	want := digestIn(t, disk)
+	want := diskDigest(t, disk)
 	opts := storagetest.Options(disk)
 	opts.NoMapping, opts.TxPageBytesMax, opts.TxCacheBytes = true, 512<<10, 64<<10
 	_, err := compact(opts, treeParts())
 	must(t, err)
-	if digestIn(t, disk) != want {
+	if diskDigest(t, disk) != want {
 		t.Error("the copy's entries differ from the original's")
 	}
 	env := storagetest.OpenWith(t, opts)
@@ -367,9 +367,9 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 func TestCompaction_PreservesEncryption(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const text = "a text that no file may hold as it is"
-	for _, a := range algorithms {
+	for _, algorithm := range algorithms {
 		disk := memfs.New(memfs.WithoutCrashes())
-		opts := encrypted(disk, a)
+		opts := encryptedOptions(disk, algorithm)
 		env, err := storage.Open(opts)
 		must(t, err)
 		must(t, env.Update(func(tx *storage.WriteTx) error {
@@ -382,7 +382,7 @@ func TestCompaction_PreservesEncryption(t *testing.T) {
 		must(t, env.Close())
 		_, err = compact(opts, treeParts())
 		must(t, err)
-		wantAbsent(t, disk, text)
+		wantNoPlaintext(t, disk, text)
 		names, err := disk.List("env")
 		must(t, err)
 		if diff := cmp.Diff(names, []string{"data", "header.one", "header.two", "journals", "lock"}); diff != "" {
@@ -393,7 +393,7 @@ func TestCompaction_PreservesEncryption(t *testing.T) {
 		if _, ok := errors.AsType[*storage.KeyError](err); !ok {
 			t.Errorf("Open without the key = %v, want *KeyError", err)
 		}
-		env = storagetest.OpenWith(t, encrypted(disk, a))
+		env = storagetest.OpenWith(t, encryptedOptions(disk, algorithm))
 		must(t, env.View(func(tx *storage.ReadTx) error {
 			tree, _ := tx.Tree("tree")
 			if got, _, err := tree.Get([]byte("key")); string(got) != text {

@@ -105,27 +105,27 @@ func (c *copier) plan() error {
 	defer tx.Close()
 	c.tx = tx.ID()
 	existing := map[string]bool{}
-	for name, s := range structuresIn(tx, &err) {
+	for name, s := range allStructures(tx, &err) {
 		existing[name] = true
-		if !hasPartFor(c.parts, name) {
+		if !isCopiedByAnyPart(c.parts, name) {
 			return &UnknownStructureError{Name: name, StructureKind: s.kind.String()}
 		}
 	}
 	if err != nil {
 		return err
 	}
-	var wanted []Part
+	var selected []Part
 	for _, p := range c.parts {
 		if hasAny(p.Names(), existing) {
-			wanted = append(wanted, p)
+			selected = append(selected, p)
 			c.progress.Total += p.Entries(tx)
 		}
 	}
-	c.parts = wanted
+	c.parts = selected
 	return nil
 }
 
-func hasPartFor(parts []Part, name string) bool {
+func isCopiedByAnyPart(parts []Part, name string) bool {
 	for _, p := range parts {
 		if slices.Contains(p.Names(), name) {
 			return true
@@ -145,13 +145,13 @@ func hasAny(names []string, existing map[string]bool) bool {
 
 // allStructures yields the catalog's structures in name order. If the catalog is corrupt, it stops
 // early and stores the error in *err.
-func structuresIn(tx Tx, err *error) iter.Seq2[string, structureState] {
+func allStructures(tx Tx, err *error) iter.Seq2[string, structureState] {
 	return func(yield func(string, structureState) bool) {
 		cursor := tx.catalogView().Cursor()
 		for ok := cursor.First(); ok; ok = cursor.Next() {
-			s, bad := decodeStructure(cursor.Value())
-			if bad != nil {
-				*err = &CorruptError{File: dataName, Err: bad}
+			s, decodeErr := decodeStructure(cursor.Value())
+			if decodeErr != nil {
+				*err = &CorruptError{File: dataName, Err: decodeErr}
 				return
 			}
 			if !yield(string(cursor.Key()), s) {
@@ -217,7 +217,7 @@ func (c *copier) compare() error {
 		return err
 	}
 	defer to.Close()
-	for name, want := range structuresIn(from, &err) {
+	for name, want := range allStructures(from, &err) {
 		got, lookupErr := to.structure(name)
 		switch {
 		case lookupErr != nil:

@@ -34,7 +34,7 @@ func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	w := storagetest.NewWorkload(77)
 	digests := []uint64{w.Digest()} // appended to before acked is raised; read only while no commit runs
 	var acked atomic.Int64
-	var cuts []crashImage
+	var batch []crashImage
 	for i := range images {
 		stop := make(chan struct{})
 		done := make(chan error, 1)
@@ -42,18 +42,18 @@ func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 		for target := acked.Load() + int64(1+i%3); acked.Load() < target && len(done) == 0; {
 			runtime.Gosched()
 		}
-		c := crashImage{from: acked.Load(), name: fmt.Sprintf("image %d, %v", i, memfs.CrashModes()[i%4])}
+		c := crashImage{commitsMin: acked.Load(), name: fmt.Sprintf("image %d, %v", i, memfs.CrashModes()[i%4])}
 		c.disk = disk.AfterCrash(memfs.CrashModes()[i%4], uint64(i))
 		// one commit may be in flight, and a flush may have written the pipelined one after it
-		c.to = acked.Load() + 2
-		cuts = append(cuts, c)
+		c.commitsMax = acked.Load() + 2
+		batch = append(batch, c)
 		close(stop)
 		must(t, <-done)
-		if len(cuts) == 20 || i == images-1 {
-			for _, c := range cuts {
-				c.recover(t, digests)
+		if len(batch) == 20 || i == images-1 {
+			for _, c := range batch {
+				c.checkRecovery(t, digests)
 			}
-			cuts = nil
+			batch = nil
 		}
 	}
 	s := env.Stats()
@@ -66,9 +66,9 @@ func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 // crashImage is the disk after a power cut, with the range of commits that may be the last one on
 // it.
 type crashImage struct {
-	name     string
-	disk     *memfs.FS
-	from, to int64
+	name                   string
+	disk                   *memfs.FS
+	commitsMin, commitsMax int64
 }
 
 // commitUntil makes pipelined commits until stop is closed.
@@ -97,15 +97,15 @@ func commitUntil(stop chan struct{}, env *storage.Env, w *storagetest.Workload, 
 	}
 }
 
-func (c crashImage) recover(t *testing.T, digests []uint64) {
+func (c crashImage) checkRecovery(t *testing.T, digests []uint64) {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(c.disk))
 	if err != nil {
 		t.Fatalf("%s: %v", c.name, err)
 	}
 	defer env.Close()
-	if found := digestOf(t, env); !slices.Contains(digests[c.from:min(c.to+1, int64(len(digests)))], found) {
-		t.Fatalf("%s: recovered the state after %d commits, want %d to %d", c.name, slices.Index(digests, found), c.from, c.to)
+	if found := envDigest(t, env); !slices.Contains(digests[c.commitsMin:min(c.commitsMax+1, int64(len(digests)))], found) {
+		t.Fatalf("%s: recovered the state after %d commits, want %d to %d", c.name, slices.Index(digests, found), c.commitsMin, c.commitsMax)
 	}
 	storagetest.Check(t, env)
 }

@@ -92,7 +92,7 @@ func (h *history) addStats(env *storage.Env) {
 
 // allowedDigests returns the states that recovery may find after a power cut at operation op: the
 // last confirmed state, and the next one if its commit had begun.
-func (h *history) allowed(op int) []uint64 {
+func (h *history) allowedDigests(op int) []uint64 {
 	confirmed, _ := slices.BinarySearchFunc(h.acked, op, func(at, op int) int {
 		if at <= op {
 			return -1
@@ -128,26 +128,26 @@ func TestCommit_SurvivesPowerCut(t *testing.T) {
 		seed = n
 	}
 	const commits = 200
-	var seen crashCoverage // totals over all histories
+	var coverage crashCoverage // totals over all histories
 	var mu sync.Mutex
 	var done atomic.Int64
 	t.Run("history", func(t *testing.T) {
-		for begun := 0; begun < images; seed++ {
-			seed, n := seed, min(images-begun, 5000)
-			begun += n
+		for scheduled := 0; scheduled < images; seed++ {
+			seed, n := seed, min(images-scheduled, 5000)
+			scheduled += n
 			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 				t.Parallel()
 				h := recordHistory(t, seed, commits)
-				own := crashCoverage{Stats: h.stats, depth: h.depth}
-				done.Add(int64(h.crash(t, seed, n, &own)))
+				local := crashCoverage{Stats: h.stats, depth: h.depth}
+				done.Add(int64(h.checkCrashImages(t, seed, n, &local)))
 				mu.Lock()
 				defer mu.Unlock()
-				seen.add(&own)
+				coverage.add(&local)
 			})
 		}
 	})
 	t.Logf("%d crash images, last seed %d", done.Load(), seed-1)
-	seen.want(t)
+	coverage.wantAllCovered(t)
 }
 
 func (c *crashCoverage) add(other *crashCoverage) {
@@ -164,7 +164,7 @@ func (c *crashCoverage) add(other *crashCoverage) {
 	c.spilled += other.spilled
 }
 
-func (c *crashCoverage) want(t *testing.T) {
+func (c *crashCoverage) wantAllCovered(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
 		"journal recycled": int(c.Journals.Recycled), "journal rotated": int(c.Journals.Rotations),
@@ -182,20 +182,20 @@ func (c *crashCoverage) want(t *testing.T) {
 
 // checkCrashImages recovers from the given number of crash images, spread evenly over the
 // operations and crash modes.
-func (h *history) crash(t *testing.T, seed uint64, images int, seen *crashCoverage) int {
+func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, coverage *crashCoverage) int {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
 	ops, modes := h.disk.OpCount()+1, memfs.CrashModes()
 	for i := range images {
 		op := i * ops / images
 		mode := modes[i%len(modes)]
-		chance := random.Uint64()
-		name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, chance)
-		crashed := h.disk.CrashAt(op, mode, chance)
+		crashSeed := random.Uint64()
+		name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, crashSeed)
+		crashed := h.disk.CrashAt(op, mode, crashSeed)
 		if i%8 == 3 {
-			crashed = h.crashAgain(t, name, crashed, random, seen)
+			crashed = h.crashDuringRecovery(t, name, crashed, random, coverage)
 		}
-		h.recover(t, name, crashed, op, seen)
+		h.checkRecovery(t, name, crashed, op, coverage)
 		if t.Failed() {
 			t.FailNow()
 		}
@@ -204,43 +204,43 @@ func (h *history) crash(t *testing.T, seed uint64, images int, seen *crashCovera
 }
 
 // crashDuringRecovery cuts the power during recovery, and returns the resulting disk.
-func (h *history) crashAgain(t *testing.T, name string, crashed *memfs.FS, random *rand.Rand, seen *crashCoverage) *memfs.FS {
+func (h *history) crashDuringRecovery(t *testing.T, name string, crashed *memfs.FS, random *rand.Rand, coverage *crashCoverage) *memfs.FS {
 	t.Helper()
-	whole := crashed.AfterCrash(memfs.AllWritten, 0)
-	env, err := storage.Open(storagetest.Options(whole))
+	uninterrupted := crashed.AfterCrash(memfs.AllWritten, 0)
+	env, err := storage.Open(storagetest.Options(uninterrupted))
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
-	ops := whole.OpCount()
+	ops := uninterrupted.OpCount()
 	must(t, env.Close())
-	dying := crashed.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
-	if _, err := storage.Open(recoveryOptions(dying, random.IntN(3))); err == nil {
+	interrupted := crashed.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
+	if _, err := storage.Open(recoveryOptions(interrupted, random.IntN(3))); err == nil {
 		t.Fatalf("%s: recovery succeeded despite the power cut", name)
 	}
-	seen.crashedInRecovery++
+	coverage.crashedInRecovery++
 	modes := memfs.CrashModes()
-	return dying.AfterCrash(modes[random.IntN(len(modes))], random.Uint64())
+	return interrupted.AfterCrash(modes[random.IntN(len(modes))], random.Uint64())
 }
 
 // checkRecovery opens the image twice. Both times, the environment must be in an allowed state and
 // pass Check.
-func (h *history) recover(t *testing.T, name string, crashed *memfs.FS, op int, seen *crashCoverage) {
+func (h *history) checkRecovery(t *testing.T, name string, crashed *memfs.FS, op int, coverage *crashCoverage) {
 	t.Helper()
-	allowed := h.allowed(op)
+	allowed := h.allowedDigests(op)
 	var first uint64
 	for i := range 2 {
 		env, err := storage.Open(recoveryOptions(crashed, op))
 		if err != nil {
 			t.Fatalf("%s: open %d: %v", name, i, err)
 		}
-		digest := digestOf(t, env)
+		digest := envDigest(t, env)
 		if !slices.Contains(allowed, digest) {
 			t.Fatalf("%s: open %d found the state after %d commits (-1: an unknown state), not after %d or the %d that follow", name, i,
 				slices.Index(h.digests, digest), slices.Index(h.digests, allowed[0]), len(allowed)-1)
 		}
 		if i == 0 {
 			first = digest
-			seen.record(env, allowed, digest)
+			coverage.record(env, allowed, digest)
 		} else if digest != first {
 			t.Fatalf("%s: the second recovery found another state", name)
 		}
@@ -279,10 +279,10 @@ func (c *crashCoverage) record(env *storage.Env, allowed []uint64, digest uint64
 	}
 }
 
-func digestOf(t testing.TB, env *storage.Env) (digest uint64) {
+func envDigest(t testing.TB, env *storage.Env) (digest uint64) {
 	t.Helper()
 	must(t, env.View(func(tx *storage.ReadTx) (err error) {
-		digest, err = storagetest.DigestOf(tx)
+		digest, err = storagetest.ReadDigest(tx)
 		return err
 	}))
 	return digest

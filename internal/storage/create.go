@@ -83,16 +83,16 @@ func (e *Env) createFiles(h header, data []byte) error {
 }
 
 // initialPages returns the contents of an empty environment's data file, and sets state.nextPage.
-func (e *Env) initialPages(m *commitState) ([]byte, error) {
+func (e *Env) initialPages(state *commitState) ([]byte, error) {
 	pages := seedPages{}
 	space, err := freespace.Create(pages)
 	if err != nil {
 		return nil, err
 	}
-	m.nextPage = space.NextPage()
+	state.nextPage = space.NextPage()
 	data := make([]byte, growPagesMin*pageBytes)
 	for no, p := range pages {
-		page.SetTx(p, uint64(m.tx))
+		page.SetTx(p, uint64(state.tx))
 		if err := e.sealInitialPage(p); err != nil {
 			return nil, err
 		}

@@ -36,9 +36,9 @@ var damageTargets = []struct {
 	{"plain", 0, nil},
 	{"AES-GCM", crypt.AESGCM, nil},
 	{"ChaCha20", crypt.ChaCha20Poly1305, nil},
-	{"marked", 0, isMarked},
-	{"moving", 0, isMoving},
-	{"encrypted and marked", crypt.AESGCM, isMarked},
+	{"marked", 0, hasMarkerAndCopy},
+	{"moving", 0, isMidSwap},
+	{"encrypted and marked", crypt.AESGCM, hasMarkerAndCopy},
 }
 
 func exists(disk *memfs.FS, name string) bool {
@@ -46,11 +46,11 @@ func exists(disk *memfs.FS, name string) bool {
 	return err == nil
 }
 
-func isMarked(disk *memfs.FS) bool {
+func hasMarkerAndCopy(disk *memfs.FS) bool {
 	return exists(disk, "env/swap") && exists(disk, "env/compact/data")
 }
 
-func isMoving(disk *memfs.FS) bool {
+func isMidSwap(disk *memfs.FS) bool {
 	return exists(disk, "env/swap") && !exists(disk, "env/compact/data") && exists(disk, "env/compact/header.two")
 }
 
@@ -59,15 +59,15 @@ func isMoving(disk *memfs.FS) bool {
 func newDamageTarget(t *testing.T, number uint64) damageTarget {
 	t.Helper()
 	kind := damageTargets[number%uint64(len(damageTargets))]
-	p := damageTarget{kind: kind.kind, algorithm: kind.algorithm}
+	target := damageTarget{kind: kind.kind, algorithm: kind.algorithm}
 	disk := memfs.New()
-	opts := p.options(disk)
-	p.disk, p.digests = crashedDiskWith(t, opts, disk, number)
+	opts := target.options(disk)
+	target.disk, target.digests = crashedDiskWith(t, opts, disk, number)
 	if kind.reached != nil {
-		p.compact(t, kind.reached)
+		target.compact(t, kind.reached)
 	}
-	p.close(opts)
-	return p
+	target.close(opts)
+	return target
 }
 
 // compact runs a compaction, and keeps the crash image of the first operation at which reached is
@@ -91,7 +91,7 @@ func (d *damageTarget) compact(t *testing.T, reached func(*memfs.FS) bool) {
 
 func (d *damageTarget) options(disk vfs.FS) storage.Options {
 	if d.algorithm != 0 {
-		return encrypted(disk, d.algorithm)
+		return encryptedOptions(disk, d.algorithm)
 	}
 	return storagetest.Options(disk)
 }
@@ -118,25 +118,25 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 	perTarget := min(200, faults/len(damageTargets))
 	random := rand.New(rand.NewPCG(11, uint64(envInt("ROOKERY_DAMAGE_SEED", 12))))
 	byKind, files := map[string]int{}, map[string]int{}
-	var p damageTarget
+	var target damageTarget
 	for i := range faults {
 		if i%perTarget == 0 {
-			p = newDamageTarget(t, uint64(i/perTarget))
+			target = newDamageTarget(t, uint64(i/perTarget))
 		}
-		crashed := p.disk.AfterCrash(memfs.SyncedOnly, 0)
-		f := randomDamage(crashed, random)
-		f.apply(crashed)
-		outcome := p.classify(t, crashed, f)
+		crashed := target.disk.AfterCrash(memfs.SyncedOnly, 0)
+		damage := randomDamage(crashed, random)
+		damage.apply(crashed)
+		outcome := target.classify(t, crashed, damage)
 		if outcome == "wrong" || t.Failed() {
-			t.Fatalf("fault %d, %s: %v was neither detected nor harmless", i, p.kind, f)
+			t.Fatalf("fault %d, %s: %v was neither detected nor harmless", i, target.kind, damage)
 		}
-		byKind[f.kind+": "+outcome]++
-		files[f.kindOfFile()+": "+outcome]++
+		byKind[damage.kind+": "+outcome]++
+		files[damage.fileKind()+": "+outcome]++
 	}
 	t.Logf("%d faults: %v\nof %v", faults, byKind, files)
-	for _, how := range damageKinds {
-		if byKind[how+": found"] == 0 {
-			t.Errorf("no damage of kind %s was ever detected", how)
+	for _, kind := range damageKinds {
+		if byKind[kind+": found"] == 0 {
+			t.Errorf("no damage of kind %s was ever detected", kind)
 		}
 	}
 	for _, file := range []string{
@@ -162,16 +162,16 @@ type injectedDamage struct {
 
 func randomDamage(disk *memfs.FS, random *rand.Rand) injectedDamage {
 	files := slices.DeleteFunc(disk.Files(), func(name string) bool { return path.Base(name) == "lock" })
-	h := injectedDamage{kind: damageKinds[random.IntN(len(damageKinds))], at: random.Uint32(), from: random.Uint32(), bit: random.IntN(8)}
-	h.file, h.other = files[random.IntN(len(files))], files[random.IntN(len(files))]
+	damage := injectedDamage{kind: damageKinds[random.IntN(len(damageKinds))], at: random.Uint32(), from: random.Uint32(), bit: random.IntN(8)}
+	damage.file, damage.other = files[random.IntN(len(files))], files[random.IntN(len(files))]
 	if random.IntN(3) == 0 {
-		h.file = files[0] // the data file of the environment or of its compacted copy
+		damage.file = files[0] // the data file of the environment or of its compacted copy
 	}
-	return h
+	return damage
 }
 
 // fileKind classifies the damaged file.
-func (d injectedDamage) kindOfFile() string {
+func (d injectedDamage) fileKind() string {
 	switch base := path.Base(d.file); {
 	case strings.Contains(d.file, "/compact/"):
 		return "copy"
@@ -232,7 +232,7 @@ func (d injectedDamage) apply(disk *memfs.FS) {
 
 // corrupt returns b with the damage applied.
 func (d injectedDamage) corrupt(b, other []byte) []byte {
-	at := offsetIn(d.at, len(b))
+	at := reduceOffset(d.at, len(b))
 	start := at / page.SizeBytes * page.SizeBytes
 	end := min(start+page.SizeBytes, len(b))
 	switch d.kind {
@@ -241,10 +241,10 @@ func (d injectedDamage) corrupt(b, other []byte) []byte {
 	case "zero":
 		clear(b[start:end])
 	case "misdirect":
-		copy(b[start:end], b[offsetIn(d.from, len(b))/page.SizeBytes*page.SizeBytes:])
+		copy(b[start:end], b[reduceOffset(d.from, len(b))/page.SizeBytes*page.SizeBytes:])
 	case "stray":
 		if len(other) > 0 {
-			copy(b[start:end], other[offsetIn(d.from, len(other))/page.SizeBytes*page.SizeBytes:])
+			copy(b[start:end], other[reduceOffset(d.from, len(other))/page.SizeBytes*page.SizeBytes:])
 		}
 	case "tear":
 		junk := rand.New(rand.NewPCG(uint64(d.at), uint64(d.from)))
@@ -259,10 +259,10 @@ func (d injectedDamage) corrupt(b, other []byte) []byte {
 
 // reduceOffset reduces a random number to [0, n). It uses uint64 because a 32-bit int cannot hold
 // every uint32.
-func offsetIn(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n)) }
+func reduceOffset(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n)) }
 
 // classify opens the damaged environment, reads all of it, and returns the outcome.
-func (d *damageTarget) classify(t *testing.T, disk *memfs.FS, h injectedDamage) (outcome string) {
+func (d *damageTarget) classify(t *testing.T, disk *memfs.FS, damage injectedDamage) (outcome string) {
 	t.Helper()
 	opts := d.options(disk)
 	defer d.close(opts)
@@ -278,7 +278,7 @@ func (d *damageTarget) classify(t *testing.T, disk *memfs.FS, h injectedDamage) 
 	tx, err := env.Read()
 	must(t, err)
 	defer tx.Close()
-	got, err := storagetest.DigestOf(tx)
+	got, err := storagetest.ReadDigest(tx)
 	if err != nil {
 		wantCorrupt(t, "reading", err)
 		return "found"
@@ -286,15 +286,15 @@ func (d *damageTarget) classify(t *testing.T, disk *memfs.FS, h injectedDamage) 
 	if got == d.digests[len(d.digests)-1] {
 		return "harmless"
 	}
-	if last := len(d.digests); slices.Contains(d.digests[max(0, last-1-h.lostCommitsMax()):], got) {
+	if last := len(d.digests); slices.Contains(d.digests[max(0, last-1-damage.lostCommitsMax()):], got) {
 		return "tail lost"
 	}
 	return "wrong"
 }
 
-func wantCorrupt(t *testing.T, what string, err error) {
+func wantCorrupt(t *testing.T, operation string, err error) {
 	t.Helper()
 	if fault.Of(err) != fault.Corrupt {
-		t.Errorf("%s failed with %v, want an error of kind corrupt", what, err)
+		t.Errorf("%s failed with %v, want an error of kind corrupt", operation, err)
 	}
 }

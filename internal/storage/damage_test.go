@@ -52,17 +52,17 @@ func crashedDiskWith(t *testing.T, opts storage.Options, disk *memfs.FS, seed ui
 	return crashed, digests
 }
 
-func TestOpen_UsesTheOtherHeader(t *testing.T) {
+func TestOpen_FallsBackToIntactHeader(t *testing.T) {
 	flip := func(b []byte) []byte { b[50]++; return b }
 	for _, file := range []string{headerOne, headerTwo} {
-		for how, change := range map[string]func([]byte) []byte{
+		for damageKind, change := range map[string]func([]byte) []byte{
 			"flip": flip, "cut": func(b []byte) []byte { return b[:100] }, "empty": func([]byte) []byte { return nil },
 		} {
 			disk, digests := crashedDisk(t, 3)
 			disk.Corrupt(file, change)
 			env := storagetest.Open(t, disk)
-			if got := digestOf(t, env); got != digests[len(digests)-1] {
-				t.Errorf("%s of %s: recovered the wrong state", how, file)
+			if got := envDigest(t, env); got != digests[len(digests)-1] {
+				t.Errorf("%s of %s: recovered the wrong state", damageKind, file)
 			}
 			must(t, env.Close())
 		}
@@ -76,7 +76,7 @@ func TestOpen_UsesTheOtherHeader(t *testing.T) {
 	}
 }
 
-func TestOpen_LeavesANewerFormatAlone(t *testing.T) {
+func TestOpen_RejectsNewerFormatWithoutChanges(t *testing.T) {
 	disk, _ := crashedDisk(t, 4)
 	disk.Corrupt(headerTwo, func(b []byte) []byte {
 		binary.LittleEndian.PutUint32(b[8:], storage.FormatVersion+1)
@@ -96,10 +96,10 @@ func TestOpen_LeavesANewerFormatAlone(t *testing.T) {
 
 // Commits by a newer release are in records that this release cannot read. Recovery must not
 // mistake them for the end of the log.
-func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
+func TestOpen_RejectsNewerJournalWithoutChanges(t *testing.T) {
 	disk, _ := crashedDisk(t, 4)
 	last, at, newest := "", 0, uint64(0)
-	for _, name := range journalsOf(t, disk) {
+	for _, name := range activeJournals(t, disk) {
 		b, err := vfs.ReadFile(disk, name)
 		must(t, err)
 		for off := 0; off < len(b); off += journal.BlockBytes {
@@ -169,7 +169,7 @@ func TestOpen_IgnoreInvalidJournalOption(t *testing.T) {
 	opts.IgnoreInvalidJournal = true
 	env, err := storage.Open(opts)
 	must(t, err)
-	if got := digestOf(t, env); got == digests[len(digests)-1] {
+	if got := envDigest(t, env); got == digests[len(digests)-1] {
 		t.Error("nothing was lost: the test damaged the wrong place")
 	}
 	must(t, env.Update(func(tx *storage.WriteTx) error { _, err := tx.WriteTree("new"); return err }))
@@ -195,7 +195,7 @@ func TestRead_CorruptPageFailsEnvironment(t *testing.T) {
 	must(t, err)
 	defer env.Close()
 	var corrupt *storage.CorruptError
-	err = env.View(func(tx *storage.ReadTx) error { _, err := storagetest.DigestOf(tx); return err })
+	err = env.View(func(tx *storage.ReadTx) error { _, err := storagetest.ReadDigest(tx); return err })
 	if !errors.As(err, &corrupt) || corrupt.Page == 0 {
 		t.Fatalf("got %v, want *CorruptError with a page", err)
 	}

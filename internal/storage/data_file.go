@@ -91,20 +91,20 @@ func (d *dataFile) refreshView() error {
 func (d *dataFile) allocate(need int64) error {
 	d.allocMu.Lock()
 	defer d.allocMu.Unlock()
-	have := d.allocated.Load()
-	if need <= have {
+	allocated := d.allocated.Load()
+	if need <= allocated {
 		return nil
 	}
-	want := max(need, have+min(have, growPagesMax), growPagesMin)
-	err := d.extend(have, want)
+	want := max(need, allocated+min(allocated, growPagesMax), growPagesMin)
+	err := d.extend(allocated, want)
 	if errors.Is(err, vfs.ErrNoSpace) && want > need {
-		err = d.extend(have, need)
+		err = d.extend(allocated, need)
 	}
 	return err
 }
 
-func (d *dataFile) extend(have, pages int64) error {
-	if err := d.file.Allocate(have*pageBytes, (pages-have)*pageBytes); err != nil {
+func (d *dataFile) extend(allocated, pages int64) error {
+	if err := d.file.Allocate(allocated*pageBytes, (pages-allocated)*pageBytes); err != nil {
 		return fmt.Errorf("extend data file to %d pages: %w", pages, err)
 	}
 	d.allocated.Store(pages)
@@ -121,17 +121,17 @@ func (d *dataFile) put(b *buffer) error {
 		}
 	}
 	d.view.clearVerified(b.no, b.pages())
-	at := len(d.sealed)
+	offset := len(d.sealed)
 	d.sealed = append(d.sealed, b.data...)
 	if d.crypto != nil {
-		d.crypto.seal(d.sealed, at, b)
+		d.crypto.seal(d.sealed, offset, b)
 	} else {
-		page.Seal(d.sealed[at:])
+		page.Seal(d.sealed[offset:])
 	}
-	if last := len(d.runs) - 1; last >= 0 && d.runs[last].end() == b.no && at-d.runs[last].from < runBytesMax {
+	if last := len(d.runs) - 1; last >= 0 && d.runs[last].end() == b.no && offset-d.runs[last].from < runBytesMax {
 		d.runs[last].to = len(d.sealed)
 	} else {
-		d.runs = append(d.runs, sealedRun{no: b.no, from: at, to: len(d.sealed)})
+		d.runs = append(d.runs, sealedRun{no: b.no, from: offset, to: len(d.sealed)})
 	}
 	return nil
 }

@@ -46,29 +46,29 @@ func grow(t *testing.T, pages, need, pagesMax int64) (int64, error) {
 	return d.pages, err
 }
 
-func TestDataFile_DoublesToAGibibyteThenGrowsByOne(t *testing.T) {
+func TestDataFile_DoublesUpTo1GiBThenGrowsLinearly(t *testing.T) {
 	const gib, unlimited = growPagesMax, 1 << 40
 	if gib*pageBytes != 1<<30 {
 		t.Errorf("growPagesMax is %d bytes, want 1 GiB", gib*pageBytes)
 	}
-	f := func(pages, need, want int64) {
+	checkGrowth := func(pages, need, want int64) {
 		t.Helper()
 		got, err := grow(t, pages, need, unlimited)
 		if err != nil || got != want {
 			t.Errorf("%d pages, %d needed: grew to %d, %v; want %d", pages, need, got, err, want)
 		}
 	}
-	f(0, 3, growPagesMin)
-	f(growPagesMin, growPagesMin, growPagesMin) // already large enough
-	f(growPagesMin, growPagesMin+1, 2*growPagesMin)
-	f(growPagesMin, 1000, 1000) // more than double
-	f(gib/2, gib/2+1, gib)
-	f(gib-1, gib, 2*gib-2) // the last doubling
-	f(gib, gib+1, 2*gib)   // the first fixed step, which equals a doubling
-	f(gib+1, gib+2, 2*gib+1)
-	f(2*gib, 2*gib+1, 3*gib) // no doubling any more
-	f(1000*gib, 1000*gib+1, 1001*gib)
-	f(2*gib, 5*gib, 5*gib) // one huge value
+	checkGrowth(0, 3, growPagesMin)
+	checkGrowth(growPagesMin, growPagesMin, growPagesMin) // already large enough
+	checkGrowth(growPagesMin, growPagesMin+1, 2*growPagesMin)
+	checkGrowth(growPagesMin, 1000, 1000) // more than double
+	checkGrowth(gib/2, gib/2+1, gib)
+	checkGrowth(gib-1, gib, 2*gib-2) // the last doubling
+	checkGrowth(gib, gib+1, 2*gib)   // the first fixed step, which equals a doubling
+	checkGrowth(gib+1, gib+2, 2*gib+1)
+	checkGrowth(2*gib, 2*gib+1, 3*gib) // no doubling any more
+	checkGrowth(1000*gib, 1000*gib+1, 1001*gib)
+	checkGrowth(2*gib, 5*gib, 5*gib) // one huge value
 }
 
 func TestDataFile_GrowsMinimallyOnFullDisk(t *testing.T) {

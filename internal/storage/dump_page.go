@@ -29,11 +29,11 @@ func (e *Env) DumpPage(w io.Writer, no PageNo) error {
 			_, err = fmt.Fprintf(w, "page %d: free\n", no)
 			return err
 		}
-		head, err := tx.readPageHeader(no)
+		header, err := tx.readPageHeader(no)
 		if err != nil {
 			return err
 		}
-		_, err = io.WriteString(w, head.text(no))
+		_, err = io.WriteString(w, header.format(no))
 		return err
 	})
 }
@@ -88,13 +88,13 @@ func (tx *ReadTx) unflushedVersion(no PageNo) *buffer {
 // findRunStart returns the first page of the overflow run in the data file that contains page no,
 // or no itself if there is none. Only the first page of a run has a header with its own number.
 func (tx *ReadTx) findRunStart(no PageNo) (PageNo, error) {
-	var head [page.HeaderBytes]byte
+	var header [page.HeaderBytes]byte
 	for first := no - 1; first >= freespace.FirstPage && no-first < page.RunPagesMax; first-- {
-		if err := tx.snap.file.read(head[:], first); err != nil {
+		if err := tx.snap.file.read(header[:], first); err != nil {
 			return 0, err
 		}
-		if page.Number(head[:]) == first {
-			if first+PageNo(page.RunLen(head[:])) > no {
+		if page.Number(header[:]) == first {
+			if first+PageNo(page.RunLen(header[:])) > no {
 				return first, nil
 			}
 			return no, nil
@@ -104,7 +104,7 @@ func (tx *ReadTx) findRunStart(no PageNo) (PageNo, error) {
 }
 
 // format formats the header, with the field names and order of docs/format/page.md.
-func (h *pageHeader) text(no PageNo) string {
+func (h *pageHeader) format(no PageNo) string {
 	p := h.bytes[:]
 	if h.first != no {
 		return fmt.Sprintf("page %d: in the overflow run that starts at page %d\n", no, h.first)
@@ -113,38 +113,38 @@ func (h *pageHeader) text(no PageNo) string {
 		return fmt.Sprintf("page %d: not written yet, its header is all zeros\n", no)
 	}
 	text := fmt.Sprintf("page %d: %v\n", no, page.KindOf(p))
-	line := func(field, value string) { text += fmt.Sprintf("  %-12s %s\n", field, value) }
-	line("number", fmt.Sprint(page.Number(p)))
-	line("kind", fmt.Sprint(uint8(page.KindOf(p))))
-	line("flags", fmt.Sprint(page.Flags(p)))
-	line("lower", fmt.Sprint(page.Lower(p)))
-	line("upper", fmt.Sprint(page.Upper(p)))
-	line("dead", fmt.Sprint(page.Dead(p)))
-	line("overflow", fmt.Sprint(page.OverflowBytes(p)))
-	line("transaction", fmt.Sprint(page.Tx(p)))
-	line("owner", fmt.Sprint(page.Owner(p)))
+	addLine := func(field, value string) { text += fmt.Sprintf("  %-12s %s\n", field, value) }
+	addLine("number", fmt.Sprint(page.Number(p)))
+	addLine("kind", fmt.Sprint(uint8(page.KindOf(p))))
+	addLine("flags", fmt.Sprint(page.Flags(p)))
+	addLine("lower", fmt.Sprint(page.Lower(p)))
+	addLine("upper", fmt.Sprint(page.Upper(p)))
+	addLine("dead", fmt.Sprint(page.Dead(p)))
+	addLine("overflow", fmt.Sprint(page.OverflowBytes(p)))
+	addLine("transaction", fmt.Sprint(page.Tx(p)))
+	addLine("owner", fmt.Sprint(page.Owner(p)))
 	switch {
 	case h.unflushed:
-		line("checksum", "none yet: this version is only in the journals")
+		addLine("checksum", "none yet: this version is only in the journals")
 	case h.encrypted:
-		line("MAC", fmt.Sprintf("%x, %s", page.MAC(p), h.status()))
-		line("nonce", fmt.Sprintf("%x", page.Nonce(p)))
+		addLine("MAC", fmt.Sprintf("%x, %s", page.MAC(p), h.status()))
+		addLine("nonce", fmt.Sprintf("%x", page.Nonce(p)))
 	default:
-		line("checksum", fmt.Sprintf("%016x, %s", page.StoredChecksum(p), h.status()))
+		addLine("checksum", fmt.Sprintf("%016x, %s", page.StoredChecksum(p), h.status()))
 	}
 	return text
 }
 
 // status describes the result of verifying the page.
 func (h *pageHeader) status() string {
-	var sum *page.ChecksumError
-	var tag *crypt.TamperError
+	var checksumErr *page.ChecksumError
+	var tamperErr *crypt.TamperError
 	switch {
 	case h.verifyErr == nil:
 		return "valid"
-	case errors.As(h.verifyErr, &sum) && sum.Reason == page.BadChecksum:
-		return fmt.Sprintf("does not match: the page has %016x", sum.Got)
-	case errors.As(h.verifyErr, &tag) && tag.Reason == crypt.BadTag:
+	case errors.As(h.verifyErr, &checksumErr) && checksumErr.Reason == page.BadChecksum:
+		return fmt.Sprintf("does not match: the page has %016x", checksumErr.Got)
+	case errors.As(h.verifyErr, &tamperErr) && tamperErr.Reason == crypt.BadTag:
 		return "does not match the page"
 	}
 	return fmt.Sprintf("invalid: %v", h.verifyErr)

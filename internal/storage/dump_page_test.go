@@ -52,7 +52,7 @@ func wantDumped(t *testing.T, pages []string, words ...string) int {
 }
 
 func TestDumpPage_ShowsHeaders(t *testing.T) {
-	f := func(opts func(disk *memfs.FS) storage.Options, sealed, damaged string) {
+	checkDump := func(opts func(disk *memfs.FS) storage.Options, wantSealField, wantDamageText string) {
 		t.Helper()
 		disk := memfs.New(memfs.WithoutCrashes())
 		env, err := storage.Open(opts(disk))
@@ -71,8 +71,8 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 		}
 		wantDumped(t, pages, "page 0: reserved")
 		wantDumped(t, pages, "page 2: bitmap", "number       2\n", "flags        0\n")
-		leaf := wantDumped(t, pages, ": leaf", "transaction  ", sealed, ", valid")
-		run := wantDumped(t, pages, ": overflow", fmt.Sprintf("overflow     %d\n", 3*page.SizeBytes), sealed, ", valid")
+		leaf := wantDumped(t, pages, ": leaf", "transaction  ", wantSealField, ", valid")
+		run := wantDumped(t, pages, ": overflow", fmt.Sprintf("overflow     %d\n", 3*page.SizeBytes), wantSealField, ", valid")
 		wantDumped(t, pages, fmt.Sprintf("page %d: in the overflow run that starts at page %d\n", run+3, run))
 
 		disk.Corrupt(dataFile, func(b []byte) []byte {
@@ -83,8 +83,8 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 			return b
 		})
 		pages, _ = reopenedPages(t, opts(disk))
-		if got := pages[leaf]; !strings.Contains(got, damaged) {
-			t.Errorf("a damaged page: got\n%swant %q", got, damaged)
+		if got := pages[leaf]; !strings.Contains(got, wantDamageText) {
+			t.Errorf("a damaged page: got\n%swant %q", got, wantDamageText)
 		}
 		if got, want := pages[run], fmt.Sprintf("found page %d in its place", leaf); !strings.Contains(got, want) {
 			t.Errorf("a misplaced page: got\n%swant %q", got, want)
@@ -95,15 +95,15 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 		opts.Encryption = nil
 		return opts
 	}
-	f(plain, "checksum     ", "does not match: the page has ")
-	for _, a := range algorithms {
-		f(func(disk *memfs.FS) storage.Options { return encrypted(disk, a) }, "nonce        ", "does not match the page")
+	checkDump(plain, "checksum     ", "does not match: the page has ")
+	for _, algorithm := range algorithms {
+		checkDump(func(disk *memfs.FS) storage.Options { return encryptedOptions(disk, algorithm) }, "nonce        ", "does not match the page")
 	}
 }
 
 // An unflushed page has no checksum yet, and a freed page is shown without its header.
 func TestDumpPage_ShowsUnflushedAndFreePages(t *testing.T) {
-	opts := encrypted(memfs.New(), crypt.AESGCM)
+	opts := encryptedOptions(memfs.New(), crypt.AESGCM)
 	env := storagetest.OpenWith(t, opts)
 	must(t, put(env, "large", strings.Repeat("x", 3*page.SizeBytes)))
 	pages, _ := dumpedPages(env)

@@ -21,18 +21,18 @@ import (
 var algorithms = []crypt.Algorithm{crypt.AESGCM, crypt.ChaCha20Poly1305}
 
 // encryptedOptions returns storagetest.Options with encryption enabled.
-func encrypted(disk vfs.FS, a crypt.Algorithm) storage.Options {
+func encryptedOptions(disk vfs.FS, algorithm crypt.Algorithm) storage.Options {
 	opts := storagetest.Options(disk)
-	opts.Encryption = storagetest.Encryption(a, 7)
+	opts.Encryption = storagetest.Encryption(algorithm, 7)
 	return opts
 }
 
 // No file of the environment may contain plaintext at any time.
 func TestEncrypted_NoFileContainsPlaintext(t *testing.T) {
 	const marker = "Quoth the rook, for evermore"
-	for _, a := range algorithms {
+	for _, algorithm := range algorithms {
 		disk := memfs.New()
-		opts := encrypted(disk, a)
+		opts := encryptedOptions(disk, algorithm)
 		opts.CompressAboveBytes = -1
 		env, err := storage.Open(opts)
 		must(t, err)
@@ -44,33 +44,33 @@ func TestEncrypted_NoFileContainsPlaintext(t *testing.T) {
 			if i%20 == 0 {
 				must(t, env.Sync())
 			}
-			wantAbsent(t, disk, marker)
+			wantNoPlaintext(t, disk, marker)
 		}
 		must(t, env.Close())
-		wantAbsent(t, disk, marker)
+		wantNoPlaintext(t, disk, marker)
 	}
 }
 
-func wantAbsent(t *testing.T, disk *memfs.FS, marker string) {
+func wantNoPlaintext(t *testing.T, disk *memfs.FS, marker string) {
 	t.Helper()
-	found := 0
+	files := 0
 	for _, name := range disk.Files() {
 		data, err := vfs.ReadFile(disk, name)
 		must(t, err)
 		if bytes.Contains(data, []byte(marker)) {
 			t.Fatalf("%s contains the plaintext", name)
 		}
-		found++
+		files++
 	}
-	if found < 4 {
-		t.Fatalf("checked %d files, want at least 4", found)
+	if files < 4 {
+		t.Fatalf("checked %d files, want at least 4", files)
 	}
 }
 
 // Each mismatch between the key and the files has its own error message, and leaves the files
 // unchanged.
 func TestEncrypted_RejectsKeyMismatch(t *testing.T) {
-	f := func(created, opened *storage.Encryption, want string) {
+	wantKeyError := func(created, opened *storage.Encryption, want string) {
 		t.Helper()
 		disk := memfs.New(memfs.Record())
 		opts := storagetest.Options(disk)
@@ -83,8 +83,8 @@ func TestEncrypted_RejectsKeyMismatch(t *testing.T) {
 
 		opts.Encryption = opened
 		_, err = storage.Open(opts)
-		var wrong *storage.KeyError
-		if !errors.As(err, &wrong) || fault.Of(err) != fault.Forbidden || !strings.Contains(err.Error(), want) {
+		var keyErr *storage.KeyError
+		if !errors.As(err, &keyErr) || fault.Of(err) != fault.Forbidden || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want *KeyError with %q", err, want)
 		}
 		for _, op := range disk.Ops()[before:] {
@@ -98,10 +98,10 @@ func TestEncrypted_RejectsKeyMismatch(t *testing.T) {
 		must(t, env.View(func(tx *storage.ReadTx) error { get(t, tx, "key"); return nil }))
 		must(t, env.Close())
 	}
-	right := storagetest.Encryption(crypt.AESGCM, 1)
-	f(right, nil, "no key was given")
-	f(nil, right, "not encrypted")
-	f(right, otherKey(t), "not the key")
+	key := storagetest.Encryption(crypt.AESGCM, 1)
+	wantKeyError(key, nil, "no key was given")
+	wantKeyError(nil, key, "not encrypted")
+	wantKeyError(key, otherKey(t), "not the key")
 }
 
 func otherKey(t *testing.T) *storage.Encryption {
@@ -118,9 +118,9 @@ func otherKey(t *testing.T) *storage.Encryption {
 // truncates the file there. Reads must then return either the correct data or an error.
 func TestEncrypted_DetectsTampering(t *testing.T) {
 	const seed = 11
-	for _, a := range algorithms {
+	for _, algorithm := range algorithms {
 		disk := memfs.New()
-		env, err := storage.Open(encrypted(disk, a))
+		env, err := storage.Open(encryptedOptions(disk, algorithm))
 		must(t, err)
 		w := storagetest.NewWorkload(seed)
 		for range 30 {
@@ -139,18 +139,18 @@ func TestEncrypted_DetectsTampering(t *testing.T) {
 		if testing.Short() {
 			step *= 7
 		}
-		found, changes := 0, 0
+		detected, changes := 0, 0
 		for at := 0; at < len(intact); at += step {
 			for _, changed := range tamper(random, at, intact, older) {
 				disk.Corrupt(dataFile, func([]byte) []byte { return changed })
 				changes++
-				if !readsCorrectly(t, disk, a, w.Digest()) {
-					found++
+				if !readsCorrectly(t, disk, algorithm, w.Digest()) {
+					detected++
 				}
 			}
 		}
-		if found < changes/3 { // the other changes hit free pages or have no effect
-			t.Errorf("%v: %d of %d changes were detected, want at least a third", a, found, changes)
+		if detected < changes/3 { // the other changes hit free pages or have no effect
+			t.Errorf("%v: %d of %d changes were detected, want at least a third", algorithm, detected, changes)
 		}
 	}
 }
@@ -164,7 +164,7 @@ func fileBytes(t *testing.T, disk *memfs.FS, name string) []byte {
 
 // tamper returns variants of the intact file, each with one change to the page at offset at.
 func tamper(random *rand.Rand, at int, intact, older []byte) [][]byte {
-	with := func(p []byte) []byte {
+	withPage := func(p []byte) []byte {
 		b := bytes.Clone(intact)
 		copy(b[at:at+page.SizeBytes], p)
 		return b
@@ -172,9 +172,9 @@ func tamper(random *rand.Rand, at int, intact, older []byte) [][]byte {
 	flipped := bytes.Clone(intact[at : at+page.SizeBytes])
 	flipped[random.IntN(len(flipped))] ^= 1 << random.IntN(8)
 	other := random.IntN(len(intact)/page.SizeBytes) * page.SizeBytes
-	files := [][]byte{with(flipped), with(intact[other:]), bytes.Clone(intact[:at+random.IntN(page.SizeBytes)])}
+	files := [][]byte{withPage(flipped), withPage(intact[other:]), bytes.Clone(intact[:at+random.IntN(page.SizeBytes)])}
 	if at < len(older) {
-		files = append(files, with(older[at:]))
+		files = append(files, withPage(older[at:]))
 	}
 	return files
 }
@@ -182,9 +182,9 @@ func tamper(random *rand.Rand, at int, intact, older []byte) [][]byte {
 // readsCorrectly opens the environment read-only and reports whether all data was read correctly.
 // Wrong data without an error fails the test. An older version of a page can go undetected if the
 // structures remain consistent, because it is indistinguishable from a lost write.
-func readsCorrectly(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64) bool {
+func readsCorrectly(t *testing.T, disk *memfs.FS, algorithm crypt.Algorithm, want uint64) bool {
 	t.Helper()
-	opts := encrypted(disk, a)
+	opts := encryptedOptions(disk, algorithm)
 	opts.ReadOnly = true
 	// runs after env.Close; hundreds of leaked arenas would take half a gigabyte
 	defer opts.Encryption.Memory.Close()
@@ -198,7 +198,7 @@ func readsCorrectly(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64
 		for problem := range storage.Check(tx) {
 			return problem
 		}
-		digest, err = storagetest.DigestOf(tx)
+		digest, err = storagetest.ReadDigest(tx)
 		return err
 	})
 	if err == nil && digest != want {
@@ -209,7 +209,7 @@ func readsCorrectly(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64
 
 // While the environment is idle, the key is sealed and no page memory is in use.
 func TestEncrypted_WipesKeysWhenIdle(t *testing.T) {
-	opts := encrypted(memfs.New(), crypt.AESGCM)
+	opts := encryptedOptions(memfs.New(), crypt.AESGCM)
 	env := storagetest.OpenWith(t, opts)
 	must(t, put(env, "key", "value"))
 	must(t, env.Flush())
@@ -232,7 +232,7 @@ func TestEncrypted_WipesKeysWhenIdle(t *testing.T) {
 
 // Unseal returns the plaintext only for unmodified input with the same associated data.
 func TestSealer_RoundTripsAndDetectsTampering(t *testing.T) {
-	env := storagetest.OpenWith(t, encrypted(memfs.New(), crypt.AESGCM))
+	env := storagetest.OpenWith(t, encryptedOptions(memfs.New(), crypt.AESGCM))
 	s, isEncrypted := env.Sealer()
 	if !isEncrypted {
 		t.Fatal("Sealer reports that the environment is not encrypted")
@@ -247,7 +247,7 @@ func TestSealer_RoundTripsAndDetectsTampering(t *testing.T) {
 	if got, err := s.Unseal([]byte("a "), sealed, associated); err != nil || string(got) != "a dictionary" {
 		t.Errorf("Unseal = %q, %v, want the plaintext for intact input and only an error otherwise", got, err)
 	}
-	refused := func(sealed, associated []byte) {
+	wantRejected := func(sealed, associated []byte) {
 		t.Helper()
 		if got, err := s.Unseal(nil, sealed, associated); err == nil || len(got) > 0 {
 			t.Errorf("Unseal = %q, %v, want the plaintext for intact input and only an error otherwise", got, err)
@@ -256,8 +256,8 @@ func TestSealer_RoundTripsAndDetectsTampering(t *testing.T) {
 	for i := range sealed {
 		changed := bytes.Clone(sealed)
 		changed[i] ^= 1
-		refused(changed, associated)
-		refused(sealed[:i], associated)
+		wantRejected(changed, associated)
+		wantRejected(sealed[:i], associated)
 	}
-	refused(sealed, []byte("dictionaries.two"))
+	wantRejected(sealed, []byte("dictionaries.two"))
 }

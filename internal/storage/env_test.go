@@ -13,7 +13,7 @@ import (
 
 // The workload of the in-memory tests must also pass on the real file system, with the background
 // goroutines running.
-func TestEnv_OnARealDisk(t *testing.T) {
+func TestEnv_RunsWorkloadOnRealDisk(t *testing.T) {
 	opts := storagetest.Options(vfs.OS())
 	opts.Dir, opts.ManualFlush = t.TempDir(), false
 	opts.FlushAboveBytes, opts.SyncAboveBytes = 256<<10, 512<<10
@@ -21,13 +21,13 @@ func TestEnv_OnARealDisk(t *testing.T) {
 	for range 3 {
 		env, err := storage.Open(opts)
 		must(t, err)
-		if got := digestOf(t, env); got != w.Digest() {
+		if got := envDigest(t, env); got != w.Digest() {
 			t.Fatalf("wrong state after %d commits and a reopen", w.Commits())
 		}
 		for range 100 {
 			must(t, w.Commit(env))
 		}
-		if got := digestOf(t, env); got != w.Digest() {
+		if got := envDigest(t, env); got != w.Digest() {
 			t.Fatalf("wrong state after %d commits", w.Commits())
 		}
 		storagetest.Check(t, env)

@@ -48,8 +48,8 @@ func (e *DiskFullError) Unwrap() error { return e.Err }
 
 // IsDiskFull reports whether err is a *DiskFullError that freeing disk space would resolve.
 func IsDiskFull(err error) bool {
-	_, refused := errors.AsType[*DiskFullError](err)
-	return refused && !errors.Is(err, vfs.ErrExhausted)
+	_, ok := errors.AsType[*DiskFullError](err)
+	return ok && !errors.Is(err, vfs.ErrExhausted)
 }
 
 // ReaderTooOldError reports that a write was refused because the page versions retained for old

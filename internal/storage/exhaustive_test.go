@@ -30,7 +30,7 @@ type shortRun struct {
 // actions are the steps that sequences are built from.
 var actions = []struct {
 	name string
-	do   func(*shortRun)
+	run  func(*shortRun)
 }{
 	{"put", func(b *shortRun) { b.put("t", "short", fmt.Sprint("value ", len(b.states))) }},
 	{"delete", func(b *shortRun) {
@@ -105,11 +105,11 @@ func (r *shortRun) commit(change func(*storage.WriteTx) error) {
 	r.began = append(r.began, r.disk.OpCount())
 	must(r.t, r.env.Update(change))
 	r.acked = append(r.acked, r.disk.OpCount())
-	r.states = append(r.states, entriesOf(r.t, r.env))
+	r.states = append(r.states, renderEntries(r.t, r.env))
 }
 
 // renderEntries renders the entire contents of an environment that holds only trees.
-func entriesOf(t *testing.T, env *storage.Env) string {
+func renderEntries(t *testing.T, env *storage.Env) string {
 	t.Helper()
 	all := map[string]string{}
 	must(t, env.View(func(tx *storage.ReadTx) error {
@@ -136,19 +136,19 @@ func entriesOf(t *testing.T, env *storage.Env) string {
 // playSequence runs a sequence on a copy of start, and closes the environment.
 func playSequence(t *testing.T, start *memfs.FS, sequence []int) *shortRun {
 	t.Helper()
-	b := &shortRun{t: t, disk: start.AfterCrash(memfs.AllWritten, 0, memfs.Record())}
-	b.open()
-	b.states = []string{entriesOf(t, b.env)}
+	r := &shortRun{t: t, disk: start.AfterCrash(memfs.AllWritten, 0, memfs.Record())}
+	r.open()
+	r.states = []string{renderEntries(t, r.env)}
 	for _, action := range sequence {
-		b.lastActionOp = b.disk.OpCount()
-		actions[action].do(b)
+		r.lastActionOp = r.disk.OpCount()
+		actions[action].run(r)
 	}
-	must(t, b.env.Close())
-	return b
+	must(t, r.env.Close())
+	return r
 }
 
 // allowedStates returns the states that recovery may find after a power cut at operation op.
-func (r *shortRun) allowed(op int) []string {
+func (r *shortRun) allowedStates(op int) []string {
 	from, to := 0, 0
 	for i := range r.acked {
 		if r.acked[i] <= op {
@@ -175,7 +175,7 @@ func TestShortSequences_SurvivePowerCut(t *testing.T) {
 			if testing.Short() && n > 1 && number%17 != 0 {
 				continue
 			}
-			i, r := playSequence(t, start, sequenceOf(number, n)).cutEverywhere(sequenceName(sequenceOf(number, n)))
+			i, r := playSequence(t, start, nthSequence(number, n)).cutPowerAtEachOp(sequenceName(nthSequence(number, n)))
 			images, replayed = images+i, replayed+r
 		}
 	}
@@ -189,17 +189,17 @@ func TestShortSequences_SurvivePowerCut(t *testing.T) {
 // journal.
 func initialDisk(t *testing.T) *memfs.FS {
 	t.Helper()
-	b := &shortRun{t: t, disk: memfs.New()}
-	b.open()
+	r := &shortRun{t: t, disk: memfs.New()}
+	r.open()
 	for i := range 4 {
-		b.put("t", "short", fmt.Sprint("first ", i))
-		b.put("t", "long", strings.Repeat("x", 9000+i))
-		b.put("old", fmt.Sprint("key ", i), strings.Repeat("o", 100))
-		b.rotate()
-		must(t, errors.Join(b.env.Flush(), b.env.Sync()))
+		r.put("t", "short", fmt.Sprint("first ", i))
+		r.put("t", "long", strings.Repeat("x", 9000+i))
+		r.put("old", fmt.Sprint("key ", i), strings.Repeat("o", 100))
+		r.rotate()
+		must(t, errors.Join(r.env.Flush(), r.env.Sync()))
 	}
-	must(t, b.env.Close())
-	return b.disk
+	must(t, r.env.Close())
+	return r.disk
 }
 
 func power(base, exponent int) int {
@@ -211,7 +211,7 @@ func power(base, exponent int) int {
 }
 
 // nthSequence returns the n action indexes of the sequence with the given number.
-func sequenceOf(number, n int) []int {
+func nthSequence(number, n int) []int {
 	sequence := make([]int, n)
 	for i := range sequence {
 		sequence[i] = number % len(actions)
@@ -228,7 +228,7 @@ func sequenceName(sequence []int) string {
 	return strings.Join(names, ", ")
 }
 
-func (r *shortRun) cutEverywhere(name string) (images, replayed int) {
+func (r *shortRun) cutPowerAtEachOp(name string) (images, replayed int) {
 	for op := r.lastActionOp; op <= r.disk.OpCount(); op++ {
 		for _, mode := range memfs.CrashModes() {
 			seeds := uint64(2)
@@ -236,8 +236,8 @@ func (r *shortRun) cutEverywhere(name string) (images, replayed int) {
 				seeds = 1 // these modes are deterministic
 			}
 			for seed := range seeds {
-				at := fmt.Sprintf("%s: operation %d, %v %d", name, op, mode, seed)
-				replayed += r.recover(at, r.disk.CrashAt(op, mode, uint64(op)*2+seed), r.allowed(op))
+				name := fmt.Sprintf("%s: operation %d, %v %d", name, op, mode, seed)
+				replayed += r.checkRecovery(name, r.disk.CrashAt(op, mode, uint64(op)*2+seed), r.allowedStates(op))
 				images++
 			}
 		}
@@ -246,20 +246,20 @@ func (r *shortRun) cutEverywhere(name string) (images, replayed int) {
 }
 
 // checkRecovery opens an image twice, the second time after another power cut.
-func (r *shortRun) recover(at string, crashed *memfs.FS, allowed []string) (replayed int) {
+func (r *shortRun) checkRecovery(name string, crashed *memfs.FS, allowed []string) (replayed int) {
 	for i := range 2 {
 		env, err := storage.Open(shortRunOptions(crashed))
 		if err != nil {
-			r.t.Fatalf("%s: open %d: %v", at, i, err)
+			r.t.Fatalf("%s: open %d: %v", name, i, err)
 		}
-		found := entriesOf(r.t, env)
+		found := renderEntries(r.t, env)
 		if !slices.Contains(allowed, found) {
-			r.t.Fatalf("%s: open %d found an unknown state, or lost a confirmed commit", at, i)
+			r.t.Fatalf("%s: open %d found an unknown state, or lost a confirmed commit", name, i)
 		}
 		allowed = []string{found}
 		storagetest.Check(r.t, env)
 		if names, _ := crashed.List("env"); slices.ContainsFunc(names, isCompactionFile) {
-			r.t.Fatalf("%s: opening left %q", at, names)
+			r.t.Fatalf("%s: opening left %q", name, names)
 		}
 		if env.Stats().RecoveredRecords > 0 {
 			replayed = 1
@@ -268,7 +268,7 @@ func (r *shortRun) recover(at string, crashed *memfs.FS, allowed []string) (repl
 		must(r.t, env.Close())
 	}
 	if r.t.Failed() {
-		r.t.Fatal(at)
+		r.t.Fatal(name)
 	}
 	return replayed
 }

@@ -45,8 +45,8 @@ func (e *Env) Export() (*Export, error) {
 	if err := e.runIfWritable(e.Failed); err != nil {
 		return nil, err
 	}
-	for _, act := range []func() error{e.Flush, e.Sync} {
-		if err := act(); err != nil && !IsDiskFull(err) {
+	for _, step := range []func() error{e.Flush, e.Sync} {
+		if err := step(); err != nil && !IsDiskFull(err) {
 			return nil, err
 		}
 	}
@@ -108,15 +108,15 @@ func (x *Export) Close() {
 // Next returns io.EOF at the end, and a *CorruptError if a page in use is corrupt. It may also
 // return a *ClosedError, a *FailedError or a read error.
 func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err error) {
-	if mutation.Is(mutation.SinceHigh) && since > 0 {
+	if mutation.Is(mutation.SkipFirstIncrementalTx) && since > 0 {
 		since++
 	}
 	if err := x.env.checkUsable(); err != nil {
 		return 0, nil, err
 	}
-	if v := x.env.keyCache; v != nil { // derive the keys once rather than for each page
-		v.acquire()
-		defer v.release()
+	if keys := x.env.keyCache; keys != nil { // derive the keys once rather than for each page
+		keys.acquire()
+		defer keys.release()
 	}
 	pages = buf[:0]
 	for from := x.next; x.next < x.Pages(); {
@@ -124,19 +124,19 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 			return x.next, nil, nil
 		}
 		p, span, err := x.nextRun()
-		wanted := p != nil && TxID(page.Tx(p)) > since
+		include := p != nil && TxID(page.Tx(p)) > since
 		switch {
-		case len(pages) > 0 && (err != nil || !wanted || span > 1):
+		case len(pages) > 0 && (err != nil || !include || span > 1):
 			return no, pages, nil // the next call reads this page again
 		case err != nil:
 			return 0, nil, err
-		case wanted && len(pages) == 0:
+		case include && len(pages) == 0:
 			no = x.next
 		}
-		if x.next += span; !wanted {
+		if x.next += span; !include {
 			continue
 		}
-		if mutation.Is(mutation.CutRun) {
+		if mutation.Is(mutation.TruncateRun) {
 			p = p[:pageBytes]
 		}
 		if pages = append(pages, p...); span > 1 || len(pages)+pageBytes > cap(buf) {
@@ -162,7 +162,7 @@ func (e *Env) checkUsable() error {
 // the number of pages to advance by.
 func (x *Export) nextRun() (p []byte, span PageNo, err error) {
 	no := x.next
-	if x.bitmap.no != bitmapOf(no) {
+	if x.bitmap.no != bitmapPageNo(no) {
 		if err := x.withFlushPaused(func() error { return x.readBitmap(no) }); err != nil {
 			return nil, 0, err
 		}
@@ -175,7 +175,7 @@ func (x *Export) nextRun() (p []byte, span PageNo, err error) {
 	}
 	if err := x.verify(p, no); err == nil {
 		return p, PageNo(len(p) / pageBytes), nil
-	} else if _, damaged := errors.AsType[*CorruptError](err); !damaged {
+	} else if _, isCorrupt := errors.AsType[*CorruptError](err); !isCorrupt {
 		return nil, 0, err
 	}
 	err = x.withFlushPaused(func() (err error) { p, span, err = x.recheck(no); return err })
@@ -191,20 +191,20 @@ func (x *Export) read(no PageNo, windowBytes int) ([]byte, error) {
 		}
 	}
 	p := x.window[(no-x.windowStart)*pageBytes:]
-	pages := runLenAt(p, no)
+	pages := plausibleRunLen(p, no)
 	if pages*pageBytes > len(p) {
 		if err := x.fill(no, pages); err != nil {
 			return nil, err
 		}
 		p = x.window
-		pages = min(pages, runLenAt(p, no)) // the page may have changed between the two reads
+		pages = min(pages, plausibleRunLen(p, no)) // the page may have changed between the two reads
 	}
 	return p[:pages*pageBytes], nil
 }
 
 // plausibleRunLen returns the length in pages of the run that starts with p, or 1 if p's header is
 // implausible for page no.
-func runLenAt(p []byte, no PageNo) int {
+func plausibleRunLen(p []byte, no PageNo) int {
 	if page.Number(p) != no || page.OverflowBytes(p) > page.OverflowBytesMax {
 		return 1
 	}
@@ -235,7 +235,7 @@ func (x *Export) fill(no PageNo, pages int) error {
 func (x *Export) verify(p []byte, no PageNo) error {
 	return x.withPlaintext(p, no, func(plain []byte) {
 		if page.KindOf(plain) == page.SectionHeader && !x.section.contains(no) {
-			x.section = extentOf(plain, no)
+			x.section = decodeExtent(plain, no)
 		}
 	})
 }
@@ -243,15 +243,15 @@ func (x *Export) verify(p []byte, no PageNo) error {
 // withPlaintext verifies p, decrypts it if necessary, and calls use with the plaintext.
 func (x *Export) withPlaintext(p []byte, no PageNo, use func(plain []byte)) (err error) {
 	plain := p
-	if v := x.env.keyCache; v == nil {
+	if keys := x.env.keyCache; keys == nil {
 		err = page.Verify(p, no)
 	} else {
 		if plain, err = x.env.memory.alloc(len(p)); err != nil {
 			return err
 		}
 		defer x.env.memory.free(plain)
-		defer v.release()
-		err = v.acquire().OpenPage(plain, p, no)
+		defer keys.release()
+		err = keys.acquire().OpenPage(plain, p, no)
 	}
 	if err != nil {
 		return corruptPage(no, err)

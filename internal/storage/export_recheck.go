@@ -47,13 +47,13 @@ func (x *Export) recheck(no PageNo) (p []byte, span PageNo, err error) {
 		return nil, 0, err
 	}
 	err = x.verify(p, no)
-	corruptErr, damaged := errors.AsType[*CorruptError](err)
-	if !damaged {
+	corruptErr, isCorrupt := errors.AsType[*CorruptError](err)
+	if !isCorrupt {
 		return p, PageNo(len(p) / pageBytes), err
 	}
-	owner, err := x.extentAt(x.section.no) // usually the page belongs to the section that the scan is in
+	owner, err := x.readExtent(x.section.no) // usually the page belongs to the section that the scan is in
 	if err == nil && !owner.contains(no) {
-		owner, err = x.ownerOf(no)
+		owner, err = x.findOwner(no)
 	}
 	switch {
 	case err != nil:
@@ -69,22 +69,22 @@ func (x *Export) recheck(no PageNo) (p []byte, span PageNo, err error) {
 // findOwner returns the overflow run or section that starts before page no and contains it, or an
 // empty extent. Pages that a section has not created yet may hold anything, including the header of
 // a freed section. A candidate that is itself inside another extent is therefore not the owner.
-func (x *Export) ownerOf(no PageNo) (extent, error) {
-	for at := no - 1; at > x.bitmap.no && !x.bitmap.isFree(at); at-- {
-		found, err := x.extentAt(at)
+func (x *Export) findOwner(no PageNo) (extent, error) {
+	for start := no - 1; start > x.bitmap.no && !x.bitmap.isFree(start); start-- {
+		candidate, err := x.readExtent(start)
 		if err != nil {
 			return extent{}, err
 		}
-		if found.contains(no) {
-			outer, err := x.ownerOf(at)
-			if !outer.contains(at) {
-				return found, err
+		if candidate.contains(no) {
+			outer, err := x.findOwner(start)
+			if !outer.contains(start) {
+				return candidate, err
 			}
 			return outer, err
 		}
 		// Stop here: an earlier section cannot reach page no, and an earlier run cannot overlap
 		// this valid page.
-		if found.pages > 0 && no-at >= section.SectionPagesMax {
+		if candidate.pages > 0 && no-start >= section.SectionPagesMax {
 			break
 		}
 	}
@@ -93,19 +93,19 @@ func (x *Export) ownerOf(no PageNo) (extent, error) {
 
 // readExtent returns the extent that begins at page start. It is empty unless the page is marked as
 // in use and passes verification.
-func (x *Export) extentAt(at PageNo) (found extent, err error) {
-	if at <= x.bitmap.no || bitmapOf(at) != x.bitmap.no || x.bitmap.isFree(at) {
+func (x *Export) readExtent(start PageNo) (candidate extent, err error) {
+	if start <= x.bitmap.no || bitmapPageNo(start) != x.bitmap.no || x.bitmap.isFree(start) {
 		return extent{}, nil
 	}
-	p, err := x.read(at, pageBytes)
+	p, err := x.read(start, pageBytes)
 	if err != nil {
 		return extent{}, err
 	}
-	err = x.withPlaintext(p, at, func(plain []byte) { found = extentOf(plain, at) })
-	if _, damaged := errors.AsType[*CorruptError](err); damaged {
+	err = x.withPlaintext(p, start, func(plain []byte) { candidate = decodeExtent(plain, start) })
+	if _, isCorrupt := errors.AsType[*CorruptError](err); isCorrupt {
 		return extent{}, nil
 	}
-	return found, err
+	return candidate, err
 }
 
 // An extent is the page range of an overflow run or a section. For a section, created is the number
@@ -116,7 +116,7 @@ type extent struct{ no, pages, created PageNo }
 func (e extent) contains(no PageNo) bool { return e.no < no && no < e.no+e.pages }
 
 // decodeExtent returns the extent of the plaintext page or run p.
-func extentOf(p []byte, no PageNo) extent {
+func decodeExtent(p []byte, no PageNo) extent {
 	if page.KindOf(p) == page.SectionHeader {
 		if pages, created, err := section.ReadHeader(p, no); err == nil {
 			return extent{no: no, pages: PageNo(pages), created: PageNo(created)}
@@ -132,7 +132,7 @@ type bitmapPage struct {
 }
 
 // bitmapPageNo returns the number of the bitmap page that covers page no.
-func bitmapOf(no PageNo) PageNo { return no - (no-freespace.FirstPage)%freespace.SpanPages }
+func bitmapPageNo(no PageNo) PageNo { return no - (no-freespace.FirstPage)%freespace.SpanPages }
 
 func (b *bitmapPage) Page(PageNo) ([]byte, error) { return b.data, nil }
 
@@ -144,10 +144,10 @@ func (b *bitmapPage) isFree(no PageNo) bool {
 
 // readBitmap reads the bitmap page that covers page no. Flushes must be paused.
 func (x *Export) readBitmap(no PageNo) error {
-	at := bitmapOf(no)
-	p, err := x.read(at, pageBytes)
+	start := bitmapPageNo(no)
+	p, err := x.read(start, pageBytes)
 	if err != nil {
 		return err
 	}
-	return x.withPlaintext(p, at, func(plain []byte) { x.bitmap = bitmapPage{no: at, data: append(x.bitmap.data[:0], plain...)} })
+	return x.withPlaintext(p, start, func(plain []byte) { x.bitmap = bitmapPage{no: start, data: append(x.bitmap.data[:0], plain...)} })
 }

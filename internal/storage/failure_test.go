@@ -151,7 +151,7 @@ func TestOpen_DetectsMissingDataFileBeforeFirstSync(t *testing.T) {
 	}
 }
 
-func journalsOf(t *testing.T, disk vfs.FS) (names []string) {
+func activeJournals(t *testing.T, disk vfs.FS) (names []string) {
 	t.Helper()
 	all, err := disk.List(path.Join(storagetest.Dir, "journals"))
 	must(t, err)
@@ -195,7 +195,7 @@ func TestOpen_IgnoresJournalsWhenPagesAreNewer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := flushedPastHeader(t)
-			damage(disk, journalsOf(t, disk))
+			damage(disk, activeJournals(t, disk))
 			opts := storagetest.Options(disk)
 			if _, err := storage.Open(opts); err == nil {
 				t.Fatal("the damage was not detected")

@@ -31,8 +31,8 @@ func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Wo
 	var pending pendingCommit
 	for i := range commits {
 		p, err := w.CommitAsync(env)
-		if failed := pending.wait(digests); failed != nil {
-			return env, sameError(failed, err)
+		if failedErr := pending.wait(digests); failedErr != nil {
+			return env, checkSameError(failedErr, err)
 		}
 		if err != nil {
 			return env, err
@@ -51,15 +51,15 @@ func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Wo
 			_ = pending.wait(digests) // a failed flush may still have written the commit
 			return env, err
 		}
-		if pending.p.Done() { // a flush wrote the commit; if that failed, the next commit would not build on it
+		if pending.commit.Done() { // a flush wrote the commit; if that failed, the next commit would not build on it
 			if err := pending.wait(digests); err != nil {
 				return env, err
 			}
 		}
 		if i == commits/2 {
 			err := env.Close()
-			if failed := pending.wait(digests); failed != nil || err != nil {
-				return nil, errors.Join(failed, err)
+			if failedErr := pending.wait(digests); failedErr != nil || err != nil {
+				return nil, errors.Join(failedErr, err)
 			}
 			if env, err = storage.Open(opts); err != nil {
 				return nil, err
@@ -74,27 +74,27 @@ func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Wo
 
 // pendingCommit is a commit to wait for, and the digest of the state after it.
 type pendingCommit struct {
-	p      *storage.Pending
+	commit *storage.Pending
 	digest uint64
 }
 
 // wait waits for the commit and, if it succeeds, appends its state to digests.
 func (c *pendingCommit) wait(digests *[]uint64) error {
-	err := c.p.Wait()
-	if err == nil && c.p != nil {
+	err := c.commit.Wait()
+	if err == nil && c.commit != nil {
 		*digests = append(*digests, c.digest)
 	}
-	c.p = nil
+	c.commit = nil
 	return err
 }
 
 // checkSameError returns failedErr, the error of a commit, after checking that the commit that
 // built on it failed with the same error.
-func sameError(failed, next error) error {
-	if next == nil || !errors.Is(next, failed) {
-		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", failed, next) //nolint:errorlint // the error is only printed
+func checkSameError(failedErr, next error) error {
+	if next == nil || !errors.Is(next, failedErr) {
+		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", failedErr, next) //nolint:errorlint // the error is only printed
 	}
-	return failed
+	return failedErr
 }
 
 // TestFault_AnySingleOperationMayFail fails each file operation of several scripts once, with an
@@ -108,7 +108,7 @@ func TestFault_AnySingleOperationMayFail(t *testing.T) {
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_FAULT_SCRIPTS")); err == nil {
 		scripts = n
 	}
-	seen := map[string]int{}
+	outcomes := map[string]int{}
 	for seed := range uint64(scripts) {
 		var digests []uint64
 		counting := errorfs.New(memfs.New(memfs.WithoutCrashes()))
@@ -116,18 +116,18 @@ func TestFault_AnySingleOperationMayFail(t *testing.T) {
 		must(t, err)
 		for n := 0; n < counting.OpCount(); n += step {
 			for _, cause := range []error{errDisk, vfs.ErrNoSpace, &errorfs.PartialError{Bytes: 4096, Err: errDisk}} {
-				failOnce(t, seed, n, cause, digests, seen)
+				failOnce(t, seed, n, cause, digests, outcomes)
 			}
 		}
 	}
 	for _, kind := range []string{"failed", "disk full", "open refused"} {
-		if seen[kind] == 0 {
-			t.Errorf("%s never happened: %v", kind, seen)
+		if outcomes[kind] == 0 {
+			t.Errorf("%s never happened: %v", kind, outcomes)
 		}
 	}
 }
 
-func failOnce(t *testing.T, seed uint64, n int, cause error, want []uint64, seen map[string]int) {
+func failOnce(t *testing.T, seed uint64, n int, cause error, want []uint64, outcomes map[string]int) {
 	t.Helper()
 	inner := memfs.New(memfs.WithoutCrashes())
 	disk := errorfs.New(inner)
@@ -136,21 +136,21 @@ func failOnce(t *testing.T, seed uint64, n int, cause error, want []uint64, seen
 	var digests []uint64
 	name := fmt.Sprintf("seed %d, operation %d: %v", seed, n, cause)
 	env, err := runScript(storagetest.Options(disk), seed, 30, w, &digests)
-	var full *storage.DiskFullError
-	var failed *storage.FailedError
+	var diskFullErr *storage.DiskFullError
+	var failedErr *storage.FailedError
 	switch {
 	case err == nil:
-		seen["no effect"]++
+		outcomes["no effect"]++
 	case env == nil:
-		seen["open refused"]++
-	case errors.As(err, &full):
-		seen["disk full"]++
+		outcomes["open refused"]++
+	case errors.As(err, &diskFullErr):
+		outcomes["disk full"]++
 		wantUsable(t, name, env, digests)
-	case errors.As(err, &failed):
-		seen["failed"]++
+	case errors.As(err, &failedErr):
+		outcomes["failed"]++
 		wantFailed(t, name, env, digests)
 	default:
-		seen["other: "+err.Error()]++
+		outcomes["other: "+err.Error()]++
 		if fault.Of(err) == fault.Internal && env.Failed() == nil && !errors.Is(err, errDisk) {
 			t.Errorf("%s: untyped error %v", name, err)
 		}
@@ -168,7 +168,7 @@ func wantUsable(t *testing.T, name string, env *storage.Env, digests []uint64) {
 		t.Errorf("%s: a full disk failed the environment: %v", name, env.Failed())
 		return
 	}
-	if got := digestOf(t, env); got != digests[len(digests)-1] {
+	if got := envDigest(t, env); got != digests[len(digests)-1] {
 		t.Errorf("%s: the state differs from the last confirmed commit", name)
 	}
 	err := env.Update(func(tx *storage.WriteTx) error {
@@ -183,14 +183,14 @@ func wantUsable(t *testing.T, name string, env *storage.Env, digests []uint64) {
 // wantFailed checks that reads still work, writes are refused, and nothing is retried.
 func wantFailed(t *testing.T, name string, env *storage.Env, digests []uint64) {
 	t.Helper()
-	if got := digestOf(t, env); got != digests[len(digests)-1] {
+	if got := envDigest(t, env); got != digests[len(digests)-1] {
 		t.Errorf("%s: the state differs from the last confirmed commit", name)
 	}
-	for what, err := range map[string]error{
+	for operation, err := range map[string]error{
 		"update": env.Update(func(*storage.WriteTx) error { return nil }), "flush": env.Flush(), "sync": env.Sync(),
 	} {
 		if _, ok := errors.AsType[*storage.FailedError](err); !ok {
-			t.Errorf("%s: %s after a failure = %v, want *FailedError", name, what, err)
+			t.Errorf("%s: %s after a failure = %v, want *FailedError", name, operation, err)
 		}
 	}
 }
@@ -202,7 +202,7 @@ func wantAfterReopen(t *testing.T, name string, disk vfs.FS, digests []uint64, a
 		t.Fatalf("%s: reopen: %v", name, err)
 	}
 	defer env.Close()
-	got := digestOf(t, env)
+	got := envDigest(t, env)
 	if got != digests[acked] && (acked+1 >= len(digests) || got != digests[acked+1]) {
 		t.Fatalf("%s: after reopening, the state differs from the confirmed one", name)
 	}
@@ -229,14 +229,14 @@ func TestClose_RejectsLaterCalls(t *testing.T) {
 	must(t, env.Close())
 	must(t, env.Close())
 	_, readErr := env.Read()
-	for what, err := range map[string]error{
+	for operation, err := range map[string]error{
 		"read": readErr, "flush": env.Flush(), "sync": env.Sync(), "update": env.Update(func(*storage.WriteTx) error { return nil }),
 	} {
 		if _, ok := errors.AsType[*storage.ClosedError](err); !ok {
-			t.Errorf("%s after Close = %v, want *ClosedError", what, err)
+			t.Errorf("%s after Close = %v, want *ClosedError", operation, err)
 		}
 	}
-	if _, err := storagetest.DigestOf(reader); err != nil {
+	if _, err := storagetest.ReadDigest(reader); err != nil {
 		t.Errorf("read by a transaction opened before Close = %v, want nil", err)
 	}
 	reader.Close()
@@ -255,14 +255,14 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 	opts := storagetest.Options(crashed)
 	opts.ReadOnly = true
 	readOnly := storagetest.OpenWith(t, opts)
-	if got := digestOf(t, readOnly); got != w.Digest() {
+	if got := envDigest(t, readOnly); got != w.Digest() {
 		t.Error("the read-only environment has the wrong state")
 	}
-	for what, err := range map[string]error{
+	for operation, err := range map[string]error{
 		"update": readOnly.Update(func(*storage.WriteTx) error { return nil }), "flush": readOnly.Flush(), "sync": readOnly.Sync(),
 	} {
 		if _, ok := errors.AsType[*storage.ReadOnlyError](err); !ok {
-			t.Errorf("%s = %v, want *ReadOnlyError", what, err)
+			t.Errorf("%s = %v, want *ReadOnlyError", operation, err)
 		}
 	}
 	must(t, readOnly.Close())
@@ -284,8 +284,8 @@ func TestCommit_ResumesWhenSpaceIsFreed(t *testing.T) {
 		for i := 0; err == nil && i < 100; i++ {
 			err = put(env, fmt.Sprint("full ", i), string(make([]byte, 1000)))
 		}
-		var full *storage.DiskFullError
-		if !errors.As(err, &full) || fault.Of(err) != fault.Unavailable {
+		var diskFullErr *storage.DiskFullError
+		if !errors.As(err, &diskFullErr) || fault.Of(err) != fault.Unavailable {
 			t.Fatalf("got %v, want *DiskFullError", err)
 		}
 		must(t, env.View(func(tx *storage.ReadTx) error {

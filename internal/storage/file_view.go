@@ -75,18 +75,18 @@ func (v *fileView) page(no page.No, newest TxID, f *frameCache) ([]byte, error) 
 	if v.region == nil {
 		return f.page(v, no, newest)
 	}
-	from := v.bytes[no*pageBytes:]
+	data := v.bytes[no*pageBytes:]
 	if !v.isVerified(no) {
-		if err := page.Verify(from, no); err != nil {
+		if err := page.Verify(data, no); err != nil {
 			return nil, corruptPage(no, err)
 		}
-		if err := checkAge(from, no, newest); err != nil {
+		if err := checkNotNewer(data, no, newest); err != nil {
 			return nil, err
 		}
 		v.setVerified(no)
 	}
-	n := page.RunLen(from) * pageBytes
-	return from[:n:n], nil
+	n := page.RunLen(data) * pageBytes
+	return data[:n:n], nil
 }
 
 // reverify verifies page no in the mapping, even if it was verified before.
@@ -101,7 +101,7 @@ func (v *fileView) reverify(no page.No) error {
 }
 
 // checkNotNewer returns a *CorruptError if page p was written after transaction newest.
-func checkAge(p []byte, no page.No, newest TxID) error {
+func checkNotNewer(p []byte, no page.No, newest TxID) error {
 	if tx := TxID(page.Tx(p)); tx > newest {
 		return corruptPage(no, fmt.Errorf("written by transaction %d, read as of %d", tx, newest))
 	}
@@ -136,7 +136,7 @@ func (v *fileView) setVerified(no page.No) {
 
 // clearVerified forces the next reader of the given pages to verify them.
 func (v *fileView) clearVerified(no page.No, pages int) {
-	if v.region == nil || mutation.Is(mutation.TrustOldVerdict) {
+	if v.region == nil || mutation.Is(mutation.KeepVerifiedMark) {
 		return
 	}
 	for i := no; i < no+page.No(pages); i++ {

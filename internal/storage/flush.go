@@ -95,25 +95,25 @@ func (e *Env) writePages(snap *snapshot, pace *pacer) (written []*buffer, err er
 	if err != nil {
 		return nil, err
 	}
-	last := e.flushed.Load().tx
+	flushedTx := e.flushed.Load().tx
 	if c := e.data.crypto; c != nil {
-		if err := c.begin(last, e.synced.Load().tx, snap.tx); err != nil {
+		if err := c.begin(flushedTx, e.synced.Load().tx, snap.tx); err != nil {
 			return nil, err
 		}
 		defer c.end()
 	}
-	start, seen := e.data.written, e.data.written
+	start, writtenAtLastPause := e.data.written, e.data.written
 	for b := range snap.table.all() {
-		if b.tx <= last {
+		if b.tx <= flushedTx {
 			continue // already written by an earlier flush, which published after snap was created
 		}
 		if err := e.data.put(b); err != nil {
 			return nil, err
 		}
 		written = append(written, b)
-		if e.data.written != seen {
-			seen = e.data.written
-			pace.pause(seen - start)
+		if e.data.written != writtenAtLastPause {
+			writtenAtLastPause = e.data.written
+			pace.pause(writtenAtLastPause - start)
 		}
 	}
 	if err := e.data.writeBatch(); err != nil {
@@ -202,7 +202,7 @@ func (e *Env) throttleWrite() error {
 	if err := e.catchUp(); err != nil {
 		return err
 	}
-	if e.pool.heldBytes.Load() <= e.opts.MaxUnflushedBytes || e.Failed() != nil {
+	if e.pool.inUseBytes.Load() <= e.opts.MaxUnflushedBytes || e.Failed() != nil {
 		return nil
 	}
 	e.counts.throttles.Add(1)
@@ -211,15 +211,15 @@ func (e *Env) throttleWrite() error {
 	if err := e.Flush(); err != nil {
 		return err
 	}
-	held := e.pool.heldBytes.Load()
-	if held <= e.opts.MaxUnflushedBytes {
+	inUseBytes := e.pool.inUseBytes.Load()
+	if inUseBytes <= e.opts.MaxUnflushedBytes {
 		return nil
 	}
 	age, found := e.chain.oldestReaderAge(e.opts.Now())
 	if !found {
 		return nil // other commits came in between; the next flush writes them
 	}
-	return &ReaderTooOldError{HeldBytes: held, BoundBytes: e.opts.MaxUnflushedBytes, Age: age}
+	return &ReaderTooOldError{HeldBytes: inUseBytes, BoundBytes: e.opts.MaxUnflushedBytes, Age: age}
 }
 
 // catchUp flushes and syncs in the caller's goroutine once the unsynced log exceeds four times
@@ -235,8 +235,8 @@ func (e *Env) catchUp() error {
 	}
 	e.counts.throttles.Add(1)
 	for _, op := range []func() error{e.Flush, e.Sync, e.prepareJournal} {
-		var full *DiskFullError
-		if err := op(); err != nil && !errors.As(err, &full) {
+		var diskFullErr *DiskFullError
+		if err := op(); err != nil && !errors.As(err, &diskFullErr) {
 			return err
 		}
 	}

@@ -70,9 +70,9 @@ type header struct {
 }
 
 // appendSignedHeader is like appendHeader, but also computes the MAC if keys is not nil.
-func appendSignedHeader(dst []byte, h header, v *keyCache) []byte {
-	if v != nil {
-		h.mac = v.headerMAC(appendHeader(nil, h)[:headerMACOff])
+func appendSignedHeader(dst []byte, h header, keys *keyCache) []byte {
+	if keys != nil {
+		h.mac = keys.headerMAC(appendHeader(nil, h)[:headerMACOff])
 	}
 	return appendHeader(dst, h)
 }

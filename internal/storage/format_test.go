@@ -26,7 +26,7 @@ var sampleHeader = header{
 	algorithm: crypt.AESGCM, mac: [16]byte{17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32},
 }
 
-func TestHeader_KeepsEveryField(t *testing.T) {
+func TestHeader_RoundTrips(t *testing.T) {
 	got, err := decodeHeader(appendHeader(nil, sampleHeader))
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func TestHeader_KeepsEveryField(t *testing.T) {
 	}
 }
 
-func TestHeader_FindsEveryFlippedBit(t *testing.T) {
+func TestHeader_DetectsEveryFlippedBit(t *testing.T) {
 	b := appendHeader(nil, sampleHeader)
 	for bit := range len(b) * 8 {
 		b[bit/8] ^= 1 << (bit % 8)
@@ -63,15 +63,15 @@ func FuzzDecodeHeader(f *testing.F) {
 }
 
 // The offsets in docs/format must match the constants in the code.
-func TestFormat_AgreesWithTheDocuments(t *testing.T) {
-	f := func(file string, want []string) {
+func TestFormat_MatchesDocumentedOffsets(t *testing.T) {
+	checkOffsets := func(file string, want []string) {
 		t.Helper()
 		if diff := cmp.Diff(want, documentedOffsets(t, file)); diff != "" {
 			t.Errorf("%s: code (-) and document (+) differ:\n%s", file, diff)
 		}
 	}
 	row := func(off, bytes int, field string) string { return fmt.Sprintf("%d %d %s", off, bytes, field) }
-	f("environment.md", []string{
+	checkOffsets("environment.md", []string{
 		row(magicOff, 8, "magic"), row(versionOff, 4, "version"), row(pageSizeOff, 4, "bytes"), row(envOff, 16, "id"),
 		row(sequenceOff, 8, "sequence"), row(txOff, 8, "transaction"), row(nextPageOff, 8, "next"),
 		row(journalOff, 8, "journal"), row(offsetOff, 8, "offset"), row(hashOff, 8, "hash"),
@@ -89,15 +89,15 @@ func documentedOffsets(t *testing.T, file string) []string {
 		t.Fatal(err)
 	}
 	var rows []string
-	inside := false
+	inTable := false
 	for line := range strings.Lines(string(text)) {
 		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
 		switch {
 		case !strings.HasPrefix(line, "|"):
-			inside = false
+			inTable = false
 		case cells[0] == "offset":
-			inside = true
-		case inside && !strings.HasPrefix(cells[0], "---"):
+			inTable = true
+		case inTable && !strings.HasPrefix(cells[0], "---"):
 			word, _, _ := strings.Cut(cells[2], " ")
 			rows = append(rows, strings.Join([]string{cells[0], cells[1], strings.TrimRight(word, ":")}, " "))
 		}
@@ -107,14 +107,14 @@ func documentedOffsets(t *testing.T, file string) []string {
 
 // TestPageTable_MatchesMap modifies a page table under successive owners, and checks that the
 // earlier versions of the table do not change.
-func TestTable_MatchesMap(t *testing.T) {
+func TestPageTable_MatchesMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(31, 32))
 	type version struct {
 		table pageTable
 		model map[page.No]*buffer
 	}
 	current := version{model: map[page.No]*buffer{}}
-	var kept []version
+	var versions []version
 	for owner := ownerID(1); owner < 60; owner++ {
 		model := map[page.No]*buffer{}
 		maps.Copy(model, current.model)
@@ -134,9 +134,9 @@ func TestTable_MatchesMap(t *testing.T) {
 			}
 			model[no] = b
 		}
-		kept = append(kept, current)
+		versions = append(versions, current)
 	}
-	for i, v := range kept {
+	for i, v := range versions {
 		last, count := page.No(0), 0
 		for b := range v.table.all() {
 			if v.model[b.no] != b || v.table.get(b.no) != b || (count > 0 && b.no <= last) {

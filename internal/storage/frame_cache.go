@@ -79,7 +79,7 @@ func (f *frameCache) load(v *fileView, no PageNo, newest TxID) (*frame, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkAge(data, no, newest); err != nil {
+	if err := checkNotNewer(data, no, newest); err != nil {
 		f.source.memory.free(data)
 		return nil, err
 	}
@@ -114,12 +114,12 @@ func (f *frameCache) read(v *fileView, no PageNo) ([]byte, error) {
 // verify checks that data is an intact copy of page no, and decrypts it in place if it is
 // encrypted.
 func (f *frameCache) verify(data []byte, no PageNo) error {
-	v := f.source.keyCache
-	if v == nil {
+	keyCache := f.source.keyCache
+	if keyCache == nil {
 		return page.Verify(data, no)
 	}
 	if f.keys == nil {
-		f.keys = v.acquire()
+		f.keys = keyCache.acquire()
 	}
 	return f.keys.OpenPage(data, data, no)
 }
@@ -151,8 +151,8 @@ func (f *frameCache) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 
 // alloc returns n bytes of memory, after evicting cached pages to make space for them.
 func (f *frameCache) alloc(n int) ([]byte, error) {
-	if held := f.bytes - f.cachedBytes; held+int64(n) > f.source.bytesMax {
-		return nil, &PagesHeldError{Bytes: held}
+	if pinned := f.bytes - f.cachedBytes; pinned+int64(n) > f.source.bytesMax {
+		return nil, &PagesHeldError{Bytes: pinned}
 	}
 	f.evict(f.source.cachedBytes - int64(n))
 	return f.source.memory.alloc(n)

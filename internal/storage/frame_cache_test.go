@@ -14,16 +14,16 @@ import (
 
 // newUnmappedEnv returns an unmapped environment with count flushed values of 1 KiB. A transaction
 // may pin pinnedMax bytes and cache another cachedMax bytes.
-func newUnmappedEnv(t *testing.T, count int, held, cached int64) *storage.Env {
+func newUnmappedEnv(t *testing.T, count int, pinnedMax, cachedMax int64) *storage.Env {
 	t.Helper()
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
-	opts.NoMapping, opts.TxPageBytesMax, opts.TxCacheBytes = true, held, cached
+	opts.NoMapping, opts.TxPageBytesMax, opts.TxCacheBytes = true, pinnedMax, cachedMax
 	env := storagetest.OpenWith(t, opts)
 	for from := 0; from < count; from += 1000 {
 		err := env.Update(func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("t")
 			for i := from; err == nil && i < min(count, from+1000); i++ {
-				err = tree.Put(fmt.Appendf(nil, "%08d", i), valueOf(i))
+				err = tree.Put(fmt.Appendf(nil, "%08d", i), testValue(i))
 			}
 			return err
 		})
@@ -37,24 +37,24 @@ func newUnmappedEnv(t *testing.T, count int, held, cached int64) *storage.Env {
 	return env
 }
 
-func valueOf(i int) []byte {
+func testValue(i int) []byte {
 	return bytes.Repeat(binary.LittleEndian.AppendUint64(nil, uint64(i)), 128)
 }
 
 // With ReleasePages, a transaction can scan more than it may pin, and its memory stays within the
 // limit.
 func TestReadTx_ScansInBoundedMemory(t *testing.T) {
-	const count, held, cache = 20_000, 256 << 10, 128 << 10
-	env := newUnmappedEnv(t, count, held, cache)
+	const count, pinnedMax, cachedMax = 20_000, 256 << 10, 128 << 10
+	env := newUnmappedEnv(t, count, pinnedMax, cachedMax)
 	err := env.View(func(tx *storage.ReadTx) error {
 		for i := range count {
 			tree, _ := tx.Tree("t") // reads a page of the catalog
 			got, found, err := tree.Get(fmt.Appendf(nil, "%08d", i))
-			if err != nil || !found || !bytes.Equal(got, valueOf(i)) {
+			if err != nil || !found || !bytes.Equal(got, testValue(i)) {
 				return fmt.Errorf("value %d: found %v, %d bytes, error %w", i, found, len(got), err)
 			}
-			if tx.HeldBytes() > held {
-				return fmt.Errorf("%d bytes held, bound is %d", tx.HeldBytes(), held)
+			if tx.HeldBytes() > pinnedMax {
+				return fmt.Errorf("%d bytes held, bound is %d", tx.HeldBytes(), pinnedMax)
 			}
 			tx.ReleasePages()
 			if tx.HeldBytes() != 0 {
@@ -77,17 +77,17 @@ func TestReadTx_EnforcesPinnedPageLimit(t *testing.T) {
 	env := newUnmappedEnv(t, 3000, 256<<10, 0)
 	err := env.View(func(tx *storage.ReadTx) error {
 		tree, _ := tx.Tree("t")
-		var seen [][]byte
+		var values [][]byte
 		cursor := tree.Cursor()
 		for ok := cursor.First(); ok; ok = cursor.Next() {
-			seen = append(seen, cursor.Value())
+			values = append(values, cursor.Value())
 		}
-		var full *storage.PagesHeldError
-		if err := cursor.Err(); !errors.As(err, &full) {
-			return fmt.Errorf("got %w after %d values, want *PagesHeldError", err, len(seen))
+		var limitErr *storage.PagesHeldError
+		if err := cursor.Err(); !errors.As(err, &limitErr) {
+			return fmt.Errorf("got %w after %d values, want *PagesHeldError", err, len(values))
 		}
-		for i, got := range seen {
-			if !bytes.Equal(got, valueOf(i)) {
+		for i, got := range values {
+			if !bytes.Equal(got, testValue(i)) {
 				return fmt.Errorf("value %d changed while it was held", i)
 			}
 		}

@@ -31,12 +31,12 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 	env := storagetest.Open(t, disk)
 	last := digests[len(digests)-1]
 	for range 2 {
-		if got := digestOf(t, env); got != last {
+		if got := envDigest(t, env); got != last {
 			t.Fatal("the state differs from the last confirmed commit")
 		}
-		for what, op := range map[string]func() error{"write": func() error { return put(env, "key", "value") }, "flush": env.Flush, "sync": env.Sync} {
+		for name, op := range map[string]func() error{"write": func() error { return put(env, "key", "value") }, "flush": env.Flush, "sync": env.Sync} {
 			if err := op(); !isDiskFull(err) {
-				t.Errorf("%s: got %v, want *DiskFullError", what, err)
+				t.Errorf("%s: got %v, want *DiskFullError", name, err)
 			}
 		}
 		must(t, env.Close()) // the next Open must find the same state
@@ -47,7 +47,7 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 	defer reader.Close()
 	disk.SetSizeBytesMax(0)
 	must(t, put(env, "key", "value"))
-	if got, err := storagetest.DigestOf(reader); err != nil || got != last {
+	if got, err := storagetest.ReadDigest(reader); err != nil || got != last {
 		t.Errorf("the state of an earlier reader changed (error %v)", err)
 	}
 }
@@ -114,9 +114,9 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 		flushAndSync()
 	}
 	disk.SetSizeBytesMax(disk.UsedBytes() + 2<<20)
-	first := fill()
-	if first < 500 {
-		t.Fatalf("the disk was full after %d writes, want at least 500", first)
+	initialCount := fill()
+	if initialCount < 500 {
+		t.Fatalf("the disk was full after %d writes, want at least 500", initialCount)
 	}
 	update := func(useReserve bool, i int) error {
 		return env.Update(func(tx *storage.WriteTx) error {
@@ -145,7 +145,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			must(t, update(true, i))
 		}
 	}
-	for i := range first {
+	for i := range initialCount {
 		remove := func() error {
 			return env.Update(func(tx *storage.WriteTx) error {
 				tx.UseDeleteReserve()
@@ -160,8 +160,8 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			must(t, remove())
 		}
 	}
-	if again := fill(); again < first/2 {
-		t.Errorf("%d writes fit after deleting all %d entries, want at least half as many", again, first)
+	if refillCount := fill(); refillCount < initialCount/2 {
+		t.Errorf("%d writes fit after deleting all %d entries, want at least half as many", refillCount, initialCount)
 	}
 }
 

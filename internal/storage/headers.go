@@ -27,13 +27,13 @@ func openHeaders(opts *Options, mode vfs.Mode) (*headerFiles, error) {
 	var problems error
 	for i, name := range headerNames {
 		if err := h.read(i, opts, mode); err != nil {
-			var newer *NewerFormatError
-			var bad corruption
+			var newerErr *NewerFormatError
+			var corruptErr corruption
 			switch {
-			case errors.As(err, &newer):
-				newer.Dir = opts.Dir
-				return nil, errors.Join(newer, h.close())
-			case errors.As(err, &bad), errors.Is(err, fs.ErrNotExist):
+			case errors.As(err, &newerErr):
+				newerErr.Dir = opts.Dir
+				return nil, errors.Join(newerErr, h.close())
+			case errors.As(err, &corruptErr), errors.Is(err, fs.ErrNotExist):
 				problems = errors.Join(problems, fmt.Errorf("%s: %w", name, err))
 			default:
 				return nil, errors.Join(fmt.Errorf("read %s: %w", name, err), h.close())
@@ -55,10 +55,10 @@ func openHeaders(opts *Options, mode vfs.Mode) (*headerFiles, error) {
 
 // authenticate verifies the headers' MACs with keys, and marks a header that fails as invalid. If
 // both fail, either the key is wrong or both headers were tampered with.
-func (h *headerFiles) authenticate(dir string, v *keyCache) error {
-	h.keyCache = v
+func (h *headerFiles) authenticate(dir string, keys *keyCache) error {
+	h.keyCache = keys
 	for i := range h.files {
-		h.valid[i] = h.valid[i] && h.last[i].mac == v.headerMAC(h.raw[i][:headerMACOff])
+		h.valid[i] = h.valid[i] && h.last[i].mac == keys.headerMAC(h.raw[i][:headerMACOff])
 	}
 	if !h.valid[h.newest] {
 		h.newest = 1 - h.newest
@@ -95,9 +95,9 @@ func (h *headerFiles) current() header { return h.last[h.newest] }
 
 // write durably writes state to the older header file. After a transient error, the newer header
 // remains current and the call may be retried.
-func (h *headerFiles) write(m commitState) error {
+func (h *headerFiles) write(state commitState) error {
 	next := h.current()
-	next.commitState = m
+	next.commitState = state
 	next.sequence++
 	i := 1 - h.newest
 	b := vfs.AlignedBytes(headerBytes)

@@ -26,7 +26,7 @@ type holdRegistry struct {
 	// other Env locks.
 	mu           sync.Mutex
 	log          *journal.Log
-	all          []*LogHold
+	active       []*LogHold
 	exportStarts []exportStart // start points of past exports, oldest first
 	firstNeeded  uint64        // the first journal that recovery may read
 	hasRetained  bool          // journals before firstNeeded may still exist because of a hold
@@ -35,8 +35,8 @@ type holdRegistry struct {
 
 // load reads the holds file after recovery has reached transaction last. If the file does not
 // belong to the recovered history, load removes it.
-func (h *holdRegistry) load(last TxID, needed uint64, lostCommits bool) error {
-	h.firstNeeded = needed
+func (h *holdRegistry) load(last TxID, firstNeeded uint64, lostCommits bool) error {
+	h.firstNeeded = firstNeeded
 	b, err := vfs.ReadFile(h.fs, h.env.opts.path(holdsName))
 	if errors.Is(err, fs.ErrNotExist) || mutation.Is(mutation.ForgetHolds) {
 		return nil
@@ -50,8 +50,8 @@ func (h *holdRegistry) load(last TxID, needed uint64, lostCommits bool) error {
 	case err != nil, lostCommits, file.last > last:
 		h.env.opts.Logger.Warn("backup state does not match the data files; the next backup will be a full one", "dir", h.env.opts.Dir)
 	default:
-		for _, held := range file.holds {
-			h.all = append(h.all, &LogHold{holds: h, name: held.name, at: journal.Start{Tx: uint64(held.tx)}})
+		for _, saved := range file.holds {
+			h.active = append(h.active, &LogHold{holds: h, name: saved.name, position: journal.Start{Tx: uint64(saved.tx)}})
 		}
 		h.exportStarts = file.starts
 		return nil
@@ -68,9 +68,9 @@ func (h *holdRegistry) saveLocked() error {
 		return &ClosedError{Dir: h.env.opts.Dir}
 	}
 	file := holdsFile{env: h.env.id, last: h.env.chain.current.Load().tx, starts: h.exportStarts}
-	for _, hold := range h.all {
+	for _, hold := range h.active {
 		if hold.name != "" {
-			file.holds = append(file.holds, savedHold{hold.name, TxID(hold.at.Tx)})
+			file.holds = append(file.holds, savedHold{hold.name, TxID(hold.position.Tx)})
 		}
 	}
 	return asDiskFull(vfs.WriteFileDurable(h.fs, h.env.opts.path(holdsName), appendHolds(nil, file)))
@@ -88,7 +88,7 @@ func (h *holdRegistry) saveOrWarnLocked() {
 func (h *holdRegistry) close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.env.Failed() == nil && slices.ContainsFunc(h.all, func(hold *LogHold) bool { return hold.name != "" }) {
+	if h.env.Failed() == nil && slices.ContainsFunc(h.active, func(hold *LogHold) bool { return hold.name != "" }) {
 		h.saveOrWarnLocked()
 	}
 	h.closed = true
@@ -101,23 +101,23 @@ func (h *holdRegistry) setLog(log *journal.Log) {
 }
 
 // add creates an unnamed hold, which is not persisted.
-func (h *holdRegistry) add(at journal.Start) *LogHold {
+func (h *holdRegistry) add(start journal.Start) *LogHold {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	hold := &LogHold{holds: h, at: at}
-	h.all = append(h.all, hold)
+	hold := &LogHold{holds: h, position: start}
+	h.active = append(h.active, hold)
 	return hold
 }
 
 // persist names hold, moves it to start, and makes it durable. It replaces any other hold with that
 // name.
-func (h *holdRegistry) persist(hold *LogHold, name string, at journal.Start) error {
+func (h *holdRegistry) persist(hold *LogHold, name string, start journal.Start) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	// During HoldLog's search, the hold retained all journals and may have been revoked. Revive it
 	// if it needs none of the journals that were removed.
-	if hold.at = at; hold.endReason != "" && at.Journal >= h.firstNeeded {
-		hold.endReason, h.all = "", append(h.all, hold)
+	if hold.position = start; hold.endReason != "" && start.Journal >= h.firstNeeded {
+		hold.endReason, h.active = "", append(h.active, hold)
 	}
 	if err := hold.errLocked(); err != nil {
 		return err
@@ -146,7 +146,7 @@ func (h *holdRegistry) recordExportStart(start exportStart) {
 
 // endLocked ends the matching holds for the given reason, and returns the named ones among them.
 func (h *holdRegistry) endLocked(reason string, match func(*LogHold) bool) (named []*LogHold) {
-	h.all = slices.DeleteFunc(h.all, func(hold *LogHold) bool {
+	h.active = slices.DeleteFunc(h.active, func(hold *LogHold) bool {
 		if !match(hold) {
 			return false
 		}
@@ -171,22 +171,22 @@ func (h *holdRegistry) release(match func(*LogHold) bool) error {
 func (h *holdRegistry) maxLag() (commits uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, hold := range h.all {
-		commits = max(commits, uint64(h.env.chain.current.Load().tx)-hold.at.Tx)
+	for _, hold := range h.active {
+		commits = max(commits, uint64(h.env.chain.current.Load().tx)-hold.position.Tx)
 	}
 	return commits
 }
 
 // retire retires the journals before firstNeeded that no hold retains. Both headers must durably
 // record the state synced.
-func (h *holdRegistry) retire(needed uint64, synced *commitState) error {
+func (h *holdRegistry) retire(firstNeeded uint64, synced *commitState) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.firstNeeded = needed
-	for _, hold := range h.all {
+	h.firstNeeded = firstNeeded
+	for _, hold := range h.active {
 		// a caught-up hold needs nothing before the header, even if a restart has started new files
-		if hold.at.Tx == uint64(synced.tx) {
-			hold.at.Position = synced.end
+		if hold.position.Tx == uint64(synced.tx) {
+			hold.position.Position = synced.end
 		}
 	}
 	return h.retireLocked()
@@ -203,13 +203,13 @@ func (h *holdRegistry) retireReleased() error {
 }
 
 func (h *holdRegistry) retireLocked() error {
-	if len(h.all) > 0 {
+	if len(h.active) > 0 {
 		h.enforceLimitLocked()
 	}
 	first := h.firstNeeded
-	for _, hold := range h.all {
+	for _, hold := range h.active {
 		if !mutation.Is(mutation.IgnoreHolds) {
-			first = min(first, hold.at.Journal)
+			first = min(first, hold.position.Journal)
 		}
 	}
 	h.hasRetained = first < h.firstNeeded
@@ -218,7 +218,7 @@ func (h *holdRegistry) retireLocked() error {
 
 // retainedBytesLocked returns the size of the journals that hold needs but recovery does not.
 func (h *holdRegistry) retainedBytesLocked(hold *LogHold) int64 {
-	return h.log.BytesBetween(journal.Position{Journal: hold.at.Journal}, journal.Position{Journal: h.firstNeeded})
+	return h.log.BytesBetween(journal.Position{Journal: hold.position.Journal}, journal.Position{Journal: h.firstNeeded})
 }
 
 // enforceLimitLocked revokes holds that retain more than Options.HeldLogBytesMax or too large a
@@ -249,7 +249,7 @@ const reasonDiskFull = "it was removed because the disk was full"
 func (h *holdRegistry) reclaim() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.log == nil || h.closed || !h.hasRetained && len(h.all) == 0 || h.retainedBytesLocked(&LogHold{}) == 0 {
+	if h.log == nil || h.closed || !h.hasRetained && len(h.active) == 0 || h.retainedBytesLocked(&LogHold{}) == 0 {
 		return false
 	}
 	ended := h.endLocked(reasonDiskFull, func(hold *LogHold) bool { return h.retainedBytesLocked(hold) > 0 })
@@ -263,7 +263,7 @@ func (h *holdRegistry) reclaim() bool {
 func (h *holdRegistry) reclaimWithoutLog() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.all) == 0 {
+	if len(h.active) == 0 {
 		return false
 	}
 	removed, err := journal.RemoveBefore(h.fs, h.env.opts.journalDir(), h.firstNeeded)

@@ -9,8 +9,8 @@ import (
 )
 
 func FuzzDecodeHolds(f *testing.F) {
-	whole := appendHolds(nil, holdsFile{last: 9, starts: []exportStart{{7, 8}}, holds: []savedHold{{"12/s3", 5}}})
-	f.Add(whole[:len(whole)-8])
+	encoded := appendHolds(nil, holdsFile{last: 9, starts: []exportStart{{7, 8}}, holds: []savedHold{{"12/s3", 5}}})
+	f.Add(encoded[:len(encoded)-8])
 	f.Fuzz(func(t *testing.T, body []byte) {
 		b := binary.LittleEndian.AppendUint64(bytes.Clone(body), xxh3.Hash(body))
 		if file, err := decodeHolds(b); err == nil && !bytes.Equal(appendHolds(nil, file), b) {

@@ -26,15 +26,15 @@ import (
 // secrets XORed with idleMask, so that any unmasked copy in its memory belongs to the storage
 // engine.
 const (
-	idleDir  = "ROOKERY_TEST_IDLE_DIR"
-	idleMask = 0xA5
+	idleDirEnv = "ROOKERY_TEST_IDLE_DIR"
+	idleMask   = 0xA5
 )
 
 // TestEncrypted_IdleProcessHasNothingInClear writes and reads in a child process, and then searches
 // that process's memory for plaintext and the key while its environment is open but idle.
 func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
-	if dir := os.Getenv(idleDir); dir != "" {
-		idleChild(t, dir)
+	if dir := os.Getenv(idleDirEnv); dir != "" {
+		runIdleChild(t, dir)
 		return
 	}
 	marker, key := make([]byte, 24), make([]byte, secret.KeyBytes)
@@ -43,7 +43,7 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestEncrypted_IdleProcessHasNothingInClear$", "-test.v")
 	// A signal that interrupts a copy leaves the registers in the signal handler's frame, where
 	// they cannot be wiped. The runtime uses signals for preemption, so turn that off.
-	child.Env = append(os.Environ(), idleDir+"="+t.TempDir(), "GODEBUG=asyncpreemptoff=1")
+	child.Env = append(os.Environ(), idleDirEnv+"="+t.TempDir(), "GODEBUG=asyncpreemptoff=1")
 	in, err := child.StdinPipe()
 	must(t, err)
 	out, err := child.StdoutPipe()
@@ -53,15 +53,15 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	must(t, err)
 
 	lines := bufio.NewScanner(out)
-	output := waitFor(lines, "busy")
+	output := waitForLine(lines, "busy")
 	if hits := countInMemory(t, child.Process.Pid, marker); output != "" || hits == 0 {
 		t.Errorf("found the marker %d times while a transaction is open, want at least once: %s", hits, output)
 	}
 	_, err = fmt.Fprintln(in, "go on")
 	must(t, err)
-	output = waitFor(lines, "idle")
-	for name, what := range map[string][]byte{"text": marker, "key": key} {
-		if hits := countInMemory(t, child.Process.Pid, what); output != "" || hits > 0 {
+	output = waitForLine(lines, "idle")
+	for name, pattern := range map[string][]byte{"text": marker, "key": key} {
+		if hits := countInMemory(t, child.Process.Pid, pattern); output != "" || hits > 0 {
 			t.Errorf("%d memory locations of the idle process contain the %s: %s", hits, name, output)
 		}
 	}
@@ -75,7 +75,7 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 
 // waitForLine reads lines until one equals want, and returns "". If there is no such line, it
 // returns the output that it read.
-func waitFor(lines *bufio.Scanner, want string) (output string) {
+func waitForLine(lines *bufio.Scanner, want string) (output string) {
 	var all []string
 	for lines.Scan() {
 		if lines.Text() == want {
@@ -95,15 +95,15 @@ func xorMask(b []byte) []byte {
 
 // runIdleChild runs in the child process. It fills an environment with values that contain the
 // marker, reads them, and waits.
-func idleChild(t *testing.T, dir string) {
+func runIdleChild(t *testing.T, dir string) {
 	t.Helper()
 	in := bufio.NewReader(os.Stdin)
 	line, err := in.ReadString('\n')
 	must(t, err)
-	given, err := hex.DecodeString(strings.TrimSpace(line))
+	secrets, err := hex.DecodeString(strings.TrimSpace(line))
 	must(t, err)
-	marker := given[:24] // stays masked
-	key := [secret.KeyBytes]byte(given[24:])
+	marker := secrets[:24] // stays masked
+	key := [secret.KeyBytes]byte(secrets[24:])
 	xorMask(key[:])
 	sealed, err := secret.Seal(&key, rand.Reader, secret.Options{})
 	must(t, err)

@@ -14,7 +14,7 @@ import (
 )
 
 // renderEvents renders the events recorded after the given sequence number, one per line.
-func eventsOf(env *storage.Env, after uint64) string {
+func renderEvents(env *storage.Env, after uint64) string {
 	events, lost := env.IO().Since(after, iometrics.EventsMax, nil)
 	var b strings.Builder
 	if lost > 0 {
@@ -32,15 +32,15 @@ func eventsOf(env *storage.Env, after uint64) string {
 
 // Creating, committing, flushing and syncing record exactly these events.
 func TestIO_RecordsExpectedEvents(t *testing.T) {
-	storagetest.PlainOnly(t, "encrypted environments also write page images")
+	storagetest.SkipIfEncrypted(t, "encrypted environments also write page images")
 	opts := storagetest.Options(memfs.New())
 	env := storagetest.OpenWith(t, opts)
-	f := func(what string, op func() error, want string) {
+	wantEvents := func(name string, op func() error, want string) {
 		t.Helper()
 		last := env.IO().Last()
 		must(t, op())
-		if diff := cmp.Diff(strings.TrimPrefix(want, "\n"), eventsOf(env, last)); diff != "" {
-			t.Errorf("events of %s (-want +got): %s", what, diff)
+		if diff := cmp.Diff(strings.TrimPrefix(want, "\n"), renderEvents(env, last)); diff != "" {
+			t.Errorf("events of %s (-want +got): %s", name, diff)
 		}
 	}
 	if diff := cmp.Diff(`JournalFill journals/making.new 0
@@ -66,24 +66,24 @@ HeaderWrite header.one 4096
 Sync header.one 0
 HeaderWrite header.two 4096
 Sync header.two 0
-`, eventsOf(env, 0)); diff != "" {
+`, renderEvents(env, 0)); diff != "" {
 		t.Errorf("events of the first Open (-want +got): %s", diff)
 	}
-	f("commit", func() error { return put(env, "key", "value") }, `
+	wantEvents("commit", func() error { return put(env, "key", "value") }, `
 JournalWrite journals/0000000000000000002.journal 4096
 `)
-	f("flush", env.Flush, `
+	wantEvents("flush", env.Flush, `
 DataWrite data 24576
 Flush data 24576
 `)
-	f("sync", env.Sync, `
+	wantEvents("sync", env.Sync, `
 Sync data 0
 HeaderWrite header.one 4096
 Sync header.one 0
 HeaderWrite header.two 4096
 Sync header.two 0
 `)
-	f("nothing to do", func() error { must(t, env.Flush()); return env.Sync() }, "")
+	wantEvents("nothing to do", func() error { must(t, env.Flush()); return env.Sync() }, "")
 }
 
 // The event totals must match both the environment's own statistics and the operations that the
@@ -109,19 +109,19 @@ func TestIO_TotalsMatchStats(t *testing.T) {
 		sums[total.Kind] = total
 	}
 	created := int64(262144) // data.new, which is written before the environment exists
-	f := func(what string, got, want int64) {
+	wantTotal := func(name string, got, want int64) {
 		t.Helper()
 		if got != want || want == 0 {
-			t.Errorf("%s: %d, want %d", what, got, want)
+			t.Errorf("%s: %d, want %d", name, got, want)
 		}
 	}
-	f("journal writes", int64(sums[iometrics.JournalWrite].Count), int64(s.Commits))
-	f("journal bytes", sums[iometrics.JournalWrite].Bytes, s.JournaledBytes)
-	f("flushes", int64(sums[iometrics.Flush].Count), int64(s.Flushes))
-	f("flushed bytes", sums[iometrics.Flush].Bytes, s.FlushedBytes)
-	f("bytes of runs", sums[iometrics.DataWrite].Bytes, s.FlushedBytes+created)
+	wantTotal("journal writes", int64(sums[iometrics.JournalWrite].Count), int64(s.Commits))
+	wantTotal("journal bytes", sums[iometrics.JournalWrite].Bytes, s.JournaledBytes)
+	wantTotal("flushes", int64(sums[iometrics.Flush].Count), int64(s.Flushes))
+	wantTotal("flushed bytes", sums[iometrics.Flush].Bytes, s.FlushedBytes)
+	wantTotal("bytes of runs", sums[iometrics.DataWrite].Bytes, s.FlushedBytes+created)
 	// one journal was created along with the environment
-	f("zeros", sums[iometrics.JournalFill].Bytes, s.Journals.MadeBytes+opts.JournalBytesMin)
+	wantTotal("zeros", sums[iometrics.JournalFill].Bytes, s.Journals.MadeBytes+opts.JournalBytesMin)
 
 	var writes, syncs, written int64
 	for _, op := range disk.Ops() {
@@ -143,8 +143,8 @@ func TestIO_TotalsMatchStats(t *testing.T) {
 			recordedBytes += total.Bytes
 		}
 	}
-	f("bytes on the disk", recordedBytes, written)
-	f("syncs on the disk", int64(sums[iometrics.Sync].Count), syncs)
+	wantTotal("bytes on the disk", recordedBytes, written)
+	wantTotal("syncs on the disk", int64(sums[iometrics.Sync].Count), syncs)
 }
 
 // A failed operation is recorded and marked as failed.
@@ -153,7 +153,7 @@ func TestIO_RecordsFailures(t *testing.T) {
 	env := storagetest.OpenWith(t, storagetest.Options(disk))
 	last := env.IO().Last()
 	disk.Fail(func(op errorfs.Op) error { // let reads succeed, because without a mapping a commit reads first
-		if op.In(errorfs.ReadAt) {
+		if op.HasKind(errorfs.ReadAt) {
 			return nil
 		}
 		return errDisk
@@ -161,7 +161,7 @@ func TestIO_RecordsFailures(t *testing.T) {
 	if err := put(env, "key", "value"); err == nil {
 		t.Fatal("a commit succeeded on a broken disk")
 	}
-	if got, want := eventsOf(env, last), "JournalWrite journals/0000000000000000002.journal 4096 failed\n"; got != want {
+	if got, want := renderEvents(env, last), "JournalWrite journals/0000000000000000002.journal 4096 failed\n"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -177,7 +177,7 @@ func TestIO_RecordsRecovery(t *testing.T) {
 	}
 	opts.FS = disk.AfterCrash(memfs.SyncedOnly, 0)
 	reopened := storagetest.OpenWith(t, opts)
-	if got := eventsOf(reopened, 0); !strings.Contains(got, fmt.Sprintf("Recovery journals %d\n", reopened.Stats().RecoveredBytes)) ||
+	if got := renderEvents(reopened, 0); !strings.Contains(got, fmt.Sprintf("Recovery journals %d\n", reopened.Stats().RecoveredBytes)) ||
 		reopened.Stats().RecoveredBytes == 0 {
 		t.Errorf("%d bytes recovered, want a Recovery event with that nonzero size in\n%s", reopened.Stats().RecoveredBytes, got)
 	}

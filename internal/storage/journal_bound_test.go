@@ -13,9 +13,9 @@ import (
 )
 
 // journalBytesLimit returns the limit on journal disk space that DESIGN.md promises.
-func journalsMax(opts storage.Options) int64 {
-	const sparesAndThree = 8 + 3
-	return 4*opts.SyncAboveBytes + sparesAndThree*opts.JournalBytesMax
+func journalBytesLimit(opts storage.Options) int64 {
+	const extraFiles = 8 + 3
+	return 4*opts.SyncAboveBytes + extraFiles*opts.JournalBytesMax
 }
 
 // hotSet rewrites the same hundred keys, a few per transaction, like an index that maintains
@@ -84,7 +84,7 @@ func TestJournals_StayBoundedUnderAHotSet(t *testing.T) {
 		commits = 3000
 	}
 	opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
-	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
+	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalBytesLimit(opts)}
 	for range commits {
 		h.commit(t, 3)
 	}
@@ -98,7 +98,7 @@ func TestJournals_StayBoundedOnARealDisk(t *testing.T) {
 	}
 	opts := hotSetOptions(vfs.OS())
 	opts.Dir = t.TempDir()
-	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
+	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalBytesLimit(opts)}
 	for range 3000 {
 		h.commit(t, 3)
 	}
@@ -113,9 +113,9 @@ func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 		commits = 1500
 	}
 	opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
-	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
+	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalBytesLimit(opts)}
 	for range 2 {
-		h.limit, h.peak = journalsMax(opts), 0
+		h.limit, h.peak = journalBytesLimit(opts), 0
 		for range commits {
 			h.commit(t, 3)
 		}
@@ -123,10 +123,10 @@ func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 		must(t, err)
 		value, start := get(t, old, "1"), h.env.Stats().JournaledBytes
 		for range commits {
-			h.limit = journalsMax(opts) + h.env.Stats().JournaledBytes - start + 4096
+			h.limit = journalBytesLimit(opts) + h.env.Stats().JournaledBytes - start + 4096
 			h.commit(t, 3)
 		}
-		if h.peak < journalsMax(opts) {
+		if h.peak < journalBytesLimit(opts) {
 			t.Errorf("journals peaked at %d bytes, want the reader to push them above the usual limit", h.peak)
 		}
 		if got := get(t, old, "1"); got != value {
@@ -136,7 +136,7 @@ func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 		for range commits {
 			h.commit(t, 3) // the first commits flush and sync the backlog
 		}
-		h.limit, h.peak = journalsMax(opts), 0
+		h.limit, h.peak = journalBytesLimit(opts), 0
 		for range commits {
 			h.commit(t, 3)
 		}
@@ -146,7 +146,7 @@ func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 
 // The test makes a hundred updates per second to the same pages for half an hour. That never
 // triggers a flush by memory, and never leaves an idle period that would trigger one.
-func TestJournals_StayBoundedUnderASteadyTrickle(t *testing.T) {
+func TestJournals_StayBoundedUnderLightSteadyLoad(t *testing.T) {
 	duration := 30 * time.Minute
 	if testing.Short() {
 		duration = 2 * time.Minute
@@ -154,8 +154,8 @@ func TestJournals_StayBoundedUnderASteadyTrickle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
 		opts.FlushEvery, opts.SyncEvery, opts.Now = 0, 0, time.Now // the defaults
-		h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
-		for began := time.Now(); time.Since(began) < duration; {
+		h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalBytesLimit(opts)}
+		for start := time.Now(); time.Since(start) < duration; {
 			h.commit(t, 8)
 			time.Sleep(10 * time.Millisecond) //nolint:forbidigo // virtual time
 		}

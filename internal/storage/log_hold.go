@@ -17,7 +17,7 @@ type LogHold struct {
 	name  string // empty for the hold of an Export, which is not persisted
 
 	// The fields below are guarded by holdRegistry.mu.
-	at        journal.Start    // its Position is at or before the next record
+	position  journal.Start    // its Position is at or before the next record
 	recent    [2]journal.Start // positions after the last two records read, so that Advance need not reread them
 	endReason string           // why the hold has ended; empty while it is active
 }
@@ -63,7 +63,7 @@ func (e *Env) findInLog(p LogPoint) (journal.Start, error) {
 		} else if err != nil {
 			return at, err
 		}
-		at = f.At()
+		at = f.Current()
 	}
 	return at, checkSameHistory(at, p)
 }
@@ -79,7 +79,7 @@ func checkSameHistory(at journal.Start, p LogPoint) error {
 func (e *Env) LogHolds() (names []string) {
 	e.holds.mu.Lock()
 	defer e.holds.mu.Unlock()
-	for _, hold := range e.holds.all {
+	for _, hold := range e.holds.active {
 		if hold.name != "" {
 			names = append(names, hold.name)
 		}
@@ -112,14 +112,14 @@ func (h *LogHold) Records() iter.Seq2[LogRecord, error] {
 			return
 		}
 		defer f.Close()
-		for f.At().Tx < uint64(last) {
+		for f.Current().Tx < uint64(last) {
 			header, record, err := f.Next()
 			if err != nil {
-				yield(LogRecord{}, h.readError(f.At(), err))
+				yield(LogRecord{}, h.readError(f.Current(), err))
 				return
 			}
 			h.holds.mu.Lock()
-			h.recent = [2]journal.Start{h.recent[1], f.At()}
+			h.recent = [2]journal.Start{h.recent[1], f.Current()}
 			h.holds.mu.Unlock()
 			if !yield(logRecord(header, record), nil) {
 				return
@@ -137,7 +137,7 @@ func (h *LogHold) follow() (f *journal.Follower, last TxID, err error) {
 	if err := h.errLocked(); err != nil {
 		return nil, 0, err
 	}
-	return journal.Follow(e.journalOptions(e.id), h.at, snap.end), snap.tx, nil
+	return journal.Follow(e.journalOptions(e.id), h.position, snap.end), snap.tx, nil
 }
 
 func (h *LogHold) errLocked() error {
@@ -145,23 +145,23 @@ func (h *LogHold) errLocked() error {
 	case h.holds.closed:
 		return &ClosedError{Dir: h.holds.env.opts.Dir}
 	case h.endReason != "":
-		return &LogGoneError{After: pointAt(h.at), Reason: h.endReason}
+		return &LogGoneError{After: startToPoint(h.position), Reason: h.endReason}
 	}
 	return nil
 }
 
-func pointAt(at journal.Start) LogPoint { return LogPoint{Tx: TxID(at.Tx), Hash: at.Hash} }
+func startToPoint(at journal.Start) LogPoint { return LogPoint{Tx: TxID(at.Tx), Hash: at.Hash} }
 
 // readError converts err, the error from reading the record after at, into the error for the
 // caller.
 func (h *LogHold) readError(at journal.Start, err error) error {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
-	if ended := h.errLocked(); ended != nil {
-		return ended
+	if endErr := h.errLocked(); endErr != nil {
+		return endErr
 	}
 	if errors.Is(err, journal.ErrNoSuccessor) {
-		return &LogGoneError{After: pointAt(at), Reason: "its journal is damaged or missing"}
+		return &LogGoneError{After: startToPoint(at), Reason: "its journal is damaged or missing"}
 	}
 	return err
 }
@@ -174,23 +174,23 @@ func (h *LogHold) Advance(to LogPoint) error {
 		return err
 	}
 	defer f.Close()
-	if uint64(to.Tx) < f.At().Tx {
+	if uint64(to.Tx) < f.Current().Tx {
 		return nil
 	}
 	at, known := h.findRecent(to.Tx)
 	if !known {
-		if err := f.Skip(uint64(min(to.Tx, last))); err != nil {
-			return h.readError(f.At(), err)
+		if err := f.SkipPast(uint64(min(to.Tx, last))); err != nil {
+			return h.readError(f.Current(), err)
 		}
-		at = f.At()
+		at = f.Current()
 	}
 	if err := checkSameHistory(at, to); err != nil {
 		return err
 	}
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
-	if at.Tx > h.at.Tx {
-		h.at = at
+	if at.Tx > h.position.Tx {
+		h.position = at
 	}
 	return h.errLocked()
 }
@@ -212,10 +212,10 @@ func (h *LogHold) HeldBytes() int64 {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
 	last := h.holds.env.chain.current.Load()
-	if h.errLocked() != nil || h.at.Tx == uint64(last.tx) {
+	if h.errLocked() != nil || h.position.Tx == uint64(last.tx) {
 		return 0
 	}
-	return h.holds.log.BytesBetween(h.at.Position, last.end)
+	return h.holds.log.BytesBetween(h.position.Position, last.end)
 }
 
 // DescendsFrom reports whether the environment's history is known to include start, the start point

@@ -15,9 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-func defaultOptions(*storage.Options) {}
+func keepDefaultOptions(*storage.Options) {}
 
-func (b *backupFixture) hold(name string) *storage.LogHold {
+func (b *backupFixture) holdLog(name string) *storage.LogHold {
 	b.t.Helper()
 	b.shipped = b.env.LastCommit()
 	hold, err := b.env.HoldLog(name, b.shipped)
@@ -32,21 +32,21 @@ func (b *backupFixture) journalsAfterSync() int {
 	return b.env.Stats().Journals.Files
 }
 
-func wantGone(t *testing.T, err error, diverged bool) {
+func wantLogGone(t *testing.T, err error, diverged bool) {
 	t.Helper()
-	if gone, ok := errors.AsType[*storage.LogGoneError](err); !ok || gone.Diverged != diverged {
+	if goneErr, ok := errors.AsType[*storage.LogGoneError](err); !ok || goneErr.Diverged != diverged {
 		t.Fatalf("got %v, want a *LogGoneError with Diverged: %t", err, diverged)
 	}
 }
 
-func readError(hold *storage.LogHold) (err error) {
+func recordsError(hold *storage.LogHold) (err error) {
 	for _, err = range hold.Records() {
 	}
 	return err
 }
 
 func TestLogHold_ReleaseRetiresJournals(t *testing.T) {
-	for how, end := range map[string]func(*backupFixture, *storage.LogHold) error{
+	for name, end := range map[string]func(*backupFixture, *storage.LogHold) error{
 		"advanced": func(b *backupFixture, h *storage.LogHold) error { return h.Advance(b.env.LastCommit()) },
 		"released": func(_ *backupFixture, h *storage.LogHold) error { return h.Release() },
 		"released after a crash": func(b *backupFixture, _ *storage.LogHold) error {
@@ -56,32 +56,32 @@ func TestLogHold_ReleaseRetiresJournals(t *testing.T) {
 			return b.env.ReleaseLog("a")
 		},
 	} {
-		b := newBackupFixture(t, 1, memfs.New(), defaultOptions)
-		hold := b.hold("a")
+		b := newBackupFixture(t, 1, memfs.New(), keepDefaultOptions)
+		hold := b.holdLog("a")
 		if b.write(12); b.journalsAfterSync() < 3 || hold.HeldBytes() == 0 {
 			t.Fatalf("the hold retains %d journals with %d bytes, want at least 3 journals", b.journalsAfterSync(), hold.HeldBytes())
 		}
 		must(t, end(b, hold))
 		if b.journalsAfterSync() != 1 || hold.HeldBytes() != 0 { // no further commit is needed
-			t.Errorf("%s: %d journals remain with %d bytes held, want 1 and 0", how, b.journalsAfterSync(), hold.HeldBytes())
+			t.Errorf("%s: %d journals remain with %d bytes held, want 1 and 0", name, b.journalsAfterSync(), hold.HeldBytes())
 		}
 		_, err := b.env.HoldLog("b", b.shipped)
-		wantGone(t, err, false)
+		wantLogGone(t, err, false)
 	}
 }
 
 func TestLogHold_IsRevokedAboveLimit(t *testing.T) {
 	b := newBackupFixture(t, 2, memfs.New(), func(o *storage.Options) { o.HeldLogBytesMax = 64 << 10 })
-	hold := b.hold("a")
+	hold := b.holdLog("a")
 	x, err := b.env.Export()
 	must(t, err)
 	defer x.Close()
 	if b.write(40); b.journalsAfterSync() != 1 {
 		t.Errorf("%d journals remain, want 1", b.journalsAfterSync())
 	}
-	wantGone(t, readError(hold), false)
+	wantLogGone(t, recordsError(hold), false)
 	for _, err := range x.Tail() {
-		wantGone(t, err, false)
+		wantLogGone(t, err, false)
 	}
 	if b.restart(true); len(b.env.LogHolds()) > 0 || !b.env.DescendsFrom(x.Start()) {
 		t.Errorf("LogHolds = %q, DescendsFrom = %t, want none and true", b.env.LogHolds(), b.env.DescendsFrom(x.Start()))
@@ -91,7 +91,7 @@ func TestLogHold_IsRevokedAboveLimit(t *testing.T) {
 // The disk has space for the database and the journals between two syncs, but not for all journals.
 func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 	for _, atOpen := range []bool{false, true} {
-		b := newBackupFixture(t, 3, memfs.New(), defaultOptions)
+		b := newBackupFixture(t, 3, memfs.New(), keepDefaultOptions)
 		overwrite := func(times int) {
 			for i := range times {
 				must(t, b.env.Update(func(tx *storage.WriteTx) error {
@@ -104,7 +104,7 @@ func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 				b.journalsAfterSync()
 			}
 		}
-		hold := b.hold("a")
+		hold := b.holdLog("a")
 		overwrite(60)
 		b.disk.SetSizeBytesMax(b.disk.UsedBytes())
 		if atOpen {
@@ -115,14 +115,14 @@ func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 			t.Errorf("LogHolds on a full disk = %q, want none", b.env.LogHolds())
 		}
 		if !atOpen {
-			wantGone(t, readError(hold), false)
+			wantLogGone(t, recordsError(hold), false)
 		}
 	}
 }
 
 func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
-	b := newBackupFixture(t, 4, memfs.New(), defaultOptions)
-	b.hold("a")
+	b := newBackupFixture(t, 4, memfs.New(), keepDefaultOptions)
+	b.holdLog("a")
 	b.write(3)
 	older := b.disk.AfterCrash(memfs.AllWritten, 1)
 	b.write(3)
@@ -136,8 +136,8 @@ func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 		}
 		b.open()
 		_, err = b.env.HoldLog("a", b.start)
-		wantGone(t, err, true)
-		b.hold("b")
+		wantLogGone(t, err, true)
+		b.holdLog("b")
 		for i := range 10 {
 			must(t, b.env.Update(func(tx *storage.WriteTx) error {
 				_, err := tx.WriteTree(string(rune('a' + i)))
@@ -145,7 +145,7 @@ func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 			}))
 		}
 		_, err = b.env.HoldLog("a", b.start)
-		wantGone(t, err, true)
+		wantLogGone(t, err, true)
 		if b.restart(false); b.env.DescendsFrom(b.start) {
 			t.Errorf("older files claim to descend from a later export; newer holds file: %t", newerFile)
 		}
@@ -155,9 +155,9 @@ func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 
 func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	b := newBackupFixture(t, 5, memfs.New(memfs.Record()), defaultOptions)
+	b := newBackupFixture(t, 5, memfs.New(memfs.Record()), keepDefaultOptions)
 	b.write(2)
-	b.hold("log")
+	b.holdLog("log")
 	held, first := b.shipped, b.disk.OpCount()
 	b.write(5)
 	b.restart(false)
@@ -167,7 +167,7 @@ func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
 	for op := first; op < recorded.OpCount(); op += ifShort(7, 1) {
 		b.disk, b.shipped = recorded.CrashAt(op, modes[op%len(modes)], uint64(op)), held
 		b.open()
-		b.ship()
+		b.shipLog()
 		must(t, b.env.Close())
 	}
 }
@@ -182,7 +182,7 @@ func ifShort(short, long int) int {
 
 func TestCompaction_ReportsUnshippedCommits(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	b := newBackupFixture(t, 6, memfs.New(), defaultOptions)
+	b := newBackupFixture(t, 6, memfs.New(), keepDefaultOptions)
 	b.export()
 	before := b.env.Identity()
 	b.write(4)
@@ -203,9 +203,9 @@ func TestCompaction_ReportsUnshippedCommits(t *testing.T) {
 
 // Flushes run in the background here, so the export may read a page while it is being written.
 func TestExport_ConcurrentWithWriter(t *testing.T) {
-	for _, change := range exportKinds {
+	for _, configure := range pageModes {
 		b := newBackupFixture(t, 7, memfs.New(memfs.WithoutCrashes()), func(o *storage.Options) {
-			change(o)
+			configure(o)
 			o.ManualFlush, o.FlushAboveBytes, o.SyncAboveBytes = false, 16<<10, 64<<10
 		})
 		var writer sync.WaitGroup
@@ -213,15 +213,15 @@ func TestExport_ConcurrentWithWriter(t *testing.T) {
 		writer.Go(func() {
 			defer close(done)
 			for range ifShort(20, 600) {
-				if err := b.work.Commit(b.env); err != nil {
+				if err := b.workload.Commit(b.env); err != nil {
 					t.Error(err)
 					return
 				}
-				b.digests[b.env.LastCommit().Tx] = b.work.Digest()
+				b.digests[b.env.LastCommit().Tx] = b.workload.Digest()
 			}
 		})
 		defer writer.Wait()
-		for b.quiet = true; !isClosed(done); {
+		for b.noCommitsDuringExport = true; !isClosed(done); {
 			b.export()
 		}
 		b.export()
@@ -259,7 +259,7 @@ func exportAll(env *storage.Env, from storage.PageNo) (count int, err error) {
 // A full Check serves as the oracle for whether a page is in use.
 func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 	for _, kind := range []string{"plain", "encrypted"} {
-		b := newBackupFixture(t, 8, memfs.New(), exportKinds[kind])
+		b := newBackupFixture(t, 8, memfs.New(), pageModes[kind])
 		b.write(ifShort(25, 150))
 		x, err := b.env.Export()
 		must(t, err)
@@ -297,11 +297,11 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 
 func TestAssembly_IsAtomicAcrossPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	b := newBackupFixture(t, 9, memfs.New(), defaultOptions)
+	b := newBackupFixture(t, 9, memfs.New(), keepDefaultOptions)
 	b.write(6)
 	b.export()
 	b.write(4)
-	b.ship()
+	b.shipLog()
 	recorded, modes := memfs.New(memfs.Record()), memfs.CrashModes()
 	must(t, b.assemble(recorded, len(b.log)))
 	for op := recorded.OpCount(); op > 0; op -= ifShort(9, 1) {
@@ -317,13 +317,13 @@ func TestAssembly_IsAtomicAcrossPowerCut(t *testing.T) {
 }
 
 func TestAssembly_RejectsInvalidInput(t *testing.T) {
-	b := newBackupFixture(t, 10, memfs.New(), defaultOptions)
+	b := newBackupFixture(t, 10, memfs.New(), keepDefaultOptions)
 	b.export()
 	b.write(4)
-	b.ship()
+	b.shipLog()
 	log, header := b.log, b.header
 	flipped := func(b []byte) []byte { b = slices.Clone(b); b[len(b)-1]++; return b }
-	for what, corrupt := range map[string]func(){
+	for name, corrupt := range map[string]func(){
 		"a first record is missing": func() { b.log = log[1:] },
 		"a later record is missing": func() { b.log = [][]byte{log[0], log[2]} },
 		"a record is damaged":       func() { b.log = [][]byte{flipped(log[0])} },
@@ -334,7 +334,7 @@ func TestAssembly_RejectsInvalidInput(t *testing.T) {
 		corrupt()
 		disk := memfs.New()
 		if err := b.assemble(disk, len(b.log)); !errors.As(err, new(*storage.CorruptError)) || disk.UsedBytes() > 0 {
-			t.Errorf("%s: error %v with %d bytes left on disk, want *CorruptError and 0", what, err, disk.UsedBytes())
+			t.Errorf("%s: error %v with %d bytes left on disk, want *CorruptError and 0", name, err, disk.UsedBytes())
 		}
 	}
 	must(t, b.env.Close())

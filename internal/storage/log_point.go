@@ -53,7 +53,9 @@ func (e *Env) LastCommit() LogPoint {
 // Point returns the last commit that tx sees.
 func (tx *ReadTx) Point() LogPoint { return tx.snap.point() }
 
-func (s *commitState) point() LogPoint { return LogPoint{Tx: s.tx, Hash: s.hash, Time: timeOf(s.time)} }
+func (s *commitState) point() LogPoint {
+	return LogPoint{Tx: s.tx, Hash: s.hash, Time: nanosToTime(s.time)}
+}
 
 // start returns the position at which the log continues after s.
 func (s *commitState) start() journal.Start {
@@ -61,7 +63,7 @@ func (s *commitState) start() journal.Start {
 }
 
 func logRecord(h journal.Header, b []byte) LogRecord {
-	return LogRecord{LogPoint: LogPoint{Tx: TxID(h.Tx), Hash: h.Hash, Time: timeOf(commitTime(h.State))}, Prev: h.Prev, Bytes: b}
+	return LogRecord{LogPoint: LogPoint{Tx: TxID(h.Tx), Hash: h.Hash, Time: nanosToTime(commitTime(h.State))}, Prev: h.Prev, Bytes: b}
 }
 
 // asRecordError converts the journal's errors about an imported record into this package's error
@@ -77,8 +79,8 @@ func asRecordError(err error) error {
 // the commit time. Releases that predate the time field ignore it.
 const recordStateBytes = btree.StateBytes + 8
 
-func appendRecordState(dst []byte, m *commitState) []byte {
-	return binary.LittleEndian.AppendUint64(btree.AppendState(dst, m.catalog), uint64(m.time))
+func appendRecordState(dst []byte, state *commitState) []byte {
+	return binary.LittleEndian.AppendUint64(btree.AppendState(dst, state.catalog), uint64(state.time))
 }
 
 // commitTime returns the commit time in a record's state, in Unix nanoseconds, or 0 if it has none.
@@ -89,7 +91,7 @@ func commitTime(state []byte) int64 {
 	return int64(binary.LittleEndian.Uint64(state[btree.StateBytes:]))
 }
 
-func timeOf(nanos int64) time.Time {
+func nanosToTime(nanos int64) time.Time {
 	if nanos == 0 {
 		return time.Time{}
 	}

@@ -11,15 +11,15 @@ import (
 
 // TestEnv_OrderOfFileOperations checks the exact sequence of file operations for commits, a flush
 // and a sync.
-func TestOrder_OfOperations(t *testing.T) {
+func TestEnv_OrderOfFileOperations(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	env := storagetest.Open(t, disk)
 	var trace []string
-	record := func(what string, op func() error) {
+	record := func(name string, op func() error) {
 		t.Helper()
 		before := disk.OpCount()
 		must(t, op())
-		trace = append(trace, what)
+		trace = append(trace, name)
 		for _, op := range disk.Ops()[before:] {
 			trace = append(trace, "  "+op.String())
 		}

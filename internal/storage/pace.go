@@ -17,7 +17,7 @@ type pacer struct {
 }
 
 func (e *Env) newPacer(snap *snapshot) *pacer {
-	return &pacer{env: e, bytes: snap.tableBytes, startHeldBytes: e.pool.heldBytes.Load(), startOffset: snap.journalOffset, lastTx: snap.tx}
+	return &pacer{env: e, bytes: snap.tableBytes, startHeldBytes: e.pool.inUseBytes.Load(), startOffset: snap.journalOffset, lastTx: snap.tx}
 }
 
 // pause waits for as long as the flush, having written the given number of bytes, is ahead of
@@ -39,16 +39,16 @@ func (p *pacer) pause(written int64) {
 func (p *pacer) mayPause(written int64) bool {
 	e := p.env
 	current := e.chain.current.Load()
-	if current == nil || current.tx == p.lastTx || e.flushWaiters.Load() > 0 || len(e.background.flushCh) > 0 || e.MemoryIsTight() {
+	if current == nil || current.tx == p.lastTx || e.flushWaiters.Load() > 0 || len(e.background.flushCh) > 0 || e.UnderMemoryPressure() {
 		return false
 	}
 	p.lastTx = current.tx
-	due := max(
-		float64(e.pool.heldBytes.Load()-p.startHeldBytes)/float64(e.opts.FlushAboveBytes/flushGrowthDivisor+1),
+	targetFraction := max(
+		float64(e.pool.inUseBytes.Load()-p.startHeldBytes)/float64(e.opts.FlushAboveBytes/flushGrowthDivisor+1),
 		float64(current.journalOffset-p.startOffset)/float64(e.opts.SyncAboveBytes/2/flushGrowthDivisor+1),
 		float64(p.paused)/float64(flushPauseMax),
 	)
-	return float64(written) > due*float64(p.bytes)
+	return float64(written) > targetFraction*float64(p.bytes)
 }
 
 // lockFlush acquires flushMu. If a paced flush is running, it makes that flush continue without

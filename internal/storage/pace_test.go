@@ -27,8 +27,8 @@ func TestFlush_PausesDuringLightWriteLoad(t *testing.T) {
 // testFlushPacing runs the cases for flushes that write mib MiB at a time.
 func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryption) {
 	t.Helper()
-	small := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }
-	f := func(name string, wantPause bool, meanwhile func(env *storage.Env, step int) error) {
+	smallCommit := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }
+	checkPacing := func(name string, wantPause bool, workload func(env *storage.Env, step int) error) {
 		synctest.Test(t, func(t *testing.T) {
 			opts := storagetest.InMemory()
 			opts.ManualFlush, opts.FlushAboveBytes, opts.Encryption = false, int64(3*mib)<<20, encryption()
@@ -44,13 +44,13 @@ func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryptio
 			must(t, put(env.Env, "large", strings.Repeat("x", mib<<20)))
 			must(t, env.Update(func(tx *storage.WriteTx) error {
 				for i := range 36 * mib {
-					putIn(t, tx, fmt.Sprint(i), strings.Repeat("x", 60<<10))
+					putInTx(t, tx, fmt.Sprint(i), strings.Repeat("x", 60<<10))
 				}
 				return nil
 			}))
 			for step := range 40 {
 				synctest.Wait()
-				must(t, meanwhile(env.Env, step))
+				must(t, workload(env.Env, step))
 				<-time.After(time.Millisecond)
 			}
 			if paused := env.Stats().Flushes == before; paused != wantPause {
@@ -58,15 +58,15 @@ func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryptio
 			}
 		})
 	}
-	f("small commits", true, small)
-	f("no commits", false, func(*storage.Env, int) error { return nil })
-	f("large commits", false, func(env *storage.Env, step int) error {
+	checkPacing("small commits", true, smallCommit)
+	checkPacing("no commits", false, func(*storage.Env, int) error { return nil })
+	checkPacing("large commits", false, func(env *storage.Env, step int) error {
 		return put(env, fmt.Sprint("more", step), strings.Repeat("x", mib*60<<10))
 	})
-	f("low memory", false, func(env *storage.Env, step int) error {
+	checkPacing("low memory", false, func(env *storage.Env, step int) error {
 		if step == 10 {
 			env.Trim()
 		}
-		return small(env, step)
+		return smallCommit(env, step)
 	})
 }

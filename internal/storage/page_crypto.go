@@ -43,10 +43,10 @@ func (c *pageCrypto) end() {
 // seal encrypts sealed[offset:], which is a copy of b. The page needs an image unless it was
 // created after the last flush, in which case the log contains all of it. A torn encrypted page is
 // unreadable, so recovery would have no base to apply the logged differences to.
-func (c *pageCrypto) seal(sealed []byte, at int, b *buffer) {
-	c.keys.SealPage(sealed[at:], c.nonce)
+func (c *pageCrypto) seal(sealed []byte, offset int, b *buffer) {
+	c.keys.SealPage(sealed[offset:], c.nonce)
 	if b.createdTx <= c.flushed {
-		c.needImages = append(c.needImages, doublewrite.Image{No: b.no, Pages: b.pages(), Off: int64(at)})
+		c.needImages = append(c.needImages, doublewrite.Image{No: b.no, Pages: b.pages(), Off: int64(offset)})
 	}
 }
 

@@ -87,9 +87,9 @@ func (t *pageTable) growRoot(owner ownerID, no page.No) {
 		t.root = t.root.clone(owner)
 	}
 	for uint64(no)>>(tableBits*(t.height+1)) != 0 {
-		up := &tableNode{owner: owner, used: 1}
-		up.nodes[0] = t.root
-		t.root = up
+		newRoot := &tableNode{owner: owner, used: 1}
+		newRoot.nodes[0] = t.root
+		t.root = newRoot
 		t.height++
 	}
 }

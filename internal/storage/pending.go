@@ -92,9 +92,9 @@ func (p *Pending) publish(written journal.AppendResult) {
 	e, snap := p.env, p.snap
 	snap.end, snap.hash = written.End, written.Hash
 	snap.journalOffset = e.chain.current.Load().journalOffset + int64(max(written.Bytes, len(p.changes.payload)))
-	dead := p.changes.freeze()
+	freed := p.changes.freeze()
 	e.chain.publish(snap, p.garbage)
-	e.pool.release(dead)
+	e.pool.release(freed)
 	p.changes.reset()
 	e.wakeAfterCommit(snap)
 }

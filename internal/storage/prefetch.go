@@ -11,16 +11,16 @@ func (tx *ReadTx) InMemory() bool { return tx.snap.file.region != nil }
 // does that.
 func (tx *ReadTx) Prefetch(locations []page.Location) (sink uint64) {
 	mapped, versions := tx.snap.file.bytes, tx.snap.table
-	for _, s := range locations {
+	for _, loc := range locations {
 		if versions.root != nil {
-			if b := versions.get(s.Page); b != nil {
-				sink += uint64(b.data[0]) + uint64(b.data[s.Off%pageBytes])
+			if b := versions.get(loc.Page); b != nil {
+				sink += uint64(b.data[0]) + uint64(b.data[loc.Off%pageBytes])
 				continue
 			}
 		}
-		if s.Page < PageNo(len(mapped)/pageBytes) {
-			p := (*[pageBytes]byte)(mapped[s.Page*pageBytes:])
-			sink += uint64(p[0]) + uint64(p[s.Off%pageBytes])
+		if loc.Page < PageNo(len(mapped)/pageBytes) {
+			p := (*[pageBytes]byte)(mapped[loc.Page*pageBytes:])
+			sink += uint64(p[0]) + uint64(p[loc.Off%pageBytes])
 		}
 	}
 	return sink

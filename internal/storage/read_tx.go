@@ -30,7 +30,7 @@ func (e *Env) Read() (*ReadTx, error) {
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
 	// Test the mutation first, because normally only the writer may read pendingSnap.
-	if mutation.Is(mutation.ShowEarly) && e.writer.pendingSnap != nil {
+	if mutation.Is(mutation.PublishBeforeDurable) && e.writer.pendingSnap != nil {
 		snap.readers.Add(-1)
 		snap = e.writer.pendingSnap
 		snap.readers.Add(1)
@@ -56,10 +56,10 @@ func (e *Env) View(fn func(*ReadTx) error) error {
 // This lets one transaction keep a snapshot alive for others: as long as it reads nothing itself,
 // it pins no pages and holds no encryption keys.
 func (tx *ReadTx) Clone() *ReadTx {
-	other := tx.env.readTxPool.Get().(*ReadTx)
-	other.snap = tx.snap
-	other.snap.readers.Add(1) // safe, because tx keeps the snapshot alive
-	return other
+	clone := tx.env.readTxPool.Get().(*ReadTx)
+	clone.snap = tx.snap
+	clone.snap.readers.Add(1) // safe, because tx keeps the snapshot alive
+	return clone
 }
 
 // Close ends the transaction. tx must not be used afterwards.
@@ -101,16 +101,16 @@ func (tx *ReadTx) ReleasePages() { tx.frames.release(0) }
 func (tx *ReadTx) HeldBytes() int64 { return tx.frames.pinnedBytes() }
 
 // Tree returns the named tree; see Tx.
-func (tx *ReadTx) Tree(name string) (btree.View, bool) { return treeIn(tx, name) }
+func (tx *ReadTx) Tree(name string) (btree.View, bool) { return lookupTree(tx, name) }
 
 // FixedTree returns the named fixed-size tree; see Tx.
-func (tx *ReadTx) FixedTree(name string) (btree.FixedView, bool) { return fixedTreeIn(tx, name) }
+func (tx *ReadTx) FixedTree(name string) (btree.FixedView, bool) { return lookupFixedTree(tx, name) }
 
 // Sections returns the named section set; see Tx.
-func (tx *ReadTx) Sections(name string) (section.View, bool) { return sectionsIn(tx, name) }
+func (tx *ReadTx) Sections(name string) (section.View, bool) { return lookupSections(tx, name) }
 
 // Names yields the names of all structures; see Tx.
-func (tx *ReadTx) Names() iter.Seq[string] { return namesIn(tx) }
+func (tx *ReadTx) Names() iter.Seq[string] { return structureNames(tx) }
 
 func (tx *ReadTx) updateCatalog() error { return nil }
 

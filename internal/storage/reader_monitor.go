@@ -14,14 +14,14 @@ type readerMonitor struct {
 // check logs any new warnings. The watchdog calls it periodically.
 func (m *readerMonitor) check() {
 	oldest := m.logOldReaders()
-	held, limit := m.env.pool.heldBytes.Load(), m.env.opts.MaxUnflushedBytes
+	inUseBytes, limit := m.env.pool.inUseBytes.Load(), m.env.opts.MaxUnflushedBytes
 	switch {
-	case m.env.MemoryIsTight() && !m.warnedMemory:
+	case m.env.UnderMemoryPressure() && !m.warnedMemory:
 		m.warnedMemory = true
-		m.env.opts.Logger.Warn("page versions fill half of their memory", "dir", m.env.opts.Dir, "held_bytes", held, "bound_bytes", limit,
+		m.env.opts.Logger.Warn("page versions fill half of their memory", "dir", m.env.opts.Dir, "held_bytes", inUseBytes, "bound_bytes", limit,
 			"unflushed_bytes", m.env.unflushedBytes(), "tx", uint64(oldest.ID), "readers", oldest.Count,
 			"age", oldest.ReplacedAge.String(), "pages_held", oldest.PagesHeld)
-	case held < limit/4:
+	case inUseBytes < limit/4:
 		m.warnedMemory = false
 	}
 }
@@ -29,7 +29,9 @@ func (m *readerMonitor) check() {
 // UnderMemoryPressure reports whether page versions use more than half of
 // Options.MaxUnflushedBytes. Callers that can do without their old snapshots should then close
 // them, before writes are refused.
-func (e *Env) MemoryIsTight() bool { return e.pool.heldBytes.Load() > e.opts.MaxUnflushedBytes/2 }
+func (e *Env) UnderMemoryPressure() bool {
+	return e.pool.inUseBytes.Load() > e.opts.MaxUnflushedBytes/2
+}
 
 // logOldReaders logs the readers that have become old. It returns the readers of the oldest
 // snapshot, or the zero Transaction if no superseded snapshot has readers.
@@ -44,7 +46,7 @@ func (m *readerMonitor) logOldReaders() (oldest Transaction) {
 		m.warnedTx = tx.ID
 		m.env.opts.Logger.Warn("old reader holds page versions and journals", "dir", m.env.opts.Dir, "tx", uint64(tx.ID),
 			"readers", tx.Count, "age", tx.ReplacedAge.String(), "pages_held", tx.PagesHeld,
-			"held_bytes", m.env.pool.heldBytes.Load(), "bound_bytes", m.env.opts.MaxUnflushedBytes)
+			"held_bytes", m.env.pool.inUseBytes.Load(), "bound_bytes", m.env.opts.MaxUnflushedBytes)
 	}
 	return oldest
 }

@@ -62,10 +62,10 @@ func TestRead_SeesTheStateAtItsStart(t *testing.T) {
 	}))
 }
 
-func TestRollback_LeavesNothing(t *testing.T) {
+func TestRollback_DiscardsAllChanges(t *testing.T) {
 	env := storagetest.Open(t, memfs.New())
 	must(t, put(env, "a", "1"))
-	refused := errors.New("refused")
+	errRollback := errors.New("refused")
 	for range 3 {
 		err := env.Update(func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("tree")
@@ -77,9 +77,9 @@ func TestRollback_LeavesNothing(t *testing.T) {
 			if _, err := tx.WriteTree("other"); err != nil {
 				return err
 			}
-			return refused
+			return errRollback
 		})
-		if !errors.Is(err, refused) {
+		if !errors.Is(err, errRollback) {
 			t.Fatalf("Update = %v, want the callback's error", err)
 		}
 	}
@@ -132,7 +132,7 @@ func TestWrite_OldReaderBoundsMemory(t *testing.T) {
 // TestEnv_ConcurrentReadersSeeWholeCommits transfers amounts between accounts while flushes, syncs
 // and old readers run concurrently. The sum must be the same in every snapshot.
 func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
-	const accounts, start, movesMin, movesMax = 400, 1000, 1500, 200_000
+	const accounts, initialBalance, transfersMin, transfersMax = 400, 1000, 1500, 200_000
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	opts.ManualFlush = false
 	opts.FlushAboveBytes, opts.SyncAboveBytes = 64<<10, 256<<10
@@ -142,7 +142,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 		tree, err := tx.WriteFixedTree("accounts", 48)
 		for i := range uint64(accounts) {
 			if err == nil {
-				err = tree.Put(i, amount(start))
+				err = tree.Put(i, encodeBalance(initialBalance))
 			}
 		}
 		return err
@@ -159,8 +159,8 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 					return
 				}
 				for range 1 + i*2 { // some readers stay open for several scans
-					if got := sumAccounts(tx); got != accounts*start {
-						t.Errorf("reader %d, transaction %d: sum %d, want %d", i, n, got, accounts*start)
+					if got := sumAccounts(tx); got != accounts*initialBalance {
+						t.Errorf("reader %d, transaction %d: sum %d, want %d", i, n, got, accounts*initialBalance)
 						stop.Store(true)
 					}
 				}
@@ -169,18 +169,18 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 		})
 	}
 	random := rand.New(rand.NewPCG(21, 22))
-	enough := func() bool { s := env.Stats(); return s.Flushes >= 10 && s.Syncs >= 5 }
-	for i := 0; !stop.Load() && i < movesMax && (i < movesMin || !enough()); i++ {
+	hasEnoughActivity := func() bool { s := env.Stats(); return s.Flushes >= 10 && s.Syncs >= 5 }
+	for i := 0; !stop.Load() && i < transfersMax && (i < transfersMin || !hasEnoughActivity()); i++ {
 		must(t, transfer(env, random))
 	}
 	stop.Store(true)
 	readers.Wait()
-	if !enough() {
+	if !hasEnoughActivity() {
 		t.Errorf("too few flushes and syncs during the reads to prove anything: %+v", env.Stats())
 	}
 }
 
-func amount(n uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 40, 48), n) }
+func encodeBalance(n uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 40, 48), n) }
 
 func transfer(env *storage.Env, random *rand.Rand) error {
 	return env.Update(func(tx *storage.WriteTx) error {
@@ -197,7 +197,7 @@ func transfer(env *storage.Env, random *rand.Rand) error {
 			if err != nil {
 				return err
 			}
-			if err := tree.Put(key, amount(binary.BigEndian.Uint64(value[40:])+change)); err != nil {
+			if err := tree.Put(key, encodeBalance(binary.BigEndian.Uint64(value[40:])+change)); err != nil {
 				return err
 			}
 		}
@@ -218,13 +218,13 @@ func sumAccounts(tx storage.Tx) (total uint64) {
 // are free again.
 func TestRollback_RestoresFreePages(t *testing.T) {
 	env := storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))
-	refused := errors.New("refused")
-	change := func(value int, result error) error {
+	errRollback := errors.New("refused")
+	change := func(valueBytes int, result error) error {
 		return env.Update(func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("tree")
 			must(t, err)
 			for i := range 200 {
-				must(t, tree.Put(fmt.Append(nil, i), make([]byte, value)))
+				must(t, tree.Put(fmt.Append(nil, i), make([]byte, valueBytes)))
 			}
 			return result
 		})
@@ -233,7 +233,7 @@ func TestRollback_RestoresFreePages(t *testing.T) {
 	must(t, change(10, nil)) // frees most of the pages
 	used := env.Stats().UsedPages
 	for range 3 {
-		if err := change(20_000, refused); !errors.Is(err, refused) {
+		if err := change(20_000, errRollback); !errors.Is(err, errRollback) {
 			t.Fatal(err)
 		}
 	}
@@ -245,7 +245,7 @@ func TestRollback_RestoresFreePages(t *testing.T) {
 
 // One transaction can keep a snapshot alive for its clones without holding the encryption keys.
 func TestClone_ReadsSameSnapshot(t *testing.T) {
-	for _, opts := range []storage.Options{storagetest.Options(memfs.New()), encrypted(memfs.New(), crypt.AESGCM)} {
+	for _, opts := range []storage.Options{storagetest.Options(memfs.New()), encryptedOptions(memfs.New(), crypt.AESGCM)} {
 		env := storagetest.OpenWith(t, opts)
 		must(t, put(env, "a", "1"))
 		must(t, env.Flush())

@@ -33,9 +33,9 @@ func (e *Env) recover() (err error) {
 			r.releasePages()
 		}
 	}()
-	m := r.state
+	start := r.state
 	op := e.io.Begin(iometrics.Recovery, journalDirName, 0)
-	end, err := journal.Replay(e.journalOptions(e.id), journal.Start{Position: m.end, Tx: uint64(m.tx), Hash: m.hash}, r.apply)
+	end, err := journal.Replay(e.journalOptions(e.id), journal.Start{Position: start.end, Tx: uint64(start.tx), Hash: start.hash}, r.apply)
 	op.DoneBytes(end.Bytes, err)
 	if newer, ok := errors.AsType[*journal.NewerVersionError](err); ok {
 		return &NewerFormatError{Dir: e.opts.Dir, Part: "journal", Found: uint32(newer.Found), Readable: journal.Version}
@@ -92,9 +92,9 @@ func (e *Env) recordCipher() journal.Cipher {
 // asCorrupt wraps errors about the contents of a journal in a *CorruptError, and returns other
 // errors unchanged.
 func asCorrupt(err error) error {
-	var log *journal.CorruptError
-	var record *journal.DecodeError
-	if errors.As(err, &log) || errors.As(err, &record) {
+	var corruptErr *journal.CorruptError
+	var decodeErr *journal.DecodeError
+	if errors.As(err, &corruptErr) || errors.As(err, &decodeErr) {
 		return &CorruptError{File: "journal", Err: err}
 	}
 	return err

@@ -4,30 +4,30 @@ import "fmt"
 
 // Rename renames the structure oldName to newName. It does nothing if oldName does not exist. It
 // returns a *NameError if newName is invalid, and a *NameTakenError if newName already exists.
-func (tx *WriteTx) Rename(from, to string) error {
-	if len(to) == 0 || len(to) > NameBytesMax {
-		return &NameError{Bytes: len(to)}
+func (tx *WriteTx) Rename(oldName, newName string) error {
+	if len(newName) == 0 || len(newName) > NameBytesMax {
+		return &NameError{Bytes: len(newName)}
 	}
 	if err := tx.updateCatalog(); err != nil {
 		return err
 	}
-	s, err := tx.structure(from)
+	s, err := tx.structure(oldName)
 	if err != nil || s == nil {
 		return tx.w.setErr(err)
 	}
-	taken, err := tx.structure(to)
+	existing, err := tx.structure(newName)
 	if err != nil {
 		return tx.w.setErr(err)
 	}
-	if taken != nil {
-		return &NameTakenError{Name: to}
+	if existing != nil {
+		return &NameTakenError{Name: newName}
 	}
-	tx.w.dropHandle(from)
-	tx.w.dropHandle(to)
-	if _, err := tx.w.catalog.Delete([]byte(from)); err != nil {
+	tx.w.dropHandle(oldName)
+	tx.w.dropHandle(newName)
+	if _, err := tx.w.catalog.Delete([]byte(oldName)); err != nil {
 		return tx.w.setErr(err)
 	}
-	return tx.w.setErr(tx.w.catalog.Put([]byte(to), appendStructure(nil, *s)))
+	return tx.w.setErr(tx.w.catalog.Put([]byte(newName), appendStructure(nil, *s)))
 }
 
 // NameTakenError reports that the new name in a Rename belongs to another structure.

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-func TestRename(t *testing.T) {
+func TestRename_MovesTreeWithUncommittedChanges(t *testing.T) {
 	env := storagetest.Open(t, memfs.New())
 	put := func(tx *storage.WriteTx, tree, value string) error {
 		w, err := tx.WriteTree(tree)

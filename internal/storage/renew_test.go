@@ -158,36 +158,36 @@ func TestOldReader_IsLoggedOnce(t *testing.T) {
 			synctest.Wait()
 		}
 		count := func(message string) int { return strings.Count(log.String(), message) }
-		const oldReader, half = "old reader holds page versions", "page versions fill half"
+		const oldReaderWarning, memoryWarning = "old reader holds page versions", "page versions fill half"
 
 		must(t, put(env, "a", "1"))
 		tx, err := env.Read()
 		must(t, err)
 		wait(time.Hour) // a reader of the newest snapshot retains nothing
-		if count(oldReader) != 0 {
+		if count(oldReaderWarning) != 0 {
 			t.Errorf("logged a reader of the newest state:\n%s", log.String())
 		}
 		must(t, put(env, "a", "2"))
 		wait(29 * time.Second)
-		if count(oldReader) != 0 {
+		if count(oldReaderWarning) != 0 {
 			t.Errorf("logged too early:\n%s", log.String())
 		}
 		wait(10 * time.Minute)
-		if count(oldReader) != 1 || !strings.Contains(log.String(), "readers=1 age=30s pages_held=") {
-			t.Errorf("an old reader was logged %d times, want once with its age:\n%s", count(oldReader), log.String())
+		if count(oldReaderWarning) != 1 || !strings.Contains(log.String(), "readers=1 age=30s pages_held=") {
+			t.Errorf("an old reader was logged %d times, want once with its age:\n%s", count(oldReaderWarning), log.String())
 		}
 		for i := 0; env.Stats().HeldBytes < 600<<10; i++ {
 			must(t, put(env, fmt.Sprint("key ", i), string(make([]byte, 1900))))
 		}
 		wait(10 * time.Minute)
-		if count(half) != 1 || !strings.Contains(log.String(), "bound_bytes=1048576") {
-			t.Errorf("memory pressure was logged %d times, want once:\n%s", count(half), log.String())
+		if count(memoryWarning) != 1 || !strings.Contains(log.String(), "bound_bytes=1048576") {
+			t.Errorf("memory pressure was logged %d times, want once:\n%s", count(memoryWarning), log.String())
 		}
 		must(t, tx.Renew())
 		must(t, put(env, "a", "3"))
 		wait(time.Minute)
-		if count(oldReader) != 2 {
-			t.Errorf("after Renew the reader was logged %d times in all, want twice:\n%s", count(oldReader), log.String())
+		if count(oldReaderWarning) != 2 {
+			t.Errorf("after Renew the reader was logged %d times in all, want twice:\n%s", count(oldReaderWarning), log.String())
 		}
 		tx.Close()
 		must(t, env.Close())

@@ -99,7 +99,7 @@ func (r *Report) addStructures(tx *ReadTx, details bool, stop func() error) (err
 		pages = stoppableReader{pages: pages, stop: stop}
 	}
 	add := func(name string, s structureState) error {
-		report := reportOf(name, s)
+		report := newStructureReport(name, s)
 		if details {
 			if err := report.measure(pages, s); err != nil {
 				return err
@@ -111,7 +111,7 @@ func (r *Report) addStructures(tx *ReadTx, details bool, stop func() error) (err
 	if err := add("", structureState{kind: kindTree, tree: tx.catalogView().State()}); err != nil {
 		return err
 	}
-	for name, s := range structuresIn(tx, &err) {
+	for name, s := range allStructures(tx, &err) {
 		if err := add(name, s); err != nil {
 			return err
 		}
@@ -120,7 +120,7 @@ func (r *Report) addStructures(tx *ReadTx, details bool, stop func() error) (err
 }
 
 // newStructureReport returns the part of a report that follows from the structure's state alone.
-func reportOf(name string, s structureState) StructureReport {
+func newStructureReport(name string, s structureState) StructureReport {
 	r := StructureReport{Name: name, Kind: s.kind.String(), Entries: s.entries()}
 	switch s.kind {
 	case kindTree:

@@ -55,16 +55,16 @@ func TestReport_TotalsMatchFileSizes(t *testing.T) {
 			seen["free"] = seen["free"] || r.FreeBytes > 0
 			seen["unflushed"] = seen["unflushed"] || r.UnflushedBytes > 0
 		}
-		for _, what := range []string{"preallocated", "free", "unflushed"} {
-			if !seen[what] {
-				t.Errorf("seed %d: no report had %s bytes", seed, what)
+		for _, category := range []string{"preallocated", "free", "unflushed"} {
+			if !seen[category] {
+				t.Errorf("seed %d: no report had %s bytes", seed, category)
 			}
 		}
 	}
 }
 
 // The details must match the page counts, and the used bytes must match a calculation by hand.
-func TestReport_Details(t *testing.T) {
+func TestReport_DetailsMatchPageLayout(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env := storagetest.Open(t, disk)
 	must(t, env.Update(func(tx *storage.WriteTx) error {
@@ -122,11 +122,11 @@ func TestReport_Details(t *testing.T) {
 	if want := int64(64 + 10*16); fixed.UsedBytes != want || fixed.Entries != 10 || fixed.Depth != 1 {
 		t.Errorf("fixed: %+v, want %d bytes used", fixed, want)
 	}
-	u := rows.Rows
-	if u.RowBytes != 3*1000+100+9000 || u.DeadBytes != 500 || u.UnmadeBytes != 6*8192 || rows.SectionPages != 8 || rows.OverflowPages != 2 {
+	usage := rows.Rows
+	if usage.RowBytes != 3*1000+100+9000 || usage.DeadBytes != 500 || usage.UnmadeBytes != 6*8192 || rows.SectionPages != 8 || rows.OverflowPages != 2 {
 		t.Errorf("rows = %+v, want 12100 row bytes, 500 dead bytes, 8 section pages (6 unused) and 2 overflow pages", rows)
 	}
-	if sum := u.RowBytes + u.DeadBytes + u.FreeBytes + u.UnmadeBytes + u.OtherBytes; sum != 10*8192 {
+	if sum := usage.RowBytes + usage.DeadBytes + usage.FreeBytes + usage.UnmadeBytes + usage.OtherBytes; sum != 10*8192 {
 		t.Errorf("rows: the parts have %d bytes of %d", sum, 10*8192)
 	}
 	if rows.Density <= 0 || rows.Density >= 1 || byName[""].Kind != "tree" || byName[""].Entries != 3 {

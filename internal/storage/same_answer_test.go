@@ -70,14 +70,14 @@ func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.Int
 
 // variantCoverage counts the events that the runs must exercise in order to be meaningful.
 type variantCoverage struct {
-	pipelined, rolledBack, refused, reopened, cut, compacted, oldRead, renewed, flushed, synced, recycled, replayed, spilled atomic.Int64
+	pipelined, rolledBack, refused, reopened, powerCuts, compacted, oldRead, renewed, flushed, synced, recycled, replayed, spilled atomic.Int64
 }
 
-func (c *variantCoverage) want(t *testing.T) {
+func (c *variantCoverage) wantAllCovered(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]*atomic.Int64{
 		"pipelined commit": &c.pipelined, "transaction rolled back": &c.rolledBack, "write refused because of a reader": &c.refused,
-		"reopened": &c.reopened, "power cut": &c.cut, "compacted": &c.compacted, "old state read": &c.oldRead, "reader renewed": &c.renewed,
+		"reopened": &c.reopened, "power cut": &c.powerCuts, "compacted": &c.compacted, "old state read": &c.oldRead, "reader renewed": &c.renewed,
 		"flushed": &c.flushed, "synced": &c.synced, "journal recycled": &c.recycled, "records replayed": &c.replayed,
 		"recovery spilled pages": &c.spilled,
 	} {
@@ -100,21 +100,21 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 		runs, steps = 16, 300
 	}
 	seed := uint64(envInt("ROOKERY_SAME_ANSWER_SEED", 1))
-	var seen variantCoverage
+	var coverage variantCoverage
 	t.Run("history", func(t *testing.T) {
 		for i := range uint64(max(1, runs/variants)) {
 			t.Run(fmt.Sprint("seed=", seed+i), func(t *testing.T) {
 				t.Parallel()
-				answers := map[int]uint64{}
+				digests := map[int]uint64{}
 				for number := range uint64(variants) {
 					v := randomVariant((seed+i)*variants + number)
-					r := &variantRun{variant: v, t: t, seed: seed + i, digests: answers, seen: &seen}
-					r.play(steps)
+					r := &variantRun{variant: v, t: t, seed: seed + i, digests: digests, coverage: &coverage}
+					r.run(steps)
 				}
 			})
 		}
 	})
-	seen.want(t)
+	coverage.wantAllCovered(t)
 }
 
 func envInt(name string, fallback int) int {
@@ -127,16 +127,16 @@ func envInt(name string, fallback int) int {
 // variantRun runs one history under one variant.
 type variantRun struct {
 	*variant
-	t       *testing.T
-	seed    uint64
-	step    int
-	disk    *memfs.FS
-	env     *storage.Env
-	w       *storagetest.Workload
-	pending []*storage.Pending // commits that have not been waited for
-	readers []oldReader
-	digests map[int]uint64 // state by number of commits, shared by all variants of the history
-	seen    *variantCoverage
+	t        *testing.T
+	seed     uint64
+	step     int
+	disk     *memfs.FS
+	env      *storage.Env
+	workload *storagetest.Workload
+	pending  []*storage.Pending // commits that have not been waited for
+	readers  []oldReader
+	digests  map[int]uint64 // state by number of commits, shared by all variants of the history
+	coverage *variantCoverage
 }
 
 // oldReader is a long-running read transaction and the digest that it first saw.
@@ -145,9 +145,9 @@ type oldReader struct {
 	digest uint64
 }
 
-func (r *variantRun) play(steps int) {
+func (r *variantRun) run(steps int) {
 	r.t.Helper()
-	r.disk, r.w = memfs.New(), storagetest.NewWorkload(r.seed)
+	r.disk, r.workload = memfs.New(), storagetest.NewWorkload(r.seed)
 	r.open()
 	for r.step = range steps {
 		// independent of how the variant affected earlier steps
@@ -160,7 +160,7 @@ func (r *variantRun) play(steps int) {
 	r.closeAll()
 	r.open()
 	r.verify()
-	if r.digests[r.w.Commits()] != r.w.Digest() {
+	if r.digests[r.workload.Commits()] != r.workload.Digest() {
 		r.fail("the final state differs from the workload's model")
 	}
 	r.closeAll()
@@ -177,8 +177,8 @@ func (r *variantRun) runStep(n int, random *rand.Rand) {
 			r.verify()
 		}
 	case n < 700:
-		r.write(func() error { return r.w.RollBack(r.env, random.Uint64()) })
-		r.seen.rolledBack.Add(1)
+		r.write(func() error { return r.workload.RollBack(r.env, random.Uint64()) })
+		r.coverage.rolledBack.Add(1)
 	case n < 780:
 		r.must(r.env.Flush())
 	case n < 840:
@@ -214,40 +214,40 @@ func (r *variantRun) openWith(opts storage.Options) {
 	r.must(err)
 	r.env = env
 	if env.Stats().RecoveredRecords > 0 {
-		r.seen.replayed.Add(1)
+		r.coverage.replayed.Add(1)
 	}
-	r.seen.spilled.Add(int64(env.Stats().RecoverySpills))
+	r.coverage.spilled.Add(int64(env.Stats().RecoverySpills))
 }
 
 func (r *variantRun) commit(random *rand.Rand) {
 	r.write(func() error {
-		p, err := r.w.CommitAsync(r.env)
+		p, err := r.workload.CommitAsync(r.env)
 		if err == nil {
 			r.pending = append(r.pending, p)
 		}
 		return err
 	})
-	if _, known := r.digests[r.w.Commits()]; !known {
-		r.digests[r.w.Commits()] = r.w.Digest()
+	if _, known := r.digests[r.workload.Commits()]; !known {
+		r.digests[r.workload.Commits()] = r.workload.Digest()
 	}
 	if !r.async || random.IntN(2) == 0 {
-		r.wait()
+		r.waitPending()
 	}
 }
 
 // write calls op, which needs a write transaction. If old readers block it, write closes them and
 // retries.
-func (r *variantRun) write(do func() error) {
-	err := do()
-	if _, old := errors.AsType[*storage.ReaderTooOldError](err); old {
-		r.seen.refused.Add(1)
-		r.endReaders()
-		err = do()
+func (r *variantRun) write(op func() error) {
+	err := op()
+	if _, tooOld := errors.AsType[*storage.ReaderTooOldError](err); tooOld {
+		r.coverage.refused.Add(1)
+		r.closeReaders()
+		err = op()
 	}
 	r.must(err)
 }
 
-func (r *variantRun) wait() {
+func (r *variantRun) waitPending() {
 	for _, p := range r.pending {
 		r.must(p.Wait())
 	}
@@ -256,8 +256,8 @@ func (r *variantRun) wait() {
 
 // verify waits for pending commits, and compares the state with the result under other options.
 func (r *variantRun) verify() {
-	r.wait()
-	if digestOf(r.t, r.env) != r.digestAfter(r.w.Commits()) {
+	r.waitPending()
+	if envDigest(r.t, r.env) != r.digestAfter(r.workload.Commits()) {
 		r.fail("the state differs from the expected one for this number of commits")
 	}
 	if r.step%4 == 0 {
@@ -281,17 +281,17 @@ func (r *variantRun) beginReader(random *rand.Rand) {
 	waiting := len(r.pending)
 	tx, err := r.env.Read()
 	r.must(err)
-	digest := r.digestIn(tx)
-	for commits := r.w.Commits() - waiting; digest != r.digestAfter(commits); commits++ {
-		if commits == r.w.Commits() {
+	digest := r.txDigest(tx)
+	for commits := r.workload.Commits() - waiting; digest != r.digestAfter(commits); commits++ {
+		if commits == r.workload.Commits() {
 			r.fail("a new reader sees an unknown or outdated state")
 		}
 	}
 	if random.IntN(8) == 0 {
-		r.wait()
+		r.waitPending()
 		r.must(tx.Renew())
-		digest = r.digestAfter(r.w.Commits())
-		r.seen.renewed.Add(1)
+		digest = r.digestAfter(r.workload.Commits())
+		r.coverage.renewed.Add(1)
 	}
 	r.readers = append(r.readers, oldReader{tx, digest})
 }
@@ -300,11 +300,11 @@ func (r *variantRun) beginReader(random *rand.Rand) {
 // reader.
 func (r *variantRun) recheckReaders(random *rand.Rand) {
 	for _, old := range r.readers {
-		if r.digestIn(old.tx) != old.digest {
+		if r.txDigest(old.tx) != old.digest {
 			r.fail("the snapshot of an open reader has changed")
 		}
-		if old.digest != r.digestAfter(r.w.Commits()) {
-			r.seen.oldRead.Add(1)
+		if old.digest != r.digestAfter(r.workload.Commits()) {
+			r.coverage.oldRead.Add(1)
 		}
 	}
 	if len(r.readers) > 0 && random.IntN(2) == 0 {
@@ -314,14 +314,14 @@ func (r *variantRun) recheckReaders(random *rand.Rand) {
 	}
 }
 
-func (r *variantRun) digestIn(tx *storage.ReadTx) uint64 {
-	digest, err := storagetest.DigestOf(tx)
+func (r *variantRun) txDigest(tx *storage.ReadTx) uint64 {
+	digest, err := storagetest.ReadDigest(tx)
 	r.must(err)
 	tx.ReleasePages()
 	return digest
 }
 
-func (r *variantRun) endReaders() {
+func (r *variantRun) closeReaders() {
 	for _, old := range r.readers {
 		old.tx.Close()
 	}
@@ -329,26 +329,26 @@ func (r *variantRun) endReaders() {
 }
 
 func (r *variantRun) closeAll() {
-	r.wait()
-	r.endReaders()
+	r.waitPending()
+	r.closeReaders()
 	s := r.env.Stats()
-	r.seen.pipelined.Add(int64(s.CommitsAhead))
-	r.seen.flushed.Add(int64(s.Flushes))
-	r.seen.synced.Add(int64(s.Syncs))
-	r.seen.recycled.Add(int64(s.Journals.Recycled))
+	r.coverage.pipelined.Add(int64(s.CommitsAhead))
+	r.coverage.flushed.Add(int64(s.Flushes))
+	r.coverage.synced.Add(int64(s.Syncs))
+	r.coverage.recycled.Add(int64(s.Journals.Recycled))
 	r.must(r.env.Close())
 }
 
 func (r *variantRun) reopen() {
 	r.closeAll()
 	r.open()
-	r.seen.reopened.Add(1)
+	r.coverage.reopened.Add(1)
 }
 
 // powerCut waits for all commits, cuts the power, and continues on the resulting disk. Half of the
 // recoveries run with little memory.
 func (r *variantRun) powerCut(random *rand.Rand) {
-	r.wait()
+	r.waitPending()
 	crashed := r.disk.AfterCrash(oneOf(random, memfs.CrashModes()...), random.Uint64())
 	r.closeAll()
 	r.disk = crashed
@@ -360,7 +360,7 @@ func (r *variantRun) powerCut(random *rand.Rand) {
 		r.must(r.env.Close())
 	}
 	r.open()
-	r.seen.cut.Add(1)
+	r.coverage.powerCuts.Add(1)
 }
 
 func (r *variantRun) compact() {
@@ -370,8 +370,8 @@ func (r *variantRun) compact() {
 	_, err := compact(opts, storagetest.Parts())
 	r.must(err)
 	r.open()
-	r.must(r.w.ReloadRowIDs(r.env))
-	r.seen.compacted.Add(1)
+	r.must(r.workload.ReloadRowIDs(r.env))
+	r.coverage.compacted.Add(1)
 }
 
 func (r *variantRun) must(err error) {

@@ -29,7 +29,7 @@ type slowDisk struct {
 
 // runOnSlowDisk runs a scenario. The flush and sync timers are set so that they never fire; the
 // scenario calls Flush and Sync itself.
-func onSlowDisk(t *testing.T, scenario func(d *slowDisk)) {
+func runOnSlowDisk(t *testing.T, scenario func(d *slowDisk)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		d := &slowDisk{t: t, log: &logBuffer{}}
@@ -85,13 +85,13 @@ func (d *slowDisk) startBlocked(op func() error) <-chan error {
 }
 
 // advance advances the virtual clock and waits until all goroutines are idle.
-func (d *slowDisk) advance(t time.Duration) {
-	time.Sleep(t) //nolint:forbidigo // virtual time
+func (d *slowDisk) advance(duration time.Duration) {
+	time.Sleep(duration) //nolint:forbidigo // virtual time
 	synctest.Wait()
 }
 
 // wantInstantRead checks that reading cached pages takes no time.
-func (d *slowDisk) wantReads() {
+func (d *slowDisk) wantInstantRead() {
 	d.t.Helper()
 	before := time.Now()
 	must(d.t, d.env.View(func(tx *storage.ReadTx) error {
@@ -110,11 +110,11 @@ func (d *slowDisk) wantLogged(count int, parts ...string) {
 	d.t.Helper()
 	found := 0
 	for line := range strings.Lines(d.log.String()) {
-		all := true
+		matches := true
 		for _, part := range parts {
-			all = all && strings.Contains(line, part)
+			matches = matches && strings.Contains(line, part)
 		}
-		if all {
+		if matches {
 			found++
 		}
 	}
@@ -152,10 +152,10 @@ func (l *logBuffer) String() string {
 // A hanging journal write is reported within five seconds. Reads continue, and writes resume when
 // the disk recovers.
 func TestSlowDisk_HangingJournalWrite(t *testing.T) {
-	onSlowDisk(t, func(d *slowDisk) {
+	runOnSlowDisk(t, func(d *slowDisk) {
 		d.delayFiles(".journal", false, 30*time.Second, nil)
 		commit := d.startBlocked(func() error { return put(d.env, "key", "late") })
-		d.wantReads()
+		d.wantInstantRead()
 		d.wantSlow(0)
 		d.advance(5 * time.Second)
 		d.wantLogged(1, "disk operation hangs", "kind=JournalWrite", "file=journals/0000000000000000002.journal", "bytes=4096", "duration=")
@@ -163,7 +163,7 @@ func TestSlowDisk_HangingJournalWrite(t *testing.T) {
 		if running := d.env.IO().Running(); len(running) != 1 || !running[0].Slow || running[0].Kind != iometrics.JournalWrite {
 			t.Errorf("Running = %+v, want one slow journal write", running)
 		}
-		d.wantReads()
+		d.wantInstantRead()
 		d.advance(26 * time.Second)
 		must(t, <-commit)
 		d.wantSlow(1)
@@ -177,14 +177,14 @@ func TestSlowDisk_HangingJournalWrite(t *testing.T) {
 }
 
 // A slow sync of the data file blocks neither reads nor commits.
-func TestSlowDisk_SlowSync(t *testing.T) {
-	onSlowDisk(t, func(d *slowDisk) {
+func TestSlowDisk_SyncBlocksNoReadsOrCommits(t *testing.T) {
+	runOnSlowDisk(t, func(d *slowDisk) {
 		must(t, d.env.Flush())
 		d.delayFiles("data", true, 10*time.Second, nil)
 		sync := d.startBlocked(d.env.Sync)
 		d.advance(5 * time.Second)
 		d.wantLogged(1, "disk operation hangs", "kind=Sync", "file=data")
-		d.wantReads()
+		d.wantInstantRead()
 		before := time.Now()
 		must(t, put(d.env, "key", "beside the sync"))
 		if waited := time.Since(before); waited != 0 {
@@ -197,19 +197,19 @@ func TestSlowDisk_SlowSync(t *testing.T) {
 }
 
 // Commits and reads continue during a slow flush, and the flushed pages are readable afterwards.
-func TestSlowDisk_SlowFlush(t *testing.T) {
-	storagetest.PlainOnly(t, "encrypted environments also write page images")
-	onSlowDisk(t, func(d *slowDisk) {
+func TestSlowDisk_FlushBlocksNoReadsOrCommits(t *testing.T) {
+	storagetest.SkipIfEncrypted(t, "encrypted environments also write page images")
+	runOnSlowDisk(t, func(d *slowDisk) {
 		must(t, put(d.env, "large", strings.Repeat("x", 3<<20)))
 		d.delayFiles("data", false, 4*time.Second, nil)
 		flush := d.startBlocked(d.env.Flush)
 		d.advance(3 * time.Second)
 		d.wantLogged(1, "disk operation hangs", "kind=DataWrite", "file=data")
-		d.wantReads()
+		d.wantInstantRead()
 		must(t, put(d.env, "key", "beside the flush"))
 		d.advance(time.Minute)
 		must(t, <-flush)
-		d.wantReads()
+		d.wantInstantRead()
 		d.advance(2 * time.Minute)
 		slow := d.env.Stats().SlowIO
 		if slow < 2 {
@@ -221,15 +221,15 @@ func TestSlowDisk_SlowFlush(t *testing.T) {
 }
 
 // Everything works on a uniformly slow disk, and single small writes do not count as slow.
-func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
-	onSlowDisk(t, func(d *slowDisk) {
+func TestSlowDisk_WorksAtOneMegabytePerSecond(t *testing.T) {
+	runOnSlowDisk(t, func(d *slowDisk) {
 		d.setDelay(func(_ string, bytes int) (time.Duration, error) {
 			return 20*time.Millisecond + time.Duration(bytes)*time.Second/1_000_000, nil
 		})
-		began := time.Now()
+		start := time.Now()
 		for i := range 20 {
 			must(t, put(d.env, fmt.Sprintf("small %d", i), "value"))
-			d.wantReads()
+			d.wantInstantRead()
 		}
 		d.wantSlow(0)
 		for i := range 4 {
@@ -242,8 +242,8 @@ func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
 		must(t, d.env.Flush())
 		must(t, d.env.Sync())
 		s := d.env.Stats()
-		if took := time.Since(began); took < time.Duration(s.JournaledBytes+s.FlushedBytes-1<<20)*time.Second/1_000_000 {
-			t.Errorf("%d bytes in %v: the disk was not slow", s.JournaledBytes+s.FlushedBytes, took)
+		if elapsed := time.Since(start); elapsed < time.Duration(s.JournaledBytes+s.FlushedBytes-1<<20)*time.Second/1_000_000 {
+			t.Errorf("%d bytes in %v: the disk was not slow", s.JournaledBytes+s.FlushedBytes, elapsed)
 		}
 		d.wantLogged(1, "slow disk operation", "kind=JournalWrite")
 		d.setDelay(nil)
@@ -254,7 +254,7 @@ func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
 // A sync that hangs and then fails stops all writes. It is reported while it hangs, before its
 // outcome is known.
 func TestSlowDisk_HangsThenFails(t *testing.T) {
-	onSlowDisk(t, func(d *slowDisk) {
+	runOnSlowDisk(t, func(d *slowDisk) {
 		must(t, d.env.Flush())
 		d.delayFiles("data", true, 20*time.Second, errDisk)
 		sync := d.startBlocked(d.env.Sync)
@@ -265,7 +265,7 @@ func TestSlowDisk_HangsThenFails(t *testing.T) {
 		if err := <-sync; !errors.As(err, &failed) {
 			t.Errorf("Sync = %v, want *FailedError", err)
 		}
-		d.wantReads()
+		d.wantInstantRead()
 		if slow := d.env.IO().Slow(); len(slow) != 1 || !slow[0].Failed || slow[0].Duration != 20*time.Second {
 			t.Errorf("Slow = %+v, want one failed operation of 20s", slow)
 		}
@@ -273,7 +273,7 @@ func TestSlowDisk_HangsThenFails(t *testing.T) {
 }
 
 // The watchdog is already running while the environment is being opened.
-func TestSlowDisk_WhileOpening(t *testing.T) {
+func TestSlowDisk_IsReportedDuringOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &slowDisk{t: t, log: &logBuffer{}}
 		d.delayFiles("making.new", false, 10*time.Second, nil)
@@ -297,6 +297,6 @@ func TestSlowDisk_WhileOpening(t *testing.T) {
 // incompressible returns n bytes that the journal cannot compress, so that all of them reach the
 // disk.
 func incompressible(n int) string {
-	texts := newRows()
-	return string(texts[:n])
+	pool := newRowPool()
+	return string(pool[:n])
 }

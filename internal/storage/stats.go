@@ -48,18 +48,18 @@ type counters struct {
 	framesRead                         atomic.Int64
 }
 
-func (c *counters) recordFlush(written []*buffer, took time.Duration) {
+func (c *counters) recordFlush(written []*buffer, elapsed time.Duration) {
 	c.flushes.Add(1)
-	c.flushTime.Add(int64(took))
+	c.flushTime.Add(int64(elapsed))
 	for _, b := range written {
 		c.flushedBytes.Add(int64(len(b.data)))
 		c.flushedPages.Add(int64(b.pages()))
 	}
 }
 
-func (c *counters) recordSync(took time.Duration) {
+func (c *counters) recordSync(elapsed time.Duration) {
 	c.syncs.Add(1)
-	c.syncTime.Add(int64(took))
+	c.syncTime.Add(int64(elapsed))
 }
 
 // Stats returns the environment's statistics. It may be called at any time; after Close, it returns
@@ -67,7 +67,7 @@ func (c *counters) recordSync(took time.Duration) {
 func (e *Env) Stats() Stats {
 	c := &e.counts
 	s := Stats{
-		HeldBytes: e.pool.heldBytes.Load(),
+		HeldBytes: e.pool.inUseBytes.Load(),
 		DataBytes: e.data.allocated.Load() * pageBytes, FilesGrown: uint64(e.data.growCount.Load()), SlowIO: e.io.SlowCount(),
 		Commits: c.commits.Load(), CommitsAhead: c.pipelined.Load(), Flushes: c.flushes.Load(), Syncs: c.syncs.Load(),
 		JournaledBytes: c.journaledBytes.Load(), FlushedBytes: c.flushedBytes.Load(), FlushedPages: c.flushedPages.Load(),

@@ -20,7 +20,7 @@ import (
 // exists, and removes the leftovers of a compaction that has no marker. The caller must hold the
 // directory lock. It returns a *SwapPendingError if there is a marker and opts.ReadOnly is set.
 func recoverSwap(opts *Options) error {
-	marker, found, err := readSwap(opts)
+	marker, found, err := readSwapMarker(opts)
 	if opts.ReadOnly {
 		if found || isCorruption(err) {
 			return &SwapPendingError{Dir: opts.Dir}
@@ -43,7 +43,7 @@ func recoverSwap(opts *Options) error {
 	case state != copyAbsent:
 		return dropCopy(opts)
 	}
-	return dropCompact(opts)
+	return removeCompactionFiles(opts)
 }
 
 // copyState describes how many of the copy's files have been moved, given that a marker exists.
@@ -67,8 +67,8 @@ func findCopyState(opts *Options) (copyState, error) {
 }
 
 // finishSwapIfValid swaps in a complete copy, or discards it if the marker is stale.
-func finishSwapIfValid(opts *Options, m swapMarker) error {
-	valid, err := markerIsValid(opts, m)
+func finishSwapIfValid(opts *Options, marker swapMarker) error {
+	valid, err := isMarkerValid(opts, marker)
 	if err != nil {
 		return err
 	}
@@ -76,12 +76,12 @@ func finishSwapIfValid(opts *Options, m swapMarker) error {
 		opts.Logger.Warn("discarded compaction because the environment was opened after it was copied", "dir", opts.Dir)
 		return dropCopy(opts)
 	}
-	return finishSwap(opts, m)
+	return finishSwap(opts, marker)
 }
 
 // readSwapMarker reads the swap marker, if there is one. The error has type corruption if the
 // marker is invalid.
-func readSwap(opts *Options) (marker swapMarker, found bool, err error) {
+func readSwapMarker(opts *Options) (marker swapMarker, found bool, err error) {
 	b, err := vfs.ReadFile(opts.FS, opts.path(swapName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return marker, false, nil
@@ -89,7 +89,7 @@ func readSwap(opts *Options) (marker swapMarker, found bool, err error) {
 	if err != nil {
 		return marker, false, fmt.Errorf("read the marker of a compaction: %w", err)
 	}
-	marker, err = decodeSwap(b)
+	marker, err = decodeSwapMarker(b)
 	if newer, ok := errors.AsType[*NewerFormatError](err); ok {
 		newer.Dir = opts.Dir
 	}
@@ -104,19 +104,19 @@ func isCorruption(err error) bool {
 // isMarkerValid reports whether the marker names the two environments that are present, and the old
 // one is unchanged since it was copied. No file may have been moved yet. If the headers of either
 // are corrupt, it reports false, because keeping the old environment is then the safe choice.
-func markerIsValid(opts *Options, m swapMarker) (bool, error) {
-	old, oldErr := headerOf(*opts, opts.Dir)
-	replacement, newErr := headerOf(*opts, opts.compactPath(""))
+func isMarkerValid(opts *Options, marker swapMarker) (bool, error) {
+	old, oldErr := readNewestHeader(*opts, opts.Dir)
+	replacement, newErr := readNewestHeader(*opts, opts.compactPath(""))
 	for _, err := range []error{oldErr, newErr} {
 		if _, corrupt := errors.AsType[*CorruptError](err); err != nil && !corrupt {
 			return false, err
 		}
 	}
-	return oldErr == nil && newErr == nil && old.env == m.old && old.sequence == m.sequence && replacement.env == m.new, nil
+	return oldErr == nil && newErr == nil && old.env == marker.old && old.sequence == marker.sequence && replacement.env == marker.new, nil
 }
 
 // readNewestHeader reads the newest header of the environment in dir.
-func headerOf(opts Options, dir string) (header, error) {
+func readNewestHeader(opts Options, dir string) (header, error) {
 	opts.Dir = dir
 	h, err := openHeaders(&opts, 0)
 	if err != nil {
@@ -127,20 +127,20 @@ func headerOf(opts Options, dir string) (header, error) {
 
 // finishSwap moves the remaining files of the copy into place and removes the marker. Every step is
 // idempotent.
-func finishSwap(opts *Options, m swapMarker) error {
+func finishSwap(opts *Options, marker swapMarker) error {
 	for _, step := range []func(*Options) error{moveFiles, moveJournals, removeImages, syncMoves} {
 		if err := step(opts); err != nil {
 			return fmt.Errorf("put the compacted environment in place: %w", err)
 		}
 	}
-	h, err := headerOf(*opts, opts.Dir)
+	h, err := readNewestHeader(*opts, opts.Dir)
 	if err != nil {
 		return err
 	}
-	if h.env != m.new {
-		return &CorruptError{File: swapName, Err: fmt.Errorf("the marker speaks of environment %x, the files are of %x", m.new, h.env)}
+	if h.env != marker.new {
+		return &CorruptError{File: swapName, Err: fmt.Errorf("the marker speaks of environment %x, the files are of %x", marker.new, h.env)}
 	}
-	return dropCompact(opts)
+	return removeCompactionFiles(opts)
 }
 
 // moveFiles moves the data file, then the headers.
@@ -199,7 +199,7 @@ func syncMoves(opts *Options) error {
 // dropCopy removes a copy that will not be swapped in, and reallocates the space that the original
 // gave up for it.
 func dropCopy(opts *Options) error {
-	if err := dropCompact(opts); err != nil {
+	if err := removeCompactionFiles(opts); err != nil {
 		return err
 	}
 	return fillHoles(opts)
@@ -208,7 +208,7 @@ func dropCopy(opts *Options) error {
 // removeCompactionFiles removes the marker and the compact directory, if they exist. The directory
 // is renamed before it is deleted. Otherwise a crash could leave the marker next to a half-deleted
 // copy, which would look like a half-moved one.
-func dropCompact(opts *Options) error {
+func removeCompactionFiles(opts *Options) error {
 	marked, err := fileExists(opts.FS, opts.path(swapName))
 	if err == nil && marked {
 		err = opts.FS.Remove(opts.path(swapName))
@@ -250,16 +250,16 @@ func removeCompactDir(opts *Options) error {
 
 // writeSwapMarker durably writes the swap marker. After an error the marker may or may not exist;
 // recovery handles both cases with isMarkerValid.
-func writeSwap(opts *Options, m swapMarker) error {
+func writeSwapMarker(opts *Options, marker swapMarker) error {
 	if mutation.Is(mutation.UnmarkedSwap) {
 		f, err := opts.FS.Open(opts.path(swapName), vfs.Write|vfs.Create)
 		if err != nil {
 			return err
 		}
-		_, err = f.WriteAt(appendSwap(nil, m), 0)
+		_, err = f.WriteAt(appendSwapMarker(nil, marker), 0)
 		return errors.Join(err, f.Close())
 	}
-	return vfs.WriteFileDurable(opts.FS, opts.path(swapName), appendSwap(nil, m))
+	return vfs.WriteFileDurable(opts.FS, opts.path(swapName), appendSwapMarker(nil, marker))
 }
 
 func fileExists(fsys vfs.FS, name string) (bool, error) {

@@ -44,7 +44,7 @@ type swapMarker struct {
 }
 
 // appendSwapMarker appends the encoding of m, which is swapBytes long, to dst.
-func appendSwap(dst []byte, m swapMarker) []byte {
+func appendSwapMarker(dst []byte, m swapMarker) []byte {
 	base := len(dst)
 	dst = append(dst, make([]byte, swapBytes)...)
 	b := dst[base:]
@@ -59,7 +59,7 @@ func appendSwap(dst []byte, m swapMarker) []byte {
 
 // decodeSwapMarker is the inverse of appendSwapMarker. It returns a corruption error, or a
 // *NewerFormatError whose Dir is not set.
-func decodeSwap(b []byte) (swapMarker, error) {
+func decodeSwapMarker(b []byte) (swapMarker, error) {
 	switch {
 	case len(b) != swapBytes:
 		return swapMarker{}, corruption("not the length of a marker")

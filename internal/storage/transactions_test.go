@@ -17,23 +17,23 @@ func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	opts := storagetest.Options(memfs.New())
 	opts.Now = func() time.Time { return now }
 	env := storagetest.OpenWith(t, opts)
-	want := func(list ...storage.Transaction) {
+	wantTransactions := func(list ...storage.Transaction) {
 		t.Helper()
 		if diff := cmp.Diff(list, env.Transactions()); diff != "" {
 			t.Error(diff)
 		}
 	}
-	read := func() *storage.ReadTx {
+	beginRead := func() *storage.ReadTx {
 		t.Helper()
 		tx, err := env.Read()
 		must(t, err)
 		return tx
 	}
-	want()
+	wantTransactions()
 	must(t, put(env, "key", "one")) // transaction 2
 	now = now.Add(time.Second)
-	old, other := read(), read()
-	want(storage.Transaction{ID: 2, Count: 2, OldestAge: time.Second})
+	old, other := beginRead(), beginRead()
+	wantTransactions(storage.Transaction{ID: 2, Count: 2, OldestAge: time.Second})
 
 	now = now.Add(time.Second)
 	writer, err := env.Write()
@@ -46,25 +46,25 @@ func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	if len(list) != 2 || list[0].PagesHeld < 1 {
 		t.Fatalf("Transactions = %+v, want two, the first of which retains pages", list)
 	}
-	want(storage.Transaction{Kind: storage.Writing, ID: 3, Count: 1, OldestAge: time.Second, PagesHeld: list[0].PagesHeld},
+	wantTransactions(storage.Transaction{Kind: storage.Writing, ID: 3, Count: 1, OldestAge: time.Second, PagesHeld: list[0].PagesHeld},
 		storage.Transaction{ID: 2, Count: 2, OldestAge: 3 * time.Second})
 	pages := list[0].PagesHeld
 	commit, err := writer.CommitAsync()
 	must(t, err)
-	want(storage.Transaction{Kind: storage.Committing, ID: 3, Count: 1, OldestAge: time.Second, PagesHeld: pages},
+	wantTransactions(storage.Transaction{Kind: storage.Committing, ID: 3, Count: 1, OldestAge: time.Second, PagesHeld: pages},
 		storage.Transaction{ID: 2, Count: 2, OldestAge: 3 * time.Second})
 	must(t, commit.Wait())
 
 	now = now.Add(time.Second)
-	newest := read()
+	newest := beginRead()
 	list = env.Transactions()
 	if len(list) != 2 || list[0].PagesHeld < 1 || list[0].HeldBytes < 4096 { // one record
 		t.Fatalf("Transactions = %+v, want two, the first of which retains pages", list)
 	}
-	want(storage.Transaction{ID: 2, Count: 2, OldestAge: 4 * time.Second, ReplacedAge: time.Second, PagesHeld: list[0].PagesHeld, HeldBytes: list[0].HeldBytes},
+	wantTransactions(storage.Transaction{ID: 2, Count: 2, OldestAge: 4 * time.Second, ReplacedAge: time.Second, PagesHeld: list[0].PagesHeld, HeldBytes: list[0].HeldBytes},
 		storage.Transaction{ID: 3, Count: 1, OldestAge: time.Second})
 	old.Close()
 	other.Close()
 	newest.Close()
-	want()
+	wantTransactions()
 }

@@ -12,10 +12,10 @@ import (
 
 // openWithBackground opens an in-memory environment with its background goroutines. The caller must
 // be in a synctest bubble.
-func openInBubble(t *testing.T, change func(o *storage.Options)) *storage.Env {
+func openWithBackground(t *testing.T, configure func(o *storage.Options)) *storage.Env {
 	t.Helper()
 	o := storage.Options{FS: memfs.New(), Dir: "env", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), FlushEvery: time.Hour}
-	change(&o)
+	configure(&o)
 	env, err := storage.Open(o)
 	must(t, err)
 	t.Cleanup(func() { must(t, env.Close()) })
@@ -23,7 +23,7 @@ func openInBubble(t *testing.T, change func(o *storage.Options)) *storage.Env {
 }
 
 // putValues writes the given number of 1,500-byte values in one transaction.
-func putPages(t *testing.T, env *storage.Env, keys int) {
+func putValues(t *testing.T, env *storage.Env, keys int) {
 	t.Helper()
 	tx, err := env.Write()
 	must(t, err)
@@ -37,10 +37,10 @@ func putPages(t *testing.T, env *storage.Env, keys int) {
 
 func TestTrim_FlushesAndEmptiesPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := openInBubble(t, func(*storage.Options) {})
-		putPages(t, env, 500)
-		if held := env.Stats().UnflushedBytes; held < 500*1500 {
-			t.Fatalf("UnflushedBytes = %d, want at least the size of the values", held)
+		env := openWithBackground(t, func(*storage.Options) {})
+		putValues(t, env, 500)
+		if unflushed := env.Stats().UnflushedBytes; unflushed < 500*1500 {
+			t.Fatalf("UnflushedBytes = %d, want at least the size of the values", unflushed)
 		}
 		env.Trim()
 		synctest.Wait()
@@ -49,22 +49,22 @@ func TestTrim_FlushesAndEmptiesPool(t *testing.T) {
 		}
 		env.Trim()
 		synctest.Wait()
-		if kept := env.PooledBytes(); kept != 0 {
-			t.Errorf("PooledBytes after Trim = %d, want 0", kept)
+		if pooled := env.PooledBytes(); pooled != 0 {
+			t.Errorf("PooledBytes after Trim = %d, want 0", pooled)
 		}
-		putPages(t, env, 500)
+		putValues(t, env, 500)
 	})
 }
 
 func TestPool_StaysWithinLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := openInBubble(t, func(o *storage.Options) { o.PoolBytesMax = 256 << 10 })
+		env := openWithBackground(t, func(o *storage.Options) { o.PoolBytesMax = 256 << 10 })
 		for range 3 {
-			putPages(t, env, 500)
+			putValues(t, env, 500)
 			must(t, env.Flush())
 		}
-		if kept := env.PooledBytes(); kept != 256<<10 {
-			t.Errorf("PooledBytes = %d, want PoolBytesMax", kept)
+		if pooled := env.PooledBytes(); pooled != 256<<10 {
+			t.Errorf("PooledBytes = %d, want PoolBytesMax", pooled)
 		}
 	})
 }

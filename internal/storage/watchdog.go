@@ -20,9 +20,9 @@ const (
 // a goroutine that is blocked in I/O cannot report it. It starts before the environment's files are
 // opened, and stops after they are closed.
 type watchdog struct {
-	quit    chan struct{} // nil if the goroutine was not started
-	stopped sync.Once
-	running sync.WaitGroup
+	quit     chan struct{} // nil if the goroutine was not started
+	stopOnce sync.Once
+	wg       sync.WaitGroup
 }
 
 // startWatchdog starts the goroutine, unless Options.ManualFlush or Options.ReadOnly is set.
@@ -31,7 +31,7 @@ func (e *Env) startWatchdog() {
 		return
 	}
 	e.watchdog.quit = make(chan struct{})
-	e.watchdog.running.Go(e.runWatchdog)
+	e.watchdog.wg.Go(e.runWatchdog)
 }
 
 // stop stops the goroutine and waits for it to exit.
@@ -39,21 +39,21 @@ func (w *watchdog) stop() {
 	if w.quit == nil {
 		return
 	}
-	w.stopped.Do(func() { close(w.quit) })
-	w.running.Wait()
+	w.stopOnce.Do(func() { close(w.quit) })
+	w.wg.Wait()
 }
 
 func (e *Env) runWatchdog() {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
-	log, readers := slowIOLogger{env: e, watch: e.io.Watch()}, readerMonitor{env: e}
+	slowIO, readers := slowIOLogger{env: e, watch: e.io.Watch()}, readerMonitor{env: e}
 	for {
 		select {
 		case <-e.watchdog.quit:
-			log.check()
+			slowIO.check()
 			return
 		case <-ticker.C:
-			log.check()
+			slowIO.check()
 			readers.check()
 		}
 	}
@@ -74,37 +74,37 @@ type slowOps struct {
 	count    int
 }
 
-func (i *slowIOLogger) check() {
-	hanging, ended := i.watch.Poll()
-	now := i.env.opts.Now()
+func (l *slowIOLogger) check() {
+	hanging, ended := l.watch.Poll()
+	now := l.env.opts.Now()
 	for _, op := range hanging {
-		i.env.opts.Logger.Warn("disk operation hangs", "dir", i.env.opts.Dir, "kind", op.Kind.String(), "file", op.File,
+		l.env.opts.Logger.Warn("disk operation hangs", "dir", l.env.opts.Dir, "kind", op.Kind.String(), "file", op.File,
 			"duration", now.Sub(op.Start).String(), "bytes", op.Bytes)
 	}
 	for _, e := range ended {
-		i.add(e)
+		l.add(e)
 	}
 	for _, kind := range iometrics.Kinds() {
-		if k := i.kinds[kind]; k != nil && k.count > 0 && (k.loggedAt.IsZero() || now.Sub(k.loggedAt) >= slowLogEvery) {
-			i.env.opts.Logger.Warn("slow disk operation", "dir", i.env.opts.Dir, "kind", kind.String(), "file", k.longest.File,
-				"duration", k.longest.Duration.String(), "bytes", k.longest.Bytes, "count", k.count)
-			*k = slowOps{loggedAt: now}
+		if ops := l.kinds[kind]; ops != nil && ops.count > 0 && (ops.loggedAt.IsZero() || now.Sub(ops.loggedAt) >= slowLogEvery) {
+			l.env.opts.Logger.Warn("slow disk operation", "dir", l.env.opts.Dir, "kind", kind.String(), "file", ops.longest.File,
+				"duration", ops.longest.Duration.String(), "bytes", ops.longest.Bytes, "count", ops.count)
+			*ops = slowOps{loggedAt: now}
 		}
 	}
 }
 
 // add counts e toward the next message for its kind, which shows the longest operation.
-func (i *slowIOLogger) add(e iometrics.Event) {
-	if i.kinds == nil {
-		i.kinds = map[iometrics.Kind]*slowOps{}
+func (l *slowIOLogger) add(e iometrics.Event) {
+	if l.kinds == nil {
+		l.kinds = map[iometrics.Kind]*slowOps{}
 	}
-	k := i.kinds[e.Kind]
-	if k == nil {
-		k = &slowOps{}
-		i.kinds[e.Kind] = k
+	ops := l.kinds[e.Kind]
+	if ops == nil {
+		ops = &slowOps{}
+		l.kinds[e.Kind] = ops
 	}
-	k.count++
-	if e.Duration >= k.longest.Duration {
-		k.longest = e
+	ops.count++
+	if e.Duration >= ops.longest.Duration {
+		ops.longest = e
 	}
 }

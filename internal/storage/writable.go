@@ -57,8 +57,8 @@ func (e *Env) initWritable() (err error) {
 	if e.log == nil {
 		if e.log, err = e.createLog(); err != nil {
 			e.log = nil
-			if write, ok := errors.AsType[*journal.WriteError](err); ok {
-				return vfs.Permanent(write)
+			if writeErr, ok := errors.AsType[*journal.WriteError](err); ok {
+				return vfs.Permanent(writeErr)
 			}
 			return err
 		}

@@ -62,8 +62,8 @@ func (e *Env) Update(fn func(*WriteTx) error) error {
 	if err := fn(tx); err != nil {
 		base := tx.Base()
 		tx.Rollback()
-		if failed := base.Wait(); failed != nil {
-			return failed // fn's error may be based on a state that was never committed
+		if baseErr := base.Wait(); baseErr != nil {
+			return baseErr // fn's error may be based on a state that was never committed
 		}
 		return err
 	}
@@ -104,9 +104,9 @@ func (tx *WriteTx) Rollback() {
 // end releases the writer lock.
 func (tx *WriteTx) end() {
 	tx.w.env.writing.end()
-	turn := &tx.w.env.writerMu
+	writerMu := &tx.w.env.writerMu
 	tx.w = nil
-	turn.Unlock()
+	writerMu.Unlock()
 }
 
 // ID returns the ID that the transaction will have once it commits.
@@ -121,7 +121,7 @@ func (tx *WriteTx) Tree(name string) (btree.View, bool) {
 	if h := tx.w.lookup(name); h != nil {
 		return h.treeView()
 	}
-	return treeIn(tx, name)
+	return lookupTree(tx, name)
 }
 
 // OpenTree returns the transaction's writable handle for the named tree, without creating the tree.
@@ -139,7 +139,7 @@ func (tx *WriteTx) FixedTree(name string) (btree.FixedView, bool) {
 	if h := tx.w.lookup(name); h != nil {
 		return h.fixedView()
 	}
-	return fixedTreeIn(tx, name)
+	return lookupFixedTree(tx, name)
 }
 
 // Sections returns the current state of the named section set; see Tx.
@@ -147,13 +147,13 @@ func (tx *WriteTx) Sections(name string) (section.View, bool) {
 	if h := tx.w.lookup(name); h != nil {
 		return h.sectionsView()
 	}
-	return sectionsIn(tx, name)
+	return lookupSections(tx, name)
 }
 
 // Names yields the names of all structures; see Tx.
 func (tx *WriteTx) Names() iter.Seq[string] {
 	_ = tx.updateCatalog() // the error is sticky, so Commit reports it
-	return namesIn(tx)
+	return structureNames(tx)
 }
 
 func (tx *WriteTx) updateCatalog() error { return tx.w.storeHandles() }

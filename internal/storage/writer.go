@@ -159,7 +159,7 @@ func (w *writer) Copy(no PageNo) ([]byte, error) {
 	w.changes++
 	old := w.table.get(no)
 	if old != nil && old.owner == w.owner {
-		if !mutation.Is(mutation.KeepEarly) {
+		if !mutation.Is(mutation.KeepStaleEncoding) {
 			old.encoded = span{}
 		}
 		return old.data, nil

@@ -36,11 +36,11 @@ func compareExchangeCommand(key string, index uint64, value int) object {
 
 // runClusterTx runs a cluster-wide transaction, checks that the response has the status wantStatus,
 // and returns the transaction's index.
-func (n *testNode) transact(want int, database string, commands ...object) uint64 {
+func (n *testNode) runClusterTx(wantStatus int, database string, commands ...object) uint64 {
 	n.t.Helper()
-	status, response, err := n.try("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": commands})
-	if err != nil || status != want {
-		n.t.Fatalf("%s: %v: got %d %s %v, want %d", database, commands, status, response, err, want)
+	status, response, err := n.request("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": commands})
+	if err != nil || status != wantStatus {
+		n.t.Fatalf("%s: %v: got %d %s %v, want %d", database, commands, status, response, err, wantStatus)
 	}
 	return decode[struct{ TransactionIndex uint64 }](n.t, response).TransactionIndex
 }
@@ -54,39 +54,39 @@ func (n *testNode) changeVector(database, query string) string {
 			ChangeVector string `json:"@change-vector"`
 		} `json:"@metadata"`
 	}
-	response := n.ok("GET", "/databases/"+database+"/docs?id="+query, nil)
+	response := n.mustRequest("GET", "/databases/"+database+"/docs?id="+query, nil)
 	return decode[struct{ Results []document }](n.t, response).Results[0].Metadata.ChangeVector
 }
 
 // createWithGuards creates a database with two documents that have atomic guards, as wantGuards
 // expects.
-func (n *testNode) createGuarded(database string) {
+func (n *testNode) createWithGuards(database string) {
 	n.t.Helper()
-	n.create(database, 1, nil)
-	n.transact(http.StatusCreated, database, putCommand("Items/1", ""), putCommand("Items/2", ""))
+	n.createDatabase(database, 1, nil)
+	n.runClusterTx(http.StatusCreated, database, putCommand("Items/1", ""), putCommand("Items/2", ""))
 }
 
 func (n *testNode) backUpOnce(database, kind, folder string) {
 	n.t.Helper()
 	request := object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
-	n.awaitCompleted(database, n.ok("POST", "/databases/"+database+"/admin/backup", request))
+	n.awaitCompleted(database, n.mustRequest("POST", "/databases/"+database+"/admin/backup", request))
 }
 
 // wantGuards checks that the documents from createWithGuards have working atomic guards.
-func (n *testNode) wantGuarded(database string) {
+func (n *testNode) wantGuards(database string) {
 	n.t.Helper()
-	wantContains(n.t, n.ok("GET", "/databases/"+database+"/cmpxchg?startsWith="+values.GuardPrefix, nil), "items/1", "items/2")
-	n.transact(http.StatusConflict, database, putCommand("items/1", ""))
+	wantContains(n.t, n.mustRequest("GET", "/databases/"+database+"/cmpxchg?startsWith="+values.GuardPrefix, nil), "items/1", "items/2")
+	n.runClusterTx(http.StatusConflict, database, putCommand("items/1", ""))
 
 	loaded := n.changeVector(database, "items/1&txMode=ClusterWide")
-	n.transact(http.StatusCreated, database, deleteCommand("items/1", loaded))
-	n.transact(http.StatusConflict, database, putCommand("items/1", loaded))
+	n.runClusterTx(http.StatusCreated, database, deleteCommand("items/1", loaded))
+	n.runClusterTx(http.StatusConflict, database, putCommand("items/1", loaded))
 
 	loaded = n.changeVector(database, "items/2") // as a query would return it, without the guard's entry
-	n.transact(http.StatusCreated, database, putCommand("items/2", loaded))
-	n.transact(http.StatusConflict, database, putCommand("items/2", loaded))
-	n.transact(http.StatusCreated, database, deleteCommand("items/2", n.changeVector(database, "items/2")))
-	n.transact(http.StatusConflict, database, putCommand("items/2", loaded))
+	n.runClusterTx(http.StatusCreated, database, putCommand("items/2", loaded))
+	n.runClusterTx(http.StatusConflict, database, putCommand("items/2", loaded))
+	n.runClusterTx(http.StatusCreated, database, deleteCommand("items/2", n.changeVector(database, "items/2")))
+	n.runClusterTx(http.StatusConflict, database, putCommand("items/2", loaded))
 }
 
 func TestRestore_KeepsAtomicGuards(t *testing.T) {
@@ -94,18 +94,18 @@ func TestRestore_KeepsAtomicGuards(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			from, to := startNode(t), startNode(t)
-			from.create("Busy", 1, nil)
+			from.createDatabase("Busy", 1, nil)
 			for i := range 50 { // makes this cluster's Raft log longer than the other one's
-				from.transact(http.StatusCreated, "Busy", compareExchangeCommand(fmt.Sprint("keys/", i), 0, i))
+				from.runClusterTx(http.StatusCreated, "Busy", compareExchangeCommand(fmt.Sprint("keys/", i), 0, i))
 			}
-			from.createGuarded("Shop")
+			from.createWithGuards("Shop")
 			first, second := t.TempDir(), t.TempDir()
 			from.backUpOnce("Shop", kind, first)
 			to.restore("Copy", first, nil)
 			to.backUpOnce("Copy", kind, second)
-			to.wantGuarded("Copy")
-			to.restore("Encrypted", second, object{"EncryptionKey": keyOfByte(1)})
-			to.wantGuarded("Encrypted")
+			to.wantGuards("Copy")
+			to.restore("Encrypted", second, object{"EncryptionKey": testKey(1)})
+			to.wantGuards("Encrypted")
 		})
 	}
 }
@@ -113,31 +113,31 @@ func TestRestore_KeepsAtomicGuards(t *testing.T) {
 func TestRestoreDocuments_KeepsAtomicGuards(t *testing.T) {
 	t.Parallel()
 	n, folder := startNode(t), t.TempDir()
-	n.createGuarded("Shop")
+	n.createWithGuards("Shop")
 	n.backUpOnce("Shop", "Snapshot", folder)
-	n.transact(http.StatusCreated, "Shop", deleteCommand("items/1", ""), deleteCommand("items/2", ""))
-	n.awaitCompleted("", n.ok("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Shop"}))
-	n.wantGuarded("Shop")
+	n.runClusterTx(http.StatusCreated, "Shop", deleteCommand("items/1", ""), deleteCommand("items/2", ""))
+	n.awaitCompleted("", n.mustRequest("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Shop"}))
+	n.wantGuards("Shop")
 }
 
 func TestImport_KeepsAtomicGuards(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
-	n.createGuarded("Shop")
+	n.createWithGuards("Shop")
 	from := "Shop"
 	for _, into := range []string{"First", "Second"} { // the import gives the documents in First new change vectors
-		dump := n.ok("POST", "/databases/"+from+"/smuggler/export", object{})
-		n.create(into, 1, nil)
+		dump := n.mustRequest("POST", "/databases/"+from+"/smuggler/export", object{})
+		n.createDatabase(into, 1, nil)
 		n.importDump(into, dump)
 		from = into
 	}
 	folder := t.TempDir()
 	n.backUpOnce("First", "Snapshot", folder)
-	n.create("Documents", 1, nil)
-	n.awaitCompleted("", n.ok("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Documents"}))
-	n.wantGuarded("Documents")
-	n.wantGuarded("First")
-	n.wantGuarded("Second")
+	n.createDatabase("Documents", 1, nil)
+	n.awaitCompleted("", n.mustRequest("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Documents"}))
+	n.wantGuards("Documents")
+	n.wantGuards("First")
+	n.wantGuards("Second")
 }
 
 func (n *testNode) importDump(database, dump string) {
@@ -164,17 +164,17 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 			n, folder := startNode(t), t.TempDir()
 			source := object{"BackupLocation": folder}
 			if encrypted {
-				n.ok("POST", "/admin/secrets?name=Shop", keyOfByte(1))
-				source["BackupEncryptionSettings"] = object{"Key": keyOfByte(1)}
+				n.mustRequest("POST", "/admin/secrets?name=Shop", testKey(1))
+				source["BackupEncryptionSettings"] = object{"Key": testKey(1)}
 			}
-			n.create("Shop", 1, object{"Encrypted": encrypted})
-			n.ok("POST", "/databases/Shop/admin/periodic-backup", object{
+			n.createDatabase("Shop", 1, object{"Encrypted": encrypted})
+			n.mustRequest("POST", "/databases/Shop/admin/periodic-backup", object{
 				"Name": "log", "BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "LocalSettings": object{"FolderPath": folder},
 			})
 			awaitShipped := func() {
 				last := uint64(n.db("Shop").Env().LastCommit().Tx)
 				await(t, "the log is shipped", func() bool {
-					all := n.points(source).Databases
+					all := n.listRestorePoints(source).Databases
 					return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= last
 				})
 			}
@@ -183,8 +183,8 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 			var wants []backuptest.Contents
 			var index uint64
 			for i := range 6 {
-				n.ok("PUT", "/databases/Shop/docs?id=orders%7C", object{})
-				index = n.transact(http.StatusCreated, "Shop",
+				n.mustRequest("PUT", "/databases/Shop/docs?id=orders%7C", object{})
+				index = n.runClusterTx(http.StatusCreated, "Shop",
 					putCommand(fmt.Sprint("users/", i), ""), compareExchangeCommand(fmt.Sprint("emails/", i), 0, i), compareExchangeCommand("count", index, i))
 				point := object{"Transaction": n.db("Shop").Env().LastCommit().Tx}
 				if i%2 == 0 {
@@ -195,11 +195,11 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 			awaitShipped()
 			for i, point := range points {
 				name := fmt.Sprint("At", i)
-				if got := n.restore(name, folder, merged(point, source)); strings.Contains(fmt.Sprint(got.Notes), "cluster-wide") {
+				if got := n.restore(name, folder, mergeInto(point, source)); strings.Contains(fmt.Sprint(got.Notes), "cluster-wide") {
 					t.Errorf("restore %s has the notes %q, want none about cluster-wide transactions", name, got.Notes)
 				}
 				backuptest.Equal(t, n.contents(name), wants[i])
-				n.transact(http.StatusConflict, name, putCommand(fmt.Sprint("users/", i), ""))
+				n.runClusterTx(http.StatusConflict, name, putCommand(fmt.Sprint("users/", i), ""))
 			}
 		})
 	}
@@ -211,17 +211,17 @@ func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
 	t.Parallel()
 	nodes, folder := startCluster(t, 3), t.TempDir()
 	n := nodes[0]
-	n.ok("PUT", "/admin/databases?name=Shop", object{"DatabaseName": "Shop", "Topology": object{"Members": []string{n.Server.NodeTag()}}})
-	n.transact(http.StatusCreated, "Shop", putCommand("items/1", ""), putCommand("items/2", ""))
+	n.mustRequest("PUT", "/admin/databases?name=Shop", object{"DatabaseName": "Shop", "Topology": object{"Members": []string{n.Server.NodeTag()}}})
+	n.runClusterTx(http.StatusCreated, "Shop", putCommand("items/1", ""), putCommand("items/2", ""))
 	n.backUpOnce("Shop", "Snapshot", folder)
 	n.restore("Copy", folder, object{"ReplicationFactor": 3})
 	await(t, "all replicas are members", func() bool {
 		d, _ := n.Server.Cluster().State().Database("Copy")
 		return len(d.Topology.Members) == 3
 	})
-	n.transact(http.StatusCreated, "Copy", putCommand("items/3", ""), deleteCommand("items/1", ""))
-	n.ok("DELETE", "/databases/Copy/docs?id=items/2", nil)
-	n.ok("DELETE", "/databases/Copy/docs?id=items/3", nil)
+	n.runClusterTx(http.StatusCreated, "Copy", putCommand("items/3", ""), deleteCommand("items/1", ""))
+	n.mustRequest("DELETE", "/databases/Copy/docs?id=items/2", nil)
+	n.mustRequest("DELETE", "/databases/Copy/docs?id=items/3", nil)
 	for _, node := range nodes {
 		db := node.db("Copy")
 		await(t, "the tombstones are removed", func() bool {
@@ -240,8 +240,8 @@ func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)
 	n := nodes[0]
-	n.create("Shop", 3, nil)
-	n.transact(http.StatusCreated, "Shop", putCommand("items/1", ""))
+	n.createDatabase("Shop", 3, nil)
+	n.runClusterTx(http.StatusCreated, "Shop", putCommand("items/1", ""))
 	stale := n.changeVector("Shop", "items/1")
 	state := n.Server.Cluster().State()
 	record, _ := state.Database("Shop")
@@ -262,12 +262,12 @@ func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	n = &testNode{Node: recovered.Node, t: t, url: recovered.URL, http: n.http}
 	defer n.http.CloseIdleConnections()
 
-	n.transact(http.StatusConflict, "Shop", putCommand("items/1", stale))
-	n.transact(http.StatusConflict, "Shop", putCommand("items/2", ""))
+	n.runClusterTx(http.StatusConflict, "Shop", putCommand("items/1", stale))
+	n.runClusterTx(http.StatusConflict, "Shop", putCommand("items/2", ""))
 	for _, query := range []string{"items/1&txMode=ClusterWide", "items/2"} {
 		id, _, _ := strings.Cut(query, "&")
-		n.transact(http.StatusCreated, "Shop", putCommand(id, n.changeVector("Shop", query)))
-		if got := n.ok("GET", "/databases/Shop/docs?id="+id, nil); strings.Contains(got, "Lost") {
+		n.runClusterTx(http.StatusCreated, "Shop", putCommand(id, n.changeVector("Shop", query)))
+		if got := n.mustRequest("GET", "/databases/Shop/docs?id="+id, nil); strings.Contains(got, "Lost") {
 			t.Errorf("the save was not applied: %s", got)
 		}
 	}

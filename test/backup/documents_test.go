@@ -16,69 +16,69 @@ import (
 // createShopWithBackup creates the database Shop with two users, one of which has an attachment, a
 // counter and a time series, and backs it up. It returns the request properties that identify the
 // backup.
-func shopWithBackup(n *testNode, kind string, encrypted bool) (source object) {
+func createShopWithBackup(n *testNode, kind string, encrypted bool) (source object) {
 	n.t.Helper()
 	folder := n.t.TempDir()
 	source, definition := object{"BackupLocation": folder}, object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
 	if key := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("k", 32))); encrypted {
 		source["BackupEncryptionSettings"], definition["BackupEncryptionSettings"] = object{"Key": key}, object{"Key": key, "EncryptionMode": "UseProvidedKey"}
 	}
-	n.create("Shop", 1, object{"Encrypted": encrypted})
-	n.ok("PUT", "/databases/Shop/docs?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)
-	n.ok("PUT", "/databases/Shop/docs?id=users/2", `{"Name":"Grace","@metadata":{"@collection":"Users"}}`)
-	n.ok("PUT", "/databases/Shop/attachments?id=users/1&name=notes", strings.Repeat("long notes ", 300_000))
-	n.ok("POST", "/databases/Shop/counters", `{"Documents":[{"DocumentId":"users/1","Operations":[{"Type":"Increment","CounterName":"likes","Delta":7}]}]}`)
-	n.ok("POST", "/databases/Shop/timeseries?docId=users/1", `{"Name":"Pulse","Appends":[{"Timestamp":"2030-01-01T00:00:00.000Z","Values":[61.5]}]}`)
-	n.awaitCompleted("Shop", n.ok("POST", "/databases/Shop/admin/backup", definition))
+	n.createDatabase("Shop", 1, object{"Encrypted": encrypted})
+	n.mustRequest("PUT", "/databases/Shop/docs?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)
+	n.mustRequest("PUT", "/databases/Shop/docs?id=users/2", `{"Name":"Grace","@metadata":{"@collection":"Users"}}`)
+	n.mustRequest("PUT", "/databases/Shop/attachments?id=users/1&name=notes", strings.Repeat("long notes ", 300_000))
+	n.mustRequest("POST", "/databases/Shop/counters", `{"Documents":[{"DocumentId":"users/1","Operations":[{"Type":"Increment","CounterName":"likes","Delta":7}]}]}`)
+	n.mustRequest("POST", "/databases/Shop/timeseries?docId=users/1", `{"Name":"Pulse","Appends":[{"Timestamp":"2030-01-01T00:00:00.000Z","Values":[61.5]}]}`)
+	n.awaitCompleted("Shop", n.mustRequest("POST", "/databases/Shop/admin/backup", definition))
 	return source
 }
 
-func withProperties(source, more object) object {
+func withProperties(source, extra object) object {
 	all := maps.Clone(source)
-	maps.Copy(all, more)
+	maps.Copy(all, extra)
 	return all
 }
 
 const documentsPath = "/admin/restore/documents"
 
-func TestRestoreDocuments(t *testing.T) {
+func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
 	for _, kind := range []string{"Snapshot", "Backup"} {
 		for name, encrypted := range map[string]bool{"plain": false, "encrypted": true} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				n := startNode(t)
-				source := shopWithBackup(n, kind, encrypted)
-				n.ok("DELETE", "/databases/Shop/docs?id=users/1", nil)
-				n.ok("PUT", "/databases/Shop/docs?id=users/2", `{"Name":"Later","@metadata":{"@collection":"Users"}}`)
+				source := createShopWithBackup(n, kind, encrypted)
+				n.mustRequest("DELETE", "/databases/Shop/docs?id=users/1", nil)
+				n.mustRequest("PUT", "/databases/Shop/docs?id=users/2", `{"Name":"Later","@metadata":{"@collection":"Users"}}`)
 
 				type named struct{ Name string }
 				preview := decode[struct {
 					Total     int
 					Documents []struct{ Backup, Current *named }
-				}](t, n.ok("POST", documentsPath,
+				}](t, n.mustRequest("POST", documentsPath,
 					withProperties(source, object{"Ids": []string{"users/1", "users/2", "users/9"}, "Into": "Shop", "Preview": true})))
 				const want = `{"Total":2,"Documents":[{"Backup":{"Name":"Ada"},"Current":null},{"Backup":{"Name":"Grace"},"Current":{"Name":"Later"}},{"Backup":null,"Current":null}]}`
 				if got, _ := json.Marshal(preview); string(got) != want {
 					t.Errorf("unexpected preview %s", got)
 				}
-				wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Collection": "users", "Preview": true})),
+				wantContains(t, n.mustRequest("POST", documentsPath, withProperties(source, object{"Collection": "users", "Preview": true})),
 					`"Total":2`, "Ada", "Grace")
 
-				run := func(more object) string {
-					more["Into"] = "Shop"
-					return n.awaitCompleted("", n.ok("POST", documentsPath, withProperties(source, more)))
+				restoreIntoShop := func(extra object) string {
+					extra["Into"] = "Shop"
+					return n.awaitCompleted("", n.mustRequest("POST", documentsPath, withProperties(source, extra)))
 				}
-				wantContains(t, run(object{"Collection": "Users", "OnlyMissing": true}), `"Restored":1`, `"Kept":1`)
-				wantContains(t, n.ok("GET", "/databases/Shop/counters?docId=users/1", nil), `"TotalValue":7`)
-				wantContains(t, n.ok("GET", "/databases/Shop/timeseries?docId=users/1&name=Pulse", nil), "61.5")
-				if notes := n.ok("GET", "/databases/Shop/attachments?id=users/1&name=notes", nil); notes != strings.Repeat("long notes ", 300_000) {
+				wantContains(t, restoreIntoShop(object{"Collection": "Users", "OnlyMissing": true}), `"Restored":1`, `"Kept":1`)
+				wantContains(t, n.mustRequest("GET", "/databases/Shop/counters?docId=users/1", nil), `"TotalValue":7`)
+				wantContains(t, n.mustRequest("GET", "/databases/Shop/timeseries?docId=users/1&name=Pulse", nil), "61.5")
+				if notes := n.mustRequest("GET", "/databases/Shop/attachments?id=users/1&name=notes", nil); notes != strings.Repeat("long notes ", 300_000) {
 					t.Errorf("the restored attachment has %d bytes, and differs from the original", len(notes))
 				}
-				wantContains(t, run(object{"Ids": []string{"users/1", "users/2", "users/9"}}), `"Restored":1`, `"Unchanged":1`, `"NotFound":["users/9"]`)
-				wantContains(t, n.ok("GET", "/databases/Shop/docs?id=users/2", nil), "Grace")
-				wantContains(t, n.ok("GET", "/databases/Shop/revisions?id=users/2", nil), "Later")
+				wantContains(t, restoreIntoShop(object{"Ids": []string{"users/1", "users/2", "users/9"}}), `"Restored":1`, `"Unchanged":1`, `"NotFound":["users/9"]`)
+				wantContains(t, n.mustRequest("GET", "/databases/Shop/docs?id=users/2", nil), "Grace")
+				wantContains(t, n.mustRequest("GET", "/databases/Shop/revisions?id=users/2", nil), "Later")
 
 				if encrypted {
-					n.create("Plain", 1, nil)
+					n.createDatabase("Plain", 1, nil)
 					n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Collection": "Users", "Into": "Plain"}), "in clear")
 				}
 				if left, _ := filepath.Glob(filepath.Join(n.dir, "BackupTemp", "browse-*")); len(left) > 0 {
@@ -96,44 +96,44 @@ func TestRestoreDocuments_FromAPointInTheLog(t *testing.T) {
 	source := object{"BackupLocation": s.folder, "Ids": []string{"note"}, "Into": "Shop"}
 	awaitShipped := func(tx uint64) {
 		await(t, "the log is shipped", func() bool {
-			all := n.points(object{"BackupLocation": s.folder}).Databases
+			all := n.listRestorePoints(object{"BackupLocation": s.folder}).Databases
 			return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= tx
 		})
 	}
 	awaitShipped(1)
-	n.ok("PUT", "/databases/Shop/docs?id=note", object{"Text": "wanted"})
+	n.mustRequest("PUT", "/databases/Shop/docs?id=note", object{"Text": "wanted"})
 	point := n.db("Shop").Env().LastCommit()
-	s.change()
-	n.ok("PUT", "/databases/Shop/docs?id=note", object{"Text": "mistake"})
+	s.applyRandomChanges()
+	n.mustRequest("PUT", "/databases/Shop/docs?id=note", object{"Text": "mistake"})
 	awaitShipped(uint64(n.db("Shop").Env().LastCommit().Tx))
-	wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Transaction": point.Tx, "Preview": true})),
+	wantContains(t, n.mustRequest("POST", documentsPath, withProperties(source, object{"Transaction": point.Tx, "Preview": true})),
 		`"Backup":{"Text":"wanted"`, `"Current":{"Text":"mistake"`)
-	result := decode[restoreResult](t, n.awaitCompleted("", n.ok("POST", documentsPath, withProperties(source, object{"PointInTime": point.Time}))))
+	result := decode[restoreResult](t, n.awaitCompleted("", n.mustRequest("POST", documentsPath, withProperties(source, object{"PointInTime": point.Time}))))
 	if !result.Time.Equal(point.Time) || result.Transaction < uint64(point.Tx) {
 		t.Errorf("got %+v, want %+v", result, point)
 	}
-	wantContains(t, n.ok("GET", "/databases/Shop/docs?id=note", nil), "wanted")
+	wantContains(t, n.mustRequest("GET", "/databases/Shop/docs?id=note", nil), "wanted")
 }
 
 func TestRestoreDocuments_RejectsInvalidRequests(t *testing.T) {
 	n := startNode(t)
-	source := shopWithBackup(n, "Snapshot", false)
+	source := createShopWithBackup(n, "Snapshot", false)
 	n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Into": "Shop"}), "either Ids")
 	n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Ids": []string{"a"}}), "Into is missing")
 	n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Ids": []string{"a", ""}, "Into": "Shop"}), "Ids[1]")
 	n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Ids": []string{"a"}, "Into": "Shop", "Previw": true}), "Previw")
 	n.wantRefused(503, "POST", documentsPath, withProperties(source, object{"Ids": []string{"a"}, "Into": "Other"}), "Other")
-	failure := func(collection string) string {
-		state := n.awaitOperation("", n.ok("POST", documentsPath, withProperties(source, object{"Collection": collection, "Into": "Shop"})))
+	restoreOutcome := func(collection string) string {
+		state := n.awaitOperation("", n.mustRequest("POST", documentsPath, withProperties(source, object{"Collection": collection, "Into": "Shop"})))
 		return state.Status + string(state.Result)
 	}
-	wantContains(t, failure("Usres"), "Faulted", "no documents in collection")
+	wantContains(t, restoreOutcome("Usres"), "Faulted", "no documents in collection")
 	parts, _ := filepath.Glob(filepath.Join(source["BackupLocation"].(string), "*", "*", "*.part"))
 	file, err := os.ReadFile(parts[0])
 	must(t, err)
 	file[100]++
 	must(t, os.WriteFile(parts[0], file, 0o600))
-	wantContains(t, failure("Users"), "Faulted", filepath.Base(parts[0]))
+	wantContains(t, restoreOutcome("Users"), "Faulted", filepath.Base(parts[0]))
 }
 
 func TestRestore_ServesReadsByIDWhileCopying(t *testing.T) {
@@ -142,17 +142,17 @@ func TestRestore_ServesReadsByIDWhileCopying(t *testing.T) {
 		resume := sync.OnceFunc(func() { close(disk.proceed) })
 		n := startNodeOn(t, disk, t.TempDir())
 		defer resume()
-		started := n.ok("POST", "/admin/restore/database", withProperties(shopWithBackup(n, "Snapshot", encrypted), object{"DatabaseName": "Copy"}))
+		started := n.mustRequest("POST", "/admin/restore/database", withProperties(createShopWithBackup(n, "Snapshot", encrypted), object{"DatabaseName": "Copy"}))
 		<-disk.reached
-		early := n.ok("GET", "/databases/Copy/docs?id=users/1&id=users/9&id=users/2", nil)
-		wantContains(t, early, "Ada", "null", "Grace")
+		duringRestore := n.mustRequest("GET", "/databases/Copy/docs?id=users/1&id=users/9&id=users/2", nil)
+		wantContains(t, duringRestore, "Ada", "null", "Grace")
 		n.wantRefused(404, "GET", "/databases/Copy/docs?id=users/9", nil)
 		n.wantRefused(503, "GET", "/databases/Copy/docs?id=users/1&include=Friend", nil)
 		n.wantRefused(503, "PUT", "/databases/Copy/docs?id=users/3", "{}")
 		resume()
 		n.awaitCompleted("", started)
-		if late := n.ok("GET", "/databases/Copy/docs?id=users/1&id=users/9&id=users/2", nil); late != early {
-			t.Errorf("the responses differ; during the restore: %s\nafter it: %s", early, late)
+		if afterRestore := n.mustRequest("GET", "/databases/Copy/docs?id=users/1&id=users/9&id=users/2", nil); afterRestore != duringRestore {
+			t.Errorf("the responses differ; during the restore: %s\nafter it: %s", duringRestore, afterRestore)
 		}
 	}
 }

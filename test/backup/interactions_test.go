@@ -23,14 +23,14 @@ func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"RetentionPolicy": object{"MinimumChains": 1}})
 			s.backUp(true)
 			want := n.contents("Shop")
-			started := n.ok("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
+			started := n.mustRequest("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
 			<-disk.reached
 			s.backUp(true)
 			proceed()
 			n.awaitCompleted("", started)
 			backuptest.Equal(t, n.contents("Copy"), want)
 			s.backUp(false)
-			if left := n.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(left) > 2 ||
+			if left := n.listRestorePoints(object{"BackupLocation": s.folder}).Databases[0].Backups; len(left) > 2 ||
 				left[0].FileName == decode[restoreResult](t, n.awaitCompleted("", started)).LastFileName {
 				t.Errorf("backups after the restore = %+v, want the restored one removed by retention", left)
 			}
@@ -41,11 +41,11 @@ func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
-	a, first := startSecuredNode(t, &clockOffset, nil)
-	b, _ := startSecuredNode(t, &clockOffset, first)
-	first.AwaitVoters(2)
-	a.create("shop", 2, nil)
-	a.schedule("shop", object{
+	a, firstNode := startSecuredNode(t, &clockOffset, nil)
+	b, _ := startSecuredNode(t, &clockOffset, firstNode)
+	firstNode.AwaitVoters(2)
+	a.createDatabase("shop", 2, nil)
+	a.putBackupTask("shop", object{
 		"BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "MentorNode": "B", "PinToMentorNode": true,
 		"LocalSettings": object{"FolderPath": t.TempDir()},
 	})
@@ -55,29 +55,29 @@ func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 		return !a.Server.Backups().SavedStatus(state, d).Tasks[0].Status.LastBackup.IsZero()
 	})
 	b.kill() // A loses its majority, so B is never marked as offline, but A still accepts writes
-	a.ok("PUT", "/databases/shop/docs?id=a", "{}")
+	a.mustRequest("PUT", "/databases/shop/docs?id=a", "{}")
 	clockOffset.Store(int64(time.Hour))
-	status := a.ok("GET", "/databases/shop/admin/backups", nil)
+	status := a.mustRequest("GET", "/databases/shop/admin/backups", nil)
 	wantContains(t, status, `"Kind":"Unprotected"`)
 	if sec := decode[struct{ Tasks []taskState }](t, status).Tasks[0].Targets[0].UnprotectedSec; *sec < 3600 {
 		t.Errorf("UnprotectedSec = %v, want at least 3600", *sec)
 	}
 }
 
-func TestSchedule_IsNotProvenByABackupThatNeverEnds(t *testing.T) {
+func TestSchedule_ReportsNotProvenWhileBackupNeverFinishes(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
 	n, _ := startSecuredNode(t, &clockOffset, nil, "--Backup.WarnAfterInHrs=1")
-	n.create("shop", 1, nil)
+	n.createDatabase("shop", 1, nil)
 	definition := object{"BackupType": "Snapshot", "FullBackupFrequency": rareSchedule, "LocalSettings": object{"FolderPath": t.TempDir()}}
-	id := n.schedule("shop", definition)
+	id := n.putBackupTask("shop", definition)
 	n.awaitCompleted("shop", n.runNow("shop", id))
-	n.schedule("shop", merged(definition, object{"TaskId": id, "MaxBytesPerSec": 1}))
+	n.putBackupTask("shop", mergeInto(definition, object{"TaskId": id, "MaxBytesPerSec": 1}))
 	n.runNow("shop", id)
 	await(t, "the backup runs", func() bool { return n.taskState("shop", id).Running != nil })
 	for _, hours := range []time.Duration{2, 26} {
 		clockOffset.Store(int64(hours * time.Hour))
-		if status := n.ok("GET", "/databases/shop/admin/backups", nil); strings.Contains(status, `"NotProven"`) != (hours > 25) {
+		if status := n.mustRequest("GET", "/databases/shop/admin/backups", nil); strings.Contains(status, `"NotProven"`) != (hours > 25) {
 			t.Errorf("status after %d hours = %s, want NotProven only after more than 25 hours", hours, status)
 		}
 	}
@@ -88,29 +88,29 @@ func TestRestore_IndexWithCustomAnalyzer(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			n, folder := startNode(t), t.TempDir()
-			n.create("shop", 1, nil)
-			n.ok("PUT", "/databases/shop/admin/analyzers",
+			n.createDatabase("shop", 1, nil)
+			n.mustRequest("PUT", "/databases/shop/admin/analyzers",
 				`{"Analyzers":[{"Name":"Words","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
-			n.ok("PUT", "/databases/shop/admin/indexes",
+			n.mustRequest("PUT", "/databases/shop/admin/indexes",
 				`{"Indexes":[{"Name":"ByText","Maps":["map('Notes', n => ({Text: n.Text}))"],"Fields":{"Text":{"Indexing":"Search","Analyzer":"Words"}}}]}`)
-			search := func(database string, want int) {
+			wantResults := func(database string, want int) {
 				t.Helper()
 				query := object{
 					"Query": "from index ByText where search(Text, 'a-b')", "WaitForNonStaleResults": true, "WaitForNonStaleResultsTimeout": "00:01:00",
 				}
-				if got := decode[struct{ TotalResults int }](t, n.ok("POST", "/databases/"+database+"/queries", query)).TotalResults; got != want {
+				if got := decode[struct{ TotalResults int }](t, n.mustRequest("POST", "/databases/"+database+"/queries", query)).TotalResults; got != want {
 					t.Errorf("%s has %d results, want %d", database, got, want)
 				}
 			}
 			note := object{"Text": "A-B c", "@metadata": object{"@collection": "Notes"}}
-			n.ok("PUT", "/databases/shop/docs?id=one", note)
-			search("shop", 1)
+			n.mustRequest("PUT", "/databases/shop/docs?id=one", note)
+			wantResults("shop", 1)
 			// gives the restored index work to do as soon as it opens
-			n.ok("POST", "/databases/shop/admin/indexes/stop", nil)
-			n.ok("PUT", "/databases/shop/docs?id=two", note)
-			n.awaitCompleted("shop", n.ok("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))
+			n.mustRequest("POST", "/databases/shop/admin/indexes/stop", nil)
+			n.mustRequest("PUT", "/databases/shop/docs?id=two", note)
+			n.awaitCompleted("shop", n.mustRequest("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))
 			n.restore("copy", folder, nil)
-			search("copy", 2)
+			wantResults("copy", 2)
 		})
 	}
 }
@@ -118,15 +118,15 @@ func TestRestore_IndexWithCustomAnalyzer(t *testing.T) {
 func TestRetention_KeepsBackupThatAnotherNodeReads(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
-	a, first := startSecuredNode(t, &clockOffset, nil)
-	b, _ := startSecuredNode(t, &clockOffset, first)
-	startSecuredNode(t, &clockOffset, first)
-	first.AwaitVoters(3)
+	a, firstNode := startSecuredNode(t, &clockOffset, nil)
+	b, _ := startSecuredNode(t, &clockOffset, firstNode)
+	startSecuredNode(t, &clockOffset, firstNode)
+	firstNode.AwaitVoters(3)
 	onA := object{"Topology": object{"Members": []string{"A"}}}
 	s := newShop(a, "Shop", t.TempDir(), "Snapshot", onA, object{"RetentionPolicy": object{"MinimumChains": 1}})
 	wantBackups := func(when string, want int) {
 		t.Helper()
-		if got := a.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(got) != want {
+		if got := a.listRestorePoints(object{"BackupLocation": s.folder}).Databases[0].Backups; len(got) != want {
 			t.Fatalf("%s: got the backups %+v, want %d", when, got, want)
 		}
 	}

@@ -9,26 +9,26 @@ func TestRestore_SubscriptionsResumeFromTheirPositions(t *testing.T) {
 	n := startNode(t)
 	for _, encrypted := range []bool{false, true} {
 		shop := fmt.Sprint("shop-", encrypted)
-		n.create(shop, 1, object{"Encrypted": encrypted})
+		n.createDatabase(shop, 1, object{"Encrypted": encrypted})
 		put := func(db string, ids ...int) {
 			for _, id := range ids {
-				n.ok("PUT", fmt.Sprintf("/databases/%s/docs?id=users/%d", db, id), `{"@metadata":{"@collection":"Users"}}`)
+				n.mustRequest("PUT", fmt.Sprintf("/databases/%s/docs?id=users/%d", db, id), `{"@metadata":{"@collection":"Users"}}`)
 			}
 		}
 		put(shop, 1, 2, 3, 4)
-		n.ok("PUT", "/databases/"+shop+"/subscriptions", object{"Name": "welcome", "Query": "from Users", "ChangeVector": "LastDocument", "Deletes": true})
+		n.mustRequest("PUT", "/databases/"+shop+"/subscriptions", object{"Name": "welcome", "Query": "from Users", "ChangeVector": "LastDocument", "Deletes": true})
 		put(shop, 2, 5)
-		n.ok("DELETE", "/databases/"+shop+"/docs?id=users/3", nil)
+		n.mustRequest("DELETE", "/databases/"+shop+"/docs?id=users/3", nil)
 		for _, kind := range []string{"Backup", "Snapshot"} {
 			folder, copied := t.TempDir(), shop+"-"+kind
 			key := object{"EncryptionMode": "UseProvidedKey", "Key": "c3Vic2NyaXB0aW9ucy1nby1vbi0zMi1ieXRlcy1rZXk="}
-			n.awaitCompleted(shop, n.ok("POST", "/databases/"+shop+"/admin/backup", object{
+			n.awaitCompleted(shop, n.mustRequest("POST", "/databases/"+shop+"/admin/backup", object{
 				"BackupType": kind, "LocalSettings": object{"FolderPath": folder}, "BackupEncryptionSettings": key,
 			}))
 			n.restore(copied, folder, object{"BackupEncryptionSettings": key})
-			n.ok("POST", "/databases/"+copied+"/admin/restore/resume-tasks", nil)
+			n.mustRequest("POST", "/databases/"+copied+"/admin/restore/resume-tasks", nil)
 			put(copied, 6)
-			status := n.ok("GET", "/databases/"+copied+"/subscriptions/status", nil)
+			status := n.mustRequest("GET", "/databases/"+copied+"/subscriptions/status", nil)
 			got := decode[struct {
 				Results []struct {
 					Disabled bool

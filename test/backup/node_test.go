@@ -80,16 +80,16 @@ func startCluster(t testing.TB, count int, settings ...string) []*testNode {
 	t.Helper()
 	skipIfShort(t)
 	first := nodetest.Start(t, t.TempDir(), settings...)
-	all, token := []*nodetest.Node{first}, first.Token("{}")
+	startedNodes, token := []*nodetest.Node{first}, first.CreateToken("{}")
 	for range count - 1 {
-		all = append(all, first.StartJoining(t.TempDir(), token, nil, settings...))
+		startedNodes = append(startedNodes, first.StartJoining(t.TempDir(), token, nil, settings...))
 	}
 	var nodes []*testNode
-	for _, one := range all {
-		one.AwaitVoters(count)
+	for _, started := range startedNodes {
+		started.AwaitVoters(count)
 		n := &testNode{
-			Node: one.Node, t: t, url: one.URL, dir: one.Dir, http: &http.Transport{TLSClientConfig: one.TLS(one.Admin)}, kill: one.Close,
-			log: func() string { return one.Log.Await(t, "") },
+			Node: started.Node, t: t, url: started.URL, dir: started.Dir, http: &http.Transport{TLSClientConfig: started.TLS(started.Admin)}, kill: started.Close,
+			log: func() string { return started.Log.Await(t, "") },
 		}
 		t.Cleanup(n.cleanup)
 		nodes = append(nodes, n)
@@ -113,7 +113,7 @@ func skipIfShort(t testing.TB) {
 }
 
 // request sends a request. body is nil, a string, or a value to encode as JSON.
-func (n *testNode) try(method, path string, body any) (status int, response string, err error) {
+func (n *testNode) request(method, path string, body any) (status int, response string, err error) {
 	text, isString := body.(string)
 	if !isString && body != nil {
 		b, err := json.Marshal(body)
@@ -138,9 +138,9 @@ func (n *testNode) try(method, path string, body any) (status int, response stri
 }
 
 // mustRequest sends a request that must succeed, and returns the response body.
-func (n *testNode) ok(method, path string, body any) string {
+func (n *testNode) mustRequest(method, path string, body any) string {
 	n.t.Helper()
-	status, response, err := n.try(method, path, body)
+	status, response, err := n.request(method, path, body)
 	if err != nil || status >= 300 {
 		n.t.Fatalf("%s %s: got status %d, body %s, error %v; want success", method, path, status, response, err)
 	}
@@ -151,7 +151,7 @@ func (n *testNode) ok(method, path string, body any) string {
 // parts.
 func (n *testNode) wantRefused(status int, method, path string, body any, parts ...string) {
 	n.t.Helper()
-	got, response, err := n.try(method, path, body)
+	got, response, err := n.request(method, path, body)
 	if err != nil || got != status {
 		n.t.Fatalf("%s %s: got %d %s %v, want %d", method, path, got, response, err, status)
 	}
@@ -160,13 +160,13 @@ func (n *testNode) wantRefused(status int, method, path string, body any, parts 
 
 // createDatabase creates a database. record holds additional properties of its record, and may be
 // nil.
-func (n *testNode) create(name string, replicas int, record object) {
+func (n *testNode) createDatabase(name string, replicas int, record object) {
 	n.t.Helper()
 	if record == nil {
 		record = object{}
 	}
 	record["DatabaseName"] = name
-	n.ok("PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", name, replicas), record)
+	n.mustRequest("PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", name, replicas), record)
 }
 
 // db returns the node's open database, for use with package backuptest.
@@ -192,7 +192,7 @@ func (n *testNode) awaitOperation(database, response string) (state operationSta
 		path = "/databases/" + database + path
 	}
 	await(n.t, "the operation has ended", func() bool {
-		state = decode[operationState](n.t, n.ok("GET", path, nil))
+		state = decode[operationState](n.t, n.mustRequest("GET", path, nil))
 		return state.Status != "InProgress"
 	})
 	return state
@@ -220,19 +220,19 @@ type restoreResult struct {
 
 // restore restores the backup in folder as the database name. extra holds additional request
 // properties, and may be nil.
-func (n *testNode) restore(name, folder string, more object) restoreResult {
+func (n *testNode) restore(name, folder string, extra object) restoreResult {
 	n.t.Helper()
-	return decode[restoreResult](n.t, n.awaitCompleted("", n.ok("POST", "/admin/restore/database", restoreRequest(name, folder, more))))
+	return decode[restoreResult](n.t, n.awaitCompleted("", n.mustRequest("POST", "/admin/restore/database", restoreRequest(name, folder, extra))))
 }
 
-func restoreRequest(name, folder string, more object) object {
+func restoreRequest(name, folder string, extra object) object {
 	request := object{"Type": "Local", "DatabaseName": name, "BackupLocation": folder}
-	maps.Copy(request, more)
+	maps.Copy(request, extra)
 	return request
 }
 
 // await polls cond until it returns true. It fails the test after waitTimeout.
-func await(t testing.TB, what string, cond func() bool) {
+func await(t testing.TB, condition string, cond func() bool) {
 	t.Helper()
 	ticker, timeout := time.NewTicker(5*time.Millisecond), time.After(waitTimeout)
 	defer ticker.Stop()
@@ -240,7 +240,7 @@ func await(t testing.TB, what string, cond func() bool) {
 		select {
 		case <-ticker.C:
 		case <-timeout:
-			t.Fatalf("timed out waiting until %s", what)
+			t.Fatalf("timed out waiting until %s", condition)
 		}
 	}
 }

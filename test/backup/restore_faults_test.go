@@ -24,9 +24,9 @@ import (
 
 // wantRestoreFails checks that a restore is rejected or fails, that its error contains all parts,
 // and that it leaves nothing behind.
-func (n *testNode) restoreFails(name, folder string, more object, parts ...string) {
+func (n *testNode) wantRestoreFails(name, folder string, extra object, parts ...string) {
 	n.t.Helper()
-	status, response, err := n.try("POST", restoreRoute, restoreRequest(name, folder, more))
+	status, response, err := n.request("POST", restoreRoute, restoreRequest(name, folder, extra))
 	if must(n.t, err); status == http.StatusAccepted {
 		state := n.awaitOperation("", response)
 		if response = string(state.Result); state.Status != "Faulted" {
@@ -54,7 +54,7 @@ func TestRestore_NamesADamagedFile(t *testing.T) {
 				flipped[len(intact)/2] ^= 4
 				for _, damaged := range [][]byte{flipped, intact[:len(intact)-1], intact[:len(intact)/2]} {
 					must(t, os.WriteFile(name, damaged, 0o600))
-					n.restoreFails("Copy", s.folder, nil, filepath.Base(name))
+					n.wantRestoreFails("Copy", s.folder, nil, filepath.Base(name))
 				}
 				must(t, os.WriteFile(name, intact, 0o600))
 			}
@@ -67,16 +67,16 @@ func TestRestore_NamesADamagedFile(t *testing.T) {
 // needsFile reports whether a restore to the latest point reads the named file.
 func needsFile(t *testing.T, n *testNode, folder, name string) bool {
 	t.Helper()
-	b, err := n.Server.Backups().Open(t.Context(), restore.Source{BackupLocation: folder})
+	source, err := n.Server.Backups().Open(t.Context(), restore.Source{BackupLocation: folder})
 	must(t, err)
-	defer b.Close()
-	p, err := b.Find()
+	defer source.Close()
+	restorePlan, err := source.Find()
 	must(t, err)
-	all := p.Objects()
-	for _, link := range p.Backups {
-		all = append(all, link.File)
+	objects := restorePlan.Objects()
+	for _, link := range restorePlan.Backups {
+		objects = append(objects, link.File)
 	}
-	return slices.ContainsFunc(all, func(o archive.Object) bool { return filepath.Join(folder, o.Name) == name })
+	return slices.ContainsFunc(objects, func(o archive.Object) bool { return filepath.Join(folder, o.Name) == name })
 }
 
 func TestRestore_RebuildsADamagedIndex(t *testing.T) {
@@ -85,10 +85,10 @@ func TestRestore_RebuildsADamagedIndex(t *testing.T) {
 	s := newShop(n, "Shop", t.TempDir(), "Snapshot", nil, nil)
 	want := backuptest.IndexDigest(t, n.db("Shop"))
 	s.backUp(true)
-	b, err := n.Server.Backups().Open(t.Context(), restore.Source{BackupLocation: s.folder})
+	source, err := n.Server.Backups().Open(t.Context(), restore.Source{BackupLocation: s.folder})
 	must(t, err)
-	defer b.Close()
-	part := b.Catalog.Backups[0].Indexes[0].Parts[0]
+	defer source.Close()
+	part := source.Catalog.Backups[0].Indexes[0].Parts[0]
 	must(t, os.WriteFile(filepath.Join(s.folder, part.Name), make([]byte, part.Size), 0o600))
 	wantContains(t, strings.Join(n.restore("Copy", s.folder, nil).Notes, " "), "rebuilt", part.Name)
 	backuptest.Equal(t, backuptest.IndexDigest(t, n.db("Copy")), want)
@@ -99,40 +99,40 @@ func TestRestore_RebuildsADamagedIndex(t *testing.T) {
 
 func TestRestore_ValidatesBeforeWriting(t *testing.T) {
 	t.Parallel()
-	root, key := t.TempDir(), keyOfByte(1)
+	root, key := t.TempDir(), testKey(1)
 	n := startNode(t, "--Backup.LocalRootPath="+root)
-	n.ok("POST", "/admin/secrets?name=Shop", key)
+	n.mustRequest("POST", "/admin/secrets?name=Shop", key)
 	newShop(n, "Shop", "shop", "Snapshot", object{"Encrypted": true}, nil).backUp(true)
-	n.create("Kept", 1, nil)
-	n.ok("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Kept"}, "HardDelete": false})
-	f := func(n *testNode, status int, more object, parts ...string) {
+	n.createDatabase("Kept", 1, nil)
+	n.mustRequest("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Kept"}, "HardDelete": false})
+	wantRejected := func(n *testNode, status int, extra object, parts ...string) {
 		t.Helper()
-		request := merged(restoreRequest("Copy", "shop", object{"BackupEncryptionSettings": object{"Key": key}}), more)
+		request := mergeInto(restoreRequest("Copy", "shop", object{"BackupEncryptionSettings": object{"Key": key}}), extra)
 		n.wantRefused(status, "POST", restoreRoute, request, parts...)
 		n.wantNoTrace("Copy")
 	}
-	f(n, http.StatusConflict, object{"DatabaseName": "shop"}, "already exists")
-	f(n, http.StatusBadRequest, object{"DatabaseName": "Kept"}, "files of a deleted database")
-	f(n, http.StatusBadRequest, object{"DatabaseName": nil}, "DatabaseName is missing")
-	f(n, http.StatusBadRequest, object{"BackupEncryptionSettings": nil}, "no key was given")
-	f(n, http.StatusBadRequest, object{"BackupEncryptionSettings": object{"Key": keyOfByte(2)}}, "wrong key")
-	f(n, http.StatusBadRequest, object{"EncryptionKey": "short"}, "EncryptionKey must be 32 bytes")
-	f(n, http.StatusBadRequest, object{"EncryptionKey": key, "Encrypted": false}, "key of the new database")
-	f(n, http.StatusBadRequest, object{"BackupLocation": "../" + filepath.Base(n.dir)}, "outside Backup.LocalRootPath")
-	f(n, http.StatusNotFound, object{"BackupLocation": "empty"}, "has no backups")
-	f(n, http.StatusBadRequest, object{"ReplicationFactor": 2}, "number of nodes")
-	f(n, http.StatusBadRequest, object{"DataDirectory": "/elsewhere"}, "DataDirectory is not supported")
-	f(n, http.StatusBadRequest, object{"ShardRestoreSettings": object{}}, "ShardRestoreSettings", "not supported")
-	f(n, http.StatusBadRequest, object{"PointInTim": "2030-01-01T00:00:00Z"}, "PointInTim", "spelling")
-	f(n, http.StatusBadRequest, object{"Transaction": "7"}, "property Transaction is string, expected an integer")
-	f(n, http.StatusBadRequest, object{"Type": "GoogleCloud"}, "not supported")
-	if !n.points(object{"BackupLocation": "shop"}).NeedsKey {
+	wantRejected(n, http.StatusConflict, object{"DatabaseName": "shop"}, "already exists")
+	wantRejected(n, http.StatusBadRequest, object{"DatabaseName": "Kept"}, "files of a deleted database")
+	wantRejected(n, http.StatusBadRequest, object{"DatabaseName": nil}, "DatabaseName is missing")
+	wantRejected(n, http.StatusBadRequest, object{"BackupEncryptionSettings": nil}, "no key was given")
+	wantRejected(n, http.StatusBadRequest, object{"BackupEncryptionSettings": object{"Key": testKey(2)}}, "wrong key")
+	wantRejected(n, http.StatusBadRequest, object{"EncryptionKey": "short"}, "EncryptionKey must be 32 bytes")
+	wantRejected(n, http.StatusBadRequest, object{"EncryptionKey": key, "Encrypted": false}, "key of the new database")
+	wantRejected(n, http.StatusBadRequest, object{"BackupLocation": "../" + filepath.Base(n.dir)}, "outside Backup.LocalRootPath")
+	wantRejected(n, http.StatusNotFound, object{"BackupLocation": "empty"}, "has no backups")
+	wantRejected(n, http.StatusBadRequest, object{"ReplicationFactor": 2}, "number of nodes")
+	wantRejected(n, http.StatusBadRequest, object{"DataDirectory": "/elsewhere"}, "DataDirectory is not supported")
+	wantRejected(n, http.StatusBadRequest, object{"ShardRestoreSettings": object{}}, "ShardRestoreSettings", "not supported")
+	wantRejected(n, http.StatusBadRequest, object{"PointInTim": "2030-01-01T00:00:00Z"}, "PointInTim", "spelling")
+	wantRejected(n, http.StatusBadRequest, object{"Transaction": "7"}, "property Transaction is string, expected an integer")
+	wantRejected(n, http.StatusBadRequest, object{"Type": "GoogleCloud"}, "not supported")
+	if !n.listRestorePoints(object{"BackupLocation": "shop"}).NeedsKey {
 		t.Error("the list of restore points does not report that a key is needed")
 	}
 	strict := startNode(t, "--Backup.LocalRootPath="+root, "--Security.UnsecuredEncryption.Allowed=false")
-	f(strict, http.StatusBadRequest, nil, "unless Encrypted is false")
+	wantRejected(strict, http.StatusBadRequest, nil, "unless Encrypted is false")
 	small := startNodeOn(t, smallDisk{vfs.OS()}, t.TempDir(), "--Backup.LocalRootPath="+root)
-	f(small, http.StatusInternalServerError, nil, "DiskFullException", "are free")
+	wantRejected(small, http.StatusInternalServerError, nil, "DiskFullException", "are free")
 	n.restore("Official", "shop", object{
 		"EncryptionKey": key, "BackupEncryptionSettings": object{"EncryptionMode": "UseDatabaseKey"}, "ShardRestoreSettings": nil,
 	})
@@ -161,33 +161,33 @@ func (d gatedDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	return d.FS.Open(name, mode)
 }
 
-func TestRestore_IsCanceledOrDeleted(t *testing.T) {
+func TestRestore_LeavesNothingWhenCanceledOrDeleted(t *testing.T) {
 	for _, kind := range backupKinds {
-		for _, how := range []string{"cancel", "delete"} {
-			t.Run(kind+"/"+how, func(t *testing.T) {
+		for _, action := range []string{"cancel", "delete"} {
+			t.Run(kind+"/"+action, func(t *testing.T) {
 				t.Parallel()
 				disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}
 				n, proceed := startNodeOn(t, disk, t.TempDir()), sync.OnceFunc(func() { close(disk.proceed) })
 				defer proceed()
 				s := newShop(n, "Shop", t.TempDir(), kind, nil, nil)
 				s.backUp(true)
-				started := n.ok("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
+				started := n.mustRequest("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
 				id := decode[struct{ OperationID int64 }](t, started).OperationID
 				<-disk.reached
-				wantContains(t, n.ok("GET", "/admin/databases?name=Copy", nil), `"DatabaseState":"RestoreInProgress"`)
-				wantContains(t, n.ok("GET", fmt.Sprint("/operations/state?id=", id), nil), `"Stage":"Copying"`)
+				wantContains(t, n.mustRequest("GET", "/admin/databases?name=Copy", nil), `"DatabaseState":"RestoreInProgress"`)
+				wantContains(t, n.mustRequest("GET", fmt.Sprint("/operations/state?id=", id), nil), `"Stage":"Copying"`)
 				n.wantRefused(http.StatusServiceUnavailable, "GET", "/databases/Copy/docs?startsWith=word", nil, "is being restored")
 				n.wantRefused(http.StatusServiceUnavailable, "PUT", "/databases/Copy/cmpxchg?key=a&index=0", object{"Object": 1}, "is being restored")
 				n.wantRefused(http.StatusConflict, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
-				wantContains(t, string(n.awaitOperation("", n.ok("POST", "/admin/compact", object{"DatabaseName": "Copy", "Documents": true})).Result),
+				wantContains(t, string(n.awaitOperation("", n.mustRequest("POST", "/admin/compact", object{"DatabaseName": "Copy", "Documents": true})).Result),
 					"is being restored")
-				if how == "cancel" {
-					n.ok("POST", fmt.Sprint("/admin/operations/kill?id=", id), nil)
+				if action == "cancel" {
+					n.mustRequest("POST", fmt.Sprint("/admin/operations/kill?id=", id), nil)
 				} else {
-					n.ok("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Copy"}, "HardDelete": false, "TimeToWaitForConfirmation": 1})
+					n.mustRequest("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Copy"}, "HardDelete": false, "TimeToWaitForConfirmation": 1})
 				}
 				proceed()
-				if state := n.awaitOperation("", started); state.Status == "Completed" || how == "cancel" && state.Status != "Canceled" {
+				if state := n.awaitOperation("", started); state.Status == "Completed" || action == "cancel" && state.Status != "Canceled" {
 					t.Errorf("the interrupted restore is %s, want Canceled (or Faulted after a delete): %s", state.Status, state.Result)
 				}
 				n.wantNoTrace("Copy")
@@ -203,34 +203,34 @@ func TestRestore_IsCanceledOrDeleted(t *testing.T) {
 // its files.
 func TestRestore_PowerCuts(t *testing.T) {
 	seed := uint64(intFromEnv("SEED", int(time.Now().UnixNano()%1e9)))
-	for name, c := range map[string]struct {
-		kind string
-		more object
+	for name, tt := range map[string]struct {
+		kind  string
+		extra object
 	}{"snapshot": {"Snapshot", nil}, "converted": {"Snapshot", object{"Encrypted": true}}, "logical": {"Backup", nil}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			t.Logf("SEED=%d", seed)
 			disk, rng := memfs.New(memfs.Record()), rand.New(rand.NewPCG(seed, 0))
 			n := startNodeOn(t, disk, "/data")
-			s := newShop(n, "Shop", "/backups", c.kind, nil, nil)
+			s := newShop(n, "Shop", "/backups", tt.kind, nil, nil)
 			s.backUpChain()
 			want := n.contents("Shop")
-			n.ok("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Shop"}, "HardDelete": true})
+			n.mustRequest("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Shop"}, "HardDelete": true})
 			first := disk.OpCount()
-			n.restore("Copy", "/backups", c.more)
+			n.restore("Copy", "/backups", tt.extra)
 			last := disk.OpCount()
 			n.kill()
 			step, completed := max(1, (last-first)/intFromEnv("ROOKERY_RESTORE_CUTS", 24)), 0
-			cuts := []int{last}
+			crashPoints := []int{last}
 			for op := first + rng.IntN(step); op < last; op += step {
-				cuts = append(cuts, op)
+				crashPoints = append(crashPoints, op)
 			}
-			for _, op := range cuts {
+			for _, op := range crashPoints {
 				modes := memfs.CrashModes()
 				crashed := disk.CrashAt(op, modes[rng.IntN(len(modes))], rng.Uint64())
-				after, finished := startNodeOn(t, crashed, "/data"), false
+				restarted, finished := startNodeOn(t, crashed, "/data"), false
 				await(t, fmt.Sprintf("the restore that was cut at operation %d is complete or deleted", op), func() bool {
-					state := after.Server.Cluster().State()
+					state := restarted.Server.Cluster().State()
 					d, exists := state.Database("Copy")
 					_, taken := state.DatabaseID("Copy")
 					finished = exists && !d.IsRestoring()
@@ -241,11 +241,11 @@ func TestRestore_PowerCuts(t *testing.T) {
 				}
 				if finished {
 					completed++
-					backuptest.Equal(t, after.contents("Copy"), want)
+					backuptest.Equal(t, restarted.contents("Copy"), want)
 				}
-				after.kill()
+				restarted.kill()
 			}
-			t.Logf("%d cuts in %d operations, %d after the end of the restore", len(cuts), last-first, completed)
+			t.Logf("%d cuts in %d operations, %d after the end of the restore", len(crashPoints), last-first, completed)
 		})
 	}
 }

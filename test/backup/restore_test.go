@@ -30,7 +30,7 @@ const (
 var backupKinds = []string{"Snapshot", "Backup"}
 
 // testKey returns a base64-encoded encryption key that consists of the byte b.
-func keyOfByte(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
+func testKey(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 
 // shop is a test database with every kind of content, and a backup task that runs only on demand.
 type shop struct {
@@ -45,11 +45,11 @@ type shop struct {
 func newShop(n *testNode, name, folder, kind string, record, definition object) *shop {
 	n.t.Helper()
 	s := &shop{testNode: n, name: name, folder: folder, rng: rand.New(rand.NewPCG(7, uint64(len(name))))}
-	n.create(name, 1, merged(decode[object](n.t, backuptest.Record), record))
+	n.createDatabase(name, 1, mergeInto(decode[object](n.t, backuptest.Record), record))
 	backuptest.Fill(n.t, n.db(name), s.rng)
-	n.ok("PUT", "/databases/"+name+"/docs?id=word", object{"Word": plaintextMarker})
-	s.change()
-	s.task = decode[struct{ TaskID uint64 }](n.t, n.ok("POST", "/databases/"+name+"/admin/periodic-backup", merged(object{
+	n.mustRequest("PUT", "/databases/"+name+"/docs?id=word", object{"Word": plaintextMarker})
+	s.applyRandomChanges()
+	s.task = decode[struct{ TaskID uint64 }](n.t, n.mustRequest("POST", "/databases/"+name+"/admin/periodic-backup", mergeInto(object{
 		"Name": "nightly", "BackupType": kind, "FullBackupFrequency": "0 0 29 2 *", "IncrementalBackupFrequency": "1 0 29 2 *", "SkipDrill": true,
 		"LocalSettings": object{"FolderPath": folder},
 	}, definition))).TaskID
@@ -58,16 +58,16 @@ func newShop(n *testNode, name, folder, kind string, record, definition object) 
 
 // mergeInto copies the properties of extra into dst, and returns dst. A nil value removes the
 // property.
-func merged(to, more object) object {
-	for key, value := range more {
-		if to[key] = value; value == nil {
-			delete(to, key)
+func mergeInto(dst, extra object) object {
+	for key, value := range extra {
+		if dst[key] = value; value == nil {
+			delete(dst, key)
 		}
 	}
-	return to
+	return dst
 }
 
-func (s *shop) change() {
+func (s *shop) applyRandomChanges() {
 	s.t.Helper()
 	backuptest.Change(s.t, s.db(s.name), s.rng, 30)
 	backuptest.ChangeCluster(s.t, s.Server.Cluster(), s.name, s.rng, 5)
@@ -75,14 +75,14 @@ func (s *shop) change() {
 
 func (s *shop) backUp(full bool) {
 	s.t.Helper()
-	s.awaitCompleted(s.name, s.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?taskId=%d&isFullBackup=%t", s.name, s.task, full), nil))
+	s.awaitCompleted(s.name, s.mustRequest("POST", fmt.Sprintf("/databases/%s/admin/backup/database?taskId=%d&isFullBackup=%t", s.name, s.task, full), nil))
 }
 
 // backUpChain takes a full backup, changes the data, and takes an incremental backup.
 func (s *shop) backUpChain() {
 	s.t.Helper()
 	s.backUp(true)
-	s.change()
+	s.applyRandomChanges()
 	s.backUp(false)
 }
 
@@ -102,8 +102,8 @@ func (n *testNode) wantNoTrace(name string) {
 	if _, taken := n.Server.Cluster().State().DatabaseID(name); taken {
 		n.t.Fatalf("database %q still exists", name)
 	}
-	if left := listFiles(n.t, server.DatabaseDir(n.dir, name)); len(left) > 0 {
-		n.t.Fatalf("files are left: %v", left)
+	if leftover := listFiles(n.t, server.DatabaseDir(n.dir, name)); len(leftover) > 0 {
+		n.t.Fatalf("files are left: %v", leftover)
 	}
 }
 
@@ -129,8 +129,8 @@ func hasPlaintextMarker(t testing.TB, dir string) bool {
 	})
 }
 
-func TestRestore_EachKindAndEncryption(t *testing.T) {
-	databaseKey, backupKey, newKey := keyOfByte(1), keyOfByte(2), keyOfByte(3)
+func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
+	databaseKey, backupKey, newKey := testKey(1), testKey(2), testKey(3)
 	sources := []struct {
 		name      string
 		encrypted bool
@@ -149,18 +149,18 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 				t.Parallel()
 				from, to, definition := startNode(t), startNode(t), object{}
 				if source.encrypted {
-					from.ok("POST", "/admin/secrets?name=Shop", databaseKey)
+					from.mustRequest("POST", "/admin/secrets?name=Shop", databaseKey)
 				}
 				if source.settings != nil {
 					definition["BackupEncryptionSettings"] = source.settings
 				}
 				s := newShop(from, "Shop", t.TempDir(), kind, object{"Encrypted": source.encrypted}, definition)
 				s.backUpChain()
-				want, indexed := from.contents("Shop"), backuptest.IndexDigest(t, from.db("Shop"))
+				want, wantIndexes := from.contents("Shop"), backuptest.IndexDigest(t, from.db("Shop"))
 				encrypted := map[string]bool{"Same": source.encrypted, "Plain": false, "Rekeyed": true}
-				for name, more := range map[string]object{"Same": {}, "Plain": {"Encrypted": false}, "Rekeyed": {"EncryptionKey": newKey}} {
-					more["BackupEncryptionSettings"] = object{"Key": source.key}
-					got := to.restore(name, s.folder, more)
+				for name, extra := range map[string]object{"Same": {}, "Plain": {"Encrypted": false}, "Rekeyed": {"EncryptionKey": newKey}} {
+					extra["BackupEncryptionSettings"] = object{"Key": source.key}
+					got := to.restore(name, s.folder, extra)
 					if got.Encrypted != encrypted[name] || got.DatabaseID == from.db("Shop").GroupID() || got.SourceDatabase != "Shop" || got.Time.IsZero() {
 						t.Errorf("restore %s returned %+v, want the requested encryption, a new database ID, the source Shop and a time", name, got)
 					}
@@ -168,14 +168,14 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 				// only decrypting the pages can detect a wrong key
 				if kind == "Snapshot" && source.name == "not-sealed" {
 					for _, encrypted := range []bool{true, false} {
-						to.restoreFails("Wrong", s.folder, object{"Encrypted": encrypted, "BackupEncryptionSettings": object{"Key": newKey}}, "wrong key")
+						to.wantRestoreFails("Wrong", s.folder, object{"Encrypted": encrypted, "BackupEncryptionSettings": object{"Key": newKey}}, "wrong key")
 					}
 				}
 				to.kill()
 				to = startNodeOn(t, nil, to.dir)
 				for name := range encrypted {
 					backuptest.Equal(t, to.contents(name), want)
-					backuptest.Equal(t, backuptest.IndexDigest(t, to.db(name)), indexed)
+					backuptest.Equal(t, backuptest.IndexDigest(t, to.db(name)), wantIndexes)
 					if plain := hasPlaintextMarker(t, server.DatabaseDir(to.dir, name)); plain == encrypted[name] {
 						t.Errorf("%s: plaintext on disk = %t, want it only in unencrypted databases", name, plain)
 					}
@@ -195,12 +195,12 @@ type restorePoints struct {
 	List []struct{ Location, FileName string }
 }
 
-func (n *testNode) points(source object) restorePoints {
+func (n *testNode) listRestorePoints(source object) restorePoints {
 	n.t.Helper()
-	return decode[restorePoints](n.t, n.ok("POST", "/admin/restore/points", source))
+	return decode[restorePoints](n.t, n.mustRequest("POST", "/admin/restore/points", source))
 }
 
-func TestRestore_EachWayToNameABackup(t *testing.T) {
+func TestRestore_FindsBackupByFolderFileOrTask(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -208,20 +208,20 @@ func TestRestore_EachWayToNameABackup(t *testing.T) {
 			s := newShop(n, "Shop", t.TempDir(), kind, nil, nil)
 			s.backUp(true)
 			first := n.contents("Shop")
-			s.change()
+			s.applyRandomChanges()
 			s.backUp(false)
 			second := n.contents("Shop")
 			newShop(n, "Other", s.folder, kind, nil, nil).backUp(true)
 
-			if all := n.points(object{"BackupLocation": s.folder}); len(all.Databases) != 2 || len(all.List) != 3 {
+			if all := n.listRestorePoints(object{"BackupLocation": s.folder}); len(all.Databases) != 2 || len(all.List) != 3 {
 				t.Fatalf("restore points = %+v, want 2 databases and 3 backups", all)
 			}
-			wantContains(t, n.ok("POST", "/admin/restore/points?type=Local", object{"FolderPath": s.folder}), `"DatabaseName":"Other"`)
+			wantContains(t, n.mustRequest("POST", "/admin/restore/points?type=Local", object{"FolderPath": s.folder}), `"DatabaseName":"Other"`)
 			n.wantRefused(http.StatusBadRequest, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil), "several databases", "Shop", "Other")
-			full := n.points(object{"BackupLocation": s.folder, "SourceDatabase": "shop"}).List[1]
-			for i, c := range []struct {
+			full := n.listRestorePoints(object{"BackupLocation": s.folder, "SourceDatabase": "shop"}).List[1]
+			for i, tt := range []struct {
 				location string
-				more     object
+				extra    object
 				want     backuptest.Contents
 			}{
 				{s.folder, object{"SourceDatabase": "shop"}, second},
@@ -231,8 +231,8 @@ func TestRestore_EachWayToNameABackup(t *testing.T) {
 				{"", object{"FromTask": object{"Database": "Shop", "TaskId": s.task}}, second},
 			} {
 				name := fmt.Sprint("Copy", i)
-				n.restore(name, c.location, c.more)
-				backuptest.Equal(t, n.contents(name), c.want)
+				n.restore(name, tt.location, tt.extra)
+				backuptest.Equal(t, n.contents(name), tt.want)
 			}
 			n.restore("Bare", full.Location, object{"SkipIndexes": true})
 			if all := n.db("Bare").Indexes().All(); len(all) > 0 {
@@ -246,17 +246,17 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	s := newShop(n, "Shop", t.TempDir(), "Snapshot", nil, object{"Continuous": true})
-	reaches := func(tx uint64) bool {
-		all := n.points(object{"BackupLocation": s.folder}).Databases
+	isShippedUpTo := func(tx uint64) bool {
+		all := n.listRestorePoints(object{"BackupLocation": s.folder}).Databases
 		return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= tx
 	}
-	await(t, "the first snapshot exists", func() bool { return reaches(1) })
-	s.change()
-	n.ok("PUT", "/databases/Shop/docs?id=last", object{})
+	await(t, "the first snapshot exists", func() bool { return isShippedUpTo(1) })
+	s.applyRandomChanges()
+	n.mustRequest("PUT", "/databases/Shop/docs?id=last", object{})
 	point, want := n.db("Shop").Env().LastCommit(), backuptest.ExactDigest(t, n.db("Shop"))
-	s.change()
+	s.applyRandomChanges()
 	end := uint64(n.db("Shop").Env().LastCommit().Tx)
-	await(t, "the log is shipped", func() bool { return reaches(end) })
+	await(t, "the log is shipped", func() bool { return isShippedUpTo(end) })
 	for name, at := range map[string]object{"ByTx": {"Transaction": point.Tx}, "ByTime": {"PointInTime": point.Time}} {
 		got := n.restore(name, s.folder, at)
 		if !got.Time.Equal(point.Time) || got.Transaction < uint64(point.Tx) || name == "ByTx" && got.Transaction != uint64(point.Tx) || got.Timeline == "" {
@@ -265,15 +265,15 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		if got.Transaction == uint64(point.Tx) { // otherwise the clock is too coarse to distinguish two commits
 			backuptest.Equal(t, backuptest.ExactDigest(t, n.db(name)), want)
 		}
-		wantContains(t, n.ok("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`,
+		wantContains(t, n.mustRequest("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`,
 			fmt.Sprintf(`"Transaction":%d`, got.Transaction), got.Timeline)
 	}
-	n.ok("POST", "/databases/ByTx/admin/periodic-backup", object{
+	n.mustRequest("POST", "/databases/ByTx/admin/periodic-backup", object{
 		"Name": "next", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": s.folder},
 	})
 	await(t, "the timeline of the restored database names its parent", func() bool {
 		parent := fmt.Sprintf(`"Transaction":%d}}`, point.Tx)
-		_, lines, _ := strings.Cut(n.ok("POST", "/admin/restore/points", object{"BackupLocation": s.folder, "SourceDatabase": "ByTx"}), `"Parent":{`)
+		_, lines, _ := strings.Cut(n.mustRequest("POST", "/admin/restore/points", object{"BackupLocation": s.folder, "SourceDatabase": "ByTx"}), `"Parent":{`)
 		return strings.Contains(lines, parent)
 	})
 	n.wantRefused(http.StatusNotFound, "POST", restoreRoute,
@@ -285,30 +285,30 @@ func TestRestore_ExportsWithoutManifests(t *testing.T) {
 	t.Parallel()
 	n, folder := startNode(t), filepath.Join(t.TempDir(), "2030-01-01-00-00-00.ravendb-Old-A-backup")
 	must(t, os.Mkdir(folder, 0o700))
-	n.create("Old", 1, decode[object](t, backuptest.Record))
+	n.createDatabase("Old", 1, decode[object](t, backuptest.Record))
 	export := func(name string) string {
 		name = filepath.Join(folder, name)
 		must(t, os.WriteFile(name,
-			[]byte(n.ok("POST", "/databases/Old/smuggler/export", `{"OperateOnTypes":"Documents,Tombstones,Indexes,DatabaseRecord,Identities"}`)),
+			[]byte(n.mustRequest("POST", "/databases/Old/smuggler/export", `{"OperateOnTypes":"Documents,Tombstones,Indexes,DatabaseRecord,Identities"}`)),
 			0o600))
 		return name
 	}
-	n.ok("PUT", "/databases/Old/docs?id=gone", object{})
-	n.ok("PUT", "/databases/Old/docs?id=users|", object{"@metadata": object{"@collection": "Users"}})
+	n.mustRequest("PUT", "/databases/Old/docs?id=gone", object{})
+	n.mustRequest("PUT", "/databases/Old/docs?id=users|", object{"@metadata": object{"@collection": "Users"}})
 	export("2030-01-01-00-00-00.ravendb-full-backup")
-	n.ok("DELETE", "/databases/Old/docs?id=gone", nil)
+	n.mustRequest("DELETE", "/databases/Old/docs?id=gone", nil)
 	last := export("2030-01-02-00-00-00.ravendb-incremental-backup")
 	if got := n.restore("Copy", filepath.Dir(folder), nil); got.SourceDatabase != "Old" || got.LastFileName != filepath.Base(last) {
 		t.Errorf("restore result = %+v, want the source Old and the incremental backup as the last file", got)
 	}
 	n.wantRefused(http.StatusNotFound, "GET", "/databases/Copy/docs?id=gone", nil)
-	wantContains(t, n.ok("PUT", "/databases/Copy/docs?id=users|", object{}), "users/2")
+	wantContains(t, n.mustRequest("PUT", "/databases/Copy/docs?id=users|", object{}), "users/2")
 	backuptest.Equal(t, backuptest.IndexDigest(t, n.db("Copy")), backuptest.IndexDigest(t, n.db("Old")))
 
 	info, err := os.Stat(last)
 	must(t, err)
 	must(t, os.Truncate(last, info.Size()-3))
-	n.restoreFails("Cut", folder, nil, filepath.Base(last))
+	n.wantRestoreFails("Cut", folder, nil, filepath.Base(last))
 
 	s := newShop(n, "Shop", t.TempDir(), "Backup", nil, nil)
 	s.backUpChain()
@@ -336,47 +336,47 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 				return slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == "Expiration" && !j.Last.Start.IsZero() })
 			})
 			past := object{"@expires": "2001-01-01T00:00:00.0000000Z"}
-			n.ok("PUT", "/databases/Shop/docs?id=expired", object{"@metadata": past})
-			n.ok("PUT", "/databases/Shop/cmpxchg?key=expired&index=0", object{"Object": 1, "@metadata": past})
-			n.ok("PUT", "/databases/Shop/subscriptions", object{"Name": "on", "Query": "from Users"})
-			n.ok("PUT", "/databases/Shop/subscriptions", object{"Name": "off", "Query": "from Users", "Disabled": true})
+			n.mustRequest("PUT", "/databases/Shop/docs?id=expired", object{"@metadata": past})
+			n.mustRequest("PUT", "/databases/Shop/cmpxchg?key=expired&index=0", object{"Object": 1, "@metadata": past})
+			n.mustRequest("PUT", "/databases/Shop/subscriptions", object{"Name": "on", "Query": "from Users"})
+			n.mustRequest("PUT", "/databases/Shop/subscriptions", object{"Name": "off", "Query": "from Users", "Disabled": true})
 			s.backUp(true)
 
 			wantOff := []string{"Expiration", "Refresh", "TimeSeriesPolicies", "on"}
 			if got := n.restore("Copy", s.folder, nil).TasksOff; !slices.Equal(slices.Sorted(slices.Values(got)), wantOff) {
 				t.Errorf("disabled tasks = %v, want %v", got, wantOff)
 			}
-			running := func() (names []string) {
+			activeTasks := func() (names []string) {
 				for _, task := range decode[struct {
 					Tasks []struct{ Name, State string }
-				}](t, n.ok("GET", "/databases/Copy/tasks/status", nil)).Tasks {
+				}](t, n.mustRequest("GET", "/databases/Copy/tasks/status", nil)).Tasks {
 					if task.State != "Paused" {
 						names = append(names, task.Name)
 					}
 				}
 				return slices.Sorted(slices.Values(names))
 			}
-			revisions := func() int {
-				n.ok("PUT", "/databases/Copy/docs?id=users/often", object{"N": s.rng.Int(), "@metadata": object{"@collection": "Users"}})
-				return decode[struct{ RevisionsCount int }](t, n.ok("GET", "/databases/Copy/revisions/count?id=users/often", nil)).RevisionsCount
+			putAndCountRevisions := func() int {
+				n.mustRequest("PUT", "/databases/Copy/docs?id=users/often", object{"N": s.rng.Int(), "@metadata": object{"@collection": "Users"}})
+				return decode[struct{ RevisionsCount int }](t, n.mustRequest("GET", "/databases/Copy/revisions/count?id=users/often", nil)).RevisionsCount
 			}
 			for range 4 {
-				revisions()
+				putAndCountRevisions()
 			}
 			n.Server.ClusterTx().ExpireValues(t.Context())
-			if on, kept := running(), revisions(); len(on) > 0 || kept != 5 || n.contents("Copy")["cluster value expired"] == "" {
-				t.Errorf("before resuming: active tasks = %v, revisions = %d; want no active task, 5 revisions and no expired value", on, kept)
+			if active, kept := activeTasks(), putAndCountRevisions(); len(active) > 0 || kept != 5 || n.contents("Copy")["cluster value expired"] == "" {
+				t.Errorf("before resuming: active tasks = %v, revisions = %d; want no active task, 5 revisions and no expired value", active, kept)
 			}
-			n.ok("GET", "/databases/Copy/docs?id=expired", nil)
-			wantContains(t, n.ok("GET", "/databases", nil), `"TasksOff":true`)
+			n.mustRequest("GET", "/databases/Copy/docs?id=expired", nil)
+			wantContains(t, n.mustRequest("GET", "/databases", nil), `"TasksOff":true`)
 
-			wantContains(t, n.ok("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
+			wantContains(t, n.mustRequest("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
 			n.Server.ClusterTx().ExpireValues(t.Context())
-			if on, kept := running(), revisions(); !slices.Equal(on, wantOff) || kept != 3 || n.contents("Copy")["cluster value expired"] != "" {
-				t.Errorf("after resuming: active tasks = %v, revisions = %d; want all disabled tasks active, 3 revisions and the value expired", on, kept)
+			if active, kept := activeTasks(), putAndCountRevisions(); !slices.Equal(active, wantOff) || kept != 3 || n.contents("Copy")["cluster value expired"] != "" {
+				t.Errorf("after resuming: active tasks = %v, revisions = %d; want all disabled tasks active, 3 revisions and the value expired", active, kept)
 			}
 			await(t, "the document has expired", func() bool {
-				status, _, _ := n.try("GET", "/databases/Copy/docs?id=expired", nil)
+				status, _, _ := n.request("GET", "/databases/Copy/docs?id=expired", nil)
 				return status == http.StatusNotFound
 			})
 		})
@@ -389,11 +389,11 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	putClusterWide := func(n *testNode, database, vector string) (int, string) {
 		put := object{"Type": "PUT", "Id": "decided", "OriginalChangeVector": vector, "Document": object{"At": n.url}}
-		status, response, err := n.try("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": []object{put}})
+		status, response, err := n.request("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": []object{put}})
 		must(t, err)
 		return status, response
 	}
-	vectorOf := func(n *testNode, database, id string) string {
+	loadVector := func(n *testNode, database, id string) string {
 		type metadata struct {
 			Vector string `json:"@change-vector"`
 		}
@@ -401,10 +401,10 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 			Results []struct {
 				Metadata metadata `json:"@metadata"`
 			}
-		}](t, n.ok("GET", "/databases/"+database+"/docs?txMode=ClusterWide&id="+id, nil)).Results[0].Metadata.Vector
+		}](t, n.mustRequest("GET", "/databases/"+database+"/docs?txMode=ClusterWide&id="+id, nil)).Results[0].Metadata.Vector
 	}
 	for _, kind := range backupKinds {
-		name, key := "Copy"+kind, keyOfByte(9)
+		name, key := "Copy"+kind, testKey(9)
 		s := newShop(a, kind, t.TempDir(), kind, nil, nil)
 		if status, response := putClusterWide(a, kind, ""); status >= 300 {
 			t.Fatal(response)
@@ -421,34 +421,34 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 			})
 			backuptest.Equal(t, n.replicatedContents(name), want)
 		}
-		equal := func() bool {
+		areReplicasEqual := func() bool {
 			first := a.replicatedContents(name)
 			return first.Diff(b.replicatedContents(name)) == "" && first.Diff(nodes[2].replicatedContents(name)) == ""
 		}
 		stats, err := b.db(name).Stats()
 		must(t, err)
 		for i, n := range nodes {
-			n.ok("PUT", "/databases/"+name+"/docs?id=word", object{"Turn": i})
-			vector := vectorOf(n, name, "decided")
+			n.mustRequest("PUT", "/databases/"+name+"/docs?id=word", object{"Turn": i})
+			vector := loadVector(n, name, "decided")
 			if status, response := putClusterWide(n, name, vector); status >= 300 {
 				t.Fatalf("a cluster-wide transaction on node %d: %s", i, response)
 			}
 			if status, _ := putClusterWide(n, name, vector); status != http.StatusConflict {
 				t.Errorf("a stale cluster-wide transaction got status %d, want 409", status)
 			}
-			await(t, "the replicas are equal", equal)
+			await(t, "the replicas are equal", areReplicasEqual)
 		}
 		after, err := a.db(name).Stats()
 		if must(t, err); after.Documents.Conflicts != stats.Documents.Conflicts || after.Documents.Revisions != stats.Documents.Revisions {
 			t.Errorf("new writes were in conflict: before %+v, after %+v", stats.Documents, after.Documents)
 		}
-		wantContains(t, a.ok("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
+		wantContains(t, a.mustRequest("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
 		// subscriptions and clients rely on this entry to see that the database has the original's
 		// writes
 		if kind == "Snapshot" {
-			wantKnown(t, b, name, a.db(kind).ID())
+			wantKnownReplica(t, b, name, a.db(kind).ID())
 		}
-		audit := b.ok("GET", "/admin/audit", nil)
+		audit := b.mustRequest("GET", "/admin/audit", nil)
 		if wantContains(t, audit, restoreRoute, name, filepath.Base(filepath.Dir(s.folder))); strings.Contains(audit+b.log(), key) {
 			t.Error("the key is in a log")
 		}
@@ -475,7 +475,7 @@ func (n *testNode) catchUp(other *testNode) {
 }
 
 // wantKnownReplica checks that the known vector of a database has an entry for replicaID.
-func wantKnown(t *testing.T, n *testNode, database, replicaID string) {
+func wantKnownReplica(t *testing.T, n *testNode, database, replicaID string) {
 	t.Helper()
 	must(t, n.db(database).View(func(tx *storage.ReadTx) error {
 		known, err := n.db(database).Store().KnownVector(tx)

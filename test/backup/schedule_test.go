@@ -33,26 +33,26 @@ type taskState struct {
 	Targets              []struct{ UnprotectedSec *float64 }
 }
 
-func (n *testNode) schedule(database string, definition object) (id uint64) {
+func (n *testNode) putBackupTask(database string, definition object) (id uint64) {
 	n.t.Helper()
-	return decode[taskState](n.t, n.ok("POST", "/databases/"+database+"/admin/periodic-backup", definition)).TaskID
+	return decode[taskState](n.t, n.mustRequest("POST", "/databases/"+database+"/admin/periodic-backup", definition)).TaskID
 }
 
 func (n *testNode) taskState(database string, id uint64) taskState {
 	n.t.Helper()
-	tasks := decode[struct{ Tasks []taskState }](n.t, n.ok("GET", "/databases/"+database+"/admin/backups", nil)).Tasks
+	tasks := decode[struct{ Tasks []taskState }](n.t, n.mustRequest("GET", "/databases/"+database+"/admin/backups", nil)).Tasks
 	return tasks[slices.IndexFunc(tasks, func(t taskState) bool { return t.TaskID == id })]
 }
 
 func (n *testNode) runNow(database string, id uint64) (response string) {
 	n.t.Helper()
-	return n.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?isFullBackup=true&taskId=%d", database, id), nil)
+	return n.mustRequest("POST", fmt.Sprintf("/databases/%s/admin/backup/database?isFullBackup=true&taskId=%d", database, id), nil)
 }
 
 // awaitText waits until the response to a GET of path contains text.
 func (n *testNode) awaitText(path, text string) {
 	n.t.Helper()
-	await(n.t, path+" contains "+text, func() bool { return strings.Contains(n.ok("GET", path, nil), text) })
+	await(n.t, path+" contains "+text, func() bool { return strings.Contains(n.mustRequest("GET", path, nil), text) })
 }
 
 // startSecuredNode starts a secured node whose clock runs clockOffset nanoseconds ahead. The node
@@ -63,20 +63,20 @@ func startSecuredNode(t *testing.T, clockOffset *atomic.Int64, first *nodetest.N
 	setClock := func(o *node.Options) {
 		o.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
 	}
-	var one *nodetest.Node
+	var started *nodetest.Node
 	if first != nil {
-		one = first.StartJoining(t.TempDir(), first.Token("{}"), setClock, settings...)
+		started = first.StartJoining(t.TempDir(), first.CreateToken("{}"), setClock, settings...)
 	} else {
 		var err error
-		one, err = nodetest.TryStart(t, t.TempDir(), setClock, settings...)
+		started, err = nodetest.TryStart(t, t.TempDir(), setClock, settings...)
 		must(t, err)
 	}
 	n := &testNode{
-		Node: one.Node, t: t, url: one.URL, dir: one.Dir, http: &http.Transport{TLSClientConfig: one.TLS(one.Admin)}, kill: one.Close,
-		log: func() string { return one.Log.Await(t, "") },
+		Node: started.Node, t: t, url: started.URL, dir: started.Dir, http: &http.Transport{TLSClientConfig: started.TLS(started.Admin)}, kill: started.Close,
+		log: func() string { return started.Log.Await(t, "") },
 	}
 	t.Cleanup(n.cleanup)
-	return n, one
+	return n, started
 }
 
 // wantNoSecret checks that secret occurs neither in the files under dir nor in texts.
@@ -86,17 +86,17 @@ func wantNoSecret(t *testing.T, secret, dir string, texts ...string) {
 	for i := range 3 {
 		forms = append(forms, base64.StdEncoding.EncodeToString([]byte(secret[i:i+(len(secret)-i)/3*3])))
 	}
-	has := func(text []byte) bool {
+	containsSecret := func(text []byte) bool {
 		return slices.ContainsFunc(append(forms, secret), func(form string) bool { return bytes.Contains(text, []byte(form)) })
 	}
 	must(t, filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
-		if content, _ := os.ReadFile(name); has(content) { // the file may be deleted meanwhile
+		if content, _ := os.ReadFile(name); containsSecret(content) { // the file may be deleted meanwhile
 			t.Errorf("%s has the secret", name)
 		}
 		return nil
 	}))
 	for _, text := range texts {
-		if has([]byte(text)) {
+		if containsSecret([]byte(text)) {
 			t.Errorf("the secret is in %s", text)
 		}
 	}
@@ -113,29 +113,29 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	c, last := startSecuredNode(t, &clockOffset, first)
 	last.AwaitVoters(3)
 	first.AwaitVoters(3)
-	a.create("shop", 3, nil)
-	logs, minutes := t.TempDir(), t.TempDir()
-	continuous := a.schedule("shop", object{"BackupType": "Snapshot", "Continuous": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": logs}})
-	minutely := b.schedule("shop", object{
-		"FullBackupFrequency": "* * * * *", "SkipDrill": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": minutes},
+	a.createDatabase("shop", 3, nil)
+	logFolder, minutelyFolder := t.TempDir(), t.TempDir()
+	continuous := a.putBackupTask("shop", object{"BackupType": "Snapshot", "Continuous": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": logFolder}})
+	minutely := b.putBackupTask("shop", object{
+		"FullBackupFrequency": "* * * * *", "SkipDrill": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": minutelyFolder},
 	})
 	await(t, "C has made a full backup", func() bool { s := a.taskState("shop", continuous); return s.LastFull != nil && s.Owner == "C" })
-	a.ok("PUT", "/databases/shop/docs?id=before", "{}")
+	a.mustRequest("PUT", "/databases/shop/docs?id=before", "{}")
 
 	c.kill()
-	killed := time.Now().Add(time.Duration(clockOffset.Load()))
+	killedAt := time.Now().Add(time.Duration(clockOffset.Load()))
 	for _, id := range []uint64{continuous, minutely} {
 		await(t, "another node has made a full backup", func() bool {
 			s := b.taskState("shop", id)
-			return s.Owner != "C" && s.LastFull != nil && s.LastFull.After(killed) && s.Running == nil
+			return s.Owner != "C" && s.LastFull != nil && s.LastFull.After(killedAt) && s.Running == nil
 		})
 	}
 	type points struct {
 		Databases []struct{ Backups []struct{ Time time.Time } }
 	}
 	seen := map[int64]bool{}
-	for _, backup := range decode[points](t, a.ok("POST", "/admin/restore/points", object{"BackupLocation": minutes})).Databases[0].Backups {
-		if minute := backup.Time.Unix() / 60; backup.Time.After(killed) {
+	for _, backup := range decode[points](t, a.mustRequest("POST", "/admin/restore/points", object{"BackupLocation": minutelyFolder})).Databases[0].Backups {
+		if minute := backup.Time.Unix() / 60; backup.Time.After(killedAt) {
 			// a task that moves again may repeat a backup that it could not record
 			if seen[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 {
 				t.Errorf("the minute of %v has two backups", backup.Time)
@@ -149,13 +149,13 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	if a.taskState("shop", continuous).Owner == "B" {
 		owner, other = b, a
 	}
-	owner.ok("PUT", "/databases/shop/docs?id=after", "{}")
+	owner.mustRequest("PUT", "/databases/shop/docs?id=after", "{}")
 	// on a busy machine, the task may lose contact with the leader
 	await(t, "a backup was made on request", func() bool {
 		return other.awaitOperation("shop", other.runNow("shop", continuous)).Status == "Completed"
 	})
-	a.restore("copy", logs, nil)
-	a.ok("GET", "/databases/copy/docs?id=before", nil)
+	a.restore("copy", logFolder, nil)
+	a.mustRequest("GET", "/databases/copy/docs?id=before", nil)
 }
 
 func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
@@ -163,27 +163,27 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	// the long timeout keeps the task on its node
 	nodes := startCluster(t, 2, "--Cluster.ElectionTimeoutInMs=3000", "--Backup.MaxNumberOfConcurrentBackups=1")
 	a, b := nodes[0], nodes[1]
-	a.create("shop", 2, nil)
-	slow := func() uint64 {
-		return a.schedule("shop", object{
+	a.createDatabase("shop", 2, nil)
+	putSlowTask := func() uint64 {
+		return a.putBackupTask("shop", object{
 			"BackupType": "Snapshot", "FullBackupFrequency": rareSchedule, "MaxBytesPerSec": 1, "MentorNode": "B",
 			"PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()},
 		})
 	}
-	isPastPhase := func(id uint64, phase string) func() bool {
+	isRunningOutsidePhase := func(id uint64, phase string) func() bool {
 		return func() bool { r := a.taskState("shop", id).Running; return r != nil && r.Progress.Phase != phase }
 	}
-	first, second := slow(), slow()
+	first, second := putSlowTask(), putSlowTask()
 	running := a.runNow("shop", first)
-	await(t, "the first backup runs", isPastPhase(first, "Waiting"))
+	await(t, "the first backup runs", isRunningOutsidePhase(first, "Waiting"))
 	waiting := b.runNow("shop", second)
-	await(t, "the second has its operation", isPastPhase(second, ""))
-	if isPastPhase(second, "Waiting")() {
+	await(t, "the second has its operation", isRunningOutsidePhase(second, ""))
+	if isRunningOutsidePhase(second, "Waiting")() {
 		t.Error("two backups run at a time")
 	}
-	a.ok("POST", fmt.Sprint("/databases/shop/operations/kill?id=", decode[struct{ OperationID int64 }](t, running).OperationID), nil)
-	await(t, "the second backup runs", isPastPhase(second, "Waiting"))
-	a.ok("POST", fmt.Sprintf("/admin/backup-task/delay?database=shop&taskId=%d&duration=01:00:00", second), nil)
+	a.mustRequest("POST", fmt.Sprint("/databases/shop/operations/kill?id=", decode[struct{ OperationID int64 }](t, running).OperationID), nil)
+	await(t, "the second backup runs", isRunningOutsidePhase(second, "Waiting"))
+	a.mustRequest("POST", fmt.Sprintf("/admin/backup-task/delay?database=shop&taskId=%d&duration=01:00:00", second), nil)
 	for _, response := range []string{running, waiting} {
 		if state := a.awaitOperation("shop", response); state.Status != "Canceled" {
 			t.Errorf("the operation is %s, want Canceled: %s", state.Status, state.Result)
@@ -194,32 +194,32 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	}
 }
 
-func TestSchedule_ConfinesDatabaseAdministrators(t *testing.T) {
+func TestSchedule_RestrictsTargetsOfDatabaseAdministrators(t *testing.T) {
 	t.Parallel()
 	const put, secret = "/databases/shop/admin/periodic-backup", "canary-of-the-schedule"
 	for _, root := range []string{"", t.TempDir()} {
 		n, secured := startSecuredNode(t, new(atomic.Int64), nil, "--Backup.LocalRootPath="+root,
 			"--Backup.AllowedPrograms=credentials", "--Storage.CompressTxAboveSizeInKb=1024")
-		n.create("shop", 1, nil)
-		n.create("other", 1, nil)
+		n.createDatabase("shop", 1, nil)
+		n.createDatabase("other", 1, nil)
 		admin := secured.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{
 			Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Admin},
 		})
-		with := func(properties string) string {
+		definitionWith := func(properties string) string {
 			return `{"FullBackupFrequency":"` + rareSchedule + `",` + properties + "}"
 		}
 		folder := filepath.Join(t.TempDir(), "untouched")
-		anywhere := fmt.Sprintf(`"LocalSettings":{"FolderPath":%q}`, folder)
+		outsideRoot := fmt.Sprintf(`"LocalSettings":{"FolderPath":%q}`, folder)
 		for _, path := range []string{put, "/databases/shop/admin/backup", "/databases/shop/admin/backups/test"} {
-			secured.Want(admin, http.StatusForbidden, "POST", path, with(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":"credentials"}}`))
-			secured.Want(admin, http.StatusForbidden, "POST", path, with(`"S3Settings":{"Disabled":true,"SecretName":"backup/s3"}`))
+			secured.Want(admin, http.StatusForbidden, "POST", path, definitionWith(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":"credentials"}}`))
+			secured.Want(admin, http.StatusForbidden, "POST", path, definitionWith(`"S3Settings":{"Disabled":true,"SecretName":"backup/s3"}`))
 			switch {
 			case root == "":
-				secured.Want(admin, http.StatusForbidden, "POST", path, with(anywhere))
+				secured.Want(admin, http.StatusForbidden, "POST", path, definitionWith(outsideRoot))
 			case strings.HasSuffix(path, "test"):
-				wantContains(t, secured.Want(admin, http.StatusOK, "POST", path, with(anywhere)), "outside Backup.LocalRootPath")
+				wantContains(t, secured.Want(admin, http.StatusOK, "POST", path, definitionWith(outsideRoot)), "outside Backup.LocalRootPath")
 			default:
-				secured.Want(admin, http.StatusBadRequest, "POST", path, with(anywhere))
+				secured.Want(admin, http.StatusBadRequest, "POST", path, definitionWith(outsideRoot))
 			}
 		}
 		if _, err := os.Stat(folder); err == nil {
@@ -230,20 +230,20 @@ func TestSchedule_ConfinesDatabaseAdministrators(t *testing.T) {
 
 		// A database administrator may change and run a task with an allowed target, or one that an
 		// operator has defined.
-		caller, place := admin, "shop"
+		caller, folderPath := admin, "shop"
 		if root == "" {
-			caller, place = secured.Admin, folder
+			caller, folderPath = secured.Admin, folder
 		}
 		id := decode[taskState](t, secured.Want(caller, http.StatusCreated, "POST", put,
-			with(fmt.Sprintf(`"LocalSettings":{"FolderPath":%q},"SftpSettings":{"Disabled":true,"Host":"one","Password":%q}`, place, secret)))).TaskID
+			definitionWith(fmt.Sprintf(`"LocalSettings":{"FolderPath":%q},"SftpSettings":{"Disabled":true,"Host":"one","Password":%q}`, folderPath, secret)))).TaskID
 		redacted := secured.Want(admin, http.StatusOK, "GET", fmt.Sprint("/periodic-backup?name=shop&taskId=", id), "")
 		secured.Want(admin, http.StatusBadRequest, "POST", put, strings.Replace(redacted, `"one"`, `"two"`, 1))
 		secured.Want(admin, http.StatusCreated, "POST", put, strings.Replace(redacted, "29 2", "29 FEB", 1))
 		n.awaitCompleted("shop", secured.Want(admin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
-		audit := n.ok("GET", "/admin/audit", nil)
+		audit := n.mustRequest("GET", "/admin/audit", nil)
 		wantContains(t, audit, "periodic-backup", "Target=")
 		wantNoSecret(t, secret, filepath.Dir(n.dir), redacted, audit, n.log(),
-			n.ok("GET", "/admin/databases?name=shop", nil), n.ok("GET", "/admin/cluster/log", nil))
+			n.mustRequest("GET", "/admin/databases?name=shop", nil), n.mustRequest("GET", "/admin/cluster/log", nil))
 	}
 }
 
@@ -251,11 +251,11 @@ func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 	t.Parallel()
 	const secret = "canary-of-the-schedule"
 	n := startNode(t, "--Storage.CompressTxAboveSizeInKb=1024")
-	n.create("vault", 1, object{"Encrypted": true})
-	n.ok("PUT", "/databases/vault/docs?id=a", "{}")
+	n.createDatabase("vault", 1, object{"Encrypted": true})
+	n.mustRequest("PUT", "/databases/vault/docs?id=a", "{}")
 	for _, settings := range []object{nil, {}, {"EncryptionMode": "None"}} {
 		folder := t.TempDir()
-		id := n.schedule("vault", object{
+		id := n.putBackupTask("vault", object{
 			"FullBackupFrequency": rareSchedule, "BackupEncryptionSettings": settings,
 			"LocalSettings": object{"FolderPath": folder},
 			"SftpSettings":  object{"Disabled": true, "Password": secret},
@@ -263,7 +263,7 @@ func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 		if result := n.awaitCompleted("vault", n.runNow("vault", id)); strings.Contains(result, "ravendb-encrypted") != (len(settings) == 0) {
 			t.Errorf("with encryption settings %v the backup is %s, want it encrypted unless the mode is None", settings, result)
 		}
-		n.awaitCompleted("", n.ok("POST", "/admin/restore/database", object{
+		n.awaitCompleted("", n.mustRequest("POST", "/admin/restore/database", object{
 			"DatabaseName": fmt.Sprint("copy", id), "FromTask": object{"Database": "vault", "TaskId": id},
 		}))
 	}
@@ -274,16 +274,16 @@ func TestSchedule_WarnsAndReleasesLogHolds(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
 	n, _ := startSecuredNode(t, &clockOffset, nil)
-	n.create("shop", 1, nil)
-	n.create("bare", 1, nil)
+	n.createDatabase("shop", 1, nil)
+	n.createDatabase("bare", 1, nil)
 	blocked := filepath.Join(t.TempDir(), "file")
 	must(t, os.WriteFile(blocked, nil, 0o600))
 	definition := object{"Name": "log", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": filepath.Join(blocked, "below")}}
-	id := n.schedule("shop", definition)
-	n.ok("PUT", "/databases/shop/docs?id=a", "{}")
+	id := n.putBackupTask("shop", definition)
+	n.mustRequest("PUT", "/databases/shop/docs?id=a", "{}")
 	n.awaitText("/admin/cluster/events", "reports a failed backup in database shop")
-	wantContains(t, n.ok("GET", "/databases", nil), "the log cannot be shipped", "has no backup task")
-	wantContains(t, n.ok("GET", "/databases/shop/tasks/status", nil), "Failing")
+	wantContains(t, n.mustRequest("GET", "/databases", nil), "the log cannot be shipped", "has no backup task")
+	wantContains(t, n.mustRequest("GET", "/databases/shop/tasks/status", nil), "Failing")
 	if strings.Contains(n.log(), "without a recent proven backup") {
 		t.Error("a new database got a warning immediately")
 	}
@@ -295,19 +295,19 @@ func TestSchedule_WarnsAndReleasesLogHolds(t *testing.T) {
 	}
 
 	definition["TaskId"], definition["LocalSettings"] = id, object{"FolderPath": t.TempDir()}
-	n.schedule("shop", definition)
+	n.putBackupTask("shop", definition)
 	n.awaitText("/databases/shop/admin/backups", `"Warnings":[]`)
 	n.awaitText("/admin/cluster/events", "no longer reports a failed backup")
 	n.awaitText("/admin/stats", `"LastProvenRestore":"`)
-	holds := func(want int) {
+	awaitLogHolds := func(want int) {
 		t.Helper()
 		await(t, fmt.Sprint(want, " tasks hold journals"), func() bool { return len(n.db("shop").Env().LogHolds()) == want })
 	}
-	holds(1)
-	n.ok("POST", "/databases/shop/admin/tasks/pause?name=log", nil)
-	holds(0)
-	n.ok("POST", fmt.Sprint("/databases/shop/admin/tasks/state?type=Backup&disable=false&key=", id), nil)
-	holds(1)
-	n.ok("DELETE", fmt.Sprint("/databases/shop/admin/tasks?type=Backup&id=", id), nil)
-	holds(0)
+	awaitLogHolds(1)
+	n.mustRequest("POST", "/databases/shop/admin/tasks/pause?name=log", nil)
+	awaitLogHolds(0)
+	n.mustRequest("POST", fmt.Sprint("/databases/shop/admin/tasks/state?type=Backup&disable=false&key=", id), nil)
+	awaitLogHolds(1)
+	n.mustRequest("DELETE", fmt.Sprint("/databases/shop/admin/tasks?type=Backup&id=", id), nil)
+	awaitLogHolds(0)
 }

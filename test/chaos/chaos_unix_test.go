@@ -63,7 +63,7 @@ func TestChaos(t *testing.T) {
 		}
 	})
 	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir, Settings: shortTimeouts})
-	prepare(t, c)
+	prepareDatabases(t, c)
 
 	ctx, cancel := context.WithCancel(t.Context())
 	var writing sync.WaitGroup
@@ -90,19 +90,19 @@ func TestChaos(t *testing.T) {
 
 // prepareDatabases creates movingDB. It gives both databases an expiration task, and the document
 // that holds the counters.
-func prepare(t *testing.T, c *nodes.Cluster) {
+func prepareDatabases(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
-	do := func(request string, body any) {
+	mustDo := func(request string, body any) {
 		t.Helper()
 		c.WaitUntil(request, func() error { return c.Do(t.Context(), 0, request, body, nil) })
 	}
-	do("PUT /admin/databases?raft-request-id=moving&name="+movingDB, nodes.Object{
+	mustDo("PUT /admin/databases?raft-request-id=moving&name="+movingDB, nodes.Object{
 		"DatabaseName": movingDB, "Topology": nodes.Object{"Members": []string{"A", "B"}},
 	})
-	do("POST /admin/databases/dynamic-node-distribution?enabled=true&name="+movingDB, nil)
+	mustDo("POST /admin/databases/dynamic-node-distribution?enabled=true&name="+movingDB, nil)
 	for _, db := range databases {
-		do("POST /databases/"+db+"/admin/expiration/config", nodes.Object{"Disabled": false, "DeleteFrequencyInSec": 1})
-		do("PUT /databases/"+db+"/docs?id="+countersID, nodes.Object{})
+		mustDo("POST /databases/"+db+"/admin/expiration/config", nodes.Object{"Disabled": false, "DeleteFrequencyInSec": 1})
+		mustDo("PUT /databases/"+db+"/docs?id="+countersID, nodes.Object{})
 	}
 }
 
@@ -115,7 +115,7 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	c.Cut(nodes.Between(0, nodes.Any, nodes.Everything)...)
 	defer c.Heal()
 	c.WaitUntil("C has replaced A", func() error {
-		members, err := completeGroup(t.Context(), c, 1, movingDB)
+		members, err := completeGroupMembers(t.Context(), c, 1, movingDB)
 		if err == nil && slices.Contains(members, "A") {
 			err = fmt.Errorf("the members are %v", members)
 		}
@@ -125,23 +125,23 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 
 // injectFaults injects one fault after another for the duration total, often before the cluster has
 // recovered from the previous fault. All faults have ended when it returns.
-func injectFaults(t *testing.T, c *nodes.Cluster, random *rand.Rand, length time.Duration) {
+func injectFaults(t *testing.T, c *nodes.Cluster, random *rand.Rand, total time.Duration) {
 	t.Helper()
-	for n, began := 0, time.Now(); time.Since(began) < length; n++ {
+	for n, start := 0, time.Now(); time.Since(start) < total; n++ {
 		<-time.After(time.Duration(random.IntN(3000)) * time.Millisecond)
-		duration, breaks := time.Duration(200+random.IntN(3800))*time.Millisecond, random.IntN(3) == 0
+		duration, breaksConnections := time.Duration(200+random.IntN(3800))*time.Millisecond, random.IntN(3) == 0
 		if n%3 == 0 {
 			duration += longFault
 		}
-		what, end := c.Inject(nodes.Faults[random.IntN(len(nodes.Faults))], random)
-		if breaks {
-			what += ", then break all connections,"
+		description, endFault := c.Inject(nodes.Faults[random.IntN(len(nodes.Faults))], random)
+		if breaksConnections {
+			description += ", then break all connections,"
 		}
-		t.Logf("%s %s for %v", time.Now().Format(clockLayout), what, duration)
-		if <-time.After(duration); breaks {
+		t.Logf("%s %s for %v", time.Now().Format(clockLayout), description, duration)
+		if <-time.After(duration); breaksConnections {
 			c.Break(nodes.Everything)
 		}
-		end()
+		endFault()
 	}
 }
 

@@ -28,22 +28,22 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 	var got replicaContents
 	var members []string
 	c.WaitUntil("the replicas of "+db+" are equal and have all acknowledged writes", func() (err error) {
-		if members, err = completeGroup(t.Context(), c, 0, db); err != nil {
+		if members, err = completeGroupMembers(t.Context(), c, 0, db); err != nil {
 			return err
 		}
 		for i, tag := range members {
-			next, err := readReplica(t.Context(), c, db, int(tag[0]-'A'))
+			contents, err := readReplica(t.Context(), c, db, int(tag[0]-'A'))
 			if err != nil {
 				return fmt.Errorf("node %s: %w", tag, err)
 			}
-			if err := next.check(writers); err != nil {
+			if err := contents.check(writers); err != nil {
 				return fmt.Errorf("node %s of %v: %w", tag, members, err)
 			}
-			if i > 0 && next.digest != got.digest {
+			if i > 0 && contents.digest != got.digest {
 				return fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1],
-					len(got.documents), got.digest, tag, len(next.documents), next.digest)
+					len(got.documents), got.digest, tag, len(contents.documents), contents.digest)
 			}
-			got = next
+			got = contents
 		}
 		return nil
 	})
@@ -65,22 +65,22 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 
 // completeGroupMembers returns the members of a database. It returns an error unless the group has
 // the expected number of members, and no promotables or rehabs.
-func completeGroup(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
+func completeGroupMembers(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
 	var record struct {
 		Topology struct{ Members, Promotables, Rehabs []string }
 	}
 	if err := c.Do(ctx, node, "GET /admin/databases?name="+db, nil, &record); err != nil {
 		return nil, err
 	}
-	g, want := record.Topology, map[string]int{nodes.Database: nodes.Count, movingDB: 2}[db]
-	if len(g.Members) != want || len(g.Promotables)+len(g.Rehabs) > 0 {
-		return nil, fmt.Errorf("its group is %+v, want %d members", g, want)
+	topology, want := record.Topology, map[string]int{nodes.Database: nodes.Count, movingDB: 2}[db]
+	if len(topology.Members) != want || len(topology.Promotables)+len(topology.Rehabs) > 0 {
+		return nil, fmt.Errorf("its group is %+v, want %d members", topology, want)
 	}
-	return g.Members, nil
+	return topology.Members, nil
 }
 
 func readReplica(ctx context.Context, c *nodes.Cluster, db string, node int) (replicaContents, error) {
-	var all struct {
+	var docs struct {
 		Results []struct {
 			Written  string
 			Metadata struct {
@@ -95,7 +95,7 @@ func readReplica(ctx context.Context, c *nodes.Cluster, db string, node int) (re
 			TotalValue  int
 		}
 	}
-	if err := c.Do(ctx, node, "GET /databases/"+db+"/streams/docs", nil, &all); err != nil {
+	if err := c.Do(ctx, node, "GET /databases/"+db+"/streams/docs", nil, &docs); err != nil {
 		return replicaContents{}, err
 	}
 	if err := c.Do(ctx, node, "GET /databases/"+db+"/counters?docId="+countersID, nil, &counters); err != nil {
@@ -103,7 +103,7 @@ func readReplica(ctx context.Context, c *nodes.Cluster, db string, node int) (re
 	}
 	got := replicaContents{documents: map[string]string{}, counters: map[string]int{}}
 	var lines []string
-	for _, d := range all.Results {
+	for _, d := range docs.Results {
 		got.documents[d.Metadata.ID] = d.Written
 		vector := slices.Sorted(strings.SplitSeq(strings.ReplaceAll(d.Metadata.ChangeVector, " ", ""), ","))
 		lines = append(lines, fmt.Sprintln(d.Metadata.ID, d.Written, vector))

@@ -23,34 +23,34 @@ func TestFailoverTimes(t *testing.T) {
 		t.Skip("no -times: see make failover-times")
 	}
 	c := nodes.Start(t, nodes.Options{})
-	measure := func(what string, once func() time.Duration) {
-		var all []time.Duration
+	measure := func(name string, measureOnce func() time.Duration) {
+		var durations []time.Duration
 		for range *timesFlag {
 			<-time.After(rand.N(500 * time.Millisecond)) // start at a random point between two heartbeats or probes
-			all = append(all, once().Round(time.Millisecond))
+			durations = append(durations, measureOnce().Round(time.Millisecond))
 		}
-		slices.Sort(all)
-		t.Logf("%s: median %v, longest %v of %v", what, all[len(all)/2], all[len(all)-1], all)
+		slices.Sort(durations)
+		t.Logf("%s: median %v, longest %v of %v", name, durations[len(durations)/2], durations[len(durations)-1], durations)
 	}
-	measure("a new leader after the disk of an idle leader hangs", func() time.Duration { return replaceLeader(t, c) })
-	measure("longest gap of 4 Go clients when their host vanishes", func() time.Duration { return longestGap(t, c) })
+	measure("a new leader after the disk of an idle leader hangs", func() time.Duration { return measureLeaderChange(t, c) })
+	measure("longest gap of 4 Go clients when their host vanishes", func() time.Duration { return measureLongestSave(t, c) })
 }
 
 // measureLeaderChange stalls the leader's disk. It returns the time until both other nodes know a
 // new leader, and the old leader has stepped down.
-func replaceLeader(t *testing.T, c *nodes.Cluster) time.Duration {
+func measureLeaderChange(t *testing.T, c *nodes.Cluster) time.Duration {
 	t.Helper()
 	stalled := c.Leader()
-	heal, began := c.StallDisk(stalled), time.Now()
+	heal, start := c.StallDisk(stalled), time.Now()
 	c.WaitUntil("another node leads", func() error {
 		for node := range nodes.Count {
-			if leader := c.LeaderOf(node); leader == nodes.Tag(stalled) || leader == "" && node != stalled {
+			if leader := c.LeaderSeenBy(node); leader == nodes.Tag(stalled) || leader == "" && node != stalled {
 				return fmt.Errorf("node %s knows the leader %q", nodes.Tag(node), leader)
 			}
 		}
 		return nil
 	})
-	took := time.Since(began)
+	took := time.Since(start)
 	heal()
 	c.WaitUntil("the disk counts as healthy", func() error { return c.Do(t.Context(), stalled, "GET healthcheck", nil, nil) })
 	return took
@@ -60,7 +60,7 @@ type entry struct{ Number int }
 
 // measureLongestSave returns the longest latency of a save while the node that receives the saves
 // becomes unreachable.
-func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
+func measureLongestSave(t *testing.T, c *nodes.Cluster) time.Duration {
 	t.Helper()
 	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})
 	if err != nil {
@@ -74,11 +74,11 @@ func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var writing sync.WaitGroup
-	gaps, until := make([]time.Duration, 4), time.Now().Add(1500*time.Millisecond)
-	for i := range gaps {
+	latencies, until := make([]time.Duration, 4), time.Now().Add(1500*time.Millisecond)
+	for i := range latencies {
 		writing.Go(func() {
 			for n := 0; time.Now().Before(until); n++ {
-				s, began := store.Session(), time.Now()
+				s, start := store.Session(), time.Now()
 				err := s.Store(ctx, &entry{n}, fmt.Sprintf("entries/%d/%d/%d", until.UnixNano(), i, n))
 				if err == nil {
 					err = s.SaveChanges(ctx)
@@ -87,7 +87,7 @@ func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
 					t.Error(err)
 					return
 				}
-				gaps[i] = max(gaps[i], time.Since(began))
+				latencies[i] = max(latencies[i], time.Since(start))
 				<-time.After(5 * time.Millisecond)
 			}
 		})
@@ -97,5 +97,5 @@ func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
 	writing.Wait()
 	c.Heal()
 	<-time.After(time.Second) // let the node catch up
-	return slices.Max(gaps)
+	return slices.Max(latencies)
 }

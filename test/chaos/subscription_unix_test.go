@@ -28,7 +28,7 @@ func TestSubscriptionKills(t *testing.T) {
 		t.Skip("no -kills: see make subscription-kills")
 	}
 	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: *outFlag, Settings: []string{"--Cluster.StatsStabilizationTimeInSec=0"}})
-	joined := time.After(6 * time.Second) // until then, the observer tolerates an unresponsive new node
+	joinGraceEnded := time.After(6 * time.Second) // until then, the observer tolerates an unresponsive new node
 	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})
 	if err != nil {
 		t.Fatal(err)
@@ -38,19 +38,19 @@ func TestSubscriptionKills(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-joined
+	<-joinGraceEnded
 
-	l := &deliveryLog{written: map[string]bool{}, delivered: map[string]bool{}, confirmed: map[string]bool{}}
+	deliveries := &deliveryLog{written: map[string]bool{}, delivered: map[string]bool{}, confirmed: map[string]bool{}}
 	ctx, cancel := context.WithCancel(t.Context())
-	writing, stopWriting := context.WithCancel(ctx)
+	writeCtx, stopWriting := context.WithCancel(ctx)
 	var writers, worker sync.WaitGroup
 	defer func() { cancel(); writers.Wait(); worker.Wait() }()
 	defer stopWriting()
 	for node := range nodes.Count {
-		writers.Go(func() { l.write(writing, c, node) })
+		writers.Go(func() { deliveries.write(writeCtx, c, node) })
 	}
 	worker.Go(func() {
-		if err := client.Consume(ctx, store, name, client.WorkerOptions{Strategy: client.WaitForFree, OnAcknowledge: l.confirm}, l.handle); ctx.Err() == nil {
+		if err := client.Consume(ctx, store, name, client.WorkerOptions{Strategy: client.WaitForFree, OnAcknowledge: deliveries.confirm}, deliveries.handle); ctx.Err() == nil {
 			t.Errorf("the worker has ended: %v", err)
 		}
 	})
@@ -61,26 +61,26 @@ func TestSubscriptionKills(t *testing.T) {
 		c.WaitUntil("the subscription is assigned", func() error {
 			return store.Subscriptions().Update(ctx, client.Subscription{Name: name, Query: "from Orders", MentorNode: owner})
 		})
-		gaps = append(gaps, l.killOwner(t, c, owner))
+		gaps = append(gaps, deliveries.killOwner(t, c, owner))
 	}
 	stopWriting()
 	writers.Wait()
 	defer func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
+		deliveries.mu.Lock()
+		defer deliveries.mu.Unlock()
 		slices.Sort(gaps)
 		t.Logf("%d kills: the next batch after %v (p50), %v (p90), %v (worst)", len(gaps), gaps[len(gaps)/2], gaps[len(gaps)*9/10], gaps[len(gaps)-1])
-		t.Logf("%d documents written, %d missed, %d repeated before confirmation, %d repeated after it", len(l.written),
-			len(l.missed()), l.repeated, len(l.repeatedAfterConfirm))
-		if len(l.repeatedAfterConfirm) > 0 {
-			t.Errorf("confirmed documents were delivered again: %q", l.repeatedAfterConfirm[:min(len(l.repeatedAfterConfirm), 20)])
+		t.Logf("%d documents written, %d missed, %d repeated before confirmation, %d repeated after it", len(deliveries.written),
+			len(deliveries.missedIDs()), deliveries.repeated, len(deliveries.repeatedAfterConfirm))
+		if len(deliveries.repeatedAfterConfirm) > 0 {
+			t.Errorf("confirmed documents were delivered again: %q", deliveries.repeatedAfterConfirm[:min(len(deliveries.repeatedAfterConfirm), 20)])
 		}
 	}()
 	c.WaitUntil("the worker has all documents", func() error {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if missed := l.missed(); len(missed) > 0 {
-			return fmt.Errorf("the worker lacks %d documents, such as %s", len(missed), missed[0])
+		deliveries.mu.Lock()
+		defer deliveries.mu.Unlock()
+		if missing := deliveries.missedIDs(); len(missing) > 0 {
+			return fmt.Errorf("the worker lacks %d documents, such as %s", len(missing), missing[0])
 		}
 		return nil
 	})
@@ -149,7 +149,7 @@ func (l *deliveryLog) confirm(int) {
 	}
 }
 
-func (l *deliveryLog) missed() (ids []string) {
+func (l *deliveryLog) missedIDs() (ids []string) {
 	for id := range l.written {
 		if !l.delivered[id] {
 			ids = append(ids, id)

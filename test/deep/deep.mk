@@ -135,7 +135,7 @@ histories: ## check client histories of three nodes over HISTORY_ROUNDS of fault
 	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/base/mutation.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery
 	$(LONG_TEST) -timeout $$((10 + 2 * $(HISTORY_ROUNDS)))m -v -run TestHistories ./test/histories \
 		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
-	$(LONG_TEST) -run TestMatrix_SeveralNodes ./test/isolation
+	$(LONG_TEST) -run TestMatrix_SeveralNodesMatchDocs ./test/isolation
 
 .PHONY: upgrade
 upgrade: ## upgrade three nodes under load from each commit in OLD, and roll back; prints the longest pauses

@@ -13,30 +13,30 @@ import (
 
 // A package owns its test data and subdirectories, but not the packages in them. The root package
 // owns only its Go files.
-func TestCovered_FollowsPackages(t *testing.T) {
+func TestCoveredFiles_AssignsFilesToNearestPackage(t *testing.T) {
 	files := []string{
 		"Makefile", "README.md", "doc.go", "docs/docs.go", "docs/page.md", "go.mod", "go.sum",
 		"internal/a/a.go", "internal/a/b/b.go", "internal/a/b/testdata/fuzz/1", "internal/a/testdata/x.golden",
 		"studio/dist/app.js", "studio/studio.go", "studio/ui/src/App.svelte",
 	}
-	f := func(packages, paths []string, want ...string) {
+	check := func(packages, paths []string, want ...string) {
 		t.Helper()
 		set := map[string]bool{}
 		for _, p := range packages {
 			set[p] = true
 		}
-		if diff := cmp.Diff(covered(files, set, paths), want); diff != "" {
+		if diff := cmp.Diff(coveredFiles(files, set, paths), want); diff != "" {
 			t.Errorf("covered by %v and %v (-got +want):\n%s", packages, paths, diff)
 		}
 	}
-	f([]string{"internal/a"}, nil, "go.mod", "go.sum", "internal/a/a.go", "internal/a/testdata/x.golden")
-	if got := covered(files, map[string]bool{"internal/a": false}, nil); len(got) != 3 {
+	check([]string{"internal/a"}, nil, "go.mod", "go.sum", "internal/a/a.go", "internal/a/testdata/x.golden")
+	if got := coveredFiles(files, map[string]bool{"internal/a": false}, nil); len(got) != 3 {
 		t.Errorf("covered by a package that is only imported: %q, want it without its test data", got)
 	}
-	f([]string{"internal/a/b"}, nil, "go.mod", "go.sum", "internal/a/b/b.go", "internal/a/b/testdata/fuzz/1")
-	f(nil, []string{"docs/page.md"}, "docs/page.md", "go.mod", "go.sum")
-	f([]string{"docs"}, nil, "docs/docs.go", "go.mod", "go.sum")
-	f([]string{"."}, []string{"studio/ui"}, "doc.go", "go.mod", "go.sum", "studio/ui/src/App.svelte")
+	check([]string{"internal/a/b"}, nil, "go.mod", "go.sum", "internal/a/b/b.go", "internal/a/b/testdata/fuzz/1")
+	check(nil, []string{"docs/page.md"}, "docs/page.md", "go.mod", "go.sum")
+	check([]string{"docs"}, nil, "docs/docs.go", "go.mod", "go.sum")
+	check([]string{"."}, []string{"studio/ui"}, "doc.go", "go.mod", "go.sum", "studio/ui/src/App.svelte")
 }
 
 func TestHasChanged_FollowsImportsAndRecentCommits(t *testing.T) {
@@ -100,18 +100,18 @@ func TestPrioritize_RotatesUnchangedParts(t *testing.T) {
 	}
 }
 
-func TestFits_LeavesAMargin(t *testing.T) {
+func TestFitsBefore_LeavesAMargin(t *testing.T) {
 	now := time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
-	f := func(p part, deadline time.Time, want bool) {
+	check := func(p part, deadline time.Time, want bool) {
 		t.Helper()
-		if got := p.fits(now, deadline); got != want {
+		if got := p.fitsBefore(now, deadline); got != want {
 			t.Errorf("%+v: fitsBefore(%v) = %v, want %v", p, deadline, got, want)
 		}
 	}
-	f(part{duration: 4 * time.Minute}, now.Add(5*time.Minute), true)
-	f(part{duration: 4 * time.Minute}, now.Add(4*time.Minute), false)
-	f(part{duration: time.Minute, installs: true}, now.Add(time.Hour), false)
-	f(part{duration: time.Hour, installs: true}, time.Time{}, true)
+	check(part{duration: 4 * time.Minute}, now.Add(5*time.Minute), true)
+	check(part{duration: 4 * time.Minute}, now.Add(4*time.Minute), false)
+	check(part{duration: time.Minute, needsInstall: true}, now.Add(time.Hour), false)
+	check(part{duration: time.Hour, needsInstall: true}, time.Time{}, true)
 }
 
 func TestNightlyWorkflow_RunsEveryPart(t *testing.T) {

@@ -93,7 +93,7 @@ func listParts(out io.Writer, all []part, changed map[string]bool) {
 		if changed[p.name] {
 			state = "changed"
 		}
-		fmt.Fprintf(out, "%-13s %-7s %5.0f s  %s\n", p.name, state, p.duration.Seconds(), p.proves)
+		fmt.Fprintf(out, "%-13s %-7s %5.0f s  %s\n", p.name, state, p.duration.Seconds(), p.description)
 	}
 }
 
@@ -101,11 +101,11 @@ func listParts(out io.Writer, all []part, changed map[string]bool) {
 func runParts(ctx context.Context, out io.Writer, all []part, deadline time.Time) error {
 	var skipped []string
 	for _, p := range all {
-		if !p.fits(time.Now(), deadline) {
+		if !p.fitsBefore(time.Now(), deadline) {
 			skipped = append(skipped, p.name)
 			continue
 		}
-		fmt.Fprintf(out, "deep: %s: %s\n", p.name, p.proves)
+		fmt.Fprintf(out, "deep: %s: %s\n", p.name, p.description)
 		start := time.Now()
 		cmd := exec.CommandContext(ctx, "make", p.targets...)
 		cmd.Stdout, cmd.Stderr = out, os.Stderr
@@ -122,6 +122,6 @@ func runParts(ctx context.Context, out io.Writer, all []part, deadline time.Time
 
 // fitsBefore reports whether p, started at now, finishes before the deadline even if it takes a
 // quarter longer than usual. The zero deadline means no limit.
-func (p part) fits(now, deadline time.Time) bool {
-	return deadline.IsZero() || !p.installs && !now.Add(p.duration+p.duration/4).After(deadline)
+func (p part) fitsBefore(now, deadline time.Time) bool {
+	return deadline.IsZero() || !p.needsInstall && !now.Add(p.duration+p.duration/4).After(deadline)
 }

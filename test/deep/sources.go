@@ -25,12 +25,12 @@ type repository struct {
 }
 
 func openRepository(ctx context.Context, dir string) (*repository, error) {
-	root, err := output(ctx, dir, "git", "rev-parse", "--show-toplevel")
+	root, err := runCommand(ctx, dir, "git", "rev-parse", "--show-toplevel")
 	if err != nil {
 		return nil, err
 	}
 	r := &repository{root: strings.TrimSpace(root), changed: map[string]bool{}}
-	head, err := output(ctx, r.root, "git", "log", "-1", "--no-show-signature", "--format=%ct %H")
+	head, err := runCommand(ctx, r.root, "git", "log", "-1", "--no-show-signature", "--format=%ct %H")
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func openRepository(ctx context.Context, dir string) (*repository, error) {
 
 // gitFiles runs a Git command that prints file names.
 func (r *repository) gitFiles(ctx context.Context, args ...string) ([]string, error) {
-	out, err := output(ctx, r.root, "git", append(args, "-z")...)
+	out, err := runCommand(ctx, r.root, "git", append(args, "-z")...)
 	return strings.FieldsFunc(out, func(c rune) bool { return c == 0 || c == '\n' }), err
 }
 
@@ -73,7 +73,7 @@ func (r *repository) hasChanged(ctx context.Context, p part) (bool, error) {
 		if !withTests {
 			args = append(args, "-deps", "-test")
 		}
-		out, err := output(ctx, r.root, "go", append(args, p.packages...)...)
+		out, err := runCommand(ctx, r.root, "go", append(args, p.packages...)...)
 		if err != nil {
 			return false, err
 		}
@@ -85,14 +85,14 @@ func (r *repository) hasChanged(ctx context.Context, p part) (bool, error) {
 			packages[filepath.ToSlash(relative)] = withTests
 		}
 	}
-	return slices.ContainsFunc(covered(r.files, packages, p.paths), func(name string) bool { return r.changed[name] }), nil
+	return slices.ContainsFunc(coveredFiles(r.files, packages, p.paths), func(name string) bool { return r.changed[name] }), nil
 }
 
 // coveredFiles returns the files that belong to paths or to packages. The value for a package in
 // packages is true if its tests count. A package owns the files below it, such as testdata, down to
 // the next package. The root package and docs own only their Go files: the binary embeds the
 // manual, but editing a page does not call for long tests.
-func covered(files []string, packages map[string]bool, paths []string) []string {
+func coveredFiles(files []string, packages map[string]bool, paths []string) []string {
 	packageDirs := map[string]bool{}
 	for _, name := range files {
 		if strings.HasSuffix(name, ".go") {
@@ -104,19 +104,19 @@ func covered(files []string, packages map[string]bool, paths []string) []string 
 		if inPath || name == "go.mod" || name == "go.sum" {
 			return false
 		}
-		owner := path.Dir(name)
-		for owner != "." && !packageDirs[owner] {
-			owner = path.Dir(owner)
+		packageDir := path.Dir(name)
+		for packageDir != "." && !packageDirs[packageDir] {
+			packageDir = path.Dir(packageDir)
 		}
-		withTests, imported := packages[owner]
+		withTests, imported := packages[packageDir]
 		isTest := strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/")
-		isPage := (owner == "." || owner == "docs") && !strings.HasSuffix(name, ".go")
+		isPage := (packageDir == "." || packageDir == "docs") && !strings.HasSuffix(name, ".go")
 		return !imported || isTest && !withTests || isPage
 	})
 }
 
 // runCommand runs a command in dir and returns its standard output.
-func output(ctx context.Context, dir, name string, args ...string) (string, error) {
+func runCommand(ctx context.Context, dir, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stderr = dir, &stderr

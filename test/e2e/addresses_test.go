@@ -10,33 +10,33 @@ import (
 // All nodes restart with new addresses at the same time. The address of one node is enough to find
 // the others, whether it comes from --join or from an operator.
 func TestCluster_MovesToNewAddresses(t *testing.T) {
-	c := startNodes(t, 3)
-	for _, seed := range []bool{true, false} {
+	c := startCluster(t, 3)
+	for _, useJoin := range []bool{true, false} {
 		for _, s := range c.servers {
 			var out string
-			if err := json.Unmarshal(s.must(t, "GET", "/info/tcp", "").field(t, "NodeAddress"), &out); err != nil {
+			if err := json.Unmarshal(s.mustRequest(t, "GET", "/info/tcp", "").field(t, "NodeAddress"), &out); err != nil {
 				t.Fatal(err)
 			}
 			s.kill()
-			occupy(t, out)
+			occupyAddress(t, out)
 		}
-		var more []string
+		var extraArgs []string
 		for i := range c.servers {
-			c.servers[i] = startServer(t, c.dirs[i], more...)
-			if seed {
-				more = []string{"--join", c.servers[0].url}
+			c.servers[i] = startServer(t, c.dirs[i], extraArgs...)
+			if useJoin {
+				extraArgs = []string{"--join", c.servers[0].url}
 			}
 		}
-		if !seed {
-			if code, out := runToEnd(t, "cluster", "move", c.servers[0].url, "B", c.servers[1].url); code != 0 || !strings.Contains(out, "node B moved") {
+		if !useJoin {
+			if code, out := runBinary(t, "cluster", "move", c.servers[0].url, "B", c.servers[1].url); code != 0 || !strings.Contains(out, "node B moved") {
 				t.Fatalf("cluster move: exit code %d, want 0: %s", code, out)
 			}
-			if code, out := runToEnd(t, "cluster", "move", c.servers[1].url, "C", c.servers[2].url); code != 0 {
+			if code, out := runBinary(t, "cluster", "move", c.servers[1].url, "C", c.servers[2].url); code != 0 {
 				t.Fatalf("cluster move: exit code %d, want 0: %s", code, out)
 			}
 		}
 		c.waitUntil("all nodes know the new addresses", func(s *server) bool {
-			nodes := string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "AllNodes"))
+			nodes := string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "AllNodes"))
 			for i := range c.servers {
 				if !strings.Contains(nodes, c.servers[i].url) {
 					return false
@@ -44,14 +44,14 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 			}
 			return true
 		})
-		c.servers[2].must(t, "PUT", "/databases/Kills/docs?id=docs/1", `{"V":1,"@metadata":{"@collection":"Kills"}}`)
+		c.servers[2].mustRequest(t, "PUT", "/databases/Kills/docs?id=docs/1", `{"V":1,"@metadata":{"@collection":"Kills"}}`)
 		c.awaitConvergence()
 	}
 }
 
 // occupyAddress listens on the former address of a node, and closes every connection, as an
 // unrelated process might.
-func occupy(t *testing.T, address string) {
+func occupyAddress(t *testing.T, address string) {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)
 	if err != nil {

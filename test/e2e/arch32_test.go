@@ -40,7 +40,7 @@ func TestServer_WorksAs32BitProgram(t *testing.T) {
 	s := start32()
 	s.createDatabase(t, "Peak")
 	s.putBatch(t, 0, 0, 300)
-	s.must(t, "PUT", "/databases/Peak/docs?id=users/1", `{"V":"Ada","@metadata":{"@collection":"Users"}}`)
+	s.mustRequest(t, "PUT", "/databases/Peak/docs?id=users/1", `{"V":"Ada","@metadata":{"@collection":"Users"}}`)
 	wantUserAndCount(t, s, 301)
 	s.kill()
 	s = start32()
@@ -64,14 +64,14 @@ func TestServer_WorksAs32BitProgram(t *testing.T) {
 // wantUserAndCount reads the user by ID and by a query, and checks the total number of documents.
 func wantUserAndCount(t *testing.T, s *server, count int) {
 	t.Helper()
-	if got, _ := loadFrom(t, s, "Peak", "users/1"); got != "Ada" {
+	if got, _ := loadValueFrom(t, s, "Peak", "users/1"); got != "Ada" {
 		t.Errorf("users/1: got %q, want Ada", got)
 	}
-	rows := s.must(t, "POST", "/databases/Peak/queries", `{"Query":"from Users"}`)
-	if !strings.Contains(string(rows.body), `"V":"Ada"`) {
-		t.Errorf("the query returned %s, want the user Ada", rows.body)
+	results := s.mustRequest(t, "POST", "/databases/Peak/queries", `{"Query":"from Users"}`)
+	if !strings.Contains(string(results.body), `"V":"Ada"`) {
+		t.Errorf("the query returned %s, want the user Ada", results.body)
 	}
-	stats := string(s.must(t, "GET", "/databases/Peak/stats", "").body)
+	stats := string(s.mustRequest(t, "GET", "/databases/Peak/stats", "").body)
 	if want := fmt.Sprintf(`"CountOfDocuments":%d,`, count); !strings.Contains(stats, want) {
 		t.Errorf("the statistics do not contain %s: %s", want, stats)
 	}

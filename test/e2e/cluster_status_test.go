@@ -27,12 +27,12 @@ type clusterStatus struct {
 	Events []struct{ Text string }
 }
 
-func statusOf(t *testing.T, s *server) (c clusterStatus) {
+func fetchClusterStatus(t *testing.T, s *server) (status clusterStatus) {
 	t.Helper()
-	if err := json.Unmarshal(s.must(t, "GET", "/admin/cluster/status", "").body, &c); err != nil {
+	if err := json.Unmarshal(s.mustRequest(t, "GET", "/admin/cluster/status", "").body, &status); err != nil {
 		t.Fatal(err)
 	}
-	return c
+	return status
 }
 
 // isHealthy reports whether the status shows three responsive nodes, each with the given number of
@@ -61,17 +61,17 @@ func (c *clusterStatus) isHealthy(documents int) bool {
 
 // Every node reports on the whole cluster: which nodes are up, what each replica has, and what the
 // replica on a stopped node is missing.
-func TestCluster_StatusOnEveryNode(t *testing.T) {
-	c := startNodes(t, 3)
+func TestCluster_EveryNodeReportsClusterStatus(t *testing.T) {
+	c := startCluster(t, 3)
 	write := func(prefix string) {
 		for i := range 10 {
-			c.servers[len(c.servers)-1-i%2].must(t, "PUT", fmt.Sprintf("/databases/Kills/docs?id=%s/%d", prefix, i), `{"text":"`+strings.Repeat("x", 1000)+`"}`)
+			c.servers[len(c.servers)-1-i%2].mustRequest(t, "PUT", fmt.Sprintf("/databases/Kills/docs?id=%s/%d", prefix, i), `{"text":"`+strings.Repeat("x", 1000)+`"}`)
 		}
 	}
 	write("before")
-	c.waitUntil("each node reports a healthy cluster", func(s *server) bool { got := statusOf(t, s); return got.Leader != "" && got.isHealthy(10) })
+	c.waitUntil("each node reports a healthy cluster", func(s *server) bool { got := fetchClusterStatus(t, s); return got.Leader != "" && got.isHealthy(10) })
 
-	if code, out := runToEnd(t, "cluster", "status", c.servers[2].url, "-o", "table"); code != 0 || !strings.Contains(out, "All replicas are up to date.") {
+	if code, out := runBinary(t, "cluster", "status", c.servers[2].url, "-o", "table"); code != 0 || !strings.Contains(out, "All replicas are up to date.") {
 		t.Errorf("cluster status: exit code %d, want 0 and all replicas up to date\n%s", code, out)
 	}
 
@@ -80,7 +80,7 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 	c.servers = others
 	write("during")
 	c.waitUntil("each node knows what A lacks", func(s *server) bool {
-		got := statusOf(t, s)
+		got := fetchClusterStatus(t, s)
 		behind := 0
 		for _, l := range got.Databases[0].Links {
 			if l.To == "A" && !l.Connected && l.Pending == 10 && l.PendingBytes >= 10_000 && l.LagInMs > 0 && l.Reason == "Node A does not respond." {
@@ -90,15 +90,15 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 		return behind == 2 && !got.Nodes[0].Responds && len(got.Events) > 0 && strings.Contains(fmt.Sprint(got.Events), "Node A does not respond")
 	})
 
-	if code, out := runToEnd(t, "cluster", "status", others[1].url, "-o", "table"); code != 0 ||
+	if code, out := runBinary(t, "cluster", "status", others[1].url, "-o", "table"); code != 0 ||
 		!strings.Contains(out, "Away for ") || !strings.Contains(out, "10 changes, ") {
 		t.Errorf("cluster status while A is down: exit code %d, want 0 and a report of A's downtime and lag\n%s", code, out)
 	}
 
 	c.servers = append([]*server{startServer(t, c.dirs[0])}, others...)
-	c.waitUntil("A is back with all documents", func(s *server) bool { got := statusOf(t, s); return got.isHealthy(20) })
+	c.waitUntil("A is back with all documents", func(s *server) bool { got := fetchClusterStatus(t, s); return got.isHealthy(20) })
 	for _, s := range others {
-		if events := fmt.Sprint(statusOf(t, s).Events); !strings.Contains(events, "Node A restarted") {
+		if events := fmt.Sprint(fetchClusterStatus(t, s).Events); !strings.Contains(events, "Node A restarted") {
 			t.Errorf("events = %s, want one about the restart of node A", events)
 		}
 	}

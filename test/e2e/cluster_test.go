@@ -21,7 +21,7 @@ type testCluster struct {
 }
 
 // startCluster starts a cluster of n processes, with the database Kills on all of them.
-func startNodes(t *testing.T, n int) *testCluster {
+func startCluster(t *testing.T, n int) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t}
 	for i := range n {
@@ -33,20 +33,20 @@ func startNodes(t *testing.T, n int) *testCluster {
 		c.servers = append(c.servers, startServer(t, c.dirs[i], "--join", c.servers[0].url))
 	}
 	c.waitUntil("all nodes are voters", func(s *server) bool {
-		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == n
+		return strings.Count(string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == n
 	})
-	c.servers[n-1].must(t, "PUT", fmt.Sprintf("/admin/databases?name=Kills&replicationFactor=%d", n), `{"DatabaseName":"Kills"}`)
+	c.servers[n-1].mustRequest(t, "PUT", fmt.Sprintf("/admin/databases?name=Kills&replicationFactor=%d", n), `{"DatabaseName":"Kills"}`)
 	return c
 }
 
 // waitUntil waits until cond is true for every node. It fails the test after a minute.
-func (c *testCluster) waitUntil(what string, cond func(*server) bool) {
+func (c *testCluster) waitUntil(description string, cond func(*server) bool) {
 	c.t.Helper()
 	deadline := time.Now().Add(time.Minute)
 	for _, s := range c.servers {
 		for !cond(s) {
 			if time.Now().After(deadline) {
-				c.t.Fatalf("timed out waiting until %s:\n%s", what, s.log())
+				c.t.Fatalf("timed out waiting until %s:\n%s", description, s.log())
 			}
 			<-time.After(20 * time.Millisecond)
 		}
@@ -68,9 +68,9 @@ func (r httpResponse) field(t *testing.T, names ...string) json.RawMessage {
 }
 
 // listDocuments returns a node's documents as JSON text.
-func documents(t *testing.T, s *server) string {
+func listDocuments(t *testing.T, s *server) string {
 	t.Helper()
-	return string(s.must(t, "GET", "/databases/Kills/docs?startsWith=docs/&pageSize=1000000", "").body)
+	return string(s.mustRequest(t, "GET", "/databases/Kills/docs?startsWith=docs/&pageSize=1000000", "").body)
 }
 
 // awaitConvergence waits until all nodes have the same documents, and returns them. Every attempt
@@ -80,18 +80,18 @@ func (c *testCluster) awaitConvergence() string {
 	c.t.Helper()
 	deadline := time.Now().Add(time.Minute)
 	for {
-		var all []string
+		var listings []string
 		for _, s := range c.servers {
-			all = append(all, documents(c.t, s))
+			listings = append(listings, listDocuments(c.t, s))
 		}
-		if len(slices.Compact(slices.Clone(all))) == 1 {
-			return all[0]
+		if len(slices.Compact(slices.Clone(listings))) == 1 {
+			return listings[0]
 		}
 		if time.Now().After(deadline) {
 			for i, s := range c.servers {
-				c.t.Logf("node %d has %d documents; its log:\n%s", i, strings.Count(all[i], `"V"`), s.log())
+				c.t.Logf("node %d has %d documents; its log:\n%s", i, strings.Count(listings[i], `"V"`), s.log())
 			}
-			c.t.Fatalf("after a minute, nodes differ: %s", firstDifference(all))
+			c.t.Fatalf("after a minute, nodes differ: %s", firstDifference(listings))
 		}
 		<-time.After(20 * time.Millisecond)
 	}
@@ -99,15 +99,15 @@ func (c *testCluster) awaitConvergence() string {
 
 // firstDifference quotes the surroundings of the first place where one of the texts differs from
 // texts[0].
-func firstDifference(all []string) string {
-	for i, text := range all[1:] {
+func firstDifference(texts []string) string {
+	for i, text := range texts[1:] {
 		at := 0
-		for at < min(len(text), len(all[0])) && text[at] == all[0][at] {
+		for at < min(len(text), len(texts[0])) && text[at] == texts[0][at] {
 			at++
 		}
-		if at < max(len(text), len(all[0])) {
+		if at < max(len(text), len(texts[0])) {
 			quote := func(s string) string { return s[max(0, min(at, len(s))-200):min(at+200, len(s))] }
-			return fmt.Sprintf("node 0 has\n%s\nnode %d has\n%s", quote(all[0]), i+1, quote(text))
+			return fmt.Sprintf("node 0 has\n%s\nnode %d has\n%s", quote(texts[0]), i+1, quote(text))
 		}
 	}
 	return "nowhere"
@@ -116,12 +116,12 @@ func firstDifference(all []string) string {
 // All nodes receive writes while one of them is killed, repeatedly. No acknowledged write is lost,
 // and the nodes converge.
 func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
-	smokeTest(t)
+	markSmokeTest(t)
 	loops := killLoops(t)
 	const seed = 11
 	t.Logf("seed %d, %d loops", seed, loops)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	c := startNodes(t, 3)
+	c := startCluster(t, 3)
 	var mu sync.Mutex
 	acked := map[string]bool{}
 	for loop := range loops {
@@ -133,12 +133,12 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 			writers.Go(func() {
 				for n := 0; ctx.Err() == nil; n++ {
 					id := fmt.Sprintf("docs/%d-%d-%d", loop, i, n)
-					a, err := s.request(ctx, "PUT", "/databases/Kills/docs?id="+id, fmt.Sprintf(`{"V":%q,"@metadata":{"@collection":"Kills"}}`, id))
+					resp, err := s.request(ctx, "PUT", "/databases/Kills/docs?id="+id, fmt.Sprintf(`{"V":%q,"@metadata":{"@collection":"Kills"}}`, id))
 					if err != nil {
 						return // the node was killed, or the iteration is over
 					}
-					if a.status != 201 {
-						t.Errorf("PUT %s: status %d: %s", id, a.status, a.body)
+					if resp.status != 201 {
+						t.Errorf("PUT %s: status %d: %s", id, resp.status, resp.body)
 						return
 					}
 					mu.Lock()
@@ -162,9 +162,9 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 		writers.Wait()
 		c.servers[victim] = startServer(t, c.dirs[victim])
 	}
-	first := c.awaitConvergence()
+	converged := c.awaitConvergence()
 	for id := range acked {
-		if !strings.Contains(first, `"V":"`+id+`"`) {
+		if !strings.Contains(converged, `"V":"`+id+`"`) {
 			t.Errorf("%s was acknowledged and is lost", id)
 		}
 	}
@@ -172,7 +172,7 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 		if code := s.terminate(t); code != 0 {
 			t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 		}
-		if code, out := runToEnd(t, "check", c.dirs[i]); code != 0 {
+		if code, out := runBinary(t, "check", c.dirs[i]); code != 0 {
 			t.Errorf("check after the kills: exit code %d\n%s", code, out)
 		}
 	}
@@ -181,87 +181,87 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 // A database gains a replica while it is in use, and then loses one. Every node reports where the
 // database is.
 func TestCluster_MovesADatabase(t *testing.T) {
-	c := startNodes(t, 2)
+	c := startCluster(t, 2)
 	a, b := c.servers[0], c.servers[1]
-	a.must(t, "PUT", "/admin/databases?name=One&replicationFactor=1", `{"DatabaseName":"One"}`)
+	a.mustRequest(t, "PUT", "/admin/databases?name=One&replicationFactor=1", `{"DatabaseName":"One"}`)
 	for i := range 100 {
-		a.must(t, "PUT", fmt.Sprint("/databases/One/docs?id=docs/", i), `{}`)
+		a.mustRequest(t, "PUT", fmt.Sprint("/databases/One/docs?id=docs/", i), `{}`)
 	}
 	if got, err := b.request(t.Context(), "GET", "/databases/One/docs?id=docs/1", ""); err != nil || got.status != 410 {
 		t.Errorf("a node without the database responds with %d, %v; want 410", got.status, err)
 	}
 	tag := "B"
-	a.must(t, "PUT", "/admin/databases/node?name=One&node="+tag, "")
+	a.mustRequest(t, "PUT", "/admin/databases/node?name=One&node="+tag, "")
 	c.waitUntil("both are members", func(s *server) bool {
-		return string(s.must(t, "GET", "/admin/databases?name=One", "").field(t, "Topology", "Members")) == `["A","B"]`
+		return string(s.mustRequest(t, "GET", "/admin/databases?name=One", "").field(t, "Topology", "Members")) == `["A","B"]`
 	})
-	if got := string(b.must(t, "GET", "/databases/One/stats", "").field(t, "CountOfDocuments")); got != "100" {
+	if got := string(b.mustRequest(t, "GET", "/databases/One/stats", "").field(t, "CountOfDocuments")); got != "100" {
 		t.Errorf("the new member has %s documents, want 100", got)
 	}
-	a.must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["One"],"HardDelete":true,"FromNodes":["A"]}`)
+	a.mustRequest(t, "DELETE", "/admin/databases", `{"DatabaseNames":["One"],"HardDelete":true,"FromNodes":["A"]}`)
 	c.waitUntil("only B has the database", func(s *server) bool {
-		return string(s.must(t, "GET", "/admin/databases?name=One", "").field(t, "Topology", "Members")) == `["B"]`
+		return string(s.mustRequest(t, "GET", "/admin/databases?name=One", "").field(t, "Topology", "Members")) == `["B"]`
 	})
 	u, err := url.Parse(b.url)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := string(a.must(t, "GET", "/topology?name=One", "").body); !strings.Contains(got, u.Port()) || strings.Contains(got, `"ClusterTag":"A"`) {
+	if got := string(a.mustRequest(t, "GET", "/topology?name=One", "").body); !strings.Contains(got, u.Port()) || strings.Contains(got, `"ClusterTag":"A"`) {
 		t.Errorf("topology = %s, want only node B", got)
 	}
 }
 
 // Only one node at a time deletes expired documents. When it fails, another one takes over.
 func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
-	c := startNodes(t, 3)
+	c := startCluster(t, 3)
 	c.waitUntil("all replicas are connected", func(s *server) bool {
-		return strings.Count(string(s.must(t, "GET", "/databases/Kills/debug/replication", "").body), `"Connected":true`) == 2
+		return strings.Count(string(s.mustRequest(t, "GET", "/databases/Kills/debug/replication", "").body), `"Connected":true`) == 2
 	})
-	c.servers[0].must(t, "POST", "/databases/Kills/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`)
+	c.servers[0].mustRequest(t, "POST", "/databases/Kills/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`)
 	// expirationRunners returns the servers that have run the expiration job.
-	workers := func() (list []*server) {
+	expirationRunners := func() (runners []*server) {
 		for _, s := range c.servers {
-			jobs := string(s.must(t, "GET", "/databases/Kills/debug/jobs", "").body)
+			jobs := string(s.mustRequest(t, "GET", "/databases/Kills/debug/jobs", "").body)
 			_, job, _ := strings.Cut(jobs, `"Name":"Expiration"`)
 			if job, _, _ = strings.Cut(job, `"Name"`); strings.Contains(job, `"LastRun":{`) {
-				list = append(list, s)
+				runners = append(runners, s)
 			}
 		}
-		return list
+		return runners
 	}
 	for range 2 {
-		c.servers[0].must(t, "PUT", "/databases/Kills/docs?id=docs/old", `{"@metadata":{"@expires":"2020-01-01T00:00:00.0000000Z"}}`)
+		c.servers[0].mustRequest(t, "PUT", "/databases/Kills/docs?id=docs/old", `{"@metadata":{"@expires":"2020-01-01T00:00:00.0000000Z"}}`)
 		c.waitUntil("the document has expired", func(s *server) bool {
-			stats := s.must(t, "GET", "/databases/Kills/stats", "")
+			stats := s.mustRequest(t, "GET", "/databases/Kills/stats", "")
 			return string(stats.field(t, "CountOfDocuments")) == "0" && string(stats.field(t, "CountOfTombstones")) != "0"
 		})
-		list := workers()
-		if len(list) != 1 {
-			t.Fatalf("%d of %d nodes ran the expiration job, want 1", len(list), len(c.servers))
+		runners := expirationRunners()
+		if len(runners) != 1 {
+			t.Fatalf("%d of %d nodes ran the expiration job, want 1", len(runners), len(c.servers))
 		}
-		list[0].kill()
-		c.servers = slices.DeleteFunc(c.servers, func(s *server) bool { return s == list[0] })
+		runners[0].kill()
+		c.servers = slices.DeleteFunc(c.servers, func(s *server) bool { return s == runners[0] })
 	}
 }
 
 // A node that must delete its replica may have writes that no other node has. They are not lost,
 // even if all other replicas are down.
 func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
-	c := startNodes(t, 3)
+	c := startCluster(t, 3)
 	a, b := c.servers[0], c.servers[1]
-	a.must(t, "PUT", "/admin/databases?name=Two", `{"DatabaseName":"Two","Topology":{"Members":["A","B"]}}`)
+	a.mustRequest(t, "PUT", "/admin/databases?name=Two", `{"DatabaseName":"Two","Topology":{"Members":["A","B"]}}`)
 	c.waitUntil("both nodes have the first document", func(s *server) bool {
 		if s == a {
-			s.must(t, "PUT", "/databases/Two/docs?id=docs/first", `{}`)
+			s.mustRequest(t, "PUT", "/databases/Two/docs?id=docs/first", `{}`)
 		}
-		return s == c.servers[2] || string(s.must(t, "GET", "/databases/Two/stats", "").field(t, "CountOfDocuments")) == "1"
+		return s == c.servers[2] || string(s.mustRequest(t, "GET", "/databases/Two/stats", "").field(t, "CountOfDocuments")) == "1"
 	})
 	a.kill()
 	for i := range 50 {
-		b.must(t, "PUT", fmt.Sprint("/databases/Two/docs?id=docs/", i), `{}`)
+		b.mustRequest(t, "PUT", fmt.Sprint("/databases/Two/docs?id=docs/", i), `{}`)
 	}
 	c.servers = c.servers[1:]
-	deleted := c.servers[1].must(t, "DELETE", "/admin/databases",
+	deleted := c.servers[1].mustRequest(t, "DELETE", "/admin/databases",
 		`{"DatabaseNames":["Two"],"HardDelete":true,"FromNodes":["B"],"TimeToWaitForConfirmation":500}`)
 	if got := string(deleted.field(t, "PendingDeletes")); got != `["B"]` {
 		t.Errorf("pending deletes while no replica can receive B's writes = %s, want B", got)
@@ -271,22 +271,22 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 	}
 	c.servers = append(c.servers, startServer(t, c.dirs[0]))
 	c.waitUntil("B has deleted its replica", func(s *server) bool {
-		return string(s.must(t, "GET", "/admin/databases?name=Two", "").field(t, "DeletionInProgress")) == `{}`
+		return string(s.mustRequest(t, "GET", "/admin/databases?name=Two", "").field(t, "DeletionInProgress")) == `{}`
 	})
-	if got := string(c.servers[2].must(t, "GET", "/databases/Two/stats", "").field(t, "CountOfDocuments")); got != "51" {
+	if got := string(c.servers[2].mustRequest(t, "GET", "/databases/Two/stats", "").field(t, "CountOfDocuments")); got != "51" {
 		t.Errorf("the replica that stays has %s documents, want 51", got)
 	}
 }
 
 // A node can rejoin right after its removal, even if it has not learned of the removal yet.
 func TestCluster_RemovedNodeRejoinsImmediately(t *testing.T) {
-	c := startNodes(t, 3)
+	c := startCluster(t, 3)
 	a, b := c.servers[0], c.servers[1]
-	a.must(t, "DELETE", "/admin/cluster/node?nodeTag=B", "")
-	if got := string(a.must(t, "PUT", "/admin/cluster/node?url="+url.QueryEscape(b.url), "").field(t, "NodeTag")); got != `"D"` {
+	a.mustRequest(t, "DELETE", "/admin/cluster/node?nodeTag=B", "")
+	if got := string(a.mustRequest(t, "PUT", "/admin/cluster/node?url="+url.QueryEscape(b.url), "").field(t, "NodeTag")); got != `"D"` {
 		t.Errorf("the node rejoined with the tag %s, want D", got)
 	}
 	c.waitUntil("all nodes are voters", func(s *server) bool {
-		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3
+		return strings.Count(string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3
 	})
 }

@@ -28,25 +28,25 @@ const (
 // restarted with free space, and in one that was started on the full disk. ROOKERY_DISK_LOOPS sets
 // the number of rounds.
 func TestServer_SurvivesFullDisk(t *testing.T) {
-	rounds := loops(t, "ROOKERY_DISK_LOOPS", 3)
+	rounds := countFromEnv(t, "ROOKERY_DISK_LOOPS", 3)
 	const seed = 11
 	t.Logf("seed %d, %d rounds", seed, rounds)
 	disk := mountSmallDisk(t, smallDiskSize)
-	f := &diskFullTest{disk: disk, rng: rand.New(rand.NewPCG(seed, 0)), acked: map[string]string{}, longest: map[string]time.Duration{}}
-	f.server = startServer(t, disk.data())
-	f.server.createDatabase(t, "Full")
+	test := &diskFullTest{disk: disk, rng: rand.New(rand.NewPCG(seed, 0)), acked: map[string]string{}, longestResume: map[string]time.Duration{}}
+	test.server = startServer(t, disk.dataDir())
+	test.server.createDatabase(t, "Full")
 	for round := range rounds {
-		f.round(t, round)
+		test.runRound(t, round)
 		if t.Failed() {
 			return
 		}
 	}
-	f.wantAll(t)
-	f.server.kill()
-	if code, out := runToEnd(t, "check", disk.data()); code != 0 {
+	test.wantAllAcked(t)
+	test.server.kill()
+	if code, out := runBinary(t, "check", disk.dataDir()); code != 0 {
 		t.Errorf("check after %d rounds: exit code %d\n%s", rounds, code, out)
 	}
-	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", f.refusals, f.recreated, f.longest)
+	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", test.refusals, test.recreated, test.longestResume)
 }
 
 // diskFullTest repeatedly fills and frees a disk, and tracks the acknowledged writes.
@@ -55,48 +55,48 @@ type diskFullTest struct {
 	rng    *rand.Rand
 	server *server
 
-	mu        sync.Mutex        // guards the fields below while writers run
-	acked     map[string]string // value of the field V, by document ID
-	sizeBytes int               // bytes acknowledged in this round
-	refused   []string          // IDs of this round's writes that got an error response
-	unknown   map[string]string // this round's writes that got no response
+	mu         sync.Mutex        // guards the fields below while writers run
+	acked      map[string]string // value of the field V, by document ID
+	sizeBytes  int               // bytes acknowledged in this round
+	refused    []string          // IDs of this round's writes that got an error response
+	unanswered map[string]string // this round's writes that got no response
 
 	refusals  int
 	recreated int // how often the database was recreated because it had grown
 
-	longest map[string]time.Duration // longest time until writes resumed, by scenario
+	longestResume map[string]time.Duration // longest time until writes resumed, by scenario
 }
 
 // runRound fills the disk, runs one of four scenarios, frees the disk, and verifies all documents.
-func (f *diskFullTest) round(t *testing.T, round int) {
+func (f *diskFullTest) runRound(t *testing.T, round int) {
 	t.Helper()
-	f.sizeBytes, f.refused, f.unknown = 0, nil, map[string]string{}
+	f.sizeBytes, f.refused, f.unanswered = 0, nil, map[string]string{}
 	f.recreateIfGrown(t)
 	f.disk.fillAllBut(t, 1<<20+f.rng.Int64N(6<<20))
 	switch round % 4 {
 	case 0:
-		f.fill(t, round, fillWriters)
-		f.wantAll(t)
+		f.writeUntilFull(t, round, fillWriters)
+		f.wantAllAcked(t)
 		f.disk.free(t)
-		f.resume(t, round, "the server that saw the disk fill up", resumeTimeout)
+		f.awaitWritesResume(t, round, "the server that saw the disk fill up", resumeTimeout)
 	case 1:
-		f.fill(t, round, fillWriters)
+		f.writeUntilFull(t, round, fillWriters)
 		f.server.kill()
 		f.startOnFullDisk(t)
-		f.resume(t, round, "a server started on the full disk", resumeTimeout)
+		f.awaitWritesResume(t, round, "a server started on the full disk", resumeTimeout)
 	case 2:
-		f.fill(t, round, 1) // kills the server while the other writers are still active
+		f.writeUntilFull(t, round, 1) // kills the server while the other writers are still active
 		f.startOnFullDisk(t)
-		f.resume(t, round, "a server killed under load and started on the full disk", resumeTimeout)
+		f.awaitWritesResume(t, round, "a server killed under load and started on the full disk", resumeTimeout)
 	case 3:
-		f.fill(t, round, fillWriters)
+		f.writeUntilFull(t, round, fillWriters)
 		f.server.kill()
 		f.disk.free(t)
-		f.server = startServer(t, f.disk.data())
-		f.resume(t, round, "a server started with free space", resumeTimeout)
+		f.server = startServer(t, f.disk.dataDir())
+		f.awaitWritesResume(t, round, "a server started with free space", resumeTimeout)
 	}
 	f.resolveUnacked(t)
-	f.wantAll(t)
+	f.wantAllAcked(t)
 	f.deleteRound(t, round)
 }
 
@@ -108,7 +108,7 @@ func (f *diskFullTest) recreateIfGrown(t *testing.T) {
 		return
 	}
 	f.recreated++
-	f.server.must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Full"],"HardDelete":true}`)
+	f.server.mustRequest(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Full"],"HardDelete":true}`)
 	clear(f.acked)
 	f.server.createDatabase(t, "Full")
 }
@@ -118,11 +118,11 @@ func (f *diskFullTest) recreateIfGrown(t *testing.T) {
 func (f *diskFullTest) startOnFullDisk(t *testing.T) {
 	t.Helper()
 	f.disk.fill(t)
-	f.server = startServer(t, f.disk.data())
+	f.server = startServer(t, f.disk.dataDir())
 	f.resolveUnacked(t)
-	f.wantAll(t)
+	f.wantAllAcked(t)
 	for id := range f.acked {
-		f.server.must(t, "DELETE", "/databases/Full/docs?id="+id, "")
+		f.server.mustRequest(t, "DELETE", "/databases/Full/docs?id="+id, "")
 		delete(f.acked, id)
 		break
 	}
@@ -131,7 +131,7 @@ func (f *diskFullTest) startOnFullDisk(t *testing.T) {
 
 // writeUntilFull runs the writers until refusedWriters of them have had a write rejected. If that
 // is less than the number of writers, it then kills the server.
-func (f *diskFullTest) fill(t *testing.T, round, refused int) {
+func (f *diskFullTest) writeUntilFull(t *testing.T, round, refusedWriters int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), fillTimeout)
 	defer cancel()
@@ -145,10 +145,10 @@ func (f *diskFullTest) fill(t *testing.T, round, refused int) {
 			ended <- struct{}{}
 		})
 	}
-	for range refused {
+	for range refusedWriters {
 		<-ended
 	}
-	if refused < fillWriters {
+	if refusedWriters < fillWriters {
 		f.server.kill()
 	}
 	writers.Wait()
@@ -162,20 +162,20 @@ func (f *diskFullTest) fill(t *testing.T, round, refused int) {
 func (f *diskFullTest) put(ctx context.Context, t *testing.T, id string, rng *rand.Rand) bool {
 	t.Helper()
 	value := randomText(rng, 1<<rng.IntN(19))
-	a, err := f.server.request(ctx, "PUT", "/databases/Full/docs?id="+id, fmt.Sprintf(`{"V":%q,"@metadata":{"@collection":"Full"}}`, value))
+	resp, err := f.server.request(ctx, "PUT", "/databases/Full/docs?id="+id, fmt.Sprintf(`{"V":%q,"@metadata":{"@collection":"Full"}}`, value))
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
 	case err != nil:
-		f.unknown[id] = value
+		f.unanswered[id] = value
 		if ctx.Err() != nil {
 			t.Errorf("PUT %s: the disk did not become full in %v", id, fillTimeout)
 		}
 		return false
-	case a.status != 201:
+	case resp.status != 201:
 		f.refused = append(f.refused, id)
 		f.refusals++
-		wantDiskFull(t, "PUT "+id, a)
+		wantDiskFull(t, "PUT "+id, resp)
 		return false
 	}
 	f.acked[id] = value
@@ -197,63 +197,63 @@ func randomText(rng *rand.Rand, size int) string {
 
 // wantDiskFull checks that a response is a disk-full error, of the type that clients map to an
 // exception class.
-func wantDiskFull(t *testing.T, what string, a httpResponse) {
+func wantDiskFull(t *testing.T, request string, resp httpResponse) {
 	t.Helper()
 	var body struct {
 		Type, Message string
 		Problem       string `json:"type"` // keeps the case-insensitive decoder from putting "type" into Type
 	}
-	a.decode(t, &body)
-	if a.status != 500 || !strings.HasSuffix(body.Type, ".DiskFullException") || !strings.Contains(body.Message, "disk full") {
-		t.Errorf("%s on a full disk: status %d, %s: %s", what, a.status, body.Type, body.Message)
+	resp.decode(t, &body)
+	if resp.status != 500 || !strings.HasSuffix(body.Type, ".DiskFullException") || !strings.Contains(body.Message, "disk full") {
+		t.Errorf("%s on a full disk: status %d, %s: %s", request, resp.status, body.Type, body.Message)
 	}
 }
 
 // awaitWritesResume retries a write until it succeeds. The caller has just freed space on the disk.
-func (f *diskFullTest) resume(t *testing.T, round int, what string, within time.Duration) {
+func (f *diskFullTest) awaitWritesResume(t *testing.T, round int, scenario string, within time.Duration) {
 	t.Helper()
 	start := time.Now()
 	id, value := fmt.Sprintf("resumed/%d", round), "here"
 	for {
-		a, err := f.server.request(t.Context(), "PUT", "/databases/Full/docs?id="+id, `{"V":"here","@metadata":{"@collection":"Full"}}`)
+		resp, err := f.server.request(t.Context(), "PUT", "/databases/Full/docs?id="+id, `{"V":"here","@metadata":{"@collection":"Full"}}`)
 		if err != nil {
-			t.Fatalf("round %d, %s: the server does not respond: %v\n%s", round, what, err, f.server.log())
+			t.Fatalf("round %d, %s: the server does not respond: %v\n%s", round, scenario, err, f.server.log())
 		}
-		if a.status == 201 {
+		if resp.status == 201 {
 			break
 		}
 		if time.Since(start) > within {
-			t.Fatalf("round %d, %s: refused %v after space was freed: status %d: %s", round, what, within, a.status, a.body)
+			t.Fatalf("round %d, %s: refused %v after space was freed: status %d: %s", round, scenario, within, resp.status, resp.body)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
 	f.acked[id] = value
-	f.longest[what] = max(f.longest[what], time.Since(start).Round(time.Millisecond))
+	f.longestResume[scenario] = max(f.longestResume[scenario], time.Since(start).Round(time.Millisecond))
 }
 
 // resolveUnacked checks that each write without a response is either complete or absent, and counts
 // the complete ones as acknowledged. It also checks that rejected writes are absent.
 func (f *diskFullTest) resolveUnacked(t *testing.T) {
 	t.Helper()
-	for id, value := range f.unknown {
-		if got, found := loadFrom(t, f.server, "Full", id); found && got != value {
+	for id, value := range f.unanswered {
+		if got, found := loadValueFrom(t, f.server, "Full", id); found && got != value {
 			t.Errorf("%s got no response and is partly stored: %d bytes of %d", id, len(got), len(value))
 		} else if found {
 			f.acked[id] = value
 		}
 	}
 	for _, id := range f.refused {
-		if _, found := loadFrom(t, f.server, "Full", id); found {
+		if _, found := loadValueFrom(t, f.server, "Full", id); found {
 			t.Errorf("%s was refused, but is stored", id)
 		}
 	}
 }
 
 // wantAllAcked checks every acknowledged document.
-func (f *diskFullTest) wantAll(t *testing.T) {
+func (f *diskFullTest) wantAllAcked(t *testing.T) {
 	t.Helper()
 	for id, value := range f.acked {
-		got, found := loadFrom(t, f.server, "Full", id)
+		got, found := loadValueFrom(t, f.server, "Full", id)
 		if !found {
 			t.Errorf("%s was acknowledged and is lost", id)
 		} else if got != value {
@@ -274,7 +274,7 @@ func (f *diskFullTest) deleteRound(t *testing.T, round int) {
 			kept++
 			continue
 		}
-		f.server.must(t, "DELETE", "/databases/Full/docs?id="+id, "")
+		f.server.mustRequest(t, "DELETE", "/databases/Full/docs?id="+id, "")
 		delete(f.acked, id)
 	}
 }
@@ -283,31 +283,31 @@ func (f *diskFullTest) deleteRound(t *testing.T, round int) {
 // was started on the full disk.
 func TestServer_FreesSpaceOnFullDisk(t *testing.T) {
 	disk := mountSmallDisk(t, "24m")
-	f := &diskFullTest{disk: disk, rng: rand.New(rand.NewPCG(12, 0)), acked: map[string]string{}, unknown: map[string]string{}}
-	f.server = startServer(t, disk.data())
-	f.server.createDatabase(t, "Full")
-	f.fill(t, 0, fillWriters)
-	f.server.kill()
+	test := &diskFullTest{disk: disk, rng: rand.New(rand.NewPCG(12, 0)), acked: map[string]string{}, unanswered: map[string]string{}}
+	test.server = startServer(t, disk.dataDir())
+	test.server.createDatabase(t, "Full")
+	test.writeUntilFull(t, 0, fillWriters)
+	test.server.kill()
 	disk.fill(t)
-	f.server = startServer(t, disk.data())
-	f.wantAll(t)
+	test.server = startServer(t, disk.dataDir())
+	test.wantAllAcked(t)
 	kept := 0
-	for id := range f.acked {
+	for id := range test.acked {
 		if kept++; kept > 3 {
-			f.server.must(t, "DELETE", "/databases/Full/docs?id="+id, "")
-			delete(f.acked, id)
+			test.server.mustRequest(t, "DELETE", "/databases/Full/docs?id="+id, "")
+			delete(test.acked, id)
 		}
 	}
 	var started struct {
 		OperationID int64 `json:"OperationId"`
 	}
-	f.server.must(t, "POST", "/admin/compact", `{"DatabaseName":"Full","Documents":true}`).decode(t, &started)
+	test.server.mustRequest(t, "POST", "/admin/compact", `{"DatabaseName":"Full","Documents":true}`).decode(t, &started)
 	for deadline := time.Now().Add(fillTimeout); ; {
 		var state struct {
 			Status string
 			Result struct{ Message string }
 		}
-		f.server.must(t, "GET", fmt.Sprint("/operations/state?id=", started.OperationID), "").decode(t, &state)
+		test.server.mustRequest(t, "GET", fmt.Sprint("/operations/state?id=", started.OperationID), "").decode(t, &state)
 		if state.Status == "Completed" {
 			break
 		}
@@ -319,6 +319,6 @@ func TestServer_FreesSpaceOnFullDisk(t *testing.T) {
 	if free := disk.freeBytes(t); free < 8<<20 {
 		t.Errorf("%d bytes are free after deleting the documents and compacting, want at least 8 MiB", free)
 	}
-	f.wantAll(t)
-	f.server.must(t, "PUT", "/databases/Full/docs?id=after", `{"V":"here"}`)
+	test.wantAllAcked(t)
+	test.server.mustRequest(t, "PUT", "/databases/Full/docs?id=after", `{"V":"here"}`)
 }

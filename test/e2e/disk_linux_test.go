@@ -14,13 +14,13 @@ type smallDisk struct{ dir string }
 
 // mountSmallDisk mounts a tmpfs for the duration of the test. This needs root, so the test is
 // skipped for other users.
-func mountSmallDisk(t *testing.T, sizeBytes string) smallDisk {
+func mountSmallDisk(t *testing.T, size string) smallDisk {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("runs the real binary")
 	}
 	d := smallDisk{t.TempDir()}
-	if err := syscall.Mount("tmpfs", d.dir, "tmpfs", syscall.MS_NODEV|syscall.MS_NOSUID, "mode=700,size="+sizeBytes); err != nil {
+	if err := syscall.Mount("tmpfs", d.dir, "tmpfs", syscall.MS_NODEV|syscall.MS_NOSUID, "mode=700,size="+size); err != nil {
 		t.Skipf("cannot mount a tmpfs: %v", err)
 	}
 	t.Cleanup(func() {
@@ -33,9 +33,9 @@ func mountSmallDisk(t *testing.T, sizeBytes string) smallDisk {
 }
 
 // dataDir returns the server's data directory.
-func (d smallDisk) data() string { return filepath.Join(d.dir, "data") }
+func (d smallDisk) dataDir() string { return filepath.Join(d.dir, "data") }
 
-func (d smallDisk) ballast() string { return filepath.Join(d.dir, "ballast") }
+func (d smallDisk) ballastPath() string { return filepath.Join(d.dir, "ballast") }
 
 // freeBytes returns the free space of the file system.
 func (d smallDisk) freeBytes(t *testing.T) int64 {
@@ -50,22 +50,22 @@ func (d smallDisk) freeBytes(t *testing.T) int64 {
 // fillAllBut grows the ballast until only the given number of bytes is free.
 func (d smallDisk) fillAllBut(t *testing.T, bytes int64) {
 	t.Helper()
-	file, err := os.Create(d.ballast())
+	file, err := os.Create(d.ballastPath())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer file.Close()
 	for tries := 1; ; tries++ { // the server may use space between the check and the allocation
-		take := d.freeBytes(t) - bytes
-		if take <= 0 {
-			t.Fatalf("%d bytes are free before the disk is filled, but %d should remain: the server uses too much space", take+bytes, bytes)
+		ballastBytes := d.freeBytes(t) - bytes
+		if ballastBytes <= 0 {
+			t.Fatalf("%d bytes are free before the disk is filled, but %d should remain: the server uses too much space", ballastBytes+bytes, bytes)
 		}
-		err := syscall.Fallocate(int(file.Fd()), 0, 0, take)
+		err := syscall.Fallocate(int(file.Fd()), 0, 0, ballastBytes)
 		if err == nil {
 			return
 		}
 		if !errors.Is(err, syscall.ENOSPC) || tries == 100 {
-			t.Fatalf("ballast of %d bytes: %v", take, err)
+			t.Fatalf("ballast of %d bytes: %v", ballastBytes, err)
 		}
 		if err := file.Truncate(0); err != nil {
 			t.Fatal(err)
@@ -76,7 +76,7 @@ func (d smallDisk) fillAllBut(t *testing.T, bytes int64) {
 // free deletes the ballast.
 func (d smallDisk) free(t *testing.T) {
 	t.Helper()
-	if err := os.Remove(d.ballast()); err != nil {
+	if err := os.Remove(d.ballastPath()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -84,7 +84,7 @@ func (d smallDisk) free(t *testing.T) {
 // fill grows the ballast until the disk is full.
 func (d smallDisk) fill(t *testing.T) {
 	t.Helper()
-	file, err := os.OpenFile(d.ballast(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	file, err := os.OpenFile(d.ballastPath(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}

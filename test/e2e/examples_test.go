@@ -58,7 +58,7 @@ var listedCommand = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`)
 // whose examples only repeat lines of a parent command, which are passed in inherited.
 func collectExamples(t *testing.T, path string, inherited []string) (all []exampleScript) {
 	t.Helper()
-	_, help := runToEnd(t, append(strings.Fields(path), "--help")...)
+	_, help := runBinary(t, append(strings.Fields(path), "--help")...)
 	_, examples, _ := strings.Cut(help, "\nExamples:\n")
 	examples, _, _ = strings.Cut(examples, "\n\n")
 	s := exampleScript{path: path}
@@ -77,7 +77,7 @@ func collectExamples(t *testing.T, path string, inherited []string) (all []examp
 
 // Every example in every help text succeeds. It runs against the demo or, as needed, against a
 // cluster, a secured server, or the files of a stopped server.
-func TestExamples_Run(t *testing.T) {
+func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 	for _, program := range []string{"bash", "curl", "jq", "openssl", "timeout"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("the examples need %s", program)
@@ -146,7 +146,7 @@ lines:
 func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 	t.Helper()
 	text, data := strings.Join(s.lines, "\n"), filepath.Join(dir, "data")
-	fill := func(database string, flags ...string) {
+	createSampleDatabase := func(database string, flags ...string) {
 		t.Helper()
 		mustRun(t, "", nil, slices.Concat([]string{"database", "create", database}, flags)...)
 		flags = slices.DeleteFunc(flags, func(flag string) bool { return strings.HasPrefix(flag, "--replicas") })
@@ -154,18 +154,18 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 	}
 	switch {
 	case strings.Contains(text, "https://localhost"):
-		url = startCommand(t, command(t, "serve", "--secure", "--ServerUrl=https://127.0.0.1:0", "--DataDir="+data)).url
+		url = startCommand(t, binaryCommand(t, "serve", "--secure", "--ServerUrl=https://127.0.0.1:0", "--DataDir="+data)).url
 		for _, name := range []string{"admin.pfx", "ca.pem"} {
 			if err := os.Link(filepath.Join(data, "certificates", name), filepath.Join(dir, name)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		// credentials imply https
-		fill(strings.TrimPrefix(url, "https://")+"/Northwind", "--cert", filepath.Join(dir, "admin.pfx"))
+		createSampleDatabase(strings.TrimPrefix(url, "https://")+"/Northwind", "--cert", filepath.Join(dir, "admin.pfx"))
 	case slices.Contains([]string{"cluster", "cluster recover", "node", "database replica"}, s.path):
-		c := startNodes(t, 3)
+		c := startCluster(t, 3)
 		url, spare = c.servers[0].url, strconv.Itoa(c.servers[2].cmd.Process.Pid)
-		fill(url+"/Northwind", "--replicas=3")
+		createSampleDatabase(url+"/Northwind", "--replicas=3")
 		switch s.path {
 		case "cluster":
 			spare = startServer(t, t.TempDir()).url
@@ -179,11 +179,11 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 		}
 	case strings.Contains(text, "./data"):
 		node := startServer(t, data)
-		fill(node.url + "/Northwind")
+		createSampleDatabase(node.url + "/Northwind")
 		node.terminate(t)
 		url = node.url
 	default:
-		demo := command(t, "demo", "--url", "http://127.0.0.1:0")
+		demo := binaryCommand(t, "demo", "--url", "http://127.0.0.1:0")
 		demo.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
 		url = startCommand(t, demo).url
 	}

@@ -30,8 +30,8 @@ const blockTimeout = time.Minute
 // Every command in README.md and in the guides prints the output that is shown there. All of them
 // share one server. README.md runs first, because it needs a new server, and each guide gets a
 // fresh Northwind database as `rookery demo` creates it.
-func TestGuides_AreTrue(t *testing.T) {
-	smokeTest(t)
+func TestGuides_CommandsPrintDocumentedOutput(t *testing.T) {
+	markSmokeTest(t)
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("the guides need %s", program)
@@ -49,8 +49,8 @@ func TestGuides_AreTrue(t *testing.T) {
 		}
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			s.createDatabase(t, "Northwind")
-			defer s.must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Northwind"],"HardDelete":true}`)
-			s.must(t, "POST", "/databases/Northwind/studio/sample-data", "")
+			defer s.mustRequest(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Northwind"],"HardDelete":true}`)
+			s.mustRequest(t, "POST", "/databases/Northwind/studio/sample-data", "")
 			runGuide(t, s, path)
 		})
 	}

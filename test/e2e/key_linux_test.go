@@ -14,7 +14,7 @@ import (
 // is now idle.
 func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	dir := t.TempDir()
-	stop(t, startServer(t, dir))
+	stopServer(t, startServer(t, dir))
 	key := mustRun(t, "", nil, "key", "generate")
 	mustRun(t, key, nil, "key", "store", "Secret", "--DataDir="+dir)
 	master, err := os.ReadFile(filepath.Join(dir, "master.key"))
@@ -25,18 +25,18 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	// the signal handler.
 	t.Setenv("GODEBUG", "asyncpreemptoff=1")
 	s := startServer(t, dir, encryptionArgs...)
-	createSecret(t, s, "Secret")
-	wantSecret(t, s, "Secret")
+	createEncryptedDatabase(t, s, "Secret")
+	wantEncryptedDocument(t, s, "Secret")
 	// Send a request that uses no keys, to make sure that the previous transaction has ended.
-	s.must(t, "GET", "/build/version", "")
+	s.mustRequest(t, "GET", "/build/version", "")
 	for name, text := range map[string]string{"database key": key, "master key": string(master)} {
 		text = strings.TrimSpace(text)
 		raw, err := base64.StdEncoding.DecodeString(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for form, word := range map[string]string{"raw": string(raw), "base64": text} {
-			if found := findInMemory(t, s.cmd.Process.Pid, word); found != "" {
+		for form, needle := range map[string]string{"raw": string(raw), "base64": text} {
+			if found := findInMemory(t, s.cmd.Process.Pid, needle); found != "" {
 				t.Errorf("the %s (%s) is in the memory mapping %s", name, form, found)
 			}
 		}
@@ -44,11 +44,11 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	if findInMemory(t, s.cmd.Process.Pid, "DatabaseDoesNotExistException") == "" {
 		t.Error("the scan misses a string that is known to be in memory")
 	}
-	stop(t, s)
+	stopServer(t, s)
 }
 
 // findInMemory returns the mapping of process pid that contains needle, or "" if there is none.
-func findInMemory(t *testing.T, pid int, word string) string {
+func findInMemory(t *testing.T, pid int, needle string) string {
 	t.Helper()
 	maps, err := os.Open(fmt.Sprintf("/proc/%d/maps", pid))
 	if err != nil {
@@ -66,8 +66,8 @@ func findInMemory(t *testing.T, pid int, word string) string {
 		if n, _ := fmt.Sscanf(lines.Text(), "%x-%x %s", &from, &to, &perms); n != 3 || perms[0] != 'r' || to-from > 1<<30 {
 			continue
 		}
-		piece := make([]byte, to-from)
-		if n, _ := memory.ReadAt(piece, from); strings.Contains(string(piece[:n]), word) {
+		region := make([]byte, to-from)
+		if n, _ := memory.ReadAt(region, from); strings.Contains(string(region[:n]), needle) {
 			return lines.Text()
 		}
 	}

@@ -17,13 +17,13 @@ var encryptionArgs = []string{
 	"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
 }
 
-const marker = "Clark Kent is Superman"
+const plaintextMarker = "Clark Kent is Superman"
 
 // runWithInput runs the binary with the given standard input and additional environment variables.
 // It returns the exit code, standard output and standard error.
-func runWith(t *testing.T, input string, env []string, args ...string) (code int, out, errors string) {
+func runWithInput(t *testing.T, input string, env []string, args ...string) (code int, out, errOut string) {
 	t.Helper()
-	cmd := command(t, args...)
+	cmd := binaryCommand(t, args...)
 	cmd.Stdin = strings.NewReader(input)
 	cmd.Env = append(os.Environ(), env...)
 	var stdout, stderr bytes.Buffer
@@ -40,28 +40,28 @@ func runWith(t *testing.T, input string, env []string, args ...string) (code int
 // mustRun is like runWithInput, but requires success and returns only standard output.
 func mustRun(t *testing.T, input string, env []string, args ...string) string {
 	t.Helper()
-	code, out, errors := runWith(t, input, env, args...)
+	code, out, errOut := runWithInput(t, input, env, args...)
 	if code != 0 {
-		t.Fatalf("%q: exit code %d\n%s%s", args, code, out, errors)
+		t.Fatalf("%q: exit code %d\n%s%s", args, code, out, errOut)
 	}
 	return out
 }
 
 // createEncryptedDatabase creates an encrypted database with one document.
-func createSecret(t *testing.T, s *server, name string) {
+func createEncryptedDatabase(t *testing.T, s *server, name string) {
 	t.Helper()
-	s.must(t, "PUT", "/admin/databases?name="+name, `{"Encrypted":true}`)
-	s.must(t, "PUT", "/databases/"+name+"/docs?id=a", `{"Secret":"`+marker+`"}`)
+	s.mustRequest(t, "PUT", "/admin/databases?name="+name, `{"Encrypted":true}`)
+	s.mustRequest(t, "PUT", "/databases/"+name+"/docs?id=a", `{"Secret":"`+plaintextMarker+`"}`)
 }
 
-func wantSecret(t *testing.T, s *server, name string) {
+func wantEncryptedDocument(t *testing.T, s *server, name string) {
 	t.Helper()
-	if a := s.must(t, "GET", "/databases/"+name+"/docs?id=a", ""); !bytes.Contains(a.body, []byte(marker)) {
-		t.Errorf("document in database %s = %s, want it to contain the marker", name, a.body)
+	if resp := s.mustRequest(t, "GET", "/databases/"+name+"/docs?id=a", ""); !bytes.Contains(resp.body, []byte(plaintextMarker)) {
+		t.Errorf("document in database %s = %s, want it to contain the marker", name, resp.body)
 	}
 }
 
-func stop(t *testing.T, s *server) {
+func stopServer(t *testing.T, s *server) {
 	t.Helper()
 	if code := s.terminate(t); code != 0 {
 		t.Errorf("exit code after an interrupt = %d, want 0\n%s", code, s.log())
@@ -69,14 +69,14 @@ func stop(t *testing.T, s *server) {
 }
 
 // findFilesContaining returns the files under dir that contain needle.
-func filesWith(t *testing.T, dir string, word []byte) (found []string) {
+func findFilesContaining(t *testing.T, dir string, needle []byte) (found []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
 		content, err := os.ReadFile(name)
-		if bytes.Contains(content, word) {
+		if bytes.Contains(content, needle) {
 			found = append(found, name)
 		}
 		return err
@@ -97,26 +97,26 @@ func isKey(text string) bool {
 func TestKey_PrintAndStoreRoundTrip(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir, encryptionArgs...)
-	createSecret(t, s, "Secret")
-	data := "--DataDir=" + dir
-	if code, _, stderr := runWith(t, "", nil, "key", "print", "Secret", "--yes-show", data); code != 1 || !strings.Contains(stderr, "is in use by another server") {
+	createEncryptedDatabase(t, s, "Secret")
+	dataDirArg := "--DataDir=" + dir
+	if code, _, stderr := runWithInput(t, "", nil, "key", "print", "Secret", "--yes-show", dataDirArg); code != 1 || !strings.Contains(stderr, "is in use by another server") {
 		t.Errorf("key print while a server runs: exit code %d, want 1 and a message that the directory is in use: %s", code, stderr)
 	}
-	stop(t, s)
-	if found := filesWith(t, dir, []byte(marker)); found != nil {
+	stopServer(t, s)
+	if found := findFilesContaining(t, dir, []byte(plaintextMarker)); found != nil {
 		t.Errorf("the document is in plaintext in %q", found)
 	}
 
-	if code, out, stderr := runWith(t, "", nil, "key", "print", "Secret", data); code != 2 || out != "" || !strings.Contains(stderr, "--yes-show") {
+	if code, out, stderr := runWithInput(t, "", nil, "key", "print", "Secret", dataDirArg); code != 2 || out != "" || !strings.Contains(stderr, "--yes-show") {
 		t.Errorf("key print without --yes-show: exit code %d, want 2 and no key: %s%s", code, out, stderr)
 	}
-	key := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", data)
+	key := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", dataDirArg)
 	if !isKey(key) {
 		t.Fatalf("key print wrote %q, want a key", key)
 	}
 	raw, _ := base64.StdEncoding.DecodeString(strings.TrimSpace(key))
-	for _, word := range [][]byte{raw, []byte(strings.TrimSpace(key))} {
-		if found := filesWith(t, dir, word); found != nil {
+	for _, needle := range [][]byte{raw, []byte(strings.TrimSpace(key))} {
+		if found := findFilesContaining(t, dir, needle); found != nil {
 			t.Errorf("the key is in the clear in %q", found)
 		}
 	}
@@ -124,54 +124,54 @@ func TestKey_PrintAndStoreRoundTrip(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "Databases", "secret", "key")); err != nil {
 		t.Fatal(err)
 	}
-	mustRun(t, key, nil, "key", "store", "Secret", data)
+	mustRun(t, key, nil, "key", "store", "Secret", dataDirArg)
 	other := mustRun(t, "", nil, "key", "generate")
-	if code, _, stderr := runWith(t, other, nil, "key", "store", "Secret", data); code != 1 || !strings.Contains(stderr, "already has a key") {
+	if code, _, stderr := runWithInput(t, other, nil, "key", "store", "Secret", dataDirArg); code != 1 || !strings.Contains(stderr, "already has a key") {
 		t.Errorf("key store with a different key: exit code %d, want 1: %s", code, stderr)
 	}
 	s = startServer(t, dir)
-	wantSecret(t, s, "Secret")
-	stop(t, s)
+	wantEncryptedDocument(t, s, "Secret")
+	stopServer(t, s)
 	if out := mustRun(t, "", nil, "check", dir); !strings.Contains(out, "0 problems") {
 		t.Errorf("check printed %s, want 0 problems", out)
 	}
 	mustRun(t, "", nil, "compact", dir, "Secret")
-	if found := filesWith(t, dir, []byte(marker)); found != nil {
+	if found := findFilesContaining(t, dir, []byte(plaintextMarker)); found != nil {
 		t.Errorf("after compacting, the document is in plaintext in %q", found)
 	}
 	saved := filepath.Join(t.TempDir(), "out")
 	mustRun(t, key, nil, "salvage", "--key-file", "-", filepath.Join(dir, "Databases", "secret"), saved)
-	if filesWith(t, saved, []byte(marker)) == nil {
+	if findFilesContaining(t, saved, []byte(plaintextMarker)) == nil {
 		t.Error("salvage with the printed key finds nothing")
 	}
 	s = startServer(t, dir)
-	wantSecret(t, s, "Secret")
-	stop(t, s)
+	wantEncryptedDocument(t, s, "Secret")
+	stopServer(t, s)
 }
 
-func TestKey_StoredBeforeItsDatabase(t *testing.T) {
+func TestKey_NewDatabaseUsesKeyStoredInAdvance(t *testing.T) {
 	dir := t.TempDir()
-	stop(t, startServer(t, dir))
-	data := "--DataDir=" + dir
+	stopServer(t, startServer(t, dir))
+	dataDirArg := "--DataDir=" + dir
 	key := mustRun(t, "", nil, "key", "generate")
 	if !isKey(key) || key == mustRun(t, "", nil, "key", "generate") {
 		t.Fatalf("key generate wrote %q, want a new valid key each time", key)
 	}
-	mustRun(t, key, nil, "key", "store", "Secret", data)
+	mustRun(t, key, nil, "key", "store", "Secret", dataDirArg)
 	s := startServer(t, dir, encryptionArgs...)
-	createSecret(t, s, "Secret")
-	stop(t, s)
-	if got := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", data); got != key {
+	createEncryptedDatabase(t, s, "Secret")
+	stopServer(t, s)
+	if got := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", dataDirArg); got != key {
 		t.Error("the database has another key than was stored for it")
 	}
 }
 
-func TestKey_Rotate(t *testing.T) {
+func TestKey_RotateReplacesMasterKey(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir, encryptionArgs...)
-	createSecret(t, s, "One")
-	createSecret(t, s, "Two")
-	stop(t, s)
+	createEncryptedDatabase(t, s, "One")
+	createEncryptedDatabase(t, s, "Two")
+	stopServer(t, s)
 	master := filepath.Join(dir, "master.key")
 	before, err := os.ReadFile(master)
 	if err != nil || !isKey(string(before)) {
@@ -183,14 +183,14 @@ func TestKey_Rotate(t *testing.T) {
 		t.Fatalf("after the rotation, want a different valid master key; error: %v", err)
 	}
 	s = startServer(t, dir)
-	wantSecret(t, s, "One")
-	wantSecret(t, s, "Two")
-	stop(t, s)
+	wantEncryptedDocument(t, s, "One")
+	wantEncryptedDocument(t, s, "Two")
+	stopServer(t, s)
 	// The old master key no longer works.
 	if err := os.WriteFile(master, before, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, out := runToEnd(t, "key", "print", "One", "--yes-show", "--DataDir="+dir); code == 0 || !strings.Contains(out, "wrapped under master key") {
+	if code, out := runBinary(t, "key", "print", "One", "--yes-show", "--DataDir="+dir); code == 0 || !strings.Contains(out, "wrapped under master key") {
 		t.Errorf("exit code %d, want the command to be refused with an explanation: %s", code, out)
 	}
 }
@@ -205,48 +205,48 @@ func TestKey_RotateExternalMasterKey(t *testing.T) {
 	}
 	t.Setenv("ROOKERY_MASTER_KEY", old)
 	s := startServer(t, dir, encryptionArgs...)
-	createSecret(t, s, "Secret")
-	stop(t, s)
-	if found := filesWith(t, dir, []byte(old)); found != nil {
+	createEncryptedDatabase(t, s, "Secret")
+	stopServer(t, s)
+	if found := findFilesContaining(t, dir, []byte(old)); found != nil {
 		t.Errorf("the master key is in %q", found)
 	}
-	data := "--DataDir=" + dir
-	if code, out := runToEnd(t, "key", "rotate", data); code != 2 || !strings.Contains(out, "--to FILE") {
+	dataDirArg := "--DataDir=" + dir
+	if code, out := runBinary(t, "key", "rotate", dataDirArg); code != 2 || !strings.Contains(out, "--to FILE") {
 		t.Errorf("exit code %d, want the command to be refused with an explanation: %s", code, out)
 	}
-	mustRun(t, "", nil, "key", "rotate", "--to", file, data)
+	mustRun(t, "", nil, "key", "rotate", "--to", file, dataDirArg)
 	s = startServer(t, dir)
-	wantSecret(t, s, "Secret")
-	stop(t, s)
+	wantEncryptedDocument(t, s, "Secret")
+	stopServer(t, s)
 
 	t.Setenv("ROOKERY_MASTER_KEY", "")
-	named := "--Security.MasterKey.Path=" + file
-	s = startServer(t, dir, named)
-	wantSecret(t, s, "Secret")
-	stop(t, s)
-	mustRun(t, "", nil, "key", "rotate", "--finish", data, named)
-	s = startServer(t, dir, named)
-	wantSecret(t, s, "Secret")
-	stop(t, s)
-	if code, _, stderr := runWith(t, "", []string{"ROOKERY_MASTER_KEY=" + old}, "key", "print", "Secret", "--yes-show",
-		data); code == 0 || !strings.Contains(stderr, "wrapped under master key") {
+	keyPathArg := "--Security.MasterKey.Path=" + file
+	s = startServer(t, dir, keyPathArg)
+	wantEncryptedDocument(t, s, "Secret")
+	stopServer(t, s)
+	mustRun(t, "", nil, "key", "rotate", "--finish", dataDirArg, keyPathArg)
+	s = startServer(t, dir, keyPathArg)
+	wantEncryptedDocument(t, s, "Secret")
+	stopServer(t, s)
+	if code, _, stderr := runWithInput(t, "", []string{"ROOKERY_MASTER_KEY=" + old}, "key", "print", "Secret", "--yes-show",
+		dataDirArg); code == 0 || !strings.Contains(stderr, "wrapped under master key") {
 		t.Errorf("key print with the old master key: exit code %d, want an error about the master key: %s", code, stderr)
 	}
 }
 
 func TestKey_RejectsInvalidArguments(t *testing.T) {
 	dir := t.TempDir()
-	f := func(args []string, words ...string) {
+	wantRejected := func(args []string, words ...string) {
 		t.Helper()
 		wantRefusal(t, args, words...)
 	}
-	f([]string{"key", "print"}, "accepts 1 arg(s)")
-	f([]string{"key", "print", "a", "b"}, "accepts 1 arg(s)")
-	f([]string{"key", "rotate", "--to"}, "--to needs a value")
-	f([]string{"key", "print", "a", "--yes-show", "--DataDirr=x"}, "DataDir")
-	f([]string{"key", "print", "a", "--yes-show", "--DataDir=" + filepath.Join(dir, "nothing")}, "no data directory")
+	wantRejected([]string{"key", "print"}, "accepts 1 arg(s)")
+	wantRejected([]string{"key", "print", "a", "b"}, "accepts 1 arg(s)")
+	wantRejected([]string{"key", "rotate", "--to"}, "--to needs a value")
+	wantRejected([]string{"key", "print", "a", "--yes-show", "--DataDirr=x"}, "DataDir")
+	wantRejected([]string{"key", "print", "a", "--yes-show", "--DataDir=" + filepath.Join(dir, "nothing")}, "no data directory")
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
 		t.Errorf("a read-only command created %v, %v", entries, err)
 	}
-	f([]string{"key", "unknown"}, "unknown")
+	wantRejected([]string{"key", "unknown"}, "unknown")
 }

@@ -22,47 +22,47 @@ func masterKeyProgram(t *testing.T, script string) string {
 
 // The encrypted database loads if the program supplies the master key. If the program fails, only
 // that database is unavailable, and the error gives the reason.
-func TestMasterKey_FromAProgram(t *testing.T) {
+func TestMasterKey_IsLoadedFromProgram(t *testing.T) {
 	dir := t.TempDir()
 	key := strings.TrimSpace(mustRun(t, "", nil, "key", "generate"))
-	good := masterKeyProgram(t, `[ "$1" = production ] && grep -q LoadMasterKey && echo `+key)
+	workingProgram := masterKeyProgram(t, `[ "$1" = production ] && grep -q LoadMasterKey && echo `+key)
 	arguments := "--Security.MasterKey.Exec.Arguments=production"
-	s := startServer(t, dir, append([]string{good, arguments}, encryptionArgs...)...)
-	createSecret(t, s, "Secret")
+	s := startServer(t, dir, append([]string{workingProgram, arguments}, encryptionArgs...)...)
+	createEncryptedDatabase(t, s, "Secret")
 	s.createDatabase(t, "Plain")
-	stop(t, s)
+	stopServer(t, s)
 	if _, err := os.Stat(filepath.Join(dir, "master.key")); err == nil {
 		t.Error("a master key file was created although a program supplies the key")
 	}
-	s = startServer(t, dir, good, arguments)
-	wantSecret(t, s, "Secret")
-	stop(t, s)
+	s = startServer(t, dir, workingProgram, arguments)
+	wantEncryptedDocument(t, s, "Secret")
+	stopServer(t, s)
 
-	f := func(script string, words ...string) {
+	wantUnavailable := func(script string, words ...string) {
 		t.Helper()
 		s := startServer(t, dir, masterKeyProgram(t, script), "--Security.MasterKey.Exec.TimeoutInSec=1")
-		s.must(t, "GET", "/databases/Plain/stats", "")
-		a, err := s.request(t.Context(), "GET", "/databases/Secret/docs?id=a", "")
-		if err != nil || a.status != 503 {
-			t.Errorf("%s: status %d, %v; want 503", script, a.status, err)
+		s.mustRequest(t, "GET", "/databases/Plain/stats", "")
+		resp, err := s.request(t.Context(), "GET", "/databases/Secret/docs?id=a", "")
+		if err != nil || resp.status != 503 {
+			t.Errorf("%s: status %d, %v; want 503", script, resp.status, err)
 		}
 		for _, word := range words {
-			if !strings.Contains(string(a.body), word) {
-				t.Errorf("%s: the error does not contain %q: %s", script, word, a.body)
+			if !strings.Contains(string(resp.body), word) {
+				t.Errorf("%s: the error does not contain %q: %s", script, word, resp.body)
 			}
 		}
-		if strings.Contains(string(a.body)+s.log(), key) {
-			t.Errorf("%s: the key is shown: %s", script, a.body)
+		if strings.Contains(string(resp.body)+s.log(), key) {
+			t.Errorf("%s: the key is shown: %s", script, resp.body)
 		}
-		stop(t, s)
+		stopServer(t, s)
 	}
-	f("echo vault is sealed >&2; exit 3", "exit status 3", "vault is sealed")
-	f("exec sleep 60", "timed out")
-	f("echo not a key", "too few")
-	f("yes", "too many")
-	f("echo "+strings.Repeat("+", 43), "no key")
-	f("echo "+strings.Repeat("?", 44), "not base64")
-	f("echo AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", "wrapped under master key")
+	wantUnavailable("echo vault is sealed >&2; exit 3", "exit status 3", "vault is sealed")
+	wantUnavailable("exec sleep 60", "timed out")
+	wantUnavailable("echo not a key", "too few")
+	wantUnavailable("yes", "too many")
+	wantUnavailable("echo "+strings.Repeat("+", 43), "no key")
+	wantUnavailable("echo "+strings.Repeat("?", 44), "not base64")
+	wantUnavailable("echo AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", "wrapped under master key")
 }
 
 // The server refuses a master key file that other users can read, and does not replace one that is
@@ -70,25 +70,25 @@ func TestMasterKey_FromAProgram(t *testing.T) {
 func TestMasterKey_RejectsReadableOrLostFile(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir, encryptionArgs...)
-	createSecret(t, s, "Secret")
-	stop(t, s)
+	createEncryptedDatabase(t, s, "Secret")
+	stopServer(t, s)
 	master := filepath.Join(dir, "master.key")
 	if err := os.Chmod(master, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	f := func(word string) {
+	wantUnavailable := func(word string) {
 		t.Helper()
 		s := startServer(t, dir)
-		if a, err := s.request(t.Context(), "GET", "/databases/Secret/stats", ""); err != nil || a.status != 503 || !strings.Contains(string(a.body), word) {
-			t.Errorf("got status %d, %s, %v; want 503 with advice about the master key file", a.status, a.body, err)
+		if resp, err := s.request(t.Context(), "GET", "/databases/Secret/stats", ""); err != nil || resp.status != 503 || !strings.Contains(string(resp.body), word) {
+			t.Errorf("got status %d, %s, %v; want 503 with advice about the master key file", resp.status, resp.body, err)
 		}
-		stop(t, s)
+		stopServer(t, s)
 	}
-	f("chmod 600")
+	wantUnavailable("chmod 600")
 	if err := os.Remove(master); err != nil {
 		t.Fatal(err)
 	}
-	f("restore the key")
+	wantUnavailable("restore the key")
 	if _, err := os.Stat(master); err == nil {
 		t.Error("a new master key was made in the place of the lost one")
 	}

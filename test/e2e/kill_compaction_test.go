@@ -18,36 +18,36 @@ func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 	s := startServer(t, dir)
 	s.createDatabase(t, "Shop")
 	for batch := range batches {
-		s.must(t, "POST", "/databases/Shop/bulk_docs", batchOf(batch, rng))
+		s.mustRequest(t, "POST", "/databases/Shop/bulk_docs", newBatchBody(batch, rng))
 	}
-	want := s.must(t, "GET", "/databases/Shop/stats", "").documentCount(t)
+	want := s.mustRequest(t, "GET", "/databases/Shop/stats", "").documentCount(t)
 	if code := s.terminate(t); code != 0 {
 		t.Fatalf("exit code after an interrupt = %d, want 0", code)
 	}
-	left := map[string]int{}
+	stateCounts := map[string]int{}
 	for range killLoops(t) {
 		killCompaction(t, dir, time.Duration(rng.IntN(900))*time.Millisecond)
-		left[compactionState(filepath.Join(dir, "Databases", "shop"))]++
+		stateCounts[compactionState(filepath.Join(dir, "Databases", "shop"))]++
 		s = startServer(t, dir)
-		if got := s.must(t, "GET", "/databases/Shop/stats", "").documentCount(t); got != want {
-			t.Fatalf("%d documents after the killed compaction, want %d (seed %d, %v)", got, want, seed, left)
+		if got := s.mustRequest(t, "GET", "/databases/Shop/stats", "").documentCount(t); got != want {
+			t.Fatalf("%d documents after the killed compaction, want %d (seed %d, %v)", got, want, seed, stateCounts)
 		}
-		s.must(t, "PUT", "/databases/Shop/docs?id=users/0-0", `{"again":true}`)
+		s.mustRequest(t, "PUT", "/databases/Shop/docs?id=users/0-0", `{"again":true}`)
 		if code := s.terminate(t); code != 0 {
 			t.Fatalf("exit code after an interrupt = %d, want 0", code)
 		}
 	}
-	t.Logf("seed %d: kills left %v", seed, left)
-	if code, out := runToEnd(t, "compact", dir, "Shop"); code != 0 {
+	t.Logf("seed %d: kills left %v", seed, stateCounts)
+	if code, out := runBinary(t, "compact", dir, "Shop"); code != 0 {
 		t.Errorf("compact: exit code %d\n%s", code, out)
 	}
-	if code, out := runToEnd(t, "check", dir); code != 0 {
+	if code, out := runBinary(t, "check", dir); code != 0 {
 		t.Errorf("check: exit code %d\n%s", code, out)
 	}
 }
 
 // newBatchBody returns a batch request with 100 poorly compressible documents of about 2 KiB each.
-func batchOf(batch int, rng *rand.Rand) string {
+func newBatchBody(batch int, rng *rand.Rand) string {
 	var commands []string
 	for i := range 100 {
 		pad := make([]byte, 2000)
@@ -61,27 +61,27 @@ func batchOf(batch int, rng *rand.Rand) string {
 
 // killCompaction starts to compact the database Shop, and kills the process after the given delay,
 // unless it has finished by then.
-func killCompaction(t *testing.T, dir string, after time.Duration) {
+func killCompaction(t *testing.T, dir string, delay time.Duration) {
 	t.Helper()
-	cmd := command(t, "compact", dir, "Shop")
+	cmd := binaryCommand(t, "compact", dir, "Shop")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	timer := time.AfterFunc(after, func() { _ = cmd.Process.Kill() })
+	timer := time.AfterFunc(delay, func() { _ = cmd.Process.Kill() })
 	defer timer.Stop()
 	_ = cmd.Wait()
 }
 
 // compactionState describes what a killed compaction left in the database's directory.
 func compactionState(dir string) string {
-	has := func(name string) bool {
+	exists := func(name string) bool {
 		_, err := os.Stat(filepath.Join(dir, name))
 		return err == nil
 	}
 	switch {
-	case has("swap"):
+	case exists("swap"):
 		return "the swap marker"
-	case has("compact"):
+	case exists("compact"):
 		return "a partial copy"
 	}
 	return "nothing"

@@ -17,12 +17,12 @@ import (
 // killLoops returns how often to kill the server: ROOKERY_KILL_LOOPS, or 5.
 func killLoops(t *testing.T) int {
 	t.Helper()
-	return loops(t, "ROOKERY_KILL_LOOPS", 5)
+	return countFromEnv(t, "ROOKERY_KILL_LOOPS", 5)
 }
 
 // countFromEnv returns the positive number in an environment variable, or fallback if it is not
 // set.
-func loops(t *testing.T, variable string, fallback int) int {
+func countFromEnv(t *testing.T, variable string, fallback int) int {
 	t.Helper()
 	text := os.Getenv(variable)
 	if text == "" {
@@ -41,7 +41,7 @@ const killWriters = 16
 // Every write that was acknowledged before a kill is intact after the restart, and no batch is
 // partly applied.
 func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
-	smokeTest(t)
+	markSmokeTest(t)
 	loops := killLoops(t)
 	const seed = 7
 	t.Logf("seed %d, %d loops", seed, loops)
@@ -54,7 +54,7 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 	for loop := range loops {
 		h.writeUntilKilled(t, s, loop, 1+rng.IntN(600))
 		s = startServer(t, dir)
-		h.check(t, s, loop, rng)
+		h.checkIteration(t, s, loop, rng)
 		if t.Failed() {
 			return
 		}
@@ -63,13 +63,13 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 	if code := s.terminate(t); code != 0 {
 		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 	}
-	if code, out := runToEnd(t, "check", dir); code != 0 {
+	if code, out := runBinary(t, "check", dir); code != 0 {
 		t.Errorf("check after %d kills: exit code %d\n%s", loops, code, out)
 	}
 }
 
 // writeHistory records which writes were sent, and which were acknowledged.
-type history struct {
+type writeHistory struct {
 	mu        sync.Mutex        // guards the maps
 	acked     map[string]string // value of the field V, by document ID; each ID is written once
 	inFlight  map[string]string // writes that had no response when the server was killed
@@ -77,13 +77,13 @@ type history struct {
 	lastSent  map[int]int       // last number sent, by writer
 }
 
-func newHistory() *history {
-	return &history{acked: map[string]string{}, inFlight: map[string]string{}, lastAcked: map[int]int{}, lastSent: map[int]int{}}
+func newHistory() *writeHistory {
+	return &writeHistory{acked: map[string]string{}, inFlight: map[string]string{}, lastAcked: map[int]int{}, lastSent: map[int]int{}}
 }
 
 // writeUntilKilled runs the writers until the given number of writes is acknowledged, and then
 // kills the server while they are still writing.
-func (h *history) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
+func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -111,7 +111,7 @@ func (h *history) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 
 // write performs one write, chosen by n: either a new document, or a batch that updates the
 // writer's pair of documents. It returns false once the server has exited.
-func (h *history) write(ctx context.Context, t *testing.T, s *server, loop, w, n int) bool {
+func (h *writeHistory) write(ctx context.Context, t *testing.T, s *server, loop, w, n int) bool {
 	t.Helper()
 	if n%4 == 3 {
 		return h.writeBatch(ctx, t, s, w)
@@ -119,12 +119,12 @@ func (h *history) write(ctx context.Context, t *testing.T, s *server, loop, w, n
 	id := fmt.Sprintf("kills/%d-%d-%d", loop, w, n)
 	value := fmt.Sprintf("%s %s", id, strings.Repeat("x", n%7*150))
 	h.set(h.inFlight, id, value)
-	a, err := s.request(ctx, "PUT", "/databases/Kills/docs?id="+id, fmt.Sprintf(`{"V":%q,"@metadata":{"@collection":"Kills"}}`, value))
+	resp, err := s.request(ctx, "PUT", "/databases/Kills/docs?id="+id, fmt.Sprintf(`{"V":%q,"@metadata":{"@collection":"Kills"}}`, value))
 	if err != nil {
 		return false
 	}
-	if a.status != 201 {
-		t.Errorf("PUT %s: status %d: %s", id, a.status, a.body)
+	if resp.status != 201 {
+		t.Errorf("PUT %s: status %d: %s", id, resp.status, resp.body)
 		return false
 	}
 	h.mu.Lock()
@@ -135,7 +135,7 @@ func (h *history) write(ctx context.Context, t *testing.T, s *server, loop, w, n
 }
 
 // writeBatch increments writer w's number in two documents in one batch. The two must never differ.
-func (h *history) writeBatch(ctx context.Context, t *testing.T, s *server, w int) bool {
+func (h *writeHistory) writeBatch(ctx context.Context, t *testing.T, s *server, w int) bool {
 	t.Helper()
 	h.mu.Lock()
 	h.lastSent[w]++
@@ -144,12 +144,12 @@ func (h *history) writeBatch(ctx context.Context, t *testing.T, s *server, w int
 	put := func(side string) string {
 		return fmt.Sprintf(`{"Type":"PUT","Id":"pairs/%d-%s","Document":{"V":"%d","@metadata":{"@collection":"Pairs"}}}`, w, side, n)
 	}
-	a, err := s.request(ctx, "POST", "/databases/Kills/bulk_docs", `{"Commands":[`+put("left")+","+put("right")+`]}`)
+	resp, err := s.request(ctx, "POST", "/databases/Kills/bulk_docs", `{"Commands":[`+put("left")+","+put("right")+`]}`)
 	if err != nil {
 		return false
 	}
-	if a.status != 201 {
-		t.Errorf("POST bulk_docs: status %d: %s", a.status, a.body)
+	if resp.status != 201 {
+		t.Errorf("POST bulk_docs: status %d: %s", resp.status, resp.body)
 		return false
 	}
 	h.mu.Lock()
@@ -158,7 +158,7 @@ func (h *history) writeBatch(ctx context.Context, t *testing.T, s *server, w int
 	return true
 }
 
-func (h *history) set(m map[string]string, id, value string) {
+func (h *writeHistory) set(m map[string]string, id, value string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	m[id] = value
@@ -166,7 +166,7 @@ func (h *history) set(m map[string]string, id, value string) {
 
 // checkIteration verifies the documents of this iteration, all pairs, and a sample of older
 // documents.
-func (h *history) check(t *testing.T, s *server, loop int, rng *rand.Rand) {
+func (h *writeHistory) checkIteration(t *testing.T, s *server, loop int, rng *rand.Rand) {
 	t.Helper()
 	prefix := fmt.Sprintf("kills/%d-", loop)
 	for id, value := range h.acked {
@@ -175,7 +175,7 @@ func (h *history) check(t *testing.T, s *server, loop int, rng *rand.Rand) {
 		}
 	}
 	for id, value := range h.inFlight {
-		if got, found := load(t, s, id); found && got != value {
+		if got, found := loadValue(t, s, id); found && got != value {
 			t.Errorf("%s was not acknowledged and is partly stored: got %q, want %q or nothing", id, got, value)
 		} else if found {
 			h.acked[id] = value // the write was applied, so it must persist from now on
@@ -186,21 +186,21 @@ func (h *history) check(t *testing.T, s *server, loop int, rng *rand.Rand) {
 }
 
 // checkAll verifies every acknowledged document, and that there are no others.
-func (h *history) checkAll(t *testing.T, s *server) {
+func (h *writeHistory) checkAll(t *testing.T, s *server) {
 	t.Helper()
 	for id, value := range maps.All(h.acked) {
 		h.wantDocument(t, s, id, value)
 	}
 	var stats struct{ Collections map[string]int64 }
-	s.must(t, "GET", "/databases/Kills/collections/stats", "").decode(t, &stats)
+	s.mustRequest(t, "GET", "/databases/Kills/collections/stats", "").decode(t, &stats)
 	if got, want := stats.Collections["Kills"], int64(len(h.acked)); got != want {
 		t.Errorf("documents in Kills: got %d, want %d", got, want)
 	}
 }
 
-func (h *history) wantDocument(t *testing.T, s *server, id, value string) {
+func (h *writeHistory) wantDocument(t *testing.T, s *server, id, value string) {
 	t.Helper()
-	got, found := load(t, s, id)
+	got, found := loadValue(t, s, id)
 	if !found {
 		t.Errorf("%s was acknowledged and is lost", id)
 	} else if got != value {
@@ -210,11 +210,11 @@ func (h *history) wantDocument(t *testing.T, s *server, id, value string) {
 
 // checkPairs checks that both documents of each pair have the same number, which is between the
 // last one acknowledged and the last one sent.
-func (h *history) checkPairs(t *testing.T, s *server) {
+func (h *writeHistory) checkPairs(t *testing.T, s *server) {
 	t.Helper()
 	for w, sent := range h.lastSent {
-		left, found := load(t, s, fmt.Sprintf("pairs/%d-left", w))
-		right, _ := load(t, s, fmt.Sprintf("pairs/%d-right", w))
+		left, found := loadValue(t, s, fmt.Sprintf("pairs/%d-left", w))
+		right, _ := loadValue(t, s, fmt.Sprintf("pairs/%d-right", w))
 		if left != right {
 			t.Errorf("pair of writer %d: a batch is partly applied: left %q, right %q", w, left, right)
 		}
@@ -228,25 +228,25 @@ func (h *history) checkPairs(t *testing.T, s *server) {
 
 // loadValue returns the field V of a document in the database Kills, and whether the document
 // exists.
-func load(t *testing.T, s *server, id string) (string, bool) {
+func loadValue(t *testing.T, s *server, id string) (string, bool) {
 	t.Helper()
-	return loadFrom(t, s, "Kills", id)
+	return loadValueFrom(t, s, "Kills", id)
 }
 
 // loadValueFrom is like loadValue, but for the given database.
-func loadFrom(t *testing.T, s *server, database, id string) (string, bool) {
+func loadValueFrom(t *testing.T, s *server, database, id string) (string, bool) {
 	t.Helper()
-	a, err := s.request(t.Context(), "GET", "/databases/"+database+"/docs?id="+id, "")
+	resp, err := s.request(t.Context(), "GET", "/databases/"+database+"/docs?id="+id, "")
 	if err != nil {
 		t.Fatalf("GET %s: %v\n%s", id, err, s.log())
 	}
-	if a.status == 404 {
+	if resp.status == 404 {
 		return "", false
 	}
 	var found struct{ Results []struct{ V string } }
-	a.decode(t, &found)
-	if a.status != 200 || len(found.Results) != 1 {
-		t.Fatalf("GET %s: status %d: %s", id, a.status, a.body)
+	resp.decode(t, &found)
+	if resp.status != 200 || len(found.Results) != 1 {
+		t.Fatalf("GET %s: status %d: %s", id, resp.status, resp.body)
 	}
 	return found.Results[0].V, true
 }

@@ -7,10 +7,10 @@ import (
 )
 
 // serverCount is the number of servers that share the machine.
-const dozen = 12
+const serverCount = 12
 
 // serverLimitMiB is the memory limit of each server.
-const dozenMiB = 512
+const serverLimitMiB = 512
 
 // A dozen servers run on one machine, each with one CPU and little memory. All of them accept
 // writes at the same time, and stay responsive.
@@ -19,10 +19,10 @@ func TestServer_ADozenShareTheMachine(t *testing.T) {
 		t.Skip("runs the real binary")
 	}
 	t.Setenv("GOMAXPROCS", "1")
-	t.Setenv("GOMEMLIMIT", fmt.Sprintf("%dMiB", dozenMiB/4*3))
-	var servers [dozen]*server
+	t.Setenv("GOMEMLIMIT", fmt.Sprintf("%dMiB", serverLimitMiB/4*3))
+	var servers [serverCount]*server
 	for i := range servers {
-		servers[i] = startConfined(t, dozenMiB<<20, t.TempDir(), fmt.Sprintf("--Memory.LimitInMb=%d", dozenMiB))
+		servers[i] = startConfined(t, serverLimitMiB<<20, t.TempDir(), fmt.Sprintf("--Memory.LimitInMb=%d", serverLimitMiB))
 	}
 	var clients sync.WaitGroup
 	for i, s := range servers {
@@ -33,13 +33,13 @@ func TestServer_ADozenShareTheMachine(t *testing.T) {
 	var total int64
 	for i, s := range servers {
 		var stats struct{ CountOfDocuments int }
-		s.must(t, "GET", "/databases/Peak/stats", "").decode(t, &stats)
+		s.mustRequest(t, "GET", "/databases/Peak/stats", "").decode(t, &stats)
 		if stats.CountOfDocuments != 500 {
 			t.Errorf("server %d: %d documents, want 500", i, stats.CountOfDocuments)
 		}
 		anonymous, peak := s.processBytes("RssAnon"), s.residentPeak()
-		if peak > dozenMiB<<20 {
-			t.Errorf("server %d: %d MiB resident at the peak, %d are allowed", i, peak>>20, dozenMiB)
+		if peak > serverLimitMiB<<20 {
+			t.Errorf("server %d: %d MiB resident at the peak, %d are allowed", i, peak>>20, serverLimitMiB)
 		}
 		t.Logf("server %d: %d MiB anonymous, %d MiB resident at the peak", i, anonymous>>20, peak>>20)
 		total += anonymous

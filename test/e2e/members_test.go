@@ -16,38 +16,38 @@ func TestCluster_FormsFromServerOfEarlierRelease(t *testing.T) {
 	}
 	c := &testCluster{t: t, servers: []*server{startServer(t, filepath.Join(dir, "stopped"))}}
 	first := c.servers[0]
-	want := string(first.must(t, "GET", "/databases/small/stats", "").field(t, "CountOfDocuments"))
+	want := string(first.mustRequest(t, "GET", "/databases/small/stats", "").field(t, "CountOfDocuments"))
 	c.servers = append(c.servers, startServer(t, t.TempDir(), "--join", first.url))
 	c.waitUntil("both nodes are voters", func(s *server) bool {
-		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 2
+		return strings.Count(string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 2
 	})
-	first.must(t, "PUT", "/admin/databases/node?name=small&node=B", "")
+	first.mustRequest(t, "PUT", "/admin/databases/node?name=small&node=B", "")
 	c.waitUntil("both have the database", func(s *server) bool {
-		return string(s.must(t, "GET", "/admin/databases?name=small", "").field(t, "Topology", "Members")) == `["A","B"]`
+		return string(s.mustRequest(t, "GET", "/admin/databases?name=small", "").field(t, "Topology", "Members")) == `["A","B"]`
 	})
-	if got := string(c.servers[1].must(t, "GET", "/databases/small/stats", "").field(t, "CountOfDocuments")); got != want || got == "0" {
+	if got := string(c.servers[1].mustRequest(t, "GET", "/databases/small/stats", "").field(t, "CountOfDocuments")); got != want || got == "0" {
 		t.Errorf("the replica has %s documents, want %s", got, want)
 	}
 }
 
 // On a graceful shutdown, the leader transfers leadership before its process exits.
-func TestCluster_HandsOverWhenItsLeaderStops(t *testing.T) {
-	c := startNodes(t, 3)
-	leader := func(s *server) string {
-		return strings.Trim(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Leader")), `"`)
+func TestCluster_TransfersLeadershipOnGracefulShutdown(t *testing.T) {
+	c := startCluster(t, 3)
+	reportedLeader := func(s *server) string {
+		return strings.Trim(string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Leader")), `"`)
 	}
-	before := leader(c.servers[0])
-	i := int(before[0] - 'A')
+	oldLeader := reportedLeader(c.servers[0])
+	i := int(oldLeader[0] - 'A')
 	if code := c.servers[i].terminate(t); code != 0 {
 		t.Fatalf("exit code after an interrupt = %d, want 0", code)
 	}
 	var leaders []string
 	for n, s := range c.servers {
 		if n != i {
-			leaders = append(leaders, leader(s))
+			leaders = append(leaders, reportedLeader(s))
 		}
 	}
-	if leaders[0] == before && leaders[1] == before { // one of them is the leader; the other may not know that yet
-		t.Errorf("after node %s has ended, all others still report it as the leader", before)
+	if leaders[0] == oldLeader && leaders[1] == oldLeader { // one of them is the leader; the other may not know that yet
+		t.Errorf("after node %s has ended, all others still report it as the leader", oldLeader)
 	}
 }

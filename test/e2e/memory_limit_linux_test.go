@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	importWriters = 8
-	importReaders = 2
-	importBatch   = 500 // documents per request
-	importSize    = 500 // approximate bytes of text per document
-	oomTimeout    = 3 * time.Second
+	importWriters   = 8
+	importReaders   = 2
+	importBatchDocs = 500 // documents per request
+	importDocBytes  = 500 // approximate bytes of text per document
+	oomTimeout      = 3 * time.Second
 )
 
 // A server under a kernel memory limit imports many documents from several clients while others
@@ -38,40 +38,40 @@ const (
 // with a memory limit. ROOKERY_IMPORT_DOCUMENTS sets the number of documents, and
 // ROOKERY_MEMORY_LOOPS how often the limit is lowered.
 func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
-	documents, rounds := loops(t, "ROOKERY_IMPORT_DOCUMENTS", 24_000), loops(t, "ROOKERY_MEMORY_LOOPS", 2)
+	documents, rounds := countFromEnv(t, "ROOKERY_IMPORT_DOCUMENTS", 24_000), countFromEnv(t, "ROOKERY_MEMORY_LOOPS", 2)
 	for _, mib := range []int64{256, 128} {
 		t.Run(fmt.Sprintf("%dMiB", mib), func(t *testing.T) {
 			dir := t.TempDir()
 			start := func() *server {
 				return startConfined(t, max(mib, 256)<<20, dir, fmt.Sprintf("--Memory.LimitInMb=%d", mib))
 			}
-			i := &importLoad{server: start()}
-			i.server.createDatabase(t, "Import")
-			began := time.Now()
-			i.run(t, documents, nil)
-			took := time.Since(began)
-			i.wantCount(t)
-			resident, anonymous := i.server.residentPeak(), i.peak.Load()
+			l := &importLoad{server: start()}
+			l.server.createDatabase(t, "Import")
+			startedAt := time.Now()
+			l.run(t, documents, nil)
+			took := time.Since(startedAt)
+			l.wantCount(t)
+			resident, anonymous := l.server.residentPeak(), l.peak.Load()
 			if anonymous > mib<<20 {
 				t.Errorf("%d MiB of anonymous memory, %d are allowed", anonymous>>20, mib)
 			}
 			t.Logf("%d documents in %v; %d MiB anonymous, %d MiB resident at the peak with mapped files",
-				i.count(), took.Round(time.Millisecond), anonymous>>20, resident>>20)
+				l.count(), took.Round(time.Millisecond), anonymous>>20, resident>>20)
 			for round := range rounds {
-				i.run(t, 1<<30, func() { i.starveMemory(t, round) })
-				i.server = start()
-				i.wantCount(t)
+				l.run(t, 1<<30, func() { l.starveMemory(t, round) })
+				l.server = start()
+				l.wantCount(t)
 			}
-			t.Logf("out of memory %d times, killed %d times; %d documents", i.oomExits, i.killed, i.count())
+			t.Logf("out of memory %d times, killed %d times; %d documents", l.oomExits, l.killed, l.count())
 		})
 	}
 }
 
 // startConfined starts the server on dir, with a kernel limit on its private memory. It also makes
 // thread stacks small, because the limit counts a whole stack whether or not it is used.
-func startConfined(t *testing.T, limit int64, dir string, more ...string) *server {
+func startConfined(t *testing.T, limit int64, dir string, extraArgs ...string) *server {
 	t.Helper()
-	cmd := command(t, append(serveArgs(dir), more...)...)
+	cmd := binaryCommand(t, append(serveArgs(dir), extraArgs...)...)
 	args := append(strings.Fields(os.Getenv("ROOKERY_SMALL_RUN")), "sh", "-c", fmt.Sprintf(`ulimit -s 1024 && ulimit -d %d && exec "$@"`, limit>>10), "sh")
 	return startCommand(t, exec.Command(args[0], append(args[1:], cmd.Args...)...))
 }
@@ -98,34 +98,34 @@ type importLoad struct {
 }
 
 // count returns the number of acknowledged documents.
-func (i *importLoad) count() int64 {
+func (l *importLoad) count() int64 {
 	var batches int64
-	for w := range i.acked {
-		batches += i.acked[w].Load()
+	for w := range l.acked {
+		batches += l.acked[w].Load()
 	}
-	return batches * importBatch
+	return batches * importBatchDocs
 }
 
 // run runs the writers and readers until the given number of documents is stored. If crash is not
 // nil, run calls it to bring the server down, and the load ends with the server.
-func (i *importLoad) run(t *testing.T, documents int, crash func()) {
+func (l *importLoad) run(t *testing.T, documents int, crash func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	var writers, readers sync.WaitGroup
 	for w := range importWriters {
 		writers.Go(func() {
-			for ctx.Err() == nil && i.count() < int64(documents) && i.put(ctx, t, w, crash != nil) {
+			for ctx.Err() == nil && l.count() < int64(documents) && l.put(ctx, t, w, crash != nil) {
 			}
 		})
 	}
-	reading, stop := context.WithCancel(ctx)
+	readCtx, stop := context.WithCancel(ctx)
 	for r := range importReaders {
-		readers.Go(func() { i.read(reading, t, rand.New(rand.NewPCG(uint64(r), 3))) })
+		readers.Go(func() { l.read(readCtx, t, rand.New(rand.NewPCG(uint64(r), 3))) })
 	}
 	readers.Go(func() {
-		for ; reading.Err() == nil; time.Sleep(10 * time.Millisecond) {
-			i.peak.Store(max(i.peak.Load(), i.server.processBytes("RssAnon")))
+		for ; readCtx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+			l.peak.Store(max(l.peak.Load(), l.server.processBytes("RssAnon")))
 		}
 	})
 	if crash != nil {
@@ -138,59 +138,59 @@ func (i *importLoad) run(t *testing.T, documents int, crash func()) {
 
 // put writes the next batch of writer w. It returns false if the write fails, which also fails the
 // test unless the connection failed and crashExpected is set.
-func (i *importLoad) put(ctx context.Context, t *testing.T, w int, crashExpected bool) bool {
+func (l *importLoad) put(ctx context.Context, t *testing.T, w int, crashExpected bool) bool {
 	t.Helper()
-	number := i.acked[w].Load()
+	number := l.acked[w].Load()
 	var body strings.Builder
 	body.WriteString(`{"Commands":[`)
-	for n := range importBatch {
+	for n := range importBatchDocs {
 		if n > 0 {
 			body.WriteByte(',')
 		}
 		fmt.Fprintf(&body, `{"Type":"PUT","Id":"import/%d-%d-%d","Document":{"V":"%d","Text":%q,"@metadata":{"@collection":"Import"}}}`,
-			w, number, n, number, strings.Repeat("words ", importSize/6))
+			w, number, n, number, strings.Repeat("words ", importDocBytes/6))
 	}
 	body.WriteString("]}")
-	a, err := i.server.request(ctx, "POST", "/databases/Import/bulk_docs", body.String())
+	resp, err := l.server.request(ctx, "POST", "/databases/Import/bulk_docs", body.String())
 	if err != nil && crashExpected {
 		return false
 	}
-	if err != nil || a.status != 201 {
-		t.Errorf("bulk_docs: %v, status %d: %.300s\n%s", err, a.status, a.body, tail(i.server.log()))
+	if err != nil || resp.status != 201 {
+		t.Errorf("bulk_docs: %v, status %d: %.300s\n%s", err, resp.status, resp.body, tail(l.server.log()))
 		return false
 	}
-	i.acked[w].Add(1)
+	l.acked[w].Add(1)
 	return true
 }
 
 // read reads acknowledged documents until ctx is canceled or the server exits.
-func (i *importLoad) read(ctx context.Context, t *testing.T, rng *rand.Rand) {
+func (l *importLoad) read(ctx context.Context, t *testing.T, rng *rand.Rand) {
 	t.Helper()
 	for ctx.Err() == nil {
 		w := rng.IntN(importWriters)
-		batches := i.acked[w].Load()
+		batches := l.acked[w].Load()
 		if batches == 0 {
 			continue
 		}
-		id := fmt.Sprintf("import/%d-%d-%d", w, rng.Int64N(batches), rng.IntN(importBatch))
-		a, err := i.server.request(ctx, "GET", "/databases/Import/docs?id="+id, "")
+		id := fmt.Sprintf("import/%d-%d-%d", w, rng.Int64N(batches), rng.IntN(importBatchDocs))
+		resp, err := l.server.request(ctx, "GET", "/databases/Import/docs?id="+id, "")
 		if err != nil {
 			return
 		}
-		if a.status != 200 {
-			t.Errorf("GET %s while others write: status %d: %.300s", id, a.status, a.body)
+		if resp.status != 200 {
+			t.Errorf("GET %s while others write: status %d: %.300s", id, resp.status, resp.body)
 		}
 	}
 }
 
 // starveMemory waits for a few more batches, lowers the server's memory limit below its usage, and
 // waits for it to exit. It kills a server that survives for oomTimeout.
-func (i *importLoad) starveMemory(t *testing.T, round int) {
+func (l *importLoad) starveMemory(t *testing.T, round int) {
 	t.Helper()
-	for from := i.count(); i.count() < from+int64(4+round%5)*importBatch; time.Sleep(time.Millisecond) {
+	for from := l.count(); l.count() < from+int64(4+round%5)*importBatchDocs; time.Sleep(time.Millisecond) {
 		select {
-		case <-i.server.exited:
-			t.Errorf("the server exited unexpectedly:\n%s", tail(i.server.log()))
+		case <-l.server.exited:
+			t.Errorf("the server exited unexpectedly:\n%s", tail(l.server.log()))
 			return
 		case <-t.Context().Done():
 			return
@@ -198,37 +198,37 @@ func (i *importLoad) starveMemory(t *testing.T, round int) {
 		}
 	}
 	limit := unix.Rlimit{Cur: 1 << 20, Max: 1 << 20}
-	if err := unix.Prlimit(i.server.cmd.Process.Pid, syscall.RLIMIT_DATA, &limit, nil); err != nil {
+	if err := unix.Prlimit(l.server.cmd.Process.Pid, syscall.RLIMIT_DATA, &limit, nil); err != nil {
 		t.Logf("cannot lower the memory limit: %v", err)
-		i.server.kill()
+		l.server.kill()
 	}
 	select {
-	case <-i.server.exited:
-		i.oomExits++
+	case <-l.server.exited:
+		l.oomExits++
 	case <-time.After(oomTimeout):
-		i.killed++
-		i.server.kill()
+		l.killed++
+		l.server.kill()
 	}
 }
 
 // wantCount checks that the last acknowledged batch of each writer is stored, that no batch is
 // partial, and that there are not too many documents.
-func (i *importLoad) wantCount(t *testing.T) {
+func (l *importLoad) wantCount(t *testing.T) {
 	t.Helper()
-	for w := range i.acked {
-		last := i.acked[w].Load() - 1
-		for n := 0; n < importBatch && last >= 0; n += importBatch / 5 {
+	for w := range l.acked {
+		last := l.acked[w].Load() - 1
+		for n := 0; n < importBatchDocs && last >= 0; n += importBatchDocs / 5 {
 			id := fmt.Sprintf("import/%d-%d-%d", w, last, n)
-			if got, found := loadFrom(t, i.server, "Import", id); !found || got != strconv.FormatInt(last, 10) {
+			if got, found := loadValueFrom(t, l.server, "Import", id); !found || got != strconv.FormatInt(last, 10) {
 				t.Errorf("%s was acknowledged, but is missing or wrong: got %q (found: %v)", id, got, found)
 			}
 		}
 	}
 	var stats struct{ CountOfDocuments int64 }
-	i.server.must(t, "GET", "/databases/Import/stats", "").decode(t, &stats)
-	got, least := stats.CountOfDocuments, i.count()
-	if got < least || got > least+importWriters*importBatch || got%importBatch != 0 {
-		t.Errorf("%d documents are stored, %d were acknowledged in batches of %d", got, least, importBatch)
+	l.server.mustRequest(t, "GET", "/databases/Import/stats", "").decode(t, &stats)
+	got, acked := stats.CountOfDocuments, l.count()
+	if got < acked || got > acked+importWriters*importBatchDocs || got%importBatchDocs != 0 {
+		t.Errorf("%d documents are stored, %d were acknowledged in batches of %d", got, acked, importBatchDocs)
 	}
 }
 

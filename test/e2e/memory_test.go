@@ -22,10 +22,10 @@ type memoryStats struct {
 	DataFiles []struct{ Path string }
 }
 
-func (s *server) memory(t *testing.T) memoryStats {
+func (s *server) memoryStats(t *testing.T) memoryStats {
 	t.Helper()
 	var stats memoryStats
-	s.must(t, "GET", "/admin/debug/memory/stats", "").decode(t, &stats)
+	s.mustRequest(t, "GET", "/admin/debug/memory/stats", "").decode(t, &stats)
 	return stats
 }
 
@@ -38,9 +38,9 @@ func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 	for c := range clients {
 		writers.Go(func() {
 			for i := range documents {
-				a, err := s.request(t.Context(), "PUT", fmt.Sprintf("/databases/Peak/docs?id=large/%d-%d", c, i), `{"Text":"`+text+`"}`)
-				if err != nil || a.status != 201 {
-					t.Errorf("PUT: %v, status %d: %.200s", err, a.status, a.body)
+				resp, err := s.request(t.Context(), "PUT", fmt.Sprintf("/databases/Peak/docs?id=large/%d-%d", c, i), `{"Text":"`+text+`"}`)
+				if err != nil || resp.status != 201 {
+					t.Errorf("PUT: %v, status %d: %.200s", err, resp.status, resp.body)
 					return
 				}
 			}
@@ -49,7 +49,7 @@ func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 	done := make(chan struct{})
 	go func() { writers.Wait(); close(done) }()
 	for {
-		peak = max(peak, s.memory(t).Anonymous)
+		peak = max(peak, s.memoryStats(t).Anonymous)
 		select {
 		case <-done:
 			return peak
@@ -63,18 +63,18 @@ func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 // that remains.
 func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 	s := startServer(t, t.TempDir(), "--Memory.GiveBackAfterIdleInSec=1")
-	if s.memory(t).Resident == 0 {
+	if s.memoryStats(t).Resident == 0 {
 		t.Skip("this system does not report the memory of a process")
 	}
 	s.createDatabase(t, "Peak")
-	before := s.memory(t)
+	before := s.memoryStats(t)
 	peak := s.putLarge(t, 4, 5)
 	if peak < before.Anonymous+64<<20 {
 		t.Fatalf("anonymous memory was %d bytes at the peak and %d before, want a rise of at least 64 MiB for a meaningful test", peak, before.Anonymous)
 	}
 	var after memoryStats
 	for deadline := time.Now().Add(45 * time.Second); time.Now().Before(deadline); time.Sleep(time.Second) {
-		if after = s.memory(t); after.Anonymous < before.Anonymous+24<<20 {
+		if after = s.memoryStats(t); after.Anonymous < before.Anonymous+24<<20 {
 			break
 		}
 	}
@@ -82,7 +82,7 @@ func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 		t.Errorf("anonymous memory: %d before, %d at the peak, %d after it, released %d times; want it back within 24 MiB of the start",
 			before.Anonymous, peak, after.Anonymous, after.TimesGivenBack)
 	}
-	if off := after.Explained - after.Resident; off > after.Resident/10 || off < -after.Resident/10 {
+	if difference := after.Explained - after.Resident; difference > after.Resident/10 || difference < -after.Resident/10 {
 		t.Errorf("the statistics account for %d of %d resident bytes, want them within a tenth", after.Explained, after.Resident)
 	}
 	if len(after.DataFiles) == 0 {
@@ -94,7 +94,7 @@ func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 
 func TestServer_DerivesProfileFromMemoryLimit(t *testing.T) {
 	s := startServer(t, t.TempDir(), "--Memory.LimitInMb=128")
-	got := s.memory(t)
+	got := s.memoryStats(t)
 	if got.Limit.Bytes != 128<<20 || got.Limit.Source != "setting" || got.Profile.FlushAbove != 4<<20 || got.Profile.MaxUnflushed != 32<<20 {
 		t.Errorf("memory statistics = %+v, want a limit of 128 MiB from the setting, FlushAbove 4 MiB and MaxUnflushed 32 MiB", got)
 	}
@@ -102,7 +102,7 @@ func TestServer_DerivesProfileFromMemoryLimit(t *testing.T) {
 
 // smallMemoryBytes returns the memory limit for the low-memory tests: ROOKERY_SMALL_MIB, or 256
 // MiB.
-func smallBytes(t *testing.T) int64 {
+func smallMemoryBytes(t *testing.T) int64 {
 	t.Helper()
 	text := os.Getenv("ROOKERY_SMALL_MIB")
 	if text == "" {
@@ -119,7 +119,7 @@ func smallBytes(t *testing.T) int64 {
 // documents, write large documents and read large responses. It also keeps all acknowledged writes.
 // "make small" runs this test with a configurable limit.
 func TestServer_WorksWithinLittleMemory(t *testing.T) {
-	limit := smallBytes(t)
+	limit := smallMemoryBytes(t)
 	dir := t.TempDir()
 	arg := fmt.Sprintf("--Memory.LimitInMb=%d", limit>>20)
 	s := startServer(t, dir, arg)
@@ -135,15 +135,15 @@ func TestServer_WorksWithinLittleMemory(t *testing.T) {
 	}
 	writers.Wait()
 	peak := s.putLarge(t, 2, 8)
-	s.must(t, "GET", "/databases/Peak/docs?pageSize=1000", "")
-	if stats := s.memory(t); stats.Resident > 0 && max(peak, stats.Anonymous) > limit {
+	s.mustRequest(t, "GET", "/databases/Peak/docs?pageSize=1000", "")
+	if stats := s.memoryStats(t); stats.Resident > 0 && max(peak, stats.Anonymous) > limit {
 		t.Errorf("%d bytes at the peak, %d now; %d are allowed", peak, stats.Anonymous, limit)
 	}
 	t.Logf("%d MiB of memory at the peak of large documents, of %d", peak>>20, limit>>20)
 	s.kill()
 	s = startServer(t, dir, arg)
 	var stats struct{ CountOfDocuments int }
-	s.must(t, "GET", "/databases/Peak/stats", "").decode(t, &stats)
+	s.mustRequest(t, "GET", "/databases/Peak/stats", "").decode(t, &stats)
 	if want := clients*batches*batch + 2*8; stats.CountOfDocuments != want {
 		t.Errorf("%d documents after a kill, want %d", stats.CountOfDocuments, want)
 	}
@@ -162,8 +162,8 @@ func (s *server) putBatch(t *testing.T, client, number, count int) {
 			client, number, i, strings.Repeat("y", 1000))
 	}
 	body.WriteString("]}")
-	a, err := s.request(t.Context(), "POST", "/databases/Peak/bulk_docs", body.String())
-	if err != nil || a.status != 201 {
-		t.Errorf("bulk_docs: %v, status %d: %.300s", err, a.status, a.body)
+	resp, err := s.request(t.Context(), "POST", "/databases/Peak/bulk_docs", body.String())
+	if err != nil || resp.status != 201 {
+		t.Errorf("bulk_docs: %v, status %d: %.300s", err, resp.status, resp.body)
 	}
 }

@@ -13,19 +13,19 @@ import (
 // replica. The test uses real processes, and checks the output that an operator would see.
 func TestObserver_ReplacesAKilledNode(t *testing.T) {
 	const a, b, spare = 0, 1, 2
-	c := testnodes.Start(t, testnodes.Options{Binary: command(t).Path, Replicas: 2, Settings: []string{
+	c := testnodes.Start(t, testnodes.Options{Binary: binaryCommand(t).Path, Replicas: 2, Settings: []string{
 		"--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
 		"--Cluster.TimeBeforeMovingToRehabInSec=2", "--Cluster.TimeBeforeAddingReplicaInSec=4",
 	}})
-	do := func(node int, request string, in any) {
+	mustDo := func(node int, request string, body any) {
 		t.Helper()
-		c.WaitUntil(request, func() error { return c.Do(t.Context(), node, request, in, nil) })
+		c.WaitUntil(request, func() error { return c.Do(t.Context(), node, request, body, nil) })
 	}
-	shows := func(verb string, parts ...string) {
+	awaitOutput := func(verb string, parts ...string) {
 		t.Helper()
 		args := append(strings.Fields("cluster "+verb), c.PublicURLs()[b])
 		c.WaitUntil("rookery "+verb+" shows "+strings.Join(parts, ", "), func() error {
-			out, err := command(t, args...).CombinedOutput()
+			out, err := binaryCommand(t, args...).CombinedOutput()
 			text := strings.Join(strings.Fields(string(out)), " ")
 			if err != nil || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
 				return fmt.Errorf("%s (%v)", out, err) //nolint:errorlint // it may be nil
@@ -34,20 +34,20 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 			return nil
 		})
 	}
-	do(a, "POST /admin/databases/dynamic-node-distribution?name=db&enabled=true", nil)
-	do(b, "PUT docs?id=on/b", testnodes.Object{"Value": 1})
-	held := testnodes.Cut{From: testnodes.Any, To: spare, Traffic: testnodes.Replication}
-	c.Cut(held, testnodes.Cut{From: a, To: testnodes.Any, Traffic: testnodes.Replication})
-	do(a, "PUT docs?id=on/a", testnodes.Object{"Value": 2})
+	mustDo(a, "POST /admin/databases/dynamic-node-distribution?name=db&enabled=true", nil)
+	mustDo(b, "PUT docs?id=on/b", testnodes.Object{"Value": 1})
+	blockSpare := testnodes.Cut{From: testnodes.Any, To: spare, Traffic: testnodes.Replication}
+	c.Cut(blockSpare, testnodes.Cut{From: a, To: testnodes.Any, Traffic: testnodes.Replication})
+	mustDo(a, "PUT docs?id=on/a", testnodes.Object{"Value": 2})
 	c.Kill(a)
 	c.Break(testnodes.Replication)
-	shows("status --output table", "Away for", "db A Rehab B No response", "db C Promotable B A Catching up")
+	awaitOutput("status --output table", "Away for", "db A Rehab B No response", "db C Promotable B A Catching up")
 
-	shows("suspend", "observer suspended")
+	awaitOutput("suspend", "observer suspended")
 	c.Heal()
-	shows("status --output table", "Suspended", "db C Promotable B A Up to date")
-	shows("resume", "observer resumed")
-	shows("decisions --output table", "db: node A moved to rehab: it has not responded for", "db: node C gets a replica: it replaces node A",
+	awaitOutput("status --output table", "Suspended", "db C Promotable B A Up to date")
+	awaitOutput("resume", "observer resumed")
+	awaitOutput("decisions --output table", "db: node A moved to rehab: it has not responded for", "db: node C gets a replica: it replaces node A",
 		"db: node C promoted to member", "db: node A removed from the group: node C has replaced it")
 
 	c.Restart(a)
@@ -59,7 +59,7 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 		return fmt.Errorf("the deletion is still in progress: %v", record.DeletionInProgress)
 	})
 	for _, node := range []int{b, spare} {
-		do(node, "GET docs?id=on/a", nil)
-		do(node, "GET docs?id=on/b", nil)
+		mustDo(node, "GET docs?id=on/a", nil)
+		mustDo(node, "GET docs?id=on/b", nil)
 	}
 }

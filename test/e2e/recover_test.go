@@ -11,16 +11,16 @@ import (
 // Two of three nodes are lost. The third is recovered as a single-node cluster and accepts writes,
 // and the others then rejoin it.
 func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
-	c := startNodes(t, 3)
-	c.servers[1].must(t, "PUT", "/admin/databases?name=There&replicationFactor=1", `{"DatabaseName":"There","Topology":{"Members":["B"]}}`)
+	c := startCluster(t, 3)
+	c.servers[1].mustRequest(t, "PUT", "/admin/databases?name=There&replicationFactor=1", `{"DatabaseName":"There","Topology":{"Members":["B"]}}`)
 	for i := range 20 {
-		c.servers[i%3].must(t, "PUT", fmt.Sprint("/databases/Kills/docs?id=docs/", i), fmt.Sprintf(`{"V":%d,"@metadata":{"@collection":"Kills"}}`, i))
+		c.servers[i%3].mustRequest(t, "PUT", fmt.Sprint("/databases/Kills/docs?id=docs/", i), fmt.Sprintf(`{"V":%d,"@metadata":{"@collection":"Kills"}}`, i))
 	}
 	before := c.awaitConvergence()
 	for _, s := range c.servers {
 		s.kill()
 	}
-	code, out := runToEnd(t, "cluster", "recover", c.dirs[2])
+	code, out := runBinary(t, "cluster", "recover", c.dirs[2])
 	for _, want := range []string{
 		"node C, last decision: term ", "nodes that leave the cluster: A http://127.0.0.1:", ", B http://127.0.0.1:",
 		"are lost: There\n", "others only: Kills\n", "nothing was changed",
@@ -30,32 +30,32 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 			t.Errorf("cluster recover: exit code %d, want 0 and %q in\n%s", code, want, out)
 		}
 	}
-	if code, out = runToEnd(t, "cluster", "recover", c.dirs[2], "--yes"); code != 0 || !strings.Contains(out, "node C is now the only node") {
+	if code, out = runBinary(t, "cluster", "recover", c.dirs[2], "--yes"); code != 0 || !strings.Contains(out, "node C is now the only node") {
 		t.Fatalf("cluster recover --yes: exit code %d, want 0:\n%s", code, out)
 	}
-	if code, out = runToEnd(t, "cluster", "recover", c.dirs[2], "--yes"); code == 0 || !strings.Contains(out, "the cluster has no other node") {
+	if code, out = runBinary(t, "cluster", "recover", c.dirs[2], "--yes"); code == 0 || !strings.Contains(out, "the cluster has no other node") {
 		t.Errorf("second cluster recover --yes: exit code %d, want an error:\n%s", code, out)
 	}
-	last := startServer(t, c.dirs[2])
-	if got := documents(t, last); got != before {
+	survivor := startServer(t, c.dirs[2])
+	if got := listDocuments(t, survivor); got != before {
 		t.Errorf("the recovered node has %s\nwant %s", got, before)
 	}
-	last.must(t, "PUT", "/databases/Kills/docs?id=docs/alone", `{"V":"alone","@metadata":{"@collection":"Kills"}}`)
-	last.must(t, "DELETE", "/databases/Kills/docs?id=docs/1", "")
-	last.must(t, "PUT", "/admin/databases?name=After", `{"DatabaseName":"After"}`)
+	survivor.mustRequest(t, "PUT", "/databases/Kills/docs?id=docs/alone", `{"V":"alone","@metadata":{"@collection":"Kills"}}`)
+	survivor.mustRequest(t, "DELETE", "/databases/Kills/docs?id=docs/1", "")
+	survivor.mustRequest(t, "PUT", "/admin/databases?name=After", `{"DatabaseName":"After"}`)
 
-	c.servers[2] = last
+	c.servers[2] = survivor
 	for i := range 2 {
-		c.servers[i] = startServer(t, c.dirs[i], "--join", last.url)
+		c.servers[i] = startServer(t, c.dirs[i], "--join", survivor.url)
 	}
 	c.waitUntil("all nodes are voters", func(s *server) bool {
-		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3
+		return strings.Count(string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3
 	})
 	for range 2 {
-		last.must(t, "PUT", "/admin/databases/node?name=Kills", "")
+		survivor.mustRequest(t, "PUT", "/admin/databases/node?name=Kills", "")
 	}
 	c.waitUntil("all have the database", func(s *server) bool {
-		return strings.Count(string(s.must(t, "GET", "/admin/databases?name=Kills", "").field(t, "Topology", "Members")), `"`) == 6
+		return strings.Count(string(s.mustRequest(t, "GET", "/admin/databases?name=Kills", "").field(t, "Topology", "Members")), `"`) == 6
 	})
 	if got := c.awaitConvergence(); !strings.Contains(got, `"alone"`) || strings.Contains(got, `"docs/1"`) {
 		t.Errorf("after the nodes rejoined, documents = %s; want the write and the delete made on the recovered node", got)

@@ -54,17 +54,17 @@ func fillAndKillServer(t *testing.T, dir string) map[string]string {
 		if i%50 == 7 {
 			size = 30_000 // spans several pages
 		}
-		s.must(t, "PUT", "/databases/Wreck/docs?id="+id,
+		s.mustRequest(t, "PUT", "/databases/Wreck/docs?id="+id,
 			fmt.Sprintf(`{"N":%d,"Text":%q,"@metadata":{"@collection":"Docs"}}`, i, strings.Repeat("salvage ", size)))
 		if i%10 == 3 {
-			s.must(t, "DELETE", "/databases/Wreck/docs?id="+id, "")
+			s.mustRequest(t, "DELETE", "/databases/Wreck/docs?id="+id, "")
 			continue
 		}
 		var got struct{ Results []json.RawMessage }
-		s.must(t, "GET", "/databases/Wreck/docs?id="+id, "").decode(t, &got)
+		s.mustRequest(t, "GET", "/databases/Wreck/docs?id="+id, "").decode(t, &got)
 		want[id] = string(got.Results[0])
 	}
-	code, out := runToEnd(t, "salvage", filepath.Join(dir, "Databases", "wreck"), filepath.Join(t.TempDir(), "busy"))
+	code, out := runBinary(t, "salvage", filepath.Join(dir, "Databases", "wreck"), filepath.Join(t.TempDir(), "busy"))
 	if code != 2 || !strings.Contains(out, "a server has") {
 		t.Errorf("salvage of a database in use: got exit code %d, want 2\n%s", code, out)
 	}
@@ -77,45 +77,45 @@ func fillAndKillServer(t *testing.T, dir string) map[string]string {
 func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 	dir, out := t.TempDir(), t.TempDir()
 	want := fillAndKillServer(t, dir)
-	env := filepath.Join(dir, "Databases", "wreck")
+	databaseDir := filepath.Join(dir, "Databases", "wreck")
 
-	f := func(what string, args []string, found string, wantCode, lost int) {
+	wantSalvaged := func(scenario string, args []string, outDir string, wantCode, lostMax int) {
 		t.Helper()
-		cmd := command(t, append([]string{"salvage"}, args...)...)
+		cmd := binaryCommand(t, append([]string{"salvage"}, args...)...)
 		var stdout, stderr bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &stdout, &stderr
 		_ = cmd.Run()
 		if code := cmd.ProcessState.ExitCode(); code != wantCode || stdout.Len() > 0 || !strings.Contains(stderr.String(), "documents written") {
-			t.Fatalf("%s: got exit code %d, %q on standard output\n%s", what, code, stdout.String(), stderr.String())
+			t.Fatalf("%s: got exit code %d, %q on standard output\n%s", scenario, code, stdout.String(), stderr.String())
 		}
-		docs := readSalvagedDump(t, filepath.Join(found, "documents.ravendbdump"))
+		docs := readSalvagedDump(t, filepath.Join(outDir, "documents.ravendbdump"))
 		for id, text := range docs {
 			if text != want[id] {
-				t.Errorf("%s: %s is %.200s, the server had %.200s", what, id, text, want[id])
+				t.Errorf("%s: %s is %.200s, the server had %.200s", scenario, id, text, want[id])
 			}
 		}
-		if missing := len(want) - len(docs); missing < 0 || missing > lost {
-			t.Errorf("%s: %d of %d documents are missing, at most %d were on destroyed pages", what, missing, len(want), lost)
+		if missing := len(want) - len(docs); missing < 0 || missing > lostMax {
+			t.Errorf("%s: %d of %d documents are missing, at most %d were on destroyed pages", scenario, missing, len(want), lostMax)
 		}
 	}
-	one := filepath.Join(out, "one")
-	f("after the crash", []string{env, one}, one, 0, 0)
-	if code, text := runToEnd(t, "salvage", env, one); code != 2 || !strings.Contains(text, "--force") {
+	databaseOut := filepath.Join(out, "one")
+	wantSalvaged("after the crash", []string{databaseDir, databaseOut}, databaseOut, 0, 0)
+	if code, text := runBinary(t, "salvage", databaseDir, databaseOut); code != 2 || !strings.Contains(text, "--force") {
 		t.Errorf("salvage into a nonempty directory: got exit code %d, want 2 and a hint about --force\n%s", code, text)
 	}
 	for _, name := range []string{"header.one", "header.two"} {
-		if err := os.WriteFile(filepath.Join(env, name), []byte("garbage"), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(databaseDir, name), []byte("garbage"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if code, _ := runToEnd(t, "check", dir); code == 0 {
+	if code, _ := runBinary(t, "check", dir); code == 0 {
 		t.Error("check succeeds although the headers were destroyed")
 	}
-	f("without headers", []string{"--force", env, one}, one, 1, 0)
-	destroyPages(t, filepath.Join(env, "data"))
+	wantSalvaged("without headers", []string{"--force", databaseDir, databaseOut}, databaseOut, 1, 0)
+	destroyPages(t, filepath.Join(databaseDir, "data"))
 	// Pass the server's data directory, as a user would without knowing its layout.
-	all := filepath.Join(out, "all")
-	f("with pages destroyed", []string{dir, all}, filepath.Join(all, "Databases", "wreck"), 1, 250)
+	serverOut := filepath.Join(out, "all")
+	wantSalvaged("with pages destroyed", []string{dir, serverOut}, filepath.Join(serverOut, "Databases", "wreck"), 1, 250)
 }
 
 // destroyPages overwrites every fifth page.
@@ -135,16 +135,16 @@ func destroyPages(t *testing.T, name string) {
 }
 
 func TestSalvage_RejectsInvalidArguments(t *testing.T) {
-	f := func(word string, args ...string) {
+	wantRejected := func(word string, args ...string) {
 		t.Helper()
-		if code, out := runToEnd(t, append([]string{"salvage"}, args...)...); code != 2 || !strings.Contains(out, word) {
+		if code, out := runBinary(t, append([]string{"salvage"}, args...)...); code != 2 || !strings.Contains(out, word) {
 			t.Errorf("%s: got exit code %d, want 2 and an error with %q\n%s", args, code, word, out)
 		}
 	}
 	dir := t.TempDir()
-	f("no data file", dir, filepath.Join(dir, "out"))
-	f("no such file", filepath.Join(dir, "nowhere"), filepath.Join(dir, "out"))
-	f("expected DATA_DIR OUT", dir)
-	f("unknown flag", "--no-such-flag", dir, dir)
-	f("base64", "--key-file=-", dir, filepath.Join(dir, "out"))
+	wantRejected("no data file", dir, filepath.Join(dir, "out"))
+	wantRejected("no such file", filepath.Join(dir, "nowhere"), filepath.Join(dir, "out"))
+	wantRejected("expected DATA_DIR OUT", dir)
+	wantRejected("unknown flag", "--no-such-flag", dir, dir)
+	wantRejected("base64", "--key-file=-", dir, filepath.Join(dir, "out"))
 }

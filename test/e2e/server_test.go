@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 var smokeTests sync.Map
 
 // markSmokeTest lets t run under -short if ROOKERY_BIN names a binary, as it does in "make test".
-func smokeTest(t *testing.T) {
+func markSmokeTest(t *testing.T) {
 	t.Helper()
 	if os.Getenv("ROOKERY_BIN") != "" {
 		smokeTests.Store(t.Name(), true)
@@ -61,7 +61,7 @@ func smokeTest(t *testing.T) {
 }
 
 // binaryCommand returns a command that runs the binary with args.
-func command(t *testing.T, args ...string) *exec.Cmd {
+func binaryCommand(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	name, _, _ := strings.Cut(t.Name(), "/")
 	if _, smoke := smokeTests.Load(name); testing.Short() && !smoke {
@@ -75,9 +75,9 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 }
 
 // runBinary runs the binary, and returns its exit code and combined output.
-func runToEnd(t *testing.T, args ...string) (int, string) {
+func runBinary(t *testing.T, args ...string) (int, string) {
 	t.Helper()
-	cmd := command(t, args...)
+	cmd := binaryCommand(t, args...)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
@@ -109,9 +109,9 @@ func serveArgs(dir string) []string {
 
 // startServer starts a server on dir, and waits for its address. The server is killed when the test
 // ends.
-func startServer(t *testing.T, dir string, more ...string) *server {
+func startServer(t *testing.T, dir string, extraArgs ...string) *server {
 	t.Helper()
-	return startCommand(t, command(t, append(serveArgs(dir), more...)...))
+	return startCommand(t, binaryCommand(t, append(serveArgs(dir), extraArgs...)...))
 }
 
 // startCommand is like startServer, but runs a prepared command.
@@ -199,9 +199,9 @@ type httpResponse struct {
 }
 
 // decode unmarshals the JSON body into dst.
-func (r httpResponse) decode(t *testing.T, to any) {
+func (r httpResponse) decode(t *testing.T, dst any) {
 	t.Helper()
-	if err := json.Unmarshal(r.body, to); err != nil {
+	if err := json.Unmarshal(r.body, dst); err != nil {
 		t.Fatalf("response with status %d is not the expected JSON: %v\n%s", r.status, err, r.body)
 	}
 }
@@ -223,20 +223,20 @@ func (s *server) request(ctx context.Context, method, path, body string) (httpRe
 }
 
 // mustRequest sends one request, and fails the test unless the response status is 2xx.
-func (s *server) must(t *testing.T, method, path, body string) httpResponse {
+func (s *server) mustRequest(t *testing.T, method, path, body string) httpResponse {
 	t.Helper()
-	a, err := s.request(t.Context(), method, path, body)
+	resp, err := s.request(t.Context(), method, path, body)
 	if err != nil {
 		t.Fatalf("%s %s: %v\n%s", method, path, err, s.log())
 	}
-	if a.status/100 != 2 {
-		t.Fatalf("%s %s: status %d: %s", method, path, a.status, a.body)
+	if resp.status/100 != 2 {
+		t.Fatalf("%s %s: status %d: %s", method, path, resp.status, resp.body)
 	}
-	return a
+	return resp
 }
 
 // createDatabase creates a database with one replica.
 func (s *server) createDatabase(t *testing.T, name string) {
 	t.Helper()
-	s.must(t, "PUT", "/admin/databases?name="+name+"&replicationFactor=1", fmt.Sprintf(`{"DatabaseName":%q}`, name))
+	s.mustRequest(t, "PUT", "/admin/databases?name="+name+"&replicationFactor=1", fmt.Sprintf(`{"DatabaseName":%q}`, name))
 }

@@ -34,22 +34,22 @@ func newThrottle(t *testing.T, dir string) throttle {
 		t.Fatal(err)
 	}
 	device := uint64(stat.Dev) //nolint:unconvert // the width differs between architectures
-	g := throttle{
+	cgroup := throttle{
 		dir:    filepath.Join("/sys/fs/cgroup/blkio", "rookery-e2e-"+strconv.Itoa(os.Getpid())),
 		device: fmt.Sprintf("%d:%d", unix.Major(device), unix.Minor(device)),
 	}
-	if err := os.Mkdir(g.dir, 0o755); err != nil {
+	if err := os.Mkdir(cgroup.dir, 0o755); err != nil {
 		t.Skipf("cannot create a cgroup: %v", err)
 	}
 	t.Cleanup(func() {
-		if err := os.Remove(g.dir); err != nil {
+		if err := os.Remove(cgroup.dir); err != nil {
 			t.Errorf("remove the cgroup: %v", err)
 		}
 	})
-	if err := g.limit(throttledBytes); err != nil {
-		t.Skipf("the disk %s cannot be made slow: %v", g.device, err)
+	if err := cgroup.limit(throttledBytes); err != nil {
+		t.Skipf("the disk %s cannot be made slow: %v", cgroup.device, err)
 	}
-	return g
+	return cgroup
 }
 
 // limit sets the group's write rate in bytes per second; 0 means no limit.
@@ -70,33 +70,33 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 		t.Skip("runs the real binary")
 	}
 	dir := t.TempDir()
-	slow := newThrottle(t, dir)
+	cgroup := newThrottle(t, dir)
 	s := startServer(t, dir, "--Logs.Mode=Operations")
 	s.createDatabase(t, "Peak")
 	s.putBatch(t, 0, 0, cachedReads)
-	fast := timeOf(func() { s.put(t, "before", "x") })
-	if err := slow.add(s.cmd.Process.Pid); err != nil {
+	normalLatency := measure(func() { s.put(t, "before", "x") })
+	if err := cgroup.add(s.cmd.Process.Pid); err != nil {
 		t.Skipf("cannot move a process into the cgroup: %v", err)
 	}
 
-	lift := func() { _ = slow.limit(0) }
-	defer lift() // also if the test fails, because a process that is blocked on the disk cannot be killed
-	stall := time.Now()
+	removeLimit := func() { _ = cgroup.limit(0) }
+	defer removeLimit() // also if the test fails, because a process that is blocked on the disk cannot be killed
+	stallStart := time.Now()
 	text := randomText(rand.New(rand.NewPCG(5, 0)), stallingBytes)
 	written := make(chan time.Duration, 1)
-	go func() { written <- timeOf(func() { s.put(t, "stalling", text) }) }()
-	reads, logged, hinted := s.readWhileSlow(t, stall, written)
-	lift()
+	go func() { written <- measure(func() { s.put(t, "stalling", text) }) }()
+	reads, logged, hinted := s.readWhileSlow(t, stallStart, written)
+	removeLimit()
 	took := <-written
 	if len(reads) == 0 || logged == 0 || hinted == 0 {
 		t.Fatalf("%d reads while the disk was slow; reported after %v in the log and %v as a hint\n%s", len(reads), logged, hinted, tail(s.log()))
 	}
 	slices.Sort(reads)
 	t.Logf("writes: %v before, %v on the slow disk; %d cached reads meanwhile, p50 %v, p99 %v; reported after %v in the log, %v as a hint",
-		fast, took, len(reads), reads[len(reads)/2], reads[len(reads)*99/100], logged, hinted)
+		normalLatency, took, len(reads), reads[len(reads)/2], reads[len(reads)*99/100], logged, hinted)
 	s.kill()
 	s = startServer(t, dir)
-	if got, _ := loadFrom(t, s, "Peak", "stalling"); got != text {
+	if got, _ := loadValueFrom(t, s, "Peak", "stalling"); got != text {
 		t.Errorf("the document written on the slow disk differs after a restart: got %d bytes, want %d", len(got), len(text))
 	}
 }
@@ -104,25 +104,27 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 // put stores one document.
 func (s *server) put(t *testing.T, id, value string) {
 	t.Helper()
-	a, err := s.request(t.Context(), "PUT", "/databases/Peak/docs?id="+id, fmt.Sprintf(`{"V":%q}`, value))
-	if err != nil || a.status != 201 {
-		t.Errorf("PUT %s: %v, status %d: %.300s", id, err, a.status, a.body)
+	resp, err := s.request(t.Context(), "PUT", "/databases/Peak/docs?id="+id, fmt.Sprintf(`{"V":%q}`, value))
+	if err != nil || resp.status != 201 {
+		t.Errorf("PUT %s: %v, status %d: %.300s", id, err, resp.status, resp.body)
 	}
 }
 
 // readWhileSlow reads documents until the server has reported the slow disk both in the log and as
 // a hint. It returns the read latencies, and the time until each report. It fails the test if the
 // write finishes first.
-func (s *server) readWhileSlow(t *testing.T, stall time.Time, written chan time.Duration) (reads []time.Duration, logged, hinted time.Duration) {
+func (s *server) readWhileSlow(t *testing.T, stallStart time.Time, written chan time.Duration) (reads []time.Duration, logged, hinted time.Duration) {
 	t.Helper()
-	for i := 0; (logged == 0 || hinted == 0) && time.Since(stall) < warningTimeout; i++ {
-		reads = append(reads, timeOf(func() { s.must(t, "GET", fmt.Sprintf("/databases/Peak/docs?id=small/0-0-%d", i%cachedReads), "") }))
+	for i := 0; (logged == 0 || hinted == 0) && time.Since(stallStart) < warningTimeout; i++ {
+		reads = append(reads, measure(func() {
+			s.mustRequest(t, "GET", fmt.Sprintf("/databases/Peak/docs?id=small/0-0-%d", i%cachedReads), "")
+		}))
 		if logged == 0 && strings.Contains(s.log(), "disk operation hangs") {
-			logged = time.Since(stall)
+			logged = time.Since(stallStart)
 		}
-		hints := s.must(t, "GET", "/databases/Peak/debug/performance-hints", "")
+		hints := s.mustRequest(t, "GET", "/databases/Peak/debug/performance-hints", "")
 		if hinted == 0 && strings.Contains(string(hints.body), `"SlowIO"`) {
-			hinted = time.Since(stall)
+			hinted = time.Since(stallStart)
 		}
 		if len(written) > 0 {
 			t.Error("the write finished before the server reported the slow disk")
@@ -132,7 +134,7 @@ func (s *server) readWhileSlow(t *testing.T, stall time.Time, written chan time.
 	return reads, logged, hinted
 }
 
-func timeOf(fn func()) time.Duration {
+func measure(fn func()) time.Duration {
 	start := time.Now()
 	fn()
 	return time.Since(start).Round(10 * time.Microsecond)

@@ -22,7 +22,7 @@ func TestSmall_StorageSuiteWithinLittleMemory(t *testing.T) {
 		t.Skip("set ROOKERY_SMALL_MIB, or use make small")
 	}
 	const root = "../.."
-	limit := smallBytes(t)
+	limit := smallMemoryBytes(t)
 	list := exec.Command("go", append([]string{"list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.Dir}}{{end}}"}, smallPackages...)...)
 	list.Dir = root
 	out, err := list.Output()
@@ -36,7 +36,7 @@ func TestSmall_StorageSuiteWithinLittleMemory(t *testing.T) {
 		}
 		t.Run(path.Base(name), func(t *testing.T) {
 			suite := buildSuite(t, name, root)
-			peak := runWithin(t, limit, dir, suite, "-test.short", "-test.timeout=150s")
+			peak := runWithMemoryLimit(t, limit, dir, suite, "-test.short", "-test.timeout=150s")
 			if peak > limit {
 				t.Errorf("%d MiB of memory at the peak, %d are allowed", peak>>20, limit>>20)
 			}
@@ -61,7 +61,7 @@ func buildSuite(t *testing.T, name, root string) string {
 // runWithMemoryLimit runs a program with GOMEMLIMIT derived from limit, and returns its peak
 // resident size. The kernel includes this process's size at the time of the fork, so this process
 // must stay small.
-func runWithin(t *testing.T, limit int64, dir string, args ...string) (peak int64) {
+func runWithMemoryLimit(t *testing.T, limit int64, dir string, args ...string) (peak int64) {
 	t.Helper()
 	args = append(strings.Fields(os.Getenv("ROOKERY_SMALL_RUN")), args...)
 	cmd := exec.Command(args[0], args[1:]...)

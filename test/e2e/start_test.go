@@ -21,7 +21,7 @@ import (
 // contains all of words.
 func wantRefusal(t *testing.T, args []string, words ...string) {
 	t.Helper()
-	code, out := runToEnd(t, args...)
+	code, out := runBinary(t, args...)
 	if code <= 0 {
 		t.Errorf("%s: got exit code %d, want an error\n%s", args, code, out)
 	}
@@ -36,12 +36,12 @@ func wantRefusal(t *testing.T, args []string, words ...string) {
 }
 
 func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
-	smokeTest(t)
+	markSmokeTest(t)
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
 	wantRefusal(t, serveArgs(dir), filepath.Base(dir))
-	s.must(t, "GET", "/databases/One/stats", "") // the first server is unaffected
+	s.mustRequest(t, "GET", "/databases/One/stats", "") // the first server is unaffected
 	if code := s.terminate(t); code != 0 {
 		t.Errorf("exit code: got %d, want 0", code)
 	}
@@ -49,28 +49,28 @@ func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
 }
 
 func TestStart_SuggestsSettingForTypo(t *testing.T) {
-	smokeTest(t)
-	f := func(argument, suggestion string) {
+	markSmokeTest(t)
+	wantRejected := func(argument, suggestion string) {
 		t.Helper()
 		wantRefusal(t, append(serveArgs(t.TempDir()), argument), strings.TrimLeft(strings.SplitN(argument, "=", 2)[0], "-"), suggestion)
 	}
-	f("--DataDirr=x", "DataDir")
-	f("--SererUrl=http://127.0.0.1:0", "ServerUrl")
-	f("--RunInMemry=true", "RunInMemory")
+	wantRejected("--DataDirr=x", "DataDir")
+	wantRejected("--SererUrl=http://127.0.0.1:0", "ServerUrl")
+	wantRejected("--RunInMemry=true", "RunInMemory")
 }
 
 func TestStart_RejectsInvalidValues(t *testing.T) {
-	smokeTest(t)
-	f := func(argument string) {
+	markSmokeTest(t)
+	wantRejected := func(argument string) {
 		t.Helper()
 		wantRefusal(t, append(serveArgs(t.TempDir()), argument), strings.TrimLeft(strings.SplitN(argument, "=", 2)[0], "-"))
 	}
-	f("--RunInMemory=perhaps")
-	f("--ServerUrl=ftp://127.0.0.1:0")
+	wantRejected("--RunInMemory=perhaps")
+	wantRejected("--ServerUrl=ftp://127.0.0.1:0")
 }
 
 func TestStart_RequiresOptInForUnsecuredPublicAddress(t *testing.T) {
-	smokeTest(t)
+	markSmokeTest(t)
 	args := slices.DeleteFunc(serveArgs(t.TempDir()), func(a string) bool { return strings.HasPrefix(a, "--ServerUrl=") })
 	wantRefusal(t, append(args, "--ServerUrl=http://0.0.0.0:0"), "Security.UnsecuredAccessAllowed")
 
@@ -82,19 +82,19 @@ func TestStart_RequiresOptInForUnsecuredPublicAddress(t *testing.T) {
 
 // A data directory of a later format version is left unchanged, byte for byte.
 func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
-	smokeTest(t)
+	markSmokeTest(t)
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
 	if code := s.terminate(t); code != 0 {
 		t.Fatalf("exit code: got %d, want 0\n%s", code, s.log())
 	}
-	if n := raiseFormat(t, dir); n < 2 {
+	if n := raiseFormatVersion(t, dir); n < 2 {
 		t.Fatalf("found %d header files below %s, want at least 2", n, dir)
 	}
-	before := fingerprint(t, dir)
+	before := hashFiles(t, dir)
 	wantRefusal(t, serveArgs(dir), "format")
-	if diff := cmp.Diff(fingerprint(t, dir), before); diff != "" {
+	if diff := cmp.Diff(hashFiles(t, dir), before); diff != "" {
 		t.Errorf("the refused directory was changed (-after +before):\n%s", diff)
 	}
 }
@@ -102,11 +102,11 @@ func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 // raiseFormatVersion writes a later format version, with a matching checksum, into every header
 // file. It returns the number of files. The offsets of version and checksum are the same in all
 // versions; see docs/format.
-func raiseFormat(t *testing.T, dir string) int {
+func raiseFormatVersion(t *testing.T, dir string) int {
 	t.Helper()
 	const versionOff, checkOff, headerBytes = 8, 4088, 4096
 	count := 0
-	walk(t, dir, func(name string) {
+	walkFiles(t, dir, func(name string) {
 		if !strings.HasPrefix(filepath.Base(name), "header.") {
 			return
 		}
@@ -125,10 +125,10 @@ func raiseFormat(t *testing.T, dir string) int {
 }
 
 // hashFiles returns a hash of each file under dir, except for lock files, which hold no data.
-func fingerprint(t *testing.T, dir string) map[string]string {
+func hashFiles(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	found := map[string]string{}
-	walk(t, dir, func(name string) {
+	walkFiles(t, dir, func(name string) {
 		if filepath.Base(name) == "lock" {
 			return
 		}
@@ -142,7 +142,7 @@ func fingerprint(t *testing.T, dir string) map[string]string {
 	return found
 }
 
-func walk(t *testing.T, dir string, visit func(name string)) {
+func walkFiles(t *testing.T, dir string, visit func(name string)) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
@@ -156,21 +156,21 @@ func walk(t *testing.T, dir string, visit func(name string)) {
 }
 
 func TestVersion_PrintsNameAndGoVersion(t *testing.T) {
-	smokeTest(t)
-	code, out := runToEnd(t, "version")
+	markSmokeTest(t)
+	code, out := runBinary(t, "version")
 	if code != 0 || !regexp.MustCompile(`(?i)rookery.*go1\.`).MatchString(strings.ReplaceAll(out, "\n", " ")) {
 		t.Errorf("version: got exit code %d and %q, want 0 and the product name with the Go version", code, out)
 	}
 }
 
 func TestHealthcheck_ReportsWhetherServerResponds(t *testing.T) {
-	smokeTest(t)
+	markSmokeTest(t)
 	s := startServer(t, t.TempDir())
-	if code, out := runToEnd(t, "healthcheck", "--url", s.url); code != 0 {
+	if code, out := runBinary(t, "healthcheck", "--url", s.url); code != 0 {
 		t.Errorf("healthcheck of a running server: got exit code %d\n%s", code, out)
 	}
 	s.kill()
-	if code, out := runToEnd(t, "healthcheck", "--url", s.url); code == 0 {
+	if code, out := runBinary(t, "healthcheck", "--url", s.url); code == 0 {
 		t.Errorf("healthcheck of a stopped server: got exit code 0, want an error\n%s", out)
 	}
 }
@@ -180,16 +180,16 @@ func TestCheck_FindsADamagedPage(t *testing.T) {
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
 	for i := range 50 {
-		s.must(t, "PUT", fmt.Sprintf("/databases/One/docs?id=docs/%d", i), `{"Text":"`+strings.Repeat("words ", 40)+`"}`)
+		s.mustRequest(t, "PUT", fmt.Sprintf("/databases/One/docs?id=docs/%d", i), `{"Text":"`+strings.Repeat("words ", 40)+`"}`)
 	}
 	if code := s.terminate(t); code != 0 {
 		t.Fatalf("exit code: got %d, want 0", code)
 	}
-	if code, out := runToEnd(t, "check", dir); code != 0 {
+	if code, out := runBinary(t, "check", dir); code != 0 {
 		t.Fatalf("check of intact data: got exit code %d, want 0\n%s", code, out)
 	}
 	flipped := 0
-	walk(t, dir, func(name string) {
+	walkFiles(t, dir, func(name string) {
 		b, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
@@ -207,7 +207,7 @@ func TestCheck_FindsADamagedPage(t *testing.T) {
 	if flipped == 0 {
 		t.Fatal("no data file holds the text of the documents: the test has nothing to damage")
 	}
-	if code, out := runToEnd(t, "check", dir); code == 0 || !strings.Contains(out, "page") {
+	if code, out := runBinary(t, "check", dir); code == 0 || !strings.Contains(out, "page") {
 		t.Errorf("check of a damaged page: got exit code %d, want an error that names the page\n%s", code, out)
 	}
 }

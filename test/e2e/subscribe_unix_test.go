@@ -16,13 +16,13 @@ import (
 func TestSubscribe_EndsCleanly(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.createDatabase(t, "shop")
-	s.must(t, "PUT", "/databases/shop/docs?id=notes/1", `{"@metadata":{"@collection":"Notes"}}`)
-	s.must(t, "PUT", "/databases/shop/docs?id=books/1", `{"@metadata":{"@collection":"Books"}}`)
-	s.must(t, "PUT", "/databases/shop/docs?id=books/2", `{"Text":"`+strings.Repeat("more than a pipe holds ", 100_000)+`","@metadata":{"@collection":"Books"}}`)
+	s.mustRequest(t, "PUT", "/databases/shop/docs?id=notes/1", `{"@metadata":{"@collection":"Notes"}}`)
+	s.mustRequest(t, "PUT", "/databases/shop/docs?id=books/1", `{"@metadata":{"@collection":"Books"}}`)
+	s.mustRequest(t, "PUT", "/databases/shop/docs?id=books/2", `{"Text":"`+strings.Repeat("more than a pipe holds ", 100_000)+`","@metadata":{"@collection":"Books"}}`)
 	for _, query := range []string{"from Notes", "from Books"} { // the command is idle, or blocked in a write
 		for _, interrupt := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, Ctrl-C: %t", query, interrupt), func(t *testing.T) {
-				cmd := command(t, "subscribe", s.url+"/shop", query)
+				cmd := binaryCommand(t, "subscribe", s.url+"/shop", query)
 				var stderr strings.Builder
 				cmd.Stderr = &stderr
 				out, err := cmd.StdoutPipe()
@@ -42,7 +42,7 @@ func TestSubscribe_EndsCleanly(t *testing.T) {
 				if err := cmd.Wait(); err != nil || stderr.Len() > 0 || !strings.Contains(line, `s/1"`) {
 					t.Errorf("subscribe printed %q and exited with %v; want a document, a clean exit and no error output: %s", line, err, &stderr)
 				}
-				if _, list := runToEnd(t, "subscription", "list", s.url+"/shop"); !strings.HasPrefix(list, "No subscriptions") {
+				if _, list := runBinary(t, "subscription", "list", s.url+"/shop"); !strings.HasPrefix(list, "No subscriptions") {
 					t.Errorf("the temporary subscription was not deleted: %s", list)
 				}
 			})

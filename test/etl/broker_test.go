@@ -21,7 +21,7 @@ import (
 // brokerChange returns a change to orders/n, with change vector A:n, that loads body to target.
 func brokerChange(t *testing.T, n int, target, body string) load.Change {
 	t.Helper()
-	return load.Change{ID: fmt.Sprint("orders/", n), ChangeVector: fmt.Sprint("A:", n), Rows: []load.Row{rowOf(t, target, body)}}
+	return load.Change{ID: fmt.Sprint("orders/", n), ChangeVector: fmt.Sprint("A:", n), Rows: []load.Row{newRow(t, target, body)}}
 }
 
 func beginDestination(t *testing.T, driver load.Driver, o load.Options) load.Destination {
@@ -63,18 +63,18 @@ func openConsumer(t *testing.T, driver consume.Driver, o load.Options, stored ma
 }
 
 // receiveUntil receives messages up to the one with the ID last, and returns them without markers.
-func receiveUntil(t *testing.T, c consume.Consumer, last string) (all []consume.Message) {
+func receiveUntil(t *testing.T, c consume.Consumer, last string) (messages []consume.Message) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), outside.WaitTimeout)
 	defer cancel()
-	for len(all) == 0 || all[len(all)-1].ID != last {
+	for len(messages) == 0 || messages[len(messages)-1].ID != last {
 		b, err := c.Receive(ctx)
 		if err != nil {
-			t.Fatalf("Receive failed after the messages %s: %v", messageIDs(all), err)
+			t.Fatalf("Receive failed after the messages %s: %v", messageIDs(messages), err)
 		}
-		all = append(all, slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Marker })...)
+		messages = append(messages, slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Marker })...)
 	}
-	return all
+	return messages
 }
 
 func messageIDs(messages []consume.Message) string {
@@ -113,8 +113,8 @@ func taskStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTa
 	if err := c.Do(t.Context(), node, "GET tasks/status", nil, &got); err != nil {
 		return brokerTask{}, err
 	}
-	if at := slices.IndexFunc(got.Tasks, func(task brokerTask) bool { return task.Name == name && task.Owner != "" }); at >= 0 {
-		return got.Tasks[at], nil
+	if i := slices.IndexFunc(got.Tasks, func(task brokerTask) bool { return task.Name == name && task.Owner != "" }); i >= 0 {
+		return got.Tasks[i], nil
 	}
 	return brokerTask{}, fmt.Errorf("no owner of %s in %+v", name, got.Tasks)
 }
@@ -142,7 +142,7 @@ func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int
 // the range [from, to].
 func testSinkCountsAcrossKills(t *testing.T, connectionString nodes.Object, queue string, publish func(from, to int)) {
 	t.Helper()
-	const round = 6000
+	const perRound = 6000
 	c := startNodes(t)
 	connectionString["Name"], connectionString["Type"] = "broker", "Queue"
 	must(t, c.Do(t.Context(), 0, "PUT admin/connection-strings", connectionString, nil))
@@ -158,29 +158,29 @@ func testSinkCountsAcrossKills(t *testing.T, connectionString nodes.Object, queu
 			}
 			return err
 		})
-		publish(i*round+1, (i+1)*round)
-		at := awaitValue(t, c, owner, "count", i*round+500)
+		publish(i*perRound+1, (i+1)*perRound)
+		counted := awaitValue(t, c, owner, "count", i*perRound+500)
 		for node := range nodes.Count {
 			if killsAll || node == owner {
 				c.Kill(node)
 			}
 		}
-		t.Logf("killed %s (all: %t) after %d of %d messages", nodes.Tag(owner), killsAll, at, (i+1)*round)
+		t.Logf("killed %s (all: %t) after %d of %d messages", nodes.Tag(owner), killsAll, counted, (i+1)*perRound)
 		if !killsAll {
-			awaitValue(t, c, (owner+1)%nodes.Count, "count", (i+1)*round)
+			awaitValue(t, c, (owner+1)%nodes.Count, "count", (i+1)*perRound)
 		}
 		for node := range nodes.Count {
 			if killsAll || node == owner {
 				c.Restart(node)
 			}
 		}
-		awaitValue(t, c, owner, "count", (i+1)*round)
+		awaitValue(t, c, owner, "count", (i+1)*perRound)
 	}
-	publish(3*round+1, 3*round+1) // any duplicates would arrive before this message
+	publish(3*perRound+1, 3*perRound+1) // any duplicates would arrive before this message
 	for node := range nodes.Count {
-		awaitValue(t, c, node, "last", 3*round+1)
-		if got := awaitValue(t, c, node, "count", 0); got != 3*round+1 {
-			t.Errorf("node %s has counted %d messages of %d", nodes.Tag(node), got, 3*round+1)
+		awaitValue(t, c, node, "last", 3*perRound+1)
+		if got := awaitValue(t, c, node, "count", 0); got != 3*perRound+1 {
+			t.Errorf("node %s has counted %d messages of %d", nodes.Tag(node), got, 3*perRound+1)
 		}
 	}
 }

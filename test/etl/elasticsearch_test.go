@@ -26,8 +26,8 @@ var openSearch = &outside.Server{
 	Prepare: func(t *testing.T, dir string) {
 		t.Helper()
 		conda := filepath.Join(os.Getenv("ROOKERY_ETL"), "conda")
-		runToEnd(t, exec.Command("cp", "-R", conda+"/libexec/opensearch", dir+"/server"))
-		runToEnd(t, exec.Command("cp", "-RL", conda+"/lib/jvm", dir+"/jvm"))
+		mustRun(t, exec.Command("cp", "-R", conda+"/libexec/opensearch", dir+"/server"))
+		mustRun(t, exec.Command("cp", "-RL", conda+"/lib/jvm", dir+"/jvm"))
 		must(t, os.WriteFile(dir+"/server/config/jvm.options",
 			[]byte("-Xms512m\n-Xmx512m\n-XX:TieredStopAtLevel=1\n--add-modules=jdk.incubator.vector\n-javaagent:agent/opensearch-agent.jar\n"),
 			0o644))
@@ -59,14 +59,14 @@ type searchIndex struct {
 
 func newSearchIndex(t *testing.T) searchIndex {
 	t.Helper()
-	needServers(t)
-	x := searchIndex{t, newName(), outside.NewProxy(t, openSearch.Address(t))}
-	outside.Await(t, "OpenSearch", func() error { return x.request("GET", "/_cluster/health?wait_for_status=yellow", "", nil) })
-	return x
+	skipWithoutServers(t)
+	index := searchIndex{t, newName(), outside.NewProxy(t, openSearch.Address(t))}
+	outside.Await(t, "OpenSearch", func() error { return index.request("GET", "/_cluster/health?wait_for_status=yellow", "", nil) })
+	return index
 }
 
-func (x searchIndex) request(method, path, body string, into any) error {
-	request, _ := http.NewRequestWithContext(x.t.Context(), method, "http://"+x.proxy.Server+path, strings.NewReader(body))
+func (index searchIndex) request(method, path, body string, dst any) error {
+	request, _ := http.NewRequestWithContext(index.t.Context(), method, "http://"+index.proxy.Server+path, strings.NewReader(body))
 	request.Header.Set("Content-Type", "application/json")
 	response, err := (&http.Client{Transport: outside.LoopbackOnly().Transport(nil)}).Do(request)
 	if err != nil {
@@ -76,33 +76,33 @@ func (x searchIndex) request(method, path, body string, into any) error {
 	if response.StatusCode != http.StatusOK {
 		return errors.New(response.Status)
 	}
-	return json.NewDecoder(response.Body).Decode(&into)
+	return json.NewDecoder(response.Body).Decode(&dst)
 }
 
 // newDestination returns a destination on which Begin has been called, as a new owner of the task
 // would.
-func (x searchIndex) owner() load.Destination {
-	x.t.Helper()
-	o := load.Options{Targets: []string{x.name}, Node: testNode()}
-	o.Connection.Nodes, o.Transform.Script = []string{"http://" + x.proxy.Address}, "loadTo…"
+func (index searchIndex) newDestination() load.Destination {
+	index.t.Helper()
+	o := load.Options{Targets: []string{index.name}, Node: testNode()}
+	o.Connection.Nodes, o.Transform.Script = []string{"http://" + index.proxy.Address}, "loadTo…"
 	d, err := elasticsearch.New(o)
-	must(x.t, err)
-	x.t.Cleanup(d.Close)
-	_, err = d.Begin(x.t.Context(), 1)
-	must(x.t, err)
+	must(index.t, err)
+	index.t.Cleanup(d.Close)
+	_, err = d.Begin(index.t.Context(), 1)
+	must(index.t, err)
 	return d
 }
 
 // change returns a change with one row for each total. Without totals, it is a delete.
-func (x searchIndex) change(id string, totals ...string) load.Change {
+func (index searchIndex) change(id string, totals ...string) load.Change {
 	c := load.Change{ID: id, Replaces: true, Deleted: len(totals) == 0}
 	for _, total := range totals {
-		c.Rows = append(c.Rows, rowOf(x.t, x.name, `{"Total":`+total+`}`))
+		c.Rows = append(c.Rows, newRow(index.t, index.name, `{"Total":`+total+`}`))
 	}
 	return c
 }
 
-func (x searchIndex) check(want string) error {
+func (index searchIndex) checkContents(want string) error {
 	var found struct {
 		Hits struct {
 			Hits []struct {
@@ -110,7 +110,7 @@ func (x searchIndex) check(want string) error {
 			}
 		}
 	}
-	if err := errors.Join(x.request("POST", "/"+x.name+"/_refresh", "", nil), x.request("GET", "/"+x.name+"/_search?size=100", "", &found)); err != nil {
+	if err := errors.Join(index.request("POST", "/"+index.name+"/_refresh", "", nil), index.request("GET", "/"+index.name+"/_search?size=100", "", &found)); err != nil {
 		return err
 	}
 	var got []string
@@ -123,83 +123,83 @@ func (x searchIndex) check(want string) error {
 	return nil
 }
 
-func TestElasticsearch_ReplacesAndRepeats(t *testing.T) {
+func TestElasticsearch_ReplacesEntriesIdempotently(t *testing.T) {
 	for name, mapping := range map[string]string{
 		"new": "", "without the field": `{}`,
 		"with a text field": `{"mappings":{"properties":{"DocumentId":{"type":"text","fields":{"keyword":{"type":"keyword"}}}}}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			x := newSearchIndex(t)
+			index := newSearchIndex(t)
 			if mapping != "" {
-				must(t, x.request("PUT", "/"+x.name, mapping, nil))
+				must(t, index.request("PUT", "/"+index.name, mapping, nil))
 			}
-			d := x.owner()
+			d := index.newDestination()
 			if report := d.Check(t.Context()); !strings.HasPrefix(report.Server, "OpenSearch") || report.Missing != nil {
 				t.Errorf("got %+v, want OpenSearch and no missing objects", report)
 			}
-			must(t, send(t, d, load.Checkpoint{}, x.change("Orders/1", "1", "2", "3"), x.change("orders/2", "4", "5"), x.change("orders/1 2", "6")))
+			must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("Orders/1", "1", "2", "3"), index.change("orders/2", "4", "5"), index.change("orders/1 2", "6")))
 			for range 2 {
-				must(t, send(t, d, load.Checkpoint{}, x.change("ORDERS/1", "7", "8"), x.change("orders/2")))
-				must(t, x.check("orders/1 2=6 orders/1=7 orders/1=8"))
+				must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("ORDERS/1", "7", "8"), index.change("orders/2")))
+				must(t, index.checkContents("orders/1 2=6 orders/1=7 orders/1=8"))
 			}
 		})
 	}
 }
 
 func TestElasticsearch_FormerOwnerChangesNothing(t *testing.T) {
-	x := newSearchIndex(t)
-	former, owner := x.owner(), x.owner()
-	must(t, send(t, owner, load.Checkpoint{}, x.change("orders/1", "1", "2")))
-	for _, late := range []load.Change{x.change("orders/1", "0"), x.change("orders/1")} {
-		if err := send(t, former, load.Checkpoint{}, late); !strings.Contains(fmt.Sprint(err), "has a newer version") {
+	index := newSearchIndex(t)
+	former, owner := index.newDestination(), index.newDestination()
+	must(t, renderAndLoad(t, owner, load.Checkpoint{}, index.change("orders/1", "1", "2")))
+	for _, late := range []load.Change{index.change("orders/1", "0"), index.change("orders/1")} {
+		if err := renderAndLoad(t, former, load.Checkpoint{}, late); !strings.Contains(fmt.Sprint(err), "has a newer version") {
 			t.Errorf("got %v, want a conflict", err)
 		}
 	}
-	must(t, x.check("orders/1=1 orders/1=2"))
+	must(t, index.checkContents("orders/1=1 orders/1=2"))
 }
 
 func TestElasticsearch_RefusesOneDocument(t *testing.T) {
-	x := newSearchIndex(t)
-	d := x.owner()
-	must(t, send(t, d, load.Checkpoint{}, x.change("orders/1", "1"), x.change("orders/2", "2", "3")))
-	err := send(t, d, load.Checkpoint{}, x.change("orders/1", `"much"`), x.change("orders/2", "4"))
+	index := newSearchIndex(t)
+	d := index.newDestination()
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "1"), index.change("orders/2", "2", "3")))
+	err := renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", `"much"`), index.change("orders/2", "4"))
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !refused.Loaded || len(refused.Changes) != 1 ||
 		!strings.Contains(fmt.Sprint(refused.Changes[0]), "[Total]") {
 		t.Errorf("got %v, want the first document refused for its Total", err)
 	}
-	must(t, x.check("orders/1=1 orders/2=4"))
+	must(t, index.checkContents("orders/1=1 orders/2=4"))
 }
 
 func TestElasticsearch_ResumesAfterLostResponseAndOutage(t *testing.T) {
-	x := newSearchIndex(t)
-	d := x.owner()
-	must(t, send(t, d, load.Checkpoint{}, x.change("orders/1", "1", "2")))
-	for _, fail := range []func(){func() { x.proxy.SetCut(outside.Cut{After: "external_gte"}) }, func() { x.proxy.SetDown(true); d.Close() }} {
+	index := newSearchIndex(t)
+	d := index.newDestination()
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "1", "2")))
+	for _, fail := range []func(){func() { index.proxy.SetCut(outside.Cut{After: "external_gte"}) }, func() { index.proxy.SetDown(true); d.Close() }} {
 		fail()
-		if err := send(t, d, load.Checkpoint{}, x.change("orders/1", "3")); err == nil || errors.As(err, new(*load.RefusedError)) {
+		if err := renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "3")); err == nil || errors.As(err, new(*load.RefusedError)) {
 			t.Fatalf("got %v, want an error that makes the task wait", err)
 		}
 	}
-	x.proxy.SetDown(false)
+	index.proxy.SetDown(false)
 	_, err := d.Begin(t.Context(), 1)
-	must(t, errors.Join(err, send(t, d, load.Checkpoint{}, x.change("orders/1", "3")), x.check("orders/1=3")))
+	must(t, errors.Join(err, renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "3")), index.checkContents("orders/1=3")))
 }
 
 func TestElasticsearch_SurvivesKilledOwner(t *testing.T) {
-	x, c := newSearchIndex(t), startNodes(t)
+	index, c := newSearchIndex(t), startNodes(t)
 	c.WaitUntil("the connection string is stored", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
-			nodes.Object{"Name": "dw", "Type": "ElasticSearch", "Nodes": []string{"http://" + x.proxy.Address}}, nil)
+			nodes.Object{"Name": "dw", "Type": "ElasticSearch", "Nodes": []string{"http://" + index.proxy.Address}}, nil)
 	})
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 1, 2), sqlOrderPut("orders/2", 0, 3)), nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{"Name": "dw", "ConnectionStringName": "dw", "Transforms": []nodes.Object{
-		{"Name": "orders", "Collections": []string{"Orders"}, "Script": "for (const Total of this.Values) loadTo('" + x.name + "', { Total })"},
+		{"Name": "orders", "Collections": []string{"Orders"}, "Script": "for (const Total of this.Values) loadTo('" + index.name + "', { Total })"},
 	}}, nil))
-	outside.Await(t, "entries arrive", func() error { return x.check("orders/1=1 orders/1=2 orders/2=3") })
+	outside.Await(t, "entries arrive", func() error { return index.checkContents("orders/1=1 orders/1=2 orders/2=3") })
 
 	owner := sqlTaskOwner(t, c)
 	c.Kill(owner)
 	must(t, c.Do(t.Context(), (owner+1)%nodes.Count, "POST bulk_docs",
 		nodes.Batch(sqlOrderPut("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
-	outside.Await(t, "another node takes over", func() error { return x.check("orders/1=4") })
+	outside.Await(t, "another node takes over", func() error { return index.checkContents("orders/1=4") })
 }

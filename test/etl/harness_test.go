@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 }
 
 // skipWithoutServers skips a test unless tools/etl.sh has run.
-func needServers(t *testing.T) {
+func skipWithoutServers(t *testing.T) {
 	t.Helper()
 	if os.Getenv("ROOKERY_ETL") == "" || testing.Short() {
 		t.Skip("needs real servers: run make etl")
@@ -32,7 +32,7 @@ func needServers(t *testing.T) {
 
 // serverCommand returns a command that runs one of the programs that tools/etl.sh has linked. Its
 // environment consists only of env and PATH.
-func program(t *testing.T, name string, env []string, args ...string) *exec.Cmd {
+func serverCommand(t *testing.T, name string, env []string, args ...string) *exec.Cmd {
 	t.Helper()
 	// the server's user may not be able to read the checkout
 	path, err := filepath.EvalSymlinks(filepath.Join(os.Getenv("ROOKERY_ETL"), name))
@@ -43,7 +43,7 @@ func program(t *testing.T, name string, env []string, args ...string) *exec.Cmd 
 }
 
 // mustRun runs a setup command, and fails the test if it fails.
-func runToEnd(t *testing.T, cmd *exec.Cmd) {
+func mustRun(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", cmd, err, output)
@@ -59,7 +59,7 @@ func testNode() connection.Node {
 // 127.0.0.1.
 func startNodes(t *testing.T, settings ...string) *nodes.Cluster {
 	t.Helper()
-	needServers(t)
+	skipWithoutServers(t)
 	binary := os.Getenv("ROOKERY_BIN")
 	if binary == "" {
 		t.Skip("needs the binary in ROOKERY_BIN: run make etl")
@@ -71,7 +71,7 @@ func startNodes(t *testing.T, settings ...string) *nodes.Cluster {
 func newName() string { return "t" + strings.ToLower(rand.Text()[:12]) }
 
 // newRow returns the row that loadTo(target, body) produces.
-func rowOf(t *testing.T, target, body string) load.Row {
+func newRow(t *testing.T, target, body string) load.Row {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(body))
 	must(t, err)
@@ -79,13 +79,13 @@ func rowOf(t *testing.T, target, body string) load.Row {
 }
 
 // renderAndLoad renders changes and loads them.
-func send(t *testing.T, d load.Destination, at load.Checkpoint, changes ...load.Change) error {
+func renderAndLoad(t *testing.T, d load.Destination, checkpoint load.Checkpoint, changes ...load.Change) error {
 	t.Helper()
 	r, err := d.Render(&load.Batch{Changes: changes})
 	if err != nil {
 		return err
 	}
-	return d.Load(t.Context(), r, at)
+	return d.Load(t.Context(), r, checkpoint)
 }
 
 func must(t *testing.T, err error) {

@@ -28,10 +28,10 @@ import (
 )
 
 // startKafka starts a broker with the topic "t", which has one partition.
-func startKafka(t *testing.T, more ...kfake.Opt) *kfake.Cluster {
+func startKafka(t *testing.T, extra ...kfake.Opt) *kfake.Cluster {
 	t.Helper()
-	needServers(t)
-	broker, err := kfake.NewCluster(append(more, kfake.NumBrokers(1), kfake.SeedTopics(1, "t"))...)
+	skipWithoutServers(t)
+	broker, err := kfake.NewCluster(append(extra, kfake.NumBrokers(1), kfake.SeedTopics(1, "t"))...)
 	must(t, err)
 	t.Cleanup(broker.Close)
 	return broker
@@ -54,7 +54,7 @@ func kafkaOptions(broker *kfake.Cluster, options ...string) load.Options {
 
 func kcat(t *testing.T, broker *kfake.Cluster, input string, args ...string) string {
 	t.Helper()
-	cmd := program(t, "kcat", nil, append([]string{"-F", "/dev/null", "-q", "-b", broker.ListenAddrs()[0], "-t", "t"}, args...)...)
+	cmd := serverCommand(t, "kcat", nil, append([]string{"-F", "/dev/null", "-q", "-b", broker.ListenAddrs()[0], "-t", "t"}, args...)...)
 	cmd.Stdin = strings.NewReader(input)
 	output, err := cmd.Output()
 	must(t, err)
@@ -66,7 +66,7 @@ func TestKafka_InteroperatesWithKcat(t *testing.T) {
 	o := kafkaOptions(broker, "compression.type=zstd")
 	o.Definition.Queues = []etldef.Queue{{Name: "t", SendDeletes: true}}
 	d := beginDestination(t, kafka.NewDestination, o)
-	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{"a":1}`), load.Change{ID: "orders/2", ChangeVector: "A:2", Deleted: true, Replaces: true}))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{"a":1}`), load.Change{ID: "orders/2", ChangeVector: "A:2", Deleted: true, Replaces: true}))
 	const want = `orders/1 {"a":1} ce_specversion=1.0,ce_id=A:1,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.put,ce_partitionkey=orders/1,content-type=application/json
 orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.delete,ce_partitionkey=orders/2
 `
@@ -82,20 +82,20 @@ orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_ty
 func TestKafka_FencesOlderProducerUntilItBeginsAgain(t *testing.T) {
 	o := kafkaOptions(startKafka(t))
 	old := beginDestination(t, kafka.NewDestination, o)
-	must(t, send(t, old, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)))
+	must(t, renderAndLoad(t, old, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)))
 	owner := beginDestination(t, kafka.NewDestination, o)
-	wantUnavailable(t, send(t, old, load.Checkpoint{}, brokerChange(t, 2, "t", `{}`)), "another producer")
+	wantUnavailable(t, renderAndLoad(t, old, load.Checkpoint{}, brokerChange(t, 2, "t", `{}`)), "another producer")
 	if report := old.Check(t.Context()); !report.Reachable { // Check does not fence the current producer
 		t.Fatal(report.Error)
 	}
-	must(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`)))
+	must(t, renderAndLoad(t, owner, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`)))
 
 	_, err := old.Begin(t.Context(), 1) // the former owner does not know yet that it was replaced
 	must(t, err)
-	wantUnavailable(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`)), "another producer")
+	wantUnavailable(t, renderAndLoad(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`)), "another producer")
 	_, err = owner.Begin(t.Context(), 2)
 	must(t, err)
-	must(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`), brokerChange(t, 5, "t", `{}`)))
+	must(t, renderAndLoad(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`), brokerChange(t, 5, "t", `{}`)))
 	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:3 A:4 A:5")
 }
 
@@ -105,14 +105,14 @@ func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 	o := kafkaOptions(broker)
 	o.Targets = append(o.Targets, "absent")
 	d := beginDestination(t, kafka.NewDestination, o)
-	_ = wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)),
+	_ = wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)),
 		"max.message.bytes")
-	if r := wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)),
+	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)),
 		"does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
 		t.Errorf("unexpected messages or refused changes: %+v", r)
 	}
-	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
-	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 6, "t", `{}`)))
+	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 6, "t", `{}`)))
 	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:6")
 }
 
@@ -129,7 +129,7 @@ func TestKafka_ResumesAfterLostCommit(t *testing.T) {
 	must(t, err)
 	wantUnavailable(t, d.Load(ctx, r, load.Checkpoint{}), "")
 	must(t, d.Load(t.Context(), r, load.Checkpoint{}))
-	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, "created", `{}`)))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 2, "created", `{}`)))
 	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "created"), "A:1 A:2")
 }
 
@@ -138,7 +138,7 @@ func TestKafka_ReportsOutage(t *testing.T) {
 	o := kafkaOptions(broker, "transaction.timeout.ms=5000")
 	d, c := beginDestination(t, kafka.NewDestination, o), openConsumer(t, kafka.NewConsumer, o, nil, "t")
 	broker.Close()
-	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)), "")
+	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)), "")
 	_, err := d.Begin(t.Context(), 1)
 	wantUnavailable(t, err, "connect to Kafka")
 	outside.Await(t, "the consumer reports the outage", func() error {
@@ -149,30 +149,30 @@ func TestKafka_ReportsOutage(t *testing.T) {
 	})
 }
 
-func TestKafka_ConsumerStartOffset(t *testing.T) {
+func TestKafka_ConsumerStartsAtStoredOrConfiguredOffset(t *testing.T) {
 	broker := startKafka(t)
 	produce := func(ids ...string) {
 		for _, id := range ids {
 			kcat(t, broker, "{}\n", "-P", "-H", "message-id="+id)
 		}
 	}
-	open := func(stored consume.Offsets, options ...string) consume.Consumer {
+	openAt := func(stored consume.Offsets, options ...string) consume.Consumer {
 		return openConsumer(t, kafka.NewConsumer, kafkaOptions(broker, options...), map[string]consume.Offsets{"t": stored}, "t")
 	}
 	produce("a", "b")
-	first := open(consume.Offsets{}, "group.id=g")
-	log := wantMessages(t, first, "a b")[0].Place.Log
+	first := openAt(consume.Offsets{}, "group.id=g")
+	logID := wantMessages(t, first, "a b")[0].Place.Log
 	must(t, first.Acknowledge(t.Context()))
-	latest, restarted := open(consume.Offsets{}, "auto.offset.reset=latest"), open(consume.Offsets{Start: consume.Latest})
+	latest, restarted := openAt(consume.Offsets{}, "auto.offset.reset=latest"), openAt(consume.Offsets{Start: consume.Latest})
 	produce("c")
 	wantMessages(t, latest, "c")
 	wantMessages(t, restarted, "c")
-	wantMessages(t, open(consume.Offsets{}, "group.id=g"), "c")
-	wantMessages(t, open(consume.Offsets{Start: consume.Beginning}, "group.id=g", "auto.offset.reset=latest"), "a b c")
-	wantMessages(t, open(consume.Offsets{Log: log, Next: map[int32]int64{0: 1}}, "group.id=g"), "b c")
-	wantMessages(t, open(consume.Offsets{Log: "another", Next: map[int32]int64{0: 2}}), "a b c")
+	wantMessages(t, openAt(consume.Offsets{}, "group.id=g"), "c")
+	wantMessages(t, openAt(consume.Offsets{Start: consume.Beginning}, "group.id=g", "auto.offset.reset=latest"), "a b c")
+	wantMessages(t, openAt(consume.Offsets{Log: logID, Next: map[int32]int64{0: 1}}, "group.id=g"), "b c")
+	wantMessages(t, openAt(consume.Offsets{Log: "another", Next: map[int32]int64{0: 2}}), "a b c")
 
-	beyond := map[string]consume.Offsets{"t": {Log: log, Next: map[int32]int64{0: 9}}}
+	beyond := map[string]consume.Offsets{"t": {Log: logID, Next: map[int32]int64{0: 9}}}
 	first.Close()
 	wantUnavailable(t, first.Open(t.Context(), beyond), "has lost records")
 }
@@ -198,7 +198,7 @@ func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 	wantUnavailable(t, err, "OFFSET_OUT_OF_RANGE")
 }
 
-func TestKafka_Check(t *testing.T) {
+func TestKafka_CheckReportsTLSAuthAndPermissionProblems(t *testing.T) {
 	settings, certificate := brokerTLS()
 	mayRead := kfake.ACL{
 		Resource: kmsg.ACLResourceTypeTopic, Name: "t", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationRead, Allow: true,
@@ -207,11 +207,11 @@ func TestKafka_Check(t *testing.T) {
 		kfake.Superuser("SCRAM-SHA-512", "all", "hunter2"), kfake.Superuser("SCRAM-SHA-256", "too", "hunter2"),
 		kfake.User("PLAIN", "reader", "hunter2", mayRead))
 	authority := "ssl.ca.pem=" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
-	as := func(mechanism, user string, more ...string) load.Options {
+	optionsForUser := func(mechanism, user string, extra ...string) load.Options {
 		return kafkaOptions(broker,
-			append([]string{"security.protocol=SASL_SSL", "sasl.mechanism=" + mechanism, "sasl.username=" + user, "sasl.password=hunter2"}, more...)...)
+			append([]string{"security.protocol=SASL_SSL", "sasl.mechanism=" + mechanism, "sasl.username=" + user, "sasl.password=hunter2"}, extra...)...)
 	}
-	f := func(o load.Options, want ...string) {
+	wantReport := func(o load.Options, want ...string) {
 		t.Helper()
 		d, err := kafka.NewDestination(o)
 		must(t, err)
@@ -222,16 +222,16 @@ func TestKafka_Check(t *testing.T) {
 			}
 		}
 	}
-	f(as("SCRAM-SHA-512", "all", authority), "Reachable:true", "Missing:[]")
-	f(as("SCRAM-SHA-256", "too", authority), "Reachable:true", "Missing:[]")
-	f(as("SCRAM-SHA-512", "all"), "unknown authority")
-	f(as("PLAIN", "reader", authority, "sasl.password=hunter3"), "Reachable:false")
-	f(as("PLAIN", "reader", authority), `may not write to topic "t"`, `transactional ID "rookery-task"`)
-	o := as("SCRAM-SHA-512", "all", authority)
+	wantReport(optionsForUser("SCRAM-SHA-512", "all", authority), "Reachable:true", "Missing:[]")
+	wantReport(optionsForUser("SCRAM-SHA-256", "too", authority), "Reachable:true", "Missing:[]")
+	wantReport(optionsForUser("SCRAM-SHA-512", "all"), "unknown authority")
+	wantReport(optionsForUser("PLAIN", "reader", authority, "sasl.password=hunter3"), "Reachable:false")
+	wantReport(optionsForUser("PLAIN", "reader", authority), `may not write to topic "t"`, `transactional ID "rookery-task"`)
+	o := optionsForUser("SCRAM-SHA-512", "all", authority)
 	o.Targets = []string{"absent"}
-	f(o, `Topic "absent" does not exist`)
+	wantReport(o, `Topic "absent" does not exist`)
 	o.Policy.AllowLoopback = false
-	f(o, "Outgoing.AllowLoopback")
+	wantReport(o, "Outgoing.AllowLoopback")
 }
 
 func kafkaConnectionString(broker *kfake.Cluster) nodes.Object {

@@ -16,18 +16,18 @@ import (
 )
 
 // queryCurrentSales runs the query from the manual in DuckDB.
-func currentSales(t *testing.T, dir string) (string, error) {
+func queryCurrentSales(t *testing.T, dir string) (string, error) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/etl-parquet.md")
 	must(t, err)
 	query := regexp.MustCompile("(?s)```sql\n(.*?)```").FindSubmatch(page)[1]
-	out, err := program(t, "duckdb", []string{"HOME=" + t.TempDir()}, "-csv", "-noheader", "-c",
+	out, err := serverCommand(t, "duckdb", []string{"HOME=" + t.TempDir()}, "-csv", "-noheader", "-c",
 		"SET autoinstall_known_extensions = false; "+strings.ReplaceAll(string(query), "/data/lake", dir)).CombinedOutput()
 	return strings.Join(strings.Fields(string(out)), " "), err
 }
 
 func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
-	needServers(t)
+	skipWithoutServers(t)
 	dir := t.TempDir()
 	o := load.Options{Targets: []string{"Sales"}, Node: testNode()}
 	o.Connection.Local, o.Transform.Script = &objstore.LocalSettings{FolderPath: dir}, "loadTo…"
@@ -36,25 +36,25 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	defer d.Close()
 	_, err = d.Begin(t.Context(), 1)
 	must(t, err)
-	order := func(id string, at int64, year string, freights ...string) load.Change {
+	orderChange := func(id string, at int64, year string, freights ...string) load.Change {
 		c := load.Change{ID: id, LastModified: time.UnixMicro(at), Replaces: true, Deleted: len(freights) == 0}
 		for _, freight := range freights {
-			row := rowOf(t, "Sales", fmt.Sprintf(`{"Company":"é","Freight":%s,"Lines":[1],"At":"2026-05-01T10:00:00Z"}`, freight))
+			row := newRow(t, "Sales", fmt.Sprintf(`{"Company":"é","Freight":%s,"Lines":[1],"At":"2026-05-01T10:00:00Z"}`, freight))
 			row.Partitions = []load.Partition{{Name: "year", Value: year}}
 			c.Rows = append(c.Rows, row)
 		}
 		return c
 	}
-	must(t, send(t, d, load.Checkpoint{}, order("a", 1, "1997", "1"), order("b", 2, "1997", "2", "3"), order("c", 3, "1998", "4"), order("d", 4, "1998", "5")))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("a", 1, "1997", "1"), orderChange("b", 2, "1997", "2", "3"), orderChange("c", 3, "1998", "4"), orderChange("d", 4, "1998", "5")))
 	// b is repeated
-	must(t, send(t, d, load.Checkpoint{}, order("b", 2, "1997", "2", "3"), order("a", 5, "19/98", "1.5"), order("c", 6, ""), order("d", 7, "")))
-	must(t, send(t, d, load.Checkpoint{}, order("d", 8, "1998", "6")))
-	if got, err := currentSales(t, dir); got != `a,"é",1.5 b,"é",2.0 b,"é",3.0 d,"é",6.0` || err != nil {
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("b", 2, "1997", "2", "3"), orderChange("a", 5, "19/98", "1.5"), orderChange("c", 6, ""), orderChange("d", 7, "")))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("d", 8, "1998", "6")))
+	if got, err := queryCurrentSales(t, dir); got != `a,"é",1.5 b,"é",2.0 b,"é",3.0 d,"é",6.0` || err != nil {
 		t.Errorf("DuckDB returned %s, %v; want only the latest rows of a, b and d", got, err)
 	}
 }
 
-func TestParquet_ThroughNodes(t *testing.T) {
+func TestParquet_ClusterTaskWritesFiles(t *testing.T) {
 	t.Parallel()
 	c, dir := startNodes(t), t.TempDir()
 	c.WaitUntil("the connection string is stored", func() error {
@@ -72,16 +72,16 @@ func TestParquet_ThroughNodes(t *testing.T) {
 			},
 		},
 	}, nil))
-	await := func(want string) {
+	awaitSales := func(want string) {
 		t.Helper()
 		outside.Await(t, "the files have the rows", func() error {
-			if got, err := currentSales(t, dir); got != want {
+			if got, err := queryCurrentSales(t, dir); got != want {
 				return fmt.Errorf("got %s, %w", got, err)
 			}
 			return nil
 		})
 	}
-	await("orders/1,a,1.0 orders/1,a,2.0 orders/2,a,3.0")
+	awaitSales("orders/1,a,1.0 orders/1,a,2.0 orders/2,a,3.0")
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 1999, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
-	await("orders/1,a,4.0") // the task runs once a minute
+	awaitSales("orders/1,a,4.0") // the task runs once a minute
 }

@@ -29,7 +29,7 @@ import (
 // tests.
 var epmdServer = outside.Server{Name: "epmd", Command: func(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
-	return outside.Unprivileged(t, dir, program(t, "epmd", nil, "-address", "127.0.0.1", "-port", port))
+	return outside.Unprivileged(t, dir, serverCommand(t, "epmd", nil, "-address", "127.0.0.1", "-port", port))
 }}
 
 var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Command: func(t *testing.T, dir, port string) *exec.Cmd {
@@ -46,7 +46,7 @@ var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Com
 	must(t, free.Close())
 	_, distPort, _ := net.SplitHostPort(free.Addr().String())
 	_, epmdPort, _ := net.SplitHostPort(epmdServer.Address(t))
-	return outside.Unprivileged(t, dir, program(t, "rabbitmq-server", []string{
+	return outside.Unprivileged(t, dir, serverCommand(t, "rabbitmq-server", []string{
 		"HOME=" + dir, "ERL_INETRC=" + dir + "/inetrc", "ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + epmdPort, "RABBITMQ_NODENAME=test@localhost",
 		"RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT=" + port, "RABBITMQ_DIST_PORT=" + distPort,
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none -kernel inet_dist_use_interface {127,0,0,1}", "RABBITMQ_CONF_ENV_FILE=" + dir + "/none",
@@ -56,9 +56,9 @@ var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Com
 }}
 
 // openRabbitChannel waits for the server, and opens a channel as an independent client.
-func rabbitChannel(t *testing.T) (ch *amqp.Channel, address string) {
+func openRabbitChannel(t *testing.T) (ch *amqp.Channel, address string) {
 	t.Helper()
-	needServers(t)
+	skipWithoutServers(t)
 	address = rabbitServer.Address(t)
 	var conn *amqp.Connection
 	outside.Await(t, "RabbitMQ responds", func() (err error) {
@@ -79,7 +79,7 @@ func rabbitOptions(url string, targets ...string) load.Options {
 	return o
 }
 
-func rabbitQueue(t *testing.T, ch *amqp.Channel, args amqp.Table) string {
+func declareRabbitQueue(t *testing.T, ch *amqp.Channel, args amqp.Table) string {
 	t.Helper()
 	q, err := ch.QueueDeclare(newName(), true, false, false, false, args)
 	must(t, err)
@@ -87,19 +87,19 @@ func rabbitQueue(t *testing.T, ch *amqp.Channel, args amqp.Table) string {
 }
 
 func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
-	ch, address := rabbitChannel(t)
+	ch, address := openRabbitChannel(t)
 	name := newName()
 	o := rabbitOptions("amqp://all:hunter2@"+address, name)
 	d := beginDestination(t, rabbitmq.NewDestination, o)
 	for range 2 {
-		must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{"a":1}`)))
+		must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{"a":1}`)))
 	}
 	got, ok, err := ch.Get(name, true)
 	if must(t, err); !ok || string(got.Body) != `{"a":1}` || got.DeliveryMode != amqp.Persistent ||
 		got.MessageId != "A:1" || got.Headers["cloudEvents_partitionkey"] != "orders/1" {
 		t.Fatalf("unexpected message or refusal: %+v", got)
 	}
-	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
 
 	// Unacknowledged messages are redelivered.
 	c := openConsumer(t, rabbitmq.NewConsumer, o, nil, name)
@@ -111,7 +111,7 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	}
 	must(t, c.Acknowledge(t.Context()))
 	c.Close()
-	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, name, `{}`)))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 3, name, `{}`)))
 	must(t, c.Open(t.Context(), nil))
 	wantMessages(t, c, "A:3")
 
@@ -125,9 +125,9 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 
 // A queue that cannot be read must not make another queue of the script redeliver its messages.
 func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
-	ch, address := rabbitChannel(t)
-	stream := rabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
-	exclusive, deleted := rabbitQueue(t, ch, nil), rabbitQueue(t, ch, nil)
+	ch, address := openRabbitChannel(t)
+	stream := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
+	exclusive, deleted := declareRabbitQueue(t, ch, nil), declareRabbitQueue(t, ch, nil)
 	_, err := ch.Consume(exclusive, "", false, true, false, false, nil)
 	must(t, err)
 	must(t, ch.Confirm(false))
@@ -135,7 +135,7 @@ func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 	for other, want := range map[string]string{
 		"missing": "does not exist", stream: "is a stream", exclusive: "exclusive use", deleted: deleted,
 	} {
-		queue := rabbitQueue(t, ch, amqp.Table{"x-queue-type": "quorum"})
+		queue := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "quorum"})
 		var confirm *amqp.DeferredConfirmation
 		for range messages {
 			confirm, err = ch.PublishWithDeferredConfirm("", queue, false, false, amqp.Publishing{Body: []byte("{}")})
@@ -176,8 +176,8 @@ func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 }
 
 func TestRabbitMQ_RefusesAStream(t *testing.T) {
-	ch, address := rabbitChannel(t)
-	stream := rabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
+	ch, address := openRabbitChannel(t)
+	stream := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
 	o := rabbitOptions("amqp://all:hunter2@" + address)
 	c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{stream}, Node: o.Node})
 	must(t, err)
@@ -186,11 +186,11 @@ func TestRabbitMQ_RefusesAStream(t *testing.T) {
 }
 
 func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
-	ch, address := rabbitChannel(t)
-	exchange, queue, full := newName(), rabbitQueue(t, ch, nil), rabbitQueue(t, ch, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})
+	ch, address := openRabbitChannel(t)
+	exchange, queue, full := newName(), declareRabbitQueue(t, ch, nil), declareRabbitQueue(t, ch, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})
 	must(t, ch.ExchangeDeclare(exchange, "direct", true, false, false, false, nil))
 	must(t, ch.QueueBind(queue, "good", exchange, false, nil))
-	routed := func(n int, exchange, key, body string) load.Change {
+	routedChange := func(n int, exchange, key, body string) load.Change {
 		c := brokerChange(t, n, exchange, body)
 		c.Rows[0].RoutingKey = key
 		return c
@@ -199,51 +199,51 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	o.Definition.SkipAutomaticQueueDeclaration = true
 	d := beginDestination(t, rabbitmq.NewDestination, o)
 
-	changes := []load.Change{routed(1, exchange, "good", `{}`)}
+	changes := []load.Change{routedChange(1, exchange, "good", `{}`)}
 	for n := range 2500 { // more messages than may wait for publisher confirms at the same time
-		changes = append(changes, routed(100+n, exchange, "bad", `{}`))
+		changes = append(changes, routedChange(100+n, exchange, "bad", `{}`))
 	}
-	if r := wantRefused(t, send(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.Loaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
+	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.Loaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
 		t.Errorf("%d changes are refused, and Loaded = %t; want all 2500 unroutable changes and true", len(r.Changes), r.Loaded)
 	}
 	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
-	if r := wantRefused(t, send(t, d, load.Checkpoint{}, routed(2, exchange, "good", large), routed(3, exchange, "good", `{}`)),
+	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(2, exchange, "good", large), routedChange(3, exchange, "good", `{}`)),
 		"takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
 		t.Errorf("unexpected message or refusal: %+v", r)
 	}
-	_ = wantRefused(t, send(t, d, load.Checkpoint{}, routed(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
-	wantUnavailable(t, send(t, d, load.Checkpoint{}, routed(5, "absent", "", `{}`)), `exchange "absent" does not exist`)
-	if _, busy := errors.AsType[*load.BusyError](send(t, d, load.Checkpoint{}, routed(6, "", full, `{}`), routed(7, "", full, `{}`))); !busy {
+	_ = wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
+	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(5, "absent", "", `{}`)), `exchange "absent" does not exist`)
+	if _, busy := errors.AsType[*load.BusyError](renderAndLoad(t, d, load.Checkpoint{}, routedChange(6, "", full, `{}`), routedChange(7, "", full, `{}`))); !busy {
 		t.Error("publishing to a full queue did not return a *load.BusyError")
 	}
-	must(t, send(t, d, load.Checkpoint{}, routed(8, exchange, "good", `{}`)))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(8, exchange, "good", `{}`)))
 	wantMessages(t, openConsumer(t, rabbitmq.NewConsumer, o, nil, queue), "A:1 A:8")
 }
 
 func TestRabbitMQ_ResumesAfterLostConfirmsAndOutages(t *testing.T) {
-	_, address := rabbitChannel(t)
+	_, address := openRabbitChannel(t)
 	name, proxy := newName(), outside.NewProxy(t, address)
 	d := beginDestination(t, rabbitmq.NewDestination, rabbitOptions("amqp://all:hunter2@"+proxy.Address, name))
-	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{}`)))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{}`)))
 	proxy.SetCut(outside.Cut{After: "lost confirm"})
-	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{"a":"lost confirm"}`)), "")
+	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{"a":"lost confirm"}`)), "")
 	proxy.SetDown(true)
 	_, err := d.Begin(t.Context(), 1)
 	wantUnavailable(t, err, "connect to RabbitMQ")
 	proxy.SetDown(false)
-	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`), brokerChange(t, 3, name, `{}`)))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`), brokerChange(t, 3, name, `{}`)))
 	c := openConsumer(t, rabbitmq.NewConsumer, rabbitOptions("amqp://all:hunter2@"+address), nil, name)
 	if got := messageIDs(receiveUntil(t, c, "A:3")); got != "A:1 A:2 A:2 A:3" && got != "A:1 A:2 A:3" {
 		t.Errorf("received the messages %s, want A:1, A:2 once or twice, and A:3", got)
 	}
 }
 
-func TestRabbitMQ_Check(t *testing.T) {
-	ch, address := rabbitChannel(t)
-	name := rabbitQueue(t, ch, nil)
+func TestRabbitMQ_CheckReportsTLSAuthAndPermissionProblems(t *testing.T) {
+	ch, address := openRabbitChannel(t)
+	name := declareRabbitQueue(t, ch, nil)
 	must(t, ch.ExchangeDeclare(name, "fanout", true, false, false, false, nil))
 	must(t, ch.QueueBind(name, "", name, false, nil))
-	f := func(o load.Options, want string) {
+	wantReport := func(o load.Options, want string) {
 		t.Helper()
 		d, err := rabbitmq.NewDestination(o)
 		must(t, err)
@@ -251,14 +251,14 @@ func TestRabbitMQ_Check(t *testing.T) {
 			t.Errorf("Check() = %s, want it to contain %s and no password", got, want)
 		}
 	}
-	f(rabbitOptions("amqp://all:hunter2@"+address, name, "new", ""), "Error: Missing:[] Guarantee:AtLeastOnce")
-	f(rabbitOptions("amqp://all:hunter3@"+address), "username or password not allowed")
-	f(rabbitOptions("amqp://none:hunter2@"+address, name), "may not publish to exchange")
+	wantReport(rabbitOptions("amqp://all:hunter2@"+address, name, "new", ""), "Error: Missing:[] Guarantee:AtLeastOnce")
+	wantReport(rabbitOptions("amqp://all:hunter3@"+address), "username or password not allowed")
+	wantReport(rabbitOptions("amqp://none:hunter2@"+address, name), "may not publish to exchange")
 	o := rabbitOptions("amqp://all:hunter2@"+address, "new")
 	o.Definition.SkipAutomaticQueueDeclaration = true
-	f(o, `Exchange "new" does not exist`)
+	wantReport(o, `Exchange "new" does not exist`)
 	o.Policy.AllowLoopback = false
-	f(o, "Outgoing.AllowLoopback")
+	wantReport(o, "Outgoing.AllowLoopback")
 	if _, ok, err := ch.Get(name, true); ok || err != nil {
 		t.Errorf("the check has left a message: %v", err)
 	}
@@ -274,21 +274,21 @@ func TestRabbitMQ_Check(t *testing.T) {
 	secured := tls.NewListener(outside.Listen(t), settings)
 	go proxyTLS(t, secured, address)
 	o = rabbitOptions("amqps://all:hunter2@" + secured.Addr().String())
-	f(o, "unknown authority")
+	wantReport(o, "unknown authority")
 	o.RootCAs = x509.NewCertPool()
 	o.RootCAs.AddCert(certificate)
-	f(o, "Reachable:true Server:RabbitMQ ")
+	wantReport(o, "Reachable:true Server:RabbitMQ ")
 }
 
 // proxyTLS terminates TLS in front of the server.
-func proxyTLS(t *testing.T, from net.Listener, to string) {
+func proxyTLS(t *testing.T, listener net.Listener, address string) {
 	t.Helper()
 	for {
-		client, err := from.Accept()
+		client, err := listener.Accept()
 		if err != nil {
 			return
 		}
-		server, err := outside.LoopbackOnly().Dial(t.Context(), "tcp", to)
+		server, err := outside.LoopbackOnly().Dial(t.Context(), "tcp", address)
 		if err != nil {
 			return
 		}
@@ -306,8 +306,8 @@ func rabbitConnectionString(address string) nodes.Object {
 }
 
 func TestRabbitMQ_SinkCountsOnceAcrossKills(t *testing.T) {
-	ch, address := rabbitChannel(t)
-	queue := rabbitQueue(t, ch, nil)
+	ch, address := openRabbitChannel(t)
+	queue := declareRabbitQueue(t, ch, nil)
 	testSinkCountsAcrossKills(t, rabbitConnectionString(address), queue, func(from, to int) {
 		for n := from; n <= to; n++ {
 			must(t, ch.Publish("", queue, false, false, amqp.Publishing{MessageId: fmt.Sprint(n), Body: fmt.Appendf(nil, `{"N":%d}`, n)}))
@@ -316,6 +316,6 @@ func TestRabbitMQ_SinkCountsOnceAcrossKills(t *testing.T) {
 }
 
 func TestRabbitMQ_RoundTrip(t *testing.T) {
-	ch, address := rabbitChannel(t)
-	testRoundTrip(t, rabbitConnectionString(address), rabbitQueue(t, ch, nil))
+	ch, address := openRabbitChannel(t)
+	testRoundTrip(t, rabbitConnectionString(address), declareRabbitQueue(t, ch, nil))
 }

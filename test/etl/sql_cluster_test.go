@@ -27,7 +27,7 @@ else {
 func TestSQL_SurvivesKilledOwners(t *testing.T) {
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		t.Run(s.Name, func(t *testing.T) {
-			db := s.withTables(t, `CREATE TABLE orders (id varchar(99) PRIMARY KEY, value int CHECK (value >= 0));
+			db := s.newDatabaseWithTables(t, `CREATE TABLE orders (id varchar(99) PRIMARY KEY, value int CHECK (value >= 0));
 CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES orders (id)); CREATE TABLE log (id varchar(99), value int)`)
 			c := startNodes(t)
 			defineSQLTask(t, c, db)
@@ -35,7 +35,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 			awaitMoreRows := func() {
 				t.Helper()
 				count := func() int {
-					n, _ := strconv.Atoi(db.run("SELECT count(*) FROM log")[0])
+					n, _ := strconv.Atoi(db.mustExec("SELECT count(*) FROM log")[0])
 					return n
 				}
 				before := count()
@@ -48,10 +48,10 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 			}
 			for range 2 {
 				awaitMoreRows()
-				owner, term := sqlTaskOwner(t, c), db.run("SELECT term FROM rookery_position")
+				owner, term := sqlTaskOwner(t, c), db.mustExec("SELECT term FROM rookery_position")
 				c.Kill(owner)
 				outside.Await(t, "another node takes over", func() error {
-					if slices.Equal(db.run("SELECT term FROM rookery_position"), term) {
+					if slices.Equal(db.mustExec("SELECT term FROM rookery_position"), term) {
 						return fmt.Errorf("the term is still %s", term)
 					}
 					return nil
@@ -61,7 +61,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 			}
 			stop()
 			outside.Await(t, "the rows equal the documents", func() error { return compareSQLRows(t.Context(), c, db) })
-			t.Logf("%s insert-only rows", db.run("SELECT count(*) FROM log")[0])
+			t.Logf("%s insert-only rows", db.mustExec("SELECT count(*) FROM log")[0])
 			outside.Await(t, "the refused document is listed", func() error {
 				var list struct{ Results []struct{ ID, Step string } }
 				if err := c.Do(t.Context(), 0, "GET etl/dead-letters?name=dw", nil, &list); err != nil || fmt.Sprint(list.Results) != "[{bad/1 Load}]" {
@@ -139,10 +139,10 @@ func sqlTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 // compareSQLRows computes the script's rows from the documents of each node, and compares them with
 // the tables.
 func compareSQLRows(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) error {
-	got := db.run("SELECT 'orders', id, value FROM orders UNION ALL SELECT 'items', id, value FROM items UNION ALL SELECT 'log', id, value FROM log")
+	got := db.mustExec("SELECT 'orders', id, value FROM orders UNION ALL SELECT 'items', id, value FROM items UNION ALL SELECT 'log', id, value FROM log")
 	slices.Sort(got)
 	for node := range nodes.Count {
-		var all struct {
+		var orders struct {
 			Results []struct {
 				Value    int
 				Values   []int
@@ -151,21 +151,21 @@ func compareSQLRows(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) erro
 				} `json:"@metadata"`
 			}
 		}
-		if err := c.Do(ctx, node, "POST queries", nodes.Object{"Query": "from Orders"}, &all); err != nil {
+		if err := c.Do(ctx, node, "POST queries", nodes.Object{"Query": "from Orders"}, &orders); err != nil {
 			return err
 		}
 		var want []string
-		for _, d := range all.Results {
-			row := func(table string, value int) {
+		for _, d := range orders.Results {
+			addRow := func(table string, value int) {
 				want = append(want, fmt.Sprintf("%s|%s|%d", table, d.Metadata.ID, value))
 			}
 			if strings.HasPrefix(d.Metadata.ID, "once/") {
-				row("log", d.Value)
+				addRow("log", d.Value)
 			} else if d.Value >= 0 {
-				row("orders", d.Value)
+				addRow("orders", d.Value)
 			}
 			for _, v := range d.Values {
-				row("items", v)
+				addRow("items", v)
 			}
 		}
 		if slices.Sort(want); !slices.Equal(got, want) {

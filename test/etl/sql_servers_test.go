@@ -75,13 +75,13 @@ func writeServerFile(t *testing.T, dir, name, text string) {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", `umask 077; cat >"$0"`, name)
 	cmd.Stdin = strings.NewReader(text)
-	runToEnd(t, outside.Unprivileged(t, dir, cmd))
+	mustRun(t, outside.Unprivileged(t, dir, cmd))
 }
 
 func postgresPrepare(t *testing.T, dir string) {
 	t.Helper()
-	runToEnd(t, outside.Unprivileged(t, dir,
-		program(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
+	mustRun(t, outside.Unprivileged(t, dir,
+		serverCommand(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
 	certificate, key := sqlIdentity()
 	writeServerFile(t, dir, "data/server.crt", certificate)
 	writeServerFile(t, dir, "data/server.key", key)
@@ -91,7 +91,7 @@ func postgresPrepare(t *testing.T, dir string) {
 func postgresCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	return outside.Unprivileged(t, dir,
-		program(t, "postgres", nil, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-F", "-l", "-c", "TimeZone=Asia/Tokyo"))
+		serverCommand(t, "postgres", nil, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-F", "-l", "-c", "TimeZone=Asia/Tokyo"))
 }
 
 func postgresAdmin(t *testing.T, address, database string) func(string) ([]string, error) {
@@ -129,8 +129,8 @@ func formatSQLRow(values [][]byte) string {
 
 func mariaPrepare(t *testing.T, dir string) {
 	t.Helper()
-	runToEnd(t, outside.Unprivileged(t, dir,
-		program(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
+	mustRun(t, outside.Unprivileged(t, dir,
+		serverCommand(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
 	certificate, key := sqlIdentity()
 	writeServerFile(t, dir, "server.crt", certificate)
 	writeServerFile(t, dir, "server.key", key)
@@ -139,7 +139,7 @@ func mariaPrepare(t *testing.T, dir string) {
 // mariaCommand starts the server with the laxest settings, which an ETL task has to override.
 func mariaCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
-	return outside.Unprivileged(t, dir, program(t, "mariadbd", nil, "--no-defaults", "--datadir="+dir+"/data", "--bind-address=127.0.0.1", "--port="+port,
+	return outside.Unprivileged(t, dir, serverCommand(t, "mariadbd", nil, "--no-defaults", "--datadir="+dir+"/data", "--bind-address=127.0.0.1", "--port="+port,
 		"--socket="+dir+"/socket", "--skip-name-resolve", "--ssl-cert="+dir+"/server.crt", "--ssl-key="+dir+"/server.key", "--character-set-server=utf8mb4",
 		"--innodb-flush-log-at-trx-commit=0", "--max-allowed-packet=4M", "--max-connect-errors=100000",
 		"--sql-mode=NO_BACKSLASH_ESCAPES", "--default-time-zone=+09:00"))
@@ -193,25 +193,25 @@ type sqlDatabase struct {
 // newDatabase creates a database whose user has no privileges.
 func (s *sqlServer) newDatabase(t *testing.T) *sqlDatabase {
 	t.Helper()
-	needServers(t)
+	skipWithoutServers(t)
 	db := &sqlDatabase{sqlServer: s, t: t, name: newName(), proxy: outside.NewProxy(t, s.Address(t)), query: s.admin(t, s.Address(t), s.systemDatabase)}
-	db.run("CREATE DATABASE " + db.name)
-	db.run(fmt.Sprintf(s.createUserSQL, db.name, strings.ReplaceAll(sqlPassword, "'", "''")))
+	db.mustExec("CREATE DATABASE " + db.name)
+	db.mustExec(fmt.Sprintf(s.createUserSQL, db.name, strings.ReplaceAll(sqlPassword, "'", "''")))
 	db.query = s.admin(t, s.Address(t), db.name)
 	return db
 }
 
 // newDatabaseWithTables creates a database with the given schema, whose user has all privileges.
-func (s *sqlServer) withTables(t *testing.T, schema string) *sqlDatabase {
+func (s *sqlServer) newDatabaseWithTables(t *testing.T, schema string) *sqlDatabase {
 	t.Helper()
 	db := s.newDatabase(t)
-	db.run(schema)
-	db.run(db.either("GRANT ALL ON SCHEMA public TO NAME; GRANT ALL ON ALL TABLES IN SCHEMA public TO NAME; GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO NAME",
+	db.mustExec(schema)
+	db.mustExec(db.byDialect("GRANT ALL ON SCHEMA public TO NAME; GRANT ALL ON ALL TABLES IN SCHEMA public TO NAME; GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO NAME",
 		"GRANT ALL ON NAME.* TO NAME"))
 	return db
 }
 
-func eachSQLServer(t *testing.T, test func(t *testing.T, s *sqlServer)) {
+func forEachSQLServer(t *testing.T, test func(t *testing.T, s *sqlServer)) {
 	t.Helper()
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		t.Run(s.Name, func(t *testing.T) {
@@ -221,7 +221,7 @@ func eachSQLServer(t *testing.T, test func(t *testing.T, s *sqlServer)) {
 	}
 }
 
-func (s *sqlServer) either(forPostgres, forMaria string) string {
+func (s *sqlServer) byDialect(forPostgres, forMaria string) string {
 	if s == postgresServer {
 		return forPostgres
 	}
@@ -230,7 +230,7 @@ func (s *sqlServer) either(forPostgres, forMaria string) string {
 
 // mustExec executes statements as the superuser. It replaces NAME with the name of the database and
 // its user.
-func (db *sqlDatabase) run(text string) []string {
+func (db *sqlDatabase) mustExec(text string) []string {
 	db.t.Helper()
 	rows, err := db.query(strings.ReplaceAll(text, " NAME", " "+db.name))
 	if err != nil {
@@ -239,9 +239,9 @@ func (db *sqlDatabase) run(text string) []string {
 	return rows
 }
 
-func (db *sqlDatabase) want(query string, want ...string) {
+func (db *sqlDatabase) wantRows(query string, want ...string) {
 	db.t.Helper()
-	if diff := cmp.Diff(db.run(query), want); diff != "" {
+	if diff := cmp.Diff(db.mustExec(query), want); diff != "" {
 		db.t.Fatalf("%s (-got +want):\n%s", query, diff)
 	}
 }
@@ -278,7 +278,7 @@ type sqlOwner struct {
 	resume     load.Resume
 }
 
-func (db *sqlDatabase) owner(term uint64, o load.Options) *sqlOwner {
+func (db *sqlDatabase) newOwner(term uint64, o load.Options) *sqlOwner {
 	db.t.Helper()
 	owner := &sqlOwner{Destination: db.open(o), t: db.t, checkpoint: load.Checkpoint{Term: term}}
 	owner.begin()
@@ -296,7 +296,7 @@ func (o *sqlOwner) begin() (position string) {
 func (o *sqlOwner) send(position string, changes ...load.Change) error {
 	o.t.Helper()
 	o.checkpoint.Number, o.checkpoint.Position = o.checkpoint.Number+1, position
-	return send(o.t, o, o.checkpoint, changes...)
+	return renderAndLoad(o.t, o, o.checkpoint, changes...)
 }
 
 // sqlChange returns a change with the given rows, each written as in `orders {"total":1}`.
@@ -305,7 +305,7 @@ func sqlChange(t *testing.T, id string, rows ...string) load.Change {
 	c := load.Change{ID: id, Replaces: true}
 	for _, row := range rows {
 		target, body, _ := strings.Cut(row, " ")
-		c.Rows = append(c.Rows, rowOf(t, target, body))
+		c.Rows = append(c.Rows, newRow(t, target, body))
 	}
 	return c
 }

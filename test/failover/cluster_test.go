@@ -29,18 +29,18 @@ var hosts = []string{"a", "b", "c"}
 type fault int
 
 const (
-	healthy fault = iota
-	down          // refuses connections
-	silent        // neither runs requests nor responds
-	crashes       // runs the next write and has time to replicate it, but goes down before it responds
-	resets        // like faultCrash, but only that connection breaks
+	healthy     fault = iota
+	faultDown         // refuses connections
+	faultSilent       // neither runs requests nor responds
+	faultCrash        // runs the next write and has time to replicate it, but goes down before it responds
+	faultReset        // like faultCrash, but only that connection breaks
 )
 
 // testCluster is a cluster with the database "shop" on the nodes a, b and c, in that order of
 // preference. It also serves as the client's http.RoundTripper.
 type testCluster struct {
 	t        *testing.T
-	links    clustertest.Network
+	network  clustertest.Network
 	handlers map[string]http.Handler
 	nodes    map[string]*testNode
 	store    *client.Store
@@ -53,10 +53,10 @@ type testCluster struct {
 // testNode is a server with its disk, which outlives restarts.
 type testNode struct {
 	*server.Server
-	disk   *memfs.FS
-	faults *errorfs.FS
-	starts uint64
-	stop   func()
+	disk     *memfs.FS
+	faultyFS *errorfs.FS
+	starts   uint64
+	stop     func()
 }
 
 // newCluster starts a cluster in which every node has the document accounts/1. The test must run in
@@ -88,22 +88,22 @@ func (c *testCluster) start(host string) *server.Server {
 		c.settings...),
 		nil, nil)
 	must(c.t, err)
-	port, log := c.links.Join(host), slog.New(slog.DiscardHandler)
-	m := c.nodes[host]
-	if m == nil {
-		m = &testNode{disk: memfs.New(memfs.WithoutCrashes())}
-		m.faults, c.nodes[host] = errorfs.New(m.disk), m
+	port, log := c.network.Join(host), slog.New(slog.DiscardHandler)
+	n := c.nodes[host]
+	if n == nil {
+		n = &testNode{disk: memfs.New(memfs.WithoutCrashes())}
+		n.faultyFS, c.nodes[host] = errorfs.New(n.disk), n
 	}
-	m.starts++
+	n.starts++
 	s, err := server.Open(server.Options{
-		Config: cfg, FS: m.faults, Now: time.Now, Rand: rand.New(rand.NewPCG(m.starts, uint64(host[0]))), Logger: log, Version: "test",
+		Config: cfg, FS: n.faultyFS, Now: time.Now, Rand: rand.New(rand.NewPCG(n.starts, uint64(host[0]))), Logger: log, Version: "test",
 		URL: "http://" + host, Network: port,
 	})
 	must(c.t, err)
 	s.Membership().PublishAddress("http://"+host, host)
 	go func() { _ = s.Cluster().Serve(port) }() // returns when the port is closed
-	m.Server, m.stop = s, func() { must(c.t, errors.Join(port.Close(), s.Close())) }
-	c.t.Cleanup(m.stop)
+	n.Server, n.stop = s, func() { must(c.t, errors.Join(port.Close(), s.Close())) }
+	c.t.Cleanup(n.stop)
 	c.handlers[host] = api.New(api.Options{Server: s, Now: time.Now, Logger: log})
 	return s
 }
@@ -119,7 +119,7 @@ func (c *testCluster) healAndSettle() {
 	for _, host := range hosts {
 		c.setFault(host, healthy)
 	}
-	c.links.HealAll()
+	c.network.HealAll()
 	<-time.After(10 * time.Second)
 }
 
@@ -128,10 +128,10 @@ func (c *testCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 	c.mu.Lock()
 	f := c.faults[host]
 	c.mu.Unlock()
-	if f == down {
+	if f == faultDown {
 		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	}
-	if f == silent {
+	if f == faultSilent {
 		<-req.Context().Done()
 		return nil, req.Context().Err()
 	}
@@ -150,7 +150,7 @@ func (c *testCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 		return w.Result(), nil
 	}
 	<-time.After(10 * time.Millisecond)
-	c.setFault(host, map[fault]fault{crashes: down, resets: healthy}[f])
+	c.setFault(host, map[fault]fault{faultCrash: faultDown, faultReset: healthy}[f])
 	return nil, &net.OpError{Op: "read", Err: syscall.ECONNRESET}
 }
 
@@ -189,7 +189,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func is[E error](err error) bool {
+func isError[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
 }

@@ -8,26 +8,26 @@ import (
 )
 
 const (
-	shop   = "/databases/shop"
-	solver = "/admin/replication/conflicts/solver?name=shop"
+	shopPath   = "/databases/shop"
+	solverPath = "/admin/replication/conflicts/solver?name=shop"
 )
 
 func (c *testCluster) setBalance(host string, n int) {
-	c.mustDo(host, "PUT", shop+firstAccount, fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, n))
+	c.mustDo(host, "PUT", shopPath+firstAccountPath, fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, n))
 }
 
-func TestConflict_AScriptMergesThreeVersionsWithAttachments(t *testing.T) {
+func TestConflict_ScriptMergesThreeVersionsWithAttachments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.mustDo("a", "POST", solver, `{"ResolveByCollection":{"Accounts":{"Script":"return {Balance: docs.reduce((all, d) => all | d.Balance, 0)};"}}}`)
+		c.mustDo("a", "POST", solverPath, `{"ResolveByCollection":{"Accounts":{"Script":"return {Balance: docs.reduce((all, d) => all | d.Balance, 0)};"}}}`)
 		c.healAndSettle()
 		for i, host := range hosts {
-			c.links.Cut(host)
+			c.network.Cut(host)
 			c.setBalance(host, 1<<i)
-			c.mustDo(host, "PUT", shop+"/attachments?id=accounts/1&name="+host, "from "+host)
+			c.mustDo(host, "PUT", shopPath+"/attachments?id=accounts/1&name="+host, "from "+host)
 		}
-		c.wantEverywhere(firstAccount, `"Balance":7,`)
-		c.wantEverywhere(firstAccount, `"@collection":"Accounts"`)
+		c.wantEverywhere(firstAccountPath, `"Balance":7,`)
+		c.wantEverywhere(firstAccountPath, `"@collection":"Accounts"`)
 		for _, host := range hosts {
 			c.wantEverywhere("/attachments?id=accounts/1&name="+host, "from "+host)
 		}
@@ -39,12 +39,12 @@ func TestConflict_OverruledDeleteKeepsAttachments(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			const photo = "/attachments?id=accounts/1&name=photo"
 			c := newCluster(t)
-			c.mustDo("a", "POST", solver, `{"ResolveToLatest":false}`)
-			c.mustDo("a", "PUT", shop+photo, "smile")
+			c.mustDo("a", "POST", solverPath, `{"ResolveToLatest":false}`)
+			c.mustDo("a", "PUT", shopPath+photo, "smile")
 			c.healAndSettle()
-			c.links.Cut("a")
+			c.network.Cut("a")
 			c.setBalance("b", 1)
-			c.mustDo("a", "DELETE", shop+firstAccount, "")
+			c.mustDo("a", "DELETE", shopPath+firstAccountPath, "")
 			c.wantEverywhere("/replication/conflicts", `"TotalResults":2`)
 			c.setBalance(resolver, 2)
 			c.wantEverywhere(photo, "smile")
@@ -59,10 +59,10 @@ func TestConflict_RevisionsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		for i := range 1100 {
-			c.links.Cut("a")
+			c.network.Cut("a")
 			c.setBalance("a", i)
 			c.setBalance("b", -1)
-			c.links.HealAll()
+			c.network.HealAll()
 			<-time.After(6 * time.Second)
 		}
 		c.wantEverywhere("/debug/storage/report", `"ConflictRevisions":{"Count":1024,`)

@@ -14,7 +14,7 @@ import (
 
 // isolate cuts a node off from the others, and gives all nodes time to notice.
 func (c *testCluster) isolate(host string) {
-	c.links.Cut(host)
+	c.network.Cut(host)
 	<-time.After(30 * time.Second)
 }
 
@@ -32,21 +32,21 @@ func (c *testCluster) wantResponse(host, request, body string, status int, text 
 func TestCutOff_QueriesScanAndWarn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		f := func(want, wantWarnings int) {
+		wantQuery := func(want, wantWarnings int) {
 			t.Helper()
 			var warnings []string
-			began := time.Now()
-			all, err := client.All(client.Query[account](t.Context(), c.store.Session(), "from Accounts where Balance >= 0", client.Warnings(&warnings)))
-			if took := time.Since(began); err != nil || len(all) != want || len(warnings) != wantWarnings || took >= time.Second {
-				t.Errorf("%d results after %v with warnings %q, %v; want %d at once with %d", len(all), took, warnings, err, want, wantWarnings)
+			start := time.Now()
+			results, err := client.All(client.Query[account](t.Context(), c.store.Session(), "from Accounts where Balance >= 0", client.Warnings(&warnings)))
+			if took := time.Since(start); err != nil || len(results) != want || len(warnings) != wantWarnings || took >= time.Second {
+				t.Errorf("%d results after %v with warnings %q, %v; want %d at once with %d", len(results), took, warnings, err, want, wantWarnings)
 			}
 		}
 		c.isolate("a")
-		f(1, 1)
+		wantQuery(1, 1)
 		saveAccount(t, c)
-		f(2, 1)
+		wantQuery(2, 1)
 		c.wantEverywhere("/indexes", "Auto/Accounts/ByBalance")
-		f(2, 0)
+		wantQuery(2, 0)
 	})
 }
 
@@ -54,23 +54,23 @@ func TestCutOff_RefusesRequestsThatNeedAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.isolate("a")
-		f := func(request, body string) {
+		wantRefused := func(request, body string) {
 			t.Helper()
-			began := time.Now()
+			start := time.Now()
 			c.wantResponse("a", request, body, http.StatusServiceUnavailable, "nodes B, C are unreachable")
-			if took := time.Since(began); took > 4*time.Second {
+			if took := time.Since(start); took > 4*time.Second {
 				t.Errorf("%s was refused after %v, want at most 4s", request, took)
 			}
 		}
-		f("PUT /admin/databases?name=other", `{"DatabaseName":"other"}`)
-		f("PUT /databases/shop/cmpxchg?key=k&index=0", `{"Object":1}`)
-		f("GET /databases/shop/cmpxchg?key=k", "")
-		f("POST /databases/shop/identity/next?name=accounts", "")
-		f("POST /databases/shop/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}],"TransactionMode":"ClusterWide"}`)
-		f("POST /admin/cluster/demote?nodeTag=B", "")
-		f("DELETE /admin/cluster/node?nodeTag=B", "")
+		wantRefused("PUT /admin/databases?name=other", `{"DatabaseName":"other"}`)
+		wantRefused("PUT /databases/shop/cmpxchg?key=k&index=0", `{"Object":1}`)
+		wantRefused("GET /databases/shop/cmpxchg?key=k", "")
+		wantRefused("POST /databases/shop/identity/next?name=accounts", "")
+		wantRefused("POST /databases/shop/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}],"TransactionMode":"ClusterWide"}`)
+		wantRefused("POST /admin/cluster/demote?nodeTag=B", "")
+		wantRefused("DELETE /admin/cluster/node?nodeTag=B", "")
 		c.wantResponse("a", "GET /admin/debug/node/ping?node=B", "", http.StatusOK, `"Error"`)
-		c.links.HealAll()
+		c.network.HealAll()
 		c.wantResponse("a", "POST /databases/shop/identity/next?name=accounts", "", http.StatusOK, `"NewIdentityValue":1`)
 	})
 }

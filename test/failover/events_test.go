@@ -12,7 +12,7 @@ import (
 )
 
 // eventTexts returns the texts of a node's events that contain part, oldest first.
-func (c *testCluster) logged(host, part string) (texts []string) {
+func (c *testCluster) eventTexts(host, part string) (texts []string) {
 	list, _ := c.nodes[host].Monitor().Events(eventlog.Query{Text: part, OldestFirst: true})
 	for _, e := range list {
 		texts = append(texts, e.Text)
@@ -22,13 +22,13 @@ func (c *testCluster) logged(host, part string) (texts []string) {
 
 func (c *testCluster) wantLogged(host, part string, times int) {
 	c.t.Helper()
-	if got := len(c.logged(host, part)); got != times {
-		c.t.Errorf("node %s has logged %q %d times, want %d:\n%s", host, part, got, times, strings.Join(c.logged(host, ""), "\n"))
+	if got := len(c.eventTexts(host, part)); got != times {
+		c.t.Errorf("node %s has logged %q %d times, want %d:\n%s", host, part, got, times, strings.Join(c.eventTexts(host, ""), "\n"))
 	}
 }
 
 // wantBrokenLinks checks which links a node reports as broken, each written as in "B>C".
-func (c *testCluster) wantCuts(host string, want ...string) {
+func (c *testCluster) wantBrokenLinks(host string, want ...string) {
 	c.t.Helper()
 	var got []string
 	for _, n := range c.nodes[host].Monitor().ClusterOverview().Nodes {
@@ -49,12 +49,12 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 		<-time.After(time.Second)
 
 		// Two followers lose contact with each other, which only gossip reveals.
-		c.links.CutLink("b", "c")
-		c.links.CutLink("c", "b")
+		c.network.CutLink("b", "c")
+		c.network.CutLink("c", "b")
 		<-time.After(25 * time.Second)
-		c.wantCuts("a", "B>C", "C>B")
+		c.wantBrokenLinks("a", "B>C", "C>B")
 		c.healAndSettle()
-		c.wantCuts("a")
+		c.wantBrokenLinks("a")
 		for _, host := range hosts {
 			c.wantLogged(host, "Node B cannot connect to node C", 1)
 			c.wantLogged(host, "Node B can connect to node C again", 1)
@@ -64,7 +64,7 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 		// was committed meanwhile, exactly once.
 		c.nodes["c"].stop()
 		<-time.After(10 * time.Second)
-		c.wantCuts("a")
+		c.wantBrokenLinks("a")
 		c.start("c")
 		c.healAndSettle()
 		c.wantLogged("a", "cannot connect", 2)
@@ -97,8 +97,8 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 		c.start("c")
 		c.healAndSettle()
 		c.wantLogged("a", "Node C left the cluster", 1)
-		if len(c.logged("a", "was refused: node C was removed"))+len(c.logged("b", "was refused: node C was removed")) == 0 {
-			t.Errorf("no node logged that the removed node was refused; A logged %q", c.logged("a", ""))
+		if len(c.eventTexts("a", "was refused: node C was removed"))+len(c.eventTexts("b", "was refused: node C was removed")) == 0 {
+			t.Errorf("no node logged that the removed node was refused; A logged %q", c.eventTexts("a", ""))
 		}
 	})
 }

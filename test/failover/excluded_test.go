@@ -20,9 +20,9 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		restart := func(disk *memfs.FS) {
-			m := c.nodes["a"]
-			m.stop()
-			m.disk, m.faults = disk, errorfs.New(disk)
+			n := c.nodes["a"]
+			n.stop()
+			n.disk, n.faultyFS = disk, errorfs.New(disk)
 			c.start("a")
 		}
 		c.nodes["a"].stop()
@@ -30,7 +30,7 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 		restart(c.nodes["a"].disk)
 		c.healAndSettle()
 
-		c.links.Cut("a")
+		c.network.Cut("a")
 		restart(oldCopy)
 		// succeeds, because the node cannot know yet that it is excluded
 		c.mustDo("a", "PUT", "/databases/shop/docs?id=early", `{}`)
@@ -49,7 +49,7 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 			}
 			db, err := c.nodes["a"].Database(t.Context(), "shop")
 			must(t, err)
-			if err := db.Do(t.Context(), &database.Delete{}); !is[*cluster.ExcludedError](err) {
+			if err := db.Do(t.Context(), &database.Delete{}); !isError[*cluster.ExcludedError](err) {
 				t.Errorf("a write that bypasses HTTP returns %v, want an ExcludedError", err)
 			}
 			c.mustDo("a", "GET", "/databases/shop/docs?id=early", "")
@@ -66,7 +66,7 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 		}
 		saveAccount(t, c) // the client prefers node A, and fails over
 
-		c.links.Cut("a")
+		c.network.Cut("a")
 		restart(oldCopy)
 		wantExcluded()
 
@@ -85,17 +85,17 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 }
 
 // copyDisk returns a copy of the disk of a stopped node.
-func copyDisk(t *testing.T, from *memfs.FS) *memfs.FS {
+func copyDisk(t *testing.T, src *memfs.FS) *memfs.FS {
 	t.Helper()
-	to := memfs.New(memfs.WithoutCrashes())
-	for _, name := range from.Files() {
-		content, err := vfs.ReadFile(from, name)
+	dst := memfs.New(memfs.WithoutCrashes())
+	for _, name := range src.Files() {
+		content, err := vfs.ReadFile(src, name)
 		must(t, err)
-		must(t, to.MkdirAll(path.Dir(name)))
-		f, err := to.Open(name, vfs.Write|vfs.Create)
+		must(t, dst.MkdirAll(path.Dir(name)))
+		f, err := dst.Open(name, vfs.Write|vfs.Create)
 		must(t, err)
 		_, err = f.WriteAt(content, 0)
 		must(t, errors.Join(err, f.Close()))
 	}
-	return to
+	return dst
 }

@@ -18,7 +18,7 @@ type issuedIDs map[string]bool
 
 // requestRange requests a range from a node, and fails the test if any of its IDs was issued
 // before.
-func (ids issuedIDs) next(c *testCluster, host string) hiLoRange {
+func (ids issuedIDs) requestRange(c *testCluster, host string) hiLoRange {
 	c.t.Helper()
 	var r hiLoRange
 	must(c.t, json.Unmarshal([]byte(c.mustDo(host, "GET", "/databases/shop/hilo/next?tag=orders", "")), &r))
@@ -36,19 +36,19 @@ func TestHiLo_ReturnedRangeRepeatsNoID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, ids := newCluster(t), issuedIDs{}
-		c.links.Cut("a")
-		first, second := ids.next(c, "a"), ids.next(c, "b")
+		c.network.Cut("a")
+		first, second := ids.requestRange(c, "a"), ids.requestRange(c, "b")
 		if first.High != second.High {
 			t.Fatalf("got ranges %+v and %+v, want the same numbers", first, second)
 		}
 		// The client of node A fails over to node B, and closes.
 		c.mustDo("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=1&end=32", "")
-		ids.next(c, "b")
+		ids.requestRange(c, "b")
 		c.healAndSettle()
 		c.mustDo("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=33&end=64", "")
 		c.healAndSettle()
 		for _, host := range hosts {
-			ids.next(c, host)
+			ids.requestRange(c, host)
 		}
 	})
 }
@@ -57,17 +57,17 @@ func TestHiLo_LostReplicaRepeatsNoID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, ids := newCluster(t), issuedIDs{}
-		m := c.nodes["c"]
-		ids.next(c, "c")
+		n := c.nodes["c"]
+		ids.requestRange(c, "c")
 		c.healAndSettle()
 
 		// Roll the node's replica back to the oldest possible state.
-		m.stop()
-		must(t, m.disk.RemoveAll("data/Databases"))
-		c.links.Cut("c")
+		n.stop()
+		must(t, n.disk.RemoveAll("data/Databases"))
+		c.network.Cut("c")
 		c.start("c")
-		ids.next(c, "c")
-		ids.next(c, "c")
+		ids.requestRange(c, "c")
+		ids.requestRange(c, "c")
 	})
 }
 
@@ -75,11 +75,11 @@ func TestHiLo_RestartedNodeUsesItsTagAfterCatchingUp(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, ids := newCluster(t), issuedIDs{}
-		ids.next(c, "c")
+		ids.requestRange(c, "c")
 		c.nodes["a"].stop()
 		c.nodes["c"].stop()
 		c.start("c")
-		if got := ids.next(c, "c").ServerTag; got != "C" {
+		if got := ids.requestRange(c, "c").ServerTag; got != "C" {
 			t.Errorf("got tag %q with a majority, want C", got)
 		}
 	})

@@ -21,9 +21,9 @@ import (
 func (c *testCluster) wantDrain(host, tag string, safe bool, texts ...string) {
 	c.t.Helper()
 	body := c.mustDo(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
-	var p membership.DrainProgress
-	must(c.t, json.Unmarshal([]byte(body), &p))
-	if p.SafeToStop != safe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
+	var progress membership.DrainProgress
+	must(c.t, json.Unmarshal([]byte(body), &progress))
+	if progress.SafeToStop != safe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
 		c.t.Errorf("got %s, want SafeToStop %t and %q", body, safe, texts)
 	}
 }
@@ -55,7 +55,7 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 		synctest.Wait()
 		c.wantDrain("c", "A", false, "clients still write")
 		c.healAndSettle()
-		c.links.Cut("c")
+		c.network.Cut("c")
 		c.mustDo("a", "PUT", "/databases/shop/docs?id=later", `{}`)
 		c.wantDrain("a", "A", false)
 		<-time.After(10 * time.Second)
@@ -94,10 +94,10 @@ func TestDrain_MovesReplicas(t *testing.T) {
 // rebuild stops a node, and starts an empty one at its address. The returned function asks the
 // cluster to add the new node, as --join does.
 func (c *testCluster) rebuild(host string) (join func() error) {
-	m := c.nodes[host]
-	m.stop()
-	m.disk = memfs.New(memfs.WithoutCrashes())
-	m.faults = errorfs.New(m.disk)
+	n := c.nodes[host]
+	n.stop()
+	n.disk = memfs.New(memfs.WithoutCrashes())
+	n.faultyFS = errorfs.New(n.disk)
 	c.start(host)
 	return func() error {
 		_, err := c.nodes["b"].Membership().ChangeMembers(c.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host, URL: "http://" + host}})
@@ -119,7 +119,7 @@ func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 			}
 		}
 		// the third replacement happens before the node has received any data
-		for _, isFilled := range []bool{true, false, true} {
+		for _, waitsForRefill := range []bool{true, false, true} {
 			if slices.Contains(c.members("shop"), "A") {
 				write("a", 8)
 				<-time.After(time.Second)
@@ -132,7 +132,7 @@ func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, wantRemoved)
 			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, `"NodeTag":"A"`)
 			must(t, join())
-			for wantRemoved = `"RemovedDatabases":[]`; isFilled && !slices.Contains(c.members("shop"), "A") && written < 100; <-time.After(500 * time.Millisecond) {
+			for wantRemoved = `"RemovedDatabases":[]`; waitsForRefill && !slices.Contains(c.members("shop"), "A") && written < 100; <-time.After(500 * time.Millisecond) {
 				write("b", 1)
 			}
 		}

@@ -14,11 +14,11 @@ func TestRemoveNode_WaitsForItsWrites(t *testing.T) {
 		c.mustDo("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
 		c.mustDo("a", "POST", "/admin/databases/set-lock", `{"DatabaseNames":["two"],"Mode":"PreventDeletesError"}`)
 		c.healAndSettle()
-		c.links.CutLink("b", "c")
-		c.links.CutLink("c", "b")
+		c.network.CutLink("b", "c")
+		c.network.CutLink("c", "b")
 		c.mustDo("c", "PUT", "/databases/two/docs?id=last", `{}`)
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusConflict, "still handing over two")
-		c.links.HealAll()
+		c.network.HealAll()
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusOK, `"RemovedDatabases":[]}`)
 		c.mustDo("b", "GET", "/databases/two/docs?id=last", "")
 	})
@@ -49,7 +49,7 @@ func TestReelect_ReachesTheLeaderFromAFollower(t *testing.T) {
 func TestMembers_RefuseToLoseTheMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.links.Cut("c")
+		c.network.Cut("c")
 		synctest.Wait()
 		for _, request := range []string{"POST /admin/cluster/demote?nodeTag=B", "DELETE /admin/cluster/node?nodeTag=B"} {
 			c.wantResponse("b", request, "", http.StatusConflict, "UnsafeMembershipChangeException")

@@ -40,13 +40,13 @@ func runObserverTest(t *testing.T, settings []string, test func(c *testCluster))
 		c.mustDo("b", "PUT", "/admin/databases?name=shop", `{"Topology":{"Members":["B","C"]}}`)
 		c.mustDo("b", "POST", "/admin/databases/dynamic-node-distribution?name=shop&enable=true", "")
 		c.mustDo("b", "PUT", "/databases/shop/indexes", `{"Indexes":[{"Name":"I","Maps":["from a in docs.Accounts select new { a.Balance }"]}]}`)
-		c.putOn("b", "accounts/1")
+		c.putAccount("b", "accounts/1")
 		<-time.After(time.Second)
 		test(c)
 	})
 }
 
-func (c *testCluster) putOn(host, id string) {
+func (c *testCluster) putAccount(host, id string) {
 	c.t.Helper()
 	c.mustDo(host, "PUT", "/databases/shop/docs?id="+id, `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
 }
@@ -55,21 +55,21 @@ func (c *testCluster) putOn(host, id string) {
 // it.
 func (c *testCluster) stopWithUnreplicatedWrite(host string) {
 	c.t.Helper()
-	c.links.Cut(host)
-	c.putOn(host, "only/"+host)
-	c.setFault(host, down)
+	c.network.Cut(host)
+	c.putAccount(host, "only/"+host)
+	c.setFault(host, faultDown)
 	c.nodes[host].stop()
 }
 
-func (c *testCluster) revive(host string) {
-	c.links.Heal(host)
+func (c *testCluster) restartAndHeal(host string) {
+	c.network.Heal(host)
 	c.start(host)
 	c.setFault(host, healthy)
 }
 
 // formatGroup formats the database group as node A sees it: the members, followed by promotables
 // (+), rehabs (~) and leaving replicas (-).
-func (c *testCluster) group() string {
+func (c *testCluster) formatGroup() string {
 	d, _ := c.nodes["a"].Cluster().State().Database("shop")
 	text := strings.Join(d.Topology.Members, "")
 	for _, tag := range d.Topology.Promotables {
@@ -88,21 +88,21 @@ func (c *testCluster) awaitGroup(want string) {
 	c.t.Helper()
 	for timeout := time.After(time.Minute); ; {
 		_, changed := c.nodes["a"].Cluster().Changed()
-		if c.group() == want {
+		if c.formatGroup() == want {
 			return
 		}
 		select {
 		case <-changed:
 		case <-timeout:
-			c.t.Fatalf("the group is %q, want %q:\n%s\n%s", c.group(), want, c.decisions("a"), c.mustDo("a", "GET", "/admin/cluster/maintenance-stats", ""))
+			c.t.Fatalf("the group is %q, want %q:\n%s\n%s", c.formatGroup(), want, c.decisions("a"), c.mustDo("a", "GET", "/admin/cluster/maintenance-stats", ""))
 		}
 	}
 }
 
 func (c *testCluster) wantGroupAfter(d time.Duration, want string) {
 	c.t.Helper()
-	if <-time.After(d); c.group() != want {
-		c.t.Fatalf("the group is %q, want %q: %s", c.group(), want, c.decisions("a"))
+	if <-time.After(d); c.formatGroup() != want {
+		c.t.Fatalf("the group is %q, want %q: %s", c.formatGroup(), want, c.decisions("a"))
 	}
 }
 
@@ -136,7 +136,7 @@ func (c *testCluster) hasFiles(host string) bool {
 
 // startWriter starts a client that creates five accounts per second. stop stops it, and returns the
 // total number of accounts.
-func (c *testCluster) keepWriting() (stop func() int) {
+func (c *testCluster) startWriter() (stop func() int) {
 	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: c}})
 	must(c.t, err)
 	quit, count := make(chan struct{}), make(chan int, 1)
@@ -165,9 +165,9 @@ func (c *testCluster) keepWriting() (stop func() int) {
 func TestObserver_ReplacesALostNode(t *testing.T) {
 	runObserverTest(t, shortTimeouts, func(c *testCluster) {
 		for range 200 { // more etags than a new replica will have
-			c.putOn("b", "accounts/1")
+			c.putAccount("b", "accounts/1")
 		}
-		stop := c.keepWriting()
+		stop := c.startWriter()
 		<-time.After(500 * time.Millisecond)
 		c.stopWithUnreplicatedWrite("b")
 		c.awaitGroup("CB")
@@ -178,7 +178,7 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 		c.awaitGroup("C +A ~B")
 		c.wantContains("a", "/admin/cluster/status", `{"Node":"A","Role":"Promotable","Mentor":"C","Replaces":"B"`)
 		c.awaitGroup("CA -B")
-		c.revive("b")
+		c.restartAndHeal("b")
 		c.awaitGroup("CA")
 		written := stop()
 		<-time.After(3 * time.Second)
@@ -199,7 +199,7 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 		// its previous replica.
 		c.stopWithUnreplicatedWrite("c")
 		c.awaitGroup("AB -C")
-		c.putOn("b", "new/b")
+		c.putAccount("b", "new/b")
 		<-time.After(time.Second)
 		c.wantContains("a", "/databases/shop/docs?id=new/b")
 	})
@@ -213,7 +213,7 @@ func (c *testCluster) startReplacementRace() {
 	c.awaitGroup("C +A ~B")
 	c.mustDo("a", "POST", "/admin/cluster/observer/suspend?value=true", "")
 	c.mustDo("a", "POST", "/databases/shop/admin/indexes/stop", "")
-	c.putOn("c", "accounts/2")
+	c.putAccount("c", "accounts/2")
 	<-time.After(7 * time.Second)
 	c.mustDo("a", "POST", "/admin/cluster/observer/suspend?value=false", "")
 	c.wantGroupAfter(2*time.Second, "C +A ~B")
@@ -221,10 +221,10 @@ func (c *testCluster) startReplacementRace() {
 	c.wantContains("c", "/admin/cluster/maintenance-stats", `"Role":"Promotable","Status":"IndexNotUpToDate"`, `"B":{"Status":"Away"`)
 }
 
-func TestObserver_TheReturningNodeWins(t *testing.T) {
+func TestObserver_DropsReplacementIfLostNodeCatchesUpFirst(t *testing.T) {
 	runObserverTest(t, shortTimeouts, func(c *testCluster) {
 		c.startReplacementRace()
-		c.revive("b")
+		c.restartAndHeal("b")
 		c.awaitGroup("CB")
 		c.wantContains("b", "/databases/shop/docs?id=accounts/2")
 		c.wantContains("c", "/databases/shop/docs?id=only/b")
@@ -234,12 +234,12 @@ func TestObserver_TheReturningNodeWins(t *testing.T) {
 	})
 }
 
-func TestObserver_TheReplacementWins(t *testing.T) {
+func TestObserver_DropsReturningNodeIfReplacementCatchesUpFirst(t *testing.T) {
 	runObserverTest(t, append(slices.Clip(shortTimeouts), "--Cluster.HardDeleteOnReplacement=false"), func(c *testCluster) {
 		c.startReplacementRace()
-		c.revive("b")
+		c.restartAndHeal("b")
 		c.mustDo("b", "POST", "/databases/shop/admin/indexes/stop", "")
-		c.putOn("c", "accounts/3")
+		c.putAccount("c", "accounts/3")
 		c.mustDo("a", "POST", "/databases/shop/admin/indexes/start", "")
 		c.awaitGroup("CA")
 		c.wantContains("a", "/databases/shop/queries?query=from+index+I", `"IsStale":false`, `"TotalResults":4,`)
@@ -256,7 +256,7 @@ func TestObserver_KeepsFilesOfUnreadableReplica(t *testing.T) {
 		for _, name := range []string{"header.one", "header.two"} {
 			must(c.t, c.nodes["b"].disk.Remove("data/Databases/shop/"+name))
 		}
-		c.revive("b")
+		c.restartAndHeal("b")
 		c.awaitGroup("C ~B")
 		c.wantContains("a", "/admin/cluster/observer/decisions", "it has accepted no writes for ")
 		c.awaitGroup("CA")
@@ -270,9 +270,9 @@ func TestObserver_KeepsFilesOfUnreadableReplica(t *testing.T) {
 // restart.
 func TestObserver_DeletesLeavingReplicaAfterFullDisk(t *testing.T) {
 	runObserverTest(t, nil, func(c *testCluster) {
-		faults := c.nodes["a"].faults
+		faults := c.nodes["a"].faultyFS
 		faults.Fail(func(op errorfs.Op) error {
-			if op.In(errorfs.MutatingKinds()...) && strings.Contains(op.Name, "shop/data") {
+			if op.HasKind(errorfs.MutatingKinds()...) && strings.Contains(op.Name, "shop/data") {
 				return vfs.ErrNoSpace
 			}
 			return nil
@@ -291,15 +291,15 @@ func TestObserver_DeletesLeavingReplicaAfterFullDisk(t *testing.T) {
 // A replica is promoted even though, under constant writes, it is never completely up to date.
 func TestObserver_PromotesUnderLoad(t *testing.T) {
 	runObserverTest(t, nil, func(c *testCluster) {
-		for i := 0; c.group() != "BCA"; i++ {
+		for i := 0; c.formatGroup() != "BCA"; i++ {
 			switch i {
 			case 120:
 				c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=A&mentor=C", "")
 				c.wantContains("a", "/admin/databases?name=shop", `"PredefinedMentors":{"A":"C"}`)
 			case 420:
-				c.t.Fatalf("the group is still %q, want A promoted", c.group())
+				c.t.Fatalf("the group is still %q, want A promoted", c.formatGroup())
 			}
-			c.putOn(hosts[1+i%2], fmt.Sprint("load/", i))
+			c.putAccount(hosts[1+i%2], fmt.Sprint("load/", i))
 			<-time.After(20 * time.Millisecond)
 		}
 	})
@@ -323,24 +323,24 @@ func TestObserver_RehabsCountForAMajority(t *testing.T) {
 
 // With the default timeouts, longer and longer outages of B lead to no change, rotation, rehab and
 // replacement. Each case gives the length of the outage, and the group during and after it.
-func TestObserver_DefaultTimes(t *testing.T) {
+func TestObserver_ReplacesLostNodeWithDefaultTimeouts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("twenty virtual minutes take some seconds")
 	}
 	runObserverTest(t, nil, func(c *testCluster) {
-		pause := func(d time.Duration, during, after string) {
+		checkOutage := func(d time.Duration, during, after string) {
 			c.t.Helper()
 			c.mustDo("a", "POST", "/admin/databases/reorder?name=shop", `{"MembersOrder":["B","C"]}`)
-			c.links.Cut("b")
+			c.network.Cut("b")
 			c.wantGroupAfter(d, during)
 			c.wantContains("a", "/admin/cluster/maintenance-stats", `"B":{"Status":"Away"`)
-			c.links.Heal("b")
+			c.network.Heal("b")
 			c.wantGroupAfter(15*time.Second, after)
 			c.wantContains("a", "/admin/cluster/maintenance-stats", `"B":{"Status":"Ok"`)
 		}
-		pause(4*time.Second, "BC", "BC")
-		pause(20*time.Second, "CB", "CB")
-		pause(90*time.Second, "C ~B", "CB")
-		pause(20*time.Minute, "CA -B", "CA")
+		checkOutage(4*time.Second, "BC", "BC")
+		checkOutage(20*time.Second, "CB", "CB")
+		checkOutage(90*time.Second, "C ~B", "CB")
+		checkOutage(20*time.Minute, "CA -B", "CA")
 	})
 }

@@ -11,51 +11,51 @@ import (
 type feature struct {
 	name, record       string
 	method, path, body string
-	read, want         string
+	readPath, want     string
 }
 
 var features = []feature{
-	{name: "revisions", record: `,"Revisions":{"Default":{}}`, read: "/revisions?id=a", want: `"first"`},
-	{name: "attachments", method: "PUT", path: "/attachments?id=a&name=n", body: "content", read: "/attachments?id=a&name=n", want: "content"},
+	{name: "revisions", record: `,"Revisions":{"Default":{}}`, readPath: "/revisions?id=a", want: `"first"`},
+	{name: "attachments", method: "PUT", path: "/attachments?id=a&name=n", body: "content", readPath: "/attachments?id=a&name=n", want: "content"},
 	{
 		name: "counters", method: "POST", path: "/counters",
-		body: `{"Documents":[{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"n","Delta":3}]}]}`,
-		read: "/counters?docId=a", want: `"TotalValue":3`,
+		body:     `{"Documents":[{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"n","Delta":3}]}]}`,
+		readPath: "/counters?docId=a", want: `"TotalValue":3`,
 	},
 	{
 		name: "time series", method: "POST", path: "/timeseries?docId=a", body: `{"Name":"n","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[72]}]}`,
-		read: "/timeseries?docId=a&name=n", want: "[72]",
+		readPath: "/timeseries?docId=a&name=n", want: "[72]",
 	},
 	{
 		name: "expiration", record: `,"Expiration":{"DeleteFrequencyInSec":1}`, method: "PUT", path: "/docs?id=old",
-		body: `{"@metadata":{"@expires":"2000-01-01T00:00:00.0000000Z"}}`,
-		read: "/stats", want: `"CountOfDocuments":1,`,
+		body:     `{"@metadata":{"@expires":"2000-01-01T00:00:00.0000000Z"}}`,
+		readPath: "/stats", want: `"CountOfDocuments":1,`,
 	},
-	{name: "encryption", record: `,"Encrypted":true`, read: "/docs?id=a", want: `"last"`},
-	{name: "compression", record: `,"DocumentsCompression":{"CompressAllCollections":true,"CompressRevisions":true}`, read: "/docs?id=a", want: `"last"`},
+	{name: "encryption", record: `,"Encrypted":true`, readPath: "/docs?id=a", want: `"last"`},
+	{name: "compression", record: `,"DocumentsCompression":{"CompressAllCollections":true,"CompressRevisions":true}`, readPath: "/docs?id=a", want: `"last"`},
 	{
-		name:   "conflict script",
-		record: `,"ConflictSolverConfig":{"ResolveByCollection":{"Docs":{"Script":"return {V: 'last', Merged: true};"}}}`,
-		read:   "/docs?id=a", want: `"Merged":true`,
+		name:     "conflict script",
+		record:   `,"ConflictSolverConfig":{"ResolveByCollection":{"Docs":{"Script":"return {V: 'last', Merged: true};"}}}`,
+		readPath: "/docs?id=a", want: `"Merged":true`,
 	},
 }
 
 // Each pair of features is used on the two sides of a partition, on a document that both sides also
 // change.
-func TestReplication_OfEachPairOfFeatures(t *testing.T) {
+func TestReplication_ConvergesForEachPairOfFeatures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts a cluster for each pair")
 	}
-	for i, one := range features {
-		for _, other := range features[:i] {
-			t.Run(one.name+"+"+other.name, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) { newCluster(t).usePair(one, other) })
+	for i, first := range features {
+		for _, second := range features[:i] {
+			t.Run(first.name+"+"+second.name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { newCluster(t).checkFeaturePair(first, second) })
 			})
 		}
 	}
 }
 
-func (c *testCluster) usePair(pair ...feature) {
+func (c *testCluster) checkFeaturePair(pair ...feature) {
 	const db = "/databases/pair"
 	record := `{"DatabaseName":"pair"` + pair[0].record + pair[1].record + "}"
 	for _, host := range hosts {
@@ -69,7 +69,7 @@ func (c *testCluster) usePair(pair ...feature) {
 	}
 	put("a", "first")
 	c.healAndSettle()
-	c.links.Cut("a")
+	c.network.Cut("a")
 	for i, f := range pair {
 		if put(hosts[i], "last"); f.method != "" {
 			c.mustDo(hosts[i], f.method, db+f.path, f.body)
@@ -77,9 +77,9 @@ func (c *testCluster) usePair(pair ...feature) {
 	}
 	c.healAndSettle()
 	for _, host := range hosts {
-		for _, f := range append(pair, feature{read: "/docs?id=a", want: c.mustDo("a", "GET", db+"/docs?id=a", "")}) {
-			if got := c.mustDo(host, "GET", db+f.read, ""); !strings.Contains(got, f.want) {
-				c.t.Errorf("%s on node %s: %.300s, want %.300s", f.read, host, got, f.want)
+		for _, f := range append(pair, feature{readPath: "/docs?id=a", want: c.mustDo("a", "GET", db+"/docs?id=a", "")}) {
+			if got := c.mustDo(host, "GET", db+f.readPath, ""); !strings.Contains(got, f.want) {
+				c.t.Errorf("%s on node %s: %.300s, want %.300s", f.readPath, host, got, f.want)
 			}
 		}
 	}

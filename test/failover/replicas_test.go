@@ -7,14 +7,14 @@ import (
 	"testing/synctest"
 )
 
-const dropC = `{"DatabaseNames":["shop"],"HardDelete":true,"FromNodes":["C"]}`
+const deleteFromC = `{"DatabaseNames":["shop"],"HardDelete":true,"FromNodes":["C"]}`
 
 func TestReplica_HandsOverAttachments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.isolate("c")
 		c.mustDo("c", "PUT", "/databases/shop/attachments?id=accounts/1&name=note", "only on C")
-		c.mustDo("a", "DELETE", "/admin/databases", dropC)
+		c.mustDo("a", "DELETE", "/admin/databases", deleteFromC)
 		c.healAndSettle()
 		if got := c.mustDo("a", "GET", "/databases/shop/attachments?id=accounts/1&name=note", ""); got != "only on C" {
 			t.Errorf("the attachment on A is %q, want the content written on C", got)
@@ -33,7 +33,7 @@ func TestReplica_AddedAgainLosesNothing(t *testing.T) {
 		}
 		first := c.mustDo("c", "PUT", "/databases/shop/docs?id=users/", `{"Name":"first"}`)
 		c.healAndSettle()
-		c.mustDo("a", "DELETE", "/admin/databases", dropC)
+		c.mustDo("a", "DELETE", "/admin/databases", deleteFromC)
 		c.healAndSettle()
 		c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=C", "")
 		c.healAndSettle()

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	firstAccount = "/docs?id=accounts/1"
-	likes        = "/counters?docId=accounts/1"
+	firstAccountPath = "/docs?id=accounts/1"
+	likesPath        = "/counters?docId=accounts/1"
 )
 
 func deposit(ctx context.Context, s *client.Session) error {
@@ -24,72 +24,72 @@ func deposit(ctx context.Context, s *client.Session) error {
 	return err
 }
 
-func patch(script string) func(context.Context, *client.Session) error {
+func patchAccount(script string) func(context.Context, *client.Session) error {
 	return func(_ context.Context, s *client.Session) error { return s.Patch("accounts/1", script) }
 }
 
-func create(id string) func(context.Context, *client.Session) error {
+func createAccount(id string) func(context.Context, *client.Session) error {
 	return func(ctx context.Context, s *client.Session) error { return s.Store(ctx, &account{}, id) }
 }
 
-func like(_ context.Context, s *client.Session) error {
+func incrementLikes(_ context.Context, s *client.Session) error {
 	return s.Counters("accounts/1").Increment("likes", 1)
 }
 
 // writeCases lists kinds of change, each with the response that a node gives if the change was
 // applied exactly once.
-var writes = map[string]struct {
-	change     func(context.Context, *client.Session) error
-	path, want string
-	merges     bool // applying the change on two nodes has the same result as applying it once
+var writeCases = map[string]struct {
+	change       func(context.Context, *client.Session) error
+	path, want   string
+	isIdempotent bool // applying the change on two nodes has the same result as applying it once
 }{
-	"put":    {deposit, firstAccount, `"Balance":1,`, true},
-	"create": {create("accounts/2"), "/stats", `"CountOfDocuments":2,`, true},
-	"patch":  {patch("this.Balance++"), firstAccount, `"Balance":1,`, true},
+	"put":    {deposit, firstAccountPath, `"Balance":1,`, true},
+	"create": {createAccount("accounts/2"), "/stats", `"CountOfDocuments":2,`, true},
+	"patch":  {patchAccount("this.Balance++"), firstAccountPath, `"Balance":1,`, true},
 	"attach": {func(_ context.Context, s *client.Session) error {
 		return s.Attachments("accounts/1").Put("a.txt", strings.NewReader("text"), "text/plain")
 	}, "/stats", `"CountOfAttachments":1,`, true},
-	"increment":           {like, likes, `"TotalValue":1`, false},
-	"increment by script": {patch("incrementCounter(this, 'likes', 1)"), likes, `"TotalValue":1`, false},
-	"generated ID":        {create("accounts/"), "/stats", `"CountOfDocuments":2,`, false},
+	"increment":           {incrementLikes, likesPath, `"TotalValue":1`, false},
+	"increment by script": {patchAccount("incrementCounter(this, 'likes', 1)"), likesPath, `"TotalValue":1`, false},
+	"generated ID":        {createAccount("accounts/"), "/stats", `"CountOfDocuments":2,`, false},
 }
 
-func TestRetry_OfAReplicatedWriteGetsItsResponse(t *testing.T) {
-	for name, w := range writes {
+func TestRetry_ReturnsOriginalResponseOfReplicatedWrite(t *testing.T) {
+	for name, tt := range writeCases {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
 				s := c.store.SessionWith(client.SessionOptions{Replicas: 2})
-				must(t, w.change(t.Context(), s))
-				c.setFault("a", crashes)
+				must(t, tt.change(t.Context(), s))
+				c.setFault("a", faultCrash)
 				must(t, s.SaveChanges(t.Context()))
 				if !strings.HasPrefix(s.Position(), "A:") {
 					t.Errorf("position %q, want the position of the first attempt, on node A", s.Position())
 				}
-				c.wantEverywhere(w.path, w.want)
+				c.wantEverywhere(tt.path, tt.want)
 			})
 		})
 	}
 }
 
-func TestRetry_OfAnUnreplicatedWrite(t *testing.T) {
+func TestRetry_RepeatsUnreplicatedWriteOnlyIfIdempotent(t *testing.T) {
 	tiertest.Medium(t)
-	for name, w := range writes {
+	for name, tt := range writeCases {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
 				s := c.store.Session()
-				must(t, w.change(t.Context(), s))
-				c.links.Cut("a")
-				c.setFault("a", crashes)
-				if err := s.SaveChanges(t.Context()); w.merges {
+				must(t, tt.change(t.Context(), s))
+				c.network.Cut("a")
+				c.setFault("a", faultCrash)
+				if err := s.SaveChanges(t.Context()); tt.isIdempotent {
 					must(t, err)
-				} else if !is[*client.UncertainError](err) || !strings.Contains(err.Error(), "may have been applied on node A") {
+				} else if !isError[*client.UncertainError](err) || !strings.Contains(err.Error(), "may have been applied on node A") {
 					t.Fatalf("got %v, want an uncertain outcome", err)
 				}
 				c.healAndSettle()
 				must(t, s.SaveChanges(t.Context()))
-				c.wantEverywhere(w.path, w.want)
+				c.wantEverywhere(tt.path, tt.want)
 			})
 		})
 	}
@@ -98,12 +98,12 @@ func TestRetry_OfAnUnreplicatedWrite(t *testing.T) {
 func TestRetry_ReturnsToANodeWhoseConnectionBroke(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.links.Cut("a")
-		c.setFault("a", resets)
+		c.network.Cut("a")
+		c.setFault("a", faultReset)
 		if n, err := c.store.Session().Counters("accounts/1").IncrementNow(t.Context(), "likes", 1); n != 1 || err != nil {
 			t.Errorf("got %d, %v, want 1", n, err)
 		}
-		c.wantEverywhere(likes, `"TotalValue":1`)
+		c.wantEverywhere(likesPath, `"TotalValue":1`)
 	})
 }
 
@@ -112,68 +112,68 @@ func TestRetry_ReturnsToANodeWhoseConnectionBroke(t *testing.T) {
 func TestRetry_LaterWritesWinOverTheFirstAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.links.Cut("a")
-		c.setFault("a", crashes)
+		c.network.Cut("a")
+		c.setFault("a", faultCrash)
 		for want := 1; want <= 3; want++ {
 			p, err := client.PatchNow[account](t.Context(), c.store.Session(), "accounts/1", "this.Balance++")
 			if must(t, err); p.Doc.Balance != want {
 				t.Errorf("balance %d, want %d", p.Doc.Balance, want)
 			}
 		}
-		c.wantEverywhere(firstAccount, `"Balance":3,`)
+		c.wantEverywhere(firstAccountPath, `"Balance":3,`)
 	})
 }
 
 // Node c changes the document right after the write, so b receives the write's effect a second
 // before its receipt.
-func TestRetry_OfAWriteThatOvertookItsReceipt(t *testing.T) {
+func TestRetry_IsUncertainIfWriteArrivesBeforeItsReceipt(t *testing.T) {
 	for _, name := range []string{"put", "patch"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
-				c.links.CutLink("a", "b")
-				c.setFault("a", crashes)
-				c.setFault("c", down)
+				c.network.CutLink("a", "b")
+				c.setFault("a", faultCrash)
+				c.setFault("c", faultDown)
 				time.AfterFunc(5*time.Millisecond, func() {
-					c.mustDo("c", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance += 10"}}`)
+					c.mustDo("c", "PATCH", "/databases/shop"+firstAccountPath, `{"Patch":{"Script":"this.Balance += 10"}}`)
 				})
-				err := c.store.Transact(t.Context(), func(s *client.Session) error { return writes[name].change(t.Context(), s) })
-				if !is[*client.UncertainError](err) || is[*client.ConcurrencyError](err) {
+				err := c.store.Transact(t.Context(), func(s *client.Session) error { return writeCases[name].change(t.Context(), s) })
+				if !isError[*client.UncertainError](err) || isError[*client.ConcurrencyError](err) {
 					t.Errorf("got %v, want only an uncertain outcome", err)
 				}
-				c.wantEverywhere(firstAccount, `"Balance":11,`)
+				c.wantEverywhere(firstAccountPath, `"Balance":11,`)
 			})
 		})
 	}
 }
 
-func TestRetry_AfterReplicasWereLate(t *testing.T) {
+func TestRetry_AppliesOnceAfterReplicaWaitTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		s := c.store.SessionWith(client.SessionOptions{Replicas: 2, ReplicasTimeout: time.Second})
-		must(t, like(t.Context(), s))
-		c.links.Cut("c")
-		for _, f := range []fault{healthy, down} { // b has the receipt, but must also wait for c
+		must(t, incrementLikes(t.Context(), s))
+		c.network.Cut("c")
+		for _, f := range []fault{healthy, faultDown} { // b has the receipt, but must also wait for c
 			c.setFault("a", f)
-			if err := s.SaveChanges(t.Context()); !is[*client.TimeoutError](err) {
+			if err := s.SaveChanges(t.Context()); !isError[*client.TimeoutError](err) {
 				t.Fatalf("got %v, want a timeout", err)
 			}
 		}
 		c.healAndSettle()
 		must(t, s.SaveChanges(t.Context()))
-		c.wantEverywhere(likes, `"TotalValue":1`)
+		c.wantEverywhere(likesPath, `"TotalValue":1`)
 	})
 }
 
-func TestRetry_OfASilentNodeTakesLessThanASecond(t *testing.T) {
+func TestRetry_FailsOverFromSilentNodeWithinASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		s := c.store.Session()
 		must(t, deposit(t.Context(), s))
-		c.setFault("a", silent)
+		c.setFault("a", faultSilent)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second) // in virtual time
 		defer cancel()
 		must(t, s.SaveChanges(ctx))
-		c.wantEverywhere(firstAccount, `"Balance":1,`)
+		c.wantEverywhere(firstAccountPath, `"Balance":1,`)
 	})
 }

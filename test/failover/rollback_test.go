@@ -14,10 +14,10 @@ import (
 
 // restartOn restarts a node on the given disk.
 func (c *testCluster) restartOn(host string, disk *memfs.FS) {
-	m := c.nodes[host]
-	m.stop()
+	n := c.nodes[host]
+	n.stop()
 	<-time.After(time.Second)
-	m.disk, m.faults = disk, errorfs.New(disk)
+	n.disk, n.faultyFS = disk, errorfs.New(disk)
 	c.start(host)
 }
 
@@ -74,7 +74,7 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 					}
 				}
 
-				c.links.Cut("c")
+				c.network.Cut("c")
 				c.restartOn("c", disk)
 				for range afterRollback {
 					c.mustDo("c", "PUT", "/databases/shop/docs?id=orders/", `{}`)

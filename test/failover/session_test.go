@@ -11,7 +11,7 @@ import (
 
 // countAccounts returns the number of accounts that a session sees, and the node that served the
 // query.
-func count(t *testing.T, s *client.Session) (int, string, error) {
+func countAccounts(t *testing.T, s *client.Session) (int, string, error) {
 	t.Helper()
 	var stats client.QueryStats
 	all, err := client.All(client.Query[account](t.Context(), s, "from Accounts", client.Statistics(&stats)))
@@ -20,7 +20,7 @@ func count(t *testing.T, s *client.Session) (int, string, error) {
 
 func wantCount(t *testing.T, s *client.Session, want int, wantNode string) {
 	t.Helper()
-	if n, node, err := count(t, s); n != want || node != wantNode || err != nil {
+	if n, node, err := countAccounts(t, s); n != want || node != wantNode || err != nil {
 		t.Errorf("%d accounts on node %q, %v; want %d on %s", n, node, err, want, wantNode)
 	}
 }
@@ -28,7 +28,7 @@ func wantCount(t *testing.T, s *client.Session, want int, wantNode string) {
 func saveAccount(t *testing.T, c *testCluster) *client.Session {
 	t.Helper()
 	s := c.store.Session()
-	must(t, create("accounts/2")(t.Context(), s))
+	must(t, createAccount("accounts/2")(t.Context(), s))
 	must(t, s.SaveChanges(t.Context()))
 	return s
 }
@@ -36,9 +36,9 @@ func saveAccount(t *testing.T, c *testCluster) *client.Session {
 func TestSession_SkipsANodeThatLacksItsWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.links.Cut("b")
+		c.network.Cut("b")
 		s := saveAccount(t, c)
-		c.setFault("a", down)
+		c.setFault("a", faultDown)
 		wantCount(t, s, 2, "C")
 		wantCount(t, c.store.SessionWith(client.SessionOptions{After: s.Position()}), 2, "C")
 		wantCount(t, c.store.Session(), 1, "B")
@@ -50,13 +50,13 @@ func TestSession_SkipsANodeThatLacksItsWrites(t *testing.T) {
 func TestSession_GetsAnErrorInsteadOfStaleData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.links.Cut("a")
+		c.network.Cut("a")
 		s := saveAccount(t, c)
-		c.setFault("a", down)
-		if _, _, err := count(t, s); !is[*client.NodesDownError](err) || !strings.Contains(err.Error(), "has not received the writes") {
+		c.setFault("a", faultDown)
+		if _, _, err := countAccounts(t, s); !isError[*client.NodesDownError](err) || !strings.Contains(err.Error(), "has not received the writes") {
 			t.Errorf("got %v, want the reason of each node", err)
 		}
-		c.links.HealAll()
+		c.network.HealAll()
 		<-time.After(10 * time.Second)
 		wantCount(t, s, 2, "B")
 	})
@@ -66,9 +66,9 @@ func TestSession_GetsAnErrorInsteadOfStaleData(t *testing.T) {
 func TestCache_IsNotPoisonedByAFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.links.Cut("a")
-		c.mustDo("a", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance = 1"}}`)
-		c.mustDo("b", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance = 2"}}`)
+		c.network.Cut("a")
+		c.mustDo("a", "PATCH", "/databases/shop"+firstAccountPath, `{"Patch":{"Script":"this.Balance = 1"}}`)
+		c.mustDo("b", "PATCH", "/databases/shop"+firstAccountPath, `{"Patch":{"Script":"this.Balance = 2"}}`)
 		for _, want := range []int{1, 2} {
 			loaded, _, err := client.Load[account](t.Context(), c.store.Session(), "accounts/1")
 			must(t, err)
@@ -76,7 +76,7 @@ func TestCache_IsNotPoisonedByAFailover(t *testing.T) {
 			if must(t, err); loaded.Balance != want || queried.Balance != want {
 				t.Errorf("loaded %d and queried %d, want %d", loaded.Balance, queried.Balance, want)
 			}
-			c.setFault("a", down)
+			c.setFault("a", faultDown)
 		}
 	})
 }
@@ -85,23 +85,23 @@ func TestTransact_StartsOverOnTheNextNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		must(t, c.store.Transact(t.Context(), func(s *client.Session) error {
-			c.setFault("a", down)
+			c.setFault("a", faultDown)
 			return deposit(t.Context(), s)
 		}))
-		c.wantEverywhere(firstAccount, `"Balance":1,`)
+		c.wantEverywhere(firstAccountPath, `"Balance":1,`)
 	})
 }
 
 // A compaction preserves all the state that replication and retries keep in the database.
-func TestCompact_AReplica(t *testing.T) {
+func TestCompact_PreservesReplicationStateAndReceipts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		s := c.store.Session()
-		must(t, like(t.Context(), s))
-		c.setFault("a", crashes)
-		c.setFault("b", down)
-		c.setFault("c", down)
-		if err := s.SaveChanges(t.Context()); !is[*client.UncertainError](err) {
+		must(t, incrementLikes(t.Context(), s))
+		c.setFault("a", faultCrash)
+		c.setFault("b", faultDown)
+		c.setFault("c", faultDown)
+		if err := s.SaveChanges(t.Context()); !isError[*client.UncertainError](err) {
 			t.Fatalf("got %v, want an uncertain outcome", err)
 		}
 		c.setFault("b", healthy)
@@ -111,7 +111,7 @@ func TestCompact_AReplica(t *testing.T) {
 		must(t, err)
 		must(t, s.SaveChanges(t.Context()))
 		saveAccount(t, c)
-		c.wantEverywhere(likes, `"TotalValue":1`)
+		c.wantEverywhere(likesPath, `"TotalValue":1`)
 		c.wantEverywhere("/stats", `"CountOfDocuments":2,`)
 	})
 }

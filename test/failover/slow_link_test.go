@@ -16,46 +16,46 @@ const (
 
 // limitLink limits the bandwidth between two nodes in both directions.
 func (c *testCluster) limitLink(a, b string, bytesPerSecond int) {
-	c.links.LimitLink(a, b, bytesPerSecond)
-	c.links.LimitLink(b, a, bytesPerSecond)
+	c.network.LimitLink(a, b, bytesPerSecond)
+	c.network.LimitLink(b, a, bytesPerSecond)
 }
 
 // timeMajorityWrite returns how long one write on A waits for a majority.
 func (c *testCluster) timeMajorityWrite() time.Duration {
 	c.t.Helper()
-	began := time.Now()
+	start := time.Now()
 	c.wantAcknowledged("a", saveOnMajority, `{"Commands":[`+putItem+`]}`)
-	return time.Since(began)
+	return time.Since(start)
 }
 
 // majorityWritesDuring sends a request to A, and performs majority writes until 15 seconds after
 // its response. It returns the longest latency of those writes, and every state of the database
 // group that it observed.
-func (c *testCluster) majorityWritesDuring(request, body string) (longest time.Duration, groups string) {
+func (c *testCluster) majorityWritesDuring(request, body string) (longest time.Duration, groupStates string) {
 	c.t.Helper()
-	began := time.Now()
+	start := time.Now()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		c.wantAcknowledged("a", request, body)
-		c.t.Logf("%s took %v", request, time.Since(began))
+		c.t.Logf("%s took %v", request, time.Since(start))
 		<-time.After(15 * time.Second)
 	}()
 	for {
 		longest = max(longest, c.timeMajorityWrite())
-		if group := "[" + c.group() + "]"; !strings.HasSuffix(groups, group) {
-			groups += group
+		if group := "[" + c.formatGroup() + "]"; !strings.HasSuffix(groupStates, group) {
+			groupStates += group
 		}
 		select {
 		case <-done:
-			c.t.Logf("the longest majority write took %v, and the group was %s", longest, groups)
-			return longest, groups
+			c.t.Logf("the longest majority write took %v, and the group was %s", longest, groupStates)
+			return longest, groupStates
 		case <-time.After(250 * time.Millisecond):
 		}
 	}
 }
 
-func documents(count int, format, separator string) string {
+func joinFormatted(count int, format, separator string) string {
 	list := make([]string, count)
 	for i := range list {
 		list[i] = fmt.Sprintf(format, i)
@@ -64,31 +64,31 @@ func documents(count int, format, separator string) string {
 }
 
 func bulkInsertBody(count int) string {
-	return "[" + documents(count, `{"Id":"load/%d","Type":"PUT","Document":{"@metadata":{"@collection":"Load"}}}`, ",") + "]"
+	return "[" + joinFormatted(count, `{"Id":"load/%d","Type":"PUT","Document":{"@metadata":{"@collection":"Load"}}}`, ",") + "]"
 }
 
 func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes many documents")
 	}
-	f := func(name, request, body string, prepare func(*testCluster)) {
+	run := func(name, request, body string, prepare func(*testCluster)) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
 				prepare(c)
 				c.limitLink("a", "b", 400_000) // about 4,000 documents per second
 				c.limitLink("a", "c", 400_000)
-				longest, groups := c.majorityWritesDuring(request, body)
-				if longest > 5*time.Second || groups != "[ABC]" {
-					t.Errorf("the slowest majority write took %v, and the group was %s; want at most 5s and always ABC", longest, groups)
+				longest, groupStates := c.majorityWritesDuring(request, body)
+				if longest > 5*time.Second || groupStates != "[ABC]" {
+					t.Errorf("the slowest majority write took %v, and the group was %s; want at most 5s and always ABC", longest, groupStates)
 				}
 			})
 		})
 	}
-	lines := documents(loadCount, `{"@metadata":{"@id":"load/%d","@collection":"Load"}}`, "\n")
-	f("bulk insert", "POST /databases/shop/bulk_insert", bulkInsertBody(loadCount), func(*testCluster) {})
-	f("import", "POST /databases/shop/smuggler/import?format=lines", lines, func(*testCluster) {})
-	f("delete by query", "DELETE /databases/shop/queries", `{"Query":"from 'Load'"}`, func(c *testCluster) {
+	lines := joinFormatted(loadCount, `{"@metadata":{"@id":"load/%d","@collection":"Load"}}`, "\n")
+	run("bulk insert", "POST /databases/shop/bulk_insert", bulkInsertBody(loadCount), func(*testCluster) {})
+	run("import", "POST /databases/shop/smuggler/import?format=lines", lines, func(*testCluster) {})
+	run("delete by query", "DELETE /databases/shop/queries", `{"Query":"from 'Load'"}`, func(c *testCluster) {
 		c.mustDo("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(loadCount))
 		c.healAndSettle()
 	})
@@ -98,22 +98,22 @@ func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes many documents")
 	}
-	f := func(from, to string) {
+	run := func(from, to string) {
 		t.Run(from+to, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
 				c.limitLink("a", "b", 800_000)
 				c.limitLink("a", "c", 800_000)
 				c.limitLink(from, to, 20_000)
-				longest, groups := c.majorityWritesDuring("POST /databases/shop/bulk_insert", bulkInsertBody(loadCount))
-				if longest > 5*time.Second || groups != "[ABC]" {
-					t.Errorf("the slowest majority write took %v, and the group was %s; want at most 5s and always ABC", longest, groups)
+				longest, groupStates := c.majorityWritesDuring("POST /databases/shop/bulk_insert", bulkInsertBody(loadCount))
+				if longest > 5*time.Second || groupStates != "[ABC]" {
+					t.Errorf("the slowest majority write took %v, and the group was %s; want at most 5s and always ABC", longest, groupStates)
 				}
 			})
 		})
 	}
-	f("a", "c")
-	f("b", "c")
+	run("a", "c")
+	run("b", "c")
 }
 
 // A bulk load does not wait for replicas that are unreachable, and waits only a limited time for
@@ -122,21 +122,21 @@ func TestSlowLink_LoadProceedsWithoutReplicas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes many documents")
 	}
-	f := func(name string, limit time.Duration, fail func(*testCluster) (heal func())) {
+	run := func(name string, limit time.Duration, injectFault func(*testCluster) (heal func())) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
-				defer fail(c)()
-				began := time.Now()
+				defer injectFault(c)()
+				start := time.Now()
 				c.mustDo("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(20_000))
-				if took := time.Since(began); took > limit {
+				if took := time.Since(start); took > limit {
 					t.Errorf("the load took %v, which exceeds the limit of this case", took)
 				}
 			})
 		})
 	}
-	f("cut off", time.Second, func(c *testCluster) func() { c.isolate("a"); return func() {} })
-	f("hanging disks", 31*time.Second, func(c *testCluster) func() {
+	run("cut off", time.Second, func(c *testCluster) func() { c.isolate("a"); return func() {} })
+	run("hanging disks", 31*time.Second, func(c *testCluster) func() {
 		healB, healC := c.stallWrites("b", "Databases"), c.stallWrites("c", "Databases")
 		return func() { healB(); healC() }
 	})

@@ -19,9 +19,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/rollup"
 )
 
-const expired = `{"@metadata":{"@collection":"Sessions","@expires":"1999-01-01T00:00:00Z"}}`
+const expiredDoc = `{"@metadata":{"@collection":"Sessions","@expires":"1999-01-01T00:00:00Z"}}`
 
-func (c *testCluster) task(host, database, name string) job.TaskStatus {
+func (c *testCluster) taskStatus(host, database, name string) job.TaskStatus {
 	c.t.Helper()
 	task, err := c.nodes[host].Task(database, name)
 	must(c.t, err)
@@ -44,26 +44,26 @@ func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
 	for lost, other := range map[string]string{"a": "b", "c": "a"} { // a is the leader
 		synctest.Test(t, func(t *testing.T) {
 			c, tag := newCluster(t), strings.ToUpper(lost)
-			c.mustDo("a", "POST", shop+"/admin/expiration/config", `{"DeleteFrequencyInSec":1}`)
-			c.mustDo("a", "POST", shop+"/admin/tasks/assign?name=Expiration&node="+tag, "")
-			c.mustDo("b", "PUT", shop+"/docs?id=sessions/1", expired)
+			c.mustDo("a", "POST", shopPath+"/admin/expiration/config", `{"DeleteFrequencyInSec":1}`)
+			c.mustDo("a", "POST", shopPath+"/admin/tasks/assign?name=Expiration&node="+tag, "")
+			c.mustDo("b", "PUT", shopPath+"/docs?id=sessions/1", expiredDoc)
 			c.healAndSettle()
 			c.wantSameTasks(`"Processed":1,`)
-			before := c.task(other, "shop", "Expiration")
+			before := c.taskStatus(other, "shop", "Expiration")
 
-			c.links.Cut(lost)
-			cut := time.Now()
-			for c.task(other, "shop", "Expiration").Task.Holder == tag && time.Since(cut) < time.Minute {
+			c.network.Cut(lost)
+			cutAt := time.Now()
+			for c.taskStatus(other, "shop", "Expiration").Task.Holder == tag && time.Since(cutAt) < time.Minute {
 				<-time.After(time.Millisecond)
 			}
-			t.Logf("the task of node %s was claimed by another one after %v", tag, time.Since(cut))
-			c.mustDo(lost, "PUT", shop+"/docs?id=sessions/2", expired)
-			c.mustDo(other, "PUT", shop+"/docs?id=sessions/3", expired)
+			t.Logf("the task of node %s was claimed by another one after %v", tag, time.Since(cutAt))
+			c.mustDo(lost, "PUT", shopPath+"/docs?id=sessions/2", expiredDoc)
+			c.mustDo(other, "PUT", shopPath+"/docs?id=sessions/3", expiredDoc)
 			<-time.After(10 * time.Second)
-			if task := c.task(other, "shop", "Expiration"); task.State != job.Active || task.Task.Term <= before.Task.Term || task.Progress.Processed != 2 {
+			if task := c.taskStatus(other, "shop", "Expiration"); task.State != job.Active || task.Task.Term <= before.Task.Term || task.Progress.Processed != 2 {
 				t.Errorf("without node %s, the task is %+v; want it active in a later term, with 2 documents processed", tag, task)
 			}
-			if lag := c.task(lost, "shop", "Expiration").Lag; lag.Items != 1 {
+			if lag := c.taskStatus(lost, "shop", "Expiration").Lag; lag.Items != 1 {
 				t.Errorf("the node that is cut off has %d expired documents, want 1", lag.Items)
 			}
 
@@ -80,16 +80,16 @@ func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
 func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.mustDo("a", "POST", solver, `{"ResolveToLatest":false}`)
-		c.mustDo("a", "PUT", shop+"/docs?id=sessions/1", expired)
-		c.mustDo("a", "PUT", shop+"/docs?id=reminders/1", `{"Text":"call","@metadata":{"@refresh":"1999-01-01T00:00:00Z"}}`)
-		c.mustDo("a", "POST", shop+"/timeseries?docId=accounts/1",
+		c.mustDo("a", "POST", solverPath, `{"ResolveToLatest":false}`)
+		c.mustDo("a", "PUT", shopPath+"/docs?id=sessions/1", expiredDoc)
+		c.mustDo("a", "PUT", shopPath+"/docs?id=reminders/1", `{"Text":"call","@metadata":{"@refresh":"1999-01-01T00:00:00Z"}}`)
+		c.mustDo("a", "POST", shopPath+"/timeseries?docId=accounts/1",
 			`{"Name":"Sales","Appends":[{"Timestamp":"2000-01-01T00:00:00Z","Values":[5]},{"Timestamp":"2000-01-01T00:00:01Z","Values":[7]}]}`)
 		policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Accounts":{"Policies":[{"Name":"ByMinute","AggregationTime":{"Value":60,"Unit":"Second"}}]}}}`))
 		must(t, err)
 		<-time.After(2 * time.Minute)
 		for _, host := range hosts[:2] {
-			c.links.Cut(host)
+			c.network.Cut(host)
 			db, err := c.nodes[host].Database(t.Context(), "shop")
 			must(t, err)
 			deleted, err1 := expiry.Apply(t.Context(), db, docstore.Expiration, time.Now(), 0)
@@ -114,65 +114,65 @@ func TestTask_RestartsConflictResolution(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const name = "ConflictResolution"
 		c := newCluster(t)
-		c.mustDo("a", "POST", solver, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"throw new Error('no idea');"}}}`)
+		c.mustDo("a", "POST", solverPath, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"throw new Error('no idea');"}}}`)
 		c.healAndSettle()
-		c.links.Cut("c")
+		c.network.Cut("c")
 		c.setBalance("a", 1)
 		c.setBalance("c", 2)
 		c.healAndSettle()
 		c.healAndSettle()
 		c.wantSameTasks(`no idea`)
-		first := c.task("a", "shop", name)
+		first := c.taskStatus("a", "shop", name)
 		for from, wantRetry := range map[string]bool{first.Progress.Position: false, job.Beginning: true} {
-			before := c.task("a", "shop", name).Progress.LastError.At
-			c.mustDo("b", "POST", shop+"/admin/tasks/restart?name="+name+"&from="+from, "")
+			before := c.taskStatus("a", "shop", name).Progress.LastError.At
+			c.mustDo("b", "POST", shopPath+"/admin/tasks/restart?name="+name+"&from="+from, "")
 			c.healAndSettle()
-			if task := c.task("a", "shop", name); task.Progress.LastError.At.After(before) != wantRetry || task.Lag.Items != 1 {
+			if task := c.taskStatus("a", "shop", name); task.Progress.LastError.At.After(before) != wantRetry || task.Lag.Items != 1 {
 				t.Errorf("from %s: got %+v with the lag %+v, want another try: %t", from, task.Progress, task.Lag, wantRetry)
 			}
 		}
-		c.mustDo("a", "POST", solver, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"return {Balance: 3};"}}}`)
-		c.wantEverywhere(firstAccount, `"Balance":3,`)
+		c.mustDo("a", "POST", solverPath, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"return {Balance: 3};"}}}`)
+		c.wantEverywhere(firstAccountPath, `"Balance":3,`)
 	})
 }
 
 // A single node deletes expired documents even when its Raft log is out of space, and does not
 // raise the cluster version to do so. The saved progress of an encrypted database is encrypted.
-func TestTask_OnASingleNode(t *testing.T) {
+func TestTask_RunsOnSingleNodeEvenIfRaftLogIsFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &testCluster{t: t, handlers: map[string]http.Handler{}, nodes: map[string]*testNode{}}
 		s := c.start("a")
 		c.mustDo("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop","Encrypted":true,"Expiration":{"DeleteFrequencyInSec":1}}`)
-		expire := func(want int64) {
+		wantExpired := func(want int64) {
 			t.Helper()
-			c.mustDo("a", "PUT", shop+"/docs?id=sessions/1", expired)
+			c.mustDo("a", "PUT", shopPath+"/docs?id=sessions/1", expiredDoc)
 			<-time.After(10 * time.Second)
-			if got := c.task("a", "shop", "Expiration"); got.Progress.Processed != want || got.Lag.Items != 0 {
+			if got := c.taskStatus("a", "shop", "Expiration"); got.Progress.Processed != want || got.Lag.Items != 0 {
 				t.Errorf("got %+v, want %d documents deleted", got, want)
 			}
 		}
-		expire(1)
+		wantExpired(1)
 		if got := s.Cluster().State().ClusterVersion(); got != state.FirstVersion {
 			t.Errorf("the cluster version was raised to %d, want it unchanged", got)
 		}
-		c.mustDo("a", "POST", shop+"/admin/tasks/restart?name=Expiration", "")
-		expire(2)
-		if saved := c.task("a", "shop", "Expiration").Task.Progress; len(saved) == 0 || json.Valid(saved) {
+		c.mustDo("a", "POST", shopPath+"/admin/tasks/restart?name=Expiration", "")
+		wantExpired(2)
+		if saved := c.taskStatus("a", "shop", "Expiration").Task.Progress; len(saved) == 0 || json.Valid(saved) {
 			t.Errorf("saved progress = %q, want it encrypted", saved)
 		}
-		c.nodes["a"].faults.Fail(func(op errorfs.Op) error {
-			if op.In(errorfs.MutatingKinds()...) && strings.Contains(op.Name, "System") && !op.In(errorfs.Sync) {
+		c.nodes["a"].faultyFS.Fail(func(op errorfs.Op) error {
+			if op.HasKind(errorfs.MutatingKinds()...) && strings.Contains(op.Name, "System") && !op.HasKind(errorfs.Sync) {
 				return vfs.ErrNoSpace
 			}
 			return nil
 		})
-		full := s.Cluster().State().Index
-		expire(3)
-		expire(4)
-		if s.Cluster().State().Index != full {
+		indexWhenFull := s.Cluster().State().Index
+		wantExpired(3)
+		wantExpired(4)
+		if s.Cluster().State().Index != indexWhenFull {
 			t.Error("the Raft log grew although its disk was full")
 		}
-		c.nodes["a"].faults.Fail(func(errorfs.Op) error { return nil })
+		c.nodes["a"].faultyFS.Fail(func(errorfs.Op) error { return nil })
 		<-time.After(10 * time.Second)
 	})
 }

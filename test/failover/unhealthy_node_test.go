@@ -37,8 +37,8 @@ func withFixedElectionTimeouts(t *testing.T) *testing.T {
 // no such fault.
 func (c *testCluster) stallWrites(host, part string) (heal func()) {
 	healed := make(chan error)
-	c.nodes[host].faults.Fail(func(op errorfs.Op) error {
-		if op.In(errorfs.MutatingKinds()...) && strings.Contains(op.Name, part) {
+	c.nodes[host].faultyFS.Fail(func(op errorfs.Op) error {
+		if op.HasKind(errorfs.MutatingKinds()...) && strings.Contains(op.Name, part) {
 			return &errorfs.WaitError{Until: healed}
 		}
 		return nil
@@ -58,7 +58,7 @@ func (c *testCluster) leaders() string {
 }
 
 // wantLeaderChangeReason checks that the latest leader change that a node has seen contains want.
-func (c *testCluster) wantReason(host, want string) {
+func (c *testCluster) wantLeaderChangeReason(host, want string) {
 	c.t.Helper()
 	changes := c.nodes[host].Cluster().LeaderChanges(0)
 	if len(changes) == 0 || !strings.Contains(changes[len(changes)-1].String(), want) {
@@ -78,16 +78,16 @@ func (c *testCluster) propose(host string, within time.Duration) error {
 func (c *testCluster) save(id string, document any) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
 	defer cancel()
-	began, s := time.Now(), c.store.Session()
+	start, s := time.Now(), c.store.Session()
 	err := s.Store(ctx, document, id)
 	if err == nil {
 		err = s.SaveChanges(ctx)
 	}
-	return time.Since(began), err
+	return time.Since(start), err
 }
 
 func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
-	f := func(name, files, reason string, work func(c *testCluster)) {
+	run := func(name, files, reason string, work func(c *testCluster)) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 				c := newCluster(t)
@@ -101,8 +101,8 @@ func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
 				if leader != "b" && leader != "c" {
 					t.Fatalf("after 2 s, the leaders are %q, want b or c", leader)
 				}
-				c.wantReason("b", reason)
-				c.wantReason("c", reason)
+				c.wantLeaderChangeReason("b", reason)
+				c.wantLeaderChangeReason("c", reason)
 				must(t, c.propose(leader, time.Second))
 				if got := c.mustDo("a", "GET", "/cluster/topology", ""); strings.Contains(got, `"Leader":"A"`) {
 					t.Errorf("the stalled node still reports itself as the leader: %s", got)
@@ -124,9 +124,9 @@ func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
 		})
 	}
 	const handedOver = "node A handed over because its disk does not respond"
-	f("idle", "", handedOver, func(*testCluster) {})
-	f("log", "System", "node A stopped responding", func(c *testCluster) { _ = c.propose("a", time.Second) })
-	f("databases only", "Databases", handedOver, func(c *testCluster) { c.mustDo("a", "PUT", "/databases/shop/docs?id=stuck", `{}`) })
+	run("idle", "", handedOver, func(*testCluster) {})
+	run("log", "System", "node A stopped responding", func(c *testCluster) { _ = c.propose("a", time.Second) })
+	run("databases only", "Databases", handedOver, func(c *testCluster) { c.mustDo("a", "PUT", "/databases/shop/docs?id=stuck", `{}`) })
 }
 
 // A leader with a stalled disk is better than no leader.
@@ -162,7 +162,7 @@ func TestDiskStall_MakesClientFailOver(t *testing.T) {
 			<-time.After(time.Second)
 		}
 		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusServiceUnavailable, "check the disk")
-		c.wantResponse("a", "GET /databases/shop"+firstAccount, "", http.StatusOK, "Balance")
+		c.wantResponse("a", "GET /databases/shop"+firstAccountPath, "", http.StatusOK, "Balance")
 		heal()
 		c.wantEverywhere("/docs?id=accounts/new/19", `"Balance":19,`)
 		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusNoContent, "")
@@ -174,22 +174,22 @@ type note struct{ Text []byte }
 func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
-		fill := func(host string) { c.nodes[host].disk.SetSizeBytesMax(c.nodes[host].disk.UsedBytes()) }
+		fillDisk := func(host string) { c.nodes[host].disk.SetSizeBytesMax(c.nodes[host].disk.UsedBytes()) }
 		large := &note{Text: randomBytes(1 << 20)} // more than the free space inside the existing files
-		fill("a")
+		fillDisk("a")
 		_, err := c.save("notes/1", large)
 		must(t, err)
 		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusInternalServerError, "DiskFullException")
-		c.wantResponse("a", "GET /databases/shop"+firstAccount, "", http.StatusOK, "Balance")
+		c.wantResponse("a", "GET /databases/shop"+firstAccountPath, "", http.StatusOK, "Balance")
 		<-time.After(time.Second)
-		fill("b")
-		fill("c")
+		fillDisk("b")
+		fillDisk("c")
 		_, err = c.save("notes/2", &note{Text: randomBytes(4 << 20)})
 		if e, ok := errors.AsType[*client.ServerError](err); !ok || e.Class() != "DiskFullException" {
 			t.Errorf("with all disks full: got %v, want DiskFullException", err)
 		}
-		for _, m := range c.nodes {
-			m.disk.SetSizeBytesMax(0)
+		for _, n := range c.nodes {
+			n.disk.SetSizeBytesMax(0)
 		}
 		c.wantEverywhere("/docs?id=notes/1&metadataOnly=true", "notes/1")
 		c.mustDo("a", "PUT", "/databases/shop/docs?id=again", `{}`)
@@ -198,7 +198,7 @@ func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 }
 
 func TestFlapping_CausesNoElection(t *testing.T) {
-	f := func(name string, leave func(c *testCluster) (back func())) {
+	run := func(name string, disconnect func(c *testCluster) (reconnect func())) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 				c := newCluster(t)
@@ -207,10 +207,10 @@ func TestFlapping_CausesNoElection(t *testing.T) {
 					duration = 20 * time.Second
 				}
 				for end := time.Now().Add(duration); time.Now().Before(end); {
-					back := leave(c)
+					reconnect := disconnect(c)
 					must(t, c.propose("b", time.Second))
 					<-time.After(2 * time.Second)
-					back()
+					reconnect()
 					<-time.After(2 * time.Second)
 				}
 				for _, host := range hosts {
@@ -221,63 +221,63 @@ func TestFlapping_CausesNoElection(t *testing.T) {
 			})
 		})
 	}
-	f("cut off", func(c *testCluster) func() { c.links.Cut("c"); return c.links.HealAll })
-	f("receives nothing", func(c *testCluster) func() { c.links.CutLink("", "c"); return c.links.HealAll })
-	f("cut from the leader", func(c *testCluster) func() {
-		c.links.CutLink("a", "c")
-		c.links.CutLink("c", "a")
-		return c.links.HealAll
+	run("cut off", func(c *testCluster) func() { c.network.Cut("c"); return c.network.HealAll })
+	run("receives nothing", func(c *testCluster) func() { c.network.CutLink("", "c"); return c.network.HealAll })
+	run("cut from the leader", func(c *testCluster) func() {
+		c.network.CutLink("a", "c")
+		c.network.CutLink("c", "a")
+		return c.network.HealAll
 	})
-	f("restarted", func(c *testCluster) func() { c.nodes["c"].stop(); return func() { c.start("c") } })
+	run("restarted", func(c *testCluster) func() { c.nodes["c"].stop(); return func() { c.start("c") } })
 }
 
 // When a host becomes unreachable, the client continues within a second, whatever its next request
 // is.
-func TestVanishedHost_CostsAtMostASecond(t *testing.T) {
+func TestUnreachableHost_DelaysClientAtMostASecond(t *testing.T) {
 	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
-		f := func(what string, do func() error) {
+		wantFastFailover := func(name string, operation func() error) {
 			t.Helper()
-			c.setFault("a", silent)
-			c.links.Cut("a")
-			began := time.Now()
+			c.setFault("a", faultSilent)
+			c.network.Cut("a")
+			start := time.Now()
 			for range 3 {
-				must(t, do())
+				must(t, operation())
 			}
-			if took := time.Since(began); took > time.Second {
-				t.Errorf("%s took %v, want at most 1s", what, took)
+			if took := time.Since(start); took > time.Second {
+				t.Errorf("%s took %v, want at most 1s", name, took)
 			}
 			c.healAndSettle()
 		}
 		n := 0
-		f("compare-exchange on the leader", func() error {
+		wantFastFailover("compare-exchange on the leader", func() error {
 			n++
 			_, _, err := client.PutValue(t.Context(), c.store, client.Value[int]{Key: fmt.Sprint("names/", n), Value: n})
 			return err
 		})
-		f("saves", func() error { n++; _, err := c.save(fmt.Sprint("accounts/new/", n), &account{}); return err })
-		f("queries", func() error { _, _, err := count(t, c.store.Session()); return err })
+		wantFastFailover("saves", func() error { n++; _, err := c.save(fmt.Sprint("accounts/new/", n), &account{}); return err })
+		wantFastFailover("queries", func() error { _, _, err := countAccounts(t, c.store.Session()); return err })
 	})
 }
 
 func TestLeaderChanges_IncludeReason(t *testing.T) {
 	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
-		c.links.Cut("c")
+		c.network.Cut("c")
 		<-time.After(time.Second)
-		c.wantReason("c", "The cluster has no leader: node A stopped responding")
+		c.wantLeaderChangeReason("c", "The cluster has no leader: node A stopped responding")
 		c.healAndSettle()
-		c.wantReason("c", "contact with node A is back, without an election")
-		c.links.Cut("a")
+		c.wantLeaderChangeReason("c", "contact with node A is back, without an election")
+		c.network.Cut("a")
 		<-time.After(3 * time.Second)
-		c.wantReason("a", "The cluster has no leader: node A stepped down because it cannot reach a majority")
-		c.wantReason("b", ": node A stopped responding")
+		c.wantLeaderChangeReason("a", "The cluster has no leader: node A stepped down because it cannot reach a majority")
+		c.wantLeaderChangeReason("b", ": node A stopped responding")
 		c.healAndSettle()
 		leader := c.leaders()
 		must(t, c.nodes[leader].Cluster().HandOver(t.Context()))
 		c.healAndSettle()
 		for _, host := range hosts {
-			c.wantReason(host, fmt.Sprintf("Node %s is the leader in term %d: node %s handed over",
+			c.wantLeaderChangeReason(host, fmt.Sprintf("Node %s is the leader in term %d: node %s handed over",
 				strings.ToUpper(c.leaders()), c.leadership(host).Term, strings.ToUpper(leader)))
 		}
 		all := c.nodes["a"].Cluster().LeaderChanges(0)

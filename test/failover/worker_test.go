@@ -57,20 +57,20 @@ func (c *faultyConn) Close() error {
 	return c.Conn.Close()
 }
 
-func (c *testCluster) connect() (*pipeCluster, *client.Store) {
-	w := &pipeCluster{testCluster: c, pipes: map[string]*node.Pipe{}, conns: map[string][]net.Conn{}}
+func (c *testCluster) connectByPipes() (*pipeCluster, *client.Store) {
+	pc := &pipeCluster{testCluster: c, pipes: map[string]*node.Pipe{}, conns: map[string][]net.Conn{}}
 	for _, host := range hosts {
 		pipe, web := node.NewPipe(), &http.Server{Handler: c.handlers[host]}
-		w.pipes[host] = pipe
+		pc.pipes[host] = pipe
 		go func() { _ = web.Serve(pipe) }()
-		c.t.Cleanup(func() { w.closeConns(host); web.Close() })
+		c.t.Cleanup(func() { pc.closeConns(host); web.Close() })
 	}
 	store, err := client.Open(c.t.Context(), client.Config{
-		URLs: []string{"http://c"}, Database: "shop", HTTPClient: &http.Client{Transport: &http.Transport{DialContext: w.dial}},
+		URLs: []string{"http://c"}, Database: "shop", HTTPClient: &http.Client{Transport: &http.Transport{DialContext: pc.dial}},
 	})
 	must(c.t, err)
 	c.t.Cleanup(func() { _ = store.Close(c.t.Context()) })
-	return w, store
+	return pc, store
 }
 
 func (c *pipeCluster) hasFault(host string, f fault) bool {
@@ -81,7 +81,7 @@ func (c *pipeCluster) hasFault(host string, f fault) bool {
 
 func (c *pipeCluster) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	host := strings.TrimSuffix(address, ":80")
-	if c.hasFault(host, down) {
+	if c.hasFault(host, faultDown) {
 		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	}
 	conn, err := c.pipes[host].Dial(ctx)
@@ -89,7 +89,7 @@ func (c *pipeCluster) dial(ctx context.Context, _, address string) (net.Conn, er
 		return nil, err
 	}
 	closed := make(chan struct{})
-	conn = &faultyConn{Conn: conn, isSilent: func() bool { return c.hasFault(host, silent) }, closed: closed, close: sync.OnceFunc(func() { close(closed) })}
+	conn = &faultyConn{Conn: conn, isSilent: func() bool { return c.hasFault(host, faultSilent) }, closed: closed, close: sync.OnceFunc(func() { close(closed) })}
 	c.connsMu.Lock()
 	defer c.connsMu.Unlock()
 	c.conns[host] = append(c.conns[host], conn)
@@ -106,56 +106,56 @@ func (c *pipeCluster) closeConns(host string) {
 
 // failNode cuts a node off from the others, and applies f to the client's connections.
 func (c *pipeCluster) failNode(host string, f fault) {
-	c.links.Cut(host)
-	if c.setFault(host, f); f == down {
+	c.network.Cut(host)
+	if c.setFault(host, f); f == faultDown {
 		c.closeConns(host)
 	}
 }
 
 // With -v, the test logs how long the worker received no batch.
 func TestWorker_FailsOverWhenOwnerIsLost(t *testing.T) {
-	for _, test := range []struct {
-		what, owner string // a is the leader
+	for _, tt := range []struct {
+		name, owner string // a is the leader
 		fault       fault
 		within      time.Duration
 	}{
-		{"killed", "c", down, time.Second},
-		{"killed", "a", down, time.Second},
-		{"vanished", "c", silent, 2500 * time.Millisecond},
+		{"killed", "c", faultDown, time.Second},
+		{"killed", "a", faultDown, time.Second},
+		{"vanished", "c", faultSilent, 2500 * time.Millisecond},
 		{"cut off from the other nodes", "c", healthy, 1500 * time.Millisecond},
 	} {
-		if testing.Short() && (test.owner != "c" || test.fault != down) {
+		if testing.Short() && (tt.owner != "c" || tt.fault != faultDown) {
 			continue
 		}
 		synctest.Test(t, func(t *testing.T) {
-			w, store := newCluster(t).connect()
-			name, err := store.Subscriptions().Create(t.Context(), client.Subscription{Query: "from Accounts", MentorNode: strings.ToUpper(test.owner)})
+			pc, store := newCluster(t).connectByPipes()
+			name, err := store.Subscriptions().Create(t.Context(), client.Subscription{Query: "from Accounts", MentorNode: strings.ToUpper(tt.owner)})
 			must(t, err)
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
-			var lost time.Time
+			var lostAt time.Time
 			var got []string
 			options := client.WorkerOptions{OnAcknowledge: func(int) {
-				if lost.IsZero() {
-					lost = time.Now()
-					w.failNode(test.owner, test.fault)
-					w.mustDo("b", "PUT", shop+"/docs?id=accounts/2", `{"@metadata":{"@collection":"Accounts"}}`)
+				if lostAt.IsZero() {
+					lostAt = time.Now()
+					pc.failNode(tt.owner, tt.fault)
+					pc.mustDo("b", "PUT", shopPath+"/docs?id=accounts/2", `{"@metadata":{"@collection":"Accounts"}}`)
 				}
 			}}
 			err = client.Consume(ctx, store, name, options, func(_ context.Context, b *client.Batch[account]) error {
 				for _, item := range b.Items {
-					got = append(got, fmt.Sprint(item.ID, " ", strings.EqualFold(b.Node, test.owner)))
+					got = append(got, fmt.Sprint(item.ID, " ", strings.EqualFold(b.Node, tt.owner)))
 				}
-				if took := time.Since(lost); !lost.IsZero() {
-					t.Logf("%s %s: the next batch came after %v", test.owner, test.what, took)
-					if took > test.within {
-						t.Errorf("the failover took too long, want at most %v", test.within)
+				if took := time.Since(lostAt); !lostAt.IsZero() {
+					t.Logf("%s %s: the next batch came after %v", tt.owner, tt.name, took)
+					if took > tt.within {
+						t.Errorf("the failover took too long, want at most %v", tt.within)
 					}
 				}
 				return nil
 			})
 			if want := "[accounts/1 true accounts/2 false]"; fmt.Sprint(got) != want || !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("%s: got %v and %v, want %s", test.what, got, err, want)
+				t.Errorf("%s: got %v and %v, want %s", tt.name, got, err, want)
 			}
 		})
 	}
@@ -167,7 +167,7 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs four clusters")
 	}
-	for _, test := range []struct {
+	for _, tt := range []struct {
 		session client.SessionOptions
 		delayed bool // the payment is delayed, and its refresh is an ordinary write
 		want    int  // number of nodes on which a transaction has booked the payment
@@ -178,22 +178,22 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 		{client.SessionOptions{ClusterWide: true}, true, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, store := newCluster(t).connect()
-			q := queue.Queue{Store: store, Session: test.session}
+			pc, store := newCluster(t).connectByPipes()
+			q := queue.Queue{Store: store, Session: tt.session}
 			must(t, q.Create(t.Context()))
-			w.mustDo("a", "POST", shop+"/subscriptions/update", `{"Name":"payments","MentorNode":"C"}`)
-			s := store.SessionWith(test.session)
+			pc.mustDo("a", "POST", shopPath+"/subscriptions/update", `{"Name":"payments","MentorNode":"C"}`)
+			s := store.SessionWith(tt.session)
 			must(t, errors.Join(s.Store(t.Context(), &queue.Account{}, "accounts/ann"), s.SaveChanges(t.Context())))
 			must(t, q.Send(t.Context(), &queue.Payment{ID: "payments/1", Account: "accounts/ann", Amount: 5},
-				map[bool]time.Time{true: time.Now().Add(time.Second)}[test.delayed]))
-			w.healAndSettle()
+				map[bool]time.Time{true: time.Now().Add(time.Second)}[tt.delayed]))
+			pc.healAndSettle()
 
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 			defer cancel()
 			var deliveries []string
 			err := client.Consume(ctx, store, queue.Name, client.WorkerOptions{}, func(_ context.Context, b *client.Batch[queue.Payment]) error {
 				if deliveries = append(deliveries, b.Node); b.Node == "C" {
-					w.failNode("c", healthy)
+					pc.failNode("c", healthy)
 				}
 				if err := q.Book(ctx, b, b.Items[0]); err != nil {
 					t.Logf("booking of a batch from %s: %v", b.Node, err)
@@ -205,14 +205,14 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 			}
 			booked := 0
 			for _, host := range []string{"b", "c"} { // one node on each side of the partition
-				booked += strings.Count(w.mustDo(host, "GET", shop+"/docs?id=accounts/ann", ""), "payments/1")
+				booked += strings.Count(pc.mustDo(host, "GET", shopPath+"/docs?id=accounts/ann", ""), "payments/1")
 			}
-			if booked != test.want {
-				t.Errorf("%+v: booked %d times, want %d", test.session, booked, test.want)
+			if booked != tt.want {
+				t.Errorf("%+v: booked %d times, want %d", tt.session, booked, tt.want)
 			}
-			if test.session.ClusterWide {
-				w.wantEverywhere("/docs?id=accounts/ann", `"Balance":5,`)
-				w.wantEverywhere("/docs?startsWith=payments/", `"Results":[]`)
+			if tt.session.ClusterWide {
+				pc.wantEverywhere("/docs?id=accounts/ann", `"Balance":5,`)
+				pc.wantEverywhere("/docs?startsWith=payments/", `"Results":[]`)
 			}
 		})
 	}

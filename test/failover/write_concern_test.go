@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	unknownOutcome = "the outcome of the write is unknown"
-	majority       = `{"Consistency.WriteConcern":"Majority","Consistency.WriteTimeoutInSec":"2"}`
-	inDatabase     = "/databases/{db}"
+	unknownOutcome   = "the outcome of the write is unknown"
+	majoritySettings = `{"Consistency.WriteConcern":"Majority","Consistency.WriteTimeoutInSec":"2"}`
+	databasePrefix   = "/databases/{db}"
 )
 
 // send sends a request such as "PUT /path" with pairs of header names and values. If the response
@@ -58,7 +58,7 @@ func (c *testCluster) wantAcknowledged(host, request, body string, header ...str
 
 // wantUnknownOutcome checks that a write times out with an unknown outcome. The status must be 500,
 // because after a 503 clients would send the write to the next node.
-func (c *testCluster) wantUnknown(host, request, body string, header ...string) {
+func (c *testCluster) wantUnknownOutcome(host, request, body string, header ...string) {
 	c.t.Helper()
 	status, response := c.send(host, request, body, header...)
 	isTimeout := status == http.StatusInternalServerError && strings.Contains(response, "RavenTimeoutException")
@@ -72,13 +72,13 @@ func (c *testCluster) wantUnknown(host, request, body string, header ...string) 
 type writeSample struct{ route, query, body string }
 
 const (
-	item    = `{"N":1,"@metadata":{"@collection":"Items"}}`
-	putItem = `{"Id":"items/2","Type":"PUT","Document":` + item + `}`
+	itemDoc = `{"N":1,"@metadata":{"@collection":"Items"}}`
+	putItem = `{"Id":"items/2","Type":"PUT","Document":` + itemDoc + `}`
 )
 
 func writeSamples() []writeSample {
 	return []writeSample{
-		{"PUT /docs", "?id=items/2", item},
+		{"PUT /docs", "?id=items/2", itemDoc},
 		{"PATCH /docs", "?id=items/1", `{"Patch":{"Script":"this.N++"}}`},
 		{"DELETE /docs", "?id=items/2", ""},
 		{"DELETE /docs", "?id=items/2", ""}, // a repeat changes nothing, and must still wait
@@ -113,7 +113,7 @@ func (s writeSample) path() (method, path string) {
 	if path == "/admin/restore/documents" {
 		return method, path
 	}
-	return method, inDatabase + path
+	return method, databasePrefix + path
 }
 
 // routesWithoutSample lists the database routes that need more than read access but have no
@@ -167,28 +167,28 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 			Routes []struct{ Method, Path, Needs string }
 		}
 		must(t, json.Unmarshal([]byte(c.mustDo("a", "GET", "/debug/routes", "")), &table))
-		unseen := map[string]bool{}
+		listed := map[string]bool{}
 		for _, s := range writeSamples() {
 			method, path := s.path()
-			unseen[method+" "+path] = true
+			listed[method+" "+path] = true
 		}
 		for _, list := range routesWithoutSample() {
 			for route := range strings.SplitSeq(list, ",") {
-				unseen[strings.Replace(strings.TrimSpace(route), " ", " "+inDatabase, 1)] = true
+				listed[strings.Replace(strings.TrimSpace(route), " ", " "+databasePrefix, 1)] = true
 			}
 		}
 		for _, r := range table.Routes {
 			route := r.Method + " " + r.Path
-			reads := r.Needs == "database read" || r.Method == "GET" && r.Needs != "database write"
-			ofServer := slices.ContainsFunc(strings.Fields(serverRoutePrefixes), func(prefix string) bool {
+			isRead := r.Needs == "database read" || r.Method == "GET" && r.Needs != "database write"
+			isServerRoute := slices.ContainsFunc(strings.Fields(serverRoutePrefixes), func(prefix string) bool {
 				return strings.HasPrefix(r.Path, prefix)
 			})
-			if !reads && !ofServer && !unseen[route] {
+			if !isRead && !isServerRoute && !listed[route] {
 				t.Errorf("%s may write: add it to writeSamples, or to routesWithoutSample", route)
 			}
-			delete(unseen, route)
+			delete(listed, route)
 		}
-		for route := range unseen {
+		for route := range listed {
 			t.Errorf("%s is listed, but is not a route", route)
 		}
 	})
@@ -196,10 +196,10 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 
 // prepareSampleDatabases creates two databases on A and B: one with everything that writeSamples
 // needs, and an empty one. It returns a replacer for the placeholders in the samples.
-func (c *testCluster) preparePair(name string) *strings.Replacer {
+func (c *testCluster) prepareSampleDatabases(name string) *strings.Replacer {
 	c.t.Helper()
 	for _, name := range []string{name, name + "-empty"} {
-		record := fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]},"Settings":%s}`, name, majority)
+		record := fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]},"Settings":%s}`, name, majoritySettings)
 		c.mustDo("a", "PUT", "/admin/databases?name="+name, record)
 	}
 	db := "/databases/" + name
@@ -207,7 +207,7 @@ func (c *testCluster) preparePair(name string) *strings.Replacer {
 	c.mustDo("a", "PUT", db+"/subscriptions", `{"Name":"all","Query":"from Items"}`)
 	c.mustDo("a", "POST", db+"/admin/transactions/start-recording", `{"File":"r"}`)
 	var put struct{ ChangeVector string }
-	must(c.t, json.Unmarshal([]byte(c.mustDo("a", "PUT", db+"/docs?id=items/1", item)), &put))
+	must(c.t, json.Unmarshal([]byte(c.mustDo("a", "PUT", db+"/docs?id=items/1", itemDoc)), &put))
 	c.mustDo("a", "POST", db+"/admin/transactions/stop-recording", "")
 	recording, err := vfs.ReadFile(c.nodes["a"].disk, "data/Databases/"+name+"/recordings/r")
 	must(c.t, err)
@@ -221,25 +221,25 @@ func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		f := func(fill *strings.Replacer, want func(host, request, body string, header ...string)) {
+		sendSamples := func(placeholders *strings.Replacer, want func(host, request, body string, header ...string)) {
 			for _, s := range writeSamples() {
 				method, path := s.path()
 				path = strings.Replace(path, "{db}/studio", "{db}-empty/studio", 1)
-				want("a", method+" "+fill.Replace(path)+s.query, fill.Replace(s.body))
+				want("a", method+" "+placeholders.Replace(path)+s.query, placeholders.Replace(s.body))
 			}
 		}
-		healthy, broken := c.preparePair("healthy"), c.preparePair("broken")
-		f(healthy, c.wantAcknowledged)
+		healthy, broken := c.prepareSampleDatabases("healthy"), c.prepareSampleDatabases("broken")
+		sendSamples(healthy, c.wantAcknowledged)
 		c.isolate("b") // A and C are still a majority of the cluster
-		f(broken, c.wantUnknown)
+		sendSamples(broken, c.wantUnknownOutcome)
 
 		// Requests that write no documents need no other replica.
 		c.wantAcknowledged("a", "GET /databases/broken/stats", "")
 		c.wantAcknowledged("a", "PUT /databases/broken/cmpxchg?key=k&index=0", `{"Object":1}`)
 		c.wantAcknowledged("a", "PATCH /databases/broken/docs?id=wide&test=true", `{"Patch":{"Script":"this.N++"}}`)
-		c.wantAcknowledged("a", "POST /databases/broken/smuggler/import?format=lines&dryRun=true", item)
+		c.wantAcknowledged("a", "POST /databases/broken/smuggler/import?format=lines&dryRun=true", itemDoc)
 		c.wantAcknowledged("a", "PUT /databases/broken/admin/configuration/settings", `{}`)
-		c.wantAcknowledged("a", "PUT /databases/broken/docs?id=local", item)
+		c.wantAcknowledged("a", "PUT /databases/broken/docs?id=local", itemDoc)
 	})
 }
 
@@ -247,18 +247,18 @@ func TestWriteConcern_CountsRehabsAndReceipts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		const save, batch = "POST /databases/shop/bulk_docs", `{"Commands":[` + putItem + `]}`
-		c.mustDo("a", "PUT", "/databases/shop/admin/configuration/settings", majority)
-		c.links.Cut("c")
+		c.mustDo("a", "PUT", "/databases/shop/admin/configuration/settings", majoritySettings)
+		c.network.Cut("c")
 		c.wantGroupAfter(70*time.Second, "AB ~C")
 		c.wantAcknowledged("a", save, batch, "Rookery-Write-Id", "w/1")
 		c.wantContains("b", "/databases/shop/docs?id=items/2", `"N":1`)
 
-		c.links.Cut("b")
-		c.wantUnknown("a", save, batch, "Rookery-Write-Id", "w/2")
+		c.network.Cut("b")
+		c.wantUnknownOutcome("a", save, batch, "Rookery-Write-Id", "w/2")
 		// a retry that finds the receipt must wait for the majority too
-		c.wantUnknown("a", save, batch, "Rookery-Write-Id", "w/2")
+		c.wantUnknownOutcome("a", save, batch, "Rookery-Write-Id", "w/2")
 
-		c.links.Heal("c") // the rehab completes the majority
+		c.network.Heal("c") // the rehab completes the majority
 		<-time.After(20 * time.Second)
 		c.wantAcknowledged("a", save, batch, "Rookery-Write-Id", "w/2")
 		c.wantAcknowledged("c", save, batch, "Rookery-Write-Id", "w/2")
@@ -276,7 +276,7 @@ func TestWriteConcern_DatabaseOverridesTheNode(t *testing.T) {
 		if !db.RequiresMajority() {
 			t.Error("the database ignores the setting of the node")
 		}
-		c.wantAcknowledged("a", "PUT /databases/shop/docs?id=a", item) // one replica is its own majority
+		c.wantAcknowledged("a", "PUT /databases/shop/docs?id=a", itemDoc) // one replica is its own majority
 		c.mustDo("a", "PUT", "/databases/shop/admin/configuration/settings", `{"Consistency.WriteConcern":"Local"}`)
 		if db.RequiresMajority() {
 			t.Error("the database ignores its own setting")

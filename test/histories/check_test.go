@@ -13,7 +13,7 @@ import (
 // x<3" reads 1 from x, reads the list y, and writes 3 to x. Each operation starts after the
 // previous one has ended, unless it contains "&", which makes the two concurrent. "!" marks a
 // conflict, "?" an unknown outcome, and "." a final read.
-func parse(text string) (history []histories.Op) {
+func parseHistory(text string) (history []histories.Op) {
 	var now time.Duration
 	number := func(s string) int { n, _ := strconv.Atoi(s); return n }
 	for part := range strings.SplitSeq(text, ";") {
@@ -47,12 +47,12 @@ func parse(text string) (history []histories.Op) {
 
 // newAnomalyCheck returns a function that runs check on a history, and compares the kinds of the
 // anomalies with the comma-separated list want.
-func expect(t *testing.T, check func([]histories.Op) []histories.Anomaly) func(want, history string) {
+func newAnomalyCheck(t *testing.T, check func([]histories.Op) []histories.Anomaly) func(want, history string) {
 	t.Helper()
 	return func(want, history string) {
 		t.Helper()
 		var kinds []string
-		found := check(parse(history))
+		found := check(parseHistory(history))
 		for _, a := range found {
 			kinds = append(kinds, a.Kind)
 		}
@@ -63,21 +63,21 @@ func expect(t *testing.T, check func([]histories.Op) []histories.Anomaly) func(w
 }
 
 func TestCheckRegisters(t *testing.T) {
-	f := expect(t, histories.CheckRegisters)
-	const bad = "not linearizable"
-	f("", "x=0 x<1; x=0 &; x=1 &; x=0 x<2 !; x=1 x<0; x=0 .")
-	f("", "x=0 x<1 ?; x=0; x=1 .") // takes effect late
-	f("", "x=0 x<1 ?; x=0 .")
-	f("", "x=0 x<1; x=1 x<0 ?; x=1; x=0 .")
-	f("", "x=0 x<1; x=1 x<0 ?; x=1 .")
-	f(bad, "x=0 x<1; x=0; x=1 .")                   // stale read
-	f(bad, "x=0 x<1; x=0 x<2 &; x=2 .")             // lost update
-	f(bad, "x=0 x<1 !; x=0 .")                      // conflict without a cause
-	f(bad, "x=0 x<1 !; x=1 .")                      // refused, but written
-	f(bad, "x=0 x<1 ?; x=1; x=0 .")                 // read, then lost
-	f(bad, "x=1; x=0 x<1 ?; x=1 .")                 // read before it was sent
-	f(bad, "x=0 y=0 x<1 y<2; x=1 y=0 &; x=1 y=2 .") // partial transaction
-	f("unchecked", "x=0 x<1")
+	wantAnomalies := newAnomalyCheck(t, histories.CheckRegisters)
+	const notLinearizable = "not linearizable"
+	wantAnomalies("", "x=0 x<1; x=0 &; x=1 &; x=0 x<2 !; x=1 x<0; x=0 .")
+	wantAnomalies("", "x=0 x<1 ?; x=0; x=1 .") // takes effect late
+	wantAnomalies("", "x=0 x<1 ?; x=0 .")
+	wantAnomalies("", "x=0 x<1; x=1 x<0 ?; x=1; x=0 .")
+	wantAnomalies("", "x=0 x<1; x=1 x<0 ?; x=1 .")
+	wantAnomalies(notLinearizable, "x=0 x<1; x=0; x=1 .")                   // stale read
+	wantAnomalies(notLinearizable, "x=0 x<1; x=0 x<2 &; x=2 .")             // lost update
+	wantAnomalies(notLinearizable, "x=0 x<1 !; x=0 .")                      // conflict without a cause
+	wantAnomalies(notLinearizable, "x=0 x<1 !; x=1 .")                      // refused, but written
+	wantAnomalies(notLinearizable, "x=0 x<1 ?; x=1; x=0 .")                 // read, then lost
+	wantAnomalies(notLinearizable, "x=1; x=0 x<1 ?; x=1 .")                 // read before it was sent
+	wantAnomalies(notLinearizable, "x=0 y=0 x<1 y<2; x=1 y=0 &; x=1 y=2 .") // partial transaction
+	wantAnomalies("unchecked", "x=0 x<1")
 }
 
 func TestCheckRegisters_ExplainsAnomaly(t *testing.T) {
@@ -85,37 +85,37 @@ func TestCheckRegisters_ExplainsAnomaly(t *testing.T) {
   1. c on A at 2.000000-3.000000, read x=0, write x=1: ok
   the registers are now map[x:1], which does not allow
   c on A at 4.000000-5.000000, read x=0: ok`
-	if got := histories.CheckRegisters(parse("x=0 x<1; x=0; x=1 .")); len(got) != 1 || got[0].String() != want {
+	if got := histories.CheckRegisters(parseHistory("x=0 x<1; x=0; x=1 .")); len(got) != 1 || got[0].String() != want {
 		t.Errorf("got %v, want %s", got, want)
 	}
 }
 
 func TestCheckLists(t *testing.T) {
-	f := expect(t, histories.CheckLists)
-	f("", "x: x<1; x: &; x: x<2 & !; x:1 x<3 ?; x:1 x<4 ?; x:1; x:1,4 .")
-	f("lost update, lost write", "x: x<1; x: x<2 &; x:2 .")
-	f("lost write", "x: x<1; x: .")
-	f("aborted read", "x: x<1 !; x:1 .")
-	f("real-time order", "x: x<1; x:; x:1 .")
-	f("fractured read", "x: y: x<1 y<2; x:1 y: &; x:1 y:2 .")
+	wantAnomalies := newAnomalyCheck(t, histories.CheckLists)
+	wantAnomalies("", "x: x<1; x: &; x: x<2 & !; x:1 x<3 ?; x:1 x<4 ?; x:1; x:1,4 .")
+	wantAnomalies("lost update, lost write", "x: x<1; x: x<2 &; x:2 .")
+	wantAnomalies("lost write", "x: x<1; x: .")
+	wantAnomalies("aborted read", "x: x<1 !; x:1 .")
+	wantAnomalies("real-time order", "x: x<1; x:; x:1 .")
+	wantAnomalies("fractured read", "x: y: x<1 y<2; x:1 y: &; x:1 y:2 .")
 }
 
 func TestCheckBank(t *testing.T) {
-	f := expect(t, histories.CheckBank)
-	f("", "a=0 b=0 a<-5 b<5; a=0 b=0 a<1 b<-1 !; a=-5 b=5 .")
-	f("", "a=0 b=0 a<-5 b<5 ?; a=-5 b=5 .")
-	f("", "a=0 b=0 a<-5 b<5 ?; a=0 b=0 .")
-	f("wrong total", "a=0 b=0 a<-5 b<5; a=-5 b=0 &; a=-5 b=5 .")
-	f("wrong balance", "a=0 b=0 a<-5 b<5; a=0 b=0 a<-2 b<2 &; a=-2 b=2 .")
-	f("wrong balance", "a=0 b=0 a<-5 b<5; a=-10 b=10 .")
+	wantAnomalies := newAnomalyCheck(t, histories.CheckBank)
+	wantAnomalies("", "a=0 b=0 a<-5 b<5; a=0 b=0 a<1 b<-1 !; a=-5 b=5 .")
+	wantAnomalies("", "a=0 b=0 a<-5 b<5 ?; a=-5 b=5 .")
+	wantAnomalies("", "a=0 b=0 a<-5 b<5 ?; a=0 b=0 .")
+	wantAnomalies("wrong total", "a=0 b=0 a<-5 b<5; a=-5 b=0 &; a=-5 b=5 .")
+	wantAnomalies("wrong balance", "a=0 b=0 a<-5 b<5; a=0 b=0 a<-2 b<2 &; a=-2 b=2 .")
+	wantAnomalies("wrong balance", "a=0 b=0 a<-5 b<5; a=-10 b=10 .")
 }
 
 func TestCheckSet(t *testing.T) {
-	f := expect(t, histories.CheckSet)
-	f("", "set<1; set<2 ?; set<3 ?; set<4 !; set:1,2 .; set:2,1 .")
-	f("lost write", "set<1; set<2; set:2 .")
-	f("duplicate write", "set<1; set:1,1 .")
-	f("unexpected element", "set<1 !; set:1 .")
-	f("unexpected element", "set:7 .")
-	f("divergence", "set<1 ?; set:1 .; set: .")
+	wantAnomalies := newAnomalyCheck(t, histories.CheckSet)
+	wantAnomalies("", "set<1; set<2 ?; set<3 ?; set<4 !; set:1,2 .; set:2,1 .")
+	wantAnomalies("lost write", "set<1; set<2; set:2 .")
+	wantAnomalies("duplicate write", "set<1; set:1,1 .")
+	wantAnomalies("unexpected element", "set<1 !; set:1 .")
+	wantAnomalies("unexpected element", "set:7 .")
+	wantAnomalies("divergence", "set<1 ?; set:1 .; set: .")
 }

@@ -30,35 +30,35 @@ func (r *testRun) openStore() *client.Store {
 // automatically. A save that is applied twice shows up as a duplicate if the server generates the
 // ID, and as a conflict with itself otherwise. If the ID is known, addWithClient then checks that
 // it can read its own write.
-func addWithClient(ctx context.Context, u *workloadClient) error {
+func addWithClient(ctx context.Context, c *workloadClient) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	op, value, generated := u.begin(), u.uniqueNumber(), u.random.IntN(2) == 0
+	op, value, generated := c.begin(), c.uniqueNumber(), c.random.IntN(2) == 0
 	op.Node, op.Writes[histories.SetKey] = "any node", value
-	id := u.id(fmt.Sprint(value))
+	id := c.documentID(fmt.Sprint(value))
 	if generated {
 		id += "/"
 	}
-	s := u.store.SessionWith(client.SessionOptions{RoutingKey: nodes.Tag(u.node)})
+	s := c.store.SessionWith(client.SessionOptions{RoutingKey: nodes.Tag(c.node)})
 	if err := s.Store(ctx, &element{value}, id); err != nil {
 		return err
 	}
 	switch err := s.SaveChanges(ctx); {
 	case err == nil:
-		u.record(op, histories.OK)
+		c.record(op, histories.OK)
 	case !errors.As(err, new(*client.UncertainError)) && (errors.As(err, new(*client.ConcurrencyError)) || errors.As(err, new(*client.NodesDownError))):
-		u.record(op, histories.Conflict) // the client reports that nothing was written
+		c.record(op, histories.Conflict) // the client reports that nothing was written
 		return err
 	default:
-		u.record(op, histories.Unknown)
+		c.record(op, histories.Unknown)
 		return err
 	}
 	if generated {
 		return nil
 	}
-	_, found, err := client.Load[element](ctx, u.store.SessionWith(client.SessionOptions{After: s.Position()}), id)
+	_, found, err := client.Load[element](ctx, c.store.SessionWith(client.SessionOptions{After: s.Position()}), id)
 	if err == nil && !found {
-		u.t.Errorf("anomaly: stale read in %s\n  %s does not see its own write of %s at %.6f", u.group, u.name, id, u.now().Seconds())
+		c.t.Errorf("anomaly: stale read in %s\n  %s does not see its own write of %s at %.6f", c.group, c.name, id, c.now().Seconds())
 	}
 	return err
 }

@@ -112,7 +112,7 @@ func checkGroups(history []Op, check func(ops []Op, found findings)) (anomalies 
 // observedValues is the set of values that any operation has read.
 type observedValues map[int]bool
 
-func observedIn(ops []Op) observedValues {
+func collectObserved(ops []Op) observedValues {
 	seen := observedValues{}
 	for _, op := range ops {
 		for _, value := range op.Reads {

@@ -12,7 +12,7 @@ import (
 // lists in Lists, and appends the unique values in Writes to them.
 func CheckLists(history []Op) []Anomaly {
 	return checkGroups(history, func(ops []Op, found findings) {
-		seen := observedIn(ops)
+		seen := collectObserved(ops)
 		txns := make([]isolation.Txn, len(ops))
 		for i, op := range ops {
 			if op.Outcome == Unknown {
@@ -29,7 +29,7 @@ func CheckLists(history []Op) []Anomaly {
 				}
 				return 1
 			})
-			txns[i] = transaction(op, i+1, end)
+			txns[i] = toTxn(op, i+1, end)
 			if op.Final {
 				findLostAppends(ops, op, found)
 			}
@@ -40,7 +40,7 @@ func CheckLists(history []Op) []Anomaly {
 	})
 }
 
-func transaction(op Op, begin, end int) isolation.Txn {
+func toTxn(op Op, begin, end int) isolation.Txn {
 	txn := isolation.Txn{
 		Name: fmt.Sprintf("(%s on %s at %.6f)", op.Client, op.Node, op.Begin.Seconds()), Aborted: op.Outcome != OK, Begin: begin, End: end,
 	}

@@ -34,7 +34,7 @@ func CheckRegisters(history []Op) []Anomaly {
 		case porcupine.Unknown:
 			found.add("unchecked", "no result for %d operations after %v", len(ops), searchTimeout)
 		case porcupine.Illegal:
-			explain(ops, info.PartialLinearizations()[0], found)
+			explainFailure(ops, info.PartialLinearizations()[0], found)
 		}
 	})
 }
@@ -59,7 +59,7 @@ func (r registers) step(op Op) (possible bool, next registers) {
 // resolveUnknown resolves unknown outcomes where possible, because each remaining one can double
 // the search space.
 func resolveUnknown(ops []Op) (resolved []Op) {
-	seen := observedIn(ops)
+	seen := collectObserved(ops)
 	for _, op := range ops {
 		if op.Outcome == Unknown {
 			op.End = never
@@ -76,7 +76,7 @@ func resolveUnknown(ops []Op) (resolved []Op) {
 
 // explainFailure reports the end of the longest valid linearization, and the operation that cannot
 // follow it.
-func explain(ops []Op, orders [][]int, found findings) {
+func explainFailure(ops []Op, orders [][]int, found findings) {
 	const kind, shown = "not linearizable", 5
 	longest := slices.MaxFunc(append(orders, nil), func(a, b []int) int { return cmp.Compare(len(a), len(b)) })
 	state := registers{}
@@ -85,12 +85,12 @@ func explain(ops []Op, orders [][]int, found findings) {
 			found.add(kind, "%d. %v", n+1, ops[i])
 		}
 	}
-	stuck := Op{End: never}
+	blocked := Op{End: never}
 	for i, op := range ops {
-		if op.End <= stuck.End && !slices.Contains(longest, i) {
-			stuck = op
+		if op.End <= blocked.End && !slices.Contains(longest, i) {
+			blocked = op
 		}
 	}
 	found.add(kind, "the registers are now %v, which does not allow", state)
-	found.add(kind, "%v", stuck)
+	found.add(kind, "%v", blocked)
 }

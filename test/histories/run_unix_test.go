@@ -43,15 +43,15 @@ const (
 // testRun is the state of one run of TestHistories.
 type testRun struct {
 	*nodes.Cluster
-	t       *testing.T
-	store   *client.Store
-	seed    uint64
-	began   time.Time
-	numbers atomic.Int64
-	retried atomic.Int64 // requests that were sent to another node because they got no response
-	repeats atomic.Int64 // requests that were sent to another node to compare the responses
-	active  []*workloadRun
-	faults  bytes.Buffer // log of the injected faults, with their times
+	t          *testing.T
+	store      *client.Store
+	seed       uint64
+	startedAt  time.Time
+	lastNumber atomic.Int64
+	retried    atomic.Int64 // requests that were sent to another node because they got no response
+	repeated   atomic.Int64 // requests that were sent to another node to compare the responses
+	active     []*workloadRun
+	faults     bytes.Buffer // log of the injected faults, with their times
 }
 
 // workloadRun is a running workload and its recorded history.
@@ -76,14 +76,14 @@ func TestHistories(t *testing.T) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		t.Fatal(err)
 	}
-	var all []*workloadRun
-	t.Cleanup(func() { r.saveOnFailure(dir, all) })
-	r.Cluster, r.began = nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir}), time.Now()
+	var runs []*workloadRun
+	t.Cleanup(func() { r.saveOnFailure(dir, runs) })
+	r.Cluster, r.startedAt = nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir}), time.Now()
 	r.store = r.openStore()
 	for i, w := range workloads {
-		all = append(all, r.start(w, i))
+		runs = append(runs, r.start(w, i))
 	}
-	r.active = all
+	r.active = runs
 	r.awaitProgress()
 
 	random := rand.New(rand.NewPCG(r.seed, 0))
@@ -97,13 +97,13 @@ func TestHistories(t *testing.T) {
 	r.loseNode(lost)
 	r.finish(func(*workloadRun) bool { return true }, (lost+1)%nodes.Count, (lost+2)%nodes.Count)
 
-	t.Logf("%d requests were retried on another node, and %d more were repeated there to compare the responses", r.retried.Load(), r.repeats.Load())
-	if r.retried.Load() == 0 || r.repeats.Load() == 0 {
+	t.Logf("%d requests were retried on another node, and %d more were repeated there to compare the responses", r.retried.Load(), r.repeated.Load())
+	if r.retried.Load() == 0 || r.repeated.Load() == 0 {
 		t.Error("the run proves nothing: retries were not tested")
 	}
 }
 
-func (r *testRun) now() time.Duration { return time.Since(r.began) }
+func (r *testRun) now() time.Duration { return time.Since(r.startedAt) }
 
 func (r *testRun) logFault(text string) {
 	line := fmt.Sprintf("%7.3f %s", r.now().Seconds(), text)
@@ -115,29 +115,29 @@ func (r *testRun) logFault(text string) {
 func (r *testRun) start(w workload, nth int) *workloadRun {
 	ctx, cancel := context.WithCancel(r.t.Context())
 	var clients sync.WaitGroup
-	rec := &workloadRun{workload: w, stop: func() { cancel(); clients.Wait() }}
-	r.t.Cleanup(rec.stop)
+	run := &workloadRun{workload: w, stop: func() { cancel(); clients.Wait() }}
+	r.t.Cleanup(run.stop)
 	for i := range clientsPerWorkload {
-		u := &workloadClient{
-			testRun: r, rec: rec, name: fmt.Sprint("client ", i), node: i, random: rand.New(rand.NewPCG(r.seed, uint64(1+nth*clientsPerWorkload+i))),
+		c := &workloadClient{
+			testRun: r, run: run, name: fmt.Sprint("client ", i), node: i, random: rand.New(rand.NewPCG(r.seed, uint64(1+nth*clientsPerWorkload+i))),
 		}
-		clients.Go(func() { u.work(ctx) })
+		clients.Go(func() { c.runSteps(ctx) })
 	}
-	return rec
+	return run
 }
 
 // injectFault keeps a fault active for a random time, from less than one election to several, and
 // then waits for progress. Most faults hit the leader.
 func (r *testRun) injectFault(f nodes.Fault, random *rand.Rand) {
-	what, end := r.Inject(f, random)
+	description, endFault := r.Inject(f, random)
 	length := time.Duration(200+random.IntN(2800)) * time.Millisecond
-	r.logFault(what + " for " + length.String())
+	r.logFault(description + " for " + length.String())
 	<-time.After(length)
 	if random.IntN(3) == 0 {
 		r.logFault("break all connections")
 		r.Break(nodes.Everything)
 	}
-	end()
+	endFault()
 	r.awaitProgress()
 }
 
@@ -169,10 +169,10 @@ func (r *testRun) awaitProgress() {
 
 // finish stops the selected workloads, reads their final state on the given nodes, and checks their
 // histories.
-func (r *testRun) finish(which func(*workloadRun) bool, on ...int) {
+func (r *testRun) finish(isSelected func(*workloadRun) bool, readNodes ...int) {
 	var stopped, rest []*workloadRun
 	for _, w := range r.active {
-		if which(w) {
+		if isSelected(w) {
 			w.stop()
 			stopped = append(stopped, w)
 		} else {
@@ -187,7 +187,7 @@ func (r *testRun) finish(which func(*workloadRun) bool, on ...int) {
 		}
 		r.t.Logf("%s: %d operations, %d acknowledged writes, %d refused, %d unknown", w.name, len(w.history),
 			w.written.Load(), outcomes[histories.Conflict], outcomes[histories.Unknown])
-		for _, a := range r.check(w, on) {
+		for _, a := range r.check(w, readNodes) {
 			r.t.Errorf("anomaly: %v", a)
 		}
 	}
@@ -195,14 +195,14 @@ func (r *testRun) finish(which func(*workloadRun) bool, on ...int) {
 
 // check appends the final reads to a history, and checks it. It repeats both steps until the
 // history passes or the workload's convergence time is over.
-func (r *testRun) check(w *workloadRun, on []int) []histories.Anomaly {
+func (r *testRun) check(w *workloadRun, readNodes []int) []histories.Anomaly {
 	recorded := len(w.history)
 	for deadline := time.Now().Add(w.convergeTimeout); ; <-time.After(200 * time.Millisecond) {
 		w.history = w.history[:recorded]
 		for step := int64(0); step <= w.steps.Load(); step += groupSteps {
-			for _, node := range on {
-				u := &workloadClient{testRun: r, rec: w, name: "final reader", node: node, group: w.group(step), final: true}
-				r.WaitUntil("the final read succeeds", func() error { return w.read(r.t.Context(), u) })
+			for _, node := range readNodes {
+				c := &workloadClient{testRun: r, run: w, name: "final reader", node: node, group: w.group(step), final: true}
+				r.WaitUntil("the final read succeeds", func() error { return w.read(r.t.Context(), c) })
 			}
 		}
 		if found := w.check(w.history); len(found) == 0 || !time.Now().Before(deadline) {
@@ -215,13 +215,13 @@ func (w *workloadRun) group(step int64) string {
 	return fmt.Sprintf("%s/%03d", w.name, step/groupSteps)
 }
 
-func (r *testRun) saveOnFailure(dir string, all []*workloadRun) {
+func (r *testRun) saveOnFailure(dir string, runs []*workloadRun) {
 	if !r.t.Failed() {
 		os.RemoveAll(dir)
 		return
 	}
 	files := map[string]*bytes.Buffer{"faults.txt": &r.faults}
-	for _, w := range all {
+	for _, w := range runs {
 		lines := new(bytes.Buffer)
 		for _, op := range w.history {
 			if err := json.NewEncoder(lines).Encode(op); err != nil {

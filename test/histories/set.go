@@ -18,14 +18,14 @@ func CheckSet(history []Op) []Anomaly {
 			checkElements(ops, final, found)
 			if first == nil {
 				first = &final
-			} else if a, b := elements(*first), elements(final); !slices.Equal(a, b) {
+			} else if a, b := sortedElements(*first), sortedElements(final); !slices.Equal(a, b) {
 				found.add("divergence", "the %d elements on node %s differ from the %d on node %s", len(a), first.Node, len(b), final.Node)
 			}
 		}
 	})
 }
 
-func elements(read Op) []int { return slices.Sorted(slices.Values(read.Lists[SetKey])) }
+func sortedElements(read Op) []int { return slices.Sorted(slices.Values(read.Lists[SetKey])) }
 
 func checkElements(ops []Op, final Op, found findings) {
 	counts := map[int]int{}
@@ -33,9 +33,9 @@ func checkElements(ops []Op, final Op, found findings) {
 		counts[element]++
 	}
 	for _, op := range ops {
-		element, adds := op.Writes[SetKey]
+		element, isAdd := op.Writes[SetKey]
 		switch {
-		case !adds || op.Outcome == Conflict:
+		case !isAdd || op.Outcome == Conflict:
 			continue
 		case counts[element] == 0 && op.Outcome == OK:
 			found.add("lost write", "node %s lacks %v", final.Node, op)

@@ -17,7 +17,7 @@ import (
 // workloadClient is one client of a workload. It runs one operation at a time.
 type workloadClient struct {
 	*testRun
-	rec    *workloadRun
+	run    *workloadRun
 	name   string
 	random *rand.Rand
 	node   int    // receives the next request
@@ -25,10 +25,10 @@ type workloadClient struct {
 	final  bool
 }
 
-func (c *workloadClient) work(ctx context.Context) {
+func (c *workloadClient) runSteps(ctx context.Context) {
 	for ctx.Err() == nil {
-		c.group = c.rec.group(c.rec.steps.Add(1))
-		if err := c.rec.step(ctx, c); err != nil {
+		c.group = c.run.group(c.run.steps.Add(1))
+		if err := c.run.step(ctx, c); err != nil {
 			if status := nodes.Status(err); status == http.StatusBadRequest || status == http.StatusInternalServerError {
 				c.t.Errorf("%s, %s: no fault explains %v", c.group, c.name, err)
 			}
@@ -61,14 +61,14 @@ func (c *workloadClient) withRequestTimeout(ctx context.Context) (context.Contex
 }
 
 // uniqueNumber returns a number that is unique within the run.
-func (c *workloadClient) uniqueNumber() int { return int(c.numbers.Add(1)) }
+func (c *workloadClient) uniqueNumber() int { return int(c.lastNumber.Add(1)) }
 
-func (c *workloadClient) id(key string) string { return c.group + "/" + key }
+func (c *workloadClient) documentID(key string) string { return c.group + "/" + key }
 
 // pickKeys returns n distinct random keys.
-func (c *workloadClient) pick(n int) (picked []string) {
-	for _, i := range c.random.Perm(len(keys))[:n] {
-		picked = append(picked, keys[i])
+func (c *workloadClient) pickKeys(n int) (picked []string) {
+	for _, i := range c.random.Perm(len(groupKeys))[:n] {
+		picked = append(picked, groupKeys[i])
 	}
 	return picked
 }
@@ -84,11 +84,11 @@ func (c *workloadClient) record(op histories.Op, outcome histories.Outcome) {
 		op.Node = nodes.Tag(c.node)
 	}
 	if outcome == histories.OK && len(op.Writes) > 0 {
-		c.rec.written.Add(1)
+		c.run.written.Add(1)
 	}
-	c.rec.mu.Lock()
-	defer c.rec.mu.Unlock()
-	c.rec.history = append(c.rec.history, op)
+	c.run.mu.Lock()
+	defer c.run.mu.Unlock()
+	c.run.history = append(c.run.history, op)
 }
 
 // sendRaftRequest sends a request that is committed through Raft, and records op. send returns the
@@ -100,20 +100,20 @@ func (c *workloadClient) record(op histories.Op, outcome histories.Outcome) {
 // must get the same one.
 func (c *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, send func(ctx context.Context, requestID string) (int64, error)) error {
 	requestID := fmt.Sprint("request-", c.uniqueNumber())
-	try := func() (int64, error) {
+	attempt := func() (int64, error) {
 		ctx, cancel := c.withRequestTimeout(ctx)
 		defer cancel()
 		return send(ctx, requestID)
 	}
 	c.maybeSwitchNode()
-	index, err := try()
+	index, err := attempt()
 	if errors.Is(err, nodes.ErrDown) {
 		return err
 	}
 	for err != nil && ctx.Err() == nil && c.random.IntN(5) > 0 {
 		c.retried.Add(1)
 		c.switchNode()
-		index, err = try()
+		index, err = attempt()
 	}
 	switch {
 	case err != nil:
@@ -128,13 +128,13 @@ func (c *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, s
 		return nil
 	}
 	c.switchNode()
-	again, err := try()
+	repeatedIndex, err := attempt()
 	if err != nil {
 		return err
 	}
-	if c.repeats.Add(1); again != index {
+	if c.repeated.Add(1); repeatedIndex != index {
 		c.t.Errorf("anomaly: different responses in %s\n  %s was written at index %d, and at %d on node %s (0: a conflict)",
-			c.group, requestID, index, again, nodes.Tag(c.node))
+			c.group, requestID, index, repeatedIndex, nodes.Tag(c.node))
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (c *workloadClient) load(ctx context.Context, keys []string) ([]nodes.Docum
 	defer cancel()
 	var ids []string
 	for _, key := range keys {
-		ids = append(ids, c.id(key))
+		ids = append(ids, c.documentID(key))
 	}
 	return c.LoadClusterWide(ctx, c.node, ids...)
 }

@@ -27,10 +27,10 @@ type action func(context.Context, *workloadClient) error
 const replicationTimeout = 30 * time.Second
 
 var workloads = []workload{
-	{name: "list-append", step: mix(readLists, appendToLists), read: readLists, check: histories.CheckLists, survivesLoss: true},
-	{name: "register-documents", step: mix(readDocuments, swapDocuments), read: readDocuments, check: histories.CheckRegisters, survivesLoss: true},
-	{name: "register-compare-exchange", step: mix(readValues, swapValue, swapValues), read: readValues, check: histories.CheckRegisters, survivesLoss: true},
-	{name: "bank", step: mix(readDocuments, transfer), read: readDocuments, check: histories.CheckBank, survivesLoss: true},
+	{name: "list-append", step: randomAction(readLists, appendToLists), read: readLists, check: histories.CheckLists, survivesLoss: true},
+	{name: "register-documents", step: randomAction(readDocuments, swapDocuments), read: readDocuments, check: histories.CheckRegisters, survivesLoss: true},
+	{name: "register-compare-exchange", step: randomAction(readValues, swapValue, swapValues), read: readValues, check: histories.CheckRegisters, survivesLoss: true},
+	{name: "bank", step: randomAction(readDocuments, transfer), read: readDocuments, check: histories.CheckBank, survivesLoss: true},
 	{name: "set", step: addToSet(""), read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout},
 	{name: "set-go-client", step: addWithClient, read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout},
 	{
@@ -40,44 +40,44 @@ var workloads = []workload{
 }
 
 // groupKeys are the keys of each group. There are few of them, so that clients contend.
-var keys = []string{"a", "b", "c", "d"}
+var groupKeys = []string{"a", "b", "c", "d"}
 
-func mix(actions ...action) action {
-	return func(ctx context.Context, u *workloadClient) error {
-		return actions[u.random.IntN(len(actions))](ctx, u)
+func randomAction(actions ...action) action {
+	return func(ctx context.Context, c *workloadClient) error {
+		return actions[c.random.IntN(len(actions))](ctx, c)
 	}
 }
 
-func readLists(ctx context.Context, u *workloadClient) error {
-	op := u.begin()
-	docs, err := u.load(ctx, keys)
+func readLists(ctx context.Context, c *workloadClient) error {
+	op := c.begin()
+	docs, err := c.load(ctx, groupKeys)
 	if err != nil {
 		return err
 	}
-	for i, key := range keys {
+	for i, key := range groupKeys {
 		op.Lists[key] = docs[i].Values
 	}
-	u.record(op, histories.OK)
+	c.record(op, histories.OK)
 	return nil
 }
 
 // appendToLists writes every list that it reads, which makes a cluster-wide session serializable.
-func appendToLists(ctx context.Context, u *workloadClient) error {
-	op, picked := u.begin(), u.pick(1+u.random.IntN(2))
-	docs, err := u.load(ctx, picked)
+func appendToLists(ctx context.Context, c *workloadClient) error {
+	op, picked := c.begin(), c.pickKeys(1+c.random.IntN(2))
+	docs, err := c.load(ctx, picked)
 	if err != nil {
 		return err
 	}
 	var commands []nodes.Object
 	for i, key := range picked {
-		op.Lists[key], op.Writes[key] = docs[i].Values, u.uniqueNumber()
-		commands = append(commands, docs[i].Replace(u.id(key), nodes.Object{"Values": append(slices.Clone(docs[i].Values), op.Writes[key])}))
+		op.Lists[key], op.Writes[key] = docs[i].Values, c.uniqueNumber()
+		commands = append(commands, docs[i].Replace(c.documentID(key), nodes.Object{"Values": append(slices.Clone(docs[i].Values), op.Writes[key])}))
 	}
-	return u.save(ctx, op, commands)
+	return c.save(ctx, op, commands)
 }
 
-func readDocuments(ctx context.Context, u *workloadClient) error {
-	_, err := u.loadNumbers(ctx, keys)
+func readDocuments(ctx context.Context, c *workloadClient) error {
+	_, err := c.loadNumbers(ctx, groupKeys)
 	return err
 }
 
@@ -104,28 +104,28 @@ func (c *workloadClient) nextValue(old int) int {
 	return c.uniqueNumber()
 }
 
-func swapDocuments(ctx context.Context, u *workloadClient) error {
-	picked := u.pick(1 + u.random.IntN(2))
-	docs, err := u.loadNumbers(ctx, picked)
+func swapDocuments(ctx context.Context, c *workloadClient) error {
+	picked := c.pickKeys(1 + c.random.IntN(2))
+	docs, err := c.loadNumbers(ctx, picked)
 	if err != nil {
 		return err
 	}
-	op := u.begin()
+	op := c.begin()
 	var commands []nodes.Object
 	for i, key := range picked {
-		op.Reads[key], op.Writes[key] = docs[i].Value, u.nextValue(docs[i].Value)
+		op.Reads[key], op.Writes[key] = docs[i].Value, c.nextValue(docs[i].Value)
 		var body nodes.Object
 		if op.Writes[key] != 0 {
 			body = nodes.Object{"Value": op.Writes[key]}
 		}
-		commands = append(commands, docs[i].Replace(u.id(key), body))
+		commands = append(commands, docs[i].Replace(c.documentID(key), body))
 	}
-	return u.save(ctx, op, commands)
+	return c.save(ctx, op, commands)
 }
 
-func transfer(ctx context.Context, u *workloadClient) error {
-	op, accounts, amount := u.begin(), u.pick(2), 1+u.random.IntN(100)
-	docs, err := u.load(ctx, accounts)
+func transfer(ctx context.Context, c *workloadClient) error {
+	op, accounts, amount := c.begin(), c.pickKeys(2), 1+c.random.IntN(100)
+	docs, err := c.load(ctx, accounts)
 	if err != nil {
 		return err
 	}
@@ -133,9 +133,9 @@ func transfer(ctx context.Context, u *workloadClient) error {
 	for i, change := range []int{-amount, amount} {
 		key := accounts[i]
 		op.Reads[key], op.Writes[key] = docs[i].Value, docs[i].Value+change
-		commands = append(commands, docs[i].Replace(u.id(key), nodes.Object{"Value": op.Writes[key]}))
+		commands = append(commands, docs[i].Replace(c.documentID(key), nodes.Object{"Value": op.Writes[key]}))
 	}
-	return u.save(ctx, op, commands)
+	return c.save(ctx, op, commands)
 }
 
 // compareExchangeValue is a compare-exchange value, or the response to a change of one.
@@ -146,8 +146,8 @@ type compareExchangeValue struct {
 	Successful bool
 }
 
-func readValues(ctx context.Context, u *workloadClient) error {
-	_, err := u.getValues(ctx)
+func readValues(ctx context.Context, c *workloadClient) error {
+	_, err := c.getValues(ctx)
 	return err
 }
 
@@ -157,35 +157,35 @@ func (c *workloadClient) getValues(ctx context.Context) (map[string]compareExcha
 	defer cancel()
 	op := c.begin()
 	var found struct{ Results []compareExchangeValue }
-	if err := c.Do(ctx, c.node, "GET cmpxchg?startsWith="+c.id(""), nil, &found); err != nil {
+	if err := c.Do(ctx, c.node, "GET cmpxchg?startsWith="+c.documentID(""), nil, &found); err != nil {
 		return nil, err
 	}
 	values := map[string]compareExchangeValue{}
-	for _, x := range found.Results {
-		values[x.Key[len(c.id("")):]] = x
+	for _, value := range found.Results {
+		values[value.Key[len(c.documentID("")):]] = value
 	}
-	for _, key := range keys {
+	for _, key := range groupKeys {
 		op.Reads[key] = values[key].Value.Object
 	}
 	c.record(op, histories.OK)
 	return values, nil
 }
 
-func swapValue(ctx context.Context, u *workloadClient) error {
-	values, err := u.getValues(ctx)
+func swapValue(ctx context.Context, c *workloadClient) error {
+	values, err := c.getValues(ctx)
 	if err != nil {
 		return err
 	}
-	op, key := u.begin(), u.pick(1)[0]
+	op, key := c.begin(), c.pickKeys(1)[0]
 	old := values[key]
-	op.Reads[key], op.Writes[key] = old.Value.Object, u.nextValue(old.Value.Object)
+	op.Reads[key], op.Writes[key] = old.Value.Object, c.nextValue(old.Value.Object)
 	method, body := "PUT", any(nodes.Object{"Object": op.Writes[key]})
 	if op.Writes[key] == 0 {
 		method, body = "DELETE", nil
 	}
-	return u.sendRaftRequest(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
+	return c.sendRaftRequest(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
 		var result compareExchangeValue
-		err := u.Do(ctx, u.node, fmt.Sprintf("%s cmpxchg?key=%s&index=%d&raft-request-id=%s", method, u.id(key), old.Index, requestID), body, &result)
+		err := c.Do(ctx, c.node, fmt.Sprintf("%s cmpxchg?key=%s&index=%d&raft-request-id=%s", method, c.documentID(key), old.Index, requestID), body, &result)
 		if !result.Successful {
 			return 0, err
 		}
@@ -194,51 +194,51 @@ func swapValue(ctx context.Context, u *workloadClient) error {
 }
 
 // swapValues changes two compare-exchange values in one transaction.
-func swapValues(ctx context.Context, u *workloadClient) error {
-	values, err := u.getValues(ctx)
+func swapValues(ctx context.Context, c *workloadClient) error {
+	values, err := c.getValues(ctx)
 	if err != nil {
 		return err
 	}
-	op := u.begin()
+	op := c.begin()
 	var commands []nodes.Object
-	for _, key := range u.pick(2) {
-		op.Reads[key], op.Writes[key] = values[key].Value.Object, u.uniqueNumber()
+	for _, key := range c.pickKeys(2) {
+		op.Reads[key], op.Writes[key] = values[key].Value.Object, c.uniqueNumber()
 		commands = append(commands, nodes.Object{
-			"Type": "CompareExchangePUT", "Id": u.id(key), "Index": values[key].Index, "Document": nodes.Object{"Object": op.Writes[key]},
+			"Type": "CompareExchangePUT", "Id": c.documentID(key), "Index": values[key].Index, "Document": nodes.Object{"Object": op.Writes[key]},
 		})
 	}
-	return u.save(ctx, op, commands)
+	return c.save(ctx, op, commands)
 }
 
 // addToSet returns an action that stores each element as a separate document, using an ordinary
 // save with the given URL parameters.
 func addToSet(parameters string) action {
-	return func(ctx context.Context, u *workloadClient) error {
-		ctx, cancel := u.withRequestTimeout(ctx)
+	return func(ctx context.Context, c *workloadClient) error {
+		ctx, cancel := c.withRequestTimeout(ctx)
 		defer cancel()
-		op, element := u.begin(), u.uniqueNumber()
+		op, element := c.begin(), c.uniqueNumber()
 		op.Writes[histories.SetKey] = element
-		err := u.Do(ctx, u.node, "POST bulk_docs"+parameters, nodes.Batch(nodes.Put(u.id(fmt.Sprint(element)), nodes.Object{"Value": element})), nil)
+		err := c.Do(ctx, c.node, "POST bulk_docs"+parameters, nodes.Batch(nodes.Put(c.documentID(fmt.Sprint(element)), nodes.Object{"Value": element})), nil)
 		if err == nil {
-			u.record(op, histories.OK)
+			c.record(op, histories.OK)
 		} else if !errors.Is(err, nodes.ErrDown) {
-			u.record(op, histories.Unknown)
+			c.record(op, histories.Unknown)
 		}
 		return err
 	}
 }
 
-func readSet(ctx context.Context, u *workloadClient) error {
-	ctx, cancel := u.withRequestTimeout(ctx)
+func readSet(ctx context.Context, c *workloadClient) error {
+	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()
-	op := u.begin()
+	op := c.begin()
 	var found struct{ Results []nodes.Document }
-	if err := u.Do(ctx, u.node, "GET docs?pageSize=1000000&startsWith="+u.id(""), nil, &found); err != nil {
+	if err := c.Do(ctx, c.node, "GET docs?pageSize=1000000&startsWith="+c.documentID(""), nil, &found); err != nil {
 		return err
 	}
 	for _, doc := range found.Results {
 		op.Lists[histories.SetKey] = append(op.Lists[histories.SetKey], doc.Value)
 	}
-	u.record(op, histories.OK)
+	c.record(op, histories.OK)
 	return nil
 }

@@ -93,14 +93,14 @@ func (c *checker) checkValues() {
 			switch {
 			case !known || c.txns[w].Aborted:
 				c.add(AbortedRead, "%s read %d in %s, which was never written", c.txns[reader].Name, v, key)
-			case i == len(list)-1 && v != last(c.txns[w].appended(key)):
+			case i == len(list)-1 && v != lastElement(c.txns[w].appended(key)):
 				c.add(DirtyRead, "%s read %s when %s was not done with it", c.txns[reader].Name, key, c.txns[w].Name)
 			}
 		}
 	})
 }
 
-func last(list []int) int { return list[len(list)-1] }
+func lastElement(list []int) int { return list[len(list)-1] }
 
 // findOrders uses the longest list of each key as the order of its writes. All other reads must be
 // prefixes of it.

@@ -10,7 +10,7 @@ import (
 
 // clusterWideSession implements a cluster-wide session over raw HTTP, as the official clients do.
 type clusterWideSession struct {
-	w         *harness
+	h         *harness
 	documents map[string]*clusterWideDocument
 	commands  []map[string]any // in addition to the changed documents
 }
@@ -22,34 +22,34 @@ type clusterWideDocument struct {
 }
 
 func (h *harness) newClusterWideSession() *clusterWideSession {
-	return &clusterWideSession{w: h, documents: map[string]*clusterWideDocument{}}
+	return &clusterWideSession{h: h, documents: map[string]*clusterWideDocument{}}
 }
 
 // request sends a request and returns the response status.
-func (s *clusterWideSession) do(method, path string, in, out any) int {
-	s.w.t.Helper()
+func (s *clusterWideSession) request(method, path string, in, out any) int {
+	s.h.t.Helper()
 	body, err := json.Marshal(in)
 	if err != nil {
-		s.w.t.Fatal(err)
+		s.h.t.Fatal(err)
 	}
-	req, err := http.NewRequestWithContext(s.w.t.Context(), method, s.w.url+"/databases/lists"+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(s.h.t.Context(), method, s.h.url+"/databases/lists"+path, bytes.NewReader(body))
 	if err != nil {
-		s.w.t.Fatal(err)
+		s.h.t.Fatal(err)
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		s.w.t.Error(err)
+		s.h.t.Error(err)
 		return 0
 	}
 	defer resp.Body.Close()
 	if err := json.NewDecoder(resp.Body).Decode(out); err != nil {
-		s.w.t.Error(err)
+		s.h.t.Error(err)
 	}
 	return resp.StatusCode
 }
 
 func (s *clusterWideSession) load(id string) *clusterWideDocument {
-	s.w.t.Helper()
+	s.h.t.Helper()
 	if d := s.documents[id]; d != nil {
 		return d
 	}
@@ -59,7 +59,7 @@ func (s *clusterWideSession) load(id string) *clusterWideDocument {
 			Metadata map[string]any `json:"@metadata"`
 		}
 	}
-	s.do("GET", "/docs?txMode=ClusterWide&id="+url.QueryEscape(id), nil, &body)
+	s.request("GET", "/docs?txMode=ClusterWide&id="+url.QueryEscape(id), nil, &body)
 	d := &clusterWideDocument{}
 	if len(body.Results) == 1 && body.Results[0] != nil {
 		vector, _ := body.Results[0].Metadata["@change-vector"].(string)
@@ -80,7 +80,7 @@ func (s *clusterWideSession) addFailingCommand() {
 
 // save sends the changes, and reports whether they were committed.
 func (s *clusterWideSession) save() bool {
-	s.w.t.Helper()
+	s.h.t.Helper()
 	for id, d := range s.documents {
 		if d.changed {
 			s.put(id, d.vector, list{d.values})
@@ -90,9 +90,9 @@ func (s *clusterWideSession) save() bool {
 		return true
 	}
 	var response map[string]any
-	status := s.do("POST", "/bulk_docs", map[string]any{"TransactionMode": "ClusterWide", "Commands": s.commands}, &response)
+	status := s.request("POST", "/bulk_docs", map[string]any{"TransactionMode": "ClusterWide", "Commands": s.commands}, &response)
 	if status != http.StatusCreated && status != http.StatusConflict {
-		s.w.t.Error(fmt.Sprint("status ", status, ": ", response))
+		s.h.t.Error(fmt.Sprint("status ", status, ": ", response))
 	}
 	return status == http.StatusCreated
 }

@@ -19,7 +19,7 @@ func (c *checker) buildGraph() {
 			return
 		}
 		if len(list) > 0 {
-			c.addEdge(c.writer[element{key, last(list)}], reader, writeRead, key)
+			c.addEdge(c.writer[element{key, lastElement(list)}], reader, writeRead, key)
 		}
 		for _, v := range order[len(list):] {
 			next := c.writer[element{key, v}]
@@ -27,7 +27,7 @@ func (c *checker) buildGraph() {
 				continue
 			}
 			// otherwise it is an intermediate read, which checkValues has reported
-			if len(list) == 0 || next != c.writer[element{key, last(list)}] {
+			if len(list) == 0 || next != c.writer[element{key, lastElement(list)}] {
 				c.addEdge(reader, next, readWrite, key)
 			}
 			break

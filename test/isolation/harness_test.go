@@ -77,27 +77,27 @@ func (h *harness) record(txn isolation.Txn) {
 // openTxn is a transaction in progress. In the mode singleRequest, each call of read is a separate
 // transaction, and so is commit.
 type openTxn struct {
-	w           *harness
-	s           *client.Session
+	h           *harness
+	session     *client.Session
 	clusterWide *clusterWideSession // used in the mode clusterSession, in which s only runs queries
 	txn         isolation.Txn
 }
 
 func (h *harness) begin(name string) *openTxn {
 	h.t.Helper()
-	u := &openTxn{w: h, clusterWide: h.newClusterWideSession(), txn: isolation.Txn{Name: name, Begin: h.tick()}}
+	tx := &openTxn{h: h, clusterWide: h.newClusterWideSession(), txn: isolation.Txn{Name: name, Begin: h.tick()}}
 	switch h.mode {
 	case snapshotSession:
 		var err error
-		if u.s, err = h.store.SnapshotSession(h.t.Context()); err != nil {
+		if tx.session, err = h.store.SnapshotSession(h.t.Context()); err != nil {
 			h.t.Fatal(err)
 		}
 	case optimisticSession:
-		u.s = h.store.SessionWith(client.SessionOptions{MaxRequests: -1})
+		tx.session = h.store.SessionWith(client.SessionOptions{MaxRequests: -1})
 	default:
-		u.s = h.store.SessionWith(client.SessionOptions{MaxRequests: -1, LastWriteWins: true})
+		tx.session = h.store.SessionWith(client.SessionOptions{MaxRequests: -1, LastWriteWins: true})
 	}
-	return u
+	return tx
 }
 
 // isSet reports whether a list is stored as one document per element, rather than as a single
@@ -106,60 +106,60 @@ func (h *harness) isSet(key string) bool {
 	return h.mode == singleRequest || strings.HasPrefix(key, isolation.SetPrefix)
 }
 
-func collection(key string) string { return "List" + strings.ReplaceAll(key, "/", "_") }
+func collectionName(key string) string { return "List" + strings.ReplaceAll(key, "/", "_") }
 
-func (o *openTxn) read(keys ...string) {
-	o.w.t.Helper()
-	if o.w.mode == singleRequest {
-		o.readAtOnce(keys)
+func (tx *openTxn) read(keys ...string) {
+	tx.h.t.Helper()
+	if tx.h.mode == singleRequest {
+		tx.readAtOnce(keys)
 		return
 	}
 	for _, key := range keys {
 		op := isolation.Op{Key: key}
-		if o.w.isSet(key) {
-			rows, err := client.All(client.Query[item](o.w.t.Context(), o.s, "from "+collection(key)))
-			o.must(err)
-			op.Read = o.values(o.s, rows)
-		} else if o.w.mode == clusterSession {
-			op.Read = slices.Clone(o.clusterWide.load(key).values)
-		} else if doc, ok, err := client.Load[list](o.w.t.Context(), o.s, key); ok {
+		if tx.h.isSet(key) {
+			rows, err := client.All(client.Query[item](tx.h.t.Context(), tx.session, "from "+collectionName(key)))
+			tx.checkErr(err)
+			op.Read = tx.valuesInWriteOrder(tx.session, rows)
+		} else if tx.h.mode == clusterSession {
+			op.Read = slices.Clone(tx.clusterWide.load(key).values)
+		} else if doc, ok, err := client.Load[list](tx.h.t.Context(), tx.session, key); ok {
 			op.Read = slices.Clone(doc.Values)
 		} else {
-			o.must(err)
+			tx.checkErr(err)
 		}
-		o.txn.Ops = append(o.txn.Ops, op)
+		tx.txn.Ops = append(tx.txn.Ops, op)
 	}
 }
 
 // readAtOnce reads all keys with one request.
-func (o *openTxn) readAtOnce(keys []string) {
-	o.w.t.Helper()
-	s := o.w.store.Session()
-	txn := isolation.Txn{Name: o.txn.Name + "'s read of " + strings.Join(keys, " and "), Begin: o.w.tick()}
+func (tx *openTxn) readAtOnce(keys []string) {
+	tx.h.t.Helper()
+	s := tx.h.store.Session()
+	txn := isolation.Txn{Name: tx.txn.Name + "'s read of " + strings.Join(keys, " and "), Begin: tx.h.tick()}
 	batch := s.Lazily()
 	var results []*client.Lazy[[]*item]
 	for _, key := range keys {
-		results = append(results, client.LazyQuery[item](batch, "from "+collection(key)))
+		results = append(results, client.LazyQuery[item](batch, "from "+collectionName(key)))
 	}
-	o.must(batch.Send(o.w.t.Context()))
+	tx.checkErr(batch.Send(tx.h.t.Context()))
 	for i, key := range keys {
 		rows, err := results[i].Value()
-		o.must(err)
-		txn.Ops = append(txn.Ops, isolation.Op{Key: key, Read: o.values(s, rows)})
+		tx.checkErr(err)
+		txn.Ops = append(txn.Ops, isolation.Op{Key: key, Read: tx.valuesInWriteOrder(s, rows)})
 	}
-	o.w.record(txn)
+	tx.h.record(txn)
 }
 
 // valuesInWriteOrder returns the elements of a set in the order of their writes, which is the order
 // of their etags.
-func (o *openTxn) values(s *client.Session, rows []*item) (values []int) {
-	o.w.t.Helper()
+func (tx *openTxn) valuesInWriteOrder(s *client.Session, rows []*item) (values []int) {
+	tx.h.t.Helper()
 	etags := map[int]int{}
 	for _, row := range rows {
 		vector, err := s.ChangeVector(row)
-		o.must(err)
+		tx.checkErr(err)
 		etags[row.Value], err = strconv.Atoi(writeOrderPattern.FindStringSubmatch(vector)[1])
-		o.must(err)
+		tx.checkErr(err)
 		values = append(values, row.Value)
 	}
 	slices.SortFunc(values, func(a, b int) int { return cmp.Compare(etags[a], etags[b]) })
@@ -170,69 +170,69 @@ func (o *openTxn) values(s *client.Session, rows []*item) (values []int) {
 // the Raft index.
 var writeOrderPattern = regexp.MustCompile(`(?:A|RAFT):(\d+)-`)
 
-func (o *openTxn) append(key string, value int) {
-	o.w.t.Helper()
-	if !o.w.isSet(key) && !slices.ContainsFunc(o.txn.Ops, func(op isolation.Op) bool { return op.Key == key }) {
-		o.read(key) // appending to a document requires loading it
+func (tx *openTxn) append(key string, value int) {
+	tx.h.t.Helper()
+	if !tx.h.isSet(key) && !slices.ContainsFunc(tx.txn.Ops, func(op isolation.Op) bool { return op.Key == key }) {
+		tx.read(key) // appending to a document requires loading it
 	}
-	id := fmt.Sprint(collection(key), "/", value)
+	id := fmt.Sprint(collectionName(key), "/", value)
 	switch {
-	case o.w.isSet(key) && o.w.mode == clusterSession:
-		metadata := map[string]any{"@collection": collection(key)}
-		o.clusterWide.put(id, nil, map[string]any{"Value": value, "@metadata": metadata})
-	case o.w.isSet(key):
-		o.must(o.s.Store(o.w.t.Context(), &item{value}, id, client.InCollection(collection(key))))
-	case o.w.mode == clusterSession:
-		doc := o.clusterWide.load(key)
+	case tx.h.isSet(key) && tx.h.mode == clusterSession:
+		metadata := map[string]any{"@collection": collectionName(key)}
+		tx.clusterWide.put(id, nil, map[string]any{"Value": value, "@metadata": metadata})
+	case tx.h.isSet(key):
+		tx.checkErr(tx.session.Store(tx.h.t.Context(), &item{value}, id, client.InCollection(collectionName(key))))
+	case tx.h.mode == clusterSession:
+		doc := tx.clusterWide.load(key)
 		doc.values, doc.changed = append(doc.values, value), true
 	default:
-		o.appendTo(key, value)
+		tx.appendTo(key, value)
 	}
-	o.txn.Ops = append(o.txn.Ops, isolation.Op{Key: key, Append: value})
+	tx.txn.Ops = append(tx.txn.Ops, isolation.Op{Key: key, Append: value})
 }
 
-func (o *openTxn) appendTo(id string, value int) {
-	o.w.t.Helper()
-	doc, ok, err := client.Load[list](o.w.t.Context(), o.s, id)
-	o.must(err)
+func (tx *openTxn) appendTo(id string, value int) {
+	tx.h.t.Helper()
+	doc, ok, err := client.Load[list](tx.h.t.Context(), tx.session, id)
+	tx.checkErr(err)
 	if !ok {
 		doc = &list{}
-		o.must(o.s.Store(o.w.t.Context(), doc, id))
+		tx.checkErr(tx.session.Store(tx.h.t.Context(), doc, id))
 	}
 	doc.Values = append(doc.Values, value)
 }
 
 // commit saves the transaction, and reports whether it succeeded.
-func (o *openTxn) commit() bool {
-	o.w.t.Helper()
-	if o.w.mode == singleRequest {
-		o.txn.Begin = o.w.tick()
+func (tx *openTxn) commit() bool {
+	tx.h.t.Helper()
+	if tx.h.mode == singleRequest {
+		tx.txn.Begin = tx.h.tick()
 	}
-	if o.w.mode == clusterSession {
-		o.txn.Aborted = !o.clusterWide.save()
-	} else if err := o.s.SaveChanges(o.w.t.Context()); isError[*client.ConcurrencyError](err) {
-		o.txn.Aborted = true
+	if tx.h.mode == clusterSession {
+		tx.txn.Aborted = !tx.clusterWide.save()
+	} else if err := tx.session.SaveChanges(tx.h.t.Context()); isError[*client.ConcurrencyError](err) {
+		tx.txn.Aborted = true
 	} else {
-		o.must(err)
+		tx.checkErr(err)
 	}
-	o.s.End()
-	o.w.record(o.txn)
-	return !o.txn.Aborted
+	tx.session.End()
+	tx.h.record(tx.txn)
+	return !tx.txn.Aborted
 }
 
 // commitFailing commits the transaction together with a command that the server rejects.
-func (o *openTxn) commitFailing() {
-	o.w.t.Helper()
-	o.clusterWide.addFailingCommand()
-	o.must(o.s.DeleteID("none", client.ExpectChangeVector("A:1-none")))
-	if o.commit() {
-		o.w.t.Error("a batch with a wrong change vector was saved")
+func (tx *openTxn) commitFailing() {
+	tx.h.t.Helper()
+	tx.clusterWide.addFailingCommand()
+	tx.checkErr(tx.session.DeleteID("none", client.ExpectChangeVector("A:1-none")))
+	if tx.commit() {
+		tx.h.t.Error("a batch with a wrong change vector was saved")
 	}
 }
 
-func (o *openTxn) must(err error) {
-	o.w.t.Helper()
+func (tx *openTxn) checkErr(err error) {
+	tx.h.t.Helper()
 	if err != nil {
-		o.w.t.Errorf("%s: %v", o.txn.Name, err)
+		tx.h.t.Errorf("%s: %v", tx.txn.Name, err)
 	}
 }

@@ -18,36 +18,36 @@ func isError[E error](err error) bool {
 	return ok
 }
 
-const set = isolation.SetPrefix + "s"
+const setKey = isolation.SetPrefix + "s"
 
 // scenarios holds, for each anomaly, the interleaving of transactions that causes it if the mode
 // allows it.
-var scenarios = map[isolation.Kind]func(w *harness){
-	isolation.DirtyWrite: func(w *harness) {
-		a, b := w.begin("A"), w.begin("B")
-		a.append(set, 1)
+var scenarios = map[isolation.Kind]func(h *harness){
+	isolation.DirtyWrite: func(h *harness) {
+		a, b := h.begin("A"), h.begin("B")
+		a.append(setKey, 1)
 		b.append(isolation.SetPrefix+"r", 2)
-		b.append(set, 2)
+		b.append(setKey, 2)
 		a.append(isolation.SetPrefix+"r", 1)
 		a.commit()
 		b.commit()
 	},
-	isolation.DirtyRead: func(w *harness) {
-		a := w.begin("A")
+	isolation.DirtyRead: func(h *harness) {
+		a := h.begin("A")
 		a.append("x", 1)
-		readInTxn(w, "B", "x")
+		readInTxn(h, "B", "x")
 		a.append("x", 2)
-		readInTxn(w, "C", "x")
+		readInTxn(h, "C", "x")
 		a.commit()
 	},
-	isolation.AbortedRead: func(w *harness) {
-		a := w.begin("A")
+	isolation.AbortedRead: func(h *harness) {
+		a := h.begin("A")
 		a.append("x", 1)
 		a.commitFailing()
-		readInTxn(w, "B", "x")
+		readInTxn(h, "B", "x")
 	},
-	isolation.LostUpdate: func(w *harness) {
-		a, b := w.begin("A"), w.begin("B")
+	isolation.LostUpdate: func(h *harness) {
+		a, b := h.begin("A"), h.begin("B")
 		a.read("x")
 		b.read("x")
 		a.append("x", 1)
@@ -55,8 +55,8 @@ var scenarios = map[isolation.Kind]func(w *harness){
 		a.commit()
 		b.commit()
 	},
-	isolation.FracturedRead: func(w *harness) {
-		a, b := w.begin("A"), w.begin("B")
+	isolation.FracturedRead: func(h *harness) {
+		a, b := h.begin("A"), h.begin("B")
 		a.read("x")
 		b.append("x", 1)
 		b.append("y", 1)
@@ -64,20 +64,20 @@ var scenarios = map[isolation.Kind]func(w *harness){
 		a.read("y")
 		a.commit()
 	},
-	isolation.ReadSkew: func(w *harness) {
-		a, b := w.begin("A"), w.begin("B")
+	isolation.ReadSkew: func(h *harness) {
+		a, b := h.begin("A"), h.begin("B")
 		a.read("x")
 		b.append("x", 1)
 		b.commit()
-		c := w.begin("C")
+		c := h.begin("C")
 		c.read("x")
 		c.append("y", 1)
 		c.commit()
 		a.read("y")
 		a.commit()
 	},
-	isolation.WriteSkew: func(w *harness) {
-		a, b := w.begin("A"), w.begin("B")
+	isolation.WriteSkew: func(h *harness) {
+		a, b := h.begin("A"), h.begin("B")
 		a.read("x")
 		b.read("y")
 		a.append("y", 1)
@@ -85,36 +85,36 @@ var scenarios = map[isolation.Kind]func(w *harness){
 		a.commit()
 		b.commit()
 	},
-	isolation.Phantom: func(w *harness) {
-		a, b := w.begin("A"), w.begin("B")
-		a.read(set)
-		b.read(set)
-		a.append(set, 1)
-		b.append(set, 2)
+	isolation.Phantom: func(h *harness) {
+		a, b := h.begin("A"), h.begin("B")
+		a.read(setKey)
+		b.read(setKey)
+		a.append(setKey, 1)
+		b.append(setKey, 2)
 		a.commit()
 		b.commit()
 	},
-	isolation.RealTime: func(w *harness) {
+	isolation.RealTime: func(h *harness) {
 		for i := 1; i < 5; i++ {
-			a := w.begin(fmt.Sprint("A", i))
+			a := h.begin(fmt.Sprint("A", i))
 			a.append("x", i)
 			a.commit()
-			readInTxn(w, fmt.Sprint("B", i), "x")
+			readInTxn(h, fmt.Sprint("B", i), "x")
 		}
 	},
 }
 
-func readInTxn(w *harness, name string, keys ...string) {
-	w.t.Helper()
-	u := w.begin(name)
-	u.read(keys...)
-	u.commit()
+func readInTxn(h *harness, name string, keys ...string) {
+	h.t.Helper()
+	tx := h.begin(name)
+	tx.read(keys...)
+	tx.commit()
 }
 
 // check reads all lists one last time, and returns the anomalies in the history.
 func (h *harness) check() []isolation.Anomaly {
 	h.t.Helper()
-	readInTxn(h, "last", "x", "y", set, isolation.SetPrefix+"r")
+	readInTxn(h, "last", "x", "y", setKey, isolation.SetPrefix+"r")
 	return isolation.Check(h.history)
 }
 
@@ -164,15 +164,15 @@ func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 // This test checks every cell of the single-node table in docs/isolation.md. If an anomaly is
 // listed as possible, its scenario must cause it. No scenario may cause an anomaly that is listed
 // as prevented.
-func TestMatrix(t *testing.T) {
+func TestMatrix_SingleNodeMatchesDocs(t *testing.T) {
 	table := readMatrix(t, "One node")
 	for m, row := range table {
 		for kind, possible := range row {
 			t.Run(fmt.Sprintf("%s/%s", m, kind), func(t *testing.T) {
-				w := newHarness(t, m)
-				scenarios[kind](w)
-				found := w.check()
-				if possible && !slices.Contains(kinds(found), kind) {
+				h := newHarness(t, m)
+				scenarios[kind](h)
+				found := h.check()
+				if possible && !slices.Contains(anomalyKinds(found), kind) {
 					t.Errorf("the anomaly did not happen, although docs/isolation.md lists it as possible; found %v", found)
 				}
 				wantOnlyPossible(t, found, row)
@@ -192,24 +192,24 @@ func wantOnlyPossible(t *testing.T, found []isolation.Anomaly, possible map[isol
 
 // Concurrent clients that run random transactions cause no anomaly that the table lists as
 // prevented.
-func TestMatrix_ManyClients(t *testing.T) {
+func TestMatrix_RandomClientsCauseNoPreventedAnomaly(t *testing.T) {
 	for m, row := range readMatrix(t, "One node") {
 		t.Run(string(m), func(t *testing.T) {
-			w := newHarness(t, m)
+			h := newHarness(t, m)
 			var clients sync.WaitGroup
 			for c := range 4 {
-				clients.Go(func() { w.runRandomTxns(c, 30) })
+				clients.Go(func() { h.runRandomTxns(c, 30) })
 			}
 			clients.Wait()
-			wantOnlyPossible(t, w.check(), row)
+			wantOnlyPossible(t, h.check(), row)
 			aborted := 0
-			for _, txn := range w.history {
+			for _, txn := range h.history {
 				if txn.Aborted {
 					aborted++
 				}
 			}
-			t.Logf("%d transactions, %d of them aborted", len(w.history), aborted)
-			if aborted > len(w.history)*9/10 {
+			t.Logf("%d transactions, %d of them aborted", len(h.history), aborted)
+			if aborted > len(h.history)*9/10 {
 				t.Error("too few transactions committed to prove anything")
 			}
 		})
@@ -217,19 +217,19 @@ func TestMatrix_ManyClients(t *testing.T) {
 }
 
 // runRandomTxns runs random transactions of one to four steps, as the client clientID.
-func (h *harness) runRandomTxns(c, transactions int) {
-	random := rand.New(rand.NewPCG(7, uint64(c)))
-	keys := []string{"x", "y", set, isolation.SetPrefix + "r"}
+func (h *harness) runRandomTxns(clientID, transactions int) {
+	random := rand.New(rand.NewPCG(7, uint64(clientID)))
+	keys := []string{"x", "y", setKey, isolation.SetPrefix + "r"}
 	for i := range transactions {
-		u := h.begin(fmt.Sprintf("T%d.%d", c, i))
+		tx := h.begin(fmt.Sprintf("T%d.%d", clientID, i))
 		random.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
 		for j, key := range keys[:1+random.IntN(len(keys))] {
 			if random.IntN(2) == 0 {
-				u.read(key)
+				tx.read(key)
 			} else {
-				u.append(key, 1+c*10000+i*10+j)
+				tx.append(key, 1+clientID*10000+i*10+j)
 			}
 		}
-		u.commit()
+		tx.commit()
 	}
 }

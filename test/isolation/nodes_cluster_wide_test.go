@@ -14,7 +14,7 @@ import (
 )
 
 // createClusterWide creates a document with a cluster-wide transaction.
-func transact(t *testing.T, c *nodes.Cluster, node int, id string) {
+func createClusterWide(t *testing.T, c *nodes.Cluster, node int, id string) {
 	t.Helper()
 	c.WaitUntil(id+" is saved", func() error {
 		_, err := c.Transact(t.Context(), node, "create "+id, nodes.Put(id, nodes.Object{"Value": 1}))
@@ -22,10 +22,10 @@ func transact(t *testing.T, c *nodes.Cluster, node int, id string) {
 	})
 }
 
-func wantRefusal(t *testing.T, what string, err error, reason string) {
+func wantRefusal(t *testing.T, operation string, err error, reason string) {
 	t.Helper()
 	if nodes.Status(err) != http.StatusServiceUnavailable || !strings.Contains(err.Error(), reason) {
-		t.Errorf("%s: got %v, want status 503 with %q", what, err, reason)
+		t.Errorf("%s: got %v, want status 503 with %q", operation, err, reason)
 	}
 }
 
@@ -35,17 +35,17 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Settings: []string{"--Cluster.OperationTimeoutInSec=1"}})
 	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Everything)...)
-	transact(t, c, nodeA, "x")
+	createClusterWide(t, c, nodeA, "x")
 	ids := nodes.Object{"Ids": []string{"x"}}
-	lazy := func(request nodes.Object) any { return nodes.Object{"Requests": []nodes.Object{request}} }
+	multiGet := func(request nodes.Object) any { return nodes.Object{"Requests": []nodes.Object{request}} }
 	reads := []struct {
 		request string
 		body    any
 	}{
 		{"GET docs?txMode=ClusterWide&id=x", nil},
 		{"POST docs?txMode=ClusterWide", ids},
-		{"POST multi_get", lazy(nodes.Object{"Url": "/docs", "Query": "?txMode=ClusterWide&id=x"})},
-		{"POST multi_get", lazy(nodes.Object{"Url": "/docs", "Query": "?txMode=ClusterWide", "Method": "POST", "Content": ids})},
+		{"POST multi_get", multiGet(nodes.Object{"Url": "/docs", "Query": "?txMode=ClusterWide&id=x"})},
+		{"POST multi_get", multiGet(nodes.Object{"Url": "/docs", "Query": "?txMode=ClusterWide", "Method": "POST", "Content": ids})},
 		{"GET cmpxchg?key=rvn-atomic/x", nil},
 	}
 	var waiting sync.WaitGroup
@@ -71,7 +71,7 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})
-	transact(t, c, nodeA, "x")
+	createClusterWide(t, c, nodeA, "x")
 	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Replication)...)
 	mustDo(t, c, nodeC, "PUT /admin/databases/node?node=C&name="+nodes.Database, nil)
 	c.WaitUntil("C has loaded the database", func() error { return c.Do(t.Context(), nodeC, "GET stats", nil, nil) })
@@ -90,10 +90,10 @@ func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
 	}
 }
 
-func TestClusterWide_RetryOnAnotherNode(t *testing.T) {
+func TestClusterWide_RetryOnAnotherNodeGetsSameResponse(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{})
-	do := func(node int, request string, body any) string {
+	mustRequest := func(node int, request string, body any) string {
 		t.Helper()
 		var got json.RawMessage
 		if err := c.Do(t.Context(), node, request, body, &got); err != nil {
@@ -103,9 +103,9 @@ func TestClusterWide_RetryOnAnotherNode(t *testing.T) {
 	}
 	wantSame := func(request string, body any) {
 		t.Helper()
-		first := do(nodeA, request, body)
+		first := mustRequest(nodeA, request, body)
 		for _, node := range []int{nodeB, nodeC} {
-			if again := do(node, request, body); again != first {
+			if again := mustRequest(node, request, body); again != first {
 				t.Errorf("%s: the responses differ:\nfirst %s\nretry %s", request, first, again)
 			}
 		}
@@ -126,12 +126,12 @@ func TestClusterWide_RetryOnAnotherNode(t *testing.T) {
 	save := func(ctx context.Context, node int) (int64, error) {
 		return c.Transact(ctx, node, "4", docs[0].Replace("x", nodes.Object{"Value": 1}))
 	}
-	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Log)...)
+	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Raft)...)
 	first, err := save(t.Context(), nodeA)
 	if err != nil {
 		t.Fatal(err)
 	}
-	do(nodeA, "POST bulk_docs?numberOfReplicasToWaitFor=2", nodes.Batch(nodes.Put("x", nodes.Object{"Value": 2})))
+	mustRequest(nodeA, "POST bulk_docs?numberOfReplicasToWaitFor=2", nodes.Batch(nodes.Put("x", nodes.Object{"Value": 2})))
 	shortCtx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	if _, err := save(shortCtx, nodeC); nodes.Status(err) == http.StatusConflict {

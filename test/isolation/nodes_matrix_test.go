@@ -17,7 +17,7 @@ import (
 
 // This test checks every cell of the multi-node table in docs/isolation.md. The attempt to cause an
 // anomaly must succeed if and only if the page lists it as possible.
-func TestMatrix_SeveralNodes(t *testing.T) {
+func TestMatrix_SeveralNodesMatchDocs(t *testing.T) {
 	table := readMatrix(t, "Several nodes")
 	if testing.Short() {
 		t.Skip("takes ten seconds: see make histories")
@@ -26,7 +26,7 @@ func TestMatrix_SeveralNodes(t *testing.T) {
 	cluster := nodes.Start(t, nodes.Options{})
 	var stores []*client.Store
 	for _, url := range cluster.PublicURLs() {
-		stores = append(stores, storeAt(t, url))
+		stores = append(stores, openNodeClient(t, url))
 	}
 	for i, m := range slices.Sorted(maps.Keys(table)) {
 		for j, kind := range slices.Sorted(maps.Keys(table[m])) {
@@ -46,19 +46,19 @@ func TestMatrix_SeveralNodes(t *testing.T) {
 var attempts = map[isolation.Kind]func(c *cell) bool{
 	isolation.DirtyWrite: func(c *cell) bool {
 		c.resolveToHighest()
-		return c.race(c.begin(nodeA).set("x", 2).set("y", 1), c.begin(nodeB).set("x", 1).set("y", 2)) == [2]int{2, 2}
+		return c.commitConcurrently(c.begin(nodeA).set("x", 2).set("y", 1), c.begin(nodeB).set("x", 1).set("y", 2)) == [2]int{2, 2}
 	},
 	isolation.DirtyRead: func(c *cell) bool {
 		tx := c.begin(nodeA).set("x", 1)
 		c.converge()
-		return c.read(nodeB)[0] == 1 || c.seesOne(tx.set("x", 2), true)
+		return c.read(nodeB)[0] == 1 || c.seesXEqualOne(tx.set("x", 2), true)
 	},
-	isolation.AbortedRead: func(c *cell) bool { return c.seesOne(c.begin(nodeA).set("x", 1).addFailingWrite(), false) },
+	isolation.AbortedRead: func(c *cell) bool { return c.seesXEqualOne(c.begin(nodeA).set("x", 1).addFailingWrite(), false) },
 	isolation.LostUpdate: func(c *cell) bool {
 		c.cutReplication()
-		a, b := c.begin(nodeA).setAbove("x", "x"), c.begin(nodeB).setAbove("x", "x")
+		a, b := c.begin(nodeA).setToOtherPlusOne("x", "x"), c.begin(nodeB).setToOtherPlusOne("x", "x")
 		a.mustCommit()
-		return b.commit() && c.outcome()[0] == 1
+		return b.commit() && c.convergedValues()[0] == 1
 	},
 	isolation.FracturedRead: func(c *cell) bool {
 		return c.seesYWithoutX(func() { c.begin(nodeA).set("x", 1).set("y", 1).mustCommit() })
@@ -66,15 +66,15 @@ var attempts = map[isolation.Kind]func(c *cell) bool{
 	isolation.ReadSkew: func(c *cell) bool {
 		return c.seesYWithoutX(func() {
 			c.begin(nodeA).set("x", 1).mustCommit()
-			c.begin(nodeA).setAbove("y", "x").mustCommit()
+			c.begin(nodeA).setToOtherPlusOne("y", "x").mustCommit()
 		})
 	},
 	isolation.WriteSkew: func(c *cell) bool {
-		return c.race(c.begin(nodeA).setAbove("x", "y"), c.begin(nodeB).setAbove("y", "x")) == [2]int{1, 1}
+		return c.commitConcurrently(c.begin(nodeA).setToOtherPlusOne("x", "y"), c.begin(nodeB).setToOtherPlusOne("y", "x")) == [2]int{1, 1}
 	},
 	isolation.Phantom: func(c *cell) bool {
-		c.race(c.begin(nodeA).claim(), c.begin(nodeB).claim())
-		return c.claims(c.stores[nodeC].Session()) == 2
+		c.commitConcurrently(c.begin(nodeA).claim(), c.begin(nodeB).claim())
+		return c.countClaims(c.stores[nodeC].Session()) == 2
 	},
 	isolation.RealTime: func(c *cell) bool {
 		writer := c.Leader()
@@ -100,11 +100,11 @@ func (c *cell) reset() {
 
 // commitConcurrently commits two transactions while replication is cut, and returns the final
 // values of x and y.
-func (c *cell) race(first, second *transaction) [2]int {
+func (c *cell) commitConcurrently(first, second *transaction) [2]int {
 	c.cutReplication()
 	first.mustCommit()
 	second.commit()
-	return c.outcome()
+	return c.convergedValues()
 }
 
 // resolveToHighest makes the winner of a conflict depend on the document instead of on the clocks.
@@ -117,7 +117,7 @@ func (c *cell) resolveToHighest() {
 }
 
 // seesXEqualOne reports whether a reader on B sees x = 1, during or after the commit of tx.
-func (c *cell) seesOne(tx *transaction, wantSaved bool) (seen bool) {
+func (c *cell) seesXEqualOne(tx *transaction, wantSaved bool) (seen bool) {
 	saved := make(chan bool, 1)
 	go func() { saved <- tx.commit() }()
 	for len(saved) == 0 {
@@ -126,7 +126,7 @@ func (c *cell) seesOne(tx *transaction, wantSaved bool) (seen bool) {
 	if got := <-saved; got != wantSaved {
 		c.t.Errorf("saved: %t, want %t", got, wantSaved)
 	}
-	return seen || c.outcome()[0] == 1
+	return seen || c.convergedValues()[0] == 1
 }
 
 // seesYWithoutX reports whether a reader on B can see write's change to y without its change to x.
@@ -135,7 +135,7 @@ func (c *cell) seesYWithoutX(write func()) bool {
 	if c.mode != singleRequest { // first try writing between two loads, as on a single node
 		c.cutReplication()
 		reader := c.begin(nodeB)
-		defer reader.s.End()
+		defer reader.session.End()
 		x := reader.get("x").Value
 		write()
 		c.converge()

@@ -25,7 +25,7 @@ func wantStored(t *testing.T, c *nodes.Cluster, node int, id string) {
 func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{})
-	transact(t, c, nodeA, "x")
+	createClusterWide(t, c, nodeA, "x")
 	mustDo(t, c, nodeA, "POST bulk_docs?numberOfReplicasToWaitFor=2", nodes.Batch(nodes.Put("y", nodes.Object{})))
 	wantStored(t, c, nodeB, "x")
 	wantStored(t, c, nodeC, "x")

@@ -25,7 +25,7 @@ type cell struct {
 }
 
 // openNodeClient returns a client whose connections all go to one node.
-func storeAt(t *testing.T, url string) *client.Store {
+func openNodeClient(t *testing.T, url string) *client.Store {
 	t.Helper()
 	transport := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(url, "http://"))
@@ -66,7 +66,7 @@ func (c *cell) converge() {
 }
 
 // convergedValues heals the network, and returns x and y once A and B agree on them.
-func (c *cell) outcome() (xy [2]int) {
+func (c *cell) convergedValues() (xy [2]int) {
 	c.converge()
 	c.WaitUntil("the nodes agree", func() error {
 		var err error
@@ -97,7 +97,7 @@ func (c *cell) tryRead(ctx context.Context, node int) (xy [2]int, err error) {
 		}
 		return xy, err
 	}
-	s := c.begin(node).s
+	s := c.begin(node).session
 	defer s.End()
 	for i, key := range []string{"x", "y"} {
 		doc, ok, err := client.Load[item](ctx, s, c.id(key))
@@ -115,7 +115,7 @@ func (c *cell) tryRead(ctx context.Context, node int) (xy [2]int, err error) {
 type transaction struct {
 	*cell
 	node     int
-	s        *client.Session // nil for a single request
+	session  *client.Session // nil for a single request
 	commands []nodes.Object
 }
 
@@ -125,26 +125,26 @@ func (c *cell) begin(node int) *transaction {
 	case singleRequest:
 	case snapshotSession:
 		var err error
-		tx.s, err = c.stores[node].SnapshotSession(c.t.Context())
+		tx.session, err = c.stores[node].SnapshotSession(c.t.Context())
 		c.must(err)
 	default:
-		tx.s = c.stores[node].SessionWith(client.SessionOptions{LastWriteWins: c.mode == ordinarySession, ClusterWide: c.mode == clusterSession})
+		tx.session = c.stores[node].SessionWith(client.SessionOptions{LastWriteWins: c.mode == ordinarySession, ClusterWide: c.mode == clusterSession})
 	}
 	return tx
 }
 
 // get loads a document in a session, and creates it if it is missing.
 func (tx *transaction) get(key string) *item {
-	doc, ok, err := client.Load[item](tx.t.Context(), tx.s, tx.id(key))
+	doc, ok, err := client.Load[item](tx.t.Context(), tx.session, tx.id(key))
 	if tx.must(err); !ok {
 		doc = &item{}
-		tx.must(tx.s.Store(tx.t.Context(), doc, tx.id(key), client.InCollection(tx.collection)))
+		tx.must(tx.session.Store(tx.t.Context(), doc, tx.id(key), client.InCollection(tx.collection)))
 	}
 	return doc
 }
 
 func (tx *transaction) set(key string, value int) *transaction {
-	if tx.s == nil {
+	if tx.session == nil {
 		tx.commands = append(tx.commands, nodes.Put(tx.id(key), nodes.Object{"Value": value, "@metadata": nodes.Object{"@collection": tx.collection}}))
 	} else {
 		tx.get(key).Value = value
@@ -153,8 +153,8 @@ func (tx *transaction) set(key string, value int) *transaction {
 }
 
 // setToOtherPlusOne sets the document key to the value of the document other, plus one.
-func (tx *transaction) setAbove(key, other string) *transaction {
-	if tx.s != nil {
+func (tx *transaction) setToOtherPlusOne(key, other string) *transaction {
+	if tx.session != nil {
 		return tx.set(key, tx.get(other).Value+1)
 	}
 	script := fmt.Sprintf("this.Value = load(%q).Value + 1", tx.id(other))
@@ -165,22 +165,22 @@ func (tx *transaction) setAbove(key, other string) *transaction {
 // claim stores a claim, with the intent that only one exists. A session stores it if its query
 // finds none; a single request first deletes all others.
 func (tx *transaction) claim() *transaction {
-	if tx.s == nil {
+	if tx.session == nil {
 		tx.commands = append(tx.commands, nodes.Object{"Type": "DELETE", "Id": tx.id("claims/"), "IdPrefixed": true})
-	} else if tx.claims(tx.s) > 0 {
+	} else if tx.countClaims(tx.session) > 0 {
 		return tx
 	}
-	return tx.set("claims/"+nodes.Tag(tx.node), claimed)
+	return tx.set("claims/"+nodes.Tag(tx.node), claimValue)
 }
 
 // claimValue is the value that marks a document as a claim.
-const claimed = 7
+const claimValue = 7
 
-func (c *cell) claims(s *client.Session) (n int) {
+func (c *cell) countClaims(s *client.Session) (n int) {
 	docs, err := client.All(client.Query[item](c.t.Context(), s, "from "+c.collection))
 	c.must(err)
 	for _, doc := range docs {
-		if doc.Value == claimed {
+		if doc.Value == claimValue {
 			n++
 		}
 	}
@@ -193,9 +193,9 @@ func (tx *transaction) addFailingWrite() *transaction {
 	case singleRequest:
 		tx.commands = append(tx.commands, nodes.Object{"Type": "DELETE", "Id": tx.id("y"), "ChangeVector": "A:1-none"})
 	case clusterSession:
-		tx.must(tx.s.Store(tx.t.Context(), &item{}, tx.id("y"), client.InCollection(tx.collection)))
+		tx.must(tx.session.Store(tx.t.Context(), &item{}, tx.id("y"), client.InCollection(tx.collection)))
 	default:
-		tx.must(tx.s.DeleteID(tx.id("y"), client.ExpectChangeVector("A:1-none")))
+		tx.must(tx.session.DeleteID(tx.id("y"), client.ExpectChangeVector("A:1-none")))
 	}
 	return tx
 }
@@ -203,11 +203,11 @@ func (tx *transaction) addFailingWrite() *transaction {
 // commit saves the transaction, and reports whether it succeeded.
 func (tx *transaction) commit() bool {
 	var err error
-	if tx.s == nil {
+	if tx.session == nil {
 		err = tx.Do(tx.t.Context(), tx.node, "POST bulk_docs", nodes.Batch(tx.commands...), nil)
 	} else {
-		err = tx.s.SaveChanges(tx.t.Context())
-		tx.s.End()
+		err = tx.session.SaveChanges(tx.t.Context())
+		tx.session.End()
 	}
 	if err != nil && !isError[*client.ConcurrencyError](err) && nodes.Status(err) != http.StatusConflict {
 		tx.t.Error(err)

@@ -32,10 +32,10 @@ func (r rapidSource) IntN(n int) int { return rapid.IntRange(0, n-1).Draw(r.T, "
 // run, and may inspect its result. It returns errMustFail if the command must have been rejected,
 // and another error if the result is wrong. In both cases its changes to the model are discarded.
 type action struct {
-	what    string
-	cmd     database.Command
-	uploads []upload
-	apply   func(e *dbModel) error
+	description string
+	cmd         database.Command
+	uploads     []upload
+	apply       func(m *dbModel) error
 }
 
 type upload struct {
@@ -43,7 +43,7 @@ type upload struct {
 	content string
 }
 
-var errRefused = errors.New("the command must be rejected")
+var errMustFail = errors.New("the command must be rejected")
 
 // generator draws random actions. The actions do not depend on the database's state, so the
 // generator uses few document IDs to make them interact.
@@ -52,15 +52,15 @@ type generator struct {
 	scripts bool // the database has a script engine; set by harness.open
 	// the actions will be replayed from a recording, which omits remote versions and time series
 	// policies
-	replayed   bool
+	forReplay  bool
 	clusterTx  int64
 	lastRemote remoteWrite // the last remote write that was drawn
 	now        time.Time   // the clock for expiration, refresh and time series policies
 }
 
 // newGenerator returns a generator whose clock is at the start time of the test databases.
-func newGenerator(c randomSource) *generator {
-	return &generator{randomSource: c, now: time.Unix(1_700_000_000, 0).UTC()}
+func newGenerator(source randomSource) *generator {
+	return &generator{randomSource: source, now: time.Unix(1_700_000_000, 0).UTC()}
 }
 
 func (g *generator) id() (id, collection string) {
@@ -74,19 +74,19 @@ func (g *generator) id() (id, collection string) {
 	return id, "Orders"
 }
 
-func pick[T any](a randomSource, choices ...T) T { return choices[a.IntN(len(choices))] }
+func pick[T any](source randomSource, choices ...T) T { return choices[source.IntN(len(choices))] }
 
-func (g *generator) text(collection string) string {
+func (g *generator) documentText(collection string) string {
 	pad := pick(g, 0, 3, 60, 60, 900, 9000)
 	text := fmt.Sprintf(`{"n":%d,"pad":"%s"`, g.IntN(1e6), strings.Repeat("lorem ", pad/6))
-	first, dates := fmt.Sprintf(`"@collection":%q`, collection), g.date(docstore.Expiration)+g.date(docstore.Refresh)
+	firstProperty, dates := fmt.Sprintf(`"@collection":%q`, collection), g.scheduleProperty(docstore.Expiration)+g.scheduleProperty(docstore.Refresh)
 	if collection == docstore.EmptyCollection {
 		if dates == "" {
 			return text + "}"
 		}
-		first = `"own":1`
+		firstProperty = `"own":1`
 	}
-	return fmt.Sprintf(`%s,"@metadata":{%s%s}}`, text, first, dates)
+	return fmt.Sprintf(`%s,"@metadata":{%s%s}}`, text, firstProperty, dates)
 }
 
 // next draws an action of any kind.
@@ -104,9 +104,9 @@ func (g *generator) single() action {
 	switch n := g.IntN(118); {
 	case n >= 116:
 		return g.purgeTombstones()
-	case n >= 108 && !g.replayed:
+	case n >= 108 && !g.forReplay:
 		return g.rollUp()
-	case n >= 104 && !g.replayed:
+	case n >= 104 && !g.forReplay:
 		return g.addConflict()
 	case n >= 100:
 		return g.applySchedule()
@@ -127,7 +127,7 @@ func (g *generator) single() action {
 	case n < 58:
 		return g.detach()
 	case n < 65:
-		return g.transfer()
+		return g.transferAttachment()
 	case n < 77:
 		return g.changeCounters()
 	case n < 90:
@@ -142,20 +142,20 @@ func (g *generator) single() action {
 
 func (g *generator) put() action {
 	id, collection := g.id()
-	text := g.text(collection)
+	text := g.documentText(collection)
 	cmd := putCommand(id, text, docstore.Any())
 	cmd.In.SaveBefore, cmd.In.SkipUnchanged = g.IntN(6) == 0, g.IntN(6) == 0
-	missing := g.IntN(8) == 0
-	if missing {
+	expectMissing := g.IntN(8) == 0
+	if expectMissing {
 		cmd.In.Expected = docstore.Missing()
 	}
-	return action{what: fmt.Sprintf("put %s, missing %v, save %v", id, missing, cmd.In.SaveBefore), cmd: cmd, apply: func(e *dbModel) error {
-		d := e.documents[strings.ToLower(id)]
-		if missing && (d != nil || e.inConflict(id)) || cmd.In.SaveBefore && d == nil && !e.inConflict(id) {
-			return errRefused
+	return action{description: fmt.Sprintf("put %s, missing %v, save %v", id, expectMissing, cmd.In.SaveBefore), cmd: cmd, apply: func(m *dbModel) error {
+		d := m.documents[strings.ToLower(id)]
+		if expectMissing && (d != nil || m.inConflict(id)) || cmd.In.SaveBefore && d == nil && !m.inConflict(id) {
+			return errMustFail
 		}
 		if d == nil || !cmd.In.SkipUnchanged || d.text != text {
-			e.put(id, collection, text, cmd.In.SaveBefore)
+			m.put(id, collection, text, cmd.In.SaveBefore)
 		}
 		return nil
 	}}
@@ -164,8 +164,8 @@ func (g *generator) put() action {
 func (g *generator) delete() action {
 	id, _ := g.id()
 	cmd := &database.Delete{ID: strings.ToUpper(id)}
-	return action{what: "delete " + id, cmd: cmd, apply: func(e *dbModel) error {
-		if existed := e.delete(id); existed != cmd.Out.Existed {
+	return action{description: "delete " + id, cmd: cmd, apply: func(m *dbModel) error {
+		if existed := m.delete(id); existed != cmd.Out.Existed {
 			return fmt.Errorf("Delete = %+v, want the opposite value of Existed", cmd.Out)
 		}
 		return nil
@@ -174,11 +174,11 @@ func (g *generator) delete() action {
 
 func (g *generator) deletePrefix() action {
 	cmd := &database.DeletePrefix{Prefix: pick(g, "users/1", "ORDERS/")}
-	return action{what: "delete by prefix " + cmd.Prefix, cmd: cmd, apply: func(e *dbModel) error {
+	return action{description: "delete by prefix " + cmd.Prefix, cmd: cmd, apply: func(m *dbModel) error {
 		n := 0
-		for _, key := range sorted(e.documents) {
+		for _, key := range sortedKeys(m.documents) {
 			if strings.HasPrefix(key, strings.ToLower(cmd.Prefix)) {
-				e.delete(key)
+				m.delete(key)
 				n++
 			}
 		}
@@ -193,13 +193,13 @@ func (g *generator) deletePrefix() action {
 // documents.
 func (g *generator) purgeTombstones() action {
 	cmd := &database.PurgeTombstones{Limits: bundle.PurgeLimitsAt(math.MaxInt64), BatchMax: math.MaxInt}
-	return action{what: "purge tombstones", cmd: cmd, apply: func(e *dbModel) error {
-		if n := len(e.tombstones); n != cmd.Out.Tombstones {
+	return action{description: "purge tombstones", cmd: cmd, apply: func(m *dbModel) error {
+		if n := len(m.tombstones); n != cmd.Out.Tombstones {
 			return fmt.Errorf("PurgeTombstones removed %d tombstones, want %d", cmd.Out.Tombstones, n)
 		}
-		e.purged = e.purged || cmd.Out.PurgeCounts != docstore.PurgeCounts{}
-		maps.DeleteFunc(e.remoteSeen, func(from remoteKey, _ int) bool { return e.tombstones[from.key] != "" })
-		clear(e.tombstones)
+		m.purged = m.purged || cmd.Out.PurgeCounts != docstore.PurgeCounts{}
+		maps.DeleteFunc(m.remoteSeen, func(from remoteKey, _ int) bool { return m.tombstones[from.key] != "" })
+		clear(m.tombstones)
 		return nil
 	}}
 }
@@ -207,25 +207,25 @@ func (g *generator) purgeTombstones() action {
 func (g *generator) saveRevision() action {
 	id, _ := g.id()
 	return action{
-		what: "save a revision of " + id, cmd: &database.SaveRevision{ID: id}, apply: func(e *dbModel) error { return refusedUnless(e.saveRevision(id)) },
+		description: "save a revision of " + id, cmd: &database.SaveRevision{ID: id}, apply: func(m *dbModel) error { return mustFailUnless(m.saveRevision(id)) },
 	}
 }
 
-func refusedUnless(done bool) error {
-	if !done {
-		return errRefused
+func mustFailUnless(valid bool) error {
+	if !valid {
+		return errMustFail
 	}
 	return nil
 }
 
 func (g *generator) hiLo() action {
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
-	return action{what: "reserve a HiLo range", cmd: cmd, apply: func(e *dbModel) error {
-		if cmd.Out.Low != e.hiLo+1 {
-			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, e.hiLo)
+	return action{description: "reserve a HiLo range", cmd: cmd, apply: func(m *dbModel) error {
+		if cmd.Out.Low != m.hiLo+1 {
+			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, m.hiLo)
 		}
-		e.hiLo = cmd.Out.High
-		e.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, e.hiLo), false)
+		m.hiLo = cmd.Out.High
+		m.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, m.hiLo), false)
 		return nil
 	}}
 }
@@ -242,36 +242,36 @@ func (g *generator) applyClusterTx() action {
 		id, collection := g.id()
 		w := database.ClusterTxWrite{ID: id}
 		if g.IntN(3) > 0 {
-			w.Data = putCommand(id, g.text(collection), docstore.Any()).In.Data
+			w.Data = putCommand(id, g.documentText(collection), docstore.Any()).In.Data
 		}
 		cmd.Writes = append(cmd.Writes, w)
 	}
-	return action{what: fmt.Sprint("cluster transaction ", index), cmd: cmd, apply: func(e *dbModel) error {
-		if index <= e.clusterTx {
+	return action{description: fmt.Sprint("cluster transaction ", index), cmd: cmd, apply: func(m *dbModel) error {
+		if index <= m.clusterTx {
 			return nil
 		}
-		e.clusterTx = index
+		m.clusterTx = index
 		for _, w := range cmd.Writes {
 			if w.Data == nil {
-				e.delete(w.ID)
+				m.delete(w.ID)
 				continue
 			}
 			text := string(w.Data.Text())
-			e.put(w.ID, collectionOf(w.ID), text, false)
+			m.put(w.ID, collectionForID(w.ID), text, false)
 		}
 		return nil
 	}}
 }
 
-func collectionOf(id string) string {
+func collectionForID(id string) string {
 	return map[byte]string{'u': "Users", 'o': "Orders", 'O': "Orders", 'x': docstore.EmptyCollection}[id[0]]
 }
 
-func (g *generator) name() string { return pick(g, "a.png", "A.png", "b", "ß ünï") }
+func (g *generator) attachmentName() string { return pick(g, "a.png", "A.png", "b", "ß ünï") }
 
 // attachmentContent draws from a small set of contents, so that they often repeat. One of them is
 // too long to be buffered until its command runs.
-func (g *generator) content() string {
+func (g *generator) attachmentContent() string {
 	length := pick(g, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
 	if g.IntN(20) == 0 {
 		length = 4*bundle.ChunkBytes + 3
@@ -283,29 +283,29 @@ func (g *generator) content() string {
 
 func (g *generator) attach() action {
 	id, _ := g.id()
-	attachment := attached{name: g.name(), contentType: pick(g, "", "x/y"), content: g.content()}
+	attachment := modelAttachment{name: g.attachmentName(), contentType: pick(g, "", "x/y"), content: g.attachmentContent()}
 	cmd := &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: attachment.name, ContentType: attachment.contentType}}
-	return action{what: fmt.Sprintf("attach %s to %s", attachment.name, id), cmd: cmd, uploads: []upload{{cmd, attachment.content}}, apply: func(e *dbModel) error {
+	return action{description: fmt.Sprintf("attach %s to %s", attachment.name, id), cmd: cmd, uploads: []upload{{cmd, attachment.content}}, apply: func(m *dbModel) error {
 		key := strings.ToLower(id)
-		if e.documents[key] == nil {
-			return errRefused
+		if m.documents[key] == nil {
+			return errMustFail
 		}
-		e.documents[key].beginWrite()
-		e.documents[key].attachments[strings.ToLower(attachment.name)] = attachment
-		e.endWrite(key)
+		m.documents[key].beginWrite()
+		m.documents[key].attachments[strings.ToLower(attachment.name)] = attachment
+		m.endWrite(key)
 		return nil
 	}}
 }
 
 func (g *generator) detach() action {
 	id, _ := g.id()
-	name := g.name()
-	return action{what: fmt.Sprintf("detach %s from %s", name, id), cmd: &database.DeleteAttachment{DocumentID: id, Name: name}, apply: func(e *dbModel) error {
+	name := g.attachmentName()
+	return action{description: fmt.Sprintf("detach %s from %s", name, id), cmd: &database.DeleteAttachment{DocumentID: id, Name: name}, apply: func(m *dbModel) error {
 		key, nameKey := strings.ToLower(id), strings.ToLower(name)
-		d := e.documents[key]
-		if c := e.conflicts[key]; c != nil {
+		d := m.documents[key]
+		if c := m.conflicts[key]; c != nil {
 			_, exists := c.document.attachments[nameKey]
-			return refusedUnless(!exists)
+			return mustFailUnless(!exists)
 		}
 		if d == nil {
 			return nil
@@ -313,50 +313,50 @@ func (g *generator) detach() action {
 		if _, exists := d.attachments[nameKey]; exists {
 			d.beginWrite()
 			delete(d.attachments, nameKey)
-			e.endWrite(key)
+			m.endWrite(key)
 		}
 		return nil
 	}}
 }
 
 // transferAttachment draws a copy or move of an attachment.
-func (g *generator) transfer() action {
+func (g *generator) transferAttachment() action {
 	from, _ := g.id()
 	to, _ := g.id()
-	in := bundle.AttachmentTransfer{DocumentID: from, Name: g.name(), ToID: to, ToName: g.name()}
+	in := bundle.AttachmentTransfer{DocumentID: from, Name: g.attachmentName(), ToID: to, ToName: g.attachmentName()}
 	var cmd database.Command = &database.CopyAttachment{In: in}
-	moves := g.IntN(2) == 0
-	if moves {
+	move := g.IntN(2) == 0
+	if move {
 		cmd = &database.MoveAttachment{In: in}
 	}
-	return action{what: fmt.Sprintf("copy or move attachment %+v, move %v", in, moves), cmd: cmd, apply: func(e *dbModel) error { return e.transfer(in, moves) }}
+	return action{description: fmt.Sprintf("copy or move attachment %+v, move %v", in, move), cmd: cmd, apply: func(m *dbModel) error { return m.transferAttachment(in, move) }}
 }
 
-func (m *dbModel) transfer(in bundle.AttachmentTransfer, moves bool) error {
+func (m *dbModel) transferAttachment(in bundle.AttachmentTransfer, move bool) error {
 	fromKey, toKey := strings.ToLower(in.DocumentID), strings.ToLower(in.ToID)
 	from, to := m.documents[fromKey], m.documents[toKey]
 	if from == nil || to == nil {
-		return errRefused
+		return errMustFail
 	}
 	key, newKey := strings.ToLower(in.Name), strings.ToLower(in.ToName)
-	one, exists := from.attachments[key]
+	attachment, exists := from.attachments[key]
 	_, taken := to.attachments[newKey]
-	if moves && from == to && key == newKey && in.Name != in.ToName {
+	if move && from == to && key == newKey && in.Name != in.ToName {
 		taken = false // only the casing changes
 	}
 	if !exists || taken {
-		return errRefused
+		return errMustFail
 	}
 	to.beginWrite()
-	if moves {
+	if move {
 		from.beginWrite()
 		delete(from.attachments, key)
 		if from != to {
 			m.endWrite(fromKey)
 		}
 	}
-	one.name = in.ToName
-	to.attachments[newKey] = one
+	attachment.name = in.ToName
+	to.attachments[newKey] = attachment
 	m.endWrite(toKey)
 	return nil
 }
@@ -370,14 +370,14 @@ func (g *generator) changeCounters() action {
 			Name: pick(g, "likes", "shares", "a/b"), Value: int64(g.IntN(19) - 9),
 		})
 	}
-	return action{what: fmt.Sprintf("counters of %s: %+v", id, cmd.Ops), cmd: cmd, apply: func(e *dbModel) error {
+	return action{description: fmt.Sprintf("counters of %s: %+v", id, cmd.Ops), cmd: cmd, apply: func(m *dbModel) error {
 		key := strings.ToLower(id)
-		d := e.documents[key]
+		d := m.documents[key]
 		if d == nil {
-			return errRefused
+			return errMustFail
 		}
 		d.beginWrite()
-		before := strings.Join(sorted(d.counters), ",")
+		before := strings.Join(sortedKeys(d.counters), ",")
 		for i, op := range cmd.Ops {
 			applyCounterOp(d.counters, op)
 			total, ok := d.counters[op.Name]
@@ -385,8 +385,8 @@ func (g *generator) changeCounters() action {
 				return fmt.Errorf("%+v: got %+v, want %d", op, out, total)
 			}
 		}
-		if before != strings.Join(sorted(d.counters), ",") {
-			e.endWrite(key)
+		if before != strings.Join(sortedKeys(d.counters), ",") {
+			m.endWrite(key)
 		}
 		return nil
 	}}
@@ -407,17 +407,17 @@ const minute = timeseries.Instant(60_000)
 
 // seriesStart is a full hour, several hours before the first action, so that policies see both
 // expired entries and incomplete intervals.
-const seriesBegin = timeseries.Instant(1_699_984_800_000)
+const seriesStart = timeseries.Instant(1_699_984_800_000)
 
-func (g *generator) at() timeseries.Instant {
-	return seriesBegin + minute*timeseries.Instant(g.IntN(400))
+func (g *generator) timestamp() timeseries.Instant {
+	return seriesStart + minute*timeseries.Instant(g.IntN(400))
 }
 
-func (g *generator) span() bundle.SeriesRange {
+func (g *generator) timeRange() bundle.SeriesRange {
 	if g.IntN(4) == 0 {
 		return bundle.SeriesRange{From: timeseries.InstantMin, To: timeseries.InstantMax}
 	}
-	from := g.at()
+	from := g.timestamp()
 	return bundle.SeriesRange{From: from, To: from + minute*timeseries.Instant(g.IntN(200))}
 }
 
@@ -425,7 +425,7 @@ func (g *generator) changeSeries() action {
 	id, _ := g.id()
 	cmd := &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes")}}
 	if g.IntN(4) == 0 {
-		cmd.In.Deletes = []bundle.SeriesRange{g.span()}
+		cmd.In.Deletes = []bundle.SeriesRange{g.timeRange()}
 	}
 	var list []timeseries.Entry
 	if n := pick(g, 0, 1, 5, 200); n > 0 {
@@ -433,7 +433,7 @@ func (g *generator) changeSeries() action {
 		// drawing each entry from rapid would make shrinking too slow
 		random := rand.New(rand.NewPCG(uint64(seed), 5))
 		for range n {
-			list = append(list, timeseries.Entry{At: seriesBegin + minute*timeseries.Instant(random.IntN(400)), Values: []float64{float64(random.IntN(1000))}})
+			list = append(list, timeseries.Entry{At: seriesStart + minute*timeseries.Instant(random.IntN(400)), Values: []float64{float64(random.IntN(1000))}})
 		}
 	}
 	if cmd.In.Name == "INC:Likes" {
@@ -442,8 +442,8 @@ func (g *generator) changeSeries() action {
 		cmd.In.Appends = list
 	}
 	return action{
-		what: fmt.Sprintf("series %s of %s: %d deletes, %d entries", cmd.In.Name, id, len(cmd.In.Deletes), len(list)), cmd: cmd,
-		apply: func(e *dbModel) error { return e.changeSeries(&cmd.In) },
+		description: fmt.Sprintf("series %s of %s: %d deletes, %d entries", cmd.In.Name, id, len(cmd.In.Deletes), len(list)), cmd: cmd,
+		apply: func(m *dbModel) error { return m.changeSeries(&cmd.In) },
 	}
 }
 
@@ -451,31 +451,31 @@ func (m *dbModel) changeSeries(in *bundle.SeriesChange) error {
 	key := strings.ToLower(in.ID)
 	d := m.documents[key]
 	if d == nil {
-		return errRefused
+		return errMustFail
 	}
 	d.beginWrite()
-	s, existed := d.series[in.Name]
+	series, existed := d.series[in.Name]
 	if !existed {
-		s = entries{}
+		series = entries{}
 	}
 	for _, r := range in.Deletes {
-		for at := range s {
+		for at := range series {
 			if at >= r.From && at <= r.To {
-				delete(s, at)
+				delete(series, at)
 			}
 		}
 	}
-	for _, one := range in.Appends {
-		s[one.At] = one.Values
+	for _, entry := range in.Appends {
+		series[entry.At] = entry.Values
 	}
-	for _, one := range in.Increments {
-		sum := one.Values[0]
-		if before := s[one.At]; before != nil {
+	for _, entry := range in.Increments {
+		sum := entry.Values[0]
+		if before := series[entry.At]; before != nil {
 			sum += before[0]
 		}
-		s[one.At] = []float64{sum}
+		series[entry.At] = []float64{sum}
 	}
-	m.storeSeries(key, in.Name, s, existed)
+	m.storeSeries(key, in.Name, series, existed)
 	return nil
 }
 
@@ -494,11 +494,11 @@ func (m *dbModel) storeSeries(key, name string, s entries, existed bool) {
 func (g *generator) copySeries() action {
 	from, _ := g.id()
 	to, _ := g.id()
-	in := bundle.SeriesCopy{ID: from, Name: "HR", TargetID: to, TargetName: "HRV", Range: g.span()}
-	return action{what: fmt.Sprintf("copy series %+v", in), cmd: &database.CopySeries{In: in}, apply: func(e *dbModel) error {
-		source, target := e.documents[strings.ToLower(from)], e.documents[strings.ToLower(to)]
+	in := bundle.SeriesCopy{ID: from, Name: "HR", TargetID: to, TargetName: "HRV", Range: g.timeRange()}
+	return action{description: fmt.Sprintf("copy series %+v", in), cmd: &database.CopySeries{In: in}, apply: func(m *dbModel) error {
+		source, target := m.documents[strings.ToLower(from)], m.documents[strings.ToLower(to)]
 		if source == nil || target == nil {
-			return errRefused
+			return errMustFail
 		}
 		target.beginWrite()
 		s, existed := target.series["HRV"]
@@ -510,7 +510,7 @@ func (g *generator) copySeries() action {
 				s[at] = v
 			}
 		}
-		e.storeSeries(strings.ToLower(to), "HRV", s, existed)
+		m.storeSeries(strings.ToLower(to), "HRV", s, existed)
 		return nil
 	}}
 }
@@ -518,14 +518,14 @@ func (g *generator) copySeries() action {
 // invalid draws a command that is rejected, if possible after it has already changed something.
 func (g *generator) invalid() action {
 	id, _ := g.id()
-	always := func(*dbModel) error { return errRefused }
+	alwaysFails := func(*dbModel) error { return errMustFail }
 	if g.IntN(2) == 0 {
-		return action{what: "a counter without a name", apply: always, cmd: &database.ChangeCounters{ID: id, Ops: []counter.Op{
+		return action{description: "a counter without a name", apply: alwaysFails, cmd: &database.ChangeCounters{ID: id, Ops: []counter.Op{
 			{Kind: counter.Increment, Name: "likes", Value: 1}, {Kind: counter.Increment, Value: 1},
 		}}}
 	}
-	return action{what: "an entry without values", apply: always, cmd: &database.ChangeSeries{In: bundle.SeriesChange{
-		ID: id, Name: "HR", Deletes: []bundle.SeriesRange{g.span()}, Appends: []timeseries.Entry{{At: 1}},
+	return action{description: "an entry without values", apply: alwaysFails, cmd: &database.ChangeSeries{In: bundle.SeriesChange{
+		ID: id, Name: "HR", Deletes: []bundle.SeriesRange{g.timeRange()}, Appends: []timeseries.Entry{{At: 1}},
 	}}}
 }
 
@@ -533,32 +533,32 @@ func (g *generator) invalid() action {
 func (g *generator) patch() action {
 	id, _ := g.id()
 	n := g.IntN(1000)
-	cmd := patchOf(id, `this.n = args.n`, fmt.Sprintf(`{"n":%d}`, n))
+	cmd := patchCommand(id, `this.n = args.n`, fmt.Sprintf(`{"n":%d}`, n))
 	if g.IntN(2) == 0 {
 		cmd.In.Change.Script = `incrementCounter(this, 'likes', args.n + 1)`
-		return action{what: "patch a counter of " + id, cmd: cmd, apply: func(e *dbModel) error {
+		return action{description: "patch a counter of " + id, cmd: cmd, apply: func(m *dbModel) error {
 			key := strings.ToLower(id)
-			if e.inConflict(id) {
-				return errRefused
+			if m.inConflict(id) {
+				return errMustFail
 			}
-			if d := e.documents[key]; d != nil {
+			if d := m.documents[key]; d != nil {
 				d.beginWrite()
 				_, existed := d.counters["likes"]
 				if d.counters["likes"] += int64(n) + 1; !existed {
-					e.endWrite(key)
+					m.endWrite(key)
 				}
 			}
 			return nil
 		}}
 	}
-	return action{what: "patch " + id, cmd: cmd, apply: func(e *dbModel) error {
-		d := e.documents[strings.ToLower(id)]
+	return action{description: "patch " + id, cmd: cmd, apply: func(m *dbModel) error {
+		d := m.documents[strings.ToLower(id)]
 		if d == nil {
-			return refusedUnless(!e.inConflict(id))
+			return mustFailUnless(!m.inConflict(id))
 		}
 		_, rest, _ := strings.Cut(d.text, ",")
 		if text := fmt.Sprintf(`{"n":%d,%s`, n, rest); text != d.text {
-			e.put(id, d.collection, text, false)
+			m.put(id, d.collection, text, false)
 		}
 		return nil
 	}}
@@ -567,54 +567,54 @@ func (g *generator) patch() action {
 // batch draws several actions that run as one batch, sometimes with a read set.
 func (g *generator) batch() action {
 	cmd := &database.Batch{}
-	whole := action{cmd: cmd}
+	combined := action{cmd: cmd}
 	var parts []action
 	for range 2 + g.IntN(6) {
-		one := g.single()
-		parts = append(parts, one)
-		cmd.Commands = append(cmd.Commands, one.cmd)
-		whole.uploads = append(whole.uploads, one.uploads...)
-		whole.what += one.what + "; "
+		part := g.single()
+		parts = append(parts, part)
+		cmd.Commands = append(cmd.Commands, part.cmd)
+		combined.uploads = append(combined.uploads, part.uploads...)
+		combined.description += part.description + "; "
 	}
-	reads := g.IntN(6)
+	readKind := g.IntN(6)
 	id, _ := g.id()
-	switch reads {
+	switch readKind {
 	case 0:
 		cmd.Reads.Documents = []database.ReadDocument{{ID: id, Seen: docstore.Missing()}}
 	case 1:
 		cmd.Reads.Prefixes = []string{id}
 	case 2:
-		cmd.Reads.Collections = []string{collectionOf(id)}
+		cmd.Reads.Collections = []string{collectionForID(id)}
 	}
-	whole.what = fmt.Sprintf("batch with reads %+v: %s", cmd.Reads, whole.what)
-	whole.apply = func(e *dbModel) error {
-		if e.readSetChanged(reads, id) {
-			return errRefused
+	combined.description = fmt.Sprintf("batch with reads %+v: %s", cmd.Reads, combined.description)
+	combined.apply = func(m *dbModel) error {
+		if m.readSetChanged(readKind, id) {
+			return errMustFail
 		}
-		for _, one := range parts {
-			if err := one.apply(e); err != nil {
+		for _, part := range parts {
+			if err := part.apply(m); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	return whole
+	return combined
 }
 
 // readSetChanged reports whether a batch's read set is violated. The batch claims to have seen
 // nothing under a document ID (readKind 0), a prefix (1) or a collection (2). For the last two,
 // deleted documents count too. Other kinds mean that the batch has no read set.
-func (m *dbModel) readSetChanged(reads int, id string) bool {
+func (m *dbModel) readSetChanged(readKind int, id string) bool {
 	key := strings.ToLower(id)
-	if reads == 0 {
+	if readKind == 0 {
 		return m.documents[key] != nil || m.conflicts[key] != nil
 	}
-	if m.purged && reads <= 2 {
+	if m.purged && readKind <= 2 {
 		return true
 	}
-	keys := slices.Concat(sorted(m.documents), sorted(m.tombstones), sorted(m.conflicts))
+	keys := slices.Concat(sortedKeys(m.documents), sortedKeys(m.tombstones), sortedKeys(m.conflicts))
 	for _, other := range keys {
-		if reads == 1 && strings.HasPrefix(other, key) || reads == 2 && other[0] == key[0] {
+		if readKind == 1 && strings.HasPrefix(other, key) || readKind == 2 && other[0] == key[0] {
 			return true
 		}
 	}

@@ -47,12 +47,12 @@ func (g *generator) addConflict() action {
 		id, collection := g.id()
 		g.lastRemote = remoteWrite{number: g.lastRemote.number + 1, id: id, replica: pick(g, "B", "C")}
 		if g.IntN(4) > 0 {
-			g.lastRemote.text = g.text(collection)
+			g.lastRemote.text = g.documentText(collection)
 		}
 	}
 	remote := g.lastRemote
 	v := docstore.Version{Deleted: remote.text == "", Document: docstore.Document{
-		ID: remote.id, Collection: collectionOf(remote.id),
+		ID: remote.id, Collection: collectionForID(remote.id),
 		ChangeVector: fmt.Sprintf("%s:%d-%s123456789012345678901", remote.replica, remote.number, remote.replica),
 		LastModified: time.Unix(1_600_000_000, 0),
 	}}
@@ -60,8 +60,8 @@ func (g *generator) addConflict() action {
 		v.Data = putCommand(remote.id, remote.text, docstore.Any()).In.Data
 	}
 	cmd := &database.AddConflict{In: v}
-	return action{what: fmt.Sprintf("remote write of %s, deleted %v, from %s", remote.id, v.Deleted, v.ChangeVector), cmd: cmd, apply: func(e *dbModel) error {
-		if added := e.addConflict(remote); added != cmd.Added {
+	return action{description: fmt.Sprintf("remote write of %s, deleted %v, from %s", remote.id, v.Deleted, v.ChangeVector), cmd: cmd, apply: func(m *dbModel) error {
+		if added := m.addConflict(remote); added != cmd.Added {
 			return fmt.Errorf("AddConflict.Added = %v, want %v", cmd.Added, added)
 		}
 		return nil
@@ -72,25 +72,25 @@ func (g *generator) addConflict() action {
 // ID.
 func (m *dbModel) addConflict(remote remoteWrite) (added bool) {
 	key := strings.ToLower(remote.id)
-	d, c := m.documents[key], m.conflicts[key]
-	deleted, wasDeleted := m.tombstones[key]
+	d, conflict := m.documents[key], m.conflicts[key]
+	deletedID, wasDeleted := m.tombstones[key]
 	from := remoteKey{key, remote.replica}
-	if d == nil && c == nil && !wasDeleted || remote.number <= m.remoteSeen[from] {
+	if d == nil && conflict == nil && !wasDeleted || remote.number <= m.remoteSeen[from] {
 		return false
 	}
 	m.remoteSeen[from] = remote.number
 	switch {
 	case d != nil:
-		c = &modelConflict{document: d, versions: []modelVersion{{text: d.text, version: d.version}}}
+		conflict = &modelConflict{document: d, versions: []modelVersion{{text: d.text, version: d.version}}}
 	case wasDeleted:
-		c = &modelConflict{document: newModelDocument(deleted, collectionOf(deleted)), versions: []modelVersion{{}}}
+		conflict = &modelConflict{document: newModelDocument(deletedID, collectionForID(deletedID)), versions: []modelVersion{{}}}
 	}
 	delete(m.documents, key)
 	delete(m.tombstones, key)
-	m.conflicts[key] = c
+	m.conflicts[key] = conflict
 	m.writes++
-	c.versions = slices.DeleteFunc(c.versions, func(old modelVersion) bool { return old.replica == remote.replica })
-	c.versions = append(c.versions, modelVersion{replica: remote.replica, text: remote.text, version: -remote.number})
+	conflict.versions = slices.DeleteFunc(conflict.versions, func(old modelVersion) bool { return old.replica == remote.replica })
+	conflict.versions = append(conflict.versions, modelVersion{replica: remote.replica, text: remote.text, version: -remote.number})
 	return true
 }
 
@@ -106,7 +106,7 @@ func (m *dbModel) resolveConflict(key string) (wasInConflict bool) {
 	if m.noConflictRevisions {
 		return true
 	}
-	c.document.revised = true
+	c.document.hasRevisions = true
 	for _, v := range c.versions {
 		known := slices.ContainsFunc(m.revisions[key], func(r modelRevision) bool { return r.version == v.version })
 		if v.text == "" || known {
@@ -122,7 +122,7 @@ func (m *dbModel) resolveConflict(key string) (wasInConflict bool) {
 	return true
 }
 
-func (c *modelConflict) string() string {
+func (c *modelConflict) dump() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "conflict about %s in %s\n", c.document.id, c.document.collection)
 	for _, v := range c.versions {
@@ -140,9 +140,9 @@ func versionText(text string) string {
 }
 
 // conflicts dumps the versions of all documents in conflict.
-func (du *dumper) conflicts() error {
+func (dump *dumper) conflicts() error {
 	versions := map[string][]docstore.Version{}
-	for v, err := range du.store.VersionsSince(du.tx, 0) {
+	for v, err := range dump.store.VersionsSince(dump.tx, 0) {
 		if err != nil {
 			return err
 		}
@@ -150,20 +150,20 @@ func (du *dumper) conflicts() error {
 		versions[key] = append(versions[key], v)
 	}
 	for _, key := range slices.Sorted(maps.Keys(versions)) {
-		if _, _, err := du.store.Get(du.tx, key); err == nil {
+		if _, _, err := dump.store.Get(dump.tx, key); err == nil {
 			return fmt.Errorf("Get(%s) succeeded, want an error because the document is in conflict", key)
 		}
 		first := &versions[key][0]
-		fmt.Fprintf(&du.text, "conflict about %s in %s\n", first.ID, first.Collection)
-		var lists docstore.Extensions
+		fmt.Fprintf(&dump.text, "conflict about %s in %s\n", first.ID, first.Collection)
+		var extensions docstore.Extensions
 		for _, v := range versions[key] {
-			fmt.Fprintf(&du.text, "  version %s\n", versionText(string(v.Data.Text())))
-			du.stamp("  version", v.Etag, v.ChangeVector)
+			fmt.Fprintf(&dump.text, "  version %s\n", versionText(string(v.Data.Text())))
+			dump.writeVersion("  version", v.Etag, v.ChangeVector)
 			if v.Extensions.Flags() != 0 {
-				lists = v.Extensions
+				extensions = v.Extensions
 			}
 		}
-		if err := du.extensions(first.ID, lists.Attachments); err != nil {
+		if err := dump.extensions(first.ID, extensions.Attachments); err != nil {
 			return fmt.Errorf("%s, in conflict: %w", key, err)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 // cloneAsImported returns the model of an imported copy. It has no record of deletes, remote writes
 // or cluster-wide transactions.
-func (m *dbModel) imported() *dbModel {
+func (m *dbModel) cloneAsImported() *dbModel {
 	c := m.clone()
 	c.tombstones, c.remoteSeen, c.clusterTx, c.purged = map[string]string{}, map[remoteKey]int{}, 0, false
 	return c
@@ -31,11 +31,11 @@ func (h *harness) migrate() {
 	// Deletes reach the rollup series only in the next background pass, and an export does not
 	// carry the pending ones.
 	h.runBackgroundJobs()
-	for _, key := range sorted(h.want.conflicts) { // an import would give the versions new change vectors
+	for _, key := range sortedKeys(h.model.conflicts) { // an import would give the versions new change vectors
 		h.must("resolve a conflict", h.db.Do(context.Background(), &database.Delete{ID: key}))
-		h.want.delete(key)
+		h.model.delete(key)
 	}
-	h.actions = append(h.actions, "migrate")
+	h.actionLog = append(h.actionLog, "migrate")
 	old := h.db
 	h.migrations++
 	h.options.FS, h.options.DatabaseID = memfs.New(memfs.WithoutCrashes()), fmt.Sprintf("%022d", h.migrations)
@@ -54,7 +54,7 @@ func (h *harness) migrate() {
 		h.must("copy", fmt.Errorf("problems: %+v", report))
 	}
 	h.must("close the original", old.Close())
-	h.db, h.leases, h.want = db, nil, h.want.imported()
+	h.db, h.leases, h.model = db, nil, h.model.cloneAsImported()
 	h.applyPolicies()
 }
 
@@ -62,15 +62,15 @@ func (h *harness) migrate() {
 // everything except documents in conflict and the data that the cluster stores.
 func exportAndImport(from, to *database.DB, now time.Time) (transfer.Report, error) {
 	ctx := context.Background()
-	o := dump.DefaultOptions()
-	o.OperateOnTypes = dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Attachments,
+	options := dump.DefaultOptions()
+	options.OperateOnTypes = dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Attachments,
 		dump.CounterGroups, dump.TimeSeries, dump.Tombstones)
 	ignoreProgress := func(transfer.Report) {}
 
 	var file bytes.Buffer
-	export := transfer.ExportOptions{Options: o, Form: dump.Dump, Now: now}
+	export := transfer.ExportOptions{Options: options, Form: dump.Dump, Now: now}
 	if report, err := transfer.Export(ctx, from, nil, &file, export, ignoreProgress); err != nil {
 		return report, err
 	}
-	return transfer.Import(ctx, to, nil, &file, transfer.ImportOptions{Options: o, Now: now}, ignoreProgress)
+	return transfer.Import(ctx, to, nil, &file, transfer.ImportOptions{Options: options, Now: now}, ignoreProgress)
 }

@@ -22,48 +22,48 @@ type recordedRun struct {
 	options database.Options // without a disk
 	disk    *memfs.FS
 	states  []*dbModel // the expected state after each number of actions
-	texts   []string   // the dump of each element of states
+	dumps   []string   // the dump of each element of states
 	// for each action, the number of disk operations when it started and when it was acknowledged
-	began, acked []int
-	end          generator // the generator after the last action
+	started, acked []int
+	finalGenerator generator // the generator after the last action
 }
 
 // recordRun runs actions drawn from seed. Every third seed uses encryption, and every second one
 // compression.
 func recordRun(t *testing.T, seed uint64, actions int) *recordedRun {
 	t.Helper()
-	c := &recordedRun{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
-	l := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), want: newDBModel(), options: modelOptions(c.disk)}
+	run := &recordedRun{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
+	h := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), model: newDBModel(), options: modelOptions(run.disk)}
 	keep := int64(2)
-	l.want.policy = &docstore.RevisionPolicy{Keep: &keep, PurgeOnDelete: seed%4 == 0}
-	l.compress = docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true}
+	h.model.policy = &docstore.RevisionPolicy{Keep: &keep, PurgeOnDelete: seed%4 == 0}
+	h.compress = docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true}
 	if seed%3 == 0 {
-		l.options.Encryption = storagetest.Encryption(0, 1)
+		h.options.Encryption = storagetest.Encryption(0, 1)
 	}
-	c.options = l.options
-	l.open()
-	c.addState(l)
+	run.options = h.options
+	h.open()
+	run.addState(h)
 	for range actions {
-		c.began = append(c.began, c.disk.OpCount())
-		l.runAlone(l.gen.next())
-		c.acked = append(c.acked, c.disk.OpCount())
-		c.addState(l)
-		l.db.WaitCleaned() // so that a seed always produces the same disk operations
-		switch l.gen.IntN(10) {
+		run.started = append(run.started, run.disk.OpCount())
+		h.runAlone(h.gen.next())
+		run.acked = append(run.acked, run.disk.OpCount())
+		run.addState(h)
+		h.db.WaitCleaned() // so that a seed always produces the same disk operations
+		switch h.gen.IntN(10) {
 		case 0:
-			must(t, l.db.Env().Flush())
+			must(t, h.db.Env().Flush())
 		case 1:
-			must(t, l.db.Env().Flush())
-			must(t, l.db.Env().Sync())
+			must(t, h.db.Env().Flush())
+			must(t, h.db.Env().Sync())
 		}
 	}
-	must(t, l.db.Close())
-	c.end = *l.gen
-	return c
+	must(t, h.db.Close())
+	run.finalGenerator = *h.gen
+	return run
 }
 
-func (r *recordedRun) addState(l *harness) {
-	r.states, r.texts = append(r.states, l.want), append(r.texts, l.want.text())
+func (r *recordedRun) addState(h *harness) {
+	r.states, r.dumps = append(r.states, h.model), append(r.dumps, h.model.dump())
 }
 
 // After a power cut, all acknowledged writes of documents and extensions are present. Each batch is
@@ -76,54 +76,54 @@ func TestDatabase_SurvivesPowerCut(t *testing.T) {
 	if testing.Short() {
 		images = 100
 	}
-	images = max(images, int(numberFrom("ROOKERY_CRASH_IMAGES", 0))/50)
-	seed := numberFrom("ROOKERY_CRASH_SEED", 1)
+	images = max(images, int(envUint("ROOKERY_CRASH_IMAGES", 0))/50)
+	seed := envUint("ROOKERY_CRASH_SEED", 1)
 	for done := 0; done < images; seed++ {
-		c := recordRun(t, seed, 80)
+		run := recordRun(t, seed, 80)
 		n := min(images-done, 100)
 		done += n
-		random, modes, ops := rand.New(rand.NewPCG(seed, 2)), memfs.CrashModes(), c.disk.OpCount()+1
+		random, modes, ops := rand.New(rand.NewPCG(seed, 2)), memfs.CrashModes(), run.disk.OpCount()+1
 		for i := range n {
-			c.recover(t, i*ops/n, modes[i%len(modes)], random)
+			run.checkRecovery(t, i*ops/n, modes[i%len(modes)], random)
 		}
 	}
 }
 
 // checkRecovery opens the disk image after a power cut at operation op, checks that it holds an
 // allowed state, and continues the history on it.
-func (r *recordedRun) recover(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
+func (r *recordedRun) checkRecovery(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
 	t.Helper()
 	crashSeed := random.Uint64()
 	name := fmt.Sprintf("%s, operation %d, %v %#x", r.name, op, mode, crashSeed)
-	l := &harness{t: t, gen: newGenerator(random), options: r.options}
-	l.options.FS = r.disk.CrashAt(op, mode, crashSeed)
-	answered, begun := answeredAndBegun(r.acked, r.began, op)
-	l.want = r.states[answered]
-	l.open()
-	must(t, l.db.View(func(tx *storage.ReadTx) error {
-		found, err := dumpDatabase(tx, l.db.Store(), false)
+	h := &harness{t: t, gen: newGenerator(random), options: r.options}
+	h.options.FS = r.disk.CrashAt(op, mode, crashSeed)
+	acked, started := countAckedAndStarted(r.acked, r.started, op)
+	h.model = r.states[acked]
+	h.open()
+	must(t, h.db.View(func(tx *storage.ReadTx) error {
+		found, err := dumpDatabase(tx, h.db.Store(), false)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		at := slices.Index(r.texts[answered:begun+1], found)
-		if at < 0 {
-			t.Fatalf("%s: the recovered state is none of the %d allowed states (-found +acknowledged):\n%s", name, begun+1-answered,
-				clip(cmp.Diff(found, r.texts[answered])))
+		offset := slices.Index(r.dumps[acked:started+1], found)
+		if offset < 0 {
+			t.Fatalf("%s: the recovered state is none of the %d allowed states (-found +acknowledged):\n%s", name, started+1-acked,
+				truncate(cmp.Diff(found, r.dumps[acked])))
 		}
-		l.want = r.states[answered+at]
-		wantNoProblems(t, name, l.db, tx)
+		h.model = r.states[acked+offset]
+		wantNoProblems(t, name, h.db, tx)
 		return nil
 	}))
-	l.actions = append(l.actions, name)
-	l.gen.clusterTx, l.gen.now, l.gen.lastRemote = l.want.clusterTx, r.end.now, r.end.lastRemote
-	l.runBackgroundJobs() // must finish interrupted work without repeating any
+	h.actionLog = append(h.actionLog, name)
+	h.gen.clusterTx, h.gen.now, h.gen.lastRemote = h.model.clusterTx, r.finalGenerator.now, r.finalGenerator.lastRemote
+	h.runBackgroundJobs() // must finish interrupted work without repeating any
 	for range 3 {
-		l.runAlone(l.gen.next())
+		h.runAlone(h.gen.next())
 	}
-	l.check()
+	h.check()
 	if op%4 == 0 {
-		l.want = l.want.clone()
-		l.clear()
+		h.model = h.model.clone()
+		h.deleteAll()
 	}
-	must(t, l.db.Close())
+	must(t, h.db.Close())
 }

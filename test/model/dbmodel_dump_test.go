@@ -21,18 +21,18 @@ import (
 
 // dumper writes the contents of a database as text, using the same read methods as requests.
 type dumper struct {
-	store    *bundle.Store
-	tx       *storage.ReadTx
-	vectors  bool // include etags and change vectors
-	text     strings.Builder
-	contents map[blob.Hash]bool // the contents that have been verified
+	store        *bundle.Store
+	tx           *storage.ReadTx
+	withVersions bool // include etags and change vectors
+	text         strings.Builder
+	verified     map[blob.Hash]bool // the contents that have been verified
 }
 
 // dumpDatabase returns the contents in the same form as dbModel.dump. If withVersions is true, the
 // dump also has etags and change vectors, so it distinguishes databases that were written
 // differently.
-func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string, error) {
-	s := &dumper{store: store, tx: tx, vectors: vectors, contents: map[blob.Hash]bool{}}
+func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, withVersions bool) (string, error) {
+	dump := &dumper{store: store, tx: tx, withVersions: withVersions, verified: map[blob.Hash]bool{}}
 	ids := map[string]string{}
 	for d, err := range store.Since(tx, 0, 0) {
 		if err != nil {
@@ -40,12 +40,12 @@ func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string
 		}
 		ids[strings.ToLower(d.ID)] = d.ID
 	}
-	for _, key := range sorted(ids) {
-		if err := s.document(ids[key]); err != nil {
+	for _, key := range sortedKeys(ids) {
+		if err := dump.document(ids[key]); err != nil {
 			return "", fmt.Errorf("document %s: %w", key, err)
 		}
 	}
-	if err := s.conflicts(); err != nil {
+	if err := dump.conflicts(); err != nil {
 		return "", err
 	}
 	deleted := map[string]string{}
@@ -55,59 +55,59 @@ func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string
 		}
 		deleted[strings.ToLower(d.ID)] = d.ID
 	}
-	err := errors.Join(s.revisions(), s.counts(int64(len(ids)), deleted))
-	return s.text.String(), err
+	err := errors.Join(dump.revisions(), dump.counts(int64(len(ids)), deleted))
+	return dump.text.String(), err
 }
 
-func (du *dumper) stamp(what string, etag int64, vector string) {
-	if du.vectors {
-		fmt.Fprintf(&du.text, "%s: %d, %s\n", what, etag, vector)
+func (dump *dumper) writeVersion(label string, etag int64, vector string) {
+	if dump.withVersions {
+		fmt.Fprintf(&dump.text, "%s: %d, %s\n", label, etag, vector)
 	}
 }
 
-func (du *dumper) document(id string) error {
-	d, ok, err := du.store.Get(du.tx, strings.ToUpper(id))
+func (dump *dumper) document(id string) error {
+	doc, ok, err := dump.store.Get(dump.tx, strings.ToUpper(id))
 	if err != nil || !ok {
 		return fmt.Errorf("Get: found = %v, want true; error: %w", ok, err)
 	}
 	saved := false
-	for r, err := range du.store.Revisions(du.tx, id) {
+	for r, err := range dump.store.Revisions(dump.tx, id) {
 		if err != nil {
 			return err
 		}
-		saved = r.ChangeVector == d.ChangeVector
+		saved = r.ChangeVector == doc.ChangeVector
 		break
 	}
-	fmt.Fprintf(&du.text, "document %s in %s, revised %v, saved %v: %s\n", d.ID, d.Collection, d.Flags&docstore.HasRevisions != 0, saved, d.Data.Text())
-	du.stamp("document", d.Etag, d.ChangeVector)
-	return du.extensions(id, d.Extensions.Attachments)
+	fmt.Fprintf(&dump.text, "document %s in %s, revised %v, saved %v: %s\n", doc.ID, doc.Collection, doc.Flags&docstore.HasRevisions != 0, saved, doc.Data.Text())
+	dump.writeVersion("document", doc.Etag, doc.ChangeVector)
+	return dump.extensions(id, doc.Extensions.Attachments)
 }
 
 // extensions dumps the extensions of a document with the given attachment list.
-func (du *dumper) extensions(id string, attachments []byte) error {
+func (dump *dumper) extensions(id string, attachments []byte) error {
 	list, err := attachment.ParseList(attachments)
 	if err != nil {
 		return err
 	}
 	for _, listed := range list {
-		a, ok, err := du.store.Attachment(du.tx, id, listed.Name)
+		a, ok, err := dump.store.Attachment(dump.tx, id, listed.Name)
 		if err != nil || !ok || a.Hash != listed.Hash {
 			return fmt.Errorf("attachment %s: found = %v, hash = %s, want it found with the listed hash; error: %w", listed.Name, ok, a.Hash, err)
 		}
-		if err := du.verifyContent(a.Hash); err != nil {
+		if err := dump.verifyContent(a.Hash); err != nil {
 			return err
 		}
-		fmt.Fprintf(&du.text, "  attachment %s\n", attachmentText(&a))
-		du.stamp("  attachment", a.Etag, a.ChangeVector)
+		fmt.Fprintf(&dump.text, "  attachment %s\n", attachmentText(&a))
+		dump.writeVersion("  attachment", a.Etag, a.ChangeVector)
 	}
-	for c, err := range du.store.Counters(du.tx, id) {
+	for c, err := range dump.store.Counters(dump.tx, id) {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(&du.text, "  counter %s: %d\n", c.Name, c.Total)
-		du.stamp("  counter", c.Etag, c.ChangeVector)
+		fmt.Fprintf(&dump.text, "  counter %s: %d\n", c.Name, c.Total)
+		dump.writeVersion("  counter", c.Etag, c.ChangeVector)
 	}
-	return du.series(id)
+	return dump.series(id)
 }
 
 func attachmentText(a *attachment.Attachment) string {
@@ -115,12 +115,12 @@ func attachmentText(a *attachment.Attachment) string {
 }
 
 // verifyContent reads a content once, and checks its hash.
-func (du *dumper) verifyContent(h blob.Hash) error {
-	if du.contents[h] {
+func (dump *dumper) verifyContent(h blob.Hash) error {
+	if dump.verified[h] {
 		return nil
 	}
-	du.contents[h] = true
-	r, err := du.store.Blobs().Open(du.tx, h)
+	dump.verified[h] = true
+	r, err := dump.store.Blobs().Open(dump.tx, h)
 	if err != nil {
 		return err
 	}
@@ -134,43 +134,43 @@ func (du *dumper) verifyContent(h blob.Hash) error {
 	return nil
 }
 
-func (du *dumper) series(id string) error {
-	for r, err := range du.store.SeriesOf(du.tx, id) {
+func (dump *dumper) series(id string) error {
+	for r, err := range dump.store.SeriesRecords(dump.tx, id) {
 		if err != nil {
 			return err
 		}
-		view, record, ok, err := du.store.Series(du.tx, id, strings.ToUpper(r.Name))
+		view, record, ok, err := dump.store.Series(dump.tx, id, strings.ToUpper(r.Name))
 		if err != nil || !ok || record.Entries != r.Entries {
 			return fmt.Errorf("series %s: found = %v with %d entries, want it found with %d; error: %w", r.Name, ok, record.Entries, r.Entries, err)
 		}
-		fmt.Fprintf(&du.text, "  series %s:", r.Name)
+		fmt.Fprintf(&dump.text, "  series %s:", r.Name)
 		// Page sums the increments of all replicas
 		for e, err := range view.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(&du.text, " %d=%v", e.At, e.Values)
+			fmt.Fprintf(&dump.text, " %d=%v", e.At, e.Values)
 		}
-		du.text.WriteString("\n")
+		dump.text.WriteString("\n")
 	}
 	return nil
 }
 
 // revisions dumps the revisions of all documents, including deleted ones.
-func (du *dumper) revisions() error {
+func (dump *dumper) revisions() error {
 	ids := map[string]bool{}
-	for r, err := range du.store.RevisionsSince(du.tx, 0) {
+	for r, err := range dump.store.RevisionsSince(dump.tx, 0) {
 		if err != nil {
 			return err
 		}
 		ids[strings.ToLower(r.ID)] = true
 	}
-	for _, key := range sorted(ids) {
-		for r, err := range du.store.Revisions(du.tx, key) {
+	for _, key := range sortedKeys(ids) {
+		for r, err := range dump.store.Revisions(dump.tx, key) {
 			if err != nil {
 				return err
 			}
-			if err := du.revision(key, &r); err != nil {
+			if err := dump.revision(key, &r); err != nil {
 				return fmt.Errorf("revision of %s at %s: %w", key, r.ChangeVector, err)
 			}
 		}
@@ -178,18 +178,18 @@ func (du *dumper) revisions() error {
 	return nil
 }
 
-func (du *dumper) revision(key string, r *docstore.Document) error {
+func (dump *dumper) revision(key string, r *docstore.Document) error {
 	list, err := attachment.ParseList(r.Extensions.Attachments)
 	if err != nil {
 		return err
 	}
 	var texts []string
 	for _, listed := range list {
-		a, ok, err := du.store.AttachmentOfRevision(du.tx, key, listed.Name, r.ChangeVector)
+		a, ok, err := dump.store.RevisionAttachment(dump.tx, key, listed.Name, r.ChangeVector)
 		if err != nil || !ok || a.Hash != listed.Hash {
 			return fmt.Errorf("attachment %s: found = %v, hash = %s, want it found with the listed hash; error: %w", listed.Name, ok, a.Hash, err)
 		}
-		if err := du.verifyContent(a.Hash); err != nil {
+		if err := dump.verifyContent(a.Hash); err != nil {
 			return err
 		}
 		texts = append(texts, attachmentText(&listed))
@@ -198,22 +198,22 @@ func (du *dumper) revision(key string, r *docstore.Document) error {
 	if r.Flags&docstore.DeleteRevision != 0 {
 		deleted = "deleted "
 	}
-	fmt.Fprintf(&du.text, "revision of %s: %s%s", key, deleted,
+	fmt.Fprintf(&dump.text, "revision of %s: %s%s", key, deleted,
 		revisionText(string(r.Data.Text()), texts, string(r.Extensions.Counters), string(r.Extensions.TimeSeries)))
-	du.stamp("revision", r.Etag, r.ChangeVector)
+	dump.writeVersion("revision", r.Etag, r.ChangeVector)
 	return nil
 }
 
 // counts dumps the tombstones and the stored counts. documents is the actual number of documents.
-func (du *dumper) counts(documents int64, deleted map[string]string) error {
-	for _, key := range sorted(deleted) {
-		fmt.Fprintf(&du.text, "tombstone %s\n", deleted[key])
+func (dump *dumper) counts(documents int64, deleted map[string]string) error {
+	for _, key := range sortedKeys(deleted) {
+		fmt.Fprintf(&dump.text, "tombstone %s\n", deleted[key])
 	}
-	stats, err := du.store.Stats(du.tx)
+	stats, err := dump.store.Stats(dump.tx)
 	if err != nil {
 		return err
 	}
-	attachments, err := du.store.AttachmentStats(du.tx)
+	attachments, err := dump.store.AttachmentStats(dump.tx)
 	if err != nil {
 		return err
 	}
@@ -222,18 +222,18 @@ func (du *dumper) counts(documents int64, deleted map[string]string) error {
 		attachments: attachments.Attachments, contents: attachments.Unique,
 		revisions: stats.Revisions,
 	}
-	collections, err := du.store.Collections(du.tx)
+	collections, err := dump.store.Collections(dump.tx)
 	if err != nil {
 		return err
 	}
-	for _, name := range collections {
-		documents -= name.Documents
+	for _, collection := range collections {
+		documents -= collection.Documents
 	}
 	if documents != 0 {
 		return fmt.Errorf("the number of documents exceeds the sum of the collection counts by %d, want 0", documents)
 	}
-	du.text.WriteString(c.line())
-	du.stamp("database", stats.LastEtag, stats.ChangeVector)
+	dump.text.WriteString(c.dump())
+	dump.writeVersion("database", stats.LastEtag, stats.ChangeVector)
 	return nil
 }
 
@@ -246,7 +246,7 @@ func wantDump(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx, want
 		t.Fatalf("%s: %v", name, err)
 	}
 	if got != want {
-		t.Fatalf("%s (-want +got):\n%s", name, clip(cmp.Diff(strings.Split(want, "\n"), strings.Split(got, "\n"))))
+		t.Fatalf("%s (-want +got):\n%s", name, truncate(cmp.Diff(strings.Split(want, "\n"), strings.Split(got, "\n"))))
 	}
 	wantNoProblems(t, name, db, tx)
 }
@@ -270,12 +270,12 @@ func wantNothingLeft(t rapid.TB, db *database.DB) {
 	db.WaitCleaned()
 	mustRapid(t, db.View(func(tx *storage.ReadTx) error {
 		for name := range tx.Names() {
-			n := entriesOf(tx, name)
-			stays := false
+			n := countEntries(tx, name)
+			persistent := false
 			for _, part := range persistentTables {
-				stays = stays || strings.Contains(name, part)
+				persistent = persistent || strings.Contains(name, part)
 			}
-			if n > 0 && !stays {
+			if n > 0 && !persistent {
 				t.Fatalf("after deleting all documents and revisions, %q has %d entries, want 0", name, n)
 			}
 		}
@@ -283,7 +283,7 @@ func wantNothingLeft(t rapid.TB, db *database.DB) {
 	}))
 }
 
-func entriesOf(tx *storage.ReadTx, name string) uint64 {
+func countEntries(tx *storage.ReadTx, name string) uint64 {
 	if sections, ok := tx.Sections(name); ok {
 		return sections.State().Rows
 	}

@@ -35,14 +35,14 @@ type harness struct {
 	options    database.Options
 	compress   docstore.CompressionPolicy
 	db         *database.DB
-	want       *dbModel
+	model      *dbModel
 	leases     []leasedSnapshot
 	migrations int
-	actions    []string // descriptions of the recent actions, for failure messages
+	actionLog  []string // descriptions of the recent actions, for failure messages
 }
 
 // leasedSnapshot is a lease, and the dump that its snapshot must keep showing.
-type leasedSnapshot struct{ token, text string }
+type leasedSnapshot struct{ token, dump string }
 
 // modelOptions returns smallOptions with a clock that never repeats, because an import identifies
 // the newest revision by its time.
@@ -54,15 +54,15 @@ func modelOptions(fsys vfs.FS) database.Options {
 }
 
 // drawOptions draws settings that must not affect any result.
-func drawOptions(c randomSource, engine *script.Engine) (o database.Options, compress docstore.CompressionPolicy) {
+func drawOptions(source randomSource, engine *script.Engine) (o database.Options, compress docstore.CompressionPolicy) {
 	o = modelOptions(memfs.New(memfs.WithoutCrashes()))
 	o.Scripts, o.TrainAfterDocuments = engine, 64
-	o.Storage.NoMapping = c.IntN(3) == 0
-	o.Storage.JournalBytesMax = int64(pick(c, 16<<10, 64<<10, 1<<20))
-	if c.IntN(3) == 0 {
+	o.Storage.NoMapping = source.IntN(3) == 0
+	o.Storage.JournalBytesMax = int64(pick(source, 16<<10, 64<<10, 1<<20))
+	if source.IntN(3) == 0 {
 		o.Encryption = storagetest.Encryption(0, 1)
 	}
-	return o, docstore.CompressionPolicy{All: c.IntN(2) == 0, Revisions: c.IntN(2) == 0}
+	return o, docstore.CompressionPolicy{All: source.IntN(2) == 0, Revisions: source.IntN(2) == 0}
 }
 
 func (h *harness) open() {
@@ -76,23 +76,23 @@ func (h *harness) open() {
 
 // applyPolicies sets the model's revision policies on the database.
 func (h *harness) applyPolicies() {
-	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: h.want.policy})
-	if h.db.Store().SetConflictPolicy(nil); h.want.noConflictRevisions {
+	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: h.model.policy})
+	if h.db.Store().SetConflictPolicy(nil); h.model.noConflictRevisions {
 		h.db.Store().SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
 	}
 }
 
-func (h *harness) must(what string, err error) {
+func (h *harness) must(step string, err error) {
 	h.t.Helper()
 	if err != nil {
-		h.t.Fatalf("%s: %v, after\n%s", what, err, strings.Join(h.actions[max(0, len(h.actions)-8):], "\n"))
+		h.t.Fatalf("%s: %v, after\n%s", step, err, strings.Join(h.actionLog[max(0, len(h.actionLog)-8):], "\n"))
 	}
 }
 
 // prepare logs an action and uploads its contents.
-func (h *harness) prepare(a action) (done func()) {
+func (h *harness) prepare(a action) (cleanup func()) {
 	h.t.Helper()
-	h.actions = append(h.actions, a.what)
+	h.actionLog = append(h.actionLog, a.description)
 	uploads := h.db.NewUploads()
 	for _, u := range a.uploads {
 		content, err := uploads.Read(context.Background(), strings.NewReader(u.content))
@@ -105,16 +105,16 @@ func (h *harness) prepare(a action) (done func()) {
 // applyToModel applies an action that returned err to the model, and checks that the two agree.
 func (h *harness) applyToModel(a action, err error) {
 	h.t.Helper()
-	after := h.want.clone()
-	switch wanted := a.apply(after); {
-	case errors.Is(wanted, errRefused) && err != nil:
+	after := h.model.clone()
+	switch modelErr := a.apply(after); {
+	case errors.Is(modelErr, errMustFail) && err != nil:
 		if kind := fault.Of(err); kind == fault.Internal || kind == fault.Corrupt {
-			h.must(a.what, err)
+			h.must(a.description, err)
 		}
-	case wanted != nil || err != nil:
-		h.must(a.what, fmt.Errorf("the database returned %w, but the model returned %w", err, wanted))
+	case modelErr != nil || err != nil:
+		h.must(a.description, fmt.Errorf("the database returned %w, but the model returned %w", err, modelErr))
 	default:
-		h.want = after
+		h.model = after
 	}
 }
 
@@ -129,29 +129,29 @@ func (h *harness) runAlone(a action) {
 func (h *harness) runMerged(actions []action) {
 	h.t.Helper()
 	errs := make([]error, len(actions))
-	b, held := newBlocker(), make(chan error, 1)
+	block, blockerDone := newBlocker(), make(chan error, 1)
 	for _, a := range actions {
 		defer h.prepare(a)()
 	}
-	go func() { held <- h.db.Do(context.Background(), b) }()
-	<-b.started
-	var all sync.WaitGroup
-	var refused atomic.Int64 // actions rejected before they were queued
+	go func() { blockerDone <- h.db.Do(context.Background(), block) }()
+	<-block.started
+	var wg sync.WaitGroup
+	var rejected atomic.Int64 // actions rejected before they were queued
 	for i, a := range actions {
-		before := refused.Load()
-		all.Go(func() {
+		before := rejected.Load()
+		wg.Go(func() {
 			errs[i] = h.db.Do(context.Background(), a.cmd)
-			refused.Add(1)
+			rejected.Add(1)
 		})
-		h.waitQueued(i+1, &refused)
-		if refused.Load() > before {
+		h.waitQueued(i+1, &rejected)
+		if rejected.Load() > before {
 			h.applyToModel(a, errs[i])
 			actions[i].cmd = nil
 		}
 	}
-	close(b.release)
-	all.Wait()
-	h.must("block the writer", <-held)
+	close(block.release)
+	wg.Wait()
+	h.must("block the writer", <-blockerDone)
 	for i, a := range actions {
 		if a.cmd != nil {
 			h.applyToModel(a, errs[i])
@@ -161,12 +161,12 @@ func (h *harness) runMerged(actions []action) {
 
 // waitQueued waits until n commands are queued or rejected. The cleaner must be idle: its command
 // would be counted too, and the actions could be reordered.
-func (h *harness) waitQueued(n int, refused *atomic.Int64) {
+func (h *harness) waitQueued(n int, rejected *atomic.Int64) {
 	h.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; {
 		s, err := h.db.Stats()
 		h.must("stats", err)
-		if s.WritesQueued+int(refused.Load()) >= n {
+		if s.WritesQueued+int(rejected.Load()) >= n {
 			return
 		}
 		if time.Now().After(deadline) {
@@ -208,15 +208,15 @@ func (h *harness) step() {
 }
 
 func (h *harness) setPolicy() {
-	h.want.policy = nil
+	h.model.policy = nil
 	if h.gen.IntN(4) > 0 {
-		h.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: h.gen.IntN(3) == 0}
+		h.model.policy = &docstore.RevisionPolicy{PurgeOnDelete: h.gen.IntN(3) == 0}
 		if keep := int64(h.gen.IntN(4)); keep > 0 {
-			h.want.policy.Keep = &keep
+			h.model.policy.Keep = &keep
 		}
 	}
-	h.want.noConflictRevisions = h.gen.IntN(4) == 0
-	h.actions = append(h.actions, fmt.Sprintf("revision policy %+v, conflict revisions disabled %v", h.want.policy, h.want.noConflictRevisions))
+	h.model.noConflictRevisions = h.gen.IntN(4) == 0
+	h.actionLog = append(h.actionLog, fmt.Sprintf("revision policy %+v, conflict revisions disabled %v", h.model.policy, h.model.noConflictRevisions))
 	h.applyPolicies()
 }
 
@@ -225,18 +225,18 @@ func (h *harness) lease() {
 	h.t.Helper()
 	lease, err := h.db.BeginLease(database.LeaseMax)
 	h.must("lease", err)
-	if h.leases = append(h.leases, leasedSnapshot{lease.Token, h.want.text()}); len(h.leases) > 2 {
+	if h.leases = append(h.leases, leasedSnapshot{lease.Token, h.model.dump()}); len(h.leases) > 2 {
 		h.must("end lease", h.db.EndLease(h.leases[0].token))
 		h.leases = h.leases[1:]
 	}
 }
 
-func (h *harness) reopen(between func() error) {
+func (h *harness) reopen(whileClosed func() error) {
 	h.t.Helper()
-	h.actions = append(h.actions, "reopen")
+	h.actionLog = append(h.actionLog, "reopen")
 	h.must("close", h.db.Close())
-	if between != nil {
-		h.must("compact", between())
+	if whileClosed != nil {
+		h.must("compact", whileClosed())
 	}
 	h.open()
 }
@@ -244,33 +244,33 @@ func (h *harness) reopen(between func() error) {
 // check compares the newest state and all leased snapshots with the model.
 func (h *harness) check() {
 	h.t.Helper()
-	at := "after\n" + strings.Join(h.actions[max(0, len(h.actions)-6):], "\n") + "\n"
+	recent := "after\n" + strings.Join(h.actionLog[max(0, len(h.actionLog)-6):], "\n") + "\n"
 	h.must("view", h.db.View(func(tx *storage.ReadTx) error {
-		wantDump(h.t, at, h.db, tx, h.want.text())
+		wantDump(h.t, recent, h.db, tx, h.model.dump())
 		return nil
 	}))
-	for _, old := range h.leases {
-		h.must("view a lease", h.db.ViewLease(old.token, func(tx *storage.ReadTx) error {
-			wantDump(h.t, "a leased snapshot, "+at, h.db, tx, old.text)
+	for _, lease := range h.leases {
+		h.must("view a lease", h.db.ViewLease(lease.token, func(tx *storage.ReadTx) error {
+			wantDump(h.t, "a leased snapshot, "+recent, h.db, tx, lease.dump)
 			return nil
 		}))
 	}
 }
 
-// clear deletes all documents and revisions, and checks that nothing of them remains.
-func (h *harness) clear() {
+// deleteAll deletes all documents and revisions, and checks that nothing of them remains.
+func (h *harness) deleteAll() {
 	h.t.Helper()
-	h.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: true}
+	h.model.policy = &docstore.RevisionPolicy{PurgeOnDelete: true}
 	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{
-		Default: h.want.policy, Collections: map[string]docstore.RevisionPolicy{docstore.HiLoCollection: *h.want.policy},
+		Default: h.model.policy, Collections: map[string]docstore.RevisionPolicy{docstore.HiLoCollection: *h.model.policy},
 	})
-	for _, key := range slices.Concat(sorted(h.want.documents), sorted(h.want.conflicts), sorted(h.want.revisions)) {
-		if h.want.documents[key] == nil {
-			h.must("put", h.db.Do(context.Background(), putCommand(key, `{"@metadata":{"@collection":"`+collectionOf(key)+`"}}`, docstore.Any())))
+	for _, key := range slices.Concat(sortedKeys(h.model.documents), sortedKeys(h.model.conflicts), sortedKeys(h.model.revisions)) {
+		if h.model.documents[key] == nil {
+			h.must("put", h.db.Do(context.Background(), putCommand(key, `{"@metadata":{"@collection":"`+collectionForID(key)+`"}}`, docstore.Any())))
 		}
 		h.must("delete", h.db.Do(context.Background(), &database.Delete{ID: key}))
-		delete(h.want.documents, key)
-		delete(h.want.conflicts, key)
+		delete(h.model.documents, key)
+		delete(h.model.conflicts, key)
 	}
 	wantNothingLeft(h.t, h.db)
 }
@@ -283,58 +283,58 @@ func TestDatabase_MatchesModel(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()
 	rapid.Check(t, func(t *rapid.T) {
-		c := rapidSource{t}
-		l := &harness{t: t, gen: newGenerator(c), want: newDBModel()}
-		l.options, l.compress = drawOptions(c, engine)
-		l.open()
-		defer func() { l.must("close", l.db.Close()) }()
-		l.setPolicy()
-		t.Repeat(map[string]func(*rapid.T){"step": func(*rapid.T) { l.step() }, "": func(*rapid.T) { l.check() }})
-		l.leases = nil
-		l.clear()
+		source := rapidSource{t}
+		h := &harness{t: t, gen: newGenerator(source), model: newDBModel()}
+		h.options, h.compress = drawOptions(source, engine)
+		h.open()
+		defer func() { h.must("close", h.db.Close()) }()
+		h.setPolicy()
+		t.Repeat(map[string]func(*rapid.T){"step": func(*rapid.T) { h.step() }, "": func(*rapid.T) { h.check() }})
+		h.leases = nil
+		h.deleteAll()
 	})
 }
 
 // Any history can be recorded and replayed. Commands that cannot be replayed, such as attachments,
 // are skipped without stopping the rest. Documents, counters and time series end up equal.
-func TestDatabase_IsReplayed(t *testing.T) {
+func TestDatabase_ReplayReproducesRecordedHistory(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	engine := script.New(script.Options{})
 	defer engine.Close()
 	for seed := range uint64(12) {
 		disk := memfs.New(memfs.WithoutCrashes())
-		l := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 9))), want: newDBModel(), options: smallOptions(disk)}
-		l.options.Scripts, l.gen.replayed = engine, true
-		l.open()
-		must(t, l.db.StartRecording("first.rec"))
+		h := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 9))), model: newDBModel(), options: smallOptions(disk)}
+		h.options.Scripts, h.gen.forReplay = engine, true
+		h.open()
+		must(t, h.db.StartRecording("first.rec"))
 		for range 120 {
-			l.runAlone(l.gen.next())
+			h.runAlone(h.gen.next())
 		}
-		must(t, l.db.StopRecording())
-		must(t, l.db.Close())
-		again := &harness{t: t, gen: newGenerator(nil), options: smallOptions(memfs.New(memfs.WithoutCrashes())), want: newDBModel()}
-		again.open()
-		_, err := again.db.Replay(t.Context(), bytes.NewReader(fileOf(t, disk)))
+		must(t, h.db.StopRecording())
+		must(t, h.db.Close())
+		replayed := &harness{t: t, gen: newGenerator(nil), options: smallOptions(memfs.New(memfs.WithoutCrashes())), model: newDBModel()}
+		replayed.open()
+		_, err := replayed.db.Replay(t.Context(), bytes.NewReader(readRecording(t, disk)))
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if diff := cmp.Diff(replayable(l.want.text()), replayable(again.dump())); diff != "" {
-			t.Fatalf("seed %d (-recorded +replayed):\n%s", seed, clip(diff))
+		if diff := cmp.Diff(replayableLines(h.model.dump()), replayableLines(replayed.dump())); diff != "" {
+			t.Fatalf("seed %d (-recorded +replayed):\n%s", seed, truncate(diff))
 		}
-		must(t, again.db.Close())
+		must(t, replayed.db.Close())
 	}
 }
 
 // revisionStatePattern matches the revision state in a dump, which depends on the policies at the
 // time of the replay.
-var revisedOrSaved = regexp.MustCompile(`revised \w+, saved \w+`)
+var revisionStatePattern = regexp.MustCompile(`revised \w+, saved \w+`)
 
 // replayableLines returns the lines of a dump that a replay must reproduce.
-func replayable(text string) (lines []string) {
+func replayableLines(text string) (lines []string) {
 	for line := range strings.Lines(text) {
 		for _, kind := range []string{"document ", "  counter ", "  series "} {
 			if strings.HasPrefix(line, kind) && !strings.HasPrefix(line, "document:") && !strings.HasPrefix(line, "  counter:") {
-				lines = append(lines, revisedOrSaved.ReplaceAllString(line, ""))
+				lines = append(lines, revisionStatePattern.ReplaceAllString(line, ""))
 			}
 		}
 	}

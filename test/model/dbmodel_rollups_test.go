@@ -39,7 +39,7 @@ func (l level) seriesName(series string) string {
 
 // seriesPolicies returns the configuration that corresponds to levels.
 func seriesPolicies() *timeseries.Configuration {
-	value := func(i timeseries.Instant) timeseries.TimeValue {
+	toTimeValue := func(i timeseries.Instant) timeseries.TimeValue {
 		if i == 0 {
 			return timeseries.Unlimited()
 		}
@@ -47,9 +47,9 @@ func seriesPolicies() *timeseries.Configuration {
 	}
 	c := &timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{}}
 	for name, list := range levels {
-		config := &timeseries.CollectionConfiguration{RawPolicy: timeseries.RawPolicy{Name: timeseries.RawPolicyName, RetentionTime: value(list[0].retention)}}
+		config := &timeseries.CollectionConfiguration{RawPolicy: timeseries.RawPolicy{Name: timeseries.RawPolicyName, RetentionTime: toTimeValue(list[0].retention)}}
 		for _, l := range list[1:] {
-			config.Policies = append(config.Policies, timeseries.Policy{Name: l.policy, AggregationTime: value(l.frame), RetentionTime: value(l.retention)})
+			config.Policies = append(config.Policies, timeseries.Policy{Name: l.policy, AggregationTime: toTimeValue(l.frame), RetentionTime: toTimeValue(l.retention)})
 		}
 		c.Collections[name] = config
 	}
@@ -63,8 +63,8 @@ func seriesPolicies() *timeseries.Configuration {
 func (g *generator) rollUp() action {
 	id, _ := g.id()
 	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(g.now)}
-	return action{what: fmt.Sprintf("roll up %s of %s at %s", cmd.Name, id, cmd.Now), cmd: cmd, apply: func(e *dbModel) error {
-		if e.rollUp(strings.ToLower(id), cmd.Name, cmd.Now); cmd.More {
+	return action{description: fmt.Sprintf("roll up %s of %s at %s", cmd.Name, id, cmd.Now), cmd: cmd, apply: func(m *dbModel) error {
+		if m.rollUp(strings.ToLower(id), cmd.Name, cmd.Now); cmd.More {
 			return errors.New("ApplySeriesPolicies.More = true, want false")
 		}
 		return nil
@@ -86,22 +86,22 @@ func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
 		}
 	}
 	list := levels[d.collection]
-	for i, l := range list {
-		name, cutoff := l.seriesName(series), timeseries.InstantMin
-		if l.retention > 0 {
-			cutoff = now - l.retention
+	for i, current := range list {
+		name, cutoff := current.seriesName(series), timeseries.InstantMin
+		if current.retention > 0 {
+			cutoff = now - current.retention
 		}
-		if i > 0 && l.retention > 0 {
-			cutoff -= cutoff % l.frame // a frame is kept if any part of it is within the retention
+		if i > 0 && current.retention > 0 {
+			cutoff -= cutoff % current.frame // a frame is kept if any part of it is within the retention
 		}
 		if i+1 < len(list) {
 			next := list[i+1]
 			cutoff = min(cutoff, now-now%next.frame) // the entries of an incomplete frame are kept
-			set(next.seriesName(series), rolledUp(d.series[name], d.series[next.seriesName(series)], next.frame, cutoff, now))
+			set(next.seriesName(series), expectedRollup(d.series[name], d.series[next.seriesName(series)], next.frame, cutoff, now))
 		}
-		left := maps.Clone(d.series[name])
-		maps.DeleteFunc(left, func(at timeseries.Instant, _ []float64) bool { return at < cutoff })
-		set(name, left)
+		remaining := maps.Clone(d.series[name])
+		maps.DeleteFunc(remaining, func(at timeseries.Instant, _ []float64) bool { return at < cutoff })
+		set(name, remaining)
 	}
 	if changed {
 		m.endWrite(key)
@@ -112,19 +112,19 @@ func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
 // entries in source, but keeps the existing result for a frame that starts before cutoff, whose
 // entries may be partly removed. The six values of an entry are first, last, min, max, sum and
 // count.
-func rolledUp(from, known entries, frame, cutoff, now timeseries.Instant) entries {
+func expectedRollup(source, existing entries, frame, cutoff, now timeseries.Instant) entries {
 	sums := entries{}
-	for at, sum := range known {
+	for at, sum := range existing {
 		if at < cutoff {
 			sums[at] = sum
 		}
 	}
-	for _, at := range slices.Sorted(maps.Keys(from)) {
+	for _, at := range slices.Sorted(maps.Keys(source)) {
 		start := at - at%frame
-		if start+frame > now || start < cutoff && known[start] != nil {
+		if start+frame > now || start < cutoff && existing[start] != nil {
 			continue
 		}
-		v := from[at]
+		v := source[at]
 		if len(v) == 1 {
 			v = []float64{v[0], v[0], v[0], v[0], v[0], 1}
 		}
@@ -140,14 +140,14 @@ func rolledUp(from, known entries, frame, cutoff, now timeseries.Instant) entrie
 func (h *harness) rollUpAll() {
 	h.t.Helper()
 	now := timeseries.InstantOf(h.gen.now)
-	for _, key := range sorted(h.want.documents) {
+	for _, key := range sortedKeys(h.model.documents) {
 		series := map[string]bool{}
-		for name := range h.want.documents[key].series {
+		for name := range h.model.documents[key].series {
 			name, _, _ = strings.Cut(name, "@")
 			series[name] = true
 		}
-		for _, name := range sorted(series) {
-			h.want.rollUp(key, name, now)
+		for _, name := range sortedKeys(series) {
+			h.model.rollUp(key, name, now)
 		}
 	}
 	_, err := rollup.Apply(context.Background(), h.db, seriesPolicies(), h.gen.now)

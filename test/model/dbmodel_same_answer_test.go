@@ -26,12 +26,12 @@ func allVariants() (all []variant) {
 	return all
 }
 
-func (v variant) apply(l *harness) {
-	l.options.Encryption, l.options.Storage.NoMapping = nil, v.unmapped
+func (v variant) apply(h *harness) {
+	h.options.Encryption, h.options.Storage.NoMapping = nil, v.unmapped
 	if v.encrypted {
-		l.options.Encryption = storagetest.Encryption(0, 1)
+		h.options.Encryption = storagetest.Encryption(0, 1)
 	}
-	l.compress = docstore.CompressionPolicy{All: v.compressed, Revisions: v.compressed}
+	h.compress = docstore.CompressionPolicy{All: v.compressed, Revisions: v.compressed}
 }
 
 // TestDatabase_GivesTheSameAnswerUnderAllOptions runs each history under all variants. Mapping,
@@ -47,33 +47,33 @@ func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 	if testing.Short() {
 		runs = len(variants)
 	}
-	runs = max(runs, int(numberFrom("ROOKERY_SAME_ANSWER_RUNS", 0))/4)
+	runs = max(runs, int(envUint("ROOKERY_SAME_ANSWER_RUNS", 0))/4)
 	engine := script.New(script.Options{})
 	defer engine.Close()
-	first := numberFrom("ROOKERY_SAME_ANSWER_SEED", 1)
+	first := envUint("ROOKERY_SAME_ANSWER_SEED", 1)
 	for seed := first; seed < first+uint64(runs/len(variants)); seed++ {
 		var answers []string
 		for number, variant := range variants {
-			l := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), want: newDBModel()}
-			l.options, l.compress = drawOptions(rand.New(rand.NewPCG(seed, 2+uint64(number))), engine)
-			variant.apply(l)
-			l.actions = []string{fmt.Sprintf("ROOKERY_SAME_ANSWER_SEED=%d, %+v", seed, variant)}
-			l.open()
+			h := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), model: newDBModel()}
+			h.options, h.compress = drawOptions(rand.New(rand.NewPCG(seed, 2+uint64(number))), engine)
+			variant.apply(h)
+			h.actionLog = []string{fmt.Sprintf("ROOKERY_SAME_ANSWER_SEED=%d, %+v", seed, variant)}
+			h.open()
 			for step := range steps {
-				l.step()
+				h.step()
 				if step%10 != 9 {
 					continue
 				}
-				answer := l.dump()
+				answer := h.dump()
 				if checkpoint := step / 10; number == 0 {
 					answers = append(answers, answer)
 				} else if answer != answers[checkpoint] {
 					t.Fatalf("ROOKERY_SAME_ANSWER_SEED=%d, %+v, step %d (-plain +variant):\n%s", seed, variant, step,
-						clip(cmp.Diff(strings.Split(answers[checkpoint], "\n"), strings.Split(answer, "\n"))))
+						truncate(cmp.Diff(strings.Split(answers[checkpoint], "\n"), strings.Split(answer, "\n"))))
 				}
 			}
-			l.check()
-			must(t, l.db.Close())
+			h.check()
+			must(t, h.db.Close())
 		}
 	}
 }

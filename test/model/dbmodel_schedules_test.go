@@ -25,7 +25,7 @@ func (g *generator) advanceClock() {
 }
 
 // scheduleProperty draws a metadata property with a time, or returns "".
-func (g *generator) date(schedule docstore.Schedule) string {
+func (g *generator) scheduleProperty(schedule docstore.Schedule) string {
 	if g.IntN(4) > 0 {
 		return ""
 	}
@@ -38,7 +38,7 @@ func dateProperty(schedule docstore.Schedule, at string) string {
 }
 
 // scheduledTime returns the text of a document's time for a schedule, or "" if it has none.
-func dateOf(text string, schedule docstore.Schedule) string {
+func scheduledTime(text string, schedule docstore.Schedule) string {
 	_, rest, _ := strings.Cut(text, dateProperty(schedule, "")[:len(scheduleKeys[schedule])+5])
 	at, _, _ := strings.Cut(rest, `"`)
 	return at
@@ -47,8 +47,8 @@ func dateOf(text string, schedule docstore.Schedule) string {
 // applySchedule draws one batch of an expiration or refresh job.
 func (g *generator) applySchedule() action {
 	cmd := &database.ApplySchedule{Schedule: pick(g, docstore.Expiration, docstore.Refresh), Now: g.now, Limit: pick(g, 1, 2, 256)}
-	return action{what: fmt.Sprintf("apply %s at %s, at most %d", scheduleKeys[cmd.Schedule], cmd.Now, cmd.Limit), cmd: cmd, apply: func(e *dbModel) error {
-		if n := e.applySchedule(cmd.Schedule, cmd.Now, cmd.Limit); n != cmd.Done {
+	return action{description: fmt.Sprintf("apply %s at %s, at most %d", scheduleKeys[cmd.Schedule], cmd.Now, cmd.Limit), cmd: cmd, apply: func(m *dbModel) error {
+		if n := m.applySchedule(cmd.Schedule, cmd.Now, cmd.Limit); n != cmd.Done {
 			return fmt.Errorf("ApplySchedule processed %d documents, want %d", cmd.Done, n)
 		}
 		return nil
@@ -59,13 +59,13 @@ func (g *generator) applySchedule() action {
 // number.
 func (m *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit int) int {
 	var due []string
-	for _, key := range sorted(m.documents) {
-		if at := dateOf(m.documents[key].text, schedule); at != "" && at <= now.Format(time.RFC3339) {
+	for _, key := range sortedKeys(m.documents) {
+		if at := scheduledTime(m.documents[key].text, schedule); at != "" && at <= now.Format(time.RFC3339) {
 			due = append(due, key)
 		}
 	}
 	slices.SortStableFunc(due, func(a, b string) int {
-		return cmp.Compare(dateOf(m.documents[a].text, schedule), dateOf(m.documents[b].text, schedule))
+		return cmp.Compare(scheduledTime(m.documents[a].text, schedule), scheduledTime(m.documents[b].text, schedule))
 	})
 	due = due[:min(len(due), limit)]
 	for _, key := range due {
@@ -73,7 +73,7 @@ func (m *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit
 		if schedule == docstore.Expiration {
 			m.delete(key)
 		} else {
-			m.put(d.id, d.collection, strings.Replace(d.text, dateProperty(schedule, dateOf(d.text, schedule)), "", 1), false)
+			m.put(d.id, d.collection, strings.Replace(d.text, dateProperty(schedule, scheduledTime(d.text, schedule)), "", 1), false)
 		}
 	}
 	return len(due)
@@ -83,10 +83,10 @@ func (m *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit
 // once, whatever ran before.
 func (h *harness) runBackgroundJobs() {
 	h.t.Helper()
-	h.actions = append(h.actions, fmt.Sprint("background jobs at ", h.gen.now))
-	h.want = h.want.clone()
+	h.actionLog = append(h.actionLog, fmt.Sprint("background jobs at ", h.gen.now))
+	h.model = h.model.clone()
 	for _, schedule := range []docstore.Schedule{docstore.Refresh, docstore.Expiration} {
-		want := int64(h.want.applySchedule(schedule, h.gen.now, len(h.want.documents)))
+		want := int64(h.model.applySchedule(schedule, h.gen.now, len(h.model.documents)))
 		got, err := expiry.Apply(context.Background(), h.db, schedule, h.gen.now, 0)
 		h.must("apply a schedule", err)
 		if got != want {

@@ -33,10 +33,10 @@ type dbModel struct {
 // modelDocument is a document with its extensions.
 type modelDocument struct {
 	id, collection, text string
-	attachments          map[string]attached // by lower-case name
+	attachments          map[string]modelAttachment // by lower-case name
 	counters             map[string]int64
 	series               map[string]entries // by name
-	revised              bool               // the document has the HasRevisions flag
+	hasRevisions         bool               // the document has the HasRevisions flag
 	version              int                // the number of its last write
 	before               *modelRevision     // the state before the current action
 }
@@ -77,7 +77,7 @@ func (m *dbModel) clone() *dbModel {
 }
 
 func newModelDocument(id, collection string) *modelDocument {
-	return &modelDocument{id: id, collection: collection, attachments: map[string]attached{}, counters: map[string]int64{}, series: map[string]entries{}}
+	return &modelDocument{id: id, collection: collection, attachments: map[string]modelAttachment{}, counters: map[string]int64{}, series: map[string]entries{}}
 }
 
 func (d *modelDocument) clone() *modelDocument {
@@ -89,7 +89,7 @@ func (d *modelDocument) clone() *modelDocument {
 	return &c
 }
 
-func (m *dbModel) policyOf(collection string) *docstore.RevisionPolicy {
+func (m *dbModel) revisionPolicy(collection string) *docstore.RevisionPolicy {
 	if collection == docstore.HiLoCollection {
 		return nil
 	}
@@ -106,16 +106,16 @@ func (d *modelDocument) beginWrite() {
 // necessary, and then the new one.
 func (m *dbModel) endWrite(key string) {
 	d := m.documents[key]
-	if d.before != nil && m.policyOf(d.collection) != nil && !m.hasRevision(key, d.version) {
+	if d.before != nil && m.revisionPolicy(d.collection) != nil && !m.hasRevision(key, d.version) {
 		m.revisions[key] = append(m.revisions[key], *d.before)
 	}
 	d.before = nil
 	m.writes++
 	d.version = m.writes
-	if p := m.policyOf(d.collection); p != nil {
-		d.revised = true
+	if p := m.revisionPolicy(d.collection); p != nil {
+		d.hasRevisions = true
 		m.addRevision(key)
-		m.purge(key, p)
+		m.purgeRevisions(key, p)
 	}
 }
 
@@ -138,12 +138,12 @@ func (m *dbModel) hasRevision(key string, version int) bool {
 }
 
 // isCurrentSaved reports whether the newest revision is the document's current state.
-func (m *dbModel) isSaved(key string) bool {
+func (m *dbModel) isCurrentSaved(key string) bool {
 	list := m.revisions[key]
 	return len(list) > 0 && list[len(list)-1].version == m.documents[key].version
 }
 
-func (m *dbModel) purge(key string, p *docstore.RevisionPolicy) {
+func (m *dbModel) purgeRevisions(key string, p *docstore.RevisionPolicy) {
 	if p.Keep != nil {
 		list := m.revisions[key]
 		m.revisions[key] = list[max(0, len(list)-int(*p.Keep)):]
@@ -160,9 +160,9 @@ func (m *dbModel) put(id, collection, text string, saveBefore bool) {
 		delete(m.tombstones, key)
 	} else if !resolved {
 		d.beginWrite()
-		if saveBefore && !m.isSaved(key) {
+		if saveBefore && !m.isCurrentSaved(key) {
 			m.addRevision(key)
-			d.revised = true
+			d.hasRevisions = true
 		}
 	}
 	d.text = text
@@ -176,7 +176,7 @@ func (m *dbModel) delete(id string) (existed bool) {
 	if d == nil {
 		return false
 	}
-	p := m.policyOf(d.collection)
+	p := m.revisionPolicy(d.collection)
 	if p != nil && !p.PurgeOnDelete && !resolved && !m.hasRevision(key, d.version) {
 		m.addRevision(key)
 	}
@@ -186,14 +186,14 @@ func (m *dbModel) delete(id string) (existed bool) {
 	switch {
 	case p != nil && p.PurgeOnDelete:
 		delete(m.revisions, key)
-	case p != nil || d.revised:
+	case p != nil || d.hasRevisions:
 		deleted := modelDocument{text: "{}"}
 		if d.collection != docstore.EmptyCollection {
 			deleted.text = fmt.Sprintf(`{"@metadata":{"@collection":%q}}`, d.collection)
 		}
 		m.revisions[key] = append(m.revisions[key], modelRevision{text: "deleted " + deleted.revisionText(), version: m.writes})
 		if p != nil {
-			m.purge(key, p)
+			m.purgeRevisions(key, p)
 		}
 	}
 	return true
@@ -206,18 +206,18 @@ func (m *dbModel) saveRevision(id string) bool {
 	switch {
 	case d == nil:
 		return false
-	case !d.revised:
+	case !d.hasRevisions:
 		m.writes++
-		d.version, d.revised = m.writes, true
+		d.version, d.hasRevisions = m.writes, true
 		m.addRevision(key)
-	case !m.isSaved(key):
+	case !m.isCurrentSaved(key):
 		m.addRevision(key)
 	}
 	return true
 }
 
 // sortedKeys returns the keys of a map in the case-insensitive order that the database uses.
-func sorted[V any](m map[string]V) []string {
+func sortedKeys[V any](m map[string]V) []string {
 	return slices.SortedFunc(maps.Keys(m), func(a, b string) int { return cmp.Compare(strings.ToLower(a), strings.ToLower(b)) })
 }
 
@@ -225,44 +225,44 @@ func sorted[V any](m map[string]V) []string {
 // format, one item per line, so that a diff shows which item differs.
 
 // dump returns the contents of the model as text.
-func (m *dbModel) text() string {
+func (m *dbModel) dump() string {
 	var b strings.Builder
-	for _, key := range sorted(m.documents) {
-		b.WriteString(m.documents[key].string(m.isSaved(key)))
+	for _, key := range sortedKeys(m.documents) {
+		b.WriteString(m.documents[key].dump(m.isCurrentSaved(key)))
 	}
-	for _, key := range sorted(m.conflicts) {
-		b.WriteString(m.conflicts[key].string())
+	for _, key := range sortedKeys(m.conflicts) {
+		b.WriteString(m.conflicts[key].dump())
 	}
-	for _, key := range sorted(m.revisions) {
+	for _, key := range sortedKeys(m.revisions) {
 		for _, r := range slices.Backward(m.revisions[key]) {
 			fmt.Fprintf(&b, "revision of %s: %s", key, r.text)
 		}
 	}
-	for _, key := range sorted(m.tombstones) {
+	for _, key := range sortedKeys(m.tombstones) {
 		fmt.Fprintf(&b, "tombstone %s\n", m.tombstones[key])
 	}
-	b.WriteString(m.counts().line())
+	b.WriteString(m.counts().dump())
 	return b.String()
 }
 
 // dump returns the document as text. saved reports whether its newest revision is its current
 // state.
-func (d *modelDocument) string(saved bool) string {
+func (d *modelDocument) dump(saved bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "document %s in %s, revised %v, saved %v: %s\n", d.id, d.collection, d.revised, saved, d.text)
+	fmt.Fprintf(&b, "document %s in %s, revised %v, saved %v: %s\n", d.id, d.collection, d.hasRevisions, saved, d.text)
 	d.writeExtensions(&b)
 	return b.String()
 }
 
 // writeExtensions dumps the document's extensions.
 func (d *modelDocument) writeExtensions(b *strings.Builder) {
-	for _, name := range sorted(d.attachments) {
+	for _, name := range sortedKeys(d.attachments) {
 		fmt.Fprintf(b, "  attachment %s\n", d.attachments[name].text())
 	}
-	for _, name := range sorted(d.counters) {
+	for _, name := range sortedKeys(d.counters) {
 		fmt.Fprintf(b, "  counter %s: %d\n", name, d.counters[name])
 	}
-	for _, name := range sorted(d.series) {
+	for _, name := range sortedKeys(d.series) {
 		fmt.Fprintf(b, "  series %s:", name)
 		for _, at := range slices.Sorted(maps.Keys(d.series[name])) {
 			fmt.Fprintf(b, " %d=%v", at, d.series[name][at])
@@ -271,28 +271,28 @@ func (d *modelDocument) writeExtensions(b *strings.Builder) {
 	}
 }
 
-func (a attached) text() string {
+func (a modelAttachment) text() string {
 	return fmt.Sprintf("%s (%s), %d bytes, %x", a.name, a.contentType, len(a.content), sha256.Sum256([]byte(a.content)))
 }
 
 // revisionText returns the dump of a revision of the document's current state.
 func (d *modelDocument) revisionText() string {
-	var lists []string
-	for _, name := range sorted(d.attachments) {
-		lists = append(lists, d.attachments[name].text())
+	var attachments []string
+	for _, name := range sortedKeys(d.attachments) {
+		attachments = append(attachments, d.attachments[name].text())
 	}
 	var counters, series []string
-	for _, name := range sorted(d.counters) {
+	for _, name := range sortedKeys(d.counters) {
 		counters = append(counters, fmt.Sprintf("%q:%d", name, d.counters[name]))
 	}
-	for _, name := range sorted(d.series) {
+	for _, name := range sortedKeys(d.series) {
 		times := slices.Sorted(maps.Keys(d.series[name]))
 		series = append(series, fmt.Sprintf(`%q:{"Count":%d,"Start":"%s","End":"%s"}`, name, len(times), times[0], times[len(times)-1]))
 	}
-	return revisionText(d.text, lists, object(counters), object(series))
+	return revisionText(d.text, attachments, jsonObject(counters), jsonObject(series))
 }
 
-func object(members []string) string {
+func jsonObject(members []string) string {
 	if len(members) == 0 {
 		return ""
 	}
@@ -306,7 +306,7 @@ func revisionText(body string, attachments []string, counters, series string) st
 // counts holds the counts that a database stores or reports in its statistics.
 type counts struct{ documents, tombstones, conflicts, versions, attachments, contents, revisions int64 }
 
-func (c counts) line() string { return fmt.Sprintf("counts %+v\n", c) }
+func (c counts) dump() string { return fmt.Sprintf("counts %+v\n", c) }
 
 func (m *dbModel) counts() counts {
 	c := counts{documents: int64(len(m.documents)), tombstones: int64(len(m.tombstones)), conflicts: int64(len(m.conflicts))}

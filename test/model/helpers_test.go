@@ -33,20 +33,20 @@ func must(t testing.TB, err error) {
 }
 
 // truncate shortens a diff for a failure message, because documents may be long.
-func clip(s string) string {
-	const clipBytes = 4000
-	if len(s) <= clipBytes {
+func truncate(s string) string {
+	const bytesMax = 4000
+	if len(s) <= bytesMax {
 		return s
 	}
-	return s[:clipBytes] + "…"
+	return s[:bytesMax] + "…"
 }
 
 // envUint returns the number in an environment variable, or fallback if it holds none.
-func numberFrom(variable string, otherwise uint64) uint64 {
+func envUint(variable string, fallback uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(variable), 10, 64); err == nil {
 		return n
 	}
-	return otherwise
+	return fallback
 }
 
 func smallOptions(fsys vfs.FS) database.Options {
@@ -62,20 +62,20 @@ func smallOptions(fsys vfs.FS) database.Options {
 
 // countAckedAndStarted returns how many commands were acknowledged before disk operation op, and
 // how many had started.
-func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
-	for i := range acked {
-		if acked[i] <= op {
-			answered = i + 1
+func countAckedAndStarted(ackedAt, startedAt []int, op int) (numAcked, numStarted int) {
+	for i := range ackedAt {
+		if ackedAt[i] <= op {
+			numAcked = i + 1
 		}
-		if began[i] <= op {
-			begun = i + 1
+		if startedAt[i] <= op {
+			numStarted = i + 1
 		}
 	}
-	return answered, max(answered, begun)
+	return numAcked, max(numAcked, numStarted)
 }
 
 // modelAttachment is an attachment in the model.
-type attached struct{ name, contentType, content string }
+type modelAttachment struct{ name, contentType, content string }
 
 func mustRapid(t rapid.TB, err error) {
 	t.Helper()
@@ -103,14 +103,14 @@ func (b *blocker) Run(*storage.WriteTx, *bundle.Store) error {
 
 func (b *blocker) SizeBytes() int { return 0 }
 
-func fileOf(t *testing.T, disk vfs.FS) []byte {
+func readRecording(t *testing.T, disk vfs.FS) []byte {
 	t.Helper()
 	b, err := vfs.ReadFile(disk, recordingFile)
 	must(t, err)
 	return b
 }
 
-func patchOf(id, source string, args ...string) *database.Patch {
+func patchCommand(id, source string, args ...string) *database.Patch {
 	c := &database.Patch{In: patch.Request{ID: id, Change: patch.Change{Script: source}}}
 	if len(args) > 0 {
 		doc, err := jsondoc.Parse([]byte(args[0]))
@@ -122,10 +122,10 @@ func patchOf(id, source string, args ...string) *database.Patch {
 	return c
 }
 
-func putCommand(id, text string, e docstore.Expected) *database.Put {
+func putCommand(id, text string, expected docstore.Expected) *database.Put {
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
 		panic(err)
 	}
-	return &database.Put{In: docstore.Put{ID: id, Expected: e, Data: doc}}
+	return &database.Put{In: docstore.Put{ID: id, Expected: expected, Data: doc}}
 }

@@ -57,7 +57,7 @@ type instance struct {
 	http, tcp string      // listen addresses
 	process   *os.Process // nil for an in-process node
 	kill      func()
-	stop      func() (ended <-chan struct{}) // starts a graceful shutdown of the process
+	stop      func() (exited <-chan struct{}) // starts a graceful shutdown of the process
 }
 
 // Tag returns the tag of a node.
@@ -65,11 +65,11 @@ func Tag(node int) string { return string(rune('A' + node)) }
 
 // Start returns a cluster in which all nodes are voters and the database is loaded. The cluster is
 // stopped when the test ends.
-func Start(t *testing.T, o Options) *Cluster {
+func Start(t *testing.T, options Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
 	c := &Cluster{
-		network: newNetwork(), t: t, options: o, nodes: make([]nodeState, Count),
+		network: newNetwork(), t: t, options: options, nodes: make([]nodeState, Count),
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
 	}
 	t.Cleanup(c.close)
@@ -89,7 +89,7 @@ func Start(t *testing.T, o Options) *Cluster {
 		}
 		return nil
 	})
-	c.createDatabase(cmp.Or(o.Replicas, Count))
+	c.createDatabase(cmp.Or(options.Replicas, Count))
 	return c
 }
 
@@ -103,18 +103,18 @@ func (c *Cluster) ForSubtest(t *testing.T) *Cluster {
 
 // prepare sets up a node's proxies, settings and log file.
 func (c *Cluster) prepare(node int, dir string) {
-	m := &c.nodes[node]
-	m.running.Store(&instance{})
-	m.disk = errorfs.New(vfs.OS())
+	state := &c.nodes[node]
+	state.running.Store(&instance{})
+	state.disk = errorfs.New(vfs.OS())
 	clients, peers := c.listen(), c.listen()
-	c.serve(clients, node, Clients, func() string { return m.running.Load().http })
-	c.serve(peers, node, Everything, func() string { return m.running.Load().tcp })
-	m.publicURL, m.publicTCP = "http://"+clients.Addr().String(), peers.Addr().String()
-	m.settings = append([]string{
-		"--DataDir=" + filepath.Join(dir, Tag(node)), "--PublicServerUrl=" + m.publicURL, "--PublicServerUrl.Tcp=tcp://" + m.publicTCP,
+	c.serve(clients, node, Clients, func() string { return state.running.Load().http })
+	c.serve(peers, node, Everything, func() string { return state.running.Load().tcp })
+	state.publicURL, state.publicTCP = "http://"+clients.Addr().String(), peers.Addr().String()
+	state.settings = append([]string{
+		"--DataDir=" + filepath.Join(dir, Tag(node)), "--PublicServerUrl=" + state.publicURL, "--PublicServerUrl.Tcp=tcp://" + state.publicTCP,
 	}, c.options.Settings...)
 	var err error
-	if m.log, err = os.Create(filepath.Join(cmp.Or(c.options.LogDir, dir), Tag(node)+".log")); err != nil {
+	if state.log, err = os.Create(filepath.Join(cmp.Or(c.options.LogDir, dir), Tag(node)+".log")); err != nil {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(func() {
@@ -122,7 +122,7 @@ func (c *Cluster) prepare(node int, dir string) {
 		peers.Close()
 		c.Break(Everything) // otherwise the node would wait for handshakes that a cut is blocking
 		c.Kill(node)
-		m.log.Close()
+		state.log.Close()
 	})
 }
 
@@ -217,7 +217,7 @@ func (c *Cluster) StallDisk(node int) (heal func()) {
 
 // LeaderSeenBy returns the tag of the leader according to a node. It returns "" if the node knows
 // no leader, or does not respond.
-func (c *Cluster) LeaderOf(node int) string { return c.topology(node).Leader }
+func (c *Cluster) LeaderSeenBy(node int) string { return c.topology(node).Leader }
 
 // Signal sends a signal to the process of a node.
 func (c *Cluster) Signal(node int, signal os.Signal) {
@@ -228,15 +228,15 @@ func (c *Cluster) Signal(node int, signal os.Signal) {
 
 // WaitUntil calls check until it returns nil. It fails the test after a minute, naming the awaited
 // event by description.
-func (c *Cluster) WaitUntil(what string, try func() error) {
+func (c *Cluster) WaitUntil(description string, check func() error) {
 	c.t.Helper()
 	for deadline := time.Now().Add(waitTimeout); ; <-time.After(10 * time.Millisecond) {
-		err := try()
+		err := check()
 		if err == nil {
 			return
 		}
 		if time.Now().After(deadline) {
-			c.t.Fatalf("timed out after %v waiting until %s: %v", waitTimeout, what, err)
+			c.t.Fatalf("timed out after %v waiting until %s: %v", waitTimeout, description, err)
 		}
 	}
 }

@@ -18,7 +18,7 @@ type Fault struct {
 // Inject starts f. It returns a description of the fault, and a function that ends it. The leader
 // is the victim more often than the other nodes. The numbers drawn from random do not depend on
 // which node is the leader.
-func (c *Cluster) Inject(f Fault, random *rand.Rand) (what string, end func()) {
+func (c *Cluster) Inject(f Fault, random *rand.Rand) (description string, end func()) {
 	victim := random.IntN(Count)
 	if random.IntN(2) == 0 {
 		victim = c.Leader()
@@ -45,7 +45,7 @@ var Faults = []Fault{
 	{"cut one way, from $victim to all", func(c *Cluster, victim, _ int) func() { return cut(c, Cut{From: victim, To: Any}) }},
 	{"cut one way, from all to $victim", func(c *Cluster, victim, _ int) func() { return cut(c, Cut{From: Any, To: victim}) }},
 	{"cut the Raft traffic of $victim, but not its replication", func(c *Cluster, victim, _ int) func() {
-		return cut(c, Between(victim, Any, Log)...)
+		return cut(c, Between(victim, Any, Raft)...)
 	}},
 	{"isolate $victim and kill $other", func(c *Cluster, victim, other int) func() {
 		heal, restart := cut(c, Between(victim, Any, Everything)...), kill(c, other)

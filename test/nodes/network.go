@@ -18,7 +18,7 @@ type Traffic string
 // The kinds of traffic.
 const (
 	Everything  Traffic = ""
-	Log         Traffic = "messages"  // Raft messages
+	Raft        Traffic = "messages"  // Raft messages
 	Replication Traffic = "replicate" // document replication
 	Clients     Traffic = "clients"   // connections to PublicURLs; a cut of Everything does not affect them
 )
@@ -56,7 +56,7 @@ type flow struct {
 	bytes    int
 }
 
-func (f *flow) isStoppedBy(c Cut) bool {
+func (f *flow) isBlockedBy(c Cut) bool {
 	return (f.from != notANode && f.to != notANode || c.Traffic == Clients) && (c.From == Any || c.From == f.from) &&
 		(c.To == Any || c.To == f.to) &&
 		strings.HasPrefix(f.service, string(c.Traffic)) && f.bytes > c.AfterBytes
@@ -64,7 +64,7 @@ func (f *flow) isStoppedBy(c Cut) bool {
 
 // network relays connections to the nodes.
 type network struct {
-	work sync.WaitGroup
+	goroutines sync.WaitGroup
 
 	mu      sync.Mutex // guards the fields below
 	changed sync.Cond
@@ -81,10 +81,10 @@ func newNetwork() *network {
 }
 
 // update calls change under the lock, and wakes the blocked flows.
-func (n *network) update(do func()) {
+func (n *network) update(change func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	do()
+	change()
 	n.changed.Broadcast()
 }
 
@@ -111,20 +111,20 @@ func (n *network) Break(traffic Traffic) {
 func (n *network) close() {
 	n.update(func() { n.closed = true })
 	n.Break(Everything)
-	n.work.Wait()
+	n.goroutines.Wait()
 }
 
 // serve relays the connections of l to the address that target returns, until l is closed. traffic
 // is Clients for an HTTP listener.
 func (n *network) serve(l net.Listener, node int, traffic Traffic, target func() string) {
 	n.update(func() { n.nodes[l.Addr().String()] = node })
-	n.work.Go(func() {
+	n.goroutines.Go(func() {
 		for {
 			conn, err := l.Accept()
 			if err != nil {
 				return
 			}
-			n.work.Go(func() { n.relay(conn, node, traffic, target) })
+			n.goroutines.Go(func() { n.relay(conn, node, traffic, target) })
 		}
 	})
 }
@@ -170,7 +170,7 @@ func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func(
 		callee.Close()
 		n.update(func() { delete(n.open, caller) })
 	}
-	n.work.Go(func() { pump(caller, callee, flow{from: node, to: from, service: hello.Service}) })
+	n.goroutines.Go(func() { pump(caller, callee, flow{from: node, to: from, service: hello.Service}) })
 	pump(callee, io.MultiReader(&handshake, caller), flow{from: from, to: node, service: hello.Service})
 }
 
@@ -179,7 +179,7 @@ func (n *network) awaitPassable(conn net.Conn, f *flow) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for {
-		if _, open := n.open[conn]; !open || !slices.ContainsFunc(n.cuts, f.isStoppedBy) {
+		if _, open := n.open[conn]; !open || !slices.ContainsFunc(n.cuts, f.isBlockedBy) {
 			return open
 		}
 		n.changed.Wait()

@@ -94,12 +94,12 @@ func (c *Cluster) LoadClusterWide(ctx context.Context, node int, ids ...string) 
 }
 
 func (c *Cluster) load(ctx context.Context, node int, query url.Values) ([]Document, error) {
-	var found struct{ Results []Document }
-	err := c.Do(ctx, node, "GET docs?"+query.Encode(), nil, &found)
+	var response struct{ Results []Document }
+	err := c.Do(ctx, node, "GET docs?"+query.Encode(), nil, &response)
 	if Status(err) == http.StatusNotFound && len(query["id"]) == 1 {
 		return make([]Document, 1), nil
 	}
-	return found.Results, err
+	return response.Results, err
 }
 
 // Put returns a batch command that stores a document.

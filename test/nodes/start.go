@@ -16,16 +16,16 @@ import (
 )
 
 // startInProcess starts a node in the test's process.
-func (c *Cluster) startInProcess(m *nodeState) *instance {
-	cfg, _, err := config.Parse(m.settings, nil, nil)
+func (c *Cluster) startInProcess(state *nodeState) *instance {
+	cfg, _, err := config.Parse(state.settings, nil, nil)
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	clients, peers := c.listen(), c.listen()
 	n, err := node.Start(node.Options{
-		Config: cfg, Logger: slog.New(slog.NewTextHandler(m.log, nil)), Version: "test", FS: m.disk, URL: m.publicURL,
+		Config: cfg, Logger: slog.New(slog.NewTextHandler(state.log, nil)), Version: "test", FS: state.disk, URL: state.publicURL,
 		Listeners:   []net.Listener{clients},
-		ListenNodes: func(string) (net.Listener, string, error) { return peers, m.publicTCP, nil },
+		ListenNodes: func(string) (net.Listener, string, error) { return peers, state.publicTCP, nil },
 	})
 	if err != nil {
 		c.t.Fatal(err)
@@ -39,24 +39,24 @@ func (c *Cluster) startInProcess(m *nodeState) *instance {
 
 // startProcess starts the binary. It tries three times, because another process may take the chosen
 // ports before the node binds them.
-func (c *Cluster) startProcess(m *nodeState) *instance {
+func (c *Cluster) startProcess(state *nodeState) *instance {
 	for range 3 {
-		if started := c.tryProcess(m); started != nil {
+		if started := c.tryStartProcess(state); started != nil {
 			return started
 		}
 	}
-	c.t.Fatalf("a node failed to start: see %s", m.log.Name())
+	c.t.Fatalf("a node failed to start: see %s", state.log.Name())
 	return nil
 }
 
-func (c *Cluster) tryProcess(m *nodeState) *instance {
+func (c *Cluster) tryStartProcess(state *nodeState) *instance {
 	clients, peers := c.listen(), c.listen()
-	in := &instance{http: clients.Addr().String(), tcp: peers.Addr().String()}
+	inst := &instance{http: clients.Addr().String(), tcp: peers.Addr().String()}
 	clients.Close()
 	peers.Close()
 	cmd := exec.Command(c.options.Binary,
-		append([]string{"serve", "--ServerUrl=http://" + in.http, "--ServerUrl.Tcp=tcp://" + in.tcp}, m.settings...)...)
-	cmd.Stderr = m.log
+		append([]string{"serve", "--ServerUrl=http://" + inst.http, "--ServerUrl.Tcp=tcp://" + inst.tcp}, state.settings...)...)
+	cmd.Stderr = state.log
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -64,37 +64,37 @@ func (c *Cluster) tryProcess(m *nodeState) *instance {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	ready, ended := make(chan struct{}), make(chan struct{})
+	ready, exited := make(chan struct{}), make(chan struct{})
 	var shouldRun atomic.Bool // an exit is a failure while this is set
 	go func() {
-		defer close(ended)
+		defer close(exited)
 		for lines := bufio.NewScanner(out); lines.Scan(); {
-			fmt.Fprintln(m.log, lines.Text())
+			fmt.Fprintln(state.log, lines.Text())
 			if strings.HasPrefix(lines.Text(), "Server available on: ") {
 				shouldRun.Store(true)
 				close(ready)
 			}
 		}
 		if err := cmd.Wait(); shouldRun.Load() {
-			c.t.Errorf("a node exited unexpectedly (%v): see %s", err, m.log.Name())
+			c.t.Errorf("a node exited unexpectedly (%v): see %s", err, state.log.Name())
 		}
 	}()
-	in.process, in.kill = cmd.Process, func() {
+	inst.process, inst.kill = cmd.Process, func() {
 		shouldRun.Store(false)
 		_ = cmd.Process.Kill() // fails if the process has already exited
-		<-ended
+		<-exited
 	}
-	in.stop = func() <-chan struct{} {
+	inst.stop = func() <-chan struct{} {
 		shouldRun.Store(false)
 		_ = cmd.Process.Signal(syscall.SIGTERM) // fails if the process has already exited
-		return ended
+		return exited
 	}
 	select {
 	case <-ready:
-		return in
-	case <-ended:
+		return inst
+	case <-exited:
 	case <-time.After(waitTimeout):
-		in.kill()
+		inst.kill()
 	}
 	return nil
 }

@@ -9,13 +9,13 @@ import (
 // to exit.
 func (c *Cluster) Stop(nodes ...int) {
 	c.t.Helper()
-	var ends []<-chan struct{}
+	var exits []<-chan struct{}
 	for _, node := range nodes {
-		ends = append(ends, c.nodes[node].running.Load().stop())
+		exits = append(exits, c.nodes[node].running.Load().stop())
 	}
-	for i, ended := range ends {
+	for i, exited := range exits {
 		select {
-		case <-ended:
+		case <-exited:
 			c.nodes[nodes[i]].running.Store(&instance{})
 		case <-time.After(waitTimeout):
 			c.t.Fatalf("node %s did not stop in time", Tag(nodes[i]))
@@ -24,7 +24,7 @@ func (c *Cluster) Stop(nodes ...int) {
 }
 
 // RestartWithBinary starts a stopped node with another binary.
-func (c *Cluster) RestartAs(node int, binary string) {
+func (c *Cluster) RestartWithBinary(node int, binary string) {
 	other := *c
 	other.options.Binary = binary
 	other.Restart(node)

@@ -12,13 +12,13 @@ import (
 type Proxy struct {
 	Address, Server string
 
-	mu     sync.Mutex
-	cut    Cut
-	done   bool // the cut has been applied
-	turns  int  // how often the direction of traffic has changed, over all connections
-	passed int  // bytes forwarded in both directions
-	down   bool
-	open   map[net.Conn]bool
+	mu             sync.Mutex
+	cut            Cut
+	cutApplied     bool // the cut has been applied
+	turns          int  // how often the direction of traffic has changed, over all connections
+	forwardedBytes int  // bytes forwarded in both directions
+	down           bool
+	open           map[net.Conn]bool
 }
 
 // Cut specifies where a connection breaks. A turn is one request or one response, that is, a run of
@@ -97,8 +97,8 @@ func (p *Proxy) forward(c *proxiedConn, from, to net.Conn) {
 		if err != nil {
 			return
 		}
-		n, end := p.applyCut(c, from, buf[:n])
-		if _, err := to.Write(buf[:n]); err != nil || end {
+		n, closeAfter := p.applyCut(c, from, buf[:n])
+		if _, err := to.Write(buf[:n]); err != nil || closeAfter {
 			return
 		}
 	}
@@ -111,17 +111,17 @@ func (p *Proxy) applyCut(c *proxiedConn, from net.Conn, b []byte) (int, bool) {
 	if c.broken {
 		return 0, false
 	}
-	if p.passed += len(b); c.lastSender != from {
+	if p.forwardedBytes += len(b); c.lastSender != from {
 		c.lastSender = from
 		p.turns++
 	}
 	switch {
-	case p.done:
+	case p.cutApplied:
 	case c.matched && from != c.client:
-		p.done, c.broken = true, true
+		p.cutApplied, c.broken = true, true
 		return 0, !p.cut.Silently
-	case p.turns == p.cut.Turn, p.cut.Bytes > 0 && p.passed >= p.cut.Bytes:
-		p.done, c.broken = true, true
+	case p.turns == p.cut.Turn, p.cut.Bytes > 0 && p.forwardedBytes >= p.cut.Bytes:
+		p.cutApplied, c.broken = true, true
 		return len(b) / 2, !p.cut.Silently
 	case p.cut.After != "" && from == c.client && bytes.Contains(b, []byte(p.cut.After)):
 		c.matched = true
@@ -134,7 +134,7 @@ func (p *Proxy) applyCut(c *proxiedConn, from net.Conn, b []byte) (int, bool) {
 func (p *Proxy) SetCut(cut Cut) (turns, bytes int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	turns, bytes = p.turns, p.passed
-	p.cut, p.done, p.turns, p.passed = cut, false, 0, 0
+	turns, bytes = p.turns, p.forwardedBytes
+	p.cut, p.cutApplied, p.turns, p.forwardedBytes = cut, false, 0, 0
 	return turns, bytes
 }

@@ -99,25 +99,25 @@ func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) 
 		l.Close()
 		address = l.Addr().String()
 		_, port, _ := net.SplitHostPort(address)
-		cmd, ended := command(port), make(chan struct{})
+		cmd, exited := command(port), make(chan struct{})
 		cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, time.Second
 		must(t, cmd.Start())
 		go func() {
-			defer close(ended)
+			defer close(exited)
 			_ = cmd.Wait() // the error only reports the kill
 		}()
 		stop = func() string {
 			if signal != nil && cmd.Process.Signal(signal) == nil {
 				select {
-				case <-ended:
+				case <-exited:
 				case <-time.After(WaitTimeout):
 				}
 			}
 			_ = cmd.Process.Kill() // fails if the process has already exited
-			<-ended
+			<-exited
 			return output.String()
 		}
-		if awaitListening(t, address, ended) {
+		if awaitListening(t, address, exited) {
 			return address, stop
 		}
 		stop()
@@ -126,11 +126,11 @@ func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) 
 	return "", nil
 }
 
-func awaitListening(t *testing.T, address string, ended <-chan struct{}) bool {
+func awaitListening(t *testing.T, address string, exited <-chan struct{}) bool {
 	t.Helper()
 	for timeout := time.After(WaitTimeout); ; {
 		select {
-		case <-ended:
+		case <-exited:
 			return false
 		case <-timeout:
 			return false
@@ -153,17 +153,17 @@ func Listen(t *testing.T) net.Listener {
 
 // Await calls check until it returns nil. It fails the test after WaitTimeout, naming the awaited
 // event by description.
-func Await(t *testing.T, what string, try func() error) {
+func Await(t *testing.T, description string, check func() error) {
 	t.Helper()
 	for timeout := time.After(WaitTimeout); ; {
-		err := try()
+		err := check()
 		if err == nil {
 			return
 		}
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-timeout:
-			t.Fatalf("timed out waiting until %s: %v", what, err)
+			t.Fatalf("timed out waiting until %s: %v", description, err)
 		}
 	}
 }

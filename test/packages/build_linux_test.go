@@ -69,8 +69,8 @@ func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 func publish(t *testing.T, dir, version string) string {
 	t.Helper()
 	proxy := filepath.Join(t.TempDir(), "proxy")
-	at := filepath.Join(proxy, module, "@v")
-	sh(t, dir, `mkdir -p "$1"; echo "$2" >"$1/list"; echo "{\"Version\":\"$2\"}" >"$1/$2.info"; cp go.mod "$1/$2.mod"`, at, version)
+	versionDir := filepath.Join(proxy, module, "@v")
+	sh(t, dir, `mkdir -p "$1"; echo "$2" >"$1/list"; echo "{\"Version\":\"$2\"}" >"$1/$2.info"; cp go.mod "$1/$2.mod"`, versionDir, version)
 	var archive bytes.Buffer
 	w := zip.NewWriter(&archive)
 	// excludes nested modules
@@ -83,6 +83,6 @@ func publish(t *testing.T, dir, version string) string {
 		must(t, err)
 	}
 	must(t, w.Close())
-	must(t, os.WriteFile(filepath.Join(at, version+".zip"), archive.Bytes(), 0o644))
+	must(t, os.WriteFile(filepath.Join(versionDir, version+".zip"), archive.Bytes(), 0o644))
 	return proxy
 }

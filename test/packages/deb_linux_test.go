@@ -15,7 +15,7 @@ func install(t *testing.T, root, deb string) {
 	shInRoot(t, root, "dpkg --install rookery.deb")
 }
 
-func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
+func TestDeb_KeepsDataAcrossUpgradeAndPurge(t *testing.T) {
 	dir, version := checkout(t)
 	older := filepath.Join(t.TempDir(), "older")
 	sh(t, dir, `git clone -q . "$1"; cd "$1"; git checkout -q "$2"; make deb; mv bin/packages/rookery_0.3.9_*.deb older.deb`, older, tag)
@@ -35,7 +35,7 @@ func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
 	stop := readService(t, root, debianUnit).start(t)
 	plainUser.exercise(t, plainShop)
 	for _, url := range []string{"http://127.0.0.1:8080", "http://[::1]:8080"} {
-		apiUser{url, plainUser.http}.wantShop(t)
+		apiUser{url, plainUser.http}.wantShopData(t)
 	}
 
 	shInRoot(t, root, "echo ROOKERY_Logs_Mode=Information >>/etc/rookery/rookery.env; rm /etc/systemd/system/multi-user.target.wants/rookery.service")
@@ -48,20 +48,20 @@ func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
 		dpkg --compare-versions "$(dpkg-query --show --showformat='${Version}' rookery)" lt 0.3.10`)
 	stop()
 	stop = readService(t, root, debianUnit).start(t)
-	wantContains(t, plainUser.want(t, http.StatusOK, "GET", "/build/version", ""), `"RookeryVersion":"`+version+`"`)
+	wantContains(t, plainUser.wantStatus(t, http.StatusOK, "GET", "/build/version", ""), `"RookeryVersion":"`+version+`"`)
 	// the Studio shows this version
-	wantContains(t, plainUser.want(t, http.StatusOK, "GET", "/", ""), `"Version":"`+version+`"`)
-	plainUser.wantShop(t)
+	wantContains(t, plainUser.wantStatus(t, http.StatusOK, "GET", "/", ""), `"Version":"`+version+`"`)
+	plainUser.wantShopData(t)
 	stop()
 
 	wantContains(t, shInRoot(t, root, "dpkg --purge rookery"), "are kept in /var/lib/rookery")
 	wantContains(t, systemctlCalls(), "stop rookery.service")
-	if left := shInRoot(t, root, `find /etc /usr /var/lib/systemd -iname '*rookery*'`); left != "" {
-		t.Errorf("files remain after a purge, want none:\n%s", left)
+	if leftover := shInRoot(t, root, `find /etc /usr /var/lib/systemd -iname '*rookery*'`); leftover != "" {
+		t.Errorf("files remain after a purge, want none:\n%s", leftover)
 	}
 	install(t, root, packageFile(t, "*.deb"))
 	readService(t, root, debianUnit).start(t)
-	plainUser.wantShop(t)
+	plainUser.wantShopData(t)
 }
 
 func TestTar_InstallsIntoUsrLocal(t *testing.T) {

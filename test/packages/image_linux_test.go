@@ -52,12 +52,12 @@ func (c container) command(t *testing.T, args []string, env ...string) *exec.Cmd
 
 func (c container) run(t *testing.T, env ...string) (stop func()) {
 	t.Helper()
-	check := func() ([]byte, error) { return c.command(t, c.Config.Healthcheck.Test[1:], env...).CombinedOutput() }
-	if out, err := check(); err == nil {
+	healthCheck := func() ([]byte, error) { return c.command(t, c.Config.Healthcheck.Test[1:], env...).CombinedOutput() }
+	if out, err := healthCheck(); err == nil {
 		t.Errorf("the health check passed without a server, want a failure: %s", out)
 	}
 	stop = serve(t, c.command(t, slices.Concat(c.Config.Entrypoint, c.Config.Cmd), env...))
-	if out, err := check(); err != nil {
+	if out, err := healthCheck(); err != nil {
 		t.Errorf("the health check failed while the server runs: %v: %s", err, out)
 	}
 	return stop
@@ -67,8 +67,8 @@ func TestImage_StartsSecuredAndKeepsItsDataInVolumes(t *testing.T) {
 	first := unpack(t)
 	stop := first.run(t)
 	dataDir := first.root + first.Config.WorkingDir
-	withTLS(t, dataDir, false).want(t, http.StatusForbidden, "GET", "/databases", "")
-	admin := withTLS(t, dataDir, true)
+	newTLSUser(t, dataDir, false).wantStatus(t, http.StatusForbidden, "GET", "/databases", "")
+	admin := newTLSUser(t, dataDir, true)
 	admin.exercise(t, encryptedShop)
 	stop()
 
@@ -78,18 +78,18 @@ func TestImage_StartsSecuredAndKeepsItsDataInVolumes(t *testing.T) {
 		must(t, os.Rename(first.root+volume, second.root+volume))
 	}
 	second.run(t, "ROOKERY_PublicServerUrl=https://localhost:8080")
-	admin.wantShop(t)
+	admin.wantShopData(t)
 }
 
 func TestImage_RequiresOptInForPlainHTTP(t *testing.T) {
 	c := unpack(t)
-	open := []string{"ROOKERY_Setup_Mode=Unsecured", "ROOKERY_ServerUrl=http://0.0.0.0:8080"}
-	out, err := c.command(t, slices.Concat(c.Config.Entrypoint, c.Config.Cmd), open...).CombinedOutput()
+	unsecured := []string{"ROOKERY_Setup_Mode=Unsecured", "ROOKERY_ServerUrl=http://0.0.0.0:8080"}
+	out, err := c.command(t, slices.Concat(c.Config.Entrypoint, c.Config.Cmd), unsecured...).CombinedOutput()
 	if err == nil {
 		t.Error("an unsecured server started on a public address without the opt-in, want an error")
 	}
 	wantContains(t, string(out), "Security.UnsecuredAccessAllowed")
-	c.run(t, append(open, "ROOKERY_Security_UnsecuredAccessAllowed=PublicNetwork")...)
+	c.run(t, append(unsecured, "ROOKERY_Security_UnsecuredAccessAllowed=PublicNetwork")...)
 	plainUser.exercise(t, plainShop)
 }
 

@@ -24,7 +24,7 @@ const (
 
 var (
 	debianRoot = os.Getenv("ROOKERY_DEBIAN") // root file system that the tests copy
-	scratch    string                        // directory that exists for the whole test run
+	scratchDir string                        // directory that exists for the whole test run
 )
 
 func TestMain(m *testing.M) {
@@ -34,13 +34,13 @@ func TestMain(m *testing.M) {
 	}
 	err := setUpNetworkNamespace()
 	if err == nil {
-		scratch, err = os.MkdirTemp("", "rookery-packages-")
+		scratchDir, err = os.MkdirTemp("", "rookery-packages-")
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	defer os.RemoveAll(scratch)
+	defer os.RemoveAll(scratchDir)
 	m.Run()
 }
 
@@ -94,14 +94,14 @@ func wantContains(t *testing.T, text string, parts ...string) {
 	}
 }
 
-var makeCheckout sync.Once
+var checkoutOnce sync.Once
 
 // checkout returns a scratch repository with the current sources, and its version. The packages are
 // already built, in bin/packages.
 func checkout(t *testing.T) (dir, version string) {
 	t.Helper()
-	dir = filepath.Join(scratch, "checkout")
-	makeCheckout.Do(func() {
+	dir = filepath.Join(scratchDir, "checkout")
+	checkoutOnce.Do(func() {
 		sh(t, "../..", `mkdir "$1"
 			git ls-files -z --cached --others --exclude-standard | tar --create --null --ignore-failed-read --files-from - | tar --extract --directory "$1"
 			cd "$1"

@@ -54,7 +54,7 @@ var plainUser = apiUser{"http://localhost:8080", &http.Client{Transport: &http.T
 
 // newTLSUser returns a client that trusts the server whose data is in dataDir. If admin is set, it
 // presents the administrator's certificate, and otherwise none.
-func withTLS(t *testing.T, dataDir string, admin bool) apiUser {
+func newTLSUser(t *testing.T, dataDir string, admin bool) apiUser {
 	t.Helper()
 	authority, err := os.ReadFile(filepath.Join(dataDir, "certificates/ca.pem"))
 	must(t, err)
@@ -69,7 +69,7 @@ func withTLS(t *testing.T, dataDir string, admin bool) apiUser {
 }
 
 // wantStatus sends a request, checks the response status, and returns the body.
-func (u apiUser) want(t *testing.T, status int, method, path, body string) string {
+func (u apiUser) wantStatus(t *testing.T, status int, method, path, body string) string {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, u.url+path, strings.NewReader(body))
 	must(t, err)
@@ -88,8 +88,8 @@ func (u apiUser) want(t *testing.T, status int, method, path, body string) strin
 func (u apiUser) exercise(t *testing.T, record string) {
 	t.Helper()
 	ctx := t.Context()
-	u.want(t, http.StatusCreated, "PUT", "/admin/databases?name=Shop", record)
-	u.want(t, http.StatusNoContent, "POST", "/databases/Shop/studio/sample-data", "")
+	u.wantStatus(t, http.StatusCreated, "PUT", "/admin/databases?name=Shop", record)
+	u.wantStatus(t, http.StatusNoContent, "POST", "/databases/Shop/studio/sample-data", "")
 	store, err := client.Open(ctx, client.Config{URLs: []string{u.url}, Database: "Shop", HTTPClient: u.http})
 	must(t, err)
 	defer store.Close(ctx)
@@ -109,14 +109,14 @@ func (u apiUser) exercise(t *testing.T, record string) {
 	})
 	must(t, err)
 	wait(store.Compact(ctx, "Shop"))
-	wantContains(t, u.want(t, http.StatusOK, "GET", "/studio/", ""), "<title>")
-	u.want(t, http.StatusOK, "GET", "/admin/debug/memory/stats", "")
+	wantContains(t, u.wantStatus(t, http.StatusOK, "GET", "/studio/", ""), "<title>")
+	u.wantStatus(t, http.StatusOK, "GET", "/admin/debug/memory/stats", "")
 }
 
 // wantShopData checks that the data stored by exercise still exists.
-func (u apiUser) wantShop(t *testing.T) {
+func (u apiUser) wantShopData(t *testing.T) {
 	t.Helper()
-	wantContains(t, u.want(t, http.StatusOK, "GET", "/databases/Shop/docs?id=orders/1-A", ""), `"Freight"`)
+	wantContains(t, u.wantStatus(t, http.StatusOK, "GET", "/databases/Shop/docs?id=orders/1-A", ""), `"Freight"`)
 }
 
 const plainShop, encryptedShop = `{"DatabaseName":"Shop"}`, `{"DatabaseName":"Shop","Encrypted":true}`

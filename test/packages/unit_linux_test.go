@@ -22,14 +22,14 @@ type service struct {
 func readService(t *testing.T, root, name string) service {
 	t.Helper()
 	s := service{root, map[string][]string{}}
-	for _, line := range assignments(t, filepath.Join(root, name)) {
+	for _, line := range readAssignments(t, filepath.Join(root, name)) {
 		key, value, _ := strings.Cut(line, "=")
 		s.keys[key] = append(s.keys[key], value)
 	}
 	return s
 }
 
-func assignments(t *testing.T, name string) []string {
+func readAssignments(t *testing.T, name string) []string {
 	t.Helper()
 	text, err := os.ReadFile(name)
 	if !os.IsNotExist(err) {
@@ -52,7 +52,7 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	args := slices.Concat(wrapper, []string{sh(t, "/", "command -v chroot"), "--userspec=" + owner, s.root}, strings.Fields(s.keys["ExecStart"][0]))
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Env = slices.Concat(s.keys["Environment"],
-		assignments(t, s.root+strings.TrimPrefix(s.keys["EnvironmentFile"][0], "-")),
+		readAssignments(t, s.root+strings.TrimPrefix(s.keys["EnvironmentFile"][0], "-")),
 		[]string{"NOTIFY_SOCKET=@rookery-test"})
 	stop = serve(t, cmd)
 
@@ -65,14 +65,14 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 }
 
 // expandSystemCalls expands a list such as "@privileged @resources" into the names of system calls.
-func systemCalls(t *testing.T, list string) (calls []string) {
+func expandSystemCalls(t *testing.T, list string) (calls []string) {
 	t.Helper()
 	for name := range strings.FieldsSeq(list) {
 		if name[0] != '@' {
 			calls = append(calls, name)
 			continue
 		}
-		calls = append(calls, systemCalls(t, sh(t, "/", `systemd-analyze syscall-filter "$1" | tail -n +2 | grep -v '#'`, name))...)
+		calls = append(calls, expandSystemCalls(t, sh(t, "/", `systemd-analyze syscall-filter "$1" | tail -n +2 | grep -v '#'`, name))...)
 	}
 	return calls
 }
@@ -96,33 +96,33 @@ func TestUnit_SandboxAllowsServerSystemCalls(t *testing.T) {
 		echo ROOKERY_Security_MasterKey_Exec=/usr/local/bin/master-key >>/etc/rookery/rookery.env`)
 	s, trace := readService(t, root, debianUnit), filepath.Join(t.TempDir(), "trace")
 	stop := s.start(t, sh(t, "/", "command -v strace"), "--follow-forks", "--interruptible=never", "--output="+trace)
-	withTLS(t, root+"/var/lib/rookery", true).exercise(t, encryptedShop)
+	newTLSUser(t, root+"/var/lib/rookery", true).exercise(t, encryptedShop)
 	stop()
 
 	text, err := os.ReadFile(trace)
 	must(t, err)
 	_, calls, _ := strings.Cut(string(text), `execve("/usr/bin/rookery"`)
-	found := func(pattern string) (all []string) {
+	findInTrace := func(pattern string) (all []string) {
 		for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(calls, -1) {
 			all = append(all, match[1])
 		}
 		slices.Sort(all)
 		return slices.Compact(all)
 	}
-	used := found(`(?m)^\d+ +(\w+)\(`)
+	used := findInTrace(`(?m)^\d+ +(\w+)\(`)
 	t.Logf("%d system calls: %s", len(used), used)
 	wantContains(t, strings.Join(used, " "), "mlock", "execve", "accept4", "fallocate")
-	allowed, denied := systemCalls(t, s.keys["SystemCallFilter"][0]), systemCalls(t, strings.TrimPrefix(s.keys["SystemCallFilter"][1], "~"))
+	allowed, denied := expandSystemCalls(t, s.keys["SystemCallFilter"][0]), expandSystemCalls(t, strings.TrimPrefix(s.keys["SystemCallFilter"][1], "~"))
 	for _, call := range used {
 		if !slices.Contains(allowed, call) || slices.Contains(denied, call) {
 			t.Errorf("the server calls %s, which SystemCallFilter denies", call)
 		}
 	}
-	wantContains(t, s.keys["RestrictAddressFamilies"][0], found(`socket\((AF_\w+)`)...)
-	if writable := found(`(PROT_WRITE\|PROT_EXEC|mprotect\(.*PROT_EXEC)`); writable != nil {
+	wantContains(t, s.keys["RestrictAddressFamilies"][0], findInTrace(`socket\((AF_\w+)`)...)
+	if writable := findInTrace(`(PROT_WRITE\|PROT_EXEC|mprotect\(.*PROT_EXEC)`); writable != nil {
 		t.Errorf("the server uses %s, which MemoryDenyWriteExecute denies", writable)
 	}
-	for _, name := range found(`openat\(AT_FDCWD, "([^"]+)", O_(?:RDWR|WRONLY)`) {
+	for _, name := range findInTrace(`openat\(AT_FDCWD, "([^"]+)", O_(?:RDWR|WRONLY)`) {
 		if !strings.HasPrefix(name, "/var/lib/rookery") && name != os.DevNull {
 			t.Errorf("the server writes %s, which ProtectSystem denies", name)
 		}

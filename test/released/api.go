@@ -34,13 +34,13 @@ package api
 
 // writeAPI writes a Go source file that refers to everything that the public packages export.
 func writeAPI(file string) error {
-	read, err := exportData(publicPackages)
+	imp, err := newExportImporter(publicPackages)
 	if err != nil {
 		return err
 	}
 	w := newAPIWriter()
 	for _, path := range publicPackages {
-		p, err := read.Import(path)
+		p, err := imp.Import(path)
 		if err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func writeAPI(file string) error {
 		w.linef("\n// Package %s", path)
 		for _, name := range p.Scope().Names() {
 			if o := p.Scope().Lookup(name); o.Exported() {
-				w.object(p.Name()+"."+name, o)
+				w.writeObject(p.Name()+"."+name, o)
 			}
 		}
 	}
@@ -60,7 +60,7 @@ func writeAPI(file string) error {
 }
 
 // newExportImporter returns an importer that reads the compiler's export data for packages.
-func exportData(packages []string) (types.Importer, error) {
+func newExportImporter(packages []string) (types.Importer, error) {
 	list := exec.Command("go", append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, packages...)...)
 	list.Stderr = os.Stderr
 	out, err := list.Output()
@@ -78,27 +78,27 @@ func exportData(packages []string) (types.Importer, error) {
 
 // apiWriter collects declarations that refer to exported names, and the imports that they need.
 type apiWriter struct {
-	own     *types.Package
+	pkg     *types.Package
 	doc     types.Type // type argument for all type parameters
 	imports map[string]bool
 	body    bytes.Buffer
 }
 
 func newAPIWriter() *apiWriter {
-	own := types.NewPackage("api", "api")
-	doc := types.NewNamed(types.NewTypeName(token.NoPos, own, "doc", nil), types.NewStruct(nil, nil), nil)
-	return &apiWriter{own: own, doc: doc, imports: map[string]bool{}}
+	pkg := types.NewPackage("api", "api")
+	doc := types.NewNamed(types.NewTypeName(token.NoPos, pkg, "doc", nil), types.NewStruct(nil, nil), nil)
+	return &apiWriter{pkg: pkg, doc: doc, imports: map[string]bool{}}
 }
 
-func (w *apiWriter) linef(f string, a ...any) { fmt.Fprintf(&w.body, f+"\n", a...) }
+func (w *apiWriter) linef(layout string, args ...any) { fmt.Fprintf(&w.body, layout+"\n", args...) }
 
 // unnamedResult matches the placeholder that export data uses for a result without a name.
 var unnamedResult = regexp.MustCompile(`#rv\d+ `)
 
 // formatType formats a type as code in another package would write it.
-func (w *apiWriter) name(t types.Type) string {
+func (w *apiWriter) formatType(t types.Type) string {
 	return unnamedResult.ReplaceAllString(types.TypeString(t, func(p *types.Package) string {
-		if p == w.own {
+		if p == w.pkg {
 			return ""
 		}
 		w.imports[p.Path()] = true
@@ -106,46 +106,46 @@ func (w *apiWriter) name(t types.Type) string {
 	}), "")
 }
 
-func (w *apiWriter) object(full string, o types.Object) {
+func (w *apiWriter) writeObject(qualifiedName string, o types.Object) {
 	switch o := o.(type) {
 	case *types.Const:
-		w.linef("var _ %s = %s", w.name(types.Default(o.Type())), full)
-		w.linef("var _ = map[bool]int{false: 0, %s == %s: 1} // twice the same key unless it has this value", full, o.Val().ExactString())
+		w.linef("var _ %s = %s", w.formatType(types.Default(o.Type())), qualifiedName)
+		w.linef("var _ = map[bool]int{false: 0, %s == %s: 1} // twice the same key unless it has this value", qualifiedName, o.Val().ExactString())
 	case *types.Var:
-		w.linef("var _ %s = %s", w.name(o.Type()), full)
+		w.linef("var _ %s = %s", w.formatType(o.Type()), qualifiedName)
 	case *types.Func:
-		w.function(full, o.Signature())
+		w.writeFunc(qualifiedName, o.Signature())
 	case *types.TypeName:
-		w.typeName(o.Type())
+		w.writeType(o.Type())
 	}
 }
 
-func (w *apiWriter) function(full string, sig *types.Signature) {
+func (w *apiWriter) writeFunc(qualifiedName string, sig *types.Signature) {
 	if n := sig.TypeParams().Len(); n > 0 {
-		full += "[" + strings.TrimSuffix(strings.Repeat("doc, ", n), ", ") + "]"
+		qualifiedName += "[" + strings.TrimSuffix(strings.Repeat("doc, ", n), ", ") + "]"
 		sig = w.instantiate(sig, n).(*types.Signature)
 	}
-	w.linef("var _ %s = %s", w.name(sig), full)
+	w.linef("var _ %s = %s", w.formatType(sig), qualifiedName)
 }
 
 func (w *apiWriter) instantiate(t types.Type, n int) types.Type {
-	made, err := types.Instantiate(nil, t, slices.Repeat([]types.Type{w.doc}, n), false)
+	instance, err := types.Instantiate(nil, t, slices.Repeat([]types.Type{w.doc}, n), false)
 	if err != nil {
 		panic("BUG: " + err.Error()) // without validation, only a wrong number of arguments can fail
 	}
-	return made
+	return instance
 }
 
 // writeType writes declarations for a type, and for its exported fields and methods.
-func (w *apiWriter) typeName(t types.Type) {
+func (w *apiWriter) writeType(t types.Type) {
 	if named, ok := t.(*types.Named); ok && named.TypeParams().Len() > 0 {
 		t = w.instantiate(named, named.TypeParams().Len())
 	}
-	w.linef("var _ %s", w.name(t))
+	w.linef("var _ %s", w.formatType(t))
 	if s, ok := t.Underlying().(*types.Struct); ok {
 		for field := range s.Fields() {
 			if field.Exported() {
-				w.linef("var _ %s = (*new(%s)).%s", w.name(field.Type()), w.name(t), field.Name())
+				w.linef("var _ %s = (*new(%s)).%s", w.formatType(field.Type()), w.formatType(t), field.Name())
 			}
 		}
 	}
@@ -155,19 +155,19 @@ func (w *apiWriter) typeName(t types.Type) {
 	}
 	for m := range types.NewMethodSet(receiver).Methods() {
 		if m.Obj().Exported() && len(m.Index()) == 1 { // promoted methods are covered by their own types
-			w.method(receiver, m)
+			w.writeMethod(receiver, m)
 		}
 	}
 }
 
-func (w *apiWriter) method(receiver types.Type, m *types.Selection) {
+func (w *apiWriter) writeMethod(receiver types.Type, m *types.Selection) {
 	sig := m.Type().(*types.Signature)
 	params := []*types.Var{types.NewParam(token.NoPos, nil, "", receiver)}
 	for p := range sig.Params().Variables() {
 		params = append(params, types.NewParam(token.NoPos, nil, "", p.Type()))
 	}
-	with := types.NewSignatureType(nil, nil, nil, types.NewTuple(params...), sig.Results(), sig.Variadic())
-	w.linef("var _ %s = (%s).%s", w.name(with), w.name(receiver), m.Obj().Name())
+	methodExprType := types.NewSignatureType(nil, nil, nil, types.NewTuple(params...), sig.Results(), sig.Variadic())
+	w.linef("var _ %s = (%s).%s", w.formatType(methodExprType), w.formatType(receiver), m.Obj().Name())
 }
 
 // source returns the complete, formatted file.

@@ -23,7 +23,7 @@ type recordedBackup struct {
 	FullFile               string
 	Full, Newest           map[string]json.RawMessage // expected responses, by path relative to the database
 
-	task int64
+	taskID int64
 }
 
 // backupChanges holds three stages of writes: before the full backups, before the incremental ones,
@@ -76,18 +76,18 @@ func RecordBackups(root, name, binary string, progress io.Writer) (err error) {
 	if _, err := os.Stat(archive); err == nil || filepath.Base(name) != name {
 		return fmt.Errorf("%q is no new name for an archive: what is recorded stays", name)
 	}
-	temporary, err := os.MkdirTemp("", "rookery-record-")
+	tempDir, err := os.MkdirTemp("", "rookery-record-")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(temporary)
+	defer os.RemoveAll(tempDir)
 	if binary == "" {
-		if binary, err = build(temporary); err != nil {
+		if binary, err = build(tempDir); err != nil {
 			return err
 		}
 	}
-	dir := filepath.Join(temporary, "backups")
-	if err := errors.Join(writeBackups(binary, filepath.Join(temporary, "data"), dir),
+	dir := filepath.Join(tempDir, "backups")
+	if err := errors.Join(writeBackups(binary, filepath.Join(tempDir, "data"), dir),
 		os.MkdirAll(filepath.Dir(archive), 0o755)); err != nil {
 		return err
 	}
@@ -98,13 +98,13 @@ func RecordBackups(root, name, binary string, progress io.Writer) (err error) {
 	return nil
 }
 
-func writeBackups(binary, data, dir string) error {
-	s, err := start(binary, data)
+func writeBackups(binary, dataDir, dir string) error {
+	s, err := start(binary, dataDir)
 	if err != nil {
 		return err
 	}
 	defer s.kill()
-	all := []recordedBackup{
+	backups := []recordedBackup{
 		{Folder: "logical", Database: "Shop", Type: "Backup"},
 		{Folder: "logical-encrypted", Database: "Shop", Type: "Backup", Key: backupKey},
 		{Folder: "snapshot", Database: "Shop", Type: "Snapshot"},
@@ -116,28 +116,28 @@ func writeBackups(binary, data, dir string) error {
 		{"POST", "/admin/secrets?name=Secret", backupKey},
 		{"PUT", "/admin/databases?name=Secret", `{"Encrypted":true}`},
 	} {
-		if _, err := s.must(r[0], r[1], r[2]); err != nil {
+		if _, err := s.requestOK(r[0], r[1], r[2]); err != nil {
 			return err
 		}
 	}
 	for stage, changes := range backupChanges {
-		if err := errors.Join(s.change("Shop", changes), s.change("Secret", changes[:1])); err != nil {
+		if err := errors.Join(s.applyChanges("Shop", changes), s.applyChanges("Secret", changes[:1])); err != nil {
 			return err
 		}
-		for i := range all {
-			if err := all[i].backUp(s, filepath.Join(dir, all[i].Folder), stage); err != nil {
-				return fmt.Errorf("%s: %w", all[i].Folder, err)
+		for i := range backups {
+			if err := backups[i].backUp(s, filepath.Join(dir, backups[i].Folder), stage); err != nil {
+				return fmt.Errorf("%s: %w", backups[i].Folder, err)
 			}
 		}
 	}
-	return errors.Join(s.stop(), writeRecords(filepath.Join(dir, "backups.ndjson"), all))
+	return errors.Join(s.stop(), writeRecords(filepath.Join(dir, "backups.ndjson"), backups))
 }
 
-func (s *server) change(database string, lines []string) error {
+func (s *server) applyChanges(database string, lines []string) error {
 	for _, line := range lines {
 		method, rest, _ := strings.Cut(line, " ")
 		path, body, _ := strings.Cut(rest, " ")
-		if _, err := s.must(method, "/databases/"+database+path, body); err != nil {
+		if _, err := s.requestOK(method, "/databases/"+database+path, body); err != nil {
 			return err
 		}
 	}
@@ -147,30 +147,30 @@ func (s *server) change(database string, lines []string) error {
 // backUp runs the backups that follow a stage of backupChanges. A snapshot task becomes continuous
 // only after its incremental backup, which would otherwise be the end of the log.
 func (b *recordedBackup) backUp(s *server, dir string, stage int) (err error) {
-	if b.Newest, err = s.contents(b.Database); err != nil {
+	if b.Newest, err = s.readContents(b.Database); err != nil {
 		return err
 	}
 	isSnapshot := b.Type == "Snapshot"
 	switch {
 	case stage == 0:
 		b.Full = b.Newest
-		if err = b.define(s, dir, false); err == nil {
-			b.FullFile, err = b.run(s, true)
+		if err = b.defineTask(s, dir, false); err == nil {
+			b.FullFile, err = b.runTask(s, true)
 		}
 		return err
 	case stage == 2 && isSnapshot:
 		return b.awaitLog(s)
 	}
-	if _, err = b.run(s, false); err != nil || !isSnapshot {
+	if _, err = b.runTask(s, false); err != nil || !isSnapshot {
 		return err
 	}
-	return errors.Join(b.define(s, dir, true), b.awaitLog(s))
+	return errors.Join(b.defineTask(s, dir, true), b.awaitLog(s))
 }
 
-func (b *recordedBackup) define(s *server, dir string, continuous bool) error {
+func (b *recordedBackup) defineTask(s *server, dir string, continuous bool) error {
 	const rarely = "0 0 29 2 */7"
 	task := map[string]any{
-		"TaskId": b.task, "Name": b.Folder, "BackupType": b.Type, "FullBackupFrequency": rarely,
+		"TaskId": b.taskID, "Name": b.Folder, "BackupType": b.Type, "FullBackupFrequency": rarely,
 		"IncrementalBackupFrequency": rarely, "Continuous": continuous,
 		"LocalSettings": map[string]string{"FolderPath": dir},
 	}
@@ -179,46 +179,46 @@ func (b *recordedBackup) define(s *server, dir string, continuous bool) error {
 	}
 	var created struct{ TaskID int64 }
 	err := s.post("/databases/"+b.Database+"/admin/periodic-backup", task, &created)
-	b.task = created.TaskID
+	b.taskID = created.TaskID
 	return err
 }
 
-func (b *recordedBackup) run(s *server, full bool) (file string, err error) {
+func (b *recordedBackup) runTask(s *server, full bool) (file string, err error) {
 	var result struct{ LocalBackup struct{ FileName string } }
 	base := "/databases/" + b.Database
-	err = s.runOperation(base, fmt.Sprintf("%s/admin/backup/database?taskId=%d&isFullBackup=%t", base, b.task, full), nil, &result)
+	err = s.runOperation(base, fmt.Sprintf("%s/admin/backup/database?taskId=%d&isFullBackup=%t", base, b.taskID, full), nil, &result)
 	return result.LocalBackup.FileName, err
 }
 
 // awaitLog waits until the backup target has all commits made so far.
 func (b *recordedBackup) awaitLog(s *server) error {
-	now := time.Now()
-	return wait(func() bool {
+	calledAt := time.Now()
+	return pollUntil(func() bool {
 		var status struct {
 			Tasks []struct {
 				TaskID  int64
 				Targets []struct{ RestorableUntil time.Time }
 			}
 		}
-		_ = s.read("/databases/"+b.Database+"/admin/backups", &status) // retried on failure
+		_ = s.getJSON("/databases/"+b.Database+"/admin/backups", &status) // retried on failure
 		for _, t := range status.Tasks {
-			if t.TaskID == b.task && len(t.Targets) > 0 {
-				return t.Targets[0].RestorableUntil.After(now)
+			if t.TaskID == b.taskID && len(t.Targets) > 0 {
+				return t.Targets[0].RestorableUntil.After(calledAt)
 			}
 		}
 		return false
 	})
 }
 
-func (s *server) post(path string, body, into any) error {
+func (s *server) post(path string, body, out any) error {
 	text, err := json.Marshal(body)
 	if err == nil {
-		text, err = s.must("POST", path, string(text))
+		text, err = s.requestOK("POST", path, string(text))
 	}
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, into)
+	return json.Unmarshal(text, out)
 }
 
 // runOperation starts an operation, and waits for its result. base is the path of the database, or
@@ -232,8 +232,8 @@ func (s *server) runOperation(base, path string, body, result any) error {
 		Status string
 		Result json.RawMessage
 	}
-	err := wait(func() bool {
-		return s.read(fmt.Sprint(base, "/operations/state?id=", started.OperationID), &state) == nil && state.Status != "InProgress"
+	err := pollUntil(func() bool {
+		return s.getJSON(fmt.Sprint(base, "/operations/state?id=", started.OperationID), &state) == nil && state.Status != "InProgress"
 	})
 	if err != nil || state.Status != "Completed" {
 		return errors.Join(err, fmt.Errorf("POST %s is %s: %s", path, state.Status, state.Result))
@@ -243,23 +243,23 @@ func (s *server) runOperation(base, path string, body, result any) error {
 
 // readContents returns the responses to backupReads. A response that is "not found", or is not
 // JSON, is returned as a string.
-func (s *server) contents(database string) (map[string]json.RawMessage, error) {
-	all := map[string]json.RawMessage{}
-	for _, q := range backupReads {
-		status, text, err := s.request("GET", "/databases/"+database+q[0], "")
+func (s *server) readContents(database string) (map[string]json.RawMessage, error) {
+	responses := map[string]json.RawMessage{}
+	for _, read := range backupReads {
+		status, text, err := s.request("GET", "/databases/"+database+read[0], "")
 		if err != nil || status != 200 && status != 404 {
-			return nil, errors.Join(err, fmt.Errorf("GET %s: %d %s", q[0], status, text))
+			return nil, errors.Join(err, fmt.Errorf("GET %s: %d %s", read[0], status, text))
 		}
 		var response any
-		in := json.NewDecoder(bytes.NewReader(text))
-		switch in.UseNumber(); {
+		decoder := json.NewDecoder(bytes.NewReader(text))
+		switch decoder.UseNumber(); {
 		case status == 404:
 			response = "not found"
-		case in.Decode(&response) != nil:
+		case decoder.Decode(&response) != nil:
 			response = string(text)
-		case q[1] != "":
+		case read[1] != "":
 			properties, _ := response.(map[string]any)
-			response = properties[q[1]]
+			response = properties[read[1]]
 		}
 		list, _ := response.([]any)
 		for _, item := range list {
@@ -268,9 +268,9 @@ func (s *server) contents(database string) (map[string]json.RawMessage, error) {
 				delete(properties, name)
 			}
 		}
-		if all[q[0]], err = json.Marshal(response); err != nil {
+		if responses[read[0]], err = json.Marshal(response); err != nil {
 			return nil, err
 		}
 	}
-	return all, nil
+	return responses, nil
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestReleased_DataOfBackupsIsRestored(t *testing.T) {
-	binary := underTest(t)
+	binary := binaryUnderTest(t)
 	archives, err := filepath.Glob(filepath.Join(testdata, "backups", "*.tar.gz"))
 	if err != nil || len(archives) == 0 {
 		t.Fatalf("found no recorded backups: %v", err)
@@ -17,24 +17,24 @@ func TestReleased_DataOfBackupsIsRestored(t *testing.T) {
 		t.Run(filepath.Base(archive), func(t *testing.T) {
 			dir := t.TempDir()
 			must(t, unpack(archive, dir))
-			all, err := readRecords[recordedBackup](filepath.Join(dir, "backups.ndjson"))
+			backups, err := readRecords[recordedBackup](filepath.Join(dir, "backups.ndjson"))
 			must(t, err)
 			s, err := start(binary, t.TempDir())
 			must(t, err)
 			defer s.kill()
-			for _, b := range all {
-				for point, want := range map[string]map[string]json.RawMessage{b.FullFile: b.Full, "": b.Newest} {
-					name := fmt.Sprint(b.Folder, "-", point == "")
-					request := map[string]any{"DatabaseName": name, "BackupLocation": filepath.Join(dir, b.Folder), "LastFileNameToRestore": point}
+			for _, b := range backups {
+				for lastFile, want := range map[string]map[string]json.RawMessage{b.FullFile: b.Full, "": b.Newest} {
+					name := fmt.Sprint(b.Folder, "-", lastFile == "")
+					request := map[string]any{"DatabaseName": name, "BackupLocation": filepath.Join(dir, b.Folder), "LastFileNameToRestore": lastFile}
 					if b.Key != "" {
 						request["BackupEncryptionSettings"] = map[string]string{"Key": b.Key}
 					}
 					must(t, s.runOperation("", "/admin/restore/database", request, new(any)))
-					got, err := s.contents(name)
+					got, err := s.readContents(name)
 					must(t, err)
 					for path := range want {
-						if why := diffResponse(path, want[path], got[path]); why != "" {
-							t.Errorf("%s, restored up to %q: %s", b.Folder, point, why)
+						if diff := diffResponse(path, want[path], got[path]); diff != "" {
+							t.Errorf("%s, restored up to %q: %s", b.Folder, lastFile, diff)
 						}
 					}
 				}

@@ -31,9 +31,9 @@ rookery() { "$ROOKERY" "$@"; }
 
 // runCalls runs each call in a shell, against a new server and an empty directory. It passes each
 // outcome to report as soon as it is available.
-func runCalls(binary, dir string, calls []string, done func(call)) error {
-	data := filepath.Join(dir, "data")
-	s, err := start(binary, data)
+func runCalls(binary, dir string, calls []string, report func(call)) error {
+	dataDir := filepath.Join(dir, "data")
+	s, err := start(binary, dataDir)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func runCalls(binary, dir string, calls []string, done func(call)) error {
 			if err := s.stop(); err != nil {
 				return err
 			}
-			done(call{Call: text, Answer: json.RawMessage("{}")})
+			report(call{Call: text, Answer: json.RawMessage("{}")})
 			continue
 		}
 		shell := exec.Command("sh", "-c", shellPrelude+text)
@@ -52,14 +52,14 @@ func runCalls(binary, dir string, calls []string, done func(call)) error {
 		if shell.ProcessState == nil {
 			return err
 		}
-		one, err := parseOutcome(text, shell.ProcessState.ExitCode(), strings.TrimRight(string(out), "\n"))
+		outcome, err := parseOutcome(text, shell.ProcessState.ExitCode(), strings.TrimRight(string(out), "\n"))
 		if err != nil {
 			return err
 		}
 		if err := s.awaitPatch(text, out); err != nil {
 			return err
 		}
-		done(one)
+		report(outcome)
 	}
 	return nil
 }
@@ -75,9 +75,9 @@ func (s *server) awaitPatch(text string, output []byte) error {
 	if match == nil || json.NewDecoder(bytes.NewReader(output)).Decode(&started) != nil || started.OperationID == 0 {
 		return nil
 	}
-	return wait(func() bool {
+	return pollUntil(func() bool {
 		var state struct{ Status string }
-		err := s.read(fmt.Sprint(match[1], "/operations/state?id=", started.OperationID), &state)
+		err := s.getJSON(fmt.Sprint(match[1], "/operations/state?id=", started.OperationID), &state)
 		return err == nil && state.Status != "InProgress"
 	})
 }
@@ -85,7 +85,7 @@ func (s *server) awaitPatch(text string, output []byte) error {
 // parseOutcome converts the output of the shell into a call.
 func parseOutcome(text string, exitCode int, printed string) (call, error) {
 	if !strings.HasPrefix(text, "curl ") {
-		shape := shapeOf(json.RawMessage(printed), shapeDepthMax)
+		shape := responseShape(json.RawMessage(printed), shapeDepthMax)
 		if string(shape) == textShape {
 			shape = json.RawMessage(quote(printed)) // scripts may parse this output
 		}
@@ -97,18 +97,18 @@ func parseOutcome(text string, exitCode int, printed string) (call, error) {
 		return call{}, fmt.Errorf("%s: no status in %.200q", text, printed)
 	}
 	body := json.RawMessage(strings.TrimSpace(printed[:end]))
-	shape := shapeOf(body, shapeDepthMax)
+	shape := responseShape(body, shapeDepthMax)
 	if len(shape) > shapeBytesMax { // for the description of all routes, keep only paths and methods
-		shape = shapeOf(body, 3)
+		shape = responseShape(body, 3)
 	} else if volatileRoute.MatchString(text) {
-		shape = shapeOf(body, 2)
+		shape = responseShape(body, 2)
 	}
 	return call{text, status, shape}, nil
 }
 
 // isIntendedChange reports whether a changed status is an intended fix. An unknown route now gives
 // 400, because clients read 404 as an empty result.
-func isCorrected(want, got call) bool {
+func isIntendedChange(want, got call) bool {
 	return want.Status == 404 && got.Status == 400 && strings.Contains(string(want.Answer), "RouteNotFoundException")
 }
 
@@ -128,27 +128,27 @@ var (
 
 // responseShape returns the shape of a response: its properties with their JSON types, down to
 // depth. The first item of an array represents all of them.
-func shapeOf(raw json.RawMessage, depth int) json.RawMessage {
+func responseShape(raw json.RawMessage, depth int) json.RawMessage {
 	if len(raw) == 0 {
 		return json.RawMessage("{}")
 	}
 	if !json.Valid(raw) {
 		return json.RawMessage(textShape)
 	}
-	if all, ok := asObject(raw); ok {
+	if properties, ok := asObject(raw); ok {
 		if depth == 0 {
 			return json.RawMessage("{}")
 		}
-		for i, m := range all {
-			all[i].value = shapeOf(m.value, depth-1)
+		for i, m := range properties {
+			properties[i].value = responseShape(m.value, depth-1)
 		}
-		return all.text()
+		return properties.text()
 	}
 	if items, ok := asArray(raw); ok {
 		if depth == 0 || len(items) == 0 {
 			return json.RawMessage("[]")
 		}
-		return arrayText([]json.RawMessage{shapeOf(items[0], depth-1)})
+		return arrayText([]json.RawMessage{responseShape(items[0], depth-1)})
 	}
 	switch {
 	case exceptionClass.Match(raw):
@@ -165,30 +165,30 @@ func shapeOf(raw json.RawMessage, depth int) json.RawMessage {
 
 // diffShape describes the first property that is missing from got or has another type, or returns
 // "". A value that was null or an empty array may now have content.
-func diffShape(where string, want, got json.RawMessage) string {
+func diffShape(location string, want, got json.RawMessage) string {
 	if string(want) == "null" || string(want) == "[]" && len(got) > 0 && got[0] == '[' {
 		return ""
 	}
 	if wants, ok := asObject(want); ok {
 		gotShape, ok := asObject(got)
 		if !ok {
-			return diffBytes(where, want, got)
+			return diffBytes(location, want, got)
 		}
 		for _, m := range wants {
-			if l := diffProperty(where, m, gotShape, diffShape); l != "" {
-				return l
+			if diff := diffProperty(location, m, gotShape, diffShape); diff != "" {
+				return diff
 			}
 		}
 		return ""
 	}
 	if wants, ok := asArray(want); ok && len(wants) > 0 {
 		if gotShape, _ := asArray(got); len(gotShape) > 0 {
-			return diffShape(where+"[]", wants[0], gotShape[0])
+			return diffShape(location+"[]", wants[0], gotShape[0])
 		}
 	}
 	// clients use only the last part of the class name
 	if exceptionClass.Match(want) && exceptionClass.Match(got) && path.Ext(string(want)) == path.Ext(string(got)) {
 		return ""
 	}
-	return diffBytes(where, want, got)
+	return diffBytes(location, want, got)
 }

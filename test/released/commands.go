@@ -8,9 +8,9 @@ import (
 )
 
 var (
-	commandLine = regexp.MustCompile(`(?m)^  ([a-z-]+) +\S`)
-	examples    = regexp.MustCompile(`(?s)\nExamples:\n.*?\n\n`)
-	flagLine    = regexp.MustCompile(`(?m)^ +(?:-(\w), )?(?:    )?--([\w-]+)(?: (\w+))?(?:   |$)`)
+	commandLine     = regexp.MustCompile(`(?m)^  ([a-z-]+) +\S`)
+	examplesSection = regexp.MustCompile(`(?s)\nExamples:\n.*?\n\n`)
+	flagLine        = regexp.MustCompile(`(?m)^ +(?:-(\w), )?(?:    )?--([\w-]+)(?: (\w+))?(?:   |$)`)
 )
 
 // listCommands walks the --help output of the command in path and its subcommands. It returns one
@@ -32,17 +32,17 @@ func listCommands(binary, path string) ([]string, error) {
 		}
 	}
 	// the commands may be under one heading or several
-	_, commands, _ := strings.Cut(examples.ReplaceAllString(string(help), "\n"), " [command]\n")
+	_, commands, _ := strings.Cut(examplesSection.ReplaceAllString(string(help), "\n"), " [command]\n")
 	commands, _, _ = strings.Cut(commands, "\nFlags:\n")
 	for _, c := range commandLine.FindAllStringSubmatch(commands, -1) {
 		if c[1] == "help" {
 			continue
 		}
-		more, err := listCommands(binary, strings.TrimSpace(path+" "+c[1]))
+		subcommandLines, err := listCommands(binary, strings.TrimSpace(path+" "+c[1]))
 		if err != nil {
 			return nil, err
 		}
-		lines = append(lines, more...)
+		lines = append(lines, subcommandLines...)
 	}
 	return lines, nil
 }

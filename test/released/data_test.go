@@ -11,16 +11,16 @@ import (
 // The data of every release opens, gives the same responses as before, can be modified, and passes
 // rookery check afterwards.
 func TestReleased_DataOpensIntact(t *testing.T) {
-	binary := underTest(t)
-	for _, folder := range releases(t) {
+	binary := binaryUnderTest(t)
+	for _, folder := range releaseDirs(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
-			all, err := readRecords[recordedResponse](filepath.Join(folder, "answers.ndjson"))
+			responses, err := readRecords[recordedResponse](filepath.Join(folder, "answers.ndjson"))
 			must(t, err)
 			dir := t.TempDir()
 			must(t, unpack(filepath.Join(folder, "data.tar.gz"), dir))
 			for _, data := range []string{"stopped", "killed"} {
 				t.Run(data, func(t *testing.T) {
-					wants := slices.DeleteFunc(slices.Clone(all), func(a recordedResponse) bool { return a.Data != data })
+					wants := slices.DeleteFunc(slices.Clone(responses), func(response recordedResponse) bool { return response.Data != data })
 					compareResponses(t, binary, filepath.Join(dir, data), wants)
 				})
 			}
@@ -39,25 +39,25 @@ func compareResponses(t *testing.T, binary, dir string, wants []recordedResponse
 	s, err := start(binary, dir)
 	must(t, err)
 	defer s.kill()
-	different := 0
+	differences := 0
 	for i, want := range wants {
 		status, got, err := s.sendRecorded(want.Ask)
 		must(t, err)
-		d := diffResponse("", want.Answer, got)
+		diff := diffResponse("", want.Answer, got)
 		if status != want.Status {
-			d = fmt.Sprintf("status %d before, %d now: %.300s", want.Status, status, got)
+			diff = fmt.Sprintf("status %d before, %d now: %.300s", want.Status, status, got)
 		}
-		if d == "" || status == want.Status && isCorrectedResponse(want) {
+		if diff == "" || status == want.Status && isCorrectedResponse(want) {
 			continue
 		}
-		t.Errorf("%.300s\n\t%s", want.Ask, d)
-		if different++; different == differencesMax {
-			t.Errorf("%d of the first %d responses differ; skipping the remaining %d", different, i+1, len(wants)-i-1)
+		t.Errorf("%.300s\n\t%s", want.Ask, diff)
+		if differences++; differences == differencesMax {
+			t.Errorf("%d of the first %d responses differ; skipping the remaining %d", differences, i+1, len(wants)-i-1)
 			break
 		}
 	}
 	must(t, s.stop())
-	if different > 0 {
+	if differences > 0 {
 		log := s.output.String()
 		t.Logf("the end of the server's log:\n%s", log[max(0, len(log)-2000):])
 	}
@@ -75,30 +75,30 @@ func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
 		t.Fatalf("listFormats() = %q, want at least 10 formats", current)
 	}
 	var recorded []string
-	for _, folder := range releases(t) {
+	for _, folder := range releaseDirs(t) {
 		lines, err := readLines(filepath.Join(folder, "formats.txt"))
 		must(t, err)
 		recorded = append(recorded, lines...)
 	}
-	for _, line := range unrecorded(current, recorded) {
+	for _, line := range unrecordedFormats(current, recorded) {
 		t.Errorf("no recorded release has data of this format: %s\n"+
 			"Record one, and commit it: go run ./test/released/record NAME\n"+
 			"If only the constant or its package got another name, change the name in test/released/testdata/*/formats.txt instead.", line)
 	}
 }
 
-func TestUnrecorded_FindsNewFormats(t *testing.T) {
+func TestUnrecordedFormats_FindsNewFormats(t *testing.T) {
 	recorded := []string{"page.magic 0x1", "page.version 1", "page.version 2"}
-	f := func(now string, want bool) {
+	check := func(line string, want bool) {
 		t.Helper()
-		if got := unrecorded([]string{now}, recorded) != nil; got != want {
-			t.Errorf("%s: unrecorded = %v, want %v", now, got, want)
+		if got := unrecordedFormats([]string{line}, recorded) != nil; got != want {
+			t.Errorf("%s: unrecorded = %v, want %v", line, got, want)
 		}
 	}
-	f("page.version 2", false)
-	f("page.version 3", true)
-	f("page.magic 0x2", true)
-	f("heap.version 1", false) // a new structure
-	f("heap.magic 0x3", false)
-	f("heap.version 2", true) // page.version, renamed and raised at the same time
+	check("page.version 2", false)
+	check("page.version 3", true)
+	check("page.magic 0x2", true)
+	check("heap.version 1", false) // a new structure
+	check("heap.magic 0x3", false)
+	check("heap.version 2", true) // page.version, renamed and raised at the same time
 }

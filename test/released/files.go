@@ -21,13 +21,13 @@ func readLines(name string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all []string
+	var lines []string
 	for line := range strings.Lines(string(text)) {
 		if line = strings.TrimRight(line, "\r\n"); line != "" && line[0] != '#' {
-			all = append(all, line)
+			lines = append(lines, line)
 		}
 	}
-	return all, nil
+	return lines, nil
 }
 
 func writeLines(name string, lines []string) error {
@@ -40,24 +40,24 @@ func readRecords[T any](name string) ([]T, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all []T
+	var records []T
 	for decoder := json.NewDecoder(bytes.NewReader(text)); ; {
-		var one T
-		if err := decoder.Decode(&one); errors.Is(err, io.EOF) {
-			return all, nil
+		var record T
+		if err := decoder.Decode(&record); errors.Is(err, io.EOF) {
+			return records, nil
 		} else if err != nil {
-			return nil, fmt.Errorf("%s, record %d: %w", name, len(all)+1, err)
+			return nil, fmt.Errorf("%s, record %d: %w", name, len(records)+1, err)
 		}
-		all = append(all, one)
+		records = append(records, record)
 	}
 }
 
-func writeRecords[T any](name string, all []T) error {
+func writeRecords[T any](name string, records []T) error {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
-	for _, one := range all {
-		if err := encoder.Encode(one); err != nil {
+	for _, record := range records {
+		if err := encoder.Encode(record); err != nil {
 			return err
 		}
 	}
@@ -75,11 +75,11 @@ func pack(dir, archive string) error {
 	if err != nil {
 		return err
 	}
-	packed := tar.NewWriter(compressed)
-	if err := packed.AddFS(os.DirFS(dir)); err != nil {
+	tarWriter := tar.NewWriter(compressed)
+	if err := tarWriter.AddFS(os.DirFS(dir)); err != nil {
 		return err
 	}
-	return errors.Join(packed.Close(), compressed.Close(), file.Close())
+	return errors.Join(tarWriter.Close(), compressed.Close(), file.Close())
 }
 
 // unpack extracts an archive into dir.
@@ -93,25 +93,25 @@ func unpack(archive, dir string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", archive, err)
 	}
-	for packed := tar.NewReader(compressed); ; {
-		head, err := packed.Next()
+	for tarReader := tar.NewReader(compressed); ; {
+		header, err := tarReader.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", archive, err)
 		}
-		if err := unpackOne(packed, head, dir); err != nil {
+		if err := unpackEntry(tarReader, header, dir); err != nil {
 			return err
 		}
 	}
 }
 
-func unpackOne(from io.Reader, head *tar.Header, dir string) error {
-	if !filepath.IsLocal(head.Name) {
-		return fmt.Errorf("%q leads out of the archive", head.Name)
+func unpackEntry(r io.Reader, header *tar.Header, dir string) error {
+	if !filepath.IsLocal(header.Name) {
+		return fmt.Errorf("%q leads out of the archive", header.Name)
 	}
-	name := filepath.Join(dir, filepath.FromSlash(head.Name))
-	if head.FileInfo().IsDir() {
+	name := filepath.Join(dir, filepath.FromSlash(header.Name))
+	if header.FileInfo().IsDir() {
 		return os.MkdirAll(name, 0o700)
 	}
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
@@ -121,7 +121,7 @@ func unpackOne(from io.Reader, head *tar.Header, dir string) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(file, from)
+	_, err = io.Copy(file, r)
 	return errors.Join(err, file.Close())
 }
 

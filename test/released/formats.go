@@ -16,18 +16,18 @@ import (
 // use package names rather than directories, so that packages can move.
 func listFormats(dir string) ([]string, error) {
 	var lines []string
-	set := token.NewFileSet()
+	fileSet := token.NewFileSet()
 	err := filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 			return err
 		}
-		file, err := parser.ParseFile(set, name, nil, parser.SkipObjectResolution)
+		file, err := parser.ParseFile(fileSet, name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			return err
 		}
-		for _, declared := range file.Decls {
-			if constants, ok := declared.(*ast.GenDecl); ok && constants.Tok == token.CONST {
-				lines = append(lines, formatsIn(file.Name.Name, constants)...)
+		for _, decl := range file.Decls {
+			if constants, ok := decl.(*ast.GenDecl); ok && constants.Tok == token.CONST {
+				lines = append(lines, listFormatConstants(file.Name.Name, constants)...)
 			}
 		}
 		return nil
@@ -36,12 +36,12 @@ func listFormats(dir string) ([]string, error) {
 	return slices.Compact(lines), err
 }
 
-func formatsIn(pkg string, constants *ast.GenDecl) (lines []string) {
+func listFormatConstants(pkg string, constants *ast.GenDecl) (lines []string) {
 	for _, spec := range constants.Specs {
-		named := spec.(*ast.ValueSpec)
-		for i, value := range named.Values {
-			if literal, ok := value.(*ast.BasicLit); ok && isFormatConstant(named.Names[i].Name, literal.Kind) {
-				lines = append(lines, fmt.Sprintf("%s.%s %s", pkg, named.Names[i].Name, literal.Value))
+		valueSpec := spec.(*ast.ValueSpec)
+		for i, value := range valueSpec.Values {
+			if literal, ok := value.(*ast.BasicLit); ok && isFormatConstant(valueSpec.Names[i].Name, literal.Kind) {
+				lines = append(lines, fmt.Sprintf("%s.%s %s", pkg, valueSpec.Names[i].Name, literal.Value))
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func isFormatConstant(name string, kind token.Token) bool {
 
 // unrecordedFormats returns the lines of current for which no release has recorded data. A new name
 // is allowed at its first version.
-func unrecorded(current, recorded []string) (lines []string) {
+func unrecordedFormats(current, recorded []string) (lines []string) {
 	known := map[string]bool{}
 	for _, line := range recorded {
 		name, _, _ := strings.Cut(line, " ")
@@ -65,8 +65,8 @@ func unrecorded(current, recorded []string) (lines []string) {
 	}
 	for _, line := range current {
 		name, value, _ := strings.Cut(line, " ")
-		first := !known[name] && (value == "1" || strings.HasSuffix(strings.ToLower(name), "magic"))
-		if !first && !slices.Contains(recorded, line) {
+		isNewFormat := !known[name] && (value == "1" || strings.HasSuffix(strings.ToLower(name), "magic"))
+		if !isNewFormat && !slices.Contains(recorded, line) {
 			lines = append(lines, line)
 		}
 	}

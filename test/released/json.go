@@ -25,19 +25,19 @@ func asObject(raw json.RawMessage) (object, bool) {
 	if first, err := decoder.Token(); err != nil || first != json.Delim('{') {
 		return nil, false
 	}
-	all := object{}
+	properties := object{}
 	for decoder.More() {
 		name, err := decoder.Token()
 		if err != nil {
 			return nil, false
 		}
-		m := property{name: name.(string)}
-		if decoder.Decode(&m.value) != nil {
+		prop := property{name: name.(string)}
+		if decoder.Decode(&prop.value) != nil {
 			return nil, false
 		}
-		all = append(all, m)
+		properties = append(properties, prop)
 	}
-	return all, true
+	return properties, true
 }
 
 // asArray parses an array. ok is false if raw is not one.
@@ -47,7 +47,7 @@ func asArray(raw json.RawMessage) (items []json.RawMessage, ok bool) {
 
 // get returns the value of a property, and whether it exists.
 func (o object) get(name string) (json.RawMessage, bool) {
-	i := slices.IndexFunc(o, func(m property) bool { return m.name == name })
+	i := slices.IndexFunc(o, func(prop property) bool { return prop.name == name })
 	if i < 0 {
 		return nil, false
 	}
@@ -57,8 +57,8 @@ func (o object) get(name string) (json.RawMessage, bool) {
 // text returns the object as JSON, without whitespace around values.
 func (o object) text() json.RawMessage {
 	parts := make([]string, len(o))
-	for i, m := range o {
-		parts[i] = quote(m.name) + ":" + string(m.value)
+	for i, prop := range o {
+		parts[i] = quote(prop.name) + ":" + string(prop.value)
 	}
 	return json.RawMessage("{" + strings.Join(parts, ",") + "}")
 }
@@ -82,16 +82,16 @@ func quote(text string) string {
 
 // hashProperty is the first property of the object that replaces a value which is too long to
 // record, or is not JSON.
-const hashName = "@sha256"
+const hashProperty = "@sha256"
 
 // hashValue returns the object that is recorded instead of raw, with its SHA-256 hash and its
 // length.
-func hashed(raw []byte) json.RawMessage {
+func hashValue(raw []byte) json.RawMessage {
 	sum := sha256.Sum256(raw)
-	return json.RawMessage(fmt.Sprintf(`{"%s":"%s","@bytes":%d}`, hashName, hex.EncodeToString(sum[:]), len(raw)))
+	return json.RawMessage(fmt.Sprintf(`{"%s":"%s","@bytes":%d}`, hashProperty, hex.EncodeToString(sum[:]), len(raw)))
 }
 
 func isHashed(raw json.RawMessage) bool {
-	all, _ := asObject(raw)
-	return len(all) > 0 && all[0].name == hashName
+	properties, _ := asObject(raw)
+	return len(properties) > 0 && properties[0].name == hashProperty
 }

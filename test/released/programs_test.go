@@ -11,7 +11,7 @@ import (
 )
 
 // skipUnlessInstalled skips the test if one of the programs is not installed.
-func need(t *testing.T, programs ...string) {
+func skipUnlessInstalled(t *testing.T, programs ...string) {
 	t.Helper()
 	for _, name := range programs {
 		if _, err := exec.LookPath(name); err != nil {
@@ -22,9 +22,9 @@ func need(t *testing.T, programs ...string) {
 
 // The calls that users of a release would type still work.
 func TestReleased_CallsRespondAsBefore(t *testing.T) {
-	need(t, "sh", "curl")
-	binary := underTest(t)
-	for _, folder := range releases(t) {
+	skipUnlessInstalled(t, "sh", "curl")
+	binary := binaryUnderTest(t)
+	for _, folder := range releaseDirs(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			wants, err := readRecords[call](filepath.Join(folder, "calls.ndjson"))
 			must(t, err)
@@ -36,10 +36,10 @@ func TestReleased_CallsRespondAsBefore(t *testing.T) {
 			err = runCalls(binary, t.TempDir(), calls, func(got call) {
 				want := wants[done]
 				done++
-				if got.Status != want.Status && !isCorrected(want, got) {
+				if got.Status != want.Status && !isIntendedChange(want, got) {
 					t.Errorf("%s\n\tstatus %d before, %d now", want.Call, want.Status, got.Status)
-				} else if l := diffShape("", want.Answer, got.Answer); l != "" {
-					t.Errorf("%s\n\t%s", want.Call, l)
+				} else if diff := diffShape("", want.Answer, got.Answer); diff != "" {
+					t.Errorf("%s\n\t%s", want.Call, diff)
 				}
 			})
 			if err != nil {
@@ -51,7 +51,7 @@ func TestReleased_CallsRespondAsBefore(t *testing.T) {
 
 // sampleFlagValue returns a sample value for a flag of the given kind. The help may name the kind
 // of a string or a number freely, such as "tag".
-func sampleOf(kind string) []string {
+func sampleFlagValue(kind string) []string {
 	switch kind {
 	case "":
 		return nil
@@ -70,15 +70,15 @@ func sampleOf(kind string) []string {
 // Each command is run with each of its flags, followed by --help, so that the flags are parsed but
 // nothing is done.
 func TestReleased_CommandsAcceptTheirFlags(t *testing.T) {
-	binary := underTest(t)
-	for _, folder := range releases(t) {
+	binary := binaryUnderTest(t)
+	for _, folder := range releaseDirs(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			lines, err := readLines(filepath.Join(folder, "commands.txt"))
 			must(t, err)
 			for _, line := range lines {
 				path, flags, kind := splitCommand(line)
 				for _, flag := range flags {
-					args := append(strings.Fields(path+" "+flag), sampleOf(kind)...)
+					args := append(strings.Fields(path+" "+flag), sampleFlagValue(kind)...)
 					out, err := exec.Command(binary, append(args, "--help")...).CombinedOutput()
 					if err != nil {
 						t.Errorf("rookery %s: %v\n%.300s", strings.Join(args, " "), err, out)
@@ -113,11 +113,11 @@ func splitCommand(line string) (path string, flags []string, kind string) {
 var apiError = regexp.MustCompile(`(?m)^.*api\.go:(\d+):\d+: (.*)$`)
 
 // Every name that the public packages exported still exists, with the same type.
-func TestReleased_GoPackagesExportTheSame(t *testing.T) {
+func TestReleased_GoPackagesKeepTheirExports(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles the whole program")
 	}
-	for _, folder := range releases(t) {
+	for _, folder := range releaseDirs(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			file := filepath.Join(folder, "api", "api.go")
 			source, err := os.ReadFile(file)
@@ -144,7 +144,7 @@ func TestReleased_GoPackagesExportTheSame(t *testing.T) {
 // address.
 func runWithServer(t *testing.T, dir, name string, args ...string) {
 	t.Helper()
-	s, err := start(underTest(t), t.TempDir())
+	s, err := start(binaryUnderTest(t), t.TempDir())
 	must(t, err)
 	defer s.kill()
 	cmd := exec.Command(name, args...)
@@ -160,7 +160,7 @@ func TestReleased_GoProgramWorks(t *testing.T) {
 }
 
 func TestReleased_NodeProgramWorks(t *testing.T) {
-	need(t, "node")
+	skipUnlessInstalled(t, "node")
 	program, err := filepath.Abs(filepath.Join(testdata, "program.mjs"))
 	must(t, err)
 	const clients = "../e2e"

@@ -20,33 +20,33 @@ func Record(root, name string, progress io.Writer) (err error) {
 	if err := os.Mkdir(folder, 0o755); err != nil {
 		return err // also if it exists, since a recording is never overwritten
 	}
-	temporary, err := os.MkdirTemp("", "rookery-record-")
+	tempDir, err := os.MkdirTemp("", "rookery-record-")
 	if err != nil {
 		return err
 	}
 	defer func() {
-		os.RemoveAll(temporary)
+		os.RemoveAll(tempDir)
 		if err != nil {
 			os.RemoveAll(folder)
 		}
 	}()
-	r := recorder{root: root, testdata: testdata, folder: folder, temporary: temporary}
+	r := recorder{root: root, testdata: testdata, folder: folder, tempDir: tempDir}
 	for _, step := range []struct {
-		what string
-		do   func() error
+		name string
+		run  func() error
 	}{
 		{"build the binary", r.build},
-		{"settings", r.settings},
-		{"formats", r.formats},
-		{"commands", r.commands},
-		{"Go packages", r.api},
-		{"calls", r.calls},
-		{"data", r.data},
-		{"answers", r.responses},
+		{"settings", r.recordSettings},
+		{"formats", r.recordFormats},
+		{"commands", r.recordCommands},
+		{"Go packages", r.recordAPI},
+		{"calls", r.recordCalls},
+		{"data", r.recordData},
+		{"answers", r.recordResponses},
 	} {
-		fmt.Fprintln(progress, step.what)
-		if err := step.do(); err != nil {
-			return fmt.Errorf("%s: %w", step.what, err)
+		fmt.Fprintln(progress, step.name)
+		if err := step.run(); err != nil {
+			return fmt.Errorf("%s: %w", step.name, err)
 		}
 	}
 	fmt.Fprintf(progress, "recorded: commit %s\n", folder)
@@ -57,17 +57,17 @@ func Record(root, name string, progress io.Writer) (err error) {
 type recorder struct {
 	root, testdata string
 	folder         string // directory of the release
-	temporary      string
+	tempDir        string
 	binary         string
 }
 
 func (r *recorder) build() (err error) {
-	r.binary, err = build(r.temporary)
+	r.binary, err = build(r.tempDir)
 	return err
 }
 
-func (r *recorder) settings() error {
-	if err := missingSettings(r.binary, r.testdata, filepath.Join(r.temporary, "settings")); err != nil {
+func (r *recorder) recordSettings() error {
+	if err := checkSettingsCovered(r.binary, r.testdata, filepath.Join(r.tempDir, "settings")); err != nil {
 		return err
 	}
 	lines, err := readLines(filepath.Join(r.testdata, "settings.txt"))
@@ -77,7 +77,7 @@ func (r *recorder) settings() error {
 	return writeLines(filepath.Join(r.folder, "settings.txt"), lines)
 }
 
-func (r *recorder) formats() error {
+func (r *recorder) recordFormats() error {
 	lines, err := listFormats(filepath.Join(r.root, "internal"))
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (r *recorder) formats() error {
 	return writeLines(filepath.Join(r.folder, "formats.txt"), lines)
 }
 
-func (r *recorder) commands() error {
+func (r *recorder) recordCommands() error {
 	lines, err := listCommands(r.binary, "")
 	if err != nil {
 		return err
@@ -93,60 +93,60 @@ func (r *recorder) commands() error {
 	return writeLines(filepath.Join(r.folder, "commands.txt"), lines)
 }
 
-func (r *recorder) api() error {
+func (r *recorder) recordAPI() error {
 	if err := os.Mkdir(filepath.Join(r.folder, "api"), 0o755); err != nil {
 		return err
 	}
 	return writeAPI(filepath.Join(r.folder, "api", "api.go"))
 }
 
-func (r *recorder) calls() error {
+func (r *recorder) recordCalls() error {
 	lines, err := readLines(filepath.Join(r.testdata, "calls.txt"))
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(r.temporary, "calls")
+	dir := filepath.Join(r.tempDir, "calls")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	var all []call
-	if err := runCalls(r.binary, dir, lines, func(c call) { all = append(all, c) }); err != nil {
+	var outcomes []call
+	if err := runCalls(r.binary, dir, lines, func(c call) { outcomes = append(outcomes, c) }); err != nil {
 		return err
 	}
-	return writeRecords(filepath.Join(r.folder, "calls.ndjson"), all)
+	return writeRecords(filepath.Join(r.folder, "calls.ndjson"), outcomes)
 }
 
-func (r *recorder) data() error {
-	written := filepath.Join(r.temporary, "written")
-	if err := writeData(r.binary, r.testdata, written); err != nil {
+func (r *recorder) recordData() error {
+	dataDir := filepath.Join(r.tempDir, "written")
+	if err := writeData(r.binary, r.testdata, dataDir); err != nil {
 		return err
 	}
-	return pack(written, filepath.Join(r.folder, "data.tar.gz"))
+	return pack(dataDir, filepath.Join(r.folder, "data.tar.gz"))
 }
 
 // recordResponses opens the data as later releases will, sends all requests, and records the
 // responses.
-func (r *recorder) responses() error {
-	read := filepath.Join(r.temporary, "read")
-	if err := unpack(filepath.Join(r.folder, "data.tar.gz"), read); err != nil {
+func (r *recorder) recordResponses() error {
+	unpackedDir := filepath.Join(r.tempDir, "read")
+	if err := unpack(filepath.Join(r.folder, "data.tar.gz"), unpackedDir); err != nil {
 		return err
 	}
 	queries, err := readQueries(r.testdata)
 	if err != nil {
 		return err
 	}
-	var all []recordedResponse
-	for _, data := range []string{"stopped", "killed"} {
-		some, err := recordResponses(r.binary, filepath.Join(read, data), data, queries)
+	var responses []recordedResponse
+	for _, dataName := range []string{"stopped", "killed"} {
+		collected, err := collectResponses(r.binary, filepath.Join(unpackedDir, dataName), dataName, queries)
 		if err != nil {
 			return err
 		}
-		all = slices.Concat(all, some)
+		responses = slices.Concat(responses, collected)
 	}
-	return writeRecords(filepath.Join(r.folder, "answers.ndjson"), all)
+	return writeRecords(filepath.Join(r.folder, "answers.ndjson"), responses)
 }
 
-func recordResponses(binary, dir, data string, queries []query) (all []recordedResponse, err error) {
+func collectResponses(binary, dir, dataName string, queries []query) (responses []recordedResponse, err error) {
 	s, err := start(binary, dir)
 	if err != nil {
 		return nil, err
@@ -156,12 +156,12 @@ func recordResponses(binary, dir, data string, queries []query) (all []recordedR
 	if err != nil {
 		return nil, err
 	}
-	for _, text := range requests {
-		status, got, err := s.sendRecorded(text)
+	for _, request := range requests {
+		status, got, err := s.sendRecorded(request)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", text, err)
+			return nil, fmt.Errorf("%s: %w", request, err)
 		}
-		all = append(all, recordedResponse{Data: data, Ask: text, Status: status, Answer: normalize(got)})
+		responses = append(responses, recordedResponse{Data: dataName, Ask: request, Status: status, Answer: normalize(got)})
 	}
-	return all, nil
+	return responses, nil
 }

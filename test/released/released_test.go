@@ -15,8 +15,8 @@ var buildDir string
 
 // binary returns the path of the program under test, building it on first use if necessary.
 var binary = sync.OnceValues(func() (string, error) {
-	if named := os.Getenv("ROOKERY_BIN"); named != "" {
-		return filepath.Abs(named)
+	if path := os.Getenv("ROOKERY_BIN"); path != "" {
+		return filepath.Abs(path)
 	}
 	return build(buildDir)
 })
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 }
 
 // binaryUnderTest returns the path of the program under test. It skips the test in short mode.
-func underTest(t *testing.T) string {
+func binaryUnderTest(t *testing.T) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("runs the real binary")
@@ -44,7 +44,7 @@ func underTest(t *testing.T) string {
 }
 
 // releaseDirs returns the directories of all recorded releases.
-func releases(t *testing.T) []string {
+func releaseDirs(t *testing.T) []string {
 	t.Helper()
 	folders, err := filepath.Glob(filepath.Join(testdata, "*", "answers.ndjson"))
 	if err != nil || len(folders) == 0 {

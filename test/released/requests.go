@@ -13,11 +13,11 @@ type query struct{ database, text string }
 
 func readQueries(testdata string) ([]query, error) {
 	lines, err := readLines(filepath.Join(testdata, "queries.txt"))
-	all := make([]query, len(lines))
+	queries := make([]query, len(lines))
 	for i, line := range lines {
-		all[i].database, all[i].text, _ = strings.Cut(line, " ")
+		queries[i].database, queries[i].text, _ = strings.Cut(line, " ")
 	}
-	return all, err
+	return queries, err
 }
 
 func (q query) body() string { return `{"Query":` + quote(q.text) + `,"WaitForNonStaleResults":true}` }
@@ -63,9 +63,9 @@ var followUpRequests = map[string][]string{
 // listRequests inspects the data of a server, and returns requests that cover everything in each of
 // its databases.
 func listRequests(s *server, queries []query) ([]string, error) {
-	all := []string{"GET /databases", "GET /admin/analyzers", "GET /admin/sorters"}
+	requests := []string{"GET /databases", "GET /admin/analyzers", "GET /admin/sorters"}
 	var list struct{ Databases []struct{ Name string } }
-	if err := s.read("/databases", &list); err != nil {
+	if err := s.getJSON("/databases", &list); err != nil {
 		return nil, err
 	}
 	for _, d := range list.Databases {
@@ -74,26 +74,26 @@ func listRequests(s *server, queries []query) ([]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, more...)
+			requests = append(requests, more...)
 		}
-		all = append(all, followUpRequests[d.Name]...)
+		requests = append(requests, followUpRequests[d.Name]...)
 	}
-	return all, nil
+	return requests, nil
 }
 
 func databaseRequests(s *server, database string, queries []query) ([]string, error) {
 	base := "/databases/" + database
-	var all []string
+	var requests []string
 	for _, q := range queries { // queries come first, because they wait for the indexes
 		if q.database == database {
-			all = append(all, "POST "+base+"/queries "+q.body())
+			requests = append(requests, "POST "+base+"/queries "+q.body())
 		}
 	}
 	for _, path := range databasePaths {
-		all = append(all, "GET "+base+path)
+		requests = append(requests, "GET "+base+path)
 	}
 	documents, err := requestsForDocuments(s, database)
-	return append(all, documents...), err
+	return append(requests, documents...), err
 }
 
 // metadata is the part of a document's metadata that describes its extensions.
@@ -113,49 +113,49 @@ const sampledDocuments = 8
 // extensions.
 func requestsForDocuments(s *server, database string) ([]string, error) {
 	base := "/databases/" + database
-	everything := base + "/docs?startsWith=&pageSize=100000"
-	var found struct {
+	allDocumentsPath := base + "/docs?startsWith=&pageSize=100000"
+	var response struct {
 		Results []struct {
 			Metadata metadata `json:"@metadata"`
 		}
 	}
-	if err := s.read(everything, &found); err != nil {
+	if err := s.getJSON(allDocumentsPath, &response); err != nil {
 		return nil, err
 	}
-	all := []string{"SUM " + everything}
+	requests := []string{"SUM " + allDocumentsPath}
 	count := map[string]int{}
-	for _, document := range found.Results {
+	for _, document := range response.Results {
 		m := document.Metadata
 		count[m.Collection]++
 		if count[m.Collection] <= sampledDocuments || database == "Shop" && m.Collection != "Orders" {
-			all = append(all, requestsForDocument(base, m)...)
+			requests = append(requests, requestsForDocument(base, m)...)
 		}
 	}
 	if database == "Shop" { // the revisions and tombstones of deleted documents
-		all = append(all, "GET "+base+"/revisions?id=products/gone", "GET "+base+"/revisions?id=secrets/1",
+		requests = append(requests, "GET "+base+"/revisions?id=products/gone", "GET "+base+"/revisions?id=secrets/1",
 			"GET "+base+"/docs?id=products/gone")
 	}
-	return all, nil
+	return requests, nil
 }
 
 func requestsForDocument(base string, m metadata) []string {
 	id := url.QueryEscape(m.ID)
-	all := []string{"GET " + base + "/docs?id=" + id}
+	requests := []string{"GET " + base + "/docs?id=" + id}
 	flags := strings.Split(m.Flags, ", ")
 	if slices.Contains(flags, "HasRevisions") {
-		all = append(all, "GET "+base+"/revisions?pageSize=100&id="+id, "GET "+base+"/revisions/count?id="+id)
+		requests = append(requests, "GET "+base+"/revisions?pageSize=100&id="+id, "GET "+base+"/revisions/count?id="+id)
 	}
 	if slices.Contains(flags, "HasCounters") {
-		all = append(all, "GET "+base+"/counters?full=true&docId="+id)
+		requests = append(requests, "GET "+base+"/counters?full=true&docId="+id)
 	}
 	for _, a := range m.Attachments {
-		all = append(all, "GET "+base+"/attachments?id="+id+"&name="+url.QueryEscape(a.Name))
+		requests = append(requests, "GET "+base+"/attachments?id="+id+"&name="+url.QueryEscape(a.Name))
 	}
 	if slices.Contains(flags, "HasTimeSeries") {
-		all = append(all, "GET "+base+"/timeseries/stats?docId="+id)
+		requests = append(requests, "GET "+base+"/timeseries/stats?docId="+id)
 		for _, name := range m.Series {
-			all = append(all, fmt.Sprintf("GET %s/timeseries?full=true&docId=%s&name=%s", base, id, url.QueryEscape(name)))
+			requests = append(requests, fmt.Sprintf("GET %s/timeseries?full=true&docId=%s&name=%s", base, id, url.QueryEscape(name)))
 		}
 	}
-	return all
+	return requests
 }

@@ -20,8 +20,8 @@ type recordedResponse struct {
 // sendRecorded sends a request of the form "METHOD PATH BODY", and returns the status and the
 // comparable part of the response as JSON. There are two pseudo-methods: SUM is a GET whose
 // documents are reduced to a hash, and RUN is a POST of which only the status counts.
-func (s *server) sendRecorded(text string) (int, json.RawMessage, error) {
-	method, rest, _ := strings.Cut(text, " ")
+func (s *server) sendRecorded(request string) (int, json.RawMessage, error) {
+	method, rest, _ := strings.Cut(request, " ")
 	path, body, _ := strings.Cut(rest, " ")
 	verb := method
 	switch method {
@@ -34,10 +34,10 @@ func (s *server) sendRecorded(text string) (int, json.RawMessage, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	all, isObject := asObject(got)
+	properties, isObject := asObject(got)
 	switch {
 	case status >= 400: // messages may change, but the exception class that programs check may not
-		if class, ok := all.get("Type"); ok {
+		if class, ok := properties.get("Type"); ok {
 			return status, object{{"Type", class}}.text(), nil
 		}
 		return status, json.RawMessage("{}"), nil
@@ -45,10 +45,10 @@ func (s *server) sendRecorded(text string) (int, json.RawMessage, error) {
 		// these responses contain new change vectors and times
 		return status, json.RawMessage("{}"), nil
 	case method == "SUM":
-		sum, err := hashDocuments(all)
+		sum, err := hashDocuments(properties)
 		return status, sum, err
 	case !isObject && !json.Valid(got):
-		return status, hashed(got), nil
+		return status, hashValue(got), nil
 	}
 	return status, got, nil
 }
@@ -63,13 +63,13 @@ func hashDocuments(response object) (json.RawMessage, error) {
 	}
 	var text bytes.Buffer
 	for _, document := range documents {
-		all, _ := asObject(document)
-		for _, m := range all {
-			if m.name != "@metadata" {
-				fmt.Fprintf(&text, "%s:%s\n", m.name, m.value)
+		properties, _ := asObject(document)
+		for _, prop := range properties {
+			if prop.name != "@metadata" {
+				fmt.Fprintf(&text, "%s:%s\n", prop.name, prop.value)
 				continue
 			}
-			metadata, _ := asObject(m.value)
+			metadata, _ := asObject(prop.value)
 			for _, name := range []string{"@id", "@collection", "@change-vector", "@last-modified", "@flags"} {
 				value, ok := metadata.get(name)
 				if !ok && name == "@collection" { // see diffProperty
@@ -79,15 +79,15 @@ func hashDocuments(response object) (json.RawMessage, error) {
 			}
 		}
 	}
-	return json.RawMessage(fmt.Sprintf(`{"Documents":%d,"Sum":%s}`, len(documents), hashed(text.Bytes()))), nil
+	return json.RawMessage(fmt.Sprintf(`{"Documents":%d,"Sum":%s}`, len(documents), hashValue(text.Bytes()))), nil
 }
 
 // correctedQueries lists substrings of queries that earlier releases answered wrongly: a time
 // series index returned documents instead of its index entries.
 var correctedQueries = []string{"from index 'Users/Steps'"}
 
-func isCorrectedResponse(a recordedResponse) bool {
-	return slices.ContainsFunc(correctedQueries, func(part string) bool { return strings.Contains(a.Ask, part) })
+func isCorrectedResponse(response recordedResponse) bool {
+	return slices.ContainsFunc(correctedQueries, func(part string) bool { return strings.Contains(response.Ask, part) })
 }
 
 // volatileProperties lists the response properties that hold times, rates or sizes, and therefore
@@ -112,55 +112,55 @@ func normalize(raw json.RawMessage) json.RawMessage {
 		}
 		return arrayText(items)
 	}
-	all, ok := asObject(raw)
+	properties, ok := asObject(raw)
 	if !ok {
 		return raw
 	}
-	if _, ok := all.get("@metadata"); ok {
-		for i, m := range all {
-			if len(m.value) > inlineValueBytesMax {
-				all[i].value = hashed(m.value)
+	if _, ok := properties.get("@metadata"); ok {
+		for i, prop := range properties {
+			if len(prop.value) > inlineValueBytesMax {
+				properties[i].value = hashValue(prop.value)
 			}
 		}
-		return all.text()
+		return properties.text()
 	}
-	all = slices.DeleteFunc(all, func(m property) bool { return slices.Contains(volatileProperties, m.name) })
-	for i, m := range all {
-		all[i].value = normalize(m.value)
+	properties = slices.DeleteFunc(properties, func(prop property) bool { return slices.Contains(volatileProperties, prop.name) })
+	for i, prop := range properties {
+		properties[i].value = normalize(prop.value)
 	}
-	return all.text()
+	return properties.text()
 }
 
 // diffResponse describes the first difference between a response and its recording, or returns "".
 // A later release may add properties, except to documents, whose fields are compared byte for byte
 // and in order.
-func diffResponse(where string, want, got json.RawMessage) string {
+func diffResponse(location string, want, got json.RawMessage) string {
 	if isHashed(want) {
 		if !isHashed(got) {
-			got = hashed(got)
+			got = hashValue(got)
 		}
-		return diffBytes(where, want, got)
+		return diffBytes(location, want, got)
 	}
 	if wants, ok := asArray(want); ok {
-		return diffArray(where, wants, got)
+		return diffArray(location, wants, got)
 	}
 	wants, ok := asObject(want)
 	if !ok {
-		return diffBytes(where, want, got)
+		return diffBytes(location, want, got)
 	}
 	gotObject, ok := asObject(got)
 	if !ok {
-		return diffBytes(where, want, got)
+		return diffBytes(location, want, got)
 	}
 	if _, ok := wants.get("@metadata"); ok {
-		return diffDocument(where, wants, gotObject)
+		return diffDocument(location, wants, gotObject)
 	}
-	for _, m := range wants {
-		if slices.Contains(volatileProperties, m.name) { // recorded before it was known to be volatile
+	for _, prop := range wants {
+		if slices.Contains(volatileProperties, prop.name) { // recorded before it was known to be volatile
 			continue
 		}
-		if d := diffProperty(where, m, gotObject, diffResponse); d != "" {
-			return d
+		if diff := diffProperty(location, prop, gotObject, diffResponse); diff != "" {
+			return diff
 		}
 	}
 	return ""
@@ -169,42 +169,42 @@ func diffResponse(where string, want, got json.RawMessage) string {
 // isReplacementIndex reports whether item is a side-by-side index, which a newer version builds
 // while the old index still serves queries.
 func isReplacementIndex(item json.RawMessage) bool {
-	all, _ := asObject(item)
-	name, _ := all.get("Name")
+	properties, _ := asObject(item)
+	name, _ := properties.get("Name")
 	return bytes.HasPrefix(name, []byte(`"ReplacementOf/`))
 }
 
-func diffArray(where string, wants []json.RawMessage, got json.RawMessage) string {
+func diffArray(location string, wants []json.RawMessage, got json.RawMessage) string {
 	items, _ := asArray(got)
 	items = slices.DeleteFunc(items, isReplacementIndex)
 	if len(items) != len(wants) {
-		return fmt.Sprintf("%s: %d items before, %d now", where, len(wants), len(items))
+		return fmt.Sprintf("%s: %d items before, %d now", location, len(wants), len(items))
 	}
 	for i := range wants {
-		if d := diffResponse(fmt.Sprintf("%s[%d]", where, i), wants[i], items[i]); d != "" {
-			return d
+		if diff := diffResponse(fmt.Sprintf("%s[%d]", location, i), wants[i], items[i]); diff != "" {
+			return diff
 		}
 	}
 	return ""
 }
 
-func diffDocument(where string, wants, gotObject object) string {
+func diffDocument(location string, wants, gotObject object) string {
 	if !slices.EqualFunc(wants, gotObject, func(a, b property) bool { return a.name == b.name }) {
-		return diffBytes(where, wants.text(), gotObject.text())
+		return diffBytes(location, wants.text(), gotObject.text())
 	}
-	for _, m := range wants {
+	for _, prop := range wants {
 		compare := diffBytes
-		if m.name == "@metadata" || isHashed(m.value) {
+		if prop.name == "@metadata" || isHashed(prop.value) {
 			compare = diffResponse
 		}
-		if d := diffProperty(where, m, gotObject, compare); d != "" {
-			return d
+		if diff := diffProperty(location, prop, gotObject, compare); diff != "" {
+			return diff
 		}
 	}
 	return ""
 }
 
-func diffProperty(where string, want property, gotObject object, compare func(where string, want, got json.RawMessage) string) string {
+func diffProperty(location string, want property, gotObject object, compare func(location string, want, got json.RawMessage) string) string {
 	if want.name == "@index-score" { // relevance scores may change between releases
 		return ""
 	}
@@ -214,14 +214,14 @@ func diffProperty(where string, want property, gotObject object, compare func(wh
 		return ""
 	}
 	if !ok {
-		return fmt.Sprintf("%s.%s is gone; it was %.300s", where, want.name, want.value)
+		return fmt.Sprintf("%s.%s is gone; it was %.300s", location, want.name, want.value)
 	}
-	return compare(where+"."+want.name, want.value, got)
+	return compare(location+"."+want.name, want.value, got)
 }
 
-func diffBytes(where string, want, got json.RawMessage) string {
+func diffBytes(location string, want, got json.RawMessage) string {
 	if bytes.Equal(want, got) {
 		return ""
 	}
-	return fmt.Sprintf("%s: %.300s before, %.300s now", where, want, got)
+	return fmt.Sprintf("%s: %.300s before, %.300s now", location, want, got)
 }

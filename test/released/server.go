@@ -36,8 +36,8 @@ type server struct {
 
 // start starts a server on dir, on a free port. The server exits with this process at the latest.
 func start(binary, dir string) (*server, error) {
-	own := []string{"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, fmt.Sprintf("--Testing.ParentProcessId=%d", os.Getpid())}
-	return serve(exec.Command(binary, append(own, encryptionArgs...)...))
+	args := []string{"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, fmt.Sprintf("--Testing.ParentProcessId=%d", os.Getpid())}
+	return serve(exec.Command(binary, append(args, encryptionArgs...)...))
 }
 
 // serve runs a command that starts a server, and waits until the server prints its address.
@@ -114,7 +114,7 @@ func (s *server) request(method, path, body string) (status int, respBody []byte
 }
 
 // requestOK is like request, but returns an error unless the status is 2xx.
-func (s *server) must(method, path, body string) ([]byte, error) {
+func (s *server) requestOK(method, path, body string) ([]byte, error) {
 	status, respBody, err := s.request(method, path, body)
 	if err == nil && status/100 != 2 {
 		err = fmt.Errorf("status %d: %.600s", status, respBody)
@@ -126,18 +126,18 @@ func (s *server) must(method, path, body string) ([]byte, error) {
 }
 
 // getJSON sends a GET and decodes the response.
-func (s *server) read(path string, into any) error {
-	respBody, err := s.must("GET", path, "")
+func (s *server) getJSON(path string, out any) error {
+	respBody, err := s.requestOK("GET", path, "")
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(respBody, into)
+	return json.Unmarshal(respBody, out)
 }
 
 // awaitResponse polls path until the response contains all of texts.
 func (s *server) awaitResponse(path string, texts ...string) error {
 	var respBody []byte
-	err := wait(func() bool {
+	err := pollUntil(func() bool {
 		_, respBody, _ = s.request("GET", path, "")
 		for _, text := range texts {
 			if !bytes.Contains(respBody, []byte(text)) {
@@ -153,7 +153,7 @@ func (s *server) awaitResponse(path string, texts ...string) error {
 }
 
 // pollUntil calls done until it returns true. It returns an error after waitTimeout.
-func wait(done func() bool) error {
+func pollUntil(done func() bool) error {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for timeout := time.After(waitTimeout); !done(); {

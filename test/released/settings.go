@@ -14,13 +14,13 @@ type setting struct {
 
 func readSettings(file string) ([]setting, error) {
 	lines, err := readLines(file)
-	all := make([]setting, len(lines))
+	settings := make([]setting, len(lines))
 	for i, line := range lines {
-		s := &all[i]
+		s := &settings[i]
 		s.kind, line, _ = strings.Cut(line, " ")
 		s.key, s.value, _ = strings.Cut(line, "=")
 	}
-	return all, err
+	return settings, err
 }
 
 // effectiveSetting is a setting as the server reports it. Acts is false for a setting that is
@@ -32,13 +32,13 @@ type effectiveSetting struct {
 
 func fetchSettings(s *server) ([]effectiveSetting, error) {
 	var response struct{ Settings []effectiveSetting }
-	err := s.read("/admin/configuration/settings", &response)
+	err := s.getJSON("/admin/configuration/settings", &response)
 	return response.Settings, err
 }
 
 // checkSettingsCovered returns an error that lists the settings of the binary that settings.txt
 // does not cover.
-func missingSettings(binary, testdata, dir string) error {
+func checkSettingsCovered(binary, testdata, dir string) error {
 	s, err := start(binary, dir)
 	if err != nil {
 		return err
@@ -49,18 +49,18 @@ func missingSettings(binary, testdata, dir string) error {
 		return err
 	}
 	file := filepath.Join(testdata, "settings.txt")
-	all, err := readSettings(file)
+	settings, err := readSettings(file)
 	if err != nil {
 		return err
 	}
 	var missing []string
 	for _, k := range known {
-		if !slices.ContainsFunc(all, func(s setting) bool { return s.key == k.Key }) {
-			how := "accepted"
+		if !slices.ContainsFunc(settings, func(s setting) bool { return s.key == k.Key }) {
+			kind := "accepted"
 			if k.Acts {
-				how = "acts"
+				kind = "acts"
 			}
-			missing = append(missing, fmt.Sprintf("%s %s=%s", how, k.Key, k.Default))
+			missing = append(missing, fmt.Sprintf("%s %s=%s", kind, k.Key, k.Default))
 		}
 	}
 	if missing != nil {

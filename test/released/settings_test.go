@@ -17,12 +17,12 @@ import (
 // and a function that turns settings into environment variables and arguments.
 var settingSources = []struct {
 	name, source string
-	pass         func(t *testing.T, all []setting, dir string) (env, args []string)
+	pass         func(t *testing.T, settings []setting, dir string) (env, args []string)
 }{
-	{"file", "File", func(t *testing.T, all []setting, dir string) (env, args []string) {
+	{"file", "File", func(t *testing.T, settings []setting, dir string) (env, args []string) {
 		t.Helper()
 		values := map[string]string{}
-		for _, s := range all {
+		for _, s := range settings {
 			values[s.key] = s.value
 		}
 		text, err := json.Marshal(values)
@@ -31,26 +31,26 @@ var settingSources = []struct {
 		must(t, os.WriteFile(file, text, 0o600))
 		return nil, []string{"--config-path", file}
 	}},
-	{"--Key=Value", "CommandLine", func(_ *testing.T, all []setting, _ string) (env, args []string) {
-		for _, s := range all {
+	{"--Key=Value", "CommandLine", func(_ *testing.T, settings []setting, _ string) (env, args []string) {
+		for _, s := range settings {
 			args = append(args, "--"+s.key+"="+s.value)
 		}
 		return nil, args
 	}},
-	{"--Key Value", "CommandLine", func(_ *testing.T, all []setting, _ string) (env, args []string) {
-		for _, s := range all {
+	{"--Key Value", "CommandLine", func(_ *testing.T, settings []setting, _ string) (env, args []string) {
+		for _, s := range settings {
 			args = append(args, "--"+s.key, s.value)
 		}
 		return nil, args
 	}},
-	{"ROOKERY_Key", "Environment", func(_ *testing.T, all []setting, _ string) (env, args []string) {
-		for _, s := range all {
+	{"ROOKERY_Key", "Environment", func(_ *testing.T, settings []setting, _ string) (env, args []string) {
+		for _, s := range settings {
 			env = append(env, "ROOKERY_"+strings.ReplaceAll(s.key, ".", "_")+"="+s.value)
 		}
 		return env, nil
 	}},
-	{"RAVEN_Key", "Environment", func(_ *testing.T, all []setting, _ string) (env, args []string) {
-		for _, s := range all {
+	{"RAVEN_Key", "Environment", func(_ *testing.T, settings []setting, _ string) (env, args []string) {
+		for _, s := range settings {
 			env = append(env, "RAVEN_"+s.key+"="+s.value)
 		}
 		return env, nil
@@ -60,21 +60,21 @@ var settingSources = []struct {
 // A server starts with all settings of a release, passed in each of the supported ways, and reports
 // the values that it received.
 func TestReleased_SettingsAreAccepted(t *testing.T) {
-	binary := underTest(t)
-	for _, folder := range releases(t) {
+	binary := binaryUnderTest(t)
+	for _, folder := range releaseDirs(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
-			all, err := readSettings(filepath.Join(folder, "settings.txt"))
+			settings, err := readSettings(filepath.Join(folder, "settings.txt"))
 			must(t, err)
 			isAlone := func(s setting) bool { return s.kind == "alone" }
-			together := slices.DeleteFunc(slices.Clone(all), isAlone)
-			for i, way := range settingSources {
-				t.Run(way.name, func(t *testing.T) {
+			together := slices.DeleteFunc(slices.Clone(settings), isAlone)
+			for i, source := range settingSources {
+				t.Run(source.name, func(t *testing.T) {
 					checkSettings(t, binary, i, together)
 				})
-				if way.name != "ROOKERY_Key" {
+				if source.name != "ROOKERY_Key" {
 					continue
 				}
-				for _, s := range all {
+				for _, s := range settings {
 					if isAlone(s) {
 						t.Run(s.key, func(t *testing.T) {
 							// plus the addresses and the data directory
@@ -88,7 +88,7 @@ func TestReleased_SettingsAreAccepted(t *testing.T) {
 }
 
 // expandPlaceholders fills in the values that differ from run to run.
-func expandPlaceholders(t *testing.T, all []setting, dir string) []setting {
+func expandPlaceholders(t *testing.T, settings []setting, dir string) []setting {
 	t.Helper()
 	// a server prints its PublicServerUrl, so both URLs need the same free port
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -96,25 +96,25 @@ func expandPlaceholders(t *testing.T, all []setting, dir string) []setting {
 	_, port, err := net.SplitHostPort(l.Addr().String())
 	must(t, err)
 	must(t, l.Close())
-	places := strings.NewReplacer("$D", dir, "$PID", fmt.Sprint(os.Getpid()), "$PORT", port)
-	all = slices.Clone(all)
-	for i := range all {
-		all[i].value = places.Replace(all[i].value)
+	replacer := strings.NewReplacer("$D", dir, "$PID", fmt.Sprint(os.Getpid()), "$PORT", port)
+	settings = slices.Clone(settings)
+	for i := range settings {
+		settings[i].value = replacer.Replace(settings[i].value)
 	}
-	return all
+	return settings
 }
 
 // rejectedSetting extracts the name of a setting from an error message.
-var refusedSetting = regexp.MustCompile(`setting "?([\w.]+)`)
+var rejectedSetting = regexp.MustCompile(`setting "?([\w.]+)`)
 
 // checkSettings starts a server with the settings, passed as settingSources[sourceIndex] specifies.
 // If one is rejected, it reports an error, and tries again without that setting.
-func checkSettings(t *testing.T, binary string, way int, all []setting) {
+func checkSettings(t *testing.T, binary string, sourceIndex int, settings []setting) {
 	t.Helper()
 	dir := t.TempDir()
 	for {
-		given := expandPlaceholders(t, all, dir)
-		env, args := settingSources[way].pass(t, given, dir)
+		given := expandPlaceholders(t, settings, dir)
+		env, args := settingSources[sourceIndex].pass(t, given, dir)
 		cmd := exec.Command(binary, append([]string{"serve"}, args...)...)
 		cmd.Env = append(os.Environ(), env...)
 		s, err := serve(cmd)
@@ -123,7 +123,7 @@ func checkSettings(t *testing.T, binary string, way int, all []setting) {
 			effective, err := fetchSettings(s)
 			must(t, err)
 			for _, want := range given {
-				if problem := want.problem(effective, settingSources[way].source); problem != "" {
+				if problem := want.describeMismatch(effective, settingSources[sourceIndex].source); problem != "" {
 					t.Errorf("%s: %s", want.key, problem)
 				}
 			}
@@ -132,19 +132,19 @@ func checkSettings(t *testing.T, binary string, way int, all []setting) {
 		if strings.Contains(err.Error(), "address already in use") {
 			continue // another process took the port
 		}
-		m := refusedSetting.FindStringSubmatch(err.Error())
-		bad := slices.IndexFunc(all, func(s setting) bool { return m != nil && strings.EqualFold(s.key, m[1]) })
+		match := rejectedSetting.FindStringSubmatch(err.Error())
+		bad := slices.IndexFunc(settings, func(s setting) bool { return match != nil && strings.EqualFold(s.key, match[1]) })
 		if bad < 0 {
 			t.Fatal(err)
 		}
-		t.Errorf("the server rejected the setting %s: %v", all[bad].key, err)
-		all = slices.Delete(slices.Clone(all), bad, bad+1)
+		t.Errorf("the server rejected the setting %s: %v", settings[bad].key, err)
+		settings = slices.Delete(slices.Clone(settings), bad, bad+1)
 	}
 }
 
 // describeMismatch describes how the server's report of s differs from the value that was passed,
 // or returns "".
-func (s setting) problem(effective []effectiveSetting, source string) string {
+func (s setting) describeMismatch(effective []effectiveSetting, source string) string {
 	if s.value == "" {
 		return "" // an empty value counts as not set
 	}

@@ -34,10 +34,10 @@ func writeStopped(binary, dir string, lines []string, queries []query) error {
 		return err
 	}
 	defer s.kill()
-	for _, line := range append(lines, manyDocuments()...) {
+	for _, line := range append(lines, generatedRequests()...) {
 		method, rest, _ := strings.Cut(line, " ")
 		path, body, _ := strings.Cut(rest, " ")
-		if _, err := s.must(method, path, body); err != nil {
+		if _, err := s.requestOK(method, path, body); err != nil {
 			return err
 		}
 	}
@@ -54,7 +54,7 @@ func writeStopped(binary, dir string, lines []string, queries []query) error {
 
 // generatedRequests returns the requests that are too long for data.txt: large values, and enough
 // data for compression dictionaries and rollups.
-func manyDocuments() []string {
+func generatedRequests() []string {
 	text := strings.Repeat("Owls see well at night, and hear better. ", 26000) // 1 MB
 	list := make([]string, 40000)
 	for i := range list {
@@ -67,7 +67,7 @@ func manyDocuments() []string {
 		`PUT /databases/Shop/docs?id=large/words {"Words":` + names + `,"@metadata":{"@collection":"Large"}}`,
 		"PUT /databases/Shop/attachments?id=large/text&name=large.txt " + text[:500000],
 	}
-	var orders, small, beats []string
+	var orders, small, heartRates []string
 	for i := range 60 {
 		orders = append(orders, fmt.Sprintf(`{"Id":"orders/%d-A","Type":"PUT","Document":{"Product":"products/%s","Quantity":%d,"@metadata":{"@collection":"Orders"}}}`,
 			i, []string{"tea", "coffee", "ink"}[i%3], i))
@@ -79,12 +79,12 @@ func manyDocuments() []string {
 	first := time.Date(2025, 11, 1, 0, 0, 0, 0, time.UTC)
 	for i := range 8 * 40 { // every three hours for 40 days, for the policies to roll up
 		at := first.Add(time.Duration(3*i) * time.Hour).Format("2006-01-02T15:04:05.0000000Z")
-		beats = append(beats, fmt.Sprintf(`{"Timestamp":%q,"Values":[%d.5,%d],"Tag":"watches/%d"}`, at, 60+i%41, i%2, i%3))
+		heartRates = append(heartRates, fmt.Sprintf(`{"Timestamp":%q,"Values":[%d.5,%d],"Tag":"watches/%d"}`, at, 60+i%41, i%2, i%3))
 	}
 	return append(requests,
 		"POST /databases/Shop/bulk_insert ["+strings.Join(orders, ",")+"]",
 		"POST /databases/Small/bulk_insert ["+strings.Join(small, ",")+"]",
-		`POST /databases/Shop/timeseries?docId=users/1 {"Name":"HeartRate","Appends":[`+strings.Join(beats, ",")+"]}")
+		`POST /databases/Shop/timeseries?docId=users/1 {"Name":"HeartRate","Appends":[`+strings.Join(heartRates, ",")+"]}")
 }
 
 // runQueries runs the queries of the given databases. This creates the auto-indexes, and waits for
@@ -95,7 +95,7 @@ func runQueries(s *server, queries []query, databases ...string) error {
 			if q.database != database {
 				continue
 			}
-			if _, err := s.must("POST", "/databases/"+database+"/queries", q.body()); err != nil {
+			if _, err := s.requestOK("POST", "/databases/"+database+"/queries", q.body()); err != nil {
 				return err
 			}
 		}
@@ -104,9 +104,9 @@ func runQueries(s *server, queries []query, databases ...string) error {
 }
 
 const (
-	writesBeforeKill = 300                  // acknowledged writes to each database
-	writeInterval    = 5 * time.Millisecond // lets the indexes keep up, and keeps the archive small
-	killedEntries    = 150                  // number of documents, which are overwritten repeatedly
+	writesBeforeKill    = 300                  // acknowledged writes to each database
+	writeInterval       = 5 * time.Millisecond // lets the indexes keep up, and keeps the archive small
+	killedDocumentCount = 150                  // number of documents, which are overwritten repeatedly
 )
 
 // writeKilled writes to two databases, one document at a time, and kills the server while the
@@ -129,7 +129,7 @@ func writeKilled(binary, dir string, queries []query) error {
 			},
 			{"POST", "/databases/" + name + "/admin/revisions/config", `{"Default":{}}`},
 		} {
-			if _, err := s.must(r[0], r[1], r[2]); err != nil {
+			if _, err := s.requestOK(r[0], r[1], r[2]); err != nil {
 				return err
 			}
 		}
@@ -138,7 +138,7 @@ func writeKilled(binary, dir string, queries []query) error {
 	enough := func() bool {
 		return acknowledged[0].Load() >= writesBeforeKill && acknowledged[1].Load() >= writesBeforeKill
 	}
-	if err := errors.Join(runQueries(s, queries, names...), wait(enough)); err != nil {
+	if err := errors.Join(runQueries(s, queries, names...), pollUntil(enough)); err != nil {
 		return err
 	}
 	s.kill()
@@ -148,33 +148,33 @@ func writeKilled(binary, dir string, queries []query) error {
 
 // writeEntries writes documents and increments their counters until a request fails.
 func writeEntries(s *server, database string, acknowledged *atomic.Int64) {
-	pause := time.NewTicker(writeInterval)
-	defer pause.Stop()
+	ticker := time.NewTicker(writeInterval)
+	defer ticker.Stop()
 	for n := int64(0); ; n++ {
-		id := fmt.Sprintf("entries/%d", n%killedEntries)
+		id := fmt.Sprintf("entries/%d", n%killedDocumentCount)
 		document := fmt.Sprintf(`{"Kind":%q,"Amount":%d,"Round":%d,"@metadata":{"@collection":"Entries"}}`,
-			[]string{"in", "out"}[n%2], n*7%101, n/killedEntries)
+			[]string{"in", "out"}[n%2], n*7%101, n/killedDocumentCount)
 		counter := fmt.Sprintf(`{"Documents":[{"DocumentId":%q,"Operations":[{"Type":"Increment","CounterName":"writes"}]}]}`, id)
-		if _, err := s.must("PUT", "/databases/"+database+"/docs?id="+id, document); err != nil {
+		if _, err := s.requestOK("PUT", "/databases/"+database+"/docs?id="+id, document); err != nil {
 			return
 		}
-		if _, err := s.must("POST", "/databases/"+database+"/counters", counter); err != nil {
+		if _, err := s.requestOK("POST", "/databases/"+database+"/counters", counter); err != nil {
 			return
 		}
 		acknowledged.Store(n + 1)
-		<-pause.C
+		<-ticker.C
 	}
 }
 
 // checkAcknowledged checks that the acknowledged writes are stored. It opens a copy, because
 // opening changes the files.
 func checkAcknowledged(binary, dir string, names []string, acknowledged []atomic.Int64) error {
-	copied, err := os.MkdirTemp("", "rookery-killed-")
+	copyDir, err := os.MkdirTemp("", "rookery-killed-")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(copied)
-	archive, data := filepath.Join(copied, "data.tar.gz"), filepath.Join(copied, "data")
+	defer os.RemoveAll(copyDir)
+	archive, data := filepath.Join(copyDir, "data.tar.gz"), filepath.Join(copyDir, "data")
 	if err := errors.Join(pack(dir, archive), unpack(archive, data)); err != nil {
 		return err
 	}
@@ -185,8 +185,8 @@ func checkAcknowledged(binary, dir string, names []string, acknowledged []atomic
 	defer s.kill()
 	for i, name := range names {
 		last := acknowledged[i].Load() - 1
-		if err := s.awaitResponse(fmt.Sprintf("/databases/%s/docs?id=entries/%d", name, last%killedEntries),
-			fmt.Sprintf(`"Round":%d`, last/killedEntries)); err != nil {
+		if err := s.awaitResponse(fmt.Sprintf("/databases/%s/docs?id=entries/%d", name, last%killedDocumentCount),
+			fmt.Sprintf(`"Round":%d`, last/killedDocumentCount)); err != nil {
 			return err
 		}
 	}

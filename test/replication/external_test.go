@@ -10,26 +10,26 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-func TestBothWays_ConvergeWithoutEcho(t *testing.T) {
+func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
 	toA := outside.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
-	if out := a.run("replication", "add", a.shop, b.shop, "--wait=2m"); !strings.Contains(out, "Connected to "+b.url) {
+	if out := a.run("replication", "add", a.shopURL, b.shopURL, "--wait=2m"); !strings.Contains(out, "Connected to "+b.url) {
 		t.Errorf("replication add printed %q, want it to report the connection", out)
 	}
-	b.run("replication", "add", b.shop, "http://"+toA.Address+"/Shop")
+	b.run("replication", "add", b.shopURL, "http://"+toA.Address+"/Shop")
 	noise := make([]byte, 1<<20)
 	_, _ = rand.Read(noise) // incompressible, so that an echo would show in the byte count
 	large := base64.StdEncoding.EncodeToString(noise)
 	a.put(large, "large")
-	b.await(large, "large")
+	b.awaitValue(large, "large")
 	b.put("b", "marker")
-	a.await("b", "marker")
+	a.awaitValue("b", "marker")
 	if _, bytes := toA.SetCut(outside.Cut{}); bytes > len(noise)/10 {
 		t.Errorf("%d bytes passed from B to A, want less than a tenth of the document (no echo)", bytes)
 	}
-	b.run("document", "delete", b.shop, "large")
-	a.await("", "large")
+	b.run("document", "delete", b.shopURL, "large")
+	a.awaitValue("", "large")
 }
 
 func TestConflicts_ResolveIdenticallyOnBothSides(t *testing.T) {
@@ -39,23 +39,23 @@ func TestConflicts_ResolveIdenticallyOnBothSides(t *testing.T) {
 	b.put("late", "x")
 	b.put("early", "y")
 	a.put("late", "y")
-	a.run("replication", "add", a.shop, b.shop)
-	b.run("replication", "add", b.shop, a.shop)
-	a.await("late", "x", "y")
-	b.await("late", "x", "y")
+	a.run("replication", "add", a.shopURL, b.shopURL)
+	b.run("replication", "add", b.shopURL, a.shopURL)
+	a.awaitValue("late", "x", "y")
+	b.awaitValue("late", "x", "y")
 	a.put("after", "x") // descends from both versions
-	b.await("after", "x")
+	b.awaitValue("after", "x")
 }
 
-func TestDelay_HoldsChangesBackUntilItIsRemoved(t *testing.T) {
+func TestDelay_DefersChangesUntilRemoved(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
 	a.put("1", "x")
-	a.run("replication", "add", a.shop, b.shop, "--delay=1d")
+	a.run("replication", "add", a.shopURL, b.shopURL, "--delay=1d")
 	a.awaitStatus("Connected to", `"Items":1`)
 	b.wantAbsent("x")
-	a.run("replication", "add", a.shop, b.shop, "--replace")
-	b.await("1", "x")
+	a.run("replication", "add", a.shopURL, b.shopURL, "--replace")
+	b.awaitValue("1", "x")
 	a.awaitStatus(`"Items":0`)
 }
 
@@ -65,21 +65,21 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	a.put("1", "x")
 	add := func(to string, flags ...string) {
 		t.Helper()
-		a.run(append([]string{"replication", "add", a.shop, to, "--replace", "--wait=0"}, flags...)...)
+		a.run(append([]string{"replication", "add", a.shopURL, to, "--replace", "--wait=0"}, flags...)...)
 	}
-	if _, err := a.try("", "replication", "add", a.shop, strings.Replace(b.shop, "https", "http", 1)); err == nil || !strings.Contains(err.Error(), "is encrypted") {
+	if _, err := a.tryRun("", "replication", "add", a.shopURL, strings.Replace(b.shopURL, "https", "http", 1)); err == nil || !strings.Contains(err.Error(), "is encrypted") {
 		t.Errorf("replication add without TLS = %v, want an error that the database is encrypted", err)
 	}
-	ca := "--to-ca=" + b.file("data/certificates/ca.pem")
+	ca := "--to-ca=" + b.path("data/certificates/ca.pem")
 	b.run("api-key", "create", b.url, "reader", "--access=Shop=Read", "--out=reader.key")
 	b.run("api-key", "create", b.url, "writer", "--access=Shop=ReadWrite", "--out=writer.key")
-	add(b.shop, "--to-key-file="+b.file("writer.key"))
+	add(b.shopURL, "--to-key-file="+b.path("writer.key"))
 	a.awaitStatus("certificates/ca.pem")
-	add(b.shop, ca, "--to-key-file="+b.file("reader.key"))
+	add(b.shopURL, ca, "--to-key-file="+b.path("reader.key"))
 	a.awaitStatus("not-permitted")
 	b.wantAbsent("x")
-	add(b.shop, ca, "--to-key-file="+b.file("writer.key"))
-	b.await("1", "x")
+	add(b.shopURL, ca, "--to-key-file="+b.path("writer.key"))
+	b.awaitValue("1", "x")
 
 	for line := range strings.Lines(b.run("api-key", "list", b.url)) {
 		if strings.Contains(line, "writer") {
@@ -88,25 +88,25 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	}
 	a.awaitStatus("api-key-refused")
 	a.put("2", "x")
-	add(b.shop, "--to-cert="+b.cert)
-	b.await("2", "x")
+	add(b.shopURL, "--to-cert="+b.cert)
+	b.awaitValue("2", "x")
 	if log := b.run("audit", "list", b.url, "-o", "ndjson"); !strings.Contains(log, "GET /replication/connect") || !strings.Contains(log, "101") {
 		t.Errorf("the audit log lacks the connection:\n%s", log)
 	}
 }
 
-func TestDestination_IsFoundByANodeWithoutAReplica(t *testing.T) {
+func TestDestination_IsDiscoveredThroughNodeWithoutReplica(t *testing.T) {
 	to := testCluster{nodes.Start(t, nodes.Options{Binary: binary(t), Replicas: 1}), t}
 	from := startPlain(t)
-	from.run("replication", "add", from.shop, to.PublicURLs()[2]+"/"+nodes.Database)
+	from.run("replication", "add", from.shopURL, to.PublicURLs()[2]+"/"+nodes.Database)
 	from.awaitStatus("Connected to " + to.PublicURLs()[0])
 }
 
 func TestDestination_NeedsTheClusterVersion(t *testing.T) {
 	t.Parallel()
-	from, to := startPlain(t), start(t, nil, "--ServerUrl=http://127.0.0.1:0", "--Cluster.MaximalAllowedClusterVersion=4").withShop()
+	from, to := startPlain(t), startServer(t, nil, "--ServerUrl=http://127.0.0.1:0", "--Cluster.MaximalAllowedClusterVersion=4").createShop()
 	from.put("1", "x")
-	from.run("replication", "add", from.shop, to.shop)
+	from.run("replication", "add", from.shopURL, to.shopURL)
 	from.awaitStatus("needs cluster version 5")
 	to.wantAbsent("x")
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // readFirewallDoc returns the page of the manual whose recipes and tables these tests check.
-func manual(t *testing.T) string {
+func readFirewallDoc(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/firewall.md")
 	must(t, err)
@@ -18,15 +18,15 @@ func manual(t *testing.T) string {
 }
 
 // codeBlocks returns the code blocks of docs/firewall.md in a language.
-func blocksOf(t *testing.T, language string) (blocks []string) {
+func codeBlocks(t *testing.T, language string) (blocks []string) {
 	t.Helper()
-	for _, found := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(manual(t), -1) {
-		blocks = append(blocks, found[1])
+	for _, match := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(readFirewallDoc(t), -1) {
+		blocks = append(blocks, match[1])
 	}
 	return blocks
 }
 
-func needPrograms(t *testing.T, names ...string) {
+func skipUnlessInstalled(t *testing.T, names ...string) {
 	t.Helper()
 	binary(t)
 	for _, name := range names {
@@ -36,9 +36,9 @@ func needPrograms(t *testing.T, names ...string) {
 	}
 }
 
-func runProgram(t *testing.T, input string, line ...string) {
+func runProgram(t *testing.T, input string, args ...string) {
 	t.Helper()
-	cmd := exec.Command(line[0], line[1:]...)
+	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdin = strings.NewReader(input)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", cmd, err, out)
@@ -62,32 +62,32 @@ func newNamespace(t *testing.T) string {
 // inner one.
 func TestFirewall_OnlyTheInnerSideConnects(t *testing.T) {
 	t.Parallel()
-	if needPrograms(t, "ip", "nft"); os.Geteuid() != 0 {
+	if skipUnlessInstalled(t, "ip", "nft"); os.Geteuid() != 0 {
 		t.Skip("needs root, to create network namespaces")
 	}
-	outerSpace, innerSpace := newNamespace(t), newNamespace(t)
-	runProgram(t, "", "ip", "-n", outerSpace, "link", "add", "wire", "type", "veth", "peer", "name", "wire", "netns", innerSpace)
-	startIn := func(space, address string) *server {
-		runProgram(t, "", "ip", "-n", space, "address", "add", address+"/24", "dev", "wire")
-		runProgram(t, "", "ip", "-n", space, "link", "set", "wire", "up")
-		return start(t, []string{"ip", "netns", "exec", space}, "--secure", "--ServerUrl=https://"+address+":8080",
-			"--Outgoing.AllowedHosts=10.99.0.0/24").withShop()
+	outerNamespace, innerNamespace := newNamespace(t), newNamespace(t)
+	runProgram(t, "", "ip", "-n", outerNamespace, "link", "add", "wire", "type", "veth", "peer", "name", "wire", "netns", innerNamespace)
+	startIn := func(namespace, address string) *server {
+		runProgram(t, "", "ip", "-n", namespace, "address", "add", address+"/24", "dev", "wire")
+		runProgram(t, "", "ip", "-n", namespace, "link", "set", "wire", "up")
+		return startServer(t, []string{"ip", "netns", "exec", namespace}, "--secure", "--ServerUrl=https://"+address+":8080",
+			"--Outgoing.AllowedHosts=10.99.0.0/24").createShop()
 	}
-	outer, inner := startIn(outerSpace, "10.99.0.1"), startIn(innerSpace, "10.99.0.2")
-	outer.run("replication", "add", outer.shop, inner.shop, "--to-cert="+inner.cert)
+	outer, inner := startIn(outerNamespace, "10.99.0.1"), startIn(innerNamespace, "10.99.0.2")
+	outer.run("replication", "add", outer.shopURL, inner.shopURL, "--to-cert="+inner.cert)
 	outer.put("1", "open")
-	inner.await("1", "open") // shows that it is the firewall that blocks the connection below
-	outer.run("task", "pause", outer.shop, "to-Shop")
+	inner.awaitValue("1", "open") // shows that it is the firewall that blocks the connection below
+	outer.run("task", "pause", outer.shopURL, "to-Shop")
 
-	runProgram(t, blocksOf(t, "nft")[0], "ip", "netns", "exec", innerSpace, "nft", "-f", "-")
-	outer.run("task", "resume", outer.shop, "to-Shop")
+	runProgram(t, codeBlocks(t, "nft")[0], "ip", "netns", "exec", innerNamespace, "nft", "-f", "-")
+	outer.run("task", "resume", outer.shopURL, "to-Shop")
 	outer.put("1", "products/1")
 	outer.awaitStatus("check the firewall")
 	inner.wantAbsent("products/1")
 
-	outer.run("replication", "hub", "create", outer.shop, "stores", "--mode=both")
-	grant(outer, inner, "inner")
+	outer.run("replication", "hub", "create", outer.shopURL, "stores", "--mode=both")
+	grantAndConnect(outer, inner, "inner")
 	inner.put("1", "orders/1")
-	inner.await("1", "products/1")
-	outer.await("1", "orders/1")
+	inner.awaitValue("1", "products/1")
+	outer.awaitValue("1", "orders/1")
 }

@@ -11,32 +11,32 @@ import (
 )
 
 // grantAndConnect gives a sink access to the hub "stores", and connects it.
-func grant(hub, sink *server, name string, paths ...string) {
+func grantAndConnect(hub, sink *server, name string, paths ...string) {
 	hub.t.Helper()
-	hub.run(append([]string{"replication", "hub", "grant", hub.shop, "stores", name}, paths...)...)
-	sink.run("replication", "sink", "add", sink.shop, hub.file(name+".sink"))
+	hub.run(append([]string{"replication", "hub", "grant", hub.shopURL, "stores", name}, paths...)...)
+	sink.run("replication", "sink", "add", sink.shopURL, hub.path(name+".sink"))
 }
 
 func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 	t.Parallel()
-	hub, one, two := startSecured(t), startPlain(t), startPlain(t)
-	hub.run("replication", "hub", "create", hub.shop, "stores", "--mode=both", "--filter")
+	hub, sink1, sink2 := startSecured(t), startPlain(t), startPlain(t)
+	hub.run("replication", "hub", "create", hub.shopURL, "stores", "--mode=both", "--filter")
 	hub.put("hub", "salaries/1", "products/1", "orders/2-0")
-	hub.run("document", "counter", "increment", hub.shop, "products/1", "Likes")
-	one.put("one", "products/9", "orders/2-1", "orders/1-1")
-	grant(hub, one, "one", "--hub-to-sink=products/*", "--sink-to-hub=orders/1-*")
-	grant(hub, two, "two", "--hub-to-sink=Products/*", "--hub-to-sink=orders/2-*")
-	hub.await("one", "orders/1-1")
+	hub.run("document", "counter", "increment", hub.shopURL, "products/1", "Likes")
+	sink1.put("one", "products/9", "orders/2-1", "orders/1-1")
+	grantAndConnect(hub, sink1, "one", "--hub-to-sink=products/*", "--sink-to-hub=orders/1-*")
+	grantAndConnect(hub, sink2, "two", "--hub-to-sink=Products/*", "--hub-to-sink=orders/2-*")
+	hub.awaitValue("one", "orders/1-1")
 	hub.wantAbsent("products/9", "orders/2-1")
 	hub.put("hub", "products/2")
-	one.await("hub", "products/1", "products/2")
-	two.await("hub", "products/1", "products/2", "orders/2-0")
-	one.wantAbsent("salaries/1", "orders/2-0")
-	two.wantAbsent("salaries/1", "orders/1-1")
-	if out := one.run("document", "counter", "list", one.shop, "products/1"); !strings.Contains(out, "Likes") {
+	sink1.awaitValue("hub", "products/1", "products/2")
+	sink2.awaitValue("hub", "products/1", "products/2", "orders/2-0")
+	sink1.wantAbsent("salaries/1", "orders/2-0")
+	sink2.wantAbsent("salaries/1", "orders/1-1")
+	if out := sink1.run("document", "counter", "list", sink1.shopURL, "products/1"); !strings.Contains(out, "Likes") {
 		t.Errorf("the sink's counters are %s, want Likes to be replicated with its document", out)
 	}
-	if out := hub.run("replication", "hub", "sinks", hub.shop, "stores", "-o", "ndjson"); strings.Count(out, "\n") != 2 ||
+	if out := hub.run("replication", "hub", "sinks", hub.shopURL, "stores", "-o", "ndjson"); strings.Count(out, "\n") != 2 ||
 		!strings.Contains(out, `"AccessName":"two"`) {
 		t.Errorf("hub sinks printed %s, want the sinks one and two", out)
 	}
@@ -48,25 +48,25 @@ func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 func TestHubAndSink_HubStaysInControl(t *testing.T) {
 	t.Parallel()
 	hub, sink := startPlain(t), startPlain(t)
-	sink.run("replication", "sink", "add", sink.shop, hub.shop, "--hub=stores")
+	sink.run("replication", "sink", "add", sink.shopURL, hub.shopURL, "--hub=stores")
 	sink.awaitStatus("has no hub")
-	hub.run("replication", "hub", "create", hub.shop, "stores")
+	hub.run("replication", "hub", "create", hub.shopURL, "stores")
 	hub.put("1", "x")
-	sink.await("1", "x")
+	sink.awaitValue("1", "x")
 
-	hub.run("task", "pause", hub.shop, "stores")
+	hub.run("task", "pause", hub.shopURL, "stores")
 	hub.put("1", "paused")
-	hub.run("document", "delete", hub.shop, "x")
+	hub.run("document", "delete", hub.shopURL, "x")
 	sink.awaitStatus("is disabled")
 	sink.wantAbsent("paused")
-	hub.run("task", "resume", hub.shop, "stores")
-	sink.await("1", "paused")
-	sink.await("", "x")
+	hub.run("task", "resume", hub.shopURL, "stores")
+	sink.awaitValue("1", "paused")
+	sink.awaitValue("", "x")
 
-	hub.run("replication", "hub", "create", hub.shop, "stores", "--delay=1d", "--replace")
+	hub.run("replication", "hub", "create", hub.shopURL, "stores", "--delay=1d", "--replace")
 	hub.put("1", "delayed")
 	hub.awaitStatus("Sinks connected to node A: 1", `"Items":1`)
-	hub.run("replication", "delete", hub.shop, "stores")
+	hub.run("replication", "delete", hub.shopURL, "stores")
 	sink.awaitStatus("has no hub")
 	sink.wantAbsent("delayed")
 }
@@ -74,22 +74,22 @@ func TestHubAndSink_HubStaysInControl(t *testing.T) {
 func TestHubAndSink_SinkGetsNoOtherAccess(t *testing.T) {
 	t.Parallel()
 	hub, sink := startSecured(t), startPlain(t)
-	hub.run("replication", "hub", "create", hub.shop, "stores", "--mode=both", "--filter", "--prevent-deletes")
-	hub.run("replication", "hub", "create", hub.shop, "everything")
-	grant(hub, sink, "one", "--hub-to-sink=products/*", "--sink-to-hub=orders/*")
+	hub.run("replication", "hub", "create", hub.shopURL, "stores", "--mode=both", "--filter", "--prevent-deletes")
+	hub.run("replication", "hub", "create", hub.shopURL, "everything")
+	grantAndConnect(hub, sink, "one", "--hub-to-sink=products/*", "--sink-to-hub=orders/*")
 	sink.put("1", "orders/1")
-	hub.await("1", "orders/1")
-	sink.run("document", "delete", sink.shop, "orders/1")
+	hub.awaitValue("1", "orders/1")
+	sink.run("document", "delete", sink.shopURL, "orders/1")
 	sink.put("1", "orders/2")
-	hub.await("1", "orders/2", "orders/1")
+	hub.awaitValue("1", "orders/2", "orders/1")
 
-	sink.run("replication", "sink", "add", sink.shop, hub.file("one.sink"), "--hub=everything")
+	sink.run("replication", "sink", "add", sink.shopURL, hub.path("one.sink"), "--hub=everything")
 	sink.awaitStatus(`hub \"everything\" refuses these credentials`)
-	if _, err := hub.try("", "document", "get", hub.shop, "orders/1", "--cert="+certificateOf(t, hub.file("one.sink"))); err == nil || !strings.Contains(err.Error(), "is not registered") {
+	if _, err := hub.tryRun("", "document", "get", hub.shopURL, "orders/1", "--cert="+extractCertificate(t, hub.path("one.sink"))); err == nil || !strings.Contains(err.Error(), "is not registered") {
 		t.Errorf("a read with the sink's certificate = %v, want an error that it is not registered", err)
 	}
 
-	hub.run("replication", "hub", "revoke", hub.shop, "stores", "one")
+	hub.run("replication", "hub", "revoke", hub.shopURL, "stores", "one")
 	hub.put("1", "products/1")
 	sink.put("1", "orders/3")
 	sink.awaitStatus(`hub \"stores\" refuses these credentials`)
@@ -100,19 +100,19 @@ func TestHubAndSink_SinkGetsNoOtherAccess(t *testing.T) {
 func TestHubAndSink_SettingsOfBothSidesIntersect(t *testing.T) {
 	t.Parallel()
 	hub, sink := startSecured(t), startPlain(t)
-	hub.run("replication", "hub", "create", hub.shop, "stores", "--mode=both", "--filter")
+	hub.run("replication", "hub", "create", hub.shopURL, "stores", "--mode=both", "--filter")
 	hub.put("1", "a/1", "c/1", "b/1")
-	hub.run("replication", "hub", "grant", hub.shop, "stores", "one", "--hub-to-sink=a/*", "--hub-to-sink=b/*")
-	sink.run("replication", "sink", "add", sink.shop, hub.file("one.sink"), "--mode=sink-to-hub")
+	hub.run("replication", "hub", "grant", hub.shopURL, "stores", "one", "--hub-to-sink=a/*", "--hub-to-sink=b/*")
+	sink.run("replication", "sink", "add", sink.shopURL, hub.path("one.sink"), "--mode=sink-to-hub")
 	sink.awaitStatus("the sink has the mode SinkToHub, and its access allows HubToSink")
-	sink.run("replication", "sink", "add", sink.shop, hub.file("one.sink"), "--mode=both", "--hub-to-sink=b/*", "--hub-to-sink=c/*", "--replace")
+	sink.run("replication", "sink", "add", sink.shopURL, hub.path("one.sink"), "--mode=both", "--hub-to-sink=b/*", "--hub-to-sink=c/*", "--replace")
 	sink.awaitStatus("The hub allows only HubToSink")
-	sink.await("1", "b/1")
+	sink.awaitValue("1", "b/1")
 	sink.wantAbsent("a/1", "c/1")
 
 	// The wider grant takes effect without any change on the sink's side.
-	hub.run("replication", "hub", "grant", hub.shop, "stores", "one", "--hub-to-sink=*")
-	sink.await("1", "c/1")
+	hub.run("replication", "hub", "grant", hub.shopURL, "stores", "one", "--hub-to-sink=*")
+	sink.awaitValue("1", "c/1")
 	sink.wantAbsent("a/1")
 }
 
@@ -126,28 +126,28 @@ type testCluster struct {
 // node A.
 func startHubAndSink(t *testing.T) (hub, sink testCluster) {
 	t.Helper()
-	o := nodes.Options{Binary: binary(t), Settings: loopbackOnlyArgs}
-	hub, sink = testCluster{nodes.Start(t, o), t}, testCluster{nodes.Start(t, o), t}
-	hub.do(0, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub"})
+	options := nodes.Options{Binary: binary(t), Settings: loopbackOnlyArgs}
+	hub, sink = testCluster{nodes.Start(t, options), t}, testCluster{nodes.Start(t, options), t}
+	hub.mustRequest(0, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub"})
 	sink.addSink("sink", 0, hub.PublicURLs()[0])
 	return hub, sink
 }
 
 // mustRequest sends a request to a node, and retries until it succeeds.
-func (c testCluster) do(node int, request string, body any) {
+func (c testCluster) mustRequest(node int, request string, body any) {
 	c.t.Helper()
 	c.WaitUntil(request, func() error { return c.Do(c.t.Context(), node, request, body, nil) })
 }
 
 func (c testCluster) addSink(name string, node int, url string) {
 	c.t.Helper()
-	c.do(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{url}})
-	c.do(0, "POST admin/tasks/sink-pull-replication?raft-request-id="+name, nodes.Object{"PullReplicationAsSink": nodes.Object{
+	c.mustRequest(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{url}})
+	c.mustRequest(0, "POST admin/tasks/sink-pull-replication?raft-request-id="+name, nodes.Object{"PullReplicationAsSink": nodes.Object{
 		"Name": name, "ConnectionStringName": name, "HubName": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": nodes.Tag(node),
 	}})
 }
 
-func (c testCluster) await(node int, id string, value int) {
+func (c testCluster) awaitValue(node int, id string, value int) {
 	c.t.Helper()
 	c.WaitUntil(id+" arrives at node "+nodes.Tag(node), func() error {
 		docs, err := c.Load(c.t.Context(), node, id)
@@ -175,10 +175,10 @@ func TestHubAndSink_BothEndsFailOver(t *testing.T) {
 	hub, sink := startHubAndSink(t)
 	exchange := func(round int) {
 		t.Helper()
-		hub.do(2, "PUT docs?id=down", nodes.Object{"Value": round})
-		sink.do(2, "PUT docs?id=up", nodes.Object{"Value": round})
-		sink.await(1, "down", round)
-		hub.await(1, "up", round)
+		hub.mustRequest(2, "PUT docs?id=down", nodes.Object{"Value": round})
+		sink.mustRequest(2, "PUT docs?id=up", nodes.Object{"Value": round})
+		sink.awaitValue(1, "down", round)
+		hub.awaitValue(1, "up", round)
 	}
 	exchange(1)
 	sink.awaitConnected(1, "sink", hub.PublicURLs()[0]) // the sink's cluster has now saved the hub's topology
@@ -187,7 +187,7 @@ func TestHubAndSink_BothEndsFailOver(t *testing.T) {
 	sink.Kill(0) // the next owner has never connected to the node in the connection string
 	exchange(3)
 
-	hub.do(1, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": "C"})
+	hub.mustRequest(1, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": "C"})
 	sink.awaitConnected(1, "sink", hub.PublicURLs()[2])
 	exchange(4)
 }
@@ -201,22 +201,22 @@ func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 	if must(t, hub.Do(t.Context(), 2, "GET tasks/pull-replication/hub?name=stores", nil, &response)); len(response.OngoingTasks) != 2 {
 		t.Errorf("node C reports the sinks %v, want 2", response.OngoingTasks)
 	}
-	hub.do(0, "PUT docs?id=sum", nodes.Object{"Value": 1})
+	hub.mustRequest(0, "PUT docs?id=sum", nodes.Object{"Value": 1})
 	for node := range nodes.Count {
-		hub.await(node, "sum", 1)
-		sink.await(node, "sum", 1)
+		hub.awaitValue(node, "sum", 1)
+		sink.awaitValue(node, "sum", 1)
 	}
 	const writes = 40
 	increment := nodes.Object{
 		"Documents": []nodes.Object{{"DocumentId": "sum", "Operations": []nodes.Object{{"Type": "Increment", "CounterName": "n", "Delta": 1}}}},
 	}
 	var writers sync.WaitGroup
-	for side, g := range []testCluster{hub, sink} {
+	for side, cluster := range []testCluster{hub, sink} {
 		for node := range nodes.Count {
 			writers.Go(func() {
 				for i := range writes {
-					err1 := g.Do(t.Context(), node, fmt.Sprintf("PUT docs?id=of/%d-%d", side, node), nodes.Object{"Value": i + 1}, nil)
-					if err2 := g.Do(t.Context(), node, "POST counters", increment, nil); err1 != nil || err2 != nil {
+					err1 := cluster.Do(t.Context(), node, fmt.Sprintf("PUT docs?id=of/%d-%d", side, node), nodes.Object{"Value": i + 1}, nil)
+					if err2 := cluster.Do(t.Context(), node, "POST counters", increment, nil); err1 != nil || err2 != nil {
 						t.Error(err1, err2)
 					}
 				}
@@ -224,17 +224,17 @@ func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 		}
 	}
 	for _, node := range []string{"C", "B", "A"} {
-		sink.do(0, "POST admin/tasks/assign?name=sink&node="+node, nil)
+		sink.mustRequest(0, "POST admin/tasks/assign?name=sink&node="+node, nil)
 	}
 	writers.Wait()
-	for _, g := range []testCluster{hub, sink} {
+	for _, cluster := range []testCluster{hub, sink} {
 		for node := range nodes.Count {
 			for writer := range 2 * nodes.Count {
-				g.await(node, fmt.Sprintf("of/%d-%d", writer/nodes.Count, writer%nodes.Count), writes)
+				cluster.awaitValue(node, fmt.Sprintf("of/%d-%d", writer/nodes.Count, writer%nodes.Count), writes)
 			}
 			outside.Await(t, "the counter has each increment once", func() error {
 				var got struct{ Counters []struct{ TotalValue int } }
-				err := g.Do(t.Context(), node, "GET counters?docId=sum&counter=n", nil, &got)
+				err := cluster.Do(t.Context(), node, "GET counters?docId=sum&counter=n", nil, &got)
 				if err == nil && got.Counters[0].TotalValue != 2*nodes.Count*writes {
 					err = fmt.Errorf("counter = %d, want the number of increments", got.Counters[0].TotalValue)
 				}

@@ -33,7 +33,7 @@ func binary(t *testing.T) string {
 type server struct {
 	t        *testing.T
 	url, dir string
-	shop     string   // the address of the database, as URL/DATABASE
+	shopURL  string   // the address of the database, as URL/DATABASE
 	prefix   []string // prepended to each command, to run it in a network namespace
 	cert     string   // the administrator's certificate; empty if the server is not secured
 	pid      int
@@ -42,15 +42,15 @@ type server struct {
 
 func startPlain(t *testing.T) *server {
 	t.Helper()
-	return start(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0")...).withShop()
+	return startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0")...).createShop()
 }
 
 func startSecured(t *testing.T, databaseFlags ...string) *server {
 	t.Helper()
-	return start(t, nil, append(loopbackOnlyArgs, "--secure", "--ServerUrl=https://127.0.0.1:0")...).withShop(databaseFlags...)
+	return startServer(t, nil, append(loopbackOnlyArgs, "--secure", "--ServerUrl=https://127.0.0.1:0")...).createShop(databaseFlags...)
 }
 
-func start(t *testing.T, prefix []string, settings ...string) *server {
+func startServer(t *testing.T, prefix []string, settings ...string) *server {
 	t.Helper()
 	s := &server{t: t, dir: t.TempDir(), prefix: prefix}
 	cmd := s.command(slices.Concat([]string{"serve", "--DataDir=data"}, settings)...)
@@ -60,9 +60,9 @@ func start(t *testing.T, prefix []string, settings ...string) *server {
 	out, err := cmd.StdoutPipe()
 	must(t, err)
 	must(t, cmd.Start())
-	urls, ended := make(chan string, 1), make(chan struct{})
+	urls, exited := make(chan string, 1), make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(exited)
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			if rest, ok := strings.CutPrefix(lines.Text(), "Server available on: "); ok {
 				urls <- strings.Fields(rest)[0]
@@ -72,7 +72,7 @@ func start(t *testing.T, prefix []string, settings ...string) *server {
 	}()
 	s.pid, s.kill = cmd.Process.Pid, sync.OnceFunc(func() {
 		_ = cmd.Process.Kill() // fails if the process has already exited
-		<-ended
+		<-exited
 		_ = log.Close()
 	})
 	t.Cleanup(func() {
@@ -83,27 +83,27 @@ func start(t *testing.T, prefix []string, settings ...string) *server {
 	})
 	select {
 	case s.url = <-urls:
-	case <-ended:
+	case <-exited:
 		t.Fatal("the server exited during startup")
 	case <-time.After(outside.WaitTimeout):
 		t.Fatal("the server did not start in time")
 	}
-	if s.shop = s.url + "/Shop"; slices.Contains(settings, "--secure") {
+	if s.shopURL = s.url + "/Shop"; slices.Contains(settings, "--secure") {
 		s.cert = filepath.Join(s.dir, "data", "certificates", "admin.pem")
 	}
 	return s
 }
 
-func (s *server) withShop(flags ...string) *server {
+func (s *server) createShop(flags ...string) *server {
 	s.t.Helper()
-	s.run(append([]string{"database", "create", s.shop}, flags...)...)
+	s.run(append([]string{"database", "create", s.shopURL}, flags...)...)
 	return s
 }
 
 func (s *server) command(args ...string) *exec.Cmd {
 	s.t.Helper()
-	line := slices.Concat(s.prefix, []string{binary(s.t)}, args)
-	cmd := exec.Command(line[0], line[1:]...)
+	argv := slices.Concat(s.prefix, []string{binary(s.t)}, args)
+	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + os.Getenv("PATH")}
 	if s.cert != "" {
 		cmd.Env = append(cmd.Env, "ROOKERY_CERT="+s.cert)
@@ -113,30 +113,30 @@ func (s *server) command(args ...string) *exec.Cmd {
 
 // tryRun runs a command with the given standard input. If it fails, the error includes its standard
 // error.
-func (s *server) try(input string, args ...string) (string, error) {
+func (s *server) tryRun(input string, args ...string) (string, error) {
 	cmd := s.command(args...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.Output()
-	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = fmt.Errorf("rookery %s: %s", strings.Join(args, " "), failed.Stderr)
+	if exitErr, ok := errors.AsType[*exec.ExitError](err); ok {
+		err = fmt.Errorf("rookery %s: %s", strings.Join(args, " "), exitErr.Stderr)
 	}
 	return string(out), err
 }
 
 func (s *server) run(args ...string) string {
 	s.t.Helper()
-	out, err := s.try("", args...)
+	out, err := s.tryRun("", args...)
 	must(s.t, err)
 	return out
 }
 
-func (s *server) file(name string) string { return filepath.Join(s.dir, name) }
+func (s *server) path(name string) string { return filepath.Join(s.dir, name) }
 
 // put stores documents whose field Value is value.
 func (s *server) put(value string, ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
-		_, err := s.try(fmt.Sprintf(`{"Value":%q}`, value), "document", "put", s.shop, id, "-", "--collection=Things")
+		_, err := s.tryRun(fmt.Sprintf(`{"Value":%q}`, value), "document", "put", s.shopURL, id, "-", "--collection=Things")
 		must(s.t, err)
 	}
 }
@@ -144,7 +144,7 @@ func (s *server) put(value string, ids ...string) {
 // value returns the field Value of a document, or "" if the document does not exist.
 func (s *server) value(id string) string {
 	s.t.Helper()
-	out, err := s.try("", "document", "get", s.shop, id)
+	out, err := s.tryRun("", "document", "get", s.shopURL, id)
 	if err != nil && strings.Contains(err.Error(), "does not exist") {
 		return ""
 	}
@@ -156,7 +156,7 @@ func (s *server) value(id string) string {
 
 // awaitValue waits until the field Value of each document is value. An empty value waits until the
 // documents do not exist.
-func (s *server) await(value string, ids ...string) {
+func (s *server) awaitValue(value string, ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
 		outside.Await(s.t, id+" is replicated", func() error {
@@ -183,7 +183,7 @@ func (s *server) wantAbsent(ids ...string) {
 func (s *server) awaitStatus(parts ...string) {
 	s.t.Helper()
 	outside.Await(s.t, "the status has "+strings.Join(parts, " and "), func() error {
-		list := s.run("replication", "list", s.shop, "-o", "ndjson")
+		list := s.run("replication", "list", s.shopURL, "-o", "ndjson")
 		if slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(list, part) }) {
 			return errors.New(list)
 		}
@@ -200,7 +200,7 @@ func must(t *testing.T, err error) {
 
 // extractCertificate extracts the certificate from a sink file, and returns the path of the new
 // file.
-func certificateOf(t *testing.T, sinkFile string) string {
+func extractCertificate(t *testing.T, sinkFile string) string {
 	t.Helper()
 	text, err := os.ReadFile(sinkFile)
 	must(t, err)

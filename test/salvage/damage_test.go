@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	headerOne = salvagetest.Dir + "/header.one"
-	headerTwo = salvagetest.Dir + "/header.two"
-	journals  = salvagetest.Dir + "/journals"
+	headerOne  = salvagetest.Dir + "/header.one"
+	headerTwo  = salvagetest.Dir + "/header.two"
+	journalDir = salvagetest.Dir + "/journals"
 )
 
 // garble changes every byte.
@@ -31,7 +31,7 @@ func garble(b []byte) []byte {
 }
 
 func smallShape(seed uint64) salvagetest.Shape {
-	return salvagetest.Shape{Seed: seed, Ops: 400, IDs: 150, Huge: 8}
+	return salvagetest.Shape{Seed: seed, Ops: 400, IDs: 150, HugePerThousand: 8}
 }
 
 func crashShape(seed uint64) salvagetest.Shape {
@@ -41,25 +41,25 @@ func crashShape(seed uint64) salvagetest.Shape {
 }
 
 // wantAllRecovered checks that all live documents were recovered, and no deleted ones.
-func (o outcome) wantAll(t testing.TB, d *salvagetest.Database) {
+func (o salvageResult) wantAllRecovered(t testing.TB, db *salvagetest.Database) {
 	t.Helper()
-	o.wantNothingInvented(t, d)
-	o.wantIntactRecovered(t, d, nil)
-	o.wantDeletedGone(t, d, nil)
+	o.wantNothingInvented(t, db)
+	o.wantIntactRecovered(t, db, nil)
+	o.wantDeletedAbsent(t, db, nil)
 }
 
 // Even if both headers are lost, the journals are applied and everything is recovered.
 func TestRun_NeedsNoHeaders(t *testing.T) {
-	for seed := range uint64(count(t, 10, 4)) {
-		d := salvagetest.Build(t, crashShape(seed))
-		d.Disk.Corrupt(headerOne, garble)
-		must(t, d.Disk.Remove(headerTwo))
-		if env, err := salvagetest.Open(d.Disk); err == nil {
+	for seed := range uint64(numRounds(t, 10, 4)) {
+		db := salvagetest.Build(t, crashShape(seed))
+		db.Disk.Corrupt(headerOne, garble)
+		must(t, db.Disk.Remove(headerTwo))
+		if env, err := salvagetest.Open(db.Disk); err == nil {
 			_ = env.Close()
 			t.Fatal("the environment opened, want an error because both headers are lost")
 		}
-		got := run(t, d.Disk)
-		got.wantAll(t, d)
+		got := runSalvage(t, db.Disk)
+		got.wantAllRecovered(t, db)
 		if len(got.report.Headers) != 2 || got.report.Headers[0].Problem == "" || got.report.Headers[1].Problem != "missing" {
 			t.Errorf("Headers = %+v, want the first damaged and the second missing", got.report.Headers)
 		}
@@ -72,10 +72,10 @@ func TestRun_NeedsNoHeaders(t *testing.T) {
 // Either header is enough.
 func TestRun_NeedsOnlyOneHeader(t *testing.T) {
 	for _, name := range []string{headerOne, headerTwo} {
-		d := salvagetest.Build(t, crashShape(5))
-		d.Disk.Corrupt(name, garble)
-		got := run(t, d.Disk)
-		got.wantAll(t, d)
+		db := salvagetest.Build(t, crashShape(5))
+		db.Disk.Corrupt(name, garble)
+		got := runSalvage(t, db.Disk)
+		got.wantAllRecovered(t, db)
 		if !got.report.HasDamage() || len(got.report.Journals.Problems) > 0 {
 			t.Errorf("%s destroyed: HasDamage() = %v, journal problems = %v; want true and none", name, got.report.HasDamage(), got.report.Journals.Problems)
 		}
@@ -85,11 +85,11 @@ func TestRun_NeedsOnlyOneHeader(t *testing.T) {
 // Everything is recovered even if all pages without rows are destroyed: trees, catalog, bitmaps and
 // section headers.
 func TestRun_NeedsOnlyRowPages(t *testing.T) {
-	for seed := range uint64(count(t, 10, 4)) {
-		d := salvagetest.Build(t, smallShape(seed))
+	for seed := range uint64(numRounds(t, 10, 4)) {
+		db := salvagetest.Build(t, smallShape(seed))
 		destroyed := 0
-		d.Disk.Corrupt(salvagetest.Data, func(b []byte) []byte {
-			for at := 0; at < len(b); at += pageBytes(b, at) {
+		db.Disk.Corrupt(salvagetest.DataFile, func(b []byte) []byte {
+			for at := 0; at < len(b); at += runBytesAt(b, at) {
 				p := b[at:][:page.SizeBytes]
 				if k := page.KindOf(p); page.Number(p)*page.SizeBytes == page.No(at) && at > 0 && k != page.SectionData && k != page.Overflow {
 					garble(p)
@@ -98,11 +98,11 @@ func TestRun_NeedsOnlyRowPages(t *testing.T) {
 			}
 			return b
 		})
-		d.Disk.Corrupt(headerOne, garble)
-		d.Disk.Corrupt(headerTwo, garble)
-		removeJournals(t, d.Disk)
-		got := run(t, d.Disk)
-		got.wantAll(t, d)
+		db.Disk.Corrupt(headerOne, garble)
+		db.Disk.Corrupt(headerTwo, garble)
+		removeJournals(t, db.Disk)
+		got := runSalvage(t, db.Disk)
+		got.wantAllRecovered(t, db)
 		if got.report.Pages.Damaged < int64(destroyed) || destroyed < 5 {
 			t.Errorf("%d pages were destroyed and the report counts %d, want at least 5 destroyed and all counted", destroyed, got.report.Pages.Damaged)
 		}
@@ -117,7 +117,7 @@ func TestRun_NeedsOnlyRowPages(t *testing.T) {
 
 // runBytesAt returns the length of the valid page or run at an offset, or the size of one page if
 // there is none.
-func pageBytes(b []byte, at int) int {
+func runBytesAt(b []byte, at int) int {
 	if p := b[at:]; int(page.Number(p))*page.SizeBytes == at && page.Verify(p, page.Number(p)) == nil {
 		return page.RunLen(p) * page.SizeBytes
 	}
@@ -126,7 +126,7 @@ func pageBytes(b []byte, at int) int {
 
 func removeJournals(t testing.TB, disk *memfs.FS) {
 	t.Helper()
-	must(t, disk.RemoveAll(journals))
+	must(t, disk.RemoveAll(journalDir))
 }
 
 // The data file is truncated at a random offset, with or without trailing garbage, or to zero
@@ -134,30 +134,30 @@ func removeJournals(t testing.TB, disk *memfs.FS) {
 func TestRun_RecoversTruncatedDataFile(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(3, 4))
-	for i := range count(t, 20, 10) {
-		d := salvagetest.Build(t, smallShape(uint64(i)%5))
-		cut := 0
-		d.Disk.Corrupt(salvagetest.Data, func(b []byte) []byte {
-			if cut = random.IntN(len(b)); i == 0 {
-				cut = 0
+	for i := range numRounds(t, 20, 10) {
+		db := salvagetest.Build(t, smallShape(uint64(i)%5))
+		size := 0
+		db.Disk.Corrupt(salvagetest.DataFile, func(b []byte) []byte {
+			if size = random.IntN(len(b)); i == 0 {
+				size = 0
 			}
-			if b = b[:cut]; i%3 == 1 {
+			if b = b[:size]; i%3 == 1 {
 				for range random.IntN(50_000) {
 					b = append(b, byte(random.Uint32()))
 				}
 			}
 			return b
 		})
-		removeJournals(t, d.Disk) // recycled journals may contain the truncated pages
-		got := run(t, d.Disk)
-		got.wantNothingInvented(t, d)
+		removeJournals(t, db.Disk) // recycled journals may contain the truncated pages
+		got := runSalvage(t, db.Disk)
+		got.wantNothingInvented(t, db)
 		corrupted := map[page.No]bool{}
-		for no := page.No(cut / page.SizeBytes); no < 1<<14; no++ {
+		for no := page.No(size / page.SizeBytes); no < 1<<14; no++ {
 			corrupted[no] = true
 		}
-		got.wantIntactRecovered(t, d, corrupted)
+		got.wantIntactRecovered(t, db, corrupted)
 		if t.Failed() {
-			t.Fatalf("round %d, truncated to %d bytes", i, cut)
+			t.Fatalf("round %d, truncated to %d bytes", i, size)
 		}
 	}
 }
@@ -165,17 +165,17 @@ func TestRun_RecoversTruncatedDataFile(t *testing.T) {
 // If the file system has lost the data file, and perhaps the headers too, the journals still hold
 // everything since they were last recycled.
 func TestRun_ReadsJournalsAlone(t *testing.T) {
-	for seed := range uint64(count(t, 10, 4)) {
+	for seed := range uint64(numRounds(t, 10, 4)) {
 		shape := crashShape(seed)
-		shape.LogOnly = true
-		d := salvagetest.Build(t, shape)
-		must(t, d.Disk.Remove(salvagetest.Data))
+		shape.JournalsOnly = true
+		db := salvagetest.Build(t, shape)
+		must(t, db.Disk.Remove(salvagetest.DataFile))
 		if seed%2 == 0 {
-			must(t, d.Disk.Remove(headerOne))
-			must(t, d.Disk.Remove(headerTwo))
+			must(t, db.Disk.Remove(headerOne))
+			must(t, db.Disk.Remove(headerTwo))
 		}
-		got := run(t, d.Disk)
-		got.wantAll(t, d)
+		got := runSalvage(t, db.Disk)
+		got.wantAllRecovered(t, db)
 		if !got.report.HasDamage() || got.report.DataBytes != -1 || got.report.Journals.Pages == 0 {
 			t.Errorf("seed %d: Journals = %+v, want damage, no data file, and pages from the journals", seed, got.report.Journals)
 		}
@@ -191,19 +191,19 @@ func TestRun_AppliesValidJournalRecords(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(5, 6))
 	outdated, missing := 0, 0
-	for i := range count(t, 15, 9) {
-		d := salvagetest.Build(t, crashShape(uint64(i)%6))
-		whole := run(t, d.Disk)
-		must(t, d.Disk.RemoveAll(out))
-		damageJournals(t, d.Disk, random)
-		got := run(t, d.Disk)
-		got.wantNothingInvented(t, d)
-		for id := range d.Settled {
-			if got.documents[id] != d.Live[id].JSON {
+	for i := range numRounds(t, 15, 9) {
+		db := salvagetest.Build(t, crashShape(uint64(i)%6))
+		undamaged := runSalvage(t, db.Disk)
+		must(t, db.Disk.RemoveAll(outDir))
+		damageJournals(t, db.Disk, random)
+		got := runSalvage(t, db.Disk)
+		got.wantNothingInvented(t, db)
+		for id := range db.Synced {
+			if got.documents[id] != db.Live[id].JSON {
 				t.Errorf("%q has not changed since the data file was synced: got %.100q, want its live version", id, got.documents[id])
 			}
 		}
-		if got.report.Journals.Applied < whole.report.Journals.Applied {
+		if got.report.Journals.Applied < undamaged.report.Journals.Applied {
 			missing++
 		}
 		outdated += got.report.Journals.Outdated
@@ -219,10 +219,10 @@ func TestRun_AppliesValidJournalRecords(t *testing.T) {
 // damageJournals corrupts or truncates some journals, partly or entirely.
 func damageJournals(t testing.TB, disk *memfs.FS, random *rand.Rand) {
 	t.Helper()
-	names, err := disk.List(journals)
+	names, err := disk.List(journalDir)
 	must(t, err)
 	for range 1 + random.IntN(3) {
-		name := journals + "/" + names[random.IntN(len(names))]
+		name := journalDir + "/" + names[random.IntN(len(names))]
 		disk.Corrupt(name, func(b []byte) []byte {
 			switch random.IntN(3) {
 			case 0:
@@ -241,32 +241,32 @@ func damageJournals(t testing.TB, disk *memfs.FS, random *rand.Rand) {
 // writes are recovered.
 func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 	outdated := 0
-	for seed := range uint64(count(t, 10, 5)) {
-		d := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 600, IDs: 400, Crash: true, LogOnly: true})
-		names, err := d.Disk.List(journals)
+	for seed := range uint64(numRounds(t, 10, 5)) {
+		db := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 600, IDs: 400, Crash: true, JournalsOnly: true})
+		names, err := db.Disk.List(journalDir)
 		must(t, err)
-		name := journals + "/" + names[len(names)/2]
-		first, err := journal.DecodeRecord(read(t, d.Disk, name))
+		name := journalDir + "/" + names[len(names)/2]
+		first, err := journal.DecodeRecord(readFile(t, db.Disk, name))
 		must(t, err)
-		must(t, d.Disk.Remove(name))
-		got := run(t, d.Disk)
-		got.wantNothingInvented(t, d)
-		if all := strings.Join(got.report.Journals.Problems, "\n"); !strings.Contains(all, "are missing") {
-			t.Errorf("got %q, want a problem about missing transactions", all)
+		must(t, db.Disk.Remove(name))
+		got := runSalvage(t, db.Disk)
+		got.wantNothingInvented(t, db)
+		if problems := strings.Join(got.report.Journals.Problems, "\n"); !strings.Contains(problems, "are missing") {
+			t.Errorf("got %q, want a problem about missing transactions", problems)
 		}
-		before := 0
-		for id, live := range d.Live {
-			if d.Changed[id] >= first.Tx {
+		writtenBeforeGap := 0
+		for id, live := range db.Live {
+			if db.LastWriteTx[id] >= first.Tx {
 				continue
 			}
-			before++
+			writtenBeforeGap++
 			if got.documents[id] != live.JSON {
-				t.Errorf("%q was last written by transaction %d, before the gap at %d: got %.100q, want its live version", id, d.Changed[id], first.Tx, got.documents[id])
+				t.Errorf("%q was last written by transaction %d, before the gap at %d: got %.100q, want its live version", id, db.LastWriteTx[id], first.Tx, got.documents[id])
 			}
 		}
 		outdated += got.report.Journals.Outdated
-		if t.Failed() || before == 0 {
-			t.Fatalf("seed %d, %d documents were written before the gap", seed, before)
+		if t.Failed() || writtenBeforeGap == 0 {
+			t.Fatalf("seed %d, %d documents were written before the gap", seed, writtenBeforeGap)
 		}
 	}
 	if outdated == 0 {
@@ -277,64 +277,64 @@ func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 // Without headers, the version of a destroyed page in old journals may be outdated, so the page is
 // listed.
 func TestRun_ListsPagesThatMayBeOutdated(t *testing.T) {
-	d, got := corruptAndSalvage(t, 26, 0.1)
+	db, got := corruptAndSalvage(t, 26, 0.1)
 	listed := 0
 	for _, p := range got.report.DamagedPages {
 		if strings.HasPrefix(p.Reason, "perhaps outdated") {
 			listed++
 		}
 	}
-	if listed == 0 || len(d.Live) == 0 {
+	if listed == 0 || len(db.Live) == 0 {
 		t.Error("no page is listed as perhaps outdated")
 	}
 }
 
 // A header from before the last sync is ignored in favor of the newer one.
 func TestRun_UsesNewerHeader(t *testing.T) {
-	d := salvagetest.Build(t, smallShape(2))
-	removeJournals(t, d.Disk)
+	db := salvagetest.Build(t, smallShape(2))
+	removeJournals(t, db.Disk)
 	for _, name := range []string{headerOne, headerTwo} {
-		newer := read(t, d.Disk, name)
-		d.Disk.Corrupt(name, func(b []byte) []byte {
+		newer := readFile(t, db.Disk, name)
+		db.Disk.Corrupt(name, func(b []byte) []byte {
 			binary.LittleEndian.PutUint64(b[32:], 1)                     // sequence
 			binary.LittleEndian.PutUint64(b[40:], 5)                     // transaction
 			binary.LittleEndian.PutUint64(b[4088:], xxh3.Hash(b[:4088])) // checksum
 			return b
 		})
-		if got := run(t, d.Disk); got.report.HasDamage() {
+		if got := runSalvage(t, db.Disk); got.report.HasDamage() {
 			t.Errorf("with an old %s: the report has damage, want none: %+v", name, got.report.Journals)
 		}
-		must(t, d.Disk.RemoveAll(out))
-		d.Disk.Corrupt(name, func([]byte) []byte { return newer })
+		must(t, db.Disk.RemoveAll(outDir))
+		db.Disk.Corrupt(name, func([]byte) []byte { return newer })
 	}
 }
 
 // If all journals are lost, pages from later transactions reveal that the end of the log is
 // missing.
 func TestRun_ReportsLostJournalTail(t *testing.T) {
-	d := salvagetest.Build(t, smallShape(2))
-	old := salvagetest.Build(t, salvagetest.Shape{Seed: 2, Ops: 60, IDs: 150, Huge: 8})
+	db := salvagetest.Build(t, smallShape(2))
+	old := salvagetest.Build(t, salvagetest.Shape{Seed: 2, Ops: 60, IDs: 150, HugePerThousand: 8})
 	for _, name := range []string{headerOne, headerTwo} { // replace the headers with earlier ones
-		d.Disk.Corrupt(name, func([]byte) []byte { return read(t, old.Disk, name) })
+		db.Disk.Corrupt(name, func([]byte) []byte { return readFile(t, old.Disk, name) })
 	}
-	removeJournals(t, d.Disk)
-	got := run(t, d.Disk)
-	if all := strings.Join(got.report.Journals.Problems, "\n"); !strings.Contains(all, "the end is missing") {
-		t.Errorf("got %q, want a problem about the missing end", all)
+	removeJournals(t, db.Disk)
+	got := runSalvage(t, db.Disk)
+	if problems := strings.Join(got.report.Journals.Problems, "\n"); !strings.Contains(problems, "the end is missing") {
+		t.Errorf("got %q, want a problem about the missing end", problems)
 	}
-	got.wantAll(t, d)
+	got.wantAllRecovered(t, db)
 }
 
 // With --ignore-journals, salvage reads the data file as it is.
 func TestRun_IgnoreJournalsOption(t *testing.T) {
-	d := salvagetest.Build(t, crashShape(3))
-	got := run(t, d.Disk, func(o *salvage.Options) { o.IgnoreJournals = true })
-	got.wantNothingInvented(t, d)
+	db := salvagetest.Build(t, crashShape(3))
+	got := runSalvage(t, db.Disk, func(o *salvage.Options) { o.IgnoreJournals = true })
+	got.wantNothingInvented(t, db)
 	if got.report.Journals.Applied > 0 || !got.report.Journals.Ignored {
 		t.Errorf("Journals = %+v, want them ignored and no record applied", got.report.Journals)
 	}
-	for id := range d.Settled {
-		if got.documents[id] != d.Live[id].JSON {
+	for id := range db.Synced {
+		if got.documents[id] != db.Live[id].JSON {
 			t.Errorf("%q has not changed since the data file was synced: got %.100q, want its live version", id, got.documents[id])
 		}
 	}
@@ -342,10 +342,10 @@ func TestRun_IgnoreJournalsOption(t *testing.T) {
 
 // The journals repair writes that a power cut has torn.
 func TestRun_RepairsTornPages(t *testing.T) {
-	for seed := range uint64(count(t, 12, 3)) {
-		d := salvagetest.BuildTorn(t, crashShape(seed))
-		got := run(t, d.Disk)
-		got.wantAll(t, d)
+	for seed := range uint64(numRounds(t, 12, 3)) {
+		db := salvagetest.BuildTorn(t, crashShape(seed))
+		got := runSalvage(t, db.Disk)
+		got.wantAllRecovered(t, db)
 		if got.report.HasDamage() {
 			t.Errorf("the report has damage, want none: %+v, pages %+v, journals %+v", got.report.DamagedPages, got.report.Pages, got.report.Journals)
 		}
@@ -357,12 +357,12 @@ func TestRun_RepairsTornPages(t *testing.T) {
 
 // The input is only the data file under another name, as fsck leaves it in lost+found.
 func TestRun_AcceptsBareDataFile(t *testing.T) {
-	d := salvagetest.Build(t, smallShape(4))
-	must(t, d.Disk.MkdirAll("lost+found"))
-	must(t, d.Disk.Rename(salvagetest.Data, "lost+found/#1234"))
-	must(t, d.Disk.RemoveAll(salvagetest.Dir))
-	got := run(t, d.Disk, func(o *salvage.Options) { o.Dir = "lost+found/#1234" })
-	got.wantAll(t, d)
+	db := salvagetest.Build(t, smallShape(4))
+	must(t, db.Disk.MkdirAll("lost+found"))
+	must(t, db.Disk.Rename(salvagetest.DataFile, "lost+found/#1234"))
+	must(t, db.Disk.RemoveAll(salvagetest.Dir))
+	got := runSalvage(t, db.Disk, func(o *salvage.Options) { o.Dir = "lost+found/#1234" })
+	got.wantAllRecovered(t, db)
 	if got.report.HasDamage() {
 		t.Errorf("the report has damage, want none: %+v", got.report)
 	}
@@ -370,13 +370,13 @@ func TestRun_AcceptsBareDataFile(t *testing.T) {
 
 // The content of a misplaced page was once stored, but may not be the newest version.
 func TestRun_TreatsMisplacedPagesAsPossiblyDeleted(t *testing.T) {
-	d := salvagetest.Build(t, salvagetest.Shape{Seed: 6, Ops: 400, IDs: 150})
+	db := salvagetest.Build(t, salvagetest.Shape{Seed: 6, Ops: 400, IDs: 150})
 	// shift all pages down by one
-	d.Disk.Corrupt(salvagetest.Data, func(b []byte) []byte { return b[page.SizeBytes:] })
-	removeJournals(t, d.Disk)
-	got := run(t, d.Disk)
-	got.wantNothingInvented(t, d)
-	for id, live := range d.Live {
+	db.Disk.Corrupt(salvagetest.DataFile, func(b []byte) []byte { return b[page.SizeBytes:] })
+	removeJournals(t, db.Disk)
+	got := runSalvage(t, db.Disk)
+	got.wantNothingInvented(t, db)
+	for id, live := range db.Live {
 		if live.First == live.Last && got.deleted[id] != live.JSON {
 			t.Errorf("%q: got %.100q, want it among the possibly deleted", id, got.deleted[id])
 		}
@@ -390,10 +390,10 @@ func TestRun_TreatsMisplacedPagesAsPossiblyDeleted(t *testing.T) {
 func TestRun_FindsDeletedDocuments(t *testing.T) {
 	found := 0
 	for seed := range uint64(4) {
-		d := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 300, IDs: 60})
-		got := run(t, d.Disk)
+		db := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 300, IDs: 60})
+		got := runSalvage(t, db.Disk)
 		for id := range got.deleted {
-			if _, deleted := d.Deleted[id]; !deleted {
+			if _, deleted := db.Deleted[id]; !deleted {
 				t.Errorf("seed %d: %q is reported as possibly deleted, but was never deleted", seed, id)
 			}
 			found++

@@ -17,13 +17,13 @@ import (
 func TestRun_DecompressesBodies(t *testing.T) {
 	doc, err := jsondoc.Parse([]byte(`{"a":"` + strings.Repeat("compressed ", 200) + `"}`))
 	must(t, err)
-	lost := []byte{0xC1, 3, 70, 1, 2, 3, 4} // compressed with dictionary 3, which does not exist
-	disk := salvagetest.Raw(t,
+	undecodable := []byte{0xC1, 3, 70, 1, 2, 3, 4} // compressed with dictionary 3, which does not exist
+	disk := salvagetest.BuildRaw(t,
 		row.Append(nil, docrow.DocumentKind, salvagetest.Fields("long/1", 1, zdict.EncodeFast(nil, doc))...),
-		row.Append(nil, docrow.DocumentKind, salvagetest.Fields("lost/1", 2, lost)...),
+		row.Append(nil, docrow.DocumentKind, salvagetest.Fields("lost/1", 2, undecodable)...),
 		salvagetest.Row(t, "plain/1", 3, `{"a":"plain"}`),
 	)
-	got := run(t, disk)
+	got := runSalvage(t, disk)
 	if len(got.documents) != 2 || !strings.Contains(got.documents["long/1"], `"compressed compressed`) || len(got.report.DamagedValues) != 1 {
 		t.Fatalf("documents = %v, damaged values = %v; want long/1 and plain/1, and one damaged value", got.documents, got.report.DamagedValues)
 	}
@@ -47,38 +47,38 @@ func destroyDictionaries(data []byte) (n int) {
 // The dictionaries are found in either sidecar file or in the data file, so any two of the three
 // may be lost.
 func TestRun_FindsDictionariesInThreePlaces(t *testing.T) {
-	for seed := range uint64(count(t, 6, 2)) {
+	for seed := range uint64(numRounds(t, 6, 2)) {
 		shape := salvagetest.Shape{Seed: seed, Ops: 600, IDs: 200, Compress: true}
-		var change []func(*salvage.Options)
+		var overrides []func(*salvage.Options)
 		if seed%2 == 1 {
 			key := databaseKey
-			shape.Key, change = &key, append(change, withKey(databaseKey))
+			shape.Key, overrides = &key, append(overrides, withKey(databaseKey))
 		}
-		d := salvagetest.Build(t, shape)
-		check := func(what string) {
+		db := salvagetest.Build(t, shape)
+		check := func(name string) {
 			t.Helper()
-			got := run(t, d.Disk, change...)
-			got.wantAll(t, d)
+			got := runSalvage(t, db.Disk, overrides...)
+			got.wantAllRecovered(t, db)
 			if len(got.report.DamagedValues) > 0 {
-				t.Errorf("seed %d, %s: DamagedValues = %+v, want none", seed, what, got.report.DamagedValues)
+				t.Errorf("seed %d, %s: DamagedValues = %+v, want none", seed, name, got.report.DamagedValues)
 			}
-			must(t, d.Disk.RemoveAll(out))
+			must(t, db.Disk.RemoveAll(outDir))
 		}
 		names := zdict.CopyNames()
 		check("all copies intact")
-		d.Disk.Corrupt(salvagetest.Dir+"/"+names[seed%2], garble)
+		db.Disk.Corrupt(salvagetest.Dir+"/"+names[seed%2], garble)
 		check("one file garbled")
 		if seed%4 == 0 {
 			destroyed := 0
-			d.Disk.Corrupt(salvagetest.Data, func(b []byte) []byte { destroyed = destroyDictionaries(b); return b })
+			db.Disk.Corrupt(salvagetest.DataFile, func(b []byte) []byte { destroyed = destroyDictionaries(b); return b })
 			if destroyed == 0 {
 				t.Errorf("seed %d: the data file has no dictionary", seed)
 			}
 			check("one file garbled and the dictionaries in the data file destroyed")
 			continue
 		}
-		must(t, d.Disk.Remove(salvagetest.Dir+"/"+names[0]))
-		must(t, d.Disk.Remove(salvagetest.Dir+"/"+names[1]))
+		must(t, db.Disk.Remove(salvagetest.Dir+"/"+names[0]))
+		must(t, db.Disk.Remove(salvagetest.Dir+"/"+names[1]))
 		check("both files missing")
 	}
 }

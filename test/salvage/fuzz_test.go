@@ -14,25 +14,25 @@ import (
 )
 
 // salvageBytes salvages an environment that consists of these files, and expects no error.
-func salvageBytes(t *testing.T, data, header, log []byte) outcome {
+func salvageBytes(t *testing.T, data, header, log []byte) salvageResult {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
-	must(t, disk.MkdirAll(journals))
+	must(t, disk.MkdirAll(journalDir))
 	for name, b := range map[string][]byte{
-		salvagetest.Data: data, headerOne: header, journals + "/0000000000000000001.journal": log,
+		salvagetest.DataFile: data, headerOne: header, journalDir + "/0000000000000000001.journal": log,
 	} {
 		must(t, vfs.WriteFileDurable(disk, name, b))
 	}
-	return run(t, disk)
+	return runSalvage(t, disk)
 }
 
 // FuzzRun checks that no file content makes Run panic or fail, and that the output is a valid dump.
 func FuzzRun(f *testing.F) {
-	d := salvagetest.Build(f, salvagetest.Shape{Seed: 1, Ops: 12, IDs: 8, Crash: true})
-	data, header := read(f, d.Disk, salvagetest.Data), read(f, d.Disk, headerOne)
-	names, err := d.Disk.List(journals)
+	db := salvagetest.Build(f, salvagetest.Shape{Seed: 1, Ops: 12, IDs: 8, Crash: true})
+	data, header := readFile(f, db.Disk, salvagetest.DataFile), readFile(f, db.Disk, headerOne)
+	names, err := db.Disk.List(journalDir)
 	must(f, err)
-	log := read(f, d.Disk, journals+"/"+names[0])
+	log := readFile(f, db.Disk, journalDir+"/"+names[0])
 	f.Add(data[:min(len(data), 8*page.SizeBytes)], header, log[:min(len(log), 4*4096)])
 	f.Add(data[:3*page.SizeBytes+100], []byte{}, []byte{})
 	f.Add([]byte{}, header, log[:8192])
@@ -42,8 +42,8 @@ func FuzzRun(f *testing.F) {
 // FuzzPages feeds Run pages with arbitrary content and valid checksums. It seals the pages after
 // the fuzzer has changed them, so that the fuzzer reaches the code beyond the checksum.
 func FuzzPages(f *testing.F) {
-	disk := salvagetest.Raw(f, salvagetest.Row(f, "a/1", 1, `{"a":1}`), salvagetest.Row(f, "a/2", 2, `{"t":"`+string(bytes.Repeat([]byte("x"), 20_000))+`"}`))
-	f.Add(read(f, disk, salvagetest.Data)[:12*page.SizeBytes])
+	disk := salvagetest.BuildRaw(f, salvagetest.Row(f, "a/1", 1, `{"a":1}`), salvagetest.Row(f, "a/2", 2, `{"t":"`+string(bytes.Repeat([]byte("x"), 20_000))+`"}`))
+	f.Add(readFile(f, disk, salvagetest.DataFile)[:12*page.SizeBytes])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		data = bytes.Clone(data)
 		for at := 0; at+page.SizeBytes <= len(data); at += page.SizeBytes {
@@ -58,9 +58,9 @@ func FuzzPages(f *testing.F) {
 
 // FuzzRecord feeds Run journal records with arbitrary payloads and valid hashes.
 func FuzzRecord(f *testing.F) {
-	one := make([]byte, page.SizeBytes)
-	page.Init(one, 5, page.SectionData)
-	f.Add(journal.AppendFree(journal.AppendPage(nil, 5, xxh3.Hash(one), nil, one), 9, 3), uint16(1))
+	dataPage := make([]byte, page.SizeBytes)
+	page.Init(dataPage, 5, page.SectionData)
+	f.Add(journal.AppendFree(journal.AppendPage(nil, 5, xxh3.Hash(dataPage), nil, dataPage), 9, 3), uint16(1))
 	f.Fuzz(func(t *testing.T, payload []byte, copies uint16) {
 		var log []byte
 		for tx := range uint64(1 + copies%4) {

@@ -91,11 +91,11 @@ func wantTexts(t *testing.T, name string, want map[uint64]bool) {
 	file, err := os.Open(name)
 	must(t, err)
 	defer file.Close()
-	zip, err := gzip.NewReader(file)
+	gz, err := gzip.NewReader(file)
 	must(t, err)
-	all, err := io.ReadAll(zip)
+	content, err := io.ReadAll(gz)
 	must(t, err)
-	for line := range bytes.SplitSeq(all, []byte("\n")) {
+	for line := range bytes.SplitSeq(content, []byte("\n")) {
 		if len(line) > 100<<20 {
 			delete(want, xxh3.Hash(line[:100<<20]))
 		}

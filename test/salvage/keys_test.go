@@ -26,14 +26,14 @@ func withKey(key [salvage.KeyBytes]byte) func(*salvage.Options) {
 // Randomly destroyed pages have the same effect in an encrypted environment as in a plain one.
 func TestRun_DecryptsPages(t *testing.T) {
 	outdated := 0
-	for seed := range uint64(count(t, 10, 6)) {
-		d := salvagetest.Build(t, encryptedShape(seed))
-		corrupted := d.CorruptPages(seed, []float64{0.01, 0.1, 0.8}[seed%3])
-		got := run(t, d.Disk, withKey(databaseKey))
+	for seed := range uint64(numRounds(t, 10, 6)) {
+		db := salvagetest.Build(t, encryptedShape(seed))
+		corrupted := db.CorruptPages(seed, []float64{0.01, 0.1, 0.8}[seed%3])
+		got := runSalvage(t, db.Disk, withKey(databaseKey))
 		outdated += got.report.Journals.Outdated
-		got.wantNothingInvented(t, d)
-		got.wantIntactRecovered(t, d, corrupted)
-		got.wantDeletedGone(t, d, corrupted)
+		got.wantNothingInvented(t, db)
+		got.wantIntactRecovered(t, db, corrupted)
+		got.wantDeletedAbsent(t, db, corrupted)
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
@@ -47,23 +47,23 @@ func TestRun_DecryptsPages(t *testing.T) {
 // the records supply the environment ID on which the keys depend.
 func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 	images, applied := 0, 0
-	for seed := range uint64(count(t, 10, 4)) {
-		d := salvagetest.BuildTorn(t, encryptedShape(seed))
+	for seed := range uint64(numRounds(t, 10, 4)) {
+		db := salvagetest.BuildTorn(t, encryptedShape(seed))
 		for _, name := range []string{"/images.one", "/images.two"} {
-			if b, err := vfs.ReadFile(d.Disk, salvagetest.Dir+name); err == nil && bytes.HasPrefix(b, []byte("rookimg1")) {
+			if b, err := vfs.ReadFile(db.Disk, salvagetest.Dir+name); err == nil && bytes.HasPrefix(b, []byte("rookimg1")) {
 				images++
 			}
 		}
-		got := run(t, d.Disk, withKey(databaseKey))
-		got.wantAll(t, d)
+		got := runSalvage(t, db.Disk, withKey(databaseKey))
+		got.wantAllRecovered(t, db)
 		applied += got.report.Journals.Applied
 		if got.report.HasDamage() {
 			t.Errorf("the report has damage, want none: %+v, journals %+v", got.report.DamagedPages, got.report.Journals)
 		}
-		must(t, d.Disk.RemoveAll(out))
-		must(t, d.Disk.Remove(headerOne))
-		d.Disk.Corrupt(headerTwo, garble)
-		run(t, d.Disk, withKey(databaseKey)).wantAll(t, d)
+		must(t, db.Disk.RemoveAll(outDir))
+		must(t, db.Disk.Remove(headerOne))
+		db.Disk.Corrupt(headerTwo, garble)
+		runSalvage(t, db.Disk, withKey(databaseKey)).wantAllRecovered(t, db)
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
@@ -76,23 +76,23 @@ func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 // A wrong key, a missing key, and a key for unencrypted files each cause a *KeyError, and nothing
 // is written.
 func TestRun_RejectsWrongOrMissingKey(t *testing.T) {
-	f := func(d *salvagetest.Database, change ...func(*salvage.Options)) {
+	wantKeyError := func(db *salvagetest.Database, overrides ...func(*salvage.Options)) {
 		t.Helper()
-		opts := options(d.Disk)
-		for _, c := range change {
-			c(&opts)
+		opts := defaultOptions(db.Disk)
+		for _, override := range overrides {
+			override(&opts)
 		}
 		wantError[*salvage.KeyError](t, opts)
-		if names, err := d.Disk.List(out); err != nil || len(names) > 0 {
+		if names, err := db.Disk.List(outDir); err != nil || len(names) > 0 {
 			t.Errorf("output files = %v, %v; want none", names, err)
 		}
 	}
 	encrypted := salvagetest.Build(t, encryptedShape(1))
-	f(encrypted)
-	f(encrypted, withKey([salvage.KeyBytes]byte{9}))
-	f(salvagetest.Build(t, smallShape(1)), withKey(databaseKey))
+	wantKeyError(encrypted)
+	wantKeyError(encrypted, withKey([salvage.KeyBytes]byte{9}))
+	wantKeyError(salvagetest.Build(t, smallShape(1)), withKey(databaseKey))
 	must(t, encrypted.Disk.Remove(headerOne)) // this also loses the environment ID
 	must(t, encrypted.Disk.Remove(headerTwo))
 	removeJournals(t, encrypted.Disk)
-	f(encrypted, withKey(databaseKey))
+	wantKeyError(encrypted, withKey(databaseKey))
 }

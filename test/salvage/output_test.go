@@ -20,11 +20,11 @@ import (
 // tinyDatabase builds a small database for tests that do not depend on its content.
 func tinyDatabase(t testing.TB) *salvagetest.Database {
 	t.Helper()
-	return salvagetest.Build(t, salvagetest.Shape{Seed: 9, Ops: 60, IDs: 30, Huge: 5, Crash: true})
+	return salvagetest.Build(t, salvagetest.Shape{Seed: 9, Ops: 60, IDs: 30, HugePerThousand: 5, Crash: true})
 }
 
-func options(fs vfs.FS) salvage.Options {
-	return salvage.Options{FS: fs, Dir: salvagetest.Dir, Out: out, Now: clock()}
+func defaultOptions(fs vfs.FS) salvage.Options {
+	return salvage.Options{FS: fs, Dir: salvagetest.Dir, Out: outDir, Now: newTickingClock()}
 }
 
 // wantError runs salvage, and expects an error of type E.
@@ -37,44 +37,44 @@ func wantError[E error](t *testing.T, opts salvage.Options) {
 }
 
 func TestRun_RejectsUnusableDirectories(t *testing.T) {
-	d := tinyDatabase(t)
-	must(t, d.Disk.MkdirAll("empty"))
-	must(t, d.Disk.MkdirAll("full"))
-	must(t, vfs.WriteFileDurable(d.Disk, "full/notes", []byte("mine")))
+	db := tinyDatabase(t)
+	must(t, db.Disk.MkdirAll("empty"))
+	must(t, db.Disk.MkdirAll("full"))
+	must(t, vfs.WriteFileDurable(db.Disk, "full/notes", []byte("mine")))
 
-	opts := options(d.Disk)
+	opts := defaultOptions(db.Disk)
 	opts.Out = "full"
 	wantError[*salvage.OutputError](t, opts)
 	opts.Force = true
-	if _, err := salvage.Run(opts); err != nil || string(read(t, d.Disk, "full/notes")) != "mine" {
+	if _, err := salvage.Run(opts); err != nil || string(readFile(t, db.Disk, "full/notes")) != "mine" {
 		t.Errorf("Run with Force = %v, want success and the existing file unchanged", err)
 	}
 	opts.Out = salvagetest.Dir + "/out" // inside the source, which must stay unchanged
 	wantError[*salvage.OutputError](t, opts)
-	opts = options(d.Disk)
+	opts = defaultOptions(db.Disk)
 	opts.Dir = "empty"
 	wantError[*salvage.NothingFoundError](t, opts)
 	opts.Dir = "nowhere"
 	if _, err := salvage.Run(opts); err == nil {
 		t.Error("Run on a missing directory succeeded, want an error")
 	}
-	env, err := salvagetest.Open(d.Disk)
+	env, err := salvagetest.Open(db.Disk)
 	must(t, err)
 	defer env.Close()
-	lock, err := d.Disk.Lock(salvagetest.Dir + "/lock")
+	lock, err := db.Disk.Lock(salvagetest.Dir + "/lock")
 	if err == nil {
 		defer lock.Close() // a read-only environment does not take the lock
 	}
-	wantError[*salvage.BusyError](t, options(d.Disk))
+	wantError[*salvage.BusyError](t, defaultOptions(db.Disk))
 }
 
 // The report on disk equals the returned one.
 func TestRun_WritesItsReport(t *testing.T) {
-	d := tinyDatabase(t)
-	d.CorruptPages(3, 0.2)
-	got := run(t, d.Disk)
+	db := tinyDatabase(t)
+	db.CorruptPages(3, 0.2)
+	got := runSalvage(t, db.Disk)
 	var stored salvage.Report
-	must(t, json.Unmarshal(read(t, d.Disk, out+"/"+salvage.ReportName), &stored))
+	must(t, json.Unmarshal(readFile(t, db.Disk, outDir+"/"+salvage.ReportName), &stored))
 	if diff := cmp.Diff(&stored, got.report); diff != "" {
 		t.Errorf("stored and returned (-stored +returned):\n%s", diff)
 	}
@@ -89,16 +89,16 @@ func TestRun_WritesItsReport(t *testing.T) {
 
 // With very low memory limits, the result is exactly the same.
 func TestRun_SpillingDoesNotChangeResult(t *testing.T) {
-	for seed := range uint64(count(t, 6, 2)) {
-		d := salvagetest.Build(t, crashShape(seed))
-		d.CorruptPages(seed, 0.02)
+	for seed := range uint64(numRounds(t, 6, 2)) {
+		db := salvagetest.Build(t, crashShape(seed))
+		db.CorruptPages(seed, 0.02)
 		if seed%2 == 0 {
-			must(t, d.Disk.Remove(headerOne))
-			must(t, d.Disk.Remove(headerTwo))
+			must(t, db.Disk.Remove(headerOne))
+			must(t, db.Disk.Remove(headerTwo))
 		}
-		want := run(t, d.Disk)
-		must(t, d.Disk.RemoveAll(out))
-		got := run(t, d.Disk, func(o *salvage.Options) { o.OverlayBytesMax, o.ResolverRowsMax = 20_000, 7 })
+		want := runSalvage(t, db.Disk)
+		must(t, db.Disk.RemoveAll(outDir))
+		got := runSalvage(t, db.Disk, func(o *salvage.Options) { o.OverlayBytesMax, o.ResolverRowsMax = 20_000, 7 })
 		if diff := cmp.Diff(got.report, want.report); diff != "" {
 			t.Errorf("seed %d: reports differ (-low limits +default limits):\n%s", seed, diff)
 		}
@@ -114,15 +114,15 @@ func TestRun_SpillingDoesNotChangeResult(t *testing.T) {
 // Read errors lose only the data in the unreadable blocks.
 func TestRun_SkipsUnreadableBlocks(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
-	for range count(t, 20, 5) {
-		d := salvagetest.Build(t, smallShape(random.Uint64()%4))
+	for range numRounds(t, 20, 5) {
+		db := salvagetest.Build(t, smallShape(random.Uint64()%4))
 		bad := map[page.No]bool{}
 		for range 1 + random.IntN(20) {
 			bad[page.No(random.IntN(200))] = true
 		}
-		disk := errorfs.New(d.Disk)
+		disk := errorfs.New(db.Disk)
 		disk.Fail(func(op errorfs.Op) error {
-			if op.Kind != errorfs.ReadAt || op.Name != salvagetest.Data {
+			if op.Kind != errorfs.ReadAt || op.Name != salvagetest.DataFile {
 				return nil
 			}
 			for no := range bad {
@@ -132,14 +132,14 @@ func TestRun_SkipsUnreadableBlocks(t *testing.T) {
 			}
 			return nil
 		})
-		report, err := salvage.Run(options(disk))
+		report, err := salvage.Run(defaultOptions(disk))
 		must(t, err)
-		got := outcome{
-			report: report, documents: salvagetest.Read(t, d.Disk, out+"/"+salvage.DocumentsName),
-			deleted: salvagetest.Read(t, d.Disk, out+"/"+salvage.PossiblyDeletedName),
+		got := salvageResult{
+			report: report, documents: salvagetest.ReadDump(t, db.Disk, outDir+"/"+salvage.DocumentsName),
+			deleted: salvagetest.ReadDump(t, db.Disk, outDir+"/"+salvage.PossiblyDeletedName),
 		}
-		got.wantNothingInvented(t, d)
-		got.wantIntactRecovered(t, d, bad)
+		got.wantNothingInvented(t, db)
+		got.wantIntactRecovered(t, db, bad)
 		for _, p := range report.DamagedPages {
 			if p.First == p.Last && bad[p.First] && p.Reason != io.ErrNoProgress.Error() && p.Reason != "part of a damaged run" {
 				t.Errorf("page %d is unreadable: reason = %q, want the read error", p.First, p.Reason)
@@ -151,37 +151,37 @@ func TestRun_SkipsUnreadableBlocks(t *testing.T) {
 // Whichever write operation fails, Run returns the error, and leaves no incomplete file under a
 // final name.
 func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
-	d := tinyDatabase(t)
-	whole := run(t, d.Disk)
-	must(t, d.Disk.RemoveAll(out))
-	boom := errors.New("boom")
+	db := tinyDatabase(t)
+	complete := runSalvage(t, db.Disk)
+	must(t, db.Disk.RemoveAll(outDir))
+	errInjected := errors.New("boom")
 	failed := 0
 	for n := 0; ; n++ {
-		disk := errorfs.New(d.Disk)
+		disk := errorfs.New(db.Disk)
 		fired := false
-		rule := errorfs.Nth(n, boom, append(errorfs.MutatingKinds(), errorfs.Open)...)
+		rule := errorfs.Nth(n, errInjected, append(errorfs.MutatingKinds(), errorfs.Open)...)
 		disk.Fail(func(op errorfs.Op) error {
-			if !strings.HasPrefix(op.Name, out) { // a failed read of the source is damage, not an error
+			if !strings.HasPrefix(op.Name, outDir) { // a failed read of the source is damage, not an error
 				return nil
 			}
 			err := rule(op)
 			fired = fired || err != nil
 			return err
 		})
-		opts := options(disk)
+		opts := defaultOptions(disk)
 		opts.OverlayBytesMax, opts.ResolverRowsMax = 20_000, 7
 		_, err := salvage.Run(opts)
-		if fired && !errors.Is(err, boom) {
+		if fired && !errors.Is(err, errInjected) {
 			t.Errorf("operation %d failed: Run = %v, want the injected error", n, err)
 		}
 		for _, name := range []string{salvage.DocumentsName, salvage.PossiblyDeletedName} {
-			if _, missing := d.Disk.Stat(out + "/" + name); missing == nil {
-				if got := salvagetest.Read(t, d.Disk, out+"/"+name); name == salvage.DocumentsName && len(got) != len(whole.documents) {
-					t.Errorf("operation %d failed: %s has %d documents, want %d", n, name, len(got), len(whole.documents))
+			if _, statErr := db.Disk.Stat(outDir + "/" + name); statErr == nil {
+				if got := salvagetest.ReadDump(t, db.Disk, outDir+"/"+name); name == salvage.DocumentsName && len(got) != len(complete.documents) {
+					t.Errorf("operation %d failed: %s has %d documents, want %d", n, name, len(got), len(complete.documents))
 				}
 			}
 		}
-		must(t, d.Disk.RemoveAll(out))
+		must(t, db.Disk.RemoveAll(outDir))
 		if !fired {
 			break
 		}
@@ -194,16 +194,16 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 
 // A change of the files between the two passes is detected.
 func TestRun_DetectsChangedFiles(t *testing.T) {
-	d := salvagetest.Build(t, smallShape(1))
+	db := salvagetest.Build(t, smallShape(1))
 	changed := false
-	size := int64(len(read(t, d.Disk, salvagetest.Data)))
-	opts := options(d.Disk)
+	size := int64(len(readFile(t, db.Disk, salvagetest.DataFile)))
+	opts := defaultOptions(db.Disk)
 	opts.Progress = func(done, total int64) {
 		if done != total-size || changed { // wait for the end of the first pass
 			return
 		}
 		changed = true
-		d.Disk.Corrupt(salvagetest.Data, func(b []byte) []byte { return append(b[:len(b)/8], make([]byte, len(b)-len(b)/8)...) })
+		db.Disk.Corrupt(salvagetest.DataFile, func(b []byte) []byte { return append(b[:len(b)/8], make([]byte, len(b)-len(b)/8)...) })
 	}
 	_, err := salvage.Run(opts)
 	if _, ok := errors.AsType[*salvage.ChangedError](err); !ok || !changed {
@@ -212,9 +212,9 @@ func TestRun_DetectsChangedFiles(t *testing.T) {
 }
 
 func TestRun_ReportsProgress(t *testing.T) {
-	d := tinyDatabase(t)
+	db := tinyDatabase(t)
 	last := int64(-1)
-	run(t, d.Disk, func(o *salvage.Options) {
+	runSalvage(t, db.Disk, func(o *salvage.Options) {
 		o.Progress = func(done, total int64) {
 			if done < last || done > total {
 				t.Errorf("progress went from %d to %d of %d bytes, want it to increase up to the total", last, done, total)

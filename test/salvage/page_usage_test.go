@@ -17,7 +17,7 @@ import (
 )
 
 // emptyPage returns an empty page of the given kind, written by transaction tx.
-func onePage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
+func emptyPage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	p := make([]byte, page.SizeBytes)
 	page.Init(p, no, kind)
 	page.SetTx(p, tx)
@@ -32,17 +32,17 @@ type journalChange struct {
 }
 
 // newPageChange returns the change that writes run as a new page, in the run's own transaction.
-func newPage(run []byte) journalChange {
+func newPageChange(run []byte) journalChange {
 	clear(page.MAC(run))
 	return journalChange{tx: page.Tx(run), payload: journal.AppendPage(nil, uint64(page.Number(run)), xxh3.Hash(run), nil, run)}
 }
 
 // salvagePages salvages a data file with the given runs, and a journal with the given changes.
 // There are no headers.
-func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) outcome {
+func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) salvageResult {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
-	must(t, disk.MkdirAll(journals))
+	must(t, disk.MkdirAll(journalDir))
 	data := make([]byte, 64*page.SizeBytes)
 	for _, run := range stored {
 		page.Seal(run)
@@ -52,9 +52,9 @@ func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) outcome {
 	for _, c := range log {
 		records, _, _ = journal.AppendRecord(records, journal.Header{Journal: 1, Tx: c.tx, NextPage: 64}, c.payload, 1<<20, nil)
 	}
-	must(t, vfs.WriteFileDurable(disk, salvagetest.Data, data))
-	must(t, vfs.WriteFileDurable(disk, journals+"/0000000000000000001.journal", records))
-	return run(t, disk)
+	must(t, vfs.WriteFileDurable(disk, salvagetest.DataFile, data))
+	must(t, vfs.WriteFileDurable(disk, journalDir+"/0000000000000000001.journal", records))
+	return runSalvage(t, disk)
 }
 
 // longRun returns an overflow run of four pages that holds a document.
@@ -73,55 +73,55 @@ func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 // If a page and an overflow run overlap, the newer one wins, whether it is in the data file or in
 // the journal.
 func TestRun_PrefersNewerPageInsideOverflowRun(t *testing.T) {
-	f := func(what string, stored [][]byte, log []journalChange, documents, deleted string) {
+	check := func(name string, stored [][]byte, log []journalChange, liveID, deletedID string) {
 		t.Helper()
 		got := salvagePages(t, stored, log...)
-		got.wantOnly(t, what, documents, deleted)
+		got.wantOnly(t, name, liveID, deletedID)
 	}
 	runs := func(runs ...[]byte) [][]byte { return runs }
 	log := func(changes ...journalChange) []journalChange { return changes }
-	inner := func(tx uint64) []byte { return onePage(12, page.Leaf, tx, 0) }
-	a := func() []byte { return longRun(t, 10, 5, "a") }
-	f("run alone", runs(a()), nil, "a", "")
-	f("newer page in the journal", runs(a()), log(newPage(inner(9))), "", "a")
-	f("older page in the journal", runs(a()), log(newPage(inner(3))), "a", "")
-	f("run in the journal", nil, log(newPage(a())), "a", "")
-	f("run in the journal, older page in the file", runs(inner(3)), log(newPage(a())), "a", "")
-	f("both in the journal", nil, log(newPage(a()), newPage(inner(9))), "", "a")
-	f("the run is free again", nil, log(newPage(a()), journalChange{tx: 6, payload: journal.AppendFree(nil, 10, 4)}), "", "")
+	innerPage := func(tx uint64) []byte { return emptyPage(12, page.Leaf, tx, 0) }
+	runA := func() []byte { return longRun(t, 10, 5, "a") }
+	check("run alone", runs(runA()), nil, "a", "")
+	check("newer page in the journal", runs(runA()), log(newPageChange(innerPage(9))), "", "a")
+	check("older page in the journal", runs(runA()), log(newPageChange(innerPage(3))), "a", "")
+	check("run in the journal", nil, log(newPageChange(runA())), "a", "")
+	check("run in the journal, older page in the file", runs(innerPage(3)), log(newPageChange(runA())), "a", "")
+	check("both in the journal", nil, log(newPageChange(runA()), newPageChange(innerPage(9))), "", "a")
+	check("the run is free again", nil, log(newPageChange(runA()), journalChange{tx: 6, payload: journal.AppendFree(nil, 10, 4)}), "", "")
 }
 
 // wantOnly checks that the file of live documents holds only liveID, and the file of possibly
 // deleted documents only deletedID. An empty ID expects an empty file.
-func (o outcome) wantOnly(t *testing.T, what, documents, deleted string) {
+func (o salvageResult) wantOnly(t *testing.T, name, liveID, deletedID string) {
 	t.Helper()
-	f := func(file, want string, got map[string]string) {
+	check := func(file, want string, got map[string]string) {
 		t.Helper()
 		if want == "" && len(got) == 0 || len(got) == 1 && got[want] != "" {
 			return
 		}
-		t.Errorf("%s: %s: got %.80v, want %q", what, file, got, want)
+		t.Errorf("%s: %s: got %.80v, want %q", name, file, got, want)
 	}
-	f("documents", documents, o.documents)
-	f("possibly deleted", deleted, o.deleted)
+	check("documents", liveID, o.documents)
+	check("possibly deleted", deletedID, o.deleted)
 }
 
 // If the newest version of a page cannot be rebuilt, an older one is used, and the page is listed.
 func TestRun_ListsOutdatedPages(t *testing.T) {
-	f := func(what string, outdated int, log ...journalChange) {
+	check := func(name string, outdated int, log ...journalChange) {
 		t.Helper()
 		got := salvagePages(t, nil, log...)
-		got.wantOnly(t, what, "a", "")
+		got.wantOnly(t, name, "a", "")
 		if got.report.Journals.Outdated != outdated || got.listsDamaged(10) != (outdated > 0) || got.report.Rows.Uncertain != 1 {
-			t.Errorf("%s: got %d outdated pages, %+v, %d uncertain rows; want the case's outdated pages listed, and 1 uncertain row", what, got.report.Journals.Outdated,
+			t.Errorf("%s: got %d outdated pages, %+v, %d uncertain rows; want the case's outdated pages listed, and 1 uncertain row", name, got.report.Journals.Outdated,
 				got.report.DamagedPages, got.report.Rows.Uncertain)
 		}
 	}
-	a := func() journalChange { return newPage(longRun(t, 10, 5, "a")) }
-	other := func(tx uint64) journalChange { return newPage(onePage(40, page.Leaf, tx, 0)) }
-	unprovable := journalChange{tx: 6, payload: journal.AppendPage(nil, 10, 1234, make([]byte, 4*page.SizeBytes), make([]byte, 4*page.SizeBytes))}
-	f("no gap", 0, a(), other(6))
-	f("a gap after", 4, a(), other(9)) // transactions 6 to 8 may have changed it
-	f("a gap before", 0, other(2), a(), other(6))
-	f("a change that cannot be verified", 4, a(), unprovable)
+	runA := func() journalChange { return newPageChange(longRun(t, 10, 5, "a")) }
+	otherPage := func(tx uint64) journalChange { return newPageChange(emptyPage(40, page.Leaf, tx, 0)) }
+	unverifiable := journalChange{tx: 6, payload: journal.AppendPage(nil, 10, 1234, make([]byte, 4*page.SizeBytes), make([]byte, 4*page.SizeBytes))}
+	check("no gap", 0, runA(), otherPage(6))
+	check("a gap after", 4, runA(), otherPage(9)) // transactions 6 to 8 may have changed it
+	check("a gap before", 0, otherPage(2), runA(), otherPage(6))
+	check("a change that cannot be verified", 4, runA(), unverifiable)
 }

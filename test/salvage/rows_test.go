@@ -17,13 +17,13 @@ import (
 func TestRun_CountsUnknownKinds(t *testing.T) {
 	const attachments = 6
 	long := bytes.Repeat([]byte("long"), 10_000)
-	disk := salvagetest.Raw(t,
+	disk := salvagetest.BuildRaw(t,
 		salvagetest.Row(t, "a", 1, `{}`),
 		row.Append(nil, 9, []byte("revision"), []byte("x")), row.Append(nil, 9, long), row.Append(nil, 200),
 		row.Append(nil, attachments, []byte("a\x00"), nil),
 		[]byte("no row at all"), nil,
 	)
-	got := run(t, disk)
+	got := runSalvage(t, disk)
 	if unknown := got.report.Rows.Unknown; unknown["9"] != (salvage.Count{Count: 2, Bytes: int64(len(long) + 9)}) ||
 		unknown["200"].Count != 1 || len(unknown) != 2 {
 		t.Errorf("Rows.Unknown = %+v, want 2 rows of kind 9 and 1 of kind 200", unknown)
@@ -40,11 +40,11 @@ func TestRun_CountsUnknownKinds(t *testing.T) {
 // apart from live rows.
 func TestRun_SeparatesDeletedRows(t *testing.T) {
 	long := `{"t":"` + strings.Repeat("x", 20_000) + `"}`
-	disk := salvagetest.RawDeleted(t, 2,
+	disk := salvagetest.BuildRawDeleted(t, 2,
 		salvagetest.Row(t, "gone/1", 1, `{"n":1}`), salvagetest.Row(t, "gone/long", 2, long), salvagetest.Row(t, "kept/1", 3, `{"n":3}`),
 		salvagetest.Row(t, "kept/long", 4, long), row.Append(nil, 9, []byte("of another table")),
 	)
-	got := run(t, disk)
+	got := runSalvage(t, disk)
 	if len(got.documents) != 2 || got.documents["kept/1"] == "" || got.documents["kept/long"] == "" {
 		t.Errorf("documents = %.300v, want kept/1 and kept/long", got.documents)
 	}
@@ -55,12 +55,12 @@ func TestRun_SeparatesDeletedRows(t *testing.T) {
 
 // A malformed row with a valid checksum is reported with its ID, and is not written.
 func TestRun_RejectsMalformedRows(t *testing.T) {
-	f := func(want string, change func(fields [][]byte) [][]byte) {
+	wantRejected := func(want string, change func(fields [][]byte) [][]byte) {
 		t.Helper()
 		doc, err := jsondoc.Parse([]byte(`{"a":1}`))
 		must(t, err)
 		fields := change(salvagetest.Fields("Some/1", 7, doc))
-		got := run(t, salvagetest.Raw(t, row.Append(nil, docrow.DocumentKind, fields...)))
+		got := runSalvage(t, salvagetest.BuildRaw(t, row.Append(nil, docrow.DocumentKind, fields...)))
 		if len(got.documents)+len(got.deleted) > 0 || !got.report.HasDamage() || len(got.report.DamagedValues) != 1 {
 			t.Fatalf("%s: documents = %v, possibly deleted = %v, damaged values = %+v; want only one damaged value", want, got.documents, got.deleted, got.report.DamagedValues)
 		}
@@ -68,52 +68,52 @@ func TestRun_RejectsMalformedRows(t *testing.T) {
 			t.Errorf("got %+v, want a reason with %q", d, want)
 		}
 	}
-	set := func(i int, b []byte) func([][]byte) [][]byte {
+	setField := func(i int, b []byte) func([][]byte) [][]byte {
 		return func(fields [][]byte) [][]byte { fields[i] = b; return fields }
 	}
 	scalar, err := jsondoc.Parse([]byte(`7`))
 	must(t, err)
 	meta, err := jsondoc.Parse([]byte(`{"@metadata":[]}`))
 	must(t, err)
-	f("not its id in lower case", set(docrow.FieldKey, []byte("other")))
-	f("etag 0 was never given", set(docrow.FieldEtag, make([]byte, 8)))
-	f("change vector is none", set(docrow.FieldVector, []byte(`","@id":"forged`)))
-	f("fields", func(fields [][]byte) [][]byte { return fields[:8] })
-	f("must be a JSON object", set(docrow.FieldData, scalar))
-	f("@metadata must be an object", set(docrow.FieldData, meta))
-	f("", set(docrow.FieldData, []byte(`{"a":1}`))) // JSON text is not the stored encoding
-	f("", set(docrow.FieldData, nil))
+	wantRejected("not its id in lower case", setField(docrow.FieldKey, []byte("other")))
+	wantRejected("etag 0 was never given", setField(docrow.FieldEtag, make([]byte, 8)))
+	wantRejected("change vector is none", setField(docrow.FieldVector, []byte(`","@id":"forged`)))
+	wantRejected("fields", func(fields [][]byte) [][]byte { return fields[:8] })
+	wantRejected("must be a JSON object", setField(docrow.FieldData, scalar))
+	wantRejected("@metadata must be an object", setField(docrow.FieldData, meta))
+	wantRejected("", setField(docrow.FieldData, []byte(`{"a":1}`))) // JSON text is not the stored encoding
+	wantRejected("", setField(docrow.FieldData, nil))
 }
 
 // For a damaged overflow value, the report always lists the pages, and names the document if its ID
 // is readable.
 func TestRun_ReportsDamagedOverflowValues(t *testing.T) {
 	body := `{"text":"` + strings.Repeat("0123456789", 5000) + `"}`
-	f := func(what, wantID string, at int) {
+	checkBitFlip := func(name, wantID string, offset int) {
 		t.Helper()
-		disk := salvagetest.Raw(t, salvagetest.Row(t, "Long/1", 1, body), salvagetest.Row(t, "Long/2", 2, body))
-		var run1 page.No
-		disk.Corrupt(salvagetest.Data, func(b []byte) []byte {
+		disk := salvagetest.BuildRaw(t, salvagetest.Row(t, "Long/1", 1, body), salvagetest.Row(t, "Long/2", 2, body))
+		var firstRun page.No
+		disk.Corrupt(salvagetest.DataFile, func(b []byte) []byte {
 			off := bytes.Index(b, []byte("Long/1")) &^ (page.SizeBytes - 1)
-			run1 = page.No(off / page.SizeBytes)
-			b[off+at] ^= 1
+			firstRun = page.No(off / page.SizeBytes)
+			b[off+offset] ^= 1
 			return b
 		})
-		got := run(t, disk)
+		got := runSalvage(t, disk)
 		if len(got.documents) != 1 || got.documents["long/2"] == "" {
-			t.Errorf("%s: got %d documents, want only long/2", what, len(got.documents))
+			t.Errorf("%s: got %d documents, want only long/2", name, len(got.documents))
 		}
 		if len(got.report.DamagedValues) != 1 {
-			t.Fatalf("%s: DamagedValues = %+v, want one", what, got.report.DamagedValues)
+			t.Fatalf("%s: DamagedValues = %+v, want one", name, got.report.DamagedValues)
 		}
-		if v := got.report.DamagedValues[0]; v.ID != wantID || v.Verified || v.Page != run1 {
-			t.Errorf("%s: got %+v, want %q at page %d", what, v, wantID, run1)
+		if v := got.report.DamagedValues[0]; v.ID != wantID || v.Verified || v.Page != firstRun {
+			t.Errorf("%s: got %+v, want %q at page %d", name, v, wantID, firstRun)
 		}
-		if !got.listsDamaged(run1) {
-			t.Errorf("%s: page %d is not listed: %+v", what, run1, got.report.DamagedPages)
+		if !got.listsDamaged(firstRun) {
+			t.Errorf("%s: page %d is not listed: %+v", name, firstRun, got.report.DamagedPages)
 		}
 	}
-	f("a bit in the last page", "Long/1", 5*page.SizeBytes)
-	f("a bit in the page's number", "", 1)
-	f("a bit in the row's header", "", page.HeaderBytes+1)
+	checkBitFlip("a bit in the last page", "Long/1", 5*page.SizeBytes)
+	checkBitFlip("a bit in the page's number", "", 1)
+	checkBitFlip("a bit in the row's header", "", page.HeaderBytes+1)
 }

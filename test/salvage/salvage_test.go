@@ -18,28 +18,28 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-const out = "out"
+const outDir = "out"
 
 // newTickingClock returns a clock that advances by one second on each call.
-func clock() func() time.Time {
+func newTickingClock() func() time.Time {
 	now := time.Unix(1_900_000_000, 0)
 	return func() time.Time { now = now.Add(time.Second); return now }
 }
 
 // salvageResult is the report of a salvage run, with the JSON of the live and the possibly deleted
 // documents by lowercase ID.
-type outcome struct {
+type salvageResult struct {
 	report    *salvage.Report
 	documents map[string]string
 	deleted   map[string]string
 }
 
 // runSalvage salvages the environment on disk, and checks that the source is unchanged.
-func run(t testing.TB, disk *memfs.FS, change ...func(*salvage.Options)) outcome {
+func runSalvage(t testing.TB, disk *memfs.FS, overrides ...func(*salvage.Options)) salvageResult {
 	t.Helper()
-	opts := salvage.Options{FS: disk, Dir: salvagetest.Dir, Out: out, Now: clock()}
-	for _, c := range change {
-		c(&opts)
+	opts := salvage.Options{FS: disk, Dir: salvagetest.Dir, Out: outDir, Now: newTickingClock()}
+	for _, override := range overrides {
+		override(&opts)
 	}
 	before := sourceDigest(t, disk)
 	report, err := salvage.Run(opts)
@@ -54,29 +54,29 @@ func run(t testing.TB, disk *memfs.FS, change ...func(*salvage.Options)) outcome
 			t.Errorf("%s was left behind", name)
 		}
 	}
-	return outcome{
+	return salvageResult{
 		report:    report,
-		documents: salvagetest.Read(t, disk, out+"/"+salvage.DocumentsName),
-		deleted:   salvagetest.Read(t, disk, out+"/"+salvage.PossiblyDeletedName),
+		documents: salvagetest.ReadDump(t, disk, outDir+"/"+salvage.DocumentsName),
+		deleted:   salvagetest.ReadDump(t, disk, outDir+"/"+salvage.PossiblyDeletedName),
 	}
 }
 
 // sourceDigest returns the name, size and hash of all files except the output.
 func sourceDigest(t testing.TB, disk *memfs.FS) string {
 	t.Helper()
-	var all strings.Builder
+	var digest strings.Builder
 	for _, name := range disk.Files() {
-		if strings.HasPrefix(name, out+"/") {
+		if strings.HasPrefix(name, outDir+"/") {
 			continue
 		}
 		b, err := vfs.ReadFile(disk, name)
 		must(t, err)
-		fmt.Fprintf(&all, "%s %d %x\n", name, len(b), xxh3.Hash(b))
+		fmt.Fprintf(&digest, "%s %d %x\n", name, len(b), xxh3.Hash(b))
 	}
-	return all.String()
+	return digest.String()
 }
 
-func read(t testing.TB, disk *memfs.FS, name string) []byte {
+func readFile(t testing.TB, disk *memfs.FS, name string) []byte {
 	t.Helper()
 	b, err := vfs.ReadFile(disk, name)
 	must(t, err)
@@ -91,11 +91,11 @@ func must(t testing.TB, err error) {
 }
 
 // wantNothingInvented checks that each recovered document was once committed in exactly that form.
-func (o outcome) wantNothingInvented(t testing.TB, d *salvagetest.Database) {
+func (o salvageResult) wantNothingInvented(t testing.TB, db *salvagetest.Database) {
 	t.Helper()
 	for file, docs := range map[string]map[string]string{"documents": o.documents, "possibly deleted": o.deleted} {
 		for id, text := range docs {
-			if !d.Versions[id][text] {
+			if !db.Versions[id][text] {
 				t.Errorf("%s: %q was never stored as %.200s", file, id, text)
 			}
 		}
@@ -109,20 +109,20 @@ func (o outcome) wantNothingInvented(t testing.TB, d *salvagetest.Database) {
 // wantIntactRecovered checks that each live document on intact pages was recovered in its newest
 // version, and that the report lists each corrupted page of a document that was not. It returns the
 // number of documents on intact pages.
-func (o outcome) wantIntactRecovered(t testing.TB, d *salvagetest.Database, corrupted map[page.No]bool) (intact int) {
+func (o salvageResult) wantIntactRecovered(t testing.TB, db *salvagetest.Database, corrupted map[page.No]bool) (intact int) {
 	t.Helper()
-	for id, live := range d.Live {
-		whole, got := true, o.documents[id]
+	for id, live := range db.Live {
+		pagesIntact, got := true, o.documents[id]
 		for no := live.First; no <= live.Last; no++ {
 			if !corrupted[no] {
 				continue
 			}
-			whole = false
+			pagesIntact = false
 			if got != live.JSON && !o.listsDamaged(no) { // otherwise it was recovered from the journals
 				t.Errorf("page %d, which held %q, is destroyed, and the report does not say so", no, id)
 			}
 		}
-		if !whole {
+		if !pagesIntact {
 			continue
 		}
 		intact++
@@ -134,9 +134,9 @@ func (o outcome) wantIntactRecovered(t testing.TB, d *salvagetest.Database, corr
 }
 
 // listsDamaged reports whether the report lists a page as damaged.
-func (o outcome) listsDamaged(no page.No) bool {
-	for _, d := range o.report.DamagedPages {
-		if d.First <= no && no <= d.Last {
+func (o salvageResult) listsDamaged(no page.No) bool {
+	for _, damage := range o.report.DamagedPages {
+		if damage.First <= no && no <= damage.Last {
 			return true
 		}
 	}
@@ -144,9 +144,9 @@ func (o outcome) listsDamaged(no page.No) bool {
 }
 
 // wantDeletedAbsent checks that IDs with an intact tombstone are not among the live documents.
-func (o outcome) wantDeletedGone(t testing.TB, d *salvagetest.Database, corrupted map[page.No]bool) {
+func (o salvageResult) wantDeletedAbsent(t testing.TB, db *salvagetest.Database, corrupted map[page.No]bool) {
 	t.Helper()
-	for id, no := range d.Deleted {
+	for id, no := range db.Deleted {
 		if _, exists := o.documents[id]; exists && !corrupted[no] {
 			t.Errorf("%q was recovered as live, although it is deleted and its tombstone is intact", id)
 		}
@@ -155,7 +155,7 @@ func (o outcome) wantDeletedGone(t testing.TB, d *salvagetest.Database, corrupte
 
 // numRounds returns how many databases a test should corrupt: full, or short with -short.
 // ROOKERY_SALVAGE_FILES overrides both.
-func count(t testing.TB, all, short int) int {
+func numRounds(t testing.TB, full, short int) int {
 	t.Helper()
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_SALVAGE_FILES")); err == nil {
 		return n
@@ -163,26 +163,26 @@ func count(t testing.TB, all, short int) int {
 	if testing.Short() {
 		return short
 	}
-	return all
+	return full
 }
 
 // An intact database is recovered completely, and no damage is reported.
 func TestRun_RecoversIntactDatabase(t *testing.T) {
 	applied := 0
-	for seed := range uint64(count(t, 12, 4)) {
+	for seed := range uint64(numRounds(t, 12, 4)) {
 		crash := seed%2 == 1
-		d := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 300, IDs: 120, Huge: 10, Crash: crash})
-		got := run(t, d.Disk)
-		got.wantNothingInvented(t, d)
-		got.wantIntactRecovered(t, d, nil)
-		got.wantDeletedGone(t, d, nil)
+		db := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 300, IDs: 120, HugePerThousand: 10, Crash: crash})
+		got := runSalvage(t, db.Disk)
+		got.wantNothingInvented(t, db)
+		got.wantIntactRecovered(t, db, nil)
+		got.wantDeletedAbsent(t, db, nil)
 		for id := range got.documents {
-			if _, live := d.Live[id]; !live {
+			if _, live := db.Live[id]; !live {
 				t.Errorf("seed %d: %q was recovered, but is not in the database", seed, id)
 			}
 		}
 		for id := range got.deleted {
-			if _, live := d.Live[id]; live {
+			if _, live := db.Live[id]; live {
 				t.Errorf("seed %d: %q is reported as possibly deleted, but is live", seed, id)
 			}
 		}
@@ -204,18 +204,18 @@ func TestRun_RecoversIntactDatabase(t *testing.T) {
 // each loss is listed.
 func TestRun_RecoversAllOnIntactPages(t *testing.T) {
 	shares := []float64{0.001, 0.01, 0.1}
-	lost, kept := 0, 0
-	for seed := range uint64(count(t, 50, 10)) {
-		d, got := corruptAndSalvage(t, seed, shares[seed%3])
-		for id, live := range d.Live {
+	lost, recovered := 0, 0
+	for seed := range uint64(numRounds(t, 50, 10)) {
+		db, got := corruptAndSalvage(t, seed, shares[seed%3])
+		for id, live := range db.Live {
 			if got.documents[id] == live.JSON {
-				kept++
+				recovered++
 			} else {
 				lost++
 			}
 		}
 	}
-	t.Logf("%d documents recovered, %d were on destroyed pages", kept, lost)
+	t.Logf("%d documents recovered, %d were on destroyed pages", recovered, lost)
 	if lost == 0 {
 		t.Error("no document was ever lost: the test destroys nothing")
 	}
@@ -223,30 +223,30 @@ func TestRun_RecoversAllOnIntactPages(t *testing.T) {
 
 // corruptAndSalvage builds a database from the seed, destroys the given share of its pages and
 // perhaps other files, and checks the result of salvaging it.
-func corruptAndSalvage(t *testing.T, seed uint64, share float64) (*salvagetest.Database, outcome) {
+func corruptAndSalvage(t *testing.T, seed uint64, share float64) (*salvagetest.Database, salvageResult) {
 	t.Helper()
-	d := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 200 + int(seed%7)*60, IDs: 150, Huge: int(seed%4) * 4})
-	corrupted := d.CorruptPages(seed, share)
-	corruptOtherFiles(d, seed)
-	got := run(t, d.Disk)
-	got.wantNothingInvented(t, d)
-	intact := got.wantIntactRecovered(t, d, corrupted)
-	got.wantDeletedGone(t, d, corrupted)
-	if intact < len(d.Live) && !got.report.HasDamage() { // the destruction of a free page may go unnoticed
+	db := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 200 + int(seed%7)*60, IDs: 150, HugePerThousand: int(seed%4) * 4})
+	corrupted := db.CorruptPages(seed, share)
+	corruptOtherFiles(db, seed)
+	got := runSalvage(t, db.Disk)
+	got.wantNothingInvented(t, db)
+	intact := got.wantIntactRecovered(t, db, corrupted)
+	got.wantDeletedAbsent(t, db, corrupted)
+	if intact < len(db.Live) && !got.report.HasDamage() { // the destruction of a free page may go unnoticed
 		t.Errorf("seed %d: the report finds no damage", seed)
 	}
 	if t.Failed() {
 		t.Fatalf("seed %d, share %v, %d pages corrupted", seed, share, len(corrupted))
 	}
-	return d, got
+	return db, got
 }
 
 // corruptOtherFiles destroys the headers or all journals, depending on the seed.
-func corruptOtherFiles(d *salvagetest.Database, seed uint64) {
-	for _, name := range d.Disk.Files() {
+func corruptOtherFiles(db *salvagetest.Database, seed uint64) {
+	for _, name := range db.Disk.Files() {
 		isHeader := strings.Contains(name, "/header.")
 		if isHeader && seed%5 == 1 || strings.Contains(name, "/journals/") && seed%5 == 2 {
-			d.Disk.Corrupt(name, garble)
+			db.Disk.Corrupt(name, garble)
 		}
 	}
 }

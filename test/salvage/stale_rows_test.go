@@ -29,15 +29,15 @@ func documentRow(t testing.TB, etag int64, counters, series string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{}`))
 	must(t, err)
-	var lists docrow.Extensions
+	var extensions docrow.Extensions
 	if counters != "" {
-		lists.Counters = []byte(counters)
+		extensions.Counters = []byte(counters)
 	}
 	if series != "" {
-		lists.TimeSeries = []byte(series)
+		extensions.TimeSeries = []byte(series)
 	}
 	fields := salvagetest.Fields("d", etag, doc)
-	fields[docrow.FieldFlags] = docrow.AppendFlags(nil, 0, lists)
+	fields[docrow.FieldFlags] = docrow.AppendFlags(nil, 0, extensions)
 	return row.Append(nil, docrow.DocumentKind, fields...)
 }
 
@@ -71,67 +71,67 @@ func segmentRow(t testing.TB, name string, etag int64, value float64, times ...t
 
 // wantExtensions salvages rows, imports the output, and compares the facts of the given kind with
 // want. The report's damaged values must mention wantReported, or be empty if it is "".
-func wantExtensions(t *testing.T, what string, rows [][]byte, lost string, want ...string) {
+func wantExtensions(t *testing.T, kind string, rows [][]byte, wantReported string, want ...string) {
 	t.Helper()
-	disk := salvagetest.Raw(t, rows...)
-	report := run(t, disk).report
+	disk := salvagetest.BuildRaw(t, rows...)
+	report := runSalvage(t, disk).report
 	var got []string
-	for fact := range salvagetest.FactsOf(t, salvagetest.Import(t, disk, out+"/"+salvage.DocumentsName)) {
-		if rest, ok := strings.CutPrefix(fact, what+" of d: "); ok {
+	for fact := range salvagetest.CollectFacts(t, salvagetest.Import(t, disk, outDir+"/"+salvage.DocumentsName)) {
+		if rest, ok := strings.CutPrefix(fact, kind+" of d: "); ok {
 			got = append(got, rest)
 		}
 	}
 	slices.Sort(got)
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", what, diff)
+		t.Errorf("%s (-want +got):\n%s", kind, diff)
 	}
 	var reasons []string
 	for _, d := range report.DamagedValues {
 		reasons = append(reasons, d.ID+": "+d.Reason)
 	}
-	if all := strings.Join(reasons, "\n"); lost == "" && all != "" || !strings.Contains(all, lost) {
-		t.Errorf("the report lists %q, want %q", all, lost)
+	if reported := strings.Join(reasons, "\n"); wantReported == "" && reported != "" || !strings.Contains(reported, wantReported) {
+		t.Errorf("the report lists %q, want %q", reported, wantReported)
 	}
 }
 
 func TestExtensions_NewerCounterGroupWins(t *testing.T) {
-	f := func(lost string, rows [][]byte, want ...string) {
+	check := func(wantReported string, rows [][]byte, want ...string) {
 		t.Helper()
-		wantExtensions(t, "counter", rows, lost, want...)
+		wantExtensions(t, "counter", rows, wantReported, want...)
 	}
-	listed := documentRow(t, 20, `["a","M","z"]`, "")
+	document := documentRow(t, 20, `["a","M","z"]`, "")
 	// The first group is from before it was split, so the second group is newer.
-	f("", [][]byte{listed, counterGroupRow("", 10, "a M z", 1, 1, 1), counterGroupRow("m", 12, "M z", 2, 3)}, "M is 2", "a is 1", "z is 3")
-	f("", [][]byte{listed, counterGroupRow("m", 12, "M z", 2, 3), counterGroupRow("", 15, "a M z", 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
+	check("", [][]byte{document, counterGroupRow("", 10, "a M z", 1, 1, 1), counterGroupRow("m", 12, "M z", 2, 3)}, "M is 2", "a is 1", "z is 3")
+	check("", [][]byte{document, counterGroupRow("m", 12, "M z", 2, 3), counterGroupRow("", 15, "a M z", 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
 	// A counter is deleted in the newer group.
-	f("", [][]byte{listed, counterGroupRow("", 10, "a M z", 1, 1, 1), counterGroupRow("m", 12, "M z", -2, 3)}, "a is 1", "z is 3")
+	check("", [][]byte{document, counterGroupRow("", 10, "a M z", 1, 1, 1), counterGroupRow("m", 12, "M z", -2, 3)}, "a is 1", "z is 3")
 	// An unlisted counter was either deleted before the document was written, or created by a later
 	// version of the document that is lost.
-	f("", [][]byte{listed, counterGroupRow("", 10, "a M old z", 1, 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
-	f("", [][]byte{listed, counterGroupRow("", 30, "a M new z", 1, 1, 1, 1)}, "M is 1", "a is 1", "new is 1", "z is 1")
+	check("", [][]byte{document, counterGroupRow("", 10, "a M old z", 1, 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
+	check("", [][]byte{document, counterGroupRow("", 30, "a M new z", 1, 1, 1, 1)}, "M is 1", "a is 1", "new is 1", "z is 1")
 	// Losses are reported.
-	f(`d: its counter "z" is lost`, [][]byte{listed, counterGroupRow("", 10, "a M", 1, 1)}, "M is 1", "a is 1")
-	f("d: it has counters or time series, but no version of the document", [][]byte{counterGroupRow("", 10, "a", 1)})
-	f("", [][]byte{counterGroupRow("", 10, "a", -1)}) // all counters were deleted, and no document lists them
+	check(`d: its counter "z" is lost`, [][]byte{document, counterGroupRow("", 10, "a M", 1, 1)}, "M is 1", "a is 1")
+	check("d: it has counters or time series, but no version of the document", [][]byte{counterGroupRow("", 10, "a", 1)})
+	check("", [][]byte{counterGroupRow("", 10, "a", -1)}) // all counters were deleted, and no document lists them
 }
 
 func TestExtensions_NewerSegmentWins(t *testing.T) {
-	f := func(lost string, rows [][]byte, want ...string) {
+	check := func(wantReported string, rows [][]byte, want ...string) {
 		t.Helper()
-		wantExtensions(t, "entry", rows, lost, want...)
+		wantExtensions(t, "entry", rows, wantReported, want...)
 	}
-	listed := documentRow(t, 20, "", `["HR"]`)
-	one, two := "HR at 1 by  is [1]", "HR at 2 by  is [1]"
-	f("", [][]byte{listed, segmentRow(t, "HR", 10, 1, 1, 2)}, one, two)
+	document := documentRow(t, 20, "", `["HR"]`)
+	entry1, entry2 := "HR at 1 by  is [1]", "HR at 2 by  is [1]"
+	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2)}, entry1, entry2)
 	// The first segment is from before it was split, and an entry of the second was deleted since.
-	f("", [][]byte{listed, segmentRow(t, "HR", 10, 1, 1, 2, 5, 6, 7), segmentRow(t, "HR", 12, 9, 5, 7)}, one, two, "HR at 5 by  is [9]", "HR at 7 by  is [9]")
+	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2, 5, 6, 7), segmentRow(t, "HR", 12, 9, 5, 7)}, entry1, entry2, "HR at 5 by  is [9]", "HR at 7 by  is [9]")
 	// The second segment was merged into the first.
-	f("", [][]byte{listed, segmentRow(t, "HR", 12, 1, 1, 2, 5), segmentRow(t, "HR", 10, 9, 2, 3)}, one, two, "HR at 5 by  is [1]")
+	check("", [][]byte{document, segmentRow(t, "HR", 12, 1, 1, 2, 5), segmentRow(t, "HR", 10, 9, 2, 3)}, entry1, entry2, "HR at 5 by  is [1]")
 	// Two versions of one segment.
-	f("", [][]byte{listed, segmentRow(t, "HR", 9, 9, 1, 2, 3), segmentRow(t, "HR", 10, 1, 1, 2)}, one, two)
+	check("", [][]byte{document, segmentRow(t, "HR", 9, 9, 1, 2, 3), segmentRow(t, "HR", 10, 1, 1, 2)}, entry1, entry2)
 	// An unlisted series is either older or newer than the document.
-	f("", [][]byte{listed, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "old", 10, 1, 1)}, one, two)
-	f("", [][]byte{listed, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "new", 30, 1, 1)}, one, two, "new at 1 by  is [1]")
-	f(`d: its time series "HR" is lost`, [][]byte{listed})
-	f("d: it has counters or time series, but no version of the document", [][]byte{segmentRow(t, "HR", 10, 1, 1, 2)})
+	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "old", 10, 1, 1)}, entry1, entry2)
+	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "new", 30, 1, 1)}, entry1, entry2, "new at 1 by  is [1]")
+	check(`d: its time series "HR" is lost`, [][]byte{document})
+	check("d: it has counters or time series, but no version of the document", [][]byte{segmentRow(t, "HR", 10, 1, 1, 2)})
 }

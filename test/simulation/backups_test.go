@@ -16,10 +16,10 @@ var backupProposals = []func(c *client, name string) state.Command{
 	// No node runs this restore, as after a crash, so the node that it names abandons it.
 	func(c *client, _ string) state.Command {
 		id := state.NewDatabaseID(c.rand)
-		return state.BeginRestore{Name: "restored", Tag: c.l.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}
+		return state.BeginRestore{Name: "restored", Tag: c.proc.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}
 	},
 	func(c *client, name string) state.Command {
-		id, _ := c.l.Cluster().State().DatabaseID(name)
+		id, _ := c.proc.Cluster().State().DatabaseID(name)
 		return state.FinishRestore{Name: name, DatabaseID: id}
 	},
 	func(_ *client, name string) state.Command { return state.ResumeTasks{Name: name} },
@@ -32,7 +32,7 @@ func administerBackups(c *client) {
 	for range 2 {
 		if cmd := proposal(c, dbName); cmd != nil {
 			// the final checks verify the outcome
-			_, _ = c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
+			_, _ = c.proc.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
 		}
 	}
 }
@@ -43,7 +43,7 @@ var yearlyBackup = json.RawMessage(`{"FullBackupFrequency":"0 0 1 7 *","LocalSet
 
 // scheduleBackup creates, renames, disables or deletes a backup task.
 func scheduleBackup(c *client, _ string) state.Command {
-	d, ok := c.l.Cluster().State().Database(dbName)
+	d, ok := c.proc.Cluster().State().Database(dbName)
 	if !ok {
 		return nil
 	}
@@ -61,7 +61,7 @@ func scheduleBackup(c *client, _ string) state.Command {
 }
 
 func scheduleServerWideBackup(c *client, _ string) state.Command {
-	if all := c.l.Cluster().State().ServerWideBackups; len(all) > 0 {
+	if all := c.proc.Cluster().State().ServerWideBackups; len(all) > 0 {
 		if c.rand.IntN(3) == 0 {
 			return nil
 		}

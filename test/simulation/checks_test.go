@@ -20,85 +20,85 @@ import (
 const convergeTimeout = 10 * time.Second
 
 // checkCluster verifies the cluster after all faults have ended.
-func (w *world) check(size int) {
-	w.checkTasks(size)
-	l := w.checkData(size)
-	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
+func (sim *simulation) checkCluster(size int) {
+	sim.checkTasks(size)
+	proc := sim.checkData(size)
+	ctx, cancel := context.WithTimeout(sim.t.Context(), 10*time.Second)
 	defer cancel()
-	if _, err := l.Propose(ctx, "", state.PutSettings{Name: dbName, Settings: []byte("{}")}); err != nil {
-		w.t.Errorf("the cluster cannot commit a command: %v", err)
+	if _, err := proc.Propose(ctx, "", state.PutSettings{Name: dbName, Settings: []byte("{}")}); err != nil {
+		sim.t.Errorf("the cluster cannot commit a command: %v", err)
 	}
-	w.checkIdentities()
-	w.checkRegisters(ctx, l)
+	sim.checkIdentities()
+	sim.checkRegisters(ctx, proc)
 }
 
 // checkData waits until all replicas are equal, and compares one of them with the model. It returns
 // the process of that replica.
-func (w *world) checkData(size int) *process {
-	w.waitUntil("all replicas have converged", convergeTimeout, func() string {
-		if problem := w.divergence(size); problem != "" {
+func (sim *simulation) checkData(size int) *process {
+	sim.waitUntil("all replicas have converged", convergeTimeout, func() string {
+		if problem := sim.describeDivergence(size); problem != "" {
 			return problem
 		}
-		for _, n := range w.replicaNodes(size) {
-			if problem := wrongTotals(n.current().db(w.t.Context())); problem != "" {
+		for _, n := range sim.replicaNodes(size) {
+			if problem := describeTotalsMismatch(n.current().db(sim.t.Context())); problem != "" {
 				return n.address + ": " + problem
 			}
 		}
 		return ""
 	})
-	w.tracef("all replicas have converged")
-	holders := w.replicaNodes(size)
-	l := holders[int(w.seed)%len(holders)].current()
-	db := l.db(w.t.Context())
-	w.checkOwned(db)
+	sim.tracef("all replicas have converged")
+	replicas := sim.replicaNodes(size)
+	proc := replicas[int(sim.seed)%len(replicas)].current()
+	db := proc.db(sim.t.Context())
+	sim.checkOwned(db)
 	err := db.View(func(tx *storage.ReadTx) error {
-		w.checkModel(snapshotReader{db.Store(), tx})
+		sim.checkModel(snapshotReader{db.Store(), tx})
 		for c, err := range db.Store().Feed(tx, 0, bundle.Replicated) {
 			if err != nil {
 				return err
 			}
-			w.log.seen[kindName(c.Kind)]++
+			sim.log.coverage[kindName(c.Kind)]++
 		}
 		for err := range db.Store().Check(tx) {
-			w.t.Errorf("the storage of %s: %v", l.node.address, err)
+			sim.t.Errorf("the storage of %s: %v", proc.node.address, err)
 		}
 		return nil
 	})
 	if err != nil {
-		w.t.Error(err)
+		sim.t.Error(err)
 	}
-	return l
+	return proc
 }
 
 func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
 
 // describeDivergence describes how the nodes differ, or returns "" if they have converged.
-func (w *world) divergence(size int) string {
-	var first, firstState string
-	holders := w.replicaNodes(size)
-	for i, n := range holders {
-		l := n.current()
-		if l == nil || l.Server == nil {
+func (sim *simulation) describeDivergence(size int) string {
+	var firstDump, firstState string
+	replicas := sim.replicaNodes(size)
+	for i, n := range replicas {
+		proc := n.current()
+		if proc == nil || proc.Server == nil {
 			return n.address + " is not running"
 		}
-		leader := l.Cluster().Leadership().Leader
-		if leader == "" && w.failedLog == nil {
+		leader := proc.Cluster().Leadership().Leader
+		if leader == "" && sim.failedLogNode == nil {
 			return n.address + " knows of no leader"
 		}
-		db := l.db(w.t.Context())
+		db := proc.db(sim.t.Context())
 		if db == nil {
 			return n.address + " has not opened the database"
 		}
-		text, currentState := w.contents(l), stateDigest(l)
+		dump, currentState := sim.dumpReplica(proc), stateDigest(proc)
 		if i == 0 {
-			first, firstState = text, currentState
+			firstDump, firstState = dump, currentState
 		}
-		if currentState != firstState && w.failedLog == nil {
-			return fmt.Sprintf("%s is at %s, %s at %s", holders[0].address, firstState, n.address, currentState)
+		if currentState != firstState && sim.failedLogNode == nil {
+			return fmt.Sprintf("%s is at %s, %s at %s", replicas[0].address, firstState, n.address, currentState)
 		}
-		if text != first {
-			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", holders[0].address, n.address,
-				lineDifference(first, text), describeKnowledge(holders[0].current()), describeKnowledge(l))
+		if dump != firstDump {
+			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", replicas[0].address, n.address,
+				lineDifference(firstDump, dump), describeVectors(replicas[0].current()), describeVectors(proc))
 		}
 	}
 	return ""
@@ -106,15 +106,15 @@ func (w *world) divergence(size int) string {
 
 // describeVectors formats a replica's known and settled change vectors: which writes it has, and
 // what it knows about the other replicas.
-func describeKnowledge(l *process) (text string) {
-	db := l.db(context.Background())
+func describeVectors(proc *process) (text string) {
+	db := proc.db(context.Background())
 	err := db.View(func(tx *storage.ReadTx) error {
 		known, err := db.Store().KnownVector(tx)
 		if err != nil {
 			return err
 		}
 		settled, err := db.Store().SettledVector(tx)
-		text = fmt.Sprintf("%s: known vector %s, settled vector %s", l.node.address, known, settled)
+		text = fmt.Sprintf("%s: known vector %s, settled vector %s", proc.node.address, known, settled)
 		return err
 	})
 	if err != nil {
@@ -124,35 +124,35 @@ func describeKnowledge(l *process) (text string) {
 }
 
 // holdsDatabase reports whether the cluster has assigned a replica of the database to n.
-func (w *world) holdsDatabase(n *node) bool {
-	l := w.nodes[0].current()
-	if l == nil || l.Server == nil {
+func (sim *simulation) holdsDatabase(n *node) bool {
+	proc := sim.nodes[0].current()
+	if proc == nil || proc.Server == nil {
 		return false
 	}
-	d, ok := l.Cluster().State().Database(dbName)
-	return ok && d.Topology.Has(tagsOf(l)[n.address])
+	d, ok := proc.Cluster().State().Database(dbName)
+	return ok && d.Topology.Has(tagsByAddress(proc)[n.address])
 }
 
 func lineDifference(a, b string) string {
-	one, other := strings.Split(a, "\n"), strings.Split(b, "\n")
-	for i := range min(len(one), len(other)) {
-		if one[i] != other[i] {
-			return "< " + strings.Join(one[i:min(len(one), i+8)], "\n< ") + "\n> " + strings.Join(other[i:min(len(other), i+8)], "\n> ")
+	linesA, linesB := strings.Split(a, "\n"), strings.Split(b, "\n")
+	for i := range min(len(linesA), len(linesB)) {
+		if linesA[i] != linesB[i] {
+			return "< " + strings.Join(linesA[i:min(len(linesA), i+8)], "\n< ") + "\n> " + strings.Join(linesB[i:min(len(linesB), i+8)], "\n> ")
 		}
 	}
-	return fmt.Sprintf("%d and %d lines", len(one), len(other))
+	return fmt.Sprintf("%d and %d lines", len(linesA), len(linesB))
 }
 
-func stateDigest(l *process) string {
-	s := l.Cluster().State()
+func stateDigest(proc *process) string {
+	s := proc.Cluster().State()
 	return fmt.Sprintf("%d %x", s.Index, sha256.Sum256(state.AppendState(nil, s)))
 }
 
 // dumpReplica returns everything in proc's replica of the database, as text that is comparable
 // between nodes.
-func (w *world) contents(l *process) string {
+func (sim *simulation) dumpReplica(proc *process) string {
 	var b strings.Builder
-	db := l.db(w.t.Context())
+	db := proc.db(sim.t.Context())
 	err := db.View(func(tx *storage.ReadTx) error {
 		store := db.Store()
 		for d, err := range store.ByID(tx, "") {
@@ -205,7 +205,7 @@ func (w *world) contents(l *process) string {
 	return b.String()
 }
 
-func writeSeries(to io.Writer, r snapshotReader, id string) error {
+func writeSeries(out io.Writer, r snapshotReader, id string) error {
 	series, _, ok, err := r.store.Series(r.tx, id, "heart")
 	if err != nil || !ok {
 		return err
@@ -214,32 +214,32 @@ func writeSeries(to io.Writer, r snapshotReader, id string) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintln(to, "  entry", e.At, e.Values, e.Tag)
+		fmt.Fprintln(out, "  entry", e.At, e.Values, e.Tag)
 	}
 	return nil
 }
 
 // checkModel compares the model with the contents of one replica.
-func (w *world) checkModel(r snapshotReader) {
-	for _, key := range w.model.order {
-		f := w.model.items[key]
+func (sim *simulation) checkModel(r snapshotReader) {
+	for _, key := range sim.model.order {
+		item := sim.model.items[key]
 		value, ok, err := r.find(key)
 		switch {
 		case err != nil:
-			w.t.Errorf("%s: %v", key, err)
-		case ok && value != f.value:
-			w.t.Errorf("%s is %.50q, want %.50q", key, value, f.value)
-		case ok && f.deleted:
-			w.t.Errorf("%s was deleted, and has reappeared", key)
-		case !ok && f.acked && !f.deleting:
-			w.t.Errorf("%s was acknowledged, and is lost", key)
+			sim.t.Errorf("%s: %v", key, err)
+		case ok && value != item.value:
+			sim.t.Errorf("%s is %.50q, want %.50q", key, value, item.value)
+		case ok && item.deleted:
+			sim.t.Errorf("%s was deleted, and has reappeared", key)
+		case !ok && item.acked && !item.deleting:
+			sim.t.Errorf("%s was acknowledged, and is lost", key)
 		}
 	}
-	for _, key := range sortedKeys(w.model.counters) {
-		s := w.model.counters[key]
+	for _, key := range sortedKeys(sim.model.counters) {
+		bounds := sim.model.counters[key]
 		c, _, err := r.store.Counter(r.tx, key, "likes")
-		if err != nil || c.Total < s.acked+s.unackedDecrements || c.Total > s.acked+s.unackedIncrements {
-			w.t.Errorf("the counter of %s is %d, want %d to %d: %v", key, c.Total, s.acked+s.unackedDecrements, s.acked+s.unackedIncrements, err)
+		if err != nil || c.Total < bounds.acked+bounds.unackedDecrements || c.Total > bounds.acked+bounds.unackedIncrements {
+			sim.t.Errorf("the counter of %s is %d, want %d to %d: %v", key, c.Total, bounds.acked+bounds.unackedDecrements, bounds.acked+bounds.unackedIncrements, err)
 		}
 	}
 }
@@ -294,11 +294,11 @@ func (r snapshotReader) find(key string) (value string, ok bool, err error) {
 }
 
 // checkIdentities checks that the cluster has not issued any identity value twice.
-func (w *world) checkIdentities() {
-	for _, name := range sortedKeys(w.model.identities) {
-		for number, times := range w.model.identities[name] {
+func (sim *simulation) checkIdentities() {
+	for _, name := range sortedKeys(sim.model.identities) {
+		for number, times := range sim.model.identities[name] {
 			if times > 1 {
-				w.t.Errorf("%s has issued the value %d to %d clients", name, number, times)
+				sim.t.Errorf("%s has issued the value %d to %d clients", name, number, times)
 			}
 		}
 	}

@@ -20,17 +20,17 @@ var clusterActions = []action{
 	{"maintain", 4, maintain},
 	{"transaction", 3, transact},
 	{"administer", 24, administer},
-	{"direct the observer", 6, directObserver},
+	{"direct the observer", 6, controlObserver},
 	{"change members", 8, changeMembers},
 }
 
 func nextIdentity(c *client) error {
 	name := fmt.Sprintf("identity%d|", c.rand.IntN(sharedCount))
-	result, err := c.l.ProposeValues(c.ctx, "", values.NextIdentities{Name: dbName, Takes: []values.IdentityRequest{{Identity: name, Count: 1}}})
-	if err = c.outcome(err); err != nil {
+	result, err := c.proc.ProposeValues(c.ctx, "", values.NextIdentities{Name: dbName, Takes: []values.IdentityRequest{{Identity: name, Count: 1}}})
+	if err = c.errOrDied(err); err != nil {
 		return err
 	}
-	m := &c.w.model
+	m := &c.sim.model
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.identities[name] == nil {
@@ -43,19 +43,19 @@ func nextIdentity(c *client) error {
 // transact writes a document with a cluster-wide transaction.
 func transact(c *client) error {
 	id := fmt.Sprint("decided/", c.number)
-	f := c.w.model.beginWrite("document "+id, fmt.Sprint(c.number))
-	_, _, err := c.l.ClusterTx().Transact(c.ctx, fmt.Sprint("transaction ", c.number), values.Transaction{Name: dbName, Documents: []values.DocumentWrite{{
+	item := c.sim.model.beginWrite("document "+id, fmt.Sprint(c.number))
+	_, _, err := c.proc.ClusterTx().Transact(c.ctx, fmt.Sprint("transaction ", c.number), values.Transaction{Name: dbName, Documents: []values.DocumentWrite{{
 		ID: id, Document: json.RawMessage(fmt.Sprintf(`{"v":"%d","@metadata":{"@collection":"Decided"}}`, c.number)),
 	}}}, []string{""})
-	err = c.outcome(err)
-	c.w.model.finishWrite(f, err)
+	err = c.errOrDied(err)
+	c.sim.model.finishWrite(item, err)
 	return err
 }
 
 // proposals builds one command of each type that an operator can issue. Most of them target a side
 // database that exists only for this purpose.
 var proposals = []func(c *client, name string) state.Command{
-	func(c *client, name string) state.Command { return c.w.newDatabase(name, 2) },
+	func(c *client, name string) state.Command { return c.sim.newDatabase(name, 2) },
 	func(c *client, name string) state.Command {
 		return state.ChangeSecurity{Changes: []state.SecurityChange{{Kind: "secret", Name: name, Value: fmt.Append(nil, c.number)}}}
 	},
@@ -89,11 +89,11 @@ var proposals = []func(c *client, name string) state.Command{
 		return state.PutCode{Kind: state.Sorters, Put: json.RawMessage(fmt.Sprintf(`{"s%d":{"Name":"s%d","Code":"x"}}`, c.number%3, c.number%3))}
 	},
 	func(c *client, name string) state.Command {
-		if c.w.seed%2 == 0 {
+		if c.sim.seed%2 == 0 {
 			name = dbName // in these seeds the spare node is never removed
 		}
-		d, ok := c.l.Cluster().State().Database(name)
-		for _, n := range c.l.Cluster().State().Nodes {
+		d, ok := c.proc.Cluster().State().Database(name)
+		for _, n := range c.proc.Cluster().State().Nodes {
 			if ok && !d.Topology.Has(n.Tag) {
 				return state.AddReplica{Name: name, Tag: n.Tag}
 			}
@@ -101,7 +101,7 @@ var proposals = []func(c *client, name string) state.Command{
 		return nil
 	},
 	func(c *client, _ string) state.Command {
-		d, ok := c.l.Cluster().State().Database(dbName)
+		d, ok := c.proc.Cluster().State().Database(dbName)
 		if !ok {
 			return nil
 		}
@@ -131,35 +131,35 @@ func administer(c *client) error {
 		return errSkipped
 	}
 	c.traceDetail = " " + cmd.Type()
-	_, err := c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
+	_, err := c.proc.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
 	administerBackups(c)
 	administerOngoing(c)
-	return c.outcome(err)
+	return c.errOrDied(err)
 }
 
 // newDatabase returns the command that creates a database. In every fourth seed, conflicts without
 // a script stay unresolved, so that the replicas must also agree on conflicting versions.
-func (w *world) newDatabase(name string, replicas int) state.CreateDatabase {
+func (sim *simulation) newDatabase(name string, replicas int) state.CreateDatabase {
 	record := `{"DatabaseName":%q,"Topology":{"DynamicNodesDistribution":%t},"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot","Owned"]},` +
 		`"Expiration":{"DeleteFrequencyInSec":1},` +
 		`"ConflictSolverConfig":{"ResolveToLatest":%t,"ResolveByCollection":{"Merged":{"Script":"return {v: Math.max(...docs.map(d => d.v))};"},` +
 		`"Imported":{"Script":"return {v: Math.min(...docs.map(d => d.v))};"}}}}`
-	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, w.mayMove(name), w.seed%4 != 0))}
+	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, sim.mayUseSpareNode(name), sim.seed%4 != 0))}
 }
 
 // changeMembers adds the spare node, switches it between voter and watcher, or removes it.
 func changeMembers(c *client) error {
 	change := cluster.MemberChange{}
-	tags := tagsOf(c.l)
-	spare := c.w.nodes[len(c.w.nodes)-1]
+	tags := tagsByAddress(c.proc)
+	spare := c.sim.nodes[len(c.sim.nodes)-1]
 	tag, isMember := tags[spare.address]
 	switch {
-	case isMember && c.w.seed%2 == 0:
+	case isMember && c.sim.seed%2 == 0:
 		return errSkipped // the spare node may have a replica, whose unreplicated writes would be lost with it
 	case !isMember:
 		change.Add = &cluster.NewNode{Address: spare.address}
 	case c.rand.IntN(2) == 0:
-		node, _ := c.l.Cluster().State().Node(tag)
+		node, _ := c.proc.Cluster().State().Node(tag)
 		role := state.Member
 		if node.Role == state.Member {
 			role = state.Watcher
@@ -172,18 +172,18 @@ func changeMembers(c *client) error {
 	if err != nil {
 		return err
 	}
-	if tagsOf(c.l)[c.w.nodes[0].address] == "" {
+	if tagsByAddress(c.proc)[c.sim.nodes[0].address] == "" {
 		return errSkipped // the client is on the spare node, which is not in the cluster
 	}
 	c.traceDetail = " " + string(text)
-	_, err = c.l.Membership().ChangeMembers(c.ctx, change)
-	return c.outcome(err)
+	_, err = c.proc.Membership().ChangeMembers(c.ctx, change)
+	return c.errOrDied(err)
 }
 
 // tagsByAddress returns the tag of each cluster member by address, according to proc.
-func tagsOf(l *process) map[string]string {
+func tagsByAddress(proc *process) map[string]string {
 	tags := map[string]string{}
-	for _, n := range l.Cluster().State().Nodes {
+	for _, n := range proc.Cluster().State().Nodes {
 		tags[n.Address] = n.Tag
 	}
 	return tags

@@ -54,33 +54,33 @@ func divergenceEvents(seed uint64, p plan, first int) (events []event) {
 // Other faults may make any of these steps fail, so their errors only go to the trace.
 func diverge(f *faultRun) {
 	prefix := fmt.Sprint("items", f.number)
-	founders := f.w.nodes[:len(f.w.nodes)-1]
-	other := founders[(slices.Index(founders, f.n)+1)%len(founders)]
+	initialNodes := f.sim.nodes[:len(f.sim.nodes)-1]
+	other := initialNodes[(slices.Index(initialNodes, f.node)+1)%len(initialNodes)]
 	updateAll := func(armed bool) {
-		f.runClient(f.n, func(c *client) {
+		f.runClient(f.node, func(c *client) {
 			for _, t := range triggers {
 				_ = c.updateOwned(t, armed)
 			}
 		})
 	}
 	useRange := func(c *client) { _, _ = c.takeRange(prefix, rangeSize) }
-	var held hiLoRange
+	var unreturned hiLoRange
 
 	updateAll(true)
 	pause(replicationTime)
-	f.w.network.CutLink(f.n.address, "")
+	f.sim.network.CutLink(f.node.address, "")
 	updateAll(false)
-	f.runClient(f.n, useRange)
-	f.runClient(other, func(c *client) { held, _ = c.takeRange(prefix, 1) })
+	f.runClient(f.node, useRange)
+	f.runClient(other, func(c *client) { unreturned, _ = c.takeRange(prefix, 1) })
 	pause(time.Second + f.randomDuration(time.Second))
-	f.w.network.Heal(f.n.address)
+	f.sim.network.Heal(f.node.address)
 
-	f.runClient(f.n, awaitReplicas)
-	if held.high > 0 {
-		f.runClient(other, func(c *client) { _ = c.returnRange(held) })
+	f.runClient(f.node, awaitReplicas)
+	if unreturned.high > 0 {
+		f.runClient(other, func(c *client) { _ = c.returnRange(unreturned) })
 	}
 	f.runClient(other, awaitReplicas)
-	f.runClient(f.n, useRange)
+	f.runClient(f.node, useRange)
 	f.runClient(other, useRange)
 }
 
@@ -88,11 +88,11 @@ func diverge(f *faultRun) {
 func awaitReplicas(c *client) {
 	ctx, cancel := context.WithTimeout(c.ctx, reconnectTime)
 	defer cancel()
-	if others, err := c.l.Membership().OtherMembers(ctx, dbName); err == nil {
+	if others, err := c.proc.Membership().OtherMembers(ctx, dbName); err == nil {
 		// other faults may prevent replication, so the error is ignored
-		_, _ = c.l.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, others)
+		_, _ = c.proc.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, others)
 	}
 }
 
 // runClient runs a client on a node, unless the node is down.
-func (f *faultRun) runClient(n *node, run func(*client)) { f.w.withClient(n, f.number, f.rand, run) }
+func (f *faultRun) runClient(n *node, run func(*client)) { f.sim.withClient(n, f.number, f.rand, run) }

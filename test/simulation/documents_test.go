@@ -49,15 +49,15 @@ func (c *client) parseDoc(format string, args ...any) jsondoc.Doc {
 }
 
 // runCommand runs a command on the client's node.
-func (c *client) do(cmd database.Command) error {
+func (c *client) runCommand(cmd database.Command) error {
 	if c.db == nil {
 		return errSkipped
 	}
-	return c.outcome(c.db.Do(c.ctx, cmd))
+	return c.errOrDied(c.db.Do(c.ctx, cmd))
 }
 
 // hasDocument reports whether the client's node has a document.
-func (c *client) has(id string) (ok bool) {
+func (c *client) hasDocument(id string) (ok bool) {
 	if c.db == nil {
 		return false
 	}
@@ -72,41 +72,41 @@ func (c *client) has(id string) (ok bool) {
 func putOnce(c *client) error {
 	id := fmt.Sprint("once/", c.number)
 	value := fmt.Sprint(c.number, strings.Repeat(".", c.rand.IntN(3)*c.rand.IntN(3000)))
-	f := c.w.model.beginWrite("document "+id, value)
-	err := c.do(&database.Put{In: docstore.Put{ID: id, Data: c.parseDoc(`{"v":%q,"@metadata":{"@collection":"Once"}}`, value)}})
-	c.w.model.finishWrite(f, err)
+	item := c.sim.model.beginWrite("document "+id, value)
+	err := c.runCommand(&database.Put{In: docstore.Put{ID: id, Data: c.parseDoc(`{"v":%q,"@metadata":{"@collection":"Once"}}`, value)}})
+	c.sim.model.finishWrite(item, err)
 	return err
 }
 
 // deleteOnce deletes a document that putOnce wrote, if the client's node has it.
 func deleteOnce(c *client) error {
-	key, f := c.w.model.pickForDeletion(c.rand, "document once/")
+	key, item := c.sim.model.pickForDeletion(c.rand, "document once/")
 	id := strings.TrimPrefix(key, "document ")
-	if f == nil || !c.has(id) {
+	if item == nil || !c.hasDocument(id) {
 		return errSkipped
 	}
-	return c.w.model.delete(f, func() error { return c.do(&database.Delete{ID: id}) })
+	return c.sim.model.trackDelete(item, func() error { return c.runCommand(&database.Delete{ID: id}) })
 }
 
 // overwrite writes a document that other clients write concurrently.
 func overwrite(c *client) error {
-	return c.do(&database.Put{In: docstore.Put{
+	return c.runCommand(&database.Put{In: docstore.Put{
 		ID: fmt.Sprint("hot/", c.rand.IntN(sharedCount)), Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Hot"}}`, c.number),
 	}})
 }
 
 // overwriteMerged is like overwrite, in a collection whose conflicts are resolved by a script.
 func overwriteMerged(c *client) error {
-	return c.do(&database.Put{In: docstore.Put{ID: "merged/1", Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Merged"}}`, c.number)}})
+	return c.runCommand(&database.Put{In: docstore.Put{ID: "merged/1", Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Merged"}}`, c.number)}})
 }
 
 func increment(c *client) error {
 	id, n := fmt.Sprint("counts/", c.rand.IntN(sharedCount)), int64(c.rand.IntN(20)-5)
-	if !c.has(id) {
+	if !c.hasDocument(id) {
 		return errSkipped
 	}
-	return c.w.model.add(id, n, func() error {
-		return c.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: n}}})
+	return c.sim.model.trackIncrement(id, n, func() error {
+		return c.runCommand(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: n}}})
 	})
 }
 
@@ -118,22 +118,22 @@ func entryTime(number int) timeseries.Instant {
 
 func appendEntry(c *client) error {
 	id := fmt.Sprint("series/", c.rand.IntN(sharedCount))
-	if !c.has(id) {
+	if !c.hasDocument(id) {
 		return errSkipped
 	}
-	f := c.w.model.beginWrite(fmt.Sprintf("entry %s %d", id, c.number), fmt.Sprint(c.number))
+	item := c.sim.model.beginWrite(fmt.Sprintf("entry %s %d", id, c.number), fmt.Sprint(c.number))
 	entry := timeseries.Entry{At: entryTime(c.number), Values: []float64{float64(c.number)}}
-	err := c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "heart", Appends: []timeseries.Entry{entry}}})
-	c.w.model.finishWrite(f, err)
+	err := c.runCommand(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "heart", Appends: []timeseries.Entry{entry}}})
+	c.sim.model.finishWrite(item, err)
 	return err
 }
 
 // deleteEntry deletes a time series entry, if the client's node has it.
 func deleteEntry(c *client) error {
-	key, f := c.w.model.pickForDeletion(c.rand, "entry ")
+	key, item := c.sim.model.pickForDeletion(c.rand, "entry ")
 	var id string
 	var number int
-	if f == nil {
+	if item == nil {
 		return errSkipped
 	}
 	if _, err := fmt.Sscanf(key, "entry %s %d", &id, &number); err != nil {
@@ -142,8 +142,8 @@ func deleteEntry(c *client) error {
 	if !c.hasEntry(id, number) {
 		return errSkipped
 	}
-	return c.w.model.delete(f, func() error {
-		return c.do(&database.ChangeSeries{
+	return c.sim.model.trackDelete(item, func() error {
+		return c.runCommand(&database.ChangeSeries{
 			In: bundle.SeriesChange{ID: id, Name: "heart", Deletes: []bundle.SeriesRange{{From: entryTime(number), To: entryTime(number)}}},
 		})
 	})
@@ -166,41 +166,41 @@ func (c *client) hasEntry(id string, number int) (ok bool) {
 	return ok && err == nil
 }
 
-func content(number int) string {
+func attachmentContent(number int) string {
 	return fmt.Sprintf("content %d %s", number, strings.Repeat("x", number%7*1000))
 }
 
 func attach(c *client) error {
 	id := fmt.Sprint("files/", c.rand.IntN(sharedCount))
-	if !c.has(id) {
+	if !c.hasDocument(id) {
 		return errSkipped
 	}
 	uploads := c.db.NewUploads()
 	defer uploads.Close()
-	read, err := uploads.Read(c.ctx, strings.NewReader(content(c.number)))
+	content, err := uploads.Read(c.ctx, strings.NewReader(attachmentContent(c.number)))
 	if err != nil {
 		return err
 	}
-	f := c.w.model.beginWrite(fmt.Sprintf("attachment %s %d", id, c.number), "")
-	err = c.do(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: fmt.Sprint(c.number), ContentType: "text/plain", Content: read}})
-	c.w.model.finishWrite(f, err)
+	item := c.sim.model.beginWrite(fmt.Sprintf("attachment %s %d", id, c.number), "")
+	err = c.runCommand(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: fmt.Sprint(c.number), ContentType: "text/plain", Content: content}})
+	c.sim.model.finishWrite(item, err)
 	return err
 }
 
 func detach(c *client) error {
-	key, f := c.w.model.pickForDeletion(c.rand, "attachment ")
-	if f == nil || c.db == nil {
+	key, item := c.sim.model.pickForDeletion(c.rand, "attachment ")
+	if item == nil || c.db == nil {
 		return errSkipped
 	}
 	id, name, _ := strings.Cut(strings.TrimPrefix(key, "attachment "), " ")
-	known := false
+	exists := false
 	if err := c.db.View(func(tx *storage.ReadTx) (err error) {
-		_, known, err = c.db.Store().Attachment(tx, id, name)
+		_, exists, err = c.db.Store().Attachment(tx, id, name)
 		return err
-	}); err != nil || !known {
+	}); err != nil || !exists {
 		return errSkipped
 	}
-	return c.w.model.delete(f, func() error { return c.do(&database.DeleteAttachment{DocumentID: id, Name: name}) })
+	return c.sim.model.trackDelete(item, func() error { return c.runCommand(&database.DeleteAttachment{DocumentID: id, Name: name}) })
 }
 
 // cleanTombstones purges the tombstones that all replicas have seen, as each node does every few
@@ -216,26 +216,26 @@ func cleanTombstones(c *client) error {
 // removeRevisions removes some of the revisions that the client's node has of a shared document.
 func removeRevisions(c *client) error {
 	id := fmt.Sprint(sharedPrefixes[c.rand.IntN(len(sharedPrefixes))], c.rand.IntN(sharedCount))
-	return c.do(&database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now()}, Limit: 1 + c.rand.IntN(2)})
+	return c.runCommand(&database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now()}, Limit: 1 + c.rand.IntN(2)})
 }
 
 // addConflict adds a conflicting version to a document, as an import from another database does.
 func addConflict(c *client) error {
 	id := fmt.Sprint("torn/", c.rand.IntN(sharedCount))
-	return c.do(&database.AddConflict{In: docstore.Version{Document: docstore.Document{
+	return c.runCommand(&database.AddConflict{In: docstore.Version{Document: docstore.Document{
 		ID: id, ChangeVector: fmt.Sprintf("Z:1-AAAAAAAAAAAAAAAAA%05d", c.number), LastModified: time.Now(), Collection: "Torn",
 		Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Torn"}}`, c.number),
 	}}})
 }
 
 // createSharedDocuments writes the documents that clients share.
-func (w *world) createSharedDocuments() {
-	c := &client{w: w, l: w.nodes[0].current(), ctx: w.t.Context()}
-	c.db = c.l.db(c.ctx)
+func (sim *simulation) createSharedDocuments() {
+	c := &client{sim: sim, proc: sim.nodes[0].current(), ctx: sim.t.Context()}
+	c.db = c.proc.db(c.ctx)
 	for _, prefix := range sharedPrefixes {
 		for i := range sharedCount {
-			if err := c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint(prefix, i), Data: c.parseDoc(`{"@metadata":{"@collection":"Shared"}}`)}}); err != nil {
-				w.t.Fatal(err)
+			if err := c.runCommand(&database.Put{In: docstore.Put{ID: fmt.Sprint(prefix, i), Data: c.parseDoc(`{"@metadata":{"@collection":"Shared"}}`)}}); err != nil {
+				sim.t.Fatal(err)
 			}
 		}
 	}

@@ -32,11 +32,11 @@ func TestETLFailovers(t *testing.T) {
 	if *etlSeedsFlag == 0 {
 		t.Skip("no -etl-seeds: see make etl-failovers")
 	}
-	for seed := *firstFlag; seed < *firstFlag+uint64(*etlSeedsFlag); seed++ {
+	for seed := *firstSeedFlag; seed < *firstSeedFlag+uint64(*etlSeedsFlag); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			if o := runSeed(t, "TestETLFailoverSeed", seed); o.failed {
-				t.Errorf("run TestETLFailoverSeed with -seed %d\n%s", seed, errorsOf(o.text))
+			if result := runSeed(t, "TestETLFailoverSeed", seed); result.failed {
+				t.Errorf("run TestETLFailoverSeed with -seed %d\n%s", seed, extractErrors(result.output))
 			}
 		})
 	}
@@ -49,21 +49,21 @@ func TestETLFailoverSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("no -seed")
 	}
-	simulate(t, func(w *world) {
-		w.defaultObserver = true
-		w.formCluster(3)
-		w.createETLTask()
+	simulate(t, func(sim *simulation) {
+		sim.defaultObserver = true
+		sim.formCluster(3)
+		sim.createETLTask()
 		pause(joinGracePeriod)
-		w.network.SetFaults(clustertest.Faults{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
+		sim.network.SetFaults(clustertest.Faults{DelayMax: time.Duration(1+sim.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(sim.seed, 4)))
 		for range 10 {
-			w.failETLOwner()
+			sim.failETLOwner()
 		}
-		w.waitUntil("all replicas have converged", convergeTimeout, func() string { return w.divergence(3) })
-		w.checkExport(w.nodes[0].current())
+		sim.waitUntil("all replicas have converged", convergeTimeout, func() string { return sim.describeDivergence(3) })
+		sim.checkExport(sim.nodes[0].current())
 		seen := map[string]bool{}
-		for _, d := range w.etlDestination.Record().Deliveries {
+		for _, d := range sim.etlDestination.Record().Deliveries {
 			if version := d.ID + " " + d.ChangeVector; seen[version] {
-				w.t.Errorf("%s was loaded again in term %d, want each version loaded once", version, d.At.Term)
+				sim.t.Errorf("%s was loaded again in term %d, want each version loaded once", version, d.At.Term)
 			} else {
 				seen[version] = true
 			}
@@ -73,9 +73,9 @@ func TestETLFailoverSeed(t *testing.T) {
 
 // createETLTask creates an ETL task for the orders. Its destination stores positions, and fails one
 // call in twenty.
-func (w *world) createETLTask() {
-	faults := rand.New(rand.NewPCG(w.seed, 9))
-	w.etlDestination.Configure(func(b *loadtest.Behavior) {
+func (sim *simulation) createETLTask() {
+	faults := rand.New(rand.NewPCG(sim.seed, 9))
+	sim.etlDestination.Configure(func(b *loadtest.Behavior) {
 		b.Fenced = true
 		b.Fault = func(*load.Batch) loadtest.Fault {
 			if faults.IntN(20) > 0 {
@@ -84,34 +84,34 @@ func (w *world) createETLTask() {
 			return []loadtest.Fault{loadtest.Down, loadtest.LostCommit, loadtest.LostCommit, loadtest.Late}[faults.IntN(4)]
 		}
 	})
-	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(sim.t.Context(), time.Minute)
 	defer cancel()
-	l := w.nodes[0].current()
-	to := connection.String{
+	proc := sim.nodes[0].current()
+	connectionString := connection.String{
 		Name: etlTask, Type: connection.Raven, RavenSettings: connection.RavenSettings{Database: "copy", URLs: []string{"https://copy.invalid"}},
 	}
-	_, err := l.Ongoing().PutConnectionString(ctx, "", dbName, to, false)
+	_, err := proc.Ongoing().PutConnectionString(ctx, "", dbName, connectionString, false)
 	if err == nil {
-		_, err = l.Ongoing().PutETL(ctx, "", dbName, 0,
+		_, err = proc.Ongoing().PutETL(ctx, "", dbName, 0,
 			fmt.Appendf(nil, `{"Name":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"all","Collections":["Orders"]}]}`, etlTask))
 	}
 	if err != nil {
-		w.t.Fatal(err)
+		sim.t.Fatal(err)
 	}
 }
 
 // failETLOwner cuts the power or the network of the task's owner at a random time. It restores the
 // node once another node has loaded a batch.
-func (w *world) failETLOwner() {
-	writing, stop := context.WithCancel(w.t.Context())
-	defer w.clients.Wait()
+func (sim *simulation) failETLOwner() {
+	writeCtx, stop := context.WithCancel(sim.t.Context())
+	defer sim.clients.Wait()
 	defer stop()
-	w.clients.Go(func() { w.writeOrders(writing) })
-	pause(time.Duration(300_000+w.rand.IntN(700_000)) * time.Microsecond)
+	sim.clients.Go(func() { sim.writeOrders(writeCtx) })
+	pause(time.Duration(300_000+sim.rand.IntN(700_000)) * time.Microsecond)
 	var owner *node
 	var term uint64
-	w.waitUntil("a node holds the task", convergeTimeout, func() string {
-		for _, n := range w.nodes {
+	sim.waitUntil("a node holds the task", convergeTimeout, func() string {
+		for _, n := range sim.nodes {
 			if t, err := n.current().Task(dbName, etlTask); err == nil && t.Task.Holder == n.current().NodeTag() {
 				owner, term = n, t.Task.Term
 				return ""
@@ -119,61 +119,61 @@ func (w *world) failETLOwner() {
 		}
 		return "no node owns the task"
 	})
-	isCut := w.rand.IntN(3) == 0
-	if w.tracef("the owner %s is lost", owner.address); isCut {
-		w.network.Cut(owner.address)
+	partitioned := sim.rand.IntN(3) == 0
+	if sim.tracef("the owner %s is lost", owner.address); partitioned {
+		sim.network.Cut(owner.address)
 	} else {
-		owner.kill(memfs.CrashModes()[w.rand.IntN(len(memfs.CrashModes()))], w.rand.Uint64())
+		owner.kill(memfs.CrashModes()[sim.rand.IntN(len(memfs.CrashModes()))], sim.rand.Uint64())
 	}
-	w.waitUntil("another node loads", 4*loadtest.LateBy, func() string {
-		if all := w.etlDestination.Record().Deliveries; len(all) == 0 || all[len(all)-1].At.Term <= term {
+	sim.waitUntil("another node loads", 4*loadtest.LateBy, func() string {
+		if deliveries := sim.etlDestination.Record().Deliveries; len(deliveries) == 0 || deliveries[len(deliveries)-1].At.Term <= term {
 			return "no node has loaded a batch in a later term"
 		}
 		return ""
 	})
-	if isCut {
-		w.network.Heal(owner.address)
+	if partitioned {
+		sim.network.Heal(owner.address)
 	} else {
 		owner.start()
 	}
-	pause(time.Duration(w.rand.IntN(2)*w.rand.IntN(800)) * time.Millisecond) // the task may move back meanwhile
+	pause(time.Duration(sim.rand.IntN(2)*sim.rand.IntN(800)) * time.Millisecond) // the task may move back meanwhile
 	stop()
-	w.waitUntil("the node is back", regroupTimeout, w.notHealthy)
+	sim.waitUntil("the node is back", regroupTimeout, sim.describeUnhealthy)
 }
 
 // checkExport ends the destination's faults. It then checks that the destination gets the final
 // state of each order, and keeps no deleted order.
-func (w *world) checkExport(l *process) {
-	w.etlDestination.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
+func (sim *simulation) checkExport(proc *process) {
+	sim.etlDestination.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
 	for _, paused := range []bool{true, false} { // pausing and resuming ends the task's backoff
-		w.waitUntil("the task is paused or resumed", convergeTimeout, func() string {
-			if _, err := l.ChangeTask(w.t.Context(), "", dbName, etlTask, server.TaskChange{Paused: &paused}); err != nil {
+		sim.waitUntil("the task is paused or resumed", convergeTimeout, func() string {
+			if _, err := proc.ChangeTask(sim.t.Context(), "", dbName, etlTask, server.TaskChange{Paused: &paused}); err != nil {
 				return err.Error()
 			}
 			return ""
 		})
 		pause(100 * time.Millisecond)
 	}
-	w.waitUntil("the destination has all orders", convergeTimeout, func() string { return w.exportMismatch(l) })
+	sim.waitUntil("the destination has all orders", convergeTimeout, func() string { return sim.exportMismatch(proc) })
 	pause(loadtest.LateBy) // late commits must change nothing
-	if problem, complaints := w.exportMismatch(l), w.etlDestination.Record().Violations; problem != "" || len(complaints) > 0 {
-		w.t.Errorf("after the late commits: mismatch: %s, violations %q; want none", problem, complaints)
+	if problem, violations := sim.exportMismatch(proc), sim.etlDestination.Record().Violations; problem != "" || len(violations) > 0 {
+		sim.t.Errorf("after the late commits: mismatch: %s, violations %q; want none", problem, violations)
 	}
 }
 
-func (w *world) exportMismatch(l *process) string {
-	db, latest := l.db(w.t.Context()), w.etlDestination.Record().Latest("all")
+func (sim *simulation) exportMismatch(proc *process) string {
+	db, latest := proc.db(sim.t.Context()), sim.etlDestination.Record().Latest("all")
 	if db == nil {
-		return l.node.address + " has not opened the database"
+		return proc.node.address + " has not opened the database"
 	}
 	if err := db.View(func(tx *storage.ReadTx) error {
 		for doc, err := range db.Store().InCollection(tx, "Orders", 0) {
 			if err != nil {
 				return err
 			}
-			has, _ := changevector.Parse(latest[strings.ToLower(doc.ID)].ChangeVector)
-			if want, _ := changevector.Parse(doc.ChangeVector); changevector.Compare(has, want) != changevector.Equal {
-				return fmt.Errorf("the destination has %s at %q, want %q", doc.ID, has, want)
+			got, _ := changevector.Parse(latest[strings.ToLower(doc.ID)].ChangeVector)
+			if want, _ := changevector.Parse(doc.ChangeVector); changevector.Compare(got, want) != changevector.Equal {
+				return fmt.Errorf("the destination has %s at %q, want %q", doc.ID, got, want)
 			}
 			delete(latest, strings.ToLower(doc.ID))
 		}

@@ -42,39 +42,39 @@ func TestFailoverSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("no -seed")
 	}
-	simulate(t, func(w *world) {
-		w.defaultObserver = true
-		w.formCluster(3)
-		w.createSubscription("from Orders")
+	simulate(t, func(sim *simulation) {
+		sim.defaultObserver = true
+		sim.formCluster(3)
+		sim.createSubscription("from Orders")
 		pause(joinGracePeriod)
-		w.network.SetFaults(clustertest.Faults{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
-		c := w.consume(checkedSubscription, 1+2*int(w.seed%2), 25*time.Millisecond, true)
+		sim.network.SetFaults(clustertest.Faults{DelayMax: time.Duration(1+sim.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(sim.seed, 4)))
+		c := sim.consume(checkedSubscription, 1+2*int(sim.seed%2), 25*time.Millisecond, true)
 		defer c.stop()
 		for range failoversPerSeed {
-			w.t.Logf("gap: %v", w.failOver(c))
+			sim.t.Logf("gap: %v", sim.failOver(c))
 		}
-		w.waitUntil("all replicas have converged", convergeTimeout, func() string { return w.divergence(3) })
-		w.waitUntil("the workers have all documents", convergeTimeout, func() string { return c.missed(w.nodes[0].current(), "Orders") })
+		sim.waitUntil("all replicas have converged", convergeTimeout, func() string { return sim.describeDivergence(3) })
+		sim.waitUntil("the workers have all documents", convergeTimeout, func() string { return c.describeMissed(sim.nodes[0].current(), "Orders") })
 		c.stop()
-		w.t.Logf("delivered: %d %d", c.items, c.repeats)
+		sim.t.Logf("delivered: %d %d", c.items, c.repeats)
 	})
 }
 
 // writeOrders puts, overwrites and deletes documents on all nodes.
-func (w *world) writeOrders(ctx context.Context) {
-	r := rand.New(rand.NewPCG(w.seed, uint64(w.orders)<<8|8))
-	for ; ctx.Err() == nil; w.orders++ {
+func (sim *simulation) writeOrders(ctx context.Context) {
+	r := rand.New(rand.NewPCG(sim.seed, uint64(sim.orders)<<8|8))
+	for ; ctx.Err() == nil; sim.orders++ {
 		pause(time.Duration(r.IntN(60)) * time.Millisecond)
-		c := &client{w: w, l: w.nodes[r.IntN(len(w.nodes))].current(), ctx: ctx}
-		if c.db = c.l.db(ctx); c.db == nil {
+		c := &client{sim: sim, proc: sim.nodes[r.IntN(len(sim.nodes))].current(), ctx: ctx}
+		if c.db = c.proc.db(ctx); c.db == nil {
 			continue
 		}
-		id := fmt.Sprint("orders/", 20+w.orders-r.IntN(2)*r.IntN(20))
-		var cmd database.Command = &database.Put{In: docstore.Put{ID: id, Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Orders"}}`, w.orders)}}
+		id := fmt.Sprint("orders/", 20+sim.orders-r.IntN(2)*r.IntN(20))
+		var cmd database.Command = &database.Put{In: docstore.Put{ID: id, Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Orders"}}`, sim.orders)}}
 		if r.IntN(10) == 0 {
 			cmd = &database.Delete{ID: id}
 		}
-		_ = c.do(cmd) // the final checks compare whatever was written
+		_ = c.runCommand(cmd) // the final checks compare whatever was written
 	}
 }
 
@@ -86,68 +86,68 @@ func (c *consumer) awaitBatch() *process {
 	select {
 	case <-arrived:
 	case <-time.After(convergeTimeout):
-		c.w.t.Fatalf("no batch arrived within %v", convergeTimeout)
+		c.sim.t.Fatalf("no batch arrived within %v", convergeTimeout)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lastFrom
+	return c.lastSender
 }
 
 // failOver cuts the power or the network of the owner at a random time, and returns the time until
 // another node has sent a batch. It then restores the node.
-func (w *world) failOver(c *consumer) time.Duration {
-	writing, stop := context.WithCancel(w.t.Context())
-	defer w.clients.Wait()
+func (sim *simulation) failOver(c *consumer) time.Duration {
+	writeCtx, stop := context.WithCancel(sim.t.Context())
+	defer sim.clients.Wait()
 	defer stop()
-	w.clients.Go(func() { w.writeOrders(writing) })
-	pause(time.Duration(w.rand.IntN(300)) * time.Millisecond)
+	sim.clients.Go(func() { sim.writeOrders(writeCtx) })
+	pause(time.Duration(sim.rand.IntN(300)) * time.Millisecond)
 	owner := c.awaitBatch()
-	pause(time.Duration(w.rand.IntN(30_000)) * time.Microsecond)
-	n, isCut, lost, term := owner.node, w.rand.IntN(3) == 0, time.Now(), owner.Cluster().Leadership().Term
-	w.tracef("the owner %s is lost; the leader is %s", n.address, owner.Cluster().Leadership().Leader)
-	if isCut {
-		w.network.Cut(n.address)
+	pause(time.Duration(sim.rand.IntN(30_000)) * time.Microsecond)
+	n, partitioned, lostAt, term := owner.node, sim.rand.IntN(3) == 0, time.Now(), owner.Cluster().Leadership().Term
+	sim.tracef("the owner %s is lost; the leader is %s", n.address, owner.Cluster().Leadership().Leader)
+	if partitioned {
+		sim.network.Cut(n.address)
 	} else {
-		n.kill(memfs.CrashModes()[w.rand.IntN(len(memfs.CrashModes()))], w.rand.Uint64())
+		n.kill(memfs.CrashModes()[sim.rand.IntN(len(memfs.CrashModes()))], sim.rand.Uint64())
 	}
-	from := owner
-	for from == owner {
-		from = c.awaitBatch()
+	sender := owner
+	for sender == owner {
+		sender = c.awaitBatch()
 	}
-	gap, splitVotes := time.Since(lost), max(from.Cluster().Leadership().Term-term, 1)-1
+	gap, splitVotes := time.Since(lostAt), max(sender.Cluster().Leadership().Term-term, 1)-1
 	if gap > gapMax+time.Duration(splitVotes)*splitVoteMax {
-		w.t.Errorf("after the owner was lost at %v, the next batch took %v, want at most gapMax plus the split votes", lost.Sub(w.began), gap)
+		sim.t.Errorf("after the owner was lost at %v, the next batch took %v, want at most gapMax plus the split votes", lostAt.Sub(sim.startedAt), gap)
 	}
-	if isCut {
-		w.network.Heal(n.address)
+	if partitioned {
+		sim.network.Heal(n.address)
 	} else {
 		n.start()
 	}
 	// the subscription may move back meanwhile
-	pause(time.Duration(w.rand.IntN(2)*w.rand.IntN(800)) * time.Millisecond)
+	pause(time.Duration(sim.rand.IntN(2)*sim.rand.IntN(800)) * time.Millisecond)
 	stop()
-	w.waitUntil("the node is back", regroupTimeout, w.notHealthy)
+	sim.waitUntil("the node is back", regroupTimeout, sim.describeUnhealthy)
 	return gap
 }
 
 // describeUnhealthy describes why it is not yet safe to fail another node, or returns "".
-func (w *world) notHealthy() string {
-	for _, n := range w.nodes {
-		l := n.current()
-		view := l.Cluster().State()
+func (sim *simulation) describeUnhealthy() string {
+	for _, n := range sim.nodes {
+		proc := n.current()
+		view := proc.Cluster().State()
 		d, _ := view.Database(dbName)
 		if slices.ContainsFunc(view.Nodes, func(n state.Node) bool { return n.IsAway() }) ||
-			len(d.Topology.Members) < len(w.nodes) || l.Cluster().Leadership().Leader == "" {
+			len(d.Topology.Members) < len(sim.nodes) || proc.Cluster().Leadership().Leader == "" {
 			return n.address + " reports a missing member or no leader"
 		}
 	}
-	for _, n := range w.nodes { // a connection that was cut may look alive for seconds
-		ctx, cancel := context.WithTimeout(w.t.Context(), regroupTimeout)
+	for _, n := range sim.nodes { // a connection that was cut may look alive for seconds
+		ctx, cancel := context.WithTimeout(sim.t.Context(), regroupTimeout)
 		defer cancel()
-		c := &client{w: w, l: n.current(), ctx: ctx, db: n.current().db(ctx)}
-		err := c.do(&database.Put{In: docstore.Put{ID: "probes/" + n.address, Data: c.parseDoc(`{"v":%d}`, w.orders)}})
+		c := &client{sim: sim, proc: n.current(), ctx: ctx, db: n.current().db(ctx)}
+		err := c.runCommand(&database.Put{In: docstore.Put{ID: "probes/" + n.address, Data: c.parseDoc(`{"v":%d}`, sim.orders)}})
 		if err == nil {
-			_, err = c.l.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, len(w.nodes)-1)
+			_, err = c.proc.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, len(sim.nodes)-1)
 		}
 		if err != nil {
 			return fmt.Sprintf("a write on %s does not reach the others: %v", n.address, err)
@@ -172,30 +172,30 @@ func TestFailovers(t *testing.T) {
 	var gaps []time.Duration
 	var items, repeats int
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
-	var work sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range uint64((*failoversFlag + failoversPerSeed - 1) / failoversPerSeed) {
-		seed := *firstFlag + i
+		seed := *firstSeedFlag + i
 		slots <- struct{}{}
-		work.Go(func() {
+		wg.Go(func() {
 			defer func() { <-slots }()
-			o := runSeed(t, "TestFailoverSeed", seed)
+			result := runSeed(t, "TestFailoverSeed", seed)
 			mu.Lock()
 			defer mu.Unlock()
-			for _, found := range printedGap.FindAllStringSubmatch(o.text, -1) {
-				gap, _ := time.ParseDuration(found[1])
+			for _, match := range printedGap.FindAllStringSubmatch(result.output, -1) {
+				gap, _ := time.ParseDuration(match[1])
 				gaps = append(gaps, gap)
 			}
-			if found := printedDelivered.FindStringSubmatch(o.text); found != nil {
-				n, _ := strconv.Atoi(found[1])
-				again, _ := strconv.Atoi(found[2])
-				items, repeats = items+n, repeats+again
+			if match := printedDelivered.FindStringSubmatch(result.output); match != nil {
+				n, _ := strconv.Atoi(match[1])
+				repeated, _ := strconv.Atoi(match[2])
+				items, repeats = items+n, repeats+repeated
 			}
-			if o.failed {
-				t.Errorf("seed %d fails: run TestFailoverSeed with -seed %d\n%s", seed, seed, errorsOf(o.text))
+			if result.failed {
+				t.Errorf("seed %d fails: run TestFailoverSeed with -seed %d\n%s", seed, seed, extractErrors(result.output))
 			}
 		})
 	}
-	work.Wait()
+	wg.Wait()
 	if slices.Sort(gaps); len(gaps) > 0 {
 		percentile := func(share float64) time.Duration {
 			return gaps[int(share*float64(len(gaps)-1))].Round(time.Millisecond)
@@ -208,7 +208,7 @@ func TestFailovers(t *testing.T) {
 }
 
 // extractErrors returns what a seed printed before its trace.
-func errorsOf(text string) string {
+func extractErrors(text string) string {
 	text = regexp.MustCompile(`(?m)^.*gap: .*\n`).ReplaceAllString(text, "")
 	text, _, _ = strings.Cut(text, " a starts\n")
 	return tail(text)

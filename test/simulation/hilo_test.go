@@ -9,7 +9,7 @@ import (
 )
 
 // hiLoPrefix is the ID prefix for which clients take ranges throughout a run.
-const sharedPrefix = "orders"
+const hiLoPrefix = "orders"
 
 // rangeSize is the size of a client's first range.
 const rangeSize = 32
@@ -26,32 +26,32 @@ func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 	if c.db == nil {
 		return hiLoRange{}, errSkipped
 	}
-	tag, err := c.l.HiLoTag(c.ctx, dbName)
+	tag, err := c.proc.HiLoTag(c.ctx, dbName)
 	if err != nil {
 		return hiLoRange{}, err
 	}
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: prefix}}
-	if err := c.do(cmd); err != nil {
+	if err := c.runCommand(cmd); err != nil {
 		return hiLoRange{}, err
 	}
 	r := hiLoRange{prefix: prefix, last: min(cmd.Out.Low+count-1, cmd.Out.High), high: cmd.Out.High}
-	c.w.tracef("%s: range %d to %d of %s, used up to %d", c.l.node.address, cmd.Out.Low, r.high, prefix, r.last)
+	c.sim.tracef("%s: range %d to %d of %s, used up to %d", c.proc.node.address, cmd.Out.Low, r.high, prefix, r.last)
 	var repeated []string
 	for number := cmd.Out.Low; number <= r.last; number++ {
-		if id := fmt.Sprintf("%s/%d-%s", prefix, number, tag); !c.w.model.useID(id) {
+		if id := fmt.Sprintf("%s/%d-%s", prefix, number, tag); !c.sim.model.useID(id) {
 			repeated = append(repeated, id)
 		}
 	}
 	if len(repeated) > 0 {
-		c.w.violate(repeatedID, "%d IDs from %s on", len(repeated), repeated[0])
+		c.sim.reportViolation(repeatedID, "%d IDs from %s on", len(repeated), repeated[0])
 	}
 	return r, nil
 }
 
 // returnRange returns the unused end of a range to the client's node.
 func (c *client) returnRange(r hiLoRange) error {
-	err := c.do(&database.ReturnHiLo{Tag: r.prefix, Last: r.last, End: r.high})
-	c.w.tracef("%s: range of %s returned from %d to %d: %v", c.l.node.address, r.prefix, r.last+1, r.high, err)
+	err := c.runCommand(&database.ReturnHiLo{Tag: r.prefix, Last: r.last, End: r.high})
+	c.sim.tracef("%s: range of %s returned from %d to %d: %v", c.proc.node.address, r.prefix, r.last+1, r.high, err)
 	return err
 }
 
@@ -67,14 +67,14 @@ func (m *model) useID(id string) bool {
 // useHiLo simulates an application that takes a range, runs for a while, and returns the rest when
 // it shuts down. By then it may have failed over to another node.
 func useHiLo(c *client) error {
-	r, err := c.takeRange(sharedPrefix, 1+c.rand.Int64N(rangeSize))
+	r, err := c.takeRange(hiLoPrefix, 1+c.rand.Int64N(rangeSize))
 	if err != nil || c.rand.IntN(4) == 0 {
 		return err
 	}
 	pause(time.Duration(c.rand.IntN(3000)) * time.Millisecond)
 	if c.rand.IntN(3) == 0 {
 		c.switchNode()
-		c.db = c.l.db(c.ctx)
+		c.db = c.proc.db(c.ctx)
 	}
 	return c.returnRange(r)
 }

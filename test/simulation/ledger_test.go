@@ -30,8 +30,8 @@ func ledgerEntry(n int) string { return fmt.Sprint("ledger/", n) }
 
 // session runs cluster-wide transactions on one database of one node.
 type session struct {
-	w        *world
-	l        *process
+	sim      *simulation
+	proc     *process
 	database string
 }
 
@@ -48,7 +48,7 @@ func (s session) load(id string) (version int, vector string) {
 		version, vector = int(n), view.Guards.Vector(id, doc.ChangeVector)
 		return nil
 	}
-	s.w.must("load "+id, s.l.ClusterTx().View(s.w.t.Context(), s.database, []string{id}, new(database.SnapshotHold), read))
+	s.sim.must("load "+id, s.proc.ClusterTx().View(s.sim.t.Context(), s.database, []string{id}, new(database.SnapshotHold), read))
 	return version, vector
 }
 
@@ -56,12 +56,12 @@ func (s session) load(id string) (version int, vector string) {
 // concurrency conflict.
 func (s session) commit(cmd values.Transaction, seen ...string) bool {
 	cmd.Name = s.database
-	_, _, err := s.l.ClusterTx().Transact(s.w.t.Context(), "", cmd, seen)
-	s.w.tracef("%s: transaction on %s of %s, seen %q: %v", s.l.node.address, cmd.Documents[0].ID, s.database, seen, err)
+	_, _, err := s.proc.ClusterTx().Transact(s.sim.t.Context(), "", cmd, seen)
+	s.sim.tracef("%s: transaction on %s of %s, seen %q: %v", s.proc.node.address, cmd.Documents[0].ID, s.database, seen, err)
 	if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*clustertx.StaleDocumentError)) {
 		return false
 	}
-	s.w.must("commit a transaction", err)
+	s.sim.must("commit a transaction", err)
 	return true
 }
 
@@ -76,33 +76,33 @@ func (s session) save(id string, version int, seen string) bool {
 		return false
 	}
 	if got, _ := s.load(id); got != version {
-		s.w.violate(unappliedSave, "%s of %s has version %d, want %d", id, s.database, got, version)
+		s.sim.reportViolation(unappliedSave, "%s of %s has version %d, want %d", id, s.database, got, version)
 	}
 	return true
 }
 
 // appendToLedger commits the next transaction of the ledger.
 func (s session) appendToLedger() {
-	n := s.w.model.ledgerLength + 1
+	n := s.sim.model.ledgerLength + 1
 	_, seen := s.load(ledgerHead)
 	cmd := values.Transaction{
 		Documents: []values.DocumentWrite{ledgerWrite(ledgerHead, n), ledgerWrite(ledgerEntry(n), n)},
 		Exchanges: []values.ExchangeWrite{{Key: ledgerEntry(n), Value: fmt.Appendf(nil, `{"Object":%d}`, n)}},
 	}
 	if !s.commit(cmd, seen, "") {
-		s.w.t.Fatalf("transaction %d of the ledger conflicts, although there is no other writer", n)
+		s.sim.t.Fatalf("transaction %d of the ledger conflicts, although there is no other writer", n)
 	}
-	s.w.model.ledgerLength = n
+	s.sim.model.ledgerLength = n
 }
 
 // entryParts reports which parts of the ledger's transaction n the database has.
-func (s session) hasEntry(n int) (document, value bool) {
+func (s session) entryParts(n int) (document, value bool) {
 	version, _ := s.load(ledgerEntry(n))
-	err := s.l.ClusterTx().ReadValues(s.w.t.Context(), s.database, func(v *values.View) (err error) {
+	err := s.proc.ClusterTx().ReadValues(s.sim.t.Context(), s.database, func(v *values.View) (err error) {
 		_, value, err = v.Get(ledgerEntry(n))
 		return err
 	})
-	s.w.must("read a compare-exchange value", err)
+	s.sim.must("read a compare-exchange value", err)
 	return version == n, value
 }
 
@@ -111,11 +111,11 @@ func (s session) hasEntry(n int) (document, value bool) {
 func (s session) checkAtomic(minLength int) {
 	head, _ := s.load(ledgerHead)
 	if head < minLength {
-		s.w.violate(splitTransaction, "the ledger of %s ends at %d, want at least %d", s.database, head, minLength)
+		s.sim.reportViolation(splitTransaction, "the ledger of %s ends at %d, want at least %d", s.database, head, minLength)
 	}
-	for n := 1; n <= s.w.model.ledgerLength; n++ {
-		if document, value := s.hasEntry(n); document != (n <= head) || value != (n <= head) {
-			s.w.violate(splitTransaction, "the ledger of %s ends at %d; of transaction %d it has: document %t, value %t",
+	for n := 1; n <= s.sim.model.ledgerLength; n++ {
+		if document, value := s.entryParts(n); document != (n <= head) || value != (n <= head) {
+			s.sim.reportViolation(splitTransaction, "the ledger of %s ends at %d; of transaction %d it has: document %t, value %t",
 				s.database, head, n, document, value)
 		}
 	}
@@ -123,30 +123,30 @@ func (s session) checkAtomic(minLength int) {
 
 // checkGuards checks that transactions on an existing document succeed and fail as they should.
 func (s session) checkGuards(id string) {
-	version, first := s.load(id)
-	if first == "" {
+	version, initialVector := s.load(id)
+	if initialVector == "" {
 		return
 	}
-	if s.w.rand.IntN(2) == 0 && s.save(id, version+100, "") {
-		s.w.violate(brokenGuard, "%s of %s exists, and was created again", id, s.database)
+	if s.sim.rand.IntN(2) == 0 && s.save(id, version+100, "") {
+		s.sim.reportViolation(brokenGuard, "%s of %s exists, and was created again", id, s.database)
 		return
 	}
-	if s.w.rand.IntN(2) == 0 {
-		if !s.save(id, version+200, first) {
-			s.w.violate(brokenGuard, "%s of %s cannot be saved over its current version", id, s.database)
+	if s.sim.rand.IntN(2) == 0 {
+		if !s.save(id, version+200, initialVector) {
+			s.sim.reportViolation(brokenGuard, "%s of %s cannot be saved over its current version", id, s.database)
 			return
 		}
 	} else {
-		if !s.commit(values.Transaction{Documents: []values.DocumentWrite{{ID: id}}}, first) {
-			s.w.violate(brokenGuard, "%s of %s cannot be deleted at its current version", id, s.database)
+		if !s.commit(values.Transaction{Documents: []values.DocumentWrite{{ID: id}}}, initialVector) {
+			s.sim.reportViolation(brokenGuard, "%s of %s cannot be deleted at its current version", id, s.database)
 			return
 		}
 		if _, vector := s.load(id); vector != "" {
-			s.w.violate(unappliedSave, "%s of %s was deleted, and still exists", id, s.database)
+			s.sim.reportViolation(unappliedSave, "%s of %s was deleted, and still exists", id, s.database)
 		}
 	}
-	if s.save(id, version+300, first) {
-		s.w.violate(brokenGuard, "%s of %s was saved over a version that it no longer has", id, s.database)
+	if s.save(id, version+300, initialVector) {
+		s.sim.reportViolation(brokenGuard, "%s of %s was saved over a version that it no longer has", id, s.database)
 	}
 }
 
@@ -158,65 +158,65 @@ const continuousBackup = `{
 
 // restoreLedger appends to the ledger under a continuous backup, and restores the database to a
 // random time in between. The copy must have only complete transactions, and working atomic guards.
-func (w *world) restoreLedger(size int) {
-	ctx, replicas := w.t.Context(), w.replicaNodes(size)
-	randomSession := func() session { return session{w, replicas[w.rand.IntN(len(replicas))].current(), dbName} }
+func (sim *simulation) restoreLedger(size int) {
+	ctx, replicas := sim.t.Context(), sim.replicaNodes(size)
+	randomSession := func() session { return session{sim, replicas[sim.rand.IntN(len(replicas))].current(), dbName} }
 	randomSession().appendToLedger()
 
-	l := randomSession().l
-	w.must("resume the node", l.Membership().Resume(ctx, "", l.NodeTag()))
-	task, err := backupdef.Parse(fmt.Appendf(nil, continuousBackup, l.NodeTag()))
-	w.must("parse the backup task", err)
-	created, err := l.Backups().Put(ctx, dbName, task, backups.ChangeOptions{ByOperator: true})
-	w.must("create the backup task", err)
+	proc := randomSession().proc
+	sim.must("resume the node", proc.Membership().Resume(ctx, "", proc.NodeTag()))
+	task, err := backupdef.Parse(fmt.Appendf(nil, continuousBackup, proc.NodeTag()))
+	sim.must("parse the backup task", err)
+	created, err := proc.Backups().Put(ctx, dbName, task, backups.ChangeOptions{ByOperator: true})
+	sim.must("create the backup task", err)
 	ref := taskconfig.Ref{ID: created.ID}
-	w.awaitBackup(l, ref, time.Time{})
+	sim.awaitBackup(proc, ref, time.Time{})
 
 	var point time.Time
 	var minLength int
-	for i, chosen := 0, w.rand.IntN(3); i < 4; i++ {
-		session{w, l, dbName}.appendToLedger()
-		pause(time.Duration(1+w.rand.IntN(200)) * time.Millisecond)
+	for i, chosen := 0, sim.rand.IntN(3); i < 4; i++ {
+		session{sim, proc, dbName}.appendToLedger()
+		pause(time.Duration(1+sim.rand.IntN(200)) * time.Millisecond)
 		if i == chosen {
-			point, minLength = time.Now().Add(l.node.skew), w.model.ledgerLength
+			point, minLength = time.Now().Add(proc.node.skew), sim.model.ledgerLength
 			pause(time.Millisecond)
 		}
 	}
-	w.awaitBackup(l, ref, point)
+	sim.awaitBackup(proc, ref, point)
 
 	const name = "copy"
 	source := restore.Source{BackupLocation: "/continuous", PointInTime: point.UTC().Format(time.RFC3339Nano)}
-	id, err := l.Backups().StartRestore(ctx, backups.RestoreRequest{Source: source, DatabaseName: name, SkipIndexes: true})
-	w.must("start the restore", err)
-	w.waitUntil("the restore ends", convergeTimeout, func() string {
-		status, err := l.Operations().Status("", id)
-		w.must("restore", errors.Join(err, status.Err))
+	id, err := proc.Backups().StartRestore(ctx, backups.RestoreRequest{Source: source, DatabaseName: name, SkipIndexes: true})
+	sim.must("start the restore", err)
+	sim.waitUntil("the restore ends", convergeTimeout, func() string {
+		status, err := proc.Operations().Status("", id)
+		sim.must("restore", errors.Join(err, status.Err))
 		if status.State == operation.InProgress {
 			return "the restore is in progress"
 		}
 		return ""
 	})
-	restored := session{w, l, name}
+	restored := session{sim, proc, name}
 	restored.checkAtomic(minLength)
 	restored.checkGuards(ledgerHead)
 	restored.checkGuards(ledgerEntry(1))
-	w.log.seen[restoreStage]++
+	sim.log.coverage[restoreStage]++
 
-	_, err = l.Backups().Delete(ctx, dbName, ref, backups.ChangeOptions{ByOperator: true})
-	w.must("delete the backup task", err)
-	_, err = l.Propose(ctx, "", state.DeleteDatabases{Names: []string{name}, HardDelete: true})
-	w.must("delete the copy", err)
+	_, err = proc.Backups().Delete(ctx, dbName, ref, backups.ChangeOptions{ByOperator: true})
+	sim.must("delete the backup task", err)
+	_, err = proc.Propose(ctx, "", state.DeleteDatabases{Names: []string{name}, HardDelete: true})
+	sim.must("delete the copy", err)
 }
 
 // awaitBackup waits until a task has a full backup, and can restore to a time after point.
-func (w *world) awaitBackup(l *process, ref taskconfig.Ref, point time.Time) {
-	w.waitUntil("the backup is in its target", 2*convergeTimeout, func() string {
-		backups, err := l.Backups().Status(w.t.Context(), dbName)
-		w.must("list the backups", err)
+func (sim *simulation) awaitBackup(proc *process, ref taskconfig.Ref, point time.Time) {
+	sim.waitUntil("the backup is in its target", 2*convergeTimeout, func() string {
+		backups, err := proc.Backups().Status(sim.t.Context(), dbName)
+		sim.must("list the backups", err)
 		task, err := backups.Find(ref)
-		w.must("find the backup task", err)
-		for _, to := range task.Status.Targets {
-			if to.LastFull != nil && to.UnprotectedFor == 0 && to.RestorableUntil.After(point) {
+		sim.must("find the backup task", err)
+		for _, target := range task.Status.Targets {
+			if target.LastFull != nil && target.UnprotectedFor == 0 && target.RestorableUntil.After(point) {
 				return ""
 			}
 		}
@@ -227,13 +227,13 @@ func (w *world) awaitBackup(l *process, ref taskconfig.Ref, point time.Time) {
 // chooseSurvivor returns the node from which the cluster is recovered, and the number of ledger
 // transactions that its Raft log is certain to have. If there are three replicas, that log lacks
 // the last transactions, although their documents may reach the node by replication.
-func (w *world) chooseSurvivor(replicas []*node) (survivor *node, logged int) {
-	survivor = w.failedLog
+func (sim *simulation) chooseSurvivor(replicas []*node) (survivor *node, logged int) {
+	survivor = sim.failedLogNode
 	if survivor == nil {
-		survivor = replicas[w.rand.IntN(len(replicas))]
-		session{w, survivor.current(), dbName}.appendToLedger()
+		survivor = replicas[sim.rand.IntN(len(replicas))]
+		session{sim, survivor.current(), dbName}.appendToLedger()
 	}
-	logged = w.model.ledgerLength
+	logged = sim.model.ledgerLength
 	leader := slices.IndexFunc(replicas, func(n *node) bool {
 		return n.current().Cluster().Leadership().Leader == n.current().NodeTag()
 	})
@@ -242,54 +242,54 @@ func (w *world) chooseSurvivor(replicas []*node) (survivor *node, logged int) {
 	}
 	if survivor == replicas[leader] {
 		survivor = replicas[(leader+1)%len(replicas)]
-		session{w, survivor.current(), dbName}.load(ledgerHead) // waits for the transaction above
+		session{sim, survivor.current(), dbName}.load(ledgerHead) // waits for the transaction above
 	}
-	if survivor != w.failedLog {
-		w.network.CutLink(replicas[leader].address, survivor.address)
+	if survivor != sim.failedLogNode {
+		sim.network.CutLink(replicas[leader].address, survivor.address)
 	}
-	for range 4 + w.rand.IntN(4) {
-		session{w, replicas[leader].current(), dbName}.appendToLedger()
+	for range 4 + sim.rand.IntN(4) {
+		session{sim, replicas[leader].current(), dbName}.appendToLedger()
 	}
-	pause(time.Duration(w.rand.IntN(2000)) * time.Millisecond)
+	pause(time.Duration(sim.rand.IntN(2000)) * time.Millisecond)
 	return survivor, logged
 }
 
 // recoverCluster destroys all nodes but one, and recovers the cluster from that node.
-func (w *world) recoverCluster(size int) {
-	replicas := w.replicaNodes(size)
+func (sim *simulation) recoverCluster(size int) {
+	replicas := sim.replicaNodes(size)
 	if len(replicas[0].current().Cluster().State().Nodes) < 2 {
 		return
 	}
-	survivor, logged := w.chooseSurvivor(replicas)
-	for _, n := range w.nodes {
-		n.kill(memfs.CrashModes()[w.rand.IntN(len(memfs.CrashModes()))], w.rand.Uint64())
+	survivor, logged := sim.chooseSurvivor(replicas)
+	for _, n := range sim.nodes {
+		n.kill(memfs.CrashModes()[sim.rand.IntN(len(memfs.CrashModes()))], sim.rand.Uint64())
 	}
-	w.network.HealAll()
+	sim.network.HealAll()
 	options := cluster.Options{
 		FS:     survivor.disk,
 		Dir:    dataDir,
 		Now:    func() time.Time { return time.Now().Add(survivor.skew) },
-		Rand:   rand.New(rand.NewPCG(w.seed, 11)),
-		Logger: w.logger(survivor),
+		Rand:   rand.New(rand.NewPCG(sim.seed, 11)),
+		Logger: sim.logger(survivor),
 	}
 	plan, err := server.RecoverCluster(options, true)
-	w.must("recover the cluster", err)
-	w.tracef("%s is recovered at index %d", survivor.address, plan.Index)
-	w.log.reset()
+	sim.must("recover the cluster", err)
+	sim.tracef("%s is recovered at index %d", survivor.address, plan.Index)
+	sim.log.reset()
 	survivor.start()
 
-	s := session{w, survivor.current(), dbName}
+	s := session{sim, survivor.current(), dbName}
 	for n := 1; n <= logged; n++ {
-		if document, value := s.hasEntry(n); !document || !value {
-			w.violate(splitTransaction, "of transaction %d, the survivor has: document %t, value %t", n, document, value)
+		if document, value := s.entryParts(n); !document || !value {
+			sim.reportViolation(splitTransaction, "of transaction %d, the survivor has: document %t, value %t", n, document, value)
 		}
 	}
 	s.checkGuards(ledgerHead)
-	s.checkGuards(ledgerEntry(w.model.ledgerLength))
+	s.checkGuards(ledgerEntry(sim.model.ledgerLength))
 	s.checkGuards(ledgerEntry(1))
 	const fresh = "ledger/recovered"
 	if !s.save(fresh, 1, "") {
-		w.violate(brokenGuard, "%s does not exist, and cannot be created", fresh)
+		sim.reportViolation(brokenGuard, "%s does not exist, and cannot be created", fresh)
 	}
-	w.log.seen[recoveryStage]++
+	sim.log.coverage[recoveryStage]++
 }

@@ -49,17 +49,17 @@ func (m *model) init() {
 func (m *model) beginWrite(key, value string) *trackedItem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f := &trackedItem{value: value}
-	m.items[key] = f
+	item := &trackedItem{value: value}
+	m.items[key] = item
 	m.order = append(m.order, key)
-	return f
+	return item
 }
 
 // finishWrite records the outcome of the write of item.
-func (m *model) finishWrite(f *trackedItem, err error) {
+func (m *model) finishWrite(item *trackedItem, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f.acked = f.acked || err == nil
+	item.acked = item.acked || err == nil
 }
 
 // pickForDeletion picks a random acknowledged item whose key starts with prefix, and which no
@@ -67,56 +67,56 @@ func (m *model) finishWrite(f *trackedItem, err error) {
 func (m *model) pickForDeletion(r *rand.Rand, prefix string) (string, *trackedItem) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	var list []string
+	var candidates []string
 	for _, key := range m.order {
-		if f := m.items[key]; f.acked && !f.deleting && len(key) > len(prefix) && key[:len(prefix)] == prefix {
-			list = append(list, key)
+		if item := m.items[key]; item.acked && !item.deleting && len(key) > len(prefix) && key[:len(prefix)] == prefix {
+			candidates = append(candidates, key)
 		}
 	}
-	if len(list) == 0 {
+	if len(candidates) == 0 {
 		return "", nil
 	}
-	key := list[r.IntN(len(list))]
+	key := candidates[r.IntN(len(candidates))]
 	return key, m.items[key]
 }
 
 // trackDelete calls run to delete item and records the outcome, unless another client is already
 // deleting it.
-func (m *model) delete(f *trackedItem, run func() error) error {
+func (m *model) trackDelete(item *trackedItem, run func() error) error {
 	m.mu.Lock()
-	if f.deleting {
+	if item.deleting {
 		m.mu.Unlock()
 		return errSkipped
 	}
-	f.deleting = true
+	item.deleting = true
 	m.mu.Unlock()
 	err := run()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f.deleted = err == nil
-	f.deleting = err != errSkipped //nolint:errorlint // this package never wraps the error
+	item.deleted = err == nil
+	item.deleting = err != errSkipped //nolint:errorlint // this package never wraps the error
 	return err
 }
 
 // trackIncrement calls run to add n to the counter of the document key, and updates the counter's
 // bounds by the outcome.
-func (m *model) add(key string, n int64, run func() error) error {
+func (m *model) trackIncrement(key string, n int64, run func() error) error {
 	err := run()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s := m.counters[key]
-	if s == nil {
-		s = &counterBounds{}
-		m.counters[key] = s
+	bounds := m.counters[key]
+	if bounds == nil {
+		bounds = &counterBounds{}
+		m.counters[key] = bounds
 	}
 	switch {
 	case err == nil:
-		s.acked += n
+		bounds.acked += n
 	case err == errSkipped: //nolint:errorlint // this package never wraps the error
 	case n > 0:
-		s.unackedIncrements += n
+		bounds.unackedIncrements += n
 	default:
-		s.unackedDecrements += n
+		bounds.unackedDecrements += n
 	}
 	return err
 }

@@ -16,11 +16,11 @@ const regroupTimeout = 30 * time.Second
 
 // observerSettings returns observer timeouts that are shorter than most faults, unless
 // defaultObserver is set.
-func (w *world) observerSettings() []string {
-	if w.defaultObserver {
+func (sim *simulation) observerSettings() []string {
+	if sim.defaultObserver {
 		return []string{"--Cluster.StatsStabilizationTimeInSec=0"}
 	}
-	r := rand.New(rand.NewPCG(w.seed, 6))
+	r := rand.New(rand.NewPCG(sim.seed, 6))
 	return []string{
 		fmt.Sprint("--Cluster.StatsStabilizationTimeInSec=", r.IntN(3)), fmt.Sprint("--Cluster.TimeBeforeRotatingPreferredNodeInSec=", r.IntN(2)),
 		fmt.Sprint("--Cluster.TimeBeforeMovingToRehabInSec=", r.IntN(3)), fmt.Sprint("--Cluster.TimeBeforeAddingReplicaInSec=", r.IntN(5)),
@@ -30,17 +30,17 @@ func (w *world) observerSettings() []string {
 
 // mayUseSpareNode reports whether a database may get a replica on the spare node. The checked
 // database may get one only in seeds in which that node is never removed.
-func (w *world) mayMove(name string) bool { return name != dbName || w.seed%2 == 0 }
+func (sim *simulation) mayUseSpareNode(name string) bool { return name != dbName || sim.seed%2 == 0 }
 
 // controlObserver issues one of the commands with which an operator controls the observer.
-func directObserver(c *client) error {
+func controlObserver(c *client) error {
 	name := fmt.Sprint("side", c.rand.IntN(2))
-	if c.w.mayMove(dbName) && c.rand.IntN(2) == 0 {
+	if c.sim.mayUseSpareNode(dbName) && c.rand.IntN(2) == 0 {
 		name = dbName
 	}
 	choices := []state.Command{state.SuspendObserver{Suspended: c.rand.IntN(4) == 0}}
-	if d, ok := c.l.Cluster().State().Database(name); !ok && name != dbName {
-		choices = append(choices, c.w.newDatabase(name, 1+c.rand.IntN(2)))
+	if d, ok := c.proc.Cluster().State().Database(name); !ok && name != dbName {
+		choices = append(choices, c.sim.newDatabase(name, 1+c.rand.IntN(2)))
 	} else if ok {
 		choices = append(choices, state.SetDynamicDistribution{Name: name, Enabled: c.rand.IntN(4) > 0},
 			state.AddReplica{Name: name}, state.AddMentoredReplica{Name: name, Mentor: d.Topology.Members[0]})
@@ -51,15 +51,15 @@ func directObserver(c *client) error {
 	}
 	cmd := choices[c.rand.IntN(len(choices))]
 	c.traceDetail = fmt.Sprint(" ", cmd.Type(), " ", name)
-	_, err := c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
-	return c.outcome(err)
+	_, err := c.proc.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
+	return c.errOrDied(err)
 }
 
 // replicaNodes returns the nodes that have the checked database. If the database may not use the
 // spare node, these include the nodes that it was created on.
-func (w *world) replicaNodes(size int) (list []*node) {
-	for i, n := range w.nodes {
-		if w.holdsDatabase(n) || i < size && !w.mayMove(dbName) {
+func (sim *simulation) replicaNodes(size int) (list []*node) {
+	for i, n := range sim.nodes {
+		if sim.holdsDatabase(n) || i < size && !sim.mayUseSpareNode(dbName) {
 			list = append(list, n)
 		}
 	}
@@ -68,17 +68,17 @@ func (w *world) replicaNodes(size int) (list []*node) {
 
 // checkGroups waits until no node is marked as unreachable, and every database group has exactly as
 // many members as its replication factor, and no other replicas.
-func (w *world) checkGroups() {
-	l := w.nodes[0].current()
-	w.waitUntil("the observer has repaired all groups", regroupTimeout, func() string {
-		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
+func (sim *simulation) checkGroups() {
+	proc := sim.nodes[0].current()
+	sim.waitUntil("the observer has repaired all groups", regroupTimeout, func() string {
+		ctx, cancel := context.WithTimeout(sim.t.Context(), time.Second)
 		defer cancel()
-		if err := l.Cluster().Barrier(ctx); err != nil {
+		if err := proc.Cluster().Barrier(ctx); err != nil {
 			return err.Error()
 		}
-		view := l.Cluster().State()
+		view := proc.Cluster().State()
 		if view.ObserverSuspended() {
-			_, err := l.Propose(ctx, "", state.SuspendObserver{})
+			_, err := proc.Propose(ctx, "", state.SuspendObserver{})
 			return fmt.Sprint("the observer was suspended; resuming it returned: ", err)
 		}
 		for _, n := range view.Nodes {
@@ -93,9 +93,9 @@ func (w *world) checkGroups() {
 		}
 		return ""
 	})
-	for _, d := range l.Cluster().State().Decisions() {
-		w.tracef("entry %d: %s", d.Index, d.Text())
-		w.log.seen[decisionName(d.Action)]++
+	for _, d := range proc.Cluster().State().Decisions() {
+		sim.tracef("entry %d: %s", d.Index, d.Text())
+		sim.log.coverage[decisionName(d.Action)]++
 	}
 }
 

@@ -25,17 +25,17 @@ func administerOngoing(c *client) {
 	for range 2 + c.rand.IntN(3) {
 		if cmd := step(c); cmd != nil {
 			// the final checks verify the outcome
-			_, _ = c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
+			_, _ = c.proc.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
 		}
 	}
 }
 
 func nextOngoingCommand(c *client) state.Command {
-	d, ok := c.l.Cluster().State().Database(dbName)
+	d, ok := c.proc.Cluster().State().Database(dbName)
 	if !ok {
 		return nil
 	}
-	users, mayEnd := d.UsersOf(unusableConnection.ConnectionName), c.rand.IntN(3) > 0
+	users, mayDelete := d.TasksUsingConnection(unusableConnection.ConnectionName), c.rand.IntN(3) > 0
 	t := state.OngoingTask{Kind: state.SQLEtlKind, ConnectionString: unusableConnection.ConnectionName, Definition: json.RawMessage(`{"EtlType":"Sql"}`)}
 	if len(users) > 0 {
 		t, _ = d.OngoingByName(users[0])
@@ -43,7 +43,7 @@ func nextOngoingCommand(c *client) state.Command {
 	switch _, exists := d.ConnectionString(unusableConnection.ConnectionName); {
 	case !exists:
 		return state.PutConnectionString{Name: d.Name, DatabaseID: d.ID, String: unusableConnection}
-	case t.Key != 0 && mayEnd:
+	case t.Key != 0 && mayDelete:
 		return state.DeleteOngoingTask{Name: d.Name, DatabaseID: d.ID, Key: t.Key}
 	case c.rand.IntN(3) == 0: // rejected while a task uses the connection string
 		return state.DeleteConnectionString{Name: d.Name, DatabaseID: d.ID, String: unusableConnection.ConnectionName}
@@ -55,8 +55,8 @@ func nextOngoingCommand(c *client) state.Command {
 // nextServerWideCommand creates or deletes a server-wide replication. It is paused, so that no node
 // connects, and it excludes the database whose tombstones the checks count.
 func nextServerWideCommand(c *client) state.Command {
-	if all := c.l.Cluster().State().ServerWideReplications; len(all) > 0 {
-		return state.DeleteServerWideReplication{Key: all[0].Task.Key}
+	if replications := c.proc.Cluster().State().ServerWideReplications; len(replications) > 0 {
+		return state.DeleteServerWideReplication{Key: replications[0].Task.Key}
 	}
 	return state.PutServerWideReplication{Replication: state.ServerWideReplication{
 		Task: state.OngoingTask{Name: "all", Definition: json.RawMessage(`{}`)}, To: state.ConnectionString{Definition: json.RawMessage(`{"Type":"Raven"}`)},

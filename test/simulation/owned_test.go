@@ -53,8 +53,8 @@ const (
 // The clock of a synctest bubble starts on 1 January 2000, so these times are in the past for any
 // clock skew.
 var triggers = []trigger{
-	{name: rollupTrigger, collection: "Owned", command: newSeries(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))},
-	{name: retentionTrigger, collection: "Owned", command: newSeries(time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC))},
+	{name: rollupTrigger, collection: "Owned", command: appendToNewSeries(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))},
+	{name: retentionTrigger, collection: "Owned", command: appendToNewSeries(time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC))},
 	{name: "refresh", collection: "Owned", metadata: `,"@refresh":"1990-01-01T00:00:00Z"`},
 	{name: expirationTrigger, collection: "Owned", metadata: `,"@expires":"1990-01-01T00:00:00Z"`},
 	{name: conflictTrigger, collection: "Imported", command: importConflict},
@@ -62,7 +62,7 @@ var triggers = []trigger{
 
 // appendToNewSeries appends to a series with a new name, so that a policy adds or removes a name in
 // the metadata of the document.
-func newSeries(at time.Time) func(*client, string, int) database.Command {
+func appendToNewSeries(at time.Time) func(*client, string, int) database.Command {
 	return func(_ *client, id string, version int) database.Command {
 		entries := []timeseries.Entry{{At: timeseries.InstantOf(at), Values: []float64{1}}}
 		return &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: fmt.Sprint("s", version), Appends: entries}}
@@ -74,7 +74,7 @@ func newSeries(at time.Time) func(*client, string, int) database.Command {
 func importConflict(c *client, id string, version int) database.Command {
 	return &database.AddConflict{In: docstore.Version{Document: docstore.Document{
 		ID:           id,
-		ChangeVector: fmt.Sprintf("Y:1-AAAAAAAAAAAAAAAA%s%05d", c.l.node.address, version),
+		ChangeVector: fmt.Sprintf("Y:1-AAAAAAAAAAAAAAAA%s%05d", c.proc.node.address, version),
 		LastModified: time.Now(),
 		Collection:   "Imported",
 		Data:         c.parseDoc(`{"v":%d,"imported":true,"@metadata":{"@collection":"Imported"}}`, version),
@@ -129,7 +129,7 @@ func readVersion(db *database.DB, id string) (version int, err error) {
 }
 
 // describeViolation describes how a version that was read breaks the invariant, or returns "".
-func (d *ownedDocument) violation(version int) string {
+func (d *ownedDocument) describeViolation(version int) string {
 	switch {
 	case version == versionMissing && d.mayExpire, version == versionInConflict && d.mayConflict:
 		return ""
@@ -145,37 +145,37 @@ func (d *ownedDocument) violation(version int) string {
 
 // updateOwned writes the next version of the document that the client's node owns for a trigger. If
 // triggerJob is set, that version gives the background job work.
-func (c *client) updateOwned(t trigger, armed bool) error {
+func (c *client) updateOwned(t trigger, triggerJob bool) error {
 	if c.db == nil {
 		return errSkipped
 	}
-	id := ownedID(c.l.node, t.name)
-	d := c.w.model.acquireOwned(id)
+	id := ownedID(c.proc.node, t.name)
+	d := c.sim.model.acquireOwned(id)
 	if d == nil {
 		return errSkipped
 	}
-	defer c.w.model.releaseOwned(d)
+	defer c.sim.model.releaseOwned(d)
 
 	version, err := readVersion(c.db, id)
-	if err = c.outcome(err); err != nil {
+	if err = c.errOrDied(err); err != nil {
 		return err
 	}
 	_, replicaID := c.db.Store().LastWriter()
-	replica := fmt.Sprint(replicaID, " ", c.l.node.rollbacks)
+	replica := fmt.Sprint(replicaID, " ", c.proc.node.rollbacks)
 	if replica != d.replica && version != d.attempted {
 		return errSkipped // a new or rolled-back replica has not yet received the updates of its predecessor
 	}
-	if problem := d.violation(version); problem != "" {
-		c.w.violate(lostUpdate, "%s on its own node: %s", id, problem)
+	if problem := d.describeViolation(version); problem != "" {
+		c.sim.reportViolation(lostUpdate, "%s on its own node: %s", id, problem)
 	}
 
 	d.replica = replica
 	d.attempted++
-	expires, conflicts := armed && t.name == expirationTrigger, armed && t.name == conflictTrigger
+	expires, conflicts := triggerJob && t.name == expirationTrigger, triggerJob && t.name == conflictTrigger
 	d.mayExpire = d.mayExpire || expires
 	d.mayConflict = d.mayConflict || conflicts
-	err = c.do(c.ownedUpdate(t, d.attempted, armed))
-	c.w.tracef("%s: %s gets version %d, triggers the job %t: %v", c.l.node.address, id, d.attempted, armed, err)
+	err = c.runCommand(c.ownedUpdate(t, d.attempted, triggerJob))
+	c.sim.tracef("%s: %s gets version %d, triggers the job %t: %v", c.proc.node.address, id, d.attempted, triggerJob, err)
 	if err == nil {
 		d.acknowledged, d.mayExpire, d.mayConflict = d.attempted, expires, conflicts
 	}
@@ -184,15 +184,15 @@ func (c *client) updateOwned(t trigger, armed bool) error {
 
 // ownedUpdate returns the batch that updateOwned commits. The padding gives document compression
 // something to compress.
-func (c *client) ownedUpdate(t trigger, version int, armed bool) *database.Batch {
-	id, metadata := ownedID(c.l.node, t.name), ""
-	if armed {
+func (c *client) ownedUpdate(t trigger, version int, triggerJob bool) *database.Batch {
+	id, metadata := ownedID(c.proc.node, t.name), ""
+	if triggerJob {
 		metadata = t.metadata
 	}
 	data := c.parseDoc(`{"v":%d,"node":%q,"padding":%q,"@metadata":{"@collection":%q%s}}`,
-		version, c.l.node.address, strings.Repeat("padding ", 20), t.collection, metadata)
+		version, c.proc.node.address, strings.Repeat("padding ", 20), t.collection, metadata)
 	batch := &database.Batch{Commands: []database.Command{&database.Put{In: docstore.Put{ID: id, Data: data}}}}
-	if armed && t.command != nil {
+	if triggerJob && t.command != nil {
 		batch.Commands = append(batch.Commands, t.command(c, id, version))
 	}
 	return batch
@@ -212,25 +212,25 @@ func raceJob(c *client) error {
 // extendOwned adds a counter, a time series or an attachment to the owned document of a random
 // node.
 func extendOwned(c *client) error {
-	id, name := ownedID(c.w.nodes[c.rand.IntN(len(c.w.nodes))], rollupTrigger), fmt.Sprint("x", c.number)
-	if !c.has(id) {
+	id, name := ownedID(c.sim.nodes[c.rand.IntN(len(c.sim.nodes))], rollupTrigger), fmt.Sprint("x", c.number)
+	if !c.hasDocument(id) {
 		return errSkipped
 	}
 	c.traceDetail = " " + id
 	switch c.rand.IntN(3) {
 	case 0:
-		return c.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}}})
+		return c.runCommand(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}}})
 	case 1:
 		entries := []timeseries.Entry{{At: entryTime(c.number), Values: []float64{1}}}
-		return c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: name, Appends: entries}})
+		return c.runCommand(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: name, Appends: entries}})
 	}
 	uploads := c.db.NewUploads()
 	defer uploads.Close()
-	read, err := uploads.Read(c.ctx, strings.NewReader(name))
+	content, err := uploads.Read(c.ctx, strings.NewReader(name))
 	if err != nil {
 		return err
 	}
-	return c.do(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: name, Content: read}})
+	return c.runCommand(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: name, Content: content}})
 }
 
 // jobsRecord configures the jobs that only owned documents need.
@@ -256,38 +256,38 @@ const totalsIndex = `{"Totals": {
 
 // startJobs configures the background jobs, and assigns each task to a node other than the
 // preferred one, if there is one.
-func (w *world) startJobs(size int) {
-	ctx, l := w.t.Context(), w.nodes[0].current()
-	_, err := l.PutRecordFields(ctx, "", state.PutRecordFields{Name: dbName, Fields: json.RawMessage(jobsRecord)})
-	w.must("configure the jobs", err)
-	_, err = l.PutIndexes(ctx, "", state.PutIndexes{Name: dbName, Static: json.RawMessage(totalsIndex)})
-	w.must("create the index", err)
+func (sim *simulation) startJobs(size int) {
+	ctx, proc := sim.t.Context(), sim.nodes[0].current()
+	_, err := proc.PutRecordFields(ctx, "", state.PutRecordFields{Name: dbName, Fields: json.RawMessage(jobsRecord)})
+	sim.must("configure the jobs", err)
+	_, err = proc.PutIndexes(ctx, "", state.PutIndexes{Name: dbName, Static: json.RawMessage(totalsIndex)})
+	sim.must("create the index", err)
 	if size == 1 {
 		return
 	}
-	d, _ := l.Cluster().State().Database(dbName)
+	d, _ := proc.Cluster().State().Database(dbName)
 	others := d.Topology.Members[1:]
 	for _, name := range taskNames {
-		change := server.TaskChange{Assign: &state.Assignment{Mentor: others[w.rand.IntN(len(others))]}}
-		_, err := l.ChangeTask(ctx, "", dbName, name, change)
-		w.must("assign "+name, err)
+		change := server.TaskChange{Assign: &state.Assignment{Mentor: others[sim.rand.IntN(len(others))]}}
+		_, err := proc.ChangeTask(ctx, "", dbName, name, change)
+		sim.must("assign "+name, err)
 	}
 }
 
 // checkOwned checks the final version of each owned document.
-func (w *world) checkOwned(db *database.DB) {
-	for _, id := range sortedKeys(w.model.owned) {
+func (sim *simulation) checkOwned(db *database.DB) {
+	for _, id := range sortedKeys(sim.model.owned) {
 		version, err := readVersion(db, id)
-		w.must("read "+id, err)
-		if problem := w.model.owned[id].violation(version); problem != "" {
-			w.violate(lostUpdate, "%s: %s", id, problem)
+		sim.must("read "+id, err)
+		if problem := sim.model.owned[id].describeViolation(version); problem != "" {
+			sim.reportViolation(lostUpdate, "%s: %s", id, problem)
 		}
 	}
 }
 
 // describeTotalsMismatch describes how the output of totalsIndex differs from the documents, or
 // returns "".
-func wrongTotals(db *database.DB) string {
+func describeTotalsMismatch(db *database.DB) string {
 	sums := map[string]map[string]int{"Owned": {}, "Totals": {}}
 	err := db.View(func(tx *storage.ReadTx) (err error) {
 		for doc, readErr := range db.Store().Since(tx, 0, 0) {

@@ -39,11 +39,11 @@ type fault struct {
 
 // plan is the schedule of events that a seed produces.
 type plan struct {
-	size    int
-	length  time.Duration
-	weather clustertest.Faults
-	skews   []time.Duration // clock skew of each node, including the spare node
-	events  []event
+	size          int
+	length        time.Duration
+	networkFaults clustertest.Faults
+	skews         []time.Duration // clock skew of each node, including the spare node
+	events        []event
 }
 
 var actions = slices.Concat(documentActions, taskActions, subscriptionActions, clusterActions)
@@ -54,10 +54,10 @@ func newPlan(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 2))
 	p := plan{size: []int{3, 3, 3, 2, 1}[r.IntN(5)], length: time.Duration(15+r.IntN(25)) * time.Second}
 	if r.IntN(2) == 0 {
-		p.weather = clustertest.Faults{DelayMin: time.Duration(r.IntN(10)) * time.Millisecond, ResetsPerMillion: r.IntN(2) * r.IntN(2000)}
-		p.weather.DelayMax = p.weather.DelayMin + time.Duration(1+r.IntN(50))*time.Millisecond
+		p.networkFaults = clustertest.Faults{DelayMin: time.Duration(r.IntN(10)) * time.Millisecond, ResetsPerMillion: r.IntN(2) * r.IntN(2000)}
+		p.networkFaults.DelayMax = p.networkFaults.DelayMin + time.Duration(1+r.IntN(50))*time.Millisecond
 		if r.IntN(2) == 0 {
-			p.weather.Dropped, p.weather.Duplicated, p.weather.Reordered = r.IntN(50), r.IntN(50), r.IntN(50)
+			p.networkFaults.Dropped, p.networkFaults.Duplicated, p.networkFaults.Reordered = r.IntN(50), r.IntN(50), r.IntN(50)
 		}
 	}
 	total := 0
@@ -101,62 +101,62 @@ func newPlan(seed uint64) plan {
 
 // client performs one action on one node, through the process that runs there.
 type client struct {
-	w           *world
-	l           *process
+	sim         *simulation
+	proc        *process
 	db          *database.DB
 	ctx         context.Context //nolint:containedctx // the struct lives for one operation
 	rand        *rand.Rand
 	number      int
 	traceDetail string // appended to the action's line in the trace
-	final       bool   // this client reads after all others have finished
+	isFinal     bool   // this client reads after all others have finished
 }
 
 var errNodeDied = errors.New("the node lost power during the request")
 
 // errOrDied returns err, or errNodeDied if the process has died meanwhile. A real client would
 // never have received a response that a node produces after its death.
-func (p *process) outcome(err error) error {
+func (p *process) errOrDied(err error) error {
 	if p.dead.Load() {
 		return errNodeDied
 	}
 	return err
 }
 
-func (c *client) outcome(err error) error { return c.l.outcome(err) }
+func (c *client) errOrDied(err error) error { return c.proc.errOrDied(err) }
 
 // runAction runs the client action of an event.
-func (w *world) runAction(e event) {
-	n := w.nodes[e.node]
-	w.withClient(n, e.number, rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|3)), func(c *client) {
+func (sim *simulation) runAction(e event) {
+	n := sim.nodes[e.node]
+	sim.withClient(n, e.number, rand.New(rand.NewPCG(sim.seed, uint64(e.number)<<8|3)), func(c *client) {
 		err := e.action.run(c)
-		w.tracef("%d %s: %s%s: %v", e.number, n.address, e.action.name, c.traceDetail, err)
+		sim.tracef("%d %s: %s%s: %v", e.number, n.address, e.action.name, c.traceDetail, err)
 	})
 }
 
 // runExtraAction runs an action that is not in the plan, and waits for it.
-func (w *world) perform(n *node, a *action) {
+func (sim *simulation) runExtraAction(n *node, a *action) {
 	const first = 10_000 // above the number of any planned event
-	w.performed++
-	w.runAction(event{number: first + w.performed, node: slices.Index(w.nodes, n), action: a})
+	sim.extraActions++
+	sim.runAction(event{number: first + sim.extraActions, node: slices.Index(sim.nodes, n), action: a})
 }
 
 // withClient calls run with a client of a node, unless the node is down.
-func (w *world) withClient(n *node, number int, r *rand.Rand, run func(*client)) {
-	l := n.current()
-	if l == nil || l.Server == nil || l.dead.Load() {
+func (sim *simulation) withClient(n *node, number int, r *rand.Rand, run func(*client)) {
+	proc := n.current()
+	if proc == nil || proc.Server == nil || proc.dead.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(sim.t.Context(), 10*time.Second)
 	defer cancel()
-	c := &client{w: w, l: l, ctx: ctx, rand: r, number: number}
-	c.db = l.db(ctx)
+	c := &client{sim: sim, proc: proc, ctx: ctx, rand: r, number: number}
+	c.db = proc.db(ctx)
 	run(c)
 }
 
 // faultRun is one occurrence of a fault on a node.
 type faultRun struct {
-	w      *world
-	n      *node
+	sim    *simulation
+	node   *node
 	rand   *rand.Rand
 	number int // number of the fault's event
 }
@@ -167,57 +167,57 @@ func (f *faultRun) randomDuration(limit time.Duration) time.Duration {
 }
 
 var faults = []fault{
-	{"power cut", func(f *faultRun) { f.restart(f.n, true) }},
+	{"power cut", func(f *faultRun) { f.restart(f.node, true) }},
 	{"power cut of all nodes", func(f *faultRun) {
-		for _, n := range f.w.nodes {
-			f.w.clients.Go(func() { f.restart(n, true) })
+		for _, n := range f.sim.nodes {
+			f.sim.clients.Go(func() { f.restart(n, true) })
 		}
 	}},
-	{"restart", func(f *faultRun) { f.restart(f.n, false) }},
+	{"restart", func(f *faultRun) { f.restart(f.node, false) }},
 	{"node cut off", func(f *faultRun) {
-		f.w.network.Cut(f.n.address)
+		f.sim.network.Cut(f.node.address)
 		pause(f.randomDuration(15 * time.Second))
-		f.w.network.Heal(f.n.address)
+		f.sim.network.Heal(f.node.address)
 	}},
 	{"link cut in one direction", func(f *faultRun) {
-		f.w.network.CutLink(f.n.address, f.w.nodes[f.rand.IntN(len(f.w.nodes))].address)
+		f.sim.network.CutLink(f.node.address, f.sim.nodes[f.rand.IntN(len(f.sim.nodes))].address)
 		pause(f.randomDuration(15 * time.Second))
-		f.w.network.Heal(f.n.address)
+		f.sim.network.Heal(f.node.address)
 	}},
 	{"full disk", func(f *faultRun) {
-		disk := f.n.disk
+		disk := f.node.disk
 		disk.SetSizeBytesMax(disk.UsedBytes() + f.rand.Int64N(200<<10))
 		pause(f.randomDuration(10 * time.Second))
 		disk.SetSizeBytesMax(0)
 	}},
 	{"failing disk", func(f *faultRun) {
-		l := f.n.current()
-		if l == nil {
+		proc := f.node.current()
+		if proc == nil {
 			return
 		}
-		f.w.model.failDisk(f.n)
+		f.sim.model.failDisk(f.node)
 		every := 1 + f.rand.IntN(10)
-		l.disk.Fail(func(op errorfs.Op) error {
-			if op.Seq%every == 0 && op.In(errorfs.WriteAt, errorfs.Sync) {
+		proc.disk.Fail(func(op errorfs.Op) error {
+			if op.Seq%every == 0 && op.HasKind(errorfs.WriteAt, errorfs.Sync) {
 				return errors.New("input/output error")
 			}
 			return nil
 		})
 		pause(f.randomDuration(5 * time.Second))
-		l.disk.Fail(nil)
-		f.restart(f.n, true)
+		proc.disk.Fail(nil)
+		f.restart(f.node, true)
 	}},
 	{"clock jump", func(f *faultRun) {
-		f.n.lifecycleLock <- struct{}{}
-		f.n.skew += f.randomDuration(2*time.Hour) - time.Hour
-		<-f.n.lifecycleLock
-		f.restart(f.n, false)
+		f.node.lifecycleLock <- struct{}{}
+		f.node.skew += f.randomDuration(2*time.Hour) - time.Hour
+		<-f.node.lifecycleLock
+		f.restart(f.node, false)
 	}},
 	{"leadership transfer", func(f *faultRun) {
-		if l := f.n.current(); l != nil && l.Server != nil {
-			ctx, cancel := context.WithTimeout(f.w.t.Context(), time.Second)
+		if proc := f.node.current(); proc != nil && proc.Server != nil {
+			ctx, cancel := context.WithTimeout(f.sim.t.Context(), time.Second)
 			defer cancel()
-			l.Membership().TransferLeadership(ctx)
+			proc.Membership().TransferLeadership(ctx)
 		}
 	}},
 }
@@ -245,56 +245,56 @@ func (f *faultRun) restart(n *node, powerCut bool) {
 
 // onPowerCut is called during the disk operation at which the scheduled crash happens. It kills the
 // process, and restarts the node later.
-func (n *node) onPowerCut(d *scheduledCrash) {
-	d.happened.Store(true)
-	l := n.current()
-	if l == nil || n.crash != d {
+func (n *node) onPowerCut(crash *scheduledCrash) {
+	crash.happened.Store(true)
+	proc := n.current()
+	if proc == nil || n.crash != crash {
 		return // the process is exiting, or has exited
 	}
-	l.die()
-	n.w.clients.Go(func() {
+	proc.die()
+	n.sim.clients.Go(func() {
 		n.lifecycleLock <- struct{}{}
 		defer func() { <-n.lifecycleLock }()
-		if n.current() == l {
-			n.kill(memfs.CrashModes()[d.seed%uint64(len(memfs.CrashModes()))], d.seed)
-			pause(time.Duration(d.seed % uint64(3*time.Second)))
+		if n.current() == proc {
+			n.kill(memfs.CrashModes()[crash.seed%uint64(len(memfs.CrashModes()))], crash.seed)
+			pause(time.Duration(crash.seed % uint64(3*time.Second)))
 			n.start()
 		}
 	})
 }
 
 // runPlan executes all events of p, and waits for them.
-func (w *world) run(p plan) {
-	w.network.SetFaults(p.weather, rand.New(rand.NewPCG(w.seed, 4)))
+func (sim *simulation) runPlan(p plan) {
+	sim.network.SetFaults(p.networkFaults, rand.New(rand.NewPCG(sim.seed, 4)))
 	start := time.Now()
 	for _, e := range p.events {
 		pause(time.Until(start.Add(e.at)))
 		if e.fault == nil {
-			w.clients.Go(func() { w.runAction(e) })
+			sim.clients.Go(func() { sim.runAction(e) })
 			continue
 		}
-		f := &faultRun{w: w, n: w.nodes[e.node], number: e.number, rand: rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|5))}
-		w.clients.Go(func() {
-			w.tracef("%d %s: %s", e.number, f.n.address, e.fault.name)
+		f := &faultRun{sim: sim, node: sim.nodes[e.node], number: e.number, rand: rand.New(rand.NewPCG(sim.seed, uint64(e.number)<<8|5))}
+		sim.clients.Go(func() {
+			sim.tracef("%d %s: %s", e.number, f.node.address, e.fault.name)
 			e.fault.run(f)
 		})
 	}
-	w.clients.Wait()
+	sim.clients.Wait()
 }
 
 // heal ends all faults. It restarts the nodes that are down or dead, or that have a crash
 // scheduled.
-func (w *world) heal() {
-	w.network.HealAll()
-	w.network.SetFaults(clustertest.Faults{}, nil)
-	for _, n := range w.nodes {
+func (sim *simulation) heal() {
+	sim.network.HealAll()
+	sim.network.SetFaults(clustertest.Faults{}, nil)
+	for _, n := range sim.nodes {
 		n.disk.SetSizeBytesMax(0)
-		if l := n.current(); n.crash != nil || l == nil || l.dead.Load() {
+		if proc := n.current(); n.crash != nil || proc == nil || proc.dead.Load() {
 			n.kill(memfs.CrashModes()[0], 1)
 			n.start()
 		}
 	}
-	w.tracef("all faults have ended")
+	sim.tracef("all faults have ended")
 }
 
 func (m *model) failDisk(n *node) {
@@ -304,5 +304,5 @@ func (m *model) failDisk(n *node) {
 }
 
 func (p plan) String() string {
-	return fmt.Sprintf("%d nodes, %v, %d events, %+v, skews %v", p.size, p.length, len(p.events), p.weather, p.skews)
+	return fmt.Sprintf("%d nodes, %v, %d events, %+v, skews %v", p.size, p.length, len(p.events), p.networkFaults, p.skews)
 }

@@ -24,30 +24,30 @@ var registerKeys = []string{"register/0", "register/1", "register/2"}
 
 // nextTimestamp returns a strictly increasing timestamp. Virtual time does not advance while nodes
 // compute, so using it directly would make sequential operations look concurrent.
-func (w *world) stamp() time.Duration {
-	w.model.mu.Lock()
-	defer w.model.mu.Unlock()
-	w.model.lastStamp = max(w.model.lastStamp+1, time.Since(w.began))
-	return w.model.lastStamp
+func (sim *simulation) nextTimestamp() time.Duration {
+	sim.model.mu.Lock()
+	defer sim.model.mu.Unlock()
+	sim.model.lastStamp = max(sim.model.lastStamp+1, time.Since(sim.startedAt))
+	return sim.model.lastStamp
 }
 
 func (c *client) beginOp(group string) histories.Op {
 	return histories.Op{
-		Client: fmt.Sprint("client ", c.number), Group: group, Begin: c.w.stamp(), Reads: map[string]int{}, Writes: map[string]int{}, Final: c.final,
+		Client: fmt.Sprint("client ", c.number), Group: group, Begin: c.sim.nextTimestamp(), Reads: map[string]int{}, Writes: map[string]int{}, Final: c.isFinal,
 	}
 }
 
 func (c *client) record(op histories.Op, outcome histories.Outcome) {
-	op.Node, op.End, op.Outcome = c.l.node.address, c.w.stamp(), outcome
-	c.w.model.mu.Lock()
-	defer c.w.model.mu.Unlock()
-	c.w.model.history = append(c.w.model.history, op)
+	op.Node, op.End, op.Outcome = c.proc.node.address, c.sim.nextTimestamp(), outcome
+	c.sim.model.mu.Lock()
+	defer c.sim.model.mu.Unlock()
+	c.sim.model.history = append(c.sim.model.history, op)
 }
 
 // switchNode moves the client to a random node, if that node is running.
 func (c *client) switchNode() {
-	if l := c.w.nodes[c.rand.IntN(len(c.w.nodes))].current(); l != nil && l.Server != nil && !l.dead.Load() {
-		c.l, c.db = l, nil
+	if proc := c.sim.nodes[c.rand.IntN(len(c.sim.nodes))].current(); proc != nil && proc.Server != nil && !proc.dead.Load() {
+		c.proc, c.db = proc, nil
 	}
 }
 
@@ -59,13 +59,13 @@ func (c *client) writeAndRecord(op histories.Op, send func(ctx context.Context, 
 	if c.rand.IntN(4) > 0 {
 		requestID = fmt.Sprint("register ", c.number)
 	}
-	first, cancel := context.WithTimeout(c.ctx, 5*time.Second)
+	firstCtx, cancel := context.WithTimeout(c.ctx, 5*time.Second)
 	defer cancel()
-	written, err := send(first, requestID)
-	if err = c.outcome(err); requestID != "" && (err != nil || c.rand.IntN(4) == 0) {
+	written, err := send(firstCtx, requestID)
+	if err = c.errOrDied(err); requestID != "" && (err != nil || c.rand.IntN(4) == 0) {
 		c.switchNode()
 		written, err = send(c.ctx, requestID)
-		err = c.outcome(err)
+		err = c.errOrDied(err)
 	}
 	switch {
 	case err != nil:
@@ -80,7 +80,7 @@ func (c *client) writeAndRecord(op histories.Op, send func(ctx context.Context, 
 	return err
 }
 
-func numberIn(value []byte) int {
+func parseRegister(value []byte) int {
 	var v struct{ Object int }
 	_ = json.Unmarshal(value, &v) // leaves 0, which no client writes
 	return v.Object
@@ -88,13 +88,13 @@ func numberIn(value []byte) int {
 
 func readValues(c *client) error {
 	op := c.beginOp(valueRegisters)
-	err := c.outcome(c.l.ClusterTx().ReadValues(c.ctx, dbName, func(v *values.View) error {
+	err := c.errOrDied(c.proc.ClusterTx().ReadValues(c.ctx, dbName, func(v *values.View) error {
 		for _, key := range registerKeys {
 			found, _, err := v.Get(key)
 			if err != nil {
 				return err
 			}
-			op.Reads[key] = numberIn(found.Value)
+			op.Reads[key] = parseRegister(found.Value)
 		}
 		return nil
 	}))
@@ -109,9 +109,9 @@ func readValues(c *client) error {
 func writeValue(c *client) error {
 	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
 	var index uint64
-	err := c.outcome(c.l.Cluster().ViewValues(dbName, func(v *values.View) error {
+	err := c.errOrDied(c.proc.Cluster().ViewValues(dbName, func(v *values.View) error {
 		found, _, err := v.Get(key)
-		index, op.Reads[key], op.Writes[key] = found.Index, numberIn(found.Value), c.number+1
+		index, op.Reads[key], op.Writes[key] = found.Index, parseRegister(found.Value), c.number+1
 		return err
 	}))
 	if err != nil {
@@ -122,7 +122,7 @@ func writeValue(c *client) error {
 		return err
 	}
 	return c.writeAndRecord(op, func(ctx context.Context, requestID string) (bool, error) {
-		result, err := c.l.ProposeValues(ctx, requestID, cmd)
+		result, err := c.proc.ProposeValues(ctx, requestID, cmd)
 		return err == nil && result.Exchange.Successful, err
 	}, readValues)
 }
@@ -135,14 +135,14 @@ func readRegisters(c *client) error {
 // loadRegisters loads the documents as a cluster-wide session does.
 func (c *client) loadRegisters() (numbers map[string]int, vectors map[string]string, err error) {
 	op, vectors := c.beginOp(documentRegisters), map[string]string{}
-	err = c.outcome(c.l.ClusterTx().View(c.ctx, dbName, registerKeys, new(database.SnapshotHold), func(v clustertx.Snapshot) error {
+	err = c.errOrDied(c.proc.ClusterTx().View(c.ctx, dbName, registerKeys, new(database.SnapshotHold), func(v clustertx.Snapshot) error {
 		for _, id := range registerKeys {
 			doc, ok, err := v.DB.Store().Get(v.Tx, id)
 			if err != nil {
 				return err
 			}
 			if op.Reads[id] = 0; ok {
-				op.Reads[id], vectors[id] = numberIn(doc.Data.Text()), v.Guards.Vector(id, doc.ChangeVector)
+				op.Reads[id], vectors[id] = parseRegister(doc.Data.Text()), v.Guards.Vector(id, doc.ChangeVector)
 			}
 		}
 		return nil
@@ -180,7 +180,7 @@ func swapRegisters(c *client) error {
 			}
 			cmd.Documents, seen = append(cmd.Documents, write), append(seen, vectors[id])
 		}
-		_, _, err := c.l.ClusterTx().Transact(ctx, requestID, cmd, seen)
+		_, _, err := c.proc.ClusterTx().Transact(ctx, requestID, cmd, seen)
 		if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*clustertx.StaleDocumentError)) {
 			return false, nil
 		}
@@ -189,13 +189,13 @@ func swapRegisters(c *client) error {
 }
 
 // checkRegisters reads all registers one last time, and checks their history.
-func (w *world) checkRegisters(ctx context.Context, l *process) {
-	last := &client{w: w, l: l, ctx: ctx, number: -1, final: true}
-	if err := errors.Join(readValues(last), readRegisters(last)); err != nil {
-		w.t.Errorf("the final read of the registers: %v", err)
+func (sim *simulation) checkRegisters(ctx context.Context, proc *process) {
+	finalReader := &client{sim: sim, proc: proc, ctx: ctx, number: -1, isFinal: true}
+	if err := errors.Join(readValues(finalReader), readRegisters(finalReader)); err != nil {
+		sim.t.Errorf("the final read of the registers: %v", err)
 	}
-	for _, a := range histories.CheckRegisters(w.model.history) {
-		w.t.Error(a)
-		w.tracef("%v", a) // also in the trace, because a failure may show only the end of the output
+	for _, anomaly := range histories.CheckRegisters(sim.model.history) {
+		sim.t.Error(anomaly)
+		sim.tracef("%v", anomaly) // also in the trace, because a failure may show only the end of the output
 	}
 }

@@ -13,7 +13,7 @@ import (
 // the response had been lost. It must be counted once.
 func retryIncrement(c *client) error {
 	id, n := fmt.Sprint("counts/", c.rand.IntN(sharedCount)), int64(1+c.rand.IntN(1000))
-	if !c.has(id) {
+	if !c.hasDocument(id) {
 		return errSkipped
 	}
 	batch := func(tried ...string) *database.Batch {
@@ -24,12 +24,12 @@ func retryIncrement(c *client) error {
 			},
 		}
 	}
-	return c.w.model.add(id, n, func() error {
-		err := c.do(batch())
+	return c.sim.model.trackIncrement(id, n, func() error {
+		err := c.runCommand(batch())
 		pause(time.Duration(c.rand.IntN(50)) * time.Millisecond)
 		tag, _ := c.db.Store().LastWriter()
-		next := c.w.nodes[c.rand.IntN(len(c.w.nodes))].current()
-		if db := next.db(c.ctx); db != nil && next.outcome(db.Do(c.ctx, batch(tag))) == nil {
+		next := c.sim.nodes[c.rand.IntN(len(c.sim.nodes))].current()
+		if db := next.db(c.ctx); db != nil && next.errOrDied(db.Do(c.ctx, batch(tag))) == nil {
 			return nil
 		}
 		return err

@@ -34,7 +34,7 @@ var rollbackActions = []action{
 	{name: "detach", run: detach},
 	{name: "update owned", run: func(c *client) error { return c.updateOwned(triggers[0], false) }},
 	{name: "take range", run: func(c *client) error {
-		_, err := c.takeRange(sharedPrefix, rangeSize)
+		_, err := c.takeRange(hiLoPrefix, rangeSize)
 		return err
 	}},
 }
@@ -54,94 +54,94 @@ const (
 //
 // This is a separate stage, not one of the random faults. A node that loses its Raft log uses up
 // the cluster's fault tolerance, so a second fault at the same time may lose committed entries.
-func (w *world) rollBack(size int, workers *consumer) {
-	replicas := w.replicaNodes(size)
+func (sim *simulation) rollBack(size int, workers *consumer) {
+	replicas := sim.replicaNodes(size)
 	if len(replicas) < 2 {
 		return
 	}
-	i := w.rand.IntN(len(replicas))
+	i := sim.rand.IntN(len(replicas))
 	n, peer := replicas[i], replicas[(i+1)%len(replicas)]
-	old := []rollbackKind{oldDisk, oldDisk, oldDatabases, missingDatabases}[w.rand.IntN(4)]
-	if old == oldDisk { // the observer's timeouts are so short that it would replace the replica at once
-		_, err := n.current().Propose(w.t.Context(), "", state.SuspendObserver{Suspended: true})
-		w.must("suspend the observer", err)
+	mode := []rollbackKind{oldDisk, oldDisk, oldDatabases, missingDatabases}[sim.rand.IntN(4)]
+	if mode == oldDisk { // the observer's timeouts are so short that it would replace the replica at once
+		_, err := n.current().Propose(sim.t.Context(), "", state.SuspendObserver{Suspended: true})
+		sim.must("suspend the observer", err)
 	}
 	// Without latency, two nodes that keep rejecting each other's messages would stop virtual time.
-	latency := clustertest.Faults{DelayMin: time.Millisecond, DelayMax: time.Duration(2+w.rand.IntN(20)) * time.Millisecond}
-	w.network.SetFaults(latency, rand.New(rand.NewPCG(w.seed, 12)))
+	latency := clustertest.Faults{DelayMin: time.Millisecond, DelayMax: time.Duration(2+sim.rand.IntN(20)) * time.Millisecond}
+	sim.network.SetFaults(latency, rand.New(rand.NewPCG(sim.seed, 12)))
 
 	snapshot := n.disk.AfterCrash(memfs.AllWritten, 0)
-	w.tracef("%s: disk snapshot taken", n.address)
-	w.writeRandomItems(n)
-	w.perform(n, &action{name: "transaction", run: transact})
-	w.waitUntil("the peers have all writes", convergeTimeout, func() string { return w.divergence(size) })
-	if w.rand.IntN(2) == 0 {
+	sim.tracef("%s: disk snapshot taken", n.address)
+	sim.writeRandomItems(n)
+	sim.runExtraAction(n, &action{name: "transaction", run: transact})
+	sim.waitUntil("the peers have all writes", convergeTimeout, func() string { return sim.describeDivergence(size) })
+	if sim.rand.IntN(2) == 0 {
 		for _, replica := range replicas {
-			w.perform(replica, &action{name: "clean tombstones", run: cleanTombstones})
+			sim.runExtraAction(replica, &action{name: "clean tombstones", run: cleanTombstones})
 		}
 	}
-	w.network.Cut(n.address)
-	for range w.rand.IntN(3) {
-		w.perform(n, &action{name: "put unreplicated", run: putUnreplicated})
+	sim.network.Cut(n.address)
+	for range sim.rand.IntN(3) {
+		sim.runExtraAction(n, &action{name: "put unreplicated", run: putUnreplicated})
 	}
 
 	workers.allowRepeats()
 	n.kill(memfs.AllWritten, 0)
-	n.restoreOldFiles(old, snapshot)
-	for range 1 + w.rand.IntN(4)/3 {
+	n.restoreOldFiles(mode, snapshot)
+	for range 1 + sim.rand.IntN(4)/3 {
 		n.kill(memfs.SyncedOnly, 0)
 		n.start()
-		for range 1 + w.rand.IntN(2) { // fewer writes than were rolled back, or more
-			w.writeRandomItems(n)
+		for range 1 + sim.rand.IntN(2) { // fewer writes than were rolled back, or more
+			sim.writeRandomItems(n)
 		}
 	}
-	w.writeRandomItems(peer)
-	w.network.Heal(n.address)
-	pause(time.Duration(w.rand.IntN(1000)) * time.Millisecond)
-	w.writeRandomItems(n) // perhaps while it catches up
-	w.log.seen[rollbackStage]++
+	sim.writeRandomItems(peer)
+	sim.network.Heal(n.address)
+	pause(time.Duration(sim.rand.IntN(1000)) * time.Millisecond)
+	sim.writeRandomItems(n) // perhaps while it catches up
+	sim.log.coverage[rollbackStage]++
 
-	if old == oldDisk && w.hasLogFailed(n) {
-		w.failedLog = n
+	if mode == oldDisk && sim.awaitLogOrFailure(n) {
+		sim.failedLogNode = n
 	} else {
-		w.checkGroups()
+		sim.checkGroups()
 	}
-	w.checkData(size)
-	if w.failedLog == nil {
-		w.checkSubscription(workers, size)
+	sim.checkData(size)
+	if sim.failedLogNode == nil {
+		sim.checkSubscription(workers, size)
 	}
 }
 
 // restoreOldFiles replaces the files of a stopped node.
-func (n *node) restoreOldFiles(old rollbackKind, snapshot *memfs.FS) {
-	w, folder := n.w, path.Join(dataDir, "Databases")
-	w.tracef("%s comes back with %s", n.address, old)
+func (n *node) restoreOldFiles(mode rollbackKind, snapshot *memfs.FS) {
+	sim, folder := n.sim, path.Join(dataDir, "Databases")
+	sim.tracef("%s comes back with %s", n.address, mode)
 	n.rollbacks++
 	n.skew = n.skewMax // the manual requires a clock that is later than the lost writes
-	if old == oldDisk {
+	if mode == oldDisk {
 		n.disk = snapshot
 		return
 	}
-	w.must("remove the databases", n.disk.RemoveAll(folder))
-	w.must("sync the data directory", n.disk.SyncDir(dataDir))
-	if old == missingDatabases {
+	sim.must("remove the databases", n.disk.RemoveAll(folder))
+	sim.must("sync the data directory", n.disk.SyncDir(dataDir))
+	if mode == missingDatabases {
 		return
 	}
 	for _, name := range snapshot.Files() {
 		if strings.HasPrefix(name, folder+"/") {
 			data, err := vfs.ReadFile(snapshot, name)
-			w.must("read "+name, err)
-			w.must("create the folder of "+name, n.disk.MkdirAll(path.Dir(name)))
-			w.must("write "+name, vfs.WriteFileDurable(n.disk, name, data))
+			sim.must("read "+name, err)
+			sim.must("create the folder of "+name, n.disk.MkdirAll(path.Dir(name)))
+			sim.must("write "+name, vfs.WriteFileDurable(n.disk, name, data))
 		}
 	}
 }
 
 // awaitLogOrFailure waits until a node follows the cluster's log again, or reports that it cannot
 // because it has lost entries that it had acknowledged. Its databases must replicate in both cases.
-func (w *world) hasLogFailed(n *node) (failed bool) {
-	w.waitUntil("the node follows the log, or reports that it cannot", regroupTimeout, func() string {
-		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
+func (sim *simulation) awaitLogOrFailure(n *node) (failed bool) {
+	sim.waitUntil("the node follows the log, or reports that it cannot", regroupTimeout, func() string {
+		ctx, cancel := context.WithTimeout(sim.t.Context(), time.Second)
 		defer cancel()
 		err := n.current().Cluster().Barrier(ctx)
 		if failed = errors.As(err, new(*raft.LibraryError)); err != nil && !failed {
@@ -153,16 +153,16 @@ func (w *world) hasLogFailed(n *node) (failed bool) {
 }
 
 // writeRandomItems runs a put and about half of the other rollbackActions on a node.
-func (w *world) writeRandomItems(n *node) {
+func (sim *simulation) writeRandomItems(n *node) {
 	for i := range rollbackActions {
-		if i == 0 || w.rand.IntN(2) == 0 {
-			w.perform(n, &rollbackActions[i])
+		if i == 0 || sim.rand.IntN(2) == 0 {
+			sim.runExtraAction(n, &rollbackActions[i])
 		}
 	}
 }
 
 func putUnreplicated(c *client) error {
-	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint(unreplicatedPrefix, c.number), Data: c.parseDoc(`{}`)}})
+	return c.runCommand(&database.Put{In: docstore.Put{ID: fmt.Sprint(unreplicatedPrefix, c.number), Data: c.parseDoc(`{}`)}})
 }
 
 // mayVanish reports whether a document may disappear without a deletion.

@@ -22,11 +22,11 @@ import (
 )
 
 var (
-	seedFlag  = flag.Uint64("seed", 0, "run only this seed, in this process")
-	seedsFlag = flag.Int("seeds", 0, "how many seeds to run")
-	firstFlag = flag.Uint64("first", 1, "the first seed to run")
-	tellFlag  = flag.Bool("tell", false, "with -seed, print the full trace")
-	skipFlag  = flag.String("skip-stages", "", "comma-separated stages to skip: restore, rollback, recovery")
+	seedFlag       = flag.Uint64("seed", 0, "run only this seed, in this process")
+	seedsFlag      = flag.Int("seeds", 0, "how many seeds to run")
+	firstSeedFlag  = flag.Uint64("first", 1, "the first seed to run")
+	printTraceFlag = flag.Bool("tell", false, "with -seed, print the full trace")
+	skipStagesFlag = flag.String("skip-stages", "", "comma-separated stages to skip: restore, rollback, recovery")
 )
 
 // TestSeed runs one seed in this process:
@@ -36,26 +36,26 @@ func TestSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("no -seed")
 	}
-	simulate(t, func(w *world) {
-		p := newPlan(w.seed)
-		w.tracef("%v", p)
-		w.skews = p.skews
-		w.formCluster(p.size)
-		w.addNode().start() // the spare node, which may join later
-		w.createSharedDocuments()
-		w.startJobs(p.size)
-		c := w.subscribe()
+	simulate(t, func(sim *simulation) {
+		p := newPlan(sim.seed)
+		sim.tracef("%v", p)
+		sim.skews = p.skews
+		sim.formCluster(p.size)
+		sim.addNode().start() // the spare node, which may join later
+		sim.createSharedDocuments()
+		sim.startJobs(p.size)
+		c := sim.subscribe()
 		defer c.stop()
-		w.run(p)
-		w.heal()
-		w.checkGroups()
-		w.check(p.size)
-		w.checkSubscription(c, p.size)
+		sim.runPlan(p)
+		sim.heal()
+		sim.checkGroups()
+		sim.checkCluster(p.size)
+		sim.checkSubscription(c, p.size)
 
-		w.runStage(restoreStage, func() { w.restoreLedger(p.size) })
-		w.runStage(rollbackStage, func() { w.rollBack(p.size, c) })
+		sim.runStage(restoreStage, func() { sim.restoreLedger(p.size) })
+		sim.runStage(rollbackStage, func() { sim.rollBack(p.size, c) })
 		c.stop()
-		w.runStage(recoveryStage, func() { w.recoverCluster(p.size) })
+		sim.runStage(recoveryStage, func() { sim.recoverCluster(p.size) })
 	})
 }
 
@@ -67,75 +67,75 @@ const (
 )
 
 // runStage runs a stage, unless -skip-stages names it.
-func (w *world) runStage(name string, run func()) {
-	if slices.Contains(strings.Split(*skipFlag, ","), name) {
+func (sim *simulation) runStage(name string, run func()) {
+	if slices.Contains(strings.Split(*skipStagesFlag, ","), name) {
 		return
 	}
-	w.stage = name
-	w.tracef("stage %s begins", name)
+	sim.stage = name
+	sim.tracef("stage %s begins", name)
 	run()
 }
 
 // simulate runs a scenario in a new simulation for the seed, and prints the result lines that
 // runSeed parses.
-func simulate(t *testing.T, scenario func(*world)) {
+func simulate(t *testing.T, scenario func(*simulation)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, *seedFlag)
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, *seedFlag)
+		sim := newSimulation(t, *seedFlag)
 		defer func() {
-			w.close()
-			if t.Failed() || *tellFlag {
-				t.Log("\n" + strings.Join(w.trace.lines, "\n"))
+			sim.close()
+			if t.Failed() || *printTraceFlag {
+				t.Log("\n" + strings.Join(sim.trace.lines, "\n"))
 			}
-			t.Logf("result: virtual=%v trace=%x", time.Since(w.began).Round(time.Millisecond), w.trace.hash.Sum(nil)[:8])
-			for _, name := range sortedKeys(w.log.seen) {
+			t.Logf("result: virtual=%v trace=%x", time.Since(sim.startedAt).Round(time.Millisecond), sim.trace.hash.Sum(nil)[:8])
+			for _, name := range sortedKeys(sim.log.coverage) {
 				t.Log("took part: ", name)
 			}
 		}()
-		scenario(w)
+		scenario(sim)
 	})
 }
 
 // seedResult is the parsed output of the process that ran a seed.
 type seedResult struct {
-	virtual, cpuTime time.Duration
-	trace            string
+	virtualTime, cpuTime time.Duration
+	traceHash            string
 	// committed command types, replicated item kinds, observer decisions and stages
 	covered map[string]bool
 	failed  bool
-	text    string
+	output  string
 }
 
 var printedResult = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
 
 // runSeed runs a seed in a new process, because whatever an earlier seed left in memory would
 // change its execution.
-func runSeed(t *testing.T, test string, seed uint64) (o seedResult) {
+func runSeed(t *testing.T, test string, seed uint64) (result seedResult) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
-	cmd.Args = append(cmd.Args, "-skip-stages="+*skipFlag)
+	cmd.Args = append(cmd.Args, "-skip-stages="+*skipStagesFlag)
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GODEBUG=memprofilerate=0")
 	var text bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &text, &text
-	o.failed = cmd.Run() != nil
-	o.text, o.covered = text.String(), map[string]bool{}
+	result.failed = cmd.Run() != nil
+	result.output, result.covered = text.String(), map[string]bool{}
 	if cmd.ProcessState != nil {
-		o.cpuTime = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+		result.cpuTime = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	}
-	found := printedResult.FindStringSubmatch(o.text)
-	if found == nil {
-		o.failed = true
-		return o
+	match := printedResult.FindStringSubmatch(result.output)
+	if match == nil {
+		result.failed = true
+		return result
 	}
-	o.virtual, _ = time.ParseDuration(found[1])
-	o.trace = found[2]
-	for line := range strings.Lines(o.text) {
+	result.virtualTime, _ = time.ParseDuration(match[1])
+	result.traceHash = match[2]
+	for line := range strings.Lines(result.output) {
 		if _, name, ok := strings.Cut(line, "took part: "); ok {
-			o.covered[strings.TrimSpace(name)] = true
+			result.covered[strings.TrimSpace(name)] = true
 		}
 	}
-	return o
+	return result
 }
 
 // TestSimulation runs many seeds. See the package comment.
@@ -148,26 +148,26 @@ func TestSimulation(t *testing.T) {
 	var virtual, cpuTime time.Duration
 	covered := map[string]bool{}
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
-	var work sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range uint64(seeds) {
-		seed := *firstFlag + i
+		seed := *firstSeedFlag + i
 		slots <- struct{}{}
 		if t.Failed() && flag.Lookup("test.failfast").Value.String() == "true" {
 			break
 		}
-		work.Go(func() {
+		wg.Go(func() {
 			defer func() { <-slots }()
-			o := runSeed(t, "TestSeed", seed)
+			result := runSeed(t, "TestSeed", seed)
 			mu.Lock()
 			defer mu.Unlock()
-			virtual, cpuTime = virtual+o.virtual, cpuTime+o.cpuTime
-			maps.Copy(covered, o.covered)
-			if o.failed {
-				t.Errorf("seed %d fails: run TestSeed with -seed %d\n%s", seed, seed, summary(o.text))
+			virtual, cpuTime = virtual+result.virtualTime, cpuTime+result.cpuTime
+			maps.Copy(covered, result.covered)
+			if result.failed {
+				t.Errorf("seed %d fails: run TestSeed with -seed %d\n%s", seed, seed, summarizeFailure(result.output))
 			}
 		})
 	}
-	work.Wait()
+	wg.Wait()
 	if seeds >= coverageSeedsMin && !t.Failed() {
 		for _, part := range wantedCoverage() {
 			if !covered[part] {
@@ -181,10 +181,10 @@ func TestSimulation(t *testing.T) {
 // Running a seed twice produces the same trace.
 func TestRepeats(t *testing.T) {
 	for i := range uint64(*seedsFlag) {
-		if seed := *firstFlag + i; seed%40 == 0 {
-			if one, other := runSeed(t, "TestSeed", seed), runSeed(t, "TestSeed", seed); one.trace != other.trace {
+		if seed := *firstSeedFlag + i; seed%40 == 0 {
+			if first, second := runSeed(t, "TestSeed", seed), runSeed(t, "TestSeed", seed); first.traceHash != second.traceHash {
 				t.Errorf("seed %d produced the different traces %s and %s: something depends on the clock, or on the order of a map whose keys are pointers",
-					seed, one.trace, other.trace)
+					seed, first.traceHash, second.traceHash)
 			}
 		}
 	}
@@ -198,8 +198,8 @@ const coverageSeedsMin = 40
 func wantedCoverage() []string {
 	list := append(cluster.CommandTypes(), wantedDecisions()...)
 	list = append(list, restoreStage, rollbackStage, recoveryStage)
-	for k := bundle.Documents; bundle.AllKinds&bundle.KindsOf(k) != 0; k++ {
-		if bundle.Replicated&bundle.KindsOf(k) != 0 {
+	for k := bundle.Documents; bundle.AllKinds&bundle.NewKinds(k) != 0; k++ {
+		if bundle.Replicated&bundle.NewKinds(k) != 0 {
 			list = append(list, kindName(k))
 		}
 	}
@@ -207,7 +207,7 @@ func wantedCoverage() []string {
 }
 
 // summarizeFailure returns the errors of a failed seed, and the end of its output.
-func summary(text string) string {
+func summarizeFailure(text string) string {
 	errs, trace, ok := strings.Cut(text, " a starts\n")
 	if !ok {
 		return tail(text)
@@ -218,8 +218,8 @@ func summary(text string) string {
 // tail returns the end of a long text. For a seed that hangs, it returns the goroutines that keep
 // virtual time from advancing.
 func tail(text string) string {
-	if found := blockedGoroutine.FindAllString(text, -1); found != nil {
-		text = strings.Join(found, "\n") + "\nVirtual time cannot advance while these goroutines run, or wait for a mutex whose holder waits for time to pass."
+	if match := blockedGoroutine.FindAllString(text, -1); match != nil {
+		text = strings.Join(match, "\n") + "\nVirtual time cannot advance while these goroutines run, or wait for a mutex whose holder waits for time to pass."
 	}
 	return text[max(0, len(text)-6000):]
 }

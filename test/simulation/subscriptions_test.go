@@ -18,71 +18,71 @@ const checkedSubscription = "all"
 // subscriptionActions create, change and delete subscriptions, and disturb the checked one.
 var subscriptionActions = []action{{"subscription", 8, changeSubscription}}
 
-func withQuery(query string, deletes bool) func(state.Subscription) (state.Subscription, error) {
+func setQuery(query string, deletes bool) func(state.Subscription) (state.Subscription, error) {
 	return func(def state.Subscription) (state.Subscription, error) {
 		def.Query, def.Deletes = query, deletes
 		return def, nil
 	}
 }
 
-func unchanged(def state.Subscription) (state.Subscription, error) { return def, nil }
+func keepDefinition(def state.Subscription) (state.Subscription, error) { return def, nil }
 
 func changeSubscription(c *client) (err error) {
-	nodes := c.l.Cluster().State().Nodes
-	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: unchanged}
+	nodes := c.proc.Cluster().State().Nodes
+	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: keepDefinition}
 	side := taskconfig.Ref{Name: fmt.Sprint("side ", c.rand.IntN(2))}
 	switch c.rand.IntN(7) {
 	case 0:
 		change.Disabled = new(c.rand.IntN(3) == 0)
 	case 1:
-		change.Define = withQuery(fmt.Sprintf("from @all_docs as d%d", c.number), true)
+		change.Define = setQuery(fmt.Sprintf("from @all_docs as d%d", c.number), true)
 	case 2, 3:
 		change.Mentor = &nodes[c.rand.IntN(len(nodes))].Tag
 	case 4:
 		c.traceDetail = " delete " + side.Name
-		_, err = c.l.Subscriptions().Delete(c.ctx, "", dbName, side, func(state.Subscription) error { return nil })
-		return c.outcome(err)
+		_, err = c.proc.Subscriptions().Delete(c.ctx, "", dbName, side, func(state.Subscription) error { return nil })
+		return c.errOrDied(err)
 	default:
-		change.Ref, change.Define = side, withQuery("from Once", c.rand.IntN(2) == 0)
+		change.Ref, change.Define = side, setQuery("from Once", c.rand.IntN(2) == 0)
 		change.From = &[]string{"BeginningOfTime", "LastDocument"}[c.rand.IntN(2)]
 	}
 	c.traceDetail = " " + change.Name
-	_, err = c.l.Subscriptions().Update(c.ctx, "", dbName, change, change.Name != checkedSubscription)
-	return c.outcome(err)
+	_, err = c.proc.Subscriptions().Update(c.ctx, "", dbName, change, change.Name != checkedSubscription)
+	return c.errOrDied(err)
 }
 
 // createSubscription creates the checked subscription, and gives all nodes time to learn of it.
-func (w *world) createSubscription(query string) {
-	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
+func (sim *simulation) createSubscription(query string) {
+	ctx, cancel := context.WithTimeout(sim.t.Context(), time.Minute)
 	defer cancel()
-	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: withQuery(query, true)}
-	if _, err := w.nodes[0].current().Subscriptions().Create(ctx, "", dbName, change); err != nil {
-		w.t.Fatal(err)
+	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: setQuery(query, true)}
+	if _, err := sim.nodes[0].current().Subscriptions().Create(ctx, "", dbName, change); err != nil {
+		sim.t.Fatal(err)
 	}
 	pause(100 * time.Millisecond)
 }
 
 // subscribe starts one or three workers that consume all documents.
-func (w *world) subscribe() *consumer {
-	w.createSubscription("from @all_docs")
-	return w.consume(checkedSubscription, 1+2*w.rand.IntN(2), 300*time.Millisecond, false)
+func (sim *simulation) subscribe() *consumer {
+	sim.createSubscription("from @all_docs")
+	return sim.consume(checkedSubscription, 1+2*sim.rand.IntN(2), 300*time.Millisecond, false)
 }
 
 // checkSubscription enables the checked subscription. It then checks that the workers get the final
 // state of each document, and that replicas retain tombstones only for subscriptions that deliver
 // deletes.
-func (w *world) checkSubscription(c *consumer, size int) {
-	l := w.replicaNodes(size)[0].current()
-	w.waitUntil("the workers have all documents", convergeTimeout, func() string {
-		change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: unchanged, Disabled: new(false)}
-		if _, err := l.Subscriptions().Update(w.t.Context(), "", dbName, change, false); err != nil {
+func (sim *simulation) checkSubscription(c *consumer, size int) {
+	proc := sim.replicaNodes(size)[0].current()
+	sim.waitUntil("the workers have all documents", convergeTimeout, func() string {
+		change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: keepDefinition, Disabled: new(false)}
+		if _, err := proc.Subscriptions().Update(sim.t.Context(), "", dbName, change, false); err != nil {
 			return err.Error()
 		}
-		return c.missed(l, "")
+		return c.describeMissed(proc, "")
 	})
-	w.waitUntil("tombstones stay only for subscriptions that need them", convergeTimeout, func() string {
-		for _, n := range w.replicaNodes(size) {
-			if problem := w.wrongTombstoneHolds(n.current()); problem != "" {
+	sim.waitUntil("tombstones stay only for subscriptions that need them", convergeTimeout, func() string {
+		for _, n := range sim.replicaNodes(size) {
+			if problem := sim.describeTombstoneMismatch(n.current()); problem != "" {
 				return n.address + ": " + problem
 			}
 		}
@@ -90,8 +90,8 @@ func (w *world) checkSubscription(c *consumer, size int) {
 	})
 }
 
-func (w *world) wrongTombstoneHolds(l *process) string {
-	db := l.db(w.t.Context())
+func (sim *simulation) describeTombstoneMismatch(proc *process) string {
+	db := proc.db(sim.t.Context())
 	if db == nil {
 		return "the database is not open"
 	}
@@ -105,7 +105,7 @@ func (w *world) wrongTombstoneHolds(l *process) string {
 			got = append(got, name)
 		}
 	}
-	d, _ := l.Cluster().State().Database(dbName)
+	d, _ := proc.Cluster().State().Database(dbName)
 	for _, def := range d.Subscriptions {
 		if def.Deletes {
 			want = append(want, def.Name)

@@ -21,14 +21,14 @@ var taskActions = []action{
 var taskNames = []string{"Expiration", "ConflictResolution", "Refresh", "TimeSeriesPolicies"}
 
 func putExpiring(c *client) error {
-	return c.do(&database.Put{
+	return c.runCommand(&database.Put{
 		In: docstore.Put{ID: fmt.Sprint("expiring/", c.number), Data: c.parseDoc(`{"@metadata":{"@collection":"Expiring","@expires":"1990-01-01T00:00:00Z"}}`)},
 	})
 }
 
 func changeTask(c *client) error {
 	var change server.TaskChange
-	switch nodes := c.l.Cluster().State().Nodes; c.rand.IntN(4) {
+	switch nodes := c.proc.Cluster().State().Nodes; c.rand.IntN(4) {
 	case 0:
 		change.Paused = new(c.rand.IntN(2) == 0)
 	case 1:
@@ -38,16 +38,16 @@ func changeTask(c *client) error {
 	}
 	name := taskNames[c.rand.IntN(len(taskNames))]
 	c.traceDetail = " " + name
-	_, err := c.l.ChangeTask(c.ctx, "", dbName, name, change)
-	return c.outcome(err)
+	_, err := c.proc.ChangeTask(c.ctx, "", dbName, name, change)
+	return c.errOrDied(err)
 }
 
 // checkTasks resumes all tasks. It then checks that each one runs on exactly one node, that all
 // nodes report that node as its owner, and that no expired document remains.
-func (w *world) checkTasks(size int) {
-	w.waitUntil("each task has one owner", 2*convergeTimeout, func() string {
+func (sim *simulation) checkTasks(size int) {
+	sim.waitUntil("each task has one owner", 2*convergeTimeout, func() string {
 		for _, name := range taskNames {
-			if problem := w.taskProblem(size, name); problem != "" {
+			if problem := sim.taskProblem(size, name); problem != "" {
 				return name + ": " + problem
 			}
 		}
@@ -55,24 +55,24 @@ func (w *world) checkTasks(size int) {
 	})
 }
 
-func (w *world) taskProblem(size int, name string) string {
+func (sim *simulation) taskProblem(size int, name string) string {
 	var owners, running []string
-	for _, n := range w.replicaNodes(size) {
-		l := n.current()
-		if l.db(w.t.Context()) == nil {
+	for _, n := range sim.replicaNodes(size) {
+		proc := n.current()
+		if proc.db(sim.t.Context()) == nil {
 			return n.address + " has not opened the database"
 		}
-		t, err := l.Task(dbName, name)
+		t, err := proc.Task(dbName, name)
 		if err == nil && t.Task.Paused {
-			_, err = l.ChangeTask(w.t.Context(), "", dbName, name, server.TaskChange{Paused: new(false)})
+			_, err = proc.ChangeTask(sim.t.Context(), "", dbName, name, server.TaskChange{Paused: new(false)})
 		}
 		if err != nil || t.State != job.Active || name == "Expiration" && (t.Lag == nil || t.Lag.Items > 0) {
 			return fmt.Sprintf("%s reports %s on %+v with the lag %+v, %v", n.address, t.State, t.Owner, t.Lag, err)
 		}
 		owners = append(owners, t.Owner.Tag)
-		jobs, _ := l.Jobs(w.t.Context(), dbName)
+		jobs, _ := proc.Jobs(sim.t.Context(), dbName)
 		if slices.ContainsFunc(jobs, func(s job.State) bool { return s.Name == name && !s.Next.IsZero() }) {
-			running = append(running, l.NodeTag())
+			running = append(running, proc.NodeTag())
 		}
 	}
 	if owners = slices.Compact(owners); len(owners) != 1 || !slices.Equal(owners, running) {

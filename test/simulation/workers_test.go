@@ -18,7 +18,7 @@ import (
 
 // consumer runs the workers of one subscription, and records what they receive.
 type consumer struct {
-	w             *world
+	sim           *simulation
 	name          string
 	options       subscription.WorkerOptions
 	retryInterval time.Duration // between two connection attempts
@@ -27,13 +27,13 @@ type consumer struct {
 	singleFailure bool
 	stop          func()
 
-	mu        sync.Mutex                // guards the fields below
-	documents map[string]*deliveryState // by ID
-	lastFrom  *process                  // the process that sent the last batch
-	arrived   chan struct{}             // closed when the next batch arrives
-	items     int
-	repeats   int  // redeliveries of unconfirmed versions
-	mayRepeat bool // a node was rolled back, so confirmed versions may be delivered again
+	mu         sync.Mutex                // guards the fields below
+	documents  map[string]*deliveryState // by ID
+	lastSender *process                  // the process that sent the last batch
+	arrived    chan struct{}             // closed when the next batch arrives
+	items      int
+	repeats    int  // redeliveries of unconfirmed versions
+	mayRepeat  bool // a node was rolled back, so confirmed versions may be delivered again
 }
 
 // deliveryState records what a consumer has received of one document.
@@ -52,17 +52,17 @@ type version struct {
 }
 
 // consume starts workers that follow the owner of a subscription until stop is called.
-func (w *world) consume(name string, workers int, retry time.Duration, singleFailure bool) *consumer {
-	ctx, cancel := context.WithCancel(w.t.Context())
-	c := &consumer{w: w, name: name, retryInterval: retry, singleFailure: singleFailure, documents: map[string]*deliveryState{}, arrived: make(chan struct{})}
-	c.options = subscription.WorkerOptions{Strategy: subscription.WaitForFree, MaxDocs: []int{2, 8, 100}[w.rand.IntN(3)]}
+func (sim *simulation) consume(name string, workers int, retry time.Duration, singleFailure bool) *consumer {
+	ctx, cancel := context.WithCancel(sim.t.Context())
+	c := &consumer{sim: sim, name: name, retryInterval: retry, singleFailure: singleFailure, documents: map[string]*deliveryState{}, arrived: make(chan struct{})}
+	c.options = subscription.WorkerOptions{Strategy: subscription.WaitForFree, MaxDocs: []int{2, 8, 100}[sim.rand.IntN(3)]}
 	if workers > 1 {
 		c.options.Strategy = subscription.Concurrent
 	}
 	var running sync.WaitGroup
 	c.stop = func() { cancel(); running.Wait() }
 	for i := range workers {
-		r := rand.New(rand.NewPCG(w.seed, uint64(i)<<8|7))
+		r := rand.New(rand.NewPCG(sim.seed, uint64(i)<<8|7))
 		running.Go(func() { c.follow(ctx, r) })
 	}
 	return c
@@ -71,10 +71,10 @@ func (w *world) consume(name string, workers int, retry time.Duration, singleFai
 // follow tries the nodes in turn, and follows redirects to the owner.
 func (c *consumer) follow(ctx context.Context, r *rand.Rand) {
 	for i := 0; ctx.Err() == nil; i++ {
-		l := c.w.nodes[i%len(c.w.nodes)].current()
-		if elsewhere, ok := errors.AsType[*subscription.ElsewhereError](c.consumeFrom(ctx, l, r)); ok && elsewhere.Tag != "" {
-			for _, n := range c.w.nodes {
-				if tagsOf(l)[n.address] == elsewhere.Tag {
+		proc := c.sim.nodes[i%len(c.sim.nodes)].current()
+		if notOwner, ok := errors.AsType[*subscription.NotOwnerError](c.consumeFrom(ctx, proc, r)); ok && notOwner.Tag != "" {
+			for _, n := range c.sim.nodes {
+				if tagsByAddress(proc)[n.address] == notOwner.Tag {
 					_ = c.consumeFrom(ctx, n.current(), r) // the error is in the trace
 				}
 			}
@@ -84,38 +84,38 @@ func (c *consumer) follow(ctx context.Context, r *rand.Rand) {
 }
 
 // consumeFrom receives and acknowledges batches from a node until an error occurs.
-func (c *consumer) consumeFrom(ctx context.Context, l *process, r *rand.Rand) error {
-	if l == nil || l.Server == nil || l.dead.Load() {
+func (c *consumer) consumeFrom(ctx context.Context, proc *process, r *rand.Rand) error {
+	if proc == nil || proc.Server == nil || proc.dead.Load() {
 		return errSkipped
 	}
-	connecting, cancel := context.WithTimeout(ctx, time.Second)
+	connectCtx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	hub, err := l.Subscriptions().Hub(connecting, dbName)
+	hub, err := proc.Subscriptions().Hub(connectCtx, dbName)
 	if err != nil {
 		return err
 	}
-	worker, err := hub.Connect(connecting, c.name, c.options)
+	worker, err := hub.Connect(connectCtx, c.name, c.options)
 	if err != nil {
 		return err
 	}
 	defer worker.Close()
 	for err == nil {
 		var batch *subscription.Batch
-		if batch, err = worker.Next(ctx); l.outcome(err) != nil {
+		if batch, err = worker.Next(ctx); proc.errOrDied(err) != nil {
 			break
 		}
-		versions := c.receive(l, batch)
+		versions := c.receive(proc, batch)
 		pause(time.Duration(r.IntN(20)) * time.Millisecond)
-		if err = l.outcome(worker.Ack(ctx, batch.ID, nil)); err == nil {
+		if err = proc.errOrDied(worker.Ack(ctx, batch.ID, nil)); err == nil {
 			c.confirm(versions)
 		}
 	}
-	c.w.tracef("a worker of %s leaves %s: %v", c.name, l.node.address, l.outcome(err))
-	return l.outcome(err)
+	c.sim.tracef("a worker of %s leaves %s: %v", c.name, proc.node.address, proc.errOrDied(err))
+	return proc.errOrDied(err)
 }
 
 // receive checks a batch against the versions that were confirmed before it arrived.
-func (c *consumer) receive(l *process, batch *subscription.Batch) (versions []version) {
+func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions []version) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var traceItems []string
@@ -125,7 +125,7 @@ func (c *consumer) receive(l *process, batch *subscription.Batch) (versions []ve
 		}
 		vector, err := changevector.Parse(item.ChangeVector)
 		if err != nil {
-			c.w.t.Error(err)
+			c.sim.t.Error(err)
 		}
 		v := version{id: item.ID, item: string(item.Data), vector: vector, deleted: bytes.Contains(item.Data, []byte(`"@deleted":true`))}
 		d := c.documents[v.id]
@@ -136,17 +136,17 @@ func (c *consumer) receive(l *process, batch *subscription.Batch) (versions []ve
 		switch {
 		case c.mayRepeat:
 		case d.confirmed[v.item]:
-			c.w.t.Errorf("%s: %s %s was confirmed, but was delivered again by %s", c.name, v.id, vector, l.node.address)
+			c.sim.t.Errorf("%s: %s %s was confirmed, but was delivered again by %s", c.name, v.id, vector, proc.node.address)
 		case changevector.Compare(vector, d.newestConfirmed) == changevector.Before:
-			c.w.t.Errorf("%s: %s %s was delivered by %s after the newer %s was confirmed", c.name, v.id, vector, l.node.address, d.newestConfirmed)
+			c.sim.t.Errorf("%s: %s %s was delivered by %s after the newer %s was confirmed", c.name, v.id, vector, proc.node.address, d.newestConfirmed)
 		case d.received[item.ChangeVector]:
 			c.repeats++
 		}
 		d.received[item.ChangeVector], d.lastReceived, d.deleteReceived = true, vector, d.deleteReceived || v.deleted
 		versions, traceItems = append(versions, v), append(traceItems, fmt.Sprint(v.id, " ", vector))
 	}
-	c.w.tracef("%s gets from %s: %s", c.name, l.node.address, strings.Join(traceItems, "; "))
-	c.items, c.lastFrom = c.items+len(versions), l
+	c.sim.tracef("%s gets from %s: %s", c.name, proc.node.address, strings.Join(traceItems, "; "))
+	c.items, c.lastSender = c.items+len(versions), proc
 	close(c.arrived)
 	c.arrived = make(chan struct{})
 	return versions
@@ -160,15 +160,15 @@ func (c *consumer) allowRepeats() {
 }
 
 func (c *consumer) confirm(versions []version) {
-	var everywhere changevector.Vector
+	var common changevector.Vector
 	if !c.singleFailure {
-		everywhere = c.w.knownEverywhere()
+		common = c.sim.commonVector()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, v := range versions {
 		d := c.documents[v.id]
-		if c.singleFailure || docstore.Contains(everywhere, v.vector) {
+		if c.singleFailure || docstore.Contains(common, v.vector) {
 			d.confirmed[v.item], d.newestConfirmed = true, v.vector
 		}
 	}
@@ -176,42 +176,42 @@ func (c *consumer) confirm(versions []version) {
 
 // commonVector returns the change vector of the writes that all replicas have, or nil while a node
 // is down.
-func (w *world) knownEverywhere() (all changevector.Vector) {
-	ctx, cancel := context.WithTimeout(w.t.Context(), time.Millisecond)
+func (sim *simulation) commonVector() (common changevector.Vector) {
+	ctx, cancel := context.WithTimeout(sim.t.Context(), time.Millisecond)
 	defer cancel()
-	first := true
-	for _, n := range w.nodes {
-		l := n.current()
-		if l == nil || l.Server == nil || l.dead.Load() {
+	isFirst := true
+	for _, n := range sim.nodes {
+		proc := n.current()
+		if proc == nil || proc.Server == nil || proc.dead.Load() {
 			return nil
 		}
-		db := l.db(ctx)
+		db := proc.db(ctx)
 		if db == nil {
-			if d, ok := l.Cluster().State().Database(dbName); ok && d.Topology.Has(l.NodeTag()) {
+			if d, ok := proc.Cluster().State().Database(dbName); ok && d.Topology.Has(proc.NodeTag()) {
 				return nil
 			}
 			continue
 		}
 		if err := db.View(func(tx *storage.ReadTx) error {
 			known, err := db.Store().KnownVector(tx)
-			if !first {
-				known = changevector.Intersect(all, known)
+			if !isFirst {
+				known = changevector.Intersect(common, known)
 			}
-			all, first = known, false
+			common, isFirst = known, false
 			return err
 		}); err != nil {
 			return nil
 		}
 	}
-	return all
+	return common
 }
 
 // describeMissed describes a document of proc's replica whose final state the consumer has not
 // received, or returns "". An empty collection means all collections.
-func (c *consumer) missed(l *process, collection string) (problem string) {
-	db := l.db(c.w.t.Context())
+func (c *consumer) describeMissed(proc *process, collection string) (problem string) {
+	db := proc.db(c.sim.t.Context())
 	if db == nil {
-		return l.node.address + " has not opened the database"
+		return proc.node.address + " has not opened the database"
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -37,29 +37,29 @@ const dataDir = "data"
 
 // simulation is the simulated environment: a cluster with its network, its clients and the model.
 // Its goroutines run in one synctest bubble, on one CPU.
-type world struct {
+type simulation struct {
 	t    *testing.T
 	seed uint64
 	// for the simulation's own choices; clients and faults get their random sources from the plan
-	rand    *rand.Rand
-	began   time.Time
-	network clustertest.Network
-	nodes   []*node
-	clients sync.WaitGroup
-	closing sync.WaitGroup // dead processes whose goroutines are still shutting down
-	trace   trace
-	model   model
-	log     logChecker
+	rand      *rand.Rand
+	startedAt time.Time
+	network   clustertest.Network
+	nodes     []*node
+	clients   sync.WaitGroup
+	closing   sync.WaitGroup // dead processes whose goroutines are still shutting down
+	trace     trace
+	model     model
+	log       logChecker
 
 	etlDestination loadtest.Store // the destination of ETL tasks
 
 	defaultObserver bool // keep the observer's default timeouts, so that it demotes and replaces nothing
 	orders          int  // the number of writes that writeOrders has made
 
-	skews     []time.Duration // the initial clock skew of each node; nil means none
-	stage     string          // the running stage; empty during the random faults
-	performed int             // the number of actions that runExtraAction has run
-	failedLog *node           // the node whose Raft log has failed after a rollback, or nil
+	skews         []time.Duration // the initial clock skew of each node; nil means none
+	stage         string          // the running stage; empty during the random faults
+	extraActions  int             // the number of actions that runExtraAction has run
+	failedLogNode *node           // the node whose Raft log has failed after a rollback, or nil
 }
 
 // invariant names a guarantee in the error that reports its violation.
@@ -74,26 +74,26 @@ const (
 )
 
 // reportViolation fails the seed, and marks the place in the trace.
-func (w *world) violate(i invariant, format string, args ...any) {
-	w.t.Helper()
-	text := fmt.Sprintf("%s%s: %s", w.stagePrefix(), i, fmt.Sprintf(format, args...))
-	w.t.Error(text)
-	w.tracef("%s", text)
+func (sim *simulation) reportViolation(i invariant, format string, args ...any) {
+	sim.t.Helper()
+	text := fmt.Sprintf("%s%s: %s", sim.stagePrefix(), i, fmt.Sprintf(format, args...))
+	sim.t.Error(text)
+	sim.tracef("%s", text)
 }
 
 // must fails the seed immediately if err is not nil. It is for steps that no fault can disturb.
-func (w *world) must(step string, err error) {
-	w.t.Helper()
+func (sim *simulation) must(step string, err error) {
+	sim.t.Helper()
 	if err != nil {
-		w.t.Fatalf("%s%s: %v", w.stagePrefix(), step, err)
+		sim.t.Fatalf("%s%s: %v", sim.stagePrefix(), step, err)
 	}
 }
 
-func (w *world) stagePrefix() string {
-	if w.stage == "" {
+func (sim *simulation) stagePrefix() string {
+	if sim.stage == "" {
 		return ""
 	}
-	return w.stage + ": "
+	return sim.stage + ": "
 }
 
 // trace records everything that happens, in order. Two runs of the same seed have the same trace.
@@ -103,17 +103,17 @@ type trace struct {
 	lines []string // printed if the seed fails, or with -tell
 }
 
-func (w *world) tracef(format string, args ...any) {
-	line := fmt.Sprintf("%10.6f ", time.Since(w.began).Seconds()) + fmt.Sprintf(format, args...)
-	w.trace.mu.Lock()
-	defer w.trace.mu.Unlock()
-	fmt.Fprintln(w.trace.hash, line)
-	w.trace.lines = append(w.trace.lines, line)
+func (sim *simulation) tracef(format string, args ...any) {
+	line := fmt.Sprintf("%10.6f ", time.Since(sim.startedAt).Seconds()) + fmt.Sprintf(format, args...)
+	sim.trace.mu.Lock()
+	defer sim.trace.mu.Unlock()
+	fmt.Fprintln(sim.trace.hash, line)
+	sim.trace.lines = append(sim.trace.lines, line)
 }
 
 // node is a simulated machine. Its disk outlives the processes that run on it.
 type node struct {
-	w       *world
+	sim     *simulation
 	address string
 	disk    *memfs.FS
 	skew    time.Duration // offset of its clock
@@ -139,28 +139,28 @@ type scheduledCrash struct {
 // process is one run of the server on a node, from its start to its end.
 type process struct {
 	*server.Server
-	node  *node
-	port  clustertest.Port
-	disk  *errorfs.FS
-	dead  atomic.Bool
-	ended chan struct{} // closed when the server is closed
+	node   *node
+	port   clustertest.Port
+	disk   *errorfs.FS
+	dead   atomic.Bool
+	closed chan struct{} // closed when the server is closed
 }
 
-func newWorld(t *testing.T, seed uint64) *world {
+func newSimulation(t *testing.T, seed uint64) *simulation {
 	t.Helper()
-	w := &world{t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), began: time.Now()}
-	w.trace.hash = sha256.New()
-	w.model.init()
-	return w
+	sim := &simulation{t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), startedAt: time.Now()}
+	sim.trace.hash = sha256.New()
+	sim.model.init()
+	return sim
 }
 
 // addNode adds a node that is not started yet.
-func (w *world) addNode() *node {
-	n := &node{w: w, address: string(rune('a' + len(w.nodes))), disk: memfs.New(), lifecycleLock: make(chan struct{}, 1)}
-	if len(w.nodes) < len(w.skews) {
-		n.skew = w.skews[len(w.nodes)]
+func (sim *simulation) addNode() *node {
+	n := &node{sim: sim, address: string(rune('a' + len(sim.nodes))), disk: memfs.New(), lifecycleLock: make(chan struct{}, 1)}
+	if len(sim.nodes) < len(sim.skews) {
+		n.skew = sim.skews[len(sim.nodes)]
 	}
-	w.nodes = append(w.nodes, n)
+	sim.nodes = append(sim.nodes, n)
 	return n
 }
 
@@ -173,13 +173,13 @@ func (n *node) current() *process {
 
 // start starts a process on n's disk. The process may die immediately.
 func (n *node) start() {
-	w := n.w
-	cfg, _, err := config.Parse(append(w.observerSettings(), "--DataDir="+dataDir,
+	sim := n.sim
+	cfg, _, err := config.Parse(append(sim.observerSettings(), "--DataDir="+dataDir,
 		"--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300",
 		"--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"),
 		nil, nil)
 	if err != nil {
-		w.t.Fatal(err)
+		sim.t.Fatal(err)
 	}
 	if n.crash != nil && n.crash.happened.Load() { // the power was cut while the previous process was exiting
 		n.disk, n.crash = n.disk.AfterCrash(memfs.SyncedOnly, n.crash.seed), nil
@@ -188,52 +188,52 @@ func (n *node) start() {
 	if n.starts == 1 || n.skew > n.skewMax {
 		n.skewMax = n.skew
 	}
-	l := &process{node: n, port: w.network.Join(n.address), disk: errorfs.New(n.disk), ended: make(chan struct{})}
-	w.tracef("%s starts", n.address)
+	proc := &process{node: n, port: sim.network.Join(n.address), disk: errorfs.New(n.disk), closed: make(chan struct{})}
+	sim.tracef("%s starts", n.address)
 	skew := n.skew // fixed for each process, because clock jumps do not affect the monotonic clock
 	n.mu.Lock()
-	n.running = l
+	n.running = proc
 	n.mu.Unlock()
 	s, err := server.Open(server.Options{
-		Config: cfg, FS: l.disk, Now: func() time.Time { return time.Now().Add(skew) },
-		Rand: rand.New(rand.NewPCG(w.seed, uint64(n.starts)<<8|uint64(n.address[0]))), Logger: w.logger(n), Version: "simulated",
-		URL: "http://" + n.address, Network: l.port, OnApplied: func(d cluster.AppliedCommand) { w.log.record(w, l, d) },
-		Drivers: load.Drivers{load.Rookery: w.etlDestination.Driver},
+		Config: cfg, FS: proc.disk, Now: func() time.Time { return time.Now().Add(skew) },
+		Rand: rand.New(rand.NewPCG(sim.seed, uint64(n.starts)<<8|uint64(n.address[0]))), Logger: sim.logger(n), Version: "simulated",
+		URL: "http://" + n.address, Network: proc.port, OnApplied: func(applied cluster.AppliedCommand) { sim.log.record(sim, proc, applied) },
+		Drivers: load.Drivers{load.Rookery: sim.etlDestination.Driver},
 		Sizes:   server.Sizes{JournalBytesMin: 8 << 10, JournalBytesMax: 64 << 10, SnapshotEvery: 16},
 	})
 	if err != nil {
-		close(l.ended)
+		close(proc.closed)
 		if storage.IsDiskFull(err) {
-			w.tracef("%s does not start on a full disk", n.address)
+			sim.tracef("%s does not start on a full disk", n.address)
 			pause(time.Second)
 			n.start()
 			return
 		}
-		if !l.dead.Load() {
-			w.t.Errorf("%s failed to start: %v", n.address, err)
+		if !proc.dead.Load() {
+			sim.t.Errorf("%s failed to start: %v", n.address, err)
 		}
 		return
 	}
-	l.Server = s
+	proc.Server = s
 	s.Membership().PublishAddress("http://"+n.address, n.address)
-	go func() { _ = s.Cluster().Serve(l.port) }() // returns when the port is closed
+	go func() { _ = s.Cluster().Serve(proc.port) }() // returns when the port is closed
 }
 
 // kill simulates a power cut. It ends n's process, and leaves the disk in a state that such a cut
 // could produce.
 func (n *node) kill(mode memfs.CrashMode, seed uint64, opts ...memfs.Option) {
-	l := n.current()
-	if l == nil {
+	proc := n.current()
+	if proc == nil {
 		return
 	}
-	l.die()
+	proc.die()
 	n.crash = nil
 	n.disk = n.disk.AfterCrash(mode, seed, opts...)
 	n.mu.Lock()
 	n.running = nil
 	n.mu.Unlock()
-	n.w.tracef("%s has no power, %s", n.address, mode)
-	n.w.closing.Go(l.close)
+	n.sim.tracef("%s has no power, %s", n.address, mode)
+	n.sim.closing.Go(proc.close)
 }
 
 // die marks the process as dead. Nothing that it does from now on counts.
@@ -249,26 +249,26 @@ func (p *process) close() {
 	}
 	_ = p.port.Close()
 	err := p.Close()
-	if err != nil && !p.dead.Load() && !p.node.w.model.diskFailed(p.node) {
-		p.node.w.t.Errorf("%s failed to close: %v", p.node.address, err)
+	if err != nil && !p.dead.Load() && !p.node.sim.model.diskFailed(p.node) {
+		p.node.sim.t.Errorf("%s failed to close: %v", p.node.address, err)
 	}
-	close(p.ended)
+	close(p.closed)
 }
 
 // stop shuts n's process down gracefully.
 func (n *node) stop() {
-	l := n.current()
-	if l == nil || l.Server == nil {
+	proc := n.current()
+	if proc == nil || proc.Server == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(n.w.t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(n.sim.t.Context(), 5*time.Second)
 	defer cancel()
-	l.Membership().TransferLeadership(ctx)
-	l.close()
+	proc.Membership().TransferLeadership(ctx)
+	proc.close()
 	n.mu.Lock()
 	n.running = nil
 	n.mu.Unlock()
-	n.w.tracef("%s has stopped", n.address)
+	n.sim.tracef("%s has stopped", n.address)
 }
 
 // db returns the process's open replica of the checked database, or nil.
@@ -285,23 +285,23 @@ func (p *process) db(ctx context.Context) *database.DB {
 
 // formCluster starts size nodes, joins them into a cluster, and creates the database on all of
 // them.
-func (w *world) formCluster(size int) {
+func (sim *simulation) formCluster(size int) {
 	for range size {
-		w.addNode().start()
+		sim.addNode().start()
 	}
-	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(sim.t.Context(), time.Minute)
 	defer cancel()
-	first := w.nodes[0].running
-	for _, n := range w.nodes[1:] {
+	first := sim.nodes[0].running
+	for _, n := range sim.nodes[1:] {
 		if _, err := first.Membership().ChangeMembers(ctx, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
-			w.t.Fatalf("%s failed to join: %v", n.address, err)
+			sim.t.Fatalf("%s failed to join: %v", n.address, err)
 		}
 	}
-	if _, err := first.CreateDatabase(ctx, "", w.newDatabase(dbName, size)); err != nil {
-		w.t.Fatal(err)
+	if _, err := first.CreateDatabase(ctx, "", sim.newDatabase(dbName, size)); err != nil {
+		sim.t.Fatal(err)
 	}
-	w.waitUntil("all nodes have the database", 20*time.Second, func() string {
-		for _, n := range w.nodes {
+	sim.waitUntil("all nodes have the database", 20*time.Second, func() string {
+		for _, n := range sim.nodes {
 			if n.running.db(ctx) == nil {
 				return n.address + " has not opened the database"
 			}
@@ -312,48 +312,48 @@ func (w *world) formCluster(size int) {
 
 // waitUntil polls describeProblem until it returns "". If that takes longer than limit, it fails
 // the seed with the last result.
-func (w *world) waitUntil(what string, limit time.Duration, missing func() string) {
-	w.t.Helper()
+func (sim *simulation) waitUntil(description string, limit time.Duration, describeProblem func() string) {
+	sim.t.Helper()
 	for end := time.Now().Add(limit); ; {
-		problem := missing()
+		problem := describeProblem()
 		if problem == "" {
 			return
 		}
 		if time.Now().After(end) {
-			w.t.Fatalf("%stimed out after %v waiting until %s: %s", w.stagePrefix(), limit, what, problem)
+			sim.t.Fatalf("%stimed out after %v waiting until %s: %s", sim.stagePrefix(), limit, description, problem)
 		}
 		pause(100 * time.Millisecond)
 	}
 }
 
 // pause advances virtual time by duration.
-func pause(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // virtual time
+func pause(duration time.Duration) { time.Sleep(duration) } //nolint:forbidigo // virtual time
 
 // close stops all nodes, and waits for their goroutines.
-func (w *world) close() {
-	for _, n := range w.nodes {
-		if l := n.current(); l != nil {
-			l.dead.Store(true)
-			l.close()
+func (sim *simulation) close() {
+	for _, n := range sim.nodes {
+		if proc := n.current(); proc != nil {
+			proc.dead.Store(true)
+			proc.close()
 		}
 	}
-	w.closing.Wait()
+	sim.closing.Wait()
 }
 
 // logger returns the logger for a node. It discards everything unless the flag -tell is set.
-func (w *world) logger(n *node) *slog.Logger {
-	if !*tellFlag {
+func (sim *simulation) logger(n *node) *slog.Logger {
+	if !*printTraceFlag {
 		return slog.New(slog.DiscardHandler)
 	}
-	return slog.New(traceHandler{w: w, node: n.address, min: slog.LevelDebug})
+	return slog.New(traceHandler{sim: sim, node: n.address, min: slog.LevelDebug})
 }
 
 // traceHandler is a slog.Handler that writes a node's log to the trace.
 type traceHandler struct {
-	w    *world
-	node string
-	min  slog.Level
-	with []slog.Attr
+	sim   *simulation
+	node  string
+	min   slog.Level
+	attrs []slog.Attr
 }
 
 func (h traceHandler) Enabled(_ context.Context, level slog.Level) bool { return level >= h.min }
@@ -364,12 +364,12 @@ func (h traceHandler) Handle(_ context.Context, r slog.Record) error {
 		fmt.Fprintf(&b, " %s=%v", a.Key, a.Value)
 		return true
 	})
-	h.w.tracef("%s: %s%s", h.node, r.Message, b.String())
+	h.sim.tracef("%s: %s%s", h.node, r.Message, b.String())
 	return nil
 }
 
 func (h traceHandler) WithAttrs(list []slog.Attr) slog.Handler {
-	h.with = append(slices.Clip(h.with), list...)
+	h.attrs = append(slices.Clip(h.attrs), list...)
 	return h
 }
 
@@ -378,46 +378,46 @@ func (h traceHandler) WithGroup(string) slog.Handler { return h }
 // logChecker verifies that all nodes apply the same Raft log, and that no proposal is applied
 // twice.
 type logChecker struct {
-	mu      sync.Mutex
-	entries map[uint64]string // the entry at each index
-	tickets map[uint64]uint64 // the index at which each proposal was applied
-	seen    map[string]int    // coverage counts, such as commands by type
-	cluster string
+	mu        sync.Mutex
+	entries   map[uint64]string // the entry at each index
+	tickets   map[uint64]uint64 // the index at which each proposal was applied
+	coverage  map[string]int    // coverage counts, such as commands by type
+	clusterID string
 }
 
 // record compares an applied entry with what other nodes applied at the same index.
-func (c *logChecker) record(w *world, l *process, d cluster.AppliedCommand) {
-	if l.dead.Load() {
+func (c *logChecker) record(sim *simulation, proc *process, applied cluster.AppliedCommand) {
+	if proc.dead.Load() {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries == nil {
-		c.entries, c.tickets, c.seen, c.cluster = map[uint64]string{}, map[uint64]uint64{}, map[string]int{}, d.ClusterID
+		c.entries, c.tickets, c.coverage, c.clusterID = map[uint64]string{}, map[uint64]uint64{}, map[string]int{}, applied.ClusterID
 	}
-	if d.ClusterID != c.cluster {
+	if applied.ClusterID != c.clusterID {
 		return // from a node that has not joined yet
 	}
-	command, err := json.Marshal(d.Command)
+	command, err := json.Marshal(applied.Command)
 	if err != nil {
-		w.t.Error(err)
+		sim.t.Error(err)
 	}
-	if errors.As(d.Err, new(*values.TransactionConflictError)) {
+	if errors.As(applied.Err, new(*values.TransactionConflictError)) {
 		// a node that replays its log after a restart does not recompute this error; the register
 		// history checks it
-		d.Err = nil
+		applied.Err = nil
 	}
-	text := fmt.Sprintf("%d %s %s %v", d.Term, d.Command.Type(), command, d.Err)
-	if before, ok := c.entries[d.Index]; ok && before != text {
-		w.t.Errorf("entry %d is\n%s\non %s, and elsewhere\n%s", d.Index, text, l.node.address, before)
+	text := fmt.Sprintf("%d %s %s %v", applied.Term, applied.Command.Type(), command, applied.Err)
+	if previous, ok := c.entries[applied.Index]; ok && previous != text {
+		sim.t.Errorf("entry %d is\n%s\non %s, and elsewhere\n%s", applied.Index, text, proc.node.address, previous)
 	}
-	c.entries[d.Index] = text
-	if before, ok := c.tickets[d.Ticket]; ok && before != d.Index {
-		w.t.Errorf("one %s was applied at entry %d and at %d", d.Command.Type(), before, d.Index)
+	c.entries[applied.Index] = text
+	if previous, ok := c.tickets[applied.Ticket]; ok && previous != applied.Index {
+		sim.t.Errorf("one %s was applied at entry %d and at %d", applied.Command.Type(), previous, applied.Index)
 	}
-	c.tickets[d.Ticket] = d.Index
-	if d.Err == nil {
-		c.seen[d.Command.Type()]++
+	c.tickets[applied.Ticket] = applied.Index
+	if applied.Err == nil {
+		c.coverage[applied.Command.Type()]++
 	}
 }
 

@@ -23,32 +23,32 @@ func must(t *testing.T, err error) {
 }
 
 // await polls cond until it returns true. It fails the test on a timeout.
-func await(t *testing.T, what string, cond func() bool) {
+func await(t *testing.T, description string, cond func() bool) {
 	t.Helper()
 	for timeout := time.After(outside.WaitTimeout); !cond(); {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-timeout:
-			t.Fatalf("timed out waiting until %s", what)
+			t.Fatalf("timed out waiting until %s", description)
 		}
 	}
 }
 
-func put(t *testing.T, to objstore.Target, name string, b []byte) error {
+func putBytes(t *testing.T, target objstore.Target, name string, b []byte) error {
 	t.Helper()
-	return to.Put(t.Context(), name, objstore.Bytes(b), time.Time{})
+	return target.Put(t.Context(), name, objstore.Bytes(b), time.Time{})
 }
 
-func wantFile(t *testing.T, to objstore.Target, name string, want []byte) {
+func wantFile(t *testing.T, target objstore.Target, name string, want []byte) {
 	t.Helper()
-	if got, err := objstore.ReadAll(t.Context(), to, name); err != nil || !bytes.Equal(got, want) {
+	if got, err := objstore.ReadAll(t.Context(), target, name); err != nil || !bytes.Equal(got, want) {
 		t.Fatalf("reading %s returned %d bytes, %v; want the %d bytes that were written", name, len(got), err, len(want))
 	}
 }
 
-func list(t *testing.T, to objstore.Target) (names []string, err error) {
+func listNames(t *testing.T, target objstore.Target) (names []string, err error) {
 	t.Helper()
-	for o, err := range to.List(t.Context(), "") {
+	for o, err := range target.List(t.Context(), "") {
 		if err != nil {
 			return nil, err
 		}

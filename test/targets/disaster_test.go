@@ -49,14 +49,14 @@ func startNode(t *testing.T, settings ...string) *node {
 
 // mustRequest sends a request such as "GET /databases" that must succeed, and returns the response
 // body. body is either bytes, or a value to encode as JSON.
-func (n *node) ok(request string, body any) []byte {
+func (n *node) mustRequest(request string, body any) []byte {
 	n.t.Helper()
-	sent, raw := body.([]byte)
-	if !raw && body != nil {
-		sent, _ = json.Marshal(body)
+	payload, isRaw := body.([]byte)
+	if !isRaw && body != nil {
+		payload, _ = json.Marshal(body)
 	}
 	method, path, _ := strings.Cut(request, " ")
-	req, err := http.NewRequestWithContext(n.t.Context(), method, n.url+path, bytes.NewReader(sent))
+	req, err := http.NewRequestWithContext(n.t.Context(), method, n.url+path, bytes.NewReader(payload))
 	must(n.t, err)
 	resp, err := httpClient().Do(req)
 	must(n.t, err)
@@ -80,7 +80,7 @@ func (n *node) awaitOperation(scope string, response []byte) {
 	n.t.Helper()
 	id := decode[struct{ OperationID int64 }](n.t, response).OperationID
 	await(n.t, "the operation has ended", func() bool {
-		response = n.ok(fmt.Sprintf("GET %s/operations/state?id=%d", scope, id), nil)
+		response = n.mustRequest(fmt.Sprintf("GET %s/operations/state?id=%d", scope, id), nil)
 		return decode[struct{ Status string }](n.t, response).Status != "InProgress"
 	})
 	if decode[struct{ Status string }](n.t, response).Status != "Completed" {
@@ -89,7 +89,7 @@ func (n *node) awaitOperation(scope string, response []byte) {
 }
 
 // documents returns the IDs and names of all documents.
-func (n *node) documents(database string) (all []string) {
+func (n *node) documents(database string) (entries []string) {
 	n.t.Helper()
 	type document struct {
 		Name     string
@@ -97,11 +97,11 @@ func (n *node) documents(database string) (all []string) {
 			ID string `json:"@id"`
 		} `json:"@metadata"`
 	}
-	for _, d := range decode[struct{ Results []document }](n.t, n.ok("GET /databases/"+database+"/docs?pageSize=1000", nil)).Results {
-		all = append(all, d.Metadata.ID+"="+d.Name)
+	for _, d := range decode[struct{ Results []document }](n.t, n.mustRequest("GET /databases/"+database+"/docs?pageSize=1000", nil)).Results {
+		entries = append(entries, d.Metadata.ID+"="+d.Name)
 	}
-	slices.Sort(all)
-	return all
+	slices.Sort(entries)
+	return entries
 }
 
 func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
@@ -122,13 +122,13 @@ func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 			second := startNode(t)
 			for name, settings := range (object{"S3": s3, "Azure": azure, "Sftp": sftp}) {
 				second.awaitOperation("",
-					second.ok("POST /admin/restore/database", object{
+					second.mustRequest("POST /admin/restore/database", object{
 						"Type": name, "DatabaseName": name, "Settings": settings, "BackupEncryptionSettings": encryption,
 					}))
 				if got := second.documents(name); !slices.Equal(got, want) {
 					t.Errorf("documents restored from %s = %q, want %q", name, got, want)
 				}
-				if !bytes.Equal(second.ok("GET /databases/"+name+"/attachments?id=users/0&name=film", nil), attachment) {
+				if !bytes.Equal(second.mustRequest("GET /databases/"+name+"/attachments?id=users/0&name=film", nil), attachment) {
 					t.Errorf("the attachment from %s differs", name)
 				}
 			}
@@ -143,36 +143,38 @@ func (n *node) backUp(definition object, attachment []byte) {
 	const shop = "/databases/Shop"
 	write := func(from int, name string) {
 		for i := range 20 {
-			n.ok(fmt.Sprintf("PUT %s/docs?id=users/%d", shop, from+i), object{"Name": name, "@metadata": object{"@collection": "Users"}})
+			n.mustRequest(fmt.Sprintf("PUT %s/docs?id=users/%d", shop, from+i), object{"Name": name, "@metadata": object{"@collection": "Users"}})
 		}
 	}
-	n.ok("PUT /admin/databases?name=Shop", object{"DatabaseName": "Shop"})
+	n.mustRequest("PUT /admin/databases?name=Shop", object{"DatabaseName": "Shop"})
 	write(0, "first")
-	n.ok("PUT "+shop+"/attachments?id=users/0&name=film", attachment)
-	id := decode[struct{ TaskID int64 }](n.t, n.ok("POST "+shop+"/admin/periodic-backup", definition)).TaskID
-	run := fmt.Sprintf("POST %s/admin/backup/database?taskId=%d&isFullBackup=", shop, id)
-	n.awaitOperation(shop, n.ok(run+"true", nil))
+	n.mustRequest("PUT "+shop+"/attachments?id=users/0&name=film", attachment)
+	id := decode[struct{ TaskID int64 }](n.t, n.mustRequest("POST "+shop+"/admin/periodic-backup", definition)).TaskID
+	runRequest := fmt.Sprintf("POST %s/admin/backup/database?taskId=%d&isFullBackup=", shop, id)
+	n.awaitOperation(shop, n.mustRequest(runRequest+"true", nil))
 	write(10, "second")
-	n.ok("DELETE "+shop+"/docs?id=users/1", nil)
-	n.awaitOperation(shop, n.ok(run+"false", nil))
+	n.mustRequest("DELETE "+shop+"/docs?id=users/1", nil)
+	n.awaitOperation(shop, n.mustRequest(runRequest+"false", nil))
 	if definition["Continuous"] == true {
 		write(25, "third")
 		written := time.Now()
 		// changes nothing, but is a later commit
-		n.ok("PUT "+shop+"/docs?id=users/44", object{"Name": "third", "@metadata": object{"@collection": "Users"}})
+		n.mustRequest("PUT "+shop+"/docs?id=users/44", object{"Name": "third", "@metadata": object{"@collection": "Users"}})
 		await(n.t, "the log has reached all targets", func() bool {
-			type reach struct{ RestorableUntil time.Time }
-			targets := decode[struct{ Tasks []struct{ Targets []reach } }](n.t, n.ok("GET "+shop+"/admin/backups", nil)).Tasks[0].Targets
-			return len(targets) == 3 && !slices.ContainsFunc(targets, func(r reach) bool { return r.RestorableUntil.Before(written) })
+			type targetStatus struct{ RestorableUntil time.Time }
+			targets := decode[struct {
+				Tasks []struct{ Targets []targetStatus }
+			}](n.t, n.mustRequest("GET "+shop+"/admin/backups", nil)).Tasks[0].Targets
+			return len(targets) == 3 && !slices.ContainsFunc(targets, func(r targetStatus) bool { return r.RestorableUntil.Before(written) })
 		})
 	}
-	wantNoSecret(n.t, string(n.ok("GET "+shop+"/admin/backups", nil))+string(n.ok("GET /admin/databases?name=Shop", nil)))
+	wantNoSecret(n.t, string(n.mustRequest("GET "+shop+"/admin/backups", nil))+string(n.mustRequest("GET /admin/databases?name=Shop", nil)))
 }
 
-func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
+func TestServer_LocksBackupsUsingSecretWithoutDeletePermission(t *testing.T) {
 	s3Server.newDestination(t)
-	d, secrets := newBucketWith(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), t.TempDir()
-	role := assumeRole(t, d, "s3:PutObject", "s3:PutObjectRetention", "s3:GetObject", "s3:ListBucket", "s3:AbortMultipartUpload").S3
+	dest, secrets := newBucketWithOptions(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), t.TempDir()
+	role := assumeRole(t, dest, "s3:PutObject", "s3:PutObjectRetention", "s3:GetObject", "s3:ListBucket", "s3:AbortMultipartUpload").S3
 	text, _ := json.Marshal(object{"AwsAccessKey": role.AwsAccessKey, "AwsSecretKey": role.AwsSecretKey, "AwsSessionToken": role.AwsSessionToken})
 	must(t, os.Mkdir(secrets+"/backup", 0o700))
 	must(t, os.WriteFile(secrets+"/backup/s3", text, 0o600))
@@ -182,13 +184,13 @@ func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
 			CustomServerURL: role.CustomServerURL, BucketName: role.BucketName, RemoteFolderName: role.RemoteFolderName, SecretName: "backup/s3",
 		},
 	}, []byte("x"))
-	to := open(t, options(), d)
-	names, err := list(t, to)
+	target := openTarget(t, testOptions(), dest)
+	names, err := listNames(t, target)
 	if err != nil || len(names) == 0 {
 		t.Fatalf("List() = %q, %v; want some files", names, err)
 	}
 	for _, name := range names {
-		if err := to.Remove(t.Context(), name); err == nil && strings.Contains(name, ".ravendb-") {
+		if err := target.Remove(t.Context(), name); err == nil && strings.Contains(name, ".ravendb-") {
 			t.Errorf("Remove(%s) succeeded, want the file to be locked", name)
 		}
 	}
@@ -197,7 +199,7 @@ func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
 func TestServer_ShowsTheHostKeyWhenATargetIsTested(t *testing.T) {
 	s := sftpServer.newDestination(t).SFTP
 	s.HostKeyFingerprint = ""
-	if response := startNode(t).ok("POST /admin/backups/test", object{"SftpSettings": s}); !strings.Contains(fmt.Sprint(decode[any](t, response)), hostKey.fingerprint()) {
+	if response := startNode(t).mustRequest("POST /admin/backups/test", object{"SftpSettings": s}); !strings.Contains(fmt.Sprint(decode[any](t, response)), hostKey.fingerprint()) {
 		t.Errorf("%s", response)
 	}
 }

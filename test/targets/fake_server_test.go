@@ -24,10 +24,10 @@ func newFakeServer(t *testing.T, handler http.HandlerFunc) (bucket, container ob
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	return destinationsAt(server.URL)
+	return newDestinations(server.URL)
 }
 
-func destinationsAt(url string) (bucket, container objstore.Destination) {
+func newDestinations(url string) (bucket, container objstore.Destination) {
 	bucket.S3 = &objstore.S3Settings{CustomServerURL: url, BucketName: "bucket", AwsRegionName: "here", AwsAccessKey: s3User, AwsSecretKey: s3Secret}
 	container.Azure = &objstore.AzureSettings{CustomServerURL: url, AccountName: azureAccount, StorageContainer: "box", SasToken: "sv=1&sig=hunter2"}
 	return bucket, container
@@ -37,14 +37,14 @@ func TestTargets_ObeyConnectionPolicy(t *testing.T) {
 	bucket, container := newFakeServer(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a request arrived, want the connection policy to block it")
 	})
-	o := options()
-	o.Policy.AllowLoopback = false
-	for _, d := range []objstore.Destination{bucket, container, passwordServer(t, new(atomic.Int32))} {
-		wantError[*egress.RefusedError](t, put(t, open(t, o, d), "file", nil), "Outgoing.AllowLoopback")
+	opts := testOptions()
+	opts.Policy.AllowLoopback = false
+	for _, dest := range []objstore.Destination{bucket, container, startPasswordServer(t, new(atomic.Int32))} {
+		wantError[*egress.RefusedError](t, putBytes(t, openTarget(t, opts, dest), "file", nil), "Outgoing.AllowLoopback")
 	}
 }
 
-func TestTargets_TakeNoCredentialsFromTheEnvironment(t *testing.T) {
+func TestTargets_IgnoreEnvironmentCredentials(t *testing.T) {
 	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "MINIO_ROOT_USER", "AZURE_STORAGE_KEY"} {
 		t.Setenv(name, "ambient")
 	}
@@ -54,15 +54,15 @@ func TestTargets_TakeNoCredentialsFromTheEnvironment(t *testing.T) {
 		}
 		w.WriteHeader(http.StatusForbidden)
 	})
-	for _, d := range []objstore.Destination{bucket, container} {
-		wantError[*objstore.RefusedError](t, put(t, open(t, options(), d), "file", nil))
+	for _, dest := range []objstore.Destination{bucket, container} {
+		wantError[*objstore.RefusedError](t, putBytes(t, openTarget(t, testOptions(), dest), "file", nil))
 	}
 	bucket.S3.AwsAccessKey, bucket.S3.AwsSecretKey = "", ""
-	_, err := options().Open(t.Context(), bucket)
+	_, err := testOptions().Open(t.Context(), bucket)
 	wantError[*objstore.InvalidError](t, err, "AwsAccessKey is required")
 }
 
-func TestTargets_FollowNoRedirectAndQuoteNoPage(t *testing.T) {
+func TestTargets_DoNotFollowRedirectsOrQuoteResponseBody(t *testing.T) {
 	bucket, container := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/elsewhere" {
 			t.Error("the redirect was followed")
@@ -71,8 +71,8 @@ func TestTargets_FollowNoRedirectAndQuoteNoPage(t *testing.T) {
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		fmt.Fprint(w, "a page with hunter2")
 	})
-	for _, d := range []objstore.Destination{bucket, container} {
-		_, err := list(t, open(t, options(), d))
+	for _, dest := range []objstore.Destination{bucket, container} {
+		_, err := listNames(t, openTarget(t, testOptions(), dest))
 		wantError[*objstore.RefusedError](t, err, "HTTP status 307", "CustomServerUrl")
 	}
 }
@@ -82,13 +82,13 @@ func TestTargets_CheckCertificates(t *testing.T) {
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()
 	defer server.Close()
-	bucket, container := destinationsAt(server.URL)
-	for _, d := range []objstore.Destination{bucket, container} {
-		o := options()
-		o.RootCAs = x509.NewCertPool()
-		wantError[*objstore.InvalidError](t, put(t, open(t, o, d), "file", nil), "not trusted")
-		o.RootCAs.AddCert(server.Certificate())
-		wantError[*objstore.RefusedError](t, put(t, open(t, o, d), "file", nil), "Check")
+	bucket, container := newDestinations(server.URL)
+	for _, dest := range []objstore.Destination{bucket, container} {
+		opts := testOptions()
+		opts.RootCAs = x509.NewCertPool()
+		wantError[*objstore.InvalidError](t, putBytes(t, openTarget(t, opts, dest), "file", nil), "not trusted")
+		opts.RootCAs.AddCert(server.Certificate())
+		wantError[*objstore.RefusedError](t, putBytes(t, openTarget(t, opts, dest), "file", nil), "Check")
 	}
 }
 
@@ -101,10 +101,10 @@ func TestTargets_ReportUnavailableServer(t *testing.T) {
 		w.Header().Set("Connection", "close")
 		w.WriteHeader(http.StatusServiceUnavailable)
 	})
-	o := options()
-	o.Backoff.Attempts = 2
-	for _, d := range []objstore.Destination{bucket, container} {
-		wantError[*objstore.UnavailableError](t, put(t, open(t, o, d), "file", nil), "after 2 attempts: the connection was lost")
+	opts := testOptions()
+	opts.Backoff.Attempts = 2
+	for _, dest := range []objstore.Destination{bucket, container} {
+		wantError[*objstore.UnavailableError](t, putBytes(t, openTarget(t, opts, dest), "file", nil), "after 2 attempts: the connection was lost")
 	}
 }
 
@@ -113,13 +113,13 @@ func TestGet_RefusesAServerThatIgnoresRanges(t *testing.T) {
 		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 		fmt.Fprint(w, "the whole file")
 	})
-	for _, d := range []objstore.Destination{bucket, container} {
-		_, err := open(t, options(), d).Get(t.Context(), "file", 4, 5)
+	for _, dest := range []objstore.Destination{bucket, container} {
+		_, err := openTarget(t, testOptions(), dest).Get(t.Context(), "file", 4, 5)
 		wantError[*objstore.InvalidError](t, err, "range")
 	}
 }
 
-func TestS3_PutsWhereConditionsAreNotImplemented(t *testing.T) {
+func TestS3_PutFallsBackWithoutConditionalWrites(t *testing.T) {
 	var refused, stored atomic.Int32
 	bucket, _ := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		switch body, _ := io.ReadAll(r.Body); {
@@ -133,9 +133,9 @@ func TestS3_PutsWhereConditionsAreNotImplemented(t *testing.T) {
 			stored.Add(1)
 		}
 	})
-	to := open(t, options(), bucket)
-	must(t, put(t, to, "a", []byte("content")))
-	must(t, put(t, to, "b", []byte("content")))
+	target := openTarget(t, testOptions(), bucket)
+	must(t, putBytes(t, target, "a", []byte("content")))
+	must(t, putBytes(t, target, "b", []byte("content")))
 	if refused.Load() != 1 || stored.Load() != 2 {
 		t.Errorf("%d refused and %d stored, want 1 and 2", refused.Load(), stored.Load())
 	}
@@ -156,7 +156,7 @@ func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 			fmt.Fprintf(w, "<R>"+upload+upload+"</R>", "a.ravendb-full-backup", "old", 2001, "b.ravendb-full-backup", "recent", 2003)
 		}
 	})
-	must(t, open(t, options(), bucket).Sweep(t.Context(), time.Date(2002, 1, 1, 0, 0, 0, 0, time.UTC)))
+	must(t, openTarget(t, testOptions(), bucket).Sweep(t.Context(), time.Date(2002, 1, 1, 0, 0, 0, 0, time.UTC)))
 	if len(aborted) != 1 || <-aborted != "old" {
 		t.Error("want only the old upload aborted")
 	}
@@ -164,7 +164,7 @@ func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 
 // This needs a fake, because Azurite has no immutability policies, and its listings have large
 // pages.
-func TestAzure_LocksAndPages(t *testing.T) {
+func TestAzure_LocksFilesAndPaginatesListings(t *testing.T) {
 	var locks atomic.Int32
 	const until = "Thu, 01 Jan 2099 00:00:00 GMT"
 	_, container := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
@@ -187,17 +187,17 @@ func TestAzure_LocksAndPages(t *testing.T) {
 			fmt.Fprintf(w, page, "second", "")
 		}
 	})
-	o := options()
-	o.PartBytes = 4
-	to := open(t, o, container)
+	opts := testOptions()
+	opts.PartBytes = 4
+	target := openTarget(t, opts, container)
 	for _, content := range []string{"one", "two blocks"} {
-		must(t, to.Put(t.Context(), "file", objstore.Bytes([]byte(content)), time.Date(2099, 1, 1, 1, 0, 0, 0, time.FixedZone("", 3600))))
+		must(t, target.Put(t.Context(), "file", objstore.Bytes([]byte(content)), time.Date(2099, 1, 1, 1, 0, 0, 0, time.FixedZone("", 3600))))
 	}
 	if locks.Load() != 2 {
 		t.Errorf("%d files were locked, want 2", locks.Load())
 	}
-	wantError[*objstore.RefusedError](t, to.Remove(t.Context(), "locked"), "locked until 2099")
-	if names, err := list(t, to); err != nil || !slices.Equal(names, []string{"first", "second"}) {
+	wantError[*objstore.RefusedError](t, target.Remove(t.Context(), "locked"), "locked until 2099")
+	if names, err := listNames(t, target); err != nil || !slices.Equal(names, []string{"first", "second"}) {
 		t.Errorf("List() = %q, %v; want first and second", names, err)
 	}
 }

@@ -16,17 +16,17 @@ func newProxy(t *testing.T, s *server) proxy {
 }
 
 // route returns a copy of dest that connects through the proxy.
-func (p proxy) route(d objstore.Destination) objstore.Destination {
+func (p proxy) route(dest objstore.Destination) objstore.Destination {
 	switch {
-	case d.S3 != nil:
-		d.S3 = new(*d.S3)
-		d.S3.CustomServerURL = "http://" + p.Address
-	case d.Azure != nil:
-		d.Azure = new(*d.Azure)
-		d.Azure.CustomServerURL = strings.Replace(d.Azure.CustomServerURL, p.Server, p.Address, 1)
+	case dest.S3 != nil:
+		dest.S3 = new(*dest.S3)
+		dest.S3.CustomServerURL = "http://" + p.Address
+	case dest.Azure != nil:
+		dest.Azure = new(*dest.Azure)
+		dest.Azure.CustomServerURL = strings.Replace(dest.Azure.CustomServerURL, p.Server, p.Address, 1)
 	default:
-		d.SFTP = new(*d.SFTP)
-		d.SFTP.Port = portOf(p.Address)
+		dest.SFTP = new(*dest.SFTP)
+		dest.SFTP.Port = addressPort(p.Address)
 	}
-	return d
+	return dest
 }

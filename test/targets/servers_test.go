@@ -32,16 +32,16 @@ const s3User, s3Secret, azureAccount = "rookery", "not-a-real-secret", "rookery"
 
 var azureKey = base64.StdEncoding.EncodeToString([]byte("not a real key either"))
 
-func options() objstore.Options {
-	return objstore.Options{Connect: remote.Connect, Policy: outside.LoopbackOnly(), Backoff: objstore.Backoff{First: 5 * time.Millisecond}}
+func testOptions() objstore.Options {
+	return objstore.Options{Connect: remote.Connect, Policy: outside.LoopbackOnly(), Backoff: objstore.Backoff{FirstDelay: 5 * time.Millisecond}}
 }
 
-func open(t *testing.T, o objstore.Options, d objstore.Destination) objstore.Target {
+func openTarget(t *testing.T, opts objstore.Options, dest objstore.Destination) objstore.Target {
 	t.Helper()
-	to, err := o.Open(t.Context(), d)
+	target, err := opts.Open(t.Context(), dest)
 	must(t, err)
-	t.Cleanup(func() { to.Close() })
-	return to
+	t.Cleanup(func() { target.Close() })
+	return target
 }
 
 // server is one of the real servers.
@@ -65,7 +65,7 @@ func TestMain(m *testing.M) {
 }
 
 // forEachServer runs a test against all three servers in parallel.
-func eachServer(t *testing.T, test func(t *testing.T, s *server)) {
+func forEachServer(t *testing.T, test func(t *testing.T, s *server)) {
 	t.Helper()
 	for _, s := range servers {
 		t.Run(s.Name, func(t *testing.T) {
@@ -85,7 +85,7 @@ func (s *server) newDestination(t *testing.T) objstore.Destination {
 	return s.create(t, s.Address(t))
 }
 
-func program(name string, env []string, args ...string) *exec.Cmd {
+func serverCommand(name string, env []string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(os.Getenv("ROOKERY_TARGETS"), name), args...)
 	cmd.Env = append(env, "PATH="+os.Getenv("PATH"))
 	return cmd
@@ -93,7 +93,7 @@ func program(name string, env []string, args ...string) *exec.Cmd {
 
 func minioCommand(_ *testing.T, dir, port string) *exec.Cmd {
 	env := []string{"HOME=" + dir, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_ROOT_USER=" + s3User, "MINIO_ROOT_PASSWORD=" + s3Secret}
-	return program("minio", env, "server", "--quiet", "--address", "127.0.0.1:"+port, dir+"/data")
+	return serverCommand("minio", env, "server", "--quiet", "--address", "127.0.0.1:"+port, dir+"/data")
 }
 
 func s3Client(t *testing.T, address string) *minio.Core {
@@ -105,25 +105,25 @@ func s3Client(t *testing.T, address string) *minio.Core {
 	return c
 }
 
-func newName() string { return strings.ToLower(rand.Text()) }
+func randomName() string { return strings.ToLower(rand.Text()) }
 
 func newBucket(t *testing.T, address string) objstore.Destination {
 	t.Helper()
-	return newBucketWith(t, address, minio.MakeBucketOptions{})
+	return newBucketWithOptions(t, address, minio.MakeBucketOptions{})
 }
 
-func newBucketWith(t *testing.T, address string, o minio.MakeBucketOptions) objstore.Destination {
+func newBucketWithOptions(t *testing.T, address string, opts minio.MakeBucketOptions) objstore.Destination {
 	t.Helper()
-	name, client := newName(), s3Client(t, address)
+	name, client := randomName(), s3Client(t, address)
 	// MinIO listens before it is ready
-	await(t, "MinIO creates a bucket", func() bool { return client.MakeBucket(t.Context(), name, o) == nil })
+	await(t, "MinIO creates a bucket", func() bool { return client.MakeBucket(t.Context(), name, opts) == nil })
 	return objstore.Destination{S3: &objstore.S3Settings{
 		CustomServerURL: "http://" + address, BucketName: name, RemoteFolderName: "my backups/é", AwsAccessKey: s3User, AwsSecretKey: s3Secret,
 	}}
 }
 
 func azuriteCommand(_ *testing.T, dir, port string) *exec.Cmd {
-	cmd := program("azurite-blob", []string{"AZURITE_ACCOUNTS=" + azureAccount + ":" + azureKey},
+	cmd := serverCommand("azurite-blob", []string{"AZURITE_ACCOUNTS=" + azureAccount + ":" + azureKey},
 		"--silent", "--disableTelemetry", "--skipApiVersionCheck", "--location", dir, "--blobHost", "127.0.0.1", "--blobPort", port)
 	cmd.Dir = dir
 	return cmd
@@ -133,7 +133,7 @@ func newContainer(t *testing.T, address string) objstore.Destination {
 	t.Helper()
 	s := &objstore.AzureSettings{
 		CustomServerURL: "http://" + address + "/" + azureAccount, AccountName: azureAccount, AccountKey: azureKey,
-		StorageContainer: newName(), RemoteFolderName: "my backups/é",
+		StorageContainer: randomName(), RemoteFolderName: "my backups/é",
 	}
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
 	must(t, err)
@@ -185,23 +185,23 @@ func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
 	} {
 		args = append(args, "-o", option)
 	}
-	if lenient := []string{"-o", "PerSourcePenalties=no"}; program("sshd", nil, append(append(lenient, "-t"), args...)...).Run() == nil {
+	if lenient := []string{"-o", "PerSourcePenalties=no"}; serverCommand("sshd", nil, append(append(lenient, "-t"), args...)...).Run() == nil {
 		args = append(args, lenient...) // since version 9.8, sshd blocks an address whose connections keep breaking
 	}
-	return program("sshd", nil, args...)
+	return serverCommand("sshd", nil, args...)
 }
 
 func newRemoteFolder(t *testing.T, address string) objstore.Destination {
 	t.Helper()
-	me, err := user.Current()
+	currentUser, err := user.Current()
 	must(t, err)
 	return objstore.Destination{SFTP: &objstore.SFTPSettings{
-		Host: "127.0.0.1", Port: portOf(address), UserName: me.Username, PrivateKey: userKey.text, HostKeyFingerprint: hostKey.fingerprint(),
+		Host: "127.0.0.1", Port: addressPort(address), UserName: currentUser.Username, PrivateKey: userKey.text, HostKeyFingerprint: hostKey.fingerprint(),
 		RemoteFolderName: t.TempDir() + "/my backups/é",
 	}}
 }
 
-func portOf(address string) int {
+func addressPort(address string) int {
 	port, _ := strconv.Atoi(address[strings.LastIndexByte(address, ':')+1:])
 	return port
 }

@@ -16,39 +16,39 @@ import (
 )
 
 func TestSFTP_SignsInWithKeys(t *testing.T) {
-	d := sftpServer.newDestination(t)
-	try := func(change func(*objstore.SFTPSettings)) error {
-		s := *d.SFTP
+	dest := sftpServer.newDestination(t)
+	tryPut := func(change func(*objstore.SFTPSettings)) error {
+		s := *dest.SFTP
 		change(&s)
-		return put(t, open(t, options(), objstore.Destination{SFTP: &s}), "file", nil)
+		return putBytes(t, openTarget(t, testOptions(), objstore.Destination{SFTP: &s}), "file", nil)
 	}
 	other := newEd25519Key()
 
 	// Any of the host's keys may be pinned, and one match among several pinned keys is enough.
-	must(t, try(func(s *objstore.SFTPSettings) {
+	must(t, tryPut(func(s *objstore.SFTPSettings) {
 		s.HostKeyFingerprint = other.fingerprint() + ", " + secondHostKey.fingerprint()
 	}))
-	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = other.fingerprint() }),
+	wantError[*objstore.InvalidError](t, tryPut(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = other.fingerprint() }),
 		hostKey.fingerprint(), secondHostKey.fingerprint(), other.fingerprint(), "Another server")
-	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = "" }),
+	wantError[*objstore.InvalidError](t, tryPut(func(s *objstore.SFTPSettings) { s.HostKeyFingerprint = "" }),
 		hostKey.fingerprint(), "set SftpSettings.HostKeyFingerprint")
 
-	wantError[*objstore.RefusedError](t, try(func(s *objstore.SFTPSettings) { s.PrivateKey = other.text }), "sign in", "PrivateKey")
-	wantError[*objstore.InvalidError](t, try(func(s *objstore.SFTPSettings) { s.PrivateKey = "hunter2" }), "text of a private key file")
+	wantError[*objstore.RefusedError](t, tryPut(func(s *objstore.SFTPSettings) { s.PrivateKey = other.text }), "sign in", "PrivateKey")
+	wantError[*objstore.InvalidError](t, tryPut(func(s *objstore.SFTPSettings) { s.PrivateKey = "hunter2" }), "text of a private key file")
 	block, err := ssh.MarshalPrivateKeyWithPassphrase(userKey.private, "", []byte("hunter2"))
 	must(t, err)
-	d.SFTP.PrivateKey = string(pem.EncodeToMemory(block))
-	must(t, try(func(s *objstore.SFTPSettings) { s.PrivateKeyPassphrase = "hunter2" }))
-	wantError[*objstore.InvalidError](t, try(func(*objstore.SFTPSettings) {}), "PrivateKeyPassphrase")
+	dest.SFTP.PrivateKey = string(pem.EncodeToMemory(block))
+	must(t, tryPut(func(s *objstore.SFTPSettings) { s.PrivateKeyPassphrase = "hunter2" }))
+	wantError[*objstore.InvalidError](t, tryPut(func(*objstore.SFTPSettings) {}), "PrivateKeyPassphrase")
 }
 
 // startPasswordServer starts an in-process SFTP server, because OpenSSH accepts only the passwords
 // of real accounts. This server has no fsync, and its rename overwrites existing files. attempts
 // counts the passwords that it receives.
-func passwordServer(t *testing.T, passwords *atomic.Int32) objstore.Destination {
+func startPasswordServer(t *testing.T, attempts *atomic.Int32) objstore.Destination {
 	t.Helper()
 	config := &ssh.ServerConfig{PasswordCallback: func(_ ssh.ConnMetadata, password []byte) (*ssh.Permissions, error) {
-		if passwords.Add(1); string(password) != "hunter2" {
+		if attempts.Add(1); string(password) != "hunter2" {
 			return nil, errors.New("wrong")
 		}
 		return nil, nil
@@ -61,7 +61,7 @@ func passwordServer(t *testing.T, passwords *atomic.Int32) objstore.Destination 
 		}
 	}()
 	return objstore.Destination{SFTP: &objstore.SFTPSettings{
-		Host: "127.0.0.1", Port: portOf(l.Addr().String()), UserName: "ada", Password: "hunter2",
+		Host: "127.0.0.1", Port: addressPort(l.Addr().String()), UserName: "ada", Password: "hunter2",
 		HostKeyFingerprint: secondHostKey.fingerprint(), RemoteFolderName: "backups",
 	}}
 }
@@ -85,31 +85,31 @@ func serveSFTP(conn net.Conn, config *ssh.ServerConfig, home string) {
 }
 
 func TestSFTP_SendsItsPasswordOnlyToThePinnedHost(t *testing.T) {
-	var passwords atomic.Int32
-	d := passwordServer(t, &passwords)
-	for _, d.SFTP.HostKeyFingerprint = range []string{"", hostKey.fingerprint()} {
-		wantError[*objstore.InvalidError](t, put(t, open(t, options(), d), "file", nil), secondHostKey.fingerprint())
+	var attempts atomic.Int32
+	dest := startPasswordServer(t, &attempts)
+	for _, dest.SFTP.HostKeyFingerprint = range []string{"", hostKey.fingerprint()} {
+		wantError[*objstore.InvalidError](t, putBytes(t, openTarget(t, testOptions(), dest), "file", nil), secondHostKey.fingerprint())
 	}
-	if passwords.Load() != 0 {
+	if attempts.Load() != 0 {
 		t.Fatal("the password was sent to a host whose key is not pinned")
 	}
-	d.SFTP.HostKeyFingerprint = secondHostKey.fingerprint()
-	must(t, put(t, open(t, options(), d), "file", nil))
+	dest.SFTP.HostKeyFingerprint = secondHostKey.fingerprint()
+	must(t, putBytes(t, openTarget(t, testOptions(), dest), "file", nil))
 
 	// A wrong password is tried only once, because servers lock out clients that retry.
-	d.SFTP.Password = "hunter2!"
-	wantError[*objstore.RefusedError](t, put(t, open(t, options(), d), "file", nil), "sftp://ada@127.0.0.1:", "/~/backups", "Password")
-	if passwords.Load() != 2 {
-		t.Errorf("the server got %d passwords, want 2", passwords.Load())
+	dest.SFTP.Password = "hunter2!"
+	wantError[*objstore.RefusedError](t, putBytes(t, openTarget(t, testOptions(), dest), "file", nil), "sftp://ada@127.0.0.1:", "/~/backups", "Password")
+	if attempts.Load() != 2 {
+		t.Errorf("the server got %d passwords, want 2", attempts.Load())
 	}
 }
 
-func TestSFTP_ConformsOnAnotherServer(t *testing.T) {
+func TestSFTP_ConformsOnServerWithoutFsync(t *testing.T) {
 	if testing.Short() {
 		t.Skip("moves megabytes")
 	}
 	targettest.Run(t, func(t *testing.T) objstore.Target {
 		t.Helper()
-		return open(t, options(), passwordServer(t, new(atomic.Int32)))
+		return openTarget(t, testOptions(), startPasswordServer(t, new(atomic.Int32)))
 	})
 }

@@ -16,16 +16,16 @@ import (
 func (u *upgrade) addReplica(from, to int) (await func()) {
 	u.t.Helper()
 	name := nodes.Tag(from) + "-to-" + nodes.Tag(to)
-	do := func(node int, request string, in any) {
+	mustRequest := func(node int, request string, in any) {
 		u.t.Helper()
 		u.WaitUntil(request, func() error { return u.Do(u.t.Context(), node, request, in, nil) })
 	}
-	do(a, "PUT /admin/databases?raft-request-id=create-"+name+"&name="+name, nodes.Object{
+	mustRequest(nodeA, "PUT /admin/databases?raft-request-id=create-"+name+"&name="+name, nodes.Object{
 		"DatabaseName": name, "Topology": nodes.Object{"Members": []string{nodes.Tag(from)}},
 	})
-	do(from, "PUT /databases/"+name+"/docs?id=first", nodes.Object{"Value": 1})
-	do(a, "PUT /admin/databases/node?raft-request-id=add-"+name+"&name="+name+"&node="+nodes.Tag(to), nil)
-	do(to, "GET /databases/"+name+"/docs?id=first", nil)
+	mustRequest(from, "PUT /databases/"+name+"/docs?id=first", nodes.Object{"Value": 1})
+	mustRequest(nodeA, "PUT /admin/databases/node?raft-request-id=add-"+name+"&name="+name+"&node="+nodes.Tag(to), nil)
+	mustRequest(to, "GET /databases/"+name+"/docs?id=first", nil)
 	return func() {
 		u.t.Helper()
 		u.WaitUntil("all nodes know the new member of "+name, func() error {
@@ -41,9 +41,9 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 				if err := u.Do(u.t.Context(), node, "GET /admin/databases?name="+name, nil, &record); err != nil {
 					return err
 				}
-				t := record.Topology
-				groups = append(groups, fmt.Sprintf("%v %d %s", t.Members, t.ReplicationFactor, t.Stamp))
-				if !slices.Contains(t.Members, nodes.Tag(to)) || groups[node] != groups[0] {
+				topology := record.Topology
+				groups = append(groups, fmt.Sprintf("%v %d %s", topology.Members, topology.ReplicationFactor, topology.Stamp))
+				if !slices.Contains(topology.Members, nodes.Tag(to)) || groups[node] != groups[0] {
 					return fmt.Errorf("the nodes report the groups %q, want them equal and with the new member", groups)
 				}
 			}
@@ -56,11 +56,11 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 // nodes. Call the returned function once all nodes are upgraded.
 func (u *upgrade) changeGroups() (await func()) {
 	u.t.Helper()
-	toOlder, toCurrent := u.addReplica(a, c), u.addReplica(b, a)
+	toOlder, toCurrent := u.addReplica(nodeA, nodeC), u.addReplica(nodeB, nodeA)
 	toOlder()
 	// The earliest builds never report a replica as complete. They are recognized by lacking this
 	// route.
-	if u.Do(u.t.Context(), b, "GET /admin/cluster/status", nil, nil) == nil {
+	if u.Do(u.t.Context(), nodeB, "GET /admin/cluster/status", nil, nil) == nil {
 		toCurrent()
 	}
 	u.settle("add replicas")

@@ -34,10 +34,10 @@ type load struct {
 type writer struct {
 	name         string
 	write        func(ctx context.Context, n int) error
-	last         time.Time // time of the last acknowledgment
+	lastAck      time.Time // time of the last acknowledgment
 	acknowledged int
-	gap          time.Duration // longest time between two acknowledgments in this step
-	failed       []error       // errors in this step
+	longestGap   time.Duration // longest time between two acknowledgments in this step
+	errs         []error       // errors in this step
 }
 
 type entry struct{ Value int }
@@ -49,18 +49,18 @@ func startLoad(t *testing.T, c *nodes.Cluster) *load {
 		t.Fatal(err)
 	}
 	l := &load{store: store, documents: map[string]int{}, values: map[string]int{}}
-	l.writers = []*writer{{name: "compare-exchange", write: l.putValue}, l.saver("cluster-wide", client.SessionOptions{ClusterWide: true})}
+	l.writers = []*writer{{name: "compare-exchange", write: l.putValue}, l.newDocumentWriter("cluster-wide", client.SessionOptions{ClusterWide: true})}
 	for i := range 4 { // their routing keys spread them over the nodes
 		name := fmt.Sprint("documents-", i)
-		l.writers = append(l.writers, l.saver(name, client.SessionOptions{RoutingKey: name, LastWriteWins: true}))
+		l.writers = append(l.writers, l.newDocumentWriter(name, client.SessionOptions{RoutingKey: name, LastWriteWins: true}))
 	}
-	var writing sync.WaitGroup
+	var wg sync.WaitGroup
 	done := make(chan struct{})
 	for _, w := range l.writers {
-		w.last = time.Now()
-		writing.Go(func() { l.run(t.Context(), w, done) })
+		w.lastAck = time.Now()
+		wg.Go(func() { l.run(t.Context(), w, done) })
 	}
-	l.stop = sync.OnceFunc(func() { close(done); writing.Wait() })
+	l.stop = sync.OnceFunc(func() { close(done); wg.Wait() })
 	t.Cleanup(func() { l.stop(); _ = store.Close(context.Background()) })
 	return l
 }
@@ -75,10 +75,10 @@ func (l *load) run(ctx context.Context, w *writer, done <-chan struct{}) {
 		err := w.write(ctx, n)
 		l.mu.Lock()
 		if err == nil {
-			w.gap, w.last = max(w.gap, time.Since(w.last)), time.Now()
+			w.longestGap, w.lastAck = max(w.longestGap, time.Since(w.lastAck)), time.Now()
 			w.acknowledged++
 		} else {
-			w.failed = append(w.failed, err)
+			w.errs = append(w.errs, err)
 		}
 		l.mu.Unlock()
 	}
@@ -86,11 +86,11 @@ func (l *load) run(ctx context.Context, w *writer, done <-chan struct{}) {
 
 // newDocumentWriter returns a writer that stores a new document with each write. Unless its session
 // is cluster-wide, it also overwrites one document, so that a failover causes conflicts.
-func (l *load) saver(name string, o client.SessionOptions) *writer {
+func (l *load) newDocumentWriter(name string, options client.SessionOptions) *writer {
 	return &writer{name: name, write: func(ctx context.Context, n int) error {
-		s, id := l.store.SessionWith(o), fmt.Sprintf("load/%s/%d", name, n)
+		s, id := l.store.SessionWith(options), fmt.Sprintf("load/%s/%d", name, n)
 		err := s.Store(ctx, &entry{n}, id)
-		if !o.ClusterWide {
+		if !options.ClusterWide {
 			err = errors.Join(err, s.Store(ctx, &entry{n}, "load/"+name+"/last"))
 		}
 		if err == nil {
@@ -122,7 +122,7 @@ func (l *load) putValue(ctx context.Context, n int) error {
 
 // awaitProgress waits until each writer has had some more writes acknowledged.
 func (l *load) awaitProgress(c *nodes.Cluster) {
-	const more = 40
+	const writesMin = 40
 	before := map[*writer]int{}
 	c.WaitUntil("all clients write", func() error {
 		l.mu.Lock()
@@ -132,8 +132,8 @@ func (l *load) awaitProgress(c *nodes.Cluster) {
 			if _, ok := before[w]; !ok {
 				before[w] = w.acknowledged
 			}
-			if w.acknowledged < before[w]+more {
-				behind = fmt.Errorf("the writer %s makes no progress; last error: %v", w.name, w.failed[max(0, len(w.failed)-1):])
+			if w.acknowledged < before[w]+writesMin {
+				behind = fmt.Errorf("the writer %s makes no progress; last error: %v", w.name, w.errs[max(0, len(w.errs)-1):])
 			}
 		}
 		return behind
@@ -144,16 +144,16 @@ func (l *load) awaitProgress(c *nodes.Cluster) {
 func (l *load) takeStats() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	worst := slices.MaxFunc(l.writers, func(a, b *writer) int { return int(a.gap - b.gap) })
-	text := fmt.Sprintf("longest gap %5d ms (%s)", worst.gap.Milliseconds(), worst.name)
-	var failed []error
+	worst := slices.MaxFunc(l.writers, func(a, b *writer) int { return int(a.longestGap - b.longestGap) })
+	text := fmt.Sprintf("longest gap %5d ms (%s)", worst.longestGap.Milliseconds(), worst.name)
+	var errs []error
 	for _, w := range l.writers {
-		failed, w.gap, w.failed = append(failed, w.failed...), 0, nil
+		errs, w.longestGap, w.errs = append(errs, w.errs...), 0, nil
 	}
 	// the client does not retry writes if the cluster ran one of the earliest builds when it
 	// connected
-	if len(failed) > 0 {
-		text += fmt.Sprintf("; %d writes failed, such as: %.70v", len(failed), failed[0])
+	if len(errs) > 0 {
+		text += fmt.Sprintf("; %d writes failed, such as: %.70v", len(errs), errs[0])
 	}
 	return text
 }
@@ -200,25 +200,25 @@ func (l *load) digest(ctx context.Context, c *nodes.Cluster, node int) (string, 
 			Value struct{ Object int }
 		}
 	}
-	const all = "?startsWith=load/&pageSize=10000000"
-	if err := errors.Join(c.Do(ctx, node, "GET docs"+all, nil, &documents), c.Do(ctx, node, "GET cmpxchg"+all, nil, &values)); err != nil {
+	const query = "?startsWith=load/&pageSize=10000000"
+	if err := errors.Join(c.Do(ctx, node, "GET docs"+query, nil, &documents), c.Do(ctx, node, "GET cmpxchg"+query, nil, &values)); err != nil {
 		return "", err
 	}
-	hasDocuments, hasValues := map[string]int{}, map[string]int{}
+	storedDocuments, storedValues := map[string]int{}, map[string]int{}
 	for _, d := range documents.Results {
-		hasDocuments[d.Metadata.ID] = d.Value
+		storedDocuments[d.Metadata.ID] = d.Value
 	}
 	for _, v := range values.Results {
-		hasValues[v.Key] = v.Value.Object
+		storedValues[v.Key] = v.Value.Object
 	}
 	digest := sha256.Sum256(fmt.Append(nil, documents, values))
-	return fmt.Sprintf("%x", digest[:8]), errors.Join(checkAcknowledged(hasDocuments, l.documents), checkAcknowledged(hasValues, l.values))
+	return fmt.Sprintf("%x", digest[:8]), errors.Join(checkAcknowledged(storedDocuments, l.documents), checkAcknowledged(storedValues, l.values))
 }
 
-func checkAcknowledged(has, acknowledged map[string]int) error {
+func checkAcknowledged(stored, acknowledged map[string]int) error {
 	for id, want := range acknowledged {
-		if has[id] != want {
-			return fmt.Errorf("%s = %d, want the acknowledged value %d", id, has[id], want)
+		if stored[id] != want {
+			return fmt.Errorf("%s = %d, want the acknowledged value %d", id, stored[id], want)
 		}
 	}
 	return nil

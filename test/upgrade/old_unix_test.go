@@ -68,14 +68,14 @@ func serveUntil(t *testing.T, binary, pattern string, settings ...string) (match
 		cancel()
 		_ = cmd.Wait() // it was killed, or refused to start
 	}
-	var all []string
+	var output []string
 	for lines, wanted := bufio.NewScanner(out), regexp.MustCompile(pattern); lines.Scan(); {
 		if match = wanted.FindStringSubmatch(lines.Text()); match != nil {
 			return match, stop
 		}
-		all = append(all, lines.Text())
+		output = append(output, lines.Text())
 	}
 	stop()
-	t.Fatalf("the server printed no line that matches %q:\n%s", pattern, strings.Join(all, "\n"))
+	t.Fatalf("the server printed no line that matches %q:\n%s", pattern, strings.Join(output, "\n"))
 	return nil, nil
 }

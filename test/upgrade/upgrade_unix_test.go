@@ -24,7 +24,7 @@ var (
 	outFlag    = flag.String("out", "", "folder for the older binaries and the logs of the nodes")
 )
 
-const a, b, c = 0, 1, 2
+const nodeA, nodeB, nodeC = 0, 1, 2
 
 func TestUpgrade(t *testing.T) {
 	if testing.Short() || *binaryFlag == "" {
@@ -33,22 +33,22 @@ func TestUpgrade(t *testing.T) {
 	for commit := range strings.FieldsSeq(*oldFlag) {
 		t.Run(commit, func(t *testing.T) {
 			old, current := buildOld(t, commit), *binaryFlag
-			u := start(t, old, filepath.Join(*outFlag, "logs-"+commit))
-			u.roll("upgrade", current, a)
+			u := startCluster(t, old, filepath.Join(*outFlag, "logs-"+commit))
+			u.rollingRestart("upgrade", current, nodeA)
 			awaitGroups := u.changeGroups()
-			u.roll("upgrade", current, b, c)
+			u.rollingRestart("upgrade", current, nodeB, nodeC)
 			awaitGroups()
-			u.roll("roll back", old, c, b, a)
+			u.rollingRestart("roll back", old, nodeC, nodeB, nodeA)
 
 			// One operator upgrades A, B and C, while another downgrades C, B and A. Twice, two
 			// nodes are down at once.
-			u.roll("upgrade", current, c)
-			u.step("opposing: A up, C down", map[int]string{a: current, c: old})
-			u.roll("opposing: up", current, b)
-			u.roll("opposing: down", old, b)
-			u.step("opposing: C up, A down", map[int]string{a: old, c: current})
+			u.rollingRestart("upgrade", current, nodeC)
+			u.restartTogether("opposing: A up, C down", map[int]string{nodeA: current, nodeC: old})
+			u.rollingRestart("opposing: up", current, nodeB)
+			u.rollingRestart("opposing: down", old, nodeB)
+			u.restartTogether("opposing: C up, A down", map[int]string{nodeA: old, nodeC: current})
 
-			u.roll("upgrade", current, a, b)
+			u.rollingRestart("upgrade", current, nodeA, nodeB)
 			u.raiseClusterVersion()
 			u.wantOldBuildRefused(old)
 			u.load.stop()
@@ -66,7 +66,7 @@ type upgrade struct {
 	steps  int
 }
 
-func start(t *testing.T, old, logs string) *upgrade {
+func startCluster(t *testing.T, old, logs string) *upgrade {
 	t.Helper()
 	if err := os.MkdirAll(logs, 0o750); err != nil {
 		t.Fatal(err)
@@ -78,20 +78,20 @@ func start(t *testing.T, old, logs string) *upgrade {
 }
 
 // rollingRestart restarts nodes with a binary, one after the other.
-func (u *upgrade) roll(what, binary string, order ...int) {
+func (u *upgrade) rollingRestart(label, binary string, order ...int) {
 	u.t.Helper()
 	for _, node := range order {
-		name := what + " " + nodes.Tag(node)
+		name := label + " " + nodes.Tag(node)
 		if u.Leader() == node {
 			name += " (leader)"
 		}
-		u.step(name, map[int]string{node: binary})
+		u.restartTogether(name, map[int]string{node: binary})
 	}
 }
 
 // restartTogether restarts nodes at the same time, each with its own binary. It checks that the
 // cluster version cannot be raised while a node runs the older build.
-func (u *upgrade) step(name string, binaries map[int]string) {
+func (u *upgrade) restartTogether(name string, binaries map[int]string) {
 	u.t.Helper()
 	var changed []int
 	for node, binary := range binaries {
@@ -99,7 +99,7 @@ func (u *upgrade) step(name string, binaries map[int]string) {
 	}
 	u.Stop(changed...)
 	for _, node := range changed {
-		u.RestartAs(node, binaries[node])
+		u.RestartWithBinary(node, binaries[node])
 	}
 	u.settle(name)
 	current, older := slices.Index(u.builds, *binaryFlag), slices.IndexFunc(u.builds, func(binary string) bool { return binary != *binaryFlag })
@@ -167,7 +167,7 @@ func (u *upgrade) wantRefused(node int, request, text string) {
 // raiseClusterVersion finishes the upgrade as an operator would.
 func (u *upgrade) raiseClusterVersion() {
 	u.t.Helper()
-	command := func(want string, args ...string) {
+	awaitOutput := func(want string, args ...string) {
 		u.t.Helper()
 		u.WaitUntil(fmt.Sprintf("%v prints %q", args, want), func() error {
 			out, err := exec.CommandContext(u.t.Context(), *binaryFlag,
@@ -179,9 +179,9 @@ func (u *upgrade) raiseClusterVersion() {
 		})
 	}
 	urls := u.PublicURLs()
-	command("Run 'rookery cluster upgrade'", "status", urls[a])
-	command("All nodes can switch", "upgrade", urls[b], "--dry-run")
-	command("the newest that its nodes know", "upgrade", urls[b])
+	awaitOutput("Run 'rookery cluster upgrade'", "status", urls[nodeA])
+	awaitOutput("All nodes can switch", "upgrade", urls[nodeB], "--dry-run")
+	awaitOutput("the newest that its nodes know", "upgrade", urls[nodeB])
 	u.settle("raise the cluster version")
 }
 
@@ -191,12 +191,12 @@ func (u *upgrade) wantOldBuildRefused(old string) {
 	u.t.Helper()
 	match, stop := serveUntil(u.t, old, `Server available on: (\S+)`, "--DataDir="+u.t.TempDir())
 	defer stop()
-	u.wantRefused(a, "PUT /admin/cluster/node?url="+match[1], "it runs an older build")
+	u.wantRefused(nodeA, "PUT /admin/cluster/node?url="+match[1], "it runs an older build")
 
-	u.Stop(c)
-	match, stopOld := serveUntil(u.t, old, `.*(newer version|newer server|older build).*`, u.Settings(c)...)
+	u.Stop(nodeC)
+	match, stopOld := serveUntil(u.t, old, `.*(newer version|newer server|older build).*`, u.Settings(nodeC)...)
 	stopOld()
 	u.t.Logf("the older build says: %s", match[0])
-	u.RestartAs(c, *binaryFlag)
+	u.RestartWithBinary(nodeC, *binaryFlag)
 	u.settle("downgrade C too late")
 }

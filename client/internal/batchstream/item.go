@@ -28,9 +28,9 @@ func (i *Item) scan(s *jsonedit.Scanner, line []byte) {
 	if s.Err() != nil {
 		return
 	}
-	begin, members, pairMembers := s.Off()-1, 0, 0
+	begin, properties, pairProperties := s.Offset()-1, 0, 0
 	for {
-		before := s.Off()
+		propertyStart := s.Offset()
 		name, ok := s.Next()
 		if !ok {
 			break
@@ -38,19 +38,19 @@ func (i *Item) scan(s *jsonedit.Scanner, line []byte) {
 		switch string(name) {
 		case "@metadata":
 			i.scanMetadata(s)
-			i.metaBegin, i.metaEnd = before-begin, s.Off()-begin
+			i.metaBegin, i.metaEnd = propertyStart-begin, s.Offset()-begin
 			// If @metadata is the first property, the adjacent comma follows it.
-			if rest := bytes.TrimLeft(line[s.Off():], " \t\r\n"); before == begin+1 && len(rest) > 0 && rest[0] == ',' {
+			if rest := bytes.TrimLeft(line[s.Offset():], " \t\r\n"); propertyStart == begin+1 && len(rest) > 0 && rest[0] == ',' {
 				i.metaEnd = len(line) - len(rest) + 1 - begin
 			}
 			continue
 		case "Previous", "Current":
-			pairMembers++
+			pairProperties++
 		}
-		members++
+		properties++
 		s.Value()
 	}
-	i.JSON, i.IsRevisionPair = line[begin:s.Off():s.Off()], members == 2 && pairMembers == 2
+	i.JSON, i.IsRevisionPair = line[begin:s.Offset():s.Offset()], properties == 2 && pairProperties == 2
 }
 
 func (i *Item) scanMetadata(s *jsonedit.Scanner) {
@@ -76,7 +76,7 @@ var errItemWithoutID = errors.New("an item has no @id")
 // ParseDryRunResult parses one result of /subscriptions/try, which is either an item or the error
 // for a document.
 func (i *Item) ParseDryRunResult(text []byte) error {
-	s := jsonedit.Scan(text)
+	s := jsonedit.NewScanner(text)
 	if i.scan(&s, text); s.Err() != nil || i.ID != "" {
 		return s.Err()
 	}

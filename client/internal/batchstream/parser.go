@@ -32,7 +32,7 @@ func (p *Parser) ParseLine(line []byte) (*Batch, error) {
 	}
 	var item Item
 	endsBatch := false
-	s := jsonedit.Scan(line)
+	s := jsonedit.NewScanner(line)
 	s.Enter()
 	for name, ok := s.Next(); ok; name, ok = s.Next() {
 		switch string(name) {

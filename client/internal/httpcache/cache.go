@@ -67,12 +67,12 @@ func (c *Cache) Put(key string, entry Entry) {
 	if old, ok := c.byKey[key]; ok {
 		c.removeLocked(old)
 	}
-	k := &item{key: key, entry: entry}
-	if k.size() > c.bytesMax/entryFraction {
+	it := &item{key: key, entry: entry}
+	if it.size() > c.bytesMax/entryFraction {
 		return
 	}
-	c.byKey[key] = c.lru.PushFront(k)
-	c.bytes += k.size()
+	c.byKey[key] = c.lru.PushFront(it)
+	c.bytes += it.size()
 	for c.bytes > c.bytesMax {
 		c.removeLocked(c.lru.Back())
 	}
@@ -92,8 +92,8 @@ func (c *Cache) Stats() Stats {
 }
 
 func (c *Cache) removeLocked(e *list.Element) {
-	k := e.Value.(*item)
+	it := e.Value.(*item)
 	c.lru.Remove(e)
-	delete(c.byKey, k.key)
-	c.bytes -= k.size()
+	delete(c.byKey, it.key)
+	c.bytes -= it.size()
 }

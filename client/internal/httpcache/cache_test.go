@@ -17,13 +17,13 @@ func TestCache_MatchesModel(t *testing.T) {
 	const bytesMax, overhead = 8 << 10, 256
 	rapid.Check(t, func(t *rapid.T) {
 		cache := httpcache.New(bytesMax)
-		var used []string // most recently used last
+		var lruOrder []string // most recently used last
 		model := map[string]httpcache.Entry{}
 		drop := func(key string) {
 			delete(model, key)
-			for i, k := range used {
+			for i, k := range lruOrder {
 				if k == key {
-					used = append(used[:i:i], used[i+1:]...)
+					lruOrder = append(lruOrder[:i:i], lruOrder[i+1:]...)
 					return
 				}
 			}
@@ -43,25 +43,25 @@ func TestCache_MatchesModel(t *testing.T) {
 				e := httpcache.Entry{ETag: fmt.Sprint(rapid.Int().Draw(t, "etag")), Body: make([]byte, rapid.IntRange(0, 900).Draw(t, "size"))}
 				cache.Put(k, e)
 				model[k] = e
-				used = append(used, k)
+				lruOrder = append(lruOrder, k)
 				if size(k) > bytesMax/8 {
 					drop(k)
 				}
 				for total() > bytesMax {
-					drop(used[0])
+					drop(lruOrder[0])
 				}
 			},
 			"get": func(t *rapid.T) {
 				k := key.Draw(t, "key")
 				got, ok := cache.Get(k)
-				want, there := model[k]
-				if ok != there || got.ETag != want.ETag || len(got.Body) != len(want.Body) {
-					t.Fatalf("Get(%s) = %q, %v, want %q, %v", k, got.ETag, ok, want.ETag, there)
+				want, wantOK := model[k]
+				if ok != wantOK || got.ETag != want.ETag || len(got.Body) != len(want.Body) {
+					t.Fatalf("Get(%s) = %q, %v, want %q, %v", k, got.ETag, ok, want.ETag, wantOK)
 				}
-				if there {
+				if wantOK {
 					drop(k)
 					model[k] = want
-					used = append(used, k)
+					lruOrder = append(lruOrder, k)
 				}
 			},
 			"": func(t *rapid.T) {
@@ -73,7 +73,7 @@ func TestCache_MatchesModel(t *testing.T) {
 	})
 }
 
-func TestCache_Disabled(t *testing.T) {
+func TestCache_StoresNothingWhenDisabled(t *testing.T) {
 	for _, cache := range []*httpcache.Cache{httpcache.New(0), httpcache.New(-1), {}} {
 		cache.Put("a", httpcache.Entry{ETag: "1"})
 		if _, ok := cache.Get("a"); ok {

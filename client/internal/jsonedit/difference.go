@@ -19,19 +19,19 @@ func Differences(before, after []byte) ([]Difference, error) {
 	return appendDifferences(nil, "", before, after)
 }
 
-func appendDifferences(found []Difference, path string, before, after json.RawMessage) ([]Difference, error) {
+func appendDifferences(diffs []Difference, path string, before, after json.RawMessage) ([]Difference, error) {
 	switch {
 	case bytes.Equal(before, after):
-		return found, nil
+		return diffs, nil
 	case isObject(before) && isObject(after):
-		return appendMembers(found, path, before, after)
+		return appendObjectDifferences(diffs, path, before, after)
 	case isArray(before) && isArray(after):
-		return appendItems(found, path, before, after)
+		return appendArrayDifferences(diffs, path, before, after)
 	}
-	return append(found, Difference{Path: path, Old: before, New: after}), nil
+	return append(diffs, Difference{Path: path, Old: before, New: after}), nil
 }
 
-func appendMembers(found []Difference, path string, before, after json.RawMessage) ([]Difference, error) {
+func appendObjectDifferences(diffs []Difference, path string, before, after json.RawMessage) ([]Difference, error) {
 	old, err := ParseObject(before)
 	if err != nil {
 		return nil, err
@@ -41,24 +41,24 @@ func appendMembers(found []Difference, path string, before, after json.RawMessag
 		return nil, err
 	}
 	for _, m := range old {
-		value := valueOf(current, m.Name)
+		value := memberValue(current, m.Name)
 		if value == nil {
-			found = append(found, Difference{Path: joinPath(path, m.Name), Old: m.Value})
+			diffs = append(diffs, Difference{Path: joinPath(path, m.Name), Old: m.Value})
 			continue
 		}
-		if found, err = appendDifferences(found, joinPath(path, m.Name), m.Value, value); err != nil {
+		if diffs, err = appendDifferences(diffs, joinPath(path, m.Name), m.Value, value); err != nil {
 			return nil, err
 		}
 	}
 	for _, m := range current {
 		if old.Find(m.Name) < 0 {
-			found = append(found, Difference{Path: joinPath(path, m.Name), New: m.Value})
+			diffs = append(diffs, Difference{Path: joinPath(path, m.Name), New: m.Value})
 		}
 	}
-	return found, nil
+	return diffs, nil
 }
 
-func appendItems(found []Difference, path string, before, after json.RawMessage) ([]Difference, error) {
+func appendArrayDifferences(diffs []Difference, path string, before, after json.RawMessage) ([]Difference, error) {
 	var old, current []json.RawMessage
 	if err := json.Unmarshal(before, &old); err != nil {
 		return nil, err
@@ -67,20 +67,20 @@ func appendItems(found []Difference, path string, before, after json.RawMessage)
 		return nil, err
 	}
 	for i := range max(len(old), len(current)) {
-		at := path + "[" + strconv.Itoa(i) + "]"
+		itemPath := path + "[" + strconv.Itoa(i) + "]"
 		switch {
 		case i >= len(current):
-			found = append(found, Difference{Path: at, Old: old[i]})
+			diffs = append(diffs, Difference{Path: itemPath, Old: old[i]})
 		case i >= len(old):
-			found = append(found, Difference{Path: at, New: current[i]})
+			diffs = append(diffs, Difference{Path: itemPath, New: current[i]})
 		default:
 			var err error
-			if found, err = appendDifferences(found, at, old[i], current[i]); err != nil {
+			if diffs, err = appendDifferences(diffs, itemPath, old[i], current[i]); err != nil {
 				return nil, err
 			}
 		}
 	}
-	return found, nil
+	return diffs, nil
 }
 
 // joinPath returns the path of the member name in the object at path.

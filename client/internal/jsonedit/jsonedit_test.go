@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-func TestOverlay(t *testing.T) {
-	f := func(original, before, after, want string) {
+func TestOverlay_AppliesChangesAndPreservesTheRest(t *testing.T) {
+	check := func(original, before, after, want string) {
 		t.Helper()
 		got, err := jsonedit.Overlay([]byte(original), []byte(before), []byte(after))
 		if err != nil || string(got) != want {
@@ -20,43 +20,43 @@ func TestOverlay(t *testing.T) {
 		}
 	}
 	// Unknown members and the formatting of numbers are preserved.
-	f(`{"a":1.0,"x":[1, 2],"b":1e2}`, `{"a":1,"b":100}`, `{"a":1,"b":7}`, `{"a":1.0,"x":[1, 2],"b":7}`)
+	check(`{"a":1.0,"x":[1, 2],"b":1e2}`, `{"a":1,"b":100}`, `{"a":1,"b":7}`, `{"a":1.0,"x":[1, 2],"b":7}`)
 	// Nested objects are merged, but arrays are replaced.
-	f(`{"o":{"a":1,"x":2}}`, `{"o":{"a":1}}`, `{"o":{"a":3}}`, `{"o":{"a":3,"x":2}}`)
-	f(`{"l":[{"a":1,"x":2}]}`, `{"l":[{"a":1}]}`, `{"l":[{"a":1},{"a":2}]}`, `{"l":[{"a":1},{"a":2}]}`)
+	check(`{"o":{"a":1,"x":2}}`, `{"o":{"a":1}}`, `{"o":{"a":3}}`, `{"o":{"a":3,"x":2}}`)
+	check(`{"l":[{"a":1,"x":2}]}`, `{"l":[{"a":1}]}`, `{"l":[{"a":1},{"a":2}]}`, `{"l":[{"a":1},{"a":2}]}`)
 	// Members are removed, are added, or change their type.
-	f(`{"a":1,"b":2}`, `{"a":1,"b":2}`, `{"b":2}`, `{"b":2}`)
-	f(`{"b":2}`, `{"b":2}`, `{"a":1,"b":2}`, `{"b":2,"a":1}`)
-	f(`{"a":{"x":1}}`, `{"a":{}}`, `{"a":null}`, `{"a":null}`)
-	f(`{"a":null}`, `{"a":null}`, `{"a":{"b":1}}`, `{"a":{"b":1}}`)
+	check(`{"a":1,"b":2}`, `{"a":1,"b":2}`, `{"b":2}`, `{"b":2}`)
+	check(`{"b":2}`, `{"b":2}`, `{"a":1,"b":2}`, `{"b":2,"a":1}`)
+	check(`{"a":{"x":1}}`, `{"a":{}}`, `{"a":null}`, `{"a":null}`)
+	check(`{"a":null}`, `{"a":null}`, `{"a":{"b":1}}`, `{"a":{"b":1}}`)
 	// The original may have a zero value that the Go type omits.
-	f(`{"a":0,"b":1}`, `{"b":1}`, `{"a":5,"b":1}`, `{"a":5,"b":1}`)
+	check(`{"a":0,"b":1}`, `{"b":1}`, `{"a":5,"b":1}`, `{"a":5,"b":1}`)
 	// The original's spelling is kept, unless both spellings are separate members.
-	f(`{"name":"Ada"}`, `{"Name":"Ada"}`, `{"Name":"Grace"}`, `{"name":"Grace"}`)
-	f(`{"name":1,"Name":2}`, `{"Name":2}`, `{"Name":3}`, `{"name":1,"Name":3}`)
-	f(`{"name":1}`, `{"name":1}`, `{"name":1,"Name":2}`, `{"name":1,"Name":2}`)
-	f(`{}`, `{}`, `{"name":1,"Name":2}`, `{"name":1,"Name":2}`)
+	check(`{"name":"Ada"}`, `{"Name":"Ada"}`, `{"Name":"Grace"}`, `{"name":"Grace"}`)
+	check(`{"name":1,"Name":2}`, `{"Name":2}`, `{"Name":3}`, `{"name":1,"Name":3}`)
+	check(`{"name":1}`, `{"name":1}`, `{"name":1,"Name":2}`, `{"name":1,"Name":2}`)
+	check(`{}`, `{}`, `{"name":1,"Name":2}`, `{"name":1,"Name":2}`)
 	// HTML characters are not escaped.
-	f(`{"<":1}`, `{}`, `{"a":"x"}`, `{"<":1,"a":"x"}`)
+	check(`{"<":1}`, `{}`, `{"a":"x"}`, `{"<":1,"a":"x"}`)
 }
 
-func TestDifferences(t *testing.T) {
-	f := func(before, after string, want ...string) {
+func TestDifferences_ListsChangedPaths(t *testing.T) {
+	check := func(before, after string, want ...string) {
 		t.Helper()
-		found, err := jsonedit.Differences([]byte(before), []byte(after))
+		diffs, err := jsonedit.Differences([]byte(before), []byte(after))
 		var got []string
-		for _, d := range found {
+		for _, d := range diffs {
 			got = append(got, fmt.Sprintf("%s: %s -> %s", d.Path, d.Old, d.New))
 		}
 		if diff := cmp.Diff(got, want); diff != "" || err != nil {
 			t.Errorf("Differences(%s, %s): error %v (-got +want):\n%s", before, after, err, diff)
 		}
 	}
-	f(`{"a":1}`, `{"a":1}`)
-	f(`{"a":1,"b":2}`, `{"b":2,"a":1}`)
-	f(`{"a":1,"b":{"c":[1,2,3]}}`, `{"b":{"c":[1,5]},"d":null}`, "a: 1 -> ", "b.c[1]: 2 -> 5", "b.c[2]: 3 -> ", "d:  -> null")
-	f(`{"a":{"b":1}}`, `{"a":[1]}`, `a: {"b":1} -> [1]`)
-	f(`1`, `2`, `: 1 -> 2`)
+	check(`{"a":1}`, `{"a":1}`)
+	check(`{"a":1,"b":2}`, `{"b":2,"a":1}`)
+	check(`{"a":1,"b":{"c":[1,2,3]}}`, `{"b":{"c":[1,5]},"d":null}`, "a: 1 -> ", "b.c[1]: 2 -> 5", "b.c[2]: 3 -> ", "d:  -> null")
+	check(`{"a":{"b":1}}`, `{"a":[1]}`, `a: {"b":1} -> [1]`)
+	check(`1`, `2`, `: 1 -> 2`)
 }
 
 func TestParseObject_RejectsNonObjects(t *testing.T) {
@@ -69,12 +69,12 @@ func TestParseObject_RejectsNonObjects(t *testing.T) {
 
 // drawObject draws a JSON object from a small set of names, so that two objects often share
 // members.
-func object(t *rapid.T, depth int, label string) map[string]any {
+func drawObject(t *rapid.T, depth int, label string) map[string]any {
 	o := map[string]any{}
 	for _, name := range rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"a", "b", "c", "d"}), 0, 4, rapid.ID[string]).Draw(t, label) {
 		switch kind := rapid.IntRange(0, 3).Draw(t, name); {
 		case kind == 0 && depth > 0:
-			o[name] = object(t, depth-1, label+name)
+			o[name] = drawObject(t, depth-1, label+name)
 		case kind == 1:
 			o[name] = []any{rapid.IntRange(0, 2).Draw(t, "item")}
 		default:
@@ -84,7 +84,7 @@ func object(t *rapid.T, depth int, label string) map[string]any {
 	return o
 }
 
-func text(t *rapid.T, v any) []byte {
+func mustMarshal(t *rapid.T, v any) []byte {
 	b, err := json.Marshal(v)
 	if err != nil {
 		t.Fatal(err)
@@ -94,9 +94,9 @@ func text(t *rapid.T, v any) []byte {
 
 // If the original has no unknown members, the result equals after. If nothing changed, the
 // original's values are kept. Differences finds something exactly when the two values differ.
-func TestOverlay_Laws(t *testing.T) {
+func TestOverlay_PropertiesHoldForGeneratedObjects(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		before, after := text(t, object(t, 2, "before")), text(t, object(t, 2, "after"))
+		before, after := mustMarshal(t, drawObject(t, 2, "before")), mustMarshal(t, drawObject(t, 2, "after"))
 		check := func(original, before, after, want []byte) {
 			got, err := jsonedit.Overlay(original, before, after)
 			if err != nil {
@@ -108,23 +108,23 @@ func TestOverlay_Laws(t *testing.T) {
 			}
 		}
 		check(before, before, after, after)
-		check(after, before, before, text(t, merged(t, after, before)))
-		found, err := jsonedit.Differences(before, after)
-		if err != nil || (len(found) == 0) != (string(before) == string(after)) {
-			t.Fatalf("Differences(%s, %s) = %d differences, %v, want none if and only if the texts are equal", before, after, len(found), err)
+		check(after, before, before, mustMarshal(t, addMissingMembers(t, after, before)))
+		diffs, err := jsonedit.Differences(before, after)
+		if err != nil || (len(diffs) == 0) != (string(before) == string(after)) {
+			t.Fatalf("Differences(%s, %s) = %d differences, %v, want none if and only if the texts are equal", before, after, len(diffs), err)
 		}
 	})
 }
 
 // addMissingMembers returns original plus the members of extra that original lacks. That is the
 // expected result of Overlay when before and after both equal extra.
-func merged(t *rapid.T, original, same []byte) map[string]json.RawMessage {
+func addMissingMembers(t *rapid.T, original, extra []byte) map[string]json.RawMessage {
 	var o, s map[string]json.RawMessage
-	if json.Unmarshal(original, &o) != nil || json.Unmarshal(same, &s) != nil {
+	if json.Unmarshal(original, &o) != nil || json.Unmarshal(extra, &s) != nil {
 		t.Fatal("inputs are not JSON objects")
 	}
 	for name, value := range s {
-		if _, there := o[name]; !there {
+		if _, ok := o[name]; !ok {
 			o[name] = value
 		}
 	}

@@ -45,7 +45,7 @@ func overlay(original, before, after Object) (Object, error) {
 			result = append(result, m)
 			continue
 		}
-		value, err := overlayValue(result[i].Value, valueOf(before, m.Name), m.Value)
+		value, err := overlayValue(result[i].Value, memberValue(before, m.Name), m.Value)
 		if err != nil {
 			return nil, err
 		}
@@ -74,14 +74,14 @@ func findMatch(original, before, after Object, name string) int {
 	if i < 0 || original[i].Name == name {
 		return i
 	}
-	if spelled := original[i].Name; before.Find(spelled) >= 0 || after.Find(spelled) >= 0 {
+	if originalName := original[i].Name; before.Find(originalName) >= 0 || after.Find(originalName) >= 0 {
 		return -1
 	}
 	return i
 }
 
 // memberValue returns the value of the named member, or nil if there is none.
-func valueOf(o Object, name string) json.RawMessage {
+func memberValue(o Object, name string) json.RawMessage {
 	if i := o.Find(name); i >= 0 {
 		return o[i].Value
 	}

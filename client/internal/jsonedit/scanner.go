@@ -18,13 +18,13 @@ type Scanner struct {
 }
 
 // NewScanner returns a Scanner positioned at the start of text.
-func Scan(text []byte) Scanner { return Scanner{text: text} }
+func NewScanner(text []byte) Scanner { return Scanner{text: text} }
 
 // Err returns the first error that the scanner encountered.
 func (s *Scanner) Err() error { return s.err }
 
 // Offset returns the number of bytes consumed.
-func (s *Scanner) Off() int { return s.off }
+func (s *Scanner) Offset() int { return s.off }
 
 // Enter consumes the opening brace of the next object.
 func (s *Scanner) Enter() { s.expect('{') }

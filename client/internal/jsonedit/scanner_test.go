@@ -19,11 +19,11 @@ func FuzzScanner(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var values, texts []string
-		s := jsonedit.Scan(text)
+		s := jsonedit.NewScanner(text)
 		s.Enter()
 		for _, ok := s.Next(); ok; _, ok = s.Next() {
-			again := s
-			values, texts = append(values, string(s.Value())), append(texts, again.Text())
+			scannerCopy := s
+			values, texts = append(values, string(s.Value())), append(texts, scannerCopy.Text())
 		}
 		want, err := jsonedit.ParseObject(text)
 		if err != nil || !json.Valid(text) || !utf8.Valid(text) {

@@ -66,9 +66,9 @@ type Attempt struct {
 
 // Begin starts a login to the server at origin (its scheme, host and port). serverKey is the public
 // key that this server has presented.
-func (k *Key) Begin(server []byte, origin string) (*Attempt, error) {
+func (k *Key) Begin(serverKey []byte, origin string) (*Attempt, error) {
 	kem := hpke.DHKEM(ecdh.X25519())
-	to, err := kem.NewPublicKey(server)
+	recipient, err := kem.NewPublicKey(serverKey)
 	if err != nil {
 		return nil, err
 	}
@@ -76,19 +76,19 @@ func (k *Key) Begin(server []byte, origin string) (*Attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), k.requestPlaintext(ephemeral, server, origin))
+	sealed, err := hpke.Seal(recipient, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), k.requestPlaintext(ephemeral, serverKey, origin))
 	if err != nil {
 		return nil, err
 	}
-	hint := sha256.Sum256(server)
+	hint := sha256.Sum256(serverKey)
 	return &Attempt{Request: slices.Concat(hint[:8], sealed), key: k, ephemeral: ephemeral}, nil
 }
 
 // requestPlaintext returns the request before encryption: the key's ID, the ephemeral public key,
 // and a signature that binds both to serverKey and origin.
-func (k *Key) requestPlaintext(ephemeral hpke.PrivateKey, server []byte, origin string) []byte {
+func (k *Key) requestPlaintext(ephemeral hpke.PrivateKey, serverKey []byte, origin string) []byte {
 	fields := slices.Concat(k.id, ephemeral.PublicKey().Bytes())
-	return append(fields, ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), server, fields, []byte(origin)))...)
+	return append(fields, ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), serverKey, fields, []byte(origin)))...)
 }
 
 // Finish verifies the server's response, and returns the token and its lifetime. The only possible

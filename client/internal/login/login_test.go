@@ -23,21 +23,23 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func private(raw []byte) hpke.PrivateKey { return must(hpke.DHKEM(ecdh.X25519()).NewPrivateKey(raw)) }
+func mustPrivateKey(raw []byte) hpke.PrivateKey {
+	return must(hpke.DHKEM(ecdh.X25519()).NewPrivateKey(raw))
+}
 
 // loadVectors returns the server's test vectors, and the corresponding Attempt at the point where
 // its request has been sent.
 func loadVectors() (v vectors, a *Attempt) {
 	err := json.Unmarshal(must(os.ReadFile("../../../internal/server/login/testdata/vectors.json")), &v)
 	key, _ := ParseKey(v.Key)
-	return must(v, err), &Attempt{Request: v.Request, key: key, ephemeral: private(v.ClientPrivate)}
+	return must(v, err), &Attempt{Request: v.Request, key: key, ephemeral: mustPrivateKey(v.ClientPrivate)}
 }
 
-func respond(a *Attempt, content []byte) []byte {
+func sealResponse(a *Attempt, content []byte) []byte {
 	return must(hpke.Seal(a.ephemeral.PublicKey(), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), content))
 }
 
-func TestLogin_MatchesKnownAnswers(t *testing.T) {
+func TestLogin_MatchesTestVectors(t *testing.T) {
 	v, a := loadVectors()
 	if got := a.key.requestPlaintext(a.ephemeral, v.ServerPublic, v.Origin); !bytes.Equal(got, v.RequestContent) {
 		t.Errorf("requestPlaintext() = %x, want %x", got, v.RequestContent)
@@ -46,7 +48,7 @@ func TestLogin_MatchesKnownAnswers(t *testing.T) {
 		t.Errorf("Finish() = %s, %v, %v, want the test vector's token with a lifetime of 30m", token, lifetime, err)
 	}
 	fresh := must(a.key.Begin(v.ServerPublic, v.Origin))
-	content := must(hpke.Open(private(v.ServerPrivate), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), fresh.Request[8:]))
+	content := must(hpke.Open(mustPrivateKey(v.ServerPrivate), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), fresh.Request[8:]))
 	if !bytes.Equal(fresh.Request[:8], v.Request[:8]) || !bytes.Equal(content, a.key.requestPlaintext(fresh.ephemeral, v.ServerPublic, v.Origin)) {
 		t.Errorf("decrypted request = %x, want requestPlaintext after the server key hint", content)
 	}
@@ -59,12 +61,12 @@ func TestFinish_RefusesImpostors(t *testing.T) {
 	for i := range v.ResponseContent {
 		content := bytes.Clone(v.ResponseContent)
 		content[i] ^= 1
-		if _, _, err := a.Finish(respond(a, content)); err == nil {
+		if _, _, err := a.Finish(sealResponse(a, content)); err == nil {
 			t.Errorf("Finish accepted a response with byte %d changed", i)
 		}
 	}
 	fresh := must(a.key.Begin(v.ServerPublic, v.Origin))
-	if _, _, err := fresh.Finish(respond(fresh, v.ResponseContent)); err == nil {
+	if _, _, err := fresh.Finish(sealResponse(fresh, v.ResponseContent)); err == nil {
 		t.Error("Finish accepted the response to an earlier request")
 	}
 }
@@ -77,7 +79,7 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, input []byte) {
 		ParseKey(string(input))
 		_, _ = a.key.Begin(input, v.Origin)
-		for _, response := range [][]byte{input, respond(a, input)} {
+		for _, response := range [][]byte{input, sealResponse(a, input)} {
 			if token, _, err := a.Finish(response); err == nil && token != v.Token {
 				t.Errorf("Finish accepted the forged token %s", token)
 			}

@@ -55,7 +55,7 @@ func (e *ProtocolError) Error() string { return e.URL + ": " + e.Err.Error() }
 
 // A nodeToken is the token that one node has issued.
 type nodeToken struct {
-	text             string
+	token            string
 	renewAt, expires time.Time
 	serverKey        []byte        // the node's public key; saves a round trip on later logins
 	login            *pendingLogin // login in progress, or nil
@@ -70,28 +70,28 @@ type pendingLogin struct {
 // Get returns a token for origin. If rejected is not empty, it is a token that the node has
 // rejected, and Get replaces it. Only one caller at a time logs in. The others keep using the old
 // token while it is valid, and otherwise wait.
-func (c *TokenCache) Get(ctx context.Context, origin, refused string) (string, error) {
-	c.Drop(origin, refused)
+func (c *TokenCache) Get(ctx context.Context, origin, rejected string) (string, error) {
+	c.Drop(origin, rejected)
 	for {
 		c.mu.Lock()
-		n := c.byOrigin[origin]
-		if n == nil {
-			n = &nodeToken{}
-			c.byOrigin[origin] = n
+		entry := c.byOrigin[origin]
+		if entry == nil {
+			entry = &nodeToken{}
+			c.byOrigin[origin] = entry
 		}
-		old, now := *n, c.now()
+		old, now := *entry, c.now()
 		valid := now.Before(old.expires)
 		usable := valid && (now.Before(old.renewAt) || old.login != nil)
 		if !usable && old.login == nil {
-			n.login = &pendingLogin{done: make(chan struct{})}
+			entry.login = &pendingLogin{done: make(chan struct{})}
 		}
 		c.mu.Unlock()
 
 		switch {
 		case usable:
-			return old.text, nil
+			return old.token, nil
 		case old.login == nil:
-			return c.renew(ctx, origin, n, old.serverKey, valid)
+			return c.renew(ctx, origin, entry, old.serverKey, valid)
 		}
 		select {
 		case <-old.login.done:
@@ -105,44 +105,44 @@ func (c *TokenCache) Get(ctx context.Context, origin, refused string) (string, e
 }
 
 // Drop invalidates a token that a node has rejected.
-func (c *TokenCache) Drop(origin, refused string) {
-	if refused == "" {
+func (c *TokenCache) Drop(origin, rejected string) {
+	if rejected == "" {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if n := c.byOrigin[origin]; n != nil && n.text == refused {
+	if n := c.byOrigin[origin]; n != nil && n.token == rejected {
 		n.expires = time.Time{}
 	}
 }
 
 // renew logs in and completes entry.login. If the login fails while the old token is still valid,
 // renew returns the old token.
-func (c *TokenCache) renew(ctx context.Context, origin string, n *nodeToken, serverKey []byte, hasOld bool) (string, error) {
+func (c *TokenCache) renew(ctx context.Context, origin string, entry *nodeToken, serverKey []byte, hasValidToken bool) (string, error) {
 	timeout := loginTimeout
-	if hasOld {
+	if hasValidToken {
 		timeout = renewTimeout
 	}
-	limited, cancel := context.WithTimeout(ctx, timeout)
+	loginCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	next, err := c.logIn(limited, origin, serverKey)
+	next, err := c.logIn(loginCtx, origin, serverKey)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	pending := n.login
+	pending := entry.login
 	defer close(pending.done)
-	switch n.login = nil; {
+	switch entry.login = nil; {
 	case err == nil:
-		*n = next
-	case c.now().Before(n.expires):
-		n.renewAt = c.now().Add(renewPause)
+		*entry = next
+	case c.now().Before(entry.expires):
+		entry.renewAt = c.now().Add(renewPause)
 	case ctx.Err() != nil:
 		return "", err
 	default:
 		pending.err = err
 		return "", err
 	}
-	return n.text, nil
+	return entry.token, nil
 }
 
 // logIn runs the login protocol with the node at origin. That takes one round trip if serverKey is
@@ -176,7 +176,7 @@ func (c *TokenCache) logIn(ctx context.Context, origin string, serverKey []byte)
 				return nodeToken{}, &ProtocolError{origin, err}
 			}
 			return nodeToken{
-				text: text, renewAt: start.Add(lifetime * 2 / 3), expires: start.Add(lifetime - lifetime/30), serverKey: serverKey,
+				token: text, renewAt: start.Add(lifetime * 2 / 3), expires: start.Add(lifetime - lifetime/30), serverKey: serverKey,
 			}, nil
 		}
 		var keyResponse struct{ PublicKey []byte }

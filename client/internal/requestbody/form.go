@@ -44,9 +44,9 @@ func NewForm(commands []byte, attachments int) (*Form, error) {
 
 // Reader returns the whole form. contents must have one reader for each attachment.
 func (f *Form) Reader(contents []io.Reader) io.Reader {
-	var all []io.Reader
+	var readers []io.Reader
 	for i, content := range contents {
-		all = append(all, bytes.NewReader(f.prefixes[i]), content)
+		readers = append(readers, bytes.NewReader(f.prefixes[i]), content)
 	}
-	return io.MultiReader(append(all, bytes.NewReader(f.suffix))...)
+	return io.MultiReader(append(readers, bytes.NewReader(f.suffix))...)
 }

@@ -83,7 +83,7 @@ func (v Vector) Includes(e Entry) bool {
 func (v Vector) implies(e Entry) bool {
 	newer := 0
 	for _, other := range v {
-		if sameEpochs(other, e) && compareAges(other, e) > 0 {
+		if areEpochsOfSameReplica(other, e) && compareEpochAge(other, e) > 0 {
 			newer++
 		}
 	}
@@ -102,8 +102,8 @@ func (v Vector) Lower(limit Entry) Vector {
 	// If v implies the epoch of limit without listing it, drop the newest epoch so that limit can
 	// be listed in its place.
 	if v.Etag(limit.Tag, limit.DatabaseID) == 0 {
-		newest := v.filter(func(e Entry) bool { return sameEpochs(e, limit) })
-		dropped := slices.MaxFunc(newest, compareAges)
+		epochs := v.filter(func(e Entry) bool { return areEpochsOfSameReplica(e, limit) })
+		dropped := slices.MaxFunc(epochs, compareEpochAge)
 		v = v.filter(func(e Entry) bool { return e != dropped })
 	}
 	return v.With(limit.Tag, limit.Etag, limit.DatabaseID)
@@ -119,7 +119,7 @@ func (v Vector) Compact() Vector {
 
 // maxEpochsPerReplica returns the highest number of epochs that v has for any one replica. It may
 // return 0 if that number is below EpochsMax.
-func (v Vector) maxEpochsPerReplica() (most int) {
+func (v Vector) maxEpochsPerReplica() (highest int) {
 	if len(v) < EpochsMax {
 		return 0
 	}
@@ -128,30 +128,30 @@ func (v Vector) maxEpochsPerReplica() (most int) {
 		switch {
 		case !isEpochID(e.DatabaseID):
 			run = 0
-		case i > 0 && sameEpochs(v[i-1], e):
+		case i > 0 && areEpochsOfSameReplica(v[i-1], e):
 			run++
 		default:
 			run = 1
 		}
-		most = max(most, run)
+		highest = max(highest, run)
 	}
-	return most
+	return highest
 }
 
 // compareCompacted is Compare for vectors of which at least one may imply epochs.
 func compareCompacted(a, b Vector) Order {
 	merged := Merge(a, b)
 	less := compareEntries(a.Compact(), merged) != Equal
-	more := compareEntries(b.Compact(), merged) != Equal
-	return orderOf(less, more)
+	greater := compareEntries(b.Compact(), merged) != Equal
+	return toOrder(less, greater)
 }
 
 // areEpochsOfSameReplica reports whether both entries are epochs of one replica, under one tag.
-func sameEpochs(a, b Entry) bool {
+func areEpochsOfSameReplica(a, b Entry) bool {
 	return a.Tag == b.Tag && isEpochID(a.DatabaseID) && strings.HasPrefix(b.DatabaseID, a.DatabaseID[:epochPrefixBytes])
 }
 
 // compareEpochAge orders the epochs of a replica from the oldest to the newest.
-func compareAges(a, b Entry) int {
+func compareEpochAge(a, b Entry) int {
 	return cmp.Or(cmp.Compare(a.Etag, b.Etag), strings.Compare(a.DatabaseID, b.DatabaseID))
 }

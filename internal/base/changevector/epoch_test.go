@@ -73,8 +73,8 @@ func TestMerge_IsABoundedJoinWithEpochs(t *testing.T) {
 		if n := len(merged.OfReplica("A", replicaOne)); n > changevector.EpochsMax+1 {
 			t.Fatalf("Merge() = %v with %d entries of one replica, want at most EpochsMax+1", merged, n)
 		}
-		if least := changevector.Intersect(a.Compact(), b.Compact()); !containsVector(a, least) || !containsVector(b, least) {
-			t.Fatalf("Intersect() = %v, want both vectors to contain it", least)
+		if intersection := changevector.Intersect(a.Compact(), b.Compact()); !containsVector(a, intersection) || !containsVector(b, intersection) {
+			t.Fatalf("Intersect() = %v, want both vectors to contain it", intersection)
 		}
 	})
 }

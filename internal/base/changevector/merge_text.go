@@ -15,7 +15,7 @@ func AppendMerged(dst, a, b []byte) ([]byte, error) {
 	case len(b) == 0:
 		return append(dst, a...), nil
 	}
-	if order, ok := compareSingle(a, b); ok {
+	if order, ok := compareSingleEntries(a, b); ok {
 		if order > 0 {
 			b = a
 		}
@@ -34,7 +34,7 @@ func AppendMerged(dst, a, b []byte) ([]byte, error) {
 
 // compareSingleEntries compares the etags of two texts that each have a single entry with the same
 // tag and database ID. For any other texts, ok is false.
-func compareSingle(a, b []byte) (order int, ok bool) {
+func compareSingleEntries(a, b []byte) (order int, ok bool) {
 	tagA, restA, okA := bytes.Cut(a, []byte{':'})
 	tagB, restB, okB := bytes.Cut(b, []byte{':'})
 	if !okA || !okB || !bytes.Equal(tagA, tagB) {

@@ -23,10 +23,10 @@ func Parse(text string) (Vector, error) {
 	v := make(Vector, 0, min(strings.Count(text, ",")+1, EntriesMax))
 	for {
 		if len(v) == EntriesMax {
-			return nil, p.tooMany()
+			return nil, p.tooManyEntriesError()
 		}
 		off := p.off
-		e, err := p.entry()
+		e, err := p.parseEntry()
 		if err != nil {
 			return nil, err
 		}
@@ -38,8 +38,8 @@ func Parse(text string) (Vector, error) {
 		if p.atEnd() {
 			return v, nil
 		}
-		if !p.take(',') {
-			return nil, p.fail(`expected "," between entries`)
+		if !p.consume(',') {
+			return nil, p.syntaxError(`expected "," between entries`)
 		}
 		p.skipSpaces()
 	}
@@ -69,63 +69,63 @@ type parser struct {
 	off  int
 }
 
-func (p *parser) entry() (e Entry, err error) {
-	if e.Tag, err = p.tag(); err != nil {
+func (p *parser) parseEntry() (e Entry, err error) {
+	if e.Tag, err = p.parseTag(); err != nil {
 		return Entry{}, err
 	}
-	if !p.take(':') {
-		return Entry{}, p.fail(`expected ":" after the tag`)
+	if !p.consume(':') {
+		return Entry{}, p.syntaxError(`expected ":" after the tag`)
 	}
-	if e.Etag, err = p.etag(); err != nil {
+	if e.Etag, err = p.parseEtag(); err != nil {
 		return Entry{}, err
 	}
-	if !p.take('-') {
-		return Entry{}, p.fail(`expected "-" after the etag`)
+	if !p.consume('-') {
+		return Entry{}, p.syntaxError(`expected "-" after the etag`)
 	}
-	if e.DatabaseID, err = p.databaseID(); err != nil {
+	if e.DatabaseID, err = p.parseDatabaseID(); err != nil {
 		return Entry{}, err
 	}
 	return e, nil
 }
 
-func (p *parser) tag() (string, error) {
+func (p *parser) parseTag() (string, error) {
 	start := p.off
 	for p.off < len(p.text) && 'A' <= p.text[p.off] && p.text[p.off] <= 'Z' {
 		p.off++
 	}
 	if n := p.off - start; n == 0 || n > TagBytesMax {
 		p.off = start
-		return "", p.fail("expected a tag of 1 to 4 capital letters")
+		return "", p.syntaxError("expected a tag of 1 to 4 capital letters")
 	}
 	return p.text[start:p.off], nil
 }
 
-func (p *parser) etag() (int64, error) {
+func (p *parser) parseEtag() (int64, error) {
 	start := p.off
 	var etag int64
 	for p.off < len(p.text) && isDigit(p.text[p.off]) {
 		digit := int64(p.text[p.off] - '0')
 		if etag > (math.MaxInt64-digit)/10 {
 			p.off = start
-			return 0, p.fail("etag is larger than 9223372036854775807")
+			return 0, p.syntaxError("etag is larger than 9223372036854775807")
 		}
 		etag = 10*etag + digit
 		p.off++
 	}
 	if p.off == start {
-		return 0, p.fail("expected an etag, a number of 0 or more")
+		return 0, p.syntaxError("expected an etag, a number of 0 or more")
 	}
 	return etag, nil
 }
 
-func (p *parser) databaseID() (string, error) {
+func (p *parser) parseDatabaseID() (string, error) {
 	start := p.off
 	for p.off < len(p.text) && isBase64(p.text[p.off]) {
 		p.off++
 	}
 	if n := p.off - start; n != DatabaseIDBytes {
 		p.off = start
-		return "", p.fail(fmt.Sprintf("expected a database id of %d base64 characters, found %d", DatabaseIDBytes, n))
+		return "", p.syntaxError(fmt.Sprintf("expected a database id of %d base64 characters, found %d", DatabaseIDBytes, n))
 	}
 	return p.text[start:p.off], nil
 }
@@ -139,7 +139,7 @@ func (p *parser) insert(v Vector, e Entry, off int) (Vector, error) {
 	i, found := slices.BinarySearchFunc(v, e, compareKeys)
 	if found {
 		p.off = off
-		return nil, p.fail("tag and database id of an earlier entry")
+		return nil, p.syntaxError("tag and database id of an earlier entry")
 	}
 	return slices.Insert(v, i, e), nil
 }
@@ -150,7 +150,7 @@ func (p *parser) skipSpaces() {
 	}
 }
 
-func (p *parser) take(c byte) bool {
+func (p *parser) consume(c byte) bool {
 	if p.off < len(p.text) && p.text[p.off] == c {
 		p.off++
 		return true
@@ -160,11 +160,11 @@ func (p *parser) take(c byte) bool {
 
 func (p *parser) atEnd() bool { return p.off == len(p.text) }
 
-func (p *parser) fail(msg string) error {
+func (p *parser) syntaxError(msg string) error {
 	return &SyntaxError{Text: p.text, Off: p.off, Msg: msg, kind: fault.Invalid}
 }
 
-func (p *parser) tooMany() error {
+func (p *parser) tooManyEntriesError() error {
 	msg := fmt.Sprintf("more than %d entries", EntriesMax)
 	return &SyntaxError{Text: p.text, Off: p.off, Msg: msg, kind: fault.TooLarge}
 }

@@ -18,8 +18,8 @@ const (
 	idB = "ABCDEFGHIJKLMNOPQRST+/"
 )
 
-func TestParse(t *testing.T) {
-	f := func(text, want string) {
+func TestParse_NormalizesOrderAndSpacing(t *testing.T) {
+	check := func(text, want string) {
 		t.Helper()
 		v, err := cv.Parse(text)
 		if err != nil {
@@ -30,28 +30,28 @@ func TestParse(t *testing.T) {
 			t.Errorf("Parse(%q): prints %q, want %q", text, got, want)
 		}
 	}
-	f("", "")
-	f("  ", "")
-	f("A:0-"+idA, "A:0-"+idA)
-	f("A:9223372036854775807-"+idA, "A:9223372036854775807-"+idA)
-	f("A:007-"+idA, "A:7-"+idA)
-	f("RAFT:5-"+idA+", TRXN:6-"+idB, "RAFT:5-"+idA+", TRXN:6-"+idB)
+	check("", "")
+	check("  ", "")
+	check("A:0-"+idA, "A:0-"+idA)
+	check("A:9223372036854775807-"+idA, "A:9223372036854775807-"+idA)
+	check("A:007-"+idA, "A:7-"+idA)
+	check("RAFT:5-"+idA+", TRXN:6-"+idB, "RAFT:5-"+idA+", TRXN:6-"+idB)
 	// Entries in any order and with any spacing are sorted by tag, then by database ID.
-	f("B:1-"+idA+",A:2-"+idA, "A:2-"+idA+", B:1-"+idA)
-	f(" A:1-"+idB+"  ,  A:2-"+idA+" ", "A:2-"+idA+", A:1-"+idB)
-	f("C:3-"+idA+", A:1-"+idA+", B:2-"+idA, "A:1-"+idA+", B:2-"+idA+", C:3-"+idA)
+	check("B:1-"+idA+",A:2-"+idA, "A:2-"+idA+", B:1-"+idA)
+	check(" A:1-"+idB+"  ,  A:2-"+idA+" ", "A:2-"+idA+", A:1-"+idB)
+	check("C:3-"+idA+", A:1-"+idA+", B:2-"+idA, "A:1-"+idA+", B:2-"+idA+", C:3-"+idA)
 }
 
 func TestParse_ReportsErrorAndOffset(t *testing.T) {
-	f := func(text string, off int, msg string) {
+	wantError := func(text string, off int, msg string) {
 		t.Helper()
 		_, err := cv.Parse(text)
-		var syntax *cv.SyntaxError
-		if !errors.As(err, &syntax) {
+		var syntaxErr *cv.SyntaxError
+		if !errors.As(err, &syntaxErr) {
 			t.Errorf("Parse(%q) error = %v, want a SyntaxError with an offset inside the text", text, err)
 			return
 		}
-		if syntax.Off != off || syntax.Msg != msg || fault.Of(err) != fault.Invalid {
+		if syntaxErr.Off != off || syntaxErr.Msg != msg || fault.Of(err) != fault.Invalid {
 			t.Errorf("Parse(%q): got %v of kind %v, want byte %d: %s", text, err, fault.Of(err), off, msg)
 		}
 		if want := fmt.Sprintf("change vector %q, byte %d: %s", text, off, msg); err.Error() != want {
@@ -60,27 +60,27 @@ func TestParse_ReportsErrorAndOffset(t *testing.T) {
 	}
 	const noTag = "expected a tag of 1 to 4 capital letters"
 	const noEtag = "expected an etag, a number of 0 or more"
-	f("x", 0, noTag)
-	f("a:1-"+idA, 0, noTag)
-	f("ABCDE:1-"+idA, 0, noTag)
-	f("A", 1, `expected ":" after the tag`)
-	f("A1:1-"+idA, 1, `expected ":" after the tag`)
-	f("A:", 2, noEtag)
-	f("A:x", 2, noEtag)
-	f("A:-1-"+idA, 2, noEtag)
-	f("A:9223372036854775808-"+idA, 2, "etag is larger than 9223372036854775807")
-	f("A:99999999999999999999999-"+idA, 2, "etag is larger than 9223372036854775807")
-	f("A:1", 3, `expected "-" after the etag`)
-	f("A:1-", 4, "expected a database id of 22 base64 characters, found 0")
-	f("A:1-"+idA[1:], 4, "expected a database id of 22 base64 characters, found 21")
-	f("A:1-"+idA+"x", 4, "expected a database id of 22 base64 characters, found 23")
-	f("A:1-"+idA[:21]+"=", 4, "expected a database id of 22 base64 characters, found 21")
-	f("A:1-"+idA+";", 26, `expected "," between entries`)
-	f("A:1-"+idA+" B:2-"+idA, 27, `expected "," between entries`)
-	f("A:1-"+idA+",", 27, noTag)
-	f(","+"A:1-"+idA, 0, noTag)
-	f("A:1-"+idA+", A:2-"+idA, 28, "tag and database id of an earlier entry")
-	f("B:1-"+idA+", A:2-"+idA+", B:2-"+idA, 56, "tag and database id of an earlier entry")
+	wantError("x", 0, noTag)
+	wantError("a:1-"+idA, 0, noTag)
+	wantError("ABCDE:1-"+idA, 0, noTag)
+	wantError("A", 1, `expected ":" after the tag`)
+	wantError("A1:1-"+idA, 1, `expected ":" after the tag`)
+	wantError("A:", 2, noEtag)
+	wantError("A:x", 2, noEtag)
+	wantError("A:-1-"+idA, 2, noEtag)
+	wantError("A:9223372036854775808-"+idA, 2, "etag is larger than 9223372036854775807")
+	wantError("A:99999999999999999999999-"+idA, 2, "etag is larger than 9223372036854775807")
+	wantError("A:1", 3, `expected "-" after the etag`)
+	wantError("A:1-", 4, "expected a database id of 22 base64 characters, found 0")
+	wantError("A:1-"+idA[1:], 4, "expected a database id of 22 base64 characters, found 21")
+	wantError("A:1-"+idA+"x", 4, "expected a database id of 22 base64 characters, found 23")
+	wantError("A:1-"+idA[:21]+"=", 4, "expected a database id of 22 base64 characters, found 21")
+	wantError("A:1-"+idA+";", 26, `expected "," between entries`)
+	wantError("A:1-"+idA+" B:2-"+idA, 27, `expected "," between entries`)
+	wantError("A:1-"+idA+",", 27, noTag)
+	wantError(","+"A:1-"+idA, 0, noTag)
+	wantError("A:1-"+idA+", A:2-"+idA, 28, "tag and database id of an earlier entry")
+	wantError("B:1-"+idA+", A:2-"+idA+", B:2-"+idA, 56, "tag and database id of an earlier entry")
 }
 
 func TestParse_RefusesTooManyEntries(t *testing.T) {
@@ -104,9 +104,9 @@ func TestParse_RefusesTooManyEntries(t *testing.T) {
 func TestParse_RoundTripsString(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawVector(t, "v")
-		again, err := cv.Parse(v.String())
-		if err != nil || again.String() != v.String() || len(again) != len(v) {
-			t.Fatalf("Parse(%s) = %s, %v, want the same vector", v, again, err)
+		reparsed, err := cv.Parse(v.String())
+		if err != nil || reparsed.String() != v.String() || len(reparsed) != len(v) {
+			t.Fatalf("Parse(%s) = %s, %v, want the same vector", v, reparsed, err)
 		}
 	})
 }
@@ -118,8 +118,8 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		v, err := cv.Parse(text)
 		if err != nil {
-			var syntax *cv.SyntaxError
-			if !errors.As(err, &syntax) || syntax.Off < 0 || syntax.Off > len(text) {
+			var syntaxErr *cv.SyntaxError
+			if !errors.As(err, &syntaxErr) || syntaxErr.Off < 0 || syntaxErr.Off > len(text) {
 				t.Fatalf("Parse(%q) error = %v, want a SyntaxError with an offset inside the text", text, err)
 			}
 			return
@@ -130,11 +130,11 @@ func FuzzParse(f *testing.F) {
 		if !sorted {
 			t.Fatalf("Parse(%q): not sorted: %v", text, v)
 		}
-		again, err := cv.Parse(v.String())
-		if err != nil || again.String() != v.String() {
-			t.Fatalf("%q prints as %q, which reads as %q (err %v)", text, v, again, err)
+		reparsed, err := cv.Parse(v.String())
+		if err != nil || reparsed.String() != v.String() {
+			t.Fatalf("%q prints as %q, which reads as %q (err %v)", text, v, reparsed, err)
 		}
-		if o := cv.Compare(v, again); o != cv.Equal {
+		if o := cv.Compare(v, reparsed); o != cv.Equal {
 			t.Fatalf("Compare of %q with itself = %v, want equal", text, o)
 		}
 	})

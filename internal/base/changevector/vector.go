@@ -45,9 +45,9 @@ func Compare(a, b Vector) Order {
 }
 
 func compareEntries(a, b Vector) Order {
-	less, more := false, false
+	less, greater := false, false
 	for len(a) > 0 || len(b) > 0 {
-		var x, y int64
+		var etagA, etagB int64
 		c := 0
 		switch {
 		case len(a) == 0:
@@ -58,26 +58,26 @@ func compareEntries(a, b Vector) Order {
 			c = compareKeys(a[0], b[0])
 		}
 		if c <= 0 {
-			x, a = a[0].Etag, a[1:]
+			etagA, a = a[0].Etag, a[1:]
 		}
 		if c >= 0 {
-			y, b = b[0].Etag, b[1:]
+			etagB, b = b[0].Etag, b[1:]
 		}
-		less = less || x < y
-		more = more || x > y
+		less = less || etagA < etagB
+		greater = greater || etagA > etagB
 	}
-	return orderOf(less, more)
+	return toOrder(less, greater)
 }
 
 // toOrder returns the order of a vector a relative to b, given whether a has any etag that is less
 // than b's, and any that is greater.
-func orderOf(less, more bool) Order {
+func toOrder(less, greater bool) Order {
 	switch {
-	case less && more:
+	case less && greater:
 		return Conflict
 	case less:
 		return Before
-	case more:
+	case greater:
 		return After
 	}
 	return Equal
@@ -108,7 +108,7 @@ func Union(a, b Vector) Vector {
 // Intersect returns the greatest vector that both a and b include. It has the lesser etag for each
 // entry that they share.
 func Intersect(a, b Vector) Vector {
-	var least Vector
+	var intersection Vector
 	for len(a) > 0 && len(b) > 0 {
 		switch c := compareKeys(a[0], b[0]); {
 		case c < 0:
@@ -118,27 +118,27 @@ func Intersect(a, b Vector) Vector {
 		default:
 			e := a[0]
 			e.Etag = min(e.Etag, b[0].Etag)
-			least, a, b = append(least, e), a[1:], b[1:]
+			intersection, a, b = append(intersection, e), a[1:], b[1:]
 		}
 	}
-	return least
+	return intersection
 }
 
-// With returns a copy of v in which the entry for tag and databaseID has the given etag. The entry
+// With returns a copy of v in which the entry for tag and parseDatabaseID has the given etag. The entry
 // is added if it is missing, and its etag may be lowered. The arguments must satisfy the
 // constraints of Entry.
 func (v Vector) With(tag string, etag int64, databaseID string) Vector {
 	e := Entry{Tag: tag, Etag: etag, DatabaseID: databaseID}
 	i, found := slices.BinarySearchFunc(v, e, compareKeys)
-	with := make(Vector, 0, len(v)+1)
-	with = append(append(with, v[:i]...), e)
+	result := make(Vector, 0, len(v)+1)
+	result = append(append(result, v[:i]...), e)
 	if found {
 		i++
 	}
-	return append(with, v[i:]...)
+	return append(result, v[i:]...)
 }
 
-// Etag returns the etag of the entry for tag and databaseID, or 0 if v has no such entry.
+// Etag returns the etag of the entry for tag and parseDatabaseID, or 0 if v has no such entry.
 func (v Vector) Etag(tag, databaseID string) int64 {
 	i, found := slices.BinarySearchFunc(v, Entry{Tag: tag, DatabaseID: databaseID}, compareKeys)
 	if !found {

@@ -13,7 +13,7 @@ import (
 )
 
 // testDatabaseID returns a valid database ID that is derived from name.
-func id(name string) string {
+func testDatabaseID(name string) string {
 	return (name + strings.Repeat("x", cv.DatabaseIDBytes))[:cv.DatabaseIDBytes]
 }
 
@@ -24,7 +24,7 @@ func parseShort(t testing.TB, text string) cv.Vector {
 	var long []string
 	for entry := range strings.FieldsSeq(text) {
 		tag, _, _ := strings.Cut(entry, ":")
-		long = append(long, entry+"-"+id(tag))
+		long = append(long, entry+"-"+testDatabaseID(tag))
 	}
 	v, err := cv.Parse(strings.Join(long, ", "))
 	if err != nil {
@@ -33,68 +33,68 @@ func parseShort(t testing.TB, text string) cv.Vector {
 	return v
 }
 
-func TestCompare(t *testing.T) {
-	f := func(a, b string, want cv.Order) {
+func TestCompare_OrdersVectorsAndDetectsConflicts(t *testing.T) {
+	check := func(a, b string, want cv.Order) {
 		t.Helper()
 		if got := cv.Compare(parseShort(t, a), parseShort(t, b)); got != want {
 			t.Errorf("Compare(%s, %s) = %v, want %v", a, b, got, want)
 		}
 	}
-	f("", "", cv.Equal)
-	f("A:1", "A:1", cv.Equal)
-	f("B:2 A:1", "A:1 B:2", cv.Equal)
-	f("", "A:1", cv.Before)
-	f("A:1", "", cv.After)
-	f("A:8 B:10 C:34", "A:23 B:12 C:65", cv.Before)
-	f("A:18 B:12 C:51", "A:23 B:12 C:65", cv.Before)
-	f("A:18 B:12 C:65", "A:58 B:12 C:51", cv.Conflict)
-	f("A:1022 B:391 C:1060", "A:1040 B:819 C:1007", cv.Conflict)
-	f("A:1040 B:819 C:1060", "A:1022 B:391 C:1060", cv.After)
-	f("A:1040 B:819 C:1060", "A:1040 B:819 C:1007", cv.After)
-	f("A:1", "B:2", cv.Conflict)
-	f("A:3 B:1", "A:1", cv.After)
-	f("A:3 B:1", "B:2", cv.Conflict)
-	f("A:3 B:3 C:5", "A:3 B:1", cv.After)
-	f("A:3 B:3 C:5", "B:2", cv.After)
-	f("A:8 B:5", "A:7 B:6", cv.Conflict)
+	check("", "", cv.Equal)
+	check("A:1", "A:1", cv.Equal)
+	check("B:2 A:1", "A:1 B:2", cv.Equal)
+	check("", "A:1", cv.Before)
+	check("A:1", "", cv.After)
+	check("A:8 B:10 C:34", "A:23 B:12 C:65", cv.Before)
+	check("A:18 B:12 C:51", "A:23 B:12 C:65", cv.Before)
+	check("A:18 B:12 C:65", "A:58 B:12 C:51", cv.Conflict)
+	check("A:1022 B:391 C:1060", "A:1040 B:819 C:1007", cv.Conflict)
+	check("A:1040 B:819 C:1060", "A:1022 B:391 C:1060", cv.After)
+	check("A:1040 B:819 C:1060", "A:1040 B:819 C:1007", cv.After)
+	check("A:1", "B:2", cv.Conflict)
+	check("A:3 B:1", "A:1", cv.After)
+	check("A:3 B:1", "B:2", cv.Conflict)
+	check("A:3 B:3 C:5", "A:3 B:1", cv.After)
+	check("A:3 B:3 C:5", "B:2", cv.After)
+	check("A:8 B:5", "A:7 B:6", cv.Conflict)
 	// A missing entry counts as etag 0.
-	f("A:1 B:0", "A:1", cv.Equal)
-	f("A:1", "A:1 B:0", cv.Equal)
+	check("A:1 B:0", "A:1", cv.Equal)
+	check("A:1", "A:1 B:0", cv.Equal)
 }
 
 func TestCompare_DistinguishesDatabasesAndTags(t *testing.T) {
-	a := cv.Vector{}.With("A", 5, id("one"))
-	b := cv.Vector{}.With("A", 5, id("two"))
+	a := cv.Vector{}.With("A", 5, testDatabaseID("one"))
+	b := cv.Vector{}.With("A", 5, testDatabaseID("two"))
 	if got := cv.Compare(a, b); got != cv.Conflict {
 		t.Errorf("one tag, two databases: got %v, want conflict", got)
 	}
-	c := cv.Vector{}.With("RAFT", 5, id("one"))
+	c := cv.Vector{}.With("RAFT", 5, testDatabaseID("one"))
 	if got := cv.Compare(a, c); got != cv.Conflict {
 		t.Errorf("two tags, one database: got %v, want conflict", got)
 	}
 }
 
-func TestWith(t *testing.T) {
-	f := func(v, tag string, etag int64, want string) {
+func TestWith_SetsEntryWithoutChangingReceiver(t *testing.T) {
+	check := func(v, tag string, etag int64, want string) {
 		t.Helper()
 		before := parseShort(t, v)
-		if diff := cmp.Diff(parseShort(t, want), before.With(tag, etag, id(tag))); diff != "" {
+		if diff := cmp.Diff(parseShort(t, want), before.With(tag, etag, testDatabaseID(tag))); diff != "" {
 			t.Errorf("%s with %s:%d: (-want +got)\n%s", v, tag, etag, diff)
 		}
 		if diff := cmp.Diff(parseShort(t, v), before); diff != "" {
 			t.Errorf("%s with %s:%d changes its receiver: %s", v, tag, etag, diff)
 		}
-		if got := before.With(tag, etag, id(tag)).Etag(tag, id(tag)); got != etag {
+		if got := before.With(tag, etag, testDatabaseID(tag)).Etag(tag, testDatabaseID(tag)); got != etag {
 			t.Errorf("%s with %s:%d: Etag = %d, want the etag that was set", v, tag, etag, got)
 		}
 	}
-	f("", "A", 1, "A:1")
-	f("A:1", "A", 2, "A:2")
-	f("A:3", "A", 2, "A:2")
-	f("B:1", "A", 2, "A:2 B:1")
-	f("A:1 C:3", "B", 2, "A:1 B:2 C:3")
-	f("A:1 B:9 C:3", "B", 2, "A:1 B:2 C:3")
-	if got := parseShort(t, "A:1").Etag("B", id("B")); got != 0 {
+	check("", "A", 1, "A:1")
+	check("A:1", "A", 2, "A:2")
+	check("A:3", "A", 2, "A:2")
+	check("B:1", "A", 2, "A:2 B:1")
+	check("A:1 C:3", "B", 2, "A:1 B:2 C:3")
+	check("A:1 B:9 C:3", "B", 2, "A:1 B:2 C:3")
+	if got := parseShort(t, "A:1").Etag("B", testDatabaseID("B")); got != 0 {
 		t.Errorf("a missing entry has etag %d, want 0", got)
 	}
 }
@@ -110,7 +110,7 @@ func TestOrder_String(t *testing.T) {
 // zeros.
 type model map[string]int64
 
-func modelOf(v cv.Vector) model {
+func toModel(v cv.Vector) model {
 	m := model{}
 	for _, e := range v {
 		if e.Etag > 0 {
@@ -121,9 +121,9 @@ func modelOf(v cv.Vector) model {
 }
 
 // isIncludedIn reports whether other includes all writes of m.
-func (m model) within(other model) bool {
-	for owner, etag := range m {
-		if etag > other[owner] {
+func (m model) isIncludedIn(other model) bool {
+	for writer, etag := range m {
+		if etag > other[writer] {
 			return false
 		}
 	}
@@ -135,7 +135,7 @@ func drawVector(t *rapid.T, label string) cv.Vector {
 	for range rapid.IntRange(0, 6).Draw(t, label) {
 		tag := rapid.SampledFrom([]string{"A", "B", "C", "RAFT"}).Draw(t, "tag")
 		database := rapid.SampledFrom([]string{"one", "two"}).Draw(t, "database")
-		v = v.With(tag, rapid.Int64Range(0, 3).Draw(t, "etag"), id(database))
+		v = v.With(tag, rapid.Int64Range(0, 3).Draw(t, "etag"), testDatabaseID(database))
 	}
 	return v
 }
@@ -146,7 +146,7 @@ func TestCompare_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawVector(t, "a"), drawVector(t, "b")
 		want := cv.Conflict
-		switch ab, ba := modelOf(a).within(modelOf(b)), modelOf(b).within(modelOf(a)); {
+		switch ab, ba := toModel(a).isIncludedIn(toModel(b)), toModel(b).isIncludedIn(toModel(a)); {
 		case ab && ba:
 			want = cv.Equal
 		case ab:
@@ -166,27 +166,27 @@ func TestCompare_MatchesModel(t *testing.T) {
 func TestMerge_AlgebraicLaws(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, c := drawVector(t, "a"), drawVector(t, "b"), drawVector(t, "c")
-		same := func(law string, x, y cv.Vector) {
+		wantEqual := func(law string, x, y cv.Vector) {
 			t.Helper()
 			if x.String() != y.String() {
 				t.Fatalf("Merge violates the law %s: %s differs from %s", law, x, y)
 			}
 		}
 		ab := cv.Merge(a, b)
-		same("commutativity", ab, cv.Merge(b, a))
-		same("associativity", cv.Merge(ab, c), cv.Merge(a, cv.Merge(b, c)))
-		same("idempotence", cv.Merge(a, a), a)
-		same("absorption", cv.Merge(ab, a), ab)
+		wantEqual("commutativity", ab, cv.Merge(b, a))
+		wantEqual("associativity", cv.Merge(ab, c), cv.Merge(a, cv.Merge(b, c)))
+		wantEqual("idempotence", cv.Merge(a, a), a)
+		wantEqual("absorption", cv.Merge(ab, a), ab)
 		for _, part := range []cv.Vector{a, b} {
 			if o := cv.Compare(part, ab); o != cv.Before && o != cv.Equal {
 				t.Fatalf("%s compares as %v to the merge %s, want before or equal", part, o, ab)
 			}
 		}
-		want := modelOf(a)
-		for owner, etag := range modelOf(b) {
-			want[owner] = max(want[owner], etag)
+		want := toModel(a)
+		for writer, etag := range toModel(b) {
+			want[writer] = max(want[writer], etag)
 		}
-		if diff := cmp.Diff(want, modelOf(ab)); diff != "" {
+		if diff := cmp.Diff(want, toModel(ab)); diff != "" {
 			t.Fatalf("merge of %s and %s: (-want +got)\n%s", a, b, diff)
 		}
 	})

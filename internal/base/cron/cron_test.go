@@ -11,47 +11,47 @@ import (
 func mustParse(t *testing.T, text, zoneName string) (Schedule, *time.Location) {
 	t.Helper()
 	s, err := Parse(text)
-	zone, zoneErr := Zone(zoneName)
+	zone, zoneErr := LoadZone(zoneName)
 	if err := errors.Join(err, zoneErr); err != nil {
 		t.Fatal(err)
 	}
 	return s, zone
 }
 
-func TestNext(t *testing.T) {
+func TestNext_MatchesFieldsAndHandlesZoneChanges(t *testing.T) {
 	const layout = "2006-01-02T15:04Z07"
-	f := func(text, zoneName, from, want string) {
+	wantRuns := func(text, zoneName, from, want string) {
 		t.Helper()
 		s, zone := mustParse(t, text, zoneName)
-		at, err := time.Parse(layout, from)
+		runTime, err := time.Parse(layout, from)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []string
 		for range strings.FieldsSeq(want) {
-			at = s.Next(at, zone)
-			got = append(got, at.In(zone).Format(layout))
+			runTime = s.Next(runTime, zone)
+			got = append(got, runTime.In(zone).Format(layout))
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("%q in %s after %s:\n got %s\nwant %s", text, zoneName, from, strings.Join(got, " "), want)
 		}
 	}
-	f("0 2 * * *", "", "2030-01-01T02:00Z", "2030-01-02T02:00Z 2030-01-03T02:00Z")
-	f(" 5/20,7\t1-3/2 * * ? ", "", "2030-01-01T01:06Z", "2030-01-01T01:07Z 2030-01-01T01:25Z 2030-01-01T01:45Z 2030-01-01T03:05Z")
-	f("@Weekly", "", "2030-01-01T00:00Z", "2030-01-06T00:00Z")
-	f("0 0 * jan SAT-sun", "", "2030-01-26T00:00Z", "2030-01-27T00:00Z 2031-01-04T00:00Z")
-	f("0 0 13 * 5", "", "2030-01-10T00:00Z", "2030-01-11T00:00Z 2030-01-13T00:00Z 2030-01-18T00:00Z")
-	f("0 0 */2 * 5", "", "2030-01-01T00:00Z", "2030-01-11T00:00Z 2030-01-25T00:00Z")
-	f("0 0 29 2 *", "Europe/Berlin", "2096-03-01T00:00Z", "2104-02-29T00:00+01")
+	wantRuns("0 2 * * *", "", "2030-01-01T02:00Z", "2030-01-02T02:00Z 2030-01-03T02:00Z")
+	wantRuns(" 5/20,7\t1-3/2 * * ? ", "", "2030-01-01T01:06Z", "2030-01-01T01:07Z 2030-01-01T01:25Z 2030-01-01T01:45Z 2030-01-01T03:05Z")
+	wantRuns("@Weekly", "", "2030-01-01T00:00Z", "2030-01-06T00:00Z")
+	wantRuns("0 0 * jan SAT-sun", "", "2030-01-26T00:00Z", "2030-01-27T00:00Z 2031-01-04T00:00Z")
+	wantRuns("0 0 13 * 5", "", "2030-01-10T00:00Z", "2030-01-11T00:00Z 2030-01-13T00:00Z 2030-01-18T00:00Z")
+	wantRuns("0 0 */2 * 5", "", "2030-01-01T00:00Z", "2030-01-11T00:00Z 2030-01-25T00:00Z")
+	wantRuns("0 0 29 2 *", "Europe/Berlin", "2096-03-01T00:00Z", "2104-02-29T00:00+01")
 
-	f("30 2 * * *", "Europe/Berlin", "2030-03-30T02:30+01", "2030-03-31T03:00+02 2030-04-01T02:30+02")
-	f("*/20 2,3 * * *", "Europe/Berlin", "2030-03-31T01:59+01", "2030-03-31T03:00+02 2030-03-31T03:20+02")
-	f("30 * * * *", "Europe/Berlin", "2030-03-31T01:00+01", "2030-03-31T01:30+01 2030-03-31T03:30+02")
-	f("30 2 * * *", "Europe/Berlin", "2030-10-26T02:30+02", "2030-10-27T02:30+02 2030-10-28T02:30+01")
-	f("30 2 * * *", "Europe/Berlin", "2030-10-27T02:10+01", "2030-10-28T02:30+01")
-	f("30 * * * *", "Europe/Berlin", "2030-10-27T02:00+02", "2030-10-27T02:30+02 2030-10-27T02:30+01 2030-10-27T03:30+01")
+	wantRuns("30 2 * * *", "Europe/Berlin", "2030-03-30T02:30+01", "2030-03-31T03:00+02 2030-04-01T02:30+02")
+	wantRuns("*/20 2,3 * * *", "Europe/Berlin", "2030-03-31T01:59+01", "2030-03-31T03:00+02 2030-03-31T03:20+02")
+	wantRuns("30 * * * *", "Europe/Berlin", "2030-03-31T01:00+01", "2030-03-31T01:30+01 2030-03-31T03:30+02")
+	wantRuns("30 2 * * *", "Europe/Berlin", "2030-10-26T02:30+02", "2030-10-27T02:30+02 2030-10-28T02:30+01")
+	wantRuns("30 2 * * *", "Europe/Berlin", "2030-10-27T02:10+01", "2030-10-28T02:30+01")
+	wantRuns("30 * * * *", "Europe/Berlin", "2030-10-27T02:00+02", "2030-10-27T02:30+02 2030-10-27T02:30+01 2030-10-27T03:30+01")
 	// This zone skipped a whole day.
-	f("0 12 * * *", "Pacific/Apia", "2011-12-29T12:00-10", "2011-12-31T00:00+14 2011-12-31T12:00+14")
+	wantRuns("0 12 * * *", "Pacific/Apia", "2011-12-29T12:00-10", "2011-12-31T00:00+14 2011-12-31T12:00+14")
 }
 
 // Each day has exactly one run, even across daylight saving changes.
@@ -59,11 +59,11 @@ func TestNext_RunsOnceADay(t *testing.T) {
 	for _, name := range []string{"America/New_York", "America/Santiago", "Australia/Lord_Howe", "Africa/Casablanca", "Asia/Kathmandu"} {
 		for _, text := range []string{"0 0 * * *", "45 1 * * *", "15 2 * * *", "59 23 * * *"} {
 			s, zone := mustParse(t, text, name)
-			at := time.Date(2039, 12, 31, 23, 59, 30, 0, zone)
+			runTime := time.Date(2039, 12, 31, 23, 59, 30, 0, zone)
 			for day := range 2 * 366 {
-				at = s.Next(at, zone)
-				if want := time.Date(2040, 1, 1+day, 0, 0, 0, 0, time.UTC).Format(time.DateOnly); at.In(zone).Format(time.DateOnly) != want {
-					t.Fatalf("%q in %s: want a run on %s, got %v", text, name, want, at.In(zone))
+				runTime = s.Next(runTime, zone)
+				if want := time.Date(2040, 1, 1+day, 0, 0, 0, 0, time.UTC).Format(time.DateOnly); runTime.In(zone).Format(time.DateOnly) != want {
+					t.Fatalf("%q in %s: want a run on %s, got %v", text, name, want, runTime.In(zone))
 				}
 			}
 		}
@@ -88,7 +88,7 @@ func TestParse_ReportsPositionAndHint(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"Local", "Mars/Olympus", "../etc"} {
-		if _, err := Zone(name); err == nil {
+		if _, err := LoadZone(name); err == nil {
 			t.Errorf("LoadZone(%s) succeeded, want an error", name)
 		}
 	}
@@ -98,7 +98,7 @@ func FuzzParse(f *testing.F) {
 	for _, text := range []string{"@daily", "*/5 1-3,7 ? jan-MAR/2 mon-sun", "0 0 29 2 */7", "0 0 31 2 *", "1- / , * *"} {
 		f.Add(text, uint32(1_900_000_000))
 	}
-	zone, err := Zone("Australia/Lord_Howe")
+	zone, err := LoadZone("Australia/Lord_Howe")
 	if err != nil {
 		f.Fatal(err)
 	}

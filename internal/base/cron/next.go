@@ -27,19 +27,19 @@ func (s Schedule) Next(after time.Time, zone *time.Location) time.Time {
 		if !end.IsZero() && !end.After(t) { // package time ends a period a day early at the end of some leap years
 			end = t.Add(time.Hour)
 		}
-		offset := offsetAt(t)
+		offset := zoneOffset(t)
 		if s.hours != allHours && !start.IsZero() {
-			if repeatedUntil := start.Add(offsetAt(start.Add(-time.Second)) - offset); repeatedUntil.After(from) {
+			if repeatedUntil := start.Add(zoneOffset(start.Add(-time.Second)) - offset); repeatedUntil.After(from) {
 				from = repeatedUntil
 			}
 		}
-		wall, ok := s.nextWall(from.Add(offset).UTC())
+		wall, ok := s.nextWallTime(from.Add(offset).UTC())
 		switch next := wall.Add(-offset); {
 		case !ok:
 			return time.Time{}
 		case end.IsZero() || next.Before(end):
 			return next
-		case s.hours != allHours && wall.Add(-offsetAt(end)).Before(end):
+		case s.hours != allHours && wall.Add(-zoneOffset(end)).Before(end):
 			return end.UTC()
 		}
 		if t = end; end.After(from) {
@@ -48,20 +48,20 @@ func (s Schedule) Next(after time.Time, zone *time.Location) time.Time {
 	}
 }
 
-func offsetAt(t time.Time) time.Duration {
+func zoneOffset(t time.Time) time.Duration {
 	_, seconds := t.Zone()
 	return time.Duration(seconds) * time.Second
 }
 
 // nextWallTime returns the first minute at or after t that matches s, treating t as a wall-clock
 // time without zone changes.
-func (s Schedule) nextWall(t time.Time) (time.Time, bool) {
+func (s Schedule) nextWallTime(t time.Time) (time.Time, bool) {
 	t = t.Add(time.Minute - time.Nanosecond).Truncate(time.Minute)
-	for last := t.Year() + searchYears; t.Year() <= last; {
+	for lastYear := t.Year() + searchYears; t.Year() <= lastYear; {
 		switch year, month, day := t.Date(); {
 		case !s.months.has(int(month)):
 			t = time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC)
-		case !s.hasDay(t):
+		case !s.matchesDay(t):
 			t = time.Date(year, month, day+1, 0, 0, 0, 0, time.UTC)
 		case !s.hours.has(t.Hour()):
 			t = t.Truncate(time.Hour).Add(time.Hour)
@@ -74,14 +74,14 @@ func (s Schedule) nextWall(t time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-func (s Schedule) hasDay(t time.Time) bool {
-	ofMonth, ofWeek := s.days.has(t.Day()), s.weekdays.has(int(t.Weekday()))
-	return ofMonth && ofWeek || s.eitherDay && (ofMonth || ofWeek)
+func (s Schedule) matchesDay(t time.Time) bool {
+	matchesMonthDay, matchesWeekday := s.days.has(t.Day()), s.weekdays.has(int(t.Weekday()))
+	return matchesMonthDay && matchesWeekday || s.eitherDay && (matchesMonthDay || matchesWeekday)
 }
 
 // LoadZone returns the time zone with the given IANA name, or UTC if name is empty. It rejects
 // "Local", because nodes may have different local zones. The error is of kind fault.Invalid.
-func Zone(name string) (*time.Location, error) {
+func LoadZone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
 	if err != nil || zone == time.Local || name == "localtime" {
 		return nil, fault.Errorf(fault.Invalid,

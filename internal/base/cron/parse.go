@@ -95,16 +95,16 @@ func Parse(text string) (Schedule, error) {
 
 func parse(text string) (s Schedule, err *SyntaxError) {
 	var tokens []token
-	at := 0
-	for one := range strings.FieldsSeq(text) {
-		at += strings.Index(text[at:], one)
-		tokens = append(tokens, token{one, at})
-		at += len(one)
+	offset := 0
+	for word := range strings.FieldsSeq(text) {
+		offset += strings.Index(text[offset:], word)
+		tokens = append(tokens, token{word, offset})
+		offset += len(word)
 	}
 	switch {
 	case len(tokens) == 1 && tokens[0].text[0] == '@':
-		if long, ok := shortcuts[strings.ToLower(tokens[0].text)]; ok {
-			return parse(long)
+		if expansion, ok := shortcuts[strings.ToLower(tokens[0].text)]; ok {
+			return parse(expansion)
 		}
 		return s, tokens[0].syntaxError("unknown shortcut", "use @hourly, @daily, @weekly, @monthly or @yearly")
 	case len(tokens) < len(fields):
@@ -113,8 +113,8 @@ func parse(text string) (s Schedule, err *SyntaxError) {
 		return s, tokens[len(fields)].syntaxError(fmt.Sprintf("it has %d fields, and there are none for seconds or years", len(tokens)),
 			fiveFieldsHint)
 	}
-	for i, into := range []*bitset{&s.minutes, &s.hours, &s.days, &s.months, &s.weekdays} {
-		if *into, err = fields[i].parseList(tokens[i]); err != nil {
+	for i, dst := range []*bitset{&s.minutes, &s.hours, &s.days, &s.months, &s.weekdays} {
+		if *dst, err = fields[i].parseList(tokens[i]); err != nil {
 			return s, err
 		}
 	}
@@ -122,23 +122,23 @@ func parse(text string) (s Schedule, err *SyntaxError) {
 		s.weekdays |= 1 << time.Sunday
 	}
 	s.eitherDay = !strings.ContainsAny(tokens[2].text[:1]+tokens[4].text[:1], "*?")
-	if _, ok := s.nextWall(time.Unix(0, 0).UTC()); !ok {
+	if _, ok := s.nextWallTime(time.Unix(0, 0).UTC()); !ok {
 		return s, tokens[2].syntaxError("none of these months has such a day", "choose an earlier day, or more months")
 	}
 	return s, nil
 }
 
-func (f *field) parseList(list token) (all bitset, err *SyntaxError) {
+func (f *field) parseList(list token) (values bitset, err *SyntaxError) {
 	for more := true; more; {
 		var item token
 		item, list, more = list.cut(",")
-		one, err := f.parseItem(item)
+		itemValues, err := f.parseItem(item)
 		if err != nil {
 			return 0, err
 		}
-		all |= one
+		values |= itemValues
 	}
-	return all, nil
+	return values, nil
 }
 
 // parseItem parses *, a value or a range, with an optional step. A single value with a step extends
@@ -186,16 +186,16 @@ func (f *field) parseRange(span token, hasStep bool) (low, high int, err *Syntax
 	return low, high, nil
 }
 
-func (f *field) parseValue(w token) (int, *SyntaxError) {
-	if i := slices.Index(f.names, strings.ToUpper(w.text)); i >= 0 {
+func (f *field) parseValue(tok token) (int, *SyntaxError) {
+	if i := slices.Index(f.names, strings.ToUpper(tok.text)); i >= 0 {
 		return f.low + i, nil
 	}
-	if n, err := strconv.ParseUint(w.text, 10, 8); err == nil && int(n) >= f.low && int(n) <= f.high {
+	if n, err := strconv.ParseUint(tok.text, 10, 8); err == nil && int(n) >= f.low && int(n) <= f.high {
 		return int(n), nil
 	}
 	hint := fmt.Sprintf("use %d to %d", f.low, f.high)
 	if f.names != nil {
 		hint += fmt.Sprintf(", or %s to %s", f.names[0], f.names[len(f.names)-1])
 	}
-	return 0, w.syntaxError(fmt.Sprintf("%q is not a valid %s", w.text, f.name), hint)
+	return 0, tok.syntaxError(fmt.Sprintf("%q is not a valid %s", tok.text, f.name), hint)
 }

@@ -6,14 +6,14 @@ import (
 )
 
 // An addrClass is a category of IP addresses. Its value is the description used in error messages.
-type class string
+type addrClass string
 
 const (
-	ordinary   class = ""
-	loopback   class = "loopback"
-	linkLocal  class = "a link-local address"
-	metadata   class = "the metadata service of a cloud provider"
-	notUnicast class = "not the address of a single host"
+	ordinary   addrClass = ""
+	loopback   addrClass = "loopback"
+	linkLocal  addrClass = "a link-local address"
+	metadata   addrClass = "the metadata service of a cloud provider"
+	notUnicast addrClass = "not the address of a single host"
 )
 
 var (
@@ -40,7 +40,7 @@ var (
 )
 
 // classify returns the class of addr, which must not be IPv4-mapped or have a zone.
-func classify(addr netip.Addr) class {
+func classify(addr netip.Addr) addrClass {
 	switch {
 	case addr.IsLoopback():
 		return loopback

@@ -48,7 +48,7 @@ func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, er
 	if err != nil {
 		return nil, err
 	}
-	addrs, err := p.check(ctx, host, port)
+	addrs, err := p.resolveAllowed(ctx, host, port)
 	if err != nil {
 		return nil, err
 	}
@@ -56,30 +56,30 @@ func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, er
 	if connect == nil {
 		connect = (&net.Dialer{Timeout: connectTimeout}).DialContext
 	}
-	var first error
+	var firstErr error
 	for _, addr := range addrs[:min(len(addrs), attemptsMax)] {
 		conn, err := connect(ctx, network, net.JoinHostPort(addr.Unmap().String(), port))
 		if err == nil || ctx.Err() != nil {
 			return conn, err
 		}
-		if first == nil {
-			first = err
+		if firstErr == nil {
+			firstErr = err
 		}
 	}
-	return nil, first
+	return nil, firstErr
 }
 
 // Transport returns an HTTP transport that makes all connections with Dial, including those for
 // redirects. It does not use a proxy, which would hide the destination. config may be nil.
-func (p Policy) Transport(settings *tls.Config) *http.Transport {
+func (p Policy) Transport(config *tls.Config) *http.Transport {
 	return &http.Transport{
-		DialContext: p.Dial, TLSClientConfig: settings, TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: idleTimeout,
+		DialContext: p.Dial, TLSClientConfig: config, TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: idleTimeout,
 	}
 }
 
 // resolveAllowed resolves host and returns its addresses, or an error unless all of them are
 // allowed.
-func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, error) {
+func (p Policy) resolveAllowed(ctx context.Context, host, port string) ([]netip.Addr, error) {
 	addrs, err := p.resolve(ctx, host)
 	if err != nil {
 		return nil, err
@@ -144,7 +144,7 @@ func ParseRule(text string) (r Rule, ok bool) {
 	if network, err := netip.ParsePrefix(text); err == nil {
 		return Rule{network: network}, !network.Addr().Is4In6()
 	}
-	name, wildcard := strings.CutPrefix(canonical(text), "*.")
+	name, wildcard := strings.CutPrefix(canonicalHost(text), "*.")
 	if name == "" || name[0] == '.' || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "" {
 		return r, false
 	}
@@ -158,10 +158,10 @@ func (r Rule) matches(host string, addr netip.Addr) bool {
 	if r.name == "" {
 		return r.network.Contains(addr)
 	}
-	return canonical(host) == r.name || r.name[0] == '.' && strings.HasSuffix(canonical(host), r.name)
+	return canonicalHost(host) == r.name || r.name[0] == '.' && strings.HasSuffix(canonicalHost(host), r.name)
 }
 
-func canonical(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
+func canonicalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
 
 // RefusedError reports a destination that the policy does not allow.
 type RefusedError struct {
@@ -173,9 +173,9 @@ type RefusedError struct {
 func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RefusedError) Error() string {
-	to := e.Addr.String()
-	if e.Host != to {
-		to = fmt.Sprintf("%s (%s)", e.Host, to)
+	destination := e.Addr.String()
+	if e.Host != destination {
+		destination = fmt.Sprintf("%s (%s)", e.Host, destination)
 	}
-	return fmt.Sprintf("connections to %s are not allowed, because %s", to, e.Reason)
+	return fmt.Sprintf("connections to %s are not allowed, because %s", destination, e.Reason)
 }

@@ -50,7 +50,7 @@ func wantDial(t *testing.T, p egress.Policy, host, addrs, refusal string) {
 }
 
 func TestDial_ChecksEveryAddress(t *testing.T) {
-	f := func(refusal, addrs string) {
+	check := func(refusal, addrs string) {
 		t.Helper()
 		for addr := range strings.FieldsSeq(addrs) {
 			wantDial(t, egress.Policy{}, addr, "", refusal)
@@ -62,14 +62,14 @@ func TestDial_ChecksEveryAddress(t *testing.T) {
 			}
 		}
 	}
-	f("", "192.0.2.7 10.0.0.1 192.168.1.1 100.64.0.1 2001:db8::1 fd00::1 ::ffff:10.0.0.1 64:ff9b::192.0.2.7 2002:c000:207::1")
-	f("AllowLoopback", "127.0.0.1 127.9.9.9 ::1 ::1%lo ::ffff:127.0.0.1 64:ff9b::127.0.0.1 2002:7f00:1::")
-	f("link-local", "169.254.169.254 169.254.0.1 fe80::1 fe80::1%eth0 ::ffff:169.254.169.254 64:ff9b::a9fe:a9fe 64:ff9b:1::a9fe:a9fe 2002:a9fe:a9fe::1 ::169.254.169.254")
-	f("metadata", "fd00:ec2::254 fd00:ec2::254%eth0 100.100.100.200 168.63.129.16 ::ffff:168.63.129.16 64:ff9b::100.100.100.200")
-	f("single host", "0.0.0.0 0.1.2.3 :: ::ffff:0.0.0.0 224.0.0.1 ff02::1 255.255.255.255")
+	check("", "192.0.2.7 10.0.0.1 192.168.1.1 100.64.0.1 2001:db8::1 fd00::1 ::ffff:10.0.0.1 64:ff9b::192.0.2.7 2002:c000:207::1")
+	check("AllowLoopback", "127.0.0.1 127.9.9.9 ::1 ::1%lo ::ffff:127.0.0.1 64:ff9b::127.0.0.1 2002:7f00:1::")
+	check("link-local", "169.254.169.254 169.254.0.1 fe80::1 fe80::1%eth0 ::ffff:169.254.169.254 64:ff9b::a9fe:a9fe 64:ff9b:1::a9fe:a9fe 2002:a9fe:a9fe::1 ::169.254.169.254")
+	check("metadata", "fd00:ec2::254 fd00:ec2::254%eth0 100.100.100.200 168.63.129.16 ::ffff:168.63.129.16 64:ff9b::100.100.100.200")
+	check("single host", "0.0.0.0 0.1.2.3 :: ::ffff:0.0.0.0 224.0.0.1 ff02::1 255.255.255.255")
 }
 
-func TestDial_AllowedHostsOnlyNarrow(t *testing.T) {
+func TestDial_AllowedHostsRestrictButNeverExtendAccess(t *testing.T) {
 	var p egress.Policy
 	for text := range strings.FieldsSeq("Backup.test *.hooks.test 10.0.0.0/8 2001:db8::1 169.254.0.0/16") {
 		rule, ok := egress.ParseRule(text)
@@ -109,14 +109,14 @@ func TestDial_ConnectsOnlyToCheckedAddresses(t *testing.T) {
 func TestTransport_ChecksRedirects(t *testing.T) {
 	p := (&fakeNetwork{answers: []string{"192.0.2.1", "127.0.0.1"}}).attach(egress.Policy{})
 	p.Connect = func(context.Context, string, string) (net.Conn, error) {
-		near, far := net.Pipe()
+		clientEnd, serverEnd := net.Pipe()
 		go func() {
-			defer far.Close()
-			if _, err := http.ReadRequest(bufio.NewReader(far)); err == nil {
-				fmt.Fprint(far, "HTTP/1.1 302 Found\r\nLocation: http://inner.test/\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
+			defer serverEnd.Close()
+			if _, err := http.ReadRequest(bufio.NewReader(serverEnd)); err == nil {
+				fmt.Fprint(serverEnd, "HTTP/1.1 302 Found\r\nLocation: http://inner.test/\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
 			}
 		}()
-		return near, nil
+		return clientEnd, nil
 	}
 	_, err := (&http.Client{Transport: p.Transport(nil)}).Get("http://outer.test/") //nolint:bodyclose // there is no response
 	if refusal, ok := errors.AsType[*egress.RefusedError](err); !ok || refusal.Host != "inner.test" {
@@ -124,17 +124,17 @@ func TestTransport_ChecksRedirects(t *testing.T) {
 	}
 }
 
-func TestDial_NodesNeedNoAllowLoopback(t *testing.T) {
-	at := func(text string) egress.Policy {
+func TestDial_AllowsListedNodesWithoutAllowLoopback(t *testing.T) {
+	policyWithNode := func(text string) egress.Policy {
 		return egress.Policy{Nodes: []netip.AddrPort{netip.MustParseAddrPort(text)}}
 	}
 	n := &fakeNetwork{answers: []string{"::1 127.0.0.1"}}
-	if _, _ = n.attach(at("127.0.0.1:443")).Dial(t.Context(), "tcp", "localhost:443"); fmt.Sprint(n.dialed) != "[127.0.0.1:443]" {
+	if _, _ = n.attach(policyWithNode("127.0.0.1:443")).Dial(t.Context(), "tcp", "localhost:443"); fmt.Sprint(n.dialed) != "[127.0.0.1:443]" {
 		t.Errorf("dialed %v, want only the node's address", n.dialed)
 	}
-	wantDial(t, at("127.0.0.1:444"), "localhost", "127.0.0.1", "AllowLoopback")
-	wantDial(t, at("127.0.0.2:443"), "localhost", "127.0.0.1", "AllowLoopback")
-	listed := at("127.0.0.1:443")
+	wantDial(t, policyWithNode("127.0.0.1:444"), "localhost", "127.0.0.1", "AllowLoopback")
+	wantDial(t, policyWithNode("127.0.0.2:443"), "localhost", "127.0.0.1", "AllowLoopback")
+	listed := policyWithNode("127.0.0.1:443")
 	rule, _ := egress.ParseRule("example.com")
 	listed.Allowed = []egress.Rule{rule}
 	wantDial(t, listed, "localhost", "127.0.0.1", "AllowedHosts")

@@ -26,15 +26,15 @@ const (
 	Corrupt                     // stored data differs from what was written
 )
 
-var names = [...]string{
+var kindNames = [...]string{
 	"internal", "invalid", "unauthenticated", "forbidden", "not found", "conflict",
 	"too large", "timeout", "unavailable", "corrupt",
 }
 
 // String returns the kind in lower-case words.
 func (k Kind) String() string {
-	if int(k) < len(names) {
-		return names[k]
+	if int(k) < len(kindNames) {
+		return kindNames[k]
 	}
 	return "unknown"
 }
@@ -42,9 +42,9 @@ func (k Kind) String() string {
 // Of returns the kind of the outermost error in err's chain that has a Kind method. If there is
 // none, it returns Timeout for context errors and Internal for all others.
 func Of(err error) Kind {
-	var known interface{ Kind() Kind }
-	if errors.As(err, &known) {
-		return known.Kind()
+	var kinded interface{ Kind() Kind }
+	if errors.As(err, &kinded) {
+		return kinded.Kind()
 	}
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		return Timeout

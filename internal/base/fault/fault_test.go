@@ -14,19 +14,19 @@ type conflictError struct{}
 func (conflictError) Error() string    { return "conflict" }
 func (conflictError) Kind() fault.Kind { return fault.Conflict }
 
-func TestOf(t *testing.T) {
-	f := func(err error, want fault.Kind) {
+func TestOf_FindsKindThroughWrapping(t *testing.T) {
+	check := func(err error, want fault.Kind) {
 		t.Helper()
 		if got := fault.Of(err); got != want {
 			t.Errorf("Of(%v) = %v, want %v", err, got, want)
 		}
 	}
-	f(conflictError{}, fault.Conflict)
+	check(conflictError{}, fault.Conflict)
 	// The kind is found through any wrapping.
-	f(fmt.Errorf("put: %w", fmt.Errorf("row: %w", conflictError{})), fault.Conflict)
-	f(fmt.Errorf("wait: %w", context.DeadlineExceeded), fault.Timeout)
+	check(fmt.Errorf("put: %w", fmt.Errorf("row: %w", conflictError{})), fault.Conflict)
+	check(fmt.Errorf("wait: %w", context.DeadlineExceeded), fault.Timeout)
 	// An unclassified error is internal.
-	f(errors.New("boom"), fault.Internal)
+	check(errors.New("boom"), fault.Internal)
 }
 
 func TestKind_String(t *testing.T) {

@@ -86,18 +86,18 @@ func BenchmarkParse(b *testing.B) {
 	b.Run("doc=order-indented/by=jsondoc", func(b *testing.B) {
 		var p jsondoc.Parser
 		var dst []byte
-		var wide [][]byte
+		var indented [][]byte
 		for _, text := range texts {
 			var v json.RawMessage = text
 			w, err := json.MarshalIndent(v, "", "  ")
 			if err != nil {
 				b.Fatal(err)
 			}
-			wide = append(wide, w)
+			indented = append(indented, w)
 		}
-		b.SetBytes(totalBytes(wide))
+		b.SetBytes(totalBytes(indented))
 		for b.Loop() {
-			for _, text := range wide {
+			for _, text := range indented {
 				dst, _ = p.Append(dst[:0], text)
 			}
 		}
@@ -186,14 +186,14 @@ func BenchmarkSet(b *testing.B) {
 func BenchmarkPrint(b *testing.B) {
 	texts := orders(64)
 	var docs []jsondoc.Doc
-	index := 0
+	indexBytes := 0
 	for _, text := range texts {
 		doc, err := jsondoc.Parse(text)
 		if err != nil {
 			b.Fatal(err)
 		}
 		docs = append(docs, doc)
-		index += len(doc) - len(doc.Text())
+		indexBytes += len(doc) - len(doc.Text())
 	}
 	var dst []byte
 	b.SetBytes(totalBytes(texts))
@@ -202,5 +202,5 @@ func BenchmarkPrint(b *testing.B) {
 			dst = doc.AppendJSON(dst[:0])
 		}
 	}
-	b.ReportMetric(100*float64(index)/float64(totalBytes(texts)), "index-%")
+	b.ReportMetric(100*float64(indexBytes)/float64(totalBytes(texts)), "index-%")
 }

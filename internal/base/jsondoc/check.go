@@ -16,7 +16,7 @@ func Check(b []byte) (Doc, error) {
 
 // Check is like the function Check but uses the scratch memory of p.
 func (p *Parser) Check(b []byte) (Doc, error) {
-	text, err := textOf(b)
+	text, err := extractText(b)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func (p *Parser) Check(b []byte) (Doc, error) {
 }
 
 // extractText validates the header of b and returns the JSON text inside b.
-func textOf(b []byte) ([]byte, error) {
+func extractText(b []byte) ([]byte, error) {
 	if len(b) < headerFixedBytes+widthMin {
 		return nil, &CorruptError{Off: len(b), Msg: "the bytes end in the header"}
 	}

@@ -14,14 +14,14 @@ import (
 // detected.
 func TestCheck_DetectsBitFlips(t *testing.T) {
 	doc := mustParse(t, `{"name":"Ada","tags":["a",[1,2.5,{}],true,null],"x":{"y":{"z":"\n"}}}`)
-	found := 0
+	detected := 0
 	for i := range doc {
 		for bit := range 8 {
 			b := bytes.Clone(doc)
 			b[i] ^= 1 << bit
 			got, err := jsondoc.Check(b)
 			if err != nil {
-				found++
+				detected++
 				if fault.Of(err) != fault.Corrupt {
 					t.Fatalf("byte %d, bit %d: got error kind %v, want corrupt", i, bit, fault.Of(err))
 				}
@@ -30,9 +30,9 @@ func TestCheck_DetectsBitFlips(t *testing.T) {
 			wantDocument(t, got, got.Text())
 		}
 	}
-	index := len(doc) - len(doc.Text())
-	if found < 8*index {
-		t.Errorf("detected %d flips, want at least the %d outside the text", found, 8*index)
+	indexBytes := len(doc) - len(doc.Text())
+	if detected < 8*indexBytes {
+		t.Errorf("detected %d flips, want at least the %d outside the text", detected, 8*indexBytes)
 	}
 }
 
@@ -49,7 +49,7 @@ func TestCheck_DetectsTruncation(t *testing.T) {
 }
 
 func TestCheck_ReportsOffset(t *testing.T) {
-	f := func(b []byte, want string) {
+	wantError := func(b []byte, want string) {
 		t.Helper()
 		_, err := jsondoc.Check(b)
 		var corrupt *jsondoc.CorruptError
@@ -57,13 +57,13 @@ func TestCheck_ReportsOffset(t *testing.T) {
 			t.Errorf("Check(%x): got %v, want %s", b, err, want)
 		}
 	}
-	f(nil, `stored document, byte 0: the bytes end in the header`)
-	f([]byte(`{"a":1}`), `stored document, byte 0: the bytes do not begin as a document does`)
-	f([]byte{0xD1, 3, 1, 0, '1'}, `stored document, byte 1: the width of offsets is none that we write`)
-	f([]byte{0xD1, 2, 1, 0}, `stored document, byte 4: the bytes end in the header`)
-	f([]byte{0xD1, 0, 2, 0, '1'}, `stored document, byte 2: the text is said to be longer than the bytes`)
-	f([]byte{0xD1, 0, 0, 0}, `stored document, byte 4: the text is not JSON that we take: line 1, column 1: the text is empty`)
-	f([]byte{0xD1, 0, 2, 0, ' ', '1'}, `stored document, byte 2: the bytes are not what the text is encoded as`)
-	f([]byte{0xD1, 1, 1, 0, 0, '1'}, `stored document, byte 1: the bytes are not what the text is encoded as`)
-	f([]byte{0xD1, 0, 1, 0, '1', 0}, `stored document, byte 5: the bytes are not what the text is encoded as`)
+	wantError(nil, `stored document, byte 0: the bytes end in the header`)
+	wantError([]byte(`{"a":1}`), `stored document, byte 0: the bytes do not begin as a document does`)
+	wantError([]byte{0xD1, 3, 1, 0, '1'}, `stored document, byte 1: the width of offsets is none that we write`)
+	wantError([]byte{0xD1, 2, 1, 0}, `stored document, byte 4: the bytes end in the header`)
+	wantError([]byte{0xD1, 0, 2, 0, '1'}, `stored document, byte 2: the text is said to be longer than the bytes`)
+	wantError([]byte{0xD1, 0, 0, 0}, `stored document, byte 4: the text is not JSON that we take: line 1, column 1: the text is empty`)
+	wantError([]byte{0xD1, 0, 2, 0, ' ', '1'}, `stored document, byte 2: the bytes are not what the text is encoded as`)
+	wantError([]byte{0xD1, 1, 1, 0, 0, '1'}, `stored document, byte 1: the bytes are not what the text is encoded as`)
+	wantError([]byte{0xD1, 0, 1, 0, '1', 0}, `stored document, byte 5: the bytes are not what the text is encoded as`)
 }

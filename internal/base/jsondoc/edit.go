@@ -20,33 +20,33 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := locate(d, path)
+	loc, err := locate(d, path)
 	if err != nil {
 		return nil, err
 	}
-	s := splice{start: p.start, end: p.end}
-	if p.missing == 0 {
+	s := splice{start: loc.start, end: loc.end}
+	if loc.missing == 0 {
 		s.text = canonical.Text()
-		if !p.hasTable && canonical.Root().table == 0 {
+		if !loc.hasTable && canonical.Root().table == 0 {
 			if out, ok := s.applyWithoutParsing(d); ok {
 				return out, nil
 			}
 		}
 		return s.apply(d)
 	}
-	for i := len(path) - p.missing; i < len(path); i++ {
+	for i := len(path) - loc.missing; i < len(path); i++ {
 		if !isValidWTF8(path[i]) {
 			return nil, &PathError{Path: path, At: i, Msg: "the name is not UTF-8"}
 		}
 	}
-	objects := p.missing
-	if p.parent.Kind() == Array {
+	objects := loc.missing
+	if loc.parent.Kind() == Array {
 		objects-- // the first missing path element is an array index
 	}
-	if p.parent.Len() > 0 {
+	if loc.parent.Len() > 0 {
 		s.text = append(s.text, ',')
 	}
-	s.text = appendNested(s.text, path[len(path)-objects:], canonical.Text(), p.parent.Kind() == Object)
+	s.text = appendNested(s.text, path[len(path)-objects:], canonical.Text(), loc.parent.Kind() == Object)
 	return s.apply(d)
 }
 
@@ -57,11 +57,11 @@ func Remove(d Doc, path []string) (Doc, error) {
 	if len(path) == 0 {
 		return nil, &PathError{Path: path, Msg: "the root cannot be removed"}
 	}
-	p, err := locate(d, path)
-	if err != nil || p.missing > 0 {
+	loc, err := locate(d, path)
+	if err != nil || loc.missing > 0 {
 		return d, nil //nolint:nilerr // a path that leads nowhere has no value to remove
 	}
-	s := splice{start: p.entry, end: p.end}
+	s := splice{start: loc.entry, end: loc.end}
 	text := d.Text()
 	switch {
 	case text[s.end] == ',':
@@ -84,30 +84,30 @@ type location struct {
 // locate follows path from d's root.
 func locate(d Doc, path []string) (location, error) {
 	v := d.Root()
-	p := location{}
-	p.start, p.end = v.Span()
-	p.hasTable = v.table > 0
+	loc := location{}
+	loc.start, loc.end = v.Span()
+	loc.hasTable = v.table > 0
 	for i := range path {
 		n, err := entryIndex(v, path, i)
 		if err != nil {
 			return location{}, err
 		}
-		p.parent = v
+		loc.parent = v
 		if n == v.Len() {
 			_, end := v.Span()
-			p.entry, p.start, p.end = end-1, end-1, end-1
-			p.missing = len(path) - i
-			return p, nil
+			loc.entry, loc.start, loc.end = end-1, end-1, end-1
+			loc.missing = len(path) - i
+			return loc, nil
 		}
 		var name Value
 		name, v = v.Entry(n)
-		p.start, p.end = v.Span()
-		p.entry, p.hasTable = p.start, v.table > 0
-		if p.parent.Kind() == Object {
-			p.entry, _ = name.Span()
+		loc.start, loc.end = v.Span()
+		loc.entry, loc.hasTable = loc.start, v.table > 0
+		if loc.parent.Kind() == Object {
+			loc.entry, _ = name.Span()
 		}
 	}
-	return p, nil
+	return loc, nil
 }
 
 // entryIndex returns the index of the entry of v that path[i] names, or v.Len() if the entry would
@@ -181,7 +181,7 @@ func (s splice) applyWithoutParsing(d Doc) (Doc, bool) {
 	}
 	delta := len(s.text) - (s.end - s.start)
 	textBytes := d.textBytes() + delta
-	if widthFor(textBytes) != widthFor(d.textBytes()) || textBytes > TextBytesMax {
+	if minOffsetWidth(textBytes) != minOffsetWidth(d.textBytes()) || textBytes > TextBytesMax {
 		return nil, false
 	}
 	base := d.textOff()
@@ -203,16 +203,16 @@ func (d Doc) shiftOffsets(v Value, from, delta int) {
 	width, t := v.doc.width(), v.layout()
 	base := headerFixedBytes + width
 	for i := range t.n {
-		at := t.slots + i*width
+		off := t.slots + i*width
 		start, table := v.slot(t.slots, i)
 		if table > 0 {
 			_, child := v.Entry(i)
 			d.shiftOffsets(child, from, delta)
-			_, at = v.doc.tableCount(table)
-			at -= width // the start field of the child's table
+			_, off = v.doc.tableCount(table)
+			off -= width // the start field of the child's table
 		}
 		if start > from {
-			putUint(d[at+delta:], uint32(start-base+delta), width)
+			putUint(d[off+delta:], uint32(start-base+delta), width)
 		}
 	}
 }

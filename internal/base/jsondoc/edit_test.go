@@ -22,7 +22,7 @@ func splitPath(path string) []string {
 }
 
 func TestSet(t *testing.T) {
-	f := func(text, path, value, want string) {
+	check := func(text, path, value, want string) {
 		t.Helper()
 		doc := mustParse(t, text)
 		got, err := jsondoc.Set(doc, splitPath(path), []byte(value))
@@ -39,42 +39,42 @@ func TestSet(t *testing.T) {
 		wantDocument(t, got, got.Text())
 	}
 	// Replace an existing value.
-	f(`{"a":1,"b":2,"c":3}`, "a", `[ 1 ]`, `{"a":[1],"b":2,"c":3}`)
-	f(`{"a":1,"b":[{}],"c":3}`, "b", `"\/"`, `{"a":1,"b":"/","c":3}`)
-	f(`{"a":1,"b":{"x":{"y":0}}}`, "b.x.y", `null`, `{"a":1,"b":{"x":{"y":null}}}`)
-	f(`[1,[2,3],4]`, "1.1", `5`, `[1,[2,5],4]`)
-	f(`[1,[2,3],4]`, "2", `{}`, `[1,[2,3],{}]`)
-	f(`{"a":1}`, "", `7`, `7`)
+	check(`{"a":1,"b":2,"c":3}`, "a", `[ 1 ]`, `{"a":[1],"b":2,"c":3}`)
+	check(`{"a":1,"b":[{}],"c":3}`, "b", `"\/"`, `{"a":1,"b":"/","c":3}`)
+	check(`{"a":1,"b":{"x":{"y":0}}}`, "b.x.y", `null`, `{"a":1,"b":{"x":{"y":null}}}`)
+	check(`[1,[2,3],4]`, "1.1", `5`, `[1,[2,5],4]`)
+	check(`[1,[2,3],4]`, "2", `{}`, `[1,[2,3],{}]`)
+	check(`{"a":1}`, "", `7`, `7`)
 	// Add a missing field, and the intermediate objects.
-	f(`{}`, "a", `1`, `{"a":1}`)
-	f(`{"a":1}`, "b", `2`, `{"a":1,"b":2}`)
-	f(`{"a":{}}`, "a.b.c", `2`, `{"a":{"b":{"c":2}}}`)
-	f(`{"a":{"x":0},"z":1}`, "a.b.c.d", `2`, `{"a":{"x":0,"b":{"c":{"d":2}}},"z":1}`)
-	f(`{"a":1}`, "\"\n/", `2`, `{"a":1,"\"\n/":2}`)
-	f(`{"a":1}`, "\xED\xA0\x80", `2`, `{"a":1,"\ud800":2}`)
+	check(`{}`, "a", `1`, `{"a":1}`)
+	check(`{"a":1}`, "b", `2`, `{"a":1,"b":2}`)
+	check(`{"a":{}}`, "a.b.c", `2`, `{"a":{"b":{"c":2}}}`)
+	check(`{"a":{"x":0},"z":1}`, "a.b.c.d", `2`, `{"a":{"x":0,"b":{"c":{"d":2}}},"z":1}`)
+	check(`{"a":1}`, "\"\n/", `2`, `{"a":1,"\"\n/":2}`)
+	check(`{"a":1}`, "\xED\xA0\x80", `2`, `{"a":1,"\ud800":2}`)
 	// Append elements.
-	f(`[]`, "0", `1`, `[1]`)
-	f(`[1]`, "1", `2`, `[1,2]`)
-	f(`{"a":[1]}`, "a.1.x.y", `2`, `{"a":[1,{"x":{"y":2}}]}`)
+	check(`[]`, "0", `1`, `[1]`)
+	check(`[1]`, "1", `2`, `[1,2]`)
+	check(`{"a":[1]}`, "a.1.x.y", `2`, `{"a":[1,{"x":{"y":2}}]}`)
 }
 
 func TestSet_RejectsInvalidInput(t *testing.T) {
-	f := func(text, path, value, want string) {
+	wantError := func(text, path, value, want string) {
 		t.Helper()
 		_, err := jsondoc.Set(mustParse(t, text), splitPath(path), []byte(value))
 		if err == nil || err.Error() != want || fault.Of(err) != fault.Invalid {
 			t.Errorf("Set(%s, %q, %s): got %v, want %s", text, path, value, err, want)
 		}
 	}
-	f(`{"a":1}`, "a", `[1,]`, `line 1, column 4: expected a value, found "]" (leave out the comma before it)`)
-	f(`{"a":1}`, "a.b", `1`, `path ["a" "b"], part 2: there is a number, not an object or array`)
-	f(`{"a":[1]}`, "a.2", `1`, `path ["a" "2"], part 2: not the number of an element: the array has 1`)
-	f(`{"a":[1]}`, "a.x", `1`, `path ["a" "x"], part 2: not the number of an element: the array has 1`)
-	f(`{"a":[1]}`, "a.-1", `1`, `path ["a" "-1"], part 2: not the number of an element: the array has 1`)
-	f(`{"a":{}}`, "a.b.\xFF", `1`, `path ["a" "b" "\xff"], part 3: the name is not UTF-8`)
+	wantError(`{"a":1}`, "a", `[1,]`, `line 1, column 4: expected a value, found "]" (leave out the comma before it)`)
+	wantError(`{"a":1}`, "a.b", `1`, `path ["a" "b"], part 2: there is a number, not an object or array`)
+	wantError(`{"a":[1]}`, "a.2", `1`, `path ["a" "2"], part 2: not the number of an element: the array has 1`)
+	wantError(`{"a":[1]}`, "a.x", `1`, `path ["a" "x"], part 2: not the number of an element: the array has 1`)
+	wantError(`{"a":[1]}`, "a.-1", `1`, `path ["a" "-1"], part 2: not the number of an element: the array has 1`)
+	wantError(`{"a":{}}`, "a.b.\xFF", `1`, `path ["a" "b" "\xff"], part 3: the name is not UTF-8`)
 }
 
-func TestSet_RefusesDepth(t *testing.T) {
+func TestSet_RejectsTooDeepPath(t *testing.T) {
 	doc := mustParse(t, `{}`)
 	_, err := jsondoc.Set(doc, make([]string, jsondoc.DepthMax+1), []byte(`1`))
 	if _, ok := errors.AsType[*jsondoc.SyntaxError](err); !ok {
@@ -83,7 +83,7 @@ func TestSet_RefusesDepth(t *testing.T) {
 }
 
 func TestRemove(t *testing.T) {
-	f := func(text, path, want string) {
+	check := func(text, path, want string) {
 		t.Helper()
 		doc := mustParse(t, text)
 		got, err := jsondoc.Remove(doc, splitPath(path))
@@ -96,25 +96,25 @@ func TestRemove(t *testing.T) {
 		}
 		wantDocument(t, got, got.Text())
 	}
-	f(`{"a":1}`, "a", `{}`)
-	f(`{"a":1,"b":2,"c":3}`, "a", `{"b":2,"c":3}`)
-	f(`{"a":1,"b":[2],"c":3}`, "b", `{"a":1,"c":3}`)
-	f(`{"a":1,"b":2,"c":{"d":[]}}`, "c", `{"a":1,"b":2}`)
-	f(`{"a":{"b":1}}`, "a.b", `{"a":{}}`)
-	f(`[1,2,[3]]`, "0", `[2,[3]]`)
-	f(`[1,2,[3]]`, "2.0", `[1,2,[]]`)
-	f(`[1,2,[3]]`, "2", `[1,2]`)
+	check(`{"a":1}`, "a", `{}`)
+	check(`{"a":1,"b":2,"c":3}`, "a", `{"b":2,"c":3}`)
+	check(`{"a":1,"b":[2],"c":3}`, "b", `{"a":1,"c":3}`)
+	check(`{"a":1,"b":2,"c":{"d":[]}}`, "c", `{"a":1,"b":2}`)
+	check(`{"a":{"b":1}}`, "a.b", `{"a":{}}`)
+	check(`[1,2,[3]]`, "0", `[2,[3]]`)
+	check(`[1,2,[3]]`, "2.0", `[1,2,[]]`)
+	check(`[1,2,[3]]`, "2", `[1,2]`)
 	// Removing a missing value changes nothing.
-	f(`{"a":1}`, "b", `{"a":1}`)
-	f(`{"a":1}`, "a.b.c", `{"a":1}`)
-	f(`[1]`, "1", `[1]`)
-	f(`[1]`, "x", `[1]`)
+	check(`{"a":1}`, "b", `{"a":1}`)
+	check(`{"a":1}`, "a.b.c", `{"a":1}`)
+	check(`[1]`, "1", `[1]`)
+	check(`[1]`, "x", `[1]`)
 	if _, err := jsondoc.Remove(mustParse(t, `{}`), nil); fault.Of(err) != fault.Invalid {
 		t.Errorf("removing the root: got %v, want an error of kind invalid", err)
 	}
 }
 
-func TestSet_MatchesTree(t *testing.T) {
+func TestSet_MatchesReferenceTree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		doc, err := jsondoc.Parse([]byte("{}"))
 		if err != nil {

@@ -20,7 +20,7 @@ func (p *Parser) AppendValue(dst []byte, v Value) []byte {
 		return dst
 	}
 	text := v.Raw()
-	width := widthFor(len(text))
+	width := minOffsetWidth(len(text))
 	for !p.indexValue(v, width) {
 		width++
 	}
@@ -34,7 +34,7 @@ func (p *Parser) AppendValue(dst []byte, v Value) []byte {
 // indexValue builds the index of a document whose root is v. It returns false if the index is too
 // large for width.
 func (p *Parser) indexValue(v Value, width int) bool {
-	p.begin(nil, nil, width)
+	p.reset(nil, nil, width)
 	if v.table != 0 {
 		p.copyTable(v, v.start-uint32(v.doc.textOff()), 0)
 	}

@@ -11,7 +11,7 @@ import (
 
 // checkExtraction fails the test unless extracting v, and each value inside it, gives the same
 // document as parsing its text.
-func wantParts(t rapid.TB, p *jsondoc.Parser, v jsondoc.Value) {
+func checkExtraction(t rapid.TB, p *jsondoc.Parser, v jsondoc.Value) {
 	t.Helper()
 	want, err := jsondoc.Parse(v.Raw())
 	if err != nil {
@@ -24,7 +24,7 @@ func wantParts(t rapid.TB, p *jsondoc.Parser, v jsondoc.Value) {
 		t.Fatalf("%.60q: AppendValue appends %.200x, want %.200x", v.Raw(), got, want)
 	}
 	for item := range v.Items() {
-		wantParts(t, p, item)
+		checkExtraction(t, p, item)
 	}
 }
 
@@ -32,14 +32,14 @@ func TestAppendValue_MatchesParse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		doc, err := jsondoc.Parse(drawText(t))
 		if err == nil { // the text may have a duplicate name
-			wantParts(t, new(jsondoc.Parser), doc.Root())
+			checkExtraction(t, new(jsondoc.Parser), doc.Root())
 		}
 	})
 }
 
 // An extracted value may need narrower offsets than its source document, and large objects keep
 // their sorted names.
-func TestAppendValue_AnyWidth(t *testing.T) {
+func TestAppendValue_MatchesParseAtEveryOffsetWidth(t *testing.T) {
 	var p jsondoc.Parser
 	for _, text := range append(widthTexts(), seeds()[len(seeds())-3]) {
 		doc := mustParse(t, `{"before":[1,{"a":2}],"part":`+text+`,"behind":"`+string(bytes.Repeat([]byte("x"), 1<<15))+`"}`)
@@ -50,7 +50,7 @@ func TestAppendValue_AnyWidth(t *testing.T) {
 	}
 }
 
-func TestAppendValue_ZeroValue(t *testing.T) {
+func TestAppendValue_ZeroValueGivesNilDoc(t *testing.T) {
 	if got := (jsondoc.Value{}).Doc(); got != nil {
 		t.Errorf("Value{}.Doc() = %x, want nil", got)
 	}

@@ -79,8 +79,8 @@ func (v Value) Entry(i int) (name, value Value) {
 		panic("BUG: jsondoc: entry out of range")
 	}
 	t := v.layout()
-	start, own := v.slot(t.slots, i)
-	value = Value{doc: v.doc, start: uint32(start), end: v.entryEnd(t, i), table: uint32(own)}
+	start, childTable := v.slot(t.slots, i)
+	value = Value{doc: v.doc, start: uint32(start), end: v.entryEnd(t, i), table: uint32(childTable)}
 	if v.doc[v.start] == '{' {
 		name = Value{doc: v.doc, start: uint32(start), end: uint32(stringEnd(v.doc, start))}
 		value.start = name.end + 1 // skip the colon
@@ -110,7 +110,7 @@ type fieldMatch struct{ i, value, table int }
 func (v Value) find(t tableLayout, name string) (fieldMatch, bool) {
 	if needsEscape(name) {
 		var buf [128]byte
-		name = string(appendQuoted(buf[:0], name))
+		name = string(appendEscaped(buf[:0], name))
 	}
 	if t.n > linearFieldsMax {
 		return v.search(t, name)
@@ -119,9 +119,9 @@ func (v Value) find(t tableLayout, name string) (fieldMatch, bool) {
 	for k := 0; k < t.n; k += 8 {
 		for m := v.doc.matchFingerprints(t, k, fp); m != 0; m &= m - 1 {
 			i := k + bits.TrailingZeros64(m)/8
-			start, own := v.slot(t.slots, i)
+			start, childTable := v.slot(t.slots, i)
 			if v.doc.hasName(start, name) {
-				return fieldMatch{i, start + len(name) + 3, own}, true // skip two quotes and the colon
+				return fieldMatch{i, start + len(name) + 3, childTable}, true // skip two quotes and the colon
 			}
 		}
 	}
@@ -131,14 +131,14 @@ func (v Value) find(t tableLayout, name string) (fieldMatch, bool) {
 // matchFingerprints compares fp with the fingerprints of up to eight entries, starting at index k.
 // It returns a mask as matchBytes does.
 func (d Doc) matchFingerprints(t tableLayout, k int, fp byte) uint64 {
-	left := t.n - k
-	if left >= 8 {
+	remaining := t.n - k
+	if remaining >= 8 {
 		return matchBytes(le64(d[t.names+k:]), fp)
 	}
 	// Loading eight bytes at k could run past the end of the document, so load the eight bytes that
 	// end with the last fingerprint.
-	x := le64(d[t.names+t.n-8:]) >> (8 * (8 - left) & 63)
-	return matchBytes(x, fp) & (1<<(8*left&63) - 1)
+	x := le64(d[t.names+t.n-8:]) >> (8 * (8 - remaining) & 63)
+	return matchBytes(x, fp) & (1<<(8*remaining&63) - 1)
 }
 
 // hasName reports whether the entry at start has the given name, which must be in canonical form.
@@ -154,10 +154,10 @@ func (v Value) search(t tableLayout, name string) (fieldMatch, bool) {
 	for low < high {
 		mid := int(uint(low+high) / 2)
 		i := int(v.doc.offset(t.names+mid*width, width))
-		start, own := v.slot(t.slots, i)
+		start, childTable := v.slot(t.slots, i)
 		switch c := v.doc.compareName(start, name); {
 		case c == 0:
-			return fieldMatch{i, start + len(name) + 3, own}, true
+			return fieldMatch{i, start + len(name) + 3, childTable}, true
 		case c < 0:
 			low = mid + 1
 		default:
@@ -170,13 +170,13 @@ func (v Value) search(t tableLayout, name string) (fieldMatch, bool) {
 // compareName compares the name of the entry at start with name, as if both included their closing
 // quotes.
 func (d Doc) compareName(start int, name string) int {
-	have := d[start+1:]
-	if len(have) > len(name) {
-		have = have[:len(name)]
+	stored := d[start+1:]
+	if len(stored) > len(name) {
+		stored = stored[:len(name)]
 	}
 	// If the entry's name is shorter, its closing quote decides the comparison, because name
 	// contains no unescaped quote.
-	if c := strings.Compare(borrowString(have), name); c != 0 {
+	if c := strings.Compare(borrowString(stored), name); c != 0 {
 		return c
 	}
 	return int(d[start+1+len(name)]) - '"'

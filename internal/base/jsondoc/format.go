@@ -46,7 +46,7 @@ const (
 func slotFlag(width int) uint32 { return 1 << (8*width - 1) }
 
 // minOffsetWidth returns the smallest width whose slots can hold every offset in a text of n bytes.
-func widthFor(n int) int {
+func minOffsetWidth(n int) int {
 	switch {
 	case n < 1<<15:
 		return 2

@@ -53,7 +53,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 // Fingerprints are stored on disk, so they are part of the format.
 func TestFormat_FingerprintsNeverChange(t *testing.T) {
 	// The expected values were computed from the definition, independently of this package.
-	f := func(name string, want byte) {
+	check := func(name string, want byte) {
 		t.Helper()
 		doc := mustParse(t, fmt.Sprintf(`{%q:0}`, name))
 		const trailerBytes = 2 + 1 // start and count
@@ -61,47 +61,47 @@ func TestFormat_FingerprintsNeverChange(t *testing.T) {
 			t.Errorf("fingerprint of %q: got %#02x, want %#02x", name, got, want)
 		}
 	}
-	f("", 0x00)
-	f("a", 0x2A)
-	f("abc", 0x43)
-	f("abcd", 0xF0)
-	f("abcdefg", 0xEC)
-	f("abcdefgh", 0x3A)
-	f("abcdefghi", 0x75)
-	f("a much longer name of a property", 0xA8)
+	check("", 0x00)
+	check("a", 0x2A)
+	check("abc", 0x43)
+	check("abcd", 0xF0)
+	check("abcdefg", 0xEC)
+	check("abcdefgh", 0x3A)
+	check("abcdefghi", 0x75)
+	check("a much longer name of a property", 0xA8)
 }
 
 func TestFormat_UsesSmallestWidth(t *testing.T) {
-	f := func(text string, want byte) {
+	wantWidthCode := func(text string, want byte) {
 		t.Helper()
 		if got := mustParse(t, text)[1]; got != want {
 			t.Errorf("%.10s... of %d bytes: got width code %d, want %d", text, len(text), got, want)
 		}
 	}
 	quoted := func(n int) string { return `"` + strings.Repeat("x", n-2) + `"` }
-	f(quoted(1<<15-1), 0)
-	f(quoted(1<<15), 1)
-	f(quoted(1<<23-1), 1)
-	f(quoted(1<<23), 2)
+	wantWidthCode(quoted(1<<15-1), 0)
+	wantWidthCode(quoted(1<<15), 1)
+	wantWidthCode(quoted(1<<23-1), 1)
+	wantWidthCode(quoted(1<<23), 2)
 	// The size of the index can force a larger width. It has 3+2n+5+2 bytes for n elements, of
 	// which the last is an array with one element.
-	f("["+strings.Repeat("1,", 16374)+"[2]]", 0)
-	f("["+strings.Repeat("1,", 16379)+"[2]]", 1)
+	wantWidthCode("["+strings.Repeat("1,", 16374)+"[2]]", 0)
+	wantWidthCode("["+strings.Repeat("1,", 16379)+"[2]]", 1)
 	// White space does not affect the width.
-	f(strings.Repeat(" ", 1<<15)+"[1]", 0)
+	wantWidthCode(strings.Repeat(" ", 1<<15)+"[1]", 0)
 }
 
 func TestFormat_IndexIsSmall(t *testing.T) {
-	text, index := 0, 0
+	textBytes, indexBytes := 0, 0
 	for _, order := range orders(64) {
 		doc, err := jsondoc.Parse(order)
 		if err != nil {
 			t.Fatal(err)
 		}
-		text += len(doc.Text())
-		index += len(doc) - len(doc.Text())
+		textBytes += len(doc.Text())
+		indexBytes += len(doc) - len(doc.Text())
 	}
-	if got := float64(index) / float64(text); got > 0.18 {
+	if got := float64(indexBytes) / float64(textBytes); got > 0.18 {
 		t.Errorf("index of orders is %.1f %% of their text, want 18 %% or less", 100*got)
 	}
 }

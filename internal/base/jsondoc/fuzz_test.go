@@ -31,9 +31,9 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		given := bytes.Clone(text)
+		original := bytes.Clone(text)
 		doc, err := jsondoc.Parse(text)
-		if !bytes.Equal(given, text) {
+		if !bytes.Equal(original, text) {
 			t.Fatal("Parse modified its input")
 		}
 		if err == nil {

@@ -3,20 +3,20 @@ package jsondoc
 import "strings"
 
 const (
-	hintComment  = "JSON has no comments"
-	hintQuotes   = "strings stand in double quotes"
-	hintNames    = "put the property name in double quotes"
-	hintTrailing = "leave out the comma before it"
-	hintMissing  = "a comma is missing before it"
-	hintNaN      = "JSON has no NaN and no Infinity: use null or a string"
-	hintCutOff   = "is the text cut off?"
+	hintComment       = "JSON has no comments"
+	hintQuotes        = "strings stand in double quotes"
+	hintNames         = "put the property name in double quotes"
+	hintTrailingComma = "leave out the comma before it"
+	hintMissingComma  = "a comma is missing before it"
+	hintNaN           = "JSON has no NaN and no Infinity: use null or a string"
+	hintTruncated     = "is the text cut off?"
 )
 
 // hint suggests a fix if the unexpected token at offset i looks like a common mistake. Otherwise it
 // returns "".
 func (p *Parser) hint(i int, want expectation) string {
 	if i >= p.n {
-		return hintCutOff
+		return hintTruncated
 	}
 	switch c := p.text[i]; c {
 	case '/', '#':
@@ -46,7 +46,7 @@ func (p *Parser) valueHint(i int) string {
 		return hintQuotes
 	case ']', '}':
 		if p.previousNonSpace(i) == ',' {
-			return hintTrailing
+			return hintTrailingComma
 		}
 		return "a value is missing before it"
 	case ',':
@@ -75,7 +75,7 @@ func (p *Parser) nameHint(i int) string {
 	case c == '\'' || c == '`' || c == '_' || c == '$' || c == '-' || isDigit(c) || isLetter(c) || c >= 0x80:
 		return hintNames
 	case c == '}' && p.previousNonSpace(i) == ',':
-		return hintTrailing
+		return hintTrailingComma
 	case c == ',':
 		return "there is a comma too many"
 	}
@@ -111,7 +111,7 @@ func (p *Parser) commaHint(i int, want expectation) string {
 	case c == '\'':
 		return hintQuotes
 	case c == '"' || c == '{' || c == '[' || c == '-' || isDigit(c) || isLetter(c):
-		return hintMissing
+		return hintMissingComma
 	}
 	return ""
 }

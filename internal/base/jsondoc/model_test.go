@@ -86,7 +86,7 @@ func (n node) hasDuplicateName() bool {
 
 // replaceSurrogates returns s with each surrogate replaced by U+FFFD, as encoding/json would decode
 // it.
-func asEncodingJSON(s string) string {
+func replaceSurrogates(s string) string {
 	if utf8.ValidString(s) {
 		return s
 	}
@@ -116,7 +116,7 @@ func wantNode(t rapid.TB, v jsondoc.Value, want node) {
 	case jsondoc.Number:
 		wantNumber(t, v, want.scalar)
 	case jsondoc.String:
-		if got := asEncodingJSON(v.Str()); got != want.scalar {
+		if got := replaceSurrogates(v.Str()); got != want.scalar {
 			t.Fatalf("got string %q, want %q", got, want.scalar)
 		}
 	case jsondoc.Array, jsondoc.Object:
@@ -134,12 +134,12 @@ func wantNumber(t rapid.TB, v jsondoc.Value, want string) {
 	}
 	n := json.Number(want)
 	if f, ok := v.Float64(); true {
-		if g, err := n.Float64(); ok != (err == nil) || f != g {
+		if expected, err := n.Float64(); ok != (err == nil) || f != expected {
 			t.Fatalf("Float64() of %s = %v, %v; want the same as encoding/json", want, f, ok)
 		}
 	}
-	g, err := n.Int64()
-	if i, ok := v.Int64(); ok != (err == nil) || ok && i != g {
+	expected, err := n.Int64()
+	if i, ok := v.Int64(); ok != (err == nil) || ok && i != expected {
 		t.Fatalf("Int64() of %s = %v, %v; want the same as encoding/json", want, i, ok)
 	}
 }
@@ -153,7 +153,7 @@ func wantChildren(t rapid.TB, v jsondoc.Value, want node) {
 	}
 	i = 0
 	for name, child := range v.Fields() {
-		if asEncodingJSON(name) != want.names[i] {
+		if replaceSurrogates(name) != want.names[i] {
 			t.Fatalf("name of field %d = %q, want %q", i, name, want.names[i])
 		}
 		found, ok := v.Field(name)
@@ -170,13 +170,13 @@ func wantChildren(t rapid.TB, v jsondoc.Value, want node) {
 		t.Fatalf("got %d fields, want %d", i, len(want.children))
 	}
 	for _, name := range []string{"", "no such field", "a\"b", `\`, "\xff"} {
-		if _, ok := v.Field(name); ok != contains(v, name) {
+		if _, ok := v.Field(name); ok != hasField(v, name) {
 			t.Fatalf("Field(%q): got ok = %v, which disagrees with Fields", name, ok)
 		}
 	}
 }
 
-func contains(v jsondoc.Value, want string) bool {
+func hasField(v jsondoc.Value, want string) bool {
 	for name := range v.Fields() {
 		if name == want {
 			return true
@@ -209,10 +209,10 @@ func wantDocument(t rapid.TB, doc jsondoc.Doc, text []byte) {
 
 // drawText draws a JSON text with a random structure and random spelling.
 func drawText(t *rapid.T) []byte {
-	return appendDrawn(t, nil, rapid.IntRange(0, 4).Draw(t, "depth"))
+	return appendRandomValue(t, nil, rapid.IntRange(0, 4).Draw(t, "depth"))
 }
 
-func appendDrawn(t *rapid.T, dst []byte, depth int) []byte {
+func appendRandomValue(t *rapid.T, dst []byte, depth int) []byte {
 	dst = appendSpace(t, dst)
 	kinds := 5
 	if depth > 0 {
@@ -224,14 +224,14 @@ func appendDrawn(t *rapid.T, dst []byte, depth int) []byte {
 	case 1, 2:
 		dst = append(dst, rapid.StringMatching(`-?(0|[1-9][0-9]{0,20})(\.[0-9]{1,20})?([eE][+-]?[0-9]{1,2})?`).Draw(t, "number")...)
 	case 3, 4, 5:
-		dst = appendSpelled(t, dst, drawString(t))
+		dst = appendRandomlyEscaped(t, dst, drawString(t))
 	case 6, 7:
 		dst = append(dst, '[')
 		for i := range rapid.IntRange(0, 6).Draw(t, "elements") {
 			if i > 0 {
 				dst = append(dst, ',')
 			}
-			dst = appendDrawn(t, dst, depth-1)
+			dst = appendRandomValue(t, dst, depth-1)
 		}
 		dst = append(appendSpace(t, dst), ']')
 	default:
@@ -252,10 +252,10 @@ func appendObject(t *rapid.T, dst []byte, depth int) []byte {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendSpelled(t, appendSpace(t, dst), name)
+		dst = appendRandomlyEscaped(t, appendSpace(t, dst), name)
 		dst = append(appendSpace(t, dst), ':')
 		if i < 12 {
-			dst = appendDrawn(t, dst, depth-1)
+			dst = appendRandomValue(t, dst, depth-1)
 		} else {
 			dst = append(dst, '0')
 		}
@@ -278,7 +278,7 @@ func drawString(t *rapid.T) string {
 }
 
 // appendRandomlyEscaped appends s as a JSON string, randomly choosing which characters to escape.
-func appendSpelled(t *rapid.T, dst []byte, s string) []byte {
+func appendRandomlyEscaped(t *rapid.T, dst []byte, s string) []byte {
 	if rapid.IntRange(0, 2).Draw(t, "spelling") > 0 {
 		return jsondoc.AppendString(dst, s)
 	}
@@ -288,7 +288,7 @@ func appendSpelled(t *rapid.T, dst []byte, s string) []byte {
 		case r < ' ' || r == '"' || r == '\\' || r < 0x10000 && rapid.Bool().Draw(t, "escaped"):
 			dst = fmt.Appendf(dst, `\u%04X`, r)
 		case r == '/' || r >= 0x10000:
-			dst = append(dst, asJSON(r)...)
+			dst = append(dst, escapeRune(r)...)
 		default:
 			dst = utf8.AppendRune(dst, r)
 		}
@@ -297,7 +297,7 @@ func appendSpelled(t *rapid.T, dst []byte, s string) []byte {
 }
 
 // escapeRune returns the JSON escape of r, which must be a slash or a character above U+FFFF.
-func asJSON(r rune) string {
+func escapeRune(r rune) string {
 	if r == '/' {
 		return `\/`
 	}
@@ -323,14 +323,14 @@ func TestParse_CompactsLikeEncodingJSON(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var wide, compact bytes.Buffer
-		if err := json.Indent(&wide, doc.Text(), " ", "\t"); err != nil {
+		var indented, compact bytes.Buffer
+		if err := json.Indent(&indented, doc.Text(), " ", "\t"); err != nil {
 			t.Fatal(err)
 		}
-		if err := json.Compact(&compact, wide.Bytes()); err != nil {
+		if err := json.Compact(&compact, indented.Bytes()); err != nil {
 			t.Fatal(err)
 		}
-		again, err := jsondoc.Parse(wide.Bytes())
+		again, err := jsondoc.Parse(indented.Bytes())
 		if err != nil || !bytes.Equal(again, doc) || !bytes.Equal(again.Text(), compact.Bytes()) {
 			t.Fatalf("indented text parses to %q, want %q (err %v)", again.Text(), doc.Text(), err)
 		}

@@ -35,16 +35,16 @@ func fingerprint(b []byte, n int) byte {
 func fingerprintString(s string) byte {
 	n := len(s)
 	if n >= 8 {
-		return mixFingerprint(string64(s), string64(s[n-8:]), n)
+		return mixFingerprint(loadString64(s), loadString64(s[n-8:]), n)
 	}
-	a := shortString64(s)
+	a := loadShortString64(s)
 	return mixFingerprint(a, a, n)
 }
 
 // loadString64 loads the first eight bytes of s as a little-endian integer.
-func string64(s string) uint64 { return uint64(string32(s)) | uint64(string32(s[4:]))<<32 }
+func loadString64(s string) uint64 { return uint64(loadString32(s)) | uint64(loadString32(s[4:]))<<32 }
 
-func string32(s string) uint32 {
+func loadString32(s string) uint32 {
 	_ = s[3]
 	return uint32(s[0]) | uint32(s[1])<<8 | uint32(s[2])<<16 | uint32(s[3])<<24
 }
@@ -52,10 +52,10 @@ func string32(s string) uint32 {
 // loadShortString64 loads a string of fewer than eight bytes as a little-endian integer, padded
 // with zeros. It uses overlapping loads, so the middle bytes may be loaded twice into the same
 // position.
-func shortString64(s string) uint64 {
+func loadShortString64(s string) uint64 {
 	n := len(s)
 	if n >= 4 {
-		return uint64(string32(s)) | uint64(string32(s[n-4:]))<<(8*(n-4))
+		return uint64(loadString32(s)) | uint64(loadString32(s[n-4:]))<<(8*(n-4))
 	}
 	if n == 0 {
 		return 0
@@ -70,12 +70,12 @@ func needsEscape(s string) bool {
 	n := len(s)
 	var m uint64
 	if n >= 8 {
-		m = specialBytes(string64(s[n-8:]))
+		m = specialBytes(loadString64(s[n-8:]))
 		for i := 0; i+8 < n; i += 8 {
-			m |= specialBytes(string64(s[i:]))
+			m |= specialBytes(loadString64(s[i:]))
 		}
 	} else {
-		m = specialBytes(shortString64(s) | ' '*ones<<(8*n))
+		m = specialBytes(loadShortString64(s) | ' '*ones<<(8*n))
 	}
 	return m != 0 && hasEscape(s)
 }
@@ -100,14 +100,14 @@ func matchBytes(x uint64, fp byte) uint64 {
 // scanName scans the name whose opening quote is at offset i, and records it as an entry. It
 // returns the offset after the closing quote, or an error if the object already has that name.
 func (p *Parser) scanName(i int) (int, error) {
-	done := p.done
+	compactedBefore := p.compacted
 	start := i - p.gap
 	end, err := p.scanString(i)
 	if err != nil {
 		return 0, err
 	}
 	raw := p.buf[i+1:]
-	if p.done != done { // an escape was rewritten, so finish moving the name and read it there
+	if p.compacted != compactedBefore { // an escape was rewritten, so finish moving the name and read it there
 		p.compactTo(end)
 		raw = p.buf[start+1:]
 	}
@@ -116,7 +116,7 @@ func (p *Parser) scanName(i int) (int, error) {
 	if p.top-base < linearFieldsMax {
 		fp := fingerprint(raw, n)
 		if p.isDuplicate(base, start, n, fp, end) {
-			return 0, p.duplicate(i, start, n)
+			return 0, p.duplicateNameError(i, start, n)
 		}
 		p.push(uint32(start))
 		p.fingerprints[p.top-1] = fp
@@ -132,11 +132,11 @@ func (p *Parser) scanName(i int) (int, error) {
 func (p *Parser) isDuplicate(base, start, n int, fp byte, i int) bool {
 	for k := base; k < p.top; k += 8 {
 		for m := matchBytes(le64(p.fingerprints[k:]), fp); m != 0; m &= m - 1 {
-			at := k + bits.TrailingZeros64(m)/8
-			if at >= p.top {
+			slot := k + bits.TrailingZeros64(m)/8
+			if slot >= p.top {
 				return false
 			}
-			if p.fingerprints[at] == fp && p.sameName(at, start, n, i) {
+			if p.fingerprints[slot] == fp && p.sameName(slot, start, n, i) {
 				return true
 			}
 		}
@@ -168,7 +168,7 @@ func (p *Parser) sortNames(base int) (duplicate int) {
 		p.names = append(p.names, nameRef{start: int32(start), n: int32(n), field: int32(k - base)})
 	}
 	slices.SortFunc(p.names, func(a, b nameRef) int {
-		if c := bytes.Compare(p.bytesOf(a), p.bytesOf(b)); c != 0 {
+		if c := bytes.Compare(p.nameBytes(a), p.nameBytes(b)); c != 0 {
 			return c
 		}
 		return int(a.field - b.field)
@@ -176,7 +176,7 @@ func (p *Parser) sortNames(base int) (duplicate int) {
 	duplicate = -1
 	for k := 1; k < len(p.names); k++ {
 		a, b := p.names[k-1], p.names[k]
-		if (duplicate < 0 || int(b.field) < duplicate) && bytes.Equal(p.bytesOf(a), p.bytesOf(b)) {
+		if (duplicate < 0 || int(b.field) < duplicate) && bytes.Equal(p.nameBytes(a), p.nameBytes(b)) {
 			duplicate = int(b.field)
 		}
 	}
@@ -185,7 +185,7 @@ func (p *Parser) sortNames(base int) (duplicate int) {
 
 // nameBytes returns the name that n refers to, with its closing quote but without its opening
 // quote.
-func (p *Parser) bytesOf(n nameRef) []byte { return p.buf[n.start+1 : n.start+n.n] }
+func (p *Parser) nameBytes(n nameRef) []byte { return p.buf[n.start+1 : n.start+n.n] }
 
 // stringEnd returns the offset after the closing quote of the canonical string that begins at
 // start.

@@ -7,7 +7,7 @@ import (
 
 // safeDigitsMax is the number of integer digits up to which the range check is skipped. Such a
 // number cannot overflow a float64, whose maximum is about 1.8e308.
-const digitsSafe = 300
+const safeDigitsMax = 300
 
 // scanNumber scans the number at offset i (RFC 8259, section 6), and returns the offset after it.
 // The number keeps its spelling. A well-formed number is rejected only if it overflows a float64.
@@ -17,28 +17,28 @@ func (p *Parser) scanNumber(i int) (int, error) {
 	if buf[i] == '-' {
 		i++
 	}
-	first := i
+	digitsStart := i
 	for isDigit(buf[i]) {
 		i++
 	}
-	if i == first || buf[first] == '0' && i > first+1 {
-		return 0, p.badNumber(start, i)
+	if i == digitsStart || buf[digitsStart] == '0' && i > digitsStart+1 {
+		return 0, p.numberError(start, i)
 	}
-	integerDigits := i - first
+	integerDigits := i - digitsStart
 	if buf[i] == '.' {
 		i++
-		point := i
+		fractionStart := i
 		for isDigit(buf[i]) {
 			i++
 		}
-		if i == point {
-			return 0, p.badNumber(start, i)
+		if i == fractionStart {
+			return 0, p.numberError(start, i)
 		}
 	}
 	if buf[i]|0x20 == 'e' {
 		return p.scanExponent(start, i+1)
 	}
-	if integerDigits > digitsSafe {
+	if integerDigits > safeDigitsMax {
 		return p.checkRange(start, i)
 	}
 	return i, nil
@@ -49,12 +49,12 @@ func (p *Parser) scanExponent(start, i int) (int, error) {
 	if c := p.buf[i]; c == '+' || c == '-' {
 		i++
 	}
-	first := i
+	digitsStart := i
 	for isDigit(p.buf[i]) {
 		i++
 	}
-	if i == first {
-		return 0, p.badNumber(start, i)
+	if i == digitsStart {
+		return 0, p.numberError(start, i)
 	}
 	return p.checkRange(start, i)
 }
@@ -64,7 +64,7 @@ func (p *Parser) scanExponent(start, i int) (int, error) {
 func (p *Parser) checkRange(start, end int) (int, error) {
 	f, _ := strconv.ParseFloat(string(p.buf[start:end]), 64)
 	if math.IsInf(f, 0) {
-		return 0, p.numberOutOfRange(start, end)
+		return 0, p.numberRangeError(start, end)
 	}
 	return end, nil
 }

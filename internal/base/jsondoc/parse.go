@@ -20,8 +20,8 @@ type Parser struct {
 	// buf is compacted lazily. buf[:compacted-gap] is finished canonical text, and gap is the
 	// number of bytes removed so far. The input from offset compacted on has not been moved yet;
 	// its byte at offset i belongs at i-gap.
-	gap  int
-	done int
+	gap       int
+	compacted int
 
 	// size of an offset in the index, in bytes
 	width int
@@ -75,7 +75,7 @@ func (p *Parser) Append(dst, text []byte) ([]byte, error) {
 		err.tooLarge = true
 		return dst, err
 	}
-	out, err := p.appendAtWidth(dst, text, widthFor(len(text)))
+	out, err := p.appendAtWidth(dst, text, minOffsetWidth(len(text)))
 	p.release()
 	return out, err
 }
@@ -93,7 +93,7 @@ func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 		return dst, err
 	}
 	textBytes := getUint(out, len(dst)+headerFixedBytes, width)
-	if smallest := widthFor(textBytes); smallest < width && len(text) != textBytes {
+	if smallest := minOffsetWidth(textBytes); smallest < width && len(text) != textBytes {
 		start := len(dst) + headerFixedBytes + width
 		return p.appendAtWidth(dst, slices.Clone(out[start:start+textBytes]), smallest)
 	}
@@ -108,7 +108,7 @@ func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err
 	out = slices.Grow(dst, headerFixedBytes+width+len(text)+len(text)/4+padBytes+16)[:start+len(text)+padBytes]
 	copy(out[start:], text)
 	clear(out[start+len(text):])
-	p.begin(text, out[start:], width)
+	p.reset(text, out[start:], width)
 	if err := p.scan(); err != nil {
 		return dst, false, err
 	}
@@ -124,9 +124,9 @@ func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err
 	return append(out[:start+textBytes], p.index...), true, nil
 }
 
-func (p *Parser) begin(text, buf []byte, width int) {
+func (p *Parser) reset(text, buf []byte, width int) {
 	p.text, p.buf, p.n = text, buf, len(text)
-	p.gap, p.done = 0, 0
+	p.gap, p.compacted = 0, 0
 	p.width = width
 	p.index = p.index[:0]
 	p.top, p.depth = 0, 0
@@ -171,13 +171,13 @@ func (p *Parser) indexTooLarge() error {
 func (p *Parser) drop(i, k int) {
 	p.compactTo(i)
 	p.gap += k - i
-	p.done = k
+	p.compacted = k
 }
 
 // compactTo moves the input before offset i to its final position in the canonical text.
 func (p *Parser) compactTo(i int) {
 	if p.gap > 0 {
-		copy(p.buf[p.done-p.gap:], p.buf[p.done:i])
+		copy(p.buf[p.compacted-p.gap:], p.buf[p.compacted:i])
 	}
-	p.done = i
+	p.compacted = i
 }

@@ -22,48 +22,48 @@ func mustParse(t testing.TB, text string) jsondoc.Doc {
 }
 
 func TestParse_KeepsCanonicalText(t *testing.T) {
-	f := func(text, want string) {
+	check := func(text, want string) {
 		t.Helper()
 		if got := string(mustParse(t, text).AppendJSON(nil)); got != want {
 			t.Errorf("Parse(%q): got text %q, want %q", text, got, want)
 		}
 	}
-	same := func(text string) { t.Helper(); f(text, text) }
+	wantUnchanged := func(text string) { t.Helper(); check(text, text) }
 
 	// any value may be the root
-	same(`null`)
-	same(`true`)
-	same(`false`)
-	same(`0`)
-	same(`""`)
-	same(`[]`)
-	same(`{}`)
+	wantUnchanged(`null`)
+	wantUnchanged(`true`)
+	wantUnchanged(`false`)
+	wantUnchanged(`0`)
+	wantUnchanged(`""`)
+	wantUnchanged(`[]`)
+	wantUnchanged(`{}`)
 	// properties keep their order
-	same(`{"z":1,"a":2,"m":{"y":[],"b":{}},"":0}`)
+	wantUnchanged(`{"z":1,"a":2,"m":{"y":[],"b":{}},"":0}`)
 	// numbers keep their spelling
-	same(`[0,-0,0.0,-0.0,1.0,1.10,1e1,1E1,1e+1,1E-1,1e-999,12345678901234567890,0.1000000000000000055511151231257827]`)
-	same(`[1.7976931348623157e308,-1.7976931348623157E+308]`)
-	same("[" + strings.Repeat("9", 308) + "]")
+	wantUnchanged(`[0,-0,0.0,-0.0,1.0,1.10,1e1,1E1,1e+1,1E-1,1e-999,12345678901234567890,0.1000000000000000055511151231257827]`)
+	wantUnchanged(`[1.7976931348623157e308,-1.7976931348623157E+308]`)
+	wantUnchanged("[" + strings.Repeat("9", 308) + "]")
 	// white space is removed, except in strings
-	f(" \t\r\n[ 1 , 2\n]\r", `[1,2]`)
-	f("\n{ \"a b\" :\t\" c  d \" , \"e\" : [ ] , \"f\" : { } }\n", `{"a b":" c  d ","e":[],"f":{}}`)
-	f(`[ { "a" : [ [ ] , [ 1 ] ] } ]`, `[{"a":[[],[1]]}]`)
+	check(" \t\r\n[ 1 , 2\n]\r", `[1,2]`)
+	check("\n{ \"a b\" :\t\" c  d \" , \"e\" : [ ] , \"f\" : { } }\n", `{"a b":" c  d ","e":[],"f":{}}`)
+	check(`[ { "a" : [ [ ] , [ 1 ] ] } ]`, `[{"a":[[],[1]]}]`)
 	// unnecessary escapes are decoded
-	f(`"\u0041\u00e4\u20AC\/"`, `"Aä€/"`)
-	f(`"\ud83d\uDE00"`, `"😀"`)
-	f(`"\u007f\u2028\u2029"`, "\"\u007f\u2028\u2029\"")
+	check(`"\u0041\u00e4\u20AC\/"`, `"Aä€/"`)
+	check(`"\ud83d\uDE00"`, `"😀"`)
+	check(`"\u007f\u2028\u2029"`, "\"\u007f\u2028\u2029\"")
 	// necessary escapes are kept in their shortest form
-	same(`"\"\\\b\f\n\r\t"`)
-	f(`"\u0022\u005C\u0008\u000c\u000A\u000d\u0009"`, `"\"\\\b\f\n\r\t"`)
-	f(`"\u0000\u001F\u000b"`, `"\u0000\u001f\u000b"`)
+	wantUnchanged(`"\"\\\b\f\n\r\t"`)
+	check(`"\u0022\u005C\u0008\u000c\u000A\u000d\u0009"`, `"\"\\\b\f\n\r\t"`)
+	check(`"\u0000\u001F\u000b"`, `"\u0000\u001f\u000b"`)
 	// unpaired surrogates are kept
-	f(`"\uD800 \uDFFF \uDC00\uD800 \uD800\u0041 \uD800\n \uD800x"`, `"\ud800 \udfff \udc00\ud800 \ud800A \ud800\n \ud800x"`)
-	f(`"\ud800\ud83d\ude00"`, `"\ud800😀"`)
-	same(`"\udc01\udc02 \ud801\ud802"`)
+	check(`"\uD800 \uDFFF \uDC00\uD800 \uD800\u0041 \uD800\n \uD800x"`, `"\ud800 \udfff \udc00\ud800 \ud800A \ud800\n \ud800x"`)
+	check(`"\ud800\ud83d\ude00"`, `"\ud800😀"`)
+	wantUnchanged(`"\udc01\udc02 \ud801\ud802"`)
 	// names are canonicalized like other strings
-	f(`{"\u0061\/":1, "\ud800":2, "\ud801":3, "\u0000":4}`, `{"a/":1,"\ud800":2,"\ud801":3,"\u0000":4}`)
+	check(`{"\u0061\/":1, "\ud800":2, "\ud801":3, "\u0000":4}`, `{"a/":1,"\ud800":2,"\ud801":3,"\u0000":4}`)
 	// text that is moved because of escapes and white space stays intact
-	f(`{ "aaaaaaaaaaaaaaaaaaaa\/bbbbbbbbbbbbbbbbbbb" : "cccccccccccc\u001Fdddddddddddd" , "e":"f" }`,
+	check(`{ "aaaaaaaaaaaaaaaaaaaa\/bbbbbbbbbbbbbbbbbbb" : "cccccccccccc\u001Fdddddddddddd" , "e":"f" }`,
 		`{"aaaaaaaaaaaaaaaaaaaa/bbbbbbbbbbbbbbbbbbb":"cccccccccccc\u001fdddddddddddd","e":"f"}`)
 }
 
@@ -151,7 +151,7 @@ func TestParse_RejectsOversizedIndex(t *testing.T) {
 	}
 }
 
-func TestAppend_LeavesDstOnError(t *testing.T) {
+func TestAppend_LeavesDstUnchangedOnError(t *testing.T) {
 	var p jsondoc.Parser
 	dst := append(make([]byte, 0, 100), "before"...)
 	got, err := p.Append(dst, []byte(`{"a":1,}`))

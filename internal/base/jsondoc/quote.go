@@ -39,12 +39,12 @@ func appendControl(dst []byte, c byte) []byte {
 // becomes U+FFFD.
 func AppendString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
-	dst = appendQuoted(dst, s)
+	dst = appendEscaped(dst, s)
 	return append(dst, '"')
 }
 
 // appendEscaped is like AppendString but omits the surrounding quotes.
-func appendQuoted(dst []byte, s string) []byte {
+func appendEscaped(dst []byte, s string) []byte {
 	plain := 0 // s[plain:i] needs no escaping and has not been copied yet
 	for i := 0; i < len(s); {
 		c := s[i]
@@ -98,7 +98,7 @@ func isValidWTF8(s string) bool {
 
 // appendUnescaped appends the unescaped form of raw, which is the text between the quotes of a
 // canonical string.
-func appendUnquoted(dst, raw []byte) []byte {
+func appendUnescaped(dst, raw []byte) []byte {
 	for i := 0; i < len(raw); {
 		if raw[i] != '\\' {
 			dst = append(dst, raw[i])

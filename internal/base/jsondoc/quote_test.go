@@ -9,24 +9,24 @@ import (
 )
 
 func TestAppendString(t *testing.T) {
-	f := func(s, want string) {
+	check := func(s, want string) {
 		t.Helper()
 		if got := string(jsondoc.AppendString([]byte("x"), s)); got != "x"+want {
 			t.Errorf("AppendString(%q): got %s, want %s", s, got[1:], want)
 		}
 	}
-	f("", `""`)
-	f("plain/ä€😀", `"plain/ä€😀"`)
-	f("\"\\\b\f\n\r\t\x00\x1f\x7f", `"\"\\\b\f\n\r\t\u0000\u001f`+"\x7f\"")
+	check("", `""`)
+	check("plain/ä€😀", `"plain/ä€😀"`)
+	check("\"\\\b\f\n\r\t\x00\x1f\x7f", `"\"\\\b\f\n\r\t\u0000\u001f`+"\x7f\"")
 	// surrogates: unpaired, in the wrong order, and as a pair that forms one character
-	f("\xED\xA0\x80", `"\ud800"`)
-	f("\xED\xBF\xBFx\xED\xA0\xBD", `"\udfffx\ud83d"`)
-	f("\xED\xB8\x80\xED\xA0\xBD", `"\ude00\ud83d"`)
-	f("\xED\xA0\xBD\xED\xB8\x80", `"😀"`)
+	check("\xED\xA0\x80", `"\ud800"`)
+	check("\xED\xBF\xBFx\xED\xA0\xBD", `"\udfffx\ud83d"`)
+	check("\xED\xB8\x80\xED\xA0\xBD", `"\ude00\ud83d"`)
+	check("\xED\xA0\xBD\xED\xB8\x80", `"😀"`)
 	// invalid UTF-8
-	f("a\xFFb\xC3", "\"a\uFFFDb\uFFFD\"")
-	f("\xED\xA0", "\"\uFFFD\uFFFD\"")
-	f("\uFFFD", "\"\uFFFD\"")
+	check("a\xFFb\xC3", "\"a\uFFFDb\uFFFD\"")
+	check("\xED\xA0", "\"\uFFFD\uFFFD\"")
+	check("\uFFFD", "\"\uFFFD\"")
 }
 
 func TestAppendString_IsCanonical(t *testing.T) {

@@ -14,9 +14,9 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	}
 	n, count := root.Len(), replacement.Len()
 	_, old := root.Entry(n - 1)
-	textAt, table := headerFixedBytes+w, value[replacement.end:]
-	textBytes := int(old.start) - textAt + len(value.Text()) + len("}")
-	if old.Kind() != Object || old.table == 0 || widthFor(textBytes) != w || count > linearFieldsMax || len(table) != count*(w+1)+w+1 {
+	textStart, table := headerFixedBytes+w, value[replacement.end:]
+	textBytes := int(old.start) - textStart + len(value.Text()) + len("}")
+	if old.Kind() != Object || old.table == 0 || minOffsetWidth(textBytes) != w || count > linearFieldsMax || len(table) != count*(w+1)+w+1 {
 		return nil, false
 	}
 	// The tables of the old value come after the tables of the earlier fields, and before the
@@ -27,23 +27,23 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 			otherTablesEnd = len(d) - slot&^flag
 		}
 	}
-	grown := len(table) - (slots - otherTablesEnd)
-	if len(d)-int(root.end)+grown >= flag { // a table distance might not fit in a slot
+	indexGrowth := len(table) - (slots - otherTablesEnd)
+	if len(d)-int(root.end)+indexGrowth >= flag { // a table distance might not fit in a slot
 		return nil, false
 	}
-	out := make([]byte, 0, textAt+textBytes+len(d)-int(root.end)+grown)
+	out := make([]byte, 0, textStart+textBytes+len(d)-int(root.end)+indexGrowth)
 	out = appendUint(append(out, d[:headerFixedBytes]...), uint32(textBytes), w)
-	out = append(append(append(out, d[textAt:old.start]...), value.Text()...), '}')
+	out = append(append(append(out, d[textStart:old.start]...), value.Text()...), '}')
 	out = append(out, d[root.end:otherTablesEnd]...)
 	for i := range count {
-		out = appendUint(out, uint32(getUint(table, i*w, w)+int(old.start)-textAt), w)
+		out = appendUint(out, uint32(getUint(table, i*w, w)+int(old.start)-textStart), w)
 	}
 	out = append(out, table[count*w:count*(w+1)]...)
-	out = append(appendUint(out, uint32(d.entryStartOf(old)), w), byte(count))
+	out = append(appendUint(out, uint32(d.entryOffset(old)), w), byte(count))
 	for i := range n - 1 {
 		slot := getUint(d, slots+i*w, w)
 		if slot&flag != 0 {
-			slot += grown
+			slot += indexGrowth
 		}
 		out = appendUint(out, uint32(slot), w)
 	}
@@ -52,6 +52,6 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 
 // entryOffset returns the text offset of the entry that contains v. v must have a table, and d must
 // use the smallest offset width.
-func (d Doc) entryStartOf(v Value) int {
+func (d Doc) entryOffset(v Value) int {
 	return getUint(d, int(v.table)-countBytes(v.Len())-widthMin, widthMin)
 }

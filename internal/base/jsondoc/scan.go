@@ -19,7 +19,7 @@ value:
 		i = end
 	case '{', '[':
 		if p.depth == DepthMax {
-			return p.tooDeep(i)
+			return p.depthError(i)
 		}
 		k := i + 1
 		if buf[k] <= ' ' {

@@ -17,9 +17,9 @@ const (
 // Anderson, "Bit Twiddling Hacks": determine if a word has a zero byte.
 func specialBytes(x uint64) uint64 {
 	quote := (x ^ '"'*ones) - ones
-	slash := (x ^ '\\'*ones) - ones
+	backslash := (x ^ '\\'*ones) - ones
 	control := x - ' '*ones
-	return (quote | slash | control | x) & highs
+	return (quote | backslash | control | x) & highs
 }
 
 // scanString scans the string whose opening quote is at offset i, and returns the offset after its
@@ -40,7 +40,7 @@ func (p *Parser) scanString(i int) (int, error) {
 		case c >= utf8.RuneSelf:
 			_, size := utf8.DecodeRune(p.buf[i:p.n])
 			if size <= 1 {
-				return 0, p.badUTF8(i)
+				return 0, p.utf8Error(i)
 			}
 			i += size
 		case c == '\\':
@@ -50,7 +50,7 @@ func (p *Parser) scanString(i int) (int, error) {
 			}
 			i = end
 		default:
-			return 0, p.controlInString(i, start)
+			return 0, p.controlCharError(i, start)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func (p *Parser) scanEscape(i, start int) (int, error) {
 	case 'u':
 		unit, ok := hex4(p.buf[i+2:])
 		if !ok {
-			return 0, p.badEscape(i, start)
+			return 0, p.escapeError(i, start)
 		}
 		r, end = unit, i+6
 		if isHighSurrogate(r) && p.buf[end] == '\\' && p.buf[end+1] == 'u' {
@@ -77,7 +77,7 @@ func (p *Parser) scanEscape(i, start int) (int, error) {
 			}
 		}
 	default:
-		return 0, p.badEscape(i, start)
+		return 0, p.escapeError(i, start)
 	}
 	p.replace(i, end, r)
 	return end, nil
@@ -90,7 +90,7 @@ func (p *Parser) replace(i, end int, r rune) {
 	canonical := appendRune(form[:0], r)
 	p.compactTo(i)
 	p.gap += end - i - len(canonical)
-	p.done = end
+	p.compacted = end
 	copy(p.buf[end-p.gap-len(canonical):], canonical)
 }
 
@@ -117,15 +117,15 @@ func hex4(b []byte) (rune, bool) {
 
 // Surrogates: The Unicode Standard, section 3.9, D91.
 const (
-	highFirst = 0xD800
-	lowFirst  = 0xDC00
-	lowLast   = 0xDFFF
+	highSurrogateMin = 0xD800
+	lowSurrogateMin  = 0xDC00
+	lowSurrogateMax  = 0xDFFF
 )
 
-func isHighSurrogate(r rune) bool { return highFirst <= r && r < lowFirst }
-func isLowSurrogate(r rune) bool  { return lowFirst <= r && r <= lowLast }
-func isSurrogate(r rune) bool     { return highFirst <= r && r <= lowLast }
+func isHighSurrogate(r rune) bool { return highSurrogateMin <= r && r < lowSurrogateMin }
+func isLowSurrogate(r rune) bool  { return lowSurrogateMin <= r && r <= lowSurrogateMax }
+func isSurrogate(r rune) bool     { return highSurrogateMin <= r && r <= lowSurrogateMax }
 
 func joinSurrogates(high, low rune) rune {
-	return 0x10000 + (high-highFirst)<<10 + (low - lowFirst)
+	return 0x10000 + (high-highSurrogateMin)<<10 + (low - lowSurrogateMin)
 }

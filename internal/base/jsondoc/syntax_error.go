@@ -72,20 +72,20 @@ func (p *Parser) word(i int) string {
 
 func isLetter(c byte) bool { return (c|0x20)-'a' < 26 }
 
-func (p *Parser) tooDeep(i int) error {
+func (p *Parser) depthError(i int) error {
 	return p.syntaxError(i, fmt.Sprintf("arrays and objects lie more than %d deep", DepthMax), "")
 }
 
-func (p *Parser) badUTF8(i int) error {
+func (p *Parser) utf8Error(i int) error {
 	msg := fmt.Sprintf("the byte 0x%02x is not UTF-8 here", p.text[i])
 	return p.syntaxError(i, msg, "send the text in UTF-8")
 }
 
 // controlCharError returns the error for the byte below 0x20 at offset i, in the string that begins
 // at start. The byte is either a control character or the padding after the end of the text.
-func (p *Parser) controlInString(i, start int) error {
+func (p *Parser) controlCharError(i, start int) error {
 	if i >= p.n {
-		return p.unclosed(start)
+		return p.unclosedStringError(start)
 	}
 	switch c := p.text[i]; c {
 	case '\n', '\r':
@@ -98,15 +98,15 @@ func (p *Parser) controlInString(i, start int) error {
 	}
 }
 
-func (p *Parser) unclosed(start int) error {
+func (p *Parser) unclosedStringError(start int) error {
 	return p.syntaxError(start, "the string that begins here is not closed", "close it with a double quote")
 }
 
 // escapeError returns the error for the invalid escape at offset i, in the string that begins at
 // start.
-func (p *Parser) badEscape(i, start int) error {
+func (p *Parser) escapeError(i, start int) error {
 	if i+1 >= p.n {
-		return p.unclosed(start)
+		return p.unclosedStringError(start)
 	}
 	r, _ := utf8.DecodeRune(p.text[i+1:])
 	switch r {
@@ -121,44 +121,44 @@ func (p *Parser) badEscape(i, start int) error {
 }
 
 // numberError returns the error for the number at start, whose scan failed at offset i.
-func (p *Parser) badNumber(start, i int) error {
+func (p *Parser) numberError(start, i int) error {
 	number := p.shorten(p.text[start:i])
-	first := start
-	if p.text[first] == '-' {
-		first++
+	digitsStart := start
+	if p.text[digitsStart] == '-' {
+		digitsStart++
 	}
-	if i == first {
+	if i == digitsStart {
 		return p.syntaxError(start, "a minus sign without digits", p.numberHint(i))
 	}
-	if p.text[first] == '0' && i > first+1 && isDigit(p.text[first+1]) {
+	if p.text[digitsStart] == '0' && i > digitsStart+1 && isDigit(p.text[digitsStart+1]) {
 		return p.syntaxError(start, "number "+number+" has a leading zero", "leave it out, or make the number a string")
 	}
 	return p.syntaxError(start, "number "+number+" ends without digits", "")
 }
 
 // numberRangeError returns the error for the number from start to end, which overflows a float64.
-func (p *Parser) numberOutOfRange(start, end int) error {
+func (p *Parser) numberRangeError(start, end int) error {
 	number := p.shorten(p.text[start:end])
 	return p.syntaxError(start, "number "+number+" is too large for a float64", "make it a string")
 }
 
 // duplicateNameError returns the error for a duplicate name at offset i of the input. In the
 // canonical text, the name begins at start and has n bytes between its quotes.
-func (p *Parser) duplicate(i, start, n int) error {
+func (p *Parser) duplicateNameError(i, start, n int) error {
 	return p.syntaxError(i, fmt.Sprintf(`property "%s" appears twice in one object`, p.shorten(p.buf[start+1:start+1+n])), "")
 }
 
 // duplicateSlotError returns the error for a duplicate name that was detected when the innermost
 // object was closed. slot is the index of its entry in p.slots.
-func (p *Parser) duplicateAtClose(slot int) error {
+func (p *Parser) duplicateSlotError(slot int) error {
 	start := p.entryStart(p.slots[slot])
 	n := stringEnd(p.buf, start) - start - 2
-	return p.duplicate(originalOff(p.text, start), start, n)
+	return p.duplicateNameError(inputOffset(p.text, start), start, n)
 }
 
 // inputOffset converts an offset in the canonical form of text to an offset in text. The text must
 // be valid up to that point.
-func originalOff(text []byte, off int) int {
+func inputOffset(text []byte, off int) int {
 	inString := false
 	for i := 0; ; {
 		c := text[i]
@@ -174,7 +174,7 @@ func originalOff(text []byte, off int) int {
 		case c == '"':
 			inString = !inString
 		case c == '\\':
-			size, canonical = escapeBytes(text[i:])
+			size, canonical = escapeLengths(text[i:])
 		}
 		i, off = i+size, off-canonical
 	}
@@ -182,7 +182,7 @@ func originalOff(text []byte, off int) int {
 
 // escapeLengths returns the length of the escape at the start of text, and the length of its
 // canonical form.
-func escapeBytes(text []byte) (size, canonical int) {
+func escapeLengths(text []byte) (size, canonical int) {
 	switch text[1] {
 	case '/':
 		return 2, 1

@@ -10,7 +10,7 @@ func (p *Parser) close(i int) error {
 	if large {
 		p.compactTo(i) // the names must be at their canonical offsets
 		if duplicate := p.sortNames(base); duplicate >= 0 {
-			return p.duplicateAtClose(base + duplicate)
+			return p.duplicateSlotError(base + duplicate)
 		}
 	}
 	start := uint32(0)

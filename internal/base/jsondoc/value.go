@@ -86,7 +86,7 @@ func (v Value) Kind() Kind {
 func (v Value) IsNull() bool { return v.Kind() == Null }
 
 // EnclosingDoc returns the document that contains v, and reports whether v is its root.
-func (v Value) Whole() (d Doc, ok bool) {
+func (v Value) EnclosingDoc() (d Doc, ok bool) {
 	root := v.doc.Root()
 	return v.doc, v.start == root.start && v.end == root.end
 }
@@ -126,7 +126,7 @@ func (v Value) Bytes(buf []byte) []byte {
 	if bytes.IndexByte(raw, '\\') < 0 {
 		return raw
 	}
-	return appendUnquoted(buf[:0], raw)
+	return appendUnescaped(buf[:0], raw)
 }
 
 // Str returns a copy of the content of a string, or "" if v is not a string.

@@ -14,31 +14,31 @@ import (
 
 func TestField(t *testing.T) {
 	doc := mustParse(t, `{"a":1,"b":{"c":[true,{"d":"e"}]},"a\"b":2,"\ud800":3,"\\":4,"\u0000":5,"한":6,"":7,"nine bytes and more":8}`)
-	f := func(name, want string) {
+	check := func(name, want string) {
 		t.Helper()
 		v, ok := doc.Root().Field(name)
 		if got := string(v.Raw()); got != want || ok != (want != "") {
 			t.Errorf("Field(%q): got %q, %v, want %q", name, got, ok, want)
 		}
 	}
-	f("a", "1")
-	f("b", `{"c":[true,{"d":"e"}]}`)
-	f(`a"b`, "2")
-	f("\xED\xA0\x80", "3")
-	f(`\`, "4")
-	f("\x00", "5")
-	f("한", "6")
-	f("", "7")
-	f("nine bytes and more", "8")
+	check("a", "1")
+	check("b", `{"c":[true,{"d":"e"}]}`)
+	check(`a"b`, "2")
+	check("\xED\xA0\x80", "3")
+	check(`\`, "4")
+	check("\x00", "5")
+	check("한", "6")
+	check("", "7")
+	check("nine bytes and more", "8")
 	// names that match only the raw, escaped text
-	f(`a\"b`, "")
-	f(`\\`, "")
-	f(`\ud800`, "")
-	f(`a":1,"b`, "")
-	f("A", "")
-	f("\xFF", "")
+	check(`a\"b`, "")
+	check(`\\`, "")
+	check(`\ud800`, "")
+	check(`a":1,"b`, "")
+	check("A", "")
+	check("\xFF", "")
 	// nested fields are not found
-	f("c", "")
+	check("c", "")
 	// other kinds have no fields
 	for _, text := range []string{`null`, `"a"`, `["a"]`, `[]`, `{}`, `1`} {
 		if v, ok := mustParse(t, text).Root().Field("a"); ok || v.Kind() != jsondoc.Null {
@@ -50,7 +50,7 @@ func TestField(t *testing.T) {
 	}
 }
 
-func TestField_FindsEachOfMany(t *testing.T) {
+func TestField_FindsEveryFieldAtAnyObjectSize(t *testing.T) {
 	for _, n := range []int{1, 7, 8, 9, 64, 127, 128, 129, 130, 254, 255, 256, 257, 1000, 20000} {
 		var b strings.Builder
 		for i := range n {
@@ -84,8 +84,8 @@ func TestField_FindsEachOfMany(t *testing.T) {
 
 func TestField_FindsNamesWithEscapesAnywhere(t *testing.T) {
 	for n := range 40 {
-		for _, awkward := range []string{`"`, `\`, "\x00", "\xED\xA0\x80", "é", "/"} {
-			name := strings.Repeat("x", n) + awkward + strings.Repeat("y", 39-n)
+		for _, special := range []string{`"`, `\`, "\x00", "\xED\xA0\x80", "é", "/"} {
+			name := strings.Repeat("x", n) + special + strings.Repeat("y", 39-n)
 			doc := mustParse(t, `{"x":0,`+string(jsondoc.AppendString(nil, name))+`:1}`)
 			if v, ok := doc.Root().Field(name); !ok || string(v.Raw()) != "1" {
 				t.Errorf("Field(%q) = %q, %v; want 1, true", name, v.Raw(), ok)
@@ -93,7 +93,7 @@ func TestField_FindsNamesWithEscapesAnywhere(t *testing.T) {
 			if got, _ := doc.Root().Entry(1); got.Str() != name {
 				t.Errorf("field name = %q, want %q", got.Str(), name)
 			}
-			short := strings.Repeat("x", n) + awkward
+			short := strings.Repeat("x", n) + special
 			doc = mustParse(t, `{"x":0,`+string(jsondoc.AppendString(nil, short))+`:1}`)
 			if v, ok := doc.Root().Field(short); !ok || string(v.Raw()) != "1" {
 				t.Errorf("Field(%q) = %q, %v; want 1, true", short, v.Raw(), ok)
@@ -105,7 +105,7 @@ func TestField_FindsNamesWithEscapesAnywhere(t *testing.T) {
 	}
 }
 
-func TestField_FindsLongNamesAmongMany(t *testing.T) {
+func TestField_FindsLongNamesInLargeObject(t *testing.T) {
 	var b strings.Builder
 	long := func(i int) string { return fmt.Sprintf("%c%s", 'a'+i, strings.Repeat("long", 1000+i)) }
 	for i := range 26 {
@@ -144,8 +144,8 @@ func TestField_DoesNotAllocate(t *testing.T) {
 	}
 }
 
-func TestValue_Numbers(t *testing.T) {
-	f := func(text string, wantInt int64, isInt bool, wantFloat float64) {
+func TestValue_ConvertsNumbers(t *testing.T) {
+	check := func(text string, wantInt int64, isInt bool, wantFloat float64) {
 		t.Helper()
 		v := mustParse(t, text).Root()
 		if n, ok := v.Int64(); n != wantInt && isInt || ok != isInt {
@@ -155,14 +155,14 @@ func TestValue_Numbers(t *testing.T) {
 			t.Errorf("%s: got float64 %v, %v, want %v", text, x, ok, wantFloat)
 		}
 	}
-	f(`0`, 0, true, 0)
-	f(`-0`, 0, true, 0)
-	f(`9223372036854775807`, math.MaxInt64, true, 1<<63)
-	f(`-9223372036854775808`, math.MinInt64, true, -1<<63)
-	f(`9223372036854775808`, 0, false, 1<<63)
-	f(`1.0`, 0, false, 1)
-	f(`1e2`, 0, false, 100)
-	f(`1e-999`, 0, false, 0)
+	check(`0`, 0, true, 0)
+	check(`-0`, 0, true, 0)
+	check(`9223372036854775807`, math.MaxInt64, true, 1<<63)
+	check(`-9223372036854775808`, math.MinInt64, true, -1<<63)
+	check(`9223372036854775808`, 0, false, 1<<63)
+	check(`1.0`, 0, false, 1)
+	check(`1e2`, 0, false, 100)
+	check(`1e-999`, 0, false, 0)
 	for _, text := range []string{`"1"`, `null`, `[1]`, `true`} {
 		v := mustParse(t, text).Root()
 		if _, ok := v.Int64(); ok {
@@ -174,7 +174,7 @@ func TestValue_Numbers(t *testing.T) {
 	}
 }
 
-func TestValue_Bytes(t *testing.T) {
+func TestValue_BytesCopiesOnlyEscapedStrings(t *testing.T) {
 	doc := mustParse(t, `["plain","with\nescapes \ud800",7]`)
 	plain, escaped, number := doc.Root().At(0), doc.Root().At(1), doc.Root().At(2)
 	if got := plain.Bytes(nil); &got[0] != &plain.Raw()[1] {
@@ -192,7 +192,7 @@ func TestValue_Bytes(t *testing.T) {
 	}
 }
 
-func TestValue_Zero(t *testing.T) {
+func TestValue_ZeroValueIsNull(t *testing.T) {
 	for name, v := range map[string]jsondoc.Value{"zero": {}, "root of nil": jsondoc.Doc(nil).Root()} {
 		if v.Kind() != jsondoc.Null || !v.IsNull() || v.Len() != 0 || len(v.Raw()) != 0 || v.Str() != "" {
 			t.Errorf("%s: got kind %v and text %q, want an empty null value", name, v.Kind(), v.Raw())
@@ -238,7 +238,7 @@ func TestItems_StopsOnBreak(t *testing.T) {
 func TestWalk(t *testing.T) {
 	doc := mustParse(t, `{"id":"x/1","a":{"b":"y","c.d":{"e":"z"},"it's":"q"},"none":null,"tags":["t1","t2"],`+
 		`"lines":[{"product":"p/1","parts":[{"id":1},{"id":2}]},{"other":0},{"product":"p/2","parts":[]},[{"product":"p/3"}]],"x y":[[1,[2]],3],"'":4,"":5}`)
-	f := func(path string, want ...string) {
+	check := func(path string, want ...string) {
 		t.Helper()
 		var got []string
 		doc.Root().Walk(path, func(v jsondoc.Value) bool {
@@ -249,35 +249,35 @@ func TestWalk(t *testing.T) {
 			t.Errorf("Walk(%q): (-want +got)\n%s", path, diff)
 		}
 	}
-	f("id", `"x/1"`)
-	f("a.b", `"y"`)
-	f("none", `null`)
-	f("missing")
-	f("id.b")
-	f("a.b.c")
+	check("id", `"x/1"`)
+	check("a.b", `"y"`)
+	check("none", `null`)
+	check("missing")
+	check("id.b")
+	check("a.b.c")
 	// arrays, with brackets and without
-	f("tags", `"t1"`, `"t2"`)
-	f("tags[]", `"t1"`, `"t2"`)
-	f("lines[].product", `"p/1"`, `"p/2"`, `"p/3"`)
-	f("lines.product", `"p/1"`, `"p/2"`, `"p/3"`)
-	f("lines[].parts[].id", `1`, `2`)
-	f("'x y'[]", `1`, `2`, `3`)
-	f("x y", `1`, `2`, `3`)
-	f("lines[][].product", `"p/1"`, `"p/2"`, `"p/3"`)
+	check("tags", `"t1"`, `"t2"`)
+	check("tags[]", `"t1"`, `"t2"`)
+	check("lines[].product", `"p/1"`, `"p/2"`, `"p/3"`)
+	check("lines.product", `"p/1"`, `"p/2"`, `"p/3"`)
+	check("lines[].parts[].id", `1`, `2`)
+	check("'x y'[]", `1`, `2`, `3`)
+	check("x y", `1`, `2`, `3`)
+	check("lines[][].product", `"p/1"`, `"p/2"`, `"p/3"`)
 	// names in quotes
-	f("a.'c.d'.e", `"z"`)
-	f("'a'.'b'", `"y"`)
-	f("a.'it''s'", `"q"`)
-	f("a.it's", `"q"`)
-	f("'", `4`)
-	f("''", `5`)
-	f("'a'b")
-	f("'a")
+	check("a.'c.d'.e", `"z"`)
+	check("'a'.'b'", `"y"`)
+	check("a.'it''s'", `"q"`)
+	check("a.it's", `"q"`)
+	check("'", `4`)
+	check("''", `5`)
+	check("'a'b")
+	check("'a")
 	// dictionaries
-	f("a.'c.d'.$Keys", `"e"`)
-	f("a.'c.d'.$Values", `"z"`)
-	f("lines.$Values[].id", `1`, `2`)
-	f("tags.$Keys")
+	check("a.'c.d'.$Keys", `"e"`)
+	check("a.'c.d'.$Values", `"z"`)
+	check("lines.$Values[].id", `1`, `2`)
+	check("tags.$Keys")
 
 	n := 0
 	doc.Root().Walk("lines[].parts[].id", func(jsondoc.Value) bool { n++; return false })
@@ -292,8 +292,8 @@ func TestWalk(t *testing.T) {
 	}
 }
 
-func TestWalk_PartsOfDates(t *testing.T) {
-	f := func(date, part, want string) {
+func TestWalk_SelectsDateComponents(t *testing.T) {
+	check := func(date, part, want string) {
 		t.Helper()
 		var got string
 		mustParse(t, `{"at":["`+date+`"]}`).Root().Walk("at."+part, func(v jsondoc.Value) bool {
@@ -305,38 +305,38 @@ func TestWalk_PartsOfDates(t *testing.T) {
 		}
 	}
 	const at = "2024-03-08T10:20:30.4567890Z"
-	f(at, "Year", "2024")
-	f(at, "Month", "3")
-	f(at, "Day", "8")
-	f(at, "hour", "10")
-	f(at, "Minute", "20")
-	f(at, "Second", "30")
-	f(at, "Millisecond", "456")
-	f(at, "DayOfYear", "68")
-	f(at, "DayOfWeek", `"Friday"`)
-	f(at, "Date", `"2024-03-08T00:00:00.0000000"`)
-	f(at, "Ticks", "638454900304567890")
-	f("0001-01-01T00:00:00.0000000", "Ticks", "0")
-	f("2000-01-01", "Year", "2000")
-	f("2000-01-01T01:00:00+02:00", "Year", "1999")
-	f("2000-01-01", "Century", "")
-	f("2000-13-01", "Month", "")
-	f("20000-01-01", "Year", "")
-	f("soon", "Year", "")
+	check(at, "Year", "2024")
+	check(at, "Month", "3")
+	check(at, "Day", "8")
+	check(at, "hour", "10")
+	check(at, "Minute", "20")
+	check(at, "Second", "30")
+	check(at, "Millisecond", "456")
+	check(at, "DayOfYear", "68")
+	check(at, "DayOfWeek", `"Friday"`)
+	check(at, "Date", `"2024-03-08T00:00:00.0000000"`)
+	check(at, "Ticks", "638454900304567890")
+	check("0001-01-01T00:00:00.0000000", "Ticks", "0")
+	check("2000-01-01", "Year", "2000")
+	check("2000-01-01T01:00:00+02:00", "Year", "1999")
+	check("2000-01-01", "Century", "")
+	check("2000-13-01", "Month", "")
+	check("20000-01-01", "Year", "")
+	check("soon", "Year", "")
 }
 
 func TestPath(t *testing.T) {
 	doc := mustParse(t, `{"@metadata":{"@collection":"Users","a.b":[{"c":1}]}}`)
-	f := func(path, want string) {
+	check := func(path, want string) {
 		t.Helper()
 		v, ok := doc.Root().Path(path)
 		if got := string(v.Raw()); got != want || ok != (want != "") {
 			t.Errorf("Path(%q): got %q, %v, want %q", path, got, ok, want)
 		}
 	}
-	f("@metadata.@collection", `"Users"`)
-	f("@metadata.'a.b'", `[{"c":1}]`)
-	f("@metadata.'a.b'.c", ``)
-	f("@metadata.missing.x", ``)
-	f("", string(doc.Text()))
+	check("@metadata.@collection", `"Users"`)
+	check("@metadata.'a.b'", `[{"c":1}]`)
+	check("@metadata.'a.b'.c", ``)
+	check("@metadata.missing.x", ``)
+	check("", string(doc.Text()))
 }

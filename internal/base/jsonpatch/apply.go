@@ -23,7 +23,7 @@ func (o *Operation) Apply(d jsondoc.Doc) (jsondoc.Doc, error) {
 	case "test":
 		v, err := o.find(d, o.path)
 		if err == nil && !equal(v, o.value) {
-			failed := o.fail("the document has another value there")
+			failed := o.newError("the document has another value there")
 			failed.TestFailed = true
 			return nil, failed
 		}
@@ -41,7 +41,7 @@ func (o *Operation) moveOrCopy(d jsondoc.Doc) (jsondoc.Doc, error) {
 		return o.add(d, v.Raw())
 	}
 	if len(o.path) > len(o.from) && slices.Equal(o.path[:len(o.from)], o.from) {
-		return nil, o.fail("a value cannot be moved into itself")
+		return nil, o.newError("a value cannot be moved into itself")
 	}
 	if slices.Equal(o.path, o.from) {
 		return d, nil
@@ -58,7 +58,7 @@ func (o *Operation) remove(d jsondoc.Doc, path []string) (jsondoc.Doc, error) {
 		return nil, err
 	}
 	if len(path) == 0 {
-		return nil, o.fail("the whole document cannot be removed")
+		return nil, o.newError("the whole document cannot be removed")
 	}
 	return jsondoc.Remove(d, path)
 }
@@ -78,12 +78,12 @@ func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 		return jsondoc.Set(d, o.path, value)
 	case jsondoc.Array:
 	default:
-		return nil, o.fail("there is a " + parent.Kind().String() + " above, which has no fields")
+		return nil, o.newError("there is a " + parent.Kind().String() + " above, which has no fields")
 	}
 	i := parent.Len()
 	if last != "-" {
 		if i = parseIndex(last); i < 0 || i > parent.Len() {
-			return nil, o.fail("the array above has " + strconv.Itoa(parent.Len()) + " elements")
+			return nil, o.newError("the array above has " + strconv.Itoa(parent.Len()) + " elements")
 		}
 	}
 	if i == parent.Len() {
@@ -110,7 +110,7 @@ func (o *Operation) find(d jsondoc.Doc, path []string) (jsondoc.Value, error) {
 		default:
 		}
 		if !ok {
-			return v, o.fail("the document has no " + strconv.Quote(part) + " at level " + strconv.Itoa(i+1))
+			return v, o.newError("the document has no " + strconv.Quote(part) + " at level " + strconv.Itoa(i+1))
 		}
 	}
 	return v, nil

@@ -31,7 +31,7 @@ func apply(t *testing.T, doc, patch string) (string, error) {
 // TestApply runs the examples of RFC 6902, appendix A, and checks that digits and property order
 // are preserved.
 func TestApply(t *testing.T) {
-	f := func(doc, patch, want string) {
+	check := func(doc, patch, want string) {
 		t.Helper()
 		got, err := apply(t, doc, patch)
 		if err != nil || got != want {
@@ -39,63 +39,63 @@ func TestApply(t *testing.T) {
 		}
 	}
 	// A.1
-	f(`{"foo":"bar"}`, `[{"op":"add","path":"/baz","value":"qux"}]`, `{"foo":"bar","baz":"qux"}`)
+	check(`{"foo":"bar"}`, `[{"op":"add","path":"/baz","value":"qux"}]`, `{"foo":"bar","baz":"qux"}`)
 	// A.2
-	f(`{"foo":["bar","baz"]}`, `[{"op":"add","path":"/foo/1","value":"qux"}]`, `{"foo":["bar","qux","baz"]}`)
+	check(`{"foo":["bar","baz"]}`, `[{"op":"add","path":"/foo/1","value":"qux"}]`, `{"foo":["bar","qux","baz"]}`)
 	// A.3
-	f(`{"baz":"qux","foo":"bar"}`, `[{"op":"remove","path":"/baz"}]`, `{"foo":"bar"}`)
+	check(`{"baz":"qux","foo":"bar"}`, `[{"op":"remove","path":"/baz"}]`, `{"foo":"bar"}`)
 	// A.4
-	f(`{"foo":["bar","qux","baz"]}`, `[{"op":"remove","path":"/foo/1"}]`, `{"foo":["bar","baz"]}`)
+	check(`{"foo":["bar","qux","baz"]}`, `[{"op":"remove","path":"/foo/1"}]`, `{"foo":["bar","baz"]}`)
 	// A.5
-	f(`{"baz":"qux","foo":"bar"}`, `[{"op":"replace","path":"/baz","value":"boo"}]`, `{"baz":"boo","foo":"bar"}`)
+	check(`{"baz":"qux","foo":"bar"}`, `[{"op":"replace","path":"/baz","value":"boo"}]`, `{"baz":"boo","foo":"bar"}`)
 	// A.6
-	f(`{"foo":{"bar":"baz","waldo":"fred"},"qux":{"corge":"grault"}}`, `[{"op":"move","from":"/foo/waldo","path":"/qux/thud"}]`,
+	check(`{"foo":{"bar":"baz","waldo":"fred"},"qux":{"corge":"grault"}}`, `[{"op":"move","from":"/foo/waldo","path":"/qux/thud"}]`,
 		`{"foo":{"bar":"baz"},"qux":{"corge":"grault","thud":"fred"}}`)
 	// A.7
-	f(`{"foo":["all","grass","cows","eat"]}`, `[{"op":"move","from":"/foo/1","path":"/foo/3"}]`, `{"foo":["all","cows","eat","grass"]}`)
+	check(`{"foo":["all","grass","cows","eat"]}`, `[{"op":"move","from":"/foo/1","path":"/foo/3"}]`, `{"foo":["all","cows","eat","grass"]}`)
 	// A.8
-	f(`{"baz":"qux","foo":["a",2,"c"]}`, `[{"op":"test","path":"/baz","value":"qux"},{"op":"test","path":"/foo/1","value":2.0}]`,
+	check(`{"baz":"qux","foo":["a",2,"c"]}`, `[{"op":"test","path":"/baz","value":"qux"},{"op":"test","path":"/foo/1","value":2.0}]`,
 		`{"baz":"qux","foo":["a",2,"c"]}`)
 	// A.10
-	f(`{"foo":"bar"}`, `[{"op":"add","path":"/child","value":{"grandchild":{}}}]`, `{"foo":"bar","child":{"grandchild":{}}}`)
+	check(`{"foo":"bar"}`, `[{"op":"add","path":"/child","value":{"grandchild":{}}}]`, `{"foo":"bar","child":{"grandchild":{}}}`)
 	// A.11
-	f(`{"foo":"bar"}`, `[{"op":"add","path":"/baz","value":"qux","xyz":123}]`, `{"foo":"bar","baz":"qux"}`)
+	check(`{"foo":"bar"}`, `[{"op":"add","path":"/baz","value":"qux","xyz":123}]`, `{"foo":"bar","baz":"qux"}`)
 	// A.14
-	f(`{"/":9,"~1":10}`, `[{"op":"test","path":"/~01","value":10},{"op":"remove","path":"/~1"}]`, `{"~1":10}`)
+	check(`{"/":9,"~1":10}`, `[{"op":"test","path":"/~01","value":10},{"op":"remove","path":"/~1"}]`, `{"~1":10}`)
 	// A.16
-	f(`{"foo":["bar"]}`, `[{"op":"add","path":"/foo/-","value":["abc","def"]}]`, `{"foo":["bar",["abc","def"]]}`)
+	check(`{"foo":["bar"]}`, `[{"op":"add","path":"/foo/-","value":["abc","def"]}]`, `{"foo":["bar",["abc","def"]]}`)
 
-	f(`{"b":9007199254740993,"a":1.50}`, `[{"op":"copy","from":"/b","path":"/a"},{"op":"add","path":"/c","value":2.50}]`,
+	check(`{"b":9007199254740993,"a":1.50}`, `[{"op":"copy","from":"/b","path":"/a"},{"op":"add","path":"/c","value":2.50}]`,
 		`{"b":9007199254740993,"a":9007199254740993,"c":2.50}`)
-	f(`{"a":{"x":1,"y":[{}]}}`,
+	check(`{"a":{"x":1,"y":[{}]}}`,
 		`[{"op":"test","path":"/a","value":{"y":[{}],"x":1e0}},{"op":"test","path":"","value":{"a":{"x":1,"y":[{}]}}}]`,
 		`{"a":{"x":1,"y":[{}]}}`)
-	f(`{"a":[]}`, `[{"op":"add","path":"/a/0","value":1},{"op":"add","path":"/a/0","value":0},{"op":"move","from":"/a","path":"/a"}]`, `{"a":[0,1]}`)
-	f(`{"a":1}`, `[{"op":"replace","path":"","value":{"b":2}}]`, `{"b":2}`)
+	check(`{"a":[]}`, `[{"op":"add","path":"/a/0","value":1},{"op":"add","path":"/a/0","value":0},{"op":"move","from":"/a","path":"/a"}]`, `{"a":[0,1]}`)
+	check(`{"a":1}`, `[{"op":"replace","path":"","value":{"b":2}}]`, `{"b":2}`)
 }
 
 func TestApply_RejectsInvalidPatches(t *testing.T) {
-	f := func(kind fault.Kind, part, patch string) {
+	wantError := func(kind fault.Kind, wantSubstring, patch string) {
 		t.Helper()
 		got, err := apply(t, `{"foo":"bar","list":[1,2],"big":9007199254740993}`, patch)
-		if err == nil || fault.Of(err) != kind || !strings.Contains(err.Error(), part) {
-			t.Errorf("applying %s = %s, %v; want an error of the given kind that contains %q", patch, got, err, part)
+		if err == nil || fault.Of(err) != kind || !strings.Contains(err.Error(), wantSubstring) {
+			t.Errorf("applying %s = %s, %v; want an error of the given kind that contains %q", patch, got, err, wantSubstring)
 		}
 	}
-	f(fault.Conflict, "operation 1", `[{"op":"add","path":"/x","value":1},{"op":"test","path":"/foo","value":"baz"}]`)
-	f(fault.Conflict, `test "/big"`, `[{"op":"test","path":"/big","value":9007199254740992}]`)
-	f(fault.Invalid, `no "baz"`, `[{"op":"add","path":"/baz/bat","value":"qux"}]`)
-	f(fault.Invalid, "has 2 elements", `[{"op":"add","path":"/list/3","value":1}]`)
-	f(fault.Invalid, "has 2 elements", `[{"op":"add","path":"/list/01","value":1}]`)
-	f(fault.Invalid, `no "2"`, `[{"op":"remove","path":"/list/2"}]`)
-	f(fault.Invalid, `no "-"`, `[{"op":"replace","path":"/list/-","value":1}]`)
-	f(fault.Invalid, "into itself", `[{"op":"move","from":"/list","path":"/list/0"}]`)
-	f(fault.Invalid, "cannot be removed", `[{"op":"remove","path":""}]`)
-	f(fault.Invalid, "string above", `[{"op":"add","path":"/foo/a","value":1}]`)
-	f(fault.Invalid, "begin with /", `[{"op":"remove","path":"foo"}]`)
-	f(fault.Invalid, `"value" is missing`, `[{"op":"add","path":"/foo"}]`)
-	f(fault.Invalid, `"from" is missing`, `[{"op":"copy","path":"/foo"}]`)
-	f(fault.Invalid, "there are add", `[{"op":"spam","path":"/foo"}]`)
-	f(fault.Invalid, `"op" is missing`, `[5]`)
-	f(fault.Invalid, "an array", `{}`)
+	wantError(fault.Conflict, "operation 1", `[{"op":"add","path":"/x","value":1},{"op":"test","path":"/foo","value":"baz"}]`)
+	wantError(fault.Conflict, `test "/big"`, `[{"op":"test","path":"/big","value":9007199254740992}]`)
+	wantError(fault.Invalid, `no "baz"`, `[{"op":"add","path":"/baz/bat","value":"qux"}]`)
+	wantError(fault.Invalid, "has 2 elements", `[{"op":"add","path":"/list/3","value":1}]`)
+	wantError(fault.Invalid, "has 2 elements", `[{"op":"add","path":"/list/01","value":1}]`)
+	wantError(fault.Invalid, `no "2"`, `[{"op":"remove","path":"/list/2"}]`)
+	wantError(fault.Invalid, `no "-"`, `[{"op":"replace","path":"/list/-","value":1}]`)
+	wantError(fault.Invalid, "into itself", `[{"op":"move","from":"/list","path":"/list/0"}]`)
+	wantError(fault.Invalid, "cannot be removed", `[{"op":"remove","path":""}]`)
+	wantError(fault.Invalid, "string above", `[{"op":"add","path":"/foo/a","value":1}]`)
+	wantError(fault.Invalid, "begin with /", `[{"op":"remove","path":"foo"}]`)
+	wantError(fault.Invalid, `"value" is missing`, `[{"op":"add","path":"/foo"}]`)
+	wantError(fault.Invalid, `"from" is missing`, `[{"op":"copy","path":"/foo"}]`)
+	wantError(fault.Invalid, "there are add", `[{"op":"spam","path":"/foo"}]`)
+	wantError(fault.Invalid, `"op" is missing`, `[5]`)
+	wantError(fault.Invalid, "an array", `{}`)
 }

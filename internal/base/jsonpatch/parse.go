@@ -47,7 +47,7 @@ func Parse(list jsondoc.Value) ([]Operation, error) {
 	operations := make([]Operation, 0, list.Len())
 	for item := range list.Items() {
 		o := Operation{index: len(operations)}
-		if err := o.read(item); err != nil {
+		if err := o.parse(item); err != nil {
 			return nil, err
 		}
 		operations = append(operations, o)
@@ -55,43 +55,43 @@ func Parse(list jsondoc.Value) ([]Operation, error) {
 	return operations, nil
 }
 
-func (o *Operation) read(v jsondoc.Value) (err error) {
+func (o *Operation) parse(v jsondoc.Value) (err error) {
 	op, _ := v.Field("op")
 	if op.Kind() != jsondoc.String {
-		return o.fail(`"op" is missing`)
+		return o.newError(`"op" is missing`)
 	}
 	o.op = op.Str()
-	if o.path, err = o.pointer(v, "path"); err != nil {
+	if o.path, err = o.parsePointer(v, "path"); err != nil {
 		return err
 	}
 	switch o.op {
 	case "remove":
 	case "move", "copy":
-		o.from, err = o.pointer(v, "from")
+		o.from, err = o.parsePointer(v, "from")
 	case "add", "replace", "test":
 		var ok bool
 		if o.value, ok = v.Field("value"); !ok {
-			return o.fail(`"value" is missing`)
+			return o.newError(`"value" is missing`)
 		}
 	default:
-		return o.fail("there are add, remove, replace, move, copy and test")
+		return o.newError("there are add, remove, replace, move, copy and test")
 	}
 	return err
 }
 
 // parsePointer parses the JSON Pointer in the named field of v. The empty pointer, which refers to
 // the whole document, has no elements.
-func (o *Operation) pointer(v jsondoc.Value, name string) ([]string, error) {
+func (o *Operation) parsePointer(v jsondoc.Value, name string) ([]string, error) {
 	f, _ := v.Field(name)
 	if f.Kind() != jsondoc.String {
-		return nil, o.fail(fmt.Sprintf("%q is missing", name))
+		return nil, o.newError(fmt.Sprintf("%q is missing", name))
 	}
 	text := f.Str()
 	if text == "" {
 		return nil, nil
 	}
 	if text[0] != '/' {
-		return nil, o.fail(fmt.Sprintf("%q is %q, which does not begin with /", name, text))
+		return nil, o.newError(fmt.Sprintf("%q is %q, which does not begin with /", name, text))
 	}
 	parts := strings.Split(text[1:], "/")
 	for i, part := range parts {
@@ -100,7 +100,7 @@ func (o *Operation) pointer(v jsondoc.Value, name string) ([]string, error) {
 	return parts, nil
 }
 
-func (o *Operation) fail(reason string) *Error {
+func (o *Operation) newError(reason string) *Error {
 	var path strings.Builder
 	for _, part := range o.path {
 		path.WriteString("/" + strings.ReplaceAll(strings.ReplaceAll(part, "~", "~0"), "/", "~1"))

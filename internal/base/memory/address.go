@@ -61,11 +61,11 @@ func (m *AddressMonitor) Step(a AddressSpace) bool {
 	if a.LimitBytes <= 0 {
 		return false
 	}
-	share := a.UsedBytes / (a.LimitBytes/100 + 1)
+	usedPercent := a.UsedBytes / (a.LimitBytes/100 + 1)
 	if m.warned {
-		m.warned = share >= addressClearPercent
+		m.warned = usedPercent >= addressClearPercent
 		return false
 	}
-	m.warned = share >= addressWarnPercent
+	m.warned = usedPercent >= addressWarnPercent
 	return m.warned
 }

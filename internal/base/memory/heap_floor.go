@@ -44,7 +44,7 @@ type heapFloor struct {
 func (f *heapFloor) adjust() {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(sample)
-	if percent := percentFor(f.bytes, sample[0].Value.Uint64()+sample[1].Value.Uint64()+sample[2].Value.Uint64()); percent != f.percent {
+	if percent := gcPercent(f.bytes, sample[0].Value.Uint64()+sample[1].Value.Uint64()+sample[2].Value.Uint64()); percent != f.percent {
 		f.percent = percent
 		debug.SetGCPercent(percent)
 	}
@@ -54,6 +54,6 @@ func (f *heapFloor) adjust() {
 // gcPercent returns the GOGC value at which a heap with live bytes of live data is collected at
 // about floor bytes. The result is a multiple of 100, so that it rarely changes, because setting it
 // stops the world.
-func percentFor(floor, live uint64) int {
+func gcPercent(floor, live uint64) int {
 	return 100 * int(max(1, min(floor/goFloorBytes, floor/max(live, 1)-min(1, floor/max(live, 1)))))
 }

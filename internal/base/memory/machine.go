@@ -52,7 +52,7 @@ type cgroup struct {
 // os.DirFS("/"), or a fake in tests. Anything that cannot be read counts as no limit, because a
 // wrong guess must not keep the server from starting.
 func Detect(root fs.FS) Machine {
-	m := Machine{root: root, installedBytes: machineBytes(root)}
+	m := Machine{root: root, installedBytes: physicalMemoryBytes(root)}
 	m.limit = Limit{Bytes: m.installedBytes, Source: Physical}
 	if m.limit.Bytes == 0 {
 		m.limit.Source = Unknown
@@ -107,7 +107,7 @@ func (m Machine) AvailableBytes() (available int64, ok bool) {
 }
 
 // physicalMemoryBytes returns the physical memory of the machine, or 0 if that is unknown.
-func machineBytes(root fs.FS) int64 {
+func physicalMemoryBytes(root fs.FS) int64 {
 	if kib, ok := lookupNumber(readFile(root, "proc/meminfo"), "MemTotal:"); ok {
 		return kib << 10
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // fakeRoot returns a file system with the given file names and contents.
-func tree(files map[string]string) fstest.MapFS {
+func fakeRoot(files map[string]string) fstest.MapFS {
 	root := fstest.MapFS{}
 	for name, text := range files {
 		root[name] = &fstest.MapFile{Data: []byte(text)}
@@ -31,65 +31,65 @@ const (
 )
 
 func TestDetect_FindsLowestLimit(t *testing.T) {
-	f := func(name string, files map[string]string, bytes int64, source memory.Source) {
+	check := func(name string, files map[string]string, bytes int64, source memory.Source) {
 		t.Helper()
-		if got := memory.Detect(tree(files)).Limit(); got.Bytes != bytes || got.Source != source {
+		if got := memory.Detect(fakeRoot(files)).Limit(); got.Bytes != bytes || got.Source != source {
 			t.Errorf("%s: got limit %d from %v, want %d from %v", name, got.Bytes, got.Source, bytes, source)
 		}
 	}
 	const machine = 16000000 << 10
-	f("no cgroups", map[string]string{"proc/meminfo": meminfo}, machine, memory.Physical)
-	f("version 2", map[string]string{
+	check("no cgroups", map[string]string{"proc/meminfo": meminfo}, machine, memory.Physical)
+	check("version 2", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/app\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/app/memory.max": "536870912\n",
 	}, 512<<20, memory.CgroupV2)
-	f("version 2, parent cgroup has a lower limit", map[string]string{
+	check("version 2, parent cgroup has a lower limit", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/slice/app\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/slice/app/memory.max": "max\n", "sys/fs/cgroup/slice/memory.max": "1073741824\n",
 	}, gib, memory.CgroupV2)
-	f("version 2, root cgroup of a container", map[string]string{
+	check("version 2, root cgroup of a container", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/memory.max": "268435456\n",
 	}, 256<<20, memory.CgroupV2)
-	f("version 2 without a limit", map[string]string{
+	check("version 2 without a limit", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/app\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/app/memory.max": "max\n",
 	}, machine, memory.Physical)
-	f("version 1", map[string]string{
+	check("version 1", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "5:cpu:/\n4:memory:/a/b\n0::/\n", "proc/self/mountinfo": mountV1,
 		"sys/fs/cgroup/memory/memory.limit_in_bytes":     unlimitedV1,
 		"sys/fs/cgroup/memory/a/memory.limit_in_bytes":   "2147483648\n",
 		"sys/fs/cgroup/memory/a/b/memory.limit_in_bytes": unlimitedV1,
 	}, 2*gib, memory.CgroupV1)
-	f("version 1, host path in a container", map[string]string{
+	check("version 1, host path in a container", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "4:memory:/docker/abc\n",
 		"proc/self/mountinfo":                        "36 31 0:33 /docker/abc /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n",
 		"sys/fs/cgroup/memory/memory.limit_in_bytes": "1073741824\n",
 	}, gib, memory.CgroupV1)
-	f("version 1, path outside the mount", map[string]string{
+	check("version 1, path outside the mount", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "4:memory:/docker/abcdef\n",
 		"proc/self/mountinfo":                        "36 31 0:33 /docker/abc /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n",
 		"sys/fs/cgroup/memory/memory.limit_in_bytes": "1073741824\n",
 	}, gib, memory.CgroupV1)
-	f("a limit above the machine's memory", map[string]string{
+	check("a limit above the machine's memory", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/app\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/app/memory.max": "1099511627776\n",
 	}, machine, memory.Physical)
-	f("cgroup without meminfo", map[string]string{
+	check("cgroup without meminfo", map[string]string{
 		"proc/self/cgroup": "0::/app\n", "proc/self/mountinfo": mountV2, "sys/fs/cgroup/app/memory.max": "536870912\n",
 	}, 512<<20, memory.CgroupV2)
-	f("malformed files", map[string]string{
+	check("malformed files", map[string]string{
 		"proc/meminfo": "MemTotal: lots\n", "proc/self/cgroup": "a\n::\n0::\n4:memory\n", "proc/self/mountinfo": "x - y\n\n - \n" + mountV2,
 		"sys/fs/cgroup/memory.max": "some\n",
-	}, systemBytes(), sourceWithoutFiles())
+	}, limitWithoutFiles(), sourceWithoutFiles())
 }
 
 // limitWithoutFiles returns the limit that is detected without any files. It is not 0 on darwin,
 // which uses sysctl.
-func systemBytes() int64 { return memory.Detect(tree(nil)).Limit().Bytes }
+func limitWithoutFiles() int64 { return memory.Detect(fakeRoot(nil)).Limit().Bytes }
 
 func sourceWithoutFiles() memory.Source {
-	if systemBytes() == 0 {
+	if limitWithoutFiles() == 0 {
 		return memory.Unknown
 	}
 	return memory.Physical
@@ -107,22 +107,22 @@ func TestDetect_FindsThisMachine(t *testing.T) {
 }
 
 func TestWithLimit_OnlyLowersLimit(t *testing.T) {
-	m := memory.Detect(tree(map[string]string{"proc/meminfo": meminfo}))
-	f := func(bytes int64, want memory.Source) {
+	m := memory.Detect(fakeRoot(map[string]string{"proc/meminfo": meminfo}))
+	wantSource := func(bytes int64, want memory.Source) {
 		t.Helper()
 		if got := m.WithLimit(bytes).Limit(); got.Source != want || want == memory.Setting && got.Bytes != bytes {
 			t.Errorf("WithLimit(%d).Limit() = %+v, want the setting only if it is positive and below the detected limit", bytes, got)
 		}
 	}
-	f(0, memory.Physical)
-	f(gib, memory.Setting)
-	f(100*gib, memory.Physical)
+	wantSource(0, memory.Physical)
+	wantSource(gib, memory.Setting)
+	wantSource(100*gib, memory.Physical)
 }
 
 func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
-	f := func(name string, files map[string]string, want int64, wantOK bool) {
+	check := func(name string, files map[string]string, want int64, wantOK bool) {
 		t.Helper()
-		if got, ok := memory.Detect(tree(files)).AvailableBytes(); got != want || ok != wantOK {
+		if got, ok := memory.Detect(fakeRoot(files)).AvailableBytes(); got != want || ok != wantOK {
 			t.Errorf("%s: AvailableBytes() = %d, %v; want %d, %v", name, got, ok, want, wantOK)
 		}
 	}
@@ -131,16 +131,16 @@ func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 		"sys/fs/cgroup/app/memory.max": "1000000\n", "sys/fs/cgroup/app/memory.current": "900000\n",
 		"sys/fs/cgroup/app/memory.stat": "anon 1\nfile 600000\ninactive_file 500000\n",
 	}
-	f("version 2", v2, 600000, true)
+	check("version 2", v2, 600000, true)
 	v2["sys/fs/cgroup/app/memory.current"] = "1700000\n"
-	f("beyond the limit", v2, 0, true)
-	f("version 1", map[string]string{
+	check("beyond the limit", v2, 0, true)
+	check("version 1", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "4:memory:/\n", "proc/self/mountinfo": mountV1,
 		"sys/fs/cgroup/memory/memory.limit_in_bytes": "1000000\n", "sys/fs/cgroup/memory/memory.usage_in_bytes": "900000\n",
 		"sys/fs/cgroup/memory/memory.stat": "inactive_file 1\ntotal_inactive_file 300000\n",
 	}, 400000, true)
-	f("meminfo only", map[string]string{"proc/meminfo": meminfo}, 8000000<<10, true)
-	f("no files", nil, 0, false)
+	check("meminfo only", map[string]string{"proc/meminfo": meminfo}, 8000000<<10, true)
+	check("no files", nil, 0, false)
 	if _, ok := (memory.Machine{}).AvailableBytes(); ok {
 		t.Error("AvailableBytes() of the zero Machine reported ok, want false")
 	}
@@ -161,56 +161,56 @@ func TestSetGCLimit_KeepsExistingLimit(t *testing.T) {
 	}
 }
 
-func TestProfileOf_GrowsWithTheMachine(t *testing.T) {
+func TestNewProfile_GrowsWithMemoryLimit(t *testing.T) {
 	const mib = 1 << 20
-	f := func(bytes int64, wordBits int, want memory.Profile) {
+	check := func(bytes int64, wordBits int, want memory.Profile) {
 		t.Helper()
-		if got := memory.ProfileFor(bytes, wordBits); got != want {
+		if got := memory.NewProfileWithWordSize(bytes, wordBits); got != want {
 			t.Errorf("%d MiB, %d bits:\n got %+v\nwant %+v", bytes/mib, wordBits, got, want)
 		}
 	}
-	f(128*mib, 64, memory.Profile{4 * mib, 32 * mib, 2 * mib, 16 * mib, 16 * mib, 2 * mib, 8 * mib, 128 * mib / 10})
-	f(512*mib, 64, memory.Profile{16 * mib, 64 * mib, 8 * mib, 32 * mib, 16 * mib, 8 * mib, 32 * mib, 512 * mib / 10})
-	f(2*gib, 64, memory.Profile{64 * mib, 256 * mib, 32 * mib, 128 * mib, 32 * mib, 16 * mib, 128 * mib, 2 * gib / 10})
-	f(8*gib, 64, memory.Profile{128 * mib, gib, 64 * mib, 256 * mib, 64 * mib, 16 * mib, 512 * mib, 8 * gib / 10})
+	check(128*mib, 64, memory.Profile{4 * mib, 32 * mib, 2 * mib, 16 * mib, 16 * mib, 2 * mib, 8 * mib, 128 * mib / 10})
+	check(512*mib, 64, memory.Profile{16 * mib, 64 * mib, 8 * mib, 32 * mib, 16 * mib, 8 * mib, 32 * mib, 512 * mib / 10})
+	check(2*gib, 64, memory.Profile{64 * mib, 256 * mib, 32 * mib, 128 * mib, 32 * mib, 16 * mib, 128 * mib, 2 * gib / 10})
+	check(8*gib, 64, memory.Profile{128 * mib, gib, 64 * mib, 256 * mib, 64 * mib, 16 * mib, 512 * mib, 8 * gib / 10})
 	large := memory.Profile{256 * mib, gib, 64 * mib, 256 * mib, 128 * mib, 16 * mib, gib, 2 * gib}
-	f(32*gib, 64, large)
-	f(0, 64, large) // an unknown limit counts as a large machine
+	check(32*gib, 64, large)
+	check(0, 64, large) // an unknown limit counts as a large machine
 	large.PulseBytes = 256 * mib
-	f(512*gib, 64, large)
-	f(32*gib, 32, memory.Profile{(gib - 1) / 32, (gib - 1) / 8, (gib - 1) / 64, (gib - 1) / 16, 16 * mib, (gib - 1) / 64, (gib - 1) / 16, 2 * gib})
-	before := memory.ProfileOf(1)
+	check(512*gib, 64, large)
+	check(32*gib, 32, memory.Profile{(gib - 1) / 32, (gib - 1) / 8, (gib - 1) / 64, (gib - 1) / 16, 16 * mib, (gib - 1) / 64, (gib - 1) / 16, 2 * gib})
+	previous := memory.NewProfile(1)
 	for bytes := int64(1 * mib); bytes < 1<<40; bytes += bytes / 3 {
-		p := memory.ProfileOf(bytes)
-		if p.FlushAboveBytes < before.FlushAboveBytes || p.MaxUnflushedBytes < before.MaxUnflushedBytes || p.PulseBytes < before.PulseBytes ||
-			p.BatchBytesMax < before.BatchBytesMax || p.FlushAboveBytes > p.MaxUnflushedBytes || p.LowBytes > bytes {
-			t.Errorf("NewProfile(%d) = %+v, want consistent sizes no smaller than the previous profile %+v", bytes, p, before)
+		p := memory.NewProfile(bytes)
+		if p.FlushAboveBytes < previous.FlushAboveBytes || p.MaxUnflushedBytes < previous.MaxUnflushedBytes || p.PulseBytes < previous.PulseBytes ||
+			p.BatchBytesMax < previous.BatchBytesMax || p.FlushAboveBytes > p.MaxUnflushedBytes || p.LowBytes > bytes {
+			t.Errorf("NewProfile(%d) = %+v, want consistent sizes no smaller than the previous profile %+v", bytes, p, previous)
 		}
-		before = p
+		previous = p
 	}
 }
 
-func TestAddressSpace(t *testing.T) {
+func TestAddressSpace_ReadsUsageAndLimit(t *testing.T) {
 	limits := func(v string) map[string]string {
 		return map[string]string{"proc/self/limits": "Limit                     Soft Limit           Hard Limit           Units\n" +
 			"Max address space         " + v + "            unlimited            bytes\n"}
 	}
-	f := func(files map[string]string, wordBits int, want int64) {
+	wantLimit := func(files map[string]string, wordBits int, want int64) {
 		t.Helper()
-		if got := memory.AddressLimit(tree(files), wordBits); got != want {
+		if got := memory.AddressLimit(fakeRoot(files), wordBits); got != want {
 			t.Errorf("AddressLimit(%v, %d bits) = %d, want %d", files, wordBits, got, want)
 		}
 	}
-	f(nil, 64, 128<<40)
-	f(nil, 32, 3*gib)
-	f(limits("unlimited"), 32, 3*gib)
-	f(limits("1073741824"), 64, gib)
-	f(map[string]string{"proc/self/limits": "Max address space\n"}, 64, 128<<40)
-	if a := memory.ReadAddressSpace(tree(map[string]string{"proc/self/statm": "1000 5 4 1 0 9 0\n"})); a.UsedBytes != 1000*int64(os.Getpagesize()) {
+	wantLimit(nil, 64, 128<<40)
+	wantLimit(nil, 32, 3*gib)
+	wantLimit(limits("unlimited"), 32, 3*gib)
+	wantLimit(limits("1073741824"), 64, gib)
+	wantLimit(map[string]string{"proc/self/limits": "Max address space\n"}, 64, 128<<40)
+	if a := memory.ReadAddressSpace(fakeRoot(map[string]string{"proc/self/statm": "1000 5 4 1 0 9 0\n"})); a.UsedBytes != 1000*int64(os.Getpagesize()) {
 		t.Errorf("ReadAddressSpace = %+v, want 1000 pages used", a)
 	}
 	for _, text := range []string{"", "many"} {
-		if a := memory.ReadAddressSpace(tree(map[string]string{"proc/self/statm": text})); a != (memory.AddressSpace{}) {
+		if a := memory.ReadAddressSpace(fakeRoot(map[string]string{"proc/self/statm": text})); a != (memory.AddressSpace{}) {
 			t.Errorf("ReadAddressSpace with statm %q = %+v, want the zero value", text, a)
 		}
 	}
@@ -219,13 +219,13 @@ func TestAddressSpace(t *testing.T) {
 // The expected string has one character for each reading: "!" if a warning starts, "w" if it is
 // still active, and "." otherwise.
 func TestAddressMonitor_WarnsOnceForEachCrossing(t *testing.T) {
-	var w memory.AddressMonitor
+	var m memory.AddressMonitor
 	var got strings.Builder
 	for _, percent := range []int64{10, 74, 76, 80, 70, 76, 66, 64, 70, 90, 90, 0} {
 		mark := "."
-		if w.Step(memory.AddressSpace{UsedBytes: percent * gib / 100, LimitBytes: gib}) {
+		if m.Step(memory.AddressSpace{UsedBytes: percent * gib / 100, LimitBytes: gib}) {
 			mark = "!"
-		} else if w.Warned() {
+		} else if m.Warned() {
 			mark = "w"
 		}
 		got.WriteString(mark)
@@ -233,7 +233,7 @@ func TestAddressMonitor_WarnsOnceForEachCrossing(t *testing.T) {
 	if want := "..!wwww..!w."; got.String() != want {
 		t.Errorf("got %s, want %s", got.String(), want)
 	}
-	if w.Step(memory.AddressSpace{}) {
+	if m.Step(memory.AddressSpace{}) {
 		t.Error("Step(unknown address space) = true, want false")
 	}
 }

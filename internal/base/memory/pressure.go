@@ -32,7 +32,7 @@ type Status struct {
 	AvailableBytes int64    // at the last reading
 	LowBytes       int64    // the low-memory threshold
 	Changes        []Change // the last 32 changes, oldest first
-	GivenBack      uint64   // number of times that memory was released after a peak
+	Releases       uint64   // number of times that memory was released after a peak
 	AddressWarning bool     // the address space is nearly exhausted
 }
 
@@ -73,19 +73,19 @@ func (m *PressureMonitor) Status() Status { return m.status }
 // changed.
 func (m *PressureMonitor) Step(available int64, now time.Time) (changed bool) {
 	m.status.AvailableBytes = available
-	worse, better := m.severity(available), m.severity(available*2/3)
+	measured, withMargin := m.severity(available), m.severity(available*2/3)
 	switch {
-	case worse > m.status.Severity:
-		m.setSeverity(worse, available, now)
+	case measured > m.status.Severity:
+		m.setSeverity(measured, available, now)
 		return true
-	case better >= m.status.Severity:
+	case withMargin >= m.status.Severity:
 		m.goodReadings = 0
 		return false
 	}
 	if m.goodReadings++; m.goodReadings < recoveryReadings {
 		return false
 	}
-	m.setSeverity(better, available, now)
+	m.setSeverity(withMargin, available, now)
 	return true
 }
 

@@ -10,18 +10,18 @@ import (
 )
 
 // stepTime returns the time of step i. Steps are one second apart.
-func second(i int) time.Time { return time.Unix(1_700_000_000+int64(i), 0).UTC() }
+func stepTime(i int) time.Time { return time.Unix(1_700_000_000+int64(i), 0).UTC() }
 
 // The expected strings have one character for the severity after each reading: "." for normal, "l"
 // for low and "e" for extremely low. A change of severity is marked with "N", "L" or "E" instead.
 func TestPressureMonitor_RisesImmediatelyAndFallsSlowly(t *testing.T) {
-	f := func(readings []int64, want string) {
+	check := func(readings []int64, want string) {
 		t.Helper()
-		w := memory.NewPressureMonitor(400)
+		m := memory.NewPressureMonitor(400)
 		var got strings.Builder
 		for i, available := range readings {
-			changed := w.Step(available, second(i))
-			mark := string(".le"[w.Status().Severity])
+			changed := m.Step(available, stepTime(i))
+			mark := string(".le"[m.Status().Severity])
 			if changed {
 				mark = strings.ToUpper(mark)
 				if mark == "." {
@@ -34,29 +34,29 @@ func TestPressureMonitor_RisesImmediatelyAndFallsSlowly(t *testing.T) {
 			t.Errorf("%v: got %s, want %s", readings, got.String(), want)
 		}
 	}
-	f([]int64{1000, 400, 399, 399}, "..Ll")
-	f([]int64{399, 401, 599, 600, 600, 600}, "LllllN")
-	f([]int64{399, 600, 600, 500, 600, 600, 600}, "LlllllN")
-	f([]int64{99, 399, 399, 399, 600, 600, 600}, "EeeLllN")
-	f([]int64{399, 99, 1000, 1000, 1000}, "LEeeN")
-	f([]int64{99, 149, 149, 149, 149}, "Eeeee")
-	f([]int64{99, 600, 600, 399, 600, 600, 600}, "EeeLllN")
+	check([]int64{1000, 400, 399, 399}, "..Ll")
+	check([]int64{399, 401, 599, 600, 600, 600}, "LllllN")
+	check([]int64{399, 600, 600, 500, 600, 600, 600}, "LlllllN")
+	check([]int64{99, 399, 399, 399, 600, 600, 600}, "EeeLllN")
+	check([]int64{399, 99, 1000, 1000, 1000}, "LEeeN")
+	check([]int64{99, 149, 149, 149, 149}, "Eeeee")
+	check([]int64{99, 600, 600, 399, 600, 600, 600}, "EeeLllN")
 }
 
 func TestPressureMonitor_RecordsChanges(t *testing.T) {
-	w := memory.NewPressureMonitor(400)
+	m := memory.NewPressureMonitor(400)
 	for i := range 400 { // alternate between low and normal
 		available := int64(1000)
 		if i%5 == 0 {
 			available = 100
 		}
-		w.Step(available, second(i))
+		m.Step(available, stepTime(i))
 	}
-	s := w.Status()
+	s := m.Status()
 	if len(s.Changes) != 32 || s.LowBytes != 400 || s.AvailableBytes != 1000 || s.Severity != memory.Normal {
 		t.Errorf("got %d changes in status %+v, want 32 changes, threshold 400, 1000 bytes available and normal severity", len(s.Changes), s)
 	}
-	if last := s.Changes[31]; last.Severity != memory.Normal || !last.At.Equal(second(398)) || last.AvailableBytes != 1000 {
+	if last := s.Changes[31]; last.Severity != memory.Normal || !last.At.Equal(stepTime(398)) || last.AvailableBytes != 1000 {
 		t.Errorf("last change = %+v, want a change to normal at step 398 with 1000 bytes available", last)
 	}
 	for i := 1; i < len(s.Changes); i++ {
@@ -68,28 +68,28 @@ func TestPressureMonitor_RecordsChanges(t *testing.T) {
 
 func TestPressureMonitor_NeverNormalBelowThreshold(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := memory.NewPressureMonitor(400)
+		m := memory.NewPressureMonitor(400)
 		for i, available := range rapid.SliceOfN(rapid.Int64Range(0, 1000), 1, 50).Draw(t, "readings") {
-			before := w.Status().Severity
-			changed := w.Step(available, second(i))
-			now := w.Status().Severity
-			if available < 400 && now == memory.Normal || available < 100 && now != memory.ExtremelyLow {
-				t.Fatalf("with %d bytes available, severity = %v; want at least low below 400, and extremely low below 100", available, now)
+			before := m.Status().Severity
+			changed := m.Step(available, stepTime(i))
+			after := m.Status().Severity
+			if available < 400 && after == memory.Normal || available < 100 && after != memory.ExtremelyLow {
+				t.Fatalf("with %d bytes available, severity = %v; want at least low below 400, and extremely low below 100", available, after)
 			}
-			if changed != (before != now) {
-				t.Fatalf("Step = %v, but the severity went from %v to %v", changed, before, now)
+			if changed != (before != after) {
+				t.Fatalf("Step = %v, but the severity went from %v to %v", changed, before, after)
 			}
 		}
 	})
 }
 
 func TestStatusHolder_ReturnsLatest(t *testing.T) {
-	var b memory.StatusHolder
-	if got := b.Status(); got.Severity != memory.Normal || got.Changes != nil {
+	var h memory.StatusHolder
+	if got := h.Status(); got.Severity != memory.Normal || got.Changes != nil {
 		t.Errorf("Status() of the zero StatusHolder = %+v, want normal severity and no changes", got)
 	}
-	b.Publish(memory.Status{Severity: memory.Low})
-	if got := b.Status().Severity; got != memory.Low {
+	h.Publish(memory.Status{Severity: memory.Low})
+	if got := h.Status().Severity; got != memory.Low {
 		t.Errorf("severity after Publish = %v, want low", got)
 	}
 }
@@ -98,12 +98,12 @@ func TestStatusHolder_ReturnsLatest(t *testing.T) {
 // space after each call of run.
 func TestScavenger_ReleasesOnceAfterEachPeak(t *testing.T) {
 	const mib = 1 << 20
-	g := memory.NewScavenger(5 * time.Second)
+	s := memory.NewScavenger(5 * time.Second)
 	var got strings.Builder
 	allocated := uint64(0)
 	step := func(i int, grown uint64) {
 		allocated += grown
-		if g.Step(allocated, second(i)) {
+		if s.Step(allocated, stepTime(i)) {
 			got.WriteString("!")
 		} else {
 			got.WriteString(".")
@@ -127,7 +127,7 @@ func TestScavenger_ReleasesOnceAfterEachPeak(t *testing.T) {
 	run(8, 0)
 	run(20, 5*mib) // never idle
 	run(4, 0)
-	g.MarkReleased() // memory was released for another reason
+	s.MarkReleased() // memory was released for another reason
 	run(8, 0)
 	want := "... .... ....!..... .......... . .......... . ....!... .................... .... ........ "
 	if got.String() != want {

@@ -20,9 +20,9 @@ type Profile struct {
 // NewProfile returns the profile for a memory limit in bytes. A limit of 0 selects the profile of a
 // large machine. A 32-bit program gets at most the sizes for just under 1 GiB, because its address
 // space is the tighter constraint.
-func ProfileOf(bytes int64) Profile { return profileOf(bytes, strconv.IntSize) }
+func NewProfile(bytes int64) Profile { return newProfile(bytes, strconv.IntSize) }
 
-func profileOf(bytes int64, wordBits int) Profile {
+func newProfile(bytes int64, wordBits int) Profile {
 	if bytes <= 0 {
 		bytes = 64 << 30
 	}

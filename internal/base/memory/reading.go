@@ -22,7 +22,7 @@ type Reading struct {
 }
 
 // TakeReading samples the process's memory statistics. root is the root of the file system.
-func ReadNow(root fs.FS) Reading {
+func TakeReading(root fs.FS) Reading {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(heap)
 	var collector debug.GCStats

@@ -80,7 +80,7 @@ var runtimeParts = []struct {
 // system. Files under dataDir, an absolute path, count as data files. offHeap is the off-heap
 // memory that the caller knows of. NewReport reads the list of mappings, which takes a few
 // milliseconds.
-func ReportNow(root fs.FS, dataDir string, offHeap int64) Report {
+func NewReport(root fs.FS, dataDir string, offHeap int64) Report {
 	r := Report{OffHeapBytes: offHeap, AddressSpace: ReadAddressSpace(root)}
 	samples := make([]metrics.Sample, len(runtimeParts))
 	for i, p := range runtimeParts {

@@ -15,7 +15,7 @@ import (
 // partly read mapped file, and after a collection. Releasing the memory shows in the report.
 func TestReport_AccountsForResidentMemory(t *testing.T) {
 	root, dir := os.DirFS("/"), t.TempDir()
-	if memory.ReportNow(root, dir, 0).ResidentBytes == 0 {
+	if memory.NewReport(root, dir, 0).ResidentBytes == 0 {
 		t.Skip("this system does not list mappings")
 	}
 	if raceEnabled {
@@ -23,8 +23,8 @@ func TestReport_AccountsForResidentMemory(t *testing.T) {
 	}
 	wantExplained := func(when string) memory.Report {
 		t.Helper()
-		r := memory.ReportNow(root, dir, 0)
-		if off := r.ExplainedBytes() - r.ResidentBytes; off > r.ResidentBytes/10 || off < -r.ResidentBytes/10 {
+		r := memory.NewReport(root, dir, 0)
+		if diff := r.ExplainedBytes() - r.ResidentBytes; diff > r.ResidentBytes/10 || diff < -r.ResidentBytes/10 {
 			t.Errorf("%s: ExplainedBytes() = %d, want within a tenth of the %d resident bytes: %+v", when, r.ExplainedBytes(), r.ResidentBytes, r)
 		}
 		return r
@@ -47,11 +47,11 @@ func TestReport_AccountsForResidentMemory(t *testing.T) {
 	for i := 0; i < fileBytes/2; i += 4096 { // touch half of the file
 		sink = append(sink[:0], mapped[i])
 	}
-	keep := make([][]byte, heapBytes>>16)
-	for i := range keep {
-		keep[i] = make([]byte, 1<<16)
-		for at := 0; at < len(keep[i]); at += 4096 {
-			keep[i][at] = 1
+	heap := make([][]byte, heapBytes>>16)
+	for i := range heap {
+		heap[i] = make([]byte, 1<<16)
+		for at := 0; at < len(heap[i]); at += 4096 {
+			heap[i][at] = 1
 		}
 	}
 	peak := wantExplained("at the peak")
@@ -59,16 +59,16 @@ func TestReport_AccountsForResidentMemory(t *testing.T) {
 		peak.DataResidentBytes < fileBytes/2 || len(peak.Files) != 1 || peak.Files[0].Path != name {
 		t.Errorf("report at the peak = %+v, want 96 MiB of heap in use and one data file of 32 MiB, at least half resident", peak)
 	}
-	runtime.KeepAlive(keep)
-	clear(keep)
+	runtime.KeepAlive(heap)
+	clear(heap)
 	runtime.GC()
 	if free := wantExplained("after a collection"); free.HeapIdleBytes+free.HeapReturnedBytes < heapBytes/10*9 {
 		t.Errorf("report after a collection = %+v, want nine tenths of the heap idle or returned", free)
 	}
 	debug.FreeOSMemory()
-	after := memory.ReportNow(root, dir, 0)
-	if fallen := peak.ResidentBytes - after.ResidentBytes; fallen < heapBytes/10*9 {
-		t.Errorf("resident memory fell by %d bytes, want at least nine tenths of the heap: %+v", fallen, after)
+	after := memory.NewReport(root, dir, 0)
+	if released := peak.ResidentBytes - after.ResidentBytes; released < heapBytes/10*9 {
+		t.Errorf("resident memory fell by %d bytes, want at least nine tenths of the heap: %+v", released, after)
 	}
 	if after.HeapReturnedBytes < heapBytes/10*9 {
 		t.Errorf("report after FreeOSMemory = %+v, want nine tenths of the heap returned", after)

@@ -44,7 +44,7 @@ Anonymous:            20 kB
 `
 
 func TestReport_AddsUpMappings(t *testing.T) {
-	got := memory.ReportOf(sampleSmaps, "/data")
+	got := memory.ParseReport(sampleSmaps, "/data")
 	want := memory.Report{
 		ResidentBytes: (2048 + 100 + 30000 + 512 + 40 + 16 + 20) << 10, AnonymousBytes: (60 + 30000 + 8 + 20) << 10,
 		DataResidentBytes: (512 + 32) << 10, DataMappedBytes: 2048 << 10,
@@ -54,14 +54,14 @@ func TestReport_AddsUpMappings(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(- want, + got):\n%s", diff)
 	}
-	other := memory.ReportOf(strings.ReplaceAll(sampleSmaps, "/data/", "/database/"), "/data")
+	other := memory.ParseReport(strings.ReplaceAll(sampleSmaps, "/data/", "/database/"), "/data")
 	if other.DataMappedBytes != 0 {
 		t.Errorf("counted a directory that only shares a name prefix: %+v", other)
 	}
 }
 
 func TestReport_IncludesRuntimeMetrics(t *testing.T) {
-	r := memory.ReportNow(os.DirFS("/"), t.TempDir(), 123)
+	r := memory.NewReport(os.DirFS("/"), t.TempDir(), 123)
 	if r.HeapInUseBytes <= 0 || r.StackBytes <= 0 || r.CollectorBytes <= 0 || r.OffHeapBytes != 123 {
 		t.Errorf("NewReport = %+v, want positive heap, stack and collector sizes, and 123 off-heap bytes", r)
 	}
@@ -77,7 +77,7 @@ func FuzzReport_ReadsAnyText(f *testing.F) {
 		if len(smaps) > 1<<16 {
 			return
 		}
-		if r := memory.ReportOf(smaps, "/data"); len(r.Files) > 256 {
+		if r := memory.ParseReport(smaps, "/data"); len(r.Files) > 256 {
 			t.Errorf("report lists %d files, want at most 256", len(r.Files))
 		}
 	})

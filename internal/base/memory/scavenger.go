@@ -13,29 +13,29 @@ import (
 // amount of garbage that is too small to trigger a collection can stay for minutes. An idle process
 // needs neither.
 type Scavenger struct {
-	idleFor      time.Duration
-	busyAt       time.Time // when the allocation rate last exceeded the idle rate
-	lastAt       time.Time
-	last         uint64 // total bytes allocated as of the last step
-	sinceRelease uint64 // bytes allocated since memory was last released
+	idleTimeout   time.Duration
+	busyAt        time.Time // when the allocation rate last exceeded the idle rate
+	lastStepAt    time.Time
+	lastAllocated uint64 // total bytes allocated as of the last step
+	sinceRelease  uint64 // bytes allocated since memory was last released
 }
 
 // NewScavenger returns a Scavenger that considers the process idle after idleTimeout without load.
-func NewScavenger(idleFor time.Duration) *Scavenger { return &Scavenger{idleFor: idleFor} }
+func NewScavenger(idleTimeout time.Duration) *Scavenger { return &Scavenger{idleTimeout: idleTimeout} }
 
 // Step takes the total number of bytes that the process has allocated, and reports whether memory
 // should be released now.
 func (s *Scavenger) Step(allocated uint64, now time.Time) bool {
-	if s.lastAt.IsZero() {
-		s.busyAt, s.lastAt = now, now
+	if s.lastStepAt.IsZero() {
+		s.busyAt, s.lastStepAt = now, now
 	}
-	grown, elapsed := allocated-s.last, now.Sub(s.lastAt)
-	s.last, s.lastAt = allocated, now
+	grown, elapsed := allocated-s.lastAllocated, now.Sub(s.lastStepAt)
+	s.lastAllocated, s.lastStepAt = allocated, now
 	s.sinceRelease += grown
 	if float64(grown) > elapsed.Seconds()*idleBytesPerSecond {
 		s.busyAt = now
 	}
-	if s.sinceRelease < scavengeBytesMin || now.Sub(s.busyAt) < s.idleFor {
+	if s.sinceRelease < scavengeBytesMin || now.Sub(s.busyAt) < s.idleTimeout {
 		return false
 	}
 	s.sinceRelease = 0

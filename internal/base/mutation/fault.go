@@ -12,20 +12,20 @@ const (
 	// only one of the two headers is written before journals are retired
 	OneHeader Fault = "one-header"
 	// a commit is acknowledged although its record was not written
-	LoseRecord Fault = "lose-record"
-	ShowEarly  Fault = "show-early" // readers see a commit before it is durable
+	LoseRecord           Fault = "lose-record"
+	PublishBeforeDurable Fault = "show-early" // readers see a commit before it is durable
 	// a commit succeeds although the commit that it builds on failed
 	BuildOnFailed Fault = "build-on-failed"
 	// a page's early encoding is kept although the page changed again
-	KeepEarly       Fault = "keep-early"
-	RetireEarly     Fault = "retire-early"      // one journal too many is retired
-	TrustTornRecord Fault = "trust-torn-record" // record hashes are not verified
+	KeepStaleEncoding Fault = "keep-early"
+	RetireEarly       Fault = "retire-early"      // one journal too many is retired
+	TrustTornRecord   Fault = "trust-torn-record" // record hashes are not verified
 	// a corrupt record in the middle is treated as the end of the log
-	AcceptGap       Fault = "accept-gap"
-	DiffMissesEnd   Fault = "diff-misses-end"   // changes in the last word of a page are not logged
-	TrustPages      Fault = "trust-pages"       // page checksums are not verified
-	TrustPlace      Fault = "trust-place"       // a page at another page's location is accepted
-	TrustOldVerdict Fault = "trust-old-verdict" // a rewritten page still counts as verified
+	AcceptGap           Fault = "accept-gap"
+	DiffMissesEnd       Fault = "diff-misses-end"   // changes in the last word of a page are not logged
+	TrustPages          Fault = "trust-pages"       // page checksums are not verified
+	AcceptMisplacedPage Fault = "trust-place"       // a page at another page's location is accepted
+	KeepVerifiedMark    Fault = "trust-old-verdict" // a rewritten page still counts as verified
 	// the data file receives pages that are newer than an open reader's snapshot
 	FlushPastReader Fault = "flush-past-reader"
 	// page versions are reused while an old reader still uses them
@@ -39,7 +39,7 @@ const (
 	// encrypted pages are written without first saving their page images
 	SkipImages         Fault = "skip-images"
 	AcceptPlain        Fault = "accept-plain"         // an encrypted environment accepts plaintext journal records
-	KeepClear          Fault = "keep-clear"           // decrypted pages are not wiped
+	SkipWipe           Fault = "keep-clear"           // decrypted pages are not wiped
 	UnmarkedSwap       Fault = "unmarked-swap"        // a compaction swaps files before its marker is durable
 	KeepLostDictionary Fault = "keep-lost-dictionary" // a dictionary from a rolled-back transaction is used
 )
@@ -50,28 +50,28 @@ const (
 	ForgetHolds Fault = "forget-holds" // a hold does not survive a restart
 	LateHeader  Fault = "late-header"  // an export returns the header as of after the pages were read
 	// an incremental export omits the first transaction after the previous backup
-	SinceHigh Fault = "since-high"
-	CutRun    Fault = "cut-run" // an export copies only the first page of a run
+	SkipFirstIncrementalTx Fault = "since-high"
+	TruncateRun            Fault = "cut-run" // an export copies only the first page of a run
 )
 
 // Faults in the layers above storage: documents, document extensions and the write loop.
 const (
 	KeepCounters Fault = "keep-counters" // deleting a document leaves its counters behind
 	// a revision lists attachments without holding references to their contents
-	HoldNothing    Fault = "hold-nothing"
-	ReleaseNothing Fault = "release-nothing" // a purged revision does not release its attachments
-	LoseMerged     Fault = "lose-merged"     // another replica's increment is lost when counters are merged
-	StaleRecord    Fault = "stale-record"    // the summary record of a long time series is not updated with it
-	SkipReadSet    Fault = "skip-read-set"   // a batch is committed without validating its read set
+	SkipAttachmentRefs Fault = "hold-nothing"
+	LeakAttachmentRefs Fault = "release-nothing" // a purged revision does not release its attachments
+	LoseMerged         Fault = "lose-merged"     // another replica's increment is lost when counters are merged
+	StaleRecord        Fault = "stale-record"    // the summary record of a long time series is not updated with it
+	SkipReadSet        Fault = "skip-read-set"   // a batch is committed without validating its read set
 	// a patch is applied without checking whether its document has changed
-	TrustPlan Fault = "trust-plan"
+	SkipPatchValidation Fault = "trust-plan"
 	// a dictionary does not track the data compressed with it, and is deleted too early
-	ForgetUse Fault = "forget-use"
-	TellEarly Fault = "tell-early" // watchers are notified of a write that is not yet durable
+	SkipDictionaryTracking Fault = "forget-use"
+	NotifyBeforeDurable    Fault = "tell-early" // watchers are notified of a write that is not yet durable
 	// the partial effects of a rejected command are committed with the other commands
-	KeepRefused      Fault = "keep-refused"
+	CommitRejected   Fault = "keep-refused"
 	CleanUnderReader Fault = "clean-under-reader" // deleted content is removed while it is still being read
-	DecideTwice      Fault = "decide-twice"       // a redelivered cluster-wide transaction is applied again
+	ReapplyClusterTx Fault = "decide-twice"       // a redelivered cluster-wide transaction is applied again
 	KeepOldDate      Fault = "keep-old-date"      // an overwritten document keeps its previous expiration time
 	// other replicas' conflicting versions of a document are not kept as revisions
 	ForgetVersion Fault = "forget-version"
@@ -80,11 +80,11 @@ const (
 	// a frame that retention has partly removed is rolled up again from its remaining entries
 	RollUpRest Fault = "roll-up-rest"
 	// an imported revision that equals the document's current state is treated as an old one
-	RestoreAnew  Fault = "restore-anew"
-	MarkEarly    Fault = "mark-early"    // an import reports a batch as written before it is
-	LeaseMoves   Fault = "lease-moves"   // a leased snapshot shows the latest state
-	ForgetWaiter Fault = "forget-waiter" // a commit does not wake its waiters
-	ForgetEarly  Fault = "forget-early"  // tombstones are purged before a consumer has seen them
+	ImportCurrentAsOld   Fault = "restore-anew"
+	ReportImportEarly    Fault = "mark-early"    // an import reports a batch as written before it is
+	LeaseMoves           Fault = "lease-moves"   // a leased snapshot shows the latest state
+	ForgetWaiter         Fault = "forget-waiter" // a commit does not wake its waiters
+	PurgeTombstonesEarly Fault = "forget-early"  // tombstones are purged before a consumer has seen them
 	// a replica that was offline for too long keeps documents that were deleted in the meantime
 	ReturnDeleted Fault = "return-deleted"
 	SkipTable     Fault = "skip-table" // the change feed omits the changes of one table
@@ -97,17 +97,17 @@ const (
 
 // Faults in the Raft log and cluster membership. test/simulation detects them.
 const (
-	PromiseEarly Fault = "promise-early" // votes and acknowledgments are sent before they are durable
-	ForgetVote   Fault = "forget-vote"   // a vote is not persisted unless entries are persisted with it
+	AckBeforeDurable Fault = "promise-early" // votes and acknowledgments are sent before they are durable
+	ForgetVote       Fault = "forget-vote"   // a vote is not persisted unless entries are persisted with it
 	// the commit index is not persisted, so a restarted node forgets what it has acted on
-	ForgetCommit    Fault = "forget-commit"
-	ReuseContext    Fault = "reuse-context"    // a ReadIndex request reuses the context of an earlier one
-	ReadUnapplied   Fault = "read-unapplied"   // a read does not wait until committed entries are applied
-	ReuseID         Fault = "reuse-id"         // a node that rejoins reuses its old Raft ID
-	ForgetMembers   Fault = "forget-members"   // a snapshot has the membership of the previous snapshot
-	ApplyTwice      Fault = "apply-twice"      // commands on values are applied again after a restart
-	TrustChange     Fault = "trust-change"     // a rejected membership change takes effect
-	RepeatUncertain Fault = "repeat-uncertain" // a command with an unknown outcome is proposed again
+	ForgetCommit            Fault = "forget-commit"
+	ReuseContext            Fault = "reuse-context"    // a ReadIndex request reuses the context of an earlier one
+	ReadUnapplied           Fault = "read-unapplied"   // a read does not wait until committed entries are applied
+	ReuseID                 Fault = "reuse-id"         // a node that rejoins reuses its old Raft ID
+	ForgetMembers           Fault = "forget-members"   // a snapshot has the membership of the previous snapshot
+	ApplyTwice              Fault = "apply-twice"      // commands on values are applied again after a restart
+	ApplyRejectedConfChange Fault = "trust-change"     // a rejected membership change takes effect
+	RepeatUncertain         Fault = "repeat-uncertain" // a command with an unknown outcome is proposed again
 )
 
 // Faults in the guarantees that a cluster gives its clients. test/histories detects them.
@@ -122,25 +122,25 @@ const (
 	ForeignEtag Fault = "foreign-etag" // a new owner resumes from the previous owner's etag
 	MergeSent   Fault = "merge-sent"   // the position is the merge of the change vectors of the items sent
 	// the position covers everything that the replica has, including what the task has not read
-	ClaimKnown Fault = "claim-known"
+	ClaimUnread Fault = "claim-known"
 	// the positions of two owners are merged, which wrongly covers results of conflicts
-	MergeCuts     Fault = "merge-cuts"
-	ClaimUncopied Fault = "claim-uncopied" // a version is skipped in favor of a newer one that no other replica has
-	ForgetBeyond  Fault = "forget-beyond"  // the position omits versions that were handled out of order
+	MergePositions      Fault = "merge-cuts"
+	SkipForUnreplicated Fault = "claim-uncopied" // a version is skipped in favor of a newer one that no other replica has
+	OmitOutOfOrder      Fault = "forget-beyond"  // the position omits versions that were handled out of order
 	// the position omits versions that are still pending under an old change vector
-	ForgetOwed Fault = "forget-owed"
+	OmitPending Fault = "forget-owed"
 	// a new owner delivers an old version, and skips the newer one when it arrives
-	TrustBehind  Fault = "trust-behind"
-	TrustDropped Fault = "trust-dropped" // a version that was never delivered is recorded as handled
+	SkipNewerVersion       Fault = "trust-behind"
+	MarkUndeliveredHandled Fault = "trust-dropped" // a version that was never delivered is recorded as handled
 )
 
 // Faults in the gossip through which nodes exchange their status.
 const (
-	TakeOlder   Fault = "take-older"    // an older status of a node replaces a newer one
-	KeepRemoved Fault = "keep-removed"  // the status of a removed node is kept
-	KeepLife    Fault = "keep-life"     // a node whose clock was set back is ignored after a restart
-	ForgetAge   Fault = "forget-age"    // a status relayed by another node counts as current
-	SendInOrder Fault = "send-in-order" // when space is short, the same nodes are omitted every time
+	TakeOlder           Fault = "take-older"    // an older status of a node replaces a newer one
+	KeepRemoved         Fault = "keep-removed"  // the status of a removed node is kept
+	IgnoreRestartedNode Fault = "keep-life"     // a node whose clock was set back is ignored after a restart
+	ForgetAge           Fault = "forget-age"    // a status relayed by another node counts as current
+	SendInOrder         Fault = "send-in-order" // when space is short, the same nodes are omitted every time
 )
 
 // Faults in the queue of a subscription. Its model test detects them.
@@ -159,7 +159,7 @@ const (
 	ShipUnconfirmed Fault = "ship-unconfirmed" // a log file counts as shipped although its upload failed
 	RetainUnproven  Fault = "retain-unproven"  // old backups are removed after a failed restore drill
 	// a resumed snapshot does not recopy what changed after it was interrupted
-	ResumeBlind Fault = "resume-blind"
+	ResumeWithoutRecopy Fault = "resume-blind"
 	// a database that was reverted to an earlier state continues its timeline
 	KeepTimeline Fault = "keep-timeline"
 )
@@ -170,12 +170,12 @@ const (
 	// an external change gets no change vector entry from the receiving replica
 	ReceiveUnmarked Fault = "receive-unmarked"
 	// a document that was deleted, and whose tombstone was purged, is accepted back from outside
-	ReviveOwn        Fault = "revive-own"
-	RankOwnDecisions Fault = "rank-own-decisions" // Raft indexes of different clusters are compared
-	TrustForeign     Fault = "trust-foreign"      // another group may claim writes of this group
+	ResurrectPurged           Fault = "revive-own"
+	CompareForeignRaftIndexes Fault = "rank-own-decisions" // Raft indexes of different clusters are compared
+	TrustForeign              Fault = "trust-foreign"      // another group may claim writes of this group
 	// a destination acknowledges changes that only one of its replicas has
-	ConfirmUncopied Fault = "confirm-uncopied"
+	AckUnreplicated Fault = "confirm-uncopied"
 	// other replicas' progress is measured by their own feed positions, not by what the sender has
-	HoldOnSender Fault = "hold-on-sender"
-	TrustHash    Fault = "trust-hash" // naming a content's hash is enough to get that content attached
+	UseReplicaFeedPositions Fault = "hold-on-sender"
+	TrustHash               Fault = "trust-hash" // naming a content's hash is enough to get that content attached
 )

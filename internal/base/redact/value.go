@@ -39,7 +39,7 @@ func (v Value) Reveal() string {
 func (Value) String() string { return Mask }
 
 // Format prints Mask for every verb.
-func (Value) Format(to fmt.State, _ rune) { _, _ = io.WriteString(to, Mask) }
+func (Value) Format(state fmt.State, _ rune) { _, _ = io.WriteString(state, Mask) }
 
 // LogValue returns Mask, so that slog does not log the secret.
 func (Value) LogValue() slog.Value { return slog.StringValue(Mask) }

@@ -29,17 +29,17 @@ func TestFromStamp_MatchesGoModuleVersions(t *testing.T) {
 }
 
 func TestFromBuildInfo_FindsModule(t *testing.T) {
-	f := func(want string, main debug.Module, deps ...*debug.Module) {
+	check := func(want string, main debug.Module, deps ...*debug.Module) {
 		t.Helper()
 		if got := fromBuildInfo(&debug.BuildInfo{Main: main, Deps: deps}); got != want {
 			t.Errorf("fromBuildInfo = %q, want %q", got, want)
 		}
 	}
 	shop := debug.Module{Path: "example.com/shop", Version: "v9.0.0"}
-	f("v1.2.3", debug.Module{Path: module, Version: "v1.2.3"})
-	f("", debug.Module{Path: module, Version: "(devel)"})
-	f("v1.2.3", shop, &debug.Module{Path: module, Version: "v1.2.3"})
-	f("v1.2.4", shop, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "example.com/fork", Version: "v1.2.4"}})
-	f("", shop, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "../rookery", Version: "(devel)"}})
-	f("", shop)
+	check("v1.2.3", debug.Module{Path: module, Version: "v1.2.3"})
+	check("", debug.Module{Path: module, Version: "(devel)"})
+	check("v1.2.3", shop, &debug.Module{Path: module, Version: "v1.2.3"})
+	check("v1.2.4", shop, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "example.com/fork", Version: "v1.2.4"}})
+	check("", shop, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "../rookery", Version: "(devel)"}})
+	check("", shop)
 }

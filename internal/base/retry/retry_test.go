@@ -12,7 +12,7 @@ import (
 )
 
 func TestBackoff_DoublesUpToMax(t *testing.T) {
-	f := func(b retry.Backoff, series ...time.Duration) {
+	wantSeries := func(b retry.Backoff, series ...time.Duration) {
 		t.Helper()
 		var delay time.Duration
 		for i, want := range series {
@@ -30,10 +30,10 @@ func TestBackoff_DoublesUpToMax(t *testing.T) {
 			t.Errorf("%+v: Delay(MaxInt) = %d, want %d", b, got, b.Max)
 		}
 	}
-	f(retry.Backoff{Min: 1, Max: 9}, 1, 2, 4, 8, 9, 9)
-	f(retry.Backoff{Min: 2, Max: 8}, 2, 4, 8, 8)
-	f(retry.Backoff{Min: 5, Max: 3}, 3, 3)
-	f(retry.Backoff{Min: 1 << 61, Max: math.MaxInt64}, 1<<61, 1<<62, math.MaxInt64, math.MaxInt64)
+	wantSeries(retry.Backoff{Min: 1, Max: 9}, 1, 2, 4, 8, 9, 9)
+	wantSeries(retry.Backoff{Min: 2, Max: 8}, 2, 4, 8, 8)
+	wantSeries(retry.Backoff{Min: 5, Max: 3}, 3, 3)
+	wantSeries(retry.Backoff{Min: 1 << 61, Max: math.MaxInt64}, 1<<61, 1<<62, math.MaxInt64, math.MaxInt64)
 }
 
 func TestJitter_ShortensDelay(t *testing.T) {
@@ -48,7 +48,7 @@ func TestSleep_EndsWithContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
-		f := func(d, want time.Duration, wantErr error) {
+		checkSleep := func(d, want time.Duration, wantErr error) {
 			t.Helper()
 			start := time.Now()
 			err := retry.Sleep(ctx, d)
@@ -56,9 +56,9 @@ func TestSleep_EndsWithContext(t *testing.T) {
 				t.Errorf("Sleep(%v) = %v after %v, want %v after %v", d, err, got, wantErr, want)
 			}
 		}
-		f(-time.Second, 0, nil)
-		f(time.Second, time.Second, nil)
-		f(time.Hour, 2*time.Second, context.DeadlineExceeded)
-		f(0, 0, context.DeadlineExceeded)
+		checkSleep(-time.Second, 0, nil)
+		checkSleep(time.Second, time.Second, nil)
+		checkSleep(time.Hour, 2*time.Second, context.DeadlineExceeded)
+		checkSleep(0, 0, context.DeadlineExceeded)
 	})
 }

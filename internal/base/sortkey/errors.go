@@ -13,4 +13,6 @@ func (e *CorruptError) Error() string { return "sort key, " + e.What + ": " + e.
 
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
-func tooShort(what string) error { return &CorruptError{What: what, Msg: "the bytes end too early"} }
+func truncatedError(what string) error {
+	return &CorruptError{What: what, Msg: "the bytes end too early"}
+}

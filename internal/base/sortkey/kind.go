@@ -20,7 +20,7 @@ func AppendKind(dst []byte, k Kind) []byte { return append(dst, byte(k)) }
 // DecodeKind decodes the marker at the start of src. Any error is a *CorruptError.
 func DecodeKind(src []byte) (k Kind, rest []byte, err error) {
 	if len(src) == 0 {
-		return 0, src, tooShort("kind")
+		return 0, src, truncatedError("kind")
 	}
 	switch k := Kind(src[0]); k {
 	case Null, False, True, Number, String:

@@ -45,7 +45,7 @@ func DecodeFloat64(src []byte) (x float64, rest []byte, err error) {
 
 func decode64(what string, src []byte) (uint64, []byte, error) {
 	if len(src) < 8 {
-		return 0, src, tooShort(what)
+		return 0, src, truncatedError(what)
 	}
 	return binary.BigEndian.Uint64(src), src[8:], nil
 }

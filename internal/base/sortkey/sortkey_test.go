@@ -49,22 +49,22 @@ func TestAppendInt64_OrdersAroundZero(t *testing.T) {
 
 // The encodings are an on-disk format: stored keys are compared with newly encoded ones.
 func TestAppend_BytesNeverChange(t *testing.T) {
-	f := func(what string, got []byte, want string) {
+	check := func(what string, got []byte, want string) {
 		t.Helper()
 		if string(got) != want {
 			t.Errorf("%s: got %x, want %x", what, got, want)
 		}
 	}
-	f("uint64", sortkey.AppendUint64(nil, 0x0102030405060708), "\x01\x02\x03\x04\x05\x06\x07\x08")
-	f("int64", sortkey.AppendInt64(nil, -2), "\x7F\xFF\xFF\xFF\xFF\xFF\xFF\xFE")
-	f("float64", sortkey.AppendFloat64(nil, 1.5), "\xBF\xF8\x00\x00\x00\x00\x00\x00")
-	f("float64", sortkey.AppendFloat64(nil, -1.5), "\x40\x07\xFF\xFF\xFF\xFF\xFF\xFF")
-	f("string", sortkey.AppendString(nil, "a\x00b"), "a\x00\xFFb\x00\x01")
-	f("null", sortkey.AppendNull(nil), "\x10")
-	f("false", sortkey.AppendBool(nil, false), "\x20")
-	f("true", sortkey.AppendBool(nil, true), "\x21")
-	f("number", sortkey.AppendKind(nil, sortkey.Number), "\x30")
-	f("string", sortkey.AppendKind(nil, sortkey.String), "\x40")
+	check("uint64", sortkey.AppendUint64(nil, 0x0102030405060708), "\x01\x02\x03\x04\x05\x06\x07\x08")
+	check("int64", sortkey.AppendInt64(nil, -2), "\x7F\xFF\xFF\xFF\xFF\xFF\xFF\xFE")
+	check("float64", sortkey.AppendFloat64(nil, 1.5), "\xBF\xF8\x00\x00\x00\x00\x00\x00")
+	check("float64", sortkey.AppendFloat64(nil, -1.5), "\x40\x07\xFF\xFF\xFF\xFF\xFF\xFF")
+	check("string", sortkey.AppendString(nil, "a\x00b"), "a\x00\xFFb\x00\x01")
+	check("null", sortkey.AppendNull(nil), "\x10")
+	check("false", sortkey.AppendBool(nil, false), "\x20")
+	check("true", sortkey.AppendBool(nil, true), "\x21")
+	check("number", sortkey.AppendKind(nil, sortkey.Number), "\x30")
+	check("string", sortkey.AppendKind(nil, sortkey.String), "\x40")
 }
 
 // key is a composite key whose parts have fixed types.
@@ -107,7 +107,7 @@ func decodeKey(src []byte) (k key, rest []byte, err error) {
 func (k key) compare(other key) int {
 	return cmp.Or(
 		strings.Compare(k.s, other.s), cmp.Compare(k.i, other.i), bytes.Compare(k.data, other.data),
-		compareFloats(k.f, other.f), cmp.Compare(k.u, other.u), cmp.Compare(asInt(k.b), asInt(other.b)),
+		compareFloats(k.f, other.f), cmp.Compare(k.u, other.u), cmp.Compare(boolToInt(k.b), boolToInt(other.b)),
 	)
 }
 
@@ -115,14 +115,14 @@ func (k key) compare(other key) int {
 func compareFloats(a, b float64) int {
 	switch {
 	case math.IsNaN(a) || math.IsNaN(b):
-		return cmp.Compare(asInt(math.IsNaN(a)), asInt(math.IsNaN(b)))
+		return cmp.Compare(boolToInt(math.IsNaN(a)), boolToInt(math.IsNaN(b)))
 	case a == b:
-		return cmp.Compare(asInt(math.Signbit(b)), asInt(math.Signbit(a)))
+		return cmp.Compare(boolToInt(math.Signbit(b)), boolToInt(math.Signbit(a)))
 	}
 	return cmp.Compare(a, b)
 }
 
-func asInt(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}
@@ -155,7 +155,7 @@ func TestKeys_SortLikeTheirParts(t *testing.T) {
 	})
 }
 
-func TestKeys_Decode(t *testing.T) {
+func TestKeys_RoundTripAndRejectTruncation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		k := drawKey(t)
 		src := append(k.appendTo([]byte("before")), "after"...)
@@ -191,37 +191,37 @@ func TestKinds_SortAsListed(t *testing.T) {
 }
 
 func TestDecode_RejectsInvalidInput(t *testing.T) {
-	f := func(err error, want string) {
+	wantError := func(err error, want string) {
 		t.Helper()
 		if err == nil || err.Error() != want || fault.Of(err) != fault.Corrupt {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 	_, _, err := sortkey.DecodeUint64(make([]byte, 7))
-	f(err, "sort key, uint64: the bytes end too early")
+	wantError(err, "sort key, uint64: the bytes end too early")
 	_, _, err = sortkey.DecodeInt64(nil)
-	f(err, "sort key, int64: the bytes end too early")
+	wantError(err, "sort key, int64: the bytes end too early")
 	_, _, err = sortkey.DecodeFloat64(nil)
-	f(err, "sort key, float64: the bytes end too early")
+	wantError(err, "sort key, float64: the bytes end too early")
 	_, _, err = sortkey.DecodeFloat64(bytes.Repeat([]byte{0xFF}, 8))
-	f(err, "sort key, float64: a NaN that is never written")
+	wantError(err, "sort key, float64: a NaN that is never written")
 	dst, rest, err := sortkey.DecodeString([]byte("d"), []byte("a\x00\xFFb"))
-	f(err, "sort key, string: the bytes end too early")
+	wantError(err, "sort key, string: the bytes end too early")
 	if string(dst) != "d" || len(rest) != 4 {
 		t.Errorf("failed DecodeString returned dst %q, rest %q; want both inputs unchanged", dst, rest)
 	}
 	_, _, err = sortkey.DecodeString(nil, []byte("a\x00"))
-	f(err, "sort key, string: the bytes end too early")
+	wantError(err, "sort key, string: the bytes end too early")
 	_, _, err = sortkey.DecodeString(nil, []byte("a\x00\x02"))
-	f(err, "sort key, string: a zero byte is neither escaped nor the end")
+	wantError(err, "sort key, string: a zero byte is neither escaped nor the end")
 	_, _, err = sortkey.DecodeKind([]byte{0})
-	f(err, "sort key, kind: no such marker")
+	wantError(err, "sort key, kind: no such marker")
 	_, _, err = sortkey.DecodeBool(sortkey.AppendNull(nil))
-	f(err, "sort key, bool: the marker of another kind")
+	wantError(err, "sort key, bool: the marker of another kind")
 	_, err = sortkey.DecodeNull(sortkey.AppendBool(nil, true))
-	f(err, "sort key, null: the marker of another kind")
+	wantError(err, "sort key, null: the marker of another kind")
 	_, err = sortkey.DecodeNull(nil)
-	f(err, "sort key, kind: the bytes end too early")
+	wantError(err, "sort key, kind: the bytes end too early")
 }
 
 // FuzzDecode checks that the decoders never panic, and accept only the exact output of the
@@ -231,7 +231,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte("a\x00\xFF\x00\x01rest"))
 	f.Add([]byte{0x10})
 	f.Fuzz(func(t *testing.T, src []byte) {
-		same := func(what string, rest []byte, err error, encode func() []byte) {
+		checkRoundTrip := func(what string, rest []byte, err error, encode func() []byte) {
 			var corrupt *sortkey.CorruptError
 			if err != nil {
 				if !errors.As(err, &corrupt) || len(rest) != len(src) {
@@ -242,18 +242,18 @@ func FuzzDecode(f *testing.F) {
 			}
 		}
 		u, rest, err := sortkey.DecodeUint64(src)
-		same("uint64", rest, err, func() []byte { return sortkey.AppendUint64(nil, u) })
+		checkRoundTrip("uint64", rest, err, func() []byte { return sortkey.AppendUint64(nil, u) })
 		i, rest, err := sortkey.DecodeInt64(src)
-		same("int64", rest, err, func() []byte { return sortkey.AppendInt64(nil, i) })
+		checkRoundTrip("int64", rest, err, func() []byte { return sortkey.AppendInt64(nil, i) })
 		x, rest, err := sortkey.DecodeFloat64(src)
-		same("float64", rest, err, func() []byte { return sortkey.AppendFloat64(nil, x) })
+		checkRoundTrip("float64", rest, err, func() []byte { return sortkey.AppendFloat64(nil, x) })
 		s, rest, err := sortkey.DecodeString(nil, src)
-		same("string", rest, err, func() []byte { return sortkey.AppendString(nil, s) })
+		checkRoundTrip("string", rest, err, func() []byte { return sortkey.AppendString(nil, s) })
 		b, rest, err := sortkey.DecodeBool(src)
-		same("bool", rest, err, func() []byte { return sortkey.AppendBool(nil, b) })
+		checkRoundTrip("bool", rest, err, func() []byte { return sortkey.AppendBool(nil, b) })
 		rest, err = sortkey.DecodeNull(src)
-		same("null", rest, err, func() []byte { return sortkey.AppendNull(nil) })
+		checkRoundTrip("null", rest, err, func() []byte { return sortkey.AppendNull(nil) })
 		k, rest, err := sortkey.DecodeKind(src)
-		same("kind", rest, err, func() []byte { return sortkey.AppendKind(nil, k) })
+		checkRoundTrip("kind", rest, err, func() []byte { return sortkey.AppendKind(nil, k) })
 	})
 }

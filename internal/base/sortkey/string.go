@@ -30,7 +30,7 @@ func DecodeString(dst, src []byte) (s, rest []byte, err error) {
 	for {
 		i := bytes.IndexByte(rest, zero)
 		if i < 0 || i+1 == len(rest) {
-			return dst, src, tooShort("string")
+			return dst, src, truncatedError("string")
 		}
 		mark := rest[i+1]
 		switch mark {

@@ -11,13 +11,13 @@ import "strings"
 // editsMax edits. Ties go to the earlier candidate.
 func Nearest(word string, editsMax int, candidates ...string) string {
 	word = strings.ToLower(word) // lowering the case can change the length
-	nearest, best := editsMax+1, ""
+	bestDistance, best := editsMax+1, ""
 	for _, c := range candidates {
-		if d := len(word) - len(c); d >= nearest || -d >= nearest {
+		if d := len(word) - len(c); d >= bestDistance || -d >= bestDistance {
 			continue // the difference in length is a lower bound on the distance
 		}
-		if d := Distance(word, c); d < nearest {
-			nearest, best = d, c
+		if d := Distance(word, c); d < bestDistance {
+			bestDistance, best = d, c
 		}
 	}
 	return best
@@ -28,7 +28,7 @@ func Nearest(word string, editsMax int, candidates ...string) string {
 // optimal string alignment distance (Damerau 1964, as in Boytsov 2011, section 2.2).
 func Distance(a, b string) int {
 	a, b = strings.ToLower(a), strings.ToLower(b)
-	before, prev, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	prevPrev, prev, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range prev {
 		prev[j] = j
 	}
@@ -41,10 +41,10 @@ func Distance(a, b string) int {
 			}
 			row[j] = min(prev[j]+1, row[j-1]+1, prev[j-1]+cost)
 			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				row[j] = min(row[j], before[j-2]+1)
+				row[j] = min(row[j], prevPrev[j-2]+1)
 			}
 		}
-		before, prev, row = prev, row, before
+		prevPrev, prev, row = prev, row, prevPrev
 	}
 	return prev[len(b)]
 }

@@ -12,14 +12,14 @@ var separators = strings.NewReplacer("_", "", "-", "", " ", "", "/", "")
 // "" if none is similar enough. Ties go to the earlier candidate.
 func Suggest(word string, candidates ...string) string {
 	normalize := func(s string) string { return separators.Replace(strings.ToLower(s)) }
-	suggestion, best, w := "", unrelated, normalize(word)
+	suggestion, bestRank, w := "", unrelated, normalize(word)
 	for _, candidate := range candidates {
 		rank := rankMatch(w, normalize(candidate))
 		if strings.EqualFold(candidate, word) {
 			rank = caseDiffers
 		}
-		if rank < best && candidate != word {
-			suggestion, best = candidate, rank
+		if rank < bestRank && candidate != word {
+			suggestion, bestRank = candidate, rank
 		}
 	}
 	return suggestion
@@ -65,10 +65,10 @@ func rankMatch(w, c string) int {
 
 // isPlural reports whether plural is the English plural of singular. Both must be in lower case.
 func isPlural(plural, singular string) bool {
-	for _, end := range [...][2]string{{"s", ""}, {"es", ""}, {"ies", "y"}, {"people", "person"}, {"children", "child"}} {
-		a, isMany := strings.CutSuffix(plural, end[0])
-		b, isOne := strings.CutSuffix(singular, end[1])
-		if isMany && isOne && a == b && singular != "" {
+	for _, suffixes := range [...][2]string{{"s", ""}, {"es", ""}, {"ies", "y"}, {"people", "person"}, {"children", "child"}} {
+		a, hasPluralSuffix := strings.CutSuffix(plural, suffixes[0])
+		b, hasSingularSuffix := strings.CutSuffix(singular, suffixes[1])
+		if hasPluralSuffix && hasSingularSuffix && a == b && singular != "" {
 			return true
 		}
 	}

@@ -9,17 +9,17 @@ import (
 // The failure modes of Run are tested in package keyring, which uses it.
 
 func TestSplitArguments(t *testing.T) {
-	f := func(text string, want ...string) {
+	check := func(text string, want ...string) {
 		t.Helper()
 		if diff := cmp.Diff(want, splitArguments(text)); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", text, diff)
 		}
 	}
-	f("")
-	f("  \t ")
-	f("get  key ", "get", "key")
-	f(`--file="C:\Program Files\key" 'it is' ""`, `--file=C:\Program Files\key`, "it is", "")
-	f(`a"b c"d`, "ab cd")
-	f(`"it's"`, "it's")
-	f(`"not ended`, "not ended")
+	check("")
+	check("  \t ")
+	check("get  key ", "get", "key")
+	check(`--file="C:\Program Files\key" 'it is' ""`, `--file=C:\Program Files\key`, "it is", "")
+	check(`a"b c"d`, "ab cd")
+	check(`"it's"`, "it's")
+	check(`"not ended`, "not ended")
 }

@@ -22,7 +22,7 @@ const (
 )
 
 // FromUnits returns n times unit, limited to the range from -Max to Max. The unit must be positive.
-func Of(n int64, unit time.Duration) time.Duration {
+func FromUnits(n int64, unit time.Duration) time.Duration {
 	switch limit := int64(Max / unit); {
 	case n > limit:
 		return Max
@@ -69,7 +69,7 @@ func ParseStored(text string) (time.Duration, bool) {
 	if err != nil {
 		return 0, false
 	}
-	for _, part := range p.wholeParts() {
+	for _, part := range p.integerParts() {
 		n, err := strconv.ParseInt(part.text, 10, 32)
 		if err != nil {
 			return 0, false
@@ -134,12 +134,12 @@ func split(text string) (p parts, ok bool) {
 }
 
 // integerParts returns the parts that cannot have a fraction.
-func (p parts) wholeParts() []part {
+func (p parts) integerParts() []part {
 	return []part{{p.days, day}, {p.hours, time.Hour}, {p.minutes, time.Minute}}
 }
 
 func (p parts) duration() (time.Duration, bool) {
-	all := append(p.wholeParts(), part{p.seconds, time.Second})
+	all := append(p.integerParts(), part{p.seconds, time.Second})
 	if p.fraction != "" {
 		digits := p.fraction[1:]
 		if !isDigits(digits) {
@@ -153,7 +153,7 @@ func (p parts) duration() (time.Duration, bool) {
 			return 0, false
 		}
 		n, _ := strconv.ParseInt(part.text, 10, 64) // Too many digits give the largest int64.
-		sum = min(sum+Of(n, part.unit), Max)
+		sum = min(sum+FromUnits(n, part.unit), Max)
 	}
 	return sum, true
 }

@@ -16,7 +16,7 @@ const (
 )
 
 // parseCases lists texts with the expected results of Parse, ParseClock and ParseStored.
-var cases = []struct {
+var parseCases = []struct {
 	text                 string
 	parse, clock, stored time.Duration
 }{
@@ -54,7 +54,7 @@ func orInvalid(d time.Duration, ok bool) time.Duration {
 }
 
 func TestParse(t *testing.T) {
-	for _, c := range cases {
+	for _, c := range parseCases {
 		if got := orInvalid(timespan.Parse(c.text)); got != c.parse {
 			t.Errorf("Parse(%q) = %v, want %v", c.text, got, c.parse)
 		}
@@ -67,12 +67,12 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestOf_Saturates(t *testing.T) {
+func TestFromUnits_Saturates(t *testing.T) {
 	for n, want := range map[int64]time.Duration{
 		-3: -3 * day, 36_500: timespan.Max, 213_504: timespan.Max,
 		math.MaxInt64: timespan.Max, math.MinInt64: -timespan.Max,
 	} {
-		if got := timespan.Of(n, day); got != want {
+		if got := timespan.FromUnits(n, day); got != want {
 			t.Errorf("FromUnits(%d, day) = %v, want %v", n, got, want)
 		}
 	}
@@ -80,13 +80,13 @@ func TestOf_Saturates(t *testing.T) {
 
 // FuzzParse compares the parser with a model that has unbounded numbers.
 func FuzzParse(f *testing.F) {
-	for _, c := range cases {
+	for _, c := range parseCases {
 		f.Add(c.text)
 	}
-	form := regexp.MustCompile(`^(?:(\d+)\.)?(\d+):(\d+):(\d+)(?:\.(\d{1,9})\d*)?$`)
+	pattern := regexp.MustCompile(`^(?:(\d+)\.)?(\d+):(\d+):(\d+)(?:\.(\d{1,9})\d*)?$`)
 	f.Fuzz(func(t *testing.T, text string) {
 		want := invalid
-		if m := form.FindStringSubmatch(text); m != nil {
+		if m := pattern.FindStringSubmatch(text); m != nil {
 			m[5] = (m[5] + "000000000")[:9]
 			sum := new(big.Int)
 			for i, unit := range []time.Duration{day, time.Hour, time.Minute, time.Second, 1} {

@@ -6,7 +6,7 @@ const (
 	// TextBytes is the length of the text that Append and AppendCanonical append.
 	TextBytes = len("2006-01-02T15:04:05.0000000Z")
 
-	secondsBytes   = len("2006-01-02T15:04:05") // length of the date and time, without fraction and zone
+	dateTimeBytes  = len("2006-01-02T15:04:05") // length of the date and time, without fraction and zone
 	fractionDigits = 7
 )
 
@@ -17,15 +17,15 @@ const (
 // first seven digits of the fraction are kept. For any other text, AppendCanonical appends nothing
 // and returns false.
 func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
-	if len(text) < secondsBytes || text[4] != '-' || !startsWithDateTime(text) {
+	if len(text) < dateTimeBytes || text[4] != '-' || !startsWithDateTime(text) {
 		return dst, false
 	}
-	fraction, zone, ok := cutFraction(text[secondsBytes:])
+	fraction, zone, ok := cutFraction(text[dateTimeBytes:])
 	if !ok {
 		return dst, false
 	}
 	start := len(dst)
-	dst = append(dst, text[:secondsBytes]...)
+	dst = append(dst, text[:dateTimeBytes]...)
 	dst[start+10] = 'T'
 	if len(zone) > 1 {
 		if dst, ok = toUTC(dst, start, zone); !ok {
@@ -60,13 +60,13 @@ func startsWithDateTime(text []byte) bool {
 		}
 	}
 	year, month, day := twoDigits(text, 0)*100+twoDigits(text, 2), twoDigits(text, 5), twoDigits(text, 8)
-	return month >= 1 && month <= 12 && day >= 1 && day <= daysIn(year, month) &&
+	return month >= 1 && month <= 12 && day >= 1 && day <= daysInMonth(year, month) &&
 		twoDigits(text, 11) < 24 && twoDigits(text, 14) < 60 && twoDigits(text, 17) < 60
 }
 
-func twoDigits(text []byte, at int) int { return int(text[at]-'0')*10 + int(text[at+1]-'0') }
+func twoDigits(text []byte, off int) int { return int(text[off]-'0')*10 + int(text[off+1]-'0') }
 
-func daysIn(year, month int) int {
+func daysInMonth(year, month int) int {
 	switch month {
 	case 2:
 		if year%4 == 0 && (year%100 != 0 || year%400 == 0) {

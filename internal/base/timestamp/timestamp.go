@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	tick     = 100 * time.Nanosecond // unit of the seventh fractional digit
-	zoneless = "2006-01-02T15:04:05" // time.Parse accepts a fraction with this layout too
+	tick           = 100 * time.Nanosecond // unit of the seventh fractional digit
+	zonelessLayout = "2006-01-02T15:04:05" // time.Parse accepts a fraction with this layout too
 )
 
 // Append appends t in the form that clients expect: in UTC, with seven fractional digits and the
@@ -26,32 +26,32 @@ func Append(dst []byte, t time.Time) []byte {
 	ticks := t.Nanosecond() / int(tick)
 	dst = append(dst, "0000-00-00T00:00:00.0000000Z"...)
 	text := (*[28]byte)(dst[len(dst)-28:])
-	putPair(text, 0, year/100)
-	putPair(text, 2, year)
-	putPair(text, 5, int(month))
-	putPair(text, 8, day)
-	putPair(text, 11, hour)
-	putPair(text, 14, minute)
-	putPair(text, 17, second)
+	putTwoDigits(text, 0, year/100)
+	putTwoDigits(text, 2, year)
+	putTwoDigits(text, 5, int(month))
+	putTwoDigits(text, 8, day)
+	putTwoDigits(text, 11, hour)
+	putTwoDigits(text, 14, minute)
+	putTwoDigits(text, 17, second)
 	text[20] += byte(ticks / 1e6)
-	putPair(text, 21, ticks/1e4)
-	putPair(text, 23, ticks/1e2)
-	putPair(text, 25, ticks)
+	putTwoDigits(text, 21, ticks/1e4)
+	putTwoDigits(text, 23, ticks/1e2)
+	putTwoDigits(text, 25, ticks)
 	return dst
 }
 
 // putTwoDigits writes the last two digits of n, which must not be negative, at text[at].
-func putPair(text *[28]byte, at, n int) {
+func putTwoDigits(text *[28]byte, at, n int) {
 	pair := uint32(n) % 100
 	text[at], text[at+1] = '0'+byte(pair/10), '0'+byte(pair%10)
 }
 
 // Parse parses a date with a time of day.
-func Parse(text string) (time.Time, error) { return parse(text, time.RFC3339, zoneless) }
+func Parse(text string) (time.Time, error) { return parse(text, time.RFC3339, zonelessLayout) }
 
 // ParseDate is like Parse but also accepts a date alone, which means midnight.
 func ParseDate(text string) (time.Time, error) {
-	return parse(text, time.RFC3339, zoneless, time.DateOnly)
+	return parse(text, time.RFC3339, zonelessLayout, time.DateOnly)
 }
 
 func parse(text string, layouts ...string) (at time.Time, err error) {

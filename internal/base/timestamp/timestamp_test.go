@@ -23,9 +23,9 @@ func TestAppend_AgreesWithFormat(t *testing.T) {
 }
 
 func TestParse(t *testing.T) {
-	f := func(text, want, wantDate string) {
+	check := func(text, want, wantDate string) {
 		t.Helper()
-		written := func(at time.Time, err error) string {
+		format := func(at time.Time, err error) string {
 			if err != nil {
 				if !at.IsZero() {
 					t.Errorf("%q: got %v together with an error, want the zero time", text, at)
@@ -34,28 +34,28 @@ func TestParse(t *testing.T) {
 			}
 			return string(timestamp.Append(nil, at))
 		}
-		if got := written(timestamp.Parse(text)); got != want {
+		if got := format(timestamp.Parse(text)); got != want {
 			t.Errorf("Parse(%q) = %q, want %q", text, got, want)
 		}
-		if got := written(timestamp.ParseDate(text)); got != wantDate {
+		if got := format(timestamp.ParseDate(text)); got != wantDate {
 			t.Errorf("ParseDate(%q) = %q, want %q", text, got, wantDate)
 		}
 	}
-	f("2024-03-08T10:20:30.1234567Z", "2024-03-08T10:20:30.1234567Z", "2024-03-08T10:20:30.1234567Z")
-	f("2024-03-08T10:20:30Z", "2024-03-08T10:20:30.0000000Z", "2024-03-08T10:20:30.0000000Z")
-	f("2024-03-08T10:20:30.5", "2024-03-08T10:20:30.5000000Z", "2024-03-08T10:20:30.5000000Z")
-	f("2024-03-08T10:20:30", "2024-03-08T10:20:30.0000000Z", "2024-03-08T10:20:30.0000000Z")
-	f("2024-03-08T00:20:30.123456789+02:00", "2024-03-07T22:20:30.1234567Z", "2024-03-07T22:20:30.1234567Z")
-	f("2024-03-08", "", "2024-03-08T00:00:00.0000000Z")
-	for _, none := range []string{"", "2024-02-30", "2024-03-08T10:20", "2024-03-08 10:20:30", "2024-03-08T25:20:30Z", "soon"} {
-		f(none, "", "")
+	check("2024-03-08T10:20:30.1234567Z", "2024-03-08T10:20:30.1234567Z", "2024-03-08T10:20:30.1234567Z")
+	check("2024-03-08T10:20:30Z", "2024-03-08T10:20:30.0000000Z", "2024-03-08T10:20:30.0000000Z")
+	check("2024-03-08T10:20:30.5", "2024-03-08T10:20:30.5000000Z", "2024-03-08T10:20:30.5000000Z")
+	check("2024-03-08T10:20:30", "2024-03-08T10:20:30.0000000Z", "2024-03-08T10:20:30.0000000Z")
+	check("2024-03-08T00:20:30.123456789+02:00", "2024-03-07T22:20:30.1234567Z", "2024-03-07T22:20:30.1234567Z")
+	check("2024-03-08", "", "2024-03-08T00:00:00.0000000Z")
+	for _, invalid := range []string{"", "2024-02-30", "2024-03-08T10:20", "2024-03-08 10:20:30", "2024-03-08T25:20:30Z", "soon"} {
+		check(invalid, "", "")
 	}
 }
 
 func TestAppendCanonical_MatchesReference(t *testing.T) {
-	f := func(t rapid.TB, text string) {
+	check := func(t rapid.TB, text string) {
 		t.Helper()
-		want, wantOK := canonical(text)
+		want, wantOK := referenceCanonical(text)
 		got, ok := timestamp.AppendCanonical([]byte("before "), []byte(text))
 		if string(got) != "before "+want || ok != wantOK {
 			t.Fatalf("%q: got %q, %v, want %q, %v", text, got, ok, want, wantOK)
@@ -65,7 +65,7 @@ func TestAppendCanonical_MatchesReference(t *testing.T) {
 		"2024-03-08T10:20:30", "2024-03-08t10:20:30z", "2024-02-29T23:59:59.12345678-01:00", "2023-02-29T00:00:00Z", "0000-01-01T00:00:00+01:00",
 		"9999-12-31T23:59:59-00:01", "1900-02-29T00:00:00", "2000-02-29T00:00:00", "2024-03-08T10:20:30.", "2024-03-08T10:20:30Z\n", "2024-03-08T10:20:60",
 	} {
-		f(t, text)
+		check(t, text)
 	}
 	pieces := []*rapid.Generator[string]{
 		rapid.StringMatching(`[0-9]{4}-(0[0-9]|1[0-3])-[0-3][0-9]`), rapid.SampledFrom([]string{"T", "t", " ", ""}),
@@ -77,7 +77,7 @@ func TestAppendCanonical_MatchesReference(t *testing.T) {
 		for _, p := range pieces {
 			text += p.Draw(t, "piece")
 		}
-		f(t, text)
+		check(t, text)
 	})
 }
 
@@ -86,7 +86,7 @@ func TestAppendCanonical_MatchesReference(t *testing.T) {
 var timestampPattern = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d+))?([Zz]|[+-](?:[01]\d|2[0-3]):[0-5]\d)?$`)
 
 // referenceCanonical is a simple reference implementation of AppendCanonical.
-func canonical(text string) (string, bool) {
+func referenceCanonical(text string) (string, bool) {
 	parts := timestampPattern.FindStringSubmatch(text)
 	if parts == nil {
 		return "", false

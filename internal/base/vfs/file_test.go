@@ -31,7 +31,7 @@ func TestWriteThrough_PanicsWhenNotAligned(t *testing.T) {
 		t.Fatal(err)
 	}
 	aligned := vfs.AlignedBytes(3 * vfs.AlignBytes)
-	panics := func(p []byte, off int64) {
+	wantPanic := func(p []byte, off int64) {
 		t.Helper()
 		defer func() {
 			if recover() == nil {
@@ -40,23 +40,23 @@ func TestWriteThrough_PanicsWhenNotAligned(t *testing.T) {
 		}()
 		_, _ = f.WriteAt(p, off)
 	}
-	panics(aligned[:vfs.AlignBytes], 512)
-	panics(aligned[:100], 0)
-	panics(aligned[8:8+vfs.AlignBytes], 0)
+	wantPanic(aligned[:vfs.AlignBytes], 512)
+	wantPanic(aligned[:100], 0)
+	wantPanic(aligned[8:8+vfs.AlignBytes], 0)
 }
 
 // Whichever step of WriteFileDurable fails, it returns the error and the file has either the old or
 // the new contents. Once the disk works again, WriteFileDurable succeeds.
-func TestWriteFileDurable_AnyStepMayFail(t *testing.T) {
+func TestWriteFileDurable_IsAtomicWhenAnyStepFails(t *testing.T) {
 	for n := 0; ; n++ {
 		disk := errorfs.New(memfs.New())
 		if err := vfs.WriteFileDurable(disk, "f", []byte("old and long")); err != nil {
 			t.Fatal(err)
 		}
-		steps := disk.OpCount()
+		opsBefore := disk.OpCount()
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
 		err := vfs.WriteFileDurable(disk, "f", []byte("new"))
-		if disk.OpCount()-steps <= n { // the call finished before the nth operation
+		if disk.OpCount()-opsBefore <= n { // the call finished before the nth operation
 			if err != nil {
 				t.Fatal(err)
 			}

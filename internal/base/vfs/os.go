@@ -89,8 +89,8 @@ func (osFS) Lock(name string) (io.Closer, error) {
 	if err != nil {
 		return nil, osError(err)
 	}
-	held, err := lockFile(f)
-	if err == nil && !held {
+	acquired, err := lockFile(f)
+	if err == nil && !acquired {
 		err = &LockedError{Name: name}
 	}
 	if err != nil {
@@ -128,9 +128,9 @@ func control(f *os.File, fn func(fd uintptr) error) error {
 	if err != nil {
 		return err
 	}
-	var inner error
-	if raw.Control(func(fd uintptr) { inner = fn(fd) }) != nil { // Control fails only if the file is closed
+	var fnErr error
+	if raw.Control(func(fd uintptr) { fnErr = fn(fd) }) != nil { // Control fails only if the file is closed
 		return &os.PathError{Op: "use", Path: f.Name(), Err: os.ErrClosed}
 	}
-	return inner
+	return fnErr
 }

@@ -16,7 +16,7 @@ type osFile struct {
 	file       *os.File
 	through    *writeThrough // nil unless opened with WriteThrough
 	dirtyBytes atomic.Int64  // bytes written since limitDirty last wrote back
-	once       bool          // opened with ReadOnce
+	readOnce   bool          // opened with ReadOnce
 }
 
 func openOSFile(name string, mode Mode) (*osFile, error) {
@@ -25,10 +25,10 @@ func openOSFile(name string, mode Mode) (*osFile, error) {
 		return nil, err
 	}
 	f := &osFile{file: file}
-	if err := f.refuseDirectory(); err != nil {
+	if err := f.rejectDirectory(); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	if f.once = mode&ReadOnce != 0; f.once {
+	if f.readOnce = mode&ReadOnce != 0; f.readOnce {
 		stopReadAhead(file)
 	}
 	if mode&WriteThrough != 0 {
@@ -55,7 +55,7 @@ func openFlags(mode Mode) int {
 
 // rejectDirectory returns an error if f is a directory. Opening a directory for reading then fails
 // on every platform, as opening one for writing already does.
-func (f *osFile) refuseDirectory() error {
+func (f *osFile) rejectDirectory() error {
 	info, err := f.file.Stat()
 	if err == nil && info.IsDir() {
 		err = fmt.Errorf("open %q: %w: it is a directory", f.file.Name(), os.ErrInvalid)
@@ -64,7 +64,7 @@ func (f *osFile) refuseDirectory() error {
 }
 
 func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
-	if f.once {
+	if f.readOnce {
 		return readOnce(f.file, p, off)
 	}
 	return f.file.ReadAt(p, off) // loops until p is full, the file ends, or an error occurs

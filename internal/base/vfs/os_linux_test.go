@@ -20,11 +20,11 @@ const sharedMemory = "/dev/shm"
 func TestOS_ConformsOnTmpfs(t *testing.T) {
 	vfstest.Run(t, func(t testing.TB) (vfs.FS, string) {
 		t.Helper()
-		return vfs.OS(), tmpfs(t)
+		return vfs.OS(), tmpfsDir(t)
 	})
 }
 
-func tmpfs(t testing.TB) string {
+func tmpfsDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(sharedMemory, "vfs")
 	if err != nil {
@@ -55,16 +55,16 @@ func TestOS_ShortageIsErrExhausted(t *testing.T) {
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &before); err != nil {
 		t.Fatal(err)
 	}
-	few := before
-	few.Cur = 3 // only stdin, stdout and stderr
-	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &few); err != nil {
+	lowLimit := before
+	lowLimit.Cur = 3 // only stdin, stdout and stderr
+	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &lowLimit); err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = unix.Setrlimit(unix.RLIMIT_NOFILE, &before) }()
-	_, opened := vfs.OS().Open(dir+"/file", vfs.Write|vfs.Create)
-	_, listed := vfs.OS().List(dir)
-	_, locked := vfs.OS().Lock(dir + "/lock")
-	for what, err := range map[string]error{"open": opened, "list": listed, "lock": locked, "sync of a directory": vfs.OS().SyncDir(dir)} {
+	_, openErr := vfs.OS().Open(dir+"/file", vfs.Write|vfs.Create)
+	_, listErr := vfs.OS().List(dir)
+	_, lockErr := vfs.OS().Lock(dir + "/lock")
+	for what, err := range map[string]error{"open": openErr, "list": listErr, "lock": lockErr, "sync of a directory": vfs.OS().SyncDir(dir)} {
 		if !errors.Is(err, vfs.ErrExhausted) || !errors.Is(err, unix.EMFILE) || !vfs.IsTransient(err) {
 			t.Errorf("%s: got %v, want vfs.ErrExhausted wrapping EMFILE", what, err)
 		}
@@ -80,28 +80,28 @@ func TestOS_LimitsDirtyPages(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	const mebi = 1 << 20
+	const mib = 1 << 20
 	for i := range int64(32) {
-		if _, err := f.WriteAt(make([]byte, mebi), i*mebi); err != nil {
+		if _, err := f.WriteAt(make([]byte, mib), i*mib); err != nil {
 			t.Fatal(err)
 		}
 	}
-	same, err := os.Open(name)
+	osFile, err := os.Open(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer same.Close()
-	var in unix.Cachestat_t
-	if err := unix.Cachestat(uint(same.Fd()), &unix.CachestatRange{}, &in, 0); err != nil || in.Cache == 0 {
+	defer osFile.Close()
+	var stat unix.Cachestat_t
+	if err := unix.Cachestat(uint(osFile.Fd()), &unix.CachestatRange{}, &stat, 0); err != nil || stat.Cache == 0 {
 		t.Skip("page cache statistics are not available: ", err)
 	}
-	if waiting := int64(in.Dirty+in.Writeback) * int64(os.Getpagesize()); waiting > 5*mebi {
-		t.Errorf("%d of 32 MiB are dirty or under writeback, want at most 5", waiting/mebi)
+	if dirty := int64(stat.Dirty+stat.Writeback) * int64(os.Getpagesize()); dirty > 5*mib {
+		t.Errorf("%d of 32 MiB are dirty or under writeback, want at most 5", dirty/mib)
 	}
 }
 
 // Lock fails while another process holds the lock, and succeeds after that process has exited.
-func TestOS_LockOfAnotherProcess(t *testing.T) {
+func TestOS_LockFailsWhileHeldByAnotherProcess(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "lock")
 	flock, err := exec.LookPath("flock")
 	if err != nil {
@@ -130,11 +130,11 @@ func TestOS_LockOfAnotherProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = other.Wait() // its read fails because the pipe was closed
-	held, err := vfs.OS().Lock(name)
+	lock, err := vfs.OS().Lock(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := held.Close(); err != nil {
+	if err := lock.Close(); err != nil {
 		t.Error(err)
 	}
 }

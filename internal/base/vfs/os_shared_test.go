@@ -12,7 +12,7 @@ import (
 
 func TestStat_ReportsSharedPermissions(t *testing.T) {
 	name := filepath.ToSlash(filepath.Join(t.TempDir(), "f"))
-	want := func(shared bool) {
+	wantShared := func(shared bool) {
 		t.Helper()
 		info, err := vfs.OS().Stat(name)
 		if err != nil || info.Shared != shared {
@@ -22,11 +22,11 @@ func TestStat_ReportsSharedPermissions(t *testing.T) {
 	if err := vfs.WriteFileDurable(vfs.OS(), name, []byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	want(false)
+	wantShared(false)
 	for mode, shared := range map[os.FileMode]bool{0o400: false, 0o644: true, 0o640: true, 0o602: true, 0o700: false, 0o601: true} {
 		if err := os.Chmod(name, mode); err != nil {
 			t.Fatal(err)
 		}
-		want(shared)
+		wantShared(shared)
 	}
 }

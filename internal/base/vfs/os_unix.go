@@ -32,7 +32,7 @@ func syncDir(dir string) error {
 
 // lockFile tries to lock f with flock(2). The lock belongs to the open file, so a second Lock in
 // the same process fails too.
-func lockFile(f *os.File) (held bool, err error) {
+func lockFile(f *os.File) (acquired bool, err error) {
 	err = control(f, func(fd uintptr) error {
 		return retryInterrupted(func() error { return unix.Flock(int(fd), unix.LOCK_EX|unix.LOCK_NB) })
 	})

@@ -74,7 +74,7 @@ func writeBack(*os.File) error { return nil }
 // reserve returns false, so that the caller sets the length, which allocates the clusters on NTFS.
 func reserve(*os.File, int64, int64) (bool, error) { return false, nil }
 
-func lockFile(f *os.File) (held bool, err error) {
+func lockFile(f *os.File) (acquired bool, err error) {
 	err = control(f, func(handle uintptr) error {
 		const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
 		return windows.LockFileEx(windows.Handle(handle), flags, 0, 1, 0, &windows.Overlapped{})
@@ -94,11 +94,11 @@ func isNoSpace(err error) bool {
 // sharing and lock violations, which occur when a virus scanner or a backup program briefly has a
 // file open.
 func isExhausted(err error) bool {
-	for _, passing := range [...]error{
+	for _, transient := range [...]error{
 		windows.ERROR_TOO_MANY_OPEN_FILES, windows.ERROR_NOT_ENOUGH_MEMORY, windows.ERROR_OUTOFMEMORY, windows.ERROR_NO_SYSTEM_RESOURCES,
 		windows.ERROR_COMMITMENT_LIMIT, windows.ERROR_WORKING_SET_QUOTA, windows.ERROR_SHARING_VIOLATION, windows.ERROR_LOCK_VIOLATION,
 	} {
-		if errors.Is(err, passing) {
+		if errors.Is(err, transient) {
 			return true
 		}
 	}

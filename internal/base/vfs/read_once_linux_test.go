@@ -13,29 +13,29 @@ import (
 func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
 	const half = 4 << 20 // a multiple of the page cache's largest unit
 	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte("12345678"), 2*half/8)
-	check := func(err error) {
+	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	check(WriteFileDurable(OS(), name, want))
+	must(WriteFileDurable(OS(), name, want))
 	plain, err := os.Open(name)
-	check(err)
+	must(err)
 	defer plain.Close()
 	cachedPages := func(from int64) int {
 		cached := make([]byte, half/os.Getpagesize())
-		check(mincore(int(plain.Fd()), from, os.Getpagesize(), cached))
+		must(mincore(int(plain.Fd()), from, os.Getpagesize(), cached))
 		return len(cached) - bytes.Count(cached, []byte{0})
 	}
-	if check(unix.Fadvise(int(plain.Fd()), half, half, unix.FADV_DONTNEED)); cachedPages(half) > 0 {
+	if must(unix.Fadvise(int(plain.Fd()), half, half, unix.FADV_DONTNEED)); cachedPages(half) > 0 {
 		t.Skip("the file system keeps its files in memory")
 	}
 	f, err := OS().Open(name, ReadOnce)
-	check(err)
+	must(err)
 	got := make([]byte, len(want))
 	_, err = f.ReadAt(got, 0)
-	check(errors.Join(err, f.Close()))
+	must(errors.Join(err, f.Close()))
 	// the kernel may evict the cached half at any time, so that is not checked
 	if !bytes.Equal(got, want) || cachedPages(half) > 0 {
 		t.Errorf("contents equal = %t with %d newly cached pages, want true with 0", bytes.Equal(got, want), cachedPages(half))

@@ -11,10 +11,10 @@ import (
 )
 
 func TestPattern_Matches(t *testing.T) {
-	check := func(text, s string, want bool) {
+	check := func(pattern, s string, want bool) {
 		t.Helper()
-		if got := wildcard.Parse(text).Matches([]byte(s)); got != want {
-			t.Errorf("Parse(%q).Matches(%q) = %v, want %v", text, s, got, want)
+		if got := wildcard.Parse(pattern).Matches([]byte(s)); got != want {
+			t.Errorf("Parse(%q).Matches(%q) = %v, want %v", pattern, s, got, want)
 		}
 	}
 	// "*" matches any sequence of characters, including the empty one.
@@ -45,16 +45,16 @@ func TestPattern_Matches(t *testing.T) {
 func TestPattern_AgreesWithRegexp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		letters := []rune("ab*?|éA")
-		text := string(rapid.SliceOfN(rapid.SampledFrom(letters), 0, 8).Draw(t, "pattern"))
+		pattern := string(rapid.SliceOfN(rapid.SampledFrom(letters), 0, 8).Draw(t, "pattern"))
 		s := string(rapid.SliceOfN(rapid.SampledFrom([]rune("abéAB")), 0, 8).Draw(t, "s"))
-		if got, want := wildcard.Parse(text).Matches([]byte(s)), matchByRegexp(text, s); got != want {
-			t.Fatalf("Parse(%q).Matches(%q) = %v, want %v", text, s, got, want)
+		if got, want := wildcard.Parse(pattern).Matches([]byte(s)), matchByRegexp(pattern, s); got != want {
+			t.Fatalf("Parse(%q).Matches(%q) = %v, want %v", pattern, s, got, want)
 		}
 	})
 }
 
-func matchByRegexp(text, s string) bool {
-	for alternative := range strings.SplitSeq(text, "|") {
+func matchByRegexp(pattern, s string) bool {
+	for alternative := range strings.SplitSeq(pattern, "|") {
 		if alternative == "" {
 			continue
 		}

@@ -13,9 +13,9 @@ import (
 
 // connState is shared by the two ends of a connection. Network.mu guards it.
 type connState struct {
-	sawHandshake bool // the first write, which names the service, has been seen
-	isLane       bool // the connection carries posted Raft messages
-	lost         bool // a write was dropped
+	sawHandshake  bool // the first write, which names the service, has been seen
+	isMessageConn bool // the connection carries posted Raft messages
+	lost          bool // a write was dropped
 }
 
 // memConn is one end of a connection.
@@ -39,16 +39,16 @@ type writeOutcome struct {
 // Write silently drops b while the link is cut. The first write after the cut has healed resets the
 // connection.
 func (c *memConn) Write(b []byte) (int, error) {
-	v := c.planWrite(b)
-	if v.reset {
+	outcome := c.planWrite(b)
+	if outcome.reset {
 		c.in.end(errReset)
 		c.out.end(errReset)
 		return 0, errReset
 	}
-	if v.lost {
+	if outcome.lost {
 		return len(b), nil
 	}
-	for _, p := range v.packets {
+	for _, p := range outcome.packets {
 		if err := c.out.put(p); err != nil {
 			return 0, err
 		}
@@ -57,69 +57,69 @@ func (c *memConn) Write(b []byte) (int, error) {
 }
 
 // planWrite decides at random whether and when b arrives.
-func (c *memConn) planWrite(b []byte) (v writeOutcome) {
-	n := c.network
-	n.mu.Lock()
-	defer n.mu.Unlock()
+func (c *memConn) planWrite(b []byte) (outcome writeOutcome) {
+	network := c.network
+	network.mu.Lock()
+	defer network.mu.Unlock()
 	if !c.shared.sawHandshake {
-		c.shared.sawHandshake, c.shared.isLane = true, bytes.Contains(b, []byte(`"Service":"messages"`))
+		c.shared.sawHandshake, c.shared.isMessageConn = true, bytes.Contains(b, []byte(`"Service":"messages"`))
 	}
 	switch {
-	case c.local.dead || n.isCut(c.local.address, c.remote.address) || c.remote.dead && n.ports[c.remote.address] == c.remote:
+	case c.local.crashed || network.isCut(c.local.address, c.remote.address) || c.remote.crashed && network.ports[c.remote.address] == c.remote:
 		c.shared.lost = true
 		return writeOutcome{lost: true}
-	case c.shared.lost || c.remote.dead:
+	case c.shared.lost || c.remote.crashed:
 		return writeOutcome{reset: true}
 	}
-	at := time.Now()
-	if n.rand != nil {
-		at = at.Add(n.faults.DelayMin)
-		if span := n.faults.DelayMax - n.faults.DelayMin; span > 0 {
-			at = at.Add(time.Duration(n.rand.Int64N(int64(span))))
+	arrival := time.Now()
+	if network.rand != nil {
+		arrival = arrival.Add(network.faults.DelayMin)
+		if span := network.faults.DelayMax - network.faults.DelayMin; span > 0 {
+			arrival = arrival.Add(time.Duration(network.rand.Int64N(int64(span))))
 		}
-		if n.rand.IntN(1_000_000) < n.faults.ResetsPerMillion {
+		if network.rand.IntN(1_000_000) < network.faults.ResetsPerMillion {
 			return writeOutcome{reset: true}
 		}
 	}
-	if at.Before(c.lastArrival) {
-		at = c.lastArrival
+	if arrival.Before(c.lastArrival) {
+		arrival = c.lastArrival
 	}
-	if rate := n.rates[[2]string{c.local.address, c.remote.address}]; rate > 0 {
-		at = at.Add(time.Duration(len(b)) * time.Second / time.Duration(rate))
+	if rate := network.rates[[2]string{c.local.address, c.remote.address}]; rate > 0 {
+		arrival = arrival.Add(time.Duration(len(b)) * time.Second / time.Duration(rate))
 	}
-	c.lastArrival = at
-	whole := packet{at: at, bytes: bytes.Clone(b)}
-	if !c.shared.isLane || n.rand == nil || bytes.HasPrefix(b, []byte("ROOKERY")) {
-		return writeOutcome{packets: []packet{whole}}
+	c.lastArrival = arrival
+	pkt := packet{at: arrival, bytes: bytes.Clone(b)}
+	if !c.shared.isMessageConn || network.rand == nil || bytes.HasPrefix(b, []byte("ROOKERY")) {
+		return writeOutcome{packets: []packet{pkt}}
 	}
-	return writeOutcome{packets: c.applyMessageFaults(whole)}
+	return writeOutcome{packets: c.applyMessageFaults(pkt)}
 }
 
 // applyMessageFaults drops, duplicates or reorders a packet of posted messages. Each write contains
 // only whole messages.
-func (c *memConn) applyMessageFaults(p packet) (list []packet) {
+func (c *memConn) applyMessageFaults(p packet) (packets []packet) {
 	chance, faults := c.network.rand.IntN(1000), c.network.faults
 	switch {
 	case chance < faults.Dropped:
 	case chance < faults.Dropped+faults.Duplicated:
-		list = []packet{p, p}
+		packets = []packet{p, p}
 	case chance < faults.Dropped+faults.Duplicated+faults.Reordered && c.delayed == nil:
 		c.delayed = p.bytes
 		return nil
 	default:
-		list = []packet{p}
+		packets = []packet{p}
 	}
 	if c.delayed != nil {
-		list, c.delayed = append(list, packet{at: p.at, bytes: c.delayed}), nil
+		packets, c.delayed = append(packets, packet{at: p.at, bytes: c.delayed}), nil
 	}
-	return list
+	return packets
 }
 
 func (c *memConn) Read(b []byte) (int, error) { return c.in.read(b) }
 
 func (c *memConn) Close() error {
 	c.in.end(net.ErrClosed)
-	if v := c.planWrite(nil); !v.lost { // a close can be lost like any other write
+	if outcome := c.planWrite(nil); !outcome.lost { // a close can be lost like any other write
 		c.out.end(io.EOF)
 	}
 	return nil
@@ -153,7 +153,7 @@ type stream struct {
 	changed   *sync.Cond
 	packets   []packet
 	bytes     int
-	ended     error // the error that readers get; see end
+	endErr    error // the error that readers get; see end
 	deadlines [2]time.Time
 	timers    [2]*time.Timer // wake the reader (0) or the writer (1) for a packet or a deadline
 }
@@ -166,8 +166,8 @@ func newStream() *stream {
 
 // directionIndex returns the index into stream.deadlines and stream.timers: 0 for the reader, 1 for
 // the writer.
-func directionIndex(reads bool) int {
-	if reads {
+func directionIndex(forReader bool) int {
+	if forReader {
 		return 0
 	}
 	return 1
@@ -175,27 +175,27 @@ func directionIndex(reads bool) int {
 
 // wait blocks until the stream changes or the time until is reached. A zero until means no timeout.
 // s.mu must be held.
-func (s *stream) wait(reads bool, until time.Time) {
-	if i := directionIndex(reads); !until.IsZero() {
-		left := time.Until(until)
+func (s *stream) wait(forReader bool, until time.Time) {
+	if i := directionIndex(forReader); !until.IsZero() {
+		remaining := time.Until(until)
 		if s.timers[i] == nil {
-			s.timers[i] = time.AfterFunc(left, s.changed.Broadcast)
+			s.timers[i] = time.AfterFunc(remaining, s.changed.Broadcast)
 		} else {
-			s.timers[i].Reset(left)
+			s.timers[i].Reset(remaining)
 		}
 	}
 	s.changed.Wait()
 }
 
-func (s *stream) deadlineExceeded(reads bool) bool {
-	deadline := s.deadlines[directionIndex(reads)]
+func (s *stream) deadlineExceeded(forReader bool) bool {
+	deadline := s.deadlines[directionIndex(forReader)]
 	return !deadline.IsZero() && !time.Now().Before(deadline)
 }
 
-func (s *stream) setDeadline(reads bool, t time.Time) error {
+func (s *stream) setDeadline(forReader bool, t time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.deadlines[directionIndex(reads)] = t
+	s.deadlines[directionIndex(forReader)] = t
 	if !t.IsZero() && !time.Now().Before(t) {
 		s.changed.Broadcast()
 	}
@@ -205,13 +205,13 @@ func (s *stream) setDeadline(reads bool, t time.Time) error {
 func (s *stream) put(p packet) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for s.bytes > streamBytesMax && s.ended == nil {
+	for s.bytes > streamBytesMax && s.endErr == nil {
 		if s.deadlineExceeded(false) {
 			return os.ErrDeadlineExceeded
 		}
 		s.wait(false, s.deadlines[1])
 	}
-	if s.ended != nil {
+	if s.endErr != nil {
 		return errReset
 	}
 	s.packets, s.bytes = append(s.packets, p), s.bytes+len(p.bytes)
@@ -225,8 +225,8 @@ func (s *stream) read(b []byte) (int, error) {
 	for {
 		until := s.deadlines[0]
 		switch {
-		case s.ended != nil && (s.ended != io.EOF || len(s.packets) == 0): //nolint:errorlint // this function sets the error, unwrapped
-			return 0, s.ended
+		case s.endErr != nil && (s.endErr != io.EOF || len(s.packets) == 0): //nolint:errorlint // this function sets the error, unwrapped
+			return 0, s.endErr
 		case s.deadlineExceeded(true):
 			return 0, os.ErrDeadlineExceeded
 		case len(s.packets) > 0:
@@ -253,8 +253,8 @@ func (s *stream) read(b []byte) (int, error) {
 func (s *stream) end(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ended == nil || s.ended == io.EOF { //nolint:errorlint // this function sets the error, unwrapped
-		s.ended = err
+	if s.endErr == nil || s.endErr == io.EOF { //nolint:errorlint // this function sets the error, unwrapped
+		s.endErr = err
 	}
 	s.changed.Broadcast()
 }

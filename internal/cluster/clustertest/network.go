@@ -12,13 +12,13 @@ import (
 
 // Network connects nodes in memory. The zero value is a network without nodes or faults.
 type Network struct {
-	mu     sync.Mutex // guards the fields below
-	ports  map[string]*port
-	cuts   map[[2]string]bool // links that drop all traffic, as {from, to}; "" matches any address
-	dials  map[string]int
-	rates  map[[2]string]int // bytes per second, by direction
-	faults Faults
-	rand   *rand.Rand
+	mu       sync.Mutex // guards the fields below
+	ports    map[string]*port
+	cutLinks map[[2]string]bool // links that drop all traffic, as {from, to}; "" matches any address
+	dials    map[string]int
+	rates    map[[2]string]int // bytes per second, by direction
+	faults   Faults
+	rand     *rand.Rand
 }
 
 // Dials returns the number of attempts to connect to address.
@@ -55,7 +55,7 @@ func (n *Network) Join(address string) Port {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.ports == nil {
-		n.ports, n.cuts, n.dials = map[string]*port{}, map[[2]string]bool{}, map[string]int{}
+		n.ports, n.cutLinks, n.dials = map[string]*port{}, map[[2]string]bool{}, map[string]int{}
 	}
 	p := &port{network: n, address: address, conns: make(chan net.Conn), closed: make(chan struct{})}
 	n.ports[address] = p
@@ -93,7 +93,7 @@ func (n *Network) Cut(address string) {
 func (n *Network) CutLink(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.cuts[[2]string{from, to}] = true
+	n.cutLinks[[2]string{from, to}] = true
 }
 
 // Heal restores the links that were cut by naming address. Connections that lost data in the
@@ -101,9 +101,9 @@ func (n *Network) CutLink(from, to string) {
 func (n *Network) Heal(address string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for link := range n.cuts {
+	for link := range n.cutLinks {
 		if link[0] == address || link[1] == address {
-			delete(n.cuts, link)
+			delete(n.cutLinks, link)
 		}
 	}
 }
@@ -112,12 +112,12 @@ func (n *Network) Heal(address string) {
 func (n *Network) HealAll() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	clear(n.cuts)
+	clear(n.cutLinks)
 }
 
 // isCut reports whether traffic from one node to another is dropped. n.mu must be held.
 func (n *Network) isCut(from, to string) bool {
-	return n.cuts[[2]string{from, to}] || n.cuts[[2]string{from, ""}] || n.cuts[[2]string{"", to}]
+	return n.cutLinks[[2]string{from, to}] || n.cutLinks[[2]string{from, ""}] || n.cutLinks[[2]string{"", to}]
 }
 
 // port implements Port.
@@ -127,12 +127,12 @@ type port struct {
 	conns   chan net.Conn
 	once    sync.Once
 	closed  chan struct{}
-	dead    bool // guarded by network.mu
+	crashed bool // guarded by network.mu
 }
 
 func (p *port) Crash() {
 	p.network.mu.Lock()
-	p.dead = true
+	p.crashed = true
 	p.network.mu.Unlock()
 	_ = p.Close()
 }
@@ -140,25 +140,25 @@ func (p *port) Crash() {
 // Dial connects to the port at address. Across a cut, or to a crashed node, it blocks until ctx
 // ends.
 func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
-	n := p.network
+	network := p.network
 	refused := &net.OpError{Op: "dial", Net: "memory", Addr: memAddr(address), Err: net.ErrClosed}
-	n.mu.Lock()
-	to := n.ports[address]
-	n.dials[address]++
-	blackholed := n.isCut(p.address, address) || n.isCut(address, p.address) || to != nil && to.dead
-	n.mu.Unlock()
-	if to == nil || p.dead {
+	network.mu.Lock()
+	target := network.ports[address]
+	network.dials[address]++
+	blackholed := network.isCut(p.address, address) || network.isCut(address, p.address) || target != nil && target.crashed
+	network.mu.Unlock()
+	if target == nil || p.crashed {
 		return nil, refused
 	}
 	if blackholed {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	local, remote := n.link(p, to)
+	local, remote := network.link(p, target)
 	select {
-	case to.conns <- remote:
+	case target.conns <- remote:
 		return local, nil
-	case <-to.closed:
+	case <-target.closed:
 		return nil, refused
 	case <-ctx.Done():
 		return nil, ctx.Err()

@@ -15,5 +15,5 @@ const catchUpsMax = 50
 // DigestMessage returns a message that starts an exchange with one node outside a round. It returns
 // nil if the round's budget is used up.
 func (t *Table) DigestMessage() []byte {
-	return t.spend((&message{fullDigest: true, versions: t.digest()}).encode())
+	return t.chargeBudget((&message{fullDigest: true, versions: t.digest()}).encode())
 }

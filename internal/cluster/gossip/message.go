@@ -27,8 +27,8 @@ type version struct {
 	counter    uint64 // increases with each status within a generation
 }
 
-func (v version) isNewerThan(w version) bool {
-	return v.generation > w.generation || v.generation == w.generation && v.counter > w.counter
+func (v version) isNewerThan(other version) bool {
+	return v.generation > other.generation || v.generation == other.generation && v.counter > other.counter
 }
 
 // digestEntry names the version that the sender has of one node's status.
@@ -58,8 +58,8 @@ func (e *MessageError) Error() string { return "message about peers: " + e.Why }
 
 func (m *message) encode() []byte {
 	size := 16 + versionBytesMax*len(m.versions)
-	for _, t := range m.updates {
-		size += versionBytesMax + 2*binary.MaxVarintLen64 + len(t.payload)
+	for _, u := range m.updates {
+		size += versionBytesMax + 2*binary.MaxVarintLen64 + len(u.payload)
 	}
 	b := make([]byte, 0, size)
 	b = append(b, messageVersion, 0)
@@ -71,11 +71,11 @@ func (m *message) encode() []byte {
 		b = v.append(b)
 	}
 	b = binary.AppendUvarint(b, uint64(len(m.updates)))
-	for _, t := range m.updates {
-		b = t.append(b)
-		b = binary.AppendUvarint(b, uint64(max(0, t.age.Milliseconds())))
-		b = binary.AppendUvarint(b, uint64(len(t.payload)))
-		b = append(b, t.payload...)
+	for _, u := range m.updates {
+		b = u.append(b)
+		b = binary.AppendUvarint(b, uint64(max(0, u.age.Milliseconds())))
+		b = binary.AppendUvarint(b, uint64(len(u.payload)))
+		b = append(b, u.payload...)
 	}
 	return b
 }
@@ -92,19 +92,19 @@ func decodeMessage(b []byte) (m message, err error) {
 	if len(b) < 2 || b[0] != messageVersion || b[1] > 1 {
 		return m, &MessageError{Why: fmt.Sprintf("it begins with % x", b[:min(2, len(b))])}
 	}
-	r := reader{b: b[2:]}
+	r := reader{rest: b[2:]}
 	m.fullDigest = b[1] == 1
-	for n := r.length(versionBytesMin); n > 0 && !r.short; n-- {
+	for n := r.count(versionBytesMin); n > 0 && !r.truncated; n-- {
 		m.versions = append(m.versions, r.digestEntry())
 	}
-	for n := r.length(versionBytesMin + 2); n > 0 && !r.short; n-- {
-		t := update{digestEntry: r.digestEntry(), age: time.Duration(min(r.uvarint(), ageMillisMax)) * time.Millisecond}
-		if t.payload = r.take(r.length(1)); len(t.payload) > PayloadBytesMax {
-			return message{}, &MessageError{Why: fmt.Sprintf("a text has %d bytes", len(t.payload))}
+	for n := r.count(versionBytesMin + 2); n > 0 && !r.truncated; n-- {
+		u := update{digestEntry: r.digestEntry(), age: time.Duration(min(r.uvarint(), ageMillisMax)) * time.Millisecond}
+		if u.payload = r.take(r.count(1)); len(u.payload) > PayloadBytesMax {
+			return message{}, &MessageError{Why: fmt.Sprintf("a text has %d bytes", len(u.payload))}
 		}
-		m.updates = append(m.updates, t)
+		m.updates = append(m.updates, u)
 	}
-	if r.short || len(r.b) > 0 {
+	if r.truncated || len(r.rest) > 0 {
 		return message{}, &MessageError{Why: "its lengths do not match"}
 	}
 	return m, nil
@@ -115,46 +115,46 @@ const ageMillisMax = 10 * 365 * 24 * 3600 * 1000
 
 // reader consumes the bytes of a message. truncated is set once a read runs past the end.
 type reader struct {
-	b     []byte
-	short bool
+	rest      []byte
+	truncated bool
 }
 
 func (r *reader) uvarint() uint64 {
-	v, n := binary.Uvarint(r.b)
+	v, n := binary.Uvarint(r.rest)
 	if n <= 0 {
-		r.b, r.short = nil, true
+		r.rest, r.truncated = nil, true
 		return 0
 	}
-	r.b = r.b[n:]
+	r.rest = r.rest[n:]
 	return v
 }
 
 // count reads the number of elements that follow, each of which takes at least elementBytesMin
 // bytes. If that many cannot fit in the remaining bytes, it sets truncated and returns 0.
-func (r *reader) length(each int) int {
+func (r *reader) count(elementBytesMin int) int {
 	n := r.uvarint()
-	if n > uint64(len(r.b)/each) {
-		r.b, r.short = nil, true
+	if n > uint64(len(r.rest)/elementBytesMin) {
+		r.rest, r.truncated = nil, true
 		return 0
 	}
 	return int(n)
 }
 
 func (r *reader) take(n int) []byte {
-	if n > len(r.b) {
-		r.b, r.short = nil, true
+	if n > len(r.rest) {
+		r.rest, r.truncated = nil, true
 		return nil
 	}
-	taken := r.b[:n]
-	r.b = r.b[n:]
+	taken := r.rest[:n]
+	r.rest = r.rest[n:]
 	return taken
 }
 
-func (r *reader) digestEntry() (h digestEntry) {
+func (r *reader) digestEntry() (entry digestEntry) {
 	if id := r.take(8); id != nil {
-		h.id = binary.BigEndian.Uint64(id)
+		entry.id = binary.BigEndian.Uint64(id)
 	}
-	h.generation = r.uvarint()
-	h.counter = r.uvarint()
-	return h
+	entry.generation = r.uvarint()
+	entry.counter = r.uvarint()
+	return entry
 }

@@ -96,8 +96,8 @@ const recordFormat = 1
 // Limits on the number of problems and on the length of each string in a record. With them, the
 // problems always fit in a payload, even if JSON escaping takes six bytes for each byte.
 const (
-	problemsMax   = 10
-	errorBytesMax = 200
+	problemsMax    = 10
+	stringBytesMax = 200
 )
 
 // RecordError reports a record that this node cannot decode.
@@ -144,9 +144,9 @@ func (r Record) Encode() ([]byte, error) {
 // there may be some for each database and the observer acts on the other kinds.
 func selectProblems(all []Problem) []Problem {
 	var selected []Problem
-	for _, backups := range [...]bool{false, true} {
+	for _, wantBackup := range [...]bool{false, true} {
 		for _, p := range all {
-			if p.IsBackupProblem() == backups && len(selected) < problemsMax {
+			if p.IsBackupProblem() == wantBackup && len(selected) < problemsMax {
 				selected = append(selected, p)
 			}
 		}
@@ -168,10 +168,10 @@ func (d *Database) priority() (items int64) {
 
 // truncate shortens text to stringBytesMax at a rune boundary, and appends an ellipsis.
 func truncate(text string) string {
-	if len(text) <= errorBytesMax {
+	if len(text) <= stringBytesMax {
 		return text
 	}
-	end := errorBytesMax
+	end := stringBytesMax
 	for end > 0 && !utf8.RuneStart(text[end]) {
 		end--
 	}

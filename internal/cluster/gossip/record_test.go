@@ -13,11 +13,11 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 )
 
-func recordWith(databases int) gossip.Record {
-	share := 0.25
+func newRecord(databases int) gossip.Record {
+	cpuUsage := 0.25
 	r := gossip.Record{
 		Started: time.Unix(1_800_000_000, 0).UTC(), Problems: []gossip.Problem{{Kind: gossip.DiskFull, Database: "Shop", Text: "no room"}},
-		Load: gossip.Load{CPU: &share, MemoryBytes: 1 << 30, RequestsPerSecond: 12.5},
+		Load: gossip.Load{CPU: &cpuUsage, MemoryBytes: 1 << 30, RequestsPerSecond: 12.5},
 	}
 	for i := range databases {
 		r.Databases = append(r.Databases, gossip.Database{
@@ -27,13 +27,13 @@ func recordWith(databases int) gossip.Record {
 	return r
 }
 
-func TestRecord(t *testing.T) {
-	r := recordWith(3)
-	text, err := r.Encode()
+func TestRecord_RoundTrip(t *testing.T) {
+	r := newRecord(3)
+	payload, err := r.Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := gossip.DecodeRecord(text)
+	got, err := gossip.DecodeRecord(payload)
 	r.Format = got.Format
 	if diff := cmp.Diff(r, got); err != nil || diff != "" {
 		t.Errorf("DecodeRecord: error %v, record (-want +got):\n%s", err, diff)
@@ -44,14 +44,14 @@ func TestRecord(t *testing.T) {
 }
 
 // Databases that do not fit are counted, and the ones that need attention are kept.
-func TestRecord_Large(t *testing.T) {
-	r := recordWith(2000)
+func TestRecord_OmitsDatabasesThatDoNotFit(t *testing.T) {
+	r := newRecord(2000)
 	r.Databases[1998].Links[0] = gossip.Link{To: "B", Items: 500, Error: strings.Repeat("ü", 1000)}
-	text, err := r.Encode()
-	if err != nil || len(text) > gossip.PayloadBytesMax {
-		t.Fatalf("Encode() = %d bytes, %v, want at most PayloadBytesMax", len(text), err)
+	payload, err := r.Encode()
+	if err != nil || len(payload) > gossip.PayloadBytesMax {
+		t.Fatalf("Encode() = %d bytes, %v, want at most PayloadBytesMax", len(payload), err)
 	}
-	got, err := gossip.DecodeRecord(text)
+	got, err := gossip.DecodeRecord(payload)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,19 +65,19 @@ func TestRecord_Large(t *testing.T) {
 
 // Any payload either fails to decode, or can be encoded and decoded again.
 func FuzzDecodeRecord(f *testing.F) {
-	text, _ := recordWith(2).Encode()
-	f.Add(text)
-	f.Fuzz(func(t *testing.T, text []byte) {
-		r, err := gossip.DecodeRecord(text)
+	payload, _ := newRecord(2).Encode()
+	f.Add(payload)
+	f.Fuzz(func(t *testing.T, payload []byte) {
+		r, err := gossip.DecodeRecord(payload)
 		if err != nil {
 			return
 		}
-		again, err := r.Encode()
-		if err != nil || len(again) > gossip.PayloadBytesMax {
-			t.Fatalf("Encode() = %d bytes, %v, want at most PayloadBytesMax", len(again), err)
+		reencoded, err := r.Encode()
+		if err != nil || len(reencoded) > gossip.PayloadBytesMax {
+			t.Fatalf("Encode() = %d bytes, %v, want at most PayloadBytesMax", len(reencoded), err)
 		}
-		if _, err := gossip.DecodeRecord(again); err != nil {
-			t.Errorf("DecodeRecord(%s) failed after a round trip: %v", again, err)
+		if _, err := gossip.DecodeRecord(reencoded); err != nil {
+			t.Errorf("DecodeRecord(%s) failed after a round trip: %v", reencoded, err)
 		}
 	})
 }
@@ -85,10 +85,10 @@ func FuzzDecodeRecord(f *testing.F) {
 // One unreachable backup target causes a problem for every database. The observer must still learn
 // of a stalled disk.
 func TestRecord_DropsBackupProblemsFirst(t *testing.T) {
-	hangs := gossip.Problem{Kind: gossip.SlowDisk, Hangs: true}
-	r := gossip.Record{Problems: append(slices.Repeat([]gossip.Problem{{Kind: gossip.BackupKindPrefix + "Failed", Database: "shop"}}, 100), hangs)}
-	text, err := r.Encode()
-	if got := gossip.DecodeProblems(text).Problems; err != nil || !slices.Contains(got, hangs) || len(got) < 2 {
+	stalledDisk := gossip.Problem{Kind: gossip.SlowDisk, Hangs: true}
+	r := gossip.Record{Problems: append(slices.Repeat([]gossip.Problem{{Kind: gossip.BackupKindPrefix + "Failed", Database: "shop"}}, 100), stalledDisk)}
+	payload, err := r.Encode()
+	if got := gossip.DecodeProblems(payload).Problems; err != nil || !slices.Contains(got, stalledDisk) || len(got) < 2 {
 		t.Errorf("error %v, problems %+v; want the stalled disk and some backup problems", err, got)
 	}
 }

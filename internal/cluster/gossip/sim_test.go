@@ -14,49 +14,49 @@ import (
 
 // sim simulates a cluster in virtual time. Its seed determines everything that happens.
 type sim struct {
-	t        *testing.T
-	rand     *rand.Rand
-	now      time.Time
-	events   events
-	seq      int
-	nodes    []*node
-	loss     float64
-	delayMax time.Duration
-	sentMax  int // the most bytes that any node has sent in one round
+	t            *testing.T
+	rand         *rand.Rand
+	now          time.Time
+	events       eventQueue
+	seq          int
+	nodes        []*node
+	lossRate     float64
+	delayMax     time.Duration
+	sentBytesMax int // the most bytes that any node has sent in one round
 }
 
 // node is a simulated node. Its payload consists of its status, padding and a sequence number.
 type node struct {
-	id         uint64
-	table      *gossip.Table // nil while the node is down
-	clock      time.Duration
-	status     string
-	padding    int
-	partition  int       // nodes in different partitions cannot reach each other
-	members    []uint64  // the members as this node knows them
-	lastRound  time.Time // when it last started a round
-	sent       int
-	starts     int
-	published  uint64            // number of payloads published
-	latestSeen map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
+	id          uint64
+	table       *gossip.Table // nil while the node is down
+	clockOffset time.Duration
+	status      string
+	padding     int
+	partition   int       // nodes in different partitions cannot reach each other
+	members     []uint64  // the members as this node knows them
+	lastRound   time.Time // when it last started a round
+	sentBytes   int
+	starts      int
+	published   uint64            // number of payloads published
+	latestSeen  map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
 }
 
 type event struct {
 	at  time.Time
 	seq int
-	do  func()
+	run func()
 }
 
 // eventQueue is a heap of events, ordered by time and then by sequence number.
-type events []event
+type eventQueue []event
 
-func (e events) Len() int { return len(e) }
-func (e events) Less(i, j int) bool {
+func (e eventQueue) Len() int { return len(e) }
+func (e eventQueue) Less(i, j int) bool {
 	return e[i].at.Before(e[j].at) || e[i].at.Equal(e[j].at) && e[i].seq < e[j].seq
 }
-func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
-func (e *events) Push(x any)   { *e = append(*e, x.(event)) }
-func (e *events) Pop() any {
+func (e eventQueue) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
+func (e *eventQueue) Push(x any)   { *e = append(*e, x.(event)) }
+func (e *eventQueue) Pop() any {
 	last := (*e)[len(*e)-1]
 	*e = (*e)[:len(*e)-1]
 	return last
@@ -65,64 +65,64 @@ func (e *events) Pop() any {
 const round = time.Second
 
 // newSim starts count nodes, whose payloads have paddingBytes bytes of padding.
-func newSim(t *testing.T, seed uint64, count, fill int) *sim {
+func newSim(t *testing.T, seed uint64, count, paddingBytes int) *sim {
 	t.Helper()
-	s := &sim{t: t, rand: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_800_000_000, 0), loss: 0.1, delayMax: 300 * time.Millisecond}
+	s := &sim{t: t, rand: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_800_000_000, 0), lossRate: 0.1, delayMax: 300 * time.Millisecond}
 	var members []uint64
 	for range count {
 		members = append(members, s.rand.Uint64())
 	}
 	for _, id := range members {
-		n := &node{id: id, members: members, status: "first", padding: fill}
+		n := &node{id: id, members: members, status: "first", padding: paddingBytes}
 		s.nodes = append(s.nodes, n)
 		s.start(n)
 	}
 	return s
 }
 
-func (s *sim) after(d time.Duration, do func()) {
+func (s *sim) schedule(d time.Duration, run func()) {
 	s.seq++
-	heap.Push(&s.events, event{s.now.Add(d), s.seq, do})
+	heap.Push(&s.events, event{s.now.Add(d), s.seq, run})
 }
 
 // start starts a node, which then runs one round per second.
 func (s *sim) start(n *node) {
 	n.starts++
-	n.table = gossip.New(n.id, s.now.Add(n.clock), rand.New(rand.NewPCG(s.rand.Uint64(), 0)))
-	s.after(time.Duration(s.rand.Int64N(int64(round))), func() { s.runRound(n, n.starts) })
+	n.table = gossip.New(n.id, s.now.Add(n.clockOffset), rand.New(rand.NewPCG(s.rand.Uint64(), 0)))
+	s.schedule(time.Duration(s.rand.Int64N(int64(round))), func() { s.runRound(n, n.starts) })
 }
 
-func (s *sim) runRound(n *node, start int) {
-	if n.table == nil || n.starts != start {
+func (s *sim) runRound(n *node, incarnation int) {
+	if n.table == nil || n.starts != incarnation {
 		return
 	}
-	n.sent, n.lastRound = 0, s.now
+	n.sentBytes, n.lastRound = 0, s.now
 	n.published++
-	text := binary.BigEndian.AppendUint64(append([]byte(n.status), make([]byte, n.padding)...), n.published)
-	for _, m := range n.table.Round(s.now.Add(n.clock), text, n.members) {
+	payload := binary.BigEndian.AppendUint64(append([]byte(n.status), make([]byte, n.padding)...), n.published)
+	for _, m := range n.table.Round(s.now.Add(n.clockOffset), payload, n.members) {
 		s.post(n, m.To, m.Data)
 	}
-	s.after(round, func() { s.runRound(n, start) })
+	s.schedule(round, func() { s.runRound(n, incarnation) })
 }
 
 func (s *sim) post(from *node, to uint64, data []byte) {
-	from.sent += len(data)
-	s.sentMax = max(s.sentMax, from.sent)
+	from.sentBytes += len(data)
+	s.sentBytesMax = max(s.sentBytesMax, from.sentBytes)
 	for _, n := range s.nodes {
-		if n.id != to || s.rand.Float64() < s.loss {
+		if n.id != to || s.rand.Float64() < s.lossRate {
 			continue
 		}
-		s.after(time.Duration(s.rand.Int64N(int64(s.delayMax))), func() {
+		s.schedule(time.Duration(s.rand.Int64N(int64(s.delayMax))), func() {
 			if n.table == nil || n.partition != from.partition {
 				return
 			}
-			answer, err := n.table.Receive(s.now.Add(n.clock), data)
+			response, err := n.table.Receive(s.now.Add(n.clockOffset), data)
 			if err != nil {
 				s.t.Fatal(err)
 			}
 			n.checkOrder(s.t)
-			if answer != nil {
-				s.post(n, from.id, answer)
+			if response != nil {
+				s.post(n, from.id, response)
 			}
 		})
 	}
@@ -134,12 +134,12 @@ func (n *node) checkOrder(t *testing.T) {
 	if n.latestSeen == nil {
 		return
 	}
-	for _, k := range n.table.Statuses() {
-		seq := binary.BigEndian.Uint64(k.Payload[len(k.Payload)-8:])
-		if seq < n.latestSeen[k.ID] {
-			t.Errorf("a node had payload %d of a peer, and now has the older payload %d", n.latestSeen[k.ID], seq)
+	for _, status := range n.table.Statuses() {
+		seq := binary.BigEndian.Uint64(status.Payload[len(status.Payload)-8:])
+		if seq < n.latestSeen[status.ID] {
+			t.Errorf("a node had payload %d of a peer, and now has the older payload %d", n.latestSeen[status.ID], seq)
 		}
-		n.latestSeen[k.ID] = seq
+		n.latestSeen[status.ID] = seq
 	}
 }
 
@@ -152,7 +152,7 @@ func (s *sim) run(d time.Duration) {
 		}
 		e := heap.Pop(&s.events).(event)
 		s.now = e.at
-		e.do()
+		e.run()
 	}
 }
 
@@ -200,15 +200,15 @@ func (s *sim) divergence() string {
 // remove removes a node. The other nodes learn of the removal at different times, as they would
 // from the log.
 func (s *sim) remove(i int) {
-	gone := s.nodes[i]
-	gone.table = nil
+	removed := s.nodes[i]
+	removed.table = nil
 	s.nodes = append(s.nodes[:i:i], s.nodes[i+1:]...)
 	var members []uint64
 	for _, n := range s.nodes {
 		members = append(members, n.id)
 	}
 	for _, n := range s.nodes {
-		s.after(time.Duration(s.rand.Int64N(int64(5*round))), func() {
+		s.schedule(time.Duration(s.rand.Int64N(int64(5*round))), func() {
 			if len(members) < len(n.members) { // a later removal may have been applied already
 				n.members = members
 			}
@@ -216,7 +216,7 @@ func (s *sim) remove(i int) {
 	}
 }
 
-func forSeeds(t *testing.T, scenario func(t *testing.T, seed uint64)) {
+func runWithSeeds(t *testing.T, scenario func(t *testing.T, seed uint64)) {
 	t.Helper()
 	seeds := uint64(4)
 	if testing.Short() {
@@ -229,18 +229,18 @@ func forSeeds(t *testing.T, scenario func(t *testing.T, seed uint64)) {
 
 // A status reaches 100 nodes within 12 rounds, although every tenth message is lost. Crashes,
 // restarts and partitions delay it only while they last.
-func TestTable_HundredNodes(t *testing.T) {
+func TestTable_HundredNodesConverge(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
 	t.Parallel()
-	forSeeds(t, func(t *testing.T, seed uint64) {
+	runWithSeeds(t, func(t *testing.T, seed uint64) {
 		t.Helper()
-		const within = 12
+		const roundsMax = 12
 		s := newSim(t, seed, 100, 500)
 		s.nodes[0].latestSeen = map[uint64]uint64{}
-		t.Log("converged after", s.roundsUntil(within, s.divergence), "rounds")
+		t.Log("converged after", s.roundsUntil(roundsMax, s.divergence), "rounds")
 		s.nodes[7].status = "changed"
-		t.Log("a change reached all nodes after", s.roundsUntil(within, s.divergence), "rounds")
+		t.Log("a change reached all nodes after", s.roundsUntil(roundsMax, s.divergence), "rounds")
 
 		// Some nodes crash. One restarts with its clock set back by an hour, and its status still
 		// spreads.
@@ -248,11 +248,11 @@ func TestTable_HundredNodes(t *testing.T) {
 			n.table = nil
 		}
 		s.run(20 * round)
-		late := s.nodes[10]
-		late.clock, late.status, s.nodes[11].status = -time.Hour, "back", "back"
-		s.start(late)
+		skewed := s.nodes[10]
+		skewed.clockOffset, skewed.status, s.nodes[11].status = -time.Hour, "back", "back"
+		s.start(skewed)
 		s.start(s.nodes[11])
-		s.roundsUntil(within, s.divergence)
+		s.roundsUntil(roundsMax, s.divergence)
 		s.checkAges()
 
 		// The two halves of a partition keep gossiping, and converge soon after it heals.
@@ -263,19 +263,19 @@ func TestTable_HundredNodes(t *testing.T) {
 				n.status = "first"
 			}
 		}
-		s.run(within * round)
+		s.run(roundsMax * round)
 		for _, n := range s.nodes {
 			n.partition = 0
 		}
-		t.Log("healed after", s.roundsUntil(within, s.divergence), "rounds")
+		t.Log("healed after", s.roundsUntil(roundsMax, s.divergence), "rounds")
 
 		s.remove(30)
 		s.remove(12) // a node that is down
-		s.run(within * round)
+		s.run(roundsMax * round)
 		s.roundsUntil(1, s.divergence)
-		t.Log("at most", s.sentMax, "bytes sent in a round")
-		if s.sentMax > gossip.RoundBytesMax {
-			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.sentMax)
+		t.Log("at most", s.sentBytesMax, "bytes sent in a round")
+		if s.sentBytesMax > gossip.RoundBytesMax {
+			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.sentBytesMax)
 		}
 	})
 }
@@ -288,8 +288,8 @@ func (s *sim) checkAges() {
 			continue
 		}
 		publishedAt := map[uint64]time.Time{}
-		for _, k := range n.table.Statuses() {
-			publishedAt[k.ID] = k.At.Add(-n.clock)
+		for _, status := range n.table.Statuses() {
+			publishedAt[status.ID] = status.At.Add(-n.clockOffset)
 		}
 		for i, other := range s.nodes {
 			if off := publishedAt[other.id].Sub(other.lastRound); off > 4*round || off < -12*round || other.table == nil && off < -2*round {
@@ -301,9 +301,9 @@ func (s *sim) checkAges() {
 }
 
 // If the statuses do not fit in the budget, all of them still spread, only more slowly.
-func TestTable_LargePayloads(t *testing.T) {
+func TestTable_SpreadsPayloadsBeyondBudget(t *testing.T) {
 	t.Parallel()
-	forSeeds(t, func(t *testing.T, seed uint64) {
+	runWithSeeds(t, func(t *testing.T, seed uint64) {
 		t.Helper()
 		s := newSim(t, seed, 60, gossip.PayloadBytesMax-20)
 		s.run(80 * round)
@@ -313,16 +313,16 @@ func TestTable_LargePayloads(t *testing.T) {
 			if len(known) != len(s.nodes) {
 				t.Fatalf("a node has %d statuses, want %d", len(known), len(s.nodes))
 			}
-			for _, k := range known {
-				oldest = max(oldest, s.now.Sub(k.At))
+			for _, status := range known {
+				oldest = max(oldest, s.now.Sub(status.At))
 			}
 		}
-		t.Log("the oldest status is", oldest, "old; at most", s.sentMax, "bytes sent in a round")
+		t.Log("the oldest status is", oldest, "old; at most", s.sentBytesMax, "bytes sent in a round")
 		if oldest > 40*round {
 			t.Errorf("the oldest status is %v old, want at most 40 rounds", oldest)
 		}
-		if s.sentMax > gossip.RoundBytesMax {
-			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.sentMax)
+		if s.sentBytesMax > gossip.RoundBytesMax {
+			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.sentBytesMax)
 		}
 	})
 }

@@ -14,11 +14,11 @@ import (
 
 // Table holds one node's copy of the statuses of all nodes. It is not safe for concurrent use.
 type Table struct {
-	self    uint64
-	rand    *rand.Rand
-	members []uint64
-	known   map[uint64]*entry
-	budget  int // bytes that may still be sent before the next round
+	self     uint64
+	rand     *rand.Rand
+	members  []uint64
+	statuses map[uint64]*entry
+	budget   int // bytes that may still be sent before the next round
 }
 
 // entry is the latest known status of a node.
@@ -45,8 +45,8 @@ type NodeStatus struct {
 // New returns the table for the node with the Raft ID self. The node's start time becomes its
 // generation. The table owns r.
 func New(self uint64, started time.Time, r *rand.Rand) *Table {
-	t := &Table{self: self, rand: r, known: map[uint64]*entry{}}
-	t.known[self] = &entry{version: version{generation: uint64(max(0, started.UnixMilli()))}}
+	t := &Table{self: self, rand: r, statuses: map[uint64]*entry{}}
+	t.statuses[self] = &entry{version: version{generation: uint64(max(0, started.UnixMilli()))}}
 	return t
 }
 
@@ -60,12 +60,12 @@ func (t *Table) Self() uint64 { return t.self }
 func (t *Table) Round(now time.Time, payload []byte, members []uint64) []Message {
 	invariant.Assert(len(payload) <= PayloadBytesMax, "gossip payload of %d bytes is too large", len(payload))
 	t.members = slices.Clone(members)
-	for id := range t.known {
+	for id := range t.statuses {
 		if id != t.self && !slices.Contains(members, id) && !mutation.Is(mutation.KeepRemoved) {
-			delete(t.known, id)
+			delete(t.statuses, id)
 		}
 	}
-	own := t.known[t.self]
+	own := t.statuses[t.self]
 	own.counter++
 	own.at, own.payload = now, payload
 	t.budget = RoundBytesMax
@@ -74,30 +74,30 @@ func (t *Table) Round(now time.Time, payload []byte, members []uint64) []Message
 		return nil // this node is not a member yet, or was removed
 	}
 	digest := (&message{fullDigest: true, versions: t.digest()}).encode()
-	var list []Message
+	var messages []Message
 	for i := range min(fanout, len(others)) {
 		j := i + t.rand.IntN(len(others)-i)
 		others[i], others[j] = others[j], others[i]
-		if data := t.spend(digest); data != nil {
-			list = append(list, Message{To: others[i], Data: data})
+		if data := t.chargeBudget(digest); data != nil {
+			messages = append(messages, Message{To: others[i], Data: data})
 		}
 	}
-	return list
+	return messages
 }
 
 // digest returns the versions of all known statuses. It sorts them by ID, so that the table's
 // behavior depends only on its random source and not on map order.
 func (t *Table) digest() []digestEntry {
-	list := make([]digestEntry, 0, len(t.known))
-	for id, e := range t.known {
+	list := make([]digestEntry, 0, len(t.statuses))
+	for id, e := range t.statuses {
 		list = append(list, digestEntry{id, e.version})
 	}
 	slices.SortFunc(list, func(a, b digestEntry) int { return cmp.Compare(a.id, b.id) })
 	return list
 }
 
-// spend charges data to the round's budget and returns it. It returns nil if data does not fit.
-func (t *Table) spend(data []byte) []byte {
+// chargeBudget charges data to the round's budget and returns it. It returns nil if data does not fit.
+func (t *Table) chargeBudget(data []byte) []byte {
 	if len(data) > t.budget {
 		return nil
 	}
@@ -108,40 +108,40 @@ func (t *Table) spend(data []byte) []byte {
 // Receive processes a message from another node, and returns the response to post to that node, or
 // nil if there is none. The error is a *MessageError.
 func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error) {
-	m, err := decodeMessage(data)
+	request, err := decodeMessage(data)
 	if err != nil {
 		return nil, err
 	}
-	for _, u := range m.updates {
+	for _, u := range request.updates {
 		t.merge(now, u)
 	}
 	var reply message
 	var newer []delta
-	for _, theirs := range m.versions {
-		ours := t.known[theirs.id]
-		if theirs.id == t.self {
-			t.advanceGeneration(theirs.version)
+	for _, remote := range request.versions {
+		local := t.statuses[remote.id]
+		if remote.id == t.self {
+			t.advanceGeneration(remote.version)
 		}
 		switch {
-		case ours == nil:
-			ours = &entry{}
+		case local == nil:
+			local = &entry{}
 			fallthrough
-		case theirs.isNewerThan(ours.version):
-			if m.fullDigest && theirs.id != t.self && slices.Contains(t.members, theirs.id) {
-				reply.versions = append(reply.versions, digestEntry{theirs.id, ours.version})
+		case remote.isNewerThan(local.version):
+			if request.fullDigest && remote.id != t.self && slices.Contains(t.members, remote.id) {
+				reply.versions = append(reply.versions, digestEntry{remote.id, local.version})
 			}
-		case ours.isNewerThan(theirs.version):
-			newer = append(newer, delta{theirs.id, ours, gap(ours.version, theirs.version)})
+		case local.isNewerThan(remote.version):
+			newer = append(newer, delta{remote.id, local, versionGap(local.version, remote.version)})
 		}
 	}
-	if m.fullDigest {
-		newer = append(newer, t.missingIn(m.versions)...)
+	if request.fullDigest {
+		newer = append(newer, t.missingFromDigest(request.versions)...)
 	}
-	reply.updates = t.pick(now, newer)
+	reply.updates = t.selectUpdates(now, newer)
 	if len(reply.versions)+len(reply.updates) == 0 {
 		return nil, nil
 	}
-	return t.spend(reply.encode()), nil
+	return t.chargeBudget(reply.encode()), nil
 }
 
 // merge stores u if it is newer than the known status of its node.
@@ -150,7 +150,7 @@ func (t *Table) merge(now time.Time, u update) {
 		t.advanceGeneration(u.version)
 		return
 	}
-	e := t.known[u.id]
+	e := t.statuses[u.id]
 	switch {
 	case !slices.Contains(t.members, u.id): // the node was removed, or this node has not applied its addition yet
 		return
@@ -161,13 +161,13 @@ func (t *Table) merge(now time.Time, u update) {
 	if mutation.Is(mutation.ForgetAge) {
 		age = 0
 	}
-	t.known[u.id] = &entry{version: u.version, at: now.Add(-age), payload: bytes.Clone(u.payload)}
+	t.statuses[u.id] = &entry{version: u.version, at: now.Add(-age), payload: bytes.Clone(u.payload)}
 }
 
 // advanceGeneration moves this node to a generation after v, if peers have seen a newer version
 // than its own. That happens when its clock was set back between two starts.
 func (t *Table) advanceGeneration(v version) {
-	if own := t.known[t.self]; v.isNewerThan(own.version) && !mutation.Is(mutation.KeepLife) {
+	if own := t.statuses[t.self]; v.isNewerThan(own.version) && !mutation.Is(mutation.IgnoreRestartedNode) {
 		own.version = version{generation: v.generation + 1}
 	}
 }
@@ -181,36 +181,36 @@ type delta struct {
 
 // versionGap returns how many versions remote is behind local. A different generation counts as the
 // largest possible gap.
-func gap(ours, theirs version) uint64 {
-	if ours.generation != theirs.generation {
+func versionGap(local, remote version) uint64 {
+	if local.generation != remote.generation {
 		return math.MaxUint64
 	}
-	return ours.counter - theirs.counter
+	return local.counter - remote.counter
 }
 
-// missingIn returns the known statuses that are absent from a peer's digest. versions should be
+// missingFromDigest returns the known statuses that are absent from a peer's digest. versions should be
 // sorted by ID; if it is not, the only cost is that some statuses are sent needlessly.
-func (t *Table) missingIn(versions []digestEntry) (list []delta) {
-	for _, ours := range t.digest() {
-		if _, ok := slices.BinarySearchFunc(versions, ours.id, func(h digestEntry, id uint64) int { return cmp.Compare(h.id, id) }); !ok {
-			list = append(list, delta{ours.id, t.known[ours.id], math.MaxUint64})
+func (t *Table) missingFromDigest(versions []digestEntry) (list []delta) {
+	for _, local := range t.digest() {
+		if _, ok := slices.BinarySearchFunc(versions, local.id, func(d digestEntry, id uint64) int { return cmp.Compare(d.id, id) }); !ok {
+			list = append(list, delta{local.id, t.statuses[local.id], math.MaxUint64})
 		}
 	}
 	return list
 }
 
-// pick returns as many updates as fit in a message, starting with the ones on which the peer is
+// selectUpdates returns as many updates as fit in a message, starting with the ones on which the peer is
 // furthest behind.
-func (t *Table) pick(now time.Time, newer []delta) (list []update) {
+func (t *Table) selectUpdates(now time.Time, newer []delta) (list []update) {
 	if !mutation.Is(mutation.SendInOrder) {
-		slices.SortStableFunc(newer, func(a, b delta) int { return cmp.Compare(b.gap, a.gap) })
+		slices.SortStableFunc(newer, func(a, d delta) int { return cmp.Compare(d.gap, a.gap) })
 	}
 	budget := min(messageBytesMax, t.budget/2) // leave half of the budget for digests and for other peers
-	for _, b := range newer {
-		if budget -= len(b.payload); budget < 0 {
+	for _, d := range newer {
+		if budget -= len(d.payload); budget < 0 {
 			break
 		}
-		list = append(list, update{digestEntry: digestEntry{b.id, b.version}, age: now.Sub(b.at), payload: b.payload})
+		list = append(list, update{digestEntry: digestEntry{d.id, d.version}, age: now.Sub(d.at), payload: d.payload})
 	}
 	return list
 }
@@ -218,10 +218,10 @@ func (t *Table) pick(now time.Time, newer []delta) (list []update) {
 // Statuses returns the latest status of each node, sorted by ID. Nodes that have published none yet
 // are omitted.
 func (t *Table) Statuses() []NodeStatus {
-	list := make([]NodeStatus, 0, len(t.known))
-	for _, h := range t.digest() {
-		if e := t.known[h.id]; e.payload != nil {
-			list = append(list, NodeStatus{ID: h.id, Generation: e.generation, At: e.at, Payload: e.payload})
+	list := make([]NodeStatus, 0, len(t.statuses))
+	for _, d := range t.digest() {
+		if e := t.statuses[d.id]; e.payload != nil {
+			list = append(list, NodeStatus{ID: d.id, Generation: e.generation, At: e.at, Payload: e.payload})
 		}
 	}
 	return list

@@ -16,17 +16,17 @@ func Decide(v View, o Options) (changes []state.Change) {
 	if v.State.ObserverSuspended() {
 		return nil
 	}
-	load := map[string]int{}
+	replicaCounts := map[string]int{}
 	for d := range v.State.Databases() {
 		for _, tag := range d.Topology.Nodes() {
-			load[tag]++
+			replicaCounts[tag]++
 		}
 	}
 	for d := range v.State.Databases() {
 		if d.Disabled {
 			continue // its replicas are closed, so their health is unknown
 		}
-		g := group{View: v, o: o, d: d, t: &d.Topology, load: load}
+		g := group{View: v, options: o, db: d, topology: &d.Topology, replicaCounts: replicaCounts}
 		if c := g.decide(); c != nil {
 			c.Database, c.Stamp = d.Name, d.Topology.Stamp.Index
 			if changes = append(changes, *c); len(changes) == state.ChangesMax {
@@ -40,17 +40,17 @@ func Decide(v View, o Options) (changes []state.Change) {
 // group is the leader's view of one database group.
 type group struct {
 	View
-	o    Options
-	d    *state.Database
-	t    *state.Topology
-	load map[string]int // replicas per node, including the ones that this call of Decide has added
+	options       Options
+	db            *state.Database
+	topology      *state.Topology
+	replicaCounts map[string]int // replicas per node, including the ones that this call of Decide has added
 }
 
 // decide tries the rules in order, and returns the change of the first one that applies. Until a
 // new leader has stabilized, it applies only the rules that rely on reports of healthy nodes.
 func (g *group) decide() *state.Change {
 	rules := []func() *state.Change{g.finishReplacement, g.promote}
-	if g.LeaderFor >= g.o.Stabilization {
+	if g.LeaderFor >= g.options.Stabilization {
 		rules = append(rules, g.rescue, g.demote, g.rotate, g.replace)
 	}
 	for _, rule := range rules {
@@ -65,17 +65,17 @@ func (g *group) decide() *state.Change {
 // replacement pairs a lost replica with a new one, and the first of the two to become a member
 // stays. If an operator has promoted both, the older replica stays.
 func (g *group) finishReplacement() *state.Change {
-	for _, tag := range g.t.Members {
-		counterpart := g.t.Counterpart(tag)
+	for _, tag := range g.topology.Members {
+		counterpart := g.topology.Counterpart(tag)
 		if counterpart == "" || !g.isHealthy(tag) ||
-			slices.Contains(g.t.Members, counterpart) && g.t.Replacements[tag] == counterpart && g.isHealthy(counterpart) {
+			slices.Contains(g.topology.Members, counterpart) && g.topology.Replacements[tag] == counterpart && g.isHealthy(counterpart) {
 			continue
 		}
 		reason := fmt.Sprintf("node %s has replaced it", tag)
-		if g.t.Replacements[counterpart] == tag {
+		if g.topology.Replacements[counterpart] == tag {
 			reason = fmt.Sprintf("node %s is a member again, and needs no replacement", tag)
 		}
-		return &state.Change{Action: state.ActionRemove, Node: counterpart, Hard: g.o.HardDelete, Reason: reason}
+		return &state.Change{Action: state.ActionRemove, Node: counterpart, Hard: g.options.HardDelete, Reason: reason}
 	}
 	return nil
 }
@@ -83,12 +83,12 @@ func (g *group) finishReplacement() *state.Change {
 // promote promotes a replica whose data and indexes are up to date. Rehabs come first, so they win
 // a tie with their replacements.
 func (g *group) promote() *state.Change {
-	for _, tag := range slices.Concat(g.t.Rehabs, g.t.Promotables) {
+	for _, tag := range slices.Concat(g.topology.Rehabs, g.topology.Promotables) {
 		report := g.Nodes[tag].Report
 		if report == nil || !g.isHealthy(tag) {
 			continue
 		}
-		if status, _ := StatusOf(g.d, tag, report); status == state.StatusOK {
+		if status, _ := ReplicaStatus(g.db, tag, report); status == state.StatusOK {
 			return &state.Change{Action: state.ActionPromote, Node: tag, Reason: "its data and indexes are up to date"}
 		}
 	}
@@ -98,13 +98,13 @@ func (g *group) promote() *state.Change {
 // rescue promotes a rehab when all members have failed, because stale data serves clients better
 // than none. It prefers the most recently demoted rehab, which lacks the fewest writes.
 func (g *group) rescue() *state.Change {
-	for _, tag := range g.t.Members {
-		if _, ok := g.failure(tag, g.o.RotateAfter); !ok {
+	for _, tag := range g.topology.Members {
+		if _, ok := g.failure(tag, g.options.RotateAfter); !ok {
 			return nil
 		}
 	}
-	for _, tag := range slices.Backward(g.t.Rehabs) {
-		if _, open := g.Nodes[tag].replica(g.d.Name); open && g.isHealthy(tag) {
+	for _, tag := range slices.Backward(g.topology.Rehabs) {
+		if _, isOpen := g.Nodes[tag].replica(g.db.Name); isOpen && g.isHealthy(tag) {
 			return &state.Change{
 				Action: state.ActionPromote, Node: tag,
 				Reason: "no member is available, and this rehab responds; it may lack recent writes",
@@ -117,15 +117,15 @@ func (g *group) rescue() *state.Change {
 // demote moves a member that has failed or lags to rehab, provided that another member is healthy.
 // If two members lag behind each other, the preferred one stays.
 func (g *group) demote() *state.Change {
-	for _, tag := range slices.Backward(g.t.Members) {
-		if !slices.ContainsFunc(g.t.Members, func(other string) bool { return other != tag && g.isHealthy(other) }) {
+	for _, tag := range slices.Backward(g.topology.Members) {
+		if !slices.ContainsFunc(g.topology.Members, func(other string) bool { return other != tag && g.isHealthy(other) }) {
 			continue
 		}
-		if f, ok := g.failure(tag, g.o.RehabAfter); ok {
+		if f, ok := g.failure(tag, g.options.RehabAfter); ok {
 			return &state.Change{Action: state.ActionRehab, Node: tag, Status: f.Status, Reason: "it " + f.Reason}
 		}
 		if from, missing := g.lag(tag); missing > 0 {
-			reason := fmt.Sprintf("it is %d changes behind node %s, and the limit is %d", missing, from, g.o.DistanceMax)
+			reason := fmt.Sprintf("it is %d changes behind node %s, and the limit is %d", missing, from, g.options.DistanceMax)
 			return &state.Change{Action: state.ActionRehab, Node: tag, Status: state.StatusDataBehind, Reason: reason}
 		}
 	}
@@ -135,11 +135,11 @@ func (g *group) demote() *state.Change {
 // rotate moves a failed preferred member to the end of the list, so that clients do not try it
 // first.
 func (g *group) rotate() *state.Change {
-	if len(g.t.Order) > 0 || !slices.ContainsFunc(g.t.Members, g.isHealthy) {
+	if len(g.topology.Order) > 0 || !slices.ContainsFunc(g.topology.Members, g.isHealthy) {
 		return nil
 	}
-	if f, ok := g.failure(g.t.Members[0], g.o.RotateAfter); ok {
-		return &state.Change{Action: state.ActionRotate, Node: g.t.Members[0], Reason: "it " + f.Reason}
+	if f, ok := g.failure(g.topology.Members[0], g.options.RotateAfter); ok {
+		return &state.Change{Action: state.ActionRotate, Node: g.topology.Members[0], Reason: "it " + f.Reason}
 	}
 	return nil
 }
@@ -147,24 +147,24 @@ func (g *group) rotate() *state.Change {
 // replace adds a replica on another node in place of a lost replica. If the replacement is lost
 // too, it is removed so that another replacement can be added.
 func (g *group) replace() *state.Change {
-	if !g.t.Dynamic || !slices.ContainsFunc(g.t.Members, g.isHealthy) {
+	if !g.topology.Dynamic || !slices.ContainsFunc(g.topology.Members, g.isHealthy) {
 		return nil
 	}
-	for _, tag := range slices.Concat(g.t.Rehabs, g.t.Promotables) {
-		f, lost := g.failure(tag, g.o.ReplaceAfter)
+	for _, tag := range slices.Concat(g.topology.Rehabs, g.topology.Promotables) {
+		f, lost := g.failure(tag, g.options.ReplaceAfter)
 		if !lost {
 			continue
 		}
 		switch spare := g.spareNode(); {
 		case spare == "":
 			return nil
-		case g.t.Replacements[tag] != "":
+		case g.topology.Replacements[tag] != "":
 			return &state.Change{
-				Action: state.ActionRemove, Node: tag, Hard: g.o.HardDelete,
-				Reason: fmt.Sprintf("it was to replace node %s, and %s", g.t.Counterpart(tag), f.Reason),
+				Action: state.ActionRemove, Node: tag, Hard: g.options.HardDelete,
+				Reason: fmt.Sprintf("it was to replace node %s, and %s", g.topology.Counterpart(tag), f.Reason),
 			}
-		case g.t.Counterpart(tag) == "":
-			g.load[spare]++
+		case g.topology.Counterpart(tag) == "":
+			g.replicaCounts[spare]++
 			return &state.Change{
 				Action: state.ActionReplace, Node: spare, Other: tag, Reason: fmt.Sprintf("it replaces node %s, which %s", tag, f.Reason),
 			}
@@ -177,12 +177,12 @@ func (g *group) replace() *state.Change {
 // the database, or "" if there is none.
 func (g *group) spareNode() (tag string) {
 	for _, n := range g.State.Nodes {
-		_, leaves := g.t.LeavingReplica(n.Tag)
+		_, isLeaving := g.topology.LeavingReplica(n.Tag)
 		report := g.Nodes[n.Tag].Report
 		switch {
-		case leaves || g.t.Has(n.Tag) || n.Draining || !g.isHealthy(n.Tag) || report == nil:
+		case isLeaving || g.topology.Has(n.Tag) || n.Draining || !g.isHealthy(n.Tag) || report == nil:
 		case slices.ContainsFunc(report.Problems, func(p gossip.Problem) bool { return p.Kind == gossip.DiskFull }):
-		case tag == "" || g.load[n.Tag] < g.load[tag]:
+		case tag == "" || g.replicaCounts[n.Tag] < g.replicaCounts[tag]:
 			tag = n.Tag
 		}
 	}
@@ -192,7 +192,7 @@ func (g *group) spareNode() (tag string) {
 // isHealthy reports whether no problem is known with the replica on a node.
 func (g *group) isHealthy(tag string) bool {
 	sample, known := g.Nodes[tag]
-	_, failed := sample.failedSince(g.d.Name)
+	_, failed := sample.failedSince(g.db.Name)
 	return known && sample.AwaySince.IsZero() && !sample.Silent && !failed
 }
 
@@ -207,11 +207,11 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 			Status: state.StatusNotResponding, Reason: fmt.Sprintf("has not responded for %v", roundToSeconds(elapsed)),
 		}, true
 	}
-	since, failed := sample.failedSince(g.d.Name)
+	since, failed := sample.failedSince(g.db.Name)
 	if !failed || sample.Report == nil || g.Now.Sub(since) < atLeast {
 		return f, false
 	}
-	_, problem := StatusOf(g.d, tag, sample.Report)
+	_, problem := ReplicaStatus(g.db, tag, sample.Report)
 	return state.Demotion{
 		Status: state.StatusFaulted,
 		Reason: fmt.Sprintf("has accepted no writes for %v (%s)", roundToSeconds(g.Now.Sub(since)), strings.TrimSuffix(problem, ".")),
@@ -223,35 +223,35 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 // link that is down counts only if all links to the member are down, because changes also travel
 // through the other members. Reports from before the last change of the group do not count.
 func (g *group) lag(tag string) (from string, missing int64) {
-	if !g.isHealthy(tag) || g.Now.Sub(g.Changed[g.d.ID]) < max(g.o.Stabilization, g.o.ReportAgeMax()) {
+	if !g.isHealthy(tag) || g.Now.Sub(g.Changed[g.db.ID]) < max(g.options.Stabilization, g.options.ReportAgeMax()) {
 		return "", 0
 	}
-	var reached bool
-	var cutFrom string
-	var cutMissing int64
-	for _, other := range g.t.Members {
+	var hasLinkUp bool
+	var downFrom string
+	var downMissing int64
+	for _, other := range g.topology.Members {
 		l, ok := g.link(other, tag)
 		if !ok {
 			continue
 		}
-		reached = reached || !l.IsDown
+		hasLinkUp = hasLinkUp || !l.IsDown
 		switch {
 		case !g.isBehind(l) || g.hasRelay(other, tag):
 		case !l.IsDown:
 			return other, l.Items
-		case l.Items > cutMissing:
-			cutFrom, cutMissing = other, l.Items
+		case l.Items > downMissing:
+			downFrom, downMissing = other, l.Items
 		}
 	}
-	if reached {
+	if hasLinkUp {
 		return "", 0
 	}
-	return cutFrom, cutMissing
+	return downFrom, downMissing
 }
 
 // link returns what a healthy replica reports of its link to another one.
 func (g *group) link(from, to string) (l gossip.Link, ok bool) {
-	replica, _ := g.Nodes[from].replica(g.d.Name)
+	replica, _ := g.Nodes[from].replica(g.db.Name)
 	i := slices.IndexFunc(replica.Links, func(l gossip.Link) bool { return l.To == to })
 	if i < 0 || !g.isHealthy(from) {
 		return l, false
@@ -261,14 +261,14 @@ func (g *group) link(from, to string) (l gossip.Link, ok bool) {
 
 // isBehind reports whether a link has had too large a backlog for too long.
 func (g *group) isBehind(l gossip.Link) bool {
-	return l.Items > g.o.DistanceMax && l.Lag >= max(g.o.Stabilization, reportAgeMin)
+	return l.Items > g.options.DistanceMax && l.Lag >= max(g.options.Stabilization, reportAgeMin)
 }
 
 // hasRelay reports whether the changes of member from reach member to without delay through a third
 // member. The backlog of a slow direct link then does not mean that the receiver lacks those
 // changes.
 func (g *group) hasRelay(from, to string) bool {
-	return slices.ContainsFunc(g.t.Members, func(via string) bool {
+	return slices.ContainsFunc(g.topology.Members, func(via string) bool {
 		first, ok := g.link(from, via)
 		if !ok || first.IsDown || g.isBehind(first) {
 			return false

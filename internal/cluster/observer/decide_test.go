@@ -20,13 +20,13 @@ var defaults = observer.Options{
 	RotateAfter: 5 * time.Second, RehabAfter: time.Minute, ReplaceAfter: 15 * time.Minute, DistanceMax: 10_000, HardDelete: true,
 }
 
-const id = "kR0AAAAAAAAAAAAAAAAAAA"
+const databaseID = "kR0AAAAAAAAAAAAAAAAAAA"
 
 // testCluster simulates a cluster with one database. The leader is not one of its nodes. Time
 // advances in steps.
 type testCluster struct {
 	t           *testing.T
-	o           observer.Options
+	options     observer.Options
 	state       *state.State
 	now         time.Time
 	detector    *observer.FailureDetector
@@ -50,20 +50,22 @@ func newTestCluster(t *testing.T, o observer.Options, tags, members string, dyna
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &testCluster{t: t, o: o, state: s, now: time.Unix(1e9, 0).UTC(), nodes: map[string]*node{"A": {}}, lastContact: map[uint64]time.Time{}}
-	w.apply(state.RaiseVersion{To: state.ObserverVersion})
+	c := &testCluster{t: t, options: o, state: s, now: time.Unix(1e9, 0).UTC(), nodes: map[string]*node{"A": {}}, lastContact: map[uint64]time.Time{}}
+	c.apply(state.RaiseVersion{To: state.ObserverVersion})
 	for _, tag := range strings.Split(tags, "")[1:] {
-		w.apply(state.AddNode{Tag: tag, RaftID: 100 + state.RaftID(tag), Instance: tag, Address: tag + ":1", URL: "http://" + tag})
-		w.nodes[tag] = &node{}
+		c.apply(state.AddNode{Tag: tag, RaftID: 100 + state.RaftID(tag), Instance: tag, Address: tag + ":1", URL: "http://" + tag})
+		c.nodes[tag] = &node{}
 	}
 	record := fmt.Sprintf(`{"Topology":{"Members":%s,"DynamicNodesDistribution":%t}}`, state.MustMarshal(strings.Split(members, "")), dynamic)
-	w.apply(state.CreateDatabase{Name: "db", Record: json.RawMessage(record), DatabaseID: id, TopologyID: id, ClusterTransactionID: id})
-	w.elect()
-	w.advance(6 * time.Second)
-	return w
+	c.apply(state.CreateDatabase{Name: "db", Record: json.RawMessage(record), DatabaseID: databaseID, TopologyID: databaseID, ClusterTransactionID: databaseID})
+	c.electNewLeader()
+	c.advance(6 * time.Second)
+	return c
 }
 
-func (c *testCluster) elect() { c.detector = observer.NewFailureDetector(c.o, c.now, "") }
+func (c *testCluster) electNewLeader() {
+	c.detector = observer.NewFailureDetector(c.options, c.now, "")
+}
 
 func (c *testCluster) apply(cmd state.Command) state.Result {
 	c.t.Helper()
@@ -106,7 +108,7 @@ func (c *testCluster) decide() {
 	for tag, n := range c.nodes {
 		r := &gossip.Record{
 			Databases:  []gossip.Database{{Name: "db", Links: n.links}},
-			CatchingUp: []gossip.CatchUp{{ID: id, Stamp: c.group().Stamp.Index, Data: n.data, Indexes: n.indexes}},
+			CatchingUp: []gossip.CatchUp{{ID: databaseID, Stamp: c.group().Stamp.Index, Data: n.data, Indexes: n.indexes}},
 		}
 		if n.failed {
 			r.Problems = []gossip.Problem{{Kind: gossip.DatabaseFailed, Database: "db", Text: "broken"}}
@@ -118,15 +120,15 @@ func (c *testCluster) decide() {
 			reports[tag] = r
 		}
 	}
-	if changes := observer.Decide(c.detector.View(c.state, reports), c.o); len(changes) > 0 {
+	if changes := observer.Decide(c.detector.View(c.state, reports), c.options); len(changes) > 0 {
 		if result := c.apply(state.Regroup{Term: 1, Changes: changes}); !result.Outcomes[0].Done {
-			c.t.Fatalf("%+v on %s: %s", changes, c.text(), result.Outcomes[0].Reason)
+			c.t.Fatalf("%+v on %s: %s", changes, c.formatGroup(), result.Outcomes[0].Reason)
 		}
 	}
 }
 
-// text formats the group: the members, then +promotables, ~rehabs and -leaving replicas.
-func (c *testCluster) text() string {
+// formatGroup formats the group: the members, then +promotables, ~rehabs and -leaving replicas.
+func (c *testCluster) formatGroup() string {
 	g := c.group()
 	text := strings.Join(g.Members, "")
 	for _, tag := range g.Promotables {
@@ -152,13 +154,13 @@ func (c *testCluster) text() string {
 //     also relays changes.
 //   - elect: a new leader takes over.
 //   - The remaining verbs apply an operator's command.
-func (c *testCluster) play(script string) {
+func (c *testCluster) runScript(script string) {
 	c.t.Helper()
 	for step := range strings.SplitSeq(script, "; ") {
 		verb, arg, _ := strings.Cut(step, " ")
 		if d, err := time.ParseDuration(verb); err == nil {
-			if c.advance(d); c.text() != arg {
-				c.t.Fatalf("step %q: group = %q, want the group in the step; decisions: %+v", step, c.text(), c.state.Decisions())
+			if c.advance(d); c.formatGroup() != arg {
+				c.t.Fatalf("step %q: group = %q, want the group in the step; decisions: %+v", step, c.formatGroup(), c.state.Decisions())
 			}
 			continue
 		}
@@ -196,48 +198,48 @@ func (c *testCluster) play(script string) {
 		case "disable":
 			c.apply(state.SetDisabled{Names: []string{"db"}, Disabled: true})
 		case "elect":
-			c.elect()
+			c.electNewLeader()
 		default:
 			c.t.Fatalf("no such step: %q", step)
 		}
 	}
 }
 
-func TestDecide(t *testing.T) {
-	f := func(name, tags, members, script string) {
+func TestDecide_ReactsToFailureScenarios(t *testing.T) {
+	check := func(name, tags, members, script string) {
 		t.Helper()
-		t.Run(name, func(t *testing.T) { newTestCluster(t, defaults, tags, members, true).play(script) })
+		t.Run(name, func(t *testing.T) { newTestCluster(t, defaults, tags, members, true).runScript(script) })
 	}
-	const racing = "stop B; 16m C +A ~B; "
-	f("a short pause changes nothing", "ABC", "BC", "stop B; 4s BC; start B; 2m BC")
-	f("a node stays down", "ABC", "BC", "stop B; 5s BC; 1s CB; 54s CB; 1s C ~B; 839s C ~B; 1s C +A ~B")
-	f("a rehab returns", "ABC", "BC", "stop B; 90s C ~B; start B; current B; 4s C ~B; 2s CB")
-	f("the replacement wins", "ABC", "BC", racing+"start B; 10s C +A ~B; current A; 1s CA -B; current B; 1m CA -B")
-	f("the old replica wins", "ABC", "BC", racing+"start B; current B; 6s CB -A")
-	f("a tie goes to the old replica", "ABC", "BC", racing+"start B; 6s C +A ~B; current A; current B; 1s CB -A")
-	f("indexes delay the promotion", "ABC", "BC", racing+"filled A; 1m C +A ~B; current A; 1s CA -B")
-	f("an operator promotes both", "ABC", "BC", racing+"start B; 6s C +A ~B; promote A; promote B; 1s CB -A")
-	f("an operator's replica is no replacement", "ABCD", "BC", racing+"add D; current D; 1s CD +A ~B; current A; 1s CDA -B")
-	f("a replacement is lost", "ABCD", "BC", racing+"stop A; 16m C +D ~B -A")
-	f("no replacement without dynamic distribution", "ABC", "BC", "static; stop B; 16m C ~B")
-	f("no replacement on an away node", "ABC", "BC", "stop A; stop B; 16m C ~B; start A; 6s C +A ~B")
-	f("no replacement on a draining node", "ABCD", "BC", "drain A; stop B; 16m C +D ~B")
-	f("a fixed order stays", "ABC", "BC", "fix BC; stop B; 30s BC; 40s C ~B; start B; current B; 6s BC")
-	f("a database fails", "ABC", "BC", "break B; 4s BC; 2s CB; 56s C ~B; current B; 10s C ~B; repair B; 1s CB")
-	f("all members are down", "ABC", "BC", "stop B; stop C; 16m BC")
-	f("a rehab is promoted when all members are down", "ABC", "BC", "stop B; 90s C ~B; start B; 10s C ~B; stop C; 4s C ~B; 3s BC; 1m B ~C")
-	f("a promotable does not rescue the group", "ABC", "C", "add A; stop C; 2m C +A")
-	f("a member lags", "ABC", "ABC", "lags AC; reaches BC; 1s AB ~C")
-	f("a member gets changes through another member", "ABC", "ABC", "cut AC; reaches BC; 1m ABC")
-	f("a relay bypasses a slow link", "ABC", "ABC", "lags AC; reaches AB; relays BC; 1m ABC")
-	f("a slow link between followers", "ABC", "ABC", "lags BC; lags CB; reaches BA; reaches CA; relays AB; relays AC; 1m ABC")
-	f("a relay that lags does not count", "ABC", "ABC", "lags AC; lags AB; relays BC; 1s AB ~C")
-	f("two members are cut off from each other", "ABC", "AB", "cut AB; cut BA; 1m A ~B")
-	f("a flapping node stays away", "ABC", "BC", "fix BC; "+strings.Repeat("stop B; 1s BC; start B; 3s BC; ", 15)+"stop B; 1s C ~B")
-	f("a new leader waits, and keeps counting", "ABC", "CB", "stop B; 59s CB; elect; 4s CB; 2s C ~B")
-	f("a new leader promotes at once", "ABC", "C", "add A; elect; current A; 1s CA")
-	f("suspended", "ABC", "BC", "suspend; stop B; 2m BC; resume; 1s C ~B")
-	f("disabled", "ABC", "BC", "disable; stop B; 2m BC")
+	const replacementStarted = "stop B; 16m C +A ~B; "
+	check("a short pause changes nothing", "ABC", "BC", "stop B; 4s BC; start B; 2m BC")
+	check("a node stays down", "ABC", "BC", "stop B; 5s BC; 1s CB; 54s CB; 1s C ~B; 839s C ~B; 1s C +A ~B")
+	check("a rehab returns", "ABC", "BC", "stop B; 90s C ~B; start B; current B; 4s C ~B; 2s CB")
+	check("the replacement wins", "ABC", "BC", replacementStarted+"start B; 10s C +A ~B; current A; 1s CA -B; current B; 1m CA -B")
+	check("the old replica wins", "ABC", "BC", replacementStarted+"start B; current B; 6s CB -A")
+	check("a tie goes to the old replica", "ABC", "BC", replacementStarted+"start B; 6s C +A ~B; current A; current B; 1s CB -A")
+	check("indexes delay the promotion", "ABC", "BC", replacementStarted+"filled A; 1m C +A ~B; current A; 1s CA -B")
+	check("an operator promotes both", "ABC", "BC", replacementStarted+"start B; 6s C +A ~B; promote A; promote B; 1s CB -A")
+	check("an operator's replica is no replacement", "ABCD", "BC", replacementStarted+"add D; current D; 1s CD +A ~B; current A; 1s CDA -B")
+	check("a replacement is lost", "ABCD", "BC", replacementStarted+"stop A; 16m C +D ~B -A")
+	check("no replacement without dynamic distribution", "ABC", "BC", "static; stop B; 16m C ~B")
+	check("no replacement on an away node", "ABC", "BC", "stop A; stop B; 16m C ~B; start A; 6s C +A ~B")
+	check("no replacement on a draining node", "ABCD", "BC", "drain A; stop B; 16m C +D ~B")
+	check("a fixed order stays", "ABC", "BC", "fix BC; stop B; 30s BC; 40s C ~B; start B; current B; 6s BC")
+	check("a database fails", "ABC", "BC", "break B; 4s BC; 2s CB; 56s C ~B; current B; 10s C ~B; repair B; 1s CB")
+	check("all members are down", "ABC", "BC", "stop B; stop C; 16m BC")
+	check("a rehab is promoted when all members are down", "ABC", "BC", "stop B; 90s C ~B; start B; 10s C ~B; stop C; 4s C ~B; 3s BC; 1m B ~C")
+	check("a promotable does not rescue the group", "ABC", "C", "add A; stop C; 2m C +A")
+	check("a member lags", "ABC", "ABC", "lags AC; reaches BC; 1s AB ~C")
+	check("a member gets changes through another member", "ABC", "ABC", "cut AC; reaches BC; 1m ABC")
+	check("a relay bypasses a slow link", "ABC", "ABC", "lags AC; reaches AB; relays BC; 1m ABC")
+	check("a slow link between followers", "ABC", "ABC", "lags BC; lags CB; reaches BA; reaches CA; relays AB; relays AC; 1m ABC")
+	check("a relay that lags does not count", "ABC", "ABC", "lags AC; lags AB; relays BC; 1s AB ~C")
+	check("two members are cut off from each other", "ABC", "AB", "cut AB; cut BA; 1m A ~B")
+	check("a flapping node stays away", "ABC", "BC", "fix BC; "+strings.Repeat("stop B; 1s BC; start B; 3s BC; ", 15)+"stop B; 1s C ~B")
+	check("a new leader waits, and keeps counting", "ABC", "CB", "stop B; 59s CB; elect; 4s CB; 2s C ~B")
+	check("a new leader promotes at once", "ABC", "C", "add A; elect; current A; 1s CA")
+	check("suspended", "ABC", "BC", "suspend; stop B; 2m BC; resume; 1s C ~B")
+	check("disabled", "ABC", "BC", "disable; stop B; 2m BC")
 }
 
 // Under random failures the group stays consistent. Once all nodes are healthy, it has as many
@@ -246,24 +248,24 @@ func TestDecide_RestoresReplicationFactor(t *testing.T) {
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
-			some := func(n int) time.Duration { return time.Duration(r.IntN(n)) * time.Second }
+			randomSeconds := func(n int) time.Duration { return time.Duration(r.IntN(n)) * time.Second }
 			o := defaults
-			o.Stabilization, o.RotateAfter, o.RehabAfter, o.ReplaceAfter = some(3), some(3), some(4), some(6)
+			o.Stabilization, o.RotateAfter, o.RehabAfter, o.ReplaceAfter = randomSeconds(3), randomSeconds(3), randomSeconds(4), randomSeconds(6)
 			members := "ABC"[:1+r.IntN(3)]
-			w := newTestCluster(t, o, "ABCDE", members, r.IntN(4) > 0)
+			c := newTestCluster(t, o, "ABCDE", members, r.IntN(4) > 0)
 			for range 60 {
-				tag, before := string(rune('A'+r.IntN(5))), w.state
+				tag, before := string(rune('A'+r.IntN(5))), c.state
 				stored := state.AppendState(nil, before)
-				*w.nodes[tag] = node{down: r.IntN(3) == 0, failed: r.IntN(6) == 0, data: true, indexes: r.IntN(3) == 0}
-				if _, leaves := w.group().LeavingReplica(tag); leaves && !w.nodes[tag].down {
-					w.apply(state.ConfirmDeletion{Name: "db", DatabaseID: id, Tag: tag})
+				*c.nodes[tag] = node{down: r.IntN(3) == 0, failed: r.IntN(6) == 0, data: true, indexes: r.IntN(3) == 0}
+				if _, isLeaving := c.group().LeavingReplica(tag); isLeaving && !c.nodes[tag].down {
+					c.apply(state.ConfirmDeletion{Name: "db", DatabaseID: databaseID, Tag: tag})
 				}
 				if r.IntN(20) == 0 {
-					w.elect()
+					c.electNewLeader()
 				}
-				w.advance(some(4))
-				g := w.group()
-				all := slices.Concat(g.Nodes(), w.state.DeletingNodes("db"))
+				c.advance(randomSeconds(4))
+				g := c.group()
+				all := slices.Concat(g.Nodes(), c.state.DeletingNodes("db"))
 				if slices.Sort(all); len(g.Members) == 0 || len(slices.Compact(slices.Clone(all))) != len(all) || g.ReplicationFactor != len(members) ||
 					len(g.Nodes()) != len(members)+len(g.Replacements) || len(g.Demotions) != len(g.Rehabs) {
 					t.Fatalf("the group is inconsistent: %+v", g)
@@ -272,17 +274,17 @@ func TestDecide_RestoresReplicationFactor(t *testing.T) {
 					t.Fatal("an earlier State has changed")
 				}
 			}
-			for _, n := range w.nodes {
+			for _, n := range c.nodes {
 				*n = node{data: true, indexes: true}
 			}
-			w.advance(8 * time.Second)
-			if g := w.group(); len(g.Members) != len(members) || len(g.Nodes()) != len(members) ||
-				slices.ContainsFunc(w.state.Nodes, func(n state.Node) bool { return n.IsAway() }) {
-				t.Errorf("group = %s, nodes = %+v; want the original number of members and no away nodes", w.text(), w.state.Nodes)
+			c.advance(8 * time.Second)
+			if g := c.group(); len(g.Members) != len(members) || len(g.Nodes()) != len(members) ||
+				slices.ContainsFunc(c.state.Nodes, func(n state.Node) bool { return n.IsAway() }) {
+				t.Errorf("group = %s, nodes = %+v; want the original number of members and no away nodes", c.formatGroup(), c.state.Nodes)
 			}
-			stored := state.AppendState(nil, w.state)
-			if read, err := state.DecodeState(stored); err != nil || !bytes.Equal(state.AppendState(nil, read), stored) ||
-				!slices.Equal(read.Decisions(), w.state.Decisions()) {
+			stored := state.AppendState(nil, c.state)
+			if decoded, err := state.DecodeState(stored); err != nil || !bytes.Equal(state.AppendState(nil, decoded), stored) ||
+				!slices.Equal(decoded.Decisions(), c.state.Decisions()) {
 				t.Errorf("the State changed in a snapshot round trip (error: %v)", err)
 			}
 		})
@@ -291,30 +293,30 @@ func TestDecide_RestoresReplicationFactor(t *testing.T) {
 
 // A change has no effect once the conditions that it was based on no longer hold.
 func TestRegroup_IgnoresStaleChanges(t *testing.T) {
-	f := func(term uint64, node string, meanwhile state.Command, want bool) {
+	checkApplied := func(term uint64, node string, intervening state.Command, want bool) {
 		t.Helper()
-		w := newTestCluster(t, defaults, "ABC", "BC", true)
-		cmd := state.Regroup{Term: term, Changes: []state.Change{{Database: "db", Stamp: w.group().Stamp.Index, Action: state.ActionRehab, Node: node}}}
-		w.apply(meanwhile)
-		if got := w.apply(cmd).Outcomes[0]; got.Done != want || len(w.group().Rehabs) > 0 != want {
-			t.Errorf("after %+v: outcome = %+v, group = %s; want a demotion only if the change is still valid", meanwhile, got, w.text())
+		c := newTestCluster(t, defaults, "ABC", "BC", true)
+		cmd := state.Regroup{Term: term, Changes: []state.Change{{Database: "db", Stamp: c.group().Stamp.Index, Action: state.ActionRehab, Node: node}}}
+		c.apply(intervening)
+		if got := c.apply(cmd).Outcomes[0]; got.Done != want || len(c.group().Rehabs) > 0 != want {
+			t.Errorf("after %+v: outcome = %+v, group = %s; want a demotion only if the change is still valid", intervening, got, c.formatGroup())
 		}
 	}
-	f(1, "B", nil, true)
-	f(1, "A", nil, false)
-	f(0, "B", nil, false)
-	f(1, "B", state.ReorderMembers{Name: "db", Order: []string{"C", "B"}}, false)
-	f(1, "B", state.SuspendObserver{Suspended: true}, false)
-	f(1, "B", state.SetDisabled{Names: []string{"db"}, Disabled: true}, false)
+	checkApplied(1, "B", nil, true)
+	checkApplied(1, "A", nil, false)
+	checkApplied(0, "B", nil, false)
+	checkApplied(1, "B", state.ReorderMembers{Name: "db", Order: []string{"C", "B"}}, false)
+	checkApplied(1, "B", state.SuspendObserver{Suspended: true}, false)
+	checkApplied(1, "B", state.SetDisabled{Names: []string{"db"}, Disabled: true}, false)
 }
 
 func TestFailureDetector_MarksSilentNodesAway(t *testing.T) {
-	w := newTestCluster(t, defaults, "ABC", "ABC", false)
-	f := func(after time.Duration, want string) {
+	c := newTestCluster(t, defaults, "ABC", "ABC", false)
+	wantAway := func(after time.Duration, want string) {
 		t.Helper()
-		w.now = w.now.Add(after)
+		c.now = c.now.Add(after)
 		got := ""
-		for _, cmd := range w.detector.Check(w.state, w.now, func(id uint64) time.Time { return w.lastContact[id] }) {
+		for _, cmd := range c.detector.Check(c.state, c.now, func(id uint64) time.Time { return c.lastContact[id] }) {
 			got += cmd.Tag
 		}
 		if got != want {
@@ -322,28 +324,28 @@ func TestFailureDetector_MarksSilentNodesAway(t *testing.T) {
 		}
 	}
 	// A leader that was paused does not count the pause as silence of other nodes.
-	f(time.Minute, "")
-	f(300*time.Millisecond, "")
-	f(299*time.Millisecond, "")
-	f(time.Millisecond, "ABC")
+	wantAway(time.Minute, "")
+	wantAway(300*time.Millisecond, "")
+	wantAway(299*time.Millisecond, "")
+	wantAway(time.Millisecond, "ABC")
 	// A new leader already knows that the previous leader was silent.
-	w.detector = observer.NewFailureDetector(defaults, w.now, "B")
-	f(0, "")
-	f(150*time.Millisecond, "B")
-	f(300*time.Millisecond, "B")
-	f(150*time.Millisecond, "ABC")
+	c.detector = observer.NewFailureDetector(defaults, c.now, "B")
+	wantAway(0, "")
+	wantAway(150*time.Millisecond, "B")
+	wantAway(300*time.Millisecond, "B")
+	wantAway(150*time.Millisecond, "ABC")
 }
 
 func TestDecisions_AreBounded(t *testing.T) {
-	w := newTestCluster(t, defaults, "AB", "AB", false)
+	c := newTestCluster(t, defaults, "AB", "AB", false)
 	for i := range 300 {
-		w.apply(state.SetAway{Tag: "B", Away: i%2 == 0})
+		c.apply(state.SetAway{Tag: "B", Away: i%2 == 0})
 	}
-	if list := w.state.Decisions(); len(list) != 256 || list[255].Index != w.state.Index || !strings.HasPrefix(list[255].Text(), "Node B is back: ") {
+	if list := c.state.Decisions(); len(list) != 256 || list[255].Index != c.state.Index || !strings.HasPrefix(list[255].Text(), "Node B is back: ") {
 		t.Errorf("%d decisions, the last is %+v; want 256, ending with the return of node B", len(list), list[len(list)-1])
 	}
 }
 
 func TestDecide_TreatsStalledDiskAsFailure(t *testing.T) {
-	newTestCluster(t, defaults, "ABC", "AB", false).play("slow A; 90s AB; hang A; 3s AB; 7s BA; 60s B ~A; current A; 10s B ~A; fast A; 1s BA")
+	newTestCluster(t, defaults, "ABC", "AB", false).runScript("slow A; 90s AB; hang A; 3s AB; 7s BA; 60s B ~A; current A; 10s B ~A; fast A; 1s BA")
 }

@@ -10,7 +10,7 @@ import (
 // FailureDetector holds the history that a leader keeps between checks, for one term. It is not
 // safe for concurrent use.
 type FailureDetector struct {
-	o            Options
+	options      Options
 	formerLeader string
 	termStart    time.Time
 	lastCheck    time.Time
@@ -36,45 +36,45 @@ type groupStamp struct {
 // NewFailureDetector returns a detector for a term that starts now. formerLeader is the tag of the
 // previous leader, or "" if there was none.
 func NewFailureDetector(o Options, now time.Time, formerLeader string) *FailureDetector {
-	return &FailureDetector{o: o, formerLeader: formerLeader, termStart: now, lastCheck: now}
+	return &FailureDetector{options: o, formerLeader: formerLeader, termStart: now, lastCheck: now}
 }
 
 // Check returns a command for each node that must be marked away, or is no longer away. lastContact
 // returns the time of the last message from the node with a Raft ID; for the leader itself it must
 // return the current time. Call Check several times per election timeout.
-func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (list []state.SetAway) {
-	awayAfter := awayElectionTimeouts * f.o.ElectionTimeout
+func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (commands []state.SetAway) {
+	awayAfter := awayElectionTimeouts * f.options.ElectionTimeout
 	// the leader itself was paused, and has sent no heartbeats
-	stalled := now.Sub(f.lastCheck) > f.o.ElectionTimeout
+	stalled := now.Sub(f.lastCheck) > f.options.ElectionTimeout
 	nodes := make(map[uint64]*nodeHistory, len(s.Nodes))
 	for _, node := range s.Nodes {
-		n := f.nodes[node.ID()]
-		if n == nil {
-			n = &nodeHistory{graceUntil: now.Add(f.grace(node.Tag))}
+		history := f.nodes[node.ID()]
+		if history == nil {
+			history = &nodeHistory{graceUntil: now.Add(f.grace(node.Tag))}
 		}
-		nodes[node.ID()] = n
+		nodes[node.ID()] = history
 		if !node.IsAway() {
-			n.awaySince = time.Time{}
+			history.awaySince = time.Time{}
 		}
-		if stalled && !n.silent && n.graceUntil.Before(now) {
-			n.graceUntil = now
+		if stalled && !history.silent && history.graceUntil.Before(now) {
+			history.graceUntil = now
 		}
-		quiet := now.Sub(lastContact(node.ID())) >= awayAfter
-		switch n.silent = quiet && now.Sub(n.graceUntil) >= awayAfter; {
-		case n.silent:
-			n.steadySince = time.Time{}
-		case !quiet && n.steadySince.IsZero():
-			n.steadySince = now
+		contactOverdue := now.Sub(lastContact(node.ID())) >= awayAfter
+		switch history.silent = contactOverdue && now.Sub(history.graceUntil) >= awayAfter; {
+		case history.silent:
+			history.steadySince = time.Time{}
+		case !contactOverdue && history.steadySince.IsZero():
+			history.steadySince = now
 		}
 		switch {
-		case n.silent && !node.IsAway():
-			list = append(list, state.SetAway{Tag: node.Tag, Away: true})
-		case node.IsAway() && !quiet && now.Sub(n.steadySince) >= max(f.o.Stabilization, awayAfter):
-			list = append(list, state.SetAway{Tag: node.Tag})
+		case history.silent && !node.IsAway():
+			commands = append(commands, state.SetAway{Tag: node.Tag, Away: true})
+		case node.IsAway() && !contactOverdue && now.Sub(history.steadySince) >= max(f.options.Stabilization, awayAfter):
+			commands = append(commands, state.SetAway{Tag: node.Tag})
 		}
 	}
 	f.nodes, f.lastCheck = nodes, now
-	return list
+	return commands
 }
 
 // grace returns how long after now the silence of a node starts to count, for a node that Check
@@ -82,11 +82,11 @@ func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(
 func (f *FailureDetector) grace(tag string) time.Duration {
 	switch {
 	case f.nodes != nil: // the node is joining, and has to connect first
-		return f.o.ReportAgeMax()
+		return f.options.ReportAgeMax()
 	case tag == f.formerLeader:
 		// This node was tracking the former leader as its follower, and already knows that it was
 		// silent. The former leader only gets time to respond to one heartbeat.
-		return f.o.ElectionTimeout/2 - awayElectionTimeouts*f.o.ElectionTimeout
+		return f.options.ElectionTimeout/2 - awayElectionTimeouts*f.options.ElectionTimeout
 	}
 	return 0
 }
@@ -97,20 +97,20 @@ func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 	now := f.lastCheck
 	v := View{State: s, Now: now, LeaderFor: now.Sub(f.termStart), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}
 	for _, node := range s.Nodes {
-		n, report := f.nodes[node.ID()], reports[node.Tag]
-		if n == nil {
+		history, report := f.nodes[node.ID()], reports[node.Tag]
+		if history == nil {
 			continue
 		}
 		if report != nil {
-			n.failed = failedSince(report, n.failed, now)
+			history.failed = updateFailedSince(report, history.failed, now)
 		}
-		if n.awaySince.IsZero() {
-			n.awaySince = node.AwaySince
-			if n.awaySince.After(now) { // the time was set by an earlier leader, whose clock was ahead
-				n.awaySince = now
+		if history.awaySince.IsZero() {
+			history.awaySince = node.AwaySince
+			if history.awaySince.After(now) { // the time was set by an earlier leader, whose clock was ahead
+				history.awaySince = now
 			}
 		}
-		v.Nodes[node.Tag] = Sample{Silent: n.silent, AwaySince: n.awaySince, Report: report, Failed: n.failed}
+		v.Nodes[node.Tag] = Sample{Silent: history.silent, AwaySince: history.awaySince, Report: report, Failed: history.failed}
 	}
 	groups := make(map[string]groupStamp, len(f.groups))
 	for d := range s.Databases() {
@@ -126,14 +126,14 @@ func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 
 // updateFailedSince returns, for each database that rejects writes according to report, when that
 // was first seen. previous is the result of the previous call.
-func failedSince(report *gossip.Record, before map[string]time.Time, now time.Time) map[string]time.Time {
+func updateFailedSince(report *gossip.Record, previous map[string]time.Time, now time.Time) map[string]time.Time {
 	failed := map[string]time.Time{}
 	for _, p := range report.Problems {
 		if !stopsWrites(p) {
 			continue
 		}
 		failed[p.Database] = now
-		if since, ok := before[p.Database]; ok {
+		if since, ok := previous[p.Database]; ok {
 			failed[p.Database] = since
 		}
 	}

@@ -44,9 +44,9 @@ type View struct {
 	Changed   map[string]time.Time // time of each group's last change, by database ID; missing means long ago
 }
 
-// StatusOf returns the status of d's replica on a node, given a recent report of that node. If the
+// ReplicaStatus returns the status of d's replica on a node, given a recent report of that node. If the
 // replica has failed, it also returns the problem.
-func StatusOf(d *state.Database, tag string, report *gossip.Record) (status state.ReplicaStatus, problem string) {
+func ReplicaStatus(d *state.Database, tag string, report *gossip.Record) (status state.ReplicaStatus, problem string) {
 	if i := slices.IndexFunc(report.Problems, func(p gossip.Problem) bool { return (p.Database == d.Name || p.Database == "") && stopsWrites(p) }); i >= 0 {
 		return state.StatusFaulted, report.Problems[i].Text
 	}

@@ -14,39 +14,39 @@ func coalesce(messages []*raftpb.Message) []*raftpb.Message {
 		return messages
 	}
 	out := make([]*raftpb.Message, 0, len(messages))
-	open := map[uint64]*openAppend{} // by follower
+	extendable := map[uint64]*extendableAppend{} // by follower
 	for _, m := range messages {
 		switch to := m.GetTo(); {
 		case m.GetType() != raftpb.MsgApp:
-			delete(open, to) // later appends must not overtake this message
-		case open[to].extend(m):
+			delete(extendable, to) // later appends must not overtake this message
+		case extendable[to].extend(m):
 			continue
 		default:
 			m = &raftpb.Message{
 				Type: m.Type, To: m.To, From: m.From, Term: m.Term, LogTerm: m.LogTerm, Index: m.Index, Commit: m.Commit,
 				Entries: slices.Clip(m.Entries),
 			}
-			open[to] = &openAppend{m, entryBytes(m)}
+			extendable[to] = &extendableAppend{m, entryBytes(m)}
 		}
 		out = append(out, m)
 	}
 	return out
 }
 
-// openAppend is a copy of a MsgApp to which more entries may be added.
-type openAppend struct {
-	m     *raftpb.Message
-	bytes int
+// extendableAppend is a copy of a MsgApp to which more entries may be added.
+type extendableAppend struct {
+	message *raftpb.Message
+	bytes   int
 }
 
 // extend adds the entries of next to a, and reports whether it could. It reports false if a is nil.
-func (a *openAppend) extend(next *raftpb.Message) bool {
+func (a *extendableAppend) extend(next *raftpb.Message) bool {
 	size := entryBytes(next)
-	if a == nil || next.GetTerm() != a.m.GetTerm() || next.GetIndex() != a.m.GetIndex()+uint64(len(a.m.Entries)) ||
+	if a == nil || next.GetTerm() != a.message.GetTerm() || next.GetIndex() != a.message.GetIndex()+uint64(len(a.message.Entries)) ||
 		a.bytes+size > messageBytesMax {
 		return false
 	}
-	a.m.Entries, a.m.Commit, a.bytes = append(a.m.Entries, next.Entries...), next.Commit, a.bytes+size
+	a.message.Entries, a.message.Commit, a.bytes = append(a.message.Entries, next.Entries...), next.Commit, a.bytes+size
 	return true
 }
 

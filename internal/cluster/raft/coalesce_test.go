@@ -9,12 +9,12 @@ import (
 
 // The expected messages have the form to:prevIndex+entryCount@commit.
 func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
-	one := func(to, term, after uint64, bytes int) *raftpb.Message {
+	msgApp := func(to, term, prevIndex uint64, bytes int) *raftpb.Message {
 		return &raftpb.Message{
-			Type: new(raftpb.MsgApp), To: &to, Term: &term, Index: &after, Commit: &after, Entries: []*raftpb.Entry{{Data: make([]byte, bytes)}},
+			Type: new(raftpb.MsgApp), To: &to, Term: &term, Index: &prevIndex, Commit: &prevIndex, Entries: []*raftpb.Entry{{Data: make([]byte, bytes)}},
 		}
 	}
-	f := func(want string, messages ...*raftpb.Message) {
+	check := func(want string, messages ...*raftpb.Message) {
 		t.Helper()
 		var got []string
 		for _, m := range coalesce(messages) {
@@ -24,8 +24,8 @@ func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
 			t.Errorf("coalesce = %v, want %s and the messages unchanged", got, want)
 		}
 	}
-	f("[2:5+2@6 3:5+2@6]", one(2, 1, 5, 1), one(3, 1, 5, 1), one(2, 1, 6, 1), one(3, 1, 6, 1))
-	f("[2:5+1@5 2:3+1@3]", one(2, 1, 5, 1), one(2, 1, 3, 1))               // the follower has rejected an append
-	f("[2:5+1@5 2:6+1@6]", one(2, 1, 5, 1), one(2, 2, 6, 1))               // another term
-	f("[2:5+1@5 2:6+1@6]", one(2, 1, 5, 1), one(2, 1, 6, messageBytesMax)) // too large
+	check("[2:5+2@6 3:5+2@6]", msgApp(2, 1, 5, 1), msgApp(3, 1, 5, 1), msgApp(2, 1, 6, 1), msgApp(3, 1, 6, 1))
+	check("[2:5+1@5 2:3+1@3]", msgApp(2, 1, 5, 1), msgApp(2, 1, 3, 1))               // the follower has rejected an append
+	check("[2:5+1@5 2:6+1@6]", msgApp(2, 1, 5, 1), msgApp(2, 2, 6, 1))               // another term
+	check("[2:5+1@5 2:6+1@6]", msgApp(2, 1, 5, 1), msgApp(2, 1, 6, messageBytesMax)) // too large
 }

@@ -23,33 +23,33 @@ type diskFullState struct {
 // proposals: they will not reappear when there is space. The entries that it has saved are
 // committed, and are applied at once. With several voters, other nodes may already have the dropped
 // entries, so their outcome is uncertain.
-func (l *Log) restartFromDisk(full *storage.DiskFullError) error {
+func (l *Log) restartFromDisk(fullErr *storage.DiskFullError) error {
 	if l.diskFull.err == nil {
-		l.logger.Warn("the cluster log is waiting for free disk space", "err", full)
+		l.logger.Warn("the cluster log is waiting for free disk space", "err", fullErr)
 	}
 	repeated := l.diskFull.err != nil
-	l.diskFull.err = full
-	alone := l.isAlone()
-	if !alone && l.IsLeader() {
-		l.announce(DiskFull)
+	l.diskFull.err = fullErr
+	soleVoter := l.isSoleVoter()
+	if !soleVoter && l.IsLeader() {
+		l.announceStepDown(DiskFull)
 	}
 	for _, p := range l.unsaved {
-		if alone {
-			p.OnAccepted(0, full)
+		if soleVoter {
+			p.OnAccepted(0, fullErr)
 		} else {
 			p.OnAccepted(p.term, nil)
 		}
 	}
 	l.unsaved, l.confChangeTerm = nil, 0
 	committed := l.applied
-	if alone {
+	if soleVoter {
 		var err error
-		if committed, err = l.committedAlone(); err != nil {
+		if committed, err = l.soleVoterCommitIndex(); err != nil {
 			return err
 		}
 	}
-	if !alone || repeated {
-		l.machine.FailPending(full)
+	if !soleVoter || repeated {
+		l.machine.FailPending(fullErr)
 	}
 	if repeated {
 		l.diskFull.retryTicks = diskFullRetryTicks
@@ -57,18 +57,18 @@ func (l *Log) restartFromDisk(full *storage.DiskFullError) error {
 	return l.startNode(committed)
 }
 
-// applyWhatFits applies committed entries one at a time, and stops at the first one that fails on
+// applyUntilDiskFull applies committed entries one at a time, and stops at the first one that fails on
 // the full disk. Entries that were applied before the restart need no space, so the node never
 // publishes an older state than it did then. durableIndex is Options.DurableIndex.
-func (l *Log) applyWhatFits(durableIndex uint64) error {
+func (l *Log) applyUntilDiskFull(durableIndex uint64) error {
 	committed := max(durableIndex, l.node.BasicStatus().GetCommit())
 	for l.applied < committed {
 		entries, err := l.store.Entries(l.applied+1, l.applied+2, messageBytesMax)
 		if err == nil {
 			err = l.apply(entries)
 		}
-		if err == nil && l.applied == committed && l.isAlone() {
-			committed, err = l.committedAlone() // soleVoterCommitIndex stops at each configuration change
+		if err == nil && l.applied == committed && l.isSoleVoter() {
+			committed, err = l.soleVoterCommitIndex() // soleVoterCommitIndex stops at each configuration change
 		}
 		if storage.IsDiskFull(err) {
 			break
@@ -83,7 +83,7 @@ func (l *Log) applyWhatFits(durableIndex uint64) error {
 // soleVoterCommitIndex returns the index up to which the stored log is committed if this node is
 // the only voter. That is the end of the log, or the first unapplied configuration change, which
 // may add voters.
-func (l *Log) committedAlone() (uint64, error) {
+func (l *Log) soleVoterCommitIndex() (uint64, error) {
 	last, _ := l.store.LastIndex() // never fails
 	for next := l.applied + 1; next <= last; {
 		entries, err := l.store.Entries(next, last+1, messageBytesMax)
@@ -103,7 +103,7 @@ func (l *Log) committedAlone() (uint64, error) {
 // checkDiskFull returns an error if this node is the only voter, and its disk was full and still
 // is. The caller then rejects its proposal.
 func (l *Log) checkDiskFull() error {
-	if l.diskFull.err == nil || !l.isAlone() {
+	if l.diskFull.err == nil || !l.isSoleVoter() {
 		return nil
 	}
 	l.diskFull.retryTicks = 0
@@ -122,7 +122,7 @@ func (l *Log) checkDiskFull() error {
 // The only voter of a cluster may use it for commands that free space, and for the few bytes of the
 // election that it must win before it can accept them.
 func (l *Log) mayUseReserve() bool {
-	return l.isAlone() && !slices.ContainsFunc(l.unsaved, func(p unsavedProposal) bool { return !p.FreesSpace })
+	return l.isSoleVoter() && !slices.ContainsFunc(l.unsaved, func(p unsavedProposal) bool { return !p.FreesSpace })
 }
 
 // storageOverlay is the store as the library sees it, with a configuration and a commit index that

@@ -5,14 +5,14 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Forwarded returns the message with which a member forwards its first proposal of a session and
+// ForwardedProposalMessage returns the message with which a member forwards its first proposal of a session and
 // term.
-func Forwarded(from, session, term uint64, data string) []byte {
+func ForwardedProposalMessage(from, session, term uint64, data string) []byte {
 	return appendForwardMessage(nil, forwardMessage{kind: forwardedProposal, from: from, session: session, term: term, data: []byte(data)})
 }
 
-// Heartbeat returns a leader's heartbeat message.
-func Heartbeat(from, to, term uint64) []byte {
+// HeartbeatMessage returns a leader's heartbeat message.
+func HeartbeatMessage(from, to, term uint64) []byte {
 	b, err := proto.MarshalOptions{}.MarshalAppend([]byte{raftMessage}, &raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: &from, To: &to, Term: &term})
 	if err != nil {
 		panic(err)

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// openAlone opens the log of a single-node cluster. tune, if not nil, adjusts the options.
-func openAlone(t *testing.T, machine raft.StateMachine, tune func(*raft.Options)) *raft.Log {
+// openSingleNode opens the log of a single-node cluster. tune, if not nil, adjusts the options.
+func openSingleNode(t *testing.T, machine raft.StateMachine, tune func(*raft.Options)) *raft.Log {
 	t.Helper()
 	store, _ := openStore(t, memfs.New())
 	bootstrap(t, store, 1, 1)
@@ -50,16 +50,16 @@ func changeConf(t *testing.T, log *raft.Log, kind raft.ChangeType, id uint64) {
 // it.
 func TestRun_DoesNoWorkAfterCancel(t *testing.T) {
 	for range 40 { // select picks among the ready channels at random
-		log := openAlone(t, &listMachine{}, nil)
-		ctx, end := context.WithCancel(t.Context())
+		log := openSingleNode(t, &listMachine{}, nil)
+		ctx, cancel := context.WithCancel(t.Context())
 		proposals, calls := make(chan *raft.Proposal, 1), make(chan func(), 1)
-		ended := false
+		canceled := false
 		proposals <- &raft.Proposal{OnAccepted: func(uint64, error) {
-			if ended {
+			if canceled {
 				t.Error("a proposal was accepted after the cancellation")
 			}
 		}}
-		calls <- func() { end(); ended = true }
+		calls <- func() { cancel(); canceled = true }
 		if err := log.Run(ctx, proposals, calls); err != nil {
 			t.Fatal(err)
 		}
@@ -68,22 +68,22 @@ func TestRun_DoesNoWorkAfterCancel(t *testing.T) {
 
 // A proposal that is held back fails when Run returns.
 func TestRun_FailsBlockedProposalOnExit(t *testing.T) {
-	log := openAlone(t, &listMachine{}, func(o *raft.Options) { o.UncommittedBytesMax = 100 })
+	log := openSingleNode(t, &listMachine{}, func(o *raft.Options) { o.UncommittedBytesMax = 100 })
 	changeConf(t, log, raft.AddVoter, 2) // a voter that never responds
-	var answer error
+	var acceptErr error
 	for range 2 {
-		log.Propose(&raft.Proposal{Data: make([]byte, 99), OnAccepted: func(_ uint64, err error) { answer = err }})
+		log.Propose(&raft.Proposal{Data: make([]byte, 99), OnAccepted: func(_ uint64, err error) { acceptErr = err }})
 	}
 	if !log.IsFull() {
 		t.Fatal("no proposal was held back")
 	}
-	ctx, end := context.WithCancel(t.Context())
-	end()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
 	if err := log.Run(ctx, nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := errors.AsType[*raft.NoLeaderError](answer); !ok {
-		t.Errorf("got %v, want a NoLeaderError", answer)
+	if _, ok := errors.AsType[*raft.NoLeaderError](acceptErr); !ok {
+		t.Errorf("got %v, want a NoLeaderError", acceptErr)
 	}
 }
 
@@ -91,12 +91,12 @@ func TestRun_FailsBlockedProposalOnExit(t *testing.T) {
 // session. It is appended once.
 func TestReceive_DeduplicatesForwardedProposals(t *testing.T) {
 	machine := &listMachine{}
-	log := openAlone(t, machine, func(o *raft.Options) { o.OnStatusChange = func(raft.Status) {} })
+	log := openSingleNode(t, machine, func(o *raft.Options) { o.OnStatusChange = func(raft.Status) {} })
 	changeConf(t, log, raft.AddLearner, 2)
 	term := log.Term()
 	for _, m := range [][]byte{
-		raft.Forwarded(2, 7, term, "a"), raft.Forwarded(2, 8, term, "b"), raft.Forwarded(2, 7, term, "a"),
-		raft.Forwarded(2, 8, term, "b"), raft.Forwarded(3, 1, term, "stranger"),
+		raft.ForwardedProposalMessage(2, 7, term, "a"), raft.ForwardedProposalMessage(2, 8, term, "b"), raft.ForwardedProposalMessage(2, 7, term, "a"),
+		raft.ForwardedProposalMessage(2, 8, term, "b"), raft.ForwardedProposalMessage(3, 1, term, "stranger"),
 	} {
 		log.Receive(m)
 		processReady(t, log)
@@ -108,9 +108,9 @@ func TestReceive_DeduplicatesForwardedProposals(t *testing.T) {
 
 // A message that is still in flight to this node's Raft ID in a previous cluster is dropped.
 func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
-	log := openAlone(t, &listMachine{}, nil)
+	log := openSingleNode(t, &listMachine{}, nil)
 	before := log.Term()
-	log.Receive(raft.Heartbeat(5, 9, 99))
+	log.Receive(raft.HeartbeatMessage(5, 9, 99))
 	processReady(t, log)
 	if !log.IsLeader() || log.Term() != before {
 		t.Errorf("IsLeader() = %v, Term() = %d; want true and %d", log.IsLeader(), log.Term(), before)
@@ -120,7 +120,7 @@ func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
 // On a full disk, a snapshot would be installed only later, when its staged values may have been
 // dropped.
 func TestInstall_RefusesWhileTheDiskIsFull(t *testing.T) {
-	log := openAlone(t, &diskFullMachine{failures: 100}, nil)
+	log := openSingleNode(t, &diskFullMachine{failures: 100}, nil)
 	changeConf(t, log, raft.AddLearner, 2)
 	if err := log.InstallSnapshot(nil); !storage.IsDiskFull(err) {
 		t.Errorf("got %v, want a DiskFullError", err)
@@ -155,7 +155,7 @@ func TestLog_ForwardsAfterLostContact(t *testing.T) {
 		s.deliverAll()
 	}
 	s.runWithoutFaults(60)
-	if now, _ := s.leader(); now != leader {
+	if current, _ := s.leader(); current != leader {
 		t.Fatal("test setup failed: the leader has changed")
 	}
 	propose("after")

@@ -76,9 +76,9 @@ type Log struct {
 	forwarder         proposalForwarder
 	forwarded         forwardedProposals
 	reads             readIndexTracker
-	reported          Status
+	lastStatus        Status
 	formerTerm        uint64 // term in which lastStatus.Former was the leader
-	expected          expectedReason
+	expectedReason    expectedReason
 	diskStall         diskStallState
 	diskFull          diskFullState
 	err               error // a fatal error that could not be returned; the next ProcessReady returns it
@@ -97,7 +97,7 @@ type unsavedProposal struct {
 // applied and, in a single-node cluster, this node is the leader. On a full disk it may return
 // earlier. Errors: *LibraryError, and the errors of the store and the state machine.
 func Open(o Options) (l *Log, err error) {
-	defer recoverLibrary(&err)
+	defer recoverLibraryPanic(&err)
 	if err := o.Store.RaiseCommit(o.DurableIndex); err != nil && !storage.IsDiskFull(err) {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func Open(o Options) (l *Log, err error) {
 		return nil, err
 	}
 	if l.diskFull.retryTicks > 0 { // the disk is too full to apply all committed entries
-		if err := l.applyWhatFits(o.DurableIndex); err != nil {
+		if err := l.applyUntilDiskFull(o.DurableIndex); err != nil {
 			return nil, err
 		}
 	}
@@ -146,7 +146,7 @@ func Open(o Options) (l *Log, err error) {
 // index, so it then elects itself, which commits the rest of its log. Whether this node is the sole
 // voter is known only after the first step: the log may change the snapshot's configuration.
 func (l *Log) replay() error {
-	if err := l.ProcessReady(); err != nil || !l.isAlone() {
+	if err := l.ProcessReady(); err != nil || !l.isSoleVoter() {
 		return err
 	}
 	if err := l.node.Campaign(); err != nil {
@@ -172,15 +172,15 @@ func (l *Log) startNode(committed uint64) (err error) {
 	return nil
 }
 
-// isAlone reports whether this node is the only voter.
-func (l *Log) isAlone() bool {
+// isSoleVoter reports whether this node is the only voter.
+func (l *Log) isSoleVoter() bool {
 	voters := l.confState.GetVoters()
 	return len(voters) == 1 && voters[0] == l.id && len(l.confState.GetVotersOutgoing()) == 0
 }
 
 // Tick advances the logical clock by one tick.
 func (l *Log) Tick() {
-	defer recoverLibrary(&l.err)
+	defer recoverLibraryPanic(&l.err)
 	l.diskFull.retryTicks = max(0, l.diskFull.retryTicks-1)
 	l.node.Tick()
 	l.expireReason()
@@ -191,7 +191,7 @@ func (l *Log) Tick() {
 
 // Receive processes a message from another member. It drops invalid messages.
 func (l *Log) Receive(message []byte) {
-	defer recoverLibrary(&l.err)
+	defer recoverLibraryPanic(&l.err)
 	if err := l.receive(message); err != nil {
 		l.logger.Debug("dropped a Raft message", "err", err)
 	}
@@ -223,7 +223,7 @@ func (l *Log) receive(message []byte) error {
 	if l.declinesLeadership(m) {
 		return errors.New("it asks this node to lead, whose disk hangs")
 	}
-	l.noteTransfer(m)
+	l.detectTransfer(m)
 	return l.node.Step(m)
 }
 
@@ -231,7 +231,7 @@ func (l *Log) receive(message []byte) error {
 // uncommitted entries, p is held back and IsFull reports true. The only voter of a cluster rejects
 // p while its disk is full.
 func (l *Log) Propose(p *Proposal) {
-	defer recoverLibrary(&l.err)
+	defer recoverLibraryPanic(&l.err)
 	if p.Claim == nil || p.Claim() {
 		l.propose(p)
 	}
@@ -264,12 +264,12 @@ func (l *Log) IsFull() bool { return l.blocked != nil }
 // the library has nothing more to do. Work that fails on a full disk is postponed (disk_full.go).
 // Errors: *LibraryError, and other errors of the store and the state machine.
 func (l *Log) ProcessReady() (err error) {
-	defer recoverLibrary(&err)
+	defer recoverLibraryPanic(&err)
 	for {
 		if l.err != nil {
 			return l.err
 		}
-		if l.reported.Role == Leader && !l.IsLeader() {
+		if l.lastStatus.Role == Leader && !l.IsLeader() {
 			l.reportStatus() // report before saving the new term, because the disk may stall
 		}
 		if err := l.handleAllReady(); err != nil {
@@ -315,7 +315,7 @@ func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan 
 		if err := l.ProcessReady(); err != nil {
 			return err
 		}
-		idle, err := l.cleanup()
+		moreCleanup, err := l.cleanup()
 		if err != nil {
 			return err
 		}
@@ -336,7 +336,7 @@ func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan 
 			l.proposeQueued(proposals)
 		case call := <-calls:
 			call()
-		case <-idle:
+		case <-moreCleanup:
 		}
 	}
 	return nil
@@ -388,15 +388,15 @@ func (l *Log) cleanup() (<-chan struct{}, error) {
 	if _, full := errors.AsType[*storage.DiskFullError](err); full || err == nil && !more {
 		return nil, nil
 	}
-	again := make(chan struct{})
-	close(again)
-	return again, err
+	ready := make(chan struct{})
+	close(ready)
+	return ready, err
 }
 
-// recoverLibrary converts the library's panics into errors. The library panics through its logger,
+// recoverLibraryPanic converts the library's panics into errors. The library panics through its logger,
 // and with errors from the store, which it cannot return. Both mean that this log is no longer
 // consistent. Any other panic is raised again.
-func recoverLibrary(err *error) {
+func recoverLibraryPanic(err *error) {
 	switch reason := recover().(type) {
 	case nil:
 	case *LibraryError:

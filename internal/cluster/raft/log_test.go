@@ -25,12 +25,12 @@ type diskFullMachine struct {
 }
 
 func (m *diskFullMachine) Apply(entries []raft.Entry) (bool, error) {
-	changes := slices.ContainsFunc(entries, func(e raft.Entry) bool { return e.IsConfChange })
-	if changes && m.failures > 0 {
+	hasConfChange := slices.ContainsFunc(entries, func(e raft.Entry) bool { return e.IsConfChange })
+	if hasConfChange && m.failures > 0 {
 		m.failures--
 		return false, &storage.DiskFullError{}
 	}
-	if changes && m.confChanged != nil {
+	if hasConfChange && m.confChanged != nil {
 		defer func() { close(m.confChanged); m.confChanged = nil }()
 	}
 	return m.listMachine.Apply(entries)
@@ -55,19 +55,19 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- log.Run(ctx, nil, nil) }()
+	runErr := make(chan error, 1)
+	go func() { runErr <- log.Run(ctx, nil, nil) }()
 	for waiting := true; waiting; {
 		select {
 		case ticks <- time.Time{}: // triggers a retry
 		case <-published:
 			waiting = false
-		case err := <-ended:
+		case err := <-runErr:
 			t.Fatalf("Run returned early: %v", err)
 		}
 	}
 	cancel()
-	if err := <-ended; err != nil {
+	if err := <-runErr; err != nil {
 		t.Fatal(err)
 	}
 	if got := log.ConfState().GetLearners(); !slices.Equal(got, []uint64{2, 3}) || machine.failures != 0 {
@@ -77,14 +77,14 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 
 // Entries that a follower has not acknowledged are held in memory, so their size is limited.
 func TestLog_LimitsInflightBytes(t *testing.T) {
-	const bound, entry = 4 << 20, 1 << 20
-	s := newSim(t, 1, 3, 0, func(o *raft.Options) { o.InflightBytesMax, o.CheckpointEvery = bound, 1000 })
+	const inflightBytesMax, entryBytes = 4 << 20, 1 << 20
+	s := newSim(t, 1, 3, 0, func(o *raft.Options) { o.InflightBytesMax, o.CheckpointEvery = inflightBytesMax, 1000 })
 	s.runWithoutFaults(60)
 	leader, others := s.leader()
 	silent := others[0]
-	silent.partitioned, silent.sent = true, 0
+	silent.partitioned, silent.bytesSentTo = true, 0
 	for i := range 8 {
-		data := make([]byte, entry)
+		data := make([]byte, entryBytes)
 		copy(data, fmt.Sprint(i))
 		leader.log.Propose(&raft.Proposal{Data: data, OnAccepted: func(uint64, error) {}})
 		s.processReady(leader)
@@ -93,8 +93,8 @@ func TestLog_LimitsInflightBytes(t *testing.T) {
 	if got := len(leader.machine.Values); got != 8 {
 		t.Errorf("%d values were committed without the silent member, want 8", got)
 	}
-	if silent.sent < entry || silent.sent > bound+entry {
-		t.Errorf("%d bytes are in flight to a silent member, want at least one entry and at most one entry above the limit of %d", silent.sent, bound)
+	if silent.bytesSentTo < entryBytes || silent.bytesSentTo > inflightBytesMax+entryBytes {
+		t.Errorf("%d bytes are in flight to a silent member, want at least one entry and at most one entry above the limit of %d", silent.bytesSentTo, inflightBytesMax)
 	}
 	s.runWithoutFaults(60)
 	if got := len(silent.machine.Values); got != 8 {
@@ -109,7 +109,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 	s.runWithoutFaults(60)
 	leader, others := s.leader()
 	others[0].partitioned, others[1].partitioned = true, true
-	taken := 0
+	accepted := 0
 	for i := 0; !leader.log.IsFull(); i++ {
 		if i == 10 {
 			t.Fatal("the leader accepted all proposals")
@@ -119,19 +119,19 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			taken++
+			accepted++
 		}})
 		s.processReady(leader)
 	}
-	before := taken
+	before := accepted
 	others[0].partitioned, others[1].partitioned = false, false
 	for range 10 {
 		leader.log.Tick()
 		s.processReady(leader)
 		s.deliverAll()
 	}
-	if leader.log.IsFull() || taken != before+1 || len(leader.machine.Values) != taken {
-		t.Errorf("%d accepted before, %d after, %d committed; want one more accepted, and all committed", before, taken, len(leader.machine.Values))
+	if leader.log.IsFull() || accepted != before+1 || len(leader.machine.Values) != accepted {
+		t.Errorf("%d accepted before, %d after, %d committed; want one more accepted, and all committed", before, accepted, len(leader.machine.Values))
 	}
 }
 
@@ -142,20 +142,20 @@ func TestLog_FailsWhenAcknowledgedEntriesAreLost(t *testing.T) {
 	s.runWithoutFaults(60)
 	leader, others := s.leader()
 	victim := others[0]
-	old := victim.disk.AfterCrash(memfs.AllWritten, 1)
+	oldDisk := victim.disk.AfterCrash(memfs.AllWritten, 1)
 	s.propose(leader)
 	s.processReady(leader)
 	s.deliverAll()
-	victim.disk, victim.machine = old, nil
+	victim.disk, victim.machine = oldDisk, nil
 	s.start(victim)
 	for range 10 {
 		leader.log.Tick()
 		s.processReady(leader)
 	}
 	var err error
-	for _, l := range s.inFlight {
-		if l.to == victim.id && err == nil {
-			victim.log.Receive(l.bytes)
+	for _, msg := range s.inFlight {
+		if msg.to == victim.id && err == nil {
+			victim.log.Receive(msg.bytes)
 			err = victim.log.ProcessReady()
 		}
 	}
@@ -183,7 +183,7 @@ func (m *lowSpaceMachine) Apply(entries []raft.Entry) (bool, error) {
 
 // A node starts even if a committed entry does not fit on the disk. It applies the entries before
 // that one, and the rest once there is space.
-func TestOpen_AppliesWhatFitsOnAFullDisk(t *testing.T) {
+func TestOpen_AppliesEntriesUntilDiskIsFull(t *testing.T) {
 	store, _ := openStore(t, memfs.New())
 	bootstrap(t, store, 1, 1)
 	must := func(err error) {

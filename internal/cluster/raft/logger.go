@@ -36,7 +36,7 @@ func (l libraryLogger) Errorf(format string, v ...any) {
 }
 
 // Fatal and Panic report a violated invariant of the log, which would spread if the node continued.
-// They panic, and recoverLibrary converts that into an error.
+// They panic, and recoverLibraryPanic converts that into an error.
 func (l libraryLogger) Fatal(v ...any) { panic(&LibraryError{Text: fmt.Sprint(v...)}) }
 
 func (l libraryLogger) Fatalf(format string, v ...any) {

@@ -24,15 +24,15 @@ const (
 // Raft ID. It fails p with a *NoLeaderError if this node is not the leader, and with a
 // *ConfChangePendingError while another change is in progress.
 func (l *Log) ProposeConfChange(p *Proposal, change ChangeType, id uint64) {
-	defer recoverLibrary(&l.err)
+	defer recoverLibraryPanic(&l.err)
 	if p.Claim != nil && !p.Claim() {
 		return
 	}
-	full := l.checkDiskFull()
+	fullErr := l.checkDiskFull()
 	status := l.node.BasicStatus()
 	switch {
-	case full != nil:
-		p.OnAccepted(0, full)
+	case fullErr != nil:
+		p.OnAccepted(0, fullErr)
 	case status.RaftState != raft.StateLeader:
 		p.OnAccepted(0, &NoLeaderError{})
 	case l.confChangeTerm == status.GetTerm() || l.appliedTerm != status.GetTerm():
@@ -56,16 +56,16 @@ func (l *Log) ProposeConfChange(p *Proposal, change ChangeType, id uint64) {
 // TransferLeadership asks the member with the given Raft ID to take over as the leader. The
 // transfer may fail silently.
 func (l *Log) TransferLeadership(to uint64) {
-	defer recoverLibrary(&l.err)
-	l.announce(HandOver)
+	defer recoverLibraryPanic(&l.err)
+	l.announceStepDown(HandOver)
 	l.node.TransferLeader(to)
 }
 
 // Campaign starts an election, unless this node is the leader or not a voter.
 func (l *Log) Campaign() {
-	defer recoverLibrary(&l.err)
+	defer recoverLibraryPanic(&l.err)
 	if !l.IsLeader() {
-		l.expect(Requested)
+		l.expectReason(Requested)
 	}
 	_ = l.node.Campaign() // a node that cannot be elected keeps its role
 }
@@ -135,8 +135,8 @@ func (l *Log) status() Status {
 // reportStatus calls Options.OnStatusChange if the Status has changed.
 func (l *Log) reportStatus() {
 	current := l.status()
-	if l.fillReason(&current); current != l.reported {
-		l.reported = current
+	if l.fillReason(&current); current != l.lastStatus {
+		l.lastStatus = current
 		if l.onStatusChange != nil {
 			l.onStatusChange(current)
 		}

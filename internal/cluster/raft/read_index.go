@@ -15,7 +15,7 @@ type readIndexTracker struct {
 	inFlight []func(index uint64) // reads that the current request serves
 	context  [16]byte             // identifies the current request: session ID and attempt number
 	attempts uint64
-	age      int // ticks since the current request was sent
+	ageTicks int // ticks since the current request was sent
 }
 
 // ReadIndex calls done with an index for a linearizable read: the log up to that index contains
@@ -30,7 +30,7 @@ func (l *Log) startRead() {
 	if len(r.inFlight) > 0 || len(r.queued) == 0 {
 		return
 	}
-	if l.isAlone() {
+	if l.isSoleVoter() {
 		for _, done := range r.queued {
 			done(l.applied)
 		}
@@ -48,7 +48,7 @@ func (l *Log) sendReadIndex() {
 	if !mutation.Is(mutation.ReuseContext) {
 		r.attempts++
 	}
-	r.age = 0
+	r.ageTicks = 0
 	binary.BigEndian.PutUint64(r.context[:], l.forwarder.session)
 	binary.BigEndian.PutUint64(r.context[8:], r.attempts)
 	l.node.ReadIndex(append([]byte(nil), r.context[:]...))
@@ -58,7 +58,7 @@ func (l *Log) sendReadIndex() {
 // lost.
 func (l *Log) retryRead() {
 	if r := &l.reads; len(r.inFlight) > 0 {
-		if r.age++; r.age >= electionTicks {
+		if r.ageTicks++; r.ageTicks >= electionTicks {
 			l.sendReadIndex()
 		}
 	}

@@ -13,38 +13,38 @@ import (
 func TestReadIndex_IgnoresLateAcks(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
 	s.runWithoutFaults(60)
-	old, others := s.leader()
+	oldLeader, others := s.leader()
 	reader, other := others[0], others[1]
 	// intercept removes and returns the messages in flight from one member to another.
-	intercept := func(from, to *member) (list []simMessage) {
-		s.inFlight = slices.DeleteFunc(s.inFlight, func(l simMessage) bool {
-			if l.from == from.id && l.to == to.id {
-				list = append(list, l)
+	intercept := func(from, to *member) (messages []simMessage) {
+		s.inFlight = slices.DeleteFunc(s.inFlight, func(msg simMessage) bool {
+			if msg.from == from.id && msg.to == to.id {
+				messages = append(messages, msg)
 				return true
 			}
 			return false
 		})
-		return list
+		return messages
 	}
-	deliver := func(list []simMessage) {
-		for _, l := range list {
-			s.receive(l)
-			s.processReady(s.members[l.to-1])
+	deliver := func(messages []simMessage) {
+		for _, msg := range messages {
+			s.receive(msg)
+			s.processReady(s.members[msg.to-1])
 		}
 	}
 	s.read(reader)
 	s.processReady(reader)
-	request := intercept(reader, old)
+	request := intercept(reader, oldLeader)
 	deliver(request)
-	deliver(intercept(old, other))
-	deliver(intercept(old, reader))
-	late := intercept(reader, old)
-	deliver(intercept(other, old)) // completes the majority
-	if len(request) == 0 || len(late) == 0 {
+	deliver(intercept(oldLeader, other))
+	deliver(intercept(oldLeader, reader))
+	lateAck := intercept(reader, oldLeader)
+	deliver(intercept(other, oldLeader)) // completes the majority
+	if len(request) == 0 || len(lateAck) == 0 {
 		t.Fatal("test setup failed: the request or its acknowledgment was not sent")
 	}
 
-	old.partitioned = true
+	oldLeader.partitioned = true
 	published := s.publishedIndex
 	for range 100 {
 		for _, m := range others {
@@ -56,14 +56,14 @@ func TestReadIndex_IgnoresLateAcks(t *testing.T) {
 		}
 		s.deliverAll()
 	}
-	if !old.log.IsLeader() || s.publishedIndex == published {
+	if !oldLeader.log.IsLeader() || s.publishedIndex == published {
 		t.Fatal("test setup failed: the old leader was not replaced, or has stepped down")
 	}
 	before := s.reads
-	s.read(old)
-	s.processReady(old)
+	s.read(oldLeader)
+	s.processReady(oldLeader)
 	deliver(request) // a duplicate of the request
-	deliver(late)
+	deliver(lateAck)
 	s.runWithoutFaults(60)
 	if s.reads != before+1 {
 		t.Errorf("the last read completed %d times, want 1", s.reads-before)

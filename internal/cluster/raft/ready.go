@@ -24,7 +24,7 @@ import (
 // After an error, the library is ahead of the store and must be restarted.
 func (l *Log) handleReady(ready *raft.Ready) error {
 	l.send(coalesce(ready.Messages), true)
-	if mutation.Is(mutation.PromiseEarly) {
+	if mutation.Is(mutation.AckBeforeDurable) {
 		l.send(ready.Messages, false)
 		ready.Messages = nil
 	}
@@ -42,10 +42,10 @@ func (l *Log) handleReady(ready *raft.Ready) error {
 
 // send sends a subset of messages. If beforeSave is true, it sends the messages that may go out
 // before this node has saved the Ready; otherwise it sends the rest.
-func (l *Log) send(messages []*raftpb.Message, early bool) {
+func (l *Log) send(messages []*raftpb.Message, beforeSave bool) {
 	for _, m := range messages {
 		kind := m.GetType()
-		if (kind == raftpb.MsgApp || kind == raftpb.MsgHeartbeat) != early || kind == raftpb.MsgPreVote && l.declinesLeadership(m) {
+		if (kind == raftpb.MsgApp || kind == raftpb.MsgHeartbeat) != beforeSave || kind == raftpb.MsgPreVote && l.declinesLeadership(m) {
 			continue
 		}
 		if kind == raftpb.MsgSnap {
@@ -71,13 +71,13 @@ func (l *Log) save(ready *raft.Ready) error {
 	if !ready.MustSync || mutation.Is(mutation.ForgetVote) && len(ready.Entries) == 0 {
 		return nil
 	}
-	b := raftstore.Batch{HardState: ready.HardState, Entries: ready.Entries}
+	batch := raftstore.Batch{HardState: ready.HardState, Entries: ready.Entries}
 	if l.mayUseReserve() {
-		b.InTx = func(tx *storage.WriteTx) error { tx.UseDeleteReserve(); return nil }
+		batch.InTx = func(tx *storage.WriteTx) error { tx.UseDeleteReserve(); return nil }
 	}
-	err := l.store.Save(b)
-	if storage.IsDiskFull(err) && b.InTx != nil {
-		err = l.store.Save(b) // the failed attempt made storage clean up, so it may be able to reuse a journal
+	err := l.store.Save(batch)
+	if storage.IsDiskFull(err) && batch.InTx != nil {
+		err = l.store.Save(batch) // the failed attempt made storage clean up, so it may be able to reuse a journal
 	}
 	if err != nil {
 		return err
@@ -107,14 +107,14 @@ func (l *Log) apply(committed []*raftpb.Entry) error {
 	// A node that acts on a committed entry must still know after a restart that the entry is
 	// committed. The only voter of a cluster needs no write for that, because it commits its log
 	// again before Open returns.
-	if logOnly && !l.isAlone() && !mutation.Is(mutation.ForgetCommit) {
+	if logOnly && !l.isSoleVoter() && !mutation.Is(mutation.ForgetCommit) {
 		if err := l.store.RaiseCommit(last); err != nil {
 			return err
 		}
 	}
 	for _, c := range changes {
 		l.confChangeTerm = 0
-		if !entries[c.at].Rejected || mutation.Is(mutation.TrustChange) {
+		if !entries[c.position].Rejected || mutation.Is(mutation.ApplyRejectedConfChange) {
 			l.confState = l.node.ApplyConfChange(c.ConfChangeI)
 		}
 	}
@@ -126,7 +126,7 @@ func (l *Log) apply(committed []*raftpb.Entry) error {
 // confChangeEntry is a configuration change with its position in a batch of entries.
 type confChangeEntry struct {
 	raftpb.ConfChangeI
-	at int
+	position int
 }
 
 // convertEntries converts the library's entries into the form that the state machine takes, and
@@ -167,18 +167,18 @@ func (l *Log) takeCheckpoint() error {
 		return nil
 	}
 	compactTo := l.applied
-	if !l.isAlone() {
-		before, err := l.store.IndexBeforeTail(tailEntriesMax, tailBytesMax)
+	if !l.isSoleVoter() {
+		beforeTail, err := l.store.IndexBeforeTail(tailEntriesMax, tailBytesMax)
 		if err != nil {
 			return err
 		}
-		compactTo = l.limitCompaction(min(compactTo, before))
+		compactTo = l.limitCompaction(min(compactTo, beforeTail))
 	}
-	members := l.confState
+	confState := l.confState
 	if mutation.Is(mutation.ForgetMembers) {
-		_, members, _ = l.store.InitialState()
+		_, confState, _ = l.store.InitialState()
 	}
-	err := l.store.Checkpoint(l.applied, members, l.machine.Snapshot(), compactTo)
+	err := l.store.Checkpoint(l.applied, confState, l.machine.Snapshot(), compactTo)
 	if _, full := errors.AsType[*storage.DiskFullError](err); full {
 		return nil
 	}

@@ -39,25 +39,25 @@ type expectedReason struct {
 	ticks  int // ticks until it expires, unless the leader changes first
 }
 
-// expect records why the leader is about to change.
-func (l *Log) expect(reason Reason) { l.expected = expectedReason{reason, reasonTicks} }
+// expectReason records why the leader is about to change.
+func (l *Log) expectReason(reason Reason) { l.expectedReason = expectedReason{reason, reasonTicks} }
 
 // expireReason drops the expected reason if no leader change has followed it in time.
 func (l *Log) expireReason() {
-	if l.expected.ticks = max(0, l.expected.ticks-1); l.expected.ticks == 0 {
-		l.expected.reason = ""
+	if l.expectedReason.ticks = max(0, l.expectedReason.ticks-1); l.expectedReason.ticks == 0 {
+		l.expectedReason.reason = ""
 	}
 }
 
 // announceStepDown notifies the followers of the reason for which this node is about to give up
 // leadership. Older builds drop the message.
-func (l *Log) announce(reason Reason) {
-	l.expect(reason)
+func (l *Log) announceStepDown(reason Reason) {
+	l.expectReason(reason)
 	for code, r := range announcedReasons {
 		if r != reason {
 			continue
 		}
-		message := append(binary.BigEndian.AppendUint64([]byte{stepDownNotice}, l.reported.Term), byte(code))
+		message := append(binary.BigEndian.AppendUint64([]byte{stepDownNotice}, l.lastStatus.Term), byte(code))
 		for _, m := range l.Followers() {
 			l.transport.Send(m.RaftID, message, true) // if the message is lost, the followers report LeaderSilent
 		}
@@ -69,24 +69,24 @@ func (l *Log) receiveAnnouncement(message []byte) error {
 		return errors.New("it names no reason for a leader to leave")
 	}
 	if binary.BigEndian.Uint64(message[1:]) == l.node.BasicStatus().GetTerm() {
-		l.expect(announcedReasons[message[stepDownNoticeBytes-1]])
+		l.expectReason(announcedReasons[message[stepDownNoticeBytes-1]])
 	}
 	return nil
 }
 
-// noteTransfer detects a leadership transfer that was not announced.
-func (l *Log) noteTransfer(m *raftpb.Message) {
+// detectTransfer detects a leadership transfer that was not announced.
+func (l *Log) detectTransfer(m *raftpb.Message) {
 	// only the vote request of a transfer has a context
-	forced := m.GetType() == raftpb.MsgVote && len(m.GetContext()) > 0
-	if l.expected.reason == "" && (forced || m.GetType() == raftpb.MsgTimeoutNow) {
-		l.expect(HandOver)
+	isTransferVote := m.GetType() == raftpb.MsgVote && len(m.GetContext()) > 0
+	if l.expectedReason.reason == "" && (isTransferVote || m.GetType() == raftpb.MsgTimeoutNow) {
+		l.expectReason(HandOver)
 	}
 }
 
 // fillReason sets current.Former and current.Reason, by comparing current with the last reported
 // Status.
 func (l *Log) fillReason(current *Status) {
-	previous := l.reported
+	previous := l.lastStatus
 	current.Former, current.Reason = previous.Former, previous.Reason
 	if previous.Leader == raft.None || current.Leader == previous.Leader && current.Term == previous.Term {
 		if current.Reason == "" {
@@ -98,8 +98,8 @@ func (l *Log) fillReason(current *Status) {
 	}
 	current.Former, l.formerTerm = previous.Leader, previous.Term
 	switch {
-	case l.expected.reason != "":
-		current.Reason = l.expected.reason
+	case l.expectedReason.reason != "":
+		current.Reason = l.expectedReason.reason
 	case previous.Role != Leader:
 		current.Reason = LeaderSilent
 	case current.Term == previous.Term:
@@ -107,5 +107,5 @@ func (l *Log) fillReason(current *Status) {
 	default:
 		current.Reason = NewerTerm
 	}
-	l.expected = expectedReason{}
+	l.expectedReason = expectedReason{}
 }

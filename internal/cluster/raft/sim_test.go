@@ -33,7 +33,7 @@ type listMachine struct {
 	applied   uint64 // index of the last applied entry
 }
 
-func (m *listMachine) Apply(entries []raft.Entry) (inLog bool, err error) {
+func (m *listMachine) Apply(entries []raft.Entry) (logOnly bool, err error) {
 	m.next, m.applied = m.Values, entries[len(entries)-1].Index
 	for _, e := range entries {
 		if len(e.Data) > 0 {
@@ -69,7 +69,7 @@ type member struct {
 	log         *raft.Log
 	machine     *listMachine
 	partitioned bool
-	sent        int      // total size of the messages that were sent to this member
+	bytesSentTo int      // total size of the messages that were sent to this member
 	acked       []string // values that were proposed and published on this member
 	joined      bool     // the node was an initial member, or was added
 	removed     bool
@@ -90,7 +90,7 @@ type sim struct {
 	members            []*member
 	inFlight           []simMessage
 	delayed            []simMessage       // messages that arrive much later, some of them as duplicates
-	cuts               map[[2]uint64]bool // links that drop messages, as {from, to}
+	cutLinks           map[[2]uint64]bool // links that drop messages, as {from, to}
 	proposed           int
 	crashes            int
 	rejected           map[string]bool // values that were rejected, and must never be applied
@@ -111,7 +111,7 @@ type simTransport struct {
 }
 
 func (s simTransport) Send(to uint64, message []byte, _ bool) bool {
-	s.sim.members[to-1].sent += len(message)
+	s.sim.members[to-1].bytesSentTo += len(message)
 	s.sim.inFlight = append(s.sim.inFlight, simMessage{from: s.from, to: to, bytes: message})
 	return true
 }
@@ -154,8 +154,8 @@ func bootstrap(t testing.TB, store *raftstore.Store, id uint64, members ...uint6
 	}
 }
 
-// join writes the initial state of a node that waits to be added to a cluster.
-func join(t testing.TB, store *raftstore.Store, id uint64) {
+// prepareJoiningNode writes the initial state of a node that waits to be added to a cluster.
+func prepareJoiningNode(t testing.TB, store *raftstore.Store, id uint64) {
 	t.Helper()
 	if err := store.Save(raftstore.Batch{Identity: &raftstore.Identity{Tag: fmt.Sprint("N", id), RaftID: id}}); err != nil {
 		t.Fatal(err)
@@ -167,7 +167,7 @@ func join(t testing.TB, store *raftstore.Store, id uint64) {
 func newSim(t *testing.T, seed uint64, size, spares int, tune func(*raft.Options)) *sim {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, seed) // the library draws election timeouts from the global random source
-	s := &sim{rejected: map[string]bool{}, cuts: map[[2]uint64]bool{}, t: t, rand: rand.New(rand.NewPCG(seed, 1)), trace: sha256.New(), tune: tune}
+	s := &sim{rejected: map[string]bool{}, cutLinks: map[[2]uint64]bool{}, t: t, rand: rand.New(rand.NewPCG(seed, 1)), trace: sha256.New(), tune: tune}
 	var ids []uint64
 	for i := range size {
 		ids = append(ids, uint64(i+1))
@@ -179,7 +179,7 @@ func newSim(t *testing.T, seed uint64, size, spares int, tune func(*raft.Options
 		if m.joined {
 			bootstrap(t, store, m.id, ids...)
 		} else {
-			join(t, store, m.id)
+			prepareJoiningNode(t, store, m.id)
 		}
 		if err := env.Close(); err != nil {
 			t.Fatal(err)
@@ -209,9 +209,9 @@ func (s *sim) start(m *member) {
 		}
 	}
 	m.machine.applied = snap.GetMetadata().GetIndex()
-	to := simTransport{sim: s, from: m.id}
+	transport := simTransport{sim: s, from: m.id}
 	o := raft.Options{
-		Store: store, Machine: m.machine, Logger: slog.New(slog.DiscardHandler), Transport: to, SnapshotSender: to,
+		Store: store, Machine: m.machine, Logger: slog.New(slog.DiscardHandler), Transport: transport, SnapshotSender: transport,
 		CheckpointEvery: 4, SessionID: s.rand.Uint64(),
 	}
 	if s.tune != nil {
@@ -231,7 +231,7 @@ func (s *sim) start(m *member) {
 var events = []struct {
 	weight int
 	fixed  bool // the weight is the same in all runs
-	do     func(s *sim, m *member) *member
+	run    func(s *sim, m *member) *member
 }{
 	{250, true, func(_ *sim, m *member) *member { m.log.Tick(); return m }},
 	{650, true, func(s *sim, _ *member) *member { return s.deliver() }},
@@ -243,10 +243,10 @@ var events = []struct {
 	{4, false, func(_ *sim, m *member) *member { m.disk.SetSizeBytesMax(m.disk.UsedBytes()); return m }},
 	{6, true, func(_ *sim, m *member) *member { m.disk.SetSizeBytesMax(0); return m }},
 	{6, false, func(s *sim, m *member) *member {
-		s.cuts[[2]uint64{m.id, uint64(s.rand.IntN(len(s.members)) + 1)}] = true
+		s.cutLinks[[2]uint64{m.id, uint64(s.rand.IntN(len(s.members)) + 1)}] = true
 		return m
 	}},
-	{2, true, func(s *sim, m *member) *member { clear(s.cuts); return m }},
+	{2, true, func(s *sim, m *member) *member { clear(s.cutLinks); return m }},
 	{20, false, func(s *sim, _ *member) *member { return s.deliverDelayed() }},
 }
 
@@ -269,12 +269,12 @@ func (s *sim) step() {
 	for _, weight := range s.weights {
 		sum += weight
 	}
-	what, at := 0, s.rand.IntN(sum)
-	for ; at >= s.weights[what]; what++ {
-		at -= s.weights[what]
+	eventIndex, pick := 0, s.rand.IntN(sum)
+	for ; pick >= s.weights[eventIndex]; eventIndex++ {
+		pick -= s.weights[eventIndex]
 	}
-	fmt.Fprintln(s.trace, m.id, what)
-	if m = events[what].do(s, m); m != nil {
+	fmt.Fprintln(s.trace, m.id, eventIndex)
+	if m = events[eventIndex].run(s, m); m != nil {
 		s.processReady(m)
 	}
 }
@@ -289,21 +289,21 @@ func (s *sim) deliver() *member {
 	if s.rand.IntN(10) == 0 {
 		i = s.rand.IntN(len(s.inFlight))
 	}
-	l := s.inFlight[i]
+	msg := s.inFlight[i]
 	s.inFlight = slices.Delete(s.inFlight, i, i+1)
-	if !l.snapshot && s.rand.IntN(20) == 0 {
-		s.delayed = append(s.delayed, l)
+	if !msg.snapshot && s.rand.IntN(20) == 0 {
+		s.delayed = append(s.delayed, msg)
 		if s.rand.IntN(2) == 0 {
 			return nil
 		}
 	}
-	if s.isCut(l) || s.rand.IntN(50) == 0 {
-		if l.snapshot {
-			s.members[l.from-1].log.ReportSnapshot(l.to, false)
+	if s.isCut(msg) || s.rand.IntN(50) == 0 {
+		if msg.snapshot {
+			s.members[msg.from-1].log.ReportSnapshot(msg.to, false)
 		}
 		return nil
 	}
-	return s.traceAndReceive(l)
+	return s.traceAndReceive(msg)
 }
 
 // deliverDelayed delivers a delayed or duplicated message. It ignores partitions, since the message
@@ -313,38 +313,38 @@ func (s *sim) deliverDelayed() *member {
 		return nil
 	}
 	i := s.rand.IntN(len(s.delayed))
-	l := s.delayed[i]
+	msg := s.delayed[i]
 	s.delayed = slices.Delete(s.delayed, i, i+1)
-	return s.traceAndReceive(l)
+	return s.traceAndReceive(msg)
 }
 
-func (s *sim) traceAndReceive(l simMessage) *member {
-	fmt.Fprintf(s.trace, "%d to %d: %x\n", l.from, l.to, l.bytes)
-	s.receive(l)
-	return s.members[l.to-1]
+func (s *sim) traceAndReceive(msg simMessage) *member {
+	fmt.Fprintf(s.trace, "%d to %d: %x\n", msg.from, msg.to, msg.bytes)
+	s.receive(msg)
+	return s.members[msg.to-1]
 }
 
 // isCut reports whether a partition drops msg.
-func (s *sim) isCut(l simMessage) bool {
-	return s.members[l.to-1].partitioned || s.members[l.from-1].partitioned || s.cuts[[2]uint64{l.from, l.to}]
+func (s *sim) isCut(msg simMessage) bool {
+	return s.members[msg.to-1].partitioned || s.members[msg.from-1].partitioned || s.cutLinks[[2]uint64{msg.from, msg.to}]
 }
 
 // receive passes msg to its recipient.
-func (s *sim) receive(l simMessage) {
+func (s *sim) receive(msg simMessage) {
 	s.t.Helper()
-	to := s.members[l.to-1]
-	if !l.snapshot {
-		to.log.Receive(l.bytes)
+	to := s.members[msg.to-1]
+	if !msg.snapshot {
+		to.log.Receive(msg.bytes)
 		return
 	}
 	s.installs++
-	err := to.log.InstallSnapshot(l.bytes)
+	err := to.log.InstallSnapshot(msg.bytes)
 	if _, full := errors.AsType[*storage.DiskFullError](err); err != nil && !full {
 		s.t.Fatal(err)
 	}
 	s.processReady(to)
-	s.members[l.from-1].log.ReportSnapshot(l.to, err == nil)
-	s.processReady(s.members[l.from-1])
+	s.members[msg.from-1].log.ReportSnapshot(msg.to, err == nil)
+	s.processReady(s.members[msg.from-1])
 }
 
 // changeMembers adds, promotes or removes a random node. The first three voters always stay, so
@@ -437,8 +437,8 @@ func (s *sim) processReady(m *member) {
 			longest = other.machine.Values
 		}
 	}
-	if now := m.machine.Values; !slices.Equal(now, longest[:len(now)]) {
-		s.t.Fatalf("node %d has %q, want a prefix of %q", m.id, now, longest)
+	if values := m.machine.Values; !slices.Equal(values, longest[:len(values)]) {
+		s.t.Fatalf("node %d has %q, want a prefix of %q", m.id, values, longest)
 	}
 }
 
@@ -447,7 +447,7 @@ func (s *sim) processReady(m *member) {
 func (s *sim) runWithoutFaults(ticks int) {
 	s.t.Helper()
 	s.faultsStopped = true
-	clear(s.cuts)
+	clear(s.cutLinks)
 	for _, m := range s.members {
 		m.partitioned = false
 		m.disk.SetSizeBytesMax(0)
@@ -465,13 +465,13 @@ func (s *sim) runWithoutFaults(ticks int) {
 func (s *sim) deliverAll() {
 	s.t.Helper()
 	for len(s.inFlight) > 0 {
-		l := s.inFlight[0]
+		msg := s.inFlight[0]
 		s.inFlight = s.inFlight[1:]
-		if to := s.members[l.to-1]; !s.isCut(l) {
-			s.receive(l)
+		if to := s.members[msg.to-1]; !s.isCut(msg) {
+			s.receive(msg)
 			s.processReady(to)
-		} else if l.snapshot {
-			s.members[l.from-1].log.ReportSnapshot(l.to, false)
+		} else if msg.snapshot {
+			s.members[msg.from-1].log.ReportSnapshot(msg.to, false)
 		}
 	}
 }
@@ -489,8 +489,8 @@ func (s *sim) leader() (*member, []*member) {
 // coverage counts the events that must have happened in at least one run.
 type coverage struct{ acked, snapshots, reads, voters, removed, diskFullRejections int }
 
-// run runs one simulation, and returns the hash of its trace.
-func run(t *testing.T, seed uint64, steps int, seen *coverage) string {
+// runSimulation runs one simulation, and returns the hash of its trace.
+func runSimulation(t *testing.T, seed uint64, steps int, seen *coverage) string {
 	t.Helper()
 	size, spares := 3, 2
 	switch seed % 3 {
@@ -525,8 +525,8 @@ func run(t *testing.T, seed uint64, steps int, seen *coverage) string {
 			t.Errorf("%s was rejected, but is committed", value)
 		}
 	}
-	if once := slices.Compact(slices.Sorted(slices.Values(all))); len(once) != len(all) {
-		t.Errorf("%d values were committed, %d of them twice", len(all), len(all)-len(once))
+	if distinct := slices.Compact(slices.Sorted(slices.Values(all))); len(distinct) != len(all) {
+		t.Errorf("%d values were committed, %d of them twice", len(all), len(all)-len(distinct))
 	}
 	seen.acked, seen.snapshots, seen.reads, seen.diskFullRejections = seen.acked+acked, seen.snapshots+s.installs, seen.reads+s.reads, seen.diskFullRejections+s.diskFullRejections
 	for _, m := range s.members[size:] {
@@ -545,7 +545,7 @@ func run(t *testing.T, seed uint64, steps int, seen *coverage) string {
 // Under any faults of messages, nodes and disks, every acknowledged value is on all nodes exactly
 // once and in the same order, no node loses what it has published, and no rejected value is
 // applied. The same seed produces the same run.
-func TestLog_KeepsItsPromises(t *testing.T) {
+func TestLog_StaysConsistentUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
 	seeds, steps := 30, 4000
@@ -555,9 +555,9 @@ func TestLog_KeepsItsPromises(t *testing.T) {
 	var seen coverage
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			first := run(t, seed, steps, &seen)
+			first := runSimulation(t, seed, steps, &seen)
 			if seed%10 == 0 {
-				if again := run(t, seed, steps, &seen); again != first {
+				if again := runSimulation(t, seed, steps, &seen); again != first {
 					t.Errorf("two runs with the same seed differ: %s, %s", first, again)
 				}
 			}

@@ -52,7 +52,7 @@ func (l *Log) sendSnapshot(m *raftpb.Message) {
 // ReportSnapshot reports whether the transfer of a snapshot to the member with the given Raft ID
 // has succeeded.
 func (l *Log) ReportSnapshot(to uint64, ok bool) {
-	defer recoverLibrary(&l.err)
+	defer recoverLibraryPanic(&l.err)
 	delete(l.snapshotsInFlight, to)
 	status := raft.SnapshotFailure
 	if ok {
@@ -65,7 +65,7 @@ func (l *Log) ReportSnapshot(to uint64, ok bool) {
 // snapshot is out of date by now, nothing changes and StateMachine.Install is not called.
 func (l *Log) InstallSnapshot(message []byte) (err error) {
 	defer func() { err = cmp.Or(err, l.err) }()
-	defer recoverLibrary(&l.err)
+	defer recoverLibraryPanic(&l.err)
 	if l.diskFull.retryTicks > 0 {
 		return l.diskFull.err // the snapshot would be installed later, when its staged values may have been dropped
 	}

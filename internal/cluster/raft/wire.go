@@ -35,23 +35,23 @@ type forwardMessage struct {
 	data                     []byte
 }
 
-func appendForwardMessage(dst []byte, p forwardMessage) []byte {
-	dst = append(dst, p.kind)
-	for _, n := range [...]uint64{p.from, p.session, p.term, p.seq} {
+func appendForwardMessage(dst []byte, m forwardMessage) []byte {
+	dst = append(dst, m.kind)
+	for _, n := range [...]uint64{m.from, m.session, m.term, m.seq} {
 		dst = binary.BigEndian.AppendUint64(dst, n)
 	}
-	return append(dst, p.data...)
+	return append(dst, m.data...)
 }
 
 // decodeForwardMessage decodes a forwardMessage. Its data points into b.
-func decodeForwardMessage(b []byte) (p forwardMessage, err error) {
+func decodeForwardMessage(b []byte) (m forwardMessage, err error) {
 	if len(b) < forwardDataOff || b[0] != forwardedProposal && (b[0] != forwardAck || len(b) > forwardDataOff) {
-		return p, fmt.Errorf("a message of %d bytes is none", len(b))
+		return m, fmt.Errorf("a message of %d bytes is none", len(b))
 	}
-	p.kind = b[0]
-	for i, n := range []*uint64{&p.from, &p.session, &p.term, &p.seq} {
+	m.kind = b[0]
+	for i, n := range []*uint64{&m.from, &m.session, &m.term, &m.seq} {
 		*n = binary.BigEndian.Uint64(b[1+8*i:])
 	}
-	p.data = b[forwardDataOff:]
-	return p, nil
+	m.data = b[forwardDataOff:]
+	return m, nil
 }

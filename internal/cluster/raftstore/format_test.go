@@ -11,19 +11,19 @@ import (
 )
 
 // These encodings are a stored format, and must not change.
-func TestFormat_Bytes(t *testing.T) {
-	f := func(what string, got []byte, want string) {
+func TestFormat_EncodingsAreStable(t *testing.T) {
+	check := func(name string, got []byte, want string) {
 		t.Helper()
 		if string(got) != want {
-			t.Errorf("%s = %q, want %q", what, got, want)
+			t.Errorf("%s = %q, want %q", name, got, want)
 		}
 	}
 	e := &raftpb.Entry{Index: proto.Uint64(9), Term: proto.Uint64(258), Type: raftpb.EntryConfChangeV2.Enum(), Data: []byte("data")}
-	f("entry", appendEntry(nil, e), "\x00\x00\x00\x00\x00\x00\x01\x02\x02data")
-	f("key", appendKey(nil, 258), "\x00\x00\x00\x00\x00\x00\x01\x02")
-	f("hard state", appendHardState(nil, &raftpb.HardState{Term: proto.Uint64(1), Vote: proto.Uint64(2), Commit: proto.Uint64(3)}),
+	check("entry", appendEntry(nil, e), "\x00\x00\x00\x00\x00\x00\x01\x02\x02data")
+	check("key", appendKey(nil, 258), "\x00\x00\x00\x00\x00\x00\x01\x02")
+	check("hard state", appendHardState(nil, &raftpb.HardState{Term: proto.Uint64(1), Vote: proto.Uint64(2), Commit: proto.Uint64(3)}),
 		"\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x03")
-	f("entry ID", appendEntryID(nil, entryID{index: 5, term: 6}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x06")
+	check("entry ID", appendEntryID(nil, entryID{index: 5, term: 6}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x06")
 }
 
 func FuzzDecodeEntry(f *testing.F) {
@@ -38,8 +38,8 @@ func FuzzDecodeEntry(f *testing.F) {
 			}
 			return
 		}
-		if again := appendEntry(nil, e); !bytes.Equal(again, b) {
-			t.Fatalf("entry %q became %q in a round trip", b, again)
+		if roundTripped := appendEntry(nil, e); !bytes.Equal(roundTripped, b) {
+			t.Fatalf("entry %q became %q in a round trip", b, roundTripped)
 		}
 		if term, err := entryTerm(b); err != nil || term != e.GetTerm() {
 			t.Fatalf("term = %d, %v, want %d", term, err, e.GetTerm())
@@ -65,7 +65,7 @@ func FuzzDecodeState(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if again, err := decodeMetadata(text); err != nil || !proto.Equal(m, again) {
+		if roundTripped, err := decodeMetadata(text); err != nil || !proto.Equal(m, roundTripped) {
 			t.Fatalf("metadata changed in a round trip: %v", err)
 		}
 	})

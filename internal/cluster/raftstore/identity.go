@@ -34,12 +34,12 @@ type Identity struct {
 func (s *Store) Identity() (id Identity, ok bool) { return s.identity, s.identity.RaftID != 0 }
 
 func (s *Store) putIdentity(tx *storage.WriteTx, id Identity) error {
-	text, err := json.Marshal(id)
+	encoded, err := json.Marshal(id)
 	if err != nil {
 		return fmt.Errorf("write identity: %w", err)
 	}
 	s.identity = id
-	return putState(tx, identityKey, text)
+	return putState(tx, identityKey, encoded)
 }
 
 func decodeIdentity(b []byte) (id Identity, err error) {

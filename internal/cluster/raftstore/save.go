@@ -77,7 +77,7 @@ func (s *Store) save(tx *storage.WriteTx, b Batch) error {
 		}
 	}
 	if !raft.IsEmptyHardState(b.HardState) {
-		s.hard = proto.CloneOf(b.HardState)
+		s.hardState = proto.CloneOf(b.HardState)
 		if err := putState(tx, hardStateKey, appendHardState(nil, b.HardState)); err != nil {
 			return err
 		}
@@ -97,10 +97,10 @@ func (s *Store) append(tx *storage.WriteTx, entries []*raftpb.Entry) error {
 		return nil
 	}
 	first, last := entries[0].GetIndex(), entries[len(entries)-1].GetIndex()
-	if first > s.last+1 || last-first != uint64(len(entries)-1) {
-		panic(fmt.Sprintf("BUG: %d entries from %d to %d are not contiguous with index %d", len(entries), first, last, s.last))
+	if first > s.lastIndex+1 || last-first != uint64(len(entries)-1) {
+		panic(fmt.Sprintf("BUG: %d entries from %d to %d are not contiguous with index %d", len(entries), first, last, s.lastIndex))
 	}
-	if err := deleteEntries(tx, last+1, s.last); err != nil {
+	if err := deleteEntries(tx, last+1, s.lastIndex); err != nil {
 		return err
 	}
 	log, err := tx.WriteTree(logTree)
@@ -115,7 +115,7 @@ func (s *Store) append(tx *storage.WriteTx, entries []*raftpb.Entry) error {
 			return err
 		}
 	}
-	s.last = last
+	s.lastIndex = last
 	return nil
 }
 
@@ -135,7 +135,7 @@ func deleteEntries(tx *storage.WriteTx, first, last uint64) error {
 			return err
 		}
 		if !ok {
-			return missing(i)
+			return missingEntryError(i)
 		}
 	}
 	return nil

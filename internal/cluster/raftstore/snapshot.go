@@ -37,8 +37,8 @@ func (s *Store) Checkpoint(index uint64, confState *raftpb.ConfState, data []byt
 	if index <= s.metadata.GetIndex() {
 		return raft.ErrSnapOutOfDate
 	}
-	if index > s.last || compactTo > index {
-		panic(fmt.Sprintf("BUG: snapshot at %d, compaction to %d, of a log that ends at %d", index, compactTo, s.last))
+	if index > s.lastIndex || compactTo > index {
+		panic(fmt.Sprintf("BUG: snapshot at %d, compaction to %d, of a log that ends at %d", index, compactTo, s.lastIndex))
 	}
 	term, err := s.Term(index)
 	if err != nil {
@@ -65,21 +65,21 @@ func (s *Store) Checkpoint(index uint64, confState *raftpb.ConfState, data []byt
 // install replaces the log and the snapshot with snap, which is from another node or is the initial
 // snapshot of a new node.
 func (s *Store) install(tx *storage.WriteTx, snap *raftpb.Snapshot) error {
-	at := entryID{index: snap.GetMetadata().GetIndex(), term: snap.GetMetadata().GetTerm()}
-	if have := s.metadata.GetIndex(); have != 0 && have >= at.index {
+	lastEntry := entryID{index: snap.GetMetadata().GetIndex(), term: snap.GetMetadata().GetTerm()}
+	if storedIndex := s.metadata.GetIndex(); storedIndex != 0 && storedIndex >= lastEntry.index {
 		return raft.ErrSnapOutOfDate
 	}
-	if s.last > s.compacted.index {
+	if s.lastIndex > s.compacted.index {
 		if err := tx.Drop(logTree); err != nil {
 			return err
 		}
 	}
 	s.metadata = raftpb.EnsureSnapshotMetadata(proto.CloneOf(snap.GetMetadata()))
-	s.compacted, s.last = at, at.index
+	s.compacted, s.lastIndex = lastEntry, lastEntry.index
 	if err := s.putSnapshot(tx, snap.GetData()); err != nil {
 		return err
 	}
-	return putState(tx, compactedKey, appendEntryID(nil, at))
+	return putState(tx, compactedKey, appendEntryID(nil, lastEntry))
 }
 
 func (s *Store) putSnapshot(tx *storage.WriteTx, data []byte) error {
@@ -94,21 +94,21 @@ func (s *Store) putSnapshot(tx *storage.WriteTx, data []byte) error {
 }
 
 func (s *Store) raiseCommit(tx *storage.WriteTx, index uint64) error {
-	if s.hard.GetCommit() >= index {
+	if s.hardState.GetCommit() >= index {
 		return nil
 	}
-	s.hard = &raftpb.HardState{Term: new(s.hard.GetTerm()), Vote: new(s.hard.GetVote()), Commit: &index}
-	return putState(tx, hardStateKey, appendHardState(nil, s.hard))
+	s.hardState = &raftpb.HardState{Term: new(s.hardState.GetTerm()), Vote: new(s.hardState.GetVote()), Commit: &index}
+	return putState(tx, hardStateKey, appendHardState(nil, s.hardState))
 }
 
 // RaiseCommit durably raises the commit index to index. It writes nothing if the stored commit
 // index is already that high.
 func (s *Store) RaiseCommit(index uint64) error {
-	if s.hard.GetCommit() >= index {
+	if s.hardState.GetCommit() >= index {
 		return nil
 	}
-	if index > s.last {
-		return &CorruptError{What: "log", Why: fmt.Sprintf("ends at %d, and entry %d was decided", s.last, index)}
+	if index > s.lastIndex {
+		return &CorruptError{What: "log", Why: fmt.Sprintf("ends at %d, and entry %d was decided", s.lastIndex, index)}
 	}
 	next := *s
 	if err := s.env.Update(func(tx *storage.WriteTx) error { return next.raiseCommit(tx, index) }); err != nil {
@@ -121,7 +121,7 @@ func (s *Store) RaiseCommit(index uint64) error {
 // IndexBeforeTail returns the index just before the tail of the log. The tail is the latest
 // entries, up to entriesMax entries and bytesMax bytes in total.
 func (s *Store) IndexBeforeTail(entriesMax int, bytesMax uint64) (before uint64, err error) {
-	before = s.last
+	before = s.lastIndex
 	err = s.env.View(func(tx *storage.ReadTx) error {
 		log, ok := tx.Tree(logTree)
 		if !ok {
@@ -145,7 +145,7 @@ func (s *Store) compact(tx *storage.WriteTx, index uint64) error {
 	if index <= s.compacted.index {
 		return nil
 	}
-	term, err := termAt(tx, index)
+	term, err := readTerm(tx, index)
 	if err != nil {
 		return err
 	}

@@ -15,11 +15,11 @@ import (
 type Store struct {
 	env *storage.Env
 
-	hard      *raftpb.HardState        // as stored; nil before the first Save
+	hardState *raftpb.HardState        // as stored; nil before the first Save
 	metadata  *raftpb.SnapshotMetadata // metadata of the latest snapshot; never nil
 	compacted entryID                  // the last compacted entry; the log starts after it
 	identity  Identity                 // this node's identity; zero if none is stored
-	last      uint64                   // index of the last entry; compacted.index when the log is empty
+	lastIndex uint64                   // index of the last entry; compacted.index when the log is empty
 }
 
 var _ raft.Storage = (*Store)(nil)
@@ -38,7 +38,7 @@ func (s *Store) load(tx storage.Tx) error {
 	if err := s.loadState(tx); err != nil {
 		return err
 	}
-	s.last = s.compacted.index
+	s.lastIndex = s.compacted.index
 	return s.loadBounds(tx)
 }
 
@@ -65,11 +65,11 @@ func (s *Store) loadBounds(tx storage.Tx) error {
 	if !c.Last() {
 		return c.Err()
 	}
-	if s.last, err = decodeKey(c.Key()); err != nil {
+	if s.lastIndex, err = decodeKey(c.Key()); err != nil {
 		return err
 	}
-	if s.last-first+1 != log.Entries() {
-		return &CorruptError{What: "log", Why: fmt.Sprintf("has %d entries from %d to %d", log.Entries(), first, s.last)}
+	if s.lastIndex-first+1 != log.Entries() {
+		return &CorruptError{What: "log", Why: fmt.Sprintf("has %d entries from %d to %d", log.Entries(), first, s.lastIndex)}
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (s *Store) loadBounds(tx storage.Tx) error {
 func (s *Store) loadState(tx storage.Tx) error {
 	b, ok, err := stateValue(tx, hardStateKey)
 	if err == nil && ok {
-		s.hard, err = decodeHardState(b)
+		s.hardState, err = decodeHardState(b)
 	}
 	if err != nil {
 		return err
@@ -105,24 +105,24 @@ func (s *Store) loadState(tx storage.Tx) error {
 
 // IsEmpty reports whether the store has no hard state, entries or snapshot, as on a new node.
 func (s *Store) IsEmpty() bool {
-	return s.hard == nil && s.last == 0 && s.metadata.GetIndex() == 0 && len(s.metadata.GetConfState().GetVoters()) == 0
+	return s.hardState == nil && s.lastIndex == 0 && s.metadata.GetIndex() == 0 && len(s.metadata.GetConfState().GetVoters()) == 0
 }
 
 // HasLog reports whether the store has any entries or a snapshot. A node that has joined a cluster
 // can vote, and store its vote, before it has received either.
-func (s *Store) HasLog() bool { return s.last > 0 || s.metadata.GetIndex() > 0 }
+func (s *Store) HasLog() bool { return s.lastIndex > 0 || s.metadata.GetIndex() > 0 }
 
 // InitialState returns the hard state, and the configuration of the latest snapshot. Later
 // configuration changes are applied again when the log is replayed.
 func (s *Store) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
-	return s.hard, s.metadata.GetConfState(), nil
+	return s.hardState, s.metadata.GetConfState(), nil
 }
 
 // FirstIndex returns the index of the first entry that is not compacted. It never fails.
 func (s *Store) FirstIndex() (uint64, error) { return s.compacted.index + 1, nil }
 
 // LastIndex returns the index of the last entry. It never fails.
-func (s *Store) LastIndex() (uint64, error) { return s.last, nil }
+func (s *Store) LastIndex() (uint64, error) { return s.lastIndex, nil }
 
 // Term returns the term of entry i, which may be the last compacted entry.
 func (s *Store) Term(i uint64) (term uint64, err error) {
@@ -131,20 +131,20 @@ func (s *Store) Term(i uint64) (term uint64, err error) {
 		return 0, raft.ErrCompacted
 	case i == s.compacted.index:
 		return s.compacted.term, nil
-	case i > s.last:
+	case i > s.lastIndex:
 		return 0, raft.ErrUnavailable
 	}
 	err = s.env.View(func(tx *storage.ReadTx) (err error) {
-		term, err = termAt(tx, i)
+		term, err = readTerm(tx, i)
 		return err
 	})
 	return term, err
 }
 
-func termAt(tx storage.Tx, i uint64) (uint64, error) {
+func readTerm(tx storage.Tx, i uint64) (uint64, error) {
 	log, ok := tx.Tree(logTree)
 	if !ok {
-		return 0, missing(i)
+		return 0, missingEntryError(i)
 	}
 	var key [8]byte
 	b, ok, err := log.Get(appendKey(key[:0], i))
@@ -152,12 +152,12 @@ func termAt(tx storage.Tx, i uint64) (uint64, error) {
 		return 0, err
 	}
 	if !ok {
-		return 0, missing(i)
+		return 0, missingEntryError(i)
 	}
 	return entryTerm(b)
 }
 
-func missing(i uint64) error {
+func missingEntryError(i uint64) error {
 	return &CorruptError{What: fmt.Sprintf("entry %d", i), Why: "is missing"}
 }
 
@@ -166,7 +166,7 @@ func (s *Store) Entries(lo, hi, maxBytes uint64) (list []*raftpb.Entry, err erro
 	switch {
 	case lo <= s.compacted.index:
 		return nil, raft.ErrCompacted
-	case hi > s.last+1 || lo >= hi:
+	case hi > s.lastIndex+1 || lo >= hi:
 		return nil, raft.ErrUnavailable
 	}
 	err = s.env.View(func(tx *storage.ReadTx) (err error) {
@@ -179,7 +179,7 @@ func (s *Store) Entries(lo, hi, maxBytes uint64) (list []*raftpb.Entry, err erro
 func readEntries(tx storage.Tx, lo, hi, maxBytes uint64) ([]*raftpb.Entry, error) {
 	log, ok := tx.Tree(logTree)
 	if !ok {
-		return nil, missing(lo)
+		return nil, missingEntryError(lo)
 	}
 	var list []*raftpb.Entry
 	var bytes uint64
@@ -187,7 +187,7 @@ func readEntries(tx storage.Tx, lo, hi, maxBytes uint64) ([]*raftpb.Entry, error
 	var key [8]byte
 	for c.Seek(appendKey(key[:0], lo)); c.Valid() && lo < hi; c.Next() {
 		if index, err := decodeKey(c.Key()); err != nil || index != lo {
-			return nil, missing(lo)
+			return nil, missingEntryError(lo)
 		}
 		e, err := decodeEntry(lo, c.Value())
 		if err != nil {
@@ -204,7 +204,7 @@ func readEntries(tx storage.Tx, lo, hi, maxBytes uint64) ([]*raftpb.Entry, error
 		return nil, err
 	}
 	if lo < hi {
-		return nil, missing(lo)
+		return nil, missingEntryError(lo)
 	}
 	return list, nil
 }

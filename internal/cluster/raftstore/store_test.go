@@ -29,7 +29,7 @@ func openEnv(fs vfs.FS) (*storage.Env, error) {
 	})
 }
 
-func open(t testing.TB, fs vfs.FS) (*raftstore.Store, *storage.Env) {
+func openStore(t testing.TB, fs vfs.FS) (*raftstore.Store, *storage.Env) {
 	t.Helper()
 	env, err := openEnv(fs)
 	if err != nil {
@@ -62,7 +62,7 @@ func snapshot(index, term uint64, data string, voters ...uint64) *raftpb.Snapsho
 }
 
 func TestStore_NewIsEmpty(t *testing.T) {
-	s, _ := open(t, memfs.New())
+	s, _ := openStore(t, memfs.New())
 	if !s.IsEmpty() {
 		t.Error("a new store is not empty")
 	}
@@ -90,8 +90,8 @@ func TestStore_NewIsEmpty(t *testing.T) {
 	}
 }
 
-// machine compares a Store with its model, the library's MemoryStorage.
-type machine struct {
+// modelTest compares a Store with its model, the library's MemoryStorage.
+type modelTest struct {
 	fs    *memfs.FS
 	env   *storage.Env
 	store *raftstore.Store
@@ -99,7 +99,7 @@ type machine struct {
 	term  uint64
 }
 
-func (m *machine) bounds() (first, last uint64) {
+func (m *modelTest) bounds() (first, last uint64) {
 	first, _ = m.model.FirstIndex()
 	last, _ = m.model.LastIndex()
 	return first, last
@@ -107,7 +107,7 @@ func (m *machine) bounds() (first, last uint64) {
 
 func TestStore_MatchesMemoryStorage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := &machine{fs: memfs.New(memfs.WithoutCrashes()), model: raft.NewMemoryStorage(), term: 1}
+		m := &modelTest{fs: memfs.New(memfs.WithoutCrashes()), model: raft.NewMemoryStorage(), term: 1}
 		m.reopen(t)
 		defer func() { _ = m.env.Close() }()
 		t.Repeat(map[string]func(*rapid.T){
@@ -115,12 +115,12 @@ func TestStore_MatchesMemoryStorage(t *testing.T) {
 			"install":    m.install,
 			"checkpoint": m.checkpoint,
 			"reopen":     m.reopen,
-			"":           m.wantSame,
+			"":           m.checkMatchesModel,
 		})
 	})
 }
 
-func (m *machine) reopen(t *rapid.T) {
+func (m *modelTest) reopen(t *rapid.T) {
 	if m.env != nil {
 		if err := m.env.Close(); err != nil {
 			t.Fatal(err)
@@ -136,7 +136,7 @@ func (m *machine) reopen(t *rapid.T) {
 }
 
 // save appends entries. It may overwrite existing ones, and may save a hard state.
-func (m *machine) save(t *rapid.T) {
+func (m *modelTest) save(t *rapid.T) {
 	first, last := m.bounds()
 	from := rapid.Uint64Range(max(first-1, 1), last+1).Draw(t, "from")
 	if from <= last {
@@ -160,7 +160,7 @@ func (m *machine) save(t *rapid.T) {
 }
 
 // install installs a snapshot from another node, which may be out of date.
-func (m *machine) install(t *rapid.T) {
+func (m *modelTest) install(t *rapid.T) {
 	_, last := m.bounds()
 	snap := snapshot(rapid.Uint64Range(1, last+10).Draw(t, "index"), m.term, "state", 1, 2)
 	err := m.store.Save(raftstore.Batch{Snapshot: snap})
@@ -169,7 +169,7 @@ func (m *machine) install(t *rapid.T) {
 	}
 }
 
-func (m *machine) checkpoint(t *rapid.T) {
+func (m *modelTest) checkpoint(t *rapid.T) {
 	first, last := m.bounds()
 	if last < first {
 		t.Skip("the log is empty")
@@ -194,7 +194,7 @@ func (m *machine) checkpoint(t *rapid.T) {
 	}
 }
 
-func (m *machine) wantSame(t *rapid.T) {
+func (m *modelTest) checkMatchesModel(t *rapid.T) {
 	gotHard, gotMembers, err := m.store.InitialState()
 	wantHard, wantMembers, _ := m.model.InitialState()
 	if err != nil || !proto.Equal(gotMembers, wantMembers) || gotHard.GetTerm() != wantHard.GetTerm() ||
@@ -226,7 +226,7 @@ func (m *machine) wantSame(t *rapid.T) {
 	}
 }
 
-func (m *machine) wantEntries(t *rapid.T, lo, hi uint64) {
+func (m *modelTest) wantEntries(t *rapid.T, lo, hi uint64) {
 	bytesMax := rapid.SampledFrom([]uint64{0, 120, 6000, 1 << 30}).Draw(t, "max")
 	got, err := m.store.Entries(lo, hi, bytesMax)
 	want, wantErr := m.model.Entries(lo, hi, bytesMax)
@@ -255,7 +255,7 @@ func TestStore_SurvivesPowerCuts(t *testing.T) {
 	const batches = 6
 	// runWorkload saves batches until the disk dies, with a checkpoint in the middle, and returns
 	// how many were confirmed.
-	work := func(fs vfs.FS) (confirmed uint64) {
+	runWorkload := func(fs vfs.FS) (confirmed uint64) {
 		env, err := openEnv(fs)
 		if err != nil {
 			return 0
@@ -275,63 +275,63 @@ func TestStore_SurvivesPowerCuts(t *testing.T) {
 		}
 		return batches
 	}
-	counting := memfs.New()
-	work(counting)
-	cuts := 0
-	for op := range counting.OpCount() {
+	referenceDisk := memfs.New()
+	runWorkload(referenceDisk)
+	crashImages := 0
+	for op := range referenceDisk.OpCount() {
 		disk := memfs.New(memfs.DieAtOp(op))
-		confirmed := work(disk)
+		confirmed := runWorkload(disk)
 		for _, mode := range memfs.CrashModes() {
-			cuts++
+			crashImages++
 			wantBatches(t, disk.AfterCrash(mode, uint64(op)), confirmed, batch, fmt.Sprint("op ", op, " ", mode))
 		}
 	}
-	t.Logf("%d crash images", cuts)
+	t.Logf("%d crash images", crashImages)
 }
 
-func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) raftstore.Batch, where string) {
+func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) raftstore.Batch, label string) {
 	t.Helper()
 	env, err := openEnv(fs)
 	if err != nil {
-		t.Fatalf("%s: %v", where, err)
+		t.Fatalf("%s: %v", label, err)
 	}
 	defer func() { _ = env.Close() }()
 	s, err := raftstore.Open(env)
 	if err != nil {
-		t.Fatalf("%s: %v", where, err)
+		t.Fatalf("%s: %v", label, err)
 	}
 	hard, _, _ := s.InitialState()
-	have := hard.GetTerm() // batch i has term i+1; the initial snapshot also has term 1
-	if have < confirmed {
-		t.Fatalf("%s: %d batches survived, want at least the %d confirmed ones", where, have, confirmed)
+	savedBatches := hard.GetTerm() // batch i has term i+1; the initial snapshot also has term 1
+	if savedBatches < confirmed {
+		t.Fatalf("%s: %d batches survived, want at least the %d confirmed ones", label, savedBatches, confirmed)
 	}
 	first, _ := s.FirstIndex()
 	last, _ := s.LastIndex()
 	if s.IsEmpty() {
 		if confirmed > 0 {
-			t.Fatalf("%s: the store is empty, although batches were confirmed", where)
+			t.Fatalf("%s: the store is empty, although batches were confirmed", label)
 		}
 		return
 	}
 	if (last-1)%3 != 0 {
-		t.Fatalf("%s: the log ends at %d, in the middle of a batch", where, last)
+		t.Fatalf("%s: the log ends at %d, in the middle of a batch", label, last)
 	}
 	if last < first {
 		return
 	}
 	list, err := s.Entries(first, last+1, 1<<30)
 	if err != nil || uint64(len(list)) != last+1-first {
-		t.Fatalf("%s: Entries did not return the whole log (error: %v)", where, err)
+		t.Fatalf("%s: Entries did not return the whole log (error: %v)", label, err)
 	}
 	for _, e := range list {
 		i := (e.GetIndex() - 2) / 3
 		if want := batch(i).Entries[(e.GetIndex()-2)%3]; !proto.Equal(e, want) {
-			t.Fatalf("%s: entry %v, want %v", where, e, want)
+			t.Fatalf("%s: entry %v, want %v", label, e, want)
 		}
 	}
 }
 
-func TestOpen_RefusesDamage(t *testing.T) {
+func TestOpen_DetectsCorruption(t *testing.T) {
 	put := func(tree, key, value string) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			w, err := tx.WriteTree(tree)
@@ -341,9 +341,9 @@ func TestOpen_RefusesDamage(t *testing.T) {
 			return w.Put([]byte(key), []byte(value))
 		}
 	}
-	f := func(name string, damage func(*storage.WriteTx) error) {
+	wantCorrupt := func(name string, damage func(*storage.WriteTx) error) {
 		t.Helper()
-		s, env := open(t, memfs.New(memfs.WithoutCrashes()))
+		s, env := openStore(t, memfs.New(memfs.WithoutCrashes()))
 		err := s.Save(raftstore.Batch{
 			Snapshot: snapshot(4, 1, "x", 1), HardState: hardState(2, 1, 5),
 			Entries: []*raftpb.Entry{entry(5, 2, "a"), entry(6, 2, "b"), entry(7, 2, "c")},
@@ -373,21 +373,21 @@ func TestOpen_RefusesDamage(t *testing.T) {
 			return err
 		}
 	}
-	f("hard state", put("raft.state", "hard-state", "short"))
-	f("compaction point", put("raft.state", "compacted", "short"))
-	f("metadata", put("raft.state", "snapshot-metadata", "\xff"))
-	f("identity", put("raft.state", "identity", `{"Tag":"A"}`))
-	f("identity is not JSON", put("raft.state", "identity", "A"))
-	f("first entry missing", remove("\x05"))
-	f("middle entry missing", remove("\x06"))
-	f("key", put("raft.log", "key", "value"))
-	f("short entry", put("raft.log", key+"\x06", "short"))
-	f("entry type", put("raft.log", key+"\x06", "\x00\x00\x00\x00\x00\x00\x00\x02\x09data"))
+	wantCorrupt("hard state", put("raft.state", "hard-state", "short"))
+	wantCorrupt("compaction point", put("raft.state", "compacted", "short"))
+	wantCorrupt("metadata", put("raft.state", "snapshot-metadata", "\xff"))
+	wantCorrupt("identity", put("raft.state", "identity", `{"Tag":"A"}`))
+	wantCorrupt("identity is not JSON", put("raft.state", "identity", "A"))
+	wantCorrupt("first entry missing", remove("\x05"))
+	wantCorrupt("middle entry missing", remove("\x06"))
+	wantCorrupt("key", put("raft.log", "key", "value"))
+	wantCorrupt("short entry", put("raft.log", key+"\x06", "short"))
+	wantCorrupt("entry type", put("raft.log", key+"\x06", "\x00\x00\x00\x00\x00\x00\x00\x02\x09data"))
 }
 
 func TestStore_RaisesTheCommitIndex(t *testing.T) {
 	fs := memfs.New(memfs.WithoutCrashes())
-	s, env := open(t, fs)
+	s, env := openStore(t, fs)
 	if err := s.Save(raftstore.Batch{HardState: hardState(2, 3, 1), Entries: []*raftpb.Entry{entry(1, 2, "a"), entry(2, 2, "b")}}); err != nil {
 		t.Fatal(err)
 	}
@@ -402,21 +402,21 @@ func TestStore_RaisesTheCommitIndex(t *testing.T) {
 	if err := env.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s, _ = open(t, fs)
+	s, _ = openStore(t, fs)
 	if hard, _, _ := s.InitialState(); !proto.Equal(hard, hardState(2, 3, 2)) {
 		t.Errorf("hard state %v, want term 2, vote 3, commit 2", hard)
 	}
 }
 
 func TestStore_IndexBeforeTail(t *testing.T) {
-	s, _ := open(t, memfs.New(memfs.WithoutCrashes()))
-	f := func(entries int, bytes, want uint64) {
+	s, _ := openStore(t, memfs.New(memfs.WithoutCrashes()))
+	wantIndex := func(entries int, bytes, want uint64) {
 		t.Helper()
 		if got, err := s.IndexBeforeTail(entries, bytes); got != want || err != nil {
 			t.Errorf("IndexBeforeTail(%d, %d) = %d, %v, want %d", entries, bytes, got, err, want)
 		}
 	}
-	f(5, 100, 0)
+	wantIndex(5, 100, 0)
 	var entries []*raftpb.Entry
 	for i := range uint64(10) {
 		entries = append(entries, entry(i+1, 1, "0")) // 10 bytes including the header
@@ -424,8 +424,8 @@ func TestStore_IndexBeforeTail(t *testing.T) {
 	if err := s.Save(raftstore.Batch{HardState: hardState(1, 1, 10), Entries: entries}); err != nil {
 		t.Fatal(err)
 	}
-	f(3, 1000, 7)
-	f(100, 1000, 0)
-	f(100, 45, 6)
-	f(100, 5, 10)
+	wantIndex(3, 1000, 7)
+	wantIndex(100, 1000, 0)
+	wantIndex(100, 45, 6)
+	wantIndex(100, 5, 10)
 }

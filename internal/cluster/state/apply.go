@@ -56,7 +56,7 @@ func Apply(s *State, e Entry) (*State, Result) {
 	next = next.WithIndex(e.Index)
 	switch cmd := e.Command.(type) {
 	case SaveTasks:
-		if !cmd.releases() {
+		if !cmd.releasesAny() {
 			next.progressSaves = s.progressSaves + 1
 		}
 	case ClaimTasks, CreateSubscription, UpdateSubscription, DeleteSubscription:
@@ -67,7 +67,7 @@ func Apply(s *State, e Entry) (*State, Result) {
 		next.ownersIndex = e.Index
 	}
 	if e.RequestID != "" {
-		next.recordRequest(request{ID: e.RequestID, Result: result})
+		next.recordRequest(appliedRequest{ID: e.RequestID, Result: result})
 	}
 	return next, result
 }
@@ -199,7 +199,7 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 }
 
 // doneOutcomes returns the outcomes of a command that has succeeded for the single item name.
-func done(name string) []Outcome { return []Outcome{{Name: name, Done: true}} }
+func doneOutcomes(name string) []Outcome { return []Outcome{{Name: name, Done: true}} }
 
 func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, error) {
 	if err := ValidateName(cmd.Name); err != nil {
@@ -242,30 +242,30 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 		return nil, nil, err
 	}
 	for _, b := range s.ServerWideBackups {
-		d = d.withServerWideUnlessExcluded(e, b)
+		d = d.withServerWideBackupUnlessExcluded(e, b)
 	}
 	for _, r := range s.ServerWideReplications {
-		if !keysOf(r.Excluded)[Key(d.Name)] {
+		if !databaseKeySet(r.Excluded)[Key(d.Name)] {
 			d = d.withReplication(e, r)
 		}
 	}
-	return s.withDatabase(d), done(d.Name), nil
+	return s.withDatabase(d), doneOutcomes(d.Name), nil
 }
 
 // chooseMembers returns the nodes for a new database. If requested is not empty, it returns these
 // nodes. Otherwise it picks the preferred node, and then the nodes with the fewest databases. Nodes
 // that are away or draining come last.
-func (s *State) chooseMembers(named []string, factor int, prefer string) ([]string, error) {
-	for i, tag := range named {
+func (s *State) chooseMembers(requested []string, factor int, prefer string) ([]string, error) {
+	for i, tag := range requested {
 		if _, ok := s.findNode(tag); !ok {
 			return nil, &NodeMissingError{Tag: tag}
 		}
-		if slices.Contains(named[:i], tag) {
+		if slices.Contains(requested[:i], tag) {
 			return nil, &InvalidCommandError{Field: "Record.Topology", Why: fmt.Sprintf("member %s stands there twice", tag)}
 		}
 	}
-	if len(named) > 0 {
-		return named, nil
+	if len(requested) > 0 {
+		return requested, nil
 	}
 	factor = max(factor, 1)
 	if factor > len(s.Nodes) {
@@ -273,10 +273,10 @@ func (s *State) chooseMembers(named []string, factor int, prefer string) ([]stri
 			Field: "replicationFactor", Why: fmt.Sprintf("%d copies need as many nodes, the cluster has %d", factor, len(s.Nodes)),
 		}
 	}
-	load := map[string]int{}
+	replicaCounts := map[string]int{}
 	for _, d := range s.databases {
 		for _, tag := range d.Topology.Nodes() {
-			load[tag]++
+			replicaCounts[tag]++
 		}
 	}
 	nodes := slices.Clone(s.Nodes)
@@ -287,7 +287,7 @@ func (s *State) chooseMembers(named []string, factor int, prefer string) ([]stri
 		if (a.Tag == prefer) != (b.Tag == prefer) {
 			return cmp.Compare(boolToInt(b.Tag == prefer), boolToInt(a.Tag == prefer))
 		}
-		return cmp.Compare(load[a.Tag], load[b.Tag])
+		return cmp.Compare(replicaCounts[a.Tag], replicaCounts[b.Tag])
 	})
 	members := make([]string, factor)
 	for i := range members {
@@ -323,12 +323,12 @@ func (s *State) updateDatabase(e Entry, cmd UpdateDatabase) (*State, []Outcome, 
 	if d, err = d.withRecord(e, r); err != nil {
 		return nil, nil, err
 	}
-	return s.withDatabase(d), done(d.Name), nil
+	return s.withDatabase(d), doneOutcomes(d.Name), nil
 }
 
 // withRecord returns a copy of d in which the properties that a client may set are taken from r.
 func (d *Database) withRecord(e Entry, r record) (*Database, error) {
-	client, err := updatedClient(d.Client, r.client, e.Index)
+	client, err := updateClientConfiguration(d.Client, r.client, e.Index)
 	if err != nil {
 		return nil, err
 	}
@@ -390,7 +390,7 @@ func (s *State) confirmDeletion(cmd ConfirmDeletion) (*State, []Outcome, error) 
 	}
 	next := *d
 	isTag := func(tag string) bool { return tag == cmd.Tag }
-	if _, leaves := d.Topology.LeavingReplica(cmd.Tag); leaves {
+	if _, isLeaving := d.Topology.LeavingReplica(cmd.Tag); isLeaving {
 		next.Topology.finishLeaving(cmd.Tag)
 	} else {
 		if d.Deletion == NotDeleting || !d.Topology.Has(cmd.Tag) {
@@ -401,9 +401,9 @@ func (s *State) confirmDeletion(cmd ConfirmDeletion) (*State, []Outcome, error) 
 		next.Topology.Rehabs = slices.DeleteFunc(slices.Clone(d.Topology.Rehabs), isTag)
 	}
 	if !next.Topology.isEmpty() {
-		return s.withDatabase(&next), done(d.Name), nil
+		return s.withDatabase(&next), doneOutcomes(d.Name), nil
 	}
-	return s.withoutDatabase(d.Name), done(d.Name), nil
+	return s.withoutDatabase(d.Name), doneOutcomes(d.Name), nil
 }
 
 func (s *State) setDisabled(e Entry, cmd SetDisabled) (*State, []Outcome, error) {
@@ -458,7 +458,7 @@ func (s *State) putSettings(e Entry, cmd PutSettings) (*State, []Outcome, error)
 	}
 	next := d.modifiedBy(e)
 	next.Settings = settings
-	return s.withDatabase(next), done(d.Name), nil
+	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
 func (s *State) putClientConfiguration(e Entry, cmd PutClientConfiguration) (*State, []Outcome, error) {
@@ -477,7 +477,7 @@ func (s *State) putClientConfiguration(e Entry, cmd PutClientConfiguration) (*St
 	}
 	next := d.modifiedBy(e)
 	next.Client = client
-	return s.withDatabase(next), done(d.Name), nil
+	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
 func (s *State) putRecordFields(e Entry, cmd PutRecordFields) (*State, []Outcome, error) {
@@ -485,22 +485,22 @@ func (s *State) putRecordFields(e Entry, cmd PutRecordFields) (*State, []Outcome
 	if err != nil {
 		return nil, nil, err
 	}
-	fields, err := parseObject(cmd.Fields)
+	properties, err := parseObject(cmd.Fields)
 	if err != nil {
 		return nil, nil, &InvalidCommandError{Field: "Fields", Why: err.Error()}
 	}
 	next := d.modifiedBy(e)
 	next.opaque = slices.Clone(d.opaque)
-	for _, f := range fields {
-		if isInterpreted(f.name) {
-			return nil, nil, &InvalidCommandError{Field: f.name, Why: "has a command of its own, or cannot be changed"}
+	for _, p := range properties {
+		if isInterpreted(p.name) {
+			return nil, nil, &InvalidCommandError{Field: p.name, Why: "has a command of its own, or cannot be changed"}
 		}
-		next.opaque = slices.DeleteFunc(next.opaque, func(old property) bool { return old.name == f.name })
-		if string(f.value) != "null" {
-			next.opaque = append(next.opaque, f)
+		next.opaque = slices.DeleteFunc(next.opaque, func(old property) bool { return old.name == p.name })
+		if string(p.value) != "null" {
+			next.opaque = append(next.opaque, p)
 		}
 	}
-	return s.withDatabase(next), done(d.Name), nil
+	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
 // Find returns the named database, or a *DatabaseMissingError.

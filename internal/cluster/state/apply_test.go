@@ -27,11 +27,11 @@ var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 // singleNodeState returns the State of a new single-node cluster.
 func singleNodeState(t testing.TB) *state.State {
 	t.Helper()
-	s, err := state.DecodeState([]byte(`{"Version":1,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A","URL":"http://a"}],"TopologyEtag":1}`))
+	initial, err := state.DecodeState([]byte(`{"Version":1,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A","URL":"http://a"}],"TopologyEtag":1}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s
+	return initial
 }
 
 // fixture applies commands in sequence, and checks that none modifies the previous State.
@@ -40,9 +40,9 @@ type fixture struct {
 	state *state.State
 }
 
-func (f *fixture) apply(cmd state.Command) state.Result { return f.applyAs("", cmd) }
+func (f *fixture) apply(cmd state.Command) state.Result { return f.applyWithRequestID("", cmd) }
 
-func (f *fixture) applyAs(requestID string, cmd state.Command) state.Result {
+func (f *fixture) applyWithRequestID(requestID string, cmd state.Command) state.Result {
 	f.t.Helper()
 	var r state.Result
 	before := string(state.AppendState(nil, f.state))
@@ -81,8 +81,8 @@ func (f *fixture) database(name string) *state.Database {
 	return d
 }
 
-// names lists the databases, with * after the ones that are being deleted.
-func (f *fixture) names() string {
+// databaseNames lists the databases, with * after the ones that are being deleted.
+func (f *fixture) databaseNames() string {
 	var list []string
 	for d := range f.state.AllDatabases() {
 		name := d.Name
@@ -102,12 +102,12 @@ func wantRejected[E error](t *testing.T, r state.Result, kind fault.Kind) {
 }
 
 func TestApply_CreateDatabase(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	r := s.create("Shop", `{"Settings":{"Indexing.Static.SearchEngineType":"Lucene","Gone":null,"N":7},"Revisions":{"Default":null},"DataDirectory":"x"}`)
+	fx := fixture{t: t, state: singleNodeState(t)}
+	r := fx.create("Shop", `{"Settings":{"Indexing.Static.SearchEngineType":"Lucene","Gone":null,"N":7},"Revisions":{"Default":null},"DataDirectory":"x"}`)
 	if want := (state.Result{Index: 2, Outcomes: []state.Outcome{{Name: "Shop", Done: true}}}); !cmp.Equal(r, want) {
 		t.Errorf("result = %+v, want %+v", r, want)
 	}
-	d := s.database("sHOP") // names are case-insensitive
+	d := fx.database("sHOP") // names are case-insensitive
 	if d.Name != "Shop" || d.ID != id1 || d.Etag != 2 || d.Disabled || d.LockMode != state.Unlock {
 		t.Errorf("database = %+v, want Shop with the given ID and etag 2, enabled and unlocked", d)
 	}
@@ -121,16 +121,16 @@ func TestApply_CreateDatabase(t *testing.T) {
 	if diff := cmp.Diff(want, d.Topology); diff != "" {
 		t.Errorf("topology (-want +got):\n%s", diff)
 	}
-	if got := s.state.DatabaseTopologyEtag(d); got != 2 {
+	if got := fx.state.DatabaseTopologyEtag(d); got != 2 {
 		t.Errorf("topology etag = %d, want 2", got)
 	}
 }
 
-func TestApply_CreateDatabaseRefuses(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("Shop", "")
+func TestApply_CreateDatabaseRejectsInvalidInput(t *testing.T) {
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("Shop", "")
 	create := func(name, record string, factor int) state.Result {
-		return s.apply(state.CreateDatabase{
+		return fx.apply(state.CreateDatabase{
 			Name: name, Record: json.RawMessage(record), ReplicationFactor: factor, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,
 		})
 	}
@@ -145,19 +145,19 @@ func TestApply_CreateDatabaseRefuses(t *testing.T) {
 	} {
 		wantRejected[*state.InvalidCommandError](t, create("b", record, 0), fault.Invalid)
 	}
-	wantRejected[*state.InvalidCommandError](t, s.apply(state.CreateDatabase{Name: "b", DatabaseID: "short"}), fault.Invalid)
-	if got := s.names(); got != "Shop" {
+	wantRejected[*state.InvalidCommandError](t, fx.apply(state.CreateDatabase{Name: "b", DatabaseID: "short"}), fault.Invalid)
+	if got := fx.databaseNames(); got != "Shop" {
 		t.Errorf("databases after the rejected commands = %q, want only Shop", got)
 	}
-	if s.state.Index < 10 {
-		t.Errorf("index = %d, want at least 10: rejected commands must advance it", s.state.Index)
+	if fx.state.Index < 10 {
+		t.Errorf("index = %d, want at least 10: rejected commands must advance it", fx.state.Index)
 	}
 }
 
 func TestApply_EncryptionIsFixedAtCreation(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
+	fx := fixture{t: t, state: singleNodeState(t)}
 	create := func(name, record string, encrypted bool) state.Result {
-		return s.apply(state.CreateDatabase{
+		return fx.apply(state.CreateDatabase{
 			Name: name, Record: json.RawMessage(record), Encrypted: encrypted, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,
 		})
 	}
@@ -171,7 +171,7 @@ func TestApply_EncryptionIsFixedAtCreation(t *testing.T) {
 	wantRejected[*state.InvalidCommandError](t, create("b", `{"Encrypted":false}`, true), fault.Invalid)
 	wantRejected[*state.InvalidCommandError](t, create("b", `{"Encrypted":1}`, false), fault.Invalid)
 	update := func(name, record string) state.Result {
-		return s.apply(state.UpdateDatabase{Name: name, Record: json.RawMessage(record)})
+		return fx.apply(state.UpdateDatabase{Name: name, Record: json.RawMessage(record)})
 	}
 	wantRejected[*state.InvalidCommandError](t, update("secret", `{"Encrypted":false}`), fault.Invalid)
 	wantRejected[*state.InvalidCommandError](t, update("plain", `{"Encrypted":true}`), fault.Invalid)
@@ -180,12 +180,12 @@ func TestApply_EncryptionIsFixedAtCreation(t *testing.T) {
 			t.Error(r.Err)
 		}
 	}
-	again, err := state.DecodeState(state.AppendState(nil, s.state))
+	decoded, err := state.DecodeState(state.AppendState(nil, fx.state))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]bool{"secret": true, "silent": true, "plain": false} {
-		d, _ := again.Database(name)
+		d, _ := decoded.Database(name)
 		if d == nil || d.Encrypted != want || !strings.Contains(string(d.AppendRecord(nil, nil)), fmt.Sprintf(`"Encrypted":%v`, want)) {
 			t.Errorf("database %s = %+v, want Encrypted as it was at creation", name, d)
 		}
@@ -204,16 +204,16 @@ func TestWantsEncryption(t *testing.T) {
 }
 
 func TestApply_UpdateDatabase(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("Shop", `{"Client":{"Etag":9,"MaxNumberOfRequestsPerSession":30},"Revisions":{}}`)
-	before := *s.database("Shop")
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("Shop", `{"Client":{"Etag":9,"MaxNumberOfRequestsPerSession":30},"Revisions":{}}`)
+	before := *fx.database("Shop")
 	update := func(record string, expected uint64) state.Result {
-		return s.apply(state.UpdateDatabase{Name: "shop", Record: json.RawMessage(record), Expected: expected})
+		return fx.apply(state.UpdateDatabase{Name: "shop", Record: json.RawMessage(record), Expected: expected})
 	}
 	wantRejected[*state.RecordConflictError](t, update(`{}`, before.Etag-1), fault.Conflict)
 	wantRejected[*state.RecordConflictError](t, update(`{}`, before.Etag+1), fault.Conflict)
 	wantRejected[*state.InvalidCommandError](t, update(`{"Disabled":"x"}`, 0), fault.Invalid)
-	wantRejected[*state.DatabaseMissingError](t, s.apply(state.UpdateDatabase{Name: "none"}), fault.NotFound)
+	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.UpdateDatabase{Name: "none"}), fault.NotFound)
 
 	// The client configuration is unchanged, although the client sent an etag with it, so it keeps
 	// its etag.
@@ -221,7 +221,7 @@ func TestApply_UpdateDatabase(t *testing.T) {
 	if r.Err != nil {
 		t.Fatal(r.Err)
 	}
-	d := s.database("Shop")
+	d := fx.database("Shop")
 	if d.Name != "Shop" || d.ID != before.ID || d.Etag != r.Index || !d.Disabled || !cmp.Equal(d.Topology, before.Topology) {
 		t.Errorf("database after the update = %+v, want it disabled with a new etag and the same name, ID and topology", d)
 	}
@@ -232,21 +232,21 @@ func TestApply_UpdateDatabase(t *testing.T) {
 		t.Error("the update kept Revisions, which the new record lacks")
 	}
 	// A changed client configuration gets a new etag.
-	if r = update(`{"Client":{"MaxNumberOfRequestsPerSession":31}}`, 0); s.database("Shop").Client.Etag != r.Index {
-		t.Errorf("client etag = %d, want %d", s.database("Shop").Client.Etag, r.Index)
+	if r = update(`{"Client":{"MaxNumberOfRequestsPerSession":31}}`, 0); fx.database("Shop").Client.Etag != r.Index {
+		t.Errorf("client etag = %d, want %d", fx.database("Shop").Client.Etag, r.Index)
 	}
-	if update(`{"Client":null}`, 0); s.database("Shop").Client != nil {
+	if update(`{"Client":null}`, 0); fx.database("Shop").Client != nil {
 		t.Error("a null client configuration was kept")
 	}
 }
 
 func TestApply_DeleteDatabases(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", "")
-	s.create("b", `{"LockMode":"PreventDeletesError"}`)
-	s.create("c", `{"LockMode":"PreventDeletesIgnore"}`)
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", "")
+	fx.create("b", `{"LockMode":"PreventDeletesError"}`)
+	fx.create("c", `{"LockMode":"PreventDeletesIgnore"}`)
 	del := func(names ...string) state.Result {
-		return s.apply(state.DeleteDatabases{Names: names, HardDelete: true})
+		return fx.apply(state.DeleteDatabases{Names: names, HardDelete: true})
 	}
 	wantRejected[*state.DatabaseMissingError](t, del("a", "none"), fault.NotFound)
 	r := del("a", "b")
@@ -254,46 +254,46 @@ func TestApply_DeleteDatabases(t *testing.T) {
 	if want := "cannot be deleted because of the set lock mode"; !strings.Contains(r.Err.Error(), want) {
 		t.Errorf("%v lacks %q, which applications look for", r.Err, want)
 	}
-	wantRejected[*state.NodeMissingError](t, s.apply(state.DeleteDatabases{Names: []string{"a"}, FromNodes: []string{"B"}}), fault.Invalid)
+	wantRejected[*state.NodeMissingError](t, fx.apply(state.DeleteDatabases{Names: []string{"a"}, FromNodes: []string{"B"}}), fault.Invalid)
 	wantRejected[*state.InvalidCommandError](t, del(), fault.Invalid)
-	if got := s.names(); got != "a b c" {
+	if got := fx.databaseNames(); got != "a b c" {
 		t.Fatalf("databases after the rejected deletions = %q, want a b c", got)
 	}
 
 	r = del("A", "a", "c") // the duplicate name counts once
-	if want := []string{"a true", "c false"}; r.Err != nil || !cmp.Equal(outcomes(r), want) {
-		t.Errorf("outcomes = %v, %v, want %v", outcomes(r), r.Err, want)
+	if want := []string{"a true", "c false"}; r.Err != nil || !cmp.Equal(formatOutcomes(r), want) {
+		t.Errorf("outcomes = %v, %v, want %v", formatOutcomes(r), r.Err, want)
 	}
-	if got := s.names(); got != "a* b c" {
+	if got := fx.databaseNames(); got != "a* b c" {
 		t.Errorf("databases = %q, want a marked as being deleted", got)
 	}
-	if _, ok := s.state.Database("a"); ok {
+	if _, ok := fx.state.Database("a"); ok {
 		t.Error("a database being deleted is still found")
 	}
 	wantRejected[*state.DatabaseMissingError](t, del("a"), fault.NotFound)
-	r = s.apply(state.CreateDatabase{Name: "A", DatabaseID: id2, TopologyID: id2, ClusterTransactionID: id3})
+	r = fx.apply(state.CreateDatabase{Name: "A", DatabaseID: id2, TopologyID: id2, ClusterTransactionID: id3})
 	wantRejected[*state.DatabaseExistsError](t, r, fault.Conflict)
 
 	confirm := func(id, tag string) {
-		s.mustApply(state.ConfirmDeletion{Name: "a", DatabaseID: id, Tag: tag})
+		fx.mustApply(state.ConfirmDeletion{Name: "a", DatabaseID: id, Tag: tag})
 	}
 	confirm(id2, "A") // another database
 	confirm(id1, "B") // another node
-	if got := s.names(); got != "a* b c" {
+	if got := fx.databaseNames(); got != "a* b c" {
 		t.Errorf("databases = %q after confirmations that do not match, want a* b c", got)
 	}
 	confirm(id1, "A")
 	confirm(id1, "A") // a second confirmation is harmless
-	if got := s.names(); got != "b c" {
+	if got := fx.databaseNames(); got != "b c" {
 		t.Errorf("databases = %q, want b c", got)
 	}
-	s.mustApply(state.ConfirmDeletion{Name: "b", DatabaseID: id1, Tag: "A"}) // database b is not being deleted
-	if got := s.names(); got != "b c" {
+	fx.mustApply(state.ConfirmDeletion{Name: "b", DatabaseID: id1, Tag: "A"}) // database b is not being deleted
+	if got := fx.databaseNames(); got != "b c" {
 		t.Errorf("databases = %q, want b c", got)
 	}
 }
 
-func outcomes(r state.Result) []string {
+func formatOutcomes(r state.Result) []string {
 	var list []string
 	for _, o := range r.Outcomes {
 		list = append(list, fmt.Sprint(o.Name, " ", o.Done))
@@ -302,172 +302,172 @@ func outcomes(r state.Result) []string {
 }
 
 func TestApply_SetDisabledReportsUnknownNames(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", "")
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", "")
 	set := func(disabled bool, names ...string) state.Result {
-		return s.apply(state.SetDisabled{Names: names, Disabled: disabled})
+		return fx.apply(state.SetDisabled{Names: names, Disabled: disabled})
 	}
 	r := set(true, "A", "none")
-	if want := []string{"a true", "none false"}; r.Err != nil || !cmp.Equal(outcomes(r), want) {
-		t.Errorf("outcomes = %v, %v, want %v", outcomes(r), r.Err, want)
+	if want := []string{"a true", "none false"}; r.Err != nil || !cmp.Equal(formatOutcomes(r), want) {
+		t.Errorf("outcomes = %v, %v, want %v", formatOutcomes(r), r.Err, want)
 	}
-	etag := s.database("a").Etag
-	if !s.database("a").Disabled || etag != r.Index {
-		t.Errorf("database = %+v, want it disabled with a new etag", s.database("a"))
+	etag := fx.database("a").Etag
+	if !fx.database("a").Disabled || etag != r.Index {
+		t.Errorf("database = %+v, want it disabled with a new etag", fx.database("a"))
 	}
-	if set(true, "a"); s.database("a").Etag != etag {
+	if set(true, "a"); fx.database("a").Etag != etag {
 		t.Error("disabling a disabled database changed its record")
 	}
-	if set(false, "a"); s.database("a").Disabled {
+	if set(false, "a"); fx.database("a").Disabled {
 		t.Error("the database is still disabled after it was enabled")
 	}
 	wantRejected[*state.InvalidCommandError](t, set(true), fault.Invalid)
 }
 
-func TestApply_SetLockModeIsAllOrNone(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", "")
-	s.create("b", "")
+func TestApply_SetLockModeIsAtomic(t *testing.T) {
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", "")
+	fx.create("b", "")
 	set := func(mode state.LockMode, names ...string) state.Result {
-		return s.apply(state.SetLockMode{Names: names, Mode: mode})
+		return fx.apply(state.SetLockMode{Names: names, Mode: mode})
 	}
 	wantRejected[*state.DatabaseMissingError](t, set(state.PreventDeletesError, "a", "none"), fault.NotFound)
 	wantRejected[*state.InvalidCommandError](t, set("Maybe", "a"), fault.Invalid)
-	if s.database("a").LockMode != state.Unlock {
+	if fx.database("a").LockMode != state.Unlock {
 		t.Error("a refused command changed the lock mode")
 	}
-	if r := set(state.PreventDeletesIgnore, "a", "b"); r.Err != nil || s.database("b").LockMode != state.PreventDeletesIgnore {
-		t.Errorf("lock mode = %v, error %v, want PreventDeletesIgnore", s.database("b").LockMode, r.Err)
+	if r := set(state.PreventDeletesIgnore, "a", "b"); r.Err != nil || fx.database("b").LockMode != state.PreventDeletesIgnore {
+		t.Errorf("lock mode = %v, error %v, want PreventDeletesIgnore", fx.database("b").LockMode, r.Err)
 	}
 }
 
 func TestApply_PutSettingsReplaces(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", `{"Settings":{"Old":"1"}}`)
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", `{"Settings":{"Old":"1"}}`)
 	put := func(name, settings string) state.Result {
-		return s.apply(state.PutSettings{Name: name, Settings: json.RawMessage(settings)})
+		return fx.apply(state.PutSettings{Name: name, Settings: json.RawMessage(settings)})
 	}
 	put("a", `{"New":"2","Unset":null,"B":true}`)
-	if want := map[string]string{"New": "2", "B": "true"}; !cmp.Equal(s.database("a").Settings, want) {
-		t.Errorf("settings = %v, want %v", s.database("a").Settings, want)
+	if want := map[string]string{"New": "2", "B": "true"}; !cmp.Equal(fx.database("a").Settings, want) {
+		t.Errorf("settings = %v, want %v", fx.database("a").Settings, want)
 	}
 	wantRejected[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
 	wantRejected[*state.InvalidCommandError](t, put("a", `[]`), fault.Invalid)
 }
 
 func TestApply_PutClientConfiguration(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", "")
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", "")
 	put := func(name, text string) state.Result {
-		return s.apply(state.PutClientConfiguration{Name: name, Configuration: json.RawMessage(text)})
+		return fx.apply(state.PutClientConfiguration{Name: name, Configuration: json.RawMessage(text)})
 	}
-	f := func(name, want string) {
+	wantConfiguration := func(name, want string) {
 		t.Helper()
 		var d *state.Database
 		if name != "" {
-			d = s.database(name)
+			d = fx.database(name)
 		}
 		got := "none"
-		if c := s.state.ClientConfiguration(d); c != nil {
+		if c := fx.state.ClientConfiguration(d); c != nil {
 			got = string(c.JSON)
 		}
 		if got != want {
 			t.Errorf("client configuration of %q = %s, want %s", name, got, want)
 		}
 	}
-	f("a", "none")
+	wantConfiguration("a", "none")
 	put("", ` { "Disabled" : false , "Etag" : 77 } `)
-	f("", `{"Etag":3,"Disabled":false}`)
+	wantConfiguration("", `{"Etag":3,"Disabled":false}`)
 	// the server-wide configuration applies while the database has none of its own
-	f("a", `{"Etag":3,"Disabled":false}`)
+	wantConfiguration("a", `{"Etag":3,"Disabled":false}`)
 	put("A", `{"IdentityPartsSeparator":"<"}`)
-	f("a", `{"Etag":4,"IdentityPartsSeparator":"<"}`)
-	f("", `{"Etag":3,"Disabled":false}`)
+	wantConfiguration("a", `{"Etag":4,"IdentityPartsSeparator":"<"}`)
+	wantConfiguration("", `{"Etag":3,"Disabled":false}`)
 	put("a", `null`)
-	f("a", `{"Etag":3,"Disabled":false}`)
+	wantConfiguration("a", `{"Etag":3,"Disabled":false}`)
 	wantRejected[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
 	wantRejected[*state.InvalidCommandError](t, put("a", `7`), fault.Invalid)
 	wantRejected[*state.InvalidCommandError](t, put("", `[]`), fault.Invalid)
 }
 
 func TestApply_PutIndexes(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", `{}`)
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", `{}`)
 	put := func(cmd state.PutIndexes) state.Result {
 		cmd.Name = "a"
-		return s.apply(cmd)
+		return fx.apply(cmd)
 	}
-	want := func(field, text string) {
+	wantProperty := func(field, text string) {
 		t.Helper()
-		if got := string(s.database("a").Field(field)); got != text {
+		if got := string(fx.database("a").Field(field)); got != text {
 			t.Errorf("%s: got %s, want %s", field, got, text)
 		}
 	}
 	put(state.PutIndexes{Static: json.RawMessage(`{"I":{"v":1},"J":{}}`), Automatic: json.RawMessage(`{"Auto/U/Byn":{}}`)})
 	r := put(state.PutIndexes{Static: json.RawMessage(`{"i":{"v":2}}`)})
-	want("Indexes", `{"i":{"v":2},"J":{}}`)
-	want("AutoIndexes", `{"Auto/U/Byn":{}}`)
+	wantProperty("Indexes", `{"i":{"v":2},"J":{}}`)
+	wantProperty("AutoIndexes", `{"Auto/U/Byn":{}}`)
 	put(state.PutIndexes{Static: json.RawMessage(`{"i":{"v":2}}`), Remove: []string{"none"}})
-	if etag := s.database("a").Etag; etag != r.Index {
+	if etag := fx.database("a").Etag; etag != r.Index {
 		t.Errorf("a no-op command changed the record: etag %d, want %d", etag, r.Index)
 	}
 	put(state.PutIndexes{Remove: []string{"j", "auto/u/byn"}})
-	want("Indexes", `{"i":{"v":2}}`)
-	want("AutoIndexes", `{}`)
+	wantProperty("Indexes", `{"i":{"v":2}}`)
+	wantProperty("AutoIndexes", `{}`)
 	for v := range 20 {
 		put(state.PutIndexes{Static: json.RawMessage(fmt.Sprintf(`{"I":{"v":%d}}`, v))})
 	}
 	var history map[string][]struct{ Definition struct{ V int } }
-	if err := json.Unmarshal(s.database("a").Field("IndexesHistory"), &history); err != nil {
+	if err := json.Unmarshal(fx.database("a").Field("IndexesHistory"), &history); err != nil {
 		t.Fatal(err)
 	}
 	if got := history["I"]; len(history) != 1 || len(got) != 10 || got[0].Definition.V != 19 || got[9].Definition.V != 10 {
 		t.Errorf("index history = %+v, want versions 19 down to 10 of index I", history)
 	}
 	wantRejected[*state.InvalidCommandError](t, put(state.PutIndexes{Static: json.RawMessage(`[]`)}), fault.Invalid)
-	wantRejected[*state.DatabaseMissingError](t, s.apply(state.PutIndexes{Name: "none"}), fault.NotFound)
+	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.PutIndexes{Name: "none"}), fault.NotFound)
 }
 
 func TestApply_PutCode(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", `{}`)
-	want := func(kind state.CodeKind, own, all string) {
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", `{}`)
+	wantCode := func(kind state.CodeKind, own, serverWide string) {
 		t.Helper()
-		if got := string(s.state.Code(s.database("a"), kind)); got != own {
+		if got := string(fx.state.Code(fx.database("a"), kind)); got != own {
 			t.Errorf("%s of the database: got %s, want %s", kind, got, own)
 		}
-		if got := string(s.state.Code(nil, kind)); got != all {
-			t.Errorf("server-wide %s: got %s, want %s", kind, got, all)
+		if got := string(fx.state.Code(nil, kind)); got != serverWide {
+			t.Errorf("server-wide %s: got %s, want %s", kind, got, serverWide)
 		}
 	}
-	s.mustApply(state.PutCode{Kind: state.Analyzers, Put: json.RawMessage(`{"N":{"v":1},"M":{}}`)})
-	s.mustApply(state.PutCode{Kind: state.Sorters, Put: json.RawMessage(`{"S":{}}`)})
-	r := s.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Put: json.RawMessage(`{"n":{"v":2}}`)})
+	fx.mustApply(state.PutCode{Kind: state.Analyzers, Put: json.RawMessage(`{"N":{"v":1},"M":{}}`)})
+	fx.mustApply(state.PutCode{Kind: state.Sorters, Put: json.RawMessage(`{"S":{}}`)})
+	r := fx.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Put: json.RawMessage(`{"n":{"v":2}}`)})
 	// the database's own code takes precedence
-	want(state.Analyzers, `{"n":{"v":2},"M":{}}`, `{"N":{"v":1},"M":{}}`)
-	want(state.Sorters, `{"S":{}}`, `{"S":{}}`)
-	before := s.state.CodeEtag
-	s.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Remove: []string{"none"}})
-	s.mustApply(state.PutCode{Kind: state.Analyzers, Put: json.RawMessage(`{"M":{}}`)})
-	if etag := s.database("a").Etag; etag != r.Index || s.state.CodeEtag != before {
-		t.Errorf("no-op commands changed the record and code etags: got %d and %d, want %d and %d", etag, s.state.CodeEtag, r.Index, before)
+	wantCode(state.Analyzers, `{"n":{"v":2},"M":{}}`, `{"N":{"v":1},"M":{}}`)
+	wantCode(state.Sorters, `{"S":{}}`, `{"S":{}}`)
+	before := fx.state.CodeEtag
+	fx.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Remove: []string{"none"}})
+	fx.mustApply(state.PutCode{Kind: state.Analyzers, Put: json.RawMessage(`{"M":{}}`)})
+	if etag := fx.database("a").Etag; etag != r.Index || fx.state.CodeEtag != before {
+		t.Errorf("no-op commands changed the record and code etags: got %d and %d, want %d and %d", etag, fx.state.CodeEtag, r.Index, before)
 	}
-	s.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Remove: []string{"N"}})
-	s.mustApply(state.PutCode{Kind: state.Analyzers, Remove: []string{"m"}})
-	want(state.Analyzers, `{"N":{"v":1}}`, `{"N":{"v":1}}`)
-	wantRejected[*state.InvalidCommandError](t, s.apply(state.PutCode{Kind: "Indexes"}), fault.Invalid)
-	wantRejected[*state.InvalidCommandError](t, s.apply(state.PutCode{Kind: state.Sorters, Put: json.RawMessage(`[]`)}), fault.Invalid)
-	wantRejected[*state.DatabaseMissingError](t, s.apply(state.PutCode{Name: "none", Kind: state.Sorters}), fault.NotFound)
+	fx.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Remove: []string{"N"}})
+	fx.mustApply(state.PutCode{Kind: state.Analyzers, Remove: []string{"m"}})
+	wantCode(state.Analyzers, `{"N":{"v":1}}`, `{"N":{"v":1}}`)
+	wantRejected[*state.InvalidCommandError](t, fx.apply(state.PutCode{Kind: "Indexes"}), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, fx.apply(state.PutCode{Kind: state.Sorters, Put: json.RawMessage(`[]`)}), fault.Invalid)
+	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.PutCode{Name: "none", Kind: state.Sorters}), fault.NotFound)
 }
 
 func TestApply_PutRecordFields(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", `{"Revisions":{"x":1},"Custom":1}`)
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", `{"Revisions":{"x":1},"Custom":1}`)
 	put := func(name, text string) state.Result {
-		return s.apply(state.PutRecordFields{Name: name, Fields: json.RawMessage(text)})
+		return fx.apply(state.PutRecordFields{Name: name, Fields: json.RawMessage(text)})
 	}
 	r := put("a", `{"Expiration":{"Disabled":false},"Revisions":{"x":2},"Custom":null}`)
-	record := string(s.database("a").AppendRecord(nil, nil))
+	record := string(fx.database("a").AppendRecord(nil, nil))
 	for _, want := range []string{`"Expiration":{"Disabled":false}`, `"Revisions":{"x":2}`, fmt.Sprintf(`"Etag":%d`, r.Index)} {
 		if !strings.Contains(record, want) {
 			t.Errorf("record lacks %s: %s", want, record)
@@ -483,45 +483,45 @@ func TestApply_PutRecordFields(t *testing.T) {
 }
 
 func TestApply_SetNodeURL(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", "")
-	d := s.database("a")
-	if r := s.apply(state.SetNodeURL{Tag: "A", URL: "http://a"}); r.Err != nil || s.state.TopologyEtag != 1 {
-		t.Errorf("setting the same URL: error %v, topology etag %d, want nil and 1", r.Err, s.state.TopologyEtag)
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", "")
+	d := fx.database("a")
+	if r := fx.apply(state.SetNodeURL{Tag: "A", URL: "http://a"}); r.Err != nil || fx.state.TopologyEtag != 1 {
+		t.Errorf("setting the same URL: error %v, topology etag %d, want nil and 1", r.Err, fx.state.TopologyEtag)
 	}
-	r := s.mustApply(state.SetNodeURL{Tag: "A", URL: "http://b"})
-	if n, ok := s.state.Node("A"); !ok || n.URL != "http://b" || s.state.TopologyEtag != r.Index {
-		t.Errorf("node = %+v, topology etag %d, want the new URL and a new etag", n, s.state.TopologyEtag)
+	r := fx.mustApply(state.SetNodeURL{Tag: "A", URL: "http://b"})
+	if n, ok := fx.state.Node("A"); !ok || n.URL != "http://b" || fx.state.TopologyEtag != r.Index {
+		t.Errorf("node = %+v, topology etag %d, want the new URL and a new etag", n, fx.state.TopologyEtag)
 	}
-	if got := s.state.DatabaseTopologyEtag(d); got != r.Index {
+	if got := fx.state.DatabaseTopologyEtag(d); got != r.Index {
 		t.Errorf("etag of the database's topology = %d, want %d: clients must learn the new URL", got, r.Index)
 	}
-	wantRejected[*state.NodeMissingError](t, s.apply(state.SetNodeURL{Tag: "B"}), fault.Invalid)
-	wantRejected[*state.InvalidCommandError](t, s.apply(state.SetNodeURL{Tag: "A", URL: strings.Repeat("x", 3000)}), fault.Invalid)
+	wantRejected[*state.NodeMissingError](t, fx.apply(state.SetNodeURL{Tag: "B"}), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, fx.apply(state.SetNodeURL{Tag: "A", URL: strings.Repeat("x", 3000)}), fault.Invalid)
 }
 
 func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
+	fx := fixture{t: t, state: singleNodeState(t)}
 	create := state.CreateDatabase{Name: "a", DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3}
-	first := s.applyAs("r1", create)
-	again := s.applyAs("r1", create)
-	if !cmp.Equal(first, again) || first.Err != nil {
-		t.Errorf("first result %+v, retried result %+v, want equal results without an error", first, again)
+	first := fx.applyWithRequestID("r1", create)
+	retried := fx.applyWithRequestID("r1", create)
+	if !cmp.Equal(first, retried) || first.Err != nil {
+		t.Errorf("first result %+v, retried result %+v, want equal results without an error", first, retried)
 	}
-	if s.state.Index != 3 {
-		t.Errorf("index = %d, want 3", s.state.Index)
+	if fx.state.Index != 3 {
+		t.Errorf("index = %d, want 3", fx.state.Index)
 	}
 	// A rejected request is not remembered: it had no effect, and may succeed later.
 	missing := state.SetLockMode{Names: []string{"b"}, Mode: state.Unlock}
-	if r := s.applyAs("r2", missing); r.Err == nil {
+	if r := fx.applyWithRequestID("r2", missing); r.Err == nil {
 		t.Fatal("SetLockMode of a missing database succeeded, want an error")
 	}
-	s.create("b", "")
-	if r := s.applyAs("r2", missing); r.Err != nil {
+	fx.create("b", "")
+	if r := fx.applyWithRequestID("r2", missing); r.Err != nil {
 		t.Errorf("retry after the database was created: %v", r.Err)
 	}
 	// An empty request ID is never deduplicated.
-	if r := s.applyAs("", create); r.Err == nil {
+	if r := fx.applyWithRequestID("", create); r.Err == nil {
 		t.Error("a command without a request ID was treated as a retry")
 	}
 }
@@ -551,11 +551,11 @@ func TestApply_ForgetsOldRequests(t *testing.T) {
 }
 
 func TestDatabase_RecordHasAllProperties(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
+	fx := fixture{t: t, state: singleNodeState(t)}
 	given := `{"Sorters":{"S":{"Name":"S","Code":"a < b && \"c\""}},"UnusedDatabaseIds":["x"],"Big":12345678901234567890.5,"ä":{"z":1,"a":2},"RavenEtls":null}`
-	s.create("Shop", given)
-	s.mustApply(state.PutClientConfiguration{Name: "Shop", Configuration: json.RawMessage(`{"Disabled":true}`)})
-	text := s.database("Shop").AppendRecord(nil, nil)
+	fx.create("Shop", given)
+	fx.mustApply(state.PutClientConfiguration{Name: "Shop", Configuration: json.RawMessage(`{"Disabled":true}`)})
+	text := fx.database("Shop").AppendRecord(nil, nil)
 	var record map[string]json.RawMessage
 	if err := json.Unmarshal(text, &record); err != nil {
 		t.Fatalf("%v in %s", err, text)
@@ -585,10 +585,10 @@ func TestDatabase_RecordHasAllProperties(t *testing.T) {
 }
 
 func TestDatabase_RecordShowsDeletion(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.create("a", "")
-	s.mustApply(state.DeleteDatabases{Names: []string{"a"}})
-	for d := range s.state.AllDatabases() {
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.create("a", "")
+	fx.mustApply(state.DeleteDatabases{Names: []string{"a"}})
+	for d := range fx.state.AllDatabases() {
 		if text := string(d.AppendRecord(nil, nil)); !strings.Contains(text, `"DeletionInProgress":{"A":"SoftDelete"}`) {
 			t.Errorf("record = %s, want DeletionInProgress with SoftDelete for node A", text)
 		}
@@ -596,42 +596,42 @@ func TestDatabase_RecordShowsDeletion(t *testing.T) {
 }
 
 func TestValidateName(t *testing.T) {
-	good := func(name string) {
+	wantValid := func(name string) {
 		t.Helper()
 		if err := state.ValidateName(name); err != nil {
 			t.Error(err)
 		}
 	}
-	bad := func(name, why string) {
+	wantInvalid := func(name, wantText string) {
 		t.Helper()
 		err := state.ValidateName(name)
-		if err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("ValidateName(%q) = %v, want an error with %q", name, err, why)
+		if err == nil || !strings.Contains(err.Error(), wantText) {
+			t.Errorf("ValidateName(%q) = %v, want an error with %q", name, err, wantText)
 		}
 	}
-	good("Shop")
-	good("a")
-	good("größe-1_2.3")
-	good("注文")
-	good("a b")
-	good(".hidden")
-	good("conan")
-	good("com10")
-	good(strings.Repeat("ä", 128))
-	bad("", "empty")
-	bad(strings.Repeat("a", 129), "longer than 128")
-	bad("a.", "ends with a dot")
-	bad("..", "ends with a dot")
-	bad(" a", "blank")
-	bad("a ", "blank")
-	bad("a\xff", "UTF-8")
-	bad("a\nb", "unprintable")
-	bad("a\x00b", "unprintable")
-	bad("a\u202eb", "unprintable")
+	wantValid("Shop")
+	wantValid("a")
+	wantValid("größe-1_2.3")
+	wantValid("注文")
+	wantValid("a b")
+	wantValid(".hidden")
+	wantValid("conan")
+	wantValid("com10")
+	wantValid(strings.Repeat("ä", 128))
+	wantInvalid("", "empty")
+	wantInvalid(strings.Repeat("a", 129), "longer than 128")
+	wantInvalid("a.", "ends with a dot")
+	wantInvalid("..", "ends with a dot")
+	wantInvalid(" a", "blank")
+	wantInvalid("a ", "blank")
+	wantInvalid("a\xff", "UTF-8")
+	wantInvalid("a\nb", "unprintable")
+	wantInvalid("a\x00b", "unprintable")
+	wantInvalid("a\u202eb", "unprintable")
 	for _, c := range `\/:*?"<>|` {
-		bad("a"+string(c)+"b", "contains")
+		wantInvalid("a"+string(c)+"b", "contains")
 	}
 	for _, name := range []string{"con", "PRN", "Aux", "nul", "COM1", "lpt9", "con.txt", "NUL.tar.gz", "com0"} {
-		bad(name, "device")
+		wantInvalid(name, "device")
 	}
 }

@@ -52,12 +52,12 @@ func (b Backup) Task() TaskName { return TaskName{Kind: BackupKind, Name: b.Name
 
 // Backup returns the schedule with the given name, ignoring case.
 func (d *Database) Backup(name string) (Backup, bool) {
-	return findIn(d.Backups, func(b Backup) bool { return strings.EqualFold(b.Name, name) })
+	return findFirst(d.Backups, func(b Backup) bool { return strings.EqualFold(b.Name, name) })
 }
 
 // BackupByID returns the schedule with the given ID.
 func (d *Database) BackupByID(id uint64) (Backup, bool) {
-	return findIn(d.Backups, func(b Backup) bool { return b.ID == id })
+	return findFirst(d.Backups, func(b Backup) bool { return b.ID == id })
 }
 
 // WithField returns a copy of d in which the named opaque property of the record is set to value.
@@ -72,9 +72,9 @@ func (b *Backup) check() error {
 }
 
 func (stored *storedState) checkBackups() error {
-	isBad := func(b Backup) bool { return !IsEncodableTime(b.CreatedAt) || len(b.Definition) == 0 }
-	if slices.ContainsFunc(stored.Backups, func(b ServerWideBackup) bool { return isBad(b.Backup) }) ||
-		slices.ContainsFunc(stored.Databases, func(d storedDatabase) bool { return slices.ContainsFunc(d.Backups, isBad) }) {
+	isInvalid := func(b Backup) bool { return !IsEncodableTime(b.CreatedAt) || len(b.Definition) == 0 }
+	if slices.ContainsFunc(stored.Backups, func(b ServerWideBackup) bool { return isInvalid(b.Backup) }) ||
+		slices.ContainsFunc(stored.Databases, func(d storedDatabase) bool { return slices.ContainsFunc(d.Backups, isInvalid) }) {
 		return errors.New("a backup schedule has no definition, or a time out of range")
 	}
 	return nil
@@ -90,32 +90,32 @@ func (s *State) assignBackupHomes() {
 	if s.version < BackupsVersion {
 		return
 	}
-	load := map[string]int{}
-	var homeless []string
+	taskCounts := map[string]int{}
+	var unassigned []string
 	for key, d := range s.databases {
 		for _, b := range d.Backups {
 			if t := d.Task(b.Task()); !s.hasValidHome(d, t) {
-				homeless = append(homeless, key)
+				unassigned = append(unassigned, key)
 			} else if !t.Paused {
-				load[t.Home]++
+				taskCounts[t.Home]++
 			}
 		}
 	}
-	if len(homeless) == 0 {
+	if len(unassigned) == 0 {
 		return
 	}
-	slices.Sort(homeless)
+	slices.Sort(unassigned)
 	s.databases = maps.Clone(s.databases)
-	for _, key := range slices.Compact(homeless) {
+	for _, key := range slices.Compact(unassigned) {
 		d := s.databases[key].withClonedTasks()
 		for i, t := range d.Tasks {
 			if t.Kind != BackupKind || s.hasValidHome(d, *t) {
 				continue
 			}
-			if home := s.bestHome(d, *t, load); home != "" {
+			if home := s.bestHome(d, *t, taskCounts); home != "" {
 				moved := *t
 				moved.Home, d.Tasks[i] = home, &moved
-				load[home] += boolToInt(!t.Paused)
+				taskCounts[home] += boolToInt(!t.Paused)
 			}
 		}
 		s.databases[key] = d
@@ -130,13 +130,13 @@ func (s *State) hasValidHome(d *Database, t Task) bool {
 }
 
 // bestHome returns the best home node for t, or "" if no member is available.
-func (s *State) bestHome(d *Database, t Task, load map[string]int) (best string) {
+func (s *State) bestHome(d *Database, t Task, taskCounts map[string]int) (best string) {
 	for _, tag := range d.Topology.Members {
 		switch {
 		case s.unavailableReason(d, tag) != "":
 		case tag == t.Mentor:
 			return tag
-		case best == "" || load[tag] < load[best]:
+		case best == "" || taskCounts[tag] < taskCounts[best]:
 			best = tag
 		}
 	}

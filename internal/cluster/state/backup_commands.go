@@ -80,23 +80,23 @@ func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
 	if err := d.changeTask(e, d.setBackup(e, b), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign}); err != nil {
 		return nil, nil, err
 	}
-	return s.withDatabase(d), done(b.Name), nil
+	return s.withDatabase(d), doneOutcomes(b.Name), nil
 }
 
 // prepareBackup validates b against the existing schedules, one of which it may replace, and
 // returns it in the form to store. The Etag stays the same if nothing changes, so that a running
 // backup continues.
-func prepareBackup(e Entry, b Backup, others []Backup) (Backup, error) {
+func prepareBackup(e Entry, b Backup, existing []Backup) (Backup, error) {
 	if err := b.check(); err != nil {
 		return b, err
 	}
-	if slices.ContainsFunc(others, func(o Backup) bool { return o.ID != b.ID && strings.EqualFold(o.Name, b.Name) }) {
+	if slices.ContainsFunc(existing, func(o Backup) bool { return o.ID != b.ID && strings.EqualFold(o.Name, b.Name) }) {
 		return b, &BackupConflictError{Name: b.Name, Why: "already exists: send its TaskId to change it, or choose another name"}
 	}
 	b.ServerWide = false
-	i := slices.IndexFunc(others, func(o Backup) bool { return o.ID == b.ID })
+	i := slices.IndexFunc(existing, func(o Backup) bool { return o.ID == b.ID })
 	switch {
-	case b.ID == 0 && len(others) >= BackupsMax:
+	case b.ID == 0 && len(existing) >= BackupsMax:
 		return b, &InvalidCommandError{
 			Field: "Backup", Why: fmt.Sprintf("would exceed the limit of %d backup tasks: delete unused ones", BackupsMax),
 		}
@@ -106,9 +106,9 @@ func prepareBackup(e Entry, b Backup, others []Backup) (Backup, error) {
 	case i < 0:
 		return b, &BackupMissingError{ID: b.ID}
 	}
-	old := others[i]
+	old := existing[i]
 	if b.Etag != old.Etag {
-		return b, &BackupConflictError{Name: old.Name, Why: changedMeanwhile}
+		return b, &BackupConflictError{Name: old.Name, Why: reasonConcurrentChange}
 	}
 	if b.Name != old.Name || b.ByOperator != old.ByOperator || !bytes.Equal(b.Definition, old.Definition) ||
 		!bytes.Equal(b.Secrets, old.Secrets) {
@@ -145,19 +145,19 @@ func (d *Database) removeBackup(b Backup) {
 // withoutOpaqueTask returns d without the element called name in the opaque list propertyName of
 // its record. Such an element is only stored and never runs, so callers remove it when a real task
 // takes its name.
-func (d *Database) withoutOpaqueTask(list, name string) *Database {
+func (d *Database) withoutOpaqueTask(propertyName, name string) *Database {
 	var items []json.RawMessage
-	if json.Unmarshal(d.Field(list), &items) != nil {
+	if json.Unmarshal(d.Field(propertyName), &items) != nil {
 		return d
 	}
 	remaining := slices.DeleteFunc(items, func(text json.RawMessage) bool {
-		var one struct{ Name string }
-		return json.Unmarshal(text, &one) == nil && strings.EqualFold(one.Name, name)
+		var item struct{ Name string }
+		return json.Unmarshal(text, &item) == nil && strings.EqualFold(item.Name, name)
 	})
 	if len(remaining) == len(items) {
 		return d
 	}
-	return d.WithField(list, MustMarshal(remaining))
+	return d.WithField(propertyName, MustMarshal(remaining))
 }
 
 // checkOwnBackup returns an error unless name is the task of one of the database's own schedules,
@@ -167,7 +167,7 @@ func (d *Database) checkOwnBackup(name TaskName) error {
 	case d.isOrphanTask(name):
 		return &BackupMissingError{Name: name.Name}
 	case b.ServerWide:
-		return &BackupConflictError{Name: b.Name, Why: IsServerWide}
+		return &BackupConflictError{Name: b.Name, Why: ReasonServerWide}
 	}
 	return nil
 }
@@ -185,21 +185,21 @@ func (s *State) deleteBackup(e Entry, cmd DeleteBackup) (*State, []Outcome, erro
 		return nil, nil, err
 	}
 	d.removeBackup(b)
-	return s.withDatabase(d.modifiedBy(e)), done(b.Name), nil
+	return s.withDatabase(d.modifiedBy(e)), doneOutcomes(b.Name), nil
 }
 
 func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, []Outcome, error) {
 	b := cmd.Backup
-	others := make([]Backup, len(s.ServerWideBackups))
-	for i := range others {
-		others[i] = s.ServerWideBackups[i].Backup
+	existing := make([]Backup, len(s.ServerWideBackups))
+	for i := range existing {
+		existing[i] = s.ServerWideBackups[i].Backup
 	}
 	var err error
-	if b.Backup, err = prepareBackup(e, b.Backup, others); err != nil {
+	if b.Backup, err = prepareBackup(e, b.Backup, existing); err != nil {
 		return nil, nil, err
 	}
 	b.ServerWide = true
-	i := slices.IndexFunc(others, func(o Backup) bool { return o.ID == b.ID })
+	i := slices.IndexFunc(existing, func(o Backup) bool { return o.ID == b.ID })
 	var previous Assignment
 	if i >= 0 {
 		previous = s.ServerWideBackups[i].Assign
@@ -207,28 +207,28 @@ func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, [
 	if err := s.checkServerWide(b.Assign, previous, b.Excluded); err != nil {
 		return nil, nil, err
 	}
-	excluded := keysOf(b.Excluded)
+	excluded := databaseKeySet(b.Excluded)
 	next := s.withEachDatabase(func(d *Database) *Database {
 		if excluded[Key(d.Name)] {
 			return d.withoutBackup(e, b.ID)
 		}
-		return d.withServerWide(e, b)
+		return d.withServerWideBackup(e, b)
 	})
 	if next.ServerWideBackups = slices.Clone(s.ServerWideBackups); i >= 0 {
 		next.ServerWideBackups[i] = b
 	} else {
 		next.ServerWideBackups = append(next.ServerWideBackups, b)
 	}
-	return next, done(b.Name), nil
+	return next, doneOutcomes(b.Name), nil
 }
 
 // checkServerWide validates the assignment and the exclusions of a server-wide task. An unchanged
 // preferred node is accepted even if it has left the cluster.
-func (s *State) checkServerWide(to, previous Assignment, excluded []string) error {
-	switch _, isNode := s.Node(to.Mentor); {
-	case to.Mentor != "" && !isNode && previous.Mentor != to.Mentor:
-		return &NodeMissingError{Tag: to.Mentor}
-	case to.Mentor == "" && to.Pinned:
+func (s *State) checkServerWide(assignment, previous Assignment, excluded []string) error {
+	switch _, isNode := s.Node(assignment.Mentor); {
+	case assignment.Mentor != "" && !isNode && previous.Mentor != assignment.Mentor:
+		return &NodeMissingError{Tag: assignment.Mentor}
+	case assignment.Mentor == "" && assignment.Pinned:
 		return &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
 	case len(excluded) > namesMax:
 		return &InvalidCommandError{Field: "ExcludedDatabases", Why: fmt.Sprintf("has more than %d names", namesMax)}
@@ -248,7 +248,7 @@ func (s *State) deleteServerWideBackup(e Entry, cmd DeleteServerWideBackup) (*St
 	}
 	next := s.withEachDatabase(func(d *Database) *Database { return d.withoutBackup(e, cmd.ID) })
 	next.ServerWideBackups = slices.Concat(s.ServerWideBackups[:i], s.ServerWideBackups[i+1:])
-	return next, done(s.ServerWideBackups[i].Name), nil
+	return next, doneOutcomes(s.ServerWideBackups[i].Name), nil
 }
 
 func (s *State) withEachDatabase(change func(*Database) *Database) *State {
@@ -260,7 +260,7 @@ func (s *State) withEachDatabase(change func(*Database) *Database) *State {
 	return &next
 }
 
-func keysOf(databases []string) map[string]bool {
+func databaseKeySet(databases []string) map[string]bool {
 	keys := make(map[string]bool, len(databases))
 	for _, name := range databases {
 		keys[Key(name)] = true
@@ -268,18 +268,18 @@ func keysOf(databases []string) map[string]bool {
 	return keys
 }
 
-// withServerWideUnlessExcluded adds a server-wide schedule to a newly created database, unless the
+// withServerWideBackupUnlessExcluded adds a server-wide schedule to a newly created database, unless the
 // schedule excludes it.
-func (d *Database) withServerWideUnlessExcluded(e Entry, b ServerWideBackup) *Database {
-	if keysOf(b.Excluded)[Key(d.Name)] {
+func (d *Database) withServerWideBackupUnlessExcluded(e Entry, b ServerWideBackup) *Database {
+	if databaseKeySet(b.Excluded)[Key(d.Name)] {
 		return d
 	}
-	return d.withServerWide(e, b)
+	return d.withServerWideBackup(e, b)
 }
 
 // withServerWideBackup returns a copy of d that has its own copy of a server-wide schedule.
-func (d *Database) withServerWide(e Entry, wide ServerWideBackup) *Database {
-	b := wide.Backup
+func (d *Database) withServerWideBackup(e Entry, serverWide ServerWideBackup) *Database {
+	b := serverWide.Backup
 	// runs that were due before the database got the schedule do not count as missed
 	b.Name, b.CreatedAt = ServerWidePrefix+b.Name, e.At
 	if old, ok := d.BackupByID(b.ID); ok {
@@ -287,14 +287,14 @@ func (d *Database) withServerWide(e Entry, wide ServerWideBackup) *Database {
 	}
 	next := d.withClonedTasks().modifiedBy(e)
 	t := next.setBackup(e, b)
-	next.addServerWideTask(t, wide.Paused, wide.Assign)
+	next.addServerWideTask(t, serverWide.Paused, serverWide.Assign)
 	return next
 }
 
 // addServerWideTask stores t without the checks of putTask, because the limits of one database must
 // not block a server-wide task.
-func (d *Database) addServerWideTask(t Task, paused bool, to Assignment) {
-	t.Paused, t.Mentor, t.Pinned = paused, to.Mentor, to.Pinned
+func (d *Database) addServerWideTask(t Task, paused bool, assignment Assignment) {
+	t.Paused, t.Mentor, t.Pinned = paused, assignment.Mentor, assignment.Pinned
 	i, _ := d.findTask(t.TaskName)
 	d.Tasks = slices.Insert(d.Tasks, i, &t)
 }

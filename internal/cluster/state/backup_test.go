@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-func backupNamed(name string) state.Backup {
+func newBackup(name string) state.Backup {
 	return state.Backup{Name: name, Definition: json.RawMessage(`{"FullBackupFrequency":"@daily"}`)}
 }
 
@@ -21,16 +21,16 @@ func (f *fixture) putBackup(database string, b state.Backup) state.Result {
 
 // formatBackups lists the schedules of a database as name@owner, after a round trip through a
 // snapshot.
-func (f *fixture) backups(database string) string {
+func (f *fixture) formatBackups(database string) string {
 	f.t.Helper()
-	again, err := state.DecodeState(state.AppendState(nil, f.state))
-	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, f.state)) {
+	decoded, err := state.DecodeState(state.AppendState(nil, f.state))
+	if err != nil || !bytes.Equal(state.AppendState(nil, decoded), state.AppendState(nil, f.state)) {
 		f.t.Fatalf("the state does not survive a snapshot: %v", err)
 	}
-	d, _ := again.Database(database)
+	d, _ := decoded.Database(database)
 	var list []string
 	for _, b := range d.Backups {
-		list = append(list, b.Name+"@"+again.TaskOwner(d, d.Task(b.Task())).Tag)
+		list = append(list, b.Name+"@"+decoded.TaskOwner(d, d.Task(b.Task())).Tag)
 	}
 	if len(d.Tasks) != len(list) {
 		f.t.Errorf("%d tasks for %d schedules", len(d.Tasks), len(list))
@@ -40,97 +40,97 @@ func (f *fixture) backups(database string) string {
 
 func (f *fixture) wantBackups(database, want string) {
 	f.t.Helper()
-	if got := f.backups(database); got != want {
+	if got := f.formatBackups(database); got != want {
 		f.t.Errorf("backups of %s are %q, want %q", database, got, want)
 	}
 }
 
 func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.mustApply(state.RaiseVersion{To: state.BackupsVersion})
-	s.create("a", `{"PeriodicBackups":[{"Name":"Old"},{"Name":"other"}]}`)
-	s.wantBackups("a", "")
-	id := s.putBackup("a", backupNamed("old")).Index
-	if got := string(s.database("a").Field(state.RecordBackups)); got != `[{"Name":"other"}]` {
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.mustApply(state.RaiseVersion{To: state.BackupsVersion})
+	fx.create("a", `{"PeriodicBackups":[{"Name":"Old"},{"Name":"other"}]}`)
+	fx.wantBackups("a", "")
+	id := fx.putBackup("a", newBackup("old")).Index
+	if got := string(fx.database("a").Field(state.RecordBackups)); got != `[{"Name":"other"}]` {
 		t.Errorf("opaque backups in the record = %s, want only the one named other", got)
 	}
-	wantRejected[*state.BackupConflictError](t, s.putBackup("a", backupNamed("OLD")), fault.Conflict)
-	wantRejected[*state.InvalidCommandError](t, s.putBackup("a", backupNamed(state.ServerWidePrefix+"x")), fault.Invalid)
-	b := s.database("a").Backups[0]
-	term := s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: b.Task(), After: id}}}).Index
-	s.mustApply(state.SaveTasks{
+	wantRejected[*state.BackupConflictError](t, fx.putBackup("a", newBackup("OLD")), fault.Conflict)
+	wantRejected[*state.InvalidCommandError](t, fx.putBackup("a", newBackup(state.ServerWidePrefix+"x")), fault.Invalid)
+	b := fx.database("a").Backups[0]
+	term := fx.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: b.Task(), After: id}}}).Index
+	fx.mustApply(state.SaveTasks{
 		Name: "a", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: b.Task(), Term: term, Sequence: 1, Progress: []byte("p")}},
 	})
-	if s.putBackup("a", b); s.database("a").Backups[0].Etag != id {
+	if fx.putBackup("a", b); fx.database("a").Backups[0].Etag != id {
 		t.Error("a put that changes nothing has changed the etag")
 	}
 	old := b.Task()
 	b.Name = "new"
-	s.putBackup("a", b)
-	wantRejected[*state.BackupConflictError](t, s.putBackup("a", b), fault.Conflict)
-	if task := s.database("a").Task(b.Task()); string(task.Progress) != "p" || task.Holder != "" {
+	fx.putBackup("a", b)
+	wantRejected[*state.BackupConflictError](t, fx.putBackup("a", b), fault.Conflict)
+	if task := fx.database("a").Task(b.Task()); string(task.Progress) != "p" || task.Holder != "" {
 		t.Errorf("renamed task = %+v, want progress p and no holder", task)
 	}
-	s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: old}}})
-	s.mustApply(state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{}`)})
-	s.wantBackups("a", "new@A")
-	s.mustApply(state.DeleteBackup{Name: "a", DatabaseID: id1, ID: id})
-	s.wantBackups("a", "")
-	wantRejected[*state.BackupMissingError](t, s.putBackup("a", b), fault.NotFound)
+	fx.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: old}}})
+	fx.mustApply(state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{}`)})
+	fx.wantBackups("a", "new@A")
+	fx.mustApply(state.DeleteBackup{Name: "a", DatabaseID: id1, ID: id})
+	fx.wantBackups("a", "")
+	wantRejected[*state.BackupMissingError](t, fx.putBackup("a", b), fault.NotFound)
 }
 
 func TestServerWideBackup_AppliesToAllButExcluded(t *testing.T) {
 	const copied = state.ServerWidePrefix + "all@A"
-	s := fixture{t: t, state: singleNodeState(t)}
-	s.mustApply(state.RaiseVersion{To: state.BackupsVersion})
-	s.create("a", "")
-	s.create("b", "")
-	s.putBackup("a", backupNamed("all"))
-	id := s.mustApply(state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: backupNamed("all"), Excluded: []string{"B", "d"}}}).Index
-	s.create("c", "")
-	s.create("D", "")
+	fx := fixture{t: t, state: singleNodeState(t)}
+	fx.mustApply(state.RaiseVersion{To: state.BackupsVersion})
+	fx.create("a", "")
+	fx.create("b", "")
+	fx.putBackup("a", newBackup("all"))
+	id := fx.mustApply(state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: newBackup("all"), Excluded: []string{"B", "d"}}}).Index
+	fx.create("c", "")
+	fx.create("D", "")
 	for name, want := range map[string]string{"a": "all@A; " + copied, "b": "", "c": copied, "d": ""} {
-		s.wantBackups(name, want)
+		fx.wantBackups(name, want)
 	}
-	b := s.database("c").Backups[0]
+	b := fx.database("c").Backups[0]
 	for _, cmd := range []state.Command{
 		state.PutBackup{Name: "c", DatabaseID: id1, Backup: b},
 		state.DeleteBackup{Name: "c", DatabaseID: id1, ID: id},
 		state.ChangeTask{Name: "c", DatabaseID: id1, Task: b.Task(), Paused: new(true)},
 	} {
-		wantRejected[*state.BackupConflictError](t, s.apply(cmd), fault.Conflict)
+		wantRejected[*state.BackupConflictError](t, fx.apply(cmd), fault.Conflict)
 	}
-	wide := s.state.ServerWideBackups[0]
-	wide.Excluded, wide.Paused = []string{"a"}, true
-	s.mustApply(state.PutServerWideBackup{Backup: wide})
+	serverWide := fx.state.ServerWideBackups[0]
+	serverWide.Excluded, serverWide.Paused = []string{"a"}, true
+	fx.mustApply(state.PutServerWideBackup{Backup: serverWide})
 	for name, want := range map[string]string{"a": "all@A", "b": copied, "c": copied} {
-		s.wantBackups(name, want)
+		fx.wantBackups(name, want)
 	}
-	if !s.database("c").Task(b.Task()).Paused {
+	if !fx.database("c").Task(b.Task()).Paused {
 		t.Error("the database's copy of the server-wide backup is not paused")
 	}
-	s.mustApply(state.DeleteServerWideBackup{ID: id})
-	s.wantBackups("c", "")
+	fx.mustApply(state.DeleteServerWideBackup{ID: id})
+	fx.wantBackups("c", "")
 }
 
 func TestBackup_GoesToTheLeastLoadedMemberAndStays(t *testing.T) {
-	three, err := state.DecodeState([]byte(`{"Version":7,"ClusterVersion":4,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A"},{"Tag":"B"},{"Tag":"C"}]}`))
+	threeNodes, err := state.DecodeState([]byte(`{"Version":7,"ClusterVersion":4,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A"},{"Tag":"B"},{"Tag":"C"}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := fixture{t: t, state: three}
-	s.create("a", `{"Topology":{"Members":["A","B","C"]}}`)
+	fx := fixture{t: t, state: threeNodes}
+	fx.create("a", `{"Topology":{"Members":["A","B","C"]}}`)
 	for i := range 4 {
-		s.putBackup("a", backupNamed(fmt.Sprint(i)))
+		fx.putBackup("a", newBackup(fmt.Sprint(i)))
 	}
-	s.wantBackups("a", "0@A; 1@B; 2@C; 3@A")
-	s.mustApply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: backupNamed("2").Task(), Assign: &state.Assignment{Mentor: "B"}})
-	s.wantBackups("a", "0@A; 1@B; 2@B; 3@A")
-	s.mustApply(state.SetAway{Tag: "B", Away: true})
-	s.wantBackups("a", "0@A; 1@C; 2@C; 3@A")
-	s.mustApply(state.SetAway{Tag: "B"})
-	s.wantBackups("a", "0@A; 1@C; 2@B; 3@A")
-	s.mustApply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: backupNamed("2").Task(), Assign: &state.Assignment{Mentor: "B", Pinned: true}})
-	s.mustApply(state.SetAway{Tag: "B", Away: true})
-	s.wantBackups("a", "0@A; 1@C; 2@; 3@A")
+	fx.wantBackups("a", "0@A; 1@B; 2@C; 3@A")
+	fx.mustApply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: newBackup("2").Task(), Assign: &state.Assignment{Mentor: "B"}})
+	fx.wantBackups("a", "0@A; 1@B; 2@B; 3@A")
+	fx.mustApply(state.SetAway{Tag: "B", Away: true})
+	fx.wantBackups("a", "0@A; 1@C; 2@C; 3@A")
+	fx.mustApply(state.SetAway{Tag: "B"})
+	fx.wantBackups("a", "0@A; 1@C; 2@B; 3@A")
+	fx.mustApply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: newBackup("2").Task(), Assign: &state.Assignment{Mentor: "B", Pinned: true}})
+	fx.mustApply(state.SetAway{Tag: "B", Away: true})
+	fx.wantBackups("a", "0@A; 1@C; 2@; 3@A")
 }

@@ -12,14 +12,14 @@ import (
 func BenchmarkApply(b *testing.B) {
 	for _, databases := range []int{1, 1000} {
 		b.Run(fmt.Sprint("databases=", databases), func(b *testing.B) {
-			s := fixture{t: b, state: singleNodeState(b)}
+			fx := fixture{t: b, state: singleNodeState(b)}
 			for i := range databases {
-				s.create(fmt.Sprint("db", i), "")
+				fx.create(fmt.Sprint("db", i), "")
 			}
 			cmd := state.SetLockMode{Names: []string{"db0"}, Mode: state.Unlock}
 			b.ReportAllocs()
 			for b.Loop() {
-				state.Apply(s.state, state.Entry{Index: s.state.Index + 1, Command: cmd, At: noon})
+				state.Apply(fx.state, state.Entry{Index: fx.state.Index + 1, Command: cmd, At: noon})
 			}
 		})
 	}

@@ -54,15 +54,15 @@ func (c *ClientConfiguration) Separator() byte {
 	return separatorDefault
 }
 
-// updatedClient returns the configuration in text. If that equals previous, it keeps the etag of
+// updateClientConfiguration returns the configuration in text. If that equals previous, it keeps the etag of
 // previous.
-func updatedClient(previous *ClientConfiguration, text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
+func updateClientConfiguration(previous *ClientConfiguration, text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
 	if previous == nil {
 		return newClientConfiguration(text, etag)
 	}
-	same, err := newClientConfiguration(text, previous.Etag)
-	if err != nil || same == nil || bytes.Equal(same.JSON, previous.JSON) {
-		return same, err
+	withOldEtag, err := newClientConfiguration(text, previous.Etag)
+	if err != nil || withOldEtag == nil || bytes.Equal(withOldEtag.JSON, previous.JSON) {
+		return withOldEtag, err
 	}
 	return newClientConfiguration(text, etag)
 }

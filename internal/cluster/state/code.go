@@ -64,12 +64,12 @@ func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
 	}
 	merged, changed := mergeProperties(existing, put, cmd.Remove)
 	if !changed {
-		return s, done(d.Name), nil
+		return s, doneOutcomes(d.Name), nil
 	}
 	next := d.modifiedBy(e)
 	next.opaque = slices.Clone(d.opaque)
 	next.setObjectProperty(string(cmd.Kind), merged)
-	return s.withDatabase(next), done(d.Name), nil
+	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
 // Code returns the code of a kind that applies to d, as a JSON object that maps names to
@@ -83,7 +83,7 @@ func (s *State) Code(d *Database, kind CodeKind) json.RawMessage {
 			all, _ = mergeProperties(all, own, nil)
 		}
 	}
-	return objectOf(all)
+	return encodeObject(all)
 }
 
 // OwnCode returns the Key of each analyzer or sorter that the database itself defines, excluding

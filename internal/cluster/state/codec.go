@@ -43,7 +43,7 @@ type storedState struct {
 	Backups      []ServerWideBackup        `json:",omitempty"`
 	Replications []ServerWideReplication   `json:",omitempty"`
 	Databases    []storedDatabase
-	Requests     []request
+	Requests     []appliedRequest
 }
 
 // storedDatabase is the form of a Database in snapshots.
@@ -107,7 +107,7 @@ func AppendState(dst []byte, s *State) []byte {
 	for d := range s.AllDatabases() {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
-			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.opaque),
+			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: encodeObject(d.opaque),
 			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups,
 			Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings,
 		})
@@ -120,7 +120,7 @@ func DecodeState(data []byte) (*State, error) {
 	var stored storedState
 	err := json.Unmarshal(data, &stored)
 	if err != nil { // a later format may use other types for its fields, so decode only the version
-		stored.Version = versionOf(data)
+		stored.Version = decodeFormatVersion(data)
 	}
 	if stored.Version > newestFormatVersion {
 		return nil, &NewerVersionError{What: "cluster state", Version: stored.Version, Known: newestFormatVersion}
@@ -128,15 +128,15 @@ func DecodeState(data []byte) (*State, error) {
 	if err != nil {
 		return nil, &DecodeError{What: "cluster state", Cause: err}
 	}
-	s, err := stored.state()
+	s, err := stored.toState()
 	if err != nil {
 		return nil, &DecodeError{What: "cluster state", Cause: err}
 	}
 	return s, nil
 }
 
-// versionOf returns the format version in data, or 0 if there is none.
-func versionOf(data []byte) int {
+// decodeFormatVersion returns the format version in data, or 0 if there is none.
+func decodeFormatVersion(data []byte) int {
 	var head struct{ Version int }
 	if json.Unmarshal(data, &head) != nil {
 		return 0
@@ -144,7 +144,7 @@ func versionOf(data []byte) int {
 	return head.Version
 }
 
-func (stored *storedState) state() (*State, error) {
+func (stored *storedState) toState() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client,
@@ -174,7 +174,7 @@ func (stored *storedState) state() (*State, error) {
 		return nil, err
 	}
 	for i := range stored.Databases {
-		d, err := stored.Databases[i].database()
+		d, err := stored.Databases[i].toDatabase()
 		if err != nil {
 			return nil, err
 		}
@@ -201,7 +201,7 @@ func (s *State) loadCode(stored *storedState) error {
 	return nil
 }
 
-func (stored *storedDatabase) database() (*Database, error) {
+func (stored *storedDatabase) toDatabase() (*Database, error) {
 	if err := ValidateName(stored.Name); err != nil {
 		return nil, err
 	}
@@ -216,14 +216,14 @@ func (stored *storedDatabase) database() (*Database, error) {
 	default:
 		return nil, fmt.Errorf("database %q has the deletion %q", stored.Name, stored.Deletion)
 	}
-	rest, err := parseObject(stored.Rest)
+	opaque, err := parseObject(stored.Rest)
 	if err = cmp.Or(err, stored.Restore.check(), stored.checkTasks()); err != nil {
 		return nil, fmt.Errorf("database %q: %w", stored.Name, err)
 	}
 	return &Database{
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
 		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings,
-		Client: stored.Client, Tasks: stored.Tasks, opaque: rest,
+		Client: stored.Client, Tasks: stored.Tasks, opaque: opaque,
 		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups, Restore: stored.Restore,
 		Ongoing: stored.Ongoing, ConnectionStrings: stored.ConnectionStrings,
 	}, nil

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-func TestDecodeState_Refuses(t *testing.T) {
-	f := func(text string, kind fault.Kind) {
+func TestDecodeState_RejectsCorruptAndNewerSnapshots(t *testing.T) {
+	wantErrorKind := func(text string, kind fault.Kind) {
 		t.Helper()
 		if _, err := state.DecodeState([]byte(text)); err == nil || fault.Of(err) != kind {
 			t.Errorf("DecodeState(%s) = %v, want kind %v", text, err, kind)
@@ -21,24 +21,24 @@ func TestDecodeState_Refuses(t *testing.T) {
 	if _, err := state.DecodeState([]byte(head + db + `]}`)); err != nil {
 		t.Fatal(err)
 	}
-	f(``, fault.Corrupt)
-	f(`{"Version":9}`, fault.Unavailable)
+	wantErrorKind(``, fault.Corrupt)
+	wantErrorKind(`{"Version":9}`, fault.Unavailable)
 	// a later format may use other types for its fields
-	f(`{"Version":9,"Index":"1-7","Nodes":{}}`, fault.Unavailable)
-	f(`{"Version":1}`, fault.Corrupt)
-	f(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"a"}]}`, fault.Corrupt)
-	f(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"B"},{"Tag":"A"}]}`, fault.Corrupt)
-	f(head+db+`,`+db+`]}`, fault.Corrupt)
-	f(head+`{"Name":"../a"}]}`, fault.Corrupt)
-	f(head+`{"Name":"a","ID":"x","LockMode":"Unlock","Deletion":"No","Rest":{}}]}`, fault.Corrupt)
-	f(head+`{"Name":"a","ID":"`+id1+`","LockMode":"Unlock","Deletion":"Perhaps","Rest":{}}]}`, fault.Corrupt)
-	f(head+`{"Name":"a","ID":"`+id1+`","LockMode":"Unlock","Deletion":"No"}]}`, fault.Corrupt)
+	wantErrorKind(`{"Version":9,"Index":"1-7","Nodes":{}}`, fault.Unavailable)
+	wantErrorKind(`{"Version":1}`, fault.Corrupt)
+	wantErrorKind(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"a"}]}`, fault.Corrupt)
+	wantErrorKind(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"B"},{"Tag":"A"}]}`, fault.Corrupt)
+	wantErrorKind(head+db+`,`+db+`]}`, fault.Corrupt)
+	wantErrorKind(head+`{"Name":"../a"}]}`, fault.Corrupt)
+	wantErrorKind(head+`{"Name":"a","ID":"x","LockMode":"Unlock","Deletion":"No","Rest":{}}]}`, fault.Corrupt)
+	wantErrorKind(head+`{"Name":"a","ID":"`+id1+`","LockMode":"Unlock","Deletion":"Perhaps","Rest":{}}]}`, fault.Corrupt)
+	wantErrorKind(head+`{"Name":"a","ID":"`+id1+`","LockMode":"Unlock","Deletion":"No"}]}`, fault.Corrupt)
 }
 
 func FuzzDecodeState(f *testing.F) {
 	s := fixture{t: f, state: singleNodeState(f)}
 	s.create("a", `{"Settings":{"x":"y"},"Other":[1]}`)
-	s.applyAs("r", state.DeleteDatabases{Names: []string{"a"}})
+	s.applyWithRequestID("r", state.DeleteDatabases{Names: []string{"a"}})
 	f.Add(state.AppendState(nil, s.state))
 	f.Add(state.AppendState(nil, singleNodeState(f)))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -51,8 +51,8 @@ func FuzzDecodeState(f *testing.F) {
 			return
 		}
 		text := state.AppendState(nil, s)
-		again, err := state.DecodeState(text)
-		if err != nil || !bytes.Equal(state.AppendState(nil, again), text) {
+		decoded, err := state.DecodeState(text)
+		if err != nil || !bytes.Equal(state.AppendState(nil, decoded), text) {
 			t.Fatalf("%s changed in a round trip (error: %v)", text, err)
 		}
 	})

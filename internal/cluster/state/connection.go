@@ -15,9 +15,11 @@ import (
 // ConnectionTypes lists the types of connection strings.
 var ConnectionTypes = []string{"Raven", "Sql", "Olap", "ElasticSearch", "Queue"}
 
-// RecordConnections returns the name of the record property from which clients read the connection
+// ConnectionStringsProperty returns the name of the record property from which clients read the connection
 // strings of a type.
-func RecordConnections(connectionType string) string { return connectionType + "ConnectionStrings" }
+func ConnectionStringsProperty(connectionType string) string {
+	return connectionType + "ConnectionStrings"
+}
 
 // ConnectionName identifies a connection string within its database. The name is case-insensitive.
 type ConnectionName struct{ Type, Name string }
@@ -45,11 +47,11 @@ type ConnectionString struct {
 
 // ConnectionString returns the connection string with the given type and name.
 func (d *Database) ConnectionString(name ConnectionName) (ConnectionString, bool) {
-	return findIn(d.ConnectionStrings, func(c ConnectionString) bool { return c.Is(name) })
+	return findFirst(d.ConnectionStrings, func(c ConnectionString) bool { return c.Is(name) })
 }
 
-// UsersOf returns the names of the ongoing tasks that use a connection string.
-func (d *Database) UsersOf(name ConnectionName) (tasks []string) {
+// TasksUsingConnection returns the names of the ongoing tasks that use a connection string.
+func (d *Database) TasksUsingConnection(name ConnectionName) (tasks []string) {
 	for _, t := range d.Ongoing {
 		if t.ConnectionString.Is(name) {
 			tasks = append(tasks, t.Name)
@@ -102,19 +104,19 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 	if err != nil {
 		return nil, nil, err
 	}
-	c, own := cmd.String, 0
+	c, ownCount := cmd.String, 0
 	for _, other := range d.ConnectionStrings {
-		own += boolToInt(!other.ServerWide)
+		ownCount += boolToInt(!other.ServerWide)
 	}
 	old, exists := d.ConnectionString(c.ConnectionName)
 	switch err := c.Check(); {
 	case old.ServerWide:
-		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: IsServerWide}
+		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: ReasonServerWide}
 	case err != nil:
 		return nil, nil, err
 	case c.Etag != 0 && c.Etag != old.Etag:
-		return nil, nil, &ConnectionConflictError{Name: c.Name, Why: changedMeanwhile}
-	case !exists && own >= ConnectionStringsMax:
+		return nil, nil, &ConnectionConflictError{Name: c.Name, Why: reasonConcurrentChange}
+	case !exists && ownCount >= ConnectionStringsMax:
 		return nil, nil, &InvalidCommandError{
 			Field: "ConnectionString",
 			Why:   fmt.Sprintf("would exceed the limit of %d connection strings: delete unused ones", ConnectionStringsMax),
@@ -123,13 +125,13 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 	c.ServerWide = false
 	d, _ = d.withoutOpaqueConnection(c.ConnectionName)
 	d = d.modifiedBy(e)
-	d.setConnection(c.replacing(e, old))
-	return s.withDatabase(d), done(c.Name), nil
+	d.setConnection(c.withReplacementEtag(e, old))
+	return s.withDatabase(d), doneOutcomes(c.Name), nil
 }
 
-// replacing returns c with the Etag that it gets when it replaces old. The Etag stays the same if
+// withReplacementEtag returns c with the Etag that it gets when it replaces old. The Etag stays the same if
 // nothing changes, so that the tasks that use it keep running.
-func (c ConnectionString) replacing(e Entry, old ConnectionString) ConnectionString {
+func (c ConnectionString) withReplacementEtag(e Entry, old ConnectionString) ConnectionString {
 	if c.Etag = old.Etag; c.ByOperator != old.ByOperator || !bytes.Equal(c.Definition, old.Definition) ||
 		!bytes.Equal(c.Secrets, old.Secrets) {
 		c.Etag = e.Index
@@ -153,13 +155,13 @@ func (d *Database) removeConnection(name ConnectionName) {
 // withoutOpaqueConnection returns d without the named connection string in the opaque part of its
 // record.
 func (d *Database) withoutOpaqueConnection(name ConnectionName) (_ *Database, dropped bool) {
-	propertyName := RecordConnections(name.Type)
+	propertyName := ConnectionStringsProperty(name.Type)
 	items, _ := parseObject(d.Field(propertyName)) // a value that is not an object counts as empty
 	remaining := slices.DeleteFunc(items, func(f property) bool { return strings.EqualFold(f.name, name.Name) })
 	if len(remaining) == len(items) {
 		return d, false
 	}
-	return d.WithField(propertyName, objectOf(remaining)), true
+	return d.WithField(propertyName, encodeObject(remaining)), true
 }
 
 func (s *State) deleteConnectionString(e Entry, cmd DeleteConnectionString) (*State, []Outcome, error) {
@@ -170,17 +172,17 @@ func (s *State) deleteConnectionString(e Entry, cmd DeleteConnectionString) (*St
 	d, wasOpaque := d.withoutOpaqueConnection(cmd.String)
 	switch old, exists := d.ConnectionString(cmd.String); {
 	case !exists && !wasOpaque:
-		return nil, nil, d.MissingConnection(cmd.String)
+		return nil, nil, d.MissingConnectionError(cmd.String)
 	case old.ServerWide:
-		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: IsServerWide}
-	case exists && len(d.UsersOf(cmd.String)) > 0:
+		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: ReasonServerWide}
+	case exists && len(d.TasksUsingConnection(cmd.String)) > 0:
 		return nil, nil, &ConnectionConflictError{
-			Name: old.Name, Why: "is used by " + quoteFirstFew(d.UsersOf(cmd.String)) + ": delete or change each task that uses it first",
+			Name: old.Name, Why: "is used by " + quoteFirstFew(d.TasksUsingConnection(cmd.String)) + ": delete or change each task that uses it first",
 		}
 	}
 	d = d.modifiedBy(e)
 	d.removeConnection(cmd.String)
-	return s.withDatabase(d), done(cmd.String.Name), nil
+	return s.withDatabase(d), doneOutcomes(cmd.String.Name), nil
 }
 
 // quoteFirstFew formats the first few names as a list, and counts the rest.
@@ -196,9 +198,9 @@ func quoteFirstFew(names []string) string {
 	return strings.Join(list, ", ")
 }
 
-// MissingConnection returns the error for a connection string that d does not have, with hints at
+// MissingConnectionError returns the error for a connection string that d does not have, with hints at
 // similar ones.
-func (d *Database) MissingConnection(name ConnectionName) *ConnectionMissingError {
+func (d *Database) MissingConnectionError(name ConnectionName) *ConnectionMissingError {
 	missing := &ConnectionMissingError{ConnectionName: name}
 	_, missing.IsKept = d.withoutOpaqueConnection(name)
 	for _, c := range d.ConnectionStrings {

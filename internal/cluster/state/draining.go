@@ -17,9 +17,9 @@ func (MoveReplica) Type() string { return "MoveReplica" }
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (MoveReplica) ClusterVersion() int { return ObserverVersion }
 
-// MovesTo returns the node that takes over the replica of the node with the given tag. ok is false
+// MoveTarget returns the node that takes over the replica of the node with the given tag. ok is false
 // if there is none, or if that node has left the group.
-func (t *Topology) MovesTo(tag string) (to string, ok bool) {
+func (t *Topology) MoveTarget(tag string) (to string, ok bool) {
 	to = t.Moves[tag]
 	return to, t.Has(to)
 }
@@ -32,8 +32,8 @@ func (s *State) moveReplica(e Entry, cmd MoveReplica) (*State, []Outcome, error)
 	if n, _ := s.Node(cmd.From); !n.MovesReplicas || !d.Topology.Has(cmd.From) {
 		return nil, nil, &InvalidCommandError{Field: "From", Why: "is not a node that is moving a replica of this database"}
 	}
-	if to, ok := d.Topology.MovesTo(cmd.From); ok {
-		return s, done(to), nil
+	if to, ok := d.Topology.MoveTarget(cmd.From); ok {
+		return s, doneOutcomes(to), nil
 	}
 	next, outcomes, err := s.addReplica(e, AddReplica{Name: cmd.Name, Tag: cmd.To})
 	if err != nil {
@@ -48,15 +48,15 @@ func (s *State) moveReplica(e Entry, cmd MoveReplica) (*State, []Outcome, error)
 
 func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error) {
 	before, _ := s.Node(cmd.Tag)
-	moves := cmd.Draining && (cmd.MoveReplicas || before.MovesReplicas)
-	next, outcomes, err := s.updateNodeStatus(e, cmd.Tag, func(n *Node) { n.Draining, n.MovesReplicas = cmd.Draining, moves })
+	movesReplicas := cmd.Draining && (cmd.MoveReplicas || before.MovesReplicas)
+	next, outcomes, err := s.updateNodeStatus(e, cmd.Tag, func(n *Node) { n.Draining, n.MovesReplicas = cmd.Draining, movesReplicas })
 	if err != nil {
 		return nil, nil, err
 	}
 	for d := range s.Databases() {
-		members := next.drainingLast(d.Topology.inFixedOrder(slices.Clone(d.Topology.Members)))
-		_, hasMoved := d.Topology.Moves[cmd.Tag]
-		clearsMove := hasMoved && !(moves && before.MovesReplicas) // a later drain starts from scratch
+		members := next.sortDrainingLast(d.Topology.sortByFixedOrder(slices.Clone(d.Topology.Members)))
+		_, hasMove := d.Topology.Moves[cmd.Tag]
+		clearsMove := hasMove && !(movesReplicas && before.MovesReplicas) // a later drain starts from scratch
 		if slices.Equal(members, d.Topology.Members) && !clearsMove {
 			continue
 		}
@@ -72,8 +72,8 @@ func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error)
 	return next, outcomes, nil
 }
 
-// drainingLast returns tags with the draining nodes at the end, so that clients prefer the others.
-func (s *State) drainingLast(tags []string) []string {
+// sortDrainingLast returns tags with the draining nodes at the end, so that clients prefer the others.
+func (s *State) sortDrainingLast(tags []string) []string {
 	var serving, draining []string
 	for _, tag := range tags {
 		if n, _ := s.Node(tag); n.Draining {
@@ -95,7 +95,7 @@ func (s *State) withNewMembersFirst(d *Database) *Database {
 	if before := s.databases[Key(d.Name)]; before != nil && len(d.Topology.Members) <= len(before.Topology.Members) {
 		return d
 	}
-	members := s.drainingLast(d.Topology.Members)
+	members := s.sortDrainingLast(d.Topology.Members)
 	if slices.Equal(members, d.Topology.Members) {
 		return d
 	}

@@ -10,8 +10,8 @@ import (
 // Reasons why a definition cannot be changed. In an error message, they follow the definition's
 // name.
 const (
-	IsServerWide     = "is server-wide: change it for all databases, or exclude this one there"
-	changedMeanwhile = "was changed by another request at the same time: try again"
+	ReasonServerWide       = "is server-wide: change it for all databases, or exclude this one there"
+	reasonConcurrentChange = "was changed by another request at the same time: try again"
 )
 
 // DatabaseMissingError reports a database that the cluster does not have, or that is being deleted.

@@ -81,8 +81,8 @@ func (s *State) DeletingNodes(name string) (tags []string) {
 // being deleted, the result is marked as a deleted database. ok is false if the node has no
 // replica.
 func (d *Database) ForNode(tag string) (view *Database, ok bool) {
-	leaving, leaves := d.Topology.LeavingReplica(tag)
-	if !leaves {
+	leaving, isLeaving := d.Topology.LeavingReplica(tag)
+	if !isLeaving {
 		return d, d.Topology.Has(tag)
 	}
 	deleted := *d
@@ -112,8 +112,8 @@ func (t *Topology) removeNodes(match func(tag string) bool) {
 	for _, list := range []*[]string{&t.Members, &t.Promotables, &t.Rehabs, &t.Order} {
 		*list = slices.DeleteFunc(slices.Clone(*list), match)
 	}
-	either := func(a, b string) bool { return match(a) || match(b) }
-	t.Mentors, t.Replacements = mapWithout(t.Mentors, either), mapWithout(t.Replacements, either)
+	eitherMatches := func(a, b string) bool { return match(a) || match(b) }
+	t.Mentors, t.Replacements = mapWithout(t.Mentors, eitherMatches), mapWithout(t.Replacements, eitherMatches)
 	t.Demotions = mapWithout(t.Demotions, func(tag string, _ Demotion) bool { return match(tag) })
 }
 
@@ -132,8 +132,8 @@ func (t *Topology) updateReplicationFactor() {
 // promote makes a promotable or a rehab a member.
 func (t *Topology) promote(tag string) {
 	t.Promotables, t.Rehabs = listWithout(t.Promotables, tag), listWithout(t.Rehabs, tag)
-	t.Members = t.inFixedOrder(append(slices.Clone(t.Members), tag))
-	t.Mentors = mapWithout(t.Mentors, func(fed, _ string) bool { return fed == tag })
+	t.Members = t.sortByFixedOrder(append(slices.Clone(t.Members), tag))
+	t.Mentors = mapWithout(t.Mentors, func(promotable, _ string) bool { return promotable == tag })
 	t.Demotions = mapWithout(t.Demotions, func(other string, _ Demotion) bool { return other == tag })
 }
 
@@ -190,8 +190,8 @@ func (s *State) addReplica(e Entry, cmd AddReplica) (*State, []Outcome, error) {
 	tag := cmd.Tag
 	if tag == "" {
 		isFree := func(n Node) bool {
-			_, leaves := d.Topology.LeavingReplica(n.Tag)
-			return !leaves && !d.Topology.Has(n.Tag)
+			_, isLeaving := d.Topology.LeavingReplica(n.Tag)
+			return !isLeaving && !d.Topology.Has(n.Tag)
 		}
 		i := slices.IndexFunc(s.Nodes, func(n Node) bool { return isFree(n) && !n.IsAway() && !n.Draining })
 		if i < 0 {
@@ -205,8 +205,8 @@ func (s *State) addReplica(e Entry, cmd AddReplica) (*State, []Outcome, error) {
 	if _, ok := s.findNode(tag); !ok {
 		return nil, nil, &NodeMissingError{Tag: tag}
 	}
-	if _, leaves := d.Topology.LeavingReplica(tag); leaves || d.Topology.Has(tag) {
-		return nil, nil, &ReplicaExistsError{Name: d.Name, Tag: tag, Leaves: leaves}
+	if _, isLeaving := d.Topology.LeavingReplica(tag); isLeaving || d.Topology.Has(tag) {
+		return nil, nil, &ReplicaExistsError{Name: d.Name, Tag: tag, Leaves: isLeaving}
 	}
 	next := d.withNewStamp(e)
 	next.Topology.Promotables = append(slices.Clip(d.Topology.Promotables), tag)
@@ -223,19 +223,19 @@ func (s *State) promoteReplica(e Entry, cmd PromoteReplica) (*State, []Outcome, 
 		return nil, nil, err
 	}
 	if slices.Contains(d.Topology.Members, cmd.Tag) {
-		return s, done(d.Name), nil
+		return s, doneOutcomes(d.Name), nil
 	}
 	if !d.Topology.Has(cmd.Tag) {
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag, Database: d.Name}
 	}
 	next := d.withNewStamp(e)
 	next.Topology.promote(cmd.Tag)
-	return s.withDatabase(next), done(d.Name), nil
+	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
-// inFixedOrder sorts members in place by the fixed order, if there is one, and returns them.
+// sortByFixedOrder sorts members in place by the fixed order, if there is one, and returns them.
 // Members that the order does not list come last.
-func (t *Topology) inFixedOrder(members []string) []string {
+func (t *Topology) sortByFixedOrder(members []string) []string {
 	if len(t.Order) == 0 {
 		return members
 	}
@@ -264,7 +264,7 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 	if cmd.Fixed {
 		next.Topology.Order = next.Topology.Members
 	}
-	return s.withDatabase(next), done(d.Name), nil
+	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
 // dropReplicas returns a copy of d in which the replicas on nodes are leaving the group. The

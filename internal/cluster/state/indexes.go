@@ -47,8 +47,8 @@ func (s *State) putIndexes(e Entry, cmd PutIndexes) (*State, []Outcome, error) {
 		if err != nil {
 			return nil, nil, &InvalidCommandError{Field: "Record." + kind.propertyName, Why: err.Error()}
 		}
-		merged, changes := mergeProperties(existing, put, cmd.Remove)
-		if !changes {
+		merged, kindChanged := mergeProperties(existing, put, cmd.Remove)
+		if !kindChanged {
 			continue
 		}
 		changed = true
@@ -60,9 +60,9 @@ func (s *State) putIndexes(e Entry, cmd PutIndexes) (*State, []Outcome, error) {
 		}
 	}
 	if !changed {
-		return s, done(d.Name), nil
+		return s, doneOutcomes(d.Name), nil
 	}
-	return s.withDatabase(next), done(d.Name), nil
+	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
 // parseOptionalObject is like parseObject, but treats empty input and null as an empty object.
@@ -76,21 +76,21 @@ func parseOptionalObject(text json.RawMessage) ([]property, error) {
 // mergeProperties returns a copy of existing without the names in remove and with the properties in
 // put. Names are case-insensitive.
 func mergeProperties(existing, put []property, remove []string) (merged []property, changed bool) {
-	named := func(name string) func(property) bool {
-		return func(f property) bool { return Key(f.name) == Key(name) }
+	hasName := func(name string) func(property) bool {
+		return func(p property) bool { return Key(p.name) == Key(name) }
 	}
 	merged = slices.Clone(existing)
 	for _, name := range remove {
-		merged = slices.DeleteFunc(merged, named(name))
+		merged = slices.DeleteFunc(merged, hasName(name))
 	}
 	changed = len(merged) != len(existing)
-	for _, f := range put {
-		i := slices.IndexFunc(merged, named(f.name))
+	for _, p := range put {
+		i := slices.IndexFunc(merged, hasName(p.name))
 		switch {
 		case i < 0:
-			merged, changed = append(merged, f), true
-		case merged[i].name != f.name || !bytes.Equal(merged[i].value, f.value):
-			merged[i], changed = f, true
+			merged, changed = append(merged, p), true
+		case merged[i].name != p.name || !bytes.Equal(merged[i].value, p.value):
+			merged[i], changed = p, true
 		}
 	}
 	return merged, changed
@@ -98,9 +98,9 @@ func mergeProperties(existing, put []property, remove []string) (merged []proper
 
 // setObjectProperty sets the named opaque property to an object with the given properties. d.opaque
 // must not be shared.
-func (d *Database) setObjectProperty(name string, fields []property) {
-	d.opaque = slices.DeleteFunc(d.opaque, func(f property) bool { return f.name == name })
-	d.opaque = append(d.opaque, property{name: name, value: objectOf(fields)})
+func (d *Database) setObjectProperty(name string, properties []property) {
+	d.opaque = slices.DeleteFunc(d.opaque, func(p property) bool { return p.name == name })
+	d.opaque = append(d.opaque, property{name: name, value: encodeObject(properties)})
 }
 
 // updateIndexHistory adds each definition in put to the history of its index, newest first, and
@@ -111,8 +111,8 @@ func (d *Database) updateIndexHistory(at time.Time, put []property, remove []str
 		return &InvalidCommandError{Field: "Record." + indexHistory, Why: err.Error()}
 	}
 	history, _ = mergeProperties(history, nil, remove)
-	for _, f := range put {
-		i := slices.IndexFunc(history, func(h property) bool { return Key(h.name) == Key(f.name) })
+	for _, p := range put {
+		i := slices.IndexFunc(history, func(h property) bool { return Key(h.name) == Key(p.name) })
 		var versions []json.RawMessage
 		if i >= 0 {
 			if err := json.Unmarshal(history[i].value, &versions); err != nil {
@@ -120,12 +120,12 @@ func (d *Database) updateIndexHistory(at time.Time, put []property, remove []str
 			}
 			history = slices.Delete(history, i, i+1)
 		}
-		version := appendProperty([]byte{'{'}, property{name: "Definition", value: f.value})
+		version := appendProperty([]byte{'{'}, property{name: "Definition", value: p.value})
 		version = appendProperty(append(version, ','), property{
-			name: "CreatedAt", value: quoted(at.UTC().Format("2006-01-02T15:04:05.0000000Z")),
+			name: "CreatedAt", value: quoteJSON(at.UTC().Format("2006-01-02T15:04:05.0000000Z")),
 		})
 		versions = slices.Insert(versions, 0, json.RawMessage(append(version, '}')))
-		history = append(history, property{name: f.name, value: MustMarshal(versions[:min(len(versions), indexHistoryMax)])})
+		history = append(history, property{name: p.name, value: MustMarshal(versions[:min(len(versions), indexHistoryMax)])})
 	}
 	d.setObjectProperty(indexHistory, history)
 	return nil

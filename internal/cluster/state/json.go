@@ -27,8 +27,8 @@ func MustMarshal(v any) []byte {
 	return text
 }
 
-// quoted returns s as a JSON string.
-func quoted(s string) []byte { return MustMarshal(s) }
+// quoteJSON returns s as a JSON string.
+func quoteJSON(s string) []byte { return MustMarshal(s) }
 
 // property is one property of a JSON object, with its value as compact JSON.
 type property struct {
@@ -43,7 +43,7 @@ func parseObject(text json.RawMessage) ([]property, error) {
 	if token, err := dec.Token(); err != nil || token != json.Delim('{') {
 		return nil, errors.New("want a JSON object")
 	}
-	var fields []property
+	var properties []property
 	seen := map[string]bool{}
 	for dec.More() {
 		token, err := dec.Token()
@@ -66,7 +66,7 @@ func parseObject(text json.RawMessage) ([]property, error) {
 		if err := json.Compact(&compact, raw); err != nil {
 			return nil, err
 		}
-		fields = append(fields, property{name: name, value: compact.Bytes()})
+		properties = append(properties, property{name: name, value: compact.Bytes()})
 	}
 	if _, err := dec.Token(); err != nil {
 		return nil, err
@@ -74,22 +74,22 @@ func parseObject(text json.RawMessage) ([]property, error) {
 	if dec.More() {
 		return nil, errors.New("there is more text after the object")
 	}
-	return fields, nil
+	return properties, nil
 }
 
-// objectOf returns the JSON object that has the given properties.
-func objectOf(fields []property) json.RawMessage {
+// encodeObject returns the JSON object that has the given properties.
+func encodeObject(properties []property) json.RawMessage {
 	text := []byte{'{'}
-	for i, f := range fields {
+	for i, p := range properties {
 		if i > 0 {
 			text = append(text, ',')
 		}
-		text = appendProperty(text, f)
+		text = appendProperty(text, p)
 	}
 	return append(text, '}')
 }
 
-func appendProperty(dst []byte, f property) []byte {
-	dst = append(dst, quoted(f.name)...)
-	return append(append(dst, ':'), f.value...)
+func appendProperty(dst []byte, p property) []byte {
+	dst = append(dst, quoteJSON(p.name)...)
+	return append(append(dst, ':'), p.value...)
 }

@@ -12,35 +12,35 @@ import (
 // " < > |. It must not start or end with a space, end with a dot, or be a reserved device name on
 // Windows, with or without an extension.
 func ValidateName(name string) error {
-	refuse := func(why string) error { return &InvalidNameError{Name: name, Why: why} }
+	invalid := func(reason string) error { return &InvalidNameError{Name: name, Why: reason} }
 	switch {
 	case name == "":
-		return refuse("is empty")
+		return invalid("is empty")
 	case !utf8.ValidString(name):
-		return refuse("is not valid UTF-8")
+		return invalid("is not valid UTF-8")
 	case utf8.RuneCountInString(name) > nameRunesMax:
-		return refuse(fmt.Sprintf("is longer than %d characters", nameRunesMax))
+		return invalid(fmt.Sprintf("is longer than %d characters", nameRunesMax))
 	case strings.HasSuffix(name, "."):
-		return refuse("ends with a dot")
+		return invalid("ends with a dot")
 	case strings.TrimSpace(name) != name:
-		return refuse("begins or ends with a blank")
-	case isDevice(name):
-		return refuse("is the name of a device on some systems")
+		return invalid("begins or ends with a blank")
+	case isReservedDeviceName(name):
+		return invalid("is the name of a device on some systems")
 	}
 	for _, r := range name {
 		if strings.ContainsRune(`\/:*?"<>|`, r) {
-			return refuse(fmt.Sprintf("contains %q; none of \\ / : * ? \" < > | is allowed", r))
+			return invalid(fmt.Sprintf("contains %q; none of \\ / : * ? \" < > | is allowed", r))
 		}
 		if !unicode.IsPrint(r) {
-			return refuse(fmt.Sprintf("contains the unprintable character %U", r))
+			return invalid(fmt.Sprintf("contains the unprintable character %U", r))
 		}
 	}
 	return nil
 }
 
-// isDevice reports whether the part of name before its first dot is a reserved device name: CON,
+// isReservedDeviceName reports whether the part of name before its first dot is a reserved device name: CON,
 // PRN, AUX, NUL, COM0 to COM9, or LPT0 to LPT9.
-func isDevice(name string) bool {
+func isReservedDeviceName(name string) bool {
 	base, _, _ := strings.Cut(strings.ToUpper(name), ".")
 	base = strings.TrimRight(base, " ")
 	switch base {

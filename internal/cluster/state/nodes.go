@@ -97,7 +97,7 @@ func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 			return nil, nil, &NodeExistsError{Tag: n.Tag, Same: true}
 		}
 	}
-	tag := cmp.Or(cmd.Tag, s.ReservedFor(cmd.URL), s.nextTag())
+	tag := cmp.Or(cmd.Tag, s.ReservedTag(cmd.URL), s.nextTag())
 	if !validTag(tag) {
 		return nil, nil, &InvalidCommandError{Field: "Tag", Why: fmt.Sprintf("%q is not 1 to %d upper-case letters", tag, tagBytesMax)}
 	}
@@ -137,8 +137,8 @@ func (s *State) nextTag() string {
 	return string(tag)
 }
 
-// votersExcept returns the number of voters other than the node with the given tag.
-func (s *State) votersExcept(tag string) (n int) {
+// countVotersExcept returns the number of voters other than the node with the given tag.
+func (s *State) countVotersExcept(tag string) (n int) {
 	for i := range s.Nodes {
 		if s.Nodes[i].Role == Member && s.Nodes[i].Tag != tag {
 			n++
@@ -148,7 +148,7 @@ func (s *State) votersExcept(tag string) (n int) {
 }
 
 // Voters returns the number of voters.
-func (s *State) Voters() int { return s.votersExcept("") }
+func (s *State) Voters() int { return s.countVotersExcept("") }
 
 func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {
 	i, ok := s.findNode(cmd.Tag)
@@ -158,7 +158,7 @@ func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {
 	switch {
 	case cmd.Role != Member && cmd.Role != Watcher && cmd.Role != Promotable:
 		return nil, nil, &InvalidCommandError{Field: "Role", Why: fmt.Sprintf("%q is none", cmd.Role)}
-	case cmd.Role != Member && s.votersExcept(cmd.Tag) == 0:
+	case cmd.Role != Member && s.countVotersExcept(cmd.Tag) == 0:
 		return nil, nil, &InvalidCommandError{Field: "Role", Why: "node " + cmd.Tag + " is the last one that votes"}
 	}
 	node := s.Nodes[i]
@@ -171,7 +171,7 @@ func (s *State) removeNode(e Entry, cmd RemoveNode) (*State, []Outcome, error) {
 	if !ok {
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag}
 	}
-	if s.votersExcept(cmd.Tag) == 0 {
+	if s.countVotersExcept(cmd.Tag) == 0 {
 		return nil, nil, &InvalidCommandError{Field: "Tag", Why: "node " + cmd.Tag + " is the last one that votes"}
 	}
 	next := *s

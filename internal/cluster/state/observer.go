@@ -148,7 +148,7 @@ func (s *State) setDynamicDistribution(e Entry, cmd SetDynamicDistribution) (*St
 	}
 	next := d.withNewStamp(e)
 	next.Topology.Dynamic = cmd.Enabled
-	return s.withDatabase(next), done(d.Name), nil
+	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
 // useDynamicDistribution reports whether a new database has dynamic distribution. The record

@@ -49,7 +49,7 @@ var OngoingKinds = []OngoingKind{
 
 // FindOngoingKind returns the kind with the given name, ignoring case.
 func FindOngoingKind(name string) (OngoingKind, bool) {
-	return findIn(OngoingKinds, func(k OngoingKind) bool { return strings.EqualFold(k.Name, name) })
+	return findFirst(OngoingKinds, func(k OngoingKind) bool { return strings.EqualFold(k.Name, name) })
 }
 
 // IsOngoing reports whether n names the task of an OngoingTask.
@@ -94,21 +94,21 @@ func (t OngoingTask) Task() TaskName { return TaskName{Kind: t.Kind, Name: t.Nam
 
 // OngoingByName returns the ongoing task with the given name, ignoring case.
 func (d *Database) OngoingByName(name string) (OngoingTask, bool) {
-	return findIn(d.Ongoing, func(t OngoingTask) bool { return strings.EqualFold(t.Name, name) })
+	return findFirst(d.Ongoing, func(t OngoingTask) bool { return strings.EqualFold(t.Name, name) })
 }
 
 // OngoingByKey returns the ongoing task with the given Key.
 func (d *Database) OngoingByKey(key uint64) (OngoingTask, bool) {
-	return findIn(d.Ongoing, func(t OngoingTask) bool { return t.Key == key })
+	return findFirst(d.Ongoing, func(t OngoingTask) bool { return t.Key == key })
 }
 
 // OngoingEtag returns the log index of the last change of t or of its connection string.
 func (d *Database) OngoingEtag(t OngoingTask) uint64 {
-	to, _ := d.ConnectionString(t.ConnectionString)
-	return max(t.Etag, to.Etag)
+	connection, _ := d.ConnectionString(t.ConnectionString)
+	return max(t.Etag, connection.Etag)
 }
 
-func findIn[T any](list []T, match func(T) bool) (found T, ok bool) {
+func findFirst[T any](list []T, match func(T) bool) (found T, ok bool) {
 	if i := slices.IndexFunc(list, match); i >= 0 {
 		return list[i], true
 	}
@@ -146,14 +146,14 @@ func checkDefinition(name string, definition json.RawMessage, secrets []byte, by
 }
 
 func (stored *storedState) checkOngoing() error {
-	isBad := func(t OngoingTask) bool {
+	isInvalid := func(t OngoingTask) bool {
 		return !IsEncodableTime(t.CreatedAt) || len(t.Definition) == 0 ||
 			slices.ContainsFunc(t.History, func(p PastDefinition) bool { return !IsEncodableTime(p.At) })
 	}
 	isEmpty := func(c ConnectionString) bool { return len(c.Definition) == 0 }
-	if slices.ContainsFunc(stored.Replications, func(r ServerWideReplication) bool { return isBad(r.Task) || isEmpty(r.To) }) ||
+	if slices.ContainsFunc(stored.Replications, func(r ServerWideReplication) bool { return isInvalid(r.Task) || isEmpty(r.To) }) ||
 		slices.ContainsFunc(stored.Databases, func(d storedDatabase) bool {
-			return slices.ContainsFunc(d.Ongoing, isBad) || slices.ContainsFunc(d.ConnectionStrings, isEmpty)
+			return slices.ContainsFunc(d.Ongoing, isInvalid) || slices.ContainsFunc(d.ConnectionStrings, isEmpty)
 		}) {
 		return errors.New("an ongoing task or a connection string has no definition, or a time out of range")
 	}
@@ -169,11 +169,11 @@ type OngoingMissingError struct {
 func (e *OngoingMissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *OngoingMissingError) Error() string {
-	what := strings.TrimSpace(e.TaskName.Kind + " task")
+	subject := strings.TrimSpace(e.TaskName.Kind + " task")
 	if e.ID != 0 {
-		return fmt.Sprintf("%s with ID %d does not exist", what, e.ID)
+		return fmt.Sprintf("%s with ID %d does not exist", subject, e.ID)
 	}
-	return fmt.Sprintf("%s %q does not exist", what, e.Name)
+	return fmt.Sprintf("%s %q does not exist", subject, e.Name)
 }
 
 // OngoingConflictError reports a change that conflicts with the current state of an ongoing task.

@@ -66,11 +66,11 @@ func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, 
 		return nil, nil, err
 	}
 	if old, _ := d.OngoingByKey(cmd.Task.Key); old.ServerWide {
-		return nil, nil, &OngoingConflictError{Name: old.Name, Why: IsServerWide}
+		return nil, nil, &OngoingConflictError{Name: old.Name, Why: ReasonServerWide}
 	}
 	t, err := prepareOngoing(e, cmd.Task,
 		slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingMax)
-	if err = cmp.Or(err, checkNoPrefix(t.Name, ServerWideReplicationPrefix), d.checkConnectionOf(t, cmd.Copied)); err != nil {
+	if err = cmp.Or(err, checkNoPrefix(t.Name, ServerWideReplicationPrefix), d.checkTaskConnection(t, cmd.Copied)); err != nil {
 		return nil, nil, err
 	}
 	kind, _ := FindOngoingKind(t.Kind)
@@ -78,7 +78,7 @@ func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, 
 	if err := d.changeTask(e, d.setOngoing(e, t), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Progress}); err != nil {
 		return nil, nil, err
 	}
-	return s.withDatabase(d), done(t.Name), nil
+	return s.withDatabase(d), doneOutcomes(t.Name), nil
 }
 
 func checkNoPrefix(name, prefix string) error {
@@ -88,14 +88,14 @@ func checkNoPrefix(name, prefix string) error {
 	return nil
 }
 
-// checkConnectionOf checks that t's connection string exists, unless mayBeMissing is set. It also
+// checkTaskConnection checks that t's connection string exists, unless mayBeMissing is set. It also
 // prevents a database's own tasks from using the credentials of a server-wide task.
-func (d *Database) checkConnectionOf(t OngoingTask, mayBeMissing bool) error {
+func (d *Database) checkTaskConnection(t OngoingTask, mayBeMissing bool) error {
 	switch _, ok := d.ConnectionString(t.ConnectionString); {
 	case checkNoPrefix(t.ConnectionString.Name, ServerWideConnectionPrefix) != nil:
 		return &ConnectionConflictError{Name: t.ConnectionString.Name, Why: "belongs to a server-wide task: give this task one of its own"}
 	case !ok && !mayBeMissing && t.ConnectionString.Type != "":
-		return d.MissingConnection(t.ConnectionString)
+		return d.MissingConnectionError(t.ConnectionString)
 	}
 	return nil
 }
@@ -103,12 +103,12 @@ func (d *Database) checkConnectionOf(t OngoingTask, mayBeMissing bool) error {
 // prepareOngoing validates t against the existing tasks, one of which it may replace, and returns
 // it in the form to store. Except for an ETL task, the Etag stays the same if nothing changes, so
 // that the task keeps running.
-func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) (OngoingTask, error) {
+func prepareOngoing(e Entry, t OngoingTask, existing []OngoingTask, countMax int) (OngoingTask, error) {
 	if err := t.Check(); err != nil {
 		return t, err
 	}
 	size := len(t.Definition)
-	for _, o := range others {
+	for _, o := range existing {
 		if o.Key == t.Key {
 			continue
 		}
@@ -119,13 +119,13 @@ func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) 
 			}
 		}
 	}
-	old, exists := findIn(others, func(o OngoingTask) bool { return o.Key == t.Key })
+	old, exists := findFirst(existing, func(o OngoingTask) bool { return o.Key == t.Key })
 	switch {
 	case size > allOngoingBytesMax:
 		return t, &InvalidCommandError{
 			Field: "Definition", Why: fmt.Sprintf("would make those of all ongoing tasks larger than %d bytes", allOngoingBytesMax),
 		}
-	case t.Key == 0 && len(others) >= countMax:
+	case t.Key == 0 && len(existing) >= countMax:
 		return t, &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("would exceed the limit of %d tasks: delete unused ones", countMax)}
 	case t.Key == 0:
 		old = OngoingTask{Key: e.Index, ID: e.Index, CreatedAt: e.At}
@@ -136,7 +136,7 @@ func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) 
 			Name: old.Name, Why: fmt.Sprintf("has the type %s, which cannot be changed: delete it, and create another", old.Kind),
 		}
 	case t.Etag != old.Etag:
-		return t, &OngoingConflictError{Name: old.Name, Why: changedMeanwhile}
+		return t, &OngoingConflictError{Name: old.Name, Why: reasonConcurrentChange}
 	}
 	t.Key, t.ID, t.CreatedAt, t.History, t.ServerWide = old.Key, old.ID, old.CreatedAt, old.History, false
 	if kind, _ := FindOngoingKind(t.Kind); kind.IsEtl {
@@ -146,14 +146,14 @@ func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) 
 		!bytes.Equal(t.Secrets, old.Secrets) {
 		t.Etag = e.Index
 		t.History = append([]PastDefinition{{Etag: e.Index, At: e.At, Name: t.Name, ConnectionString: t.ConnectionString.Name}},
-			old.asHistory()...)
+			old.retainedHistory()...)
 	}
 	return t, nil
 }
 
-// asHistory returns the definitions of t that are kept when a new definition replaces the current
+// retainedHistory returns the definitions of t that are kept when a new definition replaces the current
 // one.
-func (t *OngoingTask) asHistory() []PastDefinition {
+func (t *OngoingTask) retainedHistory() []PastDefinition {
 	past, size := t.Definitions(), 0
 	for i, p := range past {
 		if size += len(p.Definition); size > historyBytesMax || i+1 == OngoingHistoryMax {
@@ -206,10 +206,10 @@ func (s *State) deleteOngoingTask(e Entry, cmd DeleteOngoingTask) (*State, []Out
 	case !ok:
 		return nil, nil, &OngoingMissingError{ID: cmd.Key}
 	case t.ServerWide:
-		return nil, nil, &OngoingConflictError{Name: t.Name, Why: IsServerWide}
+		return nil, nil, &OngoingConflictError{Name: t.Name, Why: ReasonServerWide}
 	}
 	d.removeOngoing(t)
-	return s.withDatabase(d.modifiedBy(e)), done(t.Name), nil
+	return s.withDatabase(d.modifiedBy(e)), doneOutcomes(t.Name), nil
 }
 
 // prepareOngoingChange validates a ChangeTask for an ongoing task, and returns the Database to
@@ -222,7 +222,7 @@ func (d *Database) prepareOngoingChange(e Entry, cmd ChangeTask) (*Database, err
 	case cmd.Paused == nil && cmd.Assign == nil:
 		return d, nil
 	case t.ServerWide:
-		return nil, &OngoingConflictError{Name: t.Name, Why: IsServerWide}
+		return nil, &OngoingConflictError{Name: t.Name, Why: ReasonServerWide}
 	}
 	return d.modifiedBy(e), nil
 }

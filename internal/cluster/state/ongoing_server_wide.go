@@ -46,58 +46,58 @@ func (s *State) putServerWideReplication(e Entry, cmd PutServerWideReplication) 
 	r := cmd.Replication
 	r.To.ConnectionName = ConnectionName{Type: "Raven", Name: r.Task.Name}
 	r.Task.Kind, r.Task.ConnectionString = ReplicationKind, r.To.ConnectionName
-	var others []OngoingTask
+	var existing []OngoingTask
 	var old ServerWideReplication
 	for _, other := range s.ServerWideReplications {
-		if others = append(others, other.Task); other.Task.Key == r.Task.Key {
+		if existing = append(existing, other.Task); other.Task.Key == r.Task.Key {
 			old = other
 		}
 	}
 	var err error
-	r.Task, err = prepareOngoing(e, r.Task, others, ServerWideReplicationsMax)
+	r.Task, err = prepareOngoing(e, r.Task, existing, ServerWideReplicationsMax)
 	if err = cmp.Or(err, r.To.Check(), s.checkServerWide(r.Assign, old.Assign, r.Excluded)); err != nil {
 		return nil, nil, err
 	}
 	// Keep no history, because a snapshot would contain it once per database.
-	r.To, r.Task.History = r.To.replacing(e, old.To), nil
+	r.To, r.Task.History = r.To.withReplacementEtag(e, old.To), nil
 	r.Task.Etag = max(r.Task.Etag, r.To.Etag)
 	r.Task.ServerWide, r.To.ServerWide = true, true
-	excluded := keysOf(r.Excluded)
+	excluded := databaseKeySet(r.Excluded)
 	next := s.withEachDatabase(func(d *Database) *Database {
 		if excluded[Key(d.Name)] {
 			return d.withoutReplication(e, r.Task.Key)
 		}
 		return d.withReplication(e, r)
 	})
-	next.ServerWideReplications = append(s.otherReplications(r.Task.Key), r)
+	next.ServerWideReplications = append(s.replicationsExcept(r.Task.Key), r)
 	slices.SortFunc(next.ServerWideReplications, func(a, b ServerWideReplication) int { return cmp.Compare(a.Task.Key, b.Task.Key) })
-	return next, done(r.Task.Name), nil
+	return next, doneOutcomes(r.Task.Name), nil
 }
 
-func (s *State) otherReplications(key uint64) []ServerWideReplication {
+func (s *State) replicationsExcept(key uint64) []ServerWideReplication {
 	return slices.DeleteFunc(slices.Clone(s.ServerWideReplications), func(r ServerWideReplication) bool { return r.Task.Key == key })
 }
 
 func (s *State) deleteServerWideReplication(e Entry, cmd DeleteServerWideReplication) (*State, []Outcome, error) {
-	r, ok := findIn(s.ServerWideReplications, func(r ServerWideReplication) bool { return r.Task.Key == cmd.Key })
+	r, ok := findFirst(s.ServerWideReplications, func(r ServerWideReplication) bool { return r.Task.Key == cmd.Key })
 	if !ok {
 		return nil, nil, &OngoingMissingError{TaskName: TaskName{Kind: ReplicationKind}, ID: cmd.Key}
 	}
 	next := s.withEachDatabase(func(d *Database) *Database { return d.withoutReplication(e, cmd.Key) })
-	next.ServerWideReplications = s.otherReplications(cmd.Key)
-	return next, done(r.Task.Name), nil
+	next.ServerWideReplications = s.replicationsExcept(cmd.Key)
+	return next, doneOutcomes(r.Task.Name), nil
 }
 
-func (d *Database) withReplication(e Entry, wide ServerWideReplication) *Database {
-	t, to := wide.Task, wide.To
-	t.Name, to.Name = ServerWideReplicationPrefix+t.Name, ServerWideConnectionPrefix+t.Name
-	t.ConnectionString = to.ConnectionName
+func (d *Database) withReplication(e Entry, serverWide ServerWideReplication) *Database {
+	t, connection := serverWide.Task, serverWide.To
+	t.Name, connection.Name = ServerWideReplicationPrefix+t.Name, ServerWideConnectionPrefix+t.Name
+	t.ConnectionString = connection.ConnectionName
 	next := d.withClonedTasks().modifiedBy(e)
 	if old, ok := d.OngoingByKey(t.Key); ok {
 		next.removeConnection(old.ConnectionString)
 	}
-	next.setConnection(to)
-	next.addServerWideTask(next.setOngoing(e, t), wide.Paused, wide.Assign)
+	next.setConnection(connection)
+	next.addServerWideTask(next.setOngoing(e, t), serverWide.Paused, serverWide.Assign)
 	return next
 }
 

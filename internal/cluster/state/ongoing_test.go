@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-var dw = state.ConnectionName{Type: "Sql", Name: "dw"}
+var warehouseConnection = state.ConnectionName{Type: "Sql", Name: "dw"}
 
-func putString(name state.ConnectionName, definition string) state.PutConnectionString {
+func putConnection(name state.ConnectionName, definition string) state.PutConnectionString {
 	return state.PutConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionString{ConnectionName: name, Definition: json.RawMessage(definition)}}
 }
 
@@ -21,28 +21,28 @@ func putOngoing(t state.OngoingTask) state.PutOngoingTask {
 	return state.PutOngoingTask{Name: "a", DatabaseID: id1, Task: t}
 }
 
-func etlNamed(name string) state.OngoingTask {
-	return state.OngoingTask{Kind: state.SQLEtlKind, Name: name, ConnectionString: dw, Definition: json.RawMessage(`{}`)}
+func newETLTask(name string) state.OngoingTask {
+	return state.OngoingTask{Kind: state.SQLEtlKind, Name: name, ConnectionString: warehouseConnection, Definition: json.RawMessage(`{}`)}
 }
 
 func newOngoingFixture(t *testing.T, record string) *fixture {
 	t.Helper()
-	s := &fixture{t: t, state: singleNodeState(t)}
-	s.mustApply(state.RaiseVersion{To: state.OngoingVersion})
-	s.create("a", record)
-	return s
+	fx := &fixture{t: t, state: singleNodeState(t)}
+	fx.mustApply(state.RaiseVersion{To: state.OngoingVersion})
+	fx.create("a", record)
+	return fx
 }
 
 // wantOngoing checks the ongoing tasks and connection strings of a database, after a round trip
 // through a snapshot.
 func (f *fixture) wantOngoing(database, want string) {
 	f.t.Helper()
-	again, err := state.DecodeState(state.AppendState(nil, f.state))
-	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, f.state)) ||
-		len(again.ServerWideReplications) != len(f.state.ServerWideReplications) {
+	decoded, err := state.DecodeState(state.AppendState(nil, f.state))
+	if err != nil || !bytes.Equal(state.AppendState(nil, decoded), state.AppendState(nil, f.state)) ||
+		len(decoded.ServerWideReplications) != len(f.state.ServerWideReplications) {
 		f.t.Fatalf("the state does not survive a snapshot: %v", err)
 	}
-	d, _ := again.Database(database)
+	d, _ := decoded.Database(database)
 	var list []string
 	for _, t := range d.Ongoing {
 		list = append(list, t.Name)
@@ -56,78 +56,78 @@ func (f *fixture) wantOngoing(database, want string) {
 }
 
 func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
-	s := newOngoingFixture(t, `{"SqlEtls":[{"Name":"Old"},{"Name":"other"}]}`)
-	wantRejected[*state.ConnectionMissingError](t, s.apply(putOngoing(etlNamed("old"))), fault.Invalid)
-	s.mustApply(putString(dw, `{}`))
-	key := s.applyAs("r1", putOngoing(etlNamed("old"))).Index
-	if again := s.applyAs("r1", putOngoing(etlNamed("old"))); again.Err != nil || again.Index != key {
-		t.Errorf("retried request = %+v, want the result of the first attempt", again)
+	fx := newOngoingFixture(t, `{"SqlEtls":[{"Name":"Old"},{"Name":"other"}]}`)
+	wantRejected[*state.ConnectionMissingError](t, fx.apply(putOngoing(newETLTask("old"))), fault.Invalid)
+	fx.mustApply(putConnection(warehouseConnection, `{}`))
+	key := fx.applyWithRequestID("r1", putOngoing(newETLTask("old"))).Index
+	if retried := fx.applyWithRequestID("r1", putOngoing(newETLTask("old"))); retried.Err != nil || retried.Index != key {
+		t.Errorf("retried request = %+v, want the result of the first attempt", retried)
 	}
-	if got := string(s.database("a").Field("SqlEtls")); got != `[{"Name":"other"}]` {
+	if got := string(fx.database("a").Field("SqlEtls")); got != `[{"Name":"other"}]` {
 		t.Errorf("opaque value in the record = %s, want it without the replaced or deleted element", got)
 	}
 	hub := state.OngoingTask{Kind: state.HubKind, Name: "OLD", Definition: json.RawMessage(`{}`)}
-	wantRejected[*state.OngoingConflictError](t, s.apply(putOngoing(hub)), fault.Conflict)
-	wantRejected[*state.InvalidCommandError](t, s.apply(putOngoing(etlNamed(state.ServerWideReplicationPrefix+"x"))), fault.Invalid)
+	wantRejected[*state.OngoingConflictError](t, fx.apply(putOngoing(hub)), fault.Conflict)
+	wantRejected[*state.InvalidCommandError](t, fx.apply(putOngoing(newETLTask(state.ServerWideReplicationPrefix+"x"))), fault.Invalid)
 
-	etl := s.database("a").Ongoing[0]
-	term := s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: etl.Task(), After: key}}}).Index
-	s.mustApply(state.SaveTasks{
+	etl := fx.database("a").Ongoing[0]
+	term := fx.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: etl.Task(), After: key}}}).Index
+	fx.mustApply(state.SaveTasks{
 		Name: "a", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: etl.Task(), Term: term, Sequence: 1, Progress: []byte("p")}},
 	})
 	old := etl.Task()
 	etl.Name = "new"
-	id := s.mustApply(putOngoing(etl)).Index
-	wantRejected[*state.OngoingConflictError](t, s.apply(putOngoing(etl)), fault.Conflict)
-	d := s.database("a")
+	id := fx.mustApply(putOngoing(etl)).Index
+	wantRejected[*state.OngoingConflictError](t, fx.apply(putOngoing(etl)), fault.Conflict)
+	d := fx.database("a")
 	if got, task := d.Ongoing[0], d.Task(etl.Task()); got.Key != key || got.ID != id || string(task.Progress) != "p" || task.Holder != "" {
 		t.Errorf("renamed task = %+v with state %+v, want the same key, a new ID, progress p and no holder", got, task)
 	}
-	if !bytes.Equal(old.SealedFor(), etl.Task().SealedFor()) {
+	if !bytes.Equal(old.AssociatedData(), etl.Task().AssociatedData()) {
 		t.Error("the associated data of the sealed progress changed with the task's name")
 	}
-	s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: old}}})
-	wantRejected[*state.OngoingMissingError](t, s.apply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: old, Paused: new(true)}), fault.NotFound)
-	s.mustApply(state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{}`)})
-	s.wantOngoing("a", "new; Sql:dw")
+	fx.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: old}}})
+	wantRejected[*state.OngoingMissingError](t, fx.apply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: old, Paused: new(true)}), fault.NotFound)
+	fx.mustApply(state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{}`)})
+	fx.wantOngoing("a", "new; Sql:dw")
 
-	wantRejected[*state.ConnectionConflictError](t, s.apply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: dw}), fault.Conflict)
-	s.mustApply(state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: key})
-	s.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "DW"}})
-	s.wantOngoing("a", "")
+	wantRejected[*state.ConnectionConflictError](t, fx.apply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: warehouseConnection}), fault.Conflict)
+	fx.mustApply(state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: key})
+	fx.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "DW"}})
+	fx.wantOngoing("a", "")
 }
 
 func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
-	s := newOngoingFixture(t, `{}`)
-	to := state.ConnectionName{Type: "Raven", Name: "b"}
-	s.mustApply(putString(to, `{}`))
-	id := s.mustApply(putOngoing(state.OngoingTask{Kind: state.ReplicationKind, Name: "r", ConnectionString: to, Definition: json.RawMessage(`{}`)})).Index
-	want := func(etag uint64) {
+	fx := newOngoingFixture(t, `{}`)
+	connection := state.ConnectionName{Type: "Raven", Name: "b"}
+	fx.mustApply(putConnection(connection, `{}`))
+	id := fx.mustApply(putOngoing(state.OngoingTask{Kind: state.ReplicationKind, Name: "r", ConnectionString: connection, Definition: json.RawMessage(`{}`)})).Index
+	wantEtag := func(etag uint64) {
 		t.Helper()
-		if d := s.database("a"); d.OngoingEtag(d.Ongoing[0]) != etag || d.Ongoing[0].ID != id {
+		if d := fx.database("a"); d.OngoingEtag(d.Ongoing[0]) != etag || d.Ongoing[0].ID != id {
 			t.Errorf("got etag %d and ID %d, want %d and %d", d.OngoingEtag(d.Ongoing[0]), d.Ongoing[0].ID, etag, id)
 		}
 	}
-	s.mustApply(putOngoing(s.database("a").Ongoing[0]))
-	s.mustApply(putString(to, `{}`))
-	want(id)
-	stale := putString(to, `{"x":2}`)
-	stale.String.Etag = s.database("a").ConnectionStrings[0].Etag
-	want(s.mustApply(putString(to, `{"x":1}`)).Index)
+	fx.mustApply(putOngoing(fx.database("a").Ongoing[0]))
+	fx.mustApply(putConnection(connection, `{}`))
+	wantEtag(id)
+	stale := putConnection(connection, `{"x":2}`)
+	stale.String.Etag = fx.database("a").ConnectionStrings[0].Etag
+	wantEtag(fx.mustApply(putConnection(connection, `{"x":1}`)).Index)
 	// The stale put is rejected, because the secrets that it would inherit may be for another host.
-	wantRejected[*state.ConnectionConflictError](t, s.apply(stale), fault.Conflict)
+	wantRejected[*state.ConnectionConflictError](t, fx.apply(stale), fault.Conflict)
 }
 
 func TestOngoing_KeepsAShortHistory(t *testing.T) {
-	s := newOngoingFixture(t, `{}`)
-	s.mustApply(putString(dw, `{}`))
-	etl := etlNamed("e")
-	f := func(want string, definitions ...string) {
+	fx := newOngoingFixture(t, `{}`)
+	fx.mustApply(putConnection(warehouseConnection, `{}`))
+	etl := newETLTask("e")
+	putAndWantHistory := func(want string, definitions ...string) {
 		t.Helper()
 		for _, text := range definitions {
 			etl.Definition = json.RawMessage(fmt.Sprintf(`{"v":%q}`, text))
-			s.mustApply(putOngoing(etl))
-			etl = s.database("a").Ongoing[0]
+			fx.mustApply(putOngoing(etl))
+			etl = fx.database("a").Ongoing[0]
 		}
 		got := ""
 		for _, p := range etl.Definitions() {
@@ -137,63 +137,63 @@ func TestOngoing_KeepsAShortHistory(t *testing.T) {
 			t.Errorf("history = %s, want %s", got, want)
 		}
 	}
-	f("21", "1", "2", "2")
-	f("65432", "3", "4", "5", "6")
-	f("98", strings.Repeat("7", 100<<10), strings.Repeat("8", 100<<10), "9")
+	putAndWantHistory("21", "1", "2", "2")
+	putAndWantHistory("65432", "3", "4", "5", "6")
+	putAndWantHistory("98", strings.Repeat("7", 100<<10), strings.Repeat("8", 100<<10), "9")
 }
 
 func TestConnectionString_MissingErrorSuggestsAlternatives(t *testing.T) {
-	s := newOngoingFixture(t, `{"SqlConnectionStrings":{"kept":{}}}`)
-	s.mustApply(putString(state.ConnectionName{Type: "Sql", Name: "dw-test"}, `{}`))
-	s.mustApply(putString(state.ConnectionName{Type: "Queue", Name: "q"}, `{}`))
+	fx := newOngoingFixture(t, `{"SqlConnectionStrings":{"kept":{}}}`)
+	fx.mustApply(putConnection(state.ConnectionName{Type: "Sql", Name: "dw-test"}, `{}`))
+	fx.mustApply(putConnection(state.ConnectionName{Type: "Queue", Name: "q"}, `{}`))
 	for name, want := range map[string]string{
 		"dw": `no connection string "dw" of type Sql; there is "dw-test"`, "q": "has the type Queue", "kept": "only stored there",
 	} {
-		if err := s.database("a").MissingConnection(state.ConnectionName{Type: "Sql", Name: name}); !strings.Contains(err.Error(), want) {
+		if err := fx.database("a").MissingConnectionError(state.ConnectionName{Type: "Sql", Name: name}); !strings.Contains(err.Error(), want) {
 			t.Errorf("got %q, want %q", err, want)
 		}
 	}
-	s.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "kept"}})
-	if got := string(s.database("a").Field("SqlConnectionStrings")); got != `{}` {
+	fx.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "kept"}})
+	if got := string(fx.database("a").Field("SqlConnectionStrings")); got != `{}` {
 		t.Errorf("opaque value in the record = %s, want it without the replaced or deleted element", got)
 	}
 }
 
 func TestServerWideReplication_AppliesToAllButExcluded(t *testing.T) {
-	s := newOngoingFixture(t, `{}`)
-	both := func(name string) string {
+	fx := newOngoingFixture(t, `{}`)
+	taskAndConnection := func(name string) string {
 		return state.ServerWideReplicationPrefix + name + "; Raven:" + state.ServerWideConnectionPrefix + name
 	}
 	r := state.ServerWideReplication{
 		Task: state.OngoingTask{Name: "dr", Definition: json.RawMessage(`{}`)},
 		To:   state.ConnectionString{Definition: json.RawMessage(`{}`)}, Paused: true, Excluded: []string{"C"},
 	}
-	key := s.mustApply(state.PutServerWideReplication{Replication: r}).Index
-	s.create("b", `{}`)
-	s.create("c", `{}`)
-	s.wantOngoing("a", both("dr"))
-	s.wantOngoing("b", both("dr"))
-	s.wantOngoing("c", "")
+	key := fx.mustApply(state.PutServerWideReplication{Replication: r}).Index
+	fx.create("b", `{}`)
+	fx.create("c", `{}`)
+	fx.wantOngoing("a", taskAndConnection("dr"))
+	fx.wantOngoing("b", taskAndConnection("dr"))
+	fx.wantOngoing("c", "")
 
-	copied := s.database("a").Ongoing[0]
+	copied := fx.database("a").Ongoing[0]
 	own := state.OngoingTask{Kind: state.RavenEtlKind, Name: "mine", ConnectionString: copied.ConnectionString, Definition: json.RawMessage(`{}`)}
 	for _, cmd := range []state.Command{
-		putOngoing(copied), putOngoing(own), putString(copied.ConnectionString, `{}`),
+		putOngoing(copied), putOngoing(own), putConnection(copied.ConnectionString, `{}`),
 		state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: key},
 		state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: copied.ConnectionString},
 		state.ChangeTask{Name: "a", DatabaseID: id1, Task: copied.Task(), Paused: new(false)},
 	} {
-		if err := s.apply(cmd).Err; fault.Of(err) != fault.Conflict {
+		if err := fx.apply(cmd).Err; fault.Of(err) != fault.Conflict {
 			t.Errorf("%s on a server-wide task of one database = %v, want kind Conflict", cmd.Type(), err)
 		}
 	}
 
-	r = s.state.ServerWideReplications[0]
+	r = fx.state.ServerWideReplications[0]
 	r.Task.Name, r.Excluded = "renamed", []string{"b"}
-	s.mustApply(state.PutServerWideReplication{Replication: r})
-	s.wantOngoing("a", both("renamed"))
-	s.wantOngoing("b", "")
-	s.wantOngoing("c", both("renamed"))
-	s.mustApply(state.DeleteServerWideReplication{Key: key})
-	s.wantOngoing("a", "")
+	fx.mustApply(state.PutServerWideReplication{Replication: r})
+	fx.wantOngoing("a", taskAndConnection("renamed"))
+	fx.wantOngoing("b", "")
+	fx.wantOngoing("c", taskAndConnection("renamed"))
+	fx.mustApply(state.DeleteServerWideReplication{Key: key})
+	fx.wantOngoing("a", "")
 }

@@ -37,7 +37,7 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 		// to the work
 		pinned := w.Pinned && d.Topology.Has(w.Mentor)
 		switch {
-		case pinned && (reason == "" || reason == isDraining):
+		case pinned && (reason == "" || reason == reasonDraining):
 			return Ownership{Tag: w.Mentor, Why: "pinned"}
 		case reason == "":
 			return Ownership{Tag: w.Mentor, Why: "preferred node"}
@@ -50,7 +50,7 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 	// absent member is demoted.
 	candidates := slices.Concat(d.Topology.Members, d.Topology.Rehabs)
 	slices.Sort(candidates)
-	var draining string
+	var firstDraining string
 	for key := workHash(d.ID, w.Key); len(candidates) > 0; key = splitMix64(key) {
 		i := jumpHash(key, len(candidates))
 		tag := candidates[i]
@@ -61,16 +61,16 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 			}
 			return Ownership{Tag: tag, Why: strings.Join(skipped, ", ")}
 		}
-		if reason == isDraining && draining == "" {
-			draining = tag
+		if reason == reasonDraining && firstDraining == "" {
+			firstDraining = tag
 		}
 		if tag != w.Mentor {
 			skipped = append(skipped, tag+" "+reason)
 		}
 		candidates = slices.Delete(candidates, i, i+1)
 	}
-	if draining != "" {
-		return Ownership{Tag: draining, Why: "no other member is available"}
+	if firstDraining != "" {
+		return Ownership{Tag: firstDraining, Why: "no other member is available"}
 	}
 	return Ownership{Why: strings.Join(skipped, ", ")}
 }
@@ -78,11 +78,11 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 // Mentor returns the member that brings the promotable or rehab replica on the node with the given
 // tag up to date, or "" if no member can.
 func (s *State) Mentor(d *Database, tag string) string {
-	const feeding = 1 << 63 // keeps these keys distinct from the keys of tasks
-	return s.Owner(d, Work{Key: feeding | RaftID(tag), Mentor: d.Topology.Mentors[tag]}).Tag
+	const mentorKeyBit = 1 << 63 // keeps these keys distinct from the keys of tasks
+	return s.Owner(d, Work{Key: mentorKeyBit | RaftID(tag), Mentor: d.Topology.Mentors[tag]}).Tag
 }
 
-const isDraining = "is draining"
+const reasonDraining = "is draining"
 
 // unavailableReason returns why the node with the given tag cannot take work on d, or "" if it can.
 func (s *State) unavailableReason(d *Database, tag string) string {
@@ -94,7 +94,7 @@ func (s *State) unavailableReason(d *Database, tag string) string {
 	case !ok || !slices.Contains(d.Topology.Members, tag):
 		return "is not a member"
 	case n.Draining:
-		return isDraining
+		return reasonDraining
 	}
 	return ""
 }

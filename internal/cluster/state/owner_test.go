@@ -8,7 +8,7 @@ import (
 
 // newGroup returns a cluster and a database with a replica on each node. Each argument is a string
 // of one-letter tags: all members, the members that are away, and the members that are draining.
-func group(members, away, draining string) (*State, *Database) {
+func newGroup(members, away, draining string) (*State, *Database) {
 	s, d := &State{}, &Database{ID: "kR0AAAAAAAAAAAAAAAAAAA"}
 	for tag := range strings.SplitSeq(members, "") {
 		n := Node{Tag: tag, Draining: strings.Contains(draining, tag)}
@@ -30,7 +30,7 @@ func TestOwner_IsStableAcrossBuilds(t *testing.T) {
 	for key, want := range map[uint64]string{33: "BBABCB", 34: "ABAACD", 41: "ABAACA", 57: "BBCBCB", 88: "BBABCB"} {
 		var got string
 		for _, c := range [][2]string{{"ABC", ""}, {"ABC", "A"}, {"ABC", "B"}, {"ABC", "C"}, {"ABC", "AB"}, {"ABCD", ""}} {
-			s, d := group(c[0], c[1], "")
+			s, d := newGroup(c[0], c[1], "")
 			got += s.Owner(d, Work{Key: key}).Tag
 		}
 		if got != want {
@@ -40,20 +40,20 @@ func TestOwner_IsStableAcrossBuilds(t *testing.T) {
 }
 
 func TestOwner_MovesOnlyWorkOfAwayNode(t *testing.T) {
-	all, d := group("ABC", "", "")
-	withoutB, _ := group("ABC", "B", "")
+	allUp, d := newGroup("ABC", "", "")
+	withBAway, _ := newGroup("ABC", "B", "")
 	demoted := &Database{ID: d.ID, Topology: Topology{Members: []string{"A", "C"}, Rehabs: []string{"B"}}}
 	moved := map[string]int{}
 	for key := range uint64(10_000) {
 		w := Work{Key: key}
-		before, after := all.Owner(d, w).Tag, withoutB.Owner(d, w).Tag
+		before, after := allUp.Owner(d, w).Tag, withBAway.Owner(d, w).Tag
 		if before == "B" {
 			moved[after]++
 		} else if after != before {
 			t.Fatalf("work with key %d moved from %s to %s", key, before, after)
 		}
-		if later := withoutB.Owner(demoted, w).Tag; later != after {
-			t.Fatalf("work with key %d moved from %s to %s when B went to rehab", key, after, later)
+		if afterDemotion := withBAway.Owner(demoted, w).Tag; afterDemotion != after {
+			t.Fatalf("work with key %d moved from %s to %s when B went to rehab", key, after, afterDemotion)
 		}
 	}
 	if len(moved) != 2 || min(moved["A"], moved["C"]) < 1500 {
@@ -79,7 +79,7 @@ func TestOwner_ExplainsChoice(t *testing.T) {
 		{"", "", Work{Key: 33, Mentor: "D", Pinned: true}, Ownership{"B", "D is not a member"}},
 		{"C", "", Work{Key: 33, Mentor: "C", Pinned: true}, Ownership{"", "pinned to C, which is away"}},
 	} {
-		s, d := group("ABC", c.away, c.draining)
+		s, d := newGroup("ABC", c.away, c.draining)
 		if got := s.Owner(d, c.work); got != c.want {
 			t.Errorf("case %+v: Owner = %+v, want the case's want field", c, got)
 		}

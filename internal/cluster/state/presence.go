@@ -58,5 +58,5 @@ func (s *State) updateNodeStatus(e Entry, tag string, change func(*Node)) (*Stat
 	change(&node)
 	next := s.withNode(e, node)
 	next.TopologyEtag = s.TopologyEtag
-	return next, done(tag), nil
+	return next, doneOutcomes(tag), nil
 }

@@ -83,43 +83,43 @@ func parseRecord(text json.RawMessage) (record, error) {
 	if len(text) == 0 || string(text) == "null" {
 		return r, nil
 	}
-	fields, err := parseObject(text)
+	properties, err := parseObject(text)
 	if err != nil {
 		return r, &InvalidCommandError{Field: "Record", Why: err.Error()}
 	}
-	for _, f := range fields {
-		if string(f.value) == "null" {
+	for _, p := range properties {
+		if string(p.value) == "null" {
 			continue
 		}
-		if err := r.setProperty(f); err != nil {
-			return r, &InvalidCommandError{Field: "Record." + f.name, Why: err.Error()}
+		if err := r.setProperty(p); err != nil {
+			return r, &InvalidCommandError{Field: "Record." + p.name, Why: err.Error()}
 		}
 	}
 	return r, nil
 }
 
 // setProperty stores a non-null property in the matching field of r.
-func (r *record) setProperty(f property) error {
-	switch f.name {
+func (r *record) setProperty(p property) error {
+	switch p.name {
 	case "Disabled":
-		return json.Unmarshal(f.value, &r.disabled)
+		return json.Unmarshal(p.value, &r.disabled)
 	case "LockMode":
-		if err := json.Unmarshal(f.value, &r.lockMode); err != nil || !r.lockMode.valid() {
-			return fmt.Errorf("%s is not Unlock, PreventDeletesIgnore or PreventDeletesError", f.value)
+		if err := json.Unmarshal(p.value, &r.lockMode); err != nil || !r.lockMode.valid() {
+			return fmt.Errorf("%s is not Unlock, PreventDeletesIgnore or PreventDeletesError", p.value)
 		}
 	case "Settings":
 		var err error
-		r.settings, err = ParseSettings(f.value)
+		r.settings, err = ParseSettings(p.value)
 		return err
 	case "Client":
-		r.client = f.value
+		r.client = p.value
 	case "Topology":
-		return r.setTopology(f.value)
+		return r.setTopology(p.value)
 	case "Encrypted":
-		return json.Unmarshal(f.value, &r.encrypted)
+		return json.Unmarshal(p.value, &r.encrypted)
 	default:
-		if !isInterpreted(f.name) {
-			r.opaque = append(r.opaque, f)
+		if !isInterpreted(p.name) {
+			r.opaque = append(r.opaque, p)
 		}
 	}
 	return nil
@@ -147,24 +147,24 @@ func WantsEncryption(text json.RawMessage) (bool, error) {
 // ParseSettings parses a JSON object of settings into strings. Null values are dropped. Numbers and
 // booleans are kept as they are written.
 func ParseSettings(text json.RawMessage) (map[string]string, error) {
-	fields, err := parseObject(text)
+	properties, err := parseObject(text)
 	if err != nil {
 		return nil, err
 	}
-	settings := make(map[string]string, len(fields))
-	for _, f := range fields {
-		switch f.value[0] {
+	settings := make(map[string]string, len(properties))
+	for _, p := range properties {
+		switch p.value[0] {
 		case '{', '[':
-			return nil, fmt.Errorf("setting %q is not a text", f.name)
+			return nil, fmt.Errorf("setting %q is not a text", p.name)
 		case '"':
 			var s string
-			if err := json.Unmarshal(f.value, &s); err != nil {
+			if err := json.Unmarshal(p.value, &s); err != nil {
 				return nil, err
 			}
-			settings[f.name] = s
+			settings[p.name] = s
 		case 'n':
 		default:
-			settings[f.name] = string(f.value)
+			settings[p.name] = string(p.value)
 		}
 	}
 	return settings, nil
@@ -174,10 +174,10 @@ func ParseSettings(text json.RawMessage) (map[string]string, error) {
 // property that they expect, followed by the unknown properties that were put. If indexes is not
 // nil, it replaces the value of the property Indexes.
 func (d *Database) AppendRecord(dst, indexes []byte) []byte {
-	dst = appendProperty(append(dst, '{'), property{"DatabaseName", quoted(d.Name)})
+	dst = appendProperty(append(dst, '{'), property{"DatabaseName", quoteJSON(d.Name)})
 	dst = append(append(dst, `,"Etag":`...), strconv.FormatUint(d.Etag, 10)...)
 	dst = append(append(dst, `,"Disabled":`...), strconv.FormatBool(d.Disabled)...)
-	dst = appendProperty(append(dst, ','), property{"LockMode", quoted(string(d.LockMode))})
+	dst = appendProperty(append(dst, ','), property{"LockMode", quoteJSON(string(d.LockMode))})
 	dst = append(append(dst, `,"DeletionInProgress":`...), d.deletionJSON()...)
 	dst = d.Topology.AppendJSON(append(dst, `,"Topology":`...))
 	dst = append(append(dst, `,"Settings":`...), settingsJSON(d.Settings)...)
@@ -193,24 +193,24 @@ func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 
 func (d *Database) appendOpaque(dst, indexes []byte) []byte {
 	// for duplicate names, the later one wins
-	put, rest := make(map[string]json.RawMessage, len(d.opaque)), slices.Concat(d.opaque, d.restoreFields())
-	for _, f := range rest {
-		put[f.name] = f.value
+	valuesByName, stored := make(map[string]json.RawMessage, len(d.opaque)), slices.Concat(d.opaque, d.restoreProperties())
+	for _, p := range stored {
+		valuesByName[p.name] = p.value
 	}
 	if indexes != nil {
-		put["Indexes"] = indexes
+		valuesByName["Indexes"] = indexes
 	}
-	for _, f := range opaqueDefaults {
-		if value, ok := put[f.name]; ok {
-			f.value = value
-			delete(put, f.name)
+	for _, p := range opaqueDefaults {
+		if value, ok := valuesByName[p.name]; ok {
+			p.value = value
+			delete(valuesByName, p.name)
 		}
-		dst = appendProperty(append(dst, ','), f)
+		dst = appendProperty(append(dst, ','), p)
 	}
-	for _, f := range rest {
-		if value, ok := put[f.name]; ok {
-			dst = appendProperty(append(dst, ','), property{f.name, value})
-			delete(put, f.name)
+	for _, p := range stored {
+		if value, ok := valuesByName[p.name]; ok {
+			dst = appendProperty(append(dst, ','), property{p.name, value})
+			delete(valuesByName, p.name)
 		}
 	}
 	return dst
@@ -228,11 +228,11 @@ func (d *Database) deletionJSON() []byte {
 		if i > 0 {
 			out = append(out, ',')
 		}
-		how := SoftDelete
+		deletion := SoftDelete
 		if l.Hard {
-			how = HardDelete
+			deletion = HardDelete
 		}
-		out = appendProperty(out, property{l.Tag, quoted(string(how))})
+		out = appendProperty(out, property{l.Tag, quoteJSON(string(deletion))})
 	}
 	return append(out, '}')
 }
@@ -253,17 +253,17 @@ func (t *Topology) AppendJSON(dst []byte) []byte {
 		}
 	}
 	return append(dst, MustMarshal(map[string]any{
-		"Members": listOf(t.Members), "Promotables": listOf(t.Promotables), "Rehabs": listOf(t.Rehabs),
+		"Members": nonNilList(t.Members), "Promotables": nonNilList(t.Promotables), "Rehabs": nonNilList(t.Rehabs),
 		"PredefinedMentors": mentors, "DemotionReasons": reasons, "PromotablesStatus": status,
 		"ReplicationFactor": t.ReplicationFactor, "DynamicNodesDistribution": t.Dynamic,
 		"Stamp":                    map[string]any{"Index": t.Stamp.Index, "Term": t.Stamp.Term, "LeadersTicks": dotNetTicks(t.Stamp.At)},
 		"DatabaseTopologyIdBase64": t.TopologyID, "ClusterTransactionIdBase64": t.ClusterTransactionID,
-		"PriorityOrder": listOf(t.Order), "NodesModifiedAt": t.NodesModifiedAt.UTC().Format("2006-01-02T15:04:05.0000000Z"),
+		"PriorityOrder": nonNilList(t.Order), "NodesModifiedAt": t.NodesModifiedAt.UTC().Format("2006-01-02T15:04:05.0000000Z"),
 	})...)
 }
 
-// listOf returns a non-nil copy of tags, because clients cannot read a null list.
-func listOf(tags []string) []string { return append([]string{}, tags...) }
+// nonNilList returns a non-nil copy of tags, because clients cannot read a null list.
+func nonNilList(tags []string) []string { return append([]string{}, tags...) }
 
 // dotNetTicks returns t as .NET ticks: the number of 100 ns intervals since the start of year 1.
 func dotNetTicks(t time.Time) int64 {

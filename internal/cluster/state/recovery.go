@@ -78,12 +78,12 @@ func CompareRecoveries(a, b []string) RecoveryOrder {
 func (s *State) withoutReplicas(e Entry, tag string) (*State, []Outcome) {
 	result, outcomes := s, []Outcome(nil)
 	for d := range s.AllDatabases() {
-		if _, leaves := d.Topology.LeavingReplica(tag); !leaves && !d.Topology.Has(tag) {
+		if _, isLeaving := d.Topology.LeavingReplica(tag); !isLeaving && !d.Topology.Has(tag) {
 			continue
 		}
-		rest := d.withoutNode(e, tag)
-		if !rest.Topology.isEmpty() {
-			result = result.withDatabase(rest)
+		remaining := d.withoutNode(e, tag)
+		if !remaining.Topology.isEmpty() {
+			result = result.withDatabase(remaining)
 			continue
 		}
 		result = result.withoutDatabase(d.Name)

@@ -96,8 +96,8 @@ func (s *State) allowsChange(d *Database, c Change) bool {
 		return t.Has(c.Node) && !isMember
 	case ActionReplace:
 		node, ok := s.Node(c.Node)
-		_, leaves := t.LeavingReplica(c.Node)
-		return t.Dynamic && ok && !node.IsAway() && !node.Draining && !leaves && !t.Has(c.Node) &&
+		_, isLeaving := t.LeavingReplica(c.Node)
+		return t.Dynamic && ok && !node.IsAway() && !node.Draining && !isLeaving && !t.Has(c.Node) &&
 			t.Has(c.Other) && !slices.Contains(t.Members, c.Other) && t.Counterpart(c.Other) == ""
 	case ActionRemove:
 		return t.Counterpart(c.Node) != "" && (!isMember || len(t.Members) > 1)

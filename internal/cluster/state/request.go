@@ -2,8 +2,8 @@ package state
 
 import "slices"
 
-// request is the ID and the result of an applied request.
-type request struct {
+// appliedRequest is the ID and the result of an applied request.
+type appliedRequest struct {
 	ID     string
 	Result Result
 }
@@ -23,7 +23,7 @@ func (s *State) findRequest(id string) (Result, bool) {
 
 // recordRequest adds r to s, which must not be shared yet, and drops the oldest requests beyond
 // requestsMax. Rejected commands are not recorded: they had no effect, and may succeed later.
-func (s *State) recordRequest(r request) {
+func (s *State) recordRequest(r appliedRequest) {
 	keep := s.requests[max(0, len(s.requests)+1-requestsMax):]
 	s.requests = append(slices.Clone(keep), r)
 }

@@ -47,8 +47,8 @@ func (s *State) Reservation(tag string) (Reservation, bool) {
 	return s.reserved[i], true
 }
 
-// ReservedFor returns the free tag that is reserved for a node at url, or "" if there is none.
-func (s *State) ReservedFor(url string) string {
+// ReservedTag returns the free tag that is reserved for a node at url, or "" if there is none.
+func (s *State) ReservedTag(url string) string {
 	for _, r := range s.reserved {
 		if _, taken := s.findNode(r.Tag); r.URL == url && url != "" && !taken {
 			return r.Tag
@@ -60,7 +60,7 @@ func (s *State) ReservedFor(url string) string {
 func (s *State) reserveTag(cmd ReserveTag) (*State, []Outcome, error) {
 	next := s.withoutReservation(cmd.Tag)
 	if cmd.Cancel {
-		return next, done(cmd.Tag), nil
+		return next, doneOutcomes(cmd.Tag), nil
 	}
 	if err := checkAddresses(cmd.URL, ""); err != nil {
 		return nil, nil, err
@@ -84,7 +84,7 @@ func (s *State) reserveTag(cmd ReserveTag) (*State, []Outcome, error) {
 	}
 	r.URL = cmp.Or(cmd.URL, r.URL)
 	next.reserved = append(next.reserved, r)
-	return next, done(cmd.Tag), nil
+	return next, doneOutcomes(cmd.Tag), nil
 }
 
 func (s *State) withoutReservation(tag string) *State {

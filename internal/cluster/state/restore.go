@@ -115,7 +115,7 @@ func (s *State) finishRestore(e Entry, cmd FinishRestore) (*State, []Outcome, er
 	case err != nil:
 		return nil, nil, err
 	case !d.IsRestoring():
-		return s, done(d.Name), nil
+		return s, doneOutcomes(d.Name), nil
 	case !IsEncodableTime(cmd.From.Time):
 		return nil, nil, &InvalidCommandError{Field: "From.Time", Why: "is out of range"}
 	}
@@ -138,7 +138,7 @@ func (s *State) finishRestore(e Entry, cmd FinishRestore) (*State, []Outcome, er
 			return nil, nil, err
 		}
 	}
-	return next, done(d.Name), nil
+	return next, doneOutcomes(d.Name), nil
 }
 
 func (s *State) abandonRestore(e Entry, cmd AbandonRestore) (*State, []Outcome, error) {
@@ -146,7 +146,7 @@ func (s *State) abandonRestore(e Entry, cmd AbandonRestore) (*State, []Outcome, 
 	if !ok || d.ID != cmd.DatabaseID || !d.IsRestoring() {
 		return s, nil, nil
 	}
-	return s.withDatabase(d.withDeletion(e, DeleteDatabases{HardDelete: true})), done(d.Name), nil
+	return s.withDatabase(d.withDeletion(e, DeleteDatabases{HardDelete: true})), doneOutcomes(d.Name), nil
 }
 
 func (s *State) resumeTasks(e Entry, cmd ResumeTasks) (*State, []Outcome, error) {
@@ -182,17 +182,17 @@ func (r *Restore) check() error {
 	return nil
 }
 
-// restoreFields returns the record properties that describe a restore to clients, or nil if d was
+// restoreProperties returns the record properties that describe a restore to clients, or nil if d was
 // not restored.
-func (d *Database) restoreFields() []property {
+func (d *Database) restoreProperties() []property {
 	switch {
 	case d.Restore == nil:
 		return nil
 	case d.Restore.InProgress:
-		return []property{{"DatabaseState", quoted("RestoreInProgress")}, {"RestoredFrom", null}}
+		return []property{{"DatabaseState", quoteJSON("RestoreInProgress")}, {"RestoredFrom", null}}
 	}
 	from := d.Restore.From
-	return []property{{"DatabaseState", quoted("Normal")}, {"RestoredFrom", MustMarshal(map[string]any{
+	return []property{{"DatabaseState", quoteJSON("Normal")}, {"RestoredFrom", MustMarshal(map[string]any{
 		"Database": from.Database, "DatabaseId": from.DatabaseID, "Timeline": from.Timeline,
 		"Transaction": from.Transaction, "Time": from.Time.UTC(),
 		"RestoredAt": d.Restore.At.UTC(), "TasksOff": d.Restore.TasksOff,
@@ -201,8 +201,8 @@ func (d *Database) restoreFields() []property {
 
 // AppendRestore appends the record properties that describe a restore, each preceded by a comma.
 func (d *Database) AppendRestore(dst []byte) []byte {
-	for _, f := range d.restoreFields() {
-		dst = appendProperty(append(dst, ','), f)
+	for _, p := range d.restoreProperties() {
+		dst = appendProperty(append(dst, ','), p)
 	}
 	return dst
 }

@@ -14,39 +14,39 @@ import (
 // newRestoreFixture returns a three-node cluster in which node B is restoring the database "db".
 func newRestoreFixture(t *testing.T) fixture {
 	t.Helper()
-	s := newFixtureWithVoters(t, 3)
-	s.mustApply(state.RaiseVersion{To: state.BackupsVersion})
-	s.mustApply(state.BeginRestore{Name: "db", Tag: "B", DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3})
-	return s
+	fx := newFixtureWithVoters(t, 3)
+	fx.mustApply(state.RaiseVersion{To: state.BackupsVersion})
+	fx.mustApply(state.BeginRestore{Name: "db", Tag: "B", DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3})
+	return fx
 }
 
 func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
-	s := newRestoreFixture(t)
-	s.mustApply(state.UpdateDatabase{Name: "db", Record: json.RawMessage(`{"DatabaseState":"Normal","LockMode":"PreventDeletesError"}`)})
-	wantRejected[*state.RestoringError](t, s.apply(state.AddReplica{Name: "db"}), fault.Unavailable)
-	wantRejected[*state.RestoringError](t, s.apply(state.ResumeTasks{Name: "db"}), fault.Unavailable)
-	wantRejected[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id2}), fault.NotFound)
-	wantRejected[*state.ReplicaExistsError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1, ReplicationFactor: 4}), fault.Conflict)
+	fx := newRestoreFixture(t)
+	fx.mustApply(state.UpdateDatabase{Name: "db", Record: json.RawMessage(`{"DatabaseState":"Normal","LockMode":"PreventDeletesError"}`)})
+	wantRejected[*state.RestoringError](t, fx.apply(state.AddReplica{Name: "db"}), fault.Unavailable)
+	wantRejected[*state.RestoringError](t, fx.apply(state.ResumeTasks{Name: "db"}), fault.Unavailable)
+	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.FinishRestore{Name: "db", DatabaseID: id2}), fault.NotFound)
+	wantRejected[*state.ReplicaExistsError](t, fx.apply(state.FinishRestore{Name: "db", DatabaseID: id1, ReplicationFactor: 4}), fault.Conflict)
 	var err error
-	if s.state, err = state.DecodeState(state.AppendState(nil, s.state)); err != nil {
+	if fx.state, err = state.DecodeState(state.AppendState(nil, fx.state)); err != nil {
 		t.Fatal(err)
 	}
-	if record := string(s.database("db").AppendRecord(nil, nil)); strings.Count(record, "DatabaseState") != 1 ||
+	if record := string(fx.database("db").AppendRecord(nil, nil)); strings.Count(record, "DatabaseState") != 1 ||
 		!strings.Contains(record, `"RestoreInProgress"`) {
 		t.Errorf("record = %s, want a single DatabaseState of RestoreInProgress", record)
 	}
-	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id2}) // for an earlier database with that name
-	if got := s.names(); got != "db" {
+	fx.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id2}) // for an earlier database with that name
+	if got := fx.databaseNames(); got != "db" {
 		t.Fatalf("databases = %q, want db", got)
 	}
-	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1})
-	wantRejected[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
+	fx.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1})
+	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
 }
 
 func TestRestore_DeleteLeavesNoFiles(t *testing.T) {
-	s := newRestoreFixture(t)
-	s.mustApply(state.DeleteDatabases{Names: []string{"db"}})
-	for d := range s.state.AllDatabases() {
+	fx := newRestoreFixture(t)
+	fx.mustApply(state.DeleteDatabases{Names: []string{"db"}})
+	for d := range fx.state.AllDatabases() {
 		if d.Deletion != state.HardDelete {
 			t.Errorf("Deletion = %s, want HardDelete", d.Deletion)
 		}
@@ -54,20 +54,20 @@ func TestRestore_DeleteLeavesNoFiles(t *testing.T) {
 }
 
 func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
-	s := newRestoreFixture(t)
-	on, off, gone := createSubscription("on", ""), createSubscription("off", ""), createSubscription("gone", "")
-	off.Paused = true
-	s.mustApply(on)
-	s.mustApply(off)
-	goneID := s.mustApply(gone).Index
+	fx := newRestoreFixture(t)
+	enabled, disabled, deleted := createSubscription("on", ""), createSubscription("off", ""), createSubscription("gone", "")
+	disabled.Paused = true
+	fx.mustApply(enabled)
+	fx.mustApply(disabled)
+	deletedID := fx.mustApply(deleted).Index
 	finish := state.FinishRestore{
 		Name: "db", DatabaseID: id1, ReplicationFactor: 3, From: state.Origin{Database: "Shop", Timeline: "t", Transaction: 7, Time: noon},
-		Pause: []state.TaskName{{Kind: "Expiration", Name: "Expiration"}, on.Subscription.Task(), off.Subscription.Task(), gone.Subscription.Task()},
+		Pause: []state.TaskName{{Kind: "Expiration", Name: "Expiration"}, enabled.Subscription.Task(), disabled.Subscription.Task(), deleted.Subscription.Task()},
 	}
-	s.mustApply(finish)
-	s.mustApply(finish)
-	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1}) // too late to have an effect
-	d := s.database("db")
+	fx.mustApply(finish)
+	fx.mustApply(finish)
+	fx.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1}) // too late to have an effect
+	d := fx.database("db")
 	if got := d.Topology.Nodes(); !cmp.Equal(got, []string{"B", "A", "C"}) || len(d.Topology.Members) != 1 || d.IsRestoring() || !d.KeepsExpired() {
 		t.Errorf("topology %+v, restore %+v; want member B, two new replicas, and a finished restore that keeps expired data", d.Topology, d.Restore)
 	}
@@ -76,12 +76,12 @@ func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
 			t.Errorf("task %v is not paused after the restore", name)
 		}
 	}
-	s.mustApply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: goneID})
-	got := s.mustApply(state.ResumeTasks{Name: "db"}).Outcomes
+	fx.mustApply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: deletedID})
+	got := fx.mustApply(state.ResumeTasks{Name: "db"}).Outcomes
 	if want := []state.Outcome{{Name: "Expiration", Done: true}, {Name: "on", Done: true}}; !cmp.Equal(got, want) {
 		t.Errorf("resumed %v, want %v", got, want)
 	}
-	if d = s.database("db"); d.KeepsExpired() || !d.Task(off.Subscription.Task()).Paused || d.Restore.From != finish.From {
+	if d = fx.database("db"); d.KeepsExpired() || !d.Task(disabled.Subscription.Task()).Paused || d.Restore.From != finish.From {
 		t.Errorf("restore %+v, tasks %v; want TasksOff cleared, the origin kept, and the disabled subscription still paused", d.Restore, d.Tasks)
 	}
 }

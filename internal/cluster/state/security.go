@@ -45,9 +45,9 @@ type SecurityChange struct {
 	Expected *uint64 `json:",omitempty"`
 }
 
-// If returns c with the precondition that the record has the given etag. 0 means that it must not
+// IfEtag returns c with the precondition that the record has the given etag. 0 means that it must not
 // exist.
-func (c SecurityChange) If(etag uint64) SecurityChange {
+func (c SecurityChange) IfEtag(etag uint64) SecurityChange {
 	c.Expected = &etag
 	return c
 }

@@ -21,25 +21,25 @@ func TestChangeSecurity_IsAtomicAndConditional(t *testing.T) {
 	token := func(name, value string) state.SecurityChange {
 		return state.SecurityChange{Kind: "token", Name: name, Value: []byte(value)}
 	}
-	if err := apply(token("a", "1").If(0)); err != nil || !s.Secured() {
+	if err := apply(token("a", "1").IfEtag(0)); err != nil || !s.Secured() {
 		t.Fatalf("Secured() = %t, error %v, want true and nil", s.Secured(), err)
 	}
-	first := s
-	if err := apply(token("b", "2"), token("a", "2").If(0)); fault.Of(err) != fault.Conflict || len(s.Security("token").Records) != 1 {
+	earlier := s
+	if err := apply(token("b", "2"), token("a", "2").IfEtag(0)); fault.Of(err) != fault.Conflict || len(s.Security("token").Records) != 1 {
 		t.Errorf("got %v and %v, want a conflict and no change", err, s.Security("token"))
 	}
-	if err := apply(token("b", "2"), token("a", "").If(first.Index)); err != nil {
+	if err := apply(token("b", "2"), token("a", "").IfEtag(earlier.Index)); err != nil {
 		t.Fatal(err)
 	}
-	if got := first.Security("token").Records; len(got) != 1 || string(got["a"].Value) != "1" {
+	if got := earlier.Security("token").Records; len(got) != 1 || string(got["a"].Value) != "1" {
 		t.Errorf("the earlier state has changed: %v", got)
 	}
 	stored := state.AppendState(nil, s)
-	again, err := state.DecodeState(stored)
+	decoded, err := state.DecodeState(stored)
 	if err != nil || !bytes.HasPrefix(stored, []byte(`{"Version":4`)) {
 		t.Fatalf("snapshot = %s, error %v, want a decodable snapshot of format version 4", stored, err)
 	}
-	if got := again.Security("token").Records; len(got) != 1 || got["b"].Etag != s.Index {
+	if got := decoded.Security("token").Records; len(got) != 1 || got["b"].Etag != s.Index {
 		t.Errorf("decoded tokens = %v, want only b with the latest etag", got)
 	}
 }

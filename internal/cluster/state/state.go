@@ -47,7 +47,7 @@ type State struct {
 	code        map[CodeKind][]property   // server-wide analyzers and sorters
 	databases   map[string]*Database      // by Key(Name); includes databases that are being deleted
 	security    map[string]*SecurityTable // by kind
-	requests    []request                 // the last requestsMax applied requests that had an ID, oldest first
+	requests    []appliedRequest          // the last requestsMax applied requests that had an ID, oldest first
 }
 
 // Node is one server of the cluster.

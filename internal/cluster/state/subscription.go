@@ -107,9 +107,9 @@ func compareKeys(a, b string) int {
 // query, and it accepts an empty name.
 func (s Subscription) Check() error {
 	err := cmp.Or(
-		checkText("Name", s.Name, subscriptionNameBytesMax),
-		checkText("Query", s.Query, subscriptionQueryBytesMax),
-		checkText("OrderBy", s.OrderBy, orderByBytesMax),
+		checkString("Name", s.Name, subscriptionNameBytesMax),
+		checkString("Query", s.Query, subscriptionQueryBytesMax),
+		checkString("OrderBy", s.OrderBy, orderByBytesMax),
 		checkDuration("VisibilityTimeout", s.VisibilityTimeout, visibilityTimeoutMin, visibilityTimeoutMax),
 		checkCount("Retries", s.Retries, retriesMax),
 		checkDuration("RetryAfter", s.RetryAfter, time.Millisecond, retryAfterMax),
@@ -137,15 +137,15 @@ func (w *Webhook) check() error {
 		return &InvalidCommandError{Field: "Webhook.PreviousSecretName", Why: "needs a SecretName"}
 	}
 	return cmp.Or(
-		checkText("Webhook.Url", w.URL, urlBytesMax),
-		checkText("Webhook.SecretName", w.SecretName, subscriptionNameBytesMax),
-		checkText("Webhook.PreviousSecretName", w.PreviousSecretName, subscriptionNameBytesMax),
+		checkString("Webhook.Url", w.URL, urlBytesMax),
+		checkString("Webhook.SecretName", w.SecretName, subscriptionNameBytesMax),
+		checkString("Webhook.PreviousSecretName", w.PreviousSecretName, subscriptionNameBytesMax),
 		checkCount("Webhook.MaxDocs", w.MaxDocs, webhookDocsMax),
 		checkDuration("Webhook.Timeout", w.Timeout, time.Millisecond, webhookTimeoutMax),
 	)
 }
 
-func checkText(field, text string, bytesMax int) error {
+func checkString(field, text string, bytesMax int) error {
 	switch {
 	case len(text) > bytesMax:
 		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("has %d bytes, and the limit is %d", len(text), bytesMax)}

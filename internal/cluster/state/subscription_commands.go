@@ -66,7 +66,7 @@ func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []O
 	def := cmd.Subscription
 	def.ID, def.Etag = e.Index, e.Index
 	if def.Name == "" {
-		def.Name = d.freeSubscriptionName(def.ID)
+		def.Name = d.unusedSubscriptionName(def.ID)
 	}
 	if err := d.addSubscription(e, def); err != nil {
 		return nil, nil, err
@@ -75,11 +75,11 @@ func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []O
 	if err := d.changeTask(e, t, ChangeTask{Paused: &cmd.Paused, Assign: &cmd.Assign}); err != nil {
 		return nil, nil, err
 	}
-	return s.withDatabase(d), done(def.Name), nil
+	return s.withDatabase(d), doneOutcomes(def.Name), nil
 }
 
-// freeSubscriptionName returns id as a name. If that name is taken, it appends a number.
-func (d *Database) freeSubscriptionName(id uint64) string {
+// unusedSubscriptionName returns id as a name. If that name is taken, it appends a number.
+func (d *Database) unusedSubscriptionName(id uint64) string {
 	name := strconv.FormatUint(id, 10)
 	for n := 2; ; n++ {
 		if _, taken := d.findSubscription(name); !taken {
@@ -116,7 +116,7 @@ func (s *State) updateSubscription(e Entry, cmd UpdateSubscription) (*State, []O
 	if err := d.changeTask(e, t, ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Restart}); err != nil {
 		return nil, nil, err
 	}
-	return s.withDatabase(d), done(def.Name), nil
+	return s.withDatabase(d), doneOutcomes(def.Name), nil
 }
 
 func (s *State) deleteSubscription(e Entry, cmd DeleteSubscription) (*State, []Outcome, error) {
@@ -129,7 +129,7 @@ func (s *State) deleteSubscription(e Entry, cmd DeleteSubscription) (*State, []O
 		return nil, nil, &SubscriptionMissingError{ID: cmd.ID}
 	}
 	d.removeSubscription(e, old)
-	return s.withDatabase(d), done(old.Name), nil
+	return s.withDatabase(d), doneOutcomes(old.Name), nil
 }
 
 // addSubscription stores a definition, but not its task, in d, which must not be shared yet.

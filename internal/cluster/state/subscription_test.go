@@ -14,10 +14,10 @@ import (
 
 func newSubscriptionFixture(t testing.TB) *fixture {
 	t.Helper()
-	s := &fixture{t: t, state: singleNodeState(t)}
-	s.mustApply(state.RaiseVersion{To: state.SubscriptionsVersion})
-	s.create("db", `{}`)
-	return s
+	fx := &fixture{t: t, state: singleNodeState(t)}
+	fx.mustApply(state.RaiseVersion{To: state.SubscriptionsVersion})
+	fx.create("db", `{}`)
+	return fx
 }
 
 func createSubscription(name, start string) state.CreateSubscription {
@@ -51,104 +51,104 @@ func wantErrorType[E error](t *testing.T, r state.Result) {
 }
 
 func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
-	s := newSubscriptionFixture(t)
-	id := s.mustApply(createSubscription("Orders / 100% 🐦", "start")).Index
-	wantErrorType[*state.SubscriptionExistsError](t, s.apply(createSubscription("orders / 100% 🐦", "")))
-	def, task := s.subscription("ORDERS / 100% 🐦")
-	if def.ID != id || def.Etag != id || task.Term != id || string(task.Progress) != "start" || !s.tryClaim(task) {
+	fx := newSubscriptionFixture(t)
+	id := fx.mustApply(createSubscription("Orders / 100% 🐦", "start")).Index
+	wantErrorType[*state.SubscriptionExistsError](t, fx.apply(createSubscription("orders / 100% 🐦", "")))
+	def, task := fx.subscription("ORDERS / 100% 🐦")
+	if def.ID != id || def.Etag != id || task.Term != id || string(task.Progress) != "start" || !fx.tryClaim(task) {
 		t.Fatalf("subscription %+v, task %+v; want a claimable task with progress start, and ID, etag and term %d", def, task, id)
 	}
-	_, held := s.subscription(def.Name)
-	s.trySave(held, "far")
+	_, claimed := fx.subscription(def.Name)
+	fx.trySave(claimed, "far")
 
-	s.mustApply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: id})
-	wantErrorType[*state.SubscriptionMissingError](t, s.apply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: id}))
-	wantErrorType[*state.SubscriptionMissingError](t, s.apply(state.ChangeTask{Name: "db", DatabaseID: id1, Task: def.Task(), Paused: new(true)}))
-	if s.trySave(held, "late") || s.tryClaim(state.Task{TaskName: def.Task()}) || len(s.database("db").Tasks) > 0 {
-		t.Errorf("a deleted subscription has a task: %+v", s.database("db").Tasks)
+	fx.mustApply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: id})
+	wantErrorType[*state.SubscriptionMissingError](t, fx.apply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: id}))
+	wantErrorType[*state.SubscriptionMissingError](t, fx.apply(state.ChangeTask{Name: "db", DatabaseID: id1, Task: def.Task(), Paused: new(true)}))
+	if fx.trySave(claimed, "late") || fx.tryClaim(state.Task{TaskName: def.Task()}) || len(fx.database("db").Tasks) > 0 {
+		t.Errorf("a deleted subscription has a task: %+v", fx.database("db").Tasks)
 	}
 
-	s.mustApply(createSubscription(def.Name, ""))
-	if s.trySave(held, "late") || s.tryClaim(held) {
+	fx.mustApply(createSubscription(def.Name, ""))
+	if fx.trySave(claimed, "late") || fx.tryClaim(claimed) {
 		t.Error("the holder of the deleted subscription can change the new one")
 	}
-	if again, task := s.subscription(def.Name); again.ID == id || len(task.Progress) > 0 {
-		t.Errorf("recreated subscription %+v, task %+v; want a new ID and no progress", again, task)
+	if recreated, task := fx.subscription(def.Name); recreated.ID == id || len(task.Progress) > 0 {
+		t.Errorf("recreated subscription %+v, task %+v; want a new ID and no progress", recreated, task)
 	}
 }
 
-func TestSubscription_IsUpdated(t *testing.T) {
-	s := newSubscriptionFixture(t)
-	s.mustApply(createSubscription("other", ""))
-	s.mustApply(createSubscription("a", "start"))
-	first, task := s.subscription("a")
-	s.tryClaim(task)
-	_, held := s.subscription("a")
+func TestSubscription_UpdateKeepsProgressUnlessRestarted(t *testing.T) {
+	fx := newSubscriptionFixture(t)
+	fx.mustApply(createSubscription("other", ""))
+	fx.mustApply(createSubscription("a", "start"))
+	first, task := fx.subscription("a")
+	fx.tryClaim(task)
+	_, claimed := fx.subscription("a")
 	update := func(def state.Subscription, change func(*state.UpdateSubscription)) state.Result {
 		cmd := state.UpdateSubscription{Name: "db", DatabaseID: id1, Subscription: def}
 		change(&cmd)
-		return s.apply(cmd)
+		return fx.apply(cmd)
 	}
 
 	update(first, func(c *state.UpdateSubscription) { c.Assign = &state.Assignment{Mentor: "A"} })
-	if def, task := s.subscription("a"); def != first || task.Mentor != "A" {
+	if def, task := fx.subscription("a"); def != first || task.Mentor != "A" {
 		t.Errorf("after a change of only the task: %+v and %+v, want the same definition and mentor A", def, task)
 	}
 	update(first, func(c *state.UpdateSubscription) { c.Subscription.Query = "from Users" })
-	if !s.trySave(held, "far") {
+	if !fx.trySave(claimed, "far") {
 		t.Error("a new query has ended the term")
 	}
 	wantErrorType[*state.SubscriptionConflictError](t, update(first, func(*state.UpdateSubscription) {}))
 
-	second, _ := s.subscription("a")
+	second, _ := fx.subscription("a")
 	wantErrorType[*state.SubscriptionExistsError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "OTHER" }))
 	wantErrorType[*state.InvalidCommandError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "" }))
 	wantErrorType[*state.SubscriptionMissingError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.ID = 99 }))
 	update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "z" })
-	renamed, task := s.subscription("z")
+	renamed, task := fx.subscription("z")
 	if renamed.ID != first.ID || string(task.Progress) != "far" || task.Mentor != "A" || task.Holder != "" ||
-		s.trySave(held, "late") || len(s.database("db").Tasks) != 2 {
+		fx.trySave(claimed, "late") || len(fx.database("db").Tasks) != 2 {
 		t.Errorf("after a rename: %+v and %+v, want the same ID, progress and mentor, and no holder", renamed, task)
 	}
 	index := update(renamed, func(c *state.UpdateSubscription) { c.Restart = []byte("again") }).Index
-	if def, task := s.subscription("z"); def.Etag != index || task.Term != index || string(task.Progress) != "again" {
+	if def, task := fx.subscription("z"); def.Etag != index || task.Term != index || string(task.Progress) != "again" {
 		t.Errorf("after a restart: %+v and %+v, want a new etag, term and progress", def, task)
 	}
 }
 
-func TestSubscription_GetsAFreeName(t *testing.T) {
-	s := newSubscriptionFixture(t)
-	next := fmt.Sprint(s.state.Index + 2)
-	s.mustApply(createSubscription(next, ""))
-	if got := s.mustApply(createSubscription("", "")).Outcomes[0].Name; got != next+"-2" {
+func TestSubscription_GeneratesUnusedName(t *testing.T) {
+	fx := newSubscriptionFixture(t)
+	next := fmt.Sprint(fx.state.Index + 2)
+	fx.mustApply(createSubscription(next, ""))
+	if got := fx.mustApply(createSubscription("", "")).Outcomes[0].Name; got != next+"-2" {
 		t.Errorf("generated name = %q, want the ID followed by -2", got)
 	}
 }
 
-func TestSubscriptions_SurviveARecordAndASnapshot(t *testing.T) {
-	s := newSubscriptionFixture(t)
-	etag := s.database("db").Etag
+func TestSubscriptions_SurviveRecordUpdateAndSnapshot(t *testing.T) {
+	fx := newSubscriptionFixture(t)
+	etag := fx.database("db").Etag
 	cmd := createSubscription("hook", "start")
 	cmd.Subscription.SubscriptionOptions = state.SubscriptionOptions{
 		Deletes: true, Retries: 3, RetryAfter: time.Minute, Webhook: &state.Webhook{URL: "https://example.com"},
 	}
-	s.mustApply(cmd)
-	s.mustApply(createSubscription("Before", "too"))
-	want := s.database("db")
-	s.mustApply(state.UpdateDatabase{Name: "db", Expected: etag})
-	text := state.AppendState(nil, s.state)
-	read, err := state.DecodeState(text)
+	fx.mustApply(cmd)
+	fx.mustApply(createSubscription("Before", "too"))
+	want := fx.database("db")
+	fx.mustApply(state.UpdateDatabase{Name: "db", Expected: etag})
+	text := state.AppendState(nil, fx.state)
+	decoded, err := state.DecodeState(text)
 	if err != nil || !strings.HasPrefix(string(text), `{"Version":6,`) {
 		t.Fatalf("snapshot = %s, error %v, want a decodable snapshot of format version 6", text, err)
 	}
-	got, _ := read.Database("db")
+	got, _ := decoded.Database("db")
 	if diff := cmp.Diff([]any{want.Subscriptions, want.SubscriptionsEtag, want.Tasks}, []any{got.Subscriptions, got.SubscriptionsEtag, got.Tasks}); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-func TestSubscription_HasLimits(t *testing.T) {
-	f := func(field string, change func(*state.Subscription)) {
+func TestSubscription_CheckEnforcesLimits(t *testing.T) {
+	wantInvalidField := func(field string, change func(*state.Subscription)) {
 		t.Helper()
 		def := createSubscription("a", "").Subscription
 		change(&def)
@@ -156,32 +156,32 @@ func TestSubscription_HasLimits(t *testing.T) {
 			t.Errorf("Check() = %v, want an error for field %s", def.Check(), field)
 		}
 	}
-	f("Name", func(s *state.Subscription) { s.Name = strings.Repeat("n", 257) })
-	f("Name", func(s *state.Subscription) { s.Name = "a\nb" })
-	f("Name", func(s *state.Subscription) { s.Name = "\xff" })
-	f("Query", func(s *state.Subscription) { s.Query = " " })
-	f("Query", func(s *state.Subscription) { s.Query = strings.Repeat("q", 64<<10+1) })
-	f("Retries", func(s *state.Subscription) { s.Retries = -1 })
-	f("VisibilityTimeout", func(s *state.Subscription) { s.VisibilityTimeout = time.Millisecond })
-	f("RetryAfterMax", func(s *state.Subscription) { s.RetryAfter, s.RetryAfterMax = time.Minute, time.Second })
-	f("Webhook.Url", func(s *state.Subscription) { s.Webhook = &state.Webhook{MaxDocs: 1} })
-	f("Webhook.Timeout", func(s *state.Subscription) { s.Webhook = &state.Webhook{URL: "u", Timeout: time.Hour} })
+	wantInvalidField("Name", func(s *state.Subscription) { s.Name = strings.Repeat("n", 257) })
+	wantInvalidField("Name", func(s *state.Subscription) { s.Name = "a\nb" })
+	wantInvalidField("Name", func(s *state.Subscription) { s.Name = "\xff" })
+	wantInvalidField("Query", func(s *state.Subscription) { s.Query = " " })
+	wantInvalidField("Query", func(s *state.Subscription) { s.Query = strings.Repeat("q", 64<<10+1) })
+	wantInvalidField("Retries", func(s *state.Subscription) { s.Retries = -1 })
+	wantInvalidField("VisibilityTimeout", func(s *state.Subscription) { s.VisibilityTimeout = time.Millisecond })
+	wantInvalidField("RetryAfterMax", func(s *state.Subscription) { s.RetryAfter, s.RetryAfterMax = time.Minute, time.Second })
+	wantInvalidField("Webhook.Url", func(s *state.Subscription) { s.Webhook = &state.Webhook{MaxDocs: 1} })
+	wantInvalidField("Webhook.Timeout", func(s *state.Subscription) { s.Webhook = &state.Webhook{URL: "u", Timeout: time.Hour} })
 }
 
 func TestState_OnlyProgressSince(t *testing.T) {
-	s := newSubscriptionFixture(t)
-	s.mustApply(createSubscription("a", ""))
-	_, task := s.subscription("a")
-	s.tryClaim(task)
-	claimed := s.state.Index
-	_, task = s.subscription("a")
-	s.trySave(task, "1")
-	s.trySave(task, "2")
-	if !s.state.OnlyProgressSince(claimed) || s.state.OnlyProgressSince(claimed-1) || s.state.WithIndex(s.state.Index+1).OnlyProgressSince(claimed) {
+	fx := newSubscriptionFixture(t)
+	fx.mustApply(createSubscription("a", ""))
+	_, task := fx.subscription("a")
+	fx.tryClaim(task)
+	claimed := fx.state.Index
+	_, task = fx.subscription("a")
+	fx.trySave(task, "1")
+	fx.trySave(task, "2")
+	if !fx.state.OnlyProgressSince(claimed) || fx.state.OnlyProgressSince(claimed-1) || fx.state.WithIndex(fx.state.Index+1).OnlyProgressSince(claimed) {
 		t.Error("saves are not distinguished from other entries")
 	}
-	s.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: task.TaskName, Term: task.Term, Release: true}}})
-	if s.state.OnlyProgressSince(claimed) {
+	fx.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: task.TaskName, Term: task.Term, Release: true}}})
+	if fx.state.OnlyProgressSince(claimed) {
 		t.Error("a release counts as progress")
 	}
 }

@@ -46,10 +46,10 @@ func (n TaskName) Key() uint64 {
 	return binary.BigEndian.Uint64(sum[:]) >> 11
 }
 
-// SealedFor returns the associated data for sealing the task's progress, so that it cannot be
+// AssociatedData returns the associated data for sealing the task's progress, so that it cannot be
 // opened as the progress of another task. A subscription, backup task or ongoing task keeps its
 // progress when it is renamed, so for these only the kind is included.
-func (n TaskName) SealedFor() []byte {
+func (n TaskName) AssociatedData() []byte {
 	if n.Kind == SubscriptionKind || n.Kind == BackupKind || n.IsOngoing() {
 		n.Name = ""
 	}

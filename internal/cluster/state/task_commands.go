@@ -76,7 +76,7 @@ func (SaveTasks) ClusterVersion() int { return ObserverVersion }
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (ChangeTask) ClusterVersion() int { return ObserverVersion }
 
-func (cmd SaveTasks) releases() bool {
+func (cmd SaveTasks) releasesAny() bool {
 	return slices.ContainsFunc(cmd.Saves, func(save TaskSave) bool { return save.Release })
 }
 
@@ -97,19 +97,19 @@ func (s *State) claimTasks(e Entry, cmd ClaimTasks) (*State, []Outcome, error) {
 	}
 	outcomes := make([]Outcome, len(cmd.Claims))
 	for i, claim := range cmd.Claims {
-		t, out := d.Task(claim.Task), &outcomes[i]
-		out.Name = t.Name
+		t, outcome := d.Task(claim.Task), &outcomes[i]
+		outcome.Name = t.Name
 		switch owner := s.TaskOwner(d, t); {
 		case d.isOrphanTask(claim.Task):
-			out.Reason = "the task does not exist"
+			outcome.Reason = "the task does not exist"
 		case t.Paused:
-			out.Reason = "the task is paused"
+			outcome.Reason = "the task is paused"
 		case owner.Tag == "" || owner.Tag != cmd.Tag:
-			out.Reason = fmt.Sprintf("node %s is not the owner", cmd.Tag)
+			outcome.Reason = fmt.Sprintf("node %s is not the owner", cmd.Tag)
 		case t.Term != claim.After:
-			out.Reason = fmt.Sprintf("the task is in term %d, not in %d", t.Term, claim.After)
+			outcome.Reason = fmt.Sprintf("the task is in term %d, not in %d", t.Term, claim.After)
 		default:
-			t.Term, t.Holder, t.Sequence, out.Done = e.Index, cmd.Tag, 0, true
+			t.Term, t.Holder, t.Sequence, outcome.Done = e.Index, cmd.Tag, 0, true
 			if err := d.putTask(t); err != nil {
 				return nil, nil, err
 			}
@@ -165,7 +165,7 @@ func (s *State) changeTask(e Entry, cmd ChangeTask) (*State, []Outcome, error) {
 	if err := d.changeTask(e, d.Task(cmd.Task), cmd); err != nil {
 		return nil, nil, err
 	}
-	return s.withDatabase(d), done(d.Name), nil
+	return s.withDatabase(d), doneOutcomes(d.Name), nil
 }
 
 // changeTask applies cmd to t and stores the result in d, which must be a copy from
@@ -174,11 +174,11 @@ func (d *Database) changeTask(e Entry, t Task, cmd ChangeTask) error {
 	if cmd.Paused != nil {
 		t.Paused = *cmd.Paused
 	}
-	if to := cmd.Assign; to != nil {
-		if to.Mentor != "" && !d.Topology.Has(to.Mentor) {
-			return &NodeMissingError{Tag: to.Mentor, Database: d.Name}
+	if assignment := cmd.Assign; assignment != nil {
+		if assignment.Mentor != "" && !d.Topology.Has(assignment.Mentor) {
+			return &NodeMissingError{Tag: assignment.Mentor, Database: d.Name}
 		}
-		t.Mentor, t.Pinned = to.Mentor, to.Pinned
+		t.Mentor, t.Pinned = assignment.Mentor, assignment.Pinned
 	}
 	if len(cmd.Restart) > 0 {
 		t.Term, t.Holder, t.Progress, t.Sequence = e.Index, "", cmd.Restart, 0

@@ -18,7 +18,7 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Nodes = append(s.Nodes, state.Node{Tag: "B"})
-	do := func(want bool, cmd state.Command) uint64 {
+	applyAndWantDone := func(want bool, cmd state.Command) uint64 {
 		t.Helper()
 		var result state.Result
 		s, result = state.Apply(s, state.Entry{Index: s.Index + 1, Command: cmd})
@@ -39,38 +39,38 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 		c.Name, c.DatabaseID, c.Task = "db", id, name
 		return c
 	}
-	wantProgress := func(in *state.State, want string) {
+	wantProgress := func(st *state.State, want string) {
 		t.Helper()
-		if d, _ := in.Database("db"); string(d.Task(name).Progress) != want {
+		if d, _ := st.Database("db"); string(d.Task(name).Progress) != want {
 			t.Errorf("got %+v, want the progress %q", d.Task(name), want)
 		}
 	}
-	do(true, state.RaiseVersion{To: state.ObserverVersion})
-	etag := do(true, state.CreateDatabase{Name: "db", ReplicationFactor: 2, DatabaseID: id, TopologyID: id, ClusterTransactionID: id})
-	do(false, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "C"}}))
-	do(false, change(state.ChangeTask{Assign: &state.Assignment{Pinned: true}}))
-	do(true, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "A"}}))
-	do(false, claim("B", 0))
-	first := do(true, claim("A", 0))
-	do(false, claim("A", 0)) // the same claim again
-	do(true, save("A", first, 2, "two"))
-	do(true, save("A", first, 1, "one")) // arrives out of order
-	do(false, save("B", first, 3, "three"))
+	applyAndWantDone(true, state.RaiseVersion{To: state.ObserverVersion})
+	etag := applyAndWantDone(true, state.CreateDatabase{Name: "db", ReplicationFactor: 2, DatabaseID: id, TopologyID: id, ClusterTransactionID: id})
+	applyAndWantDone(false, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "C"}}))
+	applyAndWantDone(false, change(state.ChangeTask{Assign: &state.Assignment{Pinned: true}}))
+	applyAndWantDone(true, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "A"}}))
+	applyAndWantDone(false, claim("B", 0))
+	firstTerm := applyAndWantDone(true, claim("A", 0))
+	applyAndWantDone(false, claim("A", 0)) // the same claim again
+	applyAndWantDone(true, save("A", firstTerm, 2, "two"))
+	applyAndWantDone(true, save("A", firstTerm, 1, "one")) // arrives out of order
+	applyAndWantDone(false, save("B", firstTerm, 3, "three"))
 	earlier := s
 
-	do(true, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "B"}}))
-	second := do(true, claim("B", first))
-	do(false, save("A", first, 3, "three"))
+	applyAndWantDone(true, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "B"}}))
+	secondTerm := applyAndWantDone(true, claim("B", firstTerm))
+	applyAndWantDone(false, save("A", firstTerm, 3, "three"))
 	wantProgress(s, "two")
-	do(true, save("B", second, 1, "four"))
-	third := do(true, change(state.ChangeTask{Restart: []byte("again"), Paused: new(true)}))
-	do(false, save("B", second, 2, "five"))
-	do(false, claim("B", third))
-	do(true, change(state.ChangeTask{Paused: new(false)}))
-	fourth := do(true, claim("B", third))
-	do(false, save("B", second, 2, "five")) // the same node, but in its previous term
-	do(false, save("B", fourth, 1, string(make([]byte, state.TaskProgressBytesMax+1))))
-	do(false, state.ChangeTask{Name: "db", DatabaseID: "another", Task: name})
+	applyAndWantDone(true, save("B", secondTerm, 1, "four"))
+	thirdTerm := applyAndWantDone(true, change(state.ChangeTask{Restart: []byte("again"), Paused: new(true)}))
+	applyAndWantDone(false, save("B", secondTerm, 2, "five"))
+	applyAndWantDone(false, claim("B", thirdTerm))
+	applyAndWantDone(true, change(state.ChangeTask{Paused: new(false)}))
+	fourthTerm := applyAndWantDone(true, claim("B", thirdTerm))
+	applyAndWantDone(false, save("B", secondTerm, 2, "five")) // the same node, but in its previous term
+	applyAndWantDone(false, save("B", fourthTerm, 1, string(make([]byte, state.TaskProgressBytesMax+1))))
+	applyAndWantDone(false, state.ChangeTask{Name: "db", DatabaseID: "another", Task: name})
 	wantProgress(s, "again")
 	wantProgress(earlier, "two")
 
@@ -78,19 +78,19 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	if d.Etag != etag {
 		t.Errorf("task commands changed the record's etag from %d to %d", etag, d.Etag)
 	}
-	do(true, state.UpdateDatabase{Name: "db"})
-	read, err := state.DecodeState(state.AppendState(nil, s))
+	applyAndWantDone(true, state.UpdateDatabase{Name: "db"})
+	decoded, err := state.DecodeState(state.AppendState(nil, s))
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, _ := read.Database("db")
-	if diff := cmp.Diff(d.Tasks, again.Tasks); diff != "" {
+	decodedDB, _ := decoded.Database("db")
+	if diff := cmp.Diff(d.Tasks, decodedDB.Tasks); diff != "" {
 		t.Errorf("after a new record and a snapshot (-want +got):\n%s", diff)
 	}
 }
 
 // Nodes of all builds compute the owner from the key, so it must never change.
-func TestTaskName_KeepsItsKey(t *testing.T) {
+func TestTaskName_KeyIsStable(t *testing.T) {
 	if got := (state.TaskName{Kind: "Expiration", Name: "Expiration"}).Key(); got != 5573482350376303 {
 		t.Errorf("Key() = %d, want 5573482350376303", got)
 	}

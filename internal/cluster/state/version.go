@@ -23,9 +23,9 @@ const (
 // ClusterVersion returns the current cluster version.
 func (s *State) ClusterVersion() int { return max(FirstVersion, s.version) }
 
-// VersionFor returns the cluster version that cmd needs. Commands that were added after
+// RequiredVersion returns the cluster version that cmd needs. Commands that were added after
 // FirstVersion declare it with a ClusterVersion method.
-func VersionFor(cmd Command) int {
+func RequiredVersion(cmd Command) int {
 	if versioned, ok := cmd.(interface{ ClusterVersion() int }); ok {
 		return versioned.ClusterVersion()
 	}

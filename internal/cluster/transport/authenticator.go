@@ -21,42 +21,42 @@ type Authenticator interface {
 // verify checks the credentials of a node that this one has dialed. On failure, it sends the reason
 // in place of the handshake request, so that both nodes log it.
 func (e *Endpoint) verify(conn net.Conn) *RefusedError {
-	if e.o.Authenticator == nil {
+	if e.options.Authenticator == nil {
 		return nil
 	}
-	refused := refusalOf(e.o.Authenticator.Verify(conn))
+	refused := asRefusal(e.options.Authenticator.Verify(conn))
 	if refused != nil {
 		// best effort: the refusal matters more than a failure to send it
-		_ = writeHello(conn, helloRequest{Refused: refused.Reason})
+		_ = writeHandshake(conn, handshakeRequest{Refused: refused.Reason})
 	}
 	return refused
 }
 
 func (e *Endpoint) identify(conn net.Conn, peer Identity) *RefusedError {
-	if e.o.Authenticator == nil {
+	if e.options.Authenticator == nil {
 		return nil
 	}
-	return refusalOf(e.o.Authenticator.Identify(conn, peer))
+	return asRefusal(e.options.Authenticator.Identify(conn, peer))
 }
 
 func (e *Endpoint) checkRevoked(conn net.Conn) *RefusedError {
-	if e.o.Authenticator == nil {
+	if e.options.Authenticator == nil {
 		return nil
 	}
-	return refusalOf(e.o.Authenticator.CheckRevoked(conn))
+	return asRefusal(e.options.Authenticator.CheckRevoked(conn))
 }
 
 // CloseStaleConns closes the connections whose credentials are no longer accepted. It also closes
 // the lanes that this node opened under a previous Raft ID, before it left its cluster and
 // rejoined, because the peer would attribute their messages to the old ID.
 func (e *Endpoint) CloseStaleConns() {
-	self := e.o.Self().RaftID
+	self := e.options.Self().RaftID
 	e.mu.Lock()
 	conns := slices.Clone(e.conns)
 	e.mu.Unlock()
 	for _, c := range conns {
 		if c.laneRaftID != 0 && c.laneRaftID != self ||
-			e.o.Authenticator != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
+			e.options.Authenticator != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
 			_ = c.Close() // the next handshake reports the reason
 		}
 	}

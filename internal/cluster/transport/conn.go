@@ -24,9 +24,9 @@ type Conn struct {
 	w       *bufio.Writer
 	wrote   bool // something was written since the last keepalive check
 
-	probe  chan struct{} // capacity 1; requests an immediate keepalive
-	closed chan struct{}
-	close  func() error // runs once
+	probe     chan struct{} // capacity 1; requests an immediate keepalive
+	closed    chan struct{}
+	closeOnce func() error // runs once
 }
 
 // idleTimeoutConn fails a read or write that does not complete within timeout.
@@ -53,7 +53,7 @@ func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, idleTimeout time.Dura
 	c := &Conn{conn: &idleTimeoutConn{Conn: conn, timeout: idleTimeout}, probe: make(chan struct{}, 1), closed: make(chan struct{})}
 	r.Reset(c.conn) // nothing is buffered, because a peer sends no more data until it has the handshake response
 	c.r, c.w = r, bufio.NewWriterSize(c.conn, bufferBytes)
-	c.close = sync.OnceValue(func() error {
+	c.closeOnce = sync.OnceValue(func() error {
 		close(c.closed)
 		e.untrackConn(c)
 		return conn.Close()
@@ -101,7 +101,7 @@ func (c *Conn) ReceiveLimited(bytesMax int) (kind byte, body []byte, err error) 
 func (c *Conn) LocalAddr() net.Addr { return c.conn.LocalAddr() }
 
 // Close closes the connection, and makes blocked calls return an error. It is idempotent.
-func (c *Conn) Close() error { return c.close() }
+func (c *Conn) Close() error { return c.closeOnce() }
 
 // keepAlive sends keepalives while the connection is idle, until it is closed.
 func (c *Conn) keepAlive() {

@@ -80,7 +80,7 @@ const (
 // Endpoint is this node's side of all connections to other nodes. Its methods are safe for
 // concurrent use.
 type Endpoint struct {
-	o          Options
+	options    Options
 	ctx        context.Context //nolint:containedctx // Close cancels it to stop all goroutines
 	stop       context.CancelFunc
 	wg         sync.WaitGroup
@@ -105,7 +105,7 @@ func New(o Options) *Endpoint {
 		o.HeartbeatIdleTimeout = o.IdleTimeout
 	}
 	e := &Endpoint{
-		o: o, rand: o.Rand, handshakes: make(chan struct{}, handshakesMax), peers: map[uint64]*peer{},
+		options: o, rand: o.Rand, handshakes: make(chan struct{}, handshakesMax), peers: map[uint64]*peer{},
 		addresses: AddressBook{}, peerInfos: map[uint64]PeerInfo{}, handshakeWaiters: map[uint64]chan struct{}{},
 		refusals: ringbuffer.New[Refusal](refusalsMax),
 	}
@@ -126,9 +126,9 @@ func (e *Endpoint) Close() {
 	e.wg.Wait()
 }
 
-// start runs f in a goroutine that Close waits for. It reports false, and does not run f, if Close
+// startGoroutine runs f in a goroutine that Close waits for. It reports false, and does not run f, if Close
 // has been called.
-func (e *Endpoint) start(f func()) bool {
+func (e *Endpoint) startGoroutine(f func()) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.ctx.Err() != nil {
@@ -151,7 +151,7 @@ func (e *Endpoint) Serve(l net.Listener) error {
 			<-e.handshakes
 			return err
 		}
-		if !e.start(func() { e.serve(conn) }) {
+		if !e.startGoroutine(func() { e.serve(conn) }) {
 			_ = conn.Close() // not tracked yet, so Close would miss it
 			return &ClosedError{}
 		}
@@ -174,7 +174,7 @@ func (e *Endpoint) serve(conn net.Conn) {
 			from = host // without the port, so that the log can count repeats
 		}
 		e.recordRefusal(from, err)
-		e.o.Logger.Log(e.ctx, level, "refused a connection from another node", "from", from, "err", err)
+		e.options.Logger.Log(e.ctx, level, "refused a connection from another node", "from", from, "err", err)
 		_ = conn.Close() // the connection is refused anyway
 		return
 	}
@@ -185,11 +185,11 @@ func (e *Endpoint) serve(conn net.Conn) {
 	switch c.Service {
 	case handshakeService:
 	case messagesService:
-		e.receive(c, e.o.Receive)
+		e.receive(c, e.options.Receive)
 	case gossipService:
-		e.receive(c, e.o.ReceiveGossip)
+		e.receive(c, e.options.ReceiveGossip)
 	default:
-		e.o.Services[c.Service].Run(e.ctx, c)
+		e.options.Services[c.Service].Run(e.ctx, c)
 	}
 }
 
@@ -199,15 +199,15 @@ func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
 		return nil, err
 	}
 	r := bufio.NewReaderSize(conn, bufferBytes)
-	var req helloRequest
-	if err := readHello(r, &req); err != nil {
+	var req handshakeRequest
+	if err := readHandshake(r, &req); err != nil {
 		return nil, err
 	}
 	if req.Refused != "" {
 		return nil, &RefusedError{By: "the other side", Reason: fmt.Sprintf("%.*s", reasonRunesMax, req.Refused)}
 	}
-	self := e.o.Self()
-	resp := helloResponse{Version: min(versionMax, req.VersionMax), From: self, Now: e.o.Now()}
+	self := e.options.Self()
+	resp := handshakeResponse{Version: min(versionMax, req.VersionMax), From: self, Now: e.options.Now()}
 	refused := e.identify(conn, req.From)
 	if refused != nil {
 		resp.From = Identity{} // reveal nothing to unauthenticated peers
@@ -215,7 +215,7 @@ func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
 		refused = e.checkRevoked(conn) // checked last, so that a removed node is refused for its removal
 	}
 	if refused != nil {
-		resp.Refused = &helloRefusal{
+		resp.Refused = &handshakeRefusal{
 			Reason: refused.Reason, Remedy: refused.Remedy,
 			Removed: refused.Removed, Behind: refused.Behind, Copied: refused.Copied, Outdated: refused.Outdated,
 		}
@@ -224,7 +224,7 @@ func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
 		e.mergeAddresses(req.From, req.Book)
 		resp.Book = e.knownAddresses()
 	}
-	if err := writeHello(conn, resp); err != nil {
+	if err := writeHandshake(conn, resp); err != nil {
 		return nil, err
 	}
 	if refused != nil {
@@ -236,10 +236,10 @@ func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
 }
 
 // checkRequest returns the reason to refuse a handshake request, or nil.
-func (e *Endpoint) checkRequest(req *helloRequest, self Identity) *RefusedError {
-	service, ok := e.o.Services[req.Service]
+func (e *Endpoint) checkRequest(req *handshakeRequest, self Identity) *RefusedError {
+	service, ok := e.options.Services[req.Service]
 	if !ok && req.Service != messagesService && req.Service != handshakeService &&
-		(req.Service != gossipService || e.o.ReceiveGossip == nil) {
+		(req.Service != gossipService || e.options.ReceiveGossip == nil) {
 		return &RefusedError{Reason: "this node does not know the service " + req.Service, Remedy: "upgrade it"}
 	}
 	if refused := cmp.Or(req.check(self, service.Open), e.compareSettings(req, self)); refused != nil {
@@ -250,17 +250,17 @@ func (e *Endpoint) checkRequest(req *helloRequest, self Identity) *RefusedError 
 
 // admit returns the reason why a node of this cluster may not use a service, or nil.
 func (e *Endpoint) admit(from Identity, service string, admitsCopies bool) *RefusedError {
-	if e.o.Services[service].Open || e.o.Admit == nil {
+	if e.options.Services[service].Open || e.options.Admit == nil {
 		return nil
 	}
-	refused := refusalOf(e.o.Admit(from))
+	refused := asRefusal(e.options.Admit(from))
 	if refused != nil && refused.MayHandOver && admitsCopies {
 		return nil
 	}
 	return refused
 }
 
-func refusalOf(err error) *RefusedError {
+func asRefusal(err error) *RefusedError {
 	if err == nil {
 		return nil
 	}
@@ -292,7 +292,7 @@ func (e *Endpoint) untrackConn(c *Conn) {
 // Dial connects to a service of a member of the cluster. The caller must close the connection.
 // Errors: *UnknownNodeError, *RefusedError, *ClosedError, and network errors.
 func (e *Endpoint) Dial(ctx context.Context, to uint64, service string) (*Conn, error) {
-	return e.dialMember(ctx, to, service, e.o.IdleTimeout)
+	return e.dialMember(ctx, to, service, e.options.IdleTimeout)
 }
 
 // dialMember connects to a member. It restarts an attempt that hangs if a handshake with that node
@@ -309,7 +309,7 @@ func (e *Endpoint) dialMember(ctx context.Context, to uint64, service string, id
 			case <-attempt.Done():
 			}
 		})
-		c, err := e.tryMember(attempt, to, service, idleTimeout)
+		c, err := e.dialMemberOnce(attempt, to, service, idleTimeout)
 		retry := err != nil && attempt.Err() != nil && ctx.Err() == nil
 		timer.Stop()
 		if cancel(); !retry {
@@ -331,12 +331,12 @@ func (e *Endpoint) NextHandshake(id uint64) <-chan struct{} {
 	return c
 }
 
-func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, idleTimeout time.Duration) (*Conn, error) {
-	addresses := e.addressesOf(to)
+func (e *Endpoint) dialMemberOnce(ctx context.Context, to uint64, service string, idleTimeout time.Duration) (*Conn, error) {
+	addresses := e.candidateAddresses(to)
 	if len(addresses) == 0 {
 		return nil, &UnknownNodeError{RaftID: to}
 	}
-	self := e.o.Self().RaftID
+	self := e.options.Self().RaftID
 	var errs error
 	var refusal *RefusedError
 	for _, address := range addresses {
@@ -359,8 +359,8 @@ func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, idl
 // reportResponse calls Options.OnHandshakeResponse for the services that every build has and only
 // members may use. A response for any other service implies nothing about this node's membership.
 func (e *Endpoint) reportResponse(self, peer uint64, service string, refusal *RefusedError) {
-	if e.o.OnHandshakeResponse != nil && (service == messagesService || service == handshakeService) {
-		e.o.OnHandshakeResponse(self, peer, refusal)
+	if e.options.OnHandshakeResponse != nil && (service == messagesService || service == handshakeService) {
+		e.options.OnHandshakeResponse(self, peer, refusal)
 	}
 }
 
@@ -394,8 +394,8 @@ func (e *Endpoint) HandshakeAddress(ctx context.Context, address string) (Identi
 // also triggers a keepalive on every connection with the node, so that the connections of a dead
 // process are closed.
 func (e *Endpoint) IsConnected(id uint64, incarnation uint32) (connected bool) {
-	for _, c := range e.connsOf(id) {
-		if c.isFromIncarnation(incarnation) && c.conn.timeout <= e.o.HeartbeatIdleTimeout {
+	for _, c := range e.peerConns(id) {
+		if c.isFromIncarnation(incarnation) && c.conn.timeout <= e.options.HeartbeatIdleTimeout {
 			connected = true
 		}
 		select {
@@ -409,14 +409,14 @@ func (e *Endpoint) IsConnected(id uint64, incarnation uint32) (connected bool) {
 // CloseOlderIncarnations closes the connections with all incarnations of a node other than the
 // given one.
 func (e *Endpoint) CloseOlderIncarnations(id uint64, incarnation uint32) {
-	for _, c := range e.connsOf(id) {
+	for _, c := range e.peerConns(id) {
 		if len(c.Peer.Runs) > 0 && !c.isFromIncarnation(incarnation) {
 			_ = c.Close() // the connection's user gets the error
 		}
 	}
 }
 
-func (e *Endpoint) connsOf(id uint64) (list []*Conn) {
+func (e *Endpoint) peerConns(id uint64) (list []*Conn) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, c := range e.conns {
@@ -430,20 +430,20 @@ func (e *Endpoint) connsOf(id uint64) (list []*Conn) {
 // DialAddress connects to a service of the node at an address. If the service is open, that node
 // may belong to another cluster.
 func (e *Endpoint) DialAddress(ctx context.Context, address, service string) (*Conn, error) {
-	return e.dial(ctx, 0, address, service, e.o.IdleTimeout)
+	return e.dial(ctx, 0, address, service, e.options.IdleTimeout)
 }
 
 func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string, idleTimeout time.Duration) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	defer context.AfterFunc(e.ctx, cancel)()
-	conn, err := e.o.Network.Dial(ctx, address)
+	conn, err := e.options.Network.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
 	r := bufio.NewReaderSize(conn, bufferBytes)
-	self := e.o.Self().RaftID
-	resp, err := e.sendHandshake(ctx, conn, r, helloRequest{To: to, Service: service, Silence: idleTimeout}, address)
+	self := e.options.Self().RaftID
+	resp, err := e.sendHandshake(ctx, conn, r, handshakeRequest{To: to, Service: service, Silence: idleTimeout}, address)
 	if err == nil {
 		c := e.newConn(conn, r, idleTimeout)
 		c.Peer, c.Service, c.Version = resp.From, service, resp.Version
@@ -461,17 +461,17 @@ func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string,
 
 // sendHandshake completes and sends req, and reads and checks the response.
 func (e *Endpoint) sendHandshake(
-	ctx context.Context, conn net.Conn, r *bufio.Reader, req helloRequest, address string,
-) (resp helloResponse, err error) {
+	ctx context.Context, conn net.Conn, r *bufio.Reader, req handshakeRequest, address string,
+) (resp handshakeResponse, err error) {
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // interrupts blocked I/O
 	if refused := e.verify(conn); refused != nil {
 		stop()
 		return resp, refused
 	}
-	self := e.o.Self()
-	req.VersionMin, req.VersionMax, req.From, req.Now, req.Settings, req.Book = versionMin, versionMax, self, e.o.Now(), e.o.Settings, e.knownAddresses()
-	if err = writeHello(conn, req); err == nil {
-		err = readHello(r, &resp)
+	self := e.options.Self()
+	req.VersionMin, req.VersionMax, req.From, req.Now, req.Settings, req.Book = versionMin, versionMax, self, e.options.Now(), e.options.Settings, e.knownAddresses()
+	if err = writeHandshake(conn, req); err == nil {
+		err = readHandshake(r, &resp)
 	}
 	if !stop() && err == nil {
 		err = ctx.Err()
@@ -482,11 +482,11 @@ func (e *Endpoint) sendHandshake(
 	if refused := resp.check(self, req.To, address); refused != nil {
 		return resp, refused
 	}
-	if refused := cmp.Or(e.identify(conn, resp.From), e.admit(resp.From, req.Service, e.o.Services[req.Service].ToCopies)); refused != nil {
+	if refused := cmp.Or(e.identify(conn, resp.From), e.admit(resp.From, req.Service, e.options.Services[req.Service].ToCopies)); refused != nil {
 		return resp, refused
 	}
 	// a removed node may still be notified of its removal
-	if refused := e.checkRevoked(conn); refused != nil && !e.o.Services[req.Service].Open {
+	if refused := e.checkRevoked(conn); refused != nil && !e.options.Services[req.Service].Open {
 		return resp, refused
 	}
 	if resp.From.ClusterID == self.ClusterID {
@@ -498,18 +498,18 @@ func (e *Endpoint) sendHandshake(
 
 // compareClocks logs a warning if the peer's clock differs enough to make expiration and
 // last-write-wins conflict resolution behave unexpectedly.
-func (e *Endpoint) compareClocks(resp helloResponse, sent time.Time) {
-	received := e.o.Now()
-	if ahead := resp.Now.Sub(sent.Add(received.Sub(sent) / 2)); ahead.Abs() > clockDifferenceMax+received.Sub(sent) {
-		e.o.Logger.Warn("the clocks of two nodes differ: synchronize them with the same time server",
-			"node", resp.From.Tag, "ahead", ahead.Round(time.Millisecond).String())
+func (e *Endpoint) compareClocks(resp handshakeResponse, sent time.Time) {
+	received := e.options.Now()
+	if skew := resp.Now.Sub(sent.Add(received.Sub(sent) / 2)); skew.Abs() > clockDifferenceMax+received.Sub(sent) {
+		e.options.Logger.Warn("the clocks of two nodes differ: synchronize them with the same time server",
+			"node", resp.From.Tag, "ahead", skew.Round(time.Millisecond).String())
 	}
 }
 
 // mergeAddresses records the addresses from a handshake: the peer's own, and the ones that it knows
 // for other nodes.
 func (e *Endpoint) mergeAddresses(from Identity, book AddressBook) {
-	self := e.o.Self().RaftID
+	self := e.options.Self().RaftID
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.learnAddressLocked(from.RaftID, from.Address)
@@ -556,14 +556,14 @@ func (e *Endpoint) knownAddresses() AddressBook {
 	return book
 }
 
-// addressesOf returns the addresses to try for a node: first the ones from the address book, then
+// candidateAddresses returns the addresses to try for a node: first the ones from the address book, then
 // the ones from Options.Addresses.
-func (e *Endpoint) addressesOf(to uint64) []string {
-	known := e.o.Addresses(to)
+func (e *Endpoint) candidateAddresses(to uint64) []string {
+	configured := e.options.Addresses(to)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	list := slices.Clone(e.addresses[to])
-	for _, address := range known {
+	for _, address := range configured {
 		if address != "" && !slices.Contains(list, address) {
 			list = append(list, address)
 		}

@@ -39,15 +39,15 @@ func writeMessage(w io.Writer, kind byte, body []byte) error {
 	for {
 		part := body[:min(len(body), frameBodyMax)]
 		body = body[len(part):]
-		var head [frameHeaderBytes]byte
-		binary.BigEndian.PutUint32(head[:], uint32(len(part)))
-		head[frameKindOff] = kind
+		var header [frameHeaderBytes]byte
+		binary.BigEndian.PutUint32(header[:], uint32(len(part)))
+		header[frameKindOff] = kind
 		if len(body) > 0 {
-			head[frameFlagsOff] = flagMore
+			header[frameFlagsOff] = flagMore
 		}
-		sum := crc32.Update(crc32.Checksum(head[:frameChecksumOff], castagnoli), castagnoli, part)
-		binary.BigEndian.PutUint32(head[frameChecksumOff:], sum)
-		if _, err := w.Write(head[:]); err != nil {
+		sum := crc32.Update(crc32.Checksum(header[:frameChecksumOff], castagnoli), castagnoli, part)
+		binary.BigEndian.PutUint32(header[frameChecksumOff:], sum)
+		if _, err := w.Write(header[:]); err != nil {
 			return err
 		}
 		if _, err := w.Write(part); err != nil {
@@ -64,36 +64,36 @@ func writeMessage(w io.Writer, kind byte, body []byte) error {
 // between two messages. Otherwise it is a *FrameError, a *MessageTooLargeError or the error of r.
 func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte, err error) {
 	for first := true; ; first = false {
-		var head [frameHeaderBytes]byte
-		if _, err := io.ReadFull(r, head[:]); err != nil {
+		var header [frameHeaderBytes]byte
+		if _, err := io.ReadFull(r, header[:]); err != nil {
 			if !first && err == io.EOF {
 				err = io.ErrUnexpectedEOF
 			}
 			return 0, dst, err
 		}
-		size := int(binary.BigEndian.Uint32(head[:]))
-		more := head[frameFlagsOff] == flagMore
+		size := int(binary.BigEndian.Uint32(header[:]))
+		more := header[frameFlagsOff] == flagMore
 		switch {
-		case size > frameBodyMax || head[frameFlagsOff] > flagMore || head[frameZeroOff] != 0 || head[frameZeroOff+1] != 0:
-			return 0, dst, &FrameError{Why: fmt.Sprintf("its head is % x", head[:frameChecksumOff])}
+		case size > frameBodyMax || header[frameFlagsOff] > flagMore || header[frameZeroOff] != 0 || header[frameZeroOff+1] != 0:
+			return 0, dst, &FrameError{Why: fmt.Sprintf("its head is % x", header[:frameChecksumOff])}
 		case more && size == 0:
 			return 0, dst, &FrameError{Why: "it is empty, and says that more follows"}
-		case !first && head[frameKindOff] != kind:
+		case !first && header[frameKindOff] != kind:
 			return 0, dst, &FrameError{Why: "another message began in the middle of one"}
 		case len(dst)+size > bytesMax:
 			return 0, dst, &MessageTooLargeError{Bytes: len(dst) + size}
 		}
-		kind = head[frameKindOff]
-		begin := len(dst)
+		kind = header[frameKindOff]
+		start := len(dst)
 		dst = append(dst, make([]byte, size)...)
-		if _, err := io.ReadFull(r, dst[begin:]); err != nil {
+		if _, err := io.ReadFull(r, dst[start:]); err != nil {
 			if err == io.EOF {
 				err = io.ErrUnexpectedEOF
 			}
 			return 0, dst, err
 		}
-		sum := crc32.Update(crc32.Checksum(head[:frameChecksumOff], castagnoli), castagnoli, dst[begin:])
-		if sum != binary.BigEndian.Uint32(head[frameChecksumOff:]) {
+		sum := crc32.Update(crc32.Checksum(header[:frameChecksumOff], castagnoli), castagnoli, dst[start:])
+		if sum != binary.BigEndian.Uint32(header[frameChecksumOff:]) {
 			return 0, dst, &FrameError{Why: "its checksum does not match"}
 		}
 		if !more {

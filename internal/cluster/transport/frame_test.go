@@ -8,27 +8,27 @@ import (
 	"testing"
 )
 
-func TestReadMessage_Damaged(t *testing.T) {
-	var whole bytes.Buffer
-	if err := writeMessage(&whole, 3, bytes.Repeat([]byte("abc"), 500_000)); err != nil {
+func TestReadMessage_RejectsMalformedInput(t *testing.T) {
+	var encoded bytes.Buffer
+	if err := writeMessage(&encoded, 3, bytes.Repeat([]byte("abc"), 500_000)); err != nil {
 		t.Fatal(err)
 	}
-	for _, i := range []int{0, 4, 5, 6, 8, 12, 1 << 20, frameBodyMax + frameHeaderBytes + 4, whole.Len() - 1} {
-		b := bytes.Clone(whole.Bytes())
+	for _, i := range []int{0, 4, 5, 6, 8, 12, 1 << 20, frameBodyMax + frameHeaderBytes + 4, encoded.Len() - 1} {
+		b := bytes.Clone(encoded.Bytes())
 		b[i] ^= 0x10
 		if _, _, err := readMessage(bytes.NewReader(b), nil, MessageBytesMax); err == nil {
 			t.Errorf("byte %d was changed, but the message was accepted", i)
 		}
 	}
-	for _, n := range []int{1, frameHeaderBytes, 1000, frameBodyMax + frameHeaderBytes, whole.Len() - 1} {
-		if _, _, err := readMessage(bytes.NewReader(whole.Bytes()[:n]), nil, MessageBytesMax); !errors.Is(err, io.ErrUnexpectedEOF) {
+	for _, n := range []int{1, frameHeaderBytes, 1000, frameBodyMax + frameHeaderBytes, encoded.Len() - 1} {
+		if _, _, err := readMessage(bytes.NewReader(encoded.Bytes()[:n]), nil, MessageBytesMax); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("readMessage(first %d bytes) = %v, want io.ErrUnexpectedEOF", n, err)
 		}
 	}
 	if _, _, err := readMessage(bytes.NewReader(nil), nil, MessageBytesMax); err != io.EOF { //nolint:errorlint // the error must not be wrapped
 		t.Errorf("readMessage(empty input) = %v, want io.EOF", err)
 	}
-	if _, _, err := readMessage(&whole, nil, 1_000_000); !errors.As(err, new(*MessageTooLargeError)) {
+	if _, _, err := readMessage(&encoded, nil, 1_000_000); !errors.As(err, new(*MessageTooLargeError)) {
 		t.Errorf("readMessage(message above the limit) = %v, want a *MessageTooLargeError", err)
 	}
 }
@@ -48,9 +48,9 @@ func FuzzReadMessage(f *testing.F) {
 		if err != nil {
 			return
 		}
-		var again bytes.Buffer
-		if err := writeMessage(&again, kind, body); err != nil ||
-			!bytes.HasPrefix(data, again.Bytes()) && len(body) <= frameBodyMax && data[frameFlagsOff] == 0 {
+		var reencoded bytes.Buffer
+		if err := writeMessage(&reencoded, kind, body); err != nil ||
+			!bytes.HasPrefix(data, reencoded.Bytes()) && len(body) <= frameBodyMax && data[frameFlagsOff] == 0 {
 			t.Errorf("the message changed in a round trip: %v", err)
 		}
 	})
@@ -58,14 +58,14 @@ func FuzzReadMessage(f *testing.F) {
 
 func FuzzReadHello(f *testing.F) {
 	var b bytes.Buffer
-	_ = writeHello(&b, helloRequest{
+	_ = writeHandshake(&b, handshakeRequest{
 		VersionMin: 1, VersionMax: 1, Service: messagesService, From: Identity{ClusterID: "one", RaftID: 2}, Book: AddressBook{1: {"a:1"}},
 	})
 	f.Add(b.Bytes())
 	f.Fuzz(func(_ *testing.T, data []byte) {
-		var g helloRequest
-		if readHello(bytes.NewReader(data), &g) == nil {
-			_ = g.check(Identity{}, false)
+		var req handshakeRequest
+		if readHandshake(bytes.NewReader(data), &req) == nil {
+			_ = req.check(Identity{}, false)
 		}
 	})
 }

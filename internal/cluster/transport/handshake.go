@@ -17,8 +17,8 @@ const (
 	versionMax = 2 // adds the build to the handshake
 )
 
-// kindHello is the message kind of both the handshake request and its response.
-const kindHello = 1
+// kindHandshake is the message kind of both the handshake request and its response.
+const kindHandshake = 1
 
 // Identity is how a node identifies itself in a handshake.
 type Identity struct {
@@ -48,8 +48,8 @@ type Identity struct {
 // AddressBook maps the Raft IDs of nodes to their addresses, best first.
 type AddressBook map[uint64][]string
 
-// helloRequest is the JSON message with which the dialing side starts a handshake.
-type helloRequest struct {
+// handshakeRequest is the JSON message with which the dialing side starts a handshake.
+type handshakeRequest struct {
 	VersionMin, VersionMax int
 	Service                string
 	From                   Identity
@@ -64,16 +64,16 @@ type helloRequest struct {
 }
 
 // handshakeResponse is the JSON response to a handshakeRequest.
-type helloResponse struct {
+type handshakeResponse struct {
 	Version int // the negotiated protocol version
 	From    Identity
 	Now     time.Time
-	Book    AddressBook   `json:",omitempty"`
-	Refused *helloRefusal `json:",omitempty"`
+	Book    AddressBook       `json:",omitempty"`
+	Refused *handshakeRefusal `json:",omitempty"`
 }
 
 // handshakeRefusal is the wire form of a RefusedError.
-type helloRefusal struct {
+type handshakeRefusal struct {
 	Reason   string
 	Remedy   string `json:",omitempty"`
 	Removed  bool   `json:",omitempty"`
@@ -83,37 +83,37 @@ type helloRefusal struct {
 }
 
 // writeHandshake writes the preamble, followed by a handshakeRequest or a handshakeResponse.
-func writeHello(w io.Writer, v any) error {
-	text, err := json.Marshal(v)
+func writeHandshake(w io.Writer, v any) error {
+	encoded, err := json.Marshal(v)
 	if err != nil {
 		panic("BUG: failed to marshal a handshake message: " + err.Error())
 	}
 	if _, err := io.WriteString(w, preamble); err != nil {
 		return err
 	}
-	return writeMessage(w, kindHello, text)
+	return writeMessage(w, kindHandshake, encoded)
 }
 
 // readHandshake reads a message that writeHandshake has written into v.
-func readHello(r io.Reader, v any) error {
-	var first [len(preamble)]byte
-	if _, err := io.ReadFull(r, first[:]); err != nil {
+func readHandshake(r io.Reader, v any) error {
+	var received [len(preamble)]byte
+	if _, err := io.ReadFull(r, received[:]); err != nil {
 		return err
 	}
-	if string(first[:]) != preamble {
+	if string(received[:]) != preamble {
 		return &RefusedError{
-			Reason: fmt.Sprintf("the other side does not speak the protocol between nodes: it began with %q", first[:]),
+			Reason: fmt.Sprintf("the other side does not speak the protocol between nodes: it began with %q", received[:]),
 			Remedy: "give the address of ServerUrl.Tcp, not that of the HTTP API",
 		}
 	}
-	kind, text, err := readMessage(r, nil, helloBytesMax)
+	kind, encoded, err := readMessage(r, nil, handshakeBytesMax)
 	if err != nil {
 		return err
 	}
-	if kind != kindHello {
+	if kind != kindHandshake {
 		return &FrameError{Why: "it is no greeting"}
 	}
-	if err := json.Unmarshal(text, v); err != nil {
+	if err := json.Unmarshal(encoded, v); err != nil {
 		return &FrameError{Why: "its greeting cannot be read: " + err.Error()}
 	}
 	return nil
@@ -121,7 +121,7 @@ func readHello(r io.Reader, v any) error {
 
 // check returns the reason to refuse the request, or nil. isOpenService reports whether nodes of
 // other clusters may use the requested service.
-func (req *helloRequest) check(self Identity, open bool) *RefusedError {
+func (req *handshakeRequest) check(self Identity, isOpenService bool) *RefusedError {
 	switch {
 	case req.From.Instance == self.Instance:
 		return &RefusedError{Reason: "the address leads back to the node itself"}
@@ -131,7 +131,7 @@ func (req *helloRequest) check(self Identity, open bool) *RefusedError {
 				req.VersionMin, req.VersionMax, versionMin, versionMax),
 			Remedy: "upgrade the older node",
 		}
-	case open:
+	case isOpenService:
 	case req.From.ClusterID != self.ClusterID:
 		return &RefusedError{
 			Reason: fmt.Sprintf("the node belongs to cluster %s, this one to %s", req.From.ClusterID, self.ClusterID),
@@ -150,7 +150,7 @@ func (req *helloRequest) check(self Identity, open bool) *RefusedError {
 
 // check returns an error if the response is a refusal, or is not from the expected node in a
 // supported version. Otherwise it returns nil.
-func (resp *helloResponse) check(self Identity, to uint64, address string) *RefusedError {
+func (resp *handshakeResponse) check(self Identity, to uint64, address string) *RefusedError {
 	switch {
 	case resp.Refused != nil:
 		// A node that refuses credentials does not identify itself. Its own credentials were

@@ -75,13 +75,13 @@ func (e *Endpoint) Post(to uint64, l Lane, message []byte) bool {
 func (e *Endpoint) Peers() []PeerState {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := make([]PeerState, 0, len(e.peers))
+	states := make([]PeerState, 0, len(e.peers))
 	for _, p := range e.peers {
 		p.mu.Lock()
-		list = append(list, p.state)
+		states = append(states, p.state)
 		p.mu.Unlock()
 	}
-	return list
+	return states
 }
 
 // wake ends the back-off of all lanes, because the node is known to be up.
@@ -135,17 +135,17 @@ type lane struct {
 	ready chan struct{} // capacity 1; signals that the queue is not empty
 	retry chan struct{} // capacity 1; signals to reconnect now
 
-	mu    sync.Mutex // guards the fields below
-	queue [][]byte
-	bytes int
-	down  bool // the lane is backing off, and drops all messages
+	mu         sync.Mutex // guards the fields below
+	queue      [][]byte
+	bytes      int
+	backingOff bool // the lane is backing off, and drops all messages
 }
 
 func (l *lane) post(message []byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
-	case l.down:
+	case l.backingOff:
 		return false
 	case l.kind == Heartbeat && len(l.queue) == heartbeatMessagesMax, l.kind == Gossip && len(l.queue) == gossipMessagesMax:
 		l.bytes -= len(l.queue[0])
@@ -170,15 +170,15 @@ func (l *lane) signalReady() {
 func (l *lane) drain() [][]byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	list := l.queue
+	messages := l.queue
 	l.queue, l.bytes = nil, 0
-	return list
+	return messages
 }
 
-func (l *lane) setDown(down bool) {
+func (l *lane) setBackingOff(backingOff bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.down = down; down {
+	if l.backingOff = backingOff; backingOff {
 		l.queue, l.bytes = nil, 0
 	}
 }
@@ -198,25 +198,25 @@ func (e *Endpoint) runLane(l *lane) {
 		case <-e.ctx.Done():
 			return
 		}
-		start := e.o.Now()
+		start := e.options.Now()
 		c, err := e.dialLane(l)
 		if err == nil {
 			if lastLogged != "" {
-				e.o.Logger.Info("reconnected to a node", "node", c.Peer.Tag)
+				e.options.Logger.Info("reconnected to a node", "node", c.Peer.Tag)
 			}
 			backoff, lastLogged, failures = redialBackoffMin, "", 0
 			err = e.send(l, c)
-			start = e.o.Now()
+			start = e.options.Now()
 		} else if failures++; failures > 1 && err.Error() != lastLogged && e.ctx.Err() == nil && l.kind == Heartbeat {
 			// the first failure is not logged, because a joining node refuses the first attempt
 			lastLogged = err.Error()
-			e.o.Logger.Warn("cannot connect to a node", "raft_id", l.to, "err", err)
+			e.options.Logger.Warn("cannot connect to a node", "raft_id", l.to, "err", err)
 		}
-		l.recordConnection(e.o.Now(), err)
+		l.recordConnection(e.options.Now(), err)
 		if l.kind == Heartbeat {
 			peerSeen = l.retry
 		}
-		if !e.backOff(l, max(redialBackoffMin, backoff-e.o.Now().Sub(start))) {
+		if !e.backOff(l, max(redialBackoffMin, backoff-e.options.Now().Sub(start))) {
 			return
 		}
 		backoff = min(2*backoff, redialBackoffMax)
@@ -233,21 +233,21 @@ func (e *Endpoint) dialLane(l *lane) (*Conn, error) {
 	}
 	ctx, cancel := context.WithTimeout(e.ctx, timeout)
 	defer cancel()
-	return e.dialMember(ctx, l.to, l.kind.service(), e.idleTimeoutOf(l.kind))
+	return e.dialMember(ctx, l.to, l.kind.service(), e.laneIdleTimeout(l.kind))
 }
 
-func (e *Endpoint) idleTimeoutOf(l Lane) time.Duration {
+func (e *Endpoint) laneIdleTimeout(l Lane) time.Duration {
 	if l == Heartbeat {
-		return e.o.HeartbeatIdleTimeout
+		return e.options.HeartbeatIdleTimeout
 	}
-	return e.o.IdleTimeout
+	return e.options.IdleTimeout
 }
 
 // backOff rejects posts for pause plus some jitter, or until the peer is known to be up. It reports
 // false if the endpoint is closing.
 func (e *Endpoint) backOff(l *lane, pause time.Duration) bool {
-	l.setDown(true)
-	defer l.setDown(false)
+	l.setBackingOff(true)
+	defer l.setBackingOff(false)
 	e.mu.Lock()
 	pause += time.Duration(e.rand.Int64N(int64(pause))) // jitter, so that two nodes do not retry in lockstep
 	e.mu.Unlock()
@@ -268,7 +268,7 @@ func (e *Endpoint) backOff(l *lane, pause time.Duration) bool {
 // send writes the queued messages, and the ones that are posted later, until the connection fails.
 func (e *Endpoint) send(l *lane, c *Conn) error {
 	defer func() { _ = c.Close() }() // the returned error has the reason
-	l.recordConnection(e.o.Now(), nil)
+	l.recordConnection(e.options.Now(), nil)
 	ctx, cancel := context.WithCancelCause(e.ctx)
 	defer cancel(nil)
 	// either e.ctx is still active, or the connection is already closed
@@ -277,7 +277,7 @@ func (e *Endpoint) send(l *lane, c *Conn) error {
 		if err := c.sendAll(l.drain()); err != nil {
 			return err
 		}
-		l.updateState(func(s *PeerState) { s.LastSent = e.o.Now() })
+		l.updateState(func(s *PeerState) { s.LastSent = e.options.Now() })
 		select {
 		case <-l.ready:
 		case <-ctx.Done():
@@ -297,16 +297,16 @@ func (e *Endpoint) readKeepalives(l *lane, c *Conn) error {
 		if kind != kindPing {
 			return &FrameError{Why: "nothing was asked for"}
 		}
-		l.updateState(func(s *PeerState) { s.LastReply = e.o.Now() })
-		l.peer.recordKeepalive(e.o.Now())
+		l.updateState(func(s *PeerState) { s.LastReply = e.options.Now() })
+		l.peer.recordKeepalive(e.options.Now())
 	}
 }
 
 // sendAll sends several messages with one flush.
-func (c *Conn) sendAll(list [][]byte) error {
+func (c *Conn) sendAll(messages [][]byte) error {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
-	for _, m := range list {
+	for _, m := range messages {
 		if err := c.writeLocked(kindPosted, m); err != nil {
 			return err
 		}
@@ -322,7 +322,7 @@ func (e *Endpoint) receive(c *Conn, handle func(from uint64, message []byte)) {
 	for {
 		kind, body, err := c.Receive()
 		if err != nil {
-			e.o.Logger.Debug("connection from a node ended", "node", c.Peer.Tag, "err", err)
+			e.options.Logger.Debug("connection from a node ended", "node", c.Peer.Tag, "err", err)
 			return
 		}
 		if kind == kindPosted {

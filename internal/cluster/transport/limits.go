@@ -9,8 +9,8 @@ const (
 	// MessageBytesMax limits the size of a message. It fits the largest command that the settings
 	// allow, with its envelope.
 	MessageBytesMax = 257 << 20
-	// helloBytesMax limits what an unauthenticated peer may send.
-	helloBytesMax = 64 << 10
+	// handshakeBytesMax limits what an unauthenticated peer may send.
+	handshakeBytesMax = 64 << 10
 	// reasonRunesMax limits the text that an unauthenticated peer can put into the log.
 	reasonRunesMax = 500
 	// handshakeTimeout is how long the peer may take to complete a handshake.

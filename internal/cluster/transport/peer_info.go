@@ -12,17 +12,17 @@ type PeerInfo struct {
 // PeerInfo returns what a member reported in its last handshake. It reports false if that member
 // has not connected to this node yet.
 func (e *Endpoint) PeerInfo(id uint64) (PeerInfo, bool) {
-	cluster := e.o.Self().ClusterID
+	clusterID := e.options.Self().ClusterID
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	m, ok := e.peerInfos[id]
-	return m, ok && m.ClusterID == cluster // a node keeps its endpoint when it joins another cluster
+	info, ok := e.peerInfos[id]
+	return info, ok && info.ClusterID == clusterID // a node keeps its endpoint when it joins another cluster
 }
 
 // recordPeerInfo records the handshake of an admitted member.
-func (e *Endpoint) recordPeerInfo(req *helloRequest) {
+func (e *Endpoint) recordPeerInfo(req *handshakeRequest) {
 	// for an open service, Options.Admit has not checked that the node is a member
-	if e.o.Services[req.Service].Open {
+	if e.options.Services[req.Service].Open {
 		return
 	}
 	e.mu.Lock()
@@ -32,21 +32,21 @@ func (e *Endpoint) recordPeerInfo(req *helloRequest) {
 
 // compareSettings returns the reason why this node's settings prevent it from joining the cluster
 // of the requesting node, or nil.
-func (e *Endpoint) compareSettings(req *helloRequest, self Identity) *RefusedError {
+func (e *Endpoint) compareSettings(req *handshakeRequest, self Identity) *RefusedError {
 	if req.From.ClusterID == self.ClusterID {
 		return nil
 	}
-	at := func(url string) string {
+	formatURL := func(url string) string {
 		if url == "" {
 			return ""
 		}
 		return fmt.Sprintf(" (%.100s)", url)
 	}
-	for _, name := range e.o.EqualAtJoin {
-		if theirs, ok := req.Settings[name]; ok && theirs != e.o.Settings[name] {
+	for _, name := range e.options.EqualAtJoin {
+		if remoteValue, ok := req.Settings[name]; ok && remoteValue != e.options.Settings[name] {
 			return &RefusedError{
-				Reason: fmt.Sprintf("%s is %.40s on node %.4s%s and %s on the joining node%s", name, theirs,
-					req.From.Tag, at(req.From.URL), e.o.Settings[name], at(self.URL)),
+				Reason: fmt.Sprintf("%s is %.40s on node %.4s%s and %s on the joining node%s", name, remoteValue,
+					req.From.Tag, formatURL(req.From.URL), e.options.Settings[name], formatURL(self.URL)),
 				Remedy: "restart the joining node with the value of the cluster",
 			}
 		}

@@ -11,17 +11,17 @@ import (
 // Switch connects the nodes of one process over TCP, and can cut the links between them to
 // demonstrate partitions. In the zero value, all links work.
 type Switch struct {
-	mu     sync.Mutex // guards the fields below
-	names  map[string]string
-	cuts   map[[2]string]bool // links that drop all traffic, as {from, to}
-	onHeal []func()
+	mu       sync.Mutex // guards the fields below
+	names    map[string]string
+	cutLinks map[[2]string]bool // links that drop all traffic, as {from, to}
+	onHeal   []func()
 }
 
-// From returns the Network for the named node.
-func (s *Switch) From(name string) Network { return &switchNetwork{s: s, name: name} }
+// NodeNetwork returns the Network for the named node.
+func (s *Switch) NodeNetwork(name string) Network { return &switchNetwork{sw: s, name: name} }
 
-// Name registers the name of the node that listens at address.
-func (s *Switch) Name(address, name string) {
+// RegisterName registers the name of the node that listens at address.
+func (s *Switch) RegisterName(address, name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.names == nil {
@@ -41,17 +41,17 @@ func (s *Switch) Cut(a, b string) {
 func (s *Switch) CutOneWay(from, to string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.cuts == nil {
-		s.cuts = map[[2]string]bool{}
+	if s.cutLinks == nil {
+		s.cutLinks = map[[2]string]bool{}
 	}
-	s.cuts[[2]string{from, to}] = true
+	s.cutLinks[[2]string{from, to}] = true
 }
 
 // Heal restores all links. Connections that lost data in the meantime are closed.
 func (s *Switch) Heal() {
 	s.mu.Lock()
 	waiting := s.onHeal
-	s.cuts, s.onHeal = nil, nil
+	s.cutLinks, s.onHeal = nil, nil
 	s.mu.Unlock()
 	for _, f := range waiting {
 		f()
@@ -61,7 +61,7 @@ func (s *Switch) Heal() {
 // whenHealed calls f once no link is cut, which may be immediately.
 func (s *Switch) whenHealed(f func()) {
 	s.mu.Lock()
-	cut := s.cuts != nil
+	cut := s.cutLinks != nil
 	if cut {
 		s.onHeal = append(s.onHeal, f)
 	}
@@ -71,25 +71,25 @@ func (s *Switch) whenHealed(f func()) {
 	}
 }
 
-// cutsOf reports which directions between two nodes are cut.
-func (s *Switch) cutsOf(from, to string) (forward, back bool) {
+// cutDirections reports which directions between two nodes are cut.
+func (s *Switch) cutDirections(from, to string) (forward, back bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.cuts[[2]string{from, to}], s.cuts[[2]string{to, from}]
+	return s.cutLinks[[2]string{from, to}], s.cutLinks[[2]string{to, from}]
 }
 
 type switchNetwork struct {
 	TCP
-	s    *Switch
+	sw   *Switch
 	name string
 }
 
 // Dial connects to address. Across a cut, it blocks until ctx ends.
 func (n *switchNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
-	n.s.mu.Lock()
-	to := n.s.names[address]
-	n.s.mu.Unlock()
-	if forward, back := n.s.cutsOf(n.name, to); forward || back {
+	n.sw.mu.Lock()
+	to := n.sw.names[address]
+	n.sw.mu.Unlock()
+	if forward, back := n.sw.cutDirections(n.name, to); forward || back {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
@@ -97,7 +97,7 @@ func (n *switchNetwork) Dial(ctx context.Context, address string) (net.Conn, err
 	if err != nil {
 		return nil, err
 	}
-	return &switchConn{Conn: conn, sw: n.s, from: n.name, to: to}, nil
+	return &switchConn{Conn: conn, sw: n.sw, from: n.name, to: to}, nil
 }
 
 // switchConn is a connection over a link that may be cut.
@@ -108,7 +108,7 @@ type switchConn struct {
 	lost     atomic.Bool
 }
 
-var errLost = errors.New("the connection has lost something while its link was cut")
+var errDataLost = errors.New("the connection has lost something while its link was cut")
 
 // markLost records that data was dropped, and closes the connection when the link heals. Nothing
 // retransmits the data, so a sender that waits for a response would otherwise block until a
@@ -121,13 +121,13 @@ func (c *switchConn) markLost() {
 
 // Write drops b while the outgoing direction is cut.
 func (c *switchConn) Write(b []byte) (int, error) {
-	forward, back := c.sw.cutsOf(c.from, c.to)
+	forward, back := c.sw.cutDirections(c.from, c.to)
 	if forward {
 		c.markLost()
 		return len(b), nil
 	}
 	if c.lost.Load() && !back {
-		return 0, errors.Join(errLost, c.Close())
+		return 0, errors.Join(errDataLost, c.Close())
 	}
 	return c.Conn.Write(b)
 }
@@ -139,9 +139,9 @@ func (c *switchConn) Read(b []byte) (int, error) {
 		if err != nil {
 			return n, err
 		}
-		if forward, back := c.sw.cutsOf(c.from, c.to); !back {
+		if forward, back := c.sw.cutDirections(c.from, c.to); !back {
 			if c.lost.Load() && !forward {
-				return 0, errors.Join(errLost, c.Close())
+				return 0, errors.Join(errDataLost, c.Close())
 			}
 			return n, nil
 		}

@@ -49,9 +49,9 @@ func (l *logRecorder) waitFor(t *testing.T, want string) {
 	}
 }
 
-// start starts a node of the cluster "one" with the given Raft ID. tune, if not nil, adjusts its
+// startNode starts a node of the cluster "one" with the given Raft ID. tune, if not nil, adjusts its
 // options and identity.
-func start(t *testing.T, id uint64, addresses map[uint64]string, tune func(*transport.Options, *transport.Identity)) *node {
+func startNode(t *testing.T, id uint64, addresses map[uint64]string, tune func(*transport.Options, *transport.Identity)) *node {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -120,8 +120,8 @@ func (n *node) postUntilQueued(t *testing.T, to uint64, l transport.Lane, messag
 }
 
 func TestPost_ArrivesInOrder(t *testing.T) {
-	a := start(t, 1, nil, nil)
-	b := start(t, 2, map[uint64]string{1: a.address}, nil)
+	a := startNode(t, 1, nil, nil)
+	b := startNode(t, 2, map[uint64]string{1: a.address}, nil)
 	large := strings.Repeat("x", 3<<20)
 	b.postUntilQueued(t, 1, transport.Log, large)
 	a.wantMessage(t, "2: "+large)
@@ -148,20 +148,20 @@ func TestPost_ArrivesInOrder(t *testing.T) {
 
 // A node learns a third node's address from its handshake with a second node.
 func TestHandshake_SpreadsAddresses(t *testing.T) {
-	a := start(t, 1, nil, nil)
-	c := start(t, 3, map[uint64]string{1: a.address}, nil)
+	a := startNode(t, 1, nil, nil)
+	c := startNode(t, 3, map[uint64]string{1: a.address}, nil)
 	c.postUntilQueued(t, 1, transport.Log, "I am C")
 	a.wantMessage(t, "3: I am C")
-	b := start(t, 2, map[uint64]string{1: a.address}, nil)
+	b := startNode(t, 2, map[uint64]string{1: a.address}, nil)
 	b.postUntilQueued(t, 1, transport.Log, "I am B")
 	a.wantMessage(t, "2: I am B")
 	b.postUntilQueued(t, 3, transport.Log, "hello C")
 	c.wantMessage(t, "2: hello C")
 }
 
-func TestDial_Service(t *testing.T) {
-	a := start(t, 1, nil, nil)
-	b := start(t, 2, map[uint64]string{1: a.address}, nil)
+func TestDial_EchoesMessagesOfAnySize(t *testing.T) {
+	a := startNode(t, 1, nil, nil)
+	b := startNode(t, 2, map[uint64]string{1: a.address}, nil)
 	c, err := b.Dial(t.Context(), 1, "echo")
 	if err != nil {
 		t.Fatal(err)
@@ -173,9 +173,9 @@ func TestDial_Service(t *testing.T) {
 		body := bytes.Repeat([]byte{byte(size)}, size)
 		sent := make(chan error, 1)
 		go func() { sent <- c.Send(7, body) }()
-		kind, back, err := c.Receive()
-		if err != nil || kind != 7 || !bytes.Equal(back, body) {
-			t.Fatalf("%d bytes came back as %d of kind %d: %v", size, len(back), kind, err)
+		kind, echoed, err := c.Receive()
+		if err != nil || kind != 7 || !bytes.Equal(echoed, body) {
+			t.Fatalf("%d bytes came back as %d of kind %d: %v", size, len(echoed), kind, err)
 		}
 		if err := <-sent; err != nil {
 			t.Fatal(err)
@@ -187,8 +187,8 @@ func TestDial_Service(t *testing.T) {
 }
 
 // Both the refused node and the log of the refusing node get the reason.
-func TestDial_IsRefused(t *testing.T) {
-	a := start(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
+func TestDial_ReportsRefusalOnBothSides(t *testing.T) {
+	a := startNode(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
 		o.Settings, o.EqualAtJoin = map[string]string{"Cluster.ElectionTimeoutInMs": "300"}, []string{"Cluster.ElectionTimeoutInMs"}
 		o.Admit = func(from transport.Identity) error {
 			if from.RaftID == 9 {
@@ -197,9 +197,9 @@ func TestDial_IsRefused(t *testing.T) {
 			return nil
 		}
 	})
-	f := func(id uint64, service, want string, tune func(*transport.Options, *transport.Identity)) {
+	wantRefused := func(id uint64, service, want string, tune func(*transport.Options, *transport.Identity)) {
 		t.Helper()
-		b := start(t, id, map[uint64]string{1: a.address, 2: a.address}, tune)
+		b := startNode(t, id, map[uint64]string{1: a.address, 2: a.address}, tune)
 		to := uint64(1)
 		if want == "not the one" || strings.HasPrefix(want, "the node that is wanted") {
 			to = 2
@@ -210,20 +210,20 @@ func TestDial_IsRefused(t *testing.T) {
 		}
 		a.log.waitFor(t, want)
 	}
-	f(3, "echo", "belongs to cluster two", func(_ *transport.Options, self *transport.Identity) { self.ClusterID = "two" })
-	f(3, "echo", "leads back to the node itself", func(_ *transport.Options, self *transport.Identity) { self.Instance = "instance 1" })
-	f(1, "echo", "claims to be node A", func(_ *transport.Options, self *transport.Identity) { self.Instance = "copy" })
-	f(3, "echo", "the node that is wanted is not here", nil)
-	f(3, "other", "does not know the service other", nil)
-	f(9, "echo", "was removed from the cluster; let it join again", nil)
-	f(3, "open", "Cluster.ElectionTimeoutInMs is 5000 on node C and 300 on the joining node", func(o *transport.Options, self *transport.Identity) {
+	wantRefused(3, "echo", "belongs to cluster two", func(_ *transport.Options, self *transport.Identity) { self.ClusterID = "two" })
+	wantRefused(3, "echo", "leads back to the node itself", func(_ *transport.Options, self *transport.Identity) { self.Instance = "instance 1" })
+	wantRefused(1, "echo", "claims to be node A", func(_ *transport.Options, self *transport.Identity) { self.Instance = "copy" })
+	wantRefused(3, "echo", "the node that is wanted is not here", nil)
+	wantRefused(3, "other", "does not know the service other", nil)
+	wantRefused(9, "echo", "was removed from the cluster; let it join again", nil)
+	wantRefused(3, "open", "Cluster.ElectionTimeoutInMs is 5000 on node C and 300 on the joining node", func(o *transport.Options, self *transport.Identity) {
 		o.Settings, self.ClusterID = map[string]string{"Cluster.ElectionTimeoutInMs": "5000"}, "two"
 	})
 }
 
 func TestDialAddress_OtherClustersMayUseOpenServices(t *testing.T) {
-	a := start(t, 1, nil, nil)
-	b := start(t, 1, nil, func(_ *transport.Options, self *transport.Identity) { self.ClusterID, self.Instance = "two", "other" })
+	a := startNode(t, 1, nil, nil)
+	b := startNode(t, 1, nil, func(_ *transport.Options, self *transport.Identity) { self.ClusterID, self.Instance = "two", "other" })
 	c, err := b.DialAddress(t.Context(), a.address, "open")
 	if err != nil {
 		t.Fatal(err)
@@ -239,7 +239,7 @@ func TestDialAddress_OtherClustersMayUseOpenServices(t *testing.T) {
 // A peer that speaks another protocol is refused with a reason instead of hanging. The same applies
 // when a node dials such a peer.
 func TestHandshake_RefusesOtherProtocols(t *testing.T) {
-	a := start(t, 1, nil, nil)
+	a := startNode(t, 1, nil, nil)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", a.address)
 	if err != nil {
 		t.Fatal(err)
@@ -256,10 +256,10 @@ func TestHandshake_RefusesOtherProtocols(t *testing.T) {
 // A connection that receives nothing times out.
 func TestDial_IdleTimeoutClosesConnection(t *testing.T) {
 	silent := make(chan struct{})
-	a := start(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
+	a := startNode(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
 		o.Services["hang"] = transport.Service{Run: func(ctx context.Context, c *transport.Conn) { <-ctx.Done() }}
 	})
-	b := start(t, 2, map[uint64]string{1: a.address}, func(o *transport.Options, _ *transport.Identity) {
+	b := startNode(t, 2, map[uint64]string{1: a.address}, func(o *transport.Options, _ *transport.Identity) {
 		o.IdleTimeout = 300 * time.Millisecond
 		o.Network = blackholeNetwork{silent}
 	})
@@ -300,9 +300,9 @@ func (c *blackholeConn) Read(b []byte) (int, error) {
 	}
 }
 
-func TestClose_EndsEverything(t *testing.T) {
-	a := start(t, 1, nil, nil)
-	b := start(t, 2, map[uint64]string{1: a.address}, nil)
+func TestClose_EndsConnectionsAndRejectsCalls(t *testing.T) {
+	a := startNode(t, 1, nil, nil)
+	b := startNode(t, 2, map[uint64]string{1: a.address}, nil)
 	c, err := b.Dial(t.Context(), 1, "echo")
 	if err != nil {
 		t.Fatal(err)
@@ -326,11 +326,11 @@ func TestClose_EndsEverything(t *testing.T) {
 
 // Gossip has its own connection, and its delivery does not affect the state of the Raft
 // connections.
-func TestPost_Gossip(t *testing.T) {
+func TestPost_GossipUsesSeparateLane(t *testing.T) {
 	addresses := map[uint64]string{}
 	gossiped := make(chan string, 10)
-	a := start(t, 1, addresses, nil)
-	b := start(t, 2, addresses, func(o *transport.Options, _ *transport.Identity) {
+	a := startNode(t, 1, addresses, nil)
+	b := startNode(t, 2, addresses, func(o *transport.Options, _ *transport.Identity) {
 		o.ReceiveGossip = func(from uint64, message []byte) { gossiped <- fmt.Sprintf("%d: %s", from, message) }
 	})
 	addresses[1], addresses[2] = a.address, b.address

@@ -13,7 +13,7 @@ import (
 func Wrap(conn net.Conn, idleTimeout time.Duration) *Conn {
 	c := &Conn{conn: &idleTimeoutConn{Conn: conn, timeout: idleTimeout}, closed: make(chan struct{})}
 	c.r, c.w = bufio.NewReaderSize(c.conn, bufferBytes), bufio.NewWriterSize(c.conn, bufferBytes)
-	c.close = sync.OnceValue(func() error {
+	c.closeOnce = sync.OnceValue(func() error {
 		close(c.closed)
 		return conn.Close()
 	})

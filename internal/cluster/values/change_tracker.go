@@ -10,10 +10,10 @@ type changeTracker struct {
 	baseline uint64     // the entries up to this index may have changed any database
 	// lastChange is the index of the last change, by database ID. The entries of deleted databases
 	// are never removed, since there are few.
-	last map[string]uint64
+	lastChange map[string]uint64
 
-	recorded  uint64      // the last entry that was passed to record
-	recorders []*Recorder // copied on write
+	lastRecorded uint64      // the last entry that was passed to record
+	recorders    []*Recorder // copied on write
 }
 
 // reset records that the entries up to index may have changed any database, as after installing a
@@ -31,11 +31,11 @@ func (c *changeTracker) reset(index uint64) {
 // record passes a change of the database with the given ID to its recorders.
 func (c *changeTracker) record(id string, change Change) {
 	c.mu.Lock()
-	c.recorded = max(c.recorded, change.Index)
+	c.lastRecorded = max(c.lastRecorded, change.Index)
 	recorders := c.recorders
 	c.mu.Unlock()
 	for _, r := range recorders {
-		if r.id == id {
+		if r.databaseID == id {
 			r.add(change)
 		}
 	}
@@ -45,18 +45,18 @@ func (c *changeTracker) record(id string, change Change) {
 func (c *changeTracker) markChanged(id string, index uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last == nil {
-		c.last = map[string]uint64{}
+	if c.lastChange == nil {
+		c.lastChange = map[string]uint64{}
 	}
-	c.last[id] = index
+	c.lastChange[id] = index
 }
 
 func (c *changeTracker) lastChanged(id string) uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return max(c.baseline, c.last[id])
+	return max(c.baseline, c.lastChange[id])
 }
 
-// Changed returns the index of the entry that last changed a compare-exchange value of the database
+// LastChangeIndex returns the index of the entry that last changed a compare-exchange value of the database
 // with the given ID, or a later index. A view that is opened now may not include that entry yet.
-func (r *Reader) Changed(id string) uint64 { return r.tracker.lastChanged(id) }
+func (r *Reader) LastChangeIndex(id string) uint64 { return r.tracker.lastChanged(id) }

@@ -26,8 +26,8 @@ type Command interface {
 	apply(w *Writer, e state.Entry) (out Outcome, rejected, err error)
 }
 
-// DatabaseOf returns the name of the database that cmd changes.
-func DatabaseOf(cmd Command) string { return cmd.database() }
+// DatabaseName returns the name of the database that cmd changes.
+func DatabaseName(cmd Command) string { return cmd.database() }
 
 // Check rejects a command that is invalid in every State.
 func Check(cmd Command) error { return cmd.check() }
@@ -163,11 +163,11 @@ func (c NextIdentities) check() error {
 			Field: "Takes", Why: fmt.Sprintf("has %d identities; 1 to %d are possible", len(c.Takes), identityRequestsMax),
 		}
 	}
-	for _, take := range c.Takes {
-		if take.Count < 1 || take.Count > math.MaxInt32 {
-			return &state.InvalidCommandError{Field: "Count", Why: fmt.Sprintf("%d is not 1 to %d", take.Count, math.MaxInt32)}
+	for _, request := range c.Takes {
+		if request.Count < 1 || request.Count > math.MaxInt32 {
+			return &state.InvalidCommandError{Field: "Count", Why: fmt.Sprintf("%d is not 1 to %d", request.Count, math.MaxInt32)}
 		}
-		if err := checkIdentity(take.Identity); err != nil {
+		if err := checkIdentity(request.Identity); err != nil {
 			return err
 		}
 	}
@@ -194,16 +194,16 @@ func checkExchangeKey(key string) error {
 }
 
 func checkIdentity(name string) error {
-	refuse := func(why string) error { return &state.InvalidCommandError{Field: "identity name", Why: why} }
+	invalid := func(reason string) error { return &state.InvalidCommandError{Field: "identity name", Why: reason} }
 	switch {
 	case strings.Trim(name, "|") == "":
-		return refuse("is empty")
+		return invalid("is empty")
 	case !strings.HasSuffix(name, "|"):
-		return refuse(`does not end with "|"`)
+		return invalid(`does not end with "|"`)
 	case len(name) > identityBytesMax:
-		return refuse(fmt.Sprintf("is longer than %d bytes", identityBytesMax))
+		return invalid(fmt.Sprintf("is longer than %d bytes", identityBytesMax))
 	case !utf8.ValidString(name):
-		return refuse("is not valid UTF-8")
+		return invalid("is not valid UTF-8")
 	}
 	return nil
 }

@@ -41,12 +41,12 @@ type TransactionConflictError struct {
 func (e *TransactionConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *TransactionConflictError) Error() string {
-	const end = ": the cluster-wide transaction was given up, and nothing of it was written; load again and repeat it"
+	const suffix = ": the cluster-wide transaction was given up, and nothing of it was written; load again and repeat it"
 	if e.ID == "" {
-		return fmt.Sprintf("compare-exchange value %q has index %d, the transaction expects %d%s", e.Key, e.Actual, e.Expected, end)
+		return fmt.Sprintf("compare-exchange value %q has index %d, the transaction expects %d%s", e.Key, e.Actual, e.Expected, suffix)
 	}
 	return fmt.Sprintf("document %q was written by another cluster-wide transaction: its atomic guard %q has index %d, this one expects %d%s",
-		e.ID, GuardKey(e.ID), e.Actual, e.Expected, end)
+		e.ID, GuardKey(e.ID), e.Actual, e.Expected, suffix)
 }
 
 // GuardWriteError reports a transaction that tries to write an atomic guard directly. Clients

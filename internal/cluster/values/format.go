@@ -47,7 +47,7 @@ const (
 	transactionFields = 2
 
 	transactionKeyField  = 0
-	transactionTextField = 1
+	transactionJSONField = 1
 )
 
 // The trees beside them:
@@ -82,18 +82,18 @@ const (
 
 // newExchangeTable returns the table of compare-exchange values. Each result has its own scratch
 // memory, so each writing goroutine needs its own.
-func newExchangeTable() *table.Table { return exchangeTableNamed(exchangeTable) }
+func newExchangeTable() *table.Table { return newNamedExchangeTable(exchangeTable) }
 
-func exchangeTableNamed(name string) *table.Table {
+func newNamedExchangeTable(name string) *table.Table {
 	return table.New(table.Schema{
 		Name: name, Kind: exchangeKind, Fields: exchangeFields,
 		Primary: table.Index{Name: "key", Fields: []int{exchangeKeyField}},
 	})
 }
 
-func newTransactionTable() *table.Table { return transactionTableNamed(transactionTable) }
+func newTransactionTable() *table.Table { return newNamedTransactionTable(transactionTable) }
 
-func transactionTableNamed(name string) *table.Table {
+func newNamedTransactionTable(name string) *table.Table {
 	return table.New(table.Schema{
 		Name: name, Kind: transactionKind, Fields: transactionFields,
 		Primary: table.Index{Name: "key", Fields: []int{transactionKeyField}},
@@ -112,9 +112,9 @@ func valueKey(databaseID, name string) []byte {
 func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 // decodeNumber decodes the number at the start of b. subject names the data in an error.
-func decodeNumber(what string, b []byte) (n uint64, rest []byte, err error) {
+func decodeNumber(subject string, b []byte) (n uint64, rest []byte, err error) {
 	if len(b) < numberBytes {
-		return 0, nil, &state.DecodeError{What: what, Cause: fmt.Errorf("%d bytes, want %d or more", len(b), numberBytes)}
+		return 0, nil, &state.DecodeError{What: subject, Cause: fmt.Errorf("%d bytes, want %d or more", len(b), numberBytes)}
 	}
 	return binary.BigEndian.Uint64(b), b[numberBytes:], nil
 }

@@ -9,22 +9,22 @@ import (
 
 // The tables in docs/format/cluster-values.md must match the ones in format.go word for word.
 func TestValuesFormat_AgreesWithTheDocument(t *testing.T) {
-	text := func(path string) string {
+	readFile := func(path string) string {
 		b, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return strings.ReplaceAll(string(b), "`", "")
 	}
-	page, code := text("../../../docs/format/cluster-values.md"), text("format.go")
+	page, code := readFile("../../../docs/format/cluster-values.md"), readFile("format.go")
 	rows := 0
 	for _, m := range regexp.MustCompile(`(?m)^//\t(\S+) {2,}(\S.*?) {2,}(\S.*)$`).FindAllStringSubmatch(code, -1) {
 		if m[1] == "field" || m[1] == "tree" {
 			continue
 		}
 		rows++
-		what, _, _ := strings.Cut(strings.ReplaceAll(m[3], `"`, ""), ": {")
-		if row := "| " + m[1] + " | " + strings.ReplaceAll(m[2], `"`, "") + " | " + what; !strings.Contains(page, row) {
+		description, _, _ := strings.Cut(strings.ReplaceAll(m[3], `"`, ""), ": {")
+		if row := "| " + m[1] + " | " + strings.ReplaceAll(m[2], `"`, "") + " | " + description; !strings.Contains(page, row) {
 			t.Errorf("cluster-values.md lacks the table row %q", row)
 		}
 	}

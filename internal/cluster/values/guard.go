@@ -36,9 +36,9 @@ func RestoreGuards(
 	defer cancel(nil)
 	workers := min(len(guards), guardProposalsMax)
 	var wg sync.WaitGroup
-	for first := range workers {
+	for worker := range workers {
 		wg.Go(func() {
-			for i := first; i < len(guards) && ctx.Err() == nil; i += workers {
+			for i := worker; i < len(guards) && ctx.Err() == nil; i += workers {
 				cmd := guards[i].command(database)
 				if cmd.check() != nil {
 					continue // no transaction can write a document with this ID either

@@ -17,10 +17,10 @@ import (
 // index is the log entry that removed the database.
 func (w *Writer) MarkDropped(index uint64, id string) error {
 	w.applied = index
-	c, err := readCounts(w.tx, id)
-	if err == nil && c == (valueCounts{}) {
-		has, cause := w.hasTransactions(id)
-		if !has {
+	counts, err := readCounts(w.tx, id)
+	if err == nil && counts == (valueCounts{}) {
+		hasTransactions, cause := w.hasTransactions(id)
+		if !hasTransactions {
 			return cause
 		}
 	}
@@ -69,7 +69,7 @@ func (s *Store) PurgeStep() error {
 
 // purgeSome deletes up to budget rows of the first deleted database. It reports whether more may
 // remain.
-func (w *Writer) purgeSome(n int) (more bool, err error) {
+func (w *Writer) purgeSome(budget int) (more bool, err error) {
 	view, ok := w.tx.Tree(droppedTree)
 	if !ok {
 		return false, nil
@@ -78,38 +78,38 @@ func (w *Writer) purgeSome(n int) (more bool, err error) {
 	if !c.First() {
 		return false, c.Err()
 	}
-	w.id = string(c.Key())
-	if n, err = w.purgeTree(expiryTree, n); err != nil {
+	w.databaseID = string(c.Key())
+	if budget, err = w.purgeTree(expiryTree, budget); err != nil {
 		return false, err
 	}
-	if n, err = w.purgeTree(identitiesTree, n); err != nil {
+	if budget, err = w.purgeTree(identitiesTree, budget); err != nil {
 		return false, err
 	}
-	if n, err = w.purgeTree(transactionProgressTree, n); err != nil {
+	if budget, err = w.purgeTree(transactionProgressTree, budget); err != nil {
 		return false, err
 	}
-	if n, err = w.purgeTransactions(n, math.MaxUint64); err != nil {
+	if budget, err = w.purgeTransactions(budget, math.MaxUint64); err != nil {
 		return false, err
 	}
-	if n, err = w.purgeExchange(n); err != nil || n == 0 {
+	if budget, err = w.purgeExchange(budget); err != nil || budget == 0 {
 		return true, err
 	}
-	if err := w.delete(countsTree, []byte(w.id)); err != nil {
+	if err := w.delete(countsTree, []byte(w.databaseID)); err != nil {
 		return false, err
 	}
-	return true, w.delete(droppedTree, []byte(w.id)) // the next step looks for another database
+	return true, w.delete(droppedTree, []byte(w.databaseID)) // the next step looks for another database
 }
 
 // purgeTree deletes up to budget keys of the current database from the named tree, and returns the
 // remaining budget.
-func (w *Writer) purgeTree(name string, n int) (int, error) {
+func (w *Writer) purgeTree(name string, budget int) (int, error) {
 	view, ok := w.tx.Tree(name)
 	if !ok {
-		return n, nil
+		return budget, nil
 	}
 	var keys [][]byte
 	c := view.Cursor()
-	for c.Seek([]byte(w.id)); len(keys) < n && c.Valid() && bytes.HasPrefix(c.Key(), []byte(w.id)); c.Next() {
+	for c.Seek([]byte(w.databaseID)); len(keys) < budget && c.Valid() && bytes.HasPrefix(c.Key(), []byte(w.databaseID)); c.Next() {
 		keys = append(keys, append([]byte(nil), c.Key()...))
 	}
 	if err := c.Err(); err != nil {
@@ -120,21 +120,21 @@ func (w *Writer) purgeTree(name string, n int) (int, error) {
 			return 0, err
 		}
 	}
-	return n - len(keys), nil
+	return budget - len(keys), nil
 }
 
 // purgeExchange is like purgeTree, for the table of compare-exchange values.
-func (w *Writer) purgeExchange(n int) (int, error) {
+func (w *Writer) purgeExchange(budget int) (int, error) {
 	var keys [][]byte
-	if n == 0 {
+	if budget == 0 {
 		return 0, nil
 	}
-	for row, err := range w.table.AscendPrefix(w.tx, "", []byte(w.id)) {
+	for row, err := range w.table.AscendPrefix(w.tx, "", []byte(w.databaseID)) {
 		if err != nil {
 			return 0, err
 		}
 		keys = append(keys, append([]byte(nil), row.Field(exchangeKeyField)...))
-		if len(keys) == n {
+		if len(keys) == budget {
 			break
 		}
 	}
@@ -143,7 +143,7 @@ func (w *Writer) purgeExchange(n int) (int, error) {
 			return 0, err
 		}
 	}
-	return n - len(keys), nil
+	return budget - len(keys), nil
 }
 
 // firstExpiry returns a copy of the expiryTree key of the database's value that expires first, and
@@ -158,6 +158,6 @@ func firstExpiry(tx storage.Tx, databaseID string) (key []byte, due time.Time, e
 		return nil, due, c.Err()
 	}
 	key = append([]byte(nil), c.Key()...)
-	steps, _, err := decodeNumber("expiry of a compare-exchange value", key[databaseIDBytes:])
-	return key, expiryTime(steps), err
+	ticks, _, err := decodeNumber("expiry of a compare-exchange value", key[databaseIDBytes:])
+	return key, expiryTime(ticks), err
 }

@@ -52,33 +52,33 @@ func (c *Change) sizeBytes() int {
 // installs a Raft snapshot. View.Changes reports from which index it is complete. Its methods are
 // safe for concurrent use.
 type Recorder struct {
-	id      string
-	now     func() CommitPoint
-	tracker *changeTracker
+	databaseID  string
+	commitPoint func() CommitPoint
+	tracker     *changeTracker
 
-	mu      sync.Mutex // guards the fields below
-	after   uint64     // changes holds every change after this index
-	changes []Change   // ordered by index, and sealed if the database is encrypted
-	bytes   int
+	mu            sync.Mutex // guards the fields below
+	completeAfter uint64     // changes holds every change after this index
+	changes       []Change   // ordered by index, and sealed if the database is encrypted
+	bytes         int
 }
 
 // Record starts to record the changes of the database with the given ID. The Raft loop calls
 // commitPoint for each change, so it must not block. The caller must close the result.
-func (r *Reader) Record(id string, now func() CommitPoint) *Recorder {
-	c := r.tracker
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	recorder := &Recorder{id: id, now: now, tracker: c, after: max(c.baseline, c.recorded)}
-	c.recorders = append(slices.Clip(c.recorders), recorder)
+func (r *Reader) Record(id string, commitPoint func() CommitPoint) *Recorder {
+	tracker := r.tracker
+	tracker.mu.Lock()
+	defer tracker.mu.Unlock()
+	recorder := &Recorder{databaseID: id, commitPoint: commitPoint, tracker: tracker, completeAfter: max(tracker.baseline, tracker.lastRecorded)}
+	tracker.recorders = append(slices.Clip(tracker.recorders), recorder)
 	return recorder
 }
 
 // Close stops the recording.
 func (r *Recorder) Close() {
-	c := r.tracker
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.recorders = slices.DeleteFunc(slices.Clone(c.recorders), func(other *Recorder) bool { return other == r })
+	tracker := r.tracker
+	tracker.mu.Lock()
+	defer tracker.mu.Unlock()
+	tracker.recorders = slices.DeleteFunc(slices.Clone(tracker.recorders), func(other *Recorder) bool { return other == r })
 }
 
 // HasChanges reports whether any change is recorded and not discarded.
@@ -96,7 +96,7 @@ func (r *Recorder) Discard(index uint64) {
 }
 
 func (r *Recorder) discardLocked(index uint64) {
-	r.after = max(r.after, index)
+	r.completeAfter = max(r.completeAfter, index)
 	for len(r.changes) > 0 && r.changes[0].Index <= index {
 		r.bytes -= r.changes[0].sizeBytes()
 		r.changes[0] = Change{}
@@ -107,10 +107,10 @@ func (r *Recorder) discardLocked(index uint64) {
 // add records c before it is committed. If the commit fails, the entry is applied again later and
 // has the same effect, so the repetition is ignored.
 func (r *Recorder) add(c Change) {
-	c.Applied = r.now()
+	c.Applied = r.commitPoint()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if n := len(r.changes); c.Index <= r.after || n > 0 && c.Index <= r.changes[n-1].Index {
+	if n := len(r.changes); c.Index <= r.completeAfter || n > 0 && c.Index <= r.changes[n-1].Index {
 		return
 	}
 	r.changes = append(r.changes, c)
@@ -125,11 +125,11 @@ func (r *Recorder) add(c Change) {
 // caller must not modify the changes.
 func (v *View) Changes(r *Recorder) (after uint64, changes []Change, err error) {
 	index, err := v.Index()
-	if err != nil || r.id != v.id {
+	if err != nil || r.databaseID != v.databaseID {
 		return index, nil, err
 	}
 	r.mu.Lock()
-	after, changes = min(r.after, index), slices.Clone(r.changes)
+	after, changes = min(r.completeAfter, index), slices.Clone(r.changes)
 	r.mu.Unlock()
 	changes = slices.DeleteFunc(changes, func(c Change) bool { return c.Index > index })
 	if v.sealer == nil {

@@ -12,7 +12,7 @@ func (v *View) getSealed(key string) (CompareExchange, bool, error) {
 	if err != nil {
 		return CompareExchange{}, false, err
 	}
-	row, ok, err := v.table.Get(v.tx, valueKey(v.id, s.sealName(key)))
+	row, ok, err := v.exchange.Get(v.tx, valueKey(v.databaseID, s.sealName(key)))
 	if err != nil || !ok {
 		return CompareExchange{}, false, err
 	}
@@ -26,15 +26,15 @@ func (v *View) getSealed(key string) (CompareExchange, bool, error) {
 // listSealed implements List for an encrypted database. Its rows are ordered by their sealed keys,
 // so it has to sort the plaintext keys itself.
 func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
-	rows := func(yield func(string, error) bool) {
-		for value, err := range v.list("") {
+	sealedKeys := func(yield func(string, error) bool) {
+		for value, err := range v.listStored("") {
 			if !yield(value.Key, err) {
 				return
 			}
 		}
 	}
 	return func(yield func(CompareExchange, error) bool) {
-		for name, err := range v.sortedNames(rows, strings.ToLower(prefix)) {
+		for name, err := range v.sortedNames(sealedKeys, strings.ToLower(prefix)) {
 			var value CompareExchange
 			if err == nil {
 				value, _, err = v.getSealed(name)
@@ -48,15 +48,15 @@ func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 
 // sealedIdentities implements Identities for an encrypted database.
 func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
-	entries := func(yield func(string, error) bool) {
-		for identity, err := range v.identities() {
+	sealedNames := func(yield func(string, error) bool) {
+		for identity, err := range v.storedIdentities() {
 			if !yield(identity.Name, err) {
 				return
 			}
 		}
 	}
 	return func(yield func(Identity, error) bool) {
-		for name, err := range v.sortedNames(entries, "") {
+		for name, err := range v.sortedNames(sealedNames, "") {
 			identity := Identity{Name: name}
 			if err == nil {
 				identity, err = v.sealedIdentity(name)
@@ -73,7 +73,7 @@ func (v *View) sealedIdentity(name string) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	b, _, err := treeValue(v.tx, identitiesTree, valueKey(v.id, s.sealName(name)))
+	b, _, err := treeValue(v.tx, identitiesTree, valueKey(v.databaseID, s.sealName(name)))
 	if err != nil {
 		return Identity{}, err
 	}
@@ -114,15 +114,15 @@ func (v *View) nextNames(sealed iter.Seq2[string, error], prefix, last string) (
 		return nil, err
 	}
 	var names []string
-	keepFirst := func() {
+	sortAndTruncate := func() {
 		slices.Sort(names)
 		names = names[:min(len(names), SealedNamesMax)]
 	}
-	for text, err := range sealed {
+	for sealedName, err := range sealed {
 		if err != nil {
 			return nil, err
 		}
-		name, err := s.openName(text)
+		name, err := s.openName(sealedName)
 		if err != nil {
 			return nil, err
 		}
@@ -130,10 +130,10 @@ func (v *View) nextNames(sealed iter.Seq2[string, error], prefix, last string) (
 			continue
 		}
 		if names = append(names, name); len(names) == 2*SealedNamesMax {
-			keepFirst()
+			sortAndTruncate()
 		}
 	}
-	keepFirst()
+	sortAndTruncate()
 	return names, nil
 }
 

@@ -43,8 +43,8 @@ type Sealer struct {
 	random io.Reader
 }
 
-// sealerOf returns a Sealer for d, which must be encrypted.
-func (e *Encryption) sealerOf(d *state.Database) (*Sealer, error) {
+// newSealer returns a Sealer for d, which must be encrypted.
+func (e *Encryption) newSealer(d *state.Database) (*Sealer, error) {
 	if e.Key == nil {
 		return nil, fmt.Errorf("database %q is encrypted, and nobody here has its key", d.Name)
 	}
@@ -104,23 +104,23 @@ const (
 
 // sealValue seals a value together with its name in the original case. sealedName is the sealed
 // form of that name; the value cannot be opened under any other name.
-func (s *Sealer) sealValue(role valueRole, sealed, name string, value []byte) (json.RawMessage, error) {
+func (s *Sealer) sealValue(role valueRole, sealedName, name string, value []byte) (json.RawMessage, error) {
 	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {
 		return nil, fmt.Errorf("draw a nonce: %w", err)
 	}
 	plain := append(binary.AppendUvarint(make([]byte, 0, len(name)+len(value)+binary.MaxVarintLen64), uint64(len(name))), name...)
-	b := s.keys.AppendValue(nil, append(plain, value...), &nonce, []byte(string(role)+sealed))
+	b := s.keys.AppendValue(nil, append(plain, value...), &nonce, []byte(string(role)+sealedName))
 	text := make([]byte, 0, base64.StdEncoding.EncodedLen(len(b))+2)
 	return append(base64.StdEncoding.AppendEncode(append(text, '"'), b), '"'), nil
 }
 
 // openValue reverses sealValue.
-func (s *Sealer) openValue(role valueRole, sealed string, text json.RawMessage) (name string, value json.RawMessage, err error) {
+func (s *Sealer) openValue(role valueRole, sealedName string, text json.RawMessage) (name string, value json.RawMessage, err error) {
 	b, err := base64.StdEncoding.DecodeString(strings.Trim(string(text), `"`))
 	if err == nil {
 		var ok bool
-		if b, ok = s.keys.OpenValue(nil, b, []byte(string(role)+sealed)); !ok {
+		if b, ok = s.keys.OpenValue(nil, b, []byte(string(role)+sealedName)); !ok {
 			err = errWrongKey
 		}
 	}
@@ -149,7 +149,7 @@ func (e *Encryption) Seal(d *state.Database, cmd Command) (Command, *Sealer, err
 	if !ok {
 		return cmd, nil, nil
 	}
-	s, err := e.sealerOf(d)
+	s, err := e.newSealer(d)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -173,11 +173,11 @@ func (c DeleteCompareExchange) seal(s *Sealer) (Command, error) {
 }
 
 func (c NextIdentities) seal(s *Sealer) (Command, error) {
-	takes := make([]IdentityRequest, len(c.Takes))
-	for i, take := range c.Takes {
-		takes[i] = IdentityRequest{Identity: s.sealName(take.Identity), Count: take.Count}
+	requests := make([]IdentityRequest, len(c.Takes))
+	for i, request := range c.Takes {
+		requests[i] = IdentityRequest{Identity: s.sealName(request.Identity), Count: request.Count}
 	}
-	c.Takes = takes
+	c.Takes = requests
 	return c, nil
 }
 
@@ -248,7 +248,7 @@ func (x *CompareExchange) open(s *Sealer) (err error) {
 // was sealed.
 func (s *Sealer) OpenResult(r *Result, cmd state.Command) (err error) {
 	if r.Exchange != nil && r.Exchange.Value != nil {
-		stored := CompareExchange{Key: s.sealName(exchangeKeyOf(cmd)), Value: r.Exchange.Value}
+		stored := CompareExchange{Key: s.sealName(commandKey(cmd)), Value: r.Exchange.Value}
 		if err := stored.open(s); err != nil {
 			return err
 		}

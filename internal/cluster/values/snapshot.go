@@ -123,7 +123,7 @@ func appendField(dst, field []byte) []byte {
 // DropStaged discards the chunks that have been staged so far.
 func (s *Store) DropStaged() error {
 	return s.env.Update(func(tx *storage.WriteTx) error {
-		for _, name := range structures() {
+		for _, name := range structureNames() {
 			if err := tx.Drop(stagingPrefix + name); err != nil {
 				return err
 			}
@@ -137,19 +137,19 @@ func (s *Store) DropStaged() error {
 func (s *Store) StageChunk(chunk []byte) error {
 	return s.env.Update(func(tx *storage.WriteTx) error {
 		tables := map[byte]*table.Table{
-			exchangeRecord:    exchangeTableNamed(stagingPrefix + exchangeTable),
-			transactionRecord: transactionTableNamed(stagingPrefix + transactionTable),
+			exchangeRecord:    newNamedExchangeTable(stagingPrefix + exchangeTable),
+			transactionRecord: newNamedTransactionTable(stagingPrefix + transactionTable),
 		}
-		counts := map[byte]int{exchangeRecord: exchangeFields, transactionRecord: transactionFields}
+		fieldCounts := map[byte]int{exchangeRecord: exchangeFields, transactionRecord: transactionFields}
 		for len(chunk) > 0 {
 			number := chunk[0]
-			t, n := tables[number], 2
+			t, fieldCount := tables[number], 2
 			if t != nil {
-				n = counts[number]
+				fieldCount = fieldCounts[number]
 			} else if int(number) >= len(snapshotTrees) {
 				return &state.DecodeError{What: "snapshot of values", Cause: fmt.Errorf("unknown structure %d", number)}
 			}
-			fields, rest, err := decodeFields(chunk[1:], n)
+			fields, rest, err := decodeFields(chunk[1:], fieldCount)
 			if err != nil {
 				return err
 			}
@@ -189,7 +189,7 @@ func decodeFields(b []byte, n int) (fields [][]byte, rest []byte, err error) {
 
 // Clear deletes all values, including staged ones. tx is the transaction that also deletes the log.
 func (s *Store) Clear(tx *storage.WriteTx) error {
-	for _, name := range structures() {
+	for _, name := range structureNames() {
 		if err := errors.Join(tx.Drop(name), tx.Drop(stagingPrefix+name)); err != nil {
 			return err
 		}
@@ -200,7 +200,7 @@ func (s *Store) Clear(tx *storage.WriteTx) error {
 // Install replaces the store's contents with the staged ones. tx is the transaction that installs
 // the Raft snapshot. Call Reload after it has committed.
 func (s *Store) Install(tx *storage.WriteTx) error {
-	for _, name := range structures() {
+	for _, name := range structureNames() {
 		if err := errors.Join(tx.Drop(name), tx.Rename(stagingPrefix+name, name)); err != nil {
 			return err
 		}
@@ -220,8 +220,8 @@ func (s *Store) Reload(index uint64) error {
 	})
 }
 
-// structures returns the names of all storage structures that make up the store.
-func structures() []string {
+// structureNames returns the names of all storage structures that make up the store.
+func structureNames() []string {
 	names := append([]string(nil), snapshotTrees[:]...)
 	names = append(names, newExchangeTable().Structures()...)
 	return append(names, newTransactionTable().Structures()...)

@@ -84,9 +84,9 @@ func (c Transaction) check() error {
 		}
 	}
 	seen := make(map[string]bool, len(c.Exchanges)+len(c.Documents))
-	once := func(what, key string) error {
+	checkUnique := func(field, key string) error {
 		if key = strings.ToLower(key); seen[key] {
-			return &state.InvalidCommandError{Field: what, Why: fmt.Sprintf("%q is written twice in one cluster-wide transaction", key)}
+			return &state.InvalidCommandError{Field: field, Why: fmt.Sprintf("%q is written twice in one cluster-wide transaction", key)}
 		}
 		seen[key] = true
 		return nil
@@ -95,7 +95,7 @@ func (c Transaction) check() error {
 		if err := x.check(); err != nil {
 			return err
 		}
-		if err := once("key", x.Key); err != nil {
+		if err := checkUnique("key", x.Key); err != nil {
 			return err
 		}
 	}
@@ -104,7 +104,7 @@ func (c Transaction) check() error {
 		if err := checkExchangeKey(GuardKey(d.ID)); err != nil {
 			return err
 		}
-		if err := once("Id", d.ID); err != nil {
+		if err := checkUnique("Id", d.ID); err != nil {
 			return err
 		}
 	}

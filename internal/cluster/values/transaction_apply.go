@@ -19,18 +19,18 @@ type transactionRow struct {
 // outcome and not a rejection, so that it is remembered: a retry of a transaction that conflicted
 // must not succeed later.
 func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
-	conflict, err := c.conflict(w)
+	conflict, err := c.findConflict(w)
 	if conflict != nil || err != nil {
 		return Outcome{Transaction: &TransactionOutcome{Conflict: conflict}}, nil, err
 	}
 	for _, x := range c.Exchanges {
-		if err := w.write(x, e.Index); err != nil {
+		if err := w.applyExchangeWrite(x, e.Index); err != nil {
 			return Outcome{}, nil, err
 		}
 	}
 	if !c.Unguarded {
 		for _, d := range c.Documents {
-			if err := w.write(d.guard(), e.Index); err != nil {
+			if err := w.applyExchangeWrite(d.guardWrite(), e.Index); err != nil {
 				return Outcome{}, nil, err
 			}
 		}
@@ -41,10 +41,10 @@ func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 	return Outcome{Transaction: &TransactionOutcome{}}, nil, err
 }
 
-// conflict returns the first value or guard that has changed since the caller read it, or nil.
-func (c Transaction) conflict(w *Writer) (*TransactionConflictError, error) {
+// findConflict returns the first value or guard that has changed since the caller read it, or nil.
+func (c Transaction) findConflict(w *Writer) (*TransactionConflictError, error) {
 	for _, x := range c.Exchanges {
-		current, _, err := w.exchange(x.Key)
+		current, _, err := w.getExchange(x.Key)
 		if err != nil || current.Index != x.Index {
 			return &TransactionConflictError{Key: x.Key, Expected: x.Index, Actual: current.Index}, err
 		}
@@ -53,7 +53,7 @@ func (c Transaction) conflict(w *Writer) (*TransactionConflictError, error) {
 		if c.Unguarded || d.AnyGuard || mutation.Is(mutation.SkipGuard) {
 			continue
 		}
-		current, _, err := w.exchange(GuardKey(d.ID))
+		current, _, err := w.getExchange(GuardKey(d.ID))
 		if err != nil || current.Index != d.Guard {
 			return &TransactionConflictError{ID: d.ID, Expected: d.Guard, Actual: current.Index}, err
 		}
@@ -61,8 +61,8 @@ func (c Transaction) conflict(w *Writer) (*TransactionConflictError, error) {
 	return nil, nil
 }
 
-// guard returns the write to the document's atomic guard that goes with d.
-func (d *DocumentWrite) guard() ExchangeWrite {
+// guardWrite returns the write to the document's atomic guard that goes with d.
+func (d *DocumentWrite) guardWrite() ExchangeWrite {
 	x := ExchangeWrite{Key: GuardKey(d.ID)}
 	if d.Document != nil {
 		x.Value = guardValue(d.ID)
@@ -74,9 +74,9 @@ func guardValue(id string) []byte {
 	return append(append([]byte(`{"Object":{"Id":`), state.MustMarshal(id)...), "}}"...)
 }
 
-// write applies x, whose condition the caller has checked.
-func (w *Writer) write(x ExchangeWrite, index uint64) error {
-	current, exists, err := w.exchange(x.Key)
+// applyExchangeWrite applies x, whose condition the caller has checked.
+func (w *Writer) applyExchangeWrite(x ExchangeWrite, index uint64) error {
+	current, exists, err := w.getExchange(x.Key)
 	switch {
 	case err != nil:
 		return err
@@ -95,22 +95,22 @@ func (w *Writer) write(x ExchangeWrite, index uint64) error {
 func (w *Writer) storeTransaction(index uint64, row transactionRow) error {
 	w.change.Transaction = &PendingTransaction{Index: index, At: row.At, Documents: row.Documents}
 	return w.transactions.Put(w.tx, [][]byte{
-		transactionKeyField: transactionKey(w.id, index), transactionTextField: state.MustMarshal(row),
+		transactionKeyField: transactionKey(w.databaseID, index), transactionJSONField: state.MustMarshal(row),
 	})
 }
 
 // apply records the node's progress, and deletes the transactions that all replicas have confirmed.
 func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
-	if c.DatabaseID != w.id {
+	if c.DatabaseID != w.databaseID {
 		return Outcome{}, nil, nil // the database was recreated under the same name
 	}
-	if err := w.put(transactionProgressTree, append([]byte(w.id), c.Tag...), encodeNumber(c.Index)); err != nil {
+	if err := w.put(transactionProgressTree, append([]byte(w.databaseID), c.Tag...), encodeNumber(c.Index)); err != nil {
 		return Outcome{}, nil, err
 	}
 	confirmedByAll := uint64(math.MaxUint64)
 	// includes promotables, which can become members without having the latest documents
 	for _, tag := range w.topology.Nodes() {
-		b, ok, err := treeValue(w.tx, transactionProgressTree, append([]byte(w.id), tag...))
+		b, ok, err := treeValue(w.tx, transactionProgressTree, append([]byte(w.databaseID), tag...))
 		var index uint64
 		if err == nil && ok {
 			index, _, err = decodeNumber("progress of cluster-wide transactions", b)
@@ -126,12 +126,12 @@ func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, er
 
 // purgeTransactions deletes up to budget transactions of the current database whose index is at
 // most last. It returns the remaining budget.
-func (w *Writer) purgeTransactions(n int, last uint64) (int, error) {
+func (w *Writer) purgeTransactions(budget int, last uint64) (int, error) {
 	var keys [][]byte
-	if n == 0 {
+	if budget == 0 {
 		return 0, nil
 	}
-	for row, err := range w.transactions.AscendPrefix(w.tx, "", []byte(w.id)) {
+	for row, err := range w.transactions.AscendPrefix(w.tx, "", []byte(w.databaseID)) {
 		if err != nil {
 			return 0, err
 		}
@@ -143,7 +143,7 @@ func (w *Writer) purgeTransactions(n int, last uint64) (int, error) {
 		if index > last {
 			break
 		}
-		if keys = append(keys, append([]byte(nil), key...)); len(keys) == n {
+		if keys = append(keys, append([]byte(nil), key...)); len(keys) == budget {
 			break
 		}
 	}
@@ -152,7 +152,7 @@ func (w *Writer) purgeTransactions(n int, last uint64) (int, error) {
 			return 0, err
 		}
 	}
-	return n - len(keys), nil
+	return budget - len(keys), nil
 }
 
 func decodeTransaction(text []byte) (row transactionRow, err error) {

@@ -28,13 +28,13 @@ func (r *Reader) PendingTransactions(d *state.Database, after uint64, read func(
 // Pending is like Reader.PendingTransactions, within the view's snapshot.
 func (v *View) Pending(after uint64) iter.Seq2[PendingTransaction, error] {
 	return func(yield func(PendingTransaction, error) bool) {
-		for row, err := range v.transactions.Ascend(v.tx, "", transactionKey(v.id, after+1)) {
+		for row, err := range v.transactions.Ascend(v.tx, "", transactionKey(v.databaseID, after+1)) {
 			var p PendingTransaction
 			if err == nil {
-				if string(row.Field(transactionKeyField)[:databaseIDBytes]) != v.id {
+				if string(row.Field(transactionKeyField)[:databaseIDBytes]) != v.databaseID {
 					return
 				}
-				if p, err = pendingOf(&row); err == nil {
+				if p, err = decodePendingTransaction(&row); err == nil {
 					err = v.openDocuments(p.Documents)
 				}
 			}
@@ -55,19 +55,19 @@ func (r *Reader) HasRequestResult(id string) (known bool) {
 	return known && err == nil
 }
 
-func pendingOf(row *table.Row) (PendingTransaction, error) {
+func decodePendingTransaction(row *table.Row) (PendingTransaction, error) {
 	index, _, err := decodeNumber("cluster-wide transaction", row.Field(transactionKeyField)[databaseIDBytes:])
 	if err != nil {
 		return PendingTransaction{}, err
 	}
-	t, err := decodeTransaction(row.Field(transactionTextField))
+	t, err := decodeTransaction(row.Field(transactionJSONField))
 	return PendingTransaction{Index: index, At: t.At, Documents: t.Documents}, err
 }
 
 // DatabasesWithTransactions returns the index of the oldest stored transaction for each database
 // that has any, by database ID.
-func (r *Reader) DatabasesWithTransactions() (first map[string]uint64, err error) {
-	first = map[string]uint64{}
+func (r *Reader) DatabasesWithTransactions() (oldest map[string]uint64, err error) {
+	oldest = map[string]uint64{}
 	err = r.env.View(func(tx *storage.ReadTx) error {
 		for from := []byte(nil); ; {
 			id := ""
@@ -77,7 +77,7 @@ func (r *Reader) DatabasesWithTransactions() (first map[string]uint64, err error
 				}
 				key := row.Field(transactionKeyField)
 				id = string(key[:databaseIDBytes])
-				if first[id], _, err = decodeNumber("cluster-wide transaction", key[databaseIDBytes:]); err != nil {
+				if oldest[id], _, err = decodeNumber("cluster-wide transaction", key[databaseIDBytes:]); err != nil {
 					return err
 				}
 				break
@@ -89,7 +89,7 @@ func (r *Reader) DatabasesWithTransactions() (first map[string]uint64, err error
 			from = append([]byte(id), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
 		}
 	})
-	return first, err
+	return oldest, err
 }
 
 // ConfirmedTransactions returns an index up to which every replica has confirmed the database's
@@ -101,7 +101,7 @@ func (v *View) ConfirmedTransactions() (index uint64, err error) {
 		return 0, nil
 	}
 	c := progress.Cursor()
-	for c.Seek([]byte(v.id)); c.Valid() && bytes.HasPrefix(c.Key(), []byte(v.id)); c.Next() {
+	for c.Seek([]byte(v.databaseID)); c.Valid() && bytes.HasPrefix(c.Key(), []byte(v.databaseID)); c.Next() {
 		confirmed, _, err := decodeNumber("progress of cluster-wide transactions", c.Value())
 		if err != nil {
 			return 0, err
@@ -112,12 +112,12 @@ func (v *View) ConfirmedTransactions() (index uint64, err error) {
 		return 0, err
 	}
 	// A row is removed when all replicas have confirmed it, so the oldest row is the limit.
-	for row, err := range v.transactions.AscendPrefix(v.tx, "", []byte(v.id)) {
+	for row, err := range v.transactions.AscendPrefix(v.tx, "", []byte(v.databaseID)) {
 		if err != nil {
 			return 0, err
 		}
-		first, _, err := decodeNumber("cluster-wide transaction", row.Field(transactionKeyField)[databaseIDBytes:])
-		return min(index, first-1), err
+		oldest, _, err := decodeNumber("cluster-wide transaction", row.Field(transactionKeyField)[databaseIDBytes:])
+		return min(index, oldest-1), err
 	}
 	return index, nil
 }

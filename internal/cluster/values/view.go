@@ -15,9 +15,9 @@ import (
 // View reads the compare-exchange values and identities of one database from one snapshot. Its
 // methods return copies.
 type View struct {
-	tx    *storage.ReadTx
-	table *table.Table
-	id    string
+	tx         *storage.ReadTx
+	exchange   *table.Table
+	databaseID string
 
 	transactions *table.Table
 
@@ -42,13 +42,13 @@ func (s *Store) Reader(e Encryption) *Reader {
 // the error of read.
 func (r *Reader) View(d *state.Database, read func(*View) error) error {
 	return r.env.View(func(tx *storage.ReadTx) error {
-		v := &View{tx: tx, table: r.exchange, id: d.ID, transactions: r.transactions}
+		v := &View{tx: tx, exchange: r.exchange, databaseID: d.ID, transactions: r.transactions}
 		if d.Encrypted {
 			var s *Sealer // created on first use, because counts and times need no key
 			defer func() { s.Close() }()
 			v.sealer = func() (_ *Sealer, err error) {
 				if s == nil {
-					s, err = r.encryption.sealerOf(d)
+					s, err = r.encryption.newSealer(d)
 				}
 				return s, err
 			}
@@ -65,7 +65,7 @@ func (v *View) Get(key string) (CompareExchange, bool, error) {
 	if v.sealer != nil {
 		return v.getSealed(key)
 	}
-	row, ok, err := v.table.Get(v.tx, valueKey(v.id, key))
+	row, ok, err := v.exchange.Get(v.tx, valueKey(v.databaseID, key))
 	if err != nil || !ok {
 		return CompareExchange{}, false, err
 	}
@@ -79,14 +79,14 @@ func (v *View) List(prefix string) iter.Seq2[CompareExchange, error] {
 	if v.sealer != nil {
 		return v.listSealed(prefix)
 	}
-	return v.list(prefix)
+	return v.listStored(prefix)
 }
 
 // All yields all compare-exchange values in no particular order. In an encrypted database, that is
 // cheaper than List. The sequence stops at the first error.
 func (v *View) All() iter.Seq2[CompareExchange, error] {
 	return func(yield func(CompareExchange, error) bool) {
-		for value, err := range v.list("") {
+		for value, err := range v.listStored("") {
 			if err == nil && v.sealer != nil {
 				var s *Sealer
 				if s, err = v.sealer(); err == nil {
@@ -100,10 +100,10 @@ func (v *View) All() iter.Seq2[CompareExchange, error] {
 	}
 }
 
-// list is like List, but yields the rows as they are stored, without opening them.
-func (v *View) list(prefix string) iter.Seq2[CompareExchange, error] {
+// listStored is like List, but yields the rows as they are stored, without opening them.
+func (v *View) listStored(prefix string) iter.Seq2[CompareExchange, error] {
 	return func(yield func(CompareExchange, error) bool) {
-		for row, err := range v.table.AscendPrefix(v.tx, "", valueKey(v.id, prefix)) {
+		for row, err := range v.exchange.AscendPrefix(v.tx, "", valueKey(v.databaseID, prefix)) {
 			var value CompareExchange
 			if err == nil {
 				value, err = decodeExchange(&row)
@@ -121,18 +121,18 @@ func (v *View) Identities() iter.Seq2[Identity, error] {
 	if v.sealer != nil {
 		return v.sealedIdentities()
 	}
-	return v.identities()
+	return v.storedIdentities()
 }
 
-// identities is like Identities, but yields the entries as they are stored, without opening them.
-func (v *View) identities() iter.Seq2[Identity, error] {
+// storedIdentities is like Identities, but yields the entries as they are stored, without opening them.
+func (v *View) storedIdentities() iter.Seq2[Identity, error] {
 	return func(yield func(Identity, error) bool) {
 		view, ok := v.tx.Tree(identitiesTree)
 		if !ok {
 			return
 		}
 		c := view.Cursor()
-		for c.Seek([]byte(v.id)); c.Valid() && bytes.HasPrefix(c.Key(), []byte(v.id)); c.Next() {
+		for c.Seek([]byte(v.databaseID)); c.Valid() && bytes.HasPrefix(c.Key(), []byte(v.databaseID)); c.Next() {
 			identity, err := decodeIdentity(c.Value())
 			if !yield(identity, err) || err != nil {
 				return
@@ -149,14 +149,14 @@ type Counts struct{ CompareExchange, Identities int64 }
 
 // Counts returns the counts of the database. They are stored, so it does not scan.
 func (v *View) Counts() (Counts, error) {
-	c, err := readCounts(v.tx, v.id)
+	c, err := readCounts(v.tx, v.databaseID)
 	return Counts{CompareExchange: int64(c.exchange), Identities: int64(c.identities)}, err
 }
 
 // FirstExpiry returns the earliest expiration time of a compare-exchange value, which may be in the
 // past. ok is false if no value expires.
 func (v *View) FirstExpiry() (due time.Time, ok bool, err error) {
-	key, due, err := firstExpiry(v.tx, v.id)
+	key, due, err := firstExpiry(v.tx, v.databaseID)
 	return due, key != nil, err
 }
 
@@ -173,7 +173,7 @@ func (r *Reader) Check() iter.Seq[error] {
 			}
 			for row, err := range r.transactions.Ascend(tx, "", nil) {
 				if err == nil {
-					_, err = pendingOf(&row)
+					_, err = decodePendingTransaction(&row)
 				}
 				if err != nil && !yield(err) {
 					return nil
@@ -218,19 +218,19 @@ func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 			}
 		}
 	}
-	eachEntry(tx, identitiesTree, report, func(key, _ []byte) {
+	forEachEntry(tx, identitiesTree, report, func(key, _ []byte) {
 		id := string(key[:min(len(key), databaseIDBytes)])
 		counts[id] = valueCounts{counts[id].exchange, counts[id].identities + 1}
 	})
 	isDropped := map[string]bool{}
-	eachEntry(tx, droppedTree, report, func(key, _ []byte) { isDropped[string(key)] = true })
-	eachEntry(tx, expiryTree, report, func(key, _ []byte) {
+	forEachEntry(tx, droppedTree, report, func(key, _ []byte) { isDropped[string(key)] = true })
+	forEachEntry(tx, expiryTree, report, func(key, _ []byte) {
 		if isDropped[string(key[:min(len(key), databaseIDBytes)])] {
 			return
 		}
 		expiries--
 	})
-	eachEntry(tx, countsTree, report, func(key, _ []byte) {
+	forEachEntry(tx, countsTree, report, func(key, _ []byte) {
 		if c, err := readCounts(tx, string(key)); !isDropped[string(key)] && (err != nil || c != counts[string(key)]) {
 			report("database %s counts %+v and has %+v: %v", key, c, counts[string(key)], err)
 		}
@@ -239,20 +239,20 @@ func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 		report("entries for expiries and values that expire differ by %d", int64(expiries))
 	}
 	requests := 0
-	eachEntry(tx, requestOrderTree, report, func(_, id []byte) {
+	forEachEntry(tx, requestOrderTree, report, func(_, id []byte) {
 		requests++
 		if _, ok, err := treeValue(tx, requestsTree, id); err != nil || !ok {
 			report("request %q is remembered in the order only: %v", id, err)
 		}
 	})
-	eachEntry(tx, requestsTree, report, func(_, _ []byte) { requests-- })
+	forEachEntry(tx, requestsTree, report, func(_, _ []byte) { requests-- })
 	if requests != 0 {
 		report("%d requests stand in one of two trees only", requests)
 	}
 	return problems
 }
 
-func eachEntry(tx storage.Tx, tree string, report func(string, ...any), visit func(key, value []byte)) {
+func forEachEntry(tx storage.Tx, tree string, report func(string, ...any), visit func(key, value []byte)) {
 	view, ok := tx.Tree(tree)
 	if !ok {
 		return

@@ -27,18 +27,18 @@ type Store struct {
 
 // Open opens the store in env, and loads its applied index. The caller keeps ownership of env.
 func Open(env *storage.Env) (*Store, error) {
-	v := &Store{env: env, table: newExchangeTable(), transactions: newTransactionTable()}
+	s := &Store{env: env, table: newExchangeTable(), transactions: newTransactionTable()}
 	err := env.View(func(tx *storage.ReadTx) (err error) {
 		view, ok := tx.Tree(droppedTree)
-		v.hasDropped = ok && view.Entries() > 0
-		v.applied, err = readApplied(tx)
-		v.tracker = &changeTracker{baseline: v.applied}
+		s.hasDropped = ok && view.Entries() > 0
+		s.applied, err = readApplied(tx)
+		s.tracker = &changeTracker{baseline: s.applied}
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open values: %w", err)
 	}
-	return v, nil
+	return s, nil
 }
 
 // readApplied returns the index of the last entry that was applied to the store.
@@ -67,8 +67,8 @@ type Outcome struct {
 	Transaction *TransactionOutcome `json:",omitempty"` // for a Transaction, whose conflict is also Result.Err
 }
 
-// result returns the outcome in the form that the proposer receives.
-func (o Outcome) result(index uint64) Result {
+// toResult returns the outcome in the form that the proposer receives.
+func (o Outcome) toResult(index uint64) Result {
 	r := Result{Index: index, Outcome: o}
 	if o.Transaction != nil && o.Transaction.Conflict != nil {
 		r.Err = o.Transaction.Conflict
@@ -93,7 +93,7 @@ type Writer struct {
 	table        *table.Table
 	transactions *table.Table
 	applied      uint64
-	id           string          // ID of the current entry's database
+	databaseID   string          // ID of the current entry's database
 	topology     *state.Topology // topology of that database
 	dropped      bool            // a database was marked as dropped
 	tracker      *changeTracker
@@ -123,7 +123,7 @@ func (s *Store) Commit(w *Writer) error {
 }
 
 // WithTx calls fn with w's transaction, so that other changes commit atomically with it.
-func (w *Writer) WithTx(do func(tx *storage.WriteTx) error) error { return do(w.tx) }
+func (w *Writer) WithTx(fn func(tx *storage.WriteTx) error) error { return fn(w.tx) }
 
 // Rollback discards w's changes.
 func (w *Writer) Rollback() { w.tx.Rollback() }
@@ -148,16 +148,16 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 	if err != nil {
 		return Result{Index: e.Index, Err: err}, nil
 	}
-	w.id, w.topology = d.ID, &d.Topology
+	w.databaseID, w.topology = d.ID, &d.Topology
 	w.change = Change{Index: e.Index}
 	out, rejected, err := cmd.apply(w, e)
 	if rejected != nil || err != nil {
 		return Result{Index: e.Index, Err: rejected}, err
 	}
 	if !w.change.isEmpty() {
-		w.tracker.record(w.id, w.change)
+		w.tracker.record(w.databaseID, w.change)
 	}
-	return out.result(e.Index), w.recordRequest(e.RequestID, e.Index, out)
+	return out.toResult(e.Index), w.recordRequest(e.RequestID, e.Index, out)
 }
 
 // completeRetry adds the compare-exchange value to the result of a retried request, because the
@@ -177,21 +177,21 @@ func (w *Writer) completeRetry(s *state.State, cmd Command, previous *Result, er
 	if !ok {
 		return nil
 	}
-	key := exchangeKeyOf(cmd)
+	key := commandKey(cmd)
 	if key == "" {
 		return nil
 	}
-	w.id = d.ID
-	current, ok, err := w.exchange(key)
+	w.databaseID = d.ID
+	current, ok, err := w.getExchange(key)
 	if err == nil && ok {
 		previous.Exchange.Index, previous.Exchange.Value = current.Index, current.Value
 	}
 	return err
 }
 
-// exchangeKeyOf returns the key of a command for a single compare-exchange value, or "" for other
+// commandKey returns the key of a command for a single compare-exchange value, or "" for other
 // commands.
-func exchangeKeyOf(cmd state.Command) string {
+func commandKey(cmd state.Command) string {
 	switch c := cmd.(type) {
 	case PutCompareExchange:
 		return c.Key
@@ -218,7 +218,7 @@ func findRequest(tx storage.Tx, id string) (Result, bool, error) {
 			err = &state.DecodeError{What: "request", Cause: cause}
 		}
 	}
-	return out.result(index), true, err
+	return out.toResult(index), true, err
 }
 
 // recordRequest stores the outcome of a request, and drops the oldest one beyond valueRequestsMax.
@@ -250,9 +250,9 @@ func (w *Writer) recordRequest(id string, index uint64, out Outcome) error {
 	return w.delete(requestsTree, oldID)
 }
 
-// exchange returns the compare-exchange value of key in the current database.
-func (w *Writer) exchange(key string) (CompareExchange, bool, error) {
-	row, ok, err := w.table.Get(w.tx, valueKey(w.id, key))
+// getExchange returns the compare-exchange value of key in the current database.
+func (w *Writer) getExchange(key string) (CompareExchange, bool, error) {
+	row, ok, err := w.table.Get(w.tx, valueKey(w.databaseID, key))
 	if err != nil || !ok {
 		return CompareExchange{}, false, err
 	}
@@ -261,7 +261,7 @@ func (w *Writer) exchange(key string) (CompareExchange, bool, error) {
 }
 
 func (c PutCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, error) {
-	current, exists, err := w.exchange(c.Key)
+	current, exists, err := w.getExchange(c.Key)
 	if err != nil {
 		return Outcome{}, nil, err
 	}
@@ -288,7 +288,7 @@ func failedExchange(current CompareExchange, exists bool, e state.Entry) Outcome
 }
 
 func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, old CompareExchange, exists bool) error {
-	key, ticks := valueKey(w.id, name), expiryTicks(c.Expires)
+	key, ticks := valueKey(w.databaseID, name), expiryTicks(c.Expires)
 	if err := w.dropExpiry(key, old); err != nil {
 		return err
 	}
@@ -313,7 +313,7 @@ func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, ol
 // dropExpiry deletes the expiration entry of old, if it has one. Every change of a compare-exchange
 // value starts with this call, so it also records the change in the tracker.
 func (w *Writer) dropExpiry(key []byte, old CompareExchange) error {
-	w.tracker.markChanged(w.id, w.applied)
+	w.tracker.markChanged(w.databaseID, w.applied)
 	if old.Expires.IsZero() {
 		return nil
 	}
@@ -321,7 +321,7 @@ func (w *Writer) dropExpiry(key []byte, old CompareExchange) error {
 }
 
 func (c DeleteCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, error) {
-	current, exists, err := w.exchange(c.Key)
+	current, exists, err := w.getExchange(c.Key)
 	if err != nil {
 		return Outcome{}, nil, err
 	}
@@ -335,7 +335,7 @@ func (c DeleteCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, 
 }
 
 func (w *Writer) deleteExchange(old CompareExchange) error {
-	key := valueKey(w.id, old.Key)
+	key := valueKey(w.databaseID, old.Key)
 	if err := w.dropExpiry(key, old); err != nil {
 		return err
 	}
@@ -349,14 +349,14 @@ func (w *Writer) deleteExchange(old CompareExchange) error {
 func (ExpireCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 	removed := int64(0)
 	for ; removed < expireMax; removed++ {
-		key, due, err := firstExpiry(w.tx, w.id)
+		key, due, err := firstExpiry(w.tx, w.databaseID)
 		if err != nil {
 			return Outcome{}, nil, err
 		}
 		if key == nil || due.After(e.At) {
 			break
 		}
-		old, ok, err := w.exchange(string(key[databaseIDBytes+numberBytes:]))
+		old, ok, err := w.getExchange(string(key[databaseIDBytes+numberBytes:]))
 		if err == nil && !ok {
 			err = &state.DecodeError{What: "expiry of a compare-exchange value", Cause: fmt.Errorf("there is no value %q", key)}
 		}
@@ -371,22 +371,22 @@ func (ExpireCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, er
 }
 
 func (c NextIdentities) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
-	for _, take := range c.Takes { // check all identities first, so that the command is atomic
-		current, _, err := w.identity(take.Identity)
+	for _, request := range c.Takes { // check all identities first, so that the command is atomic
+		current, _, err := w.getIdentity(request.Identity)
 		if err != nil {
 			return Outcome{}, nil, err
 		}
 		if current.Last > math.MaxInt64-math.MaxInt32*int64(len(c.Takes)) {
-			return Outcome{}, &state.InvalidCommandError{Field: take.Identity, Why: "has no numbers left"}, nil
+			return Outcome{}, &state.InvalidCommandError{Field: request.Identity, Why: "has no numbers left"}, nil
 		}
 	}
 	out := Outcome{Numbers: make([]int64, len(c.Takes))}
-	for i, take := range c.Takes {
-		current, exists, err := w.identity(take.Identity)
+	for i, request := range c.Takes {
+		current, exists, err := w.getIdentity(request.Identity)
 		if err != nil {
 			return Outcome{}, nil, err
 		}
-		current.Last += take.Count
+		current.Last += request.Count
 		if err := w.putIdentity(current, exists); err != nil {
 			return Outcome{}, nil, err
 		}
@@ -396,7 +396,7 @@ func (c NextIdentities) apply(w *Writer, _ state.Entry) (Outcome, error, error) 
 }
 
 func (c SeedIdentity) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
-	current, exists, err := w.identity(c.Identity)
+	current, exists, err := w.getIdentity(c.Identity)
 	if err != nil {
 		return Outcome{}, nil, err
 	}
@@ -410,8 +410,8 @@ func (c SeedIdentity) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
 }
 
 // getIdentity returns the named identity. If it does not exist, its Last is 0.
-func (w *Writer) identity(name string) (Identity, bool, error) {
-	b, ok, err := treeValue(w.tx, identitiesTree, valueKey(w.id, name))
+func (w *Writer) getIdentity(name string) (Identity, bool, error) {
+	b, ok, err := treeValue(w.tx, identitiesTree, valueKey(w.databaseID, name))
 	if err != nil || !ok {
 		return Identity{Name: name}, false, err
 	}
@@ -426,18 +426,18 @@ func (w *Writer) putIdentity(current Identity, exists bool) error {
 		}
 	}
 	w.change.Identities = append(w.change.Identities, current)
-	return w.put(identitiesTree, valueKey(w.id, current.Name), append(encodeNumber(uint64(current.Last)), current.Name...))
+	return w.put(identitiesTree, valueKey(w.databaseID, current.Name), append(encodeNumber(uint64(current.Last)), current.Name...))
 }
 
 // addCounts adds to the counts of the current database.
 func (w *Writer) addCounts(exchange, identities int64) error {
-	c, err := readCounts(w.tx, w.id)
+	c, err := readCounts(w.tx, w.databaseID)
 	if err != nil {
 		return err
 	}
 	c.exchange += uint64(exchange)
 	c.identities += uint64(identities)
-	return w.put(countsTree, []byte(w.id), append(encodeNumber(c.exchange), encodeNumber(c.identities)...))
+	return w.put(countsTree, []byte(w.databaseID), append(encodeNumber(c.exchange), encodeNumber(c.identities)...))
 }
 
 func (w *Writer) put(tree string, key, value []byte) error {

@@ -32,12 +32,12 @@ func AppendHeader(dst []byte, h Header) []byte {
 	invariant.Assert(len(h.DatabaseID) == DatabaseIDBytes, "database id of %d bytes", len(h.DatabaseID))
 	base := len(dst)
 	dst = append(dst, make([]byte, HeaderBytes)...)
-	head := dst[base:]
-	binary.LittleEndian.PutUint64(head[magicOff:], magic)
-	binary.LittleEndian.PutUint16(head[versionOff:], Version)
-	binary.LittleEndian.PutUint64(head[startedOff:], uint64(h.Started.UnixNano()))
-	copy(head[databaseOff:], h.DatabaseID)
-	binary.LittleEndian.PutUint64(head[headHashOff:], xxh3.Hash(head[:headHashOff]))
+	header := dst[base:]
+	binary.LittleEndian.PutUint64(header[magicOff:], magic)
+	binary.LittleEndian.PutUint16(header[versionOff:], Version)
+	binary.LittleEndian.PutUint64(header[startedOff:], uint64(h.Started.UnixNano()))
+	copy(header[databaseOff:], h.DatabaseID)
+	binary.LittleEndian.PutUint64(header[headerHashOff:], xxh3.Hash(header[:headerHashOff]))
 	return dst
 }
 
@@ -51,7 +51,7 @@ func DecodeHeader(src []byte) (h Header, rest []byte, err error) {
 	if v > Version {
 		return h, src, &NewerFormatError{Found: v, Readable: Version}
 	}
-	if v == 0 || binary.LittleEndian.Uint64(src[headHashOff:]) != xxh3.Hash(src[:headHashOff]) {
+	if v == 0 || binary.LittleEndian.Uint64(src[headerHashOff:]) != xxh3.Hash(src[:headerHashOff]) {
 		return h, src, &DecodeError{Reason: "the header is not as it was written"}
 	}
 	h.Started = time.Unix(0, int64(binary.LittleEndian.Uint64(src[startedOff:]))).UTC()
@@ -63,24 +63,24 @@ func DecodeHeader(src []byte) (h Header, rest []byte, err error) {
 // without fields.
 func AppendEntry(dst []byte, e Entry) []byte {
 	base := len(dst)
-	dst = AppendFields(append(dst, make([]byte, entryHead)...), e.Fields)
-	if len(dst)-base-entryHead > BodyBytesMax {
-		dst, e.Kind = AppendFields(dst[:base+entryHead], nil), Other
+	dst = AppendFields(append(dst, make([]byte, entryHeaderBytes)...), e.Fields)
+	if len(dst)-base-entryHeaderBytes > BodyBytesMax {
+		dst, e.Kind = AppendFields(dst[:base+entryHeaderBytes], nil), Other
 	}
 	entry := dst[base:]
-	binary.LittleEndian.PutUint32(entry[entrySizeOff:], uint32(len(entry)-entryHead))
+	binary.LittleEndian.PutUint32(entry[entrySizeOff:], uint32(len(entry)-entryHeaderBytes))
 	entry[kindOff] = byte(e.Kind)
 	if !e.Committed {
 		entry[outcomeOff] = byte(e.Fault) + 1
 	}
 	binary.LittleEndian.PutUint64(entry[txOff:], e.Tx)
-	binary.LittleEndian.PutUint64(entry[atOff:], uint64(e.At.UnixNano()))
-	binary.LittleEndian.PutUint64(entry[hashOff:], hashOf(entry))
+	binary.LittleEndian.PutUint64(entry[completedAtOff:], uint64(e.At.UnixNano()))
+	binary.LittleEndian.PutUint64(entry[entryHashOff:], entryHash(entry))
 	return dst
 }
 
-func hashOf(entry []byte) uint64 {
-	return xxh3.HashSeed(entry[entryHead:], xxh3.Hash(entry[:hashOff]))
+func entryHash(entry []byte) uint64 {
+	return xxh3.HashSeed(entry[entryHeaderBytes:], xxh3.Hash(entry[:entryHashOff]))
 }
 
 // DecodeEntry decodes the entry at the start of src. Its fields point into src. The error is a
@@ -91,15 +91,15 @@ func DecodeEntry(src []byte) (e Entry, rest []byte, err error) {
 		return e, src, err
 	}
 	if len(src) < size {
-		return e, src, &CutShortError{Bytes: len(src)}
+		return e, src, &TruncatedError{Bytes: len(src)}
 	}
 	entry, rest := src[:size:size], src[size:]
-	if binary.LittleEndian.Uint64(entry[hashOff:]) != hashOf(entry) {
+	if binary.LittleEndian.Uint64(entry[entryHashOff:]) != entryHash(entry) {
 		return e, src, &DecodeError{Reason: "an entry is not as it was written"}
 	}
 	e = Entry{
 		Kind: Kind(entry[kindOff]), Committed: entry[outcomeOff] == 0, Tx: binary.LittleEndian.Uint64(entry[txOff:]),
-		At: time.Unix(0, int64(binary.LittleEndian.Uint64(entry[atOff:]))).UTC(),
+		At: time.Unix(0, int64(binary.LittleEndian.Uint64(entry[completedAtOff:]))).UTC(),
 	}
 	if !e.Committed {
 		e.Fault = fault.Kind(entry[outcomeOff] - 1)
@@ -107,20 +107,20 @@ func DecodeEntry(src []byte) (e Entry, rest []byte, err error) {
 	if e.Kind >= kindEnd {
 		return e, src, &DecodeError{Reason: "a command of unknown kind"}
 	}
-	e.Fields, err = DecodeFields(entry[entryHead:])
+	e.Fields, err = DecodeFields(entry[entryHeaderBytes:])
 	return e, rest, err
 }
 
 // entryBytes returns the length of the entry at the start of src, which may exceed len(src).
 func entryBytes(src []byte) (int, error) {
-	if len(src) < entryHead {
-		return 0, &CutShortError{Bytes: len(src)}
+	if len(src) < entryHeaderBytes {
+		return 0, &TruncatedError{Bytes: len(src)}
 	}
 	body := binary.LittleEndian.Uint32(src[entrySizeOff:])
 	if body > BodyBytesMax {
 		return 0, &DecodeError{Reason: "an entry longer than the bound"}
 	}
-	return entryHead + int(body), nil
+	return entryHeaderBytes + int(body), nil
 }
 
 // AppendFields appends fields, each prefixed with its length as a varint.

@@ -23,12 +23,12 @@ func (e *NewerFormatError) Error() string {
 	return fmt.Sprintf("recording has format %d, this version reads up to %d", e.Found, e.Readable)
 }
 
-// CutShortError reports a recording that ends in the middle of an entry, as it does after a full
+// TruncatedError reports a recording that ends in the middle of an entry, as it does after a full
 // disk or a power cut. All earlier entries are complete.
-type CutShortError struct{ Bytes int } // the length of the partial entry
+type TruncatedError struct{ Bytes int } // the length of the partial entry
 
-func (*CutShortError) Kind() fault.Kind { return fault.Invalid }
+func (*TruncatedError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *CutShortError) Error() string {
+func (e *TruncatedError) Error() string {
 	return fmt.Sprintf("recording ends in the middle of an entry, after %d bytes of it", e.Bytes)
 }

@@ -8,20 +8,20 @@ const magic uint64 = 0x646365726b6f6f72
 
 // Offsets in the file header, followed by offsets in an entry. All numbers are little-endian.
 const (
-	magicOff     = 0  // u64
-	versionOff   = 8  // u16, then 6 zero bytes
-	startedOff   = 16 // i64, nanoseconds since 1970
-	databaseOff  = 24 // DatabaseIDBytes of text, then 2 zero bytes
-	headHashOff  = 48 // u64, XXH3-64 of the bytes before it
-	HeaderBytes  = 56
-	databaseEnd  = databaseOff + DatabaseIDBytes
-	entrySizeOff = 0  // u32, length of the body
-	kindOff      = 4  // u8, see Kind
-	outcomeOff   = 5  // u8, 0 if committed, else the fault.Kind of the error plus 1; then 2 zero bytes
-	txOff        = 8  // u64, the transaction
-	atOff        = 16 // i64, completion time in nanoseconds since 1970
-	hashOff      = 24 // u64, XXH3-64 of the bytes before it and the body
-	entryHead    = 32
+	magicOff         = 0  // u64
+	versionOff       = 8  // u16, then 6 zero bytes
+	startedOff       = 16 // i64, nanoseconds since 1970
+	databaseOff      = 24 // DatabaseIDBytes of text, then 2 zero bytes
+	headerHashOff    = 48 // u64, XXH3-64 of the bytes before it
+	HeaderBytes      = 56
+	databaseEnd      = databaseOff + DatabaseIDBytes
+	entrySizeOff     = 0  // u32, length of the body
+	kindOff          = 4  // u8, see Kind
+	outcomeOff       = 5  // u8, 0 if committed, else the fault.Kind of the error plus 1; then 2 zero bytes
+	txOff            = 8  // u64, the transaction
+	completedAtOff   = 16 // i64, completion time in nanoseconds since 1970
+	entryHashOff     = 24 // u64, XXH3-64 of the bytes before it and the body
+	entryHeaderBytes = 32
 )
 
 // DatabaseIDBytes is the length of a database ID.

@@ -7,17 +7,17 @@ import (
 
 // Reader reads a recording one entry at a time.
 type Reader struct {
-	from   io.Reader
+	src    io.Reader
 	header Header
 	buf    []byte // the current entry
 }
 
 // NewReader reads the header of a recording. It returns a *DecodeError, a *NewerFormatError, or an
 // error of src.
-func NewReader(from io.Reader) (*Reader, error) {
-	r := &Reader{from: from}
+func NewReader(src io.Reader) (*Reader, error) {
+	r := &Reader{src: src}
 	if err := r.fill(HeaderBytes); err != nil {
-		if cut := (*CutShortError)(nil); errors.As(err, &cut) || errors.Is(err, io.EOF) {
+		if truncated := (*TruncatedError)(nil); errors.As(err, &truncated) || errors.Is(err, io.EOF) {
 			err = &DecodeError{Reason: "it is shorter than the header of a recording"}
 		}
 		return nil, err
@@ -35,7 +35,7 @@ func (r *Reader) Header() Header { return r.header }
 // entry. It can also return a *DecodeError or an error of the underlying reader.
 func (r *Reader) Next() (Entry, error) {
 	r.buf = r.buf[:0]
-	if err := r.fill(entryHead); err != nil {
+	if err := r.fill(entryHeaderBytes); err != nil {
 		return Entry{}, err
 	}
 	size, err := entryBytes(r.buf)
@@ -53,11 +53,11 @@ func (r *Reader) Next() (Entry, error) {
 // length cannot force a large allocation.
 func (r *Reader) fill(size int) error {
 	for len(r.buf) < size {
-		have := len(r.buf)
-		r.buf = append(r.buf, make([]byte, min(size-have, max(have, readAheadBytes)))...)
-		n, err := io.ReadFull(r.from, r.buf[have:])
-		if errors.Is(err, io.EOF) && have+n > 0 || errors.Is(err, io.ErrUnexpectedEOF) {
-			return &CutShortError{Bytes: have + n}
+		filled := len(r.buf)
+		r.buf = append(r.buf, make([]byte, min(size-filled, max(filled, readAheadBytes)))...)
+		n, err := io.ReadFull(r.src, r.buf[filled:])
+		if errors.Is(err, io.EOF) && filled+n > 0 || errors.Is(err, io.ErrUnexpectedEOF) {
+			return &TruncatedError{Bytes: filled + n}
 		}
 		if err != nil {
 			return err

@@ -21,7 +21,7 @@ import (
 
 const databaseID = "0123456789012345678901"
 
-func header() recording.Header {
+func testHeader() recording.Header {
 	return recording.Header{DatabaseID: databaseID, Started: time.Unix(0, 1).UTC()}
 }
 
@@ -44,26 +44,26 @@ func drawEntry(t *rapid.T) recording.Entry {
 // is truncated.
 func TestReader_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		file := recording.AppendHeader(nil, header())
+		file := recording.AppendHeader(nil, testHeader())
 		var want []recording.Entry
-		var ends []int
+		var starts []int
 		for range rapid.IntRange(0, 6).Draw(t, "entries") {
 			want = append(want, drawEntry(t))
-			ends = append(ends, len(file))
+			starts = append(starts, len(file))
 			file = recording.AppendEntry(file, want[len(want)-1])
 		}
 		end := rapid.IntRange(recording.HeaderBytes, len(file)).Draw(t, "end")
 		r, err := recording.NewReader(iotest.HalfReader(bytes.NewReader(file[:end])))
-		if err != nil || r.Header() != header() {
+		if err != nil || r.Header() != testHeader() {
 			t.Fatalf("Header() = %+v, error %v, want the appended header", r.Header(), err)
 		}
-		whole := end == len(file)
+		atEntryBoundary := end == len(file)
 		for i, e := range want {
 			got, err := r.Next()
-			if i+1 < len(ends) && end < ends[i+1] || i+1 == len(ends) && !whole {
-				whole = end == ends[i]
-				if cut := (*recording.CutShortError)(nil); !whole && !errors.As(err, &cut) || whole && !errors.Is(err, io.EOF) {
-					t.Fatalf("truncated at %d, entry %d starts at %d: Next = %v, want io.EOF at an entry boundary and a *TruncatedError otherwise", end, i, ends[i], err)
+			if i+1 < len(starts) && end < starts[i+1] || i+1 == len(starts) && !atEntryBoundary {
+				atEntryBoundary = end == starts[i]
+				if truncated := (*recording.TruncatedError)(nil); !atEntryBoundary && !errors.As(err, &truncated) || atEntryBoundary && !errors.Is(err, io.EOF) {
+					t.Fatalf("truncated at %d, entry %d starts at %d: Next = %v, want io.EOF at an entry boundary and a *TruncatedError otherwise", end, i, starts[i], err)
 				}
 				return
 			}
@@ -81,7 +81,7 @@ func TestReader_RoundTrips(t *testing.T) {
 }
 
 func TestReader_DetectsEveryFlippedBit(t *testing.T) {
-	file := recording.AppendEntry(recording.AppendHeader(nil, header()), recording.Entry{
+	file := recording.AppendEntry(recording.AppendHeader(nil, testHeader()), recording.Entry{
 		Kind: recording.Put, Committed: true, Tx: 9, At: time.Unix(1, 2), Fields: [][]byte{[]byte("a"), nil, []byte("{}")},
 	})
 	for i := range len(file) * 8 {
@@ -98,7 +98,7 @@ func TestReader_DetectsEveryFlippedBit(t *testing.T) {
 }
 
 func TestNewReader_RefusesALaterVersion(t *testing.T) {
-	file := recording.AppendHeader(nil, header())
+	file := recording.AppendHeader(nil, testHeader())
 	file[8] = 2
 	_, err := recording.NewReader(bytes.NewReader(file))
 	if newer := (*recording.NewerFormatError)(nil); !errors.As(err, &newer) || newer.Found != 2 {
@@ -108,7 +108,7 @@ func TestNewReader_RefusesALaterVersion(t *testing.T) {
 
 // The entry claims to be half a gigabyte long, but has only four bytes.
 func TestReader_DoesNotAllocateForForgedLength(t *testing.T) {
-	file := append(recording.AppendHeader(nil, header()), 0, 0, 0, 0x20)
+	file := append(recording.AppendHeader(nil, testHeader()), 0, 0, 0, 0x20)
 	file = append(file, make([]byte, 32)...)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -127,7 +127,7 @@ func TestReader_DoesNotAllocateForForgedLength(t *testing.T) {
 
 // The example in docs/format/recording.md matches the encoder.
 func TestFormat_MatchesDocumentation(t *testing.T) {
-	got := recording.AppendEntry(recording.AppendHeader(nil, header()), recording.Entry{
+	got := recording.AppendEntry(recording.AppendHeader(nil, testHeader()), recording.Entry{
 		Kind: recording.Delete, Committed: true, Tx: 7, At: time.Unix(0, 2), Fields: [][]byte{[]byte("a"), []byte("any")},
 	})
 	page, err := os.ReadFile("../../../docs/format/recording.md")
@@ -151,7 +151,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 }
 
 func FuzzReader(f *testing.F) {
-	file := recording.AppendHeader(nil, header())
+	file := recording.AppendHeader(nil, testHeader())
 	f.Add(file)
 	for _, kind := range []recording.Kind{recording.Put, recording.Batch, recording.NextHiLo} {
 		file = recording.AppendEntry(file, recording.Entry{
@@ -164,7 +164,7 @@ func FuzzReader(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again := b[:recording.HeaderBytes:recording.HeaderBytes]
+		reencoded := b[:recording.HeaderBytes:recording.HeaderBytes]
 		for {
 			e, err := r.Next()
 			if err != nil {
@@ -173,10 +173,10 @@ func FuzzReader(f *testing.F) {
 				}
 				break
 			}
-			again = recording.AppendEntry(again, e)
+			reencoded = recording.AppendEntry(reencoded, e)
 		}
-		if !bytes.HasPrefix(b, again[:recording.HeaderBytes]) || len(again) > len(b)+len(b)/2 {
-			t.Errorf("%d bytes were read as entries of %d bytes", len(b), len(again))
+		if !bytes.HasPrefix(b, reencoded[:recording.HeaderBytes]) || len(reencoded) > len(b)+len(b)/2 {
+			t.Errorf("%d bytes were read as entries of %d bytes", len(b), len(reencoded))
 		}
 	})
 }
@@ -189,8 +189,8 @@ func FuzzDecodeFields(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := recording.DecodeFields(recording.AppendFields(nil, fields))
-		if diff := cmp.Diff(again, fields); err != nil || diff != "" {
+		reencoded, err := recording.DecodeFields(recording.AppendFields(nil, fields))
+		if diff := cmp.Diff(reencoded, fields); err != nil || diff != "" {
 			t.Errorf("round trip: error %v, fields (-got +want):\n%s", err, diff)
 		}
 	})

@@ -23,9 +23,9 @@ func (s *Store) Check(tx storage.Tx, revisions iter.Seq2[[]byte, error]) iter.Se
 		for err := range s.blobs.Check(tx) {
 			c.report(err)
 		}
-		c.attachments()
-		c.revisions(revisions)
-		c.blobs()
+		c.checkAttachments()
+		c.checkRevisions(revisions)
+		c.checkBlobs()
 	}
 }
 
@@ -44,21 +44,21 @@ func (c *checker) report(err error) {
 	}
 }
 
-func (c *checker) attachments() {
+func (c *checker) checkAttachments() {
 	for row, err := range c.store.rows.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
-		a, err := decode(&row)
+		a, err := decodeRow(&row)
 		if err == nil {
 			c.references[a.Hash]++
-			err = c.attachment(&row, &a)
+			err = c.checkAttachment(&row, &a)
 		}
 		c.report(err)
 	}
 }
 
-func (c *checker) attachment(row *table.Row, a *Attachment) error {
+func (c *checker) checkAttachment(row *table.Row, a *Attachment) error {
 	if err := CheckNames(a.Name, a.ContentType); err != nil {
 		return corruptRow(row, err.Error())
 	}
@@ -72,8 +72,8 @@ func (c *checker) attachment(row *table.Row, a *Attachment) error {
 	return err
 }
 
-func (c *checker) revisions(lists iter.Seq2[[]byte, error]) {
-	var held int64
+func (c *checker) checkRevisions(lists iter.Seq2[[]byte, error]) {
+	var found int64
 	for list, err := range lists {
 		var attachments []Attachment
 		if err == nil {
@@ -82,18 +82,18 @@ func (c *checker) revisions(lists iter.Seq2[[]byte, error]) {
 		c.report(err)
 		for _, a := range attachments {
 			c.references[a.Hash]++
-			held++
+			found++
 		}
 	}
-	if counted, err := heldByRevisions(c.tx); err != nil || counted != held {
+	if stored, err := readRevisionRefs(c.tx); err != nil || stored != found {
 		c.report(&CorruptError{
-			Where: stateTree, Key: stateHeld, Why: fmt.Sprintf("it says %d, revisions hold %d (%v)", counted, held, err),
+			Where: stateTree, Key: revisionRefsKey, Why: fmt.Sprintf("it says %d, revisions hold %d (%v)", stored, found, err),
 		})
 	}
 }
 
-// blobs compares the references that were found with the reference count of each blob.
-func (c *checker) blobs() {
+// checkBlobs compares the references that were found with the reference count of each blob.
+func (c *checker) checkBlobs() {
 	for b, err := range c.store.blobs.All(c.tx) {
 		if err != nil {
 			return // the blob store's Check has reported the error

@@ -37,16 +37,16 @@ type ConflictError struct {
 func (e *ConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *ConflictError) Error() string {
-	is := "has change vector " + e.Actual
+	actual := "has change vector " + e.Actual
 	if e.Actual == "" {
-		is = "does not exist"
+		actual = "does not exist"
 	}
 	expected := "with change vector " + e.Expected
 	if e.Expected == "" {
 		expected = "not to be there"
 	}
 	return fmt.Sprintf("Attachment %s of document %s %s, but was expected %s. Optimistic concurrency violation, transaction will be aborted.",
-		e.Name, e.Document, is, expected)
+		e.Name, e.Document, actual, expected)
 }
 
 // MissingError reports an operation on an attachment that does not exist. Nothing was written.

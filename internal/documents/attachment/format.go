@@ -40,11 +40,11 @@ const (
 
 	etagIndex = "etag"
 
-	stateTree = "attachment-state"
-	stateHeld = "held"
+	stateTree       = "attachment-state"
+	revisionRefsKey = "held"
 )
 
-func newRows() *table.Table {
+func newRowsTable() *table.Table {
 	return table.New(table.Schema{
 		Name: rowsTable, Kind: rowKind, Fields: rowFields,
 		Primary: table.Index{Name: "name", Fields: []int{fieldDocument, fieldNameKey}},
@@ -55,25 +55,25 @@ func newRows() *table.Table {
 // CopyParts returns the tables and trees that storage.Copy needs to copy the store into another
 // environment. It does not include the contents.
 func CopyParts() []storage.Part {
-	return []storage.Part{newRows().Part(), storage.TreePart(stateTree)}
+	return []storage.Part{newRowsTable().Part(), storage.TreePart(stateTree)}
 }
 
 // documentKey returns field 0 of a document's attachment rows.
-func documentKey(document []byte) []byte {
-	return append(append(make([]byte, 0, len(document)+1), document...), 0)
+func documentKey(documentID []byte) []byte {
+	return append(append(make([]byte, 0, len(documentID)+1), documentID...), 0)
 }
 
 // encodeFields returns the row fields of a.
-func encodeFields(a *Attachment, document []byte) [][]byte {
+func encodeFields(a *Attachment, documentID []byte) [][]byte {
 	return [][]byte{
-		fieldDocument: documentKey(document), fieldNameKey: docrow.AppendFolded(nil, a.Name), fieldName: []byte(a.Name),
+		fieldDocument: documentKey(documentID), fieldNameKey: docrow.AppendFolded(nil, a.Name), fieldName: []byte(a.Name),
 		fieldEtag: binary.BigEndian.AppendUint64(nil, uint64(a.Etag)), fieldVector: []byte(a.ChangeVector),
 		fieldContentType: []byte(a.ContentType), fieldHash: a.Hash[:], fieldLength: binary.BigEndian.AppendUint64(nil, uint64(a.Length)),
 	}
 }
 
-// decode decodes an attachment row.
-func decode(row *table.Row) (Attachment, error) {
+// decodeRow decodes an attachment row.
+func decodeRow(row *table.Row) (Attachment, error) {
 	if len(row.Field(fieldEtag)) != 8 || len(row.Field(fieldLength)) != 8 || len(row.Field(fieldHash)) != len(blob.Hash{}) {
 		return Attachment{}, corruptRow(row, "a field has another length")
 	}

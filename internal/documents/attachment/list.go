@@ -8,9 +8,9 @@ import (
 // List returns the attachment list for a document's metadata: a JSON array of objects with Name,
 // Hash, ContentType and Size, sorted by lower-case name. It returns nil if the document has no
 // attachments.
-func (s *Store) List(tx storage.Tx, document []byte) ([]byte, error) {
+func (s *Store) List(tx storage.Tx, documentID []byte) ([]byte, error) {
 	var list []byte
-	for a, err := range s.All(tx, document) {
+	for a, err := range s.All(tx, documentID) {
 		if err != nil {
 			return nil, err
 		}
@@ -36,10 +36,10 @@ func AppendList(dst []byte, attachments []Attachment) []byte {
 // ParseList parses an attachment list. Empty input means no attachments. Malformed input is a
 // *CorruptError.
 func ParseList(list []byte) ([]Attachment, error) {
-	const shown = 80
+	const shownBytesMax = 80
 	attachments, ok := attachrow.ParseList(list)
 	if !ok {
-		return nil, &CorruptError{Where: "@attachments", Key: string(list[:min(shown, len(list))]), Why: "it is no list of attachments"}
+		return nil, &CorruptError{Where: "@attachments", Key: string(list[:min(shownBytesMax, len(list))]), Why: "it is no list of attachments"}
 	}
 	return attachments, nil
 }

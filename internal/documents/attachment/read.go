@@ -19,30 +19,30 @@ type Store struct {
 }
 
 // New returns a store that keeps attachment contents in blobs.
-func New(blobs *blob.Store) *Store { return &Store{rows: newRows(), blobs: blobs} }
+func New(blobs *blob.Store) *Store { return &Store{rows: newRowsTable(), blobs: blobs} }
 
 // Attachment is a named reference to a content.
 type Attachment = attachrow.Attachment
 
 // Get returns an attachment of the document with the given lower-case ID. The name is
 // case-insensitive.
-func (s *Store) Get(tx storage.Tx, document []byte, name string) (Attachment, bool, error) {
-	row, ok, err := s.rows.Get(tx, docrow.AppendFolded(documentKey(document), name))
+func (s *Store) Get(tx storage.Tx, documentID []byte, name string) (Attachment, bool, error) {
+	row, ok, err := s.rows.Get(tx, docrow.AppendFolded(documentKey(documentID), name))
 	if err != nil || !ok {
 		return Attachment{}, false, err
 	}
-	a, err := decode(&row)
+	a, err := decodeRow(&row)
 	return a, err == nil, err
 }
 
 // All yields the attachments of a document, sorted by lower-case name. The sequence ends at the
 // first error.
-func (s *Store) All(tx storage.Tx, document []byte) iter.Seq2[Attachment, error] {
+func (s *Store) All(tx storage.Tx, documentID []byte) iter.Seq2[Attachment, error] {
 	return func(yield func(Attachment, error) bool) {
-		for row, err := range s.rows.AscendPrefix(tx, "", documentKey(document)) {
+		for row, err := range s.rows.AscendPrefix(tx, "", documentKey(documentID)) {
 			var a Attachment
 			if err == nil {
-				a, err = decode(&row)
+				a, err = decodeRow(&row)
 			}
 			if !yield(a, err) || err != nil {
 				return
@@ -67,22 +67,22 @@ type Stats struct {
 
 // Stats returns the counts. They are stored, so Stats does not scan.
 func (s *Store) Stats(tx storage.Tx) (Stats, error) {
-	held, err := heldByRevisions(tx)
-	return Stats{Attachments: s.Count(tx) + held, Unique: s.blobs.Stats(tx).Blobs}, err
+	revisionRefs, err := readRevisionRefs(tx)
+	return Stats{Attachments: s.Count(tx) + revisionRefs, Unique: s.blobs.Stats(tx).Blobs}, err
 }
 
-// heldByRevisions returns the number of content references that revisions hold.
-func heldByRevisions(tx storage.Tx) (int64, error) {
+// readRevisionRefs returns the number of content references that revisions hold.
+func readRevisionRefs(tx storage.Tx) (int64, error) {
 	tree, ok := tx.Tree(stateTree)
 	if !ok {
 		return 0, nil
 	}
-	value, ok, err := tree.Get([]byte(stateHeld))
+	value, ok, err := tree.Get([]byte(revisionRefsKey))
 	if err != nil || !ok {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, &CorruptError{Where: stateTree, Key: stateHeld, Why: "a number has another length"}
+		return 0, &CorruptError{Where: stateTree, Key: revisionRefsKey, Why: "a number has another length"}
 	}
 	return int64(binary.BigEndian.Uint64(value)), nil
 }

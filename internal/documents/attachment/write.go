@@ -15,23 +15,23 @@ func CheckNames(name, contentType string) error {
 	if name == "" {
 		return &NameError{What: "name", Why: "it is empty"}
 	}
-	if err := checkText("name", name, NameBytesMax); err != nil {
+	if err := checkString("name", name, NameBytesMax); err != nil {
 		return err
 	}
-	return checkText("content type", contentType, ContentTypeBytesMax)
+	return checkString("content type", contentType, ContentTypeBytesMax)
 }
 
-func checkText(what, text string, bytesMax int) error {
-	const shown = 64
+func checkString(field, text string, bytesMax int) error {
+	const shownBytesMax = 64
 	switch {
 	case len(text) > bytesMax:
-		return &NameError{What: what, Text: strings.ToValidUTF8(text[:shown], "") + "…", Why: "it is longer than 512 bytes", TooLong: true}
+		return &NameError{What: field, Text: strings.ToValidUTF8(text[:shownBytesMax], "") + "…", Why: "it is longer than 512 bytes", TooLong: true}
 	case !utf8.ValidString(text):
-		return &NameError{What: what, Text: text, Why: "it is not UTF-8"}
+		return &NameError{What: field, Text: text, Why: "it is not UTF-8"}
 	}
 	for i := range len(text) {
 		if text[i] < ' ' || text[i] == 0x7f {
-			return &NameError{What: what, Text: text, Why: "it has a control character"}
+			return &NameError{What: field, Text: text, Why: "it has a control character"}
 		}
 	}
 	return nil
@@ -40,34 +40,34 @@ func checkText(what, text string, bytesMax int) error {
 // Put stores a, replacing any attachment of the document with the same name. The caller must have
 // taken a reference to the content, which the row then owns. Put releases the reference of the
 // replaced attachment.
-func (s *Store) Put(tx *storage.WriteTx, document []byte, a Attachment) error {
-	if _, err := s.Delete(tx, document, a.Name); err != nil {
+func (s *Store) Put(tx *storage.WriteTx, documentID []byte, a Attachment) error {
+	if _, err := s.Delete(tx, documentID, a.Name); err != nil {
 		return err
 	}
-	return s.rows.Put(tx, encodeFields(&a, document))
+	return s.rows.Put(tx, encodeFields(&a, documentID))
 }
 
 // Delete removes an attachment and releases its content reference. It reports whether the
 // attachment existed.
-func (s *Store) Delete(tx *storage.WriteTx, document []byte, name string) (bool, error) {
-	old, ok, err := s.Get(tx, document, name)
+func (s *Store) Delete(tx *storage.WriteTx, documentID []byte, name string) (bool, error) {
+	old, ok, err := s.Get(tx, documentID, name)
 	if err != nil || !ok {
 		return false, err
 	}
-	if _, err := s.rows.Delete(tx, docrow.AppendFolded(documentKey(document), name)); err != nil {
+	if _, err := s.rows.Delete(tx, docrow.AppendFolded(documentKey(documentID), name)); err != nil {
 		return false, err
 	}
 	return true, s.blobs.Release(tx, old.Hash)
 }
 
 // DeleteAll removes all attachments of a document.
-func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte) error {
+func (s *Store) DeleteAll(tx *storage.WriteTx, documentID []byte) error {
 	for {
-		name, err := s.firstName(tx, document)
+		name, err := s.firstName(tx, documentID)
 		if err != nil || name == "" {
 			return err
 		}
-		if _, err := s.Delete(tx, document, name); err != nil {
+		if _, err := s.Delete(tx, documentID, name); err != nil {
 			return err
 		}
 	}
@@ -75,8 +75,8 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte) error {
 
 // firstName returns the name of the document's first attachment, or "" if it has none. A delete
 // invalidates cursors, so DeleteAll searches again after each one.
-func (s *Store) firstName(tx storage.Tx, document []byte) (string, error) {
-	for a, err := range s.All(tx, document) {
+func (s *Store) firstName(tx storage.Tx, documentID []byte) (string, error) {
+	for a, err := range s.All(tx, documentID) {
 		return a.Name, err
 	}
 	return "", nil
@@ -85,44 +85,44 @@ func (s *Store) firstName(tx storage.Tx, document []byte) (string, error) {
 // RetainForRevision takes a reference to each content in a revision's attachment list, and returns
 // the number of references taken.
 func (s *Store) RetainForRevision(tx *storage.WriteTx, list []byte) (int64, error) {
-	held, err := ParseList(list)
-	if err != nil || len(held) == 0 {
+	attachments, err := ParseList(list)
+	if err != nil || len(attachments) == 0 {
 		return 0, err
 	}
-	for _, a := range held {
+	for _, a := range attachments {
 		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
 			return 0, err
 		}
 	}
-	return int64(len(held)), addHeld(tx, int64(len(held)))
+	return int64(len(attachments)), addRevisionRefs(tx, int64(len(attachments)))
 }
 
 // ReleaseForRevision releases the references that RetainForRevision took for list.
 func (s *Store) ReleaseForRevision(tx *storage.WriteTx, list []byte) error {
-	held, err := ParseList(list)
+	attachments, err := ParseList(list)
 	if err != nil {
 		return err
 	}
-	for _, a := range held {
+	for _, a := range attachments {
 		if err := s.blobs.Release(tx, a.Hash); err != nil {
 			return err
 		}
 	}
-	return addHeld(tx, -int64(len(held)))
+	return addRevisionRefs(tx, -int64(len(attachments)))
 }
 
-// addHeld adds n to the number of references that revisions hold.
-func addHeld(tx *storage.WriteTx, n int64) error {
-	held, err := heldByRevisions(tx)
+// addRevisionRefs adds n to the number of references that revisions hold.
+func addRevisionRefs(tx *storage.WriteTx, n int64) error {
+	count, err := readRevisionRefs(tx)
 	if err != nil {
 		return err
 	}
-	if held += n; held < 0 {
-		return &CorruptError{Where: stateTree, Key: stateHeld, Why: "the number would fall below zero"}
+	if count += n; count < 0 {
+		return &CorruptError{Where: stateTree, Key: revisionRefsKey, Why: "the number would fall below zero"}
 	}
 	tree, err := tx.WriteTree(stateTree)
 	if err != nil {
 		return err
 	}
-	return tree.Put([]byte(stateHeld), binary.BigEndian.AppendUint64(nil, uint64(held)))
+	return tree.Put([]byte(revisionRefsKey), binary.BigEndian.AppendUint64(nil, uint64(count)))
 }

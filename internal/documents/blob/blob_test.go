@@ -27,15 +27,15 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// content returns length pseudo-random bytes, determined by seed.
-func content(seed byte, length int) []byte {
+// randomContent returns length pseudo-random bytes, determined by seed.
+func randomContent(seed byte, length int) []byte {
 	b := make([]byte, length)
 	_, _ = rand.NewChaCha8([32]byte{seed}).Read(b) // never fails
 	return b
 }
 
-// machine pairs a store with a model of its expected contents.
-type machine struct {
+// modelTest pairs a store with a model of its expected contents.
+type modelTest struct {
 	env     *storagetest.Env
 	store   *blob.Store
 	uploads map[blob.Number][]byte
@@ -49,14 +49,14 @@ type modelBlob struct {
 	number     blob.Number
 }
 
-func (m *machine) update(t *rapid.T, fn func(tx *storage.WriteTx)) {
+func (m *modelTest) update(t *rapid.T, fn func(tx *storage.WriteTx)) {
 	must(t, m.env.Update(func(tx *storage.WriteTx) error { fn(tx); return nil }))
 }
 
 // upload writes a content with one transaction per chunk, and does not finish the upload.
-func (m *machine) upload(t *rapid.T) {
+func (m *modelTest) upload(t *rapid.T) {
 	length := rapid.SampledFrom([]int{0, 5000, blob.ChunkBytes, 2*blob.ChunkBytes + 7}).Draw(t, "length")
-	c := content(rapid.ByteRange(0, 1).Draw(t, "seed"), length)
+	data := randomContent(rapid.ByteRange(0, 1).Draw(t, "seed"), length)
 	var n blob.Number
 	m.update(t, func(tx *storage.WriteTx) {
 		var err error
@@ -67,14 +67,14 @@ func (m *machine) upload(t *rapid.T) {
 		t.Fatalf("stream number %d was assigned twice", n)
 	}
 	index := 0
-	for part := range slices.Chunk(c, blob.ChunkBytes) {
+	for part := range slices.Chunk(data, blob.ChunkBytes) {
 		m.update(t, func(tx *storage.WriteTx) { must(t, m.store.WriteChunk(tx, n, index, part)) })
 		index++
 	}
-	m.uploads[n] = c
+	m.uploads[n] = data
 }
 
-func (m *machine) drawUpload(t *rapid.T) (blob.Number, bool) {
+func (m *modelTest) drawUpload(t *rapid.T) (blob.Number, bool) {
 	var list []blob.Number
 	for n := range m.uploads {
 		list = append(list, n)
@@ -86,7 +86,7 @@ func (m *machine) drawUpload(t *rapid.T) (blob.Number, bool) {
 	return rapid.SampledFrom(list).Draw(t, "upload"), true
 }
 
-func (m *machine) drawBlob(t *rapid.T) (blob.Hash, bool) {
+func (m *modelTest) drawBlob(t *rapid.T) (blob.Hash, bool) {
 	var list []blob.Hash
 	for h := range m.blobs {
 		list = append(list, h)
@@ -98,25 +98,25 @@ func (m *machine) drawBlob(t *rapid.T) (blob.Hash, bool) {
 	return rapid.SampledFrom(list).Draw(t, "blob"), true
 }
 
-func (m *machine) finish(t *rapid.T) {
+func (m *modelTest) finish(t *rapid.T) {
 	n, ok := m.drawUpload(t)
 	if !ok {
 		return
 	}
-	c := m.uploads[n]
-	h := blob.Hash(sha256.Sum256(c))
+	data := m.uploads[n]
+	h := blob.Hash(sha256.Sum256(data))
 	m.update(t, func(tx *storage.WriteTx) {
-		b, err := m.store.Finish(tx, n, h, int64(len(c)))
+		b, err := m.store.Finish(tx, n, h, int64(len(data)))
 		must(t, err)
-		have, known := m.blobs[h]
+		model, known := m.blobs[h]
 		if known {
 			m.garbage[n] = true
 		} else {
-			have = modelBlob{content: c, number: n}
+			model = modelBlob{content: data, number: n}
 		}
-		have.references++
-		m.blobs[h] = have
-		if want := (blob.Blob{Hash: h, Length: int64(len(c)), References: int64(have.references), Number: have.number}); b != want {
+		model.references++
+		m.blobs[h] = model
+		if want := (blob.Blob{Hash: h, Length: int64(len(data)), References: int64(model.references), Number: model.number}); b != want {
 			t.Fatalf("Finish = %+v, want %+v", b, want)
 		}
 	})
@@ -130,7 +130,7 @@ func (m *machine) finish(t *rapid.T) {
 	})
 }
 
-func (m *machine) abandon(t *rapid.T) {
+func (m *modelTest) abandon(t *rapid.T) {
 	n, ok := m.drawUpload(t)
 	if !ok {
 		return
@@ -140,39 +140,39 @@ func (m *machine) abandon(t *rapid.T) {
 	m.garbage[n] = true
 }
 
-func (m *machine) reference(t *rapid.T) {
+func (m *modelTest) reference(t *rapid.T) {
 	h, ok := m.drawBlob(t)
 	if !ok {
 		return
 	}
 	m.update(t, func(tx *storage.WriteTx) { _, err := m.store.Retain(tx, h); must(t, err) })
-	have := m.blobs[h]
-	have.references++
-	m.blobs[h] = have
+	model := m.blobs[h]
+	model.references++
+	m.blobs[h] = model
 }
 
-func (m *machine) release(t *rapid.T) {
+func (m *modelTest) release(t *rapid.T) {
 	h, ok := m.drawBlob(t)
 	if !ok {
 		return
 	}
 	m.update(t, func(tx *storage.WriteTx) { must(t, m.store.Release(tx, h)) })
-	have := m.blobs[h]
-	if have.references--; have.references > 0 {
-		m.blobs[h] = have
+	model := m.blobs[h]
+	if model.references--; model.references > 0 {
+		m.blobs[h] = model
 		return
 	}
 	delete(m.blobs, h)
-	m.garbage[have.number] = true
+	m.garbage[model.number] = true
 }
 
 // clean removes some or all garbage. Sometimes it also drops the unfinished uploads.
-func (m *machine) clean(t *rapid.T) {
+func (m *modelTest) clean(t *rapid.T) {
 	limit := rapid.SampledFrom([]int{0, 1, 2, 1000}).Draw(t, "chunks")
 	dropUploads := rapid.Bool().Draw(t, "forget")
 	m.update(t, func(tx *storage.WriteTx) {
 		before := countChunks(tx)
-		more, err := clean(tx, m.store, limit, func(blob.Number) bool { return !dropUploads })
+		more, err := cleanStreams(tx, m.store, limit, func(blob.Number) bool { return !dropUploads })
 		must(t, err)
 		if removed := before - countChunks(tx); removed > limit || more && removed != limit {
 			t.Fatalf("%d chunks were removed, more: %v, want %d at most", removed, more, limit)
@@ -184,7 +184,7 @@ func (m *machine) clean(t *rapid.T) {
 			m.garbage[n] = true
 		}
 		m.update(t, func(tx *storage.WriteTx) {
-			_, err := clean(tx, m.store, 1000, func(blob.Number) bool { return false })
+			_, err := cleanStreams(tx, m.store, 1000, func(blob.Number) bool { return false })
 			must(t, err)
 		})
 		clear(m.garbage)
@@ -193,20 +193,20 @@ func (m *machine) clean(t *rapid.T) {
 
 // cleanStreams removes up to limit chunks of garbage and of uploads for which isActive returns
 // false. It reports whether more remain.
-func clean(tx *storage.WriteTx, s *blob.Store, limit int, alive func(blob.Number) bool) (more bool, err error) {
-	var list []blob.LooseStream
-	for l, err := range s.LooseStreams(tx) {
+func cleanStreams(tx *storage.WriteTx, s *blob.Store, limit int, isActive func(blob.Number) bool) (more bool, err error) {
+	var list []blob.UnreferencedStream
+	for stream, err := range s.UnreferencedStreams(tx) {
 		if err != nil {
 			return false, err
 		}
-		list = append(list, l)
+		list = append(list, stream)
 	}
-	for _, l := range list {
-		if l.Upload && alive(l.Number) {
+	for _, stream := range list {
+		if stream.Upload && isActive(stream.Number) {
 			continue
 		}
-		removed, gone, err := s.Clean(tx, l.Number, limit)
-		if err != nil || !gone {
+		removed, done, err := s.Clean(tx, stream.Number, limit)
+		if err != nil || !done {
 			return true, err
 		}
 		limit -= removed
@@ -220,7 +220,7 @@ func countChunks(tx storage.Tx) int {
 	return int(rows.State().Rows)
 }
 
-func (m *machine) checkModel(t *rapid.T) {
+func (m *modelTest) checkModel(t *rapid.T) {
 	must(t, m.env.View(func(tx *storage.ReadTx) error {
 		for h, want := range m.blobs {
 			r, err := m.store.Open(tx, h)
@@ -242,7 +242,7 @@ func (m *machine) checkModel(t *rapid.T) {
 func TestStore_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		m := &machine{
+		m := &modelTest{
 			env: storagetest.NewEnv(t), store: blob.New(), uploads: map[blob.Number][]byte{}, blobs: map[blob.Hash]modelBlob{}, garbage: map[blob.Number]bool{},
 		}
 		defer m.env.MustClose(t)
@@ -252,13 +252,13 @@ func TestStore_MatchesModel(t *testing.T) {
 			"": m.checkModel,
 		})
 		// Releasing every reference must leave the store empty.
-		for h, have := range m.blobs {
-			for range have.references {
+		for h, model := range m.blobs {
+			for range model.references {
 				m.update(t, func(tx *storage.WriteTx) { must(t, m.store.Release(tx, h)) })
 			}
 		}
 		m.update(t, func(tx *storage.WriteTx) {
-			_, err := clean(tx, m.store, 1000, func(blob.Number) bool { return false })
+			_, err := cleanStreams(tx, m.store, 1000, func(blob.Number) bool { return false })
 			must(t, err)
 		})
 		must(t, m.env.View(func(tx *storage.ReadTx) error {
@@ -275,25 +275,25 @@ func TestStore_MatchesModel(t *testing.T) {
 func TestReader_ReadsRanges(t *testing.T) {
 	env := storagetest.NewEnv(t)
 	defer env.MustClose(t)
-	s, c := blob.New(), content(7, 2*blob.ChunkBytes+100)
-	h := blob.Hash(sha256.Sum256(c))
+	s, data := blob.New(), randomContent(7, 2*blob.ChunkBytes+100)
+	h := blob.Hash(sha256.Sum256(data))
 	must(t, env.Update(func(tx *storage.WriteTx) error {
 		n, err := s.Begin(tx)
 		must(t, err)
 		for index := range 3 {
-			must(t, s.WriteChunk(tx, n, index, c[index*blob.ChunkBytes:min(len(c), (index+1)*blob.ChunkBytes)]))
+			must(t, s.WriteChunk(tx, n, index, data[index*blob.ChunkBytes:min(len(data), (index+1)*blob.ChunkBytes)]))
 		}
-		_, err = s.Finish(tx, n, h, int64(len(c)))
+		_, err = s.Finish(tx, n, h, int64(len(data)))
 		return err
 	}))
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		r, err := s.Open(tx, h)
 		must(t, err)
-		for _, from := range []int64{0, 1, blob.ChunkBytes - 1, blob.ChunkBytes, 2*blob.ChunkBytes + 99, int64(len(c)), int64(len(c)) + 5} {
+		for _, from := range []int64{0, 1, blob.ChunkBytes - 1, blob.ChunkBytes, 2*blob.ChunkBytes + 99, int64(len(data)), int64(len(data)) + 5} {
 			_, err := r.Seek(from, io.SeekStart)
 			must(t, err)
 			var got bytes.Buffer
-			if _, err := io.Copy(&got, r); err != nil || !bytes.Equal(got.Bytes(), c[min(from, int64(len(c))):]) {
+			if _, err := io.Copy(&got, r); err != nil || !bytes.Equal(got.Bytes(), data[min(from, int64(len(data))):]) {
 				t.Errorf("read from offset %d = %d bytes, %v, want the rest of the content", from, got.Len(), err)
 			}
 		}
@@ -302,7 +302,7 @@ func TestReader_ReadsRanges(t *testing.T) {
 		}
 		_, err = r.Seek(0, io.SeekStart)
 		must(t, err)
-		return iotest.TestReader(struct{ io.ReadSeeker }{r}, c)
+		return iotest.TestReader(struct{ io.ReadSeeker }{r}, data)
 	}))
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		if _, err := s.Open(tx, blob.Hash{1}); fault.Of(err) != fault.NotFound {
@@ -318,8 +318,8 @@ func TestHash_IsBase64OfFortyFourCharacters(t *testing.T) {
 	if text != "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=" { // the well-known SHA-256 of empty input
 		t.Errorf("String() = %s, want the base64 SHA-256 of empty input", text)
 	}
-	if back, ok := blob.ParseHash(text); !ok || back != h {
-		t.Errorf("ParseHash = %v, %v, want the original hash", back, ok)
+	if parsed, ok := blob.ParseHash(text); !ok || parsed != h {
+		t.Errorf("ParseHash = %v, %v, want the original hash", parsed, ok)
 	}
 	for _, bad := range []string{"", text[1:], text + "=", "A" + text, fmt.Sprint("!", text[1:])} {
 		if _, ok := blob.ParseHash(bad); ok {

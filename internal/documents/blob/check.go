@@ -25,7 +25,7 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 			}
 		}
 		known, ok := s.checkBlobs(tx, yield)
-		if ok && s.checkLoose(tx, known, yield) {
+		if ok && s.checkUnreferenced(tx, known, yield) {
 			s.checkChunks(tx, known, yield)
 		}
 	}
@@ -39,7 +39,7 @@ func (s *Store) checkBlobs(tx storage.Tx, yield func(error) bool) (known map[Num
 		if err != nil {
 			return known, true // the table's Check has reported the error
 		}
-		b, err := decode(&row)
+		b, err := decodeRow(&row)
 		if err == nil {
 			known[b.Number] = true
 			err = s.checkContent(tx, b)
@@ -59,11 +59,11 @@ func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 		return err
 	}
 	if Hash(h.Sum(nil)) != b.Hash {
-		return r.corrupt("the content has another hash")
+		return r.corruptError("the content has another hash")
 	}
-	if _, more, err := s.chunks.Get(tx, b.Number.chunkKey(b.Chunks())); err != nil || more {
+	if _, hasExtraChunk, err := s.chunks.Get(tx, b.Number.chunkKey(b.Chunks())); err != nil || hasExtraChunk {
 		if err == nil {
-			err = r.corrupt("there are more chunks than its length tells of")
+			err = r.corruptError("there are more chunks than its length tells of")
 		}
 		return err
 	}
@@ -71,21 +71,21 @@ func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 }
 
 // checkUnreferenced verifies the unreferenced streams and adds their numbers to known.
-func (s *Store) checkLoose(tx storage.Tx, known map[Number]bool, yield func(error) bool) bool {
-	tree, ok := tx.Tree(looseTree)
+func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield func(error) bool) bool {
+	tree, ok := tx.Tree(unreferencedTree)
 	if !ok {
 		return true
 	}
 	c := tree.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
-		if len(c.Key()) != 8 || len(c.Value()) != 1 || c.Value()[0] > garbage {
-			if !yield(&CorruptError{Where: looseTree, Why: fmt.Sprintf("entry %x is %x", c.Key(), c.Value())}) {
+		if len(c.Key()) != 8 || len(c.Value()) != 1 || c.Value()[0] > streamGarbage {
+			if !yield(&CorruptError{Where: unreferencedTree, Why: fmt.Sprintf("entry %x is %x", c.Key(), c.Value())}) {
 				return false
 			}
 			continue
 		}
 		n := Number(binary.BigEndian.Uint64(c.Key()))
-		if known[n] && !yield(&CorruptError{Where: looseTree, Why: fmt.Sprintf("number %d is a blob's too", n)}) {
+		if known[n] && !yield(&CorruptError{Where: unreferencedTree, Why: fmt.Sprintf("number %d is a blob's too", n)}) {
 			return false
 		}
 		known[n] = true

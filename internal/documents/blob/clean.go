@@ -9,34 +9,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// LooseStream is a stream that is not a blob: an upload or garbage.
-type LooseStream struct {
+// UnreferencedStream is a stream that is not a blob: an upload or garbage.
+type UnreferencedStream struct {
 	Number Number
 	// Upload is true if Begin has started the stream and neither Finish nor Abandon has ended it.
 	// Otherwise the stream is garbage.
 	Upload bool
 }
 
-// LooseStreams yields the streams that are not blobs, in ascending order of their numbers. The
+// UnreferencedStreams yields the streams that are not blobs, in ascending order of their numbers. The
 // sequence ends at the first error.
-func (s *Store) LooseStreams(tx storage.Tx) iter.Seq2[LooseStream, error] {
-	return func(yield func(LooseStream, error) bool) {
-		tree, ok := tx.Tree(looseTree)
+func (s *Store) UnreferencedStreams(tx storage.Tx) iter.Seq2[UnreferencedStream, error] {
+	return func(yield func(UnreferencedStream, error) bool) {
+		tree, ok := tx.Tree(unreferencedTree)
 		if !ok {
 			return
 		}
 		c := tree.Cursor()
 		for ok := c.First(); ok; ok = c.Next() {
 			if len(c.Key()) != 8 || len(c.Value()) != 1 {
-				yield(LooseStream{}, &CorruptError{Where: looseTree, Why: "an entry has another length"})
+				yield(UnreferencedStream{}, &CorruptError{Where: unreferencedTree, Why: "an entry has another length"})
 				return
 			}
-			if !yield(LooseStream{Number: Number(binary.BigEndian.Uint64(c.Key())), Upload: c.Value()[0] == upload}, nil) {
+			if !yield(UnreferencedStream{Number: Number(binary.BigEndian.Uint64(c.Key())), Upload: c.Value()[0] == streamUpload}, nil) {
 				return
 			}
 		}
 		if err := c.Err(); err != nil {
-			yield(LooseStream{}, err)
+			yield(UnreferencedStream{}, err)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func (s *Store) LooseStreams(tx storage.Tx) iter.Seq2[LooseStream, error] {
 // whether the stream is completely removed. For any other stream, Clean does nothing and reports
 // done.
 func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int, done bool, err error) {
-	if tree, ok := tx.Tree(looseTree); !ok {
+	if tree, ok := tx.Tree(unreferencedTree); !ok {
 		return 0, true, nil
 	} else if _, ok, err := tree.Get(n.key()); err != nil || !ok {
 		return 0, true, err
@@ -57,7 +57,7 @@ func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int
 			return removed, false, err
 		}
 		if !found {
-			return removed, true, s.dropLoose(tx, n)
+			return removed, true, s.unmarkUnreferenced(tx, n)
 		}
 		if removed == chunksMax {
 			return removed, false, nil

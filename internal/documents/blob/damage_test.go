@@ -25,25 +25,27 @@ func blobTable() *table.Table {
 	})
 }
 
-func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
+func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-func chunkKey(n uint64, at uint32) []byte { return binary.BigEndian.AppendUint32(number(n), at) }
+func chunkKey(n uint64, index uint32) []byte {
+	return binary.BigEndian.AppendUint32(encodeNumber(n), index)
+}
 
 // Check detects corruption written directly to the tables. Reading a damaged blob either succeeds
 // or returns an error.
 func TestCheck_DetectsCorruption(t *testing.T) {
-	c := content(1, blob.ChunkBytes+10)
-	h := blob.Hash(sha256.Sum256(c))
-	f := func(what string, readable bool, corrupt func(tx *storage.WriteTx) error) {
+	data := randomContent(1, blob.ChunkBytes+10)
+	h := blob.Hash(sha256.Sum256(data))
+	wantDetected := func(name string, readable bool, corrupt func(tx *storage.WriteTx) error) {
 		t.Helper()
 		env, s := storagetest.NewEnv(t), blob.New()
 		defer env.MustClose(t)
 		must(t, env.Update(func(tx *storage.WriteTx) error {
 			n, err := s.Begin(tx)
 			must(t, err)
-			must(t, s.WriteChunk(tx, n, 0, c[:blob.ChunkBytes]))
-			must(t, s.WriteChunk(tx, n, 1, c[blob.ChunkBytes:]))
-			_, err = s.Finish(tx, n, h, int64(len(c)))
+			must(t, s.WriteChunk(tx, n, 0, data[:blob.ChunkBytes]))
+			must(t, s.WriteChunk(tx, n, 1, data[blob.ChunkBytes:]))
+			_, err = s.Finish(tx, n, h, int64(len(data)))
 			must(t, err)
 			for problem := range s.Check(tx) {
 				t.Fatalf("Check before the corruption: %v", problem)
@@ -54,48 +56,48 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 			found := 0
 			for problem := range s.Check(tx) {
 				if fault.Of(problem) != fault.Corrupt {
-					t.Errorf("%s: got %v, want it to be of kind corrupt", what, problem)
+					t.Errorf("%s: got %v, want it to be of kind corrupt", name, problem)
 				}
 				found++
 			}
 			if found == 0 {
-				t.Errorf("%s: Check found no problem", what)
+				t.Errorf("%s: Check found no problem", name)
 			}
 			r, err := s.Open(tx, h)
 			if err == nil {
 				_, err = io.Copy(io.Discard, r)
 			}
 			if (err == nil) != readable {
-				t.Errorf("%s: read error = %v, want an error only if the case is marked unreadable", what, err)
+				t.Errorf("%s: read error = %v, want an error only if the case is marked unreadable", name, err)
 			}
 			return nil
 		}))
 	}
-	chunk := func(key, data []byte) func(tx *storage.WriteTx) error {
+	putChunk := func(key, data []byte) func(tx *storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error { return chunkTable().Put(tx, [][]byte{key, data}) }
 	}
-	f("a chunk with another content", true, chunk(chunkKey(1, 0), content(2, blob.ChunkBytes)))
-	f("a chunk that is too short", false, chunk(chunkKey(1, 0), c[:100]))
-	f("a chunk past the end", true, chunk(chunkKey(1, 2), c[:1]))
-	f("a chunk of an unknown stream", true, chunk(chunkKey(9, 0), c[:1]))
-	f("a missing chunk", false, func(tx *storage.WriteTx) error {
+	wantDetected("a chunk with another content", true, putChunk(chunkKey(1, 0), randomContent(2, blob.ChunkBytes)))
+	wantDetected("a chunk that is too short", false, putChunk(chunkKey(1, 0), data[:100]))
+	wantDetected("a chunk past the end", true, putChunk(chunkKey(1, 2), data[:1]))
+	wantDetected("a chunk of an unknown stream", true, putChunk(chunkKey(9, 0), data[:1]))
+	wantDetected("a missing chunk", false, func(tx *storage.WriteTx) error {
 		_, err := chunkTable().Delete(tx, chunkKey(1, 1))
 		return err
 	})
-	f("a blob whose number is garbage too", true, func(tx *storage.WriteTx) error {
+	wantDetected("a blob whose number is garbage too", true, func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("blob-loose")
 		must(t, err)
-		return tree.Put(number(1), []byte{1})
+		return tree.Put(encodeNumber(1), []byte{1})
 	})
-	f("an unreferenced stream with an invalid state", true, func(tx *storage.WriteTx) error {
+	wantDetected("an unreferenced stream with an invalid state", true, func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("blob-loose")
 		must(t, err)
-		return tree.Put(number(5), []byte{7})
+		return tree.Put(encodeNumber(5), []byte{7})
 	})
-	f("a blob without references", false, func(tx *storage.WriteTx) error {
-		return blobTable().Put(tx, [][]byte{h[:], number(1), number(uint64(len(c))), number(0)})
+	wantDetected("a blob without references", false, func(tx *storage.WriteTx) error {
+		return blobTable().Put(tx, [][]byte{h[:], encodeNumber(1), encodeNumber(uint64(len(data))), encodeNumber(0)})
 	})
-	f("a length that is too short", true, func(tx *storage.WriteTx) error {
-		return blobTable().Put(tx, [][]byte{h[:], number(1), number(blob.ChunkBytes), number(1)})
+	wantDetected("a length that is too short", true, func(tx *storage.WriteTx) error {
+		return blobTable().Put(tx, [][]byte{h[:], encodeNumber(1), encodeNumber(blob.ChunkBytes), encodeNumber(1)})
 	})
 }

@@ -22,11 +22,11 @@ import (
 // an upload, 1 for garbage. The state tree has one key, "next", whose value (8 bytes) is the next
 // stream number to assign. A missing key means 1.
 const (
-	blobsTable  = "blobs"
-	chunksTable = "blob-chunks"
-	looseTree   = "blob-loose"
-	stateTree   = "blob-state"
-	stateNext   = "next"
+	blobsTable       = "blobs"
+	chunksTable      = "blob-chunks"
+	unreferencedTree = "blob-loose"
+	stateTree        = "blob-state"
+	nextNumberKey    = "next"
 
 	blobKind = 5
 
@@ -39,8 +39,8 @@ const (
 
 // The states of an unreferenced stream.
 const (
-	upload  = 0
-	garbage = 1
+	streamUpload  = 0
+	streamGarbage = 1
 )
 
 // ChunkBytes is the number of content bytes in one chunk row.
@@ -52,7 +52,7 @@ type Hash = blobrow.Hash
 // ParseHash parses the output of Hash.String, and reports whether text is valid.
 func ParseHash(text string) (Hash, bool) { return blobrow.ParseHash(text) }
 
-func newBlobs() *table.Table {
+func newBlobsTable() *table.Table {
 	return table.New(table.Schema{
 		Name: blobsTable, Kind: blobKind, Fields: blobFields,
 		Primary: table.Index{Name: "hash", Fields: []int{fieldHash}},
@@ -62,7 +62,7 @@ func newBlobs() *table.Table {
 
 const numberIndex = "number"
 
-func newChunks() *table.Table {
+func newChunksTable() *table.Table {
 	return table.New(table.Schema{
 		Name: chunksTable, Kind: blobrow.ChunkKind, Fields: blobrow.ChunkFields,
 		Primary: table.Index{Name: "place", Fields: []int{blobrow.FieldChunkKey}},
@@ -72,5 +72,5 @@ func newChunks() *table.Table {
 // CopyParts returns the tables and trees that storage.Copy needs to copy the store into another
 // environment.
 func CopyParts() []storage.Part {
-	return []storage.Part{newBlobs().Part(), newChunks().Part(), storage.TreePart(looseTree), storage.TreePart(stateTree)}
+	return []storage.Part{newBlobsTable().Part(), newChunksTable().Part(), storage.TreePart(unreferencedTree), storage.TreePart(stateTree)}
 }

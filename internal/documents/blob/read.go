@@ -16,7 +16,7 @@ func (s *Store) Get(tx storage.Tx, h Hash) (Blob, bool, error) {
 	if err != nil || !ok {
 		return Blob{}, false, err
 	}
-	b, err := decode(&row)
+	b, err := decodeRow(&row)
 	return b, err == nil, err
 }
 
@@ -26,7 +26,7 @@ func (s *Store) All(tx storage.Tx) iter.Seq2[Blob, error] {
 		for row, err := range s.blobs.Ascend(tx, "", nil) {
 			var b Blob
 			if err == nil {
-				b, err = decode(&row)
+				b, err = decodeRow(&row)
 			}
 			if !yield(b, err) || err != nil {
 				return
@@ -111,16 +111,16 @@ func (r *Reader) chunk() ([]byte, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, r.corrupt(fmt.Sprintf("chunk %d is missing", index))
+		return nil, r.corruptError(fmt.Sprintf("chunk %d is missing", index))
 	}
 	content := row.Field(blobrow.FieldChunkData)
 	if want := min(ChunkBytes, r.blob.Length-int64(index)*ChunkBytes); int64(len(content)) != want {
-		return nil, r.corrupt(fmt.Sprintf("chunk %d has %d bytes, not %d", index, len(content), want))
+		return nil, r.corruptError(fmt.Sprintf("chunk %d has %d bytes, not %d", index, len(content), want))
 	}
 	return content[from:], nil
 }
 
-func (r *Reader) corrupt(reason string) error {
+func (r *Reader) corruptError(reason string) error {
 	return &CorruptError{Where: chunksTable, Hash: r.blob.Hash.String(), Why: reason}
 }
 
@@ -132,15 +132,15 @@ func (r *Reader) Seek(offset int64, whence int) (_ int64, err error) {
 
 // SeekFrom returns the new offset of a reader that is at the offset current, following the rules of
 // io.Seeker for offset and whence. On error it returns current.
-func (b Blob) SeekFrom(from, offset int64, whence int) (int64, error) {
+func (b Blob) SeekFrom(current, offset int64, whence int) (int64, error) {
 	switch whence {
 	case io.SeekCurrent:
-		offset += from
+		offset += current
 	case io.SeekEnd:
 		offset += b.Length
 	}
 	if offset < 0 {
-		return from, errors.New("seek to a place before the beginning")
+		return current, errors.New("seek to a place before the beginning")
 	}
 	return offset, nil
 }

@@ -15,7 +15,7 @@ type Store struct {
 }
 
 // New returns a store.
-func New() *Store { return &Store{blobs: newBlobs(), chunks: newChunks()} }
+func New() *Store { return &Store{blobs: newBlobsTable(), chunks: newChunksTable()} }
 
 // Number identifies a stream. The chunks of the stream are stored under it.
 type Number uint64
@@ -45,8 +45,8 @@ func (b *Blob) fields() [][]byte {
 	}
 }
 
-// decode decodes and validates a row of the blobs table.
-func decode(row *table.Row) (Blob, error) {
+// decodeRow decodes and validates a row of the blobs table.
+func decodeRow(row *table.Row) (Blob, error) {
 	for _, f := range [...]int{fieldNumber, fieldLength, fieldReferences} {
 		if len(row.Field(f)) != 8 {
 			return Blob{}, &CorruptError{Where: blobsTable, Why: "a number has another length"}
@@ -68,15 +68,15 @@ func decode(row *table.Row) (Blob, error) {
 
 // Stats holds the counts of a store.
 type Stats struct {
-	Blobs int64 // distinct contents
-	Loose int64 // uploads and garbage streams
+	Blobs        int64 // distinct contents
+	Unreferenced int64 // uploads and garbage streams
 }
 
 // Stats returns the counts. They are stored, so Stats does not scan.
 func (s *Store) Stats(tx storage.Tx) Stats {
 	stats := Stats{Blobs: int64(s.blobs.Count(tx))}
-	if tree, ok := tx.Tree(looseTree); ok {
-		stats.Loose = int64(tree.Entries())
+	if tree, ok := tx.Tree(unreferencedTree); ok {
+		stats.Unreferenced = int64(tree.Entries())
 	}
 	return stats
 }

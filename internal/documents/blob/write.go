@@ -15,7 +15,7 @@ func (s *Store) Begin(tx *storage.WriteTx) (Number, error) {
 		return 0, err
 	}
 	next := Number(1)
-	value, ok, err := tree.Get([]byte(stateNext))
+	value, ok, err := tree.Get([]byte(nextNumberKey))
 	if err != nil {
 		return 0, err
 	}
@@ -25,10 +25,10 @@ func (s *Store) Begin(tx *storage.WriteTx) (Number, error) {
 		}
 		next = Number(binary.BigEndian.Uint64(value))
 	}
-	if err := tree.Put([]byte(stateNext), (next + 1).key()); err != nil {
+	if err := tree.Put([]byte(nextNumberKey), (next + 1).key()); err != nil {
 		return 0, err
 	}
-	return next, s.setLoose(tx, next, upload)
+	return next, s.markUnreferenced(tx, next, streamUpload)
 }
 
 // WriteChunk stores the chunk with the given zero-based index in upload n, replacing any chunk with
@@ -57,13 +57,13 @@ func (s *Store) Finish(tx *storage.WriteTx, n Number, h Hash, length int64) (Blo
 	}
 	if ok {
 		b.References++
-		if err := s.setLoose(tx, n, garbage); err != nil {
+		if err := s.markUnreferenced(tx, n, streamGarbage); err != nil {
 			return Blob{}, err
 		}
 		return b, s.blobs.Put(tx, b.fields())
 	}
 	b = Blob{Hash: h, Length: length, References: 1, Number: n}
-	if err := s.dropLoose(tx, n); err != nil {
+	if err := s.unmarkUnreferenced(tx, n); err != nil {
 		return Blob{}, err
 	}
 	return b, s.blobs.Put(tx, b.fields())
@@ -74,7 +74,7 @@ func (s *Store) Abandon(tx *storage.WriteTx, n Number) error {
 	if err := s.checkUpload(tx, n); err != nil {
 		return err
 	}
-	return s.setLoose(tx, n, garbage)
+	return s.markUnreferenced(tx, n, streamGarbage)
 }
 
 // Retain adds a reference to a blob. It returns a *MissingError if the blob does not exist.
@@ -106,20 +106,20 @@ func (s *Store) Release(tx *storage.WriteTx, h Hash) error {
 	if _, err := s.blobs.Delete(tx, h[:]); err != nil {
 		return err
 	}
-	return s.setLoose(tx, b.Number, garbage)
+	return s.markUnreferenced(tx, b.Number, streamGarbage)
 }
 
 // markUnreferenced records stream n as unreferenced, in the state streamUpload or streamGarbage.
-func (s *Store) setLoose(tx *storage.WriteTx, n Number, state byte) error {
-	tree, err := tx.WriteTree(looseTree)
+func (s *Store) markUnreferenced(tx *storage.WriteTx, n Number, state byte) error {
+	tree, err := tx.WriteTree(unreferencedTree)
 	if err != nil {
 		return err
 	}
 	return tree.Put(n.key(), []byte{state})
 }
 
-func (s *Store) dropLoose(tx *storage.WriteTx, n Number) error {
-	tree, err := tx.WriteTree(looseTree)
+func (s *Store) unmarkUnreferenced(tx *storage.WriteTx, n Number) error {
+	tree, err := tx.WriteTree(unreferencedTree)
 	if err != nil {
 		return err
 	}
@@ -128,12 +128,12 @@ func (s *Store) dropLoose(tx *storage.WriteTx, n Number) error {
 }
 
 func (s *Store) checkUpload(tx storage.Tx, n Number) error {
-	if tree, ok := tx.Tree(looseTree); ok {
+	if tree, ok := tx.Tree(unreferencedTree); ok {
 		state, ok, err := tree.Get(n.key())
 		if err != nil {
 			return err
 		}
-		if ok && len(state) == 1 && state[0] == upload {
+		if ok && len(state) == 1 && state[0] == streamUpload {
 			return nil
 		}
 	}

@@ -18,16 +18,16 @@ import (
 
 // decodeRemoteRow decodes a row from another replica and checks it with validate, which returns a
 // description of the problem or "". description names the kind of row in error messages.
-func decodeRemoteRow(what string, data []byte, problem func(*row.Row) string) (row.Row, error) {
+func decodeRemoteRow(description string, data []byte, validate func(*row.Row) string) (row.Row, error) {
 	r, rest, err := row.Decode(data)
 	if err != nil {
 		return r, err
 	}
-	if reason := problem(&r); reason != "" {
-		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: %s", what, reason)
+	if reason := validate(&r); reason != "" {
+		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: %s", description, reason)
 	}
 	if len(rest) > 0 {
-		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: something follows it", what)
+		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: something follows it", description)
 	}
 	return r, nil
 }
@@ -51,7 +51,7 @@ func (s *Store) SyncExtensionLists(tx *storage.WriteTx, id string) error {
 	if err != nil || !ok {
 		return err
 	}
-	found, err := s.ExistingExtensions(tx, appendKey(nil, id))
+	found, err := s.ExistingExtensions(tx, appendFolded(nil, id))
 	if err != nil || bytes.Equal(found.Counters, doc.Extensions.Counters) && bytes.Equal(found.TimeSeries, doc.Extensions.TimeSeries) {
 		return err
 	}

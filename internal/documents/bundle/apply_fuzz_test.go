@@ -40,7 +40,7 @@ func (r *replica) rows(t testing.TB, kinds ...bundle.Kind) iter.Seq[row.Row] {
 	t.Helper()
 	return func(yield func(row.Row) bool) {
 		r.view(t, func(tx *storage.ReadTx) {
-			for c, err := range r.store.Feed(tx, 0, bundle.KindsOf(kinds...)) {
+			for c, err := range r.store.Feed(tx, 0, bundle.NewKinds(kinds...)) {
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -74,17 +74,17 @@ func FuzzApplySeries(f *testing.F) {
 	entry := func(at timeseries.Instant, value float64) []timeseries.Entry {
 		return []timeseries.Entry{{At: at, Values: []float64{value}}}
 	}
-	source.write(f, bundle.SeriesChange{ID: "d", Name: "HR", Appends: append(entry(1000, 5), entry(2000, 6)...)})
-	source.write(f, bundle.SeriesChange{ID: "d", Name: "HR", Deletes: []bundle.SeriesRange{{From: 1000, To: 1000}}})
-	source.write(f, bundle.SeriesChange{ID: "d", Name: "HR", Appends: append(entry(1000, 3), entry(2000, 1)...)})
-	source.write(f, bundle.SeriesChange{ID: "d", Name: "INC:Steps", Increments: entry(1000, 5)})
+	source.changeSeries(f, bundle.SeriesChange{ID: "d", Name: "HR", Appends: append(entry(1000, 5), entry(2000, 6)...)})
+	source.changeSeries(f, bundle.SeriesChange{ID: "d", Name: "HR", Deletes: []bundle.SeriesRange{{From: 1000, To: 1000}}})
+	source.changeSeries(f, bundle.SeriesChange{ID: "d", Name: "HR", Appends: append(entry(1000, 3), entry(2000, 1)...)})
+	source.changeSeries(f, bundle.SeriesChange{ID: "d", Name: "INC:Steps", Increments: entry(1000, 5)})
 	for r := range source.rows(f, bundle.TimeSeries, bundle.DeletedRanges) {
 		f.Add(r.Kind() == seriesrow.SegmentKind, r.Field(0), r.Field(1), r.Field(2), r.Field(3), r.Field(4))
 	}
 	r := newReplica(f, "B", "0123456789012345678901")
 	r.put(f, "d")
-	r.write(f, bundle.SeriesChange{ID: "d", Name: "HR", Appends: append(entry(1000, 4), entry(3000, 6)...)})
-	r.write(f, bundle.SeriesChange{ID: "d", Name: "HR", Deletes: []bundle.SeriesRange{{From: 3000, To: 5000}}})
+	r.changeSeries(f, bundle.SeriesChange{ID: "d", Name: "HR", Appends: append(entry(1000, 4), entry(3000, 6)...)})
+	r.changeSeries(f, bundle.SeriesChange{ID: "d", Name: "HR", Deletes: []bundle.SeriesRange{{From: 3000, To: 5000}}})
 	f.Fuzz(func(t *testing.T, segment bool, place, second, third, fourth, fifth []byte) {
 		if segment {
 			data := row.Append(nil, seriesrow.SegmentKind, place, second, third, fourth, fifth)

@@ -43,7 +43,7 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, data []byte) (changed boo
 // type for timeRange.
 func (s *Store) applySeries(
 	tx *storage.WriteTx, r *row.Row, apply func(*storage.WriteTx, *table.Row, string) (seriesstore.WriteResult, error),
-	within SeriesRange, event changes.EventType,
+	timeRange SeriesRange, event changes.EventType,
 ) (changed bool, err error) {
 	id, _, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
 	doc, exists, err := s.getUnconflicted(tx, id)
@@ -62,7 +62,7 @@ func (s *Store) applySeries(
 	}
 	if exists {
 		s.MarkTouched(doc.Collection)
-		s.RecordChange(seriesEvent(&doc, out, event, within))
+		s.RecordChange(seriesEvent(&doc, out, event, timeRange))
 	}
 	return true, nil
 }

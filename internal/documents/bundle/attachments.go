@@ -52,14 +52,14 @@ func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResu
 // DeleteAttachment removes an attachment and returns the document's new change vector. If the
 // attachment or the document does not exist, it changes nothing and returns an empty vector. If the
 // attachment does not match expected, it returns an *attachment.ConflictError and writes nothing.
-func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, e docstore.Expected) (documentVector string, err error) {
-	if _, exists, err := s.getExpected(tx, documentID, name, e); err != nil || !exists {
+func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, expected docstore.Expected) (documentVector string, err error) {
+	if _, exists, err := s.getExpected(tx, documentID, name, expected); err != nil || !exists {
 		return "", err
 	}
 	if err := s.EnsureRevision(tx, documentID, false); err != nil {
 		return "", err
 	}
-	s.released = true
+	s.mayHaveGarbage = true
 	if _, err := s.attachments.Delete(tx, foldID(documentID), name); err != nil {
 		return "", err
 	}
@@ -81,7 +81,7 @@ type AttachmentTransfer struct {
 func (s *Store) CopyAttachment(tx *storage.WriteTx, in AttachmentTransfer) (AttachResult, error) {
 	a, toID, err := s.prepareTransfer(tx, in)
 	if err == nil {
-		err = s.expectNone(tx, toID, in.ToName)
+		err = s.requireNoAttachment(tx, toID, in.ToName)
 	}
 	if err != nil {
 		return AttachResult{}, err
@@ -100,9 +100,9 @@ func (s *Store) MoveAttachment(tx *storage.WriteTx, in AttachmentTransfer) (Atta
 	if err != nil {
 		return AttachResult{}, err
 	}
-	sameDocument := sameFolded(in.DocumentID, toID)
-	if !sameDocument || !sameFolded(in.Name, in.ToName) || in.Name == in.ToName {
-		if err := s.expectNone(tx, toID, in.ToName); err != nil {
+	sameDocument := equalFolded(in.DocumentID, toID)
+	if !sameDocument || !equalFolded(in.Name, in.ToName) || in.Name == in.ToName {
+		if err := s.requireNoAttachment(tx, toID, in.ToName); err != nil {
 			return AttachResult{}, err
 		}
 	}
@@ -155,7 +155,7 @@ func (s *Store) attach(tx *storage.WriteTx, documentID string, a Attachment) (At
 		return AttachResult{}, err
 	}
 	a.Etag, a.ChangeVector = etag, string(vector)
-	s.released = true
+	s.mayHaveGarbage = true
 	if err := s.attachments.Put(tx, foldID(documentID), a); err != nil {
 		return AttachResult{}, err
 	}
@@ -186,17 +186,17 @@ func (s *Store) requireDocument(tx storage.Tx, id string) (string, error) {
 
 // getExpected returns the named attachment of a document, or an *attachment.ConflictError if it
 // does not match expected.
-func (s *Store) getExpected(tx storage.Tx, documentID, name string, e docstore.Expected) (a Attachment, exists bool, err error) {
+func (s *Store) getExpected(tx storage.Tx, documentID, name string, expected docstore.Expected) (a Attachment, exists bool, err error) {
 	a, exists, err = s.attachments.Get(tx, foldID(documentID), name)
-	if err == nil && !e.Matches(a.ChangeVector) {
-		err = &attachment.ConflictError{Document: documentID, Name: name, Expected: e.Vector(), Actual: a.ChangeVector}
+	if err == nil && !expected.Matches(a.ChangeVector) {
+		err = &attachment.ConflictError{Document: documentID, Name: name, Expected: expected.Vector(), Actual: a.ChangeVector}
 	}
 	return a, exists, err
 }
 
 // requireNoAttachment returns an *attachment.ConflictError if the document has an attachment with
 // the given name.
-func (s *Store) expectNone(tx storage.Tx, documentID, name string) error {
+func (s *Store) requireNoAttachment(tx storage.Tx, documentID, name string) error {
 	_, _, err := s.getExpected(tx, documentID, name, docstore.Missing())
 	return err
 }
@@ -212,12 +212,12 @@ func (s *Store) Attachment(tx storage.Tx, documentID, name string) (Attachment, 
 	return a, ok, err
 }
 
-// AttachmentOfRevision returns the named attachment of the document's revision with the given
+// RevisionAttachment returns the named attachment of the document's revision with the given
 // change vector. The name is case-insensitive. The attachments of a revision have no change vectors
 // of their own, so the result has the revision's.
-func (s *Store) AttachmentOfRevision(tx storage.Tx, documentID, name, changeVector string) (Attachment, bool, error) {
+func (s *Store) RevisionAttachment(tx storage.Tx, documentID, name, changeVector string) (Attachment, bool, error) {
 	revision, ok, err := s.RevisionAt(tx, changeVector)
-	if err != nil || !ok || !sameFolded(revision.ID, documentID) {
+	if err != nil || !ok || !equalFolded(revision.ID, documentID) {
 		return Attachment{}, false, err
 	}
 	list, err := attachment.ParseList(revision.Extensions.Attachments)
@@ -225,7 +225,7 @@ func (s *Store) AttachmentOfRevision(tx storage.Tx, documentID, name, changeVect
 		return Attachment{}, false, err
 	}
 	for _, a := range list {
-		if sameFolded(a.Name, name) {
+		if equalFolded(a.Name, name) {
 			a.ChangeVector = revision.ChangeVector
 			return a, true, nil
 		}
@@ -242,6 +242,6 @@ func (s *Store) AttachmentStats(tx storage.Tx) (attachment.Stats, error) {
 func foldID(id string) []byte { return docrow.AppendFolded(nil, id) }
 
 // SameID reports whether two IDs identify the same document.
-func (s *Store) SameID(a, b string) bool { return sameFolded(a, b) }
+func (s *Store) SameID(a, b string) bool { return equalFolded(a, b) }
 
-func sameFolded(a, b string) bool { return string(foldID(a)) == string(foldID(b)) }
+func equalFolded(a, b string) bool { return string(foldID(a)) == string(foldID(b)) }

@@ -74,7 +74,7 @@ func (f *fixture) putDocument(id string) {
 	})
 }
 
-func content(text string) bundle.Content {
+func newContent(text string) bundle.Content {
 	return bundle.Content{Rest: []byte(text), Hash: sha256.Sum256([]byte(text)), Length: int64(len(text))}
 }
 
@@ -85,7 +85,7 @@ func TestPutAttachment_AssignsEtagsInOrder(t *testing.T) {
 	f.putDocument("users/1")
 	for i, want := range []int64{3, 7, 12} {
 		f.update(func(tx *storage.WriteTx) error {
-			out, err := f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: "users/1", Name: fmt.Sprint(i), Content: content("x")})
+			out, err := f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: "users/1", Name: fmt.Sprint(i), Content: newContent("x")})
 			if out.Etag != want || out.ChangeVector != fmt.Sprintf("A:%d-%s", want, databaseID) ||
 				out.DocumentVector != fmt.Sprintf("A:%d-%s", want+1, databaseID) {
 				t.Errorf("attachment %d: got %+v, want etag %d", i, out, want)
@@ -101,47 +101,47 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 	f.putDocument("users/1")
 	f.putDocument("users/2")
 	f.update(func(tx *storage.WriteTx) error {
-		_, err := f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: "users/1", Name: "a", Content: content("x")})
+		_, err := f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: "users/1", Name: "a", Content: newContent("x")})
 		return err
 	})
-	want := func(what string, kind fault.Kind, fn func(tx *storage.WriteTx) error) {
+	wantRefused := func(name string, kind fault.Kind, fn func(tx *storage.WriteTx) error) {
 		t.Helper()
 		f.update(func(tx *storage.WriteTx) error {
 			before := tx.Changes()
 			if err := fn(tx); err == nil || fault.Of(err) != kind || tx.Changes() != before {
-				t.Errorf("%s: got %v of kind %v and %d changes, want the given kind of error and no changes", what, err, fault.Of(err), tx.Changes()-before)
+				t.Errorf("%s: got %v of kind %v and %d changes, want the given kind of error and no changes", name, err, fault.Of(err), tx.Changes()-before)
 			}
 			return nil
 		})
 	}
-	put := func(what string, kind fault.Kind, in bundle.PutAttachment) {
+	wantPutRefused := func(name string, kind fault.Kind, in bundle.PutAttachment) {
 		t.Helper()
-		in.Content = content("y")
-		want(what, kind, func(tx *storage.WriteTx) error { _, err := f.store.PutAttachment(tx, in); return err })
+		in.Content = newContent("y")
+		wantRefused(name, kind, func(tx *storage.WriteTx) error { _, err := f.store.PutAttachment(tx, in); return err })
 	}
 	long := string(make([]byte, attachment.NameBytesMax+1))
-	put("no name", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1"})
-	put("a long name", fault.TooLarge, bundle.PutAttachment{DocumentID: "users/1", Name: long})
-	put("a line break in a name", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1", Name: "a\nb"})
-	put("invalid UTF-8", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1", Name: "a\xc3"})
-	put("a line break in a content type", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1", Name: "b", ContentType: "a\r\nSet-Cookie: b"})
-	put("a missing document", fault.Invalid, bundle.PutAttachment{DocumentID: "users/3", Name: "b"})
-	put("a mismatched change vector", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.At("A:99-x")})
-	put("an existing attachment", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.Missing()})
+	wantPutRefused("no name", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1"})
+	wantPutRefused("a long name", fault.TooLarge, bundle.PutAttachment{DocumentID: "users/1", Name: long})
+	wantPutRefused("a line break in a name", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1", Name: "a\nb"})
+	wantPutRefused("invalid UTF-8", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1", Name: "a\xc3"})
+	wantPutRefused("a line break in a content type", fault.Invalid, bundle.PutAttachment{DocumentID: "users/1", Name: "b", ContentType: "a\r\nSet-Cookie: b"})
+	wantPutRefused("a missing document", fault.Invalid, bundle.PutAttachment{DocumentID: "users/3", Name: "b"})
+	wantPutRefused("a mismatched change vector", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.At("A:99-x")})
+	wantPutRefused("an existing attachment", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.Missing()})
 
-	transfer := func(what string, kind fault.Kind, in bundle.AttachmentTransfer) {
+	wantTransferRefused := func(name string, kind fault.Kind, in bundle.AttachmentTransfer) {
 		t.Helper()
-		want("copy "+what, kind, func(tx *storage.WriteTx) error { _, err := f.store.CopyAttachment(tx, in); return err })
-		want("move "+what, kind, func(tx *storage.WriteTx) error { _, err := f.store.MoveAttachment(tx, in); return err })
+		wantRefused("copy "+name, kind, func(tx *storage.WriteTx) error { _, err := f.store.CopyAttachment(tx, in); return err })
+		wantRefused("move "+name, kind, func(tx *storage.WriteTx) error { _, err := f.store.MoveAttachment(tx, in); return err })
 	}
-	transfer("a missing attachment", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "b", ToID: "users/2", ToName: "b"})
-	transfer("from a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/3", Name: "a", ToID: "users/2", ToName: "b"})
-	transfer("to a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/3", ToName: "b"})
-	transfer("onto itself", fault.Conflict, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/1", ToName: "a"})
-	transfer("a mismatched change vector", fault.Conflict, bundle.AttachmentTransfer{
+	wantTransferRefused("a missing attachment", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "b", ToID: "users/2", ToName: "b"})
+	wantTransferRefused("from a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/3", Name: "a", ToID: "users/2", ToName: "b"})
+	wantTransferRefused("to a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/3", ToName: "b"})
+	wantTransferRefused("onto itself", fault.Conflict, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/1", ToName: "a"})
+	wantTransferRefused("a mismatched change vector", fault.Conflict, bundle.AttachmentTransfer{
 		DocumentID: "users/1", Name: "a", Expected: docstore.At("x"), ToID: "users/2", ToName: "a",
 	})
-	want("delete with a mismatched change vector", fault.Conflict, func(tx *storage.WriteTx) error {
+	wantRefused("delete with a mismatched change vector", fault.Conflict, func(tx *storage.WriteTx) error {
 		_, err := f.store.DeleteAttachment(tx, "users/1", "a", docstore.At("x"))
 		return err
 	})
@@ -149,23 +149,23 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 
 // IDs and attachment names are case-insensitive, and a revision keeps its attachments after the
 // document is deleted.
-func TestAttachmentOfRevision(t *testing.T) {
+func TestRevisionAttachment(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")
-	var put bundle.AttachResult
+	var attached bundle.AttachResult
 	f.update(func(tx *storage.WriteTx) (err error) {
-		put, err = f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: "USERS/1", Name: "Grün", ContentType: "A/b", Content: content("x")})
+		attached, err = f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: "USERS/1", Name: "Grün", ContentType: "A/b", Content: newContent("x")})
 		return errors.Join(err, func() error { _, _, err := f.store.Delete(tx, "users/1", docstore.Any()); return err }())
 	})
 	f.view(func(tx *storage.ReadTx) {
-		got, ok, err := f.store.AttachmentOfRevision(tx, "Users/1", "GRÜN", put.DocumentVector)
-		if err != nil || !ok || got.Name != "Grün" || got.ContentType != "A/b" || got.Hash != put.Hash || got.ChangeVector != put.DocumentVector {
+		got, ok, err := f.store.RevisionAttachment(tx, "Users/1", "GRÜN", attached.DocumentVector)
+		if err != nil || !ok || got.Name != "Grün" || got.ContentType != "A/b" || got.Hash != attached.Hash || got.ChangeVector != attached.DocumentVector {
 			t.Errorf("RevisionAttachment = %+v, %v, %v, want the attachment with the revision's change vector", got, ok, err)
 		}
 		for _, other := range [][3]string{
-			{"users/1", "b", put.DocumentVector}, {"users/2", "grün", put.DocumentVector}, {"users/1", "grün", "A:1-" + databaseID},
+			{"users/1", "b", attached.DocumentVector}, {"users/2", "grün", attached.DocumentVector}, {"users/1", "grün", "A:1-" + databaseID},
 		} {
-			if _, ok, err := f.store.AttachmentOfRevision(tx, other[0], other[1], other[2]); ok || err != nil {
+			if _, ok, err := f.store.RevisionAttachment(tx, other[0], other[1], other[2]); ok || err != nil {
 				t.Errorf("RevisionAttachment(%v): found = %v, %v, want false, nil", other, ok, err)
 			}
 		}

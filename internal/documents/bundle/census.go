@@ -27,7 +27,7 @@ func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector
 	for _, d := range outdated {
 		item := Item{
 			Kind: Tombstones, ID: d.ID, ChangeVector: changevector.Merge(settled, d.Vector).String(),
-			Ticks: docrow.TicksOf(d.LastModified) + 1, Collection: d.Collection,
+			Ticks: docrow.TimeToTicks(d.LastModified) + 1, Collection: d.Collection,
 		}
 		if err := s.Apply(tx, &item, nil); err != nil {
 			return 0, err

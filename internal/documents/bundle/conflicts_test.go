@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func vectorOf(t rapid.TB, text string) changevector.Vector {
+func parseVector(t rapid.TB, text string) changevector.Vector {
 	t.Helper()
 	v, err := changevector.Parse(text)
 	if err != nil {
@@ -33,109 +33,109 @@ func vectorOf(t rapid.TB, text string) changevector.Vector {
 func TestAddConflict_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "revisions")}
-		h.open(t)
-		defer func() { _ = h.env.Close() }()
+		m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "revisions")}
+		m.open(t)
+		defer func() { _ = m.env.Close() }()
 		body, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"Users","@expires":"2030-01-01","@flags":"x"}}`))
 		if err != nil {
 			t.Fatal(err)
 		}
-		states := map[string][]string{} // change vectors, by ID
-		deleted := map[string]bool{}    // the ID has a tombstone
-		written := int64(0)
+		vectors := map[string][]string{} // change vectors, by ID
+		deleted := map[string]bool{}     // the ID has a tombstone
+		remoteEtag := int64(0)
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
 				id := drawID(t)
 				var d docstore.Document
-				h.update(t, func(tx *storage.WriteTx) (err error) {
-					d, err = h.store.Put(tx, docstore.Put{ID: id, Data: body})
+				m.update(t, func(tx *storage.WriteTx) (err error) {
+					d, err = m.store.Put(tx, docstore.Put{ID: id, Data: body})
 					return err
 				})
-				for _, v := range states[id] {
-					if changevector.Compare(vectorOf(t, v), vectorOf(t, d.ChangeVector)) != changevector.Before {
+				for _, v := range vectors[id] {
+					if changevector.Compare(parseVector(t, v), parseVector(t, d.ChangeVector)) != changevector.Before {
 						t.Fatalf("%s does not descend from %s", d.ChangeVector, v)
 					}
 				}
-				if resolved := d.Flags&docstore.Resolved != 0; resolved != (len(states[id]) > 1) {
-					t.Fatalf("flags are %s after a put over %d versions, want Resolved only if there were several", d.Flags, len(states[id]))
+				if resolved := d.Flags&docstore.Resolved != 0; resolved != (len(vectors[id]) > 1) {
+					t.Fatalf("flags are %s after a put over %d versions, want Resolved only if there were several", d.Flags, len(vectors[id]))
 				}
-				states[id], deleted[id] = []string{d.ChangeVector}, false
+				vectors[id], deleted[id] = []string{d.ChangeVector}, false
 			},
 			"delete": func(t *rapid.T) {
 				id := drawID(t)
-				h.update(t, func(tx *storage.WriteTx) error {
-					tombstone, existed, err := h.store.Delete(tx, id, docstore.Any())
-					if existed != (len(states[id]) > 0 && !deleted[id]) {
-						t.Fatalf("Delete: existed = %v, want the opposite; the model has versions %v", existed, states[id])
+				m.update(t, func(tx *storage.WriteTx) error {
+					tombstone, existed, err := m.store.Delete(tx, id, docstore.Any())
+					if existed != (len(vectors[id]) > 0 && !deleted[id]) {
+						t.Fatalf("Delete: existed = %v, want the opposite; the model has versions %v", existed, vectors[id])
 					}
 					if existed {
-						states[id], deleted[id] = []string{tombstone.ChangeVector}, true
+						vectors[id], deleted[id] = []string{tombstone.ChangeVector}, true
 					}
 					return err
 				})
 			},
 			"increment counter": func(t *rapid.T) {
 				id := drawID(t)
-				if deleted[id] || len(states[id]) != 1 {
+				if deleted[id] || len(vectors[id]) != 1 {
 					return
 				}
-				h.update(t, func(tx *storage.WriteTx) error {
-					done, err := h.store.ChangeCounters(tx, id, []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}})
-					states[id] = []string{done.ChangeVector}
+				m.update(t, func(tx *storage.WriteTx) error {
+					result, err := m.store.ChangeCounters(tx, id, []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}})
+					vectors[id] = []string{result.ChangeVector}
 					return err
 				})
 			},
 			"add conflict": func(t *rapid.T) {
 				id := drawID(t)
-				written++
-				vector := vectorOf(t, fmt.Sprintf("B:%d-1123456789012345678901", written))
-				for _, v := range states[id] {
+				remoteEtag++
+				vector := parseVector(t, fmt.Sprintf("B:%d-1123456789012345678901", remoteEtag))
+				for _, v := range vectors[id] {
 					if rapid.Bool().Draw(t, "knows") {
-						vector = changevector.Merge(vector, vectorOf(t, v))
+						vector = changevector.Merge(vector, parseVector(t, v))
 					}
 				}
 				v := docstore.Version{Deleted: rapid.Bool().Draw(t, "deletion"), Document: docstore.Document{
-					ID: id, ChangeVector: vector.String(), LastModified: h.now, Collection: "Users", Data: body,
+					ID: id, ChangeVector: vector.String(), LastModified: m.now, Collection: "Users", Data: body,
 				}}
 				if v.Deleted {
 					v.Data = nil
 				}
-				left := slices.DeleteFunc(slices.Clone(states[id]), func(v string) bool {
-					return changevector.Compare(vector, vectorOf(t, v)) != changevector.Conflict
+				concurrent := slices.DeleteFunc(slices.Clone(vectors[id]), func(v string) bool {
+					return changevector.Compare(vector, parseVector(t, v)) != changevector.Conflict
 				})
 				var added bool
-				h.update(t, func(tx *storage.WriteTx) (err error) {
-					added, err = h.store.AddConflict(tx, v)
+				m.update(t, func(tx *storage.WriteTx) (err error) {
+					added, err = m.store.AddConflict(tx, v)
 					return err
 				})
-				if added != (len(left) > 0) {
-					t.Fatalf("AddConflict = %v for vector %s and existing versions %v, want the opposite", added, vector, states[id])
+				if added != (len(concurrent) > 0) {
+					t.Fatalf("AddConflict = %v for vector %s and existing versions %v, want the opposite", added, vector, vectors[id])
 				}
 				if added {
-					states[id], deleted[id] = append(left, vector.String()), false
+					vectors[id], deleted[id] = append(concurrent, vector.String()), false
 				}
 			},
 			"": func(t *rapid.T) {
-				h.view(t, func(tx *storage.ReadTx) {
-					for problem := range h.store.Check(tx) {
+				m.view(t, func(tx *storage.ReadTx) {
+					for problem := range m.store.Check(tx) {
 						t.Errorf("check: %v", problem)
 					}
 					var conflicts, documents int64
-					for id, want := range states {
+					for id, want := range vectors {
 						var got []string
-						for v, err := range h.store.Versions(tx, id) {
+						for v, err := range m.store.Versions(tx, id) {
 							if err != nil {
 								t.Fatal(err)
 							}
 							got = append(got, v.ChangeVector)
 						}
-						d, ok, err := h.store.Get(tx, id)
-						failed, inConflict := errors.AsType[*docstore.InConflictError](err)
+						d, ok, err := m.store.Get(tx, id)
+						conflictErr, inConflict := errors.AsType[*docstore.InConflictError](err)
 						switch {
 						case len(want) > 1:
 							conflicts++
-							wantConflictSeenAsChange(t, h.store, tx, id, want)
-							if !slices.Equal(got, want) || !inConflict || failed.ID != id {
+							wantConflictSeenAsChange(t, m.store, tx, id, want)
+							if !slices.Equal(got, want) || !inConflict || conflictErr.ID != id {
 								t.Fatalf("%s has versions %v, want %v; %v", id, got, want, err)
 							}
 						case err != nil || ok == deleted[id] || ok && d.ChangeVector != want[0] || got != nil:
@@ -144,7 +144,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 							documents++
 						}
 					}
-					stats, err := h.store.Stats(tx)
+					stats, err := m.store.Stats(tx)
 					if err != nil || stats.Conflicts != conflicts || stats.Documents != documents {
 						t.Fatalf("got %+v, %v, want %d documents and %d conflicts", stats, err, documents, conflicts)
 					}
@@ -160,7 +160,7 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 	t.Helper()
 	var all changevector.Vector
 	for _, v := range versions {
-		all = changevector.Merge(all, vectorOf(t, v))
+		all = changevector.Merge(all, parseVector(t, v))
 	}
 	if same, actual, err := store.Matches(tx, id, docstore.Missing()); same || actual != all.String() || err != nil {
 		t.Fatalf("Matches(%s, Missing) = %v, %s, %v; want false, %s, nil", id, same, actual, err, all)
@@ -174,23 +174,23 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 // disabled.
 func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	for _, disabled := range []bool{false, true} {
-		h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
-		h.open(t)
+		m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+		m.open(t)
 		if disabled {
-			h.store.SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
+			m.store.SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
 		}
-		h.update(t, func(tx *storage.WriteTx) error {
+		m.update(t, func(tx *storage.WriteTx) error {
 			for i, text := range []string{`{"n":1}`, `{"n":2}`, `{"n":3}`} {
 				body, err := jsondoc.Parse([]byte(text))
 				if err != nil {
 					return err
 				}
 				if i == 1 {
-					_, err = h.store.AddConflict(tx, docstore.Version{
-						Document: docstore.Document{ID: "a", ChangeVector: "B:1-1123456789012345678901", Data: body, LastModified: h.now},
+					_, err = m.store.AddConflict(tx, docstore.Version{
+						Document: docstore.Document{ID: "a", ChangeVector: "B:1-1123456789012345678901", Data: body, LastModified: m.now},
 					})
 				} else {
-					_, err = h.store.Put(tx, docstore.Put{ID: "a", Data: body})
+					_, err = m.store.Put(tx, docstore.Put{ID: "a", Data: body})
 				}
 				if err != nil {
 					return err
@@ -198,9 +198,9 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 			}
 			return nil
 		})
-		h.view(t, func(tx *storage.ReadTx) {
+		m.view(t, func(tx *storage.ReadTx) {
 			var got []string
-			for r, err := range h.store.Revisions(tx, "a") {
+			for r, err := range m.store.Revisions(tx, "a") {
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -214,7 +214,7 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
-		if err := h.env.Close(); err != nil {
+		if err := m.env.Close(); err != nil {
 			t.Error(err)
 		}
 	}
@@ -222,38 +222,38 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 
 // The extension lists survive when the version that carried them is replaced by a newer one.
 func TestAddConflict_KeepsExtensionLists(t *testing.T) {
-	h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: true}
-	h.open(t)
+	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: true}
+	m.open(t)
 	body, err := jsondoc.Parse([]byte(`{}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.update(t, func(tx *storage.WriteTx) error {
-		if _, err := h.store.Put(tx, docstore.Put{ID: "a", Data: body}); err != nil {
+	m.update(t, func(tx *storage.WriteTx) error {
+		if _, err := m.store.Put(tx, docstore.Put{ID: "a", Data: body}); err != nil {
 			return err
 		}
-		done, err := h.store.ChangeCounters(tx, "a", []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}})
+		result, err := m.store.ChangeCounters(tx, "a", []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}})
 		if err != nil {
 			return err
 		}
-		for _, vector := range []string{"B:1-1123456789012345678901", done.ChangeVector + ", C:1-2123456789012345678901"} {
-			v := docstore.Version{Document: docstore.Document{ID: "a", ChangeVector: vector, Data: body, LastModified: h.now}}
-			if added, err := h.store.AddConflict(tx, v); err != nil || !added {
+		for _, vector := range []string{"B:1-1123456789012345678901", result.ChangeVector + ", C:1-2123456789012345678901"} {
+			v := docstore.Version{Document: docstore.Document{ID: "a", ChangeVector: vector, Data: body, LastModified: m.now}}
+			if added, err := m.store.AddConflict(tx, v); err != nil || !added {
 				t.Fatalf("AddConflict(%s) = %v, %v, want true, nil", vector, added, err)
 			}
 		}
-		d, err := h.store.Put(tx, docstore.Put{ID: "a", Data: body})
+		d, err := m.store.Put(tx, docstore.Put{ID: "a", Data: body})
 		if want := `["likes"]`; string(d.Extensions.Counters) != want || d.Flags&docstore.HasRevisions == 0 {
 			t.Errorf("got counters %s and flags %s, want %s, and revisions", d.Extensions.Counters, d.Flags, want)
 		}
 		return err
 	})
-	h.view(t, func(tx *storage.ReadTx) {
-		for problem := range h.store.Check(tx) {
+	m.view(t, func(tx *storage.ReadTx) {
+		for problem := range m.store.Check(tx) {
 			t.Errorf("check: %v", problem)
 		}
 	})
-	if err := h.env.Close(); err != nil {
+	if err := m.env.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -261,10 +261,10 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 // Repeated imports put a document into conflict again after each resolution, and its change vector
 // does not grow each time.
 func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
-	h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
-	h.open(t)
+	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+	m.open(t)
 	version := func(text string) docstore.Version {
-		v := docstore.Version{Document: docstore.Document{ID: "a", LastModified: h.now}, Deleted: text == ""}
+		v := docstore.Version{Document: docstore.Document{ID: "a", LastModified: m.now}, Deleted: text == ""}
 		if text != "" {
 			body, err := jsondoc.Parse([]byte(text))
 			if err != nil {
@@ -276,68 +276,68 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	}
 	var vector string
 	for round := range 3 {
-		h.update(t, func(tx *storage.WriteTx) error {
+		m.update(t, func(tx *storage.WriteTx) error {
 			for i, text := range []string{"", `{"n":1}`, `{"n":1}`, `{"n":2}`, "", `{"n":2}`, ""} {
-				written, err := h.store.RestoreVersion(tx, version(text))
+				written, err := m.store.RestoreVersion(tx, version(text))
 				if want := i == 1 || i == 3 || i == 4; err != nil || written != want {
 					t.Fatalf("round %d, version %d: written: %v, %v, want %v", round, i, written, err, want)
 				}
 			}
-			for v, err := range h.store.Versions(tx, "a") {
+			for v, err := range m.store.Versions(tx, "a") {
 				if err != nil {
 					return err
 				}
-				for other, err := range h.store.Versions(tx, "a") {
-					if order := changevector.Compare(vectorOf(t, v.ChangeVector), vectorOf(t, other.ChangeVector)); err != nil || order != changevector.Conflict && v.Etag != other.Etag {
+				for other, err := range m.store.Versions(tx, "a") {
+					if order := changevector.Compare(parseVector(t, v.ChangeVector), parseVector(t, other.ChangeVector)); err != nil || order != changevector.Conflict && v.Etag != other.Etag {
 						t.Errorf("version %s is %s %s (error %v), want them to conflict", v.ChangeVector, order, other.ChangeVector, err)
 					}
 				}
 			}
-			d, err := h.store.Put(tx, docstore.Put{ID: "a", Data: version(`{"n":3}`).Data})
+			d, err := m.store.Put(tx, docstore.Put{ID: "a", Data: version(`{"n":3}`).Data})
 			if vector = d.ChangeVector; err != nil {
 				return err
 			}
-			_, _, err = h.store.Delete(tx, "a", docstore.Any())
+			_, _, err = m.store.Delete(tx, "a", docstore.Any())
 			return err
 		})
 	}
-	if n := len(vectorOf(t, vector)); n != 3 {
+	if n := len(parseVector(t, vector)); n != 3 {
 		t.Errorf("%s has %d entries after three rounds of three versions, want 3", vector, n)
 	}
-	if err := h.env.Close(); err != nil {
+	if err := m.env.Close(); err != nil {
 		t.Error(err)
 	}
 }
 
 // Documents in conflict appear in ID order, each as the version that carries its extension lists.
 func TestByID_IncludesDocumentsInConflict(t *testing.T) {
-	h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
-	h.open(t)
+	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+	m.open(t)
 	body, err := jsondoc.Parse([]byte(`{}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.update(t, func(tx *storage.WriteTx) error {
+	m.update(t, func(tx *storage.WriteTx) error {
 		for _, id := range []string{"a", "B", "b/1", "c", "d", "E"} {
-			if _, err := h.store.Put(tx, docstore.Put{ID: id, Data: body}); err != nil {
+			if _, err := m.store.Put(tx, docstore.Put{ID: id, Data: body}); err != nil {
 				return err
 			}
 		}
 		for i, id := range []string{"a", "b", "C", "e"} {
 			v := docstore.Version{
-				Document: docstore.Document{ID: id, ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", i+1), LastModified: h.now}, Deleted: true,
+				Document: docstore.Document{ID: id, ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", i+1), LastModified: m.now}, Deleted: true,
 			}
-			if _, err := h.store.AddConflict(tx, v); err != nil {
+			if _, err := m.store.AddConflict(tx, v); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-	h.view(t, func(tx *storage.ReadTx) {
+	m.view(t, func(tx *storage.ReadTx) {
 		all := []string{"a", "B", "b/1", "c", "d", "E"}
 		for i, after := range append([]string{""}, all...) {
 			var got []string
-			for d, err := range h.store.ByID(tx, after) {
+			for d, err := range m.store.ByID(tx, after) {
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -348,7 +348,7 @@ func TestByID_IncludesDocumentsInConflict(t *testing.T) {
 			}
 		}
 	})
-	if err := h.env.Close(); err != nil {
+	if err := m.env.Close(); err != nil {
 		t.Error(err)
 	}
 }

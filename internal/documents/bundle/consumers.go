@@ -66,7 +66,7 @@ func (s *Store) RegisterConsumer(tx *storage.WriteTx, name string) (position int
 // AdvanceConsumer records that a consumer has processed all changes up to the given etag, capped at
 // the store's last etag. It returns the consumer's position, which never decreases. An unregistered
 // name is a *MissingConsumerError.
-func (s *Store) AdvanceConsumer(tx *storage.WriteTx, name string, upto int64) (position int64, err error) {
+func (s *Store) AdvanceConsumer(tx *storage.WriteTx, name string, etag int64) (position int64, err error) {
 	position, exists, err := loadConsumer(tx, name)
 	if err != nil {
 		return 0, err
@@ -75,10 +75,10 @@ func (s *Store) AdvanceConsumer(tx *storage.WriteTx, name string, upto int64) (p
 		return 0, &MissingConsumerError{Name: name}
 	}
 	last, err := s.LastEtag(tx)
-	if upto = min(upto, last); err != nil || upto <= position {
+	if etag = min(etag, last); err != nil || etag <= position {
 		return position, err
 	}
-	return upto, putConsumer(tx, name, upto)
+	return etag, putConsumer(tx, name, etag)
 }
 
 // UnregisterConsumer removes a consumer, so that deletion markers are no longer kept for it. It

@@ -42,11 +42,11 @@ func (s *Store) WriteChunks(tx *storage.WriteTx, c Content, data []byte) (_ Cont
 // advance and the blob already exists, it writes no chunks.
 func (s *Store) storeContent(tx *storage.WriteTx, c Content) error {
 	if c.Number == 0 {
-		_, known, err := s.blobs.Get(tx, c.Hash)
+		_, exists, err := s.blobs.Get(tx, c.Hash)
 		if err != nil {
 			return err
 		}
-		if known {
+		if exists {
 			_, err = s.blobs.Retain(tx, c.Hash)
 			return err
 		}
@@ -55,7 +55,7 @@ func (s *Store) storeContent(tx *storage.WriteTx, c Content) error {
 	if err != nil {
 		return err
 	}
-	s.released = true // the upload becomes garbage if the blob already exists
+	s.mayHaveGarbage = true // the upload becomes garbage if the blob already exists
 	_, err = s.blobs.Finish(tx, c.Number, c.Hash, c.Length)
 	return err
 }
@@ -66,7 +66,7 @@ func (s *Store) Blobs() *blob.Store { return s.blobs }
 // TakeReleased reports whether a write since the last call may have left garbage for
 // blob.Store.Clean. Only the writer may call it.
 func (s *Store) TakeReleased() bool {
-	released := s.released
-	s.released = false
+	released := s.mayHaveGarbage
+	s.mayHaveGarbage = false
 	return released
 }

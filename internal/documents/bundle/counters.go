@@ -40,7 +40,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 		return CountersResult{}, err
 	}
 	result := CountersResult{ID: doc.ID, ChangeVector: doc.ChangeVector, Outcomes: make([]counter.Outcome, len(ops))}
-	key, namesChanged := appendKey(nil, id), false
+	key, namesChanged := appendFolded(nil, id), false
 	for i, op := range ops {
 		out, err := s.counters.Do(tx, key, op, func() (int64, []byte, error) { return s.AllocateEtag(tx) })
 		if err != nil {
@@ -87,22 +87,22 @@ func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.
 		if !out.Changed {
 			continue
 		}
-		name := string(appendKey(nil, out.Name))
-		at, ok := indexByName[name]
+		name := string(appendFolded(nil, out.Name))
+		index, ok := indexByName[name]
 		if !ok {
-			at = len(events)
-			indexByName[name] = at
+			index = len(events)
+			indexByName[name] = index
 			events, existed = append(events, changes.Counter{}), append(existed, out.Existed)
 		}
-		events[at] = changes.Counter{
+		events[index] = changes.Counter{
 			Type: changes.Increment, Name: out.Name, Value: out.Total,
 			DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: out.ChangeVector,
 		}
 		switch {
 		case !out.Exists:
-			events[at].Type = changes.Delete
-		case !existed[at]:
-			events[at].Type = changes.Put
+			events[index].Type = changes.Delete
+		case !existed[index]:
+			events[index].Type = changes.Put
 		}
 	}
 	for i, event := range events {
@@ -116,7 +116,7 @@ func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.
 // Counter returns a counter of a document. The ID and the name are case-insensitive. The counters
 // of a missing document are hidden.
 func (s *Store) Counter(tx storage.Tx, id, name string) (counter.Counter, bool, error) {
-	key := appendKey(nil, id)
+	key := appendFolded(nil, id)
 	c, ok, err := s.counters.Get(tx, key, name)
 	if ok {
 		ok, err = s.Exists(tx, key)
@@ -127,7 +127,7 @@ func (s *Store) Counter(tx storage.Tx, id, name string) (counter.Counter, bool, 
 // Counters yields the counters of a document, sorted by lower-case name. It yields nothing if the
 // document does not exist. The sequence ends at the first error.
 func (s *Store) Counters(tx storage.Tx, id string) iter.Seq2[counter.Counter, error] {
-	key := appendKey(nil, id)
+	key := appendFolded(nil, id)
 	return ifDocumentExists(s, tx, key, s.counters.All(tx, key))
 }
 
@@ -172,5 +172,5 @@ func (s *Store) counterValues(tx storage.Tx, key []byte) (object []byte, err err
 	return object, nil
 }
 
-// appendKey appends the lower-case form in which document IDs and extension names are compared.
-func appendKey(dst []byte, name string) []byte { return docrow.AppendFolded(dst, name) }
+// appendFolded appends the lower-case form in which document IDs and extension names are compared.
+func appendFolded(dst []byte, name string) []byte { return docrow.AppendFolded(dst, name) }

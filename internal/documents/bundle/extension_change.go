@@ -35,9 +35,9 @@ func (c *Change) Span() (from, to timeseries.Instant, err error) {
 	return segment.Start(), segment.End(), nil
 }
 
-// CountersOfChange yields the counters in a changed group, including deleted ones. The sequence
+// ChangedCounters yields the counters in a changed group, including deleted ones. The sequence
 // ends at the first error.
-func (s *Store) CountersOfChange(c *Change) iter.Seq2[counter.Counter, error] {
+func (s *Store) ChangedCounters(c *Change) iter.Seq2[counter.Counter, error] {
 	return s.counters.CountersInRow(&c.Row)
 }
 

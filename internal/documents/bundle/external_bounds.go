@@ -53,10 +53,10 @@ func (b *writeBounds) trim(v changevector.Vector) (trimmed changevector.Vector) 
 	return trimmed
 }
 
-// boundItems returns the items of batch that may be stored, with their change vectors trimmed if
+// applyWriteBounds returns the items of batch that may be stored, with their change vectors trimmed if
 // the batch allows it. If a trimmed write arrives later after all, it conflicts with its successor
 // and loses because it is older.
-func (s *Store) boundItems(tx storage.Tx, batch *ExternalBatch) ([]ValidatedItem, error) {
+func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]ValidatedItem, error) {
 	known, err := s.KnownVector(tx)
 	if err != nil || mutation.Is(mutation.TrustForeign) {
 		return batch.Items, err
@@ -69,34 +69,34 @@ func (s *Store) boundItems(tx storage.Tx, batch *ExternalBatch) ([]ValidatedItem
 	if err != nil {
 		return nil, err
 	}
-	b := writeBounds{known: changevector.Merge(known, authored).Version(), ownID: s.WriterID(), ownLastEtag: next - 1, peers: batch.Peers}
-	list := make([]ValidatedItem, 0, len(batch.Items))
-	for _, a := range batch.Items {
-		i := slices.IndexFunc(a.writes, b.isAhead)
+	bounds := writeBounds{known: changevector.Merge(known, authored).Version(), ownID: s.WriterID(), ownLastEtag: next - 1, peers: batch.Peers}
+	accepted := make([]ValidatedItem, 0, len(batch.Items))
+	for _, item := range batch.Items {
+		i := slices.IndexFunc(item.writes, bounds.isAhead)
 		switch {
 		case i < 0:
-			list = append(list, a)
-		case batch.TrimUnknown && a.Kind != Counters:
-			a.vector, a.Attachments = b.trim(a.vector), slices.Clone(a.Attachments)
-			origin, _ := changevector.Parse(a.Origin.Vector) // Validate has parsed it
-			if origin = b.trim(origin); len(origin) == 0 {
-				a.DropOrigin()
+			accepted = append(accepted, item)
+		case batch.TrimUnknown && item.Kind != Counters:
+			item.vector, item.Attachments = bounds.trim(item.vector), slices.Clone(item.Attachments)
+			origin, _ := changevector.Parse(item.Origin.Vector) // Validate has parsed it
+			if origin = bounds.trim(origin); len(origin) == 0 {
+				item.DropOrigin()
 			}
-			a.Origin.Vector = origin.String()
-			for j := range a.Attachments {
-				v, _ := changevector.Parse(a.Attachments[j].ChangeVector) // Validate has parsed it
-				a.Attachments[j].ChangeVector = b.trim(v).String()
+			item.Origin.Vector = origin.String()
+			for j := range item.Attachments {
+				v, _ := changevector.Parse(item.Attachments[j].ChangeVector) // Validate has parsed it
+				item.Attachments[j].ChangeVector = bounds.trim(v).String()
 			}
-			if len(a.vector.Version()) > 0 {
-				list = append(list, a)
+			if len(item.vector.Version()) > 0 {
+				accepted = append(accepted, item)
 			}
-		case !batch.TrimUnknown || !changevector.SameReplica(a.writes[i].DatabaseID, b.ownID):
+		case !batch.TrimUnknown || !changevector.SameReplica(item.writes[i].DatabaseID, bounds.ownID):
 			// Counters cannot be trimmed, because their sums include those writes. A group that
 			// names an unknown write of this replica is certainly forged, and is skipped.
-			return nil, &AheadError{ID: a.DocumentID, Entry: a.writes[i]}
+			return nil, &AheadError{ID: item.DocumentID, Entry: item.writes[i]}
 		}
 	}
-	return list, nil
+	return accepted, nil
 }
 
 // AheadError reports an external change that claims to contain a write of this group that this

@@ -42,18 +42,18 @@ func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 	if err != nil {
 		return err
 	}
-	list, err := s.boundItems(tx, batch)
+	items, err := s.applyWriteBounds(tx, batch)
 	if err != nil {
 		return err
 	}
 	// Store the documents first, because a revision takes the change vector of the document version
 	// that it preserves.
 	for _, revisionPass := range [...]bool{false, true} {
-		for i := range list {
-			if a := &list[i]; revisionPass == (a.Kind == Revisions || a.Kind == RemovedRevisions) {
-				a.sender.DeliveredEtag = batch.DeliveredEtag
-				if err := s.receive(tx, a, startEtag); err != nil {
-					return fmt.Errorf("change of %q from another database: %w", a.DocumentID, err)
+		for i := range items {
+			if item := &items[i]; revisionPass == (item.Kind == Revisions || item.Kind == RemovedRevisions) {
+				item.sender.DeliveredEtag = batch.DeliveredEtag
+				if err := s.receiveItem(tx, item, startEtag); err != nil {
+					return fmt.Errorf("change of %q from another database: %w", item.DocumentID, err)
 				}
 			}
 		}
@@ -70,54 +70,54 @@ func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 
 // receiveItem stores one item of an external batch. startEtag is the store's last etag before the
 // batch.
-func (s *Store) receive(tx *storage.WriteTx, a *ValidatedItem, startEtag int64) error {
-	if docstore.IsHiLo(a.DocumentID) {
-		return s.HiLo().Raise(tx, a.ID, a.Data)
+func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, startEtag int64) error {
+	if docstore.IsHiLo(validated.DocumentID) {
+		return s.HiLo().Raise(tx, validated.ID, validated.Data)
 	}
-	if a.isCleanup { // if the document exists here, the sender's delete has lost
-		if exists, err := s.Exists(tx, foldID(a.DocumentID)); err != nil || exists {
+	if validated.isCleanup { // if the document exists here, the sender's delete has lost
+		if exists, err := s.Exists(tx, foldID(validated.DocumentID)); err != nil || exists {
 			return err
 		}
 	}
-	next, err := s.NextEtag(tx)
+	nextEtag, err := s.NextEtag(tx)
 	if err != nil {
 		return err
 	}
-	id := s.WriterID()
-	item, vector := a.Item, a.vector
+	writerID := s.WriterID()
+	item, vector := validated.Item, validated.vector
 	if !s.StoresOrigins() {
 		item.DropOrigin()
 	}
 	if !mutation.Is(mutation.ReceiveUnmarked) {
-		vector = vector.With(changevector.ReceivedTag, next, id)
+		vector = vector.With(changevector.ReceivedTag, nextEtag, writerID)
 	}
-	if a.Kind == Revisions {
-		state, ok, err := s.VectorForVersion(tx, a.ID, a.vector)
+	if validated.Kind == Revisions {
+		storedVector, ok, err := s.VectorForVersion(tx, validated.ID, validated.vector)
 		if err != nil {
 			return err
 		}
 		if ok {
-			vector = state
+			vector = storedVector
 		}
-		isHolder := func(e changevector.Entry) bool {
-			return e.Tag == changevector.HolderTag && !slices.Contains(a.vector, e)
+		isOtherHolder := func(e changevector.Entry) bool {
+			return e.Tag == changevector.HolderTag && !slices.Contains(validated.vector, e)
 		}
 		// other replicas may know every write in the vector and still lack this revision
-		if vector.Etag(changevector.ReceivedTag, id) <= startEtag || slices.ContainsFunc(vector, isHolder) {
+		if vector.Etag(changevector.ReceivedTag, writerID) <= startEtag || slices.ContainsFunc(vector, isOtherHolder) {
 			_, lists, _ := docrow.DecodeFlags(item.Row)
 			item.Row = docrow.AppendFlags(nil, item.Flags|docrow.Late, lists)
 		}
 	}
 	item.ChangeVector, item.external = vector.String(), true
-	if a.Kind == Revisions && len(item.ChangeVector) > ExternalVectorBytesMax && vector.Etag(changevector.ReceivedTag, id) >= next {
-		return &VectorSizeError{ID: a.DocumentID}
+	if validated.Kind == Revisions && len(item.ChangeVector) > ExternalVectorBytesMax && vector.Etag(changevector.ReceivedTag, writerID) >= nextEtag {
+		return &VectorSizeError{ID: validated.DocumentID}
 	}
-	if a.Kind.isExtensionRow() {
+	if validated.Kind.isExtensionRow() {
 		r, _, err := row.Decode(item.Row)
 		if err != nil {
 			return err
 		}
-		item.Row = withVector(a.Kind, &r, item.ChangeVector)
+		item.Row = replaceRowVector(validated.Kind, &r, item.ChangeVector)
 	}
 	return s.Apply(tx, &item, nil)
 }
@@ -125,7 +125,7 @@ func (s *Store) receive(tx *storage.WriteTx, a *ValidatedItem, startEtag int64) 
 // checkVectorSizes returns a *VectorSizeError if a row written after the given etag has an
 // oversized change vector.
 func (s *Store) checkVectorSizes(tx storage.Tx, after int64) error {
-	for c, err := range s.Feed(tx, after, KindsOf(Documents, Tombstones, Conflicts, Counters, TimeSeries, DeletedRanges)) {
+	for c, err := range s.Feed(tx, after, NewKinds(Documents, Tombstones, Conflicts, Counters, TimeSeries, DeletedRanges)) {
 		if err != nil {
 			return err
 		}

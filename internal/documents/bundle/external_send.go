@@ -23,9 +23,9 @@ import (
 // External is the set of kinds that are replicated to other groups.
 const External = Replicated &^ (1 << Receipts)
 
-// documentIDOf returns the ID of the document that a row belongs to. The casing depends on the
+// rowDocumentID returns the ID of the document that a row belongs to. The casing depends on the
 // kind.
-func documentIDOf(kind Kind, r *row.Row) string {
+func rowDocumentID(kind Kind, r *row.Row) string {
 	switch kind {
 	case Counters:
 		return string(bytes.TrimSuffix(r.Field(countrow.FieldDocument), []byte{0}))
@@ -46,8 +46,8 @@ func (c *Change) Ticks() (ticks int64, ok bool) {
 	return int64(binary.BigEndian.Uint64(c.Row.Field(docrow.FieldTime))), true
 }
 
-// Deletes reports whether the change deletes a document or part of its history.
-func (c *Change) Deletes() bool {
+// IsDelete reports whether the change deletes a document or part of its history.
+func (c *Change) IsDelete() bool {
 	switch c.Kind {
 	case Revisions:
 		return docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.DeleteRevision)
@@ -67,8 +67,8 @@ func (c *Change) StaysInCluster() bool {
 		docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.FromIndex)
 }
 
-// ContentsOf returns the hashes of the contents attached to a document.
-func (s *Store) ContentsOf(tx storage.Tx, id string) (map[blob.Hash]bool, error) {
+// ContentHashes returns the hashes of the contents attached to a document.
+func (s *Store) ContentHashes(tx storage.Tx, id string) (map[blob.Hash]bool, error) {
 	hashes := map[blob.Hash]bool{}
 	for a, err := range s.attachments.All(tx, foldID(id)) {
 		if err != nil {
@@ -83,9 +83,9 @@ func (s *Store) ContentsOf(tx storage.Tx, id string) (map[blob.Hash]bool, error)
 // replicated in their stored form and merged on arrival.
 func (k Kind) isExtensionRow() bool { return k == Counters || k == TimeSeries || k == DeletedRanges }
 
-// fingerprintOf returns the fingerprint of a version. r is used only for counter and time series
+// versionFingerprint returns the fingerprint of a version. r is used only for counter and time series
 // rows.
-func fingerprintOf(version changevector.Vector, kind Kind, r *row.Row) int64 {
+func versionFingerprint(version changevector.Vector, kind Kind, r *row.Row) int64 {
 	switch kind {
 	case Counters:
 		return changevector.Fingerprint(version, r.Field(countrow.FieldCounters))
@@ -98,14 +98,14 @@ func fingerprintOf(version changevector.Vector, kind Kind, r *row.Row) int64 {
 	}
 }
 
-// holdersIn returns up to holdersMax holder entries of v that have the given fingerprint.
-func holdersIn(v changevector.Vector, fingerprint int64) changevector.Vector {
+// matchingHolders returns up to holdersMax holder entries of v that have the given fingerprint.
+func matchingHolders(v changevector.Vector, fingerprint int64) changevector.Vector {
 	holders := slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return e.Tag != changevector.HolderTag || e.Etag != fingerprint })
 	return holders[:min(len(holders), holdersMax)]
 }
 
-// withVector returns a copy of a counter or time series row with its change vector replaced.
-func withVector(kind Kind, r *row.Row, vector string) []byte {
+// replaceRowVector returns a copy of a counter or time series row with its change vector replaced.
+func replaceRowVector(kind Kind, r *row.Row, vector string) []byte {
 	fields := make([][]byte, r.Fields())
 	for i := range fields {
 		fields[i] = r.Field(i)
@@ -124,43 +124,43 @@ func withVector(kind Kind, r *row.Row, vector string) []byte {
 // MakeExternalItem is like MakeItem for a database outside the group. from and to are the holder
 // IDs of the sending and the receiving group. ok is false if the change must stay in this cluster,
 // or if the other group already has it.
-func (s *Store) ExternalItemOf(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
+func (s *Store) MakeExternalItem(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
 	stored, err := changevector.Parse(string(c.VectorText()))
 	if err != nil {
 		return item, false, err
 	}
 	version := stored.Version()
-	fingerprint := fingerprintOf(version, c.Kind, &c.Row)
-	holders := holdersIn(stored, fingerprint)
+	fingerprint := versionFingerprint(version, c.Kind, &c.Row)
+	holders := matchingHolders(stored, fingerprint)
 	if c.Kind == Revisions && c.IsLate() || mutation.Is(mutation.Echo) {
 		holders = nil // a group that holds a version may not have kept a revision of it
 	}
-	isHeld := slices.ContainsFunc(holders, func(e changevector.Entry) bool { return e.DatabaseID == to })
-	if isHeld || len(version) == 0 || docstore.IsHiLo(c.DocumentID()) && c.Kind != Documents {
+	receiverHasIt := slices.ContainsFunc(holders, func(e changevector.Entry) bool { return e.DatabaseID == to })
+	if receiverHasIt || len(version) == 0 || docstore.IsHiLo(c.DocumentID()) && c.Kind != Documents {
 		return item, false, nil
 	}
-	if item, ok, err = s.ItemOf(tx, c); err != nil || !ok || !c.Kind.isExtensionRow() && docstore.IsBookkeeping(item.Collection) {
+	if item, ok, err = s.MakeItem(tx, c); err != nil || !ok || !c.Kind.isExtensionRow() && docstore.IsBookkeeping(item.Collection) {
 		return item, false, err
 	}
 	item.ChangeVector = changevector.Merge(version, holders).With(changevector.HolderTag, fingerprint, from).String()
 	if c.Kind.isExtensionRow() {
-		item.Row = withVector(c.Kind, &c.Row, item.ChangeVector)
+		item.Row = replaceRowVector(c.Kind, &c.Row, item.ChangeVector)
 	} else if c.Kind == RemovedRevisions {
 		item.Row, err = docstore.ExternalRemovalScope(item.Row)
 	}
-	item.Origin.Vector = versionOf(item.Origin.Vector)
+	item.Origin.Vector = versionText(item.Origin.Vector)
 	if err == nil {
 		err = s.markCleanup(tx, &c, &item)
 	}
 	for i := range item.Attachments {
-		item.Attachments[i].ChangeVector = versionOf(item.Attachments[i].ChangeVector)
+		item.Attachments[i].ChangeVector = versionText(item.Attachments[i].ChangeVector)
 	}
 	return item, err == nil, err
 }
 
-// versionOf returns the version part of a change vector, as text. It returns "" for an invalid
+// versionText returns the version part of a change vector, as text. It returns "" for an invalid
 // vector.
-func versionOf(text string) string {
+func versionText(text string) string {
 	v, _ := changevector.Parse(text)
 	return v.Version().String()
 }

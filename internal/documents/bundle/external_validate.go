@@ -32,32 +32,32 @@ type ValidatedItem struct {
 
 // externalFlags are the flags that another group may set.
 const externalFlags = docrow.HasRevisions | docrow.Revision | docrow.DeleteRevision | docrow.HasExtensions | docrow.Conflicted | docrow.Resolved | docrow.FromClusterTransaction |
-	docrow.Reverted | docrow.First | docrow.Forced
+	docrow.Reverted | docrow.FirstRevision | docrow.Forced
 
 // ticksMax is the latest time that an item may have. It leaves room for the times of later writes.
-var ticksMax = docrow.TicksOf(time.Date(9000, time.January, 1, 0, 0, 0, 0, time.UTC))
+var ticksMax = docrow.TimeToTicks(time.Date(9000, time.January, 1, 0, 0, 0, 0, time.UTC))
 
 // Validate checks an untrusted item from outside the group, as far as that is possible without the
 // database. If ignoreDeletes is true, it strips everything that would delete data. ok is false if
 // nothing should be stored.
-func Validate(item Item, ignoreDeletes bool) (a ValidatedItem, ok bool, err error) {
-	a = ValidatedItem{Item: item, DocumentID: item.ID}
-	a.isCleanup = item.Flags&docrow.Cleanup != 0
+func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err error) {
+	vi = ValidatedItem{Item: item, DocumentID: item.ID}
+	vi.isCleanup = item.Flags&docrow.Cleanup != 0
 	if External&(1<<item.Kind) == 0 {
-		return a, false, &ItemError{Why: "its kind does not leave a cluster"}
+		return vi, false, &ItemError{Why: "its kind does not leave a cluster"}
 	}
-	if a.vector, err = a.parseVector(item.ChangeVector); err != nil {
-		return a, false, err
+	if vi.vector, err = vi.parseVector(item.ChangeVector); err != nil {
+		return vi, false, err
 	}
 	if item.Kind.isExtensionRow() {
-		ok, err = a.validateExtensionRow(ignoreDeletes)
+		ok, err = vi.validateExtensionRow(ignoreDeletes)
 	} else {
-		ok, err = a.validateDocument(ignoreDeletes)
+		ok, err = vi.validateDocument(ignoreDeletes)
 	}
 	if err == nil {
-		err = docstore.CheckID(a.DocumentID)
+		err = docstore.CheckID(vi.DocumentID)
 	}
-	return a, ok && err == nil && (a.Kind == Documents || !docstore.IsHiLo(a.DocumentID)), err
+	return vi, ok && err == nil && (vi.Kind == Documents || !docstore.IsHiLo(vi.DocumentID)), err
 }
 
 // parseVector parses one of the item's change vectors and adds its writes to vi.writes.
@@ -81,7 +81,7 @@ func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
 	if len(version) == 0 {
 		return &ItemError{Why: "its change vector has no write"}
 	}
-	vi.vector = changevector.Merge(version, holdersIn(vi.vector, fingerprintOf(version, vi.Kind, r)))
+	vi.vector = changevector.Merge(version, matchingHolders(vi.vector, versionFingerprint(version, vi.Kind, r)))
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err erro
 		return false, err
 	}
 	if vi.Kind != Revisions {
-		vi.Flags &= externalFlags &^ (docrow.Revision | docrow.DeleteRevision | docrow.First | docrow.Forced)
+		vi.Flags &= externalFlags &^ (docrow.Revision | docrow.DeleteRevision | docrow.FirstRevision | docrow.Forced)
 	}
 	if !hasBody {
 		vi.Collection = cmp.Or(vi.Collection, docrow.EmptyCollection)
@@ -177,12 +177,12 @@ func (vi *ValidatedItem) validateAttachments() error {
 func (vi *ValidatedItem) validateRow() (err error) {
 	switch vi.Kind {
 	case Documents:
-		if !isList(vi.Row, jsondoc.Array, jsondoc.String) {
+		if !isJSONKind(vi.Row, jsondoc.Array, jsondoc.String) {
 			return &ItemError{Why: "its time series are no list of names"}
 		}
 	case Revisions:
 		_, lists, ok := docrow.DecodeFlags(vi.Row)
-		if !ok || !isList(lists.Counters, jsondoc.Object, jsondoc.Number) && !isList(lists.Counters, jsondoc.Array, jsondoc.String) ||
+		if !ok || !isJSONKind(lists.Counters, jsondoc.Object, jsondoc.Number) && !isJSONKind(lists.Counters, jsondoc.Array, jsondoc.String) ||
 			!isJSON(lists.TimeSeries) {
 			return &ItemError{Why: "a revision whose lists cannot be read"}
 		}
@@ -204,13 +204,13 @@ func isJSON(text []byte) bool {
 
 // isJSONKind reports whether text is empty or JSON of the given kind. All elements of an array must
 // be of elementKind.
-func isList(text []byte, kind, items jsondoc.Kind) bool {
+func isJSONKind(text []byte, kind, elementKind jsondoc.Kind) bool {
 	list, err := jsondoc.Parse(text)
 	if err != nil || list.Root().Kind() != kind {
 		return len(text) == 0
 	}
 	for item := range list.Root().Items() {
-		if item.Kind() != items {
+		if item.Kind() != elementKind {
 			return false
 		}
 	}
@@ -227,7 +227,7 @@ func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err 
 	if err != nil {
 		return false, &ItemError{Why: err.Error()}
 	}
-	vi.DocumentID, vi.Attachments, vi.Data = documentIDOf(vi.Kind, &r), nil, nil
+	vi.DocumentID, vi.Attachments, vi.Data = rowDocumentID(vi.Kind, &r), nil, nil
 	if !bytes.Equal(foldID(vi.DocumentID), []byte(vi.DocumentID)) {
 		return false, &ItemError{Why: "the id of its document is not in lower case"}
 	}

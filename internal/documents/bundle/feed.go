@@ -35,8 +35,8 @@ type Kinds uint16
 // AllKinds is the set of all kinds.
 const AllKinds Kinds = 1<<kindCount - 1
 
-// KindsOf returns the set of the given kinds.
-func KindsOf(list ...Kind) (set Kinds) {
+// NewKinds returns the set of the given kinds.
+func NewKinds(list ...Kind) (set Kinds) {
 	for _, k := range list {
 		set |= 1 << k
 	}
@@ -93,12 +93,12 @@ func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, 
 		if after == math.MaxInt64 {
 			return
 		}
-		var f feedMerger
-		if err := f.open(s, tx, max(0, after), kinds); err != nil {
+		var merger feedMerger
+		if err := merger.open(s, tx, max(0, after), kinds); err != nil {
 			yield(Change{}, err)
 			return
 		}
-		for lowest, last := f.next(); lowest != nil; lowest, last = f.next() {
+		for lowest, last := merger.next(); lowest != nil; lowest, last = merger.next() {
 			if !lowest.rows.Take(last, func(etag uint64, row table.Row, err error) bool {
 				return yield(Change{lowest.kind, int64(etag), row}, err)
 			}) {
@@ -110,8 +110,8 @@ func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, 
 
 // feedMerger merges the rows of several tables by etag.
 type feedMerger struct {
-	all   [kindCount]feedSource
-	count int
+	sources [kindCount]feedSource
+	count   int
 }
 
 type feedSource struct {
@@ -121,16 +121,16 @@ type feedSource struct {
 
 // open positions a source at the first new row of each table. It omits tables without new rows.
 func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (err error) {
-	for kind, rowsOf := range rowsByKind {
+	for kind, readRows := range rowsByKind {
 		if kinds&(1<<kind) == 0 || mutation.Is(mutation.SkipTable) && Kind(kind) == Counters {
 			continue
 		}
-		next := &m.all[m.count]
-		next.kind = Kind(kind)
-		if next.rows, err = rowsOf(s, tx, after); err != nil {
+		source := &m.sources[m.count]
+		source.kind = Kind(kind)
+		if source.rows, err = readRows(s, tx, after); err != nil {
 			return err
 		}
-		if _, ok := next.rows.Next(); ok {
+		if _, ok := source.rows.Next(); ok {
 			m.count++
 		}
 	}
@@ -142,8 +142,8 @@ func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (er
 func (m *feedMerger) next() (lowest *feedSource, last uint64) {
 	first := uint64(math.MaxUint64)
 	last = first
-	for i := range m.all[:m.count] {
-		s := &m.all[i]
+	for i := range m.sources[:m.count] {
+		s := &m.sources[i]
 		switch etag, ok := s.rows.Next(); {
 		case !ok:
 		case etag < first:

@@ -24,9 +24,9 @@ func BenchmarkFeed(b *testing.B) {
 		interleaved bool
 		kinds       bundle.Kinds
 	}{
-		{"kinds=documents/others=0", 0, false, bundle.KindsOf(bundle.Documents)},
-		{"kinds=documents/others=100000", 100_000, false, bundle.KindsOf(bundle.Documents)},
-		{"kinds=documents/others=mixed", 0, true, bundle.KindsOf(bundle.Documents)},
+		{"kinds=documents/others=0", 0, false, bundle.NewKinds(bundle.Documents)},
+		{"kinds=documents/others=100000", 100_000, false, bundle.NewKinds(bundle.Documents)},
+		{"kinds=documents/others=mixed", 0, true, bundle.NewKinds(bundle.Documents)},
 		{"kinds=all/others=0", 0, false, bundle.AllKinds},
 		{"kinds=all/others=100000", 100_000, false, bundle.AllKinds},
 		{"kinds=all/others=mixed", 0, true, bundle.AllKinds},
@@ -37,12 +37,12 @@ func BenchmarkFeed(b *testing.B) {
 			defer func() { must(b, env.Close()) }()
 			data, err := jsondoc.Parse([]byte(`{"Name":"Ada","@metadata":{"@collection":"Users"}}`))
 			must(b, err)
-			write := func(count int, id string, counts bool) (last int64) {
-				for at := 0; at < count; {
+			write := func(count int, prefix string, withCounter bool) (last int64) {
+				for i := 0; i < count; {
 					must(b, env.Update(func(tx *storage.WriteTx) error {
-						for end := min(at+1024, count); at < end; at++ {
-							d, err := store.Put(tx, docstore.Put{ID: fmt.Sprint(id, at), Data: data})
-							if err == nil && counts {
+						for end := min(i+1024, count); i < end; i++ {
+							d, err := store.Put(tx, docstore.Put{ID: fmt.Sprint(prefix, i), Data: data})
+							if err == nil && withCounter {
 								_, err = store.ChangeCounters(tx, d.ID, []counter.Op{{Kind: counter.Increment, Name: "n", Value: 1}})
 							}
 							if err != nil {

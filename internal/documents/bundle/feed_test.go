@@ -39,8 +39,8 @@ func (f *feedReader) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	must(t, f.env.Update(fn))
 }
 
-// change runs fn on a random document, unless it is missing or in conflict.
-func (f *feedReader) change(t *rapid.T, fn func(tx *storage.WriteTx, id string) error) {
+// updateRandomDocument runs fn on a random document, unless it is missing or in conflict.
+func (f *feedReader) updateRandomDocument(t *rapid.T, fn func(tx *storage.WriteTx, id string) error) {
 	id := feedIDs.Draw(t, "id")
 	f.update(t, func(tx *storage.WriteTx) error {
 		if _, ok, err := f.store.Get(tx, id); !ok || err != nil {
@@ -85,7 +85,7 @@ func (f *feedReader) addConflict(t *rapid.T) {
 }
 
 func (f *feedReader) changeCounter(t *rapid.T) {
-	f.change(t, func(tx *storage.WriteTx, id string) error {
+	f.updateRandomDocument(t, func(tx *storage.WriteTx, id string) error {
 		op := drawOp(t)
 		// long names force groups to split
 		op.Name = rapid.SampledFrom([]string{"a", "b", "c", "d", "e", "f", "g"}).Draw(t, "letter") + strings.Repeat("x", 500)
@@ -95,19 +95,19 @@ func (f *feedReader) changeCounter(t *rapid.T) {
 }
 
 func (f *feedReader) attach(t *rapid.T) {
-	f.change(t, func(tx *storage.WriteTx, id string) error {
+	f.updateRandomDocument(t, func(tx *storage.WriteTx, id string) error {
 		name := rapid.SampledFrom([]string{"x.png", "y.png"}).Draw(t, "name")
 		if rapid.IntRange(0, 2).Draw(t, "detach") == 0 {
 			_, err := f.store.DeleteAttachment(tx, id, name, docstore.Any())
 			return err
 		}
-		_, err := f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: id, Name: name, Content: content(name)})
+		_, err := f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: id, Name: name, Content: newContent(name)})
 		return err
 	})
 }
 
 func (f *feedReader) changeSeries(t *rapid.T) {
-	f.change(t, func(tx *storage.WriteTx, id string) error {
+	f.updateRandomDocument(t, func(tx *storage.WriteTx, id string) error {
 		in := bundle.SeriesChange{ID: id, Name: "HR", Appends: []timeseries.Entry{{At: minutes.Draw(t, "at"), Values: []float64{1}}}}
 		if rapid.Bool().Draw(t, "deletes") {
 			// InstantMin deletes the whole series
@@ -127,8 +127,8 @@ func (f *feedReader) purge(t *rapid.T) {
 	})
 }
 
-// readSome reads a batch of random size, and compares it with the tables.
-func (f *feedReader) readSome(t *rapid.T) {
+// readRandomBatch reads a batch of random size, and compares it with the tables.
+func (f *feedReader) readRandomBatch(t *rapid.T) {
 	f.readBatch(t, rapid.IntRange(1, 20).Draw(t, "batch"))
 }
 
@@ -176,7 +176,7 @@ func liveRows(t *rapid.T, store *bundle.Store, tx *storage.ReadTx) map[int64]bun
 	all := map[int64]bundle.Kind{}
 	add := func(kind bundle.Kind, etag int64, err error) {
 		must(t, err)
-		if before, twice := all[etag]; twice {
+		if before, duplicate := all[etag]; duplicate {
 			t.Fatalf("etag %d was given to kinds %d and %d", etag, before, kind)
 		}
 		all[etag] = kind
@@ -217,7 +217,7 @@ func TestFeed_YieldsEachChangeOnce(t *testing.T) {
 		defer func() { must(t, f.env.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
 			"put": f.put, "delete": f.delete, "add conflict": f.addConflict, "change counter": f.changeCounter, "attach": f.attach,
-			"change series": f.changeSeries, "purge": f.purge, "read": f.readSome,
+			"change series": f.changeSeries, "purge": f.purge, "read": f.readRandomBatch,
 		})
 		f.readBatch(t, 1e9)
 		must(t, f.env.View(func(tx *storage.ReadTx) error {
@@ -256,23 +256,23 @@ func TestFeed_FiltersByKindAndEtag(t *testing.T) {
 		return err
 	})
 	f.view(func(tx *storage.ReadTx) {
-		want := func(after int64, kinds bundle.Kinds, want ...int64) {
+		wantEtags := func(after int64, kinds bundle.Kinds, wantEtags ...int64) {
 			t.Helper()
 			var got []int64
 			for c, err := range f.store.Feed(tx, after, kinds) {
 				must(t, err)
 				got = append(got, c.Etag)
 			}
-			if !slices.Equal(got, want) {
-				t.Errorf("after %d got %v, want %v", after, got, want)
+			if !slices.Equal(got, wantEtags) {
+				t.Errorf("after %d got %v, want %v", after, got, wantEtags)
 			}
 		}
-		want(0, bundle.KindsOf(bundle.Documents, bundle.Tombstones), 3, 5)
-		want(0, bundle.KindsOf(bundle.Revisions), 2, 4, 6)
-		want(3, bundle.AllKinds, 4, 5, 6)
-		want(-1, bundle.AllKinds, 2, 3, 4, 5, 6)
-		want(6, bundle.AllKinds)
-		want(1<<63-1, bundle.AllKinds)
-		want(0, 0)
+		wantEtags(0, bundle.NewKinds(bundle.Documents, bundle.Tombstones), 3, 5)
+		wantEtags(0, bundle.NewKinds(bundle.Revisions), 2, 4, 6)
+		wantEtags(3, bundle.AllKinds, 4, 5, 6)
+		wantEtags(-1, bundle.AllKinds, 2, 3, 4, 5, 6)
+		wantEtags(6, bundle.AllKinds)
+		wantEtags(1<<63-1, bundle.AllKinds)
+		wantEtags(0, 0)
 	})
 }

@@ -13,7 +13,7 @@ import (
 // but hidden, and reappear if the document is created again.
 func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Extensions, stamps docstore.Stamper) error {
 	if e.Attachments != nil {
-		s.released = true
+		s.mayHaveGarbage = true
 		if err := s.attachments.DeleteAll(tx, key); err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func (s *Store) OnDocumentRecreated(tx *storage.WriteTx, key []byte) error {
 		if err != nil {
 			return err
 		}
-		s.released = true
+		s.mayHaveGarbage = true
 		return s.attachments.DeleteAll(tx, key)
 	}
 	return nil
@@ -69,7 +69,7 @@ func (s *Store) ExistingExtensions(tx storage.Tx, key []byte) (e docstore.Extens
 func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {
 	var etags int64
 	var err error
-	if !mutation.Is(mutation.HoldNothing) {
+	if !mutation.Is(mutation.SkipAttachmentRefs) {
 		etags, err = s.attachments.RetainForRevision(tx, e.Attachments)
 	}
 	if err == nil && e.Counters != nil {
@@ -83,10 +83,10 @@ func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Exte
 
 // OnRevisionRemoved releases the attachment contents of a removed revision.
 func (s *Store) OnRevisionRemoved(tx *storage.WriteTx, e docstore.Extensions) error {
-	if e.Attachments == nil || mutation.Is(mutation.ReleaseNothing) {
+	if e.Attachments == nil || mutation.Is(mutation.LeakAttachmentRefs) {
 		return nil
 	}
-	s.released = true
+	s.mayHaveGarbage = true
 	return s.attachments.ReleaseForRevision(tx, e.Attachments)
 }
 

@@ -98,7 +98,7 @@ func AppendSeriesValues(dst []byte, values []float64) []byte {
 			dst = append(dst, ',')
 		}
 		if math.IsNaN(v) || math.IsInf(v, 0) {
-			dst = jsondoc.AppendString(dst, NonFinite(v))
+			dst = jsondoc.AppendString(dst, FormatNonFinite(v))
 		} else {
 			dst = strconv.AppendFloat(dst, v, 'g', -1, 64)
 		}
@@ -106,8 +106,8 @@ func AppendSeriesValues(dst []byte, values []float64) []byte {
 	return append(dst, ']')
 }
 
-// NonFinite returns the string that represents NaN or an infinity in JSON.
-func NonFinite(v float64) string {
+// FormatNonFinite returns the string that represents NaN or an infinity in JSON.
+func FormatNonFinite(v float64) string {
 	switch {
 	case math.IsInf(v, 1):
 		return "Infinity"
@@ -125,8 +125,8 @@ func AppendSeriesRange(dst []byte, from, to timeseries.Instant, total int) []byt
 	return strconv.AppendInt(append(dst, `,"TotalResults":`...), int64(total), 10)
 }
 
-func appendRangeEnd(dst []byte, at, open timeseries.Instant) []byte {
-	if at == open {
+func appendRangeEnd(dst []byte, at, unbounded timeseries.Instant) []byte {
+	if at == unbounded {
 		return append(dst, "null"...)
 	}
 	return jsondoc.AppendString(dst, at.String())

@@ -30,9 +30,9 @@ func mergeAttachments(a, b attachmentSet) []Attachment {
 		a, b = a.asVersions(), b.asVersions()
 	}
 	merged := a.survivors(b)
-	for _, theirs := range b.survivors(a) {
-		if !slices.ContainsFunc(merged, func(ours Attachment) bool { return ours.ChangeVector == theirs.ChangeVector }) {
-			merged = append(merged, theirs)
+	for _, candidate := range b.survivors(a) {
+		if !slices.ContainsFunc(merged, func(existing Attachment) bool { return existing.ChangeVector == candidate.ChangeVector }) {
+			merged = append(merged, candidate)
 		}
 	}
 	return resolveNames(merged)
@@ -40,12 +40,12 @@ func mergeAttachments(a, b attachmentSet) []Attachment {
 
 // asVersions returns s with its change vectors converted to versions, which are the same in all
 // groups.
-func (a attachmentSet) asVersions() attachmentSet {
-	a.list, a.seen = slices.Clone(a.list), a.seen.Version()
-	for i := range a.list {
-		a.list[i].ChangeVector = versionOf(a.list[i].ChangeVector)
+func (s attachmentSet) asVersions() attachmentSet {
+	s.list, s.seen = slices.Clone(s.list), s.seen.Version()
+	for i := range s.list {
+		s.list[i].ChangeVector = versionText(s.list[i].ChangeVector)
 	}
-	return a
+	return s
 }
 
 // liveVersionsVector returns the change vector of a document, or the merged vectors of its
@@ -57,7 +57,7 @@ func (s *Store) liveVersionsVector(tx storage.Tx, id string) (changevector.Vecto
 	if err != nil {
 		return nil, err
 	}
-	known := doc.ChangeVector
+	vector := doc.ChangeVector
 	if etag, err := s.TentativeDelete(tx, id); err != nil {
 		return nil, err
 	} else if etag != 0 {
@@ -65,27 +65,27 @@ func (s *Store) liveVersionsVector(tx storage.Tx, id string) (changevector.Vecto
 		if err != nil {
 			return nil, err
 		}
-		known = tombstone.ChangeVector
+		vector = tombstone.ChangeVector
 	}
 	for v, err := range s.Versions(tx, id) {
 		if err != nil {
 			return nil, err
 		}
 		if !v.Deleted || v.Origin.Tentative {
-			known = mergeVectorTexts(known, v.ChangeVector)
+			vector = mergeVectorTexts(vector, v.ChangeVector)
 		}
 	}
-	return changevector.Parse(known)
+	return changevector.Parse(vector)
 }
 
 // survivors returns the attachments of s that the other version has not deleted.
-func (a attachmentSet) survivors(other attachmentSet) (kept []Attachment) {
-	for _, ours := range a.list {
-		vector, err := changevector.Parse(ours.ChangeVector)
+func (s attachmentSet) survivors(other attachmentSet) (kept []Attachment) {
+	for _, a := range s.list {
+		vector, err := changevector.Parse(a.ChangeVector)
 		order := changevector.Compare(vector, other.seen)
-		known := err == nil && (order == changevector.Before || order == changevector.Equal)
-		if !known || slices.ContainsFunc(other.list, func(theirs Attachment) bool { return theirs.ChangeVector == ours.ChangeVector }) {
-			kept = append(kept, ours)
+		seenByOther := err == nil && (order == changevector.Before || order == changevector.Equal)
+		if !seenByOther || slices.ContainsFunc(other.list, func(b Attachment) bool { return b.ChangeVector == a.ChangeVector }) {
+			kept = append(kept, a)
 		}
 	}
 	return kept
@@ -94,7 +94,7 @@ func (a attachmentSet) survivors(other attachmentSet) (kept []Attachment) {
 // resolveNames makes the names in list unique. Of several attachments with one name, the one whose
 // hash sorts highest keeps it. The resulting names depend only on the set of attachments, not on
 // the order in which they were merged.
-func resolveNames(list []Attachment) (named []Attachment) {
+func resolveNames(list []Attachment) (resolved []Attachment) {
 	for i := range list {
 		list[i].Name = originalName(&list[i])
 	}
@@ -104,8 +104,8 @@ func resolveNames(list []Attachment) (named []Attachment) {
 			strings.Compare(a.Name, b.Name), strings.Compare(a.ChangeVector, b.ChangeVector))
 	})
 	for i, a := range list {
-		if i > 0 && sameFolded(a.Name, list[i-1].Name) {
-			last := &named[len(named)-1]
+		if i > 0 && equalFolded(a.Name, list[i-1].Name) {
+			last := &resolved[len(resolved)-1]
 			if a.Hash == list[i-1].Hash { // the same content was attached twice
 				last.ChangeVector = mergeVectorTexts(last.ChangeVector, a.ChangeVector)
 				continue
@@ -114,10 +114,10 @@ func resolveNames(list []Attachment) (named []Attachment) {
 				continue // the version that had this attachment is kept as a revision
 			}
 		}
-		named = append(named, a)
+		resolved = append(resolved, a)
 	}
-	slices.SortFunc(named, func(a, b Attachment) int { return strings.Compare(string(foldID(a.Name)), string(foldID(b.Name))) })
-	return named
+	slices.SortFunc(resolved, func(a, b Attachment) int { return strings.Compare(string(foldID(a.Name)), string(foldID(b.Name))) })
+	return resolved
 }
 
 // conflictName returns the name of an attachment that lost its name to another one, such as "photo

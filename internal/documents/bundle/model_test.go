@@ -110,9 +110,9 @@ func (m *counterModel) change(t *rapid.T) {
 	m.store.RecordChangesTo(&events)
 	defer m.store.RecordChangesTo(nil)
 	var before, after docstore.Document
-	var done bundle.CountersResult
-	have := m.documents[id]
-	if have == nil {
+	var result bundle.CountersResult
+	counters := m.documents[id]
+	if counters == nil {
 		err := m.env.Update(func(tx *storage.WriteTx) error { _, err := m.store.ChangeCounters(tx, id, ops); return err })
 		if _, ok := errors.AsType[*docstore.MissingDocumentError](err); !ok {
 			t.Fatalf("ChangeCounters on a missing document = %v, want *MissingDocumentError", err)
@@ -121,39 +121,39 @@ func (m *counterModel) change(t *rapid.T) {
 	}
 	m.update(t, func(tx *storage.WriteTx) (err error) {
 		if before, _, err = m.store.Get(tx, id); err == nil {
-			done, err = m.store.ChangeCounters(tx, strings.ToUpper(id), ops)
+			result, err = m.store.ChangeCounters(tx, strings.ToUpper(id), ops)
 		}
 		if err == nil {
 			after, _, err = m.store.Get(tx, id)
 		}
 		return err
 	})
-	old := maps.Clone(have)
+	old := maps.Clone(counters)
 	for i, op := range ops {
-		apply(have, op)
-		value, ok := have[op.Name]
-		if out := done.Outcomes[i]; out.Exists != ok || ok && out.Total != value {
+		applyToModel(counters, op)
+		value, ok := counters[op.Name]
+		if out := result.Outcomes[i]; out.Exists != ok || ok && out.Total != value {
 			t.Fatalf("%+v: got %+v, want %v %v", op, out, value, ok)
 		}
 	}
-	renamed := !slices.Equal(slices.Sorted(maps.Keys(old)), slices.Sorted(maps.Keys(have)))
-	if (before.Etag != after.Etag) != renamed || done.ChangeVector != after.ChangeVector {
-		t.Fatalf("the document went from %v to %v and its counters from %v to %v, want it to change only if the names do", before.ChangeVector, after.ChangeVector, old, have)
+	namesChanged := !slices.Equal(slices.Sorted(maps.Keys(old)), slices.Sorted(maps.Keys(counters)))
+	if (before.Etag != after.Etag) != namesChanged || result.ChangeVector != after.ChangeVector {
+		t.Fatalf("the document went from %v to %v and its counters from %v to %v, want it to change only if the names do", before.ChangeVector, after.ChangeVector, old, counters)
 	}
-	if renamed {
+	if namesChanged {
 		m.addRevision(id)
 	}
-	wantEvents(t, events, old, have, ops)
+	wantEvents(t, events, old, counters, ops)
 }
 
-func apply(have map[string]int64, op counter.Op) {
+func applyToModel(counters map[string]int64, op counter.Op) {
 	switch op.Kind {
 	case counter.Increment:
-		have[op.Name] += op.Value
+		counters[op.Name] += op.Value
 	case counter.Put:
-		have[op.Name] = op.Value
+		counters[op.Name] = op.Value
 	case counter.Delete:
-		delete(have, op.Name)
+		delete(counters, op.Name)
 	}
 }
 
@@ -164,22 +164,22 @@ func wantEvents(t *rapid.T, events []changes.Change, old, current map[string]int
 	got, want := map[string]changes.EventType{}, map[string]changes.EventType{}
 	for _, c := range events {
 		if c, ok := c.(changes.Counter); ok {
-			if _, twice := got[c.Name]; twice || c.Value != current[c.Name] {
+			if _, duplicate := got[c.Name]; duplicate || c.Value != current[c.Name] {
 				t.Fatalf("got event %+v, but the value is %d", c, current[c.Name])
 			}
 			got[c.Name] = c.Type
 		}
 	}
 	for _, op := range ops {
-		_, was := old[op.Name]
-		_, is := current[op.Name]
+		_, existed := old[op.Name]
+		_, exists := current[op.Name]
 		switch {
 		case op.Kind == counter.Get:
-		case was && is && want[op.Name] == "":
+		case existed && exists && want[op.Name] == "":
 			want[op.Name] = changes.Increment
-		case was && !is:
+		case existed && !exists:
 			want[op.Name] = changes.Delete
-		case !was && is:
+		case !existed && exists:
 			want[op.Name] = changes.Put
 		}
 	}
@@ -219,7 +219,7 @@ func (m *counterModel) check(t *rapid.T) {
 			wantCounters(t, id, got, want)
 			var names []string
 			if doc.Extensions.Counters != nil {
-				parse(t, doc.Extensions.Counters, &names)
+				unmarshalJSON(t, doc.Extensions.Counters, &names)
 			}
 			if !slices.Equal(names, slices.Sorted(maps.Keys(want))) {
 				t.Fatalf("document %s lists %q, but has %v", id, names, want)
@@ -234,7 +234,7 @@ func (m *counterModel) check(t *rapid.T) {
 				i--
 				got := map[string]int64{}
 				if r.Extensions.Counters != nil {
-					parse(t, r.Extensions.Counters, &got)
+					unmarshalJSON(t, r.Extensions.Counters, &got)
 				}
 				wantCounters(t, "revision of "+id, got, want[i])
 			}
@@ -245,16 +245,16 @@ func (m *counterModel) check(t *rapid.T) {
 	})
 }
 
-func wantCounters(t *rapid.T, what string, got, want map[string]int64) {
+func wantCounters(t *rapid.T, label string, got, want map[string]int64) {
 	t.Helper()
 	if !maps.Equal(got, want) {
-		t.Fatalf("%s has %v, want %v", what, got, want)
+		t.Fatalf("%s has %v, want %v", label, got, want)
 	}
 }
 
-func parse(t *rapid.T, text []byte, to any) {
+func unmarshalJSON(t *rapid.T, text []byte, dst any) {
 	t.Helper()
-	if err := json.Unmarshal(text, to); err != nil {
+	if err := json.Unmarshal(text, dst); err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
 }
@@ -264,22 +264,22 @@ func parse(t *rapid.T, text []byte, to any) {
 func TestCounters_MatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		h := &counterModel{
+		m := &counterModel{
 			disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "keeps revisions"),
 			documents: map[string]map[string]int64{}, revisions: map[string][]map[string]int64{},
 		}
-		h.open(t)
+		m.open(t)
 		t.Repeat(map[string]func(*rapid.T){
-			"put": h.put, "delete": h.delete, "change": h.change, "change more": h.change,
+			"put": m.put, "delete": m.delete, "change": m.change, "change more": m.change,
 			"reopen": func(t *rapid.T) {
-				if err := h.env.Close(); err != nil {
+				if err := m.env.Close(); err != nil {
 					t.Fatal(err)
 				}
-				h.open(t)
+				m.open(t)
 			},
-			"": h.check,
+			"": m.check,
 		})
-		if err := h.env.Close(); err != nil {
+		if err := m.env.Close(); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -26,9 +26,9 @@ const (
 
 // userWrite is a put or a delete by a user. Its index in originModel.writes is its body.
 type userWrite struct {
-	at       time.Time
-	deleted  bool
-	ancestor map[int]bool // the user writes that its replica had seen
+	at        time.Time
+	deleted   bool
+	ancestors map[int]bool // the user writes that its replica had seen
 }
 
 // history is the set of writes that a replica has seen, or that a message carries. Both maps are
@@ -86,7 +86,7 @@ func newOriginModel(t *testing.T, seed uint64) *originModel {
 	for i := range 3 + m.rng.IntN(2) {
 		r := &modelReplica{history: history{map[int]bool{}, map[int]bool{}}}
 		r.now = time.Unix(1e9+m.rng.Int64N(600), 0) // the clocks differ by up to ten minutes
-		r.replica = newReplicaAt(t, string(rune('A'+i)), fmt.Sprintf("%022d", i), func() time.Time { return r.now })
+		r.replica = newReplicaWithClock(t, string(rune('A'+i)), fmt.Sprintf("%022d", i), func() time.Time { return r.now })
 		r.store.SetGrouped(true)
 		r.store.SetOrigins(true)
 		r.store.SetKeptConflicts(&docstore.KeptConflicts{All: m.keepConflicts})
@@ -153,7 +153,7 @@ func (m *originModel) step() {
 			return err
 		})
 	case n >= 4 && n < 11 && exists:
-		r.update(m.t, func(tx *storage.WriteTx) error { return m.derive(tx, r, n-4, bodies[0]) })
+		r.update(m.t, func(tx *storage.WriteTx) error { return m.writeDerived(tx, r, n-4, bodies[0]) })
 	case n < 15:
 		m.messages = append(m.messages, modelMessage{r.feed(m.t, 0), r.clone()})
 	case len(m.messages) > 0:
@@ -174,7 +174,7 @@ func (m *originModel) put(r *modelReplica) {
 }
 
 func (m *originModel) record(r *modelReplica, w userWrite) {
-	w.ancestor = maps.Clone(r.writes)
+	w.ancestors = maps.Clone(r.writes)
 	r.writes[len(m.writes)] = true
 	m.writes = append(m.writes, w)
 }
@@ -182,22 +182,22 @@ func (m *originModel) record(r *modelReplica, w userWrite) {
 // writeDerived makes a write that is not a user's change of the body. kind selects an expiration
 // (0), a refresh (1 and 2), a forced revision (3) or new extensions. body is the index of the
 // document's current user write.
-func (m *originModel) derive(tx *storage.WriteTx, r *modelReplica, kind, body int) (err error) {
+func (m *originModel) writeDerived(tx *storage.WriteTx, r *modelReplica, kind, body int) (err error) {
 	switch kind {
 	case 0:
 		r.expired[body] = true
 		_, _, err = r.store.DeleteAutomatically(tx, modelID, docstore.Any())
 	case 1, 2:
-		_, _, err = r.store.Touch(tx, modelID, docstore.Refresh)
+		_, _, err = r.store.RemoveScheduleDate(tx, modelID, docstore.Refresh)
 	case 3:
 		_, _, err = r.store.SaveRevision(tx, modelID)
 	default:
 		m.extensions++
 		name := fmt.Sprint("n", m.extensions)
 		entries := []timeseries.Entry{{At: 1, Values: []float64{1}}}
-		_, counted := r.store.ChangeCounters(tx, modelID, []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}})
-		_, appended := r.store.ChangeSeries(tx, bundle.SeriesChange{ID: modelID, Name: name, Appends: entries})
-		err = errors.Join(counted, appended, attachContent(tx, r.store, modelID, name))
+		_, counterErr := r.store.ChangeCounters(tx, modelID, []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}})
+		_, seriesErr := r.store.ChangeSeries(tx, bundle.SeriesChange{ID: modelID, Name: name, Appends: entries})
+		err = errors.Join(counterErr, seriesErr, attachContent(tx, r.store, modelID, name))
 	}
 	return err
 }
@@ -215,7 +215,7 @@ func (m *originModel) check(r *modelReplica) {
 	current := maps.Clone(r.writes)
 	var latest time.Time
 	for i := range r.writes {
-		maps.DeleteFunc(current, func(j int, _ bool) bool { return m.writes[i].ancestor[j] })
+		maps.DeleteFunc(current, func(j int, _ bool) bool { return m.writes[i].ancestors[j] })
 		if m.writes[i].at.After(latest) {
 			latest = m.writes[i].at
 		}

@@ -18,8 +18,8 @@ type Position struct {
 	Relayed int64 // for writes that the sender relays from other replicas
 }
 
-// PositionOf returns this replica's position in the change feed of another replica.
-func (s *Store) PositionOf(tx storage.Tx, replica string) (p Position, err error) {
+// ReplicaPosition returns this replica's position in the change feed of another replica.
+func (s *Store) ReplicaPosition(tx storage.Tx, replica string) (p Position, err error) {
 	tree, ok := tx.Tree(positionsTree)
 	if !ok {
 		return p, nil
@@ -34,8 +34,8 @@ func (s *Store) PositionOf(tx storage.Tx, replica string) (p Position, err error
 	return Position{int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:]))}, nil
 }
 
-// SetPosition stores this replica's position in the change feed of another replica.
-func (s *Store) SetPosition(tx *storage.WriteTx, replica string, p Position) error {
+// SetReplicaPosition stores this replica's position in the change feed of another replica.
+func (s *Store) SetReplicaPosition(tx *storage.WriteTx, replica string, p Position) error {
 	tree, err := tx.WriteTree(positionsTree)
 	if err != nil {
 		return err

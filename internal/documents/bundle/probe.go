@@ -41,8 +41,8 @@ func (s *Store) NextSeriesProbe(
 	return Probe{Segments: segments}, next, err
 }
 
-// AnswerProbe returns the parts and entries in another replica's probe that this replica lacks.
-func (s *Store) AnswerProbe(tx storage.Tx, p Probe) (missing Probe, err error) {
+// FindMissing returns the parts and entries in another replica's probe that this replica lacks.
+func (s *Store) FindMissing(tx storage.Tx, p Probe) (missing Probe, err error) {
 	for _, ref := range p.Counters {
 		has, err := s.counters.HasPart(tx, ref)
 		if err != nil {
@@ -104,8 +104,8 @@ func (s *Store) removeMissingEntries(tx *storage.WriteTx, probe seriesstore.Segm
 	if err != nil {
 		return err
 	}
-	at := seriesstore.SeriesID{Document: probe.Document, Name: probe.Name}
-	out, err := s.series.RemoveMissing(tx, at, segment, probe.Missing)
+	seriesID := seriesstore.SeriesID{Document: probe.Document, Name: probe.Name}
+	out, err := s.series.RemoveMissing(tx, seriesID, segment, probe.Missing)
 	if err != nil || !out.Changed {
 		return err
 	}

@@ -23,7 +23,7 @@ func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.
 	}
 	for after := end.Etag; after < last; {
 		var items []Item
-		if items, after, err = s.writtenAfter(tx, end, after, last); err != nil {
+		if items, after, err = s.nextReissueBatch(tx, end, after, last); err != nil {
 			return err
 		}
 		for i := range items {
@@ -35,12 +35,12 @@ func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.
 	return nil
 }
 
-// writtenAfter returns the next rows with etags in (after, last] whose change vectors contain a
+// nextReissueBatch returns the next rows with etags in (after, last] whose change vectors contain a
 // write after end. It also returns the etag up to which it has read. The items for documents and
 // tombstones have only Kind and ID set.
-func (s *Store) writtenAfter(tx storage.Tx, end changevector.Entry, after, last int64) ([]Item, int64, error) {
+func (s *Store) nextReissueBatch(tx storage.Tx, end changevector.Entry, after, last int64) ([]Item, int64, error) {
 	var items []Item
-	for c, err := range s.Feed(tx, after, KindsOf(Documents, Tombstones, Counters, TimeSeries, DeletedRanges)) {
+	for c, err := range s.Feed(tx, after, NewKinds(Documents, Tombstones, Counters, TimeSeries, DeletedRanges)) {
 		if err != nil || c.Etag > last {
 			return items, last, err
 		}
@@ -53,7 +53,7 @@ func (s *Store) writtenAfter(tx storage.Tx, end changevector.Entry, after, last 
 		}
 		item := Item{Kind: c.Kind, ID: c.DocumentID()}
 		if c.Kind.isExtensionRow() {
-			if item, _, err = s.ItemOf(tx, c); err != nil {
+			if item, _, err = s.MakeItem(tx, c); err != nil {
 				return nil, 0, err
 			}
 		}
@@ -77,6 +77,6 @@ func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry)
 	if err != nil {
 		return err
 	}
-	item.Row = withVector(item.Kind, &r, string(vector)) // Merging the row with itself adds the entry.
+	item.Row = replaceRowVector(item.Kind, &r, string(vector)) // Merging the row with itself adds the entry.
 	return s.applyExtensionRow(tx, item)
 }

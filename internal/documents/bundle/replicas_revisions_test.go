@@ -32,7 +32,7 @@ func (r *replica) revisions(t rapid.TB, id string) (list []string) {
 	return list
 }
 
-func keepRevisions(replicas []*replica) {
+func enableRevisions(replicas []*replica) {
 	for _, r := range replicas {
 		r.store.SetGrouped(true)
 		r.store.SetRevisionPolicies(&docstore.RevisionPolicies{
@@ -50,7 +50,7 @@ func (r *replica) removeRevisions(t rapid.TB, id string, limit int) {
 	})
 }
 
-func (r *replica) putIn(t rapid.TB, id, collection string, n int) {
+func (r *replica) putInCollection(t rapid.TB, id, collection string, n int) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
 		doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"n":%d,"@metadata":{"@collection":%q}}`, n, collection))
@@ -67,30 +67,34 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	documents := map[string]string{"a": "Kept", "b": "Purged", "c": "Few"}
 	rapid.Check(t, func(rt *rapid.T) {
 		replicas := newReplicas(t)
-		keepRevisions(replicas)
+		enableRevisions(replicas)
 		var inFlight []encodedItem
 		removed := map[string]bool{}
 		n := 0
 		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
-		id := func(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "id") }
+		drawDocumentID := func(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "id") }
 		rt.Repeat(map[string]func(*rapid.T){
-			"put":    func(t *rapid.T) { n++; at := id(t); drawReplica(t).putIn(t, at, documents[at], n) },
-			"delete": func(t *rapid.T) { drawReplica(t).delete(t, id(t)) },
+			"put": func(t *rapid.T) {
+				n++
+				docID := drawDocumentID(t)
+				drawReplica(t).putInCollection(t, docID, documents[docID], n)
+			},
+			"delete": func(t *rapid.T) { drawReplica(t).delete(t, drawDocumentID(t)) },
 			"remove": func(t *rapid.T) {
-				r, at := drawReplica(t), id(t)
-				before := r.revisions(t, at)
-				r.removeRevisions(t, at, rapid.IntRange(1, 3).Draw(t, "limit"))
-				after := r.revisions(t, at)
+				r, docID := drawReplica(t), drawDocumentID(t)
+				before := r.revisions(t, docID)
+				r.removeRevisions(t, docID, rapid.IntRange(1, 3).Draw(t, "limit"))
+				after := r.revisions(t, docID)
 				for _, text := range before {
 					if !slices.Contains(after, text) {
-						removed[at+" "+text] = true
+						removed[docID+" "+text] = true
 					}
 				}
 			},
 			"save": func(t *rapid.T) {
-				r, at := drawReplica(t), id(t)
-				if r.exists(t, at) {
-					r.update(t, func(tx *storage.WriteTx) error { _, _, err := r.store.SaveRevision(tx, at); return err })
+				r, docID := drawReplica(t), drawDocumentID(t)
+				if r.exists(t, docID) {
+					r.update(t, func(tx *storage.WriteTx) error { _, _, err := r.store.SaveRevision(tx, docID); return err })
 				}
 			},
 			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
@@ -106,15 +110,15 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 			},
 		})
 		converge(rt, replicas)
-		for at := range documents {
+		for docID := range documents {
 			for _, r := range replicas[1:] {
-				if diff := cmp.Diff(replicas[0].revisions(rt, at), r.revisions(rt, at)); diff != "" {
-					rt.Fatalf("revisions of %s differ between replicas:\n%s", at, diff)
+				if diff := cmp.Diff(replicas[0].revisions(rt, docID), r.revisions(rt, docID)); diff != "" {
+					rt.Fatalf("revisions of %s differ between replicas:\n%s", docID, diff)
 				}
 			}
-			for _, text := range replicas[0].revisions(rt, at) {
-				if removed[at+" "+text] {
-					rt.Fatalf("%s: removed revision %s has reappeared", at, text)
+			for _, text := range replicas[0].revisions(rt, docID) {
+				if removed[docID+" "+text] {
+					rt.Fatalf("%s: removed revision %s has reappeared", docID, text)
 				}
 			}
 		}
@@ -125,11 +129,11 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 // settled.
 func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	replicas := newReplicas(t)
-	keepRevisions(replicas)
+	enableRevisions(replicas)
 	a, b := replicas[0], replicas[2]
-	a.putIn(t, "a", "Kept", 1)
-	a.putIn(t, "a", "Kept", 2)
-	a.putIn(t, "b", "Purged", 1)
+	a.putInCollection(t, "a", "Kept", 1)
+	a.putInCollection(t, "a", "Kept", 2)
+	a.putInCollection(t, "b", "Purged", 1)
 	old := a.feed(t, 0)
 	converge(t, replicas)
 	a.removeRevisions(t, "a", 1)
@@ -153,9 +157,9 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	})
 	b.update(t, func(tx *storage.WriteTx) error {
 		for _, want := range []int{0, 2} {
-			done, err := b.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
-			if err != nil || done.RemovedRevisions != want {
-				t.Errorf("purged %d removal records, want %d; %v", done.RemovedRevisions, want, err)
+			counts, err := b.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
+			if err != nil || counts.RemovedRevisions != want {
+				t.Errorf("purged %d removal records, want %d; %v", counts.RemovedRevisions, want, err)
 			}
 			if err := b.store.AdvanceSettled(tx, known); err != nil {
 				return err

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func (r *replica) write(t rapid.TB, change bundle.SeriesChange) {
+func (r *replica) changeSeries(t rapid.TB, change bundle.SeriesChange) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
 		_, err := r.store.ChangeSeries(tx, change)
@@ -30,7 +30,7 @@ func (r *replica) series(t rapid.TB, id string) map[string][]timeseries.Entry {
 	t.Helper()
 	all := map[string][]timeseries.Entry{}
 	r.view(t, func(tx *storage.ReadTx) {
-		for record, err := range r.store.SeriesOf(tx, id) {
+		for record, err := range r.store.SeriesRecords(tx, id) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -91,7 +91,7 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 					return
 				}
 				change := drawSeriesChange(t, id)
-				r.write(t, change)
+				r.changeSeries(t, change)
 				if n := len(change.Appends); n > 0 { // a replica reads its own writes
 					last := change.Appends[n-1]
 					if !slices.ContainsFunc(foldNames(r.series(t, id))["heartrate"], last.Equal) {
@@ -150,10 +150,10 @@ func foldNames(series map[string][]timeseries.Entry) map[string][]timeseries.Ent
 	return folded
 }
 
-// TestReplicas_TakeTurns lets one fully synchronized replica write at a time, except for
+// TestReplicas_SynchronizedWritesMatchMap lets one fully synchronized replica write at a time, except for
 // increments, which all replicas make concurrently. The expected result is then unambiguous, and a
 // single map models it.
-func TestReplicas_TakeTurns(t *testing.T) {
+func TestReplicas_SynchronizedWritesMatchMap(t *testing.T) {
 	tiertest.Medium(t)
 	const id = "users/1"
 	rapid.Check(t, func(rt *rapid.T) {
@@ -170,14 +170,14 @@ func TestReplicas_TakeTurns(t *testing.T) {
 		rt.Repeat(map[string]func(*rapid.T){
 			"append": func(t *rapid.T) {
 				e := timeseries.Entry{At: at.Draw(t, "at"), Values: []float64{number.Draw(t, "value")}}
-				drawReplica(t).write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
+				drawReplica(t).changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
 				values[e.At] = e.Values[0]
 			},
 			"increment": func(t *rapid.T) {
 				e := timeseries.Entry{At: at.Draw(t, "at")}
 				for _, r := range replicas {
 					e.Values = []float64{number.Draw(t, "value")}
-					r.write(t, bundle.SeriesChange{ID: id, Name: "INC:Steps", Increments: []timeseries.Entry{e}})
+					r.changeSeries(t, bundle.SeriesChange{ID: id, Name: "INC:Steps", Increments: []timeseries.Entry{e}})
 					r.changeCounter(t, id, counter.Op{Kind: counter.Increment, Name: "likes", Value: 1})
 					steps[e.At] += e.Values[0]
 					likes++
@@ -186,7 +186,7 @@ func TestReplicas_TakeTurns(t *testing.T) {
 			"delete": func(t *rapid.T) {
 				r, from, to := drawReplica(t), at.Draw(t, "from"), at.Draw(t, "to")
 				for name, entries := range map[string]map[timeseries.Instant]float64{"HeartRate": values, "INC:Steps": steps} {
-					r.write(t, bundle.SeriesChange{ID: id, Name: name, Deletes: []bundle.SeriesRange{{From: from, To: to}}})
+					r.changeSeries(t, bundle.SeriesChange{ID: id, Name: name, Deletes: []bundle.SeriesRange{{From: from, To: to}}})
 					maps.DeleteFunc(entries, func(at timeseries.Instant, _ float64) bool { return at >= from && at <= to })
 				}
 			},
@@ -236,12 +236,12 @@ func TestReplicas_WriteIntoPurgedRange(t *testing.T) {
 		r.put(t, id)
 	}
 	e := timeseries.Entry{At: 1000, Values: []float64{5}}
-	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
+	a.changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
 	converge(t, replicas)
-	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}})
+	a.changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}})
 	converge(t, replicas)
 	a.purge(t)
-	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
+	a.changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
 	for _, row := range a.feed(t, 0) {
 		b.apply(t, row)
 	}
@@ -259,7 +259,7 @@ func TestIncrement_AddsToLegacyEntries(t *testing.T) {
 	r.update(t, func(tx *storage.WriteTx) error {
 		return r.store.RestoreSeries(tx, id, "INC:Steps", []timeseries.Entry{{At: 1000, Values: []float64{5}, Tag: "TC:INC-A"}})
 	})
-	r.write(t, bundle.SeriesChange{ID: id, Name: "INC:Steps", Increments: []timeseries.Entry{{At: 1000, Values: []float64{2}}}})
+	r.changeSeries(t, bundle.SeriesChange{ID: id, Name: "INC:Steps", Increments: []timeseries.Entry{{At: 1000, Values: []float64{2}}}})
 	r.view(t, func(tx *storage.ReadTx) {
 		view, _, _, err := r.store.Series(tx, id, "INC:Steps")
 		if err != nil {
@@ -280,13 +280,13 @@ func TestApply_AdoptsCasingOfSeriesNames(t *testing.T) {
 	for _, backwards := range []bool{false, true} {
 		a, b := newReplica(t, "A", "0123456789012345678901"), newReplica(t, "B", "0123456789012345678901")
 		a.put(t, id)
-		a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
+		a.changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
 		items := a.feed(t, 0)
 		if backwards {
 			slices.Reverse(items)
 		}
 		b.apply(t, items...)
-		if got := b.lists(t, id); got != `["HeartRate"]` {
+		if got := b.extensionLists(t, id); got != `["HeartRate"]` {
 			t.Errorf("backwards %v: the document lists %s, want HeartRate in that casing", backwards, got)
 		}
 		b.check(t)
@@ -299,7 +299,7 @@ func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 	const id = "users/1"
 	r := newReplica(t, "A", "0123456789012345678901")
 	r.put(t, id)
-	r.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
+	r.changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
 	r.changeCounter(t, id, counter.Op{Kind: counter.Increment, Name: "likes", Value: 1})
 	r.delete(t, id)
 	wantMarkers := func(want int) {
@@ -328,12 +328,12 @@ func (r *replica) setGrouped(grouped bool) {
 
 // Extensions that arrive while a document is in conflict become visible once the conflict is
 // resolved.
-func TestApply_WhileTheDocumentIsInConflict(t *testing.T) {
+func TestApply_KeepsExtensionsOfDocumentInConflict(t *testing.T) {
 	const id = "users/1"
 	a, b := newReplica(t, "A", "0123456789012345678901"), newReplica(t, "B", "0123456789012345678901")
 	a.put(t, id)
 	b.put(t, id)
-	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
+	a.changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
 	a.changeCounter(t, id, counter.Op{Kind: counter.Increment, Name: "likes", Value: 2})
 	b.update(t, func(tx *storage.WriteTx) error {
 		data, err := jsondoc.Parse([]byte(`{"a":2}`))
@@ -358,7 +358,7 @@ func TestApply_WhileTheDocumentIsInConflict(t *testing.T) {
 	b.check(t)
 	b.put(t, id)
 	b.check(t)
-	if got := b.lists(t, id); got != `["likes"]["heartrate"]` {
+	if got := b.extensionLists(t, id); got != `["likes"]["heartrate"]` {
 		t.Errorf("the document lists %s, want the counter likes and the series heartrate", got)
 	}
 }

@@ -30,17 +30,17 @@ func newReplicas(t testing.TB) []*replica {
 	now := time.Unix(1e9, 0)
 	clock := func() time.Time { now = now.Add(time.Second); return now }
 	return []*replica{
-		newReplicaAt(t, "A", "0123456789012345678901", clock), newReplicaAt(t, "A", "x123456789012345678901", clock),
-		newReplicaAt(t, "B", "0123456789012345678901", clock),
+		newReplicaWithClock(t, "A", "0123456789012345678901", clock), newReplicaWithClock(t, "A", "x123456789012345678901", clock),
+		newReplicaWithClock(t, "B", "0123456789012345678901", clock),
 	}
 }
 
 func newReplica(t testing.TB, tag, id string) *replica {
 	t.Helper()
-	return newReplicaAt(t, tag, id, func() time.Time { return time.Unix(1e9, 0) })
+	return newReplicaWithClock(t, tag, id, func() time.Time { return time.Unix(1e9, 0) })
 }
 
-func newReplicaAt(t testing.TB, tag, id string, now func() time.Time) *replica {
+func newReplicaWithClock(t testing.TB, tag, id string, now func() time.Time) *replica {
 	t.Helper()
 	env, err := storage.Open(storage.Options{
 		FS: memfs.New(memfs.WithoutCrashes()), Dir: "db", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)),
@@ -132,7 +132,7 @@ func (r *replica) feed(t rapid.TB, after int64) (items []encodedItem) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			item, ok, err := r.store.ItemOf(tx, c)
+			item, ok, err := r.store.MakeItem(tx, c)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -195,8 +195,8 @@ func converge(t rapid.TB, replicas []*replica) {
 	t.Fatal("the replicas do not converge")
 }
 
-// lists returns a document's lists of counters and time series.
-func (r *replica) lists(t rapid.TB, id string) (lists string) {
+// extensionLists returns a document's lists of counters and time series.
+func (r *replica) extensionLists(t rapid.TB, id string) (lists string) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
 		d, _, err := r.store.Get(tx, id)
@@ -246,7 +246,7 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 				if diff := cmp.Diff(replicas[0].counters(rt, id), r.counters(rt, id)); diff != "" {
 					rt.Fatalf("counters of %s differ between replicas:\n%s", id, diff)
 				}
-				if a, b := replicas[0].lists(rt, id), r.lists(rt, id); a != b {
+				if a, b := replicas[0].extensionLists(rt, id), r.extensionLists(rt, id); a != b {
 					rt.Fatalf("%s lists %s on one replica and %s on another", id, a, b)
 				}
 			}
@@ -280,8 +280,8 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 		if diff := cmp.Diff(map[string]int64{"likes": 7}, r.counters(t, "users/1")); diff != "" {
 			t.Errorf("-want +got:\n%s", diff)
 		}
-		if r.lists(t, "users/1") != `["likes"]` {
-			t.Errorf("the document lists %s, want only the counter likes", r.lists(t, "users/1"))
+		if r.extensionLists(t, "users/1") != `["likes"]` {
+			t.Errorf("the document lists %s, want only the counter likes", r.extensionLists(t, "users/1"))
 		}
 		r.check(t)
 	}

@@ -54,15 +54,15 @@ func (item *Item) DropOrigin() {
 // documents.
 const Replicated = AllKinds &^ (1 << Attachments)
 
-// ItemOf converts a change into the item that other replicas receive. ok is false for changes that
+// MakeItem converts a change into the item that other replicas receive. ok is false for changes that
 // are not sent, because each replica produces them itself. The item does not point into pages.
-func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) {
+func (s *Store) MakeItem(tx storage.Tx, c Change) (item Item, ok bool, err error) {
 	item.Kind = c.Kind
 	switch c.Kind {
 	case Counters, TimeSeries, DeletedRanges:
 		item.Row = append([]byte(nil), c.Row.Bytes()...)
 		if c.Kind == TimeSeries {
-			item.ID, item.Collection, err = s.seriesOfRow(tx, &c)
+			item.ID, item.Collection, err = s.segmentSeriesName(tx, &c)
 		}
 		return item, err == nil, err
 	case Attachments:
@@ -73,7 +73,7 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 		return item, err == nil, err
 	case RemovedRevisions:
 		r, err := docstore.RemovedRevisionOfRow(&c.Row)
-		item.ID, item.ChangeVector, item.Ticks, item.Collection, item.Row = r.ID, r.ChangeVector, docrow.TicksOf(r.At), r.Collection, r.Scope
+		item.ID, item.ChangeVector, item.Ticks, item.Collection, item.Row = r.ID, r.ChangeVector, docrow.TimeToTicks(r.At), r.Collection, r.Scope
 		return item, err == nil, err
 	default:
 	}
@@ -81,7 +81,7 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 	if err != nil || d.Flags&docstore.FromIndex != 0 && c.Kind != Revisions {
 		return item, false, err
 	}
-	item.ID, item.ChangeVector, item.Ticks, item.Flags, item.Collection = d.ID, d.ChangeVector, docrow.TicksOf(d.LastModified), d.Flags, d.Collection
+	item.ID, item.ChangeVector, item.Ticks, item.Flags, item.Collection = d.ID, d.ChangeVector, docrow.TimeToTicks(d.LastModified), d.Flags, d.Collection
 	if len(d.Data) > 0 {
 		item.Data = append(jsondoc.Doc(nil), d.Data...)
 	}
@@ -92,7 +92,7 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 		item.Row = append([]byte(nil), c.Row.Field(docrow.FieldFlags)...)
 		return item, true, nil
 	}
-	item.Origin = docrow.OriginOf(c.Row.Field(docrow.FieldFlags))
+	item.Origin = docrow.ReadOrigin(c.Row.Field(docrow.FieldFlags))
 	for a, err := range s.attachments.All(tx, foldID(d.ID)) {
 		if err != nil {
 			return item, false, err
@@ -103,9 +103,9 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 	return item, true, nil
 }
 
-// seriesOfRow returns the document ID of a segment, and the name of its time series in the original
+// segmentSeriesName returns the document ID of a segment, and the name of its time series in the original
 // casing. The row stores that name only in lower case.
-func (s *Store) seriesOfRow(tx storage.Tx, c *Change) (id, name string, err error) {
+func (s *Store) segmentSeriesName(tx storage.Tx, c *Change) (id, name string, err error) {
 	id, name, _ = seriesrow.SplitSeriesKey(c.Row.Field(seriesrow.FieldSeriesKey))
 	r, ok, err := s.series.Record(tx, []byte(id), name)
 	if ok {
@@ -160,11 +160,11 @@ func DecodeItem(src []byte) (item Item, rest []byte, err error) {
 	}
 	var fields [7][]byte
 	for i := range fields {
-		n, used := binary.Uvarint(src)
-		if used <= 0 || n > uint64(len(src)-used) {
+		n, prefixBytes := binary.Uvarint(src)
+		if prefixBytes <= 0 || n > uint64(len(src)-prefixBytes) {
 			return item, nil, &ItemError{Why: "it is cut off"}
 		}
-		fields[i], src = src[used:used+int(n):used+int(n)], src[used+int(n):]
+		fields[i], src = src[prefixBytes:prefixBytes+int(n):prefixBytes+int(n)], src[prefixBytes+int(n):]
 	}
 	const timeAndFlagsBytes = 12
 	if len(fields[2]) < timeAndFlagsBytes {
@@ -217,7 +217,7 @@ func (s *Store) HasContent(tx storage.Tx, h blob.Hash) (bool, error) {
 // RetainContents takes a reference to every content that the items need, so that all of them exist
 // until ReleaseContents. This is necessary because one batch may attach, delete and attach the same
 // content again. Attachments whose content is unavailable are returned in missing.
-func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents ContentLookup) (held, missing []Attachment, err error) {
+func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents ContentLookup) (retained, missing []Attachment, err error) {
 	seen := map[blob.Hash]bool{}
 	for i := range items {
 		for _, a := range items[i].Attachments {
@@ -228,18 +228,18 @@ func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents Conte
 			if _, ok, err := s.retain(tx, a.Hash, contents); err != nil {
 				return nil, nil, err
 			} else if ok {
-				held = append(held, a)
+				retained = append(retained, a)
 			} else {
 				missing = append(missing, a)
 			}
 		}
 	}
-	return held, missing, nil
+	return retained, missing, nil
 }
 
 // ReleaseContents releases the references that RetainContents took.
-func (s *Store) ReleaseContents(tx *storage.WriteTx, held []Attachment) error {
-	return s.releaseAll(tx, held)
+func (s *Store) ReleaseContents(tx *storage.WriteTx, retained []Attachment) error {
+	return s.releaseAll(tx, retained)
 }
 
 // Apply stores an item from another replica, unless this replica already has it. The caller must
@@ -261,7 +261,7 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 		return s.applyRevision(tx, item)
 	case RemovedRevisions:
 		return s.ApplyRemovedRevision(tx, docstore.RemovedRevision{
-			ID: item.ID, Collection: item.Collection, Scope: item.Row, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks),
+			ID: item.ID, Collection: item.Collection, Scope: item.Row, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks),
 		})
 	default:
 		return s.applyExtensionRow(tx, item)
@@ -270,7 +270,7 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 
 func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	in := docstore.Incoming{
-		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags,
+		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks), Flags: item.Flags,
 		Collection: item.Collection, Data: item.Data, External: item.external, Sender: item.sender,
 		Origin: item.Origin,
 	}
@@ -309,7 +309,7 @@ func (s *Store) applyWithAttachments(
 	tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
 ) (err error) {
 	var remote attachmentSet
-	if remote.list, _, err = s.retainAll(tx, item.Attachments, nil); err != nil {
+	if remote.list, _, err = s.retainAvailable(tx, item.Attachments, nil); err != nil {
 		return err
 	}
 	if err := s.retainEach(tx, local.list); err != nil {
@@ -371,8 +371,8 @@ func (s *Store) applyRevision(tx *storage.WriteTx, item *Item) error {
 		lists.Attachments = nil
 	}
 	stored, _, err := s.RestoreRevision(tx, docstore.RestoredRevision{
-		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks),
-		Flags: docrow.AllFlags(item.Row) &^ (docrow.Dated | docrow.Begins), Extensions: lists, Data: item.Data,
+		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks),
+		Flags: docrow.AllFlags(item.Row) &^ (docrow.HasSchedule | docrow.BeginsCommand), Extensions: lists, Data: item.Data,
 		FromReplica: true,
 	}, nil)
 	if stored && err == nil {

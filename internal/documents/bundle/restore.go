@@ -34,7 +34,7 @@ func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Att
 	}
 	key := foldID(in.Put.ID)
 	if !in.SkipAttachments {
-		if in.Attachments, missing, err = s.retainAll(tx, in.Attachments, in.Contents); err != nil {
+		if in.Attachments, missing, err = s.retainAvailable(tx, in.Attachments, in.Contents); err != nil {
 			return nil, err
 		}
 		same, err := s.hasSameAttachments(tx, key, in.Attachments)
@@ -56,15 +56,15 @@ func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Att
 		in.Put.Restore.SetAttachments, in.Put.SkipUnchanged = true, false
 	}
 	_, err = s.Put(tx, in.Put)
-	if _, moved := errors.AsType[*docstore.CollectionMismatchError](err); moved {
-		err = s.restoreMoved(tx, in)
+	if _, collectionChanged := errors.AsType[*docstore.CollectionMismatchError](err); collectionChanged {
+		err = s.restoreToOtherCollection(tx, in)
 	}
 	return missing, err
 }
 
-// restoreMoved replaces a document that is in another collection. It deletes the old document with
+// restoreToOtherCollection replaces a document that is in another collection. It deletes the old document with
 // its extensions first.
-func (s *Store) restoreMoved(tx *storage.WriteTx, in RestoredDocument) error {
+func (s *Store) restoreToOtherCollection(tx *storage.WriteTx, in RestoredDocument) error {
 	for _, a := range in.Attachments {
 		// the delete below releases the reference taken earlier
 		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
@@ -81,9 +81,9 @@ func (s *Store) restoreMoved(tx *storage.WriteTx, in RestoredDocument) error {
 	return err
 }
 
-// retainAll takes a reference to the content of each attachment. Attachments whose content is
+// retainAvailable takes a reference to the content of each attachment. Attachments whose content is
 // unavailable are returned in missing.
-func (s *Store) retainAll(tx *storage.WriteTx, list []Attachment, contents ContentLookup) (found, missing []Attachment, err error) {
+func (s *Store) retainAvailable(tx *storage.WriteTx, list []Attachment, contents ContentLookup) (found, missing []Attachment, err error) {
 	for _, a := range list {
 		if err := attachment.CheckNames(a.Name, a.ContentType); err != nil {
 			return nil, nil, err
@@ -105,7 +105,7 @@ func (s *Store) retainAll(tx *storage.WriteTx, list []Attachment, contents Conte
 // retain takes a reference to a content that is either stored or uploaded. It returns false if the
 // content is neither.
 func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup) (blob.Blob, bool, error) {
-	if _, known, err := s.blobs.Get(tx, h); err != nil || known {
+	if _, exists, err := s.blobs.Get(tx, h); err != nil || exists {
 		if err != nil {
 			return blob.Blob{}, false, err
 		}
@@ -129,7 +129,7 @@ func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup)
 
 // releaseAll releases the references that retainAvailable took.
 func (s *Store) releaseAll(tx *storage.WriteTx, list []Attachment) error {
-	s.released = s.released || len(list) > 0
+	s.mayHaveGarbage = s.mayHaveGarbage || len(list) > 0
 	for _, a := range list {
 		if err := s.blobs.Release(tx, a.Hash); err != nil {
 			return err
@@ -167,7 +167,7 @@ func (s *Store) replaceAttachments(tx *storage.WriteTx, key []byte, list []Attac
 // putAttachments implements replaceAttachments. If keepVectors is true, the attachments keep the
 // change vectors that they have on another replica.
 func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachment, keepVectors bool) ([]byte, error) {
-	s.released = true
+	s.mayHaveGarbage = true
 	if err := s.attachments.DeleteAll(tx, key); err != nil {
 		return nil, err
 	}
@@ -196,7 +196,7 @@ func (s *Store) RestoreRevision(
 	if err != nil {
 		return false, nil, &docstore.InvalidDocumentError{ID: in.ID, Why: "its @attachments are no list of attachments"}
 	}
-	if list, missing, err = s.retainAll(tx, list, contents); err != nil {
+	if list, missing, err = s.retainAvailable(tx, list, contents); err != nil {
 		return false, nil, err
 	}
 	in.Extensions.Attachments = attachment.AppendList(nil, list)

@@ -17,30 +17,30 @@ import (
 //
 // The version that is replaced is saved as a revision, even if revisions are disabled. Revert
 // returns false and writes nothing if the document already matches the revision.
-func (s *Store) Revert(tx *storage.WriteTx, to docstore.Document) (bool, error) {
-	if to.Flags&docstore.DeleteRevision != 0 {
-		return s.deleteWithRevision(tx, to.ID)
+func (s *Store) Revert(tx *storage.WriteTx, revision docstore.Document) (bool, error) {
+	if revision.Flags&docstore.DeleteRevision != 0 {
+		return s.deleteWithRevision(tx, revision.ID)
 	}
-	to.Data = bytes.Clone(to.Data) // Data points into a page, which the first write invalidates
-	to.Extensions = docstore.Extensions{Attachments: bytes.Clone(to.Extensions.Attachments), Counters: bytes.Clone(to.Extensions.Counters)}
-	doc, exists, err := s.Get(tx, to.ID)
+	revision.Data = bytes.Clone(revision.Data) // Data points into a page, which the first write invalidates
+	revision.Extensions = docstore.Extensions{Attachments: bytes.Clone(revision.Extensions.Attachments), Counters: bytes.Clone(revision.Extensions.Counters)}
+	doc, exists, err := s.Get(tx, revision.ID)
 	if err != nil {
 		return false, err
 	}
 	if exists {
-		if same, err := s.matchesRevision(tx, &doc, &to); err != nil || same {
+		if same, err := s.matchesRevision(tx, &doc, &revision); err != nil || same {
 			return false, err
 		}
-		if err := s.EnsureRevision(tx, to.ID, true); err != nil {
+		if err := s.EnsureRevision(tx, revision.ID, true); err != nil {
 			return false, err
 		}
-		if !sameFolded(doc.Collection, to.Collection) { // a document cannot change its collection
-			if _, _, err := s.Delete(tx, to.ID, docstore.Any()); err != nil {
+		if !equalFolded(doc.Collection, revision.Collection) { // a document cannot change its collection
+			if _, _, err := s.Delete(tx, revision.ID, docstore.Any()); err != nil {
 				return false, err
 			}
 		}
 	}
-	return true, s.writeReverted(tx, &to)
+	return true, s.writeReverted(tx, &revision)
 }
 
 // matchesRevision reports whether doc has the same body, attachments and counters as the revision.
@@ -53,15 +53,15 @@ func (s *Store) matchesRevision(tx storage.Tx, doc, revision *docstore.Document)
 }
 
 // writeReverted writes the extensions of a revision, and then the document with the matching lists.
-func (s *Store) writeReverted(tx *storage.WriteTx, to *docstore.Document) error {
-	key := foldID(to.ID)
-	if err := s.revertAttachments(tx, key, to.Extensions.Attachments); err != nil {
+func (s *Store) writeReverted(tx *storage.WriteTx, revision *docstore.Document) error {
+	key := foldID(revision.ID)
+	if err := s.revertAttachments(tx, key, revision.Extensions.Attachments); err != nil {
 		return err
 	}
-	if err := s.CompleteDelete(tx, to.ID); err != nil {
+	if err := s.CompleteDelete(tx, revision.ID); err != nil {
 		return err
 	}
-	outcomes, err := s.revertCounters(tx, key, to.Extensions.Counters)
+	outcomes, err := s.revertCounters(tx, key, revision.Extensions.Counters)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (s *Store) writeReverted(tx *storage.WriteTx, to *docstore.Document) error 
 	if err != nil {
 		return err
 	}
-	doc, err := s.PutReverted(tx, to.ID, to.Data, func(e *docstore.Extensions) { e.Attachments, e.Counters = attachments, counters })
+	doc, err := s.PutReverted(tx, revision.ID, revision.Data, func(e *docstore.Extensions) { e.Attachments, e.Counters = attachments, counters })
 	if err == nil {
 		s.recordCounterChanges(&doc, outcomes)
 	}
@@ -103,7 +103,7 @@ func (s *Store) revertAttachments(tx *storage.WriteTx, key, list []byte) error {
 			delete(missing, name)
 		}
 	}
-	s.released = s.released || len(obsolete)+len(missing) > 0
+	s.mayHaveGarbage = s.mayHaveGarbage || len(obsolete)+len(missing) > 0
 	for _, name := range obsolete {
 		if _, err := s.attachments.Delete(tx, key, name); err != nil {
 			return err
@@ -139,7 +139,7 @@ func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]cou
 		}
 		for name, value := range values.Root().Fields() {
 			n, _ := value.Int64()
-			want[string(appendKey(nil, name))] = true
+			want[string(appendFolded(nil, name))] = true
 			ops = append(ops, counter.Op{Kind: counter.Put, Name: name, Value: n})
 		}
 	}
@@ -147,7 +147,7 @@ func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]cou
 		if err != nil {
 			return nil, err
 		}
-		if !want[string(appendKey(nil, c.Name))] {
+		if !want[string(appendFolded(nil, c.Name))] {
 			ops = append(ops, counter.Op{Kind: counter.Delete, Name: c.Name})
 		}
 	}
@@ -169,11 +169,11 @@ func (s *Store) RevertTo(tx *storage.WriteTx, id string, at time.Time) (bool, er
 	if err != nil || exists && !doc.LastModified.After(at) {
 		return false, err
 	}
-	state, known, err := s.StateAt(tx, id, at)
+	state, found, err := s.StateAt(tx, id, at)
 	if err != nil {
 		return false, err
 	}
-	if known {
+	if found {
 		return s.Revert(tx, state)
 	}
 	if n, err := s.RevisionCount(tx, id); err != nil || n == 0 {

@@ -59,7 +59,7 @@ type SeriesCopy struct {
 // CopySeries copies entries into another series of the same kind, overwriting existing ones. A
 // missing source series counts as empty. The errors are the same as for ChangeSeries.
 func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, error) {
-	if _, err := s.documentOfSeries(tx, in.ID); err != nil {
+	if _, err := s.requireSeriesDocument(tx, in.ID); err != nil {
 		return SeriesResult{}, err
 	}
 	w, err := s.startSeries(tx, in.TargetID, in.TargetName)
@@ -72,14 +72,14 @@ func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, er
 	}
 	from, source := in.Range.From, s.series.View(tx, foldedID(in.ID), in.Name)
 	for more := true; more && w.err == nil; {
-		var part []timeseries.Entry
-		if part, more, w.err = nextCopyBatch(source, &from, in.Range.To); w.err != nil {
+		var batch []timeseries.Entry
+		if batch, more, w.err = nextCopyBatch(source, &from, in.Range.To); w.err != nil {
 			break
 		}
 		if kind == timeseries.Plain {
-			w.appendChecked(part)
+			w.appendChecked(batch)
 		} else {
-			w.merge(part)
+			w.merge(batch)
 		}
 	}
 	return w.finish()
@@ -89,18 +89,18 @@ func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, er
 // limited, but entries with the same timestamp are never split.
 func nextCopyBatch(
 	source timeseries.View, from *timeseries.Instant, to timeseries.Instant,
-) (part []timeseries.Entry, more bool, err error) {
+) (batch []timeseries.Entry, more bool, err error) {
 	for e, err := range source.Range(*from, to) {
 		if err != nil {
 			return nil, false, err
 		}
-		if len(part) >= copyEntriesMax && part[len(part)-1].At != e.At {
+		if len(batch) >= copyEntriesMax && batch[len(batch)-1].At != e.At {
 			*from = e.At
-			return part, true, nil
+			return batch, true, nil
 		}
-		part = append(part, e.Clone())
+		batch = append(batch, e.Clone())
 	}
-	return part, false, nil
+	return batch, false, nil
 }
 
 // seriesWrite holds the state of a change to one time series. After the first error, its methods do
@@ -110,7 +110,7 @@ type seriesWrite struct {
 	tx       *storage.WriteTx
 	document docstore.Document
 	snapshot *docstore.Extensions // passed to UpdateExtensionsFrom; see Store.extensionSnapshot
-	at       seriesstore.SeriesID
+	seriesID seriesstore.SeriesID
 	existed  bool // the series existed before the change
 	exists   bool
 	vector   string
@@ -122,19 +122,19 @@ func (s *Store) startSeries(tx *storage.WriteTx, id, name string) (*seriesWrite,
 	if err := timeseries.CheckWritable(name); err != nil {
 		return nil, err
 	}
-	doc, err := s.documentOfSeries(tx, id)
+	doc, err := s.requireSeriesDocument(tx, id)
 	if err != nil {
 		return nil, err
 	}
-	return s.continueSeries(tx, doc, name)
+	return s.newSeriesWrite(tx, doc, name)
 }
 
-func (s *Store) continueSeries(tx *storage.WriteTx, doc docstore.Document, name string) (*seriesWrite, error) {
+func (s *Store) newSeriesWrite(tx *storage.WriteTx, doc docstore.Document, name string) (*seriesWrite, error) {
 	w := &seriesWrite{store: s, tx: tx, document: doc}
-	w.at = seriesstore.SeriesID{Document: foldedID(doc.ID), Collection: string(foldedID(doc.Collection)), Name: name}
+	w.seriesID = seriesstore.SeriesID{Document: foldedID(doc.ID), Collection: string(foldedID(doc.Collection)), Name: name}
 	var r seriesstore.Record
-	if r, w.existed, w.err = s.series.Record(tx, w.at.Document, name); w.existed {
-		w.at.Name = r.Name
+	if r, w.existed, w.err = s.series.Record(tx, w.seriesID.Document, name); w.existed {
+		w.seriesID.Name = r.Name
 	}
 	if w.exists = w.existed; w.err == nil {
 		w.snapshot, w.err = s.extensionSnapshot(tx, &doc)
@@ -142,7 +142,7 @@ func (s *Store) continueSeries(tx *storage.WriteTx, doc docstore.Document, name 
 	return w, w.err
 }
 
-func (s *Store) documentOfSeries(tx storage.Tx, id string) (docstore.Document, error) {
+func (s *Store) requireSeriesDocument(tx storage.Tx, id string) (docstore.Document, error) {
 	doc, ok, err := s.Get(tx, id)
 	if err == nil && !ok {
 		err = &docstore.MissingDocumentError{ID: id, Why: "Cannot operate on time series of a missing document"}
@@ -154,14 +154,14 @@ func (w *seriesWrite) delete(r SeriesRange) {
 	if w.err != nil {
 		return
 	}
-	out, err := w.store.series.Delete(w.tx, w.at, r.From, r.To)
+	out, err := w.store.series.Delete(w.tx, w.seriesID, r.From, r.To)
 	w.record(out, err, changes.Delete, r)
 }
 
 // appendChecked appends entries from a client. For a rollup series it first checks that they have
 // the form of rollup entries.
 func (w *seriesWrite) appendChecked(entries []timeseries.Entry) {
-	if w.err == nil && timeseries.IsRollup(w.at.Name) {
+	if w.err == nil && timeseries.IsRollup(w.seriesID.Name) {
 		w.err = timeseries.CheckRolledUp(entries)
 	}
 	w.append(entries)
@@ -169,22 +169,22 @@ func (w *seriesWrite) appendChecked(entries []timeseries.Entry) {
 
 func (w *seriesWrite) append(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
-		out, err := w.store.series.Append(w.tx, w.at, entries)
-		w.record(out, err, changes.Put, extent(entries))
+		out, err := w.store.series.Append(w.tx, w.seriesID, entries)
+		w.record(out, err, changes.Put, entriesRange(entries))
 	}
 }
 
 func (w *seriesWrite) increment(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
-		out, err := w.store.series.Increment(w.tx, w.at, w.store.writerName(), entries)
-		w.record(out, err, changes.Put, extent(entries))
+		out, err := w.store.series.Increment(w.tx, w.seriesID, w.store.writerName(), entries)
+		w.record(out, err, changes.Put, entriesRange(entries))
 	}
 }
 
 func (w *seriesWrite) merge(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
-		out, err := w.store.series.Restore(w.tx, w.at, entries)
-		w.record(out, err, changes.Put, extent(entries))
+		out, err := w.store.series.Restore(w.tx, w.seriesID, entries)
+		w.record(out, err, changes.Put, entriesRange(entries))
 	}
 }
 
@@ -195,7 +195,7 @@ func (w *seriesWrite) record(out seriesstore.WriteResult, err error, event chang
 	}
 	w.exists = (w.exists || out.Created) && !out.Removed
 	w.vector = out.Vector
-	out.Name = w.at.Name
+	out.Name = w.seriesID.Name
 	w.store.RecordChange(seriesEvent(&w.document, out, event, r))
 	w.store.MarkTouched(w.document.Collection)
 }
@@ -217,7 +217,7 @@ func (w *seriesWrite) finish() (SeriesResult, error) {
 	if w.err != nil || w.existed == w.exists {
 		return out, w.err
 	}
-	names, err := w.store.seriesNames(w.tx, w.at.Document)
+	names, err := w.store.seriesNames(w.tx, w.seriesID.Document)
 	if err != nil {
 		return out, err
 	}
@@ -243,8 +243,8 @@ func (s *Store) seriesNames(tx storage.Tx, document []byte) ([]byte, error) {
 	return append(list, ']'), nil
 }
 
-// extent returns the smallest range that covers entries, which need not be sorted.
-func extent(entries []timeseries.Entry) SeriesRange {
+// entriesRange returns the smallest range that covers entries, which need not be sorted.
+func entriesRange(entries []timeseries.Entry) SeriesRange {
 	r := SeriesRange{From: entries[0].At, To: entries[0].At}
 	for _, e := range entries {
 		r.From, r.To = min(r.From, e.At), max(r.To, e.At)

@@ -15,11 +15,11 @@ import (
 // due at the time now. If last is not nil, it starts after that series. The sequence ends at the
 // first error.
 func (s *Store) DueSeries(
-	tx storage.Tx, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
+	tx storage.Tx, config *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
 ) iter.Seq2[seriesstore.Record, error] {
 	return func(yield func(seriesstore.Record, error) bool) {
 		for r, err := range s.series.AllRecords(tx, last) {
-			if err != nil || r.IsDue(c.Collection(r.Collection), now) {
+			if err != nil || r.IsDue(config.Collection(r.Collection), now) {
 				if !yield(r, err) || err != nil {
 					return
 				}
@@ -33,7 +33,7 @@ func (s *Store) DueSeries(
 // reports whether more remains. A series that no longer exists needs no work. The series of a
 // document in conflict are skipped until the conflict is resolved.
 func (s *Store) ApplySeriesPolicies(
-	tx *storage.WriteTx, id, name string, c *timeseries.Configuration, now timeseries.Instant,
+	tx *storage.WriteTx, id, name string, config *timeseries.Configuration, now timeseries.Instant,
 ) (more bool, err error) {
 	doc, ok, err := s.Get(tx, id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
@@ -48,24 +48,24 @@ func (s *Store) ApplySeriesPolicies(
 		return false, s.series.DropEmptyRecords(tx, foldedID(id))
 	}
 	before, err := s.extensionSnapshot(tx, &doc)
-	policies, changed := c.Collection(doc.Collection), false
+	policies, namesChanged := config.Collection(doc.Collection), false
 	for name != "" && !more && err == nil {
-		var done seriesstore.PolicyResult
-		at := seriesstore.SeriesID{Document: foldedID(doc.ID), Name: name}
-		done, err = s.series.ApplyPolicy(tx, at, policies, now)
-		if done.Rollup.Changed || done.Retention.Changed {
+		var result seriesstore.PolicyResult
+		seriesID := seriesstore.SeriesID{Document: foldedID(doc.ID), Name: name}
+		result, err = s.series.ApplyPolicy(tx, seriesID, policies, now)
+		if result.Rollup.Changed || result.Retention.Changed {
 			s.MarkTouched(doc.Collection)
 		}
-		changed = changed || done.Rollup.Created || done.Rollup.Removed || done.Retention.Removed
-		if done.Rollup.Changed {
+		namesChanged = namesChanged || result.Rollup.Created || result.Rollup.Removed || result.Retention.Removed
+		if result.Rollup.Changed {
 			s.RecordChange(changes.TimeSeries{
-				Type: changes.Put, Name: done.Rollup.Name, DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: done.Rollup.Vector,
+				Type: changes.Put, Name: result.Rollup.Name, DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: result.Rollup.Vector,
 			})
 		}
 		rule, _ := policies.Rule(name)
-		name, more = rule.Target, done.More
+		name, more = rule.Target, result.More
 	}
-	if err != nil || !changed {
+	if err != nil || !namesChanged {
 		return more, err
 	}
 	names, err := s.seriesNames(tx, foldedID(doc.ID))

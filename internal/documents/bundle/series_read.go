@@ -25,9 +25,9 @@ func (s *Store) Series(tx storage.Tx, id, name string) (timeseries.View, seriess
 	return s.series.View(tx, key, name), r, true, nil
 }
 
-// SeriesOf yields the records of a document's time series, sorted by name. It yields nothing if the
+// SeriesRecords yields the records of a document's time series, sorted by name. It yields nothing if the
 // document does not exist. The sequence ends at the first error.
-func (s *Store) SeriesOf(tx storage.Tx, id string) iter.Seq2[seriesstore.Record, error] {
+func (s *Store) SeriesRecords(tx storage.Tx, id string) iter.Seq2[seriesstore.Record, error] {
 	key := foldedID(id)
 	return ifDocumentExists(s, tx, key, s.series.Records(tx, key))
 }

@@ -29,10 +29,10 @@ func must(t rapid.TB, err error) {
 }
 
 func newStore(t rapid.TB) *bundle.Store {
-	at := time.Unix(1_700_000_000, 0)
+	now := time.Unix(1_700_000_000, 0)
 	store := bundle.New(bundle.Options{
 		NodeTag: "A", DatabaseID: "0123456789012345678901", Rand: rand.New(rand.NewPCG(3, 4)),
-		Now: func() time.Time { at = at.Add(time.Second); return at },
+		Now: func() time.Time { now = now.Add(time.Second); return now },
 	})
 	policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":{"MinimumRevisionsToKeep":5}}`))
 	must(t, err)
@@ -48,15 +48,15 @@ func openEnv(t rapid.TB, disk *memfs.FS) *storage.Env {
 	return env
 }
 
-// machine pairs a store with maps that model its expected contents.
-type machine struct {
+// seriesModel pairs a store with maps that model its expected contents.
+type seriesModel struct {
 	disk      *memfs.FS
 	env       *storage.Env
 	store     *bundle.Store
 	documents map[string]map[string]map[timeseries.Instant]timeseries.Entry // by document ID, then by series name
 }
 
-func (m *machine) update(t *rapid.T, fn func(tx *storage.WriteTx) error) {
+func (m *seriesModel) update(t *rapid.T, fn func(tx *storage.WriteTx) error) {
 	t.Helper()
 	must(t, m.env.Update(fn))
 }
@@ -66,7 +66,7 @@ var (
 	seriesNames = []string{"HR", "hr2", "B P", "INC:Likes"}
 )
 
-func (m *machine) put(t *rapid.T) {
+func (m *seriesModel) put(t *rapid.T) {
 	id := rapid.SampledFrom(documentIDs).Draw(t, "id")
 	data, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"Users"}}`))
 	must(t, err)
@@ -79,7 +79,7 @@ func (m *machine) put(t *rapid.T) {
 	}
 }
 
-func (m *machine) delete(t *rapid.T) {
+func (m *seriesModel) delete(t *rapid.T) {
 	id := rapid.SampledFrom(documentIDs).Draw(t, "id")
 	m.update(t, func(tx *storage.WriteTx) error {
 		_, _, err := m.store.Delete(tx, id, docstore.Any())
@@ -88,7 +88,7 @@ func (m *machine) delete(t *rapid.T) {
 	delete(m.documents, id)
 }
 
-func (m *machine) restart(t *rapid.T) {
+func (m *seriesModel) restart(t *rapid.T) {
 	must(t, m.env.Close())
 	m.env, m.store = openEnv(t, m.disk), newStore(t)
 }
@@ -100,7 +100,7 @@ var minutes = rapid.Custom(func(t *rapid.T) timeseries.Instant {
 	return timeseries.Instant(month*30*24*60+rapid.IntRange(0, 40).Draw(t, "minute")) * 60_000
 })
 
-func (m *machine) change(t *rapid.T) {
+func (m *seriesModel) change(t *rapid.T) {
 	id, name := rapid.SampledFrom(documentIDs).Draw(t, "id"), rapid.SampledFrom(seriesNames).Draw(t, "name")
 	in := bundle.SeriesChange{ID: strings.ToUpper(id), Name: name}
 	for range rapid.IntRange(0, 2).Draw(t, "deletes") {
@@ -125,7 +125,7 @@ func (m *machine) change(t *rapid.T) {
 		out, err = m.store.ChangeSeries(tx, in)
 		return err
 	})
-	all, ok := m.documents[id]
+	seriesByName, ok := m.documents[id]
 	if !ok {
 		if err == nil {
 			t.Fatalf("ChangeSeries on a missing document succeeded, want an error")
@@ -133,11 +133,11 @@ func (m *machine) change(t *rapid.T) {
 		return
 	}
 	must(t, err)
-	was := len(all[name]) > 0
-	series := all[name]
+	existed := len(seriesByName[name]) > 0
+	series := seriesByName[name]
 	if series == nil {
 		series = map[timeseries.Instant]timeseries.Entry{}
-		all[name] = series
+		seriesByName[name] = series
 	}
 	for _, r := range in.Deletes {
 		maps.DeleteFunc(series, func(at timeseries.Instant, _ timeseries.Entry) bool { return at >= r.From && at <= r.To })
@@ -151,7 +151,7 @@ func (m *machine) change(t *rapid.T) {
 		}
 		series[e.At] = e
 	}
-	if changed := was != (len(series) > 0); changed != (out.DocumentChangeVector != "") {
+	if changed := existed != (len(series) > 0); changed != (out.DocumentChangeVector != "") {
 		t.Fatalf("the set of series changed: %v, DocumentChangeVector = %q; want a vector only if the set changed", changed, out.DocumentChangeVector)
 	}
 	if out.DocumentChangeVector != "" {
@@ -161,7 +161,7 @@ func (m *machine) change(t *rapid.T) {
 
 // checkRevision checks that the revision with the given change vector summarizes the document's
 // current time series.
-func (m *machine) checkRevision(t *rapid.T, id, vector string) {
+func (m *seriesModel) checkRevision(t *rapid.T, id, vector string) {
 	var want []string
 	for _, name := range sortedNames() {
 		if times := slices.Sorted(maps.Keys(m.documents[id][name])); len(times) > 0 {
@@ -189,7 +189,7 @@ func sortedNames() []string {
 }
 
 // trim deletes one end of a series, starting or ending at one of its entries.
-func (m *machine) trim(t *rapid.T) {
+func (m *seriesModel) trim(t *rapid.T) {
 	id, name := rapid.SampledFrom(documentIDs).Draw(t, "id"), rapid.SampledFrom(seriesNames).Draw(t, "name")
 	series := m.documents[id][name]
 	if len(series) == 0 {
@@ -207,7 +207,7 @@ func (m *machine) trim(t *rapid.T) {
 	maps.DeleteFunc(series, func(at timeseries.Instant, _ timeseries.Entry) bool { return at >= r.From && at <= r.To })
 }
 
-func (m *machine) copy(t *rapid.T) {
+func (m *seriesModel) copy(t *rapid.T) {
 	from, to := rapid.SampledFrom(documentIDs).Draw(t, "from"), rapid.SampledFrom(documentIDs).Draw(t, "to")
 	if m.documents[from] == nil || m.documents[to] == nil {
 		return
@@ -228,7 +228,7 @@ func (m *machine) copy(t *rapid.T) {
 }
 
 // check compares the store with the model, using every way to read it.
-func (m *machine) check(t *rapid.T) {
+func (m *seriesModel) check(t *rapid.T) {
 	must(t, m.env.View(func(tx *storage.ReadTx) error {
 		for _, id := range documentIDs {
 			m.checkDocument(t, tx, id)
@@ -240,7 +240,7 @@ func (m *machine) check(t *rapid.T) {
 	}))
 }
 
-func (m *machine) checkDocument(t *rapid.T, tx storage.Tx, id string) {
+func (m *seriesModel) checkDocument(t *rapid.T, tx storage.Tx, id string) {
 	var names []string
 	for _, name := range sortedNames() {
 		series := m.documents[id][name]
@@ -286,7 +286,7 @@ func (m *machine) checkDocument(t *rapid.T, tx storage.Tx, id string) {
 // the result with a model.
 func TestSeries_MatchMaps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := &machine{disk: memfs.New(), store: newStore(t), documents: map[string]map[string]map[timeseries.Instant]timeseries.Entry{}}
+		m := &seriesModel{disk: memfs.New(), store: newStore(t), documents: map[string]map[string]map[timeseries.Instant]timeseries.Entry{}}
 		m.env = openEnv(t, m.disk)
 		defer func() { must(t, m.env.Close()) }()
 		m.put(t)

@@ -19,14 +19,14 @@ type Options = docstore.Options
 // docstore.Store operate on the documents.
 type Store struct {
 	*docstore.Store
-	replica     string // the last result of writerName
-	series      *seriesstore.Store
-	blobs       *blob.Store
-	attachments *attachment.Store
-	released    bool // see TakeReleased
-	counters    *counter.Store
-	receipts    *receipt.Store
-	now         func() time.Time
+	cachedWriterName string // the last result of writerName
+	series           *seriesstore.Store
+	blobs            *blob.Store
+	attachments      *attachment.Store
+	mayHaveGarbage   bool // see TakeReleased
+	counters         *counter.Store
+	receipts         *receipt.Store
+	now              func() time.Time
 }
 
 // Documents returns the underlying document store.
@@ -37,7 +37,7 @@ func New(o Options) *Store {
 	blobs := blob.New()
 	replica := o.NodeTag + "-" + o.DatabaseID
 	s := &Store{
-		replica: replica, blobs: blobs, attachments: attachment.New(blobs), counters: counter.New(replica),
+		cachedWriterName: replica, blobs: blobs, attachments: attachment.New(blobs), counters: counter.New(replica),
 		receipts: receipt.New(), now: o.Now,
 	}
 	o.Extensions = s
@@ -50,9 +50,9 @@ func New(o Options) *Store {
 // writerName returns the tag and ID under which this replica adds to counters and incremental time
 // series. Only the writer may call it.
 func (s *Store) writerName() string {
-	if id := s.WriterID(); !strings.HasSuffix(s.replica, id) {
+	if id := s.WriterID(); !strings.HasSuffix(s.cachedWriterName, id) {
 		tag, _ := s.LastWriter()
-		s.replica = tag + "-" + id
+		s.cachedWriterName = tag + "-" + id
 	}
-	return s.replica
+	return s.cachedWriterName
 }

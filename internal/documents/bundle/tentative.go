@@ -20,7 +20,7 @@ func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter)
 		if settled, err := isSettled(c.Etag, []byte(c.ChangeVector)); err != nil || !settled {
 			return docstore.Remains{Unsettled: true}, err
 		}
-		r.Undeleted = r.Undeleted || c.Parts.Live()
+		r.DeletePending = r.DeletePending || c.Parts.Live()
 	}
 	for row, err := range s.series.RowVersions(tx, key) {
 		if err != nil {
@@ -31,7 +31,7 @@ func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter)
 		}
 	}
 	for _, err := range s.series.Records(tx, key) {
-		r.Undeleted = true
+		r.DeletePending = true
 		return r, err
 	}
 	return r, nil

@@ -21,7 +21,7 @@ func (c *Change) IsLate() bool {
 func (c *Change) BeginsCommand() bool {
 	switch c.Kind {
 	case Documents, Tombstones, Revisions, Conflicts, RemovedRevisions:
-		return docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.Begins)
+		return docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.BeginsCommand)
 	default:
 		return false
 	}
@@ -45,4 +45,4 @@ func (c *Change) VectorText() []byte {
 
 // DocumentID returns the ID of the document that the change belongs to. c must be of one of the
 // External kinds. For counters and time series, the ID is in lower case.
-func (c *Change) DocumentID() string { return documentIDOf(c.Kind, &c.Row) }
+func (c *Change) DocumentID() string { return rowDocumentID(c.Kind, &c.Row) }

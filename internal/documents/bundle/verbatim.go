@@ -27,7 +27,7 @@ func (s *Store) PutVerbatim(tx *storage.WriteTx, d docstore.Document, contents C
 	if err != nil {
 		return &docstore.InvalidDocumentError{ID: d.ID, Why: "its @attachments are no list of attachments"}
 	}
-	list, missing, err := s.retainAll(tx, list, contents)
+	list, missing, err := s.retainAvailable(tx, list, contents)
 	if err != nil {
 		return err
 	}
@@ -66,12 +66,12 @@ func (s *Store) pruneExtensions(tx *storage.WriteTx, id string, lists docstore.E
 	if err != nil {
 		return err
 	}
-	for _, name := range namesNotIn(found.Counters, lists.Counters) {
+	for _, name := range subtractNames(found.Counters, lists.Counters) {
 		if _, err := s.counters.Do(tx, key, counter.Op{Kind: counter.Delete, Name: name}, func() (int64, []byte, error) { return s.AllocateEtag(tx) }); err != nil {
 			return err
 		}
 	}
-	for _, name := range namesNotIn(found.TimeSeries, lists.TimeSeries) {
+	for _, name := range subtractNames(found.TimeSeries, lists.TimeSeries) {
 		if _, err := s.series.Delete(tx, seriesstore.SeriesID{Document: key, Name: name}, timeseries.InstantMin,
 			timeseries.InstantMax); err != nil {
 			return err
@@ -80,20 +80,20 @@ func (s *Store) pruneExtensions(tx *storage.WriteTx, id string, lists docstore.E
 	return nil
 }
 
-// namesNotIn returns the strings in the JSON array list that are not in the JSON array other.
-func namesNotIn(list, other []byte) (names []string) {
+// subtractNames returns the strings in the JSON array list that are not in the JSON array other.
+func subtractNames(list, other []byte) (names []string) {
 	all, err := jsondoc.Parse(list)
 	if err != nil { // there is no list
 		return nil
 	}
-	known := map[string]bool{}
+	excluded := map[string]bool{}
 	if others, err := jsondoc.Parse(other); err == nil {
 		for name := range others.Root().Items() {
-			known[name.Str()] = true
+			excluded[name.Str()] = true
 		}
 	}
 	for name := range all.Root().Items() {
-		if !known[name.Str()] {
+		if !excluded[name.Str()] {
 			names = append(names, name.Str())
 		}
 	}
@@ -106,18 +106,18 @@ const BackupConsumerPrefix = "backups/"
 // DeleteRevisions wraps docstore.Store.DeleteRevisions, and records the removals for the next
 // logical backup.
 func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter docstore.RevisionFilter, limit int) (int, error) {
-	return s.removeForBackups(tx, func() (int, error) { return s.Store.DeleteRevisions(tx, id, filter, limit) })
+	return s.removeAndRecord(tx, func() (int, error) { return s.Store.DeleteRevisions(tx, id, filter, limit) })
 }
 
 // EnforcePolicy wraps docstore.Store.EnforcePolicy, and records the removals for the next logical
 // backup.
 func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e docstore.EnforceOptions) (int, error) {
-	return s.removeForBackups(tx, func() (int, error) { return s.Store.EnforcePolicy(tx, id, e) })
+	return s.removeAndRecord(tx, func() (int, error) { return s.Store.EnforcePolicy(tx, id, e) })
 }
 
-// removeForBackups calls remove. If a logical backup is registered as a consumer, each removed
+// removeAndRecord calls remove. If a logical backup is registered as a consumer, each removed
 // revision leaves a removal record.
-func (s *Store) removeForBackups(tx *storage.WriteTx, remove func() (int, error)) (n int, err error) {
+func (s *Store) removeAndRecord(tx *storage.WriteTx, remove func() (int, error)) (n int, err error) {
 	tree, ok := tx.Tree(consumersTree)
 	if !ok {
 		return remove()

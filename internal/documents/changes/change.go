@@ -31,14 +31,14 @@ const (
 	IndexErrored   EventType = "IndexMarkedAsErrored"
 	IndexIdle      EventType = "IndexDemotedToIdle"
 	// the index runs again after being idle, paused or disabled
-	IndexAwake        EventType = "IndexPromotedFromIdle"
-	IndexDisabled     EventType = "IndexDemotedToDisabled"
-	IndexPaused       EventType = "IndexPaused"
-	IndexReplaced     EventType = "SideBySideReplace"
-	IndexRenamed      EventType = "Renamed"
-	LockModeChanged   EventType = "LockModeChanged"
-	PriorityChanged   EventType = "PriorityChanged"
-	RollingIndexMoved EventType = "RollingIndexChanged"
+	IndexResumed        EventType = "IndexPromotedFromIdle"
+	IndexDisabled       EventType = "IndexDemotedToDisabled"
+	IndexPaused         EventType = "IndexPaused"
+	IndexReplaced       EventType = "SideBySideReplace"
+	IndexRenamed        EventType = "Renamed"
+	LockModeChanged     EventType = "LockModeChanged"
+	PriorityChanged     EventType = "PriorityChanged"
+	RollingIndexChanged EventType = "RollingIndexChanged"
 )
 
 // Document reports that a document was written or deleted.

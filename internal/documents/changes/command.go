@@ -101,8 +101,8 @@ func ParseCommand(id int64, command, param string, params []string) (Command, er
 
 // setNames sets the names of w from parameters of the given shape. It returns the reason if they
 // are invalid, and "" otherwise.
-func (w *Watch) setNames(s paramShape, param string, params []string) (reason string) {
-	switch s {
+func (w *Watch) setNames(shape paramShape, param string, params []string) (reason string) {
+	switch shape {
 	case noParam:
 	case nameParam:
 		w.Name = param
@@ -120,7 +120,7 @@ func (w *Watch) setNames(s paramShape, param string, params []string) (reason st
 		}
 		w.Name = strconv.FormatInt(n, 10)
 	}
-	if (s == nameParam || s == documentParam) && param == "" {
+	if (shape == nameParam || shape == documentParam) && param == "" {
 		return "Param is missing"
 	}
 	return ""

@@ -13,12 +13,12 @@ func (*CommandError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *CommandError) Error() string { return fmt.Sprintf("command %.40q: %s", e.Command, e.Why) }
 
-// WatchesError reports that a subscription has reached its limit of watches.
-type WatchesError struct{ Max int }
+// TooManyWatchesError reports that a subscription has reached its limit of watches.
+type TooManyWatchesError struct{ Max int }
 
-func (*WatchesError) Kind() fault.Kind { return fault.TooLarge }
+func (*TooManyWatchesError) Kind() fault.Kind { return fault.TooLarge }
 
-func (e *WatchesError) Error() string {
+func (e *TooManyWatchesError) Error() string {
 	return fmt.Sprintf("one connection may have %d watches at most", e.Max)
 }
 

@@ -14,22 +14,22 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// naive models a subscription. It compares every change with every watch, and its queue has no
+// naiveSubscription models a subscription. It compares every change with every watch, and its queue has no
 // limit.
-type naive struct {
+type naiveSubscription struct {
 	watches     []changes.Watch
 	queued      []changes.Change
 	invalidated bool // an invalidation was queued since the last command, and not taken yet
 }
 
-func same(w, v changes.Watch) bool {
+func sameWatch(w, v changes.Watch) bool {
 	return w.Kind == v.Kind && strings.EqualFold(w.Name, v.Name) && strings.EqualFold(w.DocumentID, v.DocumentID)
 }
 
-func (n *naive) do(c changes.Command) {
+func (n *naiveSubscription) do(c changes.Command) {
 	var kept []changes.Watch
 	for _, w := range n.watches {
-		if !same(w, c.Watch) {
+		if !sameWatch(w, c.Watch) {
 			kept = append(kept, w)
 		}
 	}
@@ -46,7 +46,7 @@ func (n *naive) do(c changes.Command) {
 	}
 }
 
-func (n *naive) publish(list []changes.Change) {
+func (n *naiveSubscription) publish(list []changes.Change) {
 	for _, c := range list {
 		for _, w := range n.watches {
 			if matches(w, c) {
@@ -88,9 +88,9 @@ func matches(w changes.Watch, c changes.Change) bool {
 }
 
 var (
-	drawName = rapid.SampledFrom([]string{"a", "A", "ab", "aB", "abc", "b", "B/1", "b/", "Ä", "ä", "ää", "7", "8"})
-	// kinds lists the watch kinds of each family of changes.
-	kinds = [][]changes.WatchKind{
+	nameGen = rapid.SampledFrom([]string{"a", "A", "ab", "aB", "abc", "b", "B/1", "b/", "Ä", "ä", "ää", "7", "8"})
+	// kindsByFamily lists the watch kinds of each family of changes.
+	kindsByFamily = [][]changes.WatchKind{
 		{
 			changes.AllDocuments, changes.SingleDocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix,
 			changes.DocumentsInCollection, changes.CachedResponses,
@@ -103,12 +103,12 @@ var (
 )
 
 func drawWatch(t *rapid.T, family int) changes.Watch {
-	kind := rapid.SampledFrom(kinds[family]).Draw(t, "kind")
-	return changes.Watch{Kind: kind, Name: drawName.Draw(t, "name"), DocumentID: drawName.Draw(t, "document")}
+	kind := rapid.SampledFrom(kindsByFamily[family]).Draw(t, "kind")
+	return changes.Watch{Kind: kind, Name: nameGen.Draw(t, "name"), DocumentID: nameGen.Draw(t, "document")}
 }
 
 func drawChange(t *rapid.T, family int) changes.Change {
-	name, id := drawName.Draw(t, "name"), drawName.Draw(t, "id")
+	name, id := nameGen.Draw(t, "name"), nameGen.Draw(t, "id")
 	switch family {
 	case 0:
 		return changes.Document{Type: changes.Put, ID: id, Collection: name, ChangeVector: "A:1"}
@@ -138,29 +138,29 @@ func normalizeWatch(w changes.Watch) changes.Watch {
 
 // Three subscriptions join, leave, and start and end watches. Each receives the same changes as the
 // model, in the same order.
-func TestHub_MatchesNaive(t *testing.T) {
+func TestHub_MatchesNaiveSubscription(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var hub changes.Hub
 		var subscriptions [3]*changes.Subscription
-		var models [3]*naive // nil after leaving
+		var models [3]*naiveSubscription // nil after leaving
 		var last []changes.Change
 		commands := int64(0)
 		// most watches and changes of a run share a family, so that they often match
-		mainFamily := rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
-		family := func(t *rapid.T) int {
+		mainFamily := rapid.IntRange(0, len(kindsByFamily)-1).Draw(t, "family")
+		drawFamily := func(t *rapid.T) int {
 			if rapid.IntRange(0, 9).Draw(t, "other family") == 0 {
-				return rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
+				return rapid.IntRange(0, len(kindsByFamily)-1).Draw(t, "family")
 			}
 			return mainFamily
 		}
-		pick := func(t *rapid.T) int { return rapid.IntRange(0, 2).Draw(t, "subscription") }
-		do := func(t *rapid.T, end bool) {
-			i := pick(t)
+		drawSubscription := func(t *rapid.T) int { return rapid.IntRange(0, 2).Draw(t, "subscription") }
+		sendCommand := func(t *rapid.T, end bool) {
+			i := drawSubscription(t)
 			if models[i] == nil {
 				t.Skip("the subscription has not joined")
 			}
 			commands++
-			c := changes.Command{ID: commands, End: end, Watch: normalizeWatch(drawWatch(t, family(t)))}
+			c := changes.Command{ID: commands, End: end, Watch: normalizeWatch(drawWatch(t, drawFamily(t)))}
 			if err := subscriptions[i].Do(c); err != nil {
 				t.Fatal(err)
 			}
@@ -168,27 +168,27 @@ func TestHub_MatchesNaive(t *testing.T) {
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"join": func(t *rapid.T) {
-				i := pick(t)
+				i := drawSubscription(t)
 				if models[i] != nil {
 					t.Skip("the subscription has already joined")
 				}
-				subscriptions[i], models[i] = changes.NewSubscription(), &naive{}
+				subscriptions[i], models[i] = changes.NewSubscription(), &naiveSubscription{}
 				hub.Join(subscriptions[i])
 			},
 			"leave": func(t *rapid.T) {
-				i := pick(t)
+				i := drawSubscription(t)
 				if models[i] == nil || rapid.IntRange(0, 4).Draw(t, "stay") > 0 {
 					t.Skip("the subscription has not joined, or was chosen to stay")
 				}
 				hub.Leave(subscriptions[i])
 				models[i] = nil
 			},
-			"watch":   func(t *rapid.T) { do(t, false) },
-			"unwatch": func(t *rapid.T) { do(t, true) },
+			"watch":   func(t *rapid.T) { sendCommand(t, false) },
+			"unwatch": func(t *rapid.T) { sendCommand(t, true) },
 			"publish": func(t *rapid.T) {
 				var list []changes.Change
 				for range rapid.IntRange(0, 8).Draw(t, "changes") {
-					list = append(list, drawChange(t, family(t)))
+					list = append(list, drawChange(t, drawFamily(t)))
 				}
 				hub.Publish(list)
 				for _, m := range models {
@@ -198,7 +198,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 				}
 			},
 			"take": func(t *rapid.T) {
-				i := pick(t)
+				i := drawSubscription(t)
 				if models[i] == nil {
 					t.Skip("the subscription has not joined")
 				}
@@ -221,7 +221,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 				models[i].queued, models[i].invalidated, last = nil, false, list
 			},
 			"": func(t *rapid.T) {
-				if want := models != [3]*naive{}; hub.HasSubscribers() != want {
+				if want := models != [3]*naiveSubscription{}; hub.HasSubscribers() != want {
 					t.Fatalf("HasSubscribers() = %v, want %v", hub.HasSubscribers(), want)
 				}
 			},
@@ -257,16 +257,16 @@ func TestSubscription_OverflowIsReportedAndFinal(t *testing.T) {
 func TestHub_ConcurrentUse(t *testing.T) {
 	var hub changes.Hub
 	const rounds = 300
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for p := range 3 {
-		all.Go(func() {
+		wg.Go(func() {
 			for i := range rounds {
 				hub.Publish([]changes.Change{changes.Index{Type: changes.BatchCompleted, Name: fmt.Sprint(p)}, changes.Operation{ID: int64(i)}})
 			}
 		})
 	}
 	for range 4 {
-		all.Go(func() {
+		wg.Go(func() {
 			for i := range rounds / 10 {
 				s := changes.NewSubscription()
 				hub.Join(s)
@@ -282,7 +282,7 @@ func TestHub_ConcurrentUse(t *testing.T) {
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	if hub.HasSubscribers() {
 		t.Error("HasSubscribers() = true after all subscriptions left, want false")
 	}
@@ -297,7 +297,7 @@ func must(t testing.TB, err error) {
 
 // Names are case-insensitive in both watches and changes.
 func TestHub_NamesAreCaseInsensitive(t *testing.T) {
-	f := func(w changes.Watch, c changes.Change) {
+	wantDelivered := func(w changes.Watch, c changes.Change) {
 		t.Helper()
 		var hub changes.Hub
 		s := changes.NewSubscription()
@@ -309,16 +309,16 @@ func TestHub_NamesAreCaseInsensitive(t *testing.T) {
 		}
 	}
 	doc := changes.Document{ID: "Users/ÄB", Collection: "Users"}
-	f(changes.Watch{Kind: changes.SingleDocument, Name: "uSERS/äb"}, doc)
-	f(changes.Watch{Kind: changes.DocumentsWithPrefix, Name: "uSERS/ä"}, doc)
-	f(changes.Watch{Kind: changes.DocumentsInCollection, Name: "uSERS"}, doc)
+	wantDelivered(changes.Watch{Kind: changes.SingleDocument, Name: "uSERS/äb"}, doc)
+	wantDelivered(changes.Watch{Kind: changes.DocumentsWithPrefix, Name: "uSERS/ä"}, doc)
+	wantDelivered(changes.Watch{Kind: changes.DocumentsInCollection, Name: "uSERS"}, doc)
 	counter := changes.Counter{Name: "Likes", DocumentID: "Users/1"}
-	f(changes.Watch{Kind: changes.NamedCounter, Name: "lIKES"}, counter)
-	f(changes.Watch{Kind: changes.CountersOfDocument, DocumentID: "uSERS/1"}, counter)
-	f(changes.Watch{Kind: changes.CounterOfDocument, DocumentID: "uSERS/1", Name: "lIKES"}, counter)
+	wantDelivered(changes.Watch{Kind: changes.NamedCounter, Name: "lIKES"}, counter)
+	wantDelivered(changes.Watch{Kind: changes.CountersOfDocument, DocumentID: "uSERS/1"}, counter)
+	wantDelivered(changes.Watch{Kind: changes.CounterOfDocument, DocumentID: "uSERS/1", Name: "lIKES"}, counter)
 	series := changes.TimeSeries{Name: "Pulse", DocumentID: "Users/1"}
-	f(changes.Watch{Kind: changes.NamedTimeSeries, Name: "pULSE"}, series)
-	f(changes.Watch{Kind: changes.TimeSeriesOfDocument, DocumentID: "uSERS/1"}, series)
-	f(changes.Watch{Kind: changes.NamedTimeSeriesOfDocument, DocumentID: "uSERS/1", Name: "pULSE"}, series)
-	f(changes.Watch{Kind: changes.SingleIndex, Name: "uSERS/ByName"}, changes.Index{Name: "Users/bYnAME"})
+	wantDelivered(changes.Watch{Kind: changes.NamedTimeSeries, Name: "pULSE"}, series)
+	wantDelivered(changes.Watch{Kind: changes.TimeSeriesOfDocument, DocumentID: "uSERS/1"}, series)
+	wantDelivered(changes.Watch{Kind: changes.NamedTimeSeriesOfDocument, DocumentID: "uSERS/1", Name: "pULSE"}, series)
+	wantDelivered(changes.Watch{Kind: changes.SingleIndex, Name: "uSERS/ByName"}, changes.Index{Name: "Users/bYnAME"})
 }

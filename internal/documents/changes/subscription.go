@@ -11,10 +11,10 @@ type Subscription struct {
 	ready chan struct{} // capacity 1, so that signals coalesce
 
 	mu                 sync.Mutex // guards the fields below; held only for lookups and appends
-	watches            watches
+	watches            watchSet
 	queue              []Change
-	bytes              int // the size of queue
-	overflow           bool
+	queueBytes         int // the size of queue
+	overflowed         bool
 	invalidationQueued bool // a CacheInvalidation is queued after the last Confirmation
 }
 
@@ -37,7 +37,7 @@ func (s *Subscription) Do(c Command) error {
 	if c.End {
 		s.watches.remove(c.Watch)
 	} else if !s.watches.add(c.Watch) {
-		return &WatchesError{Max: watchesMax}
+		return &TooManyWatchesError{Max: watchesMax}
 	}
 	s.pushLocked(Confirmation{CommandID: c.ID})
 	s.invalidationQueued = false // a client that starts watching with this command needs a new invalidation
@@ -67,12 +67,12 @@ func (s *Subscription) deliver(list []Change, subjects []subject) {
 }
 
 func (s *Subscription) pushLocked(c Change) {
-	if s.overflow {
+	if s.overflowed {
 		return
 	}
-	s.bytes += c.sizeBytes()
-	if s.bytes > queueBytesMax {
-		s.overflow, s.queue = true, nil
+	s.queueBytes += c.sizeBytes()
+	if s.queueBytes > queueBytesMax {
+		s.overflowed, s.queue = true, nil
 		s.signal()
 		return
 	}
@@ -96,18 +96,18 @@ func (s *Subscription) Ready() <-chan struct{} { return s.ready }
 // Take returns the queued changes, oldest first. previous is the result of an earlier Take, or nil;
 // the subscription reuses its memory. If changes were lost, Take returns an *OverflowError, and the
 // subscription delivers nothing more.
-func (s *Subscription) Take(last []Change) ([]Change, error) {
-	clear(last)
-	if cap(last) > reuseCapacityMax {
-		last = nil
+func (s *Subscription) Take(previous []Change) ([]Change, error) {
+	clear(previous)
+	if cap(previous) > reuseCapacityMax {
+		previous = nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.overflow {
+	if s.overflowed {
 		return nil, &OverflowError{Bytes: queueBytesMax}
 	}
 	list := s.queue
-	s.queue, s.bytes, s.invalidationQueued = last[:0], 0, false
+	s.queue, s.queueBytes, s.invalidationQueued = previous[:0], 0, false
 	return list, nil
 }
 

@@ -34,14 +34,14 @@ const (
 	Topology        // the nodes that hold the database; reported separately from changes
 	CachedResponses // anything that may change a response; reported as CacheInvalidation
 
-	watchKinds = int(CachedResponses) + 1
+	watchKindCount = int(CachedResponses) + 1
 )
 
-// watches is the set of watches of one subscription, with names in lower case.
-type watches struct {
-	set     map[Watch]struct{}
-	counts  [watchKinds]int
-	lengths []prefixLength // shortest first
+// watchSet is the set of watches of one subscription, with names in lower case.
+type watchSet struct {
+	set           map[Watch]struct{}
+	counts        [watchKindCount]int
+	prefixLengths []prefixLength // shortest first
 }
 
 // prefixLength counts the watched prefixes of one length. Matching looks up an ID once for each
@@ -49,7 +49,7 @@ type watches struct {
 type prefixLength struct{ bytes, count int }
 
 // add adds w if it is not in the set. It returns false if the set is full.
-func (ws *watches) add(w Watch) bool {
+func (ws *watchSet) add(w Watch) bool {
 	w.Name, w.DocumentID = fold(w.Name), fold(w.DocumentID)
 	if _, ok := ws.set[w]; ok {
 		return true
@@ -69,7 +69,7 @@ func (ws *watches) add(w Watch) bool {
 }
 
 // remove removes w if it is in the set.
-func (ws *watches) remove(w Watch) {
+func (ws *watchSet) remove(w Watch) {
 	w.Name, w.DocumentID = fold(w.Name), fold(w.DocumentID)
 	if _, ok := ws.set[w]; !ok {
 		return
@@ -81,23 +81,23 @@ func (ws *watches) remove(w Watch) {
 	}
 }
 
-func (ws *watches) countPrefix(bytes, delta int) {
-	i, ok := slices.BinarySearchFunc(ws.lengths, bytes, func(l prefixLength, n int) int { return l.bytes - n })
+func (ws *watchSet) countPrefix(bytes, delta int) {
+	i, ok := slices.BinarySearchFunc(ws.prefixLengths, bytes, func(l prefixLength, n int) int { return l.bytes - n })
 	if !ok {
-		ws.lengths = slices.Insert(ws.lengths, i, prefixLength{bytes: bytes})
+		ws.prefixLengths = slices.Insert(ws.prefixLengths, i, prefixLength{bytes: bytes})
 	}
-	ws.lengths[i].count += delta
-	if ws.lengths[i].count == 0 {
-		ws.lengths = slices.Delete(ws.lengths, i, i+1)
+	ws.prefixLengths[i].count += delta
+	if ws.prefixLengths[i].count == 0 {
+		ws.prefixLengths = slices.Delete(ws.prefixLengths, i, i+1)
 	}
 }
 
 // match reports whether any watch selects s.
-func (ws *watches) match(s *subject) bool {
+func (ws *watchSet) match(s *subject) bool {
 	switch s.family {
 	case documents:
 		return ws.counts[AllDocuments] > 0 || ws.has(SingleDocument, s.document, "") || ws.has(DocumentsInCollection, s.collection, "") ||
-			ws.hasPrefixOf(s.document)
+			ws.matchesPrefix(s.document)
 	case counters:
 		return ws.counts[AllCounters] > 0 || ws.has(NamedCounter, s.name, "") || ws.has(CountersOfDocument, "", s.document) ||
 			ws.has(CounterOfDocument, s.name, s.document)
@@ -113,7 +113,7 @@ func (ws *watches) match(s *subject) bool {
 	}
 }
 
-func (ws *watches) has(kind WatchKind, name, documentID string) bool {
+func (ws *watchSet) has(kind WatchKind, name, documentID string) bool {
 	if ws.counts[kind] == 0 {
 		return false
 	}
@@ -121,9 +121,9 @@ func (ws *watches) has(kind WatchKind, name, documentID string) bool {
 	return ok
 }
 
-// hasPrefixOf reports whether any prefix of id is watched.
-func (ws *watches) hasPrefixOf(id string) bool {
-	for _, l := range ws.lengths {
+// matchesPrefix reports whether any prefix of id is watched.
+func (ws *watchSet) matchesPrefix(id string) bool {
+	for _, l := range ws.prefixLengths {
 		if l.bytes > len(id) {
 			return false
 		}

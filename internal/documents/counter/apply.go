@@ -26,7 +26,7 @@ type entry struct {
 // added for this replica, so that all replicas converge. Apply uses only the etag from stamp.
 func (s *Store) Apply(tx *storage.WriteTx, r *table.Row, stamp Stamp) (outcomes []Outcome, written bool, err error) {
 	document, vector := bytes.Clone(r.Field(countrow.FieldDocument)), bytes.Clone(r.Field(countrow.FieldVector))
-	list, err := s.entriesOf(r)
+	list, err := s.decodeEntries(r)
 	for err == nil && len(list) > 0 {
 		m := groupMerge{store: s, tx: tx, stamp: stamp}
 		var n int
@@ -40,8 +40,8 @@ func (s *Store) Apply(tx *storage.WriteTx, r *table.Row, stamp Stamp) (outcomes 
 	return outcomes, written, err
 }
 
-func (s *Store) entriesOf(r *table.Row) (list []entry, err error) {
-	for c, err := range func(yield func(Counter, error) bool) { s.countersOf(r, yield) } {
+func (s *Store) decodeEntries(r *table.Row) (list []entry, err error) {
+	for c, err := range func(yield func(Counter, error) bool) { s.yieldCounters(r, yield) } {
 		if err != nil {
 			return nil, err
 		}
@@ -55,7 +55,7 @@ type groupMerge struct {
 	store    *Store
 	tx       *storage.WriteTx
 	stamp    Stamp
-	write    write
+	write    groupWrite
 	old      []entry
 	outcomes []Outcome
 }
@@ -65,16 +65,16 @@ type groupMerge struct {
 func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	w := &m.write
 	w.document = document
-	row, ok, err := m.store.groupOf(m.tx, document, list[0].key)
+	row, ok, err := m.store.findGroup(m.tx, document, list[0].key)
 	if err != nil || !ok {
 		return len(list), err
 	}
-	if m.old, err = m.store.entriesOf(&row); err != nil {
+	if m.old, err = m.store.decodeEntries(&row); err != nil {
 		return 0, err
 	}
-	w.first = bytes.Clone(row.Field(countrow.FieldFirst))
-	w.old = version{etag: etagOf(&row), vector: bytes.Clone(row.Field(countrow.FieldVector))}
-	next := append(slices.Concat(document, w.first), 0) // the smallest key after this group's
+	w.firstName = bytes.Clone(row.Field(countrow.FieldFirst))
+	w.old = version{etag: rowEtag(&row), vector: bytes.Clone(row.Field(countrow.FieldVector))}
+	next := append(slices.Concat(document, w.firstName), 0) // the smallest key after this group's
 	for row, err := range m.store.groups.Ascend(m.tx, "", next) {
 		if err != nil {
 			return 0, err
@@ -103,7 +103,7 @@ func (m *groupMerge) merge(list []entry, vector []byte) (written bool, err error
 	for _, e := range merged {
 		w.group.Entries = w.group.AppendEntry(w.group.Entries, e.name, e.parts)
 	}
-	if err = m.put(w.first, w.group.Entries); err != nil {
+	if err = m.put(w.firstName, w.group.Entries); err != nil {
 		return false, err
 	}
 	for i := range m.outcomes {
@@ -178,11 +178,11 @@ func (m *groupMerge) put(first, entries []byte) error {
 // wins, so that all replicas agree.
 func mergeCounters(nameA string, a Parts, nameB string, b Parts) (string, Parts) {
 	merged := a.Merge(b)
-	hasB, hasA := slices.Equal(merged, a), slices.Equal(merged, b)
+	aIncludesB, bIncludesA := slices.Equal(merged, a), slices.Equal(merged, b)
 	switch {
-	case len(a) == 0 || hasA && !hasB:
+	case len(a) == 0 || bIncludesA && !aIncludesB:
 		return nameB, merged
-	case hasB && !hasA:
+	case aIncludesB && !bIncludesA:
 		return nameA, merged
 	}
 	return min(nameA, nameB), merged
@@ -191,9 +191,9 @@ func mergeCounters(nameA string, a Parts, nameB string, b Parts) (string, Parts)
 // DeleteAll deletes all locally known counters of the document with the given lower-case ID. The
 // deleted counters remain stored until PurgeDeleted, so that other replicas learn of the delete.
 func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) error {
-	w := write{document: append(bytes.Clone(document), 0)}
-	for from := w.document; ; from = append(slices.Concat(w.document, w.first), 0) {
-		list, err := s.groupFrom(tx, &w, from)
+	w := groupWrite{document: append(bytes.Clone(document), 0)}
+	for from := w.document; ; from = append(slices.Concat(w.document, w.firstName), 0) {
+		list, err := s.loadNextGroup(tx, &w, from)
 		if err != nil || list == nil {
 			return err
 		}
@@ -208,7 +208,7 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) err
 			e.parts.Remove()
 			w.group.Entries = w.group.AppendEntry(w.group.Entries, e.name, e.parts)
 		}
-		if err := w.putGroup(s, tx, w.first, w.version, w.group.Entries); err != nil {
+		if err := w.putGroup(s, tx, w.firstName, w.version, w.group.Entries); err != nil {
 			return err
 		}
 	}
@@ -216,14 +216,14 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) err
 
 // loadNextGroup reads the first group of w.document at or after the key from, and sets w.firstName
 // and w.old from it. It returns the group's counters, or nil if there is no such group.
-func (s *Store) groupFrom(tx storage.Tx, w *write, from []byte) ([]entry, error) {
+func (s *Store) loadNextGroup(tx storage.Tx, w *groupWrite, from []byte) ([]entry, error) {
 	for row, err := range s.groups.Ascend(tx, "", from) {
 		if err != nil || !bytes.Equal(row.Field(countrow.FieldDocument), w.document) {
 			return nil, err
 		}
-		w.first = bytes.Clone(row.Field(countrow.FieldFirst))
-		w.old = version{etag: etagOf(&row), vector: bytes.Clone(row.Field(countrow.FieldVector))}
-		return s.entriesOf(&row)
+		w.firstName = bytes.Clone(row.Field(countrow.FieldFirst))
+		w.old = version{etag: rowEtag(&row), vector: bytes.Clone(row.Field(countrow.FieldVector))}
+		return s.decodeEntries(&row)
 	}
 	return nil, nil
 }
@@ -235,7 +235,7 @@ func (s *Store) Has(tx storage.Tx, document []byte) (bool, error) {
 		return false, nil
 	}
 	var key []byte // the first group starts at the empty name
-	if _, writes := tx.(*storage.WriteTx); writes {
+	if _, isWriter := tx.(*storage.WriteTx); isWriter {
 		s.scratch.document = append(append(s.scratch.document[:0], document...), 0)
 		key = s.scratch.document
 	} else { // readers run concurrently with the writer, and must not use its buffer

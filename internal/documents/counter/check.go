@@ -26,12 +26,12 @@ func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 			}
 			if !bytes.Equal(document, row.Field(countrow.FieldDocument)) {
 				document, last = bytes.Clone(row.Field(countrow.FieldDocument)), nil
-				if len(row.Field(countrow.FieldFirst)) > 0 && !yield(corrupt(document, "the first group is missing")) {
+				if len(row.Field(countrow.FieldFirst)) > 0 && !yield(corruptError(document, "the first group is missing")) {
 					return
 				}
 			}
 			var reason string
-			if last, reason = s.checkGroup(&row, last, lastEtag); reason != "" && !yield(corrupt(document, reason)) {
+			if last, reason = s.checkGroup(&row, last, lastEtag); reason != "" && !yield(corruptError(document, reason)) {
 				return
 			}
 		}
@@ -44,7 +44,7 @@ func (s *Store) checkGroup(row *table.Row, last []byte, lastEtag int64) ([]byte,
 	if len(row.Field(countrow.FieldEtag)) != 8 {
 		return last, "a group without an etag"
 	}
-	if etag := etagOf(row); etag < 1 || etag > lastEtag {
+	if etag := rowEtag(row); etag < 1 || etag > lastEtag {
 		return last, fmt.Sprintf("a group has etag %d, the last one given is %d", etag, lastEtag)
 	}
 	first := row.Field(countrow.FieldFirst)
@@ -52,7 +52,7 @@ func (s *Store) checkGroup(row *table.Row, last []byte, lastEtag int64) ([]byte,
 		return last, "a counter is in the group before its own"
 	}
 	count := 0
-	for c, err := range func(yield func(Counter, error) bool) { s.countersOf(row, yield) } {
+	for c, err := range func(yield func(Counter, error) bool) { s.yieldCounters(row, yield) } {
 		if err != nil {
 			return last, "a group that cannot be read"
 		}

@@ -37,7 +37,7 @@ func TestStore_MatchesMap(t *testing.T) {
 				d, n, v := document.Draw(t, "document"), name.Draw(t, "name"), rapid.Int64Range(-100, 100).Draw(t, "delta")
 				_, existed := model[d][n]
 				model[d][n] += v
-				out := r.must(t, d, counter.Op{Kind: counter.Increment, Name: strings.ToUpper(n), Value: v})
+				out := r.mustDo(t, d, counter.Op{Kind: counter.Increment, Name: strings.ToUpper(n), Value: v})
 				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.etag {
 					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
 				}
@@ -52,14 +52,14 @@ func TestStore_MatchesMap(t *testing.T) {
 				d := document.Draw(t, "document")
 				for range 40 {
 					n := name.Draw(t, "name")
-					r.must(t, d, counter.Op{Kind: counter.Put, Name: n, Value: 7})
+					r.mustDo(t, d, counter.Op{Kind: counter.Put, Name: n, Value: 7})
 					model[d][n] = 7
 				}
 			},
 			"delete": func(t *rapid.T) {
 				d, n := document.Draw(t, "document"), name.Draw(t, "name")
 				_, existed := model[d][n]
-				if out := r.must(t, d, counter.Op{Kind: counter.Delete, Name: n}); out.Existed != existed || out.Exists || out.Changed != existed {
+				if out := r.mustDo(t, d, counter.Op{Kind: counter.Delete, Name: n}); out.Existed != existed || out.Exists || out.Changed != existed {
 					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
 				}
 				delete(model[d], n)
@@ -112,12 +112,12 @@ func TestIncrement_RejectsOverflow(t *testing.T) {
 		if bound < 0 {
 			outward, inward = inward, outward
 		}
-		r.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: bound})
+		r.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: bound})
 		_, err := r.do(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: outward})
 		if overflow, ok := errors.AsType[*counter.OverflowError](err); !ok || overflow.Value != bound || overflow.Delta != outward {
 			t.Fatalf("increment past the bound = %v, want an *OverflowError with the value and the delta", err)
 		}
-		if out := r.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: inward}); out.Total != bound+inward {
+		if out := r.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: inward}); out.Total != bound+inward {
 			t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
 		}
 		r.close(t)
@@ -128,17 +128,17 @@ func TestIncrement_RejectsOverflow(t *testing.T) {
 // exact again once it is back in range.
 func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	a, b := newReplica(t, "A-x"), newReplica(t, "B-y")
-	a.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: math.MaxInt64})
-	b.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 10})
+	a.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: math.MaxInt64})
+	b.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 10})
 	for _, c := range b.allWithDeleted(t, "d") {
-		if out := a.must(t, "d", counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts}); out.Total != math.MaxInt64 {
+		if out := a.mustDo(t, "d", counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts}); out.Total != math.MaxInt64 {
 			t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
 		}
 	}
 	if _, err := a.do(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 1}); err == nil {
 		t.Fatal("an increment further out of range was accepted")
 	}
-	if out := a.must(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: -15}); out.Total != math.MaxInt64-5 {
+	if out := a.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: -15}); out.Total != math.MaxInt64-5 {
 		t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
 	}
 	a.close(t)
@@ -148,35 +148,35 @@ func TestMerge_SaturatesOnOverflow(t *testing.T) {
 // Invalid names and invalid parts are rejected before anything is written.
 func TestDo_RejectsInvalidOps(t *testing.T) {
 	r := newReplica(t, "A-x")
-	refused := func(op counter.Op) {
+	wantRejected := func(op counter.Op) {
 		t.Helper()
 		if _, err := r.do(t, "d", op); err == nil || r.etag != 0 {
 			t.Errorf("%+v was accepted or used an etag, want it rejected", op)
 		}
 	}
-	refused(counter.Op{Kind: counter.Increment})
-	refused(counter.Op{Kind: counter.Increment, Name: "\xff"})
-	refused(counter.Op{Kind: counter.Put, Name: strings.Repeat("x", counter.NameBytesMax+1)})
-	refused(counter.Op{Kind: counter.Merge, Name: "n"})
-	refused(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 2, Last: 1}}})
-	refused(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 1, Last: 1, Removed: 2}}})
-	refused(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "C", First: 1, Last: 1}, {Copy: "B", First: 1, Last: 1}}})
-	if out := r.must(t, "d", counter.Op{Kind: counter.Delete, Name: strings.Repeat("x", 5000)}); out.Changed {
+	wantRejected(counter.Op{Kind: counter.Increment})
+	wantRejected(counter.Op{Kind: counter.Increment, Name: "\xff"})
+	wantRejected(counter.Op{Kind: counter.Put, Name: strings.Repeat("x", counter.NameBytesMax+1)})
+	wantRejected(counter.Op{Kind: counter.Merge, Name: "n"})
+	wantRejected(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 2, Last: 1}}})
+	wantRejected(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 1, Last: 1, Removed: 2}}})
+	wantRejected(counter.Op{Kind: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "C", First: 1, Last: 1}, {Copy: "B", First: 1, Last: 1}}})
+	if out := r.mustDo(t, "d", counter.Op{Kind: counter.Delete, Name: strings.Repeat("x", 5000)}); out.Changed {
 		t.Error("deleting an invalid name changed something")
 	}
 	// The longest valid name, which grows to 768 bytes in lower case.
-	r.must(t, "d", counter.Op{Kind: counter.Increment, Name: strings.Repeat("Ⱥ", counter.NameBytesMax/2), Value: 1})
+	r.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: strings.Repeat("Ⱥ", counter.NameBytesMax/2), Value: 1})
 	r.close(t)
 }
 
 // Replicas that created the same counter in different casings agree on one of them.
 func TestMerge_AgreesOnTheName(t *testing.T) {
 	a, b := newReplica(t, "A-x"), newReplica(t, "B-y")
-	a.must(t, "d", counter.Op{Kind: counter.Increment, Name: "likes"})
-	b.must(t, "d", counter.Op{Kind: counter.Increment, Name: "Likes"})
+	a.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "likes"})
+	b.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "Likes"})
 	send := func(from, to *replica) {
 		for _, c := range from.allWithDeleted(t, "d") {
-			to.must(t, "d", counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts})
+			to.mustDo(t, "d", counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts})
 		}
 	}
 	send(a, b)
@@ -192,12 +192,12 @@ func FuzzDecodeGroup(f *testing.F) {
 	f.Add([]byte("\x01\x03A-x\x0a\x05likes\x00\x01\x00\x02\x00"))
 	f.Add([]byte("\x01\x03A-x\x0b\x05likes\x00\x01\x00\x02\x01\x02"))
 	f.Fuzz(func(t *testing.T, field []byte) {
-		again, ok := counter.DecodeGroup(field)
+		encoded, ok := counter.ReencodeGroup(field)
 		if !ok {
 			return
 		}
-		if more, ok := counter.DecodeGroup(again); !ok || !bytes.Equal(more, again) {
-			t.Fatalf("%x was written again as %x, then as %x", field, again, more)
+		if reencoded, ok := counter.ReencodeGroup(encoded); !ok || !bytes.Equal(reencoded, encoded) {
+			t.Fatalf("%x was written again as %x, then as %x", field, encoded, reencoded)
 		}
 	})
 }

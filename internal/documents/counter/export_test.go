@@ -5,8 +5,8 @@ import "github.com/rookerydb/rookery/internal/documents/counter/countrow"
 // MergeParts merges two versions of a counter.
 func MergeParts(a, b Parts) Parts { return a.Merge(b) }
 
-// DecodeGroup decodes a stored group and encodes it again.
-func DecodeGroup(field []byte) (again []byte, ok bool) {
+// ReencodeGroup decodes a stored group and encodes it again.
+func ReencodeGroup(field []byte) (encoded []byte, ok bool) {
 	var g countrow.Group
 	if !g.Decode(field, "") {
 		return nil, false

@@ -18,7 +18,7 @@ const (
 	etagIndex   = "etag"
 )
 
-func newGroups() *table.Table {
+func newGroupsTable() *table.Table {
 	return table.New(table.Schema{
 		Name: groupsTable, Kind: countrow.Kind, Fields: countrow.Fields,
 		Primary: table.Index{Name: "name", Fields: []int{countrow.FieldDocument, countrow.FieldFirst}},
@@ -27,7 +27,7 @@ func newGroups() *table.Table {
 }
 
 // CopyParts returns the tables that storage.Copy needs to copy the store into another environment.
-func CopyParts() []storage.Part { return []storage.Part{newGroups().Part()} }
+func CopyParts() []storage.Part { return []storage.Part{newGroupsTable().Part()} }
 
 // fold appends the lower-case form in which names are compared and sorted. It is the same as for
 // document IDs.

@@ -32,7 +32,7 @@ func (c modelCounter) total() (sum int64) {
 
 // Three replicas exchange their counters in any order and any number of times. They must match
 // models that remember every addition.
-func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
+func TestMerge_CountsEachAdditionOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const document, name = "users/1", "likes"
 		replicas := []*replica{newReplica(t, "A-x"), newReplica(t, "B-y"), newReplica(t, "C-z")}
@@ -52,24 +52,24 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"increment": func(t *rapid.T) {
 				i, n := drawReplica(t), rapid.Int64Range(-5, 5).Draw(t, "delta")
-				replicas[i].must(t, document, counter.Op{Kind: counter.Increment, Name: name, Value: n})
+				replicas[i].mustDo(t, document, counter.Op{Kind: counter.Increment, Name: name, Value: n})
 				add(models[i], n)
 			},
 			"put": func(t *rapid.T) {
 				i, n := drawReplica(t), rapid.Int64Range(-5, 5).Draw(t, "value")
-				replicas[i].must(t, document, counter.Op{Kind: counter.Put, Name: name, Value: n})
+				replicas[i].mustDo(t, document, counter.Op{Kind: counter.Put, Name: name, Value: n})
 				remove(models[i])
 				add(models[i], n)
 			},
 			"delete": func(t *rapid.T) {
 				i := drawReplica(t)
-				replicas[i].must(t, document, counter.Op{Kind: counter.Delete, Name: name})
+				replicas[i].mustDo(t, document, counter.Op{Kind: counter.Delete, Name: name})
 				remove(models[i])
 			},
 			"send": func(t *rapid.T) {
 				from, to := drawReplica(t), drawReplica(t)
 				for _, c := range replicas[from].allWithDeleted(t, document) {
-					replicas[to].must(t, document, counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts})
+					replicas[to].mustDo(t, document, counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts})
 				}
 				maps.Copy(models[to].added, models[from].added)
 				maps.Copy(models[to].removed, models[from].removed)
@@ -91,7 +91,7 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 		if len(seen) > 0 {
 			draw := rapid.SampledFrom(seen)
 			for range 20 {
-				wantLaws(t, draw.Draw(t, "a"), draw.Draw(t, "b"), draw.Draw(t, "c"))
+				wantMergeLaws(t, draw.Draw(t, "a"), draw.Draw(t, "b"), draw.Draw(t, "c"))
 			}
 		}
 		for _, r := range replicas {
@@ -101,17 +101,17 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 }
 
 // wantMergeLaws checks that merging a, b and c is commutative, associative and idempotent.
-func wantLaws(t *rapid.T, a, b, c counter.Parts) {
+func wantMergeLaws(t *rapid.T, a, b, c counter.Parts) {
 	t.Helper()
 	merge := counter.MergeParts
-	same := func(law string, x, y counter.Parts) {
+	wantEqual := func(law string, x, y counter.Parts) {
 		t.Helper()
 		if !slices.Equal(x, y) {
 			t.Fatalf("law %s fails for\n%+v\n%+v\n%+v\nwith the difference %s", law, a, b, c, cmp.Diff(x, y))
 		}
 	}
-	same("commutative", merge(a, b), merge(b, a))
-	same("associative", merge(merge(a, b), c), merge(a, merge(b, c)))
-	same("repeated merge", merge(merge(a, b), b), merge(a, b))
-	same("idempotent", merge(a, a), a)
+	wantEqual("commutative", merge(a, b), merge(b, a))
+	wantEqual("associative", merge(merge(a, b), c), merge(a, merge(b, c)))
+	wantEqual("repeated merge", merge(merge(a, b), b), merge(a, b))
+	wantEqual("idempotent", merge(a, a), a)
 }

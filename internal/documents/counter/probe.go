@@ -34,7 +34,7 @@ func (s *Store) SettledParts(
 		if err != nil {
 			return nil, nil, err
 		}
-		entries, err := s.entriesOf(&row)
+		entries, err := s.decodeEntries(&row)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -61,7 +61,7 @@ func isSettled(p countrow.Part, settled changevector.Vector) bool {
 
 // HasPart reports whether any version of the part is stored, even a deleted one.
 func (s *Store) HasPart(tx storage.Tx, ref PartRef) (bool, error) {
-	var w write
+	var w groupWrite
 	err := w.load(s, tx, ref.Document, ref.Name)
 	return slices.ContainsFunc(w.parts, func(p countrow.Part) bool { return p.Copy == ref.Part.Copy }), err
 }

@@ -13,7 +13,7 @@ import (
 // Get returns a counter of the document with the given lower-case ID. The name is case-insensitive.
 // The result does not point into pages.
 func (s *Store) Get(tx storage.Tx, document []byte, name string) (Counter, bool, error) {
-	var w write
+	var w groupWrite
 	if err := w.load(s, tx, document, name); err != nil || !w.parts.Live() {
 		return Counter{}, false, err
 	}
@@ -40,18 +40,18 @@ func (s *Store) AllWithDeleted(tx storage.Tx, document []byte) iter.Seq2[Counter
 				yield(Counter{}, err)
 				return
 			}
-			if !s.countersOf(&row, yield) {
+			if !s.yieldCounters(&row, yield) {
 				return
 			}
 		}
 	}
 }
 
-// countersOf yields the counters of one group. It returns false if the iteration must stop.
-func (s *Store) countersOf(row *table.Row, yield func(Counter, error) bool) bool {
+// yieldCounters yields the counters of one group. It returns false if the iteration must stop.
+func (s *Store) yieldCounters(row *table.Row, yield func(Counter, error) bool) bool {
 	var g countrow.Group
 	ok := g.Decode(row.Field(countrow.FieldCounters), s.replicaID)
-	etag, vector := etagOf(row), string(row.Field(countrow.FieldVector))
+	etag, vector := rowEtag(row), string(row.Field(countrow.FieldVector))
 	for rest := g.Entries; ok && len(rest) > 0; {
 		var e countrow.Entry
 		c := Counter{Etag: etag, ChangeVector: vector}
@@ -64,7 +64,7 @@ func (s *Store) countersOf(row *table.Row, yield func(Counter, error) bool) bool
 		}
 	}
 	if !ok {
-		yield(Counter{}, corrupt(row.Field(countrow.FieldDocument), "a group that cannot be read"))
+		yield(Counter{}, corruptError(row.Field(countrow.FieldDocument), "a group that cannot be read"))
 	}
 	return ok
 }
@@ -72,7 +72,7 @@ func (s *Store) countersOf(row *table.Row, yield func(Counter, error) bool) bool
 // CountersInRow yields the counters of a group, including deleted ones. The sequence ends at the
 // first error.
 func (s *Store) CountersInRow(row *table.Row) iter.Seq2[Counter, error] {
-	return func(yield func(Counter, error) bool) { s.countersOf(row, yield) }
+	return func(yield func(Counter, error) bool) { s.yieldCounters(row, yield) }
 }
 
 // Rows returns the undecoded groups that changed after the given etag, in etag order.
@@ -103,9 +103,9 @@ func (s *Store) Documents(tx storage.Tx) iter.Seq2[string, error] {
 // Groups returns the number of groups, without a scan. A document with few counters has one group.
 func (s *Store) Groups(tx storage.Tx) int64 { return int64(s.groups.Count(tx)) }
 
-// groupOf returns the group that covers a lower-case name: the document's last group whose first
+// findGroup returns the group that covers a lower-case name: the document's last group whose first
 // name is not greater than it.
-func (s *Store) groupOf(tx storage.Tx, document, name []byte) (table.Row, bool, error) {
+func (s *Store) findGroup(tx storage.Tx, document, name []byte) (table.Row, bool, error) {
 	var buf [256]byte // longer keys are allocated on the heap
 	for row, err := range s.groups.Descend(tx, "", append(append(buf[:0], document...), name...)) {
 		return row, err == nil && bytes.Equal(row.Field(countrow.FieldDocument), document), err
@@ -113,7 +113,7 @@ func (s *Store) groupOf(tx storage.Tx, document, name []byte) (table.Row, bool, 
 	return table.Row{}, false, nil
 }
 
-func etagOf(row *table.Row) int64 {
+func rowEtag(row *table.Row) int64 {
 	return int64(binary.BigEndian.Uint64(row.Field(countrow.FieldEtag)))
 }
 
@@ -130,7 +130,7 @@ func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[ChangedDocument, err
 		for row, err := range s.groups.Ascend(tx, etagIndex, binary.BigEndian.AppendUint64(nil, uint64(after+1))) {
 			var c ChangedDocument
 			if err == nil {
-				c = ChangedDocument{Document: string(bytes.TrimSuffix(row.Field(countrow.FieldDocument), []byte{0})), Etag: etagOf(&row)}
+				c = ChangedDocument{Document: string(bytes.TrimSuffix(row.Field(countrow.FieldDocument), []byte{0})), Etag: rowEtag(&row)}
 			}
 			if !yield(c, err) || err != nil {
 				return

@@ -54,20 +54,20 @@ func (r *replica) stamp() (int64, []byte, error) {
 // do runs op in its own transaction, which is rolled back if op is rejected.
 func (r *replica) do(t rapid.TB, document string, op counter.Op) (out counter.Outcome, err error) {
 	t.Helper()
-	refused := false
-	failed := r.Update(func(tx *storage.WriteTx) error {
+	rejectedCleanly := false
+	updateErr := r.Update(func(tx *storage.WriteTx) error {
 		before := tx.Changes()
 		out, err = r.store.Do(tx, []byte(document), op, r.stamp)
-		refused = err != nil && tx.Changes() == before
+		rejectedCleanly = err != nil && tx.Changes() == before
 		return err
 	})
-	if failed != nil && !refused {
-		t.Fatalf("%+v failed with %v after writing, want no writes before an error", op, failed)
+	if updateErr != nil && !rejectedCleanly {
+		t.Fatalf("%+v failed with %v after writing, want no writes before an error", op, updateErr)
 	}
 	return out, err
 }
 
-func (r *replica) must(t rapid.TB, document string, op counter.Op) counter.Outcome {
+func (r *replica) mustDo(t rapid.TB, document string, op counter.Op) counter.Outcome {
 	t.Helper()
 	out, err := r.do(t, document, op)
 	if err != nil {

@@ -20,13 +20,13 @@ type Store struct {
 	replicaID string
 	writerID  func() string // see SetWriter
 	groups    *table.Table
-	scratch   write // reused by the single writer
+	scratch   groupWrite // reused by the single writer
 }
 
 // New returns the counter store of the replica with the given ID; see Part.Copy.
 func New(replicaID string) *Store {
 	invariant.Assert(replicaID != "", "a counter store needs a replica ID")
-	return &Store{replicaID: replicaID, writerID: func() string { return replicaID }, groups: newGroups()}
+	return &Store{replicaID: replicaID, writerID: func() string { return replicaID }, groups: newGroupsTable()}
 }
 
 // SetWriter sets the function that returns the replica ID under which Do records additions. It is
@@ -127,22 +127,22 @@ func (op *Op) check() error {
 }
 
 func truncate(name string) string {
-	const clipBytes = 64
-	return string(bytes.ToValidUTF8([]byte(name[:min(len(name), clipBytes)]), nil)) + "…"
+	const shownBytes = 64
+	return string(bytes.ToValidUTF8([]byte(name[:min(len(name), shownBytes)]), nil)) + "…"
 }
 
-// write holds the state of one change. It copies everything that it reads from pages, because the
+// groupWrite holds the state of one change. It copies everything that it reads from pages, because the
 // first write to the transaction invalidates them.
-type write struct {
-	document []byte  // the lower-case ID, followed by a zero byte
-	key      []byte  // the lower-case counter name
-	first    []byte  // the lowest name that the group covers
-	old      version // the group's version before the change; its etag is 0 for a new group
-	version  version // the group's current version
-	group    countrow.Group
-	position countrow.Position
-	name     string // the stored name, or the name in the operation for a new counter
-	parts    Parts
+type groupWrite struct {
+	document  []byte  // the lower-case ID, followed by a zero byte
+	key       []byte  // the lower-case counter name
+	firstName []byte  // the lowest name that the group covers
+	old       version // the group's version before the change; its etag is 0 for a new group
+	version   version // the group's current version
+	group     countrow.Group
+	position  countrow.Position
+	name      string // the stored name, or the name in the operation for a new counter
+	parts     Parts
 	// buffer for the encoded countrow.FieldCounters
 	field []byte
 }
@@ -153,8 +153,8 @@ type version struct {
 	vector []byte
 }
 
-func (w *write) reset() {
-	w.document, w.key, w.first, w.field = w.document[:0], w.key[:0], w.first[:0], w.field[:0]
+func (w *groupWrite) reset() {
+	w.document, w.key, w.firstName, w.field = w.document[:0], w.key[:0], w.firstName[:0], w.field[:0]
 	w.group.Entries = w.group.Entries[:0]
 	if cap(w.group.Entries) > scratchBytesMax {
 		w.group.Entries, w.field = nil, nil
@@ -163,44 +163,44 @@ func (w *write) reset() {
 }
 
 // load loads the group that covers name, and the counter if it is stored.
-func (w *write) load(s *Store, tx storage.Tx, document []byte, name string) error {
+func (w *groupWrite) load(s *Store, tx storage.Tx, document []byte, name string) error {
 	w.name = name
 	if len(name) > NameBytesMax {
 		return nil // no such counter can exist or be created
 	}
 	w.document = append(append(w.document, document...), 0)
 	w.key = fold(w.key, name)
-	row, ok, err := s.groupOf(tx, w.document, w.key)
+	row, ok, err := s.findGroup(tx, w.document, w.key)
 	if err != nil {
 		return err
 	}
 	if ok {
 		entries := w.group.Entries
 		if !w.group.Decode(row.Field(countrow.FieldCounters), s.replicaID) {
-			return corrupt(document, "a group that cannot be read")
+			return corruptError(document, "a group that cannot be read")
 		}
 		w.group.Entries = append(entries, w.group.Entries...)
-		w.first = append(w.first, row.Field(countrow.FieldFirst)...)
-		w.old = version{etag: etagOf(&row), vector: append(w.old.vector, row.Field(countrow.FieldVector)...)}
+		w.firstName = append(w.firstName, row.Field(countrow.FieldFirst)...)
+		w.old = version{etag: rowEtag(&row), vector: append(w.old.vector, row.Field(countrow.FieldVector)...)}
 		w.version = version{etag: w.old.etag, vector: append(w.version.vector, w.old.vector...)}
 	} else {
 		w.group.Replicas = w.group.Replicas[:0]
 	}
 	if w.position, ok = w.group.Find(w.key); !ok {
-		return corrupt(document, "a group that cannot be read")
+		return corruptError(document, "a group that cannot be read")
 	}
 	if w.position.Start == w.position.End {
 		return nil
 	}
 	w.name = string(w.position.Name)
 	if w.parts, ok = w.group.DecodeParts(w.position.Parts); !ok {
-		return corrupt(document, fmt.Sprintf("the counter %q cannot be read", w.name))
+		return corruptError(document, fmt.Sprintf("the counter %q cannot be read", w.name))
 	}
 	return nil
 }
 
 // isChangedBy reports whether op would change the loaded counter.
-func (w *write) isChangedBy(op Op) bool {
+func (w *groupWrite) isChangedBy(op Op) bool {
 	switch op.Kind {
 	case Get:
 		return false
@@ -214,7 +214,7 @@ func (w *write) isChangedBy(op Op) bool {
 	return true
 }
 
-func (w *write) stamp(stamp Stamp) error {
+func (w *groupWrite) stamp(stamp Stamp) error {
 	etag, vector, err := stamp()
 	if err != nil {
 		return err
@@ -224,7 +224,7 @@ func (w *write) stamp(stamp Stamp) error {
 	return err
 }
 
-func (w *write) apply(replicaID string, op Op) {
+func (w *groupWrite) apply(replicaID string, op Op) {
 	if op.Kind != Merge && !w.parts.Live() {
 		w.name = op.Name // a recreated counter does not inherit the casing of the deleted one
 	}
@@ -243,21 +243,21 @@ func (w *write) apply(replicaID string, op Op) {
 }
 
 // counter returns the current state of the counter.
-func (w *write) counter() Counter {
+func (w *groupWrite) counter() Counter {
 	total, _ := w.parts.Total()
 	return Counter{Name: w.name, Total: total, Etag: w.version.etag, ChangeVector: string(w.version.vector), Parts: w.parts}
 }
 
 // put stores the group, splitting it in two if it has become too large. The half without the
 // changed counter keeps the old etag.
-func (w *write) put(s *Store, tx *storage.WriteTx) error {
+func (w *groupWrite) put(s *Store, tx *storage.WriteTx) error {
 	w.group.Put(w.position, w.name, w.parts)
 	middle := 0
 	if len(w.group.Entries) > groupBytesMax && w.old.etag != 0 {
 		middle = w.group.Middle()
 	}
 	if middle == 0 {
-		return w.putGroup(s, tx, w.first, w.version, w.group.Entries)
+		return w.putGroup(s, tx, w.firstName, w.version, w.group.Entries)
 	}
 	lower, upper := w.group.Entries[:middle], w.group.Entries[middle:]
 	e, _, _ := countrow.NextEntry(upper)
@@ -268,18 +268,18 @@ func (w *write) put(s *Store, tx *storage.WriteTx) error {
 	}
 	// Write the lower half first: it replaces the existing row, which frees that row's etag for the
 	// upper half.
-	if err := w.putGroup(s, tx, w.first, lowerVersion, lower); err != nil {
+	if err := w.putGroup(s, tx, w.firstName, lowerVersion, lower); err != nil {
 		return err
 	}
 	return w.putGroup(s, tx, first, upperVersion, upper)
 }
 
-func (w *write) putGroup(s *Store, tx *storage.WriteTx, first []byte, v version, entries []byte) error {
+func (w *groupWrite) putGroup(s *Store, tx *storage.WriteTx, first []byte, v version, entries []byte) error {
 	w.field = countrow.AppendGroup(w.field[:0], &countrow.Group{Replicas: w.group.Replicas, Entries: entries})
-	var number [8]byte
-	binary.BigEndian.PutUint64(number[:], uint64(v.etag))
+	var etag [8]byte
+	binary.BigEndian.PutUint64(etag[:], uint64(v.etag))
 	return s.groups.Put(tx, [][]byte{
-		countrow.FieldDocument: w.document, countrow.FieldFirst: first, countrow.FieldEtag: number[:],
+		countrow.FieldDocument: w.document, countrow.FieldFirst: first, countrow.FieldEtag: etag[:],
 		countrow.FieldVector: v.vector, countrow.FieldCounters: w.field,
 	})
 }
@@ -289,23 +289,23 @@ func (w *write) putGroup(s *Store, tx *storage.WriteTx, first []byte, v version,
 func (s *Store) Drop(tx *storage.WriteTx, document []byte) error {
 	key := append(bytes.Clone(document), 0)
 	for {
-		var found []byte
+		var groupKey []byte
 		for row, err := range s.groups.AscendPrefix(tx, "", key) {
 			if err != nil {
 				return err
 			}
-			found = append(bytes.Clone(key), row.Field(countrow.FieldFirst)...)
+			groupKey = append(bytes.Clone(key), row.Field(countrow.FieldFirst)...)
 			break // each delete invalidates the cursor
 		}
-		if found == nil {
+		if groupKey == nil {
 			return nil
 		}
-		if _, err := s.groups.Delete(tx, found); err != nil {
+		if _, err := s.groups.Delete(tx, groupKey); err != nil {
 			return err
 		}
 	}
 }
 
-func corrupt(document []byte, reason string) error {
+func corruptError(document []byte, reason string) error {
 	return fault.Errorf(fault.Corrupt, "counters of %q: %s", string(bytes.TrimSuffix(document, []byte{0})), reason)
 }

@@ -65,35 +65,35 @@ const verbApply = "Apply"
 // The errors are the same as for Put. Errors that reject the document are returned before anything
 // is written.
 func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (ApplyResult, error) {
-	w, vector, folded := s.startApply(tx, &in)
-	p := w.decide(in, vector, settled)
+	w, vector, foldedVersions := s.startApply(tx, &in)
+	decision := w.decide(in, vector, settled)
 	switch {
-	case w.err != nil || p.result == ApplySkipped:
-		return ApplySkipped, w.done()
-	case p.addsConflict:
+	case w.err != nil || decision.result == ApplySkipped:
+		return ApplySkipped, w.finish()
+	case decision.addsConflict:
 		return w.applyAsConflict(in)
-	case p.result == ApplyStored:
-		if p.vector != nil { // other replicas may have only one of two versions that were received separately
-			vector, w.isMerged = p.vector, !in.External
+	case decision.result == ApplyStored:
+		if decision.vector != nil { // other replicas may have only one of two versions that were received separately
+			vector, w.isMerged = decision.vector, !in.External
 		}
 		w.vector = vector.AppendText(w.vector[:0])
 		w.at, w.origin = in.At, in.Origin
-		if folded {
-			p.result, w.isMerged = ApplyMerged, true
+		if foldedVersions {
+			decision.result, w.isMerged = ApplyMerged, true
 		}
 	default:
-		w.merge(in, &p)
+		w.merge(in, &decision)
 	}
 	if w.conflicted && !w.store.conflictPolicy.Load().Disabled {
 		w.restore.HasRevisions = true // the conflicting versions become revisions, which may exceed the limit
 	}
-	if p.remoteWins {
+	if decision.remoteWins {
 		w.applyRemote(in)
 	} else {
-		w.keepLocal(in, p.sameContent)
+		w.keepLocal(in, decision.sameContent)
 	}
 	w.state.etag = max(w.state.etag, s.predecessorEtag(vector))
-	return p.result, w.finishApply(p.deleted)
+	return decision.result, w.finishApply(decision.deleted)
 }
 
 // ApplyPlan describes what Apply would do.
@@ -107,24 +107,24 @@ type ApplyPlan struct {
 
 // PlanApply returns what Apply would do, without writing anything.
 func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (ApplyPlan, error) {
-	w, vector, folded := s.startApply(tx, &in)
-	p := w.decide(in, vector, settled)
-	if folded && p.result == ApplyStored {
-		p.result = ApplyMerged
+	w, vector, foldedVersions := s.startApply(tx, &in)
+	decision := w.decide(in, vector, settled)
+	if foldedVersions && decision.result == ApplyStored {
+		decision.result = ApplyMerged
 	}
 	return ApplyPlan{
-		Result: p.result, Deleted: p.deleted, LocalVector: p.localVector, AddsConflict: p.addsConflict, MergesVersions: folded,
-	}, w.done()
+		Result: decision.result, Deleted: decision.deleted, LocalVector: decision.localVector, AddsConflict: decision.addsConflict, MergesVersions: foldedVersions,
+	}, w.finish()
 }
 
 // startApply validates in and loads the stored document. If foldedVersions is true, in has been
 // replaced by the result of foldVersions.
-func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, folded bool) {
+func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, foldedVersions bool) {
 	w, vector = s.readIncoming(tx, in)
-	if *in, folded = w.foldVersions(*in, vector); folded {
+	if *in, foldedVersions = w.foldVersions(*in, vector); foldedVersions {
 		w, vector = s.readIncoming(tx, in)
 	}
-	return w, vector, folded
+	return w, vector, foldedVersions
 }
 
 func (s *Store) readIncoming(tx *storage.WriteTx, in *Incoming) (*write, changevector.Vector) {
@@ -164,79 +164,79 @@ type applyDecision struct {
 
 // decide compares the incoming version with the local state and decides what to do. It writes
 // nothing.
-func (w *write) decide(in Incoming, vector, settled changevector.Vector) (p applyDecision) {
+func (w *write) decide(in Incoming, vector, settled changevector.Vector) (decision applyDecision) {
 	if w.err != nil {
-		return p
+		return decision
 	}
 	var err error
-	if p.localVector, err = changevector.Parse(string(w.oldVector)); err != nil {
+	if decision.localVector, err = changevector.Parse(string(w.oldVector)); err != nil {
 		w.err = err
-		return p
+		return decision
 	}
-	store := applyDecision{result: ApplyStored, remoteWins: true, deleted: in.Data == nil}
-	if in.External && w.isOldExternal(in.Origin, vector, p.localVector) {
+	storeIncoming := applyDecision{result: ApplyStored, remoteWins: true, deleted: in.Data == nil}
+	if in.External && w.isKnownExternalVersion(in.Origin, vector, decision.localVector) {
 		return applyDecision{}
 	}
-	order, receivedSeparately := changevector.CompareStates(vector, p.localVector)
-	if in.External && changevector.CompareVersions(vector, p.localVector) == changevector.Equal {
+	order, receivedSeparately := changevector.CompareStates(vector, decision.localVector)
+	if in.External && changevector.CompareVersions(vector, decision.localVector) == changevector.Equal {
 		order = changevector.After // the conflicting versions were merged elsewhere
 	}
 	if order == changevector.After && (receivedSeparately || in.External) {
-		store.vector = mergeStates(vector, p.localVector)
+		storeIncoming.vector = mergeStates(vector, decision.localVector)
 	}
 	switch {
 	case w.conflicted && order != changevector.After && order != changevector.Equal:
 		if !w.compareVersions(vector).conflicts {
 			return applyDecision{}
 		}
-		return applyDecision{result: ApplyMerged, addsConflict: true, localVector: p.localVector}
-	case w.conflicted, in.External && order == changevector.Conflict && w.isRecreatedBySender(in.Sender, vector, p.localVector):
-		return store
-	case !w.exists && (!w.wasDeleted || !in.External && Contains(settled, p.localVector)):
+		return applyDecision{result: ApplyMerged, addsConflict: true, localVector: decision.localVector}
+	case w.conflicted, in.External && order == changevector.Conflict && w.isRecreatedBySender(in.Sender, vector, decision.localVector):
+		return storeIncoming
+	case !w.exists && (!w.wasDeleted || !in.External && Contains(settled, decision.localVector)):
 		// Nothing is stored, or only a settled tombstone, which other replicas may have purged.
 		if known, err := w.store.isKnown(w.tx, localOrigin(in.Origin, vector)); known && !in.External || err != nil {
 			w.err = err
 			return applyDecision{} // this replica had the document, and deleted it
 		}
-		return store
+		return storeIncoming
 	case order == changevector.Equal || order == changevector.Before:
 		return applyDecision{}
 	case order == changevector.After:
-		return store
+		return storeIncoming
 	}
-	p = w.rankVersions(in, vector, p)
-	if p.local.supersedes(&p.remote) || p.remote.supersedes(&p.local) {
-		return p
+	decision = w.rankVersions(in, vector, decision)
+	if decision.local.supersedes(&decision.remote) || decision.remote.supersedes(&decision.local) {
+		return decision
 	}
-	if in.InConflict || w.keepsConflict(in, &p) {
-		return applyDecision{result: ApplyMerged, addsConflict: true, localVector: p.localVector}
+	if in.InConflict || w.keepsConflict(in, &decision) {
+		return applyDecision{result: ApplyMerged, addsConflict: true, localVector: decision.localVector}
 	}
-	return p
+	return decision
 }
 
 // rankVersions picks the winner between in and the concurrent local version.
-func (w *write) rankVersions(in Incoming, vector changevector.Vector, p applyDecision) applyDecision {
-	p.result, p.vector = ApplyMerged, mergeStates(vector, p.localVector)
+func (w *write) rankVersions(in Incoming, vector changevector.Vector, decision applyDecision) applyDecision {
+	decision.result, decision.vector = ApplyMerged, mergeStates(vector, decision.localVector)
 	stored := Incoming{
 		ID: w.id, ChangeVector: string(w.oldVector), Origin: w.oldOrigin,
-		At: timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
+		At: ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
 	}
 	if w.exists {
 		stored.Data = w.oldBody
 	}
-	p.local = rankOf(&stored, w.oldCollectionKey)
-	p.local.output = w.wasOutput
-	p.remote = rankOf(&in, append(appendFolded(nil, w.input.name()), 0))
+	decision.local = newRank(&stored, w.oldCollectionKey)
+	decision.local.isIndexOutput = w.wasIndexOutput
+	decision.remote = newRank(&in, append(appendFolded(nil, w.input.collectionName()), 0))
 	if in.Data == nil {
-		p.remote.collection = collectionKey(in.Collection)
+		decision.remote.collection = collectionKey(in.Collection)
 	}
-	w.store.relate(&p.local, &p.remote, p.localVector, vector)
-	p.sameContent = p.local.sameAs(&p.remote)
-	p.remoteWins = !p.sameContent && p.local.compare(&p.remote) < 0
-	if p.deleted = w.wasDeleted; p.remoteWins {
-		p.deleted = in.Data == nil
+	w.store.completeRanks(&decision.local, &decision.remote, decision.localVector, vector)
+	decision.sameContent = decision.local.hasSameContent(&decision.remote)
+	decision.remoteWins = !decision.sameContent && decision.local.compare(&decision.remote) < 0
+	if decision.deleted = w.wasDeleted; decision.remoteWins {
+		decision.deleted = in.Data == nil
 	}
-	return p
+	return decision
 }
 
 // Contains reports whether known includes every change of this group that is in v.
@@ -248,7 +248,7 @@ func Contains(known, v changevector.Vector) bool {
 // applyAsConflict adds in as a conflicting version, to be resolved later.
 func (w *write) applyAsConflict(in Incoming) (ApplyResult, error) {
 	s, tx := w.store, w.tx
-	if err := w.done(); err != nil {
+	if err := w.finish(); err != nil {
 		return ApplySkipped, err
 	}
 	added, err := s.AddConflict(tx, Version{Deleted: in.Data == nil, Origin: in.Origin, Document: Document{
@@ -290,38 +290,38 @@ func (s *Store) setConflictAttachments(tx *storage.WriteTx, id string, attachmen
 	flags := docrow.AllFlags(fields[fieldFlags])
 	_, lists, _ = docrow.DecodeFlags(fields[fieldFlags])
 	lists.Attachments = attachments
-	fields[fieldFlags] = docrow.WithOrigin(docrow.AppendFlags(nil, flags, lists), docrow.OriginOf(fields[fieldFlags]))
+	fields[fieldFlags] = docrow.WithOrigin(docrow.AppendFlags(nil, flags, lists), docrow.ReadOrigin(fields[fieldFlags]))
 	return s.conflicts.Put(tx, fields)
 }
 
 // merge sets the change vector, time and origin of the winner, and saves the loser as a revision.
 // It also saves a winner that has beaten a delete but lost attachments to it.
-func (w *write) merge(in Incoming, p *applyDecision) {
+func (w *write) merge(in Incoming, decision *applyDecision) {
 	w.isMerged = true
-	w.vector = p.vector.AppendText(w.vector[:0])
-	ticks, origin := mergeRanks(&p.local, &p.remote)
-	w.at, w.origin = timeOf(ticks), origin
+	w.vector = decision.vector.AppendText(w.vector[:0])
+	ticks, origin := mergeRanks(&decision.local, &decision.remote)
+	w.at, w.origin = ticksToTime(ticks), origin
 	// An obsolete loser has no body that a user could miss, but a delete may hide its attachments.
-	saveRemote := in.Data != nil && (!p.remote.obsolete || p.deleted && in.Attachments != nil)
-	saveLocal := w.exists && !p.local.output && (!p.local.obsolete || p.deleted && w.extensions.Attachments != nil)
+	saveRemote := in.Data != nil && (!decision.remote.obsolete || decision.deleted && in.Attachments != nil)
+	saveLocal := w.exists && !decision.local.isIndexOutput && (!decision.local.obsolete || decision.deleted && w.extensions.Attachments != nil)
 	switch {
-	case p.sameContent:
+	case decision.sameContent:
 		return
-	case p.remoteWins:
-		saveRemote = in.Data != nil && w.wasDeleted && !bytes.Equal(in.Attachments, in.MergedAttachments) && !p.local.obsolete
+	case decision.remoteWins:
+		saveRemote = in.Data != nil && w.wasDeleted && !bytes.Equal(in.Attachments, in.MergedAttachments) && !decision.local.obsolete
 	default:
-		saveLocal = w.exists && in.Data == nil && !bytes.Equal(w.extensions.Attachments, in.MergedAttachments) && !p.remote.obsolete
+		saveLocal = w.exists && in.Data == nil && !bytes.Equal(w.extensions.Attachments, in.MergedAttachments) && !decision.remote.obsolete
 	}
-	if w.store.conflictPolicy.Load().Disabled || p.areBookkeeping() {
+	if w.store.conflictPolicy.Load().Disabled || decision.areBookkeeping() {
 		return
 	}
 	if saveLocal {
-		w.saveLoser(p.localVector.String(), p.local.ticks, w.newFlags, Extensions{Attachments: w.extensions.Attachments},
+		w.saveLoser(decision.localVector.String(), decision.local.ticks, w.newFlags, Extensions{Attachments: w.extensions.Attachments},
 			w.oldBody, w.oldCollectionKey, w.collection)
 	}
 	if saveRemote {
-		w.saveLoser(in.ChangeVector, p.remote.ticks, in.Flags, Extensions{Attachments: in.Attachments}, w.input.data,
-			p.remote.collection, w.input.name())
+		w.saveLoser(in.ChangeVector, decision.remote.ticks, in.Flags, Extensions{Attachments: in.Attachments}, w.input.data,
+			decision.remote.collection, w.input.collectionName())
 	}
 }
 
@@ -336,11 +336,11 @@ func clusterTxIndex(v changevector.Vector) (index int64) {
 
 // hiLoMaxIssued returns the highest number that a HiLo document has issued, or 0 for any other
 // document.
-func hiLoOf(id string, body jsondoc.Doc) int64 {
+func hiLoMaxIssued(id string, body jsondoc.Doc) int64 {
 	if body == nil || !IsHiLo(id) {
 		return 0
 	}
-	value, _ := body.Root().Field(hiLoMax)
+	value, _ := body.Root().Field(hiLoMaxProperty)
 	n, _ := value.Int64()
 	return n
 }
@@ -361,11 +361,11 @@ func (w *write) saveLoser(
 	w.idBytes = append(w.idBytes[:0], w.id...)
 	r := revision{vector: []byte(vector), flags: flags&^HasExtensions | Conflicted, extensions: extensions, body: body}
 	binary.BigEndian.PutUint64(r.ticks[:], uint64(ticks))
-	name := bytes.Clone(w.collection)
+	savedCollection := bytes.Clone(w.collection)
 	w.collectionKey = append(w.collectionKey[:0], collectionKey...)
 	w.collection = append(w.collection[:0], collection...)
 	w.addRevision(r)
-	w.collectionKey, w.collection = w.collectionKey[:0], append(w.collection[:0], name...)
+	w.collectionKey, w.collection = w.collectionKey[:0], append(w.collection[:0], savedCollection...)
 }
 
 // updateHasRevisions sets the HasRevisions flag if the document has revisions: either losers saved
@@ -440,7 +440,7 @@ func (w *write) applyTombstone(collection string) {
 
 // keepLocal rewrites the local version under the merged change vector. sameContent reports whether
 // the incoming version is identical except for its extensions.
-func (w *write) keepLocal(in Incoming, same bool) {
+func (w *write) keepLocal(in Incoming, sameContent bool) {
 	if w.wasDeleted {
 		w.applyTombstone(string(bytes.TrimSuffix(w.oldCollectionKey, []byte{0})))
 		return
@@ -448,7 +448,7 @@ func (w *write) keepLocal(in Incoming, same bool) {
 	w.collectionKey = append(w.collectionKey[:0], w.oldCollectionKey...)
 	w.input.data, w.dates = w.oldBody, w.oldDates
 	flags, _, _ := docrow.DecodeFlags(w.oldFlagsField)
-	if same {
+	if sameContent {
 		flags |= in.Flags
 	}
 	w.extensions.Attachments = in.MergedAttachments
@@ -472,7 +472,7 @@ func (w *write) stampApplied() {
 	w.state.etag++
 	w.documentEtag = w.state.etag
 	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
-	binary.BigEndian.PutUint64(w.ticks[:], uint64(ticksOf(w.at)))
+	binary.BigEndian.PutUint64(w.ticks[:], uint64(timeToTicks(w.at)))
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 
@@ -484,9 +484,9 @@ func (w *write) finishApply(deleted bool) error {
 	w.putState()
 	var err error
 	if deleted {
-		_, _, err = w.tombstone()
+		_, _, err = w.finishDelete()
 	} else {
-		_, err = w.document()
+		_, err = w.finishPut()
 	}
 	return err
 }

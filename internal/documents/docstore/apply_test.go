@@ -55,7 +55,7 @@ type batch struct {
 
 // readBatch reads up to limit rows after the given etag, omitting the rows that receiver already
 // knows.
-func (r *replica) collect(t *testing.T, to *replica, after int64, limit int) batch {
+func (r *replica) readBatch(t *testing.T, receiver *replica, after int64, limit int) batch {
 	t.Helper()
 	b := batch{upto: after}
 	err := r.env.View(func(tx *storage.ReadTx) (err error) {
@@ -72,15 +72,15 @@ func (r *replica) collect(t *testing.T, to *replica, after int64, limit int) bat
 				d.Etag, docstore.Incoming{ID: d.ID, ChangeVector: d.ChangeVector, At: d.LastModified, Flags: d.Flags, Data: bytes.Clone(d.Data)},
 			})
 		}
-		for g, err := range r.Tombstones(tx, after) {
+		for tombstone, err := range r.Tombstones(tx, after) {
 			if err != nil {
 				return err
 			}
-			rows = append(rows, row{g.Etag, docstore.Incoming{ID: g.ID, ChangeVector: g.ChangeVector, At: g.DeletedAt, Collection: g.Collection}})
+			rows = append(rows, row{tombstone.Etag, docstore.Incoming{ID: tombstone.ID, ChangeVector: tombstone.ChangeVector, At: tombstone.DeletedAt, Collection: tombstone.Collection}})
 		}
 		slices.SortFunc(rows, func(a, b row) int { return int(a.etag - b.etag) })
 		for _, x := range rows[:min(len(rows), limit)] {
-			if b.upto = x.etag; !docstore.Contains(to.advertised, parseVector(t, x.in.ChangeVector)) {
+			if b.upto = x.etag; !docstore.Contains(receiver.advertised, parseVector(t, x.in.ChangeVector)) {
 				b.rows = append(b.rows, x.in)
 			}
 		}
@@ -118,9 +118,9 @@ func (r *replica) apply(t *testing.T, sender int, b batch) {
 		}
 		r.peerKnown[sender] = b.known
 		settled = r.advertised
-		for i, claim := range r.peerKnown {
+		for i, peerKnown := range r.peerKnown {
 			if fmt.Sprintf("%022d", i) != r.id {
-				settled = changevector.Intersect(settled, claim)
+				settled = changevector.Intersect(settled, peerKnown)
 			}
 		}
 		return r.AdvanceSettled(tx, settled)
@@ -199,19 +199,19 @@ func TestApply_ReplicasConverge(t *testing.T) {
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 7))
-			all := newReplicas(t, 3)
+			replicas := newReplicas(t, 3)
 			deleted := map[string][]changevector.Vector{}
 			var links []*link
-			for i := range all {
-				for j := range all {
+			for i := range replicas {
+				for j := range replicas {
 					if i != j {
 						links = append(links, &link{from: i, to: j})
 					}
 				}
 			}
 			purge := func(r *replica) { // purge the tombstones that all other replicas have received
-				sender, upto := slices.Index(all, r), int64(1<<60)
-				for _, other := range all {
+				sender, upto := slices.Index(replicas, r), int64(1<<60)
+				for _, other := range replicas {
 					if other != r {
 						upto = min(upto, other.positions[sender])
 					}
@@ -221,7 +221,7 @@ func TestApply_ReplicasConverge(t *testing.T) {
 				}
 			}
 			step := func() {
-				r := all[rnd.IntN(len(all))]
+				r := replicas[rnd.IntN(len(replicas))]
 				// clocks are skewed, and can go back
 				r.now = r.now.Add(time.Duration(rnd.IntN(100)-20) * time.Minute)
 				id := fmt.Sprint("docs/", rnd.IntN(3))
@@ -238,9 +238,9 @@ func TestApply_ReplicasConverge(t *testing.T) {
 					})
 				case 2, 3, 4, 5:
 					err := r.env.Update(func(tx *storage.WriteTx) error {
-						g, was, err := r.Delete(tx, id, docstore.Any())
-						if was {
-							deleted[id] = append(deleted[id], parseVector(t, g.ChangeVector))
+						tombstone, existed, err := r.Delete(tx, id, docstore.Any())
+						if existed {
+							deleted[id] = append(deleted[id], parseVector(t, tombstone.ChangeVector))
 						}
 						return err
 					})
@@ -255,14 +255,14 @@ func TestApply_ReplicasConverge(t *testing.T) {
 					}
 				case 8, 9, 10:
 					l := links[rnd.IntN(len(links))]
-					after := all[l.to].positions[l.from]
+					after := replicas[l.to].positions[l.from]
 					if n := len(l.inFlight); n > 0 {
 						after = l.inFlight[n-1].upto
 					}
-					l.inFlight = append(l.inFlight, all[l.from].collect(t, all[l.to], after, 1+rnd.IntN(4)))
+					l.inFlight = append(l.inFlight, replicas[l.from].readBatch(t, replicas[l.to], after, 1+rnd.IntN(4)))
 				default:
 					if l := links[rnd.IntN(len(links))]; len(l.inFlight) > 0 {
-						all[l.to].apply(t, l.from, l.inFlight[0])
+						replicas[l.to].apply(t, l.from, l.inFlight[0])
 						l.inFlight = l.inFlight[1:]
 					}
 				}
@@ -271,19 +271,19 @@ func TestApply_ReplicasConverge(t *testing.T) {
 				step()
 			}
 			for _, l := range links {
-				purge(all[l.to])
+				purge(replicas[l.to])
 				for _, b := range l.inFlight {
-					all[l.to].apply(t, l.from, b)
+					replicas[l.to].apply(t, l.from, b)
 				}
 			}
 			for range 6 {
 				for _, l := range links {
-					all[l.to].apply(t, l.from, all[l.from].collect(t, all[l.to], all[l.to].positions[l.from], 1000))
+					replicas[l.to].apply(t, l.from, replicas[l.from].readBatch(t, replicas[l.to], replicas[l.to].positions[l.from], 1000))
 				}
 			}
-			wantStillDeleted(t, all[0], deleted)
-			want := all[0].dump(t)
-			for _, r := range all[1:] {
+			wantStillDeleted(t, replicas[0], deleted)
+			want := replicas[0].dump(t)
+			for _, r := range replicas[1:] {
 				if got := r.dump(t); got != want {
 					t.Fatalf("one replica has\n%s\nand another\n%s", want, got)
 				}

@@ -79,7 +79,7 @@ func benchPut(b *testing.B, f *fixture, put func(i int) docstore.Put) {
 }
 
 func BenchmarkPut(b *testing.B) {
-	const sentBack = `,"@id":"users/1","@change-vector":"A:1-2ZYfAzcv8Ee+U/12oFmTJQ","@last-modified":"2030-01-02T03:04:05.1234567Z"`
+	const serverMetadata = `,"@id":"users/1","@change-vector":"A:1-2ZYfAzcv8Ee+U/12oFmTJQ","@last-modified":"2030-01-02T03:04:05.1234567Z"`
 	ids := make([]string, benchDocuments)
 	for i := range ids {
 		ids[i] = fmt.Sprintf("users/%d-A", i*7919%benchDocuments)
@@ -109,7 +109,7 @@ func BenchmarkPut(b *testing.B) {
 	b.Run("doc=1KiB/replace/metadata=sent back", func(b *testing.B) {
 		f := newFixture(b)
 		defer f.MustClose(b)
-		data := document1KiB(b, sentBack)
+		data := document1KiB(b, serverMetadata)
 		putMany(b, f, data, benchDocuments)
 		benchPut(b, f, func(i int) docstore.Put { return docstore.Put{ID: ids[i%len(ids)], Data: data} })
 	})

@@ -23,12 +23,12 @@ func IsBookkeeping(collection string) bool {
 		strings.EqualFold(collection, QueueSinksCollection) || strings.EqualFold(collection, EtlCollection)
 }
 
-func isBookkeeping(collectionKey []byte) bool {
+func isBookkeepingKey(collectionKey []byte) bool {
 	return string(collectionKey) == FailedDeliveriesCollection+"\x00" ||
 		string(collectionKey) == QueueSinksCollection+"\x00" || string(collectionKey) == EtlCollection+"\x00"
 }
 
 // areBookkeeping reports whether both versions are in bookkeeping collections.
 func (d *applyDecision) areBookkeeping() bool {
-	return isBookkeeping(d.local.collection) && isBookkeeping(d.remote.collection)
+	return isBookkeepingKey(d.local.collection) && isBookkeepingKey(d.remote.collection)
 }

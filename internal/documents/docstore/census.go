@@ -43,7 +43,7 @@ func (s *Store) IDs(tx storage.Tx, after string, limit int) (ids []string, more 
 
 // ChangeVectors returns the change vectors of the documents with the given lower-case IDs. The
 // vector of a document that is missing or in conflict is empty.
-func (s *Store) VectorsOf(tx storage.Tx, ids []string) ([]string, error) {
+func (s *Store) ChangeVectors(tx storage.Tx, ids []string) ([]string, error) {
 	vectors := make([]string, len(ids))
 	for i, id := range ids {
 		row, ok, err := s.documents.Get(tx, []byte(id))
@@ -73,7 +73,7 @@ type OutdatedDocument struct {
 // replica's change vectors in the order of ids, and may be empty.
 func (s *Store) FindOutdated(
 	tx storage.Tx, after, upto string, ids, vectors []string, settled changevector.Vector,
-) (list []OutdatedDocument, err error) {
+) (outdated []OutdatedDocument, err error) {
 	known, err := s.KnownVector(tx)
 	if err != nil {
 		return nil, err
@@ -98,27 +98,27 @@ func (s *Store) FindOutdated(
 			return nil, err
 		}
 		ticks := int64(binary.BigEndian.Uint64(row.Field(fieldTime)))
-		origin := effectiveOrigin(docrow.OriginOf(row.Field(fieldFlags)), string(row.Field(fieldVector)), ticks)
+		origin := effectiveOrigin(docrow.ReadOrigin(row.Field(fieldFlags)), string(row.Field(fieldVector)), ticks)
 		deleted := !listed && Contains(settled, localOrigin(origin, vector))
 		if deleted || listed && Contains(settled, vector) && isRecreated(vector, vectors[i], known) {
-			list = append(list, OutdatedDocument{
+			outdated = append(outdated, OutdatedDocument{
 				ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)),
-				LastModified: timeOf(origin.Ticks), Vector: vector, Recreated: listed,
+				LastModified: ticksToTime(origin.Ticks), Vector: vector, Recreated: listed,
 			})
 		}
 	}
-	return list, nil
+	return outdated, nil
 }
 
 // isRecreated reports whether remote is the change vector of a new document, given that the other
 // replica once had the version local. Every later version of the same document would descend from
 // local. A version that this replica already knows does not count, because it would not be sent
 // again.
-func isRecreated(ours changevector.Vector, theirs string, known changevector.Vector) bool {
-	vector, err := changevector.Parse(theirs)
+func isRecreated(local changevector.Vector, remote string, known changevector.Vector) bool {
+	vector, err := changevector.Parse(remote)
 	if err != nil || Contains(known, vector) {
 		return false
 	}
-	order, _ := changevector.CompareStates(vector, ours)
+	order, _ := changevector.CompareStates(vector, local)
 	return order == changevector.Conflict
 }

@@ -39,11 +39,11 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 		for limit := 1; limit <= len(want)+1; limit++ {
 			var got []string
 			for more, after := true, ""; more; after = got[len(got)-1] {
-				part, hasMore, err := f.store.IDs(tx, after, limit)
-				if err != nil || len(part) == 0 || len(part) > limit {
-					t.Fatalf("IDs with limit %d after %q = %d IDs, %v, want a non-empty page within the limit", limit, after, len(part), err)
+				page, hasMore, err := f.store.IDs(tx, after, limit)
+				if err != nil || len(page) == 0 || len(page) > limit {
+					t.Fatalf("IDs with limit %d after %q = %d IDs, %v, want a non-empty page within the limit", limit, after, len(page), err)
 				}
-				got, more = append(got, part...), hasMore
+				got, more = append(got, page...), hasMore
 			}
 			if !slices.Equal(got, want) {
 				t.Errorf("IDs in pages of %d = %v, want %v", limit, got, want)
@@ -75,8 +75,8 @@ func TestFindOutdated_SkipsIndexOutput(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		theirs := changevector.Vector{}.With("Z", 1, "AAAAAAAAAAAAAAAAAAAAAA").String()
-		got, err := f.store.FindOutdated(tx, "", "", []string{"totals/concurrent"}, []string{theirs}, settled)
+		remoteVector := changevector.Vector{}.With("Z", 1, "AAAAAAAAAAAAAAAAAAAAAA").String()
+		got, err := f.store.FindOutdated(tx, "", "", []string{"totals/concurrent"}, []string{remoteVector}, settled)
 		if len(got) != 1 || got[0].ID != "orders/1" {
 			t.Errorf("got %+v, want only orders/1", got)
 		}

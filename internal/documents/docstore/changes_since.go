@@ -58,7 +58,7 @@ func (f ChangeFeed) CountChangesSince(
 func (f ChangeFeed) rowsSince(tx storage.Tx, collection string, after int64) iter.Seq2[table.Row, error] {
 	switch {
 	case collection != "":
-		return inCollection(f.store.documents, tx, collection, after)
+		return collectionRows(f.store.documents, tx, collection, after)
 	case after == math.MaxInt64:
 		return func(func(table.Row, error) bool) {}
 	}

@@ -89,7 +89,7 @@ func TestChanged_MatchesComparison(t *testing.T) {
 }
 
 // If there are more changes than the limit, PrefixChanged reports true.
-func TestPrefixChanged_Bound(t *testing.T) {
+func TestPrefixChanged_ReportsTrueBeyondLimit(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	for i := range 5 {

@@ -19,15 +19,15 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 		var err error
 		c.state, err = readState(tx)
 		c.report(err)
-		c.tables()
-		c.documents()
-		c.tombstones()
-		c.collections()
-		c.revisions()
-		c.dates()
-		c.conflicts()
-		c.removals()
-		c.dictionaries()
+		c.checkTables()
+		c.checkDocuments()
+		c.checkTombstones()
+		c.checkCollections()
+		c.checkRevisions()
+		c.checkSchedules()
+		c.checkConflicts()
+		c.checkRemovals()
+		c.checkDictionaries()
 	}
 }
 
@@ -50,7 +50,7 @@ func (c *checker) report(err error) {
 }
 
 // checkTables checks that the rows and the indexes of each table agree.
-func (c *checker) tables() {
+func (c *checker) checkTables() {
 	for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones, c.store.revisions, c.store.conflicts, c.store.removed} {
 		for err := range t.Check(c.tx) {
 			c.report(err)
@@ -61,19 +61,19 @@ func (c *checker) tables() {
 	}
 }
 
-func (c *checker) documents() {
-	c.rows(documentsTable, c.store.documents, func(row *table.Row, n *counts) error {
-		savedBytes, err := c.body(row)
+func (c *checker) checkDocuments() {
+	c.checkRows(documentsTable, c.store.documents, func(row *table.Row, n *counts) error {
+		savedBytes, err := c.checkBody(row)
 		*n = counts{documents: 1, documentBytes: int64(row.FieldBytes()), savedBytes: savedBytes}
 		return err
 	})
 }
 
-func (c *checker) tombstones() {
-	c.rows(tombstonesTable, c.store.tombstones, func(row *table.Row, n *counts) error {
+func (c *checker) checkTombstones() {
+	c.checkRows(tombstonesTable, c.store.tombstones, func(row *table.Row, n *counts) error {
 		*n = counts{tombstones: 1, tombstoneBytes: int64(row.FieldBytes())}
-		_, both, err := c.store.documents.Get(c.tx, row.Field(fieldKey))
-		if err == nil && both {
+		_, hasDocument, err := c.store.documents.Get(c.tx, row.Field(fieldKey))
+		if err == nil && hasDocument {
 			err = corruptRow(tombstonesTable, row, "there is a document of the same id")
 		}
 		return err
@@ -82,12 +82,12 @@ func (c *checker) tombstones() {
 
 // checkRows checks the rows of the documents or the tombstones table. checkRow makes the checks
 // that are specific to the table, and sets n to the row's contribution to the collection counts.
-func (c *checker) rows(where string, t *table.Table, checkRow func(row *table.Row, n *counts) error) {
+func (c *checker) checkRows(tableName string, t *table.Table, checkRow func(row *table.Row, n *counts) error) {
 	for row, err := range t.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
-		c.report(c.row(where, &row))
+		c.report(c.checkCommonFields(tableName, &row))
 		var n counts
 		c.report(checkRow(&row, &n))
 		key := string(bytes.TrimSuffix(row.Field(fieldCollectionKey), []byte{0}))
@@ -96,23 +96,23 @@ func (c *checker) rows(where string, t *table.Table, checkRow func(row *table.Ro
 }
 
 // checkCommonFields checks the fields that documents and tombstones share.
-func (c *checker) row(where string, row *table.Row) error {
+func (c *checker) checkCommonFields(tableName string, row *table.Row) error {
 	if reason := docrow.Problem(row); reason != "" {
-		return corruptRow(where, row, reason)
+		return corruptRow(tableName, row, reason)
 	}
 	if etag := docrow.Etag(row); etag > c.state.etag {
-		return corruptRow(where, row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag))
+		return corruptRow(tableName, row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag))
 	}
 	return nil
 }
 
 // checkCollections compares the computed counts with the stored collection records.
-func (c *checker) collections() {
+func (c *checker) checkCollections() {
 	list, err := c.store.Collections(c.tx)
 	c.report(err)
-	for _, have := range list {
-		key := string(appendFolded(nil, have.Name))
-		got := counts{have.Documents, have.Tombstones, have.SizeBytes, have.TombstoneBytes, have.SavedBytes}
+	for _, stats := range list {
+		key := string(appendFolded(nil, stats.Name))
+		got := counts{stats.Documents, stats.Tombstones, stats.SizeBytes, stats.TombstoneBytes, stats.SavedBytes}
 		if want := c.counted[key]; got != want {
 			c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Why: fmt.Sprintf("record says %+v, there are %+v", got, want)})
 		}
@@ -123,6 +123,6 @@ func (c *checker) collections() {
 	}
 }
 
-func corruptRow(where string, row *table.Row, reason string) error {
-	return &CorruptDocumentError{Where: where, Key: string(row.Field(fieldKey)), Why: reason}
+func corruptRow(tableName string, row *table.Row, reason string) error {
+	return &CorruptDocumentError{Where: tableName, Key: string(row.Field(fieldKey)), Why: reason}
 }

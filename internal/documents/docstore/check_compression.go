@@ -9,7 +9,7 @@ import (
 )
 
 // checkBody validates the body of a document or revision, and counts its use of a dictionary.
-func (c *checker) body(row *table.Row) (savedBytes int64, err error) {
+func (c *checker) checkBody(row *table.Row) (savedBytes int64, err error) {
 	field := row.Field(fieldData)
 	dictionary, savedBytes, err := inspectBody(field)
 	if err == nil {
@@ -26,7 +26,7 @@ func (c *checker) body(row *table.Row) (savedBytes int64, err error) {
 }
 
 // checkDictionaries checks the stored dictionaries and their use counts.
-func (c *checker) dictionaries() {
+func (c *checker) checkDictionaries() {
 	for err := range compression.Check(c.tx) {
 		c.report(err)
 	}

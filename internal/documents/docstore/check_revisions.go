@@ -10,13 +10,13 @@ import (
 )
 
 // checkRevisions checks the revision rows, and compares them with the three auxiliary trees.
-func (c *checker) revisions() {
+func (c *checker) checkRevisions() {
 	perDocument, perCollection, deletes := map[string][]int64{}, map[string][]int64{}, map[string]string{}
 	for row, err := range c.store.revisions.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
-		c.report(c.revision(&row))
+		c.report(c.checkRevision(&row))
 		key := string(bytes.TrimSuffix(row.Field(fieldKey), []byte{0}))
 		addSums(perDocument, key, 1)
 		addSums(perCollection, string(bytes.TrimSuffix(row.Field(fieldCollectionKey), []byte{0})), 1, int64(row.FieldBytes()))
@@ -26,11 +26,11 @@ func (c *checker) revisions() {
 	}
 	c.compareSums(revisionCountsTree, perDocument)
 	c.compareSums(revisionCollectionsTree, perCollection)
-	c.compareTree(deletedTree, deletes)
+	c.compareTree(deleteRevisionsTree, deletes)
 }
 
 // checkRevision checks one revision row.
-func (c *checker) revision(row *table.Row) error {
+func (c *checker) checkRevision(row *table.Row) error {
 	if reason := docrow.LengthProblem(row); reason != "" {
 		return corruptRow(revisionsTable, row, reason)
 	}
@@ -43,7 +43,7 @@ func (c *checker) revision(row *table.Row) error {
 	if flags, _, _ := docrow.DecodeFlags(row.Field(fieldFlags)); flags&Revision == 0 {
 		return corruptRow(revisionsTable, row, "its flags do not call it a revision")
 	}
-	if _, err := c.body(row); err != nil {
+	if _, err := c.checkBody(row); err != nil {
 		return fmt.Errorf("revision: %w", err)
 	}
 	return nil
@@ -92,7 +92,7 @@ func (c *checker) compareTree(name string, want map[string]string) {
 
 // checkConflicts checks the conflicting versions, and compares their number with the tree of
 // conflict counts.
-func (c *checker) conflicts() {
+func (c *checker) checkConflicts() {
 	counted := map[string][]int64{}
 	for row, err := range c.store.conflicts.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
@@ -108,7 +108,7 @@ func (c *checker) conflicts() {
 			c.report(corruptRow(conflictsTable, &row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag)))
 		}
 		for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones} {
-			if _, both, err := t.Get(c.tx, key); err == nil && both {
+			if _, exists, err := t.Get(c.tx, key); err == nil && exists {
 				c.report(corruptRow(conflictsTable, &row, "there is a document or tombstone of the same id"))
 			}
 		}

@@ -42,22 +42,22 @@ const (
 // ClusterTxsUpTo returns the change vector that covers the cluster-wide transactions with the given
 // ID up to and including index.
 func ClusterTxsUpTo(id string, index int64) changevector.Vector {
-	return changevector.Vector{}.With(ClusterTxTag, index, id).With(OrderTag, lastOrder(index), id)
+	return changevector.Vector{}.With(ClusterTxTag, index, id).With(OrderTag, lastOrderEtag(index), id)
 }
 
 // lastOrderEtag returns the highest etag that OrderTag can have in the transaction at index.
-func lastOrder(index int64) int64 { return (index+1)*ClusterTxWritesMax - 1 }
+func lastOrderEtag(index int64) int64 { return (index+1)*ClusterTxWritesMax - 1 }
 
 // appendClusterTxVector appends the change vector of a write in clusterTx that replaces previous,
 // which may be empty.
-func appendClusterTxVector(dst, previous []byte, d ClusterTx) ([]byte, error) {
+func appendClusterTxVector(dst, previous []byte, clusterTx ClusterTx) ([]byte, error) {
 	v, err := changevector.Parse(string(previous))
 	if err != nil {
 		return dst, fmt.Errorf("stored change vector %q: %w", previous, err)
 	}
-	v = v.With(ClusterTxTag, d.Index, d.ID)
-	if d.Nth > 0 {
-		v = v.With(OrderTag, d.Index*ClusterTxWritesMax+int64(d.Nth), d.ID)
+	v = v.With(ClusterTxTag, clusterTx.Index, clusterTx.ID)
+	if clusterTx.Nth > 0 {
+		v = v.With(OrderTag, clusterTx.Index*ClusterTxWritesMax+int64(clusterTx.Nth), clusterTx.ID)
 	}
 	return append(dst, v.String()...), nil
 }
@@ -65,22 +65,22 @@ func appendClusterTxVector(dst, previous []byte, d ClusterTx) ([]byte, error) {
 // HasClusterTx reports whether the stored document or tombstone already includes clusterTx. That
 // happens when another replica applied the transaction first and replicated the result, possibly
 // through another group.
-func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, d ClusterTx) (bool, error) {
+func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx) (bool, error) {
 	w := s.startWrite(tx, "KnowsDecision", Any())
 	w.setID(id)
 	w.load()
 	if w.err != nil || !w.exists && !w.wasDeleted ||
 		!bytes.Contains(w.oldVector, []byte(ClusterTxTag+":")) && !changevector.IsReceived(w.oldVector) {
-		return false, w.done()
+		return false, w.finish()
 	}
 	previous, err := changevector.Parse(string(w.oldVector))
-	return err == nil && max(previous.Etag(ClusterTxTag, d.ID), previous.Etag(changevector.ForeignRaftTag, d.ID)) >= d.Index, errors.Join(err, w.done())
+	return err == nil && max(previous.Etag(ClusterTxTag, clusterTx.ID), previous.Etag(changevector.ForeignRaftTag, clusterTx.ID)) >= clusterTx.Index, errors.Join(err, w.finish())
 }
 
 // DeleteInClusterTx is like Delete for a cluster-wide transaction. It has no precondition.
-func (s *Store) DeleteInClusterTx(tx *storage.WriteTx, id string, d ClusterTx) (Tombstone, bool, error) {
+func (s *Store) DeleteInClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())
-	w.clusterTx = d
+	w.clusterTx = clusterTx
 	return w.delete()
 }
 
@@ -101,8 +101,8 @@ func (s *Store) CurrentVector(tx storage.Tx, id string) (changevector.Vector, er
 // saveOverwrittenVersion keeps the stored document as a conflict revision if a cluster-wide
 // transaction replaces an ordinary write that its proposer had not seen. The new change vector
 // contains that write, so replication would not notice the conflict.
-func (w *write) saveOverruled() {
-	if w.err != nil || w.clusterTx.Base == nil || !w.exists || w.wasOutput || !w.store.hasPeers() {
+func (w *write) saveOverwrittenVersion() {
+	if w.err != nil || w.clusterTx.Base == nil || !w.exists || w.wasIndexOutput || !w.store.hasPeers() {
 		return
 	}
 	policy := w.store.conflictPolicy.Load()
@@ -115,7 +115,7 @@ func (w *write) saveOverruled() {
 	flags, lists, _ := docrow.DecodeFlags(w.oldFlagsField)
 	w.saveVersion(&Version{Document: Document{
 		ChangeVector: string(w.oldVector),
-		LastModified: timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
+		LastModified: ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
 		Flags:        flags,
 		Extensions:   Extensions{Attachments: lists.Attachments},
 		Data:         w.oldBody,
@@ -149,12 +149,12 @@ func (s *Store) LastClusterTx(tx storage.Tx, id string) (int64, error) {
 }
 
 // SetLastClusterTx records that all writes of clusterTx have been applied.
-func (s *Store) SetLastClusterTx(tx *storage.WriteTx, d ClusterTx) error {
+func (s *Store) SetLastClusterTx(tx *storage.WriteTx, clusterTx ClusterTx) error {
 	tree, err := tx.WriteTree(storeTree)
 	if err != nil {
 		return err
 	}
-	return tree.Put(lastClusterTxKey(), append(binary.BigEndian.AppendUint64(nil, uint64(d.Index)), d.ID...))
+	return tree.Put(lastClusterTxKey(), append(binary.BigEndian.AppendUint64(nil, uint64(clusterTx.Index)), clusterTx.ID...))
 }
 
 func lastClusterTxKey() []byte { return []byte("decision") }

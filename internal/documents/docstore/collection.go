@@ -34,7 +34,7 @@ func (c counts) plus(d counts) counts {
 	}
 }
 
-func (c counts) negative() bool {
+func (c counts) hasNegative() bool {
 	return c.documents < 0 || c.tombstones < 0 || c.documentBytes < 0 || c.tombstoneBytes < 0 || c.savedBytes < 0
 }
 
@@ -82,7 +82,7 @@ func (s *Store) CollectionState(tx storage.Tx, collection string) (documents, la
 		return 0, 0, err
 	}
 	last := etagKey(bytes.Clone(key), math.MaxInt64)
-	for row, err := range whileCollection(s.documents.Descend(tx, collectionIndex, last), key) {
+	for row, err := range takeWhileInCollection(s.documents.Descend(tx, collectionIndex, last), key) {
 		if err == nil {
 			err = checkLengths(documentsTable, &row)
 		}
@@ -96,7 +96,7 @@ func (s *Store) CollectionState(tx storage.Tx, collection string) (documents, la
 
 // appendCollectionName appends the stored name of a collection to dst, or defaultName if the
 // collection is new. key includes the trailing zero byte.
-func appendCollectionName(dst []byte, tx storage.Tx, key, given []byte) ([]byte, error) {
+func appendCollectionName(dst []byte, tx storage.Tx, key, defaultName []byte) ([]byte, error) {
 	if tree, ok := tx.Tree(collectionsTree); ok {
 		value, ok, err := tree.Get(key[:len(key)-1])
 		if err != nil {
@@ -107,12 +107,12 @@ func appendCollectionName(dst []byte, tx storage.Tx, key, given []byte) ([]byte,
 			return append(dst, name...), err
 		}
 	}
-	return append(dst, given...), nil
+	return append(dst, defaultName...), nil
 }
 
 // addCollectionCounts adds delta to the counts of a collection. When a collection becomes empty,
 // its record is deleted, and with it the casing of its name. key includes the trailing zero byte.
-func (w *write) changeCollection(key []byte, change counts) error {
+func (w *write) addCollectionCounts(key []byte, delta counts) error {
 	tree, err := w.tx.WriteTree(collectionsTree)
 	if err != nil {
 		return err
@@ -125,20 +125,20 @@ func (w *write) changeCollection(key []byte, change counts) error {
 		return err
 	}
 	if ok {
-		var have counts
-		if have, name, err = decodeCollection(key, value); err != nil {
+		var stored counts
+		if stored, name, err = decodeCollection(key, value); err != nil {
 			return err
 		}
-		change = change.plus(have)
+		delta = delta.plus(stored)
 	}
 	switch {
-	case change.negative():
+	case delta.hasNegative():
 		return &CorruptDocumentError{Where: collectionsTree, Key: string(key), Why: "a count would fall below zero"}
-	case change.documents == 0 && change.tombstones == 0:
+	case delta.documents == 0 && delta.tombstones == 0:
 		_, err = tree.Delete(key)
 		return err
 	}
-	w.record = appendCollection(w.record[:0], change, name)
+	w.record = appendCollection(w.record[:0], delta, name)
 	return tree.Put(key, w.record)
 }
 
@@ -176,7 +176,7 @@ func decodeCollection(key, value []byte) (c counts, name []byte, err error) {
 	if nameOff == offCompressedName {
 		c.savedBytes = int64(binary.BigEndian.Uint64(value[offSavedBytes:]))
 	}
-	if c.negative() {
+	if c.hasNegative() {
 		return c, nil, &CorruptDocumentError{Where: collectionsTree, Key: string(key), Why: "a count is below zero"}
 	}
 	return c, value[nameOff:], nil

@@ -51,9 +51,9 @@ type storedBody struct {
 // compress returns the stored form of body.
 func (w *write) compress(body []byte, useDictionary bool) storedBody {
 	useDictionary = useDictionary && w.store.compression != nil
-	p := storedBody{bytes: body, useDictionary: useDictionary}
+	stored := storedBody{bytes: body, useDictionary: useDictionary}
 	if w.err != nil || len(body) < zdict.CompressBytesMin || !useDictionary && len(body) < autoCompressBytesMin {
-		return p
+		return stored
 	}
 	if useDictionary {
 		w.compressed, w.err = w.compressionSession().Compress(w.compressed[:0], w.store.names.intern(w.collection), body)
@@ -61,22 +61,22 @@ func (w *write) compress(body []byte, useDictionary bool) storedBody {
 		w.compressed = zdict.EncodeFast(w.compressed[:0], body)
 	}
 	if w.err == nil && zdict.IsCompressed(w.compressed) {
-		p.bytes = w.compressed
-		p.dictionary, p.savedBytes, w.err = inspectBody(w.compressed)
+		stored.bytes = w.compressed
+		stored.dictionary, stored.savedBytes, w.err = inspectBody(w.compressed)
 	}
-	return p
+	return stored
 }
 
 // reuseOrCompress returns the stored form of body for a second row. It reuses stored if that was
 // compressed with the same settings.
-func (w *write) compressAgain(p storedBody, body []byte, useDictionary bool) storedBody {
-	if w.err != nil || p.bytes == nil || p.useDictionary != (useDictionary && w.store.compression != nil) {
+func (w *write) reuseOrCompress(stored storedBody, body []byte, useDictionary bool) storedBody {
+	if w.err != nil || stored.bytes == nil || stored.useDictionary != (useDictionary && w.store.compression != nil) {
 		return w.compress(body, useDictionary)
 	}
-	if p.dictionary != 0 {
-		w.err = w.compressionSession().Copied(p.dictionary)
+	if stored.dictionary != 0 {
+		w.err = w.compressionSession().AddReference(stored.dictionary)
 	}
-	return p
+	return stored
 }
 
 // releaseDictionary records that a row whose body used the dictionary has been removed.
@@ -102,7 +102,7 @@ func inspectBody(field []byte) (dictionary uint32, savedBytes int64, err error) 
 
 // plainBody returns the uncompressed body for a stored field: the field itself, or a newly
 // allocated copy if it is compressed.
-func (s *Store) bodyOf(tx storage.Tx, field []byte) ([]byte, error) {
+func (s *Store) plainBody(tx storage.Tx, field []byte) ([]byte, error) {
 	if !zdict.IsCompressed(field) {
 		return field, nil
 	}

@@ -14,7 +14,7 @@ import (
 
 // newArticle returns a document with a text of textBytes. As in natural language, a few of its
 // words are common and most are rare.
-func article(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
+func newArticle(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 	b.Helper()
 	var text strings.Builder
 	for text.Len() < textBytes {
@@ -40,7 +40,7 @@ func BenchmarkCompression(b *testing.B) {
 	texts := func(textBytes int) []jsondoc.Doc {
 		docs := make([]jsondoc.Doc, 100)
 		for i := range docs {
-			docs[i] = article(b, random, textBytes)
+			docs[i] = newArticle(b, random, textBytes)
 		}
 		return docs
 	}

@@ -49,26 +49,26 @@ func newCompressedFixture(t rapid.TB) *fixture {
 // newCompression opens the environment's compression service, with manual training.
 func (f *fixture) newCompression() *compression.Service {
 	f.t.Helper()
-	packer, err := compression.Open(compression.Options{
+	service, err := compression.Open(compression.Options{
 		Env: f.Env.Env, FS: f.Options.FS, Dir: f.Options.Dir, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(5, 6)),
 		ManualTraining: true, TrainAfterValues: 64,
 	})
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	return packer
+	return service
 }
 
 // MustUpdate wraps Env.MustUpdate, and commits the compression session so that training sees the
 // documents.
 func (f *fixture) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	t.Helper()
-	var ended *storage.WriteTx
+	var lastTx *storage.WriteTx
 	f.Env.MustUpdate(t, func(tx *storage.WriteTx) error {
-		ended = tx
+		lastTx = tx
 		return fn(tx)
 	})
-	if session := f.store.TakeSession(ended); session != nil {
+	if session := f.store.TakeSession(lastTx); session != nil {
 		session.Committed()
 	}
 }
@@ -156,14 +156,14 @@ func TestSetCompressionPolicy_AppliesToLaterWrites(t *testing.T) {
 }
 
 // orderStore is a store of compressed orders whose structure changes over time.
-type orders struct {
+type orderStore struct {
 	*fixture
 	*compressiontest.Orders
 	texts map[string]string // by ID
 }
 
 // write puts n orders, 64 per transaction.
-func (o *orders) write(n int) {
+func (o *orderStore) write(n int) {
 	o.t.Helper()
 	for done := 0; done < n; {
 		o.MustUpdate(o.t, func(tx *storage.WriteTx) error {
@@ -181,7 +181,7 @@ func (o *orders) write(n int) {
 }
 
 // ratio returns the compression ratio of the next 200 orders.
-func (o *orders) ratio() float64 {
+func (o *orderStore) ratio() float64 {
 	o.t.Helper()
 	storedBefore, savedBefore := o.sizes("Orders")
 	o.write(200)
@@ -190,7 +190,7 @@ func (o *orders) ratio() float64 {
 }
 
 // train writes orders until a new dictionary is trained, and then one more to activate it.
-func (o *orders) train() {
+func (o *orderStore) train() {
 	o.t.Helper()
 	for range 60 {
 		o.write(64)
@@ -207,7 +207,7 @@ func (o *orders) train() {
 }
 
 // dictionaries returns the IDs of the stored dictionaries.
-func (o *orders) dictionaries() (ids []uint64) {
+func (o *orderStore) dictionaries() (ids []uint64) {
 	o.MustView(o.t, func(tx storage.Tx) {
 		tree, _ := tx.FixedTree("compression.values")
 		c := tree.Cursor()
@@ -222,19 +222,19 @@ func (o *orders) dictionaries() (ids []uint64) {
 // documents remain readable. The old dictionary is removed once no document needs it, and not
 // before.
 func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
-	o := &orders{fixture: newFixture(t), Orders: compressiontest.NewOrders(1), texts: map[string]string{}}
+	o := &orderStore{fixture: newFixture(t), Orders: compressiontest.NewOrders(1), texts: map[string]string{}}
 	defer o.checkAndClose()
 	o.compressed = true
 	o.newStore(1)
 	o.train()
-	fitting := o.ratio()
+	initial := o.ratio()
 	o.Era = 1
 	drifted := o.ratio()
 	o.train()
 	recovered := o.ratio()
-	t.Logf("rows %.2f times smaller with a dictionary, %.2f after the data changed, %.2f after retraining", fitting, drifted, recovered)
-	if fitting < 2 || drifted > 0.7*fitting || recovered < 0.85*fitting {
-		t.Errorf("ratio = %.2f initially, %.2f after drift, %.2f after retraining, want at least 2, a drop and a recovery", fitting, drifted, recovered)
+	t.Logf("rows %.2f times smaller with a dictionary, %.2f after the data changed, %.2f after retraining", initial, drifted, recovered)
+	if initial < 2 || drifted > 0.7*initial || recovered < 0.85*initial {
+		t.Errorf("ratio = %.2f initially, %.2f after drift, %.2f after retraining, want at least 2, a drop and a recovery", initial, drifted, recovered)
 	}
 	o.Reopen(t)
 	o.newStore(2)

@@ -55,8 +55,8 @@ func (s *Store) startVersion(tx *storage.WriteTx, v *Version) *write {
 		w.parseInput(Put{ID: v.ID, Data: v.Data})
 	}
 	if w.err == nil && !v.Deleted {
-		v.Collection = string(w.input.name())
-		if w.input.strip {
+		v.Collection = string(w.input.collectionName())
+		if w.input.needsStrip {
 			w.strip(v.Collection)
 		}
 	}
@@ -69,7 +69,7 @@ func (s *Store) startVersion(tx *storage.WriteTx, v *Version) *write {
 // addConflict completes the write that adds v. rel is the relation of v to the local versions.
 func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
 	if w.err != nil || !rel.conflicts {
-		return false, w.done()
+		return false, w.finish()
 	}
 	w.dates = dates{}
 	w.moveToConflicts()
@@ -81,7 +81,7 @@ func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
 		flags, lists = flags|w.newFlags, w.extensions
 	}
 	w.addVersion(versionRow{
-		vector: []byte(v.ChangeVector), ticks: ticksOf(v.LastModified),
+		vector: []byte(v.ChangeVector), ticks: timeToTicks(v.LastModified),
 		flags:      docrow.AppendFlags(nil, flags|w.store.takeBeginsFlag()|Conflicted, lists),
 		collection: []byte(v.Collection), body: w.input.data, origin: v.Origin,
 	})
@@ -89,7 +89,7 @@ func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
 	if w.err == nil {
 		w.store.RecordChange(changes.Document{Type: changes.Conflict, ID: w.id, Collection: v.Collection, ChangeVector: v.ChangeVector})
 	}
-	return w.err == nil, w.done()
+	return w.err == nil, w.finish()
 }
 
 // versionRelation describes how a new version relates to the local ones.
@@ -102,14 +102,14 @@ type versionRelation struct {
 
 // compareVersions compares a change vector with the local document, tombstone or conflicting
 // versions.
-func (w *write) compareVersions(given changevector.Vector) (rel versionRelation) {
+func (w *write) compareVersions(incoming changevector.Vector) (rel versionRelation) {
 	if w.err != nil {
 		return rel
 	}
 	if w.exists || w.wasDeleted {
 		local, err := changevector.Parse(string(w.oldVector))
 		w.err = err
-		order, _ := changevector.CompareStates(given, local)
+		order, _ := changevector.CompareStates(incoming, local)
 		return versionRelation{conflicts: err == nil && order == changevector.Conflict}
 	}
 	for row, err := range w.versions() {
@@ -121,7 +121,7 @@ func (w *write) compareVersions(given changevector.Vector) (rel versionRelation)
 			w.err = err
 			return versionRelation{}
 		}
-		switch order, _ := changevector.CompareStates(given, stored); order {
+		switch order, _ := changevector.CompareStates(incoming, stored); order {
 		case changevector.Conflict:
 			rel.conflicts = true
 		case changevector.After:
@@ -160,13 +160,13 @@ func (w *write) moveToConflicts() {
 		if t, _, w.err = w.store.Tombstone(w.tx, w.id); w.err != nil {
 			return
 		}
-		w.id, v.ticks = t.ID, ticksOf(t.DeletedAt)
+		w.id, v.ticks = t.ID, timeToTicks(t.DeletedAt)
 		w.collection = append(w.collection[:0], t.Collection...)
 		w.clearTombstone()
 	}
 	v.flags, v.collection = docrow.AppendFlags(nil, w.newFlags|w.store.takeBeginsFlag()|Conflicted, w.extensions), bytes.Clone(w.collection)
 	if w.err == nil {
-		w.err = w.changeCollection(w.oldCollectionKey, w.removed)
+		w.err = w.addCollectionCounts(w.oldCollectionKey, w.removed)
 	}
 	w.addVersion(v)
 	w.recordDeparture(w.oldCollectionKey, w.state.etag)
@@ -188,7 +188,7 @@ func (w *write) addVersion(v versionRow) {
 		fieldCollectionKey: collectionKey(string(v.collection)), fieldCollection: v.collection, fieldData: v.body,
 	}
 	if w.err = w.store.conflicts.Put(w.tx, fields[:]); w.err == nil {
-		w.err = w.addNumbers(conflictCountsTree, w.key, 1)
+		w.err = w.addCounts(conflictCountsTree, w.key, 1)
 	}
 }
 
@@ -197,7 +197,7 @@ func (w *write) dropVersion(etag []byte) {
 		return
 	}
 	if _, w.err = w.store.conflicts.Delete(w.tx, append(append(bytes.Clone(w.key), 0), etag...)); w.err == nil {
-		w.err = w.addNumbers(conflictCountsTree, w.key, -1)
+		w.err = w.addCounts(conflictCountsTree, w.key, -1)
 	}
 }
 
@@ -208,7 +208,7 @@ func (w *write) versions() iter.Seq2[table.Row, error] {
 // loadConflict loads the conflicting versions of an ID that has neither a document nor a tombstone.
 // Usually no document is in conflict, and the tree of conflict counts does not even exist.
 func (w *write) loadConflict() error {
-	n, err := countOf(w.tx, conflictCountsTree, w.key)
+	n, err := loadCount(w.tx, conflictCountsTree, w.key)
 	if err != nil || n == 0 {
 		return err
 	}
@@ -233,7 +233,7 @@ func (w *write) loadVersions() error {
 		merged = changevector.Merge(merged, vector)
 		w.loadRank(row.Field(fieldFlags), row.Field(fieldTime))
 		w.conflicted = true
-		w.id = sameOrCopy(w.id, row.Field(fieldID))
+		w.id = reuseOrCopyString(w.id, row.Field(fieldID))
 		w.collection = append(w.collection[:0], row.Field(fieldCollection)...)
 		w.oldCollectionKey = append(w.oldCollectionKey[:0], row.Field(fieldCollectionKey)...)
 		flags, extensions, _ := docrow.DecodeFlags(row.Field(fieldFlags))
@@ -264,7 +264,7 @@ func (w *write) resolveConflict() {
 				var v Version
 				if v, w.err = w.store.decodeVersion(w.tx, &row); w.err == nil {
 					v.Data = bytes.Clone(v.Data) // Data points into a page, which the first write invalidates
-					v.Extensions = w.extensionsOf(&v)
+					v.Extensions = w.versionExtensions(&v)
 					found = &v
 				}
 			}
@@ -297,7 +297,7 @@ func (w *write) finalCollectionKey() []byte {
 
 // versionExtensions returns the extension lists of a version. Only the version that was the local
 // document has any. The result points into the write's buffers.
-func (w *write) extensionsOf(v *Version) Extensions {
+func (w *write) versionExtensions(v *Version) Extensions {
 	if v.Extensions.Flags() == 0 {
 		return Extensions{}
 	}
@@ -306,15 +306,15 @@ func (w *write) extensionsOf(v *Version) Extensions {
 
 // saveVersion saves a version as a revision, unless it already was one before the conflict.
 func (w *write) saveVersion(v *Version) {
-	if w.isSavedOrRemoved([]byte(v.ChangeVector), ticksOf(v.LastModified)) {
+	if w.isSavedOrRemoved([]byte(v.ChangeVector), timeToTicks(v.LastModified)) {
 		return
 	}
 	r := revision{vector: []byte(v.ChangeVector), flags: v.Flags | Conflicted, extensions: v.Extensions, body: v.Data}
-	binary.BigEndian.PutUint64(r.ticks[:], uint64(ticksOf(v.LastModified)))
+	binary.BigEndian.PutUint64(r.ticks[:], uint64(timeToTicks(v.LastModified)))
 	w.addRevision(r)
 }
 
-func (s *Store) allVersions(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[Version, error] {
+func (s *Store) decodeVersions(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[Version, error] {
 	return func(yield func(Version, error) bool) {
 		for row, err := range rows {
 			var v Version
@@ -330,7 +330,7 @@ func (s *Store) allVersions(tx storage.Tx, rows iter.Seq2[table.Row, error]) ite
 
 func (s *Store) decodeVersion(tx storage.Tx, row *table.Row) (Version, error) {
 	d, err := s.decodeDocument(tx, row, "")
-	return Version{Document: d, Deleted: len(d.Data) == 0, Origin: docrow.OriginOf(row.Field(fieldFlags))}, err
+	return Version{Document: d, Deleted: len(d.Data) == 0, Origin: docrow.ReadOrigin(row.Field(fieldFlags))}, err
 }
 
 // conflictVector returns the merged change vector of a document's conflicting versions, which a
@@ -358,7 +358,7 @@ func (s *Store) checkConflict(tx storage.Tx, id string) error {
 	if _, ok := tx.Tree(conflictCountsTree); !ok { // the common case
 		return nil
 	}
-	n, err := countOf(tx, conflictCountsTree, appendFolded(nil, id))
+	n, err := loadCount(tx, conflictCountsTree, appendFolded(nil, id))
 	if err != nil || n == 0 {
 		return err
 	}

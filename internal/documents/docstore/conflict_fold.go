@@ -13,7 +13,7 @@ type candidate struct {
 	vector changevector.Vector
 }
 
-func (c *candidate) rank() rank { return rankOf(&c.Incoming, collectionKey(c.Collection)) }
+func (c *candidate) rank() rank { return newRank(&c.Incoming, collectionKey(c.Collection)) }
 
 // foldVersions merges in with each conflicting version that it supersedes, or that supersedes it,
 // so that no script or user is offered an obsolete body. The result contains the merged versions
@@ -28,7 +28,7 @@ func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming,
 	}
 	result := candidate{Incoming: in, vector: vector}
 	if in.Data != nil {
-		result.Collection = string(w.input.name())
+		result.Collection = string(w.input.collectionName())
 	}
 	folded := false
 	for i := 0; i < len(stored); i++ {
@@ -42,7 +42,7 @@ func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming,
 
 // candidates returns copies of the stored conflicting versions.
 func (w *write) candidates() (list []candidate) {
-	for v, err := range w.store.allVersions(w.tx, w.versions()) {
+	for v, err := range w.store.decodeVersions(w.tx, w.versions()) {
 		if w.err = err; err != nil {
 			return nil
 		}
@@ -64,16 +64,16 @@ func (c *candidate) fold(s *Store, other *candidate) bool {
 	if order, _ := changevector.CompareStates(c.vector, other.vector); order != changevector.Conflict {
 		return false
 	}
-	ours, theirs := c.rank(), other.rank()
-	s.relate(&ours, &theirs, c.vector, other.vector)
-	if !ours.supersedes(&theirs) {
-		if !theirs.supersedes(&ours) {
+	ownRank, otherRank := c.rank(), other.rank()
+	s.completeRanks(&ownRank, &otherRank, c.vector, other.vector)
+	if !ownRank.supersedes(&otherRank) {
+		if !otherRank.supersedes(&ownRank) {
 			return false
 		}
 		c.Data, c.Collection, c.Flags = other.Data, other.Collection, other.Flags
 	}
-	ticks, origin := mergeRanks(&ours, &theirs)
-	c.At, c.Origin = timeOf(ticks), origin
+	ticks, origin := mergeRanks(&ownRank, &otherRank)
+	c.At, c.Origin = ticksToTime(ticks), origin
 	c.vector = mergeStates(c.vector, other.vector)
 	c.ChangeVector = c.vector.String()
 	return true

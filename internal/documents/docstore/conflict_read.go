@@ -9,13 +9,13 @@ import (
 // Versions yields the conflicting versions of a document in the order in which they were added. It
 // yields nothing if the document is not in conflict. The sequence ends at the first error.
 func (s *Store) Versions(tx storage.Tx, id string) iter.Seq2[Version, error] {
-	return s.allVersions(tx, s.conflicts.AscendPrefix(tx, "", revisionKey(id)))
+	return s.decodeVersions(tx, s.conflicts.AscendPrefix(tx, "", revisionKey(id)))
 }
 
 // VersionsSince yields all conflicting versions with etags above etag, oldest first. The sequence
 // ends at the first error.
 func (s *Store) VersionsSince(tx storage.Tx, etag int64) iter.Seq2[Version, error] {
-	return s.allVersions(tx, s.conflicts.Ascend(tx, etagIndex, etagKey(nil, etag+1)))
+	return s.decodeVersions(tx, s.conflicts.Ascend(tx, etagIndex, etagKey(nil, etag+1)))
 }
 
 // InConflict yields the versions of each document in conflict, in ID order, starting after the
@@ -27,7 +27,7 @@ func (s *Store) InConflict(tx storage.Tx, after string) iter.Seq2[[]Version, err
 	}
 	return func(yield func([]Version, error) bool) {
 		var versions []Version
-		for v, err := range s.allVersions(tx, s.conflicts.Ascend(tx, "", from)) {
+		for v, err := range s.decodeVersions(tx, s.conflicts.Ascend(tx, "", from)) {
 			if err != nil {
 				yield(nil, err)
 				return

@@ -24,12 +24,12 @@ func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
 	in := Put{ID: v.ID, Data: v.Data, Separator: NoSeparator, Restore: RestoreOptions{At: v.LastModified}}
 	w := s.startVersion(tx, &v)
 	if w.err == nil && !w.exists && !w.conflicted && !v.Deleted {
-		_ = w.done()
+		_ = w.finish()
 		_, err := s.Put(tx, in)
 		return err == nil, err
 	}
 	if !w.exists && !w.conflicted || w.hasVersion(&v) {
-		return false, w.done()
+		return false, w.finish()
 	}
 	for n := 1; ; n++ {
 		vector := changevector.Vector{}.With(s.tag, w.state.etag+1, s.syntheticID(n))
@@ -69,7 +69,7 @@ func (w *write) findVersion(at time.Time) (vector []byte, ok bool) {
 		if w.err = err; err != nil {
 			return nil, false
 		}
-		if int64(binary.BigEndian.Uint64(row.Field(fieldTime))) == ticksOf(at) && bytes.Equal(row.Field(fieldData), w.input.data) {
+		if int64(binary.BigEndian.Uint64(row.Field(fieldTime))) == timeToTicks(at) && bytes.Equal(row.Field(fieldData), w.input.data) {
 			return bytes.Clone(row.Field(fieldVector)), true
 		}
 	}

@@ -9,13 +9,13 @@ import (
 // environment. The copy has identical IDs, etags, change vectors, times, tombstones and counts.
 func CopyParts() []storage.Part {
 	return append(compression.CopyParts(), []storage.Part{
-		newDocuments().Part(), newTombstones().Part(),
+		newDocumentsTable().Part(), newTombstonesTable().Part(),
 		storage.TreePart(collectionsTree), storage.TreePart(departuresTree), storage.TreePart(lastDeparturesTree),
 		storage.TreePart(storeTree),
-		newRevisions().Part(), storage.TreePart(revisionCountsTree), storage.TreePart(revisionCollectionsTree),
-		storage.TreePart(deletedTree),
-		newRemoved().Part(),
-		newConflicts().Part(), storage.TreePart(conflictCountsTree),
+		newRevisionsTable().Part(), storage.TreePart(revisionCountsTree), storage.TreePart(revisionCollectionsTree),
+		storage.TreePart(deleteRevisionsTree),
+		newRemovedTable().Part(),
+		newConflictsTable().Part(), storage.TreePart(conflictCountsTree),
 		storage.TreePart(schedules[Expiration].tree), storage.TreePart(schedules[Refresh].tree),
 	}...)
 }

@@ -35,7 +35,7 @@ var schedules = [...]struct{ key, tree string }{
 // that the encoding sorts correctly. 0 means none; no valid date is that early.
 type dates [len(schedules)]uint64
 
-func dateOf(at time.Time) uint64 { return uint64(ticksOf(at)) ^ 1<<63 }
+func encodeDate(at time.Time) uint64 { return uint64(timeToTicks(at)) ^ 1<<63 }
 
 // readDate parses value into d.dates if key is the property of a schedule. It treats null as
 // absent.
@@ -46,7 +46,7 @@ func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) err
 		}
 		if value.Kind() == jsondoc.String {
 			if at, err := timestamp.ParseDate(value.Str()); err == nil {
-				d.dates[i] = dateOf(at)
+				d.dates[i] = encodeDate(at)
 				return nil
 			}
 		}
@@ -59,12 +59,12 @@ func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) err
 
 // parseDates returns the schedule times of a stored document. It ignores invalid dates, which older
 // releases stored without validation.
-func datesOf(body jsondoc.Doc) (d dates) {
+func parseDates(body jsondoc.Doc) (d dates) {
 	meta, _ := body.Root().Field(metadataName)
 	for i := range schedules {
 		if value, ok := meta.Field(schedules[i].key); ok && value.Kind() == jsondoc.String {
 			if at, err := timestamp.ParseDate(value.Str()); err == nil {
-				d[i] = dateOf(at)
+				d[i] = encodeDate(at)
 			}
 		}
 	}
@@ -72,7 +72,7 @@ func datesOf(body jsondoc.Doc) (d dates) {
 }
 
 // HasRefreshDate reports whether a document with the given body is scheduled for a refresh.
-func HasRefreshDate(body jsondoc.Doc) bool { return datesOf(body)[Refresh] != 0 }
+func HasRefreshDate(body jsondoc.Doc) bool { return parseDates(body)[Refresh] != 0 }
 
 // updateSchedules updates the document's entries in the schedule trees. Few documents have any.
 func (w *write) updateSchedules() {
@@ -114,7 +114,7 @@ func (s *Store) Due(tx storage.Tx, schedule Schedule, now time.Time) iter.Seq2[s
 			return
 		}
 		c := tree.Cursor()
-		for ok := c.First(); ok && binary.BigEndian.Uint64(c.Key()) <= dateOf(now); ok = c.Next() {
+		for ok := c.First(); ok && binary.BigEndian.Uint64(c.Key()) <= encodeDate(now); ok = c.Next() {
 			if !yield(string(c.Key()[8:]), nil) {
 				return
 			}
@@ -132,9 +132,9 @@ func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit 
 		return 0, first, nil
 	}
 	c := tree.Cursor()
-	for ok := c.First(); ok && count < limit && binary.BigEndian.Uint64(c.Key()) <= dateOf(now); ok = c.Next() {
+	for ok := c.First(); ok && count < limit && binary.BigEndian.Uint64(c.Key()) <= encodeDate(now); ok = c.Next() {
 		if count++; count == 1 {
-			first = timeOf(int64(binary.BigEndian.Uint64(c.Key()) ^ 1<<63))
+			first = ticksToTime(int64(binary.BigEndian.Uint64(c.Key()) ^ 1<<63))
 		}
 	}
 	return count, first, c.Err()
@@ -143,7 +143,7 @@ func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit 
 // RemoveScheduleDate removes the property of a schedule from a document's metadata. That is a write
 // of the document, which is returned as by Put. The result is false if the document or the property
 // does not exist.
-func (s *Store) Touch(tx *storage.WriteTx, id string, schedule Schedule) (Document, bool, error) {
+func (s *Store) RemoveScheduleDate(tx *storage.WriteTx, id string, schedule Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)
 	if err != nil || !ok {
 		return Document{}, false, err
@@ -198,14 +198,14 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last in
 			return last, false, err
 		}
 		last = docrow.Etag(&row)
-		if docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Dated) {
+		if docrow.HasAnyFlag(row.Field(fieldFlags), docrow.HasSchedule) {
 			continue
 		}
-		body, err := s.bodyOf(tx, row.Field(fieldData))
+		body, err := s.plainBody(tx, row.Field(fieldData))
 		if err != nil {
 			return last, false, err
 		}
-		if d := datesOf(jsondoc.Doc(body)); d != (dates{}) {
+		if d := parseDates(jsondoc.Doc(body)); d != (dates{}) {
 			var fields [documentFields][]byte
 			for i := range fields {
 				// the row points into a page, which the first write invalidates
@@ -215,7 +215,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last in
 		}
 	}
 	for i, fields := range found {
-		fields[fieldFlags][0] |= byte(docrow.Dated >> 24)
+		fields[fieldFlags][0] |= byte(docrow.HasSchedule >> 24)
 		if err := s.documents.Put(tx, fields[:]); err != nil {
 			return last, false, err
 		}
@@ -230,7 +230,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last in
 }
 
 // checkSchedules compares the schedule trees with the metadata of the documents.
-func (c *checker) dates() {
+func (c *checker) checkSchedules() {
 	var want [len(schedules)]map[string]string
 	for i := range want {
 		want[i] = map[string]string{}
@@ -239,14 +239,14 @@ func (c *checker) dates() {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
-		if !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Dated) {
+		if !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.HasSchedule) {
 			continue
 		}
-		body, err := c.store.bodyOf(c.tx, row.Field(fieldData))
+		body, err := c.store.plainBody(c.tx, row.Field(fieldData))
 		if err != nil {
 			continue // the check of the bodies has reported the error
 		}
-		for i, date := range datesOf(jsondoc.Doc(body)) {
+		for i, date := range parseDates(jsondoc.Doc(body)) {
 			if date != 0 {
 				want[i][string(dateKey(date, row.Field(fieldKey)))] = ""
 			}

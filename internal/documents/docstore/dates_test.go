@@ -28,7 +28,7 @@ func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
 		}
 		return f.store.UntrackDates(tx)
 	})
-	due := func(tx storage.Tx) (ids []string) {
+	dueIDs := func(tx storage.Tx) (ids []string) {
 		for id, err := range f.store.Due(tx, docstore.Expiration, f.now.AddDate(1, 0, 0)) {
 			if err != nil {
 				t.Fatal(err)
@@ -38,8 +38,8 @@ func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
 		return ids
 	}
 	f.MustView(t, func(tx storage.Tx) {
-		if all, err := f.store.TracksAllDates(tx); all || err != nil || due(tx) != nil {
-			t.Fatalf("before TrackDates: Due = %v, TracksAllDates = %v, %v, want none and false", due(tx), all, err)
+		if tracksAll, err := f.store.TracksAllDates(tx); tracksAll || err != nil || dueIDs(tx) != nil {
+			t.Fatalf("before TrackDates: Due = %v, TracksAllDates = %v, %v, want none and false", dueIDs(tx), tracksAll, err)
 		}
 	})
 	var last, batches int64
@@ -51,8 +51,8 @@ func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
 	}
 	f.MustView(t, func(tx storage.Tx) {
 		stats, err := f.store.Stats(tx)
-		if all, _ := f.store.TracksAllDates(tx); !all || !slices.Equal(due(tx), want) || batches != 4 || stats.LastEtag != 10 || err != nil {
-			t.Errorf("Due = %v, TracksAllDates = %v after %d batches, last etag %d, %v; want %v, true, 4 batches, etag 10", due(tx), all, batches, stats.LastEtag, err, want)
+		if tracksAll, _ := f.store.TracksAllDates(tx); !tracksAll || !slices.Equal(dueIDs(tx), want) || batches != 4 || stats.LastEtag != 10 || err != nil {
+			t.Errorf("Due = %v, TracksAllDates = %v after %d batches, last etag %d, %v; want %v, true, 4 batches, etag 10", dueIDs(tx), tracksAll, batches, stats.LastEtag, err, want)
 		}
 	})
 }

@@ -38,17 +38,17 @@ func (s *Store) RemovedDocuments(tx storage.Tx, collection string, afterEtag int
 		return func(func(RemovedDocument, error) bool) {}
 	}
 	tombstones := s.tombstoneRows(tx, collection, afterEtag)
-	departed := departuresOf(tx, collection, afterEtag)
-	if departed == nil {
+	departures := newDepartureCursor(tx, collection, afterEtag)
+	if departures == nil {
 		return tombstones
 	}
 	return func(yield func(RemovedDocument, error) bool) {
 		for t, err := range tombstones {
-			if err == nil && !departed.yieldBefore(t.Etag, yield) || !yield(t, err) || err != nil {
+			if err == nil && !departures.yieldBefore(t.Etag, yield) || !yield(t, err) || err != nil {
 				return
 			}
 		}
-		departed.yieldBefore(-1, yield)
+		departures.yieldBefore(-1, yield)
 	}
 }
 
@@ -56,18 +56,18 @@ func (s *Store) RemovedDocuments(tx storage.Tx, collection string, afterEtag int
 func (s *Store) tombstoneRows(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[RemovedDocument, error] {
 	rows := s.tombstones.Ascend(tx, etagIndex, etagKey(nil, afterEtag+1))
 	if collection != "" {
-		rows = inCollection(s.tombstones, tx, collection, afterEtag)
+		rows = collectionRows(s.tombstones, tx, collection, afterEtag)
 	}
 	return func(yield func(RemovedDocument, error) bool) {
 		for row, err := range rows {
-			var g RemovedDocument
+			var removed RemovedDocument
 			if err == nil {
 				err = checkLengths(tombstonesTable, &row)
 			}
 			if err == nil {
-				g = RemovedDocument{ID: string(row.Field(fieldKey)), Etag: docrow.Etag(&row)}
+				removed = RemovedDocument{ID: string(row.Field(fieldKey)), Etag: docrow.Etag(&row)}
 			}
-			if !yield(g, err) || err != nil {
+			if !yield(removed, err) || err != nil {
 				return
 			}
 		}
@@ -83,7 +83,7 @@ type departureCursor struct {
 
 // newDepartureCursor returns a cursor over a collection's departures after afterEtag, or nil if
 // there are none, which is the common case.
-func departuresOf(tx storage.Tx, collection string, afterEtag int64) *departureCursor {
+func newDepartureCursor(tx storage.Tx, collection string, afterEtag int64) *departureCursor {
 	tree, ok := tx.Tree(departuresTree)
 	if !ok {
 		return nil
@@ -105,11 +105,11 @@ func (d *departureCursor) yieldBefore(etag int64, yield func(RemovedDocument, er
 			d.more = false
 			break
 		}
-		at := int64(binary.BigEndian.Uint64(k[len(d.prefix):]))
-		if etag >= 0 && at >= etag {
+		departureEtag := int64(binary.BigEndian.Uint64(k[len(d.prefix):]))
+		if etag >= 0 && departureEtag >= etag {
 			return true
 		}
-		if !yield(RemovedDocument{ID: string(d.cursor.Value()), Etag: at}, nil) {
+		if !yield(RemovedDocument{ID: string(d.cursor.Value()), Etag: departureEtag}, nil) {
 			return false
 		}
 	}
@@ -137,9 +137,9 @@ func putDeparture(tx *storage.WriteTx, collectionKey, id []byte, etag int64) err
 		return err
 	}
 	idKey := append(bytes.Clone(collectionKey), id...)
-	before, found, err := last.Get(idKey)
+	previousEtag, found, err := last.Get(idKey)
 	if err == nil && found {
-		_, err = tree.Delete(append(bytes.Clone(collectionKey), before...))
+		_, err = tree.Delete(append(bytes.Clone(collectionKey), previousEtag...))
 	}
 	if err == nil {
 		err = tree.Put(etagKey(bytes.Clone(collectionKey), etag), id)

@@ -17,29 +17,29 @@ import (
 // follower tracks the documents of a collection using only InCollection and RemovedDocuments. The
 // collection "" means all documents.
 type follower struct {
-	collection       string
-	written, removed int64 // the etags up to which it has read
-	ids              map[string]bool
+	collection               string
+	writtenEtag, removedEtag int64 // the etags up to which it has read
+	ids                      map[string]bool
 }
 
-func (f *follower) follow(t *rapid.T, store *docstore.Store, tx storage.Tx) {
-	for g, err := range store.RemovedDocuments(tx, f.collection, f.removed) {
-		if err != nil || g.Etag <= f.removed {
-			t.Fatalf("RemovedDocuments yielded %+v after etag %d, error %v, want a higher etag", g, f.removed, err)
+func (f *follower) catchUp(t *rapid.T, store *docstore.Store, tx storage.Tx) {
+	for removed, err := range store.RemovedDocuments(tx, f.collection, f.removedEtag) {
+		if err != nil || removed.Etag <= f.removedEtag {
+			t.Fatalf("RemovedDocuments yielded %+v after etag %d, error %v, want a higher etag", removed, f.removedEtag, err)
 		}
-		delete(f.ids, strings.ToLower(g.ID))
-		f.removed = g.Etag
+		delete(f.ids, strings.ToLower(removed.ID))
+		f.removedEtag = removed.Etag
 	}
-	documents := store.Since(tx, f.written, 0)
+	documents := store.Since(tx, f.writtenEtag, 0)
 	if f.collection != "" {
-		documents = store.InCollection(tx, f.collection, f.written)
+		documents = store.InCollection(tx, f.collection, f.writtenEtag)
 	}
 	for d, err := range documents {
 		if err != nil {
 			t.Fatal(err)
 		}
 		f.ids[strings.ToLower(d.ID)] = true
-		f.written = d.Etag
+		f.writtenEtag = d.Etag
 	}
 }
 
@@ -75,7 +75,7 @@ func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 		for _, reader := range followers {
 			reader.ids = map[string]bool{}
 		}
-		pick := func(name string, of ...string) string { return rapid.SampledFrom(of).Draw(t, name) }
+		pick := func(name string, choices ...string) string { return rapid.SampledFrom(choices).Draw(t, name) }
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
 				in := docstore.Put{
@@ -112,13 +112,13 @@ func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 				})
 			},
 			"follow": func(t *rapid.T) {
-				f.MustView(t, func(tx storage.Tx) { followers[rapid.IntRange(0, 2).Draw(t, "reader")].follow(t, f.store, tx) })
+				f.MustView(t, func(tx storage.Tx) { followers[rapid.IntRange(0, 2).Draw(t, "reader")].catchUp(t, f.store, tx) })
 			},
 		})
 		f.MustView(t, func(tx storage.Tx) {
 			all := map[string]bool{}
 			for _, reader := range followers {
-				reader.follow(t, f.store, tx)
+				reader.catchUp(t, f.store, tx)
 				want := map[string]bool{}
 				for d, err := range f.store.Newest(tx) {
 					if err != nil {

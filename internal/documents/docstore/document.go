@@ -51,8 +51,8 @@ const EmptyCollection = docrow.EmptyCollection
 func ParseFlags(text string) Flags { return docrow.ParseFlags(text) }
 
 // timeToTicks and ticksToTime convert between a time and its stored form.
-func ticksOf(t time.Time) int64    { return docrow.TicksOf(t) }
-func timeOf(ticks int64) time.Time { return docrow.TimeOf(ticks) }
+func timeToTicks(t time.Time) int64     { return docrow.TimeToTicks(t) }
+func ticksToTime(ticks int64) time.Time { return docrow.TicksToTime(ticks) }
 
 // decodeDocument decodes a row that was read in tx. If the row's ID equals knownID, it reuses that
 // string. A compressed body is decompressed into newly allocated memory.
@@ -60,16 +60,16 @@ func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, knownID string) (D
 	if err := checkLengths(documentsTable, row); err != nil {
 		return Document{}, err
 	}
-	data, err := s.bodyOf(tx, row.Field(fieldData))
+	data, err := s.plainBody(tx, row.Field(fieldData))
 	if err != nil {
 		return Document{}, err
 	}
 	flags, extensions, _ := docrow.DecodeFlags(row.Field(fieldFlags))
 	return Document{
-		ID:           sameOrCopy(knownID, row.Field(fieldID)),
+		ID:           reuseOrCopyString(knownID, row.Field(fieldID)),
 		Etag:         int64(binary.BigEndian.Uint64(row.Field(fieldEtag))),
 		ChangeVector: string(row.Field(fieldVector)),
-		LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
+		LastModified: ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
 		Flags:        flags,
 		Extensions:   extensions,
 		Collection:   s.names.intern(row.Field(fieldCollection)),
@@ -86,22 +86,22 @@ func (s *Store) decodeTombstone(row *table.Row) (Tombstone, error) {
 		ID:           string(row.Field(fieldID)),
 		Etag:         int64(binary.BigEndian.Uint64(row.Field(fieldEtag))),
 		ChangeVector: string(row.Field(fieldVector)),
-		DeletedAt:    timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
+		DeletedAt:    ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
 		Collection:   s.names.intern(row.Field(fieldCollection)),
 	}, nil
 }
 
 // checkLengths verifies that the fixed-length fields of a row can be read.
-func checkLengths(where string, row *table.Row) error {
+func checkLengths(tableName string, row *table.Row) error {
 	if reason := docrow.LengthProblem(row); reason != "" {
-		return corruptRow(where, row, reason)
+		return corruptRow(tableName, row, reason)
 	}
 	return nil
 }
 
 // reuseOrCopyString returns b as a string. If b equals knownID, it returns that string without
 // allocating.
-func sameOrCopy(knownID string, b []byte) string {
+func reuseOrCopyString(knownID string, b []byte) string {
 	if knownID == string(b) {
 		return knownID
 	}

@@ -23,25 +23,25 @@ import (
 func TestPut_ExtendsVectorsOfAnotherDatabaseID(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	f.mustPut("users/1", user)
-	f.mustPut("users/2", user)
+	f.mustPut("users/1", userJSON)
+	f.mustPut("users/2", userJSON)
 	f.store = docstore.New(docstore.Options{
 		NodeTag: "B", DatabaseID: otherID, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(1, 2)),
 	})
-	if got, want := f.mustPut("users/1", user).ChangeVector, vector("1")+", B:3-"+otherID; got != want {
+	if got, want := f.mustPut("users/1", userJSON).ChangeVector, localVector("1")+", B:3-"+otherID; got != want {
 		t.Errorf("put: got %q, want %q", got, want)
 	}
 	// the entries are in a different order
-	if _, err := f.put("users/1", user, docstore.At("B:3-"+otherID+", "+vector("1"))); err != nil {
+	if _, err := f.put("users/1", userJSON, docstore.At("B:3-"+otherID+", "+localVector("1"))); err != nil {
 		t.Error(err)
 	}
-	if got, want := f.mustDelete("users/2").ChangeVector, vector("2")+", B:5-"+otherID; got != want {
+	if got, want := f.mustDelete("users/2").ChangeVector, localVector("2")+", B:5-"+otherID; got != want {
 		t.Errorf("delete: got %q, want %q", got, want)
 	}
-	if got, want := f.mustPut("users/2", user).ChangeVector, vector("2")+", B:6-"+otherID; got != want {
+	if got, want := f.mustPut("users/2", userJSON).ChangeVector, localVector("2")+", B:6-"+otherID; got != want {
 		t.Errorf("put over the tombstone: got %q, want %q", got, want)
 	}
-	if got, want := f.stats().ChangeVector, vector("2")+", B:6-"+otherID; got != want {
+	if got, want := f.stats().ChangeVector, localVector("2")+", B:6-"+otherID; got != want {
 		t.Errorf("database: got %q, want %q", got, want)
 	}
 }
@@ -49,17 +49,17 @@ func TestPut_ExtendsVectorsOfAnotherDatabaseID(t *testing.T) {
 func TestStore_ListsNothingAfterTheLastEtag(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	f.mustPut("users/1", user)
-	f.mustPut("users/2", user)
+	f.mustPut("users/1", userJSON)
+	f.mustPut("users/2", userJSON)
 	f.mustDelete("users/1")
-	g := func(what string, of func(tx storage.Tx) iter.Seq2[docstore.Document, error]) {
+	wantEmpty := func(name string, list func(tx storage.Tx) iter.Seq2[docstore.Document, error]) {
 		t.Helper()
-		if got := f.ids(of); len(got) > 0 {
-			t.Errorf("%s: got %v, want nothing", what, got)
+		if got := f.collectIDs(list); len(got) > 0 {
+			t.Errorf("%s: got %v, want nothing", name, got)
 		}
 	}
-	g("since", func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.Since(tx, math.MaxInt64, 0) })
-	g("collection", func(tx storage.Tx) iter.Seq2[docstore.Document, error] {
+	wantEmpty("since", func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.Since(tx, math.MaxInt64, 0) })
+	wantEmpty("collection", func(tx storage.Tx) iter.Seq2[docstore.Document, error] {
 		return f.store.InCollection(tx, "Users", math.MaxInt64)
 	})
 	f.MustView(t, func(tx storage.Tx) {
@@ -73,7 +73,7 @@ func TestStore_ListsNothingAfterTheLastEtag(t *testing.T) {
 }
 
 // There are more collections than the name cache holds.
-func TestCollections_Many(t *testing.T) {
+func TestCollections_ExceedNameCache(t *testing.T) {
 	const n = 1100
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -94,13 +94,13 @@ func TestCollections_Many(t *testing.T) {
 }
 
 // Large documents are stored correctly, including when metadata must be stripped from them.
-func TestPut_LargeDocuments(t *testing.T) {
+func TestPut_StoresLargeDocuments(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	for _, n := range []int{5000, 9000, 3 << 20, 20} {
 		body := strings.Repeat("b", n)
 		f.mustPut("x", `{"body":"`+body+`","@metadata":{"@id":"y"}}`)
-		if got := f.text("x"); !strings.HasPrefix(got, `{"body":"`+body+`","@metadata":{"@change-vector":"A:`) {
+		if got := f.documentJSON("x"); !strings.HasPrefix(got, `{"body":"`+body+`","@metadata":{"@change-vector":"A:`) {
 			t.Errorf("a body of %d bytes was read as %.60s…, want it unchanged", n, got)
 		}
 	}
@@ -108,7 +108,7 @@ func TestPut_LargeDocuments(t *testing.T) {
 
 // Error messages name the caller's input and the remedy.
 func TestErrors_MessagesAndKinds(t *testing.T) {
-	g := func(err interface {
+	checkError := func(err interface {
 		error
 		Kind() fault.Kind
 	}, kind fault.Kind, parts ...string,
@@ -123,12 +123,12 @@ func TestErrors_MessagesAndKinds(t *testing.T) {
 			t.Errorf("%T: got kind %v, want %v", err, err.Kind(), kind)
 		}
 	}
-	g(&docstore.IdentityIDError{ID: "users|"}, fault.Invalid, `"users|"`, "before the write")
-	g(&docstore.InvalidIDError{ID: "a", Why: "it is bad"}, fault.Invalid, `"a"`, "it is bad")
-	g(&docstore.InvalidIDError{ID: "a", TooLong: true}, fault.TooLarge)
-	g(&docstore.CollectionMismatchError{ID: "a", Existing: "B", Given: "C"}, fault.Invalid, "a", `"B"`, `"C"`)
-	g(&docstore.InvalidDocumentError{ID: "a", Why: "it is bad"}, fault.Invalid, `"a"`, "it is bad")
-	g(&docstore.HiLoError{ID: "a", Why: "it is bad"}, fault.Invalid, "a", "it is bad")
+	checkError(&docstore.IdentityIDError{ID: "users|"}, fault.Invalid, `"users|"`, "before the write")
+	checkError(&docstore.InvalidIDError{ID: "a", Why: "it is bad"}, fault.Invalid, `"a"`, "it is bad")
+	checkError(&docstore.InvalidIDError{ID: "a", TooLong: true}, fault.TooLarge)
+	checkError(&docstore.CollectionMismatchError{ID: "a", Existing: "B", Given: "C"}, fault.Invalid, "a", `"B"`, `"C"`)
+	checkError(&docstore.InvalidDocumentError{ID: "a", Why: "it is bad"}, fault.Invalid, `"a"`, "it is bad")
+	checkError(&docstore.HiLoError{ID: "a", Why: "it is bad"}, fault.Invalid, "a", "it is bad")
 }
 
 // Errors from storage, such as a full disk, reach the caller with their type.
@@ -156,13 +156,13 @@ func TestStore_PropagatesStorageErrors(t *testing.T) {
 // have no flags.
 func TestPut_KeepsExtensionFlags(t *testing.T) {
 	f := newFixture(t)
-	f.mustPut("Users/1", user)
+	f.mustPut("Users/1", userJSON)
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		_, err := f.store.UpdateExtensions(tx, "users/1", func(e *docstore.Extensions) { e.Counters = []byte(`["likes"]`) })
 		return err
 	})
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
-		row, _, err := documents().Get(tx, []byte("users/1"))
+		row, _, err := documentsTable().Get(tx, []byte("users/1"))
 		if err != nil {
 			return err
 		}
@@ -172,17 +172,17 @@ func TestPut_KeepsExtensionFlags(t *testing.T) {
 		}
 		flags, extensions, _ := docrow.DecodeFlags(fields[5])
 		fields[5] = docrow.AppendFlags(nil, flags|docstore.FromReplication, extensions)
-		return documents().Put(tx, fields)
+		return documentsTable().Put(tx, fields)
 	})
-	if got := f.mustPut("users/1", user).Flags; got != docstore.HasCounters {
+	if got := f.mustPut("users/1", userJSON).Flags; got != docstore.HasCounters {
 		t.Errorf("got flags %v, want HasCounters", got)
 	}
-	if got := f.text("users/1"); !strings.Contains(got, `"@counters":["likes"],`) || !strings.Contains(got, `"@flags":"HasCounters",`) {
+	if got := f.documentJSON("users/1"); !strings.Contains(got, `"@counters":["likes"],`) || !strings.Contains(got, `"@flags":"HasCounters",`) {
 		t.Errorf("document = %s, want the counter list and only the HasCounters flag", got)
 	}
 	f.mustDelete("users/1")
 	f.MustView(t, func(tx storage.Tx) {
-		if row, ok, err := tombstones().Get(tx, []byte("users/1")); err != nil || !ok || string(row.Field(5)) != "\x00\x00\x00\x00" {
+		if row, ok, err := tombstonesTable().Get(tx, []byte("users/1")); err != nil || !ok || string(row.Field(5)) != "\x00\x00\x00\x00" {
 			t.Errorf("got %v, %v, want a tombstone without flags", ok, err)
 		}
 	})

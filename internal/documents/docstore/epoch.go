@@ -22,9 +22,9 @@ type Epoch struct {
 
 // epochs tracks the epoch of an open store.
 type epochs struct {
-	next    atomic.Pointer[Epoch] // the epoch of the next write
-	current atomic.Pointer[Epoch] // the epoch of the last write
-	choose  func()                // sets next before the first write; nil if there is no policy
+	next        atomic.Pointer[Epoch] // the epoch of the next write
+	current     atomic.Pointer[Epoch] // the epoch of the last write
+	applyPolicy func()                // sets next before the first write; nil if there is no policy
 }
 
 func (e *epochs) resume(id string) {
@@ -34,8 +34,8 @@ func (e *epochs) resume(id string) {
 }
 
 func (e *epochs) forWrite() *Epoch {
-	if e.choose != nil {
-		e.choose()
+	if e.applyPolicy != nil {
+		e.applyPolicy()
 	}
 	return e.next.Load()
 }
@@ -66,7 +66,7 @@ func (s *Store) ResumeEpoch(tx storage.Tx) error {
 // function returns true, the store starts the returned epoch. The caller sets the policy before
 // documents can be written.
 func (s *Store) SetEpochPolicy(policy func() (Epoch, bool)) {
-	s.epochs.choose = sync.OnceFunc(func() {
+	s.epochs.applyPolicy = sync.OnceFunc(func() {
 		if epoch, ok := policy(); ok {
 			s.epochs.next.Store(&epoch)
 		}
@@ -142,9 +142,9 @@ func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch
 	if w.err == nil && w.state.isNew() {
 		w.err = markDatesTracked(tx)
 	}
-	w.state.vector = cutOff(written, end).AppendText(nil)
+	w.state.vector = truncateVector(written, end).AppendText(nil)
 	w.putState()
-	return w.done()
+	return w.finish()
 }
 
 // Reissue stores a document or its tombstone again as a write of the current epoch, without the
@@ -155,15 +155,15 @@ func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) 
 	w.needsOldBody = true
 	w.load()
 	if w.err != nil || w.conflicted || !w.exists && !w.wasDeleted {
-		return w.done()
+		return w.finish()
 	}
 	previous, err := changevector.Parse(string(w.oldVector))
 	if w.err = err; err == nil {
-		w.vector, w.err = s.appendVector(w.vector[:0], cutOff(previous, end).AppendText(nil), w.state.etag+1)
+		w.vector, w.err = s.appendVector(w.vector[:0], truncateVector(previous, end).AppendText(nil), w.state.etag+1)
 	}
-	w.at = timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
+	w.at = ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
 	w.origin = w.oldOrigin
-	if origin, _ := changevector.Parse(w.origin.Vector); changevector.Compare(cutOff(origin, end), origin) != changevector.Equal {
+	if origin, _ := changevector.Parse(w.origin.Vector); changevector.Compare(truncateVector(origin, end), origin) != changevector.Equal {
 		w.origin.Vector = string(w.vector) // the user's write is reissued with it
 	}
 	w.keepLocal(Incoming{MergedAttachments: w.extensions.Attachments}, false)
@@ -171,6 +171,6 @@ func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) 
 }
 
 // truncateVector returns v without the writes after end.
-func cutOff(v changevector.Vector, end changevector.Entry) changevector.Vector {
+func truncateVector(v changevector.Vector, end changevector.Entry) changevector.Vector {
 	return slices.DeleteFunc(v.Lower(end), func(e changevector.Entry) bool { return e.Etag == 0 })
 }

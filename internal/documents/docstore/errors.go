@@ -19,16 +19,16 @@ func (e *ConflictError) Kind() fault.Kind { return fault.Conflict }
 
 // Error uses the wording that RavenDB clients recognize.
 func (e *ConflictError) Error() string {
-	is := "has change vector " + e.Actual
+	actual := "has change vector " + e.Actual
 	if e.Actual == "" {
-		is = "does not exist"
+		actual = "does not exist"
 	}
-	with := "with change vector " + e.Expected
+	expected := "with change vector " + e.Expected
 	if e.Expected == "" {
-		with = "expecting that it does not exist"
+		expected = "expecting that it does not exist"
 	}
 	return fmt.Sprintf("Document %s %s, but %s was called %s. Optimistic concurrency violation, transaction will be aborted.",
-		e.ID, is, e.Verb, with)
+		e.ID, actual, e.Verb, expected)
 }
 
 // InConflictError reports a document that has unresolved conflicting versions. Nothing was written.

@@ -18,8 +18,8 @@ var NextHiLoSize = nextHiLoSize
 
 // A range that lasts between HiLoGrowThreshold and HiLoShrinkThreshold keeps its size.
 const (
-	HiLoQuick = hiLoQuick
-	HiLoSlow  = hiLoSlow
+	HiLoGrowThreshold   = hiLoGrowThreshold
+	HiLoShrinkThreshold = hiLoShrinkThreshold
 )
 
 // AppendVector returns the change vector of a write at etag that replaces previous.
@@ -30,8 +30,8 @@ func (s *Store) AppendVector(previous string, etag int64) (string, error) {
 
 // TimeToTicks and TicksToTime convert between a time and its stored form.
 var (
-	TicksOf = ticksOf
-	TimeOf  = timeOf
+	TimeToTicks = timeToTicks
+	TicksToTime = ticksToTime
 )
 
 // UntrackDates removes the schedule index, which leaves the store as an older release would have
@@ -42,7 +42,7 @@ func (s *Store) UntrackDates(tx *storage.WriteTx) error {
 		if err != nil {
 			return err
 		}
-		if docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Dated) {
+		if docrow.HasAnyFlag(row.Field(fieldFlags), docrow.HasSchedule) {
 			fields := make([][]byte, documentFields)
 			for i := range fields {
 				fields[i] = bytes.Clone(row.Field(i))
@@ -55,7 +55,7 @@ func (s *Store) UntrackDates(tx *storage.WriteTx) error {
 		if err := s.documents.Put(tx, fields); err != nil {
 			return err
 		}
-		if err := moveDates(tx, fields[fieldKey], datesOf(jsondoc.Doc(fields[fieldData])), dates{}); err != nil {
+		if err := moveDates(tx, fields[fieldKey], parseDates(jsondoc.Doc(fields[fieldData])), dates{}); err != nil {
 			return err
 		}
 	}

@@ -41,7 +41,7 @@ func (s *Store) UpdateExtensionsFrom(tx *storage.WriteTx, id string, before *Ext
 	w.updateCounts()
 	w.putRevision()
 	w.putState()
-	return w.document()
+	return w.finishPut()
 }
 
 // AllocateEtag allocates the next etag for a row of an extension, and returns it with the change
@@ -51,7 +51,7 @@ func (s *Store) AllocateEtag(tx *storage.WriteTx) (etag int64, vector []byte, er
 	w.stamp()
 	w.putState()
 	etag, vector = w.state.etag, w.vector
-	return etag, vector, w.done()
+	return etag, vector, w.finish()
 }
 
 // requireDocument fails the write unless the document exists and is not in conflict.

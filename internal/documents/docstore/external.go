@@ -29,14 +29,14 @@ func (s *Store) hasPeers() bool { return s.grouped.Load() || s.external.Load() }
 //
 // The sender does not know what is settled here, so a tombstone counts for as long as it is stored.
 // After it is purged, the writes of this group can still be recognized.
-func (w *write) isOldExternal(origin Origin, vector, previous changevector.Vector) (isOld bool) {
+func (w *write) isKnownExternalVersion(origin Origin, vector, previous changevector.Vector) (isKnown bool) {
 	if !w.exists && !w.wasDeleted && !w.conflicted {
 		known, err := w.store.KnownVector(w.tx)
 		w.err = err
 		if !origin.IsZero() { // a change of the extension lists must not bring back a body that was deleted here
 			vector, _ = changevector.Parse(origin.Vector)
 		}
-		return err != nil || hasWrites(known, vector) && !mutation.Is(mutation.ReviveOwn)
+		return err != nil || hasWrites(known, vector) && !mutation.Is(mutation.ResurrectPurged)
 	}
 	if !w.conflicted {
 		return hasWrites(previous, vector)
@@ -115,12 +115,12 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 // A restored database also has indexes of two logs, and those of the original database may be
 // higher. Builds before cluster version 6 compare only the highest index. All replicas must pick
 // the same winner, so a restored database uses the sum only from that cluster version on.
-func (s *Store) clusterTxRanks(a, b changevector.Vector) (inA, inB int64) {
-	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || mutation.Is(mutation.RankOwnDecisions) {
+func (s *Store) clusterTxRanks(a, b changevector.Vector) (rankA, rankB int64) {
+	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || mutation.Is(mutation.CompareForeignRaftIndexes) {
 		return clusterTxIndex(a), clusterTxIndex(b)
 	}
-	isWrite := func(e changevector.Entry) bool { return e.Tag != changevector.ForeignRaftTag }
-	return slices.DeleteFunc(a.Version(), isWrite).Sum(), slices.DeleteFunc(b.Version(), isWrite).Sum()
+	isNotClusterTx := func(e changevector.Entry) bool { return e.Tag != changevector.ForeignRaftTag }
+	return slices.DeleteFunc(a.Version(), isNotClusterTx).Sum(), slices.DeleteFunc(b.Version(), isNotClusterTx).Sum()
 }
 
 // isSameVersion reports whether two change vectors, given as text, contain the same writes.
@@ -202,13 +202,13 @@ func (s *Store) VectorForVersion(tx storage.Tx, id string, version changevector.
 
 // ExternalRemovalScope converts RemovedRevision.Scope into the form that is sent to other groups.
 func ExternalRemovalScope(field []byte) ([]byte, error) {
-	g, err := decodeRemovalScope(field)
+	scope, err := decodeRemovalScope(field)
 	if err != nil {
 		return nil, err
 	}
-	revision, err := changevector.Parse(string(g.revision))
-	g.revision, g.known = revision.Version().AppendText(nil), g.known.Version()
-	return g.append(nil), err
+	revision, err := changevector.Parse(string(scope.revision))
+	scope.revision, scope.known = revision.Version().AppendText(nil), scope.known.Version()
+	return scope.append(nil), err
 }
 
 // IsHiLo reports whether id is the ID of a HiLo document.

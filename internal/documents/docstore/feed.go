@@ -48,13 +48,13 @@ func (f ChangeFeed) DocumentOfRow(tx storage.Tx, row *table.Row) (Document, erro
 	if row.Kind() == tombstoneKind {
 		t, err := f.store.decodeTombstone(row)
 		return Document{
-			ID: t.ID, Etag: t.Etag, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt, Collection: t.Collection, Flags: flagsOf(row),
+			ID: t.ID, Etag: t.Etag, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt, Collection: t.Collection, Flags: rowFlags(row),
 		}, err
 	}
 	return f.store.decodeDocument(tx, row, "")
 }
 
-func flagsOf(row *table.Row) Flags {
+func rowFlags(row *table.Row) Flags {
 	f, _, _ := docrow.DecodeFlags(row.Field(fieldFlags))
 	return f
 }

@@ -94,7 +94,7 @@ var stateKeyBytes = [...]byte{'s', 't', 'a', 't', 'e'}
 const (
 	revisionCountsTree      = "revision-counts"
 	revisionCollectionsTree = "revision-collections"
-	deletedTree             = "deleted-revisions"
+	deleteRevisionsTree     = "deleted-revisions"
 )
 
 // These trees record the documents that left a collection without a tombstone, and when each last
@@ -108,7 +108,7 @@ const (
 // same format as revisionCountsTree.
 const conflictCountsTree = "conflict-counts"
 
-func newConflicts() *table.Table {
+func newConflictsTable() *table.Table {
 	return table.New(table.Schema{
 		Name: conflictsTable, Kind: conflictKind, Fields: documentFields,
 		Primary: table.Index{Name: "id", Fields: []int{fieldKey, fieldEtag}},
@@ -116,7 +116,7 @@ func newConflicts() *table.Table {
 	})
 }
 
-func newRemoved() *table.Table {
+func newRemovedTable() *table.Table {
 	return table.New(table.Schema{
 		Name: removedTable, Kind: docrow.RemovedKind, Fields: documentFields,
 		Primary: table.Index{Name: "id", Fields: []int{fieldKey}},
@@ -124,7 +124,7 @@ func newRemoved() *table.Table {
 	})
 }
 
-func newRevisions() *table.Table {
+func newRevisionsTable() *table.Table {
 	return table.New(table.Schema{
 		Name: revisionsTable, Kind: revisionKind, Fields: documentFields,
 		Primary: table.Index{Name: "id", Fields: []int{fieldKey, fieldEtag}},
@@ -136,12 +136,16 @@ func newRevisions() *table.Table {
 	})
 }
 
-func newDocuments() *table.Table { return newRows(documentsTable, documentKind, documentFields) }
+func newDocumentsTable() *table.Table {
+	return newIDKeyedTable(documentsTable, documentKind, documentFields)
+}
 
-func newTombstones() *table.Table { return newRows(tombstonesTable, tombstoneKind, tombstoneFields) }
+func newTombstonesTable() *table.Table {
+	return newIDKeyedTable(tombstonesTable, tombstoneKind, tombstoneFields)
+}
 
 // newIDKeyedTable returns a table with the indexes that documents and tombstones share.
-func newRows(name string, kind uint8, fields int) *table.Table {
+func newIDKeyedTable(name string, kind uint8, fields int) *table.Table {
 	return table.New(table.Schema{
 		Name: name, Kind: kind, Fields: fields,
 		Primary: table.Index{Name: "id", Fields: []int{fieldKey}},

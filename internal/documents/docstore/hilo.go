@@ -22,14 +22,14 @@ const hiLoPrefix = "Raven/Hilo/"
 
 // hiLoMaxProperty is the only property of a HiLo document that the store uses. Other properties are
 // preserved.
-const hiLoMax = "Max"
+const hiLoMaxProperty = "Max"
 
 // A range that a client used up in less than hiLoGrowThreshold was too small: such frequent
 // requests cost more than unused numbers. A range that lasted longer than hiLoShrinkThreshold was
 // larger than necessary.
 const (
-	hiLoQuick = 30 * time.Second
-	hiLoSlow  = 2 * time.Minute
+	hiLoGrowThreshold   = 30 * time.Second
+	hiLoShrinkThreshold = 2 * time.Minute
 )
 
 // HiLoRequest is a request for a range of numbers, from which a client generates IDs without
@@ -69,7 +69,7 @@ func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, erro
 	if err != nil {
 		return HiLoRange{}, err
 	}
-	now := timeOf(ticksOf(a.store.now()))
+	now := ticksToTime(timeToTicks(a.store.now()))
 	used, size := max(h.max, floor, r.LastMax, 0), nextHiLoSize(r, now)
 	if used > math.MaxInt64-size {
 		return HiLoRange{}, &HiLoError{ID: h.id, Why: "there are no numbers left"}
@@ -112,7 +112,7 @@ func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, last, end int64) 
 // would make their change vectors name all groups.
 func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) error {
 	h, err := a.load(tx, id[len(hiLoPrefix):])
-	if highest := hiLoOf(id, data); err == nil && highest > h.max {
+	if highest := hiLoMaxIssued(id, data); err == nil && highest > h.max {
 		return a.put(tx, h, highest)
 	}
 	if _, invalid := errors.AsType[*HiLoError](err); invalid {
@@ -124,7 +124,7 @@ func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) e
 // floor returns the number that the next range must start above, regardless of the HiLo document.
 // Another replica can lower the document's Max, but this replica must not repeat its own numbers.
 // Deleting the document restarts the numbering.
-func (a HiLoAllocator) floor(tx storage.Tx, h hiLo) (int64, error) {
+func (a HiLoAllocator) floor(tx storage.Tx, h hiLoDocument) (int64, error) {
 	replicated, err := a.isReplicated(tx)
 	if err != nil || !replicated || !h.exists {
 		return 0, err
@@ -138,7 +138,7 @@ func (a HiLoAllocator) isReplicated(tx storage.Tx) (bool, error) {
 	if a.store.hasPeers() {
 		return true, nil
 	}
-	known, err := vectorAt(tx, knownKey)
+	known, err := loadVector(tx, knownKey)
 	return slices.ContainsFunc(known, func(e changevector.Entry) bool { return e.Tag != a.store.tag }), err
 }
 
@@ -166,8 +166,8 @@ func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
 		return issuedRange{}, err
 	}
 	if len(value) != issuedRangeBytes {
-		why := fmt.Sprintf("it has %d bytes", len(value))
-		return issuedRange{}, &CorruptDocumentError{Where: storeTree, Key: string(key), Why: why}
+		reason := fmt.Sprintf("it has %d bytes", len(value))
+		return issuedRange{}, &CorruptDocumentError{Where: storeTree, Key: string(key), Why: reason}
 	}
 	return issuedRange{
 		low:  int64(binary.BigEndian.Uint64(value)),
@@ -177,7 +177,7 @@ func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
 }
 
 // putIssued stores high in the HiLo document, and records the range as this replica's last one.
-func (a HiLoAllocator) putIssued(tx *storage.WriteTx, h hiLo, low, high int64) error {
+func (a HiLoAllocator) putIssued(tx *storage.WriteTx, h hiLoDocument, low, high int64) error {
 	if err := a.put(tx, h, high); err != nil {
 		return err
 	}
@@ -204,16 +204,16 @@ func nextHiLoSize(r HiLoRequest, now time.Time) int64 {
 		return size
 	}
 	switch lasted := now.Sub(r.LastRangeAt); {
-	case lasted < hiLoQuick:
+	case lasted < hiLoGrowThreshold:
 		return min(2*size, hiLoSizeMax)
-	case lasted > hiLoSlow:
+	case lasted > hiLoShrinkThreshold:
 		return max(size/2, hiLoSizeMin)
 	}
 	return size
 }
 
 // hiLoDocument is the HiLo document of one tag.
-type hiLo struct {
+type hiLoDocument struct {
 	id     string
 	exists bool
 	max    int64
@@ -222,8 +222,8 @@ type hiLo struct {
 }
 
 // load reads the HiLo document of tag. If the document does not exist, max is 0.
-func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLo, error) {
-	h := hiLo{id: hiLoPrefix + tag}
+func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLoDocument, error) {
+	h := hiLoDocument{id: hiLoPrefix + tag}
 	if tag == "" {
 		return h, &InvalidIDError{ID: h.id, Why: "the tag is empty"}
 	}
@@ -232,7 +232,7 @@ func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLo, error) {
 		return h, err
 	}
 	h.exists, h.etag, h.data = true, d.Etag, d.Data
-	value, _ := d.Data.Root().Field(hiLoMax)
+	value, _ := d.Data.Root().Field(hiLoMaxProperty)
 	if h.max, ok = value.Int64(); !ok {
 		return h, &HiLoError{ID: h.id, Why: "its property Max must be an integer; without it, IDs could be issued twice"}
 	}
@@ -240,12 +240,12 @@ func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLo, error) {
 }
 
 // put records that all numbers up to highest have been issued.
-func (a HiLoAllocator) put(tx *storage.WriteTx, h hiLo, highest int64) error {
+func (a HiLoAllocator) put(tx *storage.WriteTx, h hiLoDocument, highest int64) error {
 	text := strconv.AppendInt(nil, highest, 10)
 	var data jsondoc.Doc
 	var err error
 	if h.exists {
-		data, err = jsondoc.Set(h.data, []string{hiLoMax}, text)
+		data, err = jsondoc.Set(h.data, []string{hiLoMaxProperty}, text)
 	} else {
 		data, err = jsondoc.Parse([]byte(`{"Max":` + string(text) + `,"@metadata":{"@collection":"` + HiLoCollection + `"}}`))
 	}

@@ -40,13 +40,13 @@ func TestNextHiLo_PreservesOtherProperties(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
-	if got := f.text("raven/hilo/USERS"); !strings.HasPrefix(got, `{"Max":32,"@metadata":{"@collection":"@hilo",`) {
+	if got := f.documentJSON("raven/hilo/USERS"); !strings.HasPrefix(got, `{"Max":32,"@metadata":{"@collection":"@hilo",`) {
 		t.Errorf("HiLo document = %s, want the new Max and everything else unchanged", got)
 	}
 	// Other properties and metadata are preserved, and the document still has no collection.
 	f.mustPut("Raven/Hilo/orders", `{"note":"mine","Max":64,"@metadata":{"Raven-Node-Type":null,"k":1}}`)
 	f.wantRange(docstore.HiLoRequest{Tag: "orders"}, 65, 96)
-	if got := f.text("Raven/Hilo/orders"); !strings.HasPrefix(got, `{"note":"mine","Max":96,"@metadata":{"Raven-Node-Type":null,"k":1,"@change-vector":`) {
+	if got := f.documentJSON("Raven/Hilo/orders"); !strings.HasPrefix(got, `{"note":"mine","Max":96,"@metadata":{"Raven-Node-Type":null,"k":1,"@change-vector":`) {
 		t.Errorf("HiLo document = %s, want the new Max and everything else unchanged", got)
 	}
 }
@@ -77,7 +77,7 @@ func TestNextHiLo_NeverGoesBack(t *testing.T) {
 func TestNextHiLo_RejectsInvalidDocumentsAndTags(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	g := func(text string) {
+	wantHiLoError := func(text string) {
 		t.Helper()
 		f.mustPut("Raven/Hilo/users", text)
 		_, err := f.nextHiLo(docstore.HiLoRequest{Tag: "users"})
@@ -85,11 +85,11 @@ func TestNextHiLo_RejectsInvalidDocumentsAndTags(t *testing.T) {
 			t.Errorf("%s: got error %v, want a *HiLoError", text, err)
 		}
 	}
-	g(`{}`)
-	g(`{"Max":"32"}`)
-	g(`{"Max":1.5}`)
-	g(`{"Max":9223372036854775807}`)
-	g(`{"Max":9223372036854775776}`)
+	wantHiLoError(`{}`)
+	wantHiLoError(`{"Max":"32"}`)
+	wantHiLoError(`{"Max":1.5}`)
+	wantHiLoError(`{"Max":9223372036854775807}`)
+	wantHiLoError(`{"Max":9223372036854775776}`)
 	f.mustPut("Raven/Hilo/users", `{"Max":9223372036854775775}`) // the last possible range
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, math.MaxInt64-31, math.MaxInt64)
 	for _, tag := range []string{"", "a\\b", strings.Repeat("t", 600)} {
@@ -106,32 +106,32 @@ func TestNextHiLo_AcceptsTagsWithSeparators(t *testing.T) {
 	f.wantRange(docstore.HiLoRequest{Tag: "users/"}, 33, 64)
 }
 
-func TestReturnHiLo(t *testing.T) {
+func TestReturnHiLo_AcceptsOnlyLastIssuedRange(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	f.mustPut("Raven/Hilo/users", `{"Max":32,"note":1,"@metadata":{"@collection":"@hilo"}}`)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
-	g := func(last, end int64, want string) {
+	checkReturn := func(last, end int64, wantMax string) {
 		t.Helper()
 		before := f.stats().LastEtag
 		f.returnHiLo("users", last, end)
-		if wrote := f.stats().LastEtag > before; wrote != (want == "34") {
+		if wrote := f.stats().LastEtag > before; wrote != (wantMax == "34") {
 			t.Errorf("Return(%d, %d): wrote = %v, want a write only if Max changes", last, end, wrote)
 		}
-		if got := f.text("Raven/Hilo/users"); !strings.HasPrefix(got, `{"Max":`+want+`,"note":1,`) {
-			t.Errorf("return %d of %d: got %s, want Max %s", last, end, got, want)
+		if got := f.documentJSON("Raven/Hilo/users"); !strings.HasPrefix(got, `{"Max":`+wantMax+`,"note":1,`) {
+			t.Errorf("return %d of %d: got %s, want Max %s", last, end, got, wantMax)
 		}
 	}
-	g(34, 96, "64") // the range is not the last one issued
-	g(34, 32, "64")
-	g(20, 32, "64")
-	g(64, 64, "64") // no unused numbers
-	g(99, 64, "64") // last is outside the range
-	g(-1, 64, "64")
-	g(34, 64, "34")
+	checkReturn(34, 96, "64") // the range is not the last one issued
+	checkReturn(34, 32, "64")
+	checkReturn(20, 32, "64")
+	checkReturn(64, 64, "64") // no unused numbers
+	checkReturn(99, 64, "64") // last is outside the range
+	checkReturn(-1, 64, "64")
+	checkReturn(34, 64, "34")
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 35, 66)
 	f.returnHiLo("nobody", 1, 32) // a tag without a document
-	if got := f.text("Raven/Hilo/nobody"); got != "" {
+	if got := f.documentJSON("Raven/Hilo/nobody"); got != "" {
 		t.Errorf("got %s, want no document", got)
 	}
 }

@@ -69,7 +69,7 @@ func appendEtagID(dst []byte, prefix string, etag int64, tag string) []byte {
 
 // UnusedID returns an unused ID with the given prefix, generated as Put would generate it after
 // skip other writes.
-func (s *Store) FreeID(tx storage.Tx, prefix string, skip int) (string, error) {
+func (s *Store) UnusedID(tx storage.Tx, prefix string, skip int) (string, error) {
 	state, err := s.stateForWrite(tx)
 	if err != nil {
 		return "", err

@@ -12,10 +12,10 @@ import (
 func (s *Store) DeleteOutput(tx *storage.WriteTx, id, collection string) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())
 	switch {
-	case w.exists && w.wasOutput:
+	case w.exists && w.wasIndexOutput:
 		w.newFlags |= Artificial | FromIndex
 	case !w.exists || !bytes.Equal(w.oldCollectionKey, collectionKey(collection)):
-		return Tombstone{}, false, w.done()
+		return Tombstone{}, false, w.finish()
 	}
 	return w.delete()
 }

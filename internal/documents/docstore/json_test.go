@@ -14,42 +14,42 @@ import (
 
 // serverMetadata is the metadata that the fixture's store appends after the client's for its first
 // document.
-const server = `"@change-vector":"A:1-` + databaseID + `","@id":"x","@last-modified":"2030-01-02T03:04:05.1234567Z"}`
+const serverMetadata = `"@change-vector":"A:1-` + databaseID + `","@id":"x","@last-modified":"2030-01-02T03:04:05.1234567Z"}`
 
 func TestAppendJSON_AddsServerMetadata(t *testing.T) {
-	g := func(given, want string) {
+	checkRoundTrip := func(input, want string) {
 		t.Helper()
 		f := newFixture(t)
 		defer f.checkAndClose()
-		f.mustPut("x", given)
-		if got := f.text("x"); got != want {
-			t.Errorf("%s came back as\n%s, want\n%s", given, got, want)
+		f.mustPut("x", input)
+		if got := f.documentJSON("x"); got != want {
+			t.Errorf("%s came back as\n%s, want\n%s", input, got, want)
 		}
-		if _, err := jsondoc.Parse([]byte(f.text("x"))); err != nil {
+		if _, err := jsondoc.Parse([]byte(f.documentJSON("x"))); err != nil {
 			t.Error(err)
 		}
 	}
 	// no metadata, with and without a body
-	g(`{}`, `{"@metadata":{`+server+`}`)
-	g(`{"a":1.0}`, `{"a":1.0,"@metadata":{`+server+`}`)
+	checkRoundTrip(`{}`, `{"@metadata":{`+serverMetadata+`}`)
+	checkRoundTrip(`{"a":1.0}`, `{"a":1.0,"@metadata":{`+serverMetadata+`}`)
 	// empty metadata, at either end
-	g(`{"@metadata":{},"a":1}`, `{"@metadata":{`+server+`,"a":1}`)
-	g(`{"a":1,"@metadata":{}}`, `{"a":1,"@metadata":{`+server+`}`)
+	checkRoundTrip(`{"@metadata":{},"a":1}`, `{"@metadata":{`+serverMetadata+`,"a":1}`)
+	checkRoundTrip(`{"a":1,"@metadata":{}}`, `{"a":1,"@metadata":{`+serverMetadata+`}`)
 	// the client's properties keep their order, and precede the server's
-	g(`{"@metadata":{"@collection":"Users","@expires":"2040-01-01T00:00:00.0000000Z","Raven-Go-Type":null},"a":"\u0000"}`,
-		`{"@metadata":{"@collection":"Users","@expires":"2040-01-01T00:00:00.0000000Z","Raven-Go-Type":null,`+server+`,"a":"\u0000"}`)
-	g(`{"@metadata":{"@collection":"@empty"}}`, `{"@metadata":{`+server+`}`)
-	g(`{"@metadata":{"x":{"@id":"stays"}},"@id":"stays too"}`,
-		`{"@metadata":{"x":{"@id":"stays"},`+server+`,"@id":"stays too"}`)
+	checkRoundTrip(`{"@metadata":{"@collection":"Users","@expires":"2040-01-01T00:00:00.0000000Z","Raven-Go-Type":null},"a":"\u0000"}`,
+		`{"@metadata":{"@collection":"Users","@expires":"2040-01-01T00:00:00.0000000Z","Raven-Go-Type":null,`+serverMetadata+`,"a":"\u0000"}`)
+	checkRoundTrip(`{"@metadata":{"@collection":"@empty"}}`, `{"@metadata":{`+serverMetadata+`}`)
+	checkRoundTrip(`{"@metadata":{"x":{"@id":"stays"}},"@id":"stays too"}`,
+		`{"@metadata":{"x":{"@id":"stays"},`+serverMetadata+`,"@id":"stays too"}`)
 	// server-owned properties are removed, wherever they are in the metadata
-	g(`{"a":1,"@metadata":{"@id":"y","@collection":"Users","@change-vector":"B:1-x","@flags":"HasRevisions","k":[1,2],"@last-modified":5,`+
+	checkRoundTrip(`{"a":1,"@metadata":{"@id":"y","@collection":"Users","@change-vector":"B:1-x","@flags":"HasRevisions","k":[1,2],"@last-modified":5,`+
 		`"@attachments":[{"name":"n"}],"@counters":["c"],"@timeseries":["t"],"@index-score":1.5,"@spatial":{},"@projection":true,"@conflict":true,`+
 		`"@counters-snapshot":{},"@timeseries-snapshot":{}},"b":2}`,
-		`{"a":1,"@metadata":{"@collection":"Users","k":[1,2],`+server+`,"b":2}`)
-	g(`{"@metadata":{"\u0040id":"y"}}`, `{"@metadata":{`+server+`}`)
+		`{"a":1,"@metadata":{"@collection":"Users","k":[1,2],`+serverMetadata+`,"b":2}`)
+	checkRoundTrip(`{"@metadata":{"\u0040id":"y"}}`, `{"@metadata":{`+serverMetadata+`}`)
 	// null and the empty string mean no collection
-	g(`{"@metadata":{"@collection":null,"k":1}}`, `{"@metadata":{"k":1,`+server+`}`)
-	g(`{"@metadata":{"@collection":""}}`, `{"@metadata":{`+server+`}`)
+	checkRoundTrip(`{"@metadata":{"@collection":null,"k":1}}`, `{"@metadata":{"k":1,`+serverMetadata+`}`)
+	checkRoundTrip(`{"@metadata":{"@collection":""}}`, `{"@metadata":{`+serverMetadata+`}`)
 }
 
 func TestAppendJSON_QuotesIDsAndFlags(t *testing.T) {
@@ -71,7 +71,7 @@ func TestAppendJSON_QuotesIDsAndFlags(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	// scripts and indexes compare collection names, so they see "@empty"
-	if got, want := string(d.AppendNamedMetadata(nil)), `{"@metadata":{`+server+`,"@collection":"@empty"}}`; got != want {
+	if got, want := string(d.AppendMetadataWithCollection(nil)), `{"@metadata":{`+server+`,"@collection":"@empty"}}`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
@@ -82,7 +82,7 @@ func TestAppendJSON_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)
 		defer f.checkAndClose()
-		var given, kept []string
+		var input, kept []string
 		keys := rapid.SampledFrom([]string{"@id", "@flags", "@collection", "@archive-at", "k", "", "a\\\"b", "@", "é", "@change-vector"})
 		for _, key := range rapid.SliceOfNDistinct(keys, 0, 6, rapid.ID[string]).Draw(t, "keys") {
 			value := rapid.SampledFrom([]string{`1`, `"x"`, `{"@id":[]}`, `[{},null]`, `"\""`}).Draw(t, "value")
@@ -90,21 +90,21 @@ func TestAppendJSON_RoundTrips(t *testing.T) {
 				value = `"Things"`
 			}
 			pair := `"` + key + `":` + value
-			given = append(given, pair)
+			input = append(input, pair)
 			if key != "@id" && key != "@flags" && key != "@change-vector" {
 				kept = append(kept, pair)
 			}
 		}
 		before := rapid.SampledFrom([]string{"", `"a":1,`, `"a":{"@metadata":{}},`}).Draw(t, "before")
 		after := rapid.SampledFrom([]string{"", `,"b":1`}).Draw(t, "after")
-		f.mustPut("x", `{`+before+`"@metadata":{`+strings.Join(given, ",")+`}`+after+`}`)
-		want := `{` + before + `"@metadata":{` + strings.Join(append(kept, server), ",") + after + `}`
-		got := f.text("x")
+		f.mustPut("x", `{`+before+`"@metadata":{`+strings.Join(input, ",")+`}`+after+`}`)
+		want := `{` + before + `"@metadata":{` + strings.Join(append(kept, serverMetadata), ",") + after + `}`
+		got := f.documentJSON("x")
 		if got != want {
-			t.Fatalf("%v came back as\n%s, want\n%s", given, got, want)
+			t.Fatalf("%v came back as\n%s, want\n%s", input, got, want)
 		}
 		f.mustPut("x", got)
-		if again := strings.Replace(f.text("x"), vector("2"), vector("1"), 1); again != want {
+		if again := strings.Replace(f.documentJSON("x"), localVector("2"), localVector("1"), 1); again != want {
 			t.Fatalf("put back as read, it became\n%s, want\n%s", again, want)
 		}
 	})

@@ -24,12 +24,12 @@ func (s *Store) SetKeptConflicts(k *KeptConflicts) {
 
 // keepsConflict reports whether two concurrent versions are both kept as a conflict. Cluster-wide
 // transactions and HiLo documents have their own order, so they are always resolved automatically.
-func (w *write) keepsConflict(in Incoming, p *applyDecision) bool {
+func (w *write) keepsConflict(in Incoming, decision *applyDecision) bool {
 	k := w.store.keptConflicts.Load()
-	if k == nil || p.sameContent || p.local.deleted && p.remote.deleted || p.local.clusterTx != p.remote.clusterTx ||
-		p.local.hiLo+p.remote.hiLo > 0 || p.areBookkeeping() {
+	if k == nil || decision.sameContent || decision.local.deleted && decision.remote.deleted || decision.local.clusterTx != decision.remote.clusterTx ||
+		decision.local.hiLo+decision.remote.hiLo > 0 || decision.areBookkeeping() {
 		return false
 	}
-	return k.All || slices.Contains(k.Collections, string(p.local.collection)) ||
-		slices.Contains(k.Collections, string(p.remote.collection))
+	return k.All || slices.Contains(k.Collections, string(decision.local.collection)) ||
+		slices.Contains(k.Collections, string(decision.remote.collection))
 }

@@ -34,32 +34,32 @@ func (m model) clone() model {
 }
 
 // storeMachine is the rapid state machine. It applies each operation to a store and to its model.
-type machine struct {
+type storeMachine struct {
 	*fixture
 	model
 }
 
 // There are only a few IDs and collections, so that names that differ only in case collide often.
 var (
-	drawID         = rapid.SampledFrom([]string{"users/1", "Users/1", "users/2", "USERS/3", "orders/1", "orders/É", "orders/é", "u"})
-	drawCollection = rapid.SampledFrom([]string{"Users", "users", "Orders", "", "@empty"})
+	idGen         = rapid.SampledFrom([]string{"users/1", "Users/1", "users/2", "USERS/3", "orders/1", "orders/É", "orders/é", "u"})
+	collectionGen = rapid.SampledFrom([]string{"Users", "users", "Orders", "", "@empty"})
 )
 
 // nextVector returns the change vector of a write at the current etag. In the model, no other
 // replica writes.
-func (m *model) nextVector() string { return vector(strconv.FormatInt(m.etag, 10)) }
+func (m *model) nextVector() string { return localVector(strconv.FormatInt(m.etag, 10)) }
 
-func (s *machine) put(t *rapid.T, tx *storage.WriteTx) {
-	id, collection := drawID.Draw(t, "id"), drawCollection.Draw(t, "collection")
+func (m *storeMachine) put(t *rapid.T, tx *storage.WriteTx) {
+	id, collection := idGen.Draw(t, "id"), collectionGen.Draw(t, "collection")
 	text := `{"n":` + strconv.Itoa(rapid.IntRange(0, 9).Draw(t, "n")) + `,"pad":"` +
 		strings.Repeat("p", rapid.SampledFrom([]int{0, 100, 5000, 9000}).Draw(t, "pad")) + `"}`
 	if collection != "" {
 		text = `{"@metadata":{"@collection":"` + collection + `"},` + text[1:]
 	}
 	key := strings.ToLower(id)
-	old, exists := s.documents[key]
-	e, satisfied := s.drawExpected(t, old, exists)
-	got, err := s.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), Expected: e})
+	old, exists := m.documents[key]
+	e, satisfied := m.drawExpected(t, old, exists)
+	got, err := m.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), Expected: e})
 
 	if !satisfied {
 		var conflict *docstore.ConflictError
@@ -68,7 +68,7 @@ func (s *machine) put(t *rapid.T, tx *storage.WriteTx) {
 		}
 		return
 	}
-	name := s.storedCollectionName(collection)
+	name := m.storedCollectionName(collection)
 	if exists && old.Collection != name {
 		if !errors.As(err, new(*docstore.CollectionMismatchError)) {
 			t.Fatalf("put %q into %q: got error %v, want a *CollectionMismatchError", id, collection, err)
@@ -78,54 +78,54 @@ func (s *machine) put(t *rapid.T, tx *storage.WriteTx) {
 	if err != nil {
 		t.Fatalf("put %q: %v", id, err)
 	}
-	s.etag++
+	m.etag++
 	named := `"@collection":"` + name + `"`
 	if name == docstore.EmptyCollection {
 		named = ""
 	}
 	want := docstore.Document{
 		Flags: old.Flags, Extensions: old.Extensions,
-		ID: cmp.Or(old.ID, id), Etag: s.etag, ChangeVector: s.nextVector(), LastModified: s.now.Truncate(100 * time.Nanosecond), Collection: name,
+		ID: cmp.Or(old.ID, id), Etag: m.etag, ChangeVector: m.nextVector(), LastModified: m.now.Truncate(100 * time.Nanosecond), Collection: name,
 		Data: mustParse(t, strings.Replace(text, `"@collection":"`+collection+`"`, named, 1)),
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("put %q (-got +want):\n%s", id, gocmp.Diff(got, want))
 	}
-	s.documents[key] = want
-	delete(s.tombstones, key)
-	s.names[strings.ToLower(name)] = name
-	s.dropUnusedCollections()
+	m.documents[key] = want
+	delete(m.tombstones, key)
+	m.names[strings.ToLower(name)] = name
+	m.dropUnusedCollections()
 }
 
 // updateExtensions sets or removes one of a document's extension lists.
-func (s *machine) extend(t *rapid.T, tx *storage.WriteTx) {
-	id := drawID.Draw(t, "id")
+func (m *storeMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx) {
+	id := idGen.Draw(t, "id")
 	list := rapid.SampledFrom([][]byte{nil, []byte(`[]`), []byte(`["a","b"]`)}).Draw(t, "list")
-	which := rapid.IntRange(0, 2).Draw(t, "which")
-	set := func(e *docstore.Extensions) { *[]*[]byte{&e.Attachments, &e.Counters, &e.TimeSeries}[which] = list }
-	got, err := s.store.UpdateExtensions(tx, id, set)
-	want, exists := s.documents[strings.ToLower(id)]
+	listIndex := rapid.IntRange(0, 2).Draw(t, "which")
+	set := func(e *docstore.Extensions) { *[]*[]byte{&e.Attachments, &e.Counters, &e.TimeSeries}[listIndex] = list }
+	got, err := m.store.UpdateExtensions(tx, id, set)
+	want, exists := m.documents[strings.ToLower(id)]
 	if !exists {
 		if !errors.As(err, new(*docstore.MissingDocumentError)) {
 			t.Fatalf("extend %q: got error %v, want a *MissingDocumentError", id, err)
 		}
 		return
 	}
-	s.etag++
+	m.etag++
 	set(&want.Extensions)
 	want.Flags = want.Extensions.Flags()
-	want.Etag, want.ChangeVector, want.LastModified = s.etag, s.nextVector(), s.now.Truncate(100*time.Nanosecond)
+	want.Etag, want.ChangeVector, want.LastModified = m.etag, m.nextVector(), m.now.Truncate(100*time.Nanosecond)
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Fatalf("extend %q: %v (-got +want):\n%s", id, err, gocmp.Diff(got, want))
 	}
-	s.documents[strings.ToLower(id)] = want
+	m.documents[strings.ToLower(id)] = want
 }
 
 // allocateEtag allocates an etag for a row that another store writes.
-func (s *machine) allocateEtag(t *rapid.T, tx *storage.WriteTx) {
-	s.etag++
-	if etag, vector, err := s.store.AllocateEtag(tx); etag != s.etag || string(vector) != s.nextVector() || err != nil {
-		t.Fatalf("allocate an etag: got %d, %q, %v, want %d", etag, vector, err, s.etag)
+func (m *storeMachine) allocateEtag(t *rapid.T, tx *storage.WriteTx) {
+	m.etag++
+	if etag, vector, err := m.store.AllocateEtag(tx); etag != m.etag || string(vector) != m.nextVector() || err != nil {
+		t.Fatalf("allocate an etag: got %d, %q, %v, want %d", etag, vector, err, m.etag)
 	}
 }
 
@@ -149,24 +149,24 @@ func (m *model) dropUnusedCollections() {
 	m.names = used
 }
 
-func (s *machine) drawExpected(t *rapid.T, old docstore.Document, exists bool) (e docstore.Expected, satisfied bool) {
+func (m *storeMachine) drawExpected(t *rapid.T, old docstore.Document, exists bool) (e docstore.Expected, satisfied bool) {
 	switch rapid.SampledFrom([]string{"any", "any", "missing", "right", "wrong"}).Draw(t, "expected") {
 	case "missing":
 		return docstore.Missing(), !exists
 	case "right":
 		return docstore.At(old.ChangeVector), true // At("") equals Missing, which matches here
 	case "wrong":
-		return docstore.At(vector("0")), false
+		return docstore.At(localVector("0")), false
 	}
 	return docstore.Any(), true
 }
 
-func (s *machine) delete(t *rapid.T, tx *storage.WriteTx) {
-	id := drawID.Draw(t, "id")
+func (m *storeMachine) delete(t *rapid.T, tx *storage.WriteTx) {
+	id := idGen.Draw(t, "id")
 	key := strings.ToLower(id)
-	old, exists := s.documents[key]
-	e, satisfied := s.drawExpected(t, old, exists)
-	got, existed, err := s.store.Delete(tx, id, e)
+	old, exists := m.documents[key]
+	e, satisfied := m.drawExpected(t, old, exists)
+	got, existed, err := m.store.Delete(tx, id, e)
 	switch {
 	case !satisfied:
 		if !errors.As(err, new(*docstore.ConflictError)) {
@@ -175,36 +175,36 @@ func (s *machine) delete(t *rapid.T, tx *storage.WriteTx) {
 	case err != nil || existed != exists:
 		t.Fatalf("delete %q: got %v, %v, want %v", id, existed, err, exists)
 	case exists:
-		s.deleteFromModel(key)
-		if diff := gocmp.Diff(got, s.tombstones[key]); diff != "" {
+		m.deleteFromModel(key)
+		if diff := gocmp.Diff(got, m.tombstones[key]); diff != "" {
 			t.Fatalf("delete %q (-got +want):\n%s", id, diff)
 		}
 	}
 }
 
 // deleteFromModel replaces a document of the model with a tombstone.
-func (s *machine) deleteFromModel(key string) {
-	old := s.documents[key]
-	s.etag++
-	delete(s.documents, key)
-	s.tombstones[key] = docstore.Tombstone{
-		ID: old.ID, Etag: s.etag, ChangeVector: s.nextVector(), Collection: old.Collection, DeletedAt: s.now.Truncate(100 * time.Nanosecond),
+func (m *storeMachine) deleteFromModel(key string) {
+	old := m.documents[key]
+	m.etag++
+	delete(m.documents, key)
+	m.tombstones[key] = docstore.Tombstone{
+		ID: old.ID, Etag: m.etag, ChangeVector: m.nextVector(), Collection: old.Collection, DeletedAt: m.now.Truncate(100 * time.Nanosecond),
 	}
 }
 
-func (s *machine) deletePrefix(t *rapid.T, tx *storage.WriteTx) {
+func (m *storeMachine) deletePrefix(t *rapid.T, tx *storage.WriteTx) {
 	prefix := rapid.SampledFrom([]string{"users/", "O", "u", "none"}).Draw(t, "prefix")
-	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(s.documents)), func(key string) bool { return !strings.HasPrefix(key, strings.ToLower(prefix)) })
-	if n, err := s.store.DeletePrefix(tx, prefix); n != len(keys) || err != nil {
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(m.documents)), func(key string) bool { return !strings.HasPrefix(key, strings.ToLower(prefix)) })
+	if n, err := m.store.DeletePrefix(tx, prefix); n != len(keys) || err != nil {
 		t.Fatalf("delete prefix %q: got %d, %v, want %d", prefix, n, err, len(keys))
 	}
 	for _, key := range keys {
-		s.deleteFromModel(key)
+		m.deleteFromModel(key)
 	}
 }
 
 // sortedDocuments returns the model's documents that pass keep, sorted by order.
-func (m *model) sorted(keep func(docstore.Document) bool, order func(a, b docstore.Document) int) []docstore.Document {
+func (m *model) sortedDocuments(keep func(docstore.Document) bool, order func(a, b docstore.Document) int) []docstore.Document {
 	var list []docstore.Document
 	for _, d := range m.documents {
 		if keep(d) {
@@ -215,24 +215,24 @@ func (m *model) sorted(keep func(docstore.Document) bool, order func(a, b docsto
 	return list
 }
 
-func byEtag(a, b docstore.Document) int { return cmp.Compare(a.Etag, b.Etag) }
-func newest(a, b docstore.Document) int { return cmp.Compare(b.Etag, a.Etag) }
+func byEtag(a, b docstore.Document) int           { return cmp.Compare(a.Etag, b.Etag) }
+func byEtagDescending(a, b docstore.Document) int { return cmp.Compare(b.Etag, a.Etag) }
 func byID(a, b docstore.Document) int {
 	return cmp.Compare(strings.ToLower(a.ID), strings.ToLower(b.ID))
 }
-func everything(docstore.Document) bool { return true }
-func head[T any](list []T, n int) []T   { return list[:min(n, len(list))] }
-func tail[T any](list []T, n int) []T   { return list[min(n, len(list)):] }
+func allDocuments(docstore.Document) bool { return true }
+func head[T any](list []T, n int) []T     { return list[:min(n, len(list))] }
+func tail[T any](list []T, n int) []T     { return list[min(n, len(list)):] }
 func inCollection(c string) func(docstore.Document) bool {
 	return func(d docstore.Document) bool { return strings.EqualFold(d.Collection, c) }
 }
 
-func wantSeq[T any](t *rapid.T, what string, seq iter.Seq2[T, error], want []T) {
+func wantSeq[T any](t *rapid.T, name string, seq iter.Seq2[T, error], want []T) {
 	t.Helper()
 	var got []T
 	for v, err := range seq {
 		if err != nil {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s: %v", name, err)
 		}
 		got = append(got, v)
 	}
@@ -240,37 +240,37 @@ func wantSeq[T any](t *rapid.T, what string, seq iter.Seq2[T, error], want []T) 
 		return
 	}
 	if diff := gocmp.Diff(got, want); diff != "" {
-		t.Fatalf("%s (-got +want):\n%s", what, diff)
+		t.Fatalf("%s (-got +want):\n%s", name, diff)
 	}
 }
 
 // checkAgainstModel compares the results of all read methods with the model.
-func (s *machine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
-	after := rapid.Int64Range(-1, s.etag+1).Draw(t, "after")
+func (m *storeMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
+	after := rapid.Int64Range(-1, m.etag+1).Draw(t, "after")
 	since := func(d docstore.Document) bool { return d.Etag > after }
-	wantSeq(t, "newest", s.store.Newest(tx), s.sorted(everything, newest))
+	wantSeq(t, "newest", m.store.Newest(tx), m.sortedDocuments(allDocuments, byEtagDescending))
 	skip := rapid.IntRange(0, 4).Draw(t, "skip")
-	wantSeq(t, "newest with skip", s.store.NewestSkipping(tx, "", skip), tail(s.sorted(everything, newest), skip))
-	wantSeq(t, "since", s.store.Since(tx, after, 0), s.sorted(since, byEtag))
-	wantSeq(t, "since, 2 at most", s.store.Since(tx, after, 2), head(s.sorted(since, byEtag), 2))
-	wantSeq(t, "all by id", s.store.ByPrefix(tx, docstore.PrefixQuery{}), s.sorted(everything, byID))
+	wantSeq(t, "newest with skip", m.store.NewestSkipping(tx, "", skip), tail(m.sortedDocuments(allDocuments, byEtagDescending), skip))
+	wantSeq(t, "since", m.store.Since(tx, after, 0), m.sortedDocuments(since, byEtag))
+	wantSeq(t, "since, 2 at most", m.store.Since(tx, after, 2), head(m.sortedDocuments(since, byEtag), 2))
+	wantSeq(t, "all by id", m.store.ByPrefix(tx, docstore.PrefixQuery{}), m.sortedDocuments(allDocuments, byID))
 	users := func(d docstore.Document) bool { return strings.HasPrefix(strings.ToLower(d.ID), "users/") }
-	wantSeq(t, "users by id", s.store.ByPrefix(tx, docstore.PrefixQuery{Prefix: "Users/"}), s.sorted(users, byID))
+	wantSeq(t, "users by id", m.store.ByPrefix(tx, docstore.PrefixQuery{Prefix: "Users/"}), m.sortedDocuments(users, byID))
 	for _, c := range []string{"USERS", "orders", "@empty", "none"} {
-		wantSeq(t, "newest of "+c, s.store.NewestSkipping(tx, c, 0), s.sorted(inCollection(c), newest))
-		wantSeq(t, "newest of "+c+" with skip", s.store.NewestSkipping(tx, c, skip), tail(s.sorted(inCollection(c), newest), skip))
+		wantSeq(t, "newest of "+c, m.store.NewestSkipping(tx, c, 0), m.sortedDocuments(inCollection(c), byEtagDescending))
+		wantSeq(t, "newest of "+c+" with skip", m.store.NewestSkipping(tx, c, skip), tail(m.sortedDocuments(inCollection(c), byEtagDescending), skip))
 		in := func(d docstore.Document) bool { return since(d) && inCollection(c)(d) }
-		wantSeq(t, "collection "+c, s.store.InCollection(tx, c, after), s.sorted(in, byEtag))
-		wantSeq(t, "tombstones of "+c, s.store.TombstonesInCollection(tx, c, after), s.sortedTombstones(c, after))
+		wantSeq(t, "collection "+c, m.store.InCollection(tx, c, after), m.sortedDocuments(in, byEtag))
+		wantSeq(t, "tombstones of "+c, m.store.TombstonesInCollection(tx, c, after), m.sortedTombstones(c, after))
 	}
-	wantSeq(t, "tombstones", s.store.Tombstones(tx, after), s.sortedTombstones("", after))
-	for key, want := range s.documents {
-		if got, ok, err := s.store.Get(tx, strings.ToUpper(key)); !ok || err != nil || got.Etag != want.Etag || got.ID != want.ID {
+	wantSeq(t, "tombstones", m.store.Tombstones(tx, after), m.sortedTombstones("", after))
+	for key, want := range m.documents {
+		if got, ok, err := m.store.Get(tx, strings.ToUpper(key)); !ok || err != nil || got.Etag != want.Etag || got.ID != want.ID {
 			t.Fatalf("Get(%q) = %+v, %v, %v, want the model's ID and etag", key, got, ok, err)
 		}
 	}
-	s.checkCounts(t, tx)
-	for err := range s.store.Check(tx) {
+	m.checkCounts(t, tx)
+	for err := range m.store.Check(tx) {
 		t.Fatalf("check: %v", err)
 	}
 }
@@ -288,80 +288,82 @@ func (m *model) sortedTombstones(collection string, after int64) []docstore.Tomb
 	return list
 }
 
-func (s *machine) checkCounts(t *rapid.T, tx storage.Tx) {
-	stats, err := s.store.Stats(tx)
+func (m *storeMachine) checkCounts(t *rapid.T, tx storage.Tx) {
+	stats, err := m.store.Stats(tx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := docstore.Stats{Documents: int64(len(s.documents)), Tombstones: int64(len(s.tombstones)), LastEtag: s.etag}
-	if s.etag > 0 {
-		want.ChangeVector = s.nextVector()
+	want := docstore.Stats{Documents: int64(len(m.documents)), Tombstones: int64(len(m.tombstones)), LastEtag: m.etag}
+	if m.etag > 0 {
+		want.ChangeVector = m.nextVector()
 	}
-	for _, d := range s.documents {
+	for _, d := range m.documents {
 		want.LastDocumentEtag = max(want.LastDocumentEtag, d.Etag)
 	}
 	if stats != want {
 		t.Fatalf("stats: got %+v, want %+v", stats, want)
 	}
-	collections, err := s.store.Collections(tx)
-	if err != nil || len(collections) != len(s.names) {
-		t.Fatalf("got collections %+v, %v, want %v", collections, err, s.names)
+	collections, err := m.store.Collections(tx)
+	if err != nil || len(collections) != len(m.names) {
+		t.Fatalf("got collections %+v, %v, want %v", collections, err, m.names)
 	}
 	for _, c := range collections {
-		all := s.sorted(inCollection(c.Name), newest)
-		documents, tombstones := len(all), len(s.sortedTombstones(c.Name, 0))
-		if c.Documents != int64(documents) || c.Tombstones != int64(tombstones) || s.names[strings.ToLower(c.Name)] != c.Name {
-			t.Fatalf("collection = %+v, want %d documents, %d tombstones and the name %q", c, documents, tombstones, s.names[strings.ToLower(c.Name)])
+		all := m.sortedDocuments(inCollection(c.Name), byEtagDescending)
+		documents, tombstones := len(all), len(m.sortedTombstones(c.Name, 0))
+		if c.Documents != int64(documents) || c.Tombstones != int64(tombstones) || m.names[strings.ToLower(c.Name)] != c.Name {
+			t.Fatalf("collection = %+v, want %d documents, %d tombstones and the name %q", c, documents, tombstones, m.names[strings.ToLower(c.Name)])
 		}
 		lastEtag := int64(0)
 		if documents > 0 {
 			lastEtag = all[0].Etag
 		}
-		if count, last, err := s.store.CollectionState(tx, strings.ToUpper(c.Name)); err != nil || count != int64(documents) || last != lastEtag {
+		if count, last, err := m.store.CollectionState(tx, strings.ToUpper(c.Name)); err != nil || count != int64(documents) || last != lastEtag {
 			t.Fatalf("state of %q: got %d, %d, %v, want %d, %d", c.Name, count, last, err, documents, lastEtag)
 		}
 	}
 }
 
-func (s *machine) change(t *rapid.T, tx *storage.WriteTx) {
+func (m *storeMachine) applyRandomWrite(t *rapid.T, tx *storage.WriteTx) {
 	switch rapid.SampledFrom([]string{"put", "put", "put", "delete", "delete", "prefix", "extend", "extend", "etag"}).Draw(t, "change") {
 	case "put":
-		s.put(t, tx)
+		m.put(t, tx)
 	case "delete":
-		s.delete(t, tx)
+		m.delete(t, tx)
 	case "extend":
-		s.extend(t, tx)
+		m.updateExtensions(t, tx)
 	case "etag":
-		s.allocateEtag(t, tx)
+		m.allocateEtag(t, tx)
 	default:
-		s.deletePrefix(t, tx)
+		m.deletePrefix(t, tx)
 	}
 }
 
 func TestStore_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	runPlainAndCompressed(t, func(t *rapid.T, f *fixture) {
-		s := &machine{fixture: f, model: model{
+		m := &storeMachine{fixture: f, model: model{
 			documents: map[string]docstore.Document{}, tombstones: map[string]docstore.Tombstone{}, names: map[string]string{},
 		}}
-		defer s.MustClose(t)
-		changes := func(t *rapid.T, tx *storage.WriteTx) {
+		defer m.MustClose(t)
+		applyWrites := func(t *rapid.T, tx *storage.WriteTx) {
 			for range rapid.IntRange(2, 5).Draw(t, "changes") {
-				s.change(t, tx)
-				s.now = s.now.Add(time.Second)
+				m.applyRandomWrite(t, tx)
+				m.now = m.now.Add(time.Second)
 			}
-			s.checkAgainstModel(t, tx)
+			m.checkAgainstModel(t, tx)
 		}
 		t.Repeat(map[string]func(*rapid.T){
-			"one":     func(t *rapid.T) { s.MustUpdate(t, func(tx *storage.WriteTx) error { s.change(t, tx); return nil }) },
-			"several": func(t *rapid.T) { s.MustUpdate(t, func(tx *storage.WriteTx) error { changes(t, tx); return nil }) },
-			"dropped": func(t *rapid.T) {
-				before := s.clone()
-				s.MustRollBack(t, func(tx *storage.WriteTx) { changes(t, tx) })
-				s.model = before
+			"one": func(t *rapid.T) {
+				m.MustUpdate(t, func(tx *storage.WriteTx) error { m.applyRandomWrite(t, tx); return nil })
 			},
-			"reopen": func(t *rapid.T) { s.Reopen(t); s.newStore(2) },
-			"":       func(t *rapid.T) { s.MustView(t, func(tx storage.Tx) { s.checkAgainstModel(t, tx) }) },
+			"several": func(t *rapid.T) { m.MustUpdate(t, func(tx *storage.WriteTx) error { applyWrites(t, tx); return nil }) },
+			"dropped": func(t *rapid.T) {
+				before := m.clone()
+				m.MustRollBack(t, func(tx *storage.WriteTx) { applyWrites(t, tx) })
+				m.model = before
+			},
+			"reopen": func(t *rapid.T) { m.Reopen(t); m.newStore(2) },
+			"":       func(t *rapid.T) { m.MustView(t, func(tx storage.Tx) { m.checkAgainstModel(t, tx) }) },
 		})
 	})
 }

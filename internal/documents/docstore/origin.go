@@ -51,23 +51,23 @@ func effectiveOrigin(stored Origin, vector string, ticks int64) Origin {
 }
 
 // RankTime returns the time by which v competes with concurrent versions.
-func RankTime(v *Version) time.Time { return timeOf(originOfVersion(v).Ticks) }
+func RankTime(v *Version) time.Time { return ticksToTime(versionOrigin(v).Ticks) }
 
-func originOfVersion(v *Version) Origin {
-	return effectiveOrigin(v.Origin, v.ChangeVector, ticksOf(v.LastModified))
+func versionOrigin(v *Version) Origin {
+	return effectiveOrigin(v.Origin, v.ChangeVector, timeToTicks(v.LastModified))
 }
 
 // IsObsolete reports whether the writer of other had seen the user's write that v derives from,
 // and the reverse is not true.
 func IsObsolete(v, other *Version) bool {
-	return containsVectorText(other.ChangeVector, originOfVersion(v).Vector) &&
-		!containsVectorText(v.ChangeVector, originOfVersion(other).Vector)
+	return containsVectorText(other.ChangeVector, versionOrigin(v).Vector) &&
+		!containsVectorText(v.ChangeVector, versionOrigin(other).Vector)
 }
 
 // containsVectorText reports whether the change vector superset includes all writes in subset.
-func containsVectorText(whole, part string) bool {
-	a, errA := changevector.Parse(whole)
-	b, errB := changevector.Parse(part)
+func containsVectorText(superset, subset string) bool {
+	a, errA := changevector.Parse(superset)
+	b, errB := changevector.Parse(subset)
 	return errA == nil && errB == nil && hasWrites(a, b)
 }
 
@@ -94,7 +94,7 @@ func localOrigin(o Origin, vector changevector.Vector) changevector.Vector {
 func (w *write) loadRank(flags, timeField []byte) {
 	ticks := int64(binary.BigEndian.Uint64(timeField))
 	rankTicks := ticks
-	if w.oldOrigin = docrow.OriginOf(flags); !w.oldOrigin.IsZero() {
+	if w.oldOrigin = docrow.ReadOrigin(flags); !w.oldOrigin.IsZero() {
 		rankTicks = w.oldOrigin.Ticks
 	}
 	if w.conflicted {
@@ -128,7 +128,7 @@ func (w *write) stampOrigin() {
 	if !w.store.origins.Load() {
 		return
 	}
-	derives := w.exists && !w.wasOutput // other replicas have never seen the output of an index
+	derives := w.exists && !w.wasIndexOutput // other replicas have never seen the output of an index
 	switch {
 	case w.clusterTx.Index != 0:
 		w.origin = w.clusterTxOrigin()
@@ -139,9 +139,9 @@ func (w *write) stampOrigin() {
 		w.origin.Ticks += automaticTicks
 	case (w.verb == verbUpdateExtensions || w.verb == verbSave) && derives:
 		w.origin = w.previousOrigin()
-	case w.replacesReplicated() && ticksOf(w.at) < w.rankTicksMin():
+	case w.replacesReplicated() && timeToTicks(w.at) < w.rankTicksMin():
 		// An import keeps the document's old time, but the user wrote it now.
-		w.origin = Origin{Vector: string(w.vector), Ticks: ticksOf(w.monotonicTime(w.store.now()))}
+		w.origin = Origin{Vector: string(w.vector), Ticks: timeToTicks(w.monotonicTime(w.store.now()))}
 	}
 	w.origin.Tentative = w.automatic && w.verb == verbDelete && !w.origin.IsZero() && w.store.hasPeers()
 }
@@ -153,7 +153,7 @@ func (w *write) clusterTxOrigin() Origin {
 		return Origin{}
 	}
 	vector := changevector.Vector{}.With(ClusterTxTag, w.clusterTx.Index, w.clusterTx.ID)
-	return Origin{Vector: vector.String(), Ticks: ticksOf(w.at)}
+	return Origin{Vector: vector.String(), Ticks: timeToTicks(w.at)}
 }
 
 // ordinaryWrites returns a stored change vector without this cluster's transactions.
@@ -166,11 +166,11 @@ func ordinaryWrites(text string) changevector.Vector {
 // version that it picked, or the origins of all versions if it made a new body.
 func (w *write) resolutionOrigin() Origin {
 	var all, picked string
-	for v, err := range w.store.allVersions(w.tx, w.versions()) {
+	for v, err := range w.store.decodeVersions(w.tx, w.versions()) {
 		if w.err = err; err != nil {
 			return Origin{}
 		}
-		vector := originOfVersion(&v).Vector
+		vector := versionOrigin(&v).Vector
 		all = mergeVectorTexts(all, vector)
 		if bytes.Equal(v.Data, w.input.data) {
 			picked = mergeVectorTexts(picked, vector)

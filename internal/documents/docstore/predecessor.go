@@ -40,5 +40,5 @@ func (s *Store) skipPredecessorEtags(tx *storage.WriteTx, v changevector.Vector)
 		w.state.etag = highest
 		w.putState()
 	}
-	return w.done()
+	return w.finish()
 }

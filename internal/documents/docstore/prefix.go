@@ -27,7 +27,7 @@ func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error
 	matches, exclude := wildcard.Parse(string(Folded(q.Matches))), wildcard.Parse(string(Folded(q.Exclude)))
 	return func(yield func(Document, error) bool) {
 		skipped, yielded := 0, 0
-		for row, err := range s.documents.Ascend(tx, "", q.from(prefix)) {
+		for row, err := range s.documents.Ascend(tx, "", q.startKey(prefix)) {
 			if err != nil {
 				yield(Document{}, err)
 				return
@@ -53,7 +53,7 @@ func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error
 }
 
 // startKey returns the smallest lower-case ID that can be in the result.
-func (q PrefixQuery) from(prefix []byte) []byte {
+func (q PrefixQuery) startKey(prefix []byte) []byte {
 	if q.StartAfter == "" {
 		return prefix
 	}

@@ -17,32 +17,32 @@ func TestByPrefix(t *testing.T) {
 	for _, id := range []string{"users/2", "Users/1", "users/10", "users/3", "user", "userz", "Abc", "aaa", "Ala", "Afa", "users/É"} {
 		f.mustPut(id, `{}`)
 	}
-	g := func(q docstore.PrefixQuery, want ...string) {
+	wantIDs := func(q docstore.PrefixQuery, want ...string) {
 		t.Helper()
-		got := f.ids(func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.ByPrefix(tx, q) })
+		got := f.collectIDs(func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.ByPrefix(tx, q) })
 		if diff := cmp.Diff(got, append([]string{}, want...)); diff != "" {
 			t.Errorf("%+v (-got +want):\n%s", q, diff)
 		}
 	}
-	g(docstore.PrefixQuery{Prefix: "users/"}, "Users/1", "users/10", "users/2", "users/3", "users/É")
-	g(docstore.PrefixQuery{Prefix: "USERS/1"}, "Users/1", "users/10")
-	g(docstore.PrefixQuery{Prefix: "a"}, "aaa", "Abc", "Afa", "Ala")
-	g(docstore.PrefixQuery{Prefix: "zzz"})
-	g(docstore.PrefixQuery{Limit: 2}, "aaa", "Abc")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/"}, "Users/1", "users/10", "users/2", "users/3", "users/É")
+	wantIDs(docstore.PrefixQuery{Prefix: "USERS/1"}, "Users/1", "users/10")
+	wantIDs(docstore.PrefixQuery{Prefix: "a"}, "aaa", "Abc", "Afa", "Ala")
+	wantIDs(docstore.PrefixQuery{Prefix: "zzz"})
+	wantIDs(docstore.PrefixQuery{Limit: 2}, "aaa", "Abc")
 	// Patterns apply to the part of the ID after the prefix.
-	g(docstore.PrefixQuery{Prefix: "users/", Matches: "1*|2?"}, "Users/1", "users/10")
-	g(docstore.PrefixQuery{Prefix: "users/", Matches: "?"}, "Users/1", "users/2", "users/3", "users/É")
-	g(docstore.PrefixQuery{Prefix: "users/", Exclude: "1*|é"}, "users/2", "users/3")
-	g(docstore.PrefixQuery{Prefix: "users/", Matches: "É"}, "users/É")
-	g(docstore.PrefixQuery{Prefix: "users/", Matches: "1*", Exclude: "?"}, "users/10")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", Matches: "1*|2?"}, "Users/1", "users/10")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", Matches: "?"}, "Users/1", "users/2", "users/3", "users/É")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", Exclude: "1*|é"}, "users/2", "users/3")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", Matches: "É"}, "users/É")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", Matches: "1*", Exclude: "?"}, "users/10")
 	// paging
-	g(docstore.PrefixQuery{Prefix: "users/", StartAfter: "USERS/1"}, "users/10", "users/2", "users/3", "users/É")
-	g(docstore.PrefixQuery{Prefix: "users/", StartAfter: "users/2x", Limit: 1}, "users/3")
-	g(docstore.PrefixQuery{Prefix: "users/", StartAfter: "a"}, "Users/1", "users/10", "users/2", "users/3", "users/É")
-	g(docstore.PrefixQuery{Prefix: "users/", StartAfter: "z"})
-	g(docstore.PrefixQuery{Prefix: "users/", Start: 1, Limit: 2}, "users/10", "users/2")
-	g(docstore.PrefixQuery{Prefix: "users/", Matches: "?", Start: 1, Limit: 2}, "users/2", "users/3")
-	g(docstore.PrefixQuery{Prefix: "users/", Start: 9})
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", StartAfter: "USERS/1"}, "users/10", "users/2", "users/3", "users/É")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", StartAfter: "users/2x", Limit: 1}, "users/3")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", StartAfter: "a"}, "Users/1", "users/10", "users/2", "users/3", "users/É")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", StartAfter: "z"})
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", Start: 1, Limit: 2}, "users/10", "users/2")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", Matches: "?", Start: 1, Limit: 2}, "users/2", "users/3")
+	wantIDs(docstore.PrefixQuery{Prefix: "users/", Start: 9})
 }
 
 func TestDeletePrefix(t *testing.T) {
@@ -60,7 +60,7 @@ func TestDeletePrefix(t *testing.T) {
 		}
 		return nil
 	})
-	got := f.ids(func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.Newest(tx) })
+	got := f.collectIDs(func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.Newest(tx) })
 	if diff := cmp.Diff(got, []string{"orders/1", "users"}); diff != "" {
 		t.Errorf("remaining documents (-got +want):\n%s", diff)
 	}

@@ -21,20 +21,20 @@ func newStore(now func() time.Time) *docstore.Store {
 }
 
 func TestFold(t *testing.T) {
-	f := func(in, want string) {
+	check := func(in, want string) {
 		t.Helper()
 		if got := docstore.Fold(in); got != want {
 			t.Errorf("Fold(%q) = %q, want %q", in, got, want)
 		}
 	}
-	f("", "")
-	f("Users/1-A", "users/1-a")
-	f("@[`{Z", "@[`{z") // the ASCII neighbors of the letters are unchanged
-	f("ÉCOLE/Ω", "école/ω")
-	f("Straße", "straße") // simple mapping: each character maps to one character
-	f("İ", "i")           // only the full mapping keeps the dot
-	f("ΟΔΟΣ", "οδοσ")     // no final sigma, which would depend on the context
-	f("Ⱥ", "ⱥ")           // grows from two bytes to three
+	check("", "")
+	check("Users/1-A", "users/1-a")
+	check("@[`{Z", "@[`{z") // the ASCII neighbors of the letters are unchanged
+	check("ÉCOLE/Ω", "école/ω")
+	check("Straße", "straße") // simple mapping: each character maps to one character
+	check("İ", "i")           // only the full mapping keeps the dot
+	check("ΟΔΟΣ", "οδοσ")     // no final sigma, which would depend on the context
+	check("Ⱥ", "ⱥ")           // grows from two bytes to three
 }
 
 func TestFold_IsIdempotent(t *testing.T) {
@@ -77,7 +77,7 @@ func TestTicks_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const year1, year9999 = -62135596800, 253402300799
 		at := time.Unix(rapid.Int64Range(year1, year9999).Draw(t, "seconds"), rapid.Int64Range(0, 999999999).Draw(t, "ns"))
-		stored := docstore.TimeOf(docstore.TicksOf(at))
+		stored := docstore.TicksToTime(docstore.TimeToTicks(at))
 		if want := at.UTC().Truncate(100 * time.Nanosecond); !stored.Equal(want) {
 			t.Fatalf("%v was stored as %v, want it truncated to 100 ns", at, stored)
 		}
@@ -85,21 +85,21 @@ func TestTicks_RoundTrip(t *testing.T) {
 }
 
 func TestFlags_String(t *testing.T) {
-	f := func(in docstore.Flags, want string) {
+	check := func(in docstore.Flags, want string) {
 		t.Helper()
 		if got := in.String(); got != want {
 			t.Errorf("%b: got %q, want %q", in, got, want)
 		}
 	}
-	f(0, "")
-	f(docstore.HasAttachments, "HasAttachments")
-	f(docstore.HasRevisions|docstore.Revision, "HasRevisions, Revision")
-	f(docstore.Reverted|docstore.FromClusterTransaction, "FromClusterTransaction, Reverted")
+	check(0, "")
+	check(docstore.HasAttachments, "HasAttachments")
+	check(docstore.HasRevisions|docstore.Revision, "HasRevisions, Revision")
+	check(docstore.Reverted|docstore.FromClusterTransaction, "FromClusterTransaction, Reverted")
 }
 
 func TestHiLoSize(t *testing.T) {
 	now := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
-	f := func(lastSize int64, ago time.Duration, want int64) {
+	check := func(lastSize int64, ago time.Duration, want int64) {
 		t.Helper()
 		got := docstore.NextHiLoSize(docstore.HiLoRequest{LastSize: lastSize, LastRangeAt: now.Add(-ago)}, now)
 		if got != want {
@@ -107,18 +107,18 @@ func TestHiLoSize(t *testing.T) {
 		}
 	}
 	const never = 50000 * time.Hour
-	f(0, never, 32) // the first range
-	f(0, 0, 32)
-	f(32, time.Second, 64) // the last range was used up quickly
-	f(64, docstore.HiLoQuick-1, 128)
-	f(64, docstore.HiLoQuick, 64) // between the thresholds
-	f(64, docstore.HiLoSlow, 64)
-	f(64, docstore.HiLoSlow+1, 32)
-	f(32, never, 32)       // never below the initial size
-	f(5, time.Second, 64)  // a smaller size is raised to the initial size first
-	f(-7, time.Second, 32) // a negative size counts as none
-	f(1<<20, 0, 1<<20)     // never above the maximum
-	f(1<<62, 0, 1<<20)     // a larger size is capped
-	f(1<<62, never, 1<<19) // the cap applies before the size is halved
-	f(64, -time.Hour, 128) // the clock was set back
+	check(0, never, 32) // the first range
+	check(0, 0, 32)
+	check(32, time.Second, 64) // the last range was used up quickly
+	check(64, docstore.HiLoGrowThreshold-1, 128)
+	check(64, docstore.HiLoGrowThreshold, 64) // between the thresholds
+	check(64, docstore.HiLoShrinkThreshold, 64)
+	check(64, docstore.HiLoShrinkThreshold+1, 32)
+	check(32, never, 32)       // never below the initial size
+	check(5, time.Second, 64)  // a smaller size is raised to the initial size first
+	check(-7, time.Second, 32) // a negative size counts as none
+	check(1<<20, 0, 1<<20)     // never above the maximum
+	check(1<<62, 0, 1<<20)     // a larger size is capped
+	check(1<<62, never, 1<<19) // the cap applies before the size is halved
+	check(64, -time.Hour, 128) // the clock was set back
 }

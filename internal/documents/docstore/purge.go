@@ -23,7 +23,7 @@ type deletionMarker struct {
 	key, collectionKey []byte // key is the lower-case document ID
 	etag               int64
 	bytes              int64 // the row size of a tombstone
-	undeleted          bool  // the tombstone is kept for now, because its tentative delete must be completed first
+	deletePending      bool  // the tombstone is kept for now, because its tentative delete must be completed first
 }
 
 // HasPurgeable reports whether PurgeTombstones would remove anything.
@@ -32,8 +32,8 @@ func (s *Store) HasPurgeable(tx storage.Tx, upto int64) (bool, error) {
 	if err != nil || len(tombstones) > 0 {
 		return err == nil, err
 	}
-	departed, err := purgeableDepartures(tx, upto, 1)
-	return len(departed) > 0, err
+	departures, err := purgeableDepartures(tx, upto, 1)
+	return len(departures) > 0, err
 }
 
 // CountTombstones counts the tombstones written after the given etag, without reading them.
@@ -58,74 +58,74 @@ func (s *Store) PurgeTombstones(tx *storage.WriteTx, upto int64, limit int) (Pur
 	if err != nil {
 		return PurgeCounts{}, err
 	}
-	departed, err := purgeableDepartures(tx, upto, limit)
-	if err != nil || len(tombstones)+len(departed) == 0 {
+	departures, err := purgeableDepartures(tx, upto, limit)
+	if err != nil || len(tombstones)+len(departures) == 0 {
 		return PurgeCounts{}, err
 	}
 	if tombstones, err = s.completeDeletes(tx, tombstones); err != nil {
 		return PurgeCounts{}, err
 	}
 	w := write{store: s, tx: tx}
-	for _, g := range tombstones {
-		if _, err := s.tombstones.Delete(tx, g.key); err != nil {
+	for _, marker := range tombstones {
+		if _, err := s.tombstones.Delete(tx, marker.key); err != nil {
 			return PurgeCounts{}, err
 		}
 		if s.extensionStore != nil {
-			if err := s.extensionStore.OnTombstonePurged(tx, g.key); err != nil {
+			if err := s.extensionStore.OnTombstonePurged(tx, marker.key); err != nil {
 				return PurgeCounts{}, err
 			}
 		}
-		if err := w.changeCollection(g.collectionKey, counts{tombstones: -1, tombstoneBytes: -g.bytes}); err != nil {
+		if err := w.addCollectionCounts(marker.collectionKey, counts{tombstones: -1, tombstoneBytes: -marker.bytes}); err != nil {
 			return PurgeCounts{}, err
 		}
 	}
-	for _, d := range departed {
+	for _, d := range departures {
 		if err := purgeDeparture(tx, d); err != nil {
 			return PurgeCounts{}, err
 		}
 	}
-	if err := markPurgedIn(tx, tombstones, departed); err != nil {
+	if err := recordPurgedEtags(tx, tombstones, departures); err != nil {
 		return PurgeCounts{}, err
 	}
-	return PurgeCounts{len(tombstones), len(departed)}, raiseEtag(tx, purgedKey, upto)
+	return PurgeCounts{len(tombstones), len(departures)}, raiseEtag(tx, purgedKey, upto)
 }
 
 // completeDeletes completes the tentative deletes among tombstones, and returns the others.
 func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []deletionMarker) ([]deletionMarker, error) {
 	for _, t := range tombstones {
-		if !t.undeleted {
+		if !t.deletePending {
 			continue
 		}
 		if err := s.CompleteDelete(tx, string(t.key)); err != nil {
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(tombstones, func(t deletionMarker) bool { return t.undeleted }), nil
+	return slices.DeleteFunc(tombstones, func(t deletionMarker) bool { return t.deletePending }), nil
 }
 
 // CollectionPurgedEtag returns the etag of the newest purged tombstone or departure of a
 // collection, or 0 if none is recorded. RemovedDocuments no longer yields it, so a reader at an
 // earlier etag can never learn of that removal.
-func (s *Store) PurgedEtagIn(tx storage.Tx, collection string) (int64, error) {
-	return countOf(tx, storeTree, purgedInKey(collectionKey(collection)))
+func (s *Store) CollectionPurgedEtag(tx storage.Tx, collection string) (int64, error) {
+	return loadCount(tx, storeTree, collectionPurgedKey(collectionKey(collection)))
 }
 
-func purgedInKey(collectionKey []byte) []byte {
+func collectionPurgedKey(collectionKey []byte) []byte {
 	return slices.Concat(purgedKey, []byte{0}, collectionKey)
 }
 
 // recordPurgedEtags records the newest purged etag for each collection, and the newest purged
 // tombstone for all documents.
-func markPurgedIn(tx *storage.WriteTx, tombstones, departed []deletionMarker) error {
+func recordPurgedEtags(tx *storage.WriteTx, tombstones, departures []deletionMarker) error {
 	newest := map[string]int64{}
-	for _, t := range slices.Concat(tombstones, departed) {
+	for _, t := range slices.Concat(tombstones, departures) {
 		newest[string(t.collectionKey)] = max(newest[string(t.collectionKey)], t.etag)
 	}
 	if all := string(collectionKey("")); len(tombstones) > 0 {
 		newest[all] = max(newest[all], tombstones[len(tombstones)-1].etag)
 	}
 	for _, collection := range slices.Sorted(maps.Keys(newest)) {
-		if err := raiseEtag(tx, purgedInKey([]byte(collection)), newest[collection]); err != nil {
+		if err := raiseEtag(tx, collectionPurgedKey([]byte(collection)), newest[collection]); err != nil {
 			return err
 		}
 	}
@@ -134,13 +134,13 @@ func markPurgedIn(tx *storage.WriteTx, tombstones, departed []deletionMarker) er
 
 // PurgedEtag returns the etag up to which tombstones and departures may have been purged, or 0 if
 // none were.
-func (s *Store) PurgedEtag(tx storage.Tx) (int64, error) { return countOf(tx, storeTree, purgedKey) }
+func (s *Store) PurgedEtag(tx storage.Tx) (int64, error) { return loadCount(tx, storeTree, purgedKey) }
 
 // raiseEtag sets the etag under a key of the store tree to upto, unless it is already higher. It
 // must never decrease, because departures that were purged earlier may be newer than upto.
 func raiseEtag(tx *storage.WriteTx, key []byte, upto int64) error {
-	before, err := countOf(tx, storeTree, key)
-	if err != nil || upto <= before {
+	current, err := loadCount(tx, storeTree, key)
+	if err != nil || upto <= current {
 		return err
 	}
 	tree, err := tx.WriteTree(storeTree)
@@ -192,7 +192,7 @@ func (s *Store) purgeableTombstones(tx storage.Tx, upto int64, limit int) (list 
 			}
 			continue
 		}
-		remains, err := s.remainsOf(tx, &row, isSettled)
+		remains, err := s.inspectRemains(tx, &row, isSettled)
 		if err != nil {
 			return nil, err
 		}
@@ -200,8 +200,8 @@ func (s *Store) purgeableTombstones(tx storage.Tx, upto int64, limit int) (list 
 			continue
 		}
 		list = append(list, deletionMarker{
-			undeleted: remains.Undeleted,
-			key:       bytes.Clone(row.Field(fieldKey)), collectionKey: bytes.Clone(row.Field(fieldCollectionKey)),
+			deletePending: remains.DeletePending,
+			key:           bytes.Clone(row.Field(fieldKey)), collectionKey: bytes.Clone(row.Field(fieldCollectionKey)),
 			etag: etag, bytes: int64(row.FieldBytes()),
 		})
 	}

@@ -12,11 +12,11 @@ import (
 // rank decides which of two concurrent versions wins. No write lowers the rank of a document, so
 // the winner is the greatest of all versions, in whatever order they are compared.
 type rank struct {
-	output    bool  // an index wrote the version; it is never replicated, and loses to any other
-	clusterTx int64 // index of the last cluster-wide transaction in the version
-	hiLo      int64 // the highest number that a HiLo document has issued; numbers must not be issued twice
-	origin    Origin
-	deleted   bool
+	isIndexOutput bool  // an index wrote the version; it is never replicated, and loses to any other
+	clusterTx     int64 // index of the last cluster-wide transaction in the version
+	hiLo          int64 // the highest number that a HiLo document has issued; numbers must not be issued twice
+	origin        Origin
+	deleted       bool
 
 	body       jsondoc.Doc
 	collection []byte
@@ -27,21 +27,21 @@ type rank struct {
 }
 
 // newRank returns the rank of a version, without the fields that depend on the other version.
-func rankOf(in *Incoming, collectionKey []byte) rank {
+func newRank(in *Incoming, collectionKey []byte) rank {
 	return rank{
-		hiLo:       hiLoOf(in.ID, in.Data),
-		origin:     effectiveOrigin(in.Origin, in.ChangeVector, ticksOf(in.At)),
+		hiLo:       hiLoMaxIssued(in.ID, in.Data),
+		origin:     effectiveOrigin(in.Origin, in.ChangeVector, timeToTicks(in.At)),
 		deleted:    in.Data == nil,
 		body:       in.Data,
 		collection: collectionKey,
-		ticks:      ticksOf(in.At),
+		ticks:      timeToTicks(in.At),
 		derived:    !in.Origin.IsZero(),
 	}
 }
 
 // completeRanks sets the fields of the ranks of two concurrent versions that depend on both change
 // vectors.
-func (s *Store) relate(a, b *rank, vectorA, vectorB changevector.Vector) {
+func (s *Store) completeRanks(a, b *rank, vectorA, vectorB changevector.Vector) {
 	a.clusterTx, b.clusterTx = s.clusterTxRanks(vectorA, vectorB)
 	a.obsolete = a.derived && a.isOriginIn(vectorB)
 	b.obsolete = b.derived && b.isOriginIn(vectorA)
@@ -52,7 +52,7 @@ func (r *rank) isOriginIn(vector changevector.Vector) bool {
 	return err == nil && hasWrites(vector, origin)
 }
 
-func (r *rank) sameAs(other *rank) bool {
+func (r *rank) hasSameContent(other *rank) bool {
 	if r.deleted || other.deleted {
 		return r.deleted == other.deleted
 	}
@@ -63,7 +63,7 @@ func (r *rank) sameAs(other *rank) bool {
 // the same body if it is given origin.Ticks as the time.
 func (r *rank) compare(other *rank) int {
 	c := cmp.Or(
-		compareBools(other.output, r.output),
+		compareBools(other.isIndexOutput, r.isIndexOutput),
 		cmp.Compare(r.clusterTx, other.clusterTx),
 		cmp.Compare(r.hiLo, other.hiLo),
 		cmp.Compare(r.origin.Ticks, other.origin.Ticks),
@@ -72,7 +72,7 @@ func (r *rank) compare(other *rank) int {
 	if c != 0 {
 		return c
 	}
-	if !r.sameAs(other) {
+	if !r.hasSameContent(other) {
 		a, b := sha256.Sum256(r.body), sha256.Sum256(other.body)
 		return cmp.Or(bytes.Compare(a[:], b[:]), bytes.Compare(r.collection, other.collection))
 	}
@@ -81,12 +81,12 @@ func (r *rank) compare(other *rank) int {
 
 // supersedes reports whether r replaces other without a conflict.
 func (r *rank) supersedes(other *rank) bool {
-	return other.output || other.obsolete && r.compare(other) >= 0
+	return other.isIndexOutput || other.obsolete && r.compare(other) >= 0
 }
 
 // mergeRanks returns the time and the origin of the version that a and b merge into.
 func mergeRanks(a, b *rank) (ticks int64, origin Origin) {
-	same := a.sameAs(b)
+	same := a.hasSameContent(b)
 	if a.compare(b) < 0 {
 		a, b = b, a
 	}

@@ -40,7 +40,7 @@ func (s *Store) StoredID(tx storage.Tx, id string) (string, error) {
 	if err := checkLengths(documentsTable, &row); err != nil {
 		return id, err
 	}
-	return sameOrCopy(id, row.Field(fieldID)), nil
+	return reuseOrCopyString(id, row.Field(fieldID)), nil
 }
 
 // Tombstone returns the tombstone with the given case-insensitive ID.
@@ -82,13 +82,13 @@ func (s *Store) NewestSkipping(tx storage.Tx, collection string, skip int) iter.
 	}
 	key := collectionKey(collection)
 	last := etagKey(bytes.Clone(key), math.MaxInt64)
-	return s.decodeDocuments(tx, whileCollection(s.documents.DescendPast(tx, collectionIndex, last, skip), key))
+	return s.decodeDocuments(tx, takeWhileInCollection(s.documents.DescendPast(tx, collectionIndex, last, skip), key))
 }
 
 // InCollection yields the documents of a collection that were written after afterEtag, oldest
 // first. The name is case-insensitive. The sequence ends at the first error.
 func (s *Store) InCollection(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Document, error] {
-	return s.decodeDocuments(tx, inCollection(s.documents, tx, collection, afterEtag))
+	return s.decodeDocuments(tx, collectionRows(s.documents, tx, collection, afterEtag))
 }
 
 // Tombstones yields the tombstones written after afterEtag, oldest first. The sequence ends at the
@@ -102,7 +102,7 @@ func (s *Store) Tombstones(tx storage.Tx, afterEtag int64) iter.Seq2[Tombstone, 
 
 // TombstonesInCollection is like Tombstones for one collection. The name is case-insensitive.
 func (s *Store) TombstonesInCollection(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Tombstone, error] {
-	return s.decodeTombstones(inCollection(s.tombstones, tx, collection, afterEtag))
+	return s.decodeTombstones(collectionRows(s.tombstones, tx, collection, afterEtag))
 }
 
 // Stats holds the counts of the whole store.
@@ -173,16 +173,16 @@ func (s *Store) decodeTombstones(rows iter.Seq2[table.Row, error]) iter.Seq2[Tom
 }
 
 // collectionRows yields the rows of one collection after the given etag, in etag order.
-func inCollection(t *table.Table, tx storage.Tx, collection string, afterEtag int64) iter.Seq2[table.Row, error] {
+func collectionRows(t *table.Table, tx storage.Tx, collection string, afterEtag int64) iter.Seq2[table.Row, error] {
 	if afterEtag == math.MaxInt64 {
 		return func(func(table.Row, error) bool) {}
 	}
 	key := collectionKey(collection)
-	return whileCollection(t.Ascend(tx, collectionIndex, etagKey(bytes.Clone(key), afterEtag+1)), key)
+	return takeWhileInCollection(t.Ascend(tx, collectionIndex, etagKey(bytes.Clone(key), afterEtag+1)), key)
 }
 
 // takeWhileInCollection yields rows until it reaches one that is not in the collection.
-func whileCollection(rows iter.Seq2[table.Row, error], key []byte) iter.Seq2[table.Row, error] {
+func takeWhileInCollection(rows iter.Seq2[table.Row, error], key []byte) iter.Seq2[table.Row, error] {
 	return func(yield func(table.Row, error) bool) {
 		for row, err := range rows {
 			if err == nil && !bytes.Equal(row.Field(fieldCollectionKey), key) || !yield(row, err) {

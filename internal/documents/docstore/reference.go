@@ -8,21 +8,21 @@ import (
 
 // Reference derives document IDs from the values at a path in a document.
 type Reference struct {
-	Path          string // in the syntax of jsondoc.Value.Walk
-	before, after string // complete a value to an ID
+	Path           string // in the syntax of jsondoc.Value.Walk
+	prefix, suffix string // complete a value to an ID
 }
 
 // ParseReference parses an include path as clients write it. If the field holds only part of an ID,
 // the rest follows the path: "Supplier(suppliers/)" gives a prefix, and "Supplier[suppliers/{0}-A]"
 // gives a template for the whole ID.
 func ParseReference(text string) Reference {
-	const part = "{0}"
-	if path, before, ok := strings.Cut(text, "("); ok && strings.HasSuffix(before, ")") {
-		return Reference{Path: path, before: strings.TrimSuffix(before, ")")}
+	const placeholder = "{0}"
+	if path, prefix, ok := strings.Cut(text, "("); ok && strings.HasSuffix(prefix, ")") {
+		return Reference{Path: path, prefix: strings.TrimSuffix(prefix, ")")}
 	}
 	if i := strings.LastIndexByte(text, '['); i >= 0 && strings.HasSuffix(text, "]") {
-		if before, after, ok := strings.Cut(text[i+1:len(text)-1], part); ok {
-			return Reference{text[:i], before, after}
+		if prefix, suffix, ok := strings.Cut(text[i+1:len(text)-1], placeholder); ok {
+			return Reference{text[:i], prefix, suffix}
 		}
 	}
 	return Reference{Path: text}
@@ -32,11 +32,11 @@ func ParseReference(text string) Reference {
 // part of an ID.
 func (r *Reference) ID(v jsondoc.Value) string {
 	id := v.Str()
-	if v.Kind() == jsondoc.Number && r.before+r.after != "" {
+	if v.Kind() == jsondoc.Number && r.prefix+r.suffix != "" {
 		id = string(v.Raw())
 	}
 	if id == "" {
 		return ""
 	}
-	return r.before + id + r.after
+	return r.prefix + id + r.suffix
 }

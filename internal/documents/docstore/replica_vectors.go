@@ -17,7 +17,7 @@ var (
 // sent its last batch to this replica. A tombstone that the vector includes is no longer needed,
 // because any version that arrives later is newer.
 func (s *Store) SettledVector(tx storage.Tx) (changevector.Vector, error) {
-	return vectorAt(tx, settledKey)
+	return loadVector(tx, settledKey)
 }
 
 // AdvanceSettled merges v into the settled vector.
@@ -26,14 +26,14 @@ func (s *Store) AdvanceSettled(tx *storage.WriteTx, v changevector.Vector) error
 	if err != nil {
 		return err
 	}
-	return addVector(tx, settledKey, settled, v)
+	return mergeStoredVector(tx, settledKey, settled, v)
 }
 
 // KnownVector returns, for each replica including this one, the etag up to which this replica has
 // its writes. For every write up to that etag, this replica has either the write or a later state
 // of the same item.
 func (s *Store) KnownVector(tx storage.Tx) (changevector.Vector, error) {
-	known, err := vectorAt(tx, knownKey)
+	known, err := loadVector(tx, knownKey)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (s *Store) KnownVector(tx storage.Tx) (changevector.Vector, error) {
 	return changevector.Merge(known, written), nil
 }
 
-func vectorAt(tx storage.Tx, key []byte) (changevector.Vector, error) {
+func loadVector(tx storage.Tx, key []byte) (changevector.Vector, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {
 		return nil, nil
@@ -68,23 +68,23 @@ func (s *Store) isKnown(tx storage.Tx, v changevector.Vector) (bool, error) {
 
 // AdvanceKnown records that this replica has all writes in v. The known vector never decreases.
 func (s *Store) AdvanceKnown(tx *storage.WriteTx, v changevector.Vector) error {
-	known, err := vectorAt(tx, knownKey)
+	known, err := loadVector(tx, knownKey)
 	if err != nil {
 		return err
 	}
-	more, err := s.withoutOwnWrites(tx, v)
+	added, err := s.withoutOwnWrites(tx, v)
 	if err != nil {
 		return err
 	}
-	if err := s.skipPredecessorEtags(tx, more); err != nil {
+	if err := s.skipPredecessorEtags(tx, added); err != nil {
 		return err
 	}
-	return addVector(tx, knownKey, known, more)
+	return mergeStoredVector(tx, knownKey, known, added)
 }
 
-func addVector(tx *storage.WriteTx, key []byte, before, more changevector.Vector) error {
-	merged := changevector.Merge(before, more)
-	if changevector.Compare(merged, before) == changevector.Equal {
+func mergeStoredVector(tx *storage.WriteTx, key []byte, current, added changevector.Vector) error {
+	merged := changevector.Merge(current, added)
+	if changevector.Compare(merged, current) == changevector.Equal {
 		return nil
 	}
 	tree, err := tx.WriteTree(storeTree)
@@ -115,5 +115,5 @@ func (s *Store) AuthoredVector(tx storage.Tx) (changevector.Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	return authored.With(ClusterTxTag, index, id).With(OrderTag, lastOrder(index), id), nil
+	return authored.With(ClusterTxTag, index, id).With(OrderTag, lastOrderEtag(index), id), nil
 }

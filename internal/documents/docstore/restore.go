@@ -53,7 +53,7 @@ func (s *Store) WithRestoreMode(fn func() error) error {
 // gets the current time.
 func (w *write) restoredAt() (time.Time, bool) {
 	if w.store.restoring && w.exists && w.verb == verbUpdateExtensions {
-		return timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))), true
+		return ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:]))), true
 	}
 	return w.restore.At, !w.restore.At.IsZero()
 }
@@ -70,7 +70,7 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 		v := Version{Document: Document{ID: in.ID, Data: in.Data}}
 		w := s.startVersion(tx, &v)
 		_, ok = w.findVersion(in.Restore.At)
-		return ok, w.done()
+		return ok, w.finish()
 	}
 	w := s.startWrite(tx, "IsStored", Any())
 	w.parseInput(in)
@@ -78,22 +78,22 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 	w.needsOldBody = true
 	w.load()
 	if w.err != nil || !in.SkipUnchanged && !w.wasModifiedAt(in.Restore.At) || w.wouldMove() {
-		return false, w.done()
+		return false, w.finish()
 	}
 	w.checkCollection()
 	w.stripInput()
 	same := w.isUnchanged()
-	return same, w.done()
+	return same, w.finish()
 }
 
 // wasModifiedAt reports whether the stored document was last modified at t.
 func (w *write) wasModifiedAt(t time.Time) bool {
-	return int64(binary.BigEndian.Uint64(w.oldTicks[:])) == ticksOf(t)
+	return int64(binary.BigEndian.Uint64(w.oldTicks[:])) == timeToTicks(t)
 }
 
 // wouldMove reports whether the input document is in a different collection than the stored one.
 func (w *write) wouldMove() bool {
-	return !bytes.Equal(append(appendFolded(nil, w.input.name()), 0), w.oldCollectionKey)
+	return !bytes.Equal(append(appendFolded(nil, w.input.collectionName()), 0), w.oldCollectionKey)
 }
 
 // RestoredRevision is a revision from a dump, a backup or another replica.
@@ -132,15 +132,15 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	w.resolveCollection()
 	w.stripInput()
 	if w.err != nil {
-		return false, w.done()
+		return false, w.finish()
 	}
 	vector := []byte(in.ChangeVector)
 	if !in.FromReplica {
 		vector = w.localRevisionVector(in, vector)
 	}
-	if removed, err := s.isRemoved(tx, w.key, vector, ticksOf(in.At)); err != nil || removed && in.FromReplica {
+	if removed, err := s.isRemoved(tx, w.key, vector, timeToTicks(in.At)); err != nil || removed && in.FromReplica {
 		w.err = err
-		return false, w.done()
+		return false, w.finish()
 	} else if removed { // other replicas would reject a removed revision, so give it a new change vector
 		vector, w.err = s.appendVector(nil, vector, w.state.etag+1)
 	}
@@ -151,7 +151,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	}
 	if err != nil || known {
 		w.err = err
-		return false, w.done()
+		return false, w.finish()
 	}
 	w.addRestored(&in, vector)
 	w.dropRevision(replaced)
@@ -162,14 +162,14 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 		w.purgeRevisions(policy)
 	}
 	w.putState()
-	return w.err == nil, w.done()
+	return w.err == nil, w.finish()
 }
 
 // addRestored stores the input document as a revision with the given change vector.
 func (w *write) addRestored(in *RestoredRevision, vector []byte) {
 	w.idBytes = append(w.idBytes[:0], w.id...)
 	r := revision{vector: vector, flags: in.Flags &^ docrow.HasExtensions, extensions: in.Extensions, body: w.input.data, isSnapshot: true}
-	binary.BigEndian.PutUint64(r.ticks[:], uint64(ticksOf(in.At)))
+	binary.BigEndian.PutUint64(r.ticks[:], uint64(timeToTicks(in.At)))
 	w.addRevision(r)
 }
 
@@ -177,7 +177,7 @@ func (w *write) addRestored(in *RestoredRevision, vector []byte) {
 // the current document or one of its conflicting versions, that is the local vector of that
 // version. Otherwise it is vector.
 func (w *write) localRevisionVector(in RestoredRevision, vector []byte) []byte {
-	if mutation.Is(mutation.RestoreAnew) || in.Flags&DeleteRevision != 0 {
+	if mutation.Is(mutation.ImportCurrentAsOld) || in.Flags&DeleteRevision != 0 {
 		return vector
 	}
 	if w.exists && w.wasModifiedAt(in.At) && bytes.Equal(w.oldBody, w.input.data) {
@@ -208,7 +208,7 @@ func (w *write) resolveCollection() {
 	if w.err != nil {
 		return
 	}
-	w.collectionKey = append(appendFolded(w.collectionKey, w.input.name()), 0)
+	w.collectionKey = append(appendFolded(w.collectionKey, w.input.collectionName()), 0)
 	switch {
 	case w.exists && bytes.Equal(w.collectionKey, w.oldCollectionKey):
 	case string(w.collectionKey) == EmptyCollection+"\x00":

@@ -31,7 +31,7 @@ func (s *Store) PutReverted(tx *storage.WriteTx, id string, data jsondoc.Doc, ch
 	w.updateCounts()
 	w.putRevision()
 	w.putState()
-	return w.document()
+	return w.finishPut()
 }
 
 // StateAt returns the revision that shows a document as it was at the given time: the newest one
@@ -43,7 +43,7 @@ func (s *Store) StateAt(tx storage.Tx, id string, at time.Time) (Document, bool,
 		return d, ok, err
 	}
 	for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
-		if err != nil || docrow.HasAnyFlag(row.Field(fieldFlags), docrow.First) {
+		if err != nil || docrow.HasAnyFlag(row.Field(fieldFlags), docrow.FirstRevision) {
 			return Document{}, false, err
 		}
 		d, err = s.decodeDocument(tx, &row, "")
@@ -72,11 +72,11 @@ func (s *Store) RevisionHeaders(tx storage.Tx, etag int64) iter.Seq2[RevisionHea
 				yield(RevisionHeader{}, err)
 				return
 			}
-			t := RevisionHeader{
+			header := RevisionHeader{
 				ID: string(row.Field(fieldID)), Collection: s.names.intern(row.Field(fieldCollection)), Etag: docrow.Etag(&row),
-				LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
+				LastModified: ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
 			}
-			if !yield(t, nil) {
+			if !yield(header, nil) {
 				return
 			}
 		}
@@ -84,10 +84,10 @@ func (s *Store) RevisionHeaders(tx storage.Tx, etag int64) iter.Seq2[RevisionHea
 }
 
 // IsNewestRevision reports whether header describes the document's newest revision up to etag.
-func (s *Store) IsNewestRevision(tx storage.Tx, t RevisionHeader, etag int64) (bool, error) {
-	key := revisionKey(t.ID)
+func (s *Store) IsNewestRevision(tx storage.Tx, header RevisionHeader, etag int64) (bool, error) {
+	key := revisionKey(header.ID)
 	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), etag)) {
-		return err == nil && bytes.Equal(row.Field(fieldKey), key) && docrow.Etag(&row) == t.Etag, err
+		return err == nil && bytes.Equal(row.Field(fieldKey), key) && docrow.Etag(&row) == header.Etag, err
 	}
 	return false, nil
 }

@@ -18,7 +18,7 @@ import (
 func mergeRevision(in *RestoredRevision, stored *table.Row) (replaced []byte, same bool) {
 	field := stored.Field(fieldFlags)
 	_, lists, _ := docrow.DecodeFlags(field)
-	const ignored = docrow.HasExtensions | docrow.Begins
+	const ignored = docrow.HasExtensions | docrow.BeginsCommand
 	flags := docrow.AllFlags(field) &^ ignored
 	merged := in.Flags&^ignored | flags
 	same = merged&^docrow.Late == flags&^docrow.Late

@@ -66,7 +66,7 @@ func (s *Store) configuredPolicy(key []byte) *RevisionPolicy {
 	if policy, ok := p.Collections[string(bytes.TrimSuffix(key, []byte{0}))]; ok {
 		return &policy
 	}
-	if bytes.Equal(key, hiLoKey) || isBookkeeping(key) {
+	if bytes.Equal(key, hiLoKey) || isBookkeepingKey(key) {
 		return nil
 	}
 	return p.Default
@@ -191,20 +191,20 @@ func parseConflictPolicy(text []byte, parseSpan spanParser) (*RevisionPolicy, er
 	return &p, err
 }
 
-func (in *policyJSON) policy(where string, parseSpan spanParser) (RevisionPolicy, error) {
+func (in *policyJSON) policy(section string, parseSpan spanParser) (RevisionPolicy, error) {
 	p := RevisionPolicy{Disabled: in.Disabled, PurgeOnDelete: in.PurgeOnDelete}
 	for name, n := range map[string]*int64{
 		"MinimumRevisionsToKeep":                     in.MinimumRevisionsToKeep,
 		"MaximumRevisionsToDeleteUponDocumentUpdate": in.MaximumRevisionsToDeleteUponDocumentUpdate,
 	} {
 		if n != nil && *n < 0 {
-			return p, &PolicyError{Where: where, Why: fmt.Sprintf("%s is %d, but must not be negative", name, *n)}
+			return p, &PolicyError{Where: section, Why: fmt.Sprintf("%s is %d, but must not be negative", name, *n)}
 		}
 	}
 	if in.MinimumRevisionAgeToKeep != nil {
 		if p.KeepAge, _ = parseSpan(*in.MinimumRevisionAgeToKeep); p.KeepAge <= 0 {
 			return p, &PolicyError{
-				Where: where, Why: fmt.Sprintf("MinimumRevisionAgeToKeep is %q, expected a time span such as 14.00:00:00",
+				Where: section, Why: fmt.Sprintf("MinimumRevisionAgeToKeep is %q, expected a time span such as 14.00:00:00",
 					*in.MinimumRevisionAgeToKeep),
 			}
 		}

@@ -11,9 +11,9 @@ import (
 func TestParseRevisionPolicies_LoadsStoredAges(t *testing.T) {
 	for age, want := range map[string]time.Duration{"1.-5:00:00": 19 * time.Hour, "213503.23:34:35": timespan.Max} {
 		policy := `{"MinimumRevisionAgeToKeep":"` + age + `"}`
-		all, err := docstore.ParseRevisionPolicies([]byte(`{"Default":` + policy + `}`))
-		if err != nil || all.Default.KeepAge != want {
-			t.Errorf("%s: got %+v, %v, want an age of %v", age, all, err, want)
+		policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":` + policy + `}`))
+		if err != nil || policies.Default.KeepAge != want {
+			t.Errorf("%s: got %+v, %v, want an age of %v", age, policies, err, want)
 		}
 		conflicts, err := docstore.ParseConflictPolicy([]byte(policy))
 		if err != nil || conflicts.KeepAge != want {

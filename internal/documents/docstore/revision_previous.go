@@ -70,14 +70,14 @@ func (s *Store) hasRevision(tx storage.Tx, likelyKey, vector []byte) (bool, erro
 
 // isSavedOrRemoved reports whether the document's revision with the given change vector exists or
 // was explicitly removed.
-func (w *write) isSavedOrRemoved(vector []byte, ticks int64) (kept bool) {
+func (w *write) isSavedOrRemoved(vector []byte, ticks int64) (found bool) {
 	if len(vector) > revisionVectorBytesMax && changevector.IsReceived(vector) {
 		return true // the vector is too long to index, which must not stop replication
 	}
-	if _, kept, w.err = w.store.findRevision(w.tx, w.key, vector); !kept && w.err == nil {
-		kept, w.err = w.store.isRemoved(w.tx, w.key, vector, ticks)
+	if _, found, w.err = w.store.findRevision(w.tx, w.key, vector); !found && w.err == nil {
+		found, w.err = w.store.isRemoved(w.tx, w.key, vector, ticks)
 	}
-	return kept || w.err != nil
+	return found || w.err != nil
 }
 
 // findRevision returns the revision with the given change vector of the document with the given
@@ -123,5 +123,5 @@ func (s *Store) EnsureRevision(tx *storage.WriteTx, id string, force bool) error
 	if w.savePreviousRevision(force); w.state.etag > before {
 		w.putState()
 	}
-	return w.done()
+	return w.finish()
 }

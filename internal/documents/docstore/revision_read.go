@@ -30,7 +30,7 @@ func (s *Store) Revisions(tx storage.Tx, id string) iter.Seq2[Document, error] {
 
 // RevisionCount returns the number of revisions of a document. It reads one record.
 func (s *Store) RevisionCount(tx storage.Tx, id string) (int64, error) {
-	return countOf(tx, revisionCountsTree, appendFolded(nil, id))
+	return loadCount(tx, revisionCountsTree, appendFolded(nil, id))
 }
 
 // RevisionStats returns the number of revisions in a collection, and the size of their rows without
@@ -86,7 +86,7 @@ func (s *Store) RevisionsSince(tx storage.Tx, etag int64) iter.Seq2[Document, er
 // documents that have been created again. The sequence ends at the first error.
 func (s *Store) DeletedDocuments(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
-		tree, ok := tx.Tree(deletedTree)
+		tree, ok := tx.Tree(deleteRevisionsTree)
 		if !ok {
 			return
 		}
@@ -130,7 +130,7 @@ func (s *Store) loadDeleteRevision(tx storage.Tx, etag, key []byte) (Document, b
 func revisionKey(id string) []byte { return append(appendFolded(nil, id), 0) }
 
 // loadCount returns the first number stored under key in the named tree, or 0 if there is none.
-func countOf(tx storage.Tx, name string, key []byte) (int64, error) {
+func loadCount(tx storage.Tx, name string, key []byte) (int64, error) {
 	tree, ok := tx.Tree(name)
 	if !ok {
 		return 0, nil

@@ -25,8 +25,8 @@ type EnforceOptions struct {
 
 // includes reports whether the options apply to a collection. key is its lower-case name with the
 // trailing zero byte.
-func (e *EnforceOptions) includes(key []byte) bool {
-	return e.Collections == nil || slices.ContainsFunc(e.Collections, func(name string) bool {
+func (o *EnforceOptions) includes(key []byte) bool {
+	return o.Collections == nil || slices.ContainsFunc(o.Collections, func(name string) bool {
 		return bytes.Equal(appendFolded(nil, name), bytes.TrimSuffix(key, []byte{0}))
 	})
 }
@@ -34,7 +34,7 @@ func (e *EnforceOptions) includes(key []byte) bool {
 // EnforcePolicy removes up to opts.Limit revisions of a document that its policy does not keep, and
 // returns their number. If the collection has no policy at all, it removes all revisions, subject
 // to opts.IncludeForced. A disabled policy still determines what is kept.
-func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e EnforceOptions) (int, error) {
+func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, opts EnforceOptions) (int, error) {
 	var collection []byte
 	for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
 		if err != nil {
@@ -43,13 +43,13 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e EnforceOptions) 
 		collection = bytes.Clone(row.Field(fieldCollectionKey))
 		break
 	}
-	if !e.includes(collection) {
+	if !opts.includes(collection) {
 		return 0, nil
 	}
 	policy := s.configuredPolicy(collection)
 	if policy == nil {
-		return s.removeRevisions(tx, id, e.Limit, func(row *table.Row) bool {
-			return e.IncludeForced || !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Forced)
+		return s.removeRevisions(tx, id, opts.Limit, func(row *table.Row) bool {
+			return opts.IncludeForced || !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Forced)
 		})
 	}
 	before, err := s.RevisionCount(tx, id)
@@ -57,13 +57,13 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e EnforceOptions) 
 		return 0, err
 	}
 	bounded := *policy
-	bounded.DeletesMax = int64(e.Limit)
+	bounded.DeletesMax = int64(opts.Limit)
 	w := s.startWrite(tx, "EnforcePolicy", Any())
 	w.setID(id)
 	w.at, w.recordsRemovals = s.now(), true
 	w.purgeRevisions(&bounded)
 	w.putState()
-	if err := w.done(); err != nil {
+	if err := w.finish(); err != nil {
 		return 0, err
 	}
 	after, err := s.RevisionCount(tx, id)
@@ -80,7 +80,7 @@ type RevisionFilter struct {
 // number.
 func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter RevisionFilter, limit int) (int, error) {
 	return s.removeRevisions(tx, id, limit, func(row *table.Row) bool {
-		at := timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
+		at := ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
 		return !at.Before(filter.From) && !at.After(filter.To) &&
 			(filter.ChangeVectors == nil || slices.Contains(filter.ChangeVectors, string(row.Field(fieldVector))))
 	})
@@ -99,7 +99,7 @@ func (s *Store) removeRevisions(tx *storage.WriteTx, id string, limit int, shoul
 		}
 		if err != nil {
 			w.err = err
-			return 0, w.done()
+			return 0, w.finish()
 		}
 		if shouldRemove(&row) {
 			// the row points into a page, which the first write invalidates
@@ -115,11 +115,11 @@ func (s *Store) removeRevisions(tx *storage.WriteTx, id string, limit int, shoul
 			w.removeRevision(&row)
 		}
 		if w.err != nil {
-			return 0, w.done()
+			return 0, w.finish()
 		}
 	}
 	w.putState()
-	return len(etags), w.done()
+	return len(etags), w.finish()
 }
 
 // IDsWithRevisions yields the lower-case IDs of the documents that have revisions, starting after

@@ -44,14 +44,14 @@ func (s *removalScope) append(dst []byte) []byte {
 	return append(dst, s.known.String()...)
 }
 
-func decodeRemovalScope(field []byte) (g removalScope, err error) {
+func decodeRemovalScope(field []byte) (scope removalScope, err error) {
 	revision, rest, ok := bytes.Cut(field, []byte{0})
 	if !ok || len(revision) == 0 || len(rest) < 8 {
-		return g, &CorruptDocumentError{Where: removedTable, Why: "it does not say which revision was removed"}
+		return scope, &CorruptDocumentError{Where: removedTable, Why: "it does not say which revision was removed"}
 	}
-	g.revision, g.before = revision, int64(binary.BigEndian.Uint64(rest))
-	g.known, err = changevector.Parse(string(rest[8:]))
-	return g, err
+	scope.revision, scope.before = revision, int64(binary.BigEndian.Uint64(rest))
+	scope.known, err = changevector.Parse(string(rest[8:]))
+	return scope, err
 }
 
 // covers reports whether the revision with the given change vector and time is in the scope.
@@ -82,12 +82,12 @@ func (s *Store) isRemoved(tx storage.Tx, id, vector []byte, ticks int64) (bool, 
 		if err != nil {
 			return false, err
 		}
-		g, err := decodeRemovalScope(row.Field(fieldData))
+		scope, err := decodeRemovalScope(row.Field(fieldData))
 		if err != nil {
 			return false, err
 		}
-		if has, err := g.covers(vector, ticks); has || err != nil {
-			return has, err
+		if covered, err := scope.covers(vector, ticks); covered || err != nil {
+			return covered, err
 		}
 	}
 	return false, nil
@@ -120,20 +120,20 @@ func (w *write) recordRemoval(revision *table.Row) {
 // newRemovalScope returns a scope with the time of the oldest revision and all versions that this
 // replica has. It must run before the first revision is removed.
 func (w *write) newRemovalScope() *removalScope {
-	g := &removalScope{before: currentTicks}
+	scope := &removalScope{before: currentTicks}
 	add := func(row *table.Row) {
 		var v changevector.Vector
 		if v, w.err = changevector.Parse(string(row.Field(fieldVector))); w.err == nil {
-			g.known = changevector.Merge(g.known, v)
+			scope.known = changevector.Merge(scope.known, v)
 		}
 	}
 	for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(bytes.Clone(w.key), 0)) {
 		if w.err = err; err == nil {
-			g.before = min(g.before, int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
+			scope.before = min(scope.before, int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
 			add(&row)
 		}
 		if w.err != nil {
-			return g
+			return scope
 		}
 	}
 	for _, t := range [...]*table.Table{w.store.documents, w.store.tombstones} {
@@ -143,7 +143,7 @@ func (w *write) newRemovalScope() *removalScope {
 			add(&row)
 		}
 	}
-	return g
+	return scope
 }
 
 // putRemoved stores r under the next etag.
@@ -151,7 +151,7 @@ func (w *write) putRemoved(r RemovedRevision, revision []byte) {
 	w.state.etag++
 	var etag, ticks [8]byte
 	binary.BigEndian.PutUint64(etag[:], uint64(w.state.etag))
-	binary.BigEndian.PutUint64(ticks[:], uint64(ticksOf(r.At)))
+	binary.BigEndian.PutUint64(ticks[:], uint64(timeToTicks(r.At)))
 	w.err = w.store.removed.Put(w.tx, [][]byte{
 		fieldKey: removedKey(appendFolded(nil, r.ID), revision), fieldID: []byte(r.ID), fieldEtag: etag[:],
 		fieldVector: []byte(r.ChangeVector), fieldTime: ticks[:],
@@ -167,39 +167,39 @@ func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) err
 	if w.err == nil {
 		w.err = checkID(r.ID)
 	}
-	g, err := decodeRemovalScope(r.Scope)
+	scope, err := decodeRemovalScope(r.Scope)
 	if w.err == nil {
 		w.err = err
 	}
 	if w.setID(r.ID); w.err != nil {
-		return w.done()
+		return w.finish()
 	}
-	if _, known, err := s.removed.Get(tx, removedKey(w.key, g.revision)); known || err != nil {
+	if _, known, err := s.removed.Get(tx, removedKey(w.key, scope.revision)); known || err != nil {
 		w.err = err
-		return w.done()
+		return w.finish()
 	}
 	for w.err == nil {
-		row, found, err := w.findRevisionInScope(&g)
+		row, found, err := w.findRevisionInScope(&scope)
 		if w.err = err; err != nil || !found {
 			break
 		}
 		w.removeRevision(&row)
 	}
 	if w.err == nil {
-		w.putRemoved(r, g.revision)
+		w.putRemoved(r, scope.revision)
 	}
 	w.putState()
-	return w.done()
+	return w.finish()
 }
 
 // findRevisionInScope returns a revision of the document that scope covers.
-func (w *write) findRevisionInScope(g *removalScope) (found table.Row, ok bool, err error) {
+func (w *write) findRevisionInScope(scope *removalScope) (found table.Row, ok bool, err error) {
 	for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(bytes.Clone(w.key), 0)) {
 		if err != nil {
 			return row, false, err
 		}
-		if has, err := g.covers(row.Field(fieldVector), int64(binary.BigEndian.Uint64(row.Field(fieldTime)))); has || err != nil {
-			return row, has, err
+		if covered, err := scope.covers(row.Field(fieldVector), int64(binary.BigEndian.Uint64(row.Field(fieldTime)))); covered || err != nil {
+			return row, covered, err
 		}
 	}
 	return found, false, nil
@@ -207,12 +207,12 @@ func (w *write) findRevisionInScope(g *removalScope) (found table.Row, ok bool, 
 
 // RemovedRevisionOfRow decodes a row from RemovedRevisionRows.
 func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
-	if why := docrow.LengthProblem(row); why != "" {
-		return RemovedRevision{}, corruptRow(removedTable, row, why)
+	if reason := docrow.LengthProblem(row); reason != "" {
+		return RemovedRevision{}, corruptRow(removedTable, row, reason)
 	}
 	return RemovedRevision{
 		ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)), ChangeVector: string(row.Field(fieldVector)),
-		At: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))), Scope: bytes.Clone(row.Field(fieldData)),
+		At: ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))), Scope: bytes.Clone(row.Field(fieldData)),
 	}, nil
 }
 
@@ -272,40 +272,40 @@ func (s *Store) purgeableRemovals(
 // revision again.
 func (s *Store) isVersionReplaced(tx storage.Tx, removed *table.Row) (bool, error) {
 	id := appendFolded(nil, string(removed.Field(fieldID)))
-	versions, err := countOf(tx, conflictCountsTree, id)
+	versions, err := loadCount(tx, conflictCountsTree, id)
 	if err != nil || versions > 0 {
 		return false, err
 	}
-	g, err := decodeRemovalScope(removed.Field(fieldData))
+	scope, err := decodeRemovalScope(removed.Field(fieldData))
 	if err != nil {
 		return false, err
 	}
 	doc, ok, err := s.documents.Get(tx, id)
-	return err == nil && (!ok || !isSameVersion(doc.Field(fieldVector), g.revision)), err
+	return err == nil && (!ok || !isSameVersion(doc.Field(fieldVector), scope.revision)), err
 }
 
 // checkRemovals checks the removal records.
-func (c *checker) removals() {
+func (c *checker) checkRemovals() {
 	for row, err := range c.store.removed.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
 		r, err := RemovedRevisionOfRow(&row)
-		var g removalScope
+		var scope removalScope
 		if err == nil {
-			g, err = decodeRemovalScope(r.Scope)
+			scope, err = decodeRemovalScope(r.Scope)
 		}
 		if err != nil {
 			c.report(err)
 			continue
 		}
-		if !bytes.Equal(removedKey(appendFolded(nil, r.ID), g.revision), row.Field(fieldKey)) {
+		if !bytes.Equal(removedKey(appendFolded(nil, r.ID), scope.revision), row.Field(fieldKey)) {
 			c.report(corruptRow(removedTable, &row, "its key is not that of its revision"))
 		}
 		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
 			c.report(corruptRow(removedTable, &row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag)))
 		}
-		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), g.revision); exists || err != nil {
+		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), scope.revision); exists || err != nil {
 			c.report(corruptRow(removedTable, &row, "the revision is there"))
 		}
 	}

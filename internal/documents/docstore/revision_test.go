@@ -34,7 +34,7 @@ type modelVersion struct {
 	counters         string // the list of counters, as JSON
 }
 
-func (m *revisionMachine) revisionsOf(id string) (list []modelVersion) {
+func (m *revisionMachine) documentRevisions(id string) (list []modelVersion) {
 	for _, r := range m.revisions {
 		if r.id == id {
 			list = append(list, r)
@@ -46,7 +46,7 @@ func (m *revisionMachine) revisionsOf(id string) (list []modelVersion) {
 // recordWrite records a write of d in the model, and adds a revision if a policy is in force.
 func (m *revisionMachine) recordWrite(d modelVersion) {
 	m.etag++
-	d.etag, d.vector, d.at = m.etag, vector(strconv.FormatInt(m.etag, 10)), m.now.Truncate(100*time.Nanosecond)
+	d.etag, d.vector, d.at = m.etag, localVector(strconv.FormatInt(m.etag, 10)), m.now.Truncate(100*time.Nanosecond)
 	if m.policy != nil {
 		d.flags |= docstore.HasRevisions
 	}
@@ -72,7 +72,7 @@ func (m *revisionMachine) savePrevious(d modelVersion, force bool) {
 }
 
 func (m *revisionMachine) hasRevision(d modelVersion) bool {
-	list := m.revisionsOf(d.id)
+	list := m.documentRevisions(d.id)
 	return len(list) > 0 && list[len(list)-1].vector == d.vector
 }
 
@@ -83,7 +83,7 @@ func (m *revisionMachine) purge(id string) {
 	if p.Keep == nil && p.KeepAge == 0 {
 		return
 	}
-	list, removed := m.revisionsOf(id), int64(0)
+	list, removed := m.documentRevisions(id), int64(0)
 	for i, r := range list {
 		excess := i < len(list)-1
 		if p.Keep != nil {
@@ -105,10 +105,10 @@ func (m *revisionMachine) removeRevisions(shouldRemove func(modelVersion) bool) 
 func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	text := `{"n":` + strconv.Itoa(rapid.IntRange(0, 99).Draw(t, "n")) + `,"pad":"` + strings.Repeat("p", rapid.SampledFrom([]int{0, 9000}).Draw(t, "pad")) +
 		`","@metadata":{"@collection":"Users"}}`
-	before := rapid.Bool().Draw(t, "before")
+	saveBefore := rapid.Bool().Draw(t, "before")
 	d := m.documents[id]
-	_, err := m.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), SaveBefore: before})
-	if before && d.id == "" {
+	_, err := m.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), SaveBefore: saveBefore})
+	if saveBefore && d.id == "" {
 		if !errors.As(err, new(*docstore.UnsavedError)) {
 			t.Fatalf("Put with SaveBefore of a missing document = %v, want an *UnsavedError", err)
 		}
@@ -117,7 +117,7 @@ func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.savePrevious(d, before); d.id != "" && before {
+	if m.savePrevious(d, saveBefore); d.id != "" && saveBefore {
 		d.flags |= docstore.HasRevisions
 	}
 	m.recordWrite(modelVersion{id: id, text: text, flags: d.flags, counters: d.counters})
@@ -141,7 +141,7 @@ func (m *revisionMachine) delete(t *rapid.T, tx *storage.WriteTx, id string) {
 		m.removeRevisions(func(r modelVersion) bool { return r.id == id })
 	case m.policy != nil || d.flags&docstore.HasRevisions != 0:
 		m.addRevision(modelVersion{
-			id: id, text: `{"@metadata":{"@collection":"Users"}}`, vector: vector(strconv.FormatInt(m.etag, 10)), at: m.now.Truncate(100 * time.Nanosecond),
+			id: id, text: `{"@metadata":{"@collection":"Users"}}`, vector: localVector(strconv.FormatInt(m.etag, 10)), at: m.now.Truncate(100 * time.Nanosecond),
 		}, docstore.DeleteRevision)
 		if m.policy != nil {
 			m.purge(id)
@@ -149,7 +149,7 @@ func (m *revisionMachine) delete(t *rapid.T, tx *storage.WriteTx, id string) {
 	}
 }
 
-func (m *revisionMachine) extend(t *rapid.T, tx *storage.WriteTx, id string) {
+func (m *revisionMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx, id string) {
 	d, exists := m.documents[id]
 	if !exists {
 		return
@@ -169,7 +169,7 @@ func (m *revisionMachine) extend(t *rapid.T, tx *storage.WriteTx, id string) {
 	m.recordWrite(d)
 }
 
-func (m *revisionMachine) save(t *rapid.T, tx *storage.WriteTx, id string) {
+func (m *revisionMachine) saveRevision(t *rapid.T, tx *storage.WriteTx, id string) {
 	d, exists := m.documents[id]
 	got, saved, err := m.store.SaveRevision(tx, id)
 	switch {
@@ -197,13 +197,13 @@ func (m *revisionMachine) save(t *rapid.T, tx *storage.WriteTx, id string) {
 }
 
 func (m *revisionMachine) setPolicy(t *rapid.T) {
-	number := func(name string) int64 { return rapid.Int64Range(0, 4).Draw(t, name) }
+	drawNumber := func(name string) int64 { return rapid.Int64Range(0, 4).Draw(t, name) }
 	m.policy = nil
 	if rapid.IntRange(0, 3).Draw(t, "policy") > 0 {
 		m.policy = &docstore.RevisionPolicy{
-			PurgeOnDelete: number("purge") == 0, KeepAge: time.Duration(number("age")) * time.Second * 3, DeletesMax: number("deletes"),
+			PurgeOnDelete: drawNumber("purge") == 0, KeepAge: time.Duration(drawNumber("age")) * time.Second * 3, DeletesMax: drawNumber("deletes"),
 		}
-		if n := number("keep"); n > 0 {
+		if n := drawNumber("keep"); n > 0 {
 			m.policy.Keep = &n
 		}
 	}
@@ -217,7 +217,7 @@ func (m *revisionMachine) setPolicy(t *rapid.T) {
 // checkAgainstModel compares the results of all methods that read revisions with the model.
 func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	for _, id := range []string{"users/1", "users/10", "users/2"} {
-		want := m.revisionsOf(id)
+		want := m.documentRevisions(id)
 		slices.Reverse(want)
 		wantRevisions(t, "revisions of "+id, m.store.Revisions(tx, strings.ToUpper(id)), want)
 		if n, err := m.store.RevisionCount(tx, id); n != int64(len(want)) || err != nil {
@@ -238,14 +238,14 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	since := rapid.Int64Range(0, m.etag).Draw(t, "since")
 	wantRevisions(t, "revisions since", m.store.RevisionsSince(tx, since),
 		slices.DeleteFunc(slices.Clone(m.revisions), func(r modelVersion) bool { return r.etag <= since }))
-	var bin []modelVersion
+	var deleted []modelVersion
 	for _, r := range slices.Backward(m.revisions) {
 		_, recreated := m.documents[r.id]
-		if list := m.revisionsOf(r.id); r.flags&docstore.DeleteRevision != 0 && !recreated && list[len(list)-1].etag == r.etag {
-			bin = append(bin, r)
+		if list := m.documentRevisions(r.id); r.flags&docstore.DeleteRevision != 0 && !recreated && list[len(list)-1].etag == r.etag {
+			deleted = append(deleted, r)
 		}
 	}
-	wantRevisions(t, "deleted documents", m.store.DeletedDocuments(tx, m.etag), bin)
+	wantRevisions(t, "deleted documents", m.store.DeletedDocuments(tx, m.etag), deleted)
 	if n, _, err := m.store.RevisionStats(tx, "USERS"); n != int64(len(m.revisions)) || err != nil {
 		t.Fatalf("the collection counts %d revisions, %v, want %d", n, err, len(m.revisions))
 	}
@@ -259,45 +259,45 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	}
 }
 
-func wantRevisions(t *rapid.T, what string, got func(yield func(docstore.Document, error) bool), want []modelVersion) {
+func wantRevisions(t *rapid.T, name string, got func(yield func(docstore.Document, error) bool), want []modelVersion) {
 	t.Helper()
 	i := 0
 	for d, err := range got {
 		if err != nil {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s: %v", name, err)
 		}
-		have := modelVersion{d.ID, d.ChangeVector, string(d.Data.Text()), d.Etag, d.LastModified, d.Flags, string(d.Extensions.Counters)}
-		if i >= len(want) || have != want[i] {
-			t.Fatalf("%s, number %d: got %+v, want %+v", what, i, have, want[min(i, len(want)):])
+		gotVersion := modelVersion{d.ID, d.ChangeVector, string(d.Data.Text()), d.Etag, d.LastModified, d.Flags, string(d.Extensions.Counters)}
+		if i >= len(want) || gotVersion != want[i] {
+			t.Fatalf("%s, number %d: got %+v, want %+v", name, i, gotVersion, want[min(i, len(want)):])
 		}
 		i++
 	}
 	if i != len(want) {
-		t.Fatalf("%s: got %d, want %d", what, i, len(want))
+		t.Fatalf("%s: got %d, want %d", name, i, len(want))
 	}
 }
 
 func TestRevisions_MatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	runPlainAndCompressed(t, func(t *rapid.T, f *fixture) {
-		s := &revisionMachine{fixture: f, documents: map[string]modelVersion{}}
-		defer s.MustClose(t)
-		s.setPolicy(t)
-		act := func(do func(*rapid.T, *storage.WriteTx, string)) func(*rapid.T) {
+		m := &revisionMachine{fixture: f, documents: map[string]modelVersion{}}
+		defer m.MustClose(t)
+		m.setPolicy(t)
+		inTransaction := func(op func(*rapid.T, *storage.WriteTx, string)) func(*rapid.T) {
 			return func(t *rapid.T) {
-				s.MustUpdate(t, func(tx *storage.WriteTx) error {
+				m.MustUpdate(t, func(tx *storage.WriteTx) error {
 					for range rapid.IntRange(1, 3).Draw(t, "times") {
-						s.now = s.now.Add(time.Second)
-						do(t, tx, rapid.SampledFrom([]string{"users/1", "users/10", "users/2"}).Draw(t, "id"))
+						m.now = m.now.Add(time.Second)
+						op(t, tx, rapid.SampledFrom([]string{"users/1", "users/10", "users/2"}).Draw(t, "id"))
 					}
 					return nil
 				})
 			}
 		}
 		t.Repeat(map[string]func(*rapid.T){
-			"put": act(s.put), "put again": act(s.put), "delete": act(s.delete), "extend": act(s.extend), "save": act(s.save),
-			"policy": s.setPolicy,
-			"":       func(t *rapid.T) { s.MustView(t, func(tx storage.Tx) { s.checkAgainstModel(t, tx) }) },
+			"put": inTransaction(m.put), "put again": inTransaction(m.put), "delete": inTransaction(m.delete), "extend": inTransaction(m.updateExtensions), "save": inTransaction(m.saveRevision),
+			"policy": m.setPolicy,
+			"":       func(t *rapid.T) { m.MustView(t, func(tx storage.Tx) { m.checkAgainstModel(t, tx) }) },
 		})
 	})
 }

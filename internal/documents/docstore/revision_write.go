@@ -61,7 +61,7 @@ func (w *write) putRevision() {
 	if w.err == nil && w.policy != nil {
 		flags := w.newFlags
 		if !w.exists && !w.conflicted {
-			flags |= docrow.First
+			flags |= docrow.FirstRevision
 		}
 		if w.verb == verbSave {
 			flags |= docrow.Forced
@@ -140,12 +140,12 @@ func (w *write) addRevision(r revision) {
 	if w.verb != verbRestore && !bytes.Equal(r.vector, w.vector) {
 		r.flags |= docrow.Late
 	}
-	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.Begins|w.store.takeBeginsFlag()|HasRevisions|Revision, kept)
+	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.BeginsCommand|w.store.takeBeginsFlag()|HasRevisions|Revision, kept)
 	collectionKey := w.collectionKey
 	if len(collectionKey) == 0 { // a put has not set the new key yet; it will equal the old one
 		collectionKey = w.oldCollectionKey
 	}
-	body := w.compressAgain(r.stored, r.body, w.store.compressionPolicy.Load().Revisions)
+	body := w.reuseOrCompress(r.stored, r.body, w.store.compressionPolicy.Load().Revisions)
 	if w.err != nil {
 		return
 	}
@@ -168,7 +168,7 @@ func (w *write) addRevision(r revision) {
 
 // indexDeleteRevision adds a delete revision to deleteRevisionsTree, or removes it from there.
 func (w *write) indexDeleteRevision(etag []byte, add bool) error {
-	tree, err := w.tx.WriteTree(deletedTree)
+	tree, err := w.tx.WriteTree(deleteRevisionsTree)
 	if err != nil {
 		return err
 	}
@@ -182,16 +182,16 @@ func (w *write) indexDeleteRevision(etag []byte, add bool) error {
 // countRevisions adds to the revision counts of the document and of its collection.
 func (w *write) countRevisions(collectionKey []byte, n, sizeBytes int64) {
 	if w.err == nil {
-		w.err = w.addNumbers(revisionCountsTree, w.key, n)
+		w.err = w.addCounts(revisionCountsTree, w.key, n)
 	}
 	if w.err == nil {
-		w.err = w.addNumbers(revisionCollectionsTree, bytes.TrimSuffix(collectionKey, []byte{0}), n, sizeBytes)
+		w.err = w.addCounts(revisionCollectionsTree, bytes.TrimSuffix(collectionKey, []byte{0}), n, sizeBytes)
 	}
 }
 
 // addCounts adds deltas to the counts stored under key in the named tree. It deletes the key when
 // the first count reaches zero.
-func (w *write) addNumbers(name string, key []byte, add ...int64) error {
+func (w *write) addCounts(name string, key []byte, deltas ...int64) error {
 	tree, err := w.tx.WriteTree(name)
 	if err != nil {
 		return err
@@ -200,11 +200,11 @@ func (w *write) addNumbers(name string, key []byte, add ...int64) error {
 	if err != nil {
 		return err
 	}
-	if ok && len(value) != 8*len(add) {
+	if ok && len(value) != 8*len(deltas) {
 		return &CorruptDocumentError{Where: name, Key: string(key), Why: "a record of another length"}
 	}
 	w.record = w.record[:0]
-	for i, n := range add {
+	for i, n := range deltas {
 		if ok {
 			n += int64(binary.BigEndian.Uint64(value[8*i:]))
 		}
@@ -236,12 +236,12 @@ func (w *write) purgeRevisions(p *RevisionPolicy) {
 	} else {
 		excess = count - 1 // the newest revision never expires
 	}
-	before := ticksOf(w.at.Add(-p.KeepAge))
+	cutoff := timeToTicks(w.at.Add(-p.KeepAge))
 	w.removeRevisions(func(row *table.Row) bool {
 		if removed >= excess || p.DeletesMax > 0 && removed >= p.DeletesMax {
 			return false
 		}
-		if p.KeepAge > 0 && int64(binary.BigEndian.Uint64(row.Field(fieldTime))) >= before {
+		if p.KeepAge > 0 && int64(binary.BigEndian.Uint64(row.Field(fieldTime))) >= cutoff {
 			return false
 		}
 		removed++

@@ -35,7 +35,7 @@ func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Do
 	w.putRow()
 	w.updateCounts()
 	w.putState()
-	return w.document()
+	return w.finishPut()
 }
 
 // stampRewrite assigns the write a new etag, and keeps the document's change vector, time and
@@ -47,7 +47,7 @@ func (w *write) stampRewrite() {
 	w.state.etag++
 	w.documentEtag = w.state.etag
 	w.vector = append(w.vector, w.oldVector...)
-	w.at = timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
+	w.at = ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
 	w.ticks = w.oldTicks
 	w.origin = w.oldOrigin
 	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
@@ -61,6 +61,6 @@ func (s *Store) Exists(tx storage.Tx, key []byte) (bool, error) {
 	if err != nil || ok {
 		return ok, err
 	}
-	n, err := countOf(tx, conflictCountsTree, key)
+	n, err := loadCount(tx, conflictCountsTree, key)
 	return n > 0, err
 }

@@ -52,24 +52,24 @@ func (s *Step) Time() time.Time {
 	if !s.hasRow {
 		return time.Time{}
 	}
-	return timeOf(int64(binary.BigEndian.Uint64(s.row.Field(fieldTime))))
+	return ticksToTime(int64(binary.BigEndian.Uint64(s.row.Field(fieldTime))))
 }
 
 // InCollection reports whether the row is in the collection with the given lower-case name.
-func (s *Step) IsIn(folded string) bool {
+func (s *Step) InCollection(folded string) bool {
 	key := s.field(fieldCollectionKey)
 	return len(key) == len(folded)+1 && string(key[:len(folded)]) == folded
 }
 
 // InSystemCollection reports whether the row is in a system collection: one whose name starts with
 // "@", other than EmptyCollection.
-func (s *Step) IsInSystem() bool {
+func (s *Step) InSystemCollection() bool {
 	key := s.field(fieldCollectionKey)
-	return len(key) > 0 && key[0] == '@' && !s.IsIn(docrow.EmptyCollection)
+	return len(key) > 0 && key[0] == '@' && !s.InCollection(docrow.EmptyCollection)
 }
 
 // IsBookkeeping reports whether the row is in a bookkeeping collection.
-func (s *Step) IsBookkeeping() bool { return isBookkeeping(s.field(fieldCollectionKey)) }
+func (s *Step) IsBookkeeping() bool { return isBookkeepingKey(s.field(fieldCollectionKey)) }
 
 func (s *Step) field(i int) []byte {
 	if !s.hasRow {
@@ -79,8 +79,8 @@ func (s *Step) field(i int) []byte {
 }
 
 // setRow makes s the step for row. tableName is used in errors.
-func (s *Step) setRow(kind StepKind, where string, row *table.Row) error {
-	if err := checkLengths(where, row); err != nil {
+func (s *Step) setRow(kind StepKind, tableName string, row *table.Row) error {
+	if err := checkLengths(tableName, row); err != nil {
 		return err
 	}
 	s.Kind, s.Etag, s.row, s.hasRow = kind, docrow.Etag(row), *row, true
@@ -118,7 +118,7 @@ type removalSteps struct {
 	store      *Store
 	tx         storage.Tx
 	collection string
-	next       []RemovedDocument
+	pending    []RemovedDocument
 	after      int64 // the etag of the last element of pending
 	more       bool  // more may follow after that etag
 }
@@ -126,18 +126,18 @@ type removalSteps struct {
 // yieldBefore yields the removals below etag. It returns false if the iteration must stop.
 func (s *removalSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool {
 	for {
-		if len(s.next) == 0 && s.more {
+		if len(s.pending) == 0 && s.more {
 			if err := s.fill(); err != nil {
 				yield(nil, err)
 				return false
 			}
 		}
-		if len(s.next) == 0 || s.next[0].Etag >= etag {
+		if len(s.pending) == 0 || s.pending[0].Etag >= etag {
 			return true
 		}
-		removed := s.next[0]
-		s.next = s.next[1:]
-		step, ok, err := s.store.ChangeFeed().StepOf(s.tx, s.collection, removed.ID)
+		removed := s.pending[0]
+		s.pending = s.pending[1:]
+		step, ok, err := s.store.ChangeFeed().DocumentStep(s.tx, s.collection, removed.ID)
 		if err != nil {
 			yield(nil, err)
 			return false
@@ -154,7 +154,7 @@ func (s *removalSteps) fill() error {
 		if err != nil {
 			return err
 		}
-		if s.next, s.after = append(s.next, removed), removed.Etag; len(s.next) == removalReadAhead {
+		if s.pending, s.after = append(s.pending, removed), removed.Etag; len(s.pending) == removalReadAhead {
 			return nil
 		}
 	}
@@ -164,22 +164,22 @@ func (s *removalSteps) fill() error {
 
 // DocumentStep returns the step of one document in a collection. A document in conflict has no step
 // as long as all its versions are in that collection.
-func (f ChangeFeed) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
+func (f ChangeFeed) DocumentStep(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
 	key, wantKey := appendFolded(nil, id), collectionKey(collection)
-	kind, where := StepWritten, documentsTable
+	kind, tableName := StepWritten, documentsTable
 	row, found, err := f.store.documents.Get(tx, key)
 	if err == nil && !found {
-		kind, where = StepDeleted, tombstonesTable
+		kind, tableName = StepDeleted, tombstonesTable
 		row, found, err = f.store.tombstones.Get(tx, key)
 	}
 	if err == nil && found {
-		err = step.setRow(kind, where, &row)
+		err = step.setRow(kind, tableName, &row)
 	}
 	if inCollectionNow := found && bytes.Equal(step.field(fieldCollectionKey), wantKey); err != nil || inCollectionNow || collection == "" {
 		return step, found && err == nil, err
 	}
 	step.Kind, step.id = StepLeft, id
-	if step.Etag, err = countOf(tx, lastDeparturesTree, append(bytes.Clone(wantKey), key...)); err != nil || step.Etag == 0 || found {
+	if step.Etag, err = loadCount(tx, lastDeparturesTree, append(bytes.Clone(wantKey), key...)); err != nil || step.Etag == 0 || found {
 		return step, step.Etag != 0, err
 	}
 	ok = true
@@ -211,7 +211,7 @@ func (f ChangeFeed) RevisionSteps(tx storage.Tx, collection string, after int64)
 	return func(yield func(*Step, error) bool) {
 		rows := f.store.revisions.Ascend(tx, etagIndex, etagKey(nil, after+1))
 		if collection != "" {
-			rows = inCollection(f.store.revisions, tx, collection, after)
+			rows = collectionRows(f.store.revisions, tx, collection, after)
 		}
 		var step Step
 		for row, err := range rows {
@@ -269,11 +269,11 @@ func (f ChangeFeed) PreviousRevision(tx storage.Tx, r *Document) (Document, bool
 		if skipped++; err != nil || skipped > concurrentRevisionsMax || !bytes.Equal(row.Field(fieldKey), key) {
 			return Document{}, false, err
 		}
-		before, err := changevector.Parse(string(row.Field(fieldVector)))
+		candidate, err := changevector.Parse(string(row.Field(fieldVector)))
 		if err != nil {
 			return Document{}, false, err
 		}
-		if changevector.CompareVersions(before, vector) == changevector.Before {
+		if changevector.CompareVersions(candidate, vector) == changevector.Before {
 			d, err := f.store.decodeDocument(tx, &row, "")
 			return d, err == nil, err
 		}

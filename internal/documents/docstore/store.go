@@ -64,8 +64,8 @@ func New(o Options) *Store {
 	invariant.Assert(o.Now != nil && o.Rand != nil, "a store needs a clock and a random source")
 	s := &Store{
 		tag: o.NodeTag, databaseID: o.DatabaseID, now: o.Now, rand: o.Rand,
-		documents: newDocuments(), tombstones: newTombstones(), revisions: newRevisions(), conflicts: newConflicts(),
-		removed: newRemoved(), extensionStore: o.Extensions,
+		documents: newDocumentsTable(), tombstones: newTombstonesTable(), revisions: newRevisionsTable(), conflicts: newConflictsTable(),
+		removed: newRemovedTable(), extensionStore: o.Extensions,
 		compression: o.Compression,
 	}
 	s.epochs.resume(o.DatabaseID)
@@ -75,17 +75,17 @@ func New(o Options) *Store {
 }
 
 // BeginCommand marks the start of a group of writes that other replicas must apply atomically
-// (docrow.Begins).
+// (docrow.BeginsCommand).
 func (s *Store) BeginCommand() { s.commandPending = s.hasPeers() }
 
-// takeBeginsFlag returns docrow.Begins for the first row that a command writes, and 0 for later
+// takeBeginsFlag returns docrow.BeginsCommand for the first row that a command writes, and 0 for later
 // rows.
 func (s *Store) takeBeginsFlag() Flags {
 	if !s.commandPending {
 		return 0
 	}
 	s.commandPending = false
-	return docrow.Begins
+	return docrow.BeginsCommand
 }
 
 // SetGrouped sets whether other replicas of the database also accept writes.

@@ -138,7 +138,7 @@ func (f *fixture) mustDelete(id string) docstore.Tombstone {
 }
 
 // documentJSON returns a document as clients read it, or "" if it does not exist.
-func (f *fixture) text(id string) (text string) {
+func (f *fixture) documentJSON(id string) (text string) {
 	f.t.Helper()
 	f.MustView(f.t, func(tx storage.Tx) {
 		d, ok, err := f.store.Get(tx, id)
@@ -153,11 +153,11 @@ func (f *fixture) text(id string) (text string) {
 }
 
 // collectIDs returns the IDs of the documents that a sequence yields.
-func (f *fixture) ids(of func(tx storage.Tx) iter.Seq2[docstore.Document, error]) []string {
+func (f *fixture) collectIDs(sequence func(tx storage.Tx) iter.Seq2[docstore.Document, error]) []string {
 	f.t.Helper()
 	list := []string{}
 	f.MustView(f.t, func(tx storage.Tx) {
-		for d, err := range of(tx) {
+		for d, err := range sequence(tx) {
 			if err != nil {
 				f.t.Fatal(err)
 			}
@@ -190,28 +190,28 @@ func (f *fixture) stats() (s docstore.Stats) {
 }
 
 // localVector returns the change vector of the fixture's write with the given etag.
-func vector(etag string) string { return "A:" + etag + "-" + databaseID }
+func localVector(etag string) string { return "A:" + etag + "-" + databaseID }
 
-const user = `{"name":"Ann","@metadata":{"@collection":"Users"}}`
+const userJSON = `{"name":"Ann","@metadata":{"@collection":"Users"}}`
 
 func TestPut_CompletesIDs(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	g := func(id, want string) {
+	checkID := func(id, want string) {
 		t.Helper()
-		if d := f.mustPut(id, user); !regexp.MustCompile("^(?:" + want + ")$").MatchString(d.ID) {
+		if d := f.mustPut(id, userJSON); !regexp.MustCompile("^(?:" + want + ")$").MatchString(d.ID) {
 			t.Errorf("%q: got id %q, want %q", id, d.ID, want)
 		}
 	}
-	g("users/", "users/0000000000000000001-A") // the etag of the first write
-	g("users/", "users/0000000000000000002-A")
-	g("Users/ann", "Users/ann")
-	g("/", "/0000000000000000004-A")
-	g("", "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}")
-	g("users:", "users:") // not the separator in use
-	g(strings.Repeat("i", docstore.IDBytesMax), "i+")
+	checkID("users/", "users/0000000000000000001-A") // the etag of the first write
+	checkID("users/", "users/0000000000000000002-A")
+	checkID("Users/ann", "Users/ann")
+	checkID("/", "/0000000000000000004-A")
+	checkID("", "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}")
+	checkID("users:", "users:") // not the separator in use
+	checkID(strings.Repeat("i", docstore.IDBytesMax), "i+")
 
-	put := docstore.Put{ID: "users:", Separator: ':', Data: mustParse(t, user)}
+	put := docstore.Put{ID: "users:", Separator: ':', Data: mustParse(t, userJSON)}
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		if d, err := f.store.Put(tx, put); err != nil || d.ID != "users:0000000000000000008-A" {
 			t.Errorf("Put with the separator ':' = %q, %v, want an ID completed with etag 8", d.ID, err)
@@ -223,23 +223,23 @@ func TestPut_CompletesIDs(t *testing.T) {
 func TestPut_RejectsInvalidIDs(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	g := func(id string, want fault.Kind) {
+	wantRejected := func(id string, want fault.Kind) {
 		t.Helper()
-		_, err := f.put(id, user, docstore.Any())
+		_, err := f.put(id, userJSON, docstore.Any())
 		var invalid *docstore.InvalidIDError
 		if !errors.As(err, &invalid) || fault.Of(err) != want {
 			t.Errorf("%q: got error %v, want an *InvalidIDError of kind %v", id, err, want)
 		}
 	}
-	g(strings.Repeat("i", docstore.IDBytesMax+1), fault.TooLarge)
-	g(strings.Repeat("i", docstore.IDBytesMax-1)+"/", fault.TooLarge) // too long once it is completed
-	g(strings.Repeat("é", docstore.IDBytesMax), fault.TooLarge)
-	g("users\\1", fault.Invalid)
-	g("users/\x00", fault.Invalid)
-	g("users/\n1", fault.Invalid)
-	g("users/\x7f", fault.Invalid)
-	g("users/\xff", fault.Invalid)
-	if _, err := f.put("users|", user, docstore.Any()); !errors.As(err, new(*docstore.IdentityIDError)) {
+	wantRejected(strings.Repeat("i", docstore.IDBytesMax+1), fault.TooLarge)
+	wantRejected(strings.Repeat("i", docstore.IDBytesMax-1)+"/", fault.TooLarge) // too long once it is completed
+	wantRejected(strings.Repeat("é", docstore.IDBytesMax), fault.TooLarge)
+	wantRejected("users\\1", fault.Invalid)
+	wantRejected("users/\x00", fault.Invalid)
+	wantRejected("users/\n1", fault.Invalid)
+	wantRejected("users/\x7f", fault.Invalid)
+	wantRejected("users/\xff", fault.Invalid)
+	if _, err := f.put("users|", userJSON, docstore.Any()); !errors.As(err, new(*docstore.IdentityIDError)) {
 		t.Errorf("got error %v, want an *IdentityIDError", err)
 	}
 	if got := f.stats(); got != (docstore.Stats{}) {
@@ -253,8 +253,8 @@ func TestPut_NeverRepeatsGUIDs(t *testing.T) {
 	defer f.checkAndClose()
 	for range 3 {
 		f.newStore(7)
-		f.mustPut("", user)
-		f.mustPut("", user)
+		f.mustPut("", userJSON)
+		f.mustPut("", userJSON)
 	}
 	if got := f.stats().Documents; got != 6 {
 		t.Errorf("got %d documents, want 6", got)
@@ -264,14 +264,14 @@ func TestPut_NeverRepeatsGUIDs(t *testing.T) {
 func TestGet_IgnoresCasing(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	f.mustPut("Users/ÉCOLE", user)
+	f.mustPut("Users/ÉCOLE", userJSON)
 	for _, id := range []string{"Users/ÉCOLE", "users/école", "USERS/École"} {
-		if got := f.text(id); !strings.Contains(got, `"@id":"Users/ÉCOLE"`) {
+		if got := f.documentJSON(id); !strings.Contains(got, `"@id":"Users/ÉCOLE"`) {
 			t.Errorf("Get(%q) = %s, want the ID in its original casing", id, got)
 		}
 	}
 	for _, id := range []string{"", "users/ecole", "users/écol", strings.Repeat("x", 5000)} {
-		if got := f.text(id); got != "" {
+		if got := f.documentJSON(id); got != "" {
 			t.Errorf("%q: got %s, want nothing", id, got)
 		}
 	}
@@ -282,12 +282,12 @@ func TestGet_IgnoresCasing(t *testing.T) {
 func TestPut_KeepsTheFirstCasingOfAnID(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	f.mustPut("Users/Ann", user)
-	if d := f.mustPut("USERS/ANN", user); d.ID != "Users/Ann" || d.Etag != 2 {
+	f.mustPut("Users/Ann", userJSON)
+	if d := f.mustPut("USERS/ANN", userJSON); d.ID != "Users/Ann" || d.Etag != 2 {
 		t.Errorf("got %q at %d, want Users/Ann at 2", d.ID, d.Etag)
 	}
 	f.mustDelete("users/ann")
-	if d := f.mustPut("USERS/ANN", user); d.ID != "USERS/ANN" {
+	if d := f.mustPut("USERS/ANN", userJSON); d.ID != "USERS/ANN" {
 		t.Errorf("got %q, want USERS/ANN", d.ID)
 	}
 }
@@ -295,12 +295,12 @@ func TestPut_KeepsTheFirstCasingOfAnID(t *testing.T) {
 func TestPut_StampsDocuments(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	f.mustPut("users/1", user)
+	f.mustPut("users/1", userJSON)
 	f.now = f.now.Add(time.Hour)
-	got := f.mustPut("users/1", user)
+	got := f.mustPut("users/1", userJSON)
 	want := docstore.Document{
-		ID: "users/1", Etag: 2, ChangeVector: vector("2"), Collection: "Users",
-		LastModified: time.Date(2030, 1, 2, 4, 4, 5, 123456700, time.UTC), Data: mustParse(t, user),
+		ID: "users/1", Etag: 2, ChangeVector: localVector("2"), Collection: "Users",
+		LastModified: time.Date(2030, 1, 2, 4, 4, 5, 123456700, time.UTC), Data: mustParse(t, userJSON),
 	}
 	if diff := cmp.Diff(got, want); diff != "" {
 		t.Errorf("put returned (-got +want):\n%s", diff)
@@ -311,7 +311,7 @@ func TestPut_StampsDocuments(t *testing.T) {
 			t.Errorf("get: %v, %v (-got +want):\n%s", ok, err, diff)
 		}
 	})
-	if got, want := f.stats(), (docstore.Stats{Documents: 1, LastEtag: 2, LastDocumentEtag: 2, ChangeVector: vector("2")}); got != want {
+	if got, want := f.stats(), (docstore.Stats{Documents: 1, LastEtag: 2, LastDocumentEtag: 2, ChangeVector: localVector("2")}); got != want {
 		t.Errorf("stats: got %+v, want %+v", got, want)
 	}
 }
@@ -343,56 +343,56 @@ func TestPut_SkipsUnchangedDocument(t *testing.T) {
 func TestPut_ChecksExpectedChangeVector(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	ok := func(e docstore.Expected) {
+	wantSuccess := func(e docstore.Expected) {
 		t.Helper()
-		if _, err := f.put("users/1", user, e); err != nil {
+		if _, err := f.put("users/1", userJSON, e); err != nil {
 			t.Error(err)
 		}
 	}
-	conflict := func(id string, e docstore.Expected, want string) {
+	wantConflict := func(id string, e docstore.Expected, want string) {
 		t.Helper()
-		_, err := f.put(id, user, e)
+		_, err := f.put(id, userJSON, e)
 		if err == nil || err.Error() != want || fault.Of(err) != fault.Conflict {
 			t.Errorf("got error:\n%v\nwant:\n%s", err, want)
 		}
 	}
 	const aborted = " Optimistic concurrency violation, transaction will be aborted."
-	conflict("users/1", docstore.At(vector("7")), "Document users/1 does not exist, but Put was called with change vector "+vector("7")+"."+aborted)
-	ok(docstore.Missing())
-	conflict("USERS/1", docstore.Missing(), "Document users/1 has change vector "+vector("1")+", but Put was called expecting that it does not exist."+aborted)
-	conflict("users/1", docstore.At(""), "Document users/1 has change vector "+vector("1")+", but Put was called expecting that it does not exist."+aborted)
-	conflict("users/1", docstore.At(vector("5")),
-		"Document users/1 has change vector "+vector("1")+", but Put was called with change vector "+vector("5")+"."+aborted)
-	conflict("users/1", docstore.At("invalidCV"),
-		"Document users/1 has change vector "+vector("1")+", but Put was called with change vector invalidCV."+aborted)
-	ok(docstore.At(vector("1")))
-	ok(docstore.At(" " + vector("02"))) // another spelling of the same vector
-	ok(docstore.Any())
+	wantConflict("users/1", docstore.At(localVector("7")), "Document users/1 does not exist, but Put was called with change vector "+localVector("7")+"."+aborted)
+	wantSuccess(docstore.Missing())
+	wantConflict("USERS/1", docstore.Missing(), "Document users/1 has change vector "+localVector("1")+", but Put was called expecting that it does not exist."+aborted)
+	wantConflict("users/1", docstore.At(""), "Document users/1 has change vector "+localVector("1")+", but Put was called expecting that it does not exist."+aborted)
+	wantConflict("users/1", docstore.At(localVector("5")),
+		"Document users/1 has change vector "+localVector("1")+", but Put was called with change vector "+localVector("5")+"."+aborted)
+	wantConflict("users/1", docstore.At("invalidCV"),
+		"Document users/1 has change vector "+localVector("1")+", but Put was called with change vector invalidCV."+aborted)
+	wantSuccess(docstore.At(localVector("1")))
+	wantSuccess(docstore.At(" " + localVector("02"))) // another spelling of the same vector
+	wantSuccess(docstore.Any())
 	f.mustDelete("users/1")
-	conflict("users/1", docstore.At(vector("4")), "Document users/1 does not exist, but Put was called with change vector "+vector("4")+"."+aborted)
-	ok(docstore.Missing())
+	wantConflict("users/1", docstore.At(localVector("4")), "Document users/1 does not exist, but Put was called with change vector "+localVector("4")+"."+aborted)
+	wantSuccess(docstore.Missing())
 }
 
 func TestDelete_ChecksExpectedChangeVector(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	conflict := func(e docstore.Expected, want string) {
+	wantConflict := func(e docstore.Expected, want string) {
 		t.Helper()
 		_, _, err := f.delete("users/1", e)
 		if err == nil || !strings.HasPrefix(err.Error(), want) || fault.Of(err) != fault.Conflict {
 			t.Errorf("got error:\n%v\nwant:\n%s", err, want)
 		}
 	}
-	conflict(docstore.At(vector("7")), "Document users/1 does not exist, but Delete was called with change vector A:7-")
+	wantConflict(docstore.At(localVector("7")), "Document users/1 does not exist, but Delete was called with change vector A:7-")
 	if _, existed, err := f.delete("users/1", docstore.Missing()); existed || err != nil {
 		t.Errorf("Delete of a missing document = %v, %v, want false, nil", existed, err)
 	}
-	f.mustPut("users/1", user)
-	conflict(docstore.Missing(), "Document users/1 has change vector A:1-")
-	conflict(docstore.At("x"), "Document users/1 has change vector A:1-")
-	ts, existed, err := f.delete("USERS/1", docstore.At(vector("1")))
+	f.mustPut("users/1", userJSON)
+	wantConflict(docstore.Missing(), "Document users/1 has change vector A:1-")
+	wantConflict(docstore.At("x"), "Document users/1 has change vector A:1-")
+	ts, existed, err := f.delete("USERS/1", docstore.At(localVector("1")))
 	want := docstore.Tombstone{
-		ID: "users/1", Etag: 2, ChangeVector: vector("2"), Collection: "Users", DeletedAt: f.now.Truncate(100 * time.Nanosecond),
+		ID: "users/1", Etag: 2, ChangeVector: localVector("2"), Collection: "Users", DeletedAt: f.now.Truncate(100 * time.Nanosecond),
 	}
 	if diff := cmp.Diff(ts, want); diff != "" || !existed || err != nil {
 		t.Errorf("delete: %v, %v (-got +want):\n%s", existed, err, diff)
@@ -400,7 +400,7 @@ func TestDelete_ChecksExpectedChangeVector(t *testing.T) {
 	if _, existed, err := f.delete("users/1", docstore.Any()); existed || err != nil {
 		t.Errorf("second Delete = %v, %v, want false, nil", existed, err)
 	}
-	if got, want := f.stats(), (docstore.Stats{Tombstones: 1, LastEtag: 2, ChangeVector: vector("2")}); got != want {
+	if got, want := f.stats(), (docstore.Stats{Tombstones: 1, LastEtag: 2, ChangeVector: localVector("2")}); got != want {
 		t.Errorf("stats: got %+v, want %+v", got, want)
 	}
 }
@@ -408,7 +408,7 @@ func TestDelete_ChecksExpectedChangeVector(t *testing.T) {
 func TestPut_RejectsCollectionChange(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	f.mustPut("users/1", user)
+	f.mustPut("users/1", userJSON)
 	for _, text := range []string{`{"@metadata":{"@collection":"People"}}`, `{}`, `{"@metadata":{"@collection":null}}`} {
 		_, err := f.put("users/1", text, docstore.Any())
 		var mismatch *docstore.CollectionMismatchError
@@ -436,13 +436,13 @@ func TestCollections_KeepTheFirstCasing(t *testing.T) {
 	f.mustPut("users/2", `{"@metadata":{"Raven-Node-Type":null,"@collection":"USERS","x":1}}`)
 	f.mustPut("users/1", `{"@metadata":{"@collection":"users"}}`)
 	f.mustPut("x", `{"@metadata":{"@collection":"@Empty"}}`)
-	if got := f.text("users/2"); !strings.Contains(got, `{"Raven-Node-Type":null,"@collection":"Users","x":1,`) {
+	if got := f.documentJSON("users/2"); !strings.Contains(got, `{"Raven-Node-Type":null,"@collection":"Users","x":1,`) {
 		t.Errorf("document = %s, want the collection in its first casing, and none for @empty", got)
 	}
-	if got := f.text("x"); !strings.HasPrefix(got, `{"@metadata":{"@change-vector":`) {
+	if got := f.documentJSON("x"); !strings.HasPrefix(got, `{"@metadata":{"@change-vector":`) {
 		t.Errorf("document = %s, want the collection in its first casing, and none for @empty", got)
 	}
-	ids := f.ids(func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.InCollection(tx, "uSERS", 0) })
+	ids := f.collectIDs(func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.InCollection(tx, "uSERS", 0) })
 	if diff := cmp.Diff(ids, []string{"users/2", "users/1"}); diff != "" {
 		t.Errorf("in collection (-got +want):\n%s", diff)
 	}
@@ -458,7 +458,7 @@ func TestCollections_KeepTheFirstCasing(t *testing.T) {
 func TestPut_RejectsInvalidDocuments(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
-	g := func(text string, want fault.Kind) {
+	wantRejected := func(text string, want fault.Kind) {
 		t.Helper()
 		_, err := f.put("users/1", text, docstore.Any())
 		var invalid *docstore.InvalidDocumentError
@@ -466,14 +466,14 @@ func TestPut_RejectsInvalidDocuments(t *testing.T) {
 			t.Errorf("%.60s: got error %v, want an *InvalidDocumentError of kind %v", text, err, want)
 		}
 	}
-	g(`[]`, fault.Invalid)
-	g(`"text"`, fault.Invalid)
-	g(`null`, fault.Invalid)
-	g(`{"@metadata":null}`, fault.Invalid)
-	g(`{"@metadata":[1]}`, fault.Invalid)
-	g(`{"@metadata":{"@collection":7}}`, fault.Invalid)
-	g(`{"@metadata":{"@collection":{}}}`, fault.Invalid)
-	g(`{"@metadata":{"@collection":"a\u0000b"}}`, fault.Invalid)
-	g(`{"@metadata":{"@collection":"a\ud800b"}}`, fault.Invalid)
-	g(`{"@metadata":{"@collection":"`+strings.Repeat("c", docstore.CollectionBytesMax+1)+`"}}`, fault.TooLarge)
+	wantRejected(`[]`, fault.Invalid)
+	wantRejected(`"text"`, fault.Invalid)
+	wantRejected(`null`, fault.Invalid)
+	wantRejected(`{"@metadata":null}`, fault.Invalid)
+	wantRejected(`{"@metadata":[1]}`, fault.Invalid)
+	wantRejected(`{"@metadata":{"@collection":7}}`, fault.Invalid)
+	wantRejected(`{"@metadata":{"@collection":{}}}`, fault.Invalid)
+	wantRejected(`{"@metadata":{"@collection":"a\u0000b"}}`, fault.Invalid)
+	wantRejected(`{"@metadata":{"@collection":"a\ud800b"}}`, fault.Invalid)
+	wantRejected(`{"@metadata":{"@collection":"`+strings.Repeat("c", docstore.CollectionBytesMax+1)+`"}}`, fault.TooLarge)
 }

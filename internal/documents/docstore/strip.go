@@ -15,7 +15,7 @@ const (
 
 // isServerOwned reports whether a metadata property is written by the server. Values that clients
 // send for it are discarded.
-func serverOwns(name string) bool {
+func isServerOwned(name string) bool {
 	switch name {
 	case "@id", "@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries",
 		"@index-score", "@spatial", "@projection", "@conflict", "@counters-snapshot", "@timeseries-snapshot":
@@ -29,7 +29,7 @@ type inputDocument struct {
 	data       jsondoc.Doc
 	meta       jsondoc.Value // null if the document has no metadata
 	collection []byte        // points into data; nil if the document names no collection
-	strip      bool          // meta has properties that are not stored
+	needsStrip bool          // meta has properties that are not stored
 	dates      dates         // the schedule times in meta
 }
 
@@ -37,7 +37,7 @@ type inputDocument struct {
 var emptyName = []byte(EmptyCollection)
 
 // collectionName returns the document's collection, in the casing of the input.
-func (d *inputDocument) name() []byte {
+func (d *inputDocument) collectionName() []byte {
 	if d.collection == nil {
 		return emptyName
 	}
@@ -47,19 +47,19 @@ func (d *inputDocument) name() []byte {
 // parseInput validates a document and extracts the metadata that the store needs. The error is an
 // *InvalidDocumentError; id is used only in the error.
 func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
-	g := inputDocument{data: data}
+	input := inputDocument{data: data}
 	root := data.Root()
 	if root.Kind() != jsondoc.Object {
-		return g, &InvalidDocumentError{ID: id, Why: "a document must be a JSON object, this is a JSON " + root.Kind().String()}
+		return input, &InvalidDocumentError{ID: id, Why: "a document must be a JSON object, this is a JSON " + root.Kind().String()}
 	}
 	meta, ok := root.Field(metadataName)
 	if !ok {
-		return g, nil
+		return input, nil
 	}
 	if meta.Kind() != jsondoc.Object {
-		return g, &InvalidDocumentError{ID: id, Why: "@metadata must be an object, this is a " + meta.Kind().String()}
+		return input, &InvalidDocumentError{ID: id, Why: "@metadata must be an object, this is a " + meta.Kind().String()}
 	}
-	g.meta, g.strip = meta, meta.Len() == 0
+	input.meta, input.needsStrip = meta, meta.Len() == 0
 	for i := range meta.Len() {
 		name, value := meta.Entry(i)
 		raw := name.Raw()
@@ -67,26 +67,26 @@ func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
 			continue
 		}
 		switch key := raw[1 : len(raw)-1]; {
-		case serverOwns(string(key)):
-			g.strip = true
+		case isServerOwned(string(key)):
+			input.needsStrip = true
 		case string(key) == collectionName:
-			if err := g.readCollection(id, value); err != nil {
-				return g, err
+			if err := input.readCollection(id, value); err != nil {
+				return input, err
 			}
 		default:
-			if err := g.readDate(id, key, value); err != nil {
-				return g, err
+			if err := input.readDate(id, key, value); err != nil {
+				return input, err
 			}
 		}
 	}
-	return g, nil
+	return input, nil
 }
 
 // readCollection reads the collection from value. Null, the empty string and EmptyCollection all
 // mean no collection and are not stored, so a document that is read and put back stays the same.
 func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 	if value.IsNull() {
-		d.strip = true
+		d.needsStrip = true
 		return nil
 	}
 	if value.Kind() != jsondoc.String {
@@ -94,7 +94,7 @@ func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 	}
 	name := value.Bytes(nil)
 	if len(name) == 0 || bytes.EqualFold(name, emptyName) {
-		d.strip = true
+		d.needsStrip = true
 		return nil
 	}
 	d.collection = name
@@ -130,7 +130,7 @@ func (d *inputDocument) appendStripped(dst []byte, name string) []byte {
 		key, value := d.meta.Entry(i)
 		raw := key.Raw()
 		isCollection := string(raw) == `"`+collectionName+`"`
-		if serverOwns(string(raw[1:len(raw)-1])) || isCollection && d.collection == nil {
+		if isServerOwned(string(raw[1:len(raw)-1])) || isCollection && d.collection == nil {
 			continue
 		}
 		if !first {

@@ -23,7 +23,7 @@ func (s *Store) DeleteAutomatically(tx *storage.WriteTx, id string, e Expected) 
 // TentativeDelete returns the etag of the document's tombstone if the delete is tentative, else 0.
 func (s *Store) TentativeDelete(tx storage.Tx, id string) (etag int64, err error) {
 	row, ok, err := s.tombstones.Get(tx, appendFolded(nil, id))
-	if err != nil || !ok || !docrow.OriginOf(row.Field(fieldFlags)).Tentative {
+	if err != nil || !ok || !docrow.ReadOrigin(row.Field(fieldFlags)).Tentative {
 		return 0, err
 	}
 	return docrow.Etag(&row), nil
@@ -40,7 +40,7 @@ func (s *Store) CompleteDelete(tx *storage.WriteTx, id string) error {
 	if w.state.etag > before {
 		w.putState()
 	}
-	return w.done()
+	return w.finish()
 }
 
 func (w *write) isTentativelyDeleted() bool {
@@ -85,7 +85,7 @@ func (s *Store) purgesOnDelete(collectionKey []byte) bool {
 // Remains describes what is left of a tentatively deleted document besides its tombstone.
 type Remains struct {
 	// DeletePending is true if the delete has yet to be completed.
-	Undeleted bool
+	DeletePending bool
 	// Unsettled is true if a replica or a consumer of the change feed may lack one of the rows. The
 	// rows may then belong to a new document that has not arrived yet.
 	Unsettled bool
@@ -93,8 +93,8 @@ type Remains struct {
 
 // inspectRemains returns what is left of the document of a tombstone. isSettled reports whether
 // every replica and consumer has a row.
-func (s *Store) remainsOf(tx storage.Tx, tombstone *table.Row, isSettled RowFilter) (r Remains, err error) {
-	if !docrow.OriginOf(tombstone.Field(fieldFlags)).Tentative {
+func (s *Store) inspectRemains(tx storage.Tx, tombstone *table.Row, isSettled RowFilter) (r Remains, err error) {
+	if !docrow.ReadOrigin(tombstone.Field(fieldFlags)).Tentative {
 		return r, nil
 	}
 	key := tombstone.Field(fieldKey)
@@ -105,7 +105,7 @@ func (s *Store) remainsOf(tx storage.Tx, tombstone *table.Row, isSettled RowFilt
 	}
 	if s.purgesOnDelete(tombstone.Field(fieldCollectionKey)) {
 		n, err := s.RevisionCount(tx, string(key))
-		r.Undeleted = r.Undeleted || n > 0
+		r.DeletePending = r.DeletePending || n > 0
 		return r, err
 	}
 	return r, nil

@@ -41,7 +41,7 @@ func (s *Store) PutVerbatim(tx *storage.WriteTx, d *Document) error {
 	}
 	w.updateCounts()
 	w.putState()
-	_, err := w.document()
+	_, err := w.finishPut()
 	return err
 }
 
@@ -65,7 +65,7 @@ func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *Tombstone) error {
 	}
 	if w.err == nil {
 		w.newFlags, w.extensions = 0, Extensions{}
-		fields := w.row(w.collectionKey, nil)[:tombstoneFields]
+		fields := w.buildRow(w.collectionKey, nil)[:tombstoneFields]
 		w.added = counts{tombstones: 1, tombstoneBytes: sumLengths(fields)}
 		w.err = s.tombstones.Put(tx, fields)
 	}
@@ -74,7 +74,7 @@ func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *Tombstone) error {
 	}
 	w.updateCounts()
 	w.putState()
-	_, _, err := w.tombstone()
+	_, _, err := w.finishDelete()
 	return err
 }
 
@@ -103,7 +103,7 @@ func (s *Store) putRevisionVerbatim(tx *storage.WriteTx, in *RestoredRevision) e
 		w.addRestored(in, []byte(in.ChangeVector))
 	}
 	w.putState()
-	return w.done()
+	return w.finish()
 }
 
 // WithVerbatimWrites runs fn in a mode in which a document keeps its change vector, time and flags
@@ -162,13 +162,13 @@ type Stripper struct {
 // store would reject, or that is very large, is copied unchanged.
 func (s *Stripper) Strip(doc jsondoc.Doc) jsondoc.Doc {
 	const bufferBytesMax = 1 << 20 // one huge document must not pin large buffers
-	g, err := parseInput("", doc)
-	if err != nil || !g.strip || len(doc) > bufferBytesMax {
+	input, err := parseInput("", doc)
+	if err != nil || !input.needsStrip || len(doc) > bufferBytesMax {
 		return bytes.Clone(doc)
 	}
-	s.text = g.appendStripped(s.text[:0], string(g.name()))
+	s.text = input.appendStripped(s.text[:0], string(input.collectionName()))
 	// the common case: the metadata comes last, and is not empty after stripping
-	if start, end := g.meta.Span(); end == len(doc.Text())-1 && len(s.text) > start {
+	if start, end := input.meta.Span(); end == len(doc.Text())-1 && len(s.text) > start {
 		if s.doc, err = s.parser.Append(s.doc[:0], s.text[start:len(s.text)-1]); err == nil {
 			if stripped, ok := jsondoc.ReplaceLast(doc, s.doc); ok {
 				return stripped

@@ -59,7 +59,7 @@ func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w.checkCollection()
 	w.stripInput()
 	if in.SkipUnchanged && w.isUnchanged() {
-		return w.unchangedDocument()
+		return w.finishUnchanged()
 	}
 	w.endTentativeDelete()
 	w.loadExistingExtensions()
@@ -68,7 +68,7 @@ func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w.planRevision()
 	w.savePreviousRevision(in.SaveBefore)
 	w.stamp()
-	w.saveOverruled()
+	w.saveOverwrittenVersion()
 	w.resolveConflict()
 	w.putRow()
 	w.updateSchedules()
@@ -76,7 +76,7 @@ func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w.updateCounts()
 	w.putRevision()
 	w.putState()
-	return w.document()
+	return w.finishPut()
 }
 
 // Delete replaces a document with a tombstone, and reports whether the document existed. Deleting a
@@ -99,12 +99,12 @@ func (s *Store) startDelete(tx *storage.WriteTx, id string, e Expected) *write {
 
 func (w *write) delete() (Tombstone, bool, error) {
 	if w.err != nil || !w.exists && !w.conflicted {
-		return Tombstone{}, false, w.done()
+		return Tombstone{}, false, w.finish()
 	}
 	w.planDeleteRevision()
 	w.savePreviousRevision(false)
 	w.stamp()
-	w.saveOverruled()
+	w.saveOverwrittenVersion()
 	w.resolveConflict()
 	if !w.origin.Tentative {
 		w.deleteExtensions()
@@ -115,7 +115,7 @@ func (w *write) delete() (Tombstone, bool, error) {
 	w.updateCounts()
 	w.putDeleteRevision()
 	w.putState()
-	return w.tombstone()
+	return w.finishDelete()
 }
 
 // verbSave identifies a write by SaveRevision.
@@ -147,7 +147,7 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 		w.updateCounts()
 		w.putRevision()
 		w.putState()
-		d, err = w.document()
+		d, err = w.finishPut()
 		return d, err == nil, err
 	}
 	before := w.state.etag
@@ -159,7 +159,7 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 		}
 		w.putState()
 	}
-	if err = w.done(); err == nil {
+	if err = w.finish(); err == nil {
 		d, _, err = s.Get(tx, id)
 	}
 	return d, saved, err

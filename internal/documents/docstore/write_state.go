@@ -51,11 +51,11 @@ type write struct {
 	oldTicks         [8]byte       // the time of the stored document
 	oldEtag          int64         // the etag of the stored document
 
-	automatic    bool   // the server decided on the write
-	origin       Origin // zero if the write is its own origin
-	oldOrigin    Origin // the origin of the stored document or tombstone
-	oldRankTicks int64  // the time by which that row ranks; the highest of conflicting versions
-	wasOutput    bool   // an index wrote that row
+	automatic      bool   // the server decided on the write
+	origin         Origin // zero if the write is its own origin
+	oldOrigin      Origin // the origin of the stored document or tombstone
+	oldRankTicks   int64  // the time by which that row ranks; the highest of conflicting versions
+	wasIndexOutput bool   // an index wrote that row
 
 	dates, oldDates dates // the schedule times of the new and of the stored document
 
@@ -109,24 +109,24 @@ func (s *Store) startWrite(tx *storage.WriteTx, verb string, e Expected) *write 
 }
 
 // finishPut ends a put, and returns the stored document or the first error.
-func (w *write) document() (Document, error) {
+func (w *write) finishPut() (Document, error) {
 	if w.err != nil {
-		return Document{}, w.done()
+		return Document{}, w.finish()
 	}
 	d := Document{
-		ID: w.id, Etag: w.documentEtag, ChangeVector: string(w.vector), LastModified: timeOf(ticksOf(w.at)),
+		ID: w.id, Etag: w.documentEtag, ChangeVector: string(w.vector), LastModified: ticksToTime(timeToTicks(w.at)),
 		Flags: w.newFlags, Extensions: w.extensions, Collection: w.store.names.intern(w.collection), Data: w.input.data,
 	}
 	if w.store.events != nil { // checking here avoids allocating the event
 		w.store.RecordChange(changes.Document{Type: changes.Put, ID: d.ID, Collection: d.Collection, ChangeVector: d.ChangeVector})
 	}
-	return d, w.done()
+	return d, w.finish()
 }
 
 // finishUnchanged ends a put that has nothing to write, and returns the stored document.
-func (w *write) unchangedDocument() (Document, error) {
+func (w *write) finishUnchanged() (Document, error) {
 	s, tx, id := w.store, w.tx, w.id
-	if err := w.done(); err != nil {
+	if err := w.finish(); err != nil {
 		return Document{}, err
 	}
 	d, _, err := s.Get(tx, id)
@@ -134,20 +134,20 @@ func (w *write) unchangedDocument() (Document, error) {
 }
 
 // finishDelete ends a delete of an existing document, and returns the tombstone or the first error.
-func (w *write) tombstone() (Tombstone, bool, error) {
+func (w *write) finishDelete() (Tombstone, bool, error) {
 	if w.err != nil {
-		return Tombstone{}, false, w.done()
+		return Tombstone{}, false, w.finish()
 	}
 	t := Tombstone{
-		ID: w.id, Etag: w.documentEtag, ChangeVector: string(w.vector), DeletedAt: timeOf(ticksOf(w.at)),
+		ID: w.id, Etag: w.documentEtag, ChangeVector: string(w.vector), DeletedAt: ticksToTime(timeToTicks(w.at)),
 		Collection: w.store.names.intern(w.collection),
 	}
 	w.store.RecordChange(changes.Document{Type: changes.Delete, ID: t.ID, Collection: t.Collection, ChangeVector: t.ChangeVector})
-	return t, true, w.done()
+	return t, true, w.finish()
 }
 
 // finish drops the references to the caller's data, and returns the first error.
-func (w *write) done() error {
+func (w *write) finish() error {
 	err := w.err
 	w.policy, w.previousSnapshot = nil, nil
 	w.tx, w.input, w.state, w.fields, w.stored = nil, inputDocument{}, state{}, [documentFields][]byte{}, storedBody{}
@@ -160,7 +160,7 @@ func (w *write) reset() {
 	w.recordsRemovals, w.removalScope = false, nil
 	w.hadRevisions, w.policy, w.oldDictionary, w.restore = false, nil, 0, RestoreOptions{}
 	w.savesPrevious, w.previousSnapshot = false, nil
-	w.automatic, w.wasOutput = false, false
+	w.automatic, w.wasIndexOutput = false, false
 	w.origin, w.oldOrigin = Origin{}, Origin{}
 	w.needsOldBody, w.exists, w.wasDeleted, w.removed, w.added = false, false, false, counts{}, counts{}
 	w.dates, w.oldDates, w.conflicted, w.isMerged = dates{}, dates{}, false, false

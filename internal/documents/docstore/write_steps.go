@@ -39,7 +39,7 @@ func (w *write) chooseID(in Put) {
 		w.setID(string(appendEtagID(nil, in.ID, w.state.etag+1, w.store.tag)))
 		w.err = checkID(w.id) // the generated suffix may have made the ID too long
 	case idRandom:
-		w.setID(w.freeGUID())
+		w.setID(w.unusedGUID())
 	}
 }
 
@@ -53,7 +53,7 @@ func (w *write) setID(id string) {
 
 // unusedGUID returns a GUID that no document has. A GUID repeats only if the random source reuses a
 // seed, but even then no document may be overwritten.
-func (w *write) freeGUID() string {
+func (w *write) unusedGUID() string {
 	for {
 		id := string(appendGUID(nil, w.store.rand))
 		_, taken, err := w.store.documents.Get(w.tx, []byte(id))
@@ -87,7 +87,7 @@ func (w *write) loadDocument(row *table.Row) error {
 		return err
 	}
 	w.exists = true
-	w.id = sameOrCopy(w.id, row.Field(fieldID))
+	w.id = reuseOrCopyString(w.id, row.Field(fieldID))
 	w.collection = append(w.collection, row.Field(fieldCollection)...)
 	// the row points into a page, which the first write invalidates
 	w.oldFlagsField = append(w.oldFlagsField, row.Field(fieldFlags)...)
@@ -96,12 +96,12 @@ func (w *write) loadDocument(row *table.Row) error {
 	w.oldEtag = docrow.Etag(row)
 	body := row.Field(fieldData)
 	dictionary, savedBytes, err := inspectBody(body)
-	dated := docrow.HasAnyFlag(w.oldFlagsField, docrow.Dated)
+	dated := docrow.HasAnyFlag(w.oldFlagsField, docrow.HasSchedule)
 	if err == nil && (w.needsOldBody || dated) {
 		w.oldBody, err = w.store.appendBody(w.oldBody, w.tx, body)
 	}
 	if err == nil && dated {
-		w.oldDates = datesOf(w.oldBody)
+		w.oldDates = parseDates(w.oldBody)
 	}
 	w.loadOld(row)
 	w.oldDictionary = dictionary
@@ -127,7 +127,7 @@ func (w *write) loadTombstone() error {
 func (w *write) loadOld(row *table.Row) {
 	w.oldVector = append(w.oldVector, row.Field(fieldVector)...)
 	w.oldCollectionKey = append(w.oldCollectionKey, row.Field(fieldCollectionKey)...)
-	w.wasOutput = docrow.HasAnyFlag(row.Field(fieldFlags), FromIndex)
+	w.wasIndexOutput = docrow.HasAnyFlag(row.Field(fieldFlags), FromIndex)
 	w.loadRank(row.Field(fieldFlags), row.Field(fieldTime))
 }
 
@@ -151,14 +151,14 @@ func (w *write) checkCollection() {
 	if w.err != nil {
 		return
 	}
-	w.collectionKey = append(appendFolded(w.collectionKey, w.input.name()), 0)
+	w.collectionKey = append(appendFolded(w.collectionKey, w.input.collectionName()), 0)
 	if w.conflicted {
 		w.collection = w.collection[:0]
 	}
 	switch {
 	case w.exists:
 		if !bytes.Equal(w.collectionKey, w.oldCollectionKey) {
-			w.err = &CollectionMismatchError{ID: w.id, Existing: string(w.collection), Given: string(w.input.name())}
+			w.err = &CollectionMismatchError{ID: w.id, Existing: string(w.collection), Given: string(w.input.collectionName())}
 		}
 	case string(w.collectionKey) == EmptyCollection+"\x00":
 		w.collection = append(w.collection, EmptyCollection...)
@@ -170,7 +170,7 @@ func (w *write) checkCollection() {
 // stripInput removes the metadata that is not stored. Usually there is none, and the document is
 // stored unchanged.
 func (w *write) stripInput() {
-	if w.err == nil && (w.input.strip || !bytes.Equal(w.collection, w.input.name())) {
+	if w.err == nil && (w.input.needsStrip || !bytes.Equal(w.collection, w.input.collectionName())) {
 		w.strip(string(w.collection))
 	}
 }
@@ -204,7 +204,7 @@ func (w *write) stamp() {
 	}
 	w.stampOrigin()
 	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
-	binary.BigEndian.PutUint64(w.ticks[:], uint64(ticksOf(w.at)))
+	binary.BigEndian.PutUint64(w.ticks[:], uint64(timeToTicks(w.at)))
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 
@@ -231,7 +231,7 @@ func (w *write) monotonicTime(now time.Time) time.Time {
 	if !w.replacesReplicated() {
 		return now
 	}
-	return timeOf(max(ticksOf(now), int64(binary.BigEndian.Uint64(w.oldTicks[:]))+1, w.rankTicksMin()))
+	return ticksToTime(max(timeToTicks(now), int64(binary.BigEndian.Uint64(w.oldTicks[:]))+1, w.rankTicksMin()))
 }
 
 // putRow stores the document.
@@ -243,7 +243,7 @@ func (w *write) putRow() {
 	if w.err != nil {
 		return
 	}
-	fields := w.row(w.collectionKey, w.stored.bytes)
+	fields := w.buildRow(w.collectionKey, w.stored.bytes)
 	w.added = counts{documents: 1, documentBytes: sumLengths(fields), savedBytes: w.stored.savedBytes}
 	if w.exists {
 		w.err = w.store.documents.Put(w.tx, fields)
@@ -281,16 +281,16 @@ func (w *write) putTombstone() {
 	// a tombstone has no extensions or revision flags
 	w.newFlags, w.extensions = w.newFlags&(Artificial|FromIndex), docrow.Extensions{}
 	w.collectionKey = append(w.collectionKey, w.oldCollectionKey...)
-	fields := w.row(w.collectionKey, nil)[:tombstoneFields]
+	fields := w.buildRow(w.collectionKey, nil)[:tombstoneFields]
 	w.added = counts{tombstones: 1, tombstoneBytes: sumLengths(fields)}
 	w.err = w.store.tombstones.Put(w.tx, fields)
 }
 
 // buildRow returns the fields of the new row.
-func (w *write) row(collectionKey, data []byte) [][]byte {
+func (w *write) buildRow(collectionKey, data []byte) [][]byte {
 	flags := w.newFlags
 	if w.dates != (dates{}) {
-		flags |= docrow.Dated
+		flags |= docrow.HasSchedule
 	}
 	if w.isMerged {
 		flags |= docrow.Late
@@ -318,15 +318,15 @@ func (w *write) updateCounts() {
 		return
 	}
 	if !w.exists && !w.wasDeleted {
-		w.err = w.changeCollection(w.collectionKey, w.added)
+		w.err = w.addCollectionCounts(w.collectionKey, w.added)
 		return
 	}
 	if bytes.Equal(w.collectionKey, w.oldCollectionKey) {
-		w.err = w.changeCollection(w.collectionKey, w.added.plus(w.removed))
+		w.err = w.addCollectionCounts(w.collectionKey, w.added.plus(w.removed))
 		return
 	}
-	if w.err = w.changeCollection(w.collectionKey, w.added); w.err == nil {
-		w.err = w.changeCollection(w.oldCollectionKey, w.removed)
+	if w.err = w.addCollectionCounts(w.collectionKey, w.added); w.err == nil {
+		w.err = w.addCollectionCounts(w.oldCollectionKey, w.removed)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // appendOrder appends an order document of about 1 KB.
-func order(dst []byte, i int) []byte {
+func appendOrder(dst []byte, i int) []byte {
 	dst = fmt.Appendf(dst, `{"Customer":"customers/%d-A","Freight":%d.25,"OrderedAt":"2031-0%d-1%dT00:00:00.0000000","Lines":[`, i%97, i%113, i%9+1, i%9)
 	for j := range 8 {
 		if j > 0 {
@@ -24,13 +24,13 @@ func order(dst []byte, i int) []byte {
 	return fmt.Appendf(dst, `],"ShipTo":{"City":"Town %d","Country":"Nowhere"},"@metadata":{"@id":"orders/%d-A","@collection":"Orders"}}`, i%31, i)
 }
 
-const orders = 20_000
+const orderCount = 20_000
 
-func writeOrders(b *testing.B, to io.Writer, c dump.Compression) int64 {
+func writeOrders(b *testing.B, out io.Writer, c dump.Compression) int64 {
 	b.Helper()
-	w := dump.NewWriter(to, dump.WriteOptions{Compression: c})
-	for i := range orders {
-		if err := w.Add(dump.Documents, func(dst []byte) []byte { return order(dst, i) }); err != nil {
+	w := dump.NewWriter(out, dump.WriteOptions{Compression: c})
+	for i := range orderCount {
+		if err := w.Add(dump.Documents, func(dst []byte) []byte { return appendOrder(dst, i) }); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -75,8 +75,8 @@ func BenchmarkRead(b *testing.B) {
 
 func BenchmarkReadLines(b *testing.B) {
 	var plain, mongo []byte
-	for i := range orders {
-		text := order(nil, i)
+	for i := range orderCount {
+		text := appendOrder(nil, i)
 		text = text[1:bytes.Index(text, []byte(`,"@metadata"`))]
 		plain = fmt.Appendf(plain, "{%s}\n", text)
 		mongo = fmt.Appendf(mongo, `{"_id":{"$oid":"%024x"},"At":{"$date":"2024-01-12T10:30:00Z"},%s}`+"\n", i, text)
@@ -94,14 +94,14 @@ func BenchmarkReadLines(b *testing.B) {
 func BenchmarkWrite(b *testing.B) {
 	texts := make([][]byte, 1000)
 	for i := range texts {
-		texts[i] = order(nil, i)
+		texts[i] = appendOrder(nil, i)
 	}
 	for _, c := range []dump.Compression{dump.Plain, dump.Gzip, dump.Zstd} {
 		b.Run("compression="+c.String(), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				w := dump.NewWriter(io.Discard, dump.WriteOptions{Compression: c})
-				for i := range orders {
+				for i := range orderCount {
 					_ = w.AddText(dump.Documents, texts[i%len(texts)])
 				}
 				_ = w.Close()
@@ -115,15 +115,15 @@ func BenchmarkCSV(b *testing.B) {
 	var columns dump.Columns
 	docs := make([]jsondoc.Doc, 1000)
 	for i := range docs {
-		docs[i], _ = jsondoc.Parse(order(nil, i))
+		docs[i], _ = jsondoc.Parse(appendOrder(nil, i))
 		_ = columns.AddFields(docs[i])
 	}
-	write := func(to io.Writer) {
-		w, err := dump.NewCSVWriter(to, dump.CSVOptions{Columns: &columns})
+	write := func(out io.Writer) {
+		w, err := dump.NewCSVWriter(out, dump.CSVOptions{Columns: &columns})
 		if err != nil {
 			b.Fatal(err)
 		}
-		for i := range orders {
+		for i := range orderCount {
 			_ = w.Add(docs[i%len(docs)])
 		}
 		_ = w.Close()
@@ -148,7 +148,7 @@ func BenchmarkCSV(b *testing.B) {
 // inferred.
 func BenchmarkTable(b *testing.B) {
 	file := []byte("id,Name,City,Zip,Price,Stock,Active,Ordered\n")
-	for i := range 10 * orders {
+	for i := range 10 * orderCount {
 		file = fmt.Appendf(file, "%d,\"Customer, number %d\",Town %d,%05d,%d.25,%d,%t,2031-0%d-1%d\n", i, i%997, i%31,
 			i%99991, i%113, i%1001, i%2 == 0, i%9+1, i%9)
 	}

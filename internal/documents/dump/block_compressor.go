@@ -26,7 +26,7 @@ type blockCompressor struct {
 	filling *block
 	running []*block // oldest first
 	spare   []*block
-	sum     uint32 // CRC-32 of the text
+	crc     uint32 // CRC-32 of the text
 	length  uint32 // length of the text, modulo 2^32
 }
 
@@ -39,47 +39,47 @@ type block struct {
 	zstd       *zstd.Encoder
 }
 
-func (b *blockCompressor) Write(p []byte) (n int, err error) {
-	if b.gzip {
-		b.sum, b.length = crc32.Update(b.sum, crc32.IEEETable, p), b.length+uint32(len(p))
+func (c *blockCompressor) Write(p []byte) (n int, err error) {
+	if c.gzip {
+		c.crc, c.length = crc32.Update(c.crc, crc32.IEEETable, p), c.length+uint32(len(p))
 	}
 	for n < len(p) && err == nil {
-		k := b.current()
-		size := min(len(p)-n, blockBytes-len(k.text))
-		if k.text, n = append(k.text, p[n:n+size]...), n+size; len(k.text) == blockBytes {
-			b.start(false)
-			err = b.writeUntil(min(runtime.GOMAXPROCS(0), blocksMax))
+		blk := c.current()
+		size := min(len(p)-n, blockBytes-len(blk.text))
+		if blk.text, n = append(blk.text, p[n:n+size]...), n+size; len(blk.text) == blockBytes {
+			c.start(false)
+			err = c.writeUntil(min(runtime.GOMAXPROCS(0), blocksMax))
 		}
 	}
 	return n, err
 }
 
 // Flush compresses the partial block, and writes all pending blocks.
-func (b *blockCompressor) Flush() error {
-	if b.filling != nil {
-		b.start(false)
+func (c *blockCompressor) Flush() error {
+	if c.filling != nil {
+		c.start(false)
 	}
-	return b.writeUntil(0)
+	return c.writeUntil(0)
 }
 
-func (b *blockCompressor) Close() error {
-	if b.gzip || b.filling != nil || !b.started {
-		b.start(true)
+func (c *blockCompressor) Close() error {
+	if c.gzip || c.filling != nil || !c.started {
+		c.start(true)
 	}
-	if err := b.writeUntil(0); err != nil || !b.gzip {
+	if err := c.writeUntil(0); err != nil || !c.gzip {
 		return err
 	}
-	_, err := b.out.Write(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, b.sum), b.length))
+	_, err := c.out.Write(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, c.crc), c.length))
 	return err
 }
 
-func (b *blockCompressor) current() *block {
-	if last := len(b.spare) - 1; b.filling == nil && last >= 0 {
-		b.filling, b.spare = b.spare[last], b.spare[:last]
-	} else if b.filling == nil {
-		b.filling = &block{}
+func (c *blockCompressor) current() *block {
+	if last := len(c.spare) - 1; c.filling == nil && last >= 0 {
+		c.filling, c.spare = c.spare[last], c.spare[:last]
+	} else if c.filling == nil {
+		c.filling = &block{}
 	}
-	return b.filling
+	return c.filling
 }
 
 // gzipHeader specifies deflate, no modification time, the fastest level and an unknown operating
@@ -88,56 +88,56 @@ var gzipHeader = []byte{0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 4, 0xFF}
 
 // start begins compressing the current block in a new goroutine. last marks the final block of the
 // stream.
-func (b *blockCompressor) start(last bool) {
-	k := b.current()
-	if k.compressed.Reset(); b.gzip && !b.started {
-		k.compressed.Write(gzipHeader)
+func (c *blockCompressor) start(last bool) {
+	blk := c.current()
+	if blk.compressed.Reset(); c.gzip && !c.started {
+		blk.compressed.Write(gzipHeader)
 	}
-	k.done, b.started, b.filling, b.running = make(chan struct{}), true, nil, append(b.running, k)
+	blk.done, c.started, c.filling, c.running = make(chan struct{}), true, nil, append(c.running, blk)
 	go func(gzip bool) {
-		defer close(k.done)
-		err := k.compress(gzip, last)
+		defer close(blk.done)
+		err := blk.compress(gzip, last)
 		invariant.Assert(err == nil, "compressing into memory: %v", err)
-	}(b.gzip)
+	}(c.gzip)
 }
 
 // writeUntil waits for the oldest blocks and writes them, until at most remaining blocks are
 // pending.
-func (b *blockCompressor) writeUntil(remaining int) error {
-	for len(b.running) > remaining {
-		k := b.running[0]
-		<-k.done
-		k.text, b.running, b.spare = k.text[:0], b.running[1:], append(b.spare, k)
-		if _, err := b.out.Write(k.compressed.Bytes()); err != nil {
+func (c *blockCompressor) writeUntil(remaining int) error {
+	for len(c.running) > remaining {
+		blk := c.running[0]
+		<-blk.done
+		blk.text, c.running, c.spare = blk.text[:0], c.running[1:], append(c.spare, blk)
+		if _, err := c.out.Write(blk.compressed.Bytes()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (k *block) compress(gzip, last bool) (err error) {
+func (b *block) compress(gzip, last bool) (err error) {
 	if !gzip {
-		if k.zstd == nil {
-			k.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true),
+		if b.zstd == nil {
+			b.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true),
 				zstd.WithEncoderLevel(zstd.SpeedFastest),
 				zstd.WithWindowSize(blockBytes), zstd.WithZeroFrames(true))
 		}
 		if err == nil {
-			k.compressed.Write(k.zstd.EncodeAll(k.text, k.compressed.AvailableBuffer()))
+			b.compressed.Write(b.zstd.EncodeAll(b.text, b.compressed.AvailableBuffer()))
 		}
 		return err
 	}
-	if k.flate == nil {
-		if k.flate, err = flate.NewWriter(nil, flate.BestSpeed); err != nil {
+	if b.flate == nil {
+		if b.flate, err = flate.NewWriter(nil, flate.BestSpeed); err != nil {
 			return err
 		}
 	}
-	k.flate.Reset(&k.compressed)
-	if _, err := k.flate.Write(k.text); err != nil {
+	b.flate.Reset(&b.compressed)
+	if _, err := b.flate.Write(b.text); err != nil {
 		return err
 	}
 	if last {
-		return k.flate.Close()
+		return b.flate.Close()
 	}
-	return k.flate.Flush() // ends on a byte boundary, so that the next block can follow
+	return b.flate.Flush() // ends on a byte boundary, so that the next block can follow
 }

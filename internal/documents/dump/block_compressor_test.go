@@ -29,17 +29,17 @@ func TestWriter_CompressesLongTextsInOrder(t *testing.T) {
 		}
 		return &file
 	}
-	one, err := gzip.NewReader(write(dump.Gzip))
+	gzipReader, err := gzip.NewReader(write(dump.Gzip))
 	if err != nil {
 		t.Fatal(err)
 	}
-	one.Multistream(false)
-	frames, err := zstd.NewReader(write(dump.Zstd))
+	gzipReader.Multistream(false)
+	zstdReader, err := zstd.NewReader(write(dump.Zstd))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer frames.Close()
-	for _, r := range []io.Reader{one, frames} {
+	defer zstdReader.Close()
+	for _, r := range []io.Reader{gzipReader, zstdReader} {
 		if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, write(dump.Plain).Bytes()) {
 			t.Errorf("%T returned %d bytes that differ from the plain text: %v", r, len(got), err)
 		}

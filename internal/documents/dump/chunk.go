@@ -20,8 +20,8 @@ type Chunk struct {
 	Data []byte
 }
 
-// Last reports whether c is the last chunk of its content.
-func (c *Chunk) Last() bool { return c.Off+int64(len(c.Data)) == c.Size }
+// IsLast reports whether c is the last chunk of its content.
+func (c *Chunk) IsLast() bool { return c.Off+int64(len(c.Data)) == c.Size }
 
 // ChunkError reports attachment chunks that do not match their declared size or offset.
 type ChunkError struct {
@@ -36,24 +36,24 @@ func (e *ChunkError) Kind() fault.Kind { return fault.Invalid }
 // AddAttachment adds an attachment of size bytes, read from content. If content fails or has a
 // different length, the error is sticky, so that a dump with a partial attachment cannot be
 // mistaken for a complete one.
-func (d *Writer) AddAttachment(hash string, size int64, content io.Reader) error {
-	if d.chunk == nil {
-		d.chunk = make([]byte, ChunkBytes)
+func (w *Writer) AddAttachment(hash string, size int64, content io.Reader) error {
+	if w.chunk == nil {
+		w.chunk = make([]byte, ChunkBytes)
 	}
 	for off := int64(0); ; {
-		n, err := io.ReadFull(content, d.chunk[:min(ChunkBytes, size-off)])
+		n, err := io.ReadFull(content, w.chunk[:min(ChunkBytes, size-off)])
 		if err != nil {
-			return d.abandon(fmt.Errorf("read attachment %s: %w", quote(hash), err))
+			return w.abandon(fmt.Errorf("read attachment %s: %w", quote(hash), err))
 		}
-		if err := d.addChunk(Chunk{Hash: hash, Size: size, Off: off, Data: d.chunk[:n]}); err != nil {
+		if err := w.addChunk(Chunk{Hash: hash, Size: size, Off: off, Data: w.chunk[:n]}); err != nil {
 			return err
 		}
 		if off += int64(n); off == size {
 			break
 		}
 	}
-	if n, err := io.ReadFull(content, d.chunk[:1]); n > 0 || !errors.Is(err, io.EOF) {
-		return d.abandon(&ChunkError{
+	if n, err := io.ReadFull(content, w.chunk[:1]); n > 0 || !errors.Is(err, io.EOF) {
+		return w.abandon(&ChunkError{
 			Hash: hash, Msg: fmt.Sprintf("its content goes on behind %d bytes, or could not be read to its end: %v", size, err),
 		})
 	}
@@ -61,15 +61,15 @@ func (d *Writer) AddAttachment(hash string, size int64, content io.Reader) error
 }
 
 // abandon makes err the writer's sticky error, unless it has one, and returns err.
-func (d *Writer) abandon(err error) error {
-	if d.out.err == nil {
-		d.out.err = err
+func (w *Writer) abandon(err error) error {
+	if w.out.err == nil {
+		w.out.err = err
 	}
 	return err
 }
 
-func (d *Writer) addChunk(c Chunk) error {
-	return d.Add(Attachments, c.Append)
+func (w *Writer) addChunk(c Chunk) error {
+	return w.Add(Attachments, c.Append)
 }
 
 // Append appends the JSON text of the item for c.
@@ -95,61 +95,61 @@ type ChunkDecoder struct {
 //
 // If a *ChunkError comes with a Chunk whose Hash is set, the error refers to the previous content,
 // which was left unfinished. The Chunk is then valid, and starts the next content.
-func (c *ChunkDecoder) Decode(doc jsondoc.Doc) (Chunk, error) {
-	chunk, err := c.parse(doc.Root())
+func (d *ChunkDecoder) Decode(doc jsondoc.Doc) (Chunk, error) {
+	chunk, err := d.parse(doc.Root())
 	if err != nil {
 		return Chunk{}, err
 	}
-	if c.current.Hash != "" && chunk.Off == 0 {
-		incomplete := c.Close()
-		c.expectAfter(chunk)
+	if d.current.Hash != "" && chunk.Off == 0 {
+		incomplete := d.Close()
+		d.advance(chunk)
 		return chunk, incomplete
 	}
-	if c.current.Hash == "" && chunk.Off == 0 {
-		c.expectAfter(chunk)
+	if d.current.Hash == "" && chunk.Off == 0 {
+		d.advance(chunk)
 		return chunk, nil
 	}
-	if chunk.Hash != c.current.Hash || chunk.Size != c.current.Size || chunk.Off != c.nextOff {
+	if chunk.Hash != d.current.Hash || chunk.Size != d.current.Size || chunk.Off != d.nextOff {
 		return Chunk{}, &ChunkError{Hash: chunk.Hash, Msg: fmt.Sprintf("byte %d does not follow what came before", chunk.Off)}
 	}
-	c.expectAfter(chunk)
+	d.advance(chunk)
 	return chunk, nil
 }
 
 // advance records which chunk must follow the given one.
-func (c *ChunkDecoder) expectAfter(chunk Chunk) {
-	c.current, c.nextOff = Chunk{Hash: chunk.Hash, Size: chunk.Size}, chunk.Off+int64(len(chunk.Data))
-	if chunk.Last() {
-		c.current = Chunk{}
+func (d *ChunkDecoder) advance(chunk Chunk) {
+	d.current, d.nextOff = Chunk{Hash: chunk.Hash, Size: chunk.Size}, chunk.Off+int64(len(chunk.Data))
+	if chunk.IsLast() {
+		d.current = Chunk{}
 	}
 }
 
 // Close must be called after the last chunk. It returns a *ChunkError if that chunk did not
 // complete its content.
-func (c *ChunkDecoder) Close() error {
-	if c.current.Hash == "" {
+func (d *ChunkDecoder) Close() error {
+	if d.current.Hash == "" {
 		return nil
 	}
-	err := &ChunkError{Hash: c.current.Hash, Msg: fmt.Sprintf("the content ends behind %d of %d bytes", c.nextOff, c.current.Size)}
-	c.current = Chunk{}
+	err := &ChunkError{Hash: d.current.Hash, Msg: fmt.Sprintf("the content ends behind %d of %d bytes", d.nextOff, d.current.Size)}
+	d.current = Chunk{}
 	return err
 }
 
-func (c *ChunkDecoder) parse(item jsondoc.Value) (Chunk, error) {
+func (d *ChunkDecoder) parse(item jsondoc.Value) (Chunk, error) {
 	hash, _ := item.Field("Hash")
 	size, _ := item.Field("Size")
 	off, _ := item.Field("Off")
 	data, _ := item.Field("Data")
 	chunk := Chunk{Hash: hash.Str()}
-	var ok1, ok2 bool
-	chunk.Size, ok1 = size.Int64()
-	chunk.Off, ok2 = off.Int64()
-	if chunk.Hash == "" || !ok1 || !ok2 || data.Kind() != jsondoc.String {
+	var sizeOK, offOK bool
+	chunk.Size, sizeOK = size.Int64()
+	chunk.Off, offOK = off.Int64()
+	if chunk.Hash == "" || !sizeOK || !offOK || data.Kind() != jsondoc.String {
 		return Chunk{}, &ShapeError{Msg: "a piece of an attachment has Hash and Data, strings, and Size and Off, integers"}
 	}
 	var err error
-	c.data, err = base64.StdEncoding.AppendDecode(c.data[:0], data.Bytes(nil))
-	chunk.Data = c.data
+	d.data, err = base64.StdEncoding.AppendDecode(d.data[:0], data.Bytes(nil))
+	chunk.Data = d.data
 	if err != nil {
 		return Chunk{}, &ShapeError{Msg: "the data of an attachment is not base64: " + err.Error()}
 	}

@@ -78,8 +78,8 @@ func cutName(path string) (name string, quoted bool, after string, ok bool) {
 	return "", true, "", false
 }
 
-// columnOf formats a path as a column name. It is the inverse of parseColumn.
-func columnOf(path []string) string {
+// formatColumn formats a path as a column name. It is the inverse of parseColumn.
+func formatColumn(path []string) string {
 	if len(path) == 2 && path[0] == metadataName && (path[1] == idName || path[1] == collectionName) {
 		return path[1]
 	}
@@ -135,7 +135,7 @@ func (c *Columns) addFields(v jsondoc.Value, path []string) error {
 			}
 			continue
 		}
-		if column := columnOf(childPath); !c.has(column) {
+		if column := formatColumn(childPath); !c.has(column) {
 			if len(c.names) == ColumnsMax {
 				return &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
 			}
@@ -148,14 +148,14 @@ func (c *Columns) addFields(v jsondoc.Value, path []string) error {
 // objectColumn returns the column into which an object is written as JSON. ok is false if the
 // object has no column of its own, or if the columns of its fields cover all of its values.
 func (c *Columns) objectColumn(path []string, object jsondoc.Value) (index int, ok bool) {
-	index, ok = c.indexByName[columnOf(path)]
+	index, ok = c.indexByName[formatColumn(path)]
 	return index, ok && !c.coversAll(object, path)
 }
 
 func (c *Columns) coversAll(v jsondoc.Value, path []string) bool {
 	for name, value := range v.Fields() {
 		childPath := append(path, name)
-		if !c.has(columnOf(childPath)) && (isLeaf(value) || !c.coversAll(value, childPath)) {
+		if !c.has(formatColumn(childPath)) && (isLeaf(value) || !c.coversAll(value, childPath)) {
 			return false
 		}
 	}
@@ -178,9 +178,9 @@ func (c *Columns) add(column string) {
 // Names returns the column names in header order. The caller must not modify the slice.
 func (c *Columns) Names() []string { return c.names }
 
-// ColumnsOf returns the columns with the given names. It returns a *HeaderError for a malformed or
+// NewColumns returns the columns with the given names. It returns a *HeaderError for a malformed or
 // duplicate name, and a *TooLargeError if there are more than ColumnsMax.
-func ColumnsOf(names ...string) (*Columns, error) {
+func NewColumns(names ...string) (*Columns, error) {
 	if len(names) > ColumnsMax {
 		return nil, &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
 	}
@@ -194,7 +194,7 @@ func ColumnsOf(names ...string) (*Columns, error) {
 		if err != nil {
 			return nil, err
 		}
-		column := columnOf(path)
+		column := formatColumn(path)
 		if c.has(column) {
 			return nil, &HeaderError{Column: name, Msg: "is listed twice"}
 		}

@@ -85,13 +85,13 @@ func (r *Reader) parseLenient(body []byte, err error) error {
 // formatHints inspects unconverted documents for signs that the file should have been converted, so
 // that the report can suggest the right option.
 type formatHints struct {
-	active     bool
-	pathGiven  bool // the user has set ReadOptions.Path
-	seen       int64
-	shape      foreign.Shape // shape of the first document
-	hasMongoID bool          // the first document has _id, so any later one may reveal a MongoDB export
-	doubled    bool          // the backslashes seen so far may have been doubled by COPY
-	refuted    bool          // some backslashes cannot have come from COPY
+	active        bool
+	pathGiven     bool // the user has set ReadOptions.Path
+	documentCount int64
+	shape         foreign.Shape // shape of the first document
+	hasMongoID    bool          // the first document has _id, so any later one may reveal a MongoDB export
+	maybeDoubled  bool          // the backslashes seen so far may have been doubled by COPY
+	notDoubled    bool          // some backslashes cannot have come from COPY
 }
 
 func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log *foreign.Log) {
@@ -99,16 +99,16 @@ func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log 
 		h.active = false
 		return
 	}
-	if h.seen++; h.seen == 1 {
+	if h.documentCount++; h.documentCount == 1 {
 		_, h.hasMongoID = doc.Field("_id")
 	}
 	if item.Ordinal == 0 && origin == PlainJSON && !h.pathGiven {
-		h.shape, _ = foreign.ShapeOf(doc)
+		h.shape, _ = foreign.DetectShape(doc)
 	}
-	if !h.refuted {
+	if !h.notDoubled {
 		var suspect bool
-		suspect, h.refuted = checkDoubledBackslashes(doc.Raw())
-		h.doubled = h.doubled || suspect
+		suspect, h.notDoubled = checkDoubledBackslashes(doc.Raw())
+		h.maybeDoubled = h.maybeDoubled || suspect
 	}
 	if origin == PlainJSON && foreign.HasExtendedJSON(doc) {
 		log.Add(foreign.Finding{
@@ -118,7 +118,7 @@ func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log 
 		})
 		h.active = false
 	}
-	if h.seen >= watchedMax && !h.hasMongoID && origin == PlainJSON {
+	if h.documentCount >= inspectedDocsMax && !h.hasMongoID && origin == PlainJSON {
 		h.active = false
 	}
 }
@@ -140,7 +140,7 @@ func (h *formatHints) warnings(list []string, items int64) []string {
 	if h.shape.What != "" && (h.shape.Certain || items == 1) {
 		log.Add(h.shape.Finding)
 	}
-	if h.doubled && !h.refuted {
+	if h.maybeDoubled && !h.notDoubled {
 		log.Add(doubledBackslashes)
 	}
 	_, list = log.Append(nil, list)

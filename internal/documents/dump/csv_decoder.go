@@ -57,15 +57,15 @@ func (d *csvDecoder) begin() error {
 
 // sample returns the text on which begin bases its decisions, and reports whether that text is all
 // that remains of the file.
-func (d *csvDecoder) sample() (b []byte, whole bool) {
+func (d *csvDecoder) sample() (b []byte, complete bool) {
 	b = d.text.lookAhead(lookAheadBytes + 1)
 	return b[:min(len(b), lookAheadBytes)], len(b) <= lookAheadBytes && d.text.readError() == nil
 }
 
 // sampleIsTruncated reports whether a read error cut the sample short.
 func (d *csvDecoder) sampleIsTruncated() bool {
-	b, whole := d.sample()
-	return !whole && len(b) == len(d.text.buffered())
+	b, complete := d.sample()
+	return !complete && len(b) == len(d.text.buffered())
 }
 
 func (d *csvDecoder) next() (Kind, Position, error) {
@@ -88,7 +88,7 @@ func (d *csvDecoder) next() (Kind, Position, error) {
 	if d.text.readError() != nil {
 		return 0, Position{}, &truncation{"the rows"}
 	}
-	d.rowStats.ended = true
+	d.rowStats.reachedEOF = true
 	return 0, Position{}, io.EOF
 }
 
@@ -133,9 +133,9 @@ func (d *csvDecoder) consume(keep bool) ([]byte, error) {
 // is false, or the row exceeds the item limit (tooBig), the row is consumed instead.
 func (d *csvDecoder) measureRow(keep bool) (n int, tooBig bool, err error) {
 	start := d.text.position(0)
-	x := rowScanner{dialect: d.dialect, atCell: true}
+	scanner := rowScanner{dialect: d.dialect, atCellStart: true}
 	for {
-		used, done := x.scan(d.text.buffered()[n:])
+		used, done := scanner.scan(d.text.buffered()[n:])
 		n += used
 		if keep && n > d.opts.ItemBytesMax {
 			keep, tooBig = false, true
@@ -154,7 +154,7 @@ func (d *csvDecoder) measureRow(keep bool) (n int, tooBig bool, err error) {
 	switch {
 	case d.text.readError() != nil:
 		return n, tooBig, &truncation{"a row"}
-	case x.quoted:
+	case scanner.quoted:
 		return n, tooBig, &SyntaxError{
 			At: d.text.position(n), Msg: fmt.Sprintf("the file ends in a quoted cell of the row that begins in line %d", start.Line),
 			Hint: "the file is incomplete, or a quote inside a cell is not doubled",

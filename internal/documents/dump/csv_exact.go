@@ -27,7 +27,7 @@ func (c *Columns) Exact() bool {
 type roundTripCheck struct {
 	types []ColumnType
 	// for each column, whether its name suggests that its integers are codes, such as postal codes
-	codes      []bool
+	isCode     []bool
 	misread    bool // some value would be read back differently
 	classifier cell.Classifier
 }
@@ -42,7 +42,7 @@ func (c *Columns) ObserveValues(doc jsondoc.Doc) {
 	if c.roundTrip == nil {
 		c.roundTrip = &roundTripCheck{types: make([]ColumnType, len(c.names))}
 		for _, name := range c.names {
-			c.roundTrip.codes = append(c.roundTrip.codes, codeBytesOf(name) > 0)
+			c.roundTrip.isCode = append(c.roundTrip.isCode, minCodeLength(name) > 0)
 			c.roundTrip.misread = c.roundTrip.misread || !plainName.MatchString(name) ||
 				c.roundTrip.classifier.Classify([]byte(name)) != cell.Word
 		}
@@ -57,15 +57,15 @@ func (c *Columns) observeValues(v jsondoc.Value, path []string) {
 		childPath := append(path, name)
 		if !isLeaf(value) {
 			c.observeValues(value, childPath)
-			if _, whole := c.objectColumn(childPath, value); !whole {
+			if _, hasOwnColumn := c.objectColumn(childPath, value); !hasOwnColumn {
 				continue
 			}
 		}
-		if i, ok := c.indexByName[columnOf(childPath)]; ok && value.Kind() != jsondoc.Null {
-			n := c.roundTrip
-			typ := n.detectedType(value)
-			n.misread = n.misread || typ == Mixed || typ == Number && n.codes[i] || n.types[i] != AutoType && n.types[i] != typ
-			n.types[i] = typ
+		if i, ok := c.indexByName[formatColumn(childPath)]; ok && value.Kind() != jsondoc.Null {
+			check := c.roundTrip
+			typ := check.detectedType(value)
+			check.misread = check.misread || typ == Mixed || typ == Number && check.isCode[i] || check.types[i] != AutoType && check.types[i] != typ
+			check.types[i] = typ
 		}
 	}
 }

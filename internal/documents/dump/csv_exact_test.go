@@ -17,7 +17,7 @@ import (
 // writeWithColumns writes documents as CSV with the named columns, as an export does.
 func writeWithColumns(t rapid.TB, delimiter byte, names []string, docs ...string) []byte {
 	t.Helper()
-	columns, err := dump.ColumnsOf(names...)
+	columns, err := dump.NewColumns(names...)
 	check(t, err)
 	for _, doc := range docs {
 		columns.ObserveValues(parse(t, doc))
@@ -33,29 +33,29 @@ func writeWithColumns(t rapid.TB, delimiter byte, names []string, docs ...string
 }
 
 func TestCSVWriter_QuotesOnlyIfTypesWouldChange(t *testing.T) {
-	f := func(want string, docs ...string) {
+	wantCSV := func(want string, docs ...string) {
 		t.Helper()
 		if got := string(writeWithColumns(t, 0, []string{"a", "b"}, docs...)); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	f("a,b\nx,1.5\nnull,\n", `{"a":"x","b":1.5}`, `{"a":null}`)
-	f("\"a\",\"b\"\n\"x\",1\n5,\n", `{"a":"x","b":1}`, `{"a":5}`)
-	f("\"a\",\"b\"\n\"TRUE\",\n", `{"a":"TRUE"}`)
+	wantCSV("a,b\nx,1.5\nnull,\n", `{"a":"x","b":1.5}`, `{"a":null}`)
+	wantCSV("\"a\",\"b\"\n\"x\",1\n5,\n", `{"a":"x","b":1}`, `{"a":5}`)
+	wantCSV("\"a\",\"b\"\n\"TRUE\",\n", `{"a":"TRUE"}`)
 }
 
 func TestCSVWriter_PutsAnObjectIntoItsOwnColumn(t *testing.T) {
-	f := func(names []string, want string, docs ...string) {
+	wantCSV := func(names []string, want string, docs ...string) {
 		t.Helper()
 		if got := string(writeWithColumns(t, 0, names, docs...)); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 	const doc, cell = `{"a":{"b":1,"c":{"d":2}}}`, `"{""b"":1,""c"":{""d"":2}}"`
-	f([]string{"a"}, "a\n"+cell+"\n", doc)
-	f([]string{"a"}, "\"a\"\n"+cell+"\n\"x\"\n", doc, `{"a":"x"}`)
-	f([]string{"a", "a.b"}, "a,a.b\n"+cell+",1\n", doc)
-	f([]string{"a", "a.b", "a.c"}, "a,a.b,a.c\n,1,\"{\"\"d\"\":2}\"\n", doc)
+	wantCSV([]string{"a"}, "a\n"+cell+"\n", doc)
+	wantCSV([]string{"a"}, "\"a\"\n"+cell+"\n\"x\"\n", doc, `{"a":"x"}`)
+	wantCSV([]string{"a", "a.b"}, "a,a.b\n"+cell+",1\n", doc)
+	wantCSV([]string{"a", "a.b", "a.c"}, "a,a.b,a.c\n,1,\"{\"\"d\"\":2}\"\n", doc)
 }
 
 // lookAlikes are values that a CSV reader could mistake for other values.
@@ -100,7 +100,7 @@ func TestCSV_SelectedColumnsRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, file)
 		}
-		if diff := cmp.Diff(sorted(t, got), sorted(t, want)); diff != "" {
+		if diff := cmp.Diff(sortProperties(t, got), sortProperties(t, want)); diff != "" {
 			t.Fatalf("(-got +want)\n%s\n%s", diff, file)
 		}
 	})
@@ -112,7 +112,7 @@ func TestCSV_HeadersWithPunctuationStayNames(t *testing.T) {
 	if got := string(writeWithColumns(t, 0, names, doc)); !strings.HasSuffix(got, "\n1,2,3,4\n") {
 		t.Errorf("CSVWriter wrote %q, want it to end with the row 1,2,3,4", got)
 	}
-	columns, err := dump.ColumnsOf(names...)
+	columns, err := dump.NewColumns(names...)
 	check(t, err)
 	var file bytes.Buffer
 	w, err := dump.NewSpreadsheetWriter(&file, dump.SpreadsheetOptions{Columns: columns})

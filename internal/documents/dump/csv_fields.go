@@ -62,7 +62,7 @@ func findArrays(headers []string, paths [][]pathStep) {
 		if !strings.Contains(headers[i], "[") || strings.Contains(headers[i], "]'") {
 			continue
 		}
-		if split[i] = withIndexes(path); len(split[i]) >= jsondoc.DepthMax {
+		if split[i] = splitIndexes(path); len(split[i]) >= jsondoc.DepthMax {
 			split[i] = nil
 		}
 		for j, s := range split[i] {
@@ -87,7 +87,7 @@ func findArrays(headers []string, paths [][]pathStep) {
 
 // splitIndexes returns path with each name such as Lines[0] split into a name and its array
 // indexes.
-func withIndexes(path []pathStep) (split []pathStep) {
+func splitIndexes(path []pathStep) (split []pathStep) {
 	for _, s := range path {
 		parts := indexPattern.FindStringSubmatch(s.name)
 		if parts == nil {
@@ -174,7 +174,7 @@ func (d *csvDecoder) appendChildren(n *fieldNode) (hasValue bool, reason string)
 	if n.children[0].isIndex {
 		separator, closing = '[', ']'
 	}
-	kept := len(d.json)
+	keptLen := len(d.json)
 	for _, child := range n.children {
 		d.json = append(append(d.json, separator), child.key...)
 		has, reason := d.appendNode(child)
@@ -182,14 +182,14 @@ func (d *csvDecoder) appendChildren(n *fieldNode) (hasValue bool, reason string)
 		case reason != "":
 			return false, reason
 		case has:
-			hasValue, separator, kept = true, ',', len(d.json)
+			hasValue, separator, keptLen = true, ',', len(d.json)
 		case child.isIndex:
 			d.json, separator = append(d.json, "null"...), ','
 		default:
-			d.json = d.json[:kept]
+			d.json = d.json[:keptLen]
 		}
 	}
-	if d.json = d.json[:kept]; hasValue {
+	if d.json = d.json[:keptLen]; hasValue {
 		d.json = append(d.json, closing)
 	}
 	return hasValue, ""
@@ -201,9 +201,9 @@ func (d *csvDecoder) appendNode(n *fieldNode) (hasValue bool, reason string) {
 		return hasValue, reason
 	}
 	before := len(d.json)
-	own, reason := d.appendCell(n.column)
-	if !hasValue || !own {
-		return hasValue || own, reason
+	hasCell, reason := d.appendCell(n.column)
+	if !hasValue || !hasCell {
+		return hasValue || hasCell, reason
 	}
 	if !d.layout.exact && string(d.json[before:]) == "null" {
 		d.json = d.json[:before]

@@ -46,7 +46,7 @@ func (r *row) hasTotalsLabel() bool {
 // sum of its column in the rows above. The label alone is not enough: Total is also the name of a
 // company.
 func (d *csvDecoder) isTotalsRow(totals *row, above []byte) bool {
-	number := func(r *row, i int) (float64, bool) {
+	parseNumber := func(r *row, i int) (float64, bool) {
 		if i >= len(r.cells) || i >= len(d.columns) {
 			return 0, false
 		}
@@ -55,22 +55,22 @@ func (d *csvDecoder) isTotalsRow(totals *row, above []byte) bool {
 		value, err := strconv.ParseFloat(string(text), 64)
 		return value, ok && err == nil
 	}
-	_, label := totals.nonEmptyCells()
+	_, labelIndex := totals.countNonEmptyCells()
 	sums, counts := make([]float64, len(totals.cells)), make([]int, len(totals.cells))
 	for r := range d.rows(above, 0, true) {
 		for i := range min(len(r.cells), len(sums)) {
-			if value, ok := number(r, i); ok {
+			if value, ok := parseNumber(r, i); ok {
 				sums[i], counts[i] = sums[i]+value, counts[i]+1
 			}
 		}
 	}
-	proved := false
-	for i := label + 1; i < len(sums); i++ {
-		total, ok := number(totals, i)
+	sumMatches := false
+	for i := labelIndex + 1; i < len(sums); i++ {
+		total, ok := parseNumber(totals, i)
 		if !ok && len(cell.Trim(totals.cells[i])) > 0 {
 			return false
 		}
-		proved = proved || ok && counts[i] > 1 && total != 0 && math.Abs(total-sums[i]) <= 0.005+1e-9*math.Abs(total)
+		sumMatches = sumMatches || ok && counts[i] > 1 && total != 0 && math.Abs(total-sums[i]) <= 0.005+1e-9*math.Abs(total)
 	}
-	return proved
+	return sumMatches
 }

@@ -25,7 +25,7 @@ type column struct {
 	isKey     bool // the column is @id or @collection
 	// integers of at least this length are codes, such as postal codes, not numbers; 0 unless the
 	// name suggests codes
-	codeBytes int
+	codeBytesMin int
 
 	sampleKinds cell.Kinds // kinds of the cells in the sample
 	conversion  conversion // chosen from sampleKinds
@@ -48,7 +48,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		return nil, &SyntaxError{At: at, Msg: "the header is larger than an item may be"}
 	}
 	text := d.text.buffered()[:n]
-	d.spaced = !d.escaped && spacedCells(text, d.delimiter)
+	d.spaced = !d.escaped && hasSpaceAfterDelimiters(text, d.delimiter)
 	if reason := d.row.split(text, d.dialect); reason != "" {
 		return nil, &SyntaxError{At: at, Msg: "the header: " + reason}
 	}
@@ -56,11 +56,11 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		return nil, &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
 	}
 	headers := make([]string, d.layout.width)
-	d.layout.guarded = d.text.encoding.hasBOM
+	d.layout.formulasEscaped = d.text.encoding.hasBOM
 	if d.layout.headerLine == 0 {
 		d.layout.headerLine, d.layout.quotedHeader = at.Line, !slices.Contains(d.row.quoted, false)
 		for i, text := range d.row.cells {
-			if headers[i] = d.headerOf(text); !utf8.ValidString(headers[i]) {
+			if headers[i] = d.decodeHeaderCell(text); !utf8.ValidString(headers[i]) {
 				return nil, &HeaderError{Column: headers[i], Msg: "is not UTF-8 (set the encoding, such as windows-1252)"}
 			}
 		}
@@ -69,17 +69,17 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	return d.nameColumns(headers)
 }
 
-// headerOf returns the name in a header cell, without any escaping for spreadsheets.
-func (d *csvDecoder) headerOf(text []byte) string {
+// decodeHeaderCell returns the name in a header cell, without any escaping for spreadsheets.
+func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 	text = bytes.TrimSpace(text)
 	if d.layout.exact || d.layout.quotedHeader && hasPrefix(text, []byte{'='}) {
 		return string(text)
 	}
 	if _, _, _, closed := cutName(string(text)); !closed && isGuarded(text) {
 		if string(text[1:]) == idName && d.delimiter == ';' {
-			d.layout.comma = true // the spreadsheet export pairs semicolons with decimal commas
+			d.layout.decimalComma = true // the spreadsheet export pairs semicolons with decimal commas
 		}
-		d.layout.guarded, text = true, text[1:]
+		d.layout.formulasEscaped, text = true, text[1:]
 	}
 	text, _ = cell.Formula(text)
 	return string(text)
@@ -165,19 +165,19 @@ func (d *csvDecoder) addColumn(c *column, path []pathStep, fields *fieldNames) e
 	}
 	c.name = pathText(path)
 	fields.taken[c.name] = true
-	c.isKey, c.codeBytes = c.name == idName || c.name == collectionName, codeBytesOf(c.name)
+	c.isKey, c.codeBytesMin = c.name == idName || c.name == collectionName, minCodeLength(c.name)
 	return d.root.add(path, c)
 }
 
 // applyOption applies a user's column option. An option such as "#9" may refer to a column beyond
 // the header, which is then added.
 func applyOption(columns []*column, option ColumnOption) ([]*column, error) {
-	want := strings.TrimSpace(option.Header)
-	i := slices.IndexFunc(columns, func(c *column) bool { return c.header == want && want != "" })
+	header := strings.TrimSpace(option.Header)
+	i := slices.IndexFunc(columns, func(c *column) bool { return c.header == header && header != "" })
 	if i < 0 {
-		i = slices.IndexFunc(columns, func(c *column) bool { return strings.EqualFold(c.header, want) && want != "" })
+		i = slices.IndexFunc(columns, func(c *column) bool { return strings.EqualFold(c.header, header) && header != "" })
 	}
-	if number, ok := strings.CutPrefix(want, "#"); ok && i < 0 {
+	if number, ok := strings.CutPrefix(header, "#"); ok && i < 0 {
 		if n, err := strconv.Atoi(number); err == nil && n <= ColumnsMax {
 			i = n - 1
 		}

@@ -11,72 +11,72 @@ import (
 // tableLayout holds the properties that were detected for a CSV file, as opposed to its individual
 // columns.
 type tableLayout struct {
-	headerLine int64  // -1 if there is no header
-	title      string // the first line that was skipped above the header
-	firstIsRow bool   // the first line looks like data
-	width      int    // number of cells in the header
+	headerLine     int64  // -1 if there is no header
+	title          string // the first line that was skipped above the header
+	firstRowIsData bool   // the first line looks like data
+	width          int    // number of cells in the header
 
-	exact         bool // the file is a Rookery export with all columns; see csv_exact.go
-	quotedHeader  bool // every header cell is quoted
-	quotesStrings bool // every string is quoted too, so the quoting shows each cell's type
-	quotesAll     bool // every cell is quoted, so the quoting shows nothing
-	guarded       bool // written for a spreadsheet: a leading apostrophe keeps text from being a formula
-	postgres      bool
-	comma         bool // some column shows that the decimal separator is a comma, and none shows a point
-	point         bool // some column shows a decimal point, and none shows a comma
-	dateOrder     cell.Kinds
-	totalsLine    int64 // line of a skipped row of totals, or 0
+	exact           bool // the file is a Rookery export with all columns; see csv_exact.go
+	quotedHeader    bool // every header cell is quoted
+	quotesStrings   bool // every string is quoted too, so the quoting shows each cell's type
+	quotesAll       bool // every cell is quoted, so the quoting shows nothing
+	formulasEscaped bool // written for a spreadsheet: a leading apostrophe keeps text from being a formula
+	postgres        bool
+	decimalComma    bool // some column shows that the decimal separator is a comma, and none shows a point
+	decimalPoint    bool // some column shows a decimal point, and none shows a comma
+	dateOrder       cell.Kinds
+	totalsLine      int64 // line of a skipped row of totals, or 0
 }
 
 // rowShape summarizes one of the first rows of a file, for layout detection.
 type rowShape struct {
-	off    int
-	line   int64
-	filled int
-	kinds  []cell.Kinds // kind of each cell; 0 for an empty one
-	title  bool         // the first cell looks like a sentence or a comment
-	years  bool         // all integers in the row could be years
+	off              int
+	line             int64
+	nonEmptyCells    int
+	kinds            []cell.Kinds // kind of each cell; 0 for an empty one
+	looksLikeTitle   bool         // the first cell looks like a sentence or a comment
+	integersAreYears bool         // all integers in the row could be years
 }
 
 // findLayout detects the dialect, and consumes all lines above the header.
 func (d *csvDecoder) findLayout() error {
 	d.consumeSeparatorLine()
 	d.delimiter = d.opts.Delimiter
-	for given := int64(d.opts.HeaderLine); d.text.line < given; {
+	for headerLine := int64(d.opts.HeaderLine); d.text.line < headerLine; {
 		b := d.text.lookAhead(1)
 		if len(b) == 0 && d.text.readError() != nil {
 			return &truncation{"the header"}
 		}
 		if len(b) == 0 {
-			return &OptionError{Option: "HeaderLine", Msg: fmt.Sprintf("the file ends before line %d", given)}
+			return &OptionError{Option: "HeaderLine", Msg: fmt.Sprintf("the file ends before line %d", headerLine)}
 		}
 		if end := bytes.IndexByte(b, '\n'); end >= 0 {
 			b = b[:end+1]
 		}
 		d.text.advance(len(b))
 	}
-	sample, whole := d.sample()
+	sample, reachesEOF := d.sample()
 	if len(sample) > windowBytes {
-		sample, whole = sample[:windowBytes], false
+		sample, reachesEOF = sample[:windowBytes], false
 	}
 	if d.delimiter == 0 {
-		d.delimiter = d.findDelimiter(sample, whole)
+		d.delimiter = d.findDelimiter(sample, reachesEOF)
 	}
 	d.layout.exact = !d.text.encoding.hasBOM && d.opts.HeaderLine >= 0 && hasExactHeader(sample, d.delimiter)
 	if d.layout.exact {
 		return nil
 	}
 	d.escaped = d.isCopyText(sample)
-	shapes := d.shapes(d.dialect, sample, whole)
+	shapes := d.rowShapes(d.dialect, sample, reachesEOF)
 	if header := d.findHeader(shapes); header > 0 {
 		title, _, _ := bytes.Cut(sample[shapes[0].off:], newline)
 		d.layout.title = string(bytes.TrimRight(title, "\r "+string(d.delimiter)))
 		d.text.advance(shapes[header].off)
 		return nil
 	}
-	likely, surely := firstIsRow(shapes)
-	d.layout.firstIsRow = likely && d.opts.HeaderLine == 0
-	if d.opts.HeaderLine < 0 || d.layout.firstIsRow && (surely || d.escaped) {
+	likely, certain := firstRowLooksLikeData(shapes)
+	d.layout.firstRowIsData = likely && d.opts.HeaderLine == 0
+	if d.opts.HeaderLine < 0 || d.layout.firstRowIsData && (certain || d.escaped) {
 		d.layout.headerLine = -1
 	}
 	return nil
@@ -128,49 +128,49 @@ func hasBareBackslash(text []byte) bool {
 
 // rowShapes returns the shapes of the first layoutRows rows of the sample. reachesEOF is true if
 // the sample extends to the end of the file.
-func (d *csvDecoder) shapes(f dialect, sample []byte, whole bool) []rowShape {
-	var all []rowShape
-	for r := range f.rows(sample, d.text.line, whole) {
-		s := rowShape{off: r.off, line: r.line, kinds: make([]cell.Kinds, len(r.cells)), years: true}
-		s.filled, _ = r.nonEmptyCells()
-		s.title = bytes.ContainsAny(bytes.TrimSpace(r.cells[0]), " :#`")
+func (d *csvDecoder) rowShapes(dial dialect, sample []byte, reachesEOF bool) []rowShape {
+	var result []rowShape
+	for r := range dial.rows(sample, d.text.line, reachesEOF) {
+		s := rowShape{off: r.off, line: r.line, kinds: make([]cell.Kinds, len(r.cells)), integersAreYears: true}
+		s.nonEmptyCells, _ = r.countNonEmptyCells()
+		s.looksLikeTitle = bytes.ContainsAny(bytes.TrimSpace(r.cells[0]), " :#`")
 		for i, text := range r.cells {
 			switch text = cell.Trim(text); {
 			case len(text) == 0:
 			case string(text) == copyNull:
 				s.kinds[i] = cell.Null
-			case r.quoted[i] && f.quotesMeanText(text):
+			case r.quoted[i] && dial.quotesMeanText(text):
 				s.kinds[i] = cell.Word
 			default:
 				s.kinds[i] = d.classifier.Classify(text)
-				s.years = s.years && (s.kinds[i] != cell.Integer || len(text) == 4 && string(text) >= "1800" && string(text) < "2200")
+				s.integersAreYears = s.integersAreYears && (s.kinds[i] != cell.Integer || len(text) == 4 && string(text) >= "1800" && string(text) < "2200")
 			}
 		}
-		if all = append(all, s); len(all) == layoutRows {
+		if result = append(result, s); len(result) == layoutRows {
 			break
 		}
 	}
-	return all
+	return result
 }
 
 // findDelimiter detects the delimiter. It prefers the most frequent one in the first line, unless
 // the rows contradict that choice.
-func (d *csvDecoder) findDelimiter(sample []byte, whole bool) byte {
+func (d *csvDecoder) findDelimiter(sample []byte, reachesEOF bool) byte {
 	first := mostFrequentDelimiter(sample)
 	best, bestWidth := first, 1
 	for _, c := range append([]byte{first}, delimiters...) {
-		shapes := d.shapes(dialect{delimiter: c}, sample, whole)
+		shapes := d.rowShapes(dialect{delimiter: c}, sample, reachesEOF)
 		if len(shapes) == 0 {
 			continue
 		}
 		header := d.findHeader(shapes)
-		width, agree := len(shapes[header].kinds), 0
+		width, sameWidth := len(shapes[header].kinds), 0
 		for _, s := range shapes[header+1:] {
 			if len(s.kinds) == width {
-				agree++
+				sameWidth++
 			}
 		}
-		if width <= bestWidth || 2*agree < len(shapes)-header-1 {
+		if width <= bestWidth || 2*sameWidth < len(shapes)-header-1 {
 			continue
 		}
 		if best, bestWidth = c, width; c == first && header == 0 {
@@ -217,22 +217,22 @@ func (d *csvDecoder) findHeader(shapes []rowShape) int {
 	filledMax, title := 0, false // summary of the rows above row i
 	for i := 1; i < min(len(shapes)-1, titleRowsMax+1); i++ {
 		above, s := shapes[i-1], shapes[i]
-		filledMax, title = max(filledMax, above.filled), title || above.title
+		filledMax, title = max(filledMax, above.nonEmptyCells), title || above.looksLikeTitle
 		gap := s.line > above.line+1
-		if s.filled < 2 || s.filled <= filledMax || 2*filledMax > s.filled && !gap {
+		if s.nonEmptyCells < 2 || s.nonEmptyCells <= filledMax || 2*filledMax > s.nonEmptyCells && !gap {
 			continue
 		}
-		var own, below kindSummary
-		own.add(s)
+		var candidate, below kindSummary
+		candidate.add(s)
 		widest := 0
 		for _, r := range shapes[i+1:] {
 			below.add(r)
-			widest = max(widest, r.filled)
+			widest = max(widest, r.nonEmptyCells)
 		}
-		if s.years && (gap || title) {
-			own.all &^= cell.Integer
+		if s.integersAreYears && (gap || title) {
+			candidate.all &^= cell.Integer
 		}
-		if !own.all.Has(valueKinds) && 2*s.filled > widest && (gap || title && filledMax == 1 || below.all.Has(valueKinds)) {
+		if !candidate.all.Has(valueKinds) && 2*s.nonEmptyCells > widest && (gap || title && filledMax == 1 || below.all.Has(valueKinds)) {
 			return i
 		}
 	}
@@ -258,7 +258,7 @@ func (k *kindSummary) add(s rowShape) {
 // firstRowLooksLikeData reports whether the first row looks like data: its values are of the same
 // class as the values below them, and it has no word above a column of values. If the only evidence
 // is numbers, the result is likely but not certain.
-func firstIsRow(shapes []rowShape) (likely, surely bool) {
+func firstRowLooksLikeData(shapes []rowShape) (likely, certain bool) {
 	if len(shapes) < 2 {
 		return false, false
 	}
@@ -274,11 +274,11 @@ func firstIsRow(shapes []rowShape) (likely, surely bool) {
 		case kind == 0 || kind == cell.Null || class < 0:
 		case !kind.Has(classes[class]):
 			return false, false
-		case kind != cell.Integer || !shapes[0].years:
-			likely, surely = true, surely || classes[class] != numbers
+		case kind != cell.Integer || !shapes[0].integersAreYears:
+			likely, certain = true, certain || classes[class] != numbers
 		}
 	}
-	return likely, surely
+	return likely, certain
 }
 
 // consumeSeparatorLine consumes a first line such as "sep=;", with which spreadsheets declare the
@@ -301,8 +301,8 @@ func (d *csvDecoder) consumeSeparatorLine() {
 
 // hasSpaceAfterDelimiters reports whether every delimiter of a header is followed by a space. The
 // rows are then assumed to be written the same way.
-func spacedCells(header []byte, delimiter byte) bool {
-	quoted, some := false, false
+func hasSpaceAfterDelimiters(header []byte, delimiter byte) bool {
+	quoted, found := false, false
 	for i, c := range header {
 		if c == '"' {
 			quoted = !quoted
@@ -313,7 +313,7 @@ func spacedCells(header []byte, delimiter byte) bool {
 		if i+1 == len(header) || header[i+1] != ' ' {
 			return false
 		}
-		some = true
+		found = true
 	}
-	return some
+	return found
 }

@@ -38,9 +38,9 @@ func (d *csvDecoder) describe(report *Report) {
 	for _, c := range columns {
 		column := d.describeColumn(c)
 		report.Columns = append(report.Columns, column)
-		about := "column " + quote(c.header) + ": "
+		prefix := "column " + quote(c.header) + ": "
 		if note := d.columnNote(c); note != "" {
-			notes = append(notes, about+note)
+			notes = append(notes, prefix+note)
 		}
 		if c.duplicate != "" {
 			warnings = append(warnings,
@@ -48,18 +48,18 @@ func (d *csvDecoder) describe(report *Report) {
 					quote(c.duplicate), c.index+1, c.name))
 		}
 		if warning := d.columnWarning(c, column.Suggested); warning != "" {
-			warnings = append(warnings, about+warning)
+			warnings = append(warnings, prefix+warning)
 		}
 	}
 	fileNotes, fileWarnings := d.describeFile()
-	report.Notes = slices.Concat(report.Notes, fileNotes, firstMessages(notes))
-	report.Warnings = slices.Concat(report.Warnings, fileWarnings, firstMessages(warnings))
+	report.Notes = slices.Concat(report.Notes, fileNotes, truncateMessages(notes))
+	report.Warnings = slices.Concat(report.Warnings, fileWarnings, truncateMessages(warnings))
 }
 
 // isPadding reports whether a column exists only because of a surplus delimiter.
-func (c *column) isPadding() bool { return c.unnamed && c.stats.all == 0 && c.givenType == AutoType }
+func (c *column) isPadding() bool { return c.unnamed && c.stats.kinds == 0 && c.givenType == AutoType }
 
-func firstMessages(all []string) []string {
+func truncateMessages(all []string) []string {
 	if more := len(all) - columnMessagesMax; more > 1 {
 		return append(all[:columnMessagesMax], fmt.Sprintf("%d more messages about columns are not shown", more))
 	}
@@ -67,28 +67,28 @@ func firstMessages(all []string) []string {
 }
 
 func (d *csvDecoder) describeFile() (notes, warnings []string) {
-	f := &d.layout
+	layout := &d.layout
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	if d.escaped {
 		notes = append(notes, `the file was read as the text format of COPY: \N is null, and escapes such as \n were decoded`)
 	}
-	if f.title != "" {
+	if layout.title != "" {
 		warn("line %d was read as the header, and the lines above it were skipped, beginning with %s: if that is wrong, set the header line",
-			f.headerLine, quote(f.title))
+			layout.headerLine, quote(layout.title))
 	}
 	switch {
-	case f.firstIsRow && f.headerLine < 0:
+	case layout.firstRowIsData && layout.headerLine < 0:
 		warn("the first line looks like data, so the fields are named Column1, Column2 and so on: rename the columns, export the table with a header, or set the header line if it is one")
-	case f.firstIsRow:
-		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", f.headerLine)
+	case layout.firstRowIsData:
+		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", layout.headerLine)
 	}
 	if short := d.rowStats.short; short.count > 0 {
 		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in line %d): check that no cell is missing in the middle",
 			short.count, short.line)
 	}
-	if f.totalsLine != 0 {
-		warn("line %d was skipped, because it holds the totals of the rows above it: to import it, change its label", f.totalsLine)
-	} else if d.rowStats.ended && d.rowStats.totalsLine != 0 {
+	if layout.totalsLine != 0 {
+		warn("line %d was skipped, because it holds the totals of the rows above it: to import it, change its label", layout.totalsLine)
+	} else if d.rowStats.reachedEOF && d.rowStats.totalsLine != 0 {
 		warn("line %d looks like a row of totals, and was imported like the others: if it is one, remove it from the file or delete its document",
 			d.rowStats.totalsLine)
 	}
@@ -96,21 +96,21 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 }
 
 func (d *csvDecoder) describeColumn(c *column) Column {
-	t := &c.stats
+	stats := &c.stats
 	column := Column{
-		Header: c.header, Name: c.name, Type: c.conversion.typ, Samples: slices.Clip(t.samples), Empty: t.empty, Misfits: t.misfits.count,
-		Suggested: d.conversionFor(c, t.all).typ,
+		Header: c.header, Name: c.name, Type: c.conversion.typ, Samples: slices.Clip(stats.samples), Empty: stats.empty, Misfits: stats.misfits.count,
+		Suggested: d.chooseConversion(c, stats.kinds).typ,
 	}
 	switch {
 	case c.givenType != AutoType:
 	case column.Type == Mixed:
-		column.Type = mixedType(t)
+		column.Type = mixedType(stats)
 		if column.Suggested = column.Type; column.Type == Mixed {
 			column.Reason = "the file gives each cell its own type"
 		}
-	case column.Type == AutoType && t.types == 1<<Text: // setting the type would only turn null into a string
+	case column.Type == AutoType && stats.types == 1<<Text: // setting the type would only turn null into a string
 		column.Type = Text
-	case column.Type == AutoType && t.all&^noValue != 0:
+	case column.Type == AutoType && stats.kinds&^noValue != 0:
 		column.Reason = "its first rows are empty"
 	case column.Type == Text && !c.isKey:
 		column.Reason = textReason(c)
@@ -120,9 +120,9 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 
 // mixedType returns the common type of a column's individually typed cells, or Mixed if they
 // differ.
-func mixedType(t *columnStats) ColumnType {
-	all := AutoType
-	for _, e := range t.examples {
+func mixedType(stats *columnStats) ColumnType {
+	common := AutoType
+	for _, e := range stats.examples {
 		typ := Text
 		switch {
 		case e.kind == cell.Null:
@@ -134,12 +134,12 @@ func mixedType(t *columnStats) ColumnType {
 		case e.kind.Within(cell.Structure | cell.EmptyBraces):
 			typ = JSON
 		}
-		if all != AutoType && all != typ {
+		if common != AutoType && common != typ {
 			return Mixed
 		}
-		all = typ
+		common = typ
 	}
-	return all
+	return common
 }
 
 // numberLike are the kinds of cells that a user may expect to become numbers.
@@ -148,10 +148,10 @@ const numberLike = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.C
 // textReason explains why a column is text even though some of its cells look like numbers. It
 // returns "" if none do.
 func textReason(c *column) string {
-	k := c.sampleKinds &^ noValue
+	kinds := c.sampleKinds &^ noValue
 	reasons := []struct {
-		kinds cell.Kinds
-		why   string
+		kinds       cell.Kinds
+		explanation string
 	}{
 		{cell.LeadingZero, "has a leading zero"},
 		{cell.Quoted, "is in quotes"},
@@ -162,8 +162,8 @@ func textReason(c *column) string {
 		{cell.Formatted, "is not a plain number"},
 	}
 	for _, r := range reasons {
-		if e, ok := c.stats.example(r.kinds & k); ok && k.Has(numberLike) {
-			return e.String() + " " + r.why
+		if e, ok := c.stats.example(r.kinds & kinds); ok && kinds.Has(numberLike) {
+			return e.String() + " " + r.explanation
 		}
 	}
 	return ""
@@ -184,19 +184,19 @@ func (d *csvDecoder) columnNote(c *column) string {
 	if c.unguarded {
 		notes = append(notes, "an apostrophe in front of =, +, - or @ was removed, as it only keeps a spreadsheet from running a formula")
 	}
-	switch r := c.conversion; {
-	case r.typ == Number && r.decimal == ',' && d.opts.Decimal == 0:
+	switch conv := c.conversion; {
+	case conv.typ == Number && conv.decimal == ',' && d.opts.Decimal == 0:
 		notes = append(notes, converted(cell.Formatted|cell.PointOrGroup, "were read with a decimal comma"))
-	case r.typ == Date:
+	case conv.typ == Date:
 		notes = append(notes, converted(cell.Dates&^cell.ISODate, "were converted to ISO 8601"))
 	case c.givenType != AutoType:
-	case r.typ == Boolean:
+	case conv.typ == Boolean:
 		notes = append(notes, converted(cell.SheetBoolean|cell.LetterT|cell.LetterF, "were converted to booleans"))
-	case r.typ == List:
+	case conv.typ == List:
 		notes = append(notes, converted(cell.Arrays|cell.EmptyBraces, "were converted to arrays"))
-	case r.typ == Text && c.sampleKinds&^noValue == cell.Bytea:
+	case conv.typ == Text && c.sampleKinds&^noValue == cell.Bytea:
 		notes = append(notes, converted(cell.Bytea, "were kept as strings in PostgreSQL's hex format"))
-	case r.typ == Text && !c.isKey && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) &&
+	case conv.typ == Text && !c.isKey && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) &&
 		(c.sampleKinds &^ noValue).Within(numberLike&^cell.Formatted):
 		notes = append(notes, "imported as text, because "+textReason(c))
 	}
@@ -205,27 +205,27 @@ func (d *csvDecoder) columnNote(c *column) string {
 
 // columnWarning describes what may be wrong with a column and how to change it, or returns "".
 func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
-	t := &c.stats
+	stats := &c.stats
 	switch typ := c.conversion.typ; {
-	case t.misfits.count > 0 && typ == suggested:
+	case stats.misfits.count > 0 && typ == suggested:
 		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the column's type to text for one type in all documents",
-			t.misfits, t.misfits.count)
-	case t.misfits.count > 0:
+			stats.misfits, stats.misfits.count)
+	case stats.misfits.count > 0:
 		return fmt.Sprintf("the first rows gave it the type %s, but %s does not fit; such cells were kept as they are (%d): for one type in all documents, import the file again and set the column's type to %s",
-			typ, t.misfits, t.misfits.count, suggested)
-	case t.types&(t.types-1) != 0:
+			typ, stats.misfits, stats.misfits.count, suggested)
+	case stats.types&(stats.types-1) != 0:
 		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all documents, import the file again and set the column's type to %s",
 			suggested)
-	case typ == Number && t.pointAssumed && (d.delimiter == ';' || d.layout.comma) && !d.layout.point && !t.all.Has(cell.Fraction):
-		e, _ := t.example(cell.PointOrGroup)
+	case typ == Number && stats.pointAssumed && (d.delimiter == ';' || d.layout.decimalComma) && !d.layout.decimalPoint && !stats.kinds.Has(cell.Fraction):
+		e, _ := stats.example(cell.PointOrGroup)
 		return fmt.Sprintf("%s was read with a decimal point: if the point separates thousands, set the decimal separator to a comma", e)
-	case typ == Number && t.all.Has(cell.NotANumber):
-		e, _ := t.example(cell.NotANumber)
+	case typ == Number && stats.kinds.Has(cell.NotANumber):
+		e, _ := stats.example(cell.NotANumber)
 		return fmt.Sprintf("JSON has no number for %s, so such cells were kept as strings (%d): to import it as null, set the null marker",
 			e, e.count)
 	case typ == Number && c.givenType == AutoType && isSerialDates(c):
 		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as numbers: if they are dates, format the cells as dates and save the file again",
-			quote(t.samples[0]))
+			quote(stats.samples[0]))
 	case c.givenType == AutoType && !c.isKey && (typ == Text || typ == Mixed):
 		return d.textColumnWarning(c)
 	}
@@ -233,58 +233,58 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 }
 
 var (
-	dateName   = regexp.MustCompile(`(?i:(^|[^a-z])(date|datum|created|updated|modified|ordered|shipped|birthday)($|[^a-z]))|[a-z](Date|At)$|_(at|on)$`)
-	serialDate = regexp.MustCompile(`^[2-5]\d{4}(\.\d+)?$`) // day numbers from 1954 to 2064
+	dateNamePattern   = regexp.MustCompile(`(?i:(^|[^a-z])(date|datum|created|updated|modified|ordered|shipped|birthday)($|[^a-z]))|[a-z](Date|At)$|_(at|on)$`)
+	serialDatePattern = regexp.MustCompile(`^[2-5]\d{4}(\.\d+)?$`) // day numbers from 1954 to 2064
 )
 
 // isSerialDates reports whether a column is named like a date, and holds the day numbers that
 // spreadsheets use for dates.
 func isSerialDates(c *column) bool {
 	return len(c.stats.samples) > 0 &&
-		!slices.ContainsFunc(c.stats.samples, func(s string) bool { return !serialDate.MatchString(s) }) &&
-		dateName.MatchString(c.name)
+		!slices.ContainsFunc(c.stats.samples, func(s string) bool { return !serialDatePattern.MatchString(s) }) &&
+		dateNamePattern.MatchString(c.name)
 }
 
 // textColumnWarning returns a warning about a column that was imported as text but may be meant as
 // another type, or "".
 func (d *csvDecoder) textColumnWarning(c *column) string {
-	t := &c.stats
-	k := t.all &^ (noValue | cell.Quoted)
-	first, _ := t.example(k)
-	quoted := t.all.Has(cell.Quoted)
+	stats := &c.stats
+	kinds := stats.kinds &^ (noValue | cell.Quoted)
+	first, _ := stats.example(kinds)
+	quoted := stats.kinds.Has(cell.Quoted)
 	asText := func(e cellExample, remedy string) string {
 		return fmt.Sprintf("values such as %s were imported as text (%d); %s", quote(e.text), e.count, remedy)
 	}
 	switch {
-	case k.Has(cell.Formatted) && k.Within(numberLike&^(cell.LeadingZero|cell.Code)) && (c.conversion.typ == Text || d.opts.Decimal == 0):
-		e, _ := t.example(cell.Formatted)
+	case kinds.Has(cell.Formatted) && kinds.Within(numberLike&^(cell.LeadingZero|cell.Code)) && (c.conversion.typ == Text || d.opts.Decimal == 0):
+		e, _ := stats.example(cell.Formatted)
 		if c.conversion.typ == Text {
 			e.count = first.count
 		}
-		if k.Has(cell.Amount) || quoted || d.opts.Decimal != 0 {
+		if kinds.Has(cell.Amount) || quoted || d.opts.Decimal != 0 {
 			return asText(e, "if they are numbers, set the column's type to number")
 		}
 		return asText(e, "if they are numbers, set the decimal separator")
-	case c.conversion.typ == Mixed && k.Has(cell.LeadingZero) && mixedType(t) == Mixed:
-		e, _ := t.example(cell.LeadingZero)
+	case c.conversion.typ == Mixed && kinds.Has(cell.LeadingZero) && mixedType(stats) == Mixed:
+		e, _ := stats.example(cell.LeadingZero)
 		return fmt.Sprintf("%s is a string, but other cells are numbers: if all are codes, set the column's type to text", e)
 	case d.layout.exact:
-	case d.layout.quotesAll && quoted && k.Within(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
+	case d.layout.quotesAll && quoted && kinds.Within(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
 		return asText(first, "every cell of the file is in quotes, so set the column's type if it has numbers or booleans")
-	case k.Within(cell.Dates) && k.Has(cell.DayFirst|cell.MonthFirst|cell.EitherFirst):
-		return asText(first, "to convert them to ISO 8601, which sorts by date, set the date order to "+orderFor(k))
-	case k.Within(cell.Dates) && k != cell.ISODate:
+	case kinds.Within(cell.Dates) && kinds.Has(cell.DayFirst|cell.MonthFirst|cell.EitherFirst):
+		return asText(first, "to convert them to ISO 8601, which sorts by date, set the date order to "+suggestDateOrder(kinds))
+	case kinds.Within(cell.Dates) && kinds != cell.ISODate:
 		return asText(first, "to convert them to ISO 8601, set the column's type to date")
 	case c.conversion.typ == Mixed || quoted:
-	case k.Within(cell.LetterT | cell.LetterF):
+	case kinds.Within(cell.LetterT | cell.LetterF):
 		return asText(first, "if they are booleans, set the column's type to boolean")
 	default:
-		return strayCellsWarning(t)
+		return strayCellsWarning(stats)
 	}
 	return ""
 }
 
-func orderFor(k cell.Kinds) string {
+func suggestDateOrder(k cell.Kinds) string {
 	switch k & (cell.DayFirst | cell.MonthFirst) {
 	case cell.DayFirst:
 		return "dmy"
@@ -299,14 +299,14 @@ func orderFor(k cell.Kinds) string {
 
 // strayCellsWarning returns a warning about a column of numbers or booleans that became text
 // because of a few other cells, or "".
-func strayCellsWarning(t *columnStats) string {
+func strayCellsWarning(stats *columnStats) string {
 	for _, class := range []struct {
 		kinds cell.Kinds
 		name  ColumnType
 	}{{cell.Integer | cell.Fraction | cell.PointOrGroup | cell.Formatted, Number}, {cell.Booleans, Boolean}} {
-		majority, _ := t.example(class.kinds)
-		stray, _ := t.example(^(class.kinds | noValue))
-		if stray.count > 0 && majority.count >= stray.count && !t.all.Has(cell.LeadingZero|cell.Code) && !stray.kind.Has(numberLike) {
+		majority, _ := stats.example(class.kinds)
+		stray, _ := stats.example(^(class.kinds | noValue))
+		if stray.count > 0 && majority.count >= stray.count && !stats.kinds.Has(cell.LeadingZero|cell.Code) && !stray.kind.Has(numberLike) {
 			return fmt.Sprintf("imported as text, because %s is not a %s (%d of %d cells): if it means that there is no value, set the null marker to it; otherwise correct the cell, or set the column's type",
 				stray, class.name, stray.count, stray.count+majority.count)
 		}

@@ -17,9 +17,9 @@ type dialect struct {
 // rowScanner finds the end of a row in text that arrives in pieces.
 type rowScanner struct {
 	dialect
-	atCell bool // at the start of a cell, where a quote opens a quoted cell
-	quoted bool // inside a quoted cell; a doubled quote closes and reopens it
-	closed bool // directly after a closing quote
+	atCellStart bool // at the start of a cell, where a quote opens a quoted cell
+	quoted      bool // inside a quoted cell; a doubled quote closes and reopens it
+	afterQuote  bool // directly after a closing quote
 }
 
 // scan continues with the next piece b. It returns how many bytes of b belong to the row, and
@@ -28,41 +28,41 @@ func (s *rowScanner) scan(b []byte) (n int, done bool) {
 	for i, c := range b {
 		switch {
 		case s.quoted:
-			s.quoted, s.closed = c != '"', c == '"'
+			s.quoted, s.afterQuote = c != '"', c == '"'
 			continue
-		case c == '"' && (s.atCell || s.closed) && !s.escaped:
+		case c == '"' && (s.atCellStart || s.afterQuote) && !s.escaped:
 			s.quoted = true
 		case c == '\n':
 			return i, true
 		}
-		s.closed = false
-		s.atCell = c == s.delimiter || s.spaced && s.atCell && c == ' '
+		s.afterQuote = false
+		s.atCellStart = c == s.delimiter || s.spaced && s.atCellStart && c == ' '
 	}
 	return len(b), false
 }
 
 // row is a CSV row, split into cells.
 type row struct {
-	line   int64
-	off    int      // offset of the row in the sample, if it comes from one
-	cells  [][]byte // each cell points into decoded or into the row's text
-	quoted []bool   // whether each cell was quoted, or is literal according to unescape
-	plain  []byte   // buffer for unquoted and unescaped cells
+	line    int64
+	off     int      // offset of the row in the sample, if it comes from one
+	cells   [][]byte // each cell points into decoded or into the row's text
+	quoted  []bool   // whether each cell was quoted, or is literal according to unescape
+	decoded []byte   // buffer for unquoted and unescaped cells
 }
 
 // rows yields the rows of a sample that starts at the given line, skipping blank and malformed
 // ones. The yielded *row is reused. An unterminated last row is yielded only if reachesEOF is true,
 // which means that the sample extends to the end of the file.
-func (f dialect) rows(sample []byte, line int64, whole bool) iter.Seq[*row] {
+func (d dialect) rows(sample []byte, line int64, reachesEOF bool) iter.Seq[*row] {
 	return func(yield func(*row) bool) {
 		for r := (row{line: line}); r.off < len(sample); {
-			x := rowScanner{dialect: f, atCell: true}
-			n, done := x.scan(sample[r.off:])
-			if !done && !whole {
+			scanner := rowScanner{dialect: d, atCellStart: true}
+			n, done := scanner.scan(sample[r.off:])
+			if !done && !reachesEOF {
 				return
 			}
 			text := sample[r.off : r.off+n]
-			if !f.isBlank(text) && r.split(text, f) == "" && !yield(&r) {
+			if !d.isBlank(text) && r.split(text, d) == "" && !yield(&r) {
 				return
 			}
 			r.off, r.line = r.off+n+1, r.line+1+int64(bytes.Count(text, newline))
@@ -70,9 +70,9 @@ func (f dialect) rows(sample []byte, line int64, whole bool) iter.Seq[*row] {
 	}
 }
 
-func (f dialect) isBlank(text []byte) bool {
+func (d dialect) isBlank(text []byte) bool {
 	for _, c := range text {
-		if !isBlank(c) && c != f.delimiter {
+		if !isBlank(c) && c != d.delimiter {
 			return false
 		}
 	}
@@ -80,23 +80,23 @@ func (f dialect) isBlank(text []byte) bool {
 }
 
 // split splits a row's text into r.cells. It returns a description of the syntax error, or "".
-func (r *row) split(text []byte, f dialect) string {
+func (r *row) split(text []byte, dial dialect) string {
 	text = bytes.TrimSuffix(text, []byte{'\r'})
-	r.cells, r.quoted, r.plain = r.cells[:0], r.quoted[:0], resetBuffer(r.plain, len(text))
+	r.cells, r.quoted, r.decoded = r.cells[:0], r.quoted[:0], resetBuffer(r.decoded, len(text))
 	for {
 		var cell []byte
-		quoted := len(text) > 0 && text[0] == '"' && !f.escaped
+		quoted := len(text) > 0 && text[0] == '"' && !dial.escaped
 		if quoted {
 			var reason string
-			if cell, text, reason = r.unquote(text[1:], f.delimiter); reason != "" {
+			if cell, text, reason = r.unquote(text[1:], dial.delimiter); reason != "" {
 				return fmt.Sprintf("cell %d: %s", len(r.cells)+1, reason)
 			}
 		} else {
-			end := bytes.IndexByte(text, f.delimiter)
+			end := bytes.IndexByte(text, dial.delimiter)
 			if end < 0 {
 				end = len(text)
 			}
-			if cell, text = text[:end], text[end:]; f.escaped {
+			if cell, text = text[:end], text[end:]; dial.escaped {
 				cell, quoted = r.unescape(cell)
 			}
 		}
@@ -108,7 +108,7 @@ func (r *row) split(text []byte, f dialect) string {
 		if len(text) == 0 {
 			return ""
 		}
-		if text = text[1:]; f.spaced {
+		if text = text[1:]; dial.spaced {
 			text = bytes.TrimLeft(text, " ")
 		}
 	}
@@ -117,7 +117,7 @@ func (r *row) split(text []byte, f dialect) string {
 // resetBuffer returns an empty slice with capacity for n bytes, so that appending them does not
 // reallocate. It reuses b, unless b is too small or is oversized after a huge row.
 func resetBuffer(b []byte, n int) []byte {
-	if cap(b) < n || cap(b) > keptBytesMax && n < keptBytesMax/2 {
+	if cap(b) < n || cap(b) > reusedBufferBytesMax && n < reusedBufferBytesMax/2 {
 		return make([]byte, 0, n)
 	}
 	return b[:0]
@@ -126,21 +126,21 @@ func resetBuffer(b []byte, n int) []byte {
 // unquote reads a quoted cell from text, which starts after the opening quote. rest is either empty
 // or starts with the delimiter.
 func (r *row) unquote(text []byte, delimiter byte) (cell, rest []byte, reason string) {
-	start := len(r.plain)
+	start := len(r.decoded)
 	for {
 		end := bytes.IndexByte(text, '"')
 		if end < 0 {
 			return nil, nil, "the quote is not closed"
 		}
-		r.plain = append(r.plain, text[:end]...)
+		r.decoded = append(r.decoded, text[:end]...)
 		text = text[end+1:]
 		switch {
 		case len(text) == 0 || text[0] == delimiter:
-			return r.plain[start:], text, ""
+			return r.decoded[start:], text, ""
 		case text[0] != '"':
 			return nil, nil, "something follows the closing quote (a quote in a quoted cell is written twice)"
 		}
-		r.plain = append(r.plain, '"')
+		r.decoded = append(r.decoded, '"')
 		text = text[1:]
 	}
 }
@@ -154,7 +154,7 @@ func (r *row) unescape(text []byte) (cell []byte, literal bool) {
 	if bytes.IndexByte(text, '\\') < 0 || string(text) == copyNull {
 		return text, len(text) == 0
 	}
-	start := len(r.plain)
+	start := len(r.decoded)
 	for i := 0; i < len(text); i++ {
 		c := text[i]
 		if c == '\\' && i+1 < len(text) {
@@ -163,13 +163,13 @@ func (r *row) unescape(text []byte) (cell []byte, literal bool) {
 				i++
 			}
 		}
-		r.plain = append(r.plain, c)
+		r.decoded = append(r.decoded, c)
 	}
-	return r.plain[start:], string(r.plain[start:]) == copyNull
+	return r.decoded[start:], string(r.decoded[start:]) == copyNull
 }
 
 // countNonEmptyCells returns the number of non-blank cells, and the index of the first.
-func (r *row) nonEmptyCells() (n, first int) {
+func (r *row) countNonEmptyCells() (n, first int) {
 	for i, cell := range r.cells {
 		if len(bytes.TrimSpace(cell)) == 0 {
 			continue
@@ -193,6 +193,6 @@ func (r *row) clone() *row {
 // quotesMeanText reports whether quotes around a cell mark it as a string, whatever it looks like.
 // They do not if the cell needs them anyway: JSON contains quotes, and formatted numbers may
 // contain the delimiter.
-func (f dialect) quotesMeanText(cell []byte) bool {
-	return cell[0] != '"' && cell[0] != '[' && cell[0] != '{' && bytes.IndexByte(cell, f.delimiter) < 0
+func (d dialect) quotesMeanText(cell []byte) bool {
+	return cell[0] != '"' && cell[0] != '[' && cell[0] != '{' && bytes.IndexByte(cell, d.delimiter) < 0
 }

@@ -21,7 +21,7 @@ func (e cellExample) String() string { return fmt.Sprintf("%s in line %d", quote
 // columnStats summarizes the cells of a column that were read so far. It exists for the report: no
 // conversion depends on cells after the sample.
 type columnStats struct {
-	all      cell.Kinds
+	kinds    cell.Kinds
 	examples []cellExample // the first cell of each kind, in file order
 	samples  []string
 	empty    int64
@@ -40,8 +40,8 @@ func (c *columnStats) recordKind(kind cell.Kinds, text []byte, line int64) *cell
 			return &c.examples[i]
 		}
 	}
-	c.all |= kind
-	c.examples = append(c.examples, cellExample{kind: kind, text: shortened(text), line: line})
+	c.kinds |= kind
+	c.examples = append(c.examples, cellExample{kind: kind, text: shorten(text), line: line})
 	c.addSample(text)
 	return &c.examples[len(c.examples)-1]
 }
@@ -52,7 +52,7 @@ func (c *columnStats) count(kind cell.Kinds, text []byte, line int64) {
 
 func (c *columnStats) addSample(text []byte) {
 	if len(c.samples) < samplesMax {
-		if s := shortened(text); !slices.Contains(c.samples, s) {
+		if s := shorten(text); !slices.Contains(c.samples, s) {
 			c.samples = append(c.samples, s)
 		}
 	}
@@ -60,7 +60,7 @@ func (c *columnStats) addSample(text []byte) {
 
 func (c *columnStats) addMisfit(text []byte, line int64) {
 	if c.misfits.count++; c.misfits.count == 1 {
-		c.misfits.text, c.misfits.line = shortened(text), line
+		c.misfits.text, c.misfits.line = shorten(text), line
 	}
 }
 
@@ -78,7 +78,7 @@ func (c *columnStats) example(kinds cell.Kinds) (first cellExample, ok bool) {
 	return first, ok
 }
 
-func shortened(text []byte) string {
+func shorten(text []byte) string {
 	if len(text) > shownBytesMax {
 		return strings.ToValidUTF8(string(text[:shownBytesMax]), "") + "…"
 	}
@@ -89,7 +89,7 @@ func shortened(text []byte) string {
 type rowStats struct {
 	short      cellExample // the first row with fewer cells than the header, and the count of all such rows
 	totalsLine int64       // line of the latest row if it has a totals label, otherwise 0
-	ended      bool
+	reachedEOF bool
 }
 
 // recordRow adds the current row to d.rowStats.

@@ -25,36 +25,36 @@ func (d *csvDecoder) findTypes() error {
 		// types inferred from fewer rows could differ from the types that a retry infers
 		return &truncation{"the rows"}
 	}
-	sample, whole := d.sample()
-	f := &d.layout
+	sample, reachesEOF := d.sample()
+	layout := &d.layout
 	// An exact export leaves nothing to infer, and the report needs only a few cells.
-	if f.exact && len(d.opts.Columns) == 0 && d.opts.DateOrder == "" {
-		sample, whole = sample[:min(len(sample), sniffBytes)], false
+	if layout.exact && len(d.opts.Columns) == 0 && d.opts.DateOrder == "" {
+		sample, reachesEOF = sample[:min(len(sample), sniffBytes)], false
 	}
-	f.quotesStrings, f.quotesAll, f.dateOrder = f.quotedHeader, true, dateOrders[d.opts.DateOrder]
+	layout.quotesStrings, layout.quotesAll, layout.dateOrder = layout.quotedHeader, true, dateOrders[d.opts.DateOrder]
 	var totals *row // the latest row, if it has a totals label
-	for r := range d.rows(sample, d.text.line, whole) {
-		if whole && d.isFooter(sample[r.off:]) {
+	for r := range d.rows(sample, d.text.line, reachesEOF) {
+		if reachesEOF && d.isFooter(sample[r.off:]) {
 			break
 		}
 		if totals != nil {
 			d.sampleRow(totals)
 		}
-		if totals = nil; whole && !f.exact && r.hasTotalsLabel() {
+		if totals = nil; reachesEOF && !layout.exact && r.hasTotalsLabel() {
 			totals = r.clone()
 		} else {
 			d.sampleRow(r)
 		}
 	}
 	d.findConventions()
-	if totals != nil && !f.quotesStrings && d.isTotalsRow(totals, sample[:totals.off]) {
-		d.end, f.totalsLine = d.text.off+int64(totals.off), totals.line
+	if totals != nil && !layout.quotesStrings && d.isTotalsRow(totals, sample[:totals.off]) {
+		d.end, layout.totalsLine = d.text.off+int64(totals.off), totals.line
 	} else if totals != nil {
 		d.sampleRow(totals)
 		d.findConventions()
 	}
 	for _, c := range d.columns {
-		if c.conversion = d.conversionFor(c, c.sampleKinds); c.givenType != Date || c.conversion.order != 0 {
+		if c.conversion = d.chooseConversion(c, c.sampleKinds); c.givenType != Date || c.conversion.order != 0 {
 			continue
 		}
 		if e, ok := c.stats.example(cell.EitherFirst); ok {
@@ -70,7 +70,7 @@ func (d *csvDecoder) findTypes() error {
 // sampleRow adds a row of the sample to the evidence for the column types.
 func (d *csvDecoder) sampleRow(r *row) {
 	if len(r.cells) > len(d.columns) {
-		if n, _ := (&row{cells: r.cells[len(d.columns):]}).nonEmptyCells(); n > 0 {
+		if n, _ := (&row{cells: r.cells[len(d.columns):]}).countNonEmptyCells(); n > 0 {
 			return // a bad row, whose cells may be in the wrong columns
 		}
 	}
@@ -98,9 +98,9 @@ func (d *csvDecoder) sampleRow(r *row) {
 // findConventions detects the conventions that one column may reveal for the whole file: the
 // decimal separator, the date order, and whether PostgreSQL wrote the file.
 func (d *csvDecoder) findConventions() {
-	f := &d.layout
-	comma, point := f.comma, false
-	f.postgres = d.opts.Origin == PostgreSQL || d.escaped
+	layout := &d.layout
+	comma, point := layout.decimalComma, false
+	layout.postgres = d.opts.Origin == PostgreSQL || d.escaped
 	var orders cell.Kinds
 	for _, c := range d.columns {
 		k := c.sampleKinds &^ noValue
@@ -110,11 +110,11 @@ func (d *csvDecoder) findConventions() {
 		if c.givenType == Date {
 			orders |= k & (cell.DayFirst | cell.MonthFirst)
 		}
-		f.postgres = f.postgres || d.opts.Origin == AnyOrigin && !f.exact && !f.quotesStrings && looksLikePostgres(k)
+		layout.postgres = layout.postgres || d.opts.Origin == AnyOrigin && !layout.exact && !layout.quotesStrings && looksLikePostgres(k)
 	}
-	f.comma, f.point = comma && !point, point && !comma
-	if f.dateOrder == 0 && orders != cell.DayFirst|cell.MonthFirst {
-		f.dateOrder = orders
+	layout.decimalComma, layout.decimalPoint = comma && !point, point && !comma
+	if layout.dateOrder == 0 && orders != cell.DayFirst|cell.MonthFirst {
+		layout.dateOrder = orders
 	}
 }
 
@@ -127,23 +127,23 @@ func looksLikePostgres(k cell.Kinds) bool {
 const postgresTimes = cell.ISODate | cell.SQLTime | cell.PostgresTime | cell.InfiniteTime
 
 // chooseConversion returns the conversion for column c, given that its cells have the kinds k.
-func (d *csvDecoder) conversionFor(c *column, k cell.Kinds) conversion {
+func (d *csvDecoder) chooseConversion(c *column, k cell.Kinds) conversion {
 	k &^= noValue
-	r := conversion{typ: c.givenType, order: d.layout.dateOrder, elements: cell.Elements(k)}
+	conv := conversion{typ: c.givenType, order: d.layout.dateOrder, elements: cell.Elements(k)}
 	switch {
 	case c.givenType == Number:
-		r.decimal = d.knownDecimal(k)
+		conv.decimal = d.knownDecimal(k)
 	case c.givenType != AutoType:
 	case d.opts.DateOrder != "" && !c.isKey && d.areDates(k&^cell.Quoted):
-		r.typ = Date
+		conv.typ = Date
 	case d.layout.exact || d.layout.quotesStrings:
-		r.typ = Mixed
+		conv.typ = Mixed
 	case c.isKey || k == 0 && c.stats.emptyString && d.keepsEmptyStrings():
-		r.typ = Text
+		conv.typ = Text
 	default:
-		r.typ, r.decimal = d.typeOf(k)
+		conv.typ, conv.decimal = d.inferType(k)
 	}
-	return r
+	return conv
 }
 
 // areDates reports whether cells of these kinds are dates in the order that the user has set, and
@@ -154,8 +154,8 @@ func (d *csvDecoder) areDates(k cell.Kinds) bool {
 
 // inferType returns the type that fits all cells of the kinds k and, for numbers, their decimal
 // separator.
-func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
-	decimal, numbers := d.numbersOf(k)
+func (d *csvDecoder) inferType(k cell.Kinds) (_ ColumnType, decimal byte) {
+	decimal, numbers := d.numberKinds(k)
 	postgres := d.layout.postgres
 	// Braces alone do not indicate a PostgreSQL array, because Windows writes GUIDs in braces.
 	arrays := postgres && (k.Has(cell.MultiElement|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.escaped)
@@ -183,9 +183,9 @@ const jsonOnlyKinds = cell.Structure | cell.EmptyBraces | cell.JSONString
 // are numbers under that separator. Decimal commas are detected only in semicolon-separated files,
 // because spreadsheets use semicolons where the comma is the decimal separator. In other files, 1,5
 // could also be a list.
-func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) {
+func (d *csvDecoder) numberKinds(k cell.Kinds) (decimal byte, numbers cell.Kinds) {
 	decimal = d.opts.Decimal
-	if decimal == 0 && d.delimiter == ';' && (k.Has(cell.CommaFraction) || d.layout.comma && !k.Has(cell.Fraction)) {
+	if decimal == 0 && d.delimiter == ';' && (k.Has(cell.CommaFraction) || d.layout.decimalComma && !k.Has(cell.Fraction)) {
 		decimal = ','
 	}
 	numbers = cell.Integer | cell.PointOrGroup | cell.NotANumber
@@ -211,7 +211,7 @@ func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) 
 func (d *csvDecoder) knownDecimal(k cell.Kinds) byte {
 	comma, point := k.Has(cell.CommaFraction|cell.PointGroups), k.Has(cell.Fraction|cell.CommaGroups)
 	if !comma && !point {
-		comma, point = d.layout.comma, d.layout.point
+		comma, point = d.layout.decimalComma, d.layout.decimalPoint
 	}
 	switch {
 	case d.opts.Decimal != 0 || comma == point:
@@ -231,7 +231,7 @@ var (
 
 // minCodeLength returns the length from which integers in a column of this name are treated as
 // codes, or 0 if they never are.
-func codeBytesOf(name string) int {
+func minCodeLength(name string) int {
 	words := bytes.ToLower(bytes.TrimRight(wordStart.ReplaceAll([]byte(name), []byte("$1 $2")), ".'"))
 	switch {
 	case postalName.Match(words):

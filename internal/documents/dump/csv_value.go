@@ -30,13 +30,13 @@ func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, 
 		if inner, ok := cell.Formula(text); ok {
 			return cell.Word | cell.Quoted, inner
 		}
-		if d.layout.guarded && isGuarded(text) {
+		if d.layout.formulasEscaped && isGuarded(text) {
 			c.unguarded = true
 			return cell.Word | cell.Quoted, text[1:]
 		}
 	}
 	kind := d.classifier.Classify(text)
-	if kind == cell.Integer && c.codeBytes > 0 && len(text) >= c.codeBytes {
+	if kind == cell.Integer && c.codeBytesMin > 0 && len(text) >= c.codeBytesMin {
 		kind = cell.Code
 	}
 	if quoted && d.quotesMeanText(text) {
@@ -67,12 +67,12 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 	}
 	kind, text := d.classify(c, raw, quoted)
 	c.stats.count(kind, raw, d.row.line)
-	r := c.conversion
-	if c.givenType == AutoType && kind&^(c.sampleKinds|noValue) != 0 && r.typ != Text {
-		r = d.lateConversion(c, kind, raw)
+	conv := c.conversion
+	if c.givenType == AutoType && kind&^(c.sampleKinds|noValue) != 0 && conv.typ != Text {
+		conv = d.lateConversion(c, kind, raw)
 	}
 	switch {
-	case r.typ == Text:
+	case conv.typ == Text:
 		d.appendText(c, kind, text)
 		return true, ""
 	case kind&^cell.Quoted == cell.Blank:
@@ -81,10 +81,10 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 	case kind&^cell.Quoted == cell.Null:
 		d.json = append(d.json, "null"...)
 		return true, ""
-	case d.appendTyped(c, r, kind&^cell.Quoted, cell.Trim(text)):
+	case d.appendTyped(c, conv, kind&^cell.Quoted, cell.Trim(text)):
 		return true, ""
 	case c.givenType != AutoType:
-		return false, fmt.Sprintf("column %s: %s %s", quote(c.header), quote(string(raw)), mismatchReason(r, kind))
+		return false, fmt.Sprintf("column %s: %s %s", quote(c.header), quote(string(raw)), mismatchReason(conv, kind))
 	}
 	c.stats.addMisfit(raw, d.row.line)
 	d.appendText(c, kind, text)
@@ -99,7 +99,7 @@ func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
 	case c.isKey || c.unnamed && c.sampleKinds == 0:
 		return false
 	case quoted && (typ == Text || typ == AutoType) && d.keepsEmptyStrings():
-		if n, _ := d.row.nonEmptyCells(); n == 0 { // the quotes only keep the row from being skipped as blank
+		if n, _ := d.row.countNonEmptyCells(); n == 0 { // the quotes only keep the row from being skipped as blank
 			return false
 		}
 		d.json = append(d.json, `""`...)
@@ -115,17 +115,17 @@ func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
 // result must not depend on other cells after the sample, because a resumed import has not seen
 // them.
 func (d *csvDecoder) lateConversion(c *column, kind cell.Kinds, text []byte) conversion {
-	r := d.conversionFor(c, c.sampleKinds|kind)
+	conv := d.chooseConversion(c, c.sampleKinds|kind)
 	switch {
 	case c.conversion.typ == AutoType:
-		c.stats.types |= 1 << r.typ
-	case r.typ != c.conversion.typ:
+		c.stats.types |= 1 << conv.typ
+	case conv.typ != c.conversion.typ:
 		c.stats.addMisfit(text, d.row.line)
-		if r.typ != JSON && r.typ != List {
-			r.typ = Text
+		if conv.typ != JSON && conv.typ != List {
+			conv.typ = Text
 		}
 	}
-	return r
+	return conv
 }
 
 // appendText appends a cell as a string. Unless the user has asked for plain text, null and the
@@ -148,10 +148,10 @@ func (d *csvDecoder) isExportedString(text []byte) bool {
 
 // appendTyped appends a cell as a value of type conv.typ, and reports whether the cell is valid for
 // that type.
-func (d *csvDecoder) appendTyped(c *column, r conversion, kind cell.Kinds, text []byte) (ok bool) {
-	switch r.typ {
+func (d *csvDecoder) appendTyped(c *column, conv conversion, kind cell.Kinds, text []byte) (ok bool) {
+	switch conv.typ {
 	case Number:
-		return d.appendNumber(c, r.decimal, kind, text)
+		return d.appendNumber(c, conv.decimal, kind, text)
 	case Boolean:
 		var value bool
 		if value, ok = cell.ParseBoolean(text); ok {
@@ -161,7 +161,7 @@ func (d *csvDecoder) appendTyped(c *column, r conversion, kind cell.Kinds, text 
 		if ok = kind == cell.ISODate || kind == cell.InfiniteTime; ok {
 			d.json = append(append(append(d.json, '"'), text...), '"')
 		} else {
-			d.json, ok = cell.AppendDate(d.json, text, r.order)
+			d.json, ok = cell.AppendDate(d.json, text, conv.order)
 		}
 	case JSON:
 		if ok = kind.Has(jsonOnlyKinds) || d.classifier.IsJSON(text); ok {
@@ -222,11 +222,11 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	}
 	c.stats.count(kind, text, d.row.line)
 	var ok bool
-	if mark := d.opts.Decimal; mark != 0 && !isText {
-		d.json, ok = cell.AppendNumber(d.json, text, mark)
+	if decimal := d.opts.Decimal; decimal != 0 && !isText {
+		d.json, ok = cell.AppendNumber(d.json, text, decimal)
 		// With a decimal comma, a cell such as 1.5 must stay text: JSON would treat its point as
 		// the decimal separator.
-		isText = mark == ',' && kind.Has(cell.JSONNumbers)
+		isText = decimal == ',' && kind.Has(cell.JSONNumbers)
 	}
 	switch {
 	case ok:
@@ -242,23 +242,23 @@ const literalKinds = cell.JSONNumbers | cell.Boolean | cell.Null | jsonOnlyKinds
 
 // mismatchReason explains why a cell is not a value of the type that the user has set, and how to
 // fix that.
-func mismatchReason(r conversion, kind cell.Kinds) string {
+func mismatchReason(conv conversion, kind cell.Kinds) string {
 	const remedy = " (correct the cell, change the column's type, or set the null marker if it means that there is no value)"
 	switch {
-	case r.typ == Number && r.decimal == 0 && kind.Has(cell.Formatted):
+	case conv.typ == Number && conv.decimal == 0 && kind.Has(cell.Formatted):
 		return "can be read as two different numbers (set the decimal separator)"
-	case r.typ == Number && kind.Has(cell.Formatted|cell.JSONNumbers):
+	case conv.typ == Number && kind.Has(cell.Formatted|cell.JSONNumbers):
 		return fmt.Sprintf("is not a number with the decimal separator %q (correct the cell, or set the decimal separator)",
-			string(r.decimal))
-	case r.typ == Number:
+			string(conv.decimal))
+	case conv.typ == Number:
 		return "is not a number" + remedy
-	case r.typ == Boolean:
+	case conv.typ == Boolean:
 		return "is not a boolean, such as true, false, yes, no, 1 or 0" + remedy
-	case r.typ == Date && kind.Has(cell.LocalDates):
+	case conv.typ == Date && kind.Has(cell.LocalDates):
 		return "is ambiguous, or has day and month in another order than the other dates (set the date order, or correct the cell)"
-	case r.typ == Date:
+	case conv.typ == Date:
 		return "is not a date with a four-digit year, such as 2024-01-31, 31/01/2024 or 31 Jan 2024" + remedy
-	case r.typ == List:
+	case conv.typ == List:
 		return "is not an array as PostgreSQL writes it, such as {1,2}" + remedy
 	}
 	return "is not JSON" + remedy

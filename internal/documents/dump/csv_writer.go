@@ -95,7 +95,7 @@ func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 			}
 			continue
 		}
-		if i, ok := c.columns.indexByName[columnOf(childPath)]; ok {
+		if i, ok := c.columns.indexByName[formatColumn(childPath)]; ok {
 			if c.cells[i] = c.appendCell(c.cells[i], value); value.Kind() == jsondoc.String {
 				c.markString(i)
 			}

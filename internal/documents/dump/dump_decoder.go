@@ -34,7 +34,7 @@ const (
 
 // buildVersionMember is the name of a dump's first member, which distinguishes a dump from other
 // JSON objects.
-const buildVersion = "BuildVersion"
+const buildVersionMember = "BuildVersion"
 
 func (d *dumpDecoder) next() (Kind, Position, error) {
 	if d.raven != nil && d.raven.pending {
@@ -112,7 +112,7 @@ func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 		d.text.advance(1)
 	}
 	d.state = atMember
-	at, name, err := d.text.memberName()
+	at, name, err := d.text.readMemberName()
 	if err != nil {
 		return false, d.wrapTruncated(err)
 	}
@@ -121,7 +121,7 @@ func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 
 // enterMember starts reading the value of a member.
 func (d *dumpDecoder) enterMember(at Position, name string) (found bool, err error) {
-	if name == buildVersion {
+	if name == buildVersionMember {
 		return false, d.readVersion()
 	}
 	kind, known := kindOfMember([]byte(name))
@@ -164,7 +164,7 @@ func (d *dumpDecoder) readVersion() error {
 	version, err := strconv.ParseInt(digits, 10, 64)
 	// JSON allows neither +1 nor 01
 	if tooBig || err != nil || version < 0 || digits != strconv.FormatInt(version, 10) {
-		return &SyntaxError{At: at, Msg: buildVersion + " must be an integer"}
+		return &SyntaxError{At: at, Msg: buildVersionMember + " must be an integer"}
 	}
 	d.report.BuildVersion = version
 	d.text.advance(n)
@@ -216,16 +216,16 @@ func (d *dumpDecoder) consume(keep bool) (body []byte, err error) {
 
 // consumeValue consumes the JSON value at the start of the window and, if keep is true, returns its
 // text.
-func consumeValue(t *window, limit int, keep bool) ([]byte, error) {
-	n, tooBig, err := t.scanValue(limit, keep)
+func consumeValue(w *window, limit int, keep bool) ([]byte, error) {
+	n, tooBig, err := w.scanValue(limit, keep)
 	if err != nil {
 		return nil, err
 	}
 	if tooBig {
 		return nil, tooLarge(limit)
 	}
-	body := t.buffered()[:n:n]
-	t.advance(n)
+	body := w.buffered()[:n:n]
+	w.advance(n)
 	return body, nil
 }
 
@@ -235,7 +235,7 @@ func tooLarge(limit int) *badItemError {
 
 // wrapTruncated adds the decoder's location to errTruncated. It returns other errors unchanged.
 func (d *dumpDecoder) wrapTruncated(err error) error {
-	return truncatedIn(d.location(), err)
+	return wrapTruncation(d.location(), err)
 }
 
 // location names the part of the dump that is being read, for error messages.
@@ -257,11 +257,11 @@ func (d *dumpDecoder) unexpected(msg string) error {
 // expectEOF returns io.EOF if only white space is left and the input ends properly, including its
 // checksums. Otherwise it returns an error. what names the part that should have ended the file,
 // such as "a dump".
-func expectEOF(t *window, what string) error {
-	if _, ok := t.peek(); ok {
-		return &SyntaxError{At: t.position(0), Msg: "something follows the end of " + what}
+func expectEOF(w *window, what string) error {
+	if _, ok := w.peek(); ok {
+		return &SyntaxError{At: w.position(0), Msg: "something follows the end of " + what}
 	}
-	if t.readError() != nil {
+	if w.readError() != nil {
 		return &truncation{what}
 	}
 	return io.EOF

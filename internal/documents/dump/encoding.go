@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	utf8Name    = "utf-8"
-	westernName = "windows-1252"
+	utf8Name        = "utf-8"
+	windows1252Name = "windows-1252"
 )
 
 // textEncoding describes the encoding that the text is decoded from. Positions count bytes of the
 // decoded text.
 type textEncoding struct {
-	name     string // empty means UTF-8, unless the text turns out not to be
-	hasBOM   bool   // the file starts with a byte order mark
-	guessed  string // if the encoding was guessed: a decoded word that was not valid UTF-8
-	replaced int    // number of characters that could not be decoded
+	name        string // empty means UTF-8, unless the text turns out not to be
+	hasBOM      bool   // the file starts with a byte order mark
+	guessedFrom string // if the encoding was guessed: a decoded word that was not valid UTF-8
+	replaced    int    // number of characters that could not be decoded
 }
 
 // initEncoding consumes a byte order mark, and sets up decoding according to that mark, or else to
@@ -39,8 +39,8 @@ func (wi *window) initEncoding(given string) error {
 		}
 		wi.encoding.name, _ = htmlindex.Name(e) // cannot fail for an encoding that was found by name
 	}
-	const enough = 4
-	b := wi.lookAhead(enough)
+	const peekBytes = 4
+	b := wi.lookAhead(peekBytes)
 	bomBytes := 0
 	switch {
 	case hasPrefix(b, byteOrderMark):
@@ -51,7 +51,7 @@ func (wi *window) initEncoding(given string) error {
 		wi.encoding.name, bomBytes = "utf-16le", 2
 	case hasPrefix(b, []byte{0xFE, 0xFF}):
 		wi.encoding.name, bomBytes = "utf-16be", 2
-	case len(b) < enough || given != "" && wi.encoding.name != "utf-16le":
+	case len(b) < peekBytes || given != "" && wi.encoding.name != "utf-16le":
 	case b[0] >= ' ' && b[1] == 0 && b[2] >= '\t' && b[3] == 0:
 		wi.encoding.name = "utf-16le"
 	case b[0] == 0 && b[1] >= ' ' && b[2] == 0 && b[3] >= '\t':
@@ -71,18 +71,18 @@ func (wi *window) decode() {
 }
 
 // transform passes all unconsumed input through a transformer.
-func (wi *window) transform(by transform.Transformer) {
-	wi.filter(func(in io.Reader) io.Reader { return transform.NewReader(in, by) })
+func (wi *window) transform(t transform.Transformer) {
+	wi.filter(func(in io.Reader) io.Reader { return transform.NewReader(in, t) })
 }
 
 // filter passes all unconsumed input through the reader that wrap returns.
 func (wi *window) filter(wrap func(io.Reader) io.Reader) {
 	rest := wi.in
-	if wi.end != nil {
-		rest = errorReader{wi.end}
+	if wi.endErr != nil {
+		rest = errorReader{wi.endErr}
 	}
 	wi.in = wrap(io.MultiReader(bytes.NewReader(wi.buffered()), rest))
-	wi.buf, wi.r, wi.w, wi.end = make([]byte, windowBytes), 0, 0, nil
+	wi.buf, wi.r, wi.w, wi.endErr = make([]byte, windowBytes), 0, 0, nil
 }
 
 type errorReader struct{ err error }
@@ -124,21 +124,21 @@ func (returnsToNewlines) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int,
 // findEncoding inspects the sample for two things that the first bytes do not reveal: the Windows
 // code page, and the line endings of classic Mac OS.
 func (d *csvDecoder) findEncoding() error {
-	t := d.text
-	if b, _ := d.sample(); t.encoding.name == "" {
+	w := d.text
+	if b, _ := d.sample(); w.encoding.name == "" {
 		if at := firstCodePageByte(b); at >= 0 {
 			word := b[bytes.LastIndexAny(b[:at], " \t\r\n,;|\"")+1:]
 			if end := bytes.IndexAny(word, " \t\r\n,;|\""); end >= 0 {
 				word = word[:end]
 			}
-			e, _ := htmlindex.Get(westernName)
+			e, _ := htmlindex.Get(windows1252Name)
 			decoded, _ := e.NewDecoder().Bytes(word) // decoders replace invalid bytes instead of failing
-			t.encoding.name, t.encoding.guessed = westernName, string(decoded)
-			t.decode()
+			w.encoding.name, w.encoding.guessedFrom = windows1252Name, string(decoded)
+			w.decode()
 		}
 	}
 	if b, _ := d.sample(); endsLineWithReturn(b) {
-		t.transform(returnsToNewlines{})
+		w.transform(returnsToNewlines{})
 	}
 	if b, _ := d.sample(); d.sampleIsTruncated() && !bytes.Contains(b, newline) {
 		return &truncation{"the header"}
@@ -191,9 +191,9 @@ func endsLineWithReturn(b []byte) bool {
 // describe adds warnings about the encoding to report.
 func (wi *window) describe(report *Report) {
 	e := &wi.encoding
-	if e.guessed != "" {
+	if e.guessedFrom != "" {
 		report.Warnings = append(slices.Clip(report.Warnings),
-			fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessed)))
+			fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessedFrom)))
 	}
 	if e.replaced > 0 {
 		report.Warnings = append(slices.Clip(report.Warnings),

@@ -10,13 +10,13 @@ import (
 
 // envelope describes an object that another database wraps around a list of documents.
 type envelope struct {
-	origin      Origin
-	list        string   // the member that holds the documents
-	others      []string // all other members that the object may have
-	emptyMarker string   // the member in otherMembers that identifies the origin when the list is empty
+	origin       Origin
+	listMember   string   // the member that holds the documents
+	otherMembers []string // all other members that the object may have
+	emptyMarker  string   // the member in otherMembers that identifies the origin when the list is empty
 	// identifiesOrigin reports whether the first element of the list identifies the origin. The
 	// element may be truncated.
-	fits func(first []byte) bool
+	identifiesOrigin func(first []byte) bool
 }
 
 var envelopes = []envelope{
@@ -44,7 +44,7 @@ func isCouchRow(row []byte) bool {
 
 // detectEnvelope detects an envelope at the start of b, which may be truncated. If the origin is
 // given, the content of the list need not confirm it.
-func envelopeOf(b []byte, given Origin) (envelope, bool) {
+func detectEnvelope(b []byte, given Origin) (envelope, bool) {
 	for _, e := range envelopes {
 		if (given == AnyOrigin || given == e.origin) && e.matches(b, given == e.origin) {
 			return e, true
@@ -53,12 +53,12 @@ func envelopeOf(b []byte, given Origin) (envelope, bool) {
 	return envelope{}, false
 }
 
-func (e *envelope) matches(b []byte, trusted bool) bool {
+func (e *envelope) matches(b []byte, originGiven bool) bool {
 	var list []byte
 	for name, value := range members(b) {
-		if name == e.list {
+		if name == e.listMember {
 			list = value
-		} else if !slices.Contains(e.others, name) {
+		} else if !slices.Contains(e.otherMembers, name) {
 			return false // this includes @metadata, so Rookery's own documents are never unwrapped
 		}
 	}
@@ -66,9 +66,9 @@ func (e *envelope) matches(b []byte, trusted bool) bool {
 		return false
 	}
 	if first := firstElement(list); hasPrefix(first, []byte("{")) {
-		return trusted || e.fits(first)
+		return originGiven || e.identifiesOrigin(first)
 	}
-	return hasPrefix(bytes.TrimLeft(list[1:], blanks), []byte("]")) && (trusted || member(b, e.emptyMarker) != nil)
+	return hasPrefix(bytes.TrimLeft(list[1:], blanks), []byte("]")) && (originGiven || member(b, e.emptyMarker) != nil)
 }
 
 // member returns the text of a member of a possibly truncated object, or nil if there is none.

@@ -15,9 +15,9 @@ import (
 )
 
 func TestNext_ReportsErrorPositions(t *testing.T) {
-	f := func(form dump.Format, file, wantError string, wantItems int) {
+	checkError := func(format dump.Format, file, wantError string, wantItems int) {
 		t.Helper()
-		r, err := dump.Open(strings.NewReader(file), dump.ReadOptions{Format: form})
+		r, err := dump.Open(strings.NewReader(file), dump.ReadOptions{Format: format})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,78 +31,78 @@ func TestNext_ReportsErrorPositions(t *testing.T) {
 	}
 	const head = "{\"BuildVersion\":1,\"Docs\":[\n"
 	// Errors between items.
-	f(dump.Dump, head+`{"a":1} {"b":2}]}`, "line 2, column 9 (byte 35): a comma or ] was expected behind an item of Docs", 1)
-	f(dump.Dump, head+`{"a":1}] "x":1}`, "line 2, column 10 (byte 36): a comma or } was expected behind a member", 1)
-	f(dump.Dump, head+`{"a":1}],x:1}`, "column 10 (byte 36): the name of a member was expected", 1)
-	f(dump.Dump, head+`{"a":1}],"x" 1}`, "column 14 (byte 40): a colon was expected", 1)
-	f(dump.Dump, head+`{"a":1}]}x`, "column 10 (byte 36): something follows the end of a dump", 1)
-	f(dump.Dump, head+`{"a":[1}]}`, "column 8 (byte 34): a bracket of another kind is open", 0)
-	f(dump.Dump, head+`,]}`, "a value was expected", 0)
-	f(dump.Dump, `[]`, "a dump begins with {", 0)
-	f(dump.Dump, `{"Docs":5}`, "column 9 (byte 8): the value of Docs must be an array", 0)
-	f(dump.Dump, `{"Docs":{}}`, "the value of Docs must be an array", 0)
-	f(dump.Dump, `{"DatabaseRecord":[]}`, "the value of DatabaseRecord must be an object", 0)
-	f(dump.Dump, `{"BuildVersion":"x"}`, "BuildVersion must be an integer", 0)
-	f(dump.Dump, `{"BuildVersion":-1}`, "BuildVersion must be an integer", 0)
-	f(dump.Dump, `{"`+strings.Repeat("x", 2000)+`":1}`, "longer than 1,024 bytes", 0)
-	f(dump.Dump, "{\"a\x01\":1}", "the name of a member: ", 0)
-	f(dump.Dump, head+strings.Repeat("[", 200), "too deep", 0)
+	checkError(dump.Dump, head+`{"a":1} {"b":2}]}`, "line 2, column 9 (byte 35): a comma or ] was expected behind an item of Docs", 1)
+	checkError(dump.Dump, head+`{"a":1}] "x":1}`, "line 2, column 10 (byte 36): a comma or } was expected behind a member", 1)
+	checkError(dump.Dump, head+`{"a":1}],x:1}`, "column 10 (byte 36): the name of a member was expected", 1)
+	checkError(dump.Dump, head+`{"a":1}],"x" 1}`, "column 14 (byte 40): a colon was expected", 1)
+	checkError(dump.Dump, head+`{"a":1}]}x`, "column 10 (byte 36): something follows the end of a dump", 1)
+	checkError(dump.Dump, head+`{"a":[1}]}`, "column 8 (byte 34): a bracket of another kind is open", 0)
+	checkError(dump.Dump, head+`,]}`, "a value was expected", 0)
+	checkError(dump.Dump, `[]`, "a dump begins with {", 0)
+	checkError(dump.Dump, `{"Docs":5}`, "column 9 (byte 8): the value of Docs must be an array", 0)
+	checkError(dump.Dump, `{"Docs":{}}`, "the value of Docs must be an array", 0)
+	checkError(dump.Dump, `{"DatabaseRecord":[]}`, "the value of DatabaseRecord must be an object", 0)
+	checkError(dump.Dump, `{"BuildVersion":"x"}`, "BuildVersion must be an integer", 0)
+	checkError(dump.Dump, `{"BuildVersion":-1}`, "BuildVersion must be an integer", 0)
+	checkError(dump.Dump, `{"`+strings.Repeat("x", 2000)+`":1}`, "longer than 1,024 bytes", 0)
+	checkError(dump.Dump, "{\"a\x01\":1}", "the name of a member: ", 0)
+	checkError(dump.Dump, head+strings.Repeat("[", 200), "too deep", 0)
 	// Errors inside items. Positions are relative to the file.
-	f(dump.Dump, head+`{"a":1},{"b":2,`+"\n"+`"b":3}]}`, `line 3, column 1 (byte 43): item 1 (Documents): property "b" appears twice`, 1)
-	f(dump.Dump, head+`{"a":1},  {"b":tru}]}`, "line 2, column 16 (byte 42): item 1 (Documents)", 1)
-	f(dump.Dump, head+`{"a":1},7]}`, "item 1 (Documents): an object was expected, and this is a number", 1)
-	f(dump.Dump, head+`{"a":1},null]}`, "an object was expected, and this is null", 1)
-	f(dump.Lines, "{\"a\":1}\n\n {\"b\":}\n{}", "line 3, column 7 (byte 15): item 1 (Documents)", 1)
-	f(dump.Lines, "{\"a\":1} {\"b\":2}\n", "line 1, column 9 (byte 8): item 0", 0)
-	f(dump.Array, `[{"a":1},{"a":1}x]`, "column 17 (byte 16): a comma or ] was expected", 2)
-	f(dump.Array, `[{"a":1}]]`, "something follows the end of the array", 1)
-	f(dump.Array, `{}`, "an array was expected", 0)
-	f(dump.Single, "{}\n[]", "line 2, column 1 (byte 3): something follows the end of the document", 1)
+	checkError(dump.Dump, head+`{"a":1},{"b":2,`+"\n"+`"b":3}]}`, `line 3, column 1 (byte 43): item 1 (Documents): property "b" appears twice`, 1)
+	checkError(dump.Dump, head+`{"a":1},  {"b":tru}]}`, "line 2, column 16 (byte 42): item 1 (Documents)", 1)
+	checkError(dump.Dump, head+`{"a":1},7]}`, "item 1 (Documents): an object was expected, and this is a number", 1)
+	checkError(dump.Dump, head+`{"a":1},null]}`, "an object was expected, and this is null", 1)
+	checkError(dump.Lines, "{\"a\":1}\n\n {\"b\":}\n{}", "line 3, column 7 (byte 15): item 1 (Documents)", 1)
+	checkError(dump.Lines, "{\"a\":1} {\"b\":2}\n", "line 1, column 9 (byte 8): item 0", 0)
+	checkError(dump.Array, `[{"a":1},{"a":1}x]`, "column 17 (byte 16): a comma or ] was expected", 2)
+	checkError(dump.Array, `[{"a":1}]]`, "something follows the end of the array", 1)
+	checkError(dump.Array, `{}`, "an array was expected", 0)
+	checkError(dump.Single, "{}\n[]", "line 2, column 1 (byte 3): something follows the end of the document", 1)
 	// Truncated files.
-	f(dump.Dump, head+`{"a":1},{"b":2},{"c"`, "line 2, column 21 (byte 47): the file is incomplete: it ends in the middle of Docs (complete items: 2)", 2)
-	f(dump.Dump, head+`{"a":1}`, "ends in the middle of Docs (complete items: 1)", 1)
-	f(dump.Dump, head+`{"a":1},`, "ends in the middle of Docs", 1)
-	f(dump.Dump, head+`{"a":1}],"X":[1`, "ends in the middle of the dump", 1)
-	f(dump.Dump, `{"DatabaseRecord":{`, "ends in the middle of DatabaseRecord", 0)
+	checkError(dump.Dump, head+`{"a":1},{"b":2},{"c"`, "line 2, column 21 (byte 47): the file is incomplete: it ends in the middle of Docs (complete items: 2)", 2)
+	checkError(dump.Dump, head+`{"a":1}`, "ends in the middle of Docs (complete items: 1)", 1)
+	checkError(dump.Dump, head+`{"a":1},`, "ends in the middle of Docs", 1)
+	checkError(dump.Dump, head+`{"a":1}],"X":[1`, "ends in the middle of the dump", 1)
+	checkError(dump.Dump, `{"DatabaseRecord":{`, "ends in the middle of DatabaseRecord", 0)
 	for _, part := range []string{`{`, `{"D`, `{"Docs"`, `{"Docs":`, `{"Docs":[`, `{"Docs":[]`, `{"Docs":[],`, `{"BuildVersion":1`} {
-		f(dump.Dump, part, "the file is incomplete: it ends in the middle of ", 0)
+		checkError(dump.Dump, part, "the file is incomplete: it ends in the middle of ", 0)
 	}
-	f(dump.Array, `[{"a":1}`, "ends in the middle of the array", 1)
-	f(dump.Array, `[{"a":1},`, "ends in the middle of the array", 1)
-	f(dump.Array, ``, "ends in the middle of the array", 0)
-	f(dump.Single, `{"a":1`, "ends in the middle of the document", 0)
-	f(dump.Single, ``, "ends in the middle of the document", 0)
-	f(dump.Lines, "{}\n{\"a", "line 2", 1)
+	checkError(dump.Array, `[{"a":1}`, "ends in the middle of the array", 1)
+	checkError(dump.Array, `[{"a":1},`, "ends in the middle of the array", 1)
+	checkError(dump.Array, ``, "ends in the middle of the array", 0)
+	checkError(dump.Single, `{"a":1`, "ends in the middle of the document", 0)
+	checkError(dump.Single, ``, "ends in the middle of the document", 0)
+	checkError(dump.Lines, "{}\n{\"a", "line 2", 1)
 }
 
 func TestNext_ReportsCSVErrorPositions(t *testing.T) {
-	f := func(file, wantError string, wantItems int) {
+	checkError := func(file, wantError string, wantItems int) {
 		t.Helper()
 		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV, Delimiter: ','})
 		if err == nil || !strings.Contains(err.Error(), wantError) || len(got) != wantItems {
 			t.Errorf("%q: got %d items and %v, want %d and %s", file, len(got), err, wantItems, wantError)
 		}
 	}
-	f("a,b\n1,2\n3", "line 3, column 1 (byte 8): item 1 (Documents): expected 2 cells, as in the header, found 1", 1)
-	f("a,b\n1,2,3\n", `cell 3 has a value, "3", but the header ends after column 2`, 0)
-	f("a,b\n\"x\"y,2\n", "cell 1: something follows the closing quote", 0)
-	f("a,b\n\"x\ny\",1\n\"p\nq\"r,2\n", "line 4, column 1 (byte 12)", 1)
-	f("a,b\n1,\"x\ny\n", "the file ends in a quoted cell of the row that begins in line 2", 0)
-	f("a,b\né,1\n\xff,1\n", `cell 1 ("a") is not UTF-8 (set the encoding`, 1)
-	f("@id,@collection,a\nx,X\n", "expected 3 cells, as in the header, found 2", 0)
-	f("a.b,a[0]\n", "one column makes an array of what another makes an object", 0)
-	f("a,a.b\n1,2\n", `column "a" has a value, and so have columns below it`, 0)
-	f("@metadata.@id,@id\n", `column "@id": is listed twice`, 0)
-	f("\n\n", "ends in the middle of the header", 0)
-	f("\"a\"b\n", "the header: cell 1", 0)
-	f(strings.Repeat("a.", 200)+"a\n", "too deep", 0)
-	f(strings.Repeat("a,", 5000)+"\n", "columns of a CSV file: at most 4096 are taken", 0)
+	checkError("a,b\n1,2\n3", "line 3, column 1 (byte 8): item 1 (Documents): expected 2 cells, as in the header, found 1", 1)
+	checkError("a,b\n1,2,3\n", `cell 3 has a value, "3", but the header ends after column 2`, 0)
+	checkError("a,b\n\"x\"y,2\n", "cell 1: something follows the closing quote", 0)
+	checkError("a,b\n\"x\ny\",1\n\"p\nq\"r,2\n", "line 4, column 1 (byte 12)", 1)
+	checkError("a,b\n1,\"x\ny\n", "the file ends in a quoted cell of the row that begins in line 2", 0)
+	checkError("a,b\né,1\n\xff,1\n", `cell 1 ("a") is not UTF-8 (set the encoding`, 1)
+	checkError("@id,@collection,a\nx,X\n", "expected 3 cells, as in the header, found 2", 0)
+	checkError("a.b,a[0]\n", "one column makes an array of what another makes an object", 0)
+	checkError("a,a.b\n1,2\n", `column "a" has a value, and so have columns below it`, 0)
+	checkError("@metadata.@id,@id\n", `column "@id": is listed twice`, 0)
+	checkError("\n\n", "ends in the middle of the header", 0)
+	checkError("\"a\"b\n", "the header: cell 1", 0)
+	checkError(strings.Repeat("a.", 200)+"a\n", "too deep", 0)
+	checkError(strings.Repeat("a,", 5000)+"\n", "columns of a CSV file: at most 4096 are taken", 0)
 }
 
 func TestNext_CollectsBadItems(t *testing.T) {
-	f := func(form dump.Format, file string, opts dump.ReadOptions, wantGood, wantBad int) {
+	checkCounts := func(format dump.Format, file string, opts dump.ReadOptions, wantGood, wantBad int) {
 		t.Helper()
-		opts.Format = form
+		opts.Format = format
 		r := open(t, strings.NewReader(file), opts)
 		got, err := readRest(r)
 		report := r.Report()
@@ -114,18 +114,18 @@ func TestNext_CollectsBadItems(t *testing.T) {
 			t.Errorf("%s: Mark() = %s, want it to count both valid and bad items", file, r.Mark())
 		}
 	}
-	ten := dump.ReadOptions{BadMax: 10}
-	f(dump.Dump, `{"Docs":[{},{"a":tru},7,{"a":1,"a":2},{}]}`, ten, 2, 3)
-	f(dump.Lines, "{}\n}\n{\"a\n{}", ten, 2, 2)
-	f(dump.Array, `[{},[],{}]`, ten, 2, 1)
-	f(dump.CSV, "a,b\n1,2\n3,3,3\n4,5\n\"x\"y,3\n6,7", ten, 3, 2)
+	lenient := dump.ReadOptions{BadMax: 10}
+	checkCounts(dump.Dump, `{"Docs":[{},{"a":tru},7,{"a":1,"a":2},{}]}`, lenient, 2, 3)
+	checkCounts(dump.Lines, "{}\n}\n{\"a\n{}", lenient, 2, 2)
+	checkCounts(dump.Array, `[{},[],{}]`, lenient, 2, 1)
+	checkCounts(dump.CSV, "a,b\n1,2\n3,3,3\n4,5\n\"x\"y,3\n6,7", lenient, 3, 2)
 	// Oversized items are skipped too, in every format.
-	ten.ItemBytesMax = 20
+	lenient.ItemBytesMax = 20
 	huge := `{"a":"` + strings.Repeat("x\\\"", 1<<20) + `"}`
-	f(dump.Dump, `{"Docs":[{},`+huge+`,{}]}`, ten, 2, 1)
-	f(dump.Lines, "{}\n"+huge+"\n{}", ten, 2, 1)
-	f(dump.Array, `[{},`+huge+`,{}]`, ten, 2, 1)
-	f(dump.CSV, "a,b\n1,2\n"+strings.Repeat("xxxxxxx,", 1<<18)+"\n4,5\n", ten, 2, 1)
+	checkCounts(dump.Dump, `{"Docs":[{},`+huge+`,{}]}`, lenient, 2, 1)
+	checkCounts(dump.Lines, "{}\n"+huge+"\n{}", lenient, 2, 1)
+	checkCounts(dump.Array, `[{},`+huge+`,{}]`, lenient, 2, 1)
+	checkCounts(dump.CSV, "a,b\n1,2\n"+strings.Repeat("xxxxxxx,", 1<<18)+"\n4,5\n", lenient, 2, 1)
 }
 
 func TestNext_StopsAtTooManyBadItems(t *testing.T) {
@@ -184,24 +184,24 @@ func TestNext_TruncatedAtAnyOffset(t *testing.T) {
 }
 
 func TestNext_PropagatesReadErrors(t *testing.T) {
-	broken := errors.New("broken")
+	errBroken := errors.New("broken")
 	var zipped bytes.Buffer
 	z := gzip.NewWriter(&zipped)
 	_, err := z.Write([]byte("{\"a\":1}\n{\"a\":2}\n"))
 	check(t, err)
 	check(t, z.Close())
 	for _, file := range [][]byte{[]byte("{\"a\":1}\n{\"a\":2}\n{\"a"), zipped.Bytes()[:zipped.Len()-3]} {
-		r, err := dump.Open(io.MultiReader(bytes.NewReader(file), iotest.ErrReader(broken)), dump.ReadOptions{})
+		r, err := dump.Open(io.MultiReader(bytes.NewReader(file), iotest.ErrReader(errBroken)), dump.ReadOptions{})
 		check(t, err)
 		got, err := readRest(r)
-		if !errors.Is(err, broken) || len(got) != 2 {
+		if !errors.Is(err, errBroken) || len(got) != 2 {
 			t.Errorf("got %d items and %v, want 2 and the error of the file", len(got), err)
 		}
-		if _, again := r.Next(); !errors.Is(again, broken) {
+		if _, again := r.Next(); !errors.Is(again, errBroken) {
 			t.Errorf("second Next() = %v, want the same read error", again)
 		}
 	}
-	if _, err := dump.Open(iotest.ErrReader(broken), dump.ReadOptions{}); !errors.Is(err, broken) {
+	if _, err := dump.Open(iotest.ErrReader(errBroken), dump.ReadOptions{}); !errors.Is(err, errBroken) {
 		t.Errorf("Open() = %v, want the read error", err)
 	}
 }
@@ -258,8 +258,8 @@ type failingWriter struct{ n int }
 
 var errFull = errors.New("full")
 
-func (f *failingWriter) Write(p []byte) (int, error) {
-	if f.n -= len(p); f.n < 0 {
+func (w *failingWriter) Write(p []byte) (int, error) {
+	if w.n -= len(p); w.n < 0 {
 		return 0, errFull
 	}
 	return len(p), nil
@@ -301,7 +301,7 @@ func TestAddAttachment_RejectsWrongSize(t *testing.T) {
 }
 
 func TestChunkDecoder_RequiresContiguousChunks(t *testing.T) {
-	f := func(want string, items ...string) {
+	wantError := func(want string, items ...string) {
 		t.Helper()
 		var chunks dump.ChunkDecoder
 		var err error
@@ -317,20 +317,20 @@ func TestChunkDecoder_RequiresContiguousChunks(t *testing.T) {
 			t.Errorf("%v: got %v, want %q", items, err, want)
 		}
 	}
-	const a0, a3, b = `{"Hash":"a","Size":5,"Off":0,"Data":"YWJj"}`, `{"Hash":"a","Size":5,"Off":3,"Data":"ZGU="}`, `{"Hash":"b","Size":0,"Off":0,"Data":""}`
-	f("", a0, a3, b, a0, a3)
-	f("the content ends behind 3 of 5 bytes", a0)
-	f("the content ends behind 3 of 5 bytes", a0, b)
-	f("byte 3 does not follow", a3)
-	f("byte 3 does not follow", a0, a3, a3)
-	f("byte 3 does not follow", a0, `{"Hash":"c","Size":5,"Off":3,"Data":"ZGU="}`)
-	f("byte 3 does not follow", a0, `{"Hash":"a","Size":6,"Off":3,"Data":"ZGU="}`)
-	f("byte 6 does not follow", `{"Hash":"a","Size":9,"Off":0,"Data":"YWJj"}`, `{"Hash":"a","Size":9,"Off":6,"Data":"YWJj"}`)
-	f("not base64", `{"Hash":"a","Size":5,"Off":0,"Data":"?"}`)
-	f("integers", `{"Hash":"a","Size":5.5,"Off":0,"Data":""}`)
-	f("integers", `{"Size":5,"Off":0,"Data":""}`)
-	f("no piece", `{"Hash":"a","Size":2,"Off":0,"Data":"YWJj"}`)
-	f("no piece", `{"Hash":"a","Size":2,"Off":0,"Data":""}`)
-	f("no piece", `{"Hash":"a","Size":-9223372036854775808,"Off":9223372036854775807,"Data":"YQ=="}`)
-	f("no piece", `{"Hash":"a","Size":9,"Off":-1,"Data":"YWJj"}`)
+	const firstChunk, secondChunk, emptyChunk = `{"Hash":"a","Size":5,"Off":0,"Data":"YWJj"}`, `{"Hash":"a","Size":5,"Off":3,"Data":"ZGU="}`, `{"Hash":"b","Size":0,"Off":0,"Data":""}`
+	wantError("", firstChunk, secondChunk, emptyChunk, firstChunk, secondChunk)
+	wantError("the content ends behind 3 of 5 bytes", firstChunk)
+	wantError("the content ends behind 3 of 5 bytes", firstChunk, emptyChunk)
+	wantError("byte 3 does not follow", secondChunk)
+	wantError("byte 3 does not follow", firstChunk, secondChunk, secondChunk)
+	wantError("byte 3 does not follow", firstChunk, `{"Hash":"c","Size":5,"Off":3,"Data":"ZGU="}`)
+	wantError("byte 3 does not follow", firstChunk, `{"Hash":"a","Size":6,"Off":3,"Data":"ZGU="}`)
+	wantError("byte 6 does not follow", `{"Hash":"a","Size":9,"Off":0,"Data":"YWJj"}`, `{"Hash":"a","Size":9,"Off":6,"Data":"YWJj"}`)
+	wantError("not base64", `{"Hash":"a","Size":5,"Off":0,"Data":"?"}`)
+	wantError("integers", `{"Hash":"a","Size":5.5,"Off":0,"Data":""}`)
+	wantError("integers", `{"Size":5,"Off":0,"Data":""}`)
+	wantError("no piece", `{"Hash":"a","Size":2,"Off":0,"Data":"YWJj"}`)
+	wantError("no piece", `{"Hash":"a","Size":2,"Off":0,"Data":""}`)
+	wantError("no piece", `{"Hash":"a","Size":-9223372036854775808,"Off":9223372036854775807,"Data":"YQ=="}`)
+	wantError("no piece", `{"Hash":"a","Size":9,"Off":-1,"Data":"YWJj"}`)
 }

@@ -15,18 +15,18 @@ import (
 )
 
 // readResult is the result of reading a file.
-type converted struct {
+type readResult struct {
 	docs   []string // each prefixed with its ID if it has one, and with ~ if that ID is local
 	report dump.Report
 	err    error
 }
 
-func (c *converted) messages() string {
+func (c *readResult) messages() string {
 	return strings.Join(c.report.Notes, "\n") + "\nwarnings: " + strings.Join(c.report.Warnings, "\n")
 }
 
 // formatItem returns an item in the notation of readResult.docs, followed by its attachments.
-func describe(item dump.Item) string {
+func formatItem(item dump.Item) string {
 	text := string(item.Doc.Text())
 	if id, _ := item.Doc.Root().Path("@metadata.@id"); item.ForeignID {
 		meta := `"@metadata":{"@id":` + string(id.Raw()) + "}"
@@ -43,10 +43,10 @@ func describe(item dump.Item) string {
 
 // convertFrom reads file from the given mark on, and calls afterItem with the mark and the number
 // of documents after each item.
-func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c converted) {
+func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c readResult) {
 	r, err := dump.Open(file, opts)
 	if err != nil {
-		return converted{err: err}
+		return readResult{err: err}
 	}
 	defer r.Close()
 	for err = r.SkipTo(from); err == nil; {
@@ -55,7 +55,7 @@ func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterIte
 			break
 		}
 		if !item.Skipped {
-			c.docs = append(c.docs, describe(item))
+			c.docs = append(c.docs, formatItem(item))
 		}
 		afterItem(r.Mark(), len(c.docs))
 	}
@@ -67,10 +67,10 @@ func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterIte
 
 // convert reads a file. It also checks that reading byte by byte, and resuming at each mark, yield
 // the same documents.
-func convert(t *testing.T, file string, opts dump.ReadOptions) converted {
+func convert(t *testing.T, file string, opts dump.ReadOptions) readResult {
 	t.Helper()
 	marks := map[dump.Mark]int{}
-	whole := convertFrom(strings.NewReader(file), opts, dump.Mark{}, func(m dump.Mark, docs int) { marks[m] = docs })
+	uninterrupted := convertFrom(strings.NewReader(file), opts, dump.Mark{}, func(m dump.Mark, docs int) { marks[m] = docs })
 	marks[dump.Mark{}] = 0
 	for mark, done := range marks {
 		var in io.Reader = strings.NewReader(file)
@@ -78,14 +78,14 @@ func convert(t *testing.T, file string, opts dump.ReadOptions) converted {
 			in = iotest.OneByteReader(in)
 		}
 		resumed := convertFrom(in, opts, mark, func(dump.Mark, int) {})
-		if got, want := strings.Join(resumed.docs, "\n"), strings.Join(whole.docs[done:], "\n"); got != want || message(resumed.err) != message(whole.err) {
-			t.Errorf("%.300s\nfrom %s: got %.300s and %v, want %.300s and %v", file, mark, got, resumed.err, want, whole.err)
+		if got, want := strings.Join(resumed.docs, "\n"), strings.Join(uninterrupted.docs[done:], "\n"); got != want || errorText(resumed.err) != errorText(uninterrupted.err) {
+			t.Errorf("%.300s\nfrom %s: got %.300s and %v, want %.300s and %v", file, mark, got, resumed.err, want, uninterrupted.err)
 		}
 	}
-	return whole
+	return uninterrupted
 }
 
-func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Origin, want ...string) converted {
+func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Origin, want ...string) readResult {
 	t.Helper()
 	c := convert(t, file, opts)
 	if diff := cmp.Diff(c.docs, want); diff != "" || c.err != nil || c.report.Origin != origin {
@@ -94,7 +94,7 @@ func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Orig
 	return c
 }
 
-func wantReported(t *testing.T, c converted, want ...string) {
+func wantReported(t *testing.T, c readResult, want ...string) {
 	t.Helper()
 	for _, text := range want {
 		if !strings.Contains(c.messages(), text) {
@@ -105,64 +105,64 @@ func wantReported(t *testing.T, c converted, want ...string) {
 
 func wantRejected(t *testing.T, file string, opts dump.ReadOptions, want string) {
 	t.Helper()
-	if c := convert(t, file, opts); !strings.Contains(message(c.err), want) {
+	if c := convert(t, file, opts); !strings.Contains(errorText(c.err), want) {
 		t.Errorf("%.300s\ngot %v, want %s", file, c.err, want)
 	}
 }
 
 // autoDetect holds the zero options, with which the reader detects the format and the origin.
-var detect dump.ReadOptions
+var autoDetect dump.ReadOptions
 
 const (
-	oid  = "65a1b2c3d4e5f60718293a4b"
-	uuid = "c8edabc3-f738-4ca3-b68d-ab92a91478a3"
-	oidV = `{"$oid":"` + oid + `"}`
+	oid     = "65a1b2c3d4e5f60718293a4b"
+	uuid    = "c8edabc3-f738-4ca3-b68d-ab92a91478a3"
+	oidJSON = `{"$oid":"` + oid + `"}`
 )
 
 func TestMongo_ConvertsEachType(t *testing.T) {
 	var file, want []string
-	f := func(value, converted string) {
+	addCase := func(value, converted string) {
 		file = append(file, fmt.Sprintf(`"v%d":%s`, len(file), value))
 		want = append(want, fmt.Sprintf(`"v%d":%s`, len(want), converted))
 	}
-	f(`[{"a":`+oidV+`}]`, `[{"a":"`+oid+`"}]`)
+	addCase(`[{"a":`+oidJSON+`}]`, `[{"a":"`+oid+`"}]`)
 	for _, date := range []string{`"2024-01-12T10:30:00.123Z"`, `"2024-01-12T11:30:00.123+0100"`, `1705055400123`, `{"$numberLong":"1705055400123"}`} {
-		f(`{"$date":`+date+`}`, `"2024-01-12T10:30:00.1230000Z"`)
+		addCase(`{"$date":`+date+`}`, `"2024-01-12T10:30:00.1230000Z"`)
 	}
-	f(`{"$date":{"$numberLong":"-1000000000000"}}`, `"1938-04-24T22:13:20.0000000Z"`)
-	f(`{"$date":{"$numberLong":"999999999999999999"}}`, `999999999999999999`)
-	f(`{"$numberDecimal":"1234567890123456789012.345678901230"}`, `1234567890123456789012.345678901230`)
-	f(`{"$numberDecimal":"1E+6000"}`, `"1E+6000"`)
-	f(`{"$numberLong":"9007199254740993"}`, `9007199254740993`)
-	f(`{"$numberInt":"-7"}`, `-7`)
-	f(`{"$numberDouble":"-0.0"}`, `-0.0`)
-	f(`{"$numberDouble":"NaN"}`, `"NaN"`)
-	f(`{"$binary":{"base64":"aGk=","subType":"00"}}`, `"aGk="`)
-	f(`{"$binary":{"base64":"yO2rw/c4TKO2jauSqRR4ow==","subType":"04"}}`, `"`+uuid+`"`)
-	f(`{"$type":"03","$binary":"yO2rw/c4TKO2jauSqRR4ow=="}`, `"yO2rw/c4TKO2jauSqRR4ow=="`)
-	f(`{"$regularExpression":{"pattern":"^a","options":"i"}}`, `"/^a/i"`)
-	f(`{"$regex":"^a","$options":""}`, `"/^a/"`)
-	f(`{"$timestamp":{"t":1,"i":2}}`, `{"t":1,"i":2}`)
-	f(`{"$ref":"users","$id":`+oidV+`}`, `"`+oid+`"`)
-	f(`{"$ref":"Users","$id":{"$numberInt":"7"}}`, `"users/7"`)
-	f(`{"$ref":"users","$id":`+oidV+`,"$db":"other"}`, `{"$ref":"users","$id":"`+oid+`","$db":"other"}`)
-	f(`{"$undefined":true}`, `null`)
-	f(`{"$minKey":1}`, `{"$minKey":1}`)
-	f(`{"$gt":{"$numberInt":"1"},"$date":"x"}`, `{"$gt":1,"$date":"x"}`) // a stored query
-	f(`"{\"$oid\":1}"`, `"{\"$oid\":1}"`)
-	c := wantDocs(t, `{"_id":`+oidV+`,`+strings.Join(file, ",")+`}`, detect, dump.MongoDB, oid+" {"+strings.Join(want, ",")+"}")
+	addCase(`{"$date":{"$numberLong":"-1000000000000"}}`, `"1938-04-24T22:13:20.0000000Z"`)
+	addCase(`{"$date":{"$numberLong":"999999999999999999"}}`, `999999999999999999`)
+	addCase(`{"$numberDecimal":"1234567890123456789012.345678901230"}`, `1234567890123456789012.345678901230`)
+	addCase(`{"$numberDecimal":"1E+6000"}`, `"1E+6000"`)
+	addCase(`{"$numberLong":"9007199254740993"}`, `9007199254740993`)
+	addCase(`{"$numberInt":"-7"}`, `-7`)
+	addCase(`{"$numberDouble":"-0.0"}`, `-0.0`)
+	addCase(`{"$numberDouble":"NaN"}`, `"NaN"`)
+	addCase(`{"$binary":{"base64":"aGk=","subType":"00"}}`, `"aGk="`)
+	addCase(`{"$binary":{"base64":"yO2rw/c4TKO2jauSqRR4ow==","subType":"04"}}`, `"`+uuid+`"`)
+	addCase(`{"$type":"03","$binary":"yO2rw/c4TKO2jauSqRR4ow=="}`, `"yO2rw/c4TKO2jauSqRR4ow=="`)
+	addCase(`{"$regularExpression":{"pattern":"^a","options":"i"}}`, `"/^a/i"`)
+	addCase(`{"$regex":"^a","$options":""}`, `"/^a/"`)
+	addCase(`{"$timestamp":{"t":1,"i":2}}`, `{"t":1,"i":2}`)
+	addCase(`{"$ref":"users","$id":`+oidJSON+`}`, `"`+oid+`"`)
+	addCase(`{"$ref":"Users","$id":{"$numberInt":"7"}}`, `"users/7"`)
+	addCase(`{"$ref":"users","$id":`+oidJSON+`,"$db":"other"}`, `{"$ref":"users","$id":"`+oid+`","$db":"other"}`)
+	addCase(`{"$undefined":true}`, `null`)
+	addCase(`{"$minKey":1}`, `{"$minKey":1}`)
+	addCase(`{"$gt":{"$numberInt":"1"},"$date":"x"}`, `{"$gt":1,"$date":"x"}`) // a stored query
+	addCase(`"{\"$oid\":1}"`, `"{\"$oid\":1}"`)
+	c := wantDocs(t, `{"_id":`+oidJSON+`,`+strings.Join(file, ",")+`}`, autoDetect, dump.MongoDB, oid+" {"+strings.Join(want, ",")+"}")
 	wantReported(t, c, "dates converted to ISO 8601 strings in UTC: 5", "warnings: dates outside the years 0 to 9999")
 
-	wantDocs(t, `{"_id":ObjectId("`+oid+`"),"a":NaN,"b":+Infinity,"c":NumberLong(5),"d":"NaN ObjectId(1)"}`, detect,
+	wantDocs(t, `{"_id":ObjectId("`+oid+`"),"a":NaN,"b":+Infinity,"c":NumberLong(5),"d":"NaN ObjectId(1)"}`, autoDetect,
 		dump.MongoDB, oid+` {"a":"NaN","b":"Infinity","c":5,"d":"NaN ObjectId(1)"}`)
 	for _, bad := range []string{`{"$oid":"12"}`, `{"$date":"soon"}`, `{"$numberLong":"1,2"}`, `{"$binary":{"base64":"*","subType":"00"}}`} {
-		wantRejected(t, `{"_id":`+oidV+"}\n"+`{"_id":1,"a":[`+bad+`]}`, detect, `line 2, column 1 (byte 44): item 1 (Documents): field "a": `)
+		wantRejected(t, `{"_id":`+oidJSON+"}\n"+`{"_id":1,"a":[`+bad+`]}`, autoDetect, `line 2, column 1 (byte 44): item 1 (Documents): field "a": `)
 	}
 }
 
 func TestMongo_KeepsKeysInEachLayout(t *testing.T) {
 	docs := []string{
-		`{"_id":` + oidV + `}`, `{"_id":7,"a":1}`, `{"_id":{"r":"eu/w","n":{"$numberInt":"1"}}}`, `{"_id":"a\\b"}`, `{"_id":{"$uuid":"` + uuid + `"},"a":2}`,
+		`{"_id":` + oidJSON + `}`, `{"_id":7,"a":1}`, `{"_id":{"r":"eu/w","n":{"$numberInt":"1"}}}`, `{"_id":"a\\b"}`, `{"_id":{"$uuid":"` + uuid + `"},"a":2}`,
 	}
 	pretty := strings.NewReplacer(`{"_id"`, "{\r\n\t\"_id\"")
 	for _, file := range []string{
@@ -171,7 +171,7 @@ func TestMongo_KeepsKeysInEachLayout(t *testing.T) {
 		pretty.Replace(strings.Join(docs, "\n")),
 		strings.Join(docs, ""), strings.Join(docs, "\r"),
 	} {
-		wantDocs(t, file, detect, dump.MongoDB, oid+" {}", `~7 {"_id":7,"a":1}`, `~eu%2Fw/1 {"_id":{"r":"eu/w","n":1}}`,
+		wantDocs(t, file, autoDetect, dump.MongoDB, oid+" {}", `~7 {"_id":7,"a":1}`, `~eu%2Fw/1 {"_id":{"r":"eu/w","n":1}}`,
 			`~a%5Cb {"_id":"a\\b"}`, uuid+` {"a":2}`)
 	}
 	wantDocs(t, docs[0], dump.ReadOptions{NoIDs: true}, dump.MongoDB, `{"_id":"`+oid+`"}`)
@@ -189,18 +189,18 @@ const couchRows = `{"total_rows":3,"offset":0,"rows":[
 `
 
 func TestCouch_TakesOneDocumentFromEachRow(t *testing.T) {
-	c := wantDocs(t, couchRows, detect, dump.CouchDB, `ada {"n":1,"_attachments":{"b":{"stub":true}}} +a.txt text/plain "hi"`, "c {}")
+	c := wantDocs(t, couchRows, autoDetect, dump.CouchDB, `ada {"n":1,"_attachments":{"b":{"stub":true}}} +a.txt text/plain "hi"`, "c {}")
 	wantReported(t, c, "deleted documents skipped: 1", `warnings: design documents skipped: 1 ("_design/app")`,
 		`only their stubs: 1 ("b")`, `error skipped: 1 ("nope")`, `winning revision was imported: 1 ("c")`)
 	doc := `{"_id":"a","_rev":"1-967a00df"}`
 	for _, file := range []string{
 		doc, `{"docs":[{"_id":"a"}],"new_edits":false}`, `{"results":[{"seq":"1","id":"a","changes":[{"rev":"1-a"}],"doc":` + doc + `}],"pending":0}`,
 	} {
-		wantDocs(t, file, detect, dump.CouchDB, "a {}")
+		wantDocs(t, file, autoDetect, dump.CouchDB, "a {}")
 	}
-	wantDocs(t, `{"total_rows":0,"offset":0,"rows":[]}`, detect, dump.CouchDB)
+	wantDocs(t, `{"total_rows":0,"offset":0,"rows":[]}`, autoDetect, dump.CouchDB)
 	wantRejected(t, `{"total_rows":1,"rows":[{"id":"a","key":"a","value":{"rev":"1-a"}}]}`, dump.ReadOptions{BadMax: 9}, "include_docs=true")
-	wantRejected(t, couchRows[:len(couchRows)-2], detect, "the file is incomplete")
+	wantRejected(t, couchRows[:len(couchRows)-2], autoDetect, "the file is incomplete")
 }
 
 const dynamoItem = `{"id":{"S":"a/b"},"n":{"N":"+.50"},"l":{"L":[{"NULL":true},{"BOOL":false},{"M":{"S":{"B":"aGk="}}}]},"s":{"SS":["x"]},"ns":{"NS":["007","12345678901234567890123456789012345678"]},"bs":{"BS":["aGk="]}}`
@@ -208,9 +208,9 @@ const dynamoItem = `{"id":{"S":"a/b"},"n":{"N":"+.50"},"l":{"L":[{"NULL":true},{
 func TestDynamo_ConvertsEachType(t *testing.T) {
 	const want = `{"id":"a/b","n":0.50,"l":[null,false,{"S":"aGk="}],"s":["x"],"ns":[7,12345678901234567890123456789012345678],"bs":["aGk="]}`
 	line := `{"Item":` + dynamoItem + "}\n"
-	wantReported(t, wantDocs(t, line, detect, dump.DynamoDB, want), "warnings: items that got a generated ID")
+	wantReported(t, wantDocs(t, line, autoDetect, dump.DynamoDB, want), "warnings: items that got a generated ID")
 	wantDocs(t, line, dump.ReadOptions{Keys: []string{"id", "n"}}, dump.DynamoDB, "~a%2Fb/0.50 "+want)
-	wantDocs(t, `{"Item":{"PK":{"S":"U#1"},"SK":{"N":"2"}}}`, detect, dump.DynamoDB, `~U#1/2 {"PK":"U#1","SK":2}`)
+	wantDocs(t, `{"Item":{"PK":{"S":"U#1"},"SK":{"N":"2"}}}`, autoDetect, dump.DynamoDB, `~U#1/2 {"PK":"U#1","SK":2}`)
 	page, last := "{\n\"Items\": ["+dynamoItem+`],"Count":1,"NextToken":"x"}`, `{"Items":[],"Count":0,"ScannedCount":0}`
 	keyed := dump.ReadOptions{Keys: []string{"id"}}
 	wantReported(t, wantDocs(t, page, keyed, dump.DynamoDB, "~a/b "+want), "warnings: the scan stopped")
@@ -218,8 +218,8 @@ func TestDynamo_ConvertsEachType(t *testing.T) {
 		t.Errorf("a complete scan reported %s, want no warnings", c.messages())
 	}
 	wantRejected(t, line, dump.ReadOptions{Keys: []string{"ID"}}, `no string or number in "ID"`)
-	wantRejected(t, `{"Item":{"a":{"N":"1x"}}}`, detect, `attribute "a": "1x" is not a number`)
-	wantRejected(t, `{"Metadata":{},"Keys":{"a":{"S":"x"}},"NewImage":{}}`, detect, "incremental export")
+	wantRejected(t, `{"Item":{"a":{"N":"1x"}}}`, autoDetect, `attribute "a": "1x" is not a number`)
+	wantRejected(t, `{"Metadata":{},"Keys":{"a":{"S":"x"}},"NewImage":{}}`, autoDetect, "incremental export")
 }
 
 // These files are as psql 15 writes them. The column j has the type json, which keeps line breaks.
@@ -234,16 +234,16 @@ var postgresFiles = []string{
 
 func TestPostgres_RemovesToolWrapping(t *testing.T) {
 	for _, file := range postgresFiles {
-		wantDocs(t, file, detect, dump.PostgreSQL, `~1 {"id":1,"s":"\"a\n\\ +","j":[]}`, `~2 {"id":2}`)
+		wantDocs(t, file, autoDetect, dump.PostgreSQL, `~1 {"id":1,"s":"\"a\n\\ +","j":[]}`, `~2 {"id":2}`)
 	}
 	const ambiguous = `{"id":1,"s":"a\\nb"}`
-	wantReported(t, wantDocs(t, ambiguous, detect, dump.PlainJSON, ambiguous), "warnings: every backslash is doubled")
+	wantReported(t, wantDocs(t, ambiguous, autoDetect, dump.PlainJSON, ambiguous), "warnings: every backslash is doubled")
 	wantDocs(t, ambiguous, dump.ReadOptions{Origin: dump.PostgreSQLCopy}, dump.PostgreSQL, `~1 {"id":1,"s":"a\nb"}`)
 	wantDocs(t, `{"id":"`+uuid+`"}`+"\n{\"j\":[\n]}", dump.ReadOptions{Origin: dump.PostgreSQL}, dump.PostgreSQL, uuid+` {"id":"`+uuid+`"}`, `{"j":[]}`)
-	wantDocs(t, " row_to_json\n-----\n(0 rows)\n", detect, dump.PostgreSQL)
-	wantRejected(t, " row_to_json\n-----\n {\"id\":1}\n {\"id\":x}\n", detect, "line 4, column 8")
-	late := convertFrom(strings.NewReader(strings.Repeat(`{"s":"`+strings.Repeat("x", 999)+"\"}\n", 70)+`{"s":"\\"a"}`), detect, dump.Mark{}, func(dump.Mark, int) {})
-	if !strings.Contains(message(late.err), "postgresql-copy") {
+	wantDocs(t, " row_to_json\n-----\n(0 rows)\n", autoDetect, dump.PostgreSQL)
+	wantRejected(t, " row_to_json\n-----\n {\"id\":1}\n {\"id\":x}\n", autoDetect, "line 4, column 8")
+	late := convertFrom(strings.NewReader(strings.Repeat(`{"s":"`+strings.Repeat("x", 999)+"\"}\n", 70)+`{"s":"\\"a"}`), autoDetect, dump.Mark{}, func(dump.Mark, int) {})
+	if !strings.Contains(errorText(late.err), "postgresql-copy") {
 		t.Errorf("an escaped quote after the sample: got %v, want an error that suggests postgresql-copy", late.err)
 	}
 }
@@ -253,56 +253,56 @@ func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 		`{"_id":"` + oid + `","path":"C:\\dir"}`, `{"_id":"a","_rev":"draft"}`, `{"rows":3}`, `{"rows":[]}`,
 		`{"Item":{"name":"x"}}`, `{"Item":{"a":{"S":"x"}},"n":1}`,
 		`{"_id":1,"schema":{"$ref":"#/a","$id":"b"}}`, `{"docs":["a"]}`, `{"name":"order","Items":[{"S":"x"}]}`, `{"id":1,"key":"a","value":{"rev":2}}`,
-		`{"_id":` + oidV + `,"@metadata":{"@id":"a"}}`, `{"docs":[{"_id":"a"}],"@metadata":{"@id":"a"}}`,
+		`{"_id":` + oidJSON + `,"@metadata":{"@id":"a"}}`, `{"docs":[{"_id":"a"}],"@metadata":{"@id":"a"}}`,
 	} {
-		if c := wantDocs(t, doc+"\n"+doc, detect, dump.PlainJSON, doc, doc); c.messages() != "\nwarnings: " {
+		if c := wantDocs(t, doc+"\n"+doc, autoDetect, dump.PlainJSON, doc, doc); c.messages() != "\nwarnings: " {
 			t.Errorf("%s: got the messages %s, want none", doc, c.messages())
 		}
 	}
-	own := `{"total_rows":1,"rows":[{"key":"a","value":{"rev":"1-a"},"doc":{"_id":"` + strings.Repeat("a", 100_000) + `"}}],"@metadata":{"@id":"a"}}`
-	wantDocs(t, own, detect, dump.PlainJSON, own)
-	doc := `{"_id":` + oidV + `}`
+	withMetadata := `{"total_rows":1,"rows":[{"key":"a","value":{"rev":"1-a"},"doc":{"_id":"` + strings.Repeat("a", 100_000) + `"}}],"@metadata":{"@id":"a"}}`
+	wantDocs(t, withMetadata, autoDetect, dump.PlainJSON, withMetadata)
+	doc := `{"_id":` + oidJSON + `}`
 	wantDocs(t, doc, dump.ReadOptions{Origin: dump.PlainJSON}, dump.PlainJSON, doc)
-	wantDocs(t, "{\"BuildVersion\":54117,\n\"Docs\":["+doc+`],"Identities":[{"Value":"1"}]}`, detect, dump.AnyOrigin, doc, `{"Value":"1"}`)
+	wantDocs(t, "{\"BuildVersion\":54117,\n\"Docs\":["+doc+`],"Identities":[{"Value":"1"}]}`, autoDetect, dump.AnyOrigin, doc, `{"Value":"1"}`)
 
 	late := strings.Repeat(`{"_id":"a"}`+"\n", 1100) + doc
-	wantReported(t, convertFrom(strings.NewReader(late), detect, dump.Mark{}, func(dump.Mark, int) {}), "first in line 1101")
+	wantReported(t, convertFrom(strings.NewReader(late), autoDetect, dump.Mark{}, func(dump.Mark, int) {}), "first in line 1101")
 }
 
 func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
-	f := func(file, remedy string, opts dump.ReadOptions, origin dump.Origin, want ...string) {
+	checkSuggestion := func(file, remedy string, opts dump.ReadOptions, origin dump.Origin, want ...string) {
 		t.Helper()
-		if c := convert(t, file, detect); len(c.report.Warnings) != 1 || !strings.HasSuffix(c.report.Warnings[0], remedy) {
+		if c := convert(t, file, autoDetect); len(c.report.Warnings) != 1 || !strings.HasSuffix(c.report.Warnings[0], remedy) {
 			t.Errorf("%s: got %s, want %s", file, c.messages(), remedy)
 		}
 		wantDocs(t, file, opts, origin, want...)
 	}
-	at := func(path string) dump.ReadOptions { return dump.ReadOptions{Path: path} }
-	f(`{"page":1,"data":[{"a":1}]}`+"\n"+`{"data":[{"a":2}],"page":2}`, `path to "data"`, at("data"), dump.PlainJSON, `{"a":1}`, `{"a":2}`)
-	f(`{"u1":{"name":"Ada"},"u2":{"name":"Bob"}}`, `path to "."`, at("."), dump.PlainJSON, `~u1 {"name":"Ada"}`, `~u2 {"name":"Bob"}`)
-	f(`{"a.b":[{"title":"first post"}],"users":[{"name":"Ada Lovelace"}]}`, `"'a.b'" or "users"`, at("$.'a.b'[]"), dump.PlainJSON, `{"title":"first post"}`)
-	f(`{"type":"FeatureCollection","features":[{"type":"Feature"}]}`, `path to "features"`, at("features"), dump.PlainJSON, `{"type":"Feature"}`)
+	withPath := func(path string) dump.ReadOptions { return dump.ReadOptions{Path: path} }
+	checkSuggestion(`{"page":1,"data":[{"a":1}]}`+"\n"+`{"data":[{"a":2}],"page":2}`, `path to "data"`, withPath("data"), dump.PlainJSON, `{"a":1}`, `{"a":2}`)
+	checkSuggestion(`{"u1":{"name":"Ada"},"u2":{"name":"Bob"}}`, `path to "."`, withPath("."), dump.PlainJSON, `~u1 {"name":"Ada"}`, `~u2 {"name":"Bob"}`)
+	checkSuggestion(`{"a.b":[{"title":"first post"}],"users":[{"name":"Ada Lovelace"}]}`, `"'a.b'" or "users"`, withPath("$.'a.b'[]"), dump.PlainJSON, `{"title":"first post"}`)
+	checkSuggestion(`{"type":"FeatureCollection","features":[{"type":"Feature"}]}`, `path to "features"`, withPath("features"), dump.PlainJSON, `{"type":"Feature"}`)
 	hits := `{"took":1,"hits":{"total":1,"hits":[{"_index":"users","_id":"1","_source":{"a":1}}]}}`
-	f(hits, `path to "hits.hits"`, at("hits.hits"), dump.Elasticsearch, `users/1 {"a":1}`)
+	checkSuggestion(hits, `path to "hits.hits"`, withPath("hits.hits"), dump.Elasticsearch, `users/1 {"a":1}`)
 	elastic := dump.ReadOptions{Origin: dump.Elasticsearch}
 	wantDocs(t, hits, elastic, dump.Elasticsearch, `users/1 {"a":1}`)
-	f(`{"index":{"_index":"u","_id":1}}`+"\n"+`{"a":1}`+"\n"+`{"create":{}}`+"\n"+`{"index":{}}`, `"elasticsearch"`,
+	checkSuggestion(`{"index":{"_index":"u","_id":1}}`+"\n"+`{"a":1}`+"\n"+`{"create":{}}`+"\n"+`{"index":{}}`, `"elasticsearch"`,
 		elastic, dump.Elasticsearch, `u/1 {"a":1}`, `{"index":{}}`)
-	f(`{"a":{"S":"x"},"b":{"N":"1"}}`, `"dynamodb"`, dump.ReadOptions{Origin: dump.DynamoDB}, dump.DynamoDB, `{"a":"x","b":1}`)
+	checkSuggestion(`{"a":{"S":"x"},"b":{"N":"1"}}`, `"dynamodb"`, dump.ReadOptions{Origin: dump.DynamoDB}, dump.DynamoDB, `{"a":"x","b":1}`)
 
-	wantReported(t, wantDocs(t, `[{"a":{"b":[{},],"c":1}},{"a":{"b":[]}}]`, at("a.b"), dump.PlainJSON, `{}`), `properties outside of "a.b" skipped: 1 ("a.c")`)
-	wantRejected(t, `{"a":{"b":[]},"c":1}`, at("a.B"), `nothing at the path "a.B" (the object that ends here has "a.b", "c")`)
+	wantReported(t, wantDocs(t, `[{"a":{"b":[{},],"c":1}},{"a":{"b":[]}}]`, withPath("a.b"), dump.PlainJSON, `{}`), `properties outside of "a.b" skipped: 1 ("a.c")`)
+	wantRejected(t, `{"a":{"b":[]},"c":1}`, withPath("a.B"), `nothing at the path "a.B" (the object that ends here has "a.b", "c")`)
 	wantReported(t, convert(t, `{"data":[{"a":1}]}`, dump.ReadOptions{ItemBytesMax: 10}), "set the path to that list")
-	wantDocs(t, `{"":{},"b":{}}`, at("."), dump.PlainJSON, `{}`, `~b {}`)
-	wantRejected(t, `{"a":1}`, at("a"), "neither an array nor an object")
-	wantRejected(t, `{"a":[{} {}]}`, at("a"), "a comma or ] was expected")
-	wantRejected(t, "a,b\n1,2", at("a"), "the file is CSV")
+	wantDocs(t, `{"":{},"b":{}}`, withPath("."), dump.PlainJSON, `{}`, `~b {}`)
+	wantRejected(t, `{"a":1}`, withPath("a"), "neither an array nor an object")
+	wantRejected(t, `{"a":[{} {}]}`, withPath("a"), "a comma or ] was expected")
+	wantRejected(t, "a,b\n1,2", withPath("a"), "the file is CSV")
 	wantRejected(t, `{"delete":{"_id":"1"}}`, elastic, "delete cannot be imported")
-	wantRejected(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", detect, "bsondump")
-	wantRejected(t, "--\r\n-- PostgreSQL database dump\r\n", detect, "pg_dump")
-	wantRejected(t, "```json\n{\n  \"a\": 1\n}\n```\n", detect, "JSON behind a comment")
-	wantRejected(t, "HTTP/1.1 200 OK\r\nServer: CouchDB\r\n\r\n"+couchRows, detect, "curl without -i")
-	wantRejected(t, "\x6D\xE2\x99\x81", detect, "archive of mongodump")
+	wantRejected(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", autoDetect, "bsondump")
+	wantRejected(t, "--\r\n-- PostgreSQL database dump\r\n", autoDetect, "pg_dump")
+	wantRejected(t, "```json\n{\n  \"a\": 1\n}\n```\n", autoDetect, "JSON behind a comment")
+	wantRejected(t, "HTTP/1.1 200 OK\r\nServer: CouchDB\r\n\r\n"+couchRows, autoDetect, "curl without -i")
+	wantRejected(t, "\x6D\xE2\x99\x81", autoDetect, "archive of mongodump")
 }
 
 func ravenDump(content string) string {
@@ -316,26 +316,26 @@ func ravenDump(content string) string {
 }
 
 func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
-	c := wantDocs(t, ravenDump(" \"}\xff"), detect, dump.RavenDB, `{"Hash":"h","Size":4,"Off":0,"Data":"ICJ9/w=="}`, `{"a":1}`,
+	c := wantDocs(t, ravenDump(" \"}\xff"), autoDetect, dump.RavenDB, `{"Hash":"h","Size":4,"Off":0,"Data":"ICJ9/w=="}`, `{"a":1}`,
 		`{"Id":"a","Collection":"A"}`, `{"Name":"I"}`, `{"Key":"a|","Value":3}`, `{"Key":"k","Value":{"Object":1}}`, `{"Id":"a","Counters":{"Likes":5}}`)
 	wantReported(t, c, "auto-indexes skipped", `than documents skipped: 1 ("Attachment")`,
 		`warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
-	for size, pieces := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
+	for size, wantChunks := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
 		file := ravenDump(strings.Repeat("{", size))
-		if c := convertFrom(strings.NewReader(file), detect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(pieces) {
+		if c := convertFrom(strings.NewReader(file), autoDetect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(wantChunks) {
 			t.Errorf("%d bytes: got %d chunks and error %v, want one chunk per started ChunkBytes, at least one, and no error", size, c.report.Read[dump.Attachments], c.err)
 		}
 	}
 	file := ravenDump("content")
-	wantRejected(t, file[:strings.Index(file, "tent")], detect, "ends in the middle of the content of an attachment")
-	wantRejected(t, file[:len(file)-4], detect, "ends in the middle of TimeSeries")
-	wantRejected(t, strings.Replace(file, `"Size":7`, `"Size":-7`, 1), detect, "does not give their size")
+	wantRejected(t, file[:strings.Index(file, "tent")], autoDetect, "ends in the middle of the content of an attachment")
+	wantRejected(t, file[:len(file)-4], autoDetect, "ends in the middle of TimeSeries")
+	wantRejected(t, strings.Replace(file, `"Size":7`, `"Size":-7`, 1), autoDetect, "does not give their size")
 }
 
 // Whichever format is detected, reading in pieces and resuming at any mark yield the same result.
 func FuzzForeign(f *testing.F) {
 	for _, seed := range append([]string{
-		couchRows, `{"Item":` + dynamoItem + `}`, ravenDump("x"), `{"_id":` + oidV + `,"a":{"$date":1},"b":NaN}`, `{"index":{}}` + "\n{}",
+		couchRows, `{"Item":` + dynamoItem + `}`, ravenDump("x"), `{"_id":` + oidJSON + `,"a":{"$date":1},"b":NaN}`, `{"index":{}}` + "\n{}",
 	},
 		postgresFiles...) {
 		f.Add([]byte(seed), uint8(0), "")
@@ -353,16 +353,16 @@ func TestPostgres_CSVHasKeysLikeJSON(t *testing.T) {
 	wantDocs(t, file, dump.ReadOptions{Origin: dump.PostgreSQL}, dump.PostgreSQL, `~7 {"id":7,"n":"a"}`)
 	wantDocs(t, file, dump.ReadOptions{Origin: dump.PostgreSQL, NoIDs: true}, dump.PostgreSQL, `{"id":7,"n":"a"}`)
 	wantDocs(t, file, dump.ReadOptions{Keys: []string{"n", "id"}}, dump.AnyOrigin, `~a/7 {"id":7,"n":"a"}`)
-	wantDocs(t, file, detect, dump.AnyOrigin, `{"id":7,"n":"a"}`)
+	wantDocs(t, file, autoDetect, dump.AnyOrigin, `{"id":7,"n":"a"}`)
 }
 
 func TestForeignKeys_EscapeTrailingSeparator(t *testing.T) {
-	f := func(key, want string) {
+	wantID := func(key, want string) {
 		t.Helper()
 		doc := `{"_id":` + key + `}`
 		wantDocs(t, doc, dump.ReadOptions{Origin: dump.MongoDB}, dump.MongoDB, "~"+want+" "+doc)
 	}
-	f(`"http://example.com/"`, "http://example.com%2F")
-	f(`"a|b|"`, "a|b%7C")
-	f(`{"a":1,"b":""}`, "1%2F")
+	wantID(`"http://example.com/"`, "http://example.com%2F")
+	wantID(`"a|b|"`, "a|b%7C")
+	wantID(`{"a":1,"b":""}`, "1%2F")
 }

@@ -19,40 +19,40 @@ import (
 
 // checkBytewiseRead reads file both at once and byte by byte, with a limit on bad items that is
 // never reached. It checks that both reads yield the same items and final error, and returns them.
-func wantSameInPieces(t *testing.T, file []byte, opts dump.ReadOptions) ([]testItem, *dump.Reader, error) {
+func checkBytewiseRead(t *testing.T, file []byte, opts dump.ReadOptions) ([]testItem, *dump.Reader, error) {
 	t.Helper()
 	opts.BadMax = 1 << 20
-	whole, err := dump.Open(bytes.NewReader(file), opts)
-	pieces, err2 := dump.Open(iotest.OneByteReader(bytes.NewReader(file)), opts)
-	if message(err) != message(err2) {
+	atOnce, err := dump.Open(bytes.NewReader(file), opts)
+	bytewise, err2 := dump.Open(iotest.OneByteReader(bytes.NewReader(file)), opts)
+	if errorText(err) != errorText(err2) {
 		t.Fatalf("Open() = %v when read at once, but %v when read byte by byte", err, err2)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	got, err := readRest(whole)
-	got2, err2 := readRest(pieces)
-	if diff := cmp.Diff(got, got2); diff != "" || message(err) != message(err2) || whole.Mark() != pieces.Mark() {
+	got, err := readRest(atOnce)
+	got2, err2 := readRest(bytewise)
+	if diff := cmp.Diff(got, got2); diff != "" || errorText(err) != errorText(err2) || atOnce.Mark() != bytewise.Mark() {
 		t.Fatalf("read at once: %v, byte by byte: %v (-at once +byte by byte)\n%s", err, err2, diff)
 	}
-	if diff := cmp.Diff(messages(whole), messages(pieces)); diff != "" {
+	if diff := cmp.Diff(itemErrorTexts(atOnce), itemErrorTexts(bytewise)); diff != "" {
 		t.Fatalf("bad items differ (-at once +byte by byte)\n%s", diff)
 	}
 	skipped, openErr := dump.Open(bytes.NewReader(file), opts)
 	if openErr != nil {
 		t.Fatal(openErr)
 	}
-	if skipErr := skipped.SkipTo(whole.Mark()); skipErr != nil {
-		t.Fatalf("SkipTo(%s): %v", whole.Mark(), skipErr)
+	if skipErr := skipped.SkipTo(atOnce.Mark()); skipErr != nil {
+		t.Fatalf("SkipTo(%s): %v", atOnce.Mark(), skipErr)
 	}
-	return got, whole, err
+	return got, atOnce, err
 }
 
 func mayBeUTF16(file []byte) bool {
 	return len(file) >= 2 && (file[0] == 0 || file[1] == 0 || file[0] >= 0xFE)
 }
 
-func message(err error) string {
+func errorText(err error) string {
 	if _, ok := errors.AsType[*dump.CompressionError](err); ok {
 		return "damaged" // the reported offset depends on the size of the reads
 	}
@@ -62,7 +62,7 @@ func message(err error) string {
 	return err.Error()
 }
 
-func messages(r *dump.Reader) []string {
+func itemErrorTexts(r *dump.Reader) []string {
 	var list []string
 	for _, e := range r.Report().Errors {
 		list = append(list, e.Error())
@@ -84,8 +84,8 @@ func FuzzOpen(f *testing.F) {
 		_ = w.Close()
 		f.Add(file.Bytes(), uint8(0))
 	}
-	f.Fuzz(func(t *testing.T, file []byte, form uint8) {
-		_, _, _ = wantSameInPieces(t, file, dump.ReadOptions{Format: dump.Format(form % 6)})
+	f.Fuzz(func(t *testing.T, file []byte, format uint8) {
+		_, _, _ = checkBytewiseRead(t, file, dump.ReadOptions{Format: dump.Format(format % 6)})
 	})
 }
 
@@ -97,7 +97,7 @@ func FuzzDump(f *testing.F) {
 		f.Add([]byte(wrong))
 	}
 	f.Fuzz(func(t *testing.T, file []byte) {
-		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Format: dump.Dump, Compression: dump.Plain})
+		got, r, err := checkBytewiseRead(t, file, dump.ReadOptions{Format: dump.Dump, Compression: dump.Plain})
 		if r == nil || bytes.HasPrefix(file, []byte("\xEF\xBB\xBF")) || mayBeUTF16(file) {
 			return
 		}
@@ -124,7 +124,7 @@ func FuzzDump(f *testing.F) {
 func FuzzLines(f *testing.F) {
 	f.Add([]byte("{}\n\n{\"a\":1}\r\nx\n{\"a"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Format: dump.Lines, Compression: dump.Plain, ItemBytesMax: 1000})
+		got, r, err := checkBytewiseRead(t, file, dump.ReadOptions{Format: dump.Lines, Compression: dump.Plain, ItemBytesMax: 1000})
 		if r == nil || mayBeUTF16(file) {
 			return
 		}
@@ -148,7 +148,7 @@ func FuzzLines(f *testing.F) {
 func FuzzCSV(f *testing.F) {
 	f.Add([]byte("a,b\n1,\"x\"\"y\n\"\n\n3,4\r\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Format: dump.CSV, Compression: dump.Plain, Delimiter: ','})
+		got, r, err := checkBytewiseRead(t, file, dump.ReadOptions{Format: dump.CSV, Compression: dump.Plain, Delimiter: ','})
 		if r == nil || err != nil {
 			return
 		}
@@ -165,10 +165,10 @@ func FuzzCSV(f *testing.F) {
 		if r.Report().Table.HeaderLine != 1 || r.Report().Table.Encoding != "utf-8" || len(r.Report().Warnings) > 0 || bytes.ContainsAny(file, "(`\\\x1a") {
 			return // package csv does not know titles and footers either
 		}
-		most := len(rows) - 1
-		least := len(slices.DeleteFunc(rows, isEmpty)) - 1
-		if n := len(got) + int(r.Report().Bad); n < least || n > most {
-			t.Fatalf("got %d rows, want %d to %d", n, least, most)
+		maxRows := len(rows) - 1
+		minRows := len(slices.DeleteFunc(rows, isEmpty)) - 1
+		if n := len(got) + int(r.Report().Bad); n < minRows || n > maxRows {
+			t.Fatalf("got %d rows, want %d to %d", n, minRows, maxRows)
 		}
 	})
 }

@@ -14,13 +14,13 @@ import (
 
 // peekHead returns the next sniffBytes bytes, or more if the first value is longer, up to
 // sampleBytesMax. It consumes nothing.
-func head(t *window) []byte {
-	var x valueScanner
+func peekHead(w *window) []byte {
+	var scanner valueScanner
 	scanned := 0
 	for size := sniffBytes; ; size *= 2 {
-		b := t.lookAhead(size)
+		b := w.lookAhead(size)
 		b = b[:min(len(b), size)]
-		if _, done := x.scan(b[scanned:]); done || x.problem != "" || len(b) < size || size >= sampleBytesMax {
+		if _, done := scanner.scan(b[scanned:]); done || scanner.problem != "" || len(b) < size || size >= sampleBytesMax {
 			return b
 		}
 		scanned = len(b)
@@ -29,10 +29,10 @@ func head(t *window) []byte {
 
 // cutValue splits b after its first value. If that value does not end within b, value is all of b
 // and complete is false.
-func cutValue(b []byte) (value, rest []byte, whole bool) {
+func cutValue(b []byte) (value, rest []byte, complete bool) {
 	var x valueScanner
-	n, whole := x.scan(b)
-	if !whole {
+	n, complete := x.scan(b)
+	if !complete {
 		return b, nil, false
 	}
 	return b[:n], b[n:], true
@@ -60,8 +60,8 @@ func members(object []byte) iter.Seq2[string, []byte] {
 // sampleObjects parses the objects at the start of b, with or without commas between them.
 func sampleObjects(b []byte) (sample []jsondoc.Value) {
 	for len(sample) < sampleCountMax {
-		value, rest, whole := cutValue(bytes.TrimLeft(b, blanks+","))
-		if !whole || value[0] != '{' {
+		value, rest, complete := cutValue(bytes.TrimLeft(b, blanks+","))
+		if !complete || value[0] != '{' {
 			break
 		}
 		doc, err := jsondoc.Parse(value)

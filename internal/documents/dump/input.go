@@ -39,16 +39,16 @@ var (
 
 // source wraps the caller's reader. It counts the bytes read, and remembers a read error.
 type source struct {
-	from  io.Reader
-	head  []byte // peeked bytes, which Read returns first
-	bytes int64  // bytes returned by Read
-	err   error  // a read error other than io.EOF
+	reader    io.Reader
+	head      []byte // peeked bytes, which Read returns first
+	bytesRead int64  // bytes returned by Read
+	err       error  // a read error other than io.EOF
 }
 
 // peek returns up to the first n bytes, without consuming them.
 func (s *source) peek(n int) ([]byte, error) {
 	s.head = make([]byte, n)
-	got, err := io.ReadFull(s.from, s.head)
+	got, err := io.ReadFull(s.reader, s.head)
 	s.head = s.head[:got]
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		s.err = fmt.Errorf("read the file: %w", err)
@@ -62,9 +62,9 @@ func (s *source) Read(p []byte) (n int, err error) {
 		n = copy(p, s.head)
 		s.head = s.head[n:]
 	} else {
-		n, err = s.from.Read(p)
+		n, err = s.reader.Read(p)
 	}
-	s.bytes += int64(n)
+	s.bytesRead += int64(n)
 	if err != nil && !errors.Is(err, io.EOF) {
 		s.err = fmt.Errorf("read the file: %w", err)
 	}
@@ -88,20 +88,20 @@ func newDecompressor(s *source, c Compression) (*decompressor, error) {
 		return nil, err
 	}
 	if c == AnyCompression {
-		c = compressionOf(head)
+		c = detectCompression(head)
 	}
-	p := &decompressor{source: s, compression: c, text: s, close: func() {}}
+	d := &decompressor{source: s, compression: c, text: s, close: func() {}}
 	switch c {
 	case Gzip:
 		var z *gzip.Reader
 		if z, err = gzip.NewReader(s); err == nil {
-			p.text = z
+			d.text = z
 		}
 	case Zstd:
 		var z *zstd.Decoder
 		z, err = zstd.NewReader(s, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(zstdWindowMax))
 		if err == nil {
-			p.text, p.close = z, z.Close
+			d.text, d.close = z, z.Close
 		}
 	default:
 	}
@@ -109,12 +109,12 @@ func newDecompressor(s *source, c Compression) (*decompressor, error) {
 		err = io.ErrUnexpectedEOF // the file ends before its header
 	}
 	if err != nil {
-		return nil, p.classifyError(err)
+		return nil, d.classifyError(err)
 	}
-	return p, nil
+	return d, nil
 }
 
-func compressionOf(head []byte) Compression {
+func detectCompression(head []byte) Compression {
 	switch {
 	case hasPrefix(head, gzipMagic):
 		return Gzip
@@ -139,7 +139,7 @@ func (d *decompressor) classifyError(err error) error {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return errTruncated
 	}
-	return &CompressionError{Off: d.source.bytes, Compression: d.compression, Err: err}
+	return &CompressionError{Off: d.source.bytesRead, Compression: d.compression, Err: err}
 }
 
 // errTruncated reports that the text ends prematurely. A Reader turns it into a *TruncatedError.

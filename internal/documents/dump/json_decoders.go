@@ -27,11 +27,11 @@ func (d *linesDecoder) consume(keep bool) ([]byte, error) {
 	n := 0
 	tooBig := false
 	for {
-		seen := d.text.buffered()
-		if i := bytes.IndexByte(seen[n:], '\n'); i >= 0 {
-			return d.line(n+i, tooBig || n+i > d.limit, keep)
+		buffered := d.text.buffered()
+		if i := bytes.IndexByte(buffered[n:], '\n'); i >= 0 {
+			return d.consumeLine(n+i, tooBig || n+i > d.limit, keep)
 		}
-		n = len(seen)
+		n = len(buffered)
 		if tooBig = tooBig || n > d.limit; tooBig || !keep {
 			d.text.advance(n)
 			n = 0
@@ -43,11 +43,11 @@ func (d *linesDecoder) consume(keep bool) ([]byte, error) {
 	if d.text.readError() != nil {
 		return nil, &truncation{"a line"}
 	}
-	return d.line(n, tooBig, keep)
+	return d.consumeLine(n, tooBig, keep)
 }
 
 // consumeLine consumes a line of n bytes, and leaves its newline to be skipped as white space.
-func (d *linesDecoder) line(n int, tooBig, keep bool) ([]byte, error) {
+func (d *linesDecoder) consumeLine(n int, tooBig, keep bool) ([]byte, error) {
 	body := d.text.buffered()[:n:n]
 	d.text.advance(n)
 	if tooBig && keep {
@@ -73,13 +73,13 @@ const (
 )
 
 // arrayLocation names the part that an arrayDecoder reads, in error messages.
-const theArray = "the array"
+const arrayLocation = "the array"
 
 func (d *arrayDecoder) next() (Kind, Position, error) {
 	for {
 		c, ok := d.text.peek()
 		if !ok {
-			return 0, Position{}, &truncation{theArray}
+			return 0, Position{}, &truncation{arrayLocation}
 		}
 		switch {
 		case d.state == beforeArray && c == '[':
@@ -91,7 +91,7 @@ func (d *arrayDecoder) next() (Kind, Position, error) {
 		case c == ']':
 			d.text.advance(1)
 			if c, _ = d.text.peek(); c != '[' { // another array may follow: couchbackup writes one per batch
-				return 0, Position{}, expectEOF(d.text, theArray)
+				return 0, Position{}, expectEOF(d.text, arrayLocation)
 			}
 			d.state = beforeArray
 			continue
@@ -109,7 +109,7 @@ func (d *arrayDecoder) next() (Kind, Position, error) {
 
 func (d *arrayDecoder) consume(keep bool) ([]byte, error) {
 	body, err := consumeValue(d.text, d.limit, keep)
-	return body, truncatedIn(theArray, err)
+	return body, wrapTruncation(arrayLocation, err)
 }
 
 // sequenceDecoder reads one or more consecutive objects that may span several lines, as mongoexport
@@ -121,19 +121,19 @@ type sequenceDecoder struct {
 }
 
 // documentLocation names the part that a sequenceDecoder reads, in error messages.
-const theDocument = "the document"
+const documentLocation = "the document"
 
 func (d *sequenceDecoder) next() (Kind, Position, error) {
 	c, ok := d.text.peek()
 	if !ok && !d.started {
-		return 0, Position{}, &truncation{theDocument}
+		return 0, Position{}, &truncation{documentLocation}
 	}
 	if d.started && c == ',' {
 		d.text.advance(1)
 		c, _ = d.text.peek()
 	}
 	if c != '{' && d.started {
-		return 0, Position{}, expectEOF(d.text, theDocument)
+		return 0, Position{}, expectEOF(d.text, documentLocation)
 	}
 	return Documents, d.text.position(0), nil
 }
@@ -141,12 +141,12 @@ func (d *sequenceDecoder) next() (Kind, Position, error) {
 func (d *sequenceDecoder) consume(keep bool) ([]byte, error) {
 	d.started = true
 	body, err := consumeValue(d.text, d.limit, keep)
-	return body, truncatedIn(theDocument, err)
+	return body, wrapTruncation(documentLocation, err)
 }
 
 // wrapTruncation turns errTruncated into a *truncation in the part named what. It returns other
 // errors unchanged.
-func truncatedIn(what string, err error) error {
+func wrapTruncation(what string, err error) error {
 	if errors.Is(err, errTruncated) {
 		return &truncation{what}
 	}

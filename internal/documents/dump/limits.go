@@ -26,7 +26,7 @@ const (
 	// windowBytes is the initial size of the window, to which it shrinks again after a huge item.
 	windowBytes = 256 << 10
 	// reusedBufferBytesMax is the size of the largest buffer that is reused from item to item.
-	keptBytesMax = 4 << 20
+	reusedBufferBytesMax = 4 << 20
 	// sniffBytes is how much text is inspected to detect the format. A first document of average
 	// size fits.
 	sniffBytes = 64 << 10
@@ -36,7 +36,7 @@ const (
 	sampleCountMax = 100
 	// inspectedDocsMax is how many plain JSON documents are inspected for signs of another
 	// database.
-	watchedMax = 1000
+	inspectedDocsMax = 1000
 	// skippedNamesMax limits the members that an error message lists when a path is not found.
 	skippedNamesMax = 20
 	// blobHeaderBytesMax limits a RavenDB item that is followed by raw bytes. Such an item holds
@@ -60,7 +60,7 @@ const (
 	zstdWindowMax = 8 << 20
 	// writeBufferBytes is how much text a writer buffers before it passes the text to the
 	// compressor.
-	writeBytes = 64 << 10
+	writeBufferBytes = 64 << 10
 	// Text is compressed in independent blocks of blockBytes, at most blocksMax at a time. More
 	// would take CPU time away from requests.
 	blockBytes = 512 << 10

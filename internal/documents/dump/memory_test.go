@@ -12,10 +12,10 @@ import (
 )
 
 // generateDump returns a dump with about size bytes of text, which is generated while it is read.
-func stream(size int64, c dump.Compression) io.ReadCloser {
-	out, in := io.Pipe()
+func generateDump(size int64, c dump.Compression) io.ReadCloser {
+	pr, pw := io.Pipe()
 	go func() {
-		w := dump.NewWriter(in, dump.WriteOptions{Compression: c})
+		w := dump.NewWriter(pw, dump.WriteOptions{Compression: c})
 		filler := strings.Repeat("lorem ipsum ", 60)
 		var err error
 		for i := 0; err == nil && w.TextBytes() < size; i++ {
@@ -23,9 +23,9 @@ func stream(size int64, c dump.Compression) io.ReadCloser {
 				return fmt.Appendf(dst, `{"n":%d,"text":"%s","list":[1,2,{"x":true}],"@metadata":{"@id":"docs/%d","@collection":"Docs"}}`, i, filler, i)
 			})
 		}
-		in.CloseWithError(errors.Join(err, w.Close()))
+		pw.CloseWithError(errors.Join(err, w.Close()))
 	}()
-	return out
+	return pr
 }
 
 // peakHeap calls step until it returns false, and returns the peak growth of the live heap.
@@ -45,7 +45,7 @@ func peakHeap(step func() bool) uint64 {
 }
 
 // measureAllocatedBytes returns the total number of bytes that fn allocates, including freed ones.
-func allocated(fn func()) uint64 {
+func measureAllocatedBytes(fn func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	fn()
@@ -63,7 +63,7 @@ func TestReader_MemoryIsBounded(t *testing.T) {
 	}
 	for _, c := range []dump.Compression{dump.Gzip, dump.Zstd} {
 		var r *dump.Reader
-		file := stream(size, c)
+		file := generateDump(size, c)
 		items := 0
 		grown := peakHeap(func() bool {
 			if r == nil {
@@ -88,22 +88,22 @@ func TestReader_MemoryIsBounded(t *testing.T) {
 type repeatReader struct {
 	head, text string
 	n          int
-	left       string
+	pending    string
 }
 
 func (r *repeatReader) Read(p []byte) (int, error) {
 	if r.head != "" {
-		r.left, r.head = r.head, ""
+		r.pending, r.head = r.head, ""
 	}
-	if r.left == "" {
+	if r.pending == "" {
 		if r.n == 0 {
 			return 0, io.EOF
 		}
 		r.n--
-		r.left = r.text
+		r.pending = r.text
 	}
-	n := copy(p, r.left)
-	r.left = r.left[n:]
+	n := copy(p, r.pending)
+	r.pending = r.pending[n:]
 	return n, nil
 }
 
@@ -114,15 +114,15 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 		n = 16 << 4
 	}
 	text := strings.Repeat("x", 1<<16)
-	for form, head := range map[dump.Format]string{dump.Dump: `{"Docs":["`, dump.Lines: `{"`, dump.Array: `["`, dump.Single: `{"`, dump.CSV: "a\n\""} {
-		r := open(t, &repeatReader{head: head, text: text, n: n}, dump.ReadOptions{Format: form, ItemBytesMax: 1 << 20})
-		used := allocated(func() {
+	for format, head := range map[dump.Format]string{dump.Dump: `{"Docs":["`, dump.Lines: `{"`, dump.Array: `["`, dump.Single: `{"`, dump.CSV: "a\n\""} {
+		r := open(t, &repeatReader{head: head, text: text, n: n}, dump.ReadOptions{Format: format, ItemBytesMax: 1 << 20})
+		used := measureAllocatedBytes(func() {
 			if _, err := r.Next(); err == nil || errors.Is(err, io.EOF) {
-				t.Errorf("%s: got %v, want an error", form, err)
+				t.Errorf("%s: got %v, want an error", format, err)
 			}
 		})
 		if used > heapMax {
-			t.Errorf("%s: allocated %d bytes, want at most heapMax", form, used)
+			t.Errorf("%s: allocated %d bytes, want at most heapMax", format, used)
 		}
 	}
 	for _, head := range []string{`{"X":"`, `{"`, ` `} { // an unknown member, a name, white space
@@ -131,7 +131,7 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 			filler = strings.Repeat(" ", 1<<16)
 		}
 		r := open(t, &repeatReader{head: head, text: filler, n: n}, dump.ReadOptions{Format: dump.Dump})
-		used := allocated(func() {
+		used := measureAllocatedBytes(func() {
 			if _, err := r.Next(); err == nil || errors.Is(err, io.EOF) {
 				t.Errorf("%q: got %v, want an error", head, err)
 			}
@@ -145,7 +145,7 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 // The memory for one huge item is released afterwards.
 func TestReader_ReleasesMemoryAfterHugeItem(t *testing.T) {
 	huge := strings.Repeat("x", 32<<20)
-	for form, file := range map[dump.Format]string{
+	for format, file := range map[dump.Format]string{
 		dump.Dump:  `{"Docs":[{"a":"` + huge + `"},{},{},{}]}`,
 		dump.Lines: `{"a":"` + huge + "\"}\n{}\n{}\n{}\n",
 		dump.CSV:   "a,b\n\"" + huge + "\",1\n2,3\n4,5\n6,7\n",
@@ -153,7 +153,7 @@ func TestReader_ReleasesMemoryAfterHugeItem(t *testing.T) {
 		var before, after runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&before)
-		r := open(t, strings.NewReader(file), dump.ReadOptions{Format: form})
+		r := open(t, strings.NewReader(file), dump.ReadOptions{Format: format})
 		for range 3 {
 			if _, err := r.Next(); err != nil {
 				t.Fatal(err)
@@ -162,7 +162,7 @@ func TestReader_ReleasesMemoryAfterHugeItem(t *testing.T) {
 		runtime.GC()
 		runtime.ReadMemStats(&after)
 		if grown := int64(after.HeapInuse) - int64(before.HeapInuse); grown > 8<<20 {
-			t.Errorf("%s: after a document of 32 MiB, %d bytes are retained, want at most 8 MiB", form, grown)
+			t.Errorf("%s: after a document of 32 MiB, %d bytes are retained, want at most 8 MiB", format, grown)
 		}
 		runtime.KeepAlive(r)
 		runtime.KeepAlive(file)

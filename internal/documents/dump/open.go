@@ -106,10 +106,10 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 	if err := checkDelimiter(opts.Delimiter); err != nil {
 		return nil, err
 	}
-	if err := opts.checkTable(); err != nil {
+	if err := opts.checkCSVOptions(); err != nil {
 		return nil, err
 	}
-	plain, err := newDecompressor(&source{from: file}, opts.Compression)
+	plain, err := newDecompressor(&source{reader: file}, opts.Compression)
 	if err != nil {
 		return nil, asTruncated(err)
 	}

@@ -12,57 +12,57 @@ import (
 )
 
 func TestOpen_DetectsFormat(t *testing.T) {
-	f := func(file string, want dump.Format, wantItems ...string) {
+	wantFormat := func(file string, want dump.Format, wantItems ...string) {
 		t.Helper()
 		r := open(t, strings.NewReader(file), dump.ReadOptions{})
-		things, err := readRest(r)
+		items, err := readRest(r)
 		var got []string
-		for _, x := range things {
+		for _, x := range items {
 			got = append(got, x.Text)
 		}
 		if err != nil || r.Format() != want || !cmp.Equal(got, wantItems) {
 			t.Errorf("%q: got %s with %q and %v, want %s with %q", file, r.Format(), got, err, want, wantItems)
 		}
 	}
-	f(`{"BuildVersion":1,"Docs":[{"a":1}]}`, dump.Dump, `{"a":1}`)
-	f("\xEF\xBB\xBF \n{ \"BuildVersion\" : 1 , \"Docs\" : [ {\"a\":1} , {} ] } \n", dump.Dump, `{"a":1}`, `{}`)
-	f(`[]`, dump.Array)
-	f(` [ {"a":1} , {} ] `, dump.Array, `{"a":1}`, `{}`)
-	f(`{"a":1}`, dump.Lines, `{"a":1}`) // one document on one line counts as JSON Lines
-	f("{\"a\":1}\r\n\r\n\t{\"a\":2}\r\n", dump.Lines, `{"a":1}`, `{"a":2}`)
-	f("{\"a\":\"}\\\"\"}\n{}", dump.Lines, `{"a":"}\""}`, `{}`)
-	f("{\n \"a\": 1\n}\n", dump.Single, `{"a":1}`)
-	f(`{"a":"`+strings.Repeat("x", 1<<17)+`"}`, dump.Lines, `{"a":"`+strings.Repeat("x", 1<<17)+`"}`)
-	f("{\n\"a\":\""+strings.Repeat("x", 1<<17)+`"}`, dump.Single, `{"a":"`+strings.Repeat("x", 1<<17)+`"}`)
-	f("a,b\n1,x\n", dump.CSV, `{"a":1,"b":"x"}`)
-	f("\xEF\xBB\xBFa;b\r\n1;x,y\r\n", dump.CSV, `{"a":1,"b":"x,y"}`)
-	f("a\tb\n1\t2", dump.CSV, `{"a":1,"b":2}`)
-	f("\n \n\tb\n\t2", dump.CSV, `{"b":2}`) // the first column has no name
-	f("\"x,y\"|b\n1|2\n", dump.CSV, `{"x,y":1,"b":2}`)
-	f("name\n\n\"\"\nx\n", dump.CSV, `{}`, `{"name":"x"}`)
+	wantFormat(`{"BuildVersion":1,"Docs":[{"a":1}]}`, dump.Dump, `{"a":1}`)
+	wantFormat("\xEF\xBB\xBF \n{ \"BuildVersion\" : 1 , \"Docs\" : [ {\"a\":1} , {} ] } \n", dump.Dump, `{"a":1}`, `{}`)
+	wantFormat(`[]`, dump.Array)
+	wantFormat(` [ {"a":1} , {} ] `, dump.Array, `{"a":1}`, `{}`)
+	wantFormat(`{"a":1}`, dump.Lines, `{"a":1}`) // one document on one line counts as JSON Lines
+	wantFormat("{\"a\":1}\r\n\r\n\t{\"a\":2}\r\n", dump.Lines, `{"a":1}`, `{"a":2}`)
+	wantFormat("{\"a\":\"}\\\"\"}\n{}", dump.Lines, `{"a":"}\""}`, `{}`)
+	wantFormat("{\n \"a\": 1\n}\n", dump.Single, `{"a":1}`)
+	wantFormat(`{"a":"`+strings.Repeat("x", 1<<17)+`"}`, dump.Lines, `{"a":"`+strings.Repeat("x", 1<<17)+`"}`)
+	wantFormat("{\n\"a\":\""+strings.Repeat("x", 1<<17)+`"}`, dump.Single, `{"a":"`+strings.Repeat("x", 1<<17)+`"}`)
+	wantFormat("a,b\n1,x\n", dump.CSV, `{"a":1,"b":"x"}`)
+	wantFormat("\xEF\xBB\xBFa;b\r\n1;x,y\r\n", dump.CSV, `{"a":1,"b":"x,y"}`)
+	wantFormat("a\tb\n1\t2", dump.CSV, `{"a":1,"b":2}`)
+	wantFormat("\n \n\tb\n\t2", dump.CSV, `{"b":2}`) // the first column has no name
+	wantFormat("\"x,y\"|b\n1|2\n", dump.CSV, `{"x,y":1,"b":2}`)
+	wantFormat("name\n\n\"\"\nx\n", dump.CSV, `{}`, `{"name":"x"}`)
 }
 
 func TestOpen_RejectsUnsupportedFormats(t *testing.T) {
-	f := func(file, want string) {
+	wantFormatError := func(file, want string) {
 		t.Helper()
 		_, err := dump.Open(strings.NewReader(file), dump.ReadOptions{})
 		if _, ok := errors.AsType[*dump.FormatError](err); !ok || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", file, err, want)
 		}
 	}
-	f("", "the file is empty")
-	f(" \n", "the file is empty")
-	f("\xEF\xBB\xBF", "the file is empty")
-	f("\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\x00\x01", "not a text file")
-	f("\xFF\xFE\x00\x00a\x00\x00\x00", "UTF-32")
-	f("PK\x03\x04\x14\x00[Content_Types].xml",
+	wantFormatError("", "the file is empty")
+	wantFormatError(" \n", "the file is empty")
+	wantFormatError("\xEF\xBB\xBF", "the file is empty")
+	wantFormatError("\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\x00\x01", "not a text file")
+	wantFormatError("\xFF\xFE\x00\x00a\x00\x00\x00", "UTF-32")
+	wantFormatError("PK\x03\x04\x14\x00[Content_Types].xml",
 		`Excel workbook (.xlsx), which cannot be imported (open it in your spreadsheet program, save each sheet as "CSV UTF-8"`)
-	f("PK\x03\x04\x14\x00mimetypeapplication/vnd.oasis.opendocument.spreadsheet", "(.ods)")
-	f("\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1\x00\x00\x00\x00", "(.xls, ")
-	f("PK\x03\x04", "ZIP archive")
-	f("<html><table>", "XML or HTML")
-	f("PGCOPY\n\xff\r\n\x00", "binary format")
-	f(" id | zip\n----+-----\n  1 | 2\n", "with psql, add --csv")
+	wantFormatError("PK\x03\x04\x14\x00mimetypeapplication/vnd.oasis.opendocument.spreadsheet", "(.ods)")
+	wantFormatError("\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1\x00\x00\x00\x00", "(.xls, ")
+	wantFormatError("PK\x03\x04", "ZIP archive")
+	wantFormatError("<html><table>", "XML or HTML")
+	wantFormatError("PGCOPY\n\xff\r\n\x00", "binary format")
+	wantFormatError(" id | zip\n----+-----\n  1 | 2\n", "with psql, add --csv")
 	for _, c := range []byte{'"', '\n', '\r', 0xE9} {
 		_, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Delimiter: c})
 		if _, ok := errors.AsType[*dump.OptionError](err); !ok {
@@ -137,7 +137,7 @@ func TestProgress_EndsAtTheTotal(t *testing.T) {
 	}
 }
 
-func TestReader_PositionsOfItems(t *testing.T) {
+func TestReader_ReportsItemPositions(t *testing.T) {
 	r := open(t, strings.NewReader("{}\n  {\"a\":1}\n\n{}"), dump.ReadOptions{})
 	for i, want := range []dump.Position{{Off: 0, Line: 1, Col: 1}, {Off: 5, Line: 2, Col: 3}, {Off: 14, Line: 4, Col: 1}} {
 		item, err := r.Next()
@@ -153,8 +153,8 @@ func TestReader_PositionsOfItems(t *testing.T) {
 	}
 }
 
-func TestCSV_CellsAndPaths(t *testing.T) {
-	f := func(file, want string) {
+func TestCSV_ConvertsCellsAndColumnPaths(t *testing.T) {
+	wantDocument := func(file, want string) {
 		t.Helper()
 		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV})
 		if err != nil || len(got) != 1 || got[0].Text != want {
@@ -162,23 +162,23 @@ func TestCSV_CellsAndPaths(t *testing.T) {
 		}
 	}
 	// IDs and collections go into the metadata, and dotted names become nested objects.
-	f("@id,@collection,Name,Address.City,Address.Geo.Lat\nusers/1,Users,Ada,London,51.50\n",
+	wantDocument("@id,@collection,Name,Address.City,Address.Geo.Lat\nusers/1,Users,Ada,London,51.50\n",
 		`{"@metadata":{"@id":"users/1","@collection":"Users"},"Name":"Ada","Address":{"City":"London","Geo":{"Lat":51.50}}}`)
-	f("@metadata.@expires,@id\n2030,a\n", `{"@metadata":{"@expires":2030,"@id":"a"}}`)
-	f("'@id','a.b'.'it''s',''\n1,2,3\n", `{"@id":1,"a.b":{"it's":2},"":3}`)
+	wantDocument("@metadata.@expires,@id\n2030,a\n", `{"@metadata":{"@expires":2030,"@id":"a"}}`)
+	wantDocument("'@id','a.b'.'it''s',''\n1,2,3\n", `{"@id":1,"a.b":{"it's":2},"":3}`)
 	// Numbers keep their text. A cell that is not a JSON number is a string.
-	f("a,b,c,d,e,f\n1.50,-0,1e3,007,+5,1.\n", `{"a":1.50,"b":-0,"c":"1e3","d":"007","e":"+5","f":"1."}`)
-	f("a,b,c,d,e\ntrue,false,null,True,nil\n", `{"a":true,"b":false,"c":null,"d":true,"e":"nil"}`)
-	f("a,b,c\n\"[1,\"\"x\"\"]\",\"{\"\"k\"\":1}\",[1\n", `{"a":[1,"x"],"b":{"k":1},"c":"[1"}`)
-	f("a,b,c\n\"\"\"5\"\"\",\"\"\"\"\"\", 5\n", `{"a":"5","b":"","c":5}`)
+	wantDocument("a,b,c,d,e,f\n1.50,-0,1e3,007,+5,1.\n", `{"a":1.50,"b":-0,"c":"1e3","d":"007","e":"+5","f":"1."}`)
+	wantDocument("a,b,c,d,e\ntrue,false,null,True,nil\n", `{"a":true,"b":false,"c":null,"d":true,"e":"nil"}`)
+	wantDocument("a,b,c\n\"[1,\"\"x\"\"]\",\"{\"\"k\"\":1}\",[1\n", `{"a":[1,"x"],"b":{"k":1},"c":"[1"}`)
+	wantDocument("a,b,c\n\"\"\"5\"\"\",\"\"\"\"\"\", 5\n", `{"a":"5","b":"","c":5}`)
 	// An empty cell creates neither a property nor its parent object.
-	f("a,b.c,b.d\n\"\",,\n", `{}`)
-	f("a,b.c,b.d,e\n,1,,x\n", `{"b":{"c":1},"e":"x"}`)
+	wantDocument("a,b.c,b.d\n\"\",,\n", `{}`)
+	wantDocument("a,b.c,b.d,e\n,1,,x\n", `{"b":{"c":1},"e":"x"}`)
 	// An unnamed column is ignored if it is empty.
-	f("a,,\n1,,\n", `{"a":1}`)
-	f("a,b\n\"x\r\ny\",\"p,q\"\r\n", `{"a":"x\r\ny","b":"p,q"}`)
-	f("a,b\n\"x\"\"\ny\",\"\"\"\"\n", `{"a":"x\"\ny","b":"\""}`)
-	f("a,b\n5\" pipe,x\n", `{"a":"5\" pipe","b":"x"}`)
+	wantDocument("a,,\n1,,\n", `{"a":1}`)
+	wantDocument("a,b\n\"x\r\ny\",\"p,q\"\r\n", `{"a":"x\r\ny","b":"p,q"}`)
+	wantDocument("a,b\n\"x\"\"\ny\",\"\"\"\"\n", `{"a":"x\"\ny","b":"\""}`)
+	wantDocument("a,b\n5\" pipe,x\n", `{"a":"5\" pipe","b":"x"}`)
 }
 
 // Spreadsheets write empty rows, spaces after delimiters, and a sep= line.
@@ -202,21 +202,21 @@ func TestCSV_AcceptsSpreadsheetConventions(t *testing.T) {
 
 // Quotes make a cell a string, unless the cell needs them anyway.
 func TestCSV_QuotedCellsAreStrings(t *testing.T) {
-	f := func(row, want string, opts dump.ReadOptions) {
+	wantDocument := func(row, want string, opts dump.ReadOptions) {
 		t.Helper()
 		got, err := read(t, "\"a\",\"b\",\"c\"\r\n"+row+"\r\n", opts)
 		if err != nil || len(got) != 1 || got[0].Text != want {
 			t.Errorf("%s: got %v and %v, want %s", row, got, err, want)
 		}
 	}
-	f(`"12345","true",7`, `{"a":"12345","b":"true","c":7}`, dump.ReadOptions{})
-	f(`"null","-1.5",false`, `{"a":"null","b":"-1.5","c":false}`, dump.ReadOptions{})
-	f(`"[1,""x""]","{""y"":1}",""`, `{"a":[1,"x"],"b":{"y":1}}`, dump.ReadOptions{})
-	f(`"1,500","1500",3.5`, `{"a":1500,"b":"1500","c":3.5}`, dump.ReadOptions{Decimal: '.'})
+	wantDocument(`"12345","true",7`, `{"a":"12345","b":"true","c":7}`, dump.ReadOptions{})
+	wantDocument(`"null","-1.5",false`, `{"a":"null","b":"-1.5","c":false}`, dump.ReadOptions{})
+	wantDocument(`"[1,""x""]","{""y"":1}",""`, `{"a":[1,"x"],"b":{"y":1}}`, dump.ReadOptions{})
+	wantDocument(`"1,500","1500",3.5`, `{"a":1500,"b":"1500","c":3.5}`, dump.ReadOptions{Decimal: '.'})
 }
 
 func TestCSV_FormattedNumbers(t *testing.T) {
-	f := func(decimal byte, cell, want string) {
+	wantValue := func(decimal byte, cell, want string) {
 		t.Helper()
 		got, err := read(t, "a|b\n"+cell+"|", dump.ReadOptions{Format: dump.CSV, Decimal: decimal})
 		if want = `{"a":` + want + `}`; err != nil || len(got) != 1 || got[0].Text != want {
@@ -229,20 +229,20 @@ func TestCSV_FormattedNumbers(t *testing.T) {
 		"1234.500": `"1234.500"`, "1,": `"1,"`, ",5": `",5"`, "1,2,3": `"1,2,3"`, "31.01.2026": `"31.01.2026"`,
 		"true": "true", "-": `"-"`, "1.5000": `"1.5000"`,
 	} {
-		f(',', cell, want)
+		wantValue(',', cell, want)
 	}
 	for cell, want := range map[string]string{
 		"1,234.50": "1234.50", "1,500": "1500", "3.50": "3.50", "1e+3": "1e+3", "3,50": `"3,50"`, "1.234,5": `"1.234,5"`,
 	} {
-		f('.', cell, want)
+		wantValue('.', cell, want)
 	}
 	if _, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Decimal: ';'}); err == nil {
 		t.Error("Open() with ; as the decimal separator succeeded, want an error")
 	}
 }
 
-func TestCSVWriter_Columns(t *testing.T) {
-	columns, err := dump.ColumnsOf("@id", "b.c")
+func TestCSVWriter_WritesOnlySelectedColumns(t *testing.T) {
+	columns, err := dump.NewColumns("@id", "b.c")
 	check(t, err)
 	var file bytes.Buffer
 	w, err := dump.NewCSVWriter(&file, dump.CSVOptions{Columns: columns})
@@ -253,7 +253,7 @@ func TestCSVWriter_Columns(t *testing.T) {
 		t.Errorf("got %q with %d values omitted, want %q with 3", got, w.Omitted(), want)
 	}
 	for _, names := range [][]string{{"a", "'a'"}, {"@x"}, {""}, make([]string, dump.ColumnsMax+1)} {
-		if _, err := dump.ColumnsOf(names...); err == nil {
+		if _, err := dump.NewColumns(names...); err == nil {
 			t.Errorf("ColumnsOf() with the %d columns %.20q succeeded, want an error", len(names), names)
 		}
 	}

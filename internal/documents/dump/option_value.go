@@ -15,24 +15,24 @@ type optionValue struct {
 	err  error
 }
 
-func (p *optionValue) fail(msg string) { p.err = &OptionError{Option: p.name, Msg: msg} }
+func (o *optionValue) fail(msg string) { o.err = &OptionError{Option: o.name, Msg: msg} }
 
-func (p *optionValue) want(what string) {
-	p.fail(what + " was expected, and this is " + withArticle(p.v.Kind()))
+func (o *optionValue) failExpected(what string) {
+	o.fail(what + " was expected, and this is " + withArticle(o.v.Kind()))
 }
 
-func (p *optionValue) bool() bool {
-	b, ok := p.v.Bool()
+func (o *optionValue) bool() bool {
+	b, ok := o.v.Bool()
 	if !ok {
-		p.want("true or false")
+		o.failExpected("true or false")
 	}
 	return b
 }
 
-func (p *optionValue) count() int {
-	n, ok := p.v.Int64()
+func (o *optionValue) count() int {
+	n, ok := o.v.Int64()
 	if !ok || n < 0 || n > countMax {
-		p.fail("an integer from 0 to 2,147,483,647 was expected")
+		o.fail("an integer from 0 to 2,147,483,647 was expected")
 		return 0
 	}
 	return int(n)
@@ -41,22 +41,22 @@ func (p *optionValue) count() int {
 // countMax is the protocol's limit for numbers of steps or reads, which are 32-bit integers.
 const countMax = 1<<31 - 1
 
-func (p *optionValue) string() string {
-	if p.v.Kind() != jsondoc.String {
-		p.want("a string")
+func (o *optionValue) string() string {
+	if o.v.Kind() != jsondoc.String {
+		o.failExpected("a string")
 	}
-	return p.v.Str()
+	return o.v.Str()
 }
 
-func (p *optionValue) strings() []string {
-	if p.v.Kind() != jsondoc.Array {
-		p.want("an array of strings")
+func (o *optionValue) strings() []string {
+	if o.v.Kind() != jsondoc.Array {
+		o.failExpected("an array of strings")
 		return nil
 	}
 	var list []string
-	for v := range p.v.Items() {
+	for v := range o.v.Items() {
 		if v.Kind() != jsondoc.String {
-			p.fail("an array of strings was expected, and it holds " + withArticle(v.Kind()))
+			o.fail("an array of strings was expected, and it holds " + withArticle(v.Kind()))
 			return nil
 		}
 		list = append(list, v.Str())
@@ -64,43 +64,43 @@ func (p *optionValue) strings() []string {
 	return list
 }
 
-func (p *optionValue) kinds() Kinds {
-	kinds, err := ParseKinds(p.string())
-	if p.err == nil {
-		p.err = err
+func (o *optionValue) kinds() Kinds {
+	kinds, err := ParseKinds(o.string())
+	if o.err == nil {
+		o.err = err
 	}
 	return kinds
 }
 
 // recordParts accepts an array, as the Node.js client sends it, or comma-separated names, as other
 // clients do.
-func (p *optionValue) recordParts() []string {
+func (o *optionValue) recordParts() []string {
 	var list []string
-	if p.v.Kind() == jsondoc.String {
-		for name := range strings.SplitSeq(p.v.Str(), ",") {
+	if o.v.Kind() == jsondoc.String {
+		for name := range strings.SplitSeq(o.v.Str(), ",") {
 			list = append(list, strings.TrimSpace(name))
 		}
 	} else {
-		list = p.strings()
+		list = o.strings()
 	}
 	for _, name := range list {
 		if !slices.Contains(recordParts, name) {
-			p.fail("a database record has no part " + quote(name))
+			o.fail("a database record has no part " + quote(name))
 			return nil
 		}
 	}
 	return list
 }
 
-func (p *optionValue) compression() Compression {
-	name := p.string()
+func (o *optionValue) compression() Compression {
+	name := o.string()
 	for c, n := range algorithmNames {
 		if n == name {
 			return c
 		}
 	}
-	if p.err == nil {
-		p.fail("there is no algorithm " + quote(name) + " (Gzip and Zstd are there)")
+	if o.err == nil {
+		o.fail("there is no algorithm " + quote(name) + " (Gzip and Zstd are there)")
 	}
 	return AnyCompression
 }

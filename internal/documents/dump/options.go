@@ -87,42 +87,42 @@ func ParseOptions(text []byte) (Options, error) {
 
 // set decodes one property into o.
 func (o *Options) set(name string, v jsondoc.Value) error {
-	p := optionValue{name: name, v: v}
+	value := optionValue{name: name, v: v}
 	switch name {
 	case "OperateOnTypes":
-		o.OperateOnTypes = p.kinds()
+		o.OperateOnTypes = value.kinds()
 	case "OperateOnDatabaseRecordType":
-		o.OperateOnDatabaseRecordType = p.recordParts()
+		o.OperateOnDatabaseRecordType = value.recordParts()
 	case "MaxStepsForTransformScript":
-		o.MaxStepsForTransformScript = p.count()
+		o.MaxStepsForTransformScript = value.count()
 	case "IncludeExpired":
-		o.IncludeExpired = p.bool()
+		o.IncludeExpired = value.bool()
 	case "IncludeArtificial":
-		o.IncludeArtificial = p.bool()
+		o.IncludeArtificial = value.bool()
 	case "IncludeArchived":
-		o.IncludeArchived = p.bool()
+		o.IncludeArchived = value.bool()
 	case "Collections":
-		o.Collections = p.strings()
+		o.Collections = value.strings()
 	case "RemoveAnalyzers":
-		o.RemoveAnalyzers = p.bool()
+		o.RemoveAnalyzers = value.bool()
 	case "TransformScript":
-		o.TransformScript = p.string()
+		o.TransformScript = value.string()
 	case "SkipRevisionCreation":
-		o.SkipRevisionCreation = p.bool()
+		o.SkipRevisionCreation = value.bool()
 	case "EncryptionKey":
-		o.EncryptionKey = p.string()
+		o.EncryptionKey = value.string()
 	case "SkipCorruptedData":
-		o.SkipCorruptedData = p.bool()
+		o.SkipCorruptedData = value.bool()
 	case "CompressionAlgorithm":
-		o.CompressionAlgorithm = p.compression()
+		o.CompressionAlgorithm = value.compression()
 	case "MaxReadOpsPerSecond":
-		o.MaxReadOpsPerSecond = p.count()
+		o.MaxReadOpsPerSecond = value.count()
 	default:
 		if len(o.Unknown) < UnknownKept {
 			o.Unknown = append(o.Unknown, name)
 		}
 	}
-	return p.err
+	return value.err
 }
 
 // AppendJSON appends the options in the protocol's form: the five properties that clients always

@@ -29,7 +29,7 @@ func TestOptions_DefaultsMatchClients(t *testing.T) {
 	}
 }
 
-func TestOptions_EveryMember(t *testing.T) {
+func TestOptions_AllPropertiesRoundTrip(t *testing.T) {
 	const text = `{"OperateOnTypes":"Documents,Tombstones","OperateOnDatabaseRecordType":["Client"],"MaxStepsForTransformScript":5,` +
 		`"IncludeExpired":false,"Collections":["Users","it\"s"],"IncludeArtificial":true,"IncludeArchived":false,"RemoveAnalyzers":true,` +
 		`"SkipRevisionCreation":true,"SkipCorruptedData":true,"TransformScript":"throw 'skip'","EncryptionKey":"aGk=",` +
@@ -51,28 +51,28 @@ func TestOptions_EveryMember(t *testing.T) {
 }
 
 func TestParseOptions_RejectsInvalidOptions(t *testing.T) {
-	f := func(text, want string) {
+	wantError := func(text, want string) {
 		t.Helper()
 		if _, err := dump.ParseOptions([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.100s: got %v, want %s", text, err, want)
 		}
 	}
-	f(`[]`, "an object was expected")
-	f(`{`, "line 1")
-	f(`{"OperateOnTypes":"Documents,documents"}`, `unknown item type "documents"`)
-	f(`{"OperateOnTypes":["Documents"]}`, "option OperateOnTypes: a string was expected, and this is an array")
-	f(`{"OperateOnDatabaseRecordType":["X"]}`, `no part "X"`)
-	f(`{"OperateOnDatabaseRecordType":7}`, "an array of strings was expected, and this is a number")
-	f(`{"Collections":[1]}`, "and it holds a number")
-	f(`{"IncludeExpired":"true"}`, "true or false was expected")
-	f(`{"MaxStepsForTransformScript":-1}`, "an integer from 0")
-	f(`{"MaxStepsForTransformScript":1.5}`, "an integer from 0")
-	f(`{"CompressionAlgorithm":"zstd"}`, `there is no algorithm "zstd"`)
-	f(`{"TransformScript":{}}`, "a string was expected")
-	f(`{"TransformScript":"`+strings.Repeat("x", dump.OptionsBytesMax)+`"}`, "bytes of options")
+	wantError(`[]`, "an object was expected")
+	wantError(`{`, "line 1")
+	wantError(`{"OperateOnTypes":"Documents,documents"}`, `unknown item type "documents"`)
+	wantError(`{"OperateOnTypes":["Documents"]}`, "option OperateOnTypes: a string was expected, and this is an array")
+	wantError(`{"OperateOnDatabaseRecordType":["X"]}`, `no part "X"`)
+	wantError(`{"OperateOnDatabaseRecordType":7}`, "an array of strings was expected, and this is a number")
+	wantError(`{"Collections":[1]}`, "and it holds a number")
+	wantError(`{"IncludeExpired":"true"}`, "true or false was expected")
+	wantError(`{"MaxStepsForTransformScript":-1}`, "an integer from 0")
+	wantError(`{"MaxStepsForTransformScript":1.5}`, "an integer from 0")
+	wantError(`{"CompressionAlgorithm":"zstd"}`, `there is no algorithm "zstd"`)
+	wantError(`{"TransformScript":{}}`, "a string was expected")
+	wantError(`{"TransformScript":"`+strings.Repeat("x", dump.OptionsBytesMax)+`"}`, "bytes of options")
 }
 
-func TestParseOptions_OtherSpellings(t *testing.T) {
+func TestParseOptions_AcceptsCommaSeparatedLists(t *testing.T) {
 	o, err := dump.ParseOptions([]byte(`{"OperateOnTypes":"Documents, Tombstones","OperateOnDatabaseRecordType":"Client, Settings","FileName":"x","IncludeArchived":true}`))
 	check(t, err)
 	if o.OperateOnTypes != dump.KindsOf(dump.Documents, dump.Tombstones) || !cmp.Equal(o.OperateOnDatabaseRecordType, []string{"Client", "Settings"}) ||
@@ -99,7 +99,7 @@ func TestKinds_PrintAndParse(t *testing.T) {
 
 func TestFilter_Keep(t *testing.T) {
 	now := time.Date(2030, 1, 2, 3, 4, 5, 600, time.UTC)
-	f := func(options string, kind dump.Kind, item string, want bool) {
+	wantKeep := func(options string, kind dump.Kind, item string, want bool) {
 		t.Helper()
 		o, err := dump.ParseOptions([]byte(options))
 		check(t, err)
@@ -107,53 +107,53 @@ func TestFilter_Keep(t *testing.T) {
 			t.Errorf("%s keeps %s %s: got %t, want %t", options, kind, item, got, want)
 		}
 	}
-	f(`{}`, dump.Documents, `{}`, true)
-	f(`{}`, dump.Tombstones, `{}`, false) // not among the default kinds
-	f(`{"OperateOnTypes":"Indexes"}`, dump.Documents, `{}`, false)
-	f(`{"OperateOnTypes":"Indexes"}`, dump.Indexes, `{}`, true)
+	wantKeep(`{}`, dump.Documents, `{}`, true)
+	wantKeep(`{}`, dump.Tombstones, `{}`, false) // not among the default kinds
+	wantKeep(`{"OperateOnTypes":"Indexes"}`, dump.Documents, `{}`, false)
+	wantKeep(`{"OperateOnTypes":"Indexes"}`, dump.Indexes, `{}`, true)
 	// collections
 	const users = `{"@metadata":{"@collection":"Users"}}`
-	f(`{"Collections":["users"]}`, dump.Documents, users, true)
-	f(`{"Collections":["Orders","Users"]}`, dump.RevisionDocuments, users, true)
-	f(`{"Collections":["Orders"]}`, dump.Documents, users, false)
-	f(`{"Collections":["Orders"]}`, dump.Documents, `{}`, false)
-	f(`{"Collections":["@empty"]}`, dump.Documents, `{"@metadata":{"@collection":null}}`, true)
-	f(`{"Collections":["Users"]}`, dump.CounterGroups, `{"Collection":"Users"}`, true)
-	f(`{"Collections":["Users"]}`, dump.TimeSeries, `{"Collection":"Orders"}`, false)
-	f(`{"Collections":["Users"]}`, dump.Indexes, `{}`, true)
-	f(`{"Collections":["Users"]}`, dump.Attachments, `{}`, true)
+	wantKeep(`{"Collections":["users"]}`, dump.Documents, users, true)
+	wantKeep(`{"Collections":["Orders","Users"]}`, dump.RevisionDocuments, users, true)
+	wantKeep(`{"Collections":["Orders"]}`, dump.Documents, users, false)
+	wantKeep(`{"Collections":["Orders"]}`, dump.Documents, `{}`, false)
+	wantKeep(`{"Collections":["@empty"]}`, dump.Documents, `{"@metadata":{"@collection":null}}`, true)
+	wantKeep(`{"Collections":["Users"]}`, dump.CounterGroups, `{"Collection":"Users"}`, true)
+	wantKeep(`{"Collections":["Users"]}`, dump.TimeSeries, `{"Collection":"Orders"}`, false)
+	wantKeep(`{"Collections":["Users"]}`, dump.Indexes, `{}`, true)
+	wantKeep(`{"Collections":["Users"]}`, dump.Attachments, `{}`, true)
 	// expired documents
 	expires := func(s string) string { return `{"@metadata":{"@expires":` + s + `}}` }
-	const not = `{"IncludeExpired":false}`
-	f(not, dump.Documents, expires(`"2030-01-02T03:04:05.0000006Z"`), false) // expires exactly now
-	f(not, dump.Documents, expires(`"2030-01-02T03:04:05.0000007Z"`), true)
-	f(not, dump.Documents, expires(`"2030-01-02"`), false) // midnight
-	f(not, dump.Documents, expires(`"2030-01-03"`), true)
-	f(not, dump.Documents, expires(`"2030-01-02T04:04:05+02:00"`), false)
-	f(not, dump.Documents, expires(`"2030-01-02T03:04:05.0000006"`), false)
-	f(not, dump.Documents, expires(`"soon"`), true)
-	f(not, dump.Documents, expires(`7`), true)
-	f(not, dump.Documents, `{}`, true)
-	f(not, dump.RevisionDocuments, expires(`"2020-01-02T03:04:05Z"`), true)
-	f(`{}`, dump.Documents, expires(`"2020-01-02T03:04:05Z"`), true)
+	const excludeExpired = `{"IncludeExpired":false}`
+	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02T03:04:05.0000006Z"`), false) // expires exactly now
+	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02T03:04:05.0000007Z"`), true)
+	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02"`), false) // midnight
+	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-03"`), true)
+	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02T04:04:05+02:00"`), false)
+	wantKeep(excludeExpired, dump.Documents, expires(`"2030-01-02T03:04:05.0000006"`), false)
+	wantKeep(excludeExpired, dump.Documents, expires(`"soon"`), true)
+	wantKeep(excludeExpired, dump.Documents, expires(`7`), true)
+	wantKeep(excludeExpired, dump.Documents, `{}`, true)
+	wantKeep(excludeExpired, dump.RevisionDocuments, expires(`"2020-01-02T03:04:05Z"`), true)
+	wantKeep(`{}`, dump.Documents, expires(`"2020-01-02T03:04:05Z"`), true)
 	// flags
-	f(`{}`, dump.Documents, `{"@metadata":{"@flags":"HasRevisions, Artificial"}}`, false)
-	f(`{"IncludeArtificial":true}`, dump.Documents, `{"@metadata":{"@flags":"HasRevisions, Artificial"}}`, true)
-	f(`{}`, dump.Documents, `{"@metadata":{"@flags":"NotArtificial"}}`, true)
-	f(`{"IncludeArchived":false}`, dump.Documents, `{"@metadata":{"@flags":"Archived"}}`, false)
-	f(`{}`, dump.Documents, `{"@metadata":{"@flags":"Archived"}}`, true)
+	wantKeep(`{}`, dump.Documents, `{"@metadata":{"@flags":"HasRevisions, Artificial"}}`, false)
+	wantKeep(`{"IncludeArtificial":true}`, dump.Documents, `{"@metadata":{"@flags":"HasRevisions, Artificial"}}`, true)
+	wantKeep(`{}`, dump.Documents, `{"@metadata":{"@flags":"NotArtificial"}}`, true)
+	wantKeep(`{"IncludeArchived":false}`, dump.Documents, `{"@metadata":{"@flags":"Archived"}}`, false)
+	wantKeep(`{}`, dump.Documents, `{"@metadata":{"@flags":"Archived"}}`, true)
 }
 
 func TestRemoveAnalyzers(t *testing.T) {
-	f := func(def, want string) {
+	wantResult := func(def, want string) {
 		t.Helper()
 		got, err := dump.RemoveAnalyzers(parse(t, def))
 		if err != nil || string(got.Text()) != want {
 			t.Errorf("%s: got %s and %v, want %s", def, got.Text(), err, want)
 		}
 	}
-	f(`{"Name":"i"}`, `{"Name":"i"}`)
-	f(`{"Fields":null}`, `{"Fields":null}`)
-	f(`{"Fields":{"a":{"Analyzer":"X","Storage":"Yes"},"b.c":{"Storage":"No"},"d":{"Analyzer":"Y"}}}`,
+	wantResult(`{"Name":"i"}`, `{"Name":"i"}`)
+	wantResult(`{"Fields":null}`, `{"Fields":null}`)
+	wantResult(`{"Fields":{"a":{"Analyzer":"X","Storage":"Yes"},"b.c":{"Storage":"No"},"d":{"Analyzer":"Y"}}}`,
 		`{"Fields":{"a":{"Storage":"Yes"},"b.c":{"Storage":"No"},"d":{}}}`)
 }

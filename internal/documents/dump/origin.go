@@ -60,7 +60,7 @@ func (r *Reader) checkOrigin() error {
 	file := map[Format]string{Dump: "a dump", CSV: "CSV"}[r.format]
 	switch {
 	case r.isJSON() && o.Origin == RavenDB:
-		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB 4.0 or later, which begins with " + buildVersion}
+		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB 4.0 or later, which begins with " + buildVersionMember}
 	case r.isJSON():
 	case o.Path != "":
 		return &OptionError{Option: "Path", Msg: "it is for JSON, and the file is " + file}

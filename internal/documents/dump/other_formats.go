@@ -47,8 +47,8 @@ var otherFormats = []struct {
 
 // rejectOtherFormats returns a *FormatError if the file has a known format other than CSV. The
 // error names the format and explains how to get CSV from it.
-func rejectOtherFormats(t *window) error {
-	b := t.lookAhead(sniffBytes)
+func rejectOtherFormats(w *window) error {
+	b := w.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
 	if hasPrefix(b, []byte("\xD0\xCF\x11\xE0")) { // a regular expression cannot match invalid UTF-8
 		return &FormatError{
@@ -65,11 +65,11 @@ func rejectOtherFormats(t *window) error {
 
 // rejectBinary returns a *FormatError if the file is not text. A few control characters after the
 // first line are tolerated as cell content.
-func rejectBinary(t *window) error {
-	b := t.lookAhead(sniffBytes)
+func rejectBinary(w *window) error {
+	b := w.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
-	if t.end != nil && !errors.Is(t.end, io.EOF) && len(b) == 0 {
-		return asTruncated(t.end)
+	if w.endErr != nil && !errors.Is(w.endErr, io.EOF) && len(b) == 0 {
+		return asTruncated(w.endErr)
 	}
 	controls, firstLine := 0, bytes.IndexAny(b, "\r\n")
 	for i, c := range b {
@@ -77,7 +77,7 @@ func rejectBinary(t *window) error {
 			continue
 		}
 		if controls++; firstLine < 0 || i < firstLine || controls > 4+len(b)/32 {
-			if err := rejectOtherFormats(t); err != nil {
+			if err := rejectOtherFormats(w); err != nil {
 				return err
 			}
 			return &FormatError{Msg: "the file is not a text file", Hint: hintFormat}

@@ -47,13 +47,13 @@ func splitPath(path string) (names []string) {
 }
 
 // pathLocation names the part that a pathDecoder reads, in error messages.
-const thePath = "the list of documents"
+const pathLocation = "the list of documents"
 
 func (d *pathDecoder) next() (Kind, Position, error) {
 	for {
 		found, err := d.step()
 		if err != nil {
-			return 0, Position{}, truncatedIn(thePath, err)
+			return 0, Position{}, wrapTruncation(pathLocation, err)
 		}
 		if found {
 			return Documents, d.text.position(0), nil
@@ -89,7 +89,7 @@ func (d *pathDecoder) step() (found bool, err error) {
 	top.afterValue, d.key = true, ""
 	switch {
 	case top.closer == '}':
-		return d.member(top.list)
+		return d.enterMember(top.list)
 	case top.list:
 		return true, nil
 	}
@@ -98,7 +98,7 @@ func (d *pathDecoder) step() (found bool, err error) {
 
 // listIsObject reports whether the list that is being read is an object that maps keys to
 // documents.
-func (d *pathDecoder) keyed() bool { return d.open[len(d.open)-1].closer == '}' }
+func (d *pathDecoder) listIsObject() bool { return d.open[len(d.open)-1].closer == '}' }
 
 func (d *pathDecoder) beginPage(c byte) error {
 	if c != '{' {
@@ -139,8 +139,8 @@ func (d *pathDecoder) pop() error {
 
 // enterMember consumes the name of a member, and either enters or skips its value. Inside the list,
 // the value is a document.
-func (d *pathDecoder) member(inList bool) (found bool, err error) {
-	_, name, err := d.text.memberName()
+func (d *pathDecoder) enterMember(inList bool) (found bool, err error) {
+	_, name, err := d.text.readMemberName()
 	if err != nil || inList {
 		d.key = name
 		return inList, err
@@ -188,5 +188,5 @@ func (d *pathDecoder) end() error {
 
 func (d *pathDecoder) consume(keep bool) ([]byte, error) {
 	body, err := consumeValue(d.text, d.limit, keep)
-	return body, truncatedIn(thePath, err)
+	return body, wrapTruncation(pathLocation, err)
 }

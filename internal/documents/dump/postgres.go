@@ -35,7 +35,7 @@ var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
 
 // detectWrapping detects the wrapping from the first bytes of a file, and returns the size of its
 // header.
-func wrappingOf(b []byte) (w wrapping, header int) {
+func detectWrapping(b []byte) (w wrapping, header int) {
 	if found := psqlHeader().FindSubmatchIndex(b[:min(len(b), sniffBytes)]); found != nil {
 		return psqlTable, found[2]
 	}
@@ -49,12 +49,12 @@ func wrappingOf(b []byte) (w wrapping, header int) {
 		return unwrapped, 0
 	}
 	if bytes.Contains(b, []byte("+\n")) || bytes.Contains(b, []byte("+\r\n")) {
-		if !wellFormed(b) && wellFormed(removeWrapping(psqlTable, b)) {
+		if !isWellFormed(b) && isWellFormed(removeWrapping(psqlTable, b)) {
 			return psqlTable, 0
 		}
 	}
 	if bytes.Contains(b, []byte(`\\"`)) || bytes.Contains(b, []byte(`\n `)) {
-		if !wellFormed(b) && isCopyText(b) && wellFormed(removeWrapping(copyText, b)) {
+		if !isWellFormed(b) && isCopyText(b) && isWellFormed(removeWrapping(copyText, b)) {
 			return copyText, 0
 		}
 	}
@@ -68,17 +68,17 @@ func isJSON(b []byte) bool {
 
 // isWellFormed reports whether b, which may be truncated, is a sequence of objects or arrays of
 // objects.
-func wellFormed(b []byte) bool {
-	cut := len(b) >= sniffBytes/2
+func isWellFormed(b []byte) bool {
+	maybeTruncated := len(b) >= sniffBytes/2
 	for {
 		if b = bytes.TrimLeft(b, blanks+",[]"); len(b) == 0 {
 			return true
 		}
-		value, rest, whole := cutValue(b)
-		if !whole && cut && b[0] == '{' && !bytes.Contains(b, []byte("}\n{")) {
+		value, rest, complete := cutValue(b)
+		if !complete && maybeTruncated && b[0] == '{' && !bytes.Contains(b, []byte("}\n{")) {
 			return true
 		}
-		if !whole || !isJSON(value) {
+		if !complete || !isJSON(value) {
 			return false
 		}
 		b = rest
@@ -134,7 +134,7 @@ type unwrapper struct {
 	wrapping wrapping
 	midLine  bool
 	inside   bool // inside quotes for copyCSV; inside the row count line for psqlTable
-	end      error
+	err      error
 }
 
 func newUnwrapper(w wrapping, in io.Reader) *unwrapper {
@@ -142,14 +142,14 @@ func newUnwrapper(w wrapping, in io.Reader) *unwrapper {
 }
 
 func (u *unwrapper) Read(p []byte) (n int, err error) {
-	for ; u.end == nil && n < len(p) && (n == 0 || u.in.Buffered() > 0); n++ {
+	for ; u.err == nil && n < len(p) && (n == 0 || u.in.Buffered() > 0); n++ {
 		var c byte
-		if c, u.end = u.in.ReadByte(); u.end != nil {
+		if c, u.err = u.in.ReadByte(); u.err != nil {
 			break
 		}
 		p[n], u.midLine = u.translate(c), c != '\n'
 	}
-	return n, u.end
+	return n, u.err
 }
 
 func (u *unwrapper) translate(c byte) byte {
@@ -183,7 +183,7 @@ func (u *unwrapper) translate(c byte) byte {
 func (u *unwrapper) peek() byte {
 	next, err := u.in.Peek(1)
 	if err != nil {
-		u.end = err
+		u.err = err
 		return 0
 	}
 	return next[0]
@@ -205,10 +205,10 @@ func (r *Reader) unwrap() {
 	}
 	b := r.text.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
-	if beginsDump(bytes.TrimLeft(b, blanks)) {
+	if startsWithDump(bytes.TrimLeft(b, blanks)) {
 		return
 	}
-	w, header := wrappingOf(b)
+	w, header := detectWrapping(b)
 	if w == unwrapped && r.opts.Origin == PostgreSQLCopy {
 		w = copyText
 	}

@@ -34,33 +34,33 @@ func (d *dumpDecoder) isRavenDump() bool {
 	}
 	const oldestBuild = 40 // RavenDB 4.0
 	b := d.text.lookAhead(3)
-	own := d.report.BuildVersion == BuildVersion &&
+	isRookery := d.report.BuildVersion == BuildVersion &&
 		(hasPrefix(b, []byte(",\n")) || hasPrefix(b, []byte(",\r\n")) || !hasPrefix(b, []byte(",")))
-	return d.report.BuildVersion >= oldestBuild && !own
+	return d.report.BuildVersion >= oldestBuild && !isRookery
 }
 
 // peekBlobHeader returns the results of foreign.RavenBlob for the item at the start of the window,
 // and the length n of that item's text.
-func (d *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, follows bool) {
+func (d *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, hasBlob bool) {
 	b := d.text.lookAhead(blobHeaderBytesMax)
-	item, _, whole := cutValue(b[:min(len(b), blobHeaderBytesMax)])
-	if !whole || !bytes.Contains(item, []byte(`"@export-type"`)) && !bytes.Contains(item, []byte(`"@raven-blob-size"`)) {
+	item, _, complete := cutValue(b[:min(len(b), blobHeaderBytesMax)])
+	if !complete || !bytes.Contains(item, []byte(`"@export-type"`)) && !bytes.Contains(item, []byte(`"@raven-blob-size"`)) {
 		return "", 0, 0, false
 	}
 	doc, err := jsondoc.Parse(item)
 	if err != nil {
 		return "", 0, 0, false
 	}
-	hash, size, follows = foreign.RavenBlob(doc.Root())
-	return hash, size, len(item), follows
+	hash, size, hasBlob = foreign.RavenBlob(doc.Root())
+	return hash, size, len(item), hasBlob
 }
 
 // begin is called before each item of a member of the given kind. It returns the item's actual
 // kind.
 func (d *ravenDecoder) begin(kind Kind) (Kind, error) {
 	d.content = Chunk{}
-	hash, size, n, follows := d.peekBlobHeader()
-	if !follows {
+	hash, size, n, hasBlob := d.peekBlobHeader()
+	if !hasBlob {
 		return kind, nil
 	}
 	if size < 0 {
@@ -87,7 +87,7 @@ func (d *ravenDecoder) consumeChunk(keep bool) ([]byte, error) {
 	if keep {
 		d.item = c.Append(d.item[:0])
 	}
-	d.pending, d.isChunk = !c.Last(), true
+	d.pending, d.isChunk = !c.IsLast(), true
 	c.Off, c.Data = c.Off+int64(n), nil
 	d.text.advance(n)
 	return d.item, nil

@@ -36,17 +36,17 @@ type Reader struct {
 	decoder decoder
 	table   *csvDecoder // nil unless the format is CSV
 
-	recognized bool
-	wrapping   wrapping
-	converter  *foreign.Converter // nil if documents are not converted
-	hints      formatHints
-	log        foreign.Log
+	originDetected bool
+	wrapping       wrapping
+	converter      *foreign.Converter // nil if documents are not converted
+	hints          formatHints
+	log            foreign.Log
 
 	parser jsondoc.Parser
 	doc    []byte
 	mark   Mark
 	report Report
-	failed error // the error that ended the stream
+	err    error // the error that ended the stream
 }
 
 // decoder splits the text of one file format into items.
@@ -108,7 +108,7 @@ type Progress struct {
 // later calls return them again: *SyntaxError, *TruncatedError, *CompressionError, *HeaderError,
 // and errors of the underlying reader.
 func (r *Reader) Next() (Item, error) {
-	for r.failed == nil {
+	for r.err == nil {
 		item, err := r.step()
 		if err == nil && item.Doc == nil {
 			continue // the item's kind is not selected
@@ -118,7 +118,7 @@ func (r *Reader) Next() (Item, error) {
 		}
 		return item, err
 	}
-	return Item{}, r.failed
+	return Item{}, r.err
 }
 
 // step reads one item. If its kind is not selected, step skips it and returns the zero Item.
@@ -145,8 +145,8 @@ func (r *Reader) begin() (Item, error) {
 	if err != nil {
 		return Item{}, r.fail(err)
 	}
-	if !r.recognized && r.isJSON() {
-		r.recognized = true
+	if !r.originDetected && r.isJSON() {
+		r.originDetected = true
 		r.recognize()
 	}
 	return Item{Kind: kind, Ordinal: r.mark.Items, At: at}, nil
@@ -154,7 +154,7 @@ func (r *Reader) begin() (Item, error) {
 
 // parse parses the text of an item into r.doc.
 func (r *Reader) parse(body []byte) error {
-	if cap(r.doc) > keptBytesMax && len(body) < keptBytesMax/2 {
+	if cap(r.doc) > reusedBufferBytesMax && len(body) < reusedBufferBytesMax/2 {
 		r.doc, r.parser = nil, jsondoc.Parser{} // release the memory of an earlier huge item
 	}
 	doc, err := r.parser.Append(r.doc[:0], body)
@@ -194,13 +194,13 @@ func (r *Reader) errorPosition(start Position, err error) Position {
 	if r.format == CSV {
 		return start // the parsed text was generated, and is not in the file
 	}
-	in, ok := errors.AsType[*jsondoc.SyntaxError](err)
+	syntaxErr, ok := errors.AsType[*jsondoc.SyntaxError](err)
 	if !ok {
 		return start
 	}
-	p := Position{Off: start.Off + int64(in.Off), Line: start.Line + int64(in.Line-1), Col: start.Col + int64(in.Off)}
-	if in.Line > 1 {
-		p.Col = int64(in.Col)
+	p := Position{Off: start.Off + int64(syntaxErr.Off), Line: start.Line + int64(syntaxErr.Line-1), Col: start.Col + int64(syntaxErr.Off)}
+	if syntaxErr.Line > 1 {
+		p.Col = int64(syntaxErr.Col)
 	}
 	return p
 }
@@ -225,12 +225,12 @@ func (r *Reader) collect(bad *ItemError) bool {
 func (r *Reader) fail(err error) error {
 	var truncated *truncation
 	switch {
-	case errors.As(err, &truncated) && (errors.Is(r.text.end, io.EOF) || errors.Is(r.text.end, errTruncated)):
+	case errors.As(err, &truncated) && (errors.Is(r.text.endErr, io.EOF) || errors.Is(r.text.endErr, errTruncated)):
 		err = &TruncatedError{At: r.text.position(len(r.text.buffered())), Items: r.mark.Items, In: truncated.what}
 	case truncated != nil:
-		err = r.text.end
+		err = r.text.endErr
 	}
-	r.failed = err
+	r.err = err
 	return err
 }
 
@@ -244,7 +244,7 @@ func (t *truncation) Error() string { return "the text ends in " + t.what }
 // SkipTo must be called before Next. It returns a *MarkError if no item ends at m, and otherwise
 // the same errors as Next.
 func (r *Reader) SkipTo(m Mark) error {
-	for r.failed == nil && r.mark.Items < m.Items {
+	for r.err == nil && r.mark.Items < m.Items {
 		item, err := r.begin()
 		if err != nil {
 			break
@@ -258,10 +258,10 @@ func (r *Reader) SkipTo(m Mark) error {
 	if r.mark == m {
 		return nil
 	}
-	if r.failed == nil || errors.Is(r.failed, io.EOF) {
-		r.failed = &MarkError{Mark: m}
+	if r.err == nil || errors.Is(r.err, io.EOF) {
+		r.err = &MarkError{Mark: m}
 	}
-	return r.failed
+	return r.err
 }
 
 // Mark returns the position after the item that Next returned last. Another Reader can resume there
@@ -270,7 +270,7 @@ func (r *Reader) Mark() Mark { return r.mark }
 
 // Progress returns how far r has read.
 func (r *Reader) Progress() Progress {
-	return Progress{FileBytes: r.input.source.bytes, TotalBytes: r.opts.TotalBytes, TextBytes: r.text.off, Items: r.mark.Items}
+	return Progress{FileBytes: r.input.source.bytesRead, TotalBytes: r.opts.TotalBytes, TextBytes: r.text.off, Items: r.mark.Items}
 }
 
 // Report returns a summary of what r has read so far. The caller must not modify its slices.
@@ -292,8 +292,8 @@ func (r *Reader) Format() Format { return r.format }
 func (r *Reader) Close() error {
 	r.input.close()
 	r.input.close = func() {}
-	if r.failed == nil {
-		r.failed = &ClosedError{}
+	if r.err == nil {
+		r.err = &ClosedError{}
 	}
 	return nil
 }

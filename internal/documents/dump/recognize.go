@@ -10,9 +10,9 @@ import (
 
 // rejectNativeFormats returns a *FormatError if the file is in an internal format of another
 // database. The error explains how to get a readable export.
-func rejectNativeFormats(t *window) error {
+func rejectNativeFormats(w *window) error {
 	const export = "export each collection with mongoexport"
-	b := t.lookAhead(10)
+	b := w.lookAhead(10)
 	switch {
 	case hasPrefix(b, []byte{0x6D, 0xE2, 0x99, 0x81}):
 		return &FormatError{Msg: "the file is an archive of mongodump", Hint: export + ", after mongorestore if you have only this archive"}
@@ -27,40 +27,40 @@ func rejectNativeFormats(t *window) error {
 // jsonDecoder returns the decoder for a JSON file of r.format, or for the list of documents nested
 // in it.
 func (r *Reader) jsonDecoder() decoder {
-	t, o := r.text, &r.opts
-	if o.Path != "" {
+	w, opts := r.text, &r.opts
+	if opts.Path != "" {
 		r.format = Array
-		return &pathDecoder{text: t, limit: o.ItemBytesMax, path: splitPath(o.Path), givenPath: o.Path, log: &r.log}
+		return &pathDecoder{text: w, limit: opts.ItemBytesMax, path: splitPath(opts.Path), givenPath: opts.Path, log: &r.log}
 	}
 	if r.format == Array {
-		return &arrayDecoder{text: t, limit: o.ItemBytesMax}
+		return &arrayDecoder{text: w, limit: opts.ItemBytesMax}
 	}
-	t.peek()
-	b := head(t)
-	if e, ok := envelopeOf(b, r.report.Origin); ok {
+	w.peek()
+	b := peekHead(w)
+	if e, ok := detectEnvelope(b, r.report.Origin); ok {
 		r.format, r.report.Origin = Array, e.origin
-		return &pathDecoder{text: t, limit: o.ItemBytesMax, path: []string{e.list}, givenPath: e.list, expected: e.others, log: &r.log}
+		return &pathDecoder{text: w, limit: opts.ItemBytesMax, path: []string{e.listMember}, givenPath: e.listMember, expected: e.otherMembers, log: &r.log}
 	}
 	first, rest, _ := cutValue(b)
-	if o.Origin == Elasticsearch {
+	if opts.Origin == Elasticsearch {
 		if member(member(b, "hits"), "hits") != nil {
-			o.Path = "hits.hits"
+			opts.Path = "hits.hits"
 			return r.jsonDecoder()
 		}
 		action, _ := jsondoc.Parse(first) // invalid JSON yields no verb
 		if verb, _ := foreign.BulkAction(action.Root()); verb != "" {
-			return &bulkDecoder{linesDecoder{text: t, limit: o.ItemBytesMax}}
+			return &bulkDecoder{linesDecoder{text: w, limit: opts.ItemBytesMax}}
 		}
 	}
 	// a PostgreSQL column of type json keeps its line breaks
 	if r.format == Lines && r.report.Origin != PostgreSQL {
-		return &linesDecoder{text: t, limit: o.ItemBytesMax}
+		return &linesDecoder{text: w, limit: opts.ItemBytesMax}
 	}
 	if hasPrefix(bytes.TrimLeft(rest, blanks+","), []byte("{")) {
 		r.format = Lines
 	}
 	// A PostgreSQL table may have no rows, so an empty input is not truncated.
-	return &sequenceDecoder{text: t, limit: o.ItemBytesMax, started: r.format == Lines && len(b) == 0}
+	return &sequenceDecoder{text: w, limit: opts.ItemBytesMax, started: r.format == Lines && len(b) == 0}
 }
 
 var dialects = map[Origin]foreign.Dialect{
@@ -71,10 +71,10 @@ var dialects = map[Origin]foreign.Dialect{
 // is known, and sets up the conversion.
 func (r *Reader) recognize() {
 	if r.report.Origin == AnyOrigin {
-		r.report.Origin = detectOrigin(sampleObjects(head(r.text)))
+		r.report.Origin = detectOrigin(sampleObjects(peekHead(r.text)))
 	}
 	dialect := dialects[r.report.Origin]
-	if path, ok := r.decoder.(*pathDecoder); dialect == nil && (len(r.opts.Keys) > 0 || ok && path.keyed()) {
+	if path, ok := r.decoder.(*pathDecoder); dialect == nil && (len(r.opts.Keys) > 0 || ok && path.listIsObject()) {
 		dialect = foreign.Plain
 	}
 	if dialect != nil {

@@ -82,10 +82,10 @@ func drawValue(depth int) *rapid.Generator[any] {
 	if depth == 0 {
 		return leaf
 	}
-	below := drawValue(depth - 1)
+	child := drawValue(depth - 1)
 	return rapid.OneOf(leaf,
-		rapid.Map(rapid.SliceOfN(below, 0, 3), func(v []any) any { return v }),
-		rapid.Map(rapid.MapOfN(drawName, below, 0, 4), func(m map[string]any) any { return m }))
+		rapid.Map(rapid.SliceOfN(child, 0, 3), func(v []any) any { return v }),
+		rapid.Map(rapid.MapOfN(drawName, child, 0, 4), func(m map[string]any) any { return m }))
 }
 
 func toAny[T any](v T) any { return v }
@@ -242,7 +242,7 @@ func TestCSV_RoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, file.Bytes())
 		}
-		if diff := cmp.Diff(sorted(t, got), sorted(t, want)); diff != "" {
+		if diff := cmp.Diff(sortProperties(t, got), sortProperties(t, want)); diff != "" {
 			t.Fatalf("(-got +want)\n%s\n%s", diff, file.Bytes())
 		}
 	})
@@ -250,7 +250,7 @@ func TestCSV_RoundTrip(t *testing.T) {
 
 // sortProperties returns the items with their properties in alphabetical order. Numbers keep their
 // text.
-func sorted(t *rapid.T, items []testItem) []testItem {
+func sortProperties(t *rapid.T, items []testItem) []testItem {
 	var out []testItem
 	for _, x := range items {
 		d := json.NewDecoder(strings.NewReader(x.Text))
@@ -282,7 +282,7 @@ func TestAttachments_RoundTrip(t *testing.T) {
 
 	r := open(t, &file, dump.ReadOptions{})
 	var chunks dump.ChunkDecoder
-	var whole []byte
+	var assembled []byte
 	i := 0
 	for {
 		item, err := r.Next()
@@ -292,12 +292,12 @@ func TestAttachments_RoundTrip(t *testing.T) {
 		check(t, err)
 		chunk, err := chunks.Decode(item.Doc)
 		check(t, err)
-		whole = append(whole, chunk.Data...)
-		if chunk.Last() {
-			if chunk.Hash != fmt.Sprint("hash", i) || !bytes.Equal(whole, content(i)) {
-				t.Errorf("attachment %d came back as %s with %d bytes, want %d", i, chunk.Hash, len(whole), sizes[i])
+		assembled = append(assembled, chunk.Data...)
+		if chunk.IsLast() {
+			if chunk.Hash != fmt.Sprint("hash", i) || !bytes.Equal(assembled, content(i)) {
+				t.Errorf("attachment %d came back as %s with %d bytes, want %d", i, chunk.Hash, len(assembled), sizes[i])
 			}
-			whole = whole[:0]
+			assembled = assembled[:0]
 			i++
 		}
 	}

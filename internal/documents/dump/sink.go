@@ -45,7 +45,7 @@ func (plainCompressor) Close() error { return nil }
 // drainIfFull is called after each item. It drains the buffer once the buffer holds
 // writeBufferBytes, and returns the sticky error.
 func (s *sink) drainIfFull() error {
-	if len(s.buf) >= writeBytes {
+	if len(s.buf) >= writeBufferBytes {
 		s.drain()
 	}
 	return s.err
@@ -57,7 +57,7 @@ func (s *sink) drain() {
 		_, s.err = s.compressor.Write(s.buf)
 		s.err = wrapWriteError(s.err)
 	}
-	if s.buf = s.buf[:0]; cap(s.buf) > keptBytesMax {
+	if s.buf = s.buf[:0]; cap(s.buf) > reusedBufferBytesMax {
 		s.buf = nil // release the memory of a huge item
 	}
 }

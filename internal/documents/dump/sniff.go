@@ -18,15 +18,15 @@ const hintFormat = "dumps, JSON and CSV are read, plain or compressed with gzip 
 //
 // sniff consumes only leading white space. For CSV it consumes only whole blank lines, because the
 // first column may have no name.
-func sniff(t *window) (Format, error) {
-	blank := t.leadingSpace(sniffBytes)
-	if len(t.buffered()) > blank && t.buffered()[blank] != '[' && t.buffered()[blank] != '{' {
-		t.advance(bytes.LastIndexByte(t.buffered()[:blank], '\n') + 1)
-		return CSV, rejectBinary(t)
+func sniff(w *window) (Format, error) {
+	blank := w.leadingSpace(sniffBytes)
+	if len(w.buffered()) > blank && w.buffered()[blank] != '[' && w.buffered()[blank] != '{' {
+		w.advance(bytes.LastIndexByte(w.buffered()[:blank], '\n') + 1)
+		return CSV, rejectBinary(w)
 	}
-	c, ok := t.peek()
+	c, ok := w.peek()
 	if !ok {
-		if err := t.readError(); err != nil {
+		if err := w.readError(); err != nil {
 			return AnyFormat, asTruncated(err)
 		}
 		return AnyFormat, &FormatError{Msg: "the file is empty", Hint: hintFormat}
@@ -35,16 +35,16 @@ func sniff(t *window) (Format, error) {
 	case '[':
 		return Array, nil
 	case '{':
-		return sniffObject(t), nil
+		return sniffObject(w), nil
 	}
-	return CSV, rejectBinary(t)
+	return CSV, rejectBinary(w)
 }
 
 // sniffObject distinguishes the formats that start with an object.
-func sniffObject(t *window) Format {
-	b := t.lookAhead(sniffBytes)
+func sniffObject(w *window) Format {
+	b := w.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
-	if beginsDump(b) {
+	if startsWithDump(b) {
 		return Dump
 	}
 	var x valueScanner
@@ -55,8 +55,8 @@ func sniffObject(t *window) Format {
 	return Lines
 }
 
-func beginsDump(b []byte) bool {
-	return hasPrefix(b, []byte("{")) && hasPrefix(bytes.TrimLeft(b[1:], blanks), []byte(`"`+buildVersion+`"`))
+func startsWithDump(b []byte) bool {
+	return hasPrefix(b, []byte("{")) && hasPrefix(bytes.TrimLeft(b[1:], blanks), []byte(`"`+buildVersionMember+`"`))
 }
 
 // delimiters lists the cell delimiters that can be detected, the most likely first.

@@ -36,9 +36,9 @@ func newSpreadsheetStyle(delimiter, decimal byte) (spreadsheetStyle, error) {
 // autoConverted matches the texts that a spreadsheet converts to a number, date, time or boolean:
 // 01234, 1E5, 3/4, 10:30, (5), 2-Mar, SEPT2, true.
 var autoConverted = regexp.MustCompile(`^(?i:[$€£(.]? ?\d[\d .,:/-]*(?:e[+-]?\d+|[%)€]| ?[ap]m)?|(?:\d+[ ./-]*)?` +
-	month + `[ ./-]*\d+|\d+[ ./-]*` + month + `|true|false)$`)
+	monthPattern + `[ ./-]*\d+|\d+[ ./-]*` + monthPattern + `|true|false)$`)
 
-const month = `(?:jan|feb|mar|march|apr|april|may|jun|june|jul|july|aug|sep|sept|oct|nov|dec)`
+const monthPattern = `(?:jan|feb|mar|march|apr|april|may|jun|june|jul|july|aug|sep|sept|oct|nov|dec)`
 
 // isoDate matches the dates that every spreadsheet reads correctly.
 var isoDate = regexp.MustCompile(`^\d{4}-(?:0[1-9]|1[0-2])-[0-3]\d(?: \d\d:\d\d(?::\d\d)?)?$`)

@@ -16,9 +16,9 @@ import (
 
 // writeSpreadsheet returns the spreadsheet CSV for the documents, with the named columns, or with
 // all columns if names is nil.
-func spreadsheetOf(t testing.TB, opts dump.SpreadsheetOptions, names []string, texts ...string) string {
+func writeSpreadsheet(t testing.TB, opts dump.SpreadsheetOptions, names []string, texts ...string) string {
 	t.Helper()
-	columns, err := dump.ColumnsOf(names...)
+	columns, err := dump.NewColumns(names...)
 	docs := make([]jsondoc.Doc, len(texts))
 	for i, text := range texts {
 		if err == nil {
@@ -46,58 +46,58 @@ func spreadsheetOf(t testing.TB, opts dump.SpreadsheetOptions, names []string, t
 	return file.String()
 }
 
-func TestSpreadsheet_Cells(t *testing.T) {
+func TestSpreadsheet_EscapesCells(t *testing.T) {
 	var opts dump.SpreadsheetOptions
-	f := func(value, want string) {
+	wantCell := func(value, want string) {
 		t.Helper()
-		got := spreadsheetOf(t, opts, []string{"a"}, `{"a":`+value+`}`)
+		got := writeSpreadsheet(t, opts, []string{"a"}, `{"a":`+value+`}`)
 		if want = "\ufeffa\r\n" + want + "\r\n"; got != want {
 			t.Errorf("%s: got %q, want %q", value, got, want)
 		}
 	}
 	// Values that need no protection.
-	f(`"Köln"`, `Köln`)
-	f(`"12 Main Street"`, `12 Main Street`)
-	f(`"orders/1-A"`, `orders/1-A`)
-	f(`"May"`, `May`)
-	f(`"2024-02-01"`, `2024-02-01`)
-	f(`"2024-02-01T10:00:00.0000000Z"`, `2024-02-01T10:00:00.0000000Z`)
-	f(`-12.50`, `-12.50`)
-	f(`123456789012345`, `123456789012345`)
-	f(`true`, `TRUE`)
-	f(`false`, `FALSE`)
-	f(`null`, ``)
-	f(`""`, ``)
-	f(`"a, b"`, `"a, b"`)
-	f(`["a",1]`, `"[""a"",1]"`)
-	f(`{"b":1}`, `"{""b"":1}"`)
-	f(`"\ud800"`, "\ufffd")
+	wantCell(`"Köln"`, `Köln`)
+	wantCell(`"12 Main Street"`, `12 Main Street`)
+	wantCell(`"orders/1-A"`, `orders/1-A`)
+	wantCell(`"May"`, `May`)
+	wantCell(`"2024-02-01"`, `2024-02-01`)
+	wantCell(`"2024-02-01T10:00:00.0000000Z"`, `2024-02-01T10:00:00.0000000Z`)
+	wantCell(`-12.50`, `-12.50`)
+	wantCell(`123456789012345`, `123456789012345`)
+	wantCell(`true`, `TRUE`)
+	wantCell(`false`, `FALSE`)
+	wantCell(`null`, ``)
+	wantCell(`""`, ``)
+	wantCell(`"a, b"`, `"a, b"`)
+	wantCell(`["a",1]`, `"[""a"",1]"`)
+	wantCell(`{"b":1}`, `"{""b"":1}"`)
+	wantCell(`"\ud800"`, "\ufffd")
 	// Formulas.
-	f(`"=1+1"`, `'=1+1`)
-	f(`"+49 221 1234"`, `'+49 221 1234`)
-	f(`"-5"`, `'-5`)
-	f(`"@SUM(A1)"`, `'@SUM(A1)`)
-	f(`" \n=1"`, "\"' \n=1\"")
-	f(`"\tx"`, "\"'\tx\"")
-	f(`"＝1"`, `'＝1`)
-	f(`"'=1"`, `''=1`)
-	f(`"'t Hooft"`, `'t Hooft`)
+	wantCell(`"=1+1"`, `'=1+1`)
+	wantCell(`"+49 221 1234"`, `'+49 221 1234`)
+	wantCell(`"-5"`, `'-5`)
+	wantCell(`"@SUM(A1)"`, `'@SUM(A1)`)
+	wantCell(`" \n=1"`, "\"' \n=1\"")
+	wantCell(`"\tx"`, "\"'\tx\"")
+	wantCell(`"＝1"`, `'＝1`)
+	wantCell(`"'=1"`, `''=1`)
+	wantCell(`"'t Hooft"`, `'t Hooft`)
 	// Values that a spreadsheet would convert.
 	for _, code := range []string{"01234", "50667", "1E5", "3/4", "10:30", "1.10", "01/02/2024", "(5)", "12%", "2-Mar", "SEPT2", "true", " 7"} {
-		f(`"`+code+`"`, `="`+code+`"`)
+		wantCell(`"`+code+`"`, `="`+code+`"`)
 	}
-	f(`"1,234"`, `"=""1,234"""`)
-	f(`9007199254740993`, `="9007199254740993"`)
+	wantCell(`"1,234"`, `"=""1,234"""`)
+	wantCell(`9007199254740993`, `="9007199254740993"`)
 
 	opts.Decimal = ','
-	f(`-12.50`, `-12,50`)
-	f(`"1,234"`, `="1,234"`)
+	wantCell(`-12.50`, `-12,50`)
+	wantCell(`"1,234"`, `="1,234"`)
 	opts.Delimiter = ','
-	f(`12.50`, `"12,50"`)
+	wantCell(`12.50`, `"12,50"`)
 }
 
-func TestSpreadsheet_Rows(t *testing.T) {
-	got := spreadsheetOf(t, dump.SpreadsheetOptions{Delimiter: ';'}, nil,
+func TestSpreadsheet_WritesHeaderAndRows(t *testing.T) {
+	got := writeSpreadsheet(t, dump.SpreadsheetOptions{Delimiter: ';'}, nil,
 		`{"Price":1.5,"Address":{"Zip":"01234"},"@metadata":{"@id":"a/1","@collection":"A"}}`,
 		`{"=cmd":1,"Price":2,"@metadata":{"@id":"-1"}}`)
 	want := "\ufeff'@id;'@collection;Price;Address.Zip;'=cmd\r\n" + "a/1;A;1,5;=\"01234\";\r\n" + "'-1;;2;;1\r\n"
@@ -118,7 +118,7 @@ func FuzzSpreadsheet_TextStaysText(f *testing.F) {
 			return
 		}
 		value, _ := json.Marshal(text)
-		file := csv.NewReader(strings.NewReader(spreadsheetOf(t, dump.SpreadsheetOptions{}, []string{"a", "b"}, `{"a":`+string(value)+`,"b":1}`)))
+		file := csv.NewReader(strings.NewReader(writeSpreadsheet(t, dump.SpreadsheetOptions{}, []string{"a", "b"}, `{"a":`+string(value)+`,"b":1}`)))
 		file.LazyQuotes = true
 		rows, err := file.ReadAll()
 		if err != nil || len(rows) != 2 || rows[1][1] != "1" {

@@ -89,7 +89,7 @@ func (s *SpreadsheetWriter) Add(doc jsondoc.Doc) error {
 func (s *SpreadsheetWriter) fill(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {
 		childPath := append(path, name)
-		if i, ok := s.columns.indexByName[columnOf(childPath)]; ok {
+		if i, ok := s.columns.indexByName[formatColumn(childPath)]; ok {
 			s.cells[i] = s.appendCell(s.cells[i], value)
 		}
 		if !isLeaf(value) {

@@ -96,7 +96,7 @@ type TableInfo struct {
 var dateOrders = map[string]cell.Kinds{"": 0, "dmy": cell.DayFirst, "mdy": cell.MonthFirst}
 
 // checkCSVOptions rejects CSV options that are invalid for any file.
-func (o *ReadOptions) checkTable() error {
+func (o *ReadOptions) checkCSVOptions() error {
 	if d := o.Decimal; d != 0 && d != '.' && d != ',' {
 		return &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}
 	}

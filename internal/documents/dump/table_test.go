@@ -16,7 +16,7 @@ import (
 
 type options = dump.ReadOptions
 
-func typed(header string, typ dump.ColumnType) options {
+func withColumnType(header string, typ dump.ColumnType) options {
 	return options{Columns: []dump.ColumnOption{{Header: header, Type: typ}}}
 }
 
@@ -59,36 +59,36 @@ func wantColumn(t *testing.T, delimiter, cells string, opts options, values, war
 }
 
 func TestTable_InfersTypePerColumn(t *testing.T) {
-	f := func(cells, values, warning string) {
+	checkColumn := func(cells, values, warning string) {
 		t.Helper()
 		wantColumn(t, ",", cells, options{}, values, warning)
 	}
-	f(`50667|01234`, `"50667"|"01234"`, "")
-	f(`7|"8"`, `"7"|"8"`, "")
-	f(`7|="0123"|"=""1,5"""`, `"7"|"0123"|"1,5"`, "")
-	f(`12|1E5`, `"12"|"1E5"`, "")
-	f(`1.5|12e4567`, `"1.5"|"12e4567"`, "is not a number")
-	f(`1.5|1E5|1e-07| 3 `, `1.5|1E5|1e-07|3`, "")
-	f(`1|4111111111111111`, `"1"|"4111111111111111"`, "")
-	f(`1|999999999999999`, `1|999999999999999`, "")
-	f(`+4930123|+15550123`, `"+4930123"|"+15550123"`, "")
-	f(`TRUE|false|False|WAHR`, `true|false|false|true`, "")
-	f(`true|maybe|perhaps`, `"true"|"maybe"|"perhaps"`, "")
-	f(`1|null|\N`, `1|null|null`, "")
-	f(`x|null|"""12"""|"""Hi"""|'=1`, `"x"|null|"12"|"\"Hi\""|"'=1"`, "")
-	f(`[1]|{}|2`, `[1]|{}|2`, "")
-	f(`{name}|{x}`, `"{name}"|"{x}"`, "")
-	f(`m|f`, `"m"|"f"`, "")
-	f(`2024-01-31|2024-01-31T10:00:00+02:00`, `"2024-01-31"|"2024-01-31T10:00:00+02:00"`, "")
+	checkColumn(`50667|01234`, `"50667"|"01234"`, "")
+	checkColumn(`7|"8"`, `"7"|"8"`, "")
+	checkColumn(`7|="0123"|"=""1,5"""`, `"7"|"0123"|"1,5"`, "")
+	checkColumn(`12|1E5`, `"12"|"1E5"`, "")
+	checkColumn(`1.5|12e4567`, `"1.5"|"12e4567"`, "is not a number")
+	checkColumn(`1.5|1E5|1e-07| 3 `, `1.5|1E5|1e-07|3`, "")
+	checkColumn(`1|4111111111111111`, `"1"|"4111111111111111"`, "")
+	checkColumn(`1|999999999999999`, `1|999999999999999`, "")
+	checkColumn(`+4930123|+15550123`, `"+4930123"|"+15550123"`, "")
+	checkColumn(`TRUE|false|False|WAHR`, `true|false|false|true`, "")
+	checkColumn(`true|maybe|perhaps`, `"true"|"maybe"|"perhaps"`, "")
+	checkColumn(`1|null|\N`, `1|null|null`, "")
+	checkColumn(`x|null|"""12"""|"""Hi"""|'=1`, `"x"|null|"12"|"\"Hi\""|"'=1"`, "")
+	checkColumn(`[1]|{}|2`, `[1]|{}|2`, "")
+	checkColumn(`{name}|{x}`, `"{name}"|"{x}"`, "")
+	checkColumn(`m|f`, `"m"|"f"`, "")
+	checkColumn(`2024-01-31|2024-01-31T10:00:00+02:00`, `"2024-01-31"|"2024-01-31T10:00:00+02:00"`, "")
 	// Cells that may be meant as another type remain text, with a warning.
-	f(`"1,500"|7`, `"1,500"|"7"`, `values such as "1,500" were imported as text (2); if they are numbers, set the decimal separator`)
-	f(`$5|(3.50)`, `"$5"|"(3.50)"`, "set the column's type to number")
-	f(`1|n/a|2`, `"1"|"n/a"|"2"`, `"n/a" in line 3 is not a number (1 of 3 cells)`)
-	f(`1.5|NaN`, `1.5|"NaN"`, `JSON has no number for "NaN" in line 3`)
-	f(`f|f`, `"f"|"f"`, "set the column's type to boolean")
-	f(`01/02/2024`, `"01/02/2024"`, "set the date order to dmy or mdy")
-	f(`01/02/2024|31/01/2024`, `"01/02/2024"|"31/01/2024"`, "set the date order to dmy")
-	f(`2024-01-31 10:00:00`, `"2024-01-31 10:00:00"`, "set the column's type to date")
+	checkColumn(`"1,500"|7`, `"1,500"|"7"`, `values such as "1,500" were imported as text (2); if they are numbers, set the decimal separator`)
+	checkColumn(`$5|(3.50)`, `"$5"|"(3.50)"`, "set the column's type to number")
+	checkColumn(`1|n/a|2`, `"1"|"n/a"|"2"`, `"n/a" in line 3 is not a number (1 of 3 cells)`)
+	checkColumn(`1.5|NaN`, `1.5|"NaN"`, `JSON has no number for "NaN" in line 3`)
+	checkColumn(`f|f`, `"f"|"f"`, "set the column's type to boolean")
+	checkColumn(`01/02/2024`, `"01/02/2024"`, "set the date order to dmy or mdy")
+	checkColumn(`01/02/2024|31/01/2024`, `"01/02/2024"|"31/01/2024"`, "set the date order to dmy")
+	checkColumn(`2024-01-31 10:00:00`, `"2024-01-31 10:00:00"`, "set the column's type to date")
 
 	wantTable(t, "Zip,ShipTo.PostalCode,Phone No.,Tel,Unzip\n50667,1010,5550123,12,12345\n", options{},
 		`{"Zip":"50667","ShipTo":{"PostalCode":"1010"},"Phone No.":"5550123","Tel":12,"Unzip":12345}`, "")
@@ -113,38 +113,38 @@ func TestTable_DecimalCommas(t *testing.T) {
 }
 
 func TestTable_GivenTypes(t *testing.T) {
-	f := func(opts options, cells, values string) {
+	checkColumn := func(opts options, cells, values string) {
 		t.Helper()
 		wantColumn(t, ",", cells, opts, values, "")
 	}
-	f(typed("a", dump.Text), `1|true|null|[1]|="01"`, `"1"|"true"|"null"|"[1]"|"01"`)
-	f(typed("A", dump.Number), `"7"|007|+5|.5|1E5|(3.50)|2-|-$3|"$1,234.50"|"1,500"|0.25`, `7|7|5|0.5|1E5|-3.50|-2|-3|1234.50|1500|0.25`)
-	f(typed("#1", dump.Boolean), `yes|N|1|"false"`, `true|false|true|false`)
-	f(typed("a", dump.Mixed), `1|01|TRUE|"2"`, `1|"01"|"TRUE"|"2"`)
-	f(typed("a", dump.JSON), `1|"""x"""`, `1|"x"`)
-	f(typed("a", dump.List), `{1}|{}`, `[1]|[]`)
-	f(typed("a", dump.Date), `01/02/2024|1/31/2024 1:05 PM|2024/3/4|5-Mar-2024|"May 6, 2024"`,
+	checkColumn(withColumnType("a", dump.Text), `1|true|null|[1]|="01"`, `"1"|"true"|"null"|"[1]"|"01"`)
+	checkColumn(withColumnType("A", dump.Number), `"7"|007|+5|.5|1E5|(3.50)|2-|-$3|"$1,234.50"|"1,500"|0.25`, `7|7|5|0.5|1E5|-3.50|-2|-3|1234.50|1500|0.25`)
+	checkColumn(withColumnType("#1", dump.Boolean), `yes|N|1|"false"`, `true|false|true|false`)
+	checkColumn(withColumnType("a", dump.Mixed), `1|01|TRUE|"2"`, `1|"01"|"TRUE"|"2"`)
+	checkColumn(withColumnType("a", dump.JSON), `1|"""x"""`, `1|"x"`)
+	checkColumn(withColumnType("a", dump.List), `{1}|{}`, `[1]|[]`)
+	checkColumn(withColumnType("a", dump.Date), `01/02/2024|1/31/2024 1:05 PM|2024/3/4|5-Mar-2024|"May 6, 2024"`,
 		`"2024-01-02"|"2024-01-31T13:05:00"|"2024-03-04"|"2024-03-05"|"2024-05-06"`)
-	f(options{DateOrder: "dmy"}, `01.02.2024|"31.01.2024 23:59:01"`, `"2024-02-01"|"2024-01-31T23:59:01"`)
-	f(options{Null: "n/a"}, `1|n/a`, `1|null`)
+	checkColumn(options{DateOrder: "dmy"}, `01.02.2024|"31.01.2024 23:59:01"`, `"2024-02-01"|"2024-01-31T23:59:01"`)
+	checkColumn(options{Null: "n/a"}, `1|n/a`, `1|null`)
 
-	rejected := func(opts options, cell, want string) {
+	wantError := func(opts options, cell, want string) {
 		t.Helper()
 		if got, _ := readTable(t, "a,b\n"+cell+",\n", opts); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", cell, got, want)
 		}
 	}
-	rejected(typed("a", dump.Number), "x", `line 2, column 1 (byte 4): item 0 (Documents): column "a": "x" is not a number`)
-	rejected(typed("a", dump.Number), "5%", "is not a number")
-	rejected(typed("a", dump.Number), `"1,500"`, "can be read as two different numbers")
-	rejected(typed("a", dump.Boolean), "2", "is not a boolean")
-	rejected(typed("a", dump.JSON), "x", "is not JSON")
-	rejected(typed("a", dump.Date), "01/02/2024", `"01/02/2024" in line 2 may begin with the day or with the month`)
-	rejected(typed("a", dump.Date), "30.02.2024", "is not a date")
-	rejected(typed("a", dump.Date), "31/01/24", "four-digit year")
-	rejected(typed("c", dump.Text), "1", `the file has no column "c" (its columns: "a", "b")`)
-	rejected(options{Columns: []dump.ColumnOption{{Header: "b", Name: "a"}}}, "1", "is listed twice")
-	rejected(options{HeaderLine: 9}, "1", "the file ends before line 9")
+	wantError(withColumnType("a", dump.Number), "x", `line 2, column 1 (byte 4): item 0 (Documents): column "a": "x" is not a number`)
+	wantError(withColumnType("a", dump.Number), "5%", "is not a number")
+	wantError(withColumnType("a", dump.Number), `"1,500"`, "can be read as two different numbers")
+	wantError(withColumnType("a", dump.Boolean), "2", "is not a boolean")
+	wantError(withColumnType("a", dump.JSON), "x", "is not JSON")
+	wantError(withColumnType("a", dump.Date), "01/02/2024", `"01/02/2024" in line 2 may begin with the day or with the month`)
+	wantError(withColumnType("a", dump.Date), "30.02.2024", "is not a date")
+	wantError(withColumnType("a", dump.Date), "31/01/24", "four-digit year")
+	wantError(withColumnType("c", dump.Text), "1", `the file has no column "c" (its columns: "a", "b")`)
+	wantError(options{Columns: []dump.ColumnOption{{Header: "b", Name: "a"}}}, "1", "is listed twice")
+	wantError(options{HeaderLine: 9}, "1", "the file ends before line 9")
 	for _, opts := range []options{{DateOrder: "ymd"}, {Encoding: "klingon"}, {HeaderLine: -2}} {
 		if _, err := dump.Open(strings.NewReader("a"), opts); err == nil {
 			t.Errorf("Open() with %+v succeeded, want an error", opts)
@@ -152,7 +152,7 @@ func TestTable_GivenTypes(t *testing.T) {
 	}
 }
 
-func inUTF16(text string, bigEndian bool) string {
+func encodeUTF16(text string, bigEndian bool) string {
 	var b []byte
 	for _, u := range utf16.Encode([]rune(text)) {
 		if bigEndian {
@@ -165,26 +165,26 @@ func inUTF16(text string, bigEndian bool) string {
 
 func TestTable_DetectsEncodingAndLayout(t *testing.T) {
 	const clean = "Name,Qty,Ok\nCafé €,1,true\nInk,2,false\n"
-	f := func(file, warning string) {
+	wantSameRows := func(file, warning string) {
 		t.Helper()
 		wantTable(t, file, options{}, `{"Name":"Café €","Qty":1,"Ok":true} {"Name":"Ink","Qty":2,"Ok":false}`, warning)
 	}
-	f(strings.ReplaceAll(clean, "\n", "\r"), "")
-	f(inUTF16("\ufeff"+strings.ReplaceAll(clean, ",", "\t"), false), "")
-	f(inUTF16("\ufeff"+clean, true), "")
-	f(inUTF16(clean, false), "")
-	f(strings.Replace(clean, "é €", "\xe9 \x80", 1), `was read as windows-1252: if "Café" looks wrong`)
-	f("Stock,,\n,,\n"+clean, `line 3 was read as the header, and the lines above it were skipped, beginning with "Stock"`)
-	f("Stock, May\n\n"+strings.ReplaceAll(clean, ",", ";"), "line 3 was read as the header")
-	f("# Exported: today\n# Source: shop\n"+clean, "line 3 was read as the header")
-	f("```csv\n"+clean+"```\n", "line 2 was read as the header")
-	f(clean+"Total,3,\n", "line 4 was skipped, because it holds the totals")
-	f(strings.ReplaceAll(clean, ",", "|")+"(2 rows)\n", "")
+	wantSameRows(strings.ReplaceAll(clean, "\n", "\r"), "")
+	wantSameRows(encodeUTF16("\ufeff"+strings.ReplaceAll(clean, ",", "\t"), false), "")
+	wantSameRows(encodeUTF16("\ufeff"+clean, true), "")
+	wantSameRows(encodeUTF16(clean, false), "")
+	wantSameRows(strings.Replace(clean, "é €", "\xe9 \x80", 1), `was read as windows-1252: if "Café" looks wrong`)
+	wantSameRows("Stock,,\n,,\n"+clean, `line 3 was read as the header, and the lines above it were skipped, beginning with "Stock"`)
+	wantSameRows("Stock, May\n\n"+strings.ReplaceAll(clean, ",", ";"), "line 3 was read as the header")
+	wantSameRows("# Exported: today\n# Source: shop\n"+clean, "line 3 was read as the header")
+	wantSameRows("```csv\n"+clean+"```\n", "line 2 was read as the header")
+	wantSameRows(clean+"Total,3,\n", "line 4 was skipped, because it holds the totals")
+	wantSameRows(strings.ReplaceAll(clean, ",", "|")+"(2 rows)\n", "")
 
 	wantTable(t, "a,b\nx,1\ny,2\nTotal,9\n", options{}, `{"a":"x","b":1} {"a":"y","b":2} {"a":"Total","b":9}`, "line 4 looks like a row of totals")
 	wantTable(t, "a,b,c\n1,2\n3\n", options{}, `{"a":1,"b":2} {"a":3}`,
 		"fewer cells than the header were imported without their last fields (2, the first in line 2)")
-	wantTable(t, "a\n1,2\n", typed("#2", dump.Text), `{"a":1,"Column2":"2"}`, "")
+	wantTable(t, "a\n1,2\n", withColumnType("#2", dump.Text), `{"a":1,"Column2":"2"}`, "")
 	wantTable(t, "Name\nSmith; John\nDoe; Jane\n", options{}, `{"Name":"Smith; John"} {"Name":"Doe; Jane"}`, "")
 	wantTable(t, ",a\n0,5\n1,6\n", options{}, `{"Column1":0,"a":5} {"Column1":1,"a":6}`, "")
 	wantTable(t, "Name, first;Price, net\nx;1\n", options{}, `{"Name, first":"x","Price, net":1}`, "")
@@ -194,20 +194,20 @@ func TestTable_DetectsEncodingAndLayout(t *testing.T) {
 	wantTable(t, "p,q\na;b\n1;2\n", options{HeaderLine: 2}, `{"a":1,"b":2}`, "")
 	wantTable(t, "a\n\xb3\n", options{Encoding: "iso-8859-2"}, `{"a":"ł"}`, "")
 	wantTable(t, "a\n\x81\n", options{Encoding: "cp1252"}, "{\"a\":\"\ufffd\"}", "were replaced")
-	wantTable(t, inUTF16("\ufeff{\"a\":\"é\"}\r\n", false), options{}, `{"a":"é"}`, "")
+	wantTable(t, encodeUTF16("\ufeff{\"a\":\"é\"}\r\n", false), options{}, `{"a":"é"}`, "")
 }
 
-func TestTable_Headers(t *testing.T) {
-	f := func(file, want string) {
+func TestTable_MapsHeadersToFields(t *testing.T) {
+	wantDocuments := func(file, want string) {
 		t.Helper()
 		wantTable(t, file, options{}, want, "")
 	}
-	f("No.,Price (incl.VAT),Approx. kg,PM2.5,@foo,it's,Ship To.City\n1,2,3,4,5,6,7\n",
+	wantDocuments("No.,Price (incl.VAT),Approx. kg,PM2.5,@foo,it's,Ship To.City\n1,2,3,4,5,6,7\n",
 		`{"No.":1,"Price (incl.VAT)":2,"Approx. kg":3,"PM2.5":4,"@foo":5,"it's":6,"Ship To":{"City":7}}`)
-	f(" @ID ,@Collection\n7,A\n", `{"@metadata":{"@id":"7","@collection":"A"}}`)
-	f("a[1].b,a[0].b,a[0].c,m[0][0],m[0][1]\n1,2,x,3,\n4,,,,\n,,,,5\n", `{"a":[{"b":2,"c":"x"},{"b":1}],"m":[[3]]} {"a":[null,{"b":4}]} {"m":[[null,5]]}`)
-	f("p[1],p[2],Size[1],Sales[2024],Area [0]\n1,2,3,4,5\n", `{"p":[1,2],"Size[1]":3,"Sales[2024]":4,"Area [0]":5}`)
-	f("@id,@collection,a[0]\nx,X,1\n", `{"@metadata":{"@id":"x","@collection":"X"},"a[0]":1}`)
+	wantDocuments(" @ID ,@Collection\n7,A\n", `{"@metadata":{"@id":"7","@collection":"A"}}`)
+	wantDocuments("a[1].b,a[0].b,a[0].c,m[0][0],m[0][1]\n1,2,x,3,\n4,,,,\n,,,,5\n", `{"a":[{"b":2,"c":"x"},{"b":1}],"m":[[3]]} {"a":[null,{"b":4}]} {"m":[[null,5]]}`)
+	wantDocuments("p[1],p[2],Size[1],Sales[2024],Area [0]\n1,2,3,4,5\n", `{"p":[1,2],"Size[1]":3,"Sales[2024]":4,"Area [0]":5}`)
+	wantDocuments("@id,@collection,a[0]\nx,X,1\n", `{"@metadata":{"@id":"x","@collection":"X"},"a[0]":1}`)
 	wantTable(t, "a,a,a_2\n1,2,3\n", options{}, `{"a":1,"a_3":2,"a_2":3}`, "column #2 was imported as a_3")
 	// An unnamed column between others is reported, because callers refer to columns by number.
 	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 {
@@ -265,14 +265,14 @@ func TestTable_ReadsSpreadsheetExport(t *testing.T) {
 
 // fileWithRowsAfterSample returns a file with two rows after the sample from which the types are
 // inferred.
-func lateFile() (file string, firstRows int) {
+func fileWithRowsAfterSample() (file string, firstRows int) {
 	const rows = 32
 	return "n,e,pad\n" + strings.Repeat("1,,"+strings.Repeat("x", 100<<10)+"\n", rows) + "007,5,\n2,05,\n", rows
 }
 
 func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
-	file, firstRows := lateFile()
-	opts := typed("pad", dump.Skip)
+	file, firstRows := fileWithRowsAfterSample()
+	opts := withColumnType("pad", dump.Skip)
 	const want = `{"n":"007","e":5} {"n":2,"e":"05"}`
 	got, report := readTable(t, file, opts)
 	if n, e := report.Columns[0], report.Columns[1]; !strings.HasSuffix(got, `{"n":1} `+want) || n.Type != dump.Number ||
@@ -299,9 +299,9 @@ func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
 // Types inferred from the few rows before a broken connection could differ from the types that a
 // retry infers.
 func TestTable_NoRowsFromTruncatedSample(t *testing.T) {
-	broken := errors.New("broken")
-	got, err := readRest(open(t, io.MultiReader(strings.NewReader("a\n50667\n"), iotest.ErrReader(broken)), options{}))
-	if len(got) != 0 || !errors.Is(err, broken) {
+	errBroken := errors.New("broken")
+	got, err := readRest(open(t, io.MultiReader(strings.NewReader("a\n50667\n"), iotest.ErrReader(errBroken)), options{}))
+	if len(got) != 0 || !errors.Is(err, errBroken) {
 		t.Errorf("got %v and error %v, want no rows and the read error", got, err)
 	}
 }
@@ -315,11 +315,11 @@ func FuzzTable(f *testing.F) {
 	} {
 		f.Add([]byte(seed), uint8(i), uint8(i))
 	}
-	f.Fuzz(func(t *testing.T, file []byte, typ, more uint8) {
-		opts := typed("#1", dump.ColumnType(typ%9))
+	f.Fuzz(func(t *testing.T, file []byte, typ, optionBits uint8) {
+		opts := withColumnType("#1", dump.ColumnType(typ%9))
 		opts.Format, opts.Compression = dump.CSV, dump.Plain
-		opts.Decimal, opts.DateOrder, opts.HeaderLine = "\x00.,"[more%3], []string{"", "dmy", "mdy"}[more/3%3], []int{0, -1, 2}[more/9%3]
-		_, r, _ := wantSameInPieces(t, file, opts)
+		opts.Decimal, opts.DateOrder, opts.HeaderLine = "\x00.,"[optionBits%3], []string{"", "dmy", "mdy"}[optionBits/3%3], []int{0, -1, 2}[optionBits/9%3]
+		_, r, _ := checkBytewiseRead(t, file, opts)
 		if r == nil {
 			return
 		}

@@ -24,7 +24,7 @@ const (
 	classSeparator // ends a number or a literal
 )
 
-var classes = [256]uint8{
+var byteClasses = [256]uint8{
 	'"': classQuote, '{': classOpen, '[': classOpen, '}': classClose, ']': classClose,
 	',': classSeparator, ':': classSeparator, ' ': classSeparator, '\n': classSeparator, '\r': classSeparator, '\t': classSeparator,
 }
@@ -44,7 +44,7 @@ func (s *valueScanner) scan(b []byte) (n int, done bool) {
 			continue
 		}
 		c := b[i]
-		class := classes[c]
+		class := byteClasses[c]
 		if class == classOther || class == classSeparator && s.depth > 0 {
 			s.started = true
 			i++
@@ -63,7 +63,7 @@ func (s *valueScanner) scan(b []byte) (n int, done bool) {
 			i++
 			continue
 		}
-		if !s.bracket(c) {
+		if !s.trackBracket(c) {
 			return i, false
 		}
 		i++
@@ -100,7 +100,7 @@ func (s *valueScanner) scanString(b []byte, i int) int {
 
 // trackBracket tracks an opening or closing bracket. It returns false if the bracket is invalid
 // here.
-func (s *valueScanner) bracket(c byte) bool {
+func (s *valueScanner) trackBracket(c byte) bool {
 	object := c == '{' || c == '}'
 	if c == '{' || c == '[' {
 		if s.depth == jsondoc.DepthMax {
@@ -133,12 +133,12 @@ func (s *valueScanner) bracket(c byte) bool {
 //
 // The error is a *SyntaxError, or errTruncated if the text ends inside the value.
 func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error) {
-	var x valueScanner
+	var scanner valueScanner
 	for {
-		used, done := x.scan(wi.buffered()[n:])
+		used, done := scanner.scan(wi.buffered()[n:])
 		n += used
-		if x.problem != "" {
-			return n, false, &SyntaxError{At: wi.position(n), Msg: x.problem}
+		if scanner.problem != "" {
+			return n, false, &SyntaxError{At: wi.position(n), Msg: scanner.problem}
 		}
 		if keep && n > limit {
 			keep, tooBig = false, true
@@ -151,7 +151,7 @@ func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error
 			return n, tooBig, nil
 		}
 		if !wi.fill() {
-			if x.started && x.depth == 0 && !x.quoted { // a number at the end of the text
+			if scanner.started && scanner.depth == 0 && !scanner.quoted { // a number at the end of the text
 				return n, tooBig, nil
 			}
 			return n, tooBig, errTruncated
@@ -161,7 +161,7 @@ func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error
 
 // readMemberName consumes the name of a member and the colon after it. name does not point into the
 // window. The error is errTruncated if the text ends.
-func (wi *window) memberName() (at Position, name string, err error) {
+func (wi *window) readMemberName() (at Position, name string, err error) {
 	c, ok := wi.peek()
 	if !ok {
 		return at, "", errTruncated

@@ -18,7 +18,7 @@ type window struct {
 	off     int64 // offset of buf[r] in the text
 	line    int64 // line of buf[r], from 1
 	lineOff int64 // offset of the start of that line
-	end     error // the error that ended the input: io.EOF or a read error
+	endErr  error // the error that ended the input: io.EOF or a read error
 
 	encoding textEncoding
 }
@@ -33,7 +33,7 @@ func (wi *window) buffered() []byte { return wi.buf[wi.r:wi.w] }
 // fill reads at least one more byte. It returns false if there is no more data, and wi.endErr then
 // has the reason.
 func (wi *window) fill() bool {
-	if wi.end != nil {
+	if wi.endErr != nil {
 		return false
 	}
 	wi.reserveSpace()
@@ -41,13 +41,13 @@ func (wi *window) fill() bool {
 		n, err := wi.in.Read(wi.buf[wi.w:])
 		wi.w += n
 		if err != nil {
-			wi.end = err
+			wi.endErr = err
 		}
 		if n > 0 || err != nil {
 			return n > 0
 		}
 	}
-	wi.end = io.ErrNoProgress
+	wi.endErr = io.ErrNoProgress
 	return false
 }
 
@@ -78,7 +78,7 @@ func (wi *window) advance(n int) {
 	}
 	wi.off += int64(n)
 	wi.r += n
-	if remaining := wi.w - wi.r; len(wi.buf) > keptBytesMax && remaining <= windowBytes/2 {
+	if remaining := wi.w - wi.r; len(wi.buf) > reusedBufferBytesMax && remaining <= windowBytes/2 {
 		small := make([]byte, windowBytes)
 		wi.w = copy(small, wi.buffered())
 		wi.buf, wi.r = small, 0
@@ -146,8 +146,8 @@ func (wi *window) lookAhead(n int) []byte {
 
 // readError returns the error that ended the input, or nil if the input has not failed.
 func (wi *window) readError() error {
-	if errors.Is(wi.end, io.EOF) {
+	if errors.Is(wi.endErr, io.EOF) {
 		return nil
 	}
-	return wi.end
+	return wi.endErr
 }

@@ -18,7 +18,7 @@ const (
 const (
 	fieldWriter = iota
 	fieldEtag
-	fieldStored
+	fieldStoredAt
 	FieldPosition
 	fieldOutcome
 
@@ -79,7 +79,7 @@ func Decode(writer, position string, outcome []byte) (r Receipt, ok bool) {
 func DecodeRow(row *table.Row) (Receipt, error) {
 	writer := string(row.Field(fieldWriter))
 	r, ok := Decode(writer, string(row.Field(FieldPosition)), row.Field(fieldOutcome))
-	if !ok || len(row.Field(fieldStored)) != 8 {
+	if !ok || len(row.Field(fieldStoredAt)) != 8 {
 		return Receipt{}, fault.Errorf(fault.Corrupt, "the receipt of writer %q is damaged", writer)
 	}
 	return r, nil

@@ -32,7 +32,7 @@ func (s *Store) Put(tx *storage.WriteTx, r *Receipt, etag int64, now time.Time) 
 	binary.BigEndian.PutUint64(numbers[:], uint64(etag))
 	binary.BigEndian.PutUint64(numbers[8:], uint64(now.Unix()))
 	return s.rows.Put(tx, [][]byte{
-		fieldWriter: []byte(r.Writer), fieldEtag: numbers[:8], fieldStored: numbers[8:],
+		fieldWriter: []byte(r.Writer), fieldEtag: numbers[:8], fieldStoredAt: numbers[8:],
 		FieldPosition: []byte(r.Position), fieldOutcome: r.AppendOutcome(nil),
 	})
 }
@@ -44,7 +44,7 @@ func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 
 // Expired returns up to limit writers whose receipts are older than Retention.
 func (s *Store) Expired(tx storage.Tx, now time.Time, limit int) (writers []string, err error) {
-	before := now.Add(-Retention).Unix()
+	cutoff := now.Add(-Retention).Unix()
 	for row, err := range s.rows.Ascend(tx, etagIndex, make([]byte, 8)) {
 		if err != nil {
 			return nil, err
@@ -53,11 +53,11 @@ func (s *Store) Expired(tx storage.Tx, now time.Time, limit int) (writers []stri
 		if err != nil {
 			return nil, err
 		}
-		stored := int64(binary.BigEndian.Uint64(row.Field(fieldStored)))
+		stored := int64(binary.BigEndian.Uint64(row.Field(fieldStoredAt)))
 		if stored > now.Unix() {
 			continue // the clock was set back, so expired rows may follow
 		}
-		if stored >= before || len(writers) == limit {
+		if stored >= cutoff || len(writers) == limit {
 			break
 		}
 		writers = append(writers, r.Writer)

@@ -22,7 +22,7 @@ type blockFile struct {
 }
 
 // openBlockFile opens the named file for reading.
-func openBlocks(fsys vfs.FS, name string) (*blockFile, error) {
+func openBlockFile(fsys vfs.FS, name string) (*blockFile, error) {
 	file, err := fsys.Open(name, 0)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func openBlocks(fsys vfs.FS, name string) (*blockFile, error) {
 func (f *blockFile) close() error { return f.file.Close() }
 
 // pageCount returns the number of complete pages in the file.
-func (f *blockFile) pages() page.No { return page.No(f.sizeBytes / page.SizeBytes) }
+func (f *blockFile) pageCount() page.No { return page.No(f.sizeBytes / page.SizeBytes) }
 
 // readAt returns n bytes at off, or fewer at the end of the file. They are valid until the next
 // call. An error comes from the disk.
@@ -62,7 +62,7 @@ func (f *blockFile) readAt(off int64, n int) ([]byte, error) {
 // that read fails, fill retries block by block.
 func (f *blockFile) fill(off int64, n int) {
 	want := int(min(int64(max(n, f.windowBytes)), f.sizeBytes-off))
-	if cap(f.buf) < want || cap(f.buf) > runKeepBytesMax && want <= runKeepBytesMax {
+	if cap(f.buf) < want || cap(f.buf) > reusedBufferBytesMax && want <= reusedBufferBytesMax {
 		f.buf = make([]byte, want)
 	}
 	f.buf, f.start, f.bad = f.buf[:want], off, nil
@@ -93,11 +93,11 @@ func (f *blockFile) readFull(b []byte, off int64) error {
 
 // readPage returns page no. The result is short if the file ends within the page, and empty beyond
 // the end.
-func (f *blockFile) page(no page.No) ([]byte, error) { return f.run(no, 1) }
+func (f *blockFile) readPage(no page.No) ([]byte, error) { return f.readRun(no, 1) }
 
 // readRun is like readPage, but returns several consecutive pages.
-func (f *blockFile) run(no page.No, pages int) ([]byte, error) {
-	if no > f.pages() {
+func (f *blockFile) readRun(no page.No, pages int) ([]byte, error) {
+	if no > f.pageCount() {
 		return nil, nil
 	}
 	return f.readAt(int64(no)*page.SizeBytes, pages*page.SizeBytes)

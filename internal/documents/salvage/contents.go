@@ -22,7 +22,7 @@ type contentIndex struct {
 	chunks   *sorter
 	finder   *rowFinder
 	progress func(readBytes int) // called with the size of each chunk that is read
-	known    []content           // sorted by hash, until write sorts it by number
+	contents []content           // sorted by hash, until write sorts it by number
 	omitted  int64               // number of contents beyond contentsMax
 }
 
@@ -38,56 +38,56 @@ type content struct {
 type outputSet uint8
 
 const (
-	byDocuments outputSet = 1 << iota
-	byDeleted
+	documentsOutput outputSet = 1 << iota
+	deletedOutput
 )
 
 // hashAll reads all chunks, and records the hash of each content.
 func (c *contentIndex) hashAll() error {
-	var next content
+	var current content
 	hash := sha256.New()
 	chunkCount := uint64(0) // chunks read of the current content, or missingChunk after a gap
-	end := func() {
-		if next.number == 0 || chunkCount == missingChunk {
+	finishContent := func() {
+		if current.number == 0 || chunkCount == missingChunk {
 			return
 		}
-		if len(c.known) >= contentsMax {
+		if len(c.contents) >= contentsMax {
 			c.omitted++
 			return
 		}
-		hash.Sum(next.hash[:0])
-		c.known = append(c.known, next)
+		hash.Sum(current.hash[:0])
+		c.contents = append(c.contents, current)
 	}
 	var last rowRef
-	err := c.chunks.each(func(m *rowRef) error {
-		if m.samePart(&last) {
+	err := c.chunks.forEach(func(ref *rowRef) error {
+		if ref.samePart(&last) {
 			return nil // an older version
 		}
-		if last = *m; m.group.Lo != next.number {
-			end()
-			next, chunkCount = content{number: m.group.Lo}, 0
+		if last = *ref; ref.group.Lo != current.number {
+			finishContent()
+			current, chunkCount = content{number: ref.group.Lo}, 0
 			hash.Reset()
 		}
-		if m.position != chunkCount {
+		if ref.position != chunkCount {
 			chunkCount = missingChunk
 			return nil
 		}
-		r, err := c.finder.row(m)
+		r, err := c.finder.readRow(ref)
 		if err != nil {
 			return err
 		}
 		data := r.Field(blobrow.FieldChunkData)
 		hash.Write(data)
 		c.progress(len(data))
-		next.sizeBytes += int64(len(data))
+		current.sizeBytes += int64(len(data))
 		chunkCount++
 		return nil
 	})
-	end()
+	finishContent()
 	if err != nil {
 		return err
 	}
-	slices.SortFunc(c.known, func(a, b content) int { return bytes.Compare(a.hash[:], b.hash[:]) })
+	slices.SortFunc(c.contents, func(a, b content) int { return bytes.Compare(a.hash[:], b.hash[:]) })
 	c.addEmpty()
 	return nil
 }
@@ -99,20 +99,20 @@ const missingChunk = 1 << 40
 func (c *contentIndex) addEmpty() {
 	empty := content{hash: sha256.Sum256(nil)}
 	i, _ := c.search(empty.hash)
-	c.known = slices.Insert(c.known, i, empty)
+	c.contents = slices.Insert(c.contents, i, empty)
 }
 
 func (c *contentIndex) search(h blobrow.Hash) (int, bool) {
-	return slices.BinarySearchFunc(c.known, h, func(k content, h blobrow.Hash) int { return bytes.Compare(k.hash[:], h[:]) })
+	return slices.BinarySearchFunc(c.contents, h, func(k content, h blobrow.Hash) int { return bytes.Compare(k.hash[:], h[:]) })
 }
 
 // markWanted marks the contents of d's attachments as needed by the given output. It returns the
 // attachments whose content is lost.
-func (c *contentIndex) markWanted(d *docrow.Document, by outputSet) (lost []attachrow.Attachment) {
+func (c *contentIndex) markWanted(d *docrow.Document, out outputSet) (lost []attachrow.Attachment) {
 	list, _ := attachrow.ParseList(d.Extensions.Attachments)
 	for _, a := range list {
 		if i, ok := c.search(a.Hash); ok {
-			c.known[i].wantedBy |= by
+			c.contents[i].wantedBy |= out
 		} else {
 			lost = append(lost, a)
 		}
@@ -121,33 +121,33 @@ func (c *contentIndex) markWanted(d *docrow.Document, by outputSet) (lost []atta
 }
 
 // write writes each content to the outputs that need it.
-func (c *contentIndex) write(to map[outputSet]*output) error {
-	slices.SortFunc(c.known, func(a, b content) int { return cmp.Compare(a.number, b.number) })
-	w := contentWriter{outputs: to, dir: c.finder.dir}
-	if len(c.known) > 0 && c.known[0].number == 0 {
-		if err := w.begin(&c.known[0]); err != nil {
+func (c *contentIndex) write(outputs map[outputSet]*output) error {
+	slices.SortFunc(c.contents, func(a, b content) int { return cmp.Compare(a.number, b.number) })
+	w := contentWriter{outputs: outputs, dir: c.finder.dir}
+	if len(c.contents) > 0 && c.contents[0].number == 0 {
+		if err := w.begin(&c.contents[0]); err != nil {
 			return err
 		}
-		c.known = c.known[1:]
+		c.contents = c.contents[1:]
 	}
 	var last rowRef
-	return c.chunks.each(func(m *rowRef) error {
-		if m.samePart(&last) {
+	return c.chunks.forEach(func(ref *rowRef) error {
+		if ref.samePart(&last) {
 			return nil
 		}
-		last = *m
-		for len(c.known) > 0 && c.known[0].number < m.group.Lo {
-			c.known = c.known[1:]
+		last = *ref
+		for len(c.contents) > 0 && c.contents[0].number < ref.group.Lo {
+			c.contents = c.contents[1:]
 		}
-		if len(c.known) == 0 || c.known[0].number != m.group.Lo || c.known[0].wantedBy == 0 {
+		if len(c.contents) == 0 || c.contents[0].number != ref.group.Lo || c.contents[0].wantedBy == 0 {
 			return nil
 		}
-		r, err := c.finder.row(m)
+		r, err := c.finder.readRow(ref)
 		if err != nil {
 			return err
 		}
-		if m.position == 0 {
-			if err := w.begin(&c.known[0]); err != nil {
+		if ref.position == 0 {
+			if err := w.begin(&c.contents[0]); err != nil {
 				return err
 			}
 		}
@@ -169,9 +169,9 @@ type contentWriter struct {
 func (w *contentWriter) begin(c *content) error {
 	w.current = c
 	w.chunk = dump.Chunk{Hash: c.hash.String(), Size: c.sizeBytes, Data: w.chunk.Data[:0]}
-	for by, to := range w.outputs {
-		if c.wantedBy&by != 0 {
-			to.contents++
+	for set, out := range w.outputs {
+		if c.wantedBy&set != 0 {
+			out.contents++
 		}
 	}
 	if c.sizeBytes == 0 {
@@ -184,7 +184,7 @@ func (w *contentWriter) add(data []byte) error {
 	for len(data) > 0 {
 		n := min(len(data), dump.ChunkBytes-len(w.chunk.Data))
 		w.chunk.Data, data = append(w.chunk.Data, data[:n]...), data[n:]
-		if len(w.chunk.Data) == dump.ChunkBytes || w.chunk.Last() {
+		if len(w.chunk.Data) == dump.ChunkBytes || w.chunk.IsLast() {
 			if err := w.flush(); err != nil {
 				return err
 			}
@@ -194,11 +194,11 @@ func (w *contentWriter) add(data []byte) error {
 }
 
 func (w *contentWriter) flush() error {
-	for _, by := range [...]outputSet{byDocuments, byDeleted} {
-		if w.current.wantedBy&by == 0 {
+	for _, set := range [...]outputSet{documentsOutput, deletedOutput} {
+		if w.current.wantedBy&set == 0 {
 			continue
 		}
-		if err := w.outputs[by].add(dump.Attachments, w.chunk.Append); err != nil {
+		if err := w.outputs[set].add(dump.Attachments, w.chunk.Append); err != nil {
 			return err
 		}
 	}

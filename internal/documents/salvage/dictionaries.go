@@ -52,7 +52,7 @@ func (sa *salvager) readDictionaries() (err error) {
 }
 
 // addIfDictionary adds an overflow value of a tree to the set if the value is a dictionary.
-func (d *dictionaries) offer(value []byte) {
+func (d *dictionaries) addIfDictionary(value []byte) {
 	if found, err := zdict.DecodeDictionary(value); err == nil {
 		_ = d.set.Add(found) // the checksum is valid; if zstd rejects it, the documents that need it are reported
 	}
@@ -76,5 +76,5 @@ func (unsealer) Seal(dst, _, _ []byte) ([]byte, error) { return dst, errReadOnly
 
 // Unseal decrypts the content of a sidecar file.
 func (u unsealer) Unseal(dst, sealed, bound []byte) ([]byte, error) {
-	return u.OpenBeside(dst, sealed, bound)
+	return u.OpenSidecar(dst, sealed, bound)
 }

@@ -35,12 +35,12 @@ func SealHeader(b []byte) []byte {
 
 // ClassifyPage returns the usage of page no, after a usageTracker has observed the pages in seen,
 // which must be valid and in order. data is the page's content, or nil for a damaged page.
-func UsageOf(seen [][]byte, no page.No, data []byte) string {
-	var p usageTracker
+func ClassifyPage(seen [][]byte, no page.No, data []byte) string {
+	var tracker usageTracker
 	for _, b := range seen {
-		p.observe(page.Number(b), b)
+		tracker.observe(page.Number(b), b)
 	}
-	return [...]string{unknown: "unknown", inUse: "in use", unused: "unused"}[p.usageOf(no, data)]
+	return [...]string{unknown: "unknown", inUse: "in use", unused: "unused"}[tracker.classify(no, data)]
 }
 
 // TempFile names the spill file of a versionResolver.
@@ -59,32 +59,32 @@ type Version struct {
 
 // Resolve returns the disposition of each version: "", "document" or "deleted".
 func Resolve(versions []Version, rowsMax int, temp TempFile) ([]string, error) {
-	l := &versionResolver{max: rowsMax, temp: tempFile{fs: temp.FS, name: temp.Name}}
+	resolver := &versionResolver{max: rowsMax, temp: tempFile{fs: temp.FS, name: temp.Name}}
 	for i, v := range versions {
-		kind, use := uint8(docrow.DocumentKind), inUse
+		kind, usage := uint8(docrow.DocumentKind), inUse
 		if v.Tombstone {
 			kind = docrow.TombstoneKind
 		}
 		if v.Unused {
-			use = unused
+			usage = unused
 		}
 		b := row.Append(nil, kind, []byte(v.ID), nil, binary.BigEndian.AppendUint64(nil, uint64(v.Etag)))
 		r, _, err := row.Decode(b)
 		if err != nil {
 			return nil, err
 		}
-		if err := l.add(foundRow{ordinal: int64(i), row: &r, usage: use}); err != nil {
+		if err := resolver.add(foundRow{ordinal: int64(i), row: &r, usage: usage}); err != nil {
 			return nil, err
 		}
 	}
-	verdicts, err := l.resolve(int64(len(versions)))
+	resolved, err := resolver.resolve(int64(len(versions)))
 	if err != nil {
 		return nil, err
 	}
 	names := map[disposition]string{liveDocument: "document", possiblyDeleted: "deleted"}
 	results := make([]string, len(versions))
 	for i := range versions {
-		results[i] = names[verdicts.get(int64(i))]
+		results[i] = names[resolved.get(int64(i))]
 	}
-	return results, l.close()
+	return results, resolver.close()
 }

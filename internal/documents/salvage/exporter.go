@@ -12,7 +12,7 @@ import (
 
 // exporter writes the winning rows to the two output files.
 type exporter struct {
-	run       *salvager
+	salvager  *salvager
 	finder    *rowFinder
 	contents  contentIndex
 	parser    jsondoc.Parser
@@ -23,7 +23,7 @@ type exporter struct {
 // export writes everything that was recovered. The second pass writes the documents. Their
 // extensions are then read from the locations that the first pass has recorded.
 func (sa *salvager) export() error {
-	e := &exporter{run: sa, finder: sa.newFinder()}
+	e := &exporter{salvager: sa, finder: sa.newFinder()}
 	e.contents = contentIndex{chunks: &sa.refs.chunks, finder: e.finder, progress: func(readBytes int) {
 		sa.doneBytes += int64(readBytes)
 		sa.opts.Progress(sa.doneBytes, sa.totalBytes)
@@ -43,20 +43,20 @@ func (sa *salvager) export() error {
 
 // writeDocuments is the second pass over the pages.
 func (e *exporter) writeDocuments() error {
-	s := e.run.newScan(newReport(e.run.opts), e.writeRow)
+	s := e.salvager.newScan(newReport(e.salvager.opts), e.writeRow)
 	if err := s.run(); err != nil {
 		return err
 	}
-	if s.ordinal != e.run.rows {
-		return &ChangedError{Dir: e.run.opts.Dir}
+	if s.ordinal != e.salvager.rowCount {
+		return &ChangedError{Dir: e.salvager.opts.Dir}
 	}
 	return nil
 }
 
 // selectOutput returns the file for a row with the given disposition, or nil if the row is not
 // written.
-func (e *exporter) outputOf(v disposition) *output {
-	switch v {
+func (e *exporter) selectOutput(disp disposition) *output {
+	switch disp {
 	case liveDocument, inConflict:
 		return &e.documents
 	case possiblyDeleted:
@@ -68,41 +68,41 @@ func (e *exporter) outputOf(v disposition) *output {
 
 // writeRow writes a document or conflicting version, unless it is superseded.
 func (e *exporter) writeRow(f foundRow) error {
-	r := e.run
-	if f.ordinal >= r.rows {
-		return &ChangedError{Dir: r.opts.Dir}
+	sa := e.salvager
+	if f.ordinal >= sa.rowCount {
+		return &ChangedError{Dir: sa.opts.Dir}
 	}
-	to := e.outputOf(r.dispositions.get(f.ordinal))
-	if to == nil {
+	out := e.selectOutput(sa.dispositions.get(f.ordinal))
+	if out == nil {
 		if f.row.Kind() == docrow.DocumentKind {
-			r.report.Rows.Superseded++
+			sa.report.Rows.Superseded++
 		}
 		return nil
 	}
 	if f.row.Kind() == docrow.TombstoneKind {
-		return &ChangedError{Dir: r.opts.Dir}
+		return &ChangedError{Dir: sa.opts.Dir}
 	}
 	d := docrow.Decode(f.row)
-	if r.dispositions.get(f.ordinal) == inConflict {
+	if sa.dispositions.get(f.ordinal) == inConflict {
 		return e.writeConflictVersion(&d, f.page)
 	}
 	if reason := e.checkBody(&d); reason != "" {
-		r.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: f.page, Reason: reason})
+		sa.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: f.page, Reason: reason})
 		return nil
 	}
-	if f.usage == unknown && to.live {
-		r.report.Rows.Uncertain++
+	if f.usage == unknown && out.live {
+		sa.report.Rows.Uncertain++
 	}
-	e.wantContents(&d, f.page, to)
-	return to.add(dump.Documents, d.AppendJSON)
+	e.markContentsWanted(&d, f.page, out)
+	return out.add(dump.Documents, d.AppendJSON)
 }
 
 // writeConflictVersion writes a version of a document in conflict.
-func (e *exporter) writeConflictVersion(d *docrow.Document, at page.No) error {
+func (e *exporter) writeConflictVersion(d *docrow.Document, pageNo page.No) error {
 	v := docrow.Version{Document: *d, Deleted: len(d.Data) == 0}
 	if !v.Deleted {
 		if reason := e.checkBody(&v.Document); reason != "" {
-			e.run.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: at, Reason: "a version in conflict: " + reason})
+			e.salvager.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: pageNo, Reason: "a version in conflict: " + reason})
 			return nil
 		}
 	}
@@ -111,22 +111,22 @@ func (e *exporter) writeConflictVersion(d *docrow.Document, at page.No) error {
 
 // markContentsWanted marks the contents of d's attachments for the file that d goes to. It reports
 // lost contents, unless d is possibly deleted.
-func (e *exporter) wantContents(d *docrow.Document, at page.No, to *output) {
-	by := byDeleted
-	if to.live {
-		by = byDocuments
+func (e *exporter) markContentsWanted(d *docrow.Document, pageNo page.No, out *output) {
+	set := deletedOutput
+	if out.live {
+		set = documentsOutput
 	}
-	for _, a := range e.contents.markWanted(d, by) {
-		if !to.live {
+	for _, a := range e.contents.markWanted(d, set) {
+		if !out.live {
 			continue
 		}
-		what := "its"
+		owner := "its"
 		if d.Flags&docrow.Revision != 0 {
-			what = "a revision's"
+			owner = "a revision's"
 		}
-		e.run.report.addDamagedValue(ValueDamage{
-			ID: d.ID, Verified: true, Page: at,
-			Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", what, a.Name),
+		e.salvager.report.addDamagedValue(ValueDamage{
+			ID: d.ID, Verified: true, Page: pageNo,
+			Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", owner, a.Name),
 		})
 	}
 }
@@ -134,7 +134,7 @@ func (e *exporter) wantContents(d *docrow.Document, at page.No, to *output) {
 // checkBody decompresses the body of d if necessary, validates it and stores it in d.Data. It
 // returns a description of the problem, or "".
 func (e *exporter) checkBody(d *docrow.Document) string {
-	plain, err := e.run.dictionaries.decompress(d.Data)
+	plain, err := e.salvager.dictionaries.decompress(d.Data)
 	if err != nil {
 		return err.Error()
 	}
@@ -150,40 +150,40 @@ func (e *exporter) checkBody(d *docrow.Document) string {
 // import preserves the order of the file.
 func (e *exporter) writeRevisions() error {
 	var last rowRef
-	return e.run.refs.revisions.each(func(m *rowRef) error {
-		if m.samePart(&last) {
+	return e.salvager.refs.revisions.forEach(func(ref *rowRef) error {
+		if ref.samePart(&last) {
 			return nil // a duplicate
 		}
-		last = *m
-		r, err := e.finder.row(m)
+		last = *ref
+		r, err := e.finder.readRow(ref)
 		if err != nil {
 			return err
 		}
 		d := docrow.Decode(r)
 		if reason := e.checkBody(&d); reason != "" {
-			e.run.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: m.page, Reason: "a revision: " + reason})
+			e.salvager.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: ref.page, Reason: "a revision: " + reason})
 			return nil
 		}
-		to := &e.documents
-		if m.unused() {
-			to = &e.deleted
+		out := &e.documents
+		if ref.unused() {
+			out = &e.deleted
 		}
-		e.wantContents(&d, m.page, to)
-		return to.add(dump.RevisionDocuments, d.AppendJSON)
+		e.markContentsWanted(&d, ref.page, out)
+		return out.add(dump.RevisionDocuments, d.AppendJSON)
 	})
 }
 
 // writeAttachments writes the contents that the written documents and revisions refer to.
 func (e *exporter) writeAttachments() error {
 	if n := e.contents.omitted; n > 0 {
-		e.run.report.note("%d contents of attachments were left out: no more than %d can be remembered", n, contentsMax)
+		e.salvager.report.note("%d contents of attachments were left out: no more than %d can be remembered", n, contentsMax)
 	}
-	return e.contents.write(map[outputSet]*output{byDocuments: &e.documents, byDeleted: &e.deleted})
+	return e.contents.write(map[outputSet]*output{documentsOutput: &e.documents, deletedOutput: &e.deleted})
 }
 
 // close finishes both files.
 func (e *exporter) close() (err error) {
-	report := e.run.report
+	report := e.salvager.report
 	report.Documents, err = e.documents.close()
 	if err != nil {
 		e.deleted.abandon()

@@ -54,55 +54,55 @@ type extensionState struct {
 }
 
 func (e *exporter) writeExtensions() error {
-	b := &extensionWriter{exporter: e, finder: e.finder}
-	if err := e.run.refs.documents.each(b.add); err != nil {
+	w := &extensionWriter{exporter: e, finder: e.finder}
+	if err := e.salvager.refs.documents.forEach(w.add); err != nil {
 		return err
 	}
-	return b.finishDocument()
+	return w.finishDocument()
 }
 
 // add processes the next row reference. References must arrive in sorted order.
-func (e *extensionWriter) add(m *rowRef) error {
-	if m.group != e.group {
+func (e *extensionWriter) add(ref *rowRef) error {
+	if ref.group != e.group {
 		if err := e.finishDocument(); err != nil {
 			return err
 		}
-		e.group, e.last = m.group, rowRef{}
+		e.group, e.last = ref.group, rowRef{}
 	}
-	if m.kind == documentRef {
-		return e.beginDocument(m)
+	if ref.kind == documentRef {
+		return e.beginDocument(ref)
 	}
-	if m.kind == deletedRangeRef {
-		return e.writeDeletedRange(m)
+	if ref.kind == deletedRangeRef {
+		return e.writeDeletedRange(ref)
 	}
 	if e.owner == nil {
-		if !m.unused() && len(e.orphans) < orphansMax {
-			e.orphans = append(e.orphans, *m)
+		if !ref.unused() && len(e.orphans) < orphansMax {
+			e.orphans = append(e.orphans, *ref)
 		}
 		return nil
 	}
-	if e.owner.out.live && m.unused() {
+	if e.owner.out.live && ref.unused() {
 		return nil
 	}
-	samePart := m.samePart(&e.last)
-	e.last = *m
-	if m.kind != countersRef {
-		return e.addSegment(m, samePart)
+	samePart := ref.samePart(&e.last)
+	e.last = *ref
+	if ref.kind != countersRef {
+		return e.addSegment(ref, samePart)
 	}
 	if samePart {
 		return nil // an older version of the group
 	}
-	return e.addCounterGroup(m)
+	return e.addCounterGroup(ref)
 }
 
 // writeDeletedRange writes a deleted range, whether or not the document still has time series.
 // Importing it into a database that has the entries deletes them.
-func (e *extensionWriter) writeDeletedRange(m *rowRef) error {
-	if m.unused() || m.samePart(&e.last) {
+func (e *extensionWriter) writeDeletedRange(ref *rowRef) error {
+	if ref.unused() || ref.samePart(&e.last) {
 		return nil
 	}
-	e.last = *m
-	r, err := e.finder.row(m)
+	e.last = *ref
+	r, err := e.finder.readRow(ref)
 	if err != nil {
 		return err
 	}
@@ -115,13 +115,13 @@ func (e *extensionWriter) writeDeletedRange(m *rowRef) error {
 
 // beginDocument makes the document at ref the current owner, if ref is the version that is written
 // to the output.
-func (e *extensionWriter) beginDocument(m *rowRef) error {
-	disp := e.run.dispositions.get(int64(m.position))
-	to := e.outputOf(disp)
-	if to == nil || disp == inConflict || e.owner != nil {
+func (e *extensionWriter) beginDocument(ref *rowRef) error {
+	disp := e.salvager.dispositions.get(int64(ref.position))
+	out := e.selectOutput(disp)
+	if out == nil || disp == inConflict || e.owner != nil {
 		return nil
 	}
-	r, err := e.finder.row(m)
+	r, err := e.finder.readRow(ref)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (e *extensionWriter) beginDocument(m *rowRef) error {
 		return nil // the second pass has reported it
 	}
 	e.owner = &owner{
-		Owner: item.Owner{ID: d.ID, Collection: d.Collection}, etag: d.Etag, out: to, ref: *m,
+		Owner: item.Owner{ID: d.ID, Collection: d.Collection}, etag: d.Etag, out: out, ref: *ref,
 		counters: parseNameList(lists.Counters), series: parseNameList(lists.TimeSeries),
 	}
 	return nil
@@ -142,41 +142,41 @@ func parseNameList(list []byte) map[string]extensionState {
 	names := map[string]extensionState{}
 	if doc, err := jsondoc.Parse(list); err == nil && doc.Root().Kind() == jsondoc.Array {
 		for name := range doc.Root().Items() {
-			names[fold(name.Str())] = extensionState{name: name.Str(), listed: true}
+			names[foldName(name.Str())] = extensionState{name: name.Str(), listed: true}
 		}
 	}
 	return names
 }
 
-func fold(name string) string { return string(docrow.AppendFolded(nil, name)) }
+func foldName(name string) string { return string(docrow.AppendFolded(nil, name)) }
 
 // addCounterGroup processes a group of counters. After data loss a name can occur in several
 // groups, and then the newest group wins.
-func (e *extensionWriter) addCounterGroup(m *rowRef) error {
-	r, err := e.finder.row(m)
+func (e *extensionWriter) addCounterGroup(ref *rowRef) error {
+	r, err := e.finder.readRow(ref)
 	if err != nil {
 		return err
 	}
 	o := e.owner
-	ok := eachCounter(r.Field(countrow.FieldCounters), func(name string, parts countrow.Parts) {
-		c, exists := o.counters[fold(name)]
-		if !c.listed && (!o.out.live || m.etag() < o.etag) || exists && c.found && c.etag > m.etag() {
+	ok := forEachCounter(r.Field(countrow.FieldCounters), func(name string, parts countrow.Parts) {
+		c, exists := o.counters[foldName(name)]
+		if !c.listed && (!o.out.live || ref.etag() < o.etag) || exists && c.found && c.etag > ref.etag() {
 			return
 		}
-		c.name, c.found, c.etag, c.live = name, true, m.etag(), parts.Live()
+		c.name, c.found, c.etag, c.live = name, true, ref.etag(), parts.Live()
 		c.total, _ = parts.Total()
-		o.counters[fold(name)] = c
+		o.counters[foldName(name)] = c
 	})
 	if !ok {
-		e.run.report.Rows.Malformed++
-		e.reportLoss(o.ID, m, "a group of its counters cannot be read")
+		e.salvager.report.Rows.Malformed++
+		e.reportLoss(o.ID, ref, "a group of its counters cannot be read")
 	}
 	return nil
 }
 
 // forEachCounter calls fn for each counter in a group's field. It returns false if the field is
 // malformed, which should not happen with a valid checksum.
-func eachCounter(field []byte, do func(name string, parts countrow.Parts)) bool {
+func forEachCounter(field []byte, fn func(name string, parts countrow.Parts)) bool {
 	var g countrow.Group
 	ok := g.Decode(field, "")
 	for rest := g.Entries; ok && len(rest) > 0; {
@@ -186,7 +186,7 @@ func eachCounter(field []byte, do func(name string, parts countrow.Parts)) bool 
 		}
 		var parts countrow.Parts
 		if parts, ok = g.DecodeParts(e.Parts); ok {
-			do(string(e.Name), parts)
+			fn(string(e.Name), parts)
 		}
 	}
 	return ok
@@ -214,23 +214,23 @@ func (e *extensionWriter) finishDocument() error {
 }
 
 func writeCounters(o *owner) error {
-	piece := item.Counters{Owner: o.Owner}
+	counters := item.Counters{Owner: o.Owner}
 	for _, key := range slices.Sorted(maps.Keys(o.counters)) {
 		c := o.counters[key]
 		if !c.found || !c.live {
 			continue
 		}
 		o.out.counters++
-		if piece.Add(c.name, c.total) {
-			if err := o.out.add(dump.CounterGroups, piece.Append); err != nil {
+		if counters.Add(c.name, c.total) {
+			if err := o.out.add(dump.CounterGroups, counters.Append); err != nil {
 				return err
 			}
 		}
 	}
-	if piece.Len() == 0 {
+	if counters.Len() == 0 {
 		return nil
 	}
-	return o.out.add(dump.CounterGroups, piece.Append)
+	return o.out.add(dump.CounterGroups, counters.Append)
 }
 
 // reportMissing reports the extensions that a document lists, but for which no row was found.
@@ -247,15 +247,15 @@ func (e *extensionWriter) reportMissing(o *owner, what string, names map[string]
 func (e *extensionWriter) reportOrphans() error {
 	defer func() { e.orphans = e.orphans[:0] }()
 	for i := range e.orphans {
-		m := &e.orphans[i]
-		r, err := e.finder.row(m)
+		ref := &e.orphans[i]
+		r, err := e.finder.readRow(ref)
 		if err != nil {
 			return err
 		}
 		var id string
-		if m.kind == countersRef {
+		if ref.kind == countersRef {
 			document, _ := countersOwner(r)
-			eachCounter(r.Field(countrow.FieldCounters), func(_ string, parts countrow.Parts) {
+			forEachCounter(r.Field(countrow.FieldCounters), func(_ string, parts countrow.Parts) {
 				if parts.Live() {
 					id = string(document)
 				}
@@ -264,22 +264,22 @@ func (e *extensionWriter) reportOrphans() error {
 			id, _, _ = segmentOwner(r)
 		}
 		if id != "" {
-			e.reportLoss(id, m, "it has counters or time series, but no version of the document that tells of them was found: they were not written")
+			e.reportLoss(id, ref, "it has counters or time series, but no version of the document that tells of them was found: they were not written")
 			return nil
 		}
 	}
 	return nil
 }
 
-func (e *extensionWriter) reportLoss(id string, m *rowRef, reason string) {
-	e.run.report.addDamagedValue(ValueDamage{ID: id, Verified: true, Page: m.page, Reason: reason})
+func (e *extensionWriter) reportLoss(id string, ref *rowRef, reason string) {
+	e.salvager.report.addDamagedValue(ValueDamage{ID: id, Verified: true, Page: ref.page, Reason: reason})
 }
 
 // addSegment processes a time series segment. samePart is true if it starts at the same time as the
 // previous one.
-func (e *extensionWriter) addSegment(m *rowRef, samePart bool) error {
+func (e *extensionWriter) addSegment(ref *rowRef, samePart bool) error {
 	o := e.owner
-	if o.currentSeries != nil && o.currentSeries.refKind != m.kind {
+	if o.currentSeries != nil && o.currentSeries.refKind != ref.kind {
 		if err := e.endSeries(o); err != nil {
 			return err
 		}
@@ -287,20 +287,20 @@ func (e *extensionWriter) addSegment(m *rowRef, samePart bool) error {
 	if samePart && o.currentSeries != nil && o.currentSeries.kind == timeseries.Plain {
 		return nil // an older version
 	}
-	r, err := e.finder.row(m)
+	r, err := e.finder.readRow(ref)
 	if err != nil {
 		return err
 	}
-	s, err := decodeSegment(r, m.etag())
+	s, err := decodeSegment(r, ref.etag())
 	if err != nil {
-		e.run.report.Rows.Malformed++
-		e.reportLoss(o.ID, m, err.Error())
+		e.salvager.report.Rows.Malformed++
+		e.reportLoss(o.ID, ref, err.Error())
 		return nil
 	}
 	if o.currentSeries == nil {
-		o.currentSeries = o.openSeries(m.kind, s.name)
+		o.currentSeries = o.openSeries(ref.kind, s.name)
 	}
-	if !o.currentSeries.listed && (!o.out.live || m.etag() < o.etag) {
+	if !o.currentSeries.listed && (!o.out.live || ref.etag() < o.etag) {
 		return nil // deleted before the document was written
 	}
 	if !samePart {
@@ -323,7 +323,7 @@ func (e *extensionWriter) endSeries(o *owner) error {
 		return err
 	}
 	o.out.series++
-	key := fold(w.item.Name)
+	key := foldName(w.item.Name)
 	n := o.series[key]
 	n.found = true
 	o.series[key] = n

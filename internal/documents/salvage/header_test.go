@@ -12,7 +12,7 @@ import (
 
 // writeHeaders commits a transaction to a new environment and closes it. It returns both header
 // files and the ID of the last transaction.
-func writeHeaders(tb testing.TB) (one, two []byte, last uint64) {
+func writeHeaders(tb testing.TB) (first, second []byte, lastTx uint64) {
 	tb.Helper()
 	must := func(err error) {
 		tb.Helper()
@@ -27,34 +27,34 @@ func writeHeaders(tb testing.TB) (one, two []byte, last uint64) {
 	_, err = tx.WriteTree("tree")
 	must(err)
 	must(tx.Commit())
-	last = uint64(env.LastCommit().Tx)
+	lastTx = uint64(env.LastCommit().Tx)
 	must(env.Close())
 
-	one, err = vfs.ReadFile(disk, storagetest.Dir+"/header.one")
+	first, err = vfs.ReadFile(disk, storagetest.Dir+"/header.one")
 	must(err)
-	two, err = vfs.ReadFile(disk, storagetest.Dir+"/header.two")
+	second, err = vfs.ReadFile(disk, storagetest.Dir+"/header.two")
 	must(err)
-	return one, two, last
+	return first, second, lastTx
 }
 
 // Salvage decodes the headers that the storage engine writes.
 func TestHeader_MatchesStorageEngine(t *testing.T) {
-	one, two, last := writeHeaders(t)
-	h, why := salvage.DecodeHeader(two)
-	if other, _ := salvage.DecodeHeader(one); other.Sequence > h.Sequence {
+	first, second, lastTx := writeHeaders(t)
+	h, problem := salvage.DecodeHeader(second)
+	if other, _ := salvage.DecodeHeader(first); other.Sequence > h.Sequence {
 		h = other
 	}
-	if why != "" || h.Tx != last || h.NextPage == 0 || h.Env == [16]byte{} {
-		t.Errorf("got %+v, %q, want transaction %d", h, why, last)
+	if problem != "" || h.Tx != lastTx || h.NextPage == 0 || h.Env == [16]byte{} {
+		t.Errorf("got %+v, %q, want transaction %d", h, problem, lastTx)
 	}
 }
 
 // FuzzDecodeHeader checks that no input makes the decoder panic.
 func FuzzDecodeHeader(f *testing.F) {
-	one, _, _ := writeHeaders(f)
-	f.Add(one)
+	first, _, _ := writeHeaders(f)
+	f.Add(first)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if _, why := salvage.DecodeHeader(b); why != "" && len(b) == 4096 {
+		if _, problem := salvage.DecodeHeader(b); problem != "" && len(b) == 4096 {
 			salvage.DecodeHeader(salvage.SealHeader(bytes.Clone(b)))
 		}
 	})

@@ -34,7 +34,7 @@ const (
 // over from earlier flushes: where the data file is damaged, an old version is better than none.
 type pageImages struct {
 	files [2]*blockFile // nil for a missing file
-	found map[page.No]imageRef
+	refs  map[page.No]imageRef
 }
 
 // imageRef is the location of a page image.
@@ -47,24 +47,24 @@ type imageRef struct {
 
 // openImages indexes the image files. A file that cannot be opened is treated as empty.
 func openImages(fsys vfs.FS, dir string, env journal.EnvID) *pageImages {
-	s := &pageImages{found: map[page.No]imageRef{}}
+	images := &pageImages{refs: map[page.No]imageRef{}}
 	for i, name := range imageNames {
-		file, err := openBlocks(fsys, path.Join(dir, name))
+		file, err := openBlockFile(fsys, path.Join(dir, name))
 		if err != nil {
 			continue
 		}
-		s.files[i] = file
+		images.files[i] = file
 		for off := int64(0); off < file.sizeBytes; {
-			off += s.readBatch(i, off, env)
+			off += images.readBatch(i, off, env)
 		}
 	}
-	return s
+	return images
 }
 
 // readBatch indexes the images of the batch at off, if there is a valid one. It returns the
 // distance to the next offset at which a batch may start.
-func (i *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int64) {
-	f := i.files[file]
+func (p *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int64) {
+	f := p.files[file]
 	head, err := f.readAt(off, imagesHeadBytes)
 	if err != nil || len(head) < imagesHeadBytes || binary.LittleEndian.Uint64(head) != imagesMagic {
 		return page.SizeBytes
@@ -82,8 +82,8 @@ func (i *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int
 	tx, at := binary.LittleEndian.Uint64(b[imagesTxOff:]), start
 	for entries := b[imagesHeadBytes:][:count*imageEntryBytes]; len(entries) > 0; entries = entries[imageEntryBytes:] {
 		no, pages := page.No(binary.LittleEndian.Uint64(entries)), int(binary.LittleEndian.Uint32(entries[imagePagesOff:]))
-		if old, known := i.found[no]; !known || old.tx <= tx {
-			i.found[no] = imageRef{file: file, off: off + at, pages: pages, tx: tx}
+		if old, known := p.refs[no]; !known || old.tx <= tx {
+			p.refs[no] = imageRef{file: file, off: off + at, pages: pages, tx: tx}
 		}
 		at += int64(pages) * page.SizeBytes
 	}
@@ -92,8 +92,8 @@ func (i *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int
 
 // load decrypts the image of page or run no into frame, and returns it with the transaction of its
 // flush.
-func (i *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx uint64, ok bool) {
-	ref, known := i.found[no]
+func (p *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx uint64, ok bool) {
+	ref, known := p.refs[no]
 	if !known || ref.pages > page.RunPagesMax {
 		return nil, 0, false
 	}
@@ -101,18 +101,18 @@ func (i *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte
 		*frame = make([]byte, n)
 	}
 	data = (*frame)[:ref.pages*page.SizeBytes]
-	tx, ok = i.open(opener, data, no)
+	tx, ok = p.decrypt(opener, data, no)
 	return data, tx, ok
 }
 
 // decrypt decrypts the image of page or run no into dst. ok is false if there is no image of that
 // length, or if it cannot be decrypted.
-func (i *pageImages) open(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
-	ref, known := i.found[no]
+func (p *pageImages) decrypt(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
+	ref, known := p.refs[no]
 	if !known || ref.pages*page.SizeBytes != len(dst) {
 		return 0, false
 	}
-	src, err := i.files[ref.file].readAt(ref.off, len(dst))
+	src, err := p.files[ref.file].readAt(ref.off, len(dst))
 	if err != nil || len(src) != len(dst) || page.RunLen(src) != ref.pages || opener.OpenPage(dst, src, no) != nil {
 		clear(dst)
 		return 0, false
@@ -120,9 +120,9 @@ func (i *pageImages) open(opener Opener, dst []byte, no page.No) (tx uint64, ok 
 	return ref.tx, true
 }
 
-func (i *pageImages) close() error {
+func (p *pageImages) close() error {
 	var err error
-	for _, f := range i.files {
+	for _, f := range p.files {
 		if f != nil {
 			err = errors.Join(err, f.close())
 		}

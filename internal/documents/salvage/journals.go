@@ -17,7 +17,7 @@ import (
 // version in the data file takes precedence.
 func (sa *salvager) applyJournals() error {
 	sa.overlay = &overlay{
-		base: sa.basePage, versions: map[page.No]*pageVersion{}, max: sa.opts.OverlayBytesMax,
+		base: sa.basePage, versions: map[page.No]*pageVersion{}, memoryBytesMax: sa.opts.OverlayBytesMax,
 		temp: tempFile{fs: sa.opts.FS, name: path.Join(sa.opts.Out, "pages.tmp")},
 	}
 	sa.totalBytes = 2 * max(0, sa.report.DataBytes)
@@ -48,17 +48,17 @@ func (sa *salvager) findRecords() (all []recordRef) {
 	var err error
 	if sa.records, err = listRecordFiles(sa.opts.FS, path.Join(sa.opts.Dir, journalsDir)); err != nil {
 		sa.reportJournalProblem("%v", err)
-		sa.records = &recordFiles{fs: sa.opts.FS, openIndex: -1}
+		sa.records = &recordFiles{fs: sa.opts.FS, currentIndex: -1}
 	}
 	sa.report.Journals.Files = len(sa.records.names)
 	for i, name := range sa.records.names {
-		found, read, err := sa.records.scan(i)
+		found, readBytes, err := sa.records.scan(i)
 		if err != nil {
 			sa.reportJournalProblem("journal %s cannot be read: %v", name, err)
 		}
 		all = append(all, found...)
-		sa.doneBytes += read
-		sa.totalBytes += read
+		sa.doneBytes += readBytes
+		sa.totalBytes += readBytes
 		sa.opts.Progress(sa.doneBytes, sa.totalBytes)
 	}
 	if sa.records.newerVersion > 0 {
@@ -80,8 +80,8 @@ func (sa *salvager) chooseRecords(records []recordRef) (after uint64) {
 		}
 		return 0
 	}
-	whole := sa.data != nil && sa.data.pages() >= sa.header.nextPage
-	if whole {
+	complete := sa.data != nil && sa.data.pageCount() >= sa.header.nextPage
+	if complete {
 		return sa.header.tx
 	}
 	return 0
@@ -95,16 +95,16 @@ func (sa *salvager) applyRecord(ref recordRef, after uint64) error {
 		sa.reportJournalProblem("transaction %d: %v", ref.tx, err)
 		return nil
 	}
-	j := &sa.report.Journals
-	last := j.LastTransaction
-	if j.Applied == 0 {
-		j.FirstTransaction, last = ref.tx, after
+	report := &sa.report.Journals
+	last := report.LastTransaction
+	if report.Applied == 0 {
+		report.FirstTransaction, last = ref.tx, after
 	}
 	if ref.tx != last+1 {
 		sa.gaps, sa.gaplessFromTx = append(sa.gaps, gap{first: last + 1, last: ref.tx - 1}), ref.tx-1
 	}
-	j.LastTransaction = ref.tx
-	j.Applied++
+	report.LastTransaction = ref.tx
+	report.Applied++
 	sa.nextPage = max(sa.nextPage, page.No(ref.nextPage))
 	err = sa.overlay.apply(record)
 	if _, malformed := errors.AsType[*journal.DecodeError](err); malformed {
@@ -140,15 +140,15 @@ func (sa *salvager) reportJournalProblem(format string, args ...any) {
 // page images.
 func (sa *salvager) basePage(no page.No, dst []byte) (valid bool) {
 	clear(dst)
-	if sa.data == nil || no >= sa.data.pages() {
+	if sa.data == nil || no >= sa.data.pageCount() {
 		return false
 	}
-	src, err := sa.data.run(no, len(dst)/page.SizeBytes)
+	src, err := sa.data.readRun(no, len(dst)/page.SizeBytes)
 	fits := err == nil && len(src) == len(dst) && page.RunLen(src)*page.SizeBytes == len(dst)
 	if sa.opener != nil {
 		if valid = fits && sa.opener.OpenPage(dst, src, no) == nil; !valid {
 			clear(dst)
-			_, valid = sa.images.open(sa.opener, dst, no)
+			_, valid = sa.images.decrypt(sa.opener, dst, no)
 		}
 		return valid
 	}

@@ -19,7 +19,7 @@ func WithKey(key [KeyBytes]byte) func(env [16]byte) (Opener, error) {
 		for _, a := range []crypt.Algorithm{crypt.AESGCM, crypt.ChaCha20Poly1305} {
 			keys := crypt.NewKeys(a, key[:], env[:])
 			k.keys = append(k.keys, keys)
-			k.records = append(k.records, &journal.Decoder{Cipher: recordCipher{keys}})
+			k.decoders = append(k.decoders, &journal.Decoder{Cipher: recordCipher{keys}})
 		}
 		return k, nil
 	}
@@ -28,9 +28,9 @@ func WithKey(key [KeyBytes]byte) func(env [16]byte) (Opener, error) {
 // keyring is an Opener that tries the keys of all ciphers. Once a cipher has decrypted a page, only
 // that cipher is used for pages.
 type keyring struct {
-	keys    []*crypt.Keys
-	fixed   bool // keys[0] has decrypted a page
-	records []*journal.Decoder
+	keys        []*crypt.Keys
+	cipherKnown bool // keys[0] has decrypted a page
+	decoders    []*journal.Decoder
 }
 
 // OpenPage decrypts a page with the first cipher that succeeds.
@@ -38,10 +38,10 @@ func (k *keyring) OpenPage(dst, src []byte, no page.No) (err error) {
 	for i, keys := range k.keys {
 		if err = keys.OpenPage(dst, src, no); err == nil {
 			k.keys[0], k.keys[i] = k.keys[i], k.keys[0]
-			k.fixed = true
+			k.cipherKnown = true
 			return nil
 		}
-		if k.fixed {
+		if k.cipherKnown {
 			return err
 		}
 	}
@@ -50,7 +50,7 @@ func (k *keyring) OpenPage(dst, src []byte, no page.No) (err error) {
 
 // OpenRecord decrypts a journal record, which names its own cipher.
 func (k *keyring) OpenRecord(src []byte) (r journal.Record, err error) {
-	for _, d := range k.records {
+	for _, d := range k.decoders {
 		if r, err = d.Decode(src); err == nil {
 			return r, nil
 		}
@@ -59,7 +59,7 @@ func (k *keyring) OpenRecord(src []byte) (r journal.Record, err error) {
 }
 
 // OpenSidecar decrypts a sidecar file with the first cipher that succeeds.
-func (k *keyring) OpenBeside(dst, sealed, bound []byte) (_ []byte, err error) {
+func (k *keyring) OpenSidecar(dst, sealed, bound []byte) (_ []byte, err error) {
 	for _, keys := range k.keys {
 		if dst, err = keys.OpenSidecar(dst, sealed, bound); err == nil {
 			return dst, nil
@@ -81,7 +81,7 @@ var errReadOnly = errors.New("salvage writes no journals")
 
 // Close wipes the keys and the decrypted data.
 func (k *keyring) Close() error {
-	for _, d := range k.records {
+	for _, d := range k.decoders {
 		d.Wipe()
 	}
 	for _, keys := range k.keys {

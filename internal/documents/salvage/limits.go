@@ -25,7 +25,7 @@ const (
 	orphansMax = 1000
 	// reusedBufferBytesMax is the largest buffer for overflow values that is reused, so that a 500
 	// MB value does not pin its memory.
-	runKeepBytesMax = 16 << 20
+	reusedBufferBytesMax = 16 << 20
 	// dumpBlockBytes is the size of the blocks passed to a compressor. At most four are in flight.
 	dumpBlockBytes = 256 << 10
 	// fileBlockBytes is the size of a write to an output file.

@@ -46,7 +46,7 @@ type Opener interface {
 	OpenRecord(src []byte) (journal.Record, error)
 	// OpenSidecar decrypts the sealed content of one of the environment's sidecar files, and
 	// appends it to dst. bound is the additional data that ties the content to that file.
-	OpenBeside(dst, sealed, bound []byte) ([]byte, error)
+	OpenSidecar(dst, sealed, bound []byte) ([]byte, error)
 }
 
 func (o Options) withDefaults() Options {

@@ -89,25 +89,25 @@ func (o *output) assemble() (size int64, err error) {
 		return 0, err
 	}
 	if err = file.Truncate(0); err == nil {
-		if err = o.fill(&appender{file: file, end: &size}); err == nil {
+		if err = o.writeParts(&appender{file: file, end: &size}); err == nil {
 			err = file.Sync()
 		}
 	}
 	return size, errors.Join(err, file.Close())
 }
 
-func (o *output) fill(to *appender) error {
-	if err := to.compress(`{"BuildVersion":` + strconv.Itoa(dump.BuildVersion)); err != nil {
+func (o *output) writeParts(w *appender) error {
+	if err := w.appendCompressed(`{"BuildVersion":` + strconv.Itoa(dump.BuildVersion)); err != nil {
 		return err
 	}
 	for _, kind := range outputOrder {
 		if p := o.parts[kind]; p != nil {
-			if err := to.copy(p.file, p.fileBytes); err != nil {
+			if err := w.appendFile(p.file, p.fileBytes); err != nil {
 				return err
 			}
 		}
 	}
-	return to.compress("\n}\n")
+	return w.appendCompressed("\n}\n")
 }
 
 // finish finishes all parts and waits for their compressors. It is idempotent.
@@ -149,14 +149,14 @@ func (a *appender) Write(p []byte) (int, error) {
 	return n, err
 }
 
-func (a *appender) compress(text string) error {
+func (a *appender) appendCompressed(text string) error {
 	zip := gzip.NewWriter(a)
 	_, err := zip.Write([]byte(text))
 	return errors.Join(err, zip.Close())
 }
 
 // appendFile appends the first size bytes of a file.
-func (a *appender) copy(from vfs.File, size int64) error {
+func (a *appender) appendFile(from vfs.File, size int64) error {
 	block := make([]byte, min(size, dumpBlockBytes))
 	for off := int64(0); off < size; {
 		b := block[:min(size-off, int64(len(block)))]

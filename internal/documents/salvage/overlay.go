@@ -23,12 +23,12 @@ import (
 // everything that the lost records have changed. In that case the overlay keeps the last verified
 // version before the gap.
 type overlay struct {
-	base     baseFunc
-	versions map[page.No]*pageVersion
-	memory   int64 // bytes of pages in memory
-	max      int64 // when memoryBytes exceeds this, all pages are spilled to temp
-	temp     tempFile
-	order    []page.No // sorted keys of versions; set by finish
+	base           baseFunc
+	versions       map[page.No]*pageVersion
+	memoryBytes    int64 // bytes of pages in memory
+	memoryBytesMax int64 // when memoryBytes exceeds this, all pages are spilled to temp
+	temp           tempFile
+	order          []page.No // sorted keys of versions; set by finish
 }
 
 // baseFunc fills dst with page or run no from the data file, and reports whether it is valid.
@@ -37,7 +37,7 @@ type baseFunc func(no page.No, dst []byte) (valid bool)
 
 // pageVersion is the state of a page or run in the overlay.
 type pageVersion struct {
-	pages        int
+	pageCount    int
 	tx           uint64 // transaction of the last record that changed the page
 	current      blob   // content after all records so far; empty if finish found no verified version
 	verified     bool   // current matches the hash in the last record
@@ -66,7 +66,7 @@ func (o *overlay) apply(record journal.Record) error {
 		}
 		payload = rest
 	}
-	if o.memory > o.max {
+	if o.memoryBytes > o.memoryBytesMax {
 		return o.spill()
 	}
 	return nil
@@ -84,7 +84,7 @@ func (o *overlay) applyChange(record journal.Record, c journal.Change) error {
 		return nil
 	}
 	v := o.versions[no]
-	if v == nil || v.pages != c.Pages {
+	if v == nil || v.pageCount != c.Pages {
 		o.drop(no)
 		v = o.loadBase(no, c.Pages)
 	}
@@ -96,12 +96,12 @@ func (o *overlay) applyChange(record journal.Record, c journal.Change) error {
 
 // loadBase adds page or run no to the overlay, with its content from the data file.
 func (o *overlay) loadBase(no page.No, pages int) *pageVersion {
-	v := &pageVersion{pages: pages, current: blob{bytes: make([]byte, pages*page.SizeBytes), length: pages * page.SizeBytes}}
+	v := &pageVersion{pageCount: pages, current: blob{bytes: make([]byte, pages*page.SizeBytes), length: pages * page.SizeBytes}}
 	if v.verified = o.base(no, v.current.bytes); v.verified {
 		v.tx = page.Tx(v.current.bytes)
 	}
 	clear(page.MAC(v.current.bytes))
-	o.memory += int64(v.current.length)
+	o.memoryBytes += int64(v.current.length)
 	o.versions[no] = v
 	return v
 }
@@ -109,7 +109,7 @@ func (o *overlay) loadBase(no page.No, pages int) *pageVersion {
 // advance applies a change to v. If the previous content was verified and the new content is not,
 // it keeps the previous content as lastVerified.
 func (o *overlay) advance(v *pageVersion, tx uint64, c journal.Change) error {
-	next := make([]byte, v.pages*page.SizeBytes)
+	next := make([]byte, v.pageCount*page.SizeBytes)
 	if c.Kind != journal.New {
 		if err := o.readBlob(&v.current, next); err != nil {
 			return err
@@ -128,7 +128,7 @@ func (o *overlay) advance(v *pageVersion, tx uint64, c journal.Change) error {
 	}
 	o.release(&v.current)
 	v.current, v.verified, v.tx = blob{bytes: next, length: len(next)}, verified, tx
-	o.memory += int64(len(next))
+	o.memoryBytes += int64(len(next))
 	return nil
 }
 
@@ -141,7 +141,7 @@ func (o *overlay) drop(no page.No) {
 }
 
 func (o *overlay) release(b *blob) {
-	o.memory -= int64(len(b.bytes))
+	o.memoryBytes -= int64(len(b.bytes))
 	*b = blob{}
 }
 
@@ -168,7 +168,7 @@ func (o *overlay) spill() error {
 			b.bytes, b.spilled = nil, true
 		}
 	}
-	o.memory = 0
+	o.memoryBytes = 0
 	return nil
 }
 
@@ -225,7 +225,7 @@ func (o *overlay) nextPage(no page.No) (page.No, bool) {
 func (o *overlay) end() page.No {
 	end := page.No(0)
 	for no, v := range o.versions {
-		end = max(end, no+page.No(v.pages))
+		end = max(end, no+page.No(v.pageCount))
 	}
 	return end
 }

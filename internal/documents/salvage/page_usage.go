@@ -57,7 +57,7 @@ func (t *usageTracker) observe(no page.No, data []byte) {
 		}
 	case page.SectionHeader:
 		pages, initialized, err := section.ReadHeader(data, no)
-		if err == nil && t.usageOf(no, data) != unused {
+		if err == nil && t.classify(no, data) != unused {
 			t.section = sectionInfo{no: no, pages: page.No(pages), initialized: page.No(initialized), tx: page.Tx(data)}
 		}
 	default: // describes no other pages
@@ -66,7 +66,7 @@ func (t *usageTracker) observe(no page.No, data []byte) {
 
 // classify returns the usage of page no. data is the page's verified content, or nil if the page is
 // damaged.
-func (t *usageTracker) usageOf(no page.No, data []byte) pageUsage {
+func (t *usageTracker) classify(no page.No, data []byte) pageUsage {
 	if no < freespace.FirstPage {
 		return unused
 	}

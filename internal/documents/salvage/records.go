@@ -31,8 +31,8 @@ type recordFiles struct {
 	fs           vfs.FS
 	dir          string
 	names        []string
-	open         *blockFile // the file that was read last
-	openIndex    int        // its index in names
+	current      *blockFile // the file that was read last
+	currentIndex int        // its index in names
 	newerVersion uint16     // the highest unsupported record version seen, or 0
 }
 
@@ -43,31 +43,31 @@ func listRecordFiles(fsys vfs.FS, dir string) (*recordFiles, error) {
 		return nil, fmt.Errorf("list journals: %w", err)
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, ".journal") })
-	return &recordFiles{fs: fsys, dir: dir, names: names, openIndex: -1}, nil
+	return &recordFiles{fs: fsys, dir: dir, names: names, currentIndex: -1}, nil
 }
 
 // openFile opens file i for reading, and closes the previous file.
-func (f *recordFiles) blocks(i int) (*blockFile, error) {
-	if f.openIndex == i {
-		return f.open, nil
+func (f *recordFiles) openFile(i int) (*blockFile, error) {
+	if f.currentIndex == i {
+		return f.current, nil
 	}
 	if err := f.close(); err != nil {
 		return nil, err
 	}
-	open, err := openBlocks(f.fs, path.Join(f.dir, f.names[i]))
+	open, err := openBlockFile(f.fs, path.Join(f.dir, f.names[i]))
 	if err != nil {
 		return nil, err
 	}
-	f.open, f.openIndex = open, i
+	f.current, f.currentIndex = open, i
 	return open, nil
 }
 
 func (f *recordFiles) close() error {
-	if f.open == nil {
+	if f.current == nil {
 		return nil
 	}
-	err := f.open.close()
-	f.open, f.openIndex = nil, -1
+	err := f.current.close()
+	f.current, f.currentIndex = nil, -1
 	return err
 }
 
@@ -76,8 +76,8 @@ func (f *recordFiles) close() error {
 //
 // Records start at multiples of journal.BlockBytes. After a valid record the scan continues at its
 // end, so that document content is not mistaken for a record.
-func (f *recordFiles) scan(i int) (found []recordRef, read int64, err error) {
-	blocks, err := f.blocks(i)
+func (f *recordFiles) scan(i int) (found []recordRef, readBytes int64, err error) {
+	blocks, err := f.openFile(i)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -115,7 +115,7 @@ func (f *recordFiles) checkNewerVersion(blocks *blockFile, off int64) {
 // load reads a record that scan has found, and decrypts it if opener is not nil. The record is
 // valid until the next call.
 func (f *recordFiles) load(r recordRef, opener Opener) (journal.Record, error) {
-	blocks, err := f.blocks(r.file)
+	blocks, err := f.openFile(r.file)
 	if err != nil {
 		return journal.Record{}, err
 	}
@@ -172,20 +172,20 @@ func orderRecords(records []recordRef, env journal.EnvID, after uint64) []record
 	})
 	var ordered []recordRef
 	for len(records) > 0 {
-		same := 1
-		for same < len(records) && records[same].tx == records[0].tx {
-			same++
+		sameTx := 1
+		for sameTx < len(records) && records[sameTx].tx == records[0].tx {
+			sameTx++
 		}
 		next := records[0]
 		if n := len(ordered); n > 0 {
-			for _, r := range records[:same] {
+			for _, r := range records[:sameTx] {
 				if r.prev == ordered[n-1].hash {
 					next = r
 					break
 				}
 			}
 		}
-		ordered, records = append(ordered, next), records[same:]
+		ordered, records = append(ordered, next), records[sameTx:]
 	}
 	return ordered
 }

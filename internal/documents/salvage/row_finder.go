@@ -27,24 +27,24 @@ func (sa *salvager) newFinder() *rowFinder {
 
 // readRow returns the row that ref refers to, which is valid until the next call. It returns a
 // *ChangedError if the row is no longer there.
-func (f *rowFinder) row(m *rowRef) (*row.Row, error) {
+func (f *rowFinder) readRow(ref *rowRef) (*row.Row, error) {
 	s := f.scan
-	data, err := s.overlay.load(m.page, &s.overlayFrame)
+	data, err := s.overlay.load(ref.page, &s.overlayFrame)
 	if err != nil {
 		return nil, err
 	}
-	if f.findInPage(data, m.sum) {
+	if f.findInPage(data, ref.checksum) {
 		return &f.current, nil
 	}
-	data, err = s.readFromFile(m.page)
-	if wrong, ok := errors.AsType[*page.ChecksumError](err); ok && wrong.Reason == page.WrongNumber {
-		data, err = s.verify(m.page, page.No(wrong.Got))
+	data, err = s.readFromFile(ref.page)
+	if checksumErr, ok := errors.AsType[*page.ChecksumError](err); ok && checksumErr.Reason == page.WrongNumber {
+		data, err = s.verify(ref.page, page.No(checksumErr.Got))
 	}
-	if err == nil && f.findInPage(data, m.sum) {
+	if err == nil && f.findInPage(data, ref.checksum) {
 		return &f.current, nil
 	}
 	if s.images != nil {
-		if data, _, ok := s.images.load(s.opener, m.page, &s.frame); ok && f.findInPage(data, m.sum) {
+		if data, _, ok := s.images.load(s.opener, ref.page, &s.frame); ok && f.findInPage(data, ref.checksum) {
 			return &f.current, nil
 		}
 	}

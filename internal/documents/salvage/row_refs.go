@@ -29,7 +29,7 @@ type rowRef struct {
 	position uint64
 	rank     uint64  // orders the versions of one part; see versionRank
 	page     page.No // the page that holds the row, which checksum identifies within it
-	sum      uint64  // checksum of the row
+	checksum uint64  // checksum of the row
 }
 
 const rowRefBytes = 56
@@ -45,7 +45,7 @@ const (
 
 // versionRank returns a sort key that is lower for rows in use, and among rows of equal usage is
 // lower for newer rows.
-func rankOf(etag uint64, u pageUsage) uint64 {
+func versionRank(etag uint64, u pageUsage) uint64 {
 	rank := ^etag &^ unusedRank
 	if u == unused {
 		rank |= unusedRank
@@ -70,12 +70,12 @@ func compareRefs(a, b rowRef) int {
 	return cmp.Or(
 		cmp.Compare(a.group.Hi, b.group.Hi), cmp.Compare(a.group.Lo, b.group.Lo), cmp.Compare(a.kind, b.kind),
 		cmp.Compare(a.position, b.position),
-		cmp.Compare(a.rank, b.rank), cmp.Compare(a.page, b.page), cmp.Compare(a.sum, b.sum),
+		cmp.Compare(a.rank, b.rank), cmp.Compare(a.page, b.page), cmp.Compare(a.checksum, b.checksum),
 	)
 }
 
 func (r *rowRef) append(dst []byte) []byte {
-	for _, n := range [...]uint64{r.group.Hi, r.group.Lo, r.kind, r.position, r.rank, uint64(r.page), r.sum} {
+	for _, n := range [...]uint64{r.group.Hi, r.group.Lo, r.kind, r.position, r.rank, uint64(r.page), r.checksum} {
 		dst = binary.LittleEndian.AppendUint64(dst, n)
 	}
 	return dst
@@ -83,7 +83,7 @@ func (r *rowRef) append(dst []byte) []byte {
 
 func decodeRowRef(src []byte) rowRef {
 	n := func(i int) uint64 { return binary.LittleEndian.Uint64(src[8*i:]) }
-	return rowRef{group: xxh3.Uint128{Hi: n(0), Lo: n(1)}, kind: n(2), position: n(3), rank: n(4), page: page.No(n(5)), sum: n(6)}
+	return rowRef{group: xxh3.Uint128{Hi: n(0), Lo: n(1)}, kind: n(2), position: n(3), rank: n(4), page: page.No(n(5)), checksum: n(6)}
 }
 
 // rowRefs holds the references to all extension rows, grouped by the step that writes them.
@@ -96,12 +96,12 @@ type rowRefs struct {
 }
 
 // add records an extension row. If the row is malformed, it returns the reason instead.
-func (rr *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason string, err error) {
-	ref := rowRef{page: at, sum: r.Checksum()}
+func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (reason string, err error) {
+	ref := rowRef{page: pageNo, checksum: r.Checksum()}
 	switch r.Kind() {
 	case docrow.RevisionKind:
 		// sort revisions in the order of their creation
-		ref.group.Lo, ref.rank = uint64(docrow.Etag(r)), rankOf(tx, u)
+		ref.group.Lo, ref.rank = uint64(docrow.Etag(r)), versionRank(tx, usage)
 		ref.kind = xxh3.Hash(r.Field(docrow.FieldKey))
 		return "", rr.revisions.add(ref)
 	case blobrow.ChunkKind:
@@ -109,7 +109,7 @@ func (rr *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason s
 		if !ok {
 			return "it is no piece of an attachment", nil
 		}
-		ref.group.Lo, ref.position, ref.rank = c.Number, uint64(c.Index), rankOf(tx, u)
+		ref.group.Lo, ref.position, ref.rank = c.Number, uint64(c.Index), versionRank(tx, usage)
 		rr.chunkBytes += int64(len(c.Data))
 		return "", rr.chunks.add(ref)
 	case countrow.Kind:
@@ -119,7 +119,7 @@ func (rr *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason s
 		}
 		ref.group, ref.kind = xxh3.Hash128(document), countersRef
 		ref.position = xxh3.Hash(r.Field(countrow.FieldFirst))
-		ref.rank = rankOf(binary.BigEndian.Uint64(r.Field(countrow.FieldEtag)), u)
+		ref.rank = versionRank(binary.BigEndian.Uint64(r.Field(countrow.FieldEtag)), usage)
 	case seriesrow.SegmentKind:
 		document, key, ok := segmentOwner(r)
 		if !ok {
@@ -127,7 +127,7 @@ func (rr *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason s
 		}
 		ref.group, ref.kind = xxh3.HashString128(document), max(seriesRef, xxh3.Hash(r.Field(seriesrow.FieldSeriesKey)))
 		ref.position = uint64(key.At - timeseries.InstantMin)
-		ref.rank = rankOf(binary.BigEndian.Uint64(r.Field(seriesrow.FieldEtag)), u)
+		ref.rank = versionRank(binary.BigEndian.Uint64(r.Field(seriesrow.FieldEtag)), usage)
 	case seriesrow.DeletedKind:
 		document, _, ok := decodeDeletedRange(r)
 		if !ok {
@@ -135,7 +135,7 @@ func (rr *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason s
 		}
 		ref.group, ref.kind = xxh3.HashString128(document), deletedRangeRef
 		ref.position = binary.BigEndian.Uint64(r.Field(seriesrow.FieldDeletedEtag))
-		ref.rank = rankOf(ref.position, u)
+		ref.rank = versionRank(ref.position, usage)
 	default:
 		return "", nil
 	}
@@ -152,7 +152,7 @@ func (rr *rowRefs) addDocument(f foundRow) error {
 	if f.row.Kind() == docrow.TombstoneKind || flags&(docrow.HasCounters|docrow.HasTimeSeries) == 0 {
 		return nil
 	}
-	return rr.documents.add(rowRef{group: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.at, sum: f.row.Checksum()})
+	return rr.documents.add(rowRef{group: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.position, checksum: f.row.Checksum()})
 }
 
 // countersOwner returns the lowercase ID of the document that a counter group belongs to.
@@ -198,8 +198,8 @@ type sorter struct {
 	runs []int // length of each run in the file
 }
 
-func (s *sorter) add(m rowRef) error {
-	s.refs = append(s.refs, m)
+func (s *sorter) add(ref rowRef) error {
+	s.refs = append(s.refs, ref)
 	if len(s.refs) < s.max {
 		return nil
 	}
@@ -219,13 +219,13 @@ func (s *sorter) spill() error {
 
 // forEach calls fn for all references in sorted order. It may be called repeatedly, but add must
 // not be called afterwards.
-func (s *sorter) each(do func(m *rowRef) error) error {
+func (s *sorter) forEach(fn func(ref *rowRef) error) error {
 	if len(s.runs) > 0 {
-		return s.merge(do)
+		return s.merge(fn)
 	}
 	slices.SortFunc(s.refs, compareRefs)
 	for i := range s.refs {
-		if err := do(&s.refs[i]); err != nil {
+		if err := fn(&s.refs[i]); err != nil {
 			return err
 		}
 	}
@@ -233,7 +233,7 @@ func (s *sorter) each(do func(m *rowRef) error) error {
 }
 
 // merge implements forEach for a sorter that has spilled.
-func (s *sorter) merge(do func(m *rowRef) error) error {
+func (s *sorter) merge(fn func(ref *rowRef) error) error {
 	if len(s.refs) > 0 {
 		if err := s.spill(); err != nil {
 			return err
@@ -252,8 +252,8 @@ func (s *sorter) merge(do func(m *rowRef) error) error {
 	slices.SortFunc(heads, func(a, b *sortedRun) int { return compareRefs(a.head, b.head) })
 	for len(heads) > 0 {
 		first := heads[0]
-		m := first.head
-		if err := do(&m); err != nil {
+		ref := first.head
+		if err := fn(&ref); err != nil {
 			return err
 		}
 		if err := first.next(); err != nil {
@@ -263,7 +263,7 @@ func (s *sorter) merge(do func(m *rowRef) error) error {
 			heads = heads[1:]
 			continue
 		}
-		i, _ := slices.BinarySearchFunc(heads[1:], first.head, func(r *sortedRun, m rowRef) int { return compareRefs(r.head, m) })
+		i, _ := slices.BinarySearchFunc(heads[1:], first.head, func(r *sortedRun, ref rowRef) int { return compareRefs(r.head, ref) })
 		copy(heads, heads[1:1+i])
 		heads[i] = first
 	}

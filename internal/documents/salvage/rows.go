@@ -12,7 +12,7 @@ import (
 
 // scanDataPage handles the rows in the slots of a data page, and then the remains of deleted rows
 // in its free space.
-func (s *scan) scanDataPage(no page.No, data []byte, use pageUsage) error {
+func (s *scan) scanDataPage(no page.No, data []byte, usage pageUsage) error {
 	p, err := section.ReadDataPage(data, no)
 	if err != nil {
 		s.report.Rows.Malformed++
@@ -23,11 +23,11 @@ func (s *scan) scanDataPage(no page.No, data []byte, use pageUsage) error {
 		switch {
 		case !ok:
 		case run != 0:
-			if use != unused {
+			if usage != unused {
 				s.overflows.addReference(run, no)
 			}
 		default:
-			if err := s.scanCell(no, cell, use); err != nil {
+			if err := s.scanCell(no, cell, usage); err != nil {
 				return err
 			}
 		}
@@ -45,31 +45,31 @@ func (s *scan) scanDataPage(no page.No, data []byte, use pageUsage) error {
 }
 
 // scanCell handles a cell, which should hold exactly one row.
-func (s *scan) scanCell(no page.No, cell []byte, use pageUsage) error {
+func (s *scan) scanCell(no page.No, cell []byte, usage pageUsage) error {
 	r, rest, err := row.Decode(cell)
 	if err != nil || len(rest) > 0 {
-		if bytes.HasPrefix(cell, []byte(row.Magic)) && use != unused {
+		if bytes.HasPrefix(cell, []byte(row.Magic)) && usage != unused {
 			s.report.Rows.Malformed++
 			s.report.addDamagedValue(ValueDamage{ID: unverifiedID(cell), Page: no, Reason: "the row is not what its checksum says"})
 		}
 		return nil // a cell without the row marker does not belong to a table
 	}
-	return s.handleRow(no, &r, use)
+	return s.handleRow(no, &r, usage)
 }
 
 // scanOverflow handles a valid overflow run, which holds either one row or a large value of a tree.
-func (s *scan) scanOverflow(no page.No, run []byte, use pageUsage) error {
+func (s *scan) scanOverflow(no page.No, run []byte, usage pageUsage) error {
 	value := page.Payload(run)[:page.OverflowBytes(run)]
 	if !bytes.HasPrefix(value, []byte(row.Magic)) {
-		s.dictionaries.offer(value)
+		s.dictionaries.addIfDictionary(value)
 		return nil
 	}
 	s.overflows.addRun(no)
-	return s.scanCell(no, value, use)
+	return s.scanCell(no, value, usage)
 }
 
 // handleRow counts a row, and passes it to s.onRow or s.refs.
-func (s *scan) handleRow(no page.No, r *row.Row, use pageUsage) error {
+func (s *scan) handleRow(no page.No, r *row.Row, usage pageUsage) error {
 	switch r.Kind() {
 	case docrow.DocumentKind:
 		s.report.Rows.Documents.add(r.FieldBytes())
@@ -79,18 +79,18 @@ func (s *scan) handleRow(no page.No, r *row.Row, use pageUsage) error {
 		s.report.Rows.count(r.Kind(), r.FieldBytes())
 	default:
 		s.report.Rows.count(r.Kind(), r.FieldBytes())
-		return s.handleExtensionRow(no, r, use)
+		return s.handleExtensionRow(no, r, usage)
 	}
 	if reason := s.validateRow(r); reason != "" {
 		s.reportMalformed(no, r, reason)
 		return nil
 	}
 	s.ordinal++
-	return s.onRow(foundRow{ordinal: s.ordinal - 1, page: no, at: s.position, row: r, usage: use})
+	return s.onRow(foundRow{ordinal: s.ordinal - 1, page: no, position: s.position, row: r, usage: usage})
 }
 
 // handleExtensionRow records a reference to an extension or revision row.
-func (s *scan) handleExtensionRow(no page.No, r *row.Row, use pageUsage) error {
+func (s *scan) handleExtensionRow(no page.No, r *row.Row, usage pageUsage) error {
 	if s.refs == nil {
 		return nil
 	}
@@ -100,7 +100,7 @@ func (s *scan) handleExtensionRow(no page.No, r *row.Row, use pageUsage) error {
 			return nil
 		}
 	}
-	reason, err := s.refs.add(r, s.position, s.tx, use)
+	reason, err := s.refs.add(r, s.position, s.tx, usage)
 	if reason != "" {
 		s.reportMalformed(no, r, reason)
 	}

@@ -31,17 +31,17 @@ const (
 // system error if it cannot write.
 func Run(o Options) (_ *Report, err error) {
 	o = o.withDefaults()
-	r := &salvager{opts: o, started: o.Now(), report: newReport(o)}
-	defer func() { err = errors.Join(err, r.close()) }()
+	sa := &salvager{opts: o, started: o.Now(), report: newReport(o)}
+	defer func() { err = errors.Join(err, sa.close()) }()
 	steps := []func() error{
-		r.openSource, r.prepareOutput, r.readHeaders, r.applyJournals, r.readDictionaries, r.firstPass, r.export, r.writeReport,
+		sa.openSource, sa.prepareOutput, sa.readHeaders, sa.applyJournals, sa.readDictionaries, sa.firstPass, sa.export, sa.writeReport,
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
-	return r.report, nil
+	return sa.report, nil
 }
 
 func newReport(o Options) *Report {
@@ -76,7 +76,7 @@ type salvager struct {
 	resolver     *versionResolver
 	refs         rowRefs
 	dispositions dispositions
-	rows         int64
+	rowCount     int64
 
 	doneBytes, totalBytes int64
 }
@@ -93,7 +93,7 @@ func (sa *salvager) openSource() error {
 	} else if err := sa.checkAndLockDir(); err != nil {
 		return err
 	}
-	sa.data, err = openBlocks(sa.opts.FS, dataPath)
+	sa.data, err = openBlockFile(sa.opts.FS, dataPath)
 	switch {
 	case err == nil:
 		sa.report.DataBytes = sa.data.sizeBytes
@@ -192,12 +192,12 @@ func (sa *salvager) initDecryption() (err error) {
 }
 
 // newScan returns a scan of all pages that records its findings in report.
-func (sa *salvager) newScan(report *Report, found func(foundRow) error) *scan {
+func (sa *salvager) newScan(report *Report, onRow func(foundRow) error) *scan {
 	before := sa.doneBytes
 	return &scan{
 		data: sa.data, overlay: sa.overlay, opener: sa.opener, images: sa.images, dictionaries: &sa.dictionaries,
 		syncedTx: sa.syncedTx(), report: report, nextPage: sa.nextPage, gaplessFromTx: sa.gaplessFromTx,
-		onRow: found, overflows: newOverflowTracker(),
+		onRow: onRow, overflows: newOverflowTracker(),
 		progress: func(done int64) {
 			sa.doneBytes = before + min(done, max(0, sa.report.DataBytes))
 			sa.opts.Progress(sa.doneBytes, sa.totalBytes)
@@ -241,9 +241,9 @@ func (sa *salvager) firstPass() error {
 	if sa.data != nil {
 		sa.report.Pages.Total = max(sa.report.Pages.Total, (sa.data.sizeBytes+page.SizeBytes-1)/page.SizeBytes)
 	}
-	sa.rows = s.ordinal
+	sa.rowCount = s.ordinal
 	var err error
-	sa.dispositions, err = sa.resolver.resolve(sa.rows)
+	sa.dispositions, err = sa.resolver.resolve(sa.rowCount)
 	return err
 }
 

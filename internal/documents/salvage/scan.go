@@ -45,11 +45,11 @@ type scan struct {
 
 // foundRow is a row that a scan has found.
 type foundRow struct {
-	ordinal int64 // index of the row within the scan
-	page    page.No
-	at      page.No // position in the file, which differs from page if the page is misplaced
-	row     *row.Row
-	usage   pageUsage
+	ordinal  int64 // index of the row within the scan
+	page     page.No
+	position page.No // position in the file, which differs from page if the page is misplaced
+	row      *row.Row
+	usage    pageUsage
 }
 
 // run visits all pages. It stops at the first error, which comes from the temporary file or from
@@ -57,7 +57,7 @@ type foundRow struct {
 func (s *scan) run() error {
 	end := s.overlay.end()
 	if s.data != nil {
-		end = max(end, s.data.pages())
+		end = max(end, s.data.pageCount())
 	}
 	for no := page.No(0); no < end; no++ {
 		if no%(windowBytes/page.SizeBytes) == 0 {
@@ -104,15 +104,15 @@ func (s *scan) visit(no page.No) error {
 	} else {
 		inFile = false
 	}
-	older := imageTx > 0 && inFile && imageTx <= s.syncedTx
-	return s.handleValid(no, data, older || !inFile && page.Tx(data) < s.gaplessFromTx || page.Tx(data) < s.overlay.lastChange(no))
+	staleImage := imageTx > 0 && inFile && imageTx <= s.syncedTx
+	return s.handleValid(no, data, staleImage || !inFile && page.Tx(data) < s.gaplessFromTx || page.Tx(data) < s.overlay.lastChange(no))
 }
 
 // visitInsideRun handles a position inside a run that was already read. If the run came from the
 // data file, the position holds nothing else. If the run came from a journal and later records are
 // lost, the file may hold a newer page at that position.
 func (s *scan) visitInsideRun(no page.No) error {
-	if s.coverTx == 0 || s.data == nil || no >= s.data.pages() {
+	if s.coverTx == 0 || s.data == nil || no >= s.data.pageCount() {
 		return nil
 	}
 	if stored, err := s.readFromFile(no); err == nil && page.Tx(stored) > s.coverTx {
@@ -130,10 +130,10 @@ var (
 // readFromFile returns page or run no from the data file, verified and decrypted, or the reason why
 // it is unusable.
 func (s *scan) readFromFile(no page.No) ([]byte, error) {
-	if s.data == nil || no >= s.data.pages() {
+	if s.data == nil || no >= s.data.pageCount() {
 		return nil, errTruncated
 	}
-	p, err := s.data.page(no)
+	p, err := s.data.readPage(no)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +148,7 @@ func (s *scan) readFromFile(no page.No) ([]byte, error) {
 
 // verify reads the page or run at position at, and verifies or decrypts it as page number claimed.
 func (s *scan) verify(at, claimed page.No) ([]byte, error) {
-	run, err := s.data.page(at)
+	run, err := s.data.readPage(at)
 	if err != nil {
 		return nil, err
 	}
@@ -156,10 +156,10 @@ func (s *scan) verify(at, claimed page.No) ([]byte, error) {
 		return nil, &page.ChecksumError{No: at, Reason: page.BadSize}
 	}
 	if n := page.RunLen(run); n > 1 {
-		if page.No(n) > s.data.pages()-at {
+		if page.No(n) > s.data.pageCount()-at {
 			return nil, errTruncated
 		}
-		if run, err = s.data.run(at, n); err != nil {
+		if run, err = s.data.readRun(at, n); err != nil {
 			return nil, err
 		}
 	}
@@ -169,8 +169,8 @@ func (s *scan) verify(at, claimed page.No) ([]byte, error) {
 	if cap(s.frame) < len(run) {
 		s.frame = make([]byte, len(run))
 	}
-	clearText := s.frame[:len(run)]
-	return clearText, s.opener.OpenPage(clearText, run, claimed)
+	plaintext := s.frame[:len(run)]
+	return plaintext, s.opener.OpenPage(plaintext, run, claimed)
 }
 
 func isBlank(p []byte) bool {
@@ -184,32 +184,32 @@ func isBlank(p []byte) bool {
 
 // handleValid handles a verified page or run. outdated is true if a newer version may have existed.
 func (s *scan) handleValid(no page.No, data []byte, outdated bool) error {
-	use := s.usage.usageOf(no, data)
+	usage := s.usage.classify(no, data)
 	s.tx = page.Tx(data)
 	pages := page.No(len(data) / page.SizeBytes)
 	if pages > 1 {
-		s.cover(no, pages, data)
+		s.markRunCovered(no, pages, data)
 		if s.isOverwritten(no, data) {
-			use = unused
+			usage = unused
 		}
 	}
 	switch {
-	case use == unused:
+	case usage == unused:
 		s.report.Pages.Unused += int64(pages)
 	case outdated:
-		use = unknown
+		usage = unknown
 		s.reportOutdated(no, pages)
 	}
-	if use != unused {
+	if usage != unused {
 		s.newestTx = max(s.newestTx, page.Tx(data))
 		s.usage.observe(no, data)
 		s.report.Pages.Sound[page.KindOf(data).String()] += int64(pages)
 	}
 	switch page.KindOf(data) {
 	case page.SectionData:
-		return s.scanDataPage(no, data, use)
+		return s.scanDataPage(no, data, usage)
 	case page.Overflow:
-		return s.scanOverflow(no, data, use)
+		return s.scanOverflow(no, data, usage)
 	default: // holds no rows
 		return nil
 	}
@@ -224,7 +224,7 @@ func (s *scan) reportOutdated(no, pages page.No) {
 }
 
 // markRunCovered records that the given pages belong to one run, and need no separate visit.
-func (s *scan) cover(no, pages page.No, run []byte) {
+func (s *scan) markRunCovered(no, pages page.No, run []byte) {
 	if no+pages <= s.coverEnd {
 		return
 	}
@@ -249,18 +249,18 @@ func (s *scan) isOverwritten(no page.No, run []byte) bool {
 
 // handleDamaged handles a page that failed verification.
 func (s *scan) handleDamaged(no page.No, cause error) error {
-	if moved, err := s.handleMisplaced(no, cause); moved || err != nil {
+	if misplaced, err := s.handleMisplaced(no, cause); misplaced || err != nil {
 		return err
 	}
-	use := s.usage.usageOf(no, nil)
-	if use == unknown && errors.Is(cause, errBlank) && s.nextPage > 0 && no >= s.nextPage {
-		use = unused
+	usage := s.usage.classify(no, nil)
+	if usage == unknown && errors.Is(cause, errBlank) && s.nextPage > 0 && no >= s.nextPage {
+		usage = unused
 	}
-	if use == unused {
+	if usage == unused {
 		s.report.Pages.Unused++
 		return nil
 	}
-	reason := reasonOf(cause)
+	reason := damageReason(cause)
 	if no < s.damagedEnd {
 		reason = "part of a damaged run"
 	}
@@ -271,9 +271,9 @@ func (s *scan) handleDamaged(no page.No, cause error) error {
 
 // damageReason returns the same text for all pages with the same kind of damage, so that the report
 // can merge them into ranges.
-func reasonOf(cause error) string {
-	if sum, ok := errors.AsType[*page.ChecksumError](cause); ok {
-		return sum.Reason.String()
+func damageReason(cause error) string {
+	if checksumErr, ok := errors.AsType[*page.ChecksumError](cause); ok {
+		return checksumErr.Reason.String()
 	}
 	return cause.Error()
 }
@@ -284,7 +284,7 @@ func (s *scan) recordDamagedRun(no page.No) {
 	if s.data == nil {
 		return
 	}
-	p, err := s.data.page(no)
+	p, err := s.data.readPage(no)
 	if err != nil || len(p) < page.SizeBytes || page.Number(p) != no || page.KindOf(p) != page.Overflow ||
 		page.OverflowBytes(p) > page.OverflowBytesMax {
 		return
@@ -299,26 +299,26 @@ func (s *scan) recordDamagedRun(no page.No) {
 // whether the page is of that kind. Its content was once stored, but may not be the newest version,
 // so its rows are treated as unused.
 func (s *scan) handleMisplaced(no page.No, cause error) (bool, error) {
-	wrong, ok := errors.AsType[*page.ChecksumError](cause)
-	if !ok || wrong.Reason != page.WrongNumber || wrong.Got == 0 || wrong.Got > pageNumberMax {
+	checksumErr, ok := errors.AsType[*page.ChecksumError](cause)
+	if !ok || checksumErr.Reason != page.WrongNumber || checksumErr.Got == 0 || checksumErr.Got > pageNumberMax {
 		return false, nil
 	}
-	data, err := s.verify(no, page.No(wrong.Got))
+	data, err := s.verify(no, page.No(checksumErr.Got))
 	if err != nil {
 		return false, nil // not a valid page at all, which the caller reports
 	}
 	s.report.Pages.Misplaced++
 	s.tx = page.Tx(data)
-	if s.usage.usageOf(no, nil) == unused {
+	if s.usage.classify(no, nil) == unused {
 		s.report.Pages.Unused++
 	} else {
-		s.report.addDamagedPage(no, fmt.Sprintf("page %d in its place", wrong.Got))
+		s.report.addDamagedPage(no, fmt.Sprintf("page %d in its place", checksumErr.Got))
 	}
 	switch page.KindOf(data) {
 	case page.SectionData:
-		err = s.scanDataPage(page.No(wrong.Got), data, unused)
+		err = s.scanDataPage(page.No(checksumErr.Got), data, unused)
 	case page.Overflow:
-		err = s.scanOverflow(page.No(wrong.Got), data, unused)
+		err = s.scanOverflow(page.No(checksumErr.Got), data, unused)
 	default: // holds no rows
 	}
 	return true, err
@@ -327,7 +327,7 @@ func (s *scan) handleMisplaced(no page.No, cause error) (bool, error) {
 // reportTruncated reports the pages from end on that are missing from a truncated file.
 func (s *scan) reportTruncated(end page.No) {
 	for no := max(end, s.coverEnd); no < s.nextPage; no++ {
-		if s.usage.usageOf(no, nil) != unused {
+		if s.usage.classify(no, nil) != unused {
 			s.report.addDamagedPage(no, errTruncated.Error())
 		}
 	}

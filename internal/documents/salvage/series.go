@@ -53,7 +53,7 @@ func decodeSegment(r *row.Row, etag int64) (s segment, err error) {
 
 func (o *owner) openSeries(refKind uint64, name string) *seriesWriter {
 	w := &seriesWriter{refKind: refKind, kind: timeseries.KindOf(name), out: o.out, item: item.Series{Owner: o.Owner, Name: name}}
-	if n, ok := o.series[fold(name)]; ok {
+	if n, ok := o.series[foldName(name)]; ok {
 		w.listed, w.item.Name = n.listed, n.name
 	}
 	return w
@@ -77,12 +77,12 @@ func (w *seriesWriter) resolvePending() error {
 	slices.SortFunc(w.pending, func(a, b segment) int { return strings.Compare(a.key.Tag, b.key.Tag) })
 	for i := range w.pending {
 		next := w.pending[i]
-		if c := w.current; c != nil {
-			overlaps := next.key.At < c.End() || w.kind == timeseries.Plain && next.key.At == c.End()
-			if overlaps && next.etag < c.etag {
+		if current := w.current; current != nil {
+			overlaps := next.key.At < current.End() || w.kind == timeseries.Plain && next.key.At == current.End()
+			if overlaps && next.etag < current.etag {
 				continue
 			}
-			if err := w.write(c, &next.key); err != nil {
+			if err := w.write(current, &next.key); err != nil {
 				return err
 			}
 		}

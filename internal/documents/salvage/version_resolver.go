@@ -108,10 +108,10 @@ func (r *versionResolver) spill() error {
 //
 // Apart from its conflicting versions, an ID is therefore written at most once to each file.
 func (r *versionResolver) resolve(rows int64) (dispositions, error) {
-	v := newDispositions(rows)
+	result := newDispositions(rows)
 	if r.spilled == 0 {
-		decide(r.rows, v)
-		return v, nil
+		decide(r.rows, result)
+		return result, nil
 	}
 	if err := r.spill(); err != nil {
 		return nil, err
@@ -121,9 +121,9 @@ func (r *versionResolver) resolve(rows int64) (dispositions, error) {
 		if err := r.loadPartition(part, parts); err != nil {
 			return nil, err
 		}
-		decide(r.rows, v)
+		decide(r.rows, result)
 	}
-	return v, nil
+	return result, nil
 }
 
 // loadPartition loads the spilled rows whose ID hashes fall into partition part of parts.
@@ -148,7 +148,7 @@ func (r *versionResolver) loadPartition(part, parts uint64) error {
 }
 
 // decide sorts rows, and sets their dispositions in result.
-func decide(rows []versionEntry, v dispositions) {
+func decide(rows []versionEntry, result dispositions) {
 	slices.SortFunc(rows, func(a, b versionEntry) int {
 		return cmp.Or(
 			cmp.Compare(a.id.Hi, b.id.Hi), cmp.Compare(a.id.Lo, b.id.Lo), cmp.Compare(b.etag, a.etag),
@@ -161,33 +161,33 @@ func decide(rows []versionEntry, v dispositions) {
 		for n < len(rows) && rows[n].id == rows[0].id {
 			n++
 		}
-		decideID(rows[:n], v)
+		decideID(rows[:n], result)
 		rows = rows[n:]
 	}
 }
 
 // decideID sets the dispositions for the rows of one ID, which are sorted newest first.
-func decideID(rows []versionEntry, v dispositions) {
-	deleted := false // a newer tombstone was seen
-	written := false // a possibly deleted document was chosen, and one is enough
+func decideID(rows []versionEntry, result dispositions) {
+	deleted := false      // a newer tombstone was seen
+	choseDeleted := false // a possibly deleted document was chosen, and one is enough
 	for i, e := range rows {
 		switch {
 		case e.bits&(conflictBit|unusedBit) == conflictBit && !deleted:
-			decideConflict(rows[i:], v)
+			decideConflict(rows[i:], result)
 			return
 		case e.bits&conflictBit != 0 && e.bits&tombstoneBit != 0:
 		case e.bits&tombstoneBit != 0:
 			deleted = true
 		case e.bits&unusedBit != 0 || deleted:
-			if !written {
-				v.set(e.ordinal(), possiblyDeleted)
-				written = true
+			if !choseDeleted {
+				result.set(e.ordinal(), possiblyDeleted)
+				choseDeleted = true
 			}
 			if e.bits&unusedBit == 0 {
 				return // this was the newest version in use
 			}
 		default:
-			v.set(e.ordinal(), liveDocument)
+			result.set(e.ordinal(), liveDocument)
 			return
 		}
 	}
@@ -195,7 +195,7 @@ func decideID(rows []versionEntry, v dispositions) {
 
 // decideConflict sets the dispositions for the versions of a document in conflict, which are sorted
 // newest first. The version that is written as the document is chosen as in docstore.MainVersion.
-func decideConflict(rows []versionEntry, v dispositions) {
+func decideConflict(rows []versionEntry, result dispositions) {
 	var versions []versionEntry
 	main := -1
 	for _, e := range rows {
@@ -209,9 +209,9 @@ func decideConflict(rows []versionEntry, v dispositions) {
 	}
 	for i, e := range versions {
 		if i == main {
-			v.set(e.ordinal(), liveDocument)
+			result.set(e.ordinal(), liveDocument)
 		} else {
-			v.set(e.ordinal(), inConflict)
+			result.set(e.ordinal(), inConflict)
 		}
 	}
 }

@@ -13,32 +13,32 @@ import (
 // resolveNaively returns the disposition of each version, by applying the rules literally.
 func resolveNaively(versions []salvage.Version) []string {
 	results := make([]string, len(versions))
-	better := func(i, best int) bool { return best < 0 || versions[i].Etag > versions[best].Etag }
+	isNewer := func(i, best int) bool { return best < 0 || versions[i].Etag > versions[best].Etag }
 	for _, id := range []string{"a", "b", "c", "d"} {
-		live, remains, tombstone := -1, -1, int64(-1)
+		newestInUse, newestUnused, tombstone := -1, -1, int64(-1)
 		for i, v := range versions {
 			switch {
 			case v.ID != id:
 			case v.Tombstone:
 				tombstone = max(tombstone, v.Etag)
 			case v.Unused:
-				if better(i, remains) {
-					remains = i
+				if isNewer(i, newestUnused) {
+					newestUnused = i
 				}
-			case better(i, live):
-				live = i
+			case isNewer(i, newestInUse):
+				newestInUse = i
 			}
 		}
 		switch {
-		case remains >= 0 && (live < 0 || versions[remains].Etag > versions[live].Etag):
-			results[remains] = "deleted"
-			if live >= 0 && tombstone < versions[live].Etag {
-				results[live] = "document"
+		case newestUnused >= 0 && (newestInUse < 0 || versions[newestUnused].Etag > versions[newestInUse].Etag):
+			results[newestUnused] = "deleted"
+			if newestInUse >= 0 && tombstone < versions[newestInUse].Etag {
+				results[newestInUse] = "document"
 			}
-		case live >= 0 && tombstone > versions[live].Etag:
-			results[live] = "deleted"
-		case live >= 0:
-			results[live] = "document"
+		case newestInUse >= 0 && tombstone > versions[newestInUse].Etag:
+			results[newestInUse] = "deleted"
+		case newestInUse >= 0:
+			results[newestInUse] = "document"
 		}
 	}
 	return results

@@ -21,7 +21,7 @@ import (
 func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection string) (WriteResult, error) {
 	seriesKey, vector := bytes.Clone(r.Field(seriesrow.FieldSeriesKey)), bytes.Clone(r.Field(seriesrow.FieldVector))
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
-	tombstones, err := s.tombstonesOf(tx, seriesKey, 0)
+	tombstones, err := s.listTombstones(tx, seriesKey, 0)
 	if err != nil {
 		return WriteResult{}, err
 	}
@@ -30,52 +30,52 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	if err != nil {
 		return WriteResult{}, err
 	}
-	in, err := timeseries.OpenIncoming(kind, key, r.Field(seriesrow.FieldData), deletedBy(tombstones))
+	incoming, err := timeseries.OpenIncoming(kind, key, r.Field(seriesrow.FieldData), newDeletionFilter(tombstones))
 	if err != nil {
 		return WriteResult{}, err
 	}
-	at := SeriesID{Document: []byte(document), Collection: collection, Name: name}
-	if _, exists, err := s.Record(tx, at.Document, name); err != nil || !exists && !in.HasLive() {
+	id := SeriesID{Document: []byte(document), Collection: collection, Name: name}
+	if _, exists, err := s.Record(tx, id.Document, name); err != nil || !exists && !incoming.HasLive() {
 		return WriteResult{Name: name}, err // a series without live entries has no segments
 	}
-	first, last := in.Keys(kind)
+	first, last := incoming.Keys(kind)
 	touched := span{from: first.At, to: last.At}
-	w := s.begin(tx, at)
+	w := s.resetWriter(tx, id)
 	if key, old, err := w.AtOrBefore(first); err != nil {
 		return WriteResult{}, err
-	} else if old != nil && key == first && in.Extends(old) { // only the new entries need to be rolled up
+	} else if old != nil && key == first && incoming.Extends(old) { // only the new entries need to be rolled up
 		segment, _ := timeseries.Open(old)
 		touched.from = segment.End()
 	}
-	out, err := s.change(tx, at, touched, modeReplicate, func(series *timeseries.Series) (timeseries.Change, error) {
+	result, err := s.applyChange(tx, id, touched, modeReplicate, func(series *timeseries.Series) (timeseries.Change, error) {
 		w.remoteVector = vector
-		return series.MergeIncoming(&in)
+		return series.MergeIncoming(&incoming)
 	})
-	if err != nil || out.Removed {
-		return out, err
+	if err != nil || result.Removed {
+		return result, err
 	}
-	if out.Created { // the record now holds the name
+	if result.Created { // the record now holds the name
 		if err := updateNote(tx, seriesKey, func(n *note) { n.name = "" }); err != nil {
-			return out, err
+			return result, err
 		}
 	}
-	if !out.Changed && changevector.IsReceived(vector) {
-		return out, nil // each arrival from another cluster has a new vector, and merging it would echo forever
+	if !result.Changed && changevector.IsReceived(vector) {
+		return result, nil // each arrival from another cluster has a new vector, and merging it would echo forever
 	}
-	covered, err := s.mergeVectors(tx, at, first, last, vector)
-	out.Changed = out.Changed || covered
-	return out, err
+	vectorsChanged, err := s.mergeVectors(tx, id, first, last, vector)
+	result.Changed = result.Changed || vectorsChanged
+	return result, err
 }
 
 // newDeletionFilter returns a function that reports whether one of the tombstones deletes an entry.
 // It returns nil if there are no tombstones.
-func deletedBy(tombstones []rangeTombstone) func(timeseries.Entry) bool {
+func newDeletionFilter(tombstones []rangeTombstone) func(timeseries.Entry) bool {
 	if len(tombstones) == 0 {
 		return nil
 	}
 	return func(e timeseries.Entry) bool {
 		for i := range tombstones {
-			if g := &tombstones[i]; e.At >= g.from && e.At <= g.to && e.Round <= g.round {
+			if tombstone := &tombstones[i]; e.At >= tombstone.from && e.At <= tombstone.to && e.Round <= tombstone.round {
 				return true
 			}
 		}
@@ -85,8 +85,8 @@ func deletedBy(tombstones []rangeTombstone) func(timeseries.Entry) bool {
 
 // mergeVectors merges vector into the change vectors of the segments between two keys. It reports
 // whether any of them has changed.
-func (s *Store) mergeVectors(tx *storage.WriteTx, at SeriesID, first, last timeseries.Key, vector []byte) (changed bool, err error) {
-	w := s.begin(tx, at)
+func (s *Store) mergeVectors(tx *storage.WriteTx, id SeriesID, first, last timeseries.Key, vector []byte) (changed bool, err error) {
+	w := s.resetWriter(tx, id)
 	w.remoteVector = vector
 	key, segment, err := w.AtOrBefore(first)
 	if err == nil && segment == nil {
@@ -113,54 +113,54 @@ func (s *Store) mergeVectors(tx *storage.WriteTx, at SeriesID, first, last times
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection string) (WriteResult, error) {
 	seriesKey := bytes.Clone(r.Field(seriesrow.FieldSeriesKey))
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
-	g := rangeTombstone{
+	tombstone := rangeTombstone{
 		round: seriesrow.DecodeRound(r.Field(seriesrow.FieldTo)), vector: bytes.Clone(r.Field(seriesrow.FieldDeletedVector)),
 	}
 	var err error
-	if g.span, err = decodeDeleted(r); err != nil {
+	if tombstone.span, err = decodeDeletedSpan(r); err != nil {
 		return WriteResult{}, err
 	}
-	tombstones, err := s.tombstonesOf(tx, seriesKey, 0)
+	tombstones, err := s.listTombstones(tx, seriesKey, 0)
 	if err != nil {
 		return WriteResult{}, err
 	}
 	for i := range tombstones {
-		if known := &tombstones[i]; known.covers(&g) {
-			merged, err := changevector.AppendMerged(nil, known.vector, g.vector)
-			if err != nil || bytes.Equal(merged, known.vector) || changevector.IsReceived(g.vector) {
+		if known := &tombstones[i]; known.covers(&tombstone) {
+			merged, err := changevector.AppendMerged(nil, known.vector, tombstone.vector)
+			if err != nil || bytes.Equal(merged, known.vector) || changevector.IsReceived(tombstone.vector) {
 				return WriteResult{Name: name}, err
 			}
-			g = rangeTombstone{span: known.span, round: known.round, vector: merged}
+			tombstone = rangeTombstone{span: known.span, round: known.round, vector: merged}
 			break
 		}
 	}
-	out := WriteResult{Name: name}
-	at := SeriesID{Document: []byte(document), Collection: collection, Name: name}
-	record, exists, err := s.Record(tx, at.Document, name)
+	result := WriteResult{Name: name}
+	id := SeriesID{Document: []byte(document), Collection: collection, Name: name}
+	record, exists, err := s.Record(tx, id.Document, name)
 	if err != nil {
 		return WriteResult{}, err
 	}
-	if touched := (span{from: max(g.from, record.Start), to: min(g.to, record.End)}); exists && !touched.empty() {
-		out, err = s.change(tx, at, touched, modeReplicate, func(series *timeseries.Series) (timeseries.Change, error) {
-			s.writer.remoteVector = g.vector
-			return series.DeleteUpToRound(touched.from, touched.to, g.round)
+	if touched := (span{from: max(tombstone.from, record.Start), to: min(tombstone.to, record.End)}); exists && !touched.empty() {
+		result, err = s.applyChange(tx, id, touched, modeReplicate, func(series *timeseries.Series) (timeseries.Change, error) {
+			s.writer.remoteVector = tombstone.vector
+			return series.DeleteUpToRound(touched.from, touched.to, tombstone.round)
 		})
 		if err != nil {
-			return out, err
+			return result, err
 		}
 	}
-	etag, own, err := s.stamp(tx)
+	etag, localVector, err := s.stamp(tx)
 	if err != nil {
-		return out, err
+		return result, err
 	}
-	if g.etag = numberField(etag); mutation.Is(mutation.AddEntry) {
-		g.vector, err = changevector.AppendMerged(nil, g.vector, own)
+	if tombstone.etag = numberField(etag); mutation.Is(mutation.AddEntry) {
+		tombstone.vector, err = changevector.AppendMerged(nil, tombstone.vector, localVector)
 		if err != nil {
-			return out, err
+			return result, err
 		}
 	}
-	out.Changed = true
-	return out, s.putTombstone(tx, seriesKey, &g, tombstones)
+	result.Changed = true
+	return result, s.putTombstone(tx, seriesKey, &tombstone, tombstones)
 }
 
 // MergeName records the casing of a series' name on another replica, since segment rows hold only
@@ -168,7 +168,7 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection 
 // the local series was renamed.
 func (s *Store) MergeName(tx *storage.WriteTx, document []byte, collection, name string) (renamed bool, err error) {
 	seriesKey := seriesrow.AppendSeriesKey(nil, document, name)
-	r, exists, err := s.anyRecord(tx, seriesKey)
+	r, exists, err := s.loadRecord(tx, seriesKey)
 	if err != nil {
 		return false, err
 	}

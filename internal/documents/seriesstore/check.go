@@ -46,15 +46,15 @@ func (c *checker) report(err error) {
 // belongs to a series with a record.
 func (c *checker) checkSegments() {
 	var seriesKey []byte
-	var last timeseries.Instant
+	var prevEnd timeseries.Instant
 	for row, err := range c.store.segments.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's own check has reported it
 		}
-		same := bytes.Equal(seriesKey, row.Field(seriesrow.FieldSeriesKey))
-		if !same {
+		sameSeries := bytes.Equal(seriesKey, row.Field(seriesrow.FieldSeriesKey))
+		if !sameSeries {
 			seriesKey = bytes.Clone(row.Field(seriesrow.FieldSeriesKey))
-			if _, ok, err := c.store.anyRecord(c.tx, seriesKey); err == nil && !ok {
+			if _, ok, err := c.store.loadRecord(c.tx, seriesKey); err == nil && !ok {
 				c.report(&CorruptError{
 					Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment of a series that has no record",
 				})
@@ -71,12 +71,12 @@ func (c *checker) checkSegments() {
 			continue
 		case key.At != segment.Start():
 			c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment under the key of another"})
-		case same && key.At < last:
+		case sameSeries && key.At < prevEnd:
 			c.report(&CorruptError{
 				Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "segments that overlap at " + key.At.String(),
 			})
 		}
-		last = segment.End()
+		prevEnd = segment.End()
 	}
 }
 
@@ -104,7 +104,7 @@ func (c *checker) checkDeletedRanges() {
 		if err != nil || c.stopped {
 			return
 		}
-		if r, err := decodeDeleted(&row); err != nil || r.empty() {
+		if r, err := decodeDeletedSpan(&row); err != nil || r.empty() {
 			c.report(&CorruptError{
 				Where: deletedTable, SeriesKey: string(row.Field(seriesrow.FieldSeriesKey)), Reason: fmt.Sprintf("no range: %v", err),
 			})

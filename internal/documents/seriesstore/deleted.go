@@ -32,22 +32,22 @@ func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span
 	if err != nil {
 		return err
 	}
-	g := rangeTombstone{span: deleted, round: round, etag: numberField(etag), vector: bytes.Clone(vector)}
-	tombstones, err := s.tombstonesOf(tx, seriesKey, rangesMergedMax)
+	tombstone := rangeTombstone{span: deleted, round: round, etag: numberField(etag), vector: bytes.Clone(vector)}
+	tombstones, err := s.listTombstones(tx, seriesKey, rangesMergedMax)
 	if err != nil {
 		return err
 	}
-	return s.putTombstone(tx, seriesKey, &g, tombstones)
+	return s.putTombstone(tx, seriesKey, &tombstone, tombstones)
 }
 
 // putTombstone stores tombstone, replacing each of the given tombstones that it covers, and starts
 // the series' next round.
-func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, g *rangeTombstone, tombstones []rangeTombstone) (err error) {
+func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone *rangeTombstone, tombstones []rangeTombstone) (err error) {
 	for i := range tombstones {
-		if !g.covers(&tombstones[i]) {
+		if !tombstone.covers(&tombstones[i]) {
 			continue
 		}
-		if g.vector, err = changevector.AppendMerged(nil, g.vector, tombstones[i].vector); err != nil {
+		if tombstone.vector, err = changevector.AppendMerged(nil, tombstone.vector, tombstones[i].vector); err != nil {
 			return err
 		}
 		if _, err := s.deleted.Delete(tx, append(bytes.Clone(seriesKey), tombstones[i].etag...)); err != nil {
@@ -55,16 +55,16 @@ func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, g *rangeTomb
 		}
 	}
 	err = s.deleted.Put(tx, [][]byte{
-		seriesKey, g.etag, g.vector, timeseries.AppendKey(nil, timeseries.Key{At: g.from}), seriesrow.AppendLast(nil, g.to, g.round),
+		seriesKey, tombstone.etag, tombstone.vector, timeseries.AppendKey(nil, timeseries.Key{At: tombstone.from}), seriesrow.AppendLast(nil, tombstone.to, tombstone.round),
 	})
 	if err != nil {
 		return err
 	}
-	return updateNote(tx, seriesKey, func(n *note) { n.round = max(n.round, g.round+1) })
+	return updateNote(tx, seriesKey, func(n *note) { n.round = max(n.round, tombstone.round+1) })
 }
 
 // listTombstones returns up to limit tombstones of a series, newest first. A limit of 0 means all.
-func (s *Store) tombstonesOf(tx storage.Tx, seriesKey []byte, limit int) (list []rangeTombstone, err error) {
+func (s *Store) listTombstones(tx storage.Tx, seriesKey []byte, limit int) (list []rangeTombstone, err error) {
 	if s.deleted.Count(tx) == 0 {
 		return nil, nil
 	}
@@ -72,19 +72,19 @@ func (s *Store) tombstonesOf(tx storage.Tx, seriesKey []byte, limit int) (list [
 		if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), seriesKey) || limit > 0 && len(list) == limit {
 			return list, err
 		}
-		g := rangeTombstone{
+		tombstone := rangeTombstone{
 			round: seriesrow.DecodeRound(row.Field(seriesrow.FieldTo)),
 			etag:  bytes.Clone(row.Field(seriesrow.FieldDeletedEtag)), vector: bytes.Clone(row.Field(seriesrow.FieldDeletedVector)),
 		}
-		if g.span, err = decodeDeleted(&row); err != nil {
+		if tombstone.span, err = decodeDeletedSpan(&row); err != nil {
 			return nil, err
 		}
-		list = append(list, g)
+		list = append(list, tombstone)
 	}
 	return list, nil
 }
 
-func decodeDeleted(row *table.Row) (span, error) {
+func decodeDeletedSpan(row *table.Row) (span, error) {
 	from, to, err := seriesrow.DecodeRange(row.Field(seriesrow.FieldFrom), row.Field(seriesrow.FieldTo))
 	return span{from: from, to: to}, err
 }
@@ -94,7 +94,7 @@ type tombstoneKey struct{ seriesKey, etag []byte }
 
 // listPurgeable returns up to limit of the oldest deleted ranges whose etag is at most upTo and
 // whose change vector canPurge accepts.
-func (s *Store) purgeable(
+func (s *Store) listPurgeable(
 	tx storage.Tx, upTo int64, limit int, canPurge func(vector []byte) (bool, error),
 ) (list []tombstoneKey, err error) {
 	for row, err := range s.deleted.Ascend(tx, etagIndex, numberField(0)) {
@@ -118,14 +118,14 @@ func (s *Store) purgeable(
 
 // HasPurgeable reports whether PurgeRanges would remove anything.
 func (s *Store) HasPurgeable(tx storage.Tx, upTo int64, canPurge func(vector []byte) (bool, error)) (bool, error) {
-	list, err := s.purgeable(tx, upTo, 1, canPurge)
+	list, err := s.listPurgeable(tx, upTo, 1, canPurge)
 	return len(list) > 0, err
 }
 
 // PurgeRanges removes up to limit deleted ranges whose etag is at most upTo and whose change vector
 // canPurge accepts. It returns the number removed.
 func (s *Store) PurgeRanges(tx *storage.WriteTx, upTo int64, limit int, canPurge func(vector []byte) (bool, error)) (int, error) {
-	list, err := s.purgeable(tx, upTo, limit, canPurge)
+	list, err := s.listPurgeable(tx, upTo, limit, canPurge)
 	if err != nil {
 		return 0, err
 	}
@@ -133,7 +133,7 @@ func (s *Store) PurgeRanges(tx *storage.WriteTx, upTo int64, limit int, canPurge
 		if _, err := s.deleted.Delete(tx, append(bytes.Clone(t.seriesKey), t.etag...)); err != nil {
 			return 0, err
 		}
-		tombstones, err := s.tombstonesOf(tx, t.seriesKey, 1)
+		tombstones, err := s.listTombstones(tx, t.seriesKey, 1)
 		if err == nil && len(tombstones) == 0 {
 			err = purgeRound(tx, t.seriesKey)
 		}

@@ -21,8 +21,8 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
 	}
 	for i := range records {
 		r := &records[i]
-		w := s.begin(tx, SeriesID{Document: document, Name: r.Name})
-		n, err := noteOf(tx, w.seriesKey)
+		w := s.resetWriter(tx, SeriesID{Document: document, Name: r.Name})
+		n, err := loadNote(tx, w.seriesKey)
 		if err != nil {
 			return err
 		}
@@ -40,7 +40,7 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
 // DropEmptyRecords deletes the records of a document's series that have no entries left.
 func (s *Store) DropEmptyRecords(tx *storage.WriteTx, document []byte) error {
 	var empty [][]byte // collected first, because the tree must not change during iteration
-	for r, err := range s.records(tx, seriesrow.AppendDocument(nil, document), true, func(r *Record) bool { return r.Document == string(document) }) {
+	for r, err := range s.scanRecords(tx, seriesrow.AppendDocument(nil, document), true, func(r *Record) bool { return r.Document == string(document) }) {
 		if err != nil {
 			return err
 		}
@@ -62,11 +62,11 @@ func (s *Store) removeSeries(tx *storage.WriteTx, w *segmentWriter, r *Record, m
 	if err != nil {
 		return WriteResult{}, err
 	}
-	out := WriteResult{Changed: true, Removed: true, Name: r.Name, Vector: string(vector)}
+	result := WriteResult{Changed: true, Removed: true, Name: r.Name, Vector: string(vector)}
 	if !mode.keepsRollups() {
 		r.touched = r.touched.union(span{from: r.Start, to: r.End})
 	}
-	return out, s.finishEmptySeries(tx, w.seriesKey, r, mode)
+	return result, s.finishEmptySeries(tx, w.seriesKey, r, mode)
 }
 
 // finishEmptySeries cleans up a series that has no live entries left. It keeps the record until the
@@ -77,14 +77,14 @@ func (s *Store) finishEmptySeries(tx *storage.WriteTx, seriesKey []byte, r *Reco
 	if err := s.dropSegments(tx, seriesKey); err != nil {
 		return err
 	}
-	stays := !mode.keepsRollups()
-	if stays && r.fingerprint == 0 {
+	keepRecord := !mode.keepsRollups()
+	if keepRecord && r.fingerprint == 0 {
 		var err error
-		if stays, err = hasRollups(tx, seriesKey); err != nil {
+		if keepRecord, err = hasRollups(tx, seriesKey); err != nil {
 			return err
 		}
 	}
-	if !stays {
+	if !keepRecord {
 		return s.dropRecords(tx, seriesKey)
 	}
 	r.Entries = 0

@@ -41,7 +41,7 @@ const (
 	recordHeaderBytes = 47
 )
 
-func newSegments() *table.Table {
+func newSegmentsTable() *table.Table {
 	return table.New(table.Schema{
 		Name: segmentsTable, Kind: seriesrow.SegmentKind, Fields: seriesrow.Fields,
 		Primary: table.Index{Name: "key", Fields: []int{seriesrow.FieldSeriesKey, seriesrow.FieldKey}},
@@ -49,7 +49,7 @@ func newSegments() *table.Table {
 	})
 }
 
-func newDeleted() *table.Table {
+func newDeletedTable() *table.Table {
 	return table.New(table.Schema{
 		Name: deletedTable, Kind: seriesrow.DeletedKind, Fields: seriesrow.Fields,
 		Primary: table.Index{Name: "key", Fields: []int{seriesrow.FieldSeriesKey, seriesrow.FieldDeletedEtag}},
@@ -60,7 +60,7 @@ func newDeleted() *table.Table {
 // CopyParts returns the parts that storage.Copy needs to copy all time series into another
 // environment.
 func CopyParts() []storage.Part {
-	return []storage.Part{newSegments().Part(), newDeleted().Part(), storage.TreePart(recordsTree), storage.TreePart(notesTree)}
+	return []storage.Part{newSegmentsTable().Part(), newDeletedTable().Part(), storage.TreePart(recordsTree), storage.TreePart(notesTree)}
 }
 
 func numberField(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }

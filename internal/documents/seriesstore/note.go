@@ -29,20 +29,20 @@ const (
 	noteHeaderBytes = 4
 )
 
-var allSeries = []byte{0}
+var allSeriesKey = []byte{0}
 
 // loadNote returns the note of a series, with its round raised to the initial round for all series.
 // It is nearly free in a database in which nothing was ever deleted.
-func noteOf(tx storage.Tx, seriesKey []byte) (note, error) {
+func loadNote(tx storage.Tx, seriesKey []byte) (note, error) {
 	if _, ok := tx.Tree(notesTree); !ok {
 		return note{}, nil
 	}
-	all, err := readNote(tx, allSeries)
+	shared, err := readNote(tx, allSeriesKey)
 	if err != nil {
 		return note{}, err
 	}
 	n, err := readNote(tx, seriesKey)
-	n.round = max(n.round, all.round)
+	n.round = max(n.round, shared.round)
 	return n, err
 }
 
@@ -89,7 +89,7 @@ func purgeRound(tx *storage.WriteTx, seriesKey []byte) error {
 	if err := updateNote(tx, seriesKey, func(n *note) { round, n.round = n.round, 0 }); err != nil {
 		return err
 	}
-	return updateNote(tx, allSeries, func(n *note) { n.round = max(n.round, round) })
+	return updateNote(tx, allSeriesKey, func(n *note) { n.round = max(n.round, round) })
 }
 
 // DropPendingNames removes the names that were recorded for a deleted document's series whose

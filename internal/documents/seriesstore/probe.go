@@ -60,16 +60,16 @@ func (s *Store) SettledSegments(
 // It adds no write to change vectors and stores no deleted range, which would also delete
 // concurrent entries. Rollups are not computed again: the other replica may have removed the
 // entries for their age, and the segments of rollups are probed like any others.
-func (s *Store) RemoveMissing(tx *storage.WriteTx, at SeriesID, probed timeseries.Segment, bitmap []byte) (WriteResult, error) {
-	if _, exists, err := s.Record(tx, at.Document, at.Name); err != nil || !exists {
-		return WriteResult{Name: at.Name}, err
+func (s *Store) RemoveMissing(tx *storage.WriteTx, id SeriesID, probed timeseries.Segment, bitmap []byte) (WriteResult, error) {
+	if _, exists, err := s.Record(tx, id.Document, id.Name); err != nil || !exists {
+		return WriteResult{Name: id.Name}, err
 	}
 	touched := span{from: probed.Start(), to: probed.End()}
-	return s.change(tx, at, touched, modeRepair, func(series *timeseries.Series) (timeseries.Change, error) {
+	return s.applyChange(tx, id, touched, modeRepair, func(series *timeseries.Series) (timeseries.Change, error) {
 		s.writer.remoteVector = []byte{} // not nil, so that segments keep their change vectors
 		change, err := series.RemoveMissing(probed, bitmap)
 		if err == nil && change.Segments > 0 {
-			err = s.writer.putAround(touched)
+			err = s.writer.rewriteAround(touched)
 		}
 		return change, err
 	})
@@ -78,7 +78,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, at SeriesID, probed timeserie
 // rewriteAround rewrites the segments in a span and the segment before it. If there is none before
 // it, it starts at the first segment of the series. Indexes notice a removed segment only when its
 // neighbor gets a new etag.
-func (w *segmentWriter) putAround(within span) error {
+func (w *segmentWriter) rewriteAround(within span) error {
 	key, segment, err := w.Before(timeseries.Key{At: within.from})
 	if err == nil && segment == nil {
 		key, segment, err = w.After(timeseries.Key{At: timeseries.InstantMin - 1})

@@ -67,7 +67,7 @@ func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[DeletedRange,
 			var r DeletedRange
 			if err == nil {
 				var deleted span
-				deleted, err = decodeDeleted(&row)
+				deleted, err = decodeDeletedSpan(&row)
 				r.From, r.To = deleted.from, deleted.to
 			}
 			if err == nil {
@@ -113,11 +113,11 @@ type SegmentInfo struct {
 func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[SegmentInfo, error] {
 	return func(yield func(SegmentInfo, error) bool) {
 		for row, err := range s.segments.Ascend(tx, etagIndex, numberField(after+1)) {
-			var w SegmentInfo
+			var info SegmentInfo
 			if err == nil {
-				w, err = decodeSegmentInfo(&row)
+				info, err = decodeSegmentInfo(&row)
 			}
-			if !yield(w, err) || err != nil {
+			if !yield(info, err) || err != nil {
 				return
 			}
 		}
@@ -127,11 +127,11 @@ func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[SegmentInfo, error] 
 // WrittenBefore reports whether a series has a segment that was last written before an etag.
 func (s *Store) WrittenBefore(tx storage.Tx, document []byte, name string, etag int64) (bool, error) {
 	for row, err := range s.segments.AscendPrefix(tx, "", seriesrow.AppendSeriesKey(nil, document, name)) {
-		var w SegmentInfo
+		var info SegmentInfo
 		if err == nil {
-			w, err = decodeSegmentInfo(&row)
+			info, err = decodeSegmentInfo(&row)
 		}
-		if err != nil || w.Etag < etag {
+		if err != nil || info.Etag < etag {
 			return err == nil, err
 		}
 	}
@@ -149,14 +149,14 @@ func (s *Store) DeletedRows(tx storage.Tx, after int64) (table.Sequence, error) 
 	return s.deleted.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-func decodeSegmentInfo(row *table.Row) (w SegmentInfo, err error) {
+func decodeSegmentInfo(row *table.Row) (info SegmentInfo, err error) {
 	seriesKey, ok := row.Field(seriesrow.FieldSeriesKey), false
-	if w.Document, w.Name, ok = seriesrow.SplitSeriesKey(seriesKey); !ok {
-		return w, &CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "it is no place"}
+	if info.Document, info.Name, ok = seriesrow.SplitSeriesKey(seriesKey); !ok {
+		return info, &CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "it is no place"}
 	}
-	w.Etag = int64(binary.BigEndian.Uint64(row.Field(seriesrow.FieldEtag)))
-	w.Key, err = timeseries.DecodeKey(row.Field(seriesrow.FieldKey))
-	return w, err
+	info.Etag = int64(binary.BigEndian.Uint64(row.Field(seriesrow.FieldEtag)))
+	info.Key, err = timeseries.DecodeKey(row.Field(seriesrow.FieldKey))
+	return info, err
 }
 
 // segmentSource is a timeseries.Source for the segments of one series.
@@ -175,7 +175,7 @@ func (s *segmentSource) rowKey(key timeseries.Key) []byte {
 // AtOrBefore returns the last segment whose key is at most key.
 func (s *segmentSource) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
 	for row, err := range s.store.segments.Descend(s.tx, "", s.rowKey(key)) {
-		return s.open(&row, err)
+		return s.decodeRow(&row, err)
 	}
 	return timeseries.Key{}, nil, nil
 }
@@ -188,7 +188,7 @@ func (s *segmentSource) Before(key timeseries.Key) (timeseries.Key, []byte, erro
 			bytes.Equal(row.Field(seriesrow.FieldSeriesKey), s.seriesKey) {
 			continue
 		}
-		return s.open(&row, err)
+		return s.decodeRow(&row, err)
 	}
 	return timeseries.Key{}, nil, nil
 }
@@ -197,13 +197,13 @@ func (s *segmentSource) Before(key timeseries.Key) (timeseries.Key, []byte, erro
 func (s *segmentSource) After(key timeseries.Key) (timeseries.Key, []byte, error) {
 	next := append(s.rowKey(key), 0) // the smallest possible key after key
 	for row, err := range s.store.segments.Ascend(s.tx, "", next) {
-		return s.open(&row, err)
+		return s.decodeRow(&row, err)
 	}
 	return timeseries.Key{}, nil, nil
 }
 
 // decodeRow returns the segment in row, or no segment if the row belongs to another series.
-func (s *segmentSource) open(row *table.Row, err error) (timeseries.Key, []byte, error) {
+func (s *segmentSource) decodeRow(row *table.Row, err error) (timeseries.Key, []byte, error) {
 	if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), s.seriesKey) {
 		return timeseries.Key{}, nil, err
 	}

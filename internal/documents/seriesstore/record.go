@@ -74,12 +74,12 @@ func decodeRecord(seriesKey, value []byte) (Record, error) {
 // Record returns the record of a series, or false if the series does not exist. document is a
 // lowercase ID.
 func (s *Store) Record(tx storage.Tx, document []byte, name string) (Record, bool, error) {
-	r, ok, err := s.anyRecord(tx, seriesrow.AppendSeriesKey(nil, document, name))
+	r, ok, err := s.loadRecord(tx, seriesrow.AppendSeriesKey(nil, document, name))
 	return r, ok && r.Entries > 0, err
 }
 
 // loadRecord is like Record, but also returns the record of a series without entries.
-func (s *Store) anyRecord(tx storage.Tx, seriesKey []byte) (Record, bool, error) {
+func (s *Store) loadRecord(tx storage.Tx, seriesKey []byte) (Record, bool, error) {
 	tree, ok := tx.Tree(recordsTree)
 	if !ok {
 		return Record{}, false, nil
@@ -95,7 +95,7 @@ func (s *Store) anyRecord(tx storage.Tx, seriesKey []byte) (Record, bool, error)
 // Records yields the records of a document's series, ordered by lowercase name. The sequence stops
 // at the first error.
 func (s *Store) Records(tx storage.Tx, document []byte) iter.Seq2[Record, error] {
-	return s.records(tx, seriesrow.AppendDocument(nil, document), false, func(r *Record) bool { return r.Document == string(document) })
+	return s.scanRecords(tx, seriesrow.AppendDocument(nil, document), false, func(r *Record) bool { return r.Document == string(document) })
 }
 
 // AllRecords yields the records of all documents in key order, including the records of series
@@ -105,12 +105,12 @@ func (s *Store) AllRecords(tx storage.Tx, last *Record) iter.Seq2[Record, error]
 	if last != nil {
 		from = append(seriesrow.AppendSeriesKey(nil, []byte(last.Document), last.Name), 0)
 	}
-	return s.records(tx, from, true, func(*Record) bool { return true })
+	return s.scanRecords(tx, from, true, func(*Record) bool { return true })
 }
 
 // scanRecords yields records from the series key from on, as long as inRange accepts them. It skips
 // series without entries unless includeEmpty is set.
-func (s *Store) records(tx storage.Tx, from []byte, includeEmpty bool, inRange func(*Record) bool) iter.Seq2[Record, error] {
+func (s *Store) scanRecords(tx storage.Tx, from []byte, includeEmpty bool, inRange func(*Record) bool) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		tree, ok := tx.Tree(recordsTree)
 		if !ok {

@@ -21,10 +21,10 @@ type ChangedSpan struct {
 // removed without a deleted range.
 func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[ChangedSpan, error] {
 	return func(yield func(ChangedSpan, error) bool) {
-		for w, err := range s.Since(tx, after) {
-			span := ChangedSpan{SegmentInfo: w, From: timeseries.InstantMin, To: timeseries.InstantMax}
+		for info, err := range s.Since(tx, after) {
+			span := ChangedSpan{SegmentInfo: info, From: timeseries.InstantMin, To: timeseries.InstantMax}
 			if err == nil {
-				err = s.narrow(tx, &span)
+				err = s.narrowSpan(tx, &span)
 			}
 			if !yield(span, err) || err != nil {
 				return
@@ -35,7 +35,7 @@ func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[ChangedSpan, er
 
 // narrowSpan sets the bounds of span to the end of the previous segment and the start of the next,
 // if these exist.
-func (s *Store) narrow(tx storage.Tx, span *ChangedSpan) error {
+func (s *Store) narrowSpan(tx storage.Tx, span *ChangedSpan) error {
 	segments := segmentSource{store: s, tx: tx, seriesKey: seriesrow.AppendSeriesKey(nil, []byte(span.Document), span.Name)}
 	key, data, err := segments.Before(span.Key)
 	if err != nil {

@@ -23,32 +23,32 @@ func must(t *testing.T, err error) {
 }
 
 // testStore is a Store with its own environment and etag counter.
-type store struct {
+type testStore struct {
 	*seriesstore.Store
 	t    *testing.T
 	env  *storagetest.Env
 	etag int64
 }
 
-func open(t *testing.T) *store {
+func newTestStore(t *testing.T) *testStore {
 	t.Helper()
-	s := &store{t: t, env: storagetest.NewEnv(t)}
+	s := &testStore{t: t, env: storagetest.NewEnv(t)}
 	t.Cleanup(func() { s.env.MustClose(t) })
 	s.Store = seriesstore.New(s.stamp)
 	return s
 }
 
-func (s *store) stamp(*storage.WriteTx) (int64, []byte, error) {
+func (s *testStore) stamp(*storage.WriteTx) (int64, []byte, error) {
 	s.etag++
 	return s.etag, []byte("A:1-x"), nil
 }
 
-func (s *store) update(fn func(tx *storage.WriteTx) error) {
+func (s *testStore) update(fn func(tx *storage.WriteTx) error) {
 	s.t.Helper()
 	must(s.t, s.env.Update(fn))
 }
 
-func (s *store) append(name string, minutes ...int) {
+func (s *testStore) append(name string, minutes ...int) {
 	s.t.Helper()
 	s.update(func(tx *storage.WriteTx) error {
 		var entries []timeseries.Entry
@@ -60,7 +60,7 @@ func (s *store) append(name string, minutes ...int) {
 	})
 }
 
-func (s *store) delete(name string, from, to int) {
+func (s *testStore) delete(name string, from, to int) {
 	s.t.Helper()
 	s.update(func(tx *storage.WriteTx) error {
 		_, err := s.Delete(tx, seriesID(name), minute(from), minute(to))
@@ -68,7 +68,7 @@ func (s *store) delete(name string, from, to int) {
 	})
 }
 
-func (s *store) problems() (all []string) {
+func (s *testStore) checkProblems() (all []string) {
 	s.t.Helper()
 	must(s.t, s.env.View(func(tx *storage.ReadTx) error {
 		for err := range s.Check(tx) {
@@ -91,8 +91,8 @@ func minute(n int) timeseries.Instant { return timeseries.Instant(n) * 60_000 }
 // Each delete stores one row, unless there was nothing to delete. A later range replaces the ranges
 // that it covers.
 func TestDelete_StoresDeletedRanges(t *testing.T) {
-	s := open(t)
-	want := func(ranges, segments int64) {
+	s := newTestStore(t)
+	wantCounts := func(ranges, segments int64) {
 		t.Helper()
 		must(t, s.env.View(func(tx *storage.ReadTx) error {
 			if got := s.Stats(tx); got != (seriesstore.Stats{Segments: segments, DeletedRanges: ranges}) {
@@ -104,18 +104,18 @@ func TestDelete_StoresDeletedRanges(t *testing.T) {
 	s.append("HR", 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
 	s.append("hr2", 0, 1)
 	s.delete("HR", 100, 200)
-	want(0, 2)
+	wantCounts(0, 2)
 	s.delete("HR", 1, 2)
 	s.delete("hr2", 1, 1)
 	s.delete("HR", 5, 6)
-	want(3, 2)
+	wantCounts(3, 2)
 	s.delete("HR", 5, 8)
-	want(3, 2)
+	wantCounts(3, 2)
 	s.delete("HR", -5, 100)
-	want(2, 1)
+	wantCounts(2, 1)
 	s.update(func(tx *storage.WriteTx) error { return s.Drop(tx, []byte("users/1"), s.stamp) })
-	want(3, 0) // the ranges remain like tombstones, and hr2 gets another one
-	if problems := s.problems(); problems != nil {
+	wantCounts(3, 0) // the ranges remain like tombstones, and hr2 gets another one
+	if problems := s.checkProblems(); problems != nil {
 		t.Error(problems)
 	}
 }
@@ -123,19 +123,19 @@ func TestDelete_StoresDeletedRanges(t *testing.T) {
 // Check detects missing, malformed and wrong records.
 func TestCheck_DetectsInconsistencies(t *testing.T) {
 	const key = "users/1\x00hr\x00"
-	f := func(want string, damage func(tx *storage.WriteTx) error) {
+	wantProblem := func(want string, damage func(tx *storage.WriteTx) error) {
 		t.Helper()
-		s := open(t)
+		s := newTestStore(t)
 		s.append("HR", 0, 1, 2)
-		if problems := s.problems(); problems != nil {
+		if problems := s.checkProblems(); problems != nil {
 			t.Fatal(problems)
 		}
 		s.update(damage)
-		if got := strings.Join(s.problems(), "\n"); !strings.Contains(got, want) {
+		if got := strings.Join(s.checkProblems(), "\n"); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	record := func(change func(value []byte) []byte) func(tx *storage.WriteTx) error {
+	corruptRecord := func(change func(value []byte) []byte) func(tx *storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("timeseries-records")
 			must(t, err)
@@ -147,15 +147,15 @@ func TestCheck_DetectsInconsistencies(t *testing.T) {
 			return tree.Put([]byte(key), change(append([]byte(nil), value...)))
 		}
 	}
-	f("has no record", func(tx *storage.WriteTx) error {
+	wantProblem("has no record", func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("timeseries-records")
 		must(t, err)
 		_, err = tree.Delete([]byte(key))
 		return err
 	})
-	f("it says 4 entries", record(func(v []byte) []byte { v[8]++; return v }))
-	f("unknown version", record(func(v []byte) []byte { v[0]++; return v }))
-	f("unknown version, too short", record(func(v []byte) []byte { return v[:20] }))
-	f("cut off", record(func(v []byte) []byte { v[45] = 9; return v }))
-	f("another series", record(func(v []byte) []byte { v[len(v)-1]++; return v }))
+	wantProblem("it says 4 entries", corruptRecord(func(v []byte) []byte { v[8]++; return v }))
+	wantProblem("unknown version", corruptRecord(func(v []byte) []byte { v[0]++; return v }))
+	wantProblem("unknown version, too short", corruptRecord(func(v []byte) []byte { return v[:20] }))
+	wantProblem("cut off", corruptRecord(func(v []byte) []byte { v[45] = 9; return v }))
+	wantProblem("another series", corruptRecord(func(v []byte) []byte { v[len(v)-1]++; return v }))
 }

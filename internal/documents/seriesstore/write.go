@@ -28,7 +28,7 @@ type Store struct {
 
 // New returns a store whose rows get their etags from stamp.
 func New(stamp Stamp) *Store {
-	s := &Store{segments: newSegments(), deleted: newDeleted(), stamp: stamp}
+	s := &Store{segments: newSegmentsTable(), deleted: newDeletedTable(), stamp: stamp}
 	s.writer.store = s
 	for _, kind := range [...]timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
 		s.series[kind] = timeseries.NewSeries(&s.writer, kind)
@@ -54,45 +54,45 @@ type WriteResult struct {
 
 // Append writes entries to a plain series, replacing any entries at the same times. If it rejects
 // the entries with a *timeseries.InvalidError or a *timeseries.LimitError, it has written nothing.
-func (s *Store) Append(tx *storage.WriteTx, at SeriesID, entries []timeseries.Entry) (WriteResult, error) {
-	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Append(entries) })
+func (s *Store) Append(tx *storage.WriteTx, id SeriesID, entries []timeseries.Entry) (WriteResult, error) {
+	return s.add(tx, id, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Append(entries) })
 }
 
 // Increment adds entries to a replica's share of an incremental series. It returns the same errors
 // as Append.
-func (s *Store) Increment(tx *storage.WriteTx, at SeriesID, replica string, entries []timeseries.Entry) (WriteResult, error) {
-	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Increment(replica, entries) })
+func (s *Store) Increment(tx *storage.WriteTx, id SeriesID, replica string, entries []timeseries.Entry) (WriteResult, error) {
+	return s.add(tx, id, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Increment(replica, entries) })
 }
 
 // Restore merges the stored entries of another incremental series, or of a dump, into an
 // incremental series.
-func (s *Store) Restore(tx *storage.WriteTx, at SeriesID, entries []timeseries.Entry) (WriteResult, error) {
-	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Restore(entries) })
+func (s *Store) Restore(tx *storage.WriteTx, id SeriesID, entries []timeseries.Entry) (WriteResult, error) {
+	return s.add(tx, id, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Restore(entries) })
 }
 
-func (s *Store) add(tx *storage.WriteTx, at SeriesID, entries []timeseries.Entry, change changeFunc) (WriteResult, error) {
+func (s *Store) add(tx *storage.WriteTx, id SeriesID, entries []timeseries.Entry, change changeFunc) (WriteResult, error) {
 	if len(entries) == 0 {
-		return WriteResult{Name: at.Name}, nil
+		return WriteResult{Name: id.Name}, nil
 	}
 	touched := emptySpan()
 	for _, e := range entries {
 		touched = touched.union(span{from: e.At, to: e.At})
 	}
-	return s.change(tx, at, touched, modeAppend, change)
+	return s.applyChange(tx, id, touched, modeAppend, change)
 }
 
 // Delete deletes the entries between from and to, inclusive, and stores a deleted range so that
 // other replicas learn of it.
-func (s *Store) Delete(tx *storage.WriteTx, at SeriesID, from, to timeseries.Instant) (WriteResult, error) {
-	out, err := s.change(tx, at, span{from: from, to: to}, modeDelete, func(series *timeseries.Series) (timeseries.Change, error) {
+func (s *Store) Delete(tx *storage.WriteTx, id SeriesID, from, to timeseries.Instant) (WriteResult, error) {
+	result, err := s.applyChange(tx, id, span{from: from, to: to}, modeDelete, func(series *timeseries.Series) (timeseries.Change, error) {
 		change, err := series.Delete(from, to)
 		s.writer.round = max(s.writer.round, change.Round)
 		return change, err
 	})
-	if err != nil || !out.Changed {
-		return out, err
+	if err != nil || !result.Changed {
+		return result, err
 	}
-	return out, s.addTombstone(tx, bytes.Clone(s.writer.seriesKey), span{from: from, to: to}, s.writer.round, s.stamp)
+	return result, s.addTombstone(tx, bytes.Clone(s.writer.seriesKey), span{from: from, to: to}, s.writer.round, s.stamp)
 }
 
 // changeFunc applies a change to a series.
@@ -117,14 +117,14 @@ func (m writeMode) onlyRemoves() bool { return m == modeDelete || m == modeReten
 
 // applyChange calls fn to change a series within the span touched, and updates the series' record
 // to match.
-func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writeMode, do changeFunc) (WriteResult, error) {
-	w := s.begin(tx, at)
-	n, err := noteOf(tx, w.seriesKey)
+func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode writeMode, fn changeFunc) (WriteResult, error) {
+	w := s.resetWriter(tx, id)
+	n, err := loadNote(tx, w.seriesKey)
 	if err != nil {
 		return WriteResult{}, err
 	}
 	w.round = n.round
-	r, exists, err := s.recordFor(tx, w.seriesKey, at, touched)
+	r, exists, err := s.loadOrInitRecord(tx, w.seriesKey, id, touched)
 	if err != nil {
 		return WriteResult{}, err
 	}
@@ -144,18 +144,18 @@ func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writ
 			return s.removeSeries(tx, w, &r, mode)
 		}
 	}
-	kind := timeseries.KindOf(at.Name)
+	kind := timeseries.KindOf(id.Name)
 	series := s.series[kind]
 	series.Round = w.round
-	before, err := countSums(series.View, kind, touched)
+	before, err := countLiveTimes(series.View, kind, touched)
 	if err != nil {
 		return WriteResult{}, err
 	}
-	change, err := do(series)
+	change, err := fn(series)
 	if err != nil || change.Segments == 0 {
 		return WriteResult{Name: r.Name}, err
 	}
-	after, err := countSums(series.View, kind, touched)
+	after, err := countLiveTimes(series.View, kind, touched)
 	if err != nil {
 		return WriteResult{}, err
 	}
@@ -166,7 +166,7 @@ func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writ
 	if !mode.keepsRollups() {
 		r.touched = r.touched.union(touched)
 	}
-	out := WriteResult{
+	result := WriteResult{
 		Changed: true, Created: !exists && r.Entries > 0, Removed: exists && r.Entries == 0, Name: r.Name, Vector: string(w.vector),
 	}
 	if r.Entries == 0 {
@@ -176,21 +176,21 @@ func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writ
 			err = s.addTombstone(tx, bytes.Clone(w.seriesKey),
 				span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
 		}
-		return out, err
+		return result, err
 	}
 	if err := r.updateBounds(series.View, touched, mode); err != nil {
-		return out, err
+		return result, err
 	}
-	return out, s.putRecord(tx, w.seriesKey, &r)
+	return result, s.putRecord(tx, w.seriesKey, &r)
 }
 
 // loadOrInitRecord returns the record of a series, or an initial record if the series does not
 // exist. For a series that was deleted, the initial record keeps the range that is still to be
 // rolled up.
-func (s *Store) recordFor(tx storage.Tx, seriesKey []byte, at SeriesID, touched span) (r Record, exists bool, err error) {
-	r, known, err := s.anyRecord(tx, seriesKey)
-	if at.Collection != "" && err == nil {
-		r.Collection = at.Collection // the collection was unknown while the series had no document
+func (s *Store) loadOrInitRecord(tx storage.Tx, seriesKey []byte, id SeriesID, touched span) (r Record, exists bool, err error) {
+	r, known, err := s.loadRecord(tx, seriesKey)
+	if id.Collection != "" && err == nil {
+		r.Collection = id.Collection // the collection was unknown while the series had no document
 	}
 	if err != nil || known && r.Entries > 0 {
 		return r, true, err
@@ -199,7 +199,7 @@ func (s *Store) recordFor(tx storage.Tx, seriesKey []byte, at SeriesID, touched 
 		r.touched = emptySpan()
 	}
 	return Record{
-		Document: string(at.Document), Name: at.Name, Collection: at.Collection, Start: touched.from, End: touched.to,
+		Document: string(id.Document), Name: id.Name, Collection: id.Collection, Start: touched.from, End: touched.to,
 		touched: r.touched, fingerprint: r.fingerprint,
 	}, false, nil
 }
@@ -207,7 +207,7 @@ func (s *Store) recordFor(tx storage.Tx, seriesKey []byte, at SeriesID, touched 
 // countLiveTimes counts the distinct times with live entries in an incremental series, whose
 // timeseries.Change counts per-replica entries instead. For a plain series it returns 0, because
 // the Change has the right count.
-func countSums(v timeseries.View, kind timeseries.Kind, within span) (int, error) {
+func countLiveTimes(v timeseries.View, kind timeseries.Kind, within span) (int, error) {
 	if kind == timeseries.Plain {
 		return 0, nil
 	}
@@ -252,10 +252,10 @@ func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) erro
 }
 
 // resetWriter resets the store's segmentWriter for a series, and returns it.
-func (s *Store) begin(tx *storage.WriteTx, at SeriesID) *segmentWriter {
+func (s *Store) resetWriter(tx *storage.WriteTx, id SeriesID) *segmentWriter {
 	w := &s.writer
 	w.writeTx, w.tx = tx, tx
-	w.seriesKey = seriesrow.AppendSeriesKey(w.seriesKey[:0], at.Document, at.Name)
+	w.seriesKey = seriesrow.AppendSeriesKey(w.seriesKey[:0], id.Document, id.Name)
 	w.round, w.remoteVector, w.replacedVector = 0, nil, w.replacedVector[:0]
 	return w
 }

@@ -108,7 +108,7 @@ func Aggregate(samples iter.Seq2[Sample, error], q Query) iter.Seq2[Bucket, erro
 	if q.Fill == FillNone {
 		return buckets
 	}
-	return fill(buckets, q)
+	return fillGaps(buckets, q)
 }
 
 // openFrame accumulates the samples of the current frame.

@@ -14,7 +14,7 @@ import (
 )
 
 // parseInstant parses a time in UTC.
-func at(t testing.TB, text string) timeseries.Instant {
+func parseInstant(t testing.TB, text string) timeseries.Instant {
 	t.Helper()
 	parsed, err := time.Parse("2006-01-02T15:04:05.999", text)
 	must(t, err)
@@ -22,7 +22,7 @@ func at(t testing.TB, text string) timeseries.Instant {
 }
 
 // naiveColumns computes the column summaries of integer values naively.
-func bruteColumns(entries []timeseries.Entry) timeseries.Columns {
+func naiveColumns(entries []timeseries.Entry) timeseries.Columns {
 	var columns timeseries.Columns
 	for _, e := range entries {
 		for i, v := range e.Values {
@@ -40,19 +40,19 @@ func bruteColumns(entries []timeseries.Entry) timeseries.Columns {
 // do not depend on the order of addition.
 func drawIntegerEntries(t *rapid.T, n int) []timeseries.Entry {
 	seed := rapid.Uint64().Draw(t, "seed") | 1
-	next := func(below uint64) uint64 {
+	randomBelow := func(below uint64) uint64 {
 		seed ^= seed << 13
 		seed ^= seed >> 7
 		seed ^= seed << 17
 		return seed % below
 	}
 	var list []timeseries.Entry
-	moment := start
+	at := start
 	for range n {
-		moment += timeseries.Instant(1 + next(100*second))
-		e := timeseries.Entry{At: moment, Tag: string(rune('a' + next(3)))}
-		for range 1 + next(3) {
-			e.Values = append(e.Values, float64(next(1<<40))-1<<39)
+		at += timeseries.Instant(1 + randomBelow(100*second))
+		e := timeseries.Entry{At: at, Tag: string(rune('a' + randomBelow(3)))}
+		for range 1 + randomBelow(3) {
+			e.Values = append(e.Values, float64(randomBelow(1<<40))-1<<39)
 		}
 		list = append(list, e)
 	}
@@ -72,7 +72,7 @@ func TestSummary_MatchesBruteForce(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v", err)
 		}
-		if diff := cmp.Diff(bruteColumns(list[i:j+1]), got); diff != "" {
+		if diff := cmp.Diff(naiveColumns(list[i:j+1]), got); diff != "" {
 			t.Fatalf("(-want +got):\n%s", diff)
 		}
 	})
@@ -110,7 +110,7 @@ var allMeasures = []timeseries.Measure{
 }
 
 // naiveMeasures computes all measures of one column naively.
-func bruteMeasures(entries []timeseries.Entry, column int, scale float64) []float64 {
+func naiveMeasures(entries []timeseries.Entry, column int, scale float64) []float64 {
 	var values []float64
 	var times []timeseries.Instant
 	for _, e := range entries {
@@ -132,11 +132,11 @@ func bruteMeasures(entries []timeseries.Entry, column int, scale float64) []floa
 		slope = (values[n-1] - values[0]) / float64(times[n-1]-times[0])
 	}
 	sorted := slices.Sorted(slices.Values(values))
-	place := 0.9 * float64(n-1)
-	low, high := sorted[int(math.Floor(place))], sorted[int(math.Ceil(place))]
+	position := 0.9 * float64(n-1)
+	low, high := sorted[int(math.Floor(position))], sorted[int(math.Ceil(position))]
 	return []float64{
 		sorted[0], sorted[n-1], sum, sum / float64(n), values[0], values[n-1], float64(n),
-		low + (high-low)*(place-math.Floor(place)), slope, math.Sqrt(squares / float64(n)),
+		low + (high-low)*(position-math.Floor(position)), slope, math.Sqrt(squares / float64(n)),
 	}
 }
 
@@ -144,13 +144,13 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list := drawIntegerEntries(t, rapid.IntRange(1, 300).Draw(t, "entries"))
 		q := timeseries.Query{Frame: timeseries.Frame{Millis: 3600 * second}, Measures: allMeasures, ByTag: rapid.Bool().Draw(t, "by tag"), Scale: -2}
-		type place struct {
+		type bucketKey struct {
 			from timeseries.Instant
 			key  string
 		}
-		parts := map[place][]timeseries.Entry{}
+		parts := map[bucketKey][]timeseries.Entry{}
 		for _, e := range list {
-			p := place{from: e.At - (e.At % (3600 * second))}
+			p := bucketKey{from: e.At - (e.At % (3600 * second))}
 			if q.ByTag {
 				p.key = e.Tag
 			}
@@ -161,26 +161,26 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 			t.Fatalf("%v", err)
 		}
 		n := 0
-		var before timeseries.Bucket
+		var prev timeseries.Bucket
 		for b, err := range timeseries.Aggregate(timeseries.Samples(s.Range(timeseries.InstantMin, timeseries.InstantMax), false), q) {
 			if err != nil {
 				t.Fatalf("%v", err)
 			}
-			part := parts[place{b.From, b.Key}]
-			if b.To != b.From+3600*second || b.Entries != len(part) || n > 0 && b.From <= before.From && b.Key <= before.Key {
-				t.Fatalf("bucket %+v after %+v, want %d entries", b, before, len(part))
+			part := parts[bucketKey{b.From, b.Key}]
+			if b.To != b.From+3600*second || b.Entries != len(part) || n > 0 && b.From <= prev.From && b.Key <= prev.Key {
+				t.Fatalf("bucket %+v after %+v, want %d entries", b, prev, len(part))
 			}
 			for column, count := range b.Counts {
 				var got []float64
 				for _, results := range b.Results {
 					got = append(got, results[column])
 				}
-				want := bruteMeasures(part, column, q.Scale)
+				want := naiveMeasures(part, column, q.Scale)
 				if diff := cmp.Diff(want, got, cmpopts.EquateApprox(1e-9, 1e-9)); diff != "" || float64(count) != want[6] {
 					t.Fatalf("column %d (-want +got):\n%s", column, diff)
 				}
 			}
-			n, before = n+1, b
+			n, prev = n+1, b
 		}
 		if n != len(parts) {
 			t.Fatalf("%d buckets, want %d", n, len(parts))
@@ -192,14 +192,14 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 func collectBuckets(t *testing.T, q timeseries.Query, isRollup bool, entries ...timeseries.Entry) []timeseries.Bucket {
 	t.Helper()
 	var list []timeseries.Bucket
-	for b, err := range timeseries.Aggregate(timeseries.Samples(sequence(entries), isRollup), q) {
+	for b, err := range timeseries.Aggregate(timeseries.Samples(entrySeq(entries), isRollup), q) {
 		must(t, err)
 		list = append(list, b)
 	}
 	return list
 }
 
-func sequence(entries []timeseries.Entry) func(func(timeseries.Entry, error) bool) {
+func entrySeq(entries []timeseries.Entry) func(func(timeseries.Entry, error) bool) {
 	return func(yield func(timeseries.Entry, error) bool) {
 		for _, e := range entries {
 			if !yield(e, nil) {
@@ -223,7 +223,7 @@ func TestAggregate_MergesRollupEntries(t *testing.T) {
 	got := collectBuckets(t, q, true,
 		timeseries.Entry{At: start, Values: []float64{1, 4, 0, 5, 10, 4}}, timeseries.Entry{At: start + 9, Values: []float64{7, 6, 6, 8, 20, 3}})
 	want := []timeseries.Bucket{{
-		From: at(t, "2024-01-01T00:00:00"), To: at(t, "2024-02-01T00:00:00"), Entries: 7, Counts: []int{7},
+		From: parseInstant(t, "2024-01-01T00:00:00"), To: parseInstant(t, "2024-02-01T00:00:00"), Entries: 7, Counts: []int{7},
 		Results: [][]float64{{-8}, {0}, {-30}, {-30.0 / 7}, {-1}, {-6}, {7}},
 	}}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -232,39 +232,39 @@ func TestAggregate_MergesRollupEntries(t *testing.T) {
 }
 
 func TestAggregate_FillsGaps(t *testing.T) {
-	f := func(how timeseries.Fill, want ...float64) {
+	wantResults := func(mode timeseries.Fill, want ...float64) {
 		t.Helper()
 		q := timeseries.Query{
-			Frame: timeseries.Frame{Millis: second}, Measures: []timeseries.Measure{{Kind: timeseries.Max}, {Kind: timeseries.Count}}, Fill: how,
+			Frame: timeseries.Frame{Millis: second}, Measures: []timeseries.Measure{{Kind: timeseries.Max}, {Kind: timeseries.Count}}, Fill: mode,
 		}
 		var got []float64
 		for i, b := range collectBuckets(t, q, false,
 			timeseries.Entry{At: 0, Values: []float64{10, 1}}, timeseries.Entry{At: 4*second + 1, Values: []float64{30}},
 			timeseries.Entry{At: 5 * second, Values: []float64{0}}) {
 			got = append(got, b.Results[0][0])
-			filled := how != timeseries.FillNone && i > 0 && i < 4
-			if (b.Entries == 0) != filled || (b.Results[1][0] == 0) != filled || how != timeseries.FillNone && b.From != timeseries.Instant(i)*second {
+			filled := mode != timeseries.FillNone && i > 0 && i < 4
+			if (b.Entries == 0) != filled || (b.Results[1][0] == 0) != filled || mode != timeseries.FillNone && b.From != timeseries.Instant(i)*second {
 				t.Errorf("bucket %d = %+v, want consecutive frames, with no entries exactly in the interpolated buckets", i, b)
 			}
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("fill %d (-want +got):\n%s", how, diff)
+			t.Errorf("fill %d (-want +got):\n%s", mode, diff)
 		}
 	}
-	f(timeseries.FillNone, 10, 30, 0)
-	f(timeseries.FillLinear, 10, 15, 20, 25, 30, 0)
-	f(timeseries.FillNearest, 10, 10, 10, 30, 30, 0)
-	f(timeseries.FillLast, 10, 10, 10, 10, 30, 0)
-	f(timeseries.FillNext, 10, 30, 30, 30, 30, 0)
+	wantResults(timeseries.FillNone, 10, 30, 0)
+	wantResults(timeseries.FillLinear, 10, 15, 20, 25, 30, 0)
+	wantResults(timeseries.FillNearest, 10, 10, 10, 30, 30, 0)
+	wantResults(timeseries.FillLast, 10, 10, 10, 10, 30, 0)
+	wantResults(timeseries.FillNext, 10, 30, 30, 30, 30, 0)
 }
 
 func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 	hour := timeseries.Frame{Millis: 3600 * second}
-	f := func(q timeseries.Query, isRollup bool, want fault.Kind) {
+	wantError := func(q timeseries.Query, isRollup bool, want fault.Kind) {
 		t.Helper()
 		entries := []timeseries.Entry{{At: 0, Values: make([]float64, 6)}, {At: start, Values: make([]float64, 6)}}
 		var last error
-		for _, err := range timeseries.Aggregate(timeseries.Samples(sequence(entries), isRollup), q) {
+		for _, err := range timeseries.Aggregate(timeseries.Samples(entrySeq(entries), isRollup), q) {
 			last = err
 		}
 		if last == nil || fault.Of(last) != want {
@@ -272,15 +272,15 @@ func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 		}
 	}
 	for _, m := range allMeasures[7:] {
-		f(timeseries.Query{Frame: hour, Measures: []timeseries.Measure{m}}, true, fault.Invalid)
+		wantError(timeseries.Query{Frame: hour, Measures: []timeseries.Measure{m}}, true, fault.Invalid)
 	}
-	f(timeseries.Query{Measures: []timeseries.Measure{{Kind: timeseries.Percentile, Percent: 101}}}, false, fault.Invalid)
-	f(timeseries.Query{Measures: []timeseries.Measure{{Kind: timeseries.Percentile, Percent: math.NaN()}}}, false, fault.Invalid)
-	f(timeseries.Query{Measures: []timeseries.Measure{{Kind: 99}}}, false, fault.Invalid)
-	f(timeseries.Query{Fill: timeseries.FillLast}, false, fault.Invalid)
-	f(timeseries.Query{Frame: hour, Fill: 99}, false, fault.Invalid)
-	f(timeseries.Query{Frame: hour, ByTag: true, Fill: timeseries.FillLast}, false, fault.Invalid)
-	f(timeseries.Query{Frame: timeseries.Frame{Months: 1, Millis: 1}}, false, fault.Invalid)
-	f(timeseries.Query{Frame: timeseries.Frame{Millis: -1}}, false, fault.Invalid)
-	f(timeseries.Query{Frame: timeseries.Frame{Millis: second}, Fill: timeseries.FillLast}, false, fault.TooLarge)
+	wantError(timeseries.Query{Measures: []timeseries.Measure{{Kind: timeseries.Percentile, Percent: 101}}}, false, fault.Invalid)
+	wantError(timeseries.Query{Measures: []timeseries.Measure{{Kind: timeseries.Percentile, Percent: math.NaN()}}}, false, fault.Invalid)
+	wantError(timeseries.Query{Measures: []timeseries.Measure{{Kind: 99}}}, false, fault.Invalid)
+	wantError(timeseries.Query{Fill: timeseries.FillLast}, false, fault.Invalid)
+	wantError(timeseries.Query{Frame: hour, Fill: 99}, false, fault.Invalid)
+	wantError(timeseries.Query{Frame: hour, ByTag: true, Fill: timeseries.FillLast}, false, fault.Invalid)
+	wantError(timeseries.Query{Frame: timeseries.Frame{Months: 1, Millis: 1}}, false, fault.Invalid)
+	wantError(timeseries.Query{Frame: timeseries.Frame{Millis: -1}}, false, fault.Invalid)
+	wantError(timeseries.Query{Frame: timeseries.Frame{Millis: second}, Fill: timeseries.FillLast}, false, fault.TooLarge)
 }

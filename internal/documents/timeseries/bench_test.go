@@ -11,29 +11,29 @@ import (
 
 // shapes are generators of typical series.
 var shapes = []struct {
-	name string
-	make func(r *rand.Rand, i int, before []float64) []float64
+	name     string
+	generate func(r *rand.Rand, i int, prev []float64) []float64
 }{
-	{"heartbeat", func(r *rand.Rand, _ int, before []float64) []float64 { // integers near 70 that often repeat
-		if before == nil {
+	{"heartbeat", func(r *rand.Rand, _ int, prev []float64) []float64 { // integers near 70 that often repeat
+		if prev == nil {
 			return []float64{70}
 		}
-		return []float64{math.Max(50, math.Min(120, before[0]+float64(r.IntN(3)-1)))}
+		return []float64{math.Max(50, math.Min(120, prev[0]+float64(r.IntN(3)-1)))}
 	}},
-	{"walk", func(r *rand.Rand, _ int, before []float64) []float64 { return walk(r, before, 1) }},
-	{"rows of 5", func(r *rand.Rand, _ int, before []float64) []float64 { return walk(r, before, 5) }},
+	{"walk", func(r *rand.Rand, _ int, prev []float64) []float64 { return nextRandomWalk(r, prev, 1) }},
+	{"rows of 5", func(r *rand.Rand, _ int, prev []float64) []float64 { return nextRandomWalk(r, prev, 5) }},
 	{"constant", func(*rand.Rand, int, []float64) []float64 { return []float64{21.5} }},
 	{"random", func(r *rand.Rand, _ int, _ []float64) []float64 { return []float64{r.Float64()} }},
 }
 
 // nextRandomWalk returns the next step of a random walk that moves by up to one, with two decimals,
 // like a price.
-func walk(r *rand.Rand, before []float64, columns int) []float64 {
+func nextRandomWalk(r *rand.Rand, prev []float64, columns int) []float64 {
 	values := make([]float64, columns)
 	for i := range values {
 		last := 100.0
-		if before != nil {
-			last = before[i]
+		if prev != nil {
+			last = prev[i]
 		}
 		values[i] = math.Round(last*100+float64(r.IntN(201)-100)) / 100
 	}
@@ -41,13 +41,13 @@ func walk(r *rand.Rand, before []float64, columns int) []float64 {
 }
 
 // generateEntries returns n entries, one per second, whose values come from next.
-func shaped(n int, next func(*rand.Rand, int, []float64) []float64) []timeseries.Entry {
+func generateEntries(n int, next func(*rand.Rand, int, []float64) []float64) []timeseries.Entry {
 	r := rand.New(rand.NewPCG(1, 2))
 	list := make([]timeseries.Entry, n)
-	var before []float64
+	var prev []float64
 	for i := range list {
-		before = next(r, i, before)
-		list[i] = timeseries.Entry{At: start + second*timeseries.Instant(i), Values: before}
+		prev = next(r, i, prev)
+		list[i] = timeseries.Entry{At: start + second*timeseries.Instant(i), Values: prev}
 	}
 	return list
 }
@@ -56,7 +56,7 @@ func shaped(n int, next func(*rand.Rand, int, []float64) []float64) []timeseries
 // time, and 8 for each value.
 func BenchmarkAppend(b *testing.B) {
 	for _, shape := range shapes {
-		list := shaped(10_000, shape.make)
+		list := generateEntries(10_000, shape.generate)
 		b.Run("shape="+shape.name, func(b *testing.B) {
 			b.ReportAllocs()
 			var builder timeseries.Builder
@@ -85,7 +85,7 @@ func BenchmarkAppend(b *testing.B) {
 // BenchmarkPlain is the baseline. It writes and reads the random walk uncompressed, as 8 bytes of
 // time and 8 of value.
 func BenchmarkPlain(b *testing.B) {
-	list := shaped(10_000, shapes[1].make)
+	list := generateEntries(10_000, shapes[1].generate)
 	var buf []byte
 	b.Run("do=append", func(b *testing.B) {
 		for b.Loop() {
@@ -116,21 +116,21 @@ func BenchmarkPlain(b *testing.B) {
 // BenchmarkRead reads all entries of a series.
 func BenchmarkRead(b *testing.B) {
 	for _, shape := range shapes {
-		list := shaped(10_000, shape.make)
+		list := generateEntries(10_000, shape.generate)
 		store := &memoryStore{}
 		s := timeseries.NewSeries(store, timeseries.Plain)
 		if _, err := s.Append(list); err != nil {
 			b.Fatal(err)
 		}
-		cursors := make([]timeseries.Segment, len(store.rows))
+		segments := make([]timeseries.Segment, len(store.rows))
 		for i, r := range store.rows {
-			cursors[i], _ = timeseries.Open(r.data)
+			segments[i], _ = timeseries.Open(r.data)
 		}
 		b.Run("shape="+shape.name, func(b *testing.B) {
 			b.ReportAllocs()
 			n := 0
 			for b.Loop() {
-				for _, segment := range cursors {
+				for _, segment := range segments {
 					for c := segment.Cursor(); c.Next(); {
 						n++
 					}
@@ -144,17 +144,17 @@ func BenchmarkRead(b *testing.B) {
 // BenchmarkSeriesAppend adds one entry at a time through the in-memory store, which copies each
 // segment twice.
 func BenchmarkSeriesAppend(b *testing.B) {
-	for _, place := range []string{"end", "middle"} {
-		b.Run("to="+place, func(b *testing.B) {
+	for _, position := range []string{"end", "middle"} {
+		b.Run("to="+position, func(b *testing.B) {
 			b.ReportAllocs()
 			store := &memoryStore{}
 			s := timeseries.NewSeries(store, timeseries.Plain)
-			if _, err := s.Append(shaped(10_000, shapes[1].make)); err != nil {
+			if _, err := s.Append(generateEntries(10_000, shapes[1].generate)); err != nil {
 				b.Fatal(err)
 			}
 			at := start + 10_000*second
 			for i := 0; b.Loop(); i++ {
-				if at += second; place == "middle" {
+				if at += second; position == "middle" {
 					at = start + 5000*second + timeseries.Instant(i%500)
 				}
 				if _, err := s.Append([]timeseries.Entry{{At: at, Values: []float64{float64(i%1000) / 100}}}); err != nil {
@@ -168,7 +168,7 @@ func BenchmarkSeriesAppend(b *testing.B) {
 // BenchmarkSummary compares summarizing a series from its segment headers with decoding it.
 func BenchmarkSummary(b *testing.B) {
 	s := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
-	list := shaped(100_000, shapes[1].make)
+	list := generateEntries(100_000, shapes[1].generate)
 	if _, err := s.Append(list); err != nil {
 		b.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func TestSegment_BytesPerEntry(t *testing.T) {
 	limits := map[string]float64{"heartbeat": 1.2, "walk": 2.5, "rows of 5": 12, "constant": 0.5, "random": 8}
 	for _, shape := range shapes {
 		store := &memoryStore{}
-		list := shaped(10_000, shape.make)
+		list := generateEntries(10_000, shape.generate)
 		_, err := timeseries.NewSeries(store, timeseries.Plain).Append(list)
 		must(t, err)
 		if got := float64(totalBytes(store)) / float64(len(list)); got > limits[shape.name] {

@@ -26,16 +26,16 @@ func (w *bitWriter) write(v uint64, n int) {
 
 // bitReader reads the bits that a bitWriter wrote.
 type bitReader struct {
-	buf   []byte
-	off   int // offset of the next bit
-	bits  int // total number of bits; buf holds at least as many
-	short bool
+	buf     []byte
+	off     int // offset of the next bit
+	bits    int // total number of bits; buf holds at least as many
+	overrun bool
 }
 
 // read returns the next n bits. n is 0 to 64. Past the end it returns zero and sets r.overrun.
 func (r *bitReader) read(n int) uint64 {
 	if n > r.bits-r.off {
-		r.short = true
+		r.overrun = true
 		r.off = r.bits
 		return 0
 	}
@@ -52,7 +52,7 @@ func (r *bitReader) read(n int) uint64 {
 }
 
 // readBit reads one bit.
-func (r *bitReader) bit() bool { return r.read(1) != 0 }
+func (r *bitReader) readBit() bool { return r.read(1) != 0 }
 
 // readSigned reads n bits as a two's complement number.
-func (r *bitReader) signed(n int) int64 { return int64(r.read(n)<<(64-n)) >> (64 - n) }
+func (r *bitReader) readSigned(n int) int64 { return int64(r.read(n)<<(64-n)) >> (64 - n) }

@@ -196,8 +196,8 @@ func (b *Builder) writeTime(at Instant) {
 // writeValue encodes a value relative to the previous value of its column. It chooses the cheapest
 // of three forms: the XOR within the current window, the XOR with a new window, or a decimal step.
 func (b *Builder) writeValue(state *columnState, value uint64) {
-	before := state.previous
-	xor := value ^ before
+	prev := state.previous
+	xor := value ^ prev
 	state.previous = value
 	if xor == 0 {
 		b.bits.write(0, 1)
@@ -210,8 +210,8 @@ func (b *Builder) writeValue(state *columnState, value uint64) {
 	if reuse {
 		w, cost = state.window, 2+state.width
 	}
-	if cost > windowBitsCheap {
-		if step, ok := stepBetween(math.Float64frombits(before), math.Float64frombits(value)); ok && step.cost() < cost {
+	if cost > cheapWindowBits {
+		if step, ok := findDecimalStep(math.Float64frombits(prev), math.Float64frombits(value)); ok && step.cost() < cost {
 			b.writeDecimal(step)
 			return
 		}

@@ -76,7 +76,7 @@ func (c Columns) ensure(i int) Columns {
 // equal reports whether c and o are bitwise equal, except that all NaNs are equal in the computed
 // fields Min, Max and Sum.
 func (c Column) equal(o Column) bool {
-	near := func(a, b float64) bool { return compareBits(a, b) == 0 || math.IsNaN(a) && math.IsNaN(b) }
+	sameValue := func(a, b float64) bool { return compareBits(a, b) == 0 || math.IsNaN(a) && math.IsNaN(b) }
 	return c.Count == o.Count && compareBits(c.First, o.First) == 0 && compareBits(c.Last, o.Last) == 0 &&
-		near(c.Min, o.Min) && near(c.Max, o.Max) && near(c.Sum, o.Sum)
+		sameValue(c.Min, o.Min) && sameValue(c.Max, o.Max) && sameValue(c.Sum, o.Sum)
 }

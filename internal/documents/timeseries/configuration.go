@@ -117,7 +117,7 @@ func (c *Configuration) Normalize() error {
 
 // SetPolicy adds a policy, or replaces the one with the same name, and normalizes c.
 func (c *CollectionConfiguration) SetPolicy(p Policy) error {
-	if i := c.find(p.Name); i >= 0 {
+	if i := c.policyIndex(p.Name); i >= 0 {
 		c.Policies[i] = p
 	} else {
 		c.Policies = append(c.Policies, p)
@@ -139,7 +139,7 @@ func (c *CollectionConfiguration) RemovePolicy(name string) (bool, error) {
 		c.RawPolicy = defaultRawPolicy()
 		return existed, c.normalize()
 	}
-	i := c.find(name)
+	i := c.policyIndex(name)
 	if i < 0 {
 		return false, nil
 	}
@@ -147,6 +147,6 @@ func (c *CollectionConfiguration) RemovePolicy(name string) (bool, error) {
 	return true, c.normalize()
 }
 
-func (c *CollectionConfiguration) find(name string) int {
+func (c *CollectionConfiguration) policyIndex(name string) int {
 	return slices.IndexFunc(c.Policies, func(p Policy) bool { return strings.EqualFold(p.Name, name) })
 }

@@ -10,17 +10,17 @@ type columnState struct {
 
 // Cursor decodes the entries of a segment in order.
 type Cursor struct {
-	segment Segment
-	bits    bitReader
-	tags    []string
-	columns [ValuesMax]columnState
-	values  [ValuesMax]float64
-	entry   Entry
-	tag     int
-	count   int // number of values in the entry; 0 if it is dead
-	step    int64
-	read    int
-	err     error
+	segment     Segment
+	bits        bitReader
+	tags        []string
+	columns     [ValuesMax]columnState
+	values      [ValuesMax]float64
+	entry       Entry
+	tag         int
+	valueCount  int // number of values in the entry; 0 if it is dead
+	step        int64
+	entriesRead int
+	err         error
 }
 
 // Cursor returns a cursor positioned before the first entry.
@@ -38,7 +38,7 @@ func (c *Cursor) reset(s Segment) {
 		c.columns[i] = columnState{previous: math.Float64bits(column.First)}
 	}
 	c.entry = Entry{At: s.header.start}
-	c.tag, c.count, c.step, c.read, c.err = 0, 0, 0, 0, nil
+	c.tag, c.valueCount, c.step, c.entriesRead, c.err = 0, 0, 0, 0, nil
 	c.entry.Round = 0
 }
 
@@ -54,25 +54,25 @@ func (c *Cursor) Next() bool {
 	if c.err != nil {
 		return false
 	}
-	if c.read == c.segment.header.entries {
+	if c.entriesRead == c.segment.header.entries {
 		c.finish()
 		return false
 	}
-	before := c.key()
+	prevKey := c.key()
 	c.readShape()
 	c.readTime()
-	for i := range c.count {
+	for i := range c.valueCount {
 		c.values[i] = c.readValue(&c.columns[i])
 	}
-	if c.bits.short {
+	if c.bits.overrun {
 		c.fail("the stream ends within an entry")
 	}
-	if c.read > 0 && before.Compare(c.key()) >= 0 {
+	if c.entriesRead > 0 && prevKey.Compare(c.key()) >= 0 {
 		c.fail("entries out of order")
 	}
-	c.read++
-	c.entry.Dead = c.count == 0
-	c.entry.Values = c.values[:c.count:c.count]
+	c.entriesRead++
+	c.entry.Dead = c.valueCount == 0
+	c.entry.Values = c.values[:c.valueCount:c.valueCount]
 	return c.err == nil
 }
 
@@ -81,21 +81,21 @@ func (c *Cursor) Next() bool {
 func (c *Cursor) key() Key { return Key{At: c.entry.At, Tag: c.entry.Tag} }
 
 func (c *Cursor) readShape() {
-	if !c.bits.bit() {
+	if !c.bits.readBit() {
 		return
 	}
 	values, tag := int(c.bits.read(shapeValuesBits)), int(c.bits.read(shapeTagBits))
 	if values == roundCode && c.segment.header.hasRounds {
 		c.readRound(tag)
-		if !c.bits.bit() {
+		if !c.bits.readBit() {
 			return
 		}
 		values, tag = int(c.bits.read(shapeValuesBits)), int(c.bits.read(shapeTagBits))
 	}
-	c.count, c.tag = values, tag
+	c.valueCount, c.tag = values, tag
 	switch {
-	case c.count > c.segment.header.columns:
-		c.count = 0
+	case c.valueCount > c.segment.header.columns:
+		c.valueCount = 0
 		c.fail("entry with more values than columns")
 	case c.tag > len(c.tags):
 		c.fail("entry with an unknown tag")
@@ -114,11 +114,11 @@ func (c *Cursor) readRound(round int) {
 
 func (c *Cursor) readTime() {
 	class := 0 // number of leading one bits, at most four
-	for class < len(timeBits) && c.bits.bit() {
+	for class < len(timeBits) && c.bits.readBit() {
 		class++
 	}
 	if class > 0 {
-		c.step += c.bits.signed(timeBits[class-1])
+		c.step += c.bits.readSigned(timeBits[class-1])
 	}
 	at := c.entry.At + Instant(c.step)
 	if c.step < 0 || int64(at-c.segment.header.start) > c.segment.header.span {
@@ -130,11 +130,11 @@ func (c *Cursor) readTime() {
 
 func (c *Cursor) readValue(state *columnState) float64 {
 	switch {
-	case !c.bits.bit():
+	case !c.bits.readBit():
 		return math.Float64frombits(state.previous)
-	case !c.bits.bit():
+	case !c.bits.readBit():
 		c.readWindow(state)
-	case !c.bits.bit():
+	case !c.bits.readBit():
 		state.leading = int(c.bits.read(leadingBits))
 		state.width = int(c.bits.read(widthBits)) + 1
 		c.readWindow(state)
@@ -154,7 +154,7 @@ func (c *Cursor) readWindow(state *columnState) {
 
 func (c *Cursor) readDecimal(state *columnState) {
 	step := decimalStep{decimals: int(c.bits.read(decimalsBits)), class: int(c.bits.read(unitClassBits))}
-	step.units = c.bits.signed(unitBits[step.class])
+	step.units = c.bits.readSigned(unitBits[step.class])
 	before := math.Float64frombits(state.previous)
 	if !(math.Abs(before) < decimalMax) { // also true for NaN
 		c.fail("step in units from a value that has none")
@@ -166,7 +166,7 @@ func (c *Cursor) readDecimal(state *columnState) {
 // finish checks that the decoder's final state matches the header.
 func (c *Cursor) finish() {
 	h := c.segment.header
-	if c.entry.At != h.end() || c.step != h.step || c.count != h.lastValues || c.tag != h.lastTag ||
+	if c.entry.At != h.end() || c.step != h.step || c.valueCount != h.lastValues || c.tag != h.lastTag ||
 		c.entry.Round != h.lastRound || c.bits.off != h.bits {
 		c.fail("the stream ends elsewhere than the head says")
 	}

@@ -18,10 +18,10 @@ const decimalMax = 1e12
 // cheapWindowBits is the cost in bits up to which XOR encoding is used without trying a decimal
 // step. A new window also benefits the values that follow, which a step never does. With this
 // threshold, integers near 70 take 1.0 bytes each, and without it 1.3.
-const windowBitsCheap = 24
+const cheapWindowBits = 24
 
 // powersOfTen holds the power of ten for each number of decimals.
-var powers = [1 << decimalsBits]float64{1, 10, 100, 1000}
+var powersOfTen = [1 << decimalsBits]float64{1, 10, 100, 1000}
 
 // decimalStep is the difference between two numbers, in units of their last decimal.
 type decimalStep struct {
@@ -36,17 +36,17 @@ func (s decimalStep) cost() int { return 3 + decimalsBits + unitClassBits + unit
 // apply returns the number that results from applying the step to before, whose magnitude must be
 // below decimalMax.
 func (s decimalStep) apply(before float64) float64 {
-	power := powers[s.decimals]
+	power := powersOfTen[s.decimals]
 	return float64(int64(math.Round(before*power))+s.units) / power
 }
 
 // findDecimalStep returns the step with the fewest decimals that leads exactly from before to
 // after, if there is one.
-func stepBetween(before, after float64) (decimalStep, bool) {
+func findDecimalStep(before, after float64) (decimalStep, bool) {
 	if !(math.Abs(before) < decimalMax && math.Abs(after) < decimalMax) { // also true for NaN
 		return decimalStep{}, false
 	}
-	for decimals, power := range powers {
+	for decimals, power := range powersOfTen {
 		s := decimalStep{decimals: decimals, units: int64(math.Round(after*power)) - int64(math.Round(before*power))}
 		if math.Float64bits(s.apply(before)) != math.Float64bits(after) {
 			continue

@@ -16,7 +16,7 @@ const (
 )
 
 // fillGaps inserts interpolated buckets into the gaps between buckets.
-func fill(buckets iter.Seq2[Bucket, error], q Query) iter.Seq2[Bucket, error] {
+func fillGaps(buckets iter.Seq2[Bucket, error], q Query) iter.Seq2[Bucket, error] {
 	return func(yield func(Bucket, error) bool) {
 		var before Bucket
 		first := true

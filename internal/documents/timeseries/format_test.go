@@ -42,7 +42,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 // TestFormat_Bytes pins the encoding of a segment that uses every code of the stream. If it fails,
 // existing databases can no longer be read.
 func TestFormat_Bytes(t *testing.T) {
-	data := build(t,
+	data := buildSegment(t,
 		timeseries.Entry{At: 0, Values: []float64{1}},
 		timeseries.Entry{At: 1000, Values: []float64{2}, Tag: "ab"},
 		timeseries.Entry{At: 2000, Values: []float64{math.Pi}, Tag: "ab"},
@@ -63,7 +63,7 @@ const segmentHex = "0101060005000000000000000000a1bb0d00010000000000010a01" +
 
 // TestFormat_BytesOfRounds is like TestFormat_Bytes, for version 2.
 func TestFormat_BytesOfRounds(t *testing.T) {
-	data := build(t,
+	data := buildSegment(t,
 		timeseries.Entry{At: 0, Values: []float64{1}},
 		timeseries.Entry{At: 1000, Values: []float64{1}, Round: 2},
 		timeseries.Entry{At: 2000, Dead: true, Round: 300},
@@ -82,14 +82,14 @@ func TestKey_EncodingPreservesOrder(t *testing.T) {
 		keys = append(keys, timeseries.Key{At: timeseries.Instant(r.Int64N(1<<40) - 1<<39)})
 	}
 	slices.SortFunc(keys, timeseries.Key.Compare)
-	before := ""
+	prev := ""
 	for _, key := range keys {
 		data := timeseries.AppendKey(nil, key)
-		back, err := timeseries.DecodeKey(data)
-		if err != nil || back != key || string(data) < before {
-			t.Errorf("key %+v is encoded as % x and decoded as %+v, %v; want the same key, and encodings in ascending order", key, data, back, err)
+		decoded, err := timeseries.DecodeKey(data)
+		if err != nil || decoded != key || string(data) < prev {
+			t.Errorf("key %+v is encoded as % x and decoded as %+v, %v; want the same key, and encodings in ascending order", key, data, decoded, err)
 		}
-		before = string(data)
+		prev = string(data)
 	}
 	for _, bad := range []string{"", "1234567", "\xff2345678", strings.Repeat("\x80", 300)} {
 		if _, err := timeseries.DecodeKey([]byte(bad)); err == nil {

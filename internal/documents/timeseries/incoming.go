@@ -14,7 +14,7 @@ type Incoming struct {
 	entries []Entry // nil if no entry had to be marked
 }
 
-// OpenIncoming opens a segment that another replica has stored under key. isDeleted, if not nil,
+// OpenIncoming opens a segment that another replica has stored under key. isTaskDeleted, if not nil,
 // reports whether a live entry was deleted on this replica. The error is a *CorruptError.
 func OpenIncoming(kind Kind, key Key, data []byte, isDeleted func(Entry) bool) (Incoming, error) {
 	segment, err := Open(data)
@@ -104,11 +104,11 @@ func (s Segment) extends(old Segment) bool {
 	tags := func(s Segment) []byte {
 		return s.data[s.header.bytes()+s.header.columns*columnBytes : len(s.data)-len(s.stream)]
 	}
-	whole, rest := old.header.bits/8, old.header.bits%8
-	if !bytes.HasPrefix(tags(s), tags(old)) || !bytes.Equal(old.stream[:whole], s.stream[:whole]) {
+	fullBytes, restBits := old.header.bits/8, old.header.bits%8
+	if !bytes.HasPrefix(tags(s), tags(old)) || !bytes.Equal(old.stream[:fullBytes], s.stream[:fullBytes]) {
 		return false
 	}
-	return rest == 0 || (old.stream[whole]^s.stream[whole])>>(8-rest) == 0
+	return restBits == 0 || (old.stream[fullBytes]^s.stream[fullBytes])>>(8-restBits) == 0
 }
 
 // DeleteUpToRound is like Delete, for a range that another replica has deleted. Entries with a
@@ -127,16 +127,16 @@ func (s *Series) DeleteUpToRound(from, to Instant, round uint32) (Change, error)
 // CheckIncoming is like Check, for a segment from another replica. It also checks the segment
 // against the kind of its series and the key that it is stored under.
 func (s Segment) CheckIncoming(kind Kind, key Key) error {
-	read := 0
+	entriesRead := 0
 	var last Key
 	return s.check(func(e Entry) error {
-		at := kind.key(e)
-		first := read == 0
-		read++
+		entryKey := kind.key(e)
+		first := entriesRead == 0
+		entriesRead++
 		switch {
-		case first && at != key:
+		case first && entryKey != key:
 			return &CorruptError{Off: startOff, Reason: "it is under the key of another"}
-		case !first && at.Compare(last) <= 0:
+		case !first && entryKey.Compare(last) <= 0:
 			return &CorruptError{Off: startOff, Reason: "two entries in one place"}
 		case kind == Plain && e.Dead && e.Tag != "":
 			return &CorruptError{Off: tagsOff, Reason: "a dead entry has a tag"}
@@ -145,7 +145,7 @@ func (s Segment) CheckIncoming(kind Kind, key Key) error {
 		case kind == Incremental && slices.ContainsFunc(e.Values, math.IsNaN):
 			return &CorruptError{Off: startOff, Reason: "an increment that is no number"}
 		}
-		last = at
+		last = entryKey
 		if err := e.check(); err != nil {
 			return &CorruptError{Off: startOff, Reason: err.Error()}
 		}

@@ -24,22 +24,22 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 		source, incoming, merging := &memoryStore{}, &memoryStore{}, &memoryStore{}
 		for _, store := range []*memoryStore{source, incoming, merging} {
 			_, err := timeseries.NewSeries(store, timeseries.Plain).Append(common)
-			mustDraw(t, err)
+			mustRapid(t, err)
 		}
 		_, err := timeseries.NewSeries(source, timeseries.Plain).Append(batch.Draw(t, "there"))
-		mustDraw(t, err)
+		mustRapid(t, err)
 		local := batch.Draw(t, "here")
 		for _, store := range []*memoryStore{incoming, merging} {
 			_, err := timeseries.NewSeries(store, timeseries.Plain).Append(local)
-			mustDraw(t, err)
+			mustRapid(t, err)
 		}
 		for _, r := range source.rows {
 			in, err := timeseries.OpenIncoming(timeseries.Plain, r.key, r.data, nil)
-			mustDraw(t, err)
+			mustRapid(t, err)
 			got, err := timeseries.NewSeries(incoming, timeseries.Plain).MergeIncoming(&in)
-			mustDraw(t, err)
+			mustRapid(t, err)
 			merged, err := timeseries.NewSeries(merging, timeseries.Plain).MergeSegment(r.data)
-			mustDraw(t, err)
+			mustRapid(t, err)
 			if got.Live != merged.Live || (got.Segments > 0) != (merged.Segments > 0) {
 				t.Fatalf("MergeIncoming() = %+v, want the same effect as MergeSegment() = %+v", got, merged)
 			}
@@ -48,7 +48,7 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 			}
 		}
 		wantValid(t, incoming)
-		wantEntries(t, incoming.all(t), merging.all(t))
+		wantEntries(t, incoming.allEntries(t), merging.allEntries(t))
 	})
 	if storedAsIs == 0 {
 		t.Error("no segment was stored without re-encoding, so the test does not cover that path")
@@ -56,7 +56,7 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 }
 
 // mustRapid is like must, for the *rapid.T of a property test.
-func mustDraw(t *rapid.T, err error) {
+func mustRapid(t *rapid.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

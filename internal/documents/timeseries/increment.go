@@ -19,7 +19,7 @@ const (
 
 // splitIncrement splits e into the decrement and increment entries of a replica. It omits an entry
 // that would have no values of its sign.
-func splitIncrement(node string, e Entry) []Entry {
+func splitIncrement(replica string, e Entry) []Entry {
 	positive, negative := make([]float64, len(e.Values)), make([]float64, len(e.Values))
 	hasNegative, hasPositive := false, false
 	for i, v := range e.Values {
@@ -31,18 +31,18 @@ func splitIncrement(node string, e Entry) []Entry {
 	}
 	var list []Entry
 	if hasNegative {
-		list = append(list, Entry{At: e.At, Values: negative, Tag: decrementTag + node})
+		list = append(list, Entry{At: e.At, Values: negative, Tag: decrementTag + replica})
 	}
 	if hasPositive {
-		list = append(list, Entry{At: e.At, Values: positive, Tag: incrementTag + node})
+		list = append(list, Entry{At: e.At, Values: positive, Tag: incrementTag + replica})
 	}
 	return list
 }
 
 // checkIncrement returns an error if e is not a valid increment for the replica.
-func checkIncrement(node string, e Entry) error {
-	if node == "" || len(incrementTag)+len(node) > TagBytesMax {
-		return invalidf("the name of a replica has %d bytes: 1 to %d are allowed", len(node), TagBytesMax-len(incrementTag))
+func checkIncrement(replica string, e Entry) error {
+	if replica == "" || len(incrementTag)+len(replica) > TagBytesMax {
+		return invalidf("the name of a replica has %d bytes: 1 to %d are allowed", len(replica), TagBytesMax-len(incrementTag))
 	}
 	if e.Tag != "" || e.Dead {
 		return invalidf("an increment has no tag: its node is its tag")

@@ -64,7 +64,7 @@ type rawStats struct {
 	values      []float64 // kept only for a percentile
 }
 
-func (s *rawStats) add(at Instant, v float64, n int, keep bool) {
+func (s *rawStats) add(at Instant, v float64, n int, keepValues bool) {
 	if n == 1 {
 		s.first = at
 	}
@@ -72,7 +72,7 @@ func (s *rawStats) add(at Instant, v float64, n int, keep bool) {
 	delta := v - s.mean
 	s.mean += delta / float64(n)
 	s.m2 += delta * (v - s.mean)
-	if keep {
+	if keepValues {
 		s.values = append(s.values, v)
 	}
 }
@@ -95,8 +95,8 @@ func (g *group) add(s Sample, q Query) error {
 		return nil
 	}
 	g.entries++
-	keep := slices.ContainsFunc(q.Measures, func(m Measure) bool { return m.Kind == Percentile })
-	if keep && g.entries > SamplesMax {
+	keepValues := slices.ContainsFunc(q.Measures, func(m Measure) bool { return m.Kind == Percentile })
+	if keepValues && g.entries > SamplesMax {
 		return &LimitError{What: "values of one bucket for a percentile", Got: g.entries, Max: SamplesMax}
 	}
 	for i, v := range s.Values {
@@ -106,16 +106,16 @@ func (g *group) add(s Sample, q Query) error {
 			if i == len(g.rawStats) {
 				g.rawStats = append(g.rawStats, rawStats{})
 			}
-			g.rawStats[i].add(s.At, v*q.scale(), g.columns[i].Count, keep)
+			g.rawStats[i].add(s.At, v*q.scale(), g.columns[i].Count, keepValues)
 		}
 	}
 	return nil
 }
 
 // scaled returns the summary of c's values multiplied by a factor.
-func (c Column) scaled(by float64) Column {
-	c.First, c.Last, c.Min, c.Max, c.Sum = c.First*by, c.Last*by, c.Min*by, c.Max*by, c.Sum*by
-	if by < 0 {
+func (c Column) scaled(factor float64) Column {
+	c.First, c.Last, c.Min, c.Max, c.Sum = c.First*factor, c.Last*factor, c.Min*factor, c.Max*factor, c.Sum*factor
+	if factor < 0 {
 		c.Min, c.Max = c.Max, c.Min
 	}
 	return c

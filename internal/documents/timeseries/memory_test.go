@@ -20,7 +20,7 @@ type row struct {
 // overwrites them at the next change, to expose callers that retain them for too long.
 type memoryStore struct {
 	rows   []row
-	lent   [][]byte
+	copies [][]byte
 	puts   int
 	failAt int // number of the call that fails, from 1; 0 for none
 	calls  int
@@ -30,7 +30,7 @@ type storeError struct{}
 
 func (storeError) Error() string { return "the store failed" }
 
-func (m *memoryStore) call() error {
+func (m *memoryStore) countCall() error {
 	if m.calls++; m.calls == m.failAt {
 		return storeError{}
 	}
@@ -43,15 +43,15 @@ func (m *memoryStore) find(key timeseries.Key) (int, bool) {
 	})
 }
 
-func (m *memoryStore) lend(i int) (timeseries.Key, []byte, error) {
-	if err := m.call(); err != nil {
+func (m *memoryStore) copyRow(i int) (timeseries.Key, []byte, error) {
+	if err := m.countCall(); err != nil {
 		return timeseries.Key{}, nil, err
 	}
 	if i < 0 || i >= len(m.rows) {
 		return timeseries.Key{}, nil, nil
 	}
-	m.lent = append(m.lent, bytes.Clone(m.rows[i].data))
-	return m.rows[i].key, m.lent[len(m.lent)-1], nil
+	m.copies = append(m.copies, bytes.Clone(m.rows[i].data))
+	return m.rows[i].key, m.copies[len(m.copies)-1], nil
 }
 
 func (m *memoryStore) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
@@ -59,12 +59,12 @@ func (m *memoryStore) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, er
 	if !found {
 		i--
 	}
-	return m.lend(i)
+	return m.copyRow(i)
 }
 
 func (m *memoryStore) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
 	i, _ := m.find(key)
-	return m.lend(i - 1)
+	return m.copyRow(i - 1)
 }
 
 func (m *memoryStore) After(key timeseries.Key) (timeseries.Key, []byte, error) {
@@ -72,17 +72,17 @@ func (m *memoryStore) After(key timeseries.Key) (timeseries.Key, []byte, error) 
 	if found {
 		i++
 	}
-	return m.lend(i)
+	return m.copyRow(i)
 }
 
-func (m *memoryStore) change() error {
-	for _, b := range m.lent {
+func (m *memoryStore) invalidateCopies() error {
+	for _, b := range m.copies {
 		for i := range b {
 			b[i] = 0xdb
 		}
 	}
-	m.lent = nil
-	return m.call()
+	m.copies = nil
+	return m.countCall()
 }
 
 func (m *memoryStore) Put(key timeseries.Key, segment []byte) error {
@@ -92,14 +92,14 @@ func (m *memoryStore) Put(key timeseries.Key, segment []byte) error {
 		m.rows = slices.Insert(m.rows, i, row{key: key})
 	}
 	m.rows[i].data = bytes.Clone(segment)
-	return m.change()
+	return m.invalidateCopies()
 }
 
 func (m *memoryStore) Delete(key timeseries.Key) error {
 	if i, found := m.find(key); found {
 		m.rows = slices.Delete(m.rows, i, i+1)
 	}
-	return m.change()
+	return m.invalidateCopies()
 }
 
 // tb is the part of testing.TB and rapid.T that the checks need.
@@ -130,7 +130,7 @@ func wantValid(t tb, m *memoryStore) {
 }
 
 // allEntries returns all stored entries, including dead ones.
-func (m *memoryStore) all(t tb) []timeseries.Entry {
+func (m *memoryStore) allEntries(t tb) []timeseries.Entry {
 	t.Helper()
 	var list []timeseries.Entry
 	for _, r := range m.rows {

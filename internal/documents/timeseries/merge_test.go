@@ -36,7 +36,7 @@ func drawReplicaEntries(t *rapid.T, kind timeseries.Kind, label string) []timese
 }
 
 // mergeAll returns a new store into which the lists were merged in order.
-func merged(t *rapid.T, kind timeseries.Kind, lists ...[]timeseries.Entry) *memoryStore {
+func mergeAll(t *rapid.T, kind timeseries.Kind, lists ...[]timeseries.Entry) *memoryStore {
 	t.Helper()
 	store := &memoryStore{}
 	s := timeseries.NewSeries(store, kind)
@@ -49,19 +49,19 @@ func merged(t *rapid.T, kind timeseries.Kind, lists ...[]timeseries.Entry) *memo
 	return store
 }
 
-func TestMerge_Laws(t *testing.T) {
+func TestMerge_IsCommutativeAssociativeAndIdempotent(t *testing.T) {
 	for _, kind := range []timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
 		rapid.Check(t, func(t *rapid.T) {
 			a, b, c := drawReplicaEntries(t, kind, "a"), drawReplicaEntries(t, kind, "b"), drawReplicaEntries(t, kind, "c")
-			want := merged(t, kind, a, b, c).all(t)
+			want := mergeAll(t, kind, a, b, c).allEntries(t)
 			// Merging is commutative.
-			wantEntries(t, merged(t, kind, c, a, b).all(t), want)
-			wantEntries(t, merged(t, kind, b, c, a).all(t), want)
+			wantEntries(t, mergeAll(t, kind, c, a, b).allEntries(t), want)
+			wantEntries(t, mergeAll(t, kind, b, c, a).allEntries(t), want)
 			// Merging is associative: another replica's merged state can be merged instead.
-			bc := merged(t, kind, b, c)
-			wantEntries(t, merged(t, kind, a, bc.all(t)).all(t), want)
+			bc := mergeAll(t, kind, b, c)
+			wantEntries(t, mergeAll(t, kind, a, bc.allEntries(t)).allEntries(t), want)
 			// Merging is idempotent, and a repeated merge writes nothing.
-			store := merged(t, kind, a, b, c)
+			store := mergeAll(t, kind, a, b, c)
 			puts := store.puts
 			s := timeseries.NewSeries(store, kind)
 			for _, list := range [][]timeseries.Entry{b, a, want} {
@@ -85,7 +85,7 @@ func TestMerge_PicksWinner(t *testing.T) {
 	live := func(tag string, values ...float64) timeseries.Entry {
 		return timeseries.Entry{At: start, Values: values, Tag: tag}
 	}
-	f := func(loser, winner timeseries.Entry) {
+	wantWinner := func(loser, winner timeseries.Entry) {
 		t.Helper()
 		for _, order := range [][]timeseries.Entry{{loser, winner}, {winner, loser}} {
 			store := &memoryStore{}
@@ -94,16 +94,16 @@ func TestMerge_PicksWinner(t *testing.T) {
 				_, err := s.Merge([]timeseries.Entry{e})
 				must(t, err)
 			}
-			wantEntries(t, store.all(t), []timeseries.Entry{winner})
+			wantEntries(t, store.allEntries(t), []timeseries.Entry{winner})
 		}
 	}
-	f(live("", 9), live("", 1, 1))                 // more values
-	f(live("", 1, 9), live("", 2, 0))              // greater first value
-	f(live("", 2, 0), live("", 2, 1))              // then the next value
-	f(live("", math.Copysign(0, -1)), live("", 0)) // values are compared bit for bit
-	f(live("", math.Inf(1)), live("", math.NaN()))
-	f(live("a", 1), live("b", 1))
-	f(live("z", 9, 9), timeseries.Entry{At: start, Dead: true}) // a deletion beats any live entry
+	wantWinner(live("", 9), live("", 1, 1))                 // more values
+	wantWinner(live("", 1, 9), live("", 2, 0))              // greater first value
+	wantWinner(live("", 2, 0), live("", 2, 1))              // then the next value
+	wantWinner(live("", math.Copysign(0, -1)), live("", 0)) // values are compared bit for bit
+	wantWinner(live("", math.Inf(1)), live("", math.NaN()))
+	wantWinner(live("a", 1), live("b", 1))
+	wantWinner(live("z", 9, 9), timeseries.Entry{At: start, Dead: true}) // a deletion beats any live entry
 }
 
 // The last write on one node wins on all others, whatever they hold and in whatever order the
@@ -115,13 +115,13 @@ func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 	var states [][]timeseries.Entry
 	replicateAndCheck := func(want ...timeseries.Entry) {
 		t.Helper()
-		wantEntries(t, withoutRounds(store.all(t)), want)
-		states = append(states, store.all(t))
+		wantEntries(t, withoutRounds(store.allEntries(t)), want)
+		states = append(states, store.allEntries(t))
 		for i := range states { // the newest state first, then the older ones
 			_, err := remote.Merge(states[len(states)-1-i])
 			must(t, err)
 		}
-		wantEntries(t, withoutRounds(other.all(t)), want)
+		wantEntries(t, withoutRounds(other.allEntries(t)), want)
 	}
 	for _, value := range []float64{5, 3, 3, 4, 1} {
 		entry := timeseries.Entry{At: start, Values: []float64{value}}
@@ -129,7 +129,7 @@ func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 		must(t, err)
 		replicateAndCheck(entry)
 	}
-	if got := store.all(t)[0].Round; got != 2 {
+	if got := store.allEntries(t)[0].Round; got != 2 {
 		t.Errorf("got round %d, want 2: two of the five writes were less than the stored value", got)
 	}
 	_, err := s.Delete(start, start)
@@ -149,14 +149,14 @@ func TestIncrement_AfterDeleteCountsEverywhere(t *testing.T) {
 		must(t, err)
 	}
 	add(5)
-	old := store.all(t)
+	old := store.allEntries(t)
 	_, err := remote.Merge(old)
 	must(t, err)
 	_, err = s.Delete(start, start)
 	must(t, err)
 	add(2)
 	add(1)
-	for _, list := range [][]timeseries.Entry{store.all(t), old} {
+	for _, list := range [][]timeseries.Entry{store.allEntries(t), old} {
 		_, err = remote.Merge(list)
 		must(t, err)
 	}
@@ -193,18 +193,18 @@ func TestIncrement_AddsUpAcrossNodes(t *testing.T) {
 			}
 			want[at][node[:1]] = sum // sums are reported by node tag
 			if rapid.Bool().Draw(t, "replicate") {
-				exchange(t, stores[node], stores["B-y"], stores["A-x"])
+				replicate(t, stores[node], stores["B-y"], stores["A-x"])
 			}
 		}
-		exchange(t, stores["A-x"], stores["B-y"])
-		exchange(t, stores["B-y"], stores["A-x"])
-		wantEntries(t, stores["B-y"].all(t), stores["A-x"].all(t))
+		replicate(t, stores["A-x"], stores["B-y"])
+		replicate(t, stores["B-y"], stores["A-x"])
+		wantEntries(t, stores["B-y"].allEntries(t), stores["A-x"].allEntries(t))
 		wantSums(t, timeseries.NewView(stores["A-x"], timeseries.Incremental), want)
 	})
 }
 
 // replicate merges the segments of one replica into others.
-func exchange(t *rapid.T, from *memoryStore, into ...*memoryStore) {
+func replicate(t *rapid.T, from *memoryStore, into ...*memoryStore) {
 	t.Helper()
 	for _, to := range into {
 		if from == to {
@@ -291,18 +291,18 @@ func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 
 func TestIncrement_RejectsInvalidIncrements(t *testing.T) {
 	s := timeseries.NewSeries(&memoryStore{}, timeseries.Incremental)
-	f := func(node string, e timeseries.Entry) {
+	wantRejected := func(node string, e timeseries.Entry) {
 		t.Helper()
 		if _, err := s.Increment(node, []timeseries.Entry{e}); err == nil {
 			t.Errorf("Increment() accepted %+v from node %.10q, want an error", e, node)
 		}
 	}
-	f("A", timeseries.Entry{At: start, Values: []float64{math.NaN()}})
-	f("A", timeseries.Entry{At: start, Values: []float64{math.Inf(-1)}})
-	f("A", timeseries.Entry{At: start, Values: []float64{1}, Tag: "t"})
-	f("A", timeseries.Entry{At: start})
-	f("", timeseries.Entry{At: start, Values: []float64{1}})
-	f(string(make([]byte, 250)), timeseries.Entry{At: start, Values: []float64{1}})
+	wantRejected("A", timeseries.Entry{At: start, Values: []float64{math.NaN()}})
+	wantRejected("A", timeseries.Entry{At: start, Values: []float64{math.Inf(-1)}})
+	wantRejected("A", timeseries.Entry{At: start, Values: []float64{1}, Tag: "t"})
+	wantRejected("A", timeseries.Entry{At: start})
+	wantRejected("", timeseries.Entry{At: start, Values: []float64{1}})
+	wantRejected(string(make([]byte, 250)), timeseries.Entry{At: start, Values: []float64{1}})
 	plain := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	if _, err := plain.Increment("A", []timeseries.Entry{{At: start, Values: []float64{1}}}); err == nil {
 		t.Error("a plain series accepted an increment")

@@ -25,7 +25,7 @@ func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 					} else {
 						_, err = series.Increment("A", entries)
 					}
-					mustDraw(t, err)
+					mustRapid(t, err)
 				}
 			}
 			source, replica := &memoryStore{}, &memoryStore{}
@@ -35,22 +35,22 @@ func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 			var probes []timeseries.Segment
 			for _, r := range replica.rows {
 				segment, err := timeseries.Open(slices.Clone(r.data))
-				mustDraw(t, err)
+				mustRapid(t, err)
 				probes = append(probes, segment)
 			}
 			write(replica, later, 2)
-			want := slices.DeleteFunc(replica.all(t), func(e timeseries.Entry) bool {
+			want := slices.DeleteFunc(replica.allEntries(t), func(e timeseries.Entry) bool {
 				slot := int((e.At - start) / (6 * days))
 				return !slices.Contains(inSource, slot) && !slices.Contains(later, slot)
 			})
 			for _, probe := range probes {
 				missing, err := timeseries.NewView(source, kind).Missing(probe)
-				mustDraw(t, err)
+				mustRapid(t, err)
 				_, err = timeseries.NewSeries(replica, kind).RemoveMissing(probe, missing)
-				mustDraw(t, err)
+				mustRapid(t, err)
 			}
 			wantValid(t, replica)
-			wantEntries(t, replica.all(t), want)
+			wantEntries(t, replica.allEntries(t), want)
 		})
 	}
 }

@@ -17,12 +17,12 @@ type Piece struct {
 
 // Piece returns the piece of the segment with the given key, or false if there is none.
 func (v View) Piece(key Key) (Piece, bool, error) {
-	f, err := openFound(v.source.AtOrBefore(key))
+	f, err := openFoundSegment(v.source.AtOrBefore(key))
 	if err != nil || !f.ok || f.key != key {
 		return Piece{}, false, err
 	}
 	p := Piece{Key: key, From: f.segment.Start(), To: f.segment.End()}
-	before, err := openFound(v.source.Before(key))
+	before, err := openFoundSegment(v.source.Before(key))
 	if err != nil {
 		return Piece{}, false, err
 	}

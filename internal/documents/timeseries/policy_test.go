@@ -26,7 +26,7 @@ func policy(name string, retention, aggregation timeseries.TimeValue) timeseries
 
 // newConfiguration returns a configuration for one collection. A zero raw retention omits the raw
 // policy.
-func collection(raw timeseries.TimeValue, policies ...timeseries.Policy) *timeseries.Configuration {
+func newConfiguration(raw timeseries.TimeValue, policies ...timeseries.Policy) *timeseries.Configuration {
 	c := &timeseries.CollectionConfiguration{Policies: policies}
 	if raw != (timeseries.TimeValue{}) {
 		c.RawPolicy = timeseries.RawPolicy{Name: "rawpolicy", RetentionTime: raw}
@@ -57,7 +57,7 @@ func TestConfiguration_RoundTripsClientJSON(t *testing.T) {
 }
 
 func TestConfiguration_SortsByAggregation(t *testing.T) {
-	c := collection(timeseries.TimeValue{},
+	c := newConfiguration(timeseries.TimeValue{},
 		policy("ByYear", timeseries.Unlimited(), months(12)), policy("ByDay", months(24), days(1)),
 		policy("ByMonth", timeseries.Unlimited(), months(1)), policy("ByHour", days(60), seconds(3600)))
 	must(t, c.Normalize())
@@ -74,8 +74,8 @@ func TestConfiguration_SortsByAggregation(t *testing.T) {
 }
 
 func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
-	const month = "month might have different number of days"
-	f := func(c *timeseries.Configuration, want string) {
+	const monthError = "month might have different number of days"
+	wantError := func(c *timeseries.Configuration, want string) {
 		t.Helper()
 		err := c.Normalize()
 		if want == "" {
@@ -86,35 +86,35 @@ func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 			t.Errorf("got  %v\nwant %s", err, want)
 		}
 	}
-	none, ever := timeseries.TimeValue{}, timeseries.Unlimited()
-	f(collection(months(1), policy("By30Days", ever, days(30))), month)
-	f(collection(months(12), policy("By365Days", ever, days(365))), month)
-	f(collection(none, policy("By30Days", ever, days(30)), policy("By1Month", ever, months(1))), month)
-	f(collection(none, policy("By7Days", ever, days(7)), policy("By1Month", ever, months(1))), month)
-	f(collection(months(1), policy("By27DaysFor1Year", months(12), days(27)), policy("By364DaysFor5Years", months(60), days(364))),
+	noRawPolicy, unlimited := timeseries.TimeValue{}, timeseries.Unlimited()
+	wantError(newConfiguration(months(1), policy("By30Days", unlimited, days(30))), monthError)
+	wantError(newConfiguration(months(12), policy("By365Days", unlimited, days(365))), monthError)
+	wantError(newConfiguration(noRawPolicy, policy("By30Days", unlimited, days(30)), policy("By1Month", unlimited, months(1))), monthError)
+	wantError(newConfiguration(noRawPolicy, policy("By7Days", unlimited, days(7)), policy("By1Month", unlimited, months(1))), monthError)
+	wantError(newConfiguration(months(1), policy("By27DaysFor1Year", months(12), days(27)), policy("By364DaysFor5Years", months(60), days(364))),
 		"The aggregation time of the policy 'By364DaysFor5Years' (364 days) must be divided by the aggregation time of 'By27DaysFor1Year' (27 days) without a remainder")
-	f(collection(none, policy("ByDay", days(27), days(1)), policy("ByMonth", ever, months(1))),
+	wantError(newConfiguration(noRawPolicy, policy("ByDay", days(27), days(1)), policy("ByMonth", unlimited, months(1))),
 		"The policy 'ByDay' has a retention time of '27 days' but should be aggregated by policy 'ByMonth' with the aggregation time frame of 1 month")
-	f(collection(none, policy("By30MinutesFor1Minute", seconds(60), seconds(1800)), policy("ByHour", ever, seconds(3600))),
+	wantError(newConfiguration(noRawPolicy, policy("By30MinutesFor1Minute", seconds(60), seconds(1800)), policy("ByHour", unlimited, seconds(3600))),
 		"The policy 'By30MinutesFor1Minute' has a retention time of '60 seconds' but should be aggregated by policy 'ByHour' with the aggregation time frame of 60 minutes")
-	f(collection(seconds(10), policy("By15SecondsFor1Minute", seconds(60), seconds(15))),
+	wantError(newConfiguration(seconds(10), policy("By15SecondsFor1Minute", seconds(60), seconds(15))),
 		"The policy 'rawpolicy' has a retention time of '10 seconds' but should be aggregated by policy 'By15SecondsFor1Minute' with the aggregation time frame of 15 seconds")
-	f(collection(none, policy("A", ever, seconds(5)), policy("a", ever, seconds(10))), "two policies with the name 'a'")
-	f(collection(none, policy("A", ever, seconds(5)), policy("B", ever, seconds(5))), "the same aggregation time, 5 seconds")
-	f(collection(none, policy("", ever, seconds(5))), "empty")
-	f(collection(none, policy("a@b", ever, seconds(5))), "@")
-	f(collection(none, policy("RawPolicy", ever, seconds(5))), "belongs to the policy of raw entries")
-	f(collection(none, policy("A", ever, seconds(0))), "aggregation time of the policy 'A' must be greater than zero")
-	f(collection(none, policy("A", ever, ever)), "aggregation time of the policy 'A' must be greater than zero")
-	f(collection(none, policy("A", seconds(-1), seconds(5))), "retention time of the policy 'A' must be greater than zero")
-	f(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": nil}}, "is empty")
-	f(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}},
+	wantError(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(5)), policy("a", unlimited, seconds(10))), "two policies with the name 'a'")
+	wantError(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(5)), policy("B", unlimited, seconds(5))), "the same aggregation time, 5 seconds")
+	wantError(newConfiguration(noRawPolicy, policy("", unlimited, seconds(5))), "empty")
+	wantError(newConfiguration(noRawPolicy, policy("a@b", unlimited, seconds(5))), "@")
+	wantError(newConfiguration(noRawPolicy, policy("RawPolicy", unlimited, seconds(5))), "belongs to the policy of raw entries")
+	wantError(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(0))), "aggregation time of the policy 'A' must be greater than zero")
+	wantError(newConfiguration(noRawPolicy, policy("A", unlimited, unlimited)), "aggregation time of the policy 'A' must be greater than zero")
+	wantError(newConfiguration(noRawPolicy, policy("A", seconds(-1), seconds(5))), "retention time of the policy 'A' must be greater than zero")
+	wantError(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": nil}}, "is empty")
+	wantError(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}},
 		"must have 'rawpolicy'")
-	f(collection(none, make([]timeseries.Policy, timeseries.PoliciesMax+1)...), "at most 64")
+	wantError(newConfiguration(noRawPolicy, make([]timeseries.Policy, timeseries.PoliciesMax+1)...), "at most 64")
 	// Valid configurations.
-	f(collection(months(1), policy("By27Days", ever, days(27))), "")
-	f(collection(seconds(4), policy("A", seconds(4), seconds(1)), policy("B", seconds(8), seconds(2)), policy("C", ever, seconds(4))), "")
-	f(collection(none, policy("ByDay", days(32), days(1)), policy("ByMonth", ever, months(1))), "")
+	wantError(newConfiguration(months(1), policy("By27Days", unlimited, days(27))), "")
+	wantError(newConfiguration(seconds(4), policy("A", seconds(4), seconds(1)), policy("B", seconds(8), seconds(2)), policy("C", unlimited, seconds(4))), "")
+	wantError(newConfiguration(noRawPolicy, policy("ByDay", days(32), days(1)), policy("ByMonth", unlimited, months(1))), "")
 }
 
 func TestConfiguration_ChangesOnePolicy(t *testing.T) {
@@ -169,40 +169,40 @@ func TestConfiguration_NamesValuesOnce(t *testing.T) {
 	}
 }
 
-func TestTimeValue_InWords(t *testing.T) {
-	f := func(v timeseries.TimeValue, want string) {
+func TestTimeValue_StringSpellsOutUnits(t *testing.T) {
+	wantString := func(v timeseries.TimeValue, want string) {
 		t.Helper()
 		if got := v.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	f(seconds(1), "1 second")
-	f(seconds(60), "60 seconds")
-	f(seconds(61), "1 minute 1 second")
-	f(seconds(120), "2 minutes")
-	f(seconds(3600), "60 minutes")
-	f(days(1), "24 hours")
-	f(days(364), "364 days")
-	f(seconds(2*86400+2*3600+60), "2 days 2 hours 60 seconds")
-	f(months(1), "1 month")
-	f(months(12), "1 year")
-	f(months(26), "2 years 2 months")
-	f(timeseries.Unlimited(), "unlimited")
+	wantString(seconds(1), "1 second")
+	wantString(seconds(60), "60 seconds")
+	wantString(seconds(61), "1 minute 1 second")
+	wantString(seconds(120), "2 minutes")
+	wantString(seconds(3600), "60 minutes")
+	wantString(days(1), "24 hours")
+	wantString(days(364), "364 days")
+	wantString(seconds(2*86400+2*3600+60), "2 days 2 hours 60 seconds")
+	wantString(months(1), "1 month")
+	wantString(months(12), "1 year")
+	wantString(months(26), "2 years 2 months")
+	wantString(timeseries.Unlimited(), "unlimited")
 }
 
 func TestTimeValue_Before(t *testing.T) {
-	f := func(v timeseries.TimeValue, from, want string) {
+	wantBefore := func(v timeseries.TimeValue, from, want string) {
 		t.Helper()
-		if got := v.Before(at(t, from)); got != at(t, want) {
+		if got := v.Before(parseInstant(t, from)); got != parseInstant(t, want) {
 			t.Errorf("%s before %s = %s, which is not the expected time", v, from, got)
 		}
 	}
-	f(seconds(90), "2024-01-01T00:01:00", "2023-12-31T23:59:30")
-	f(months(1), "2024-03-31T10:20:30.5", "2024-02-29T10:20:30.5")
-	f(months(13), "2024-03-15T00:00:00", "2023-02-15T00:00:00")
-	f(seconds(math.MaxInt32), "0001-01-02T00:00:00", "0001-01-01T00:00:00")
-	f(months(math.MaxInt32), "2024-01-01T00:00:00", "0001-01-01T00:00:00")
-	f(timeseries.Unlimited(), "2024-01-01T00:00:00", "0001-01-01T00:00:00")
+	wantBefore(seconds(90), "2024-01-01T00:01:00", "2023-12-31T23:59:30")
+	wantBefore(months(1), "2024-03-31T10:20:30.5", "2024-02-29T10:20:30.5")
+	wantBefore(months(13), "2024-03-15T00:00:00", "2023-02-15T00:00:00")
+	wantBefore(seconds(math.MaxInt32), "0001-01-02T00:00:00", "0001-01-01T00:00:00")
+	wantBefore(months(math.MaxInt32), "2024-01-01T00:00:00", "0001-01-01T00:00:00")
+	wantBefore(timeseries.Unlimited(), "2024-01-01T00:00:00", "0001-01-01T00:00:00")
 }
 
 func TestInterval_Saturates(t *testing.T) {
@@ -214,19 +214,19 @@ func TestInterval_Saturates(t *testing.T) {
 }
 
 func TestInterval_JSON(t *testing.T) {
-	f := func(text string, want time.Duration) {
+	wantRoundTrip := func(text string, want time.Duration) {
 		t.Helper()
 		var i timeseries.Interval
 		must(t, json.Unmarshal([]byte(text), &i))
-		back, err := json.Marshal(i)
+		encoded, err := json.Marshal(i)
 		must(t, err)
-		if time.Duration(i) != want || string(back) != text {
-			t.Errorf("%s is decoded as %v and encoded as %s, want the expected duration and the same text", text, time.Duration(i), back)
+		if time.Duration(i) != want || string(encoded) != text {
+			t.Errorf("%s is decoded as %v and encoded as %s, want the expected duration and the same text", text, time.Duration(i), encoded)
 		}
 	}
-	f(`null`, 0)
-	f(`"00:30:00"`, 30*time.Minute)
-	f(`"10.02:03:04.5000000"`, 242*time.Hour+3*time.Minute+4500*time.Millisecond)
+	wantRoundTrip(`null`, 0)
+	wantRoundTrip(`"00:30:00"`, 30*time.Minute)
+	wantRoundTrip(`"10.02:03:04.5000000"`, 242*time.Hour+3*time.Minute+4500*time.Millisecond)
 	for _, bad := range []string{`5`, `"x"`, `"24:00:00"`, `"00:60:00"`, `"1.-5:00:00"`, `"-00:00:01"`} {
 		var i timeseries.Interval
 		if json.Unmarshal([]byte(bad), &i) == nil {
@@ -240,22 +240,22 @@ func TestInterval_JSON(t *testing.T) {
 }
 
 func TestFrame_FollowsTheCalendar(t *testing.T) {
-	f := func(frame timeseries.Frame, moment, start, next string) {
+	wantFrame := func(frame timeseries.Frame, moment, start, next string) {
 		t.Helper()
-		got := frame.Start(at(t, moment))
-		if got != at(t, start) || frame.Next(got) != at(t, next) {
+		got := frame.Start(parseInstant(t, moment))
+		if got != parseInstant(t, start) || frame.Next(got) != parseInstant(t, next) {
 			t.Errorf("%+v: %s is in the frame from %s to %s, want the calendar's bounds", frame, moment, got, frame.Next(got))
 		}
 	}
-	f(seconds(3600).Frame(), "2024-05-06T07:08:09.123", "2024-05-06T07:00:00", "2024-05-06T08:00:00")
-	f(days(1).Frame(), "1960-02-29T23:59:59.999", "1960-02-29T00:00:00", "1960-03-01T00:00:00")
-	f(days(7).Frame(), "2024-05-05T12:00:00", "2024-04-29T00:00:00", "2024-05-06T00:00:00") // Monday to Monday
-	f(months(1).Frame(), "2024-02-29T12:00:00", "2024-02-01T00:00:00", "2024-03-01T00:00:00")
-	f(months(3).Frame(), "2024-12-31T12:00:00", "2024-10-01T00:00:00", "2025-01-01T00:00:00")
-	f(months(12).Frame(), "0001-01-01T00:00:00", "0001-01-01T00:00:00", "0002-01-01T00:00:00")
+	wantFrame(seconds(3600).Frame(), "2024-05-06T07:08:09.123", "2024-05-06T07:00:00", "2024-05-06T08:00:00")
+	wantFrame(days(1).Frame(), "1960-02-29T23:59:59.999", "1960-02-29T00:00:00", "1960-03-01T00:00:00")
+	wantFrame(days(7).Frame(), "2024-05-05T12:00:00", "2024-04-29T00:00:00", "2024-05-06T00:00:00") // Monday to Monday
+	wantFrame(months(1).Frame(), "2024-02-29T12:00:00", "2024-02-01T00:00:00", "2024-03-01T00:00:00")
+	wantFrame(months(3).Frame(), "2024-12-31T12:00:00", "2024-10-01T00:00:00", "2025-01-01T00:00:00")
+	wantFrame(months(12).Frame(), "0001-01-01T00:00:00", "0001-01-01T00:00:00", "0002-01-01T00:00:00")
 }
 
-func TestName_Rules(t *testing.T) {
+func TestName_ValidatesAndClassifiesNames(t *testing.T) {
 	for name, want := range map[string]fault.Kind{
 		"": fault.Invalid, "  ": fault.Invalid, "a@b": fault.Invalid, "a\x00": fault.Invalid, "\xff": fault.Invalid, "inc:": fault.Invalid,
 		strings.Repeat("n", 513): fault.TooLarge,
@@ -278,9 +278,9 @@ func TestName_Rules(t *testing.T) {
 		t.Error("FoldName(Hr) differs from FoldName(hR), want them equal")
 	}
 	rollup := timeseries.RollupName("HR", "ByHour")
-	name, by, ok := timeseries.SplitRollup(rollup)
-	if rollup != "HR@ByHour" || name != "HR" || by != "ByHour" || !ok {
-		t.Error(rollup, name, by, ok)
+	name, policyName, ok := timeseries.SplitRollup(rollup)
+	if rollup != "HR@ByHour" || name != "HR" || policyName != "ByHour" || !ok {
+		t.Error(rollup, name, policyName, ok)
 	}
 	if _, _, ok := timeseries.SplitRollup("HR"); ok || !timeseries.IsRollup(rollup) {
 		t.Error("SplitRollup accepts a raw name, or IsRollup rejects a rollup name")

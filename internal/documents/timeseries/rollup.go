@@ -33,7 +33,7 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 	name, policy, isRollup := SplitRollup(series)
 	rule, next := Rule{Retention: c.RawPolicy.RetentionTime, IsRollup: isRollup}, 0
 	if isRollup {
-		i := c.find(policy)
+		i := c.policyIndex(policy)
 		if i < 0 {
 			return Rule{}, false // a leftover of a removed policy
 		}
@@ -107,42 +107,42 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupRes
 	if from > to {
 		return RollupResult{Next: openFrameStart}, nil
 	}
-	complete := r.FirstCompleteFrame(now)
+	firstComplete := r.FirstCompleteFrame(now)
 	batch, end, err := r.rollUpBatch(source, from, r.Frame.Next(r.Frame.Start(to)))
 	if err != nil {
 		return RollupResult{}, err
 	}
-	if batch, err = withoutExisting(batch, target, from, min(complete, end)); err != nil {
+	if batch, err = removeExistingFrames(batch, target, from, min(firstComplete, end)); err != nil {
 		return RollupResult{}, err
 	}
-	rolled := RollupResult{Next: end}
+	result := RollupResult{Next: end}
 	if end > to {
-		rolled.Next = openFrameStart
+		result.Next = openFrameStart
 	}
-	gap := max(from, complete)
+	gapStart := max(from, firstComplete)
 	// write only after all reading, because both series may share a store
 	for _, e := range append(batch, Entry{At: end}) {
-		if gap < e.At {
-			change, err := target.Delete(gap, e.At-1)
+		if gapStart < e.At {
+			change, err := target.Delete(gapStart, e.At-1)
 			if err != nil {
-				return rolled, err
+				return result, err
 			}
-			rolled.add(change)
+			result.add(change)
 		}
-		gap = max(gap, r.Frame.Next(e.At))
+		gapStart = max(gapStart, r.Frame.Next(e.At))
 	}
 	change, err := target.Append(batch)
-	rolled.add(change)
-	return rolled, err
+	result.add(change)
+	return result, err
 }
 
 // rollUpBatch rolls up frames from the time from up to, but excluding, end. It stops early to bound
 // its memory and the time that other writes must wait, and returns the time that it has reached.
 func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until Instant, err error) {
-	read := 0
+	entriesRead := 0
 	counted := func(yield func(Entry, error) bool) {
 		for e, err := range source.Page(from, end-1, 0, -1) {
-			read++
+			entriesRead++
 			if !yield(e, err) {
 				return
 			}
@@ -152,7 +152,7 @@ func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until 
 		if err != nil {
 			return nil, 0, err
 		}
-		if batch = append(batch, e); len(batch) == rollupBatch || read >= rollupEntriesMax {
+		if batch = append(batch, e); len(batch) == rollupBatch || entriesRead >= rollupEntriesMax {
 			return batch, r.Frame.Next(e.At), nil
 		}
 	}
@@ -160,7 +160,7 @@ func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until 
 }
 
 // removeExistingFrames removes from batch the frames in [from, until) that target already has.
-func withoutExisting(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
+func removeExistingFrames(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
 	if from >= until || mutation.Is(mutation.RollUpRest) {
 		return batch, nil
 	}

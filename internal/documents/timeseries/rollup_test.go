@@ -11,7 +11,7 @@ import (
 
 // Rolling up by minute and then by hour yields the same result as rolling up the raw entries by
 // hour, whichever entries change in between.
-func TestRollup_OfRollupsIsRollupOfRaw(t *testing.T) {
+func TestRollup_ChainedRollupsMatchDirectRollup(t *testing.T) {
 	c := &timeseries.CollectionConfiguration{Policies: []timeseries.Policy{
 		policy("ByHour", timeseries.Unlimited(), seconds(3600)), policy("ByMinute", days(365), seconds(60)),
 	}}
@@ -60,14 +60,14 @@ func TestRollup_OfRollupsIsRollupOfRaw(t *testing.T) {
 		}
 		for _, p := range c.Policies {
 			frame := p.AggregationTime.Frame()
-			over := frame.Start(now)
+			openFrameStart := frame.Start(now)
 			var raw []timeseries.Entry
 			for _, e := range list {
-				if e.At < over {
+				if e.At < openFrameStart {
 					raw = append(raw, e)
 				}
 			}
-			want := collect(t, timeseries.Rollup(sequence(raw), frame, false))
+			want := collect(t, timeseries.Rollup(entrySeq(raw), frame, false))
 			wantEntries(t, collect(t, series["HR@"+p.Name].Range(timeseries.InstantMin, timeseries.InstantMax)), want)
 		}
 	})
@@ -76,11 +76,11 @@ func TestRollup_OfRollupsIsRollupOfRaw(t *testing.T) {
 // runAll runs a rule until all frames that have ended are rolled up.
 func runAll(r timeseries.Rule, source timeseries.View, target *timeseries.Series, from, to, now timeseries.Instant) error {
 	for {
-		rolled, err := r.Run(source, target, from, to, now)
-		if err != nil || rolled.Next >= r.Frame.Start(now) {
+		result, err := r.Run(source, target, from, to, now)
+		if err != nil || result.Next >= r.Frame.Start(now) {
 			return err
 		}
-		from = rolled.Next
+		from = result.Next
 	}
 }
 
@@ -93,19 +93,19 @@ func appendAll(t *rapid.T, s *timeseries.Series, entries ...timeseries.Entry) {
 
 func TestRollup_AggregatesFirstFiveValues(t *testing.T) {
 	entries := []timeseries.Entry{
-		{At: at(t, "2024-02-03T04:05:06"), Values: []float64{1, 2, 3, 4, 5, 6, 7}, Tag: "t"},
-		{At: at(t, "2024-02-29T04:05:06"), Values: []float64{-1}},
-		{At: at(t, "2024-03-01T00:00:00"), Values: []float64{9}},
+		{At: parseInstant(t, "2024-02-03T04:05:06"), Values: []float64{1, 2, 3, 4, 5, 6, 7}, Tag: "t"},
+		{At: parseInstant(t, "2024-02-29T04:05:06"), Values: []float64{-1}},
+		{At: parseInstant(t, "2024-03-01T00:00:00"), Values: []float64{9}},
 	}
-	got := collect(t, timeseries.Rollup(sequence(entries), timeseries.Frame{Months: 1}, false))
+	got := collect(t, timeseries.Rollup(entrySeq(entries), timeseries.Frame{Months: 1}, false))
 	want := []timeseries.Entry{
-		{At: at(t, "2024-02-01T00:00:00"), Values: []float64{
+		{At: parseInstant(t, "2024-02-01T00:00:00"), Values: []float64{
 			1, -1, -1, 1, 0, 2, 2, 2, 2, 2, 2, 1, 3, 3, 3, 3, 3, 1, 4, 4, 4, 4, 4, 1, 5, 5, 5, 5, 5, 1,
 		}},
-		{At: at(t, "2024-03-01T00:00:00"), Values: []float64{9, 9, 9, 9, 9, 1}},
+		{At: parseInstant(t, "2024-03-01T00:00:00"), Values: []float64{9, 9, 9, 9, 9, 1}},
 	}
 	wantEntries(t, got, want)
-	for _, err := range timeseries.Rollup(sequence(entries), timeseries.Frame{}, false) {
+	for _, err := range timeseries.Rollup(entrySeq(entries), timeseries.Frame{}, false) {
 		if err == nil {
 			t.Error("Rollup() with a zero Frame succeeded, want an error")
 		}
@@ -116,12 +116,12 @@ func TestRollup_AggregatesFirstFiveValues(t *testing.T) {
 func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	source, target := timeseries.NewSeries(&memoryStore{}, timeseries.Plain), timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	rule := timeseries.Rule{Target: "x", Frame: seconds(60).Frame(), Retention: seconds(90)}
-	day := at(t, "2024-05-06T00:00:00")
+	day := parseInstant(t, "2024-05-06T00:00:00")
 	write := func(sec int) {
 		_, err := source.Append([]timeseries.Entry{{At: day + second*timeseries.Instant(sec), Values: []float64{1}}})
 		must(t, err)
 	}
-	counts := func(want ...float64) {
+	wantCounts := func(want ...float64) {
 		t.Helper()
 		var got []float64
 		for _, e := range collect(t, target.Range(timeseries.InstantMin, timeseries.InstantMax)) {
@@ -134,68 +134,68 @@ func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	run := func(nowSec int) {
 		t.Helper()
 		now := day + second*timeseries.Instant(nowSec)
-		rolled, err := rule.Run(source.View, target, day, now, now)
+		result, err := rule.Run(source.View, target, day, now, now)
 		must(t, err)
-		if rolled.Next != rule.Frame.Start(now) {
-			t.Errorf("Run().Next = %v, want the start of the current frame", rolled.Next)
+		if result.Next != rule.Frame.Start(now) {
+			t.Errorf("Run().Next = %v, want the start of the current frame", result.Next)
 		}
 	}
 	write(1)
 	write(2)
 	write(61)
 	run(59)
-	counts()
+	wantCounts()
 	run(60)
-	counts(2)
+	wantCounts(2)
 	run(120)
-	counts(2, 1)
+	wantCounts(2, 1)
 	_, err := source.Remove(timeseries.InstantMin, day+10*second) // as retention does
 	must(t, err)
 	write(3) // too late: this frame has lost entries, and is not recomputed
 	write(70)
 	run(121)
-	counts(2, 2)
+	wantCounts(2, 2)
 	_, err = source.Delete(day+60*second, day+119*second)
 	must(t, err)
 	run(122)
-	counts(2)
+	wantCounts(2)
 	write(-600) // before the cutoff, but in a frame that has no rollup yet
 	_, err = rule.Run(source.View, target, day-3600*second, day, day+122*second)
 	must(t, err)
-	counts(1, 2)
+	wantCounts(1, 2)
 }
 
-func TestConfiguration_Rules(t *testing.T) {
+func TestConfiguration_DerivesRulesAndCutoffs(t *testing.T) {
 	c := &timeseries.CollectionConfiguration{Policies: []timeseries.Policy{
 		policy("ByMinute", days(30), seconds(60)), policy("ByMonth", timeseries.Unlimited(), months(1)),
 	}}
 	must(t, c.SetRawPolicy(timeseries.RawPolicy{RetentionTime: seconds(90)}))
-	f := func(series string, want timeseries.Rule, now, cutoff string) {
+	wantRule := func(series string, want timeseries.Rule, now, cutoff string) {
 		t.Helper()
 		got, ok := c.Rule(series)
 		if diff := cmp.Diff(want, got); diff != "" || ok != (want != timeseries.Rule{}) {
 			t.Errorf("rule of %s, %v (-want +got):\n%s", series, ok, diff)
 		}
-		if ok && got.Cutoff(at(t, now)) != at(t, cutoff) {
-			t.Errorf("rule for %s: Cutoff() = %s, which is not the expected time", series, got.Cutoff(at(t, now)))
+		if ok && got.Cutoff(parseInstant(t, now)) != parseInstant(t, cutoff) {
+			t.Errorf("rule for %s: Cutoff() = %s, which is not the expected time", series, got.Cutoff(parseInstant(t, now)))
 		}
 	}
 	minute := timeseries.Rule{Retention: seconds(90), Target: "HR@ByMinute", Frame: timeseries.Frame{Millis: 60_000}}
-	f("HR", minute, "2024-05-06T00:00:00", "2024-05-05T23:58:30")
+	wantRule("HR", minute, "2024-05-06T00:00:00", "2024-05-05T23:58:30")
 	month := timeseries.Rule{Retention: days(30), IsRollup: true, SourceFrame: minute.Frame, Target: "HR@ByMonth", Frame: timeseries.Frame{Months: 1}}
-	f("HR@byminute", month, "2024-05-06T00:00:00", "2024-04-06T00:00:00")
+	wantRule("HR@byminute", month, "2024-05-06T00:00:00", "2024-04-06T00:00:00")
 	// a second of that minute is not too old yet
-	f("HR@byminute", month, "2024-05-06T00:00:59", "2024-04-06T00:00:00")
-	f("HR@byminute", month, "2024-05-31T12:00:00", "2024-05-01T00:00:00") // the month is not over yet
-	f("HR@ByMonth", timeseries.Rule{}, "", "")
-	f("HR@Gone", timeseries.Rule{}, "", "")
+	wantRule("HR@byminute", month, "2024-05-06T00:00:59", "2024-04-06T00:00:00")
+	wantRule("HR@byminute", month, "2024-05-31T12:00:00", "2024-05-01T00:00:00") // the month is not over yet
+	wantRule("HR@ByMonth", timeseries.Rule{}, "", "")
+	wantRule("HR@Gone", timeseries.Rule{}, "", "")
 	other := minute
 	other.Frame.Millis++
 	if month.Fingerprint() == minute.Fingerprint() || other.Fingerprint() == minute.Fingerprint() || minute.Fingerprint() == 0 {
 		t.Error("fingerprints do not distinguish the rules")
 	}
 	c.Disabled = true
-	f("HR", timeseries.Rule{}, "", "")
+	wantRule("HR", timeseries.Rule{}, "", "")
 	c = nil
-	f("HR", timeseries.Rule{}, "", "")
+	wantRule("HR", timeseries.Rule{}, "", "")
 }

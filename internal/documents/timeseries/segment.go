@@ -99,13 +99,13 @@ func (s Segment) decode() ([]Entry, error) {
 func (s Segment) Check() error { return s.check(func(Entry) error { return nil }) }
 
 // check is like Check, but also calls visit for every entry.
-func (s Segment) check(each func(Entry) error) error {
+func (s Segment) check(visit func(Entry) error) error {
 	var columns Columns
 	live, maxRound := 0, uint32(0)
 	c := s.Cursor()
 	for c.Next() {
 		maxRound = max(maxRound, c.Entry().Round)
-		if err := each(c.Entry()); err != nil {
+		if err := visit(c.Entry()); err != nil {
 			return err
 		}
 		if !c.Entry().Dead {

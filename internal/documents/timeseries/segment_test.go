@@ -20,7 +20,7 @@ const second = 1000
 const start timeseries.Instant = 1_704_164_645_678
 
 // buildSegment encodes entries into one segment, and fails the test if they do not fit.
-func build(t tb, entries ...timeseries.Entry) []byte {
+func buildSegment(t tb, entries ...timeseries.Entry) []byte {
 	t.Helper()
 	var b timeseries.Builder
 	for i, e := range entries {
@@ -32,7 +32,7 @@ func build(t tb, entries ...timeseries.Entry) []byte {
 }
 
 // readSegment opens a segment, checks it, and returns its entries.
-func read(t tb, data []byte) []timeseries.Entry {
+func readSegment(t tb, data []byte) []timeseries.Entry {
 	t.Helper()
 	s, err := timeseries.Open(data)
 	if err != nil {
@@ -50,15 +50,15 @@ func read(t tb, data []byte) []timeseries.Entry {
 }
 
 func TestSegment_KeepsEveryBitOfValues(t *testing.T) {
-	odd := []float64{
+	specialValues := []float64{
 		0, math.Copysign(0, -1), math.NaN(), math.Float64frombits(0x7ff0_0000_0000_0001), math.Float64frombits(0xfff8_0000_dead_beef),
 		math.Inf(1), math.Inf(-1), math.MaxFloat64, math.SmallestNonzeroFloat64, 1, -1, 1, 1,
 	}
 	var want []timeseries.Entry
-	for i, v := range odd {
-		want = append(want, timeseries.Entry{At: start + timeseries.Instant(i), Values: []float64{v, odd[len(odd)-1-i]}})
+	for i, v := range specialValues {
+		want = append(want, timeseries.Entry{At: start + timeseries.Instant(i), Values: []float64{v, specialValues[len(specialValues)-1-i]}})
 	}
-	wantEntries(t, read(t, build(t, want...)), want)
+	wantEntries(t, readSegment(t, buildSegment(t, want...)), want)
 }
 
 func TestSegment_KeepsEveryBitOfDecimals(t *testing.T) {
@@ -75,7 +75,7 @@ func TestSegment_KeepsEveryBitOfDecimals(t *testing.T) {
 	}
 	for len(want) > 0 {
 		n := min(100, len(want))
-		wantEntries(t, read(t, build(t, want[:n]...)), want[:n])
+		wantEntries(t, readSegment(t, buildSegment(t, want[:n]...)), want[:n])
 		want = want[n:]
 	}
 }
@@ -89,9 +89,9 @@ func TestSegment_KeepsRounds(t *testing.T) {
 		{At: start + 4, Values: []float64{1, 2}, Tag: "a", Round: 1},
 		{At: start + 5, Values: []float64{1, 2}, Tag: "a", Round: 1},
 	}
-	wantEntries(t, read(t, build(t, want...)), want)
-	wantEntries(t, read(t, build(t, want[0])), want[:1])
-	if plain := build(t, want[0]); plain[0] != 1 {
+	wantEntries(t, readSegment(t, buildSegment(t, want...)), want)
+	wantEntries(t, readSegment(t, buildSegment(t, want[0])), want[:1])
+	if plain := buildSegment(t, want[0]); plain[0] != 1 {
 		t.Errorf("a segment without rounds has version %d, want 1", plain[0])
 	}
 	var b timeseries.Builder
@@ -103,7 +103,7 @@ func TestSegment_KeepsRounds(t *testing.T) {
 		}
 		b.Append(e)
 	}
-	wantEntries(t, read(t, b.AppendTo(nil)), want)
+	wantEntries(t, readSegment(t, b.AppendTo(nil)), want)
 }
 
 func TestSegment_KeepsDifferentShapes(t *testing.T) {
@@ -116,8 +116,8 @@ func TestSegment_KeepsDifferentShapes(t *testing.T) {
 		{At: start + 5, Values: []float64{1, 2}, Tag: "a"},
 		{At: start + math.MaxInt32, Values: []float64{4, 2}, Tag: "a"},
 	}
-	data := build(t, want...)
-	wantEntries(t, read(t, data), want)
+	data := buildSegment(t, want...)
+	wantEntries(t, readSegment(t, data), want)
 	s, _ := timeseries.Open(data)
 	if s.Entries() != 7 || s.Live() != 5 || s.Start() != start || s.End() != start+math.MaxInt32 {
 		t.Errorf("segment has %d entries, %d live, from %v to %v; want 7, 5, from start to start+MaxInt32", s.Entries(), s.Live(), s.Start(), s.End())
@@ -149,26 +149,26 @@ func drawEntries(t *rapid.T) []timeseries.Entry {
 // Resuming the builder after each entry yields the same bytes as building without interruption.
 func TestBuilder_ResumeYieldsSameBytes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var whole, parts timeseries.Builder
+		var uninterrupted, resumed timeseries.Builder
 		var want []timeseries.Entry
 		for _, e := range drawEntries(t) {
-			if !whole.Append(e) {
+			if !uninterrupted.Append(e) {
 				break
 			}
-			if !parts.Append(e) {
+			if !resumed.Append(e) {
 				t.Fatalf("the resumed builder rejected an entry that the uninterrupted one accepted")
 			}
 			want = append(want, e)
-			s, err := timeseries.Open(parts.AppendTo(nil))
+			s, err := timeseries.Open(resumed.AppendTo(nil))
 			if err != nil {
 				t.Fatalf("%v", err)
 			}
-			parts.Resume(s)
+			resumed.Resume(s)
 		}
-		if got, want := parts.AppendTo(nil), whole.AppendTo(nil); !slices.Equal(got, want) {
+		if got, want := resumed.AppendTo(nil), uninterrupted.AppendTo(nil); !slices.Equal(got, want) {
 			t.Fatalf("after resuming:\n% x\nwant\n% x", got, want)
 		}
-		wantEntries(t, read(t, whole.AppendTo(nil)), want)
+		wantEntries(t, readSegment(t, uninterrupted.AppendTo(nil)), want)
 	})
 }
 
@@ -195,7 +195,7 @@ func TestBuilder_FillsUpToSizeLimit(t *testing.T) {
 		if len(data) != b.Bytes() || len(data) > timeseries.SegmentBytesMax || len(data) < timeseries.SegmentBytesMax-12*columns {
 			t.Errorf("%d columns: the segment has %d bytes, want Builder.Bytes() and just below SegmentBytesMax", columns, len(data))
 		}
-		wantEntries(t, read(t, data), want)
+		wantEntries(t, readSegment(t, data), want)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestBuilder_FitsLargestEntry(t *testing.T) {
 	for i := range e.Values {
 		e.Values[i] = math.Float64frombits(0x3fe5_5555_5555_5555 * uint64(i+1))
 	}
-	wantEntries(t, read(t, build(t, e)), []timeseries.Entry{e})
+	wantEntries(t, readSegment(t, buildSegment(t, e)), []timeseries.Entry{e})
 }
 
 func TestBuilder_RejectsEntriesBeyondLimits(t *testing.T) {
@@ -228,7 +228,7 @@ func TestBuilder_RejectsEntriesBeyondLimits(t *testing.T) {
 }
 
 func TestOpen_RejectsCorruption(t *testing.T) {
-	data := build(t,
+	data := buildSegment(t,
 		timeseries.Entry{At: start, Values: []float64{1, 2}, Tag: "a"}, timeseries.Entry{At: start + 5, Values: []float64{3}})
 	for i := range data {
 		for bit := range 8 {
@@ -238,8 +238,8 @@ func TestOpen_RejectsCorruption(t *testing.T) {
 			if err == nil {
 				err = s.Check()
 			}
-			var damage *timeseries.CorruptError
-			if err != nil && (!errors.As(err, &damage) || fault.Of(err) != fault.Corrupt || damage.Error() == "") {
+			var corruptErr *timeseries.CorruptError
+			if err != nil && (!errors.As(err, &corruptErr) || fault.Of(err) != fault.Corrupt || corruptErr.Error() == "") {
 				t.Errorf("byte %d, bit %d flipped: got %v, want no error or a CorruptError", i, bit, err)
 			}
 		}
@@ -269,7 +269,7 @@ func TestCursor_StopsAtCorruptStream(t *testing.T) {
 	s, _ := timeseries.Open(data)
 	streamOff := 27 + 44*len(s.Columns())
 	r := rand.New(rand.NewPCG(5, 6))
-	ends := map[string]int{}
+	reasonCounts := map[string]int{}
 	for range 20_000 {
 		for i := streamOff; i < len(data); i++ {
 			// with fewer one bits, times are more often in range
@@ -277,28 +277,28 @@ func TestCursor_StopsAtCorruptStream(t *testing.T) {
 		}
 		s, err := timeseries.Open(data)
 		must(t, err)
-		before := timeseries.Instant(math.MinInt64)
+		prev := timeseries.Instant(math.MinInt64)
 		c := s.Cursor()
 		for c.Next() {
-			if e := c.Entry(); e.At <= before || e.At < s.Start() || e.At > s.End() || len(e.Values) > 2 || e.Dead != (len(e.Values) == 0) {
-				t.Fatalf("got entry %+v after %v, want a well-formed entry in order and within the segment's span", e, before)
+			if e := c.Entry(); e.At <= prev || e.At < s.Start() || e.At > s.End() || len(e.Values) > 2 || e.Dead != (len(e.Values) == 0) {
+				t.Fatalf("got entry %+v after %v, want a well-formed entry in order and within the segment's span", e, prev)
 			}
-			before = c.Entry().At
+			prev = c.Entry().At
 		}
-		var damage *timeseries.CorruptError
-		if c.Err() != nil && !errors.As(c.Err(), &damage) {
+		var corruptErr *timeseries.CorruptError
+		if c.Err() != nil && !errors.As(c.Err(), &corruptErr) {
 			t.Fatal(c.Err())
 		}
-		if damage != nil {
-			ends[damage.Reason]++
+		if corruptErr != nil {
+			reasonCounts[corruptErr.Reason]++
 		}
 	}
 	for _, reason := range []string{
 		"window of a value", "entries out of order", "entry with more values than columns", "entry with an unknown tag",
 		"time outside the span of the segment", "step in units from a value that has none",
 	} {
-		if ends[reason] == 0 {
-			t.Errorf("no random stream failed with the reason %s; reasons seen: %v", reason, ends)
+		if reasonCounts[reason] == 0 {
+			t.Errorf("no random stream failed with the reason %s; reasons seen: %v", reason, reasonCounts)
 		}
 	}
 }
@@ -315,15 +315,15 @@ func TestSegment_KeepsStepsOfAllWidths(t *testing.T) {
 						want = append(want, timeseries.Entry{At: at, Values: []float64{1}})
 					}
 				}
-				wantEntries(t, read(t, build(t, want...)), want)
+				wantEntries(t, readSegment(t, buildSegment(t, want...)), want)
 			}
 		}
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(build(f, timeseries.Entry{At: start, Values: []float64{1.5, math.NaN()}, Tag: "watches/1"}, timeseries.Entry{At: start + second, Dead: true}))
-	f.Add(build(f, timeseries.Entry{At: start, Values: []float64{1}}, timeseries.Entry{At: start + second, Values: []float64{1.25}},
+	f.Add(buildSegment(f, timeseries.Entry{At: start, Values: []float64{1.5, math.NaN()}, Tag: "watches/1"}, timeseries.Entry{At: start + second, Dead: true}))
+	f.Add(buildSegment(f, timeseries.Entry{At: start, Values: []float64{1}}, timeseries.Entry{At: start + second, Values: []float64{1.25}},
 		timeseries.Entry{At: start + 3*second, Values: []float64{7, 8, 9}, Tag: "b"}))
 	f.Fuzz(func(t *testing.T, input []byte) {
 		s, err := timeseries.Open(input)
@@ -344,7 +344,7 @@ func FuzzDecode(f *testing.F) {
 		var b timeseries.Builder // any valid segment can be resumed
 		b.Resume(s)
 		if b.Append(timeseries.Entry{At: s.End() + 1, Values: []float64{42}}) {
-			wantEntries(t, read(t, b.AppendTo(nil))[:len(list)], list)
+			wantEntries(t, readSegment(t, b.AppendTo(nil))[:len(list)], list)
 		}
 	})
 }

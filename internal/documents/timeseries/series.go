@@ -39,7 +39,7 @@ func (c *Change) add(o Change) {
 
 // combineFunc resolves two entries with the same key, an existing entry and a new one, into a
 // single entry.
-type combine func(old, next Entry) Entry
+type combineFunc func(old, next Entry) Entry
 
 // lastWins combines the entries of a single write: the last one counts.
 func lastWins(_, next Entry) Entry { return next }
@@ -69,11 +69,11 @@ func (s *Series) Append(entries []Entry) (Change, error) {
 			return Change{}, err
 		}
 	}
-	return s.write(s.withRound(slices.Clone(entries)), lastWins, overwrite)
+	return s.write(s.setRounds(slices.Clone(entries)), lastWins, overwrite)
 }
 
 // setRounds sets the round of locally written entries to s.Round.
-func (s *Series) withRound(entries []Entry) []Entry {
+func (s *Series) setRounds(entries []Entry) []Entry {
 	for i := range entries {
 		entries[i].Round = s.Round
 	}
@@ -93,7 +93,7 @@ func (s *Series) Increment(replica string, entries []Entry) (Change, error) {
 		}
 		batch = append(batch, splitIncrement(replica, e)...)
 	}
-	return s.write(s.withRound(batch), addIncrement, addIncrement)
+	return s.write(s.setRounds(batch), addIncrement, addIncrement)
 }
 
 // Restore merges entries from a dump into an incremental series. Where the stored entries are
@@ -104,7 +104,7 @@ func (s *Series) Restore(entries []Entry) (Change, error) {
 			return Change{}, err
 		}
 	}
-	return s.write(s.withRound(slices.Clone(entries)), mergeIncrements, restoreIncrement)
+	return s.write(s.setRounds(slices.Clone(entries)), mergeIncrements, restoreIncrement)
 }
 
 // Merge merges entries from another replica, including dead ones. They may arrive in any order, and
@@ -134,11 +134,11 @@ func (s *Series) checkMerged(e Entry) error {
 // MergeSegment is like Merge, for the entries of another replica's segment. It can also return a
 // *CorruptError.
 func (s *Series) MergeSegment(segment []byte) (Change, error) {
-	from, err := Open(segment)
+	incoming, err := Open(segment)
 	if err != nil {
 		return Change{}, err
 	}
-	entries, err := from.decode()
+	entries, err := incoming.decode()
 	if err != nil {
 		return Change{}, err
 	}
@@ -174,7 +174,7 @@ func (s *Series) Remove(from, to Instant) (Change, error) {
 
 // write merges validated entries into the series, sorting batch in place. inBatch combines entries
 // of the batch that have the same key, and withStored combines an entry with the stored one.
-func (s *Series) write(batch []Entry, inBatch, withStored combine) (Change, error) {
+func (s *Series) write(batch []Entry, inBatch, withStored combineFunc) (Change, error) {
 	var change Change
 	batch = s.sortBatch(batch, inBatch)
 	for len(batch) > 0 {
@@ -186,7 +186,7 @@ func (s *Series) write(batch []Entry, inBatch, withStored combine) (Change, erro
 		if err != nil {
 			return change, err
 		}
-		c, err := s.writeInto(target, batch[:n], withStored)
+		c, err := s.writeToSegment(target, batch[:n], withStored)
 		change.add(c)
 		if err != nil {
 			return change, err
@@ -197,7 +197,7 @@ func (s *Series) write(batch []Entry, inBatch, withStored combine) (Change, erro
 }
 
 // sortBatch sorts the entries, and combines entries with equal keys.
-func (s *Series) sortBatch(batch []Entry, pick combine) []Entry {
+func (s *Series) sortBatch(batch []Entry, combine combineFunc) []Entry {
 	byKey := func(a, b Entry) int { return s.kind.key(a).Compare(s.kind.key(b)) }
 	if !slices.IsSortedFunc(batch, byKey) {
 		slices.SortStableFunc(batch, byKey)
@@ -205,7 +205,7 @@ func (s *Series) sortBatch(batch []Entry, pick combine) []Entry {
 	out := batch[:0]
 	for _, e := range batch {
 		if n := len(out); n > 0 && byKey(out[n-1], e) == 0 {
-			out[n-1] = pick(out[n-1], e)
+			out[n-1] = combine(out[n-1], e)
 		} else {
 			out = append(out, e)
 		}
@@ -238,7 +238,7 @@ func keyOrNil(key Key, data []byte, err error) (*Key, []byte, error) {
 
 // writeToSegment writes entries that belong to one segment. It appends them if they all follow its
 // last entry, and otherwise rewrites the segment.
-func (s *Series) writeInto(target foundSegment, batch []Entry, pick combine) (Change, error) {
+func (s *Series) writeToSegment(target foundSegment, batch []Entry, combine combineFunc) (Change, error) {
 	if !target.ok || target.lastKey(s.kind).Compare(s.kind.key(batch[0])) < 0 {
 		return s.appendToSegment(target, batch)
 	}
@@ -246,7 +246,7 @@ func (s *Series) writeInto(target foundSegment, batch []Entry, pick combine) (Ch
 	if err != nil {
 		return Change{}, err
 	}
-	merged, changed := s.merge(old, batch, pick)
+	merged, changed := s.merge(old, batch, combine)
 	if !changed {
 		return Change{}, nil
 	}
@@ -289,7 +289,7 @@ func (s *Series) put(key Key) error {
 }
 
 // merge merges two sorted lists, and reports whether the result differs from old.
-func (s *Series) merge(old, batch []Entry, pick combine) (merged []Entry, changed bool) {
+func (s *Series) merge(old, batch []Entry, combine combineFunc) (merged []Entry, changed bool) {
 	merged = make([]Entry, 0, len(old)+len(batch))
 	for len(old) > 0 && len(batch) > 0 {
 		switch s.kind.key(old[0]).Compare(s.kind.key(batch[0])) {
@@ -298,7 +298,7 @@ func (s *Series) merge(old, batch []Entry, pick combine) (merged []Entry, change
 		case 1:
 			merged, batch, changed = append(merged, batch[0]), batch[1:], true
 		default:
-			e := pick(old[0], batch[0])
+			e := combine(old[0], batch[0])
 			changed = changed || !e.Equal(old[0])
 			merged, old, batch = append(merged, e), old[1:], batch[1:]
 		}
@@ -364,7 +364,7 @@ func (s *Series) edit(from, to Instant, change func([]Entry) []Entry) (Change, e
 		if next == nil {
 			return total, nil
 		}
-		f, err = openFound(s.store.AtOrBefore(*next))
+		f, err = openFoundSegment(s.store.AtOrBefore(*next))
 	}
 	return total, err
 }

@@ -16,10 +16,10 @@ type model map[timeseries.Instant]timeseries.Entry
 
 // entries returns the entries between from and to in order, including dead ones if includeDead is
 // set.
-func (m model) entries(from, to timeseries.Instant, dead bool) []timeseries.Entry {
+func (m model) entries(from, to timeseries.Instant, includeDead bool) []timeseries.Entry {
 	var list []timeseries.Entry
 	for _, at := range slices.Sorted(maps.Keys(m)) {
-		if e := m[at]; at >= from && at <= to && (dead || !e.Dead) {
+		if e := m[at]; at >= from && at <= to && (includeDead || !e.Dead) {
 			list = append(list, e)
 		}
 	}
@@ -102,7 +102,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 			"read": func(t *rapid.T) { wantReads(t, s, want) },
 			"": func(t *rapid.T) {
 				wantValid(t, store)
-				wantEntries(t, withoutRounds(store.all(t)), want.entries(timeseries.InstantMin, timeseries.InstantMax, true))
+				wantEntries(t, withoutRounds(store.allEntries(t)), want.entries(timeseries.InstantMin, timeseries.InstantMax, true))
 			},
 		})
 	})
@@ -159,7 +159,7 @@ func TestSeries_AppendInOrderWritesOneSegment(t *testing.T) {
 }
 
 // Appending in reverse order, the worst case, does not create a segment per entry.
-func TestSeries_BackwardsFillsSegments(t *testing.T) {
+func TestSeries_AppendInReverseFillsSegments(t *testing.T) {
 	store := &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
 	for i := range 2000 {
@@ -183,8 +183,8 @@ func totalBytes(m *memoryStore) int {
 func TestSeries_RejectsInvalidEntries(t *testing.T) {
 	store := &memoryStore{}
 	plain, incremental := timeseries.NewSeries(store, timeseries.Plain), timeseries.NewSeries(store, timeseries.Incremental)
-	good := timeseries.Entry{At: start, Values: []float64{1}}
-	f := func(_ timeseries.Change, err error, want fault.Kind) {
+	valid := timeseries.Entry{At: start, Values: []float64{1}}
+	wantRejected := func(_ timeseries.Change, err error, want fault.Kind) {
 		t.Helper()
 		if err == nil || fault.Of(err) != want || err.Error() == "" {
 			t.Errorf("got %v, want kind %v", err, want)
@@ -193,27 +193,27 @@ func TestSeries_RejectsInvalidEntries(t *testing.T) {
 			t.Error("a rejected call wrote a segment")
 		}
 	}
-	app := func(s *timeseries.Series, e timeseries.Entry, want fault.Kind) {
+	checkAppend := func(s *timeseries.Series, e timeseries.Entry, want fault.Kind) {
 		t.Helper()
-		c, err := s.Append([]timeseries.Entry{good, e})
-		f(c, err, want)
+		c, err := s.Append([]timeseries.Entry{valid, e})
+		wantRejected(c, err, want)
 	}
-	app(plain, timeseries.Entry{At: start}, fault.Invalid)
-	app(plain, timeseries.Entry{At: start, Dead: true}, fault.Invalid)
-	app(plain, timeseries.Entry{At: timeseries.InstantMax + 1, Values: []float64{1}}, fault.Invalid)
-	app(plain, timeseries.Entry{At: start, Values: make([]float64, 33)}, fault.TooLarge)
-	app(plain, timeseries.Entry{At: start, Values: []float64{1}, Tag: string(make([]byte, 256))}, fault.TooLarge)
-	app(incremental, good, fault.Invalid)
-	merge := func(s *timeseries.Series, e timeseries.Entry) {
+	checkAppend(plain, timeseries.Entry{At: start}, fault.Invalid)
+	checkAppend(plain, timeseries.Entry{At: start, Dead: true}, fault.Invalid)
+	checkAppend(plain, timeseries.Entry{At: timeseries.InstantMax + 1, Values: []float64{1}}, fault.Invalid)
+	checkAppend(plain, timeseries.Entry{At: start, Values: make([]float64, 33)}, fault.TooLarge)
+	checkAppend(plain, timeseries.Entry{At: start, Values: []float64{1}, Tag: string(make([]byte, 256))}, fault.TooLarge)
+	checkAppend(incremental, valid, fault.Invalid)
+	checkMerge := func(s *timeseries.Series, e timeseries.Entry) {
 		t.Helper()
 		c, err := s.Merge([]timeseries.Entry{e})
-		f(c, err, fault.Invalid)
+		wantRejected(c, err, fault.Invalid)
 	}
-	merge(plain, timeseries.Entry{At: start, Dead: true, Tag: "a"})
-	merge(plain, timeseries.Entry{At: start, Dead: true, Values: []float64{1}})
-	merge(incremental, good)
+	checkMerge(plain, timeseries.Entry{At: start, Dead: true, Tag: "a"})
+	checkMerge(plain, timeseries.Entry{At: start, Dead: true, Values: []float64{1}})
+	checkMerge(incremental, valid)
 	c, err := plain.MergeSegment([]byte{1})
-	f(c, err, fault.Corrupt)
+	wantRejected(c, err, fault.Corrupt)
 }
 
 // Whichever call to the store fails, the error is returned.

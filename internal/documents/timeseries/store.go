@@ -47,7 +47,7 @@ type foundSegment struct {
 
 // openFoundSegment opens the segment that a method of Source has returned, and checks it against
 // its key.
-func openFound(key Key, data []byte, err error) (foundSegment, error) {
+func openFoundSegment(key Key, data []byte, err error) (foundSegment, error) {
 	if err != nil || data == nil {
 		return foundSegment{}, err
 	}
@@ -60,11 +60,11 @@ func openFound(key Key, data []byte, err error) (foundSegment, error) {
 
 // seekSegment returns the first segment that can contain entries at or after key.
 func seekSegment(s Source, key Key) (foundSegment, error) {
-	f, err := openFound(s.AtOrBefore(key))
+	f, err := openFoundSegment(s.AtOrBefore(key))
 	if f.ok || err != nil {
 		return f, err
 	}
-	return openFound(s.After(key))
+	return openFoundSegment(s.After(key))
 }
 
 // lastKey returns the key of the segment's last entry.

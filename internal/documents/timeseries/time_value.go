@@ -75,7 +75,7 @@ func monthsBefore(at Instant, months int) Instant {
 }
 
 // bounds returns the minimum and maximum length of v in seconds.
-func (v TimeValue) bounds() (least, most int64) {
+func (v TimeValue) bounds() (minSeconds, maxSeconds int64) {
 	switch v.Unit {
 	case Second:
 		return int64(v.Value), int64(v.Value)
@@ -93,17 +93,17 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 	if v.Unit == o.Unit && v.Unit != None {
 		return cmp.Compare(v.Value, o.Value), nil
 	}
-	least, most := v.bounds()
-	oLeast, oMost := o.bounds()
+	minSeconds, maxSeconds := v.bounds()
+	otherMin, otherMax := o.bounds()
 	switch {
-	case most < oLeast:
+	case maxSeconds < otherMin:
 		return -1, nil
-	case least > oMost:
+	case minSeconds > otherMax:
 		return 1, nil
 	case v.Unit == o.Unit:
 		return 0, nil
 	}
-	return 0, v.incomparable(o)
+	return 0, v.incomparableError(o)
 }
 
 // coversFrame reports whether a retention of v keeps entries until a frame of length o can be
@@ -113,14 +113,14 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 // the same error as compare.
 func (v TimeValue) coversFrame(o TimeValue) (bool, error) {
 	if v.Unit == Second && o.Unit == Month {
-		least, _ := o.bounds()
-		return int64(v.Value) >= least, nil
+		minSeconds, _ := o.bounds()
+		return int64(v.Value) >= minSeconds, nil
 	}
 	order, err := v.compare(o)
 	return order >= 0, err
 }
 
-func (v TimeValue) incomparable(o TimeValue) error {
+func (v TimeValue) incomparableError(o TimeValue) error {
 	return invalidf("unable to compare %s with %s, since a month might have different number of days", v, o)
 }
 

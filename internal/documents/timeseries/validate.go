@@ -20,7 +20,7 @@ func (c *CollectionConfiguration) normalize() error {
 		if err := p.check(); err != nil {
 			return err
 		}
-		if c.find(p.Name) != i {
+		if c.policyIndex(p.Name) != i {
 			return invalidf("there are two policies with the name '%s'", p.Name)
 		}
 	}
@@ -117,7 +117,7 @@ func checkDivides(short, long Policy) error {
 	case a.Unit == Second && b.Unit == Month && secondsPerDay%a.Value == 0:
 		return nil // a month consists of whole days
 	case a.Unit != b.Unit:
-		return b.incomparable(a)
+		return b.incomparableError(a)
 	}
 	return invalidf("The aggregation time of the policy '%s' (%s) must be divided by the aggregation time of '%s' (%s) without a remainder",
 		long.Name, b, short.Name, a)

@@ -73,7 +73,7 @@ func (v View) skipSegments(from, to Instant, start int) (Instant, int, error) {
 		if err != nil {
 			return 0, 0, err
 		}
-		n, err := f.segment.liveWithin(from, to)
+		n, err := f.segment.countLiveInRange(from, to)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -86,7 +86,7 @@ func (v View) skipSegments(from, to Instant, start int) (Instant, int, error) {
 }
 
 // countLiveInRange counts the live entries between from and to, inclusive.
-func (s Segment) liveWithin(from, to Instant) (int, error) {
+func (s Segment) countLiveInRange(from, to Instant) (int, error) {
 	if s.Start() >= from && s.End() <= to {
 		return s.Live(), nil
 	}
@@ -120,7 +120,7 @@ func (v View) Count(from, to Instant) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		within, err := f.segment.liveWithin(from, to)
+		within, err := f.segment.countLiveInRange(from, to)
 		if err != nil {
 			return 0, err
 		}
@@ -156,7 +156,7 @@ func (v View) segments(from, to Instant) iter.Seq2[foundSegment, error] {
 			if f.segment.End() >= from && !yield(f, nil) {
 				return
 			}
-			f, err = openFound(v.source.After(key))
+			f, err = openFoundSegment(v.source.After(key))
 		}
 		if err != nil {
 			yield(foundSegment{}, err)
@@ -216,7 +216,7 @@ func (v View) Last() (Entry, bool, error) {
 func (v View) StartOfLastN(n int) (Instant, bool, error) {
 	var at Instant
 	remaining := max(n, 1)
-	f, err := openFound(v.source.AtOrBefore(Key{At: InstantMax, Tag: "\xff"}))
+	f, err := openFoundSegment(v.source.AtOrBefore(Key{At: InstantMax, Tag: "\xff"}))
 	if f.ok && remaining == 1 && f.segment.header.lastValues > 0 {
 		return f.segment.End(), true, nil // the common case
 	}
@@ -226,21 +226,21 @@ func (v View) StartOfLastN(n int) (Instant, bool, error) {
 		} else if at, remaining, err = v.countBackward(f.segment, at, remaining, remaining == max(n, 1)); err != nil {
 			break
 		}
-		f, err = openFound(v.source.Before(f.key))
+		f, err = openFoundSegment(v.source.Before(f.key))
 	}
 	return at, err == nil && remaining < max(n, 1), err
 }
 
 // countBackward counts up to remaining distinct times of live entries, from the end of s. at is the
 // time counted last, unless noneCounted is set. It returns the updated at and remaining.
-func (v View) countBackward(s Segment, at Instant, remaining int, none bool) (Instant, int, error) {
+func (v View) countBackward(s Segment, at Instant, remaining int, noneCounted bool) (Instant, int, error) {
 	entries, err := s.decode()
 	if err != nil {
 		return 0, 0, err
 	}
 	for i := len(entries) - 1; i >= 0 && remaining > 0; i-- {
-		if e := entries[i]; !e.Dead && (none || e.At != at) {
-			at, none = e.At, false
+		if e := entries[i]; !e.Dead && (noneCounted || e.At != at) {
+			at, noneCounted = e.At, false
 			remaining--
 		}
 	}

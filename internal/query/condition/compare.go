@@ -18,37 +18,37 @@ func (b *builder) compare(c *rql.Compare) predicate {
 	case rql.NotEqual:
 		return allOf([]predicate{f.exists, not(f.equal(v))})
 	default:
-		return f.within(b.rangeOf(f, c.Op, v, c.Right))
+		return f.within(b.comparisonRange(f, c.Op, v, c.Right))
 	}
 }
 
 // equal returns a predicate that holds if some value of f equals v.
 func (f field) equal(v jsondoc.Value) predicate {
-	w := valueSet{mode: f.mode}
-	w.add(v)
-	return f.matching(w.has)
+	set := valueSet{mode: f.mode}
+	set.add(v)
+	return f.matching(set.has)
 }
 
 // within returns a predicate that holds if some value of f is in the range. For a range without
 // bounds, it holds if f exists.
-func (f field) within(s *valueRange) predicate {
-	if s.low == nil && s.high == nil {
+func (f field) within(rng *valueRange) predicate {
+	if rng.low == nil && rng.high == nil {
 		return f.exists
 	}
-	return f.matching(s.has)
+	return f.matching(rng.has)
 }
 
 // comparisonRange returns the range described by "f op v". at is the operand that v came from, for
 // error positions.
-func (b *builder) rangeOf(f field, op rql.CompareOp, v jsondoc.Value, at rql.Value) *valueRange {
-	s := &valueRange{mode: f.mode}
+func (b *builder) comparisonRange(f field, op rql.CompareOp, v jsondoc.Value, at rql.Value) *valueRange {
+	rng := &valueRange{mode: f.mode}
 	switch op {
 	case rql.Greater, rql.GreaterOrEqual:
-		s.low = b.bound(v, at, "*", op == rql.GreaterOrEqual)
+		rng.low = b.bound(v, at, "*", op == rql.GreaterOrEqual)
 	default:
-		s.high = b.bound(v, at, "NULL", op == rql.LessOrEqual)
+		rng.high = b.bound(v, at, "NULL", op == rql.LessOrEqual)
 	}
-	return s
+	return rng
 }
 
 // bound returns v as a bound. It returns nil for an unbounded end, which is written as null or as
@@ -70,17 +70,17 @@ func (b *builder) bound(v jsondoc.Value, at rql.Value, unbounded string, inclusi
 
 func (b *builder) between(c *rql.Between) predicate {
 	f := b.operand(c.Operand)
-	s := &valueRange{
+	rng := &valueRange{
 		mode: f.mode,
 		low:  b.bound(b.value(c.Low), c.Low, "*", true),
 		high: b.bound(b.value(c.High), c.High, "NULL", true),
 	}
-	if s.low != nil && s.high != nil && (s.low.value.Kind() == jsondoc.Number) != (s.high.value.Kind() == jsondoc.Number) {
+	if rng.low != nil && rng.high != nil && (rng.low.value.Kind() == jsondoc.Number) != (rng.high.value.Kind() == jsondoc.Number) {
 		b.reject(c.High.Position(),
-			"a range cannot begin with a "+kindName(s.low.value)+" and end with a "+kindName(s.high.value),
+			"a range cannot begin with a "+kindName(rng.low.value)+" and end with a "+kindName(rng.high.value),
 			"give both bounds in one kind")
 	}
-	return f.within(s)
+	return f.within(rng)
 }
 
 func kindName(v jsondoc.Value) string {
@@ -97,17 +97,17 @@ func (b *builder) in(c *rql.In) predicate {
 		list = appendFlattened(list, b.value(v))
 	}
 	if c.All {
-		tests := make([]predicate, len(list))
+		predicates := make([]predicate, len(list))
 		for i, v := range list {
-			tests[i] = f.equal(v)
+			predicates[i] = f.equal(v)
 		}
-		return allOf(tests)
+		return allOf(predicates)
 	}
-	w := valueSet{mode: f.mode}
+	set := valueSet{mode: f.mode}
 	for _, v := range list {
-		w.add(v)
+		set.add(v)
 	}
-	return f.matching(w.has)
+	return f.matching(set.has)
 }
 
 // appendFlattened appends v or, if v is an array, its items at any depth.
@@ -122,16 +122,16 @@ func appendFlattened(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 // compareFields returns a predicate that holds if some value of f and some value of g satisfy op.
 // Only the filter clause supports this, because no index holds pairs of fields.
 func (b *builder) compareFields(f field, op rql.CompareOp, g field) predicate {
-	pair := func(compares func(v, w jsondoc.Value) bool) predicate {
-		return func(r *evalContext) bool {
-			return g.any(r, func(w jsondoc.Value) bool {
-				return f.any(r, func(v jsondoc.Value) bool { return compares(v, w) })
+	anyPair := func(matches func(v, other jsondoc.Value) bool) predicate {
+		return func(ec *evalContext) bool {
+			return g.anyValue(ec, func(other jsondoc.Value) bool {
+				return f.anyValue(ec, func(v jsondoc.Value) bool { return matches(v, other) })
 			})
 		}
 	}
-	equal := pair(func(v, w jsondoc.Value) bool {
-		c, ok := compare(v, w, f.mode)
-		return v.IsNull() && w.IsNull() || ok && c == 0
+	equal := anyPair(func(v, other jsondoc.Value) bool {
+		c, ok := compare(v, other, f.mode)
+		return v.IsNull() && other.IsNull() || ok && c == 0
 	})
 	switch op {
 	case rql.Equal:
@@ -139,15 +139,15 @@ func (b *builder) compareFields(f field, op rql.CompareOp, g field) predicate {
 	case rql.NotEqual:
 		return allOf([]predicate{f.exists, not(equal)})
 	default:
-		return pair(func(v, w jsondoc.Value) bool {
-			c, ok := compare(v, w, f.mode)
-			return ok && w.Kind() != jsondoc.Object && inOrder(c, op)
+		return anyPair(func(v, other jsondoc.Value) bool {
+			c, ok := compare(v, other, f.mode)
+			return ok && other.Kind() != jsondoc.Object && satisfiesOp(c, op)
 		})
 	}
 }
 
 // satisfiesOp reports whether the comparison result c satisfies op.
-func inOrder(c int, op rql.CompareOp) bool {
+func satisfiesOp(c int, op rql.CompareOp) bool {
 	switch op {
 	case rql.Less:
 		return c < 0

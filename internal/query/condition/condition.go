@@ -27,19 +27,19 @@ type CallFunc func(id string, doc jsondoc.Doc) (bool, error)
 // The error is an *InvalidError, a *ParameterError, or an error from scope.Call.
 func New(c rql.Condition, scope Scope) (*Condition, error) {
 	b := builder{scope: scope}
-	t := b.condition(c)
+	pred := b.condition(c)
 	if b.err != nil {
 		return nil, b.err
 	}
-	return &Condition{t}, nil
+	return &Condition{pred}, nil
 }
 
 // Holds reports whether the document with the given ID satisfies the condition. Only declared
 // functions can cause an error.
 func (c *Condition) Holds(id string, doc jsondoc.Doc) (bool, error) {
-	r := evalContext{id: id, doc: doc}
-	holds := c.predicate(&r)
-	return holds && r.err == nil, r.err
+	ec := evalContext{id: id, doc: doc}
+	holds := c.predicate(&ec)
+	return holds && ec.err == nil, ec.err
 }
 
 // evalContext holds the document being tested.
@@ -103,24 +103,24 @@ func (b *builder) condition(c rql.Condition) predicate {
 	case *rql.Test:
 		return b.call(c)
 	}
-	return b.reject(c.Position(), describe(c)+" cannot be answered by looking at one document",
+	return b.reject(c.Position(), functionName(c)+" cannot be answered by looking at one document",
 		"an index answers it: use it in the where clause")
 }
 
 func (b *builder) conditions(terms []rql.Condition) []predicate {
-	tests := make([]predicate, len(terms))
+	predicates := make([]predicate, len(terms))
 	for i, term := range terms {
-		tests[i] = b.condition(term)
+		predicates[i] = b.condition(term)
 	}
-	return tests
+	return predicates
 }
 
 func (b *builder) exactCondition(c *rql.Exact) predicate {
 	outer := b.exact
 	b.exact = true
-	t := b.condition(c.Term)
+	pred := b.condition(c.Term)
 	b.exact = outer
-	return t
+	return pred
 }
 
 func (b *builder) call(c *rql.Test) predicate {
@@ -129,20 +129,20 @@ func (b *builder) call(c *rql.Test) predicate {
 	}
 	call, err := b.scope.Call(c)
 	b.fail(err)
-	return func(r *evalContext) bool {
-		if r.err != nil {
+	return func(ec *evalContext) bool {
+		if ec.err != nil {
 			return false
 		}
-		holds, err := call(r.id, r.doc)
-		r.err = err
+		holds, err := call(ec.id, ec.doc)
+		ec.err = err
 		return holds
 	}
 }
 
-func allOf(tests []predicate) predicate {
-	return func(r *evalContext) bool {
-		for _, t := range tests {
-			if !t(r) {
+func allOf(predicates []predicate) predicate {
+	return func(ec *evalContext) bool {
+		for _, pred := range predicates {
+			if !pred(ec) {
 				return false
 			}
 		}
@@ -150,10 +150,10 @@ func allOf(tests []predicate) predicate {
 	}
 }
 
-func anyOf(tests []predicate) predicate {
-	return func(r *evalContext) bool {
-		for _, t := range tests {
-			if t(r) {
+func anyOf(predicates []predicate) predicate {
+	return func(ec *evalContext) bool {
+		for _, pred := range predicates {
+			if pred(ec) {
 				return true
 			}
 		}
@@ -161,8 +161,8 @@ func anyOf(tests []predicate) predicate {
 	}
 }
 
-func not(t predicate) predicate {
-	return func(r *evalContext) bool { return !t(r) }
+func not(pred predicate) predicate {
+	return func(ec *evalContext) bool { return !pred(ec) }
 }
 
 func (b *builder) fail(err error) {

@@ -7,7 +7,7 @@ import (
 )
 
 // functionName returns the function name of a condition, such as "moreLikeThis()".
-func describe(c rql.Condition) string {
+func functionName(c rql.Condition) string {
 	name, _, _ := strings.Cut(rql.FormatCondition(c), "(")
 	return name + "()"
 }

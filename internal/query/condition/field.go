@@ -55,12 +55,12 @@ func (b *builder) isAlias(v rql.Selected) bool {
 }
 
 // anyValue reports whether fn holds for some value of f in the document.
-func (f field) any(r *evalContext, fn func(jsondoc.Value) bool) bool {
+func (f field) anyValue(ec *evalContext, fn func(jsondoc.Value) bool) bool {
 	if f.mode == asID {
-		return fn(stringValue(r.id))
+		return fn(stringValue(ec.id))
 	}
 	found := false
-	r.doc.Root().Walk(f.path, func(v jsondoc.Value) bool {
+	ec.doc.Root().Walk(f.path, func(v jsondoc.Value) bool {
 		found = fn(v)
 		return !found
 	})
@@ -68,11 +68,11 @@ func (f field) any(r *evalContext, fn func(jsondoc.Value) bool) bool {
 }
 
 // exists reports whether the document has f. Null and an empty array count as present.
-func (f field) exists(r *evalContext) bool {
-	return f.mode == asID || r.doc.Root().Has(f.path)
+func (f field) exists(ec *evalContext) bool {
+	return f.mode == asID || ec.doc.Root().Has(f.path)
 }
 
 // matching returns a predicate that holds if fn holds for some value of f.
 func (f field) matching(fn func(jsondoc.Value) bool) predicate {
-	return func(r *evalContext) bool { return f.any(r, fn) }
+	return func(ec *evalContext) bool { return f.anyValue(ec, fn) }
 }

@@ -36,7 +36,7 @@ func (b *builder) match(c *rql.Match) predicate {
 			"use it in the where clause; or search(…) for words, startsWith(…) and regex(…) for parts of texts")
 	}
 	return f.matching(func(v jsondoc.Value) bool {
-		text, ok := textOf(v, f.mode)
+		text, ok := comparisonText(v, f.mode)
 		return ok && matches(text)
 	})
 }

@@ -18,7 +18,7 @@ type number struct {
 }
 
 // toNumber returns v as a number. ok is false if v is not a number.
-func numberOf(v jsondoc.Value) (n number, ok bool) {
+func toNumber(v jsondoc.Value) (n number, ok bool) {
 	if i, ok := v.Int64(); ok {
 		return number{integer: i}, true
 	}
@@ -33,7 +33,7 @@ func (n number) compare(m number) int {
 	if n.float == 0 && m.float == 0 {
 		return cmp.Compare(n.integer, m.integer)
 	}
-	if c := cmp.Compare(n.double(), m.double()); c != 0 {
+	if c := cmp.Compare(n.toFloat64(), m.toFloat64()); c != 0 {
 		return c
 	}
 	// Either both are equal floats, or one is 2^63 and the other is an integer that was rounded up
@@ -42,7 +42,7 @@ func (n number) compare(m number) int {
 }
 
 // toFloat64 returns the nearest float64.
-func (n number) double() float64 {
+func (n number) toFloat64() float64 {
 	if n.float != 0 {
 		return n.float
 	}
@@ -54,7 +54,7 @@ func (n number) String() string {
 	if n.float == 0 {
 		return strconv.FormatInt(n.integer, 10)
 	}
-	if size := math.Abs(n.float); 1e-6 <= size && size < 1e21 {
+	if magnitude := math.Abs(n.float); 1e-6 <= magnitude && magnitude < 1e21 {
 		return strconv.FormatFloat(n.float, 'f', -1, 64)
 	}
 	return strings.Replace(strconv.FormatFloat(n.float, 'e', -1, 64), "e-0", "e-", 1)

@@ -51,17 +51,17 @@ func (b *builder) numberValue(n *rql.NumberLit) jsondoc.Value {
 // gives its text, and an array gives the texts of its items, separated by spaces. Null and objects
 // give no text.
 func Words(v jsondoc.Value) string {
-	var all []string
+	var texts []string
 	for _, item := range appendFlattened(nil, v) {
 		switch item.Kind() {
 		case jsondoc.String:
-			all = append(all, item.Str())
+			texts = append(texts, item.Str())
 		case jsondoc.Number, jsondoc.Bool:
-			all = append(all, string(item.Raw()))
+			texts = append(texts, string(item.Raw()))
 		default: // null and objects have no text
 		}
 	}
-	return strings.Join(all, " ")
+	return strings.Join(texts, " ")
 }
 
 // number evaluates v as a number from low to high, and records an error otherwise. what names the

@@ -15,14 +15,14 @@ import (
 func (b *builder) search(c *rql.Search) predicate {
 	f := b.field(c.Field)
 	words := text.Default().Search(Words(b.value(c.Terms)))
-	tests := make([]predicate, len(words))
+	predicates := make([]predicate, len(words))
 	for i, w := range words {
-		tests[i] = f.matching(func(v jsondoc.Value) bool { return hasWord(termsOf(v), w) })
+		predicates[i] = f.matching(func(v jsondoc.Value) bool { return hasWord(tokenize(v), w) })
 	}
-	if c.Operator == rql.SearchAnd && len(tests) > 0 {
-		return allOf(tests)
+	if c.Operator == rql.SearchAnd && len(predicates) > 0 {
+		return allOf(predicates)
 	}
-	return anyOf(tests)
+	return anyOf(predicates)
 }
 
 // token is a term and its position in the text.
@@ -32,16 +32,16 @@ type token struct {
 }
 
 // tokenize analyzes the text of v and returns its tokens in order.
-func termsOf(v jsondoc.Value) []token {
-	s, _ := textOf(v, matchCase)
+func tokenize(v jsondoc.Value) []token {
+	s, _ := comparisonText(v, matchCase)
 	if v.Kind() == jsondoc.String {
 		s = v.Str() // use a date as written, not in canonical form
 	}
-	var all []token
+	var tokens []token
 	for t := range text.Default().Terms([]byte(s)) {
-		all = append(all, token{t.Position, string(t.Text)})
+		tokens = append(tokens, token{t.Position, string(t.Text)})
 	}
-	return all
+	return tokens
 }
 
 // hasWord reports whether terms contains w, which may be a phrase or have wildcards.
@@ -65,13 +65,13 @@ func hasWord(terms []token, w text.Word) bool {
 
 // hasPhrase reports whether terms contains the terms of the phrase at the same relative positions.
 func hasPhrase(terms []token, phrase []text.Term) bool {
-	all := map[token]bool{}
+	present := map[token]bool{}
 	for _, t := range terms {
-		all[t] = true
+		present[t] = true
 	}
 	return slices.ContainsFunc(terms, func(t token) bool {
 		return !slices.ContainsFunc(phrase, func(want text.Term) bool {
-			return !all[token{t.position + want.Position, string(want.Text)}]
+			return !present[token{t.position + want.Position, string(want.Text)}]
 		})
 	})
 }
@@ -93,7 +93,7 @@ func (b *builder) proximity(c *rql.Proximity) predicate {
 		}
 	}
 	return f.matching(func(v jsondoc.Value) bool {
-		slop, ok := minSlop(termsOf(v), wanted)
+		slop, ok := minSlop(tokenize(v), wanted)
 		return ok && float64(slop) <= distance
 	})
 }
@@ -128,7 +128,7 @@ func (b *builder) fuzzy(c *rql.Fuzzy) predicate {
 	b.check(CheckLength(c.Term.Right, string(want), "fuzzy", FuzzyBytesMax))
 	similarityMin := b.number(c.Factor, 0, 1, "the similarity")
 	return f.matching(func(v jsondoc.Value) bool {
-		s, ok := textOf(v, f.mode)
+		s, ok := comparisonText(v, f.mode)
 		return ok && text.IsSimilar([]byte(s), want, similarityMin)
 	})
 }

@@ -3,35 +3,35 @@ package condition_test
 import "testing"
 
 func TestHolds_Search(t *testing.T) {
-	f := checkerFor(t, `{"Notes":"The grey heron, seen at dawn by O'Neil","Tags":["red fox","Fox in Boots",7],"Box":{"a":"hidden words"},"At":"2024-03-08T10:00:00Z","None":null}`)
-	f(yes, "search(Notes, 'HERON') and search(Notes, 'owl heron') and search(Notes, 'owl heron', or)")
-	f(no, "search(Notes, 'owl heron', and) or search(Notes, 'owl')")
-	f(yes, "search(Notes, 'dawn the heron', and)") // the stop word is ignored
-	f(no, "search(Notes, 'the') or search(Notes, '') or search(Notes, 'the', and) or search(None, '*')")
-	f(yes, "search(Notes, 'her*') and search(Notes, '*awn') and search(Notes, '*ero*') and search(Notes, '*')")
-	f(no, "search(Notes, '*her') or search(Notes, 'ero*')")
-	f(yes, "search(Notes, $p)", `{"p":"\"grey heron\""}`)
+	check := newChecker(t, `{"Notes":"The grey heron, seen at dawn by O'Neil","Tags":["red fox","Fox in Boots",7],"Box":{"a":"hidden words"},"At":"2024-03-08T10:00:00Z","None":null}`)
+	check(yes, "search(Notes, 'HERON') and search(Notes, 'owl heron') and search(Notes, 'owl heron', or)")
+	check(no, "search(Notes, 'owl heron', and) or search(Notes, 'owl')")
+	check(yes, "search(Notes, 'dawn the heron', and)") // the stop word is ignored
+	check(no, "search(Notes, 'the') or search(Notes, '') or search(Notes, 'the', and) or search(None, '*')")
+	check(yes, "search(Notes, 'her*') and search(Notes, '*awn') and search(Notes, '*ero*') and search(Notes, '*')")
+	check(no, "search(Notes, '*her') or search(Notes, 'ero*')")
+	check(yes, "search(Notes, $p)", `{"p":"\"grey heron\""}`)
 	// "by" and "at" are both stop words, and each leaves a position gap
-	f(yes, "search(Notes, $p)", `{"p":"\"seen by dawn\""}`)
-	f(no, "search(Notes, $p)", `{"p":"\"heron grey\""}`)
-	f(no, "search(Notes, $p)", `{"p":"\"seen dawn\""}`)
+	check(yes, "search(Notes, $p)", `{"p":"\"seen by dawn\""}`)
+	check(no, "search(Notes, $p)", `{"p":"\"heron grey\""}`)
+	check(no, "search(Notes, $p)", `{"p":"\"seen dawn\""}`)
 	// the words may be in different values of the field
-	f(yes, "search(Tags, 'boots red', and) and search(Tags, '7')")
-	f(no, "search(Tags, $p)", `{"p":"\"red fox boots\""}`)
-	f(no, "search(Tags, $p)", `{"p":"\"fox fox\""}`) // a phrase must be within one value
-	f(yes, "search(Box, 'hidden') and search(At, '2024-03-08T10')")
+	check(yes, "search(Tags, 'boots red', and) and search(Tags, '7')")
+	check(no, "search(Tags, $p)", `{"p":"\"red fox boots\""}`)
+	check(no, "search(Tags, $p)", `{"p":"\"fox fox\""}`) // a phrase must be within one value
+	check(yes, "search(Box, 'hidden') and search(At, '2024-03-08T10')")
 }
 
 func TestHolds_Proximity(t *testing.T) {
-	f := checkerFor(t, `{"Notes":"fox of red, hen, one two three hen fox"}`)
-	f(yes, "proximity(search(Notes, 'red fox'), 1) and proximity(search(Notes, 'fox red hen'), 1)")
-	f(no, "proximity(search(Notes, 'red fox'), 0)")
-	f(yes, "proximity(search(Notes, 'fox hen'), 0) and proximity(search(Notes, 'fox fox'), 0)")
-	f(no, "proximity(search(Notes, 'owl fox'), 100) or proximity(search(Notes, 'the'), 100)")
+	check := newChecker(t, `{"Notes":"fox of red, hen, one two three hen fox"}`)
+	check(yes, "proximity(search(Notes, 'red fox'), 1) and proximity(search(Notes, 'fox red hen'), 1)")
+	check(no, "proximity(search(Notes, 'red fox'), 0)")
+	check(yes, "proximity(search(Notes, 'fox hen'), 0) and proximity(search(Notes, 'fox fox'), 0)")
+	check(no, "proximity(search(Notes, 'owl fox'), 100) or proximity(search(Notes, 'the'), 100)")
 }
 
 func TestHolds_Fuzzy(t *testing.T) {
-	f := checkerFor(t, `{"Name":["Tree house",null],"N":12}`)
-	f(yes, "fuzzy(Name = 'three hause', 0.8) and exact(fuzzy(Name = 'Tree house', 1)) and fuzzy(N = '13', 0.5)")
-	f(no, "fuzzy(Name = 'three hause', 0.81) or fuzzy(Name = 'tree', 0.5) or exact(fuzzy(Name = 'tree house', 1))")
+	check := newChecker(t, `{"Name":["Tree house",null],"N":12}`)
+	check(yes, "fuzzy(Name = 'three hause', 0.8) and exact(fuzzy(Name = 'Tree house', 1)) and fuzzy(N = '13', 0.5)")
+	check(no, "fuzzy(Name = 'three hause', 0.81) or fuzzy(Name = 'tree', 0.5) or exact(fuzzy(Name = 'tree house', 1))")
 }

@@ -17,10 +17,10 @@ const (
 )
 
 // Text returns the text by which conditions and orderings compare v. ok is false if v has none.
-func Text(v jsondoc.Value) (text string, ok bool) { return textOf(v, ignoreCase) }
+func Text(v jsondoc.Value) (text string, ok bool) { return comparisonText(v, ignoreCase) }
 
 // comparisonText returns the text of v in the given mode. ok is false if v has none.
-func textOf(v jsondoc.Value, mode compareMode) (text string, ok bool) {
+func comparisonText(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 	if mode == asID {
 		return strings.ToLower(v.Str()), v.Kind() == jsondoc.String
 	}
@@ -32,7 +32,7 @@ func textOf(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 		}
 		text = string(content)
 	case jsondoc.Number:
-		n, _ := numberOf(v)
+		n, _ := toNumber(v)
 		text = n.String()
 	case jsondoc.Bool, jsondoc.Object:
 		text = string(v.Raw())
@@ -65,14 +65,14 @@ func (s *valueSet) add(v jsondoc.Value) {
 		s.null = true
 		return
 	}
-	if n, ok := numberOf(v); ok {
+	if n, ok := toNumber(v); ok {
 		if s.numbers == nil {
 			s.numbers = map[number]bool{}
 		}
 		s.numbers[n] = true
 		return
 	}
-	if text, ok := textOf(v, s.mode); ok {
+	if text, ok := comparisonText(v, s.mode); ok {
 		if s.texts == nil {
 			s.texts = map[string]bool{}
 		}
@@ -86,13 +86,13 @@ func (s *valueSet) has(v jsondoc.Value) bool {
 	if v.IsNull() {
 		return s.null
 	}
-	if n, ok := numberOf(v); ok && s.numbers[n] {
+	if n, ok := toNumber(v); ok && s.numbers[n] {
 		return true
 	}
 	if len(s.texts) == 0 {
 		return false
 	}
-	text, ok := textOf(v, s.mode)
+	text, ok := comparisonText(v, s.mode)
 	return ok && s.texts[text]
 }
 
@@ -122,11 +122,11 @@ func (b *bound) admits(v jsondoc.Value, mode compareMode, sign int) bool {
 // compare compares v with w, a value from the query: as numbers if w is a number, and as text
 // otherwise. ok is false if they are not comparable.
 func compare(v, w jsondoc.Value, mode compareMode) (c int, ok bool) {
-	if want, isNumber := numberOf(w); isNumber {
-		have, ok := numberOf(v)
-		return have.compare(want), ok
+	if want, isNumber := toNumber(w); isNumber {
+		got, ok := toNumber(v)
+		return got.compare(want), ok
 	}
-	have, ok := textOf(v, mode)
-	want, ok2 := textOf(w, mode)
-	return strings.Compare(have, want), ok && ok2
+	got, ok := comparisonText(v, mode)
+	want, ok2 := comparisonText(w, mode)
+	return strings.Compare(got, want), ok && ok2
 }

@@ -51,28 +51,28 @@ func unwrapLongitudes(path []Point) (_ []Point, crosses bool) {
 }
 
 // shiftLongitudes returns a copy of path with the given number of degrees added to each longitude.
-func shiftLongitudes(path []Point, by float64) []Point {
+func shiftLongitudes(path []Point, degrees float64) []Point {
 	out := slices.Clone(path)
 	for i := range out {
-		out[i].X += by
+		out[i].X += degrees
 	}
 	return out
 }
 
 // splitPolygon splits a polygon that crosses the antimeridian.
 func splitPolygon(ring []Point, holes [][]Point) (parts []part) {
-	var cutHoles [][]Point
-	for _, by := range [...]float64{-360, 0, 360} {
+	var clippedHoles [][]Point
+	for _, degrees := range [...]float64{-360, 0, 360} {
 		for _, hole := range holes {
 			hole, _ = unwrapLongitudes(hole)
-			if inside := clipRing(shiftLongitudes(hole, by)); inside != nil {
-				cutHoles = append(cutHoles, inside)
+			if inside := clipRing(shiftLongitudes(hole, degrees)); inside != nil {
+				clippedHoles = append(clippedHoles, inside)
 			}
 		}
 	}
-	for _, by := range [...]float64{-360, 0, 360} {
-		if inside := clipRing(shiftLongitudes(ring, by)); inside != nil {
-			parts = append(parts, part{points: inside, area: true, holes: cutHoles})
+	for _, degrees := range [...]float64{-360, 0, 360} {
+		if inside := clipRing(shiftLongitudes(ring, degrees)); inside != nil {
+			parts = append(parts, part{points: inside, area: true, holes: clippedHoles})
 		}
 	}
 	return parts
@@ -90,7 +90,7 @@ func clipRing(ring []Point) []Point {
 				out = append(out, a)
 			}
 			if inside(a) != inside(b) {
-				out = append(out, atLongitude(a, b, 180*side))
+				out = append(out, pointAtLongitude(a, b, 180*side))
 			}
 		}
 		if len(out) < 3 {
@@ -101,22 +101,22 @@ func clipRing(ring []Point) []Point {
 	return ring
 }
 
-func atLongitude(a, b Point, x float64) Point {
+func pointAtLongitude(a, b Point, x float64) Point {
 	return Point{x, a.Y + (b.Y-a.Y)*(x-a.X)/(b.X-a.X)}
 }
 
 // splitLine splits a line that crosses the antimeridian one or more times.
 func splitLine(path []Point) (parts []part) {
-	turn := func(x float64) float64 { return math.Floor((x+180)/360) * 360 }
+	wrapOffset := func(x float64) float64 { return math.Floor((x+180)/360) * 360 }
 	for i := 1; i < len(path); i++ {
 		a, b := path[i-1], path[i]
-		from, to := turn(a.X), turn(b.X)
+		from, to := wrapOffset(a.X), wrapOffset(b.X)
 		if from == to {
 			parts = append(parts, part{points: []Point{{a.X - from, a.Y}, {b.X - to, b.Y}}})
 			continue
 		}
 		seam := max(from, to) - 180
-		middle := atLongitude(a, b, seam)
+		middle := pointAtLongitude(a, b, seam)
 		parts = append(parts, part{points: []Point{{a.X - from, a.Y}, {seam - from, middle.Y}}},
 			part{points: []Point{{seam - to, middle.Y}, {b.X - to, b.Y}}})
 	}

@@ -20,111 +20,111 @@ func parse(t testing.TB, text string) *geo.Shape {
 }
 
 func TestParse_RejectsInvalidWKT(t *testing.T) {
-	f := func(text, want string) {
+	wantError := func(text, want string) {
 		t.Helper()
 		if _, err := geo.Parse(text); err == nil || err.Error() != want {
 			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
-	f("", "shape, character 1: want a kind of shape, such as POINT or POLYGON")
-	f("HOUSE (1 2)", "shape, character 1: want a kind of shape, such as POINT or POLYGON")
-	f("POINT (1)", "shape, character 9: want a number")
-	f("POINT 1 2", "shape, character 7: want (")
-	f("POINT (1 2) x", "shape, character 13: nothing may follow the shape")
-	f("POINT EMPTY", "shape, character 12: the shape is empty")
-	f("LINESTRING (1 2)", "shape, character 17: a line has two points at least")
-	f("POLYGON ((0 0, 1 0, 1 1))", "shape, character 25: a polygon ends where it begins, and has three other points at least")
-	f("CIRCLE (1 2 d=-3)", "shape, character 17: a radius is not below 0")
-	f("POLYGON ((0 0, 1 0, 1 1, 0 0)", "shape, character 30: want )")
+	wantError("", "shape, character 1: want a kind of shape, such as POINT or POLYGON")
+	wantError("HOUSE (1 2)", "shape, character 1: want a kind of shape, such as POINT or POLYGON")
+	wantError("POINT (1)", "shape, character 9: want a number")
+	wantError("POINT 1 2", "shape, character 7: want (")
+	wantError("POINT (1 2) x", "shape, character 13: nothing may follow the shape")
+	wantError("POINT EMPTY", "shape, character 12: the shape is empty")
+	wantError("LINESTRING (1 2)", "shape, character 17: a line has two points at least")
+	wantError("POLYGON ((0 0, 1 0, 1 1))", "shape, character 25: a polygon ends where it begins, and has three other points at least")
+	wantError("CIRCLE (1 2 d=-3)", "shape, character 17: a radius is not below 0")
+	wantError("POLYGON ((0 0, 1 0, 1 1, 0 0)", "shape, character 30: want )")
 }
 
 func TestSpace_Relations(t *testing.T) {
 	earth := geo.Space{}
 	const house = "POLYGON ((0 0, 10 0, 10 10, 0 10, 0 0), (4 4, 6 4, 6 6, 4 6, 4 4))"
-	f := func(a, b string, within, intersects bool) {
+	wantRelations := func(a, b string, wantWithin, wantIntersects bool) {
 		t.Helper()
 		x, y := parse(t, a), parse(t, b)
-		if got := earth.Within(x, y); got != within {
+		if got := earth.Within(x, y); got != wantWithin {
 			t.Errorf("Within(%s, %s) = %t, want the opposite", a, b, got)
 		}
 		for _, got := range []bool{earth.Intersects(x, y), earth.Intersects(y, x)} {
-			if got != intersects {
+			if got != wantIntersects {
 				t.Errorf("Intersects(%s, %s) = %t, want the opposite", a, b, got)
 			}
 		}
 	}
-	f("POINT (1 1)", house, true, true)
-	f("POINT (0 5)", house, true, true)   // on the boundary
-	f("POINT (4 5)", house, true, true)   // on the boundary of the hole
-	f("POINT (5 5)", house, false, false) // in the hole
-	f("point(11 1)", house, false, false)
-	f("MULTIPOINT (1 1, (2 2))", house, true, true)
-	f("MULTIPOINT (1 1, 20 2)", house, false, true)
-	f("LINESTRING (1 1, 9 1)", house, true, true)
-	f("LINESTRING (1 5, 9 5)", house, false, true) // across the hole
-	f("LINESTRING (-1 -1, 11 -1)", house, false, false)
-	f("POLYGON ((1 1, 3 1, 3 3, 1 3, 1 1))", house, true, true)
-	f("POLYGON ((4.5 4.5, 5 4.5, 5 5, 4.5 4.5))", house, false, false)
-	f("POLYGON ((3 3, 7 3, 7 7, 3 7, 3 3))", house, false, true) // around the hole
-	f("ENVELOPE (-5, 15, 15, -5)", house, false, true)
-	f(house, "ENVELOPE (-5, 15, 15, -5)", true, true)
-	f("GEOMETRYCOLLECTION (POINT Z (1 1 7), LINESTRING (1 1, 2 2))", house, true, true)
+	wantRelations("POINT (1 1)", house, true, true)
+	wantRelations("POINT (0 5)", house, true, true)   // on the boundary
+	wantRelations("POINT (4 5)", house, true, true)   // on the boundary of the hole
+	wantRelations("POINT (5 5)", house, false, false) // in the hole
+	wantRelations("point(11 1)", house, false, false)
+	wantRelations("MULTIPOINT (1 1, (2 2))", house, true, true)
+	wantRelations("MULTIPOINT (1 1, 20 2)", house, false, true)
+	wantRelations("LINESTRING (1 1, 9 1)", house, true, true)
+	wantRelations("LINESTRING (1 5, 9 5)", house, false, true) // across the hole
+	wantRelations("LINESTRING (-1 -1, 11 -1)", house, false, false)
+	wantRelations("POLYGON ((1 1, 3 1, 3 3, 1 3, 1 1))", house, true, true)
+	wantRelations("POLYGON ((4.5 4.5, 5 4.5, 5 5, 4.5 4.5))", house, false, false)
+	wantRelations("POLYGON ((3 3, 7 3, 7 7, 3 7, 3 3))", house, false, true) // around the hole
+	wantRelations("ENVELOPE (-5, 15, 15, -5)", house, false, true)
+	wantRelations(house, "ENVELOPE (-5, 15, 15, -5)", true, true)
+	wantRelations("GEOMETRYCOLLECTION (POINT Z (1 1 7), LINESTRING (1 1, 2 2))", house, true, true)
 	// One degree is 111.2 km.
-	f("POINT (1 0)", "CIRCLE (0 0 d=112)", true, true)
-	f("POINT (1 0)", "CIRCLE (0 0 d=111)", false, false)
-	f("CIRCLE (0 0 d=50)", "CIRCLE (0.5 0 d=106)", true, true)
-	f("CIRCLE (0 0 d=60)", "CIRCLE (1 0 d=50)", false, false)
-	f("CIRCLE (2 2 d=100)", house, true, true)
-	f("CIRCLE (2 2 d=230)", house, false, true)
-	f("CIRCLE (-1 5 d=100)", house, false, false)
-	f("CIRCLE (-1 5 d=112)", house, false, true)
-	f("ENVELOPE (1, 2, 2, 1)", "CIRCLE (1.5 1.5 d=100)", true, true)
+	wantRelations("POINT (1 0)", "CIRCLE (0 0 d=112)", true, true)
+	wantRelations("POINT (1 0)", "CIRCLE (0 0 d=111)", false, false)
+	wantRelations("CIRCLE (0 0 d=50)", "CIRCLE (0.5 0 d=106)", true, true)
+	wantRelations("CIRCLE (0 0 d=60)", "CIRCLE (1 0 d=50)", false, false)
+	wantRelations("CIRCLE (2 2 d=100)", house, true, true)
+	wantRelations("CIRCLE (2 2 d=230)", house, false, true)
+	wantRelations("CIRCLE (-1 5 d=100)", house, false, false)
+	wantRelations("CIRCLE (-1 5 d=112)", house, false, true)
+	wantRelations("ENVELOPE (1, 2, 2, 1)", "CIRCLE (1.5 1.5 d=100)", true, true)
 }
 
 // A segment that spans more than 180 degrees crosses the antimeridian.
 func TestShape_OnGlobe(t *testing.T) {
-	f := func(a, b string, within, intersects bool) {
+	wantRelations := func(a, b string, wantWithin, wantIntersects bool) {
 		t.Helper()
 		x, y := parse(t, a).OnGlobe(), parse(t, b).OnGlobe()
-		if got := (geo.Space{}).Within(x, y); got != within {
+		if got := (geo.Space{}).Within(x, y); got != wantWithin {
 			t.Errorf("Within(%s, %s) = %t, want the opposite", a, b, got)
 		}
-		if got := (geo.Space{}).Intersects(x, y); got != intersects {
+		if got := (geo.Space{}).Intersects(x, y); got != wantIntersects {
 			t.Errorf("Intersects(%s, %s) = %t, want the opposite", a, b, got)
 		}
 	}
 	const fiji = "POLYGON ((175 -20, -175 -20, -175 -10, 175 -10, 175 -20), (179 -16, -179 -16, -179 -14, 179 -14, 179 -16))"
-	f("POINT (178 -18)", fiji, true, true)
-	f("POINT (-178 -18)", fiji, true, true)
-	f("POINT (180 -18)", fiji, true, true)
-	f("POINT (-180 -18)", fiji, true, true)
-	f("POINT (0 -18)", fiji, false, false)
-	f("POINT (179.5 -15)", fiji, false, false) // in the hole
-	f("POINT (-179.5 -15)", fiji, false, false)
-	f("LINESTRING (177 -19, -177 -18)", fiji, true, true)
-	f("LINESTRING (177 -19, -170 -18)", fiji, false, true)
-	f("LINESTRING (-170 -18, 170 -18)", fiji, false, true)
-	f("POLYGON ((178 -19, -178 -19, -178 -17, 178 -17, 178 -19))", fiji, true, true)
-	f("ENVELOPE (176, -176, -17, -19)", fiji, true, true)
-	f("POINT (0 0)", "ENVELOPE (-170, 170, 10, -10)", true, true) // an envelope is never wrapped
-	f("POINT (175 0)", "ENVELOPE (-170, 170, 10, -10)", false, false)
-	f("POINT (0 0)", "POLYGON ((-180 -90, 180 -90, 180 90, -180 90, -180 -90))", true, true)
+	wantRelations("POINT (178 -18)", fiji, true, true)
+	wantRelations("POINT (-178 -18)", fiji, true, true)
+	wantRelations("POINT (180 -18)", fiji, true, true)
+	wantRelations("POINT (-180 -18)", fiji, true, true)
+	wantRelations("POINT (0 -18)", fiji, false, false)
+	wantRelations("POINT (179.5 -15)", fiji, false, false) // in the hole
+	wantRelations("POINT (-179.5 -15)", fiji, false, false)
+	wantRelations("LINESTRING (177 -19, -177 -18)", fiji, true, true)
+	wantRelations("LINESTRING (177 -19, -170 -18)", fiji, false, true)
+	wantRelations("LINESTRING (-170 -18, 170 -18)", fiji, false, true)
+	wantRelations("POLYGON ((178 -19, -178 -19, -178 -17, 178 -17, 178 -19))", fiji, true, true)
+	wantRelations("ENVELOPE (176, -176, -17, -19)", fiji, true, true)
+	wantRelations("POINT (0 0)", "ENVELOPE (-170, 170, 10, -10)", true, true) // an envelope is never wrapped
+	wantRelations("POINT (175 0)", "ENVELOPE (-170, 170, 10, -10)", false, false)
+	wantRelations("POINT (0 0)", "POLYGON ((-180 -90, 180 -90, 180 90, -180 90, -180 -90))", true, true)
 	if got := parse(t, fiji).OnGlobe().Center(); got != (geo.Point{X: 180, Y: -15}) {
 		t.Errorf("Center() = %v, want {180 -15}", got)
 	}
 }
 
 func TestSpace_Distance(t *testing.T) {
-	f := func(a, b geo.Point, want float64) {
+	wantDistance := func(a, b geo.Point, want float64) {
 		t.Helper()
 		if got := (geo.Space{}).Distance(a, b); math.Abs(got-want) > 1 {
 			t.Errorf("%v to %v: got %f km, want %f", a, b, got, want)
 		}
 	}
 	berlin, paris := geo.Point{X: 13.405, Y: 52.52}, geo.Point{X: 2.3522, Y: 48.8566}
-	f(berlin, paris, 878)
-	f(geo.Point{X: 179.5}, geo.Point{X: -179.5}, 111.2)
-	f(geo.Point{Y: 90}, geo.Point{Y: -90}, 20015)
+	wantDistance(berlin, paris, 878)
+	wantDistance(geo.Point{X: 179.5}, geo.Point{X: -179.5}, 111.2)
+	wantDistance(geo.Point{Y: 90}, geo.Point{Y: -90}, 20015)
 	if got := (geo.Space{Plane: true}).Distance(geo.Point{}, geo.Point{X: 3, Y: 4}); got != 5 {
 		t.Errorf("on a plane: got %f, want 5", got)
 	}
@@ -140,17 +140,17 @@ func TestGrid_CoversTheShape(t *testing.T) {
 		boxes := geo.Space{}.Boxes(circle)
 		cells := geo.Earth().Cover(boxes)
 		angle := rapid.Float64Range(0, 2*math.Pi).Draw(t, "angle")
-		far := rapid.Float64Range(0, 1).Draw(t, "far") * radius / 111.19
-		p := geo.Point{X: center.X + far*math.Cos(angle)/math.Cos(center.Y*math.Pi/180), Y: center.Y + far*math.Sin(angle)}
+		distance := rapid.Float64Range(0, 1).Draw(t, "far") * radius / 111.19
+		p := geo.Point{X: center.X + distance*math.Cos(angle)/math.Cos(center.Y*math.Pi/180), Y: center.Y + distance*math.Sin(angle)}
 		if p.X = math.Mod(p.X+540, 360) - 180; p.Y < -90 || p.Y > 90 || !(geo.Space{}).Within(geo.PointShape(p), circle) {
 			t.Skip("not in the circle")
 		}
-		at := geo.Earth().At(p)
-		if !slices.ContainsFunc(cells, func(c geo.Cell) bool { return c.First <= at && at <= c.Last() }) {
+		leaf := geo.Earth().At(p)
+		if !slices.ContainsFunc(cells, func(c geo.Cell) bool { return c.First <= leaf && leaf <= c.Last() }) {
 			t.Fatalf("%v is %f km from %v, and in no cell of %v", p, (geo.Space{}).Distance(p, center), center, boxes)
 		}
 		if !slices.ContainsFunc(boxes, func(b geo.Box) bool {
-			return slices.ContainsFunc(geo.Earth().CellsAround(b), func(c geo.Cell) bool { return c.First <= at && at <= c.Last() })
+			return slices.ContainsFunc(geo.Earth().CellsAround(b), func(c geo.Cell) bool { return c.First <= leaf && leaf <= c.Last() })
 		}) {
 			t.Fatalf("%v is in no cell from CellsAround", p)
 		}

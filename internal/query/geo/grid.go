@@ -46,10 +46,10 @@ func cellIndex(v, low, high float64) uint64 {
 // spreadBits inserts a zero bit before each bit of v.
 func spreadBits(v uint64) uint64 {
 	for _, step := range [...]struct {
-		by   uint
-		mask uint64
+		shift uint
+		mask  uint64
 	}{{16, 0x0000FFFF0000FFFF}, {8, 0x00FF00FF00FF00FF}, {4, 0x0F0F0F0F0F0F0F0F}, {2, 0x3333333333333333}, {1, 0x5555555555555555}} {
-		v = (v | v<<step.by) & step.mask
+		v = (v | v<<step.shift) & step.mask
 	}
 	return v
 }
@@ -99,15 +99,15 @@ func (g Grid) Cover(boxes []Box) []Cell {
 		half := uint64(1) << (gridBits - s.Level - 1)
 		for i := range uint64(4) {
 			next := square{Cell{s.First + i*half*half, s.Level + 1}, s.x + i>>1*half, s.y + i&1*half}
-			touched, inside := false, false
+			overlaps, inside := false, false
 			for _, a := range areas {
-				touched = touched || a[0] < next.x+half && a[1] >= next.x && a[2] < next.y+half && a[3] >= next.y
+				overlaps = overlaps || a[0] < next.x+half && a[1] >= next.x && a[2] < next.y+half && a[3] >= next.y
 				inside = inside || a[0] <= next.x && a[1] >= next.x+half-1 && a[2] <= next.y && a[3] >= next.y+half-1
 			}
 			switch {
-			case inside || touched && next.Level == gridBits:
+			case inside || overlaps && next.Level == gridBits:
 				done = append(done, next)
-			case touched:
+			case overlaps:
 				queue = append(queue, next)
 			}
 		}

@@ -21,10 +21,10 @@ func (s Space) Intersects(a, b *Shape) bool {
 }
 
 // ContainsPoint reports whether shape contains the point, including its boundary.
-func (s Space) ContainsPoint(shape *Shape, at Point) bool {
+func (s Space) ContainsPoint(shape *Shape, pt Point) bool {
 	for i := range shape.parts {
 		p := &shape.parts[i]
-		if p.circle && s.Distance(at, p.points[0]) <= p.radius || !p.circle && p.contains(at) {
+		if p.circle && s.Distance(pt, p.points[0]) <= p.radius || !p.circle && p.contains(pt) {
 			return true
 		}
 	}
@@ -36,13 +36,13 @@ func (s Space) partWithin(p, q *part) bool {
 	case p.circle && q.circle:
 		return s.Distance(p.points[0], q.points[0])+p.radius <= q.radius
 	case q.circle:
-		return !slices.ContainsFunc(p.points, func(at Point) bool { return s.Distance(at, q.points[0]) > q.radius })
+		return !slices.ContainsFunc(p.points, func(pt Point) bool { return s.Distance(pt, q.points[0]) > q.radius })
 	case p.circle:
 		return q.area && q.contains(p.points[0]) && s.distanceToBoundary(p.points[0], q) >= p.radius
 	case !q.area && p.area:
 		return false
 	}
-	if slices.ContainsFunc(p.points, func(at Point) bool { return !q.contains(at) }) {
+	if slices.ContainsFunc(p.points, func(pt Point) bool { return !q.contains(pt) }) {
 		return false
 	}
 	// All vertices of p are in q, so an edge of p can leave q only by crossing its boundary.
@@ -84,17 +84,17 @@ func (s Space) partsIntersect(p, q *part) bool {
 }
 
 // contains reports whether the point is on the path of p or inside its area.
-func (p *part) contains(at Point) bool {
+func (p *part) contains(pt Point) bool {
 	if len(p.points) == 1 {
-		return nearlyEqual(at, p.points[0])
+		return nearlyEqual(pt, p.points[0])
 	}
-	if isOnPath(at, p.points) {
+	if isOnPath(pt, p.points) {
 		return true
 	}
-	if !p.area || !isInRing(at, p.points) {
+	if !p.area || !isInRing(pt, p.points) {
 		return false
 	}
-	return !slices.ContainsFunc(p.holes, func(hole []Point) bool { return isInRing(at, hole) && !isOnPath(at, hole) })
+	return !slices.ContainsFunc(p.holes, func(hole []Point) bool { return isInRing(pt, hole) && !isOnPath(pt, hole) })
 }
 
 func nearlyEqual(a, b Point) bool {
@@ -127,35 +127,35 @@ func (p *part) allSegments() func(func(a, b Point) bool) {
 
 // isInRing reports whether the point is inside the ring, by counting how often a ray to the right
 // crosses it.
-func isInRing(at Point, ring []Point) bool {
+func isInRing(pt Point, ring []Point) bool {
 	inside := false
 	for i := 1; i < len(ring); i++ {
 		a, b := ring[i-1], ring[i]
-		if (a.Y > at.Y) != (b.Y > at.Y) && at.X < (b.X-a.X)*(at.Y-a.Y)/(b.Y-a.Y)+a.X {
+		if (a.Y > pt.Y) != (b.Y > pt.Y) && pt.X < (b.X-a.X)*(pt.Y-a.Y)/(b.Y-a.Y)+a.X {
 			inside = !inside
 		}
 	}
 	return inside
 }
 
-func isOnPath(at Point, path []Point) bool {
+func isOnPath(pt Point, path []Point) bool {
 	for i := 1; i < len(path); i++ {
-		if isOnSegment(at, path[i-1], path[i]) {
+		if isOnSegment(pt, path[i-1], path[i]) {
 			return true
 		}
 	}
 	return false
 }
 
-func isOnSegment(at, a, b Point) bool {
-	return math.Abs(orientation(a, b, at)) <= epsilon*math.Max(1, math.Hypot(b.X-a.X, b.Y-a.Y)) &&
-		at.X >= min(a.X, b.X)-epsilon && at.X <= max(a.X, b.X)+epsilon &&
-		at.Y >= min(a.Y, b.Y)-epsilon && at.Y <= max(a.Y, b.Y)+epsilon
+func isOnSegment(pt, a, b Point) bool {
+	return math.Abs(orientation(a, b, pt)) <= epsilon*math.Max(1, math.Hypot(b.X-a.X, b.Y-a.Y)) &&
+		pt.X >= min(a.X, b.X)-epsilon && pt.X <= max(a.X, b.X)+epsilon &&
+		pt.Y >= min(a.Y, b.Y)-epsilon && pt.Y <= max(a.Y, b.Y)+epsilon
 }
 
 // orientation returns a value whose sign indicates on which side of the line from a to b the point
 // is.
-func orientation(a, b, at Point) float64 { return (b.X-a.X)*(at.Y-a.Y) - (b.Y-a.Y)*(at.X-a.X) }
+func orientation(a, b, pt Point) float64 { return (b.X-a.X)*(pt.Y-a.Y) - (b.Y-a.Y)*(pt.X-a.X) }
 
 // segmentsCross reports whether the segments ab and cd properly cross. Touching does not count.
 func segmentsCross(a, b, c, d Point) bool {
@@ -169,13 +169,13 @@ func segmentsIntersect(a, b, c, d Point) bool {
 }
 
 // distanceToBoundary returns the distance from a point to the nearest edge of q.
-func (s Space) distanceToBoundary(at Point, q *part) float64 {
+func (s Space) distanceToBoundary(pt Point, q *part) float64 {
 	if len(q.points) == 1 {
-		return s.Distance(at, q.points[0])
+		return s.Distance(pt, q.points[0])
 	}
 	nearest := math.Inf(1)
 	for a, b := range q.allSegments() {
-		nearest = min(nearest, s.distanceToSegment(at, a, b))
+		nearest = min(nearest, s.distanceToSegment(pt, a, b))
 	}
 	return nearest
 }
@@ -183,15 +183,15 @@ func (s Space) distanceToBoundary(at Point, q *part) float64 {
 // distanceToSegment returns the distance from a point to the segment ab. On the Earth, the nearest
 // point of the segment is found in a planar projection around the given point, which is accurate
 // nearby. The distance to that nearest point is then computed exactly.
-func (s Space) distanceToSegment(at, a, b Point) float64 {
+func (s Space) distanceToSegment(pt, a, b Point) float64 {
 	lngScale := 1.0 // a degree of longitude is shorter than a degree of latitude
 	if !s.Plane {
-		lngScale = math.Cos(at.Y * degree)
+		lngScale = math.Cos(pt.Y * degree)
 	}
 	dx, dy := (b.X-a.X)*lngScale, b.Y-a.Y
-	along := 0.0
+	fraction := 0.0
 	if length := dx*dx + dy*dy; length > 0 {
-		along = min(1, max(0, ((at.X-a.X)*lngScale*dx+(at.Y-a.Y)*dy)/length))
+		fraction = min(1, max(0, ((pt.X-a.X)*lngScale*dx+(pt.Y-a.Y)*dy)/length))
 	}
-	return s.Distance(at, Point{a.X + along*(b.X-a.X), a.Y + along*(b.Y-a.Y)})
+	return s.Distance(pt, Point{a.X + fraction*(b.X-a.X), a.Y + fraction*(b.Y-a.Y)})
 }

@@ -48,15 +48,15 @@ type FieldWatch struct {
 }
 
 // WatchFields starts watching the paths in req. The caller must call Close.
-func (s *Set) WatchFields(n Requirements) *FieldWatch {
-	w := &FieldWatch{set: s, collection: key(n.Collection)}
-	n.EachPath(func(path string) {
+func (s *Set) WatchFields(req Requirements) *FieldWatch {
+	w := &FieldWatch{set: s, collection: foldName(req.Collection)}
+	req.EachPath(func(path string) {
 		if !slices.Contains(w.paths, path) {
 			w.paths = append(w.paths, path)
 		}
 	})
 	w.seen = make([]atomic.Bool, len(w.paths))
-	s.updateWatches(func(all []*FieldWatch) []*FieldWatch { return append(all, w) })
+	s.updateWatches(func(watches []*FieldWatch) []*FieldWatch { return append(watches, w) })
 	return w
 }
 
@@ -69,8 +69,8 @@ func (w *FieldWatch) Seen(path string) bool { return w.seen[slices.Index(w.paths
 
 // Close stops the watch.
 func (w *FieldWatch) Close() {
-	w.set.updateWatches(func(all []*FieldWatch) []*FieldWatch {
-		return slices.DeleteFunc(all, func(other *FieldWatch) bool { return other == w })
+	w.set.updateWatches(func(watches []*FieldWatch) []*FieldWatch {
+		return slices.DeleteFunc(watches, func(other *FieldWatch) bool { return other == w })
 	})
 }
 
@@ -79,20 +79,20 @@ func (w *FieldWatch) Close() {
 func (s *Set) updateWatches(change func([]*FieldWatch) []*FieldWatch) {
 	s.watchesMu.Lock()
 	defer s.watchesMu.Unlock()
-	var all []*FieldWatch
+	var watches []*FieldWatch
 	if before := s.watches.Load(); before != nil {
-		all = slices.Clone(*before)
+		watches = slices.Clone(*before)
 	}
-	s.watches.Store(new(change(all)))
+	s.watches.Store(new(change(watches)))
 }
 
 // notifyWatches checks a document that x is indexing against the watches.
 func (x *Index) notifyWatches(root jsondoc.Value) {
-	all := x.set.watches.Load()
-	if all == nil || len(*all) == 0 || x.spec.Load().automatic == nil {
+	watches := x.set.watches.Load()
+	if watches == nil || len(*watches) == 0 || x.spec.Load().automatic == nil {
 		return
 	}
-	for _, w := range *all {
+	for _, w := range *watches {
 		if w.collection != x.program.sources[0].Collection {
 			continue
 		}

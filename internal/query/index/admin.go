@@ -65,7 +65,7 @@ func (s *Set) Check(d *Definition) error {
 	if len(d.AdditionalAssemblies) > 0 {
 		return d.assemblyError()
 	}
-	p, err := s.compile(s.specOf(d))
+	p, err := s.compile(s.resolveSpec(d))
 	if p != nil {
 		p.close()
 	}
@@ -76,7 +76,7 @@ func (s *Set) Check(d *Definition) error {
 }
 
 // resolveSpec returns the spec for d with the database's current analyzers.
-func (s *Set) specOf(d *Definition) spec {
+func (s *Set) resolveSpec(d *Definition) spec {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.analyzers.resolve(spec{static: d})
@@ -103,7 +103,7 @@ func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err erro
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, d := range list {
-		current := s.desired[key(d.Name)].static
+		current := s.desired[foldName(d.Name)].static
 		switch {
 		case current == nil:
 		case current.Equal(d), current.LockMode == LockIgnore, current.LockMode == LockError && current.SameEntries(d):
@@ -123,7 +123,7 @@ func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err erro
 func (s *Set) DesiredDefinition(name string) (*Definition, *AutoDefinition, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	sp, ok := s.desired[key(name)]
+	sp, ok := s.desired[foldName(name)]
 	if !ok {
 		return nil, nil, &MissingError{Name: name}
 	}
@@ -140,23 +140,23 @@ func (s *Set) ResetSideBySide(name string) error { return s.reset(name, true) }
 func (s *Set) reset(name string, sideBySide bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l := s.list.Load()
-	old := l.byName[key(name)]
+	list := s.list.Load()
+	old := list.byName[foldName(name)]
 	if old == nil || s.closed {
 		return &MissingError{Name: name}
 	}
-	if replacement := l.byName[key(ReplacementPrefix+name)]; sideBySide && replacement != nil {
+	if replacement := list.byName[foldName(ReplacementPrefix+name)]; sideBySide && replacement != nil {
 		old = replacement
 	}
 	x := s.createIndex(s.analyzers.resolve(*old.spec.Load()))
 	x.isReplacement.Store(sideBySide || old.isReplacement.Load())
-	all := append([]*Index{x}, l.all...)
+	indexes := append([]*Index{x}, list.all...)
 	if sideBySide && !old.isReplacement.Load() {
-		s.publish(all)
+		s.publish(indexes)
 		s.swapReadyReplacementsLocked()
 		return nil
 	}
-	s.publish(slices.DeleteFunc(all, func(other *Index) bool { return other == old }))
+	s.publish(slices.DeleteFunc(indexes, func(other *Index) bool { return other == old }))
 	s.retire(old)
 	return nil
 }
@@ -169,10 +169,10 @@ func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) er
 	}
 	// The compiler requires compare-exchange values and an OutputWriter to be present, but never
 	// calls them.
-	s := &Set{o: Options{Scripts: scripts, Values: struct{ CompareExchangeSource }{}, OutputWriter: struct{ OutputWriter }{}}}
+	s := &Set{opts: Options{Scripts: scripts, Values: struct{ CompareExchangeSource }{}, OutputWriter: struct{ OutputWriter }{}}}
 	s.list.Store(&indexList{})
 	_ = s.SetAnalyzers(analyzers) // an invalid analyzer is reported as missing if d uses it
-	p, err := s.compile(s.specOf(d))
+	p, err := s.compile(s.resolveSpec(d))
 	p.close()
 	return err
 }

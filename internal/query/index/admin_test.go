@@ -10,21 +10,21 @@ import (
 )
 
 // While a high-priority index builds, other indexes run a batch only occasionally.
-func TestPriority_HighGoesFirst(t *testing.T) {
-	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax = 1 })
-	t.Cleanup(s.close)
+func TestPriority_HighPriorityIndexBuildsFirst(t *testing.T) {
+	db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax = 1 })
+	t.Cleanup(db.close)
 	orders := map[string]string{}
 	for i := range 300 { // each document is one batch
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":1}`
 	}
-	s.put("Orders", orders)
+	db.put("Orders", orders)
 	const maps = `"Maps":["from o in docs.Orders select new { o.N }"]`
 	first := `"First":{"Name":"First","Priority":"High",` + maps + `}`
-	must(t, s.indexes.ApplyDefinitions([]byte("{"+first+"}"), nil))
-	must(t, s.indexes.ApplyDefinitions([]byte("{"+first+`,"Second":{"Name":"Second",`+maps+`}}`), nil))
-	high, err := s.indexes.Index("First")
+	must(t, db.indexes.ApplyDefinitions([]byte("{"+first+"}"), nil))
+	must(t, db.indexes.ApplyDefinitions([]byte("{"+first+`,"Second":{"Name":"Second",`+maps+`}}`), nil))
+	high, err := db.indexes.Index("First")
 	must(t, err)
-	other, err := s.indexes.Index("Second")
+	other, err := db.indexes.Index("Second")
 	must(t, err)
 	must(t, high.Wait(t.Context()))
 	if other.Built() {
@@ -33,28 +33,28 @@ func TestPriority_HighGoesFirst(t *testing.T) {
 }
 
 func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
-	s := openShop(t)
-	s.put("Orders", map[string]string{"o/1": `{"N":1}`, "o/2": `{"N":2}`})
+	db := openDatabase(t)
+	db.put("Orders", map[string]string{"o/1": `{"N":1}`, "o/2": `{"N":2}`})
 	const record = `{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`
-	must(t, s.indexes.ApplyDefinitions([]byte(record), nil))
-	old, err := s.indexes.Index("A")
+	must(t, db.indexes.ApplyDefinitions([]byte(record), nil))
+	old, err := db.indexes.Index("A")
 	must(t, err)
 	must(t, old.Wait(t.Context()))
-	s.indexes.Pause() // also pauses the replacement, which is created afterwards
-	must(t, s.indexes.ResetSideBySide("a"))
-	must(t, s.indexes.ApplyDefinitions([]byte(record), nil)) // an equivalent record changes nothing
-	must(t, s.indexes.ResetSideBySide("a"))                  // replaces the replacement
-	current, err := s.indexes.Index("A")
+	db.indexes.Pause() // also pauses the replacement, which is created afterwards
+	must(t, db.indexes.ResetSideBySide("a"))
+	must(t, db.indexes.ApplyDefinitions([]byte(record), nil)) // an equivalent record changes nothing
+	must(t, db.indexes.ResetSideBySide("a"))                  // replaces the replacement
+	current, err := db.indexes.Index("A")
 	must(t, err)
-	replacement, err := s.indexes.Index(index.ReplacementPrefix + "A")
+	replacement, err := db.indexes.Index(index.ReplacementPrefix + "A")
 	must(t, err)
-	if current != old || replacement == old || len(s.indexes.All()) != 2 {
-		t.Errorf("got %d indexes, old index serves queries = %v; want 2, true, and a separate replacement", len(s.indexes.All()), current == old)
+	if current != old || replacement == old || len(db.indexes.All()) != 2 {
+		t.Errorf("got %d indexes, old index serves queries = %v; want 2, true, and a separate replacement", len(db.indexes.All()), current == old)
 	}
-	list := s.indexes.All()
-	s.indexes.Resume()
+	list := db.indexes.All()
+	db.indexes.Resume()
 	for current == old {
-		current, err = s.indexes.Index("A")
+		current, err = db.indexes.Index("A")
 		must(t, err)
 	}
 	if current != replacement {
@@ -63,10 +63,10 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	must(t, current.Wait(t.Context()))
 	st, err := current.Stats()
 	must(t, err)
-	if st.Entries != 2 || len(s.indexes.All()) != 1 {
-		t.Errorf("got %d entries in %d indexes, want 2 entries in 1 index", st.Entries, len(s.indexes.All()))
+	if st.Entries != 2 || len(db.indexes.All()) != 1 {
+		t.Errorf("got %d entries in %d indexes, want 2 entries in 1 index", st.Entries, len(db.indexes.All()))
 	}
-	s.want(listedNames(t, list), "A", "ReplacementOf/A") // an old list shows neither a duplicate name nor an error
+	db.wantLines(listedNames(t, list), "A", "ReplacementOf/A") // an old list shows neither a duplicate name nor an error
 }
 
 func listedNames(t *testing.T, list []index.Listed) (names []string) {
@@ -84,9 +84,9 @@ func listedNames(t *testing.T, list []index.Listed) (names []string) {
 
 // An index stops serving queries when too many groups fail, just as when too many documents do.
 func TestIndex_ErrorsWhenReducesFail(t *testing.T) {
-	s := openShop(t)
-	s.put("Orders", map[string]string{"o/1": `{"N":0}`, "o/2": `{"N":1}`})
-	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, V = 1 }"],"Reduce":"from r in results group r by r.N into g select new { N = g.Key, V = 1 / g.Key }"}`)
+	db := openDatabase(t)
+	db.put("Orders", map[string]string{"o/1": `{"N":0}`, "o/2": `{"N":1}`})
+	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, V = 1 }"],"Reduce":"from r in results group r by r.N into g select new { N = g.Key, V = 1 / g.Key }"}`)
 	err := x.Wait(t.Context())
 	if failing, ok := errors.AsType[*index.TooManyFailuresError](err); !ok || failing.Of != "groups" || failing.Attempts != 2 || failing.Failures != 1 {
 		t.Errorf("Wait() = %v, want a TooManyFailuresError for 1 of 2 groups", err)
@@ -100,40 +100,40 @@ func TestIndex_ErrorsWhenReducesFail(t *testing.T) {
 
 // A failing definition does not replace a working index, and a failed index does not block its
 // replacement.
-func TestReplacement_WithFailingDefinitions(t *testing.T) {
-	s := openShop(t)
-	s.put("Orders", map[string]string{"o/1": `{"N":0}`})
+func TestReplacement_HandlesFailingDefinitions(t *testing.T) {
+	db := openDatabase(t)
+	db.put("Orders", map[string]string{"o/1": `{"N":0}`})
 	define := func(value string) {
 		t.Helper()
-		must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { V = `+value+` }"]}}`), nil))
+		must(t, db.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { V = `+value+` }"]}}`), nil))
 	}
-	wait := func(name string) (failed bool) {
+	waitFails := func(name string) (failed bool) {
 		t.Helper()
-		x, err := s.indexes.Index(name)
+		x, err := db.indexes.Index(name)
 		must(t, err)
 		_, failed = errors.AsType[*index.TooManyFailuresError](x.Wait(t.Context()))
 		return failed
 	}
 	define("1")
-	if wait("A") {
+	if waitFails("A") {
 		t.Fatal("the index with a working definition failed")
 	}
 	define("1 / o.N")
-	if !wait("ReplacementOf/A") || wait("A") {
+	if !waitFails("ReplacementOf/A") || waitFails("A") {
 		t.Error("a failing index replaced a working one")
 	}
-	s.want(listedNames(t, s.indexes.All()), "A", "ReplacementOf/A")
+	db.wantLines(listedNames(t, db.indexes.All()), "A", "ReplacementOf/A")
 
-	must(t, s.indexes.ApplyDefinitions(nil, nil))
+	must(t, db.indexes.ApplyDefinitions(nil, nil))
 	define("2 / o.N")
-	if !wait("A") {
+	if !waitFails("A") {
 		t.Fatal("the index that divides by zero did not fail")
 	}
-	s.indexes.Pause() // keep the next index from catching up
+	db.indexes.Pause() // keep the next index from catching up
 	define("2")
-	s.want(listedNames(t, s.indexes.All()), "A")
-	s.indexes.Resume()
-	if wait("A") {
+	db.wantLines(listedNames(t, db.indexes.All()), "A")
+	db.indexes.Resume()
+	if waitFails("A") {
 		t.Error("the index still fails after its definition was corrected")
 	}
 }

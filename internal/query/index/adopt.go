@@ -16,12 +16,12 @@ func Adopt(o Options) error {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	s := &Set{o: o}
-	found, err := s.directories()
+	s := &Set{opts: o}
+	dirs, err := s.listDirectories()
 	if err != nil {
 		return fmt.Errorf("list restored indexes: %w", err)
 	}
-	for _, d := range found {
+	for _, d := range dirs {
 		if err := s.adopt(d.name); storage.IsDiskFull(err) {
 			return err
 		} else if err != nil {
@@ -43,12 +43,12 @@ func (s *Set) adopt(dir string) error {
 	}
 	return errors.Join(env.Update(func(tx *storage.WriteTx) error {
 		// the index was copied before it was initialized
-		if before, err := getMeta(tx, databaseKey); err != nil || before == nil {
+		if oldID, err := getMeta(tx, databaseKey); err != nil || oldID == nil {
 			return err
 		}
 		if exchangeIndex, err := getExchangeIndex(tx); err != nil || exchangeIndex > 0 {
 			return firstError(err, errReadCompareExchange)
 		}
-		return putMeta(tx, databaseKey, []byte(s.o.DatabaseID))
+		return putMeta(tx, databaseKey, []byte(s.opts.DatabaseID))
 	}), env.Close())
 }

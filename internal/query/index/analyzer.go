@@ -28,7 +28,7 @@ func (e *AnalyzerError) Error() string {
 // CheckAnalyzer returns an *AnalyzerError if code cannot be registered as an analyzer with the
 // given name.
 func CheckAnalyzer(name, code string) error {
-	_, err := recipeOf(name, code)
+	_, err := compileRecipe(name, code)
 	if _, known := text.Find(name); known && err == nil {
 		err = &AnalyzerError{Name: name, Cause: errors.New("every server has one of this name: choose another")}
 	}
@@ -37,7 +37,7 @@ func CheckAnalyzer(name, code string) error {
 
 // compileRecipe returns the recipe for an analyzer's code, which is either a JSON recipe or C# that
 // translates to one. A recipe is the declarative definition of an analyzer; see text.Recipe.
-func recipeOf(name, code string) (recipe string, err error) {
+func compileRecipe(name, code string) (recipe string, err error) {
 	var r text.Recipe
 	if strings.HasPrefix(strings.TrimSpace(code), "{") {
 		r, err = text.ParseRecipe([]byte(code))
@@ -67,28 +67,28 @@ func parseAnalyzers(object []byte) (customAnalyzers, error) {
 	if err := json.Unmarshal(object, &definitions); err != nil {
 		return nil, fmt.Errorf("analyzers: %w", err)
 	}
-	all := customAnalyzers{}
+	analyzers := customAnalyzers{}
 	var errs error
 	for name, a := range definitions {
-		recipe, err := recipeOf(name, a.Code)
+		recipe, err := compileRecipe(name, a.Code)
 		if err != nil {
 			errs = errors.Join(errs, err)
 			continue
 		}
-		all[key(name)] = recipe
+		analyzers[foldName(name)] = recipe
 	}
-	return all, errs
+	return analyzers, errs
 }
 
 // analyzerKey returns the key of an analyzer in customAnalyzers. A definition may qualify the name
 // with a namespace before it and an assembly after it.
 func analyzerKey(name string) string {
 	name, _, _ = strings.Cut(name, ",")
-	return key(strings.TrimSpace(name[strings.LastIndexByte(name, '.')+1:]))
+	return foldName(strings.TrimSpace(name[strings.LastIndexByte(name, '.')+1:]))
 }
 
 // resolve returns sp with the recipes of the custom analyzers that its fields use.
-func (all customAnalyzers) resolve(sp spec) spec {
+func (analyzers customAnalyzers) resolve(sp spec) spec {
 	sp.analyzers = ""
 	if sp.static == nil {
 		return sp
@@ -96,7 +96,7 @@ func (all customAnalyzers) resolve(sp spec) spec {
 	used := map[string]string{}
 	for _, f := range sp.static.Fields {
 		name := analyzerKey(f.Analyzer)
-		if recipe, ok := all[name]; ok && !isBuiltIn(f.Analyzer) {
+		if recipe, ok := analyzers[name]; ok && !isBuiltIn(f.Analyzer) {
 			used[name] = recipe
 		}
 	}
@@ -116,12 +116,12 @@ func (all customAnalyzers) resolve(sp spec) spec {
 func (s *Set) retainDeletedAnalyzers(open []*Index) {
 	for _, x := range open {
 		current := x.spec.Load()
-		sp, ok := s.desired[key(x.Name())]
+		sp, ok := s.desired[foldName(x.Name())]
 		if !ok || sp.static == nil || current.static == nil || sp.hasAllAnalyzers() || !current.hasAllAnalyzers() {
 			continue
 		}
 		if sp.analyzers = current.analyzers; x.matchesSpec(sp) {
-			s.desired[key(x.Name())] = sp
+			s.desired[foldName(x.Name())] = sp
 		}
 	}
 }

@@ -5,7 +5,7 @@ import "github.com/rookerydb/rookery/internal/query/text"
 // DryRunAnalyzer runs the analyzer defined by code on sample. It returns at most limit terms and
 // reports whether there are more. The error is an *AnalyzerError.
 func DryRunAnalyzer(name, code, sample string, limit int) (terms []string, more bool, err error) {
-	recipe, err := recipeOf(name, code)
+	recipe, err := compileRecipe(name, code)
 	if err != nil {
 		return nil, false, err
 	}

@@ -25,13 +25,13 @@ type AutoDefinition struct {
 }
 
 // newAutoDefinition returns the definition of an index that provides exactly req.
-func newAutoDefinition(n Requirements) *AutoDefinition {
+func newAutoDefinition(req Requirements) *AutoDefinition {
 	// Any index of the collection could serve a query on IDs alone, but the collection has none
 	// yet.
-	if n = n.canonical(); len(n.Fields) == 0 {
-		n.Fields = []RequiredField{{Path: inverted.FieldID}}
+	if req = req.canonical(); len(req.Fields) == 0 {
+		req.Fields = []RequiredField{{Path: inverted.FieldID}}
 	}
-	return &AutoDefinition{Name: n.indexName(), Requirements: n, Priority: PriorityNormal, State: StateNormal, LockMode: LockNone}
+	return &AutoDefinition{Name: req.indexName(), Requirements: req, Priority: PriorityNormal, State: StateNormal, LockMode: LockNone}
 }
 
 // canonical returns r in a form in which equivalent requirements are identical: fields are sorted
@@ -90,7 +90,9 @@ func (f RequiredField) displayName() string {
 
 // sortKey returns the key by which fields are sorted. If the path of one point field is a prefix of
 // the path of another, the shorter path comes first.
-func (f RequiredField) sortKey() string { return strings.ReplaceAll(key(f.displayName()), "|", " ") }
+func (f RequiredField) sortKey() string {
+	return strings.ReplaceAll(foldName(f.displayName()), "|", " ")
+}
 
 // indexName returns the name of the auto-index for r, which must be canonical.
 func (r Requirements) indexName() string {
@@ -117,29 +119,29 @@ func shortenName(name string) string {
 		return name
 	}
 	sum := sha256.Sum256([]byte(name))
-	end := "~" + hex.EncodeToString(sum[:8])
-	return string([]rune(name)[:nameRunesMax-len(end)]) + end
+	suffix := "~" + hex.EncodeToString(sum[:8])
+	return string([]rune(name)[:nameRunesMax-len(suffix)]) + suffix
 }
 
 // sameGranularity reports whether indexes for r and other have entries for the same units: the
 // documents of one collection, or groups by the same keys.
 func (r Requirements) sameGranularity(other Requirements) bool {
-	return key(r.Collection) == key(other.Collection) && slices.Equal(r.GroupBy, other.GroupBy)
+	return foldName(r.Collection) == foldName(other.Collection) && slices.Equal(r.GroupBy, other.GroupBy)
 }
 
 // Mismatch returns a human-readable reason why the index cannot serve a query with the requirements
 // req, or "" if it can.
-func (a *AutoDefinition) Mismatch(n Requirements) (reason string) {
-	n = n.canonical()
+func (a *AutoDefinition) Mismatch(req Requirements) (reason string) {
+	req = req.canonical()
 	switch {
-	case key(a.Requirements.Collection) != key(n.Collection):
+	case foldName(a.Requirements.Collection) != foldName(req.Collection):
 		return "it indexes another collection"
-	case !slices.Equal(a.Requirements.GroupBy, n.GroupBy) && len(n.GroupBy) == 0:
+	case !slices.Equal(a.Requirements.GroupBy, req.GroupBy) && len(req.GroupBy) == 0:
 		return "it is a map-reduce index"
-	case !slices.Equal(a.Requirements.GroupBy, n.GroupBy):
+	case !slices.Equal(a.Requirements.GroupBy, req.GroupBy):
 		return "it groups by other fields"
 	}
-	for _, f := range n.Fields {
+	for _, f := range req.Fields {
 		if !a.Requirements.has(f) {
 			return "it does not index " + f.Name()
 		}
@@ -160,29 +162,29 @@ func (r Requirements) has(f RequiredField) bool {
 // mergeAutoDefinitions returns the definition of an index that serves req and also replaces the
 // indexes in others that have the same granularity. A collection thus converges to one auto-index,
 // or to several with about autoIndexFieldsMax fields each.
-func mergeAutoDefinitions(n Requirements, others []*AutoDefinition) *AutoDefinition {
-	n = n.canonical()
+func mergeAutoDefinitions(req Requirements, others []*AutoDefinition) *AutoDefinition {
+	req = req.canonical()
 	narrowFirst := slices.SortedStableFunc(slices.Values(others), func(a, b *AutoDefinition) int { return len(a.Requirements.Fields) - len(b.Requirements.Fields) })
 	for _, other := range narrowFirst {
-		if !n.sameGranularity(other.Requirements) {
+		if !req.sameGranularity(other.Requirements) {
 			continue
 		}
-		n.Collection = other.Requirements.Collection // keep the casing of the first index
-		wider := n
-		wider.Fields = slices.Clone(n.Fields)
+		req.Collection = other.Requirements.Collection // keep the casing of the first index
+		wider := req
+		wider.Fields = slices.Clone(req.Fields)
 		for _, f := range other.Requirements.Fields {
 			wider.add(f)
 		}
 		if len(wider.Fields) <= autoIndexFieldsMax {
-			n = wider
+			req = wider
 		}
 	}
-	return newAutoDefinition(n)
+	return newAutoDefinition(req)
 }
 
 // supersededBy reports whether other is a different index that serves every query that a serves.
 func (a *AutoDefinition) supersededBy(other *AutoDefinition) bool {
-	if key(a.Name) == key(other.Name) || other.Mismatch(a.Requirements) != "" {
+	if foldName(a.Name) == foldName(other.Name) || other.Mismatch(a.Requirements) != "" {
 		return false
 	}
 	// of two equivalent indexes, the first by name stays

@@ -78,8 +78,8 @@ func (a *AutoDefinition) JSON() []byte {
 }
 
 // AutoMapType returns the type of the auto-index for req.
-func AutoMapType(n Requirements) Type {
-	if len(n.GroupBy) > 0 {
+func AutoMapType(req Requirements) Type {
+	if len(req.GroupBy) > 0 {
 		return TypeAutoMapReduce
 	}
 	return TypeAutoMap
@@ -127,7 +127,7 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 	if err := json.Unmarshal(text, &in); err != nil {
 		return nil, &DefinitionError{Name: in.Name, Why: "it is no definition: " + err.Error()}
 	}
-	n := Requirements{Collection: in.Collection}
+	req := Requirements{Collection: in.Collection}
 	for path, f := range in.MapFields {
 		if f == nil {
 			continue
@@ -136,16 +136,16 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 		if reason != "" {
 			return nil, &DefinitionError{Name: in.Name, Why: "field " + path + ": " + reason}
 		}
-		n.Fields = append(n.Fields, fields...)
+		req.Fields = append(req.Fields, fields...)
 	}
 	for path, f := range in.GroupByFields {
-		n.GroupBy = append(n.GroupBy, GroupKey{Path: path, Array: f != nil && f.GroupByArrayBehavior == groupByWholeArray})
+		req.GroupBy = append(req.GroupBy, GroupKey{Path: path, Array: f != nil && f.GroupByArrayBehavior == groupByWholeArray})
 	}
-	a := &AutoDefinition{Name: in.Name, Requirements: n.canonical(), Priority: in.Priority, State: in.State, LockMode: in.LockMode}
-	orDefault(&a.Priority, PriorityNormal)
-	orDefault(&a.State, StateNormal)
-	orDefault(&a.LockMode, LockNone)
-	if !strings.HasPrefix(key(a.Name), key(AutoPrefix)) {
+	a := &AutoDefinition{Name: in.Name, Requirements: req.canonical(), Priority: in.Priority, State: in.State, LockMode: in.LockMode}
+	setDefault(&a.Priority, PriorityNormal)
+	setDefault(&a.State, StateNormal)
+	setDefault(&a.LockMode, LockNone)
+	if !strings.HasPrefix(foldName(a.Name), foldName(AutoPrefix)) {
 		return nil, &DefinitionError{Name: in.Name, Why: "names of automatic indexes begin with " + AutoPrefix}
 	}
 	if len(a.Requirements.Fields) == 0 {

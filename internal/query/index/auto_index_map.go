@@ -33,24 +33,24 @@ type autoMapPath struct {
 	names        []string
 }
 
-func newAutoMap(n Requirements) *autoMap {
+func newAutoMap(req Requirements) *autoMap {
 	empty, err := jsondoc.Parse([]byte("[]"))
 	if err != nil {
 		panic("BUG: cannot parse []: " + err.Error())
 	}
-	m := &autoMap{collection: n.Collection, emptyArray: [1]jsondoc.Value{empty.Root()}}
-	at := map[string]int{}
-	for _, f := range n.Fields {
+	m := &autoMap{collection: req.Collection, emptyArray: [1]jsondoc.Value{empty.Root()}}
+	indexByPath := map[string]int{}
+	for _, f := range req.Fields {
 		if f.Kind == Point || f.Kind == WKT {
 			m.fields = append(m.fields, autoMapPath{
 				path: f.Path, relativePath: f.Path, longitude: f.Longitude, kind: f.Kind, names: []string{f.Name()},
 			})
 			continue
 		}
-		i, ok := at[f.Path]
+		i, ok := indexByPath[f.Path]
 		if !ok {
 			i = len(m.fields)
-			at[f.Path] = i
+			indexByPath[f.Path] = i
 			m.fields = append(m.fields, autoMapPath{
 				path: f.Path, relativePath: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path},
 			})
@@ -66,9 +66,9 @@ func newAutoMap(n Requirements) *autoMap {
 }
 
 // autoFieldOptions returns the field options of an auto-index.
-func autoFieldOptions(n Requirements) map[string]entry.Options {
+func autoFieldOptions(req Requirements) map[string]entry.Options {
 	options := map[string]entry.Options{}
-	for _, f := range n.Fields {
+	for _, f := range req.Fields {
 		switch f.Kind {
 		case Exact:
 			options[f.Name()] = entry.Options{Indexing: entry.Exact}
@@ -108,7 +108,7 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 			fields = m.appendPoint(fields, f, root)
 			continue
 		}
-		values := m.valuesAt(root, f.relativePath)
+		values := m.collectValues(root, f.relativePath)
 		if len(values) == 0 {
 			if !root.Has(f.relativePath) {
 				continue
@@ -130,7 +130,7 @@ const metadataPath = "@metadata."
 func isMetadata(path string) bool { return strings.HasPrefix(path, metadataPath) }
 
 // collectValues returns the values at a path.
-func (m *autoMap) valuesAt(root jsondoc.Value, path string) []jsondoc.Value {
+func (m *autoMap) collectValues(root jsondoc.Value, path string) []jsondoc.Value {
 	start := len(m.values)
 	root.Walk(path, func(v jsondoc.Value) bool {
 		m.values = append(m.values, v)
@@ -142,7 +142,7 @@ func (m *autoMap) valuesAt(root jsondoc.Value, path string) []jsondoc.Value {
 // appendPoint appends a spatial field built from a latitude path and a longitude path. It appends
 // nothing unless both hold numbers.
 func (m *autoMap) appendPoint(fields []entry.Field, f *autoMapPath, root jsondoc.Value) []entry.Field {
-	latitude, longitude := m.valuesAt(root, f.path), m.valuesAt(root, f.longitude)
+	latitude, longitude := m.collectValues(root, f.path), m.collectValues(root, f.longitude)
 	if len(latitude) == 0 || len(longitude) == 0 || latitude[0].Kind() != jsondoc.Number || longitude[0].Kind() != jsondoc.Number {
 		return fields
 	}

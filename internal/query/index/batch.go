@@ -21,7 +21,7 @@ import (
 // old collection.
 type batch struct {
 	x     *Index
-	meter stepTimer
+	timer stepTimer
 	stats BatchStats
 
 	next         progress // replaces x.progress once the batch has committed
@@ -31,9 +31,9 @@ type batch struct {
 	committed    bool
 	full         bool // the batch hit a limit, so more work remains
 	itemCount    int  // number of items processed so far
-	rows         []entry.Entry
+	entries      []entry.Entry
 	failures     []Failure
-	links        []itemReferences  // references of the mapped items, if maps load other documents
+	references   []itemReferences  // references of the mapped items, if maps load other documents
 	remap        map[string]string // referenced IDs whose referrers must be mapped again; see references.go
 	indexTx      *storage.ReadTx   // the state of the index before this batch
 	extensions   extensionState    // see extension_items.go
@@ -46,8 +46,8 @@ type batch struct {
 }
 
 func (x *Index) newBatch() *batch {
-	now := x.set.o.Now()
-	return &batch{x: x, meter: stepTimer{now: x.set.o.Now, last: now}, stats: BatchStats{Started: now, Batches: 1}}
+	now := x.set.opts.Now()
+	return &batch{x: x, timer: stepTimer{now: x.set.opts.Now, last: now}, stats: BatchStats{Started: now, Batches: 1}}
 }
 
 // run indexes and commits changes, and then writes pending output documents. more reports that
@@ -58,7 +58,7 @@ func (b *batch) run(ctx context.Context) (more bool, err error) {
 	}
 	b.x.publishBatch(b)
 	more, err = b.x.writePendingOutput(ctx)
-	b.meter.lap(StepStore)
+	b.timer.lap(StepStore)
 	return more, err
 }
 
@@ -73,7 +73,7 @@ func (b *batch) indexChanges(ctx context.Context) error {
 
 // finalStats returns the statistics of the finished batch.
 func (b *batch) finalStats(err error) *BatchStats {
-	b.stats.Ended, b.stats.Steps = b.meter.last, b.meter.steps
+	b.stats.Ended, b.stats.Steps = b.timer.last, b.timer.steps
 	if err != nil {
 		b.stats.End, b.stats.Err = EndError, err
 	}
@@ -89,7 +89,7 @@ func (b *batch) withSnapshots(fn func(tx *storage.ReadTx) error) error {
 	return x.env.View(func(indexTx *storage.ReadTx) error {
 		b.indexTx = indexTx
 		return b.withCompareExchange(func() error {
-			return x.set.o.Documents.View(func(tx *storage.ReadTx) (err error) {
+			return x.set.opts.Documents.View(func(tx *storage.ReadTx) (err error) {
 				x.mapCtx.tx = tx
 				clear(x.mapCtx.producesCache)
 				defer func() { x.mapCtx.tx = nil }()
@@ -106,14 +106,14 @@ func (b *batch) withSnapshots(fn func(tx *storage.ReadTx) error) error {
 func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 	x := b.x
 	for i := range x.program.sources {
-		b.next.cursorOf(x.program.sources[i].Collection, false)
+		b.next.ensureCursor(x.program.sources[i].Collection, false)
 	}
 	if err := b.loadRemap(); err != nil {
 		return err
 	}
 	for _, step := range [...]struct {
-		is  Step
-		run func(context.Context, *storage.ReadTx) error
+		kind Step
+		run  func(context.Context, *storage.ReadTx) error
 	}{
 		{StepRemove, b.processTombstones},
 		{StepRefer, b.findChangedReferences},
@@ -123,7 +123,7 @@ func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 		{StepMap, b.mapChangedDocuments},
 	} {
 		err := step.run(ctx, tx)
-		if b.meter.lap(step.is); err != nil || b.full {
+		if b.timer.lap(step.kind); err != nil || b.full {
 			return err
 		}
 	}
@@ -138,21 +138,21 @@ func (b *batch) processTombstones(ctx context.Context, tx *storage.ReadTx) error
 		if c.referenced {
 			continue
 		}
-		for g, err := range b.x.set.store.RemovedDocuments(tx, c.collection, c.tombstoneEtag) {
+		for removed, err := range b.x.set.store.RemovedDocuments(tx, c.collection, c.tombstoneEtag) {
 			if err == nil {
-				err = b.remove(g.ID)
+				err = b.remove(removed.ID)
 			}
 			if err != nil {
 				return err
 			}
-			c.tombstoneEtag = g.Etag
-			if b.isFull(ctx) {
+			c.tombstoneEtag = removed.Etag
+			if b.countItemAndCheckFull(ctx) {
 				return nil
 			}
 		}
 		// a new index needs none of the tombstones that were already purged; see checkConsistency
 		if c.documentEtag == 0 {
-			purged, err := b.x.set.store.PurgedEtagIn(tx, c.collection)
+			purged, err := b.x.set.store.CollectionPurgedEtag(tx, c.collection)
 			if err != nil {
 				return err
 			}
@@ -181,15 +181,15 @@ func (b *batch) removeItem(id string) error {
 // mapChangedDocuments maps the documents that were written since the last batch.
 func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) error {
 	store, sources := b.x.set.store, b.x.program.sources
-	b.meter.readStart = b.meter.last
+	b.timer.readStart = b.timer.last
 	for i, source := range sources {
-		written := b.next.cursorOf(source.Collection, false).documentEtag
-		documents := store.Since(tx, written, 0)
+		lastEtag := b.next.ensureCursor(source.Collection, false).documentEtag
+		documents := store.Since(tx, lastEtag, 0)
 		if source.Collection != "" {
-			documents = store.InCollection(tx, source.Collection, written)
+			documents = store.InCollection(tx, source.Collection, lastEtag)
 		}
 		for d, err := range documents {
-			b.meter.documentRead()
+			b.timer.documentRead()
 			if err == nil {
 				err = b.mapDocument(ctx, d)
 			}
@@ -199,8 +199,8 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 			if err != nil {
 				return err
 			}
-			b.next.cursorOf(source.Collection, false).documentEtag = d.Etag
-			if b.isFull(ctx) {
+			b.next.ensureCursor(source.Collection, false).documentEtag = d.Etag
+			if b.countItemAndCheckFull(ctx) {
 				if !b.hasPendingRemaps() {
 					b.indexedEtag = b.minIndexedEtag(sources[i:])
 				}
@@ -216,26 +216,26 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 func (b *batch) minIndexedEtag(remaining []*source) int64 {
 	etag := b.snapshotEtag
 	for _, source := range remaining {
-		etag = min(etag, b.next.cursorOf(source.Collection, false).documentEtag)
+		etag = min(etag, b.next.ensureCursor(source.Collection, false).documentEtag)
 	}
 	return etag
 }
 
 // countItemAndCheckFull counts one item and reports whether the batch must end because it is too
 // large, has run too long, or the index is closing.
-func (b *batch) isFull(ctx context.Context) bool {
+func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	end := EndDone
 	b.itemCount++
 	switch {
 	case ctx.Err() != nil:
 		end = EndClose
-	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.o.BatchBytesMax:
+	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax:
 		end = EndBytes
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
 		// check the clock more often at first: a map may take a second per document
-		b.meter.readStart = b.meter.now()
+		b.timer.readStart = b.timer.now()
 		// always make progress, however slow the machine is
-		if b.itemCount > 1 && b.meter.readStart.Sub(b.stats.Started) > batchTimeMax {
+		if b.itemCount > 1 && b.timer.readStart.Sub(b.stats.Started) > batchTimeMax {
 			end = EndTime
 		}
 	}
@@ -247,36 +247,36 @@ func (b *batch) isFull(ctx context.Context) bool {
 // its extension items that are out of date.
 func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
 	if b.x.program.kind != entry.Documents {
-		return b.mapExtensionsOf(ctx, d)
+		return b.mapDocumentExtensions(ctx, d)
 	}
 	b.x.notifyWatches(d.Data.Root())
-	return b.mapItem(ctx, d, itemReferences{id: d.ID}, d.Data.Root(), b.x.program.mapsOf(d.Collection))
+	return b.mapItem(ctx, d, itemReferences{id: d.ID}, d.Data.Root(), b.x.program.collectionMaps(d.Collection))
 }
 
 // mapItem rebuilds the entries of one item: a document or an extension item. refs gives the ID
 // under which the index knows the item.
-func (b *batch) mapItem(ctx context.Context, d docstore.Document, l itemReferences, value jsondoc.Value, maps []entry.Map) error {
-	x, w := b.x, &b.x.mapCtx
-	w.reset(d)
+func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemReferences, value jsondoc.Value, maps []entry.Map) error {
+	x, mapCtx := b.x, &b.x.mapCtx
+	mapCtx.reset(d)
 	item := entry.Item{ID: d.ID, Value: value}
-	rows := b.rows[:0]
+	entries := b.entries[:0]
 	var mapErr error
 	for _, m := range maps {
 		var produced []entry.Entry
-		if produced, mapErr = m.Map(ctx, item, w); mapErr != nil {
+		if produced, mapErr = m.Map(ctx, item, mapCtx); mapErr != nil {
 			break
 		}
-		rows = append(rows, produced...)
+		entries = append(entries, produced...)
 	}
 	if x.program.dropEmptyEntries {
-		rows = slices.DeleteFunc(rows, isEmpty)
+		entries = slices.DeleteFunc(entries, isEmptyEntry)
 	}
-	b.rows = rows
+	b.entries = entries
 	if b.onMapped != nil && mapErr == nil {
-		b.onMapped(d.ID, rows)
+		b.onMapped(d.ID, entries)
 	}
-	if w.err != nil {
-		return w.err
+	if mapCtx.err != nil {
+		return mapCtx.err
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -284,22 +284,22 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, l itemReferenc
 	b.changed = true
 	b.next.maps.attempts++
 	b.stats.Mapped++
-	item.ID = l.id
+	item.ID = refs.id
 	produced := 0
 	if mapErr == nil {
-		produced, mapErr = x.sink.put(ctx, item, rows)
+		produced, mapErr = x.sink.put(ctx, item, entries)
 	}
 	if mapErr == nil {
 		b.stats.Entries += int64(produced)
 		x.maxEntriesPerItem.Store(max(x.maxEntriesPerItem.Load(), int64(produced)))
 	} else {
 		b.recordFailure(d.ID, actionMap, mapErr)
-		if err := x.sink.remove(l.id); err != nil {
+		if err := x.sink.remove(refs.id); err != nil {
 			return err
 		}
 	}
-	l.loaded = w.loaded
-	b.recordReferences(l)
+	refs.loaded = mapCtx.loaded
+	b.recordReferences(refs)
 	return nil
 }
 
@@ -317,7 +317,7 @@ func (b *batch) recordFailure(id, action string, err error) {
 	}
 	text := err.Error()
 	b.failures = append(b.failures, Failure{
-		Timestamp: b.x.set.o.Now().UTC(), Document: id, Action: action, Error: text[:min(len(text), failureBytesMax)],
+		Timestamp: b.x.set.opts.Now().UTC(), Document: id, Action: action, Error: text[:min(len(text), failureBytesMax)],
 	})
 }
 
@@ -329,7 +329,7 @@ func (b *batch) commit(ctx context.Context) error {
 		b.next.extensionEtag == x.progress.extensionEtag && slices.Equal(b.next.cursors, x.progress.cursors) {
 		return nil
 	}
-	b.next.indexedAt = b.meter.last.UTC()
+	b.next.indexedAt = b.timer.last.UTC()
 	b.stats.Bytes = int64(b.pipeline.bytes + x.sink.bytes())
 	tx, err := b.pipeline.transaction(x.env)
 	if err != nil {
@@ -341,15 +341,15 @@ func (b *batch) commit(ctx context.Context) error {
 	if err := x.sink.flush(ctx, tx, b); err != nil {
 		return fmt.Errorf("write rows: %w", err)
 	}
-	if err := errors.Join(putProgress(tx, &b.next), putFailures(tx, b.failures), putLinks(tx, b.links),
+	if err := errors.Join(putProgress(tx, &b.next), putFailures(tx, b.failures), putLinks(tx, b.references),
 		putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.exchangeIndex)); err != nil {
 		return err
 	}
-	b.meter.lap(StepWrite)
+	b.timer.lap(StepWrite)
 	if err := tx.Commit(); err != nil {
 		return err
 	}
-	b.meter.lap(StepCommit)
+	b.timer.lap(StepCommit)
 	b.committed = true
 	return nil
 }

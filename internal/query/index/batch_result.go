@@ -10,8 +10,8 @@ import (
 
 // publishBatch makes the outcome of a committed batch visible to waiters and subscribers.
 func (x *Index) publishBatch(b *batch) {
-	done := b.next.maps.attempts - x.progress.maps.attempts
-	x.set.mapped.Add(done)
+	mapped := b.next.maps.attempts - x.progress.maps.attempts
+	x.set.mapped.Add(mapped)
 	x.exchangeIndex = b.exchangeIndex
 	rateErr := x.checkErrorRate(&b.next, !b.full)
 	built := false
@@ -21,10 +21,10 @@ func (x *Index) publishBatch(b *batch) {
 		if !b.full {
 			s.indexedExchange = b.indexedExchange
 		}
-		s.speed.add(b.meter.last, done, b.meter.last.Sub(b.stats.Started))
+		s.speed.add(b.timer.last, mapped, b.timer.last.Sub(b.stats.Started))
 		built = !b.full && !s.built
 		if built {
-			s.built, s.builtAt = true, x.set.o.Now()
+			s.built, s.builtAt = true, x.set.opts.Now()
 		}
 		if rateErr != nil {
 			s.err = rateErr
@@ -94,14 +94,14 @@ type mapRate struct {
 // mapRateWindow is the time constant of the moving average.
 const mapRateWindow = time.Minute
 
-func (r *mapRate) add(now time.Time, documents int64, took time.Duration) {
+func (r *mapRate) add(now time.Time, documents int64, elapsed time.Duration) {
 	if documents == 0 {
 		return
 	}
-	rate := float64(documents) / max(took.Seconds(), 1e-6)
+	rate := float64(documents) / max(elapsed.Seconds(), 1e-6)
 	weight := 1.0
 	if !r.at.IsZero() {
-		weight = min(1, (now.Sub(r.at).Seconds()+took.Seconds())/mapRateWindow.Seconds()+0.1)
+		weight = min(1, (now.Sub(r.at).Seconds()+elapsed.Seconds())/mapRateWindow.Seconds()+0.1)
 	}
 	r.perSecond += weight * (rate - r.perSecond)
 	r.at = now

@@ -12,7 +12,7 @@ import (
 // reading documents and writing entries.
 func BenchmarkBuild(b *testing.B) {
 	const documents = 20_000
-	s := openShop(b)
+	db := openDatabase(b)
 	for from := 0; from < documents; from += 1000 {
 		batch := map[string]string{}
 		for i := from; i < from+1000; i++ {
@@ -20,12 +20,12 @@ func BenchmarkBuild(b *testing.B) {
 				`"ShipTo":{"City":"City %d","Country":"Mexico","PostalCode":"05033"},"Lines":[{"Product":"products/%d","Quantity":%d,"PricePerUnit":36,"Discount":0.15}]}`,
 				i%91, i%9, i%997, 1+i%28, i%70, i%77, i%50)
 		}
-		s.put("Orders", batch)
+		db.put("Orders", batch)
 	}
 	requirements := index.Requirements{
 		Collection: "Orders", Fields: []index.RequiredField{{Path: "Company"}, {Path: "Employee"}, {Path: "ShipTo.City"}, {Path: "Freight"}},
 	}
-	_, missing := s.indexes.Find(requirements)
+	_, missing := db.indexes.Find(requirements)
 	automatic, err := json.Marshal(map[string]json.RawMessage{missing.Name: missing.JSON()})
 	must(b, err)
 	for name, text := range map[string]string{
@@ -36,15 +36,15 @@ func BenchmarkBuild(b *testing.B) {
 	} {
 		b.Run("language="+name, func(b *testing.B) {
 			for b.Loop() {
-				must(b, s.indexes.ApplyDefinitions(nil, nil))
+				must(b, db.indexes.ApplyDefinitions(nil, nil))
 				if text == "" {
-					must(b, s.indexes.ApplyDefinitions(nil, automatic))
+					must(b, db.indexes.ApplyDefinitions(nil, automatic))
 				} else {
 					definition, err := json.Marshal(map[string]any{"X": map[string]any{"Name": "X", "Maps": []string{text}}})
 					must(b, err)
-					must(b, s.indexes.ApplyDefinitions(definition, nil))
+					must(b, db.indexes.ApplyDefinitions(definition, nil))
 				}
-				for _, x := range s.indexes.All() {
+				for _, x := range db.indexes.All() {
 					must(b, x.Wait(b.Context()))
 				}
 			}

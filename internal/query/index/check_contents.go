@@ -53,7 +53,7 @@ func checkMetadata(tx storage.Tx) iter.Seq[error] {
 		}
 		created, createdErr := getMeta(tx, createdAtKey)
 		if len(created) != 8 {
-			createdErr = firstError(createdErr, &CorruptError{What: "creation time", Why: "it is not 8 bytes long"})
+			createdErr = firstError(createdErr, &CorruptError{What: "creation time", Reason: "it is not 8 bytes long"})
 		}
 		_, progressErr := getProgress(tx)
 		_, exchangeErr := getExchangeIndex(tx)
@@ -68,7 +68,7 @@ func checkFailures(tx storage.Tx) iter.Seq[error] {
 		c := tree.Cursor()
 		for ok := c.First(); ok; ok = c.Next() {
 			err := json.Unmarshal(c.Value(), new(Failure))
-			if err != nil && !yield(&CorruptError{What: "failure", Why: err.Error()}) {
+			if err != nil && !yield(&CorruptError{What: "failure", Reason: err.Error()}) {
 				return
 			}
 		}
@@ -94,7 +94,7 @@ func checkLinks(tx storage.Tx) iter.Seq[error] {
 			for _, to := range referenced {
 				_, found, err := referrers.Get(referrerKey(to, id))
 				if err == nil && !found {
-					err = &CorruptError{What: "referrers", Why: fmt.Sprintf("the reference from %q to %q is missing", id, to)}
+					err = &CorruptError{What: "referrers", Reason: fmt.Sprintf("the reference from %q to %q is missing", id, to)}
 				}
 				if !yield(err) {
 					return
@@ -104,8 +104,8 @@ func checkLinks(tx storage.Tx) iter.Seq[error] {
 		if c.Err() != nil {
 			yield(c.Err())
 		} else if pairs != referrers.Entries() {
-			why := fmt.Sprintf("there are %d entries for %d references", referrers.Entries(), pairs)
-			yield(&CorruptError{What: "referrers", Why: why})
+			reason := fmt.Sprintf("there are %d entries for %d references", referrers.Entries(), pairs)
+			yield(&CorruptError{What: "referrers", Reason: reason})
 		}
 	}
 }
@@ -116,11 +116,11 @@ func decodeLink(id string, value []byte) (referenced []string, err error) {
 	if isExtensionItem(id) {
 		r.text() // skip the item's key
 	}
-	for len(r.src) > 0 && !r.bad {
+	for len(r.src) > 0 && !r.failed {
 		referenced = append(referenced, r.text())
 	}
-	if r.bad {
-		return nil, &CorruptError{What: "links", Why: fmt.Sprintf("the references of %q are truncated", id)}
+	if r.failed {
+		return nil, &CorruptError{What: "links", Reason: fmt.Sprintf("the references of %q are truncated", id)}
 	}
 	slices.Sort(referenced)
 	return slices.Compact(referenced), nil

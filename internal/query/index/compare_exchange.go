@@ -73,7 +73,7 @@ func (b *batch) withCompareExchange(fn func() error) error {
 		return fn()
 	}
 	started := false
-	err := x.set.o.Values.View(func(v CompareExchangeSnapshot) error {
+	err := x.set.opts.Values.View(func(v CompareExchangeSnapshot) error {
 		started, x.mapCtx.exchange = true, v
 		defer func() { x.mapCtx.exchange = nil }()
 		return fn()
@@ -88,17 +88,17 @@ func (b *batch) withCompareExchange(fn func() error) error {
 // schedules them to be mapped again.
 func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error {
 	b.exchangeIndex = b.x.exchangeIndex
-	v := b.x.mapCtx.exchange
-	if v == nil {
+	snapshot := b.x.mapCtx.exchange
+	if snapshot == nil {
 		return nil
 	}
-	current, err := v.Index()
+	current, err := snapshot.Index()
 	if err != nil {
 		return err
 	}
-	seen := b.x.exchangeIndex
+	lastIndexed := b.x.exchangeIndex
 	b.indexedExchange = current
-	if seen <= current && b.x.set.o.Values.LastChange() <= seen {
+	if lastIndexed <= current && b.x.set.opts.Values.LastChange() <= lastIndexed {
 		return nil
 	}
 	b.exchangeIndex = current
@@ -113,11 +113,11 @@ func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error 
 		}
 		referenced, _, _ := bytes.Cut(bytes.Clone(c.Key()), []byte{0})
 		wasMissing := len(c.Value()) > 0
-		_, index, found, err := v.Get(string(referenced[len(exchangePrefix):]))
+		_, index, found, err := snapshot.Get(string(referenced[len(exchangePrefix):]))
 		if err != nil {
 			return err
 		}
-		if found == wasMissing || found && index > seen || seen > current {
+		if found == wasMissing || found && index > lastIndexed || lastIndexed > current {
 			b.setRemap(string(referenced), "")
 		}
 		ok = c.Seek(append(referenced, 1)) // skip the other referrers of this key
@@ -153,7 +153,7 @@ func getExchangeIndex(tx storage.Tx) (uint64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, &CorruptError{What: "number of a change of values", Why: "it has not 8 bytes"}
+		return 0, &CorruptError{What: "number of a change of values", Reason: "it has not 8 bytes"}
 	}
 	return binary.BigEndian.Uint64(value), nil
 }

@@ -18,13 +18,13 @@ func (s *Set) compile(sp spec) (*program, error) {
 	if sp.static != nil {
 		return p, s.compileDefinition(p, sp)
 	}
-	n := sp.automatic.Requirements
-	if len(n.GroupBy) > 0 {
-		p.compileAutoMapReduce(n)
+	req := sp.automatic.Requirements
+	if len(req.GroupBy) > 0 {
+		p.compileAutoMapReduce(req)
 		return p, nil
 	}
-	m := newAutoMap(n)
-	p.options, p.fields = autoFieldOptions(n), m.names
+	m := newAutoMap(req)
+	p.options, p.fields = autoFieldOptions(req), m.names
 	p.add(m)
 	return p, nil
 }
@@ -33,10 +33,10 @@ func (s *Set) compile(sp spec) (*program, error) {
 // *DefinitionError, a *linq.CompileError or a *jsmap.CompileError.
 func (s *Set) compileDefinition(p *program, sp spec) error {
 	d := sp.static
-	if p.readsCompareExchange = d.readsCompareExchange(); p.readsCompareExchange && s.o.Values == nil {
+	if p.readsCompareExchange = d.readsCompareExchange(); p.readsCompareExchange && s.opts.Values == nil {
 		return &DefinitionError{Name: d.Name, Why: "there are no compare-exchange values here"}
 	}
-	l, err := s.compilerFor(d)
+	comp, err := s.selectCompiler(d)
 	if err != nil {
 		return err
 	}
@@ -50,11 +50,11 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 	}
 	p.dropEmptyEntries = !keepEmpty && d.Reduce == ""
 	for i, text := range d.Maps {
-		all, err := l.maps(text)
+		compiled, err := comp.maps(text)
 		if err != nil {
 			return fmt.Errorf("map %d of %d: %w", i+1, len(d.Maps), err)
 		}
-		for _, m := range all {
+		for _, m := range compiled {
 			if fillNulls {
 				m = newNullFillingMap(m)
 			}
@@ -76,7 +76,7 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 		}
 	}
 	if d.Reduce != "" {
-		f, err := l.reduce(d.Reduce, p)
+		f, err := comp.reduce(d.Reduce, p)
 		if err != nil {
 			return fmt.Errorf("reduce: %w", err)
 		}
@@ -96,7 +96,7 @@ type compiler struct {
 }
 
 // selectCompiler returns the compiler for the language of d.
-func (s *Set) compilerFor(d *Definition) (compiler, error) {
+func (s *Set) selectCompiler(d *Definition) (compiler, error) {
 	switch {
 	case d.Type == TypeMap || d.Type == TypeMapReduce:
 		return compiler{
@@ -109,7 +109,7 @@ func (s *Set) compilerFor(d *Definition) (compiler, error) {
 			},
 			reduce: func(text string, p *program) (reduce.Function, error) { return linq.CompileReduce(text, p.fields) },
 		}, nil
-	case s.o.Scripts == nil:
+	case s.opts.Scripts == nil:
 		return compiler{}, &DefinitionError{Name: d.Name, Why: "there is nothing that runs JavaScript"}
 	}
 	options := jsmap.Options{}
@@ -122,15 +122,15 @@ func (s *Set) compilerFor(d *Definition) (compiler, error) {
 		}
 		options.Limits.Steps = n
 	}
-	var all []entry.Map
+	var allMaps []entry.Map
 	return compiler{
 		maps: func(text string) ([]entry.Map, error) {
-			compiled, err := jsmap.Compile(s.o.Scripts, d.AdditionalSources, text, options)
-			all = append(all, compiled...)
+			compiled, err := jsmap.Compile(s.opts.Scripts, d.AdditionalSources, text, options)
+			allMaps = append(allMaps, compiled...)
 			return compiled, err
 		},
 		reduce: func(text string, _ *program) (reduce.Function, error) {
-			return jsmap.CompileReduce(s.o.Scripts, d.AdditionalSources, text, all, options)
+			return jsmap.CompileReduce(s.opts.Scripts, d.AdditionalSources, text, allMaps, options)
 		},
 	}, nil
 }

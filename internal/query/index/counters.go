@@ -14,32 +14,32 @@ import (
 
 // mapDocumentCounters compares the counters of a document with the indexed ones, and maps the
 // counters that differ. A batch reads one snapshot, so it does this at most once per document.
-func (b *batch) mapCountersOf(ctx context.Context, document string) error {
+func (b *batch) mapDocumentCounters(ctx context.Context, document string) error {
 	if b.extensions.fullyMapped[document] {
 		return nil
 	}
 	addToSet(&b.extensions.fullyMapped, document)
 	indexed := map[string][]byte{}
-	if err := b.eachIndexedItem(document+"\x00", document+"\x00", func(itemKey string, total []byte) bool {
+	if err := b.forEachIndexedItem(document+"\x00", document+"\x00", func(itemKey string, total []byte) bool {
 		indexed[itemKey] = total
 		return true
 	}); err != nil {
 		return err
 	}
-	w := &b.x.mapCtx
-	d, ok, err := w.getUntracked(document)
+	mapCtx := &b.x.mapCtx
+	d, ok, err := mapCtx.getUntracked(document)
 	if err != nil {
 		return err
 	}
 	if ok && b.x.program.readsExtension(d.Collection, "") {
-		for c, err := range w.store.Counters(w.tx, document) {
+		for c, err := range mapCtx.store.Counters(mapCtx.tx, document) {
 			if err != nil {
 				return err
 			}
 			if len(b.x.program.extensionMaps(d.Collection, c.Name)) == 0 {
 				continue
 			}
-			itemKey := itemKeyOf(document, c.Name)
+			itemKey := makeItemKey(document, c.Name)
 			total, known := indexed[itemKey]
 			delete(indexed, itemKey)
 			if known && bytes.Equal(total, appendTotal(c.Total)) {

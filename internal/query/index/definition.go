@@ -106,19 +106,19 @@ func ParseDefinition(text []byte) (*Definition, error) {
 
 // normalize fills in defaults, removes meaningless values, and derives Type and SourceType.
 func (d *Definition) normalize() {
-	orDefault(&d.LockMode, LockNone)
-	orDefault(&d.Priority, PriorityNormal)
-	orDefault(&d.State, StateNormal)
-	orDefault(&d.DeploymentMode, DeployParallel)
+	setDefault(&d.LockMode, LockNone)
+	setDefault(&d.Priority, PriorityNormal)
+	setDefault(&d.State, StateNormal)
+	setDefault(&d.DeploymentMode, DeployParallel)
 	for i, text := range d.Maps {
 		d.Maps[i] = normalizeSource(text)
 	}
 	d.Reduce = normalizeSource(d.Reduce)
 	d.AdditionalAssemblies = slices.DeleteFunc(d.AdditionalAssemblies, func(a json.RawMessage) bool { return string(a) == "null" })
-	d.Type, d.SourceType = typeOf(d)
+	d.Type, d.SourceType = deriveType(d)
 }
 
-func orDefault[T ~string](value *T, fallback T) {
+func setDefault[T ~string](value *T, fallback T) {
 	if *value == "" || *value == "None" {
 		*value = fallback
 	}
@@ -158,7 +158,7 @@ func (d *Definition) SameEntries(other *Definition) bool {
 
 // fingerprint returns a string that is equal for definitions that produce the same entries.
 func (d *Definition) fingerprint() string {
-	same := Definition{
+	canonical := Definition{
 		Name: strings.ToLower(d.Name), Reduce: d.Reduce, Maps: slices.Sorted(slices.Values(d.Maps)),
 		Fields: maps.Clone(d.Fields), Configuration: d.Configuration, AdditionalSources: d.AdditionalSources,
 		AdditionalAssemblies:     d.AdditionalAssemblies,
@@ -166,17 +166,17 @@ func (d *Definition) fingerprint() string {
 		PatternForOutputReduceToCollectionReferences: d.PatternForOutputReduceToCollectionReferences,
 		PatternReferencesCollectionName:              d.PatternReferencesCollectionName,
 	}
-	for name, o := range same.Fields {
-		same.Fields[name] = o.canonical()
+	for name, o := range canonical.Fields {
+		canonical.Fields[name] = o.canonical()
 		// "No" is not the default for counters and time series
 		if o.Storage == "No" && d.SourceType != SourceDocuments {
-			o = same.Fields[name]
+			o = canonical.Fields[name]
 			o.Storage = "No"
-			same.Fields[name] = o
+			canonical.Fields[name] = o
 		}
-		if same.Fields[name].isDefault() && name != AllFields {
-			delete(same.Fields, name)
+		if canonical.Fields[name].isDefault() && name != AllFields {
+			delete(canonical.Fields, name)
 		}
 	}
-	return string(same.JSON())
+	return string(canonical.JSON())
 }

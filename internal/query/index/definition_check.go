@@ -22,7 +22,7 @@ func (d *Definition) check() error {
 		if text == "" {
 			return reject("a map is empty")
 		}
-		if languageOf(text) != languageOf(d.Maps[0]) {
+		if detectLanguage(text) != detectLanguage(d.Maps[0]) {
 			return reject("its maps are written in two languages")
 		}
 	}

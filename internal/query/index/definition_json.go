@@ -8,13 +8,13 @@ import (
 )
 
 // JSON returns the definition in its stored form, which omits empty properties.
-func (d *Definition) JSON() []byte { return mustJSON(d) }
+func (d *Definition) JSON() []byte { return mustMarshal(d) }
 
 // ClientJSON returns the definition with every property that clients read. Some clients do not
 // check whether a property is present.
-func (d *Definition) ClientJSON() []byte { return mustJSON(d.forClient()) }
+func (d *Definition) ClientJSON() []byte { return mustMarshal(d.toClientDefinition()) }
 
-func mustJSON(v any) []byte {
+func mustMarshal(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
 		panic("BUG: cannot marshal an index definition: " + err.Error())
@@ -58,11 +58,11 @@ type clientFieldOptions struct {
 	Spatial     *SpatialOptions
 }
 
-func (d *Definition) forClient() *clientDefinition {
-	s := &clientDefinition{
-		Name: d.Name, Maps: notNil(d.Maps), Reduce: stringOrNull(d.Reduce), Fields: map[string]clientFieldOptions{},
-		Configuration: notNilMap(d.Configuration), AdditionalSources: notNilMap(d.AdditionalSources),
-		AdditionalAssemblies: notNil(d.AdditionalAssemblies), CompoundFields: []string{},
+func (d *Definition) toClientDefinition() *clientDefinition {
+	out := &clientDefinition{
+		Name: d.Name, Maps: emptyIfNil(d.Maps), Reduce: stringOrNull(d.Reduce), Fields: map[string]clientFieldOptions{},
+		Configuration: emptyMapIfNil(d.Configuration), AdditionalSources: emptyMapIfNil(d.AdditionalSources),
+		AdditionalAssemblies: emptyIfNil(d.AdditionalAssemblies), CompoundFields: []string{},
 		OutputReduceToCollection: stringOrNull(d.OutputReduceToCollection), ReduceOutputIndex: d.ReduceOutputIndex,
 		PatternForOutputReduceToCollectionReferences: stringOrNull(d.PatternForOutputReduceToCollectionReferences),
 		PatternReferencesCollectionName:              stringOrNull(d.PatternReferencesCollectionName),
@@ -70,13 +70,13 @@ func (d *Definition) forClient() *clientDefinition {
 		DeploymentMode: d.DeploymentMode, Type: d.Type, SourceType: d.SourceType,
 	}
 	for name, o := range d.Fields {
-		s.Fields[name] = clientFieldOptions{
+		out.Fields[name] = clientFieldOptions{
 			Indexing: stringOrNull(o.Indexing), Storage: stringOrNull(o.Storage), Analyzer: stringOrNull(o.Analyzer),
 			TermVector: stringOrNull(o.TermVector), Suggestions: o.Suggestions,
 			Spatial: o.Spatial.withDefaults(),
 		}
 	}
-	return s
+	return out
 }
 
 // withDefaults returns a copy of the options with defaults for all unset fields.
@@ -84,11 +84,11 @@ func (s *SpatialOptions) withDefaults() *SpatialOptions {
 	if s == nil {
 		return nil
 	}
-	or := func(bound *float64, fallback float64) *float64 { return cmp.Or(bound, &fallback) }
+	orDefault := func(bound *float64, fallback float64) *float64 { return cmp.Or(bound, &fallback) }
 	return &SpatialOptions{
 		Type: cmp.Or(s.Type, "Geography"), Strategy: cmp.Or(s.Strategy, "GeohashPrefixTree"), MaxTreeLevel: s.level(),
 		Units: cmp.Or(s.Units, defaultUnits),
-		MinX:  or(s.MinX, -180), MaxX: or(s.MaxX, 180), MinY: or(s.MinY, -90), MaxY: or(s.MaxY, 90),
+		MinX:  orDefault(s.MinX, -180), MaxX: orDefault(s.MaxX, 180), MinY: orDefault(s.MinY, -90), MaxY: orDefault(s.MaxY, 90),
 	}
 }
 
@@ -99,14 +99,14 @@ func stringOrNull(s string) *string {
 	return &s
 }
 
-func notNil[T any](list []T) []T {
+func emptyIfNil[T any](list []T) []T {
 	if list == nil {
 		return []T{}
 	}
 	return list
 }
 
-func notNilMap(m map[string]string) map[string]string {
+func emptyMapIfNil(m map[string]string) map[string]string {
 	if m == nil {
 		return map[string]string{}
 	}
@@ -132,13 +132,13 @@ func ClientDefinitionsJSON(object []byte) []byte {
 		if json.Unmarshal(full, &known) != nil {
 			continue
 		}
-		for _, other := range slices.Sorted(maps.Keys(stored)) {
-			if _, ok := known[other]; !ok {
-				full = append(append(append(full[:len(full)-1], ','), mustJSON(other)...), ':')
-				full = append(append(full, stored[other]...), '}')
+		for _, property := range slices.Sorted(maps.Keys(stored)) {
+			if _, ok := known[property]; !ok {
+				full = append(append(append(full[:len(full)-1], ','), mustMarshal(property)...), ':')
+				full = append(append(full, stored[property]...), '}')
 			}
 		}
 		byName[name] = full
 	}
-	return mustJSON(byName)
+	return mustMarshal(byName)
 }

@@ -9,28 +9,28 @@ import (
 
 // Clients read properties without checking that they exist, and iterate over maps and lists.
 func TestDefinition_ClientJSONHasEveryProperty(t *testing.T) {
-	f := func(text, want string) {
+	wantClientJSON := func(text, want string) {
 		t.Helper()
-		d := parse(t, text)
-		var got, wanted any
+		d := mustParseDefinition(t, text)
+		var got, wantValue any
 		if err := json.Unmarshal(d.ClientJSON(), &got); err != nil {
 			t.Fatal(err)
 		}
-		if err := json.Unmarshal([]byte(want), &wanted); err != nil {
+		if err := json.Unmarshal([]byte(want), &wantValue); err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(wanted, got); diff != "" {
+		if diff := cmp.Diff(wantValue, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", text, diff)
 		}
-		if again := parse(t, string(d.ClientJSON())); !again.Equal(d) {
+		if reparsed := mustParseDefinition(t, string(d.ClientJSON())); !reparsed.Equal(d) {
 			t.Errorf("%s changes in a round trip through ClientJSON", text)
 		}
 	}
-	f(`{"Name":"A","Maps":["map('U', u => u)"]}`,
+	wantClientJSON(`{"Name":"A","Maps":["map('U', u => u)"]}`,
 		`{"Name":"A","Maps":["map('U', u => u)"],"Reduce":null,"Fields":{},"Configuration":{},"AdditionalSources":{},"AdditionalAssemblies":[],
 		"CompoundFields":[],"OutputReduceToCollection":null,"ReduceOutputIndex":null,"PatternForOutputReduceToCollectionReferences":null,"PatternReferencesCollectionName":null,
 		"LockMode":"Unlock","Priority":"Normal","State":"Normal","DeploymentMode":"Parallel","Type":"JavaScriptMap","SourceType":"Documents","ArchivedDataProcessingBehavior":null}`)
-	f(`{"Name":"A","Maps":["map('U', u => u)"],"Reduce":"groupBy(x => x.n).aggregate(g => g)","Fields":{"n":{"Indexing":"Search"},"p":{"Spatial":{"MinX":0}}},
+	wantClientJSON(`{"Name":"A","Maps":["map('U', u => u)"],"Reduce":"groupBy(x => x.n).aggregate(g => g)","Fields":{"n":{"Indexing":"Search"},"p":{"Spatial":{"MinX":0}}},
 		"AdditionalSources":{"S":"function f() {}"},"OutputReduceToCollection":"Sums","ReduceOutputIndex":3,"Priority":"High"}`,
 		`{"Name":"A","Maps":["map('U', u => u)"],"Reduce":"groupBy(x => x.n).aggregate(g => g)","Fields":{
 			"n":{"Indexing":"Search","Storage":null,"Analyzer":null,"TermVector":null,"Suggestions":false,"Spatial":null},
@@ -60,7 +60,7 @@ func TestClientDefinitionsJSON_KeepsUnknownProperties(t *testing.T) {
 
 // Index directories are found by the fingerprint, so changing it would rebuild all indexes.
 func TestDefinition_FingerprintIsStable(t *testing.T) {
-	got := parse(t, `{"Name":"A","Maps":["map('U', u => u)"],"Fields":{"n":{"Indexing":"Search","Storage":"No"}},"AdditionalSources":{},"Priority":"High"}`).fingerprint()
+	got := mustParseDefinition(t, `{"Name":"A","Maps":["map('U', u => u)"],"Fields":{"n":{"Indexing":"Search","Storage":"No"}},"AdditionalSources":{},"Priority":"High"}`).fingerprint()
 	if want := `{"Name":"a","Maps":["map('U', u =\u003e u)"],"Fields":{"n":{"Indexing":"Search"}}}`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}

@@ -33,16 +33,16 @@ const removedSuffix = ".removed"
 // readableBytes is the maximum length of the readable part of a directory name.
 const readableBytes = 40
 
-func hashOf(text string) string {
+func shortHash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:8])
 }
 
 // newDirectory returns the directory for a new index.
 func (s *Set) newDirectory(sp spec, generation int) directory {
-	d := directory{nameHash: hashOf(key(sp.name())), fingerprintHash: hashOf(sp.fingerprint()), generation: generation}
+	d := directory{nameHash: shortHash(foldName(sp.name())), fingerprintHash: shortHash(sp.fingerprint()), generation: generation}
 	readable := ""
-	if s.o.Encryption == nil { // for an encrypted database, the name would reveal what the documents contain
+	if s.opts.Encryption == nil { // for an encrypted database, the name would reveal what the documents contain
 		readable = readableName(sp.name()) + "-"
 	}
 	d.name = fmt.Sprintf("%s%s.%s.%d", readable, d.nameHash, d.fingerprintHash, generation)
@@ -55,7 +55,7 @@ func readableName(name string) string {
 			return r
 		}
 		return '-'
-	}, key(name))
+	}, foldName(name))
 	return name[:min(len(name), readableBytes)]
 }
 
@@ -80,8 +80,8 @@ func cutLast(s, sep string) (before, after string, found bool) {
 }
 
 // listDirectories lists the index directories, and finishes any interrupted removals.
-func (s *Set) directories() ([]directory, error) {
-	names, err := s.o.FS.List(s.o.Dir)
+func (s *Set) listDirectories() ([]directory, error) {
+	names, err := s.opts.FS.List(s.opts.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -91,8 +91,8 @@ func (s *Set) directories() ([]directory, error) {
 	var list []directory
 	for _, name := range names {
 		if strings.HasSuffix(name, removedSuffix) {
-			if err := s.o.FS.RemoveAll(path.Join(s.o.Dir, name)); err != nil {
-				s.o.Logger.Warn("failed to delete files of a deleted index", "dir", name, "err", err)
+			if err := s.opts.FS.RemoveAll(path.Join(s.opts.Dir, name)); err != nil {
+				s.opts.Logger.Warn("failed to delete files of a deleted index", "dir", name, "err", err)
 			}
 		} else if d, ok := parseDirectory(name); ok {
 			list = append(list, d)
@@ -104,15 +104,15 @@ func (s *Set) directories() ([]directory, error) {
 // removeDirectory deletes the files of a closed index. Files that cannot be deleted now are deleted
 // the next time the database is opened.
 func (s *Set) removeDirectory(name string) {
-	from := path.Join(s.o.Dir, name)
-	err := s.o.FS.Rename(from, from+removedSuffix)
+	from := path.Join(s.opts.Dir, name)
+	err := s.opts.FS.Rename(from, from+removedSuffix)
 	if err == nil {
-		err = s.o.FS.SyncDir(s.o.Dir)
+		err = s.opts.FS.SyncDir(s.opts.Dir)
 	}
 	if err == nil {
-		err = s.o.FS.RemoveAll(from + removedSuffix)
+		err = s.opts.FS.RemoveAll(from + removedSuffix)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.o.Logger.Warn("failed to delete index files", "dir", name, "err", err)
+		s.opts.Logger.Warn("failed to delete index files", "dir", name, "err", err)
 	}
 }

@@ -53,23 +53,23 @@ func (s *Set) DryRun(ctx context.Context, d *Definition, sample Sample, fn func(
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	x, err := s.openInMemory(s.specOf(d), s.o.Documents)
+	x, err := s.openInMemory(s.resolveSpec(d), s.opts.Documents)
 	if err != nil {
 		return err
 	}
 	defer x.close()
-	t := &dryRunner{DryRun: DryRun{FieldNames: x.program.fields}, batch: x.newBatch()}
-	if err := t.run(ctx, sample); err != nil {
+	runner := &dryRunner{DryRun: DryRun{FieldNames: x.program.fields}, batch: x.newBatch()}
+	if err := runner.run(ctx, sample); err != nil {
 		return err
 	}
-	if t.Snapshot, err = x.openSnapshot(); err != nil {
+	if runner.Snapshot, err = x.openSnapshot(); err != nil {
 		return err
 	}
-	defer t.Close()
-	if err := t.readResults(); err != nil {
+	defer runner.Close()
+	if err := runner.readResults(); err != nil {
 		return err
 	}
-	return fn(&t.DryRun)
+	return fn(&runner.DryRun)
 }
 
 // dryRunner builds a DryRun.
@@ -83,16 +83,16 @@ type dryRunner struct {
 func (r *dryRunner) run(ctx context.Context, sample Sample) error {
 	b := r.batch
 	b.onMapped = r.collect
-	limited, cancel := context.WithTimeout(ctx, b.x.set.o.DryRunTimeMax)
+	limitedCtx, cancel := context.WithTimeout(ctx, b.x.set.opts.DryRunTimeMax)
 	defer cancel()
-	if err := b.withSnapshots(func(tx *storage.ReadTx) error { return r.mapSample(limited, tx, sample) }); err != nil {
+	if err := b.withSnapshots(func(tx *storage.ReadTx) error { return r.mapSample(limitedCtx, tx, sample) }); err != nil {
 		return err
 	}
-	limited, cancel = context.WithTimeout(ctx, b.x.set.o.DryRunTimeMax)
+	limitedCtx, cancel = context.WithTimeout(ctx, b.x.set.opts.DryRunTimeMax)
 	defer cancel()
-	err := b.commit(limited)
-	if limited.Err() != nil && ctx.Err() == nil {
-		return &DryRunTimeoutError{Step: StepReduce, Limit: b.x.set.o.DryRunTimeMax}
+	err := b.commit(limitedCtx)
+	if limitedCtx.Err() != nil && ctx.Err() == nil {
+		return &DryRunTimeoutError{Step: StepReduce, Limit: b.x.set.opts.DryRunTimeMax}
 	}
 	r.Failures = b.failures
 	return err
@@ -116,7 +116,7 @@ func (r *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sa
 			return err
 		}
 		if ctx.Err() != nil {
-			r.batch.recordFailure(d.ID, actionMap, &DryRunTimeoutError{Step: StepMap, Limit: r.batch.x.set.o.DryRunTimeMax})
+			r.batch.recordFailure(d.ID, actionMap, &DryRunTimeoutError{Step: StepMap, Limit: r.batch.x.set.opts.DryRunTimeMax})
 			r.End = EndTime
 			return nil
 		}
@@ -138,9 +138,9 @@ func (r *dryRunner) firstDocuments(tx *storage.ReadTx, count int) iter.Seq2[docs
 			if source.Collection != "" {
 				documents = x.set.store.InCollection(tx, source.Collection, 0)
 			}
-			left := perSource
+			remaining := perSource
 			for d, err := range documents {
-				if left--; left < 0 {
+				if remaining--; remaining < 0 {
 					break
 				}
 				if !yield(d, err) {
@@ -163,7 +163,7 @@ func (r *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[do
 				b.recordFailure(id, actionMap, err)
 			case err == nil && !ok:
 				b.recordFailure(id, actionMap, errors.New("the document does not exist"))
-			case err == nil && len(b.x.program.mapsOf(d.Collection)) == 0:
+			case err == nil && len(b.x.program.collectionMaps(d.Collection)) == 0:
 				b.recordFailure(id, actionMap, fmt.Errorf("no map covers documents in %s", d.Collection))
 			default:
 				if !yield(d, err) {
@@ -175,13 +175,13 @@ func (r *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[do
 }
 
 // collect records the map output for a document or one of its extension items.
-func (r *dryRunner) collect(id string, rows []entry.Entry) {
+func (r *dryRunner) collect(id string, entries []entry.Entry) {
 	if n := len(r.Mapped); n == 0 || r.Mapped[n-1].ID != id {
 		r.Mapped = append(r.Mapped, MappedDocument{ID: id})
 	}
 	mapped := &r.Mapped[len(r.Mapped)-1]
-	for i := range rows {
-		row := appendEntryJSON(nil, &rows[i])
+	for i := range entries {
+		row := appendEntryJSON(nil, &entries[i])
 		mapped.Entries = append(mapped.Entries, row)
 		r.bytes += len(row)
 	}

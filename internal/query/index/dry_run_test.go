@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-func definition(t testing.TB, text string) *index.Definition {
+func parseDefinition(t testing.TB, text string) *index.Definition {
 	t.Helper()
 	d, err := index.ParseDefinition([]byte(text))
 	must(t, err)
@@ -21,19 +21,19 @@ func definition(t testing.TB, text string) *index.Definition {
 }
 
 // dryRunLines returns the outcome of a dry run as lines of text.
-func (s *shop) dryRunLines(d *index.Definition, sample index.Sample) (lines []string) {
-	s.t.Helper()
-	must(s.t, s.indexes.DryRun(s.t.Context(), d, sample, func(t *index.DryRun) error {
-		lines = append(lines, fmt.Sprintf("%d %s", t.Documents, t.End))
-		for _, m := range t.Mapped {
+func (db *testDatabase) dryRunLines(d *index.Definition, sample index.Sample) (lines []string) {
+	db.t.Helper()
+	must(db.t, db.indexes.DryRun(db.t.Context(), d, sample, func(run *index.DryRun) error {
+		lines = append(lines, fmt.Sprintf("%d %s", run.Documents, run.End))
+		for _, m := range run.Mapped {
 			for _, row := range m.Entries {
 				lines = append(lines, m.ID+" "+string(row))
 			}
 		}
-		for _, row := range t.Reduced {
+		for _, row := range run.Reduced {
 			lines = append(lines, string(row))
 		}
-		for _, f := range t.Failures {
+		for _, f := range run.Failures {
 			lines = append(lines, f.Document+" "+f.Action+" "+f.Error)
 		}
 		return nil
@@ -42,32 +42,32 @@ func (s *shop) dryRunLines(d *index.Definition, sample index.Sample) (lines []st
 }
 
 func TestDryRun_ReturnsEntriesAndResults(t *testing.T) {
-	s := openShop(t)
-	s.put("Orders", map[string]string{"o/1": `{"Company":"c/1","N":1}`})
-	s.put("Orders", map[string]string{"o/2": `{"Company":"c/2","N":0}`})
-	s.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`})
-	d := definition(t, `{"Name":"A","OutputReduceToCollection":"Made","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City, Total = 6 / o.N }"],
+	db := openDatabase(t)
+	db.put("Orders", map[string]string{"o/1": `{"Company":"c/1","N":1}`})
+	db.put("Orders", map[string]string{"o/2": `{"Company":"c/2","N":0}`})
+	db.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`})
+	d := parseDefinition(t, `{"Name":"A","OutputReduceToCollection":"Made","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City, Total = 6 / o.N }"],
 		"Reduce":"from r in results group r by r.City into g select new { City = g.Key, Total = g.Sum(x => x.Total) }"}`)
-	s.want(s.dryRunLines(d, index.Sample{Count: 10}),
+	db.wantLines(db.dryRunLines(d, index.Sample{Count: 10}),
 		`2 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`, `o/2 Map line 1, column 89: divided by zero`)
-	s.want(s.dryRunLines(d, index.Sample{Count: 1}), `1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`)
-	s.want(s.dryRunLines(d, index.Sample{IDs: []string{"c/1", "O/1", "none"}}),
+	db.wantLines(db.dryRunLines(d, index.Sample{Count: 1}), `1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`)
+	db.wantLines(db.dryRunLines(d, index.Sample{IDs: []string{"c/1", "O/1", "none"}}),
 		`1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`,
 		`c/1 Map no map covers documents in Companies`, `none Map the document does not exist`)
-	s.want(s.collection("Made"))
-	if len(s.indexes.All()) > 0 {
+	db.wantLines(db.collectionLines("Made"))
+	if len(db.indexes.All()) > 0 {
 		t.Error("the dry run created an index")
 	}
 }
 
 // A dry run that takes too long returns its partial output, or an error that names the slow step.
 func TestDryRun_EnforcesTimeLimit(t *testing.T) {
-	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.DryRunTimeMax = time.Millisecond })
-	defer s.close()
+	db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.DryRunTimeMax = time.Millisecond })
+	defer db.close()
 	for id := range 3 {
-		s.put("Orders", map[string]string{fmt.Sprint("o/", id): `{"N":1}`})
+		db.put("Orders", map[string]string{fmt.Sprint("o/", id): `{"N":1}`})
 	}
-	err := s.indexes.DryRun(t.Context(), definition(t,
+	err := db.indexes.DryRun(t.Context(), parseDefinition(t,
 		`{"Name":"A","Maps":["map('Orders', o => { for (let i = 0; i < 1e6; i++) ; return { N: o.N } })"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
 		if run.End != index.EndTime || run.Documents == 3 {
 			t.Errorf("dry run mapped %d documents and ended with %s, want fewer than 3 and EndTime", run.Documents, run.End)
@@ -82,16 +82,16 @@ func TestDryRun_EnforcesTimeLimit(t *testing.T) {
 // The transaction of an aborted reduce must be rolled back, or closing the dry run would block
 // forever.
 func TestDryRun_AbortsSlowReduce(t *testing.T) {
-	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.DryRunTimeMax = 20 * time.Millisecond })
-	defer s.close()
+	db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.DryRunTimeMax = 20 * time.Millisecond })
+	defer db.close()
 	orders := map[string]string{}
 	for id := range 100 {
 		orders[fmt.Sprint("o/", id)] = fmt.Sprintf(`{"N":%d}`, id)
 	}
-	s.put("Orders", orders)
-	slow := definition(t, `{"Name":"A","Maps":["map('Orders', o => ({ N: o.N, C: 1 }))"],
+	db.put("Orders", orders)
+	slow := parseDefinition(t, `{"Name":"A","Maps":["map('Orders', o => ({ N: o.N, C: 1 }))"],
 		"Reduce":"groupBy(x => x.N).aggregate(g => { for (let i = 0; i < 1e6; i++) ; return { N: g.key, C: g.values.length } })"}`)
-	err := s.indexes.DryRun(t.Context(), slow, index.Sample{Count: 100}, func(run *index.DryRun) error {
+	err := db.indexes.DryRun(t.Context(), slow, index.Sample{Count: 100}, func(run *index.DryRun) error {
 		if run.End != index.EndTime { // on a busy machine, the maps may already hit the limit
 			t.Errorf("dry run reduced %d documents, want it to hit the time limit", run.Documents)
 		}
@@ -103,10 +103,10 @@ func TestDryRun_AbortsSlowReduce(t *testing.T) {
 }
 
 func TestDryRun_CanBeSearched(t *testing.T) {
-	s := openShop(t)
-	s.put("Orders", map[string]string{"o/1": `{"N":1}`, "o/2": `{"N":2}`})
-	must(t, s.indexes.DryRun(t.Context(), definition(t, `{"Name":"A","Maps":["map('Orders', o => ({ Twice: o.N * 2 }))"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
-		found, err := run.Reader.Search(context.Background(), inverted.Request{Query: inverted.Equal{Field: "Twice", Value: value(t, "4")}})
+	db := openDatabase(t)
+	db.put("Orders", map[string]string{"o/1": `{"N":1}`, "o/2": `{"N":2}`})
+	must(t, db.indexes.DryRun(t.Context(), parseDefinition(t, `{"Name":"A","Maps":["map('Orders', o => ({ Twice: o.N * 2 }))"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
+		found, err := run.Reader.Search(context.Background(), inverted.Request{Query: inverted.Equal{Field: "Twice", Value: parseValue(t, "4")}})
 		must(t, err)
 		for hit, err := range found.Hits() {
 			must(t, err)
@@ -122,9 +122,9 @@ func TestDryRun_CanBeSearched(t *testing.T) {
 }
 
 func TestDryRun_EnforcesSizeLimit(t *testing.T) {
-	s := openShop(t)
-	s.put("Orders", map[string]string{"o/1": fmt.Sprintf(`{"Text":%q}`, strings.Repeat("x", 3<<20)), "o/2": `{"Text":"y"}`})
-	lines := s.dryRunLines(definition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`),
+	db := openDatabase(t)
+	db.put("Orders", map[string]string{"o/1": fmt.Sprintf(`{"Text":%q}`, strings.Repeat("x", 3<<20)), "o/2": `{"Text":"y"}`})
+	lines := db.dryRunLines(parseDefinition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`),
 		index.Sample{IDs: []string{"o/1", "o/2"}})
 	if lines[0] != "1 Bytes" || len(lines) != 2 {
 		t.Errorf("got %d lines starting with %s, want 2 lines starting with 1 Bytes", len(lines), lines[0])

@@ -20,11 +20,11 @@ func (e *DefinitionError) Error() string {
 }
 
 // CorruptError reports invalid data in an index. The index must be rebuilt.
-type CorruptError struct{ What, Why string }
+type CorruptError struct{ What, Reason string }
 
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *CorruptError) Error() string { return fmt.Sprintf("%s of an index: %s", e.What, e.Why) }
+func (e *CorruptError) Error() string { return fmt.Sprintf("%s of an index: %s", e.What, e.Reason) }
 
 // MissingError reports an index that does not exist.
 type MissingError struct {

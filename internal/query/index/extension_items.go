@@ -61,7 +61,7 @@ func putItemChanges(tx *storage.WriteTx, changes []itemChange) error {
 
 // makeItemKey returns the item key of a counter, or the key prefix of a series. document must be a
 // lowercase ID.
-func itemKeyOf(document, name string) string {
+func makeItemKey(document, name string) string {
 	return document + "\x00" + string(docstore.Folded(name)) + "\x00"
 }
 
@@ -85,7 +85,7 @@ func extensionItemID(itemKey string) string {
 
 // forEachIndexedItem yields the key and value of each item that the index had before this batch and
 // whose key starts with prefix, beginning at from.
-func (b *batch) eachIndexedItem(prefix, from string, yield func(place string, value []byte) (more bool)) error {
+func (b *batch) forEachIndexedItem(prefix, from string, yield func(itemKey string, value []byte) (more bool)) error {
 	tree, ok := b.indexTx.Tree(extensionItemsTree)
 	if document, _, _ := strings.Cut(prefix, "\x00"); !ok || b.extensions.emptied[document] {
 		return nil
@@ -117,7 +117,7 @@ func (b *batch) removeExtensionItems(id string) error {
 
 // removeItemsByPrefix removes the entries of the items whose keys start with prefix.
 func (b *batch) removeItemsByPrefix(prefix string) (err error) {
-	scanErr := b.eachIndexedItem(prefix, prefix, func(itemKey string, _ []byte) bool {
+	scanErr := b.forEachIndexedItem(prefix, prefix, func(itemKey string, _ []byte) bool {
 		err = b.removeExtensionItem(itemKey)
 		return err == nil
 	})
@@ -142,7 +142,7 @@ func addToSet(set *map[string]bool, key string) {
 // extensionMaps returns the maps that run on the named counter or series in the collection.
 func (p *program) extensionMaps(collection, name string) (maps []entry.Map) {
 	for _, s := range p.sources {
-		if (s.Collection == "" || s.Collection == key(collection)) && (s.Name == "" || s.Name == key(name)) {
+		if (s.Collection == "" || s.Collection == foldName(collection)) && (s.Name == "" || s.Name == foldName(name)) {
 			maps = append(maps, s.maps...)
 		}
 	}
@@ -163,12 +163,12 @@ func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) er
 	case kind == entry.Counters:
 		for c, err := range store.CountersSince(tx, b.next.extensionEtag) {
 			if err == nil {
-				err = b.mapCountersOf(ctx, c.Document)
+				err = b.mapDocumentCounters(ctx, c.Document)
 			}
 			if err != nil {
 				return err
 			}
-			if b.next.extensionEtag = c.Etag; b.isFull(ctx) {
+			if b.next.extensionEtag = c.Etag; b.countItemAndCheckFull(ctx) {
 				return nil
 			}
 		}
@@ -176,12 +176,12 @@ func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) er
 	}
 	for s, err := range store.SegmentsSince(tx, b.next.extensionEtag) {
 		if err == nil {
-			err = b.mapWrittenSegment(ctx, itemKeyOf(s.Document, s.Name), s.Key)
+			err = b.mapWrittenSegment(ctx, makeItemKey(s.Document, s.Name), s.Key)
 		}
 		if err != nil {
 			return err
 		}
-		if b.next.extensionEtag = s.Etag; b.isFull(ctx) {
+		if b.next.extensionEtag = s.Etag; b.countItemAndCheckFull(ctx) {
 			return nil
 		}
 	}
@@ -190,12 +190,12 @@ func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) er
 
 // mapDocumentExtensions brings the extension items of a written document up to date. The document
 // may be new or recreated.
-func (b *batch) mapExtensionsOf(ctx context.Context, d docstore.Document) error {
+func (b *batch) mapDocumentExtensions(ctx context.Context, d docstore.Document) error {
 	document := string(docstore.Folded(d.ID))
 	if b.x.program.kind == entry.Counters {
-		return b.mapCountersOf(ctx, document)
+		return b.mapDocumentCounters(ctx, document)
 	}
-	return b.mapSeriesOf(ctx, d, document)
+	return b.mapDocumentSeries(ctx, d, document)
 }
 
 // remapExtensionItem maps an item again because a document that it loaded has changed.
@@ -222,15 +222,15 @@ func (b *batch) remapExtensionItem(ctx context.Context, id string) error {
 		}
 		return b.mapCounter(ctx, d, itemKey, &c)
 	}
-	at, err := timeseries.DecodeKey([]byte(segment))
+	segmentKey, err := timeseries.DecodeKey([]byte(segment))
 	if err != nil {
-		return &CorruptError{What: "links", Why: err.Error()}
+		return &CorruptError{What: "links", Reason: err.Error()}
 	}
-	s, ok, err := b.openSeries(d, itemKeyOf(document, name))
+	s, ok, err := b.openSeries(d, makeItemKey(document, name))
 	if err != nil || !ok {
 		return err
 	}
-	piece, ok, err := s.view.Piece(at)
+	piece, ok, err := s.view.Piece(segmentKey)
 	if err != nil || !ok {
 		return err
 	}
@@ -284,7 +284,7 @@ func (x *Index) hasExtensionChangesAfter(documents storage.Tx, etag int64) (bool
 // empty name matches any.
 func (p *program) readsExtension(collection, name string) bool {
 	for _, s := range p.sources {
-		if (s.Collection == "" || s.Collection == key(collection)) && (s.Name == "" || name == "" || s.Name == key(name)) {
+		if (s.Collection == "" || s.Collection == foldName(collection)) && (s.Name == "" || name == "" || s.Name == foldName(name)) {
 			return true
 		}
 	}

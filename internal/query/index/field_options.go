@@ -122,7 +122,7 @@ func (o FieldOptions) entryOptions() (e entry.Options, reason string) {
 }
 
 func (s *SpatialOptions) entryOptions() (*entry.Spatial, string) {
-	oneOf := func(value string, known ...string) string {
+	checkOneOf := func(value string, known ...string) string {
 		for _, k := range known {
 			if value == k || value == "" {
 				return ""
@@ -131,8 +131,8 @@ func (s *SpatialOptions) entryOptions() (*entry.Spatial, string) {
 		return fmt.Sprintf("Spatial has %q; it can be %s", value, strings.Join(known, ", "))
 	}
 	for _, reason := range []string{
-		oneOf(s.Type, "Geography", "Cartesian"), oneOf(s.Strategy, "GeohashPrefixTree", "QuadPrefixTree", "BoundingBox"),
-		oneOf(s.Units, defaultUnits, "Miles"),
+		checkOneOf(s.Type, "Geography", "Cartesian"), checkOneOf(s.Strategy, "GeohashPrefixTree", "QuadPrefixTree", "BoundingBox"),
+		checkOneOf(s.Units, defaultUnits, "Miles"),
 	} {
 		if reason != "" {
 			return nil, reason
@@ -141,7 +141,7 @@ func (s *SpatialOptions) entryOptions() (*entry.Spatial, string) {
 	if s.MaxTreeLevel < 0 || s.MaxTreeLevel > levelMax {
 		return nil, fmt.Sprintf("Spatial has the MaxTreeLevel %d; it can be 0 to %d", s.MaxTreeLevel, levelMax)
 	}
-	or := func(bound *float64, fallback float64) float64 {
+	orDefault := func(bound *float64, fallback float64) float64 {
 		if bound == nil {
 			return fallback
 		}
@@ -149,6 +149,6 @@ func (s *SpatialOptions) entryOptions() (*entry.Spatial, string) {
 	}
 	return &entry.Spatial{
 		Cartesian: s.Type == "Cartesian", Miles: s.Units == "Miles", BoxesOnly: s.Strategy == "BoundingBox", Level: s.MaxTreeLevel,
-		MinX: or(s.MinX, -180), MaxX: or(s.MaxX, 180), MinY: or(s.MinY, -90), MaxY: or(s.MaxY, 90),
+		MinX: orDefault(s.MinX, -180), MaxX: orDefault(s.MaxX, 180), MinY: orDefault(s.MinY, -90), MaxY: orDefault(s.MaxY, 90),
 	}, ""
 }

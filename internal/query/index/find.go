@@ -10,27 +10,27 @@ import (
 //
 // An index that has not finished its initial build is returned only if no other index qualifies. A
 // caller that needs non-stale results waits for it.
-func (s *Set) Find(n Requirements) (x *Index, missing *AutoDefinition) {
-	all := s.list.Load().all
-	if x = covering(all, n); x != nil {
+func (s *Set) Find(req Requirements) (x *Index, missing *AutoDefinition) {
+	indexes := s.list.Load().all
+	if x = findCovering(indexes, req); x != nil {
 		return x, nil
 	}
 	var others []*AutoDefinition
-	for _, x := range all {
+	for _, x := range indexes {
 		if a := x.sharedAutoDefinition(); a != nil {
 			others = append(others, a)
 		}
 	}
-	return nil, mergeAutoDefinitions(n, others)
+	return nil, mergeAutoDefinitions(req, others)
 }
 
 // Covering is like Find for callers that do not create indexes. It returns nil if no index
 // qualifies.
-func (s *Set) Covering(n Requirements) *Index { return covering(s.list.Load().all, n) }
+func (s *Set) Covering(req Requirements) *Index { return findCovering(s.list.Load().all, req) }
 
-func covering(all []*Index, n Requirements) (best *Index) {
-	for _, x := range all {
-		if a := x.sharedAutoDefinition(); a != nil && a.Mismatch(n) == "" && (best == nil || compareSuitability(x, best) > 0) {
+func findCovering(indexes []*Index, req Requirements) (best *Index) {
+	for _, x := range indexes {
+		if a := x.sharedAutoDefinition(); a != nil && a.Mismatch(req) == "" && (best == nil || compareSuitability(x, best) > 0) {
 			best = x
 		}
 	}
@@ -59,15 +59,15 @@ type Explanation struct{ Index, Reason string }
 
 // Explain reports, for each auto-index of the collection, why it is or is not chosen for a query
 // with the requirements req.
-func (s *Set) Explain(n Requirements) []Explanation {
-	chosen := s.Covering(n)
+func (s *Set) Explain(req Requirements) []Explanation {
+	chosen := s.Covering(req)
 	list := []Explanation{}
 	for _, x := range s.list.Load().all {
 		a := x.sharedAutoDefinition()
-		if a == nil || key(a.Requirements.Collection) != key(n.Collection) {
+		if a == nil || foldName(a.Requirements.Collection) != foldName(req.Collection) {
 			continue
 		}
-		reason := a.Mismatch(n)
+		reason := a.Mismatch(req)
 		switch {
 		case x == chosen:
 			reason = "it covers the query"

@@ -13,7 +13,7 @@ type Follower struct {
 // Followers returns the position of each index in the snapshot documents, sorted by name. known is
 // false until ApplyDefinitions has been called.
 func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err error) {
-	last, err := s.store.LastEtag(documents)
+	lastEtag, err := s.store.LastEtag(documents)
 	if err != nil {
 		return nil, false, err
 	}
@@ -22,7 +22,7 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 	l := s.list.Load()
 	s.mu.Unlock()
 	for _, x := range l.listed {
-		etag, err := x.tombstoneHorizon(documents, last)
+		etag, err := x.tombstoneHorizon(documents, lastEtag)
 		if err != nil {
 			return nil, known, err
 		}
@@ -41,23 +41,23 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 //
 // The caller must have opened documents before the call. A batch that starts afterwards then has a
 // snapshot that is at least as new, and cannot come to need an earlier tombstone.
-func (x *Index) tombstoneHorizon(documents storage.Tx, last int64) (int64, error) {
+func (x *Index) tombstoneHorizon(documents storage.Tx, lastEtag int64) (int64, error) {
 	x.mu.Lock()
 	p, inBatch, indexedEtag := x.progress, x.inBatch, x.indexedEtag
 	x.mu.Unlock()
 	if p == nil || inBatch { // the running batch may start to follow more collections
-		return min(indexedEtag, last), nil
+		return min(indexedEtag, lastEtag), nil
 	}
 	for _, c := range p.cursors {
-		for g, err := range x.set.store.RemovedDocuments(documents, c.collection, c.tombstoneEtag) {
+		for removed, err := range x.set.store.RemovedDocuments(documents, c.collection, c.tombstoneEtag) {
 			if err != nil {
 				return 0, err
 			}
-			last = min(last, g.Etag-1)
+			lastEtag = min(lastEtag, removed.Etag-1)
 			break
 		}
 	}
-	return last, nil
+	return lastEtag, nil
 }
 
 // setInBatch records whether a batch is in progress.

@@ -136,14 +136,14 @@ type stepTimer struct {
 // lap ends step s.
 func (t *stepTimer) lap(s Step) {
 	now := t.now()
-	took := now.Sub(t.last)
+	elapsed := now.Sub(t.last)
 	read := t.firstRead
 	if t.sampledCount > 0 {
 		read += t.sampledTime * time.Duration(t.documents-1) / time.Duration(t.sampledCount)
 	}
-	read = min(took, read)
+	read = min(elapsed, read)
 	t.steps[StepRead] += read
-	t.steps[s] += took - read
+	t.steps[s] += elapsed - read
 	*t = stepTimer{now: t.now, last: now, steps: t.steps}
 }
 
@@ -153,11 +153,11 @@ func (t *stepTimer) documentRead() {
 	if t.readStart.IsZero() {
 		return
 	}
-	took := t.now().Sub(t.readStart)
+	elapsed := t.now().Sub(t.readStart)
 	if t.readStart = (time.Time{}); t.documents == 1 {
-		t.firstRead = took
+		t.firstRead = elapsed
 		return
 	}
-	t.sampledTime += took
+	t.sampledTime += elapsed
 	t.sampledCount++
 }

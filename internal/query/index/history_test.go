@@ -11,29 +11,29 @@ import (
 
 // runTwoBatches builds a map-reduce index that has two map results per order and fails for an order
 // with N = 0. It then deletes one order.
-func runTwoBatches(s *shop) *index.Index {
-	s.t.Helper()
+func runTwoBatches(db *testDatabase) *index.Index {
+	db.t.Helper()
 	orders := map[string]string{"o/0": `{"N":0}`}
 	for i := 1; i < 10; i++ {
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":2}`
 	}
-	s.put("Orders", orders)
-	must(s.t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders from n in new[] { 1, 2 } select new { n, Part = n / o.N }"],
+	db.put("Orders", orders)
+	must(db.t, db.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders from n in new[] { 1, 2 } select new { n, Part = n / o.N }"],
 		"Reduce":"from r in results group r by r.n into g select new { n = g.Key, Part = g.Sum(x => x.Part) }"}}`), nil))
-	x, err := s.indexes.Index("A")
-	must(s.t, err)
-	must(s.t, x.Wait(s.t.Context()))
-	s.put("Orders", map[string]string{"o/1": ""})
-	must(s.t, x.Wait(s.t.Context()))
+	x, err := db.indexes.Index("A")
+	must(db.t, err)
+	must(db.t, x.Wait(db.t.Context()))
+	db.put("Orders", map[string]string{"o/1": ""})
+	must(db.t, x.Wait(db.t.Context()))
 	x.Pause() // waits for the batch, whose statistics are recorded after its results become visible
 	return x
 }
 
 func TestHistory_RecordsBatchStats(t *testing.T) {
-	s := openShop(t)
-	s.clockStep.Store(int64(20 * time.Millisecond))
-	list, lost := runTwoBatches(s).Batches(0, 10, nil)
-	f := func(i int, want string) {
+	db := openDatabase(t)
+	db.clockStep.Store(int64(20 * time.Millisecond))
+	list, lost := runTwoBatches(db).Batches(0, 10, nil)
+	wantBatch := func(i int, want string) {
 		t.Helper()
 		b := list[i]
 		got := fmt.Sprintf("%d mapped, %d failed, %d removed, %d rows, %d groups", b.Mapped, b.Failed, b.Removed, b.Entries, b.Groups)
@@ -41,8 +41,8 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 			t.Errorf("batch %d: got %s in %d batches, ended by %s, want %s", i, got, b.Batches, b.End, want)
 		}
 		var sum time.Duration
-		for step, took := range b.Steps {
-			if sum += took; took == 0 && index.Step(step) != index.StepRead {
+		for step, elapsed := range b.Steps {
+			if sum += elapsed; elapsed == 0 && index.Step(step) != index.StepRead {
 				t.Errorf("batch %d: no time recorded for step %s", i, index.Step(step))
 			}
 		}
@@ -53,13 +53,13 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 	if len(list) != 2 || lost != 0 {
 		t.Fatalf("got %d batches and %d lost, want 2 and 0: %+v", len(list), lost, list)
 	}
-	f(0, "10 mapped, 1 failed, 0 removed, 18 rows, 2 groups")
-	f(1, "0 mapped, 0 failed, 1 removed, 0 rows, 2 groups")
+	wantBatch(0, "10 mapped, 1 failed, 0 removed, 18 rows, 2 groups")
+	wantBatch(1, "0 mapped, 0 failed, 1 removed, 0 rows, 2 groups")
 }
 
 func TestHistory_MergesSmallBatches(t *testing.T) {
-	s := openShop(t)
-	x := runTwoBatches(s)
+	db := openDatabase(t)
+	x := runTwoBatches(db)
 	list, _ := x.Batches(0, 10, nil)
 	if len(list) != 1 || list[0].Batches != 2 || list[0].Mapped != 10 || list[0].Removed != 1 {
 		t.Errorf("Batches() = %+v, want one record with the expected counts", list)
@@ -70,14 +70,14 @@ func TestHistory_MergesSmallBatches(t *testing.T) {
 }
 
 func TestHistory_CountsAutoMapReduceEntries(t *testing.T) {
-	s := openShop(t)
-	requirements := index.Requirements{Collection: "Orders", GroupBy: []index.GroupKey{{Path: "Lines[].Product"}, {Path: "@metadata.Shop"}}}
-	_, missing := s.indexes.Find(requirements)
+	db := openDatabase(t)
+	req := index.Requirements{Collection: "Orders", GroupBy: []index.GroupKey{{Path: "Lines[].Product"}, {Path: "@metadata.Shop"}}}
+	_, missing := db.indexes.Find(req)
 	record, err := json.Marshal(map[string]json.RawMessage{missing.Name: missing.JSON()})
 	must(t, err)
-	s.put("Orders", map[string]string{"o/1": `{"Lines":[{"Product":"a"},{"Product":"a"},{"Product":"b"}]}`, "o/2": `{"Lines":[{"Product":"b"}]}`})
-	must(t, s.indexes.ApplyDefinitions(nil, record))
-	x, _ := s.indexes.Find(requirements)
+	db.put("Orders", map[string]string{"o/1": `{"Lines":[{"Product":"a"},{"Product":"a"},{"Product":"b"}]}`, "o/2": `{"Lines":[{"Product":"b"}]}`})
+	must(t, db.indexes.ApplyDefinitions(nil, record))
+	x, _ := db.indexes.Find(req)
 	must(t, x.Wait(t.Context()))
 	x.Pause() // waits for the end of the batch
 	list, _ := x.Batches(0, 10, nil)
@@ -91,14 +91,14 @@ func TestHistory_CountsAutoMapReduceEntries(t *testing.T) {
 
 // A batch ends at its time limit even if the maps are slow for every document.
 func TestHistory_SlowMapsHitTimeLimit(t *testing.T) {
-	s := openShop(t)
+	db := openDatabase(t)
 	orders := map[string]string{}
 	for i := range 50 {
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":1}`
 	}
-	s.put("Orders", orders)
-	s.clockStep.Store(int64(time.Second)) // on each read of the clock
-	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
+	db.put("Orders", orders)
+	db.clockStep.Store(int64(time.Second)) // on each read of the clock
+	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
 	must(t, x.Wait(t.Context()))
 	x.Pause()
 	list, _ := x.Batches(0, 100, nil)

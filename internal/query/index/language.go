@@ -22,7 +22,7 @@ var (
 )
 
 // detectLanguage detects the language of a map from how it starts.
-func languageOf(text string) language {
+func detectLanguage(text string) language {
 	text = stripComments(text)
 	if cSharpPattern.MatchString(text) && !scriptMapPattern.MatchString(text) {
 		return cSharp
@@ -36,7 +36,7 @@ func stripComments(text string) string {
 }
 
 // deriveType derives the type and the source type of an index from its definition.
-func typeOf(d *Definition) (Type, SourceType) {
+func deriveType(d *Definition) (Type, SourceType) {
 	if len(d.Maps) == 0 {
 		return TypeMap, SourceDocuments
 	}
@@ -49,7 +49,7 @@ func typeOf(d *Definition) (Type, SourceType) {
 	}
 	types := map[language][2]Type{
 		javaScript: {TypeJavaScriptMap, TypeJavaScriptMapReduce}, cSharp: {TypeMap, TypeMapReduce},
-	}[languageOf(d.Maps[0])]
+	}[detectLanguage(d.Maps[0])]
 	if d.Reduce != "" {
 		return types[1], source
 	}

@@ -26,7 +26,7 @@ func (s *Set) ByNames(names []string) ([]Listed, error) {
 	}
 	list := make([]Listed, 0, len(names))
 	for _, name := range names {
-		i := slices.IndexFunc(l.listed, func(x Listed) bool { return key(x.name) == key(name) })
+		i := slices.IndexFunc(l.listed, func(x Listed) bool { return foldName(x.name) == foldName(name) })
 		if i < 0 {
 			return nil, &MissingError{Name: name}
 		}
@@ -48,14 +48,14 @@ func (x Listed) Definition() *Definition {
 func (x Listed) Environment() (name, dir string, env *storage.Env) { return x.name, x.dir, x.env }
 
 // Stats is like Index.Stats with the listed name.
-func (x Listed) Stats() (Stats, error) { return x.fixStats(x.stats(false)) }
+func (x Listed) Stats() (Stats, error) { return x.withListedName(x.stats(false)) }
 
 // DetailedStats is like Index.DetailedStats with the listed name.
-func (x Listed) DetailedStats() (Stats, error) { return x.fixStats(x.stats(true)) }
+func (x Listed) DetailedStats() (Stats, error) { return x.withListedName(x.stats(true)) }
 
 // withListedName sets the listed name in st. It suppresses the error of an index that was removed
 // after it was listed.
-func (x Listed) fixStats(st Stats, err error) (Stats, error) {
+func (x Listed) withListedName(st Stats, err error) (Stats, error) {
 	st.Name = x.name
 
 	if _, closed := errors.AsType[*storage.ClosedError](err); closed {

@@ -66,12 +66,12 @@ func (c *mapContext) reset(d docstore.Document) {
 // Load returns a document and records the reference. It rejects documents that derive from the
 // index's own output.
 func (c *mapContext) Load(id, collection string) (entry.Item, bool, error) {
-	if c.isOwnOutput(key(collection)) {
+	if c.isOwnOutput(foldName(collection)) {
 		return entry.Item{}, false, fmt.Errorf("documents in %s are derived from this index, so it would depend on its own output; load them without tracking, or use another index",
 			collection)
 	}
 	if id != "" {
-		c.addReference(reference{id: string(docstore.Folded(id)), collection: key(collection)})
+		c.addReference(reference{id: string(docstore.Folded(id)), collection: foldName(collection)})
 	}
 	return c.Peek(id, collection)
 }
@@ -107,8 +107,8 @@ func (c *mapContext) get(id string) (docstore.Document, bool, error) {
 }
 
 func isConflict(err error) bool {
-	_, is := errors.AsType[*docstore.InConflictError](err)
-	return is
+	_, ok := errors.AsType[*docstore.InConflictError](err)
+	return ok
 }
 
 // recordError records and returns an error that is not specific to the item.
@@ -125,7 +125,7 @@ func (c *mapContext) Metadata(id string) (jsondoc.Value, error) {
 	if err != nil || !ok {
 		return jsondoc.Value{}, err
 	}
-	c.text = d.AppendNamedMetadata(c.text[:0])
+	c.text = d.AppendMetadataWithCollection(c.text[:0])
 	start := len(c.metadataBuf)
 	if c.metadataBuf, err = c.parser.Append(c.metadataBuf, c.text); err != nil {
 		return jsondoc.Value{}, fmt.Errorf("metadata of %q: %w", id, err)

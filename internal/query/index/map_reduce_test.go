@@ -22,7 +22,7 @@ import (
 )
 
 // testDatabase is an in-memory database with a set of indexes.
-type shop struct {
+type testDatabase struct {
 	outputWrites chan int     // receives the number of documents in each output write
 	clockStep    atomic.Int64 // nanoseconds by which the clock advances on each read
 	elapsed      atomic.Int64
@@ -33,17 +33,17 @@ type shop struct {
 	close        func()
 }
 
-func (s *shop) View(fn func(tx *storage.ReadTx) error) error { return s.env.View(fn) }
-func (s *shop) Store() *bundle.Store                         { return s.store }
+func (db *testDatabase) View(fn func(tx *storage.ReadTx) error) error { return db.env.View(fn) }
+func (db *testDatabase) Store() *bundle.Store                         { return db.store }
 
 // WriteOutput stores the documents and signals outputWrites.
-func (s *shop) WriteOutput(_ context.Context, docs []index.OutputDocument) error {
-	err := s.env.Update(func(tx *storage.WriteTx) (err error) {
+func (db *testDatabase) WriteOutput(_ context.Context, docs []index.OutputDocument) error {
+	err := db.env.Update(func(tx *storage.WriteTx) (err error) {
 		for _, d := range docs {
 			if d.Data == nil {
-				_, _, err = s.store.Delete(tx, d.ID, docstore.Expected{})
+				_, _, err = db.store.Delete(tx, d.ID, docstore.Expected{})
 			} else {
-				_, err = s.store.Put(tx, docstore.Put{ID: d.ID, Data: d.Data, IndexOutput: true, SkipUnchanged: true})
+				_, err = db.store.Put(tx, docstore.Put{ID: d.ID, Data: d.Data, IndexOutput: true, SkipUnchanged: true})
 			}
 			if err != nil {
 				return err
@@ -51,17 +51,17 @@ func (s *shop) WriteOutput(_ context.Context, docs []index.OutputDocument) error
 		}
 		return nil
 	})
-	s.indexes.Notify([]string{""})
-	s.outputWrites <- len(docs)
+	db.indexes.Notify([]string{""})
+	db.outputWrites <- len(docs)
 	return err
 }
 
 // collectionLines returns the documents of a collection with their flags, one sorted line each.
-func (s *shop) collection(name string) (list []string) {
-	s.t.Helper()
-	must(s.t, s.View(func(tx *storage.ReadTx) error {
-		for d, err := range s.store.InCollection(tx, name, 0) {
-			must(s.t, err)
+func (db *testDatabase) collectionLines(name string) (list []string) {
+	db.t.Helper()
+	must(db.t, db.View(func(tx *storage.ReadTx) error {
+		for d, err := range db.store.InCollection(tx, name, 0) {
+			must(db.t, err)
 			list = append(list, fmt.Sprintf("%s %s", d.Data.Text(), d.Flags.Append(nil)))
 		}
 		return nil
@@ -70,37 +70,37 @@ func (s *shop) collection(name string) (list []string) {
 	return list
 }
 
-func openShop(t testing.TB) *shop {
+func openDatabase(t testing.TB) *testDatabase {
 	t.Helper()
-	s := openShopOn(t, memfs.New())
-	t.Cleanup(s.close)
-	return s
+	db := openDatabaseOn(t, memfs.New())
+	t.Cleanup(db.close)
+	return db
 }
 
 // openDatabaseOn opens a testDatabase on fs. The caller must close it.
-func openShopOn(t testing.TB, fs *memfs.FS, change ...func(*index.Options)) *shop {
+func openDatabaseOn(t testing.TB, fs *memfs.FS, configure ...func(*index.Options)) *testDatabase {
 	t.Helper()
-	s := &shop{t: t, outputWrites: make(chan int, 100)}
-	now := func() time.Time { return time.Unix(1_700_000_000, s.elapsed.Add(s.clockStep.Load())) }
+	db := &testDatabase{t: t, outputWrites: make(chan int, 100)}
+	now := func() time.Time { return time.Unix(1_700_000_000, db.elapsed.Add(db.clockStep.Load())) }
 	env, err := storage.Open(storage.Options{FS: fs, Dir: "db", Rand: rand.New(rand.NewPCG(1, 2)), Now: now, ManualFlush: true})
 	must(t, err)
 	engine := script.New(script.Options{RuntimesMax: 1})
-	s.env, s.store = env, bundle.New(bundle.Options{NodeTag: "A", DatabaseID: "0123456789012345678901", Now: now, Rand: rand.New(rand.NewPCG(3, 4))})
+	db.env, db.store = env, bundle.New(bundle.Options{NodeTag: "A", DatabaseID: "0123456789012345678901", Now: now, Rand: rand.New(rand.NewPCG(3, 4))})
 	o := index.Options{
 		Database: "shop", DatabaseID: "0123456789012345678901", FS: fs, Dir: "db/Indexes", Now: now,
-		Rand: rand.New(rand.NewPCG(5, 6)), Documents: s, Scripts: engine, OutputWriter: s,
+		Rand: rand.New(rand.NewPCG(5, 6)), Documents: db, Scripts: engine, OutputWriter: db,
 		Storage: index.StorageOptions{ManualFlush: true},
 	}
-	for _, fn := range change {
+	for _, fn := range configure {
 		fn(&o)
 	}
-	s.indexes = index.Open(o)
-	s.close = func() {
-		s.indexes.Close()
+	db.indexes = index.Open(o)
+	db.close = func() {
+		db.indexes.Close()
 		must(t, env.Close())
 		engine.Close()
 	}
-	return s
+	return db
 }
 
 func must(t testing.TB, err error) {
@@ -111,45 +111,45 @@ func must(t testing.TB, err error) {
 }
 
 // put stores documents by ID. An empty text deletes the document.
-func (s *shop) put(collection string, documents map[string]string) {
-	s.t.Helper()
-	must(s.t, s.env.Update(func(tx *storage.WriteTx) error {
+func (db *testDatabase) put(collection string, documents map[string]string) {
+	db.t.Helper()
+	must(db.t, db.env.Update(func(tx *storage.WriteTx) error {
 		for id, text := range documents {
 			if text == "" {
-				if _, _, err := s.store.Delete(tx, id, docstore.Expected{}); err != nil {
+				if _, _, err := db.store.Delete(tx, id, docstore.Expected{}); err != nil {
 					return err
 				}
 				continue
 			}
 			data, err := jsondoc.Parse(fmt.Appendf(nil, `%s,"@metadata":{"@collection":%q}}`, text[:len(text)-1], collection))
-			must(s.t, err)
-			if _, err := s.store.Put(tx, docstore.Put{ID: id, Data: data}); err != nil {
+			must(db.t, err)
+			if _, err := db.store.Put(tx, docstore.Put{ID: id, Data: data}); err != nil {
 				return err
 			}
 		}
 		return nil
 	}))
-	s.indexes.Notify([]string{""})
+	db.indexes.Notify([]string{""})
 }
 
 // reduceResults waits for the index and returns the reduce results that match q.
-func (s *shop) results(x *index.Index, q inverted.Query, by ...inverted.Order) (list []string) {
-	s.t.Helper()
-	must(s.t, x.Wait(s.t.Context()))
-	r, err := x.OpenSnapshot()
-	must(s.t, err)
-	defer r.Close()
-	if !r.IsMapReduce() {
-		s.t.Error("not a map-reduce index")
+func (db *testDatabase) reduceResults(x *index.Index, q inverted.Query, order ...inverted.Order) (list []string) {
+	db.t.Helper()
+	must(db.t, x.Wait(db.t.Context()))
+	sn, err := x.OpenSnapshot()
+	must(db.t, err)
+	defer sn.Close()
+	if !sn.IsMapReduce() {
+		db.t.Error("not a map-reduce index")
 	}
-	found, err := r.Reader.Search(context.Background(), inverted.Request{Query: q, Order: by})
-	must(s.t, err)
-	result := r.ResultFinder()
+	found, err := sn.Reader.Search(context.Background(), inverted.Request{Query: q, Order: order})
+	must(db.t, err)
+	findResult := sn.ResultFinder()
 	for hit, err := range found.Hits() {
-		must(s.t, err)
-		row, ok, err := result(hit.ID)
-		if must(s.t, err); !ok {
-			s.t.Errorf("%s has no result", hit.ID)
+		must(db.t, err)
+		row, ok, err := findResult(hit.ID)
+		if must(db.t, err); !ok {
+			db.t.Errorf("%s has no result", hit.ID)
 			continue
 		}
 		list = append(list, string(row.Text()))
@@ -157,50 +157,50 @@ func (s *shop) results(x *index.Index, q inverted.Query, by ...inverted.Order) (
 	return list
 }
 
-func value(t testing.TB, text string) jsondoc.Value {
+func parseValue(t testing.TB, text string) jsondoc.Value {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	must(t, err)
 	return doc.Root()
 }
 
-func (s *shop) want(got []string, want ...string) {
-	s.t.Helper()
+func (db *testDatabase) wantLines(got []string, want ...string) {
+	db.t.Helper()
 	if !slices.Equal(got, want) {
-		s.t.Errorf("got  %s\nwant %s", got, want)
+		db.t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
 func TestMapReduce_AutoIndex(t *testing.T) {
-	s := openShop(t)
+	db := openDatabase(t)
 	requirements := index.Requirements{
 		Collection: "Orders", GroupBy: []index.GroupKey{{Path: "Company"}},
 		Fields: []index.RequiredField{{Kind: index.Sum, Path: "Freight"}, {Kind: index.Exact, Path: "Company"}},
 	}
-	_, missing := s.indexes.Find(requirements)
+	_, missing := db.indexes.Find(requirements)
 	record, err := json.Marshal(map[string]json.RawMessage{missing.Name: missing.JSON()})
 	must(t, err)
-	must(t, s.indexes.ApplyDefinitions(nil, record))
-	x, _ := s.indexes.Find(requirements)
+	must(t, db.indexes.ApplyDefinitions(nil, record))
+	x, _ := db.indexes.Find(requirements)
 	if x == nil {
 		t.Fatalf("%s does not serve the query that it was created for", missing.Name)
 	}
 
-	s.put("Orders", map[string]string{
+	db.put("Orders", map[string]string{
 		"orders/1": `{"Company":"A","Freight":1.5}`, "orders/2": `{"Company":"A","Freight":2}`,
 		"orders/3": `{"Company":"b","Freight":9}`, "orders/4": `{"Freight":0}`,
 	})
-	s.put("Others", map[string]string{"others/1": `{"Company":"A","Freight":100}`})
+	db.put("Others", map[string]string{"others/1": `{"Company":"A","Freight":100}`})
 	byFreight := inverted.Order{By: inverted.ByDouble, Field: "sum(Freight)", Descending: true}
-	s.want(s.results(x, inverted.All{}, byFreight),
+	db.wantLines(db.reduceResults(x, inverted.All{}, byFreight),
 		`{"Company":"b","Count":1,"sum(Freight)":9}`, `{"Company":"A","Count":2,"sum(Freight)":3.5}`, `{"Company":null,"Count":1,"sum(Freight)":0}`)
-	low := value(t, "2")
-	s.want(s.results(x, inverted.Range{Field: "Count", Low: &low}), `{"Company":"A","Count":2,"sum(Freight)":3.5}`)
-	s.want(s.results(x, inverted.Equal{Field: "Company", Value: value(t, `"B"`)}), `{"Company":"b","Count":1,"sum(Freight)":9}`)
-	s.want(s.results(x, inverted.Equal{Field: "exact(Company)", Value: value(t, `"B"`)}))
+	low := parseValue(t, "2")
+	db.wantLines(db.reduceResults(x, inverted.Range{Field: "Count", Low: &low}), `{"Company":"A","Count":2,"sum(Freight)":3.5}`)
+	db.wantLines(db.reduceResults(x, inverted.Equal{Field: "Company", Value: parseValue(t, `"B"`)}), `{"Company":"b","Count":1,"sum(Freight)":9}`)
+	db.wantLines(db.reduceResults(x, inverted.Equal{Field: "exact(Company)", Value: parseValue(t, `"B"`)}))
 
-	s.put("Orders", map[string]string{"orders/1": "", "orders/2": `{"Company":"b","Freight":1}`, "Orders/4": ""})
-	s.want(s.results(x, inverted.All{}, byFreight), `{"Company":"b","Count":2,"sum(Freight)":10}`)
+	db.put("Orders", map[string]string{"orders/1": "", "orders/2": `{"Company":"b","Freight":1}`, "Orders/4": ""})
+	db.wantLines(db.reduceResults(x, inverted.All{}, byFreight), `{"Company":"b","Count":2,"sum(Freight)":10}`)
 }
 
 func TestMapReduce_StaticIndex(t *testing.T) {
@@ -217,18 +217,18 @@ func TestMapReduce_StaticIndex(t *testing.T) {
 
 func testStaticMapReduce(t *testing.T, texts string) {
 	t.Helper()
-	s := openShop(t)
-	must(t, s.indexes.ApplyDefinitions([]byte(`{"Orders/Totals":{"Name": "Orders/Totals",`+texts+`}}`), nil))
-	x, err := s.indexes.Index("Orders/Totals")
+	db := openDatabase(t)
+	must(t, db.indexes.ApplyDefinitions([]byte(`{"Orders/Totals":{"Name": "Orders/Totals",`+texts+`}}`), nil))
+	x, err := db.indexes.Index("Orders/Totals")
 	must(t, err)
-	s.put("Orders", map[string]string{
+	db.put("Orders", map[string]string{
 		"orders/1": `{"Lines":[{"Product":"p/1","Quantity":2,"Price":10},{"Product":"p/2","Quantity":1,"Price":5},{"Product":"p/1","Quantity":1,"Price":1}]}`,
 		"orders/2": `{"Lines":[{"Product":"p/1","Quantity":1,"Price":100}]}`,
 	})
 	byTotal := inverted.Order{By: inverted.ByDouble, Field: "Total"}
-	s.want(s.results(x, inverted.All{}, byTotal), `{"Product":"p/2","Count":1,"Total":5}`, `{"Product":"p/1","Count":3,"Total":121}`)
-	s.put("Orders", map[string]string{"orders/1": ""})
-	s.want(s.results(x, inverted.All{}, byTotal), `{"Product":"p/1","Count":1,"Total":100}`)
+	db.wantLines(db.reduceResults(x, inverted.All{}, byTotal), `{"Product":"p/2","Count":1,"Total":5}`, `{"Product":"p/1","Count":3,"Total":121}`)
+	db.put("Orders", map[string]string{"orders/1": ""})
+	db.wantLines(db.reduceResults(x, inverted.All{}, byTotal), `{"Product":"p/1","Count":1,"Total":100}`)
 }
 
 // totalsDefinition returns a definition that sums Total over the collection from, grouped by a
@@ -240,38 +240,38 @@ func totalsDefinition(name, from, by, output string) string {
 }
 
 func TestMapReduce_OutputDocuments(t *testing.T) {
-	s := openShop(t)
-	must(t, s.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Company", "Totals")+"}"), nil))
-	s.put("Orders", map[string]string{"o/1": `{"Company":"a","Total":1}`, "o/2": `{"Company":"b","Total":2}`})
-	<-s.outputWrites
+	db := openDatabase(t)
+	must(t, db.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Company", "Totals")+"}"), nil))
+	db.put("Orders", map[string]string{"o/1": `{"Company":"a","Total":1}`, "o/2": `{"Company":"b","Total":2}`})
+	<-db.outputWrites
 	const end = `,"@metadata":{"@collection":"Totals"}} Artificial, FromIndex`
-	s.want(s.collection("Totals"), `{"Company":"a","Total":1`+end, `{"Company":"b","Total":2`+end)
-	s.put("Orders", map[string]string{"o/1": "", "o/2": `{"Company":"b","Total":3}`})
-	<-s.outputWrites
-	s.want(s.collection("Totals"), `{"Company":"b","Total":3`+end)
+	db.wantLines(db.collectionLines("Totals"), `{"Company":"a","Total":1`+end, `{"Company":"b","Total":2`+end)
+	db.put("Orders", map[string]string{"o/1": "", "o/2": `{"Company":"b","Total":3}`})
+	<-db.outputWrites
+	db.wantLines(db.collectionLines("Totals"), `{"Company":"b","Total":3`+end)
 
 	// A new definition takes over and deletes the output documents that it does not produce.
-	must(t, s.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "City", "Totals")+"}"), nil))
-	<-s.outputWrites
-	<-s.outputWrites
-	s.want(s.collection("Totals"), `{"City":null,"Total":3`+end)
+	must(t, db.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "City", "Totals")+"}"), nil))
+	<-db.outputWrites
+	<-db.outputWrites
+	db.wantLines(db.collectionLines("Totals"), `{"City":null,"Total":3`+end)
 }
 
 func TestMapReduce_RejectsOutputCycles(t *testing.T) {
-	s := openShop(t)
-	must(t, s.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Day", "Days")+","+totalsDefinition("B", "Days", "Month", "Months")+"}"),
+	db := openDatabase(t)
+	must(t, db.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Day", "Days")+","+totalsDefinition("B", "Days", "Month", "Months")+"}"),
 		nil))
-	f := func(text, want string) {
+	wantError := func(text, want string) {
 		t.Helper()
 		d, err := index.ParseDefinition([]byte(text[strings.Index(text, ":")+1:]))
 		must(t, err)
-		if err := s.indexes.Check(d); err == nil || !strings.Contains(err.Error(), want) {
+		if err := db.indexes.Check(d); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Check() = %v, want an error containing %s", err, want)
 		}
 	}
-	f(totalsDefinition("C", "Orders", "Day", "Orders"), `the index would index its own output: Orders, read by "C"`)
-	f(totalsDefinition("C", "Months", "Year", "Orders"),
+	wantError(totalsDefinition("C", "Orders", "Day", "Orders"), `the index would index its own output: Orders, read by "C"`)
+	wantError(totalsDefinition("C", "Months", "Year", "Orders"),
 		`Orders, read by "A", which makes documents of Days, read by "B", which makes documents of Months, read by "C"`)
-	s.put("Years", map[string]string{"y": `{"Year":1}`})
-	f(totalsDefinition("C", "Months", "Year", "Years"), "there are documents in Years already")
+	db.put("Years", map[string]string{"y": `{"Year":1}`})
+	wantError(totalsDefinition("C", "Months", "Year", "Years"), "there are documents in Years already")
 }

@@ -123,7 +123,7 @@ func (x *Index) Failures() (list []Failure, err error) {
 		for ok := c.First(); ok; ok = c.Next() {
 			var f Failure
 			if err := json.Unmarshal(c.Value(), &f); err != nil {
-				return &CorruptError{What: "failure", Why: err.Error()}
+				return &CorruptError{What: "failure", Reason: err.Error()}
 			}
 			list = append(list, f)
 		}

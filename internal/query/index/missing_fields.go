@@ -29,7 +29,7 @@ func (d *Definition) boolSetting(name string) (bool, error) {
 	return value, nil
 }
 
-func isEmpty(row entry.Entry) bool { return len(row.Fields) == 0 }
+func isEmptyEntry(row entry.Entry) bool { return len(row.Fields) == 0 }
 
 // nullFillingMap wraps a map and gives each entry all fields of the map, with null for the fields
 // that have no value.

@@ -14,7 +14,7 @@ const (
 )
 
 // foldName returns the form in which index names and collection names are compared.
-func key(name string) string { return strings.ToLower(name) }
+func foldName(name string) string { return strings.ToLower(name) }
 
 // checkName returns the reason why a static index cannot have the name, or "" if it can.
 func checkName(name string) string {
@@ -25,9 +25,9 @@ func checkName(name string) string {
 		return "its name is not valid UTF-8"
 	case utf8.RuneCountInString(name) > nameRunesMax:
 		return fmt.Sprintf("its name is longer than %d characters", nameRunesMax)
-	case strings.HasPrefix(key(name), key(AutoPrefix)):
+	case strings.HasPrefix(foldName(name), foldName(AutoPrefix)):
 		return "names that begin with " + AutoPrefix + " are reserved for auto-indexes"
-	case strings.HasPrefix(key(name), key(ReplacementPrefix)):
+	case strings.HasPrefix(foldName(name), foldName(ReplacementPrefix)):
 		return "names that begin with " + ReplacementPrefix + " are reserved for replacement indexes"
 	}
 	for _, r := range name {

@@ -10,20 +10,20 @@ import (
 // check, unless Built fires earlier.
 func (s *Set) Obsolete() (names []string, next time.Duration) {
 	next = idleAfter
-	now := s.o.Now()
-	all := s.list.Load().all
-	for _, x := range all {
+	now := s.opts.Now()
+	indexes := s.list.Load().all
+	for _, x := range indexes {
 		a := x.sharedAutoDefinition()
 		if a == nil || x.isReplacement.Load() {
 			continue
 		}
-		if x.idleFor() >= deletedAfter {
+		if x.idleDuration() >= deletedAfter {
 			names = append(names, a.Name)
 			continue
 		}
-		if since, ok := x.supersededSince(all); ok {
-			if left := supersededGrace - now.Sub(since); left > 0 {
-				next = min(next, left)
+		if since, ok := x.supersededSince(indexes); ok {
+			if remaining := supersededGrace - now.Sub(since); remaining > 0 {
+				next = min(next, remaining)
 			} else {
 				names = append(names, a.Name)
 			}
@@ -34,9 +34,9 @@ func (s *Set) Obsolete() (names []string, next time.Duration) {
 
 // supersededSince returns the time since which another auto-index has served all queries that x
 // serves.
-func (x *Index) supersededSince(all []*Index) (since time.Time, ok bool) {
+func (x *Index) supersededSince(indexes []*Index) (since time.Time, ok bool) {
 	a := x.spec.Load().automatic
-	for _, other := range all {
+	for _, other := range indexes {
 		wider := other.sharedAutoDefinition()
 		if wider == nil || other == x || other.IsTemporary() || other.isReplacement.Load() || !a.supersededBy(wider) {
 			continue

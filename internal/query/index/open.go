@@ -23,10 +23,10 @@ const (
 )
 
 func (s *Set) storageOptions(dir string) storage.Options {
-	o := s.o.Storage
+	o := s.opts.Storage
 	return storage.Options{
-		FS: s.o.FS, Dir: path.Join(s.o.Dir, dir), Logger: s.o.Logger, Now: s.o.Now,
-		Rand: rand.New(rand.NewPCG(s.o.Rand.Uint64(), s.o.Rand.Uint64())), Encryption: s.o.Encryption,
+		FS: s.opts.FS, Dir: path.Join(s.opts.Dir, dir), Logger: s.opts.Logger, Now: s.opts.Now,
+		Rand: rand.New(rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64())), Encryption: s.opts.Encryption,
 		JournalBytesMin: journalBytesMin, JournalBytesMax: journalBytesMax, FlushAboveBytes: flushAboveBytes, PoolBytesMax: poolBytesMax,
 		CompressAboveBytes: o.CompressAboveBytes, SyncEvery: o.SyncEvery, SlowIOAfter: o.SlowIOAfter, NoMapping: o.NoMapping,
 		MaxUnflushedBytes: o.MaxUnflushedBytes, ManualFlush: o.ManualFlush,
@@ -46,14 +46,14 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), changed: make(chan struct{}),
 		stop: func() {}, program: &program{}, history: newHistory(),
 	}
-	x.openedAt, x.paused = s.o.Now().UnixNano(), s.paused.Load()
+	x.openedAt, x.paused = s.opts.Now().UnixNano(), s.paused.Load()
 	err := s.openEnvironment(x, sp, s.storageOptions(dir))
 	if errors.Is(err, errMismatch) {
-		s.o.Logger.Info("index belongs to other data, rebuilding it", "index", sp.name())
+		s.opts.Logger.Info("index belongs to other data, rebuilding it", "index", sp.name())
 		s.removeDirectory(dir)
 		err = s.openEnvironment(x, sp, s.storageOptions(dir))
 	}
-	x.log = s.o.Logger.With("db", s.o.Database, "index", x.Name())
+	x.log = s.opts.Logger.With("db", s.opts.Database, "index", x.Name())
 	if err != nil {
 		if x.openError = err; !x.isOpenDeferred() || !s.hasDeferredOpen(dir) {
 			x.log.Error("failed to open index", "err", err)
@@ -110,7 +110,7 @@ func (x *Index) loadOrInit(sp spec) error {
 			return err
 		}
 		initialized = true
-		if string(database) != x.set.o.DatabaseID {
+		if string(database) != x.set.opts.DatabaseID {
 			return errMismatch
 		}
 		return x.loadState(tx, sp)
@@ -119,12 +119,12 @@ func (x *Index) loadOrInit(sp spec) error {
 		return err
 	}
 	if sp == (spec{}) {
-		return &CorruptError{What: "definition", Why: "it is missing"}
+		return &CorruptError{What: "definition", Reason: "it is missing"}
 	}
-	x.createdAt, x.progress = x.set.o.Now().UTC(), &progress{}
+	x.createdAt, x.progress = x.set.opts.Now().UTC(), &progress{}
 	return x.env.Update(func(tx *storage.WriteTx) error {
 		createdAt := binary.BigEndian.AppendUint64(nil, uint64(x.createdAt.UnixNano()))
-		return errors.Join(putMeta(tx, databaseKey, []byte(x.set.o.DatabaseID)), putMeta(tx, specKey, sp.json()),
+		return errors.Join(putMeta(tx, databaseKey, []byte(x.set.opts.DatabaseID)), putMeta(tx, specKey, sp.json()),
 			putMeta(tx, createdAtKey, createdAt))
 	})
 }
@@ -135,7 +135,7 @@ func (x *Index) loadOrInit(sp spec) error {
 func (x *Index) loadState(tx *storage.ReadTx, sp spec) error {
 	createdAt, err := getMeta(tx, createdAtKey)
 	if err != nil || len(createdAt) != 8 {
-		return firstError(err, &CorruptError{What: "beginning", Why: "it is missing"})
+		return firstError(err, &CorruptError{What: "beginning", Reason: "it is missing"})
 	}
 	x.createdAt = time.Unix(0, int64(binary.BigEndian.Uint64(createdAt))).UTC()
 	if x.progress, err = getProgress(tx); err != nil {
@@ -170,13 +170,13 @@ func firstError(err, fallback error) error {
 // that tombstones it needs have been purged. The latter happens if older index files were restored.
 func (x *Index) checkConsistency() error {
 	store := x.set.store
-	return x.set.o.Documents.View(func(tx *storage.ReadTx) error {
+	return x.set.opts.Documents.View(func(tx *storage.ReadTx) error {
 		last, err := store.LastEtag(tx)
 		if err != nil || x.progress.extensionEtag > last {
 			return firstError(err, errMismatch)
 		}
 		for _, c := range x.progress.cursors {
-			purged, err := store.PurgedEtagIn(tx, c.collection)
+			purged, err := store.CollectionPurgedEtag(tx, c.collection)
 			if err != nil || max(c.documentEtag, c.tombstoneEtag) > last || c.tombstoneEtag < purged {
 				return firstError(err, errMismatch)
 			}

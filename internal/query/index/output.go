@@ -26,7 +26,7 @@ import (
 // OutputWriter stores the output documents of map-reduce indexes.
 type OutputWriter interface {
 	// WriteOutput stores the documents durably. It sets Err on each document that is rejected.
-	WriteOutput(ctx context.Context, made []OutputDocument) error
+	WriteOutput(ctx context.Context, docs []OutputDocument) error
 }
 
 // OutputDocument is a document that an index builds from a reduce result.
@@ -66,8 +66,8 @@ func newPendingOutput(collection string, c *reduce.Change) pendingOutput {
 	return pendingOutput{id: collection + "/" + hex.EncodeToString(hash[:16]), group: c.Group.String(), exists: c.Row != nil}
 }
 
-func putPendingOutput(tx *storage.WriteTx, all []pendingOutput) error {
-	if len(all) == 0 {
+func putPendingOutput(tx *storage.WriteTx, pendingDocs []pendingOutput) error {
+	if len(pendingDocs) == 0 {
 		return nil
 	}
 	outputs, err := tx.WriteTree(outputTree)
@@ -75,21 +75,21 @@ func putPendingOutput(tx *storage.WriteTx, all []pendingOutput) error {
 		return err
 	}
 	pending, err := tx.WriteTree(pendingOutputTree)
-	for _, d := range all {
+	for _, d := range pendingDocs {
 		if err == nil {
 			err = pending.Put([]byte(d.id), []byte(d.group))
 		}
 		if err != nil {
 			return err
 		}
-		before, _, err := outputs.Get([]byte(key(d.id)))
+		before, _, err := outputs.Get([]byte(foldName(d.id)))
 		if err == nil {
 			err = moveOutputRef(tx, d.id, string(before), d.refID)
 		}
 		if err == nil && d.exists {
-			err = outputs.Put([]byte(key(d.id)), []byte(d.refID))
+			err = outputs.Put([]byte(foldName(d.id)), []byte(d.refID))
 		} else if err == nil {
-			_, err = outputs.Delete([]byte(key(d.id)))
+			_, err = outputs.Delete([]byte(foldName(d.id)))
 		}
 		if err != nil {
 			return err
@@ -111,14 +111,14 @@ func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
 	if len(docs) == 0 {
 		return x.removeStaleOutput(ctx)
 	}
-	if err := x.set.o.OutputWriter.WriteOutput(ctx, docs); err != nil {
+	if err := x.set.opts.OutputWriter.WriteOutput(ctx, docs); err != nil {
 		return false, fmt.Errorf("write documents made of groups: %w", err)
 	}
 	var failures []Failure
 	for i := range docs {
 		if err := docs[i].Err; err != nil {
 			failures = append(failures, Failure{
-				Timestamp: x.set.o.Now().UTC(), Document: docs[i].ID, Action: actionReduce, Error: err.Error(),
+				Timestamp: x.set.opts.Now().UTC(), Document: docs[i].ID, Action: actionReduce, Error: err.Error(),
 			})
 		}
 	}
@@ -140,21 +140,21 @@ func (x *Index) nextPendingOutput() (docs []OutputDocument, err error) {
 		results, bytes := reduce.NewView(tx), 0
 		cursor := pending.Cursor()
 		for ok := cursor.First(); ok && len(docs) < outputBatchMax && bytes < outputBatchBytesMax; ok = cursor.Next() {
-			m := OutputDocument{ID: string(cursor.Key())}
+			doc := OutputDocument{ID: string(cursor.Key())}
 			var err error
 			if group, ok := reduce.ParseGroupID(string(cursor.Value())); ok {
-				m.Collection = x.program.output
-				m.Data, err = x.outputDocumentOf(results, group)
+				doc.Collection = x.program.output
+				doc.Data, err = x.buildOutputDocument(results, group)
 			} else {
-				if l := x.program.outputRefs; l != nil {
-					m.Collection = l.collection
+				if pattern := x.program.outputRefs; pattern != nil {
+					doc.Collection = pattern.collection
 				}
-				m.Data, err = x.program.outputRefs.document(tx, m.ID)
+				doc.Data, err = x.program.outputRefs.buildDocument(tx, doc.ID)
 			}
 			if err != nil {
 				return err
 			}
-			docs, bytes = append(docs, m), bytes+len(m.Data)
+			docs, bytes = append(docs, doc), bytes+len(doc.Data)
 		}
 		return cursor.Err()
 	})
@@ -163,7 +163,7 @@ func (x *Index) nextPendingOutput() (docs []OutputDocument, err error) {
 
 // buildOutputDocument returns the result of a group with the metadata of the output collection, or
 // nil if the group has no result.
-func (x *Index) outputDocumentOf(results reduce.View, group reduce.GroupID) (jsondoc.Doc, error) {
+func (x *Index) buildOutputDocument(results reduce.View, group reduce.GroupID) (jsondoc.Doc, error) {
 	result, exists, err := results.Result(group)
 	if err != nil || !exists {
 		return nil, err
@@ -186,11 +186,11 @@ func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
 		}
 		outputs, _ := tx.Tree(outputTree)
 		stale, err = x.findStaleOutput(x.program.output, func(id string) (bool, error) {
-			_, known, err := outputs.Get([]byte(key(id)))
+			_, known, err := outputs.Get([]byte(foldName(id)))
 			return known, err
 		})
-		if l := x.program.outputRefs; l != nil && err == nil && len(stale) == 0 {
-			stale, err = x.findStaleOutput(l.collection, func(id string) (bool, error) { return hasOutputRef(tx, id) })
+		if pattern := x.program.outputRefs; pattern != nil && err == nil && len(stale) == 0 {
+			stale, err = x.findStaleOutput(pattern.collection, func(id string) (bool, error) { return hasOutputRef(tx, id) })
 		}
 		return err
 	})
@@ -198,7 +198,7 @@ func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	if len(stale) > 0 {
-		return true, x.set.o.OutputWriter.WriteOutput(ctx, stale)
+		return true, x.set.opts.OutputWriter.WriteOutput(ctx, stale)
 	}
 	x.outputCleaned = true
 	return false, x.env.Update(func(tx *storage.WriteTx) error { return putMeta(tx, outputCleanedKey, []byte{1}) })
@@ -207,7 +207,7 @@ func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
 // findStaleOutput returns a batch of documents in the collection that were written by an index but
 // do not belong to this one.
 func (x *Index) findStaleOutput(collection string, isOwn func(id string) (bool, error)) (list []OutputDocument, err error) {
-	err = x.set.o.Documents.View(func(tx *storage.ReadTx) error {
+	err = x.set.opts.Documents.View(func(tx *storage.ReadTx) error {
 		for d, err := range x.set.store.InCollection(tx, collection, 0) {
 			if err != nil || len(list) == outputBatchMax {
 				return err
@@ -241,7 +241,7 @@ func (s *Set) checkOutput(p *program, d *Definition) error {
 		return nil
 	case d.Reduce == "":
 		return reject("it requires a reduce")
-	case s.o.OutputWriter == nil:
+	case s.opts.OutputWriter == nil:
 		return reject("there is nothing that stores documents")
 	}
 	if cycle := s.findDependencyPath(p, d, d.OutputReduceToCollection, nil); cycle != nil {
@@ -266,11 +266,11 @@ func (s *Set) checkOutputCollectionEmpty(d *Definition) error {
 		return nil
 	}
 	for _, x := range s.list.Load().all {
-		if key(x.Name()) == key(d.Name) && key(x.program.output) == key(d.OutputReduceToCollection) {
+		if foldName(x.Name()) == foldName(d.Name) && foldName(x.program.output) == foldName(d.OutputReduceToCollection) {
 			return nil
 		}
 	}
-	return s.o.Documents.View(func(tx *storage.ReadTx) error {
+	return s.opts.Documents.View(func(tx *storage.ReadTx) error {
 		for _, err := range s.store.InCollection(tx, d.OutputReduceToCollection, 0) {
 			return firstError(err, &DefinitionError{Name: d.Name, Why: "OutputReduceToCollection: there are documents in " +
 				d.OutputReduceToCollection +
@@ -286,7 +286,7 @@ type dependencyEdge struct{ collection, index string }
 
 // reads reports whether the maps run on the documents of the collection.
 func (p *program) reads(collection string) bool {
-	return slices.ContainsFunc(p.sources, func(s *source) bool { return s.Collection == "" || s.Collection == key(collection) })
+	return slices.ContainsFunc(p.sources, func(s *source) bool { return s.Collection == "" || s.Collection == foldName(collection) })
 }
 
 // findDependencyPath returns a path along which the documents of collection reach the index of d,
@@ -297,7 +297,7 @@ func (s *Set) findDependencyPath(p *program, d *Definition, collection string, p
 	}
 	for _, x := range s.list.Load().all {
 		visited := slices.ContainsFunc(prefix, func(s dependencyEdge) bool { return s.index == x.Name() })
-		if x.program.output == "" || visited || key(x.Name()) == key(d.Name) || !x.program.reads(collection) {
+		if x.program.output == "" || visited || foldName(x.Name()) == foldName(d.Name) || !x.program.reads(collection) {
 			continue
 		}
 		if path := s.findDependencyPath(p, d, x.program.output, append(prefix, dependencyEdge{collection, x.Name()})); path != nil {
@@ -310,16 +310,16 @@ func (s *Set) findDependencyPath(p *program, d *Definition, collection string, p
 // producesCollection reports whether the documents of the collection derive from the output of x,
 // directly or through other indexes.
 func (x *Index) producesCollection(collection string) bool {
-	reached := []string{key(x.program.output)}
-	if l := x.program.outputRefs; l != nil {
-		reached = append(reached, key(l.collection))
+	reached := []string{foldName(x.program.output)}
+	if pattern := x.program.outputRefs; pattern != nil {
+		reached = append(reached, foldName(pattern.collection))
 	}
 	for i := 0; i < len(reached); i++ {
 		if collection == "" || reached[i] == collection {
 			return true
 		}
 		for _, other := range x.set.list.Load().all {
-			output := key(other.program.output)
+			output := foldName(other.program.output)
 			if output != "" && !slices.Contains(reached, output) && other.program.reads(reached[i]) {
 				reached = append(reached, output)
 			}

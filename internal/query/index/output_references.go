@@ -38,13 +38,13 @@ type patternPart struct {
 
 // parseOutputRefPattern parses PatternForOutputReduceToCollectionReferences. It returns nil if
 // there is no pattern, and a reason if the pattern is invalid.
-func (d *Definition) parseOutputRefPattern(fields []string) (l *outputRefPattern, reason string) {
+func (d *Definition) parseOutputRefPattern(fields []string) (pattern *outputRefPattern, reason string) {
 	rest := d.PatternForOutputReduceToCollectionReferences
 	if rest == "" {
 		return nil, ""
 	}
-	l = &outputRefPattern{collection: cmp.Or(d.PatternReferencesCollectionName, d.OutputReduceToCollection+"/References")}
-	if key(l.collection) == key(d.OutputReduceToCollection) {
+	pattern = &outputRefPattern{collection: cmp.Or(d.PatternReferencesCollectionName, d.OutputReduceToCollection+"/References")}
+	if foldName(pattern.collection) == foldName(d.OutputReduceToCollection) {
 		return nil, "the documents that list results cannot be in the collection of the results; PatternReferencesCollectionName names another"
 	}
 	for rest != "" {
@@ -53,7 +53,7 @@ func (d *Definition) parseOutputRefPattern(fields []string) (l *outputRefPattern
 			return nil, "a brace is closed that was not opened"
 		}
 		if text != "" {
-			l.parts = append(l.parts, patternPart{text: text})
+			pattern.parts = append(pattern.parts, patternPart{text: text})
 		}
 		if !found {
 			break
@@ -65,16 +65,16 @@ func (d *Definition) parseOutputRefPattern(fields []string) (l *outputRefPattern
 		if !slices.Contains(fields, name) {
 			return nil, fmt.Sprintf("results have no field %q; there are %s", name, strings.Join(fields, ", "))
 		}
-		l.parts = append(l.parts, patternPart{field: name, layout: layout})
+		pattern.parts = append(pattern.parts, patternPart{field: name, layout: layout})
 	}
-	if !slices.ContainsFunc(l.parts, func(p patternPart) bool { return p.field != "" }) {
+	if !slices.ContainsFunc(pattern.parts, func(p patternPart) bool { return p.field != "" }) {
 		return nil, "it names no field, so that one document would list all results"
 	}
-	return l, ""
+	return pattern, ""
 }
 
 // documentID returns the ID of the reference document that lists result.
-func (o *outputRefPattern) idOf(result jsondoc.Doc) (string, error) {
+func (o *outputRefPattern) documentID(result jsondoc.Doc) (string, error) {
 	var id strings.Builder
 	for _, p := range o.parts {
 		id.WriteString(p.text)
@@ -99,7 +99,7 @@ func (o *outputRefPattern) idOf(result jsondoc.Doc) (string, error) {
 }
 
 func outputRefKey(refID, result string) []byte {
-	return append(append([]byte(key(refID)), 0), result...)
+	return append(append([]byte(foldName(refID)), 0), result...)
 }
 
 // moveOutputRef moves a result from one reference document to another, and marks both as pending.
@@ -128,7 +128,7 @@ func moveOutputRef(tx *storage.WriteTx, result, from, to string) error {
 
 // buildDocument builds the current content of a reference document. It returns nil if the document
 // lists no results.
-func (o *outputRefPattern) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
+func (o *outputRefPattern) buildDocument(tx storage.Tx, id string) (jsondoc.Doc, error) {
 	tree, _ := tx.Tree(outputRefsTree)
 	prefix := outputRefKey(id, "")
 	text := []byte(`{"ReduceOutputs":[`)

@@ -23,9 +23,9 @@ const daysRecord = `{"Days":{"Name":"Days","OutputReduceToCollection":"Days","Pa
 	"Reduce":"from r in results group r by r.Day into g select new { Day = g.Key, Total = g.Sum(x => x.Total) }"}}`
 
 // waitForOutput waits for output writes until check reports no problem.
-func (s *shop) waitForOutput(check func() string) {
-	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute) // only a broken index takes this long
+func (db *testDatabase) waitForOutput(check func() string) {
+	db.t.Helper()
+	ctx, cancel := context.WithTimeout(db.t.Context(), time.Minute) // only a broken index takes this long
 	defer cancel()
 	for {
 		problem := check()
@@ -33,20 +33,20 @@ func (s *shop) waitForOutput(check func() string) {
 			return
 		}
 		select {
-		case <-s.outputWrites:
+		case <-db.outputWrites:
 		case <-ctx.Done():
-			s.t.Fatal(problem)
+			db.t.Fatal(problem)
 		}
 	}
 }
 
 // checkDays compares the output documents of daysRecord with the stored orders.
-func (s *shop) checkDays() string {
+func (db *testDatabase) checkDays() string {
 	days, months := map[string]int64{}, map[string][]string{}
 	var want, got []string
-	must(s.t, s.View(func(tx *storage.ReadTx) error {
-		for d, err := range s.store.InCollection(tx, "Orders", 0) {
-			must(s.t, err)
+	must(db.t, db.View(func(tx *storage.ReadTx) error {
+		for d, err := range db.store.InCollection(tx, "Orders", 0) {
+			must(db.t, err)
 			day, _ := d.Data.Root().Field("Day")
 			total, _ := d.Data.Root().Field("Total")
 			n, _ := total.Int64()
@@ -61,15 +61,15 @@ func (s *shop) checkDays() string {
 			want = append(want, month+" "+strings.Join(days, " "))
 		}
 		byID := map[string]string{}
-		for d, err := range s.store.InCollection(tx, "Days", 0) {
-			must(s.t, err)
+		for d, err := range db.store.InCollection(tx, "Days", 0) {
+			must(db.t, err)
 			day, _ := d.Data.Root().Field("Day")
 			total, _ := d.Data.Root().Field("Total")
 			byID[d.ID] = day.Str()
 			got = append(got, fmt.Sprintf("%s %s", day.Str(), total.Raw()))
 		}
-		for d, err := range s.store.InCollection(tx, "Days/References", 0) {
-			must(s.t, err)
+		for d, err := range db.store.InCollection(tx, "Days/References", 0) {
+			must(db.t, err)
 			outputs, _ := d.Data.Root().Field("ReduceOutputs")
 			var days []string
 			for id := range outputs.Items() {
@@ -85,8 +85,8 @@ func (s *shop) checkDays() string {
 	return cmp.Diff(want, got)
 }
 
-func (s *shop) order(id, day string, total int) {
-	s.put("Orders", map[string]string{id: fmt.Sprintf(`{"Day":%q,"Total":%d}`, day, total)})
+func (db *testDatabase) putOrder(id, day string, total int) {
+	db.put("Orders", map[string]string{id: fmt.Sprintf(`{"Day":%q,"Total":%d}`, day, total)})
 }
 
 // Output and reference documents track the orders. After a power cut at any point they converge to
@@ -94,30 +94,30 @@ func (s *shop) order(id, day string, total int) {
 func TestOutputReferences_SurvivePowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
-	s := openShopOn(t, disk)
-	must(t, s.indexes.ApplyDefinitions([]byte(daysRecord), nil))
+	db := openDatabaseOn(t, disk)
+	must(t, db.indexes.ApplyDefinitions([]byte(daysRecord), nil))
 	firstOp := disk.OpCount()
 	for i, step := range []func(){
-		func() { s.order("o/1", "2024-03-08", 1); s.order("o/2", "2024-03-09", 2) },
-		func() { s.order("o/3", "2024-04-01", 4); s.order("o/2", "2024-03-08", 3) },
-		func() { s.order("o/3", "2024-03-08", 5) }, // April becomes empty
+		func() { db.putOrder("o/1", "2024-03-08", 1); db.putOrder("o/2", "2024-03-09", 2) },
+		func() { db.putOrder("o/3", "2024-04-01", 4); db.putOrder("o/2", "2024-03-08", 3) },
+		func() { db.putOrder("o/3", "2024-03-08", 5) }, // April becomes empty
 		func() {
-			s.put("Orders", map[string]string{"o/1": "", "o/2": "", "o/3": ""})
-			s.order("o/4", "2025-01-01", 1)
+			db.put("Orders", map[string]string{"o/1": "", "o/2": "", "o/3": ""})
+			db.putOrder("o/4", "2025-01-01", 1)
 		},
 	} {
 		step()
-		s.waitForOutput(s.checkDays)
+		db.waitForOutput(db.checkDays)
 		if t.Failed() {
 			t.Fatalf("test failed after step %d", i)
 		}
 	}
-	s.close()
+	db.close()
 	ops := disk.OpCount()
-	const cuts = 24
-	for i := range cuts {
-		at := firstOp + (ops-firstOp)*i/cuts
-		recovered := openShopOn(t, disk.CrashAt(at, memfs.CrashModes()[i%4], uint64(i)))
+	const crashCount = 24
+	for i := range crashCount {
+		crashOp := firstOp + (ops-firstOp)*i/crashCount
+		recovered := openDatabaseOn(t, disk.CrashAt(crashOp, memfs.CrashModes()[i%4], uint64(i)))
 		must(t, recovered.indexes.ApplyDefinitions([]byte(daysRecord), nil))
 		recovered.waitForOutput(recovered.checkDays)
 		recovered.close()
@@ -125,29 +125,29 @@ func TestOutputReferences_SurvivePowerCuts(t *testing.T) {
 }
 
 func TestOutputReferences_RejectInvalidPatterns(t *testing.T) {
-	s := openShop(t)
-	f := func(pattern, want string) {
+	db := openDatabase(t)
+	wantError := func(pattern, want string) {
 		t.Helper()
 		d, err := index.ParseDefinition([]byte(strings.Replace(daysRecord[len(`{"Days":`):len(daysRecord)-1], "months/{Day:yyyy-MM}", pattern, 1)))
 		must(t, err)
-		if err := s.indexes.Check(d); err == nil || !strings.Contains(err.Error(), want) {
+		if err := db.indexes.Check(d); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", pattern, err, want)
 		}
 	}
-	f("months/{Dy}", `results have no field "Dy"; there are Day, Total`)
-	f("months/{Day", "a brace is not closed")
-	f("months/Day}", "a brace is closed that was not opened")
-	f("months", "it names no field")
+	wantError("months/{Dy}", `results have no field "Dy"; there are Day, Total`)
+	wantError("months/{Day", "a brace is not closed")
+	wantError("months/Day}", "a brace is closed that was not opened")
+	wantError("months", "it names no field")
 }
 
 // A map that loads its own index's output, directly or indirectly, would be remapped forever.
 func TestMapReduce_CannotLoadOwnOutput(t *testing.T) {
-	s := openShop(t)
-	must(t, s.indexes.ApplyDefinitions([]byte(`{`+totalsDefinition("B", "Days", "Month", "Months")+`,"A":{"Name":"A","OutputReduceToCollection":"Days",
+	db := openDatabase(t)
+	must(t, db.indexes.ApplyDefinitions([]byte(`{`+totalsDefinition("B", "Days", "Month", "Months")+`,"A":{"Name":"A","OutputReduceToCollection":"Days",
 		"Maps":["from o in docs.Orders select new { o.Month, Total = LoadDocument(\"months/1\", \"Months\").Total + 1 }"],
 		"Reduce":"from r in results group r by r.Month into g select new { Month = g.Key, Total = g.Sum(x => x.Total) }"}}`), nil))
-	s.put("Orders", map[string]string{"o/1": `{"Month":1}`})
-	x, err := s.indexes.Index("A")
+	db.put("Orders", map[string]string{"o/1": `{"Month":1}`})
+	x, err := db.indexes.Index("A")
 	must(t, err)
 	_ = x.Wait(t.Context()) // the index may have failed already
 	failures, err := x.Failures()

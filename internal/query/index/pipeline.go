@@ -27,22 +27,22 @@ type pipelinedWriter struct {
 // does nothing for a map-reduce index, which reduces once per batch, or for a low-priority index,
 // which stays on one CPU.
 func (b *batch) flushChunk() (err error) {
-	x, a := b.x, &b.pipeline
+	x, w := b.x, &b.pipeline
 	sink, ok := x.sink.(mapSink)
-	if !ok || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.o.BatchBytesMax/chunkBytesPerDocument) ||
+	if !ok || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.opts.BatchBytesMax/chunkBytesPerDocument) ||
 		x.spec.Load().priority() == PriorityLow {
 		return nil
 	}
-	b.meter.lap(StepMap)
-	defer b.meter.lap(StepWrite)
-	if _, err := a.transaction(x.env); err != nil {
+	b.timer.lap(StepMap)
+	defer b.timer.lap(StepWrite)
+	if _, err := w.transaction(x.env); err != nil {
 		return err
 	}
-	a.bytes += sink.writer.Bytes()
-	a.chunk = sink.writer.Detach(a.chunk)
-	a.writing.Go(func() {
-		defer func() { a.panicked = recover() }()
-		a.err = a.chunk.Flush(a.tx)
+	w.bytes += sink.writer.Bytes()
+	w.chunk = sink.writer.Detach(w.chunk)
+	w.writing.Go(func() {
+		defer func() { w.panicked = recover() }()
+		w.err = w.chunk.Flush(w.tx)
 	})
 	return nil
 }

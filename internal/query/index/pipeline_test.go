@@ -13,25 +13,25 @@ import (
 // With this limit, a chunk has 129 documents. New fields appear in late chunks, and the second
 // round replaces all entries.
 func TestBatch_WritesChunksWhileMapping(t *testing.T) {
-	s := openShopOn(t, memfs.New(memfs.WithoutCrashes()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
-	t.Cleanup(s.close)
+	db := openDatabaseOn(t, memfs.New(memfs.WithoutCrashes()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
+	t.Cleanup(db.close)
 	put := func(parity int) {
 		orders := map[string]string{}
 		for i := range 2000 {
 			orders[fmt.Sprintf("o/%04d", i)] = fmt.Sprintf(`{"N":%d,"Name":"F%d"}`, (i+parity)%4/3, i/100)
 		}
-		s.put("Orders", orders)
+		db.put("Orders", orders)
 	}
 	put(0)
-	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, _ = CreateField(o.Name, o.N) }"]}`)
+	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, _ = CreateField(o.Name, o.N) }"]}`)
 	one, err := jsondoc.Parse([]byte("1"))
 	must(t, err)
 	for parity := range 2 {
 		put(parity)
 		must(t, x.Wait(t.Context()))
-		all, ones, late := s.count(x, inverted.All{}), s.count(x, inverted.Equal{Field: "N", Value: one.Root()}), s.count(x, inverted.Equal{Field: "F19", Value: one.Root()})
-		if all != 2000 || ones != 500 || late != 25 {
-			t.Errorf("%d rows, %d with N = 1, %d with F19 = 1; want 2000, 500, 25", all, ones, late)
+		total, withN, withF19 := db.countHits(x, inverted.All{}), db.countHits(x, inverted.Equal{Field: "N", Value: one.Root()}), db.countHits(x, inverted.Equal{Field: "F19", Value: one.Root()})
+		if total != 2000 || withN != 500 || withF19 != 25 {
+			t.Errorf("%d rows, %d with N = 1, %d with F19 = 1; want 2000, 500, 25", total, withN, withF19)
 		}
 	}
 }

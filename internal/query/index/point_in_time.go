@@ -12,11 +12,11 @@ import (
 // openInMemory opens an in-memory index that is not listed in the set and has no indexing loop. It
 // reads from documents, which may be an older snapshot.
 func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
-	private := &Set{o: s.o, store: s.store}
-	private.o.Documents, private.o.Changes = documents, nil
+	private := &Set{opts: s.opts, store: s.store}
+	private.opts.Documents, private.opts.Changes = documents, nil
 	private.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
 	x := &Index{
-		set: private, stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, log: s.o.Logger, program: &program{},
+		set: private, stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
 	}
 	close(x.stopped)
 	s.mu.Lock()
@@ -36,10 +36,10 @@ func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (
 	if err != nil {
 		return nil, err
 	}
-	limited, cancel := context.WithTimeout(ctx, pointInTimeDurationMax)
+	limitedCtx, cancel := context.WithTimeout(ctx, pointInTimeDurationMax)
 	defer cancel()
-	err = x.waitFor(limited, last, x.currentExchangeIndex())
-	if err != nil && (ctx.Err() != nil || limited.Err() == nil) {
+	err = x.waitFor(limitedCtx, last, x.currentExchangeIndex())
+	if err != nil && (ctx.Err() != nil || limitedCtx.Err() == nil) {
 		return nil, err
 	}
 	if err == nil {
@@ -69,7 +69,7 @@ func (x *Index) snapshotIfUnchanged(last int64) (*Snapshot, error) {
 // last.
 func (sn *Snapshot) sourcesChangedAfter(last int64) (changed bool, err error) {
 	x := sn.index
-	err = x.set.o.Documents.View(func(tx *storage.ReadTx) error {
+	err = x.set.opts.Documents.View(func(tx *storage.ReadTx) error {
 		if x.program.kind != entry.Documents {
 			if changed, err = x.hasExtensionChangesAfter(tx, last); changed || err != nil {
 				return err
@@ -107,12 +107,12 @@ func (s *Set) buildPointInTime(ctx context.Context, sp spec, documents *storage.
 
 // indexAll indexes all documents, unless that exceeds the time or memory limit.
 func (x *Index) indexAll(ctx context.Context) error {
-	limited, cancel := context.WithTimeout(ctx, pointInTimeDurationMax)
+	limitedCtx, cancel := context.WithTimeout(ctx, pointInTimeDurationMax)
 	defer cancel()
 	for bytes := int64(0); ; {
 		b := x.newBatch()
-		err := b.indexChanges(limited)
-		if limited.Err() != nil && ctx.Err() == nil {
+		err := b.indexChanges(limitedCtx)
+		if limitedCtx.Err() != nil && ctx.Err() == nil {
 			return &PointInTimeError{Name: x.Name()}
 		}
 		if err != nil {
@@ -121,7 +121,7 @@ func (x *Index) indexAll(ctx context.Context) error {
 		if x.publishBatch(b); !b.full {
 			return nil
 		}
-		if bytes += b.stats.Bytes; bytes > x.set.o.PointInTimeBytesMax {
+		if bytes += b.stats.Bytes; bytes > x.set.opts.PointInTimeBytesMax {
 			return &PointInTimeError{Name: x.Name()}
 		}
 	}

@@ -12,24 +12,24 @@ import (
 )
 
 // define applies one static definition and returns its index.
-func (s *shop) define(name, text string) *index.Index {
-	s.t.Helper()
-	must(s.t, s.indexes.ApplyDefinitions([]byte(`{"`+name+`":`+text+`}`), nil))
-	x, err := s.indexes.Index(name)
-	must(s.t, err)
+func (db *testDatabase) define(name, text string) *index.Index {
+	db.t.Helper()
+	must(db.t, db.indexes.ApplyDefinitions([]byte(`{"`+name+`":`+text+`}`), nil))
+	x, err := db.indexes.Index(name)
+	must(db.t, err)
 	return x
 }
 
 // findUlmIDs returns the IDs of the documents with City = Ulm in the index as of tx.
-func (s *shop) idsAt(x *index.Index, tx *storage.ReadTx) (ids []string) {
-	s.t.Helper()
-	r, err := x.OpenSnapshotAt(s.t.Context(), tx)
-	must(s.t, err)
-	defer r.Close()
-	found, err := r.Reader.Search(context.Background(), inverted.Request{Query: inverted.Equal{Field: "City", Value: value(s.t, `"Ulm"`)}})
-	must(s.t, err)
+func (db *testDatabase) findUlmIDs(x *index.Index, tx *storage.ReadTx) (ids []string) {
+	db.t.Helper()
+	sn, err := x.OpenSnapshotAt(db.t.Context(), tx)
+	must(db.t, err)
+	defer sn.Close()
+	found, err := sn.Reader.Search(context.Background(), inverted.Request{Query: inverted.Equal{Field: "City", Value: parseValue(db.t, `"Ulm"`)}})
+	must(db.t, err)
 	for hit, err := range found.Hits() {
-		must(s.t, err)
+		must(db.t, err)
 		ids = append(ids, hit.ID)
 	}
 	return ids
@@ -38,48 +38,48 @@ func (s *shop) idsAt(x *index.Index, tx *storage.ReadTx) (ids []string) {
 // A point-in-time snapshot reflects the documents of that time, even if a document was since
 // written, deleted or added, or a loaded document has changed.
 func TestOpenSnapshotAt_MatchesOlderSnapshot(t *testing.T) {
-	s := openShop(t)
-	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City }"]}`)
-	s.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`, "c/2": `{"City":"Bonn"}`})
-	s.put("Orders", map[string]string{"o/1": `{"Company":"c/1"}`})
-	s.put("Orders", map[string]string{"o/2": `{"Company":"c/1"}`})
+	db := openDatabase(t)
+	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City }"]}`)
+	db.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`, "c/2": `{"City":"Bonn"}`})
+	db.put("Orders", map[string]string{"o/1": `{"Company":"c/1"}`})
+	db.put("Orders", map[string]string{"o/2": `{"Company":"c/1"}`})
 	for name, change := range map[string]func(){
 		"nothing":          func() {},
-		"other collection": func() { s.put("Others", map[string]string{"x": `{"Company":"c/1"}`}) },
-		"written":          func() { s.put("Orders", map[string]string{"o/1": `{"Company":"c/2"}`}) },
-		"deleted":          func() { s.put("Orders", map[string]string{"o/2": ""}) },
-		"added":            func() { s.put("Orders", map[string]string{"o/3": `{"Company":"c/1"}`}) },
-		"loaded by maps":   func() { s.put("Companies", map[string]string{"c/1": `{"City":"Kiel"}`}) },
+		"other collection": func() { db.put("Others", map[string]string{"x": `{"Company":"c/1"}`}) },
+		"written":          func() { db.put("Orders", map[string]string{"o/1": `{"Company":"c/2"}`}) },
+		"deleted":          func() { db.put("Orders", map[string]string{"o/2": ""}) },
+		"added":            func() { db.put("Orders", map[string]string{"o/3": `{"Company":"c/1"}`}) },
+		"loaded by maps":   func() { db.put("Companies", map[string]string{"c/1": `{"City":"Kiel"}`}) },
 	} {
-		tx, err := s.env.Read()
+		tx, err := db.env.Read()
 		must(t, err)
-		before := s.idsAt(x, tx)
+		before := db.findUlmIDs(x, tx)
 		change()
 		must(t, x.Wait(t.Context()))
-		if after := s.idsAt(x, tx); len(before) == 0 && name == "nothing" || len(after) != len(before) {
+		if after := db.findUlmIDs(x, tx); len(before) == 0 && name == "nothing" || len(after) != len(before) {
 			t.Errorf("change %s: the old snapshot finds %v, want %v as before the change", name, after, before)
 		}
 		tx.Close()
-		s.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`, "c/2": `{"City":"Bonn"}`})
-		s.put("Orders", map[string]string{"o/1": `{"Company":"c/1"}`, "o/2": `{"Company":"c/1"}`, "o/3": ""})
+		db.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`, "c/2": `{"City":"Bonn"}`})
+		db.put("Orders", map[string]string{"o/1": `{"Company":"c/1"}`, "o/2": `{"Company":"c/1"}`, "o/3": ""})
 	}
 }
 
 // A point-in-time build that is too large for one query is rejected.
 func TestOpenSnapshotAt_EnforcesSizeLimit(t *testing.T) {
-	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax, o.PointInTimeBytesMax = 1, 1 })
-	defer s.close()
-	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.City }"]}`)
+	db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax, o.PointInTimeBytesMax = 1, 1 })
+	defer db.close()
+	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.City }"]}`)
 	for _, id := range []string{"o/1", "o/2", "o/3"} {
-		s.put("Orders", map[string]string{id: `{"City":"Ulm"}`})
+		db.put("Orders", map[string]string{id: `{"City":"Ulm"}`})
 	}
-	tx, err := s.env.Read()
+	tx, err := db.env.Read()
 	must(t, err)
 	defer tx.Close()
-	if got := s.idsAt(x, tx); len(got) != 3 {
+	if got := db.findUlmIDs(x, tx); len(got) != 3 {
 		t.Errorf("found %v, want 3 documents", got)
 	}
-	s.put("Orders", map[string]string{"o/1": ""})
+	db.put("Orders", map[string]string{"o/1": ""})
 	_, err = x.OpenSnapshotAt(t.Context(), tx)
 	if _, ok := errors.AsType[*index.PointInTimeError](err); !ok {
 		t.Errorf("OpenSnapshotAt() = %v, want a PointInTimeError", err)

@@ -67,7 +67,7 @@ func appendProgress(dst []byte, p *progress) []byte {
 func decodeProgress(src []byte) (*progress, error) {
 	if len(src) == 0 || src[0] == 0 || src[0] > progressVersion {
 		return nil, &CorruptError{
-			What: "progress", Why: fmt.Sprintf("it is of version %d, this program reads up to %d", append(src, 0)[0], progressVersion),
+			What: "progress", Reason: fmt.Sprintf("it is of version %d, this program reads up to %d", append(src, 0)[0], progressVersion),
 		}
 	}
 	r := decoder{src: src[1:]}
@@ -77,14 +77,14 @@ func decodeProgress(src []byte) (*progress, error) {
 	}
 	p.indexedAt = time.Unix(0, r.varint()).UTC()
 	p.extensionEtag = r.varint()
-	for !r.bad && len(r.src) > 0 {
+	for !r.failed && len(r.src) > 0 {
 		c := cursor{collection: r.text()}
 		c.referenced = r.byte() == 1
 		c.documentEtag, c.tombstoneEtag = r.varint(), r.varint()
 		p.cursors = append(p.cursors, c)
 	}
-	if r.bad {
-		return nil, &CorruptError{What: "progress", Why: "it ends early"}
+	if r.failed {
+		return nil, &CorruptError{What: "progress", Reason: "it ends early"}
 	}
 	return p, nil
 }
@@ -92,8 +92,8 @@ func decodeProgress(src []byte) (*progress, error) {
 // decoder reads the fields of a record in order. After the first truncated field, failed stays
 // true.
 type decoder struct {
-	src []byte
-	bad bool
+	src    []byte
+	failed bool
 }
 
 func (d *decoder) varint() int64 {
@@ -103,8 +103,8 @@ func (d *decoder) varint() int64 {
 
 // advance consumes size bytes and returns 1, or returns 0 if they are not available.
 func (d *decoder) advance(size int) int64 {
-	if d.bad || size <= 0 || size > len(d.src) {
-		d.bad = true
+	if d.failed || size <= 0 || size > len(d.src) {
+		d.failed = true
 		return 0
 	}
 	d.src = d.src[size:]
@@ -113,7 +113,7 @@ func (d *decoder) advance(size int) int64 {
 
 func (d *decoder) byte() byte {
 	if len(d.src) == 0 {
-		d.bad = true
+		d.failed = true
 		return 0
 	}
 	b := d.src[0]
@@ -124,7 +124,7 @@ func (d *decoder) byte() byte {
 func (d *decoder) text() string {
 	n, size := binary.Uvarint(d.src)
 	if size <= 0 || n > uint64(len(d.src)-size) {
-		d.bad = true
+		d.failed = true
 		return ""
 	}
 	s := string(d.src[size : size+int(n)])
@@ -133,7 +133,7 @@ func (d *decoder) text() string {
 }
 
 // ensureCursor returns a pointer to the cursor of a collection, adding the cursor if necessary.
-func (p *progress) cursorOf(collection string, referenced bool) *cursor {
+func (p *progress) ensureCursor(collection string, referenced bool) *cursor {
 	for i := range p.cursors {
 		if c := &p.cursors[i]; c.collection == collection && c.referenced == referenced {
 			return c

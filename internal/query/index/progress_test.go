@@ -8,14 +8,14 @@ import (
 )
 
 // Progress records of version 1, which have no counts for groups, can still be decoded.
-func TestProgress_FirstVersion(t *testing.T) {
+func TestProgress_DecodesVersion1(t *testing.T) {
 	want := &progress{
 		maps: attemptCounts{7, 2}, indexedAt: time.Unix(5, 0).UTC(), extensionEtag: 3, cursors: []cursor{{collection: "a", documentEtag: 4, tombstoneEtag: 1}},
 	}
 	text := appendProgress(nil, want)
-	first := append([]byte{1}, text[1:3]...)
-	first = append(first, text[5:]...) // skip the two bytes of the group counts
-	got, err := decodeProgress(first)
+	version1 := append([]byte{1}, text[1:3]...)
+	version1 = append(version1, text[5:]...) // skip the two bytes of the group counts
+	got, err := decodeProgress(version1)
 	if err != nil {
 		t.Fatal(err)
 	}

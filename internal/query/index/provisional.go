@@ -11,13 +11,13 @@ import (
 // index without that field would not be worth keeping. The index exists only on this node, Find
 // ignores it, and DropProvisional removes it. Provisional returns nil if there are too many such
 // indexes.
-func (s *Set) Provisional(n Requirements) (*Index, error) {
-	a := newAutoDefinition(n)
-	a.Requirements.Collection = key(a.Requirements.Collection)
+func (s *Set) Provisional(req Requirements) (*Index, error) {
+	a := newAutoDefinition(req)
+	a.Requirements.Collection = foldName(a.Requirements.Collection)
 	// index names are case-insensitive, but wrong casing is the most likely typo
 	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", a.Requirements))
-	a.Requirements.Collection, a.Name = n.Collection, shortenName(fmt.Sprintf("%s/Provisional-%x", a.Name, sum[:4]))
-	name := key(a.Name)
+	a.Requirements.Collection, a.Name = req.Collection, shortenName(fmt.Sprintf("%s/Provisional-%x", a.Name, sum[:4]))
+	name := foldName(a.Name)
 	if x := s.list.Load().byName[name]; x != nil {
 		return x, nil
 	}
@@ -41,20 +41,20 @@ func (s *Set) Provisional(n Requirements) (*Index, error) {
 
 // provisionalSpecsLocked returns the desired provisional indexes, by name.
 func (s *Set) provisionalSpecsLocked() map[string]spec {
-	all := map[string]spec{}
+	specs := map[string]spec{}
 	for name, sp := range s.desired {
 		if sp.provisional {
-			all[name] = sp
+			specs[name] = sp
 		}
 	}
-	return all
+	return specs
 }
 
 // DropProvisional removes the provisional indexes that have not been queried for a while. If a
 // dropped index is needed again, an application is using it and it is not a typo, so it is then
 // kept as long as any other auto-index.
 func (s *Set) DropProvisional() error {
-	now := s.o.Now().UnixNano()
+	now := s.opts.Now().UnixNano()
 	return s.dropProvisionalIf(func(x *Index, name string) bool {
 		unused := time.Duration(now - max(x.queriedAt.Load(), x.openedAt))
 		if unused < idleAfter || s.dropped[name] && unused < deletedAfter {
@@ -73,8 +73,8 @@ func (s *Set) DropProvisional() error {
 // about it.
 func (s *Set) DeleteProvisional(name string) (deleted bool, err error) {
 	err = s.dropProvisionalIf(func(_ *Index, candidate string) bool {
-		deleted = deleted || candidate == key(name)
-		return candidate == key(name)
+		deleted = deleted || candidate == foldName(name)
+		return candidate == foldName(name)
 	})
 	return deleted, err
 }

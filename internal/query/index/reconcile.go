@@ -35,10 +35,10 @@ func (s *Set) ApplyDefinitions(static, automatic []byte) error {
 //
 // The error lists the invalid analyzers. All others are set.
 func (s *Set) SetAnalyzers(object []byte) error {
-	all, err := parseAnalyzers(object)
+	analyzers, err := parseAnalyzers(object)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.analyzers = all
+	s.analyzers = analyzers
 	return err
 }
 
@@ -56,7 +56,7 @@ func parseSpecs(static, automatic []byte) (map[string]spec, error) {
 				errs = errors.Join(errs, fmt.Errorf("index %q: %w", name, err))
 				continue
 			}
-			specs[key(sp.name())] = sp
+			specs[foldName(sp.name())] = sp
 		}
 	}
 	read(automatic, func(text []byte) (spec, error) {
@@ -72,18 +72,18 @@ func parseSpecs(static, automatic []byte) (map[string]spec, error) {
 
 // reconcileLocked opens, replaces and removes indexes until they match s.desired.
 func (s *Set) reconcileLocked() error {
-	all := slices.Clone(s.list.Load().all)
+	indexes := slices.Clone(s.list.Load().all)
 	if !s.opened {
 		found, err := s.openExisting()
 		if err != nil {
-			return fmt.Errorf("look for the indexes of database %q: %w", s.o.Database, err)
+			return fmt.Errorf("look for the indexes of database %q: %w", s.opts.Database, err)
 		}
-		s.opened, all = true, found
+		s.opened, indexes = true, found
 	}
-	s.retainDeletedAnalyzers(all)
+	s.retainDeletedAnalyzers(indexes)
 	var kept, removed []*Index
-	for _, x := range all {
-		sp, ok := s.desired[key(x.Name())]
+	for _, x := range indexes {
+		sp, ok := s.desired[foldName(x.Name())]
 		if !ok || x.isReplacement.Load() && !x.matchesSpec(sp) {
 			removed = append(removed, x)
 			continue
@@ -108,15 +108,15 @@ func (s *Set) reconcileLocked() error {
 // matchesSpec reports whether x holds the entries that this version of the program produces for sp.
 func (x *Index) matchesSpec(sp spec) bool {
 	d, ok := parseDirectory(x.dir)
-	return ok && d.fingerprintHash == hashOf(sp.fingerprint())
+	return ok && d.fingerprintHash == shortHash(sp.fingerprint())
 }
 
 // ensureIndex makes sure that indexes contains an index for sp, creating it directly or as a
 // replacement, and returns the new list.
-func (s *Set) ensureIndex(all []*Index, name string, sp spec) []*Index {
+func (s *Set) ensureIndex(indexes []*Index, name string, sp spec) []*Index {
 	exists, satisfied := false, false
-	for _, x := range all {
-		if key(x.Name()) != name {
+	for _, x := range indexes {
+		if foldName(x.Name()) != name {
 			continue
 		}
 		exists = true
@@ -127,7 +127,7 @@ func (s *Set) ensureIndex(all []*Index, name string, sp spec) []*Index {
 		}
 	}
 	if satisfied {
-		return all
+		return indexes
 	}
 	listedName := sp.name()
 	if exists {
@@ -136,7 +136,7 @@ func (s *Set) ensureIndex(all []*Index, name string, sp spec) []*Index {
 	s.publishEvent(changes.IndexAdded, listedName) // before the index reports its first batch
 	x := s.createIndex(sp)
 	x.isReplacement.Store(exists)
-	return append(all, x)
+	return append(indexes, x)
 }
 
 // createIndex opens a new, empty index.
@@ -172,7 +172,7 @@ func (s *Set) remove(x *Index) {
 
 // openExisting opens the indexes on disk that are still desired, and deletes the others.
 func (s *Set) openExisting() ([]*Index, error) {
-	found, err := s.directories()
+	found, err := s.listDirectories()
 	if err != nil {
 		return nil, err
 	}
@@ -181,10 +181,10 @@ func (s *Set) openExisting() ([]*Index, error) {
 		byName[d.nameHash] = append(byName[d.nameHash], d)
 		s.lastGeneration = max(s.lastGeneration, d.generation)
 	}
-	var all []*Index
+	var indexes []*Index
 	for name, sp := range s.desired {
-		nameHash := hashOf(name)
-		all = append(all, s.openVersions(sp, byName[nameHash])...)
+		nameHash := shortHash(name)
+		indexes = append(indexes, s.openVersions(sp, byName[nameHash])...)
 		delete(byName, nameHash)
 	}
 	for _, unused := range byName {
@@ -192,7 +192,7 @@ func (s *Set) openExisting() ([]*Index, error) {
 			s.removeDirectory(d.name)
 		}
 	}
-	return all, nil
+	return indexes, nil
 }
 
 // openVersions opens the newest version that matches sp, and the newest of the other versions,
@@ -202,7 +202,7 @@ func (s *Set) openVersions(sp spec, versions []directory) []*Index {
 	var current, old *Index
 	for _, d := range versions {
 		switch {
-		case current == nil && d.fingerprintHash == hashOf(sp.fingerprint()):
+		case current == nil && d.fingerprintHash == shortHash(sp.fingerprint()):
 			current = s.openIndex(sp, d.name)
 		case old == nil:
 			old = s.openOld(d)
@@ -237,7 +237,7 @@ func (x *Index) updateSpec(sp spec) {
 	before := x.spec.Swap(&sp)
 	if before.disabled() && !sp.disabled() {
 		x.wake()
-		x.publishEvent(changes.IndexAwake)
+		x.publishEvent(changes.IndexResumed)
 	}
 	if !before.disabled() && sp.disabled() {
 		x.publishEvent(changes.IndexDisabled)
@@ -256,14 +256,14 @@ func (s *Set) wakeMaintenance() { wakeUp(s.maintenanceCh) }
 // has failed. A replacement that fails itself waits for a corrected definition while the working
 // index continues to serve queries.
 func (s *Set) swapReadyReplacementsLocked() {
-	all := s.list.Load().all
-	for _, x := range all {
+	indexes := s.list.Load().all
+	for _, x := range indexes {
 		if !x.isReplacement.Load() {
 			continue
 		}
 		status, _ := x.currentStatus()
-		if old := s.list.Load().byName[key(x.Name())]; status.built && status.err == nil || old == nil || old.hasFailed() {
-			all = s.replaceLocked(all, x)
+		if old := s.list.Load().byName[foldName(x.Name())]; status.built && status.err == nil || old == nil || old.hasFailed() {
+			indexes = s.replaceLocked(indexes, x)
 		}
 	}
 }
@@ -276,20 +276,20 @@ func (x *Index) hasFailed() bool {
 
 // replaceLocked swaps x in for the index with the same name, and returns indexes without the
 // replaced index.
-func (s *Set) replaceLocked(all []*Index, x *Index) []*Index {
+func (s *Set) replaceLocked(indexes []*Index, x *Index) []*Index {
 	var old *Index
-	all = slices.DeleteFunc(slices.Clone(all), func(other *Index) bool {
-		if other != x && key(other.Name()) == key(x.Name()) {
+	indexes = slices.DeleteFunc(slices.Clone(indexes), func(other *Index) bool {
+		if other != x && foldName(other.Name()) == foldName(x.Name()) {
 			old = other
 		}
 		return other == old && old != nil
 	})
 	x.isReplacement.Store(false)
 	x.wake() // its output documents were held back until now
-	s.publish(all)
+	s.publish(indexes)
 	s.publishEvent(changes.IndexReplaced, x.Name())
 	if old != nil {
 		s.retire(old)
 	}
-	return all
+	return indexes
 }

@@ -27,7 +27,7 @@ type reduceSink struct {
 // groupWriter adds the map results of documents to their groups. It is one of the writers of
 // package reduce.
 type groupWriter interface {
-	put(ctx context.Context, item entry.Item, rows []entry.Entry) (made int, err error)
+	put(ctx context.Context, item entry.Item, entries []entry.Entry) (count int, err error)
 	Delete(id string)
 	Bytes() int
 	Flush(ctx context.Context, tx *storage.WriteTx, changed func(reduce.Change) error) error
@@ -37,12 +37,12 @@ type groupWriter interface {
 // batch can change many groups.
 const resultsBytesMax = 32 << 20
 
-func (s *reduceSink) put(ctx context.Context, item entry.Item, rows []entry.Entry) (int, error) {
-	return s.groups.put(ctx, item, rows)
+func (s *reduceSink) put(ctx context.Context, item entry.Item, entries []entry.Entry) (int, error) {
+	return s.groups.put(ctx, item, entries)
 }
 
 func (s *reduceSink) remove(id string) error {
-	s.groups.Delete(key(id))
+	s.groups.Delete(foldName(id))
 	return nil
 }
 
@@ -58,26 +58,26 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 			fail(c.Err)
 		}
 		if s.output != "" {
-			s.pending = append(s.pending, s.pendingOutputOf(&c, fail))
+			s.pending = append(s.pending, s.buildPendingOutput(&c, fail))
 		}
 		if c.Row == nil {
 			return s.results.Delete(c.Group.String())
 		}
-		if err := s.results.Put(c.Group.String(), s.entriesOf(c.Row)); err != nil {
+		if err := s.results.Put(c.Group.String(), s.buildEntries(c.Row)); err != nil {
 			fail(err)
 			return s.results.Delete(c.Group.String())
 		}
 		if s.results.Bytes() < resultsBytesMax {
 			return nil
 		}
-		b.meter.lap(StepReduce)
-		defer b.meter.lap(StepWrite)
+		b.timer.lap(StepReduce)
+		defer b.timer.lap(StepWrite)
 		return s.results.Flush(tx)
 	})
 	if err == nil {
 		err = putPendingOutput(tx, s.pending)
 	}
-	b.meter.lap(StepReduce)
+	b.timer.lap(StepReduce)
 	if err != nil {
 		return err
 	}
@@ -86,11 +86,11 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 
 // buildPendingOutput returns the output document for a changed group. It calls fail if the ID of
 // the reference document cannot be computed.
-func (s *reduceSink) pendingOutputOf(c *reduce.Change, fail func(error)) pendingOutput {
+func (s *reduceSink) buildPendingOutput(c *reduce.Change, fail func(error)) pendingOutput {
 	d := newPendingOutput(s.output, c)
 	if s.outputRefs != nil && d.exists {
 		var err error
-		if d.refID, err = s.outputRefs.idOf(c.Row); err != nil {
+		if d.refID, err = s.outputRefs.documentID(c.Row); err != nil {
 			fail(err)
 		}
 	}
@@ -99,7 +99,7 @@ func (s *reduceSink) pendingOutputOf(c *reduce.Change, fail func(error)) pending
 
 // buildEntries returns the index entry for a reduce result: all of its fields, and their aliases.
 // The entry is valid until the next call.
-func (s *reduceSink) entriesOf(result jsondoc.Doc) []entry.Entry {
+func (s *reduceSink) buildEntries(result jsondoc.Doc) []entry.Entry {
 	root, fields := result.Root(), s.row[0].Fields[:0]
 	var buf [64]byte
 	for i := range root.Len() {
@@ -120,15 +120,15 @@ func (s *reduceSink) entriesOf(result jsondoc.Doc) []entry.Entry {
 }
 
 // compileAutoMapReduce compiles an auto-index that groups documents and computes counts and sums.
-func (p *program) compileAutoMapReduce(n Requirements) {
+func (p *program) compileAutoMapReduce(req Requirements) {
 	def := reduce.Totals{}
-	p.options, p.aliases = autoFieldOptions(n), map[string][]string{}
-	m := &autoReduceMap{collection: n.Collection}
-	for _, k := range n.GroupBy {
+	p.options, p.aliases = autoFieldOptions(req), map[string][]string{}
+	m := &autoReduceMap{collection: req.Collection}
+	for _, k := range req.GroupBy {
 		def.Keys = append(def.Keys, reduce.Key{Name: k.Name(), Path: k.Path, Whole: k.Array})
 		m.add(k.Name(), k.Path)
 	}
-	for _, f := range n.Fields {
+	for _, f := range req.Fields {
 		switch f.Kind {
 		case Count:
 			def.Count = f.Name()
@@ -149,15 +149,15 @@ func (p *program) compileAutoMapReduce(n Requirements) {
 // autoReduceMap is the map of an auto map-reduce index. The reduce.TotalsWriter reads the document
 // itself, so the map only supplies the metadata, if any path needs it.
 type autoReduceMap struct {
-	collection string
-	names      []string
-	metadata   bool
-	row        [1]entry.Entry
+	collection    string
+	names         []string
+	needsMetadata bool
+	row           [1]entry.Entry
 }
 
 func (m *autoReduceMap) add(name, path string) {
 	m.names = append(m.names, name)
-	m.metadata = m.metadata || isMetadata(path)
+	m.needsMetadata = m.needsMetadata || isMetadata(path)
 }
 
 func (m *autoReduceMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
@@ -167,7 +167,7 @@ func (m *autoReduceMap) Close()               {}
 
 // Map returns one entry with the metadata, or no entries if the metadata is not needed.
 func (m *autoReduceMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
-	if !m.metadata {
+	if !m.needsMetadata {
 		return nil, nil
 	}
 	meta, err := mapCtx.Metadata(item.ID)
@@ -178,17 +178,17 @@ func (m *autoReduceMap) Map(_ context.Context, item entry.Item, mapCtx entry.Map
 // autoGroupWriter is the groupWriter of an auto-index.
 type autoGroupWriter struct{ *reduce.TotalsWriter }
 
-func (g autoGroupWriter) put(_ context.Context, item entry.Item, rows []entry.Entry) (int, error) {
+func (g autoGroupWriter) put(_ context.Context, item entry.Item, entries []entry.Entry) (int, error) {
 	var meta jsondoc.Value
-	if len(rows) > 0 {
-		meta = rows[0].Fields[0].Value
+	if len(entries) > 0 {
+		meta = entries[0].Fields[0].Value
 	}
-	return g.Put(key(item.ID), item.Value, meta)
+	return g.Put(foldName(item.ID), item.Value, meta)
 }
 
 // staticGroupWriter is the groupWriter of a static index with a reduce.
 type staticGroupWriter struct{ *reduce.RowWriter }
 
-func (g staticGroupWriter) put(ctx context.Context, item entry.Item, rows []entry.Entry) (int, error) {
-	return len(rows), g.Put(ctx, key(item.ID), rows)
+func (g staticGroupWriter) put(ctx context.Context, item entry.Item, entries []entry.Entry) (int, error) {
+	return len(entries), g.Put(ctx, foldName(item.ID), entries)
 }

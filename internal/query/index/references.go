@@ -35,19 +35,19 @@ type itemReferences struct {
 
 // recordReferences records what the maps of an item loaded. It does nothing as long as no map of
 // the index has ever loaded anything.
-func (b *batch) recordReferences(l itemReferences) {
+func (b *batch) recordReferences(refs itemReferences) {
 	x := b.x
-	if len(l.loaded) == 0 && !x.hasReferences {
+	if len(refs.loaded) == 0 && !x.hasReferences {
 		return
 	}
 	x.hasReferences = true
 	x.wakeOnAnyWrite.Store(true)
-	l.id, l.loaded = string(docstore.Folded(l.id)), slices.Clone(l.loaded)
-	b.links = append(b.links, l)
-	for _, r := range l.loaded {
+	refs.id, refs.loaded = string(docstore.Folded(refs.id)), slices.Clone(refs.loaded)
+	b.references = append(b.references, refs)
+	for _, r := range refs.loaded {
 		// the map has already seen all changes up to the snapshot
 		if !r.isCompareExchange() && !b.next.follows(r.collection, true) {
-			c := b.next.cursorOf(r.collection, true)
+			c := b.next.ensureCursor(r.collection, true)
 			c.documentEtag, c.tombstoneEtag = b.snapshotEtag, b.snapshotEtag
 		}
 	}
@@ -66,38 +66,38 @@ func putLinks(tx *storage.WriteTx, links []itemReferences) error {
 	if err != nil {
 		return err
 	}
-	for _, l := range links {
-		old, _, err := tree.Get([]byte(l.id))
+	for _, refs := range links {
+		old, _, err := tree.Get([]byte(refs.id))
 		if err != nil {
 			return err
 		}
 		r := decoder{src: bytes.Clone(old)}
-		if isExtensionItem(l.id) && old != nil {
+		if isExtensionItem(refs.id) && old != nil {
 			r.text()
 		}
-		for len(r.src) > 0 && !r.bad {
-			if _, err := referrers.Delete(referrerKey(r.text(), l.id)); err != nil {
+		for len(r.src) > 0 && !r.failed {
+			if _, err := referrers.Delete(referrerKey(r.text(), refs.id)); err != nil {
 				return err
 			}
 		}
 		var list []byte
-		if isExtensionItem(l.id) && len(l.loaded) > 0 {
-			list = appendString(list, l.itemKey)
+		if isExtensionItem(refs.id) && len(refs.loaded) > 0 {
+			list = appendString(list, refs.itemKey)
 		}
-		for _, to := range l.loaded {
+		for _, to := range refs.loaded {
 			list = appendString(list, to.id)
 			var missing []byte
 			if to.missing {
 				missing = []byte{1}
 			}
-			if err := referrers.Put(referrerKey(to.id, l.id), missing); err != nil {
+			if err := referrers.Put(referrerKey(to.id, refs.id), missing); err != nil {
 				return err
 			}
 		}
 		if len(list) > 0 {
-			err = tree.Put([]byte(l.id), list)
+			err = tree.Put([]byte(refs.id), list)
 		} else if old != nil {
-			_, err = tree.Delete([]byte(l.id))
+			_, err = tree.Delete([]byte(refs.id))
 		}
 		if err != nil {
 			return err
@@ -126,14 +126,14 @@ func (b *batch) findChangedReferences(ctx context.Context, tx *storage.ReadTx) e
 		if !c.referenced {
 			continue
 		}
-		for g, err := range store.RemovedDocuments(tx, c.collection, c.tombstoneEtag) {
+		for removed, err := range store.RemovedDocuments(tx, c.collection, c.tombstoneEtag) {
 			if err == nil {
-				err = b.scheduleReferrers(g.ID)
+				err = b.scheduleReferrers(removed.ID)
 			}
 			if err != nil {
 				return err
 			}
-			if c.tombstoneEtag = g.Etag; b.isFull(ctx) {
+			if c.tombstoneEtag = removed.Etag; b.countItemAndCheckFull(ctx) {
 				return nil
 			}
 		}
@@ -148,7 +148,7 @@ func (b *batch) findChangedReferences(ctx context.Context, tx *storage.ReadTx) e
 			if err != nil {
 				return err
 			}
-			if c.documentEtag = d.Etag; b.isFull(ctx) {
+			if c.documentEtag = d.Etag; b.countItemAndCheckFull(ctx) {
 				return nil
 			}
 		}
@@ -227,7 +227,7 @@ func (b *batch) processRemap(ctx context.Context, target string) error {
 		if next == "" {
 			next = remapDone
 		}
-		if b.setRemap(target, next); next != remapDone && b.isFull(ctx) {
+		if b.setRemap(target, next); next != remapDone && b.countItemAndCheckFull(ctx) {
 			return nil
 		}
 	}
@@ -251,7 +251,7 @@ func (b *batch) remapItem(ctx context.Context, id string) error {
 		return b.remapExtensionItem(ctx, id)
 	}
 	d, ok, err := b.x.mapCtx.getUntracked(id)
-	if err != nil || !ok || len(b.x.program.mapsOf(d.Collection)) == 0 {
+	if err != nil || !ok || len(b.x.program.collectionMaps(d.Collection)) == 0 {
 		return err
 	}
 	return b.mapDocument(ctx, d)

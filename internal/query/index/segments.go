@@ -36,13 +36,13 @@ func (b *batch) openSeries(d docstore.Document, seriesKey string) (s series, ok 
 // mapDocumentSeries maps the series of a document that are not indexed at all, and removes the
 // series that the document no longer has. Changes to the other series are picked up segment by
 // segment.
-func (b *batch) mapSeriesOf(ctx context.Context, d docstore.Document, document string) error {
+func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, document string) error {
 	exists := map[string]bool{}
-	for r, err := range b.x.set.store.SeriesOf(b.x.mapCtx.tx, document) {
+	for r, err := range b.x.set.store.SeriesRecords(b.x.mapCtx.tx, document) {
 		if err != nil {
 			return err
 		}
-		seriesKey := itemKeyOf(document, r.Name)
+		seriesKey := makeItemKey(document, r.Name)
 		exists[seriesKey] = true
 		if len(b.x.program.extensionMaps(d.Collection, r.Name)) == 0 {
 			continue
@@ -53,7 +53,7 @@ func (b *batch) mapSeriesOf(ctx context.Context, d docstore.Document, document s
 			}
 			continue
 		}
-		if err := b.mapWholeSeries(ctx, seriesKey); err != nil {
+		if err := b.mapEntireSeries(ctx, seriesKey); err != nil {
 			return err
 		}
 	}
@@ -72,7 +72,7 @@ func (b *batch) indexedSeries(document string) (prefixes []string, err error) {
 	from := document
 	for more := true; more && err == nil; {
 		more = false
-		err = b.eachIndexedItem(document, from, func(itemKey string, _ []byte) bool {
+		err = b.forEachIndexedItem(document, from, func(itemKey string, _ []byte) bool {
 			_, name, _ := splitItemKey(itemKey)
 			prefixes, more = append(prefixes, document+name+"\x00"), true
 			return false
@@ -89,7 +89,7 @@ func (b *batch) hasSeries(seriesKey string) (has bool, err error) {
 	if b.extensions.fullyMapped[seriesKey] {
 		return true, nil
 	}
-	err = b.eachIndexedItem(seriesKey, seriesKey, func(string, []byte) bool {
+	err = b.forEachIndexedItem(seriesKey, seriesKey, func(string, []byte) bool {
 		has = true
 		return false
 	})
@@ -98,7 +98,7 @@ func (b *batch) hasSeries(seriesKey string) (has bool, err error) {
 
 // mapEntireSeries maps all segments of a series, starting in this batch and continuing in later
 // ones.
-func (b *batch) mapWholeSeries(ctx context.Context, seriesKey string) error {
+func (b *batch) mapEntireSeries(ctx context.Context, seriesKey string) error {
 	addToSet(&b.extensions.fullyMapped, seriesKey)
 	b.setRemap(seriesKey, "")
 	return b.processRemap(ctx, seriesKey)
@@ -120,7 +120,7 @@ func (b *batch) mapNextSegment(ctx context.Context, seriesKey, after string) (st
 	if after != "" {
 		key, err := timeseries.DecodeKey([]byte(after))
 		if err != nil {
-			return "", &CorruptError{What: "rest", Why: err.Error()}
+			return "", &CorruptError{What: "rest", Reason: err.Error()}
 		}
 		from = &key
 	}
@@ -150,7 +150,7 @@ func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, at time
 		if err != nil {
 			return err
 		}
-		return b.mapWholeSeries(ctx, seriesKey)
+		return b.mapEntireSeries(ctx, seriesKey)
 	}
 	piece, ok, err := s.view.Piece(at)
 	if err != nil || !ok {
@@ -180,7 +180,7 @@ func (b *batch) removeReplacedSegments(s *series, p *timeseries.Piece) error {
 		to = s.key + string(timeseries.AppendKey(nil, *p.After))
 	}
 	var replaced []string
-	if err := b.eachIndexedItem(s.key, from, func(itemKey string, _ []byte) bool {
+	if err := b.forEachIndexedItem(s.key, from, func(itemKey string, _ []byte) bool {
 		if to != "" && itemKey >= to {
 			return false
 		}
@@ -245,7 +245,7 @@ func segmentValue(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
 	text = jsondoc.AppendString(append(text, `,"End":`...), end.String())
 	for _, list := range []struct {
 		name string
-		of   func(c *timeseries.Column) float64
+		get  func(c *timeseries.Column) float64
 	}{
 		{`,"Min":[`, func(c *timeseries.Column) float64 { return c.Min }},
 		{`,"Max":[`, func(c *timeseries.Column) float64 { return c.Max }},
@@ -256,7 +256,7 @@ func segmentValue(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
 			if i > 0 {
 				text = append(text, ',')
 			}
-			text = appendNumber(text, list.of(&columns[i]))
+			text = appendNumber(text, list.get(&columns[i]))
 		}
 		text = append(text, ']')
 	}

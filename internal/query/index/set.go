@@ -72,7 +72,7 @@ type StorageOptions struct {
 
 // Set holds the indexes of one database. It is safe for concurrent use.
 type Set struct {
-	o     Options
+	opts  Options
 	store *bundle.Store
 	list  atomic.Pointer[indexList]
 
@@ -120,7 +120,7 @@ func Open(o Options) *Set {
 	o.DryRunTimeMax = cmp.Or(o.DryRunTimeMax, dryRunTimeMax)
 	o.PointInTimeBytesMax = cmp.Or(o.PointInTimeBytesMax, pointInTimeBytesMax)
 	s := &Set{
-		o: o, store: o.Documents.Store(), maintenanceCh: make(chan struct{}, 1), builtCh: make(chan struct{}, 1),
+		opts: o, store: o.Documents.Store(), maintenanceCh: make(chan struct{}, 1), builtCh: make(chan struct{}, 1),
 		inMemorySlots: make(chan struct{}, dryRunsMax),
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
@@ -165,7 +165,7 @@ func (s *Set) Notify(collections []string) {
 
 // Index returns the index with the given case-insensitive name. The error is a *MissingError.
 func (s *Set) Index(name string) (*Index, error) {
-	if x := s.list.Load().byName[key(name)]; x != nil {
+	if x := s.list.Load().byName[foldName(name)]; x != nil {
 		return x, nil
 	}
 	return nil, &MissingError{Name: name}
@@ -175,7 +175,7 @@ func (s *Set) Index(name string) (*Index, error) {
 // name.
 func (s *Set) IndexForQuery(name string) (*Index, error) {
 	l := s.list.Load()
-	if x := l.byName[key(name)]; x != nil {
+	if x := l.byName[foldName(name)]; x != nil {
 		return x, nil
 	}
 	names := make([]string, len(l.listed))
@@ -193,7 +193,7 @@ func (s *Set) ForCollections(collections []string) (list []*Index) {
 		return l.all
 	}
 	for _, x := range l.all {
-		follows := func(collection string) bool { return slices.Contains(l.byCollection[key(collection)], x) }
+		follows := func(collection string) bool { return slices.Contains(l.byCollection[foldName(collection)], x) }
 		if x.wakeOnAnyWrite.Load() || slices.ContainsFunc(collections, follows) {
 			list = append(list, x)
 		}
@@ -202,11 +202,11 @@ func (s *Set) ForCollections(collections []string) (list []*Index) {
 }
 
 // publish makes indexes the current list of indexes.
-func (s *Set) publish(all []*Index) {
-	l := &indexList{all: all, byName: map[string]*Index{}, byCollection: map[string][]*Index{}}
-	slices.SortFunc(all, func(a, b *Index) int { return strings.Compare(key(a.listedName()), key(b.listedName())) })
-	for _, x := range all {
-		l.byName[key(x.listedName())] = x
+func (s *Set) publish(indexes []*Index) {
+	l := &indexList{all: indexes, byName: map[string]*Index{}, byCollection: map[string][]*Index{}}
+	slices.SortFunc(indexes, func(a, b *Index) int { return strings.Compare(foldName(a.listedName()), foldName(b.listedName())) })
+	for _, x := range indexes {
+		l.byName[foldName(x.listedName())] = x
 		l.listed = append(l.listed, Listed{x, x.listedName()})
 		for _, source := range x.program.sources {
 			if source.Collection == "" {
@@ -221,7 +221,7 @@ func (s *Set) publish(all []*Index) {
 
 // publishEvent publishes a change notification for the named index.
 func (s *Set) publishEvent(event changes.EventType, name string) {
-	if s.o.Changes != nil && s.o.Changes.HasSubscribers() {
-		s.o.Changes.Publish([]changes.Change{changes.Index{Type: event, Name: name}})
+	if s.opts.Changes != nil && s.opts.Changes.HasSubscribers() {
+		s.opts.Changes.Publish([]changes.Change{changes.Index{Type: event, Name: name}})
 	}
 }

@@ -13,7 +13,7 @@ import (
 type sink interface {
 	// put replaces the entries of an item, and returns the number of entries that the item now has.
 	// An error is specific to the item, which then keeps its previous entries.
-	put(ctx context.Context, item entry.Item, rows []entry.Entry) (made int, err error)
+	put(ctx context.Context, item entry.Item, entries []entry.Entry) (count int, err error)
 	// remove removes the entries of an item. id is case-insensitive.
 	remove(id string) error
 	// bytes returns the approximate memory used by the buffered output.
@@ -25,8 +25,8 @@ type sink interface {
 // mapSink is the sink of an index without a reduce. It indexes the map output directly.
 type mapSink struct{ writer *inverted.Writer }
 
-func (s mapSink) put(_ context.Context, item entry.Item, rows []entry.Entry) (int, error) {
-	return len(rows), s.writer.Put(item.ID, rows)
+func (s mapSink) put(_ context.Context, item entry.Item, entries []entry.Entry) (int, error) {
+	return len(entries), s.writer.Put(item.ID, entries)
 }
 func (s mapSink) remove(id string) error { return s.writer.Delete(id) }
 func (s mapSink) bytes() int             { return s.writer.Bytes() }

@@ -38,11 +38,11 @@ func (x *Index) OpenSnapshot() (*Snapshot, error) {
 		return nil, &RemovedError{Name: x.Name()}
 	}
 	x.recordQuery()
-	r, err := x.openSnapshot()
+	sn, err := x.openSnapshot()
 	if err == nil {
-		r.indexedEtag = status.indexedEtag // read before the snapshot was opened, so it is a lower bound
+		sn.indexedEtag = status.indexedEtag // read before the snapshot was opened, so it is a lower bound
 	}
-	return r, err
+	return sn, err
 }
 
 // IsMapReduce reports whether the entries are reduce results. The IDs of hits then name groups
@@ -99,7 +99,7 @@ func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
 		return true, nil
 	}
 	if sn.index.program.readsCompareExchange {
-		if seen, err := getExchangeIndex(sn.tx); err != nil || seen < sn.index.set.o.Values.LastChange() {
+		if seen, err := getExchangeIndex(sn.tx); err != nil || seen < sn.index.set.opts.Values.LastChange() {
 			return true, err
 		}
 	}
@@ -131,7 +131,7 @@ func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
 // writes do not prolong the wait. It returns the errors of ctx and of OpenSnapshot.
 func (x *Index) Wait(ctx context.Context) error {
 	var last int64
-	err := x.set.o.Documents.View(func(tx *storage.ReadTx) (err error) {
+	err := x.set.opts.Documents.View(func(tx *storage.ReadTx) (err error) {
 		last, err = x.set.store.LastEtag(tx)
 		return err
 	})
@@ -147,7 +147,7 @@ func (x *Index) currentExchangeIndex() uint64 {
 	if !x.program.readsCompareExchange {
 		return 0
 	}
-	return x.set.o.Values.LastChange()
+	return x.set.opts.Values.LastChange()
 }
 
 func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) error {
@@ -172,7 +172,7 @@ func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) e
 
 // recordQuery records the time of the latest query.
 func (x *Index) recordQuery() {
-	now := x.set.o.Now().UnixNano()
+	now := x.set.opts.Now().UnixNano()
 	x.queriedAt.Store(now)
 	x.set.queriedAt.Store(now)
 }

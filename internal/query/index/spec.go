@@ -42,7 +42,7 @@ func (s spec) contentKey() string {
 	if s.static != nil {
 		return "static " + s.static.fingerprint() + s.analyzers
 	}
-	return fmt.Sprintf("automatic %s %+v", key(s.automatic.Name), s.automatic.Requirements)
+	return fmt.Sprintf("automatic %s %+v", foldName(s.automatic.Name), s.automatic.Requirements)
 }
 
 func (s spec) disabled() bool {
@@ -87,17 +87,17 @@ type specWithAnalyzers struct{ Analyzers, Definition json.RawMessage }
 func parseSpec(text []byte) (s spec, err error) {
 	switch {
 	case len(text) > 0 && text[0] == 'c':
-		var both specWithAnalyzers
-		if err = json.Unmarshal(text[1:], &both); err == nil {
-			s.analyzers = string(both.Analyzers)
-			s.static, err = ParseDefinition(both.Definition)
+		var stored specWithAnalyzers
+		if err = json.Unmarshal(text[1:], &stored); err == nil {
+			s.analyzers = string(stored.Analyzers)
+			s.static, err = ParseDefinition(stored.Definition)
 		}
 	case len(text) > 0 && text[0] == 's':
 		s.static, err = ParseDefinition(text[1:])
 	case len(text) > 0 && text[0] == 'a':
 		s.automatic, err = ParseAutoDefinition(text[1:])
 	default:
-		err = &CorruptError{What: "definition", Why: "it is of no known kind"}
+		err = &CorruptError{What: "definition", Reason: "it is of no known kind"}
 	}
 	return s, err
 }
@@ -145,7 +145,7 @@ func (p *program) close() {
 func (p *program) add(m entry.Map) {
 	p.dynamic = p.dynamic || m.Dynamic()
 	from := m.Source()
-	from.Collection, from.Name = key(from.Collection), key(from.Name)
+	from.Collection, from.Name = foldName(from.Collection), foldName(from.Name)
 	for _, s := range p.sources {
 		if s.Source == from {
 			s.maps = append(s.maps, m)
@@ -157,13 +157,13 @@ func (p *program) add(m entry.Map) {
 
 // collectionMaps returns the maps that run on the documents of a collection. Only the indexing loop
 // may call it.
-func (p *program) mapsOf(collection string) []entry.Map {
+func (p *program) collectionMaps(collection string) []entry.Map {
 	if p.lastMaps != nil && p.lastCollection == collection {
 		return p.lastMaps
 	}
 	p.lastCollection, p.lastMaps = collection, []entry.Map{}
 	for _, s := range p.sources {
-		if s.Collection == "" || s.Collection == key(collection) {
+		if s.Collection == "" || s.Collection == foldName(collection) {
 			p.lastMaps = append(p.lastMaps, s.maps...)
 		}
 	}

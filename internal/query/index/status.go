@@ -27,7 +27,7 @@ func (x *Index) waitForBatch() {
 func (x *Index) Resume() {
 	x.updateStatus(func(s *indexStatus) { s.paused = false })
 	x.wake()
-	x.publishEvent(changes.IndexAwake)
+	x.publishEvent(changes.IndexResumed)
 }
 
 // Pause pauses all indexes, including indexes that are created later.
@@ -42,7 +42,7 @@ func (s *Set) Pause() {
 func (s *Set) Resume() {
 	for _, x := range s.setAllPaused(false) {
 		x.wake()
-		x.publishEvent(changes.IndexAwake)
+		x.publishEvent(changes.IndexResumed)
 	}
 }
 
@@ -51,11 +51,11 @@ func (s *Set) setAllPaused(paused bool) []*Index {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.paused.Store(paused)
-	all := s.list.Load().all
-	for _, x := range all {
+	indexes := s.list.Load().all
+	for _, x := range indexes {
 		x.updateStatus(func(status *indexStatus) { status.paused = paused })
 	}
-	return all
+	return indexes
 }
 
 // Paused reports whether all indexes were paused with Set.Pause.
@@ -121,22 +121,22 @@ func (x *Index) stats(detailed bool) (Stats, error) {
 	if x.env == nil {
 		return st, nil
 	}
-	r, err := x.openSnapshot()
+	sn, err := x.openSnapshot()
 	if err != nil {
 		return st, err
 	}
-	defer r.Close()
-	p := r.progress
+	defer sn.Close()
+	p := sn.progress
 	st.Attempts, st.Failures, st.ReduceAttempts, st.ReduceFailures = p.maps.attempts, p.maps.failures, p.groups.attempts, p.groups.failures
-	st.IndexedAt, st.Entries = p.indexedAt, r.Reader.RowCount()
-	if tree, ok := r.tx.Tree(failuresTree); ok {
+	st.IndexedAt, st.Entries = p.indexedAt, sn.Reader.RowCount()
+	if tree, ok := sn.tx.Tree(failuresTree); ok {
 		st.StoredFailures = int(tree.Entries())
 	}
-	err = x.set.o.Documents.View(func(tx *storage.ReadTx) (err error) {
-		if st.Stale, err = r.IsStale(tx); err != nil || !detailed {
+	err = x.set.opts.Documents.View(func(tx *storage.ReadTx) (err error) {
+		if st.Stale, err = sn.IsStale(tx); err != nil || !detailed {
 			return err
 		}
-		st.Collections, err = r.collectionProgress(tx, st.Stale)
+		st.Collections, err = sn.collectionProgress(tx, st.Stale)
 		return err
 	})
 	return st, err
@@ -148,18 +148,18 @@ func (x *Index) openSnapshot() (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Snapshot{Name: x.Name(), index: x, tx: tx, groups: reduce.NewView(tx)}
-	if r.progress, err = getProgress(tx); err == nil {
-		r.Reader, err = inverted.NewReader(tx)
+	sn := &Snapshot{Name: x.Name(), index: x, tx: tx, groups: reduce.NewView(tx)}
+	if sn.progress, err = getProgress(tx); err == nil {
+		sn.Reader, err = inverted.NewReader(tx)
 	}
 	if err != nil {
 		tx.Close()
 		return nil, err
 	}
-	r.Reader.UseCache(x.totals, tx)
-	r.IndexedAt = r.progress.indexedAt
-	r.Etag = x.etag(tx)
-	return r, nil
+	sn.Reader.UseCache(x.totals, tx)
+	sn.IndexedAt = sn.progress.indexedAt
+	sn.Etag = x.etag(tx)
+	return sn, nil
 }
 
 // etag returns a value that is equal for snapshots with the same entries, unless a change to the
@@ -230,11 +230,11 @@ func (x *Index) state(status indexStatus) State {
 
 // isIdle reports whether the index has not been queried for a long time while other indexes have. A
 // night without any queries therefore makes no index idle.
-func (x *Index) isIdle() bool { return x.idleFor() >= idleAfter }
+func (x *Index) isIdle() bool { return x.idleDuration() >= idleAfter }
 
 // idleDuration returns the time from when this index was last queried or opened until the last
 // query on any index.
-func (x *Index) idleFor() time.Duration {
+func (x *Index) idleDuration() time.Duration {
 	last := max(x.queriedAt.Load(), x.openedAt)
 	return time.Duration(x.set.queriedAt.Load() - last)
 }

@@ -14,8 +14,8 @@ func (s *Set) CreateTemporary(a *AutoDefinition) error {
 	if s.closed {
 		return nil
 	}
-	s.o.Logger.Warn("building a temporary auto-index, as this node has no contact with a leader of the cluster", "index", a.Name)
-	desired := map[string]spec{key(a.Name): s.analyzers.resolve(spec{automatic: a, temporary: true})}
+	s.opts.Logger.Warn("building a temporary auto-index, as this node has no contact with a leader of the cluster", "index", a.Name)
+	desired := map[string]spec{foldName(a.Name): s.analyzers.resolve(spec{automatic: a, temporary: true})}
 	maps.Copy(desired, s.desired)
 	s.desired = desired
 	return s.reconcileLocked()

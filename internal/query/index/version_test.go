@@ -15,11 +15,11 @@ import (
 func buildWithOtherVersion(t *testing.T) (*memfs.FS, *index.Index) {
 	t.Helper()
 	fs := memfs.New()
-	s := openShopOn(t, fs)
-	s.put("Orders", map[string]string{"o/1": `{"N":1}`})
-	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
+	db := openDatabaseOn(t, fs)
+	db.put("Orders", map[string]string{"o/1": `{"N":1}`})
+	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
 	must(t, x.Wait(t.Context()))
-	s.close()
+	db.close()
 
 	const dir = "db/Indexes"
 	found, err := fs.List(dir)
@@ -35,18 +35,18 @@ func buildWithOtherVersion(t *testing.T) (*memfs.FS, *index.Index) {
 func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs, _ := buildWithOtherVersion(t)
-	s := openShopOn(t, fs)
-	defer s.close()
-	must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","State":"Disabled","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
-	for _, x := range s.indexes.All() {
+	db := openDatabaseOn(t, fs)
+	defer db.close()
+	must(t, db.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","State":"Disabled","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
+	for _, x := range db.indexes.All() {
 		if got := x.Definition().State; got != index.StateDisabled {
 			t.Errorf("state of %s = %q, want Disabled", x.Name(), got)
 		}
 	}
-	s.want(listedNames(t, s.indexes.All()), "A")
-	s.indexes.Pause()
-	must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
-	s.want(listedNames(t, s.indexes.All()), "A", "ReplacementOf/A")
+	db.wantLines(listedNames(t, db.indexes.All()), "A")
+	db.indexes.Pause()
+	must(t, db.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
+	db.wantLines(listedNames(t, db.indexes.All()), "A", "ReplacementOf/A")
 }
 
 // An index that an earlier version built serves queries until it has been rebuilt.
@@ -54,18 +54,18 @@ func TestOpen_RebuildsIndexesOfOtherVersions(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const record = `{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`
 	fs, x := buildWithOtherVersion(t)
-	s := openShopOn(t, fs)
-	defer func() { s.close() }()
-	s.indexes.Pause()
-	must(t, s.indexes.ApplyDefinitions([]byte(record), nil))
-	s.want(listedNames(t, s.indexes.All()), "A", "ReplacementOf/A")
-	replacement, err := s.indexes.Index(index.ReplacementPrefix + "A")
+	db := openDatabaseOn(t, fs)
+	defer func() { db.close() }()
+	db.indexes.Pause()
+	must(t, db.indexes.ApplyDefinitions([]byte(record), nil))
+	db.wantLines(listedNames(t, db.indexes.All()), "A", "ReplacementOf/A")
+	replacement, err := db.indexes.Index(index.ReplacementPrefix + "A")
 	must(t, err)
-	s.indexes.Resume()
+	db.indexes.Resume()
 	for current := x; current != replacement; {
-		current, err = s.indexes.Index("A")
+		current, err = db.indexes.Index("A")
 		must(t, err)
 	}
 	must(t, replacement.Wait(t.Context()))
-	s.want(listedNames(t, s.indexes.All()), "A")
+	db.wantLines(listedNames(t, db.indexes.All()), "A")
 }

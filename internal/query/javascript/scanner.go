@@ -15,10 +15,10 @@ import (
 
 // Scanner splits a text into tokens.
 type Scanner struct {
-	text string
-	off  int
-	last Token
-	open []Bracket
+	text         string
+	off          int
+	last         Token
+	openBrackets []Bracket
 }
 
 // Bracket is an unclosed bracket or template literal.
@@ -45,11 +45,11 @@ func Tokens(text string) []Token {
 
 // InnermostBracket returns the innermost bracket that is unclosed after the last token. ok is false
 // if there is none.
-func (s *Scanner) Open() (b Bracket, ok bool) {
-	if len(s.open) == 0 {
+func (s *Scanner) InnermostBracket() (b Bracket, ok bool) {
+	if len(s.openBrackets) == 0 {
 		return b, false
 	}
-	return s.open[len(s.open)-1], true
+	return s.openBrackets[len(s.openBrackets)-1], true
 }
 
 // Next returns the next token. At the end of the text, and at an unterminated comment, it returns a
@@ -67,11 +67,11 @@ func (s *Scanner) Next() Token {
 		t.Kind, t.EndsValue = String, true
 		size, t.Invalid = stringLen(rest)
 	case c == '`':
-		s.push(c, 0)
-		size = s.template(&t, rest)
+		s.pushBracket(c, 0)
+		size = s.scanTemplate(&t, rest)
 	case c == '}' && s.inTemplate():
-		s.open = s.open[:len(s.open)-1]
-		size = s.template(&t, rest)
+		s.openBrackets = s.openBrackets[:len(s.openBrackets)-1]
+		size = s.scanTemplate(&t, rest)
 	case isDigit(c) || c == '.' && len(rest) > 1 && isDigit(rest[1]) && !s.last.EndsValue:
 		t.Kind, t.EndsValue, size = Number, true, numberLen(rest)
 	case isNameByte(c):
@@ -83,7 +83,7 @@ func (s *Scanner) Next() Token {
 		t.EndsValue = !t.Invalid
 	default:
 		t.Kind, size = Punctuator, punctuatorLen(rest)
-		s.punctuator(&t, rest[:size])
+		s.trackPunctuator(&t, rest[:size])
 	}
 	t.Text = rest[:size]
 	s.off += size
@@ -120,7 +120,7 @@ func (s *Scanner) skipSpace() (newLine, unclosed bool) {
 }
 
 // pushBracket opens the bracket c, which is offset bytes after the current position.
-func (s *Scanner) push(c byte, offset int) {
+func (s *Scanner) pushBracket(c byte, offset int) {
 	b := Bracket{Close: c, Off: s.off + offset}
 	switch c {
 	case '(':
@@ -130,29 +130,29 @@ func (s *Scanner) push(c byte, offset int) {
 	case '{':
 		b.Close = '}'
 	}
-	s.open = append(s.open, b)
+	s.openBrackets = append(s.openBrackets, b)
 }
 
 // inTemplate reports whether the innermost bracket is the ${ of a template literal.
 func (s *Scanner) inTemplate() bool {
-	n := len(s.open)
-	return n > 1 && s.open[n-1].Close == '}' && s.open[n-2].Close == '`'
+	n := len(s.openBrackets)
+	return n > 1 && s.openBrackets[n-1].Close == '}' && s.openBrackets[n-2].Close == '`'
 }
 
 // scanTemplate scans a piece of a template literal, which starts with a backquote or with the brace
 // that ends embedded code, and returns its length.
-func (s *Scanner) template(t *Token, rest string) int {
+func (s *Scanner) scanTemplate(t *Token, rest string) int {
 	t.Kind = Template
 	for i := 1; i < len(rest); i++ {
 		switch {
 		case rest[i] == '\\':
 			i++
 		case rest[i] == '`':
-			s.open = s.open[:len(s.open)-1]
+			s.openBrackets = s.openBrackets[:len(s.openBrackets)-1]
 			t.EndsValue = true
 			return i + 1
 		case strings.HasPrefix(rest[i:], "${"):
-			s.push('{', i+1)
+			s.pushBracket('{', i+1)
 			return i + 2
 		}
 	}
@@ -160,14 +160,14 @@ func (s *Scanner) template(t *Token, rest string) int {
 }
 
 // trackPunctuator updates the stack of brackets for a punctuator, and sets t.EndsValue.
-func (s *Scanner) punctuator(t *Token, text string) {
+func (s *Scanner) trackPunctuator(t *Token, text string) {
 	switch text {
 	case "(", "[", "{":
-		s.push(text[0], 0)
+		s.pushBracket(text[0], 0)
 	case ")", "]", "}":
-		b, ok := s.Open()
+		b, ok := s.InnermostBracket()
 		if t.Invalid = !ok || b.Close != text[0]; !t.Invalid {
-			s.open = s.open[:len(s.open)-1]
+			s.openBrackets = s.openBrackets[:len(s.openBrackets)-1]
 		}
 		t.EndsValue = text == "]" || text == ")" && !b.controlHead
 	case "++", "--":
@@ -208,17 +208,17 @@ func stringLen(s string) (size int, unterminated bool) {
 // regexpLen returns the length of a regular expression literal, including its flags. A slash inside
 // [ ] does not end it. If it does not end on the same line, the token is only the slash.
 func regexpLen(s string) (size int, unterminated bool) {
-	class := false
+	inClass := false
 	for i := 1; i < len(s) && s[i] != '\n'; i++ {
 		switch s[i] {
 		case '\\':
 			i++
 		case '[':
-			class = true
+			inClass = true
 		case ']':
-			class = false
+			inClass = false
 		case '/':
-			if !class {
+			if !inClass {
 				return i + 1 + nameLen(s[i+1:]), false
 			}
 		}
@@ -228,15 +228,15 @@ func regexpLen(s string) (size int, unterminated bool) {
 
 func numberLen(s string) int {
 	hex := len(s) > 1 && s[1]|0x20 == 'x'
-	digits := func(i int) int {
+	skipDigits := func(i int) int {
 		for i < len(s) && (isNameByte(s[i]) || (s[i] == '+' || s[i] == '-') && s[i-1]|0x20 == 'e' && !hex) {
 			i++
 		}
 		return i
 	}
-	i := digits(0)
+	i := skipDigits(0)
 	if i < len(s) && s[i] == '.' {
-		i = digits(i + 1)
+		i = skipDigits(i + 1)
 	}
 	return i
 }

@@ -19,25 +19,25 @@ type annotations struct {
 
 // unwrap returns the value inside v and its annotations. Most values have no wrapper.
 func unwrap(v jsondoc.Value) (jsondoc.Value, annotations, error) {
-	m := annotations{}
+	annots := annotations{}
 	for v.Kind() == jsondoc.Object && v.Len() > 0 {
 		if location, ok := v.Field("$spatial"); ok {
-			m.spatial = true
-			return location, m, nil
+			annots.spatial = true
+			return location, annots, nil
 		}
 		inner, ok := v.Field("$value")
 		if !ok {
 			break
 		}
-		if err := m.read(v); err != nil {
-			return v, m, err
+		if err := annots.parseWrapper(v); err != nil {
+			return v, annots, err
 		}
 		v = inner
 	}
-	return v, m, nil
+	return v, annots, nil
 }
 
-func (a *annotations) read(v jsondoc.Value) error {
+func (a *annotations) parseWrapper(v jsondoc.Value) error {
 	if name, ok := v.Field("$name"); ok {
 		a.name = name.Str()
 		a.options = &entry.Options{}
@@ -55,12 +55,12 @@ func (a *annotations) read(v jsondoc.Value) error {
 	for name, value := range options.Fields() {
 		switch strings.ToLower(name) {
 		case "indexing":
-			named, ok := entry.ParseIndexing(value.Str())
+			parsed, ok := entry.ParseIndexing(value.Str())
 			if !ok {
 				return errors.New("indexing " + string(value.Raw()) + " is not known: there are Default, Exact, Search, Highlighting, No")
 			}
-			named.Stored, named.Positions = named.Stored || o.Stored, named.Positions || o.Positions
-			o = named
+			parsed.Stored, parsed.Positions = parsed.Stored || o.Stored, parsed.Positions || o.Positions
+			o = parsed
 		case "storage":
 			stored, _ := value.Bool()
 			o.Stored = o.Stored || stored || value.Str() == "Yes"
@@ -76,42 +76,42 @@ func (a *annotations) read(v jsondoc.Value) error {
 
 // addDynamicFields adds fields whose names are computed at run time. v is one such field or an
 // array of them.
-func (e *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
+func (b *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 	if v.IsNull() {
 		return nil
 	}
 	if v.Kind() == jsondoc.Array {
 		for i := range v.Len() {
-			if err := e.addDynamicFields(start, v.At(i)); err != nil {
+			if err := b.addDynamicFields(start, v.At(i)); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	value, m, err := unwrap(v)
+	value, annots, err := unwrap(v)
 	if err != nil {
 		return err
 	}
-	if m.name == "" {
+	if annots.name == "" {
 		return errors.New("the field _ takes what createField makes")
 	}
-	e.addField(start, entry.Field{Name: m.name, Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options})
+	b.addField(start, entry.Field{Name: annots.name, Value: value, Spatial: annots.spatial, Boost: annots.boost, Options: annots.options})
 	return nil
 }
 
 // addField adds f to the entry whose fields begin at start. Values with the same name are merged
 // into one field.
-func (e *entryBuilder) addField(start int, f entry.Field) {
-	for i := start; f.Options != nil && i < len(e.fields); i++ {
-		old := &e.fields[i]
+func (b *entryBuilder) addField(start int, f entry.Field) {
+	for i := start; f.Options != nil && i < len(b.fields); i++ {
+		old := &b.fields[i]
 		if old.Name != f.Name {
 			continue
 		}
 		text := append(old.Value.AppendJSON([]byte{'['}), ',')
-		if both, err := jsondoc.Parse(append(f.Value.AppendJSON(text), ']')); err == nil {
-			old.Value, old.Options = both.Root(), f.Options
+		if merged, err := jsondoc.Parse(append(f.Value.AppendJSON(text), ']')); err == nil {
+			old.Value, old.Options = merged.Root(), f.Options
 		}
 		return
 	}
-	e.fields = append(e.fields, f)
+	b.fields = append(b.fields, f)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/jsmap"
 )
 
-const order = `{"Company":"companies/58-A","Employee":"employees/2-A","Freight":24.9500,"Lines":[` +
+const orderJSON = `{"Company":"companies/58-A","Employee":"employees/2-A","Freight":24.9500,"Lines":[` +
 	`{"Discount":0.15,"PricePerUnit":36,"Product":"products/17-A","ProductName":"Alice Mutton","Quantity":30},` +
 	`{"Discount":0.0,"PricePerUnit":19.0000,"Product":"products/70-A","ProductName":"Outback Lager","Quantity":20}],` +
 	`"OrderedAt":"1998-05-06T00:00:00.0000000","RequireAt":"1998-06-03T00:00:00.0000000",` +
@@ -24,15 +24,15 @@ func BenchmarkMap(b *testing.B) {
 		"lines":    `map('Orders', o => o.Lines.map(l => ({ Product: l.Product, Company: o.Company, Total: l.Quantity * l.PricePerUnit * (1 - l.Discount) })))`,
 	} {
 		b.Run("map="+name, func(b *testing.B) {
-			all, err := jsmap.Compile(newEngine(b), nil, text, jsmap.Options{})
+			maps, err := jsmap.Compile(newEngine(b), nil, text, jsmap.Options{})
 			if err != nil {
 				b.Fatal(err)
 			}
-			item := entry.Item{ID: "orders/1-A", Value: entrytest.Parse(b, order).Root()}
+			item := entry.Item{ID: "orders/1-A", Value: entrytest.Parse(b, orderJSON).Root()}
 			mapCtx := &entrytest.MapContext{}
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, err := all[0].Map(b.Context(), item, mapCtx); err != nil {
+				if _, err := maps[0].Map(b.Context(), item, mapCtx); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -42,7 +42,7 @@ func BenchmarkMap(b *testing.B) {
 }
 
 func BenchmarkReduce(b *testing.B) {
-	d, err := jsmap.CompileReduce(newEngine(b), nil,
+	reducer, err := jsmap.CompileReduce(newEngine(b), nil,
 		`groupBy(x => x.Company).aggregate(g => ({ Company: g.key, Count: g.values.reduce((a, v) => a + v.Count, 0) }))`,
 		nil, jsmap.Options{})
 	if err != nil {
@@ -57,7 +57,7 @@ func BenchmarkReduce(b *testing.B) {
 			b.ReportAllocs()
 			var dst []byte
 			for b.Loop() {
-				if dst, err = d.Reduce(b.Context(), dst[:0], rows); err != nil {
+				if dst, err = reducer.Reduce(b.Context(), dst[:0], rows); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -18,27 +18,27 @@ type mapCall struct {
 // literals as names, so that the sources of a definition are known before it runs.
 func findMapCalls(text string) ([]mapCall, error) {
 	tokens := javascript.Tokens(text)
-	var all []mapCall
+	var calls []mapCall
 	for i := 0; i < len(tokens); i++ {
 		t := tokens[i]
-		if opens(t) {
+		if isOpeningBracket(t) {
 			i = closingBracket(tokens, i)
 			continue
 		}
 		if t.Kind != javascript.Name || t.Text != "map" || i+1 == len(tokens) || !tokens[i+1].Is("(") {
 			continue
 		}
-		c, err := readCall(text, tokens, i)
+		c, err := parseMapCall(text, tokens, i)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, c)
+		calls = append(calls, c)
 	}
-	if len(all) == 0 {
+	if len(calls) == 0 {
 		return nil, newCompileError(text, 0, "there is no map in the text",
 			"write map('Collection', document => ({ Name: document.Name }))")
 	}
-	return all, nil
+	return calls, nil
 }
 
 // closingBracket returns the index of the bracket that closes the one at i, or len(tokens) if there
@@ -47,9 +47,9 @@ func closingBracket(tokens []javascript.Token, i int) int {
 	depth := 0
 	for ; i < len(tokens); i++ {
 		switch {
-		case opens(tokens[i]):
+		case isOpeningBracket(tokens[i]):
 			depth++
-		case closes(tokens[i]):
+		case isClosingBracket(tokens[i]):
 			if depth--; depth == 0 {
 				return i
 			}
@@ -59,16 +59,16 @@ func closingBracket(tokens []javascript.Token, i int) int {
 }
 
 // parseMapCall parses the call whose name is at index i.
-func readCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
-	c := mapCall{}
+func parseMapCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
+	call := mapCall{}
 	if i > 1 && tokens[i-1].Is(".") {
 		switch tokens[i-2].Text {
 		case "counters":
-			c.source.Kind = entry.Counters
+			call.source.Kind = entry.Counters
 		case "timeSeries":
-			c.source.Kind = entry.TimeSeries
+			call.source.Kind = entry.TimeSeries
 		default:
-			return c, newCompileError(text, tokens[i-2].Off, "a map begins with map, counters.map or timeSeries.map", "")
+			return call, newCompileError(text, tokens[i-2].Off, "a map begins with map, counters.map or timeSeries.map", "")
 		}
 	}
 	args := tokens[i+2 : min(closingBracket(tokens, i+1), len(tokens))]
@@ -77,26 +77,26 @@ func readCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
 		names = append(names, unquote(args[0].Text))
 		args = args[2:]
 	}
-	if len(names) > 2 || len(names) != 1 && c.source.Kind == entry.Documents {
-		return c, newCompileError(text, tokens[i].Off, "map needs the name of a collection and a function",
+	if len(names) > 2 || len(names) != 1 && call.source.Kind == entry.Documents {
+		return call, newCompileError(text, tokens[i].Off, "map needs the name of a collection and a function",
 			"write map('Collection', document => ({ Name: document.Name }))")
 	}
 	if len(args) > 0 && args[len(args)-1].Is(",") {
 		args = args[:len(args)-1]
 	}
 	if !slices.ContainsFunc(args, func(t javascript.Token) bool { return t.Is("=>") || t.Text == "function" }) && len(args) != 1 {
-		return c, newCompileError(text, tokens[i].Off, "map needs a function",
+		return call, newCompileError(text, tokens[i].Off, "map needs a function",
 			"functions are written document => ({ Name: document.Name })")
 	}
 	// Without a collection name, the map reads the counters or time series of all collections.
 	if len(names) > 0 && names[0] != "@all_docs" {
-		c.source.Collection = names[0]
+		call.source.Collection = names[0]
 	}
 	if len(names) > 1 {
-		c.source.Name = names[1]
+		call.source.Name = names[1]
 	}
-	c.function = args
-	return c, nil
+	call.function = args
+	return call, nil
 }
 
 // unquote returns the content of a string literal. It handles only the escapes that collection
@@ -108,25 +108,25 @@ func unquote(s string) string {
 
 // resultShape describes the results of a function, as far as they can be determined without running
 // it.
-type shape struct {
+type resultShape struct {
 	fields []string
 	// dynamic is set if results may have other fields, because the function returns something that
 	// is not an object literal.
 	dynamic bool
 	// exact is set if every result has exactly these fields. It is false for a function with
 	// several object literals, because some of them may not be results.
-	certain bool
+	exact bool
 }
 
 // inferResultShape collects the fields of all object literals that the function returns or adds to
 // its result.
-func shapeOf(function []javascript.Token) shape {
-	s, variable, objects := shape{}, false, 0
+func inferResultShape(function []javascript.Token) resultShape {
+	s, returnsVariable, objectCount := resultShape{}, false, 0
 	for i := 0; i < len(function); i++ {
 		t := function[i]
-		result := t.Is("=>") || t.Text == "return" && t.Kind == javascript.Name || t.Text == "push" ||
+		introducesResult := t.Is("=>") || t.Text == "return" && t.Kind == javascript.Name || t.Text == "push" ||
 			t.Text == "concat" || t.Is("?") || t.Is(":")
-		if !result {
+		if !introducesResult {
 			continue
 		}
 		k := i + 1
@@ -136,32 +136,32 @@ func shapeOf(function []javascript.Token) shape {
 		switch {
 		case k == len(function):
 		case function[k].Is("{") && (k > i+1 || !t.Is("=>")):
-			objects++
-			s.add(function, k)
+			objectCount++
+			s.addObjectFields(function, k)
 			i = closingBracket(function, k)
 		case t.Text == "return" && function[k].Kind == javascript.Name &&
 			!slices.Contains([]string{"null", "undefined", "return"}, function[k].Text):
-			variable = true
+			returnsVariable = true
 		}
 	}
-	filled := slices.ContainsFunc(function, func(t javascript.Token) bool { return t.Text == "push" || t.Text == "map" })
-	s.dynamic = s.dynamic || variable && !filled || len(s.fields) == 0
-	s.certain = objects == 1 && !s.dynamic
+	buildsArray := slices.ContainsFunc(function, func(t javascript.Token) bool { return t.Text == "push" || t.Text == "map" })
+	s.dynamic = s.dynamic || returnsVariable && !buildsArray || len(s.fields) == 0
+	s.exact = objectCount == 1 && !s.dynamic
 	return s
 }
 
 // addObjectFields adds the fields of the object literal that starts at index i.
-func (s *shape) add(tokens []javascript.Token, i int) {
+func (s *resultShape) addObjectFields(tokens []javascript.Token, i int) {
 	last := closingBracket(tokens, i)
 	for k := i + 1; k < last; k++ {
 		t := tokens[k]
-		first := tokens[k-1].Is("{") && k == i+1 || tokens[k-1].Is(",") || t.NewLine
+		startsProperty := tokens[k-1].Is("{") && k == i+1 || tokens[k-1].Is(",") || t.NewLine
 		switch {
-		case opens(t):
+		case isOpeningBracket(t):
 			k = closingBracket(tokens, k)
 		case t.Is("..."):
 			s.dynamic = true
-		case first && (t.Kind == javascript.Name || t.Kind == javascript.String) &&
+		case startsProperty && (t.Kind == javascript.Name || t.Kind == javascript.String) &&
 			(tokens[k+1].Is(":") || tokens[k+1].Is(",") || tokens[k+1].Is("}")):
 			name := t.Text
 			if t.Kind == javascript.String {
@@ -178,8 +178,8 @@ func (s *shape) add(tokens []javascript.Token, i int) {
 
 // checkSameFields returns an error, positioned at off in text, if s is known to have different
 // fields than mapShape.
-func (s shape) checkSameFields(text string, off int, mapShape shape) error {
-	if !s.certain || !mapShape.certain {
+func (s resultShape) checkSameFields(text string, off int, mapShape resultShape) error {
+	if !s.exact || !mapShape.exact {
 		return nil
 	}
 	hint := "maps and reduce must return the same fields: " + strings.Join(mapShape.fields, ", ")

@@ -11,10 +11,10 @@ import (
 // CompileError reports an invalid definition, with the position of the problem.
 type CompileError struct {
 	rql.Pos
-	Msg    string // without the position
-	Hint   string // how to fix it; may be empty
-	In     string // name of the additional source that has the error; empty for a map or reduce
-	Source string // the whole text
+	Msg        string // without the position
+	Hint       string // how to fix it; may be empty
+	SourceName string // name of the additional source that has the error; empty for a map or reduce
+	Source     string // the whole text
 }
 
 func (e *CompileError) Kind() fault.Kind { return fault.Invalid }
@@ -23,8 +23,8 @@ func (e *CompileError) Kind() fault.Kind { return fault.Invalid }
 // the hint.
 func (e *CompileError) Error() string {
 	s := e.LineColumn() + ": " + e.Msg + "\n" + rql.Excerpt(e.Source, e.Pos)
-	if e.In != "" {
-		s = e.In + ", " + s
+	if e.SourceName != "" {
+		s = e.SourceName + ", " + s
 	}
 	if e.Hint != "" {
 		s += "\n" + e.Hint
@@ -40,18 +40,18 @@ func newCompileError(text string, off int, msg, hint string) *CompileError {
 
 // MapError reports a document on which a definition failed.
 type MapError struct {
-	Place string // such as "line 3, column 14"; empty if unknown
-	Msg   string
-	cause error
+	Position string // such as "line 3, column 14"; empty if unknown
+	Msg      string
+	cause    error
 }
 
 func (e *MapError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *MapError) Error() string {
-	if e.Place == "" {
+	if e.Position == "" {
 		return e.Msg
 	}
-	return e.Place + ": " + e.Msg
+	return e.Position + ": " + e.Msg
 }
 
 // Unwrap returns the error of the script engine.

@@ -11,9 +11,9 @@ func DisableFastPath(m entry.Map) bool {
 }
 
 // DisableReduceFastPath is like DisableFastPath, for a reduce.
-func DisableReduceFastPath(d *Reduce) bool {
-	hadFastPath := d.native != nil
-	d.native = nil
+func DisableReduceFastPath(r *Reduce) bool {
+	hadFastPath := r.native != nil
+	r.native = nil
 	return hadFastPath
 }
 

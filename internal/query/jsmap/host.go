@@ -34,7 +34,7 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	case name == "noTracking.load" && id != "":
 		v, err = loadedValue(h.mapCtx.Peek(id, stringArg(args, 1)))
 	case name == "load" || name == "noTracking.load":
-		return null, nil
+		return nullValue, nil
 	case name == "cmpxchg":
 		var found jsondoc.Value
 		if found, _, err = h.mapCtx.CompareExchange(id); err == nil {
@@ -46,8 +46,8 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 			v.Doc = asDocument(found)
 		}
 	case name == "attachmentContent":
-		content, _, failure := h.mapCtx.Attachment(id, stringArg(args, 1))
-		if err = failure; err == nil {
+		content, _, attachmentErr := h.mapCtx.Attachment(id, stringArg(args, 1))
+		if err = attachmentErr; err == nil {
 			v.Doc, err = jsondoc.Parse(jsondoc.AppendString(nil, string(content)))
 		}
 	default:
@@ -58,13 +58,13 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 		return v, mapContextError{err}
 	}
 	if v.Doc == nil {
-		return null, nil
+		return nullValue, nil
 	}
 	return v, nil
 }
 
 // nullValue is the value of a missing document.
-var null = script.Value{Doc: nullDoc()}
+var nullValue = script.Value{Doc: nullDoc()}
 
 func nullDoc() jsondoc.Doc {
 	d, err := jsondoc.Parse([]byte("null"))
@@ -74,16 +74,16 @@ func nullDoc() jsondoc.Doc {
 	return d
 }
 
-func loadedValue(i entry.Item, ok bool, err error) (script.Value, error) {
+func loadedValue(item entry.Item, ok bool, err error) (script.Value, error) {
 	if err != nil || !ok {
 		return script.Value{}, err
 	}
-	return script.Value{Doc: asDocument(i.Value), ID: i.ID}, nil
+	return script.Value{Doc: asDocument(item.Value), ID: item.ID}, nil
 }
 
 // asDocument returns v as a document, almost always without copying.
 func asDocument(v jsondoc.Value) jsondoc.Doc {
-	if d, ok := v.Whole(); ok {
+	if d, ok := v.EnclosingDoc(); ok {
 		return d
 	}
 	return v.Doc()

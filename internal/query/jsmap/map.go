@@ -21,8 +21,8 @@ type Map struct {
 	engine  *script.Engine
 	options Options
 	source  entry.Source
-	shape   shape
-	native  *native // fast path that handles most documents without the engine; may be nil
+	shape   resultShape
+	native  *nativeMap // fast path that handles most documents without the engine; may be nil
 	program *program
 	builder entryBuilder
 }
@@ -34,19 +34,19 @@ var _ entry.Map = (*Map)(nil)
 //
 // An invalid text gives a *CompileError, and a text that is too long gives a *script.LimitError.
 func Compile(engine *script.Engine, sources map[string]string, text string, o Options) ([]entry.Map, error) {
-	found, err := findMapCalls(text)
+	calls, err := findMapCalls(text)
 	if err != nil {
 		return nil, err
 	}
-	all := make([]entry.Map, len(found))
-	for i, c := range found {
+	maps := make([]entry.Map, len(calls))
+	for i, c := range calls {
 		p, err := compile(engine, sources, text, fmt.Sprintf("const $f = $maps[%d]; return function () { return $f(this); };", i))
 		if err != nil {
 			return nil, err
 		}
-		all[i] = &Map{engine: engine, options: o, source: c.source, shape: shapeOf(c.function), native: nativeOf(c.function), program: p}
+		maps[i] = &Map{engine: engine, options: o, source: c.source, shape: inferResultShape(c.function), native: compileNativeMap(c.function), program: p}
 	}
-	return all, nil
+	return maps, nil
 }
 
 // Source returns the items that the map reads.
@@ -79,7 +79,7 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 	case err != nil:
 		return nil, m.program.mapError(err)
 	}
-	return m.builder.read(result.Returned)
+	return m.builder.build(result.Returned)
 }
 
 // entryBuilder converts the return value of a map to entries. Its memory is reused for the next
@@ -93,89 +93,89 @@ type entryBuilder struct {
 }
 
 // internedNamesMax limits entryBuilder.names, because definitions can compute field names.
-const namesMax = 1024
+const internedNamesMax = 1024
 
 // errNotEntries reports that a map returned something other than entries.
-var errShape = errors.New("a map returns an object with fields, or an array of such")
+var errNotEntries = errors.New("a map returns an object with fields, or an array of such")
 
-func (e *entryBuilder) read(returned []byte) ([]entry.Entry, error) {
-	e.entries, e.fields = e.entries[:0], e.fields[:0]
+func (b *entryBuilder) build(returned []byte) ([]entry.Entry, error) {
+	b.entries, b.fields = b.entries[:0], b.fields[:0]
 	if len(returned) == 0 {
 		return nil, nil
 	}
 	var err error
-	if e.doc, err = e.parser.Append(e.doc[:0], returned); err != nil {
+	if b.doc, err = b.parser.Append(b.doc[:0], returned); err != nil {
 		return nil, &MapError{Msg: err.Error(), cause: err}
 	}
-	if err := e.add(jsondoc.Doc(e.doc).Root()); err != nil {
+	if err := b.add(jsondoc.Doc(b.doc).Root()); err != nil {
 		return nil, &MapError{Msg: err.Error(), cause: err}
 	}
-	return e.entries, nil
+	return b.entries, nil
 }
 
 // add adds the entries in v, which is an object, an array of them, or null.
-func (e *entryBuilder) add(v jsondoc.Value) error {
+func (b *entryBuilder) add(v jsondoc.Value) error {
 	switch v.Kind() {
 	case jsondoc.Null:
 		return nil
 	case jsondoc.Array:
 		for i := range v.Len() {
-			if err := e.add(v.At(i)); err != nil {
+			if err := b.add(v.At(i)); err != nil {
 				return err
 			}
 		}
 		return nil
 	case jsondoc.Object:
-		return e.addEntry(v)
+		return b.addEntry(v)
 	default:
-		return errShape
+		return errNotEntries
 	}
 }
 
 // addEntry adds an entry with the fields of v.
-func (e *entryBuilder) addEntry(v jsondoc.Value) error {
-	v, annotations, err := unwrap(v)
+func (b *entryBuilder) addEntry(v jsondoc.Value) error {
+	v, entryAnnots, err := unwrap(v)
 	if err != nil {
 		return err
 	}
 	if v.Kind() != jsondoc.Object {
-		return errShape
+		return errNotEntries
 	}
-	start := len(e.fields)
+	start := len(b.fields)
 	for i := range v.Len() {
 		name, value := v.Entry(i)
 		if string(name.Raw()) == `"_"` {
-			if err := e.addDynamicFields(start, value); err != nil {
+			if err := b.addDynamicFields(start, value); err != nil {
 				return err
 			}
 			continue
 		}
-		value, m, err := unwrap(value)
+		value, fieldAnnots, err := unwrap(value)
 		if err != nil {
 			return err
 		}
-		f := entry.Field{Name: e.internName(name), Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options}
-		if m.name != "" {
-			f.Name = m.name
+		f := entry.Field{Name: b.internName(name), Value: value, Spatial: fieldAnnots.spatial, Boost: fieldAnnots.boost, Options: fieldAnnots.options}
+		if fieldAnnots.name != "" {
+			f.Name = fieldAnnots.name
 		}
-		e.addField(start, f)
+		b.addField(start, f)
 	}
-	e.entries = append(e.entries, entry.Entry{Fields: e.fields[start:len(e.fields):len(e.fields)], Boost: annotations.boost})
+	b.entries = append(b.entries, entry.Entry{Fields: b.fields[start:len(b.fields):len(b.fields)], Boost: entryAnnots.boost})
 	return nil
 }
 
-func (e *entryBuilder) internName(v jsondoc.Value) string {
+func (b *entryBuilder) internName(v jsondoc.Value) string {
 	var buf [64]byte
-	b := v.Bytes(buf[:0])
-	if name, ok := e.names[string(b)]; ok {
+	raw := v.Bytes(buf[:0])
+	if name, ok := b.names[string(raw)]; ok {
 		return name
 	}
-	name := string(b)
-	if e.names == nil {
-		e.names = map[string]string{}
+	name := string(raw)
+	if b.names == nil {
+		b.names = map[string]string{}
 	}
-	if len(e.names) < namesMax {
-		e.names[name] = name
+	if len(b.names) < internedNamesMax {
+		b.names[name] = name
 	}
 	return name
 }

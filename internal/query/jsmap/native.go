@@ -17,7 +17,7 @@ import (
 //
 // If a path needs more than lookups in objects, as name.length does, the document is left to the
 // engine.
-type native struct {
+type nativeMap struct {
 	arrayPath []string // path to the array; nil if there is none
 	fields    []nativeField
 }
@@ -25,96 +25,96 @@ type native struct {
 // nativeField is a field of the result. It is a constant or a path, which starts at the array item
 // or, if fromDocument is set, at the document.
 type nativeField struct {
-	name     string
-	path     []string
-	outer    bool
-	constant jsondoc.Value
+	name         string
+	path         []string
+	fromDocument bool
+	constant     jsondoc.Value
 }
 
 // nativeParser parses a function in the subset that the fast paths support, and sets failed on
 // anything else.
-type reader struct {
+type nativeParser struct {
 	tokens []javascript.Token
 	failed bool
 }
 
 // compileNativeMap compiles function for the fast path. It returns nil if that is not possible.
-func nativeOf(function []javascript.Token) *native {
-	r := &reader{tokens: function}
-	item, block := r.head()
-	n := &native{}
+func compileNativeMap(function []javascript.Token) *nativeMap {
+	p := &nativeParser{tokens: function}
+	item, block := p.parseFunctionHead()
+	n := &nativeMap{}
 	if block {
-		r.want("return")
+		p.expect("return")
 		// a line break after return ends the statement
-		r.failed = r.failed || len(r.tokens) > 0 && r.tokens[0].NewLine
+		p.failed = p.failed || len(p.tokens) > 0 && p.tokens[0].NewLine
 	}
 	outer := ""
-	if len(r.tokens) > 2 && r.tokens[0].Text == item && r.tokens[1].Text == "." {
-		n.arrayPath = r.path(item)
+	if len(p.tokens) > 2 && p.tokens[0].Text == item && p.tokens[1].Text == "." {
+		n.arrayPath = p.parsePath(item)
 		if last := len(n.arrayPath) - 1; last < 1 || n.arrayPath[last] != "map" {
 			return nil
 		}
 		n.arrayPath = n.arrayPath[:len(n.arrayPath)-1]
-		r.want("(")
+		p.expect("(")
 		outer = item
-		var inner bool
-		if item, inner = r.head(); item == outer || inner {
+		var innerBlock bool
+		if item, innerBlock = p.parseFunctionHead(); item == outer || innerBlock {
 			return nil
 		}
-		n.fields = r.object(item, outer)
-		r.want(")")
+		n.fields = p.parseObject(item, outer)
+		p.expect(")")
 	} else {
-		n.fields = r.object(item, outer)
+		n.fields = p.parseObject(item, outer)
 	}
 	if block {
-		r.take(";")
-		r.want("}")
+		p.accept(";")
+		p.expect("}")
 	}
-	if r.failed || len(r.tokens) > 0 || len(n.fields) == 0 {
+	if p.failed || len(p.tokens) > 0 || len(n.fields) == 0 {
 		return nil
 	}
 	return n
 }
 
-func (r *reader) next() javascript.Token {
-	if len(r.tokens) == 0 {
-		r.failed = true
+func (p *nativeParser) next() javascript.Token {
+	if len(p.tokens) == 0 {
+		p.failed = true
 		return javascript.Token{}
 	}
-	t := r.tokens[0]
-	r.tokens = r.tokens[1:]
+	t := p.tokens[0]
+	p.tokens = p.tokens[1:]
 	return t
 }
 
-func (r *reader) take(text string) bool {
-	if len(r.tokens) == 0 || r.tokens[0].Text != text {
+func (p *nativeParser) accept(text string) bool {
+	if len(p.tokens) == 0 || p.tokens[0].Text != text {
 		return false
 	}
-	r.tokens = r.tokens[1:]
+	p.tokens = p.tokens[1:]
 	return true
 }
 
-func (r *reader) want(text string) {
-	if !r.take(text) {
-		r.failed = true
+func (p *nativeParser) expect(text string) {
+	if !p.accept(text) {
+		p.failed = true
 	}
 }
 
 // parseFunctionHead parses x =>, (x) => or function (x), and reports whether a block follows.
-func (r *reader) head() (param string, block bool) {
-	function := r.take("function")
-	brackets := r.take("(")
-	t := r.next()
-	if t.Kind != javascript.Name || function && !brackets {
-		r.failed = true
+func (p *nativeParser) parseFunctionHead() (param string, block bool) {
+	hasKeyword := p.accept("function")
+	hasParens := p.accept("(")
+	t := p.next()
+	if t.Kind != javascript.Name || hasKeyword && !hasParens {
+		p.failed = true
 	}
-	if brackets {
-		r.want(")")
+	if hasParens {
+		p.expect(")")
 	}
-	if !function {
-		r.want("=>")
+	if !hasKeyword {
+		p.expect("=>")
 	}
-	return t.Text, r.take("{")
+	return t.Text, p.accept("{")
 }
 
 // inheritedNames lists the properties that every object inherits, for which a field lookup is not
@@ -124,15 +124,15 @@ var inheritedNames = []string{
 }
 
 // parsePath parses item.a.b and returns the names after item.
-func (r *reader) path(item string) []string {
-	if r.next().Text != item {
-		r.failed = true
+func (p *nativeParser) parsePath(item string) []string {
+	if p.next().Text != item {
+		p.failed = true
 	}
 	var names []string
-	for r.take(".") || r.take("?.") {
-		t := r.next()
+	for p.accept(".") || p.accept("?.") {
+		t := p.next()
 		if t.Kind != javascript.Name || slices.Contains(inheritedNames, t.Text) || strings.Contains(t.Text, `\`) {
-			r.failed = true
+			p.failed = true
 		}
 		names = append(names, t.Text)
 	}
@@ -140,84 +140,84 @@ func (r *reader) path(item string) []string {
 }
 
 // parseObject parses ({ name: value, … }), with or without the parentheses.
-func (r *reader) object(item, outer string) []nativeField {
-	brackets := r.take("(")
-	r.want("{")
+func (p *nativeParser) parseObject(item, outer string) []nativeField {
+	hasParens := p.accept("(")
+	p.expect("{")
 	var fields []nativeField
-	for !r.failed && !r.take("}") {
-		f := r.field(item, outer)
+	for !p.failed && !p.accept("}") {
+		f := p.parseField(item, outer)
 		if slices.ContainsFunc(fields, func(other nativeField) bool { return other.name == f.name }) {
-			r.failed = true
+			p.failed = true
 		}
 		fields = append(fields, f)
-		if len(r.tokens) > 0 && r.tokens[0].Text != "}" {
-			r.take(",") // the comma may be missing; see rewrite.go
+		if len(p.tokens) > 0 && p.tokens[0].Text != "}" {
+			p.accept(",") // the comma may be missing; see rewrite.go
 		}
 	}
-	if brackets {
-		r.want(")")
+	if hasParens {
+		p.expect(")")
 	}
 	return fields
 }
 
-func (r *reader) field(item, outer string) nativeField {
-	t := r.next()
+func (p *nativeParser) parseField(item, outer string) nativeField {
+	t := p.next()
 	f := nativeField{name: t.Text}
 	switch t.Kind {
 	case javascript.String:
 		f.name = unquote(t.Text)
-		r.failed = r.failed || strings.Contains(t.Text, `\`)
+		p.failed = p.failed || strings.Contains(t.Text, `\`)
 	case javascript.Name:
 	default:
-		r.failed = true
+		p.failed = true
 	}
-	r.want(":")
-	if f.name == "_" || f.name == "__proto__" || strings.HasPrefix(f.name, "$") || r.failed || len(r.tokens) == 0 {
-		r.failed = true
+	p.expect(":")
+	if f.name == "_" || f.name == "__proto__" || strings.HasPrefix(f.name, "$") || p.failed || len(p.tokens) == 0 {
+		p.failed = true
 		return f
 	}
-	switch v := r.tokens[0]; {
+	switch v := p.tokens[0]; {
 	case v.Kind == javascript.Name && v.Text == item:
-		f.path = r.path(item)
+		f.path = p.parsePath(item)
 	case v.Kind == javascript.Name && v.Text == outer:
-		f.path, f.outer = r.path(outer), true
+		f.path, f.fromDocument = p.parsePath(outer), true
 	default:
-		f.constant = r.constant()
+		f.constant = p.parseConstant()
 	}
-	if len(r.tokens) > 0 {
-		t := r.tokens[0]
+	if len(p.tokens) > 0 {
+		t := p.tokens[0]
 		// The next field may start on a new line without a comma.
-		next := t.NewLine && (t.Kind == javascript.Name || t.Kind == javascript.String)
-		r.failed = r.failed || !next && !t.Is(",") && !t.Is("}") // any other token is an operator or a call
+		startsNextField := t.NewLine && (t.Kind == javascript.Name || t.Kind == javascript.String)
+		p.failed = p.failed || !startsNextField && !t.Is(",") && !t.Is("}") // any other token is an operator or a call
 	}
 	return f
 }
 
 // parseConstant parses a number, a string without escapes, true or false.
-func (r *reader) constant() jsondoc.Value {
-	t := r.next()
+func (p *nativeParser) parseConstant() jsondoc.Value {
+	t := p.next()
 	text := t.Text
 	switch {
 	case t.Kind == javascript.String && !strings.Contains(text, `\`):
 		text = string(jsondoc.AppendString(nil, unquote(text)))
 	case t.Kind == javascript.Number || t.Kind == javascript.Name && (text == "true" || text == "false"):
 	default:
-		r.failed = true
+		p.failed = true
 		return jsondoc.Value{}
 	}
 	d, err := jsondoc.Parse([]byte(text))
 	if err != nil { // not valid JSON, such as 0x10 or 1_000
-		r.failed = true
+		p.failed = true
 		return jsondoc.Value{}
 	}
 	return d.Root()
 }
 
 // buildEntries builds the entries for item in b. ok is false if the item needs the engine.
-func (n *native) buildEntries(w *entryBuilder, item jsondoc.Value) (ok bool) {
-	w.entries, w.fields = w.entries[:0], w.fields[:0]
+func (n *nativeMap) buildEntries(b *entryBuilder, item jsondoc.Value) (ok bool) {
+	b.entries, b.fields = b.entries[:0], b.fields[:0]
 	if n.arrayPath == nil {
-		return n.buildEntry(w, item, item)
+		return n.buildEntry(b, item, item)
 	}
 	list, _, ok := lookupPath(item, n.arrayPath)
 	if !ok || list.IsNull() {
@@ -227,19 +227,19 @@ func (n *native) buildEntries(w *entryBuilder, item jsondoc.Value) (ok bool) {
 		return false
 	}
 	for i := range list.Len() {
-		if !n.buildEntry(w, list.At(i), item) {
+		if !n.buildEntry(b, list.At(i), item) {
 			return false
 		}
 	}
 	return true
 }
 
-func (n *native) buildEntry(w *entryBuilder, item, outer jsondoc.Value) bool {
-	start := len(w.fields)
+func (n *nativeMap) buildEntry(b *entryBuilder, item, outer jsondoc.Value) bool {
+	start := len(b.fields)
 	for i := range n.fields {
 		f := &n.fields[i]
 		from := item
-		if f.outer {
+		if f.fromDocument {
 			from = outer
 		}
 		v, exists := f.constant, true
@@ -250,10 +250,10 @@ func (n *native) buildEntry(w *entryBuilder, item, outer jsondoc.Value) bool {
 			}
 		}
 		if exists {
-			w.fields = append(w.fields, entry.Field{Name: f.name, Value: v})
+			b.fields = append(b.fields, entry.Field{Name: f.name, Value: v})
 		}
 	}
-	w.entries = append(w.entries, entry.Entry{Fields: w.fields[start:len(w.fields):len(w.fields)]})
+	b.entries = append(b.entries, entry.Entry{Fields: b.fields[start:len(b.fields):len(b.fields)]})
 	return true
 }
 

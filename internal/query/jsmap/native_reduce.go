@@ -26,71 +26,71 @@ type nativeReduce struct {
 // reducedField is a field of the result. It is either the value that all rows of the group have at
 // path, or the sum of their values there.
 type reducedField struct {
-	name string // as a JSON string
-	path []string
-	sum  bool
-	seed float64
+	name  string // as a JSON string
+	path  []string
+	isSum bool
+	seed  float64
 }
 
 // compileNativeReduce compiles a reduce for the fast path. It returns nil if that is not possible.
-func nativeReduceOf(tokens []javascript.Token) *nativeReduce {
-	r := &reader{tokens: tokens}
-	r.want("groupBy")
-	r.want("(")
-	n := &nativeReduce{keys: r.keys()}
-	r.want(")")
-	r.want(".")
-	r.want("aggregate")
-	r.want("(")
-	group, block := r.head()
+func compileNativeReduce(tokens []javascript.Token) *nativeReduce {
+	p := &nativeParser{tokens: tokens}
+	p.expect("groupBy")
+	p.expect("(")
+	n := &nativeReduce{keys: p.parseKeys()}
+	p.expect(")")
+	p.expect(".")
+	p.expect("aggregate")
+	p.expect("(")
+	group, block := p.parseFunctionHead()
 	if block {
-		r.want("return")
-		r.failed = r.failed || len(r.tokens) > 0 && r.tokens[0].NewLine
+		p.expect("return")
+		p.failed = p.failed || len(p.tokens) > 0 && p.tokens[0].NewLine
 	}
-	brackets := r.take("(")
-	r.want("{")
-	for !r.failed && !r.take("}") {
-		f := r.reducedField(group, n.keys)
-		r.failed = r.failed || slices.ContainsFunc(n.fields, func(other reducedField) bool { return other.name == f.name })
+	hasParens := p.accept("(")
+	p.expect("{")
+	for !p.failed && !p.accept("}") {
+		f := p.parseReducedField(group, n.keys)
+		p.failed = p.failed || slices.ContainsFunc(n.fields, func(other reducedField) bool { return other.name == f.name })
 		n.fields = append(n.fields, f)
-		if len(r.tokens) > 0 && r.tokens[0].Text != "}" && !r.take(",") && !r.tokens[0].NewLine {
-			r.failed = true
+		if len(p.tokens) > 0 && p.tokens[0].Text != "}" && !p.accept(",") && !p.tokens[0].NewLine {
+			p.failed = true
 		}
 	}
-	if brackets {
-		r.want(")")
+	if hasParens {
+		p.expect(")")
 	}
 	if block {
-		r.take(";")
-		r.want("}")
+		p.accept(";")
+		p.expect("}")
 	}
-	r.want(")")
-	r.take(";")
-	if r.failed || len(r.tokens) > 0 {
+	p.expect(")")
+	p.accept(";")
+	if p.failed || len(p.tokens) > 0 {
 		return nil
 	}
 	return n
 }
 
 // parseKeys parses the key function, which returns a path or an object of paths.
-func (r *reader) keys() []nativeField {
-	row, block := r.head()
+func (p *nativeParser) parseKeys() []nativeField {
+	row, block := p.parseFunctionHead()
 	if block {
-		r.want("return")
-		r.failed = r.failed || len(r.tokens) > 0 && r.tokens[0].NewLine
+		p.expect("return")
+		p.failed = p.failed || len(p.tokens) > 0 && p.tokens[0].NewLine
 	}
 	var keys []nativeField
-	if len(r.tokens) > 0 && r.tokens[0].Text == row {
-		keys = []nativeField{{path: r.path(row)}}
+	if len(p.tokens) > 0 && p.tokens[0].Text == row {
+		keys = []nativeField{{path: p.parsePath(row)}}
 	} else {
-		keys = r.object(row, "")
+		keys = p.parseObject(row, "")
 	}
 	if block {
-		r.take(";")
-		r.want("}")
+		p.accept(";")
+		p.expect("}")
 	}
 	for _, k := range keys {
-		r.failed = r.failed || len(k.path) == 0 // constants and the whole row are not supported
+		p.failed = p.failed || len(k.path) == 0 // constants and the whole row are not supported
 	}
 	return keys
 }
@@ -100,18 +100,18 @@ func (r *reader) keys() []nativeField {
 //	g.key
 //	g.key.name
 //	g.values.reduce((a, v) => a + v.path, 0)
-func (r *reader) reducedField(group string, keys []nativeField) reducedField {
-	t := r.next()
+func (p *nativeParser) parseReducedField(group string, keys []nativeField) reducedField {
+	t := p.next()
 	name := t.Text
 	if t.Kind == javascript.String {
 		name = unquote(name)
 	}
-	r.failed = r.failed || t.Kind != javascript.Name && t.Kind != javascript.String || strings.Contains(t.Text, `\`) || name == "__proto__"
+	p.failed = p.failed || t.Kind != javascript.Name && t.Kind != javascript.String || strings.Contains(t.Text, `\`) || name == "__proto__"
 	f := reducedField{name: string(jsondoc.AppendString(nil, name))}
-	r.want(":")
-	path := r.path(group)
-	if r.failed || len(path) == 0 {
-		r.failed = true
+	p.expect(":")
+	path := p.parsePath(group)
+	if p.failed || len(path) == 0 {
+		p.failed = true
 		return f
 	}
 	if path[0] == "key" {
@@ -119,37 +119,37 @@ func (r *reader) reducedField(group string, keys []nativeField) reducedField {
 			return len(path) == 1 && k.name == "" || len(path) == 2 && k.name != "" && k.name == path[1]
 		})
 		if i < 0 {
-			r.failed = true
+			p.failed = true
 			return f
 		}
 		f.path = keys[i].path
 		return f
 	}
 	if len(path) != 2 || path[0] != "values" || path[1] != "reduce" {
-		r.failed = true
+		p.failed = true
 		return f
 	}
-	f.sum = true
-	f.path, f.seed = r.sum()
+	f.isSum = true
+	f.path, f.seed = p.parseSum()
 	return f
 }
 
 // parseSum parses ((a, v) => a + v.path, 0).
-func (r *reader) sum() (path []string, seed float64) {
-	r.want("(")
-	r.want("(")
-	total := r.next()
-	r.want(",")
-	row := r.next()
+func (p *nativeParser) parseSum() (path []string, seed float64) {
+	p.expect("(")
+	p.expect("(")
+	total := p.next()
+	p.expect(",")
+	row := p.next()
 	for _, token := range []string{")", "=>", total.Text, "+"} {
-		r.want(token)
+		p.expect(token)
 	}
-	r.failed = r.failed || total.Kind != javascript.Name || row.Kind != javascript.Name || total.Text == row.Text
-	path = r.path(row.Text)
-	r.want(",")
-	seed, ok := r.constant().Float64()
-	r.want(")")
-	r.failed = r.failed || !ok || len(path) == 0
+	p.failed = p.failed || total.Kind != javascript.Name || row.Kind != javascript.Name || total.Text == row.Text
+	path = p.parsePath(row.Text)
+	p.expect(",")
+	seed, ok := p.parseConstant().Float64()
+	p.expect(")")
+	p.failed = p.failed || !ok || len(path) == 0
 	return path, seed
 }
 
@@ -173,8 +173,8 @@ func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok
 			dst = append(dst, ',')
 		}
 		dst = append(append(dst, f.name...), ':')
-		if f.sum {
-			total, ok := f.total(rows)
+		if f.isSum {
+			total, ok := f.sumRows(rows)
 			if !ok {
 				return dst, false
 			}
@@ -196,7 +196,7 @@ func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok
 
 // sumRows sums the field over rows. ok is false if a value is not a number, or if JavaScript would
 // print the sum with an exponent.
-func (f *reducedField) total(rows []jsondoc.Value) (total float64, ok bool) {
+func (f *reducedField) sumRows(rows []jsondoc.Value) (total float64, ok bool) {
 	total = f.seed
 	for _, row := range rows {
 		v, _, ok := lookupPath(row, f.path)

@@ -14,11 +14,11 @@ import (
 
 func compileReduce(t testing.TB, text string) *jsmap.Reduce {
 	t.Helper()
-	d, err := jsmap.CompileReduce(newEngine(t), nil, text, nil, jsmap.Options{})
+	reducer, err := jsmap.CompileReduce(newEngine(t), nil, text, nil, jsmap.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return d
+	return reducer
 }
 
 // The fast path produces the same groups as the engine.
@@ -32,18 +32,18 @@ func TestReduce_FastPathMatchesEngine(t *testing.T) {
 		if !jsmap.DisableReduceFastPath(slow) {
 			t.Errorf("%s has no fast path, want one", text)
 		}
-		rapid.Check(t, func(r *rapid.T) {
+		rapid.Check(t, func(rt *rapid.T) {
 			c := entrytest.Case{}
-			for i := range rapid.IntRange(1, 5).Draw(r, "rows") {
-				row := drawObject(r, 2)
-				if rapid.Bool().Draw(r, "plain") { // a typical row
-					row = fmt.Sprintf(`{"a":%d,"b":%v}`, rapid.IntRange(0, 2).Draw(r, "a"), float64(rapid.IntRange(-5000, 5000).Draw(r, "b"))/100)
+			for i := range rapid.IntRange(1, 5).Draw(rt, "rows") {
+				row := drawObject(rt, 2)
+				if rapid.Bool().Draw(rt, "plain") { // a typical row
+					row = fmt.Sprintf(`{"a":%d,"b":%v}`, rapid.IntRange(0, 2).Draw(rt, "a"), float64(rapid.IntRange(-5000, 5000).Draw(rt, "b"))/100)
 				}
 				c.Items = append(c.Items, [2]string{fmt.Sprint(i), row})
 			}
 			got, want := entrytest.RunReduce(t, fast, c), entrytest.RunReduce(t, slow, c)
 			if got != want {
-				r.Fatalf("%s of %s\ngot  %s\nwant %s", text, c.Items, got, want)
+				rt.Fatalf("%s of %s\ngot  %s\nwant %s", text, c.Items, got, want)
 			}
 		})
 	}
@@ -62,22 +62,22 @@ func TestReduce_FastPathMatchesEngine(t *testing.T) {
 }
 
 // Each row is passed to the engine as an argument, so the engine must accept many.
-func TestReduce_ManyRows(t *testing.T) {
-	d := compileReduce(t, `groupBy(x => x.a).aggregate(g => ({ a: g.key, n: g.values.length }))`)
+func TestReduce_AcceptsManyRows(t *testing.T) {
+	reducer := compileReduce(t, `groupBy(x => x.a).aggregate(g => ({ a: g.key, n: g.values.length }))`)
 	const n = 5000
 	rows := make([]jsondoc.Value, n)
 	for i := range rows {
 		rows[i] = entrytest.Parse(t, `{"a":1}`).Root()
 	}
-	got, err := d.Reduce(t.Context(), nil, rows)
+	got, err := reducer.Reduce(t.Context(), nil, rows)
 	if want := fmt.Sprintf(`{"a":1,"n":%d}`, n); err != nil || string(jsondoc.Doc(got).Text()) != want {
 		t.Errorf("got %s, %v; want %s", jsondoc.Doc(got).Text(), err, want)
 	}
 }
 
-func TestCompileReduce_SameFields(t *testing.T) {
+func TestCompileReduce_RequiresSameFieldsAsMaps(t *testing.T) {
 	engine := newEngine(t)
-	f := func(text, want string) {
+	wantResult := func(text, want string) {
 		t.Helper()
 		maps, err := jsmap.Compile(engine, nil, text, jsmap.Options{})
 		if err != nil {
@@ -88,9 +88,9 @@ func TestCompileReduce_SameFields(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
 	}
-	f(`map('C', x => ({ n: 1, a: x.a }))`, "<nil>")
-	f(`map('C', x => ({ a: x.a }))`, "the results have 'n'")
-	f(`map('C', x => ({ n: 1, a: x.a })); map('D', x => { return { n: 1, a: x.a, b: 1 }; })`, "the results lack 'b'")
+	wantResult(`map('C', x => ({ n: 1, a: x.a }))`, "<nil>")
+	wantResult(`map('C', x => ({ a: x.a }))`, "the results have 'n'")
+	wantResult(`map('C', x => ({ n: 1, a: x.a })); map('D', x => { return { n: 1, a: x.a, b: 1 }; })`, "the results lack 'b'")
 	// Only running the map could show whether b is a field.
-	f(`map('C', x => { const all = x.l.map(l => ({ b: l })); return { a: all.length, n: 1 }; })`, "<nil>")
+	wantResult(`map('C', x => { const all = x.l.map(l => ({ b: l })); return { a: all.length, n: 1 }; })`, "<nil>")
 }

@@ -21,15 +21,15 @@ func TestMap_FastPathMatchesEngine(t *testing.T) {
 		`map('C', x => x.a.map(y => ({ a: y.a, b: x.b, c: y.b.c })))`,
 		"map('C', x => ({\n  a: x.a\n  b: x.b,\n}))",
 	} {
-		fast, slow := compileOne(t, text), compileOne(t, text)
+		fast, slow := compileFirstMap(t, text), compileFirstMap(t, text)
 		if !jsmap.DisableFastPath(slow) {
 			t.Errorf("%s has no fast path, want one", text)
 		}
-		rapid.Check(t, func(r *rapid.T) {
-			c := entrytest.Case{Items: [][2]string{{"c/1", drawObject(r, 3)}}}
+		rapid.Check(t, func(rt *rapid.T) {
+			c := entrytest.Case{Items: [][2]string{{"c/1", drawObject(rt, 3)}}}
 			got, want := entrytest.RunMap(t, fast, c), entrytest.RunMap(t, slow, c)
 			if got != want {
-				r.Fatalf("%s of %s\ngot  %s\nwant %s", text, c.Items[0][1], got, want)
+				rt.Fatalf("%s of %s\ngot  %s\nwant %s", text, c.Items[0][1], got, want)
 			}
 		})
 	}
@@ -38,8 +38,8 @@ func TestMap_FastPathMatchesEngine(t *testing.T) {
 		`map('C', x => ({ ...x.a }))`, `map('C', x => ({ a: x.a() }))`, `map('C', x => ({ a: x['b'] }))`, "map('C', function (x) { return\n { a: x.a } })",
 		`map('C', x => x.a.map(y => { return { a: y.a } }))`, `map('C', x => x.a.filter(y => ({ a: y.a })))`, `map('C', x => ({ a: x.a, a: x.b }))`,
 	} {
-		all, err := jsmap.Compile(engine, nil, text, jsmap.Options{})
-		if err == nil && jsmap.DisableFastPath(all[0]) {
+		maps, err := jsmap.Compile(engine, nil, text, jsmap.Options{})
+		if err == nil && jsmap.DisableFastPath(maps[0]) {
 			t.Errorf("%s must not use the fast path", text)
 		}
 	}
@@ -47,28 +47,28 @@ func TestMap_FastPathMatchesEngine(t *testing.T) {
 
 // drawObject returns an object with a few fields of any kind, named like the fields that the maps
 // above read.
-func drawObject(r *rapid.T, depth int) string {
+func drawObject(rt *rapid.T, depth int) string {
 	var fields []string
 	for _, name := range []string{"a", "b", "c"} {
-		if rapid.Bool().Draw(r, "has "+name) {
-			fields = append(fields, fmt.Sprintf("%q:%s", name, drawValue(r, depth-1)))
+		if rapid.Bool().Draw(rt, "has "+name) {
+			fields = append(fields, fmt.Sprintf("%q:%s", name, drawValue(rt, depth-1)))
 		}
 	}
 	return "{" + strings.Join(fields, ",") + "}"
 }
 
-func drawValue(r *rapid.T, depth int) string {
+func drawValue(rt *rapid.T, depth int) string {
 	kinds := 9
 	if depth <= 0 {
 		kinds = 5
 	}
-	switch kind := rapid.IntRange(0, kinds-1).Draw(r, "kind"); kind {
+	switch kind := rapid.IntRange(0, kinds-1).Draw(rt, "kind"); kind {
 	case 5, 6:
-		return drawObject(r, depth)
+		return drawObject(rt, depth)
 	case 7, 8:
-		items := make([]string, rapid.IntRange(0, 3).Draw(r, "items"))
+		items := make([]string, rapid.IntRange(0, 3).Draw(rt, "items"))
 		for i := range items {
-			items[i] = drawValue(r, depth-1)
+			items[i] = drawValue(rt, depth-1)
 		}
 		return "[" + strings.Join(items, ",") + "]"
 	default:

@@ -32,32 +32,32 @@ type part struct {
 // compile compiles a definition and its additional sources. epilogue is the code that returns the
 // function to run.
 func compile(engine *script.Engine, sources map[string]string, text, epilogue string) (*program, error) {
-	p, err := compileWith(engine, sources, text, epilogue, rewrite)
+	p, err := compileRewritten(engine, sources, text, epilogue, rewrite)
 	if err == nil {
 		return p, nil
 	}
 	// Rewriting may have broken a text that was valid, so try the original text too.
-	if asIs, other := compileWith(engine, sources, text, epilogue, func(text string) script.RewrittenSource { return script.RewrittenSource{Original: text} }); other == nil {
-		return asIs, nil
+	if unmodified, unmodifiedErr := compileRewritten(engine, sources, text, epilogue, func(text string) script.RewrittenSource { return script.RewrittenSource{Original: text} }); unmodifiedErr == nil {
+		return unmodified, nil
 	}
 	return nil, err
 }
 
-func compileWith(
+func compileRewritten(
 	engine *script.Engine, sources map[string]string, text, epilogue string, rewrite func(string) script.RewrittenSource,
 ) (*program, error) {
 	p := &program{}
 	var b strings.Builder
 	b.WriteString(library)
-	add := func(name, text string) {
-		m := rewrite(text)
-		p.parts = append(p.parts, part{name, 1 + strings.Count(b.String(), "\n"), min(1, len(p.parts)), m})
-		b.WriteString(m.Text() + "\n;") // the semicolon is the one character before the next part
+	addPart := func(name, text string) {
+		rewritten := rewrite(text)
+		p.parts = append(p.parts, part{name, 1 + strings.Count(b.String(), "\n"), min(1, len(p.parts)), rewritten})
+		b.WriteString(rewritten.Text() + "\n;") // the semicolon is the one character before the next part
 	}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
-		add(name, sources[name])
+		addPart(name, sources[name])
 	}
-	add("", text)
+	addPart("", text)
 	b.WriteString(epilogue)
 	compiled, err := engine.Compile(b.String(), script.Factory)
 	if err != nil {
@@ -73,30 +73,30 @@ func (p *program) compileError(err error) error {
 	if !errors.As(err, &e) {
 		return err
 	}
-	in, line, col := p.locate(e.Line, e.Col)
-	text := in.Original
+	sourcePart, line, col := p.locate(e.Line, e.Col)
+	text := sourcePart.Original
 	off := 0
 	for range line - 1 {
 		off += strings.IndexByte(text[off:]+"\n", '\n') + 1
 	}
 	pos := rql.Pos{Off: min(off+col-1, len(text)), Line: line, Col: col}
-	return &CompileError{Pos: pos, Msg: e.Msg, In: in.name, Source: text}
+	return &CompileError{Pos: pos, Msg: e.Msg, SourceName: sourcePart.name, Source: text}
 }
 
 // locate maps a position in the program to a part, and a position in its original text.
-func (p *program) locate(line, col int) (in part, partLine, partCol int) {
-	in = p.parts[0]
+func (p *program) locate(line, col int) (sourcePart part, partLine, partCol int) {
+	sourcePart = p.parts[0]
 	for _, other := range p.parts {
 		if other.line <= line {
-			in = other
+			sourcePart = other
 		}
 	}
-	lines := 1 + strings.Count(in.Original, "\n")
-	partLine = min(max(1, line-in.line+1), lines)
-	if in.line == line {
-		col -= in.col
+	lines := 1 + strings.Count(sourcePart.Original, "\n")
+	partLine = min(max(1, line-sourcePart.line+1), lines)
+	if sourcePart.line == line {
+		col -= sourcePart.col
 	}
-	return in, partLine, max(1, in.OriginalColumn(partLine, col))
+	return sourcePart, partLine, max(1, sourcePart.OriginalColumn(partLine, col))
 }
 
 // mapError converts an error of a run to a *MapError if it is specific to the document. It returns
@@ -108,16 +108,16 @@ func (p *program) mapError(err error) error {
 			e.Msg = thrown.Name + ": " + thrown.Msg
 		}
 		if thrown.Line > 0 {
-			in, line, col := p.locate(thrown.Line, thrown.Col)
-			e.Place = rql.Pos{Line: line, Col: col}.LineColumn()
-			if in.name != "" {
-				e.Place = in.name + ", " + e.Place
+			sourcePart, line, col := p.locate(thrown.Line, thrown.Col)
+			e.Position = rql.Pos{Line: line, Col: col}.LineColumn()
+			if sourcePart.name != "" {
+				e.Position = sourcePart.name + ", " + e.Position
 			}
 		}
 		return e
 	}
-	_, limited := errors.AsType[*script.LimitError](err)
-	if _, ok := errors.AsType[*script.ResultError](err); ok || limited {
+	_, isLimitError := errors.AsType[*script.LimitError](err)
+	if _, ok := errors.AsType[*script.ResultError](err); ok || isLimitError {
 		return &MapError{Msg: err.Error(), cause: err}
 	}
 	return err

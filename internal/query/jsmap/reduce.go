@@ -13,14 +13,14 @@ import (
 // Reduce is a compiled groupBy(…).aggregate(…), which combines the rows with one key into a single
 // row. It implements reduce.Function, and is not safe for concurrent use.
 type Reduce struct {
-	engine  *script.Engine
-	options Options
-	shape   shape
-	native  *nativeReduce // fast path that handles most rows without the engine; may be nil
-	text    []byte
-	key     *program
-	reduce  *program
-	parser  jsondoc.Parser
+	engine        *script.Engine
+	options       Options
+	shape         resultShape
+	native        *nativeReduce // fast path that handles most rows without the engine; may be nil
+	text          []byte
+	keyProgram    *program
+	reduceProgram *program
+	parser        jsondoc.Parser
 }
 
 // CompileReduce compiles a reduce. sources is as for Compile. maps are the maps whose rows it will
@@ -28,34 +28,34 @@ type Reduce struct {
 // is checked as far as the fields appear literally in the texts.
 func CompileReduce(engine *script.Engine, sources map[string]string, text string, maps []entry.Map, o Options) (*Reduce, error) {
 	tokens := javascript.Tokens(text)
-	at := slices.IndexFunc(tokens, func(t javascript.Token) bool { return t.Kind == javascript.Name && t.Text == "aggregate" })
-	if at < 0 || !slices.ContainsFunc(tokens[:at], func(t javascript.Token) bool { return t.Text == "groupBy" }) {
+	aggregateIndex := slices.IndexFunc(tokens, func(t javascript.Token) bool { return t.Kind == javascript.Name && t.Text == "aggregate" })
+	if aggregateIndex < 0 || !slices.ContainsFunc(tokens[:aggregateIndex], func(t javascript.Token) bool { return t.Text == "groupBy" }) {
 		return nil, newCompileError(text, 0, "a reduce needs groupBy and aggregate",
 			"write groupBy(x => x.Key).aggregate(g => ({ Key: g.key, … }))")
 	}
-	d := &Reduce{engine: engine, options: o, shape: shapeOf(tokens[at+1:]), native: nativeReduceOf(tokens)}
+	r := &Reduce{engine: engine, options: o, shape: inferResultShape(tokens[aggregateIndex+1:]), native: compileNativeReduce(tokens)}
 	for _, m := range maps {
 		if m, ok := m.(*Map); ok {
-			if err := d.shape.checkSameFields(text, tokens[at].Off, m.shape); err != nil {
+			if err := r.shape.checkSameFields(text, tokens[aggregateIndex].Off, m.shape); err != nil {
 				return nil, err
 			}
 		}
 	}
 	var err error
-	if d.key, err = compile(engine, sources, text,
+	if r.keyProgram, err = compile(engine, sources, text,
 		keyPrelude+"const $f = $groups[0].key; return function () { return $key($f(this)); };"); err != nil {
 		return nil, err
 	}
 	epilogue := keyPrelude +
 		"const $g = $groups[0]; return function (args, ...values) { return $g.reduce({ key: $key($g.key(values[0])), values }); };"
-	if d.reduce, err = compile(engine, sources, text, epilogue); err != nil {
+	if r.reduceProgram, err = compile(engine, sources, text, epilogue); err != nil {
 		return nil, err
 	}
-	return d, nil
+	return r, nil
 }
 
 // Fields returns the result fields that appear literally in the text.
-func (d *Reduce) Fields() []string { return d.shape.fields }
+func (r *Reduce) Fields() []string { return r.shape.fields }
 
 // keyPrelude defines $key, which replaces undefined with null in a key. Otherwise keys with
 // different missing parts would collapse: {A: 1} and {B: 1} would both be the single value 1. Also,
@@ -63,16 +63,16 @@ func (d *Reduce) Fields() []string { return d.shape.fields }
 const keyPrelude = "const $key = k => { if (k === undefined) return null; if (typeof k === 'object') for (const n in k) if (k[n] === undefined) k[n] = null; return k; };"
 
 // AppendKey appends the values that form the key of row.
-func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
-	if d.native != nil {
-		if keys, ok := d.native.appendKey(dst, row); ok {
+func (r *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
+	if r.native != nil {
+		if keys, ok := r.native.appendKey(dst, row); ok {
 			return keys, nil
 		}
 	}
-	in := script.Input{Document: asDocument(row), Host: &host{}, Limits: d.options.Limits, Now: epoch}
-	result, err := d.engine.Run(context.Background(), d.key.Program, in)
+	in := script.Input{Document: asDocument(row), Host: &host{}, Limits: r.options.Limits, Now: epoch}
+	result, err := r.engine.Run(context.Background(), r.keyProgram.Program, in)
 	if err != nil {
-		return dst, d.key.mapError(err)
+		return dst, r.keyProgram.mapError(err)
 	}
 	if result.Returned == nil {
 		return append(dst, jsondoc.Value{}), nil
@@ -88,29 +88,29 @@ func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Va
 }
 
 // Reduce reduces rows that have the same key, and appends the result to dst as a document.
-func (d *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
-	if d.native != nil {
+func (r *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
+	if r.native != nil {
 		var ok bool
-		if d.text, ok = d.native.appendRow(d.text[:0], rows); ok {
-			return d.append(dst, d.text)
+		if r.text, ok = r.native.appendRow(r.text[:0], rows); ok {
+			return r.appendDocument(dst, r.text)
 		}
 	}
-	in := script.Input{Host: &host{}, Limits: d.options.Limits, Now: epoch, ExtraArgs: make([]script.Value, len(rows))}
+	in := script.Input{Host: &host{}, Limits: r.options.Limits, Now: epoch, ExtraArgs: make([]script.Value, len(rows))}
 	for i, row := range rows {
 		in.ExtraArgs[i].Doc = asDocument(row)
 	}
-	result, err := d.engine.Run(ctx, d.reduce.Program, in)
+	result, err := r.engine.Run(ctx, r.reduceProgram.Program, in)
 	if err != nil {
-		return dst, d.reduce.mapError(err)
+		return dst, r.reduceProgram.mapError(err)
 	}
 	if len(result.Returned) == 0 || result.Returned[0] != '{' {
 		return dst, &MapError{Msg: "aggregate returns an object with fields"}
 	}
-	return d.append(dst, result.Returned)
+	return r.appendDocument(dst, result.Returned)
 }
 
-func (d *Reduce) append(dst, text []byte) ([]byte, error) {
-	out, err := d.parser.Append(dst, text)
+func (r *Reduce) appendDocument(dst, text []byte) ([]byte, error) {
+	out, err := r.parser.Append(dst, text)
 	if err != nil {
 		return dst, &MapError{Msg: err.Error(), cause: err}
 	}

@@ -21,16 +21,16 @@ func rewrite(text string) script.RewrittenSource {
 // missingCommas returns insertions for the commas that are missing between object properties on
 // separate lines.
 func missingCommas(tokens []javascript.Token) (missing []script.Insertion) {
-	var open []bool // for each open bracket, whether it starts an object literal
+	var inObject []bool // for each open bracket, whether it starts an object literal
 	for i, t := range tokens {
-		code := t.Kind == javascript.Template // the pieces of a template literal enclose code
-		if (closes(t) || code && t.Text[0] == '}') && len(open) > 0 {
-			open = open[:len(open)-1]
+		isTemplate := t.Kind == javascript.Template // the pieces of a template literal enclose code
+		if (isClosingBracket(t) || isTemplate && t.Text[0] == '}') && len(inObject) > 0 {
+			inObject = inObject[:len(inObject)-1]
 		}
-		if opens(t) || code && !t.EndsValue {
-			open = append(open, t.Is("{") && i > 0 && precedesObject(tokens[i-1]))
+		if isOpeningBracket(t) || isTemplate && !t.EndsValue {
+			inObject = append(inObject, t.Is("{") && i > 0 && precedesObject(tokens[i-1]))
 		}
-		if t.NewLine && len(open) > 0 && open[len(open)-1] && i > 0 && (tokens[i-1].EndsValue || tokens[i-1].Is("}")) &&
+		if t.NewLine && len(inObject) > 0 && inObject[len(inObject)-1] && i > 0 && (tokens[i-1].EndsValue || tokens[i-1].Is("}")) &&
 			i+1 < len(tokens) &&
 			(t.Kind == javascript.Name || t.Kind == javascript.String) && tokens[i+1].Is(":") {
 			last := tokens[i-1]
@@ -48,5 +48,5 @@ func precedesObject(t javascript.Token) bool {
 	return t.Kind == javascript.Punctuator && !slices.Contains([]string{")", "}", "]", ";", "{", "=>"}, t.Text)
 }
 
-func opens(t javascript.Token) bool  { return t.Is("(") || t.Is("[") || t.Is("{") }
-func closes(t javascript.Token) bool { return t.Is(")") || t.Is("]") || t.Is("}") }
+func isOpeningBracket(t javascript.Token) bool { return t.Is("(") || t.Is("[") || t.Is("{") }
+func isClosingBracket(t javascript.Token) bool { return t.Is(")") || t.Is("]") || t.Is("}") }

@@ -10,34 +10,34 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-func TestRewrite(t *testing.T) {
-	f := func(text, want string) {
+func TestRewrite_InsertsOptionalChainsAndCommas(t *testing.T) {
+	wantRewritten := func(text, want string) {
 		t.Helper()
 		if got := jsmap.Rewrite(text); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
-	f(`a.b.c[0].d()`, `a?.b?.c?.[0]?.d()`)
-	f(`load(x.y, 'C').z`, `load(x?.y, 'C')?.z`)
-	f(`(a || b).c`, `(a || b)?.c`)
+	wantRewritten(`a.b.c[0].d()`, `a?.b?.c?.[0]?.d()`)
+	wantRewritten(`load(x.y, 'C').z`, `load(x?.y, 'C')?.z`)
+	wantRewritten(`(a || b).c`, `(a || b)?.c`)
 
 	// The target of an assignment cannot use optional chaining, but the operand of a comparison
 	// can.
-	f(`a.b.c = d.e`, `a.b.c = d?.e`)
-	f(`a.b[x.y] /= 2; a.b++; --a.b; a.b == c.d; a.b >= 1`, `a.b[x?.y] /= 2; a.b++; --a.b; a?.b == c?.d; a?.b >= 1`)
-	f(`new A.B(c.d).e`, `new A.B(c?.d).e`)
-	f("a.b`x`", "a.b`x`")
+	wantRewritten(`a.b.c = d.e`, `a.b.c = d?.e`)
+	wantRewritten(`a.b[x.y] /= 2; a.b++; --a.b; a.b == c.d; a.b >= 1`, `a.b[x?.y] /= 2; a.b++; --a.b; a?.b == c?.d; a?.b >= 1`)
+	wantRewritten(`new A.B(c.d).e`, `new A.B(c?.d).e`)
+	wantRewritten("a.b`x`", "a.b`x`")
 
 	// Dots and brackets that are not member accesses stay unchanged.
-	f(`Math.max(1.5, ...a.b, this.c) + [1, 2][a.b] + /a.b[c]/.test(a.c)`, `Math?.max(1.5, ...a?.b, this?.c) + [1, 2]?.[a?.b] + /a.b[c]/?.test(a?.c)`)
-	f(`return [a.b]; 'a.b' // a.b`, `return [a?.b]; 'a.b' // a.b`)
-	f("`a.b${a.b}c.d${{ e: a.b }.e}` + a.b", "`a.b${a?.b}c.d${{ e: a?.b }?.e}` + a?.b")
+	wantRewritten(`Math.max(1.5, ...a.b, this.c) + [1, 2][a.b] + /a.b[c]/.test(a.c)`, `Math?.max(1.5, ...a?.b, this?.c) + [1, 2]?.[a?.b] + /a.b[c]/?.test(a?.c)`)
+	wantRewritten(`return [a.b]; 'a.b' // a.b`, `return [a?.b]; 'a.b' // a.b`)
+	wantRewritten("`a.b${a.b}c.d${{ e: a.b }.e}` + a.b", "`a.b${a?.b}c.d${{ e: a?.b }?.e}` + a?.b")
 
 	// Commas are inserted between properties on separate lines, and nowhere else.
-	f("({\n a: b.c\n d: 1\n 'e': f()\n})", "({\n a: b?.c,\n d: 1,\n 'e': f()\n})")
-	f("x => { a\n b: for (;;) { c\n } }", "x => { a\n b: for (;;) { c\n } }")
-	f("({ a: b ?\n c\n : d })", "({ a: b ?\n c\n : d })")
-	f("({\n a: `${b}-${c}`\n d: {}\n e: 1\n})", "({\n a: `${b}-${c}`,\n d: {},\n e: 1\n})")
+	wantRewritten("({\n a: b.c\n d: 1\n 'e': f()\n})", "({\n a: b?.c,\n d: 1,\n 'e': f()\n})")
+	wantRewritten("x => { a\n b: for (;;) { c\n } }", "x => { a\n b: for (;;) { c\n } }")
+	wantRewritten("({ a: b ?\n c\n : d })", "({ a: b ?\n c\n : d })")
+	wantRewritten("({\n a: `${b}-${c}`\n d: {}\n e: 1\n})", "({\n a: `${b}-${c}`,\n d: {},\n e: 1\n})")
 }
 
 // FuzzMend checks that rewriting never breaks a valid text, never shortens it, and preserves its

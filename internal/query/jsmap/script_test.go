@@ -15,7 +15,7 @@ import (
 var _ = flag.Bool("update", false, "rewrite the expected results in testdata; review the diff afterwards")
 
 // additionalSources are available to the definitions of all test cases.
-var sources = map[string]string{
+var additionalSources = map[string]string{
 	"Names":   "function shout(s) {\n  return s.name.toUpperCase() + '!';\n}",
 	"Recurse": "function all(x) { return x ? [x.n].concat((x.children || []).flatMap(all)) : []; }\nfunction city(u) { return load(u.city, 'Cities').name }",
 }
@@ -31,12 +31,12 @@ func TestCompile_Scripts(t *testing.T) {
 	engine := newEngine(t)
 	entrytest.Run(t, "testdata/map_*.txt", func(t testing.TB, c entrytest.Case) string {
 		t.Helper()
-		all, err := jsmap.Compile(engine, sources, c.Definition, jsmap.Options{})
+		maps, err := jsmap.Compile(engine, additionalSources, c.Definition, jsmap.Options{})
 		if err != nil {
 			return "error: " + err.Error()
 		}
 		var b strings.Builder
-		for _, m := range all {
+		for _, m := range maps {
 			fmt.Fprintf(&b, "%v %v", m.Source(), m.Fields())
 			if m.Dynamic() {
 				b.WriteString(" and others")
@@ -51,19 +51,19 @@ func TestCompileReduce_Scripts(t *testing.T) {
 	engine := newEngine(t)
 	entrytest.Run(t, "testdata/reduce_*.txt", func(t testing.TB, c entrytest.Case) string {
 		t.Helper()
-		d, err := jsmap.CompileReduce(engine, sources, c.Definition, nil, jsmap.Options{})
+		reducer, err := jsmap.CompileReduce(engine, additionalSources, c.Definition, nil, jsmap.Options{})
 		if err != nil {
 			return "error: " + err.Error()
 		}
-		return fmt.Sprintln(d.Fields()) + entrytest.RunReduce(t, d, c)
+		return fmt.Sprintln(reducer.Fields()) + entrytest.RunReduce(t, reducer, c)
 	})
 }
 
-func compileOne(t testing.TB, text string) entry.Map {
+func compileFirstMap(t testing.TB, text string) entry.Map {
 	t.Helper()
-	all, err := jsmap.Compile(newEngine(t), sources, text, jsmap.Options{})
+	maps, err := jsmap.Compile(newEngine(t), additionalSources, text, jsmap.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all[0]
+	return maps[0]
 }

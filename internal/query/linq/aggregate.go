@@ -8,16 +8,16 @@ func (c call) eachValue(fn func(v value)) {
 		return
 	}
 	if this.kind != list && this.kind != object {
-		c.fail(c.at, "%s has no items", this.kind)
+		c.fail(c.off, "%s has no items", this.kind)
 		return
 	}
 	for i := range this.len() {
-		if !c.step(c.at) {
+		if !c.step(c.off) {
 			return
 		}
 		v := this.item(i)
-		if len(c.lambda) > 0 {
-			v = c.lambda[0].call1(c.run, v)
+		if len(c.lambdas) > 0 {
+			v = c.lambdas[0].call1(c.run, v)
 		}
 		if !v.isNull() {
 			fn(v)
@@ -26,7 +26,7 @@ func (c call) eachValue(fn func(v value)) {
 }
 
 // sumAndCount returns the sum of the values, and their count.
-func (c call) total() (sum value, n int64) {
+func (c call) sumAndCount() (sum value, n int64) {
 	sum = intValue(0)
 	c.eachValue(func(v value) {
 		n++
@@ -34,22 +34,22 @@ func (c call) total() (sum value, n int64) {
 			v = intValue(v.num)
 		}
 		if !v.isNumber() {
-			c.fail(c.at, "cannot add %s", v.kind)
+			c.fail(c.off, "cannot add %s", v.kind)
 			return
 		}
 		sum = add(sum, v)
 	})
-	return c.checkFinite(c.at, sum), n
+	return c.checkFinite(c.off, sum), n
 }
 
 // average returns the mean, including its fraction. As in C#, the mean of integers is a double.
 func average(c call) value {
-	sum, n := c.total()
+	sum, n := c.sumAndCount()
 	if n == 0 {
 		return value{}
 	}
 	if sum.typ == integerType {
-		sum = sum.as(doubleType)
+		sum = sum.withType(doubleType)
 	}
 	return ratio(sum, intValue(n))
 }
@@ -70,7 +70,7 @@ func (c call) extreme(sign int) value {
 func (c call) extremeBy(sign int) value {
 	best, bestKey := value{}, value{}
 	for _, v := range c.items() {
-		if k := c.lambda[0].call1(c.run, v); !k.isNull() && (bestKey.isNull() || sign*compareForSort(k, bestKey) > 0) {
+		if k := c.lambdas[0].call1(c.run, v); !k.isNull() && (bestKey.isNull() || sign*compareForSort(k, bestKey) > 0) {
 			best, bestKey = v, k
 		}
 	}
@@ -79,21 +79,21 @@ func (c call) extremeBy(sign int) value {
 
 // aggregate folds the items with the lambda. The seed is the argument, or else the first item.
 func aggregate(c call) value {
-	all := c.items()
+	items := c.items()
 	var result value
 	switch {
 	case len(c.args) > 1:
 		result = c.arg(1)
-	case len(all) == 0:
+	case len(items) == 0:
 		return value{}
 	default:
-		result, all = all[0], all[1:]
+		result, items = items[0], items[1:]
 	}
-	for _, v := range all {
-		result = c.lambda[0].call2(c.run, result, v)
+	for _, v := range items {
+		result = c.lambdas[0].call2(c.run, result, v)
 	}
-	if len(c.lambda) > 1 {
-		result = c.lambda[1].call1(c.run, result)
+	if len(c.lambdas) > 1 {
+		result = c.lambdas[1].call1(c.run, result)
 	}
 	return result
 }

@@ -22,15 +22,15 @@ func CompileAnalyzer(name, source string) (terms.Recipe, error) {
 	}
 	p.advance()
 	p.findClass(name)
-	r := p.class(name)
+	recipe := p.parseClass(name)
 	if p.err != nil {
 		return terms.Recipe{}, p.err
 	}
-	if _, err := terms.Compose(r); err != nil {
+	if _, err := terms.Compose(recipe); err != nil {
 		p.fail(p.tokenStream.tok.off, err.Error(), "")
 		return terms.Recipe{}, p.err
 	}
-	return r, nil
+	return recipe, nil
 }
 
 // analyzerParser parses an analyzer class, and evaluates it symbolically to find the tokenizer and
@@ -60,7 +60,7 @@ func (p *analyzerParser) findClass(name string) {
 }
 
 // parseClass parses the rest of the class, and returns its recipe.
-func (p *analyzerParser) class(name string) terms.Recipe {
+func (p *analyzerParser) parseClass(name string) terms.Recipe {
 	if p.accept(":") {
 		off := p.tok.off
 		typ, _ := p.typeName(0)
@@ -75,17 +75,17 @@ func (p *analyzerParser) class(name string) terms.Recipe {
 	}
 	p.expect("{", "only one class can be derived from")
 	for p.err == nil && !p.accept("}") {
-		p.member(name)
+		p.parseMember(name)
 	}
 	if p.err != nil {
 		return terms.Recipe{}
 	}
 	if p.constructor.text != "" {
-		p.body(p.constructor)
+		p.evalBody(p.constructor)
 	}
 	if p.tokenStream.text != "" {
 		off := p.tokenStream.tok.off
-		result := p.body(p.tokenStream)
+		result := p.evalBody(p.tokenStream)
 		if result.kind != streamExpr && p.err == nil {
 			p.fail(off, "TokenStream returns no stream of terms", "end it with return new …Filter(…);")
 		}
@@ -117,15 +117,15 @@ var modifiers = map[string]bool{
 }
 
 // parseMember parses a field, the constructor or a method.
-func (p *analyzerParser) member(class string) {
+func (p *analyzerParser) parseMember(class string) {
 	for p.tok.kind == tokenName && modifiers[p.tok.text] {
 		p.advance()
 	}
 	if p.tok.isWord(class) && p.peek().is("(") {
 		p.advance()
-		p.parameters()
+		p.parseParameters()
 		if p.accept(":") {
-			p.baseCall()
+			p.parseBaseCall()
 		}
 		p.constructor = p.skipBody()
 		return
@@ -139,12 +139,12 @@ func (p *analyzerParser) member(class string) {
 	if !p.tok.is("(") {
 		p.vars[name] = analyzerValue{}
 		if p.accept("=") {
-			p.vars[name] = p.value()
+			p.vars[name] = p.evalExpr()
 		}
 		p.expect(";", "")
 		return
 	}
-	p.parameters()
+	p.parseParameters()
 	body := p.skipBody()
 	switch name {
 	case "TokenStream", "CreateComponents":
@@ -157,9 +157,9 @@ func (p *analyzerParser) member(class string) {
 }
 
 // parseBaseCall parses the base(…) call of a constructor.
-func (p *analyzerParser) baseCall() {
+func (p *analyzerParser) parseBaseCall() {
 	p.expectName("base")
-	for _, v := range p.arguments() {
+	for _, v := range p.evalArguments() {
 		if v.kind == wordSetExpr {
 			p.stopWords = v
 		}
@@ -168,7 +168,7 @@ func (p *analyzerParser) baseCall() {
 
 // parseParameters parses the parameters of a method. The parameter of type TextReader is the text
 // to analyze.
-func (p *analyzerParser) parameters() {
+func (p *analyzerParser) parseParameters() {
 	p.expect("(", "")
 	for p.err == nil && !p.accept(")") {
 		typ, _ := p.typeName(0)
@@ -183,51 +183,51 @@ func (p *analyzerParser) parameters() {
 
 // skipBody skips the body of a method, and returns a parser positioned at its start.
 func (p *analyzerParser) skipBody() parser {
-	at := p.parser
+	start := p.parser
 	if p.accept("=>") {
 		for p.tok.kind != tokenEnd && !p.accept(";") {
 			p.advance()
 		}
-		return at
+		return start
 	}
 	p.expect("{", "")
-	for open := 1; open > 0 && p.tok.kind != tokenEnd; p.advance() {
+	for depth := 1; depth > 0 && p.tok.kind != tokenEnd; p.advance() {
 		switch {
 		case p.tok.is("{"):
-			open++
+			depth++
 		case p.tok.is("}"):
-			open--
+			depth--
 		}
 	}
-	return at
+	return start
 }
 
 // evalBody evaluates the statements of a method, and returns its result. It restores the parser's
 // position afterwards, unless there was an error.
-func (p *analyzerParser) body(at parser) (result analyzerValue) {
-	after := p.parser
-	p.parser = at
+func (p *analyzerParser) evalBody(start parser) (result analyzerValue) {
+	saved := p.parser
+	p.parser = start
 	if p.accept("=>") {
-		result = p.value()
+		result = p.evalExpr()
 	} else {
 		p.expect("{", "")
 		for p.err == nil && !p.accept("}") {
 			if p.acceptWord("return") {
-				result = p.value()
+				result = p.evalExpr()
 				p.expect(";", "")
 				break // the rest is unreachable, since there are no conditionals
 			}
-			p.statement()
+			p.parseStatement()
 		}
 	}
 	if p.err == nil {
-		p.parser = after
+		p.parser = saved
 	}
 	return result
 }
 
 // parseStatement parses a declaration or an assignment.
-func (p *analyzerParser) statement() {
+func (p *analyzerParser) parseStatement() {
 	const hint = "TokenStream declares, assigns and returns; it has no conditions and no loops"
 	if p.acceptWord("this") {
 		p.expect(".", hint)
@@ -245,6 +245,6 @@ func (p *analyzerParser) statement() {
 	}
 	name := p.expectName("a variable")
 	p.expect("=", hint)
-	p.vars[name] = p.value()
+	p.vars[name] = p.evalExpr()
 	p.expect(";", hint)
 }

@@ -22,8 +22,8 @@ namespace Shop.Search
 }`
 }
 
-func TestCompileAnalyzer(t *testing.T) {
-	f := func(source, want string) {
+func TestCompileAnalyzer_ExtractsRecipe(t *testing.T) {
+	wantRecipe := func(source, want string) {
 		t.Helper()
 		r, err := linq.CompileAnalyzer("Names", source)
 		if err != nil {
@@ -35,7 +35,7 @@ func TestCompileAnalyzer(t *testing.T) {
 		}
 	}
 	// The usual form: filters wrapped around a tokenizer.
-	f(analyzerClass("Lucene.Net.Analysis.Analyzer", `public override TokenStream TokenStream(string fieldName, TextReader reader)
+	wantRecipe(analyzerClass("Lucene.Net.Analysis.Analyzer", `public override TokenStream TokenStream(string fieldName, TextReader reader)
         {
             TokenStream result = new StandardTokenizer(Lucene.Net.Util.Version.LUCENE_30, reader);
             result = new StandardFilter(result);
@@ -44,14 +44,14 @@ func TestCompileAnalyzer(t *testing.T) {
             return new ASCIIFoldingFilter(result);
         }`), `{"Tokenizer":"Standard","Filters":["LowerCase","Stop","AsciiFolding"]}`)
 	// A built-in analyzer as the base class, with a filter added.
-	f(analyzerClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30) { }
+	wantRecipe(analyzerClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30) { }
         public override TokenStream TokenStream(string fieldName, System.IO.TextReader reader) => new PorterStemFilter(base.TokenStream(fieldName, reader));`),
 		`{"Tokenizer":"Standard","Filters":["LowerCase","Stop","PorterStem"]}`)
-	f(analyzerClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von", "zu" }) { }`),
+	wantRecipe(analyzerClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von", "zu" }) { }`),
 		`{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["von","zu"]}]}`)
-	f(analyzerClass("WhitespaceAnalyzer", ""), `{"Tokenizer":"Whitespace"}`)
+	wantRecipe(analyzerClass("WhitespaceAnalyzer", ""), `{"Tokenizer":"Whitespace"}`)
 	// Fields declared in any order, one of them set by the constructor.
-	f(analyzerClass("Analyzer", `public override TokenStream TokenStream(string field, TextReader text)
+	wantRecipe(analyzerClass("Analyzer", `public override TokenStream TokenStream(string field, TextReader text)
         {
             var stream = new LowerCaseTokenizer(text);
             return new LengthFilter(new StopFilter(true, stream, _drop, ignoreCase: true), Shortest, 40);
@@ -61,15 +61,15 @@ func TestCompileAnalyzer(t *testing.T) {
         private readonly ISet<string> _drop;
         public Names() { this._drop = StopFilter.MakeStopSet(new[] { "von" }, "zu"); }`),
 		`{"Tokenizer":"Letter","Filters":["LowerCase",{"Stop":["von","zu"]},{"Length":[2,40]}]}`)
-	f(analyzerClass("Analyzer", `protected override TokenStreamComponents CreateComponents(string f, TextReader reader) {
+	wantRecipe(analyzerClass("Analyzer", `protected override TokenStreamComponents CreateComponents(string f, TextReader reader) {
 			var source = new EdgeNGramTokenizer(reader, Side.FRONT, 2, 5);
 			return new TokenStreamComponents(source, new LowerCaseFilter(LuceneVersion.LUCENE_48, source)); }`),
 		`{"Tokenizer":"Keyword","Filters":[{"EdgeNGram":[2,5]},"LowerCase"]}`)
 }
 
 // Unsupported code is rejected with an error that has a position.
-func TestCompileAnalyzer_Refuses(t *testing.T) {
-	f := func(source, want string) {
+func TestCompileAnalyzer_RejectsUnsupportedCode(t *testing.T) {
+	wantError := func(source, want string) {
 		t.Helper()
 		_, err := linq.CompileAnalyzer("Names", source)
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -78,27 +78,27 @@ func TestCompileAnalyzer_Refuses(t *testing.T) {
 		}
 		wantPosition(t, source, err)
 	}
-	method := func(body string) string {
+	classWithBody := func(body string) string {
 		return analyzerClass("Analyzer", "public override TokenStream TokenStream(string name, TextReader reader) {\n"+body+"\n}")
 	}
-	f("class Other : Analyzer {}", "Could not find type 'Names' in given assembly.")
-	f("", "Could not find type 'Names'")
-	f(analyzerClass("Analyzer", ""), "has no method TokenStream")
-	f(analyzerClass("CollationAnalyzer", ""), "no analyzer CollationAnalyzer to derive from")
-	f(method(`return new SoundexFilter(new LetterTokenizer(reader));`), "line 10, column 12: there is no SoundexFilter here")
-	f(method(`if (name == "x") return null;`), "no conditions and no loops")
-	f(method(`return new LowerCaseFilter(name);`), "LowerCaseFilter is not given a stream of terms")
-	f(method(`return new LetterTokenizer(name);`), "LetterTokenizer is not given the text")
-	f(method(`return name;`), "TokenStream returns no stream of terms")
-	f(method(`return new StopFilter(true, new LetterTokenizer(reader), StopAnalyzer.ENGLISH_STOP_WORDS_SET, true);`), "put a LowerCaseFilter before it")
-	f(method(`return new EdgeNGramTokenFilter(new LetterTokenizer(reader), Side.BACK, 1, 2);`), "takes pieces from the end")
-	f(method(`return new LengthFilter(new LetterTokenizer(reader), 5, 2);`), "two numbers from 1 to 255")
-	f(method(`return File.ReadAllText("/etc/passwd");`), "the method File.ReadAllText is not known")
-	f(method(`return new LetterTokenizer(reader)`), "expected ';'")
-	f(analyzerClass("Analyzer", `public int Gap() { return 7; }`), "the method Gap is not run here")
-	f(method("return "+strings.Repeat("(", 200)), "nest deeper than")
-	f(strings.Repeat(" ", linq.TextBytesMax+1), "longer than")
-	f("class Names : Analyzer { \xff }", "not UTF-8")
+	wantError("class Other : Analyzer {}", "Could not find type 'Names' in given assembly.")
+	wantError("", "Could not find type 'Names'")
+	wantError(analyzerClass("Analyzer", ""), "has no method TokenStream")
+	wantError(analyzerClass("CollationAnalyzer", ""), "no analyzer CollationAnalyzer to derive from")
+	wantError(classWithBody(`return new SoundexFilter(new LetterTokenizer(reader));`), "line 10, column 12: there is no SoundexFilter here")
+	wantError(classWithBody(`if (name == "x") return null;`), "no conditions and no loops")
+	wantError(classWithBody(`return new LowerCaseFilter(name);`), "LowerCaseFilter is not given a stream of terms")
+	wantError(classWithBody(`return new LetterTokenizer(name);`), "LetterTokenizer is not given the text")
+	wantError(classWithBody(`return name;`), "TokenStream returns no stream of terms")
+	wantError(classWithBody(`return new StopFilter(true, new LetterTokenizer(reader), StopAnalyzer.ENGLISH_STOP_WORDS_SET, true);`), "put a LowerCaseFilter before it")
+	wantError(classWithBody(`return new EdgeNGramTokenFilter(new LetterTokenizer(reader), Side.BACK, 1, 2);`), "takes pieces from the end")
+	wantError(classWithBody(`return new LengthFilter(new LetterTokenizer(reader), 5, 2);`), "two numbers from 1 to 255")
+	wantError(classWithBody(`return File.ReadAllText("/etc/passwd");`), "the method File.ReadAllText is not known")
+	wantError(classWithBody(`return new LetterTokenizer(reader)`), "expected ';'")
+	wantError(analyzerClass("Analyzer", `public int Gap() { return 7; }`), "the method Gap is not run here")
+	wantError(classWithBody("return "+strings.Repeat("(", 200)), "nest deeper than")
+	wantError(strings.Repeat(" ", linq.TextBytesMax+1), "longer than")
+	wantError("class Names : Analyzer { \xff }", "not UTF-8")
 }
 
 // FuzzCompileAnalyzer checks that any source either compiles to an analyzer or is rejected with a

@@ -33,7 +33,7 @@ type analyzerValue struct {
 }
 
 // evalExpr parses and evaluates an expression.
-func (p *analyzerParser) value() analyzerValue {
+func (p *analyzerParser) evalExpr() analyzerValue {
 	defer p.enter()()
 	var v analyzerValue
 	switch {
@@ -51,10 +51,10 @@ func (p *analyzerParser) value() analyzerValue {
 	case p.acceptWord("new"):
 		v = p.newObject()
 	case p.accept("("):
-		v = p.value()
+		v = p.evalExpr()
 		p.expect(")", "")
 	case p.tok.kind == tokenName:
-		v = p.named()
+		v = p.evalName()
 	default:
 		p.unexpected("a value", "")
 	}
@@ -65,7 +65,7 @@ func (p *analyzerParser) value() analyzerValue {
 }
 
 // evalName evaluates a variable, or a static member of a class.
-func (p *analyzerParser) named() analyzerValue {
+func (p *analyzerParser) evalName() analyzerValue {
 	off, first := p.tok.off, p.tok.text
 	p.advance()
 	if first == "this" && p.accept(".") {
@@ -81,7 +81,7 @@ func (p *analyzerParser) named() analyzerValue {
 	path, last := strings.Join(names, "."), names[len(names)-1]
 	owner := baseType(strings.TrimSuffix(path, "."+last))
 	if p.tok.is("(") {
-		return p.staticCall(off, owner, last, p.arguments())
+		return p.staticCall(off, owner, last, p.evalArguments())
 	}
 	switch {
 	case last == "ENGLISH_STOP_WORDS_SET" || last == "STOP_WORDS_SET":
@@ -99,7 +99,7 @@ func (p *analyzerParser) staticCall(off int, class, method string, args []analyz
 	case class == "base" && (method == "TokenStream" || method == "CreateComponents") && p.base != nil:
 		return analyzerValue{kind: streamExpr, recipe: p.baseRecipe()}
 	case class == "StopFilter" && method == "MakeStopSet", class == "CharArraySet" && (method == "UnmodifiableSet" || method == "Copy"):
-		return setOf(args)
+		return newWordSet(args)
 	case strings.HasPrefix(method, "GetEnablePositionIncrements"):
 		return analyzerValue{kind: numberExpr, number: 1, isBool: true}
 	}
@@ -112,7 +112,7 @@ func (p *analyzerParser) methodCall(v analyzerValue) analyzerValue {
 	off := p.tok.off
 	name := p.expectName("a method")
 	if p.tok.is("(") {
-		p.arguments()
+		p.evalArguments()
 	}
 	if v.kind == analyzerExpr && name == "TokenStream" {
 		return analyzerValue{kind: streamExpr, recipe: v.recipe}
@@ -122,7 +122,7 @@ func (p *analyzerParser) methodCall(v analyzerValue) analyzerValue {
 }
 
 // newWordSet returns the set of the words in all values.
-func setOf(values []analyzerValue) analyzerValue {
+func newWordSet(values []analyzerValue) analyzerValue {
 	set := analyzerValue{kind: wordSetExpr, words: []string{}}
 	for _, v := range values {
 		switch {
@@ -138,19 +138,19 @@ func setOf(values []analyzerValue) analyzerValue {
 }
 
 // evalArguments evaluates an argument list. It ignores the names of named arguments.
-func (p *analyzerParser) arguments() []analyzerValue {
+func (p *analyzerParser) evalArguments() []analyzerValue {
 	p.expect("(", "")
-	return p.valuesUntil(")")
+	return p.evalList(")")
 }
 
 // evalList evaluates comma-separated expressions, and consumes the closing token end.
-func (p *analyzerParser) valuesUntil(end string) (list []analyzerValue) {
+func (p *analyzerParser) evalList(end string) (list []analyzerValue) {
 	for p.err == nil && !p.accept(end) {
 		if p.tok.kind == tokenName && p.peek().is(":") {
 			p.advance()
 			p.advance()
 		}
-		list = append(list, p.value())
+		list = append(list, p.evalExpr())
 		if !p.tok.is(end) {
 			p.expect(",", "")
 		}
@@ -169,10 +169,10 @@ func (p *analyzerParser) newObject() analyzerValue {
 	}
 	var args []analyzerValue
 	if p.tok.is("(") {
-		args = p.arguments()
+		args = p.evalArguments()
 	}
 	if p.accept("{") {
-		args = append(args, p.valuesUntil("}")...)
+		args = append(args, p.evalList("}")...)
 	}
 	if p.err != nil {
 		return analyzerValue{}
@@ -183,17 +183,17 @@ func (p *analyzerParser) newObject() analyzerValue {
 // construct evaluates a constructor call.
 func (p *analyzerParser) construct(off int, typ string, args []analyzerValue) analyzerValue {
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
-		return setOf(args)
+		return newWordSet(args)
 	}
 	typ = baseType(typ)
 	if typ == "CharArraySet" {
-		return setOf(args)
+		return newWordSet(args)
 	}
-	if first, ok := luceneTokenizers[typ]; ok {
+	if tokenizer, ok := luceneTokenizers[typ]; ok {
 		if !slices.ContainsFunc(args, func(v analyzerValue) bool { return v.kind == readerExpr }) {
 			p.fail(off, typ+" is not given the text", "hand the TextReader to it")
 		}
-		return p.addStep(analyzerValue{kind: streamExpr, recipe: terms.Recipe{Tokenizer: first}}, off, typ, args)
+		return p.addStep(analyzerValue{kind: streamExpr, recipe: terms.Recipe{Tokenizer: tokenizer}}, off, typ, args)
 	}
 	if _, ok := luceneFilters[typ]; ok {
 		i := slices.IndexFunc(args, func(v analyzerValue) bool { return v.kind == streamExpr })

@@ -17,9 +17,9 @@ func alignScales(a, b value) (x, y int64, scale int, ok bool) {
 	switch {
 	case a.scale < b.scale:
 		scale = int(b.scale)
-		x, ok = mulInt64(x, powers[b.scale-a.scale])
+		x, ok = mulInt64(x, powersOfTen[b.scale-a.scale])
 	case a.scale > b.scale:
-		y, ok = mulInt64(y, powers[a.scale-b.scale])
+		y, ok = mulInt64(y, powersOfTen[a.scale-b.scale])
 	}
 	return x, y, scale, ok
 }
@@ -63,16 +63,16 @@ func compareNumbers(a, b value) int {
 // slowPath performs an operation whose result does not fit kind decimal. It computes exactly, or
 // rounds like .NET's decimal. It uses float64 if an operand has that type, or if the result is too
 // large or too small.
-func slowPath(a, b value, exact func(a, b dec.Decimal) (dec.Decimal, bool), float func(a, b float64) float64) value {
+func slowPath(a, b value, decimalOp func(a, b dec.Decimal) (dec.Decimal, bool), floatOp func(a, b float64) float64) value {
 	typ := max(a.typ, b.typ)
 	if typ != doubleType && a.kind != double && b.kind != double {
-		if d, ok := exact(a.toDecimal(), b.toDecimal()); ok {
+		if d, ok := decimalOp(a.toDecimal(), b.toDecimal()); ok {
 			v := fromDecimal(d)
 			v.typ = typ
 			return v
 		}
 	}
-	v := doubleValue(float(a.float(), b.float()))
+	v := doubleValue(floatOp(a.float(), b.float()))
 	v.typ = typ
 	return v
 }
@@ -127,15 +127,15 @@ func divide(a, b value) value {
 // ratio returns a / b including its fraction. b must not be zero.
 func ratio(a, b value) value {
 	if x, y, _, ok := alignScales(a, b); ok && y != -1 {
-		whole, rest := x/y, x%y
-		if places := fractionDigits(rest, y); places >= 0 {
-			high, low := bits.Mul64(magnitude(rest), uint64(powers[places]))
-			part, _ := bits.Div64(high, low, magnitude(y))
-			if scaled, ok := mulInt64(whole, powers[places]); ok && magnitude(scaled)+part < math.MaxInt64 {
+		quotient, rem := x/y, x%y
+		if places := fractionDigits(rem, y); places >= 0 {
+			high, low := bits.Mul64(magnitude(rem), uint64(powersOfTen[places]))
+			fraction, _ := bits.Div64(high, low, magnitude(y))
+			if scaled, ok := mulInt64(quotient, powersOfTen[places]); ok && magnitude(scaled)+fraction < math.MaxInt64 {
 				if (x < 0) != (y < 0) {
-					part = -part
+					fraction = -fraction
 				}
-				v := decimalValue(scaled+int64(part), places)
+				v := decimalValue(scaled+int64(fraction), places)
 				v.typ = max(a.typ, b.typ)
 				return v
 			}
@@ -146,8 +146,8 @@ func ratio(a, b value) value {
 
 // fractionDigits returns a number of fractional digits that is enough to represent rem / y exactly,
 // or -1 if that takes more than scaleMax.
-func fractionDigits(rest, y int64) int {
-	if rest == 0 {
+func fractionDigits(rem, y int64) int {
+	if rem == 0 {
 		return 0
 	}
 	twos, fives, odd := bits.TrailingZeros64(uint64(y)), 0, magnitude(y)
@@ -156,7 +156,7 @@ func fractionDigits(rest, y int64) int {
 		odd /= 5
 		fives++
 	}
-	if n := max(twos, fives); n <= scaleMax && magnitude(rest)%odd == 0 {
+	if n := max(twos, fives); n <= scaleMax && magnitude(rem)%odd == 0 {
 		return n
 	}
 	return -1
@@ -173,7 +173,7 @@ func remainder(a, b value) value {
 }
 
 // truncate returns a without its fraction.
-func truncate(a value) value { return rounded(a, 0, dec.ToZero) }
+func truncate(a value) value { return roundToPlaces(a, 0, dec.ToZero) }
 
 // floatRoundings holds the float64 function for each rounding mode.
 var floatRoundings = [...]func(float64) float64{
@@ -181,13 +181,13 @@ var floatRoundings = [...]func(float64) float64{
 }
 
 // roundToPlaces rounds a to at most the given number of fractional digits.
-func rounded(a value, places int, mode dec.Rounding) value {
+func roundToPlaces(a value, places int, mode dec.Rounding) value {
 	if a.kind != double {
 		if int(a.scale) <= places {
 			return a
 		}
 		if a.kind == decimal && places == 0 && mode == dec.ToZero {
-			return value{kind: decimal, typ: a.typ, num: a.num / powers[a.scale]}
+			return value{kind: decimal, typ: a.typ, num: a.num / powersOfTen[a.scale]}
 		}
 		if d, ok := a.toDecimal().Round(places, mode); ok {
 			v := fromDecimal(d)
@@ -196,7 +196,7 @@ func rounded(a value, places int, mode dec.Rounding) value {
 		}
 	}
 	places = min(places, scaleMax)
-	f := floatRoundings[mode](a.float() * float64(powers[places]))
+	f := floatRoundings[mode](a.float() * float64(powersOfTen[places]))
 	if size := math.Abs(f); size < 1<<53 || places == 0 && size < 1<<63 {
 		v := decimalValue(int64(f), places)
 		v.typ = a.typ

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/linq"
 )
 
-const order = `{"Company":"companies/58-A","Employee":"employees/2-A","Freight":24.9500,"Long":0.30000000000000004,"Lines":[` +
+const orderJSON = `{"Company":"companies/58-A","Employee":"employees/2-A","Freight":24.9500,"Long":0.30000000000000004,"Lines":[` +
 	`{"Discount":0.15,"PricePerUnit":36,"Product":"products/17-A","ProductName":"Alice Mutton","Quantity":30},` +
 	`{"Discount":0.0,"PricePerUnit":19.0000,"Product":"products/70-A","ProductName":"Outback Lager","Quantity":20}],` +
 	`"OrderedAt":"1998-05-06T00:00:00.0000000","RequireAt":"1998-06-03T00:00:00.0000000",` +
@@ -31,7 +31,7 @@ func BenchmarkMap(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			item := entry.Item{ID: "orders/1-A", Value: entrytest.Parse(b, order).Root()}
+			item := entry.Item{ID: "orders/1-A", Value: entrytest.Parse(b, orderJSON).Root()}
 			mapCtx := &entrytest.MapContext{}
 			b.ReportAllocs()
 			for b.Loop() {
@@ -45,7 +45,7 @@ func BenchmarkMap(b *testing.B) {
 }
 
 func BenchmarkReduce(b *testing.B) {
-	d, err := linq.CompileReduce(`from r in results group r by r.Company into g select new { Company = g.Key, Count = g.Sum(x => x.Count), Total = g.Sum(x => x.Total) }`,
+	reducer, err := linq.CompileReduce(`from r in results group r by r.Company into g select new { Company = g.Key, Count = g.Sum(x => x.Count), Total = g.Sum(x => x.Total) }`,
 		nil)
 	if err != nil {
 		b.Fatal(err)
@@ -59,7 +59,7 @@ func BenchmarkReduce(b *testing.B) {
 			b.ReportAllocs()
 			var dst []byte
 			for b.Loop() {
-				if dst, err = d.Reduce(b.Context(), dst[:0], rows); err != nil {
+				if dst, err = reducer.Reduce(b.Context(), dst[:0], rows); err != nil {
 					b.Fatal(err)
 				}
 			}

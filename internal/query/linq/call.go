@@ -12,7 +12,7 @@ import (
 type builtin struct {
 	// signature has one letter per parameter: v for a value, f for a lambda, and * for any number
 	// of values. Uppercase letters mark optional parameters.
-	args string
+	signature string
 	// run implements the function. It gets the values, starting with a method's receiver, and the
 	// lambdas, each in order. It is nil for the ordering methods, which sort.go compiles.
 	run func(c call) value
@@ -22,9 +22,9 @@ type builtin struct {
 type call struct {
 	*run
 	// off is the byte offset of the call in the definition, for errors.
-	at     int
-	args   []value // valid only until the call returns
-	lambda []lambda
+	off     int
+	args    []value // valid only until the call returns
+	lambdas []lambda
 }
 
 // this returns the first argument, which is the receiver of a method.
@@ -68,40 +68,40 @@ func (c *compiler) call(n *callNode) expr {
 	case *nameNode:
 		f, ok := functions[callee.name]
 		if !ok {
-			return c.fail(n.at(), "the function '"+callee.name+"' is not known", suggest(callee.name, functions))
+			return c.fail(n.offset(), "the function '"+callee.name+"' is not known", suggestName(callee.name, functions))
 		}
 		if c.inReduce && !slices.Contains(reduceFunctions, callee.name) {
-			return c.fail(n.at(), callee.name+" cannot be used in a reduce", "use it in the map: a reduce has no access to documents")
+			return c.fail(n.offset(), callee.name+" cannot be used in a reduce", "use it in the map: a reduce has no access to documents")
 		}
 		c.dynamic = c.dynamic || callee.name == "CreateField"
-		e := c.builtin(n, callee.name, f, nil)
+		e := c.builtinCall(n, callee.name, f, nil)
 		if callee.name == "TryConvert" {
 			return c.tryConvert(n, e)
 		}
 		return e
 	case *memberNode:
-		if class, ok := c.class(callee.target); ok {
-			return c.static(n, class, callee.name)
+		if class, ok := c.className(callee.target); ok {
+			return c.staticCall(n, class, callee.name)
 		}
 		f, ok := methods[callee.name]
 		if !ok {
-			return c.fail(n.at(), "the method '"+callee.name+"' is not known", suggest(callee.name, methods))
+			return c.fail(n.offset(), "the method '"+callee.name+"' is not known", suggestName(callee.name, methods))
 		}
 		if f.run == nil {
-			return c.sorted(n, callee)
+			return c.orderingCall(n, callee)
 		}
-		e := c.builtin(n, callee.name, f, callee.target)
+		e := c.builtinCall(n, callee.name, f, callee.target)
 		if callee.name == "Value" && n.typ != "" {
-			return c.convert(n.at(), n.typ, e)
+			return c.convert(n.offset(), n.typ, e)
 		}
 		return e
 	}
-	return c.fail(n.at(), "this cannot be called", "")
+	return c.fail(n.offset(), "this cannot be called", "")
 }
 
 // className returns the class name that n denotes. It returns false if n is a variable, or not a
 // name.
-func (c *compiler) class(n node) (string, bool) {
+func (c *compiler) className(n node) (string, bool) {
 	if m, ok := n.(*memberNode); ok { // qualified with its namespace, as in System.Math
 		if base, ok := m.target.(*nameNode); !ok || base.name != "System" {
 			return "", false
@@ -123,22 +123,22 @@ func isEnumerable(class string) bool {
 }
 
 // staticCall compiles Class.Name(…).
-func (c *compiler) static(n *callNode, class, name string) expr {
-	full := class + "." + name
+func (c *compiler) staticCall(n *callNode, class, name string) expr {
+	qualified := class + "." + name
 	// Compile the static form of an extension method as a method call on its first argument.
-	if _, ok := statics[full]; !ok && isEnumerable(class) && len(n.args) > 0 {
+	if _, ok := statics[qualified]; !ok && isEnumerable(class) && len(n.args) > 0 {
 		return c.call(&callNode{n.pos, &memberNode{n.pos, n.args[0], name}, n.typ, n.args[1:]})
 	}
 	if c.inReduce && class == "NoTracking" {
-		return c.fail(n.at(), "documents cannot be loaded in a reduce", "load them in the map")
+		return c.fail(n.offset(), "documents cannot be loaded in a reduce", "load them in the map")
 	}
-	if f, ok := statics[full]; ok {
-		return c.builtin(n, full, f, nil)
+	if f, ok := statics[qualified]; ok {
+		return c.builtinCall(n, qualified, f, nil)
 	}
-	if target, ok := conversionOf(class); ok && name == "Parse" {
-		return c.parseCall(n, class, target)
+	if target, ok := lookupConversion(class); ok && name == "Parse" {
+		return c.staticParseCall(n, class, target)
 	}
-	return c.fail(n.at(), "'"+full+"' is not known", "only what is built in can be called: "+suggestClass(class))
+	return c.fail(n.offset(), "'"+qualified+"' is not known", "only what is built in can be called: "+suggestClass(class))
 }
 
 // suggestClass returns a hint that lists the supported functions of class.
@@ -157,35 +157,35 @@ func suggestClass(class string) string {
 }
 
 // builtinCall compiles a call of f. target is the receiver, or nil for a function.
-func (c *compiler) builtin(n *callNode, name string, f builtin, target node) expr {
+func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node) expr {
 	var evals []eval
 	if target != nil {
 		evals = append(evals, c.expr(target).eval)
 	}
 	var lambdas []lambda
-	kinds := f.args
-	for _, a := range c.positional(name, n.args) {
-		for len(kinds) > 1 && (kinds[0] == 'V' && isFunction(a) || kinds[0] == 'F' && !isFunction(a)) &&
-			strings.ContainsAny(kinds[1:], "vVfF") {
-			kinds = kinds[1:] // an optional parameter was omitted
+	signature := f.signature
+	for _, a := range c.positionalArgs(name, n.args) {
+		for len(signature) > 1 && (signature[0] == 'V' && isLambda(a) || signature[0] == 'F' && !isLambda(a)) &&
+			strings.ContainsAny(signature[1:], "vVfF") {
+			signature = signature[1:] // an optional parameter was omitted
 		}
-		if kinds == "" {
-			return c.fail(a.at(), name+" takes no more parameters", "")
+		if signature == "" {
+			return c.fail(a.offset(), name+" takes no more parameters", "")
 		}
-		switch kinds[0] {
+		switch signature[0] {
 		case 'f', 'F':
 			lambdas = append(lambdas, c.lambda(a))
 		default:
 			evals = append(evals, c.expr(a).eval)
 		}
-		if kinds[0] != '*' {
-			kinds = kinds[1:]
+		if signature[0] != '*' {
+			signature = signature[1:]
 		}
 	}
-	if strings.ContainsAny(kinds, "vf") {
-		return c.fail(n.at(), name+" needs more parameters", "")
+	if strings.ContainsAny(signature, "vf") {
+		return c.fail(n.offset(), name+" needs more parameters", "")
 	}
-	at, do := n.at(), f.run
+	off, impl := n.offset(), f.run
 	return expr{eval: func(r *run) value {
 		base := len(r.stack)
 		for _, e := range evals {
@@ -194,14 +194,14 @@ func (c *compiler) builtin(n *callNode, name string, f builtin, target node) exp
 		}
 		v := value{}
 		if r.err == nil { // after an error, let the enclosing loops finish without more work
-			v = do(call{run: r, at: at, args: r.stack[base:], lambda: lambdas})
+			v = impl(call{run: r, off: off, args: r.stack[base:], lambdas: lambdas})
 		}
 		r.stack = r.stack[:base]
 		return v
 	}}
 }
 
-func isFunction(n node) bool {
+func isLambda(n node) bool {
 	if cast, ok := n.(*castNode); ok {
 		n = cast.value
 	}
@@ -215,18 +215,18 @@ func (c *compiler) lambda(n node) lambda {
 		n = cast.value
 	}
 	if m, ok := n.(*memberNode); ok { // the method group int.Parse means x => int.Parse(x)
-		if _, ok := c.class(m.target); ok {
+		if _, ok := c.className(m.target); ok {
 			item := &nameNode{m.pos, "(item)"}
 			n = &lambdaNode{m.pos, []string{item.name}, &callNode{m.pos, m, "", []node{item}}}
 		}
 	}
 	l, ok := n.(*lambdaNode)
 	if !ok {
-		c.fail(n.at(), "expected a function", "functions are written x => …")
+		c.fail(n.offset(), "expected a function", "functions are written x => …")
 		return lambda{}
 	}
 	if len(l.params) == 0 || len(l.params) > 2 {
-		c.fail(n.at(), "functions take one or two parameters", "")
+		c.fail(n.offset(), "functions take one or two parameters", "")
 		return lambda{}
 	}
 	scopeLen := len(c.scope)
@@ -241,11 +241,11 @@ func (c *compiler) lambda(n node) lambda {
 
 // positionalArgs converts named arguments to positional ones. CreateField is the only function that
 // accepts named arguments.
-func (c *compiler) positional(name string, args []node) []node {
+func (c *compiler) positionalArgs(name string, args []node) []node {
 	if name != "CreateField" {
 		return args
 	}
-	order := map[string]int{
+	positions := map[string]int{
 		"name": 0, "value": 1, "options": 2, "stored": 2, "storage": 2, "analyzed": 3,
 		"indexing": 3, "termVector": 4,
 	}
@@ -256,20 +256,20 @@ func (c *compiler) positional(name string, args []node) []node {
 			sorted = append(sorted, a)
 			continue
 		}
-		at, ok := order[f.name]
+		position, ok := positions[f.name]
 		if !ok {
 			return args // compiling the argument reports the unknown name
 		}
-		for len(sorted) <= at {
+		for len(sorted) <= position {
 			sorted = append(sorted, &literalNode{pos: f.pos})
 		}
-		sorted[at] = f.value
+		sorted[position] = f.value
 	}
 	return sorted
 }
 
 // suggestName returns a hint with the known name that is most similar to name.
-func suggest(name string, known map[string]builtin) string {
+func suggestName(name string, known map[string]builtin) string {
 	best := spelling.Nearest(name, min(len(name)/2, 7), slices.Sorted(maps.Keys(known))...)
 	if best == "" {
 		return "functions in additional sources are not supported, because they need .NET"

@@ -15,9 +15,9 @@ func (c *compiler) clauses(n node) []clause {
 	switch n := n.(type) {
 	case *queryNode:
 		first := n.clauses[0]
-		all := c.clauses(first.value)
-		all[len(all)-1].name = first.name
-		return append(all, n.clauses[1:]...)
+		result := c.clauses(first.value)
+		result[len(result)-1].name = first.name
+		return append(result, n.clauses[1:]...)
 	case *callNode:
 		m, ok := n.callee.(*memberNode)
 		if !ok {
@@ -27,11 +27,11 @@ func (c *compiler) clauses(n node) []clause {
 		if class, ok := m.target.(*nameNode); ok && isEnumerable(class.name) && len(args) > 0 {
 			m, args = &memberNode{m.pos, args[0], m.name}, args[1:]
 		}
-		if all, ok := c.methodClauses(n, m, args); ok {
-			return all
+		if result, ok := c.methodClauses(n, m, args); ok {
+			return result
 		}
 	}
-	return []clause{{pos: pos(n.at()), kind: fromClause, value: n}}
+	return []clause{{pos: pos(n.offset()), kind: fromClause, value: n}}
 }
 
 // methodClauses converts the call m(args) to clauses, if there are equivalent ones.
@@ -61,55 +61,55 @@ func (c *compiler) methodClauses(n *callNode, m *memberNode, args []node) ([]cla
 }
 
 // appendMethod returns the clauses of m's receiver, followed by the clauses for the method.
-func (c *compiler) appendMethod(at pos, m *memberNode, lambdas []*lambdaNode) []clause {
-	all := slices.Clone(c.clauses(m.target))
+func (c *compiler) appendMethod(off pos, m *memberNode, lambdas []*lambdaNode) []clause {
+	result := slices.Clone(c.clauses(m.target))
 	fn := lambdas[0]
-	item := &nameNode{at, fn.params[0]}
-	all[len(all)-1].name = item.name
+	item := &nameNode{off, fn.params[0]}
+	result[len(result)-1].name = item.name
 	switch m.name {
 	case "Select":
-		return append(all, clause{pos: at, kind: selectClause, value: fn.body})
+		return append(result, clause{pos: off, kind: selectClause, value: fn.body})
 	case "Where":
-		all = append(all, clause{pos: at, kind: whereClause, value: fn.body})
+		result = append(result, clause{pos: off, kind: whereClause, value: fn.body})
 	case "SelectMany":
-		return appendSelectMany(at, append(all, clause{kind: nestClause}), c.clauses(fn.body), item, lambdas[1:])
+		return appendSelectMany(off, append(result, clause{kind: nestClause}), c.clauses(fn.body), item, lambdas[1:])
 	case "GroupBy":
-		return appendGroupBy(at, all, fn, lambdas[1:])
+		return appendGroupBy(off, result, fn, lambdas[1:])
 	default:
 		descending := m.name == "OrderByDescending" || m.name == "ThenByDescending"
-		all = append(all, clause{pos: at, kind: orderClause, value: fn.body, descending: descending})
+		result = append(result, clause{pos: off, kind: orderClause, value: fn.body, descending: descending})
 	}
-	return append(all, clause{pos: at, kind: selectClause, value: item})
+	return append(result, clause{pos: off, kind: selectClause, value: item})
 }
 
 // appendGroupBy appends the clauses for GroupBy. selectors holds the optional element selector and
 // result selector.
-func appendGroupBy(at pos, all []clause, key *lambdaNode, others []*lambdaNode) []clause {
-	g := clause{pos: at, kind: groupClause, key: key.body, value: &nameNode{at, key.params[0]}}
-	if len(others) > 0 && len(others[0].params) == 1 {
-		all = append(all, clause{pos: at, kind: letClause, name: others[0].params[0], value: g.value})
-		g.value, others = others[0].body, others[1:]
+func appendGroupBy(off pos, result []clause, key *lambdaNode, selectors []*lambdaNode) []clause {
+	group := clause{pos: off, kind: groupClause, key: key.body, value: &nameNode{off, key.params[0]}}
+	if len(selectors) > 0 && len(selectors[0].params) == 1 {
+		result = append(result, clause{pos: off, kind: letClause, name: selectors[0].params[0], value: group.value})
+		group.value, selectors = selectors[0].body, selectors[1:]
 	}
-	if len(others) == 0 || len(others[0].params) != 2 {
-		return append(all, g)
+	if len(selectors) == 0 || len(selectors[0].params) != 2 {
+		return append(result, group)
 	}
-	result := others[0]
-	g.name = result.params[1]
-	all = append(all, g, clause{pos: at, kind: letClause, name: result.params[0], value: &memberNode{at, &nameNode{at, g.name}, "Key"}})
-	return append(all, clause{pos: at, kind: selectClause, value: result.body})
+	resultSelector := selectors[0]
+	group.name = resultSelector.params[1]
+	result = append(result, group, clause{pos: off, kind: letClause, name: resultSelector.params[0], value: &memberNode{off, &nameNode{off, group.name}, "Key"}})
+	return append(result, clause{pos: off, kind: selectClause, value: resultSelector.body})
 }
 
 // appendSelectMany appends the clauses for SelectMany, which iterates over inner for each item.
 // resultSelector holds the optional result selector.
-func appendSelectMany(at pos, all, inner []clause, item node, result []*lambdaNode) []clause {
-	all = append(all, inner...)
-	if len(result) == 0 {
-		return all
+func appendSelectMany(off pos, result, inner []clause, item node, resultSelector []*lambdaNode) []clause {
+	result = append(result, inner...)
+	if len(resultSelector) == 0 {
+		return result
 	}
-	params := result[0].params
+	params := resultSelector[0].params
 	if len(params) > 1 {
-		all[len(all)-1].name = params[1]
+		result[len(result)-1].name = params[1]
 	}
-	all = append(all, clause{pos: at, kind: letClause, name: params[0], value: item})
-	return append(all, clause{pos: at, kind: selectClause, value: result[0].body})
+	result = append(result, clause{pos: off, kind: letClause, name: params[0], value: item})
+	return append(result, clause{pos: off, kind: selectClause, value: resultSelector[0].body})
 }

@@ -12,39 +12,39 @@ func toCharArray(c call) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	all := []value{}
-	for s := c.textOf(0); s != "" && c.step(c.at); {
+	chars := []value{}
+	for s := c.textArg(0); s != "" && c.step(c.off); {
 		_, size := utf8.DecodeRuneInString(s)
-		all, s = append(all, textValue(s[:size])), s[size:]
+		chars, s = append(chars, textValue(s[:size])), s[size:]
 	}
-	return listValue(all)
+	return listValue(chars)
 }
 
 // insert inserts a string into the receiver at an index.
 func insert(c call) value {
-	s := c.textOf(0)
-	at, ok := c.charOffset(s, 1)
+	s := c.textArg(0)
+	offset, ok := c.charOffset(s, 1)
 	if c.this().isNull() || !ok {
 		return value{}
 	}
-	return c.stringResult(s[:at] + c.textOf(2) + s[at:])
+	return c.stringResult(s[:offset] + c.textArg(2) + s[offset:])
 }
 
 // remove removes the characters from an index on, either all or a given number of them.
 func remove(c call) value {
-	s := c.textOf(0)
-	at, ok := c.charOffset(s, 1)
+	s := c.textArg(0)
+	offset, ok := c.charOffset(s, 1)
 	if c.this().isNull() || !ok {
 		return value{}
 	}
 	if len(c.args) < 3 {
-		return c.stringResult(s[:at])
+		return c.stringResult(s[:offset])
 	}
-	end, ok := c.charOffset(s[at:], 2)
+	end, ok := c.charOffset(s[offset:], 2)
 	if !ok {
 		return value{}
 	}
-	return c.stringResult(s[:at] + s[at+end:])
+	return c.stringResult(s[:offset] + s[offset+end:])
 }
 
 // charOffset returns the byte offset in s of the character whose index is argument i.
@@ -54,7 +54,7 @@ func (c call) charOffset(s string, i int) (int, bool) {
 	}
 	n := c.number(i).int()
 	if n < 0 || n > int64(utf16Len(s)) {
-		c.fail(c.at, "the text %.40q has no letter %d", s, n)
+		c.fail(c.off, "the text %.40q has no letter %d", s, n)
 		return 0, false
 	}
 	return utf16Offset(s, int(n)), true
@@ -64,9 +64,9 @@ func (c call) charOffset(s string, i int) (int, bool) {
 func lastIndex(c call) value {
 	if c.this().kind != list {
 		if c.arg(2).isNumber() {
-			return c.fail(c.at, "LastIndexOf takes no place to begin at")
+			return c.fail(c.off, "LastIndexOf takes no place to begin at")
 		}
-		return c.index(strings.LastIndex)
+		return c.findIndex(strings.LastIndex)
 	}
 	for i, v := range slices.Backward(c.items()) {
 		if equal(v, c.arg(1)) {
@@ -90,13 +90,13 @@ var charFunctions = map[string]builtin{
 // of a string.
 func charPredicate(fn func(rune) bool) builtin {
 	return builtin{"vV", func(c call) value {
-		s := c.textOf(0)
+		s := c.textArg(0)
 		if len(c.args) > 1 {
-			at, ok := c.charOffset(s, 1)
+			offset, ok := c.charOffset(s, 1)
 			if !ok {
 				return value{}
 			}
-			s = s[at:]
+			s = s[offset:]
 		}
 		r, size := utf8.DecodeRuneInString(s)
 		return boolValue(size > 0 && fn(r))

@@ -4,17 +4,17 @@ import "slices"
 
 // collectionMethods are the methods of .NET's arrays, lists, dictionaries and nullable values.
 var collectionMethods = map[string]builtin{
-	"Exists":     {"f", func(c call) value { return boolValue(len(c.matching()) > 0) }},
-	"TrueForAll": {"f", func(c call) value { return boolValue(len(c.matching()) == len(c.items())) }},
-	"Find":       {"f", first}, "FindLast": {"f", last},
-	"FindAll": {"f", func(c call) value { return listValue(c.matching()) }},
+	"Exists":     {"f", func(c call) value { return boolValue(len(c.matchingItems()) > 0) }},
+	"TrueForAll": {"f", func(c call) value { return boolValue(len(c.matchingItems()) == len(c.items())) }},
+	"Find":       {"f", firstMatch}, "FindLast": {"f", lastMatch},
+	"FindAll": {"f", func(c call) value { return listValue(c.matchingItems()) }},
 	"FindIndex": {"f", func(c call) value {
-		return c.indexWhere(func(v value) bool { return c.lambda[0].call1(c.run, v).isTrue() })
+		return c.indexWhere(func(v value) bool { return c.lambdas[0].call1(c.run, v).isTrue() })
 	}},
 	"ConvertAll": {"f", func(c call) value { return listMethods["Select"].run(c) }},
 	"GetRange":   {"vv", getRange},
 
-	"ContainsKey": {"v", func(c call) value { _, ok := c.entry(); return boolValue(ok) }},
+	"ContainsKey": {"v", func(c call) value { _, ok := c.lookupEntry(); return boolValue(ok) }},
 	"ContainsValue": {"v", func(c call) value {
 		return boolValue(slices.ContainsFunc(c.items(), func(pair value) bool { return equal(pair.part(1), c.arg(1)) }))
 	}},
@@ -27,20 +27,20 @@ func (c call) indexWhere(fn func(value) bool) value {
 }
 
 func getRange(c call) value {
-	all := c.items()
+	items := c.items()
 	start, n := c.number(1).int(), c.number(2).int()
-	if size := int64(len(all)); start < 0 || n < 0 || start > size || n > size-start {
-		return c.fail(c.at, "the list has no %d items from %d on", n, start)
+	if size := int64(len(items)); start < 0 || n < 0 || start > size || n > size-start {
+		return c.fail(c.off, "the list has no %d items from %d on", n, start)
 	}
-	return listValue(all[start : start+n])
+	return listValue(items[start : start+n])
 }
 
 // lookupEntry looks up the first argument in the receiver, which is a dictionary.
-func (c call) entry() (value, bool) {
+func (c call) lookupEntry() (value, bool) {
 	if c.this().kind != object {
 		return value{}, false
 	}
-	return c.this().field(c.textOf(1))
+	return c.this().field(c.textArg(1))
 }
 
 // valueOrDefault implements GetValueOrDefault. For a dictionary, it returns the value for a key, or
@@ -49,7 +49,7 @@ func (c call) entry() (value, bool) {
 func valueOrDefault(c call) value {
 	this := c.this()
 	if this.kind == object && len(c.args) > 1 {
-		if v, ok := c.entry(); ok {
+		if v, ok := c.lookupEntry(); ok {
 			return v
 		}
 		return c.arg(2)
@@ -68,7 +68,7 @@ func valueOrDefault(c call) value {
 }
 
 // dictionaryValues returns the values of a dictionary.
-func valuesOf(v value) []value {
+func dictionaryValues(v value) []value {
 	if v.kind != object {
 		return nil
 	}
@@ -80,7 +80,7 @@ func valuesOf(v value) []value {
 }
 
 // dictionaryKeys returns the keys of a dictionary.
-func keysOf(v value) []value {
+func dictionaryKeys(v value) []value {
 	all := make([]value, v.len())
 	for i := range all {
 		all[i] = textValue(v.name(i))
@@ -95,17 +95,17 @@ func numberRange(c call) value {
 }
 
 // repeatValue implements Enumerable.Repeat.
-func repeated(c call) value {
+func repeatValue(c call) value {
 	v := c.this()
 	return c.generate(1, func(int64) value { return v })
 }
 
 // generate returns a list of fn's results. lengthArg is the index of the argument that gives the
 // length.
-func (c call) generate(n int, fn func(i int64) value) value {
+func (c call) generate(lengthArg int, fn func(i int64) value) value {
 	all := []value{}
-	for i := range c.number(n).int() {
-		if !c.step(c.at) {
+	for i := range c.number(lengthArg).int() {
+		if !c.step(c.off) {
 			return value{}
 		}
 		all = append(all, fn(i))

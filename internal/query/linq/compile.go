@@ -32,9 +32,9 @@ type binding struct {
 	members []binding // nil for a variable
 }
 
-func (c *compiler) fail(at int, msg, hint string) expr {
+func (c *compiler) fail(off int, msg, hint string) expr {
 	if c.err == nil {
-		c.err = &CompileError{Pos: position(c.text, at), Msg: msg, Hint: hint, Source: c.text}
+		c.err = &CompileError{Pos: position(c.text, off), Msg: msg, Hint: hint, Source: c.text}
 	}
 	return expr{eval: func(*run) value { return value{} }}
 }
@@ -56,7 +56,7 @@ func (c *compiler) lookup(name string) (binding, bool) {
 }
 
 // lookupNode returns the binding of n, if n is a plain name.
-func (c *compiler) bindingOf(n node) (binding, bool) {
+func (c *compiler) lookupNode(n node) (binding, bool) {
 	name, ok := n.(*nameNode)
 	if !ok {
 		return binding{}, false
@@ -89,7 +89,7 @@ func (c *compiler) expr(n node) expr {
 	case *binaryNode:
 		return c.binary(n)
 	case *conditionalNode:
-		test, yes, no := c.expr(n.test).eval, c.expr(n.yes).eval, c.expr(n.no).eval
+		test, yes, no := c.expr(n.test).eval, c.expr(n.ifTrue).eval, c.expr(n.ifFalse).eval
 		return expr{eval: func(r *run) value {
 			if test(r).isTrue() {
 				return yes(r)
@@ -103,11 +103,11 @@ func (c *compiler) expr(n node) expr {
 	case *queryNode:
 		return c.subquery(n)
 	case *lambdaNode:
-		return c.fail(n.at(), "a function cannot stand here", "")
+		return c.fail(n.offset(), "a function cannot stand here", "")
 	case *fieldNode:
-		return c.fail(n.at(), "there is no parameter '"+n.name+"'", "leave the name out")
+		return c.fail(n.offset(), "there is no parameter '"+n.name+"'", "leave the name out")
 	}
-	return c.fail(n.at(), "this cannot stand here", "")
+	return c.fail(n.offset(), "this cannot stand here", "")
 }
 
 func (c *compiler) object(n *objectNode) expr {
@@ -145,11 +145,11 @@ func (c *compiler) index(n *indexNode) expr {
 			return value{}
 		case i.text == "@metadata" && v.parts != nil && v.parts.id != "" && !c.inReduce:
 			// return the full metadata, not only the part that the client has stored
-			return metadata(call{run: r, at: n.at(), args: []value{v}})
+			return metadata(call{run: r, off: n.offset(), args: []value{v}})
 		case i.kind == text:
 			return metadataField(v, i.text)
 		case i.kind != decimal || i.scale != 0:
-			return r.fail(n.at(), "%s cannot be an index", i.kind)
+			return r.fail(n.offset(), "%s cannot be an index", i.kind)
 		case v.kind == text:
 			return charAt(v.text, i.num)
 		case v.kind != list || i.num < 0 || i.num >= int64(v.len()):
@@ -173,13 +173,13 @@ func (c *compiler) switchExpr(n *switchNode) expr {
 		}
 	}
 	return expr{eval: func(r *run) value {
-		got := v(r)
+		subject := v(r)
 		for _, a := range arms {
-			if a.test == nil || a.matches(got, a.test(r)) {
+			if a.test == nil || a.matches(subject, a.test(r)) {
 				return a.result(r)
 			}
 		}
-		return r.fail(n.at(), "no case of the switch holds for this value")
+		return r.fail(n.offset(), "no case of the switch holds for this value")
 	}}
 }
 
@@ -195,9 +195,9 @@ func (c *compiler) interpolation(n *interpolatedNode) expr {
 		for i, p := range n.parts {
 			b.WriteString(p.text)
 			if evals[i] != nil {
-				b.WriteString(formatted(evals[i](r), p.format))
+				b.WriteString(formatOrEmpty(evals[i](r), p.format))
 			}
 		}
-		return r.newString(n.at(), b.String())
+		return r.newString(n.offset(), b.String())
 	}}
 }

@@ -10,7 +10,7 @@ import (
 type conversion func(v value) (value, bool)
 
 // lookupConversion returns the conversion to a C# type.
-func conversionOf(typ string) (conversion, bool) {
+func lookupConversion(typ string) (conversion, bool) {
 	switch strings.TrimRight(typ, "?") {
 	case "int", "long", "short", "byte", "sbyte", "uint", "ulong", "ushort", "Int32", "Int64", "Int16":
 		return toInteger, true
@@ -38,7 +38,7 @@ func conversionOf(typ string) (conversion, bool) {
 
 // toNumber converts v to a number. It also accepts booleans, time spans, enum constants and numeric
 // strings.
-func numberOf(v value) (value, bool) {
+func toNumber(v value) (value, bool) {
 	switch v.kind {
 	case decimal, wideDecimal, double:
 		return v, true
@@ -61,34 +61,34 @@ func numberOf(v value) (value, bool) {
 }
 
 func toInteger(v value) (value, bool) {
-	n, ok := numberOf(v)
+	n, ok := toNumber(v)
 	if !ok {
 		return n, false
 	}
-	return truncate(n).as(integerType), true
+	return truncate(n).withType(integerType), true
 }
 
 // toRoundedInteger is like toInteger, but rounds to even as the class Convert does.
 func toRoundedInteger(v value) (value, bool) {
-	n, ok := numberOf(v)
-	return rounded(n, 0, dec.ToEven).as(integerType), ok
+	n, ok := toNumber(v)
+	return roundToPlaces(n, 0, dec.ToEven).withType(integerType), ok
 }
 
 func toDecimal(v value) (value, bool) {
-	n, ok := numberOf(v)
-	return n.as(decimalType), ok
+	n, ok := toNumber(v)
+	return n.withType(decimalType), ok
 }
 
 func toDouble(v value) (value, bool) {
-	n, ok := numberOf(v)
-	return n.as(doubleType), ok
+	n, ok := toNumber(v)
+	return n.withType(doubleType), ok
 }
 
 func toText(v value) (value, bool) {
 	if v.kind == text {
 		return v, true
 	}
-	return textValue(formatted(v, "")), true
+	return textValue(formatOrEmpty(v, "")), true
 }
 
 func toBool(v value) (value, bool) {
@@ -107,14 +107,14 @@ func (c *compiler) cast(n *castNode) expr {
 	if strings.ContainsAny(n.typ, "<[") {
 		return e
 	}
-	return c.convert(n.at(), n.typ, e)
+	return c.convert(n.offset(), n.typ, e)
 }
 
 // convert compiles the conversion of e to typ. Null stays null.
-func (c *compiler) convert(at int, typ string, e expr) expr {
-	convert, ok := conversionOf(typ)
+func (c *compiler) convert(off int, typ string, e expr) expr {
+	convert, ok := lookupConversion(typ)
 	if !ok {
-		return c.fail(at, "the type '"+typ+"' is not known", "")
+		return c.fail(off, "the type '"+typ+"' is not known", "")
 	}
 	return expr{eval: func(r *run) value {
 		v := e.eval(r)
@@ -123,7 +123,7 @@ func (c *compiler) convert(at int, typ string, e expr) expr {
 		}
 		converted, ok := convert(v)
 		if !ok {
-			return r.fail(at, "%s is not of type %s: %.40q", v.kind, typ, formatted(v, ""))
+			return r.fail(off, "%s is not of type %s: %.40q", v.kind, typ, formatOrEmpty(v, ""))
 		}
 		return converted
 	}}
@@ -131,9 +131,9 @@ func (c *compiler) convert(at int, typ string, e expr) expr {
 
 // tryConvert compiles TryConvert<T>(e), which yields a missing value if the conversion fails.
 func (c *compiler) tryConvert(n *callNode, e expr) expr {
-	convert, ok := conversionOf(n.typ)
+	convert, ok := lookupConversion(n.typ)
 	if !ok {
-		return c.fail(n.at(), "TryConvert needs a type", "write TryConvert<double>(value)")
+		return c.fail(n.offset(), "TryConvert needs a type", "write TryConvert<double>(value)")
 	}
 	return expr{eval: func(r *run) value {
 		if v := e.eval(r); !v.isNull() {
@@ -146,9 +146,9 @@ func (c *compiler) tryConvert(n *callNode, e expr) expr {
 }
 
 // staticParseCall compiles int.Parse and similar calls.
-func (c *compiler) parseCall(n *callNode, class string, _ conversion) expr {
+func (c *compiler) staticParseCall(n *callNode, class string, _ conversion) expr {
 	if len(n.args) == 0 {
-		return c.fail(n.at(), class+".Parse needs a text", "")
+		return c.fail(n.offset(), class+".Parse needs a text", "")
 	}
-	return c.convert(n.at(), class, c.expr(n.args[0]))
+	return c.convert(n.offset(), class, c.expr(n.args[0]))
 }

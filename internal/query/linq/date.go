@@ -80,7 +80,7 @@ func parseDate(s string) (value, bool) {
 		return value{}, false
 	}
 	year, month, dayOfMonth := parseDigits(s[:4]), parseDigits(s[5:7]), parseDigits(s[8:10])
-	if year < 1 || month < 1 || month > 12 || dayOfMonth < 1 || dayOfMonth > daysIn(year, month) {
+	if year < 1 || month < 1 || month > 12 || dayOfMonth < 1 || dayOfMonth > monthLength(year, month) {
 		return value{}, false
 	}
 	v := value{kind: dateOnly, num: dateValue(time.Date(year, time.Month(month), dayOfMonth, 0, 0, 0, 0, time.UTC)).num}
@@ -163,7 +163,7 @@ func parseDigits(s string) int {
 }
 
 // monthLength returns the number of days in a month.
-func daysIn(year, month int) int {
+func monthLength(year, month int) int {
 	return time.Date(year, time.Month(month)+1, 0, 0, 0, 0, 0, time.UTC).Day()
 }
 

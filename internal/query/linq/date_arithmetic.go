@@ -22,11 +22,11 @@ func mayBeTime(s string) bool {
 		(s[4] == '-' || s[len(s)-3] == ':' || s[len(s)-8] == '.')
 }
 
-func isTime(k kind) bool { return k == date || k == dateOnly || k == timeOnly || k == timeSpan }
+func isTimeKind(k kind) bool { return k == date || k == dateOnly || k == timeOnly || k == timeSpan }
 
 // addTimes returns a + b if a is a date, time or time span, and b is a time span. Strings in those
 // formats count too.
-func (r *run) addTimes(at int, a, b value) (value, bool) {
+func (r *run) addTimes(off int, a, b value) (value, bool) {
 	if a.kind == text && !mayBeTime(a.text) || b.kind == text && !mayBeTime(b.text) {
 		return value{}, false
 	}
@@ -35,7 +35,7 @@ func (r *run) addTimes(at int, a, b value) (value, bool) {
 		return value{}, false
 	}
 	if x, ok := toDateTime(a); ok {
-		return r.checkDateRange(at, x.withTicks(x.num+y.num)), true
+		return r.checkDateRange(off, x.withTicks(x.num+y.num)), true
 	}
 	if a.kind == timeOnly {
 		return value{kind: timeOnly, num: wrapToDay(a.num + y.num)}, true
@@ -46,14 +46,14 @@ func (r *run) addTimes(at int, a, b value) (value, bool) {
 
 // subtractTimes returns a - b if both are dates, times or time spans, or strings in those formats.
 // The difference of two dates is a time span.
-func (r *run) subtractTimes(at int, a, b value) (value, bool) {
+func (r *run) subtractTimes(off int, a, b value) (value, bool) {
 	if x, ok := toDate(a); ok {
 		if y, ok := toDate(b); ok {
 			return value{kind: timeSpan, num: x.utcTicks() - y.utcTicks()}, true
 		}
 		y, ok := toTimeSpan(b)
 		x.kind = date
-		return r.checkDateRange(at, x.withTicks(x.num-y.num)), ok
+		return r.checkDateRange(off, x.withTicks(x.num-y.num)), ok
 	}
 	x, ok := toTimeSpan(a)
 	if !ok {
@@ -73,7 +73,7 @@ func (r *run) subtractTimes(at int, a, b value) (value, bool) {
 func wrapToDay(ticks int64) int64 { return (ticks%ticksPerDay + ticksPerDay) % ticksPerDay }
 
 // spanToTicks returns the ticks of a time span, or of a time span string, as a number.
-func ticksOf(v value) (value, bool) {
+func spanToTicks(v value) (value, bool) {
 	if v.isNumber() || v.kind == timeOnly {
 		return v, false
 	}
@@ -85,37 +85,37 @@ func ticksOf(v value) (value, bool) {
 }
 
 // mul returns a * b. One operand may be a time span.
-func (r *run) mul(at int, a, b value) value {
+func (r *run) mul(off int, a, b value) value {
 	if a.isNumber() && b.isNumber() {
-		return r.checkFinite(at, multiply(a, b))
+		return r.checkFinite(off, multiply(a, b))
 	}
-	x, aIsSpan := ticksOf(a)
-	y, bIsSpan := ticksOf(b)
+	x, aIsSpan := spanToTicks(a)
+	y, bIsSpan := spanToTicks(b)
 	if aIsSpan == bIsSpan {
-		return r.calculate(at, a, b, multiply)
+		return r.calculate(off, a, b, multiply)
 	}
-	return spanOf(r.calculate(at, x, y, multiply))
+	return ticksToSpan(r.calculate(off, x, y, multiply))
 }
 
 // div returns a / b. A time span can be divided by a number, or by another time span.
-func (r *run) div(at int, a, b value) value {
+func (r *run) div(off int, a, b value) value {
 	if a.isNumber() {
-		return r.checkedDivide(at, a, b, divide)
+		return r.checkedDivide(off, a, b, divide)
 	}
-	x, isSpan := ticksOf(a)
+	x, isSpan := spanToTicks(a)
 	if !isSpan {
-		return r.checkedDivide(at, a, b, divide)
+		return r.checkedDivide(off, a, b, divide)
 	}
-	y, both := ticksOf(b)
-	v := r.checkedDivide(at, x, y, ratio)
-	if both {
-		return v.as(doubleType)
+	y, bIsSpan := spanToTicks(b)
+	v := r.checkedDivide(off, x, y, ratio)
+	if bIsSpan {
+		return v.withType(doubleType)
 	}
-	return spanOf(v)
+	return ticksToSpan(v)
 }
 
 // ticksToSpan converts a number of ticks to a time span.
-func spanOf(v value) value {
+func ticksToSpan(v value) value {
 	if v.isNull() {
 		return v
 	}
@@ -123,9 +123,9 @@ func spanOf(v value) value {
 }
 
 // checkDateRange returns v, or fails if it is outside the years 1 to 9999.
-func (r *run) checkDateRange(at int, v value) value {
+func (r *run) checkDateRange(off int, v value) value {
 	if v.utcTicks() < 0 || v.utcTicks() > dateTicksMax || v.num < 0 || v.num > dateTicksMax {
-		return r.fail(at, "the date is outside of the years 1 to 9999")
+		return r.fail(off, "the date is outside of the years 1 to 9999")
 	}
 	return v
 }

@@ -65,18 +65,18 @@ func datePart(v value, name string) (value, bool) {
 const enumText int8 = 1
 
 // withWeekdays adds the constants of DayOfWeek to table.
-func withWeekdays(all map[string]value) map[string]value {
+func withWeekdays(table map[string]value) map[string]value {
 	for i := range int64(7) {
 		// Sunday is 0, and the year 1 began on a Monday, so day 6 was the first Sunday.
 		d, _ := dateMember(value{kind: dateOnly, num: (i + 6) * ticksPerDay}, "dayofweek")
-		all["DayOfWeek."+d.text] = d
+		table["DayOfWeek."+d.text] = d
 	}
-	return all
+	return table
 }
 
 // spanMember returns the member of a time span with the given lowercase C# name.
 func spanMember(v value, name string) (value, bool) {
-	unit, total := int64(0), true
+	unit, isTotal := int64(0), true
 	switch name {
 	case "ticks":
 		return intValue(v.num), true
@@ -91,10 +91,10 @@ func spanMember(v value, name string) (value, bool) {
 	case "totalmilliseconds":
 		unit = ticksPerSecond / 1000
 	default:
-		total = false
+		isTotal = false
 	}
-	if total {
-		return ratio(intValue(v.num).as(doubleType), intValue(unit)), true
+	if isTotal {
+		return ratio(intValue(v.num).withType(doubleType), intValue(unit)), true
 	}
 	switch name {
 	case "days":

@@ -13,15 +13,15 @@ var dateMethods = map[string]builtin{
 	"AddTicks":        {"v", func(c call) value { return c.addUnits(1) }},
 	"AddMonths":       {"v", func(c call) value { return c.addMonths(1) }},
 	"AddYears":        {"v", func(c call) value { return c.addMonths(12) }},
-	"Add":             {"v", func(c call) value { return c.plus(c.at, asTime(c.this()), c.arg(1)) }},
-	"Subtract":        {"v", func(c call) value { return c.minus(c.at, asTime(c.this()), c.arg(1)) }},
+	"Add":             {"v", func(c call) value { return c.plus(c.off, asTime(c.this()), c.arg(1)) }},
+	"Subtract":        {"v", func(c call) value { return c.minus(c.off, asTime(c.this()), c.arg(1)) }},
 	"Negate":          {"", func(c call) value { return c.mapSpan(func(n int64) int64 { return -n }) }},
 	"Duration":        {"", func(c call) value { return c.mapSpan(func(n int64) int64 { return max(n, -n) }) }},
 	"IsBetween":       {"vv", isBetween},
 
 	"ToDateTime":             {"v", combineDateAndTime},
 	"ToTimeSpan":             {"", func(c call) value { return c.convert(toTimeSpan, "time") }},
-	"ToUniversalTime":        {"", func(c call) value { return c.member("utcdatetime") }},
+	"ToUniversalTime":        {"", func(c call) value { return c.thisDateMember("utcdatetime") }},
 	"ToOffset":               {"v", toOffset},
 	"ToUnixTimeSeconds":      {"", func(c call) value { return c.toUnix(ticksPerSecond) }},
 	"ToUnixTimeMilliseconds": {"", func(c call) value { return c.toUnix(ticksPerSecond / 1000) }},
@@ -41,17 +41,17 @@ func asTime(v value) value {
 
 // thisDate returns the receiver as a date. It returns false if the receiver is null or is not a
 // date; the latter also fails the run.
-func (c call) date() (value, bool) {
+func (c call) thisDate() (value, bool) {
 	d, ok := toDate(c.this())
 	if !ok && !c.this().isNull() {
-		c.fail(c.at, "expected a date, found %s", c.this().kind)
+		c.fail(c.off, "expected a date, found %s", c.this().kind)
 	}
 	return d, ok
 }
 
 // thisDateMember returns a member of the receiver, which is a date.
-func (c call) member(name string) value {
-	d, ok := c.date()
+func (c call) thisDateMember(name string) value {
+	d, ok := c.thisDate()
 	if !ok {
 		return value{}
 	}
@@ -65,21 +65,21 @@ func (c call) addUnits(unit int64) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return value{}
 	}
-	by := truncate(multiply(c.number(1), intValue(unit)))
+	delta := truncate(multiply(c.number(1), intValue(unit)))
 	if clock, ok := toTimeOnly(c.this()); ok && !c.isDate() {
-		return value{kind: clock.kind, num: wrapToDay(clock.num + by.int()%ticksPerDay)}
+		return value{kind: clock.kind, num: wrapToDay(clock.num + delta.int()%ticksPerDay)}
 	}
-	d, ok := c.date()
+	d, ok := c.thisDate()
 	if !ok {
 		return value{}
 	}
-	if by.kind != decimal || magnitude(by.num) > dateTicksMax {
-		return c.fail(c.at, "the date is outside of the years 1 to 9999")
+	if delta.kind != decimal || magnitude(delta.num) > dateTicksMax {
+		return c.fail(c.off, "the date is outside of the years 1 to 9999")
 	}
-	if unit != ticksPerDay || by.num%ticksPerDay != 0 {
+	if unit != ticksPerDay || delta.num%ticksPerDay != 0 {
 		d.kind = date
 	}
-	return c.checkDateRange(c.at, d.withTicks(d.num+by.num))
+	return c.checkDateRange(c.off, d.withTicks(d.num+delta.num))
 }
 
 // isDate reports whether the receiver is a date.
@@ -89,21 +89,21 @@ func (c call) isDate() bool { _, ok := toDate(c.this()); return ok }
 // length of the resulting month. An argument above 120,000, the months in 10,000 years, is always
 // out of range.
 func (c call) addMonths(unit int) value {
-	d, ok := c.date()
+	d, ok := c.thisDate()
 	if !ok || c.arg(1).isNull() {
 		return value{}
 	}
 	n := c.number(1).int()
 	if magnitude(n) > 120_000 {
-		return c.fail(c.at, "the date is outside of the years 1 to 9999")
+		return c.fail(c.off, "the date is outside of the years 1 to 9999")
 	}
 	t := d.time()
 	months := t.Year()*12 + int(t.Month()) - 1 + int(n)*unit
 	year, month := months/12, months%12+1
 	if year < 1 || year > 9999 || months < 0 {
-		return c.fail(c.at, "the date is outside of the years 1 to 9999")
+		return c.fail(c.off, "the date is outside of the years 1 to 9999")
 	}
-	dayOfMonth := min(t.Day(), daysIn(year, month))
+	dayOfMonth := min(t.Day(), monthLength(year, month))
 	return d.withTicks(dateValue(time.Date(year, time.Month(month), dayOfMonth, 0, 0, 0, 0, time.UTC)).num + d.num%ticksPerDay)
 }
 
@@ -119,20 +119,20 @@ func (c call) mapSpan(fn func(int64) int64) value {
 // isBetween reports whether a time of day is in the range from the first argument up to, but
 // excluding, the second. The range may wrap around midnight.
 func isBetween(c call) value {
-	var at [3]int64
-	for i := range at {
+	var ticks [3]int64
+	for i := range ticks {
 		t, ok := toTimeOnly(c.arg(i))
 		if !ok {
 			return boolValue(false)
 		}
-		at[i] = t.num
+		ticks[i] = t.num
 	}
-	return boolValue(wrapToDay(at[0]-at[1]) < wrapToDay(at[2]-at[1]))
+	return boolValue(wrapToDay(ticks[0]-ticks[1]) < wrapToDay(ticks[2]-ticks[1]))
 }
 
 // combineDateAndTime implements DateOnly.ToDateTime.
 func combineDateAndTime(c call) value {
-	d, ok := c.date()
+	d, ok := c.thisDate()
 	t, isTime := toTimeOnly(c.arg(1))
 	if !ok || !isTime {
 		return value{}
@@ -142,12 +142,12 @@ func combineDateAndTime(c call) value {
 
 // toOffset returns the same instant with the given offset from UTC.
 func toOffset(c call) value {
-	d, ok := c.date()
-	by, isSpan := toTimeSpan(c.arg(1))
+	d, ok := c.thisDate()
+	offset, isSpan := toTimeSpan(c.arg(1))
 	if !ok || !isSpan {
 		return value{}
 	}
-	return c.checkDateRange(c.at, withOffset(d.utcTicks()+by.num, by.num))
+	return c.checkDateRange(c.off, withOffset(d.utcTicks()+offset.num, offset.num))
 }
 
 // withOffset returns the date with the given wall-clock time and offset from UTC, both in ticks.
@@ -157,30 +157,30 @@ func withOffset(ticks, offset int64) value {
 
 // toUnix returns the time from 1970 to the date, in units of the given ticks.
 func (c call) toUnix(unit int64) value {
-	d, ok := c.date()
+	d, ok := c.thisDate()
 	if !ok {
 		return value{}
 	}
-	since := d.utcTicks() - secondsToUnix*ticksPerSecond
-	return intValue((since - (since%unit+unit)%unit) / unit)
+	unixTicks := d.utcTicks() - secondsToUnix*ticksPerSecond
+	return intValue((unixTicks - (unixTicks%unit+unit)%unit) / unit)
 }
 
 // fromUnix returns the date that is the argument's number of units after 1970.
 func (c call) fromUnix(unit int64) value {
-	ticks := c.calculate(c.at, c.this(), intValue(unit), multiply)
+	ticks := c.calculate(c.off, c.this(), intValue(unit), multiply)
 	if ticks.isNull() {
 		return ticks
 	}
 	if magnitude(ticks.int()) > dateTicksMax {
-		return c.fail(c.at, "the date is outside of the years 1 to 9999")
+		return c.fail(c.off, "the date is outside of the years 1 to 9999")
 	}
-	return c.checkDateRange(c.at, withOffset(ticks.int()+secondsToUnix*ticksPerSecond, 0))
+	return c.checkDateRange(c.off, withOffset(ticks.int()+secondsToUnix*ticksPerSecond, 0))
 }
 
 func daysInMonth(c call) value {
 	year, month := c.number(0).int(), c.number(1).int()
 	if year < 1 || year > 9999 || month < 1 || month > 12 {
-		return c.fail(c.at, "there is no such month")
+		return c.fail(c.off, "there is no such month")
 	}
-	return intValue(int64(daysIn(int(year), int(month))))
+	return intValue(int64(monthLength(int(year), int(month))))
 }

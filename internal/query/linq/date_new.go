@@ -25,10 +25,10 @@ func (c *compiler) newValue(n *newNode) expr {
 	for i, a := range n.args {
 		evals[i] = c.expr(a).eval
 	}
-	at := n.at()
+	off := n.offset()
 	constructor, ok := constructors[n.typ]
 	if !ok || !slices.Contains(constructor.args, len(evals)) {
-		return c.fail(at, "'new "+n.typ+"' with these parameters is not supported",
+		return c.fail(off, "'new "+n.typ+"' with these parameters is not supported",
 			"there are new DateTime(year, month, day), and new TimeSpan(days, hours, minutes, seconds)")
 	}
 	return expr{eval: func(r *run) value {
@@ -40,14 +40,14 @@ func (c *compiler) newValue(n *newNode) expr {
 		}
 		v, ok := constructor.make(args)
 		if !ok {
-			return r.fail(at, "there is no such date or time")
+			return r.fail(off, "there is no such date or time")
 		}
 		return v
 	}}
 }
 
 // toIntegers truncates args to integers. It returns false unless all are numbers.
-func integers(args []value) ([]int64, bool) {
+func toIntegers(args []value) ([]int64, bool) {
 	all := make([]int64, len(args))
 	for i, a := range args {
 		if !a.isNumber() {
@@ -76,25 +76,25 @@ func newDateTime(args []value) (value, bool) {
 		t, isTime := toTimeOnly(args[1])
 		return value{kind: date, num: d.num - d.num%ticksPerDay + t.num}, ok && isTime
 	}
-	p, ok := integers(args)
+	components, ok := toIntegers(args)
 	if !ok {
 		return value{}, false
 	}
-	if len(p) == 1 {
-		return value{kind: date, num: p[0]}, 0 <= p[0] && p[0] <= dateTicksMax
+	if len(components) == 1 {
+		return value{kind: date, num: components[0]}, 0 <= components[0] && components[0] <= dateTicksMax
 	}
 	limits := [7]int64{9999, 12, 31, 23, 59, 59, 999}
-	for i, v := range p {
+	for i, v := range components {
 		if i == len(limits) || v < 0 || v > limits[i] || v == 0 && i < 3 {
 			return value{}, false
 		}
 	}
-	if len(p) < 3 || int(p[2]) > daysIn(int(p[0]), int(p[1])) {
+	if len(components) < 3 || int(components[2]) > monthLength(int(components[0]), int(components[1])) {
 		return value{}, false
 	}
-	p = append(p, 0, 0, 0, 0)
-	return dateValue(time.Date(int(p[0]), time.Month(p[1]), int(p[2]), int(p[3]), int(p[4]), int(p[5]),
-		int(p[6])*1_000_000, time.UTC)), true
+	components = append(components, 0, 0, 0, 0)
+	return dateValue(time.Date(int(components[0]), time.Month(components[1]), int(components[2]), int(components[3]), int(components[4]), int(components[5]),
+		int(components[6])*1_000_000, time.UTC)), true
 }
 
 // newDateTimeOffset creates a date from another date, or from the arguments of newDateTime. An
@@ -126,15 +126,15 @@ func newDateOnly(args []value) (value, bool) {
 
 // newTimeOnly creates a time of day from ticks, or from hour, minute, second and millisecond.
 func newTimeOnly(args []value) (value, bool) {
-	p, ok := integers(args)
+	components, ok := toIntegers(args)
 	if !ok {
 		return value{}, false
 	}
-	if len(p) == 1 {
-		return value{kind: timeOnly, num: p[0]}, 0 <= p[0] && p[0] < ticksPerDay
+	if len(components) == 1 {
+		return value{kind: timeOnly, num: components[0]}, 0 <= components[0] && components[0] < ticksPerDay
 	}
 	limits, units, ticks := [4]int64{23, 59, 59, 999}, [4]int64{ticksPerHour, ticksPerMinute, ticksPerSecond, ticksPerSecond / 1000}, int64(0)
-	for i, n := range p {
+	for i, n := range components {
 		if n < 0 || n > limits[i] {
 			return value{}, false
 		}
@@ -145,18 +145,18 @@ func newTimeOnly(args []value) (value, bool) {
 
 // newSpan creates a time span from ticks, or from [days,] hours, minutes, seconds[, milliseconds].
 func newSpan(args []value) (value, bool) {
-	p, ok := integers(args)
+	components, ok := toIntegers(args)
 	if !ok {
 		return value{}, false
 	}
-	switch len(p) {
+	switch len(components) {
 	case 1:
-		return value{kind: timeSpan, num: p[0]}, true
+		return value{kind: timeSpan, num: components[0]}, true
 	case 3:
-		p = append([]int64{0}, p...)
+		components = append([]int64{0}, components...)
 	}
 	units, ticks := [5]int64{ticksPerDay, ticksPerHour, ticksPerMinute, ticksPerSecond, ticksPerSecond / 1000}, int64(0)
-	for i, n := range p {
+	for i, n := range components {
 		part, fits := mulInt64(n, units[i])
 		if !fits || magnitude(part) > 1<<62 {
 			return value{}, false

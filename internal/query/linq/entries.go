@@ -84,9 +84,9 @@ func (b *entryBuilder) finish() error {
 	if b.doc, err = b.parser.Append(b.doc[:0], b.out); err != nil {
 		return err
 	}
-	all := jsondoc.Doc(b.doc).Root()
-	for i, c := range b.pending {
-		b.entries[c.entry].Fields[c.field].Value = all.At(i)
+	computed := jsondoc.Doc(b.doc).Root()
+	for i, pending := range b.pending {
+		b.entries[pending.entry].Fields[pending.field].Value = computed.At(i)
 	}
 	return nil
 }
@@ -154,16 +154,16 @@ func (v value) isDynamicField() bool {
 
 // addDynamicFields appends the fields from CreateField. v is one such field, or a list of them.
 // Values with the same name are merged into one field.
-func (r *run) addDynamicFields(row []entry.Field, static []output, v value) []entry.Field {
+func (r *run) addDynamicFields(row []entry.Field, static []outputField, v value) []entry.Field {
 	if v.isNull() {
 		return row
 	}
-	all := []value{v}
+	fields := []value{v}
 	if v.kind == list && (v.parts == nil || v.parts.field == nil) {
-		all = call{run: r}.itemsOf(v)
+		fields = call{run: r}.collectItems(v)
 	}
 	byName := map[string][]value{}
-	for _, f := range all {
+	for _, f := range fields {
 		if f.isNull() {
 			continue
 		}
@@ -173,14 +173,14 @@ func (r *run) addDynamicFields(row []entry.Field, static []output, v value) []en
 		}
 		byName[f.parts.field.name] = append(byName[f.parts.field.name], f)
 	}
-	for _, f := range all {
+	for _, f := range fields {
 		if f.isNull() {
 			continue
 		}
 		name := f.parts.field.name
-		if same := byName[name]; same != nil {
+		if values := byName[name]; values != nil {
 			delete(byName, name)
-			row = r.addNamedField(row, static, name, same)
+			row = r.addNamedField(row, static, name, values)
 		}
 	}
 	return row
@@ -188,11 +188,11 @@ func (r *run) addDynamicFields(row []entry.Field, static []output, v value) []en
 
 // addNamedField adds values to the named field. If the entry already has that field, the values are
 // merged with it.
-func (r *run) addNamedField(row []entry.Field, static []output, name string, values []value) []entry.Field {
+func (r *run) addNamedField(row []entry.Field, static []outputField, name string, values []value) []entry.Field {
 	options := values[0].parts.field
-	k := slices.IndexFunc(row, func(f entry.Field) bool { return f.Name == name })
-	if k >= 0 {
-		if i := slices.IndexFunc(static, func(o output) bool { return o.name == name }); i >= 0 {
+	existing := slices.IndexFunc(row, func(f entry.Field) bool { return f.Name == name })
+	if existing >= 0 {
+		if i := slices.IndexFunc(static, func(o outputField) bool { return o.name == name }); i >= 0 {
 			values = append(values, static[i].eval(r))
 		}
 	}
@@ -201,9 +201,9 @@ func (r *run) addNamedField(row []entry.Field, static []output, name string, val
 		v = listValue(values)
 		v.parts.field = options
 	}
-	if k < 0 {
+	if existing < 0 {
 		return r.builder.add(row, entry.Field{Name: name}, v)
 	}
-	r.builder.add(row[:k], entry.Field{Name: name}, v)
+	r.builder.add(row[:existing], entry.Field{Name: name}, v)
 	return row
 }

@@ -7,4 +7,4 @@ import (
 
 // BuiltinNames returns the sorted names of all functions and methods that are not qualified by a
 // class name.
-func Names() []string { return slices.Sorted(maps.Keys(mergeTables(functions, methods))) }
+func BuiltinNames() []string { return slices.Sorted(maps.Keys(mergeTables(functions, methods))) }

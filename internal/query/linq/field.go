@@ -10,7 +10,7 @@ import (
 // definitions have.
 var indexingMethods = map[string]builtin{
 	"Boost":              {"v", boost},
-	"Value":              {"v", func(c call) value { return metadataField(c.this(), c.textOf(1)) }},
+	"Value":              {"v", func(c call) value { return metadataField(c.this(), c.textArg(1)) }},
 	"GetContentAsString": {"V", attachmentContent},
 }
 
@@ -63,12 +63,12 @@ func createSpatialField(c call) value {
 		}
 		lat, long := c.this(), c.arg(1)
 		for i, n := range []value{lat, long} {
-			if _, ok := numberOf(n); !ok {
-				return c.fail(c.at, "a place needs numbers, found %s", c.arg(i).kind)
+			if _, ok := toNumber(n); !ok {
+				return c.fail(c.off, "a place needs numbers, found %s", c.arg(i).kind)
 			}
 		}
-		lat, _ = numberOf(lat)
-		long, _ = numberOf(long)
+		lat, _ = toNumber(lat)
+		long, _ = toNumber(long)
 		v = listValue([]value{lat, long})
 	}
 	if v.isNull() {
@@ -83,14 +83,14 @@ func createField(c call) value {
 		return value{}
 	}
 	options := &entry.Options{}
-	third := c.arg(2)
-	if third.kind == object {
-		c.readOptions(options, third)
+	optionsArg := c.arg(2)
+	if optionsArg.kind == object {
+		c.readOptions(options, optionsArg)
 	} else {
-		options.Stored = third.isTrue() || third.text == "Yes"
+		options.Stored = optionsArg.isTrue() || optionsArg.text == "Yes"
 		c.setIndexing(options, c.arg(3))
 	}
-	name := strings.Clone(c.textOf(0))
+	name := strings.Clone(c.textArg(0))
 	v := c.arg(1)
 	if v.kind == missing {
 		return value{}
@@ -108,26 +108,26 @@ func (c call) setIndexing(o *entry.Options, v value) {
 			name = "Search"
 		}
 	}
-	named, ok := entry.ParseIndexing(name)
+	parsed, ok := entry.ParseIndexing(name)
 	if !ok {
-		c.fail(c.at, "indexing %.20q is not known: there are Default, Exact, Search, Highlighting, No", name)
+		c.fail(c.off, "indexing %.20q is not known: there are Default, Exact, Search, Highlighting, No", name)
 	}
-	o.Indexing, o.Stored, o.Positions = named.Indexing, o.Stored || named.Stored, o.Positions || named.Positions
+	o.Indexing, o.Stored, o.Positions = parsed.Indexing, o.Stored || parsed.Stored, o.Positions || parsed.Positions
 }
 
 // readOptions applies new CreateFieldOptions { Storage = …, Indexing = …, TermVector = … }.
 func (c call) readOptions(o *entry.Options, v value) {
 	for i := range v.len() {
-		p := v.item(i).parts.items
-		switch strings.ToLower(p[0].text) {
+		pair := v.item(i).parts.items
+		switch strings.ToLower(pair[0].text) {
 		case "storage":
-			o.Stored = o.Stored || p[1].isTrue() || p[1].text == "Yes"
+			o.Stored = o.Stored || pair[1].isTrue() || pair[1].text == "Yes"
 		case "indexing":
-			c.setIndexing(o, p[1])
+			c.setIndexing(o, pair[1])
 		case "termvector":
-			o.Positions = o.Positions || strings.HasPrefix(p[1].text, "WithPositions")
+			o.Positions = o.Positions || strings.HasPrefix(pair[1].text, "WithPositions")
 		default:
-			c.fail(c.at, "the option %.20q is not known: there are Storage, Indexing, TermVector", p[0].text)
+			c.fail(c.off, "the option %.20q is not known: there are Storage, Indexing, TermVector", pair[0].text)
 		}
 	}
 }

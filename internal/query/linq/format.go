@@ -7,7 +7,7 @@ import (
 )
 
 // formatOrEmpty is like format, but returns "" for an unknown layout. Null is formatted as "".
-func formatted(v value, layout string) string {
+func formatOrEmpty(v value, layout string) string {
 	s, _ := format(v, layout)
 	return s
 }
@@ -85,9 +85,9 @@ func formatDate(v value, layout string) string {
 			}
 		}
 		if c == 'K' || c == 'z' {
-			b.WriteString(zonePart(v, c, n))
+			b.WriteString(formatZone(v, c, n))
 		} else {
-			b.WriteString(patternPart(t, c, n, layout[i:i+n]))
+			b.WriteString(formatComponent(t, c, n, layout[i:i+n]))
 		}
 		i += n
 	}
@@ -95,7 +95,7 @@ func formatDate(v value, layout string) string {
 }
 
 // formatZone formats the date's offset from UTC, for a run of n letters c, which is K or z.
-func zonePart(v value, c byte, n int) string {
+func formatZone(v value, c byte, n int) string {
 	if c == 'K' && v.scale != zoneOffset {
 		return map[int8]string{zoneUTC: "Z"}[v.scale]
 	}
@@ -104,46 +104,46 @@ func zonePart(v value, c byte, n int) string {
 		minutes, sign = -minutes, "-"
 	}
 	if c == 'z' && n < 3 {
-		return sign + padded(minutes/60, n)
+		return sign + zeroPad(minutes/60, n)
 	}
-	return sign + padded(minutes/60, 2) + ":" + padded(minutes%60, 2)
+	return sign + zeroPad(minutes/60, 2) + ":" + zeroPad(minutes%60, 2)
 }
 
 // formatComponent formats the component for a run of n letters c. It returns literal if c is not a
 // pattern letter.
-func patternPart(t time.Time, c byte, n int, asIs string) string {
+func formatComponent(t time.Time, c byte, n int, literal string) string {
 	switch c {
 	case 'y':
 		if n <= 2 {
-			return padded(t.Year()%100, n)
+			return zeroPad(t.Year()%100, n)
 		}
-		return padded(t.Year(), n)
+		return zeroPad(t.Year(), n)
 	case 'M':
-		return nameOrNumber(t.Month().String(), int(t.Month()), n)
+		return formatNameOrNumber(t.Month().String(), int(t.Month()), n)
 	case 'd':
-		return nameOrNumber(t.Weekday().String(), t.Day(), n)
+		return formatNameOrNumber(t.Weekday().String(), t.Day(), n)
 	case 'H':
-		return padded(t.Hour(), min(n, 2))
+		return zeroPad(t.Hour(), min(n, 2))
 	case 'h':
-		return padded((t.Hour()+11)%12+1, min(n, 2))
+		return zeroPad((t.Hour()+11)%12+1, min(n, 2))
 	case 'm':
-		return padded(t.Minute(), min(n, 2))
+		return zeroPad(t.Minute(), min(n, 2))
 	case 's':
-		return padded(t.Second(), min(n, 2))
+		return zeroPad(t.Second(), min(n, 2))
 	case 'f':
-		return padded(t.Nanosecond()/100, 7)[:min(n, 7)]
+		return zeroPad(t.Nanosecond()/100, 7)[:min(n, 7)]
 	case 't':
 		return t.Format("PM")[:min(n, 2)]
 	}
-	return asIs
+	return literal
 }
 
 // formatNameOrNumber formats a month or day for a run of n letters: as a number for one or two, as
 // an abbreviation for three, and as the full name for more.
-func nameOrNumber(name string, number, n int) string {
+func formatNameOrNumber(name string, number, n int) string {
 	switch {
 	case n <= 2:
-		return padded(number, n)
+		return zeroPad(number, n)
 	case n == 3:
 		return name[:3]
 	}
@@ -151,7 +151,7 @@ func nameOrNumber(name string, number, n int) string {
 }
 
 // zeroPad formats n with leading zeros to at least the given number of digits.
-func padded(n, digits int) string {
+func zeroPad(n, digits int) string {
 	s := strconv.Itoa(n)
 	return strings.Repeat("0", max(0, digits-len(s))) + s
 }

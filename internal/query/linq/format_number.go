@@ -43,11 +43,11 @@ func formatPattern(v value, layout string) (string, bool) {
 	if strings.Contains(layout, "%") {
 		v = multiply(v, intValue(100))
 	}
-	whole, fraction, _ := strings.Cut(layout[start:end], ".")
-	if strings.ContainsAny(fraction, ".,") || strings.HasSuffix(whole, ",") {
+	integer, fraction, _ := strings.Cut(layout[start:end], ".")
+	if strings.ContainsAny(fraction, ".,") || strings.HasSuffix(integer, ",") {
 		return "", false
 	}
-	s := formatFixed(v, len(fraction), strings.Count(whole, "0"), strings.Contains(whole, ","))
+	s := formatFixed(v, len(fraction), strings.Count(integer, "0"), strings.Contains(integer, ","))
 	for optional := len(fraction) - 1 - strings.LastIndexByte(fraction, '0'); optional > 0 && strings.HasSuffix(s, "0"); optional-- {
 		s = s[:len(s)-1]
 	}
@@ -61,7 +61,7 @@ func formatFixed(v value, places, integerDigits int, commas bool) string {
 	if v.kind == double {
 		s = strconv.FormatFloat(v.float(), 'f', places, 64)
 	} else {
-		s = string(appendNumber(nil, rounded(v, places, dec.AwayFromZero)))
+		s = string(appendNumber(nil, roundToPlaces(v, places, dec.AwayFromZero)))
 	}
 	sign := ""
 	if strings.HasPrefix(s, "-") {

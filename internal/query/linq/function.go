@@ -38,19 +38,19 @@ func documentValue(item entry.Item) value {
 
 // load returns the document whose ID is the first argument, or a list of documents for a list of
 // IDs.
-func (c call) load(from func(id, collection string) (entry.Item, bool, error)) value {
+func (c call) load(fetch func(id, collection string) (entry.Item, bool, error)) value {
 	collection := c.arg(1).text
 	if c.this().kind == list {
-		return c.collect(func(v, _ value) (value, bool) { return c.loadOne(from, v, collection), true })
+		return c.collect(func(v, _ value) (value, bool) { return c.loadOne(fetch, v, collection), true })
 	}
-	return c.loadOne(from, c.this(), collection)
+	return c.loadOne(fetch, c.this(), collection)
 }
 
-func (c call) loadOne(from func(id, collection string) (entry.Item, bool, error), id value, collection string) value {
+func (c call) loadOne(fetch func(id, collection string) (entry.Item, bool, error), id value, collection string) value {
 	if id.isNull() || id.kind == text && id.text == "" {
 		return value{}
 	}
-	item, ok, err := from(strings.Clone(formatted(id, "")), collection)
+	item, ok, err := fetch(strings.Clone(formatOrEmpty(id, "")), collection)
 	if err != nil && c.err == nil {
 		c.err = err
 	}
@@ -64,7 +64,7 @@ func compareExchange(c call) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	v, ok, err := c.mapCtx.CompareExchange(strings.Clone(c.textOf(0)))
+	v, ok, err := c.mapCtx.CompareExchange(strings.Clone(c.textArg(0)))
 	if err != nil && c.err == nil {
 		c.err = err
 	}
@@ -80,7 +80,7 @@ func (c call) documentID() value {
 		return value{}
 	}
 	if v.parts == nil || v.parts.id == "" {
-		return c.fail(c.at, "expected a document, found %s", v.kind)
+		return c.fail(c.off, "expected a document, found %s", v.kind)
 	}
 	return textValue(v.parts.id)
 }
@@ -110,11 +110,11 @@ func (c call) metadataList(name string) value {
 }
 
 func loadAttachments(c call) value {
-	all := c.metadataList("@attachments")
+	attachments := c.metadataList("@attachments")
 	found := []value{}
-	for i := range all.len() {
-		name, _ := all.item(i).field("Name")
-		found = append(found, c.attachment(c.this(), all, name.text))
+	for i := range attachments.len() {
+		name, _ := attachments.item(i).field("Name")
+		found = append(found, c.attachment(c.this(), attachments, name.text))
 	}
 	return listValue(found)
 }
@@ -123,14 +123,14 @@ func loadAttachment(c call) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return value{}
 	}
-	return c.attachment(c.this(), c.metadataList("@attachments"), c.textOf(1))
+	return c.attachment(c.this(), c.metadataList("@attachments"), c.textArg(1))
 }
 
 // attachment returns the named attachment as an object that remembers its document, so that its
 // content can be loaded.
-func (c call) attachment(doc, all value, name string) value {
-	for i := range all.len() {
-		a := all.item(i)
+func (c call) attachment(doc, attachments value, name string) value {
+	for i := range attachments.len() {
+		a := attachments.item(i)
 		if n, _ := a.field("Name"); strings.EqualFold(n.text, name) {
 			a.parts = &parts{attachmentOf: doc.parts.id}
 			return a
@@ -145,7 +145,7 @@ func attachmentContent(c call) value {
 		return value{}
 	}
 	if v.parts == nil || v.parts.attachmentOf == "" {
-		return c.fail(c.at, "expected an attachment, found %s", v.kind)
+		return c.fail(c.off, "expected an attachment, found %s", v.kind)
 	}
 	name, _ := v.field("Name")
 	content, ok, err := c.mapCtx.Attachment(v.parts.attachmentOf, name.text)
@@ -155,33 +155,33 @@ func attachmentContent(c call) value {
 	if err != nil || !ok {
 		return value{}
 	}
-	return c.newString(c.at, string(content))
+	return c.newString(c.off, string(content))
 }
 
 // recurse returns the value, followed by the results of applying the lambda to it repeatedly, depth
 // first.
 func recurse(c call) value {
-	all := []value{}
+	items := []value{}
 	var visit func(v value, depth int)
 	visit = func(v value, depth int) {
 		if v.isNull() || c.err != nil {
 			return
 		}
 		if depth > jsondoc.DepthMax {
-			c.fail(c.at, "this goes deeper than %d", jsondoc.DepthMax)
+			c.fail(c.off, "this goes deeper than %d", jsondoc.DepthMax)
 			return
 		}
 		if v.kind == list {
-			for _, item := range c.itemsOf(v) {
+			for _, item := range c.collectItems(v) {
 				visit(item, depth)
 			}
 			return
 		}
-		all = append(all, v)
-		visit(c.lambda[0].call1(c.run, v), depth+1)
+		items = append(items, v)
+		visit(c.lambdas[0].call1(c.run, v), depth+1)
 	}
 	visit(c.this(), 0)
-	return listValue(all)
+	return listValue(items)
 }
 
 // asJSON returns an object for iterating over its properties. For a document, it omits the

@@ -32,7 +32,7 @@ func FuzzCompile(f *testing.F) {
 		m, err := linq.Compile(text)
 		if err != nil {
 			wantPosition(t, text, err)
-			reduceAny(t, text, doc)
+			runAsReduce(t, text, doc)
 			return
 		}
 		rows, err := m.Map(t.Context(), entry.Item{ID: "x/1", Value: doc.Root()}, &entrytest.MapContext{})
@@ -47,18 +47,18 @@ func FuzzCompile(f *testing.F) {
 
 // runAsReduce compiles text as a reduce and, if that succeeds, runs it on doc. It may fail, but
 // must not panic.
-func reduceAny(t *testing.T, text string, doc jsondoc.Doc) {
+func runAsReduce(t *testing.T, text string, doc jsondoc.Doc) {
 	t.Helper()
-	d, err := linq.CompileReduce(text, nil)
+	reducer, err := linq.CompileReduce(text, nil)
 	if err != nil {
 		wantPosition(t, text, err)
 		return
 	}
 	rows := []jsondoc.Value{doc.Root(), doc.Root()}
-	if _, err := d.AppendKey(nil, doc.Root()); err != nil {
+	if _, err := reducer.AppendKey(nil, doc.Root()); err != nil {
 		return
 	}
-	if _, err := d.Reduce(t.Context(), nil, rows); err != nil {
+	if _, err := reducer.Reduce(t.Context(), nil, rows); err != nil {
 		return
 	}
 }

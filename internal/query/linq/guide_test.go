@@ -9,12 +9,12 @@ import (
 )
 
 // The manual page on index definitions must mention every function.
-func TestGuide_NamesAllFunctions(t *testing.T) {
+func TestDocs_MentionAllFunctions(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/definitions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range linq.Names() {
+	for _, name := range linq.BuiltinNames() {
 		if !strings.Contains(string(page), "`"+name+"`") && !strings.Contains(string(page), "`."+name+"`") {
 			t.Errorf("docs/definitions.md does not mention %s", name)
 		}

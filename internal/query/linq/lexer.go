@@ -25,7 +25,7 @@ func (l *lexer) next() token {
 	l.skipSpace()
 	t := token{off: l.off}
 	if l.off < len(l.text) {
-		l.read(&t)
+		l.scanToken(&t)
 	}
 	if l.err != nil {
 		t = token{off: l.off}
@@ -34,22 +34,22 @@ func (l *lexer) next() token {
 	return t
 }
 
-func (l *lexer) read(t *token) {
+func (l *lexer) scanToken(t *token) {
 	switch c := l.text[l.off]; {
 	case c == '"' || c == '\'':
-		t.kind, t.text = tokenString, l.quoted(c)
-	case (c == '@' || c == '$') && l.prefixed(t):
-	case isDigit(c) || c == '.' && isDigit(l.at(1)):
-		t.kind, t.text = tokenNumber, l.number(&t.typ)
+		t.kind, t.text = tokenString, l.scanString(c)
+	case (c == '@' || c == '$') && l.scanPrefixedString(t):
+	case isDigit(c) || c == '.' && isDigit(l.peekByte(1)):
+		t.kind, t.text = tokenNumber, l.scanNumber(&t.typ)
 	case isNameStart(c) || c == '@' || c >= utf8.RuneSelf:
-		t.kind, t.text = tokenName, l.name()
+		t.kind, t.text = tokenName, l.scanName()
 	default:
-		t.kind, t.text = tokenPunctuator, l.punctuator()
+		t.kind, t.text = tokenPunctuator, l.scanPunctuator()
 	}
 }
 
 // peekByte returns the byte n positions ahead, or 0 past the end.
-func (l *lexer) at(n int) byte {
+func (l *lexer) peekByte(n int) byte {
 	if i := l.off + n; i < len(l.text) {
 		return l.text[i]
 	}
@@ -63,13 +63,13 @@ func (l *lexer) skipSpace() {
 		switch {
 		case unicode.IsSpace(r) || r == '\uFEFF':
 			l.off += size
-		case r == '/' && l.at(1) == '/':
+		case r == '/' && l.peekByte(1) == '/':
 			n := strings.IndexByte(l.text[l.off:], '\n')
 			if n < 0 {
 				n = len(l.text) - l.off
 			}
 			l.off += n
-		case r == '/' && l.at(1) == '*':
+		case r == '/' && l.peekByte(1) == '*':
 			n := strings.Index(l.text[l.off+2:], "*/")
 			if n < 0 {
 				l.fail(l.off, "this comment is not closed", "close it with */")
@@ -83,7 +83,7 @@ func (l *lexer) skipSpace() {
 }
 
 // scanName reads an identifier. It drops a leading @, which escapes a reserved word.
-func (l *lexer) name() string {
+func (l *lexer) scanName() string {
 	if l.text[l.off] == '@' {
 		l.off++
 	}
@@ -105,26 +105,26 @@ func (l *lexer) name() string {
 
 // scanNumber reads a number with its suffix, such as 1M or 2.5f. It sets *typ, and returns the text
 // without suffix and separators.
-func (l *lexer) number(typ *numberType) string {
+func (l *lexer) scanNumber(typ *numberType) string {
 	start := l.off
-	l.digits()
-	if l.at(0) == '.' && isDigit(l.at(1)) {
+	l.skipDigits()
+	if l.peekByte(0) == '.' && isDigit(l.peekByte(1)) {
 		l.off++
-		l.digits()
+		l.skipDigits()
 	}
-	if l.at(0)|0x20 == 'e' {
+	if l.peekByte(0)|0x20 == 'e' {
 		n := 1
-		if c := l.at(1); c == '+' || c == '-' {
+		if c := l.peekByte(1); c == '+' || c == '-' {
 			n = 2
 		}
-		if isDigit(l.at(n)) {
+		if isDigit(l.peekByte(n)) {
 			l.off += n
-			l.digits()
+			l.skipDigits()
 		}
 	}
 	text := strings.ReplaceAll(l.text[start:l.off], "_", "")
 	suffix := l.off
-	for isNameStart(l.at(0)) || isDigit(l.at(0)) {
+	for isNameStart(l.peekByte(0)) || isDigit(l.peekByte(0)) {
 		l.off++
 	}
 	switch strings.ToLower(l.text[suffix:l.off]) {
@@ -148,16 +148,16 @@ func (l *lexer) number(typ *numberType) string {
 	return ""
 }
 
-func (l *lexer) digits() {
-	for isDigit(l.at(0)) || l.at(0) == '_' && isDigit(l.at(1)) {
+func (l *lexer) skipDigits() {
+	for isDigit(l.peekByte(0)) || l.peekByte(0) == '_' && isDigit(l.peekByte(1)) {
 		l.off++
 	}
 }
 
 // scanPunctuator reads an operator or a bracket.
-func (l *lexer) punctuator() string {
+func (l *lexer) scanPunctuator() string {
 	for _, s := range [...]string{"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?."} {
-		if strings.HasPrefix(l.text[l.off:], s) && (s != "?." || !isDigit(l.at(2))) {
+		if strings.HasPrefix(l.text[l.off:], s) && (s != "?." || !isDigit(l.peekByte(2))) {
 			l.off += 2
 			return s
 		}

@@ -11,24 +11,24 @@ import (
 // Definitions are often copied out of string literals of other languages. The lexer therefore also
 // accepts strings in single quotes, and strings with doubled quotes around them. That is
 // unambiguous, because "" is otherwise never followed by a letter.
-func (l *lexer) quoted(quote byte) string {
+func (l *lexer) scanString(quote byte) string {
 	start := l.off
-	if quote == '"' && l.at(1) == '"' && (isNameStart(l.at(2)) || l.at(2) == '@') {
+	if quote == '"' && l.peekByte(1) == '"' && (isNameStart(l.peekByte(2)) || l.peekByte(2) == '@') {
 		if n := strings.Index(l.text[l.off+2:], `""`); n >= 0 && !strings.ContainsAny(l.text[l.off+2:l.off+2+n], "\"\n") {
 			l.off += n + 4
 			return l.text[start+2 : l.off-2]
 		}
 	}
 	l.off++
-	end := l.closing(quote)
+	end := l.findClosingQuote(quote)
 	if end < 0 {
 		l.fail(start, "this text is not closed", "close it with "+string(quote)+" in the same line")
 		return ""
 	}
 	raw := l.text[l.off:end]
-	s, bad := unescape(raw)
-	if bad >= 0 {
-		l.fail(l.off+bad, "this escape is not known", `known are \n \r \t \0 \\ \" \' \uXXXX`)
+	s, badOffset := unescape(raw)
+	if badOffset >= 0 {
+		l.fail(l.off+badOffset, "this escape is not known", `known are \n \r \t \0 \\ \" \' \uXXXX`)
 		return ""
 	}
 	l.off = end + 1
@@ -37,7 +37,7 @@ func (l *lexer) quoted(quote byte) string {
 
 // findClosingQuote returns the offset of the quote that closes the string at l.off, or -1 if the
 // line ends first.
-func (l *lexer) closing(quote byte) int {
+func (l *lexer) findClosingQuote(quote byte) int {
 	for i := l.off; i < len(l.text); i++ {
 		switch l.text[i] {
 		case quote:
@@ -53,21 +53,21 @@ func (l *lexer) closing(quote byte) int {
 
 // scanPrefixedString reads a verbatim or interpolated string, which starts with @, $ or both. It
 // reports whether there is such a string.
-func (l *lexer) prefixed(t *token) bool {
+func (l *lexer) scanPrefixedString(t *token) bool {
 	n := 1
-	if c := l.at(1); (c == '@' || c == '$') && c != l.at(0) {
+	if c := l.peekByte(1); (c == '@' || c == '$') && c != l.peekByte(0) {
 		n = 2
 	}
-	if l.at(n) != '"' {
+	if l.peekByte(n) != '"' {
 		return false
 	}
 	prefix := l.text[l.off : l.off+n]
 	t.verbatim = strings.Contains(prefix, "@")
 	start := l.off
 	l.off += n + 1
-	end := l.closing('"')
+	end := l.findClosingQuote('"')
 	if t.verbatim {
-		end = l.closingVerbatim()
+		end = l.findClosingVerbatimQuote()
 	}
 	if end < 0 {
 		l.fail(start, "this text is not closed", `close it with "`)
@@ -84,7 +84,7 @@ func (l *lexer) prefixed(t *token) bool {
 
 // findClosingVerbatimQuote is like findClosingQuote, for verbatim strings, in which the only escape
 // is a doubled quote.
-func (l *lexer) closingVerbatim() int {
+func (l *lexer) findClosingVerbatimQuote() int {
 	for i := l.off; i < len(l.text); i++ {
 		if l.text[i] != '"' {
 			continue
@@ -99,7 +99,7 @@ func (l *lexer) closingVerbatim() int {
 
 // unescape decodes the escapes of a string literal. badOffset is the offset of an unknown escape,
 // or -1.
-func unescape(raw string) (s string, bad int) {
+func unescape(raw string) (s string, badOffset int) {
 	if strings.IndexByte(raw, '\\') < 0 {
 		return raw, -1
 	}

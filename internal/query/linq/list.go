@@ -10,24 +10,24 @@ import (
 // methods holds all methods. The receiver is passed as the first argument.
 var methods = mergeTables(listMethods, setMethods, collectionMethods, textMethods, dateMethods, indexingMethods)
 
-func mergeTables(all ...map[string]builtin) map[string]builtin {
+func mergeTables(tables ...map[string]builtin) map[string]builtin {
 	m := map[string]builtin{}
-	for _, some := range all {
-		maps.Copy(m, some)
+	for _, table := range tables {
+		maps.Copy(m, table)
 	}
 	return m
 }
 
 var listMethods = map[string]builtin{
 	"Select": {"f", func(c call) value {
-		return c.collect(func(v, i value) (value, bool) { return c.lambda[0].call2(c.run, v, i), true })
+		return c.collect(func(v, i value) (value, bool) { return c.lambdas[0].call2(c.run, v, i), true })
 	}},
 	"Where": {"f", func(c call) value {
-		return c.collect(func(v, i value) (value, bool) { return v, c.lambda[0].call2(c.run, v, i).isTrue() })
+		return c.collect(func(v, i value) (value, bool) { return v, c.lambdas[0].call2(c.run, v, i).isTrue() })
 	}},
 	"SelectMany": {"fF", selectMany},
 
-	"ToArray": {"", items}, "ToList": {"", items}, "AsEnumerable": {"", items}, "Cast": {"", items}, "OfType": {"", items},
+	"ToArray": {"", toList}, "ToList": {"", toList}, "AsEnumerable": {"", toList}, "Cast": {"", toList}, "OfType": {"", toList},
 	"ToHashSet": {"", distinct}, "Distinct": {"", distinct},
 	"Reverse":   {"", reverse},
 	"Append":    {"v", func(c call) value { return listValue(append(c.items(), c.arg(1))) }},
@@ -42,23 +42,23 @@ var listMethods = map[string]builtin{
 	"ElementAt": {"v", elementAt}, "ElementAtOrDefault": {"v", elementAt},
 	"DefaultIfEmpty": {"V", defaultIfEmpty},
 
-	"Order": {"", func(c call) value { return c.sorted(1) }}, "OrderDescending": {"", func(c call) value { return c.sorted(-1) }},
+	"Order": {"", func(c call) value { return c.sortItems(1) }}, "OrderDescending": {"", func(c call) value { return c.sortItems(-1) }},
 	// The ordering methods have no implementation here; compiler.orderingCall compiles them.
 	"OrderBy": {"f", nil}, "OrderByDescending": {"f", nil}, "ThenBy": {"f", nil}, "ThenByDescending": {"f", nil},
 
 	"GroupBy":      {"fFF", groupBy},
-	"ToLookup":     {"fF", func(c call) value { return listValue(groups(c.keyedItems())) }},
+	"ToLookup":     {"fF", func(c call) value { return listValue(groupByKey(c.keyedItems())) }},
 	"ToDictionary": {"fF", toDictionary},
 
 	"Aggregate": {"VfF", aggregate},
 
-	"Any":   {"F", func(c call) value { return boolValue(len(c.matching()) > 0) }},
-	"All":   {"f", func(c call) value { return boolValue(len(c.matching()) == len(c.items())) }},
-	"Count": {"F", count}, "LongCount": {"F", count},
-	"First": {"F", first}, "FirstOrDefault": {"FV", first}, "Single": {"F", first}, "SingleOrDefault": {"FV", first},
-	"Last": {"F", last}, "LastOrDefault": {"FV", last},
+	"Any":   {"F", func(c call) value { return boolValue(len(c.matchingItems()) > 0) }},
+	"All":   {"f", func(c call) value { return boolValue(len(c.matchingItems()) == len(c.items())) }},
+	"Count": {"F", countMatches}, "LongCount": {"F", countMatches},
+	"First": {"F", firstMatch}, "FirstOrDefault": {"FV", firstMatch}, "Single": {"F", firstMatch}, "SingleOrDefault": {"FV", firstMatch},
+	"Last": {"F", lastMatch}, "LastOrDefault": {"FV", lastMatch},
 
-	"Sum":     {"F", func(c call) value { sum, _ := c.total(); return sum }},
+	"Sum":     {"F", func(c call) value { sum, _ := c.sumAndCount(); return sum }},
 	"Average": {"F", average},
 	"Min":     {"F", func(c call) value { return c.extreme(-1) }},
 	"Max":     {"F", func(c call) value { return c.extreme(1) }},
@@ -68,17 +68,17 @@ var listMethods = map[string]builtin{
 
 // collectItems returns the items of v in a new slice. Null has no items, and an object's items are
 // its key-value pairs.
-func (c call) itemsOf(v value) []value {
+func (c call) collectItems(v value) []value {
 	if v.isNull() {
 		return []value{}
 	}
 	if v.kind != list && v.kind != object {
-		c.fail(c.at, "%s has no items", v.kind)
+		c.fail(c.off, "%s has no items", v.kind)
 		return []value{}
 	}
 	all := make([]value, 0, v.len())
 	for i := range v.len() {
-		if !c.step(c.at) {
+		if !c.step(c.off) {
 			break
 		}
 		all = append(all, v.item(i))
@@ -86,9 +86,9 @@ func (c call) itemsOf(v value) []value {
 	return all
 }
 
-func (c call) items() []value { return c.itemsOf(c.this()) }
+func (c call) items() []value { return c.collectItems(c.this()) }
 
-func items(c call) value {
+func toList(c call) value {
 	// a string acts as its list of characters, and later methods handle it as a string
 	if v := c.this(); v.kind == list || v.kind == text {
 		return v
@@ -112,9 +112,9 @@ func (c call) collect(fn func(v, i value) (value, bool)) value {
 // reverse reverses a list, or the characters of a string.
 func reverse(c call) value {
 	if c.this().kind == text {
-		letters := []rune(c.textOf(0))
-		slices.Reverse(letters)
-		return c.newString(c.at, string(letters))
+		chars := []rune(c.textArg(0))
+		slices.Reverse(chars)
+		return c.newString(c.off, string(chars))
 	}
 	all := c.items()
 	slices.Reverse(all)
@@ -124,9 +124,9 @@ func reverse(c call) value {
 func selectMany(c call) value {
 	all := []value{}
 	for _, item := range c.items() {
-		for _, inner := range c.itemsOf(c.lambda[0].call1(c.run, item)) {
-			if len(c.lambda) > 1 {
-				inner = c.lambda[1].call2(c.run, item, inner)
+		for _, inner := range c.collectItems(c.lambdas[0].call1(c.run, item)) {
+			if len(c.lambdas) > 1 {
+				inner = c.lambdas[1].call2(c.run, item, inner)
 			}
 			all = append(all, inner)
 		}
@@ -137,14 +137,14 @@ func selectMany(c call) value {
 func distinct(c call) value { return listValue(c.unique(c.items())) }
 
 // equalityKey returns a map key that is the same for equal values.
-func keyOf(v value) string { return string(appendKey(nil, v)) }
+func equalityKey(v value) string { return string(appendEqualityKey(nil, v)) }
 
-func appendKey(dst []byte, v value) []byte {
+func appendEqualityKey(dst []byte, v value) []byte {
 	switch v.kind {
 	case missing, null:
 		return append(dst, "null"...)
 	case decimal, wideDecimal, double:
-		return appendNumber(dst, v.as(decimalType)) // 1e+20 and 100000000000000000000 are equal
+		return appendNumber(dst, v.withType(decimalType)) // 1e+20 and 100000000000000000000 are equal
 	case list, object:
 		dst = append(dst, v.kind.String()...)
 		for i := range v.len() {
@@ -154,7 +154,7 @@ func appendKey(dst []byte, v value) []byte {
 			if v.kind == object {
 				dst = append(jsondoc.AppendString(dst, v.name(i)), ':')
 			}
-			dst = append(appendKey(dst, v.part(i)), ',')
+			dst = append(appendEqualityKey(dst, v.part(i)), ',')
 		}
 		return append(dst, ';')
 	default:
@@ -163,17 +163,17 @@ func appendKey(dst []byte, v value) []byte {
 }
 
 // clampedCount returns the argument, clamped to the range from 0 to len(items).
-func (c call) clampedCount(all []value) int {
+func (c call) clampedCount(items []value) int {
 	n := c.number(1).int()
-	return int(min(max(n, 0), int64(len(all))))
+	return int(min(max(n, 0), int64(len(items))))
 }
 
 // leadingCount returns the number of leading items that satisfy the lambda.
-func (c call) leadingCount(all []value) int {
-	if i := slices.IndexFunc(all, func(v value) bool { return !c.lambda[0].call1(c.run, v).isTrue() }); i >= 0 {
+func (c call) leadingCount(items []value) int {
+	if i := slices.IndexFunc(items, func(v value) bool { return !c.lambdas[0].call1(c.run, v).isTrue() }); i >= 0 {
 		return i
 	}
-	return len(all)
+	return len(items)
 }
 
 // chunk splits the items into lists of the given size.
@@ -181,7 +181,7 @@ func chunk(c call) value {
 	all, parts := c.items(), []value{}
 	n := c.clampedCount(all)
 	if n == 0 && len(all) > 0 {
-		return c.fail(c.at, "Chunk needs a size above 0")
+		return c.fail(c.off, "Chunk needs a size above 0")
 	}
 	for len(all) > 0 {
 		n = min(n, len(all))
@@ -195,7 +195,7 @@ func chunk(c call) value {
 func (c call) number(i int) value {
 	v := c.arg(i)
 	if !v.isNumber() {
-		c.fail(c.at, "expected a number, found %s", v.kind)
+		c.fail(c.off, "expected a number, found %s", v.kind)
 		return intValue(0)
 	}
 	return v
@@ -224,10 +224,10 @@ type keyedItem struct{ key, item value }
 // group.
 func groupBy(c call) value {
 	var result *lambda
-	if last := len(c.lambda) - 1; len(c.lambda[last].slots) == 2 {
-		result, c.lambda = &c.lambda[last], c.lambda[:last]
+	if last := len(c.lambdas) - 1; len(c.lambdas[last].slots) == 2 {
+		result, c.lambdas = &c.lambdas[last], c.lambdas[:last]
 	}
-	all := groups(c.keyedItems())
+	all := groupByKey(c.keyedItems())
 	for i, g := range all {
 		if result != nil {
 			all[i] = result.call2(c.run, *g.parts.key, g)
@@ -241,9 +241,9 @@ func groupBy(c call) value {
 func (c call) keyedItems() []keyedItem {
 	var all []keyedItem
 	for _, v := range c.items() {
-		p := keyedItem{c.lambda[0].call1(c.run, v), v}
-		if len(c.lambda) > 1 {
-			p.item = c.lambda[1].call1(c.run, v)
+		p := keyedItem{c.lambdas[0].call1(c.run, v), v}
+		if len(c.lambdas) > 1 {
+			p.item = c.lambdas[1].call1(c.run, v)
 		}
 		all = append(all, p)
 	}
@@ -251,15 +251,15 @@ func (c call) keyedItems() []keyedItem {
 }
 
 // groupByKey groups the items by key, in the order of each key's first occurrence.
-func groups(pairs []keyedItem) []value {
-	found := map[string]int{}
+func groupByKey(pairs []keyedItem) []value {
+	indexByKey := map[string]int{}
 	all := []value{}
 	for _, p := range pairs {
-		k := keyOf(p.key)
-		i, ok := found[k]
+		k := equalityKey(p.key)
+		i, ok := indexByKey[k]
 		if !ok {
 			i = len(all)
-			found[k] = i
+			indexByKey[k] = i
 			all = append(all, value{kind: list, parts: &parts{key: &p.key, items: []value{}}})
 		}
 		all[i].parts.items = append(all[i].parts.items, p.item)
@@ -270,9 +270,9 @@ func groups(pairs []keyedItem) []value {
 func toDictionary(c call) value {
 	o, seen := &parts{items: []value{}}, map[string]bool{}
 	for _, p := range c.keyedItems() {
-		name := formatted(p.key, "")
+		name := formatOrEmpty(p.key, "")
 		if seen[name] {
-			return c.fail(c.at, "the key %.40q is there twice", name)
+			return c.fail(c.off, "the key %.40q is there twice", name)
 		}
 		seen[name] = true
 		o.names, o.items = append(o.names, name), append(o.items, p.item)
@@ -281,25 +281,25 @@ func toDictionary(c call) value {
 }
 
 // matchingItems returns the items that satisfy the lambda, or all items if there is no lambda.
-func (c call) matching() []value {
+func (c call) matchingItems() []value {
 	all := c.items()
-	if len(c.lambda) == 0 {
+	if len(c.lambdas) == 0 {
 		return all
 	}
-	return slices.DeleteFunc(all, func(v value) bool { return !c.lambda[0].call1(c.run, v).isTrue() })
+	return slices.DeleteFunc(all, func(v value) bool { return !c.lambdas[0].call1(c.run, v).isTrue() })
 }
 
-func count(c call) value { return intValue(int64(len(c.matching()))) }
+func countMatches(c call) value { return intValue(int64(len(c.matchingItems()))) }
 
-func first(c call) value {
-	if all := c.matching(); len(all) > 0 {
+func firstMatch(c call) value {
+	if all := c.matchingItems(); len(all) > 0 {
 		return all[0]
 	}
 	return c.arg(1)
 }
 
-func last(c call) value {
-	if all := c.matching(); len(all) > 0 {
+func lastMatch(c call) value {
+	if all := c.matchingItems(); len(all) > 0 {
 		return all[len(all)-1]
 	}
 	return c.arg(1)

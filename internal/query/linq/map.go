@@ -15,7 +15,7 @@ type Map struct {
 	dynamic      bool
 
 	query  *pipeline
-	fields []output
+	fields []outputField
 	boost  eval // boost of the whole entry; may be nil
 	emit   func(*run)
 
@@ -25,7 +25,7 @@ type Map struct {
 var _ entry.Map = (*Map)(nil)
 
 // outputField is a field of the results.
-type output struct {
+type outputField struct {
 	name string
 	path *path // set if the field is only a path
 	eval eval
@@ -53,7 +53,7 @@ func Compile(text string) (*Map, error) {
 		if f.name != "_" {
 			m.names = append(m.names, f.name)
 		} else if !m.dynamic {
-			c.fail(clauses[len(clauses)-1].at(), "the field _ takes what CreateField makes", "write _ = CreateField(name, value)")
+			c.fail(clauses[len(clauses)-1].offset(), "the field _ takes what CreateField makes", "write _ = CreateField(name, value)")
 			return nil, c.err
 		}
 	}
@@ -70,14 +70,14 @@ func (m *Map) prepare(text string, slots int) {
 // PerSource returns one map for each source: m itself, and copies of it if the text names several
 // collections.
 func (m *Map) PerSource() []entry.Map {
-	all := []entry.Map{m}
+	maps := []entry.Map{m}
 	for _, source := range m.otherSources {
-		other := *m
-		other.source, other.otherSources = source, nil
-		other.prepare(m.run.text, len(m.run.vars))
-		all = append(all, &other)
+		clone := *m
+		clone.source, clone.otherSources = source, nil
+		clone.prepare(m.run.text, len(m.run.vars))
+		maps = append(maps, &clone)
 	}
-	return all
+	return maps
 }
 
 // planClauses compiles all clauses except the last. The name of the first clause becomes variable
@@ -85,14 +85,14 @@ func (m *Map) PerSource() []entry.Map {
 func (c *compiler) planClauses(clauses []clause) *planner {
 	last := len(clauses) - 1
 	if last == 0 || clauses[last].kind != selectClause {
-		c.fail(clauses[last].at(), "the definition ends without a select", "it ends in select new { … }, or .Select(x => new { … })")
-		return c.planner()
+		c.fail(clauses[last].offset(), "the definition ends without a select", "it ends in select new { … }, or .Select(x => new { … })")
+		return c.newPlanner()
 	}
-	p := c.planner()
+	p := c.newPlanner()
 	c.declare(clauses[0].name)
 	for _, cl := range clauses[1:last] {
 		if cl.kind != orderClause { // index entries have no order, so orderby is only checked
-			p.clause(cl)
+			p.addClause(cl)
 			continue
 		}
 		c.expr(cl.value)
@@ -102,7 +102,7 @@ func (c *compiler) planClauses(clauses []clause) *planner {
 
 // outputs compiles the final select. It returns the fields of an entry, and the boost of the whole
 // entry.
-func (c *compiler) outputs(last clause) (fields []output, weight eval) {
+func (c *compiler) outputs(last clause) (fields []outputField, boost eval) {
 	n := last.value
 	for {
 		call, ok := n.(*callNode)
@@ -113,37 +113,37 @@ func (c *compiler) outputs(last clause) (fields []output, weight eval) {
 		if !ok || m.name != "Boost" || len(call.args) != 1 {
 			break
 		}
-		weight = c.expr(call.args[0]).eval
+		boost = c.expr(call.args[0]).eval
 		n = m.target
 	}
-	if b, ok := c.bindingOf(n); ok && b.members != nil {
-		return c.memberOutputs(b), weight
+	if b, ok := c.lookupNode(n); ok && b.members != nil {
+		return c.memberOutputs(b), boost
 	}
 	o, ok := n.(*objectNode)
 	if !ok {
-		c.fail(last.at(), "the result is not an object with named fields", "write select new { Name = …, … }")
+		c.fail(last.offset(), "the result is not an object with named fields", "write select new { Name = …, … }")
 		return nil, nil
 	}
 	if len(o.fields) == 0 {
-		c.fail(o.at(), "the result has no fields", "")
+		c.fail(o.offset(), "the result has no fields", "")
 	}
 	for _, f := range o.fields {
 		e := c.expr(f.value)
-		fields = append(fields, output{f.name, e.path, e.eval})
+		fields = append(fields, outputField{f.name, e.path, e.eval})
 	}
-	return fields, weight
+	return fields, boost
 }
 
 // memberOutputs returns the fields of a virtual object; see binding.
-func (c *compiler) memberOutputs(b binding) []output {
-	var fields []output
+func (c *compiler) memberOutputs(b binding) []outputField {
+	var fields []outputField
 	for _, m := range b.members {
 		if m.members != nil {
-			fields = append(fields, output{m.name, nil, c.materialize(m).eval})
+			fields = append(fields, outputField{m.name, nil, c.materialize(m).eval})
 			continue
 		}
 		p := &path{slot: m.slot}
-		fields = append(fields, output{m.name, p, p.eval})
+		fields = append(fields, outputField{m.name, p, p.eval})
 	}
 	return fields
 }
@@ -163,7 +163,7 @@ func (m *Map) Close() {}
 // Map returns the entries for item. An error that is specific to the item is a *MapError.
 func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
 	r := &m.run
-	r.begin(ctx, mapCtx)
+	r.reset(ctx, mapCtx)
 	r.item.id = item.ID
 	r.vars[0] = value{kind: object, json: item.Value, parts: &r.item}
 	m.query.run(r, m.emit)
@@ -178,8 +178,8 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 
 // emitEntry builds an entry from the current values of the variables.
 func (m *Map) emitEntry(r *run) {
-	w := &r.builder
-	row := w.allocFields(len(m.fields))
+	builder := &r.builder
+	row := builder.allocFields(len(m.fields))
 	var dynamicFields []value
 	for i := range m.fields {
 		f := &m.fields[i]
@@ -194,7 +194,7 @@ func (m *Map) emitEntry(r *run) {
 			dynamicFields = append(dynamicFields, v)
 			continue
 		}
-		row = w.add(row, entry.Field{Name: f.name}, v)
+		row = builder.add(row, entry.Field{Name: f.name}, v)
 	}
 	for _, v := range dynamicFields {
 		row = r.addDynamicFields(row, m.fields, v)
@@ -205,6 +205,6 @@ func (m *Map) emitEntry(r *run) {
 			e.Boost = v.float()
 		}
 	}
-	w.entries = append(w.entries, e)
-	r.checkResultSize(len(w.out))
+	builder.entries = append(builder.entries, e)
+	r.checkResultSize(len(builder.out))
 }

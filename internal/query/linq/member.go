@@ -67,9 +67,9 @@ func objectMember(v value, name string) value {
 	case isDocument && name == "Id":
 		return textValue(v.parts.id)
 	case !isDocument && name == "Keys":
-		return listValue(keysOf(v))
+		return listValue(dictionaryKeys(v))
 	case !isDocument && name == "Values":
-		return listValue(valuesOf(v))
+		return listValue(dictionaryValues(v))
 	}
 	return value{}
 }
@@ -114,7 +114,7 @@ func (c *compiler) member(n node) expr {
 	slices.Reverse(chain)
 	base, ok := n.(*nameNode)
 	if !ok {
-		return members(c.expr(n), chain)
+		return compileMemberChain(c.expr(n), chain)
 	}
 	b, ok := c.lookup(base.name)
 	if !ok {
@@ -123,7 +123,7 @@ func (c *compiler) member(n node) expr {
 	for b.members != nil && len(chain) > 0 {
 		i := slices.IndexFunc(b.members, func(m binding) bool { return m.name == chain[0].name })
 		if i < 0 {
-			return c.fail(chain[0].at(), "'"+base.name+"' has no member '"+chain[0].name+"'", "it has "+listNames(b.members))
+			return c.fail(chain[0].offset(), "'"+base.name+"' has no member '"+chain[0].name+"'", "it has "+listNames(b.members))
 		}
 		b, chain = b.members[i], chain[1:]
 	}
@@ -138,7 +138,7 @@ func (c *compiler) member(n node) expr {
 }
 
 // compileMemberChain compiles the member accesses in chain, applied to e.
-func members(e expr, chain []*memberNode) expr {
+func compileMemberChain(e expr, chain []*memberNode) expr {
 	for _, m := range chain {
 		target, name := e.eval, newMemberName(m.name)
 		e = expr{eval: func(r *run) value { return r.member(target(r), name) }}
@@ -166,38 +166,38 @@ func (c *compiler) materialize(b binding) expr {
 // constant or an error.
 func (c *compiler) constant(base *nameNode, chain []*memberNode) expr {
 	if len(chain) == 0 {
-		return c.unknown(base)
+		return c.failUnknownName(base)
 	}
 	name := base.name + "." + chain[0].name
 	if v, ok := constants[name]; ok {
-		return members(expr{eval: func(*run) value { return v }}, chain[1:])
+		return compileMemberChain(expr{eval: func(*run) value { return v }}, chain[1:])
 	}
 	switch name {
 	case "DateTime.Now", "DateTime.UtcNow", "DateTime.Today", "DateTimeOffset.Now", "DateTimeOffset.UtcNow", "SystemTime.UtcNow":
-		return c.fail(base.at(), name+" cannot be used: index definitions must be deterministic", "compare with the time in the query")
+		return c.fail(base.offset(), name+" cannot be used: index definitions must be deterministic", "compare with the time in the query")
 	}
 	if _, ok := statics[name]; ok {
-		return c.fail(base.at(), name+" is a function", "call it: "+name+"(…)")
+		return c.fail(base.offset(), name+" is a function", "call it: "+name+"(…)")
 	}
-	return c.unknown(base)
+	return c.failUnknownName(base)
 }
 
-func (c *compiler) unknown(n *nameNode) expr {
-	return c.fail(n.at(), "the name '"+n.name+"' is not known here", "known are "+listNames(c.scope))
+func (c *compiler) failUnknownName(n *nameNode) expr {
+	return c.fail(n.offset(), "the name '"+n.name+"' is not known here", "known are "+listNames(c.scope))
 }
 
 // listNames lists the names of bindings for an error message.
 func listNames(bindings []binding) string {
-	var all []string
+	var names []string
 	for _, b := range bindings {
-		if b.name != "" && !slices.Contains(all, b.name) {
-			all = append(all, b.name)
+		if b.name != "" && !slices.Contains(names, b.name) {
+			names = append(names, b.name)
 		}
 	}
-	if len(all) == 0 {
+	if len(names) == 0 {
 		return "no names"
 	}
-	return strings.Join(all, ", ")
+	return strings.Join(names, ", ")
 }
 
 // constants holds the supported constants of .NET types.

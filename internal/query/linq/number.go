@@ -26,7 +26,7 @@ const (
 // scaleMax is the maximum number of fractional digits of kind decimal.
 const scaleMax = 18
 
-var powers = func() (p [scaleMax + 1]int64) {
+var powersOfTen = func() (p [scaleMax + 1]int64) {
 	p[0] = 1
 	for i := 1; i < len(p); i++ {
 		p[i] = 10 * p[i-1]
@@ -37,28 +37,28 @@ var powers = func() (p [scaleMax + 1]int64) {
 // parseNumber parses a JSON number.
 func parseNumber(s string) value {
 	var n int64
-	scale, digits, point := 0, 0, false
+	scale, digits, afterPoint := 0, 0, false
 	for i := range len(s) {
 		switch c := s[i]; {
 		case c == '-' && i == 0:
 			continue
-		case c == '.' && !point:
-			point = true
+		case c == '.' && !afterPoint:
+			afterPoint = true
 			continue
 		case !isDigit(c) || digits == scaleMax:
-			return parseLong(s)
+			return parseNumberSlow(s)
 		default:
 			n = 10*n + int64(c-'0')
 		}
 		if n != 0 {
 			digits++
 		}
-		if point {
+		if afterPoint {
 			scale++
 		}
 	}
 	if scale > scaleMax {
-		return parseLong(s)
+		return parseNumberSlow(s)
 	}
 	if strings.HasPrefix(s, "-") {
 		n = -n
@@ -67,7 +67,7 @@ func parseNumber(s string) value {
 }
 
 // parseNumberSlow is the slow path of parseNumber, for numbers with an exponent or many digits.
-func parseLong(s string) value {
+func parseNumberSlow(s string) value {
 	if d, ok := dec.Parse(s); ok {
 		return fromDecimal(d)
 	}
@@ -111,7 +111,7 @@ func (v value) toDecimal() dec.Decimal {
 }
 
 // withType returns the number v with the C# type t.
-func (v value) as(t numberType) value {
+func (v value) withType(t numberType) value {
 	switch {
 	case v.typ == t:
 		return v
@@ -138,7 +138,7 @@ func (v value) float() float64 {
 	case -1<<53 < v.num && v.num < 1<<53:
 		// Both operands are exact, as are all powers of ten up to 10^22, so the division rounds
 		// only once.
-		return float64(v.num) / float64(powers[v.scale])
+		return float64(v.num) / float64(powersOfTen[v.scale])
 	}
 	f, _ := strconv.ParseFloat(string(appendNumber(nil, v)), 64)
 	return f
@@ -168,7 +168,7 @@ func appendNumber(dst []byte, v value) []byte {
 	if v.num < 0 {
 		dst = append(dst, '-')
 	}
-	n, unit := magnitude(v.num), uint64(powers[v.scale])
+	n, unit := magnitude(v.num), uint64(powersOfTen[v.scale])
 	dst = append(strconv.AppendUint(dst, n/unit, 10), '.')
 	start := len(dst)
 	// adding unit preserves the leading zeros, and its 1 is removed below

@@ -15,7 +15,7 @@ var comparisons = map[string]func(a, b value) bool{
 
 func (c *compiler) unary(n *unaryNode) expr {
 	v := c.expr(n.value)
-	at := n.at()
+	off := n.offset()
 	switch n.op {
 	case "!":
 		return expr{eval: func(r *run) value { return boolValue(!v.eval(r).isTrue()) }}
@@ -30,14 +30,14 @@ func (c *compiler) unary(n *unaryNode) expr {
 		case isSpan:
 			return value{kind: timeSpan, num: -s.num}
 		case !x.isNumber():
-			return r.fail(at, "%s has no negative", x.kind)
+			return r.fail(off, "%s has no negative", x.kind)
 		}
 		return negate(x)
 	}}
 }
 
 func (c *compiler) binary(n *binaryNode) expr {
-	a, b, at := c.expr(n.left).eval, c.expr(n.right).eval, n.at()
+	a, b, off := c.expr(n.left).eval, c.expr(n.right).eval, n.offset()
 	switch n.op {
 	case "&&":
 		return expr{eval: func(r *run) value { return boolValue(a(r).isTrue() && b(r).isTrue()) }}
@@ -54,38 +54,38 @@ func (c *compiler) binary(n *binaryNode) expr {
 	if compare, ok := comparisons[n.op]; ok {
 		return expr{eval: func(r *run) value { return boolValue(compare(a(r), b(r))) }}
 	}
-	return expr{eval: c.arithmetic(n.op, a, b, at)}
+	return expr{eval: c.arithmetic(n.op, a, b, off)}
 }
 
 // arithmetic compiles + - * / %.
-func (c *compiler) arithmetic(op string, a, b eval, at int) eval {
+func (c *compiler) arithmetic(op string, a, b eval, off int) eval {
 	switch op {
 	case "+":
-		return func(r *run) value { return r.plus(at, a(r), b(r)) }
+		return func(r *run) value { return r.plus(off, a(r), b(r)) }
 	case "-":
-		return func(r *run) value { return r.minus(at, a(r), b(r)) }
+		return func(r *run) value { return r.minus(off, a(r), b(r)) }
 	case "*":
-		return func(r *run) value { return r.mul(at, a(r), b(r)) }
+		return func(r *run) value { return r.mul(off, a(r), b(r)) }
 	case "&", "|", "^":
-		return func(r *run) value { return r.bitwiseOp(at, op, a(r), b(r)) }
+		return func(r *run) value { return r.bitwiseOp(off, op, a(r), b(r)) }
 	case "%":
-		return func(r *run) value { return r.checkedDivide(at, a(r), b(r), remainder) }
+		return func(r *run) value { return r.checkedDivide(off, a(r), b(r), remainder) }
 	}
-	return func(r *run) value { return r.div(at, a(r), b(r)) }
+	return func(r *run) value { return r.div(off, a(r), b(r)) }
 }
 
 // bitwiseOp returns a & b, a | b or a ^ b, for booleans, integers, and the flag enums that some
 // functions take.
-func (r *run) bitwiseOp(at int, op string, a, b value) value {
+func (r *run) bitwiseOp(off int, op string, a, b value) value {
 	switch {
 	case a.kind == boolean && b.kind == boolean:
 		return boolValue(bitwise(op, a.num, b.num) == 1)
 	case op == "|" && (a.kind == text || b.kind == text): // such as StringSplitOptions
 		return listValue([]value{a, b})
 	case a.isNumber() && (a.kind != decimal || a.scale != 0) || b.isNumber() && (b.kind != decimal || b.scale != 0):
-		return r.fail(at, "only integers have bits")
+		return r.fail(off, "only integers have bits")
 	}
-	return r.calculate(at, a, b, func(a, b value) value { return intValue(bitwise(op, a.num, b.num)) })
+	return r.calculate(off, a, b, func(a, b value) value { return intValue(bitwise(op, a.num, b.num)) })
 }
 
 func bitwise(op string, a, b int64) int64 {
@@ -99,26 +99,26 @@ func bitwise(op string, a, b int64) int64 {
 }
 
 // calculate returns fn(a, b) for two numbers. Null propagates, as in C#.
-func (r *run) calculate(at int, a, b value, fn func(a, b value) value) value {
+func (r *run) calculate(off int, a, b value, fn func(a, b value) value) value {
 	switch {
 	case a.isNull():
 		return bareNull(a)
 	case b.isNull():
 		return bareNull(b)
 	case !a.isNumber() || !b.isNumber():
-		return r.fail(at, "cannot calculate with %s and %s", a.kind, b.kind)
+		return r.fail(off, "cannot calculate with %s and %s", a.kind, b.kind)
 	}
-	return r.checkFinite(at, fn(a, b))
+	return r.checkFinite(off, fn(a, b))
 }
 
 // bareNull returns a null or missing value of v's kind, without v's link to a document.
 func bareNull(v value) value { return value{kind: v.kind} }
 
 // checkFinite returns v, or fails if v is NaN or infinite, which JSON cannot represent.
-func (r *run) checkFinite(at int, v value) value {
+func (r *run) checkFinite(off int, v value) value {
 	if v.kind == double {
 		if f := v.float(); math.IsInf(f, 0) || math.IsNaN(f) {
-			return r.fail(at, "the result is not a number")
+			return r.fail(off, "the result is not a number")
 		}
 	}
 	return v
@@ -126,37 +126,37 @@ func (r *run) checkFinite(at int, v value) value {
 
 // checkedDivide is like calculate, but fails if b is zero. A null or missing divisor also fails,
 // because it indicates a mistake in the definition that the user should see.
-func (r *run) checkedDivide(at int, a, b value, fn func(a, b value) value) value {
+func (r *run) checkedDivide(off int, a, b value, fn func(a, b value) value) value {
 	if b.isNull() || b.isNumber() && b.float() == 0 {
-		return r.fail(at, "divided by zero")
+		return r.fail(off, "divided by zero")
 	}
-	return r.calculate(at, a, b, fn)
+	return r.calculate(off, a, b, fn)
 }
 
 // plus adds numbers, concatenates strings, and adds time spans to dates.
-func (r *run) plus(at int, a, b value) value {
+func (r *run) plus(off int, a, b value) value {
 	if a.isNumber() && b.isNumber() {
-		return r.checkFinite(at, add(a, b))
+		return r.checkFinite(off, add(a, b))
 	}
-	if v, ok := r.addTimes(at, a, b); ok {
+	if v, ok := r.addTimes(off, a, b); ok {
 		return v
 	}
 	if a.kind == text || b.kind == text {
-		x, y := formatted(a, ""), formatted(b, "")
-		if !r.reserve(at, len(x)+len(y)) {
+		x, y := formatOrEmpty(a, ""), formatOrEmpty(b, "")
+		if !r.reserve(off, len(x)+len(y)) {
 			return value{}
 		}
 		return textValue(x + y)
 	}
-	return r.calculate(at, a, b, add)
+	return r.calculate(off, a, b, add)
 }
 
 // minus subtracts numbers, dates and time spans.
-func (r *run) minus(at int, a, b value) value {
+func (r *run) minus(off int, a, b value) value {
 	if !a.isNumber() && !a.isNull() {
-		if v, ok := r.subtractTimes(at, a, b); ok {
+		if v, ok := r.subtractTimes(off, a, b); ok {
 			return v
 		}
 	}
-	return r.calculate(at, a, b, func(a, b value) value { return add(a, negate(b)) })
+	return r.calculate(off, a, b, func(a, b value) value { return add(a, negate(b)) })
 }

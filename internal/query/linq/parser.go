@@ -29,7 +29,7 @@ func parse(text string) (node, error) {
 		p.advance()
 	}
 	if p.tok.kind != tokenEnd {
-		p.unexpected("the end of the text", hintAfter(p.tok))
+		p.unexpected("the end of the text", trailingTokenHint(p.tok))
 	}
 	if p.err != nil {
 		return nil, p.err
@@ -38,7 +38,7 @@ func parse(text string) (node, error) {
 }
 
 // trailingTokenHint returns a hint for an unexpected token t after a complete expression, or "".
-func hintAfter(t token) string {
+func trailingTokenHint(t token) string {
 	switch {
 	case t.is(")") || t.is("}") || t.is("]"):
 		return "a bracket is closed that was not opened"
@@ -95,8 +95,8 @@ func (p *parser) expectName(what string) string {
 
 // peek returns the token after the current one.
 func (p *parser) peek() token {
-	ahead := p.lexer
-	return ahead.next()
+	lookahead := p.lexer
+	return lookahead.next()
 }
 
 // enter increments the nesting depth, and checks it. The caller must call leave after parsing the
@@ -141,9 +141,9 @@ func (p *parser) conditional() node {
 	}
 	n := &conditionalNode{pos: pos(p.tok.off), test: test}
 	p.advance()
-	n.yes = p.expr()
+	n.ifTrue = p.expr()
 	p.expect(":", "a choice is written test ? one : other")
-	n.no = p.expr()
+	n.ifFalse = p.expr()
 	return n
 }
 
@@ -160,21 +160,21 @@ func (p *parser) coalesce() node {
 }
 
 // precedenceLevels lists the left-associative operators, from lowest to highest precedence.
-var levels = [...][]string{{"||"}, {"&&"}, {"|"}, {"^"}, {"&"}, {"==", "!="}, {"<", ">", "<=", ">="}, {"+", "-"}, {"*", "/", "%"}}
+var precedenceLevels = [...][]string{{"||"}, {"&&"}, {"|"}, {"^"}, {"&"}, {"==", "!="}, {"<", ">", "<=", ">="}, {"+", "-"}, {"*", "/", "%"}}
 
 // Indexes into precedenceLevels.
 const (
-	relational = 6
-	additive   = 7
+	relationalLevel = 6
+	additiveLevel   = 7
 )
 
 func (p *parser) binary(level int) node {
-	if level == len(levels) {
+	if level == len(precedenceLevels) {
 		return p.unary()
 	}
 	left := p.binary(level + 1)
 	for n := 0; ; n++ {
-		if level == relational && p.err == nil {
+		if level == relationalLevel && p.err == nil {
 			left = p.typeTests(left)
 		}
 		op := p.operator(level)
@@ -192,7 +192,7 @@ func (p *parser) operator(level int) string {
 	if p.tok.kind != tokenPunctuator {
 		return ""
 	}
-	for _, op := range levels[level] {
+	for _, op := range precedenceLevels[level] {
 		if p.tok.text == op {
 			return op
 		}

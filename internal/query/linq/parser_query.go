@@ -28,7 +28,7 @@ func (p *parser) clause() []clause {
 	}
 	switch word {
 	case "from":
-		return p.from(off)
+		return p.fromClause(off)
 	case "let":
 		p.advance()
 		c := clause{pos: off, kind: letClause, name: p.expectName("a name")}
@@ -44,7 +44,7 @@ func (p *parser) clause() []clause {
 	case "select":
 		p.advance()
 		c := clause{pos: off, kind: selectClause, value: p.expr()}
-		c.name = p.into()
+		c.name = p.intoClause()
 		return []clause{c}
 	case "group":
 		p.advance()
@@ -53,14 +53,14 @@ func (p *parser) clause() []clause {
 			p.unexpected("'by'", "groups are written group x by key into g")
 		}
 		c.key = p.expr()
-		c.name = p.into()
+		c.name = p.intoClause()
 		return []clause{c}
 	}
-	p.unexpected("from, let, where, orderby, group or select", hintAfter(p.tok))
+	p.unexpected("from, let, where, orderby, group or select", trailingTokenHint(p.tok))
 	return nil
 }
 
-func (p *parser) from(off pos) []clause {
+func (p *parser) fromClause(off pos) []clause {
 	p.advance()
 	c := clause{pos: off, kind: fromClause}
 	if next := p.peek(); next.kind == tokenName && next.text != "in" || next.is("<") || next.is("?") {
@@ -75,22 +75,22 @@ func (p *parser) from(off pos) []clause {
 }
 
 func (p *parser) orderings(off pos) []clause {
-	var all []clause
+	var clauses []clause
 	for p.err == nil {
 		c := clause{pos: off, kind: orderClause, value: p.expr()}
 		if !p.acceptWord("ascending") {
 			c.descending = p.acceptWord("descending")
 		}
-		all = append(all, c)
+		clauses = append(clauses, c)
 		if !p.accept(",") {
 			break
 		}
 	}
-	return all
+	return clauses
 }
 
 // intoClause parses an optional into clause, and returns its name.
-func (p *parser) into() string {
+func (p *parser) intoClause() string {
 	if !p.acceptWord("into") {
 		return ""
 	}
@@ -110,13 +110,13 @@ func (p *parser) lambda() (node, bool) {
 	if !p.tok.is("(") {
 		return nil, false
 	}
-	ahead := parser{lexer: p.lexer}
-	ahead.advance()
-	params, ok := ahead.params()
+	lookahead := parser{lexer: p.lexer}
+	lookahead.advance()
+	params, ok := lookahead.params()
 	if !ok {
 		return nil, false
 	}
-	p.lexer, p.tok = ahead.lexer, ahead.tok
+	p.lexer, p.tok = lookahead.lexer, lookahead.tok
 	return p.lambdaBody(off, params), true
 }
 
@@ -172,11 +172,11 @@ func (p *parser) patterns() []armNode {
 			p.advance()
 			return append(arms, armNode{})
 		}
-		if op := p.operator(additive - 1); op != "" {
+		if op := p.operator(additiveLevel - 1); op != "" {
 			a.op = op
 			p.advance()
 		}
-		a.test = p.binary(additive)
+		a.test = p.binary(additiveLevel)
 		arms = append(arms, a)
 		if !p.acceptWord("or") {
 			break

@@ -8,13 +8,13 @@ const typeDepthMax = 8
 // cast consumes (type) if that comes next, and returns the type. A name in parentheses counts as a
 // type if it is a known C# or .NET type, since variables do not have such names.
 func (p *parser) cast() (typ string, ok bool) {
-	ahead := parser{lexer: p.lexer}
-	ahead.advance()
-	typ, ok = ahead.typeName(0)
-	if !ok || !ahead.tok.is(")") || ahead.err != nil || !isType(typ) {
+	lookahead := parser{lexer: p.lexer}
+	lookahead.advance()
+	typ, ok = lookahead.typeName(0)
+	if !ok || !lookahead.tok.is(")") || lookahead.err != nil || !isType(typ) {
 		return "", false
 	}
-	p.lexer = ahead.lexer
+	p.lexer = lookahead.lexer
 	p.advance()
 	return baseType(typ), true
 }
@@ -33,12 +33,12 @@ func (p *parser) typeTests(n node) node {
 		}
 		return &callNode{off, &nameNode{off, "TryConvert"}, typ, []node{n}}
 	case p.acceptWord("is"):
-		not := p.acceptWord("not")
+		negated := p.acceptWord("not")
 		test := &switchNode{pos: off, value: n, arms: p.patterns()}
 		for i := range test.arms {
-			test.arms[i].result = &literalNode{off, boolValue(!not)}
+			test.arms[i].result = &literalNode{off, boolValue(!negated)}
 		}
-		test.arms = append(test.arms, armNode{result: &literalNode{off, boolValue(not)}})
+		test.arms = append(test.arms, armNode{result: &literalNode{off, boolValue(negated)}})
 		return test
 	}
 	return n
@@ -52,7 +52,7 @@ func (p *parser) defaultValue(off pos) node {
 	typ, _ := p.typeName(0)
 	p.expect(")", "")
 	v := nullValue
-	switch convert, _ := conversionOf(typ); {
+	switch convert, _ := lookupConversion(typ); {
 	case strings.HasSuffix(typ, "]") || convert == nil:
 	case typ == "bool" || typ == "Boolean":
 		v = boolValue(false)
@@ -70,12 +70,12 @@ func (p *parser) typeArgs() string {
 	if !p.tok.is("<") {
 		return ""
 	}
-	ahead := *p
-	typ, ok := ahead.typeList(0)
-	if !ok || !ahead.tok.is("(") || ahead.err != nil {
+	lookahead := *p
+	typ, ok := lookahead.typeList(0)
+	if !ok || !lookahead.tok.is("(") || lookahead.err != nil {
 		return ""
 	}
-	*p = ahead
+	*p = lookahead
 	return baseType(typ)
 }
 
@@ -151,6 +151,6 @@ func isType(typ string) bool {
 	case "Func", "IEnumerable", "IList", "List", "ICollection", "IDictionary", "Dictionary", "IReadOnlyList", "HashSet":
 		return true
 	}
-	_, ok := conversionOf(typ)
+	_, ok := lookupConversion(typ)
 	return ok
 }

@@ -8,14 +8,14 @@ func (p *parser) primary() node {
 	switch {
 	case t.kind == tokenNumber:
 		p.advance()
-		return &literalNode{pos(t.off), parseNumber(t.text).as(t.typ)}
+		return &literalNode{pos(t.off), parseNumber(t.text).withType(t.typ)}
 	case t.kind == tokenString:
 		p.advance()
 		return &literalNode{pos(t.off), textValue(t.text)}
 	case t.kind == tokenInterpolated:
 		return p.interpolated()
 	case t.kind == tokenName:
-		return p.named()
+		return p.nameExpr()
 	case t.is("("):
 		p.advance()
 		n := p.expr()
@@ -30,7 +30,7 @@ func (p *parser) primary() node {
 }
 
 // nameExpr parses an expression that starts with a name.
-func (p *parser) named() node {
+func (p *parser) nameExpr() node {
 	t := p.tok
 	p.advance()
 	switch t.text {
@@ -42,7 +42,7 @@ func (p *parser) named() node {
 		return p.defaultValue(pos(t.off))
 	case "this": // this.LoadDocument is LoadDocument
 		if p.accept(".") {
-			return p.named()
+			return p.nameExpr()
 		}
 	}
 	return &nameNode{pos(t.off), t.text}
@@ -264,7 +264,7 @@ func (p *parser) interpolated() node {
 	end := t.end - 1
 	off := end - len(t.text)
 	for p.err == nil {
-		text, size := untilBrace(p.text[off:end], t.verbatim)
+		text, size := cutAtPlaceholder(p.text[off:end], t.verbatim)
 		part := partNode{text: text}
 		off += size
 		if off < end {
@@ -281,7 +281,7 @@ func (p *parser) interpolated() node {
 
 // cutAtPlaceholder returns the decoded text of raw before its first placeholder, and the offset of
 // that placeholder's brace, or len(raw).
-func untilBrace(raw string, verbatim bool) (text string, size int) {
+func cutAtPlaceholder(raw string, verbatim bool) (text string, size int) {
 	for size < len(raw) && (raw[size] != '{' || strings.HasPrefix(raw[size:], "{{")) {
 		if raw[size] == '{' {
 			size++

@@ -16,7 +16,7 @@ type stage struct {
 	kind  clauseKind // fromClause, letClause or whereClause
 	slot  int
 	value eval
-	at    int
+	off   int
 }
 
 // barrier buffers all items that reach it, and then passes them to the next pipeline, either
@@ -76,11 +76,11 @@ func (p *pipeline) runForEach(r *run, i int, v value, emit func(*run)) {
 		return
 	}
 	if v.kind != list && v.kind != object {
-		r.fail(s.at, "%s has no items", v.kind)
+		r.fail(s.off, "%s has no items", v.kind)
 		return
 	}
 	for k := range v.len() {
-		if !r.step(s.at) {
+		if !r.step(s.off) {
 			return
 		}
 		r.vars[s.slot] = v.item(k)
@@ -109,7 +109,7 @@ func (b *barrier) emitGroups(r *run, collected []value, emit func(*run)) {
 	for i := 0; i < len(collected); i += 2 {
 		pairs = append(pairs, keyedItem{collected[i], collected[i+1]})
 	}
-	for _, g := range groups(pairs) {
+	for _, g := range groupByKey(pairs) {
 		r.vars[b.slot] = g
 		b.next.run(r, emit)
 	}
@@ -118,9 +118,9 @@ func (b *barrier) emitGroups(r *run, collected []value, emit func(*run)) {
 func (b *barrier) emitSorted(r *run, collected []value, emit func(*run)) {
 	rows := slices.Collect(slices.Chunk(collected, len(b.keys)+len(b.slots)))
 	slices.SortStableFunc(rows, func(x, y []value) int {
-		for i, down := range b.descending {
+		for i, descending := range b.descending {
 			if n := compareForSort(x[i], y[i]); n != 0 {
-				if down {
+				if descending {
 					return -n
 				}
 				return n
@@ -145,27 +145,27 @@ type planner struct {
 	sort  *barrier  // the most recent sort barrier
 }
 
-func (c *compiler) planner() *planner {
+func (c *compiler) newPlanner() *planner {
 	p := &pipeline{}
 	return &planner{compiler: c, first: p, last: p, base: len(c.scope)}
 }
 
-func (p *planner) stage(s stage) { p.last.stages = append(p.last.stages, s) }
+func (p *planner) addStage(s stage) { p.last.stages = append(p.last.stages, s) }
 
 // addClause compiles c, which is not the final clause.
-func (p *planner) clause(c clause) {
+func (p *planner) addClause(c clause) {
 	switch c.kind {
 	case nestClause:
 		p.base = len(p.scope)
 	case fromClause:
 		list := p.expr(c.value).eval
-		p.stage(stage{fromClause, p.declare(c.name), list, c.at()})
+		p.addStage(stage{fromClause, p.declare(c.name), list, c.offset()})
 	case letClause:
 		p.scope = append(p.scope, p.bind(c.name, c.value))
 	case whereClause:
-		p.stage(stage{kind: whereClause, value: p.expr(c.value).eval})
+		p.addStage(stage{kind: whereClause, value: p.expr(c.value).eval})
 	case orderClause:
-		p.order(c)
+		p.addSortKey(c)
 	case selectClause:
 		b := p.bind(c.name, c.value)
 		p.scope = append(p.scope[:p.base], b)
@@ -178,7 +178,7 @@ func (p *planner) clause(c clause) {
 }
 
 // addSortKey adds a sort key. Consecutive keys share one sort.
-func (p *planner) order(c clause) {
+func (p *planner) addSortKey(c clause) {
 	key := p.expr(c.value).eval
 	if p.sort != nil && p.sort.next == p.last && len(p.last.stages) == 0 {
 		p.sort.keys, p.sort.descending = append(p.sort.keys, key), append(p.sort.descending, c.descending)
@@ -195,7 +195,7 @@ func (p *planner) order(c clause) {
 // bind binds a name to the value of n. An alias for a variable costs nothing, and an object literal
 // becomes a virtual object with one variable per member.
 func (p *planner) bind(name string, n node) binding {
-	if b, ok := p.bindingOf(n); ok {
+	if b, ok := p.lookupNode(n); ok {
 		b.name = name
 		return b
 	}
@@ -208,22 +208,22 @@ func (p *planner) bind(name string, n node) binding {
 	}
 	value := p.expr(n).eval
 	p.slots++
-	p.stage(stage{kind: letClause, slot: p.slots - 1, value: value})
+	p.addStage(stage{kind: letClause, slot: p.slots - 1, value: value})
 	return binding{name: name, slot: p.slots - 1}
 }
 
 // subquery compiles a query that is nested in an expression. Its value is a list.
 func (c *compiler) subquery(n *queryNode) expr {
 	scopeLen := len(c.scope)
-	p := c.planner()
+	p := c.newPlanner()
 	last := len(n.clauses) - 1
 	for _, cl := range n.clauses[:last] {
-		p.clause(cl)
+		p.addClause(cl)
 	}
 	final := n.clauses[last]
 	if final.kind == groupClause {
 		final.name = "(group)"
-		p.clause(final)
+		p.addClause(final)
 		final = clause{value: &nameNode{final.pos, final.name}}
 	}
 	result := c.expr(final.value).eval
@@ -236,8 +236,8 @@ func (c *compiler) subquery(n *queryNode) expr {
 	return expr{eval: func(r *run) value {
 		base := len(r.results)
 		query.run(r, emit)
-		all := slices.Clone(r.results[base:])
+		items := slices.Clone(r.results[base:])
 		r.results = r.results[:base]
-		return listValue(all)
+		return listValue(items)
 	}}
 }

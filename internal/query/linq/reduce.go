@@ -14,15 +14,15 @@ import (
 type Reduce struct {
 	names []string
 
-	before      *pipeline // the clauses before the grouping, which are usually empty
-	keys        []output  // the expressions that compute the key of a row
-	keyIsObject bool      // the key is an object, whose members are keys
-	item        eval      // computes the element of a group; nil for the row itself
+	before      *pipeline     // the clauses before the grouping, which are usually empty
+	keys        []outputField // the expressions that compute the key of a row
+	keyIsObject bool          // the key is an object, whose members are keys
+	item        eval          // computes the element of a group; nil for the row itself
 
-	group  int // slot of the group variable
-	after  *pipeline
-	fields []output
-	emit   func(*run)
+	groupSlot int // slot of the group variable
+	after     *pipeline
+	fields    []outputField
+	emit      func(*run)
 
 	run    run
 	parser jsondoc.Parser
@@ -38,98 +38,98 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 		return nil, err
 	}
 	c := &compiler{text: text, inReduce: true}
-	d := &Reduce{before: &pipeline{}}
+	red := &Reduce{before: &pipeline{}}
 	clauses := c.clauses(n)
-	at := slices.IndexFunc(clauses, func(c clause) bool { return c.kind == groupClause })
+	groupIndex := slices.IndexFunc(clauses, func(c clause) bool { return c.kind == groupClause })
 	last := len(clauses) - 1
 	switch names, ok := sourceNames(clauses[0].value); {
 	case !ok || len(names) != 1 || names[0] != "results":
-		c.fail(clauses[0].value.at(), "a reduce goes through results",
+		c.fail(clauses[0].value.offset(), "a reduce goes through results",
 			"it begins with from r in results group r by …, or results.GroupBy(…)")
-	case at < 0 || clauses[last].kind != selectClause:
-		c.fail(clauses[last].at(), "a reduce needs group and select",
+	case groupIndex < 0 || clauses[last].kind != selectClause:
+		c.fail(clauses[last].offset(), "a reduce needs group and select",
 			"it is written from r in results group r by r.Key into g select new { … }")
 	default:
-		d.compile(c, clauses, at)
-		d.check(c, clauses, at, fields)
+		red.compile(c, clauses, groupIndex)
+		red.checkFields(c, clauses, groupIndex, fields)
 	}
 	if c.err != nil {
 		return nil, c.err
 	}
-	d.emit = d.writeResult
-	d.run = run{text: text, vars: make([]value, c.slots)}
-	return d, nil
+	red.emit = red.writeResult
+	red.run = run{text: text, vars: make([]value, c.slots)}
+	return red, nil
 }
 
 // compile compiles the clauses. clauses[groupIndex] is the group clause.
-func (d *Reduce) compile(c *compiler, clauses []clause, at int) {
+func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	row := clauses[0].name
 	c.declare(row)
-	p := c.planner()
+	p := c.newPlanner()
 	p.base = 0
-	for _, cl := range clauses[1:at] {
-		d.clause(p, cl, "a reduce cannot filter: use where in the map")
+	for _, cl := range clauses[1:groupIndex] {
+		red.compileClause(p, cl, "a reduce cannot filter: use where in the map")
 	}
-	g := clauses[at]
-	d.before = p.first
-	d.compileKey(c, g.key)
-	if b, ok := c.bindingOf(g.value); !ok || b.members != nil || b.slot != 0 {
-		d.item = c.expr(g.value).eval
+	g := clauses[groupIndex]
+	red.before = p.first
+	red.compileKey(c, g.key)
+	if b, ok := c.lookupNode(g.value); !ok || b.members != nil || b.slot != 0 {
+		red.item = c.expr(g.value).eval
 	}
 	c.scope = nil
-	d.group = c.declare(g.name)
-	p = c.planner()
+	red.groupSlot = c.declare(g.name)
+	p = c.newPlanner()
 	p.base = 0
 	last := len(clauses) - 1
-	for _, cl := range clauses[at+1 : last] {
-		d.clause(p, cl, "a reduce makes one row of each group")
+	for _, cl := range clauses[groupIndex+1 : last] {
+		red.compileClause(p, cl, "a reduce makes one row of each group")
 	}
-	d.after = p.first
-	var weight eval
-	if d.fields, weight = c.outputs(clauses[last]); weight != nil {
-		c.fail(clauses[last].at(), "reduce results cannot be boosted", "")
+	red.after = p.first
+	var boost eval
+	if red.fields, boost = c.outputs(clauses[last]); boost != nil {
+		c.fail(clauses[last].offset(), "reduce results cannot be boosted", "")
 	}
-	for _, f := range d.fields {
-		d.names = append(d.names, f.name)
+	for _, f := range red.fields {
+		red.names = append(red.names, f.name)
 	}
 }
 
 // compileClause compiles a clause that neither groups nor ends the query. Such a clause must not
 // change the number of rows; if it would, hint is the hint of the error.
-func (d *Reduce) clause(p *planner, c clause, hint string) {
+func (red *Reduce) compileClause(p *planner, c clause, hint string) {
 	switch c.kind {
 	case letClause, selectClause:
-		p.clause(c)
+		p.addClause(c)
 	case orderClause:
 		p.expr(c.value)
 	default:
-		p.fail(c.at(), "this cannot stand in a reduce", hint)
+		p.fail(c.offset(), "this cannot stand in a reduce", hint)
 	}
 }
 
-func (d *Reduce) compileKey(c *compiler, n node) {
+func (red *Reduce) compileKey(c *compiler, n node) {
 	o, ok := n.(*objectNode)
 	if !ok {
 		e := c.expr(n)
-		d.keys = []output{{"", e.path, e.eval}}
+		red.keys = []outputField{{"", e.path, e.eval}}
 		return
 	}
-	d.keyIsObject = true
+	red.keyIsObject = true
 	for _, f := range o.fields {
 		e := c.expr(f.value)
-		d.keys = append(d.keys, output{f.name, e.path, e.eval})
+		red.keys = append(red.keys, outputField{f.name, e.path, e.eval})
 	}
 }
 
 // checkFields verifies that the results can be reduced again: they need the same fields as the
 // maps' rows, including the fields of the key.
-func (d *Reduce) check(c *compiler, clauses []clause, at int, fields []string) {
-	end := clauses[len(clauses)-1].at()
-	for _, k := range d.keys {
+func (red *Reduce) checkFields(c *compiler, clauses []clause, groupIndex int, fields []string) {
+	end := clauses[len(clauses)-1].offset()
+	for _, k := range red.keys {
 		if k.path == nil || k.path.slot != 0 || len(k.path.members) == 0 {
 			continue
 		}
-		if name := k.path.members[0].name; !slices.Contains(d.names, name) {
+		if name := k.path.members[0].name; !slices.Contains(red.names, name) {
 			c.fail(end, "the results lack '"+name+"', by which they are grouped",
 				"reduce results are reduced again, so they must include the key: "+name+" = g.Key")
 		}
@@ -138,12 +138,12 @@ func (d *Reduce) check(c *compiler, clauses []clause, at int, fields []string) {
 		return
 	}
 	for _, name := range fields {
-		if !slices.Contains(d.names, name) {
+		if !slices.Contains(red.names, name) {
 			c.fail(end, "the results lack '"+name+"', which the maps give",
 				"maps and reduce must return the same fields: "+strings.Join(fields, ", "))
 		}
 	}
-	for _, name := range d.names {
+	for _, name := range red.names {
 		if !slices.Contains(fields, name) {
 			c.fail(end, "the results have '"+name+"', which the maps do not give",
 				"maps and reduce must return the same fields: "+strings.Join(fields, ", "))
@@ -152,17 +152,17 @@ func (d *Reduce) check(c *compiler, clauses []clause, at int, fields []string) {
 }
 
 // Fields returns the names of the result fields.
-func (d *Reduce) Fields() []string { return d.names }
+func (red *Reduce) Fields() []string { return red.names }
 
 // AppendKey appends the values that form the key of row. They point into row, or into newly
 // allocated memory.
-func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
-	r := &d.run
-	r.begin(context.Background(), nil)
+func (red *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
+	r := &red.run
+	r.reset(context.Background(), nil)
 	r.vars[0] = value{kind: object, json: row}
-	d.before.run(r, func(*run) {})
-	for i := range d.keys {
-		k := &d.keys[i]
+	red.before.run(r, func(*run) {})
+	for i := range red.keys {
+		k := &red.keys[i]
 		if k.path != nil {
 			if v, ok := k.path.find(r); ok {
 				dst = append(dst, v)
@@ -184,20 +184,20 @@ func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Va
 }
 
 // Reduce reduces rows that have the same key, and appends the result to dst as a document.
-func (d *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
-	r := &d.run
-	r.begin(ctx, nil)
-	g := value{kind: list, parts: &parts{rows: rows, key: d.keyOf(rows[0])}}
-	if d.item != nil {
-		g.parts.items, g.parts.rows = d.items(rows), nil
+func (red *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
+	r := &red.run
+	r.reset(ctx, nil)
+	g := value{kind: list, parts: &parts{rows: rows, key: red.groupKey(rows[0])}}
+	if red.item != nil {
+		g.parts.items, g.parts.rows = red.groupItems(rows), nil
 	}
-	r.vars[d.group] = g
-	d.text = d.text[:0]
-	d.after.run(r, d.emit)
+	r.vars[red.groupSlot] = g
+	red.text = red.text[:0]
+	red.after.run(r, red.emit)
 	if r.err != nil {
 		return dst, r.err
 	}
-	out, err := d.parser.Append(dst, d.text)
+	out, err := red.parser.Append(dst, red.text)
 	if err != nil {
 		return dst, &MapError{Pos: position(r.text, 0), Msg: "the result is not a document: " + err.Error()}
 	}
@@ -206,16 +206,16 @@ func (d *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) (
 
 // groupKey returns g.Key for the group of row. Missing parts become null, because rows with a
 // missing value and rows with null are in the same group.
-func (d *Reduce) keyOf(row jsondoc.Value) *value {
-	r := &d.run
+func (red *Reduce) groupKey(row jsondoc.Value) *value {
+	r := &red.run
 	r.vars[0] = value{kind: object, json: row}
-	d.before.run(r, func(*run) {})
-	if !d.keyIsObject {
-		v := orNull(d.keys[0].eval(r))
+	red.before.run(r, func(*run) {})
+	if !red.keyIsObject {
+		v := orNull(red.keys[0].eval(r))
 		return &v
 	}
-	p := &parts{items: make([]value, 0, len(d.keys))}
-	for _, k := range d.keys {
+	p := &parts{items: make([]value, 0, len(red.keys))}
+	for _, k := range red.keys {
 		p.names, p.items = append(p.names, k.name), append(p.items, orNull(k.eval(r)))
 	}
 	return &value{kind: object, parts: p}
@@ -229,32 +229,32 @@ func orNull(v value) value {
 }
 
 // groupItems returns the elements of the group of rows.
-func (d *Reduce) items(rows []jsondoc.Value) []value {
-	r := &d.run
-	all := make([]value, len(rows))
+func (red *Reduce) groupItems(rows []jsondoc.Value) []value {
+	r := &red.run
+	items := make([]value, len(rows))
 	for i, row := range rows {
 		r.vars[0] = value{kind: object, json: row}
-		d.before.run(r, func(*run) {})
-		all[i] = d.item(r)
+		red.before.run(r, func(*run) {})
+		items[i] = red.item(r)
 	}
-	return all
+	return items
 }
 
 // writeResult writes the result row for the current values of the variables.
-func (d *Reduce) writeResult(r *run) {
-	d.text = append(d.text, '{')
-	for i := range d.fields {
-		f := &d.fields[i]
+func (red *Reduce) writeResult(r *run) {
+	red.text = append(red.text, '{')
+	for i := range red.fields {
+		f := &red.fields[i]
 		v := f.eval(r)
 		if v.kind == missing {
 			continue
 		}
-		if d.text[len(d.text)-1] != '{' {
-			d.text = append(d.text, ',')
+		if red.text[len(red.text)-1] != '{' {
+			red.text = append(red.text, ',')
 		}
-		d.text = append(jsondoc.AppendString(d.text, f.name), ':')
-		d.text = appendJSON(d.text, v)
+		red.text = append(jsondoc.AppendString(red.text, f.name), ':')
+		red.text = appendJSON(red.text, v)
 	}
-	d.text = append(d.text, '}')
-	r.checkResultSize(len(d.text))
+	red.text = append(red.text, '}')
+	r.checkResultSize(len(red.text))
 }

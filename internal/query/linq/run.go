@@ -32,24 +32,24 @@ type run struct {
 }
 
 // reset prepares r for the next document.
-func (r *run) begin(ctx context.Context, mapCtx entry.MapContext) {
+func (r *run) reset(ctx context.Context, mapCtx entry.MapContext) {
 	r.ctx, r.mapCtx, r.err, r.steps, r.stringBytes = ctx, mapCtx, nil, 0, 0
 	r.builder.reset()
 }
 
 // fail ends the run with an error that is specific to the document.
-func (r *run) fail(at int, format string, args ...any) value {
+func (r *run) fail(off int, format string, args ...any) value {
 	if r.err == nil {
-		r.err = &MapError{Pos: position(r.text, at), Msg: fmt.Sprintf(format, args...)}
+		r.err = &MapError{Pos: position(r.text, off), Msg: fmt.Sprintf(format, args...)}
 	}
 	return value{}
 }
 
 // step counts one loop iteration, and reports whether the loop may continue.
-func (r *run) step(at int) bool {
+func (r *run) step(off int) bool {
 	r.steps++
 	if r.steps > StepsMax {
-		r.fail(at, "the document makes the map go through more than %d items", StepsMax)
+		r.fail(off, "the document makes the map go through more than %d items", StepsMax)
 	}
 	if r.steps&1023 == 0 && r.err == nil {
 		r.err = context.Cause(r.ctx)
@@ -58,18 +58,18 @@ func (r *run) step(at int) bool {
 }
 
 // newString accounts for the bytes of a newly created string, and returns it as a value.
-func (r *run) newString(at int, s string) value {
-	if !r.reserve(at, len(s)) {
+func (r *run) newString(off int, s string) value {
+	if !r.reserve(off, len(s)) {
 		return value{}
 	}
 	return textValue(s)
 }
 
 // reserve accounts for n more bytes of strings, and reports whether the run may continue.
-func (r *run) reserve(at, n int) bool {
+func (r *run) reserve(off, n int) bool {
 	r.stringBytes += n
 	if r.stringBytes > StringAllocBytesMax || n > StringAllocBytesMax {
-		r.fail(at, "the document makes texts of more than %d bytes", StringAllocBytesMax)
+		r.fail(off, "the document makes texts of more than %d bytes", StringAllocBytesMax)
 	}
 	return r.err == nil
 }

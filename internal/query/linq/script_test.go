@@ -26,10 +26,10 @@ func TestCompile_Scripts(t *testing.T) {
 func TestCompileReduce_Scripts(t *testing.T) {
 	entrytest.Run(t, "testdata/reduce_*.txt", func(t testing.TB, c entrytest.Case) string {
 		t.Helper()
-		d, err := linq.CompileReduce(c.Definition, nil)
+		reducer, err := linq.CompileReduce(c.Definition, nil)
 		if err != nil {
 			return "error: " + err.Error()
 		}
-		return entrytest.RunReduce(t, d, c)
+		return entrytest.RunReduce(t, reducer, c)
 	})
 }

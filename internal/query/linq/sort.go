@@ -17,31 +17,31 @@ var orderings = map[string]struct{ sign int }{"OrderBy": {1}, "OrderByDescending
 
 // orderingCall compiles n, a call of an ordering method, together with the ordering calls before
 // it. All their keys form one sort.
-func (c *compiler) sorted(n *callNode, m *memberNode) expr {
+func (c *compiler) orderingCall(n *callNode, m *memberNode) expr {
 	var keys []sortKey
 	for {
 		if len(n.args) != 1 {
-			return c.fail(n.at(), m.name+" takes one function", "write "+m.name+"(x => x.Name)")
+			return c.fail(n.offset(), m.name+" takes one function", "write "+m.name+"(x => x.Name)")
 		}
 		keys = append(keys, sortKey{c.lambda(n.args[0]), orderings[m.name].sign})
 		if strings.HasPrefix(m.name, "OrderBy") {
 			break
 		}
-		at, name := n.at(), m.name
+		off, name := n.offset(), m.name
 		if n, m = c.methodCall(m.target); n == nil || orderings[m.name].sign == 0 {
-			return c.fail(at, name+" does not follow a sorting", "write OrderBy(…)."+name+"(…)")
+			return c.fail(off, name+" does not follow a sorting", "write OrderBy(…)."+name+"(…)")
 		}
 	}
 	slices.Reverse(keys)
-	target, at := c.expr(m.target).eval, n.at()
+	target, off := c.expr(m.target).eval, n.offset()
 	return expr{eval: func(r *run) value {
 		this := target(r)
-		all := call{run: r, at: at}.itemsOf(this)
+		all := call{run: r, off: off}.collectItems(this)
 		r.steps += len(all) * (len(keys) - 1) // each additional key costs one step per item
-		if !r.step(at) {
+		if !r.step(off) {
 			return value{}
 		}
-		return listValue(sortedBy(r, all, keys))
+		return listValue(sortByKeys(r, all, keys))
 	}}
 }
 
@@ -56,41 +56,41 @@ func (c *compiler) methodCall(n node) (*callNode, *memberNode) {
 	if !ok {
 		return nil, nil
 	}
-	if class, ok := c.class(m.target); ok && isEnumerable(class) && len(call.args) > 0 {
+	if class, ok := c.className(m.target); ok && isEnumerable(class) && len(call.args) > 0 {
 		m, call = &memberNode{m.pos, call.args[0], m.name}, &callNode{call.pos, nil, call.typ, call.args[1:]}
 	}
 	return call, m
 }
 
 // sortByKeys sorts items stably by keys, the first of which is the most significant.
-func sortedBy(r *run, all []value, keys []sortKey) []value {
+func sortByKeys(r *run, items []value, keys []sortKey) []value {
 	type keyed struct {
-		by   []value
-		item value
+		keyValues []value
+		item      value
 	}
-	rows, by := make([]keyed, len(all)), make([]value, len(all)*len(keys))
-	for i, v := range all {
-		rows[i] = keyed{by[i*len(keys) : (i+1)*len(keys)], v}
+	rows, keyValues := make([]keyed, len(items)), make([]value, len(items)*len(keys))
+	for i, v := range items {
+		rows[i] = keyed{keyValues[i*len(keys) : (i+1)*len(keys)], v}
 		for k := range keys {
-			rows[i].by[k] = keys[k].fn.call1(r, v)
+			rows[i].keyValues[k] = keys[k].fn.call1(r, v)
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b keyed) int {
 		for k := range keys {
-			if n := compareForSort(a.by[k], b.by[k]); n != 0 {
+			if n := compareForSort(a.keyValues[k], b.keyValues[k]); n != 0 {
 				return keys[k].sign * n
 			}
 		}
 		return 0
 	})
 	for i := range rows {
-		all[i] = rows[i].item
+		items[i] = rows[i].item
 	}
-	return all
+	return items
 }
 
 // sortItems sorts the items by their own values. A sign of -1 reverses the order.
-func (c call) sorted(sign int) value {
+func (c call) sortItems(sign int) value {
 	all := c.items()
 	slices.SortStableFunc(all, func(a, b value) int { return sign * compareForSort(a, b) })
 	return listValue(all)

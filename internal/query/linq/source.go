@@ -15,18 +15,18 @@ func (c *compiler) sources(n node) []entry.Source {
 		return []entry.Source{c.source(n)}
 	}
 	if docs, ok := sourceNames(m.target); !ok || len(docs) != 1 || !strings.EqualFold(docs[0], "docs") {
-		c.fail(m.at(), "WhereEntityIs chooses from all documents", `write docs.WhereEntityIs("Cats", "Dogs")`)
+		c.fail(m.offset(), "WhereEntityIs chooses from all documents", `write docs.WhereEntityIs("Cats", "Dogs")`)
 	}
-	var all []entry.Source
+	var sources []entry.Source
 	for _, name := range c.collections(call.args) {
-		if !slices.ContainsFunc(all, func(s entry.Source) bool { return strings.EqualFold(s.Collection, name) }) {
-			all = append(all, entry.Source{Collection: name})
+		if !slices.ContainsFunc(sources, func(s entry.Source) bool { return strings.EqualFold(s.Collection, name) }) {
+			sources = append(sources, entry.Source{Collection: name})
 		}
 	}
-	if len(all) == 0 {
-		c.fail(m.at(), "WhereEntityIs needs the names of collections", `write docs.WhereEntityIs("Cats", "Dogs")`)
+	if len(sources) == 0 {
+		c.fail(m.offset(), "WhereEntityIs needs the names of collections", `write docs.WhereEntityIs("Cats", "Dogs")`)
 	}
-	return all
+	return sources
 }
 
 // collections returns the collection names in args, which are strings or arrays of strings.
@@ -43,7 +43,7 @@ func (c *compiler) collections(args []node) []string {
 				continue
 			}
 		}
-		c.fail(a.at(), "expected the name of a collection", `names of collections are written "Cats"`)
+		c.fail(a.offset(), "expected the name of a collection", `names of collections are written "Cats"`)
 	}
 	return names
 }
@@ -53,7 +53,7 @@ func (c *compiler) collections(args []node) []string {
 func (c *compiler) source(n node) entry.Source {
 	names, ok := sourceNames(n)
 	if !ok {
-		c.fail(n.at(), "a map cannot begin with this",
+		c.fail(n.offset(), "a map cannot begin with this",
 			"it begins with docs.Collection, counters.Collection.Name or timeSeries.Collection.Name")
 		return entry.Source{}
 	}
@@ -65,12 +65,12 @@ func (c *compiler) source(n node) entry.Source {
 	case "timeseries":
 		s.Kind, partsMax = entry.TimeSeries, 3
 	case "results":
-		c.fail(n.at(), "results are what a reduce goes through", "a map goes through docs")
+		c.fail(n.offset(), "results are what a reduce goes through", "a map goes through docs")
 	default:
 		names = append([]string{"docs"}, names...)
 	}
 	if len(names) > partsMax {
-		c.fail(n.at(), "there is no '"+strings.Join(names, ".")+"'", "")
+		c.fail(n.offset(), "there is no '"+strings.Join(names, ".")+"'", "")
 		return s
 	}
 	if len(names) > 1 {
@@ -85,21 +85,21 @@ func (c *compiler) source(n node) entry.Source {
 // sourceNames returns the parts of a.b["c"].
 func sourceNames(n node) ([]string, bool) {
 	var last string
-	var before node
+	var target node
 	switch n := n.(type) {
 	case *nameNode:
 		return []string{n.name}, true
 	case *memberNode:
-		last, before = n.name, n.target
+		last, target = n.name, n.target
 	case *indexNode:
 		l, ok := n.index.(*literalNode)
 		if !ok || l.value.kind != text {
 			return nil, false
 		}
-		last, before = l.value.text, n.target
+		last, target = l.value.text, n.target
 	default:
 		return nil, false
 	}
-	names, ok := sourceNames(before)
+	names, ok := sourceNames(target)
 	return append(names, last), ok
 }

@@ -13,7 +13,7 @@ import (
 
 func TestCompile_WhereEntityIsMapsEachCollection(t *testing.T) {
 	item := entry.Item{ID: "x/1", Value: entrytest.Parse(t, `{"Name":"Tom"}`).Root()}
-	f := func(text string, want ...string) {
+	wantCollections := func(text string, want ...string) {
 		t.Helper()
 		m, err := linq.Compile(text)
 		if err != nil {
@@ -31,20 +31,20 @@ func TestCompile_WhereEntityIsMapsEachCollection(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", text, diff)
 		}
 	}
-	f(`from a in docs.WhereEntityIs("Cats", "Dogs") select new { a.Name }`, "Cats", "Dogs")
-	f(`from a in docs.WhereEntityIs<Animal>(new string[] { "Cats", "Dogs", "cats" }) select new { a.Name }`, "Cats", "Dogs")
-	f(`docs.WhereEntityIs("Cats").Where(a => a.Name != null).Select(a => new { a.Name })`, "Cats")
-	f(`from a in docs.Cats select new { a.Name }`, "Cats")
+	wantCollections(`from a in docs.WhereEntityIs("Cats", "Dogs") select new { a.Name }`, "Cats", "Dogs")
+	wantCollections(`from a in docs.WhereEntityIs<Animal>(new string[] { "Cats", "Dogs", "cats" }) select new { a.Name }`, "Cats", "Dogs")
+	wantCollections(`docs.WhereEntityIs("Cats").Where(a => a.Name != null).Select(a => new { a.Name })`, "Cats")
+	wantCollections(`from a in docs.Cats select new { a.Name }`, "Cats")
 }
 
-func TestCompile_RefusesWhereEntityIsWithoutNames(t *testing.T) {
-	f := func(text, want string) {
+func TestCompile_RejectsWhereEntityIsWithoutNames(t *testing.T) {
+	wantError := func(text, want string) {
 		t.Helper()
 		if _, err := linq.Compile(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
-	f(`from a in docs.WhereEntityIs() select new { a.Name }`, "line 1, column 15: WhereEntityIs needs the names of collections")
-	f(`from a in docs.WhereEntityIs(Cats) select new { a.Name }`, "line 1, column 30: expected the name of a collection")
-	f(`from a in docs.Cats.WhereEntityIs("Dogs") select new { a.Name }`, "column 20: WhereEntityIs chooses from all documents")
+	wantError(`from a in docs.WhereEntityIs() select new { a.Name }`, "line 1, column 15: WhereEntityIs needs the names of collections")
+	wantError(`from a in docs.WhereEntityIs(Cats) select new { a.Name }`, "line 1, column 30: expected the name of a collection")
+	wantError(`from a in docs.Cats.WhereEntityIs("Dogs") select new { a.Name }`, "column 20: WhereEntityIs chooses from all documents")
 }

@@ -114,15 +114,15 @@ func formatSpan(ticks int64, layout string) (string, bool) {
 		}
 		switch c {
 		case 'd':
-			b.WriteString(padded(int(size/ticksPerDay), n))
+			b.WriteString(zeroPad(int(size/ticksPerDay), n))
 		case 'h':
-			b.WriteString(padded(int(size/ticksPerHour%24), n))
+			b.WriteString(zeroPad(int(size/ticksPerHour%24), n))
 		case 'm':
-			b.WriteString(padded(int(size/ticksPerMinute%60), n))
+			b.WriteString(zeroPad(int(size/ticksPerMinute%60), n))
 		case 's':
-			b.WriteString(padded(int(size/ticksPerSecond%60), n))
+			b.WriteString(zeroPad(int(size/ticksPerSecond%60), n))
 		case 'f':
-			b.WriteString(padded(int(size%ticksPerSecond), 7)[:min(n, 7)])
+			b.WriteString(zeroPad(int(size%ticksPerSecond), 7)[:min(n, 7)])
 		case '\'':
 			end := strings.IndexByte(layout[i+1:], c)
 			if end < 0 {

@@ -7,7 +7,7 @@ import (
 // statics holds the supported static functions of .NET classes.
 var statics = withClasses(map[string]builtin{
 	"Enumerable.Range":  {"vv", numberRange},
-	"Enumerable.Repeat": {"vv", repeated},
+	"Enumerable.Repeat": {"vv", repeatValue},
 	"Enumerable.Empty":  {"", func(call) value { return listValue([]value{}) }},
 	"Array.Empty":       {"", func(call) value { return listValue([]value{}) }},
 	"Array.IndexOf":     {"vv", textMethods["IndexOf"].run},
@@ -19,7 +19,7 @@ var statics = withClasses(map[string]builtin{
 	"DateTime.ParseExact":       {"vvVV", parseExact},
 	"DateTimeOffset.ParseExact": {"vvVV", parseExact},
 	"DateTime.DaysInMonth":      {"vv", daysInMonth},
-	"DateTime.IsLeapYear":       {"v", func(c call) value { return boolValue(daysIn(int(c.number(0).int()), 2) == 29) }},
+	"DateTime.IsLeapYear":       {"v", func(c call) value { return boolValue(monthLength(int(c.number(0).int()), 2) == 29) }},
 	"DateTime.Compare":          {"vv", textMethods["CompareTo"].run},
 	"DateOnly.FromDateTime":     {"v", func(c call) value { return c.convert(toDateOnly, "date") }},
 	"TimeOnly.FromDateTime":     {"v", func(c call) value { return c.convert(toTimeOnly, "time") }},
@@ -28,12 +28,12 @@ var statics = withClasses(map[string]builtin{
 	"DateTimeOffset.FromUnixTimeSeconds":      {"v", func(c call) value { return c.fromUnix(ticksPerSecond) }},
 	"DateTimeOffset.FromUnixTimeMilliseconds": {"v", func(c call) value { return c.fromUnix(ticksPerSecond / 1000) }},
 
-	"TimeSpan.FromDays":         {"v", func(c call) value { return c.span(ticksPerDay) }},
-	"TimeSpan.FromHours":        {"v", func(c call) value { return c.span(ticksPerDay / 24) }},
-	"TimeSpan.FromMinutes":      {"v", func(c call) value { return c.span(60 * ticksPerSecond) }},
-	"TimeSpan.FromSeconds":      {"v", func(c call) value { return c.span(ticksPerSecond) }},
-	"TimeSpan.FromMilliseconds": {"v", func(c call) value { return c.span(ticksPerSecond / 1000) }},
-	"TimeSpan.FromTicks":        {"v", func(c call) value { return c.span(1) }},
+	"TimeSpan.FromDays":         {"v", func(c call) value { return c.spanFromUnits(ticksPerDay) }},
+	"TimeSpan.FromHours":        {"v", func(c call) value { return c.spanFromUnits(ticksPerDay / 24) }},
+	"TimeSpan.FromMinutes":      {"v", func(c call) value { return c.spanFromUnits(60 * ticksPerSecond) }},
+	"TimeSpan.FromSeconds":      {"v", func(c call) value { return c.spanFromUnits(ticksPerSecond) }},
+	"TimeSpan.FromMilliseconds": {"v", func(c call) value { return c.spanFromUnits(ticksPerSecond / 1000) }},
+	"TimeSpan.FromTicks":        {"v", func(c call) value { return c.spanFromUnits(1) }},
 
 	"object.Equals": {"vv", func(c call) value { return boolValue(equal(c.this(), c.arg(1))) }},
 	"double.IsNaN":  {"v", func(call) value { return boolValue(false) }}, // NaN never occurs
@@ -44,7 +44,7 @@ var statics = withClasses(map[string]builtin{
 })
 
 // withClasses adds the functions of whole classes to table, under each of the classes' C# names.
-func withClasses(all map[string]builtin) map[string]builtin {
+func withClasses(table map[string]builtin) map[string]builtin {
 	for _, class := range []struct {
 		names     []string
 		functions map[string]builtin
@@ -56,22 +56,22 @@ func withClasses(all map[string]builtin) map[string]builtin {
 		{[]string{"Convert"}, numberConversions()},
 	} {
 		for name, b := range class.functions {
-			for _, in := range class.names {
-				all[in+"."+name] = b
+			for _, className := range class.names {
+				table[className+"."+name] = b
 			}
 		}
 	}
-	return all
+	return table
 }
 
 // numberConversions returns the functions of the class Convert that produce numbers.
 func numberConversions() map[string]builtin {
 	all := map[string]builtin{}
-	for names, to := range map[string]conversion{
+	for names, convert := range map[string]conversion{
 		"Int16 Int32 Int64 UInt16 UInt32 UInt64 Byte SByte": toRoundedInteger, "Decimal": toDecimal, "Double Single": toDouble,
 	} {
 		for name := range strings.FieldsSeq(names) {
-			all["To"+name] = builtin{"vV", func(c call) value { return c.convert(to, "number") }}
+			all["To"+name] = builtin{"vV", func(c call) value { return c.convert(convert, "number") }}
 		}
 	}
 	return all
@@ -82,8 +82,8 @@ var stringFunctions = map[string]builtin{
 	"Format":             {"v*", formatString},
 	"Concat":             {"*", concat},
 	"Join":               {"v*", join},
-	"IsNullOrEmpty":      {"v", func(c call) value { return boolValue(c.textOf(0) == "") }},
-	"IsNullOrWhiteSpace": {"v", func(c call) value { return boolValue(strings.TrimSpace(c.textOf(0)) == "") }},
+	"IsNullOrEmpty":      {"v", func(c call) value { return boolValue(c.textArg(0) == "") }},
+	"IsNullOrWhiteSpace": {"v", func(c call) value { return boolValue(strings.TrimSpace(c.textArg(0)) == "") }},
 	"Equals":             {"vvV", textMethods["Equals"].run},
 	"Compare":            {"vvV", compareStrings},
 	"CompareOrdinal":     {"vv", textMethods["CompareTo"].run},
@@ -93,31 +93,31 @@ var stringFunctions = map[string]builtin{
 func compareStrings(c call) value {
 	a, b := c.this(), c.arg(1)
 	if option := c.arg(2); option.isTrue() || option.text == "IgnoreCase" {
-		a, b = textValue(strings.ToLower(c.textOf(0))), textValue(strings.ToLower(c.textOf(1)))
+		a, b = textValue(strings.ToLower(c.textArg(0))), textValue(strings.ToLower(c.textArg(1)))
 	}
 	return intValue(int64(compareForSort(a, b)))
 }
 
 // spanFromUnits returns the time span that is the argument's number of units of the given ticks.
-func (c call) span(unit int64) value {
-	return spanOf(c.calculate(c.at, c.this(), intValue(unit), multiply))
+func (c call) spanFromUnits(unit int64) value {
+	return ticksToSpan(c.calculate(c.off, c.this(), intValue(unit), multiply))
 }
 
 // convert converts the first argument. typeName names the target type in errors. Null stays null.
-func (c call) convert(to conversion, what string) value {
+func (c call) convert(convert conversion, typeName string) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	v, ok := to(c.this())
+	v, ok := convert(c.this())
 	if !ok {
-		return c.fail(c.at, "%.40q is not a %s", c.textOf(0), what)
+		return c.fail(c.off, "%.40q is not a %s", c.textArg(0), typeName)
 	}
 	return v
 }
 
 // tryConvert converts the first argument, or returns a missing value if that fails.
-func (c call) tryConvert(to conversion) value {
-	if v, ok := to(c.this()); ok {
+func (c call) tryConvert(convert conversion) value {
+	if v, ok := convert(c.this()); ok {
 		return v
 	}
 	return value{}
@@ -126,7 +126,7 @@ func (c call) tryConvert(to conversion) value {
 func concat(c call) value {
 	var b strings.Builder
 	for i := range c.args {
-		if s := c.textOf(i); c.reserve(c.at, len(s)) {
+		if s := c.textArg(i); c.reserve(c.off, len(s)) {
 			b.WriteString(s)
 		}
 	}
@@ -138,16 +138,16 @@ func concat(c call) value {
 func join(c call) value {
 	items := c.args[1:]
 	if len(items) == 1 && (items[0].kind == list || items[0].isNull()) {
-		items = c.itemsOf(items[0])
+		items = c.collectItems(items[0])
 	}
 	var b strings.Builder
 	for i, v := range items {
-		s := formatted(v, "")
-		if !c.reserve(c.at, len(s)+len(c.this().text)) {
+		s := formatOrEmpty(v, "")
+		if !c.reserve(c.off, len(s)+len(c.this().text)) {
 			break
 		}
 		if i > 0 {
-			b.WriteString(c.textOf(0))
+			b.WriteString(c.textArg(0))
 		}
 		b.WriteString(s)
 	}
@@ -156,25 +156,25 @@ func join(c call) value {
 
 // formatString implements string.Format, with placeholders such as {0} and {1:format}.
 func formatString(c call) value {
-	rest := c.textOf(0)
+	rest := c.textArg(0)
 	var b strings.Builder
 	for {
-		before, size := untilBrace(rest, false)
+		before, size := cutAtPlaceholder(rest, false)
 		b.WriteString(before)
 		if size == len(rest) {
-			return c.newString(c.at, b.String())
+			return c.newString(c.off, b.String())
 		}
 		placeholder, after, ok := strings.Cut(rest[size+1:], "}")
 		number, layout, _ := strings.Cut(placeholder, ":")
 		i := parseDigits(number)
 		if !ok || number == "" || i < 0 || i >= len(c.args)-1 {
-			return c.fail(c.at, "the format has no value for {%.20s}", placeholder)
+			return c.fail(c.off, "the format has no value for {%.20s}", placeholder)
 		}
 		s, known := format(c.args[1+i], layout)
 		if !known {
-			return c.fail(c.at, "the format %q is not known", layout)
+			return c.fail(c.off, "the format %q is not known", layout)
 		}
-		if !c.reserve(c.at, len(s)) {
+		if !c.reserve(c.off, len(s)) {
 			return value{}
 		}
 		b.WriteString(s)

@@ -13,7 +13,7 @@ var textMethods = map[string]builtin{
 	"ToString": {"VV", func(c call) value { // the culture is always the invariant one
 		s, ok := format(c.this(), c.arg(1).text)
 		if !ok {
-			return c.fail(c.at, "the format %q is not known", c.arg(1).text)
+			return c.fail(c.off, "the format %q is not known", c.arg(1).text)
 		}
 		return c.stringResult(s)
 	}},
@@ -30,8 +30,8 @@ var textMethods = map[string]builtin{
 	"Insert":           {"vv", insert},
 	"Remove":           {"vV", remove},
 	"ToCharArray":      {"", toCharArray},
-	"PadLeft":          {"vV", func(c call) value { p := c.padding(); return c.stringResult(p + c.textOf(0)) }},
-	"PadRight":         {"vV", func(c call) value { p := c.padding(); return c.stringResult(c.textOf(0) + p) }},
+	"PadLeft":          {"vV", func(c call) value { p := c.padding(); return c.stringResult(p + c.textArg(0)) }},
+	"PadRight":         {"vV", func(c call) value { p := c.padding(); return c.stringResult(c.textArg(0) + p) }},
 
 	"StartsWith": {"vV", func(c call) value { return c.compareStrings(strings.HasPrefix) }},
 	"EndsWith":   {"vV", func(c call) value { return c.compareStrings(strings.HasSuffix) }},
@@ -52,33 +52,33 @@ var textMethods = map[string]builtin{
 		if c.this().kind == list {
 			return c.indexWhere(func(v value) bool { return equal(v, c.arg(1)) })
 		}
-		return c.index(strings.Index)
+		return c.findIndex(strings.Index)
 	}},
 	"LastIndexOf": {"vV", lastIndex},
 
-	"ParseInt":     {"V", func(c call) value { return c.parseOr(true) }},
-	"ParseLong":    {"V", func(c call) value { return c.parseOr(true) }},
-	"ParseDecimal": {"V", func(c call) value { return c.parseOr(false) }},
-	"ParseDouble":  {"V", func(c call) value { return c.parseOr(false) }},
+	"ParseInt":     {"V", func(c call) value { return c.parseOrDefault(true) }},
+	"ParseLong":    {"V", func(c call) value { return c.parseOrDefault(true) }},
+	"ParseDecimal": {"V", func(c call) value { return c.parseOrDefault(false) }},
+	"ParseDouble":  {"V", func(c call) value { return c.parseOrDefault(false) }},
 }
 
 // textArg returns the i-th argument as a string. Null yields "".
-func (c call) textOf(i int) string { return formatted(c.arg(i), "") }
+func (c call) textArg(i int) string { return formatOrEmpty(c.arg(i), "") }
 
 // stringResult returns s, or a missing value if the receiver is null or missing.
 func (c call) stringResult(s string) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	return c.newString(c.at, s)
+	return c.newString(c.off, s)
 }
 
-func (c call) mapText(fn func(string) string) value { return c.stringResult(fn(c.textOf(0))) }
+func (c call) mapText(fn func(string) string) value { return c.stringResult(fn(c.textArg(0))) }
 
 // trim uses cut to remove white space, or the characters of the arguments.
 func (c call) trim(cut func(string, func(rune) bool) string) value {
-	cutset := strings.Join(texts(c.args[1:]), "")
-	return c.stringResult(cut(c.textOf(0), func(r rune) bool {
+	cutset := strings.Join(flattenStrings(c.args[1:]), "")
+	return c.stringResult(cut(c.textArg(0), func(r rune) bool {
 		if cutset == "" {
 			return unicode.IsSpace(r)
 		}
@@ -87,21 +87,21 @@ func (c call) trim(cut func(string, func(rune) bool) string) value {
 }
 
 func replace(c call) value {
-	s, old, with := c.textOf(0), c.textOf(1), c.textOf(2)
+	s, old, replacement := c.textArg(0), c.textArg(1), c.textArg(2)
 	if old == "" {
 		return c.stringResult(s)
 	}
-	if !c.reserve(c.at, len(s)+strings.Count(s, old)*max(0, len(with)-len(old))) {
+	if !c.reserve(c.off, len(s)+strings.Count(s, old)*max(0, len(replacement)-len(old))) {
 		return value{}
 	}
-	return c.stringResult(strings.ReplaceAll(s, old, with))
+	return c.stringResult(strings.ReplaceAll(s, old, replacement))
 }
 
 func substring(c call) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	s := c.textOf(0)
+	s := c.textArg(0)
 	size := int64(utf16Len(s))
 	start := c.number(1).int()
 	end := size
@@ -109,13 +109,13 @@ func substring(c call) value {
 		end = start + c.number(2).int()
 	}
 	if start < 0 || start > size || end < start || end > size {
-		return c.fail(c.at, "the text %.40q has no letters %d to %d", s, start, end)
+		return c.fail(c.off, "the text %.40q has no letters %d to %d", s, start, end)
 	}
 	return c.stringResult(s[utf16Offset(s, int(start)):utf16Offset(s, int(end))])
 }
 
 // flattenStrings returns the strings in args, including the strings in nested lists.
-func texts(args []value) []string {
+func flattenStrings(args []value) []string {
 	var all []string
 	for _, a := range args {
 		switch {
@@ -123,7 +123,7 @@ func texts(args []value) []string {
 			all = append(all, a.text)
 		case a.kind == list:
 			for i := range a.len() {
-				all = append(all, texts([]value{a.item(i)})...)
+				all = append(all, flattenStrings([]value{a.item(i)})...)
 			}
 		}
 	}
@@ -139,7 +139,7 @@ func split(c call) value {
 	const separatorsMax = 64 // each separator is tested at every position
 	var separators []string
 	removeEmpty, trim, limit := false, false, math.MaxInt
-	for _, s := range texts(c.args[1:]) {
+	for _, s := range flattenStrings(c.args[1:]) {
 		switch s {
 		case "":
 		case "RemoveEmptyEntries":
@@ -156,10 +156,10 @@ func split(c call) value {
 		}
 	}
 	if len(separators) > separatorsMax {
-		return c.fail(c.at, "Split takes %d texts to cut at, not %d", separatorsMax, len(separators))
+		return c.fail(c.off, "Split takes %d texts to cut at, not %d", separatorsMax, len(separators))
 	}
 	all := []value{}
-	for rest, more := c.textOf(0), limit > 0; more && c.step(c.at); {
+	for rest, more := c.textArg(0), limit > 0; more && c.step(c.off); {
 		s := rest
 		if len(all)+1 < limit {
 			s, rest, more = cutFirst(rest, separators)
@@ -170,7 +170,7 @@ func split(c call) value {
 			s = strings.TrimSpace(s)
 		}
 		if s != "" || !removeEmpty {
-			all = append(all, c.newString(c.at, s))
+			all = append(all, c.newString(c.off, s))
 		}
 	}
 	return listValue(all)
@@ -194,15 +194,15 @@ func cutFirst(s string, separators []string) (before, after string, found bool) 
 
 // padding returns the padding that extends the receiver to the length in the first argument.
 func (c call) padding() string {
-	n := c.number(1).int() - int64(utf16Len(c.textOf(0)))
-	with := c.textOf(2)
-	if with == "" {
-		with = " "
+	n := c.number(1).int() - int64(utf16Len(c.textArg(0)))
+	pad := c.textArg(2)
+	if pad == "" {
+		pad = " "
 	}
-	if n <= 0 || n > StringAllocBytesMax || !c.reserve(c.at, int(n)*len(with)) {
+	if n <= 0 || n > StringAllocBytesMax || !c.reserve(c.off, int(n)*len(pad)) {
 		return ""
 	}
-	return strings.Repeat(with, int(n))
+	return strings.Repeat(pad, int(n))
 }
 
 // compareStrings applies fn to the receiver and the argument, both lowercased if the last argument
@@ -211,7 +211,7 @@ func (c call) compareStrings(fn func(a, b string) bool) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return boolValue(false)
 	}
-	a, b := c.textOf(0), c.textOf(1)
+	a, b := c.textArg(0), c.textArg(1)
 	if c.arg(2).text == "IgnoreCase" {
 		a, b = strings.ToLower(a), strings.ToLower(b)
 	}
@@ -220,18 +220,18 @@ func (c call) compareStrings(fn func(a, b string) bool) value {
 
 // findIndex returns the position of the argument in UTF-16 code units, or -1. Further arguments
 // give the start index and select a case-insensitive search.
-func (c call) index(find func(s, part string) int) value {
+func (c call) findIndex(find func(s, part string) int) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	s, part, skipped := c.textOf(0), c.textOf(1), 0
+	s, part, skipped := c.textArg(0), c.textArg(1), 0
 	for i := 2; i < len(c.args); i++ {
 		switch v := c.arg(i); {
 		case v.text == "IgnoreCase":
 			s, part = strings.ToLower(s), strings.ToLower(part)
 		case v.isNumber():
 			if skipped = int(v.int()); skipped < 0 || skipped > utf16Len(s) {
-				return c.fail(c.at, "the text %.40q has no letter %d", s, skipped)
+				return c.fail(c.off, "the text %.40q has no letter %d", s, skipped)
 			}
 		}
 	}
@@ -244,11 +244,11 @@ func (c call) index(find func(s, part string) int) value {
 }
 
 // parseOrDefault parses the receiver as a number. If that fails, it returns the argument, or zero.
-func (c call) parseOr(integer bool) value {
-	n, ok := numberOf(c.this())
+func (c call) parseOrDefault(integer bool) value {
+	n, ok := toNumber(c.this())
 	if ok && integer {
 		ok = n.scale == 0
-		n = n.as(integerType)
+		n = n.withType(integerType)
 	}
 	switch {
 	case ok:

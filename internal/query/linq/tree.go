@@ -2,12 +2,12 @@ package linq
 
 // node is an expression in the syntax tree. offset returns the byte offset of its start or, for
 // operators and members, of the operator or name.
-type node interface{ at() int }
+type node interface{ offset() int }
 
 // pos is the byte offset of a node in the text.
 type pos int
 
-func (p pos) at() int { return int(p) }
+func (p pos) offset() int { return int(p) }
 
 type (
 	// nameNode is a plain name: a variable, or the start of a path.
@@ -82,7 +82,7 @@ type (
 	// conditionalNode is test ? ifTrue : ifFalse.
 	conditionalNode struct {
 		pos
-		test, yes, no node
+		test, ifTrue, ifFalse node
 	}
 	// switchNode is value switch { test => result, … }.
 	switchNode struct {

@@ -89,11 +89,11 @@ func fromJSON(v jsondoc.Value) value {
 		r.json = v
 		return r
 	case jsondoc.Number:
-		r := parseNumber(borrow(v.Raw()))
+		r := parseNumber(unsafeString(v.Raw()))
 		r.json = v
 		return r
 	case jsondoc.String:
-		return value{kind: text, json: v, text: borrow(v.Bytes(nil))}
+		return value{kind: text, json: v, text: unsafeString(v.Bytes(nil))}
 	case jsondoc.Array:
 		return value{kind: list, json: v}
 	case jsondoc.Object:
@@ -105,7 +105,7 @@ func fromJSON(v jsondoc.Value) value {
 
 // unsafeString is like string(b) without the copy. b must not be modified while the string is in
 // use.
-func borrow(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+func unsafeString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 func (v value) isNull() bool   { return v.kind <= null }
 func (v value) isNumber() bool { return v.kind == decimal || v.kind == double || v.kind == wideDecimal }
@@ -180,14 +180,14 @@ func compare(a, b value) (order int, ok bool) {
 		return compareNumbers(a, b), true
 	case a.kind == text && b.kind == text:
 		return compareTexts(a, b), true
-	case isTime(a.kind) || isTime(b.kind):
+	case isTimeKind(a.kind) || isTimeKind(b.kind):
 		return compareTimes(a, b)
 	case a.kind == boolean && b.kind == boolean:
 		return compareInts(a.num, b.num), true
 	case a.scale == enumText && a.kind == text && b.isNumber(), b.scale == enumText && b.kind == text && a.isNumber():
 		// as in C#, enum constants compare as numbers
-		a, _ = numberOf(a)
-		b, _ = numberOf(b)
+		a, _ = toNumber(a)
+		b, _ = toNumber(b)
 		return compareNumbers(a, b), true
 	}
 	return 0, false

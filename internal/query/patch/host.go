@@ -84,9 +84,9 @@ type call struct {
 }
 
 // stringArg returns argument i, which must be a string. argName names the argument in the error.
-func (c call) stringArg(i int, what string) (string, error) {
+func (c call) stringArg(i int, argName string) (string, error) {
 	if i >= len(c.args) || c.args[i].Doc == nil || c.args[i].Doc.Root().Kind() != jsondoc.String {
-		return "", &ArgumentError{c.name, what + " must be a string"}
+		return "", &ArgumentError{c.name, argName + " must be a string"}
 	}
 	return c.args[i].Doc.Root().Str(), nil
 }
@@ -147,11 +147,11 @@ func (h *host) metadata(c call) (script.Value, error) {
 	}
 	// A pending document has no change vector yet.
 	h.plan.needsReplan = h.plan.needsReplan || doc.ChangeVector == ""
-	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
+	wrapper, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
 	if err != nil {
 		return script.Value{}, fmt.Errorf("metadata of %s: %w", id, err)
 	}
-	metadata, _ := all.Root().Field(docrow.MetadataName)
+	metadata, _ := wrapper.Root().Field(docrow.MetadataName)
 	return jsonValue(string(metadata.Raw()), nil)
 }
 
@@ -181,7 +181,7 @@ func (h *host) put(c call) (script.Value, error) {
 		return script.Value{}, &ArgumentError{c.name, "the document must be an object"}
 	}
 	if id == "" || id[len(id)-1] == '/' {
-		if id, err = h.store.FreeID(h.tx, id, h.plan.generatedIDs); err != nil {
+		if id, err = h.store.UnusedID(h.tx, id, h.plan.generatedIDs); err != nil {
 			return script.Value{}, err
 		}
 		h.plan.generatedIDs++
@@ -215,16 +215,16 @@ func (h *host) write(c call, id string, data jsondoc.Doc, result string) (script
 	if data == nil {
 		vectorArg = 1
 	}
-	e, err := c.expectedArg(vectorArg)
+	expected, err := c.expectedArg(vectorArg)
 	if err != nil {
 		return script.Value{}, err
 	}
-	if e != docstore.Any() {
+	if expected != docstore.Any() {
 		doc, _, err := h.document(id)
 		if err != nil {
 			return script.Value{}, err
 		}
-		if err := e.Check(c.name, id, doc.ChangeVector); err != nil {
+		if err := expected.Check(c.name, id, doc.ChangeVector); err != nil {
 			return script.Value{}, err
 		}
 	}

@@ -33,17 +33,17 @@ func (h *host) series(c call) (script.Value, error) {
 		return script.Value{}, err
 	}
 	change := bundle.SeriesChange{ID: id, Name: name}
-	rest := call{c.name, c.args[2:]}
+	methodCall := call{c.name, c.args[2:]}
 	switch c.name {
 	case "timeseries.get", "timeseries.getStats":
-		return h.readSeries(rest, id, name)
+		return h.readSeries(methodCall, id, name)
 	case "timeseries.append":
-		change.Appends, err = rest.entryArgs(h.now)
+		change.Appends, err = methodCall.entryArgs(h.now)
 	case "timeseries.increment":
-		change.Increments, err = rest.entryArgs(h.now)
+		change.Increments, err = methodCall.entryArgs(h.now)
 	case "timeseries.delete":
 		var r bundle.SeriesRange
-		r.From, r.To, err = rest.rangeArgs()
+		r.From, r.To, err = methodCall.rangeArgs()
 		change.Deletes = []bundle.SeriesRange{r}
 	default:
 		return script.Value{}, &script.UnavailableFunctionError{Name: c.name}
@@ -58,38 +58,38 @@ func (h *host) series(c call) (script.Value, error) {
 // entryArgs parses the arguments of an entry: a timestamp, one value or an array of values, and a
 // tag. The timestamp defaults to now.
 func (c call) entryArgs(now time.Time) ([]timeseries.Entry, error) {
-	e, next := timeseries.Entry{At: timeseries.InstantOf(now)}, 0
+	entry, valueIndex := timeseries.Entry{At: timeseries.InstantOf(now)}, 0
 	if len(c.args) > 1 {
 		var err error
-		if e.At, err = c.instantArg(0, e.At); err != nil {
+		if entry.At, err = c.instantArg(0, entry.At); err != nil {
 			return nil, err
 		}
-		next = 1
+		valueIndex = 1
 	}
-	if next >= len(c.args) || c.args[next].Doc == nil {
+	if valueIndex >= len(c.args) || c.args[valueIndex].Doc == nil {
 		return nil, &ArgumentError{c.name, "a value is missing"}
 	}
-	values := c.args[next].Doc.Root()
+	values := c.args[valueIndex].Doc.Root()
 	if f, ok := values.Float64(); ok {
-		e.Values = []float64{f}
+		entry.Values = []float64{f}
 	}
 	for item := range values.Items() {
 		f, ok := item.Float64()
 		if !ok {
 			return nil, &ArgumentError{c.name, "values must be numbers"}
 		}
-		e.Values = append(e.Values, f)
+		entry.Values = append(entry.Values, f)
 	}
-	if len(e.Values) == 0 {
+	if len(entry.Values) == 0 {
 		return nil, &ArgumentError{c.name, "values must be a number or an array of numbers"}
 	}
-	if next+1 < len(c.args) && c.args[next+1].Doc != nil && !c.args[next+1].Doc.Root().IsNull() {
+	if valueIndex+1 < len(c.args) && c.args[valueIndex+1].Doc != nil && !c.args[valueIndex+1].Doc.Root().IsNull() {
 		var err error
-		if e.Tag, err = c.stringArg(next+1, "the tag"); err != nil {
+		if entry.Tag, err = c.stringArg(valueIndex+1, "the tag"); err != nil {
 			return nil, err
 		}
 	}
-	return []timeseries.Entry{e}, nil
+	return []timeseries.Entry{entry}, nil
 }
 
 // rangeArgs parses the optional arguments from and to.
@@ -140,11 +140,11 @@ func (h *host) readSeries(c call, id, name string) (script.Value, error) {
 
 // SeriesStats returns the result of the script function timeseries(…).getStats(), as JSON.
 func SeriesStats(tx storage.Tx, store *bundle.Store, id, name string) ([]byte, error) {
-	_, r, ok, err := store.Series(tx, id, name)
+	_, stats, ok, err := store.Series(tx, id, name)
 	if err != nil || !ok {
 		return []byte(`{"Start":null,"End":null,"Count":0}`), err
 	}
-	return fmt.Appendf(nil, `{"Start":%q,"End":%q,"Count":%d}`, r.Start, r.End, r.Entries), nil
+	return fmt.Appendf(nil, `{"Start":%q,"End":%q,"Count":%d}`, stats.Start, stats.End, stats.Entries), nil
 }
 
 // SeriesEntries returns the result of the script function timeseries(…).get(from, to), as JSON.

@@ -118,15 +118,15 @@ func (r *Runner) planChange(ctx context.Context, tx storage.Tx, p *Plan, c *Chan
 	exists := p.original.Data != nil
 	// If the script put or deleted the target by its ID, that write overrides the script's changes
 	// to `this`.
-	explicit := p.lastTargetWrite()
+	explicitWrite := p.lastTargetWrite()
 	switch {
 	case !exists:
 		p.putDocument(data)
 		p.finish(Created, exists)
-	case explicit != nil && explicit.Data != nil: // The script put the target, possibly into another collection.
+	case explicitWrite != nil && explicitWrite.Data != nil: // The script put the target, possibly into another collection.
 		p.finish(Patched, exists)
 	case string(data.Text()) != string(p.original.Data.Text()):
-		if explicit == nil {
+		if explicitWrite == nil {
 			p.putDocument(data)
 		}
 		p.finish(Patched, exists)
@@ -162,7 +162,7 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 	}
 	p.outcome.Output = result.Output
 	for _, a := range result.Actions {
-		p.outcome.Actions = append(p.outcome.Actions, actionOf(a))
+		p.outcome.Actions = append(p.outcome.Actions, convertAction(a))
 	}
 	switch {
 	case !result.Changed:
@@ -204,7 +204,7 @@ func (r *Runner) compile(source string) (*script.Program, error) {
 
 var errNoEngine = errors.New("this database was opened without an engine for scripts")
 
-func actionOf(a script.Action) Action {
+func convertAction(a script.Action) Action {
 	out := Action{Name: a.Name, Args: make([]jsondoc.Doc, len(a.Args))}
 	for i, arg := range a.Args {
 		out.Args[i] = arg.Doc
@@ -281,7 +281,7 @@ func (p *Plan) Outcome() Outcome {
 // IsValid reports whether everything that the plan read is unchanged in tx. If so, Apply has the
 // same effect as running the script in tx.
 func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
-	if p.needsReplan || mutation.Is(mutation.TrustPlan) {
+	if p.needsReplan || mutation.Is(mutation.SkipPatchValidation) {
 		return !p.needsReplan, nil
 	}
 	for _, r := range p.reads {

@@ -52,7 +52,7 @@ func (m Model) Check(t rapid.TB, q Query, ids []string) {
 	if diff := cmp.Diff(want, append([]string{}, got...)); diff != "" {
 		t.Fatalf("%s\nwith %s\n(-want +got):\n%s%s", q.Text, q.Params.Text(), diff, m.describeDifference(want, got))
 	}
-	orders := ordersOf(q.Parsed)
+	orders := newOrderings(q.Parsed)
 	for i := 1; i < len(ids); i++ {
 		if orders.compare(m.row(ids[i-1]), m.row(ids[i])) > 0 {
 			t.Fatalf("%s\nwith %s\n%s is wrongly sorted before %s\n%s", q.Text, q.Params.Text(), ids[i-1], ids[i],

@@ -11,7 +11,7 @@ import (
 // The strings, numbers and timestamps of generated documents, as JSON. Many are nearly equal,
 // because such values expose bugs.
 var (
-	texts = []string{
+	sampleStrings = []string{
 		`"a"`, `"A"`, `"b"`, `""`, `"ab"`, `"Ab c"`, `"ä"`, `"Ä"`, `"İ"`, `"i̇"`, `"ß"`, `"Straße"`, `"STRASSE"`, `"漢字"`,
 		`"🙂"`, `"a\u0000b"`, `"a\u0000"`, `"\ud800"`, `"\u00ff"`,
 		`"7"`, `"07"`, `"10"`, `"9"`, `"12.5"`, `"a9"`, `"a10"`, `"a010b"`, `"-1"`, `"1e+21"`, `"true"`, `"null"`,
@@ -19,20 +19,20 @@ var (
 		`"` + strings.Repeat("long ", 60) + `a"`, `"` + strings.Repeat("long ", 60) + `B"`,
 		`"` + strings.Repeat("x", 3000) + `"`, `"` + strings.Repeat("x", 3000) + `Y"`,
 	}
-	numbers = []string{
+	sampleNumbers = []string{
 		`1`, `0`, `7`, `7.0`, `-1`, `10`, `9`, `12`, `12.5`, `12.50`, `70e-1`, `-0.0`, `0.1`, `0.1000`, `-0.1`, `1e-7`,
 		`5e-324`, `1e21`, `1e+21`, `1.5e300`, `-1.5e300`,
 		`9007199254740992`, `9007199254740993`, `9007199254740993.0`, `9223372036854775807`, `9223372036854775808`,
 		`-9223372036854775808`, `-9223372036854775809`, `18446744073709551615`,
 	}
-	instants = []string{
+	sampleTimestamps = []string{
 		`"2024-03-08T10:00:00"`, `"2024-03-08T10:00:00Z"`, `"2024-03-08T10:00:00.0000000Z"`,
 		`"2024-03-08T12:00:00+02:00"`, `"2024-03-08T10:00:00.5"`, `"2024-03-08t10:00:00.50z"`,
 		`"2024-03-08"`, `"2024-03-07T23:59:59.9999999Z"`, `"2024-02-30T10:00:00"`, `"2023-12-31T23:30:00-01:00"`,
 		`"0000-01-01T00:00:00+01:00"`, `"9999-12-31T23:59:59.99999999Z"`,
 	}
-	others = []string{`null`, `true`, `false`, `[]`, `{}`, `{"a":1}`, `{"A":1}`, `{"a":[1,"b"]}`}
-	words  = []string{
+	sampleOtherValues = []string{`null`, `true`, `false`, `[]`, `{}`, `{"a":1}`, `{"A":1}`, `{"a":[1,"b"]}`}
+	sampleWords       = []string{
 		"fox", "Fox", "the", "of", "heron", "herons", "half-baked", "O'Neil's", "XY-42", "ana@mail.example", "foxes",
 		"Ärger", "漢字", "U.S.A.", "7", "2024-03-08T10:00:00", "—", "fo",
 	}
@@ -43,31 +43,31 @@ var (
 func DrawDocument(t *rapid.T) jsondoc.Doc {
 	var b strings.Builder
 	b.WriteString(`{"@metadata":{"@collection":"` + Collection + `"}`)
-	member := func(name string, usual ...[]string) {
+	writeField := func(name string, usualValues ...[]string) {
 		switch rapid.IntRange(0, 9).Draw(t, name) {
 		case 0: // The field is missing.
 		case 9:
 			b.WriteString(`,"` + name + `":` + drawValue(t, 2))
 		default:
-			b.WriteString(`,"` + name + `":` + oneOf(t, oneOf(t, usual, "kind"), name))
+			b.WriteString(`,"` + name + `":` + oneOf(t, oneOf(t, usualValues, "kind"), name))
 		}
 	}
-	member("Name", texts)
-	member("Total", numbers)
-	member("At", instants)
-	member("Any", texts, numbers, instants, others)
-	if chance(t, 2, "has Notes") {
+	writeField("Name", sampleStrings)
+	writeField("Total", sampleNumbers)
+	writeField("At", sampleTimestamps)
+	writeField("Any", sampleStrings, sampleNumbers, sampleTimestamps, sampleOtherValues)
+	if oneIn(t, 2, "has Notes") {
 		b.WriteString(`,"Notes":"` + drawWords(t) + `"`)
 	}
-	if chance(t, 2, "has Tags") {
+	if oneIn(t, 2, "has Tags") {
 		b.WriteString(`,"Tags":` + drawArray(t, func() string { return drawValue(t, 1) }))
 	}
-	if chance(t, 2, "has Lines") {
+	if oneIn(t, 2, "has Lines") {
 		b.WriteString(`,"Lines":` + drawArray(t, func() string {
-			return `{"N":` + oneOf(t, numbers, "N") + `,"P":` + drawValue(t, 1) + `}`
+			return `{"N":` + oneOf(t, sampleNumbers, "N") + `,"P":` + drawValue(t, 1) + `}`
 		}))
 	}
-	if chance(t, 2, "has Box") {
+	if oneIn(t, 2, "has Box") {
 		b.WriteString(`,"Box":{"In":` + drawValue(t, 1) + `}`)
 	}
 	doc, err := jsondoc.Parse([]byte(b.String() + "}"))
@@ -79,13 +79,13 @@ func DrawDocument(t *rapid.T) jsondoc.Doc {
 
 // drawValue draws a value of any type, with arrays and objects nested at most depth levels.
 func drawValue(t *rapid.T, depth int) string {
-	kinds := [][]string{texts, numbers, instants, others}
+	kinds := [][]string{sampleStrings, sampleNumbers, sampleTimestamps, sampleOtherValues}
 	i := rapid.IntRange(0, len(kinds)+1).Draw(t, "kind")
 	switch {
 	case i < len(kinds):
 		return oneOf(t, kinds[i], "value")
 	case depth == 0:
-		return oneOf(t, numbers, "value")
+		return oneOf(t, sampleNumbers, "value")
 	case i == len(kinds):
 		return drawArray(t, func() string { return drawValue(t, depth-1) })
 	}
@@ -102,5 +102,5 @@ func drawArray(t *rapid.T, item func() string) string {
 
 // drawWords draws up to six words, separated by spaces.
 func drawWords(t *rapid.T) string {
-	return strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 6).Draw(t, "words"), " ")
+	return strings.Join(rapid.SliceOfN(rapid.SampledFrom(sampleWords), 0, 6).Draw(t, "words"), " ")
 }

@@ -27,14 +27,14 @@ func (m Model) IDs() []string {
 // valuesAt returns all values that the documents have at path, so that queries can search for
 // values that exist.
 func (m Model) valuesAt(path string) []jsondoc.Value {
-	var all []jsondoc.Value
+	var values []jsondoc.Value
 	for _, id := range m.IDs() {
 		m[id].Root().Walk(path, func(v jsondoc.Value) bool {
-			all = append(all, v)
+			values = append(values, v)
 			return true
 		})
 	}
-	return all
+	return values
 }
 
 // oneOf draws an element of list.
@@ -43,6 +43,6 @@ func oneOf[T any](t *rapid.T, list []T, label string) T {
 }
 
 // oneIn draws a boolean that is true about one time in n. It shrinks to false.
-func chance(t *rapid.T, n int, label string) bool {
+func oneIn(t *rapid.T, n int, label string) bool {
 	return rapid.IntRange(0, n-1).Draw(t, label) == n-1
 }

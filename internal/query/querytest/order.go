@@ -13,28 +13,28 @@ import (
 )
 
 // orderings is the order by clause of a query, most significant ordering first.
-type orders []ordering
+type orderings []ordering
 
 type ordering struct {
-	path string // empty to sort by ID
-	as   rql.OrderType
-	desc bool
+	path     string // empty to sort by ID
+	sortType rql.OrderType
+	desc     bool
 }
 
-func ordersOf(q *rql.Query) orders {
-	var all orders
+func newOrderings(q *rql.Query) orderings {
+	var list orderings
 	for _, item := range q.OrderBy {
-		o := ordering{as: item.As, desc: item.Desc}
+		o := ordering{sortType: item.As, desc: item.Desc}
 		if path, ok := item.By.(*rql.Path); ok {
 			o.path = strings.TrimPrefix(path.Text(), q.From.Alias+".")
 		}
-		all = append(all, o)
+		list = append(list, o)
 	}
-	return all
+	return list
 }
 
-func (all orders) compare(a, b row) int {
-	for _, o := range all {
+func (list orderings) compare(a, b row) int {
+	for _, o := range list {
 		c := o.compare(a, b)
 		if o.desc {
 			c = -c
@@ -54,8 +54,8 @@ func (o ordering) compare(a, b row) int {
 	if &a.doc[0] == &b.doc[0] {
 		return 0
 	}
-	if o.as == rql.OrderLong || o.as == rql.OrderDouble {
-		return compareNumbers(o.number(a), o.number(b))
+	if o.sortType == rql.OrderLong || o.sortType == rql.OrderDouble {
+		return compareNumbers(o.firstNumericValue(a), o.firstNumericValue(b))
 	}
 	textA, okA := o.text(a)
 	textB, okB := o.text(b)
@@ -64,9 +64,9 @@ func (o ordering) compare(a, b row) int {
 		return -1
 	case okA != okB:
 		return 1
-	case o.as == rql.OrderUnstated:
-		return cmp.Or(compareKinds(o.firstNumber(a), o.firstNumber(b)), strings.Compare(textA, textB))
-	case o.as == rql.OrderAlphaNumeric:
+	case o.sortType == rql.OrderDefault:
+		return cmp.Or(compareNumbersFirst(o.firstValueAsNumber(a), o.firstValueAsNumber(b)), strings.Compare(textA, textB))
+	case o.sortType == rql.OrderAlphaNumeric:
 		return compareAlphaNumeric(textA, textB)
 	}
 	return strings.Compare(textA, textB)
@@ -83,7 +83,7 @@ func (o ordering) text(r row) (text string, ok bool) {
 
 // firstValueAsNumber returns the first value of the field that has a string form, or nil if that
 // value is not a number.
-func (o ordering) firstNumber(r row) (n *big.Float) {
+func (o ordering) firstValueAsNumber(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
 			n = new(big.Float).SetInt64(i)
@@ -97,11 +97,11 @@ func (o ordering) firstNumber(r row) (n *big.Float) {
 }
 
 // firstNumericValue returns the first number of the field, or nil.
-func (o ordering) number(r row) (n *big.Float) {
+func (o ordering) firstNumericValue(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
 			n = new(big.Float).SetInt64(i)
-		} else if f, ok := v.Float64(); ok && o.as == rql.OrderLong {
+		} else if f, ok := v.Float64(); ok && o.sortType == rql.OrderLong {
 			n = big.NewFloat(math.Trunc(f))
 		} else if ok {
 			n = big.NewFloat(f)
@@ -112,7 +112,7 @@ func (o ordering) number(r row) (n *big.Float) {
 }
 
 // compareNumbersFirst compares two optional numbers. A number sorts before nil.
-func compareKinds(a, b *big.Float) int {
+func compareNumbersFirst(a, b *big.Float) int {
 	if a == nil || b == nil {
 		return -compareNumbers(a, b)
 	}
@@ -132,22 +132,22 @@ func compareNumbers(a, b *big.Float) int {
 	return a.Cmp(b)
 }
 
-var pieces = regexp.MustCompile(`[0-9]+|[^0-9]`)
+var tokenPattern = regexp.MustCompile(`[0-9]+|[^0-9]`)
 
 // compareAlphaNumeric compares a and b character by character, except that runs of digits compare
 // as numbers.
 func compareAlphaNumeric(a, b string) int {
-	as, bs := pieces.FindAllString(a, -1), pieces.FindAllString(b, -1)
-	for i := range min(len(as), len(bs)) {
-		c := strings.Compare(as[i], bs[i])
-		x, isX := new(big.Int).SetString(as[i], 10)
-		y, isY := new(big.Int).SetString(bs[i], 10)
-		if isX && isY {
+	aTokens, bTokens := tokenPattern.FindAllString(a, -1), tokenPattern.FindAllString(b, -1)
+	for i := range min(len(aTokens), len(bTokens)) {
+		c := strings.Compare(aTokens[i], bTokens[i])
+		x, aIsNumber := new(big.Int).SetString(aTokens[i], 10)
+		y, bIsNumber := new(big.Int).SetString(bTokens[i], 10)
+		if aIsNumber && bIsNumber {
 			c = x.Cmp(y)
 		}
 		if c != 0 {
 			return c
 		}
 	}
-	return cmp.Compare(len(as), len(bs))
+	return cmp.Compare(len(aTokens), len(bTokens))
 }

@@ -28,13 +28,13 @@ var paths = []string{
 // DrawQuery draws a query over the model's documents. Most values in its conditions are taken from
 // those documents.
 func (m Model) DrawQuery(t *rapid.T) Query {
-	w := queryGenerator{t: t, model: m}
+	g := queryGenerator{t: t, model: m}
 	text := "from " + Collection + " as t"
-	if !chance(t, 10, "all") {
-		text += " where " + w.condition(2)
+	if !oneIn(t, 10, "all") {
+		text += " where " + g.condition(2)
 	}
-	text += w.orderBy()
-	return w.build(text)
+	text += g.orderBy()
+	return g.build(text)
 }
 
 // queryGenerator generates the text and the parameters of one query.
@@ -75,17 +75,17 @@ func (g *queryGenerator) condition(depth int) string {
 	return g.predicate()
 }
 
-func (g *queryGenerator) join(depth int, word string) string {
+func (g *queryGenerator) join(depth int, operator string) string {
 	terms := make([]string, rapid.IntRange(2, 3).Draw(g.t, "terms"))
 	for i := range terms {
 		terms[i] = "(" + g.condition(depth-1) + ")"
 	}
-	return strings.Join(terms, word)
+	return strings.Join(terms, operator)
 }
 
 func (g *queryGenerator) predicate() string {
 	path := oneOf(g.t, paths, "field")
-	forms := []func(string) string{g.compare, g.compare, g.compare, g.between, g.in, g.match, g.exists, g.exact, g.search, g.rare, g.byID}
+	forms := []func(string) string{g.compare, g.compare, g.compare, g.between, g.in, g.match, g.exists, g.exact, g.search, g.rarePredicate, g.byID}
 	return oneOf(g.t, forms, "form")(path)
 }
 
@@ -97,15 +97,15 @@ func (g *queryGenerator) compare(path string) string {
 }
 
 func (g *queryGenerator) between(path string) string {
-	kind := oneOf(g.t, [][]string{numbers, texts, instants}, "kind")
-	return path + " between " + g.literalOrParam(g.bound(kind)) + " and " + g.literalOrParam(g.bound(kind))
+	samples := oneOf(g.t, [][]string{sampleNumbers, sampleStrings, sampleTimestamps}, "kind")
+	return path + " between " + g.literalOrParam(g.bound(samples)) + " and " + g.literalOrParam(g.bound(samples))
 }
 
-func (g *queryGenerator) bound(kind []string) string {
-	if chance(g.t, 8, "open") {
+func (g *queryGenerator) bound(samples []string) string {
+	if oneIn(g.t, 8, "open") {
 		return "null"
 	}
-	return oneOf(g.t, kind, "bound")
+	return oneOf(g.t, samples, "bound")
 }
 
 func (g *queryGenerator) in(path string) string {
@@ -119,14 +119,14 @@ func (g *queryGenerator) in(path string) string {
 // match generates a call of startsWith, endsWith or regex, usually with a substring of an existing
 // value.
 func (g *queryGenerator) match(path string) string {
-	piece := []rune(g.text(path))
-	start := rapid.IntRange(0, min(len(piece), 3)).Draw(g.t, "start")
-	piece = piece[start:min(len(piece), start+rapid.IntRange(0, 4).Draw(g.t, "length"))]
-	if chance(g.t, 3, "regex") {
+	substring := []rune(g.text(path))
+	start := rapid.IntRange(0, min(len(substring), 3)).Draw(g.t, "start")
+	substring = substring[start:min(len(substring), start+rapid.IntRange(0, 4).Draw(g.t, "length"))]
+	if oneIn(g.t, 3, "regex") {
 		pattern := oneOf(g.t, []string{"^a", "B$", "[a-z]+[0-9]", "^.$", "^$", "x{3}", "A.*b", "true|ä", "[^A-Z0-9]"}, "pattern")
 		return "regex(" + path + ", '" + pattern + "')"
 	}
-	return oneOf(g.t, []string{"startsWith(", "endsWith("}, "function") + path + ", " + g.literalOrParam(quote(string(piece))) + ")"
+	return oneOf(g.t, []string{"startsWith(", "endsWith("}, "function") + path + ", " + g.literalOrParam(quote(string(substring))) + ")"
 }
 
 func (g *queryGenerator) exists(path string) string { return "exists(" + path + ")" }
@@ -137,12 +137,12 @@ func (g *queryGenerator) exact(path string) string {
 }
 
 func (g *queryGenerator) search(path string) string {
-	terms := rapid.SliceOfN(rapid.SampledFrom(searches), 0, 3).Draw(g.t, "words")
+	terms := rapid.SliceOfN(rapid.SampledFrom(searchTerms), 0, 3).Draw(g.t, "words")
 	return "search(" + oneOf(g.t, []string{"Notes", "Notes", path}, "field") + ", " + g.literalOrParam(quote(strings.Join(terms, " "))) +
 		oneOf(g.t, []string{")", ", and)", ", or)"}, "operator")
 }
 
-var searches = append([]string{"fox*", "*OX", "*er*", "*", `"fox the heron"`, `"heron fox"`, "baked", "the*", "2024-03-08t10"}, words...)
+var searchTerms = append([]string{"fox*", "*OX", "*er*", "*", `"fox the heron"`, `"heron fox"`, "baked", "the*", "2024-03-08t10"}, sampleWords...)
 
 func (g *queryGenerator) byID(string) string {
 	ids := append(g.model.IDs(), "things/0", "")
@@ -155,7 +155,7 @@ func (g *queryGenerator) byID(string) string {
 }
 
 // rarePredicate generates one of the rarely used conditions, or the constant true.
-func (g *queryGenerator) rare(path string) string {
+func (g *queryGenerator) rarePredicate(path string) string {
 	switch rapid.IntRange(0, 4).Draw(g.t, "rare") {
 	case 0:
 		return "true"
@@ -174,15 +174,15 @@ func (g *queryGenerator) rare(path string) string {
 func (g *queryGenerator) value(path string, ordered bool) string {
 	var v string
 	existing := g.model.valuesAt(strings.TrimPrefix(path, "t."))
-	if len(existing) > 0 && !chance(g.t, 4, "any value") {
+	if len(existing) > 0 && !oneIn(g.t, 4, "any value") {
 		v = string(oneOf(g.t, existing, "existing value").Raw())
 	} else {
-		v = oneOf(g.t, oneOf(g.t, [][]string{numbers, texts, instants, others}, "kind"), "value")
+		v = oneOf(g.t, oneOf(g.t, [][]string{sampleNumbers, sampleStrings, sampleTimestamps, sampleOtherValues}, "kind"), "value")
 	}
 	if ordered && (v[0] == '{' || v[0] == '[') { // Objects and arrays are unordered.
 		v = "7"
 	}
-	if v[0] == '"' && len(v) < 100 && chance(g.t, 3, "other case") && !strings.Contains(v, `\`) {
+	if v[0] == '"' && len(v) < 100 && oneIn(g.t, 3, "other case") && !strings.Contains(v, `\`) {
 		v = strings.ToUpper(v)
 	}
 	return g.literalOrParam(v)
@@ -190,20 +190,20 @@ func (g *queryGenerator) value(path string, ordered bool) string {
 
 // text returns a string that a document has in the field, or one of a few fixed strings.
 func (g *queryGenerator) text(path string) string {
-	all := []string{"a", "Ab c", "2024-03"}
+	candidates := []string{"a", "Ab c", "2024-03"}
 	for _, v := range g.model.valuesAt(strings.TrimPrefix(path, "t.")) {
 		if v.Kind() == jsondoc.String && len(v.Raw()) < 100 {
-			all = append(all, v.Str())
+			candidates = append(candidates, v.Str())
 		}
 	}
-	return oneOf(g.t, all, "text")
+	return oneOf(g.t, candidates, "text")
 }
 
 // literalOrParam returns the RQL for the JSON value v: either a literal or a new parameter.
 func (g *queryGenerator) literalOrParam(v string) string {
 	literal := v == "null" || v == "true" || v == "false" || v[0] != '"' && v[0] != '[' && v[0] != '{' ||
 		v[0] == '"' && !strings.ContainsAny(v, `\'`)
-	if literal && !chance(g.t, 3, "parameter") {
+	if literal && !oneIn(g.t, 3, "parameter") {
 		return v
 	}
 	g.params = append(g.params, v)
@@ -217,7 +217,7 @@ func (g *queryGenerator) orderBy() string {
 	var items []string
 	for range rapid.IntRange(0, 2).Draw(g.t, "orderings") {
 		by := oneOf(g.t, paths, "by") + oneOf(g.t, []string{"", " as string", " as long", " as double", " as alphaNumeric"}, "as")
-		if chance(g.t, 6, "by id") {
+		if oneIn(g.t, 6, "by id") {
 			by = "id()"
 		}
 		items = append(items, by+oneOf(g.t, []string{"", " desc"}, "direction"))

@@ -233,9 +233,9 @@ func (p *parser) optionalArg(args []Value) []Value {
 func (p *parser) members() []Segment {
 	var segs []Segment
 	for p.accept(tokenDot) {
-		at := p.tok.pos
+		pos := p.tok.pos
 		s := p.segment()
-		p.checkSegment(at, s)
+		p.checkSegment(pos, s)
 		p.subscript(&s)
 		segs = append(segs, s)
 	}

@@ -27,11 +27,11 @@ type corpusCase struct {
 // query from its expected output. Lines that begin with # before a query are comments.
 func readCorpus(t testing.TB) []corpusCase {
 	t.Helper()
-	var all []corpusCase
+	var cases []corpusCase
 	for _, name := range corpusFiles(t) {
-		all = append(all, readScript(t, name)...)
+		cases = append(cases, readScript(t, name)...)
 	}
-	return all
+	return cases
 }
 
 func corpusFiles(t testing.TB) []string {

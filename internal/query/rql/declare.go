@@ -11,16 +11,16 @@ import (
 func (p *parser) declaration() Declaration {
 	d := Declaration{Pos: p.tok.pos}
 	p.next()
-	series := p.isWord("timeseries")
-	if !series && !p.isWord("function") {
-		p.expectedHint("'function' or 'timeseries'", didYouMean(p.tok.text, "function", "timeseries"))
+	isTimeSeries := p.isWord("timeseries")
+	if !isTimeSeries && !p.isWord("function") {
+		p.failExpectedWithHint("'function' or 'timeseries'", didYouMean(p.tok.text, "function", "timeseries"))
 	}
 	p.next()
-	nameAt := p.tok.pos
+	namePos := p.tok.pos
 	d.Name = p.ident("the name of the function")
-	p.checkDeclared(d.Name, nameAt)
-	d.Params = p.paramNames(!series)
-	if !series {
+	p.checkNotDeclared(d.Name, namePos)
+	d.Params = p.paramNames(!isTimeSeries)
+	if !isTimeSeries {
 		d.Function = p.script()
 		return d
 	}
@@ -30,9 +30,9 @@ func (p *parser) declaration() Declaration {
 	return d
 }
 
-func (p *parser) checkDeclared(name string, at Pos) {
+func (p *parser) checkNotDeclared(name string, pos Pos) {
 	if p.findDeclaration(name) != nil {
-		p.fail(at, "the function '"+name+"' is declared twice", "")
+		p.fail(pos, "the function '"+name+"' is declared twice", "")
 	}
 }
 
@@ -49,7 +49,7 @@ func (p *parser) findDeclaration(name string) *Declaration {
 
 // paramNames parses the parameter list of a declaration. If allowDefaults is true, a parameter may
 // have a default value, as in "limit = 5".
-func (p *parser) paramNames(defaults bool) []string {
+func (p *parser) paramNames(allowDefaults bool) []string {
 	var names []string
 	p.openParen()
 	if p.accept(tokenCloseParen) {
@@ -61,7 +61,7 @@ func (p *parser) paramNames(defaults bool) []string {
 		} else {
 			names = append(names, p.ident("the name of a parameter"))
 		}
-		if defaults && p.tok.kind == tokenCompare && p.tok.text == "=" {
+		if allowDefaults && p.tok.kind == tokenCompare && p.tok.text == "=" {
 			names[len(names)-1] += " = " + p.defaultValue()
 		}
 		if !p.accept(tokenComma) {
@@ -75,12 +75,12 @@ func (p *parser) paramNames(defaults bool) []string {
 // defaultValue parses the JavaScript expression after the current token, which is =.
 func (p *parser) defaultValue() string {
 	start := p.tok.end
-	x := readExpression(p.lex.text[start:], func(javascript.Token) bool { return false })
-	if x.msg != "" {
-		p.lex.moveTo(start + x.errOff)
-		p.fail(p.lex.pos, x.msg, "")
+	expr := readExpression(p.lex.text[start:], func(javascript.Token) bool { return false })
+	if expr.msg != "" {
+		p.lex.moveTo(start + expr.errOff)
+		p.fail(p.lex.pos, expr.msg, "")
 		return ""
 	}
-	p.skipTo(start + x.end)
-	return strings.TrimSpace(x.text[:x.end])
+	p.skipTo(start + expr.end)
+	return strings.TrimSpace(expr.text[:expr.end])
 }

@@ -39,14 +39,14 @@ type PositionError struct {
 // If err has a method Told that returns a problem and a suggested fix, the fix is printed below the
 // quoted line.
 func WithExcerpt(err error, query string) error {
-	at, ok := errors.AsType[interface {
+	positioned, ok := errors.AsType[interface {
 		error
 		Position() Pos
 	}](err)
 	if _, isSyntaxError := errors.AsType[*SyntaxError](err); !ok || isSyntaxError {
 		return err
 	}
-	return &PositionError{at.Position(), err, query}
+	return &PositionError{positioned.Position(), err, query}
 }
 
 func (e *PositionError) Error() string {
@@ -66,8 +66,8 @@ func (e *PositionError) Unwrap() error { return e.Err }
 
 // formatWithExcerpt returns the message, the line with a caret under the position, and the hint if
 // there is one.
-func formatWithExcerpt(message, query string, at Pos, hint string) string {
-	message += "\n" + Excerpt(query, at)
+func formatWithExcerpt(message, query string, pos Pos, hint string) string {
+	message += "\n" + Excerpt(query, pos)
 	if hint != "" {
 		message += "\n" + hint
 	}

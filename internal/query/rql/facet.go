@@ -19,7 +19,7 @@ func (p *parser) facet() *Facet {
 }
 
 func (p *parser) facetArg(f *Facet) {
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch {
 	case p.tok.kind == tokenIdent && p.peekIs(tokenOpenParen):
 		p.facetCall(f)
@@ -31,57 +31,57 @@ func (p *parser) facetArg(f *Facet) {
 	}
 	left := p.operand(fieldOperand)
 	if p.tok.kind == tokenCompare || p.isWord("between") {
-		p.checkFacetForm(at, f.Field == nil && f.Setup == nil)
-		f.Ranges = append(f.Ranges, p.facetRange(at, left))
+		p.checkFacetForm(pos, f.Field == nil && f.Setup == nil)
+		f.Ranges = append(f.Ranges, p.facetRange(pos, left))
 		return
 	}
 	path, ok := left.(*Path)
 	if !ok {
-		p.fail(at, "expected a field, a range over a field, or an aggregation", "")
+		p.fail(pos, "expected a field, a range over a field, or an aggregation", "")
 		return
 	}
-	p.checkFacetForm(at, f.Field == nil && f.Setup == nil && f.Ranges == nil)
+	p.checkFacetForm(pos, f.Field == nil && f.Setup == nil && f.Ranges == nil)
 	f.Field = path
 }
 
-func (p *parser) checkFacetForm(at Pos, ok bool) {
+func (p *parser) checkFacetForm(pos Pos, ok bool) {
 	if !ok {
-		p.fail(at, "a facet is over one field, over ranges of one field, or over a set-up document",
+		p.fail(pos, "a facet is over one field, over ranges of one field, or over a set-up document",
 			"write several facets: select facet(A), facet(B)")
 	}
 }
 
 // facetRange parses the rest of a range such as "A < 1", whose left operand has been parsed, and
 // any further bounds joined by "and".
-func (p *parser) facetRange(at Pos, left Value) Condition {
-	first := p.facetBound(at, left)
+func (p *parser) facetRange(pos Pos, left Value) Condition {
+	first := p.facetBound(pos, left)
 	if !p.isWord("and") {
 		return first
 	}
-	and := &And{Pos: at, Terms: []Condition{first}}
+	and := &And{Pos: pos, Terms: []Condition{first}}
 	for p.acceptWord("and") {
-		termAt := p.tok.pos
-		and.Terms = append(and.Terms, p.facetBound(termAt, p.operand(fieldOperand)))
+		termPos := p.tok.pos
+		and.Terms = append(and.Terms, p.facetBound(termPos, p.operand(fieldOperand)))
 	}
 	return and
 }
 
-func (p *parser) facetBound(at Pos, left Value) Condition {
-	c := p.relation(at, left)
+func (p *parser) facetBound(pos Pos, left Value) Condition {
+	c := p.relation(pos, left)
 	switch c.(type) {
 	case nil, *Compare, *Between:
 	default:
-		p.fail(at, "a range is made of comparisons and between", "")
+		p.fail(pos, "a range is made of comparisons and between", "")
 	}
 	return c
 }
 
 // facetCall parses id('facets/x') or an aggregation such as sum(Total) as T.
 func (p *parser) facetCall(f *Facet) {
-	at, name := p.tok.pos, strings.ToLower(p.tok.text)
+	pos, name := p.tok.pos, strings.ToLower(p.tok.text)
 	switch name {
 	case "id":
-		p.checkFacetForm(at, f.Field == nil && f.Setup == nil && f.Ranges == nil)
+		p.checkFacetForm(pos, f.Field == nil && f.Setup == nil && f.Ranges == nil)
 		p.next()
 		p.openParen()
 		f.Setup = p.operand(valueOperand)
@@ -91,7 +91,7 @@ func (p *parser) facetCall(f *Facet) {
 		if name == "average" {
 			name = "avg"
 		}
-		a := FacetAggregation{Pos: at, Func: name}
+		a := FacetAggregation{Pos: pos, Func: name}
 		p.openParen()
 		a.Path = p.path()
 		p.closeParen()
@@ -100,6 +100,6 @@ func (p *parser) facetCall(f *Facet) {
 		}
 		f.Aggregations = append(f.Aggregations, a)
 	default:
-		p.fail(at, "unknown function '"+p.tok.text+"' in a facet", didYouMean(name, "sum", "min", "max", "avg", "id"))
+		p.fail(pos, "unknown function '"+p.tok.text+"' in a facet", didYouMean(name, "sum", "min", "max", "avg", "id"))
 	}
 }

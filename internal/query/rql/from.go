@@ -19,7 +19,7 @@ func (p *parser) from() From {
 		f.Kind, f.NameAt = Index, p.tok.pos
 		f.Name = p.name("the name of an index")
 	case p.isReserved():
-		p.expectedHint("the name of a collection", "write it in quotes: from '"+p.tok.text+"'")
+		p.failExpectedWithHint("the name of a collection", "write it in quotes: from '"+p.tok.text+"'")
 	default:
 		f.Name = p.name("the name of a collection")
 	}
@@ -35,14 +35,14 @@ func (p *parser) from() From {
 // index X" from a query on a collection named index.
 func (p *parser) nameFollows() bool {
 	t := p.peek()
-	return t.kind == tokenString || t.kind == tokenIdent && !t.isWord("as") && clauseOf(&t) == noClause
+	return t.kind == tokenString || t.kind == tokenIdent && !t.isWord("as") && clauseStartedBy(&t) == noClause
 }
 
 func (p *parser) fromAlias() string {
 	if p.acceptWord("as") {
 		return p.name("an alias")
 	}
-	if p.tok.kind != tokenIdent || clauseOf(&p.tok) != noClause {
+	if p.tok.kind != tokenIdent || clauseStartedBy(&p.tok) != noClause {
 		return ""
 	}
 	return p.ident("an alias")
@@ -55,5 +55,5 @@ func (p *parser) failMissingFrom() {
 			hint = h
 		}
 	}
-	p.expectedHint("'from'", hint)
+	p.failExpectedWithHint("'from'", hint)
 }

@@ -22,7 +22,7 @@ func (p *parser) boolFunction() (Condition, bool) {
 	case p.isWord("boost"):
 		parse = (*parser).boost
 	case p.isWord("search"):
-		parse = func(p *parser, at Pos) Condition { return p.search(at) }
+		parse = func(p *parser, pos Pos) Condition { return p.search(pos) }
 	case p.isWord("startswith"):
 		parse = matchParser(StartsWith)
 	case p.isWord("endswith"):
@@ -32,7 +32,7 @@ func (p *parser) boolFunction() (Condition, bool) {
 	case p.isWord("regex"):
 		parse = matchParser(Regex)
 	case p.isWord("exists"):
-		parse = func(p *parser, at Pos) Condition { return &Exists{at, p.path()} }
+		parse = func(p *parser, pos Pos) Condition { return &Exists{pos, p.path()} }
 	case p.isWord("fuzzy"):
 		parse = (*parser).fuzzy
 	case p.isWord("proximity"):
@@ -47,32 +47,32 @@ func (p *parser) boolFunction() (Condition, bool) {
 	if t := p.peek(); t.kind != tokenOpenParen {
 		return nil, false
 	}
-	at := p.tok.pos
+	pos := p.tok.pos
 	p.next()
-	return p.inParens(at, parse), true
+	return p.inParens(pos, parse), true
 }
 
-func (p *parser) inParens(at Pos, parse func(*parser, Pos) Condition) Condition {
+func (p *parser) inParens(pos Pos, parse func(*parser, Pos) Condition) Condition {
 	if !p.enter() {
 		return nil
 	}
 	defer p.leave()
 	p.openParen()
-	c := parse(p, at)
+	c := parse(p, pos)
 	p.closeParen()
 	return c
 }
 
-func (p *parser) exact(at Pos) Condition { return &Exact{at, p.condition()} }
+func (p *parser) exact(pos Pos) Condition { return &Exact{pos, p.condition()} }
 
-func (p *parser) boost(at Pos) Condition {
+func (p *parser) boost(pos Pos) Condition {
 	term := p.condition()
 	p.comma()
-	return &Boost{at, term, p.operand(valueOperand)}
+	return &Boost{pos, term, p.operand(valueOperand)}
 }
 
-func (p *parser) search(at Pos) *Search {
-	s := &Search{Pos: at, Field: p.path()}
+func (p *parser) search(pos Pos) *Search {
+	s := &Search{Pos: pos, Field: p.path()}
 	p.comma()
 	s.Terms = p.operand(valueOperand)
 	if p.accept(tokenComma) {
@@ -95,14 +95,14 @@ func (p *parser) searchOperator() SearchOperator {
 		p.next()
 		return SearchOr
 	}
-	p.expected("'and' or 'or'")
-	return SearchUnstated
+	p.failExpected("'and' or 'or'")
+	return SearchDefault
 }
 
 // matchParser returns a parser for the arguments of f: startsWith, endsWith, lucene or regex.
 func matchParser(f MatchFunc) func(*parser, Pos) Condition {
-	return func(p *parser, at Pos) Condition {
-		m := &Match{Pos: at, Func: f, Field: p.matchField()}
+	return func(p *parser, pos Pos) Condition {
+		m := &Match{Pos: pos, Func: f, Field: p.matchField()}
 		p.comma()
 		m.Text = p.operand(valueOperand)
 		return m
@@ -111,7 +111,7 @@ func matchParser(f MatchFunc) func(*parser, Pos) Condition {
 
 // matchField parses a path or id().
 func (p *parser) matchField() Value {
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch v := p.operand(fieldOperand).(type) {
 	case *Path:
 		return v
@@ -120,16 +120,16 @@ func (p *parser) matchField() Value {
 			return v
 		}
 	}
-	p.fail(at, "expected a field or id()", "")
+	p.fail(pos, "expected a field or id()", "")
 	return nil
 }
 
-func (p *parser) fuzzy(at Pos) Condition {
-	f := &Fuzzy{Pos: at}
-	termAt := p.tok.pos
+func (p *parser) fuzzy(pos Pos) Condition {
+	f := &Fuzzy{Pos: pos}
+	termPos := p.tok.pos
 	term, ok := p.condition().(*Compare)
 	if !ok || term.Op != Equal {
-		p.fail(termAt, "fuzzy takes one equality", "write fuzzy(Name = 'text', 0.7)")
+		p.fail(termPos, "fuzzy takes one equality", "write fuzzy(Name = 'text', 0.7)")
 		return f
 	}
 	f.Term = term
@@ -138,12 +138,12 @@ func (p *parser) fuzzy(at Pos) Condition {
 	return f
 }
 
-func (p *parser) proximity(at Pos) Condition {
-	x := &Proximity{Pos: at}
-	termAt := p.tok.pos
+func (p *parser) proximity(pos Pos) Condition {
+	x := &Proximity{Pos: pos}
+	termPos := p.tok.pos
 	term, ok := p.condition().(*Search)
 	if !ok {
-		p.fail(termAt, "proximity takes one search", "write proximity(search(Name, 'two words'), 3)")
+		p.fail(termPos, "proximity takes one search", "write proximity(search(Name, 'two words'), 3)")
 		return x
 	}
 	x.Term = term
@@ -152,19 +152,19 @@ func (p *parser) proximity(at Pos) Condition {
 	return x
 }
 
-func (p *parser) intersect(at Pos) Condition {
-	x := &Intersect{at, []Condition{p.condition()}}
+func (p *parser) intersect(pos Pos) Condition {
+	x := &Intersect{pos, []Condition{p.condition()}}
 	for p.accept(tokenComma) {
 		x.Terms = append(x.Terms, p.condition())
 	}
 	if len(x.Terms) < 2 {
-		p.expectedHint("','", "intersect takes two or more conditions")
+		p.failExpectedWithHint("','", "intersect takes two or more conditions")
 	}
 	return x
 }
 
-func (p *parser) moreLikeThis(at Pos) Condition {
-	m := &MoreLikeThis{Pos: at}
+func (p *parser) moreLikeThis(pos Pos) Condition {
+	m := &MoreLikeThis{Pos: pos}
 	if t := p.peek(); p.tok.kind == tokenParam && (t.kind == tokenComma || t.kind == tokenCloseParen) {
 		p.next()
 		m.Document = &Param{p.last.pos, p.last.text}

@@ -33,14 +33,14 @@ func FuzzParse(f *testing.F) {
 func wantRoundTrip(t testing.TB, q *rql.Query) {
 	t.Helper()
 	printed := q.String()
-	again, err := rql.Parse(printed)
+	reparsed, err := rql.Parse(printed)
 	if err != nil {
 		t.Fatalf("the printed query does not parse: %v\nprinted: %s", err, printed)
 	}
-	if diff := diffTrees(q, again); diff != "" {
+	if diff := diffTrees(q, reparsed); diff != "" {
 		t.Fatalf("parsing the printed query gives another tree (-original +reparsed):\n%s\nprinted: %s", diff, printed)
 	}
-	if second := again.String(); second != printed {
+	if second := reparsed.String(); second != printed {
 		t.Fatalf("printing is not stable:\n%s\n%s", printed, second)
 	}
 }
@@ -48,26 +48,26 @@ func wantRoundTrip(t testing.TB, q *rql.Query) {
 // wantPosition checks that err is an error of package rql and that its position is inside text.
 func wantPosition(t testing.TB, text string, err error) {
 	t.Helper()
-	var at rql.Pos
+	var pos rql.Pos
 	var syntax *rql.SyntaxError
 	var limit *rql.LimitError
 	switch {
 	case errors.As(err, &syntax):
-		at = syntax.Pos
+		pos = syntax.Pos
 		if syntax.Msg == "" || syntax.Query != text {
 			t.Fatalf("error without message or text: %+v", syntax)
 		}
-		wantConsistentPosition(t, text, at)
+		wantConsistentPosition(t, text, pos)
 		if fault.Of(err) != fault.Invalid {
 			t.Fatalf("kind %v, want invalid: %v", fault.Of(err), err)
 		}
 	case errors.As(err, &limit):
-		at = limit.Pos
+		pos = limit.Pos
 	default:
 		t.Fatalf("got an error of type %T, want *SyntaxError or *LimitError: %v", err, err)
 	}
-	if at.Off < 0 || at.Off > len(text) || at.Line < 1 || at.Col < 1 {
-		t.Fatalf("position %+v is outside the text of %d bytes", at, len(text))
+	if pos.Off < 0 || pos.Off > len(text) || pos.Line < 1 || pos.Col < 1 {
+		t.Fatalf("position %+v is outside the text of %d bytes", pos, len(text))
 	}
 	if err.Error() == "" {
 		t.Fatal("empty error text")

@@ -33,7 +33,7 @@ func TestParse_IgnoresLayout(t *testing.T) {
 			t.Skip("JavaScript keeps its layout")
 		}
 		separator := rapid.SampledFrom([]string{"  ", "\n", "\t", " /* x */ ", " // y\n", "\r\n"}).Draw(t, "blank")
-		got, err := rql.Parse(relayout(q.String(), separator) + ";")
+		got, err := rql.Parse(replaceSpaces(q.String(), separator) + ";")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +44,7 @@ func TestParse_IgnoresLayout(t *testing.T) {
 }
 
 // replaceSpaces replaces each space outside quotes with separator.
-func relayout(text, separator string) string {
+func replaceSpaces(text, separator string) string {
 	var b strings.Builder
 	quoted := false
 	for i := 0; i < len(text); i++ {
@@ -81,10 +81,10 @@ func drawQuery(t *rapid.T) *rql.Query {
 		return item
 	})
 	q.Include = drawMany(t, "include", 0, drawInclude)
-	if maybe(t) {
+	if oneInThree(t) {
 		q.Where = drawCondition(t, 3)
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		q.Filter = drawCondition(t, 2)
 	}
 	switch rapid.IntRange(0, 3).Draw(t, "end") {
@@ -93,19 +93,19 @@ func drawQuery(t *rapid.T) *rql.Query {
 	case 1:
 		q.Update = drawScript(t)
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		q.Limit = &rql.Limit{Size: drawCount(t)}
-		if maybe(t) {
+		if oneInThree(t) {
 			q.Limit.Offset = drawCount(t)
 		}
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		q.FilterLimit = drawCount(t)
 	}
 	return q
 }
 
-func maybe(t *rapid.T) bool { return rapid.IntRange(0, 2).Draw(t, "maybe") == 0 }
+func oneInThree(t *rapid.T) bool { return rapid.IntRange(0, 2).Draw(t, "maybe") == 0 }
 
 // drawMany draws a list of at least countMin items. If countMin is 0, the list has at most one
 // item, which keeps queries short.
@@ -114,18 +114,18 @@ func drawMany[T any](t *rapid.T, label string, countMin int, draw func(*rapid.T)
 	if countMin == 0 && n > 1 {
 		n = 0
 	}
-	var all []T
+	var items []T
 	for range max(n, countMin) {
-		all = append(all, draw(t))
+		items = append(items, draw(t))
 	}
-	return all
+	return items
 }
 
 func oneOf[T any](t *rapid.T, label string, values ...T) T {
 	return rapid.SampledFrom(values).Draw(t, label)
 }
 
-var drawText = rapid.OneOf(
+var textGenerator = rapid.OneOf(
 	rapid.SampledFrom([]string{"", "a", "it's", `back\slash`, "\"", "\n\t\r\b\f\x01\x7f", "ü€😀", "--", "/*", "//", "from", "$x", "a.b[]", "''"}),
 	rapid.String(),
 )
@@ -141,8 +141,8 @@ func drawIdent(t *rapid.T) string {
 
 // drawName draws an alias or a source name, which can be any non-empty string.
 func drawName(t *rapid.T) string {
-	if maybe(t) {
-		if s := drawText.Draw(t, "name"); s != "" {
+	if oneInThree(t) {
+		if s := textGenerator.Draw(t, "name"); s != "" {
 			return s
 		}
 	}
@@ -158,19 +158,19 @@ func drawFrom(t *rapid.T) rql.From {
 	if f.Kind == rql.Collection && strings.EqualFold(f.Name, "@all_docs") {
 		f.Name = "@empty"
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		f.Filter = drawCondition(t, 1)
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		f.Alias = drawName(t)
 	}
 	return f
 }
 
 func drawSegment(t *rapid.T) rql.Segment {
-	s := rql.Segment{Name: drawIdent(t), Array: maybe(t)}
-	if maybe(t) {
-		s.Name, s.Quoted = drawText.Draw(t, "segment"), true
+	s := rql.Segment{Name: drawIdent(t), Array: oneInThree(t)}
+	if oneInThree(t) {
+		s.Name, s.Quoted = textGenerator.Draw(t, "segment"), true
 		if s.Name == "" {
 			s.Name = "'"
 		}
@@ -180,7 +180,7 @@ func drawSegment(t *rapid.T) rql.Segment {
 
 func drawPath(t *rapid.T) *rql.Path {
 	p := &rql.Path{Segments: []rql.Segment{drawSegment(t)}}
-	for maybe(t) {
+	for oneInThree(t) {
 		p.Segments = append(p.Segments, drawSegment(t))
 	}
 	return p
@@ -203,7 +203,7 @@ func drawValue(t *rapid.T) rql.Value {
 	if first := path.Segments[0]; len(path.Segments) == 1 && first.Quoted && !first.Array {
 		path.Segments[0] = rql.Segment{Name: "plain"}
 	}
-	return oneOf[rql.Value](t, "value", &rql.StringLit{Text: drawText.Draw(t, "text")}, drawNumber(t), drawParam(t), &rql.BoolLit{Value: maybe(t)},
+	return oneOf[rql.Value](t, "value", &rql.StringLit{Text: textGenerator.Draw(t, "text")}, drawNumber(t), drawParam(t), &rql.BoolLit{Value: oneInThree(t)},
 		&rql.NullLit{}, path, &rql.Call{Name: "cmpxchg", Args: []rql.Value{drawParam(t)}, Member: drawMany(t, "member", 0, drawSegment)},
 		&rql.Call{Name: "id"})
 }
@@ -245,9 +245,9 @@ func drawPredicate(t *rapid.T) rql.Condition {
 	case 0:
 		return &rql.Between{Operand: drawField(t), Low: drawValue(t), High: drawValue(t)}
 	case 1:
-		return &rql.In{Operand: drawField(t), All: maybe(t), List: drawMany(t, "list", 0, drawValue)}
+		return &rql.In{Operand: drawField(t), All: oneInThree(t), List: drawMany(t, "list", 0, drawValue)}
 	case 2:
-		return &rql.Constant{Value: maybe(t)}
+		return &rql.Constant{Value: oneInThree(t)}
 	case 3:
 		return search
 	case 4:
@@ -264,7 +264,7 @@ func drawPredicate(t *rapid.T) rql.Condition {
 	case 9:
 		return drawSpatial(t)
 	case 10:
-		if maybe(t) {
+		if oneInThree(t) {
 			return &rql.MoreLikeThis{Document: drawParam(t), Options: drawParam(t)}
 		}
 		return &rql.MoreLikeThis{Term: compare}
@@ -286,13 +286,15 @@ func drawShape(t *rapid.T) *rql.Call {
 
 func drawSpatial(t *rapid.T) rql.Condition {
 	s := &rql.Spatial{Func: rql.SpatialFunc(rapid.IntRange(0, 3).Draw(t, "relation")), Field: drawSpatialField(t), Shape: drawShape(t)}
-	if maybe(t) {
+	if oneInThree(t) {
 		s.Error = drawNumber(t)
 	}
 	return s
 }
 
-func drawGroupKey(t *rapid.T) rql.GroupKey { return rql.GroupKey{Path: drawPath(t), Array: maybe(t)} }
+func drawGroupKey(t *rapid.T) rql.GroupKey {
+	return rql.GroupKey{Path: drawPath(t), Array: oneInThree(t)}
+}
 
 func drawOrderItem(t *rapid.T) rql.OrderItem {
 	by := oneOf[rql.Value](t, "by", drawPath(t), &rql.Call{Name: "id"}, &rql.Call{Name: "score"},
@@ -300,7 +302,7 @@ func drawOrderItem(t *rapid.T) rql.OrderItem {
 		&rql.Call{Name: "custom", Args: []rql.Value{drawPath(t), drawTextOrParam(t)}}, &rql.Call{
 			Name: "spatial.distance", Args: []rql.Value{drawSpatialField(t), drawShape(t), drawNumber(t)},
 		})
-	return rql.OrderItem{By: by, As: rql.OrderType(rapid.IntRange(0, 4).Draw(t, "as")), Desc: maybe(t)}
+	return rql.OrderItem{By: by, As: rql.OrderType(rapid.IntRange(0, 4).Draw(t, "as")), Desc: oneInThree(t)}
 }
 
 func drawScript(t *rapid.T) *rql.Script {
@@ -308,21 +310,21 @@ func drawScript(t *rapid.T) *rql.Script {
 }
 
 func drawDeclarations(t *rapid.T) []rql.Declaration {
-	var all []rql.Declaration
+	var items []rql.Declaration
 	for i := range rapid.IntRange(0, 2).Draw(t, "declarations") {
 		d := rql.Declaration{Name: fmt.Sprintf("declared%d", i), Params: drawMany(t, "params", 0, drawIdent)}
-		if maybe(t) {
+		if oneInThree(t) {
 			d.TimeSeries = drawTimeSeries(t)
 		} else {
 			d.Function = drawScript(t)
 		}
-		all = append(all, d)
+		items = append(items, d)
 	}
-	return all
+	return items
 }
 
 func drawSelect(t *rapid.T) *rql.Select {
-	s := &rql.Select{Distinct: maybe(t)}
+	s := &rql.Select{Distinct: oneInThree(t)}
 	switch rapid.IntRange(0, 3).Draw(t, "select") {
 	case 0:
 		s.All = true
@@ -345,7 +347,7 @@ func drawSelectItem(t *rapid.T) rql.SelectItem {
 			},
 		})
 	item := rql.SelectItem{Value: v}
-	if maybe(t) {
+	if oneInThree(t) {
 		item.Alias = drawName(t)
 	}
 	return item
@@ -372,7 +374,7 @@ func drawSpan(t *rapid.T) rql.Span {
 
 func drawTimeSeries(t *rapid.T) *rql.TimeSeries {
 	s := &rql.TimeSeries{Source: &rql.Path{Segments: []rql.Segment{{Name: drawIdent(t)}}}}
-	if maybe(t) {
+	if oneInThree(t) {
 		s.Source.Segments = append(s.Source.Segments, rql.Segment{Name: "gas m3", Quoted: true})
 	}
 	switch oneOf(t, "range", rql.RangeAll, rql.RangeBetween, rql.RangeLast, rql.RangeFirst) {
@@ -383,23 +385,23 @@ func drawTimeSeries(t *rapid.T) *rql.TimeSeries {
 	case rql.RangeFirst:
 		s.Range = rql.TimeRange{Kind: rql.RangeFirst, Span: drawSpan(t)}
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		s.TagAlias = drawName(t)
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		values := &rql.Path{Segments: []rql.Segment{{Name: "Values", Indexed: true, Index: rapid.IntRange(0, 31).Draw(t, "index")}}}
 		s.Where = &rql.Or{Terms: []rql.Condition{drawCondition(t, 1), &rql.Compare{Left: values, Right: drawNumber(t)}}}
-		if or, ok := s.Where.(*rql.Or); ok && maybe(t) {
+		if or, ok := s.Where.(*rql.Or); ok && oneInThree(t) {
 			s.Where = or.Terms[1]
 		}
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		s.GroupBy = &rql.TimeGroup{Span: drawSpan(t), Interpolation: rql.Interpolation(rapid.IntRange(0, 4).Draw(t, "interpolation"))}
 	}
 	for range rapid.IntRange(0, 2).Draw(t, "aggregates") {
 		s.Select = append(s.Select, rql.TimeAggregate{Func: rql.TimeFunc(rapid.IntRange(0, 8).Draw(t, "func"))})
 	}
-	if maybe(t) {
+	if oneInThree(t) {
 		s.Select = append(s.Select, rql.TimeAggregate{Func: rql.TimePercentile, Percentile: &rql.NumberLit{Text: oneOf(t, "percentile", "0", "99.9", "1E2")}})
 		s.Scale = drawNumber(t)
 		s.Offset = drawTextOrParam(t)

@@ -36,10 +36,10 @@ var (
 
 // lookup returns the hint for word, or "" if there is none.
 func (t hintTable) lookup(word string) string {
-	for _, p := range t {
-		for w := range strings.FieldsSeq(p.words) {
+	for _, entry := range t {
+		for w := range strings.FieldsSeq(entry.words) {
 			if foldEqual(word, w) {
-				return p.hint
+				return entry.hint
 			}
 		}
 	}

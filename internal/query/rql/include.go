@@ -17,47 +17,47 @@ func (p *parser) includeItems() []Include {
 }
 
 func (p *parser) includeItem() Include {
-	at := p.tok.pos
+	pos := p.tok.pos
 	if p.tok.kind != tokenIdent || !p.peekIs(tokenOpenParen) {
-		return &IncludePath{at, p.path()}
+		return &IncludePath{pos, p.path()}
 	}
 	word := p.tok
 	p.next()
 	p.openParen()
-	item := p.includeFunction(at, word)
+	item := p.includeFunction(pos, word)
 	p.closeParen()
 	return item
 }
 
-func (p *parser) includeFunction(at Pos, word token) Include {
+func (p *parser) includeFunction(pos Pos, word token) Include {
 	switch {
 	case word.isWord("counters"):
-		return p.includeCounters(at)
+		return p.includeCounters(pos)
 	case word.isWord("timeseries"):
-		return p.includeTimeSeries(at)
+		return p.includeTimeSeries(pos)
 	case word.isWord("cmpxchg"):
-		return &IncludeCompareExchange{at, p.path()}
+		return &IncludeCompareExchange{pos, p.path()}
 	case word.isWord("revisions"):
-		return p.includeRevisions(at)
+		return p.includeRevisions(pos)
 	case word.isWord("highlight"):
-		return p.includeHighlight(at)
+		return p.includeHighlight(pos)
 	case word.isWord("explanations"):
-		return &IncludeExplanations{at, p.optionsParam()}
+		return &IncludeExplanations{pos, p.optionsParam()}
 	case word.isWord("timings"):
-		return &IncludeTimings{at}
+		return &IncludeTimings{pos}
 	}
 	hint := didYouMean(word.text, includeFunctions[:]...)
 	if hint == "" {
 		hint = "paths are included without a function: include Company"
 	}
-	p.fail(at, fmt.Sprintf("unknown function '%s' in include", word.text), hint)
+	p.fail(pos, fmt.Sprintf("unknown function '%s' in include", word.text), hint)
 	return nil
 }
 
 // includeCounters parses an optional unquoted path, followed by counter names, which are strings or
 // parameters.
-func (p *parser) includeCounters(at Pos) Include {
-	c := &IncludeCounters{Pos: at}
+func (p *parser) includeCounters(pos Pos) Include {
+	c := &IncludeCounters{Pos: pos}
 	if p.tok.kind == tokenCloseParen {
 		return c
 	}
@@ -76,37 +76,37 @@ func (p *parser) includeCounters(at Pos) Include {
 }
 
 func (p *parser) stringOrParam(what string) Value {
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch p.tok.kind {
 	case tokenString:
 		p.next()
-		return &StringLit{at, p.last.text}
+		return &StringLit{pos, p.last.text}
 	case tokenParam:
 		p.next()
-		return &Param{at, p.last.text}
+		return &Param{pos, p.last.text}
 	}
-	p.expected(what)
+	p.failExpected(what)
 	return nil
 }
 
 func (p *parser) numberOrParam() Value {
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch p.tok.kind {
 	case tokenNumber:
 		p.next()
-		return &NumberLit{at, p.last.text}
+		return &NumberLit{pos, p.last.text}
 	case tokenParam:
 		p.next()
-		return &Param{at, p.last.text}
+		return &Param{pos, p.last.text}
 	}
-	p.expected("a number or parameter")
+	p.failExpected("a number or parameter")
 	return nil
 }
 
 // includeTimeSeries parses [source,] name [, range]. The number of arguments determines whether the
 // first one is the source.
-func (p *parser) includeTimeSeries(at Pos) Include {
-	t := &IncludeTimeSeries{Pos: at}
+func (p *parser) includeTimeSeries(pos Pos) Include {
+	t := &IncludeTimeSeries{Pos: pos}
 	args := []Value{p.seriesArg()}
 	for p.accept(tokenComma) {
 		if r, ok := p.countedRange(); ok {
@@ -119,23 +119,23 @@ func (p *parser) includeTimeSeries(at Pos) Include {
 		t.Range = IncludeRange{Kind: RangeBetween, From: args[len(args)-2], To: args[len(args)-1]}
 		args = args[:len(args)-2]
 	}
-	p.seriesName(t, args)
+	p.setSeriesName(t, args)
 	return t
 }
 
 // seriesArg parses a string, a path, a parameter or null.
 func (p *parser) seriesArg() Value {
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch v := p.operand(valueOperand).(type) {
 	case nil, *StringLit, *Path, *Param, *NullLit:
 		return v
 	}
-	p.fail(at, "expected the name of a time series or an end of its range", "write timeseries('HeartRate', null, null)")
+	p.fail(pos, "expected the name of a time series or an end of its range", "write timeseries('HeartRate', null, null)")
 	return nil
 }
 
 // setSeriesName sets the source and the name of t from the arguments that precede the range.
-func (p *parser) seriesName(t *IncludeTimeSeries, args []Value) {
+func (p *parser) setSeriesName(t *IncludeTimeSeries, args []Value) {
 	if p.err != nil {
 		return
 	}
@@ -180,15 +180,15 @@ func (p *parser) countedRange() (IncludeRange, bool) {
 	return r, true
 }
 
-func (p *parser) includeRevisions(at Pos) Include {
-	r := &IncludeRevisions{Pos: at}
+func (p *parser) includeRevisions(pos Pos) Include {
+	r := &IncludeRevisions{Pos: pos}
 	for {
-		argAt := p.tok.pos
+		argPos := p.tok.pos
 		switch v := p.operand(valueOperand).(type) {
 		case nil, *StringLit, *Path, *Param:
 			r.Args = append(r.Args, v)
 		default:
-			p.fail(argAt, "expected a path, a date in quotes, or a parameter", "")
+			p.fail(argPos, "expected a path, a date in quotes, or a parameter", "")
 		}
 		if !p.accept(tokenComma) {
 			return r
@@ -196,8 +196,8 @@ func (p *parser) includeRevisions(at Pos) Include {
 	}
 }
 
-func (p *parser) includeHighlight(at Pos) Include {
-	h := &IncludeHighlight{Pos: at, Field: p.path()}
+func (p *parser) includeHighlight(pos Pos) Include {
+	h := &IncludeHighlight{Pos: pos, Field: p.path()}
 	p.comma()
 	h.FragmentLength = p.numberOrParam()
 	p.comma()
@@ -205,7 +205,7 @@ func (p *parser) includeHighlight(at Pos) Include {
 	if p.accept(tokenComma) {
 		h.Options = p.optionsParam()
 		if h.Options == nil {
-			p.expected("a parameter with options")
+			p.failExpected("a parameter with options")
 		}
 	}
 	return h

@@ -57,7 +57,7 @@ func (l *lexer) next() token {
 	case isIdentStart(c) || c >= utf8.RuneSelf:
 		t.kind, t.text = tokenIdent, l.ident()
 	case c == '\'' || c == '"':
-		t.kind, t.text = tokenString, l.str(c)
+		t.kind, t.text = tokenString, l.scanString(c)
 	case isDigit(c) || c == '-' && isDigit(l.peekByte(1)):
 		t.kind, t.text = tokenNumber, l.number()
 	case c == '$':
@@ -152,9 +152,9 @@ func (l *lexer) number() string {
 	if l.text[i] == '-' {
 		i++
 	}
-	i = l.digits(i)
+	i = l.skipDigits(i)
 	if i+1 < len(l.text) && l.text[i] == '.' && isDigit(l.text[i+1]) {
-		i = l.digits(i + 1)
+		i = l.skipDigits(i + 1)
 	}
 	if i < len(l.text) && (l.text[i] == 'e' || l.text[i] == 'E') {
 		j := i + 1
@@ -162,7 +162,7 @@ func (l *lexer) number() string {
 			j++
 		}
 		if j < len(l.text) && isDigit(l.text[j]) {
-			i = l.digits(j)
+			i = l.skipDigits(j)
 		}
 	}
 	l.skip(i - start)
@@ -170,7 +170,7 @@ func (l *lexer) number() string {
 }
 
 // skipDigits returns the offset after the run of digits and underscores that starts at i.
-func (l *lexer) digits(i int) int {
+func (l *lexer) skipDigits(i int) int {
 	for i < len(l.text) && (isDigit(l.text[i]) || l.text[i] == '_') {
 		i++
 	}
@@ -227,19 +227,19 @@ func (l *lexer) punctuation(t *token, c byte) {
 
 // compareOperator returns the operator that begins with the bytes c and next, and its length. The
 // length is 0 if they begin no operator.
-func compareOperator(c, after byte) (CompareOp, int) {
+func compareOperator(c, next byte) (CompareOp, int) {
 	switch {
-	case c == '=' && after == '=':
+	case c == '=' && next == '=':
 		return Equal, 2
 	case c == '=':
 		return Equal, 1
-	case c == '!' && after == '=', c == '<' && after == '>':
+	case c == '!' && next == '=', c == '<' && next == '>':
 		return NotEqual, 2
-	case c == '<' && after == '=':
+	case c == '<' && next == '=':
 		return LessOrEqual, 2
 	case c == '<':
 		return Less, 1
-	case c == '>' && after == '=':
+	case c == '>' && next == '=':
 		return GreaterOrEqual, 2
 	case c == '>':
 		return Greater, 1
@@ -258,7 +258,7 @@ func isIdentByte(c byte) bool { return isIdentStart(c) || isDigit(c) || c == '-'
 
 // unexpectedCharHint returns a hint for the unexpected character c, followed by next: the RQL
 // equivalent of what the user probably meant.
-func unexpectedCharHint(c, after byte) string {
+func unexpectedCharHint(c, next byte) string {
 	switch c {
 	case '&':
 		return "write and"
@@ -275,7 +275,7 @@ func unexpectedCharHint(c, after byte) string {
 	case '/':
 		return "put names with a slash in quotes: 'Orders/ByTotal'; compute values in JavaScript, or in an index"
 	case '+', '-', '%':
-		if c == '-' && after == '-' {
+		if c == '-' && next == '-' {
 			return "comments start with //"
 		}
 		return "compute values in JavaScript, select { Name: o.First + ' ' + o.Last }, or in an index"

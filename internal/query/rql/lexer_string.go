@@ -9,38 +9,38 @@ import (
 
 // scanString scans a string literal delimited by quote and returns its value. If the literal has no
 // escapes, the value is a substring of the query text.
-func (l *lexer) str(q byte) string {
+func (l *lexer) scanString(quote byte) string {
 	start := l.pos
 	for i := start.Off + 1; i < len(l.text); i++ {
 		switch l.text[i] {
-		case q:
-			if i+1 < len(l.text) && l.text[i+1] == q {
-				return l.strEscaped(start, i, q)
+		case quote:
+			if i+1 < len(l.text) && l.text[i+1] == quote {
+				return l.scanEscapedString(start, i, quote)
 			}
 			l.moveTo(i + 1)
 			return l.text[start.Off+1 : i]
 		case '\\':
-			return l.strEscaped(start, i, q)
+			return l.scanEscapedString(start, i, quote)
 		}
 	}
-	l.failUnterminatedString(start, q)
+	l.failUnterminatedString(start, quote)
 	return ""
 }
 
-func (l *lexer) failUnterminatedString(start Pos, q byte) {
-	l.fail(start, "unterminated string", "close it with "+string(rune(q))+"; inside it, write "+`\`+string(rune(q))+" for the quote itself")
+func (l *lexer) failUnterminatedString(start Pos, quote byte) {
+	l.fail(start, "unterminated string", "close it with "+string(rune(quote))+"; inside it, write "+`\`+string(rune(quote))+" for the quote itself")
 }
 
 // scanEscapedString is the slow path of scanString. It continues at i, the first escape of the
 // literal that begins at start.
-func (l *lexer) strEscaped(start Pos, i int, q byte) string {
+func (l *lexer) scanEscapedString(start Pos, i int, quote byte) string {
 	b := append(make([]byte, 0, 2*(i-start.Off)+16), l.text[start.Off+1:i]...)
 	for i < len(l.text) {
 		switch c := l.text[i]; {
-		case c == q && i+1 < len(l.text) && l.text[i+1] == q:
-			b = append(b, q)
+		case c == quote && i+1 < len(l.text) && l.text[i+1] == quote:
+			b = append(b, quote)
 			i += 2
-		case c == q:
+		case c == quote:
 			l.moveTo(i + 1)
 			return string(b)
 		case c == '\\':
@@ -58,7 +58,7 @@ func (l *lexer) strEscaped(start Pos, i int, q byte) string {
 			i++
 		}
 	}
-	l.failUnterminatedString(start, q)
+	l.failUnterminatedString(start, quote)
 	return ""
 }
 
@@ -91,21 +91,21 @@ func unescape(s string) (rune, int) {
 // unescapeUnicode decodes \uXXXX, or two such sequences that form a surrogate pair. An unpaired
 // surrogate is invalid.
 func unescapeUnicode(s string) (rune, int) {
-	first, ok := hex4(s)
+	first, ok := parseUnicodeEscape(s)
 	if !ok {
 		return 0, 0
 	}
 	if !utf16.IsSurrogate(first) {
 		return first, 6
 	}
-	second, ok := hex4(s[6:])
+	second, ok := parseUnicodeEscape(s[6:])
 	if r := utf16.DecodeRune(first, second); ok && r != utf8.RuneError {
 		return r, 12
 	}
 	return 0, 0
 }
 
-func hex4(s string) (rune, bool) {
+func parseUnicodeEscape(s string) (rune, bool) {
 	if len(s) < 6 || s[0] != '\\' || s[1] != 'u' {
 		return 0, false
 	}

@@ -17,7 +17,7 @@ func (p *parser) loadItem() LoadItem {
 		item.Path = p.path()
 	}
 	if !p.acceptWord("as") {
-		p.expectedHint("'as'", "a loaded document needs an alias: load Company as c")
+		p.failExpectedWithHint("'as'", "a loaded document needs an alias: load Company as c")
 	}
 	item.Alias = p.name("an alias")
 	if p.accept(tokenOpenBracket) {

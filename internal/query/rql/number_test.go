@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-func TestNumberLit(t *testing.T) {
-	f := func(text string, wantInt int64, wantIsInt bool, wantFloat float64, wantInRange bool) {
+func TestNumberLit_ConvertsToInt64AndFloat64(t *testing.T) {
+	wantConversions := func(text string, wantInt int64, wantIsInt bool, wantFloat float64, wantInRange bool) {
 		t.Helper()
 		n := &rql.NumberLit{Text: text}
 		if i, ok := n.Int64(); ok != wantIsInt || ok && i != wantInt {
@@ -17,11 +17,11 @@ func TestNumberLit(t *testing.T) {
 			t.Errorf("Float64(%s) = %g, %v; want the float and flag of the test case", text, x, ok)
 		}
 	}
-	f("500_000", 500000, true, 500000, true)
-	f("-7", -7, true, -7, true)
-	f("1.50", 0, false, 1.5, true)
-	f("2e3", 0, false, 2000, true)
-	f("9223372036854775807", 9223372036854775807, true, 9223372036854775807, true)
-	f("9223372036854775808", 0, false, 9223372036854775808, true)
-	f("1e999", 0, false, 0, false)
+	wantConversions("500_000", 500000, true, 500000, true)
+	wantConversions("-7", -7, true, -7, true)
+	wantConversions("1.50", 0, false, 1.5, true)
+	wantConversions("2e3", 0, false, 2000, true)
+	wantConversions("9223372036854775807", 9223372036854775807, true, 9223372036854775807, true)
+	wantConversions("9223372036854775808", 0, false, 9223372036854775808, true)
+	wantConversions("1e999", 0, false, 0, false)
 }

@@ -30,7 +30,7 @@ func (p *parser) orderItem() OrderItem {
 	}
 	item.Desc = p.acceptWord("desc") || p.acceptWord("descending")
 	if (item.Desc || p.acceptWord("asc") || p.acceptWord("ascending")) && p.isWord("as") {
-		p.expectedHint("a clause or the end of the query", "put the sort type before asc or desc: order by Total as double desc")
+		p.failExpectedWithHint("a clause or the end of the query", "put the sort type before asc or desc: order by Total as double desc")
 	}
 	if t := p.peek(); p.isWord("nulls") && (t.isWord("first") || t.isWord("last")) {
 		p.next()
@@ -54,6 +54,6 @@ func (p *parser) orderType() OrderType {
 	case p.acceptWord("alphanumeric"):
 		return OrderAlphaNumeric
 	}
-	p.expectedHint("an order type", "the types are string, long, double and alphaNumeric")
-	return OrderUnstated
+	p.failExpectedWithHint("an order type", "the types are string, long, double and alphaNumeric")
+	return OrderDefault
 }

@@ -2,26 +2,26 @@ package rql
 
 // paging parses a limit or offset clause: "limit offset, size", "limit size", or "offset n" before
 // or after limit. Both clauses fill in q.Limit.
-func (p *parser) paging(c clauseKind, at Pos, q *Query) {
+func (p *parser) paging(c clauseKind, pos Pos, q *Query) {
 	if q.Limit == nil {
-		q.Limit = &Limit{Pos: at}
+		q.Limit = &Limit{Pos: pos}
 	}
 	first := p.countValue(clauseWords[c])
 	if c == clauseOffset {
-		p.setOffset(at, first, q.Limit)
+		p.setOffset(pos, first, q.Limit)
 		return
 	}
 	if !p.accept(tokenComma) {
 		q.Limit.Size = first
 		return
 	}
-	p.setOffset(at, first, q.Limit)
+	p.setOffset(pos, first, q.Limit)
 	q.Limit.Size = p.countValue("limit")
 }
 
-func (p *parser) setOffset(at Pos, v Value, l *Limit) {
+func (p *parser) setOffset(pos Pos, v Value, l *Limit) {
 	if l.Offset != nil {
-		p.fail(at, "a second offset; the first is at "+l.Offset.Position().LineColumn(),
+		p.fail(pos, "a second offset; the first is at "+l.Offset.Position().LineColumn(),
 			"write limit offset, size or limit size offset offset")
 		return
 	}
@@ -46,6 +46,6 @@ func (p *parser) countValue(clause string) Value {
 		}
 		return n
 	}
-	p.expected("a number or parameter")
+	p.failExpected("a number or parameter")
 	return nil
 }

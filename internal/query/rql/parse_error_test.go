@@ -21,8 +21,8 @@ func wantConsistentPosition(t testing.TB, text string, p rql.Pos) {
 	}
 }
 
-func TestParse_LimitErrors(t *testing.T) {
-	f := func(query string, wantCol int, want string) {
+func TestParse_EnforcesLengthAndDepthLimits(t *testing.T) {
+	wantLimitError := func(query string, wantCol int, want string) {
 		t.Helper()
 		_, err := rql.Parse(query)
 		var e *rql.LimitError
@@ -33,20 +33,20 @@ func TestParse_LimitErrors(t *testing.T) {
 			t.Errorf("got %q at column %d of kind %v, want %q at %d", e.Error(), e.Col, fault.Of(err), want, wantCol)
 		}
 	}
-	deep := func(open, inner, end string, n int) string {
+	nestedQuery := func(open, inner, end string, n int) string {
 		return "from A where " + strings.Repeat(open, n) + inner + strings.Repeat(end, n)
 	}
-	if _, err := rql.Parse(deep("(", "a = 1", ")", rql.DepthMax-1)); err != nil {
+	if _, err := rql.Parse(nestedQuery("(", "a = 1", ")", rql.DepthMax-1)); err != nil {
 		t.Fatalf("%d parentheses: %v", rql.DepthMax-1, err)
 	}
-	f(deep("(", "a = 1", ")", rql.DepthMax), 14+rql.DepthMax, "line 1, column 142: nesting exceeds the limit of 128")
+	wantLimitError(nestedQuery("(", "a = 1", ")", rql.DepthMax), 14+rql.DepthMax, "line 1, column 142: nesting exceeds the limit of 128")
 	// Each function call nests two levels: its parentheses and the condition inside them.
-	f(deep("exact(", "a = 1", ")", 100_000), 14+6*64, "line 1, column 398: nesting exceeds the limit of 128")
-	f("declare function f() {} "+deep("f(", "", ")", 100_000), 293, "line 1, column 293: nesting exceeds the limit of 128")
-	f("from A where a = '"+strings.Repeat("x", rql.TextBytesMax)+"'", 1, "line 1, column 1: query text in bytes exceeds the limit of 4194304")
+	wantLimitError(nestedQuery("exact(", "a = 1", ")", 100_000), 14+6*64, "line 1, column 398: nesting exceeds the limit of 128")
+	wantLimitError("declare function f() {} "+nestedQuery("f(", "", ")", 100_000), 293, "line 1, column 293: nesting exceeds the limit of 128")
+	wantLimitError("from A where a = '"+strings.Repeat("x", rql.TextBytesMax)+"'", 1, "line 1, column 1: query text in bytes exceeds the limit of 4194304")
 }
 
-func TestParse_RefusesInvalidUTF8(t *testing.T) {
+func TestParse_RejectsInvalidUTF8(t *testing.T) {
 	_, err := rql.Parse("from A\nwhere ü = '\xff'")
 	var e *rql.SyntaxError
 	if !errors.As(err, &e) {

@@ -30,12 +30,12 @@ func ParsePath(text string) (*Path, error) {
 	}
 	p.next()
 	if p.tok.kind != tokenIdent && p.tok.kind != tokenString {
-		p.expected("a field")
+		p.failExpected("a field")
 	}
-	at := p.tok.pos
-	path := p.pathFrom(at, p.segment()) // No clause can follow, so no word is reserved.
+	pos := p.tok.pos
+	path := p.pathRest(pos, p.segment()) // No clause can follow, so no word is reserved.
 	if p.tok.kind != tokenEnd {
-		p.expectedHint("the end of the path", "write one path, such as ShipTo.City")
+		p.failExpectedWithHint("the end of the path", "write one path, such as ShipTo.City")
 	}
 	if p.err != nil {
 		return nil, p.err
@@ -102,8 +102,8 @@ func (p *parser) next() {
 // peek returns the token after tok. A lexical error in that token is not reported until next
 // reaches it.
 func (p *parser) peek() token {
-	ahead := p.lex
-	return ahead.next()
+	lookahead := p.lex
+	return lookahead.next()
 }
 
 func (p *parser) stop(err error) {
@@ -113,14 +113,14 @@ func (p *parser) stop(err error) {
 	}
 }
 
-func (p *parser) fail(at Pos, msg, hint string) {
-	p.stop(&SyntaxError{Pos: at, Msg: msg, Hint: hint, Query: p.lex.text})
+func (p *parser) fail(pos Pos, msg, hint string) {
+	p.stop(&SyntaxError{Pos: pos, Msg: msg, Hint: hint, Query: p.lex.text})
 }
 
 // failExpected fails with the message "expected <what>, found <tok>".
-func (p *parser) expected(what string) { p.expectedHint(what, "") }
+func (p *parser) failExpected(what string) { p.failExpectedWithHint(what, "") }
 
-func (p *parser) expectedHint(what, hint string) {
+func (p *parser) failExpectedWithHint(what, hint string) {
 	if p.err != nil {
 		return
 	}
@@ -160,7 +160,7 @@ func (p *parser) acceptWord(lower string) bool {
 
 func (p *parser) expectWord(lower string) {
 	if !p.acceptWord(lower) {
-		p.expected("'" + lower + "'")
+		p.failExpected("'" + lower + "'")
 	}
 }
 
@@ -175,7 +175,7 @@ func (p *parser) accept(k tokenKind) bool {
 
 func (p *parser) expect(k tokenKind, what string) {
 	if !p.accept(k) {
-		p.expected(what)
+		p.failExpected(what)
 	}
 }
 
@@ -186,7 +186,7 @@ func (p *parser) comma()      { p.expect(tokenComma, "','") }
 // ident consumes an unquoted identifier and returns it.
 func (p *parser) ident(what string) string {
 	if p.tok.kind != tokenIdent {
-		p.expected(what)
+		p.failExpected(what)
 		return ""
 	}
 	text := p.tok.text

@@ -8,17 +8,17 @@ import (
 )
 
 // The position of every node is the start of its text.
-func TestParse_Positions(t *testing.T) {
+func TestParse_RecordsNodePositions(t *testing.T) {
 	text := "from Örders as o // ü\nwhere (o.Total > $p or exists(Ö)) and\n\tid() in ('a', 5)\norder by Due desc limit 1, 2"
 	q, err := rql.Parse(text)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(n interface{ Position() rql.Pos }, line, col int, begins string) {
+	wantNodeAt := func(n interface{ Position() rql.Pos }, line, col int, prefix string) {
 		t.Helper()
 		p := n.Position()
-		if p.Line != line || p.Col != col || len(text) < p.Off+len(begins) || text[p.Off:p.Off+len(begins)] != begins {
-			t.Errorf("got %+v, want line %d, column %d at %q", p, line, col, begins)
+		if p.Line != line || p.Col != col || len(text) < p.Off+len(prefix) || text[p.Off:p.Off+len(prefix)] != prefix {
+			t.Errorf("got %+v, want line %d, column %d at %q", p, line, col, prefix)
 		}
 		wantConsistentPosition(t, text, p)
 	}
@@ -26,25 +26,25 @@ func TestParse_Positions(t *testing.T) {
 	or := and.Terms[0].(*rql.Or)
 	compare := or.Terms[0].(*rql.Compare)
 	in := and.Terms[1].(*rql.In)
-	f(q.From, 1, 1, "from")
-	f(q.From.NameAt, 1, 6, "Örders")
-	f(and, 2, 7, "(o.Total")
-	f(or, 2, 8, "o.Total")
-	f(compare.Left, 2, 8, "o.Total")
-	f(compare.Right, 2, 18, "$p")
-	f(or.Terms[1], 2, 24, "exists")
-	f(or.Terms[1].(*rql.Exists).Field, 2, 31, "Ö")
-	f(in.Operand, 3, 2, "id()")
-	f(in.List[0], 3, 11, "'a'")
-	f(in.List[1], 3, 16, "5")
-	f(q.OrderBy[0], 4, 10, "Due")
-	f(q.Limit, 4, 19, "limit")
-	f(q.Limit.Offset, 4, 25, "1")
+	wantNodeAt(q.From, 1, 1, "from")
+	wantNodeAt(q.From.NameAt, 1, 6, "Örders")
+	wantNodeAt(and, 2, 7, "(o.Total")
+	wantNodeAt(or, 2, 8, "o.Total")
+	wantNodeAt(compare.Left, 2, 8, "o.Total")
+	wantNodeAt(compare.Right, 2, 18, "$p")
+	wantNodeAt(or.Terms[1], 2, 24, "exists")
+	wantNodeAt(or.Terms[1].(*rql.Exists).Field, 2, 31, "Ö")
+	wantNodeAt(in.Operand, 3, 2, "id()")
+	wantNodeAt(in.List[0], 3, 11, "'a'")
+	wantNodeAt(in.List[1], 3, 16, "5")
+	wantNodeAt(q.OrderBy[0], 4, 10, "Due")
+	wantNodeAt(q.Limit, 4, 19, "limit")
+	wantNodeAt(q.Limit.Offset, 4, 25, "1")
 }
 
 // For every query in the corpus, line, column and offset are consistent, and no node begins before
 // its parent.
-func TestParse_PositionsOfCorpus(t *testing.T) {
+func TestParse_CorpusPositionsAreConsistent(t *testing.T) {
 	for _, c := range readCorpus(t) {
 		q, err := rql.Parse(c.input)
 		if err != nil {
@@ -76,8 +76,8 @@ func walkPositions(v reflect.Value, parent rql.Pos, visit func(parent, p rql.Pos
 		}
 	case reflect.Struct:
 		inner := parent
-		if own := v.FieldByName("Pos"); own.IsValid() {
-			inner = own.Interface().(rql.Pos)
+		if posField := v.FieldByName("Pos"); posField.IsValid() {
+			inner = posField.Interface().(rql.Pos)
 			visit(parent, inner)
 		}
 		for i := range v.NumField() {

@@ -147,7 +147,7 @@ func (p *printer) orderBy(items []OrderItem) {
 	for i, item := range items {
 		p.clauseItem(i, " order by ")
 		p.value(item.By)
-		if item.As != OrderUnstated {
+		if item.As != OrderDefault {
 			p.text(" as " + item.As.String())
 		}
 		if item.Desc {

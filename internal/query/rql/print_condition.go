@@ -6,10 +6,10 @@ func (p *printer) condition(c Condition) {
 	case *Or:
 		p.terms(c.Terms, " or ", isOr)
 	case *And:
-		p.terms(c.Terms, " and ", isOrAnd)
+		p.terms(c.Terms, " and ", isBinaryLogical)
 	case *Not:
 		p.text("not ")
-		p.term(c.Term, isOrAndNot)
+		p.term(c.Term, isLogicalOperator)
 	case *Constant:
 		p.value(&BoolLit{Value: c.Value})
 	case *Compare:
@@ -69,14 +69,14 @@ func isOr(c Condition) bool {
 	return ok
 }
 
-func isOrAnd(c Condition) bool {
+func isBinaryLogical(c Condition) bool {
 	_, ok := c.(*And)
 	return ok || isOr(c)
 }
 
-func isOrAndNot(c Condition) bool {
+func isLogicalOperator(c Condition) bool {
 	_, ok := c.(*Not)
-	return ok || isOrAnd(c)
+	return ok || isBinaryLogical(c)
 }
 
 // function prints a condition that has the form of a function call.
@@ -90,7 +90,7 @@ func (p *printer) function(c Condition) {
 		p.text("search(")
 		p.path(c.Field)
 		p.nextArg(c.Terms)
-		if c.Operator != SearchUnstated {
+		if c.Operator != SearchDefault {
 			p.text(", " + c.Operator.String())
 		}
 	case *Exists:

@@ -18,7 +18,7 @@ func (p *parser) query() *Query {
 	q.From = p.from()
 	p.clauses(q)
 	if p.accept(tokenSemicolon) && p.tok.kind != tokenEnd {
-		p.expected("the end of the query")
+		p.failExpected("the end of the query")
 	}
 	if p.tok.kind != tokenEnd {
 		p.failTrailingText(q)
@@ -57,7 +57,7 @@ var clauseWords = [clauseCount]string{
 }
 
 // clauseStartedBy returns the clause that t begins, or noClause.
-func clauseOf(t *token) clauseKind {
+func clauseStartedBy(t *token) clauseKind {
 	if t.kind != tokenIdent {
 		return noClause
 	}
@@ -74,7 +74,7 @@ func clauseOf(t *token) clauseKind {
 func (p *parser) clauses(q *Query) {
 	var seen [clauseCount]Pos
 	for p.err == nil {
-		c := clauseOf(&p.tok)
+		c := clauseStartedBy(&p.tok)
 		if c == noClause {
 			return
 		}
@@ -92,21 +92,21 @@ func (p *parser) checkClause(c clauseKind, seen *[clauseCount]Pos) {
 		p.fail(p.tok.pos, fmt.Sprintf("duplicate '%s' clause; the first is at %s", clauseWords[c], first.LineColumn()),
 			"use each clause only once")
 	}
-	other := noClause
+	conflicting := noClause
 	switch c {
 	case clauseSelect:
-		other = clauseUpdate
+		conflicting = clauseUpdate
 	case clauseUpdate:
-		other = clauseSelect
+		conflicting = clauseSelect
 	}
-	if first := seen[other]; first.Line != 0 {
-		p.fail(p.tok.pos, fmt.Sprintf("'%s' cannot be combined with '%s' at %s", clauseWords[c], clauseWords[other], first.LineColumn()),
+	if first := seen[conflicting]; first.Line != 0 {
+		p.fail(p.tok.pos, fmt.Sprintf("'%s' cannot be combined with '%s' at %s", clauseWords[c], clauseWords[conflicting], first.LineColumn()),
 			"a query either projects its results or updates them")
 	}
 }
 
 func (p *parser) clause(c clauseKind, q *Query) {
-	at := p.tok.pos
+	pos := p.tok.pos
 	p.allowScript = p.subscription && c == clauseWhere
 	p.next()
 	switch c {
@@ -123,11 +123,11 @@ func (p *parser) clause(c clauseKind, q *Query) {
 	case clauseFilter:
 		q.Filter = p.condition()
 	case clauseSelect:
-		q.Select = p.selectClause(at)
+		q.Select = p.selectClause(pos)
 	case clauseInclude:
 		q.Include = p.includeItems()
 	case clauseLimit, clauseOffset:
-		p.paging(c, at, q)
+		p.paging(c, pos, q)
 	case clauseFilterLimit:
 		q.FilterLimit = p.countValue("filter_limit")
 	case clauseUpdate:
@@ -150,5 +150,5 @@ func (p *parser) failTrailingText(q *Query) {
 			hint = "'" + q.From.Alias + "' was read as the alias; " + h
 		}
 	}
-	p.expectedHint("a clause or the end of the query", hint)
+	p.failExpectedWithHint("a clause or the end of the query", hint)
 }

@@ -13,7 +13,7 @@ type Script struct {
 // past that brace.
 func (p *parser) script() *Script {
 	if p.tok.kind != tokenOpenBrace {
-		p.expected("'{'")
+		p.failExpected("'{'")
 		return nil
 	}
 	start := p.tok.pos.Off
@@ -28,10 +28,10 @@ func (p *parser) script() *Script {
 		p.fail(pos, msg, "")
 		return nil
 	}
-	b := &Script{Pos: p.tok.pos, Text: p.lex.text[p.tok.pos.Off:end]}
+	script := &Script{Pos: p.tok.pos, Text: p.lex.text[p.tok.pos.Off:end]}
 	p.lex.moveTo(end)
 	p.next()
-	return b
+	return script
 }
 
 // endOfBlock returns the offset after the block at the start of text. If the block is malformed, it
@@ -39,7 +39,7 @@ func (p *parser) script() *Script {
 func endOfBlock(text string) (end, errOff int, msg string) {
 	for s := javascript.NewScanner(text); ; {
 		t := s.Next()
-		bracket, open := s.Open()
+		bracket, open := s.InnermostBracket()
 		switch {
 		case t.Invalid:
 			return 0, t.Off, invalidTokenMessage(t, bracket)
@@ -55,7 +55,7 @@ func endOfBlock(text string) (end, errOff int, msg string) {
 
 // invalidTokenMessage returns the error message for the invalid token t. bracket is the innermost
 // open bracket.
-func invalidTokenMessage(t javascript.Token, in javascript.Bracket) string {
+func invalidTokenMessage(t javascript.Token, bracket javascript.Bracket) string {
 	switch t.Kind {
 	case javascript.End:
 		return "this comment is not closed"
@@ -64,6 +64,6 @@ func invalidTokenMessage(t javascript.Token, in javascript.Bracket) string {
 	case javascript.Regexp:
 		return "this regular expression is not closed on its line"
 	default:
-		return "'" + t.Text + "' does not close the bracket that is open; expected '" + string(rune(in.Close)) + "'"
+		return "'" + t.Text + "' does not close the bracket that is open; expected '" + string(rune(bracket.Close)) + "'"
 	}
 }

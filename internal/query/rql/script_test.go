@@ -11,7 +11,7 @@ import (
 // A JavaScript block ends at its matching brace. Braces in strings, templates, comments and regular
 // expressions do not count.
 func TestParse_FindsTheEndOfScripts(t *testing.T) {
-	f := func(block string) {
+	wantWholeBlock := func(block string) {
 		t.Helper()
 		q, err := rql.Parse("from A update " + block + " limit 5")
 		if err != nil {
@@ -22,48 +22,48 @@ func TestParse_FindsTheEndOfScripts(t *testing.T) {
 			t.Errorf("got %q, want %q", q.Update.Text, block)
 		}
 	}
-	f("{}")
-	f("{ { [ ( ) ] } }")
-	f("{ x = '}' }")
-	f(`{ x = "}\"}" + '\'}' }`)
-	f("{ // }\n }")
-	f("{ /* } */ }")
+	wantWholeBlock("{}")
+	wantWholeBlock("{ { [ ( ) ] } }")
+	wantWholeBlock("{ x = '}' }")
+	wantWholeBlock(`{ x = "}\"}" + '\'}' }`)
+	wantWholeBlock("{ // }\n }")
+	wantWholeBlock("{ /* } */ }")
 	// Templates alternate between text and code.
-	f("{ `}` }")
-	f("{ `${ '}' }}` }")
-	f("{ `${ `${ {} }` }` }")
-	f("{ `\\`}\\${` }")
-	f("{ `$}{$` }")
+	wantWholeBlock("{ `}` }")
+	wantWholeBlock("{ `${ '}' }}` }")
+	wantWholeBlock("{ `${ `${ {} }` }` }")
+	wantWholeBlock("{ `\\`}\\${` }")
+	wantWholeBlock("{ `$}{$` }")
 	// After an operator, an opening bracket or a keyword, a slash begins a regular expression.
-	f("{ x = /}/ }")
-	f("{ f(/}/) }")
-	f("{ [/}/] }")
-	f("{ return /}/ }")
-	f("{ x => /}/ }")
-	f(`{ x = /\/}/ }`)
-	f("{ x = /[/}]/ }")
-	f("{ typeof /}/ }")
-	f("{ if (x) /}/.test(y) }")
-	f("{ while ((x)) /}/.test(y) }")
-	f("{ if (x) { } /}/.test(y) }")
-	f("{ /}/ }")
+	wantWholeBlock("{ x = /}/ }")
+	wantWholeBlock("{ f(/}/) }")
+	wantWholeBlock("{ [/}/] }")
+	wantWholeBlock("{ return /}/ }")
+	wantWholeBlock("{ x => /}/ }")
+	wantWholeBlock(`{ x = /\/}/ }`)
+	wantWholeBlock("{ x = /[/}]/ }")
+	wantWholeBlock("{ typeof /}/ }")
+	wantWholeBlock("{ if (x) /}/.test(y) }")
+	wantWholeBlock("{ while ((x)) /}/.test(y) }")
+	wantWholeBlock("{ if (x) { } /}/.test(y) }")
+	wantWholeBlock("{ /}/ }")
 	// After a value, a slash is a division.
-	f("{ x / y }")
-	f("{ (x) / 2 + '/' }")
-	f("{ x[0] / 2 + '/' }")
-	f("{ 4 / 2 + '/' }")
-	f("{ 'a' / 2 + '/' }")
-	f("{ /a/ / 2 + '/' }")
-	f("{ `a` / 2 + '/' }")
-	f("{ x++ / 2 + '/' }")
-	f("{ x-- / 2 + '/' }")
-	f("{ x.return / 2 + '/' }")
-	f("{ if (x) y = (z) / 2 + '/' }")
-	f("{ ü / 2 + '/' }")
+	wantWholeBlock("{ x / y }")
+	wantWholeBlock("{ (x) / 2 + '/' }")
+	wantWholeBlock("{ x[0] / 2 + '/' }")
+	wantWholeBlock("{ 4 / 2 + '/' }")
+	wantWholeBlock("{ 'a' / 2 + '/' }")
+	wantWholeBlock("{ /a/ / 2 + '/' }")
+	wantWholeBlock("{ `a` / 2 + '/' }")
+	wantWholeBlock("{ x++ / 2 + '/' }")
+	wantWholeBlock("{ x-- / 2 + '/' }")
+	wantWholeBlock("{ x.return / 2 + '/' }")
+	wantWholeBlock("{ if (x) y = (z) / 2 + '/' }")
+	wantWholeBlock("{ ü / 2 + '/' }")
 }
 
-func TestParse_ScriptErrors(t *testing.T) {
-	f := func(block string, wantOff int, want string) {
+func TestParse_ReportsUnbalancedScripts(t *testing.T) {
+	wantErrorAt := func(block string, wantOff int, want string) {
 		t.Helper()
 		text := "from A update " + block
 		_, err := rql.Parse(text)
@@ -78,15 +78,15 @@ func TestParse_ScriptErrors(t *testing.T) {
 		}
 		wantConsistentPosition(t, text, e.Pos)
 	}
-	f("{", 0, "expected '}'")
-	f("{ ( }", 4, "expected ')'")
-	f("{ ü ) }", 5, "expected '}'")
-	f("{ '\n' }", 2, "not closed on its line")
-	f("{ \"", 2, "not closed on its line")
-	f("{ `${ ` }", 6, "this template is not closed")
-	f("{ `", 2, "this template is not closed")
-	f("{ `${ ", 4, "expected '}'")
-	f("{ /a\n/ }", 2, "this regular expression is not closed")
-	f("{ \n /* }", 4, "this comment is not closed")
-	f("{ `\\", 2, "this template is not closed")
+	wantErrorAt("{", 0, "expected '}'")
+	wantErrorAt("{ ( }", 4, "expected ')'")
+	wantErrorAt("{ ü ) }", 5, "expected '}'")
+	wantErrorAt("{ '\n' }", 2, "not closed on its line")
+	wantErrorAt("{ \"", 2, "not closed on its line")
+	wantErrorAt("{ `${ ` }", 6, "this template is not closed")
+	wantErrorAt("{ `", 2, "this template is not closed")
+	wantErrorAt("{ `${ ", 4, "expected '}'")
+	wantErrorAt("{ /a\n/ }", 2, "this regular expression is not closed")
+	wantErrorAt("{ \n /* }", 4, "this comment is not closed")
+	wantErrorAt("{ `\\", 2, "this template is not closed")
 }

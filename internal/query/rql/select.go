@@ -1,8 +1,8 @@
 package rql
 
 // selectClause parses the rest of a select clause. pos is the position of the keyword select.
-func (p *parser) selectClause(at Pos) *Select {
-	s := &Select{Pos: at, Distinct: p.acceptWord("distinct")}
+func (p *parser) selectClause(pos Pos) *Select {
+	s := &Select{Pos: pos, Distinct: p.acceptWord("distinct")}
 	switch p.tok.kind {
 	case tokenStar:
 		p.next()

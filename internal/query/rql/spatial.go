@@ -5,28 +5,28 @@ import "strings"
 // spatial parses spatial.within(…) or one of the other spatial conditions. The current token is the
 // word spatial. If that is a field name, spatial consumes nothing and returns false.
 func (p *parser) spatial() (Condition, bool) {
-	ahead := parser{lex: p.lex}
-	ahead.next()
-	ahead.next()
-	word := ahead.tok
-	ahead.next()
-	if word.kind != tokenIdent || ahead.tok.kind != tokenOpenParen {
+	lookahead := parser{lex: p.lex}
+	lookahead.next()
+	lookahead.next()
+	word := lookahead.tok
+	lookahead.next()
+	if word.kind != tokenIdent || lookahead.tok.kind != tokenOpenParen {
 		return nil, false
 	}
 	for f := Within; f <= Disjoint; f++ {
 		if strings.EqualFold("spatial."+word.text, f.String()) {
-			at := p.tok.pos
+			pos := p.tok.pos
 			p.next()
 			p.next()
 			p.next()
-			return p.inParens(at, func(p *parser, at Pos) Condition { return p.spatialTest(f, at) }), true
+			return p.inParens(pos, func(p *parser, pos Pos) Condition { return p.spatialTest(f, pos) }), true
 		}
 	}
 	return nil, false
 }
 
-func (p *parser) spatialTest(f SpatialFunc, at Pos) Condition {
-	s := &Spatial{Pos: at, Func: f, Field: p.spatialField()}
+func (p *parser) spatialTest(f SpatialFunc, pos Pos) Condition {
+	s := &Spatial{Pos: pos, Func: f, Field: p.spatialField()}
 	p.comma()
 	s.Shape = p.shape()
 	if p.accept(tokenComma) {
@@ -41,12 +41,12 @@ func (p *parser) spatialField() Value {
 	if p.tok.kind == tokenString && isSpatialCall(p.tok.text) {
 		return p.quotedSpatialField()
 	}
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch v := p.value(fieldOperand, &spatialFieldFunctions).(type) {
 	case *Path, *Call:
 		return v
 	}
-	p.fail(at, "expected a field, spatial.point(lat, lng) or spatial.wkt(field)", "")
+	p.fail(pos, "expected a field, spatial.point(lat, lng) or spatial.wkt(field)", "")
 	return nil
 }
 
@@ -57,18 +57,18 @@ func isSpatialCall(s string) bool {
 // quotedSpatialField parses the content of the current string token with a separate parser. All
 // resulting nodes get the position of the string.
 func (p *parser) quotedSpatialField() Value {
-	at := p.tok.pos
+	pos := p.tok.pos
 	inner := parser{lex: newLexer(p.tok.text), depth: p.depth}
 	inner.next()
 	call, ok := inner.value(fieldOperand, &spatialFieldFunctions).(*Call)
 	if inner.err != nil || !ok || inner.tok.kind != tokenEnd {
-		p.fail(at, "this text is not a spatial field", "write spatial.point(lat, lng) or spatial.wkt(field)")
+		p.fail(pos, "this text is not a spatial field", "write spatial.point(lat, lng) or spatial.wkt(field)")
 		return nil
 	}
-	call.Pos = at
+	call.Pos = pos
 	for _, arg := range call.Args {
 		if path, ok := arg.(*Path); ok {
-			path.Pos = at
+			path.Pos = pos
 		}
 	}
 	p.next()
@@ -77,12 +77,12 @@ func (p *parser) quotedSpatialField() Value {
 
 // shape parses spatial.circle(…), spatial.wkt(…) or spatial.point(…).
 func (p *parser) shape() *Call {
-	at := p.tok.pos
+	pos := p.tok.pos
 	if p.tok.kind == tokenIdent {
 		if c, ok := p.value(valueOperand, &shapeFunctions).(*Call); ok && shapeFunctions.find(c.Name) != nil {
 			return c
 		}
 	}
-	p.fail(at, "expected a shape", "write spatial.circle(radius, lat, lng), spatial.wkt('…') or spatial.point(lat, lng)")
+	p.fail(pos, "expected a shape", "write spatial.circle(radius, lat, lng), spatial.wkt('…') or spatial.point(lat, lng)")
 	return nil
 }

@@ -32,29 +32,29 @@ func ParseSubscription(text string) (*Subscription, error) {
 }
 
 // reject fails on a query feature that subscriptions do not support.
-func (p *parser) reject(at Pos, what, hint string) {
-	p.fail(at, "a subscription cannot use "+what, hint)
+func (p *parser) reject(pos Pos, feature, hint string) {
+	p.fail(pos, "a subscription cannot use "+feature, hint)
 }
 
-func (p *parser) rejectParameter(at Pos) {
-	p.reject(at, "parameters", "write the value in the query")
+func (p *parser) rejectParameter(pos Pos) {
+	p.reject(pos, "parameters", "write the value in the query")
 }
 
 // rejectClause fails if subscriptions do not support clause c, which begins at the current token.
 func (p *parser) rejectClause(c clauseKind) {
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch c {
 	case clauseGroupBy:
-		p.reject(at, "group by", "it sends documents one by one; to aggregate them, use a map-reduce index")
+		p.reject(pos, "group by", "it sends documents one by one; to aggregate them, use a map-reduce index")
 	case clauseOrderBy:
-		p.reject(at, "order by",
+		p.reject(pos, "order by",
 			"documents arrive in the order of their last change; to keep related ones in order, set the option OrderBy")
 	case clauseFilter:
-		p.reject(at, "filter", "write the condition after where")
+		p.reject(pos, "filter", "write the condition after where")
 	case clauseLimit, clauseOffset, clauseFilterLimit:
-		p.reject(at, clauseWords[c], "it sends all matching documents; the worker sets the batch size")
+		p.reject(pos, clauseWords[c], "it sends all matching documents; the worker sets the batch size")
 	case clauseUpdate:
-		p.reject(at, "update", "change documents in the worker")
+		p.reject(pos, "update", "change documents in the worker")
 	}
 }
 

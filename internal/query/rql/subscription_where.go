@@ -19,10 +19,10 @@ func (p *parser) rqlOrScriptPrimary() Condition {
 	if p.err != nil {
 		return nil
 	}
-	before := *p
+	saved := *p
 	c := p.rqlPrimary()
-	if p.err == nil && p.endsCondition() && (before.tok.kind == tokenOpenParen || !before.looksLikeScript(c, p.last.end)) {
-		if before.tok.kind != tokenOpenParen {
+	if p.err == nil && p.endsCondition() && (saved.tok.kind == tokenOpenParen || !saved.looksLikeScript(c, p.last.end)) {
+		if saved.tok.kind != tokenOpenParen {
 			p.checkCondition(c)
 			p.countCall(c)
 			p.errIsFinal = p.err != nil
@@ -32,15 +32,15 @@ func (p *parser) rqlOrScriptPrimary() Condition {
 	if _, overLimit := p.err.(*LimitError); overLimit || p.errIsFinal { //nolint:errorlint // the parser's own error, never wrapped
 		return nil
 	}
-	x := readExpression(p.lex.text[before.tok.pos.Off:], endsScriptTest)
+	expr := readExpression(p.lex.text[saved.tok.pos.Off:], endsScriptTest)
 	// A misspelled clause follows. The caller has a better hint for that.
-	if p.err == nil && x.ambiguous && before.tok.pos.Off+x.errOff == p.tok.pos.Off {
+	if p.err == nil && expr.ambiguous && saved.tok.pos.Off+expr.errOff == p.tok.pos.Off {
 		return c
 	}
 	rqlErr, scripts := p.err, p.scriptCount
-	*p = before
+	*p = saved
 	p.scriptCount = scripts // Discarded conditions count too, which bounds the amount of backtracking.
-	return p.scriptTest(&x, rqlErr)
+	return p.scriptTest(&expr, rqlErr)
 }
 
 // endsCondition reports whether the current token can follow a complete condition.
@@ -49,7 +49,7 @@ func (p *parser) endsCondition() bool {
 	case tokenEnd, tokenSemicolon, tokenCloseParen, tokenComma:
 		return true
 	}
-	return p.isWord("and") || p.isWord("or") || clauseOf(&p.tok) != noClause
+	return p.isWord("and") || p.isWord("or") || clauseStartedBy(&p.tok) != noClause
 }
 
 // looksLikeScript reports whether c, which extends from the current token to offset end, parsed as
@@ -65,10 +65,10 @@ func (p *parser) looksLikeScript(c Condition, end int) bool {
 	if _, ok := c.(*Exact); ok { // The nested conditions have been checked already.
 		return false
 	}
-	ahead, last := p.lex, token{}
-	for t := p.tok; t.pos.Off < end && t.kind != tokenEnd; last, t = t, ahead.next() {
-		member := last.kind == tokenDot
-		if t.kind == tokenIdent && (member && t.text == "length" || !member && t.text == "this") {
+	lookahead, last := p.lex, token{}
+	for t := p.tok; t.pos.Off < end && t.kind != tokenEnd; last, t = t, lookahead.next() {
+		isMember := last.kind == tokenDot
+		if t.kind == tokenIdent && (isMember && t.text == "length" || !isMember && t.text == "this") {
 			return true
 		}
 	}
@@ -87,30 +87,30 @@ func (p *parser) countCall(c Condition) {
 	}
 }
 
-func (p *parser) countScript(at Pos) {
+func (p *parser) countScript(pos Pos) {
 	if p.scriptCount++; p.scriptCount > ScriptTestsMax {
-		p.stop(&LimitError{at, "the number of JavaScript conditions", ScriptTestsMax})
+		p.stop(&LimitError{pos, "the number of JavaScript conditions", ScriptTestsMax})
 	}
 }
 
 // scriptTest consumes expr, which begins at the current token. rqlErr is the error from parsing the
 // same text as RQL, if any. It is the more helpful error for some texts that are not valid
 // JavaScript either.
-func (p *parser) scriptTest(x *expression, rqlErr error) Condition {
-	at := p.tok.pos
-	p.countScript(at)
-	p.lex.pos = at
-	if x.msg != "" {
-		p.lex.moveTo(at.Off + x.errOff)
-		if e, ok := rqlErr.(*SyntaxError); ok && x.ambiguous && e.Off >= p.lex.pos.Off { //nolint:errorlint // the parser's own error, never wrapped
+func (p *parser) scriptTest(expr *expression, rqlErr error) Condition {
+	pos := p.tok.pos
+	p.countScript(pos)
+	p.lex.pos = pos
+	if expr.msg != "" {
+		p.lex.moveTo(pos.Off + expr.errOff)
+		if e, ok := rqlErr.(*SyntaxError); ok && expr.ambiguous && e.Off >= p.lex.pos.Off { //nolint:errorlint // the parser's own error, never wrapped
 			p.stop(e)
 		}
-		p.fail(p.lex.pos, x.msg, x.hint)
-		p.errIsFinal = !x.ambiguous
+		p.fail(p.lex.pos, expr.msg, expr.hint)
+		p.errIsFinal = !expr.ambiguous
 		return nil
 	}
-	p.skipTo(at.Off + x.end)
-	return &ScriptTest{Script{at, x.textWithEquality()}}
+	p.skipTo(pos.Off + expr.end)
+	return &ScriptTest{Script{pos, expr.textWithEquality()}}
 }
 
 // skipTo resumes parsing after JavaScript that ends at offset end.
@@ -124,7 +124,7 @@ func (p *parser) skipTo(end int) {
 // that ends the JavaScript.
 func endsScriptTest(t javascript.Token) bool {
 	word := token{kind: tokenIdent, text: t.Text}
-	return t.Kind == javascript.Name && (word.isWord("and") || word.isWord("or") || clauseOf(&word) != noClause)
+	return t.Kind == javascript.Name && (word.isWord("and") || word.isWord("or") || clauseStartedBy(&word) != noClause)
 }
 
 // expression is a scanned JavaScript expression that is not delimited by brackets.
@@ -141,37 +141,37 @@ type expression struct {
 // readExpression scans the expression at the start of text. Outside brackets, the expression ends
 // at a comma, a semicolon, an unmatched closing parenthesis, or a word for which isTerminator
 // returns true.
-func readExpression(text string, ends func(javascript.Token) bool) expression {
-	x, s := expression{text: text}, javascript.NewScanner(text)
+func readExpression(text string, isTerminator func(javascript.Token) bool) expression {
+	expr, s := expression{text: text}, javascript.NewScanner(text)
 	var last javascript.Token
-	for braces := 0; x.msg == ""; {
-		in, inside := s.Open()
+	for braces := 0; expr.msg == ""; {
+		bracket, inBrackets := s.InnermostBracket()
 		t := s.Next()
 		complete := last.EndsValue || last.Is("}")
 		switch {
-		case !inside && (t.Kind == javascript.End && !t.Invalid || t.Is(")") || t.Is(",") || t.Is(";") ||
-			(complete || x.end == 0 && !isCallOrMember(text, t)) && ends(t)):
+		case !inBrackets && (t.Kind == javascript.End && !t.Invalid || t.Is(")") || t.Is(",") || t.Is(";") ||
+			(complete || expr.end == 0 && !isCallOrMember(text, t)) && isTerminator(t)):
 			if !complete {
-				x.fail(t.Off, "expected a value", "")
-				x.ambiguous = true
+				expr.fail(t.Off, "expected a value", "")
+				expr.ambiguous = true
 			}
-			return x
-		case t.Invalid && !inside && t.Kind == javascript.Punctuator:
-			x.fail(t.Off, "'"+t.Text+"' closes no bracket", "")
+			return expr
+		case t.Invalid && !inBrackets && t.Kind == javascript.Punctuator:
+			expr.fail(t.Off, "'"+t.Text+"' closes no bracket", "")
 		case t.Invalid:
-			x.fail(t.Off, invalidTokenMessage(t, in), "")
+			expr.fail(t.Off, invalidTokenMessage(t, bracket), "")
 		case t.Kind == javascript.End:
-			x.fail(in.Off, "this bracket is not closed; expected '"+string(rune(in.Close))+"'", "")
+			expr.fail(bracket.Off, "this bracket is not closed; expected '"+string(rune(bracket.Close))+"'", "")
 		case t.Is("{"):
 			braces++
 		case t.Is("}"):
 			braces--
 		case braces == 0:
-			x.checkToken(last, t)
+			expr.checkToken(last, t)
 		}
-		last, x.end = t, t.Off+len(t.Text)
+		last, expr.end = t, t.Off+len(t.Text)
 	}
-	return x
+	return expr
 }
 
 // isCallOrMember reports whether t is followed by "(" or ".". For example, load(…) begins an
@@ -183,33 +183,35 @@ func isCallOrMember(text string, t javascript.Token) bool {
 
 // checkToken looks for RQL syntax at t, a token outside braces. It records a single =, and fails on
 // RQL constructs that JavaScript does not have.
-func (x *expression) checkToken(last, t javascript.Token) {
+func (expr *expression) checkToken(last, t javascript.Token) {
 	isName := t.Kind == javascript.Name
 	switch {
 	case t.Is("="):
-		x.equals = append(x.equals, t.Off)
+		expr.equals = append(expr.equals, t.Off)
 	case isName && t.Text[0] == '$' && !last.Is(".") && !last.Is("?."):
-		x.fail(t.Off, "a subscription cannot use parameters", "write the value in the query")
+		expr.fail(t.Off, "a subscription cannot use parameters", "write the value in the query")
 	case t.Is("(") && last.Kind == javascript.Name && last.Text == "in" && !last.EndsValue:
-		x.fail(last.Off, "in (…) needs a field on its left, and cannot be part of a JavaScript expression",
+		expr.fail(last.Off, "in (…) needs a field on its left, and cannot be part of a JavaScript expression",
 			"in JavaScript write ['a', 'b'].includes(value)")
-		x.ambiguous = true
+		expr.ambiguous = true
 	case last.EndsValue && (t.Kind == javascript.Number || t.Kind == javascript.String ||
 		isName && t.Text != "in" && t.Text != "instanceof"):
-		x.fail(t.Off, "expected an operator", "inside a JavaScript expression write &&, || and ! for and, or and not")
-		x.ambiguous = true
+		expr.fail(t.Off, "expected an operator", "inside a JavaScript expression write &&, || and ! for and, or and not")
+		expr.ambiguous = true
 	}
 }
 
-func (x *expression) fail(at int, msg, hint string) { x.errOff, x.msg, x.hint = at, msg, hint }
+func (expr *expression) fail(pos int, msg, hint string) {
+	expr.errOff, expr.msg, expr.hint = pos, msg, hint
+}
 
 // textWithEquality returns the text of the expression with each single = replaced by ==.
-func (x *expression) textWithEquality() string {
+func (expr *expression) textWithEquality() string {
 	var b strings.Builder
 	from := 0
-	for _, at := range x.equals {
-		b.WriteString(x.text[from:at] + "=")
-		from = at
+	for _, pos := range expr.equals {
+		b.WriteString(expr.text[from:pos] + "=")
+		from = pos
 	}
-	return b.String() + x.text[from:x.end]
+	return b.String() + expr.text[from:expr.end]
 }

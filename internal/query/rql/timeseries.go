@@ -11,9 +11,9 @@ import (
 // the source. The other clauses may appear in any order, each at most once.
 func (p *parser) timeSeries() *TimeSeries {
 	t := &TimeSeries{Pos: p.tok.pos}
-	outer := p.inSeries
+	wasInSeries := p.inSeries
 	p.inSeries = true
-	defer func() { p.inSeries = outer }()
+	defer func() { p.inSeries = wasInSeries }()
 	p.expectWord("from")
 	t.Source = p.seriesSource()
 	t.Range = p.timeRange()
@@ -21,7 +21,7 @@ func (p *parser) timeSeries() *TimeSeries {
 	for p.tok.kind == tokenIdent {
 		i := p.seriesClause()
 		if i < 0 {
-			p.expectedHint("a clause or the end of the time series",
+			p.failExpectedWithHint("a clause or the end of the time series",
 				didYouMean(p.tok.text, append(seriesClauses[:], "between", "last", "first")...))
 			return t
 		}
@@ -70,12 +70,12 @@ func (p *parser) parseSeriesClause(t *TimeSeries) {
 // by an alias and a dot.
 func (p *parser) seriesSource() *Path {
 	if p.tok.kind != tokenIdent && p.tok.kind != tokenString {
-		p.expected("the name of a time series")
+		p.failExpected("the name of a time series")
 	}
-	at := p.tok.pos
+	pos := p.tok.pos
 	path := p.path()
 	if len(path.Segments) > 2 {
-		p.fail(at, "a time series is named by itself or behind an alias", "write from u.HeartRate; quote names with dots")
+		p.fail(pos, "a time series is named by itself or behind an alias", "write from u.HeartRate; quote names with dots")
 	}
 	return path
 }
@@ -127,13 +127,13 @@ func (p *parser) interpolation() Interpolation {
 			return i
 		}
 	}
-	p.expectedHint("an interpolation", "the interpolations are linear, nearest, last and next")
+	p.failExpectedWithHint("an interpolation", "the interpolations are linear, nearest, last and next")
 	return InterpolationNone
 }
 
 // span parses a duration such as 1h, 1 hour or '1 hours'.
 func (p *parser) span() Span {
-	at := p.tok.pos
+	pos := p.tok.pos
 	var number, unit string
 	switch p.tok.kind {
 	case tokenString:
@@ -149,23 +149,23 @@ func (p *parser) span() Span {
 		p.next()
 		unit = p.ident("a unit of time")
 	default:
-		p.expectedHint("a length of time", "write 1h, 7 days or '7 days'")
+		p.failExpectedWithHint("a length of time", "write 1h, 7 days or '7 days'")
 		return Span{}
 	}
-	return p.makeSpan(at, number, unit)
+	return p.makeSpan(pos, number, unit)
 }
 
-func (p *parser) makeSpan(at Pos, number, unit string) Span {
+func (p *parser) makeSpan(pos Pos, number, unit string) Span {
 	n, err := strconv.ParseInt(strings.ReplaceAll(number, "_", ""), 10, 32)
 	u, ok := timeUnit(unit)
 	switch {
 	case p.err != nil:
 	case err != nil || n < 1:
-		p.fail(at, "a duration begins with an integer from 1", "write 1h, 7 days or '7 days'")
+		p.fail(pos, "a duration begins with an integer from 1", "write 1h, 7 days or '7 days'")
 	case !ok:
-		p.fail(at, "unknown unit of time '"+unit+"'", "the units are ms, s, min, h, d, mo, q, y, and their names like hours")
+		p.fail(pos, "unknown unit of time '"+unit+"'", "the units are ms, s, min, h, d, mo, q, y, and their names like hours")
 	}
-	return Span{at, int(n), u}
+	return Span{pos, int(n), u}
 }
 
 // timeUnit looks up a unit by any of its names, ignoring case.
@@ -244,7 +244,7 @@ func timeFunc(name string) (TimeFunc, bool) {
 
 func (p *parser) numberLit() *NumberLit {
 	if p.tok.kind != tokenNumber {
-		p.expected("a number")
+		p.failExpected("a number")
 		return nil
 	}
 	p.next()

@@ -58,7 +58,7 @@ type OrderType uint8
 // The sort types. OrderDefault sorts numbers by value, and before strings. OrderString sorts
 // numbers by their text.
 const (
-	OrderUnstated OrderType = iota
+	OrderDefault OrderType = iota
 	OrderString
 	OrderLong
 	OrderDouble
@@ -71,7 +71,7 @@ type NullsOrder uint8
 // The orders for nulls. NullsDefault sorts them first in ascending order and last in descending
 // order.
 const (
-	NullsUnstated NullsOrder = iota
+	NullsDefault NullsOrder = iota
 	NullsFirst
 	NullsLast
 )

@@ -103,7 +103,7 @@ type SearchOperator uint8
 // The operators of Search. SearchDefault means that the query names no operator, and acts like
 // SearchOr.
 const (
-	SearchUnstated SearchOperator = iota
+	SearchDefault SearchOperator = iota
 	SearchOr
 	SearchAnd
 )

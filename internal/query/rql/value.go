@@ -19,36 +19,36 @@ func (p *parser) operand(kind operandKind) Value {
 
 // value parses an operand that may call the given functions and any declared function.
 func (p *parser) value(kind operandKind, functions *functionSet) Value {
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch p.tok.kind {
 	case tokenString:
 		text := p.tok.text
 		p.next()
 		if kind == valueOperand && p.tok.kind != tokenDot && p.tok.kind != tokenOpenBracket {
-			return &StringLit{at, text}
+			return &StringLit{pos, text}
 		}
-		return p.pathFrom(at, Segment{Name: text, Quoted: true})
+		return p.pathRest(pos, Segment{Name: text, Quoted: true})
 	case tokenNumber:
 		p.next()
-		return &NumberLit{at, p.last.text}
+		return &NumberLit{pos, p.last.text}
 	case tokenParam:
 		p.next()
-		return &Param{at, p.last.text}
+		return &Param{pos, p.last.text}
 	case tokenIdent:
-		return p.wordValue(at, functions)
+		return p.wordValue(pos, functions)
 	}
 	if kind == valueOperand {
-		p.expected("a value")
+		p.failExpected("a value")
 	} else {
-		p.expected("a field")
+		p.failExpected("a field")
 	}
 	return nil
 }
 
 // wordValue parses a value that begins with an identifier.
-func (p *parser) wordValue(at Pos, functions *functionSet) Value {
+func (p *parser) wordValue(pos Pos, functions *functionSet) Value {
 	if p.isReserved() {
-		p.expectedHint("a value", "put this field name in quotes: '"+p.tok.text+"'")
+		p.failExpectedWithHint("a value", "put this field name in quotes: '"+p.tok.text+"'")
 		return nil
 	}
 	word := p.tok
@@ -59,21 +59,21 @@ func (p *parser) wordValue(at Pos, functions *functionSet) Value {
 	case p.tok.kind == tokenDot && word.isWord("spatial"):
 		return p.spatialPathOrCall(word, functions)
 	case p.tok.kind == tokenDot || p.tok.kind == tokenOpenBracket:
-		return p.pathFrom(at, Segment{Name: word.text})
+		return p.pathRest(pos, Segment{Name: word.text})
 	case word.isWord("true"):
-		return &BoolLit{at, true}
+		return &BoolLit{pos, true}
 	case word.isWord("false"):
-		return &BoolLit{at, false}
+		return &BoolLit{pos, false}
 	case word.isWord("null"):
-		return &NullLit{at}
+		return &NullLit{pos}
 	}
-	return p.pathFrom(at, Segment{Name: word.text})
+	return p.pathRest(pos, Segment{Name: word.text})
 }
 
 // spatialPathOrCall parses a path that begins with "spatial.", or a call such as
 // spatial.distance(…).
 func (p *parser) spatialPathOrCall(word token, functions *functionSet) Value {
-	path := p.pathFrom(word.pos, Segment{Name: word.text})
+	path := p.pathRest(word.pos, Segment{Name: word.text})
 	if p.tok.kind != tokenOpenParen {
 		return path
 	}
@@ -84,42 +84,42 @@ func (p *parser) spatialPathOrCall(word token, functions *functionSet) Value {
 
 // path parses a field path. A string is taken as the name of a segment.
 func (p *parser) path() *Path {
-	at := p.tok.pos
+	pos := p.tok.pos
 	switch {
 	case p.tok.kind == tokenIdent && p.isReserved():
-		p.expectedHint("a field", "put this field name in quotes: '"+p.tok.text+"'")
+		p.failExpectedWithHint("a field", "put this field name in quotes: '"+p.tok.text+"'")
 	case p.tok.kind == tokenIdent, p.tok.kind == tokenString:
-		return p.pathFrom(at, p.segment())
+		return p.pathRest(pos, p.segment())
 	default:
-		p.expected("a field")
+		p.failExpected("a field")
 	}
-	return &Path{Pos: at}
+	return &Path{Pos: pos}
 }
 
 // pathRest parses the rest of a path after the name of its first segment.
-func (p *parser) pathFrom(at Pos, first Segment) *Path {
-	p.checkSegment(at, first)
+func (p *parser) pathRest(pos Pos, first Segment) *Path {
+	p.checkSegment(pos, first)
 	// Most paths have one segment. Allocate it together with the Path.
 	node := &struct {
-		path Path
-		one  [1]Segment
-	}{path: Path{Pos: at}}
+		path         Path
+		firstSegment [1]Segment
+	}{path: Path{Pos: pos}}
 	p.subscript(&first)
-	node.one[0] = first
-	node.path.Segments = node.one[:]
+	node.firstSegment[0] = first
+	node.path.Segments = node.firstSegment[:]
 	for p.accept(tokenDot) {
-		segAt := p.tok.pos
+		segmentPos := p.tok.pos
 		s := p.segment()
-		p.checkSegment(segAt, s)
+		p.checkSegment(segmentPos, s)
 		p.subscript(&s)
 		node.path.Segments = append(node.path.Segments, s)
 	}
 	return &node.path
 }
 
-func (p *parser) checkSegment(at Pos, s Segment) {
+func (p *parser) checkSegment(pos Pos, s Segment) {
 	if s.Name == "" {
-		p.fail(at, "the name of a field cannot be empty", "")
+		p.fail(pos, "the name of a field cannot be empty", "")
 	}
 }
 
@@ -127,7 +127,7 @@ func (p *parser) checkSegment(at Pos, s Segment) {
 func (p *parser) segment() Segment {
 	s := Segment{Name: p.tok.text, Quoted: p.tok.kind == tokenString}
 	if !s.Quoted && p.tok.kind != tokenIdent {
-		p.expected("the name of a field")
+		p.failExpected("the name of a field")
 	}
 	p.next()
 	return s
@@ -159,14 +159,14 @@ func (p *parser) expectCloseBracket() {
 	if p.inSeries {
 		hint = "write Values[0] for the first value"
 	}
-	p.expectedHint("']'", hint)
+	p.failExpectedWithHint("']'", hint)
 }
 
 // isReserved reports whether the current token is a keyword that must be quoted to be a field name,
 // because it could begin a clause or an alias there. Clients quote exactly these words.
-func (p *parser) isReserved() bool { return p.tok.kind == tokenIdent && reserved(p.tok.text) }
+func (p *parser) isReserved() bool { return p.tok.kind == tokenIdent && isReservedWord(p.tok.text) }
 
-func reserved(word string) bool {
+func isReservedWord(word string) bool {
 	for _, r := range [...]string{"as", "select", "where", "load", "group", "order", "include", "filter", "update"} {
 		if foldEqual(word, r) {
 			return true
@@ -182,5 +182,5 @@ func isPlainName(s string) bool {
 	if t.kind != tokenIdent || t.pos.Off != 0 || t.end != len(s) {
 		return false
 	}
-	return !reserved(s) && clauseOf(&t) == noClause && !t.isWord("@all_docs") && !t.isWord("@all") && !t.isWord("index")
+	return !isReservedWord(s) && clauseStartedBy(&t) == noClause && !t.isWord("@all_docs") && !t.isWord("@all") && !t.isWord("index")
 }

@@ -9,12 +9,12 @@ func (p *parser) condition() Condition {
 		return nil
 	}
 	defer p.leave()
-	at := p.tok.pos
+	pos := p.tok.pos
 	first := p.conjunction()
 	if !p.isWord("or") {
 		return first
 	}
-	or := &Or{Pos: at, Terms: []Condition{first}}
+	or := &Or{Pos: pos, Terms: []Condition{first}}
 	for p.acceptWord("or") {
 		or.Terms = append(or.Terms, p.conjunction())
 	}
@@ -23,12 +23,12 @@ func (p *parser) condition() Condition {
 
 // conjunction parses terms joined by "and".
 func (p *parser) conjunction() Condition {
-	at := p.tok.pos
+	pos := p.tok.pos
 	first := p.negation()
 	if !p.isWord("and") {
 		return first
 	}
-	and := &And{Pos: at, Terms: []Condition{first}}
+	and := &And{Pos: pos, Terms: []Condition{first}}
 	for p.acceptWord("and") {
 		and.Terms = append(and.Terms, p.negation())
 	}
@@ -41,9 +41,9 @@ func (p *parser) negation() Condition {
 	if !p.isWord("not") || p.operatorFollows() {
 		return p.primary()
 	}
-	at := p.tok.pos
+	pos := p.tok.pos
 	p.next()
-	return &Not{Pos: at, Term: p.primary()}
+	return &Not{Pos: pos, Term: p.primary()}
 }
 
 // operatorFollows reports whether the next token is an operator or a dot. If so, the current word
@@ -73,51 +73,51 @@ func (p *parser) rqlPrimary() Condition {
 func (p *parser) predicate() Condition {
 	switch {
 	case p.tok.kind == tokenEnd, p.isReserved(), (p.isWord("and") || p.isWord("or")) && !p.operatorFollows():
-		p.expected("a condition")
+		p.failExpected("a condition")
 		return nil
 	case p.isWord("not") && !p.operatorFollows():
-		p.expectedHint("a condition", "put the inner not in parentheses: not (not …)")
+		p.failExpectedWithHint("a condition", "put the inner not in parentheses: not (not …)")
 		return nil
 	}
-	at := p.tok.pos
+	pos := p.tok.pos
 	if c, ok := p.boolFunction(); ok {
 		return c
 	}
-	return p.relation(at, p.operand(fieldOperand))
+	return p.relation(pos, p.operand(fieldOperand))
 }
 
 // relation parses the operator and the operands that follow the left operand.
-func (p *parser) relation(at Pos, left Value) Condition {
+func (p *parser) relation(pos Pos, left Value) Condition {
 	switch {
 	case p.err != nil:
 		return nil
 	case p.tok.kind == tokenCompare:
 		op := p.tok.op
 		p.next()
-		return &Compare{Pos: at, Left: left, Op: op, Right: p.operand(valueOperand)}
+		return &Compare{Pos: pos, Left: left, Op: op, Right: p.operand(valueOperand)}
 	case p.acceptWord("between"):
-		b := &Between{Pos: at, Operand: left, Low: p.operand(valueOperand)}
+		b := &Between{Pos: pos, Operand: left, Low: p.operand(valueOperand)}
 		p.expectWord("and")
 		b.High = p.operand(valueOperand)
 		return b
 	case p.acceptWord("in"):
-		return &In{Pos: at, Operand: left, List: p.list()}
+		return &In{Pos: pos, Operand: left, List: p.list()}
 	case p.acceptWord("all"):
 		p.expectWord("in")
-		return &In{Pos: at, Operand: left, All: true, List: p.list()}
+		return &In{Pos: pos, Operand: left, All: true, List: p.list()}
 	}
-	return p.bareOperand(at, left)
+	return p.bareOperand(pos, left)
 }
 
 // bareOperand converts an operand without an operator to a condition. Only true, false and calls of
 // declared functions are allowed.
-func (p *parser) bareOperand(at Pos, left Value) Condition {
+func (p *parser) bareOperand(pos Pos, left Value) Condition {
 	switch v := left.(type) {
 	case *BoolLit:
-		return &Constant{Pos: at, Value: v.Value}
+		return &Constant{Pos: pos, Value: v.Value}
 	case *Call:
 		if p.findDeclaration(v.Name) != nil {
-			return &Test{Pos: at, Call: v}
+			return &Test{Pos: pos, Call: v}
 		}
 	}
 	hint := ""
@@ -127,7 +127,7 @@ func (p *parser) bareOperand(at Pos, left Value) Condition {
 	case tokenIdent:
 		hint = cmp.Or(afterFieldHints.lookup(p.tok.text), didYouMean(p.tok.text, "between", "in", "and", "or"))
 	}
-	p.expectedHint("a comparison like = < > in between", hint)
+	p.failExpectedWithHint("a comparison like = < > in between", hint)
 	return nil
 }
 

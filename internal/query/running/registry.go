@@ -89,14 +89,14 @@ func (q *Query) End(err error) error {
 }
 
 func (q *Query) unregister() (killed bool) {
-	l := q.registry
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	end := len(l.list) - 1
-	l.list[q.listIndex] = l.list[end]
-	l.list[q.listIndex].listIndex = q.listIndex
-	l.list[end] = nil
-	l.list = l.list[:end]
+	r := q.registry
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	last := len(r.list) - 1
+	r.list[q.listIndex] = r.list[last]
+	r.list[q.listIndex].listIndex = q.listIndex
+	r.list[last] = nil
+	r.list = r.list[:last]
 	return q.killed
 }
 

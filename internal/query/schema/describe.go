@@ -70,7 +70,7 @@ func describe(ctx context.Context, c Collection, o Options) (*Description, error
 		o.Sample = SampleDefault
 	}
 	d := describer{Description: Description{Collection: c.Name, Documents: total, Fields: []*Field{}}, metadata: o.Metadata}
-	size, bytes := int64(min(o.Sample, SampleMax)), 0
+	size, sampledBytes := int64(min(o.Sample, SampleMax)), 0
 	for doc, err := range c.sample(total, size) {
 		if err == nil {
 			err = ctx.Err()
@@ -84,7 +84,7 @@ func describe(ctx context.Context, c Collection, o Options) (*Description, error
 		d.Sampled++
 		d.valuesLeft = valuesMax
 		d.walk(&d.root, doc.Data.Root(), 0)
-		if bytes += len(doc.Data); bytes > sampleBytesMax {
+		if sampledBytes += len(doc.Data); sampledBytes > sampleBytesMax {
 			d.Truncated = d.Truncated || int64(d.Sampled) < min(size, total)
 			break
 		}
@@ -116,9 +116,9 @@ func (d *describer) walk(f *Field, v jsondoc.Value, depth int) {
 		name, value := v.Entry(i)
 		var child *Field
 		if v.Kind() == jsondoc.Array {
-			child = d.itemsOf(f)
+			child = d.itemsField(f)
 		} else {
-			child = d.fieldOf(f, name.Bytes(d.buf))
+			child = d.childField(f, name.Bytes(d.buf))
 		}
 		if child != nil {
 			child.record(value, d.Sampled)
@@ -129,7 +129,7 @@ func (d *describer) walk(f *Field, v jsondoc.Value, depth int) {
 
 // itemsField returns the field for the items of arrays at f, adding it if necessary. It returns nil
 // if a limit is reached.
-func (d *describer) itemsOf(f *Field) *Field {
+func (d *describer) itemsField(f *Field) *Field {
 	if f.items == nil {
 		f.items = d.add(f, f.Path+"[]")
 	}
@@ -138,7 +138,7 @@ func (d *describer) itemsOf(f *Field) *Field {
 
 // childField returns the named child of f, adding it if necessary. It returns nil if the field is
 // excluded or a limit is reached.
-func (d *describer) fieldOf(f *Field, name []byte) *Field {
+func (d *describer) childField(f *Field, name []byte) *Field {
 	if child := f.fields[string(name)]; child != nil {
 		return child
 	}
@@ -198,15 +198,15 @@ func (f *Field) record(v jsondoc.Value, document int) {
 	if len(f.Samples) == examplesMax || kind == jsondoc.Null || kind == jsondoc.Array || kind == jsondoc.Object {
 		return
 	}
-	text := example(v)
-	if text != nil && !slices.ContainsFunc(f.Samples, func(have json.RawMessage) bool { return string(have) == string(text) }) {
+	text := exampleJSON(v)
+	if text != nil && !slices.ContainsFunc(f.Samples, func(existing json.RawMessage) bool { return string(existing) == string(text) }) {
 		f.Samples = append(f.Samples, slices.Clone(text))
 	}
 }
 
 // exampleJSON returns v as JSON, truncated if it is a long string. It returns nil for a number that
 // is too long, because truncating it would give a different number.
-func example(v jsondoc.Value) []byte {
+func exampleJSON(v jsondoc.Value) []byte {
 	if len(v.Raw()) <= exampleRunesMax {
 		return v.Raw()
 	}

@@ -2,5 +2,5 @@ package schema
 
 // DocumentsRead returns the number of documents that have been examined for a field.
 func (p *Presence) DocumentsRead(collection, path string) int64 {
-	return p.fieldStateFor(fieldKey{collection, path}).documentsRead
+	return p.getOrCreateFieldState(fieldKey{collection, path}).documentsRead
 }

@@ -64,34 +64,34 @@ type cachedHints struct {
 func (p *Presence) Hints(ctx context.Context, source Source, names QueryFields, now time.Time) ([]Hint, error) {
 	hash, period := names.NamesHash(), now.UnixNano()/int64(recheckAfter)
 	p.mu.RLock()
-	last, ok := p.hintCache[hash]
+	cached, ok := p.hintCache[hash]
 	p.mu.RUnlock()
-	ok = ok && last.period == period
-	if ok && last.hints == nil {
+	ok = ok && cached.period == period
+	if ok && cached.hints == nil {
 		return nil, nil
 	}
-	return p.computeHints(ctx, source, names, period, last, ok)
+	return p.computeHints(ctx, source, names, period, cached, ok)
 }
 
 // computeHints is the slow path of Hints. It reuses hints from the current period if the collection
 // has not changed since.
 func (p *Presence) computeHints(
-	ctx context.Context, source Source, names QueryFields, period int64, last cachedHints, recent bool,
+	ctx context.Context, source Source, names QueryFields, period int64, cached cachedHints, isFresh bool,
 ) ([]Hint, error) {
-	v := cachedHints{period: period}
+	entry := cachedHints{period: period}
 	err := p.withCollection(source, func(c Collection) (err error) {
-		v.state, err = c.currentState()
-		if recent = recent && v.state == last.state; err == nil && !recent && v.state.documents == 0 {
-			v.hints, err = collectionHints(c)
+		entry.state, err = c.currentState()
+		if isFresh = isFresh && entry.state == cached.state; err == nil && !isFresh && entry.state.documents == 0 {
+			entry.hints, err = collectionHints(c)
 		}
 		return err
 	})
-	if err == nil && recent {
-		return last.hints, nil
+	if err == nil && isFresh {
+		return cached.hints, nil
 	}
-	if err == nil && v.state.documents > 0 {
+	if err == nil && entry.state.documents > 0 {
 		h := hintBuilder{Presence: p, source: source, period: period, scanBudget: queryScanMax}
-		v.hints, err = h.fieldHints(ctx, names.Mentions())
+		entry.hints, err = h.fieldHints(ctx, names.Mentions())
 	}
 	if err != nil {
 		return nil, err
@@ -99,17 +99,17 @@ func (p *Presence) computeHints(
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	evictIfFull(p.hintCache, cachedHintsMax)
-	p.hintCache[names.NamesHash()] = v
-	return v.hints, nil
+	p.hintCache[names.NamesHash()] = entry
+	return entry.hints, nil
 }
 
 func collectionHints(c Collection) ([]Hint, error) {
 	if c.Name == "" || len(c.Name) > pathBytesMax {
 		return nil, nil
 	}
-	all, err := c.Store.Collections(c.Tx)
+	collections, err := c.Store.Collections(c.Tx)
 	var names []string
-	for _, other := range all {
+	for _, other := range collections {
 		if other.Documents > 0 {
 			names = append(names, other.Name)
 		}
@@ -132,13 +132,13 @@ func (h *hintBuilder) fieldHints(ctx context.Context, mentions []Mention) (hints
 		if len(hints) == HintsMax {
 			break
 		}
-		if len(m.Path) > pathBytesMax || slices.ContainsFunc(hints, func(have Hint) bool { return have.Name == m.Path }) {
+		if len(m.Path) > pathBytesMax || slices.ContainsFunc(hints, func(existing Hint) bool { return existing.Name == m.Path }) {
 			continue
 		}
 		hint, err := h.fieldHint(ctx, m.Path, m.Indexed)
 		if err == nil && hint != nil && m.AltPath != "" {
-			var other *Hint
-			if other, err = h.fieldHint(ctx, m.AltPath, m.Indexed); other == nil {
+			var altHint *Hint
+			if altHint, err = h.fieldHint(ctx, m.AltPath, m.Indexed); altHint == nil {
 				hint = nil
 			}
 		}
@@ -156,16 +156,16 @@ func (h *hintBuilder) fieldHints(ctx context.Context, mentions []Mention) (hints
 // evidence that it is a mistake.
 func (h *hintBuilder) fieldHint(ctx context.Context, path string, indexed bool) (hint *Hint, err error) {
 	err = h.withField(ctx, h.source, path, func(c Collection, field *fieldState) error {
-		limit, before := min(fieldScanMax, max(h.scanBudget, 0)), field.documentsRead
-		if field.pausedAt == h.period {
+		limit, readBefore := min(fieldScanMax, max(h.scanBudget, 0)), field.documentsRead
+		if field.pausedPeriod == h.period {
 			limit = 0
 		}
-		found, err := field.resume(ctx, c, path, limit)
-		h.scanBudget -= field.documentsRead - before
-		if found == unknown {
-			field.pausedAt = h.period
+		result, err := field.resume(ctx, c, path, limit)
+		h.scanBudget -= field.documentsRead - readBefore
+		if result == unknown {
+			field.pausedPeriod = h.period
 		}
-		if err != nil || found == present || found == unknown && (indexed || !field.probed) {
+		if err != nil || result == present || result == unknown && (indexed || !field.probed) {
 			return err
 		}
 		if err := h.updateSuggestion(ctx, c, field, path); err != nil {
@@ -177,17 +177,17 @@ func (h *hintBuilder) fieldHint(ctx context.Context, path string, indexed bool) 
 			hint = new(NewHint(UnknownField, strings.Clone(path), "", message))
 			return nil
 		}
-		in := ""
+		inCollection := ""
 		if c.Name != "" {
-			in = " in " + field.suggestion.collection
+			inCollection = " in " + field.suggestion.collection
 		}
-		message := fmt.Sprintf("No document%s has the field %q.", in, path)
-		if found == unknown {
+		message := fmt.Sprintf("No document%s has the field %q.", inCollection, path)
+		if result == unknown {
 			// Without a similar name, this is more likely a rare field than a mistake.
 			if field.suggestion.path == "" {
 				return nil
 			}
-			message = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", path, in)
+			message = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", path, inCollection)
 		}
 		hint = new(NewHint(UnknownField, strings.Clone(path), field.suggestion.path, message))
 		return nil

@@ -40,8 +40,8 @@ type fieldKey struct{ collection, path string }
 type fieldState struct {
 	sem chan struct{} // a lock, as a channel of capacity 1, that guards the fields below
 	scan
-	pausedAt   int64 // the last period in which a scan for a hint reached its limit
-	suggestion suggestion
+	pausedPeriod int64 // the last period in which a scan for a hint reached its limit
+	suggestion   suggestion
 }
 
 // scan is a resumable search for a document that has a field. Every write gives its document a new,
@@ -83,8 +83,8 @@ func (p *Presence) IsEmpty(source Source) (empty bool, err error) {
 // call resumes it.
 func (p *Presence) IsAbsent(ctx context.Context, source Source, path string) (missing bool, err error) {
 	err = p.withField(ctx, source, path, func(c Collection, field *fieldState) error {
-		found, err := field.resume(ctx, c, path, math.MaxInt64)
-		missing = found == absent
+		result, err := field.resume(ctx, c, path, math.MaxInt64)
+		missing = result == absent
 		return err
 	})
 	return missing, err
@@ -103,7 +103,7 @@ func (p *Presence) withCollection(source Source, fn func(Collection) error) erro
 // source.Snapshot has a different version of the collection, fn gets a temporary copy of only those
 // parts of the state that are also valid for older snapshots.
 func (p *Presence) withField(ctx context.Context, source Source, path string, fn func(Collection, *fieldState) error) error {
-	field := p.fieldStateFor(fieldKey{source.Collection, path})
+	field := p.getOrCreateFieldState(fieldKey{source.Collection, path})
 	select {
 	case field.sem <- struct{}{}:
 		defer func() { <-field.sem }()
@@ -115,19 +115,19 @@ func (p *Presence) withField(ctx context.Context, source Source, path string, fn
 	}
 	return p.view(func(tx *storage.ReadTx) error {
 		latest, past := Collection{Tx: tx, Store: p.store, Name: source.Collection}, Collection{Tx: source.Snapshot, Store: p.store, Name: source.Collection}
-		a, err := latest.currentState()
+		latestState, err := latest.currentState()
 		if err != nil {
 			return err
 		}
-		b, err := past.currentState()
+		pastState, err := past.currentState()
 		switch {
 		case err != nil:
 			return err
-		case a == b:
+		case latestState == pastState:
 			return fn(latest, field)
 		}
-		older := &fieldState{scan: scan{matchEtag: field.matchEtag, absentIn: field.absentIn}, suggestion: field.suggestion}
-		return past.withOwnTx(func(c Collection) error { return fn(c, older) })
+		olderField := &fieldState{scan: scan{matchEtag: field.matchEtag, absentIn: field.absentIn}, suggestion: field.suggestion}
+		return past.withOwnTx(func(c Collection) error { return fn(c, olderField) })
 	})
 }
 
@@ -136,7 +136,7 @@ func (c Collection) currentState() (s collectionState, err error) {
 	return s, err
 }
 
-func (p *Presence) fieldStateFor(key fieldKey) *fieldState {
+func (p *Presence) getOrCreateFieldState(key fieldKey) *fieldState {
 	p.mu.RLock()
 	field := p.fields[key]
 	p.mu.RUnlock()
@@ -178,14 +178,14 @@ func (s *scan) resume(ctx context.Context, c Collection, path string, limit int6
 	if found, err := s.probe(c, current, path); found || err != nil {
 		return present, err
 	}
-	for doc, err := range c.after(s.absentUpTo) {
+	for doc, err := range c.documentsAfter(s.absentUpTo) {
 		if err == nil && s.documentsRead%256 == 0 {
 			err = ctx.Err()
 		}
 		if limit--; err != nil || limit < 0 {
 			return unknown, err
 		}
-		if s.check(doc, path) {
+		if s.hasField(doc, path) {
 			return present, nil
 		}
 		s.absentUpTo = doc.Etag
@@ -201,8 +201,8 @@ func (s *scan) probe(c Collection, current collectionState, path string) (found 
 		if etag == 0 {
 			continue
 		}
-		doc, err := first(c.after(etag - 1))
-		if err != nil || doc.Etag != 0 && s.check(doc, path) {
+		doc, err := firstDocument(c.documentsAfter(etag - 1))
+		if err != nil || doc.Etag != 0 && s.hasField(doc, path) {
 			return err == nil, err
 		}
 	}
@@ -211,7 +211,7 @@ func (s *scan) probe(c Collection, current collectionState, path string) (found 
 		return false, nil
 	}
 	for doc, err := range c.sample(current.documents, probeSize) {
-		if err != nil || s.check(doc, path) {
+		if err != nil || s.hasField(doc, path) {
 			return err == nil, err
 		}
 	}
@@ -220,7 +220,7 @@ func (s *scan) probe(c Collection, current collectionState, path string) (found 
 }
 
 // hasField reports whether doc has the field, and if so remembers its etag.
-func (s *scan) check(doc docstore.Document, path string) bool {
+func (s *scan) hasField(doc docstore.Document, path string) bool {
 	s.documentsRead++
 	if !doc.Data.Root().Has(path) {
 		return false

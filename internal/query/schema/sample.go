@@ -16,7 +16,7 @@ type Collection struct {
 }
 
 // stats returns the number of documents and the etag of the newest one.
-func (c Collection) stats() (documents, newest int64, err error) {
+func (c Collection) stats() (documents, lastEtag int64, err error) {
 	if c.Name != "" {
 		return c.Store.CollectionState(c.Tx, c.Name)
 	}
@@ -26,7 +26,7 @@ func (c Collection) stats() (documents, newest int64, err error) {
 
 // documentsAfter yields the documents written after etag, oldest first. Each document is valid only
 // until the next one is read.
-func (c Collection) after(etag int64) iter.Seq2[docstore.Document, error] {
+func (c Collection) documentsAfter(etag int64) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for from, more := etag, true; more; {
 			c.releasePages()
@@ -64,7 +64,7 @@ func (c Collection) withOwnTx(fn func(Collection) error) error {
 }
 
 // firstDocument returns the first of docs, or a document with etag 0 if there is none.
-func first(docs iter.Seq2[docstore.Document, error]) (docstore.Document, error) {
+func firstDocument(docs iter.Seq2[docstore.Document, error]) (docstore.Document, error) {
 	for doc, err := range docs {
 		return doc, err
 	}
@@ -79,17 +79,17 @@ func first(docs iter.Seq2[docstore.Document, error]) (docstore.Document, error) 
 // the collection into parts with equal numbers of documents, and takes an equal share from each.
 func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error] {
 	if total <= size {
-		return c.after(0)
+		return c.documentsAfter(0)
 	}
 	return func(yield func(docstore.Document, error) bool) {
 		parts := max(1, min(partsMax, size/partSampleMin, 2*skippedKeysMax/total))
 		rng := rand.New(rand.NewPCG(uint64(total), uint64(size)))
-		oldest, err := first(c.after(0))
+		oldest, err := firstDocument(c.documentsAfter(0))
 		from := oldest.Etag - 1
 		for i := int64(0); i < parts && err == nil; i++ {
 			c.releasePages()
 			var last docstore.Document
-			if last, err = first(c.Store.NewestSkipping(c.Tx, c.Name, int(total-total*(i+1)/parts))); err != nil {
+			if last, err = firstDocument(c.Store.NewestSkipping(c.Tx, c.Name, int(total-total*(i+1)/parts))); err != nil {
 				break
 			}
 			if !c.samplePart(from, last.Etag, size*(i+1)/parts-size*i/parts, rng, yield) {
@@ -117,17 +117,17 @@ func (c Collection) samplePart(from, last, count int64, rng *rand.Rand, yield fu
 	}
 	step := float64(last-from) / float64(count)
 	for i := range count {
-		at := from + int64(step*(float64(i)+rng.Float64()))
+		etag := from + int64(step*(float64(i)+rng.Float64()))
 		// Always include the last document: a recently added field exists only in the newest ones.
 		if i == count-1 {
-			at = last - 1
+			etag = last - 1
 		}
-		if !take(first(c.after(min(at, last-1)))) {
+		if !take(firstDocument(c.documentsAfter(min(etag, last-1)))) {
 			return false
 		}
 	}
 	// Make up for steps that fell into the same gap and found the same document.
-	for doc, err := range c.after(from) {
+	for doc, err := range c.documentsAfter(from) {
 		if err == nil && (int64(len(taken)) >= count || doc.Etag > last) {
 			break
 		}

@@ -29,34 +29,34 @@ var thingsSource = schema.Source{Collection: "Things"}
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	return newFixtureWith(t, storagetest.Options(memfs.New(memfs.WithoutCrashes())))
+	return newFixtureWithOptions(t, storagetest.Options(memfs.New(memfs.WithoutCrashes())))
 }
 
-func newFixtureWith(t *testing.T, o storage.Options) *fixture {
+func newFixtureWithOptions(t *testing.T, o storage.Options) *fixture {
 	t.Helper()
-	s := &fixture{t: t, env: storagetest.OpenWith(t, o)}
-	s.store = docstore.New(docstore.Options{NodeTag: "A", DatabaseID: strings.Repeat("A", 22), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
-	s.Presence = schema.NewPresence(s.store, s.env.View)
-	return s
+	fx := &fixture{t: t, env: storagetest.OpenWith(t, o)}
+	fx.store = docstore.New(docstore.Options{NodeTag: "A", DatabaseID: strings.Repeat("A", 22), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
+	fx.Presence = schema.NewPresence(fx.store, fx.env.View)
+	return fx
 }
 
-func (fi *fixture) must(err error) {
-	fi.t.Helper()
+func (fx *fixture) must(err error) {
+	fx.t.Helper()
 	if err != nil {
-		fi.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 }
 
 // put writes n documents. doc returns the numeric part of each document's ID, and its fields as
 // JSON.
-func (fi *fixture) put(n int, doc func(i int) (id int, fields string)) {
-	fi.t.Helper()
-	fi.must(fi.env.Update(func(tx *storage.WriteTx) error {
+func (fx *fixture) put(n int, doc func(i int) (id int, fields string)) {
+	fx.t.Helper()
+	fx.must(fx.env.Update(func(tx *storage.WriteTx) error {
 		for i := range n {
 			id, fields := doc(i)
 			data, err := jsondoc.Parse([]byte(`{` + fields + `,"@metadata":{"@collection":"Things"}}`))
 			if err == nil {
-				_, err = fi.store.Put(tx, docstore.Put{ID: fmt.Sprint("things/", id), Data: data})
+				_, err = fx.store.Put(tx, docstore.Put{ID: fmt.Sprint("things/", id), Data: data})
 			}
 			if err != nil {
 				return err
@@ -66,10 +66,10 @@ func (fi *fixture) put(n int, doc func(i int) (id int, fields string)) {
 	}))
 }
 
-func (fi *fixture) describe(sample int) (d *schema.Description, byPath map[string]*schema.Field) {
-	fi.t.Helper()
-	fi.must(fi.env.View(func(tx *storage.ReadTx) (err error) {
-		d, err = schema.Describe(fi.t.Context(), schema.Collection{Tx: tx, Store: fi.store, Name: "things"}, schema.Options{Sample: sample})
+func (fx *fixture) describe(sample int) (d *schema.Description, byPath map[string]*schema.Field) {
+	fx.t.Helper()
+	fx.must(fx.env.View(func(tx *storage.ReadTx) (err error) {
+		d, err = schema.Describe(fx.t.Context(), schema.Collection{Tx: tx, Store: fx.store, Name: "things"}, schema.Options{Sample: sample})
 		return err
 	}))
 	byPath = map[string]*schema.Field{}
@@ -81,10 +81,10 @@ func (fi *fixture) describe(sample int) (d *schema.Description, byPath map[strin
 
 // One document consumes half of all etags, and the other documents alternate between two kinds.
 func TestDescribe_SamplesOldAndNewDocumentsEvenly(t *testing.T) {
-	s := newFixture(t)
-	s.put(800, func(i int) (int, string) { return i, fmt.Sprintf(`"Quarter%d":1,"Kind%d":1`, i/200, i%2) })
-	s.put(800, func(int) (int, string) { return -1, `"Newest":1` })
-	d, fields := s.describe(200)
+	fx := newFixture(t)
+	fx.put(800, func(i int) (int, string) { return i, fmt.Sprintf(`"Quarter%d":1,"Kind%d":1`, i/200, i%2) })
+	fx.put(800, func(int) (int, string) { return -1, `"Newest":1` })
+	d, fields := fx.describe(200)
 	if d.Documents != 801 || d.Sampled != 200 || d.Truncated || fields["Newest"].Count != 1 {
 		t.Errorf("Describe() = %+v, want 801 documents, 200 sampled, no truncation, and the newest document included", d)
 	}
@@ -96,7 +96,7 @@ func TestDescribe_SamplesOldAndNewDocumentsEvenly(t *testing.T) {
 }
 
 func TestDescribe_IsBounded(t *testing.T) {
-	s := newFixture(t)
+	fx := newFixture(t)
 	names := func(n int) string {
 		list := make([]string, n)
 		for i := range list {
@@ -105,11 +105,11 @@ func TestDescribe_IsBounded(t *testing.T) {
 		return strings.Join(list, ",")
 	}
 	deep := strings.Repeat(`{"d":`, 20) + "1" + strings.Repeat("}", 20)
-	s.put(1, func(int) (int, string) {
+	fx.put(1, func(int) (int, string) {
 		return 1, `"Map":{` + names(3000) + `},"Deep":` + deep + `,"Long":"` + strings.Repeat("ä", 500) + `","` +
 			strings.Repeat("x", 2000) + `":1,` + names(3000)
 	})
-	d, fields := s.describe(0)
+	d, fields := fx.describe(0)
 	if !d.Truncated || len(d.Fields) != schema.FieldsMax || fields["Deep"+strings.Repeat(".d", schema.DepthMax)] != nil || fields["Deep.d.d"] == nil {
 		t.Errorf("Describe(): truncated = %t, %d fields; want truncation at FieldsMax fields and DepthMax levels", d.Truncated, len(d.Fields))
 	}
@@ -119,48 +119,48 @@ func TestDescribe_IsBounded(t *testing.T) {
 }
 
 func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
-	s := newFixture(t)
-	f := func(want bool, readMax int64) {
+	fx := newFixture(t)
+	wantAbsent := func(want bool, readMax int64) {
 		t.Helper()
-		before := s.DocumentsRead("Things", "Late")
-		got, err := s.IsAbsent(t.Context(), thingsSource, "Late")
-		if read := s.DocumentsRead("Things", "Late") - before; got != want || err != nil || read > readMax {
+		before := fx.DocumentsRead("Things", "Late")
+		got, err := fx.IsAbsent(t.Context(), thingsSource, "Late")
+		if read := fx.DocumentsRead("Things", "Late") - before; got != want || err != nil || read > readMax {
 			t.Errorf("absent: %t, %v, after %d documents; want %t after %d at most", got, err, read, want, readMax)
 		}
 	}
-	s.put(300, func(i int) (int, string) { return i, `"A":1` })
+	fx.put(300, func(i int) (int, string) { return i, `"A":1` })
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if absent, err := s.IsAbsent(canceled, thingsSource, "Late"); absent || !errors.Is(err, context.Canceled) {
+	if absent, err := fx.IsAbsent(canceled, thingsSource, "Late"); absent || !errors.Is(err, context.Canceled) {
 		t.Errorf("IsAbsent with a canceled context = %t, %v; want false, context.Canceled", absent, err)
 	}
-	f(true, 301)
-	f(true, 0)
-	s.put(3, func(i int) (int, string) { return i, `"A":2` })
-	f(true, 4)
-	s.put(5, func(i int) (int, string) { return i, []string{`"A":1`, `"A":1`, `"Late":null`, `"A":1`, `"A":1`}[i] })
-	f(false, 4)
-	f(false, 1)
-	s.put(1, func(int) (int, string) { return 2, `"A":3` })
-	f(true, 5)
+	wantAbsent(true, 301)
+	wantAbsent(true, 0)
+	fx.put(3, func(i int) (int, string) { return i, `"A":2` })
+	wantAbsent(true, 4)
+	fx.put(5, func(i int) (int, string) { return i, []string{`"A":1`, `"A":1`, `"Late":null`, `"A":1`, `"A":1`}[i] })
+	wantAbsent(false, 4)
+	wantAbsent(false, 1)
+	fx.put(1, func(int) (int, string) { return 2, `"A":3` })
+	wantAbsent(true, 5)
 }
 
 // Without memory mapping, pages are read into memory, as they are in encrypted databases.
 func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	o := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	o.NoMapping, o.TxPageBytesMax = true, 2<<20
-	s := newFixtureWith(t, o)
+	fx := newFixtureWithOptions(t, o)
 	for batch := range 8 {
-		s.put(200, func(i int) (int, string) { return batch*200 + i, `"A":"` + strings.Repeat("x", 1500) + `"` })
+		fx.put(200, func(i int) (int, string) { return batch*200 + i, `"A":"` + strings.Repeat("x", 1500) + `"` })
 	}
-	s.must(s.env.Close()) // Reopen, so that the pages are read from the file.
-	s.env = storagetest.OpenWith(t, o)
-	s.Presence = schema.NewPresence(s.store, s.env.View)
-	if absent, err := s.IsAbsent(t.Context(), thingsSource, "B"); !absent || err != nil {
+	fx.must(fx.env.Close()) // Reopen, so that the pages are read from the file.
+	fx.env = storagetest.OpenWith(t, o)
+	fx.Presence = schema.NewPresence(fx.store, fx.env.View)
+	if absent, err := fx.IsAbsent(t.Context(), thingsSource, "B"); !absent || err != nil {
 		t.Errorf("IsAbsent(B) = %t, %v; want true", absent, err)
 	}
 	for _, size := range []int{1000, 1600} {
-		if d, _ := s.describe(size); d.Sampled != size {
+		if d, _ := fx.describe(size); d.Sampled != size {
 			t.Errorf("sampled %d documents, want %d", d.Sampled, size)
 		}
 	}
@@ -179,11 +179,11 @@ func (p fieldPaths) Mentions() (list []schema.Mention) {
 }
 
 func TestHints_CostNothingWithoutMistakes(t *testing.T) {
-	s := newFixture(t)
-	s.put(1, func(i int) (int, string) { return i, `"A":1` })
+	fx := newFixture(t)
+	fx.put(1, func(i int) (int, string) { return i, `"A":1` })
 	names, now, ctx := schema.QueryFields(fieldPaths{"A"}), time.Now(), t.Context()
-	if allocs := testing.AllocsPerRun(10, func() { _, _ = s.Hints(ctx, thingsSource, names, now) }); allocs > 0 || s.DocumentsRead("Things", "A") != 1 {
-		t.Errorf("Hints(): %v allocations, %d documents read; want 0 and 1", allocs, s.DocumentsRead("Things", "A"))
+	if allocs := testing.AllocsPerRun(10, func() { _, _ = fx.Hints(ctx, thingsSource, names, now) }); allocs > 0 || fx.DocumentsRead("Things", "A") != 1 {
+		t.Errorf("Hints(): %v allocations, %d documents read; want 0 and 1", allocs, fx.DocumentsRead("Things", "A"))
 	}
 }
 
@@ -191,17 +191,17 @@ func TestHints_ReportAbsenceOnlyAfterFullScan(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs more documents than a hint reads")
 	}
-	s := newFixture(t)
-	s.put(15_000, func(i int) (int, string) {
+	fx := newFixture(t)
+	fx.put(15_000, func(i int) (int, string) {
 		if i == 14_000 {
 			return i, `"Prize":1,"Rare":1`
 		}
 		return i, `"Price":1`
 	})
 	now := time.Now()
-	f := func(want ...string) {
+	wantHints := func(want ...string) {
 		t.Helper()
-		hints, err := s.Hints(t.Context(), thingsSource, fieldPaths{"Prize", "Prise", "Rare", "Other"}, now)
+		hints, err := fx.Hints(t.Context(), thingsSource, fieldPaths{"Prize", "Prise", "Rare", "Other"}, now)
 		var got []string
 		for _, h := range hints {
 			got = append(got, h.Message)
@@ -211,10 +211,10 @@ func TestHints_ReportAbsenceOnlyAfterFullScan(t *testing.T) {
 		}
 	}
 	for range 2 { // A write does not trigger another scan within the same second.
-		f(`The field "Prize" was not found in a sample of the documents in Things. Did you mean "Price"?`,
+		wantHints(`The field "Prize" was not found in a sample of the documents in Things. Did you mean "Price"?`,
 			`The field "Prise" was not found in a sample of the documents in Things. Did you mean "Price"?`)
-		s.put(1, func(int) (int, string) { return 0, `"Price":2` })
+		fx.put(1, func(int) (int, string) { return 0, `"Price":2` })
 	}
 	now = now.Add(time.Second)
-	f(`No document in Things has the field "Prise". Did you mean "Price"?`, `No document in Things has the field "Other".`)
+	wantHints(`No document in Things has the field "Prise". Did you mean "Price"?`, `No document in Things has the field "Other".`)
 }

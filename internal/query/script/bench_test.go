@@ -10,7 +10,7 @@ import (
 )
 
 // orderJSON returns a document of about 1 KB.
-func order() string {
+func orderJSON() string {
 	var lines []string
 	for i := range 6 {
 		lines = append(lines, fmt.Sprintf(`{"Product":"products/%d-A","ProductName":"Queso Cabrales %d","PricePerUnit":%d.50,"Quantity":12,"Discount":0.05}`,
@@ -22,8 +22,8 @@ func order() string {
 
 func BenchmarkRun(b *testing.B) {
 	e := newEngine(b, 1)
-	in := script.Input{Document: parse(b, order()), Args: parse(b, `{"v":5}`)}
-	f := func(name, source string, kind script.Kind) {
+	in := script.Input{Document: parseDoc(b, orderJSON()), Args: parseDoc(b, `{"v":5}`)}
+	bench := func(name, source string, kind script.Kind) {
 		b.Run(name, func(b *testing.B) {
 			p, err := e.Compile(source, kind)
 			if err != nil {
@@ -37,14 +37,14 @@ func BenchmarkRun(b *testing.B) {
 			}
 		})
 	}
-	f("nothing", ``, script.PatchBody)
-	f("assign", `this.x = args.v`, script.PatchBody)
-	f("increment", `this.n = this.n ? this.n + args.v : args.v`, script.PatchBody)
-	f("push", `this.Lines.push(args.v)`, script.PatchBody)
-	f("map", `({ company: this.Company, city: this.ShipTo.City, total: this.Lines.reduce((t, l) => t + l.PricePerUnit * l.Quantity, 0) })`, script.Expression)
+	bench("nothing", ``, script.PatchBody)
+	bench("assign", `this.x = args.v`, script.PatchBody)
+	bench("increment", `this.n = this.n ? this.n + args.v : args.v`, script.PatchBody)
+	bench("push", `this.Lines.push(args.v)`, script.PatchBody)
+	bench("map", `({ company: this.Company, city: this.ShipTo.City, total: this.Lines.reduce((t, l) => t + l.PricePerUnit * l.Quantity, 0) })`, script.Expression)
 	// For comparison: the cost of converting through JSON text instead of using lazy objects.
-	f("throughJSON", fmt.Sprintf(`const o = JSON.parse(%q); o.x = args.v; return JSON.stringify(o)`, order()), script.PatchBody)
-	f("loop=4000", `for (let i = 0; i < 4000; i++) {}`, script.PatchBody)
+	bench("throughJSON", fmt.Sprintf(`const o = JSON.parse(%q); o.x = args.v; return JSON.stringify(o)`, orderJSON()), script.PatchBody)
+	bench("loop=4000", `for (let i = 0; i < 4000; i++) {}`, script.PatchBody)
 }
 
 func BenchmarkCompile(b *testing.B) {

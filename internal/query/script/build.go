@@ -11,31 +11,31 @@ import (
 
 // root returns the script value for doc. A non-empty id marks the value as a document for functions
 // such as id().
-func (u *run) root(doc jsondoc.Doc, id string) lib.TJSValue {
+func (rn *run) root(doc jsondoc.Doc, id string) lib.TJSValue {
 	if len(doc) == 0 {
-		return u.newLazy(jsondoc.Value{}, id)
+		return rn.newLazy(jsondoc.Value{}, id)
 	}
 	if doc.Root().Kind() == jsondoc.Object {
-		return u.newLazy(doc.Root(), id)
+		return rn.newLazy(doc.Root(), id)
 	}
-	return u.build(doc.Root())
+	return rn.build(doc.Root())
 }
 
 // build converts v to an engine value, which the caller owns. The result is an exception if the
 // engine is out of memory.
-func (u *run) build(v jsondoc.Value) lib.TJSValue {
+func (rn *run) build(v jsondoc.Value) lib.TJSValue {
 	switch v.Kind() {
 	case jsondoc.Bool:
 		b, _ := v.Bool()
 		return jsBool(b)
 	case jsondoc.Number:
-		return u.buildNumber(v)
+		return rn.buildNumber(v)
 	case jsondoc.String:
-		return newString(u.r, v.Bytes(nil))
+		return newString(rn.runtime, v.Bytes(nil))
 	case jsondoc.Array:
-		return u.buildArray(v)
+		return rn.buildArray(v)
 	case jsondoc.Object:
-		return u.newLazy(v, "")
+		return rn.newLazy(v, "")
 	default:
 		return jsNull()
 	}
@@ -43,8 +43,8 @@ func (u *run) build(v jsondoc.Value) lib.TJSValue {
 
 // newLazy returns a lazy object backed by v. For an empty object without an ID, it returns an
 // ordinary object.
-func (u *run) newLazy(v jsondoc.Value, id string) lib.TJSValue {
-	r := u.r
+func (rn *run) newLazy(v jsondoc.Value, id string) lib.TJSValue {
+	r := rn.runtime
 	if v.Len() == 0 && id == "" {
 		return lib.XJS_NewObject(r.tls, r.ctx)
 	}
@@ -52,65 +52,65 @@ func (u *run) newLazy(v jsondoc.Value, id string) lib.TJSValue {
 	if isException(obj) {
 		return obj
 	}
-	lib.XJS_SetOpaque(r.tls, obj, r.objectBase+uintptr(len(u.objects)))
-	u.objects = append(u.objects, lazyObject{value: v, id: id, materialized: v.Len() == 0})
+	lib.XJS_SetOpaque(r.tls, obj, r.objectBase+uintptr(len(rn.objects)))
+	rn.objects = append(rn.objects, lazyObject{value: v, id: id, materialized: v.Len() == 0})
 	return obj
 }
 
 // buildArray converts v to a real array, because no lazy object would be treated as an array by the
 // whole language. Objects inside it are lazy.
-func (u *run) buildArray(v jsondoc.Value) lib.TJSValue {
-	r := u.r
+func (rn *run) buildArray(v jsondoc.Value) lib.TJSValue {
+	r := rn.runtime
 	array := lib.XJS_NewArray(r.tls, r.ctx)
 	if isException(array) {
 		return array
 	}
 	i := uint32(0)
 	for item := range v.Items() {
-		element := u.build(item)
+		element := rn.build(item)
 		if isException(element) || lib.XJS_DefinePropertyValueUint32(r.tls, r.ctx, array, i, element, lib.MJS_PROP_C_W_E) < 0 {
 			r.free(array)
 			return jsException()
 		}
 		i++
 	}
-	if u.arrays == nil {
-		u.arrays = map[uintptr]jsondoc.Value{}
+	if rn.arrays == nil {
+		rn.arrays = map[uintptr]jsondoc.Value{}
 	}
-	u.arrays[pointerOf(array)] = v
-	return u.hold(array)
+	rn.arrays[pointerOf(array)] = v
+	return rn.retain(array)
 }
 
 // exactDigitsMax is the number of digits up to which distinct decimal numbers convert to distinct
 // float64 values.
 const exactDigitsMax = 15
 
-func (u *run) buildNumber(v jsondoc.Value) lib.TJSValue {
+func (rn *run) buildNumber(v jsondoc.Value) lib.TJSValue {
 	if n, ok := v.Int64(); ok && n >= math.MinInt32 && n <= math.MaxInt32 && string(v.Raw()) != "-0" {
 		return jsInt(int32(n))
 	}
 	f, _ := v.Float64()
 	raw := v.Raw()
 	if len(raw) > exactDigitsMax {
-		u.rememberExactText(f, string(raw))
-	} else if !u.in.PreserveNumberText {
+		rn.rememberExactText(f, string(raw))
+	} else if !rn.in.PreserveNumberText {
 		return jsFloat(f)
 	}
-	u.numbers = append(u.numbers, v)
-	return jsFloatWithSource(f, uint32(len(u.numbers)))
+	rn.numbers = append(rn.numbers, v)
+	return jsFloatWithSource(f, uint32(len(rn.numbers)))
 }
 
 // rememberExactText records the text of a number that may have more digits than a float64 holds, so
 // that a script can move and copy the number without loss. It also records long numbers that a
 // float64 holds exactly, so that they are not printed with the digits of another number.
-func (u *run) rememberExactText(f float64, raw string) {
-	if u.exactText == nil {
-		u.exactText = map[float64]string{}
+func (rn *run) rememberExactText(f float64, raw string) {
+	if rn.exactText == nil {
+		rn.exactText = map[float64]string{}
 	}
-	if previous, ok := u.exactText[f]; ok && previous != raw {
+	if previous, ok := rn.exactText[f]; ok && previous != raw {
 		raw = "" // Two numbers round to the same float64, so it is unknown which one the script means.
 	}
-	u.exactText[f] = raw
+	rn.exactText[f] = raw
 }
 
 // appendNumber appends f as JSON.stringify does: according to Number::toString in ECMA-262, or as

@@ -24,10 +24,10 @@ type Insertion struct {
 func OptionalChains(source string) []Insertion {
 	c := chainScanner{stack: make([]chain, 1, 8)}
 	for _, t := range javascript.Tokens(source) {
-		c.token(t)
+		c.handleToken(t)
 		c.last = t
 	}
-	c.end("")
+	c.endChain("")
 	slices.SortFunc(c.insertions, func(a, b Insertion) int { return a.Off - b.Off })
 	return c.insertions
 }
@@ -50,7 +50,7 @@ func (c *chainScanner) top() *chain { return &c.stack[len(c.stack)-1] }
 
 // endChain finishes the chain of the innermost bracket. operator is the operator that follows it,
 // if any.
-func (c *chainScanner) end(operator string) {
+func (c *chainScanner) endChain(operator string) {
 	t := c.top()
 	if !t.strict && !isAssignment(operator) {
 		c.insertions = append(c.insertions, t.pending...)
@@ -66,23 +66,23 @@ func isAssignment(operator string) bool {
 	return operator == "++" || operator == "--" || strings.HasSuffix(operator, "=")
 }
 
-func (c *chainScanner) token(t javascript.Token) {
+func (c *chainScanner) handleToken(t javascript.Token) {
 	switch t.Kind {
 	case javascript.Name:
-		c.name(t)
+		c.handleName(t)
 	case javascript.Template:
-		c.template(t)
+		c.handleTemplate(t)
 	case javascript.Punctuator:
-		c.punctuator(t)
+		c.handlePunctuator(t)
 	default:
-		c.begin()
+		c.beginChain()
 	}
 }
 
 // beginChain starts a new chain at the current token.
-func (c *chainScanner) begin() {
+func (c *chainScanner) beginChain() {
 	if c.last.EndsValue { // The previous statement ended without a semicolon.
-		c.end("")
+		c.endChain("")
 	}
 	if !c.last.EndsValue && (c.last.Text == "new" || c.last.Is("++") || c.last.Is("--")) {
 		c.top().strict = true
@@ -90,12 +90,12 @@ func (c *chainScanner) begin() {
 }
 
 // handleName handles an identifier: a variable, a member name or a keyword.
-func (c *chainScanner) name(t javascript.Token) {
+func (c *chainScanner) handleName(t javascript.Token) {
 	switch {
 	case c.last.Is("."):
 		c.top().pending = append(c.top().pending, Insertion{c.last.Off, "?"})
 	case !c.last.Is("?."):
-		c.begin()
+		c.beginChain()
 		if t.Text == "super" || t.Text == "import" {
 			c.top().strict = true
 		}
@@ -104,13 +104,13 @@ func (c *chainScanner) name(t javascript.Token) {
 
 // handleTemplate handles a text part of a template literal. The code between two parts is treated
 // like the inside of a bracket.
-func (c *chainScanner) template(t javascript.Token) {
+func (c *chainScanner) handleTemplate(t javascript.Token) {
 	if t.Text[0] == '}' {
-		c.close()
+		c.closeBracket()
 	} else if c.last.EndsValue { // a tagged template
 		c.top().strict = true
 	} else {
-		c.begin()
+		c.beginChain()
 	}
 	if !t.EndsValue {
 		c.stack = append(c.stack, chain{})
@@ -119,20 +119,20 @@ func (c *chainScanner) template(t javascript.Token) {
 
 // handlePunctuator handles a bracket or an operator. A dot continues the chain, and so does a
 // bracket after a value. Anything else ends it.
-func (c *chainScanner) punctuator(t javascript.Token) {
+func (c *chainScanner) handlePunctuator(t javascript.Token) {
 	switch t.Text {
 	case "(", "[", "{":
 		switch {
 		case !c.last.EndsValue || t.Text == "{":
-			c.begin()
+			c.beginChain()
 		case t.Text == "[":
 			c.top().pending = append(c.top().pending, Insertion{t.Off, "?."})
 		}
 		c.stack = append(c.stack, chain{})
 	case ")", "]", "}":
-		c.close()
+		c.closeBracket()
 		if t.Text == "}" {
-			c.end("") // This is far more often the end of a block than an object literal with a member access.
+			c.endChain("") // This is far more often the end of a block than an object literal with a member access.
 		}
 	case ".", "?.":
 		if c.last.Text == "new" { // new.target
@@ -140,18 +140,18 @@ func (c *chainScanner) punctuator(t javascript.Token) {
 		}
 	case "++", "--":
 		if t.EndsValue {
-			c.end(t.Text)
+			c.endChain(t.Text)
 		} else {
-			c.end("")
+			c.endChain("")
 		}
 	default:
-		c.end(t.Text)
+		c.endChain(t.Text)
 	}
 }
 
 // closeBracket pops the innermost bracket.
-func (c *chainScanner) close() {
-	c.end("")
+func (c *chainScanner) closeBracket() {
+	c.endChain("")
 	if len(c.stack) > 1 { // If brackets are unbalanced, the engine reports the error.
 		c.stack = c.stack[:len(c.stack)-1]
 	}

@@ -13,19 +13,19 @@ type Emitter interface {
 }
 
 func (r *runtime) nativeEmit(args []lib.TJSValue) lib.TJSValue {
-	u := r.run
-	host, ok := u.in.Host.(Emitter)
+	rn := r.run
+	host, ok := rn.in.Host.(Emitter)
 	if !ok || len(args) != 2 || tagOf(args[0]) != lib.EJS_TAG_INT {
-		return u.throwHostError(&UnavailableFunctionError{Name: "$emit"})
+		return rn.throwHostError(&UnavailableFunctionError{Name: "$emit"})
 	}
-	p := printer{u: u, undefinedAsNull: u.in.UndefinedAsNull, out: r.emitBuf[:0]}
+	p := printer{rn: rn, undefinedAsNull: rn.in.UndefinedAsNull, out: r.emitBuf[:0]}
 	r.emitBuf = nil // A getter of the value may call $emit too, and must not share the buffer.
 	text, err := p.print(args[1])
 	if err == nil {
-		err = u.capturePanic(func() error { return host.Emit(int(intOf(args[0])), text) })
+		err = rn.capturePanic(func() error { return host.Emit(int(intOf(args[0])), text) })
 	}
 	if r.emitBuf = p.out; err != nil {
-		return u.throwHostError(err)
+		return rn.throwHostError(err)
 	}
 	return jsUndefined()
 }

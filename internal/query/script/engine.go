@@ -26,8 +26,8 @@ type Engine struct {
 	urgentSlots chan struct{} // a separate semaphore for urgent runs
 	// backgroundSlots holds a token for each background run that has a slot or is waiting for one.
 	// slotFreed wakes the waiting runs.
-	background, slotFreed chan struct{}
-	prelude               []byte // bytecode; set by the first compilation, so before any program can run
+	backgroundSlots, slotFreed chan struct{}
+	prelude                    []byte // bytecode; set by the first compilation, so before any program can run
 
 	mu       sync.Mutex
 	idle     []*runtime // a stack: the most recently used runtime is reused first, because its memory is warm
@@ -50,7 +50,7 @@ type programKey struct {
 // Stats holds the statistics of an Engine.
 type Stats struct {
 	Idle     int // idle runtimes
-	Made     int // runtimes created so far, including the replacements of discarded runtimes
+	Created  int // runtimes created so far, including the replacements of discarded runtimes
 	Programs int // cached programs
 }
 
@@ -66,10 +66,10 @@ func New(o Options) *Engine {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	half := max(1, o.RuntimesMax/2)
+	backgroundMax := max(1, o.RuntimesMax/2)
 	return &Engine{
 		now: o.Now, slots: make(chan struct{}, o.RuntimesMax), urgentSlots: make(chan struct{}, goruntime.GOMAXPROCS(0)),
-		background: make(chan struct{}, half), slotFreed: make(chan struct{}, half),
+		backgroundSlots: make(chan struct{}, backgroundMax), slotFreed: make(chan struct{}, backgroundMax),
 		programs: map[programKey]*Program{}, programsMax: o.ProgramsMax,
 	}
 }
@@ -96,7 +96,7 @@ func (e *Engine) Close() {
 func (e *Engine) Stats() Stats {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return Stats{Idle: len(e.idle), Made: e.created, Programs: len(e.programs)}
+	return Stats{Idle: len(e.idle), Created: e.created, Programs: len(e.programs)}
 }
 
 // Compile compiles source, or returns the cached program for the same source and kind. It returns a
@@ -130,13 +130,13 @@ func (e *Engine) Compile(source string, kind Kind) (*Program, error) {
 		e.programBytes += p.sizeBytes()
 	}
 	// Evict arbitrary programs. A program that is still in use is cached again by its next Compile.
-	for old, other := range e.programs {
+	for cachedKey, cached := range e.programs {
 		if len(e.programs) <= e.programsMax && e.programBytes <= programBytesMax {
 			break
 		}
-		if other != p {
-			delete(e.programs, old)
-			e.programBytes -= other.sizeBytes()
+		if cached != p {
+			delete(e.programs, cachedKey)
+			e.programBytes -= cached.sizeBytes()
 		}
 	}
 	return p, nil

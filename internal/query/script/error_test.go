@@ -15,46 +15,46 @@ import (
 
 func TestCompile_ReportsErrorPosition(t *testing.T) {
 	e := newEngine(t, 1)
-	f := func(source string, line, col int, caret string) {
+	wantParseError := func(source string, line, col int, caret string) {
 		t.Helper()
 		_, err := e.Compile(source, script.PatchBody)
-		pe := new(script.ParseError)
-		if !errors.As(err, &pe) {
+		parseErr := new(script.ParseError)
+		if !errors.As(err, &parseErr) {
 			t.Errorf("%q: got %v, want a ParseError", source, err)
 			return
 		}
-		if pe.Line != line || pe.Col != col || !strings.HasSuffix(pe.Error(), caret) || fault.Of(err) != fault.Invalid {
-			t.Errorf("%q: got line %d, column %d\n%s\nwant %d, %d\n%s", source, pe.Line, pe.Col, pe, line, col, caret)
+		if parseErr.Line != line || parseErr.Col != col || !strings.HasSuffix(parseErr.Error(), caret) || fault.Of(err) != fault.Invalid {
+			t.Errorf("%q: got line %d, column %d\n%s\nwant %d, %d\n%s", source, parseErr.Line, parseErr.Col, parseErr, line, col, caret)
 		}
 	}
-	f("this.x = = 1", 1, 10, "  this.x = = 1\n           ^")
-	f("let a = 1;\nlet é = a b;", 2, 11, "  let é = a b;\n            ^")
-	f("if (this.x) {", 1, 14, "  if (this.x) {\n               ^")
+	wantParseError("this.x = = 1", 1, 10, "  this.x = = 1\n           ^")
+	wantParseError("let a = 1;\nlet é = a b;", 2, 11, "  let é = a b;\n            ^")
+	wantParseError("if (this.x) {", 1, 14, "  if (this.x) {\n               ^")
 }
 
 func TestRun_ReportsExceptionPosition(t *testing.T) {
 	e := newEngine(t, 1)
-	_, err := patch(t, e, "function f(x) {\n  x.y.z = 1;\n}\noutput('before', {a: 1});\nf({});", script.Input{})
-	se := new(script.ScriptError)
-	if !errors.As(err, &se) {
+	_, err := runPatch(t, e, "function f(x) {\n  x.y.z = 1;\n}\noutput('before', {a: 1});\nf({});", script.Input{})
+	scriptErr := new(script.ScriptError)
+	if !errors.As(err, &scriptErr) {
 		t.Fatalf("got %v, want a ScriptError", err)
 	}
-	if se.Name != "TypeError" || se.Line != 2 || !strings.Contains(se.Stack, "f (script:2:") || !strings.Contains(se.Stack, "script:5:") {
-		t.Errorf("got %+v, want a TypeError on line 2 with stack frames for lines 2 and 5", se)
+	if scriptErr.Name != "TypeError" || scriptErr.Line != 2 || !strings.Contains(scriptErr.Stack, "f (script:2:") || !strings.Contains(scriptErr.Stack, "script:5:") {
+		t.Errorf("got %+v, want a TypeError on line 2 with stack frames for lines 2 and 5", scriptErr)
 	}
-	if diff := cmp.Diff(se.Output, []string{`before {"a":1}`}); diff != "" {
+	if diff := cmp.Diff(scriptErr.Output, []string{`before {"a":1}`}); diff != "" {
 		t.Error(diff)
 	}
-	f := func(source, want string) {
+	wantError := func(source, want string) {
 		t.Helper()
-		if _, err := patch(t, e, source, script.Input{}); err == nil || err.Error() != want {
+		if _, err := runPatch(t, e, source, script.Input{}); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v, want %s", source, err, want)
 		}
 	}
-	f(`throw 5;`, "script: 5")
-	f(`throw "closed"`, "script: closed")
-	f(`this.me = this`, "result of the script: nested too deep, or in a circle")
-	f(`put("a", {})`, "script, line 1, column 4: Error: put() is not offered where this script runs\n  put(\"a\", {})\n     ^")
+	wantError(`throw 5;`, "script: 5")
+	wantError(`throw "closed"`, "script: closed")
+	wantError(`this.me = this`, "result of the script: nested too deep, or in a circle")
+	wantError(`put("a", {})`, "script, line 1, column 4: Error: put() is not offered where this script runs\n  put(\"a\", {})\n     ^")
 }
 
 // fakeHost returns fixed results and records the calls that it receives.
@@ -73,9 +73,9 @@ func (h *fakeHost) Call(_ context.Context, name string, args []script.Value) (sc
 	h.calls = append(h.calls, call)
 	switch name {
 	case "load":
-		return script.Value{Doc: parse(h.t, `{"n":9007199254740993,"o":{}}`), ID: "users/2"}, nil
+		return script.Value{Doc: parseDoc(h.t, `{"n":9007199254740993,"o":{}}`), ID: "users/2"}, nil
 	case "put":
-		return script.Value{Doc: parse(h.t, `"users/3"`)}, nil
+		return script.Value{Doc: parseDoc(h.t, `"users/3"`)}, nil
 	case "incrementCounter", "timeseries.append", "getMetadata":
 		return script.Value{}, nil
 	case "counter":
@@ -90,14 +90,14 @@ func (h *fakeHost) Call(_ context.Context, name string, args []script.Value) (sc
 func TestRun_CallsItsHost(t *testing.T) {
 	e := newEngine(t, 1)
 	h := &fakeHost{t: t}
-	got, err := patch(t, e, `
+	got, err := runPatch(t, e, `
 		const other = load('users/2');
 		this.r = [id(this), id(other), id({}), id(other.o), put('users/', {v: this.x, w: other}, null)];
 		incrementCounter(this, 'likes', 2);
 		timeseries(other, 'HR').append('2024', [1.5], 'tag');
 		try { cmpxchg('k') } catch (e) { this.e = e.message }
 		try { incrementCounter({}, 'a') } catch (e) { this.f = e.message }`,
-		script.Input{Document: parse(t, `{"x":1.0}`), ID: "users/1", Host: h})
+		script.Input{Document: parseDoc(t, `{"x":1.0}`), ID: "users/1", Host: h})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestRun_CallsItsHost(t *testing.T) {
 // A host error that scripts may not handle ends the run, even inside try and catch.
 func TestRun_ReturnsFatalErrorsOfItsHost(t *testing.T) {
 	e := newEngine(t, 1)
-	_, err := patch(t, e, `try { counter('a', 'b') } catch (e) {} finally { this.x = 1 }`, script.Input{Host: &fakeHost{t: t}})
+	_, err := runPatch(t, e, `try { counter('a', 'b') } catch (e) {} finally { this.x = 1 }`, script.Input{Host: &fakeHost{t: t}})
 	if !errors.Is(err, errDisk) {
 		t.Errorf("got %v, want %v", err, errDisk)
 	}
@@ -130,11 +130,11 @@ func TestRun_IsDeterministic(t *testing.T) {
 	e := newEngine(t, 2)
 	source := `this.r = [Math.random(), Math.random(), Date.now(), new Date().toISOString(), typeof Date(), new Date(0).getTime(), new Date() instanceof Date]`
 	in := script.Input{Seed: 7, Now: time.Unix(1700000000, 0)}
-	first, err := patch(t, e, source, in)
+	first, err := runPatch(t, e, source, in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := patch(t, e, source, in)
+	second, err := runPatch(t, e, source, in)
 	if err != nil || string(first.Document) != string(second.Document) {
 		t.Errorf("error %v, first result %s, second result %s; want equal results", err, first.Document, second.Document)
 	}
@@ -143,7 +143,7 @@ func TestRun_IsDeterministic(t *testing.T) {
 	}
 }
 
-func TestEngine_Closed(t *testing.T) {
+func TestEngine_RejectsCallsAfterClose(t *testing.T) {
 	e := newEngine(t, 1)
 	p, err := e.Compile(`this.x = 1`, script.PatchBody)
 	if err != nil {

@@ -136,10 +136,10 @@ func excerpt(text string, line, col int) string {
 	}
 	text, _, _ = strings.Cut(text, "\n")
 	chars := []rune(strings.Map(sanitizeRune, strings.TrimSuffix(text, "\r")))
-	at := min(max(col-1, 0), len(chars))
-	from, to := max(0, at-excerptCharsMax), min(len(chars), at+excerptCharsMax)
+	caret := min(max(col-1, 0), len(chars))
+	from, to := max(0, caret-excerptCharsMax), min(len(chars), caret+excerptCharsMax)
 	shown := string(chars[from:to])
-	return "  " + shown + "\n  " + strings.Repeat(" ", at-from) + "^"
+	return "  " + shown + "\n  " + strings.Repeat(" ", caret-from) + "^"
 }
 
 // excerptCharsMax is the maximum number of characters that an excerpt shows on each side of the

@@ -10,23 +10,23 @@ import (
 
 // The function of a Factory is created once, and an object that it kept from an earlier document is
 // not mistaken for one of the current document.
-func TestRun_Factory(t *testing.T) {
+func TestRun_FactoryKeepsStateButNotStaleObjects(t *testing.T) {
 	e := newEngine(t, 1)
 	p, err := e.Compile(`let n = 0, last; return function (args, more) { const was = last; last = this.o; return [++n, this.o.x, more.y, was ? was.x : null]; }`,
 		script.Factory)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(document, want string) {
+	wantReturned := func(document, want string) {
 		t.Helper()
-		result, err := e.Run(context.Background(), p, script.Input{Document: parse(t, document), ExtraArgs: []script.Value{{Doc: parse(t, `{"y":2}`)}}})
+		result, err := e.Run(context.Background(), p, script.Input{Document: parseDoc(t, document), ExtraArgs: []script.Value{{Doc: parseDoc(t, `{"y":2}`)}}})
 		if err != nil || string(result.Returned) != want {
 			t.Errorf("%s gave %s, %v; want %s", document, result.Returned, err, want)
 		}
 	}
-	f(`{"o":{"x":1}}`, `[1,1,2,null]`)
-	f(`{"o":{"x":5}}`, `[2,5,2,null]`)
-	f(`{"o":{"x":6}}`, `[3,6,2,null]`)
+	wantReturned(`{"o":{"x":1}}`, `[1,1,2,null]`)
+	wantReturned(`{"o":{"x":5}}`, `[2,5,2,null]`)
+	wantReturned(`{"o":{"x":6}}`, `[3,6,2,null]`)
 
 	for source, want := range map[string]string{`return 1`: "the script returns no function", `throw new Error("no")`: "no"} {
 		p, err := e.Compile(source, script.Factory)

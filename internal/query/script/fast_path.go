@@ -72,7 +72,7 @@ type fastConstants map[string]string
 func parseFastSteps(source string) []fastStep {
 	var steps []fastStep
 	constants := fastConstants{}
-	for statement := range strings.FieldsFuncSeq(withoutBlock(source), func(c rune) bool { return c == ';' || c == '\n' }) {
+	for statement := range strings.FieldsFuncSeq(unwrapBlock(source), func(c rune) bool { return c == ';' || c == '\n' }) {
 		statement = strings.Trim(statement, " \r\t")
 		if statement == "" {
 			continue
@@ -94,10 +94,10 @@ func parseFastSteps(source string) []fastStep {
 // unwrapBlock removes the braces of a block at the end of source, the form that patches by query
 // have. If the braces belong to any other construct, the remaining text matches none of the
 // statement forms.
-func withoutBlock(source string) string {
+func unwrapBlock(source string) string {
 	head, block, ok := strings.Cut(source, "{")
-	block, ends := strings.CutSuffix(strings.TrimRight(block, " \r\t\n"), "}")
-	if !ok || !ends {
+	block, hasClosingBrace := strings.CutSuffix(strings.TrimRight(block, " \r\t\n"), "}")
+	if !ok || !hasClosingBrace {
 		return source
 	}
 	return head + "\n" + block
@@ -111,38 +111,38 @@ func (s fastStep) overlaps(other fastStep) bool {
 	return slices.Equal(s.path[:n], other.path[:n])
 }
 
-func (f fastConstants) parseStep(statement string) (fastStep, bool) {
+func (consts fastConstants) parseStep(statement string) (fastStep, bool) {
 	if m := assignStatement.FindStringSubmatch(statement); m != nil {
-		return f.makeStep(opSet, m[1], m[2])
+		return consts.makeStep(opSet, m[1], m[2])
 	}
 	if m := incrementStatement.FindStringSubmatch(statement); m != nil {
-		return f.makeStep(fastOp(m[2][0]), m[1], "1")
+		return consts.makeStep(fastOp(m[2][0]), m[1], "1")
 	}
 	if m := compoundAssignStatement.FindStringSubmatch(statement); m != nil {
-		return f.makeStep(fastOp(m[2][0]), m[1], m[3])
+		return consts.makeStep(fastOp(m[2][0]), m[1], m[3])
 	}
 	if m := arithmeticStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] {
-		return f.makeStep(fastOp(m[3][0]), m[1], m[4])
+		return consts.makeStep(fastOp(m[3][0]), m[1], m[4])
 	}
 	if m := addOrSetStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] && m[1] == m[3] && m[4] == m[5] {
-		return f.makeStep(opAddOrSet, m[1], m[4])
+		return consts.makeStep(opAddOrSet, m[1], m[4])
 	}
 	return fastStep{}, false
 }
 
-func (f fastConstants) makeStep(op fastOp, path, operand string) (step fastStep, ok bool) {
+func (consts fastConstants) makeStep(op fastOp, path, operand string) (step fastStep, ok bool) {
 	names := strings.Split(path, ".")
-	if names[0] != "this" && f[names[0]] != "this" {
+	if names[0] != "this" && consts[names[0]] != "this" {
 		return step, false
 	}
 	step = fastStep{op: op, path: names[1:]}
-	step.operand, ok = f.parseOperand(operand)
+	step.operand, ok = consts.parseOperand(operand)
 	return step, ok && !isInherited(step.operand.arg) && !slices.ContainsFunc(step.path, isInherited)
 }
 
-func (f fastConstants) parseOperand(text string) (t fastOperand, ok bool) {
-	if known, ok := f[text]; ok {
-		text = known
+func (consts fastConstants) parseOperand(text string) (operand fastOperand, ok bool) {
+	if resolved, ok := consts[text]; ok {
+		text = resolved
 	}
 	if arg, ok := strings.CutPrefix(text, "args."); ok {
 		return fastOperand{arg: arg}, true
@@ -154,7 +154,7 @@ func (f fastConstants) parseOperand(text string) (t fastOperand, ok bool) {
 	case c == '\'' || c == '"':
 		text = string(jsondoc.AppendString(nil, text[1:len(text)-1]))
 	case (c == '-' || c >= '0' && c <= '9') && len(text) > fastDigitsMax:
-		return t, false
+		return operand, false
 	}
 	literal, err := jsondoc.Parse([]byte(text)) // This fails for any identifier except null, true and false.
 	return fastOperand{literal: literal}, err == nil
@@ -264,7 +264,7 @@ func (s *fastStep) newValue(buf []byte, old jsondoc.Value, exists bool, operand 
 
 // formatNumber formats f as printer does: if f equals the old value, it keeps the old text.
 func formatNumber(buf []byte, f float64, old jsondoc.Value, exists bool) []byte {
-	if was, ok := old.Float64(); exists && ok && was == f {
+	if oldValue, ok := old.Float64(); exists && ok && oldValue == f {
 		return old.Raw()
 	}
 	return appendNumber(buf, f)

@@ -51,9 +51,9 @@ func TestRun_FastPathMatchesEngine(tt *testing.T) {
 			source = draw([]string{"", "o.e = 1", "const o=args.a;"}) + "{" + source + draw([]string{"", ";const o=this"}) + "}"
 		}
 		source = "const o=this;const $p=args.a;\n" + source
-		in := script.Input{Document: parse(tt, object()), Args: parse(tt, object())}
-		got, err := patch(tt, e, source, in)
-		want, wantErr := patch(tt, e, "0;"+source, in)
+		in := script.Input{Document: parseDoc(tt, object()), Args: parseDoc(tt, object())}
+		got, err := runPatch(tt, e, source, in)
+		want, wantErr := runPatch(tt, e, "0;"+source, in)
 		if (err == nil) != (wantErr == nil) || string(got.Document) != string(want.Document) || got.Changed != want.Changed {
 			t.Fatalf("%s\non %s\nwith %s:\n got %s, %v, %v\nwant %s, %v, %v", source, in.Document.Text(), in.Args.Text(),
 				got.Document, got.Changed, err, want.Document, want.Changed, wantErr)
@@ -64,16 +64,16 @@ func TestRun_FastPathMatchesEngine(tt *testing.T) {
 // The most common patches of client libraries and of patches by query must take the fast path.
 func TestRun_UsesFastPathForCommonPatches(t *testing.T) {
 	e := newEngine(t, 1)
-	in := script.Input{Document: parse(t, `{"a":1,"b":{"c":2}}`), Args: parse(t, `{"p":5}`)}
-	f := func(source, want string) {
+	in := script.Input{Document: parseDoc(t, `{"a":1,"b":{"c":2}}`), Args: parseDoc(t, `{"p":5}`)}
+	wantFastPath := func(source, want string) {
 		t.Helper()
-		got, err := patch(t, e, source, in)
+		got, err := runPatch(t, e, source, in)
 		if err != nil || string(got.Document) != want || got.Parsed == nil {
 			t.Errorf("%s: got %s, %v, without the engine: %v; want %s", source, got.Document, err, got.Parsed != nil, want)
 		}
 	}
-	f(" this.a += 1 ", `{"a":2,"b":{"c":2}}`)
-	f("const o=this;const $p=args.p;\n{ o.a = $p; o.b.c = o.b.c * 1.5; }", `{"a":5,"b":{"c":3}}`)
-	f(`this.a = 'it'; this.b.d = null`, `{"a":"it","b":{"c":2,"d":null}}`)
-	f("this.a = this.a ? this.a + args.p : args.p\nthis.b.c--", `{"a":6,"b":{"c":1}}`)
+	wantFastPath(" this.a += 1 ", `{"a":2,"b":{"c":2}}`)
+	wantFastPath("const o=this;const $p=args.p;\n{ o.a = $p; o.b.c = o.b.c * 1.5; }", `{"a":5,"b":{"c":3}}`)
+	wantFastPath(`this.a = 'it'; this.b.d = null`, `{"a":"it","b":{"c":2,"d":null}}`)
+	wantFastPath("this.a = this.a ? this.a + args.p : args.p\nthis.b.c--", `{"a":6,"b":{"c":1}}`)
 }

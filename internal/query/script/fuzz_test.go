@@ -34,23 +34,23 @@ var grammar = map[string][]string{
 
 // generate expands symbol randomly. depth limits the recursion.
 func generate(r *rand.Rand, symbol string, depth int) string {
-	forms := grammar[symbol]
-	form := forms[r.IntN(len(forms))]
+	productions := grammar[symbol]
+	production := productions[r.IntN(len(productions))]
 	if depth <= 0 && symbol == "e" {
-		form = forms[r.IntN(9)]
+		production = productions[r.IntN(9)]
 	} else if depth <= 0 && symbol == "s" {
-		form = "<l> = <e>;"
+		production = "<l> = <e>;"
 	}
 	var b strings.Builder
 	for {
-		before, rest, found := strings.Cut(form, "<")
+		before, rest, found := strings.Cut(production, "<")
 		b.WriteString(before)
 		if !found {
 			return b.String()
 		}
 		if len(rest) < 2 || rest[1] != '>' {
 			b.WriteByte('<')
-			form = rest
+			production = rest
 			continue
 		}
 		part := generate(r, rest[:1], depth-1)
@@ -58,7 +58,7 @@ func generate(r *rand.Rand, symbol string, depth int) string {
 			part = "z"
 		}
 		b.WriteString(part)
-		form = rest[2:]
+		production = rest[2:]
 	}
 }
 
@@ -71,8 +71,8 @@ func FuzzRun(f *testing.F) {
 	e := newEngine(f, 1)
 	f.Fuzz(func(t *testing.T, seed uint64) {
 		source := generate(rand.New(rand.NewPCG(seed, 1)), "s", 7)
-		doc := parse(t, `{"a":1.0,"b":{"a":{"b":9007199254740993}},"list":[1,2.0,{"a":[]}],"length":3}`)
-		got, err := patch(t, e, source, script.Input{Document: doc, Args: doc, Limits: script.Limits{
+		doc := parseDoc(t, `{"a":1.0,"b":{"a":{"b":9007199254740993}},"list":[1,2.0,{"a":[]}],"length":3}`)
+		got, err := runPatch(t, e, source, script.Input{Document: doc, Args: doc, Limits: script.Limits{
 			Steps: 2000, Time: 2 * time.Second, MemoryBytes: 4 << 20, OutputBytes: 4096, ResultBytes: 1 << 20,
 		}})
 		switch {

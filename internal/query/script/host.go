@@ -75,7 +75,7 @@ func (r *runtime) nativeID(args []lib.TJSValue) lib.TJSValue {
 	if len(args) == 0 || !isObject(args[0]) {
 		return jsUndefined()
 	}
-	if o := r.lazyOf(args[0]); o != nil && o.id != "" {
+	if o := r.lookupLazy(args[0]); o != nil && o.id != "" {
 		return newString(r, o.id)
 	}
 	return jsUndefined()
@@ -89,13 +89,13 @@ func (r *runtime) nativeRandom([]lib.TJSValue) lib.TJSValue { return jsFloat(r.r
 
 // nativeOutput records one line of output, which the prelude has converted to a string.
 func (r *runtime) nativeOutput(args []lib.TJSValue) lib.TJSValue {
-	u := r.run
+	rn := r.run
 	line, _ := r.toString(args[0])
-	if u.outputBytes += len(line) + 1; u.outputBytes > u.limits.OutputBytes {
-		u.stopErr = u.limitError(OutputBytes)
-		return r.throwFatal(u.stopErr.Error())
+	if rn.outputBytes += len(line) + 1; rn.outputBytes > rn.limits.OutputBytes {
+		rn.stopErr = rn.limitError(OutputBytes)
+		return r.throwFatal(rn.stopErr.Error())
 	}
-	u.output = append(u.output, line)
+	rn.output = append(rn.output, line)
 	return jsUndefined()
 }
 
@@ -105,7 +105,7 @@ func (r *runtime) nativeRaw(args []lib.TJSValue) lib.TJSValue {
 	if len(args) == 0 || !isObject(args[0]) {
 		return jsUndefined()
 	}
-	o := r.lazyOf(args[0])
+	o := r.lookupLazy(args[0])
 	if o == nil {
 		return jsUndefined()
 	}
@@ -147,47 +147,47 @@ func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
 // nativeVisit is a replacer for JSON.stringify that returns each value unchanged. Its purpose is to
 // check the time limit and the context periodically.
 func (r *runtime) nativeVisit(args []lib.TJSValue) lib.TJSValue {
-	u := r.run
+	rn := r.run
 	*r.stepCounter()++ // Do not count this call as a step of the script.
-	if u.visits++; u.visits%visitsPerCheckMax == 0 && (u.timedOut.Load() || u.ctx.Err() != nil) {
-		return r.throwFatal(u.checkStop().Error())
+	if rn.visits++; rn.visits%visitsPerCheckMax == 0 && (rn.timedOut.Load() || rn.ctx.Err() != nil) {
+		return r.throwFatal(rn.checkStop().Error())
 	}
 	return r.dup(args[1])
 }
 
 // nativeHost calls a host function, whose name is the first argument.
 func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
-	u := r.run
+	rn := r.run
 	if len(args) == 0 {
 		return jsUndefined()
 	}
 	name, _ := r.toString(args[0])
-	if u.hostCalls++; u.hostCalls > u.limits.HostCalls {
-		u.stopErr = u.limitError(HostCalls)
-		return r.throwFatal(u.stopErr.Error())
+	if rn.hostCalls++; rn.hostCalls > rn.limits.HostCalls {
+		rn.stopErr = rn.limitError(HostCalls)
+		return r.throwFatal(rn.stopErr.Error())
 	}
-	values, err := u.hostValues(args[1:])
+	values, err := rn.hostValues(args[1:])
 	if err == nil {
 		var result Value
-		if result, err = u.callHost(name, values); err == nil {
+		if result, err = rn.callHost(name, values); err == nil {
 			if isWriteFunction(name) {
-				u.actions = append(u.actions, Action{Name: name, Args: values})
+				rn.actions = append(rn.actions, Action{Name: name, Args: values})
 			}
 			if result.Doc == nil {
 				return jsUndefined()
 			}
-			return u.root(result.Doc, result.ID)
+			return rn.root(result.Doc, result.ID)
 		}
 	}
-	return u.throwHostError(err)
+	return rn.throwHostError(err)
 }
 
 // hostValues converts args by printing and parsing them, so that the host gets no references to the
 // engine's memory.
-func (u *run) hostValues(args []lib.TJSValue) ([]Value, error) {
+func (rn *run) hostValues(args []lib.TJSValue) ([]Value, error) {
 	values := make([]Value, len(args))
 	for i, arg := range args {
-		text, err := u.print(arg, false)
+		text, err := rn.print(arg, false)
 		if err != nil {
 			return nil, err
 		}
@@ -201,12 +201,12 @@ func (u *run) hostValues(args []lib.TJSValue) ([]Value, error) {
 	return values, nil
 }
 
-func (u *run) callHost(name string, args []Value) (v Value, err error) {
-	if u.in.Host == nil {
+func (rn *run) callHost(name string, args []Value) (v Value, err error) {
+	if rn.in.Host == nil {
 		return Value{}, &UnavailableFunctionError{Name: name}
 	}
-	err = u.capturePanic(func() (err error) {
-		v, err = u.in.Host.Call(u.ctx, name, args)
+	err = rn.capturePanic(func() (err error) {
+		v, err = rn.in.Host.Call(rn.ctx, name, args)
 		return err
 	})
 	return v, err
@@ -215,12 +215,12 @@ func (u *run) callHost(name string, args []Value) (v Value, err error) {
 // capturePanic runs call. If call panics, capturePanic records the value before it panics again, so
 // that execute can distinguish a panic of the host from a failure of the engine, and pass it on to
 // the caller of Run.
-func (u *run) capturePanic(call func() error) error {
+func (rn *run) capturePanic(call func() error) error {
 	returned := false
 	defer func() {
 		if !returned {
-			u.hostPanic = recover()
-			panic(u.hostPanic)
+			rn.hostPanic = recover()
+			panic(rn.hostPanic)
 		}
 	}()
 	err := call()
@@ -230,16 +230,16 @@ func (u *run) capturePanic(call func() error) error {
 
 // throwHostError throws err as an exception in the script. The exception is uncatchable unless err
 // is of a kind that scripts may handle.
-func (u *run) throwHostError(err error) lib.TJSValue {
-	if u.stopErr != nil {
-		return u.r.throwFatal(u.stopErr.Error())
+func (rn *run) throwHostError(err error) lib.TJSValue {
+	if rn.stopErr != nil {
+		return rn.runtime.throwFatal(rn.stopErr.Error())
 	}
 	switch fault.Of(err) {
 	case fault.Invalid, fault.NotFound, fault.Conflict:
-		u.hostError = err
-		return u.r.throw("Error", err.Error())
+		rn.hostError = err
+		return rn.runtime.throw("Error", err.Error())
 	default:
-		u.stopErr = err
-		return u.r.throwFatal(err.Error())
+		rn.stopErr = err
+		return rn.runtime.throwFatal(err.Error())
 	}
 }

@@ -39,17 +39,17 @@ func TestRun_ContainsHostileScripts(t *testing.T) {
 			}
 			head, source, _ := strings.Cut(string(text), "\n")
 			_, want, _ := strings.Cut(head, "expect: ")
-			in := script.Input{Document: parse(t, `{"a":1.0,"big":{"b":[{"c":2}]}}`), Limits: hostileLimits}
+			in := script.Input{Document: parseDoc(t, `{"a":1.0,"big":{"b":[{"c":2}]}}`), Limits: hostileLimits}
 			if !strings.Contains(want, "time") && !strings.Contains(want, "any") {
 				in.Limits.Time = generousTimeLimit
 			} else if testing.Short() {
 				in.Limits.Time /= 8
 			}
-			_, err = patch(t, e, source, in)
-			if got := outcome(err); !strings.Contains(want, got) && !strings.Contains(want, "any") {
+			_, err = runPatch(t, e, source, in)
+			if got := classifyOutcome(err); !strings.Contains(want, got) && !strings.Contains(want, "any") {
 				t.Errorf("ended with %s: %v; want %s", got, err, want)
 			}
-			if got := outcome(err); got == "engine" || got == "time" && !strings.Contains(want, "time") && !strings.Contains(want, "any") {
+			if got := classifyOutcome(err); got == "engine" || got == "time" && !strings.Contains(want, "time") && !strings.Contains(want, "any") {
 				t.Errorf("ended with %s: %v; want neither an engine failure nor an unexpected timeout", got, err)
 			}
 			wantCleanRuntime(t, e)
@@ -59,7 +59,7 @@ func TestRun_ContainsHostileScripts(t *testing.T) {
 
 // classifyOutcome classifies the result of a run, in the terms used by the first lines of the
 // hostile scripts.
-func outcome(err error) string {
+func classifyOutcome(err error) string {
 	limits := map[script.Limit]string{
 		script.Steps: "steps", script.Time: "time", script.Memory: "memory", script.StackDepth: "depth",
 		script.OutputBytes: "output", script.ResultBytes: "result", script.HostCalls: "calls",
@@ -93,7 +93,7 @@ func wantCleanRuntime(t *testing.T, e *script.Engine) {
 		function* g() { yield* [1, 2] }
 		this.g = [...g()]; this.p = [[].polluted, g.polluted, g().polluted, Date.now() > 0, Math.random() < 1];`
 	const want = `{"a":13,"l":["{\"x\":[1]}",null,"undefined","[object Object]","a+b",2],"g":[1,2],"p":[null,null,null,true,true]}`
-	got, err := patch(t, e, source, script.Input{Document: parse(t, `{"a":1,"l":[]}`)})
+	got, err := runPatch(t, e, source, script.Input{Document: parseDoc(t, `{"a":1,"l":[]}`)})
 	if err != nil || string(got.Document) != want {
 		t.Errorf("the next run: %v\n got %s\nwant %s", err, got.Document, want)
 	}
@@ -108,7 +108,7 @@ func TestRun_ContinuesAlongsideHostileScripts(t *testing.T) {
 		defer close(done)
 		for _, source := range []string{`for (;;) {}`, `/(a+)+$/.test("a".repeat(40) + "b")`, `let a = []; for (;;) a.push(new Uint8Array(1e5))`} {
 			for range 5 {
-				_, _ = patch(t, e, source, script.Input{Limits: hostileLimits})
+				_, _ = runPatch(t, e, source, script.Input{Limits: hostileLimits})
 			}
 		}
 	}()
@@ -128,21 +128,21 @@ func TestRun_ContinuesAlongsideHostileScripts(t *testing.T) {
 // The memory that a stopped run held outside the Go heap is freed.
 func TestRun_StoppedRunsDoNotLeak(t *testing.T) {
 	e := newEngine(t, 1)
-	stop := func(n int) {
+	runStoppedScripts := func(n int) {
 		for range n {
-			_, err := patch(t, e, `this.a.push(new Uint8Array(1e5)); for (;;) {}`, script.Input{Document: parse(t, `{"a":[]}`)})
-			if outcome(err) != "steps" {
+			_, err := runPatch(t, e, `this.a.push(new Uint8Array(1e5)); for (;;) {}`, script.Input{Document: parseDoc(t, `{"a":[]}`)})
+			if classifyOutcome(err) != "steps" {
 				t.Fatal(err)
 			}
 		}
 	}
-	stop(20)
+	runStoppedScripts(20)
 	before := residentBytes(t)
 	n := 300
 	if testing.Short() {
 		n = 50
 	}
-	stop(n)
+	runStoppedScripts(n)
 	goruntime.GC()
 	if grown := residentBytes(t) - before; grown > 32<<20 {
 		t.Errorf("resident memory grew by %d bytes in %d stopped runs", grown, n)
@@ -184,17 +184,17 @@ func TestRun_StopsWhenContextIsCanceled(t *testing.T) {
 
 func TestRun_StopsAtTimeLimit(t *testing.T) {
 	e := newEngine(t, 1)
-	f := func(source string) {
+	wantTimeout := func(source string) {
 		t.Helper()
 		start := time.Now()
-		_, err := patch(t, e, source, script.Input{Limits: script.Limits{Steps: 1 << 40, Time: 50 * time.Millisecond}})
-		if outcome(err) != "time" {
+		_, err := runPatch(t, e, source, script.Input{Limits: script.Limits{Steps: 1 << 40, Time: 50 * time.Millisecond}})
+		if classifyOutcome(err) != "time" {
 			t.Errorf("%s: got %v, want a time limit error", source, err)
 		}
 		t.Logf("%s: %v", source, time.Since(start))
 	}
-	f(`for (;;) {}`)
-	f(`/(a+)+$/.test("a".repeat(60) + "b")`)
-	f(`for (;;) "x".repeat(1e6).split("")`) // few steps, but each is slow
+	wantTimeout(`for (;;) {}`)
+	wantTimeout(`/(a+)+$/.test("a".repeat(60) + "b")`)
+	wantTimeout(`for (;;) "x".repeat(1e6).split("")`) // few steps, but each is slow
 	wantCleanRuntime(t, e)
 }

@@ -103,23 +103,23 @@ const (
 	textWorkMax = 1 << 28
 	// textUncheckedMax is the string length up to which the prelude skips the check against
 	// textWorkMax.
-	textEasyMax = 1 << 12
+	textUncheckedMax = 1 << 12
 )
 
 // WithDefaults returns l with zero fields set to their defaults, and all fields clamped to what the
 // engine supports.
 func (l Limits) WithDefaults() Limits {
-	set := func(field *int, value int) {
+	setDefault := func(field *int, value int) {
 		if *field <= 0 {
 			*field = value
 		}
 	}
-	set(&l.Steps, stepsDefault)
-	set(&l.MemoryBytes, memoryBytesDefault)
-	set(&l.Depth, depthDefault)
-	set(&l.OutputBytes, outputBytesDefault)
-	set(&l.ResultBytes, resultBytesDefault)
-	set(&l.HostCalls, hostCallsDefault)
+	setDefault(&l.Steps, stepsDefault)
+	setDefault(&l.MemoryBytes, memoryBytesDefault)
+	setDefault(&l.Depth, depthDefault)
+	setDefault(&l.OutputBytes, outputBytesDefault)
+	setDefault(&l.ResultBytes, resultBytesDefault)
+	setDefault(&l.HostCalls, hostCallsDefault)
 	if l.Time <= 0 {
 		l.Time = timeDefault
 	}

@@ -62,7 +62,7 @@ func (r *runtime) defineLazyClass() {
 
 // lookupLazy returns the state of the lazy object v. It returns nil if v is not a lazy object or
 // was created by another run.
-func (r *runtime) lazyOf(v lib.TJSValue) *lazyObject {
+func (r *runtime) lookupLazy(v lib.TJSValue) *lazyObject {
 	n := lib.XJS_GetOpaque(r.tls, v, r.classID)
 	i := n - r.objectBase
 	if n == 0 || i == 0 || r.run == nil || i >= uintptr(len(r.run.objects)) {
@@ -75,7 +75,7 @@ func (r *runtime) lazyOf(v lib.TJSValue) *lazyObject {
 // its state. If memory runs out, it returns nil and raises an uncatchable exception, because the
 // script must not continue with an incomplete object.
 func (r *runtime) materialize(obj lib.TJSValue) *lazyObject {
-	o := r.lazyOf(obj)
+	o := r.lookupLazy(obj)
 	if o == nil {
 		return &lazyObject{materialized: true}
 	}
@@ -88,22 +88,22 @@ func (r *runtime) materialize(obj lib.TJSValue) *lazyObject {
 		lib.XJS_SetUncatchableException(r.tls, r.ctx, 1)
 		return nil
 	}
-	return r.lazyOf(obj) // Materializing created other objects, so run.objects may have been reallocated.
+	return r.lookupLazy(obj) // Materializing created other objects, so run.objects may have been reallocated.
 }
 
 // defineProperties defines the fields of o as properties of obj.
-func (u *run) defineProperties(obj lib.TJSValue, o *lazyObject) bool {
-	r := u.r
+func (rn *run) defineProperties(obj lib.TJSValue, o *lazyObject) bool {
+	r := rn.runtime
 	value, children := o.value, o.children
 	o.children = nil
 	var buf [atomBytesMax]byte
 	for i := range value.Len() {
 		name, field := value.Entry(i)
-		atom := r.atomOf(name.Bytes(buf[:0]))
+		atom := r.atomFromBytes(name.Bytes(buf[:0]))
 		if atom == 0 {
 			return false
 		}
-		v := u.childOrBuild(children, field)
+		v := rn.childOrBuild(children, field)
 		ok := !isException(v) && lib.XJS_DefinePropertyValue(r.tls, r.ctx, obj, atom, v, lib.MJS_PROP_C_W_E|lib.MJS_PROP_NO_EXOTIC) >= 0
 		lib.XJS_FreeAtom(r.tls, r.ctx, atom)
 		if !ok {
@@ -114,46 +114,46 @@ func (u *run) defineProperties(obj lib.TJSValue, o *lazyObject) bool {
 }
 
 // childOrBuild returns the child that was built from field, or builds a new value.
-func (u *run) childOrBuild(children []child, field jsondoc.Value) lib.TJSValue {
+func (rn *run) childOrBuild(children []child, field jsondoc.Value) lib.TJSValue {
 	if len(children) > 0 {
 		start, _ := field.Span()
 		for _, c := range children {
 			if c.start == start {
-				return u.r.dup(c.v)
+				return rn.runtime.dup(c.v)
 			}
 		}
 	}
-	return u.build(field)
+	return rn.build(field)
 }
 
 // readField returns the value of a field of lazy object number i. It caches arrays and objects as
 // children.
-func (u *run) readField(i uintptr, field jsondoc.Value) lib.TJSValue {
-	v := u.childOrBuild(u.objects[i].children, field)
+func (rn *run) readField(i uintptr, field jsondoc.Value) lib.TJSValue {
+	v := rn.childOrBuild(rn.objects[i].children, field)
 	if isObject(v) {
 		start, _ := field.Span()
-		for _, c := range u.objects[i].children {
+		for _, c := range rn.objects[i].children {
 			if c.start == start {
 				return v
 			}
 		}
-		u.objects[i].children = append(u.objects[i].children, child{start, u.hold(v)})
+		rn.objects[i].children = append(rn.objects[i].children, child{start, rn.retain(v)})
 	}
 	return v
 }
 
 // retain keeps a reference to v until the run ends.
-func (u *run) hold(v lib.TJSValue) lib.TJSValue {
-	u.held = append(u.held, u.r.dup(v))
+func (rn *run) retain(v lib.TJSValue) lib.TJSValue {
+	rn.retained = append(rn.retained, rn.runtime.dup(v))
 	return v
 }
 
 func (r *runtime) getOwnProperty(_ *libc.TLS, _, desc uintptr, obj lib.TJSValue, prop lib.TJSAtom) int32 {
-	o := r.lazyOf(obj)
+	o := r.lookupLazy(obj)
 	if o == nil || o.materialized {
 		return 0
 	}
-	name, ok := r.nameOf(prop)
+	name, ok := r.atomName(prop)
 	if !ok {
 		return 0
 	}
@@ -178,7 +178,7 @@ func (r *runtime) getOwnProperty(_ *libc.TLS, _, desc uintptr, obj lib.TJSValue,
 func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj lib.TJSValue) int32 {
 	*(*uintptr)(pointerAt(tab)) = 0
 	*(*uint32)(pointerAt(count)) = 0
-	o := r.lazyOf(obj)
+	o := r.lookupLazy(obj)
 	if o == nil || o.materialized {
 		return 0
 	}
@@ -190,7 +190,7 @@ func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj li
 	names := unsafe.Slice((*lib.TJSPropertyEnum)(pointerAt(p)), n)
 	for i := range names {
 		name, _ := o.value.Entry(i)
-		names[i] = lib.TJSPropertyEnum{Fis_enumerable: 1, Fatom: r.atomOf(name.Bytes(nil))}
+		names[i] = lib.TJSPropertyEnum{Fis_enumerable: 1, Fatom: r.atomFromBytes(name.Bytes(nil))}
 		if names[i].Fatom == 0 {
 			lib.XJS_FreePropertyEnum(r.tls, r.ctx, p, uint32(i))
 			return -1
@@ -202,7 +202,7 @@ func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj li
 }
 
 func (r *runtime) deleteProperty(_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom) int32 {
-	if o := r.lazyOf(obj); o == nil || o.materialized {
+	if o := r.lookupLazy(obj); o == nil || o.materialized {
 		return 1 // The engine has already searched the ordinary properties.
 	}
 	if r.materialize(obj) == nil {
@@ -226,7 +226,7 @@ func (r *runtime) defineOwnProperty(
 }
 
 func (r *runtime) isExtensible(_ *libc.TLS, _ uintptr, obj lib.TJSValue) int32 {
-	if o := r.lazyOf(obj); o != nil && o.sealed {
+	if o := r.lookupLazy(obj); o != nil && o.sealed {
 		return 0
 	}
 	return 1

@@ -9,7 +9,7 @@ import (
 
 // findParams returns the names that a patch uses as $name without declaring them. Each is shorthand
 // for args.name.
-func paramsOf(source string) (names []string) {
+func findParams(source string) (names []string) {
 	if !strings.Contains(source, "$") {
 		return nil
 	}

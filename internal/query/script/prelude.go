@@ -19,7 +19,7 @@ func (r *runtime) prepare(prelude []byte) error {
 	for _, native := range r.natives() {
 		args = append(args, r.newFunction(native))
 	}
-	for _, limit := range []int32{elementsMax, textWorkMax, textEasyMax} {
+	for _, limit := range []int32{elementsMax, textWorkMax, textUncheckedMax} {
 		args = append(args, jsInt(limit))
 	}
 	result := jsException()

@@ -12,7 +12,7 @@ import (
 // the source document. It compares modified parts with their originals, so that numbers whose value
 // is unchanged keep their text.
 type printer struct {
-	u               *run
+	rn              *run
 	out             []byte
 	depth           int
 	valueCount      int  // values printed so far
@@ -21,8 +21,8 @@ type printer struct {
 
 // print returns v as JSON, or nil if v has no JSON form, as for undefined and functions. The error
 // is a *LimitError, a *ResultError, or an exception from one of the script's getters.
-func (u *run) print(v lib.TJSValue, undefinedAsNull bool) ([]byte, error) {
-	p := printer{u: u, undefinedAsNull: undefinedAsNull}
+func (rn *run) print(v lib.TJSValue, undefinedAsNull bool) ([]byte, error) {
+	p := printer{rn: rn, undefinedAsNull: undefinedAsNull}
 	return p.print(v)
 }
 
@@ -55,8 +55,8 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (o
 	case lib.EJS_TAG_FLOAT64:
 		f := floatOf(v)
 		// An index out of range comes from a number that a function kept from an earlier run.
-		if n := int(sourceOf(v)); n != 0 && n <= len(p.u.numbers) {
-			if source := p.u.numbers[n-1]; equals(source, f) {
+		if n := int(sourceOf(v)); n != 0 && n <= len(p.rn.numbers) {
+			if source := p.rn.numbers[n-1]; equalsNumber(source, f) {
 				p.out = source.AppendJSON(p.out)
 				return true, nil
 			}
@@ -77,28 +77,28 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (o
 // checkLimits checks the result size on every call, and the time limit and the context
 // periodically.
 func (p *printer) checkLimits() error {
-	u := p.u
-	if len(p.out) > u.limits.ResultBytes {
-		u.stopErr = u.limitError(ResultBytes)
-		return u.stopErr
+	rn := p.rn
+	if len(p.out) > rn.limits.ResultBytes {
+		rn.stopErr = rn.limitError(ResultBytes)
+		return rn.stopErr
 	}
-	if p.valueCount++; p.valueCount%1024 == 0 && (u.timedOut.Load() || u.ctx.Err() != nil) {
-		return u.checkStop()
+	if p.valueCount++; p.valueCount%1024 == 0 && (rn.timedOut.Load() || rn.ctx.Err() != nil) {
+		return rn.checkStop()
 	}
 	return nil
 }
 
-func equals(v jsondoc.Value, f float64) bool {
-	have, ok := v.Float64()
-	return ok && have == f
+func equalsNumber(v jsondoc.Value, f float64) bool {
+	n, ok := v.Float64()
+	return ok && n == f
 }
 
 func (p *printer) number(f float64, origin jsondoc.Value, hasOrigin bool) {
-	if hasOrigin && equals(origin, f) {
+	if hasOrigin && equalsNumber(origin, f) {
 		p.out = origin.AppendJSON(p.out)
 		return
 	}
-	if raw := p.u.exactText[f]; raw != "" {
+	if raw := p.rn.exactText[f]; raw != "" {
 		p.out = append(p.out, raw...)
 		return
 	}
@@ -110,7 +110,7 @@ func (p *printer) number(f float64, origin jsondoc.Value, hasOrigin bool) {
 const bigIntDigitsMax = 300
 
 func (p *printer) bigInt(v lib.TJSValue) error {
-	text, ok := p.u.r.toString(v)
+	text, ok := p.rn.runtime.toString(v)
 	if !ok || len(text) > bigIntDigitsMax {
 		return &ResultError{Msg: "a BigInt is too large for a JSON number"}
 	}
@@ -119,18 +119,18 @@ func (p *printer) bigInt(v lib.TJSValue) error {
 }
 
 func (p *printer) string(v lib.TJSValue) error {
-	r := p.u.r
+	r := p.rn.runtime
 	n := r.tls.Alloc(8)
 	defer r.tls.Free(8)
 	text := lib.XJS_ToCStringLen2(r.tls, r.ctx, n, v, 0)
 	if text == 0 {
-		return p.u.takeException()
+		return p.rn.takeException()
 	}
 	defer lib.XJS_FreeCString(r.tls, r.ctx, text)
 	size := int(*(*lib.Tsize_t)(pointerAt(n)))
-	if len(p.out)+size > p.u.limits.ResultBytes {
-		p.u.stopErr = p.u.limitError(ResultBytes)
-		return p.u.stopErr
+	if len(p.out)+size > p.rn.limits.ResultBytes {
+		p.rn.stopErr = p.rn.limitError(ResultBytes)
+		return p.rn.stopErr
 	}
 	p.out = jsondoc.AppendString(p.out, unsafe.String((*byte)(pointerAt(text)), size))
 	return nil
@@ -141,8 +141,8 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 		return false, &ResultError{Msg: "nested too deep, or in a circle"}
 	}
 	defer func() { p.depth-- }()
-	r := p.u.r
-	if o := r.lazyOf(v); o != nil {
+	r := p.rn.runtime
+	if o := r.lookupLazy(v); o != nil {
 		if !o.materialized {
 			return true, p.lazyObject(o)
 		}
@@ -168,21 +168,21 @@ func (p *printer) lazyObject(o *lazyObject) error {
 	value, children := o.value, o.children
 	start, _ := value.Span()
 	raw := value.Raw()
-	at := 0
+	copied := 0
 	for i := range value.Len() {
 		from, to := value.At(i).Span()
 		for _, c := range children {
 			if c.start != from {
 				continue
 			}
-			p.out = append(p.out, raw[at:from-start]...)
+			p.out = append(p.out, raw[copied:from-start]...)
 			if _, err := p.value(c.v, jsondoc.Value{}, false); err != nil {
 				return err
 			}
-			at = to - start
+			copied = to - start
 		}
 	}
-	p.out = append(p.out, raw[at:]...)
+	p.out = append(p.out, raw[copied:]...)
 	return nil
 }
 
@@ -194,15 +194,15 @@ type field struct {
 
 // fields appends an object with the enumerable properties of v.
 func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
-	r := p.u.r
-	list, free, err := p.u.properties(v)
+	r := p.rn.runtime
+	list, free, err := p.rn.properties(v)
 	if err != nil {
 		return err
 	}
 	defer free()
 	p.out = append(p.out, '{')
 	first := true
-	for _, f := range inOriginalOrder(list, origin) {
+	for _, f := range sortByOriginalOrder(list, origin) {
 		start := len(p.out)
 		if !first {
 			p.out = append(p.out, ',')
@@ -211,7 +211,7 @@ func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 		original, hasOrigin := origin.Field(f.name)
 		item := lib.XJS_GetPropertyInternal(r.tls, r.ctx, v, f.atom, v, 0)
 		if isException(item) {
-			return p.u.takeException()
+			return p.rn.takeException()
 		}
 		ok, err := p.value(item, original, hasOrigin)
 		isNull := p.undefinedAsNull && isUndefined(item)
@@ -233,17 +233,17 @@ func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 
 // properties returns the enumerable string-keyed properties of v. The caller must call free when it
 // is done with them.
-func (u *run) properties(v lib.TJSValue) (list []field, free func(), err error) {
-	r := u.r
+func (rn *run) properties(v lib.TJSValue) (list []field, free func(), err error) {
+	r := rn.runtime
 	out := r.tls.Alloc(16)
 	defer r.tls.Free(16)
 	if lib.XJS_GetOwnPropertyNames(r.tls, r.ctx, out, out+8, v, lib.MJS_GPN_STRING_MASK|lib.MJS_GPN_ENUM_ONLY) < 0 {
-		return nil, nil, u.takeException()
+		return nil, nil, rn.takeException()
 	}
 	tab, n := *(*uintptr)(pointerAt(out)), *(*uint32)(pointerAt(out + 8))
 	list = make([]field, 0, n)
 	for _, e := range unsafe.Slice((*lib.TJSPropertyEnum)(pointerAt(tab)), n) {
-		if name, ok := r.nameOf(e.Fatom); ok {
+		if name, ok := r.atomName(e.Fatom); ok {
 			list = append(list, field{name, e.Fatom})
 		}
 	}
@@ -253,7 +253,7 @@ func (u *run) properties(v lib.TJSValue) (list []field, free func(), err error) 
 // sortByOriginalOrder returns list in the field order of origin, followed by the new fields.
 // JavaScript keeps insertion order except that it moves integer keys to the front, so there is work
 // to do only if origin has such keys.
-func inOriginalOrder(list []field, origin jsondoc.Value) []field {
+func sortByOriginalOrder(list []field, origin jsondoc.Value) []field {
 	hasNumericNames := false
 	for i := range origin.Len() {
 		name, _ := origin.Entry(i)
@@ -284,9 +284,9 @@ func inOriginalOrder(list []field, origin jsondoc.Value) []field {
 
 // array appends an array. Elements that have no JSON form are printed as null.
 func (p *printer) array(v lib.TJSValue) error {
-	r := p.u.r
-	origin := p.u.arrays[pointerOf(v)]
-	n, err := p.u.length(v)
+	r := p.rn.runtime
+	origin := p.rn.arrays[pointerOf(v)]
+	n, err := p.rn.length(v)
 	if err != nil {
 		return err
 	}
@@ -298,7 +298,7 @@ func (p *printer) array(v lib.TJSValue) error {
 		}
 		item := lib.XJS_GetPropertyUint32(r.tls, r.ctx, v, i)
 		if isException(item) {
-			return p.u.takeException()
+			return p.rn.takeException()
 		}
 		original, hasOrigin := originalElement(origin, int(i), item, &numbers)
 		ok, err := p.value(item, original, hasOrigin)
@@ -314,10 +314,10 @@ func (p *printer) array(v lib.TJSValue) error {
 	return nil
 }
 
-func (u *run) length(array lib.TJSValue) (uint32, error) {
-	v := u.r.property(array, "length")
+func (rn *run) length(array lib.TJSValue) (uint32, error) {
+	v := rn.runtime.property(array, "length")
 	if isException(v) {
-		return 0, u.takeException()
+		return 0, rn.takeException()
 	}
 	if tagOf(v) == lib.EJS_TAG_INT {
 		return uint32(intOf(v)), nil
@@ -342,15 +342,15 @@ func originalElement(
 	}
 	if i < origin.Len() {
 		original = origin.At(i)
-		if have, ok := original.Float64(); ok && have == f {
+		if n, ok := original.Float64(); ok && n == f {
 			return original, true
 		}
 	}
 	if *numbers == nil {
 		*numbers = map[float64]jsondoc.Value{}
 		for v := range origin.Items() {
-			if have, ok := v.Float64(); ok {
-				(*numbers)[have] = v
+			if n, ok := v.Float64(); ok {
+				(*numbers)[n] = v
 			}
 		}
 	}
@@ -361,19 +361,19 @@ func originalElement(
 // stringify appends an object that is neither a plain object nor an array, such as a Date, a Proxy
 // or a Map, using JSON.stringify.
 func (p *printer) stringify(v lib.TJSValue) (bool, error) {
-	r := p.u.r
+	r := p.rn.runtime
 	text := lib.XJS_JSONStringify(r.tls, r.ctx, v, r.visit, jsUndefined())
 	defer r.free(text)
 	if isException(text) {
-		return false, p.u.takeException()
+		return false, p.rn.takeException()
 	}
 	if isUndefined(text) {
 		return false, nil
 	}
 	raw, ok := r.toString(text)
 	if !ok {
-		p.u.stopErr = p.u.limitError(Memory)
-		return false, p.u.stopErr
+		p.rn.stopErr = p.rn.limitError(Memory)
+		return false, p.rn.stopErr
 	}
 	doc, err := jsondoc.Parse([]byte(raw)) // Canonicalize the text: the engine escapes some characters differently.
 	if err != nil {

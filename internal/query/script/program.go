@@ -53,14 +53,14 @@ const headLines = 1
 // wrapSource returns source wrapped in a function, in two ways. run is executed, and check is only
 // compiled. The two use different brackets, so a source that escapes its wrapper by closing
 // brackets and opening new ones can compile in one of them, but not in both.
-func wrappers(source string, kind Kind) (run, check string) {
+func wrapSource(source string, kind Kind) (run, check string) {
 	head, tail := "", "\n"
 	if kind == Expression {
 		head, tail = "return (", "\n);"
 	}
 	check = `(class{static m(args){` + head + "\n" + source + tail + "}})"
 	if kind == PatchBody {
-		scope, end := paramScope(paramsOf(source))
+		scope, end := paramScope(findParams(source))
 		head, tail = scope, tail+end
 	}
 	return `(function(args){"use strict";` + head + "\n" + source + tail + "})", check
@@ -82,28 +82,28 @@ func newCompiler() (*compiler, error) {
 
 // compile compiles source to a program. The error is a *ParseError or a *LimitError.
 func (c *compiler) compile(source string, kind Kind) (*Program, error) {
-	out := &Program{kind: kind, source: source, rewritten: RewrittenSource{Original: source}}
+	prog := &Program{kind: kind, source: source, rewritten: RewrittenSource{Original: source}}
 	if kind == PatchBody {
-		out.fastSteps = parseFastSteps(source)
-		out.rewritten.Insertions = OptionalChains(source)
+		prog.fastSteps = parseFastSteps(source)
+		prog.rewritten.Insertions = OptionalChains(source)
 	}
-	err := c.compileRewritten(out)
+	err := c.compileRewritten(prog)
 	// Retry without the insertions. Either they caused the error, or the error now refers to the
 	// original source.
-	if err != nil && len(out.rewritten.Insertions) > 0 {
-		out.rewritten.Insertions = nil
-		err = c.compileRewritten(out)
+	if err != nil && len(prog.rewritten.Insertions) > 0 {
+		prog.rewritten.Insertions = nil
+		err = c.compileRewritten(prog)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return out, nil
+	return prog, nil
 }
 
 // compileRewritten compiles the rewritten source of p and sets p.bytecode.
 func (c *compiler) compileRewritten(p *Program) (err error) {
 	c.r.limitMemory(c.r.usedBytes() + compileBytesMax)
-	text, check := wrappers(p.rewritten.Text(), p.kind)
+	text, check := wrapSource(p.rewritten.Text(), p.kind)
 	if p.bytecode, err = c.bytecode(scriptName, text, p.source); err == nil {
 		_, err = c.bytecode(scriptName, check, p.source)
 	}
@@ -186,16 +186,16 @@ func (r *runtime) toScriptError(thrown lib.TJSValue, source *RewrittenSource) *S
 		if line < 1 {
 			continue // a frame of the wrapper
 		}
-		col, shown, rest := 0, "", frame[m[3]:]
+		col, colText, rest := 0, "", frame[m[3]:]
 		if m[4] >= 0 {
 			col, _ = strconv.Atoi(frame[m[4]:m[5]])
 			col = source.OriginalColumn(line, col)
-			shown, rest = ":"+strconv.Itoa(col), frame[m[5]:]
+			colText, rest = ":"+strconv.Itoa(col), frame[m[5]:]
 		}
 		if len(frames) == 0 {
 			e.Line, e.Col = line, col
 		}
-		frames = append(frames, strings.TrimSpace(frame[:m[2]])+strconv.Itoa(line)+shown+strings.TrimRight(rest, "\n"))
+		frames = append(frames, strings.TrimSpace(frame[:m[2]])+strconv.Itoa(line)+colText+strings.TrimRight(rest, "\n"))
 	}
 	e.Line = max(0, e.Line)
 	e.Stack = strings.Join(frames, "\n")

@@ -19,9 +19,9 @@ func (s *RewrittenSource) Text() string {
 	}
 	var b strings.Builder
 	off := 0
-	for _, i := range s.Insertions {
-		b.WriteString(s.Original[off:i.Off] + i.Text)
-		off = i.Off
+	for _, insertion := range s.Insertions {
+		b.WriteString(s.Original[off:insertion.Off] + insertion.Text)
+		off = insertion.Off
 	}
 	b.WriteString(s.Original[off:])
 	return b.String()
@@ -41,9 +41,9 @@ func (s *RewrittenSource) OriginalColumn(line, col int) int {
 		}
 	}
 	end := start + lineLen(s.Original[start:])
-	for _, i := range s.Insertions {
-		if i.Off >= start && i.Off <= end && utf8.RuneCountInString(s.Original[start:i.Off])+1 < col {
-			col -= len(i.Text)
+	for _, insertion := range s.Insertions {
+		if insertion.Off >= start && insertion.Off <= end && utf8.RuneCountInString(s.Original[start:insertion.Off])+1 < col {
+			col -= len(insertion.Text)
 		}
 	}
 	return col
@@ -51,8 +51,8 @@ func (s *RewrittenSource) OriginalColumn(line, col int) int {
 
 // lineLen returns the length of the first line of s, in bytes.
 func lineLen(s string) int {
-	if i := strings.IndexByte(s, '\n'); i >= 0 {
-		return i
+	if insertion := strings.IndexByte(s, '\n'); insertion >= 0 {
+		return insertion
 	}
 	return len(s)
 }

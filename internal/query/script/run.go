@@ -52,7 +52,7 @@ type Result struct {
 // run is the state of one script execution on a runtime: its limits, its resource usage, and the
 // origins of its values.
 type run struct {
-	r         *runtime
+	runtime   *runtime
 	ctx       context.Context //nolint:containedctx // a run is one call: its callbacks have no other way to see it
 	in        Input
 	source    string           // the program's original source
@@ -66,7 +66,7 @@ type run struct {
 	objects []lazyObject              // indexed by the number stored in each lazy object; index 0 is unused
 	arrays  map[uintptr]jsondoc.Value // the origin of each array, by its address
 	// references that keep arrays and objects, and thus their addresses, alive until the run ends
-	held []lib.TJSValue
+	retained []lib.TJSValue
 	// numbers whose text must be preserved; an engine value carries its index here, counted from 1
 	numbers []jsondoc.Value
 	// text of long numbers by float64 value, for values without an index; "" if ambiguous
@@ -86,56 +86,56 @@ type run struct {
 // execute runs p and returns its result. The runtime may be used for another run only if reusable
 // is true.
 func (r *runtime) execute(ctx context.Context, p *Program, in Input) (result Result, reusable bool, err error) {
-	u := &run{r: r, ctx: ctx, in: in, source: p.source, rewritten: &p.rewritten, limits: in.Limits.WithDefaults(), random: random{in.Seed}}
-	u.stepsLeft = u.limits.Steps + 1
-	u.objects = append(r.lazyObjectsBuf[:0], lazyObject{})
+	rn := &run{runtime: r, ctx: ctx, in: in, source: p.source, rewritten: &p.rewritten, limits: in.Limits.WithDefaults(), random: random{in.Seed}}
+	rn.stepsLeft = rn.limits.Steps + 1
+	rn.objects = append(r.lazyObjectsBuf[:0], lazyObject{})
 	f, err := r.load(p)
 	if err != nil {
 		return Result{}, false, err
 	}
-	before := r.usedBytes()
-	abandoned := true
+	bytesBefore := r.usedBytes()
+	panicked := true
 	defer func() {
-		if !abandoned {
+		if !panicked {
 			return
 		}
 		// The panic unwound the engine's stack, so the runtime can neither run nor free anything.
 		failure := recover()
-		if u.hostPanic != nil {
-			panic(u.hostPanic)
+		if rn.hostPanic != nil {
+			panic(rn.hostPanic)
 		}
 		reusable, err = false, &EngineError{Msg: fmt.Sprint(failure)}
 		r.abandon()
 	}()
-	stopTimer := u.startTimer()
+	stopTimer := rn.startTimer()
 	defer stopTimer()
-	u.begin(before)
-	result, err = u.callProgram(p, f)
-	u.end()
-	abandoned = false
-	reusable = u.stopErr == nil && r.isReusable(before)
+	rn.begin(bytesBefore)
+	result, err = rn.callProgram(p, f)
+	rn.end()
+	panicked = false
+	reusable = rn.stopErr == nil && r.isReusable(bytesBefore)
 	return result, reusable, err
 }
 
-func (u *run) begin(usedBytes int) {
-	r := u.r
-	r.limitMemory(usedBytes + u.limits.MemoryBytes)
-	r.limitDepth(u.limits.Depth)
-	u.stepsGranted = min(u.stepsLeft, stepsPerCheckMax)
-	*r.stepCounter() = int32(u.stepsGranted)
-	r.run = u
+func (rn *run) begin(usedBytes int) {
+	r := rn.runtime
+	r.limitMemory(usedBytes + rn.limits.MemoryBytes)
+	r.limitDepth(rn.limits.Depth)
+	rn.stepsGranted = min(rn.stepsLeft, stepsPerCheckMax)
+	*r.stepCounter() = int32(rn.stepsGranted)
+	r.run = rn
 }
 
-func (u *run) end() {
-	r := u.r
-	for _, v := range u.held {
+func (rn *run) end() {
+	r := rn.runtime
+	for _, v := range rn.retained {
 		r.free(v)
 	}
 	lib.XJS_SetUncatchableException(r.tls, r.ctx, 0)
 	r.run = nil
-	r.objectBase += uintptr(len(u.objects))
-	if clear(u.objects); cap(u.objects) <= lazyObjectsMax {
-		r.lazyObjectsBuf = u.objects
+	r.objectBase += uintptr(len(rn.objects))
+	if clear(rn.objects); cap(rn.objects) <= lazyObjectsMax {
+		r.lazyObjectsBuf = rn.objects
 	}
 	r.limitDepth(depthMax)
 	r.limitMemory(r.usedBytes() + runtimeBytesMax)
@@ -148,13 +148,13 @@ func (u *run) end() {
 // The engine checks the limits when its step counter reaches zero, so the timer zeroes the counter.
 // It does so repeatedly, because a concurrent write by the engine may overwrite the zero. The
 // counter is the only word of the engine's memory that two goroutines write.
-func (u *run) startTimer() (stop func()) {
+func (rn *run) startTimer() (stop func()) {
 	done := make(chan struct{})
-	counter := u.r.stepCounter()
+	counter := rn.runtime.stepCounter()
 	ended := make(chan struct{})
-	timer := time.AfterFunc(u.limits.Time, func() {
+	timer := time.AfterFunc(rn.limits.Time, func() {
 		defer close(ended)
-		u.timedOut.Store(true)
+		rn.timedOut.Store(true)
 		tick := time.NewTicker(interruptInterval)
 		defer tick.Stop()
 		for {
@@ -179,57 +179,57 @@ func (u *run) startTimer() (stop func()) {
 // zero, and periodically during regular expression matching. A nonzero result stops the script with
 // an uncatchable exception.
 func (r *runtime) interrupt() int32 {
-	u := r.run
-	if u == nil {
+	rn := r.run
+	if rn == nil {
 		return 0
 	}
-	u.peakBytes = max(u.peakBytes, r.usedBytes())
+	rn.peakBytes = max(rn.peakBytes, r.usedBytes())
 	// The engine has just reset its counter, so this call comes from bytecode and not from a
 	// regular expression.
 	if counter := r.stepCounter(); *counter > stepsPerCheckMax {
-		u.stepsLeft -= u.stepsGranted
-		u.stepsGranted = max(1, min(u.stepsLeft, stepsPerCheckMax))
-		*counter = int32(u.stepsGranted)
+		rn.stepsLeft -= rn.stepsGranted
+		rn.stepsGranted = max(1, min(rn.stepsLeft, stepsPerCheckMax))
+		*counter = int32(rn.stepsGranted)
 	} else {
-		u.stepsLeft -= regexpSteps
+		rn.stepsLeft -= regexpSteps
 	}
-	if u.checkStop() != nil {
+	if rn.checkStop() != nil {
 		return 1
 	}
 	return 0
 }
 
 // checkStop returns the reason why the run must stop, or nil.
-func (u *run) checkStop() error {
+func (rn *run) checkStop() error {
 	switch {
-	case u.stopErr != nil:
-	case u.ctx.Err() != nil:
-		u.stopErr = context.Cause(u.ctx)
-	case u.timedOut.Load():
-		u.stopErr = u.limitError(Time)
-	case u.stepsLeft <= 0:
-		u.stopErr = u.limitError(Steps)
+	case rn.stopErr != nil:
+	case rn.ctx.Err() != nil:
+		rn.stopErr = context.Cause(rn.ctx)
+	case rn.timedOut.Load():
+		rn.stopErr = rn.limitError(Time)
+	case rn.stepsLeft <= 0:
+		rn.stopErr = rn.limitError(Steps)
 	}
-	return u.stopErr
+	return rn.stopErr
 }
 
-func (u *run) limitError(l Limit) error {
-	e := &LimitError{Limit: l, Output: u.output}
+func (rn *run) limitError(l Limit) error {
+	e := &LimitError{Limit: l, Output: rn.output}
 	switch l {
 	case Steps:
-		e.Value = fmt.Sprint(u.limits.Steps, " steps")
+		e.Value = fmt.Sprint(rn.limits.Steps, " steps")
 	case Time:
-		e.Value = u.limits.Time.String()
+		e.Value = rn.limits.Time.String()
 	case Memory:
-		e.Value = fmt.Sprint(u.limits.MemoryBytes, " bytes")
+		e.Value = fmt.Sprint(rn.limits.MemoryBytes, " bytes")
 	case StackDepth:
-		e.Value = fmt.Sprint(u.limits.Depth, " frames")
+		e.Value = fmt.Sprint(rn.limits.Depth, " frames")
 	case OutputBytes:
-		e.Value = fmt.Sprint(u.limits.OutputBytes, " bytes")
+		e.Value = fmt.Sprint(rn.limits.OutputBytes, " bytes")
 	case ResultBytes:
-		e.Value = fmt.Sprint(u.limits.ResultBytes, " bytes")
+		e.Value = fmt.Sprint(rn.limits.ResultBytes, " bytes")
 	case HostCalls:
-		e.Value = fmt.Sprint(u.limits.HostCalls, " calls")
+		e.Value = fmt.Sprint(rn.limits.HostCalls, " calls")
 	case SourceBytes:
 		e.Value = fmt.Sprint(SourceBytesMax, " bytes")
 	}
@@ -237,47 +237,47 @@ func (u *run) limitError(l Limit) error {
 }
 
 // callProgram calls f, the function of p, and builds the result.
-func (u *run) callProgram(p *Program, f lib.TJSValue) (Result, error) {
-	r := u.r
+func (rn *run) callProgram(p *Program, f lib.TJSValue) (Result, error) {
+	r := rn.runtime
 	if p.kind == Factory {
 		var err error
-		if f, err = u.instantiate(p, f); err != nil {
+		if f, err = rn.instantiate(p, f); err != nil {
 			return Result{}, err
 		}
 	}
-	document, args := u.in.Document, u.in.Args
-	this := u.root(document, u.in.ID)
+	document, args := rn.in.Document, rn.in.Args
+	this := rn.root(document, rn.in.ID)
 	defer r.free(this)
-	argsValue := u.root(args, "")
+	argsValue := rn.root(args, "")
 	defer r.free(argsValue)
 	if isException(this) || isException(argsValue) {
-		return Result{}, u.takeException()
+		return Result{}, rn.takeException()
 	}
-	all := make([]lib.TJSValue, 1, 1+len(u.in.ExtraArgs))
-	all[0] = argsValue
-	for _, v := range u.in.ExtraArgs {
-		extra := u.root(v.Doc, v.ID)
+	callArgs := make([]lib.TJSValue, 1, 1+len(rn.in.ExtraArgs))
+	callArgs[0] = argsValue
+	for _, v := range rn.in.ExtraArgs {
+		extra := rn.root(v.Doc, v.ID)
 		defer r.free(extra)
-		all = append(all, extra)
+		callArgs = append(callArgs, extra)
 	}
-	returned := r.call(f, this, all...)
+	returned := r.call(f, this, callArgs...)
 	defer r.free(returned)
 	if isException(returned) {
-		return Result{}, u.takeException()
+		return Result{}, rn.takeException()
 	}
-	return u.buildResult(p, this, returned)
+	return rn.buildResult(p, this, returned)
 }
 
 // instantiate returns the function that factory returns, calling factory only if the runtime has
 // not cached it yet. Lazy objects that the function keeps from this run are invalid in later runs.
-func (u *run) instantiate(p *Program, factory lib.TJSValue) (lib.TJSValue, error) {
-	r := u.r
+func (rn *run) instantiate(p *Program, factory lib.TJSValue) (lib.TJSValue, error) {
+	r := rn.runtime
 	if f, ok := r.instances[p]; ok {
 		return f, nil
 	}
 	f := r.call(factory, jsUndefined())
 	if isException(f) {
-		return f, u.takeException()
+		return f, rn.takeException()
 	}
 	if lib.XJS_IsFunction(r.tls, r.ctx, f) == 0 {
 		r.free(f)
@@ -289,67 +289,67 @@ func (u *run) instantiate(p *Program, factory lib.TJSValue) (lib.TJSValue, error
 
 // buildResult prints the document and the returned value. That may run getters defined by the
 // script, subject to the run's limits.
-func (u *run) buildResult(p *Program, this, returned lib.TJSValue) (result Result, err error) {
+func (rn *run) buildResult(p *Program, this, returned lib.TJSValue) (result Result, err error) {
 	if p.kind == PatchBody {
-		if result.Document, err = u.print(this, false); err != nil {
+		if result.Document, err = rn.print(this, false); err != nil {
 			return Result{}, err
 		}
-		result.Changed = !bytes.Equal(result.Document, u.in.Document.Text())
+		result.Changed = !bytes.Equal(result.Document, rn.in.Document.Text())
 	}
-	if result.Returned, err = u.print(returned, u.in.UndefinedAsNull); err != nil {
+	if result.Returned, err = rn.print(returned, rn.in.UndefinedAsNull); err != nil {
 		return Result{}, err
 	}
-	if err := u.checkStop(); err != nil && u.stepsLeft > 0 {
+	if err := rn.checkStop(); err != nil && rn.stepsLeft > 0 {
 		return Result{}, err // The run timed out or was canceled while printing.
 	}
-	left := u.stepsLeft - u.stepsGranted + int(*u.r.stepCounter())
-	result.Steps = max(0, u.limits.Steps+1-left)
-	result.Output, result.Actions = u.output, u.actions
+	stepsLeft := rn.stepsLeft - rn.stepsGranted + int(*rn.runtime.stepCounter())
+	result.Steps = max(0, rn.limits.Steps+1-stepsLeft)
+	result.Output, result.Actions = rn.output, rn.actions
 	return result, nil
 }
 
 // takeException clears the pending exception and converts it to an error.
-func (u *run) takeException() error {
-	r := u.r
+func (rn *run) takeException() error {
+	r := rn.runtime
 	thrown := lib.XJS_GetException(r.tls, r.ctx)
 	defer r.free(thrown)
 	lib.XJS_SetUncatchableException(r.tls, r.ctx, 0)
-	if u.stopErr != nil {
-		return u.stopErr
+	if rn.stopErr != nil {
+		return rn.stopErr
 	}
 	r.limitMemory(r.usedBytes() + memoryBytesMin) // Allow enough memory to read the error.
-	e := r.toScriptError(thrown, u.rewritten)
-	e.Output, e.Source = u.output, u.source
+	e := r.toScriptError(thrown, rn.rewritten)
+	e.Output, e.Source = rn.output, rn.source
 	if name, ok := strings.CutSuffix(e.Msg, " is not initialized"); ok && e.Name == "ReferenceError" && strings.HasPrefix(name, "$") {
 		e.Msg = name + " is not defined: there is no " + name[1:] + " among the values"
 	}
 	// If there is not even enough memory for an Error object, the engine throws null. That memory
 	// may have been freed since, so use the peak.
-	full := max(u.peakBytes, r.usedBytes()) > u.limits.MemoryBytes/2
-	if e.Name == "InternalError" && e.Msg == "out of memory" || tagOf(thrown) == lib.EJS_TAG_NULL && full {
-		u.stopErr = u.limitError(Memory)
+	memoryWasFull := max(rn.peakBytes, r.usedBytes()) > rn.limits.MemoryBytes/2
+	if e.Name == "InternalError" && e.Msg == "out of memory" || tagOf(thrown) == lib.EJS_TAG_NULL && memoryWasFull {
+		rn.stopErr = rn.limitError(Memory)
 	} else if e.Name == "InternalError" && e.Msg == "stack overflow" {
-		u.stopErr = u.limitError(StackDepth)
+		rn.stopErr = rn.limitError(StackDepth)
 	}
-	if u.stopErr != nil {
-		return u.stopErr
+	if rn.stopErr != nil {
+		return rn.stopErr
 	}
-	if u.hostError != nil && e.Msg == u.hostError.Error() {
-		e.Cause = u.hostError
+	if rn.hostError != nil && e.Msg == rn.hostError.Error() {
+		e.Cause = rn.hostError
 	}
 	return e
 }
 
 // isReusable reports whether the runtime can serve another run: it has no pending jobs, and uses
 // little more memory than it did before the run.
-func (r *runtime) isReusable(before int) bool {
+func (r *runtime) isReusable(bytesBefore int) bool {
 	if r.jobsPending() {
 		return false
 	}
-	if r.usedBytes() > before+garbageBytesMax {
+	if r.usedBytes() > bytesBefore+garbageBytesMax {
 		r.runGC()
 	}
-	return r.usedBytes() <= before+garbageBytesMax && r.usedBytes() <= runtimeBytesMax
+	return r.usedBytes() <= bytesBefore+garbageBytesMax && r.usedBytes() <= runtimeBytesMax
 }
 
 // abandon marks a runtime as unusable after a panic interrupted the engine. Its memory is leaked.

@@ -115,11 +115,11 @@ func (r *runtime) close() {
 }
 
 func (r *runtime) unloadPrograms() {
-	for _, all := range []map[*Program]lib.TJSValue{r.loaded, r.instances} {
-		for _, f := range all {
+	for _, functions := range []map[*Program]lib.TJSValue{r.loaded, r.instances} {
+		for _, f := range functions {
 			r.free(f)
 		}
-		clear(all)
+		clear(functions)
 	}
 }
 
@@ -199,7 +199,7 @@ func (r *runtime) atom(name string) lib.TJSAtom {
 }
 
 // atomFromBytes is like atom, for a name in a document. It does not allocate if the name is cached.
-func (r *runtime) atomOf(name []byte) lib.TJSAtom {
+func (r *runtime) atomFromBytes(name []byte) lib.TJSAtom {
 	if a, ok := r.atoms[string(name)]; ok {
 		return lib.XJS_DupAtom(r.tls, r.ctx, a)
 	}
@@ -220,7 +220,7 @@ func (r *runtime) cacheAtom(a lib.TJSAtom, name string) {
 
 // atomName returns the name of an atom. ok is false for symbols, and if the engine is out of
 // memory.
-func (r *runtime) nameOf(a lib.TJSAtom) (name string, ok bool) {
+func (r *runtime) atomName(a lib.TJSAtom) (name string, ok bool) {
 	if name, ok := r.names[a]; ok {
 		return name, true
 	}

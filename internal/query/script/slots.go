@@ -13,12 +13,12 @@ func (e *Engine) acquire(ctx context.Context, in *Input) error {
 	case !in.Background:
 		return acquireSlot(ctx, e.slots)
 	}
-	if err := acquireSlot(ctx, e.background); err != nil {
+	if err := acquireSlot(ctx, e.backgroundSlots); err != nil {
 		return err
 	}
 	err := e.acquireLowPriority(ctx)
 	if err != nil {
-		<-e.background
+		<-e.backgroundSlots
 	}
 	return err
 }
@@ -63,9 +63,9 @@ func (e *Engine) release(in *Input) {
 	}
 	<-e.slots
 	if in.Background {
-		<-e.background
+		<-e.backgroundSlots
 	}
-	if len(e.background) > 0 {
+	if len(e.backgroundSlots) > 0 {
 		select {
 		case e.slotFreed <- struct{}{}:
 		default: // Every background run already has a pending wake-up.

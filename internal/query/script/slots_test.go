@@ -11,10 +11,10 @@ import (
 // acquireAsync requests a slot in a new goroutine. The returned channel receives the result of
 // acquire.
 func acquireAsync(ctx context.Context, e *Engine, in *Input) chan error {
-	got := make(chan error, 1)
-	go func() { got <- e.acquire(ctx, in) }()
+	result := make(chan error, 1)
+	go func() { result <- e.acquire(ctx, in) }()
 	synctest.Wait()
-	return got
+	return result
 }
 
 func TestBackground_HasHalfOfTheSlots(t *testing.T) {
@@ -39,19 +39,19 @@ func TestBackground_YieldsForLimitedTime(t *testing.T) {
 		e, foreground, background := New(Options{RuntimesMax: 1}), &Input{}, &Input{Background: true}
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		next := func(first, second chan error) {
+		wantAcquired := func(acquired, waiting chan error) {
 			t.Helper()
 			synctest.Wait()
-			if len(first) != 1 || len(second) != 0 {
+			if len(acquired) != 1 || len(waiting) != 0 {
 				t.Fatal("the wrong run has the slot")
 			}
 		}
 		acquireAsync(ctx, e, foreground)
 		backgroundRun, laterRun := acquireAsync(ctx, e, background), acquireAsync(ctx, e, foreground)
 		e.release(foreground)
-		next(laterRun, backgroundRun)
+		wantAcquired(laterRun, backgroundRun)
 		e.release(foreground)
-		next(backgroundRun, nil)
+		wantAcquired(backgroundRun, nil)
 		e.release(background)
 
 		acquireAsync(ctx, e, foreground)
@@ -59,13 +59,13 @@ func TestBackground_YieldsForLimitedTime(t *testing.T) {
 		<-time.After(2 * backgroundYieldMax)
 		laterRun = acquireAsync(ctx, e, foreground)
 		e.release(foreground)
-		next(backgroundRun, laterRun)
+		wantAcquired(backgroundRun, laterRun)
 		e.release(background)
 
 		backgroundRun = acquireAsync(ctx, e, background)
 		cancel()
-		if err := <-backgroundRun; !errors.Is(err, context.Canceled) || len(e.background) != 0 {
-			t.Fatalf("acquire after cancellation = %v, with %d background tokens held; want context.Canceled and 0", err, len(e.background))
+		if err := <-backgroundRun; !errors.Is(err, context.Canceled) || len(e.backgroundSlots) != 0 {
+			t.Fatalf("acquire after cancellation = %v, with %d background tokens held; want context.Canceled and 0", err, len(e.backgroundSlots))
 		}
 	})
 }

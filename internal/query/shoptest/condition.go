@@ -34,16 +34,16 @@ func (f field[T]) existsIn(x T) bool {
 
 // orderFields returns the fields of orders that queries use, with the alias o.
 func orderFields() []field[document] {
-	at := func(path string, pool []string) field[document] {
+	newField := func(path string, pool []string) field[document] {
 		return field[document]{
 			"o." + path, func(d document) []any { return valuesAt(d.body, path) }, pool,
 			func(d document) bool { return existsAt(d.body, path) },
 		}
 	}
 	return []field[document]{
-		at("At.Year", []string{`2023`, `2024`, `"2024"`, `null`}), at("Company", companies), at("Freight", numbers),
-		at("Size", numbers), at("ShipTo.City", cities), at("Lines[].P", products),
-		at("Tags", []string{`"x"`, `"Y"`, `1`, `null`}),
+		newField("At.Year", []string{`2023`, `2024`, `"2024"`, `null`}), newField("Company", companies), newField("Freight", numbers),
+		newField("Size", numbers), newField("ShipTo.City", cities), newField("Lines[].P", products),
+		newField("Tags", []string{`"x"`, `"Y"`, `1`, `null`}),
 	}
 }
 
@@ -71,8 +71,8 @@ func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
 	// Arrays are equal to nothing, so skip them. The empty string is a bound like any other.
 	pool := slices.DeleteFunc(slices.Clone(f.pool), func(v string) bool { return v[0] == '[' })
 	a := oneOf(t, pool, "value")
-	anyValue := func(holds func(v any) bool) func(T) bool {
-		return func(x T) bool { return slices.ContainsFunc(f.values(x), holds) }
+	anyValue := func(predicate func(v any) bool) func(T) bool {
+		return func(x T) bool { return slices.ContainsFunc(f.values(x), predicate) }
 	}
 	equal := anyValue(func(v any) bool { return equals(v, decode(a)) })
 	operators := []string{"=", "=", "=", "!=", "in", "<", "<=", ">", ">=", "exists"}
@@ -103,27 +103,27 @@ func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
 }
 
 // equals reports whether the document value v equals queryValue.
-func equals(v, wanted any) bool {
-	if v == nil || wanted == nil {
-		return v == nil && wanted == nil
+func equals(v, queryValue any) bool {
+	if v == nil || queryValue == nil {
+		return v == nil && queryValue == nil
 	}
-	c, ok := compare(v, wanted)
+	c, ok := compare(v, queryValue)
 	return ok && c == 0
 }
 
 // compare compares v according to the type of queryValue. If queryValue is a number, v must be a
 // number too. Otherwise the string forms are compared.
-func compare(v, wanted any) (c int, ok bool) {
-	if n := numberOf(wanted); n != nil {
-		have := numberOf(v)
-		if have == nil {
+func compare(v, queryValue any) (c int, ok bool) {
+	if n := toRat(queryValue); n != nil {
+		number := toRat(v)
+		if number == nil {
 			return 0, false
 		}
-		return have.Cmp(n), true
+		return number.Cmp(n), true
 	}
-	a, ok := textOf(v)
-	b, ok2 := textOf(wanted)
-	return strings.Compare(a, b), ok && ok2
+	a, ok := comparableText(v)
+	b, queryHasText := comparableText(queryValue)
+	return strings.Compare(a, b), ok && queryHasText
 }
 
 // ordering is one item of an order by clause, with a function that returns the sort key.
@@ -132,21 +132,21 @@ type ordering[T any] struct {
 	key  func(T) sortKey
 }
 
-var digits = regexp.MustCompile(`[0-9]+`)
+var digitsPattern = regexp.MustCompile(`[0-9]+`)
 
 func drawOrdering[T any](t *rapid.T, f field[T]) ordering[T] {
-	as := oneOf(t, []string{"", " as string", " as long", " as double", " as alphaNumeric"}, "as")
-	byNumber := as == " as long" || as == " as double"
-	return ordering[T]{f.name + as, func(x T) sortKey {
-		if as == "" {
+	sortType := oneOf(t, []string{"", " as string", " as long", " as double", " as alphaNumeric"}, "as")
+	byNumber := sortType == " as long" || sortType == " as double"
+	return ordering[T]{f.name + sortType, func(x T) sortKey {
+		if sortType == "" {
 			return defaultSortKey(f.values(x))
 		}
-		r := typedSortKey(f.values(x), byNumber, as == " as long")
-		if as == " as alphaNumeric" {
-			r.text = digits.ReplaceAllStringFunc(r.text, func(run string) string { return fmt.Sprintf("%40s", run) })
-			r.text = strings.ReplaceAll(r.text, " ", "0") // No generated string contains spaces.
+		key := typedSortKey(f.values(x), byNumber, sortType == " as long")
+		if sortType == " as alphaNumeric" {
+			key.text = digitsPattern.ReplaceAllStringFunc(key.text, func(run string) string { return fmt.Sprintf("%40s", run) })
+			key.text = strings.ReplaceAll(key.text, " ", "0") // No generated string contains spaces.
 		}
-		return r
+		return key
 	}}
 }
 
@@ -159,7 +159,7 @@ func orderByClause[T any](t *rapid.T, orders []ordering[T]) (text string, keys f
 		if i > 0 {
 			text += ", "
 		}
-		if text += o.text; chance(t, 3, "descending") {
+		if text += o.text; oneIn(t, 3, "descending") {
 			text += " desc"
 			desc[i] = true
 		}
@@ -168,12 +168,12 @@ func orderByClause[T any](t *rapid.T, orders []ordering[T]) (text string, keys f
 		text = ""
 	}
 	return text, func(x T) []sortKey {
-		all := make([]sortKey, len(orders))
+		sortKeys := make([]sortKey, len(orders))
 		for i, o := range orders {
-			all[i] = o.key(x)
-			all[i].desc = desc[i]
+			sortKeys[i] = o.key(x)
+			sortKeys[i].desc = desc[i]
 		}
-		return all
+		return sortKeys
 	}
 }
 
@@ -182,7 +182,7 @@ func intKey(n int) sortKey { return sortKey{present: true, number: big.NewRat(in
 // drawPage draws the page of results that the query requests, if any.
 func (q *Query) drawPage(t *rapid.T) {
 	q.Size = -1
-	if chance(t, 3, "a page") {
+	if oneIn(t, 3, "a page") {
 		q.Start, q.Size = rapid.IntRange(0, 6).Draw(t, "start"), rapid.IntRange(0, 6).Draw(t, "size")
 	}
 }

@@ -16,11 +16,11 @@ type Definition struct {
 	Reduce string   // empty for a map index
 	Stored []string // the stored fields
 
-	items    []indexField
-	fanOut   bool // one index entry for each line of an order
-	filtered bool // only orders with a positive Size are indexed
-	multiMap bool // a second map indexes the companies
-	keyCount int  // number of leading indexFields that form the group key; 0 for a map index
+	indexFields []indexField
+	fanOut      bool // one index entry for each line of an order
+	filtered    bool // only orders with a positive Size are indexed
+	multiMap    bool // a second map indexes the companies
+	keyCount    int  // number of leading indexFields that form the group key; 0 for a map index
 }
 
 // indexField is a field of an index: its expression in each language, and a function that computes
@@ -32,11 +32,11 @@ type indexField struct {
 	company              string // the company field that the second map puts here, or "id" for the company's ID
 }
 
-func ofOrder(value func(*Shop, document) (any, bool)) func(*Shop, document, any) (any, bool) {
+func orderValue(value func(*Shop, document) (any, bool)) func(*Shop, document, any) (any, bool) {
 	return func(s *Shop, d document, _ any) (any, bool) { return value(s, d) }
 }
 
-func ofLine(name string) func(*Shop, document, any) (any, bool) {
+func lineValue(name string) func(*Shop, document, any) (any, bool) {
 	return func(_ *Shop, _ document, line any) (any, bool) {
 		v, ok := line.(object)[name]
 		return v, ok
@@ -47,28 +47,28 @@ func ofLine(name string) func(*Shop, document, any) (any, bool) {
 // map-reduce index, the group keys are taken from indexKeyFields and indexLineFields.
 var (
 	indexKeyFields = []indexField{
-		{"Company", "o.Company", "o.Company", companies, ofOrder(fieldAt("Company")), "id"},
-		{"City", "o.ShipTo.City", "o.ShipTo.City", cities, ofOrder(fieldAt("ShipTo", "City")), "Name"},
+		{"Company", "o.Company", "o.Company", companies, orderValue(fieldReader("Company")), "id"},
+		{"City", "o.ShipTo.City", "o.ShipTo.City", cities, orderValue(fieldReader("ShipTo", "City")), "Name"},
 	}
 	indexOrderFields = []indexField{
 		{"Boss", `LoadDocument(o.Via, "Companies").Name`, "load(o.Via, 'Companies').Name", cities, func(s *Shop, d document, _ any) (any, bool) {
 			v, ok := s.load(d.body["Via"])["Name"]
 			return v, ok
 		}, ""},
-		{"Tags", "o.Tags", "o.Tags", []string{`"x"`, `"Y"`, `1`, `null`}, ofOrder(fieldAt("Tags")), ""},
+		{"Tags", "o.Tags", "o.Tags", []string{`"x"`, `"Y"`, `1`, `null`}, orderValue(fieldReader("Tags")), ""},
 		{"Twice", "(o.Size ?? 0) * 2", "(o.Size || 0) * 2", numbers, func(_ *Shop, d document, _ any) (any, bool) {
-			return number(times(numberOr0(d.body["Size"]), big.NewRat(2, 1))), true
+			return toJSONNumber(times(numberOrZero(d.body["Size"]), big.NewRat(2, 1))), true
 		}, ""},
 		{"Big", "o.Size > 5", "o.Size > 5", []string{`true`, `false`, `"true"`}, func(_ *Shop, d document, _ any) (any, bool) {
-			return numberOr0(d.body["Size"]).Cmp(big.NewRat(5, 1)) > 0, true
+			return numberOrZero(d.body["Size"]).Cmp(big.NewRat(5, 1)) > 0, true
 		}, ""},
 		{"Label", `o.ShipTo.City + "!"`, "(o.ShipTo.City || '') + '!'", []string{`"ulm!"`, `"!"`, `"k"`}, func(s *Shop, d document, _ any) (any, bool) {
-			v, _ := fieldAt("ShipTo", "City")(s, d)
+			v, _ := fieldReader("ShipTo", "City")(s, d)
 			city, _ := v.(string)
 			return city + "!", true
 		}, ""},
-		{"Products", "o.Lines.Select(l => l.P)", "(o.Lines || []).map(l => l.P).filter(p => p !== undefined)", products, ofOrder(func(s *Shop, d document) (any, bool) {
-			all, ok := productsOf(s, d)
+		{"Products", "o.Lines.Select(l => l.P)", "(o.Lines || []).map(l => l.P).filter(p => p !== undefined)", products, orderValue(func(s *Shop, d document) (any, bool) {
+			all, ok := orderProducts(s, d)
 			if !ok {
 				all = []any{}
 			}
@@ -80,11 +80,11 @@ var (
 			func(_ *Shop, d document, _ any) (any, bool) { return d.id, true }, "",
 		},
 	}
-	indexLineFields = []indexField{{"P", "l.P", "l.P", products, ofLine("P"), ""}, {"N", "l.N", "l.N", numbers, ofLine("N"), ""}}
+	indexLineFields = []indexField{{"P", "l.P", "l.P", products, lineValue("P"), ""}, {"N", "l.N", "l.N", numbers, lineValue("N"), ""}}
 )
 
-func numberOr0(v any) *big.Rat {
-	if n := numberOf(v); n != nil {
+func numberOrZero(v any) *big.Rat {
+	if n := toRat(v); n != nil {
 		return n
 	}
 	return new(big.Rat)
@@ -93,32 +93,32 @@ func numberOr0(v any) *big.Rat {
 // DrawDefinition draws an index definition and adds it to the shop.
 func (s *Shop) DrawDefinition(t *rapid.T) Definition {
 	d := Definition{
-		Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), fanOut: chance(t, 2, "fan-out"),
-		filtered: chance(t, 3, "filtered"), multiMap: chance(t, 3, "companies"),
+		Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), fanOut: oneIn(t, 2, "fan-out"),
+		filtered: oneIn(t, 3, "filtered"), multiMap: oneIn(t, 3, "companies"),
 	}
-	grouped, script := chance(t, 2, "groups"), chance(t, 2, "JavaScript")
-	d.items = rapid.Permutation(indexKeyFields).Draw(t, "keys")
+	grouped, useJavaScript := oneIn(t, 2, "groups"), oneIn(t, 2, "JavaScript")
+	d.indexFields = rapid.Permutation(indexKeyFields).Draw(t, "keys")
 	if d.fanOut && !d.multiMap {
-		d.items = rapid.Permutation(append(d.items, indexLineFields...)).Draw(t, "keys")
+		d.indexFields = rapid.Permutation(append(d.indexFields, indexLineFields...)).Draw(t, "keys")
 	}
 	if grouped {
 		d.keyCount = rapid.IntRange(1, 2).Draw(t, "how many keys")
-		d.items = d.items[:d.keyCount]
+		d.indexFields = d.indexFields[:d.keyCount]
 	} else {
 		others := indexOrderFields
 		// Favor the field that depends on another document, because a missed update of that
 		// document leaves the index wrong for a long time.
-		if chance(t, 2, "with a loaded document") {
-			d.items, others = append(d.items, others[0]), others[1:]
+		if oneIn(t, 2, "with a loaded document") {
+			d.indexFields, others = append(d.indexFields, others[0]), others[1:]
 		}
-		d.items = append(d.items, rapid.Permutation(others).Draw(t, "fields")[:rapid.IntRange(0, 3).Draw(t, "how many")]...)
-		for _, item := range d.items {
-			if chance(t, 3, "stored") {
+		d.indexFields = append(d.indexFields, rapid.Permutation(others).Draw(t, "fields")[:rapid.IntRange(0, 3).Draw(t, "how many")]...)
+		for _, item := range d.indexFields {
+			if oneIn(t, 3, "stored") {
 				d.Stored = append(d.Stored, item.name)
 			}
 		}
 	}
-	if script {
+	if useJavaScript {
 		d.writeScript()
 	} else {
 		d.writeCSharp()
@@ -129,13 +129,13 @@ func (s *Shop) DrawDefinition(t *rapid.T) Definition {
 
 // writeCSharp generates Maps and Reduce in C#.
 func (d *Definition) writeCSharp() {
-	var fields, ofCompany []string
-	for _, item := range d.items {
+	var fields, companyFields []string
+	for _, item := range d.indexFields {
 		fields = append(fields, item.name+" = "+item.csharp)
 		if item.company == "id" {
-			ofCompany = append(ofCompany, item.name+" = Id(c)")
+			companyFields = append(companyFields, item.name+" = Id(c)")
 		} else if item.company != "" {
-			ofCompany = append(ofCompany, item.name+" = c."+item.company)
+			companyFields = append(companyFields, item.name+" = c."+item.company)
 		}
 	}
 	from := "from o in docs.Orders"
@@ -151,30 +151,30 @@ func (d *Definition) writeCSharp() {
 			amount = "Math.Floor((l.N ?? 0) * 2)"
 		}
 		fields = append(fields, "Count = 1", "Sum = "+amount, "Most = "+amount)
-		ofCompany = append(ofCompany, "Count = 1", "Sum = 5", "Most = 5")
-		key, keys := "r."+d.items[0].name, []string{d.items[0].name + " = g.Key"}
+		companyFields = append(companyFields, "Count = 1", "Sum = 5", "Most = 5")
+		key, keys := "r."+d.indexFields[0].name, []string{d.indexFields[0].name + " = g.Key"}
 		if d.keyCount > 1 {
-			key = "new { r." + d.items[0].name + ", r." + d.items[1].name + " }"
-			keys = []string{"g.Key." + d.items[0].name, "g.Key." + d.items[1].name}
+			key = "new { r." + d.indexFields[0].name + ", r." + d.indexFields[1].name + " }"
+			keys = []string{"g.Key." + d.indexFields[0].name, "g.Key." + d.indexFields[1].name}
 		}
 		d.Reduce = "from r in results group r by " + key + " into g select new { " + strings.Join(keys, ", ") +
 			", Count = g.Sum(x => x.Count), Sum = g.Sum(x => x.Sum), Most = g.Max(x => x.Most) }"
 	}
 	d.Maps = []string{from + " select new { " + strings.Join(fields, ", ") + " }"}
 	if d.multiMap {
-		d.Maps = append(d.Maps, "from c in docs.Companies select new { "+strings.Join(ofCompany, ", ")+" }")
+		d.Maps = append(d.Maps, "from c in docs.Companies select new { "+strings.Join(companyFields, ", ")+" }")
 	}
 }
 
 // writeScript generates Maps and Reduce in JavaScript.
 func (d *Definition) writeScript() {
-	var fields, ofCompany []string
-	for _, item := range d.items {
+	var fields, companyFields []string
+	for _, item := range d.indexFields {
 		fields = append(fields, item.name+": "+item.script)
 		if item.company == "id" {
-			ofCompany = append(ofCompany, item.name+": id(c)")
+			companyFields = append(companyFields, item.name+": id(c)")
 		} else if item.company != "" {
-			ofCompany = append(ofCompany, item.name+": c."+item.company)
+			companyFields = append(companyFields, item.name+": c."+item.company)
 		}
 	}
 	if d.keyCount > 0 {
@@ -183,10 +183,10 @@ func (d *Definition) writeScript() {
 			amount = "Math.floor((l.N || 0) * 2)"
 		}
 		fields = append(fields, "Count: 1", "Sum: "+amount, "Most: "+amount)
-		ofCompany = append(ofCompany, "Count: 1", "Sum: 5", "Most: 5")
-		key, keys := "x."+d.items[0].name, d.items[0].name+": g.key"
+		companyFields = append(companyFields, "Count: 1", "Sum: 5", "Most: 5")
+		key, keys := "x."+d.indexFields[0].name, d.indexFields[0].name+": g.key"
 		if d.keyCount > 1 {
-			a, b := d.items[0].name, d.items[1].name
+			a, b := d.indexFields[0].name, d.indexFields[1].name
 			key = fmt.Sprintf("({ %s: x.%s, %s: x.%s })", a, a, b, b)
 			keys = fmt.Sprintf("%s: g.key.%s, %s: g.key.%s", a, a, b, b)
 		}
@@ -202,17 +202,17 @@ func (d *Definition) writeScript() {
 	}
 	d.Maps = []string{"map('Orders', o => " + row + ")"}
 	if d.multiMap {
-		d.Maps = append(d.Maps, "map('Companies', c => ({ "+strings.Join(ofCompany, ", ")+" }))")
+		d.Maps = append(d.Maps, "map('Companies', c => ({ "+strings.Join(companyFields, ", ")+" }))")
 	}
 }
 
 // indexEntries returns the entries that the index must contain, each with the ID of its document
 // and its fields. Reduce results have no ID.
 func (s *Shop) indexEntries(d *Definition) []document {
-	var all []document
+	var entries []document
 	add := func(doc document, line any) {
 		row := object{}
-		for _, item := range d.items {
+		for _, item := range d.indexFields {
 			if v, ok := item.value(s, doc, line); ok {
 				row[item.name] = v
 			}
@@ -221,14 +221,14 @@ func (s *Shop) indexEntries(d *Definition) []document {
 			amount := big.NewRat(1, 1)
 			if d.fanOut {
 				n := line.(object)["N"]
-				amount = floor(times(numberOr0(n), big.NewRat(2, 1)))
+				amount = floor(times(numberOrZero(n), big.NewRat(2, 1)))
 			}
-			row["Sum"] = number(amount)
+			row["Sum"] = toJSONNumber(amount)
 		}
-		all = append(all, document{id: doc.id, body: row})
+		entries = append(entries, document{id: doc.id, body: row})
 	}
 	for _, doc := range s.orders() {
-		if n := numberOf(doc.body["Size"]); d.filtered && (n == nil || n.Sign() <= 0) {
+		if n := toRat(doc.body["Size"]); d.filtered && (n == nil || n.Sign() <= 0) {
 			continue
 		}
 		if !d.fanOut {
@@ -241,13 +241,13 @@ func (s *Shop) indexEntries(d *Definition) []document {
 		}
 	}
 	if d.multiMap {
-		all = append(all, s.companyEntries(d)...)
+		entries = append(entries, s.companyEntries(d)...)
 	}
 	if d.keyCount > 0 {
-		return reduce(all, d.items[:d.keyCount])
+		return reduce(entries, d.indexFields[:d.keyCount])
 	}
 	// An entry without fields is not indexed.
-	return slices.DeleteFunc(all, func(row document) bool { return len(row.body) == 0 })
+	return slices.DeleteFunc(entries, func(row document) bool { return len(row.body) == 0 })
 }
 
 func floor(r *big.Rat) *big.Rat {
@@ -256,10 +256,10 @@ func floor(r *big.Rat) *big.Rat {
 	return new(big.Rat).SetInt(n)
 }
 
-func (s *Shop) companyEntries(d *Definition) (all []document) {
+func (s *Shop) companyEntries(d *Definition) (entries []document) {
 	for _, c := range s.collection("companies/") {
 		row := object{}
-		for _, item := range d.items {
+		for _, item := range d.indexFields {
 			if item.company == "id" {
 				row[item.name] = c.id
 			} else if v, ok := c.body[item.company]; ok {
@@ -267,38 +267,38 @@ func (s *Shop) companyEntries(d *Definition) (all []document) {
 			}
 		}
 		if d.keyCount > 0 {
-			row["Sum"] = number(big.NewRat(5, 1))
+			row["Sum"] = toJSONNumber(big.NewRat(5, 1))
 		}
-		all = append(all, document{id: c.id, body: row})
+		entries = append(entries, document{id: c.id, body: row})
 	}
-	return all
+	return entries
 }
 
 // reduce combines the entries that have the same keys into one result each.
-func reduce(rows []document, keys []indexField) (all []document) {
+func reduce(rows []document, keys []indexField) (results []document) {
 	indexOf := map[string]int{}
 	for _, row := range rows {
 		result := object{}
 		for _, k := range keys {
 			result[k.name] = row.body[k.name] // A missing key is null.
 		}
-		name := canonical(result)
+		name := canonicalText(result)
 		i, ok := indexOf[name]
 		if !ok {
-			i = len(all)
+			i = len(results)
 			indexOf[name] = i
-			result["Count"], result["Sum"], result["Most"] = number(new(big.Rat)), number(new(big.Rat)), row.body["Sum"]
-			all = append(all, document{body: result})
+			result["Count"], result["Sum"], result["Most"] = toJSONNumber(new(big.Rat)), toJSONNumber(new(big.Rat)), row.body["Sum"]
+			results = append(results, document{body: result})
 		}
-		group := all[i].body
-		n := numberOf(row.body["Sum"])
-		group["Count"] = number(new(big.Rat).Add(numberOf(group["Count"]), big.NewRat(1, 1)))
-		group["Sum"] = number(new(big.Rat).Add(numberOf(group["Sum"]), n))
-		if n.Cmp(numberOf(group["Most"])) > 0 {
-			group["Most"] = number(n)
+		group := results[i].body
+		n := toRat(row.body["Sum"])
+		group["Count"] = toJSONNumber(new(big.Rat).Add(toRat(group["Count"]), big.NewRat(1, 1)))
+		group["Sum"] = toJSONNumber(new(big.Rat).Add(toRat(group["Sum"]), n))
+		if n.Cmp(toRat(group["Most"])) > 0 {
+			group["Most"] = toJSONNumber(n)
 		}
 	}
-	return all
+	return results
 }
 
 func (s *Shop) pickDefinition(t *rapid.T) *Definition {
@@ -306,60 +306,60 @@ func (s *Shop) pickDefinition(t *rapid.T) *Definition {
 }
 
 // fields returns the index fields that conditions can refer to.
-func (d *Definition) fields() (all []field[document]) {
-	at := func(name string, pool []string) {
-		all = append(all, field[document]{
+func (d *Definition) fields() (fields []field[document]) {
+	addField := func(name string, pool []string) {
+		fields = append(fields, field[document]{
 			"o." + name, func(d document) []any { return valuesAt(d.body, name) }, pool,
 			func(d document) bool { return existsAt(d.body, name) },
 		})
 	}
-	for _, item := range d.items {
-		at(item.name, item.pool)
+	for _, item := range d.indexFields {
+		addField(item.name, item.pool)
 	}
 	if d.keyCount > 0 {
 		for _, name := range aggregateFields {
-			at(name, numbers[:11])
+			addField(name, numbers[:11])
 		}
 	}
-	return all
+	return fields
 }
 
 // aggregateFields lists the fields of a reduce result other than its keys.
 var aggregateFields = []string{"Sum", "Count", "Most"}
 
 // numericFields returns the fields that can be summed.
-func (d *Definition) numericFields() (all []string) {
+func (d *Definition) numericFields() (names []string) {
 	if d.keyCount > 0 {
 		return aggregateFields
 	}
-	for _, item := range d.items {
+	for _, item := range d.indexFields {
 		if item.name == "N" || item.name == "Twice" {
-			all = append(all, item.name)
+			names = append(names, item.name)
 		}
 	}
-	return all
+	return names
 }
 
 // drawIndexQuery draws a query on one of the static indexes.
 func (s *Shop) drawIndexQuery(t *rapid.T) Query {
 	d := s.pickDefinition(t)
 	rows, fields := s.indexEntries(d), d.fields()
-	text, found := "from index '"+d.Name+"' as o", rows
-	if chance(t, 3, "where") {
+	text, matches := "from index '"+d.Name+"' as o", rows
+	if oneIn(t, 3, "where") {
 		c := drawCondition(t, fields, 2)
-		if d.fanOut && d.keyCount == 0 && chance(t, 3, "intersect") {
+		if d.fanOut && d.keyCount == 0 && oneIn(t, 3, "intersect") {
 			c = intersection(rows, c, drawCondition(t, fields, 1))
 		}
-		found = slices.DeleteFunc(slices.Clone(rows), func(d document) bool { return !c.matches(d) })
+		matches = slices.DeleteFunc(slices.Clone(rows), func(d document) bool { return !c.matches(d) })
 		text += " where " + c.text
 	}
 	var orders []ordering[document]
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
 		orders = append(orders, drawOrdering(t, oneOf(t, fields, "by")))
 	}
-	by, ranks := orderByClause(t, orders)
-	q := Query{Text: text + by, Size: -1}
-	q.KeepDuplicates = d.fanOut && chance(t, 2, "keep duplicates")
+	orderBy, sortKeys := orderByClause(t, orders)
+	q := Query{Text: text + orderBy, Size: -1}
+	q.KeepDuplicates = d.fanOut && oneIn(t, 2, "keep duplicates")
 	deduplicate := d.fanOut && d.keyCount == 0 && !q.KeepDuplicates
 	if !deduplicate {
 		q.drawPage(t)
@@ -371,8 +371,8 @@ func (s *Shop) drawIndexQuery(t *rapid.T) Query {
 	if len(columns) > 0 {
 		q.Text += " select o." + strings.Join(columns, ", o.")
 	}
-	for _, r := range found {
-		want := row{id: r.id, sortKeys: ranks(r)}
+	for _, r := range matches {
+		want := row{id: r.id, sortKeys: sortKeys(r)}
 		if d.keyCount > 0 {
 			want.projection = r.body
 		}
@@ -382,7 +382,7 @@ func (s *Shop) drawIndexQuery(t *rapid.T) Query {
 		q.Want.rows = append(q.Want.rows, want)
 	}
 	if deduplicate {
-		q.Want.total = len(found)
+		q.Want.total = len(matches)
 		q.Want.rows = firstPerDocument(q.Want.rows)
 	}
 	return q
@@ -416,8 +416,8 @@ func firstPerDocument(rows []row) []row {
 // intersection returns the condition intersect(a, b). It matches all entries of the documents that
 // have one entry matching a and one matching b.
 func intersection(rows []document, a, b condition[document]) condition[document] {
-	some := func(id string, c condition[document]) bool {
+	hasMatchingEntry := func(id string, c condition[document]) bool {
 		return slices.ContainsFunc(rows, func(d document) bool { return d.id == id && c.matches(d) })
 	}
-	return condition[document]{"intersect(" + a.text + ", " + b.text + ")", func(d document) bool { return some(d.id, a) && some(d.id, b) }}
+	return condition[document]{"intersect(" + a.text + ", " + b.text + ")", func(d document) bool { return hasMatchingEntry(d.id, a) && hasMatchingEntry(d.id, b) }}
 }

@@ -22,28 +22,28 @@ type bucket struct {
 // facetSource is the input of a facet query: documents or index entries, whose fields have the
 // alias o.
 type facetSource struct {
-	from    string
-	rows    []document
-	fields  []field[document]
-	numbers []string // fields that can be aggregated and divided into ranges
+	from          string
+	rows          []document
+	fields        []field[document]
+	numericFields []string // fields that can be aggregated and divided into ranges
 }
 
 // drawFacetQuery draws a query with one or two facets.
 func (s *Shop) drawFacetQuery(t *rapid.T) Query {
-	from := facetSource{"from Orders as o", s.orders(), orderFields(), []string{"Freight", "Size"}}
-	if len(s.definitions) > 0 && chance(t, 2, "static index") {
+	source := facetSource{"from Orders as o", s.orders(), orderFields(), []string{"Freight", "Size"}}
+	if len(s.definitions) > 0 && oneIn(t, 2, "static index") {
 		d := s.pickDefinition(t)
-		from = facetSource{"from index '" + d.Name + "' as o", s.indexEntries(d), d.fields(), d.numericFields()}
+		source = facetSource{"from index '" + d.Name + "' as o", s.indexEntries(d), d.fields(), d.numericFields()}
 	}
-	text, found := from.from, from.rows
-	if chance(t, 3, "where") {
-		c := drawCondition(t, from.fields, 1)
-		found = slices.DeleteFunc(slices.Clone(found), func(d document) bool { return !c.matches(d) })
+	text, matches := source.from, source.rows
+	if oneIn(t, 3, "where") {
+		c := drawCondition(t, source.fields, 1)
+		matches = slices.DeleteFunc(slices.Clone(matches), func(d document) bool { return !c.matches(d) })
 		text += " where " + c.text
 	}
 	q := Query{Size: -1, Want: Want{approximate: true}}
 	for i := range rapid.IntRange(1, 2).Draw(t, "facets") {
-		clause, result := from.drawFacet(t, found, i)
+		clause, result := source.drawFacet(t, matches, i)
 		text += [...]string{" select ", ", "}[i] + clause
 		q.Want.rows = append(q.Want.rows, row{projection: result, sortKeys: []sortKey{intKey(i)}})
 	}
@@ -51,30 +51,30 @@ func (s *Shop) drawFacetQuery(t *rapid.T) Query {
 	return q
 }
 
-func (from *facetSource) drawFacet(t *rapid.T, found []document, i int) (text string, result object) {
+func (source *facetSource) drawFacet(t *rapid.T, matches []document, i int) (text string, result object) {
 	var buckets []bucket
 	var arguments []string
 	name, mode := "@AllResults", ""
 	kind := rapid.IntRange(0, 3).Draw(t, "facet")
 	switch {
-	case len(from.numbers) > 0 && kind == 0:
-		buckets = []bucket{{"@AllResults", found}}
-	case len(from.numbers) > 0 && kind == 1:
-		name = "o." + from.numbers[0]
-		buckets = rangeBuckets(found, from.numbers[0])
+	case len(source.numericFields) > 0 && kind == 0:
+		buckets = []bucket{{"@AllResults", matches}}
+	case len(source.numericFields) > 0 && kind == 1:
+		name = "o." + source.numericFields[0]
+		buckets = rangeBuckets(matches, source.numericFields[0])
 		for _, b := range buckets {
 			arguments = append(arguments, b.text)
 		}
 	default:
-		f := oneOf(t, from.fields, "facet field")
+		f := oneOf(t, source.fields, "facet field")
 		name = strings.TrimPrefix(f.name, "o.")
 		arguments = []string{f.name}
-		buckets = termBuckets(found, f)
+		buckets = termBuckets(matches, f)
 		mode = oneOf(t, []string{"", "desc", "most", "few"}, "options")
 	}
-	sums := from.numbers[:rapid.IntRange(0, len(from.numbers)).Draw(t, "sums")]
+	sums := source.numericFields[:rapid.IntRange(0, len(source.numericFields)).Draw(t, "sums")]
 	if len(arguments) == 0 && len(sums) == 0 {
-		sums = from.numbers[:1]
+		sums = source.numericFields[:1]
 	}
 	for _, path := range sums {
 		arguments = append(arguments, "sum(o."+path+")", "avg(o."+path+")", "min(o."+path+")", "max(o."+path+")")
@@ -92,21 +92,21 @@ func (from *facetSource) drawFacet(t *rapid.T, found []document, i int) (text st
 // rangeBuckets returns a bucket for each of three ranges. Two conditions joined by "and" may be
 // satisfied by different values of one row, whereas between needs a single value that satisfies
 // both bounds.
-func rangeBuckets(found []document, path string) []bucket {
+func rangeBuckets(matches []document, path string) []bucket {
 	low, seven, ten := big.NewRat(1, 10), big.NewRat(7, 1), big.NewRat(10, 1)
-	some := func(d document, holds func(*big.Rat) bool) bool {
-		return slices.ContainsFunc(valuesAt(d.body, path), func(v any) bool { n := numberOf(v); return n != nil && holds(n) })
+	anyNumber := func(d document, predicate func(*big.Rat) bool) bool {
+		return slices.ContainsFunc(valuesAt(d.body, path), func(v any) bool { n := toRat(v); return n != nil && predicate(n) })
 	}
 	ranges := []bucket{
 		{text: "o." + path + " < 7"}, {text: "o." + path + " >= 7 and o." + path + " <= 10"}, {text: "o." + path + " between 0.1 and 7"},
 	}
-	for _, d := range found {
-		for i, in := range []bool{
-			some(d, func(n *big.Rat) bool { return n.Cmp(seven) < 0 }),
-			some(d, func(n *big.Rat) bool { return n.Cmp(seven) >= 0 }) && some(d, func(n *big.Rat) bool { return n.Cmp(ten) <= 0 }),
-			some(d, func(n *big.Rat) bool { return n.Cmp(low) >= 0 && n.Cmp(seven) <= 0 }),
+	for _, d := range matches {
+		for i, inRange := range []bool{
+			anyNumber(d, func(n *big.Rat) bool { return n.Cmp(seven) < 0 }),
+			anyNumber(d, func(n *big.Rat) bool { return n.Cmp(seven) >= 0 }) && anyNumber(d, func(n *big.Rat) bool { return n.Cmp(ten) <= 0 }),
+			anyNumber(d, func(n *big.Rat) bool { return n.Cmp(low) >= 0 && n.Cmp(seven) <= 0 }),
 		} {
-			if in {
+			if inRange {
 				ranges[i].orders = append(ranges[i].orders, d)
 			}
 		}
@@ -116,31 +116,31 @@ func rangeBuckets(found []document, path string) []bucket {
 
 // termBuckets returns a bucket for each term that the orders have in field f, and one for null and
 // missing values, sorted by term.
-func termBuckets(found []document, f field[document]) []bucket {
-	by := map[string][]document{}
-	for _, d := range found {
-		var in []string
+func termBuckets(matches []document, f field[document]) []bucket {
+	byTerm := map[string][]document{}
+	for _, d := range matches {
+		var terms []string
 		for _, v := range f.values(d) {
-			text, ok := textOf(v)
+			text, ok := comparableText(v)
 			if !ok {
 				text = "NULL"
 			}
-			in = append(in, text)
+			terms = append(terms, text)
 		}
-		if len(in) == 0 {
-			in = []string{"NULL"}
+		if len(terms) == 0 {
+			terms = []string{"NULL"}
 		}
-		slices.Sort(in)
-		for _, text := range slices.Compact(in) {
-			by[text] = append(by[text], d)
+		slices.Sort(terms)
+		for _, text := range slices.Compact(terms) {
+			byTerm[text] = append(byTerm[text], d)
 		}
 	}
-	var all []bucket
-	for text, orders := range by {
-		all = append(all, bucket{text, orders})
+	var buckets []bucket
+	for text, orders := range byTerm {
+		buckets = append(buckets, bucket{text, orders})
 	}
-	slices.SortFunc(all, func(a, b bucket) int { return strings.Compare(a.text, b.text) })
-	return all
+	slices.SortFunc(buckets, func(a, b bucket) int { return strings.Compare(a.text, b.text) })
+	return buckets
 }
 
 // facetResult returns the expected result of a facet. It sorts and pages the buckets according to
@@ -182,20 +182,20 @@ func facetResult(name string, buckets []bucket, sums []string, mode string) obje
 }
 
 func aggregate(v object, orders []document, path string) {
-	var all []*big.Rat
+	var values []*big.Rat
 	total := new(big.Rat)
 	for _, d := range orders {
 		for _, x := range valuesAt(d.body, path) {
-			if n := numberOf(x); n != nil {
-				all = append(all, n)
+			if n := toRat(x); n != nil {
+				values = append(values, n)
 				total.Add(total, n)
 			}
 		}
 	}
-	v["Name"], v["Sum"] = path, number(total)
-	if len(all) > 0 {
-		v["Min"], v["Max"] = number(slices.MinFunc(all, (*big.Rat).Cmp)), number(slices.MaxFunc(all, (*big.Rat).Cmp))
-		f, _ := total.Quo(total, big.NewRat(int64(len(all)), 1)).Float64()
+	v["Name"], v["Sum"] = path, toJSONNumber(total)
+	if len(values) > 0 {
+		v["Min"], v["Max"] = toJSONNumber(slices.MinFunc(values, (*big.Rat).Cmp)), toJSONNumber(slices.MaxFunc(values, (*big.Rat).Cmp))
+		f, _ := total.Quo(total, big.NewRat(int64(len(values)), 1)).Float64()
 		v["Average"] = json.Number(fmt.Sprint(f))
 	}
 }

@@ -55,12 +55,12 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 		keys, names = append(keys, groupKeys[k]), append(names, groupKeys[k].text)
 	}
 	text := "from Orders as o group by " + strings.Join(names, ", ")
-	groups := groupsOf(s.orders(), keys)
+	groups := groupOrders(s.orders(), keys)
 	count := field[group]{"count()", func(g group) []any { return []any{json.Number(strconv.Itoa(g.count))} }, []string{"1", "2", "3"}, nil}
 	fields := []field[group]{count}
 	for i, sum := range summedFields {
 		fields = append(fields, field[group]{
-			"sum(" + sum.text + ")", func(g group) []any { return []any{number(g.sums[i])} }, numbers[:11], nil,
+			"sum(" + sum.text + ")", func(g group) []any { return []any{toJSONNumber(g.sums[i])} }, numbers[:11], nil,
 		})
 	}
 	aggregates := len(fields)
@@ -71,7 +71,7 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 			})
 		}
 	}
-	if chance(t, 3, "where") {
+	if oneIn(t, 3, "where") {
 		c := drawCondition(t, fields, 1)
 		groups = slices.DeleteFunc(groups, func(g group) bool { return !c.matches(g) })
 		text += " where " + c.text
@@ -86,44 +86,44 @@ func (s *Shop) drawGroupQuery(t *rapid.T) Query {
 		}
 		orders = append(orders, o)
 	}
-	by, ranks := orderByClause(t, orders)
-	q := Query{Text: text + by + " select key() as K, count() as N, sum(o.Freight) as F, sum(o.Lines[].N) as L"}
+	orderBy, sortKeys := orderByClause(t, orders)
+	q := Query{Text: text + orderBy + " select key() as K, count() as N, sum(o.Freight) as F, sum(o.Lines[].N) as L"}
 	q.drawPage(t)
 	for _, g := range groups {
-		projection := object{"K": g.keys[0], "N": json.Number(strconv.Itoa(g.count)), "F": number(g.sums[0]), "L": number(g.sums[1])}
+		projection := object{"K": g.keys[0], "N": json.Number(strconv.Itoa(g.count)), "F": toJSONNumber(g.sums[0]), "L": toJSONNumber(g.sums[1])}
 		if len(keys) > 1 {
-			all := object{}
+			keyObject := object{}
 			for i, k := range keys {
-				all[strings.Replace(k.text, "o.", "", 1)] = g.keys[i]
+				keyObject[strings.Replace(k.text, "o.", "", 1)] = g.keys[i]
 			}
-			projection["K"] = all
+			projection["K"] = keyObject
 		}
-		q.Want.rows = append(q.Want.rows, row{projection: projection, sortKeys: ranks(g)})
+		q.Want.rows = append(q.Want.rows, row{projection: projection, sortKeys: sortKeys(g)})
 	}
 	return q
 }
 
 // groupOrders adds each order to the groups of its keys. If any key refers to lines, it adds each
 // line of the order separately.
-func groupsOf(orders []document, keys []groupKey) (all []group) {
+func groupOrders(orders []document, keys []groupKey) (groups []group) {
 	indexOf := map[string]int{}
 	add := func(keys []any, d document, line any) {
-		name := canonical(keys)
+		name := canonicalText(keys)
 		i, ok := indexOf[name]
 		if !ok {
-			i = len(all)
+			i = len(groups)
 			indexOf[name] = i
-			all = append(all, group{keys: keys, sums: []*big.Rat{new(big.Rat), new(big.Rat)}})
+			groups = append(groups, group{keys: keys, sums: []*big.Rat{new(big.Rat), new(big.Rat)}})
 		}
-		all[i].count++
+		groups[i].count++
 		for k, sum := range summedFields {
 			values := valuesAt(d.body, sum.path)
 			if sum.lines {
 				values = valuesAt(line, sum.path)
 			}
 			for _, v := range values {
-				if n := numberOf(v); n != nil {
-					all[i].sums[k].Add(all[i].sums[k], n)
+				if n := toRat(v); n != nil {
+					groups[i].sums[k].Add(groups[i].sums[k], n)
 				}
 			}
 		}
@@ -135,36 +135,36 @@ func groupsOf(orders []document, keys []groupKey) (all []group) {
 			lines = list
 		}
 		for _, line := range lines {
-			for _, combination := range combinations(d, line, keys) {
+			for _, combination := range keyCombinations(d, line, keys) {
 				add(combination, d, line)
 			}
 		}
 	}
-	return all
+	return groups
 }
 
 // keyCombinations returns the Cartesian product of the values of the keys.
-func combinations(d document, line any, keys []groupKey) [][]any {
+func keyCombinations(d document, line any, keys []groupKey) [][]any {
 	if len(keys) == 0 {
 		return [][]any{nil}
 	}
 	k := keys[0]
-	var from any = d.body
+	var source any = d.body
 	if k.perLine {
-		from = line
+		source = line
 	}
-	values := valuesAt(from, k.path)
+	values := valuesAt(source, k.path)
 	if k.wholeArray && values != nil {
 		values = []any{values}
 	}
 	if len(values) == 0 {
 		values = []any{nil}
 	}
-	var all [][]any
+	var result [][]any
 	for _, v := range values {
-		for _, rest := range combinations(d, line, keys[1:]) {
-			all = append(all, append([]any{v}, rest...))
+		for _, rest := range keyCombinations(d, line, keys[1:]) {
+			result = append(result, append([]any{v}, rest...))
 		}
 	}
-	return all
+	return result
 }

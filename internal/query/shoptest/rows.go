@@ -19,25 +19,25 @@ type column struct {
 
 func orderColumns() []column {
 	return []column{
-		{"o.Company", "Company", fieldAt("Company")},
-		{"o.Freight as F", "F", fieldAt("Freight")},
-		{"o.ShipTo.City", "ShipTo.City", fieldAt("ShipTo", "City")},
-		{"o.Lines[].P as Products", "Products", productsOf},
-		{"o.Tags", "Tags", fieldAt("Tags")},
-		{"o.At.Month as Month", "Month", func(_ *Shop, d document) (any, bool) { return fieldOf(d.body["At"], "Month") }},
+		{"o.Company", "Company", fieldReader("Company")},
+		{"o.Freight as F", "F", fieldReader("Freight")},
+		{"o.ShipTo.City", "ShipTo.City", fieldReader("ShipTo", "City")},
+		{"o.Lines[].P as Products", "Products", orderProducts},
+		{"o.Tags", "Tags", fieldReader("Tags")},
+		{"o.At.Month as Month", "Month", func(_ *Shop, d document) (any, bool) { return lookupField(d.body["At"], "Month") }},
 		{"id() as Id", "Id", func(_ *Shop, d document) (any, bool) { return d.id, true }},
 		{"7.50 as Seven", "Seven", func(*Shop, document) (any, bool) { return json.Number("7.5"), true }},
 		{"c.Name as Boss", "Boss", func(s *Shop, d document) (any, bool) {
 			name, ok := s.company(d)["Name"]
 			return name, ok
 		}},
-		{"about(o) as About", "About", func(_ *Shop, d document) (any, bool) { return about(d), true }},
+		{"about(o) as About", "About", func(_ *Shop, d document) (any, bool) { return evalAbout(d), true }},
 	}
 }
 
 // fieldReader returns a function that reads a nested field. The path passes only through objects,
 // not arrays.
-func fieldAt(names ...string) func(*Shop, document) (any, bool) {
+func fieldReader(names ...string) func(*Shop, document) (any, bool) {
 	return func(_ *Shop, d document) (any, bool) {
 		var v any = d.body
 		for _, name := range names {
@@ -52,18 +52,18 @@ func fieldAt(names ...string) func(*Shop, document) (any, bool) {
 	}
 }
 
-func productsOf(_ *Shop, d document) (any, bool) {
+func orderProducts(_ *Shop, d document) (any, bool) {
 	lines, ok := d.body["Lines"].([]any)
 	if !ok {
 		return nil, false
 	}
-	all := []any{}
+	products := []any{}
 	for _, line := range lines {
 		if p, ok := line.(object)["P"]; ok {
-			all = append(all, p)
+			products = append(products, p)
 		}
 	}
-	return all, true
+	return products, true
 }
 
 // company returns the document that "load o.Company" finds: the first existing one that Company
@@ -80,7 +80,7 @@ func (s *Shop) company(d document) object {
 const aboutDeclaration = "declare function about(o) { return o.Lines ? o.Lines.length + ' lines' : id(o); }\n"
 
 // evalAbout computes the result of the JavaScript function in aboutDeclaration.
-func about(d document) string {
+func evalAbout(d document) string {
 	if lines, ok := d.body["Lines"].([]any); ok {
 		return strconv.Itoa(len(lines)) + " lines"
 	}
@@ -90,14 +90,14 @@ func about(d document) string {
 // drawDocumentQuery draws a query for documents or for projections of them.
 func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
 	fields := orderFields()
-	text, found := "from Orders as o", s.orders()
-	keep := func(c condition[document]) {
-		found = slices.DeleteFunc(found, func(d document) bool { return !c.matches(d) })
+	text, matches := "from Orders as o", s.orders()
+	applyFilter := func(c condition[document]) {
+		matches = slices.DeleteFunc(matches, func(d document) bool { return !c.matches(d) })
 	}
 	writeOrder := true // Results are in the order of their last writes, unless an index serves the query.
-	if chance(t, 3, "where") {
+	if oneIn(t, 3, "where") {
 		c := drawCondition(t, fields, 2)
-		keep(c)
+		applyFilter(c)
 		text += " where " + c.text
 		writeOrder = false
 	}
@@ -105,21 +105,21 @@ func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
 		orders = append(orders, drawOrdering(t, oneOf(t, fields, "by")))
 	}
-	if chance(t, 4, "by id") {
+	if oneIn(t, 4, "by id") {
 		orders = append(orders, ordering[document]{"id()", func(d document) sortKey { return sortKey{present: true, text: d.id} }})
 	}
-	by, ranks := orderByClause(t, orders)
-	text += by + " load o.Company as c"
-	if chance(t, 4, "filter") {
+	orderBy, sortKeys := orderByClause(t, orders)
+	text += orderBy + " load o.Company as c"
+	if oneIn(t, 4, "filter") {
 		c := drawCondition(t, fields, 1)
-		if chance(t, 3, "by function") {
-			c = condition[document]{"about(o) = '2 lines'", func(d document) bool { return about(d) == "2 lines" }}
-		} else if chance(t, 3, "on the loaded document") {
+		if oneIn(t, 3, "by function") {
+			c = condition[document]{"about(o) = '2 lines'", func(d document) bool { return evalAbout(d) == "2 lines" }}
+		} else if oneIn(t, 3, "on the loaded document") {
 			c = condition[document]{"c.Rank > 0", func(d document) bool {
-				return slices.ContainsFunc(valuesAt(s.company(d), "Rank"), func(v any) bool { n := numberOf(v); return n != nil && n.Sign() > 0 })
+				return slices.ContainsFunc(valuesAt(s.company(d), "Rank"), func(v any) bool { n := toRat(v); return n != nil && n.Sign() > 0 })
 			}}
 		}
-		keep(c)
+		applyFilter(c)
 		text += " filter " + c.text
 	}
 	q := Query{}
@@ -129,15 +129,15 @@ func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
 		text = aboutDeclaration + text
 	}
 	q.drawPage(t)
-	if !q.Want.distinct && q.Size < 0 && chance(t, 3, "include") {
+	if !q.Want.distinct && q.Size < 0 && oneIn(t, 3, "include") {
 		text += " include o.Company"
-		q.Want.included = s.companiesOf(found)
+		q.Want.included = s.referencedCompanies(matches)
 	}
-	if q.Size >= 0 && chance(t, 2, "limit") {
+	if q.Size >= 0 && oneIn(t, 2, "limit") {
 		text += fmt.Sprintf(" limit %d, %d", q.Start, q.Size)
 	}
-	for _, d := range found {
-		r := row{id: d.id, projection: selected.apply(d), sortKeys: ranks(d)}
+	for _, d := range matches {
+		r := row{id: d.id, projection: selected.apply(d), sortKeys: sortKeys(d)}
 		if writeOrder && len(orders) == 0 {
 			r.sortKeys = []sortKey{intKey(d.writeNumber)}
 		}
@@ -148,7 +148,7 @@ func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
 }
 
 // referencedCompanies returns the sorted IDs of the existing companies that the orders refer to.
-func (s *Shop) companiesOf(orders []document) []string {
+func (s *Shop) referencedCompanies(orders []document) []string {
 	ids := []string{}
 	for _, d := range orders {
 		for _, v := range valuesAt(d.body, "Company") {
@@ -173,7 +173,7 @@ func (s *Shop) drawProjection(t *rapid.T, w *Want) projection {
 		return projection{"", func(document) any { return nil }}
 	}
 	columns := rapid.Permutation(orderColumns()).Draw(t, "columns")[:rapid.IntRange(1, 3).Draw(t, "how many")]
-	if w.distinct = chance(t, 3, "distinct"); w.distinct {
+	if w.distinct = oneIn(t, 3, "distinct"); w.distinct {
 		columns = columns[:1]
 	}
 	text, script := " select ", form == 3
@@ -188,12 +188,12 @@ func (s *Shop) drawProjection(t *rapid.T, w *Want) projection {
 			text += ", "
 		}
 		if script {
-			from, _, _ := strings.Cut(c.text, " as ")
-			from = strings.Replace(from, "o.At.Month",
+			expression, _, _ := strings.Cut(c.text, " as ")
+			expression = strings.Replace(expression, "o.At.Month",
 				"/^[0-9]/.test(o.At) ? new Date(o.At + (o.At.length == 19 ? 'Z' : '')).getUTCMonth() + 1 : null", 1)
-			from = strings.ReplaceAll(strings.Replace(from, "id()", "id(o)", 1), "o.Lines[].P",
+			expression = strings.ReplaceAll(strings.Replace(expression, "id()", "id(o)", 1), "o.Lines[].P",
 				"o.Lines && o.Lines.map(l => l.P).filter(p => p !== undefined)")
-			text += strconv.Quote(c.name) + ": " + from
+			text += strconv.Quote(c.name) + ": " + expression
 		} else {
 			text += c.text
 		}

@@ -51,7 +51,7 @@ func oneOf[T any](t *rapid.T, list []T, label string) T {
 }
 
 // oneIn draws a boolean that is true about one time in n. It shrinks to false.
-func chance(t *rapid.T, n int, label string) bool {
+func oneIn(t *rapid.T, n int, label string) bool {
 	return rapid.IntRange(0, n-1).Draw(t, label) == n-1
 }
 
@@ -64,7 +64,7 @@ func (s *Shop) DrawWrites(t *rapid.T) []Write {
 	var writes []Write
 	for range rapid.IntRange(1, 10).Draw(t, "changes") {
 		id, draw := "orders/"+strconv.Itoa(rapid.IntRange(1, 14).Draw(t, "order")), drawOrder
-		if chance(t, 3, "company") {
+		if oneIn(t, 3, "company") {
 			id, draw = "companies/"+strconv.Itoa(rapid.IntRange(1, 4).Draw(t, "company")), drawCompany
 		}
 		if slices.ContainsFunc(writes, func(w Write) bool { return w.ID == id }) {
@@ -72,7 +72,7 @@ func (s *Shop) DrawWrites(t *rapid.T) []Write {
 		}
 		s.writeCount++
 		w := Write{ID: id}
-		if _, exists := s.docs[id]; exists && chance(t, 3, "delete") {
+		if _, exists := s.docs[id]; exists && oneIn(t, 3, "delete") {
 			delete(s.docs, id)
 		} else {
 			w.Text = draw(t)
@@ -91,56 +91,56 @@ type objectBuilder struct {
 }
 
 func (b *objectBuilder) add(name string, values []string) {
-	if !chance(b.t, 8, "without "+name) {
+	if !oneIn(b.t, 8, "without "+name) {
 		fmt.Fprintf(&b.text, ",%q:%s", name, oneOf(b.t, values, name))
 	}
 }
 
 func drawOrder(t *rapid.T) string {
-	m := objectBuilder{t: t}
+	builder := objectBuilder{t: t}
 	cities := cities
 	// Put a company's value into City. A group key must depend on which field a value is in.
-	if chance(t, 6, "company ID as city") {
+	if oneIn(t, 6, "company ID as city") {
 		cities = companies[:3]
 	} else {
-		m.add("Company", companies)
+		builder.add("Company", companies)
 	}
-	m.add("Via", companies[:7])
-	m.add("Freight", numbers)
-	m.add("Size", numbers[:12])
-	m.add("ShipTo", []string{`{"City":` + oneOf(t, cities, "City") + `}`, `{}`, `"Ulm"`}[:rapid.IntRange(1, 3).Draw(t, "kind of ShipTo")])
-	m.add("Lines", []string{drawLines(t)})
-	m.add("Tags", tags)
-	m.add("At", days)
-	m.add("Lat", degrees)
-	m.add("Lng", degrees)
-	m.add("Area", areas)
-	return `{"@metadata":{"@collection":"Orders"}` + m.text.String() + `}`
+	builder.add("Via", companies[:7])
+	builder.add("Freight", numbers)
+	builder.add("Size", numbers[:12])
+	builder.add("ShipTo", []string{`{"City":` + oneOf(t, cities, "City") + `}`, `{}`, `"Ulm"`}[:rapid.IntRange(1, 3).Draw(t, "kind of ShipTo")])
+	builder.add("Lines", []string{drawLines(t)})
+	builder.add("Tags", tags)
+	builder.add("At", days)
+	builder.add("Lat", degrees)
+	builder.add("Lng", degrees)
+	builder.add("Area", areas)
+	return `{"@metadata":{"@collection":"Orders"}` + builder.text.String() + `}`
 }
 
 func drawLines(t *rapid.T) string {
 	lines := make([]string, rapid.IntRange(0, 3).Draw(t, "lines"))
 	for i := range lines {
-		m := objectBuilder{t: t}
-		m.add("P", products)
-		m.add("N", numbers[:12])
-		lines[i] = "{" + strings.TrimPrefix(m.text.String(), ",") + "}"
+		builder := objectBuilder{t: t}
+		builder.add("P", products)
+		builder.add("N", numbers[:12])
+		lines[i] = "{" + strings.TrimPrefix(builder.text.String(), ",") + "}"
 	}
 	return "[" + strings.Join(lines, ",") + "]"
 }
 
 func drawCompany(t *rapid.T) string {
-	m := objectBuilder{t: t}
-	m.add("Name", cities)
-	m.add("Rank", numbers[:12])
-	return `{"@metadata":{"@collection":"Companies"}` + m.text.String() + `}`
+	builder := objectBuilder{t: t}
+	builder.add("Name", cities)
+	builder.add("Rank", numbers[:12])
+	return `{"@metadata":{"@collection":"Companies"}` + builder.text.String() + `}`
 }
 
 // collection returns the documents whose IDs begin with prefix, in the order of their last writes.
 func (s *Shop) collection(prefix string) []document {
-	all := slices.DeleteFunc(slices.Collect(maps.Values(s.docs)), func(d document) bool { return !strings.HasPrefix(d.id, prefix) })
-	slices.SortFunc(all, func(a, b document) int { return a.writeNumber - b.writeNumber })
-	return all
+	docs := slices.DeleteFunc(slices.Collect(maps.Values(s.docs)), func(d document) bool { return !strings.HasPrefix(d.id, prefix) })
+	slices.SortFunc(docs, func(a, b document) int { return a.writeNumber - b.writeNumber })
+	return docs
 }
 
 func (s *Shop) orders() []document { return s.collection("orders/") }

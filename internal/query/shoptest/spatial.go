@@ -74,35 +74,35 @@ func (s shape) containsPoint(p point) bool {
 // samplePoints splits the path of s wherever it meets the path of other, so that each segment is
 // entirely inside other, outside it, or on its boundary. It returns the midpoint and the endpoints
 // of every segment.
-func (s shape) samplePoints(other shape) (all []point) {
+func (s shape) samplePoints(other shape) (points []point) {
 	for i, a := range s.path {
-		all = append(all, a)
+		points = append(points, a)
 		if i == 0 {
 			continue
 		}
 		from := s.path[i-1]
-		cuts := []*big.Rat{new(big.Rat), big.NewRat(1, 1)}
+		splitPositions := []*big.Rat{new(big.Rat), big.NewRat(1, 1)}
 		for k := 1; k < len(other.path); k++ {
-			cuts = append(cuts, crossings(from, a, other.path[k-1], other.path[k])...)
+			splitPositions = append(splitPositions, crossings(from, a, other.path[k-1], other.path[k])...)
 		}
-		slices.SortFunc(cuts, (*big.Rat).Cmp)
-		for k := 1; k < len(cuts); k++ {
-			middle := times(new(big.Rat).Add(cuts[k-1], cuts[k]), big.NewRat(1, 2))
-			for _, t := range []*big.Rat{middle, cuts[k]} {
-				all = append(all, point{
+		slices.SortFunc(splitPositions, (*big.Rat).Cmp)
+		for k := 1; k < len(splitPositions); k++ {
+			middle := times(new(big.Rat).Add(splitPositions[k-1], splitPositions[k]), big.NewRat(1, 2))
+			for _, t := range []*big.Rat{middle, splitPositions[k]} {
+				points = append(points, point{
 					new(big.Rat).Add(from.x, times(t, minus(a.x, from.x))), new(big.Rat).Add(from.y, times(t, minus(a.y, from.y))),
 				})
 			}
 		}
 	}
-	return all
+	return points
 }
 
 // crossings returns the positions, as fractions from 0 to 1, at which the segment from a to b must
 // be split for the segment from c to d. That is where the two lines intersect or, if they are
 // parallel, where the first segment has the same x (or y, if it is vertical) as c and d.
-func crossings(a, b, c, d point) (all []*big.Rat) {
-	along := func(p point) {
+func crossings(a, b, c, d point) (positions []*big.Rat) {
+	addPosition := func(p point) {
 		t := new(big.Rat)
 		if a.x.Cmp(b.x) != 0 {
 			t.Quo(minus(p.x, a.x), minus(b.x, a.x))
@@ -110,19 +110,19 @@ func crossings(a, b, c, d point) (all []*big.Rat) {
 			t.Quo(minus(p.y, a.y), minus(b.y, a.y))
 		}
 		if t.Sign() >= 0 && t.Cmp(big.NewRat(1, 1)) <= 0 {
-			all = append(all, t)
+			positions = append(positions, t)
 		}
 	}
 	cross := minus(times(minus(b.x, a.x), minus(d.y, c.y)), times(minus(b.y, a.y), minus(d.x, c.x)))
 	if cross.Sign() == 0 {
-		along(c)
-		along(d)
-		return all
+		addPosition(c)
+		addPosition(d)
+		return positions
 	}
 	t := minus(times(minus(c.x, a.x), minus(d.y, c.y)), times(minus(c.y, a.y), minus(d.x, c.x)))
 	t.Quo(t, cross)
-	along(point{new(big.Rat).Add(a.x, times(t, minus(b.x, a.x))), new(big.Rat).Add(a.y, times(t, minus(b.y, a.y)))})
-	return all
+	addPosition(point{new(big.Rat).Add(a.x, times(t, minus(b.x, a.x))), new(big.Rat).Add(a.y, times(t, minus(b.y, a.y)))})
+	return positions
 }
 
 // isWithin reports whether s is entirely inside other. No shape has holes, so it is enough to test
@@ -145,15 +145,15 @@ func distanceKm(a, b point) float64 {
 }
 
 // orderLocation returns the location of an order, from its Lat and Lng.
-func locationOf(d document) (shape, bool) {
+func orderLocation(d document) (shape, bool) {
 	lat, lng := valuesAt(d.body, "Lat"), valuesAt(d.body, "Lng")
-	if len(lat) == 0 || len(lng) == 0 || numberOf(lat[0]) == nil || numberOf(lng[0]) == nil {
+	if len(lat) == 0 || len(lng) == 0 || toRat(lat[0]) == nil || toRat(lng[0]) == nil {
 		return shape{}, false
 	}
-	return shape{path: []point{{numberOf(lng[0]), numberOf(lat[0])}}}, true
+	return shape{path: []point{{toRat(lng[0]), toRat(lat[0])}}}, true
 }
 
-func areaOf(d document) (shape, bool) {
+func orderArea(d document) (shape, bool) {
 	text, ok := d.body["Area"].(string)
 	if !ok {
 		return shape{}, false
@@ -163,94 +163,94 @@ func areaOf(d document) (shape, bool) {
 
 // drawSpatialQuery draws a query that filters by a spatial relation, orders by distance, or both.
 func (s *Shop) drawSpatialQuery(t *rapid.T) Query {
-	field, shapeFor := "spatial.point(o.Lat, o.Lng)", locationOf
-	if chance(t, 2, "areas") {
-		field, shapeFor = "spatial.wkt(o.Area)", areaOf
+	field, orderShape := "spatial.point(o.Lat, o.Lng)", orderLocation
+	if oneIn(t, 2, "areas") {
+		field, orderShape = "spatial.wkt(o.Area)", orderArea
 	}
 	q := Query{Text: "from Orders as o", Size: -1, Want: Want{optional: map[string]bool{}}}
-	found := s.orders()
+	docs := s.orders()
 	if form := rapid.IntRange(0, 4).Draw(t, "form"); form == 4 {
-		found = q.drawCircleCondition(t, found)
+		docs = q.drawCircleCondition(t, docs)
 	} else if form > 0 {
 		relation := oneOf(t, []string{"within", "intersects", "disjoint", "contains"}, "relation")
 		text := strings.Trim(oneOf(t, areas[:len(areas)-1], "shape"), `"`)
-		wanted := parseWKT(text)
-		if chance(t, 4, "sides") {
-			text, wanted = "1 0 3 3", parseWKT("POLYGON((1 0, 3 0, 3 3, 1 3, 1 0))")
+		queryShape := parseWKT(text)
+		if oneIn(t, 4, "sides") {
+			text, queryShape = "1 0 3 3", parseWKT("POLYGON((1 0, 3 0, 3 3, 1 3, 1 0))")
 		}
 		matches := func(d document) bool {
-			at, ok := shapeFor(d)
+			location, ok := orderShape(d)
 			switch {
 			case !ok:
 				return false
 			case relation == "within":
-				return at.isWithin(wanted)
+				return location.isWithin(queryShape)
 			case relation == "contains":
-				return wanted.isWithin(at)
+				return queryShape.isWithin(location)
 			}
-			return at.intersects(wanted) == (relation == "intersects")
+			return location.intersects(queryShape) == (relation == "intersects")
 		}
 		clause := fmt.Sprintf("spatial.%s(%s, spatial.wkt('%s'))", relation, field, text)
-		if chance(t, 4, "not") {
+		if oneIn(t, 4, "not") {
 			clause = "not " + clause
-			found = slices.DeleteFunc(found, matches)
+			docs = slices.DeleteFunc(docs, matches)
 		} else {
-			found = slices.DeleteFunc(found, func(d document) bool { return !matches(d) })
+			docs = slices.DeleteFunc(docs, func(d document) bool { return !matches(d) })
 		}
 		q.Text += " where " + clause
 	}
 	var orders []ordering[document]
-	if chance(t, 2, "near") {
-		orders = append(orders, byDistance(t))
+	if oneIn(t, 2, "near") {
+		orders = append(orders, drawDistanceOrdering(t))
 	}
-	by, ranks := orderByClause(t, orders)
-	q.Text += by
+	orderBy, sortKeys := orderByClause(t, orders)
+	q.Text += orderBy
 	if len(q.Want.optional) == 0 {
 		q.drawPage(t)
 	}
-	for _, d := range found {
-		q.Want.rows = append(q.Want.rows, row{id: d.id, sortKeys: ranks(d)})
+	for _, d := range docs {
+		q.Want.rows = append(q.Want.rows, row{id: d.id, sortKeys: sortKeys(d)})
 	}
 	return q
 }
 
 // drawCircleCondition adds a condition with a circle to q, and returns the documents that match.
 // Points within half a percent of the boundary may or may not match.
-func (q *Query) drawCircleCondition(t *rapid.T, found []document) []document {
+func (q *Query) drawCircleCondition(t *rapid.T, docs []document) []document {
 	radius, center := oneOf(t, []int{0, 100, 112, 250, 400}, "radius"), parseWKT("POINT(2 1)").path[0]
 	relation := oneOf(t, []string{"within", "disjoint", "intersects"}, "relation")
 	unit, factor := "", 1.0
-	if chance(t, 3, "miles") {
+	if oneIn(t, 3, "miles") {
 		unit, factor = ", 'miles'", 1.609344
 	}
 	q.Text += fmt.Sprintf(" where spatial.%s(spatial.point(o.Lat, o.Lng), spatial.circle(%d, 1, 2%s))", relation, radius, unit)
-	return slices.DeleteFunc(slices.Clone(found), func(d document) bool {
-		at, ok := locationOf(d)
+	return slices.DeleteFunc(slices.Clone(docs), func(d document) bool {
+		location, ok := orderLocation(d)
 		if !ok {
 			return true
 		}
-		distance, border := distanceKm(at.path[0], center), float64(radius)*factor
-		if distance > 0 && math.Abs(distance-border) < border/200 {
+		distance, radiusKm := distanceKm(location.path[0], center), float64(radius)*factor
+		if distance > 0 && math.Abs(distance-radiusKm) < radiusKm/200 {
 			q.Want.optional[d.id] = true
 			return true
 		}
-		return (distance <= border) == (relation == "disjoint")
+		return (distance <= radiusKm) == (relation == "disjoint")
 	})
 }
 
-func byDistance(t *rapid.T) ordering[document] {
+func drawDistanceOrdering(t *rapid.T) ordering[document] {
 	from := parseWKT("POINT(1 2)").path[0]
 	text, round := "spatial.distance(spatial.point(o.Lat, o.Lng), spatial.point(2, 1)", 0.0
-	if chance(t, 3, "rounded") {
+	if oneIn(t, 3, "rounded") {
 		text, round = text+", 150", 150
 	}
 	return ordering[document]{text + ")", func(d document) sortKey {
-		at, ok := locationOf(d)
+		location, ok := orderLocation(d)
 		if !ok {
 			// Orders without a location sort after all others.
 			return sortKey{present: true, number: big.NewRat(1e9, 1)}
 		}
-		distance := distanceKm(from, at.path[0])
+		distance := distanceKm(from, location.path[0])
 		if round > 0 {
 			distance = math.Floor(distance/round) * round
 		}

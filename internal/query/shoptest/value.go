@@ -27,25 +27,25 @@ func decode(text string) any {
 }
 
 // valuesAt returns the values at path. It flattens arrays along the path and at its end.
-func valuesAt(v any, path string) (all []any) {
+func valuesAt(v any, path string) (values []any) {
 	if list, ok := v.([]any); ok {
 		for _, item := range list {
-			all = append(all, valuesAt(item, path)...)
+			values = append(values, valuesAt(item, path)...)
 		}
-		return all
+		return values
 	}
 	if path == "" {
 		return []any{v}
 	}
 	name, rest, _ := strings.Cut(path, ".")
-	if member, ok := fieldOf(v, name); ok {
+	if member, ok := lookupField(v, name); ok {
 		return valuesAt(member, rest)
 	}
 	return nil
 }
 
 // lookupField returns a field of an object, or the Year or Month of a date string.
-func fieldOf(v any, name string) (any, bool) {
+func lookupField(v any, name string) (any, bool) {
 	text, isString := v.(string)
 	if !isString {
 		members, _ := v.(object)
@@ -53,13 +53,13 @@ func fieldOf(v any, name string) (any, bool) {
 		return member, ok
 	}
 	for _, layout := range []string{time.DateOnly, "2006-01-02T15:04:05", time.RFC3339} {
-		at, err := time.Parse(layout, text)
-		switch at = at.UTC(); {
+		date, err := time.Parse(layout, text)
+		switch date = date.UTC(); {
 		case err != nil:
 		case name == "Year":
-			return json.Number(strconv.Itoa(at.Year())), true
+			return json.Number(strconv.Itoa(date.Year())), true
 		case name == "Month":
-			return json.Number(strconv.Itoa(int(at.Month()))), true
+			return json.Number(strconv.Itoa(int(date.Month()))), true
 		}
 	}
 	return nil, false
@@ -75,12 +75,12 @@ func existsAt(v any, path string) bool {
 		return slices.ContainsFunc(list, func(item any) bool { return existsAt(item, path) })
 	}
 	name, rest, _ := strings.Cut(path, ".")
-	member, ok := fieldOf(v, name)
+	member, ok := lookupField(v, name)
 	return ok && existsAt(member, rest)
 }
 
 // toRat returns the value of a JSON number, or nil if v is not a number.
-func numberOf(v any) *big.Rat {
+func toRat(v any) *big.Rat {
 	n, ok := v.(json.Number)
 	if !ok {
 		return nil
@@ -91,14 +91,14 @@ func numberOf(v any) *big.Rat {
 
 // comparableText returns the string form in which v is compared. ok is false for null, arrays and
 // objects.
-func textOf(v any) (text string, ok bool) {
+func comparableText(v any) (text string, ok bool) {
 	switch v := v.(type) {
 	case string:
 		return strings.ToLower(v), true
 	case bool:
 		return strconv.FormatBool(v), true
 	case json.Number:
-		f, _ := numberOf(v).Float64()
+		f, _ := toRat(v).Float64()
 		return strconv.FormatFloat(f, 'f', -1, 64), true
 	}
 	return "", false
@@ -106,22 +106,22 @@ func textOf(v any) (text string, ok bool) {
 
 // canonicalText formats v so that equal values give the same text: fields are sorted by name, and
 // numbers are written as fractions.
-func canonical(v any) string {
+func canonicalText(v any) string {
 	switch v := v.(type) {
 	case object:
 		var b strings.Builder
 		for _, name := range slices.Sorted(maps.Keys(v)) {
-			b.WriteString("," + strconv.Quote(name) + ":" + canonical(v[name]))
+			b.WriteString("," + strconv.Quote(name) + ":" + canonicalText(v[name]))
 		}
 		return "{" + strings.TrimPrefix(b.String(), ",") + "}"
 	case []any:
 		items := make([]string, len(v))
 		for i := range v {
-			items[i] = canonical(v[i])
+			items[i] = canonicalText(v[i])
 		}
 		return "[" + strings.Join(items, ",") + "]"
 	case json.Number:
-		return numberOf(v).RatString()
+		return toRat(v).RatString()
 	case string:
 		return strconv.Quote(v)
 	}
@@ -129,7 +129,7 @@ func canonical(v any) string {
 }
 
 // toJSONNumber converts r, which must have a finite decimal expansion, to a JSON number.
-func number(r *big.Rat) json.Number {
+func toJSONNumber(r *big.Rat) json.Number {
 	digits, _ := r.FloatPrec()
 	return json.Number(r.FloatString(digits))
 }
@@ -169,14 +169,14 @@ func (k sortKey) compare(b sortKey) int {
 // defaultSortKey returns the key for an ordering without a type, from the first value that is not
 // null. Numbers sort before strings.
 func defaultSortKey(values []any) sortKey {
-	r := typedSortKey(values, false, false)
+	key := typedSortKey(values, false, false)
 	for _, v := range values {
-		if _, ok := textOf(v); ok {
-			r.number = numberOf(v)
+		if _, ok := comparableText(v); ok {
+			key.number = toRat(v)
 			break
 		}
 	}
-	return r
+	return key
 }
 
 // typedSortKey returns the key for the first value that is a number if byNumber is true, or that
@@ -184,10 +184,10 @@ func defaultSortKey(values []any) sortKey {
 func typedSortKey(values []any, byNumber, truncate bool) sortKey {
 	for _, v := range values {
 		if !byNumber {
-			if text, ok := textOf(v); ok {
+			if text, ok := comparableText(v); ok {
 				return sortKey{present: true, text: text}
 			}
-		} else if n := numberOf(v); n != nil {
+		} else if n := toRat(v); n != nil {
 			if truncate {
 				n = new(big.Rat).SetInt(new(big.Int).Quo(n.Num(), n.Denom()))
 			}

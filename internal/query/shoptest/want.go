@@ -57,9 +57,9 @@ func compareRows(a, b row) int { return slices.CompareFunc(a.sortKeys, b.sortKey
 
 // rowText returns the string by which a row is compared.
 func (w *Want) rowText(id string, projection any) string {
-	text := canonical(projection)
+	text := canonicalText(projection)
 	if w.approximate {
-		text = canonical(rounded(projection))
+		text = canonicalText(roundNumbers(projection))
 	}
 	if id == "" || w.distinct {
 		return text
@@ -68,22 +68,22 @@ func (w *Want) rowText(id string, projection any) string {
 }
 
 // roundNumbers rounds every number in v to 11 digits.
-func rounded(v any) any {
+func roundNumbers(v any) any {
 	switch v := v.(type) {
 	case object:
-		to := object{}
+		result := object{}
 		for name, member := range v {
-			to[name] = rounded(member)
+			result[name] = roundNumbers(member)
 		}
-		return to
+		return result
 	case []any:
-		to := make([]any, len(v))
+		result := make([]any, len(v))
 		for i := range v {
-			to[i] = rounded(v[i])
+			result[i] = roundNumbers(v[i])
 		}
-		return to
+		return result
 	case json.Number:
-		f, _ := numberOf(v).Float64()
+		f, _ := toRat(v).Float64()
 		if math.Abs(f) < 1e-12 {
 			// This is rounding error in a sum that should be 0. The smallest nonzero magnitude in
 			// the shop is 0.1.
@@ -96,7 +96,7 @@ func rounded(v any) any {
 
 // tieGroups returns the expected rows in order, in groups. The rows of a group are equal under all
 // orderings, and may appear in any order.
-func (w *Want) tieGroups() (all [][]string) {
+func (w *Want) tieGroups() (groups [][]string) {
 	rows := slices.Clone(w.rows)
 	slices.SortStableFunc(rows, compareRows)
 	seen := map[string]bool{}
@@ -109,9 +109,9 @@ func (w *Want) tieGroups() (all [][]string) {
 			}
 			seen[text] = true
 		}
-		all = append(all, group)
+		groups = append(groups, group)
 	}
-	return all
+	return groups
 }
 
 // Check fails the test if got does not have exactly the expected rows, or has them in the wrong
@@ -139,7 +139,7 @@ func (q *Query) Check(t rapid.TB, got Got) {
 			texts = append(texts, w.rowText(id, projection))
 		}
 	}
-	total, at := 0, 0
+	total, checked := 0, 0
 	for _, group := range w.tieGroups() {
 		// Find the part of the group that is on the page.
 		from, to := max(q.Start-total, 0), len(group)
@@ -150,21 +150,21 @@ func (q *Query) Check(t rapid.TB, got Got) {
 		if from >= to {
 			continue
 		}
-		if at+to-from > len(texts) {
+		if checked+to-from > len(texts) {
 			fail("got only %d rows, want more", len(texts))
 		}
 		unmatched := slices.Clone(group)
-		for _, text := range texts[at : at+to-from] {
+		for _, text := range texts[checked : checked+to-from] {
 			i := slices.Index(unmatched, text)
 			if i < 0 {
 				fail("row %s is unexpected or in the wrong position", text)
 			}
 			unmatched = slices.Delete(unmatched, i, i+1)
 		}
-		at += to - from
+		checked += to - from
 	}
-	if at < len(texts) {
-		fail("unexpected extra row %s", texts[at])
+	if checked < len(texts) {
+		fail("unexpected extra row %s", texts[checked])
 	}
 	if w.total > 0 {
 		total = w.total

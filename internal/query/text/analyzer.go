@@ -19,10 +19,10 @@ type Analyzer struct {
 	tokenizerName string // the name of the equivalent tokenizer in a Recipe
 	// nextToken returns the first token that begins at or after from. A token with end 0 means that
 	// there is none.
-	nextToken  func(text []byte, from int) token
-	lower      bool // convert terms to lower case
-	singleTerm bool // the whole text is one term, with no length limit
-	stop       bool // whether to drop the words in stopWords
+	nextToken     func(text []byte, from int) token
+	lowercase     bool // convert terms to lower case
+	singleTerm    bool // the whole text is one term, with no length limit
+	dropStopWords bool // whether to drop the words in stopWords
 	// gramMin and gramMax are the lengths, in characters, of the n-grams that each token is split
 	// into. If they are 0, tokens are not split.
 	gramMin, gramMax int
@@ -42,15 +42,15 @@ type token struct {
 }
 
 var analyzers = [...]Analyzer{
-	{name: "RavenStandard", tokenizerName: "Standard", nextToken: standardToken, lower: true, stop: true},
-	{name: "Standard", tokenizerName: "Standard", nextToken: standardToken, lower: true, stop: true},
-	{name: "Simple", tokenizerName: "Letter", nextToken: letterToken, lower: true},
-	{name: "Stop", tokenizerName: "Letter", nextToken: letterToken, lower: true, stop: true},
+	{name: "RavenStandard", tokenizerName: "Standard", nextToken: standardToken, lowercase: true, dropStopWords: true},
+	{name: "Standard", tokenizerName: "Standard", nextToken: standardToken, lowercase: true, dropStopWords: true},
+	{name: "Simple", tokenizerName: "Letter", nextToken: letterToken, lowercase: true},
+	{name: "Stop", tokenizerName: "Letter", nextToken: letterToken, lowercase: true, dropStopWords: true},
 	{name: "Whitespace", tokenizerName: "Whitespace", nextToken: whitespaceToken},
-	{name: "LowerCaseWhitespace", tokenizerName: "Whitespace", nextToken: whitespaceToken, lower: true},
+	{name: "LowerCaseWhitespace", tokenizerName: "Whitespace", nextToken: whitespaceToken, lowercase: true},
 	{name: "Keyword", tokenizerName: "Keyword", nextToken: keywordToken, singleTerm: true},
-	{name: "LowerCaseKeyword", tokenizerName: "Keyword", nextToken: keywordToken, singleTerm: true, lower: true},
-	{name: "NGram", tokenizerName: "Standard", nextToken: standardToken, lower: true, stop: true, gramMin: 2, gramMax: 6},
+	{name: "LowerCaseKeyword", tokenizerName: "Keyword", nextToken: keywordToken, singleTerm: true, lowercase: true},
+	{name: "NGram", tokenizerName: "Standard", nextToken: standardToken, lowercase: true, dropStopWords: true, gramMin: 2, gramMax: 6},
 }
 
 // Default returns the analyzer for full-text fields that specify none.
@@ -113,11 +113,11 @@ func (a *Analyzer) Terms(text []byte) iter.Seq[Term] {
 		}
 		var buf []byte
 		position := 0
-		for w := a.nextToken(text, 0); w.end > 0; w = a.nextToken(text, w.end) {
-			t := Term{Position: position, Start: w.start, End: w.end}
+		for tok := a.nextToken(text, 0); tok.end > 0; tok = a.nextToken(text, tok.end) {
+			t := Term{Position: position, Start: tok.start, End: tok.end}
 			position++
-			t.Text, buf = a.normalize(buf, text[w.start:w.end], w.form)
-			if len(t.Text) == 0 || a.stop && isStopWord(t.Text) {
+			t.Text, buf = a.normalize(buf, text[tok.start:tok.end], tok.form)
+			if len(t.Text) == 0 || a.dropStopWords && isStopWord(t.Text) {
 				continue
 			}
 			if a.gramMin == 0 && !yield(t) || a.gramMin > 0 && !a.yieldGrams(t, yield) {
@@ -133,11 +133,11 @@ func (a *Analyzer) normalize(buf, w []byte, f tokenForm) (term, newBuf []byte) {
 	if !a.singleTerm {
 		w = truncate(w, TermBytesMax)
 	}
-	if f == plainForm && (!a.lower || isLower(w)) {
+	if f == plainForm && (!a.lowercase || isLowerASCII(w)) {
 		return w, buf
 	}
 	buf = appendForm(buf[:0], w, f)
-	if a.lower {
+	if a.lowercase {
 		buf = lowerInPlace(buf)
 	}
 	if !a.singleTerm {
@@ -160,13 +160,13 @@ func truncate(s []byte, n int) []byte {
 
 // yieldGrams yields the n-grams of t, all with the position of t. It returns false if yield does.
 func (a *Analyzer) yieldGrams(t Term, yield func(Term) bool) bool {
-	whole := t.Text
-	for start := 0; start < len(whole) && (start == 0 || !a.edgeGrams); start += runeLen(whole[start:]) {
+	term := t.Text
+	for start := 0; start < len(term) && (start == 0 || !a.edgeGrams); start += runeLen(term[start:]) {
 		end, chars := start, 0
-		for end < len(whole) && chars < a.gramMax {
-			end += runeLen(whole[end:])
+		for end < len(term) && chars < a.gramMax {
+			end += runeLen(term[end:])
 			chars++
-			t.Text = whole[start:end]
+			t.Text = term[start:end]
 			if chars >= a.gramMin && !yield(t) {
 				return false
 			}

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-func find(t testing.TB, name string) *text.Analyzer {
+func mustFind(t testing.TB, name string) *text.Analyzer {
 	t.Helper()
 	a, ok := text.Find(name)
 	if !ok {
@@ -18,7 +18,7 @@ func find(t testing.TB, name string) *text.Analyzer {
 }
 
 // joinedTerms returns the terms of s, joined by "|".
-func terms(a *text.Analyzer, s string) string {
+func joinedTerms(a *text.Analyzer, s string) string {
 	var all []string
 	for t := range a.Terms([]byte(s)) {
 		all = append(all, string(t.Text))
@@ -27,57 +27,57 @@ func terms(a *text.Analyzer, s string) string {
 }
 
 func TestTerms_BuiltInAnalyzers(t *testing.T) {
-	f := func(name, want string) {
+	wantTerms := func(name, want string) {
 		t.Helper()
-		if got := terms(find(t, name), "The Herons, seen at dawn: Ana@mail.example 40719."); got != want {
+		if got := joinedTerms(mustFind(t, name), "The Herons, seen at dawn: Ana@mail.example 40719."); got != want {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
 	}
-	f("StandardAnalyzer", "herons|seen|dawn|ana@mail.example|40719")
-	f("RavenStandardAnalyzer", "herons|seen|dawn|ana@mail.example|40719")
-	f("StopAnalyzer", "herons|seen|dawn|ana|mail|example")
-	f("SimpleAnalyzer", "the|herons|seen|at|dawn|ana|mail|example")
-	f("WhitespaceAnalyzer", "The|Herons,|seen|at|dawn:|Ana@mail.example|40719.")
-	f("LowerCaseWhitespaceAnalyzer", "the|herons,|seen|at|dawn:|ana@mail.example|40719.")
-	f("KeywordAnalyzer", "The Herons, seen at dawn: Ana@mail.example 40719.")
-	f("LowerCaseKeywordAnalyzer", "the herons, seen at dawn: ana@mail.example 40719.")
+	wantTerms("StandardAnalyzer", "herons|seen|dawn|ana@mail.example|40719")
+	wantTerms("RavenStandardAnalyzer", "herons|seen|dawn|ana@mail.example|40719")
+	wantTerms("StopAnalyzer", "herons|seen|dawn|ana|mail|example")
+	wantTerms("SimpleAnalyzer", "the|herons|seen|at|dawn|ana|mail|example")
+	wantTerms("WhitespaceAnalyzer", "The|Herons,|seen|at|dawn:|Ana@mail.example|40719.")
+	wantTerms("LowerCaseWhitespaceAnalyzer", "the|herons,|seen|at|dawn:|ana@mail.example|40719.")
+	wantTerms("KeywordAnalyzer", "The Herons, seen at dawn: Ana@mail.example 40719.")
+	wantTerms("LowerCaseKeywordAnalyzer", "the herons, seen at dawn: ana@mail.example 40719.")
 }
 
-func TestTerms_Standard(t *testing.T) {
-	f := func(in, want string) {
+func TestTerms_StandardFollowsClassicTokenizer(t *testing.T) {
+	wantTerms := func(in, want string) {
 		t.Helper()
-		if got := terms(text.Default(), in); got != want {
+		if got := joinedTerms(text.Default(), in); got != want {
 			t.Errorf("%s: got %s, want %s", in, got, want)
 		}
 	}
-	f("", "")
-	f(" . - ' ", "")
-	f("a nest of the owl", "nest|owl")
-	f("O'Neil’s Ana's dogs' l’été", "o'neil|ana|dogs|l'été")
-	f("U.S.A. u.s.a i.b.m.-like", "usa|usa|ibm|like")
-	f("AT&T Excite@Home R&D&X", "at&t|excite@home|r&d|x")
-	f("half-baked mother-in-law XY-42/7b_x9", "half|baked|mother|law|xy-42/7b_x9")
-	f("1,000.5 10.0.0.1 2024-03-08", "1,000.5|10.0.0.1|2024-03-08")
-	f("1-a-2-b-c", "1-a-2-b|c")
-	f("www.Example.com/path end.Next one. Two", "www.example.com|path|end.next|one|two")
-	f("jo.do-re_mi@mail.co.example!", "jo.do-re_mi@mail.co.example")
-	f("x@y x@y.z", "x@y|x@y.z")
+	wantTerms("", "")
+	wantTerms(" . - ' ", "")
+	wantTerms("a nest of the owl", "nest|owl")
+	wantTerms("O'Neil’s Ana's dogs' l’été", "o'neil|ana|dogs|l'été")
+	wantTerms("U.S.A. u.s.a i.b.m.-like", "usa|usa|ibm|like")
+	wantTerms("AT&T Excite@Home R&D&X", "at&t|excite@home|r&d|x")
+	wantTerms("half-baked mother-in-law XY-42/7b_x9", "half|baked|mother|law|xy-42/7b_x9")
+	wantTerms("1,000.5 10.0.0.1 2024-03-08", "1,000.5|10.0.0.1|2024-03-08")
+	wantTerms("1-a-2-b-c", "1-a-2-b|c")
+	wantTerms("www.Example.com/path end.Next one. Two", "www.example.com|path|end.next|one|two")
+	wantTerms("jo.do-re_mi@mail.co.example!", "jo.do-re_mi@mail.co.example")
+	wantTerms("x@y x@y.z", "x@y|x@y.z")
 	// In lower case, the last two letters grow from two bytes to three.
-	f("ÄRGER Straße İzmir ȺȾ", "ärger|straße|izmir|ⱥⱦ")
-	f("cafe\u0301 東京タワー 서울 ไทย", "cafe\u0301|東|京|タ|ワ|ー|서울|ไทย")
-	f("bad\xffbytes", "bad|bytes")
-	f(strings.Repeat("ä", 200), strings.Repeat("ä", 127))
-	f(strings.Repeat("1.", 200), strings.Repeat("1.", 126)+"1|"+strings.Repeat("1.", 72)+"1")
+	wantTerms("ÄRGER Straße İzmir ȺȾ", "ärger|straße|izmir|ⱥⱦ")
+	wantTerms("cafe\u0301 東京タワー 서울 ไทย", "cafe\u0301|東|京|タ|ワ|ー|서울|ไทย")
+	wantTerms("bad\xffbytes", "bad|bytes")
+	wantTerms(strings.Repeat("ä", 200), strings.Repeat("ä", 127))
+	wantTerms(strings.Repeat("1.", 200), strings.Repeat("1.", 126)+"1|"+strings.Repeat("1.", 72)+"1")
 }
 
-func TestTerms_NGram(t *testing.T) {
-	if got, want := terms(text.NGram(2, 3), "Örtl the x"), "ör|ört|rt|rtl|tl"; got != want {
+func TestTerms_SplitsTokensIntoNGrams(t *testing.T) {
+	if got, want := joinedTerms(text.NGram(2, 3), "Örtl the x"), "ör|ört|rt|rtl|tl"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	if got, want := terms(find(t, "NGram"), "heron2"), "he|her|hero|heron|heron2|er|ero|eron|eron2|ro|ron|ron2|on|on2|n2"; got != want {
+	if got, want := joinedTerms(mustFind(t, "NGram"), "heron2"), "he|her|hero|heron|heron2|er|ero|eron|eron2|ro|ron|ron2|on|on2|n2"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	if got, want := terms(text.NGram(40, -1), strings.Repeat("a", 33)), strings.Repeat("a", 32)+"|"+strings.Repeat("a", 32); got != want {
+	if got, want := joinedTerms(text.NGram(40, -1), strings.Repeat("a", 33)), strings.Repeat("a", 32)+"|"+strings.Repeat("a", 32); got != want {
 		t.Errorf("bounds out of order: got %s, want %s", got, want)
 	}
 }
@@ -94,31 +94,31 @@ func TestTerms_ReportPositionsAndOffsets(t *testing.T) {
 	}
 }
 
-func TestFind(t *testing.T) {
-	f := func(name, want string) {
+func TestFind_AcceptsAllNameForms(t *testing.T) {
+	wantAnalyzer := func(name, want string) {
 		t.Helper()
 		a, ok := text.Find(name)
 		if got := ""; ok != (want != "") || ok && a.Name() != want {
 			t.Errorf("%s: got %q %v %v, want %q", name, got, a, ok, want)
 		}
 	}
-	f("StandardAnalyzer", "Standard")
-	f("standard", "Standard")
-	f("Lucene.Net.Analysis.Standard.StandardAnalyzer", "Standard")
-	f("Lucene.Net.Analysis.StandardAnalyzer", "Standard")
-	f("Lucene.Net.Analysis.Standard.StandardAnalyzer, Lucene.Net, Version=3.0.3.0", "Standard")
-	f("Lucene.Net.Analysis.KeywordAnalyzer", "Keyword")
-	f("NGramAnalyzer", "NGram")
-	f("lowercasekeywordanalyzer", "LowerCaseKeyword")
-	f("Lucene.Net.Analysis.Standard.KeywordAnalyzer", "")
-	f("My.StandardAnalyzer", "")
-	f("", "")
+	wantAnalyzer("StandardAnalyzer", "Standard")
+	wantAnalyzer("standard", "Standard")
+	wantAnalyzer("Lucene.Net.Analysis.Standard.StandardAnalyzer", "Standard")
+	wantAnalyzer("Lucene.Net.Analysis.StandardAnalyzer", "Standard")
+	wantAnalyzer("Lucene.Net.Analysis.Standard.StandardAnalyzer, Lucene.Net, Version=3.0.3.0", "Standard")
+	wantAnalyzer("Lucene.Net.Analysis.KeywordAnalyzer", "Keyword")
+	wantAnalyzer("NGramAnalyzer", "NGram")
+	wantAnalyzer("lowercasekeywordanalyzer", "LowerCaseKeyword")
+	wantAnalyzer("Lucene.Net.Analysis.Standard.KeywordAnalyzer", "")
+	wantAnalyzer("My.StandardAnalyzer", "")
+	wantAnalyzer("", "")
 }
 
 func TestTerms_AllocatesOneBufferPerText(t *testing.T) {
 	in := []byte(strings.Repeat("The Herons, seen AT dawn: Ana@mail.example 40719. ", 20))
 	for _, name := range []string{"Standard", "Simple", "Whitespace", "LowerCaseWhitespace", "NGram"} {
-		a := find(t, name)
+		a := mustFind(t, name)
 		n := 0
 		allocs := testing.AllocsPerRun(10, func() {
 			for t := range a.Terms(in) {
@@ -135,7 +135,7 @@ func BenchmarkTerms(b *testing.B) {
 	in := []byte(strings.Repeat("The herons, seen at dawn: Ana wrote to the mill of O'Neil on 2024-03-08. ", 14))
 	for _, name := range []string{"Standard", "Simple", "LowerCaseWhitespace"} {
 		b.Run("analyzer="+name, func(b *testing.B) {
-			a := find(b, name)
+			a := mustFind(b, name)
 			b.ReportAllocs()
 			b.SetBytes(int64(len(in)))
 			n := 0

@@ -17,7 +17,7 @@ var specialFoldings = map[rune]string{
 
 // foldToASCII removes the diacritics from w, like Lucene's ASCIIFoldingFilter: Ärger becomes Arger,
 // and Straße becomes Strasse. Letters of non-Latin scripts are unchanged.
-func fold(w []byte) []byte {
+func foldToASCII(w []byte) []byte {
 	i := 0
 	for i < len(w) && w[i] < utf8.RuneSelf {
 		i++

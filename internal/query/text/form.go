@@ -39,7 +39,7 @@ func appendForm(dst, w []byte, f tokenForm) []byte {
 
 // isLowerASCII reports whether s is ASCII without upper-case letters. It returns false for any
 // other text, even if that is in lower case.
-func isLower(s []byte) bool {
+func isLowerASCII(s []byte) bool {
 	for _, b := range s {
 		if b >= utf8.RuneSelf || 'A' <= b && b <= 'Z' {
 			return false
@@ -53,7 +53,7 @@ func isLower(s []byte) bool {
 func lowerInPlace(s []byte) []byte {
 	for i, b := range s {
 		if b >= utf8.RuneSelf {
-			return lowerFrom(s, i)
+			return lowerNonASCII(s, i)
 		}
 		if 'A' <= b && b <= 'Z' {
 			s[i] = b + ('a' - 'A')
@@ -64,7 +64,7 @@ func lowerInPlace(s []byte) []byte {
 
 // lowerNonASCII is the slow path of lowerInPlace, starting at offset i. A lower-case letter may
 // take more or fewer bytes than its upper-case form.
-func lowerFrom(s []byte, i int) []byte {
+func lowerNonASCII(s []byte, i int) []byte {
 	read, write := i, i
 	for read < len(s) {
 		r, size := utf8.DecodeRune(s[read:])

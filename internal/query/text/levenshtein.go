@@ -34,12 +34,12 @@ func editDistance(a, b []rune) int {
 	for j := range row {
 		row[j] = j
 	}
-	for i, have := range a {
+	for i, runeA := range a {
 		diagonal := row[0] // the distance between a[:i] and b[:j]
 		row[0] = i + 1
-		for j, want := range b {
+		for j, runeB := range b {
 			replaced := diagonal
-			if have != want {
+			if runeA != runeB {
 				replaced++
 			}
 			diagonal = row[j+1]

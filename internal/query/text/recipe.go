@@ -69,12 +69,12 @@ func (s Step) MarshalJSON() ([]byte, error) {
 // ParseRecipe parses the JSON of a recipe. It returns a *RecipeError or an error of encoding/json.
 func ParseRecipe(text []byte) (Recipe, error) {
 	var r Recipe
-	in := json.NewDecoder(bytes.NewReader(text))
-	in.DisallowUnknownFields()
-	if err := in.Decode(&r); err != nil {
+	dec := json.NewDecoder(bytes.NewReader(text))
+	dec.DisallowUnknownFields()
+	if err := dec.Decode(&r); err != nil {
 		return r, err
 	}
-	if in.More() {
+	if dec.More() {
 		return r, &RecipeError{"something stands behind the recipe"}
 	}
 	return r, nil
@@ -99,10 +99,10 @@ func (a *Analyzer) Recipe() Recipe {
 		return r
 	}
 	r := Recipe{Tokenizer: a.tokenizerName}
-	if a.lower {
+	if a.lowercase {
 		r.Filters = append(r.Filters, Step{Name: "LowerCase"})
 	}
-	if a.stop {
+	if a.dropStopWords {
 		r.Filters = append(r.Filters, Step{Name: "Stop"})
 	}
 	if a.gramMin > 0 {
@@ -139,23 +139,23 @@ type filterKind struct {
 
 var filterKinds = map[string]filterKind{
 	"LowerCase":    {forWildcards: true, build: func(Step) tokenFilter { return mapFilter(lowerCase) }},
-	"AsciiFolding": {forWildcards: true, build: func(Step) tokenFilter { return mapFilter(fold) }},
+	"AsciiFolding": {forWildcards: true, build: func(Step) tokenFilter { return mapFilter(foldToASCII) }},
 	"PorterStem":   {build: func(Step) tokenFilter { return mapFilter(stem) }},
-	"Reverse":      {build: func(Step) tokenFilter { return mapFilter(reversed) }},
-	"Stop":         {build: stopFilter, checkArgs: onlyWords},
-	"Length":       {build: lengthFilter, checkArgs: twoNumbers(1, TermBytesMax)},
-	"NGram":        {build: gramFilter(false), checkArgs: twoNumbers(1, gramCharsMax), makesGrams: true},
-	"EdgeNGram":    {build: gramFilter(true), checkArgs: twoNumbers(1, gramCharsMax), makesGrams: true},
+	"Reverse":      {build: func(Step) tokenFilter { return mapFilter(reverseRunes) }},
+	"Stop":         {build: stopFilter, checkArgs: checkWordArgs},
+	"Length":       {build: lengthFilter, checkArgs: numberRangeChecker(1, TermBytesMax)},
+	"NGram":        {build: gramFilter(false), checkArgs: numberRangeChecker(1, gramCharsMax), makesGrams: true},
+	"EdgeNGram":    {build: gramFilter(true), checkArgs: numberRangeChecker(1, gramCharsMax), makesGrams: true},
 }
 
-func onlyWords(s Step) string {
+func checkWordArgs(s Step) string {
 	if s.Numbers != nil {
 		return "words"
 	}
 	return ""
 }
 
-func twoNumbers(lowest, highest int) func(Step) string {
+func numberRangeChecker(lowest, highest int) func(Step) string {
 	return func(s Step) string {
 		if n := s.Numbers; len(n) != 2 || n[0] < lowest || n[1] < n[0] || n[1] > highest {
 			return fmt.Sprintf("two numbers from %d to %d, the smaller one first", lowest, highest)
@@ -169,7 +169,7 @@ func twoNumbers(lowest, highest int) func(Step) string {
 func Compose(r Recipe) (*Analyzer, error) {
 	tokenizer := tokenizers[r.Tokenizer]
 	if tokenizer == nil {
-		return nil, &RecipeError{fmt.Sprintf("there is no tokenizer %q; there are %s", r.Tokenizer, namesOf(tokenizers))}
+		return nil, &RecipeError{fmt.Sprintf("there is no tokenizer %q; there are %s", r.Tokenizer, joinSortedKeys(tokenizers))}
 	}
 	if len(r.Filters) > filtersMax {
 		return nil, &RecipeError{fmt.Sprintf("%d filters are more than %d", len(r.Filters), filtersMax)}
@@ -183,7 +183,7 @@ func Compose(r Recipe) (*Analyzer, error) {
 	for _, s := range r.Filters {
 		kind, ok := filterKinds[s.Name]
 		if !ok {
-			return nil, &RecipeError{fmt.Sprintf("there is no filter %q; there are %s", s.Name, namesOf(filterKinds))}
+			return nil, &RecipeError{fmt.Sprintf("there is no filter %q; there are %s", s.Name, joinSortedKeys(filterKinds))}
 		}
 		if expected := kind.validate(s); expected != "" {
 			return nil, &RecipeError{fmt.Sprintf("the filter %s works with %s", s.Name, expected)}
@@ -217,7 +217,7 @@ func (k *filterKind) validate(s Step) string {
 	return ""
 }
 
-func namesOf[V any](table map[string]V) string {
+func joinSortedKeys[V any](table map[string]V) string {
 	return strings.Join(slices.Sorted(maps.Keys(table)), ", ")
 }
 
@@ -235,10 +235,10 @@ func (a *Analyzer) filteredTerms(text []byte, yield func(Term) bool) {
 	}
 	var buf []byte
 	position := 0
-	for w := a.nextToken(text, 0); w.end > 0; w = a.nextToken(text, w.end) {
-		t := Term{Position: position, Start: w.start, End: w.end}
+	for tok := a.nextToken(text, 0); tok.end > 0; tok = a.nextToken(text, tok.end) {
+		t := Term{Position: position, Start: tok.start, End: tok.end}
 		position++
-		if t.Text, buf = a.normalize(buf, text[w.start:w.end], w.form); !emit(t) {
+		if t.Text, buf = a.normalize(buf, text[tok.start:tok.end], tok.form); !emit(t) {
 			return
 		}
 	}
@@ -253,13 +253,13 @@ func mapFilter(change func([]byte) []byte) tokenFilter {
 }
 
 func lowerCase(w []byte) []byte {
-	if isLower(w) {
+	if isLowerASCII(w) {
 		return w
 	}
 	return lowerInPlace(bytes.Clone(w))
 }
 
-func reversed(w []byte) []byte {
+func reverseRunes(w []byte) []byte {
 	runes := []rune(string(w))
 	slices.Reverse(runes)
 	return []byte(string(runes))

@@ -21,12 +21,12 @@ const (
 // asciiClasses holds the classes of the ASCII characters.
 var asciiClasses = func() (table [utf8.RuneSelf]charClass) {
 	for c := range table {
-		table[c] = classOf(rune(c))
+		table[c] = classifyRune(rune(c))
 	}
 	return table
 }()
 
-func classOf(r rune) charClass {
+func classifyRune(r rune) charClass {
 	switch {
 	case unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Bopomofo):
 		return ideograph
@@ -50,7 +50,7 @@ func classAt(text []byte, i int) (c charClass, size int) {
 		return asciiClasses[b], 1
 	}
 	r, size := utf8.DecodeRune(text[i:])
-	return classOf(r), size
+	return classifyRune(r), size
 }
 
 // letterToken returns the next run of letters.
@@ -71,8 +71,8 @@ func keywordToken(text []byte, from int) token {
 
 // nextRun returns the next run of characters that belong to classes.
 func nextRun(text []byte, from int, classes charClass) token {
-	start := skip(text, from, ^classes)
-	end := skip(text, start, classes)
+	start := skipClasses(text, from, ^classes)
+	end := skipClasses(text, start, classes)
 	if start == end {
 		return token{}
 	}
@@ -81,7 +81,7 @@ func nextRun(text []byte, from int, classes charClass) token {
 
 // skipClasses returns the offset of the first character at or after i that does not belong to
 // classes.
-func skip(text []byte, i int, classes charClass) int {
+func skipClasses(text []byte, i int, classes charClass) int {
 	for i < len(text) {
 		if b := text[i]; b < utf8.RuneSelf {
 			if asciiClasses[b]&classes == 0 {

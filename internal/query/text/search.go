@@ -92,7 +92,7 @@ func (a *Analyzer) wildcardWord(part string) (Word, bool) {
 		return Word{}, false
 	}
 	t := Term{Text: []byte(part[start:end]), Start: start, End: end}
-	if a.lower {
+	if a.lowercase {
 		t.Text = lowerInPlace(t.Text)
 	}
 	if a.wildcardAnalyzer != nil {

@@ -10,7 +10,7 @@ import (
 
 // formatSearchWords formats the words of a search. In a phrase, +n separates terms that are n
 // positions apart, and * marks a wildcard.
-func words(a *text.Analyzer, query string) string {
+func formatSearchWords(a *text.Analyzer, query string) string {
 	var all []string
 	for _, w := range a.Search(query) {
 		var s string
@@ -31,23 +31,23 @@ func words(a *text.Analyzer, query string) string {
 	return strings.Join(all, "|")
 }
 
-func TestSearch(t *testing.T) {
-	f := func(name, query, want string) {
+func TestSearch_ParsesWordsPhrasesAndWildcards(t *testing.T) {
+	wantWords := func(name, query, want string) {
 		t.Helper()
-		if got := words(find(t, name), query); got != want {
+		if got := formatSearchWords(mustFind(t, name), query); got != want {
 			t.Errorf("%s, %s: got %s, want %s", name, query, got, want)
 		}
 	}
-	f("Standard", "  The Grey heron ", "grey|heron")
-	f("Standard", "half-baked mother-in-law", "half+1 baked|mother+2 law")
-	f("Standard", `"The grey of herons" x "" y"z`, "grey+2 herons|x|y|z")
-	f("Standard", "Her* *ON *Ro* ** ***the*", "her*|*on|*ro*|**|*the*")
-	f("Standard", "a*b The", "b")
-	f("Standard", "the of . ,", "")
-	f("Standard", "ÄR* ȺȾ*", "är*|ⱥⱦ*")
-	f("Whitespace", "The Her* H,", "The|Her*|H,")
-	f("LowerCaseKeyword", `Grey "Grey Heron"`, "grey|grey heron")
-	f("NGram", "The Herons", "herons")
+	wantWords("Standard", "  The Grey heron ", "grey|heron")
+	wantWords("Standard", "half-baked mother-in-law", "half+1 baked|mother+2 law")
+	wantWords("Standard", `"The grey of herons" x "" y"z`, "grey+2 herons|x|y|z")
+	wantWords("Standard", "Her* *ON *Ro* ** ***the*", "her*|*on|*ro*|**|*the*")
+	wantWords("Standard", "a*b The", "b")
+	wantWords("Standard", "the of . ,", "")
+	wantWords("Standard", "ÄR* ȺȾ*", "är*|ⱥⱦ*")
+	wantWords("Whitespace", "The Her* H,", "The|Her*|H,")
+	wantWords("LowerCaseKeyword", `Grey "Grey Heron"`, "grey|grey heron")
+	wantWords("NGram", "The Herons", "herons")
 }
 
 // FuzzTerms checks the documented properties of terms for any text.
@@ -57,8 +57,8 @@ func FuzzTerms(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		for _, name := range []string{"Standard", "Simple", "Stop", "Whitespace", "LowerCaseWhitespace", "Keyword", "LowerCaseKeyword", "NGram"} {
-			a := find(t, name)
-			wantTerms(t, a, s)
+			a := mustFind(t, name)
+			checkTermInvariants(t, a, s)
 			for _, w := range a.Search(s) {
 				if len(w.Terms) == 0 || w.Terms[0].Position != 0 {
 					t.Fatalf("%s, %q: a word has the terms %v, want at least one, starting at position 0", name, s, w.Terms)
@@ -68,7 +68,7 @@ func FuzzTerms(f *testing.F) {
 	})
 }
 
-func wantTerms(t *testing.T, a *text.Analyzer, s string) {
+func checkTermInvariants(t *testing.T, a *text.Analyzer, s string) {
 	t.Helper()
 	last := text.Term{Position: -1}
 	for term := range a.Terms([]byte(s)) {
@@ -81,7 +81,7 @@ func wantTerms(t *testing.T, a *text.Analyzer, s string) {
 		}
 		// Analyzing a term's source text alone must give the same term, so that a search for it
 		// matches.
-		if alone := terms(a, s[term.Start:term.End]); !strings.Contains("|"+alone+"|", "|"+string(term.Text)+"|") {
+		if alone := joinedTerms(a, s[term.Start:term.End]); !strings.Contains("|"+alone+"|", "|"+string(term.Text)+"|") {
 			t.Fatalf("%s, %q: analyzing %q alone gives %s, want the same term as in context", a.Name(), s, s[term.Start:term.End], alone)
 		}
 		last = term

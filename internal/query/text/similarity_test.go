@@ -8,7 +8,7 @@ import (
 )
 
 func TestJaroWinkler(t *testing.T) {
-	f := func(a, b string, want float64) {
+	wantSimilarity := func(a, b string, want float64) {
 		t.Helper()
 		for _, got := range []float64{text.JaroWinkler([]byte(a), []byte(b)), text.JaroWinkler([]byte(b), []byte(a))} {
 			if math.Abs(got-want) > 0.0006 {
@@ -17,25 +17,25 @@ func TestJaroWinkler(t *testing.T) {
 		}
 	}
 	// The examples from Winkler's paper.
-	f("martha", "marhta", 0.961)
-	f("dixon", "dicksonx", 0.813)
-	f("dwayne", "duane", 0.840)
-	f("", "", 1)
-	f("", "a", 0)
-	f("abc", "xyz", 0)
-	f("é", "é", 1)
+	wantSimilarity("martha", "marhta", 0.961)
+	wantSimilarity("dixon", "dicksonx", 0.813)
+	wantSimilarity("dwayne", "duane", 0.840)
+	wantSimilarity("", "", 1)
+	wantSimilarity("", "a", 0)
+	wantSimilarity("abc", "xyz", 0)
+	wantSimilarity("é", "é", 1)
 }
 
 func TestBigramSimilarity(t *testing.T) {
-	f := func(a, b string, want float64) {
+	wantSimilarity := func(a, b string, want float64) {
 		t.Helper()
 		if got := text.BigramSimilarity([]byte(a), []byte(b)); math.Abs(got-want) > 1e-9 {
 			t.Errorf("%s and %s: got %f, want %f", a, b, got, want)
 		}
 	}
-	f("night", "night", 1)
-	f("night", "nacht", 0.4) // the shared bigrams are the initial n and ht
-	f("aaaa", "aa", 4.0/6)
-	f("", "", 1)
-	f("a", "b", 0)
+	wantSimilarity("night", "night", 1)
+	wantSimilarity("night", "nacht", 0.4) // the shared bigrams are the initial n and ht
+	wantSimilarity("aaaa", "aa", 4.0/6)
+	wantSimilarity("", "", 1)
+	wantSimilarity("a", "b", 0)
 }

@@ -60,7 +60,7 @@ func (r run) empty() bool { return r.start == r.end }
 
 // standardToken returns the next token according to the rules above.
 func standardToken(text []byte, from int) token {
-	start := skip(text, from, other|space)
+	start := skipClasses(text, from, other|space)
 	if first := runAt(text, start); !first.empty() {
 		return longestToken(text, first)
 	}
@@ -77,17 +77,17 @@ func longestToken(text []byte, first run) token {
 		return longest
 	}
 	window := text[:lookaheadEnd(text, first)]
-	take := func(end int, f tokenForm) {
+	consider := func(end int, f tokenForm) {
 		if end > longest.end {
 			longest.end, longest.form = end, f
 		}
 	}
-	take(matchApostrophes(window, first), apostropheForm)
-	take(matchAcronym(window, first), acronymForm)
-	take(matchCompany(window, first), plainForm)
-	take(matchEmail(window, first), plainForm)
-	take(matchHost(window, first), plainForm)
-	take(matchSerial(window, first), plainForm)
+	consider(matchApostrophes(window, first), apostropheForm)
+	consider(matchAcronym(window, first), acronymForm)
+	consider(matchCompany(window, first), plainForm)
+	consider(matchEmail(window, first), plainForm)
+	consider(matchHost(window, first), plainForm)
+	consider(matchSerial(window, first), plainForm)
 	return longest
 }
 
@@ -204,10 +204,10 @@ func matchSerial(text []byte, first run) int {
 	end := first.end
 	// allHaveDigit[0] is true while all odd-numbered runs have a digit, and allHaveDigit[1] while
 	// all even-numbered runs do.
-	every := [2]bool{first.hasDigit(), true}
+	allHaveDigit := [2]bool{first.hasDigit(), true}
 	for n, r := 1, runAfter(text, end, "_-/.,"); !r.empty(); n, r = n+1, runAfter(text, end, "_-/.,") {
-		every[n%2] = every[n%2] && r.hasDigit()
-		if !every[0] && !every[1] {
+		allHaveDigit[n%2] = allHaveDigit[n%2] && r.hasDigit()
+		if !allHaveDigit[0] && !allHaveDigit[1] {
 			break
 		}
 		end = r.end

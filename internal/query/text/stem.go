@@ -176,17 +176,17 @@ var (
 // replaceSuffix finds the first rule whose suffix matches, and applies it if the measure of the
 // remaining stem is greater than measure.
 func (s *stemmer) replaceSuffix(measure int, rules []suffixRule) {
-	for _, e := range rules {
-		if !s.hasSuffix(e.from) {
+	for _, rule := range rules {
+		if !s.hasSuffix(rule.from) {
 			continue
 		}
-		kept := (*s)[:len(*s)-len(e.from)]
-		before := kept
-		if e.from == "sion" || e.from == "tion" { // The letter before "ion" belongs to the stem.
-			before = (*s)[:len(kept)+1]
+		kept := (*s)[:len(*s)-len(rule.from)]
+		measured := kept
+		if rule.from == "sion" || rule.from == "tion" { // The letter before "ion" belongs to the stem.
+			measured = (*s)[:len(kept)+1]
 		}
-		if before.measure() > measure {
-			*s = append(kept, e.to...)
+		if measured.measure() > measure {
+			*s = append(kept, rule.to...)
 		}
 		return
 	}

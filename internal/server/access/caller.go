@@ -35,9 +35,9 @@ func (c *Caller) Check(p Permission, database string) error {
 	if c.May(p, database) {
 		return nil
 	}
-	needs := fmt.Sprintf("%q", p)
+	required := fmt.Sprintf("%q", p)
 	if p >= ReadDatabase && p <= AdminDatabase {
-		needs += fmt.Sprintf(" for database %q", database)
+		required += fmt.Sprintf(" for database %q", database)
 	}
-	return errcode.NotPermitted.Errorf("%s %q (%s) lacks the permission %s", c.Via, c.Name, c.ID, needs)
+	return errcode.NotPermitted.Errorf("%s %q (%s) lacks the permission %s", c.Via, c.Name, c.ID, required)
 }

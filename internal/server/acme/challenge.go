@@ -20,11 +20,11 @@ const (
 
 // solveChallenges has the CA validate all names of an order. It sets all DNS records before it
 // requests any validation, because a wildcard and its base domain use the same record name.
-func (a *attempt) solveChallenges(ctx context.Context, o protocol.Order) error {
+func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order) error {
 	var ready []protocol.Challenge
 	var records []record
 	var unsolvedNames []string
-	for _, url := range o.Authorizations {
+	for _, url := range acmeOrder.Authorizations {
 		authz, err := a.ca.GetAuthorization(ctx, a.account, url)
 		if err != nil {
 			return err
@@ -53,7 +53,7 @@ func (a *attempt) solveChallenges(ctx context.Context, o protocol.Order) error {
 			return err
 		}
 	}
-	for _, url := range o.Authorizations {
+	for _, url := range acmeOrder.Authorizations {
 		if err := a.awaitAuthorization(ctx, url); err != nil {
 			return err
 		}
@@ -66,7 +66,7 @@ func (a *attempt) solveChallenges(ctx context.Context, o protocol.Order) error {
 // message: the domain name and, if the CA offers the persistent DNS challenge, the record that
 // would satisfy it.
 func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, unsolved string) {
-	offered := func(kind string) bool {
+	selectIfOffered := func(kind string) bool {
 		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })
 		if i >= 0 {
 			c = authz.Challenges[i]
@@ -74,15 +74,15 @@ func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorizat
 		return i >= 0
 	}
 	unsolved = authz.IdentifierValue()
-	if offered(challengeDNSPersist) && len(c.IssuerDomainNames) > 0 {
-		p := persistentRecord{issuers: c.IssuerDomainNames, account: a.account.Location, wildcard: authz.Wildcard, now: a.o.Now()}
+	if selectIfOffered(challengeDNSPersist) && len(c.IssuerDomainNames) > 0 {
+		persistent := persistentRecord{issuers: c.IssuerDomainNames, account: a.account.Location, wildcard: authz.Wildcard, now: a.opts.Now()}
 		name := "_validation-persist." + authz.Identifier.Value
-		if a.resolverMissingRecord(ctx, name, p.accepts) == "" {
+		if a.resolverMissingRecord(ctx, name, persistent.accepts) == "" {
 			return c, ""
 		}
-		unsolved += fmt.Sprintf(" (its persistent record is: %s. IN TXT %q)", name, p.text())
+		unsolved += fmt.Sprintf(" (its persistent record is: %s. IN TXT %q)", name, persistent.text())
 	}
-	if a.o.Hook.Path != "" && offered(challengeDNS) || a.o.HTTPAddress != "" && offered(challengeHTTP) {
+	if a.opts.Hook.Path != "" && selectIfOffered(challengeDNS) || a.opts.HTTPAddress != "" && selectIfOffered(challengeHTTP) {
 		return c, ""
 	}
 	return c, unsolved
@@ -95,10 +95,10 @@ func (a *attempt) setRecords(ctx context.Context, records []record) error {
 	if records == nil {
 		return nil
 	}
-	o := a.state.Order
+	savedOrder := a.state.Order
 	for _, r := range records {
-		if !slices.Contains(o.Records, r) {
-			o.Records = append(o.Records, r)
+		if !slices.Contains(savedOrder.Records, r) {
+			savedOrder.Records = append(savedOrder.Records, r)
 		}
 	}
 	if err := a.save(ctx); err != nil {
@@ -109,12 +109,12 @@ func (a *attempt) setRecords(ctx context.Context, records []record) error {
 			return err
 		}
 	}
-	limited, cancel := context.WithTimeout(ctx, a.o.DNSTimeout)
+	dnsCtx, cancel := context.WithTimeout(ctx, a.opts.DNSTimeout)
 	defer cancel()
 	for _, r := range records {
 		var missingAt string
-		err := poll(limited, func() (bool, error) {
-			missingAt = a.resolverMissingRecord(limited, r.Name, func(text string) bool { return text == r.Value })
+		err := poll(dnsCtx, func() (bool, error) {
+			missingAt = a.resolverMissingRecord(dnsCtx, r.Name, func(text string) bool { return text == r.Value })
 			return missingAt == "", nil
 		})
 		if ctx.Err() != nil {
@@ -132,13 +132,13 @@ func (a *attempt) setRecords(ctx context.Context, records []record) error {
 func (a *attempt) removeRecords(ctx context.Context) {
 	for _, r := range a.state.Order.Records {
 		if err := a.runHook(ctx, "RemoveTxt", r); err != nil {
-			a.o.Logger.Warn("failed to remove DNS challenge record", "name", r.Name, "err", err)
+			a.opts.Logger.Warn("failed to remove DNS challenge record", "name", r.Name, "err", err)
 		}
 	}
 }
 
 func (a *attempt) runHook(ctx context.Context, operation string, r record) error {
-	if _, err := a.o.Hook.Call(ctx, subprocess.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
+	if _, err := a.opts.Hook.Call(ctx, subprocess.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
 		return errcode.ProgramFailed.Errorf("%s for %s: %v", operation, r.Name, err)
 	}
 	return nil

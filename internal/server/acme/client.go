@@ -32,37 +32,37 @@ type Options struct {
 
 // Client orders the certificate for one set of domain names. It is immutable.
 type Client struct {
-	o         Options
+	opts      Options
 	resolvers []resolver
 }
 
-var dnsName = regexp.MustCompile(`^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+var dnsNamePattern = regexp.MustCompile(`^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 // New validates the options and returns a client. It sends no request.
-func New(o Options) (*Client, error) {
-	if u, err := url.Parse(o.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
-		return nil, errcode.ACMEUnreachable.Errorf("the ACME URL %q is not an https URL", o.Directory)
+func New(opts Options) (*Client, error) {
+	if u, err := url.Parse(opts.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
+		return nil, errcode.ACMEUnreachable.Errorf("the ACME URL %q is not an https URL", opts.Directory)
 	}
-	if len(o.Names) == 0 || len(o.Names) > namesMax {
+	if len(opts.Names) == 0 || len(opts.Names) > namesMax {
 		return nil, errcode.ACMEName.Errorf("a certificate needs 1 to %d names", namesMax)
 	}
-	o.Names = slices.Clone(o.Names)
-	for i, name := range o.Names {
-		if o.Names[i] = strings.ToLower(strings.TrimSuffix(name, ".")); len(name) > 253 || !dnsName.MatchString(o.Names[i]) {
+	opts.Names = slices.Clone(opts.Names)
+	for i, name := range opts.Names {
+		if opts.Names[i] = strings.ToLower(strings.TrimSuffix(name, ".")); len(name) > 253 || !dnsNamePattern.MatchString(opts.Names[i]) {
 			return nil, errcode.ACMEName.Errorf("cannot order a certificate for %q", name)
 		}
 	}
-	slices.Sort(o.Names)
-	o.Names = slices.Compact(o.Names)
-	c := &Client{o: o}
-	for _, address := range o.Resolvers {
+	slices.Sort(opts.Names)
+	opts.Names = slices.Compact(opts.Names)
+	c := &Client{opts: opts}
+	for _, address := range opts.Resolvers {
 		if _, err := netip.ParseAddr(address); err == nil {
 			address = net.JoinHostPort(address, "53")
 		}
 		if _, err := netip.ParseAddrPort(address); err != nil {
 			return nil, fmt.Errorf("the resolver %q is not an IP address with an optional port", address)
 		}
-		c.resolvers = append(c.resolvers, resolverAt(address))
+		c.resolvers = append(c.resolvers, newResolver(address))
 	}
 	if c.resolvers == nil {
 		c.resolvers = []resolver{{"the system's resolver", net.DefaultResolver}}
@@ -76,12 +76,12 @@ const StatePrefix = "order-"
 // StateName returns the name of c's State in a Store. It differs for each combination of CA,
 // profile and domain names.
 func (c *Client) StateName() string {
-	return StatePrefix + digest(c.o.Directory+" "+c.o.Profile+" "+strings.Join(c.o.Names, " "))
+	return StatePrefix + shortDigest(c.opts.Directory+" "+c.opts.Profile+" "+strings.Join(c.opts.Names, " "))
 }
 
-func (c *Client) accountName() string { return "account-" + digest(c.o.Directory) }
+func (c *Client) accountName() string { return "account-" + shortDigest(c.opts.Directory) }
 
-func digest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
+func shortDigest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
 
 // Obtain returns a state with a certificate that is not due for renewal, and orders one if
 // necessary. It sends no request unless the saved state is due (see State.Due). After an error, the
@@ -93,9 +93,9 @@ func (c *Client) Obtain(ctx context.Context, store Store) (State, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, AttemptTimeout)
 	defer cancel()
-	a := &attempt{Client: c, store: store, state: state, recorder: &responseRecorder{next: c.o.Transport}}
+	a := &attempt{Client: c, store: store, state: state, recorder: &responseRecorder{next: c.opts.Transport}}
 	a.ca = &protocol.Client{
-		Directory: c.o.Directory, UserAgent: "rookery", HTTPClient: &http.Client{Transport: a.recorder, Timeout: requestTimeout},
+		Directory: c.opts.Directory, UserAgent: "rookery", HTTPClient: &http.Client{Transport: a.recorder, Timeout: requestTimeout},
 	}
 	if err := a.run(ctx); err != nil {
 		err = a.classifyError(ctx, err)
@@ -115,7 +115,7 @@ type attempt struct {
 }
 
 func (a *attempt) run(ctx context.Context) error {
-	s, now := &a.state, a.o.Now()
+	s, now := &a.state, a.opts.Now()
 	if s.Order == nil && now.Before(s.RenewAt) && !now.Before(s.AskAt) {
 		if err := a.scheduleRenewal(ctx); err != nil {
 			return err
@@ -130,36 +130,38 @@ func (a *attempt) run(ctx context.Context) error {
 	if err := a.ensureAccount(ctx); err != nil {
 		return err
 	}
-	if err := a.order(ctx); err != nil {
+	if err := a.runOrder(ctx); err != nil {
 		return err
 	}
 	return a.scheduleRenewal(ctx)
 }
 
-func (a *attempt) save(ctx context.Context) error { return save(ctx, a.store, a.StateName(), a.state) }
+func (a *attempt) save(ctx context.Context) error {
+	return saveJSON(ctx, a.store, a.StateName(), a.state)
+}
 
 // ensureAccount finds or creates the ACME account. It saves the account key before registering it.
 // The same key always yields the same account (RFC 8555, section 7.3.1), and registering it again
 // also recreates an account that the CA has lost.
 func (a *attempt) ensureAccount(ctx context.Context) error {
 	var saved account
-	err := load(a.store, a.accountName(), &saved)
+	err := loadJSON(a.store, a.accountName(), &saved)
 	if err == nil && saved.Key == nil {
 		if saved.Key, err = newKey(); err == nil {
-			err = save(ctx, a.store, a.accountName(), saved)
+			err = saveJSON(ctx, a.store, a.accountName(), saved)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	wanted := protocol.Account{TermsOfServiceAgreed: true}
-	if wanted.PrivateKey, err = parseKey(saved.Key); err != nil {
+	request := protocol.Account{TermsOfServiceAgreed: true}
+	if request.PrivateKey, err = parseKey(saved.Key); err != nil {
 		return err
 	}
-	if a.o.Email != "" {
-		wanted.Contact = []string{"mailto:" + a.o.Email}
+	if a.opts.Email != "" {
+		request.Contact = []string{"mailto:" + a.opts.Email}
 	}
-	a.account, err = a.ca.NewAccount(ctx, wanted)
+	a.account, err = a.ca.NewAccount(ctx, request)
 	return err
 }
 
@@ -171,11 +173,11 @@ func (a *attempt) classifyError(ctx context.Context, err error) error {
 	}
 	problem, isProblem := errors.AsType[protocol.Problem](err)
 	if isProblem && problem.Type == protocol.ProblemTypeRateLimited {
-		wait := a.recorder.retryAfter(a.o.Now())
+		wait := a.recorder.retryAfter(a.opts.Now())
 		if wait <= 0 {
 			wait = rateLimitWaitDefault
 		}
-		a.state.NotBefore = a.o.Now().Add(min(wait, rateLimitWaitMax))
+		a.state.NotBefore = a.opts.Now().Add(min(wait, rateLimitWaitMax))
 		return errors.Join(errcode.ACMERateLimit.Errorf("the authority accepts no orders before %s (%s)",
 			a.state.NotBefore.Format(time.RFC3339), describeProblem(&problem)),
 			a.save(ctx))
@@ -183,11 +185,11 @@ func (a *attempt) classifyError(ctx context.Context, err error) error {
 	if isProblem {
 		return errcode.ACMERejected.Errorf("the authority rejected the request (%s)", describeProblem(&problem))
 	}
-	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return errcode.ACMEUnreachable.Errorf("cannot reach %s (%v)", failed.URL, failed.Err)
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		return errcode.ACMEUnreachable.Errorf("cannot reach %s (%v)", urlErr.URL, urlErr.Err)
 	}
 	if !a.recorder.looksLikeACME() {
-		return errcode.ACMEUnreachable.Errorf("%s does not respond like an ACME server (%.200s)", a.o.Directory, err)
+		return errcode.ACMEUnreachable.Errorf("%s does not respond like an ACME server (%.200s)", a.opts.Directory, err)
 	}
 	return err
 }
@@ -197,8 +199,8 @@ func describeProblem(p *protocol.Problem) string {
 		return "no reason given"
 	}
 	texts := []string{p.Detail}
-	for _, part := range p.Subproblems {
-		texts = append(texts, part.Detail)
+	for _, sub := range p.Subproblems {
+		texts = append(texts, sub.Detail)
 	}
 	return fmt.Sprintf("%.500s", strings.Join(texts, "; "))
 }

@@ -56,18 +56,18 @@ func TestObtain_ReportsMisconfiguration(t *testing.T) {
 	}
 	wantErrorCode(t, obtain(web.Client().Transport), errcode.ACMEUnreachable)
 
-	guarded, err := acme.NewTransport(egress.Policy{Connect: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("dialed") }},
+	noLoopback, err := acme.NewTransport(egress.Policy{Connect: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("dialed") }},
 		vfs.OS(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = obtain(guarded)
+	err = obtain(noLoopback)
 	if wantErrorCode(t, err, errcode.ACMEUnreachable); !strings.Contains(err.Error(), "Outgoing.AllowLoopback") {
 		t.Error(err)
 	}
 
 	files, _ := filepath.Glob(filepath.Join(store.Path, "account-*"))
 	if runtime.GOOS != "windows" && os.Chmod(files[0], 0o644) == nil {
-		wantErrorCode(t, obtain(guarded), errcode.FilePermissions)
+		wantErrorCode(t, obtain(noLoopback), errcode.FilePermissions)
 	}
 }

@@ -17,7 +17,7 @@ type resolver struct {
 // newResolver returns a resolver that queries the DNS server at address. The egress policy does not
 // apply: resolvers often have loopback or link-local addresses, and they come only from the
 // server's settings.
-func resolverAt(address string) resolver {
+func newResolver(address string) resolver {
 	return resolver{address, &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}}}
@@ -64,7 +64,7 @@ func (p persistentRecord) accepts(text string) bool {
 		key, value, _ := strings.Cut(param, "=")
 		params[strings.ToLower(strings.TrimSpace(key))] = strings.TrimSpace(value)
 	}
-	if text, limited := params["persistuntil"]; limited {
+	if text, hasExpiry := params["persistuntil"]; hasExpiry {
 		if until, err := strconv.ParseInt(text, 10, 64); err != nil || until < p.now.Unix() {
 			return false
 		}

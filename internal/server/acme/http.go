@@ -21,22 +21,22 @@ var challengePath = regexp.MustCompile(`^/\.well-known/acme-challenge/([\w-]{1,2
 // 8.3), and is useless to any other account. The server therefore responds to any token, which lets
 // every node answer the challenges of an order that another node placed.
 func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error) {
-	if c.o.HTTPAddress == "" {
+	if c.opts.HTTPAddress == "" {
 		return func() {}, nil
 	}
-	l, err := listen.TCP(c.o.HTTPAddress)
+	l, err := listen.TCP(c.opts.HTTPAddress)
 	if err != nil {
 		return nil, fmt.Errorf("cannot answer HTTP-01 challenges: choose a free port that this user may open, and forward port 80 to it: %w",
 			err)
 	}
 	server := &http.Server{
 		ReadTimeout: requestTimeout, WriteTimeout: requestTimeout, MaxHeaderBytes: 8 << 10,
-		ErrorLog: slog.NewLogLogger(c.o.Logger.Handler(), slog.LevelDebug),
+		ErrorLog: slog.NewLogLogger(c.opts.Logger.Handler(), slog.LevelDebug),
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if token := challengePath.FindStringSubmatch(r.URL.Path); token != nil {
+			if match := challengePath.FindStringSubmatch(r.URL.Path); match != nil {
 				if thumbprint, err := c.thumbprint(store); err == nil {
 					w.Header().Set("Content-Type", "application/octet-stream")
-					fmt.Fprint(w, token[1]+"."+thumbprint)
+					fmt.Fprint(w, match[1]+"."+thumbprint)
 					return
 				}
 			}
@@ -57,7 +57,7 @@ func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error)
 
 func (c *Client) thumbprint(store Store) (string, error) {
 	var saved account
-	if err := load(store, c.accountName(), &saved); err != nil {
+	if err := loadJSON(store, c.accountName(), &saved); err != nil {
 		return "", err
 	}
 	key, err := parseKey(saved.Key)

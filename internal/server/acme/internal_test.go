@@ -9,23 +9,23 @@ import (
 
 var noon = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 
-func TestRenewAt_StaysWithinTheLifetime(t *testing.T) {
+func TestPickRenewalTime_StaysWithinLifetime(t *testing.T) {
 	hour := func(n int) time.Time { return noon.Add(time.Duration(n) * time.Hour) }
-	f := func(days int, start, end time.Time, wantFrom, wantTo int) {
+	wantRenewalBetween := func(days int, start, end time.Time, minHours, maxHours int) {
 		t.Helper()
-		got := (&State{IssuedAt: noon}).renewAt(&x509.Certificate{NotBefore: noon, NotAfter: hour(24 * days)}, start, end)
-		if got.Before(hour(wantFrom)) || got.After(hour(wantTo)) {
-			t.Errorf("lifetime of %d days: renewal after %v, want after %d to %d hours", days, got.Sub(noon), wantFrom, wantTo)
+		got := (&State{IssuedAt: noon}).pickRenewalTime(&x509.Certificate{NotBefore: noon, NotAfter: hour(24 * days)}, start, end)
+		if got.Before(hour(minHours)) || got.After(hour(maxHours)) {
+			t.Errorf("lifetime of %d days: renewal after %v, want after %d to %d hours", days, got.Sub(noon), minHours, maxHours)
 		}
 	}
 	var none time.Time
-	f(6, none, none, 4*24, 4*24)
-	f(45, none, none, 30*24, 30*24)
-	f(90, none, none, 60*24, 60*24)
-	f(90, hour(100), hour(110), 100, 110)
-	f(90, hour(110), hour(100), 60*24, 60*24)   // invalid window
-	f(90, hour(-20), hour(-10), 1, 1)           // no back-to-back orders
-	f(90, hour(9000), hour(9001), 81*24, 81*24) // not after expiration
+	wantRenewalBetween(6, none, none, 4*24, 4*24)
+	wantRenewalBetween(45, none, none, 30*24, 30*24)
+	wantRenewalBetween(90, none, none, 60*24, 60*24)
+	wantRenewalBetween(90, hour(100), hour(110), 100, 110)
+	wantRenewalBetween(90, hour(110), hour(100), 60*24, 60*24)   // invalid window
+	wantRenewalBetween(90, hour(-20), hour(-10), 1, 1)           // no back-to-back orders
+	wantRenewalBetween(90, hour(9000), hour(9001), 81*24, 81*24) // not after expiration
 }
 
 func FuzzPersistentRecord(f *testing.F) {

@@ -18,7 +18,7 @@ import (
 
 // runOrder resumes or places an order, and drives it from its current status to a saved
 // certificate.
-func (a *attempt) order(ctx context.Context) error {
+func (a *attempt) runOrder(ctx context.Context) error {
 	o, err := a.resumeOrder(ctx)
 	if err == nil && o.Location == "" {
 		o, err = a.placeOrder(ctx)
@@ -66,16 +66,16 @@ func (a *attempt) resumeOrder(ctx context.Context) (none protocol.Order, err err
 		}
 	}
 	o, err := a.getOrder(ctx, saved.URL)
-	if isGone(err) || err == nil && o.Status == protocol.StatusInvalid {
+	if isPermanentlyUnavailable(err) || err == nil && o.Status == protocol.StatusInvalid {
 		return none, a.abandon(ctx, nil)
 	}
-	a.o.Logger.Info("resuming the certificate order", "order", saved.URL, "status", o.Status)
+	a.opts.Logger.Info("resuming the certificate order", "order", saved.URL, "status", o.Status)
 	return o, err
 }
 
 // isPermanentlyUnavailable reports whether err means that the requested resource does not exist, or
 // that this account may not access it.
-func isGone(err error) bool {
+func isPermanentlyUnavailable(err error) bool {
 	p, ok := errors.AsType[protocol.Problem](err)
 	return ok && (p.Status == http.StatusNotFound || p.Type == protocol.ProblemTypeUnauthorized)
 }
@@ -90,20 +90,20 @@ func (a *attempt) getOrder(ctx context.Context, url string) (protocol.Order, err
 // placed but whose URL was not saved. It returns "" if it finds none. Let's Encrypt has no such
 // list; it returns the pending order when the same order is placed again.
 func (a *attempt) findLostOrder(ctx context.Context) (url string, err error) {
-	var all []string
+	var orderURLs []string
 	for page, n := a.account.Orders, 0; page != "" && n < orderSearchMax; page, n = a.recorder.nextPage(), n+1 {
 		var list struct{ Orders []string }
 		// a page is requested just like an order, and the recorder keeps the response
 		_, err := a.getOrder(ctx, page)
-		if _, refused := errors.AsType[protocol.Problem](err); err != nil && !refused {
+		if _, isProblem := errors.AsType[protocol.Problem](err); err != nil && !isProblem {
 			return "", err
 		}
 		_ = json.Unmarshal(a.recorder.body, &list) // treat anything but a list as an empty list
-		all = append(all, list.Orders...)
+		orderURLs = append(orderURLs, list.Orders...)
 	}
-	for _, url := range all[max(0, len(all)-orderSearchMax):] {
+	for _, url := range orderURLs[max(0, len(orderURLs)-orderSearchMax):] {
 		o, err := a.getOrder(ctx, url)
-		if err != nil && !isGone(err) {
+		if err != nil && !isPermanentlyUnavailable(err) {
 			return "", err
 		}
 		var names []string
@@ -111,8 +111,8 @@ func (a *attempt) findLostOrder(ctx context.Context) (url string, err error) {
 			names = append(names, id.Value)
 		}
 		slices.Sort(names)
-		if (o.Status == protocol.StatusPending || o.Status == protocol.StatusReady) && slices.Equal(names, a.o.Names) &&
-			(a.o.Profile == "" || o.Profile == a.o.Profile) {
+		if (o.Status == protocol.StatusPending || o.Status == protocol.StatusReady) && slices.Equal(names, a.opts.Names) &&
+			(a.opts.Profile == "" || o.Profile == a.opts.Profile) {
 			return url, nil
 		}
 	}
@@ -129,22 +129,22 @@ func (a *attempt) placeOrder(ctx context.Context) (o protocol.Order, err error) 
 	if err := a.save(ctx); err != nil {
 		return o, err
 	}
-	wanted := protocol.Order{Profile: a.o.Profile, Replaces: a.replacedCertID(ctx)}
-	for _, name := range a.o.Names {
-		wanted.Identifiers = append(wanted.Identifiers, protocol.Identifier{Type: "dns", Value: name})
+	request := protocol.Order{Profile: a.opts.Profile, Replaces: a.replacedCertID(ctx)}
+	for _, name := range a.opts.Names {
+		request.Identifiers = append(request.Identifiers, protocol.Identifier{Type: "dns", Value: name})
 	}
 	a.recorder.noRetry = true
 	defer func() { a.recorder.noRetry = false }()
-	o, err = a.ca.NewOrder(ctx, a.account, wanted)
-	if p, ok := errors.AsType[protocol.Problem](err); ok && wanted.Replaces != "" && p.Type != protocol.ProblemTypeRateLimited {
-		wanted.Replaces = "" // an abandoned order may already be registered as the certificate's replacement
-		o, err = a.ca.NewOrder(ctx, a.account, wanted)
+	o, err = a.ca.NewOrder(ctx, a.account, request)
+	if p, ok := errors.AsType[protocol.Problem](err); ok && request.Replaces != "" && p.Type != protocol.ProblemTypeRateLimited {
+		request.Replaces = "" // an abandoned order may already be registered as the certificate's replacement
+		o, err = a.ca.NewOrder(ctx, a.account, request)
 	}
 	if err != nil {
 		return o, err
 	}
 	a.state.Order.URL = o.Location
-	a.o.Logger.Info("certificate ordered", "names", a.o.Names, "order", o.Location)
+	a.opts.Logger.Info("certificate ordered", "names", a.opts.Names, "order", o.Location)
 	return o, a.save(ctx)
 }
 
@@ -162,7 +162,7 @@ func (a *attempt) finalize(ctx context.Context, o protocol.Order) (protocol.Orde
 	if err != nil {
 		return o, err
 	}
-	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: a.o.Names}, key)
+	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: a.opts.Names}, key)
 	if err != nil {
 		return o, err
 	}
@@ -194,12 +194,12 @@ func (a *attempt) download(ctx context.Context, o protocol.Order) error {
 		return a.abandon(ctx, err)
 	}
 	a.removeRecords(ctx)
-	a.state = State{Certificate: text, IssuedAt: a.o.Now()}
-	a.state.RenewAt = a.state.renewAt(pair.Leaf, time.Time{}, time.Time{})
+	a.state = State{Certificate: text, IssuedAt: a.opts.Now()}
+	a.state.RenewAt = a.state.pickRenewalTime(pair.Leaf, time.Time{}, time.Time{})
 	if err := a.save(ctx); err != nil {
 		return err
 	}
-	a.o.Logger.Info("public certificate issued", "names", a.o.Names, "expires", pair.Leaf.NotAfter)
+	a.opts.Logger.Info("public certificate issued", "names", a.opts.Names, "expires", pair.Leaf.NotAfter)
 	return nil
 }
 

@@ -34,7 +34,7 @@ type harness struct {
 	saved          map[string][]byte
 	next           http.RoundTripper
 	requests       int
-	onStep         func(what string) error // called before and after each request and each save
+	onStep         func(stepName string) error // called before and after each request and each save
 	modifyResponse func(*http.Response)
 }
 
@@ -125,56 +125,56 @@ func wantOrders(t *testing.T, p *acmetest.Pebble, want int) {
 	}
 }
 
-func TestPebble_WildcardByHookIsCached(t *testing.T) {
+func TestPebble_WildcardCertificateFromDNSHookIsReused(t *testing.T) {
 	p := acmetest.Start(t)
-	u := newHarness(t, p, "db.test", "*.db.test")
-	_, first := u.obtain()
+	h := newHarness(t, p, "db.test", "*.db.test")
+	_, first := h.obtain()
 	if set, removed := p.HookCalls(`"SetTxt","Name":"_acme-challenge.db.test"`), p.HookCalls("RemoveTxt"); set != 2 || removed != 2 {
 		t.Errorf("%d records were set and %d removed, want 2", set, removed)
 	}
-	u.requests, u.settings.Names = 0, []string{"*.DB.test", "db.test"}
-	if _, second := u.obtain(); u.requests > 0 || !second.Equal(first) {
-		t.Errorf("the second Obtain made %d requests, want 0 and the same certificate", u.requests)
+	h.requests, h.settings.Names = 0, []string{"*.DB.test", "db.test"}
+	if _, second := h.obtain(); h.requests > 0 || !second.Equal(first) {
+		t.Errorf("the second Obtain made %d requests, want 0 and the same certificate", h.requests)
 	}
 }
 
 func TestPebble_HTTPChallenge(t *testing.T) {
 	p := acmetest.Start(t)
-	u := newHarness(t, p, "db.test")
-	u.settings.Hook.Path, u.settings.HTTPAddress = "", p.HTTPAddress
-	if text := u.wantFailure(errcode.ACMERejected); !strings.Contains(text, "connection refused") {
+	h := newHarness(t, p, "db.test")
+	h.settings.Hook.Path, h.settings.HTTPAddress = "", p.HTTPAddress
+	if text := h.wantFailure(errcode.ACMERejected); !strings.Contains(text, "connection refused") {
 		t.Errorf("error with a closed port = %s, want connection refused", text)
 	}
 	store := acme.Dir{FS: vfs.OS(), Path: t.TempDir()} // a copy of the store, as another node would have it
-	for name, data := range u.saved {
+	for name, data := range h.saved {
 		if err := store.Save(t.Context(), name, data); err != nil {
 			t.Fatal(err)
 		}
 	}
-	stop, err := u.client().Listen(t.Context(), store)
+	stop, err := h.client().Listen(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stop()
-	u.obtain()
-	u.settings.Names = []string{"*.db.test"}
-	u.wantFailure(errcode.ACMENoChallenge)
+	h.obtain()
+	h.settings.Names = []string{"*.db.test"}
+	h.wantFailure(errcode.ACMENoChallenge)
 }
 
 func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 	p := acmetest.Start(t)
-	u := newHarness(t, p, "db.test", "*.db.test")
-	u.settings.Hook.Path = ""
-	text := u.wantFailure(errcode.ACMENoChallenge)
-	shown := regexp.MustCompile(`(\S+)\. IN TXT "([^"]+wildcard)"`).FindStringSubmatch(text)
-	if shown == nil {
+	h := newHarness(t, p, "db.test", "*.db.test")
+	h.settings.Hook.Path = ""
+	text := h.wantFailure(errcode.ACMENoChallenge)
+	match := regexp.MustCompile(`(\S+)\. IN TXT "([^"]+wildcard)"`).FindStringSubmatch(text)
+	if match == nil {
 		t.Fatal(text)
 	}
-	p.SetTXT(shown[1], shown[2])
-	state, _ := u.obtain()
+	p.SetTXT(match[1], match[2])
+	state, _ := h.obtain()
 	wantOrders(t, p, 1)
-	u.clockOffset, u.settings.Hook = time.Until(state.RenewAt)+time.Minute, p.Hook
-	u.obtain()
+	h.clockOffset, h.settings.Hook = time.Until(state.RenewAt)+time.Minute, p.Hook
+	h.obtain()
 	if wantOrders(t, p, 2); p.HookCalls("Txt") > 0 {
 		t.Error("the DNS hook was called, want the persistent record to be used")
 	}
@@ -182,15 +182,15 @@ func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 
 func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 	p := acmetest.Start(t)
-	u := newHarness(t, p, "db.test")
-	u.settings.Hook.Path = "false"
-	u.wantFailure(errcode.ProgramFailed)
-	u.settings.Hook, u.settings.DNSTimeout = p.Hook, time.Second
+	h := newHarness(t, p, "db.test")
+	h.settings.Hook.Path = "false"
+	h.wantFailure(errcode.ProgramFailed)
+	h.settings.Hook, h.settings.DNSTimeout = p.Hook, time.Second
 	// the second resolver never gets the record
-	u.settings.Resolvers = []string{p.Resolver, acmetest.Start(t).Resolver}
-	u.wantFailure(errcode.ACMERecordMissing)
-	u.settings = p.Settings("db.test")
-	u.obtain()
+	h.settings.Resolvers = []string{p.Resolver, acmetest.Start(t).Resolver}
+	h.wantFailure(errcode.ACMERecordMissing)
+	h.settings = p.Settings("db.test")
+	h.obtain()
 	wantOrders(t, p, 1)
 	newHarness(t, p, "blocked.test").wantFailure(errcode.ACMERejected)
 }
@@ -202,32 +202,32 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 	accounts, tried := map[string][]byte{}, map[string]bool{}
 	ids := regexp.MustCompile(`/[^/ ]{16,}|-[0-9a-f]{16}`)
 	for stop := 0; ; stop++ {
-		u := newHarness(t, p, fmt.Sprintf("n%d.test", stop), fmt.Sprintf("*.n%d.test", stop))
+		h := newHarness(t, p, fmt.Sprintf("n%d.test", stop), fmt.Sprintf("*.n%d.test", stop))
 		if stop > 8 { // earlier runs interrupt the creation of the account itself
-			u.saved = accounts
+			h.saved = accounts
 		}
-		ctx, kill := context.WithCancel(t.Context())
-		seen, at := map[string]int{}, ""
+		ctx, cancel := context.WithCancel(t.Context())
+		seen, stoppedAt := map[string]int{}, ""
 		// identify steps by name, because rejected nonces shift their positions
-		u.onStep = func(what string) error {
-			what = ids.ReplaceAllString(what, "")
-			seen[what]++
-			if step := fmt.Sprint(what, " #", seen[what]); at == "" && !tried[step] {
-				at, tried[step] = step, true
-				kill()
+		h.onStep = func(stepName string) error {
+			stepName = ids.ReplaceAllString(stepName, "")
+			seen[stepName]++
+			if step := fmt.Sprint(stepName, " #", seen[stepName]); stoppedAt == "" && !tried[step] {
+				stoppedAt, tried[step] = step, true
+				cancel()
 			}
 			return ctx.Err()
 		}
-		_, err := u.client().Obtain(ctx, u)
-		if kill(); at == "" {
+		_, err := h.client().Obtain(ctx, h)
+		if cancel(); stoppedAt == "" {
 			if t.Logf("stopped at %d steps", stop); err != nil || stop < 30 {
 				t.Fatal(err)
 			}
 			return
 		}
-		t.Log(at)
-		u.onStep = noFault
-		u.obtain()
+		t.Log(stoppedAt)
+		h.onStep = noFault
+		h.obtain()
 		if wantOrders(t, p, stop+1); p.HookCalls(fmt.Sprintf(`RemoveTxt","Name":"_acme-challenge.n%d.test`, stop)) < 2 {
 			t.Fatal("TXT records were not removed")
 		}
@@ -236,54 +236,54 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 
 func TestPebble_LostResponseDoesNotDuplicateOrder(t *testing.T) {
 	p := acmetest.Start(t)
-	u := newHarness(t, p, "db.test")
-	u.onStep = func(what string) error {
-		if what != "after /order-plz 201" {
+	h := newHarness(t, p, "db.test")
+	h.onStep = func(stepName string) error {
+		if stepName != "after /order-plz 201" {
 			return nil
 		}
-		u.onStep = noFault
+		h.onStep = noFault
 		return io.ErrUnexpectedEOF
 	}
-	u.wantFailure(errcode.ACMEUnreachable)
-	u.obtain()
+	h.wantFailure(errcode.ACMEUnreachable)
+	h.obtain()
 	wantOrders(t, p, 1)
 }
 
-func TestPebble_RenewsInTime(t *testing.T) {
+func TestPebble_RenewsAtScheduledTime(t *testing.T) {
 	p := acmetest.Start(t)
 	for _, days := range []int{6, 45, 90} {
 		for _, withARI := range []bool{false, true} {
-			u := newHarness(t, p, "db.test")
-			if u.settings.Profile = fmt.Sprint(days); !withARI {
-				u.settings.Directory += "?no-ari"
-				u.modifyResponse = func(resp *http.Response) {
+			h := newHarness(t, p, "db.test")
+			if h.settings.Profile = fmt.Sprint(days); !withARI {
+				h.settings.Directory += "?no-ari"
+				h.modifyResponse = func(resp *http.Response) {
 					text, _ := io.ReadAll(resp.Body)
 					resp.Body.Close()
 					resp.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(text, []byte("renewalInfo"), []byte("other"))))
 				}
 			}
-			state, first := u.obtain()
+			state, first := h.obtain()
 			lifetime := time.Duration(days) * 24 * time.Hour
 			start := first.NotBefore.Add(lifetime / 3 * 2).Add(-time.Second)
 			end := start.Add(time.Second)
 			if withARI {
 				start, end = first.NotBefore.Add(lifetime/4), first.NotBefore.Add(lifetime/3)
 				p.SetWindow(first, start, end)
-				u.clockOffset = time.Until(state.AskAt) + time.Minute
-				state, _ = u.obtain()
+				h.clockOffset = time.Until(state.AskAt) + time.Minute
+				state, _ = h.obtain()
 			}
 			if state.RenewAt.Before(start) || state.RenewAt.After(end) {
 				t.Errorf("%d days, ARI %v: renewal at %v, want %v to %v", days, withARI, state.RenewAt, start, end)
 			}
 			orders := p.Orders()
-			u.clockOffset = time.Until(state.RenewAt) - time.Hour
-			u.obtain()
+			h.clockOffset = time.Until(state.RenewAt) - time.Hour
+			h.obtain()
 			wantOrders(t, p, orders)
-			u.clockOffset += 2 * time.Hour
-			if _, second := u.obtain(); cert.KeyHash(second) == cert.KeyHash(first) {
+			h.clockOffset += 2 * time.Hour
+			if _, second := h.obtain(); cert.KeyHash(second) == cert.KeyHash(first) {
 				t.Errorf("%d days, ARI %v: not renewed with a new key", days, withARI)
 			}
-			u.obtain() // by the shifted clock, the new certificate is already old
+			h.obtain() // by the shifted clock, the new certificate is already old
 			wantOrders(t, p, orders+1)
 		}
 	}
@@ -291,19 +291,19 @@ func TestPebble_RenewsInTime(t *testing.T) {
 
 func TestPebble_ObeysARateLimit(t *testing.T) {
 	p := acmetest.Start(t)
-	u := newHarness(t, p, "db.test")
-	u.modifyResponse = func(resp *http.Response) {
+	h := newHarness(t, p, "db.test")
+	h.modifyResponse = func(resp *http.Response) {
 		if resp.Request.Method == http.MethodPost {
 			resp.Body.Close()
 			resp.StatusCode, resp.Header = http.StatusTooManyRequests, http.Header{"Content-Type": {"application/problem+json"}, "Retry-After": {"7200"}}
 			resp.Body = io.NopCloser(strings.NewReader(`{"type":"urn:ietf:params:acme:error:rateLimited","detail":"too many"}`))
 		}
 	}
-	u.wantFailure(errcode.ACMERateLimit)
-	u.modifyResponse, u.requests, u.clockOffset = func(*http.Response) {}, 0, 110*time.Minute
-	if u.wantFailure(errcode.ACMERateLimit); u.requests > 0 {
-		t.Errorf("sent %d requests while rate limited, want 0", u.requests)
+	h.wantFailure(errcode.ACMERateLimit)
+	h.modifyResponse, h.requests, h.clockOffset = func(*http.Response) {}, 0, 110*time.Minute
+	if h.wantFailure(errcode.ACMERateLimit); h.requests > 0 {
+		t.Errorf("sent %d requests while rate limited, want 0", h.requests)
 	}
-	u.clockOffset = 121 * time.Minute
-	u.obtain()
+	h.clockOffset = 121 * time.Minute
+	h.obtain()
 }

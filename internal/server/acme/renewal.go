@@ -25,34 +25,34 @@ func (a *attempt) scheduleRenewal(ctx context.Context) error {
 	wait := ariIntervalDefault
 	switch info, err := a.ca.GetRenewalInfo(ctx, pair.Leaf); {
 	case err == nil:
-		s.RenewAt = s.renewAt(pair.Leaf, info.SuggestedWindow.Start, info.SuggestedWindow.End)
-		wait = min(max(cmp.Or(a.recorder.retryAfter(a.o.Now()), wait), ariIntervalMin), ariIntervalMax)
+		s.RenewAt = s.pickRenewalTime(pair.Leaf, info.SuggestedWindow.Start, info.SuggestedWindow.End)
+		wait = min(max(cmp.Or(a.recorder.retryAfter(a.opts.Now()), wait), ariIntervalMin), ariIntervalMax)
 	case ctx.Err() != nil:
 		return err
 	case !errors.Is(err, protocol.ErrUnsupported):
-		a.o.Logger.Warn("failed to get renewal window from certificate authority", "renewal", s.RenewAt, "err", err)
+		a.opts.Logger.Warn("failed to get renewal window from certificate authority", "renewal", s.RenewAt, "err", err)
 	}
-	s.AskAt = a.o.Now().Add(wait)
+	s.AskAt = a.opts.Now().Add(wait)
 	return a.save(ctx)
 }
 
 // pickRenewalTime picks a renewal time for c between start and end, or at two thirds of c's
 // lifetime if there is no valid window. The time is derived from the certificate's hash, so it
 // differs between certificates but is stable across calls for the same one.
-func (s *State) renewAt(c *x509.Certificate, start, end time.Time) time.Time {
-	at, lifetime := cert.RenewAt(c), c.NotAfter.Sub(c.NotBefore)
+func (s *State) pickRenewalTime(c *x509.Certificate, start, end time.Time) time.Time {
+	renewal, lifetime := cert.RenewAt(c), c.NotAfter.Sub(c.NotBefore)
 	if !start.IsZero() && end.After(start) {
 		sum := sha256.Sum256(c.Raw)
-		at = start.Add(time.Duration(binary.BigEndian.Uint64(sum[:]) % uint64(end.Sub(start))))
+		renewal = start.Add(time.Duration(binary.BigEndian.Uint64(sum[:]) % uint64(end.Sub(start))))
 	}
-	if last := c.NotAfter.Add(-lifetime / 10); at.After(last) { // leave time for retries
-		at = last
+	if latest := c.NotAfter.Add(-lifetime / 10); renewal.After(latest) { // leave time for retries
+		renewal = latest
 	}
 	// a wrong clock or window must not cause back-to-back orders
-	if first := s.IssuedAt.Add(min(lifetime/100, time.Hour)); at.Before(first) {
-		at = first
+	if earliest := s.IssuedAt.Add(min(lifetime/100, time.Hour)); renewal.Before(earliest) {
+		renewal = earliest
 	}
-	return at
+	return renewal
 }
 
 // replacedCertID returns the ARI identifier of the certificate that the next order renews, which

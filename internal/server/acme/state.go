@@ -76,7 +76,7 @@ type record struct{ Name, Value string }
 // LoadState returns the state saved under name, which comes from Client.StateName. It returns the
 // zero value if there is none.
 func LoadState(store Store, name string) (s State, err error) {
-	err = load(store, name, &s)
+	err = loadJSON(store, name, &s)
 	return s, err
 }
 
@@ -93,18 +93,18 @@ func (s *State) Due(now time.Time) bool {
 	return !now.Before(s.NotBefore) && (s.Order != nil || !now.Before(s.RenewAt) || !now.Before(s.AskAt))
 }
 
-func load(store Store, name string, into any) error {
+func loadJSON(store Store, name string, dst any) error {
 	data, err := store.Load(name)
 	if err != nil || data == nil {
 		return err
 	}
-	if err := json.Unmarshal(data, into); err != nil {
+	if err := json.Unmarshal(data, dst); err != nil {
 		return fmt.Errorf("the saved ACME data %s is damaged: restore or delete it: %w", name, err)
 	}
 	return nil
 }
 
-func save(ctx context.Context, store Store, name string, value any) error {
+func saveJSON(ctx context.Context, store Store, name string, value any) error {
 	data, err := json.Marshal(value)
 	if err != nil {
 		return err

@@ -70,8 +70,8 @@ var nextLink = regexp.MustCompile(`<([^>]+)>;\s*rel="next"`)
 
 // nextPage returns the URL of the page after the last response, or "" if there is none.
 func (r *responseRecorder) nextPage() string {
-	if found := nextLink.FindStringSubmatch(strings.Join(r.header.Values("Link"), ",")); found != nil {
-		return found[1]
+	if match := nextLink.FindStringSubmatch(strings.Join(r.header.Values("Link"), ",")); match != nil {
+		return match[1]
 	}
 	return ""
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/audit"
 )
 
-const accessTable = "testdata/access.tsv"
+const accessTablePath = "testdata/access.tsv"
 
 var permissionOrder = []string{"anyone", "valid user", "database read", "database write", "database admin", "operator", "cluster admin"}
 
@@ -34,19 +34,19 @@ func minPermission(method, route string) string {
 		"POST /transactions/replay", "POST /timeseries/names/config", "GET /debug/txinfo", "GET /debug/info-package",
 	}
 	path, isDatabaseRoute := strings.CutPrefix(route, "/databases/{db}")
-	reads := (method == "GET" || method == "HEAD") && path != "/hilo/next" || path == "/snapshots" || method == "POST" && slices.Contains(postedReads, path)
+	isRead := (method == "GET" || method == "HEAD") && path != "/hilo/next" || path == "/snapshots" || method == "POST" && slices.Contains(postedReads, path)
 	switch admin := strings.HasPrefix(path, "/admin/"); {
 	case isDatabaseRoute && (admin || slices.Contains(administration, method+" "+path)):
 		return "database admin"
-	case isDatabaseRoute && reads:
+	case isDatabaseRoute && isRead:
 		return "database read"
 	case isDatabaseRoute:
 		return "database write"
 	case slices.Contains(public, path):
 		return "anyone"
-	case !reads && strings.HasPrefix(path, "/admin/cluster/"), path == "/admin/console", path == "/admin/secret-store", path == "/admin/join-tokens":
+	case !isRead && strings.HasPrefix(path, "/admin/cluster/"), path == "/admin/console", path == "/admin/secret-store", path == "/admin/join-tokens":
 		return "cluster admin"
-	case admin || !reads || strings.HasPrefix(path, "/debug/") || strings.HasPrefix(path, "/operations/"):
+	case admin || !isRead || strings.HasPrefix(path, "/debug/") || strings.HasPrefix(path, "/operations/"):
 		return "operator"
 	}
 	return "valid user"
@@ -63,19 +63,19 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 		table.WriteString("\t" + c.Name)
 	}
 	for _, rt := range api.Routes() {
-		method, route, needs := rt.Method, rt.Path, rt.Permission.String()
+		method, route, required := rt.Method, rt.Path, rt.Permission.String()
 		path, audited, cells := strings.Replace(route, "{db}", "DB1", 1), "-", ""
 		for _, c := range callers {
-			a := n.DoTLS(h, c.Sign, method, path, "")
-			reached := a.Status == http.StatusNoContent
+			resp := n.DoTLS(h, c.Authenticate, method, path, "")
+			reached := resp.Status == http.StatusNoContent
 			cells += map[bool]string{true: "\tyes", false: "\t-"}[reached]
 			switch {
 			case reached && isBelow(c.Permission, minPermission(method, route)):
 				t.Errorf("%s reaches %s %s, which should need %q", c.Name, method, route, minPermission(method, route))
-			case reached == isBelow(c.Permission, needs), !reached && a.Status != http.StatusForbidden:
-				t.Errorf("%s gets %d from %s %s, which needs %q", c.Name, a.Status, method, route, needs)
-			case !reached && strings.ReplaceAll(n.DoTLS(h, c.Sign, method, strings.Replace(route, "{db}", "Missing9", 1), "").Body,
-				"Missing9", "DB1") != a.Body:
+			case reached == isBelow(c.Permission, required), !reached && resp.Status != http.StatusForbidden:
+				t.Errorf("%s gets %d from %s %s, which needs %q", c.Name, resp.Status, method, route, required)
+			case !reached && strings.ReplaceAll(n.DoTLS(h, c.Authenticate, method, strings.Replace(route, "{db}", "Missing9", 1), "").Body,
+				"Missing9", "DB1") != resp.Body:
 				t.Errorf("%s: the response to %s %s reveals whether the database exists", c.Name, method, route)
 			}
 		}
@@ -88,25 +88,25 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 	}
 	table.WriteString("\n")
 	if *update {
-		if err := os.WriteFile(accessTable, []byte(table.String()), 0o644); err != nil {
+		if err := os.WriteFile(accessTablePath, []byte(table.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	want, err := os.ReadFile(accessTable)
+	want, err := os.ReadFile(accessTablePath)
 	if diff := cmp.Diff(strings.ReplaceAll(string(want), "\r\n", "\n"), table.String()); err != nil || diff != "" {
 		t.Errorf("route permissions have changed: review the diff, and run make golden (%v)\n%s", err, diff)
 	}
 }
 
-func TestAPIKeys_OnEveryRoute(t *testing.T) {
+func TestAPIKeys_PermissionsApplyToEveryRoute(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
-	f := func(v apitest.RemoteClient, highest string) {
+	wantHighestPermission := func(client apitest.RemoteClient, highest string) {
 		t.Helper()
-		v.Handler, v.Disconnected = api.NewWithNoopHandlers(api.Options{Server: n.Server, Now: time.Now, Logger: n.Log}), highest == "anyone"
+		client.Handler, client.Disconnected = api.NewWithNoopHandlers(api.Options{Server: n.Server, Now: time.Now, Logger: n.Log}), highest == "anyone"
 		for _, rt := range api.Routes() {
 			allowed := slices.Index(permissionOrder, rt.Permission.String()) <= slices.Index(permissionOrder, highest)
-			if got := v.Do(rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1), "").Status; got != map[bool]int{true: 204, false: 403}[allowed] {
+			if got := client.Do(rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1), "").Status; got != map[bool]int{true: 204, false: 403}[allowed] {
 				t.Errorf("caller with permission %s: %s %s got status %d, want 204 if permitted and 403 otherwise", highest, rt.Method, rt.Path, got)
 			}
 		}
@@ -115,13 +115,13 @@ func TestAPIKeys_OnEveryRoute(t *testing.T) {
 		`"SecurityClearance":"ValidUser","Permissions":{"db2":"Admin"}`: "valid user", apitest.ReaderGrant: "database read", apitest.OperatorGrant: "operator",
 	} {
 		id, key := n.CreateAPIKey(grant)
-		v := n.NewRemoteClient(t)
-		studio, _ := v.SignIn(key)
-		v = v.WithToken(v.Token(key))
-		f(v, highest)
-		f(studio, highest)
+		client := n.NewRemoteClient(t)
+		studio, _ := client.SignIn(key)
+		client = client.WithToken(client.Token(key))
+		wantHighestPermission(client, highest)
+		wantHighestPermission(studio, highest)
 		n.Want(204, "DELETE", apitest.APIKeysPath+"?id="+id, "")
-		f(v, "anyone")
-		f(studio, "anyone")
+		wantHighestPermission(client, "anyone")
+		wantHighestPermission(studio, "anyone")
 	}
 }

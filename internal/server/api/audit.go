@@ -75,8 +75,8 @@ func (h *Handler) endAudit(r *web.Request, err error) {
 // refusalReason returns the cause of a refusal, without the advice that follows it in the error
 // message.
 func refusalReason(err error) string {
-	if m, ok := errors.AsType[*errcode.Error](err); ok {
-		return m.Descriptor.Code + ": " + m.What
+	if coded, ok := errors.AsType[*errcode.Error](err); ok {
+		return coded.Descriptor.Code + ": " + coded.What
 	}
 	return err.Error()
 }

@@ -55,26 +55,26 @@ func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 func TestAudit_OperatorsCanDeleteOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
-	full := errorfs.New(disk)
-	n := apitest.StartWith(t, full, api.New, "--Security.AuditLog.FolderPath=audit")
-	full.Fail(func(op errorfs.Op) error {
+	faulty := errorfs.New(disk)
+	n := apitest.StartWith(t, faulty, api.New, "--Security.AuditLog.FolderPath=audit")
+	faulty.Fail(func(op errorfs.Op) error {
 		if op.Kind == errorfs.WriteAt && strings.HasPrefix(op.Name, "audit/") {
 			return vfs.ErrNoSpace
 		}
 		return nil
 	})
-	const stop = "/databases/db1/admin/indexes/stop"
-	n.Want(http.StatusNoContent, "POST", stop, "")
+	const stopIndexingPath = "/databases/db1/admin/indexes/stop"
+	n.Want(http.StatusNoContent, "POST", stopIndexingPath, "")
 	for range audit.BacklogMax {
 		n.Server.Audit(audit.Entry{Action: "join", Outcome: audit.Succeeded})
 	}
-	n.Want(http.StatusServiceUnavailable, "POST", stop, "").WantError(t, "DatabaseLoadFailureException", "free disk space")
+	n.Want(http.StatusServiceUnavailable, "POST", stopIndexingPath, "").WantError(t, "DatabaseLoadFailureException", "free disk space")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	n.Want(http.StatusOK, "GET", "/admin/audit/verify", "").WantField(t, false, "Valid")
 	disk.SetSizeBytesMax(disk.UsedBytes())
 	n.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
 
-	full.Fail(nil)
+	faulty.Fail(nil)
 	disk.SetSizeBytesMax(1 << 40)
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
 	n.Want(http.StatusOK, "GET", "/admin/audit?pageSize=2", "").WantField(t, "DELETE /admin/databases", "Results", 1, "Action")

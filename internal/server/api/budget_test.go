@@ -28,8 +28,8 @@ func TestPutDocument_LargeBodyWaitsForMemoryBudget(t *testing.T) {
 	}
 	n.Want(http.StatusNotFound, "HEAD", apitest.DocsPath+"?id=large", "")
 	release()
-	if a := <-large; a.Status != http.StatusCreated {
-		t.Errorf("large PUT returned %d %s, want 201", a.Status, a.Body)
+	if resp := <-large; resp.Status != http.StatusCreated {
+		t.Errorf("large PUT returned %d %s, want 201", resp.Status, resp.Body)
 	}
 	api.FillParseBudget(n.Handler)() // blocks unless the whole budget was released
 }

@@ -56,9 +56,9 @@ func TestBodies_MayBeCompressed(t *testing.T) {
 	n := apitest.Start(t)
 	for _, encoding := range []string{"gzip", "deflate", "bare deflate", "zstd"} {
 		header := []string{"Content-Encoding", strings.TrimPrefix(encoding, "bare ")}
-		send := func(status int, method, path, body string, more ...string) {
+		send := func(status int, method, path, body string, extraHeaders ...string) {
 			t.Helper()
-			n.Want(status, method, path, compress(t, encoding, body), append(more, header...)...)
+			n.Want(status, method, path, compress(t, encoding, body), append(extraHeaders, header...)...)
 		}
 		send(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"Name":"`+encoding+`"}`)
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, encoding, "Results", 0, "Name")

@@ -131,12 +131,12 @@ func statusFor(err error) web.ErrorStatus {
 		status = web.ErrorStatus{Code: http.StatusNotImplemented, Type: exceptionPrefix + "NotSupportedException"}
 	case web.IsError[*values.CompareExchangeKeyTooLongError](err):
 		status.Type = exceptionPrefix + "CompareExchangeKeyTooBigException"
-	case web.IsError[*database.LeaseOverError](err), web.IsError[*index.PointInTimeError](err):
+	case web.IsError[*database.LeaseEndedError](err), web.IsError[*index.PointInTimeError](err):
 		// Not 404, which means that the document does not exist.
 		status = web.ErrorStatus{Code: http.StatusPreconditionFailed, Type: exceptionPrefix + "SnapshotOverException"}
 	case web.IsError[*running.KilledError](err):
 		status.Type = exceptionPrefix + "RavenException" // not a timeout, which clients may retry
-	case web.IsError[*database.LeasesError](err), web.IsError[*web.BodyMemoryError](err), web.IsError[*operation.BusyError](err), web.IsError[*executor.SharedMemoryLimitError](err):
+	case web.IsError[*database.TooManyLeasesError](err), web.IsError[*web.BodyMemoryError](err), web.IsError[*operation.BusyError](err), web.IsError[*executor.SharedMemoryLimitError](err):
 		// Not 503, which would make clients treat the node as down.
 		status = web.ErrorStatus{Code: http.StatusTooManyRequests, Type: exceptionPrefix + "RavenException"}
 	case web.IsError[*throttle.BusyError](err):
@@ -173,7 +173,7 @@ func isScriptError(err error) bool {
 
 // writeError replaces the buffered response with the error response for err. It also logs internal
 // errors and corruption, with the stack trace if err came from a panic.
-func (h *Handler) fail(r *web.Request, err error) {
+func (h *Handler) writeError(r *web.Request, err error) {
 	status := statusFor(err)
 	header := r.ExtraHeaders
 	r.Reset()
@@ -235,25 +235,25 @@ func appendError(r *web.Request, typ, message string, err error) {
 	r.Quote(message)
 	r.Str(`,"Error":`)
 	r.Quote(typ + ": " + message)
-	if c, ok := errors.AsType[*docstore.ConflictError](err); ok {
+	if conflict, ok := errors.AsType[*docstore.ConflictError](err); ok {
 		r.Str(`,"Id":`)
-		r.Quote(c.ID)
+		r.Quote(conflict.ID)
 		r.Str(`,"ExpectedChangeVector":`)
-		r.Quote(c.Expected)
+		r.Quote(conflict.Expected)
 		r.Str(`,"ActualChangeVector":`)
-		r.Quote(c.Actual)
+		r.Quote(conflict.Actual)
 	}
-	if c, ok := errors.AsType[*docstore.InConflictError](err); ok {
+	if conflict, ok := errors.AsType[*docstore.InConflictError](err); ok {
 		r.Str(`,"DocId":`)
-		r.Quote(c.ID)
-		r.IntField(`,"LargestEtag":`, c.LargestEtag)
+		r.Quote(conflict.ID)
+		r.IntField(`,"LargestEtag":`, conflict.LargestEtag)
 	}
-	if m, ok := errors.AsType[*database.MovedError](err); ok {
-		docapi.WriteReadSetConflict(r, m)
+	if moved, ok := errors.AsType[*database.ReadSetChangedError](err); ok {
+		docapi.WriteReadSetConflict(r, moved)
 	}
-	if s, ok := errors.AsType[*transfer.StoppedError](err); ok {
+	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 		r.Str(`,"Import":`)
-		if r.JSON(s.Report) != nil {
+		if r.JSON(stopped.Report) != nil {
 			r.Str(`null`)
 		}
 	}

@@ -17,7 +17,7 @@ func TestErrors_DescribeInvalidInput(t *testing.T) {
 	n := apitest.Start(t)
 	const db = "/databases/db1"
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	for _, x := range []struct{ method, path, body, want string }{
+	for _, tc := range []struct{ method, path, body, want string }{
 		{"PUT", apitest.DocsPath + "?id=b", `{"a":}`, `line 1, column 6: expected a value`},
 		{"PUT", apitest.DocsPath + "?id=b", `{"@metadata":{"@expires":"soon"}}`, `@expires must be a date such as`},
 		{"GET", apitest.DocsPath + "?pageSize=x", ``, `parameter pageSize is "x": expected a non-negative integer`},
@@ -33,9 +33,9 @@ func TestErrors_DescribeInvalidInput(t *testing.T) {
 		{"PUT", db + "/cmpxchg?key=a&index=x", `{"Object":1}`, `parameter index is "x": expected an integer`},
 		{"POST", "/admin/databases/set-lock", `{"DatabaseNames":["db1"],"Mode":"Zap"}`, `is not Unlock, PreventDeletesIgnore or PreventDeletesError`},
 	} {
-		message, _ := n.Want(http.StatusBadRequest, x.method, x.path, x.body).Get(t, "Message").(string)
-		if !strings.Contains(message, x.want) {
-			t.Errorf("%s %s %s: %q does not contain %q", x.method, x.path, x.body, message, x.want)
+		message, _ := n.Want(http.StatusBadRequest, tc.method, tc.path, tc.body).Get(t, "Message").(string)
+		if !strings.Contains(message, tc.want) {
+			t.Errorf("%s %s %s: %q does not contain %q", tc.method, tc.path, tc.body, message, tc.want)
 		}
 	}
 }
@@ -43,7 +43,7 @@ func TestErrors_DescribeInvalidInput(t *testing.T) {
 // These errors must not get a status that makes clients treat the node as down and fail over.
 func TestStatusFor_PatchAndDeleteByQueryErrors(t *testing.T) {
 	t.Parallel()
-	for _, x := range []struct {
+	for _, tc := range []struct {
 		err    error
 		status int
 		class  string
@@ -52,8 +52,8 @@ func TestStatusFor_PatchAndDeleteByQueryErrors(t *testing.T) {
 		{&executor.TooManyMatchesError{}, http.StatusRequestEntityTooLarge, "BadRequestException"},
 		{&executor.MapReduceError{}, http.StatusBadRequest, "BadRequestException"},
 	} {
-		if status, class := api.StatusFor(x.err); status != x.status || class != "Raven.Client.Exceptions."+x.class {
-			t.Errorf("StatusFor(%T) = %d, %s; want the status and class in the table", x.err, status, class)
+		if status, class := api.StatusFor(tc.err); status != tc.status || class != "Raven.Client.Exceptions."+tc.class {
+			t.Errorf("StatusFor(%T) = %d, %s; want the status and class in the table", tc.err, status, class)
 		}
 	}
 }

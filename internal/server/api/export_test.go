@@ -31,7 +31,7 @@ func NewWithNoopHandlers(o Options) *Handler {
 // NewWithFailingRoutes is like New, but adds GET /defect and GET /databases/{db}/defect. Their
 // handler writes part of a response and then calls fail.
 func NewWithFailingRoutes(o Options, fail func()) *Handler {
-	defect := func(r *web.Request) error {
+	failingHandler := func(r *web.Request) error {
 		r.SetHeader("X-Half", "done")
 		r.Str(`{"half":`)
 		fail()
@@ -39,8 +39,8 @@ func NewWithFailingRoutes(o Options, fail func()) *Handler {
 	}
 	h := New(o)
 	h.router = web.NewRouter(append(h.routeTable,
-		web.Route{Method: "GET", Path: "/defect", Permission: access.Anyone, Handler: defect},
-		web.Route{Method: "GET", Path: "/databases/{db}/defect", Permission: access.ReadDatabase, Handler: defect},
+		web.Route{Method: "GET", Path: "/defect", Permission: access.Anyone, Handler: failingHandler},
+		web.Route{Method: "GET", Path: "/databases/{db}/defect", Permission: access.ReadDatabase, Handler: failingHandler},
 	))
 	return h
 }

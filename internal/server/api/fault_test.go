@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestFault_FailedJournal(t *testing.T) {
+func TestFault_FailedJournalRejectsWritesButServesReads(t *testing.T) {
 	t.Parallel()
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	n := apitest.StartOn(t, disk)
@@ -22,22 +22,22 @@ func TestFault_FailedJournal(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 	n.Want(http.StatusNoContent, "GET", "/databases/db1/healthcheck", "")
 	disk.Fail(func(op errorfs.Op) error {
-		if op.In(errorfs.WriteAt) && strings.Contains(op.Name, "Databases/db1/journals") {
+		if op.HasKind(errorfs.WriteAt) && strings.Contains(op.Name, "Databases/db1/journals") {
 			return errors.New("input/output error")
 		}
 		return nil
 	})
-	f := func(method, path, body string) {
+	wantUnrecoverableError := func(method, path, body string) {
 		t.Helper()
 		n.Want(http.StatusInternalServerError, method, path, body).WantError(t, "VoronUnrecoverableErrorException", "no more writes")
 	}
-	f("PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
+	wantUnrecoverableError("PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
 	disk.Fail(nil) // The journal stays failed, because its contents are unknown.
-	f("PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
-	f("DELETE", apitest.DocsPath+"?id=a", "")
-	f("POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"b","Document":{}}]}`)
-	f("GET", "/databases/db1/hilo/next?tag=users", "")
-	f("GET", "/databases/db1/healthcheck", "")
+	wantUnrecoverableError("PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
+	wantUnrecoverableError("DELETE", apitest.DocsPath+"?id=a", "")
+	wantUnrecoverableError("POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"b","Document":{}}]}`)
+	wantUnrecoverableError("GET", "/databases/db1/hilo/next?tag=users", "")
+	wantUnrecoverableError("GET", "/databases/db1/healthcheck", "")
 	// Reads still work.
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
@@ -48,7 +48,7 @@ func TestFault_FailedJournal(t *testing.T) {
 	n.Want(http.StatusNoContent, "GET", "/databases/db2/healthcheck", "")
 }
 
-func TestFault_FullDisk(t *testing.T) {
+func TestFault_FullDiskRejectsWritesUntilSpaceIsFreed(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
 	n := apitest.StartOn(t, disk)
@@ -56,15 +56,15 @@ func TestFault_FullDisk(t *testing.T) {
 	stored := 0
 	for range 2 {
 		disk.SetSizeBytesMax(disk.UsedBytes() + 2<<20)
-		var a apitest.Response
-		for a.Status = http.StatusCreated; a.Status == http.StatusCreated && stored < 1000; stored++ {
-			a = n.Do("PUT", fmt.Sprint(apitest.DocsPath, "?id=doc/", stored), body)
+		var resp apitest.Response
+		for resp.Status = http.StatusCreated; resp.Status == http.StatusCreated && stored < 1000; stored++ {
+			resp = n.Do("PUT", fmt.Sprint(apitest.DocsPath, "?id=doc/", stored), body)
 		}
 		stored--
-		if a.Status != http.StatusInternalServerError {
-			t.Fatalf("PUT on a full disk returned %d %s, want 500", a.Status, a.Body)
+		if resp.Status != http.StatusInternalServerError {
+			t.Fatalf("PUT on a full disk returned %d %s, want 500", resp.Status, resp.Body)
 		}
-		a.WantError(t, "DiskFullException", "disk full")
+		resp.WantError(t, "DiskFullException", "disk full")
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=doc/0", "")
 		n.Want(http.StatusNotFound, "GET", fmt.Sprint(apitest.DocsPath, "?id=doc/", stored), "")
 		n.Want(http.StatusInternalServerError, "GET", "/databases/db1/healthcheck", "").WantError(t, "DiskFullException", "disk full")

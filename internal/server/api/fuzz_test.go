@@ -86,14 +86,14 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 	if w.Code == http.StatusNotFound && bytes.HasPrefix(text, []byte(`{"Results":`)) {
 		return // a missing document is not an error
 	}
-	var e struct{ URL, Type, Message, Error *string }
-	if err := json.Unmarshal(text, &e); err != nil || e.URL == nil || e.Type == nil || e.Message == nil || e.Error == nil {
+	var errorBody struct{ URL, Type, Message, Error *string }
+	if err := json.Unmarshal(text, &errorBody); err != nil || errorBody.URL == nil || errorBody.Type == nil || errorBody.Message == nil || errorBody.Error == nil {
 		t.Fatalf("status %d: %v, a property is missing: %s", w.Code, err, text)
 	}
 	switch {
 	case w.Code < 500, w.Code == http.StatusNotImplemented, w.Code == http.StatusServiceUnavailable:
-	case strings.HasSuffix(*e.Type, ".RavenTimeoutException"): // waiting for replicas that do not exist
-	case strings.Contains(*e.Error, "DoesNotExistException: "):
+	case strings.HasSuffix(*errorBody.Type, ".RavenTimeoutException"): // waiting for replicas that do not exist
+	case strings.Contains(*errorBody.Error, "DoesNotExistException: "):
 		// 500, because clients do not treat 404 as a failure
 	default:
 		t.Fatalf("unexpected server error %d: %s", w.Code, text)

@@ -66,8 +66,8 @@ func New(o Options) *Handler {
 	if o.FeedTiming != (web.FeedTiming{}) {
 		h.env.FeedTiming = o.FeedTiming
 	}
-	times, _ := o.Server.Monitor().CPUTimes()
-	h.routeTable = h.routes(o.Stop, monitorapi.Options{Traffic: h.traffic, Logs: o.Logs, ProcessorTimes: times})
+	cpuTimes, _ := o.Server.Monitor().CPUTimes()
+	h.routeTable = h.routes(o.Stop, monitorapi.Options{Traffic: h.traffic, Logs: o.Logs, CPUTimes: cpuTimes})
 	h.router = web.NewRouter(h.routeTable)
 	h.openAPI = lazyOpenAPIDocument(h.routeTable, web.PublicVersion(o.Server))
 	return h
@@ -87,7 +87,7 @@ func (h *Handler) TrafficWatchers() int64 { return h.traffic.Watchers() }
 type dispatcher struct{ h *Handler }
 
 func (d dispatcher) Dispatch(r *web.Request) error       { return d.h.dispatch(r) }
-func (d dispatcher) Fail(r *web.Request, err error)      { d.h.fail(r, err) }
+func (d dispatcher) Fail(r *web.Request, err error)      { d.h.writeError(r, err) }
 func (d dispatcher) StatusFor(err error) web.ErrorStatus { return statusFor(err) }
 
 // ServeHTTP serves one request.
@@ -135,7 +135,7 @@ func (h *Handler) serve(r *web.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	maskSecrets(r, err)
-	h.fail(r, err)
+	h.writeError(r, err)
 }
 
 // dispatch finds the route of r, runs the checks that all routes share, opens the database named in
@@ -144,15 +144,15 @@ func (h *Handler) dispatch(r *web.Request) error {
 	if err := h.hosts.check(r.HTTP); err != nil {
 		return err
 	}
-	rt, name, allowed := h.router.Find(r.Method, r.Path)
+	rt, dbName, allowed := h.router.Find(r.Method, r.Path)
 	r.Route = rt
 	if err := checkOrigin(r); err != nil {
 		return err
 	}
 	if rt == nil {
-		return noRoute(r.Method, r.Path, allowed)
+		return noRouteError(r.Method, r.Path, allowed)
 	}
-	done, err := h.authorize(r, rt, name)
+	done, err := h.authorize(r, rt, dbName)
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (h *Handler) dispatch(r *web.Request) error {
 	if h.env.Silenced.Load() && rt.Path != clusterapi.ConsolePath {
 		return &clusterapi.SilencedError{}
 	}
-	if err := checkExclusion(r, h.server.Cluster().Excluded(), name); err != nil {
+	if err := checkExclusion(r, h.server.Cluster().Excluded(), dbName); err != nil {
 		return err
 	}
 	raftIndex, err := h.awaitRaftIndex(r)
@@ -179,9 +179,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 	if err := checkWriteID(r, rt); err != nil {
 		return err
 	}
-	if name != "" {
-		r.DBName = name
-		db, err := h.server.ClusterTx().DatabaseAt(r.HTTP.Context(), name, raftIndex)
+	if dbName != "" {
+		r.DBName = dbName
+		db, err := h.server.ClusterTx().DatabaseAt(r.HTTP.Context(), dbName, raftIndex)
 		if err != nil {
 			return h.serveFromBackup(r, err)
 		}

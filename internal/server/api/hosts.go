@@ -47,7 +47,7 @@ func (g *hostGuard) check(r *http.Request) error {
 	if g.allowAll || r.Host == "" || r.TLS != nil && !g.embedded {
 		return nil
 	}
-	host := web.HostOf(r.Host)
+	host := web.HostWithoutPort(r.Host)
 	if g.names[host] { // fast path: already in canonical form
 		return nil
 	}

@@ -21,28 +21,28 @@ func TestHosts_RejectsUnknownHosts(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example",
 		"--Security.AllowedHosts=proxy.example; Other.Example.")
-	machine, err := os.Hostname()
+	hostname, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(status int, host string) {
+	wantStatus := func(status int, host string) {
 		t.Helper()
 		c := n.Dial(t)
 		c.Send("GET /databases HTTP/1.1\r\nHost: " + host + "\r\n\r\n")
-		a := c.Want(status, "GET")
+		resp := c.Want(status, "GET")
 		if status == http.StatusForbidden {
-			a.WantError(t, "AuthorizationException", "Security.AllowedHosts")
+			resp.WantError(t, "AuthorizationException", "Security.AllowedHosts")
 		}
 	}
 	for _, host := range []string{
 		"localhost", "LOCALHOST:8080", "localhost.", "app.localhost:1", "127.0.0.1", "127.0.0.2:8080", "[::1]:8080",
-		"[::1]", "192.0.2.7:8080", machine, machine + ":8080",
+		"[::1]", "192.0.2.7:8080", hostname, hostname + ":8080",
 		"public.example", "Proxy.Example:443", "other.example",
 	} {
-		f(http.StatusOK, host)
+		wantStatus(http.StatusOK, host)
 	}
 	for _, host := range []string{"page.example:8080", "127.0.0.1.page.example", "localhost.page.example", "sub.public.example", "db", "notlocalhost"} {
-		f(http.StatusForbidden, host)
+		wantStatus(http.StatusForbidden, host)
 	}
 	c := n.Dial(t)
 	c.Send("PUT /admin/databases?name=planted HTTP/1.1\r\nHost: page.example:8080\r\nOrigin: http://page.example:8080\r\nSec-Fetch-Site: same-origin\r\nContent-Length: 2\r\n\r\n{}")
@@ -69,23 +69,23 @@ func TestHosts_AllowsContainerAndEmbeddedNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	standalone, embedded := apitest.Start(t), apitest.StartWithOptions(t, api.New, server.Options{Config: embeddedConfig})
-	f := func(status int, n *apitest.Node, local net.Addr, host string) {
+	wantStatus := func(status int, n *apitest.Node, local net.Addr, host string) {
 		t.Helper()
 		ctx := t.Context()
 		if local != nil {
 			ctx = context.WithValue(ctx, http.LocalAddrContextKey, local)
 		}
-		r, got := httptest.NewRequestWithContext(ctx, "GET", "http://"+host+"/databases", http.NoBody), httptest.NewRecorder()
-		n.Handler.ServeHTTP(got, r)
-		if got.Code != status {
-			t.Errorf("%s via %v: status %d, want %d", host, local, got.Code, status)
+		r, recorder := httptest.NewRequestWithContext(ctx, "GET", "http://"+host+"/databases", http.NoBody), httptest.NewRecorder()
+		n.Handler.ServeHTTP(recorder, r)
+		if recorder.Code != status {
+			t.Errorf("%s via %v: status %d, want %d", host, local, recorder.Code, status)
 		}
 	}
 	loopback, network := &net.TCPAddr{IP: net.IPv6loopback}, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}
-	f(http.StatusOK, standalone, network, "database:8080")
-	f(http.StatusForbidden, standalone, loopback, "database:8080")
-	f(http.StatusForbidden, standalone, network, "page.example")
-	f(http.StatusOK, embedded, network, "app.example")
-	f(http.StatusForbidden, embedded, loopback, "page.example")
-	f(http.StatusOK, embedded, nil, "app.example")
+	wantStatus(http.StatusOK, standalone, network, "database:8080")
+	wantStatus(http.StatusForbidden, standalone, loopback, "database:8080")
+	wantStatus(http.StatusForbidden, standalone, network, "page.example")
+	wantStatus(http.StatusOK, embedded, network, "app.example")
+	wantStatus(http.StatusForbidden, embedded, loopback, "page.example")
+	wantStatus(http.StatusOK, embedded, nil, "app.example")
 }

@@ -25,7 +25,7 @@ import (
 const limitsPage = "../../../docs/limits.md"
 
 // limitCase is a documented limit, with a request that exceeds it.
-type limit struct {
+type limitCase struct {
 	name         string
 	value        int
 	unit         string
@@ -33,65 +33,65 @@ type limit struct {
 	body         string
 }
 
-func limits() []limit {
+func limitCases() []limitCase {
 	const db = "/databases/db1"
-	long := func(n int) string { return strings.Repeat("x", n+1) }
-	many := func(n int, item string) string { return strings.Repeat(item+",", n) + item }
-	return []limit{
-		{"id of a document", docstore.IDBytesMax, "bytes", "PUT", apitest.DocsPath + "?id=" + long(docstore.IDBytesMax), `{}`},
+	tooLong := func(n int) string { return strings.Repeat("x", n+1) }
+	tooMany := func(n int, item string) string { return strings.Repeat(item+",", n) + item }
+	return []limitCase{
+		{"id of a document", docstore.IDBytesMax, "bytes", "PUT", apitest.DocsPath + "?id=" + tooLong(docstore.IDBytesMax), `{}`},
 		{
 			"name of a collection", docstore.CollectionBytesMax, "bytes", "PUT", apitest.DocsPath + "?id=a",
-			`{"@metadata":{"@collection":"` + long(docstore.CollectionBytesMax) + `"}}`,
+			`{"@metadata":{"@collection":"` + tooLong(docstore.CollectionBytesMax) + `"}}`,
 		},
 		{
 			"arrays and objects inside each other", jsondoc.DepthMax, "", "PUT", apitest.DocsPath + "?id=a",
 			`{"a":` + strings.Repeat("[", jsondoc.DepthMax) + strings.Repeat("]", jsondoc.DepthMax) + `}`,
 		},
-		{"requests in a `multi_get`", api.MultiGetCountMax, "", "POST", db + "/multi_get", `{"Requests":[` + many(api.MultiGetCountMax, "null") + `]}`},
+		{"requests in a `multi_get`", api.MultiGetCountMax, "", "POST", db + "/multi_get", `{"Requests":[` + tooMany(api.MultiGetCountMax, "null") + `]}`},
 		{
 			"documents, prefixes and collections in a `ReadSet`", database.ReadSetMax, "", "POST", apitest.BulkDocsPath,
-			`{"Commands":[],"ReadSet":{"Documents":[` + many(database.ReadSetMax, `{"Id":"a"}`) + `]}}`,
+			`{"Commands":[],"ReadSet":{"Documents":[` + tooMany(database.ReadSetMax, `{"Id":"a"}`) + `]}}`,
 		},
-		{"text of a query", rql.TextBytesMax, "bytes", "POST", db + "/queries", `{"Query":"from X where id() = '` + long(rql.TextBytesMax) + `'"}`},
+		{"text of a query", rql.TextBytesMax, "bytes", "POST", db + "/queries", `{"Query":"from X where id() = '` + tooLong(rql.TextBytesMax) + `'"}`},
 		{
 			"conditions of a query inside each other", rql.DepthMax, "", "POST", db + "/queries",
 			`{"Query":"from X where ` + strings.Repeat("(", rql.DepthMax+1) + `"}`,
 		},
 		{
 			"text of a script", script.SourceBytesMax, "bytes", "PATCH", apitest.DocsPath + "?id=a",
-			`{"Patch":{"Script":"//` + long(script.SourceBytesMax) + `"}}`,
+			`{"Patch":{"Script":"//` + tooLong(script.SourceBytesMax) + `"}}`,
 		},
-		{"name of an attachment", attachment.NameBytesMax, "bytes", "PUT", db + "/attachments?id=a&name=" + long(attachment.NameBytesMax), "x"},
+		{"name of an attachment", attachment.NameBytesMax, "bytes", "PUT", db + "/attachments?id=a&name=" + tooLong(attachment.NameBytesMax), "x"},
 		{
 			"content type of an attachment", attachment.ContentTypeBytesMax, "bytes", "PUT",
-			db + "/attachments?id=a&name=n&contentType=" + long(attachment.ContentTypeBytesMax), "x",
+			db + "/attachments?id=a&name=n&contentType=" + tooLong(attachment.ContentTypeBytesMax), "x",
 		},
 		{
 			"name of a counter", counter.NameBytesMax, "bytes", "POST", db + "/counters",
-			`{"Documents":[{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"` + long(counter.NameBytesMax) + `"}]}]}`,
+			`{"Documents":[{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"` + tooLong(counter.NameBytesMax) + `"}]}]}`,
 		},
 		{
 			"name of a time series", timeseries.NameBytesMax, "bytes", "POST", db + "/timeseries?docId=a",
-			`{"Name":"` + long(timeseries.NameBytesMax) + `","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[1]}]}`,
+			`{"Name":"` + tooLong(timeseries.NameBytesMax) + `","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[1]}]}`,
 		},
 		{
 			"values of an entry of a time series", timeseries.ValuesMax, "", "POST", db + "/timeseries?docId=a",
-			`{"Name":"HR","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[` + many(timeseries.ValuesMax, "1") + `]}]}`,
+			`{"Name":"HR","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[` + tooMany(timeseries.ValuesMax, "1") + `]}]}`,
 		},
 		{
 			"tag of an entry of a time series", timeseries.TagBytesMax, "bytes", "POST", db + "/timeseries?docId=a",
-			`{"Name":"HR","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[1],"Tag":"` + long(timeseries.TagBytesMax) + `"}]}`,
+			`{"Name":"HR","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[1],"Tag":"` + tooLong(timeseries.TagBytesMax) + `"}]}`,
 		},
 		{
 			"key of a compare-exchange value", values.CompareExchangeKeyBytesMax, "bytes", "PUT",
-			db + "/cmpxchg?key=" + long(values.CompareExchangeKeyBytesMax), `{"Object":1}`,
+			db + "/cmpxchg?key=" + tooLong(values.CompareExchangeKeyBytesMax), `{"Object":1}`,
 		},
 		{
 			"compare-exchange value", values.CompareExchangeBytesMax, "bytes", "PUT", db + "/cmpxchg?key=k",
-			`{"Object":"` + long(values.CompareExchangeBytesMax) + `"}`,
+			`{"Object":"` + tooLong(values.CompareExchangeBytesMax) + `"}`,
 		},
-		{"name of an identity", 512, "bytes", "POST", db + "/identity/next?name=" + long(512), ""},
-		{"name of a database", 128, "characters", "PUT", "/admin/databases?name=" + long(128), `{}`},
+		{"name of an identity", 512, "bytes", "POST", db + "/identity/next?name=" + tooLong(512), ""},
+		{"name of a database", 128, "characters", "PUT", "/admin/databases?name=" + tooLong(128), `{}`},
 		{
 			"seconds that a snapshot is held", int(database.LeaseMax.Seconds()), "", "POST",
 			fmt.Sprintf("%s/snapshots?seconds=%d", db, int(database.LeaseMax.Seconds())+1), "",
@@ -112,13 +112,13 @@ func TestLimits_MatchDocumentation(t *testing.T) {
 	b := &strings.Builder{}
 	b.WriteString("| what | at most | beyond it | |\n|---|---|---|---|\n")
 	fmt.Fprintf(b, "| body of a request | %s | %s |\n", formatAmount(web.BodyBytesMax, "bytes"), errorCells(t, sendOversizedRequest(n)))
-	for _, l := range limits() {
-		a := n.Do(l.method, l.path, l.body)
-		if a.Status < 400 || a.Status >= 500 && !strings.Contains(a.Body, "JavaScriptException") {
-			t.Errorf("%s: exceeding the limit returned status %d, want a 4xx status or a script error: %.300s", l.name, a.Status, a.Body)
+	for _, l := range limitCases() {
+		resp := n.Do(l.method, l.path, l.body)
+		if resp.Status < 400 || resp.Status >= 500 && !strings.Contains(resp.Body, "JavaScriptException") {
+			t.Errorf("%s: exceeding the limit returned status %d, want a 4xx status or a script error: %.300s", l.name, resp.Status, resp.Body)
 			continue
 		}
-		fmt.Fprintf(b, "| %s | %s | %s |\n", l.name, formatAmount(l.value, l.unit), errorCells(t, a))
+		fmt.Fprintf(b, "| %s | %s | %s |\n", l.name, formatAmount(l.value, l.unit), errorCells(t, resp))
 	}
 	content, err := os.ReadFile(limitsPage)
 	if err != nil {
@@ -147,14 +147,14 @@ func sendOversizedRequest(n *apitest.Node) apitest.Response {
 
 // errorCells formats the status, exception class and message of an error response as Markdown table
 // cells.
-func errorCells(t *testing.T, a apitest.Response) string {
+func errorCells(t *testing.T, resp apitest.Response) string {
 	t.Helper()
-	class, _ := a.Get(t, "Type").(string)
-	message, _ := a.Get(t, "Message").(string)
+	class, _ := resp.Get(t, "Type").(string)
+	message, _ := resp.Get(t, "Message").(string)
 	for strings.Contains(message, "xxxxxxxxx") {
 		message = strings.ReplaceAll(message, "xxxxxxxxx", "xxxx")
 	}
-	return fmt.Sprintf("%d `%s` | %s", a.Status, class[strings.LastIndexByte(class, '.')+1:], escapeCell(strings.ReplaceAll(message, "\n", " ")))
+	return fmt.Sprintf("%d `%s` | %s", resp.Status, class[strings.LastIndexByte(class, '.')+1:], escapeCell(strings.ReplaceAll(message, "\n", " ")))
 }
 
 func formatAmount(n int, unit string) string {

@@ -123,8 +123,8 @@ func parseSnapshotHeader(r *web.Request, rt *web.Route) error {
 // addRefreshHeaders sets the response headers that make a client reload its topology or its client
 // configuration, if the etags in the request are out of date.
 func (h *Handler) addRefreshHeaders(r *web.Request) {
-	topology, client := r.Header["Topology-Etag"], r.Header["Client-Configuration-Etag"]
-	if topology == nil && client == nil {
+	topologyEtag, clientConfigEtag := r.Header["Topology-Etag"], r.Header["Client-Configuration-Etag"]
+	if topologyEtag == nil && clientConfigEtag == nil {
 		return
 	}
 	st := h.server.Cluster().State()
@@ -132,10 +132,10 @@ func (h *Handler) addRefreshHeaders(r *web.Request) {
 	if !ok {
 		return
 	}
-	if isStaleEtag(topology, st.DatabaseTopologyEtag(db)) {
+	if isStaleEtag(topologyEtag, st.DatabaseTopologyEtag(db)) {
 		r.SetHeader("Refresh-Topology", "true")
 	}
-	if c := st.ClientConfiguration(db); c != nil && isStaleEtag(client, c.Etag) {
+	if c := st.ClientConfiguration(db); c != nil && isStaleEtag(clientConfigEtag, c.Etag) {
 		r.SetHeader("Refresh-Client-Configuration", "true")
 	}
 }

@@ -66,7 +66,7 @@ func missingFeature(path string) string {
 
 // noRouteError returns the error for a request that matches no route. allowed lists the methods
 // that the path supports, if any.
-func noRoute(method, path, allowed string) error {
+func noRouteError(method, path, allowed string) error {
 	if feature := missingFeature(path); feature != "" && allowed == "" {
 		return &web.MissingFeatureError{Feature: feature, Method: method, Path: path}
 	}

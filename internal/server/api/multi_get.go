@@ -25,30 +25,30 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	list, err := web.ArrayField(body, "Requests", "requests")
+	requests, err := web.ArrayField(body, "Requests", "requests")
 	if err != nil {
 		return err
 	}
-	if list.Len() > multiGetCountMax {
+	if requests.Len() > multiGetCountMax {
 		return &web.InvalidError{
-			What: "the length of Requests", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(multiGetCountMax),
+			What: "the length of Requests", Value: strconv.Itoa(requests.Len()), Want: "at most " + strconv.Itoa(multiGetCountMax),
 		}
 	}
 	var indexes executor.IndexSnapshotSet
 	defer indexes.Close()
-	opened := make([]*executor.IndexSnapshot, list.Len())
-	for i := range opened {
-		opened[i] = h.openIndex(r, &indexes, list.At(i))
+	snapshots := make([]*executor.IndexSnapshot, requests.Len())
+	for i := range snapshots {
+		snapshots[i] = h.openIndex(r, &indexes, requests.At(i))
 	}
-	ids := clusterWideIDs(r, list)
+	ids := clusterWideIDs(r, requests)
 	return docapi.ViewWithGuards(h.env, r, ids, len(ids) > 0, func(tx *storage.ReadTx, _ *docapi.LoadGuards) error {
 		r.Tx = tx
 		r.Str(`{"Results":[`)
-		for i := range list.Len() {
+		for i := range requests.Len() {
 			if i > 0 {
 				r.Str(`,`)
 			}
-			if err := h.appendInnerResponse(r, list.At(i), opened[i]); err != nil {
+			if err := h.appendInnerResponse(r, requests.At(i), snapshots[i]); err != nil {
 				return err
 			}
 			tx.ReleasePages() // The response has been copied, so the next inner request gets the full page budget.
@@ -60,12 +60,12 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 
 // openIndex opens the index that an inner request queries, and returns nil if it needs none. Errors
 // are ignored here; they are reported when the inner request runs.
-func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, v jsondoc.Value) (o *executor.IndexSnapshot) {
-	inner, err := innerRequest(outer, v, &web.Response{})
-	rt, name, _ := h.router.Find(inner.Method, inner.Path)
+func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, v jsondoc.Value) (snapshot *executor.IndexSnapshot) {
+	inner, err := newInnerRequest(outer, v, &web.Response{})
+	rt, dbName, _ := h.router.Find(inner.Method, inner.Path)
 	if err != nil || outer.SnapshotToken != "" || rt == nil || rt.Permission != access.ReadDatabase ||
 		!strings.HasSuffix(rt.Path, "/queries") ||
-		!strings.EqualFold(name, outer.DBName) || inner.Params.Get("debug") == "explain" {
+		!strings.EqualFold(dbName, outer.DBName) || inner.Params.Get("debug") == "explain" {
 		return nil
 	}
 	_ = web.CallWithRecover(inner, func(r *web.Request) error {
@@ -79,25 +79,25 @@ func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotS
 		}
 		q, err := queryapi.PlanQuery(h.env, r, in)
 		if err == nil {
-			o = indexes.Open(r.HTTP.Context(), q)
+			snapshot = indexes.Open(r.HTTP.Context(), q)
 		}
 		return err
 	})
-	return o
+	return snapshot
 }
 
 // appendInnerResponse runs one inner request and appends its response to the outer response.
-func (h *Handler) appendInnerResponse(outer *web.Request, v jsondoc.Value, opened *executor.IndexSnapshot) error {
+func (h *Handler) appendInnerResponse(outer *web.Request, v jsondoc.Value, snapshot *executor.IndexSnapshot) error {
 	buf := web.GetBuffer()
 	resp := web.Response{Buf: *buf}
 	defer func() { web.PutBuffer(buf, resp.Buf) }()
-	inner, err := innerRequest(outer, v, &resp)
-	inner.QueryIndex = opened
+	inner, err := newInnerRequest(outer, v, &resp)
+	inner.QueryIndex = snapshot
 	if err == nil {
 		err = web.CallWithRecover(inner, h.serveInner)
 	}
 	if err != nil {
-		h.fail(inner, err)
+		h.writeError(inner, err)
 	}
 	outer.Str(`{"Result":`)
 	// Clients recognize a missing index by a null result.
@@ -123,11 +123,11 @@ func (h *Handler) appendInnerResponse(outer *web.Request, v jsondoc.Value, opene
 // serveInner dispatches an inner request of a multi_get. It allows only reads of the same database,
 // because inner requests are covered by the authorization of the outer request.
 func (h *Handler) serveInner(r *web.Request) error {
-	rt, name, allowed := h.router.Find(r.Method, r.Path)
+	rt, dbName, allowed := h.router.Find(r.Method, r.Path)
 	switch {
 	case rt == nil:
-		return noRoute(r.Method, r.Path, allowed)
-	case rt.Permission != access.ReadDatabase || !strings.EqualFold(name, r.DBName) || strings.HasSuffix(rt.Path, "/multi_get"):
+		return noRouteError(r.Method, r.Path, allowed)
+	case rt.Permission != access.ReadDatabase || !strings.EqualFold(dbName, r.DBName) || strings.HasSuffix(rt.Path, "/multi_get"):
 		return &web.UnsupportedError{What: r.Method + " " + r.Path + " inside multi_get", Hint: "reads of the same database can be bundled"}
 	case web.FirstValue(r.Header[web.SnapshotHeader]) != "":
 		return &web.InvalidError{
@@ -142,7 +142,7 @@ func (h *Handler) serveInner(r *web.Request) error {
 
 // newInnerRequest builds the request that v, an element of Requests, describes. It returns a
 // request even on error, so that the caller can write an error response to it.
-func innerRequest(outer *web.Request, v jsondoc.Value, resp *web.Response) (*web.Request, error) {
+func newInnerRequest(outer *web.Request, v jsondoc.Value, resp *web.Response) (*web.Request, error) {
 	r := &web.Request{
 		Response: resp, Method: http.MethodGet, HTTP: outer.HTTP, DB: outer.DB, DBName: outer.DBName, Header: http.Header{},
 		Caller: outer.Caller, SnapshotToken: outer.SnapshotToken, Tx: outer.Tx,
@@ -197,7 +197,7 @@ func decodePath(s string) string {
 // Invalid requests are skipped; their errors are reported when they run.
 func clusterWideIDs(outer *web.Request, requests jsondoc.Value) (ids []string) {
 	for v := range requests.Items() {
-		inner, err := innerRequest(outer, v, &web.Response{})
+		inner, err := newInnerRequest(outer, v, &web.Response{})
 		if err != nil || !docapi.IsClusterWide(inner) {
 			continue
 		}

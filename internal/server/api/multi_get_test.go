@@ -10,12 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestMultiGet(t *testing.T) {
+func TestMultiGet_ReturnsOneResultPerRequest(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	put := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1,"@metadata":{"@collection":"Things"}}`)
 	cv, _ := put.Get(t, "ChangeVector").(string)
-	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[
+	resp := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[
 		{"Url":"/databases/db1/docs","Query":"?&id=a","Method":"GET","Headers":{}},
 		{"Url":"/databases/db1/docs","Query":"?&id=missing","Method":null,"Headers":{}},
 		{"Url":"/databases/db1/docs","Query":"?&id=a","Method":"GET","Headers":{"If-None-Match":"`+cv+`"}},
@@ -23,17 +23,17 @@ func TestMultiGet(t *testing.T) {
 		{"Url":"/databases/db1/queries","Query":"","Method":"POST","Headers":{},"Content":{"Query":"from"}},
 		{"Url":"/databases/other/docs","Query":"?id=a","Method":"GET","Headers":{}},
 		{"Url":"/databases/db1/docs","Query":"?id=a","Method":"DELETE","Headers":{}}]}`)
-	a.WantField(t, 1.0, "Results", 0, "Result", "Results", 0, "v")
-	a.WantField(t, `"`+cv+`"`, "Results", 0, "Headers", "ETag")
-	a.WantField(t, 404.0, "Results", 1, "StatusCode")
-	a.WantField(t, nil, "Results", 1, "Result", "Results", 0)
-	a.WantField(t, 304.0, "Results", 2, "StatusCode")
-	a.WantField(t, nil, "Results", 2, "Result")
-	a.WantField(t, 1.0, "Results", 3, "Result", "Results", 0, "v")
-	a.WantField(t, 400.0, "Results", 4, "StatusCode")
-	a.WantField(t, "Raven.Client.Exceptions.InvalidQueryException", "Results", 4, "Result", "Type")
-	a.WantField(t, 501.0, "Results", 5, "StatusCode")
-	a.WantField(t, 501.0, "Results", 6, "StatusCode")
+	resp.WantField(t, 1.0, "Results", 0, "Result", "Results", 0, "v")
+	resp.WantField(t, `"`+cv+`"`, "Results", 0, "Headers", "ETag")
+	resp.WantField(t, 404.0, "Results", 1, "StatusCode")
+	resp.WantField(t, nil, "Results", 1, "Result", "Results", 0)
+	resp.WantField(t, 304.0, "Results", 2, "StatusCode")
+	resp.WantField(t, nil, "Results", 2, "Result")
+	resp.WantField(t, 1.0, "Results", 3, "Result", "Results", 0, "v")
+	resp.WantField(t, 400.0, "Results", 4, "StatusCode")
+	resp.WantField(t, "Raven.Client.Exceptions.InvalidQueryException", "Results", 4, "Result", "Type")
+	resp.WantField(t, 501.0, "Results", 5, "StatusCode")
+	resp.WantField(t, 501.0, "Results", 6, "StatusCode")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 }
 
@@ -41,7 +41,7 @@ func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=big", `{"s":"`+strings.Repeat("x", 400_000)+`"}`)
-	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[
+	resp := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[
 		{"Url":"/databases/db1/docs","Query":"?id=big"},
 		null, 5, [], {}, {"Url":7}, {"Url":"/databases/db1/docs","Query":["id=a"]},
 		{"Url":"/databases/db1/multi_get","Method":"POST","Content":{"Requests":[]}},
@@ -52,32 +52,32 @@ func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
 		{"Url":"/databases/db1/docs","Method":"POST","Content":"{\"Ids\":7}"},
 		{"Url":"/databases/db1/queries","Method":"POST","Content":"","Headers":[]},
 		{"Url":"/DATABASES/DB1/docs","Query":"?&id=none"}]}`)
-	if s, _ := a.Get(t, "Results", 0, "Result", "Results", 0, "s").(string); len(s) != 400_000 {
+	if s, _ := resp.Get(t, "Results", 0, "Result", "Results", 0, "s").(string); len(s) != 400_000 {
 		t.Errorf("the large document's property has %d bytes, want 400000", len(s))
 	}
 	for i, want := range []float64{200, 400, 400, 400, 400, 400, 400, 501, 501, 400, 400, 405, 200, 200, 400, 400, 404} {
-		a.WantField(t, want, "Results", i, "StatusCode")
+		resp.WantField(t, want, "Results", i, "StatusCode")
 		if want >= 400 && want != 404 {
 			for _, property := range []string{"Url", "Type", "Message", "Error"} {
-				if _, ok := a.Get(t, "Results", i, "Result", property).(string); !ok {
+				if _, ok := resp.Get(t, "Results", i, "Result", property).(string); !ok {
 					t.Errorf("error result %d lacks the property %s", i, property)
 				}
 			}
 		}
 	}
-	f := func(part, body string) {
+	wantBadRequest := func(wantMessage, body string) {
 		t.Helper()
-		n.Want(http.StatusBadRequest, "POST", "/databases/db1/multi_get", body).WantError(t, "BadRequestException", part)
+		n.Want(http.StatusBadRequest, "POST", "/databases/db1/multi_get", body).WantError(t, "BadRequestException", wantMessage)
 	}
-	f("property Requests is missing", `{}`)
-	f("property Requests is {}", `{"Requests":{}}`)
-	f("at most 1024", `{"Requests":[`+strings.Repeat("{},", 1024)+`{}]}`)
+	wantBadRequest("property Requests is missing", `{}`)
+	wantBadRequest("property Requests is {}", `{"Requests":{}}`)
+	wantBadRequest("at most 1024", `{"Requests":[`+strings.Repeat("{},", 1024)+`{}]}`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[]}`)
 }
 
 // All inner requests read the same snapshot, even if a write commits between two of them. Here it
 // commits while the first response is being sent.
-func TestMultiGet_IsOneSnapshot(t *testing.T) {
+func TestMultiGet_ReadsOneSnapshot(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
@@ -101,9 +101,9 @@ func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
 	}
 	put("a", "1")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"text":"`+strings.Repeat("x", 1<<20)+`"}`)
-	const fresh = `,"WaitForNonStaleResults":true}`
+	const waitForNonStale = `,"WaitForNonStaleResults":true}`
 	body := `{"Requests":[{"Url":"/databases/db1/docs","Query":"?id=large"},
-		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from Letters where v > 0 order by id()"` + fresh + `},
+		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from Letters where v > 0 order by id()"` + waitForNonStale + `},
 		{"Url":"/databases/db1/queries","Query":"?query=from Letters where v = 1"},
 		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from Letters where"}},
 		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from index 'None'"}},
@@ -111,18 +111,18 @@ func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
 	w := &hookRecorder{ResponseRecorder: httptest.NewRecorder(), beforeWrite: sync.OnceFunc(func() {
 		put("a", "2")
 		put("b", "3")
-		n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Letters where v > 0"`+fresh).WantField(t, 2.0, "TotalResults")
+		n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Letters where v > 0"`+waitForNonStale).WantField(t, 2.0, "TotalResults")
 	})}
 	n.Handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "POST", "/databases/db1/multi_get", strings.NewReader(body)))
-	a := apitest.Response{Body: w.Body.String()}
+	resp := apitest.Response{Body: w.Body.String()}
 	for i := 1; i <= 2; i++ {
-		a.WantField(t, 1.0, "Results", i, "Result", "TotalResults")
-		a.WantField(t, 1.0, "Results", i, "Result", "Results", 0, "v")
-		a.WantField(t, false, "Results", i, "Result", "IsStale")
+		resp.WantField(t, 1.0, "Results", i, "Result", "TotalResults")
+		resp.WantField(t, 1.0, "Results", i, "Result", "Results", 0, "v")
+		resp.WantField(t, false, "Results", i, "Result", "IsStale")
 	}
-	a.WantField(t, 400.0, "Results", 3, "StatusCode")
-	a.WantField(t, 404.0, "Results", 4, "StatusCode")
-	a.WantField(t, 200.0, "Results", 5, "StatusCode")
+	resp.WantField(t, 400.0, "Results", 3, "StatusCode")
+	resp.WantField(t, 404.0, "Results", 4, "StatusCode")
+	resp.WantField(t, 200.0, "Results", 5, "StatusCode")
 }
 
 // hookRecorder is a ResponseRecorder that calls beforeWrite each time a part of the response is

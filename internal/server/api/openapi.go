@@ -58,10 +58,10 @@ func lazyOpenAPIDocument(routes []web.Route, version string) func() (openAPIDocu
 
 // getOpenAPI responds with the OpenAPI document of all routes.
 func (h *Handler) getOpenAPI(r *web.Request) error {
-	c, err := h.openAPI()
-	if err != nil || r.NotModified(c.etag) {
+	doc, err := h.openAPI()
+	if err != nil || r.NotModified(doc.etag) {
 		return err
 	}
-	r.Raw(c.text)
+	r.Raw(doc.text)
 	return nil
 }

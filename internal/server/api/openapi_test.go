@@ -11,10 +11,10 @@ import (
 func TestOpenAPI_IsServed(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusOK, "GET", "/openapi.json", "")
-	a.WantField(t, "3.1.0", "openapi")
-	a.WantField(t, "getDatabaseDocs", "paths", "/databases/{db}/docs", "get", "operationId")
-	n.Want(http.StatusNotModified, "GET", "/openapi.json", "", "If-None-Match", a.Header.Get("ETag"))
+	resp := n.Want(http.StatusOK, "GET", "/openapi.json", "")
+	resp.WantField(t, "3.1.0", "openapi")
+	resp.WantField(t, "getDatabaseDocs", "paths", "/databases/{db}/docs", "get", "operationId")
+	n.Want(http.StatusNotModified, "GET", "/openapi.json", "", "If-None-Match", resp.Header.Get("ETag"))
 }
 
 // The contract checker must report requests and responses that deviate from the OpenAPI document.
@@ -25,7 +25,7 @@ func TestContract_DetectsViolations(t *testing.T) {
 		t.Fatal(err)
 	}
 	const path = "/databases/a/revisions/count"
-	for _, x := range []struct {
+	for _, tc := range []struct {
 		apitest.RoundTrip
 		want string
 	}{
@@ -39,13 +39,13 @@ func TestContract_DetectsViolations(t *testing.T) {
 		{apitest.RoundTrip{Target: path + "?id=a", Status: 500, Answer: `{"Type":"x"}`}, "missing properties"},
 		{apitest.RoundTrip{Target: "/databases?start=x", Answer: `{"Databases":[]}`}, "parameter start"},
 	} {
-		x.Method, x.AnswerType = "GET", "application/json; charset=utf-8"
-		if x.Status == 0 {
-			x.Status = http.StatusOK
+		tc.Method, tc.AnswerType = "GET", "application/json; charset=utf-8"
+		if tc.Status == 0 {
+			tc.Status = http.StatusOK
 		}
-		got := strings.Join(c.Check(&x.RoundTrip), "\n")
-		if (x.want == "") != (got == "") || !strings.Contains(got, x.want) {
-			t.Errorf("Check(%s, response %s) = %q, want it to contain %q", x.Target, x.Answer, got, x.want)
+		got := strings.Join(c.Check(&tc.RoundTrip), "\n")
+		if (tc.want == "") != (got == "") || !strings.Contains(got, tc.want) {
+			t.Errorf("Check(%s, response %s) = %q, want it to contain %q", tc.Target, tc.Answer, got, tc.want)
 		}
 	}
 }

@@ -13,16 +13,16 @@ func TestHandler_RejectsCrossOriginWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	defer n.CheckStorage()
-	const doc = "/databases/db1/docs?id=a"
-	f := func(status int, method string, headers ...string) apitest.Response {
+	const docPath = "/databases/db1/docs?id=a"
+	wantStatus := func(status int, method string, headers ...string) apitest.Response {
 		t.Helper()
-		return n.Want(status, method, doc, map[string]string{"PUT": `{}`}[method], headers...)
+		return n.Want(status, method, docPath, map[string]string{"PUT": `{}`}[method], headers...)
 	}
-	f(http.StatusCreated, "PUT")
-	f(http.StatusCreated, "PUT", "Sec-Fetch-Site", "same-origin", "Origin", n.URL)
-	f(http.StatusCreated, "PUT", "Origin", n.URL)
-	f(http.StatusForbidden, "PUT", "Sec-Fetch-Site", "cross-site", "Origin", "http://evil.example").WantError(t, "AuthorizationException", "http://evil.example")
-	f(http.StatusForbidden, "DELETE", "Sec-Fetch-Site", "same-site", "Origin", "http://127.0.0.1:1")
-	f(http.StatusForbidden, "DELETE", "Origin", "http://evil.example")
-	f(http.StatusOK, "GET", "Sec-Fetch-Site", "cross-site")
+	wantStatus(http.StatusCreated, "PUT")
+	wantStatus(http.StatusCreated, "PUT", "Sec-Fetch-Site", "same-origin", "Origin", n.URL)
+	wantStatus(http.StatusCreated, "PUT", "Origin", n.URL)
+	wantStatus(http.StatusForbidden, "PUT", "Sec-Fetch-Site", "cross-site", "Origin", "http://evil.example").WantError(t, "AuthorizationException", "http://evil.example")
+	wantStatus(http.StatusForbidden, "DELETE", "Sec-Fetch-Site", "same-site", "Origin", "http://127.0.0.1:1")
+	wantStatus(http.StatusForbidden, "DELETE", "Origin", "http://evil.example")
+	wantStatus(http.StatusOK, "GET", "Sec-Fetch-Site", "cross-site")
 }

@@ -23,12 +23,12 @@ func TestServeHTTP_RecoversFromPanic(t *testing.T) {
 	})
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "GET", "/defect?x=1", nil))
-	a := apitest.Response{Status: w.Code, Header: w.Header(), Body: w.Body.String()}
-	if a.Status != http.StatusInternalServerError || a.Header.Get("X-Half") != "" {
-		t.Errorf("status %d with headers %v, want 500 without X-Half", a.Status, a.Header)
+	resp := apitest.Response{Status: w.Code, Header: w.Header(), Body: w.Body.String()}
+	if resp.Status != http.StatusInternalServerError || resp.Header.Get("X-Half") != "" {
+		t.Errorf("status %d with headers %v, want 500 without X-Half", resp.Status, resp.Header)
 	}
-	a.WantError(t, "RavenException", "test panic")
-	a.WantField(t, "/defect?x=1", "Url")
+	resp.WantError(t, "RavenException", "test panic")
+	resp.WantField(t, "/defect?x=1", "Url")
 	if !strings.Contains(log.String(), "panic_test.go") {
 		t.Errorf("the log has no stack trace: %s", log.String())
 	}

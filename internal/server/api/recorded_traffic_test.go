@@ -37,15 +37,15 @@ func TestTraffic(t *testing.T) {
 		lines := bufio.NewScanner(f)
 		lines.Buffer(nil, 64<<20)
 		for lines.Scan() {
-			var x apitest.RoundTrip
-			if err := json.Unmarshal(lines.Bytes(), &x); err != nil {
+			var roundTrip apitest.RoundTrip
+			if err := json.Unmarshal(lines.Bytes(), &roundTrip); err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
 			count++
-			for _, problem := range c.Check(&x) {
-				key := apitest.FindRoute(x.Method, strings.SplitN(x.Target, "?", 2)[0]) + problem
+			for _, problem := range c.Check(&roundTrip) {
+				key := apitest.FindRoute(roundTrip.Method, strings.SplitN(roundTrip.Target, "?", 2)[0]) + problem
 				if !reported[key] {
-					t.Errorf("%s %s: %d: %s", x.Method, x.Target, x.Status, problem)
+					t.Errorf("%s %s: %d: %s", roundTrip.Method, roundTrip.Target, roundTrip.Status, problem)
 				}
 				reported[key] = true
 			}

@@ -13,9 +13,9 @@ func TestMissingDatabase_RespondsAsClientsExpect(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, path := range []string{"/databases/nope/docs?id=a", "/topology?name=nope", "/databases/nope/stats?failure=check"} {
-		a := n.Want(http.StatusServiceUnavailable, "GET", path, "")
-		a.WantError(t, "DatabaseDoesNotExistException", "nope")
-		if got := a.Header.Get("Database-Missing"); got != "nope" {
+		resp := n.Want(http.StatusServiceUnavailable, "GET", path, "")
+		resp.WantError(t, "DatabaseDoesNotExistException", "nope")
+		if got := resp.Header.Get("Database-Missing"); got != "nope" {
 			t.Errorf("%s: Database-Missing = %q, want nope", path, got)
 		}
 	}
@@ -39,14 +39,14 @@ func TestRoutes_ReportsUnknownRoutes(t *testing.T) {
 func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(method, path, feature string) {
+	wantUnsupported := func(method, path, feature string) {
 		t.Helper()
 		n.Want(http.StatusNotImplemented, method, path, "").WantError(t, "NotSupportedException", "does not support "+feature+":")
 	}
-	f("PUT", "/databases/db1/Admin/AI?id=0", "AI agents")
-	f("POST", "/databases/db1/admin/etl/raven/test", "RavenDB's own tests of ETL tasks")
-	f("DELETE", "/databases/db1/admin/tasks?id=1&type=GenAi", "tasks of the type GenAi")
-	f("GET", "/databases/db1/task?key=1&type=GenAi", "tasks of the type GenAi")
+	wantUnsupported("PUT", "/databases/db1/Admin/AI?id=0", "AI agents")
+	wantUnsupported("POST", "/databases/db1/admin/etl/raven/test", "RavenDB's own tests of ETL tasks")
+	wantUnsupported("DELETE", "/databases/db1/admin/tasks?id=1&type=GenAi", "tasks of the type GenAi")
+	wantUnsupported("GET", "/databases/db1/task?key=1&type=GenAi", "tasks of the type GenAi")
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/etlx", "").WantError(t, "RouteNotFoundException", "")
 	for _, path := range api.MissingFeaturePaths() {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {

@@ -11,9 +11,9 @@ import (
 // A handler that called DB.View directly would ignore the snapshot that the request selects.
 func TestHandlers_ReadThroughTheRequest(t *testing.T) {
 	t.Parallel()
-	subpackages, _ := filepath.Glob("*/*.go") // the pattern is valid
-	own, _ := filepath.Glob("*.go")
-	for _, name := range slices.Concat(own, subpackages) {
+	subpackageFiles, _ := filepath.Glob("*/*.go") // the pattern is valid
+	packageFiles, _ := filepath.Glob("*.go")
+	for _, name := range slices.Concat(packageFiles, subpackageFiles) {
 		name = filepath.ToSlash(name)
 		// render.DocumentOrNull reads a backup, which has no leased snapshots.
 		if strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "apitest/") || name == "render/documents.go" {

@@ -18,7 +18,7 @@ const subscriptionExceptionPrefix = exceptionPrefix + "Documents.Subscriptions."
 func subscriptionStatusFor(err error) (status web.ErrorStatus, ok bool) {
 	status = statusByKind[fault.Of(err)]
 	switch {
-	case web.IsError[*state.SubscriptionMissingError](err), web.IsError[*subscription.MissingError](err):
+	case web.IsError[*state.SubscriptionMissingError](err), web.IsError[*subscription.NotFoundError](err):
 		// Not 404, which clients turn into null.
 		status = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptionPrefix + "SubscriptionDoesNotExistException"}
 	case web.IsError[*state.SubscriptionExistsError](err), web.IsError[*subscriptions.InvalidError](err):
@@ -34,7 +34,7 @@ func subscriptionStatusFor(err error) (status web.ErrorStatus, ok bool) {
 		status = web.ErrorStatus{
 			Code: http.StatusTemporaryRedirect, Type: subscriptionExceptionPrefix + "SubscriptionDoesNotBelongToNodeException",
 		}
-	case web.IsError[*subscription.ElsewhereError](err), web.IsError[*subscriptions.OwnerUnreachableError](err):
+	case web.IsError[*subscription.NotOwnerError](err), web.IsError[*subscriptions.OwnerUnreachableError](err):
 		status.Type = subscriptionExceptionPrefix + "SubscriptionDoesNotBelongToNodeException"
 	case web.IsError[*subscription.BatchExpiredError](err):
 		status.Type = subscriptionExceptionPrefix + "SubscriptionBatchExpiredException"

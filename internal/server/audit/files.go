@@ -16,20 +16,20 @@ import (
 
 // logFile identifies one file of the log. All entries in a file are from the same day.
 type logFile struct {
-	name  string
-	first uint64    // number of the file's first entry
-	day   time.Time // midnight UTC of that day
+	name        string
+	firstNumber uint64    // number of the file's first entry
+	day         time.Time // midnight UTC of that day
 }
 
 const fileSuffix = ".ndjson"
 
 // newLogFile returns the file that starts with e. Its name starts with the entry number rather than
 // the date, because clocks can go backward.
-func fileFor(e Entry) logFile {
-	return logFile{name: fmt.Sprintf("%012d-%s%s", e.Number, e.Time.Format(time.DateOnly), fileSuffix), first: e.Number, day: dayOf(e.Time)}
+func newLogFile(e Entry) logFile {
+	return logFile{name: fmt.Sprintf("%012d-%s%s", e.Number, e.Time.Format(time.DateOnly), fileSuffix), firstNumber: e.Number, day: startOfDay(e.Time)}
 }
 
-func dayOf(t time.Time) time.Time { return t.Truncate(24 * time.Hour) }
+func startOfDay(t time.Time) time.Time { return t.Truncate(24 * time.Hour) }
 
 // listFiles returns the log files in dir, oldest first. It ignores files with other names.
 func listFiles(disk vfs.FS, dir string) (files []logFile, err error) {
@@ -46,7 +46,7 @@ func listFiles(disk vfs.FS, dir string) (files []logFile, err error) {
 			files = append(files, logFile{name, first, day})
 		}
 	}
-	slices.SortStableFunc(files, func(a, b logFile) int { return cmp.Compare(a.first, b.first) })
+	slices.SortStableFunc(files, func(a, b logFile) int { return cmp.Compare(a.firstNumber, b.firstNumber) })
 	return files, nil
 }
 

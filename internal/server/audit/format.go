@@ -73,7 +73,7 @@ func decode(line []byte) (e Entry, ok bool) {
 
 // hashLine returns the hex SHA-256 hash of line. The hash covers the trailing newline, so that it
 // matches the output of sha256sum.
-func hashOf(line []byte) string {
+func hashLine(line []byte) string {
 	sum := sha256.Sum256(line)
 	return hex.EncodeToString(sum[:])
 }

@@ -12,7 +12,7 @@ import (
 func (l *Log) List(ctx context.Context, before uint64, limit int) ([]Entry, error) {
 	l.deleteMu.RLock()
 	defer l.deleteMu.RUnlock()
-	return List(ctx, l.o.FS, l.o.Dir, before, limit)
+	return List(ctx, l.opts.FS, l.opts.Dir, before, limit)
 }
 
 // List returns the newest entries numbered below before, newest first; a before of 0 means no
@@ -27,7 +27,7 @@ func List(ctx context.Context, disk vfs.FS, dir string, before uint64, limit int
 	if before == 0 {
 		before = numberMax + 1
 	}
-	if i := slices.IndexFunc(files, func(f logFile) bool { return f.first >= before }); i >= 0 {
+	if i := slices.IndexFunc(files, func(f logFile) bool { return f.firstNumber >= before }); i >= 0 {
 		files = files[:i+1]
 	}
 	hasOutcome := map[uint64]bool{}

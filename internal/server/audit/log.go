@@ -11,7 +11,7 @@ import (
 
 // Log is the audit log of one node. It is safe for concurrent use.
 type Log struct {
-	o        Options
+	opts     Options
 	refusals refusalLimiter
 
 	maintainMu        sync.Mutex // held by Maintain; guards the next two fields
@@ -35,7 +35,7 @@ type Log struct {
 // Record appends an entry. Repeated refusals are only counted and later summarized, so that a flood
 // of them takes little space. An entry that cannot be written waits in the in-memory backlog.
 func (l *Log) Record(e Entry) {
-	e.Time = l.o.Now().UTC()
+	e.Time = l.opts.Now().UTC()
 	if e.Outcome == Refused && e.Start == 0 {
 		if e = e.sanitized(); l.refusals.admit(e) {
 			l.add(e, refusalBacklogMax)
@@ -52,7 +52,7 @@ func (l *Log) Record(e Entry) {
 // *StalledError, and the action must not start. A critical action is allowed regardless, because it
 // may be needed to free disk space.
 func (l *Log) Begin(e Entry, critical bool) (start uint64, err error) {
-	e.Time, e.Outcome = l.o.Now().UTC(), Started
+	e.Time, e.Outcome = l.opts.Now().UTC(), Started
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
 	if l.flushLocked(); len(l.backlog) >= BacklogMax && !critical {
@@ -83,7 +83,7 @@ func (l *Log) addLocked(e Entry, backlogMax int) (number uint64) {
 	// Copy the entry to the server log, which may be on another disk, because a crash would lose
 	// the backlog.
 	if l.writeErr != nil {
-		l.o.Logger.Error("failed to write audit entry", "caller", e.Caller, "credential", e.Credential, "from", e.From,
+		l.opts.Logger.Error("failed to write audit entry", "caller", e.Caller, "credential", e.Credential, "from", e.From,
 			"action", e.Action, "target", e.Target,
 			"outcome", e.Outcome, "kept_in_memory", number != 0, "err", l.writeErr)
 	}
@@ -104,40 +104,40 @@ func (l *Log) flushLocked() {
 }
 
 func (l *Log) damageEntry(reason string) Entry {
-	return Entry{Time: l.o.Now().UTC(), Action: "check audit log", Outcome: Damaged, Reason: reason}
+	return Entry{Time: l.opts.Now().UTC(), Action: "check audit log", Outcome: Damaged, Reason: reason}
 }
 
 // writeLocked appends one entry and syncs it. It opens the file by name every time, so that entries
 // never go to an unlinked file after the file has been replaced.
 func (l *Log) writeLocked(e Entry) error {
 	if l.dirLock == nil {
-		return fmt.Errorf("the audit log in %s is closed", l.o.Dir)
+		return fmt.Errorf("the audit log in %s is closed", l.opts.Dir)
 	}
 	e.Number, e.Previous = l.head.Number+1, l.head.Hash
 	line := encode(e)
 	if l.writeErr == nil && !l.fitsLocked(e, len(line)) { // a retry writes the same line at the same offset
-		l.file, l.size = fileFor(e), 0
+		l.file, l.size = newLogFile(e), 0
 	}
-	if err := l.file.writeAt(l.o.FS, l.o.Dir, line, l.size); err != nil {
+	if err := l.file.writeAt(l.opts.FS, l.opts.Dir, line, l.size); err != nil {
 		return fmt.Errorf("write the audit log: %w", err)
 	}
-	l.head, l.size = Anchor{Number: e.Number, Hash: hashOf(line)}, l.size+int64(len(line))
+	l.head, l.size = Anchor{Number: e.Number, Hash: hashLine(line)}, l.size+int64(len(line))
 	return nil
 }
 
 // fitsLocked reports whether e, with a line of the given size, belongs in the current file. If the
 // file's size was changed externally, it reports false, which leaves that file untouched.
 func (l *Log) fitsLocked(e Entry, bytes int) bool {
-	if l.size == 0 || !l.file.day.Equal(dayOf(e.Time)) || l.size+int64(bytes) > min(fileBytesMax, l.o.KeepBytes/4) {
+	if l.size == 0 || !l.file.day.Equal(startOfDay(e.Time)) || l.size+int64(bytes) > min(fileBytesMax, l.opts.KeepBytes/4) {
 		return false
 	}
-	info, err := l.o.FS.Stat(path.Join(l.o.Dir, l.file.name))
+	info, err := l.opts.FS.Stat(path.Join(l.opts.Dir, l.file.name))
 	return err == nil && info.SizeBytes == l.size
 }
 
 // writeState returns the newest durable entry, the length of the backlog, and the error that keeps
 // the backlog from being written.
-func (l *Log) state() (head Anchor, waiting int, writeErr error) {
+func (l *Log) writeState() (head Anchor, backlogLen int, writeErr error) {
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
 	return l.head, len(l.backlog), l.writeErr
@@ -159,7 +159,7 @@ func (l *Log) Close() error {
 // flush writes the backlog and the refusal summaries that are due. If all is set, it writes every
 // pending summary.
 func (l *Log) flush(all bool) {
-	for _, e := range l.refusals.summaries(l.o.Now().UTC(), all) {
+	for _, e := range l.refusals.summaries(l.opts.Now().UTC(), all) {
 		l.add(e, refusalBacklogMax)
 	}
 	l.writeMu.Lock()

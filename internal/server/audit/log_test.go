@@ -36,9 +36,9 @@ type fixture struct {
 
 func newFixture(t testing.TB, disk vfs.FS) *fixture {
 	t.Helper()
-	w := &fixture{t: t, disk: disk, now: time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC), keepBytes: 1 << 30}
-	w.reopen()
-	return w
+	fx := &fixture{t: t, disk: disk, now: time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC), keepBytes: 1 << 30}
+	fx.reopen()
+	return fx
 }
 
 func (f *fixture) options() audit.Options {
@@ -76,7 +76,7 @@ func (f *fixture) must(err error) {
 	}
 }
 
-func (f *fixture) record(n int) {
+func (f *fixture) recordEntries(n int) {
 	for i := range n {
 		f.Record(audit.Entry{Caller: "ann", Action: "act", Target: fmt.Sprint("thing ", i), Outcome: audit.Succeeded})
 	}
@@ -89,12 +89,12 @@ func (f *fixture) maintain() {
 
 // wantProblem verifies the log, and fails the test unless some problem contains substring. An empty
 // substring means that there must be no problems.
-func (f *fixture) wantProblem(part string) audit.Report {
+func (f *fixture) wantProblem(substring string) audit.Report {
 	f.t.Helper()
 	r, err := f.Verify(f.t.Context())
 	f.must(err)
-	if got := strings.Join(r.Problems, "\n"); (part == "") != (got == "") || !strings.Contains(got, part) {
-		f.t.Errorf("problems: %q, want %q", got, part)
+	if got := strings.Join(r.Problems, "\n"); (substring == "") != (got == "") || !strings.Contains(got, substring) {
+		f.t.Errorf("problems: %q, want %q", got, substring)
 	}
 	return r
 }
@@ -118,52 +118,52 @@ func (f *fixture) files() (names []string) {
 }
 
 func TestLog_ListPagesAndShowsEachActionOnce(t *testing.T) {
-	w := newFixture(t, memfs.New())
+	fx := newFixture(t, memfs.New())
 	for i := range 4 {
 		e := audit.Entry{Action: fmt.Sprint("act ", i)}
 		var err error
-		e.Start, err = w.Begin(e, false)
-		w.must(err)
-		w.now = w.now.Add(day) // put the outcome in the next file
+		e.Start, err = fx.Begin(e, false)
+		fx.must(err)
+		fx.now = fx.now.Add(day) // put the outcome in the next file
 		if e.Outcome = audit.Succeeded; i != 2 {
-			w.Record(e)
+			fx.Record(e)
 		}
-		w.reopen()
+		fx.reopen()
 	}
 	var got []string
-	for page := w.list(0, 1); len(page) > 0; page = w.list(page[0].Number, 1) {
+	for page := fx.list(0, 1); len(page) > 0; page = fx.list(page[0].Number, 1) {
 		got = append(got, fmt.Sprint(page[0].Number, " ", page[0].Action, " ", page[0].Outcome))
 	}
 	if want := []string{"7 act 3 Succeeded", "5 act 2 Started", "4 act 1 Succeeded", "2 act 0 Succeeded"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	w.wantProblem("")
+	fx.wantProblem("")
 }
 
 func TestLog_SanitizesArbitraryText(t *testing.T) {
-	w := newFixture(t, memfs.New())
+	fx := newFixture(t, memfs.New())
 	key := "rk1-" + strings.Repeat("k", 80)
 	for _, text := range []string{"a\n{\"Number\":9}\n\x1b[2J\xff\u2028", strings.Repeat(`"`, 1<<20), strings.Repeat("\xff", 9000), "id=" + key} {
-		w.Record(audit.Entry{Caller: text, Credential: text, Via: text, From: text, Action: text, Target: text, Reason: text, Outcome: audit.Failed})
+		fx.Record(audit.Entry{Caller: text, Credential: text, Via: text, From: text, Action: text, Target: text, Reason: text, Outcome: audit.Failed})
 	}
-	data, err := vfs.ReadFile(w.disk, w.files()[0])
-	if w.must(err); w.wantProblem("").Entries != 4 || strings.Contains(string(data), `\u001b`) || strings.Contains(string(data), key[:20]) {
+	data, err := vfs.ReadFile(fx.disk, fx.files()[0])
+	if fx.must(err); fx.wantProblem("").Entries != 4 || strings.Contains(string(data), `\u001b`) || strings.Contains(string(data), key[:20]) {
 		t.Errorf("file = %.2000s, want 4 entries without escape characters or the key", data)
 	}
 }
 
 func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
-	w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+	fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 	var writers sync.WaitGroup
 	for range 4 {
-		writers.Go(func() { w.record(50) })
+		writers.Go(func() { fx.recordEntries(50) })
 	}
-	w.maintain()
-	w.wantProblem("")
-	if writers.Wait(); w.wantProblem("").Entries != 200 {
+	fx.maintain()
+	fx.wantProblem("")
+	if writers.Wait(); fx.wantProblem("").Entries != 200 {
 		t.Error("the log does not have the 200 entries that were recorded")
 	}
-	if _, err := audit.Open(w.options()); err == nil {
+	if _, err := audit.Open(fx.options()); err == nil {
 		t.Error("a second node opened the log")
 	}
 }
@@ -171,39 +171,39 @@ func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	// run writes entries, and returns the number of the last entry that was confirmed as durable.
-	run := func(w *fixture) (confirmed uint64) {
-		w.keepBytes = 8 << 10
+	run := func(fx *fixture) (confirmed uint64) {
+		fx.keepBytes = 8 << 10
 		var err error
-		if w.Log, err = audit.Open(w.options()); err != nil {
+		if fx.Log, err = audit.Open(fx.options()); err != nil {
 			return 0
 		}
 		for i := range 12 {
-			w.Record(audit.Entry{Action: "act", Target: strings.Repeat("x", 700), Outcome: audit.Succeeded})
-			if r, err := w.Verify(t.Context()); err != nil || len(r.Problems) > 0 {
+			fx.Record(audit.Entry{Action: "act", Target: strings.Repeat("x", 700), Outcome: audit.Succeeded})
+			if r, err := fx.Verify(t.Context()); err != nil || len(r.Problems) > 0 {
 				break
 			}
-			if confirmed = w.list(0, 1)[0].Number; i%4 == 3 && w.Maintain(t.Context()) != nil {
+			if confirmed = fx.list(0, 1)[0].Number; i%4 == 3 && fx.Maintain(t.Context()) != nil {
 				break
 			}
 		}
 		return confirmed
 	}
-	whole := memfs.New(memfs.Record())
-	run(&fixture{t: t, disk: whole, now: time.Unix(1e9, 0)})
-	for i := range whole.OpCount() {
+	reference := memfs.New(memfs.Record())
+	run(&fixture{t: t, disk: reference, now: time.Unix(1e9, 0)})
+	for i := range reference.OpCount() {
 		disk := memfs.New(memfs.DieAtOp(i))
-		before := fixture{t: t, disk: disk, now: time.Unix(1e9, 0)}
-		confirmed := run(&before)
+		crashed := fixture{t: t, disk: disk, now: time.Unix(1e9, 0)}
+		confirmed := run(&crashed)
 		for _, mode := range memfs.CrashModes() {
-			w := before
-			w.Log, w.disk = nil, disk.AfterCrash(mode, uint64(i))
-			w.reopen()
-			w.record(1)
-			if got := w.list(0, 1)[0].Number; got <= confirmed {
+			fx := crashed
+			fx.Log, fx.disk = nil, disk.AfterCrash(mode, uint64(i))
+			fx.reopen()
+			fx.recordEntries(1)
+			if got := fx.list(0, 1)[0].Number; got <= confirmed {
 				t.Errorf("the next entry has number %d, want more than the %d confirmed entries", got, confirmed)
 			}
-			w.maintain()
-			if w.wantProblem(""); t.Failed() {
+			fx.maintain()
+			if fx.wantProblem(""); t.Failed() {
 				t.Fatalf("failed after a power cut at operation %d in mode %v", i, mode)
 			}
 		}
@@ -213,71 +213,71 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 func TestLog_LosesNothingToOneFailedOperation(t *testing.T) {
 	for i := range 30 {
 		disk := errorfs.New(memfs.New())
-		w := newFixture(t, disk)
+		fx := newFixture(t, disk)
 		disk.Fail(errorfs.Nth(i, &errorfs.PartialError{Bytes: 10, Err: vfs.ErrNoSpace}))
-		w.record(4)
+		fx.recordEntries(4)
 		disk.Fail(nil)
-		if w.maintain(); w.wantProblem("").Entries != 4 {
+		if fx.maintain(); fx.wantProblem("").Entries != 4 {
 			t.Errorf("operation %d failed, and entries are missing", i)
 		}
 	}
 }
 
-func TestLog_OnAFullDisk(t *testing.T) {
+func TestLog_QueuesEntriesWhileDiskIsFull(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
-	w := newFixture(t, disk)
-	w.record(1)
+	fx := newFixture(t, disk)
+	fx.recordEntries(1)
 	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.WriteAt))
 	for i := range 2 * audit.BacklogMax {
-		w.now = w.now.Add(time.Minute)
-		w.Record(audit.Entry{From: fmt.Sprint("source ", i), Outcome: audit.Refused})
-		_ = w.Maintain(t.Context())
+		fx.now = fx.now.Add(time.Minute)
+		fx.Record(audit.Entry{From: fmt.Sprint("source ", i), Outcome: audit.Refused})
+		_ = fx.Maintain(t.Context())
 	}
-	if _, err := w.Begin(audit.Entry{}, false); err != nil {
+	if _, err := fx.Begin(audit.Entry{}, false); err != nil {
 		t.Fatalf("anonymous refusals stalled the log: %v", err)
 	}
-	w.record(audit.BacklogMax / 2)
-	if _, err := w.Begin(audit.Entry{}, false); fault.Of(err) != fault.Unavailable {
+	fx.recordEntries(audit.BacklogMax / 2)
+	if _, err := fx.Begin(audit.Entry{}, false); fault.Of(err) != fault.Unavailable {
 		t.Errorf("Begin with a full backlog = %v, want an Unavailable error", err)
 	}
-	start, err := w.Begin(audit.Entry{Action: "delete"}, true)
-	w.must(err)
-	w.wantProblem("waiting in memory")
+	start, err := fx.Begin(audit.Entry{Action: "delete"}, true)
+	fx.must(err)
+	fx.wantProblem("waiting in memory")
 
 	disk.Fail(nil)
-	w.maintain()
-	w.wantProblem("entries were lost")
-	if got := w.list(start+1, 1)[0]; got.Action != "delete" {
+	fx.maintain()
+	fx.wantProblem("entries were lost")
+	if got := fx.list(start+1, 1)[0]; got.Action != "delete" {
 		t.Errorf("entry %d = %+v, want the critical delete action", start, got)
 	}
 }
 
 func TestRetention_KeepsTheChainValid(t *testing.T) {
-	w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+	fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 	for range 3 {
-		w.record(2)
-		w.maintain()
-		w.now = w.now.Add(15 * day)
+		fx.recordEntries(2)
+		fx.maintain()
+		fx.now = fx.now.Add(15 * day)
 	}
-	w.clusterErr = errors.New("no majority")
-	if err := w.Maintain(t.Context()); err == nil || !strings.Contains(w.files()[0], "001-") {
-		t.Errorf("Maintain without the cluster = %v with files %v, want an error and no file deleted", err, w.files())
+	fx.clusterErr = errors.New("no majority")
+	if err := fx.Maintain(t.Context()); err == nil || !strings.Contains(fx.files()[0], "001-") {
+		t.Errorf("Maintain without the cluster = %v with files %v, want an error and no file deleted", err, fx.files())
 	}
-	w.clusterErr = nil
-	w.maintain()
-	if w.wantProblem(""); w.anchor.First != 3 || w.list(0, 1)[0].Target != "entries 1 to 2" || !strings.Contains(w.files()[0], "003-") {
-		t.Errorf("after retention by age: anchor = %+v, files = %v; want entries 1 and 2 deleted", w.anchor, w.files())
+	fx.clusterErr = nil
+	fx.maintain()
+	if fx.wantProblem(""); fx.anchor.First != 3 || fx.list(0, 1)[0].Target != "entries 1 to 2" || !strings.Contains(fx.files()[0], "003-") {
+		t.Errorf("after retention by age: anchor = %+v, files = %v; want entries 1 and 2 deleted", fx.anchor, fx.files())
 	}
-	version := w.version
-	if w.maintain(); w.version != version {
+	version := fx.version
+	if fx.maintain(); fx.version != version {
 		t.Error("an idle log got another anchor")
 	}
 
-	w.keepBytes = 8 << 10
-	w.reopen()
-	w.record(500)
-	w.maintain()
-	if r := w.wantProblem(""); r.Entries < 20 || r.Entries > 50 {
+	fx.keepBytes = 8 << 10
+	fx.reopen()
+	fx.recordEntries(500)
+	fx.maintain()
+	if r := fx.wantProblem(""); r.Entries < 20 || r.Entries > 50 {
 		t.Errorf("after retention by size: %d entries are left, want 20 to 50", r.Entries)
 	}
 }
@@ -285,32 +285,32 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 func TestRefusals_AreCountedExactlyInFewEntries(t *testing.T) {
 	// checkFlood records refusals for a whole day, and one refusal of an authenticated user halfway
 	// through. The log must count all of them in at most entriesMax entries.
-	f := func(name string, from func(i int) string, entriesMax int) {
+	checkFlood := func(name string, from func(i int) string, entriesMax int) {
 		t.Helper()
-		w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
+		fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 		const sent = 24 * 60 * 20
 		for i := range sent {
-			w.Record(audit.Entry{From: from(i), Action: fmt.Sprint("GET /", i), Outcome: audit.Refused})
+			fx.Record(audit.Entry{From: from(i), Action: fmt.Sprint("GET /", i), Outcome: audit.Refused})
 			if i == sent/2 {
-				w.Record(audit.Entry{From: from(i), Credential: "ann", Outcome: audit.Refused})
+				fx.Record(audit.Entry{From: from(i), Credential: "ann", Outcome: audit.Refused})
 			}
-			if w.now = w.now.Add(3 * time.Second); i%20 == 0 {
-				w.anchor = audit.Anchor{} // without an anchor, Maintain need not read the file
-				w.maintain()
+			if fx.now = fx.now.Add(3 * time.Second); i%20 == 0 {
+				fx.anchor = audit.Anchor{} // without an anchor, Maintain need not read the file
+				fx.maintain()
 			}
 		}
-		w.reopen()
-		var entries, counted, known int
-		for page := w.list(0, 1000); len(page) > 0; page = w.list(page[len(page)-1].Number, 1000) {
+		fx.reopen()
+		var entries, counted, authenticated int
+		for page := fx.list(0, 1000); len(page) > 0; page = fx.list(page[len(page)-1].Number, 1000) {
 			for _, e := range page {
-				entries, counted, known = entries+1, counted+int(max(e.Count, 1)), known+len(e.Credential)
+				entries, counted, authenticated = entries+1, counted+int(max(e.Count, 1)), authenticated+len(e.Credential)
 			}
 		}
-		if t.Logf("%s: %d entries", name, entries); entries > entriesMax || counted != sent+1 || known == 0 {
-			t.Errorf("%s: %d entries count %d of %d refusals, authenticated caller listed: %t; want few entries that count all refusals and list that caller", name, entries, counted, sent+1, known > 0)
+		if t.Logf("%s: %d entries", name, entries); entries > entriesMax || counted != sent+1 || authenticated == 0 {
+			t.Errorf("%s: %d entries count %d of %d refusals, authenticated caller listed: %t; want few entries that count all refusals and list that caller", name, entries, counted, sent+1, authenticated > 0)
 		}
 	}
-	f("one address", func(int) string { return "192.0.2.1" }, 30)
-	f("one IPv6 network", func(i int) string { return fmt.Sprintf("2001:db8::%x", i) }, 30)
-	f("a new address each time", func(i int) string { return fmt.Sprintf("10.0.%d.%d", i>>8, i&255) }, 3100)
+	checkFlood("one address", func(int) string { return "192.0.2.1" }, 30)
+	checkFlood("one IPv6 network", func(i int) string { return fmt.Sprintf("2001:db8::%x", i) }, 30)
+	checkFlood("a new address each time", func(i int) string { return fmt.Sprintf("10.0.%d.%d", i>>8, i&255) }, 3100)
 }

@@ -32,7 +32,7 @@ func (l *Log) Run(ctx context.Context) {
 		}
 		err := l.Maintain(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
-			l.o.Logger.Warn("failed to anchor or clean up audit log; retrying", "err", err)
+			l.opts.Logger.Warn("failed to anchor or clean up audit log; retrying", "err", err)
 		}
 		failing = err != nil
 	}
@@ -47,7 +47,7 @@ func (l *Log) Maintain(ctx context.Context) error {
 	l.maintainMu.Lock()
 	defer l.maintainMu.Unlock()
 	l.flush(false)
-	files, err := listFiles(l.o.FS, l.o.Dir)
+	files, err := listFiles(l.opts.FS, l.opts.Dir)
 	if err != nil {
 		return err
 	}
@@ -55,26 +55,26 @@ func (l *Log) Maintain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var first uint64
+	var firstKept uint64
 	if len(files) > 0 {
-		first = files[expired].first
+		firstKept = files[expired].firstNumber
 	}
-	if expired > 0 && first != l.retentionRecorded {
-		l.retentionRecorded = first
+	if expired > 0 && firstKept != l.retentionRecorded {
+		l.retentionRecorded = firstKept
 		l.Record(Entry{
-			Action: "apply audit log retention", Target: fmt.Sprintf("entries %d to %d", files[0].first, first-1), Outcome: Succeeded,
+			Action: "apply audit log retention", Target: fmt.Sprintf("entries %d to %d", files[0].firstNumber, firstKept-1), Outcome: Succeeded,
 		})
 	}
-	if err := l.updateAnchor(ctx, first); err != nil || expired == 0 {
+	if err := l.updateAnchor(ctx, firstKept); err != nil || expired == 0 {
 		return err
 	}
 	l.deleteMu.Lock()
 	defer l.deleteMu.Unlock()
 	for _, f := range files[:expired] {
-		if err := l.o.FS.Remove(path.Join(l.o.Dir, f.name)); err != nil {
+		if err := l.opts.FS.Remove(path.Join(l.opts.Dir, f.name)); err != nil {
 			return fmt.Errorf("delete an old audit file: %w", err)
 		}
-		if err := l.o.FS.SyncDir(l.o.Dir); err != nil { // sync after each file, so that a crash cannot leave a gap
+		if err := l.opts.FS.SyncDir(l.opts.Dir); err != nil { // sync after each file, so that a crash cannot leave a gap
 			return fmt.Errorf("delete an old audit file: %w", err)
 		}
 	}
@@ -84,17 +84,17 @@ func (l *Log) Maintain(ctx context.Context) error {
 // countExpired returns how many of the oldest files retention should delete. The file with the
 // newest entry is always kept, because the chain continues from it.
 func (l *Log) countExpired(files []logFile) (count int, err error) {
-	head, _, _ := l.state()
+	head, _, _ := l.writeState()
 	sizes, total := make([]int64, len(files)), int64(0)
 	for i, f := range files {
-		info, err := l.o.FS.Stat(path.Join(l.o.Dir, f.name))
+		info, err := l.opts.FS.Stat(path.Join(l.opts.Dir, f.name))
 		if err != nil {
 			return 0, fmt.Errorf("measure the audit log: %w", err)
 		}
 		sizes[i], total = info.SizeBytes, total+info.SizeBytes
 	}
-	for ; count+1 < len(files) && files[count+1].first <= head.Number; count++ {
-		if total <= l.o.KeepBytes && l.o.Now().Sub(files[count].day.AddDate(0, 0, 1)) < l.o.KeepFor {
+	for ; count+1 < len(files) && files[count+1].firstNumber <= head.Number; count++ {
+		if total <= l.opts.KeepBytes && l.opts.Now().Sub(files[count].day.AddDate(0, 0, 1)) < l.opts.KeepFor {
 			break
 		}
 		total -= sizes[count]
@@ -105,58 +105,58 @@ func (l *Log) countExpired(files []logFile) (count int, err error) {
 // updateAnchor stores a new anchor, with firstKept as the oldest entry to keep. If the files do not
 // match the old anchor, it first appends a Damaged entry; otherwise a restart and the new anchor
 // would hide the tampering.
-func (l *Log) updateAnchor(ctx context.Context, first uint64) error {
-	if l.o.Anchors == nil {
+func (l *Log) updateAnchor(ctx context.Context, firstKept uint64) error {
+	if l.opts.Anchors == nil {
 		return nil
 	}
-	next, _, _ := l.state()
-	next.First = first
-	if old, _ := l.o.Anchors.Load(); old == next {
+	next, _, _ := l.writeState()
+	next.First = firstKept
+	if old, _ := l.opts.Anchors.Load(); old == next {
 		return nil
 	}
-	if err := l.o.Anchors.CatchUp(ctx); err != nil {
+	if err := l.opts.Anchors.CatchUp(ctx); err != nil {
 		return err
 	}
-	old, version := l.o.Anchors.Load()
+	old, version := l.opts.Anchors.Load()
 	problem, err := l.checkAnchor(old)
 	if err != nil {
 		return err
 	}
 	if problem != "" && old != l.reportedMismatch {
 		l.reportedMismatch = old
-		l.o.Logger.Error("audit log does not match its anchor", "dir", l.o.Dir, "problem", problem)
+		l.opts.Logger.Error("audit log does not match its anchor", "dir", l.opts.Dir, "problem", problem)
 		l.add(l.damageEntry(problem), 2*criticalBacklogMax) // queued even if the backlog is full
 	}
-	next, waiting, writeErr := l.state()
-	if problem != "" && waiting > 0 {
+	next, backlogLen, writeErr := l.writeState()
+	if problem != "" && backlogLen > 0 {
 		return writeErr
 	}
-	if next.First = first; first == 0 { // there were no files yet
+	if next.First = firstKept; firstKept == 0 { // there were no files yet
 		next.First = next.Number
 	}
-	return l.o.Anchors.Store(ctx, next, version)
+	return l.opts.Anchors.Store(ctx, next, version)
 }
 
 // checkAnchor describes how the files differ from a, or returns "" if they match. It only checks
 // both ends of the log: a change in between breaks the hash chain permanently.
 func (l *Log) checkAnchor(a Anchor) (problem string, err error) {
-	files, err := listFiles(l.o.FS, l.o.Dir)
+	files, err := listFiles(l.opts.FS, l.opts.Dir)
 	if err != nil || a.Number == 0 {
 		return "", err
 	}
-	if len(files) > 0 && files[0].first > a.First {
-		return describeMissing(a.First, files[0].first-1), nil
+	if len(files) > 0 && files[0].firstNumber > a.First {
+		return describeMissing(a.First, files[0].firstNumber-1), nil
 	}
 	for _, f := range slices.Backward(files) {
-		if f.first > a.Number {
+		if f.firstNumber > a.Number {
 			continue
 		}
-		data, err := f.read(l.o.FS, l.o.Dir)
+		data, err := f.read(l.opts.FS, l.opts.Dir)
 		if err != nil {
 			return "", err
 		}
 		for line := range bytes.Lines(data) {
-			if hashOf(line) == a.Hash {
+			if hashLine(line) == a.Hash {
 				return "", nil
 			}
 		}

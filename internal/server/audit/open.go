@@ -33,7 +33,7 @@ func Open(o Options) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock the audit log, which only one node can use: %w", err)
 	}
-	l := &Log{o: o, dirLock: lock}
+	l := &Log{opts: o, dirLock: lock}
 	if err := l.recoverHead(); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
@@ -43,12 +43,12 @@ func Open(o Options) (*Log, error) {
 // recoverHead finds the newest entry. It removes the partial line that a crash can leave after that
 // entry; such a line was never acknowledged as written.
 func (l *Log) recoverHead() error {
-	files, err := listFiles(l.o.FS, l.o.Dir)
+	files, err := listFiles(l.opts.FS, l.opts.Dir)
 	if err != nil {
 		return err
 	}
 	for _, f := range slices.Backward(files) {
-		data, err := f.read(l.o.FS, l.o.Dir)
+		data, err := f.read(l.opts.FS, l.opts.Dir)
 		if err != nil {
 			return err
 		}
@@ -57,26 +57,26 @@ func (l *Log) recoverHead() error {
 		for line := range bytes.Lines(data) {
 			size += len(line)
 			// A forged entry number must not exhaust the number space.
-			if e, ok := decode(line); ok && e.Number < f.first+fileBytesMax {
-				validBytes, last = size, Anchor{Number: e.Number, Hash: hashOf(line)}
+			if e, ok := decode(line); ok && e.Number < f.firstNumber+fileBytesMax {
+				validBytes, last = size, Anchor{Number: e.Number, Hash: hashLine(line)}
 			}
 		}
 		switch {
-		case size-validBytes > lineBytesMax || size > fileBytesMax || validBytes > 0 && last.Number < f.first:
+		case size-validBytes > lineBytesMax || size > fileBytesMax || validBytes > 0 && last.Number < f.firstNumber:
 			// A crash cannot cause this damage, so preserve the file and start a new one.
-			l.head = Anchor{Number: max(last.Number, f.first), Hash: last.Hash}
+			l.head = Anchor{Number: max(last.Number, f.firstNumber), Hash: last.Hash}
 			return nil
 		case validBytes == 0:
-			if err := errors.Join(l.o.FS.Remove(path.Join(l.o.Dir, f.name)), l.o.FS.SyncDir(l.o.Dir)); err != nil {
+			if err := errors.Join(l.opts.FS.Remove(path.Join(l.opts.Dir, f.name)), l.opts.FS.SyncDir(l.opts.Dir)); err != nil {
 				return fmt.Errorf("remove an incomplete file of the audit log: %w", err)
 			}
 			continue
 		case validBytes < size:
-			l.o.Logger.Warn("removed an incomplete entry from the end of the audit log", "file", f.name, "bytes", size-validBytes)
+			l.opts.Logger.Warn("removed an incomplete entry from the end of the audit log", "file", f.name, "bytes", size-validBytes)
 		}
 		// A crashed process may have left its last entry unsynced. Sync it now, because new entries
 		// must not be chained to an entry that could still be lost.
-		if err := errors.Join(f.writeAt(l.o.FS, l.o.Dir, nil, int64(validBytes)), l.o.FS.SyncDir(l.o.Dir)); err != nil {
+		if err := errors.Join(f.writeAt(l.opts.FS, l.opts.Dir, nil, int64(validBytes)), l.opts.FS.SyncDir(l.opts.Dir)); err != nil {
 			return fmt.Errorf("open the audit log: %w", err)
 		}
 		l.head, l.file, l.size = last, f, int64(validBytes)

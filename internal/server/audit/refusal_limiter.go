@@ -39,32 +39,32 @@ type refusalCounter struct {
 
 // admit reports whether e should be written now. If not, it counts e for a later summary.
 func (r *refusalLimiter) admit(e Entry) bool {
-	b, key := &r.anonymous, source{network: networkOf(e.From)}
+	budget, key := &r.anonymous, source{network: clientNetwork(e.From)}
 	if e.Credential != "" {
-		b, key.credential, key.action = &r.authenticated, e.Credential, e.Action
+		budget, key.credential, key.action = &r.authenticated, e.Credential, e.Action
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if t, ok := b.sources[key]; ok {
-		t.last = e
-		t.count++
+	if counter, ok := budget.sources[key]; ok {
+		counter.last = e
+		counter.count++
 		return false
 	}
-	if b.refilledAt.Before(e.Time) {
-		b.refilledAt = e.Time
+	if budget.refilledAt.Before(e.Time) {
+		budget.refilledAt = e.Time
 	}
-	if len(b.sources) >= sourcesMax || b.refilledAt.Sub(e.Time) >= sourcesMax*newSourceInterval {
-		if b.others.count++; b.others.count == 1 {
-			b.others.due = e.Time.Add(summaryIntervalFirst)
+	if len(budget.sources) >= sourcesMax || budget.refilledAt.Sub(e.Time) >= sourcesMax*newSourceInterval {
+		if budget.others.count++; budget.others.count == 1 {
+			budget.others.due = e.Time.Add(summaryIntervalFirst)
 		}
-		b.others.last = e
+		budget.others.last = e
 		return false
 	}
-	if b.sources == nil {
-		b.sources = map[source]*refusalCounter{}
+	if budget.sources == nil {
+		budget.sources = map[source]*refusalCounter{}
 	}
-	b.refilledAt = b.refilledAt.Add(newSourceInterval)
-	b.sources[key] = &refusalCounter{interval: summaryIntervalFirst, due: e.Time.Add(summaryIntervalFirst)}
+	budget.refilledAt = budget.refilledAt.Add(newSourceInterval)
+	budget.sources[key] = &refusalCounter{interval: summaryIntervalFirst, due: e.Time.Add(summaryIntervalFirst)}
 	return true
 }
 
@@ -73,24 +73,26 @@ func (r *refusalLimiter) admit(e Entry) bool {
 func (r *refusalLimiter) summaries(now time.Time, all bool) (list []Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, b := range []*sourceBudget{&r.authenticated, &r.anonymous} {
-		for key, t := range b.sources {
+	for _, budget := range []*sourceBudget{&r.authenticated, &r.anonymous} {
+		for key, counter := range budget.sources {
 			switch {
-			case !all && now.Before(t.due):
-			case t.count == 0:
-				delete(b.sources, key)
+			case !all && now.Before(counter.due):
+			case counter.count == 0:
+				delete(budget.sources, key)
 			default:
-				list = append(list, t.take())
-				t.interval = min(4*t.interval, summaryIntervalMax)
-				t.due = now.Add(t.interval)
+				list = append(list, counter.takeSummary())
+				counter.interval = min(4*counter.interval, summaryIntervalMax)
+				counter.due = now.Add(counter.interval)
 			}
 		}
-		if b.others.count > 0 && (all || !now.Before(b.others.due)) {
-			e := b.others.take()
+		if budget.others.count > 0 && (all || !now.Before(budget.others.due)) {
+			e := budget.others.takeSummary()
 			list = append(list, Entry{Time: e.Time, Action: "requests from other sources", Outcome: Refused, Count: e.Count})
 		}
 	}
-	slices.SortFunc(list, func(a, b Entry) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.From, b.From)) })
+	slices.SortFunc(list, func(a, budget Entry) int {
+		return cmp.Or(a.Time.Compare(budget.Time), cmp.Compare(a.From, budget.From))
+	})
 	for i := range list {
 		list[i].Time = now
 	}
@@ -98,7 +100,7 @@ func (r *refusalLimiter) summaries(now time.Time, all bool) (list []Entry) {
 }
 
 // takeSummary returns the last refusal with its Count set, and resets the count.
-func (c *refusalCounter) take() Entry {
+func (c *refusalCounter) takeSummary() Entry {
 	e := c.last
 	e.Count, c.count = c.count, 0
 	return e
@@ -106,7 +108,7 @@ func (c *refusalCounter) take() Entry {
 
 // clientNetwork returns an IPv4 address as is, and the /64 prefix of an IPv6 address, since a
 // single host usually controls a whole /64.
-func networkOf(from string) string {
+func clientNetwork(from string) string {
 	addr, err := netip.ParseAddr(from)
 	if addr = addr.Unmap(); err != nil {
 		return from

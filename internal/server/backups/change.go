@@ -40,7 +40,7 @@ func (s *Service) Put(ctx context.Context, database string, task backupdef.Task,
 		old, err = taskconfig.Ref{ID: task.TaskID}.FindBackup(d)
 		if err != nil && !slices.ContainsFunc(
 			taskconfig.InactiveTasks(d, state.RecordBackups),
-			func(k taskconfig.InactiveTask) bool { return k.TaskID == task.TaskID },
+			func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == task.TaskID },
 		) {
 			return taskconfig.Result{}, err
 		}
@@ -48,7 +48,7 @@ func (s *Service) Put(ctx context.Context, database string, task backupdef.Task,
 	if old.ServerWide {
 		return taskconfig.Result{}, serverWideError(old)
 	}
-	task.Name = cmp.Or(task.Name, old.Name, task.FreeName(func(name string) bool {
+	task.Name = cmp.Or(task.Name, old.Name, task.UnusedName(func(name string) bool {
 		_, err := taskconfig.Ref{Name: name}.FindBackup(d)
 		return err == nil
 	}))
@@ -57,17 +57,17 @@ func (s *Service) Put(ctx context.Context, database string, task backupdef.Task,
 		return taskconfig.Result{}, err
 	}
 	cmd := state.PutBackup{Name: d.Name, DatabaseID: d.ID, Backup: b, Paused: &task.Disabled}
-	if cmd.Assign, err = taskconfig.Reassign(d, old.Task(), assignmentOf(task)); err != nil {
+	if cmd.Assign, err = taskconfig.Reassign(d, old.Task(), taskAssignment(task)); err != nil {
 		return taskconfig.Result{}, err
 	}
 	return s.proposeBackup(ctx, opts, b.ID, cmd)
 }
 
 func serverWideError(b state.Backup) error {
-	return &state.BackupConflictError{Name: b.Name, Why: state.IsServerWide}
+	return &state.BackupConflictError{Name: b.Name, Why: state.ReasonServerWide}
 }
 
-func assignmentOf(task backupdef.Task) state.Assignment {
+func taskAssignment(task backupdef.Task) state.Assignment {
 	if task.MentorNode == nil {
 		return state.Assignment{}
 	}
@@ -129,8 +129,8 @@ func (s *Service) completeDefinition(
 
 // checkPrivileges prevents the administrator of a database from using the node's files, programs
 // and secrets, beyond what an operator has already allowed in approvedDef.
-func (s *Service) checkPrivileges(def, approved backupdef.Definition, byOperator bool) error {
-	return s.taskConfig.CheckPrivileges(def.Privileges(&approved), def.Settings, byOperator)
+func (s *Service) checkPrivileges(def, approvedDef backupdef.Definition, byOperator bool) error {
+	return s.taskConfig.CheckPrivileges(def.Privileges(&approvedDef), def.Settings, byOperator)
 }
 
 // checkApproved repeats checkPrivileges on the node that runs a task. That node may have different
@@ -205,12 +205,12 @@ func (s *Service) PutServerWide(ctx context.Context, task backupdef.Task, opts C
 	if err != nil && task.TaskID != 0 {
 		return taskconfig.Result{}, err
 	}
-	task.Name = cmp.Or(task.Name, old.Name, task.FreeName(taskconfig.ServerWideBackups(s.cluster.State()).HasName))
+	task.Name = cmp.Or(task.Name, old.Name, task.UnusedName(taskconfig.ServerWideBackups(s.cluster.State()).HasName))
 	b, err := s.prepareBackup(nil, old.Backup, task, opts.ByOperator)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	serverWide := state.ServerWideBackup{Backup: b, Paused: task.Disabled, Assign: assignmentOf(task), Excluded: task.ExcludedDatabases}
+	serverWide := state.ServerWideBackup{Backup: b, Paused: task.Disabled, Assign: taskAssignment(task), Excluded: task.ExcludedDatabases}
 	return s.proposeBackup(ctx, opts, b.ID, state.PutServerWideBackup{Backup: serverWide})
 }
 

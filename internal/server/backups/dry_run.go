@@ -60,7 +60,7 @@ func (s *Service) Test(ctx context.Context, database string, task backupdef.Task
 	if err != nil {
 		return result, err
 	}
-	zone, err := cron.Zone(def.TimeZone)
+	zone, err := cron.LoadZone(def.TimeZone)
 	if result.TimeZoneError = errorText(err); err != nil {
 		zone = time.UTC
 	}
@@ -68,10 +68,10 @@ func (s *Service) Test(ctx context.Context, database string, task backupdef.Task
 	result.Incremental = s.testSchedule("IncrementalBackupFrequency", def.IncrementalBackupFrequency, zone)
 	result.Targets = make([]TargetTestResult, len(def.Enabled()))
 	var wg sync.WaitGroup
-	for i, to := range def.Enabled() {
+	for i, dest := range def.Enabled() {
 		wg.Go(func() {
 			result.Targets[i] = TargetTestResult{
-				Target: string(to.Kind()), Location: to.Location(), Error: errorText(s.testTarget(ctx, to)),
+				Target: string(dest.Kind()), Location: dest.Location(), Error: errorText(s.testTarget(ctx, dest)),
 			}
 		})
 	}
@@ -98,33 +98,33 @@ func (s *Service) testSchedule(property string, text *string, zone *time.Locatio
 // testTarget performs each operation that a backup needs on a target: it writes a file, reads it
 // back and lists it. Backups do not need the permission to delete, so a failure to remove the file
 // is ignored.
-func (s *Service) testTarget(ctx context.Context, to objstore.Destination) error {
-	if to.Local != nil {
-		if err := s.taskConfig.CheckTargets(objstore.Settings{Local: to.Local}); err != nil {
+func (s *Service) testTarget(ctx context.Context, dest objstore.Destination) error {
+	if dest.Local != nil {
+		if err := s.taskConfig.CheckTargets(objstore.Settings{Local: dest.Local}); err != nil {
 			return err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, targetTestTimeout)
 	defer cancel()
-	o := s.targets
-	o.Backoff.Attempts = 1 // do not retry while a user is waiting
-	t, err := o.Open(ctx, to)
+	opts := s.targets
+	opts.Backoff.Attempts = 1 // do not retry while a user is waiting
+	target, err := opts.Open(ctx, dest)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = t.Close() }() // the error does not matter: each write is durable when it returns
+	defer func() { _ = target.Close() }() // the error does not matter: each write is durable when it returns
 	name, content := "connection-test-"+rand.Text()+".txt", []byte("Rookery wrote this file to test a backup target. You can delete it.\n")
-	if err := t.Put(ctx, name, objstore.Bytes(content), time.Time{}); err != nil {
+	if err := target.Put(ctx, name, objstore.Bytes(content), time.Time{}); err != nil {
 		return err
 	}
-	defer func() { _ = t.Remove(ctx, name) }()
-	switch read, err := objstore.ReadAll(ctx, t, name); {
+	defer func() { _ = target.Remove(ctx, name) }()
+	switch read, err := objstore.ReadAll(ctx, target, name); {
 	case err != nil:
 		return fmt.Errorf("a file was written, but cannot be read back: %w", err)
 	case !bytes.Equal(read, content):
 		return errors.New("a file was written, but it came back changed")
 	}
-	for _, err := range t.List(ctx, name) {
+	for _, err := range target.List(ctx, name) {
 		if err != nil {
 			return fmt.Errorf("a file was written, but files cannot be listed: %w", err)
 		}

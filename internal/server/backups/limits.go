@@ -8,7 +8,7 @@ const (
 
 	// pinUnreachableMax is how long an unreachable node can postpone retention. Without this limit,
 	// a lost node would cause the targets to fill up.
-	pinAwayMax = time.Hour
+	pinUnreachableMax = time.Hour
 
 	// unprotectedProblemLinger is how long the problem of unprotected writes is still reported
 	// after the writes are safe, so that a target that is slightly too slow does not flood the
@@ -35,7 +35,7 @@ const (
 
 	// abandonRetryInterval is how often a node retries deleting the database of an interrupted
 	// restore.
-	retryInterval = 2 * time.Second
+	abandonRetryInterval = 2 * time.Second
 
 	// watchInterval is how often the backup tasks of this node are checked for problems.
 	watchInterval = time.Second

@@ -112,15 +112,15 @@ func (s *Service) taskOwner(d *state.Database, b state.Backup) (string, error) {
 // Delay cancels the running backup of a task and schedules it again after the delay. id is the ID
 // of the task or of the backup's operation.
 func (s *Service) Delay(ctx context.Context, database string, id uint64, delay time.Duration) error {
-	all, err := s.Status(ctx, database)
+	status, err := s.Status(ctx, database)
 	if err != nil {
 		return err
 	}
-	for _, t := range all.Tasks {
+	for _, t := range status.Tasks {
 		if r := t.Status.Running; t.ID == id || r != nil && uint64(r.OperationID) == id {
-			owner, err := s.taskOwner(all.Record, t.Backup)
+			owner, err := s.taskOwner(status.Record, t.Backup)
 			if err == nil {
-				_, err = s.sendRequest(ctx, owner, all.Record, backupRequest{Ask: requestDelay, TaskID: t.ID, Delay: delay})
+				_, err = s.sendRequest(ctx, owner, status.Record, backupRequest{Ask: requestDelay, TaskID: t.ID, Delay: delay})
 			}
 			return err
 		}
@@ -223,19 +223,19 @@ func (s *Service) handleRequest(ctx context.Context, req backupRequest) (resp ba
 			return resp, err
 		}
 	}
-	switch rep := s.replicas.Find(req.Database, req.DatabaseID); {
-	case rep == nil:
-		return resp, &schedule.NotHeldError{Node: s.cluster.Tag()}
+	switch local := s.replicas.Find(req.Database, req.DatabaseID); {
+	case local == nil:
+		return resp, &schedule.NotStartedError{Node: s.cluster.Tag()}
 	case req.Ask == requestStatus:
-		if status, ok := rep.backups.Status(req.TaskID); ok {
+		if status, ok := local.backups.Status(req.TaskID); ok {
 			resp.Status = &status
 		}
 	case req.Ask == requestStart && backupOperationKinds[req.Kind] != "":
-		id, err := rep.backups.Start(ctx, req.TaskID, req.Etag, req.Kind)
+		id, err := local.backups.Start(ctx, req.TaskID, req.Etag, req.Kind)
 		return backupResponse{OperationID: operation.ID(id)}, err
 	case req.Ask != requestDelay:
 		return resp, errors.New("the question is unknown: upgrade all nodes")
-	case !rep.backups.Delay(req.TaskID, req.Delay):
+	case !local.backups.Delay(req.TaskID, req.Delay):
 		return resp, &remoteError{Of: fault.Conflict, Text: "the backup task is not making a backup that could be delayed"}
 	}
 	return resp, nil
@@ -251,8 +251,8 @@ func (s *Service) handleOperationRequest(req backupRequest) *remoteOperation {
 	}
 	if status.Kind == "" { // the operation is queued, or was canceled while it was queued
 		status.Kind = backupOperationKinds[schedule.Full]
-		if rep := s.replicas.Find(req.Database, req.DatabaseID); status.State == operation.InProgress &&
-			(rep == nil || !rep.backups.IsPending(int64(req.OperationID))) {
+		if local := s.replicas.Find(req.Database, req.DatabaseID); status.State == operation.InProgress &&
+			(local == nil || !local.backups.IsPending(int64(req.OperationID))) {
 			return nil
 		}
 	}

@@ -22,7 +22,7 @@ func (s *Service) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
 	pinned, failures := make([][]archive.ID, len(nodes)), make([]error, len(nodes))
 	var requests sync.WaitGroup
 	for i, node := range nodes {
-		if node.IsAway() && s.now().Sub(node.AwaySince) > pinAwayMax {
+		if node.IsAway() && s.now().Sub(node.AwaySince) > pinUnreachableMax {
 			continue
 		}
 		requests.Go(func() {

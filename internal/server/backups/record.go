@@ -97,9 +97,9 @@ func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error)
 func isSameTask(a, b backupdef.Task) bool {
 	commonFields := func(t backupdef.Task) []byte {
 		var locations []string
-		for _, to := range t.Enabled() {
-			if to.SFTP == nil {
-				locations = append(locations, to.Location())
+		for _, dest := range t.Enabled() {
+			if dest.SFTP == nil {
+				locations = append(locations, dest.Location())
 			}
 		}
 		return state.MustMarshal([]any{t.Name, t.Disabled, t.BackupType, t.FullBackupFrequency, t.IncrementalBackupFrequency, locations})

@@ -76,22 +76,22 @@ func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 
 // newRunner returns the runner that makes the backups of a definition. opts holds the options that
 // depend on the task, and newRunner fills in the rest. b is zero for a one-time backup.
-func (rep *Replica) newRunner(s *Service, b state.Backup, def backupdef.Definition, o backup.Options) (schedule.Runner, error) {
+func (rep *Replica) newRunner(s *Service, b state.Backup, def backupdef.Definition, opts backup.Options) (schedule.Runner, error) {
 	key, err := s.backupKey(rep.Record, def)
 	if err != nil {
 		return nil, err
 	}
-	c := schedule.ConfigOf(def, s.now())
-	c.TaskID, c.Name, c.Key, c.Destinations = b.ID, b.Name, key, destinationsOf(rep.Record, b, def)
+	cfg := schedule.ConfigOf(def, s.now())
+	cfg.TaskID, cfg.Name, cfg.Key, cfg.Destinations = b.ID, b.Name, key, taskDestinations(rep.Record, b, def)
 	if limit := s.config.Backup.BytesPerSecond; limit > 0 {
-		c.BytesPerSecond = min(cmp.Or(c.BytesPerSecond, limit), limit)
+		cfg.BytesPerSecond = min(cmp.Or(cfg.BytesPerSecond, limit), limit)
 	}
-	o.DB, o.Cluster, o.NodeTag, o.Open, o.FS, o.Dir = rep.DB, s.cluster, s.cluster.Tag(), s.openTarget, s.fs, s.databaseDir(rep.Record.Name)
-	o.Now, o.Random, o.Logger, o.AcquireSlot = s.now, s.random, s.log, s.acquireBackupSlot
-	o.Pinned = s.pinnedBackups
-	o.DatabaseKey, o.Keys = rep.Key, rep.ExternalKeys()
-	o.TempFS, o.TempDir = s.backupTemp()
-	return schedule.NewRunner(o, c), nil
+	opts.DB, opts.Cluster, opts.NodeTag, opts.Open, opts.FS, opts.Dir = rep.DB, s.cluster, s.cluster.Tag(), s.openTarget, s.fs, s.databaseDir(rep.Record.Name)
+	opts.Now, opts.Random, opts.Logger, opts.AcquireSlot = s.now, s.random, s.log, s.acquireBackupSlot
+	opts.Pinned = s.pinnedBackups
+	opts.DatabaseKey, opts.Keys = rep.Key, rep.ExternalKeys()
+	opts.TempFS, opts.TempDir = s.backupTemp()
+	return schedule.NewRunner(opts, cfg), nil
 }
 
 // acquireBackupSlot waits until this node may run one more backup. The caller must call release
@@ -152,7 +152,7 @@ func (s *Service) StartOnce(
 		return 0, err
 	}
 	operations := backupOperations{s, rep.Record.Name}
-	if id != 0 && !operations.IsWaiting(int64(id)) {
+	if id != 0 && !operations.IsReserved(int64(id)) {
 		return 0, &operation.IDTakenError{ID: id}
 	}
 	def.FullBackupFrequency, def.IncrementalBackupFrequency, def.RetentionPolicy = nil, nil, nil
@@ -196,7 +196,7 @@ func (o backupOperations) Cancel(id int64) {
 
 func (o backupOperations) IsClosing() bool { return o.service.node.Context().Err() != nil }
 
-func (o backupOperations) IsWaiting(id int64) bool {
+func (o backupOperations) IsReserved(id int64) bool {
 	status, err := o.service.operations.Status(o.database, operation.ID(id))
 	return err == nil && status.StartedAt.IsZero()
 }

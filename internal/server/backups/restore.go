@@ -76,14 +76,14 @@ func (s *Service) openBackup(ctx context.Context, source restore.Source, pins *r
 // all requests with *state.RestoringError. If the operation fails or is canceled, the database is
 // deleted.
 func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (operation.ID, error) {
-	r := &restoration{s: s, request: request, name: request.DatabaseName}
+	r := &restoration{service: s, request: request, name: request.DatabaseName}
 	if err := r.prepare(ctx); err != nil {
 		r.release()
 		return 0, err
 	}
 	rng := s.node.NewRand()
 	r.id = state.NewDatabaseID(rng)
-	r.running = s.restores.begin(r.id)
+	r.registration = s.restores.begin(r.id)
 	begin := state.BeginRestore{
 		Name: r.name, Tag: s.cluster.Tag(), Encrypted: r.encrypted, DatabaseID: r.id,
 		TopologyID: state.NewDatabaseID(rng), ClusterTransactionID: state.NewDatabaseID(rng),
@@ -98,7 +98,7 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 	}
 	if err != nil { // If the database was created despite the error, WatchRestore deletes it.
 		r.release()
-		close(r.running.idle)
+		close(r.registration.writesDone)
 		s.restores.end(r.id)
 	}
 	return id, err
@@ -107,11 +107,11 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 // restoration holds the state of one restore, from its request to its end. Only one goroutine uses
 // it at a time.
 type restoration struct {
-	s        *Service
-	request  RestoreRequest
-	name, id string
-	running  *runningRestore
-	report   func(any)
+	service      *Service
+	request      RestoreRequest
+	name, id     string
+	registration *runningRestore
+	report       func(any)
 
 	backup  *restore.Backup
 	path    plan.Path        // the backups to restore; empty if there are exports
@@ -141,12 +141,12 @@ func (r *restoration) release() {
 
 // run performs the restore. It is the work function of the operation.
 func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
-	defer r.s.restores.end(r.id)
+	defer r.service.restores.end(r.id)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(r.running.stopped, cancel)()
+	defer context.AfterFunc(r.registration.stopped, cancel)()
 	r.report = report
-	err := r.write(ctx)
+	err := r.writeDatabase(ctx)
 	if err == nil {
 		err = r.finish(ctx)
 	}
@@ -156,10 +156,10 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	if err != nil && !r.abandon() {
 		return nil, fmt.Errorf("restore database %q: %w", r.name, err)
 	}
-	if _, err := r.s.node.Database(r.s.node.Context(), r.name); err != nil {
+	if _, err := r.service.node.Database(r.service.node.Context(), r.name); err != nil {
 		return nil, fmt.Errorf("database %q was restored, but is not available on this node yet: %w", r.name, err)
 	}
-	r.s.log.Info("database restored", "db", r.name, "source", r.origin.Database, "timeline", r.origin.Timeline,
+	r.service.log.Info("database restored", "db", r.name, "source", r.origin.Database, "timeline", r.origin.Timeline,
 		"tx", r.origin.Transaction, "as_of", r.origin.Time)
 	return r.finalResult(), nil
 }
@@ -167,13 +167,13 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 // finish commits FinishRestore, which pauses the restored tasks and makes the database available.
 // The files must already be durable.
 func (r *restoration) finish(ctx context.Context) error {
-	st := r.s.cluster.State()
+	st := r.service.cluster.State()
 	record, err := st.Find(r.name)
 	if err != nil {
 		return err
 	}
 	cmd := state.FinishRestore{Name: r.name, DatabaseID: r.id, From: r.origin, ReplicationFactor: r.request.ReplicationFactor}
-	for _, t := range r.s.node.Tasks(st, record) {
+	for _, t := range r.service.node.Tasks(st, record) {
 		// A server-wide task belongs to this cluster and not to the original database, so it keeps
 		// running.
 		if b, ok := record.Backup(t.Task.Name); ok && b.ServerWide && b.Task() == t.Task.TaskName {
@@ -186,7 +186,7 @@ func (r *restoration) finish(ctx context.Context) error {
 			cmd.Pause, r.result.TasksOff = append(cmd.Pause, t.Task.TaskName), append(r.result.TasksOff, t.Task.Name)
 		}
 	}
-	_, err = r.s.node.Propose(ctx, "", cmd)
+	_, err = r.service.node.Propose(ctx, "", cmd)
 	return err
 }
 
@@ -196,16 +196,16 @@ func (r *restoration) finish(ctx context.Context) error {
 // abandon returns true if the restore has finished after all, which happens if FinishRestore was
 // committed but its response was lost.
 func (r *restoration) abandon() (finished bool) {
-	ctx, cancel := context.WithTimeout(r.s.node.Context(), r.s.config.Cluster.OperationTimeout)
+	ctx, cancel := context.WithTimeout(r.service.node.Context(), r.service.config.Cluster.OperationTimeout)
 	defer cancel()
-	if _, err := r.s.node.Propose(ctx, "", state.AbandonRestore{Name: r.name, DatabaseID: r.id}); err != nil {
+	if _, err := r.service.node.Propose(ctx, "", state.AbandonRestore{Name: r.name, DatabaseID: r.id}); err != nil {
 		return false
 	}
-	if d, ok := r.s.cluster.State().Database(r.name); ok && d.ID == r.id {
+	if d, ok := r.service.cluster.State().Database(r.name); ok && d.ID == r.id {
 		return true
 	}
-	if err := r.s.node.AwaitRemoval(ctx, r.name); err != nil && !errors.Is(err, context.Canceled) {
-		r.s.log.Warn("files of failed restore have not been deleted yet", "db", r.name, "err", err)
+	if err := r.service.node.AwaitRemoval(ctx, r.name); err != nil && !errors.Is(err, context.Canceled) {
+		r.service.log.Warn("files of failed restore have not been deleted yet", "db", r.name, "err", err)
 	}
 	return false
 }

@@ -18,7 +18,7 @@ import (
 // prepare finds the backup, and rejects a request that would fail later. It changes neither the
 // cluster state nor any file.
 func (r *restoration) prepare(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{r.checkRequest, r.checkName, r.find, r.chooseKeys, r.checkDiskSpace} {
+	for _, step := range []func(context.Context) error{r.checkRequest, r.checkName, r.findRestorePoint, r.chooseKeys, r.checkDiskSpace} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -28,7 +28,7 @@ func (r *restoration) prepare(ctx context.Context) error {
 
 func (r *restoration) checkRequest(context.Context) error {
 	req := &r.request
-	switch nodes := len(r.s.cluster.State().Nodes); {
+	switch nodes := len(r.service.cluster.State().Nodes); {
 	case req.DatabaseName == "":
 		return restore.Invalidf("DatabaseName is missing: give a name for the new database")
 	case req.DataDirectory != "":
@@ -50,7 +50,7 @@ func (r *restoration) checkName(context.Context) error {
 	if err := state.ValidateName(r.name); err != nil {
 		return err
 	}
-	st := r.s.cluster.State()
+	st := r.service.cluster.State()
 	if _, exists := st.DatabaseID(r.name); exists {
 		existsErr := &state.DatabaseExistsError{Name: r.name}
 		if _, active := st.Database(r.name); !active {
@@ -58,8 +58,8 @@ func (r *restoration) checkName(context.Context) error {
 		}
 		return existsErr
 	}
-	dir := r.s.databaseDir(r.name)
-	names, err := r.s.fs.List(dir)
+	dir := r.service.databaseDir(r.name)
+	names, err := r.service.fs.List(dir)
 	if len(names) > 0 {
 		return restore.Invalidf(
 			"the directory %q is not empty: it has the files of a deleted database, or a stored key. Choose another name, or move the directory away",
@@ -72,12 +72,12 @@ func (r *restoration) checkName(context.Context) error {
 	return err
 }
 
-func (r *restoration) find(ctx context.Context) (err error) {
+func (r *restoration) findRestorePoint(ctx context.Context) (err error) {
 	source := r.request.Source
 	if source.FromTask == nil { // Official clients send a single key for both an encrypted database and its backup.
 		source.BackupEncryptionSettings.Key = cmp.Or(source.BackupEncryptionSettings.Key, r.request.EncryptionKey)
 	}
-	if r.backup, err = r.s.openBackup(ctx, source, &r.s.pins); err != nil {
+	if r.backup, err = r.service.openBackup(ctx, source, &r.service.pins); err != nil {
 		return err
 	}
 	if r.exports, err = r.backup.FindExports(); err != nil || len(r.exports) > 0 {
@@ -117,11 +117,11 @@ func (r *restoration) chooseKeys(ctx context.Context) error {
 		return nil
 	}
 	r.key = cmp.Or(r.key, r.sourceKey)
-	err := r.s.node.CheckEncryption(ctx, r.name)
+	err := r.service.node.CheckEncryption(ctx, r.name)
 	switch {
 	case err != nil && r.request.Encrypted == nil && r.request.EncryptionKey == "":
 		return fmt.Errorf("the original was encrypted, so the restored database is too unless Encrypted is false, but %w", err)
-	case err != nil || r.request.ReplicationFactor <= 1 || r.s.security != nil:
+	case err != nil || r.request.ReplicationFactor <= 1 || r.service.security != nil:
 	case r.key == nil:
 		return restore.Invalidf("without TLS, nodes do not send each other keys: give an EncryptionKey, and store it on the nodes of the other replicas afterwards")
 	default:
@@ -154,7 +154,7 @@ func (r *restoration) checkDiskSpace(context.Context) error {
 		needed += r.path.Documents.DataBytes
 	}
 	needed += restore.RequiredBytes(r.path)
-	if free, known := vfs.FreeBytes(r.s.fs, r.s.databasesDir); known && free < needed {
+	if free, known := vfs.FreeBytes(r.service.fs, r.service.databasesDir); known && free < needed {
 		return &storage.DiskFullError{Err: fmt.Errorf(
 			"restoring database %q needs at least %d MiB, and %d MiB are free: %w", r.name, needed>>20, free>>20,
 			vfs.ErrNoSpace,

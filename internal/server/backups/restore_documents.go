@@ -73,10 +73,10 @@ func (req *DocumentsRequest) check() error {
 // documentsSource is the restore point that a DocumentsRequest names.
 type documentsSource struct {
 	*DocumentsRequest
-	backup *restore.Backup
-	path   plan.Path
-	key    *[archive.KeyBytes]byte // key of the pages of an encrypted snapshot
-	into   *database.DB
+	backup      *restore.Backup
+	path        plan.Path
+	key         *[archive.KeyBytes]byte // key of the pages of an encrypted snapshot
+	destination *database.DB
 }
 
 // findDocuments finds the restore point and the destination of a request. It returns the errors
@@ -87,28 +87,28 @@ func (s *Service) findDocuments(ctx context.Context, req *DocumentsRequest) (d *
 	}
 	d = &documentsSource{DocumentsRequest: req}
 	if req.Into != "" {
-		if d.into, err = s.node.Database(ctx, req.Into); err != nil {
+		if d.destination, err = s.node.Database(ctx, req.Into); err != nil {
 			return nil, err
 		}
 	}
 	if d.backup, err = s.openBackup(ctx, req.Source, &s.pins); err != nil {
 		return nil, err
 	}
-	if err := d.find(); err != nil {
+	if err := d.findRestorePoint(); err != nil {
 		d.close()
 		return nil, err
 	}
 	return d, nil
 }
 
-func (d *documentsSource) find() (err error) {
+func (d *documentsSource) findRestorePoint() (err error) {
 	if d.path, err = d.backup.Find(); err != nil {
 		return fmt.Errorf("%s: %w", d.backup.Target.Location(), err)
 	}
 	last, pagesEncrypted := d.path.Last(), d.path.Documents.Identity.Encrypted
-	if (last.DatabaseEncrypted || pagesEncrypted) && !d.Preview && !d.into.Env().Identity().Encrypted {
+	if (last.DatabaseEncrypted || pagesEncrypted) && !d.Preview && !d.destination.Env().Identity().Encrypted {
 		return restore.Invalidf("database %q was encrypted, and %q is not: its documents would be stored in clear. Name an encrypted database, "+
-			"or restore the whole backup with Encrypted set to false", last.Database, d.into.Name())
+			"or restore the whole backup with Encrypted set to false", last.Database, d.destination.Name())
 	}
 	if pagesEncrypted {
 		d.key = new([archive.KeyBytes]byte)
@@ -126,11 +126,11 @@ func (d *documentsSource) close() {
 
 // withDocuments opens the restore point, calls fn with it, and closes it.
 func (s *Service) withDocuments(ctx context.Context, d *documentsSource, fn func(*browse.Backup, DocumentsPoint) error) error {
-	b, done, err := s.openRestorePoint(ctx, d.backup.Target, d.backup.Key, d.path, d.key, d.selection())
+	b, cleanup, err := s.openRestorePoint(ctx, d.backup.Target, d.backup.Key, d.path, d.key, d.selection())
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer cleanup()
 	last := d.path.Last()
 	return fn(b, DocumentsPoint{
 		SourceDatabase: last.Database, Kind: last.Kind, Timeline: d.path.Point.Timeline, Transaction: uint64(b.Tx), Time: b.Time,
@@ -146,10 +146,10 @@ func (req *DocumentsRequest) selection() browse.Selection {
 // cleanup to close and remove it. pagesKey is nil unless the pages of a snapshot are encrypted.
 func (s *Service) openRestorePoint(
 	ctx context.Context, t objstore.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
-) (b *browse.Backup, done func(), err error) {
+) (b *browse.Backup, cleanup func(), err error) {
 	random, last := s.node.NewRand(), p.Last()
 	fs, temp := s.backupTemp()
-	o := database.Options{
+	opts := database.Options{
 		Name: last.Database, Dir: path.Join(
 			temp, fmt.Sprintf("browse-%016x", random.Uint64()),
 		), FS: fs, NodeTag: s.cluster.Tag(), DatabaseID: state.NewDatabaseID(random),
@@ -160,19 +160,19 @@ func (s *Service) openRestorePoint(
 		},
 	}
 	if pagesKey != nil || last.Kind == archive.Logical && (last.Encrypted || last.DatabaseEncrypted) {
-		if o.Encryption, err = s.scratchEncryption(pagesKey); err != nil {
+		if opts.Encryption, err = s.scratchEncryption(pagesKey); err != nil {
 			return nil, nil, err
 		}
 	}
-	if b, err = browse.Open(ctx, browse.Options{Target: t, Key: key, Path: p, Database: o, Only: selection}); err != nil {
-		o.DestroyKey()
+	if b, err = browse.Open(ctx, browse.Options{Target: t, Key: key, Path: p, Database: opts, Only: selection}); err != nil {
+		opts.DestroyKey()
 		return nil, nil, explainKeyError(err)
 	}
 	return b, func() {
 		if err := b.Close(); err != nil {
-			s.log.Warn("failed to remove temporary files of a restore point", "dir", o.Dir, "err", err)
+			s.log.Warn("failed to remove temporary files of a restore point", "dir", opts.Dir, "err", err)
 		}
-		o.DestroyKey()
+		opts.DestroyKey()
 	}, nil
 }
 
@@ -192,14 +192,14 @@ func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encry
 // PreviewDocuments calls preview with the restore point that req selects and with the database
 // req.Into, which is nil if req names none. It does not check the caller's permissions.
 func (s *Service) PreviewDocuments(
-	ctx context.Context, req DocumentsRequest, show func(backup, current *database.DB, point DocumentsPoint) error,
+	ctx context.Context, req DocumentsRequest, preview func(backup, current *database.DB, point DocumentsPoint) error,
 ) error {
 	d, err := s.findDocuments(ctx, &req)
 	if err != nil {
 		return err
 	}
 	defer d.close()
-	return s.withDocuments(ctx, d, func(b *browse.Backup, point DocumentsPoint) error { return show(b.DB, d.into, point) })
+	return s.withDocuments(ctx, d, func(b *browse.Backup, point DocumentsPoint) error { return preview(b.DB, d.destination, point) })
 }
 
 // StartDocumentsRestore starts a server operation that writes documents from a backup into a
@@ -210,10 +210,10 @@ func (s *Service) StartDocumentsRestore(ctx context.Context, req DocumentsReques
 		return 0, err
 	}
 	id, err := s.operations.Start(operation.Spec{
-		Kind: "DocumentsRestore", Description: d.into.Name(),
+		Kind: "DocumentsRestore", Description: d.destination.Name(),
 	}, func(ctx context.Context, report func(any)) (result any, err error) {
 		defer d.close()
-		err = d.into.RunLoad(ctx, func(ctx context.Context) (err error) {
+		err = d.destination.RunLoad(ctx, func(ctx context.Context) (err error) {
 			result, err = s.restoreDocuments(ctx, d, report)
 			return err
 		})
@@ -233,21 +233,21 @@ func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, repo
 		if dataErr != nil { // the documents are useful even without the cluster data
 			result.Notes = append(result.Notes, fmt.Sprintf("Some documents may lack their atomic guards: %v.", dataErr))
 		}
-		result.Result, err = browse.Recover(ctx, b.DB, d.into, browse.Recovery{
+		result.Result, err = browse.Recover(ctx, b.DB, d.destination, browse.Recovery{
 			Selection: d.selection(), OnlyMissing: d.OnlyMissing, HadGuard: data.HasGuard,
 			Guard: func(ids []string) error {
 				guards := make([]values.MissingGuard, len(ids))
 				for i, id := range ids {
 					guards[i].ID = id
 				}
-				return values.RestoreGuards(ctx, d.into.Name(), guards, s.executor.ClusterAccess(d.into).Propose)
+				return values.RestoreGuards(ctx, d.destination.Name(), guards, s.executor.ClusterAccess(d.destination).Propose)
 			},
 			Progress: func(r browse.Result) { report(struct{ Processed, Total int64 }{r.Processed(), r.Total}) },
 		})
 		return err
 	})
 	if result.Restored > 0 {
-		s.log.Info("documents restored", "db", d.into.Name(), "source", result.SourceDatabase, "as_of", result.Time,
+		s.log.Info("documents restored", "db", d.destination.Name(), "source", result.SourceDatabase, "as_of", result.Time,
 			"documents", result.Restored)
 	}
 	switch {
@@ -260,6 +260,6 @@ func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, repo
 			d.Collection)
 	}
 	result.NotFound = append([]string{}, result.NotFound...)
-	result.Message = fmt.Sprintf("Restored %d of %d documents into %q.", result.Restored, result.Total, d.into.Name())
+	result.Message = fmt.Sprintf("Restored %d of %d documents into %q.", result.Restored, result.Total, d.destination.Name())
 	return result, nil
 }

@@ -15,10 +15,10 @@ import (
 type restoreReads struct {
 	// mu guards the fields below. It is held during a read, since requests to the target are sent
 	// one at a time anyway.
-	mu     sync.Mutex
-	open   func() (*browse.Backup, func(), error)
-	backup *browse.Backup
-	done   func()
+	mu      sync.Mutex
+	open    func() (*browse.Backup, func(), error)
+	backup  *browse.Backup
+	cleanup func()
 }
 
 // enableReads lets ViewRestoring read the documents of a snapshot until disable is called. The
@@ -28,18 +28,18 @@ func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	reads, point := &r.running.reads, r.path
+	reads, point := &r.registration.reads, r.path
 	reads.mu.Lock()
 	defer reads.mu.Unlock()
 	reads.open = func() (*browse.Backup, func(), error) {
-		return r.s.openRestorePoint(ctx, r.backup.Target, r.backup.Key, point, r.sourceKey, browse.Selection{})
+		return r.service.openRestorePoint(ctx, r.backup.Target, r.backup.Key, point, r.sourceKey, browse.Selection{})
 	}
 	return func() {
 		cancel()
 		reads.mu.Lock()
 		defer reads.mu.Unlock()
 		if reads.backup != nil {
-			reads.done()
+			reads.cleanup()
 		}
 		reads.open, reads.backup = nil, nil
 	}
@@ -61,7 +61,7 @@ func (s *Service) ViewRestoring(name string, fn func(*database.DB) error) (err e
 		return &state.RestoringError{Name: name}
 	}
 	if reads.backup == nil {
-		reads.backup, reads.done, err = reads.open()
+		reads.backup, reads.cleanup, err = reads.open()
 	}
 	if err == nil {
 		err = fn(reads.backup.DB)

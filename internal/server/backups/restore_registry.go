@@ -22,17 +22,17 @@ type restoreRegistry struct {
 
 // runningRestore lets other goroutines cancel a restore, wait for it, and read from its backup.
 type runningRestore struct {
-	stopped context.Context //nolint:containedctx // ends when the database is deleted
-	stop    context.CancelFunc
-	idle    chan struct{} // closed when the restore has closed its files and stopped writing
-	ended   chan struct{} // closed when the restore will propose no more commands
-	reads   restoreReads
+	stopped    context.Context //nolint:containedctx // ends when the database is deleted
+	stop       context.CancelFunc
+	writesDone chan struct{} // closed when the restore has closed its files and stopped writing
+	ended      chan struct{} // closed when the restore will propose no more commands
+	reads      restoreReads
 }
 
 // begin registers a restore. It must be called before the database is proposed to the cluster, so
 // that WatchRestore does not mistake the restore for an interrupted restore.
 func (reg *restoreRegistry) begin(id string) *runningRestore {
-	r := &runningRestore{idle: make(chan struct{}), ended: make(chan struct{})}
+	r := &runningRestore{writesDone: make(chan struct{}), ended: make(chan struct{})}
 	r.stopped, r.stop = context.WithCancel(context.Background())
 	reg.mu.Lock()
 	defer reg.mu.Unlock()
@@ -63,7 +63,7 @@ func (reg *restoreRegistry) find(id string) *runningRestore {
 func (s *Service) StopRestore(id string) {
 	if r := s.restores.find(id); r != nil {
 		r.stop()
-		<-r.idle
+		<-r.writesDone
 	}
 }
 
@@ -77,7 +77,7 @@ func (s *Service) WatchRestore(ctx context.Context, record *state.Database) {
 			return
 		}
 	}
-	retry := time.NewTicker(retryInterval)
+	retry := time.NewTicker(abandonRetryInterval)
 	defer retry.Stop()
 	for {
 		if d, ok := s.cluster.State().Database(record.Name); !ok || d.ID != record.ID || !d.IsRestoring() {

@@ -31,8 +31,8 @@ const convertDirName = "restore"
 // writeDatabase restores the files of the database and its part of the cluster state. The restore
 // has exclusive access to the database meanwhile, and writeDatabase closes the database before it
 // returns.
-func (r *restoration) write(ctx context.Context) (err error) {
-	defer close(r.running.idle)
+func (r *restoration) writeDatabase(ctx context.Context) (err error) {
+	defer close(r.registration.writesDone)
 	defer r.release()
 	defer r.enableReads(ctx)()
 	r.reportStage("Copying")
@@ -42,17 +42,17 @@ func (r *restoration) write(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o, err := r.databaseOptions(ctx)
+	opts, err := r.databaseOptions(ctx)
 	if err != nil {
 		return err
 	}
-	defer o.DestroyKey()
+	defer opts.DestroyKey()
 	if r.isSnapshot() {
-		if err := r.copySnapshot(ctx, o); err != nil {
+		if err := r.copySnapshot(ctx, opts); err != nil {
 			return err
 		}
 	}
-	db, err := database.Open(o)
+	db, err := database.Open(opts)
 	if err != nil {
 		return explainKeyError(err)
 	}
@@ -63,7 +63,7 @@ func (r *restoration) write(ctx context.Context) (err error) {
 		err = r.importFiles(ctx, db, data)
 	}
 	if err == nil {
-		err = r.applyClusterData(ctx, db, o, data)
+		err = r.applyClusterData(ctx, db, opts, data)
 	}
 	if err != nil {
 		return err
@@ -95,25 +95,25 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 // databaseOptions stores the chosen key of the new database, if any, and returns the options to
 // open the database.
 func (r *restoration) databaseOptions(ctx context.Context) (database.Options, error) {
-	record, err := r.s.cluster.State().Find(r.name)
+	record, err := r.service.cluster.State().Find(r.name)
 	if err != nil {
 		return database.Options{}, err
 	}
 	if r.key != nil {
-		if err := r.s.keys.Store(ctx, keyring.Database{Name: r.name, ID: r.id, Dir: r.s.databaseDir(r.name)}, r.key); err != nil {
+		if err := r.service.keys.Store(ctx, keyring.Database{Name: r.name, ID: r.id, Dir: r.service.databaseDir(r.name)}, r.key); err != nil {
 			return database.Options{}, err
 		}
 	}
-	return r.s.node.DatabaseOptions(ctx, record)
+	return r.service.node.DatabaseOptions(ctx, record)
 }
 
-func (r *restoration) copySnapshot(ctx context.Context, o database.Options) error {
-	from := o
+func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) error {
+	from := opts
 	if r.needsConversion() {
-		from.Dir, from.Encryption = path.Join(o.Dir, convertDirName), nil
+		from.Dir, from.Encryption = path.Join(opts.Dir, convertDirName), nil
 	}
 	copied, err := restore.Copy{
-		Target: r.backup.Target, Key: r.backup.Key, FS: o.FS, Dir: from.Dir, DropDamagedIndexes: true,
+		Target: r.backup.Target, Key: r.backup.Key, FS: opts.FS, Dir: from.Dir, DropDamagedIndexes: true,
 		Progress: func(p restore.Progress) { r.report(RestoreProgress{Stage: "Copying", Message: "Copying", Progress: p}) },
 	}.Run(ctx, r.path)
 	if err != nil {
@@ -126,10 +126,10 @@ func (r *restoration) copySnapshot(ctx context.Context, o database.Options) erro
 	}
 	r.addNotes(copied.Notes...)
 	if r.needsConversion() {
-		return r.convert(ctx, from, o)
+		return r.convert(ctx, from, opts)
 	}
 	r.reportStage("Recovering")
-	return database.AdoptIndexes(o)
+	return database.AdoptIndexes(opts)
 }
 
 func (r *restoration) setOrigin() {
@@ -143,11 +143,11 @@ func (r *restoration) setOrigin() {
 func (r *restoration) convert(ctx context.Context, from, to database.Options) error {
 	r.reportStage("Converting")
 	if r.sourceKey != nil {
-		key, err := secret.Seal(r.sourceKey, r.s.random, secret.Options{MustLock: r.s.config.Encryption.MustLock})
+		key, err := secret.Seal(r.sourceKey, r.service.random, secret.Options{MustLock: r.service.config.Encryption.MustLock})
 		if err != nil {
 			return err
 		}
-		from.Encryption = &storage.Encryption{Key: key, Memory: r.s.pageMemory, Random: r.s.random}
+		from.Encryption = &storage.Encryption{Key: key, Memory: r.service.pageMemory, Random: r.service.random}
 		defer from.DestroyKey()
 	}
 	err := database.CopyTo(ctx, from, to, func(p storage.CopyProgress) {
@@ -215,26 +215,26 @@ func (w *inheritWrites) SizeBytes() int { return 0 }
 
 // importFiles imports logical backups, or exports, into the empty database.
 func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *clusterdata.Data) error {
-	o := logical.RestoreOptions{SkipIndexes: r.request.SkipIndexes, Note: func(text string) { r.addNotes(text) }}
+	opts := logical.RestoreOptions{SkipIndexes: r.request.SkipIndexes, Note: func(text string) { r.addNotes(text) }}
 	if data == nil {
-		o.Cluster = importingCluster{ClusterAccess: r.s.executor.ClusterAccess(db), s: r.s, db: db}
+		opts.Cluster = importingCluster{ClusterAccess: r.service.executor.ClusterAccess(db), service: r.service, db: db}
 	} else {
 		setCompression(db, data.RecordField("DocumentsCompression"))
 	}
 	files := r.logicalFiles(ctx)
-	var opens []logical.File
+	var openers []logical.File
 	for _, f := range files {
 		r.copied.TotalFiles++
 		r.copied.TotalBytes += f.Size
-		opens = append(opens, func() (io.ReadCloser, error) {
-			from, err := f.open()
+		openers = append(openers, func() (io.ReadCloser, error) {
+			content, err := f.open()
 			if err != nil {
 				return nil, err
 			}
-			return r.withProgress(from, f.Size), nil
+			return r.withProgress(content, f.Size), nil
 		})
 	}
-	err := logical.Restore(ctx, db, o, opens...)
+	err := logical.Restore(ctx, db, opts, openers...)
 	failed, ok := errors.AsType[*logical.FileError](err)
 	if !ok || ctx.Err() != nil {
 		return err
@@ -304,8 +304,8 @@ func setCompression(db *database.DB, configuration []byte) {
 // does not apply the record to a database that is being restored.
 type importingCluster struct {
 	executor.ClusterAccess
-	s  *Service
-	db *database.DB
+	service *Service
+	db      *database.DB
 }
 
 // Propose commits cmd, and then applies the record's compression configuration and analyzers to the
@@ -320,27 +320,27 @@ func (c importingCluster) Propose(ctx context.Context, cmd state.Command) error 
 	}
 	setCompression(c.db, record.Field("DocumentsCompression"))
 	// An index that needs an invalid analyzer is skipped with a note.
-	_ = c.db.Indexes().SetAnalyzers(c.s.cluster.State().Code(record, state.Analyzers))
+	_ = c.db.Indexes().SetAnalyzers(c.service.cluster.State().Code(record, state.Analyzers))
 	return nil
 }
 
-func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, o database.Options, data *clusterdata.Data) error {
+func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opts database.Options, data *clusterdata.Data) error {
 	if data == nil {
-		return clusterdata.GuardDocuments(ctx, r.s.executor.ClusterAccess(db), db)
+		return clusterdata.GuardDocuments(ctx, r.service.executor.ClusterAccess(db), db)
 	}
 	r.reportStage("Applying cluster data")
 	applyOpts := clusterdata.ApplyOptions{
-		Cluster: r.s.executor.ClusterAccess(db), DB: db, Random: r.s.random, State: r.s.cluster.State(), SkipIndexes: r.request.SkipIndexes,
+		Cluster: r.service.executor.ClusterAccess(db), DB: db, Random: r.service.random, State: r.service.cluster.State(), SkipIndexes: r.request.SkipIndexes,
 	}
-	applyOpts.OlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.s.cluster.IsAlone()
+	applyOpts.OlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.service.cluster.IsAlone()
 	applyOpts.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Request.Time}
 	if r.path.Request.Tx != 0 { // Changes after that commit may be the mistake that the user wants to undo.
 		applyOpts.Point.BeforeTx = r.path.Point.Tx
 	}
-	if o.Encryption != nil {
+	if opts.Encryption != nil {
 		applyOpts.Keys = func() *crypt.ExternalKeys {
-			defer o.Encryption.Key.Close()
-			return crypt.NewExternalKeys(o.Encryption.Key.Open(), r.id)
+			defer opts.Encryption.Key.Close()
+			return crypt.NewExternalKeys(opts.Encryption.Key.Open(), r.id)
 		}
 	}
 	notes, err := data.Apply(ctx, applyOpts)

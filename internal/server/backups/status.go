@@ -91,8 +91,8 @@ func (s *Service) Status(ctx context.Context, database string) (Status, error) {
 }
 
 // Find returns one of the tasks. The error is a *state.BackupMissingError.
-func (b *Status) Find(ref taskconfig.Ref) (Task, error) {
-	for _, t := range b.Tasks {
+func (s *Status) Find(ref taskconfig.Ref) (Task, error) {
+	for _, t := range s.Tasks {
 		if ref.Matches(t.ID, t.Name) {
 			return t, nil
 		}
@@ -126,18 +126,18 @@ func (s *Service) summarize(status *Status) {
 		}
 		status.Warnings = append(status.Warnings, t.Status.Warnings(t.Name, now)...)
 	}
-	for _, k := range taskconfig.InactiveTasks(status.Record, state.RecordBackups) {
-		if !k.Disabled {
+	for _, inactive := range taskconfig.InactiveTasks(status.Record, state.RecordBackups) {
+		if !inactive.Disabled {
 			warn(
 				schedule.NotRunning, 0,
 				"The backup definition %.80q is only stored in the database record, and does not run. Create a backup task with this name to replace it.",
-				k.Name,
+				inactive.Name,
 			)
 			break
 		}
 	}
-	switch after := s.config.Backup.WarnAfter; {
-	case after == 0:
+	switch warnAfter := s.config.Backup.WarnAfter; {
+	case warnAfter == 0:
 	case len(status.Tasks) == 0:
 		warn(schedule.NoSchedule, 0, "This database has no backup task.")
 	case !status.HasSchedule:
@@ -145,7 +145,7 @@ func (s *Service) summarize(status *Status) {
 	case status.Unknown && status.LastProven.IsZero():
 	case status.LastProven.IsZero():
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill yet.")
-	case now.Sub(status.LastProven) > after && (!isBusy || now.Sub(status.LastProven)-after > unprovenGraceMax):
+	case now.Sub(status.LastProven) > warnAfter && (!isBusy || now.Sub(status.LastProven)-warnAfter > unprovenGraceMax):
 		// A running backup postpones the warning, because the drill of a weekly backup takes place
 		// just after the week is over.
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.",
@@ -156,11 +156,11 @@ func (s *Service) summarize(status *Status) {
 
 // Unprotected returns for how long the database has had writes that have not reached any target of
 // a continuous backup task. ok is false if the database has no such task.
-func (b *Status) Unprotected() (shortest time.Duration, ok bool) {
-	for _, t := range b.Tasks {
-		for _, to := range t.Status.Targets {
-			if to.Continuous && !t.Task.Task.Paused && (!ok || to.UnprotectedFor < shortest) {
-				shortest, ok = to.UnprotectedFor, true
+func (s *Status) Unprotected() (shortest time.Duration, ok bool) {
+	for _, t := range s.Tasks {
+		for _, target := range t.Status.Targets {
+			if target.Continuous && !t.Task.Task.Paused && (!ok || target.UnprotectedFor < shortest) {
+				shortest, ok = target.UnprotectedFor, true
 			}
 		}
 	}

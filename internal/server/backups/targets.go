@@ -57,10 +57,10 @@ func (s *Service) taskSource(ctx context.Context, database string, taskID uint64
 	if err != nil {
 		return objstore.Destination{}, nil, err
 	}
-	for _, to := range destinationsOf(d, b, def) {
-		if kind == "" || strings.EqualFold(kind, string(to.Kind())) {
+	for _, dest := range taskDestinations(d, b, def) {
+		if kind == "" || strings.EqualFold(kind, string(dest.Kind())) {
 			key, err := s.backupKey(d, def)
-			return to, key, err
+			return dest, key, err
 		}
 	}
 	return objstore.Destination{}, nil, objstore.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name,
@@ -69,7 +69,7 @@ func (s *Service) taskSource(ctx context.Context, database string, taskID uint64
 
 // taskDestinations returns the enabled targets of a backup task. For a server-wide task, each
 // database gets its own folder in each target.
-func destinationsOf(d *state.Database, b state.Backup, def backupdef.Definition) []objstore.Destination {
+func taskDestinations(d *state.Database, b state.Backup, def backupdef.Definition) []objstore.Destination {
 	list := def.Enabled()
 	for i := range list {
 		if b.ServerWide {

@@ -15,14 +15,14 @@ import (
 )
 
 var backupProblemNames = map[gossip.ProblemKind]string{
-	problemKindOf(schedule.Failed): "a failed backup", problemKindOf(schedule.DrillFailed): "a failed restore drill",
-	problemKindOf(schedule.VerifyFailed): "a failed backup verification",
-	problemKindOf(schedule.Unprotected):  "unprotected writes", problemKindOf(schedule.Gap): "a gap in the backup log",
+	toProblemKind(schedule.Failed): "a failed backup", toProblemKind(schedule.DrillFailed): "a failed restore drill",
+	toProblemKind(schedule.VerifyFailed): "a failed backup verification",
+	toProblemKind(schedule.Unprotected):  "unprotected writes", toProblemKind(schedule.Gap): "a gap in the backup log",
 }
 
 // toProblemKind returns the kind of node problem that corresponds to a backup warning. The monitor
 // of each node turns these problems into events.
-func problemKindOf(kind schedule.WarningKind) gossip.ProblemKind {
+func toProblemKind(kind schedule.WarningKind) gossip.ProblemKind {
 	return gossip.BackupKindPrefix + gossip.ProblemKind(kind)
 }
 
@@ -100,8 +100,8 @@ func (w *backupWatcher) checkDatabase(st *state.State, d *state.Database, rep *R
 		if t := d.Task(b.Task()); !t.Paused && cmp.Or(st.TaskOwner(d, t).Tag, s.cluster.Tag()) == s.cluster.Tag() {
 			keep = append(keep, b.ID)
 		}
-		status, isHeld := rep.backups.Status(b.ID)
-		if !isHeld {
+		status, runsHere := rep.backups.Status(b.ID)
+		if !runsHere {
 			continue
 		}
 		for _, warning := range status.Warnings(b.Name, now) {
@@ -124,7 +124,7 @@ func (w *backupWatcher) publish(now time.Time) {
 			delete(w.problems, key)
 			continue
 		}
-		list = append(list, gossip.Problem{Kind: problemKindOf(key.kind), Database: key.database, Text: p.text})
+		list = append(list, gossip.Problem{Kind: toProblemKind(key.kind), Database: key.database, Text: p.text})
 	}
 	slices.SortFunc(list, func(a, b gossip.Problem) int {
 		return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Kind, b.Kind))

@@ -8,9 +8,9 @@ import (
 
 // SyntaxError reports where the stream is malformed.
 type SyntaxError struct {
-	No  int   // number of the expected or malformed command, starting at 1
-	Off int64 // offset of the offending byte in the stream
-	Msg string
+	Number int   // number of the expected or malformed command, starting at 1
+	Offset int64 // offset of the offending byte in the stream
+	Msg    string
 
 	tooLarge bool
 }
@@ -24,5 +24,5 @@ func (e *SyntaxError) Kind() fault.Kind {
 }
 
 func (e *SyntaxError) Error() string {
-	return fmt.Sprintf("command %d of the stream, byte %d: %s", e.No, e.Off, e.Msg)
+	return fmt.Sprintf("command %d of the stream, byte %d: %s", e.Number, e.Offset, e.Msg)
 }

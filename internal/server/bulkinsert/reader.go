@@ -10,9 +10,9 @@ import (
 
 // Command is one unparsed command from the stream.
 type Command struct {
-	No   int    // position in the stream, starting at 1
-	Off  int64  // offset of the command's first byte in the stream
-	Text []byte // the object, including its braces; valid until the Reader is used again
+	Number int    // position in the stream, starting at 1
+	Offset int64  // offset of the command's first byte in the stream
+	Text   []byte // the object, including its braces; valid until the Reader is used again
 }
 
 // Reader reads the commands of one stream.
@@ -20,8 +20,8 @@ type Reader struct {
 	in           io.Reader
 	buf          []byte // buf[next:] has been read but not yet consumed
 	next         int
-	off          int64 // offset of buf[next] in the stream
-	no           int   // number of the last command returned
+	offset       int64 // offset of buf[next] in the stream
+	lastNumber   int   // number of the last command returned
 	rawRemaining int64 // unread raw bytes that follow the last command
 
 	started, ended bool
@@ -58,7 +58,7 @@ func (r *Reader) Next() (Command, error) {
 		r.started = true
 		r.advance(1)
 		c, err = r.peek()
-	} else if err == nil && c == ',' && r.no > 0 {
+	} else if err == nil && c == ',' && r.lastNumber > 0 {
 		r.advance(1)
 		if c, err = r.peek(); c == ']' {
 			return Command{}, r.syntaxError("there must be a command behind a comma")
@@ -82,7 +82,7 @@ func (r *Reader) readCommand() (Command, error) {
 	var s scanner
 	n := s.findEnd(r.buf[r.next:])
 	for n == 0 {
-		if s.i >= r.commandBytesMax {
+		if s.pos >= r.commandBytesMax {
 			err := r.syntaxError(fmt.Sprintf("a command is larger than %d MiB", r.commandBytesMax>>20))
 			err.tooLarge = true
 			return Command{}, err
@@ -92,8 +92,8 @@ func (r *Reader) readCommand() (Command, error) {
 		}
 		n = s.findEnd(r.buf[r.next:])
 	}
-	r.no++
-	c := Command{No: r.no, Off: r.off, Text: r.buf[r.next : r.next+n : r.next+n]}
+	r.lastNumber++
+	c := Command{Number: r.lastNumber, Offset: r.offset, Text: r.buf[r.next : r.next+n : r.next+n]}
 	r.advance(n)
 	return c, nil
 }
@@ -160,7 +160,7 @@ func (r *Reader) peek() (byte, error) {
 
 func (r *Reader) advance(n int) {
 	r.next += n
-	r.off += int64(n)
+	r.offset += int64(n)
 }
 
 // fill appends more input to the buffer. It retries reads that return neither data nor an error,
@@ -202,5 +202,5 @@ func (r *Reader) prepareBuffer() {
 }
 
 func (r *Reader) syntaxError(msg string) *SyntaxError {
-	return &SyntaxError{No: r.no + 1, Off: r.off, Msg: msg}
+	return &SyntaxError{Number: r.lastNumber + 1, Offset: r.offset, Msg: msg}
 }

@@ -19,7 +19,7 @@ import (
 // commands' offsets, and how the stream ended.
 type splitResult struct {
 	Texts    []string
-	Offs     []int64
+	Offsets  []int64
 	Complete bool // whether the closing bracket was seen
 }
 
@@ -40,64 +40,64 @@ func rawBytes(text string) int {
 // *SyntaxError.
 func split(t *testing.T, in io.Reader) splitResult {
 	t.Helper()
-	var p splitResult
+	var result splitResult
 	r := bulkinsert.NewReader(in)
 	for {
 		c, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			p.Complete = true
-			return p
+			result.Complete = true
+			return result
 		}
 		if err != nil {
 			if _, ok := errors.AsType[*bulkinsert.SyntaxError](err); !ok {
 				t.Fatal(err)
 			}
-			return p
+			return result
 		}
-		if c.No != len(p.Texts)+1 {
-			t.Fatalf("command %d has number %d", len(p.Texts)+1, c.No)
+		if c.Number != len(result.Texts)+1 {
+			t.Fatalf("command %d has number %d", len(result.Texts)+1, c.Number)
 		}
 		text := string(c.Text)
 		n := rawBytes(text)
 		raw, err := io.ReadAll(r.Raw(int64(n)))
 		if err != nil || len(raw) < n {
-			return p
+			return result
 		}
-		p.Texts, p.Offs = append(p.Texts, text+string(raw)), append(p.Offs, c.Off)
+		result.Texts, result.Offsets = append(result.Texts, text+string(raw)), append(result.Offsets, c.Offset)
 	}
 }
 
 // naiveSplit is the reference implementation of split. It has the whole stream in memory, and scans
 // it byte by byte.
-func naiveSplit(stream string) (p splitResult) {
+func naiveSplit(stream string) (result splitResult) {
 	i := 0
-	space := func() {
+	skipSpace := func() {
 		for i < len(stream) && strings.IndexByte(" \t\r\n", stream[i]) >= 0 {
 			i++
 		}
 	}
-	at := func(c byte) bool { return i < len(stream) && stream[i] == c }
-	if space(); !at('[') {
-		return p
+	nextIs := func(c byte) bool { return i < len(stream) && stream[i] == c }
+	if skipSpace(); !nextIs('[') {
+		return result
 	}
 	i++
 	for {
-		space()
-		if at(']') {
-			p.Complete = true
-			return p
+		skipSpace()
+		if nextIs(']') {
+			result.Complete = true
+			return result
 		}
-		if at(',') && len(p.Texts) > 0 {
+		if nextIs(',') && len(result.Texts) > 0 {
 			i++
-			space()
+			skipSpace()
 		}
-		if !at('{') {
-			return p
+		if !nextIs('{') {
+			return result
 		}
 		start, depth, quoted := i, 0, false
 		for first := true; first || depth > 0; first = false {
 			if i == len(stream) {
-				return p
+				return result
 			}
 			switch c := stream[i]; {
 			case quoted && c == '\\':
@@ -112,15 +112,15 @@ func naiveSplit(stream string) (p splitResult) {
 			}
 			i++
 			if i > len(stream) {
-				return p
+				return result
 			}
 		}
 		n := rawBytes(stream[start:i])
 		if i+n > len(stream) {
-			return p
+			return result
 		}
 		i += n
-		p.Texts, p.Offs = append(p.Texts, stream[start:i]), append(p.Offs, int64(start))
+		result.Texts, result.Offsets = append(result.Texts, stream[start:i]), append(result.Offsets, int64(start))
 	}
 }
 
@@ -150,7 +150,7 @@ func FuzzReader_AgreesWithNaive(f *testing.F) {
 }
 
 func TestReader_ErrorsReportPosition(t *testing.T) {
-	f := func(stream, want string) {
+	wantError := func(stream, want string) {
 		t.Helper()
 		r := bulkinsert.NewReader(strings.NewReader(stream))
 		var err error
@@ -161,18 +161,18 @@ func TestReader_ErrorsReportPosition(t *testing.T) {
 			t.Errorf("%q: %v, want %s", stream, err, want)
 		}
 	}
-	f(`{}`, "command 1 of the stream, byte 0: a bulk insert begins with a bracket: [")
-	f(`[{}, 7]`, "command 2 of the stream, byte 5: a command is a JSON object, and begins with a brace: {")
-	f(`[{},]`, "command 2 of the stream, byte 4: there must be a command behind a comma")
-	f(`[{}{"a":`, "command 2 of the stream, byte 3: the stream ends before its closing bracket: ]")
+	wantError(`{}`, "command 1 of the stream, byte 0: a bulk insert begins with a bracket: [")
+	wantError(`[{}, 7]`, "command 2 of the stream, byte 5: a command is a JSON object, and begins with a brace: {")
+	wantError(`[{},]`, "command 2 of the stream, byte 4: there must be a command behind a comma")
+	wantError(`[{}{"a":`, "command 2 of the stream, byte 3: the stream ends before its closing bracket: ]")
 }
 
 // The reader must not read past the closing bracket, because a client may wait for the response
 // before it ends its request.
 func TestReader_StopsAtClosingBracket(t *testing.T) {
 	in := io.MultiReader(strings.NewReader(`[{}]`), iotest.ErrReader(errors.New("read past the end")))
-	if p := split(t, in); !p.Complete {
-		t.Errorf("split = %+v, want a complete stream", p)
+	if result := split(t, in); !result.Complete {
+		t.Errorf("split = %+v, want a complete stream", result)
 	}
 }
 
@@ -190,7 +190,7 @@ func TestReader_PropagatesReadErrors(t *testing.T) {
 
 // Long commands are returned intact, even if they arrive in small reads and the buffer grows and
 // shrinks between them.
-func TestReader_LongCommands(t *testing.T) {
+func TestReader_ReturnsLongCommandsIntact(t *testing.T) {
 	long := func(n int) string { return fmt.Sprintf(`{"text":%q}`, strings.Repeat("x", n)) }
 	var stream bytes.Buffer
 	stream.WriteString("[")
@@ -202,9 +202,9 @@ func TestReader_LongCommands(t *testing.T) {
 		stream.WriteString(text)
 	}
 	stream.WriteString("]")
-	p := split(t, &slowReader{in: &stream})
-	if !p.Complete || !cmp.Equal(p.Texts, want) {
-		t.Errorf("got %d commands, complete = %v; want all 7 commands unchanged and a complete stream", len(p.Texts), p.Complete)
+	result := split(t, &slowReader{in: &stream})
+	if !result.Complete || !cmp.Equal(result.Texts, want) {
+		t.Errorf("got %d commands, complete = %v; want all 7 commands unchanged and a complete stream", len(result.Texts), result.Complete)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 // scanner finds the end of a JSON object. It resumes where it stopped when more input arrives, so
 // it scans each byte only once.
 type scanner struct {
-	i        int  // index of the next byte to scan
+	pos      int  // index of the next byte to scan
 	depth    int  // number of open brackets and braces
 	inString bool // whether the scanner is inside a string
 	escaped  bool // whether the previous byte started an escape sequence in that string
@@ -17,13 +17,13 @@ type scanner struct {
 // findEnd returns the length of the object at the start of text, or 0 if text ends before the
 // object does.
 func (s *scanner) findEnd(text []byte) int {
-	for s.i < len(text) {
+	for s.pos < len(text) {
 		if !s.escaped && s.scanWords(text) {
-			return s.i
+			return s.pos
 		}
-		for stop := min(s.i+8, len(text)); s.i < stop; {
-			if s.i++; s.scanByte(text[s.i-1]) {
-				return s.i
+		for stop := min(s.pos+8, len(text)); s.pos < stop; {
+			if s.pos++; s.scanByte(text[s.pos-1]) {
+				return s.pos
 			}
 		}
 	}
@@ -58,7 +58,7 @@ const ones = 0x0101_0101_0101_0101
 // Gigabytes of JSON per Second", 2019). Multiplying the quote mask by ones computes that prefix
 // count for all eight bytes at once.
 func (s *scanner) scanWords(text []byte) (ended bool) {
-	i, carry := s.i, uint64(0) // carry equals ones if the word starts inside a string
+	i, carry := s.pos, uint64(0) // carry equals ones if the word starts inside a string
 	if s.inString {
 		carry = ones
 	}
@@ -74,13 +74,13 @@ func (s *scanner) scanWords(text []byte) (ended bool) {
 			if brackets&-brackets&opening != 0 {
 				s.depth++
 			} else if s.depth--; s.depth == 0 {
-				s.i = i + bits.TrailingZeros64(brackets)/8 + 1
+				s.pos = i + bits.TrailingZeros64(brackets)/8 + 1
 				return true
 			}
 		}
 		carry = inside >> 56 * ones
 	}
-	s.i, s.inString = i, carry != 0
+	s.pos, s.inString = i, carry != 0
 	return false
 }
 

@@ -46,7 +46,7 @@ func NewAuthority(now time.Time) (*Pair, error) {
 		return nil, err
 	}
 	template := &x509.Certificate{
-		Subject:   pkix.Name{CommonName: "Rookery cluster CA " + hash(public)[:12]},
+		Subject:   pkix.Name{CommonName: "Rookery cluster CA " + sha256Hex(public)[:12]},
 		NotBefore: now.Add(-backdating), NotAfter: now.Add(AuthorityLifetime),
 		KeyUsage: x509.KeyUsageCertSign, IsCA: true, BasicConstraintsValid: true,
 		MaxPathLen: -1, // no limit, because each CA signs its successor, so the chain keeps growing
@@ -73,12 +73,12 @@ func NewForJoin(now time.Time) (*Pair, error) {
 }
 
 // NewSelfSigned returns a new key with a self-signed certificate.
-func NewSelfSigned(name string, now, until time.Time) (*Pair, error) {
+func NewSelfSigned(name string, now, notAfter time.Time) (*Pair, error) {
 	key, err := NewKey()
 	if err != nil {
 		return nil, err
 	}
-	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdating), NotAfter: until}
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdating), NotAfter: notAfter}
 	leaf, err := (&Pair{Key: key, Leaf: template}).Sign(template, key.Public())
 	return &Pair{Key: key, Leaf: leaf}, err
 }
@@ -102,7 +102,7 @@ func (n Node) URI() *url.URL {
 
 // NodeIdentity returns the node identity in c, without Hosts, and whether c is a node certificate.
 // It does not verify c.
-func NodeOf(c *x509.Certificate) (n Node, ok bool) {
+func NodeIdentity(c *x509.Certificate) (n Node, ok bool) {
 	if len(c.URIs) != 1 || c.URIs[0].Scheme != "rookery" {
 		return n, false
 	}
@@ -131,9 +131,9 @@ func (p *Pair) IssueNode(n Node, key crypto.PublicKey, now time.Time) (*x509.Cer
 
 // IssueClient issues a certificate for a user's key, signed by the CA p. The returned pair includes
 // the CA certificate, so that the user can verify the nodes.
-func (p *Pair) IssueClient(name string, key crypto.Signer, now, until time.Time) (*Pair, error) {
+func (p *Pair) IssueClient(name string, key crypto.Signer, now, notAfter time.Time) (*Pair, error) {
 	leaf, err := p.Sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdating), NotAfter: until, BasicConstraintsValid: true,
+		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdating), NotAfter: notAfter, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}, key.Public())
 	if err != nil {

@@ -68,7 +68,7 @@ func KeyPEM(key crypto.Signer) ([]byte, error) {
 // ParsePair parses a certificate chain and its private key from PEM or PFX data, in which they may
 // be in any order. Errors are of type *errcode.Error. source describes the data in their messages.
 func ParsePair(data []byte, password, source string) (*Pair, error) {
-	key, all, err := decode(data, password)
+	key, certs, err := decode(data, password)
 	signer, hasKey := key.(crypto.Signer)
 	switch {
 	case errors.Is(err, pkcs12.ErrIncorrectPassword):
@@ -78,14 +78,14 @@ func ParsePair(data []byte, password, source string) (*Pair, error) {
 	case !hasKey:
 		return nil, errcode.BadFile.Errorf("%s has no private key", source)
 	}
-	i := slices.IndexFunc(all, func(c *x509.Certificate) bool {
+	i := slices.IndexFunc(certs, func(c *x509.Certificate) bool {
 		public, ok := c.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
 		return ok && public.Equal(signer.Public())
 	})
 	if i < 0 {
 		return nil, errcode.KeyMismatch.Errorf("%s has no certificate for its private key", source)
 	}
-	return &Pair{Key: signer, Leaf: all[i], Issuers: slices.Concat(all[:i], all[i+1:])}, nil
+	return &Pair{Key: signer, Leaf: certs[i], Issuers: slices.Concat(certs[:i], certs[i+1:])}, nil
 }
 
 // Parse parses a certificate from DER, PEM or PFX data, which may also contain a key. If the data
@@ -95,17 +95,17 @@ func Parse(data []byte, password, source string) (*x509.Certificate, error) {
 	if c, err := x509.ParseCertificate(data); err == nil {
 		return c, nil
 	}
-	_, all, err := decode(data, password)
+	_, certs, err := decode(data, password)
 	switch {
 	case errors.Is(err, pkcs12.ErrIncorrectPassword):
 		return nil, errcode.BadPassword.Errorf("the password does not open %s", source)
-	case err != nil || len(all) == 0:
+	case err != nil || len(certs) == 0:
 		return nil, errcode.BadFile.Errorf("cannot read a certificate from %s", source)
 	}
-	return all[max(0, slices.IndexFunc(all, func(c *x509.Certificate) bool { return !c.IsCA }))], nil
+	return certs[max(0, slices.IndexFunc(certs, func(c *x509.Certificate) bool { return !c.IsCA }))], nil
 }
 
-func decode(data []byte, password string) (key any, all []*x509.Certificate, err error) {
+func decode(data []byte, password string) (key any, certs []*x509.Certificate, err error) {
 	start := bytes.Index(data, []byte("-----BEGIN ")) // PEM may be preceded by a byte order mark
 	if start < 0 {
 		key, leaf, issuers, err := pkcs12.DecodeChain(data, password)
@@ -118,7 +118,7 @@ func decode(data []byte, password string) (key any, all []*x509.Certificate, err
 		case block.Type == "CERTIFICATE":
 			var c *x509.Certificate
 			c, err = x509.ParseCertificate(block.Bytes)
-			all = append(all, c)
+			certs = append(certs, c)
 		case block.Type == "PRIVATE KEY":
 			key, err = x509.ParsePKCS8PrivateKey(block.Bytes)
 		case block.Type == "RSA PRIVATE KEY":
@@ -127,20 +127,20 @@ func decode(data []byte, password string) (key any, all []*x509.Certificate, err
 			key, err = x509.ParseECPrivateKey(block.Bytes)
 		}
 	}
-	return key, all, err
+	return key, certs, err
 }
 
 // Fingerprint returns the hex SHA-256 hash of a certificate, which identifies it.
-func Fingerprint(c *x509.Certificate) string { return hash(c.Raw) }
+func Fingerprint(c *x509.Certificate) string { return sha256Hex(c.Raw) }
 
 // KeyHash returns the hex SHA-256 hash of a certificate's public key, which identifies the key.
-func KeyHash(c *x509.Certificate) string { return hash(c.RawSubjectPublicKeyInfo) }
+func KeyHash(c *x509.Certificate) string { return sha256Hex(c.RawSubjectPublicKeyInfo) }
 
 // Thumbprint returns the SHA-1 hash of a certificate in upper-case hex. The protocol and Windows
 // identify certificates by it.
 func Thumbprint(c *x509.Certificate) string { return fmt.Sprintf("%X", sha1.Sum(c.Raw)) }
 
-func hash(data []byte) string {
+func sha256Hex(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }

@@ -22,7 +22,7 @@ func TestParsePair_HandlesRealWorldFiles(t *testing.T) {
 	now := time.Now()
 	ca := must(cert.NewAuthority(now))
 	ada := must(ca.IssueClient("Ada", must(cert.NewKey()), now, now.Add(time.Hour)))
-	f := func(data []byte, password string, want *errcode.Descriptor) {
+	check := func(data []byte, password string, want *errcode.Descriptor) {
 		t.Helper()
 		p, err := cert.ParsePair(data, password, "the file")
 		if e, ok := errors.AsType[*errcode.Error](err); ok && e.Descriptor == want {
@@ -33,14 +33,14 @@ func TestParsePair_HandlesRealWorldFiles(t *testing.T) {
 		}
 	}
 	text := must(ada.PEM())
-	f(text, "", nil)
+	check(text, "", nil)
 	// The file has a byte order mark and CRLF line endings, as saved by Notepad.
-	f(append([]byte("\xef\xbb\xbf"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))...), "", nil)
-	f(slices.Concat(must(cert.KeyPEM(ada.Key)), cert.PEM(ca.Leaf, ada.Leaf)), "", nil)
-	f(must(ada.PFX("")), "", nil)
-	f(must(ada.PFX("sésame")), "sésame", nil)
-	f(must(ada.PFX("sésame")), "", errcode.BadPassword)
-	f(slices.Concat(cert.PEM(ada.Leaf), must(cert.KeyPEM(ca.Key))), "", errcode.KeyMismatch)
-	f(cert.PEM(ada.Leaf), "", errcode.BadFile)
-	f(nil, "", errcode.BadFile)
+	check(append([]byte("\xef\xbb\xbf"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))...), "", nil)
+	check(slices.Concat(must(cert.KeyPEM(ada.Key)), cert.PEM(ca.Leaf, ada.Leaf)), "", nil)
+	check(must(ada.PFX("")), "", nil)
+	check(must(ada.PFX("sésame")), "sésame", nil)
+	check(must(ada.PFX("sésame")), "", errcode.BadPassword)
+	check(slices.Concat(cert.PEM(ada.Leaf), must(cert.KeyPEM(ca.Key))), "", errcode.KeyMismatch)
+	check(cert.PEM(ada.Leaf), "", errcode.BadFile)
+	check(nil, "", errcode.BadFile)
 }

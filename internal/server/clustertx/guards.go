@@ -99,7 +99,7 @@ func (g *Guards) ForMissing(id string) (index uint64, changeVector string, ok bo
 //
 // This check runs on this node before the transaction is committed. An ordinary write that happens
 // between the check and the commit is overwritten.
-func (s *Service) setGuards(ctx context.Context, cmd *values.Transaction, seen []string) error {
+func (s *Service) setGuards(ctx context.Context, cmd *values.Transaction, loadedVectors []string) error {
 	if cmd.Unguarded || len(cmd.Documents) == 0 {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (s *Service) setGuards(ctx context.Context, cmd *values.Transaction, seen [
 		}
 		var missing []values.MissingGuard
 		err = db.View(func(tx *storage.ReadTx) (err error) {
-			missing, err = guards.setConditions(tx, db.Store().Documents(), cmd.Documents, seen)
+			missing, err = guards.setConditions(tx, db.Store().Documents(), cmd.Documents, loadedVectors)
 			return err
 		})
 		if err != nil || len(missing) == 0 {
@@ -156,7 +156,7 @@ func loadVersion(tx *storage.ReadTx, store *docstore.Store, id string) (storedVe
 // setConditions sets the guard that each write expects. If documents lack the guard that they
 // should have, it returns them, and the conditions must be set again when the guards exist.
 func (g *Guards) setConditions(
-	tx *storage.ReadTx, store *docstore.Store, writes []values.DocumentWrite, seen []string,
+	tx *storage.ReadTx, store *docstore.Store, writes []values.DocumentWrite, loadedVectors []string,
 ) (missing []values.MissingGuard, err error) {
 	for i := range writes {
 		w := &writes[i]
@@ -167,15 +167,15 @@ func (g *Guards) setConditions(
 		guard := g.indexByKey[values.GuardKey(w.ID)]
 		w.Guard = 0
 		switch {
-		case seen[i] == "" && w.Document == nil:
+		case loadedVectors[i] == "" && w.Document == nil:
 			w.AnyGuard = true
 		case g.isOutdated(w.ID, stored.vector) && (stored.exists || guard != 0):
 			missing = append(missing, values.MissingGuard{ID: w.ID, Index: guard})
-		case seen[i] != "":
-			if w.Guard, err = g.expectedGuard(w.ID, seen[i], stored); err != nil {
+		case loadedVectors[i] != "":
+			if w.Guard, err = g.expectedGuard(w.ID, loadedVectors[i], stored); err != nil {
 				return nil, err
 			}
-		case !stored.exists && g.indexIn(stored.vector) <= g.Index:
+		case !stored.exists && g.clusterTxIndex(stored.vector) <= g.Index:
 			// An ordinary delete leaves the guard behind, so expect it. If a transaction after
 			// g.Index deleted the document, that transaction has removed the guard.
 			w.Guard = guard
@@ -188,7 +188,7 @@ func (g *Guards) setConditions(
 // log, so that the document's guard does not reflect it. That happens if the documents come from
 // another database, or if replication delivered a transaction that a recovery then lost.
 func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
-	guard, written := g.indexByKey[values.GuardKey(id)], g.indexIn(v)
+	guard, written := g.indexByKey[values.GuardKey(id)], g.clusterTxIndex(v)
 	if written == 0 {
 		return guard == 0 && g.isInherited(v)
 	}
@@ -196,7 +196,7 @@ func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 }
 
 // clusterTxIndex returns the index of this database's last transaction in v, or 0 if there is none.
-func (g *Guards) indexIn(v changevector.Vector) uint64 {
+func (g *Guards) clusterTxIndex(v changevector.Vector) uint64 {
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID))
 }
 
@@ -211,23 +211,23 @@ func (g *Guards) isInherited(v changevector.Vector) bool {
 // expectedGuard returns the guard that corresponds to loadedVector, the change vector with which
 // the caller loaded a document. It returns a *StaleDocumentError if the document has changed in a
 // way that the guard would not reveal.
-func (g *Guards) expectedGuard(id, seen string, stored storedVersion) (uint64, error) {
-	stale := &StaleDocumentError{ID: id, Seen: seen}
-	known, err := changevector.Parse(seen)
+func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (uint64, error) {
+	stale := &StaleDocumentError{ID: id, Seen: loadedVector}
+	loaded, err := changevector.Parse(loadedVector)
 	if stored.exists {
 		stale.Actual = stored.vector.String()
 	}
 	if err != nil {
 		return 0, stale // Clients can send any string, and an invalid change vector matches no document.
 	}
-	index := g.indexIn(known)
-	order := changevector.Compare(g.withoutClusterTx(stored.vector), g.withoutClusterTx(known))
+	index := g.clusterTxIndex(loaded)
+	order := changevector.Compare(g.withoutClusterTx(stored.vector), g.withoutClusterTx(loaded))
 	if !stored.exists {
 		// A transaction that deletes a document also removes its guard. If the caller expects no
 		// guard either, comparing guards cannot detect the delete. The delete then shows only in
 		// the tombstone or, for a restored document, in the absence of the document.
-		deleted := g.indexIn(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
-		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(known)) {
+		deleted := g.clusterTxIndex(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
+		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(loaded)) {
 			return 0, stale
 		}
 		return index, nil
@@ -238,7 +238,7 @@ func (g *Guards) expectedGuard(id, seen string, stored storedVersion) (uint64, e
 	}
 	// Queries and ordinary loads return the stored change vector, which lacks a restored guard.
 	key := values.GuardKey(id)
-	if g.restored[key] && index == g.indexIn(stored.vector) && index < g.indexByKey[key] {
+	if g.restored[key] && index == g.clusterTxIndex(stored.vector) && index < g.indexByKey[key] {
 		return g.indexByKey[key], nil
 	}
 	return index, nil

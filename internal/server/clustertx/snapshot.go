@@ -29,7 +29,7 @@ type Snapshot struct {
 //
 // View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an
 // *IncompleteReplicaError.
-func (s *Service) View(ctx context.Context, name string, ids []string, holding *database.SnapshotHold, read func(Snapshot) error) error {
+func (s *Service) View(ctx context.Context, name string, ids []string, hold *database.SnapshotHold, read func(Snapshot) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	// Replication can deliver a document ahead of the Raft log, without the rest of its
@@ -51,24 +51,24 @@ func (s *Service) View(ctx context.Context, name string, ids []string, holding *
 		if err != nil {
 			return err
 		}
-		var ahead uint64
-		err = db.ViewHeld(holding, "", func(tx *storage.ReadTx) (err error) {
-			v := Snapshot{DB: db, Tx: tx, Guards: guards}
-			if ahead, err = v.aheadOfLog(ids); err != nil || ahead > awaited {
+		var aheadIndex uint64
+		err = db.ViewHeld(hold, "", func(tx *storage.ReadTx) (err error) {
+			snapshot := Snapshot{DB: db, Tx: tx, Guards: guards}
+			if aheadIndex, err = snapshot.indexAheadOfLog(ids); err != nil || aheadIndex > awaited {
 				return err
 			}
-			return read(v)
+			return read(snapshot)
 		})
-		if err != nil || ahead <= awaited {
+		if err != nil || aheadIndex <= awaited {
 			return err
 		}
-		awaited = ahead
+		awaited = aheadIndex
 	}
 }
 
 // indexAheadOfLog returns the index of the newest transaction that has written one of the documents
 // and that the snapshot may contain only in part. It returns 0 if there is none.
-func (s *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
+func (s *Snapshot) indexAheadOfLog(ids []string) (aheadIndex uint64, err error) {
 	if len(ids) < 2 {
 		return 0, nil
 	}
@@ -78,21 +78,21 @@ func (s *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
 		return 0, err
 	}
 	for _, id := range ids {
-		index, err := s.Guards.writtenAt(s.Tx, store, id)
+		index, err := s.Guards.lastWriteIndex(s.Tx, store, id)
 		if err != nil {
 			return 0, err
 		}
 		if index > max(uint64(applied), s.Guards.Index) {
-			ahead = max(ahead, index)
+			aheadIndex = max(aheadIndex, index)
 		}
 		s.Tx.ReleasePages()
 	}
-	return ahead, nil
+	return aheadIndex, nil
 }
 
 // lastWriteIndex returns the index of the last cluster-wide transaction that has put or deleted a
 // document, or 0 if there is none.
-func (g *Guards) writtenAt(tx *storage.ReadTx, store *docstore.Store, id string) (uint64, error) {
+func (g *Guards) lastWriteIndex(tx *storage.ReadTx, store *docstore.Store, id string) (uint64, error) {
 	if id == "" {
 		return 0, nil
 	}

@@ -32,13 +32,13 @@ import (
 // It returns *StaleDocumentError, *LogBehindError, *PendingError, or an error from
 // values.Transaction or Node.Database.
 func (s *Service) Transact(
-	ctx context.Context, requestID string, cmd values.Transaction, seen []string,
+	ctx context.Context, requestID string, cmd values.Transaction, loadedVectors []string,
 ) (cluster.Result, *database.DB, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	err := s.checkLogIsCurrent(ctx, &cmd)
 	if err == nil {
-		err = s.setGuards(ctx, &cmd, seen)
+		err = s.setGuards(ctx, &cmd, loadedVectors)
 	}
 	if err != nil {
 		if err := s.rejectUnlessRetry(ctx, requestID, err); err != nil {
@@ -48,7 +48,7 @@ func (s *Service) Transact(
 	if s.cluster.State().ClusterVersion() >= state.DurabilityVersion && len(cmd.Documents) > 0 {
 		// If the database is unavailable on this node, that is reported after the commit.
 		if db, err := s.node.Database(ctx, cmd.Name); err == nil {
-			if err := recordBases(db, cmd.Documents, seen); err != nil {
+			if err := setBaseVectors(db, cmd.Documents, loadedVectors); err != nil {
 				return cluster.Result{}, nil, err
 			}
 		}
@@ -74,7 +74,7 @@ func (s *Service) Transact(
 // log contains, as happens when the System directory is replaced by an older copy. The database
 // would mistake the new transaction for one that it has already applied, and skip it.
 func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction) error {
-	d, ok := s.cluster.State().Database(cmd.Name)
+	record, ok := s.cluster.State().Database(cmd.Name)
 	if !ok || len(cmd.Documents) == 0 {
 		return nil
 	}
@@ -82,14 +82,14 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	if err != nil {
 		return err
 	}
-	guards := Guards{clusterTxID: d.Topology.ClusterTransactionID}
+	guards := Guards{clusterTxID: record.Topology.ClusterTransactionID}
 	var newest uint64
 	err = db.View(func(tx *storage.ReadTx) error {
 		last, err := db.Store().LastClusterTx(tx, guards.clusterTxID)
 		newest = uint64(last)
 		for i := 0; err == nil && i < len(cmd.Documents); i++ {
 			var index uint64
-			index, err = guards.writtenAt(tx, db.Store().Documents(), cmd.Documents[i].ID)
+			index, err = guards.lastWriteIndex(tx, db.Store().Documents(), cmd.Documents[i].ID)
 			newest = max(newest, index)
 			tx.ReleasePages()
 		}
@@ -109,16 +109,16 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 
 // setBaseVectors sets the Base of each write to the merge of two change vectors: the document's
 // current one on this node, and the one with which the caller loaded it.
-func recordBases(db *database.DB, writes []values.DocumentWrite, seen []string) error {
+func setBaseVectors(db *database.DB, writes []values.DocumentWrite, loadedVectors []string) error {
 	return db.View(func(tx *storage.ReadTx) error {
 		for i := range writes {
 			base, err := db.Store().CurrentVector(tx, writes[i].ID)
 			if err != nil {
 				return err
 			}
-			if i < len(seen) {
-				known, _ := changevector.Parse(seen[i]) // an invalid change vector adds nothing
-				base = changevector.Merge(base, known)
+			if i < len(loadedVectors) {
+				loaded, _ := changevector.Parse(loadedVectors[i]) // an invalid change vector adds nothing
+				base = changevector.Merge(base, loaded)
 			}
 			writes[i].Base = new(base.String())
 		}
@@ -200,7 +200,7 @@ func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch,
 	}
 	batch = &database.Batch{}
 	err = c.PendingTransactions(rep.Record, uint64(last), func(list iter.Seq2[values.PendingTransaction, error]) error {
-		n := 0
+		batchBytes := 0
 		for t, err := range list {
 			if err != nil {
 				return err
@@ -210,7 +210,7 @@ func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch,
 				return err
 			}
 			batch.Commands = append(batch.Commands, cmd)
-			if n += cmd.SizeBytes(); n >= applyBatchBytesMax || len(batch.Commands) == applyBatchTransactionsMax {
+			if batchBytes += cmd.SizeBytes(); batchBytes >= applyBatchBytesMax || len(batch.Commands) == applyBatchTransactionsMax {
 				more = true
 				break
 			}
@@ -280,10 +280,10 @@ func (s *Service) ApplyPending(ctx context.Context) {
 // to the cluster. The parameter oldest is the index of the oldest transaction that still has a row.
 // Nothing is confirmed until the database has applied that transaction, or while this node retains
 // the rows for a backup.
-func (s *Service) applyAndConfirm(ctx context.Context, d *state.Database, oldest uint64) error {
+func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, oldest uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	db, err := s.DatabaseAt(ctx, d.Name, s.cluster.State().Index)
+	db, err := s.DatabaseAt(ctx, record.Name, s.cluster.State().Index)
 	if errors.As(err, new(*replica.DisabledError)) || errors.As(err, new(*replica.CompactingError)) ||
 		errors.As(err, new(*replica.LoadError)) {
 		return nil // the transactions wait until the database opens; the cause was reported earlier
@@ -291,12 +291,12 @@ func (s *Service) applyAndConfirm(ctx context.Context, d *state.Database, oldest
 	if err != nil {
 		return err
 	}
-	last, err := db.LastClusterTx(d.Topology.ClusterTransactionID)
-	if err != nil || uint64(last) < oldest || db.GroupID() != d.ID || s.cluster.HoldsTransactions(d.ID) {
+	last, err := db.LastClusterTx(record.Topology.ClusterTransactionID)
+	if err != nil || uint64(last) < oldest || db.GroupID() != record.ID || s.cluster.HoldsTransactions(record.ID) {
 		return err
 	}
 	_, err = s.node.ProposeValues(ctx, "", values.ConfirmTransactions{
-		Name: d.Name, DatabaseID: d.ID, Tag: s.cluster.Tag(), Index: uint64(last),
+		Name: record.Name, DatabaseID: record.ID, Tag: s.cluster.Tag(), Index: uint64(last),
 	})
 	return err
 }

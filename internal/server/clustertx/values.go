@@ -48,13 +48,13 @@ func (s *Service) ExpireValues(ctx context.Context) {
 // command deletes only a limited number.
 func (s *Service) expireValues(ctx context.Context, name string) error {
 	for {
-		var due bool
+		var hasExpired bool
 		err := s.cluster.ViewValues(name, func(v *values.View) error {
-			at, ok, err := v.FirstExpiry()
-			due = ok && !at.After(s.now())
+			expiry, ok, err := v.FirstExpiry()
+			hasExpired = ok && !expiry.After(s.now())
 			return err
 		})
-		if err != nil || !due {
+		if err != nil || !hasExpired {
 			return err
 		}
 		if _, err := s.node.ProposeValues(ctx, "", values.ExpireCompareExchange{Name: name}); err != nil {

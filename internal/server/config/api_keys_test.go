@@ -9,10 +9,10 @@ import (
 
 func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
 	const (
-		local, anywhere = "--ServerUrl=https://0.0.0.0:1;http://127.0.0.1:2", "--ServerUrl=https://0.0.0.0:1;http://0.0.0.0:2"
-		keys, allowed   = "--Security.ApiKeys.AllowHttp=true", "--Security.UnsecuredAccessAllowed="
+		loopbackHTTP, wildcardHTTP = "--ServerUrl=https://0.0.0.0:1;http://127.0.0.1:2", "--ServerUrl=https://0.0.0.0:1;http://0.0.0.0:2"
+		allowKeys, unsecuredAccess = "--Security.ApiKeys.AllowHttp=true", "--Security.UnsecuredAccessAllowed="
 	)
-	f := func(want string, settings ...string) {
+	check := func(want string, settings ...string) {
 		t.Helper()
 		c, _, err := config.Parse(settings, nil, nil)
 		if err == nil {
@@ -26,15 +26,15 @@ func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
 			t.Errorf("http address with settings %v: got %s, want %s", settings, got, want)
 		}
 	}
-	f("is open")
-	f("refused", keys)
-	f("refused", keys, "--ServerUrl=http://0.0.0.0:2")
-	f("refused", local)
-	f("refused", local, allowed+"None")
-	f("is open", local, allowed+"Local")
-	f("is open", local, keys, allowed+"Local")
-	f("needs a key", local, keys)
-	f("needs a key", anywhere, keys)
-	f("needs a key", anywhere, keys, allowed+"None")
-	f("refused", anywhere, keys, allowed+"Local")
+	check("is open")
+	check("refused", allowKeys)
+	check("refused", allowKeys, "--ServerUrl=http://0.0.0.0:2")
+	check("refused", loopbackHTTP)
+	check("refused", loopbackHTTP, unsecuredAccess+"None")
+	check("is open", loopbackHTTP, unsecuredAccess+"Local")
+	check("is open", loopbackHTTP, allowKeys, unsecuredAccess+"Local")
+	check("needs a key", loopbackHTTP, allowKeys)
+	check("needs a key", wildcardHTTP, allowKeys)
+	check("needs a key", wildcardHTTP, allowKeys, unsecuredAccess+"None")
+	check("refused", wildcardHTTP, allowKeys, unsecuredAccess+"Local")
 }

@@ -5,29 +5,29 @@ import "strings"
 // readArguments parses command-line arguments into settings and the path of the settings file. It
 // accepts --Key=Value (split at the first "="), --Key Value, a bare --Key for a Bool, and
 // --config-path FILE or -c FILE.
-func readArguments(args []string, t *table) (list []rawSetting, path string, err error) {
+func readArguments(args []string, known *table) (list []rawSetting, path string, err error) {
 	ignored := ignoredFlags()
 	for len(args) > 0 {
 		arg := args[0]
 		args = args[1:]
 		name, text, hasText := strings.Cut(arg, "=")
-		takesValue, isFlag := ignored[strings.ToLower(name)]
+		takesValue, isIgnored := ignored[strings.ToLower(name)]
 		switch {
 		case strings.EqualFold(name, "--config-path") || name == "-c":
 			if path, args, err = argumentValue(name, text, hasText, args); err != nil {
 				return nil, "", err
 			}
-		case isFlag && takesValue:
+		case isIgnored && takesValue:
 			if _, args, err = argumentValue(name, text, hasText, args); err != nil {
 				return nil, "", err
 			}
-		case isFlag:
+		case isIgnored:
 		case !strings.HasPrefix(name, "--") || len(name) == 2:
 			return nil, "", &ArgumentError{Arg: redactArgument(arg), Want: "settings are written --Key=Value"}
 		default:
 			key := name[2:]
 			if !hasText {
-				if text, args, err = settingValue(key, args, t); err != nil {
+				if text, args, err = settingValue(key, args, known); err != nil {
 					return nil, "", err
 				}
 			}
@@ -52,8 +52,8 @@ func argumentValue(name, text string, hasText bool, args []string) (string, []st
 // settingValue returns the value of a key written without "=", and the remaining arguments. The
 // value is the next argument, except that a Bool not followed by true or false is true. An unknown
 // key consumes anything that looks like a value, so that the resulting error is about the key.
-func settingValue(key string, args []string, t *table) (string, []string, error) {
-	s := t.byKey[strings.ToLower(key)]
+func settingValue(key string, args []string, known *table) (string, []string, error) {
+	s := known.byKey[strings.ToLower(key)]
 	next := ""
 	if len(args) > 0 {
 		next = args[0]

@@ -45,33 +45,33 @@ type ACME struct {
 
 func certificateSettings() []Setting {
 	const prefix = "Security.Certificate."
-	text := func(key, doc string, at func(*Certificates) *string) Setting {
-		return Setting{Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = v.text }}
+	textSetting := func(key, doc string, field func(*Certificates) *string) Setting {
+		return Setting{Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *field(&c.Certificates) = v.text }}
 	}
-	list := func(key, doc string, at func(*Certificates) *[]string) Setting {
+	listSetting := func(key, doc string, field func(*Certificates) *[]string) Setting {
 		return Setting{
-			Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = splitList(v.text) },
+			Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *field(&c.Certificates) = splitList(v.text) },
 		}
 	}
-	exec := func(name, doc string, at func(*Certificates) *subprocess.Program) []Setting {
+	programSettings := func(name, doc string, field func(*Certificates) *subprocess.Program) []Setting {
 		return []Setting{
-			text(prefix+name+".Exec", doc, func(c *Certificates) *string { return &at(c).Path }),
-			text(prefix+name+".Exec.Arguments", "Arguments for that program.", func(c *Certificates) *string { return &at(c).Arguments }),
+			textSetting(prefix+name+".Exec", doc, func(c *Certificates) *string { return &field(c).Path }),
+			textSetting(prefix+name+".Exec.Arguments", "Arguments for that program.", func(c *Certificates) *string { return &field(c).Arguments }),
 		}
 	}
 	return slices.Concat(
 		[]Setting{
-			text(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its key. Reloaded when it changes.", func(c *Certificates) *string { return &c.Path }),
+			textSetting(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its key. Reloaded when it changes.", func(c *Certificates) *string { return &c.Path }),
 			{
 				Key: prefix + "Password", Class: Loud, Type: Secret, Doc: "Password of the PFX file.",
 				store: func(c *Config, v value) { c.Certificates.Password = v.text },
 			},
 		},
-		exec("Password", "Program that prints that password.", func(c *Certificates) *subprocess.Program { return &c.PasswordProgram }),
-		exec("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *subprocess.Program { return &c.Load }),
-		exec("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.", func(c *Certificates) *subprocess.Program { return &c.Renew }),
-		exec("Change", "Program that receives a replaced server certificate on standard input, as a PFX file in base64.", func(c *Certificates) *subprocess.Program { return &c.Change }),
-		exec("Dns", "Program that sets and removes TXT records for ACME (DNS-01).", func(c *Certificates) *subprocess.Program { return &c.ACME.Hook }),
+		programSettings("Password", "Program that prints that password.", func(c *Certificates) *subprocess.Program { return &c.PasswordProgram }),
+		programSettings("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *subprocess.Program { return &c.Load }),
+		programSettings("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.", func(c *Certificates) *subprocess.Program { return &c.Renew }),
+		programSettings("Change", "Program that receives a replaced server certificate on standard input, as a PFX file in base64.", func(c *Certificates) *subprocess.Program { return &c.Change }),
+		programSettings("Dns", "Program that sets and removes TXT records for ACME (DNS-01).", func(c *Certificates) *subprocess.Program { return &c.ACME.Hook }),
 		[]Setting{
 			{
 				Key: prefix + "Exec.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1,
@@ -85,7 +85,7 @@ func certificateSettings() []Setting {
 					}
 				},
 			},
-			list(prefix+"Dns.Resolvers", "IP addresses of DNS servers that must all have a TXT record before the authority checks it, separated by `;`. Default: the system's resolver.",
+			listSetting(prefix+"Dns.Resolvers", "IP addresses of DNS servers that must all have a TXT record before the authority checks it, separated by `;`. Default: the system's resolver.",
 				func(c *Certificates) *[]string { return &c.ACME.Resolvers }),
 			{
 				Key: prefix + "Dns.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "120", Min: 1,
@@ -96,15 +96,15 @@ func certificateSettings() []Setting {
 				Key: "AcmeUrl", Class: Loud, Type: Text, Default: LetsEncryptURL, Doc: "ACME directory for `Setup.Mode=LetsEncrypt`.",
 				store: func(c *Config, v value) { c.Certificates.ACME.Directory = v.text },
 			},
-			list(prefix+"LetsEncrypt.Names", "DNS names of the public certificate, separated by `;`. Wildcards are allowed. Default: the host of `PublicServerUrl`.",
+			listSetting(prefix+"LetsEncrypt.Names", "DNS names of the public certificate, separated by `;`. Wildcards are allowed. Default: the host of `PublicServerUrl`.",
 				func(c *Certificates) *[]string { return &c.ACME.Names }),
-			text(prefix+"LetsEncrypt.Email", "Contact address for a new ACME account.", func(c *Certificates) *string { return &c.ACME.Email }),
-			text(prefix+"LetsEncrypt.Profile", "Certificate profile of the authority, such as `shortlived`.", func(c *Certificates) *string { return &c.ACME.Profile }),
-			text(prefix+"LetsEncrypt.HttpAddress", "Address that answers HTTP-01 challenges and nothing else, such as `:80`.", func(c *Certificates) *string { return &c.ACME.HTTPAddress }),
-			text(prefix+"LetsEncrypt.CaPath", "PEM file with the root certificate of a private ACME server.", func(c *Certificates) *string { return &c.ACME.CAPath }),
-			list("Security.WellKnownCertificates.Admin", "SHA-1 or SHA-256 thumbprints of client certificates that are cluster administrators on this node, separated by `;`.",
+			textSetting(prefix+"LetsEncrypt.Email", "Contact address for a new ACME account.", func(c *Certificates) *string { return &c.ACME.Email }),
+			textSetting(prefix+"LetsEncrypt.Profile", "Certificate profile of the authority, such as `shortlived`.", func(c *Certificates) *string { return &c.ACME.Profile }),
+			textSetting(prefix+"LetsEncrypt.HttpAddress", "Address that answers HTTP-01 challenges and nothing else, such as `:80`.", func(c *Certificates) *string { return &c.ACME.HTTPAddress }),
+			textSetting(prefix+"LetsEncrypt.CaPath", "PEM file with the root certificate of a private ACME server.", func(c *Certificates) *string { return &c.ACME.CAPath }),
+			listSetting("Security.WellKnownCertificates.Admin", "SHA-1 or SHA-256 thumbprints of client certificates that are cluster administrators on this node, separated by `;`.",
 				func(c *Certificates) *[]string { return &c.AdminThumbprints }),
-			list("Security.WellKnownIssuers.Admin", "Authorities whose client certificates are all cluster administrators on this node: files or base64, separated by `;`.",
+			listSetting("Security.WellKnownIssuers.Admin", "Authorities whose client certificates are all cluster administrators on this node: files or base64, separated by `;`.",
 				func(c *Certificates) *[]string { return &c.AdminIssuers }),
 			{
 				Key: "Security.TlsCipherSuites", Class: Loud, Type: Text,

@@ -22,14 +22,14 @@ func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
 		if !ok || !s.PerDatabase || overrides[key] == "" {
 			continue
 		}
-		g := rawSetting{key: key, text: overrides[key], origin: Origin{Source: DatabaseRecord}}
-		v, want := s.parse(g.text)
+		raw := rawSetting{key: key, text: overrides[key], origin: Origin{Source: DatabaseRecord}}
+		v, want := s.parse(raw.text)
 		if want != "" {
-			errs = append(errs, &InvalidSettingError{Key: s.Key, Value: s.redact(g.text), Origin: g.origin, Want: want})
+			errs = append(errs, &InvalidSettingError{Key: s.Key, Value: s.redact(raw.text), Origin: raw.origin, Want: want})
 			continue
 		}
 		s.store(&c, v)
-		e := s.entry(g)
+		e := s.entry(raw)
 		c.byKey[strings.ToLower(s.Key)] = e
 		c.entries[slices.IndexFunc(c.entries, func(e Entry) bool { return e.Key == s.Key })] = e
 	}

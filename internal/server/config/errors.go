@@ -50,9 +50,9 @@ func (e *ArgumentError) Error() string { return fmt.Sprintf("argument %q: %s", e
 
 // FileError reports a settings file that cannot be read or parsed.
 type FileError struct {
-	Path  string
-	Off   int64 // byte offset of the error; 0 if the file could not be read at all
-	Cause error
+	Path   string
+	Offset int64 // byte offset of the error; 0 if the file could not be read at all
+	Cause  error
 }
 
 func (e *FileError) Kind() fault.Kind { return fault.Invalid }
@@ -60,8 +60,8 @@ func (e *FileError) Kind() fault.Kind { return fault.Invalid }
 func (e *FileError) Unwrap() error { return e.Cause }
 
 func (e *FileError) Error() string {
-	if e.Off > 0 {
-		return fmt.Sprintf("settings file %s, byte %d: %v", e.Path, e.Off, e.Cause)
+	if e.Offset > 0 {
+		return fmt.Sprintf("settings file %s, byte %d: %v", e.Path, e.Offset, e.Cause)
 	}
 	return fmt.Sprintf("settings file %s: %v", e.Path, e.Cause)
 }

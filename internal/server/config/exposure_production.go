@@ -25,17 +25,17 @@ func (c Config) checkProduction() error {
 		return nil
 	}
 	origin := c.Origin("Security.Production")
-	mode := "Security.Production is set (" + origin.String() + "), and "
+	reasonPrefix := "Security.Production is set (" + origin.String() + "), and "
 	if c.HasPlainURL() && origin.Source != EmbeddingProgram {
 		return c.unsupportedError("ServerUrl",
-			mode+"an http address gives full access without authentication: start the server with --secure and https addresses only")
+			reasonPrefix+"an http address gives full access without authentication: start the server with --secure and https addresses only")
 	}
 	for e := range c.Entries() {
-		for _, d := range developmentOnly {
-			key, want := strings.ToLower(e.Key), strings.ToLower(d.key)
-			matches := key == want || strings.HasSuffix(want, ".") && strings.HasPrefix(key, want)
+		for _, rule := range developmentOnly {
+			key, pattern := strings.ToLower(e.Key), strings.ToLower(rule.key)
+			matches := key == pattern || strings.HasSuffix(pattern, ".") && strings.HasPrefix(key, pattern)
 			if matches && e.Value != "" && !strings.EqualFold(strings.TrimSpace(e.Value), "false") {
-				return c.unsupportedError(e.Key, mode+d.reason+": remove one of the two settings")
+				return c.unsupportedError(e.Key, reasonPrefix+rule.reason+": remove one of the two settings")
 			}
 		}
 	}

@@ -21,7 +21,7 @@ func startupError(args string) string {
 }
 
 func TestStart_WithTLSAndProductionMode(t *testing.T) {
-	f := func(args, want string) {
+	check := func(args, want string) {
 		t.Helper()
 		if got := startupError(strings.ReplaceAll(args, "--allow=", "--Security.UnsecuredAccessAllowed=")); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("arguments %s: got message %q, want %q", args, got, want)
@@ -29,37 +29,37 @@ func TestStart_WithTLSAndProductionMode(t *testing.T) {
 	}
 	// An address with TLS needs no permission, and neither does the TCP port of a secured node.
 	for _, host := range []string{"0.0.0.0", "[::]", "[::ffff:203.0.113.9]", "[2001:db8::1]", "example.test", "unknown.test"} {
-		f("--ServerUrl=https://"+host+" --allow=None", "")
-		f("--ServerUrl=https://localhost --ServerUrl.Tcp=tcp://"+host+":2", "")
-		f("--ServerUrl=http://localhost --ServerUrl.Tcp=tcp://"+host+":2", "UnsecuredAccessAllowed=PublicNetwork")
+		check("--ServerUrl=https://"+host+" --allow=None", "")
+		check("--ServerUrl=https://localhost --ServerUrl.Tcp=tcp://"+host+":2", "")
+		check("--ServerUrl=http://localhost --ServerUrl.Tcp=tcp://"+host+":2", "UnsecuredAccessAllowed=PublicNetwork")
 	}
 	// An http address next to an https one is checked as if it were alone, and needs the setting
 	// even on loopback.
 	const both = "--ServerUrl=https://0.0.0.0;http://"
-	f(both+"127.0.0.1", "UnsecuredAccessAllowed=Local if you mean it")
-	f(both+"127.0.0.2 --allow=Local", "")
-	f(both+"[::1] --allow=None", "set it to Local")
-	f(both+"[::ffff:10.0.0.1] --allow=Local", "UnsecuredAccessAllowed=PrivateNetwork")
-	f(both+"[fe80::1%25eth0] --allow=Local", "UnsecuredAccessAllowed=PrivateNetwork")
-	f(both+"intranet --allow=PrivateNetwork", "")
-	f(both+"two-faced --allow=PrivateNetwork", "UnsecuredAccessAllowed=PublicNetwork")
-	f(both+"[::] --allow=PrivateNetwork", "UnsecuredAccessAllowed=PublicNetwork")
-	f(both+"[::] --allow=PublicNetwork", "")
-	f("--ServerUrl=http://127.0.0.1;http://10.0.0.1", "UnsecuredAccessAllowed=PrivateNetwork")
+	check(both+"127.0.0.1", "UnsecuredAccessAllowed=Local if you mean it")
+	check(both+"127.0.0.2 --allow=Local", "")
+	check(both+"[::1] --allow=None", "set it to Local")
+	check(both+"[::ffff:10.0.0.1] --allow=Local", "UnsecuredAccessAllowed=PrivateNetwork")
+	check(both+"[fe80::1%25eth0] --allow=Local", "UnsecuredAccessAllowed=PrivateNetwork")
+	check(both+"intranet --allow=PrivateNetwork", "")
+	check(both+"two-faced --allow=PrivateNetwork", "UnsecuredAccessAllowed=PublicNetwork")
+	check(both+"[::] --allow=PrivateNetwork", "UnsecuredAccessAllowed=PublicNetwork")
+	check(both+"[::] --allow=PublicNetwork", "")
+	check("--ServerUrl=http://127.0.0.1;http://10.0.0.1", "UnsecuredAccessAllowed=PrivateNetwork")
 
 	const production = "--Security.Production "
-	f(production, "start the server with --secure")
-	f(production+both+"127.0.0.1 --allow=Local", "start the server with --secure")
-	f(production+"--ServerUrl=http://0.0.0.0 --allow=PublicNetwork", "start the server with --secure")
+	check(production, "start the server with --secure")
+	check(production+both+"127.0.0.1 --allow=Local", "start the server with --secure")
+	check(production+"--ServerUrl=http://0.0.0.0 --allow=PublicNetwork", "start the server with --secure")
 	const secured = production + "--Setup.Mode=Secured "
-	f(secured, "")
-	f(secured+"--RunInMemory=False --Storage.Dangerous.IgnoreInvalidJournalErrors=false", "")
-	f(secured+"--RunInMemory", "RunInMemory=true (command line) is refused: Security.Production is set")
-	f(secured+"--Storage.Dangerous.IgnoreInvalidJournalErrors", "can lose data")
-	f(secured+"--storage.dangerous.SkipChecksums=1", "can lose data")
+	check(secured, "")
+	check(secured+"--RunInMemory=False --Storage.Dangerous.IgnoreInvalidJournalErrors=false", "")
+	check(secured+"--RunInMemory", "RunInMemory=true (command line) is refused: Security.Production is set")
+	check(secured+"--Storage.Dangerous.IgnoreInvalidJournalErrors", "can lose data")
+	check(secured+"--storage.dangerous.SkipChecksums=1", "can lose data")
 }
 
-func TestProduction_EmbeddedNode(t *testing.T) {
+func TestProduction_EmbeddedNodeNeedsNoTLS(t *testing.T) {
 	if _, err := config.ParseSettings(map[string]string{"Security.Production": "true"}); err != nil {
 		t.Errorf("an embedded node has no listener, but was rejected: %v", err)
 	}
@@ -69,7 +69,7 @@ func TestProduction_EmbeddedNode(t *testing.T) {
 }
 
 func TestParse_WarnsAboutSecretsInArguments(t *testing.T) {
-	f := func(args, env, want string) {
+	check := func(args, env, want string) {
 		t.Helper()
 		_, warnings, err := config.Parse(strings.Fields(args), []string{env}, nil)
 		var got string
@@ -83,9 +83,9 @@ func TestParse_WarnsAboutSecretsInArguments(t *testing.T) {
 			t.Errorf("arguments %s: got message %q, want %q", args, got, want)
 		}
 	}
-	f("--Security.Certificate.Password=canary", "", "ROOKERY_Security_Certificate_Password), or in a settings file")
-	f("--Backup.Azure.AccountKey canary", "", "ROOKERY_Backup_Azure_AccountKey")
-	f("--DataDir=data", "ROOKERY_Security_Certificate_Password=canary", "")
-	f("--Master.Key=canary", "", "set it in the environment only")
-	f("Security.Certificate.Password=canary", "", "settings are written --Key=Value")
+	check("--Security.Certificate.Password=canary", "", "ROOKERY_Security_Certificate_Password), or in a settings file")
+	check("--Backup.Azure.AccountKey canary", "", "ROOKERY_Backup_Azure_AccountKey")
+	check("--DataDir=data", "ROOKERY_Security_Certificate_Password=canary", "")
+	check("--Master.Key=canary", "", "set it in the environment only")
+	check("Security.Certificate.Password=canary", "", "settings are written --Key=Value")
 }

@@ -34,7 +34,7 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 	levels := []string{"None", "Local", "PrivateNetwork", "PublicNetwork"}
 	// check verifies that levels[lowest] is the lowest level that permits host. Every lower level
 	// must reject host with an error that names the required level.
-	f := func(host string, first int) {
+	check := func(host string, lowest int) {
 		t.Helper()
 		for i, level := range levels {
 			for _, key := range []string{"ServerUrl", "ServerUrl.Tcp"} {
@@ -46,20 +46,20 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 				}
 				c, _ := mustParse(t, args, nil, "")
 				err := config.CheckExposure(c, fakeLookup)
-				if (err == nil) != (i >= first) {
-					t.Errorf("%s=%s with %s: %v, want refused below %s", key, host, level, err, levels[first])
+				if (err == nil) != (i >= lowest) {
+					t.Errorf("%s=%s with %s: %v, want refused below %s", key, host, level, err, levels[lowest])
 					continue
 				}
-				var e *config.ExposureError
+				var exposureErr *config.ExposureError
 				if err == nil {
 					continue
 				}
-				if !errors.As(err, &e) || fault.Of(err) != fault.Forbidden {
+				if !errors.As(err, &exposureErr) || fault.Of(err) != fault.Forbidden {
 					t.Errorf("%s=%s with %s: %v is not an ExposureError", key, host, level, err)
 					continue
 				}
-				if i > 0 && (e.Needed.String() != levels[first] || e.Key != key) {
-					t.Errorf("%s=%s with %s: error has Key %s and Needed %s, want that key and %s", key, host, level, e.Key, e.Needed, levels[first])
+				if i > 0 && (exposureErr.Needed.String() != levels[lowest] || exposureErr.Key != key) {
+					t.Errorf("%s=%s with %s: error has Key %s and Needed %s, want that key and %s", key, host, level, exposureErr.Key, exposureErr.Needed, levels[lowest])
 				}
 				if !strings.Contains(err.Error(), "Security.UnsecuredAccessAllowed") {
 					t.Errorf("%v does not say which setting to change", err)
@@ -68,32 +68,32 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 		}
 	}
 	const local, private, public = 1, 2, 3
-	f("127.0.0.1", local)
-	f("127.8.9.10", local)
-	f("[::1]", local)
-	f("[::ffff:127.0.0.1]", local)
-	f("localhost", local)
-	f("10.0.0.1", private)
-	f("172.16.0.1", private)
-	f("172.31.255.255", private)
-	f("192.168.0.1", private)
-	f("169.254.1.1", private)
-	f("[fd00::1]", private)
-	f("[fe80::1]", private)
-	f("intranet", private)
-	f("172.32.0.1", public)
-	f("100.64.0.1", public)
-	f("203.0.113.9", public)
-	f("[2001:db8::1]", public)
-	f("0.0.0.0", public)
-	f("[::]", public)
-	f("[::ffff:0.0.0.0]", public)
-	f("example.test", public)
-	f("two-faced", public) // the most exposed address counts
-	f("empty", public)
-	f("unknown.test", public)
-	f("0", public) // a bare number is neither an address nor a known name
-	f("*", public)
+	check("127.0.0.1", local)
+	check("127.8.9.10", local)
+	check("[::1]", local)
+	check("[::ffff:127.0.0.1]", local)
+	check("localhost", local)
+	check("10.0.0.1", private)
+	check("172.16.0.1", private)
+	check("172.31.255.255", private)
+	check("192.168.0.1", private)
+	check("169.254.1.1", private)
+	check("[fd00::1]", private)
+	check("[fe80::1]", private)
+	check("intranet", private)
+	check("172.32.0.1", public)
+	check("100.64.0.1", public)
+	check("203.0.113.9", public)
+	check("[2001:db8::1]", public)
+	check("0.0.0.0", public)
+	check("[::]", public)
+	check("[::ffff:0.0.0.0]", public)
+	check("example.test", public)
+	check("two-faced", public) // the most exposed address counts
+	check("empty", public)
+	check("unknown.test", public)
+	check("0", public) // a bare number is neither an address nor a known name
+	check("*", public)
 }
 
 func TestCheckExposure_ErrorExplainsRemedy(t *testing.T) {

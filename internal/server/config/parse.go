@@ -30,8 +30,8 @@ func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, [
 	if err != nil {
 		return Config{}, nil, err
 	}
-	for _, g := range readEnvironment(env) {
-		p.addEnvironment(g)
+	for _, raw := range readEnvironment(env) {
+		p.addEnvironment(raw)
 	}
 	if path != "" {
 		list, err := readSettingsFile(path, readFile)
@@ -67,60 +67,60 @@ func ParseSettings(settings map[string]string) (Config, error) {
 
 // parser collects the effective value of each key. It keeps the first error.
 type parser struct {
-	table    *table
-	values   map[string]rawSetting // by lower-case key
-	extra    []string              // lower-case keys with an accepted prefix, in order of first occurrence
-	warnings []Warning
-	err      error
+	table        *table
+	values       map[string]rawSetting // by lower-case key
+	prefixedKeys []string              // lower-case keys with an accepted prefix, in order of first occurrence
+	warnings     []Warning
+	err          error
 }
 
 func (p *parser) addAll(list []rawSetting) {
-	for _, g := range list {
+	for _, raw := range list {
 		if p.err == nil {
-			p.err = p.add(g)
+			p.err = p.add(raw)
 		}
 	}
 }
 
 // addEnvironment is like add, for an environment variable. An unknown key only causes a warning.
-func (p *parser) addEnvironment(g rawSetting) {
-	if p.add(g) == nil {
+func (p *parser) addEnvironment(raw rawSetting) {
+	if p.add(raw) == nil {
 		return
 	}
 	text := "is not a known setting and is ignored"
-	if s := p.table.suggest(g.key); s != "" {
+	if s := p.table.suggest(raw.key); s != "" {
 		text += "; did you mean " + s + "?"
 	}
-	p.warnings = append(p.warnings, Warning{Key: g.key, Origin: g.origin, Text: text})
+	p.warnings = append(p.warnings, Warning{Key: raw.key, Origin: raw.origin, Text: text})
 }
 
-func (p *parser) add(g rawSetting) error {
-	key := strings.ToLower(g.key)
+func (p *parser) add(raw rawSetting) error {
+	key := strings.ToLower(raw.key)
 	if _, ok := p.table.byKey[key]; !ok {
 		if !p.table.hasAcceptedPrefix(key) {
-			return &UnknownSettingError{Key: g.key, Origin: g.origin, Suggestion: p.table.suggest(g.key)}
+			return &UnknownSettingError{Key: raw.key, Origin: raw.origin, Suggestion: p.table.suggest(raw.key)}
 		}
 		if _, ok := p.values[key]; !ok {
-			p.extra = append(p.extra, key)
+			p.prefixedKeys = append(p.prefixedKeys, key)
 		}
 	}
-	p.values[key] = g
+	p.values[key] = raw
 	return nil
 }
 
 // finish parses the collected values according to their types, stores them in a Config, and
 // validates the result.
 func (p *parser) finish() (Config, []Warning, error) {
-	c := Config{byKey: make(map[string]Entry, len(p.table.list)+len(p.extra))}
+	c := Config{byKey: make(map[string]Entry, len(p.table.list)+len(p.prefixedKeys))}
 	for i := range p.table.list {
-		if err := p.set(&c, &p.table.list[i]); err != nil {
+		if err := p.applySetting(&c, &p.table.list[i]); err != nil {
 			return Config{}, nil, err
 		}
 	}
-	for _, key := range p.extra {
-		g := p.values[key]
-		p.addEntry(&c, Entry{Key: g.key, Value: g.text, Origin: g.origin, Effect: NotImplemented, Class: Local})
-		p.warnNoEffect(g.key, g.origin)
+	for _, key := range p.prefixedKeys {
+		raw := p.values[key]
+		p.addEntry(&c, Entry{Key: raw.key, Value: raw.text, Origin: raw.origin, Effect: NotImplemented, Class: Local})
+		p.warnNoEffect(raw.key, raw.origin)
 	}
 	if err := c.completeCertificates(); err != nil {
 		return Config{}, nil, err
@@ -137,52 +137,52 @@ func (p *parser) finish() (Config, []Warning, error) {
 	return c, p.warnings, nil
 }
 
-func (p *parser) set(c *Config, s *Setting) error {
-	g, isGiven := p.values[strings.ToLower(s.Key)]
-	if !isGiven || g.text == "" {
-		g = rawSetting{text: s.Default} // the zero origin has the source Default
+func (p *parser) applySetting(c *Config, s *Setting) error {
+	raw, isGiven := p.values[strings.ToLower(s.Key)]
+	if !isGiven || raw.text == "" {
+		raw = rawSetting{text: s.Default} // the zero origin has the source Default
 	}
-	if reason := s.unsupportedReason(c, g); reason != "" {
-		return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s", s.Key, s.redact(g.text), g.origin, reason)
+	if reason := s.unsupportedReason(c, raw); reason != "" {
+		return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s", s.Key, s.redact(raw.text), raw.origin, reason)
 	}
-	v, want := s.parse(g.text)
+	v, want := s.parse(raw.text)
 	if want != "" && s.lenient {
-		p.warnings = append(p.warnings, Warning{Key: s.Key, Origin: g.origin, Text: "is ignored, because it is not " + want})
+		p.warnings = append(p.warnings, Warning{Key: s.Key, Origin: raw.origin, Text: "is ignored, because it is not " + want})
 		v, want = s.parse(s.Default) // the entry still lists the value as given, as in earlier releases
 	}
 	if want != "" {
-		return &InvalidSettingError{Key: s.Key, Value: s.redact(g.text), Origin: g.origin, Want: want}
+		return &InvalidSettingError{Key: s.Key, Value: s.redact(raw.text), Origin: raw.origin, Want: want}
 	}
 	if s.store != nil {
 		s.store(c, v)
 	}
-	p.addEntry(c, s.entry(g))
-	if s.Effect == NotImplemented && g.origin.Source != Default {
-		p.warnNoEffect(s.Key, g.origin)
+	p.addEntry(c, s.entry(raw))
+	if s.Effect == NotImplemented && raw.origin.Source != Default {
+		p.warnNoEffect(s.Key, raw.origin)
 	}
 	return nil
 }
 
-func (s *Setting) entry(g rawSetting) Entry {
+func (s *Setting) entry(raw rawSetting) Entry {
 	return Entry{
-		Key: s.Key, Value: s.redact(g.text), Default: s.Default, Origin: g.origin, Doc: s.Doc, Effect: s.Effect,
+		Key: s.Key, Value: s.redact(raw.text), Default: s.Default, Origin: raw.origin, Doc: s.Doc, Effect: s.Effect,
 		Class: s.class(), PerDatabase: s.PerDatabase,
 	}
 }
 
 // unsupportedReason returns the reason that this version rejects raw, or "" if it accepts raw.
-func (s *Setting) unsupportedReason(c *Config, g rawSetting) string {
-	if s.environmentOnly && g.text != "" && (g.origin.Source == File || g.origin.Source == CommandLine) {
+func (s *Setting) unsupportedReason(c *Config, raw rawSetting) string {
+	if s.environmentOnly && raw.text != "" && (raw.origin.Source == File || raw.origin.Source == CommandLine) {
 		return "other users could read it there: set it in the environment only"
 	}
 	if s.reject == nil {
 		return ""
 	}
-	return s.reject(c, g.text)
+	return s.reject(c, raw.text)
 }
 
-func (p *parser) warnNoEffect(key string, o Origin) {
-	p.warnings = append(p.warnings, Warning{Key: key, Origin: o, Text: "is accepted and has no effect in this version"})
+func (p *parser) warnNoEffect(key string, origin Origin) {
+	p.warnings = append(p.warnings, Warning{Key: key, Origin: origin, Text: "is accepted and has no effect in this version"})
 }
 
 func (p *parser) addEntry(c *Config, e Entry) {

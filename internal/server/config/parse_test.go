@@ -14,7 +14,7 @@ import (
 )
 
 // fakeReadFile returns a readFile function for which only "s.json" exists, with the content text.
-func oneFile(text string) func(string) ([]byte, error) {
+func fakeReadFile(text string) func(string) ([]byte, error) {
 	return func(name string) ([]byte, error) {
 		if name != "s.json" {
 			return nil, fs.ErrNotExist
@@ -25,7 +25,7 @@ func oneFile(text string) func(string) ([]byte, error) {
 
 func mustParse(t *testing.T, args, env []string, file string) (config.Config, []config.Warning) {
 	t.Helper()
-	c, warnings, err := config.Parse(args, env, oneFile(file))
+	c, warnings, err := config.Parse(args, env, fakeReadFile(file))
 	if err != nil {
 		t.Fatalf("Parse(%q, %q): %v", args, env, err)
 	}
@@ -60,7 +60,7 @@ func TestParse_DefaultsAreSafeAndLocal(t *testing.T) {
 
 func TestParse_LaterSourceWins(t *testing.T) {
 	env := []string{"ROOKERY_DataDir=from-env", "RAVEN_DataDir=from-raven", "PATH=/bin"}
-	f := func(args []string, env []string, file, want string, origin config.Origin) {
+	check := func(args []string, env []string, file, want string, origin config.Origin) {
 		t.Helper()
 		c, _ := mustParse(t, args, env, file)
 		if c.DataDir != want || c.Origin("datadir") != origin {
@@ -69,40 +69,40 @@ func TestParse_LaterSourceWins(t *testing.T) {
 	}
 	file := `{"DataDir":"from-file"}`
 	fromFile := config.Origin{Source: config.File, Name: "s.json"}
-	f(nil, nil, "", "rookery-data", config.Origin{})
-	f(nil, env[1:], "", "from-raven", config.Origin{Source: config.Environment, Name: "RAVEN_DataDir"})
+	check(nil, nil, "", "rookery-data", config.Origin{})
+	check(nil, env[1:], "", "from-raven", config.Origin{Source: config.Environment, Name: "RAVEN_DataDir"})
 	// ROOKERY_ overrides RAVEN_
-	f(nil, env, "", "from-env", config.Origin{Source: config.Environment, Name: "ROOKERY_DataDir"})
-	f([]string{"--config-path", "s.json"}, env, file, "from-file", fromFile)
-	f([]string{"-c", "s.json"}, env, `{}`, "from-env", config.Origin{Source: config.Environment, Name: "ROOKERY_DataDir"})
-	f([]string{"-c=s.json", "--DataDir=from-args"}, env, file, "from-args", config.Origin{Source: config.CommandLine})
+	check(nil, env, "", "from-env", config.Origin{Source: config.Environment, Name: "ROOKERY_DataDir"})
+	check([]string{"--config-path", "s.json"}, env, file, "from-file", fromFile)
+	check([]string{"-c", "s.json"}, env, `{}`, "from-env", config.Origin{Source: config.Environment, Name: "ROOKERY_DataDir"})
+	check([]string{"-c=s.json", "--DataDir=from-args"}, env, file, "from-args", config.Origin{Source: config.CommandLine})
 	// the last occurrence wins
-	f([]string{"--DataDir=a", "--datadir", "b"}, nil, "", "b", config.Origin{Source: config.CommandLine})
+	check([]string{"--DataDir=a", "--datadir", "b"}, nil, "", "b", config.Origin{Source: config.CommandLine})
 	// an empty value selects the default
-	f([]string{"--config-path=s.json", "--DataDir="}, nil, file, "rookery-data", config.Origin{})
+	check([]string{"--config-path=s.json", "--DataDir="}, nil, file, "rookery-data", config.Origin{})
 }
 
-func TestParse_Spellings(t *testing.T) {
-	f := func(args, env []string, file string) {
+func TestParse_AcceptsEverySpellingOfKey(t *testing.T) {
+	check := func(args, env []string, file string) {
 		t.Helper()
-		c, warnings := mustParse(t, args, env, file)
-		if want := []config.Endpoint{{Scheme: "tcp", Host: "127.0.0.1", Port: 9}}; !cmp.Equal(c.TCPURLs, want) || len(warnings) > 0 {
-			t.Errorf("TCPURLs = %v, want %v; warnings %v", c.TCPURLs, want, warnings)
+		useFile, warnings := mustParse(t, args, env, file)
+		if want := []config.Endpoint{{Scheme: "tcp", Host: "127.0.0.1", Port: 9}}; !cmp.Equal(useFile.TCPURLs, want) || len(warnings) > 0 {
+			t.Errorf("TCPURLs = %v, want %v; warnings %v", useFile.TCPURLs, want, warnings)
 		}
 	}
-	c := []string{"-c", "s.json"}
-	f([]string{"--ServerUrl.Tcp=tcp://127.0.0.1:9"}, nil, "")
-	f([]string{"--serverurl.TCP", "tcp://127.0.0.1:9/"}, nil, "")
-	f([]string{"--ServerUrl.Tcp", "9"}, nil, "") // a bare port uses the host of ServerUrl
-	f(nil, []string{"ROOKERY_ServerUrl_Tcp=9"}, "")
-	f(nil, []string{"ROOKERY_SERVERURL.TCP=9"}, "")
-	f(nil, []string{"RAVEN_ServerUrl_Tcp=9"}, "")
-	f(c, nil, `{"ServerUrl.Tcp":9}`)
-	f(c, nil, `{"ServerUrl":{"Tcp":["9"]}}`)
-	f(c, nil, "\uFEFF"+`{"Storage":{"Dangerous":{"IgnoreInvalidJournalErrors":false}},"serverurl":{"tcp":"9"},"DataDir":null}`)
+	useFile := []string{"-c", "s.json"}
+	check([]string{"--ServerUrl.Tcp=tcp://127.0.0.1:9"}, nil, "")
+	check([]string{"--serverurl.TCP", "tcp://127.0.0.1:9/"}, nil, "")
+	check([]string{"--ServerUrl.Tcp", "9"}, nil, "") // a bare port uses the host of ServerUrl
+	check(nil, []string{"ROOKERY_ServerUrl_Tcp=9"}, "")
+	check(nil, []string{"ROOKERY_SERVERURL.TCP=9"}, "")
+	check(nil, []string{"RAVEN_ServerUrl_Tcp=9"}, "")
+	check(useFile, nil, `{"ServerUrl.Tcp":9}`)
+	check(useFile, nil, `{"ServerUrl":{"Tcp":["9"]}}`)
+	check(useFile, nil, "\uFEFF"+`{"Storage":{"Dangerous":{"IgnoreInvalidJournalErrors":false}},"serverurl":{"tcp":"9"},"DataDir":null}`)
 }
 
-func TestParse_Values(t *testing.T) {
+func TestParse_ConvertsValuesByType(t *testing.T) {
 	c, _ := mustParse(t, []string{
 		"--ServerUrl=http://localhost:1; http://[::1]:2", "--RunInMemory", "--Testing.ParentProcessId=77",
 		"--Cluster.ElectionTimeoutInMs=3000", "--Storage.CompressTxAboveSizeInKb=512", "--Security.UnsecuredAccessAllowed=privatenetwork",
@@ -122,18 +122,18 @@ func TestParse_Values(t *testing.T) {
 }
 
 func TestParse_AcceptsTestDriverArguments(t *testing.T) {
-	f := func(args ...string) {
+	wantNoWarnings := func(args ...string) {
 		t.Helper()
 		if _, warnings := mustParse(t, args, []string{`RAVEN_License={"Id":"x","Keys":[1,2]} any = text`}, `{}`); len(warnings) > 0 {
 			t.Errorf("Parse(%q) warnings = %v, want none", args, warnings)
 		}
 	}
 	common := []string{"--RunInMemory=true", "--License.Eula.Accepted=true", "--Setup.Mode=None", "--Testing.ParentProcessId=1"}
-	f(append(common, "--config-path", "s.json", "--Logs.Mode=None", "--ServerUrl=http://127.0.0.1:0",
+	wantNoWarnings(append(common, "--config-path", "s.json", "--Logs.Mode=None", "--ServerUrl=http://127.0.0.1:0",
 		"--ServerUrl.Tcp=tcp://127.0.0.1:38884", "--Features.Availability=Experimental")...)
-	f(append(common, "--ServerUrl=http://127.0.0.1:0", "--Cluster.ElectionTimeoutInMs=3000", "--Cluster.TimeBeforeAddingReplicaInSec=1",
+	wantNoWarnings(append(common, "--ServerUrl=http://127.0.0.1:0", "--Cluster.ElectionTimeoutInMs=3000", "--Cluster.TimeBeforeAddingReplicaInSec=1",
 		"--Cluster.TimeBeforeMovingToRehabInSec=0", "--Cluster.StatsStabilizationTimeInSec=1")...)
-	f(append(common, "-n", "--log-to-console", "--service-name", "x", "--ServerUrl=http://127.0.0.1:10001")...)
+	wantNoWarnings(append(common, "-n", "--log-to-console", "--service-name", "x", "--ServerUrl=http://127.0.0.1:10001")...)
 }
 
 func TestParse_WarnsAboutIneffectiveSettings(t *testing.T) {
@@ -155,9 +155,9 @@ func TestParse_WarnsAboutIneffectiveSettings(t *testing.T) {
 }
 
 func TestParse_RejectsInvalidInput(t *testing.T) {
-	f := func(want string, file string, args ...string) {
+	wantError := func(want string, file string, args ...string) {
 		t.Helper()
-		_, _, err := config.Parse(args, nil, oneFile(file))
+		_, _, err := config.Parse(args, nil, fakeReadFile(file))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Parse(%q) = %v, want an error with %q", args, err, want)
 			return
@@ -167,68 +167,68 @@ func TestParse_RejectsInvalidInput(t *testing.T) {
 		}
 	}
 	// The error for an unknown key suggests the closest known key.
-	f(`unknown setting "DataDri" (command line): did you mean DataDir?`, "", "--DataDri=x")
-	f(`did you mean ServerUrl.Tcp?`, "", "--ServerURL.Tpc", "x")
-	f(`unknown setting "Zzzzzzzzzz" (command line)`, "", "--Zzzzzzzzzz")
+	wantError(`unknown setting "DataDri" (command line): did you mean DataDir?`, "", "--DataDri=x")
+	wantError(`did you mean ServerUrl.Tcp?`, "", "--ServerURL.Tpc", "x")
+	wantError(`unknown setting "Zzzzzzzzzz" (command line)`, "", "--Zzzzzzzzzz")
 	// an accepted prefix does not hide a typo
-	f(`did you mean Storage.TimeToSyncAfterFlushInSec?`, "", "--Storage.TimeToSyncAfterFlushInSecs=1")
-	f(`unknown setting "datadirr" (settings file s.json): did you mean DataDir?`, `{"datadirr":"x"}`, "-c", "s.json")
+	wantError(`did you mean Storage.TimeToSyncAfterFlushInSec?`, "", "--Storage.TimeToSyncAfterFlushInSecs=1")
+	wantError(`unknown setting "datadirr" (settings file s.json): did you mean DataDir?`, `{"datadirr":"x"}`, "-c", "s.json")
 	// Invalid values.
-	f(`setting RunInMemory: value "yes" (command line) is not true or false`, "", "--RunInMemory=yes")
-	f(`is not an integer from 10 to 600000 milliseconds`, "", "--Cluster.ElectionTimeoutInMs=0")
-	f(`is not an integer`, "", "--Cluster.ElectionTimeoutInMs=99999999999999999999")
-	f(`is not one of None, Local, PrivateNetwork, PublicNetwork`, "", "--Security.UnsecuredAccessAllowed=Public")
+	wantError(`setting RunInMemory: value "yes" (command line) is not true or false`, "", "--RunInMemory=yes")
+	wantError(`is not an integer from 10 to 600000 milliseconds`, "", "--Cluster.ElectionTimeoutInMs=0")
+	wantError(`is not an integer`, "", "--Cluster.ElectionTimeoutInMs=99999999999999999999")
+	wantError(`is not one of None, Local, PrivateNetwork, PublicNetwork`, "", "--Security.UnsecuredAccessAllowed=Public")
 	for _, url := range []string{
 		"ftp://x:1", "127.0.0.1:80", "http://", "http://:80", "http://u@h:1", "http://h:1/p", "http://h:1?q", "http://h:1#f", "http://h:70000", "http://h:x",
 	} {
-		f("is not a URL such as http://127.0.0.1:8080", "", "--ServerUrl="+url)
+		wantError("is not a URL such as http://127.0.0.1:8080", "", "--ServerUrl="+url)
 	}
-	f("is not a URL such as tcp://127.0.0.1:38888, or a port", "", "--ServerUrl.Tcp=http://h:1")
-	f("is not at least one URL", "", "--ServerUrl=;")
+	wantError("is not a URL such as tcp://127.0.0.1:38888, or a port", "", "--ServerUrl.Tcp=http://h:1")
+	wantError("is not at least one URL", "", "--ServerUrl=;")
 	// TLS is never silently disabled.
-	f("a secured server needs an https address", "", "--Setup.Mode=secured", "--ServerUrl=http://127.0.0.1:1")
-	f("full access without authentication", "", "--ServerUrl=http://127.0.0.1:1; HTTPS://127.0.0.1:2")
-	f("it must be https if ServerUrl is", "", "--PublicServerUrl=https://x")
-	f("needs an https address", "", "--Security.Certificate.Path=x.pfx", "--ServerUrl=http://127.0.0.1:1")
-	f("needs an https address", "", "--Security.Certificate.Load.Exec=x", "--ServerUrl=http://127.0.0.1:1")
-	f("is refused", "", "--Setup.Mode=letsencrypt")
+	wantError("a secured server needs an https address", "", "--Setup.Mode=secured", "--ServerUrl=http://127.0.0.1:1")
+	wantError("full access without authentication", "", "--ServerUrl=http://127.0.0.1:1; HTTPS://127.0.0.1:2")
+	wantError("it must be https if ServerUrl is", "", "--PublicServerUrl=https://x")
+	wantError("needs an https address", "", "--Security.Certificate.Path=x.pfx", "--ServerUrl=http://127.0.0.1:1")
+	wantError("needs an https address", "", "--Security.Certificate.Load.Exec=x", "--ServerUrl=http://127.0.0.1:1")
+	wantError("is refused", "", "--Setup.Mode=letsencrypt")
 	// Malformed arguments.
-	f(`argument "serve": settings are written --Key=Value`, "", "serve")
-	f(`argument "-x": settings`, "", "-x")
-	f(`argument "--": settings`, "", "--")
-	f(`argument "--DataDir": needs a value`, "", "--DataDir")
-	f(`argument "--DataDir": needs a value`, "", "--DataDir", "--RunInMemory")
-	f(`argument "--config-path": needs a value`, "", "--config-path")
+	wantError(`argument "serve": settings are written --Key=Value`, "", "serve")
+	wantError(`argument "-x": settings`, "", "-x")
+	wantError(`argument "--": settings`, "", "--")
+	wantError(`argument "--DataDir": needs a value`, "", "--DataDir")
+	wantError(`argument "--DataDir": needs a value`, "", "--DataDir", "--RunInMemory")
+	wantError(`argument "--config-path": needs a value`, "", "--config-path")
 	// Missing and malformed files.
-	f(`settings file other.json: file does not exist`, "", "-c", "other.json")
+	wantError(`settings file other.json: file does not exist`, "", "-c", "other.json")
 	for file, want := range map[string]string{
 		``: "unexpected EOF", `[]`: "expected a JSON object", `{"DataDir":"a","datadir":"b"}`: "is listed twice",
 		`{"DataDir":"a"} x`: "unexpected text after the object", `{"":1}`: "expected the name", `{"DataDir":["a",{}]}`: "expected a list of plain values",
 		`{"DataDir":`: "unexpected EOF", `{"DataDir":"a",}`: "invalid character", strings.Repeat(`{"a":`, 40): "nested more than 16",
 		strings.Repeat(" ", 1<<20) + "{}": "is this the right file?",
 	} {
-		f(want, file, "-c", "s.json")
+		wantError(want, file, "-c", "s.json")
 	}
 }
 
 func TestParse_MasksSecrets(t *testing.T) {
 	c, _ := mustParse(t, []string{"--Security.Certificate.Password=hunter2", "--License=abc"}, nil, "")
-	n := 0
+	masked := 0
 	for e := range c.Entries() {
 		if strings.Contains(e.Value, "hunter2") || strings.Contains(e.Value, "abc") {
 			t.Errorf("entry %s = %q, want the secret masked", e.Key, e.Value)
 		}
 		if e.Value == "***" {
-			n++
+			masked++
 		}
 	}
-	if n != 2 {
-		t.Errorf("%d masked values, want 2", n)
+	if masked != 2 {
+		t.Errorf("%d masked values, want 2", masked)
 	}
 }
 
 func TestParse_FileErrorKeepsItsCause(t *testing.T) {
-	_, _, err := config.Parse([]string{"-c", "gone"}, nil, oneFile(""))
+	_, _, err := config.Parse([]string{"-c", "gone"}, nil, fakeReadFile(""))
 	if !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("err = %v, want one that wraps fs.ErrNotExist", err)
 	}
@@ -262,7 +262,7 @@ func TestParse_MemoryLimitsAreAutomaticUnlessSet(t *testing.T) {
 	}
 }
 
-func TestParse_AllowedHosts(t *testing.T) {
+func TestParse_ValidatesAndListsAllowedHosts(t *testing.T) {
 	c, _, err := config.Parse([]string{
 		"--Security.AllowedHosts= db.example ;proxy", "--ServerUrl=http://here.example:1", "--PublicServerUrl=http://there.example",
 	},

@@ -5,14 +5,14 @@ import "strings"
 // warnSecretArguments warns about secrets in the command-line arguments, which every user of the
 // machine can read. A join token is exempt, because it is short-lived and meant to be pasted there.
 func (p *parser) warnSecretArguments(arguments []rawSetting) {
-	for _, g := range arguments {
-		s, known := p.table.byKey[strings.ToLower(g.key)]
-		if g.text == "" || known && s.Key == "Cluster.Token" || known && s.Type != Secret || !known && Redact(g.key, g.text) == g.text {
+	for _, raw := range arguments {
+		s, known := p.table.byKey[strings.ToLower(raw.key)]
+		if raw.text == "" || known && s.Key == "Cluster.Token" || known && s.Type != Secret || !known && Redact(raw.key, raw.text) == raw.text {
 			continue
 		}
-		variable := "ROOKERY_" + strings.ReplaceAll(g.key, ".", "_")
+		variable := "ROOKERY_" + strings.ReplaceAll(raw.key, ".", "_")
 		p.warnings = append(p.warnings, Warning{
-			Key: g.key, Origin: g.origin,
+			Key: raw.key, Origin: raw.origin,
 			Text: "is a secret, and other users of this machine can read the arguments of a process: set it in the environment (" +
 				variable +
 				"), or in a settings file that only you can read (--config-path FILE)",

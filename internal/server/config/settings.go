@@ -129,8 +129,8 @@ func storageSettings() []Setting {
 }
 
 func clusterSettings() []Setting {
-	ms := func(key, fallback, doc string) Setting {
-		return Setting{Key: key, Type: Int, Unit: Milliseconds, Default: fallback, Min: 1, Max: 3_600_000, Doc: doc, Effect: NotNeeded}
+	unusedMillis := func(key, defaultValue, doc string) Setting {
+		return Setting{Key: key, Type: Int, Unit: Milliseconds, Default: defaultValue, Min: 1, Max: 3_600_000, Doc: doc, Effect: NotNeeded}
 	}
 	return []Setting{
 		{
@@ -159,8 +159,8 @@ func clusterSettings() []Setting {
 			Doc:   "Maximum size of a cluster command.",
 			store: func(c *Config, v value) { c.Cluster.CommandBytesMax = int(v.scaled) },
 		},
-		ms("Cluster.OnErrorDelayTimeInMs", "5000", "Delay before reconnecting to a failed node."),
-		ms("Cluster.TcpTimeoutInMs", "15000", "Idle timeout for connections between nodes."),
+		unusedMillis("Cluster.OnErrorDelayTimeInMs", "5000", "Delay before reconnecting to a failed node."),
+		unusedMillis("Cluster.TcpTimeoutInMs", "15000", "Idle timeout for connections between nodes."),
 		{
 			Key: "Cluster.CompareExchangeExpiredDeleteFrequencyInSec", Class: Silent, Type: Int, Unit: Seconds,
 			Default: "60", Min: 0, Max: 31_536_000,

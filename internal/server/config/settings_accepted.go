@@ -46,9 +46,9 @@ func licenseSettings() []Setting {
 // of such keys are listed in acceptedPrefixes.
 func acceptedSettings() []Setting {
 	engines := []string{"Lucene", "Corax"}
-	text := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: NotImplemented} }
+	unimplemented := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: NotImplemented} }
 	return []Setting{
-		text("ExternalIp", "Address of this machine as seen from outside."),
+		unimplemented("ExternalIp", "Address of this machine as seen from outside."),
 		{
 			Key: "ThrowIfAnyIndexCannotBeOpened", Type: Bool, Default: "false",
 			Doc: "Refuse to open a database with a broken index.", Effect: NotImplemented,
@@ -57,13 +57,13 @@ func acceptedSettings() []Setting {
 			Key: "TrafficWatch.Mode", Type: Choice, Default: "Off", Choices: []string{"Off", "ToLogFile"},
 			Doc: "Log of every request.", Effect: NotImplemented,
 		},
-		text("TrafficWatch.Databases", "Its filter on databases."),
-		text("TrafficWatch.StatusCodes", "Its filter on status codes."),
-		text("TrafficWatch.MinimumResponseSizeInBytes", "Its filter on response size."),
-		text("TrafficWatch.MinimumRequestSizeInBytes", "Its filter on request size."),
-		text("TrafficWatch.MinimumDurationInMs", "Its filter on duration."),
-		text("TrafficWatch.HttpMethods", "Its filter on methods."),
-		text("TrafficWatch.ChangeTypes", "Its filter on kinds of change."),
+		unimplemented("TrafficWatch.Databases", "Its filter on databases."),
+		unimplemented("TrafficWatch.StatusCodes", "Its filter on status codes."),
+		unimplemented("TrafficWatch.MinimumResponseSizeInBytes", "Its filter on response size."),
+		unimplemented("TrafficWatch.MinimumRequestSizeInBytes", "Its filter on request size."),
+		unimplemented("TrafficWatch.MinimumDurationInMs", "Its filter on duration."),
+		unimplemented("TrafficWatch.HttpMethods", "Its filter on methods."),
+		unimplemented("TrafficWatch.ChangeTypes", "Its filter on kinds of change."),
 		{
 			Key: "Indexing.Static.SearchEngineType", Type: Choice, Default: "Lucene", Choices: engines,
 			Doc: "One engine serves both names.", Effect: NotNeeded,

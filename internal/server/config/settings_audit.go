@@ -7,9 +7,9 @@ import (
 
 // Audit holds the settings of the audit log.
 type Audit struct {
-	Dir       string // if empty, a secured node logs in the data directory, and any other node has no audit log
-	KeepFor   time.Duration
-	KeepBytes int64
+	Dir              string // if empty, a secured node logs in the data directory, and any other node has no audit log
+	Retention        time.Duration
+	RetainedBytesMax int64
 }
 
 func auditSettings() []Setting {
@@ -22,13 +22,13 @@ func auditSettings() []Setting {
 		{
 			Key: "Security.AuditLog.RetentionTimeInHrs", Class: Local, Type: Int, Unit: Hours, Default: "8760", Min: 1, Max: math.MaxInt32,
 			Doc:   "Files of the audit log are deleted when the day of their entries ended this long ago.",
-			store: func(c *Config, v value) { c.Audit.KeepFor = v.duration() },
+			store: func(c *Config, v value) { c.Audit.Retention = v.duration() },
 		},
 		{
 			Key: "Security.AuditLog.RetentionSizeInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "1024",
 			Min: 1, Max: math.MaxInt32,
 			Doc:   "Maximum size of the audit log. Above it, the oldest files are deleted.",
-			store: func(c *Config, v value) { c.Audit.KeepBytes = v.scaled },
+			store: func(c *Config, v value) { c.Audit.RetainedBytesMax = v.scaled },
 		},
 	}
 }

@@ -21,21 +21,21 @@ func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]raw
 			Path: path, Cause: fmt.Errorf("has %d bytes, more than %d: is this the right file?", len(text), fileBytesMax),
 		}
 	}
-	list, off, err := decodeSettings(text, Origin{Source: File, Name: path})
+	list, offset, err := decodeSettings(text, Origin{Source: File, Name: path})
 	if err != nil {
-		return nil, &FileError{Path: path, Off: off, Cause: err}
+		return nil, &FileError{Path: path, Offset: offset, Cause: err}
 	}
 	return list, nil
 }
 
 // decodeSettings returns the settings in text, in order of appearance. On error, offset is the byte
 // offset of the error.
-func decodeSettings(text []byte, origin Origin) (list []rawSetting, off int64, err error) {
+func decodeSettings(text []byte, origin Origin) (list []rawSetting, offset int64, err error) {
 	text = bytes.TrimPrefix(text, []byte("\uFEFF")) // some editors start every file with a byte order mark
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.UseNumber()
 	d := fileDecoder{dec: dec, origin: origin, seen: map[string]bool{}}
-	if err := d.file(); err != nil {
+	if err := d.decodeFile(); err != nil {
 		return nil, max(dec.InputOffset(), 1), err
 	}
 	return d.list, 0, nil
@@ -50,15 +50,15 @@ type fileDecoder struct {
 	list   []rawSetting
 }
 
-func (d *fileDecoder) file() error {
-	token, err := d.token()
+func (d *fileDecoder) decodeFile() error {
+	token, err := d.nextToken()
 	if err != nil {
 		return err
 	}
 	if token != json.Delim('{') {
 		return errors.New("expected a JSON object")
 	}
-	if err := d.object("", 1); err != nil {
+	if err := d.decodeObject("", 1); err != nil {
 		return err
 	}
 	if _, err := d.dec.Token(); !errors.Is(err, io.EOF) {
@@ -69,12 +69,12 @@ func (d *fileDecoder) file() error {
 
 // decodeObject reads the properties of an object whose opening brace has been consumed. The prefix
 // is empty or ends with a dot.
-func (d *fileDecoder) object(prefix string, depth int) error {
+func (d *fileDecoder) decodeObject(prefix string, depth int) error {
 	if depth > nestingMax {
 		return fmt.Errorf("objects are nested more than %d deep", nestingMax)
 	}
 	for {
-		token, err := d.token()
+		token, err := d.nextToken()
 		if err != nil {
 			return err
 		}
@@ -85,22 +85,22 @@ func (d *fileDecoder) object(prefix string, depth int) error {
 		if !ok || name == "" {
 			return errors.New("expected the name of a setting")
 		}
-		if err := d.property(prefix+name, depth); err != nil {
+		if err := d.decodeProperty(prefix+name, depth); err != nil {
 			return err
 		}
 	}
 }
 
-func (d *fileDecoder) property(key string, depth int) error {
-	token, err := d.token()
+func (d *fileDecoder) decodeProperty(key string, depth int) error {
+	token, err := d.nextToken()
 	if err != nil {
 		return err
 	}
 	switch token {
 	case json.Delim('{'):
-		return d.object(key+".", depth+1)
+		return d.decodeObject(key+".", depth+1)
 	case json.Delim('['):
-		text, err := d.array()
+		text, err := d.decodeArray()
 		if err != nil {
 			return fmt.Errorf("setting %s: %w", key, err)
 		}
@@ -111,10 +111,10 @@ func (d *fileDecoder) property(key string, depth int) error {
 }
 
 // decodeArray reads an array of scalars, and joins them with ";".
-func (d *fileDecoder) array() (string, error) {
+func (d *fileDecoder) decodeArray() (string, error) {
 	var parts []string
 	for {
-		token, err := d.token()
+		token, err := d.nextToken()
 		if err != nil {
 			return "", err
 		}
@@ -138,7 +138,7 @@ func (d *fileDecoder) add(key, text string) error {
 	return nil
 }
 
-func (d *fileDecoder) token() (json.Token, error) {
+func (d *fileDecoder) nextToken() (json.Token, error) {
 	token, err := d.dec.Token()
 	if errors.Is(err, io.EOF) {
 		return nil, io.ErrUnexpectedEOF

@@ -16,31 +16,31 @@ type Observer struct {
 }
 
 func observerSettings() []Setting {
-	ms := func(key, fallback, doc string, field func(*Observer) *time.Duration) Setting {
+	millisSetting := func(key, defaultValue, doc string, field func(*Observer) *time.Duration) Setting {
 		return Setting{
-			Key: key, Class: Silent, Type: Int, Unit: Milliseconds, Default: fallback, Min: 1, Max: 3_600_000, Doc: doc,
+			Key: key, Class: Silent, Type: Int, Unit: Milliseconds, Default: defaultValue, Min: 1, Max: 3_600_000, Doc: doc,
 			store: func(c *Config, v value) { *field(&c.Cluster.Observer) = v.duration() },
 		}
 	}
-	sec := func(key, fallback, doc string, field func(*Observer) *time.Duration) Setting {
-		s := ms(key, fallback, doc, field)
+	secondsSetting := func(key, defaultValue, doc string, field func(*Observer) *time.Duration) Setting {
+		s := millisSetting(key, defaultValue, doc, field)
 		s.Unit, s.Min, s.Max = Seconds, 0, 86_400*365
 		return s
 	}
 	return []Setting{
-		ms("Cluster.WorkerSamplePeriodInMs", "250", "How often a promotable or a rehab checks whether it has caught up.",
+		millisSetting("Cluster.WorkerSamplePeriodInMs", "250", "How often a promotable or a rehab checks whether it has caught up.",
 			func(o *Observer) *time.Duration { return &o.CheckEvery }),
-		ms("Cluster.SupervisorSamplePeriodInMs", "500", "How often the observer looks at the database groups while none is changing.",
+		millisSetting("Cluster.SupervisorSamplePeriodInMs", "500", "How often the observer looks at the database groups while none is changing.",
 			func(o *Observer) *time.Duration { return &o.DecideEvery }),
-		ms("Cluster.ReceiveFromWorkerTimeoutInMs", "5000", "Age at which the observer ignores a node's last report, and the node is suspect. Values below 3000 count as 3000.",
+		millisSetting("Cluster.ReceiveFromWorkerTimeoutInMs", "5000", "Age at which the observer ignores a node's last report, and the node is suspect. Values below 3000 count as 3000.",
 			func(o *Observer) *time.Duration { return &o.SuspectAfter }),
-		sec("Cluster.StatsStabilizationTimeInSec", "5", "How long a node that was away must respond until it is back, and how long a new leader waits before it demotes or replaces a replica.",
+		secondsSetting("Cluster.StatsStabilizationTimeInSec", "5", "How long a node that was away must respond until it is back, and how long a new leader waits before it demotes or replaces a replica.",
 			func(o *Observer) *time.Duration { return &o.Stabilization }),
-		sec("Cluster.TimeBeforeRotatingPreferredNodeInSec", "5", "Downtime after which the preferred member moves to the end of the list.",
+		secondsSetting("Cluster.TimeBeforeRotatingPreferredNodeInSec", "5", "Downtime after which the preferred member moves to the end of the list.",
 			func(o *Observer) *time.Duration { return &o.RotateAfter }),
-		sec("Cluster.TimeBeforeMovingToRehabInSec", "60", "Downtime after which a member moves to rehab.",
+		secondsSetting("Cluster.TimeBeforeMovingToRehabInSec", "60", "Downtime after which a member moves to rehab.",
 			func(o *Observer) *time.Duration { return &o.RehabAfter }),
-		sec("Cluster.TimeBeforeAddingReplicaInSec", "900", "Downtime after which another node takes over a replica, if the database has dynamic node distribution.",
+		secondsSetting("Cluster.TimeBeforeAddingReplicaInSec", "900", "Downtime after which another node takes over a replica, if the database has dynamic node distribution.",
 			func(o *Observer) *time.Duration { return &o.ReplaceAfter }),
 		{
 			Key: "Cluster.MaxChangeVectorDistance", Class: Silent, Type: Int, Default: "10000", Min: 1, Max: math.MaxInt64,

@@ -47,12 +47,12 @@ func (t *table) isLikelyTypo(key string) bool {
 // suggest returns the known key closest to unknown, or "" if none is close. In a tie, the first in
 // table order wins.
 func (t *table) suggest(unknown string) string {
-	nearest, best := suggestDistanceMax+1, ""
+	bestDistance, best := suggestDistanceMax+1, ""
 	for i := range t.list {
 		key := t.list[i].Key
 		d := spelling.Distance(unknown, key)
-		if d < nearest && d <= len(key)/2 { // editing more than half of the key makes it a different word
-			nearest, best = d, key
+		if d < bestDistance && d <= len(key)/2 { // editing more than half of the key makes it a different word
+			bestDistance, best = d, key
 		}
 	}
 	return best

@@ -47,21 +47,21 @@ func (s *Setting) parseBool(v value) (value, string) {
 func (s *Setting) parseInt(v value) (value, string) {
 	n, err := strconv.ParseInt(strings.TrimSpace(v.text), 10, 64)
 	if err != nil || n < s.Min || n > s.Max {
-		return v, s.wantInt()
+		return v, s.describeIntRange()
 	}
 	v.number = n
 	switch scale := s.Unit.scale(); {
 	case s.Unit.isTime():
-		v.scaled = int64(timespan.Of(n, time.Duration(scale)))
+		v.scaled = int64(timespan.FromUnits(n, time.Duration(scale)))
 	case n > math.MaxInt64/scale:
-		return v, s.wantInt()
+		return v, s.describeIntRange()
 	default:
 		v.scaled = n * scale
 	}
 	return v, ""
 }
 
-func (s *Setting) wantInt() string {
+func (s *Setting) describeIntRange() string {
 	unit := ""
 	if s.Unit != NoUnit {
 		unit = " " + s.Unit.String()

@@ -103,7 +103,7 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 		c.warnUnknown("", name, value, knownProperties())
 		return nil
 	case slices.Contains(statusProperties, canonical):
-		if !isDefaultStatus(value) && !addsNothing(value, stored) {
+		if !isDefaultStatus(value) && !isSubset(value, stored) {
 			c.warnf("property %s of the database record has no effect: only the server sets it", name)
 		}
 		return nil
@@ -130,7 +130,7 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 		c.checkSeparator(text)
 	}
 	c.checkNested(name, value, policySchemas()[name])
-	if stored != nil && addsNothing(value, stored) {
+	if stored != nil && isSubset(value, stored) {
 		return nil
 	}
 	if err := c.CheckPolicy(name, text); err != nil {
@@ -142,7 +142,7 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 // checkDefinitions rejects new or changed definitions that are invalid.
 func (c *checker) checkDefinitions(property string, text json.RawMessage, stored any) error {
 	var entries map[string]json.RawMessage
-	if json.Unmarshal(text, &entries) != nil && !addsNothing(decode(text), stored) {
+	if json.Unmarshal(text, &entries) != nil && !isSubset(decode(text), stored) {
 		return &state.InvalidCommandError{Field: "Record." + property, Why: "is not an object of definitions by name"}
 	}
 	storedEntries, _ := stored.(map[string]any)
@@ -156,7 +156,7 @@ func (c *checker) checkDefinitions(property string, text json.RawMessage, stored
 		case err == nil:
 		case property == "AutoIndexes": // queries recreate auto-indexes, so losing one is harmless
 			c.warnf("AutoIndexes.%s is ignored: %v", name, err)
-		case old != nil && addsNothing(value, old) && c.CheckDefinition(property, name, state.MustMarshal(old)) != nil:
+		case old != nil && isSubset(value, old) && c.CheckDefinition(property, name, state.MustMarshal(old)) != nil:
 			// The stored definition is invalid too, and the client has only encoded it differently.
 		default:
 			return &state.InvalidCommandError{Field: "Record." + property + "." + name, Why: "is not valid: " + err.Error()}
@@ -168,10 +168,10 @@ func (c *checker) checkDefinitions(property string, text json.RawMessage, stored
 // checkSeparator warns about an IdentityPartsSeparator that the server would not use.
 func (c *checker) checkSeparator(text json.RawMessage) {
 	client, _ := decode(text).(map[string]any)
-	wanted, _ := lookup(client, "IdentityPartsSeparator").(string)
-	used := (&state.ClientConfiguration{JSON: text}).Separator()
-	if wanted != "" && wanted != string(used) && !isEmpty(client) {
-		c.warnf("Client.IdentityPartsSeparator %q is ignored: use one visible ASCII character other than |", wanted)
+	requested, _ := lookup(client, "IdentityPartsSeparator").(string)
+	effective := (&state.ClientConfiguration{JSON: text}).Separator()
+	if requested != "" && requested != string(effective) && !isEmpty(client) {
+		c.warnf("Client.IdentityPartsSeparator %q is ignored: use one visible ASCII character other than |", requested)
 	}
 }
 
@@ -179,7 +179,7 @@ func (c *checker) checkUnsupported(name, feature string, value, stored any) erro
 	switch {
 	case !isActive(name, value):
 		return nil
-	case isActive(name, stored) && addsNothing(value, stored):
+	case isActive(name, stored) && isSubset(value, stored):
 		c.warnf("property %s of the database record has no effect: this version does not support %s", name, feature)
 		return nil
 	}
@@ -238,34 +238,34 @@ func (c *checker) checkSettings(text json.RawMessage) error {
 // checkTopology applies the replication factor of a new record, and warns about the parts of a
 // topology that a record cannot set.
 func (c *checker) checkTopology(text json.RawMessage) {
-	var t struct {
+	var sent struct {
 		Members, Promotables, Rehabs, PriorityOrder []string
 		PredefinedMentors                           map[string]string
 		ReplicationFactor                           int
 		DynamicNodesDistribution                    *bool
 	}
-	if json.Unmarshal(text, &t) != nil {
+	if json.Unmarshal(text, &sent) != nil {
 		return
 	}
 	if c.Stored != nil {
 		stored := &c.Stored.Topology
-		nodes := slices.Sorted(slices.Values(slices.Concat(t.Members, t.Promotables, t.Rehabs)))
+		nodes := slices.Sorted(slices.Values(slices.Concat(sent.Members, sent.Promotables, sent.Rehabs)))
 		if len(nodes) > 0 && !slices.Equal(nodes, slices.Sorted(slices.Values(stored.Nodes()))) ||
-			t.ReplicationFactor > 0 && t.ReplicationFactor != stored.ReplicationFactor {
+			sent.ReplicationFactor > 0 && sent.ReplicationFactor != stored.ReplicationFactor {
 			c.warnf("the nodes in Topology are ignored: change them with POST /admin/databases/topology/modify")
 		}
-		if t.DynamicNodesDistribution != nil && *t.DynamicNodesDistribution != stored.Dynamic {
+		if sent.DynamicNodesDistribution != nil && *sent.DynamicNodesDistribution != stored.Dynamic {
 			c.warnf("Topology.DynamicNodesDistribution is ignored: change it with POST /admin/databases/dynamic-node-distribution")
 		}
 		return
 	}
-	if len(t.Promotables)+len(t.Rehabs)+len(t.PriorityOrder)+len(t.PredefinedMentors) > 0 {
+	if len(sent.Promotables)+len(sent.Rehabs)+len(sent.PriorityOrder)+len(sent.PredefinedMentors) > 0 {
 		c.warnf("Promotables, Rehabs, PriorityOrder and PredefinedMentors in Topology are ignored: a new database only has members")
 	}
-	c.result.ReplicationFactor = cmp.Or(c.ReplicationFactor, max(0, t.ReplicationFactor))
-	replicas := cmp.Or(len(t.Members), c.result.ReplicationFactor)
-	if wanted := max(c.ReplicationFactor, t.ReplicationFactor); wanted > replicas {
+	c.result.ReplicationFactor = cmp.Or(c.ReplicationFactor, max(0, sent.ReplicationFactor))
+	replicas := cmp.Or(len(sent.Members), c.result.ReplicationFactor)
+	if requested := max(c.ReplicationFactor, sent.ReplicationFactor); requested > replicas {
 		c.warnf("the replication factor is %d, not %d: Topology.Members takes precedence, then the parameter replicationFactor",
-			replicas, wanted)
+			replicas, requested)
 	}
 }

@@ -48,12 +48,12 @@ func isEmpty(value any) bool {
 
 // isSubset reports whether everything in sent is also in stored. Clients with typed records drop
 // the properties that they do not know and add zero values, so equality would be too strict.
-func addsNothing(sent, stored any) bool {
+func isSubset(sent, stored any) bool {
 	switch sent := sent.(type) {
 	case map[string]any:
 		object, _ := stored.(map[string]any)
 		for name, value := range sent {
-			if !addsNothing(value, lookup(object, name)) {
+			if !isSubset(value, lookup(object, name)) {
 				return false
 			}
 		}
@@ -61,7 +61,7 @@ func addsNothing(sent, stored any) bool {
 	case []any:
 		list, _ := stored.([]any)
 		for _, value := range sent {
-			if !slices.ContainsFunc(list, func(other any) bool { return addsNothing(value, other) }) {
+			if !slices.ContainsFunc(list, func(other any) bool { return isSubset(value, other) }) {
 				return false
 			}
 		}
@@ -86,7 +86,7 @@ func isSameTask(a, b any) bool {
 	if name := taskName(a); name != "" {
 		return strings.EqualFold(name, taskName(b))
 	}
-	return addsNothing(a, b)
+	return isSubset(a, b)
 }
 
 // isEqual reports whether two decoded values are the same JSON.

@@ -14,21 +14,21 @@ var update = flag.Bool("update", false, "rewrite the table in docs/security.md")
 
 // The table of error codes must be the last thing in docs/security.md.
 func TestDocs_ListAllErrorCodes(t *testing.T) {
-	const page, head = "../../../docs/security.md", "| code | cause | fix |\n|---|---|---|\n"
+	const page, tableHeader = "../../../docs/security.md", "| code | cause | fix |\n|---|---|---|\n"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, got, _ := strings.Cut(string(text), head)
+	before, got, _ := strings.Cut(string(text), tableHeader)
 	var want strings.Builder
-	for _, m := range errcode.All() {
-		if strings.Contains(want.String(), "`"+m.Code+"`") {
-			t.Errorf("the code %s is used twice", m.Code)
+	for _, d := range errcode.All() {
+		if strings.Contains(want.String(), "`"+d.Code+"`") {
+			t.Errorf("the code %s is used twice", d.Code)
 		}
-		fmt.Fprintf(&want, "| `%s` | %s | %s%s. |\n", m.Code, m.Cause, strings.ToUpper(m.Fix[:1]), m.Fix[1:])
+		fmt.Fprintf(&want, "| `%s` | %s | %s%s. |\n", d.Code, d.Cause, strings.ToUpper(d.Fix[:1]), d.Fix[1:])
 	}
 	if *update {
-		if err := os.WriteFile(page, []byte(before+head+want.String()), 0o644); err != nil {
+		if err := os.WriteFile(page, []byte(before+tableHeader+want.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	} else if got != want.String() {

@@ -22,9 +22,9 @@ func All() []*Descriptor {
 
 // ByCode returns the descriptor with the given code, or nil if there is none.
 func ByCode(code string) *Descriptor {
-	for _, m := range All() {
-		if m.Code == code {
-			return m
+	for _, d := range All() {
+		if d.Code == code {
+			return d
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ var (
 		"join-with-databases", fault.Invalid, "Only an empty node can join a cluster.",
 		"let the other node join this one, or export the databases and join with an empty DataDir",
 	}
-	OwnAuthority = &Descriptor{
+	HasOwnAuthority = &Descriptor{
 		"join-with-own-authority", fault.Invalid,
 		"The node was first started with --secure alone, which created a cluster of its own.",
 		"join with an empty DataDir",
@@ -54,7 +54,7 @@ var (
 
 var joinCodes = []*Descriptor{
 	PortInUse, TokenMissing, TokenMalformed, TokenUnknown, TokenExpired, TokenUsedUp, TokenOfOtherCluster, ClockSkew,
-	UnreachableFromCluster, NotAMember, HasDatabases, OwnAuthority,
+	UnreachableFromCluster, NotAMember, HasDatabases, HasOwnAuthority,
 }
 
 const fixJoinAgain = "restart that node with --join and a new token"

@@ -29,7 +29,7 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // slotIndex returns the index of the slot for the event with the given number.
-func slotOf(number uint64) int { return int((number - 1) % EventsMax) }
+func slotIndex(number uint64) int { return int((number - 1) % EventsMax) }
 
 // appendSlot appends the encoded slot for e, which must have been sanitized.
 func appendSlot(dst []byte, e *Event) []byte {
@@ -79,16 +79,16 @@ func decodeSlot(slot []byte) (Event, bool) {
 // decodeFile returns the events of a file indexed by slot, and the number of the newest event.
 func decodeFile(file []byte) (ring []Event, last uint64) {
 	for i := range min(len(file)/slotBytes, EventsMax) {
-		if e, ok := decodeSlot(file[i*slotBytes:][:slotBytes]); ok && slotOf(e.Number) == i {
-			ring, last = put(ring, e), max(last, e.Number)
+		if e, ok := decodeSlot(file[i*slotBytes:][:slotBytes]); ok && slotIndex(e.Number) == i {
+			ring, last = storeInRing(ring, e), max(last, e.Number)
 		}
 	}
 	return ring, last
 }
 
 // storeInRing stores e in its slot and returns the ring, which grows on demand.
-func put(ring []Event, e Event) []Event {
-	i := slotOf(e.Number)
+func storeInRing(ring []Event, e Event) []Event {
+	i := slotIndex(e.Number)
 	if i >= len(ring) {
 		ring = append(ring, make([]Event, i+1-len(ring))...)
 	}

@@ -19,8 +19,8 @@ const (
 	// initialRepeatPeriod is how long repeats of an event are counted before their count is logged.
 	// While the repeats continue, the period doubles up to repeatPeriodMax, so a full day of
 	// repeats takes 30 slots.
-	repeatPeriodFirst = time.Minute
-	repeatPeriodMax   = time.Hour
+	initialRepeatPeriod = time.Minute
+	repeatPeriodMax     = time.Hour
 	// repeatCountersMax is the number of distinct repeating events that are counted separately. Any
 	// further events are counted together by kind, so that an unauthenticated peer cannot push the
 	// history out of the log.

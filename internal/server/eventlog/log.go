@@ -25,7 +25,7 @@ type Options struct {
 // Log is the event log of one node. It is safe for concurrent use. Only Open and Close wait for the
 // disk.
 type Log struct {
-	o         Options
+	opts      Options
 	added     chan struct{} // wakes the writer; capacity 1
 	closing   chan struct{}
 	done      chan struct{} // closed when the writer has exited
@@ -46,10 +46,10 @@ type Status struct {
 
 // Open loads the log from its file, or starts a new one. If the file exists but cannot be read, the
 // log leaves it untouched and keeps new events only in memory.
-func Open(o Options) *Log {
-	l := &Log{o: o, added: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{})}
+func Open(opts Options) *Log {
+	l := &Log{opts: opts, added: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{})}
 	l.closeOnce = sync.OnceFunc(l.shutDown)
-	file, err := readFile(o.FS, o.Path)
+	file, err := readFile(opts.FS, opts.Path)
 	if err != nil {
 		l.fail(fmt.Errorf("read the event log: %w", err))
 		close(l.done)
@@ -95,7 +95,7 @@ func (l *Log) shutDown() {
 // Add logs an event. It assigns the event's number, and sets its time if that is zero.
 func (l *Log) Add(e Event) {
 	if e.At.IsZero() {
-		e.At = l.o.Now()
+		e.At = l.opts.Now()
 	}
 	e = e.sanitized()
 	l.mu.Lock()
@@ -106,7 +106,7 @@ func (l *Log) Add(e Event) {
 func (l *Log) addLocked(e Event) {
 	l.status.Last++
 	e.Number = l.status.Last
-	l.ring = put(l.ring, e)
+	l.ring = storeInRing(l.ring, e)
 	select {
 	case l.added <- struct{}{}:
 	default:
@@ -137,7 +137,7 @@ func (l *Log) List(q Query) ([]Event, Status) {
 			number = after + i + 1
 		}
 		// If the slot holds an event with a different number, the wanted event was lost in a crash.
-		if e := &l.ring[min(slotOf(number), len(l.ring)-1)]; e.Number == number && q.matches(e) {
+		if e := &l.ring[min(slotIndex(number), len(l.ring)-1)]; e.Number == number && q.matches(e) {
 			list = append(list, *e)
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-func open(t *testing.T, disk vfs.FS) *Log {
+func openLog(t *testing.T, disk vfs.FS) *Log {
 	t.Helper()
 	l := Open(Options{FS: disk, Path: "events", Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(l.Close)
@@ -29,14 +29,14 @@ func open(t *testing.T, disk vfs.FS) *Log {
 
 // addEvents logs n events, each with its number as its text, and waits until the writer is idle or
 // blocked.
-func add(l *Log, n int) {
+func addEvents(l *Log, n int) {
 	for range n {
 		l.Add(Event{Kind: "Node", Severity: "Info", Text: fmt.Sprint(l.Status().Last + 1)})
 	}
 	synctest.Wait()
 }
 
-func numbers(l *Log, q Query) (list []uint64) {
+func listNumbers(l *Log, q Query) (list []uint64) {
 	events, _ := l.List(q)
 	for _, e := range events {
 		list = append(list, e.Number)
@@ -48,12 +48,12 @@ func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
 		for _, n := range []int{1, EventsMax - 3, 5, 2*EventsMax + 7} {
-			l := open(t, disk)
-			add(l, n)
+			l := openLog(t, disk)
+			addEvents(l, n)
 			l.Add(Event{Kind: "Election", Severity: "Good", Node: "B", Database: "Shop", Term: 7, Count: 3, Text: strings.Repeat("é", 1000)})
 			l.Close()
 			want, status := l.List(Query{})
-			got, _ := open(t, disk).List(Query{})
+			got, _ := openLog(t, disk).List(Query{})
 			if !slices.Equal(got, want) || len(got) != int(min(status.Last, EventsMax)) {
 				t.Fatalf("after %d events: reopened log has %d events, want the same %d as before Close", status.Last, len(got), len(want))
 			}
@@ -67,22 +67,22 @@ func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
-		for _, before := range []int{0, EventsMax - 3} { // start with a new file, and near the end of the ring
+		for _, existingEvents := range []int{0, EventsMax - 3} { // start with a new file, and near the end of the ring
 			base := memfs.New()
-			l := open(t, base)
-			add(l, before)
+			l := openLog(t, base)
+			addEvents(l, existingEvents)
 			l.Close()
 			for op, completed := 0, false; !completed; op++ {
 				disk := base.AfterCrash(memfs.CrashModes()[0], 0, memfs.DieAtOp(op))
-				l := open(t, disk)
+				l := openLog(t, disk)
 				for _, n := range []int{1, 4} {
-					add(l, n)
+					addEvents(l, n)
 				}
 				l.Close()
 				saved := l.Status().Saved
 				completed = l.Status().Err == nil
 				for _, mode := range memfs.CrashModes() {
-					reopened := open(t, disk.AfterCrash(mode, uint64(op)))
+					reopened := openLog(t, disk.AfterCrash(mode, uint64(op)))
 					list, _ := reopened.List(Query{Limit: 12})
 					reopened.Close()
 					for n := saved; n > 0 && n+5 > saved; n-- {
@@ -102,50 +102,50 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 func TestLog_DropsOnlyCorruptSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
-		add(open(t, disk), 4)
+		addEvents(openLog(t, disk), 4)
 		disk.Corrupt("events", func(b []byte) []byte {
 			b[slotBytes+textsOffset+3] ^= 1
 			return b[:3*slotBytes+100]
 		})
-		l := open(t, disk)
-		add(l, 2)
-		if got := numbers(open(t, disk), Query{}); !slices.Equal(got, []uint64{5, 4, 3, 1}) {
+		l := openLog(t, disk)
+		addEvents(l, 2)
+		if got := listNumbers(openLog(t, disk), Query{}); !slices.Equal(got, []uint64{5, 4, 3, 1}) {
 			t.Errorf("event numbers = %v, want [5 4 3 1]", got)
 		}
 	})
 }
 
 func TestLog_ToleratesDiskFailures(t *testing.T) {
-	want := func(t *testing.T, l *Log, last, saved uint64, fails bool) {
+	wantStatus := func(t *testing.T, l *Log, last, saved uint64, wantErr bool) {
 		t.Helper()
-		if s := l.Status(); s.Last != last || s.Saved != saved || (s.Err != nil) != fails {
-			t.Fatalf("Status() = %+v, want Last %d, Saved %d, error: %v", s, last, saved, fails)
+		if s := l.Status(); s.Last != last || s.Saved != saved || (s.Err != nil) != wantErr {
+			t.Fatalf("Status() = %+v, want Last %d, Saved %d, error: %v", s, last, saved, wantErr)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New(memfs.SizeBytesMax(1000))
-		l := open(t, disk)
-		add(l, 3)
-		want(t, l, 3, 0, true)
+		l := openLog(t, disk)
+		addEvents(l, 3)
+		wantStatus(t, l, 3, 0, true)
 		disk.SetSizeBytesMax(FileBytes)
 		<-time.After(retryInterval + time.Second)
-		want(t, l, 3, 3, false)
-		add(l, 100) // the disk is full, but the file is preallocated
-		want(t, l, 103, 103, false)
+		wantStatus(t, l, 3, 3, false)
+		addEvents(l, 100) // the disk is full, but the file is preallocated
+		wantStatus(t, l, 103, 103, false)
 
 		faulty := errorfs.New(disk)
 		faulty.Fail(errorfs.From(0, errors.New("disk on fire"), errorfs.ReadAt))
-		unreadable := open(t, faulty)
-		add(unreadable, 1)
-		want(t, unreadable, 1, 0, true)
+		unreadable := openLog(t, faulty)
+		addEvents(unreadable, 1)
+		wantStatus(t, unreadable, 1, 0, true)
 		faulty.Fail(nil)
 
-		l = open(t, faulty)
-		gate := faulty.Hold(func(op errorfs.Op) bool { return op.In(errorfs.Sync) })
-		add(l, 1)
-		add(l, 3*EventsMax)
+		l = openLog(t, faulty)
+		gate := faulty.BlockNext(func(op errorfs.Op) bool { return op.HasKind(errorfs.Sync) })
+		addEvents(l, 1)
+		addEvents(l, 3*EventsMax)
 		l.Close()
-		want(t, l, 104+3*EventsMax, 103, false)
+		wantStatus(t, l, 104+3*EventsMax, 103, false)
 		faulty.Fail(nil)
 		gate.Open <- nil
 	})
@@ -153,34 +153,34 @@ func TestLog_ToleratesDiskFailures(t *testing.T) {
 
 func TestLog_ListFilters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := open(t, memfs.New())
-		add(l, 3)
+		l := openLog(t, memfs.New())
+		addEvents(l, 3)
 		<-time.After(time.Second)
 		l.Add(Event{Kind: "Replica", Severity: "Warning", Node: "B", Database: "Shop", Text: "In Rehab"})
-		add(l, 1)
-		f := func(q Query, want ...uint64) {
+		addEvents(l, 1)
+		wantNumbers := func(q Query, want ...uint64) {
 			t.Helper()
-			if got := numbers(l, q); !slices.Equal(got, want) {
+			if got := listNumbers(l, q); !slices.Equal(got, want) {
 				t.Errorf("List(%+v) = events %v, want %v", q, got, want)
 			}
 		}
-		f(Query{Limit: 2}, 5, 4)
-		f(Query{Before: 4, Limit: 2}, 3, 2)
-		f(Query{After: 1, Limit: 2, OldestFirst: true}, 2, 3)
-		f(Query{After: 1<<64 - 1})
-		f(Query{Before: 1})
-		f(Query{Since: time.Now()}, 5, 4)
+		wantNumbers(Query{Limit: 2}, 5, 4)
+		wantNumbers(Query{Before: 4, Limit: 2}, 3, 2)
+		wantNumbers(Query{After: 1, Limit: 2, OldestFirst: true}, 2, 3)
+		wantNumbers(Query{After: 1<<64 - 1})
+		wantNumbers(Query{Before: 1})
+		wantNumbers(Query{Since: time.Now()}, 5, 4)
 		for _, q := range []Query{{Kinds: []Kind{"Task", "Replica"}}, {Severity: "Warning"}, {Node: "b"}, {Database: "SHOP"}, {Text: "rEHAB"}} {
-			f(q, 4)
+			wantNumbers(q, 4)
 		}
 	})
 }
 
 func TestLog_CoalescesRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := open(t, memfs.New(memfs.WithoutCrashes()))
-		const times = 24 * 60
-		for i := range times {
+		l := openLog(t, memfs.New(memfs.WithoutCrashes()))
+		const minutes = 24 * 60
+		for i := range minutes {
 			l.AddRepeated(Event{Kind: "Refusal", Text: "always the same"})
 			l.AddRepeated(Event{Kind: "Refusal", Text: "always the same"})
 			if i == 100 {
@@ -197,7 +197,7 @@ func TestLog_CoalescesRepeats(t *testing.T) {
 		for _, e := range list {
 			sum += max(1, int(e.Count))
 		}
-		if sum != 2*times+1000 || len(list) > 31+repeatCountersMax+1 {
+		if sum != 2*minutes+1000 || len(list) > 31+repeatCountersMax+1 {
 			t.Errorf("%d events summarize %d occurrences, want at most 48 events for 3880 occurrences", len(list), sum)
 		}
 	})
@@ -208,11 +208,11 @@ func TestFormat_IsAsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, at := range map[string]int{
+	for name, offset := range map[string]int{
 		"checksum": checksumOffset, "format": formatOffset, "number": numberOffset, "time": timeOffset,
 		"term": termOffset, "count": countOffset, "texts": textsOffset,
 	} {
-		if row := fmt.Sprintf("| %d | %s |", at, name); !strings.Contains(string(page), row) {
+		if row := fmt.Sprintf("| %d | %s |", offset, name); !strings.Contains(string(page), row) {
 			t.Errorf("docs/format/events.md lacks the row %q", row)
 		}
 	}

@@ -7,21 +7,23 @@ import (
 
 // repeatCounter counts the repeats of an event.
 type repeatCounter struct {
-	event  Event // the event, without its time and count
-	count  uint32
-	period time.Duration
-	until  time.Time
+	event     Event // the event, without its time and count
+	count     uint32
+	period    time.Duration
+	periodEnd time.Time
 }
 
 // AddRepeated is like Add, for events that may recur frequently. It logs the first occurrence
 // immediately, and only counts later identical events. Tick then logs their count as one event.
 func (l *Log) AddRepeated(e Event) {
-	now := l.o.Now()
+	now := l.opts.Now()
 	e = e.sanitized()
 	e.At = time.Time{}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	find := func() int { return slices.IndexFunc(l.repeats, func(f *repeatCounter) bool { return f.event == e }) }
+	find := func() int {
+		return slices.IndexFunc(l.repeats, func(counter *repeatCounter) bool { return counter.event == e })
+	}
 	if find() < 0 && len(l.repeats) >= repeatCountersMax {
 		e = Event{Kind: e.Kind, Severity: e.Severity, Text: "More events of this kind, too many to list: see the server log"}
 	}
@@ -29,7 +31,7 @@ func (l *Log) AddRepeated(e Event) {
 		l.repeats[i].count++
 		return
 	}
-	l.repeats = append(l.repeats, &repeatCounter{event: e, period: repeatPeriodFirst, until: now.Add(repeatPeriodFirst)})
+	l.repeats = append(l.repeats, &repeatCounter{event: e, period: initialRepeatPeriod, periodEnd: now.Add(initialRepeatPeriod)})
 	e.At = now
 	l.addLocked(e.sanitized())
 }
@@ -42,21 +44,21 @@ func (l *Log) Tick() { l.flushRepeats(false) }
 func (l *Log) FlushRepeats() { l.flushRepeats(true) }
 
 func (l *Log) flushRepeats(all bool) {
-	now := l.o.Now()
+	now := l.opts.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.repeats = slices.DeleteFunc(l.repeats, func(f *repeatCounter) bool {
-		if !all && now.Before(f.until) {
+	l.repeats = slices.DeleteFunc(l.repeats, func(counter *repeatCounter) bool {
+		if !all && now.Before(counter.periodEnd) {
 			return false
 		}
-		if f.count == 0 {
+		if counter.count == 0 {
 			return true
 		}
-		e := f.event
-		e.At, e.Count = now, f.count
+		e := counter.event
+		e.At, e.Count = now, counter.count
 		l.addLocked(e.sanitized())
-		f.count, f.period = 0, min(2*f.period, repeatPeriodMax)
-		f.until = now.Add(f.period)
+		counter.count, counter.period = 0, min(2*counter.period, repeatPeriodMax)
+		counter.periodEnd = now.Add(counter.period)
 		return false
 	})
 }

@@ -11,16 +11,16 @@ import (
 // writeLoop writes new events to the file until the log is closed.
 func (l *Log) writeLoop() {
 	defer close(l.done)
-	w := writer{fs: l.o.FS, path: l.o.Path}
+	w := writer{fs: l.opts.FS, path: l.opts.Path}
 	defer w.close()
 	added := l.added
 	var retry <-chan time.Time
-	for isLast := false; !isLast; {
+	for closing := false; !closing; {
 		select {
 		case <-added:
 		case <-retry:
 		case <-l.closing:
-			isLast = true
+			closing = true
 		}
 		added, retry = l.added, nil
 		list, status := l.List(Query{After: l.Status().Saved, OldestFirst: true})
@@ -48,7 +48,7 @@ func (l *Log) fail(err error) {
 	l.status.Err = err
 	l.mu.Unlock()
 	if isNew {
-		l.o.Logger.Warn("cannot persist event log; keeping cluster events in memory", "err", err)
+		l.opts.Logger.Warn("cannot persist event log; keeping cluster events in memory", "err", err)
 	}
 }
 
@@ -65,7 +65,7 @@ func (w *writer) save(list []Event) error {
 		return err
 	}
 	for len(list) > 0 { // runs twice if the list wraps around the ring
-		first := slotOf(list[0].Number)
+		first := slotIndex(list[0].Number)
 		n := min(len(list), EventsMax-first)
 		slots := make([]byte, 0, n*slotBytes)
 		for i := range n {

@@ -106,8 +106,8 @@ func Receive(r io.Reader, message any) error {
 	if e.Refused == nil {
 		return nil
 	}
-	if m := errcode.ByCode(e.Refused.Code); m != nil {
-		return m.Errorf("%.*s", refusalRunesMax, e.Refused.Message)
+	if descriptor := errcode.ByCode(e.Refused.Code); descriptor != nil {
+		return descriptor.Errorf("%.*s", refusalRunesMax, e.Refused.Message)
 	}
 	return fmt.Errorf("%.*s", refusalRunesMax, e.Refused.Message)
 }

@@ -30,7 +30,7 @@ type Token struct {
 
 // NewToken returns a random token for the cluster with the given CA.
 func NewToken(authority *x509.Certificate) Token {
-	t := Token{authority: hashOf(authority)}
+	t := Token{authority: authorityHash(authority)}
 	_, _ = rand.Read(t.secret[:]) // rand.Read crashes the process instead of returning an error
 	return t
 }
@@ -67,7 +67,7 @@ func (t Token) Hash() string { return hex.EncodeToString(t.sum()[checksumBytes:]
 
 // MatchesAuthority reports whether the token belongs to the cluster with the given CA.
 func (t Token) MatchesAuthority(authority *x509.Certificate) bool {
-	return t.authority == hashOf(authority)
+	return t.authority == authorityHash(authority)
 }
 
 func (t Token) sum() []byte {
@@ -75,7 +75,7 @@ func (t Token) sum() []byte {
 	return sum[:]
 }
 
-func hashOf(authority *x509.Certificate) [authorityBytes]byte {
+func authorityHash(authority *x509.Certificate) [authorityBytes]byte {
 	sum := sha256.Sum256(authority.RawSubjectPublicKeyInfo)
 	return [authorityBytes]byte(sum[:])
 }

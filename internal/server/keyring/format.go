@@ -39,15 +39,15 @@ const idBytes = 16
 
 // keyFile is a decoded key file.
 type keyFile struct {
-	database [idBytes]byte // database ID; zero if the key is not bound to one yet
-	slots    []slot        // at least one
+	databaseID [idBytes]byte // database ID; zero if the key is not bound to one yet
+	slots      []slot        // at least one
 }
 
 // slot holds the database key, wrapped under one master key.
 type slot struct {
-	master  [crypt.MasterIDBytes]byte
-	nonce   [crypt.WrapNonceBytes]byte
-	wrapped [crypt.WrappedBytes]byte
+	masterID [crypt.MasterIDBytes]byte
+	nonce    [crypt.WrapNonceBytes]byte
+	wrapped  [crypt.WrappedBytes]byte
 }
 
 // appendKeyFile appends the encoding of f to dst.
@@ -56,11 +56,11 @@ func appendKeyFile(dst []byte, f *keyFile) []byte {
 	copy(header[magicOff:], magic)
 	binary.LittleEndian.PutUint16(header[versionOff:], formatVersion)
 	header[slotsOff] = byte(len(f.slots))
-	copy(header[databaseOff:], f.database[:])
+	copy(header[databaseOff:], f.databaseID[:])
 	dst = append(dst, header...)
 	for i := range f.slots {
 		s := &f.slots[i]
-		dst = slices.Concat(dst, s.master[:], s.nonce[:], s.wrapped[:])
+		dst = slices.Concat(dst, s.masterID[:], s.nonce[:], s.wrapped[:])
 	}
 	return dst
 }
@@ -78,13 +78,13 @@ func decodeKeyFile(b []byte, name string) (*keyFile, error) {
 	if n == 0 || n > slotsMax || len(b) != headerBytes+n*slotBytes {
 		return nil, &KeyFileError{Name: name, What: "it is damaged: its length does not agree"}
 	}
-	f := &keyFile{database: [idBytes]byte(b[databaseOff:]), slots: make([]slot, n)}
+	f := &keyFile{databaseID: [idBytes]byte(b[databaseOff:]), slots: make([]slot, n)}
 	for i := range f.slots {
 		raw := b[headerBytes+i*slotBytes:]
 		f.slots[i] = slot{
-			master:  [crypt.MasterIDBytes]byte(raw[masterOff:]),
-			nonce:   [crypt.WrapNonceBytes]byte(raw[nonceOff:]),
-			wrapped: [crypt.WrappedBytes]byte(raw[wrappedOff:]),
+			masterID: [crypt.MasterIDBytes]byte(raw[masterOff:]),
+			nonce:    [crypt.WrapNonceBytes]byte(raw[nonceOff:]),
+			wrapped:  [crypt.WrappedBytes]byte(raw[wrappedOff:]),
 		}
 	}
 	return f, nil
@@ -94,7 +94,7 @@ func decodeKeyFile(b []byte, name string) (*keyFile, error) {
 // the database ID and the name of the database's directory.
 func (f *keyFile) associatedData(dirName string) []byte {
 	b := append([]byte(magic), formatVersion, 0)
-	b = append(b, f.database[:]...)
+	b = append(b, f.databaseID[:]...)
 	return append(b, dirName...)
 }
 

@@ -17,7 +17,7 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := func(heading string) map[string][2]int {
+	parseTable := func(heading string) map[string][2]int {
 		_, rest, _ := strings.Cut(string(text), heading)
 		_, rest, _ = strings.Cut(rest, "| offset | bytes | field |\n|---|---|---|\n")
 		rest, _, _ = strings.Cut(rest, "\n\n")
@@ -31,10 +31,10 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 		}
 		return fields
 	}
-	if diff := cmp.Diff(keyring.Layout.Head, table("## Head")); diff != "" {
+	if diff := cmp.Diff(keyring.Layout.Head, parseTable("## Head")); diff != "" {
 		t.Errorf("head: code (-) and document (+) differ:\n%s", diff)
 	}
-	if diff := cmp.Diff(keyring.Layout.Slot, table("## Slot")); diff != "" {
+	if diff := cmp.Diff(keyring.Layout.Slot, parseTable("## Slot")); diff != "" {
 		t.Errorf("slot: code (-) and document (+) differ:\n%s", diff)
 	}
 }
@@ -51,7 +51,7 @@ func TestFormat_ReadsVersion1File(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, disk, "data/Databases/shop/key", file)
-	wantKey(t, open(t, withText(disk, sequentialKey(9))), database("shop", idA), *sequentialKey(7))
+	wantKey(t, openKeyring(t, textOptions(disk, sequentialKey(9))), database("shop", idA), *sequentialKey(7))
 }
 
 // Decoding never panics, and every accepted input encodes back to the same bytes.
@@ -64,13 +64,13 @@ func FuzzDecodeKeyFile(f *testing.F) {
 	f.Add(file)
 	f.Add(append(append(bytes.Clone(file[:10]), 2), append(file[11:], file[32:]...)...))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		again, err := keyring.DecodeKeyFile(b)
+		reencoded, err := keyring.DecodeKeyFile(b)
 		if err != nil {
 			return
 		}
 		clear(b[11:16]) // reserved bytes
-		if !bytes.Equal(again, b) {
-			t.Fatalf("round trip = %x, want %x", again, b)
+		if !bytes.Equal(reencoded, b) {
+			t.Fatalf("round trip = %x, want %x", reencoded, b)
 		}
 	})
 }

@@ -29,7 +29,7 @@ func sequentialKey(first byte) *[32]byte {
 	return &key
 }
 
-func encoded(key *[32]byte) string { return base64.StdEncoding.EncodeToString(key[:]) }
+func encodeKey(key *[32]byte) string { return base64.StdEncoding.EncodeToString(key[:]) }
 
 func database(name, id string) keyring.Database {
 	return keyring.Database{Name: name, ID: id, Dir: "data/Databases/" + name}
@@ -41,7 +41,7 @@ type clock struct{ now time.Time }
 func newClock() *clock { return &clock{now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)} }
 
 // fileOptions returns the options of a server whose master key is a file in its data directory.
-func options(fsys vfs.FS) keyring.Options {
+func fileOptions(fsys vfs.FS) keyring.Options {
 	return keyring.Options{
 		FS: fsys, Databases: "data/Databases", Random: rand.NewChaCha8([32]byte{1}), Now: func() time.Time { return newClock().now },
 		Master: keyring.MasterSource{Path: "data/master.key", CreateIfMissing: true},
@@ -57,22 +57,22 @@ func newDisk(t *testing.T, opts ...memfs.Option) *memfs.FS {
 	return disk
 }
 
-func open(t *testing.T, o keyring.Options) *keyring.Keyring {
+func openKeyring(t *testing.T, opts keyring.Options) *keyring.Keyring {
 	t.Helper()
-	k := keyring.New(o)
+	k := keyring.New(opts)
 	t.Cleanup(k.Close)
 	return k
 }
 
 // textOptions is like fileOptions, but passes the given master key as text.
-func withText(fsys vfs.FS, master *[32]byte) keyring.Options {
-	o := options(fsys)
-	o.Master = keyring.MasterSource{Text: encoded(master)}
-	return o
+func textOptions(fsys vfs.FS, master *[32]byte) keyring.Options {
+	opts := fileOptions(fsys)
+	opts.Master = keyring.MasterSource{Text: encodeKey(master)}
+	return opts
 }
 
 // createKey creates a key and returns it in plaintext.
-func create(t *testing.T, k *keyring.Keyring, db keyring.Database) [32]byte {
+func createKey(t *testing.T, k *keyring.Keyring, db keyring.Database) [32]byte {
 	t.Helper()
 	sealed, err := k.Create(t.Context(), db)
 	if err != nil {
@@ -84,7 +84,7 @@ func create(t *testing.T, k *keyring.Keyring, db keyring.Database) [32]byte {
 }
 
 // loadKey loads a key and returns it in plaintext.
-func load(t *testing.T, k *keyring.Keyring, db keyring.Database) ([32]byte, error) {
+func loadKey(t *testing.T, k *keyring.Keyring, db keyring.Database) ([32]byte, error) {
 	t.Helper()
 	sealed, err := k.Load(t.Context(), db)
 	if err != nil {
@@ -97,7 +97,7 @@ func load(t *testing.T, k *keyring.Keyring, db keyring.Database) ([32]byte, erro
 
 func wantKey(t *testing.T, k *keyring.Keyring, db keyring.Database, want [32]byte) {
 	t.Helper()
-	got, err := load(t, k, db)
+	got, err := loadKey(t, k, db)
 	if err != nil || got != want {
 		t.Errorf("Load(%q) = %x, %v, want %x", db.Name, got, err, want)
 	}
@@ -129,5 +129,5 @@ func writeFile(t *testing.T, fsys vfs.FS, name string, b []byte) {
 
 // containsKey reports whether b contains key, either raw or in base64.
 func containsKey(b []byte, key [32]byte) bool {
-	return bytes.Contains(b, key[:]) || bytes.Contains(b, []byte(encoded(&key)))
+	return bytes.Contains(b, key[:]) || bytes.Contains(b, []byte(encodeKey(&key)))
 }

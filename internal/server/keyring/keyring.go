@@ -30,9 +30,9 @@ type Keyring struct {
 }
 
 // New returns a keyring, which reads nothing until a key is needed. The caller must call Close.
-func New(o Options) *Keyring {
-	o.check()
-	k := &Keyring{options: o, sem: make(chan struct{}, 1)}
+func New(opts Options) *Keyring {
+	opts.validateAndSetDefaults()
+	k := &Keyring{options: opts, sem: make(chan struct{}, 1)}
 	k.sem <- struct{}{}
 	return k
 }
@@ -105,11 +105,11 @@ func (k *Keyring) Ready(ctx context.Context) error {
 
 func (k *Keyring) store(ctx context.Context, db Database, key *[crypt.KeyBytes]byte, replace bool) error {
 	return k.withMaster(ctx, func(m *masterKey) error {
-		has, err := k.Has(db)
+		exists, err := k.Has(db)
 		switch {
 		case err != nil:
 			return err
-		case has && !replace:
+		case exists && !replace:
 			return &KeyExistsError{Name: db.Name}
 		}
 		if err := k.options.FS.MkdirAll(db.Dir); err != nil {
@@ -124,20 +124,20 @@ func (k *Keyring) store(ctx context.Context, db Database, key *[crypt.KeyBytes]b
 func (k *Keyring) bind(db Database, file *keyFile, key *[crypt.KeyBytes]byte, m *masterKey) error {
 	id := parseID(db.ID)
 	switch {
-	case db.ID == "" || file.database == id:
+	case db.ID == "" || file.databaseID == id:
 		return nil
-	case file.database == [idBytes]byte{}:
+	case file.databaseID == [idBytes]byte{}:
 		return k.write(db, id, key, m)
 	default:
-		return &OtherDatabaseError{Name: db.Name, Found: formatID(file.database), Want: db.ID}
+		return &OtherDatabaseError{Name: db.Name, Found: formatID(file.databaseID), Want: db.ID}
 	}
 }
 
 // write durably replaces the key file of db, with one slot for each of masters.
 func (k *Keyring) write(db Database, id [idBytes]byte, key *[crypt.KeyBytes]byte, masters ...*masterKey) error {
-	file := &keyFile{database: id}
+	file := &keyFile{databaseID: id}
 	for _, m := range masters {
-		s := slot{master: m.id}
+		s := slot{masterID: m.id}
 		if _, err := io.ReadFull(k.options.Random, s.nonce[:]); err != nil {
 			return fmt.Errorf("draw a nonce: %w", err)
 		}
@@ -165,13 +165,13 @@ func (k *Keyring) read(db Database) (*keyFile, error) {
 
 // unwrap decrypts the slot of f that is wrapped under m into key.
 func (f *keyFile) unwrap(key *[crypt.KeyBytes]byte, m *masterKey, db Database) error {
-	i := slices.IndexFunc(f.slots, func(s slot) bool { return s.master == m.id })
+	i := slices.IndexFunc(f.slots, func(s slot) bool { return s.masterID == m.id })
 	if i < 0 {
-		wrong := &WrongMasterError{Name: db.Name, Have: m.id}
+		wrongMaster := &WrongMasterError{Name: db.Name, Have: m.id}
 		for _, s := range f.slots {
-			wrong.Want = append(wrong.Want, s.master)
+			wrongMaster.Want = append(wrongMaster.Want, s.masterID)
 		}
-		return wrong
+		return wrongMaster
 	}
 	s := &f.slots[i]
 	defer m.key.Close()

@@ -17,16 +17,16 @@ import (
 
 func TestCreate_KeySurvivesRestart(t *testing.T) {
 	disk := newDisk(t)
-	k := open(t, options(disk))
-	a, b := create(t, k, database("a", idA)), create(t, k, database("b", idB))
+	k := openKeyring(t, fileOptions(disk))
+	a, b := createKey(t, k, database("a", idA)), createKey(t, k, database("b", idB))
 	if a == b || a == [32]byte{} {
 		t.Errorf("created keys %x and %x, want two distinct nonzero keys", a, b)
 	}
-	again := open(t, options(disk))
-	wantKey(t, again, database("a", idA), a)
-	wantKey(t, again, database("b", idB), b)
+	reopened := openKeyring(t, fileOptions(disk))
+	wantKey(t, reopened, database("a", idA), a)
+	wantKey(t, reopened, database("b", idB), b)
 	for _, name := range disk.Files() {
-		if bytes := readFile(t, disk, name); containsKey(bytes, a) || containsKey(bytes, b) {
+		if content := readFile(t, disk, name); containsKey(content, a) || containsKey(content, b) {
 			t.Errorf("%s contains a plaintext key", name)
 		}
 	}
@@ -34,8 +34,8 @@ func TestCreate_KeySurvivesRestart(t *testing.T) {
 
 func TestCreate_NeverReplacesAKey(t *testing.T) {
 	disk := newDisk(t)
-	k := open(t, options(disk))
-	key := create(t, k, database("a", idA))
+	k := openKeyring(t, fileOptions(disk))
+	key := createKey(t, k, database("a", idA))
 	_, err := k.Create(t.Context(), database("a", idA))
 	wantError[*keyring.KeyExistsError](t, err, fault.Conflict)
 	err = k.Store(t.Context(), database("a", ""), sequentialKey(7))
@@ -44,14 +44,14 @@ func TestCreate_NeverReplacesAKey(t *testing.T) {
 }
 
 func TestStore_BindsKeyOnFirstLoad(t *testing.T) {
-	k := open(t, options(newDisk(t)))
+	k := openKeyring(t, fileOptions(newDisk(t)))
 	if err := k.Store(t.Context(), database("a", ""), sequentialKey(7)); err != nil {
 		t.Fatal(err)
 	}
 	wantKey(t, k, database("a", ""), *sequentialKey(7)) // loading without an ID does not bind the key
 	wantKey(t, k, database("a", idA), *sequentialKey(7))
 	// From now on, the key is bound to that database.
-	_, err := load(t, k, database("a", idB))
+	_, err := loadKey(t, k, database("a", idB))
 	wantError[*keyring.OtherDatabaseError](t, err, fault.Conflict)
 	other, _ := errors.AsType[*keyring.OtherDatabaseError](err)
 	if other.Found != idA || other.Want != idB {
@@ -65,52 +65,52 @@ func TestStore_BindsKeyOnFirstLoad(t *testing.T) {
 	wantKey(t, k, database("a", idB), *sequentialKey(7))
 }
 
-func TestLoad_WithoutAKey(t *testing.T) {
-	k := open(t, options(newDisk(t)))
-	_, err := load(t, k, database("a", idA))
+func TestLoad_ReportsMissingKey(t *testing.T) {
+	k := openKeyring(t, fileOptions(newDisk(t)))
+	_, err := loadKey(t, k, database("a", idA))
 	wantError[*keyring.KeyMissingError](t, err, fault.Unavailable)
 	if has, err := k.Has(database("a", idA)); has || err != nil {
 		t.Errorf("Has() = %v, %v, want false before Create and true after", has, err)
 	}
-	create(t, k, database("a", idA))
+	createKey(t, k, database("a", idA))
 	if has, err := k.Has(database("a", idA)); !has || err != nil {
 		t.Errorf("Has() = %v, %v, want false before Create and true after", has, err)
 	}
 }
 
-func TestLoad_WithTheWrongMasterKey(t *testing.T) {
+func TestLoad_RejectsWrongMasterKey(t *testing.T) {
 	disk := newDisk(t)
 	right, wrong := sequentialKey(1), sequentialKey(2)
-	key := create(t, open(t, withText(disk, right)), database("a", idA))
+	key := createKey(t, openKeyring(t, textOptions(disk, right)), database("a", idA))
 	before := readFile(t, disk, "data/Databases/a/key")
 
-	k := open(t, withText(disk, wrong))
-	_, err := load(t, k, database("a", idA))
+	k := openKeyring(t, textOptions(disk, wrong))
+	_, err := loadKey(t, k, database("a", idA))
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
-	refused, _ := errors.AsType[*keyring.WrongMasterError](err)
-	if len(refused.Want) != 1 || refused.Have == refused.Want[0] || !strings.Contains(err.Error(), `"a"`) {
+	wrongMaster, _ := errors.AsType[*keyring.WrongMasterError](err)
+	if len(wrongMaster.Want) != 1 || wrongMaster.Have == wrongMaster.Want[0] || !strings.Contains(err.Error(), `"a"`) {
 		t.Errorf("error = %v, want it to name database a and one other master key", err)
 	}
-	create(t, k, database("b", idB)) // other databases are not affected
+	createKey(t, k, database("b", idB)) // other databases are not affected
 	if after := readFile(t, disk, "data/Databases/a/key"); string(before) != string(after) {
 		t.Error("a failed Load modified the key file")
 	}
-	wantKey(t, open(t, withText(disk, right)), database("a", idA), key)
+	wantKey(t, openKeyring(t, textOptions(disk, right)), database("a", idA), key)
 }
 
 // A modified key file is rejected. It never yields a different key.
 func TestLoad_DetectsEveryFlippedBit(t *testing.T) {
 	disk := newDisk(t)
-	k := open(t, options(disk))
-	key := create(t, k, database("a", idA))
+	k := openKeyring(t, fileOptions(disk))
+	key := createKey(t, k, database("a", idA))
 	const name = "data/Databases/a/key"
-	whole := readFile(t, disk, name)
-	if len(whole) != 112 {
-		t.Errorf("key file has %d bytes, want 112", len(whole))
+	original := readFile(t, disk, name)
+	if len(original) != 112 {
+		t.Errorf("key file has %d bytes, want 112", len(original))
 	}
-	for bit := range len(whole) * 8 {
+	for bit := range len(original) * 8 {
 		disk.Corrupt(name, func(b []byte) []byte { b[bit/8] ^= 1 << (bit % 8); return b })
-		got, err := load(t, k, database("a", idA))
+		got, err := loadKey(t, k, database("a", idA))
 		if bit/8 >= 11 && bit/8 < 16 { // the five reserved bytes
 			if err != nil || got != key {
 				t.Errorf("flipped reserved bit %d: Load error = %v, want the original key", bit, err)
@@ -118,29 +118,29 @@ func TestLoad_DetectsEveryFlippedBit(t *testing.T) {
 		} else if err == nil {
 			t.Errorf("flipped bit %d was not detected", bit)
 		}
-		writeFile(t, disk, name, whole)
+		writeFile(t, disk, name, original)
 	}
-	for n := range len(whole) {
-		writeFile(t, disk, name, whole[:n])
-		_, err := load(t, k, database("a", idA))
+	for n := range len(original) {
+		writeFile(t, disk, name, original[:n])
+		_, err := loadKey(t, k, database("a", idA))
 		wantError[*keyring.KeyFileError](t, err, fault.Corrupt)
 	}
-	writeFile(t, disk, name, append([]byte(nil), whole...))
+	writeFile(t, disk, name, append([]byte(nil), original...))
 	wantKey(t, k, database("a", idA), key)
 }
 
 func TestLoad_RejectsCopiedOrNewerKeyFile(t *testing.T) {
 	disk := newDisk(t)
-	k := open(t, options(disk))
-	create(t, k, database("a", idA))
-	create(t, k, database("b", idA))
+	k := openKeyring(t, fileOptions(disk))
+	createKey(t, k, database("a", idA))
+	createKey(t, k, database("b", idA))
 	// A key file copied from another directory is rejected, even if the database ID is the same.
 	writeFile(t, disk, "data/Databases/b/key", readFile(t, disk, "data/Databases/a/key"))
-	_, err := load(t, k, database("b", idA))
+	_, err := loadKey(t, k, database("b", idA))
 	wantError[*keyring.KeyFileError](t, err, fault.Corrupt)
 	// A key file with a newer format version is rejected too.
 	disk.Corrupt("data/Databases/a/key", func(b []byte) []byte { b[8] = 2; return b })
-	_, err = load(t, k, database("a", idA))
+	_, err = loadKey(t, k, database("a", idA))
 	wantError[*keyring.NewerFormatError](t, err, fault.Invalid)
 	if newer, _ := errors.AsType[*keyring.NewerFormatError](err); newer.Found != 2 {
 		t.Errorf("error = %+v, want it to describe the key file as it is on disk", newer)
@@ -149,15 +149,15 @@ func TestLoad_RejectsCopiedOrNewerKeyFile(t *testing.T) {
 
 // If any disk operation fails, Create returns its error and leaves no partial state. It succeeds
 // once the disk works again.
-func TestCreate_AnyStepMayFail(t *testing.T) {
+func TestCreate_RecoversFromFailureOfAnyDiskOperation(t *testing.T) {
 	for n := 0; ; n++ {
 		disk := errorfs.New(newDisk(t))
-		steps := disk.OpCount()
+		opsBefore := disk.OpCount()
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
-		_, err := keyring.New(options(disk)).Create(t.Context(), database("a", idA))
-		done := disk.OpCount()-steps <= n
+		_, err := keyring.New(fileOptions(disk)).Create(t.Context(), database("a", idA))
+		noFaultInjected := disk.OpCount()-opsBefore <= n
 		disk.Fail(nil)
-		if done {
+		if noFaultInjected {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -166,14 +166,14 @@ func TestCreate_AnyStepMayFail(t *testing.T) {
 		if !errors.Is(err, syscall.EIO) {
 			t.Fatalf("operation %d: got %v, want EIO", n, err)
 		}
-		k := open(t, options(disk))
+		k := openKeyring(t, fileOptions(disk))
 		if has, _ := k.Has(database("a", idA)); has { // the write took effect even though it reported an error
-			if _, err := load(t, k, database("a", idA)); err != nil {
+			if _, err := loadKey(t, k, database("a", idA)); err != nil {
 				t.Fatalf("failure at operation %d: key file exists, but Load fails: %v", n, err)
 			}
 			continue
 		}
-		create(t, k, database("a", idA))
+		createKey(t, k, database("a", idA))
 	}
 }
 
@@ -186,19 +186,19 @@ func TestCreate_SurvivesPowerCut(t *testing.T) {
 		disk = memfs.New(memfs.DieAtOp(start + op))
 		_ = disk.MkdirAll("data/Databases")
 		var key [32]byte
-		sealed, err := keyring.New(options(disk)).Create(t.Context(), database("a", idA))
+		sealed, err := keyring.New(fileOptions(disk)).Create(t.Context(), database("a", idA))
 		if err == nil {
 			key = *sealed.Open()
 		}
 		for _, mode := range memfs.CrashModes() {
-			k := open(t, options(disk.AfterCrash(mode, uint64(op))))
-			got, loadErr := load(t, k, database("a", idA))
+			k := openKeyring(t, fileOptions(disk.AfterCrash(mode, uint64(op))))
+			got, loadErr := loadKey(t, k, database("a", idA))
 			switch {
 			case err == nil && (loadErr != nil || got != key):
 				t.Fatalf("op %d, %v: got %x, %v, want %x", op, mode, got, loadErr, key)
 			case loadErr != nil: // Create did not succeed, so the key may be missing and can be created again
 				wantError[*keyring.KeyMissingError](t, loadErr, fault.Unavailable)
-				create(t, k, database("a", idA))
+				createKey(t, k, database("a", idA))
 			}
 		}
 		if err == nil {
@@ -207,30 +207,30 @@ func TestCreate_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-func TestKeyring_ConcurrentUse(t *testing.T) {
+func TestKeyring_CreatesAndLoadsDuringRotation(t *testing.T) {
 	disk := newDisk(t)
-	k := open(t, options(disk))
-	var users sync.WaitGroup
+	k := openKeyring(t, fileOptions(disk))
+	var wg sync.WaitGroup
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
-		users.Go(func() {
-			key := create(t, k, database(name, idA))
+		wg.Go(func() {
+			key := createKey(t, k, database(name, idA))
 			for range 20 {
 				wantKey(t, k, database(name, idA), key)
 			}
 		})
 	}
-	users.Go(func() {
+	wg.Go(func() {
 		for range 5 {
 			if err := k.Rotate(t.Context()); err != nil {
 				t.Error(err)
 			}
 		}
 	})
-	users.Wait()
+	wg.Wait()
 }
 
 func TestKeyring_HonorsCanceledContext(t *testing.T) {
-	k := open(t, options(newDisk(t)))
+	k := openKeyring(t, fileOptions(newDisk(t)))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	// select chooses randomly between the free lock and the canceled context. Either way, Load must

@@ -7,8 +7,8 @@ const (
 	// characters and a newline, with enough slack to detect that the content is something else.
 	masterTextBytesMax = 1024
 	// defaultProgramTimeout is how long the master key program may run by default.
-	timeoutDefault = 30 * time.Second
+	defaultProgramTimeout = 30 * time.Second
 	// fetchRetryDelay is how long a failure to fetch the master key is cached, so that a failing
 	// program is not started again for every database.
-	retryAfter = 10 * time.Second
+	fetchRetryDelay = 10 * time.Second
 )

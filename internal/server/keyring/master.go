@@ -49,7 +49,7 @@ func (k *Keyring) fetchMaster(ctx context.Context) error {
 	if k.fetchErr != nil {
 		err := k.fetchErr
 		// Do not cache a cancellation, which says nothing about the source.
-		if k.fetchErrUntil = k.options.Now().Add(retryAfter); ctx.Err() != nil {
+		if k.fetchErrUntil = k.options.Now().Add(fetchRetryDelay); ctx.Err() != nil {
 			k.fetchErr = nil
 		}
 		return err
@@ -83,20 +83,20 @@ func (k *Keyring) newMaster(key *[crypt.KeyBytes]byte) (*masterKey, error) {
 
 // readMaster reads the master key from the configured source into key.
 func (k *Keyring) readMaster(ctx context.Context, key *[crypt.KeyBytes]byte) error {
-	switch from := &k.options.Master; {
-	case from.Program != "":
-		return from.run(ctx, key)
-	case from.Text != "":
-		return readKey(key, []byte(from.Text), "setting Master.Key")
+	switch source := &k.options.Master; {
+	case source.Program != "":
+		return source.runProgram(ctx, key)
+	case source.Text != "":
+		return readKey(key, []byte(source.Text), "setting Master.Key")
 	default:
 		return k.readMasterFile(key)
 	}
 }
 
 func (k *Keyring) readMasterFile(key *[crypt.KeyBytes]byte) error {
-	from := &k.options.Master
-	source := fileSource(from.Path)
-	info, err := from.FS.Stat(from.Path)
+	master := &k.options.Master
+	source := describeFile(master.Path)
+	info, err := master.FS.Stat(master.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return k.createMasterFile(key)
@@ -107,7 +107,7 @@ func (k *Keyring) readMasterFile(key *[crypt.KeyBytes]byte) error {
 	case info.SizeBytes > masterTextBytesMax:
 		return &SourceError{Source: source, Reason: TooLong, Bytes: masterTextBytesMax}
 	}
-	text, err := vfs.ReadFile(from.FS, from.Path)
+	text, err := vfs.ReadFile(master.FS, master.Path)
 	defer clear(text)
 	if err != nil {
 		return &SourceError{Source: source, Reason: Unreadable, Err: err}
@@ -124,7 +124,7 @@ func (k *Keyring) createMasterFile(key *[crypt.KeyBytes]byte) error {
 		return err
 	}
 	if len(wrapped) > 0 || !k.options.Master.CreateIfMissing {
-		return &SourceError{Source: fileSource(k.options.Master.Path), Reason: Missing}
+		return &SourceError{Source: describeFile(k.options.Master.Path), Reason: Missing}
 	}
 	if _, err := io.ReadFull(k.options.Random, key[:]); err != nil {
 		return fmt.Errorf("draw a master key: %w", err)
@@ -141,7 +141,7 @@ func (k *Keyring) writeMasterFile(key *[crypt.KeyBytes]byte) error {
 	return nil
 }
 
-func fileSource(name string) string { return fmt.Sprintf("master key file %q", name) }
+func describeFile(name string) string { return fmt.Sprintf("master key file %q", name) }
 
 // ReadKey parses text into key. The text must be 32 raw bytes, or 44 characters of base64 with an
 // optional line ending. Otherwise ReadKey returns a *SourceError, in which source describes where

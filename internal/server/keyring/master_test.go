@@ -15,7 +15,7 @@ import (
 
 func TestMasterFile_IsCreatedOnce(t *testing.T) {
 	disk := newDisk(t)
-	k := open(t, options(disk))
+	k := openKeyring(t, fileOptions(disk))
 	if len(disk.Files()) != 0 {
 		t.Errorf("files were created before they were needed: %q", disk.Files())
 	}
@@ -26,8 +26,8 @@ func TestMasterFile_IsCreatedOnce(t *testing.T) {
 	if len(text) != 45 || text[44] != '\n' {
 		t.Errorf("master key file = %q, want 44 characters and a newline", text)
 	}
-	key := create(t, k, database("a", idA))
-	wantKey(t, open(t, options(disk)), database("a", idA), key)
+	key := createKey(t, k, database("a", idA))
+	wantKey(t, openKeyring(t, fileOptions(disk)), database("a", idA), key)
 	if got := readFile(t, disk, "data/master.key"); string(got) != string(text) {
 		t.Error("the master key file was recreated")
 	}
@@ -36,70 +36,70 @@ func TestMasterFile_IsCreatedOnce(t *testing.T) {
 // A new master key would unwrap none of the existing keys, and would hide the loss of the old one.
 func TestMasterFile_IsNotRecreatedWhenLost(t *testing.T) {
 	disk := newDisk(t)
-	create(t, open(t, options(disk)), database("a", idA))
+	createKey(t, openKeyring(t, fileOptions(disk)), database("a", idA))
 	if err := disk.Remove("data/master.key"); err != nil {
 		t.Fatal(err)
 	}
-	k := open(t, options(disk))
-	_, err := load(t, k, database("a", idA))
+	k := openKeyring(t, fileOptions(disk))
+	_, err := loadKey(t, k, database("a", idA))
 	wantReason(t, err, keyring.Missing, fault.Unavailable, `file "data/master.key"`, "restore the key")
 	_, err = k.Create(t.Context(), database("b", idB))
 	wantReason(t, err, keyring.Missing, fault.Unavailable)
 }
 
-func wantReason(t *testing.T, err error, reason keyring.Reason, kind fault.Kind, words ...string) {
+func wantReason(t *testing.T, err error, reason keyring.Reason, kind fault.Kind, substrings ...string) {
 	t.Helper()
 	wantError[*keyring.SourceError](t, err, kind)
 	got, _ := errors.AsType[*keyring.SourceError](err)
 	if got.Reason != reason {
 		t.Errorf("got reason %d, want %d: %v", got.Reason, reason, err)
 	}
-	for _, word := range words {
-		if !strings.Contains(err.Error(), word) {
-			t.Errorf("error = %v, want it to contain %q", err, word)
+	for _, substring := range substrings {
+		if !strings.Contains(err.Error(), substring) {
+			t.Errorf("error = %v, want it to contain %q", err, substring)
 		}
 	}
 }
 
 func TestMasterFile_ExplicitPathMustExist(t *testing.T) {
-	o := options(newDisk(t))
-	o.Master = keyring.MasterSource{Path: "elsewhere.key"}
-	wantReason(t, open(t, o).Ready(t.Context()), keyring.Missing, fault.Unavailable, `"elsewhere.key"`)
+	opts := fileOptions(newDisk(t))
+	opts.Master = keyring.MasterSource{Path: "elsewhere.key"}
+	wantReason(t, openKeyring(t, opts).Ready(t.Context()), keyring.Missing, fault.Unavailable, `"elsewhere.key"`)
 }
 
 func TestMasterFile_IsReadInEitherForm(t *testing.T) {
 	disk := newDisk(t)
 	master := sequentialKey(9)
-	key := create(t, open(t, withText(disk, master)), database("a", idA))
-	for _, text := range []string{string(master[:]), encoded(master), encoded(master) + "\n", encoded(master) + "\r\n"} {
+	key := createKey(t, openKeyring(t, textOptions(disk, master)), database("a", idA))
+	for _, text := range []string{string(master[:]), encodeKey(master), encodeKey(master) + "\n", encodeKey(master) + "\r\n"} {
 		writeFile(t, disk, "data/master.key", []byte(text))
-		wantKey(t, open(t, options(disk)), database("a", idA), key)
+		wantKey(t, openKeyring(t, fileOptions(disk)), database("a", idA), key)
 	}
 }
 
 func TestMasterFile_RejectsInvalidContent(t *testing.T) {
-	f := func(text string, reason keyring.Reason, words ...string) {
+	wantRejected := func(text string, reason keyring.Reason, substrings ...string) {
 		t.Helper()
 		disk := newDisk(t)
 		writeFile(t, disk, "data/master.key", []byte(text))
-		wantReason(t, open(t, options(disk)).Ready(t.Context()), reason, fault.Invalid, append(words, "data/master.key")...)
+		wantReason(t, openKeyring(t, fileOptions(disk)).Ready(t.Context()), reason, fault.Invalid, append(substrings, "data/master.key")...)
 	}
-	whole := encoded(sequentialKey(1))
-	f("", keyring.TooShort, "0 bytes")
-	f(strings.Repeat("x", 31), keyring.TooShort, "31 bytes")
-	f(whole[:43]+"\n", keyring.WrongLength, "44 bytes")
-	f(whole+"=", keyring.TooLong, "45 bytes")
-	f(whole+"\n\n", keyring.TooLong)
-	f(strings.Repeat("x", 5000), keyring.TooLong)
-	f(strings.Repeat("!", 44), keyring.NotBase64, "base64")
-	f(whole[:42]+"h=", keyring.NotBase64) // nonzero padding bits
-	f(strings.Repeat("x", 44), keyring.NotBase64)
+	valid := encodeKey(sequentialKey(1))
+	wantRejected("", keyring.TooShort, "0 bytes")
+	wantRejected(strings.Repeat("x", 31), keyring.TooShort, "31 bytes")
+	wantRejected(valid[:43]+"\n", keyring.WrongLength, "44 bytes")
+	wantRejected(valid+"=", keyring.TooLong, "45 bytes")
+	wantRejected(valid+"\n\n", keyring.TooLong)
+	wantRejected(strings.Repeat("x", 5000), keyring.TooLong)
+	wantRejected(strings.Repeat("!", 44), keyring.NotBase64, "base64")
+	wantRejected(valid[:42]+"h=", keyring.NotBase64) // nonzero padding bits
+	wantRejected(strings.Repeat("x", 44), keyring.NotBase64)
 }
 
-func TestMasterText(t *testing.T) {
-	o := options(newDisk(t))
-	o.Master = keyring.MasterSource{Text: "secret but short"}
-	err := open(t, o).Ready(t.Context())
+func TestMasterText_RejectsShortKeyWithoutRevealingIt(t *testing.T) {
+	opts := fileOptions(newDisk(t))
+	opts.Master = keyring.MasterSource{Text: "secret but short"}
+	err := openKeyring(t, opts).Ready(t.Context())
 	wantReason(t, err, keyring.TooShort, fault.Invalid, "Master.Key")
 	if strings.Contains(err.Error(), "secret but short") {
 		t.Errorf("the error reveals the configured key: %v", err)
@@ -111,7 +111,7 @@ func TestMasterFile_ReturnsIOErrors(t *testing.T) {
 		disk := errorfs.New(newDisk(t))
 		writeFile(t, disk, "data/master.key", sequentialKey(1)[:])
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
-		err := open(t, options(disk)).Ready(t.Context())
+		err := openKeyring(t, fileOptions(disk)).Ready(t.Context())
 		if err == nil {
 			continue // reading the file takes fewer than n+1 operations, so none failed
 		}
@@ -123,12 +123,12 @@ func TestMasterFile_ReturnsIOErrors(t *testing.T) {
 }
 
 func TestKeyring_FailsWithoutEntropy(t *testing.T) {
-	o := options(newDisk(t))
-	o.Random = strings.NewReader("")
-	if err := open(t, o).Ready(t.Context()); !errors.Is(err, io.EOF) {
+	opts := fileOptions(newDisk(t))
+	opts.Random = strings.NewReader("")
+	if err := openKeyring(t, opts).Ready(t.Context()); !errors.Is(err, io.EOF) {
 		t.Errorf("Ready() = %v, want io.EOF", err)
 	}
-	if _, err := open(t, o).Create(t.Context(), database("a", idA)); !errors.Is(err, io.EOF) {
+	if _, err := openKeyring(t, opts).Create(t.Context(), database("a", idA)); !errors.Is(err, io.EOF) {
 		t.Errorf("Create() = %v, want io.EOF", err)
 	}
 }

@@ -15,21 +15,21 @@ import (
 // A master key file that other users can read is rejected, with an error that explains the fix.
 func TestMasterFile_RejectsGroupOrOtherAccess(t *testing.T) {
 	dir := filepath.ToSlash(t.TempDir())
-	o := options(vfs.OS())
-	o.Databases, o.Master.Path = dir+"/Databases", dir+"/master.key"
-	if err := open(t, o).Ready(t.Context()); err != nil {
+	opts := fileOptions(vfs.OS())
+	opts.Databases, opts.Master.Path = dir+"/Databases", dir+"/master.key"
+	if err := openKeyring(t, opts).Ready(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	info, err := os.Stat(o.Master.Path)
+	info, err := os.Stat(opts.Master.Path)
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("new master key file has mode %v, %v, want 0600", info.Mode(), err)
 	}
-	for mode, refused := range map[os.FileMode]bool{0o600: false, 0o400: false, 0o644: true, 0o640: true, 0o604: true, 0o660: true} {
-		if err := os.Chmod(o.Master.Path, mode); err != nil {
+	for mode, wantRejected := range map[os.FileMode]bool{0o600: false, 0o400: false, 0o644: true, 0o640: true, 0o604: true, 0o660: true} {
+		if err := os.Chmod(opts.Master.Path, mode); err != nil {
 			t.Fatal(err)
 		}
-		err := open(t, o).Ready(t.Context())
-		if refused {
+		err := openKeyring(t, opts).Ready(t.Context())
+		if wantRejected {
 			wantReason(t, err, keyring.Shared, fault.Invalid, "chmod 600", "master.key")
 		} else if err != nil {
 			t.Errorf("mode %v: Ready() = %v, want nil", mode, err)

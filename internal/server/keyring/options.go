@@ -48,13 +48,13 @@ type Database struct {
 	Dir string // the database's directory; the key is bound to its last path element
 }
 
-func (o *Options) check() {
+func (o *Options) validateAndSetDefaults() {
 	invariant.Assert(o.FS != nil && o.Databases != "" && o.Random != nil && o.Now != nil,
 		"keyring.Options needs FS, Databases, Random and Now")
 	if o.Master.FS == nil {
 		o.Master.FS = o.FS
 	}
 	if o.Master.Timeout == 0 {
-		o.Master.Timeout = timeoutDefault
+		o.Master.Timeout = defaultProgramTimeout
 	}
 }

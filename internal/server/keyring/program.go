@@ -10,18 +10,18 @@ import (
 )
 
 // runProgram runs the master key program, and parses its output into key.
-func (m *MasterSource) run(ctx context.Context, key *[crypt.KeyBytes]byte) error {
+func (m *MasterSource) runProgram(ctx context.Context, key *[crypt.KeyBytes]byte) error {
 	provider := subprocess.Program{Path: m.Program, Arguments: m.Arguments, Timeout: m.Timeout}
 	out, err := provider.Call(ctx, subprocess.Request{Operation: "LoadMasterKey"}, masterTextBytesMax)
 	defer clear(out)
 	if err == nil {
-		return readKey(key, out, m.programSource())
+		return readKey(key, out, m.describeProgram())
 	}
 	failure, ok := errors.AsType[*subprocess.Error](err)
 	if !ok {
 		return err
 	}
-	sourceErr := &SourceError{Source: m.programSource(), Stderr: failure.Stderr, Err: failure.Err}
+	sourceErr := &SourceError{Source: m.describeProgram(), Stderr: failure.Stderr, Err: failure.Err}
 	switch failure.Reason {
 	case subprocess.TimedOut:
 		sourceErr.Reason = TimedOut
@@ -35,4 +35,6 @@ func (m *MasterSource) run(ctx context.Context, key *[crypt.KeyBytes]byte) error
 	return sourceErr
 }
 
-func (m *MasterSource) programSource() string { return fmt.Sprintf("master key program %q", m.Program) }
+func (m *MasterSource) describeProgram() string {
+	return fmt.Sprintf("master key program %q", m.Program)
+}

@@ -36,7 +36,7 @@ func fakeKeyProgram(args []string) int {
 	case "raw":
 		fmt.Fprintf(os.Stdout, "%s", key[:])
 	case "text":
-		fmt.Fprintln(os.Stdout, encoded(key))
+		fmt.Fprintln(os.Stdout, encodeKey(key))
 	case "asked": // succeeds only for the expected request and arguments
 		if string(request) != `{"Version":1,"Operation":"LoadMasterKey"}`+"\n" || strings.Join(args, "|") != "asked|two words|three" {
 			fmt.Fprintf(os.Stderr, "asked %q with %q", request, args)
@@ -45,7 +45,7 @@ func fakeKeyProgram(args []string) int {
 		fmt.Fprintf(os.Stdout, "%s", key[:])
 	case "failing":
 		fmt.Fprint(os.Stderr, strings.Repeat("noise ", 500), "\n\x1b[31mvault\tis sealed\n")
-		fmt.Fprintln(os.Stdout, encoded(key)) // must be ignored, because the program fails
+		fmt.Fprintln(os.Stdout, encodeKey(key)) // must be ignored, because the program fails
 		return 3
 	case "slow":
 		fmt.Fprintf(os.Stdout, "%s", key[:]) // must be ignored, because the program does not exit
@@ -68,95 +68,95 @@ func fakeKeyProgram(args []string) int {
 
 // programOptions is like fileOptions, but gets the master key from fakeKeyProgram with the given
 // arguments.
-func withProgram(t *testing.T, arguments string) keyring.Options {
+func programOptions(t *testing.T, arguments string) keyring.Options {
 	t.Helper()
 	t.Setenv("ROOKERY_TEST_KEEPER", "yes")
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := options(newDisk(t))
-	o.Master = keyring.MasterSource{Program: self, Arguments: arguments}
-	return o
+	opts := fileOptions(newDisk(t))
+	opts.Master = keyring.MasterSource{Program: self, Arguments: arguments}
+	return opts
 }
 
 func TestProgram_ProvidesMasterKey(t *testing.T) {
 	for _, arguments := range []string{"raw", "text", `asked "two words" three`} {
-		o := withProgram(t, arguments)
-		key := create(t, open(t, o), database("a", idA))
-		wantKey(t, open(t, withText(o.FS, sequentialKey(9))), database("a", idA), key)
+		opts := programOptions(t, arguments)
+		key := createKey(t, openKeyring(t, opts), database("a", idA))
+		wantKey(t, openKeyring(t, textOptions(opts.FS, sequentialKey(9))), database("a", idA), key)
 	}
 }
 
 func TestProgram_ReportsFailureOrInvalidOutput(t *testing.T) {
-	f := func(arguments string, reason keyring.Reason, kind fault.Kind, words ...string) {
+	wantFailure := func(arguments string, reason keyring.Reason, kind fault.Kind, substrings ...string) {
 		t.Helper()
-		o := withProgram(t, arguments)
-		err := open(t, o).Ready(t.Context())
-		wantReason(t, err, reason, kind, append(words, "program")...)
-		if strings.Contains(err.Error(), encoded(sequentialKey(9))) || strings.ContainsAny(err.Error(), "\n\x1b") {
+		opts := programOptions(t, arguments)
+		err := openKeyring(t, opts).Ready(t.Context())
+		wantReason(t, err, reason, kind, append(substrings, "program")...)
+		if strings.Contains(err.Error(), encodeKey(sequentialKey(9))) || strings.ContainsAny(err.Error(), "\n\x1b") {
 			t.Errorf("error = %q, want no key and no control characters in it", err)
 		}
 		if len(err.Error()) > 2000 {
 			t.Errorf("error message has %d bytes, want at most 2000", len(err.Error()))
 		}
 	}
-	f("failing", keyring.Failed, fault.Unavailable, "exit status 3", "it said: ", "vault is sealed")
-	f("garbage", keyring.NotBase64, fault.Invalid)
-	f("short", keyring.TooShort, fault.Invalid, "31 bytes")
-	f("long", keyring.WrongLength, fault.Invalid, "33 bytes")
-	f("endless", keyring.TooLong, fault.Invalid, "1024 bytes or more")
-	f("silent", keyring.TooShort, fault.Invalid, "0 bytes")
+	wantFailure("failing", keyring.Failed, fault.Unavailable, "exit status 3", "it said: ", "vault is sealed")
+	wantFailure("garbage", keyring.NotBase64, fault.Invalid)
+	wantFailure("short", keyring.TooShort, fault.Invalid, "31 bytes")
+	wantFailure("long", keyring.WrongLength, fault.Invalid, "33 bytes")
+	wantFailure("endless", keyring.TooLong, fault.Invalid, "1024 bytes or more")
+	wantFailure("silent", keyring.TooShort, fault.Invalid, "0 bytes")
 }
 
 func TestProgram_TimesOut(t *testing.T) {
-	o := withProgram(t, "slow")
-	o.Master.Timeout = 300 * time.Millisecond
-	wantReason(t, open(t, o).Ready(t.Context()), keyring.TimedOut, fault.Unavailable, "Security.MasterKey.Exec.TimeoutInSec")
+	opts := programOptions(t, "slow")
+	opts.Master.Timeout = 300 * time.Millisecond
+	wantReason(t, openKeyring(t, opts).Ready(t.Context()), keyring.TimedOut, fault.Unavailable, "Security.MasterKey.Exec.TimeoutInSec")
 }
 
 func TestProgram_ReportsMissingExecutable(t *testing.T) {
-	o := options(newDisk(t))
-	o.Master = keyring.MasterSource{Program: "/no/such/program"}
-	wantReason(t, open(t, o).Ready(t.Context()), keyring.CannotStart, fault.Unavailable, "/no/such/program", "no such file")
+	opts := fileOptions(newDisk(t))
+	opts.Master = keyring.MasterSource{Program: "/no/such/program"}
+	wantReason(t, openKeyring(t, opts).Ready(t.Context()), keyring.CannotStart, fault.Unavailable, "/no/such/program", "no such file")
 }
 
 // The program runs once, not once per database, and is not restarted immediately after a failure.
 func TestProgram_RunsOnce(t *testing.T) {
-	runs := func(file string) int {
+	countRuns := func(file string) int {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return strings.Count(string(text), "ran")
 	}
-	o := withProgram(t, "raw")
+	opts := programOptions(t, "raw")
 	file := t.TempDir() + "/runs"
 	t.Setenv("ROOKERY_TEST_KEEPER", file)
-	k := open(t, o)
+	k := openKeyring(t, opts)
 	for _, name := range []string{"a", "b", "c"} {
-		key := create(t, k, database(name, idA))
+		key := createKey(t, k, database(name, idA))
 		wantKey(t, k, database(name, idA), key)
 	}
-	if got := runs(file); got != 1 {
+	if got := countRuns(file); got != 1 {
 		t.Errorf("program ran %d times for three databases, want 1", got)
 	}
 
-	o = withProgram(t, "failing")
+	opts = programOptions(t, "failing")
 	file = t.TempDir() + "/runs"
 	t.Setenv("ROOKERY_TEST_KEEPER", file)
-	c := newClock()
-	o.Now = func() time.Time { return c.now }
-	k = open(t, o)
+	fakeClock := newClock()
+	opts.Now = func() time.Time { return fakeClock.now }
+	k = openKeyring(t, opts)
 	for range 5 {
 		wantReason(t, k.Ready(t.Context()), keyring.Failed, fault.Unavailable)
 	}
-	if got := runs(file); got != 1 {
+	if got := countRuns(file); got != 1 {
 		t.Errorf("failing program ran %d times for five calls, want 1", got)
 	}
-	c.now = c.now.Add(10 * time.Second)
+	fakeClock.now = fakeClock.now.Add(10 * time.Second)
 	wantReason(t, k.Ready(t.Context()), keyring.Failed, fault.Unavailable)
-	if got := runs(file); got != 2 {
+	if got := countRuns(file); got != 2 {
 		t.Errorf("failing program ran %d times after the retry delay, want 2", got)
 	}
 }

@@ -21,9 +21,9 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	if err := os.WriteFile(dir+"/keeper", []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	o := options(newDisk(t))
-	o.Master = keyring.MasterSource{Program: dir + "/keeper", Timeout: 500 * time.Millisecond}
-	wantReason(t, open(t, o).Ready(t.Context()), keyring.TimedOut, fault.Unavailable)
+	opts := fileOptions(newDisk(t))
+	opts.Master = keyring.MasterSource{Program: dir + "/keeper", Timeout: 500 * time.Millisecond}
+	wantReason(t, openKeyring(t, opts).Ready(t.Context()), keyring.TimedOut, fault.Unavailable)
 	text, err := os.ReadFile(dir + "/child")
 	if err != nil {
 		t.Skipf("the script timed out before it started its child: %v", err)

@@ -23,8 +23,8 @@ import (
 // It returns a *ReadOnlySourceError if the master key is not in a file, or an error of Load if a
 // key cannot be unwrapped. Nothing has been changed in those cases.
 func (k *Keyring) Rotate(ctx context.Context) error {
-	if from := &k.options.Master; from.Program != "" || from.Text != "" {
-		return &ReadOnlySourceError{Source: from.describe()}
+	if source := &k.options.Master; source.Program != "" || source.Text != "" {
+		return &ReadOnlySourceError{Source: source.describe()}
 	}
 	next := new([crypt.KeyBytes]byte)
 	defer clear(next[:])
@@ -93,18 +93,18 @@ func (k *Keyring) rewrap(ctx context.Context, current *masterKey, masters ...*ma
 	if err != nil {
 		return 0, err
 	}
-	var problems error
+	var unwrapErrs error
 	for _, db := range list {
-		problems = errors.Join(problems, k.withKey(db, current, key, func(*keyFile) error { return nil }))
+		unwrapErrs = errors.Join(unwrapErrs, k.withKey(db, current, key, func(*keyFile) error { return nil }))
 	}
-	if problems != nil {
-		return 0, problems
+	if unwrapErrs != nil {
+		return 0, unwrapErrs
 	}
 	for _, db := range list {
 		if err := ctx.Err(); err != nil {
 			return count, err
 		}
-		rewrite := func(file *keyFile) error { return k.write(db, file.database, key, masters...) }
+		rewrite := func(file *keyFile) error { return k.write(db, file.databaseID, key, masters...) }
 		if err := k.withKey(db, current, key, rewrite); err != nil {
 			return count, err
 		}
@@ -123,16 +123,16 @@ func (k *Keyring) databases() ([]Database, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the databases: %w", err)
 	}
-	var all, list []Database
+	var candidates, list []Database
 	for _, name := range names {
-		all = append(all, Database{Name: name, Dir: path.Join(k.options.Databases, name)})
+		candidates = append(candidates, Database{Name: name, Dir: path.Join(k.options.Databases, name)})
 	}
-	for _, db := range append(all, k.options.Others...) {
-		has, err := k.Has(db)
+	for _, db := range append(candidates, k.options.Others...) {
+		hasKey, err := k.Has(db)
 		if err != nil {
 			return nil, err
 		}
-		if has {
+		if hasKey {
 			list = append(list, db)
 		}
 	}
@@ -155,10 +155,10 @@ func (k *Keyring) switchMaster(next *[crypt.KeyBytes]byte) error {
 func (m *MasterSource) describe() string {
 	switch {
 	case m.Program != "":
-		return m.programSource()
+		return m.describeProgram()
 	case m.Text != "":
 		return "setting Master.Key"
 	default:
-		return fileSource(m.Path)
+		return describeFile(m.Path)
 	}
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-var names = []string{"a", "b", "c"}
+var databaseNames = []string{"a", "b", "c"}
 
 // createAll creates the keys of three databases.
 func createAll(t *testing.T, k *keyring.Keyring) map[string][32]byte {
 	t.Helper()
 	keys := map[string][32]byte{}
-	for _, name := range names {
-		keys[name] = create(t, k, database(name, idA))
+	for _, name := range databaseNames {
+		keys[name] = createKey(t, k, database(name, idA))
 	}
 	return keys
 }
@@ -36,7 +36,7 @@ func wantKeys(t *testing.T, k *keyring.Keyring, want map[string][32]byte) {
 
 func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 	disk := newDisk(t)
-	k := open(t, options(disk))
+	k := openKeyring(t, fileOptions(disk))
 	keys := createAll(t, k)
 	if err := k.Store(t.Context(), database("waiting", ""), sequentialKey(7)); err != nil {
 		t.Fatal(err)
@@ -49,13 +49,13 @@ func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 		t.Error("Rotate did not change the master key")
 	}
 	wantKeys(t, k, keys) // the open keyring still works
-	again := open(t, options(disk))
-	wantKeys(t, again, keys) // and so does a reopened one
-	wantKey(t, again, database("waiting", idB), *sequentialKey(7))
+	reopened := openKeyring(t, fileOptions(disk))
+	wantKeys(t, reopened, keys) // and so does a reopened one
+	wantKey(t, reopened, database("waiting", idB), *sequentialKey(7))
 	// The old master key no longer unwraps anything.
-	o := options(disk)
-	o.Master = keyring.MasterSource{Text: strings.TrimSpace(string(old))}
-	_, err := load(t, open(t, o), database("a", idA))
+	opts := fileOptions(disk)
+	opts.Master = keyring.MasterSource{Text: strings.TrimSpace(string(old))}
+	_, err := loadKey(t, openKeyring(t, opts), database("a", idA))
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	if n := len(readFile(t, disk, "data/Databases/a/key")); n != 112 {
 		t.Errorf("key file has %d bytes after Rotate, want 112 (one slot)", n)
@@ -68,7 +68,7 @@ func TestRotate_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	build := func(opts ...memfs.Option) (*memfs.FS, map[string][32]byte, int) {
 		disk := newDisk(t, opts...)
-		keys := createAll(t, open(t, options(disk)))
+		keys := createAll(t, openKeyring(t, fileOptions(disk)))
 		return disk, keys, disk.OpCount()
 	}
 	_, _, start := build()
@@ -78,15 +78,15 @@ func TestRotate_SurvivesPowerCut(t *testing.T) {
 	}
 	for op := start; ; op += step {
 		disk, keys, _ := build(memfs.DieAtOp(op))
-		err := keyring.New(options(disk)).Rotate(t.Context())
+		err := keyring.New(fileOptions(disk)).Rotate(t.Context())
 		for _, mode := range memfs.CrashModes() {
 			after := disk.AfterCrash(mode, uint64(op))
-			k := open(t, options(after))
+			k := openKeyring(t, fileOptions(after))
 			wantKeys(t, k, keys)
 			if err := k.Rotate(t.Context()); err != nil {
 				t.Errorf("op %d, %v: rotate again: %v", op, mode, err)
 			}
-			wantKeys(t, open(t, options(after)), keys)
+			wantKeys(t, openKeyring(t, fileOptions(after)), keys)
 			if t.Failed() {
 				t.Fatalf("checks failed after a power cut at operation %d, %v", op, mode)
 			}
@@ -97,20 +97,20 @@ func TestRotate_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-func TestRotate_AnyStepMayFail(t *testing.T) {
+func TestRotate_SurvivesFailureOfAnyDiskOperation(t *testing.T) {
 	for n := 0; ; n++ {
 		disk := errorfs.New(newDisk(t))
-		keys := createAll(t, open(t, options(disk)))
-		steps := disk.OpCount()
+		keys := createAll(t, openKeyring(t, fileOptions(disk)))
+		opsBefore := disk.OpCount()
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
-		err := open(t, options(disk)).Rotate(t.Context())
-		done := disk.OpCount()-steps <= n
+		err := openKeyring(t, fileOptions(disk)).Rotate(t.Context())
+		noFaultInjected := disk.OpCount()-opsBefore <= n
 		disk.Fail(nil)
-		wantKeys(t, open(t, options(disk)), keys)
+		wantKeys(t, openKeyring(t, fileOptions(disk)), keys)
 		if t.Failed() {
 			t.Fatalf("keys are unusable after a failure at operation %d; Rotate() = %v", n, err)
 		}
-		if done {
+		if noFaultInjected {
 			return
 		}
 		if !errors.Is(err, syscall.EIO) {
@@ -121,10 +121,10 @@ func TestRotate_AnyStepMayFail(t *testing.T) {
 
 // This test rotates an externally managed master key. Between the two steps, both master keys
 // unwrap all keys.
-func TestAddAndDropMasterKeys(t *testing.T) {
+func TestAddAndDropMasterKeys_RotateExternalKey(t *testing.T) {
 	disk := newDisk(t)
 	old, next, third := sequentialKey(1), sequentialKey(2), sequentialKey(3)
-	k := open(t, withText(disk, old))
+	k := openKeyring(t, textOptions(disk, old))
 	keys := createAll(t, k)
 	if err := k.Rotate(t.Context()); err == nil {
 		t.Error("a master key that is not in a file was rotated")
@@ -135,26 +135,26 @@ func TestAddAndDropMasterKeys(t *testing.T) {
 		if n, err := k.AddMasterKey(t.Context(), next); n != 3 || err != nil {
 			t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 		}
-		wantKeys(t, open(t, withText(disk, old)), keys)
-		wantKeys(t, open(t, withText(disk, next)), keys)
+		wantKeys(t, openKeyring(t, textOptions(disk, old)), keys)
+		wantKeys(t, openKeyring(t, textOptions(disk, next)), keys)
 	}
 	// Calling DropOtherMasterKeys before the source has changed removes the new master key again.
 	if n, err := k.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
 		t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 	}
-	_, err := load(t, open(t, withText(disk, next)), database("a", idA))
+	_, err := loadKey(t, openKeyring(t, textOptions(disk, next)), database("a", idA))
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 
 	if _, err := k.AddMasterKey(t.Context(), next); err != nil {
 		t.Fatal(err)
 	}
-	changed := open(t, withText(disk, next))
+	changed := openKeyring(t, textOptions(disk, next))
 	if n, err := changed.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
 		t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 	}
 	wantKeys(t, changed, keys)
-	for _, gone := range []*[32]byte{old, third} {
-		_, err := load(t, open(t, withText(disk, gone)), database("b", idA))
+	for _, unusable := range []*[32]byte{old, third} {
+		_, err := loadKey(t, openKeyring(t, textOptions(disk, unusable)), database("b", idA))
 		wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	}
 }
@@ -163,27 +163,27 @@ func TestAddAndDropMasterKeys(t *testing.T) {
 func TestDropOtherMasterKeys_RequiresAllKeysToUnwrap(t *testing.T) {
 	disk := newDisk(t)
 	old, next := sequentialKey(1), sequentialKey(2)
-	k := open(t, withText(disk, old))
+	k := openKeyring(t, textOptions(disk, old))
 	keys := createAll(t, k)
 	backup := readFile(t, disk, "data/Databases/b/key")
 	if _, err := k.AddMasterKey(t.Context(), next); err != nil {
 		t.Fatal(err)
 	}
 	writeFile(t, disk, "data/Databases/b/key", backup) // restored from an earlier backup
-	_, err := open(t, withText(disk, next)).DropOtherMasterKeys(t.Context())
+	_, err := openKeyring(t, textOptions(disk, next)).DropOtherMasterKeys(t.Context())
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
-	if wrong, _ := errors.AsType[*keyring.WrongMasterError](err); wrong.Name != "b" {
-		t.Errorf("error = %+v, want Name b", wrong)
+	if wrongMaster, _ := errors.AsType[*keyring.WrongMasterError](err); wrongMaster.Name != "b" {
+		t.Errorf("error = %+v, want Name b", wrongMaster)
 	}
-	wantKeys(t, open(t, withText(disk, old)), keys)
+	wantKeys(t, openKeyring(t, textOptions(disk, old)), keys)
 }
 
-func TestRotate_WithoutDatabases(t *testing.T) {
+func TestRotate_SucceedsWithoutDatabases(t *testing.T) {
 	disk := memfs.New()
 	if err := disk.MkdirAll("data"); err != nil {
 		t.Fatal(err)
 	}
-	if err := open(t, options(disk)).Rotate(t.Context()); err != nil {
+	if err := openKeyring(t, fileOptions(disk)).Rotate(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	text, err := vfs.ReadFile(disk, "data/master.key")

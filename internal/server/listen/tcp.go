@@ -28,9 +28,9 @@ func IsLocalhost(host string) bool {
 // localhost, it binds the same port on 127.0.0.1 and ::1, or on the only one of them that the
 // machine has. The port must be free on both, because otherwise some clients would reach another
 // program.
-func TCP(address string) (net.Listener, error) { return binder(systemBind).tcp(address) }
+func TCP(address string) (net.Listener, error) { return binder(systemBind).listenTCP(address) }
 
-func (bind binder) tcp(address string) (net.Listener, error) {
+func (bind binder) listenTCP(address string) (net.Listener, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || !IsLocalhost(host) {
 		return bind(address)
@@ -43,7 +43,7 @@ func (bind binder) tcp(address string) (net.Listener, error) {
 		if err != nil {
 			return nil, err
 		}
-		both, err := bind.withIPv6(v4)
+		both, err := bind.addIPv6(v4)
 		if err == nil {
 			return both, nil
 		}
@@ -56,9 +56,9 @@ func (bind binder) tcp(address string) (net.Listener, error) {
 
 // WithIPv6 extends a listener on 127.0.0.1 to the same port on ::1, if the machine has IPv6. If
 // that port is in use, it returns l along with the error.
-func WithIPv6(l net.Listener) (net.Listener, error) { return binder(systemBind).withIPv6(l) }
+func WithIPv6(l net.Listener) (net.Listener, error) { return binder(systemBind).addIPv6(l) }
 
-func (bind binder) withIPv6(v4 net.Listener) (net.Listener, error) {
+func (bind binder) addIPv6(v4 net.Listener) (net.Listener, error) {
 	v6, err := bind(net.JoinHostPort(loopback6, strconv.Itoa(v4.Addr().(*net.TCPAddr).Port)))
 	switch {
 	case err == nil:

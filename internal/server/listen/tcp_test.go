@@ -11,7 +11,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func needIPv6(t *testing.T) {
+func skipWithoutIPv6(t *testing.T) {
 	t.Helper()
 	l, err := systemBind("[::1]:0")
 	if err != nil {
@@ -20,9 +20,9 @@ func needIPv6(t *testing.T) {
 	l.Close()
 }
 
-func open(t *testing.T, bind binder, address string) (l net.Listener, port string) {
+func mustListen(t *testing.T, bind binder, address string) (l net.Listener, port string) {
 	t.Helper()
-	l, err := bind.tcp(address)
+	l, err := bind.listenTCP(address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,10 +53,10 @@ func wantAccepts(t *testing.T, l net.Listener, hosts ...string) {
 
 // failingBinder returns a binder that fails with err on its first attempts to bind host. The
 // parameter failures is the number of attempts that fail.
-func failingBinder(host string, times int, err error) binder {
+func failingBinder(host string, failures int, err error) binder {
 	return func(address string) (net.Listener, error) {
-		if strings.Contains(address, host) && times > 0 {
-			times--
+		if strings.Contains(address, host) && failures > 0 {
+			failures--
 			return nil, &net.OpError{Op: "listen", Err: err}
 		}
 		return systemBind(address)
@@ -64,9 +64,9 @@ func failingBinder(host string, times int, err error) binder {
 }
 
 func TestTCP_LocalhostListensOnBothAddresses(t *testing.T) {
-	needIPv6(t)
+	skipWithoutIPv6(t)
 	for _, address := range []string{"localhost:0", "LocalHost.:0"} {
-		l, _ := open(t, systemBind, address)
+		l, _ := mustListen(t, systemBind, address)
 		wantAccepts(t, l, loopback6, loopback4, loopback6)
 		if err := l.Close(); err != nil {
 			t.Error(err)
@@ -78,7 +78,7 @@ func TestTCP_LocalhostListensOnBothAddresses(t *testing.T) {
 }
 
 func TestTCP_IPAddressBindsOneSocket(t *testing.T) {
-	l, _ := open(t, systemBind, "127.0.0.1:0")
+	l, _ := mustListen(t, systemBind, "127.0.0.1:0")
 	if _, ok := l.(*net.TCPListener); !ok {
 		t.Errorf("listener is a %T, want *net.TCPListener", l)
 	}
@@ -86,23 +86,23 @@ func TestTCP_IPAddressBindsOneSocket(t *testing.T) {
 
 func TestTCP_FallsBackToAvailableFamily(t *testing.T) {
 	for _, missing := range []error{errAddrNotAvailable, errFamilyNotSupported} {
-		l, _ := open(t, failingBinder(loopback6, 1, missing), "localhost:0")
+		l, _ := mustListen(t, failingBinder(loopback6, 1, missing), "localhost:0")
 		wantAccepts(t, l, loopback4)
 	}
-	needIPv6(t)
-	l, _ := open(t, failingBinder(loopback4, 1, errAddrNotAvailable), "localhost:0")
+	skipWithoutIPv6(t)
+	l, _ := mustListen(t, failingBinder(loopback4, 1, errAddrNotAvailable), "localhost:0")
 	wantAccepts(t, l, loopback6)
 }
 
 func TestTCP_NeedsThePortOnBothAddresses(t *testing.T) {
-	needIPv6(t)
-	l, _ := open(t, failingBinder(loopback6, 3, errAddrInUse), "localhost:0")
+	skipWithoutIPv6(t)
+	l, _ := mustListen(t, failingBinder(loopback6, 3, errAddrInUse), "localhost:0")
 	wantAccepts(t, l, loopback4, loopback6)
 
-	if _, err := failingBinder(loopback6, freePortAttemptsMax, errAddrInUse).tcp("localhost:0"); !IsAddrInUse(err) {
+	if _, err := failingBinder(loopback6, freePortAttemptsMax, errAddrInUse).listenTCP("localhost:0"); !IsAddrInUse(err) {
 		t.Errorf("no port is free: got %v, want an address-in-use error", err)
 	}
-	_, port := open(t, systemBind, "[::1]:0")
+	_, port := mustListen(t, systemBind, "[::1]:0")
 	if _, err := TCP("localhost:" + port); !IsAddrInUse(err) {
 		t.Errorf("port is taken on ::1: got %v, want an address-in-use error", err)
 	}

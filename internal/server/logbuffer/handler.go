@@ -52,7 +52,7 @@ type sharedState struct {
 // New returns a handler that forwards records at or above level to next, and retains records at or
 // above slog.LevelInfo.
 func New(next slog.Handler, level slog.Level) *Handler {
-	s := &sharedState{lines: ringbuffer.New[Line](linesMax), repeats: newRepeats()}
+	s := &sharedState{lines: ringbuffer.New[Line](linesMax), repeats: newRepeatLimiter()}
 	s.level.Set(level)
 	return &Handler{sharedState: s, next: next, text: slog.NewTextHandler(&s.line, nil)}
 }
@@ -132,7 +132,7 @@ func Modes() [3]Mode {
 
 // ParseMode returns the level of a mode, matching its name case-insensitively. For an unknown mode
 // it returns slog.LevelWarn and false.
-func LevelOf(mode string) (slog.Level, bool) {
+func ParseMode(mode string) (slog.Level, bool) {
 	for _, m := range Modes() {
 		if strings.EqualFold(m.Name, mode) {
 			return m.Level, true

@@ -12,8 +12,8 @@ const (
 	// repeatsLoggedMax is the number of similar warnings that are logged in each window of
 	// repeatWindowDuration. Further warnings are only counted; otherwise a full disk would flood
 	// the log with the same line.
-	repeatsLoggedMax = 3
-	repeatsWindow    = 30 * time.Second
+	repeatsLoggedMax     = 3
+	repeatWindowDuration = 30 * time.Second
 )
 
 // repeatLimiter suppresses repeated warnings. Two warnings count as repeats if their text differs
@@ -30,43 +30,43 @@ type repeatWindow struct {
 	logSummary func(suppressed int) // logs the last suppressed line with the count; nil if none was suppressed
 }
 
-func newRepeats() *repeatLimiter {
+func newRepeatLimiter() *repeatLimiter {
 	return &repeatLimiter{seed: maphash.MakeSeed(), windows: map[uint64]*repeatWindow{}}
 }
 
 // admit reports whether a line with this text should be logged now. If not, the logSummary of the
 // last suppressed line is called at the end of the window, with the number of suppressed lines.
 func (r *repeatLimiter) admit(text []byte, logSummary func(suppressed int)) bool {
-	key := r.keyOf(text)
+	key := r.hashWithoutDigits(text)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	k := r.windows[key]
-	if k == nil {
-		k = &repeatWindow{}
-		r.windows[key] = k
-		time.AfterFunc(repeatsWindow, func() { r.endWindow(key) })
+	window := r.windows[key]
+	if window == nil {
+		window = &repeatWindow{}
+		r.windows[key] = window
+		time.AfterFunc(repeatWindowDuration, func() { r.endWindow(key) })
 	}
-	k.count++
-	if k.count <= repeatsLoggedMax {
+	window.count++
+	if window.count <= repeatsLoggedMax {
 		return true
 	}
-	k.logSummary = logSummary
+	window.logSummary = logSummary
 	return false
 }
 
 // endWindow ends the window for key, and logs its summary if any lines were suppressed.
 func (r *repeatLimiter) endWindow(key uint64) {
 	r.mu.Lock()
-	k := r.windows[key]
+	window := r.windows[key]
 	delete(r.windows, key)
 	r.mu.Unlock()
-	if k.logSummary != nil {
-		k.logSummary(k.count - repeatsLoggedMax)
+	if window.logSummary != nil {
+		window.logSummary(window.count - repeatsLoggedMax)
 	}
 }
 
 // hashWithoutDigits returns the hash of text, ignoring its digits.
-func (r *repeatLimiter) keyOf(text []byte) uint64 {
+func (r *repeatLimiter) hashWithoutDigits(text []byte) uint64 {
 	var h maphash.Hash
 	h.SetSeed(r.seed)
 	start := 0

@@ -74,10 +74,10 @@ func mac(key []byte, parts ...[]byte) []byte {
 	return h.Sum(nil)
 }
 
-func decodeHex(into []byte, text string) bool {
-	if len(text) != hex.EncodedLen(len(into)) {
+func decodeHex(dst []byte, text string) bool {
+	if len(text) != hex.EncodedLen(len(dst)) {
 		return false
 	}
-	_, err := hex.Decode(into, []byte(text))
+	_, err := hex.Decode(dst, []byte(text))
 	return err == nil
 }

@@ -37,7 +37,7 @@ func loadVectors() (v vectors) {
 	return must(v, err)
 }
 
-func (v vectors) server() *Server {
+func (v vectors) newServer() *Server {
 	return &Server{pair: newKeyPair(must(kem.NewPrivateKey(v.ServerPrivate)), now)}
 }
 
@@ -56,7 +56,7 @@ func TestLogin_MatchesTestVectors(t *testing.T) {
 	if !ok || token.Key() != key.ID || !token.Expires().Equal(now.Add(30*time.Minute)) || !token.Verify(Bearer, v.TokenSecret) {
 		t.Fatal("the parsed token does not match the test vectors")
 	}
-	r := must(v.server().Open(now, v.Request, v.Origin))
+	r := must(v.newServer().Open(now, v.Request, v.Origin))
 	if r.Key != key.ID || !r.Accept(v.Public) {
 		t.Fatal("the request from the test vectors was rejected")
 	}
@@ -75,10 +75,10 @@ func TestLogin_MessagesHaveFixedSizeAndLeakNoSecret(t *testing.T) {
 	}
 	for i := range logins {
 		key, origin := NewKey(), "https://"+strings.Repeat("a", i%200)
-		request, open := logintest.Request(t, key.Text(), must(s.PublicKey(now)), origin)
+		request, extractToken := logintest.Request(t, key.Text(), must(s.PublicKey(now)), origin)
 		token := NewToken(Bearer, key.ID, now, key.Proof())
 		response := must(must(s.Open(now, request, origin)).Respond(token, time.Duration(i)*time.Hour, key.Proof()))
-		if len(request) != 168 || len(response) != 160 || ResponseBytes != 160 || open(response) != token.Text() {
+		if len(request) != 168 || len(response) != 160 || ResponseBytes != 160 || extractToken(response) != token.Text() {
 			t.Fatalf("request has %d bytes and response %d, want 168 and 160, and the token in the response", len(request), len(response))
 		}
 		for _, secret := range [][]byte{key.ID[:], key.seed[:], key.Proof(), token.Nonce()} {
@@ -92,7 +92,7 @@ func TestLogin_MessagesHaveFixedSizeAndLeakNoSecret(t *testing.T) {
 func TestLogin_RejectsReplaysAndTampering(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	v := loadVectors()
-	s := v.server()
+	s := v.newServer()
 	for i := range v.Request {
 		changed := bytes.Clone(v.Request)
 		if changed[i] ^= 1; v.accepts(s, changed, v.Origin) {
@@ -123,17 +123,17 @@ func TestLogin_CannotBeRelayedByImpostor(t *testing.T) {
 	}
 	content := bytes.Clone(v.RequestContent)
 	copy(content[len(ID{}):], must(other.PublicKey(now)))
-	if v.accepts(v.server(), logintest.Seal(t, v.ServerPublic, content), v.Origin) {
+	if v.accepts(v.newServer(), logintest.Seal(t, v.ServerPublic, content), v.Origin) {
 		t.Error("the response can be redirected to another key")
 	}
 }
 
 func TestServer_ForgetsLoginsOnlyWithItsKey(t *testing.T) {
 	v := loadVectors()
-	if _, err := v.server().Open(now.Add(keyPairLifetime), v.Request, v.Origin); !errors.Is(err, ErrStale) {
+	if _, err := v.newServer().Open(now.Add(keyPairLifetime), v.Request, v.Origin); !errors.Is(err, ErrStale) {
 		t.Errorf("Open after keyPairLifetime = %v, want ErrStale", err)
 	}
-	s := v.server()
+	s := v.newServer()
 	for i := range uint64(loginsMax) {
 		var nonce [16]byte
 		binary.BigEndian.PutUint64(nonce[:], i)
@@ -197,7 +197,7 @@ func FuzzOpen(f *testing.F) {
 	f.Add(make([]byte, len(v.RequestContent)))
 	f.Fuzz(func(t *testing.T, input []byte) {
 		for _, message := range [][]byte{input, logintest.Seal(t, v.ServerPublic, input)} {
-			r, err := v.server().Open(now, message, v.Origin)
+			r, err := v.newServer().Open(now, message, v.Origin)
 			if err != nil {
 				continue
 			}

@@ -91,7 +91,7 @@ type Request struct {
 	server            *Server
 	pair              *keyPair
 	message           []byte
-	client            hpke.PublicKey
+	clientKey         hpke.PublicKey
 	signed, signature []byte
 }
 
@@ -118,7 +118,7 @@ func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, e
 		return nil, ErrMalformed
 	}
 	return &Request{
-		Key: ID(fields), server: s, pair: p, message: message, client: client,
+		Key: ID(fields), server: s, pair: p, message: message, clientKey: client,
 		signed: slices.Concat([]byte(requestLabel), p.public, fields, []byte(origin)), signature: signature,
 	}, nil
 }
@@ -129,7 +129,7 @@ func (r *Request) Accept(public ed25519.PublicKey) bool {
 	if len(public) != ed25519.PublicKeySize || !ed25519.Verify(public, r.signed, r.signature) {
 		return false
 	}
-	nonce := [16]byte(r.client.Bytes())
+	nonce := [16]byte(r.clientKey.Bytes())
 	r.server.mu.Lock()
 	defer r.server.mu.Unlock()
 	_, replayed := r.pair.logins[nonce]
@@ -142,7 +142,7 @@ func (r *Request) Accept(public ed25519.PublicKey) bool {
 func (r *Request) Respond(t Token, lifetime time.Duration, proof []byte) ([]byte, error) {
 	plain := binary.BigEndian.AppendUint64(t[:], uint64(lifetime/time.Second))
 	plain = append(plain, mac(proof, r.message, plain)...)
-	response, err := hpke.Seal(r.client, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), plain)
+	response, err := hpke.Seal(r.clientKey, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), plain)
 	if err != nil {
 		return nil, ErrMalformed // the client's public key is a low-order point
 	}

@@ -22,23 +22,23 @@ func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
 // AwaitMembers waits until this replica and n other members or rehabs have durably stored the
 // writes up to position. The zero position means all writes to this replica before the call. If ctx
 // ends first, confirmed is the number of other replicas that have stored the writes.
-func (s *Service) AwaitMembers(ctx context.Context, name string, at changevector.Entry, n int) (have int, err error) {
+func (s *Service) AwaitMembers(ctx context.Context, name string, position changevector.Entry, n int) (confirmed int, err error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {
 		return 0, err
 	}
-	switch _, id := rep.DB.Store().LastWriter(); at.DatabaseID {
-	case id:
+	switch _, localID := rep.DB.Store().LastWriter(); position.DatabaseID {
+	case localID:
 	case "":
-		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { at.Etag, err = rep.DB.Store().LastEtag(tx); return err })
-		at.Tag, at.DatabaseID = rep.DB.Store().LastWriter()
+		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { position.Etag, err = rep.DB.Store().LastEtag(tx); return err })
+		position.Tag, position.DatabaseID = rep.DB.Store().LastWriter()
 	default:
-		err = rep.DB.AwaitKnown(ctx, changevector.Vector{at})
+		err = rep.DB.AwaitKnown(ctx, changevector.Vector{position})
 	}
 	if err != nil {
 		return 0, err
 	}
-	return rep.Links.Await(ctx, at, n, func(tag string) bool {
+	return rep.Links.Await(ctx, position, n, func(tag string) bool {
 		return slices.Contains(replica.ConfirmingNodes(&rep.Latest().Topology), tag)
 	})
 }

@@ -25,10 +25,10 @@ func (s *Service) RunComparison(ctx context.Context) {
 
 // reportDifferences returns the settings that currently differ between nodes. It logs and records
 // the differences that have appeared or disappeared since previous, the result of the last call.
-func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Difference {
+func (s *Service) reportDifferences(previous []cluster.Difference) []cluster.Difference {
 	current := s.cluster.Differences()
 	for _, d := range current {
-		if !slices.Contains(before, d) {
+		if !slices.Contains(previous, d) {
 			s.log.Warn(
 				"a setting differs between nodes: give all of them the same value", "setting", d.Key, "node", d.Node,
 				"value", d.Value, "other_node", d.OtherNode, "other_value", d.OtherValue,
@@ -36,9 +36,9 @@ func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Diffe
 			s.events.Add(eventlog.Event{Kind: eventlog.SettingsEvent, Severity: eventlog.Warning, Node: d.Node, Text: d.String()})
 		}
 	}
-	for i, d := range before {
-		same := func(other cluster.Difference) bool { return other.Key == d.Key }
-		if slices.IndexFunc(before, same) == i && !slices.ContainsFunc(current, same) {
+	for i, d := range previous {
+		sameKey := func(other cluster.Difference) bool { return other.Key == d.Key }
+		if slices.IndexFunc(previous, sameKey) == i && !slices.ContainsFunc(current, sameKey) {
 			s.log.Info("a setting is the same on all nodes again", "setting", d.Key)
 			s.events.Add(eventlog.Event{
 				Kind: eventlog.SettingsEvent, Severity: eventlog.Good, Text: fmt.Sprintf("%s is the same on all nodes again", d.Key),
@@ -51,22 +51,22 @@ func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Diffe
 // reportUpgrade returns a description of what an unfinished upgrade is waiting for, or the empty
 // string if the upgrade is finished. It logs and records the description if it differs from
 // previous, the result of the last call.
-func (s *Service) reportUpgrade(before string) string {
-	u := s.cluster.Upgrade()
-	if u.State == cluster.UpgradeDone {
-		if before != "" {
-			s.log.Info("the upgrade of the cluster is finished", "version", u.ClusterVersion)
+func (s *Service) reportUpgrade(previous string) string {
+	upgrade := s.cluster.Upgrade()
+	if upgrade.State == cluster.UpgradeDone {
+		if previous != "" {
+			s.log.Info("the upgrade of the cluster is finished", "version", upgrade.ClusterVersion)
 		}
 		return ""
 	}
 	// Report nothing while a node's version is unknown: after a start, the other nodes take a
 	// moment to connect.
-	if u.Text == before || slices.ContainsFunc(u.Nodes, func(b cluster.NodeBuild) bool { return b.NewestVersion == 0 }) {
-		return before
+	if upgrade.Text == previous || slices.ContainsFunc(upgrade.Nodes, func(b cluster.NodeBuild) bool { return b.NewestVersion == 0 }) {
+		return previous
 	}
-	s.log.Warn("the upgrade of the cluster is not finished", "version", u.ClusterVersion, "state", u.Text)
-	s.events.Add(eventlog.Event{Kind: eventlog.VersionEvent, Severity: eventlog.Info, Text: u.Text})
-	return u.Text
+	s.log.Warn("the upgrade of the cluster is not finished", "version", upgrade.ClusterVersion, "state", upgrade.Text)
+	s.events.Add(eventlog.Event{Kind: eventlog.VersionEvent, Severity: eventlog.Info, Text: upgrade.Text})
+	return upgrade.Text
 }
 
 // FinishUpgrade raises the cluster version. Any error comes from cluster.FinishUpgrade.

@@ -125,39 +125,39 @@ type moveStep struct {
 // replica on the available node with the fewest replicas, waits until the new replica is a member,
 // and then drops the old one.
 func planMove(st *state.State, d *state.Database, tag string, available map[string]bool) moveStep {
-	t := &d.Topology
-	to, isMoving := t.MovesTo(tag)
-	hasMember := slices.ContainsFunc(t.Members, func(other string) bool { return available[other] })
+	topology := &d.Topology
+	target, isMoving := topology.MoveTarget(tag)
+	hasAvailableMember := slices.ContainsFunc(topology.Members, func(other string) bool { return available[other] })
 	switch {
 	case d.Disabled:
 		return moveStep{reason: "it is disabled, and cannot move until you enable it"}
-	case isMoving && !slices.Contains(t.Members, to):
-		return moveStep{reason: fmt.Sprintf("its new replica on node %s is being filled", to)}
-	case isMoving && hasMember:
-		return moveStep{drop: true, reason: "it has moved to node " + to}
+	case isMoving && !slices.Contains(topology.Members, target):
+		return moveStep{reason: fmt.Sprintf("its new replica on node %s is being filled", target)}
+	case isMoving && hasAvailableMember:
+		return moveStep{drop: true, reason: "it has moved to node " + target}
 	case isMoving:
 		return moveStep{reason: "its other members are unreachable or draining"}
 	}
 	var step moveStep
-	fewest := 0
+	fewestReplicas := 0
 	for _, n := range st.Nodes {
-		_, isLeaving := t.LeavingReplica(n.Tag)
+		_, isLeaving := topology.LeavingReplica(n.Tag)
 		switch {
-		case n.Draining || t.Has(n.Tag):
+		case n.Draining || topology.Has(n.Tag):
 		case isLeaving || !available[n.Tag]:
 			if step.target == "" {
 				step.reason = fmt.Sprintf("node %s cannot take a replica yet", n.Tag)
 			}
 		default:
-			if count := replicaCount(st, n.Tag); step.target == "" || count < fewest {
-				step, fewest = moveStep{target: n.Tag, reason: "it is moving to node " + n.Tag}, count
+			if count := replicaCount(st, n.Tag); step.target == "" || count < fewestReplicas {
+				step, fewestReplicas = moveStep{target: n.Tag, reason: "it is moving to node " + n.Tag}, count
 			}
 		}
 	}
 	switch {
 	case step.reason != "":
 		return step
-	case hasMember:
+	case hasAvailableMember:
 		return moveStep{drop: true, losesReplica: true, reason: "all other nodes have a replica already"}
 	}
 	return moveStep{reason: "no other node is a member that stays"}

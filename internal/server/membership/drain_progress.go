@@ -51,20 +51,20 @@ const (
 func (s *Service) DrainProgress(ctx context.Context, tag string) (DrainProgress, error) {
 	st := s.cluster.State()
 	node, ok := st.Node(tag)
-	p := newDrainProgress(node)
+	progress := newDrainProgress(node)
 	switch {
 	case !ok:
-		return p, &state.NodeMissingError{Tag: tag}
+		return progress, &state.NodeMissingError{Tag: tag}
 	case !node.Draining:
-		return p, nil
+		return progress, nil
 	case tag == s.cluster.Tag():
 		return s.localDrainProgress(ctx), nil
 	}
-	if err := s.fetchDrainProgress(ctx, tag, st.Index, &p); err != nil {
-		p = newDrainProgress(node)
-		p.Waiting = append(p.Waiting, fmt.Sprintf("node %s does not respond: %v", tag, err))
+	if err := s.fetchDrainProgress(ctx, tag, st.Index, &progress); err != nil {
+		progress = newDrainProgress(node)
+		progress.Waiting = append(progress.Waiting, fmt.Sprintf("node %s does not respond: %v", tag, err))
 	}
-	return p, nil
+	return progress, nil
 }
 
 func newDrainProgress(n state.Node) DrainProgress {
@@ -74,10 +74,10 @@ func newDrainProgress(n state.Node) DrainProgress {
 	}
 }
 
-func (s *Service) fetchDrainProgress(ctx context.Context, tag string, index uint64, p *DrainProgress) error {
+func (s *Service) fetchDrainProgress(ctx context.Context, tag string, index uint64, progress *DrainProgress) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*drainCheckTimeout)
 	defer cancel()
-	return noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: DrainService}, index, p)
+	return noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: DrainService}, index, progress)
 }
 
 // ServeDrainProgress handles a connection to DrainService.
@@ -95,71 +95,71 @@ func (s *Service) ServeDrainProgress(ctx context.Context, conn *transport.Conn) 
 func (s *Service) localDrainProgress(ctx context.Context) DrainProgress {
 	st := s.cluster.State()
 	self, _ := st.Node(s.cluster.Tag())
-	p := newDrainProgress(self)
+	progress := newDrainProgress(self)
 	if !self.Draining {
-		return p
+		return progress
 	}
 	ctx, cancel := context.WithTimeout(ctx, drainCheckTimeout)
 	defer cancel()
 	available := s.availableNodes(ctx, st)
-	p.checkQuorum(st, self, available)
+	progress.checkQuorum(st, self, available)
 	if s.cluster.Leadership().Role == raft.Leader && st.Voters() > 1 {
-		p.Waiting = append(p.Waiting, "it is still the leader")
+		progress.Waiting = append(progress.Waiting, "it is still the leader")
 	}
 	for d := range st.Databases() {
 		_, isLeaving := d.Topology.LeavingReplica(self.Tag)
 		switch {
 		case isLeaving:
-			p.addWaiting(d, drainHandingOver, "it hands over its last writes")
+			progress.addWaiting(d, drainHandingOver, "it hands over its last writes")
 		case !d.Topology.Has(self.Tag):
 		case self.MovesReplicas:
 			step := planMove(st, d, self.Tag, available)
-			if p.addWaiting(d, drainMoving, step.reason); step.losesReplica {
-				p.Warnings = append(p.Warnings, fmt.Sprintf("database %q loses a replica: %s", d.Name, step.reason))
+			if progress.addWaiting(d, drainMoving, step.reason); step.losesReplica {
+				progress.Warnings = append(progress.Warnings, fmt.Sprintf("database %q loses a replica: %s", d.Name, step.reason))
 			}
 		default:
-			s.checkReplica(ctx, &p, d, available)
+			s.checkReplica(ctx, &progress, d, available)
 		}
 	}
-	p.SafeToStop = len(p.Waiting) == 0
-	return p
+	progress.SafeToStop = len(progress.Waiting) == 0
+	return progress
 }
 
 // checkQuorum records in p whether the cluster keeps its majority without the node self.
 func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available map[string]bool) {
-	var missing []string
+	var unavailable []string
 	for _, n := range st.Nodes {
 		if n.Role == state.Member && n.Tag != self.Tag && !available[n.Tag] {
-			missing = append(missing, n.Tag)
+			unavailable = append(unavailable, n.Tag)
 		}
 	}
 	switch voters := st.Voters(); {
-	case self.Role != state.Member || 2*(voters-1-len(missing)) > voters:
-	case len(missing) == 0: // waiting would not help
+	case self.Role != state.Member || 2*(voters-1-len(unavailable)) > voters:
+	case len(unavailable) == 0: // waiting would not help
 		p.Warnings = append(p.Warnings, fmt.Sprintf("the cluster has no majority while node %s is down", self.Tag))
 	default:
-		p.Waiting = append(p.Waiting, "the cluster would lose its majority; unreachable or draining: "+strings.Join(missing, ", "))
+		p.Waiting = append(p.Waiting, "the cluster would lose its majority; unreachable or draining: "+strings.Join(unavailable, ", "))
 	}
 }
 
 // checkReplica records in progress whether the available members have all writes to this node's
 // replica of d, and whether tasks still have to move. It waits for lagging members until ctx ends.
-func (s *Service) checkReplica(ctx context.Context, p *DrainProgress, d *state.Database, available map[string]bool) {
-	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == p.NodeTag })
+func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *state.Database, available map[string]bool) {
+	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == progress.NodeTag })
 	switch {
 	case len(others) == 0:
-		p.addWarning(d, drainOnlyHere, fmt.Sprintf("has no member on another node, and is unavailable while node %s is down", p.NodeTag))
+		progress.addWarning(d, drainOnlyHere, fmt.Sprintf("has no member on another node, and is unavailable while node %s is down", progress.NodeTag))
 		return
 	case d.Disabled:
-		p.addWarning(d, drainDisabled, "is disabled: writes that it has not replicated stay on this node")
+		progress.addWarning(d, drainDisabled, "is disabled: writes that it has not replicated stay on this node")
 		return
 	}
 	if others = slices.DeleteFunc(others, func(tag string) bool { return !available[tag] }); len(others) == 0 {
-		p.addWaiting(d, drainReplicating, "its other members are unreachable or draining")
+		progress.addWaiting(d, drainReplicating, "its other members are unreachable or draining")
 		return
 	}
 	if err := s.node.AwaitLoad(ctx, d.Name); err != nil {
-		p.addWaiting(d, drainReplicating, "it is being loaded")
+		progress.addWaiting(d, drainReplicating, "it is being loaded")
 		return
 	}
 	var lastEtag int64
@@ -168,16 +168,16 @@ func (s *Service) checkReplica(ctx context.Context, p *DrainProgress, d *state.D
 		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { lastEtag, err = rep.DB.Store().LastEtag(tx); return err })
 	}
 	if err != nil {
-		p.addWarning(d, drainFailed, fmt.Sprintf("cannot be read: writes that it has not replicated stay on this node (%v)", err))
+		progress.addWarning(d, drainFailed, fmt.Sprintf("cannot be read: writes that it has not replicated stay on this node (%v)", err))
 		return
 	}
 	st, jobs := s.cluster.State(), rep.Jobs.States()
 	for _, t := range d.Tasks {
 		// A disabled task does not move, so do not wait for it.
-		runs := t.Kind == state.SubscriptionKind ||
+		isActive := t.Kind == state.SubscriptionKind ||
 			slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled })
-		if next := st.TaskOwner(d, *t).Tag; runs && t.Holder == p.NodeTag && next != p.NodeTag && next != "" {
-			p.Waiting = append(p.Waiting, fmt.Sprintf("database %q: task %s is moving to node %s", d.Name, t.Name, next))
+		if nextOwner := st.TaskOwner(d, *t).Tag; isActive && t.Holder == progress.NodeTag && nextOwner != progress.NodeTag && nextOwner != "" {
+			progress.Waiting = append(progress.Waiting, fmt.Sprintf("database %q: task %s is moving to node %s", d.Name, t.Name, nextOwner))
 		}
 	}
 	for {
@@ -185,18 +185,18 @@ func (s *Service) checkReplica(ctx context.Context, p *DrainProgress, d *state.D
 		if slices.ContainsFunc(links, func(l replication.LinkState) bool {
 			return slices.Contains(others, l.Tag) && s.now().Sub(l.LastWrite) < drainQuietPeriod
 		}) {
-			p.addWaiting(d, drainReplicating, "clients still write to this node")
+			progress.addWaiting(d, drainReplicating, "clients still write to this node")
 			return
 		}
 		lagging := slices.DeleteFunc(slices.Clone(others), func(tag string) bool {
 			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Confirmed >= lastEtag })
 		})
 		if len(lagging) == 0 {
-			p.Databases = append(p.Databases, DrainedDatabase{Name: d.Name, State: drainReplicated})
+			progress.Databases = append(progress.Databases, DrainedDatabase{Name: d.Name, State: drainReplicated})
 			return
 		}
 		if !sleep(ctx, replicaPollInterval) {
-			p.addWaiting(d, drainReplicating, "its last writes have not reached "+strings.Join(lagging, ", "))
+			progress.addWaiting(d, drainReplicating, "its last writes have not reached "+strings.Join(lagging, ", "))
 			return
 		}
 	}

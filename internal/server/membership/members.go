@@ -160,7 +160,7 @@ func (s *Service) fetchNodeInfo(ctx context.Context, nodeURL string) (NodeInfo, 
 	if s.security == nil {
 		return fetchNodeInfoHTTP(ctx, nodeURL)
 	}
-	address, err := TLSAddressOf(nodeURL)
+	address, err := TLSAddress(nodeURL)
 	if err != nil {
 		return NodeInfo{}, err
 	}
@@ -170,7 +170,7 @@ func (s *Service) fetchNodeInfo(ctx context.Context, nodeURL string) (NodeInfo, 
 
 // TLSAddress returns the host and port of a secured node, which serves other nodes on its https
 // port. The error is an *AddressError.
-func TLSAddressOf(nodeURL string) (string, error) {
+func TLSAddress(nodeURL string) (string, error) {
 	u, err := url.Parse(nodeURL)
 	if err != nil || u.Host == "" || u.Scheme != "https" {
 		return "", &AddressError{URL: nodeURL, TLS: true}
@@ -258,9 +258,9 @@ func (s *Service) recordRefusedJoin(from, reason string) {
 }
 
 // redactPassword returns text with the password masked in every occurrence of rawURL.
-func redactPassword(address, text string) string {
-	if u, err := url.Parse(address); err == nil && u.User != nil {
-		return strings.ReplaceAll(text, address, u.Redacted())
+func redactPassword(rawURL, text string) string {
+	if u, err := url.Parse(rawURL); err == nil && u.User != nil {
+		return strings.ReplaceAll(text, rawURL, u.Redacted())
 	}
 	return text
 }

@@ -15,7 +15,7 @@ import (
 // the new replicas were added, and that the old ones can be removed once a new one is a member.
 // Other errors come from state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
 func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, nodes []string) (index uint64, err error) {
-	step := func(stepID string, cmd state.Command) error {
+	proposeStep := func(stepID string, cmd state.Command) error {
 		if requestID != "" {
 			stepID = requestID + "/" + stepID
 		}
@@ -33,7 +33,7 @@ func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, node
 	index = d.Topology.Stamp.Index
 	for _, tag := range nodes {
 		if !d.Topology.Has(tag) {
-			if err := step("add/"+tag, state.AddReplica{Name: name, Tag: tag}); err != nil {
+			if err := proposeStep("add/"+tag, state.AddReplica{Name: name, Tag: tag}); err != nil {
 				return 0, err
 			}
 		}
@@ -43,7 +43,7 @@ func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, node
 		if err := s.CheckLastMember(name, removed); err != nil {
 			return 0, err
 		}
-		if err := step("delete", state.DeleteDatabases{Names: []string{name}, FromNodes: removed, HardDelete: true}); err != nil {
+		if err := proposeStep("delete", state.DeleteDatabases{Names: []string{name}, FromNodes: removed, HardDelete: true}); err != nil {
 			return 0, err
 		}
 	}
@@ -52,7 +52,7 @@ func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, node
 	}
 	order := slices.DeleteFunc(slices.Clone(nodes), func(tag string) bool { return !slices.Contains(d.Topology.Members, tag) })
 	if len(order) == len(d.Topology.Members) && !slices.Equal(order, d.Topology.Members) {
-		err = step("order", state.ReorderMembers{Name: name, Order: order})
+		err = proposeStep("order", state.ReorderMembers{Name: name, Order: order})
 	}
 	return index, err
 }

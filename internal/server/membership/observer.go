@@ -30,8 +30,8 @@ type observerLoop struct {
 
 // cachedReport is the decoded health report of a node. The cache avoids decoding a report twice.
 type cachedReport struct {
-	at     time.Time
-	record *gossip.Record
+	receivedAt time.Time
+	record     *gossip.Record
 }
 
 // RunObserver runs the cluster observer whenever this node is the leader, until ctx ends.
@@ -72,14 +72,14 @@ func (s *Service) ObserverOptions() observer.Options {
 // decideGroups when that is due.
 func (o *observerLoop) step(ctx context.Context, st *state.State) {
 	s := o.service
-	lead, now := s.cluster.Leadership(), s.now()
-	if lead.Role != raft.Leader {
+	leadership, now := s.cluster.Leadership(), s.now()
+	if leadership.Role != raft.Leader {
 		o.detector, o.reports = nil, nil
-	} else if o.detector == nil || o.term != lead.Term {
-		o.detector, o.term = observer.NewFailureDetector(s.ObserverOptions(), now, o.leader), lead.Term
+	} else if o.detector == nil || o.term != leadership.Term {
+		o.detector, o.term = observer.NewFailureDetector(s.ObserverOptions(), now, o.leader), leadership.Term
 	}
-	if lead.Leader != "" {
-		o.leader = lead.Leader
+	if leadership.Leader != "" {
+		o.leader = leadership.Leader
 	}
 	if o.detector == nil {
 		return
@@ -120,12 +120,12 @@ func (o *observerLoop) recentReports(now time.Time) map[string]*gossip.Record {
 			continue
 		}
 		r := o.reports[status.Tag]
-		if !r.at.Equal(status.At) {
+		if !r.receivedAt.Equal(status.At) {
 			record, err := gossip.DecodeRecord(status.Payload)
 			if err != nil {
 				continue // the cluster status shows the error
 			}
-			r = cachedReport{at: status.At, record: &record}
+			r = cachedReport{receivedAt: status.At, record: &record}
 		}
 		recent[status.Tag], cache[status.Tag] = r.record, r
 	}
@@ -137,15 +137,15 @@ func (o *observerLoop) recentReports(now time.Time) map[string]*gossip.Record {
 // does not wait for a new leader, which makes its own observations.
 func (o *observerLoop) propose(ctx context.Context, cmd state.Command) bool {
 	s := o.service
-	bounded, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)
+	proposeCtx, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)
 	defer cancel()
-	result, err := s.cluster.Propose(bounded, cluster.Proposal{Command: cmd})
+	result, err := s.cluster.Propose(proposeCtx, cluster.Proposal{Command: cmd})
 	if err != nil {
 		s.log.Debug("observer decision was not confirmed", "command", cmd.Type(), "err", err)
 		return false
 	}
-	list := s.cluster.State().Decisions()
-	for _, d := range slices.DeleteFunc(slices.Clone(list), func(d state.Decision) bool { return d.Index != result.Index }) {
+	decisions := s.cluster.State().Decisions()
+	for _, d := range slices.DeleteFunc(slices.Clone(decisions), func(d state.Decision) bool { return d.Index != result.Index }) {
 		s.log.Info("observer decision committed", "decision", d.Text())
 	}
 	return true

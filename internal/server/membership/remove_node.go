@@ -171,9 +171,9 @@ func (s *Service) CheckLastMember(name string, from []string) error {
 		return nil // the cluster reports the missing database
 	}
 	isRemoved := func(tag string) bool { return slices.Contains(from, tag) }
-	filling := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), isRemoved)
-	if len(from) > 0 && len(filling) > 0 && !slices.ContainsFunc(d.Topology.Members, func(tag string) bool { return !isRemoved(tag) }) {
-		return &LastMemberError{Name: d.Name, Filling: filling}
+	catchingUp := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), isRemoved)
+	if len(from) > 0 && len(catchingUp) > 0 && !slices.ContainsFunc(d.Topology.Members, func(tag string) bool { return !isRemoved(tag) }) {
+		return &LastMemberError{Name: d.Name, CatchingUp: catchingUp}
 	}
 	return nil
 }
@@ -181,12 +181,12 @@ func (s *Service) CheckLastMember(name string, from []string) error {
 // LastMemberError reports that a database would be left only with replicas that are still catching
 // up.
 type LastMemberError struct {
-	Name    string
-	Filling []string // tags of the nodes whose replicas are catching up
+	Name       string
+	CatchingUp []string // tags of the nodes whose replicas are catching up
 }
 
 func (e *LastMemberError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *LastMemberError) Error() string {
-	return fmt.Sprintf("database %q would have no complete replica: wait until node %s is a member", e.Name, strings.Join(e.Filling, ", "))
+	return fmt.Sprintf("database %q would have no complete replica: wait until node %s is a member", e.Name, strings.Join(e.CatchingUp, ", "))
 }

@@ -54,16 +54,16 @@ type Service struct {
 }
 
 // New returns a Service. It starts no goroutines.
-func New(o Options) *Service {
+func New(opts Options) *Service {
 	return &Service{
-		node:                 o.Node,
-		replicas:             o.Replicas,
-		config:               o.Config,
-		cluster:              o.Cluster,
-		security:             o.Security,
-		events:               o.Events,
-		heartbeatIdleTimeout: o.HeartbeatIdleTimeout,
-		now:                  o.Now,
-		log:                  o.Logger,
+		node:                 opts.Node,
+		replicas:             opts.Replicas,
+		config:               opts.Config,
+		cluster:              opts.Cluster,
+		security:             opts.Security,
+		events:               opts.Events,
+		heartbeatIdleTimeout: opts.HeartbeatIdleTimeout,
+		now:                  opts.Now,
+		log:                  opts.Logger,
 	}
 }

@@ -41,8 +41,8 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	if err1 != nil || err2 != nil {
 		return t, false
 	}
-	first, _, _ := strings.Cut(string(machine), "\n")
-	fields := strings.Fields(first)
+	firstLine, _, _ := strings.Cut(string(machine), "\n")
+	fields := strings.Fields(firstLine)
 	const user, idle, ioWait, steal = 1, 4, 5, 8
 	// Skip to the last ')', because the command name may contain any character, even ')'.
 	processFields := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:]))
@@ -50,16 +50,16 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	if len(fields) <= steal || fields[0] != "cpu" || len(processFields) <= systemTime {
 		return t, false
 	}
-	ticks := func(text string) time.Duration {
+	parseTicks := func(text string) time.Duration {
 		n, err := strconv.ParseInt(text, 10, 64)
 		ok = ok && err == nil
 		return time.Duration(n) * tick
 	}
 	ok = true
 	for i := user; i <= steal; i++ {
-		t.Machine += ticks(fields[i])
+		t.Machine += parseTicks(fields[i])
 	}
-	t.Idle = ticks(fields[idle]) + ticks(fields[ioWait])
-	t.Process = ticks(processFields[userTime]) + ticks(processFields[systemTime])
+	t.Idle = parseTicks(fields[idle]) + parseTicks(fields[ioWait])
+	t.Process = parseTicks(processFields[userTime]) + parseTicks(processFields[systemTime])
 	return t, ok
 }

@@ -7,7 +7,7 @@ import (
 )
 
 func TestReadCPUTimes(t *testing.T) {
-	f := func(stat, self string, want CPUTimes, wantOK bool) {
+	check := func(stat, self string, want CPUTimes, wantOK bool) {
 		t.Helper()
 		root := fstest.MapFS{"proc/stat": {Data: []byte(stat)}, "proc/self/stat": {Data: []byte(self)}}
 		if got, ok := readCPUTimes(root); ok != wantOK || ok && got != want {
@@ -15,10 +15,10 @@ func TestReadCPUTimes(t *testing.T) {
 		}
 	}
 	const self = "7 (a ) b) S 1 7 7 0 -1 4194304 100 0 0 0 250 50 0 0 20 0 9 0 100"
-	f("cpu  100 0 50 800 50 0 0 0 9 9\ncpu0 1", self, CPUTimes{Process: 3 * time.Second, Machine: 10 * time.Second, Idle: 8500 * time.Millisecond}, true)
-	f("cpu  100 0 x 800 50 0 0 0", self, CPUTimes{}, false)
-	f("", self, CPUTimes{}, false)
-	f("cpu  100 0 50 800 50 0 0 0", "7 (a", CPUTimes{}, false)
+	check("cpu  100 0 50 800 50 0 0 0 9 9\ncpu0 1", self, CPUTimes{Process: 3 * time.Second, Machine: 10 * time.Second, Idle: 8500 * time.Millisecond}, true)
+	check("cpu  100 0 x 800 50 0 0 0", self, CPUTimes{}, false)
+	check("", self, CPUTimes{}, false)
+	check("cpu  100 0 50 800 50 0 0 0", "7 (a", CPUTimes{}, false)
 	if _, ok := readCPUTimes(fstest.MapFS{}); ok {
 		t.Error("readCPUTimes succeeded on an empty file system, want failure")
 	}

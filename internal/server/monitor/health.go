@@ -19,36 +19,36 @@ import (
 // so it runs in a second goroutine, and a stale sample is reported as a stall.
 func (s *Service) RunHealthReports(ctx context.Context) {
 	var latest atomic.Pointer[healthSample]
-	latest.Store(&healthSample{at: s.now(), record: gossip.Record{Started: s.startedAt.UTC(), Version: s.version}})
+	latest.Store(&healthSample{sampledAt: s.now(), record: gossip.Record{Started: s.startedAt.UTC(), Version: s.version}})
 	var sampling sync.WaitGroup
 	defer sampling.Wait()
 	sampling.Go(func() {
-		hs := healthSampler{service: s, at: s.now(), databases: map[string]databaseSample{}}
+		hs := healthSampler{service: s, lastSampledAt: s.now(), databases: map[string]databaseSample{}}
 		hs.cpuTimes, _ = s.CPUTimes()
 		for waitForNextReport(ctx, nil) {
-			latest.Store(&healthSample{at: s.now(), record: hs.sample()})
+			latest.Store(&healthSample{sampledAt: s.now(), record: hs.sample()})
 		}
 	})
-	for again := true; again; again = waitForNextReport(ctx, s.reportNow) {
+	for running := true; running; running = waitForNextReport(ctx, s.reportNow) {
 		hs := latest.Load()
-		r := hs.record
-		if age := s.now().Sub(hs.at); age > sampleAgeMax {
-			r.Problems = append(
-				slices.Clip(r.Problems),
+		report := hs.record
+		if age := s.now().Sub(hs.sampledAt); age > sampleAgeMax {
+			report.Problems = append(
+				slices.Clip(report.Problems),
 				gossip.Problem{
 					Kind: gossip.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", age.Round(time.Second)),
 				},
 			)
 		} else if err := s.DiskProblem(); err != nil {
-			r.Problems = append(slices.Clip(r.Problems), gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: err.Error()})
+			report.Problems = append(slices.Clip(report.Problems), gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: err.Error()})
 		}
-		r.Unreached = s.partitionedNodes()
-		r.CatchingUp = s.node.CatchUps()
-		if err := s.cluster.PublishStatus(r); err != nil {
+		report.Unreached = s.partitionedNodes()
+		report.CatchingUp = s.node.CatchUps()
+		if err := s.cluster.PublishStatus(report); err != nil {
 			s.log.Error("failed to publish the health report of this node", "err", err)
 			return
 		}
-		if len(r.CatchingUp) > 0 {
+		if len(report.CatchingUp) > 0 {
 			s.cluster.PushStatusToLeader()
 		}
 	}
@@ -79,20 +79,20 @@ func waitForNextReport(ctx context.Context, wake <-chan struct{}) bool {
 
 // healthSample is the health of this node at one point in time.
 type healthSample struct {
-	at     time.Time
-	record gossip.Record
+	sampledAt time.Time
+	record    gossip.Record
 }
 
 // healthSampler measures the health of this node. It keeps the counters of the previous sample,
 // from which it computes rates. Only the sampling goroutine uses it.
 type healthSampler struct {
-	service    *Service
-	at         time.Time // time of the previous sample
-	requests   uint64
-	cpuTimes   CPUTimes
-	databases  map[string]databaseSample // the databases that were open at the previous sample, by name
-	slowOps    uint64                    // number of slow disk operations since the current problem began
-	lastSlowOp time.Time                 // when the last slow disk operation was noticed
+	service       *Service
+	lastSampledAt time.Time // time of the previous sample
+	requests      uint64
+	cpuTimes      CPUTimes
+	databases     map[string]databaseSample // the databases that were open at the previous sample, by name
+	slowOps       uint64                    // number of slow disk operations since the current problem began
+	lastSlowOp    time.Time                 // when the last slow disk operation was noticed
 }
 
 // databaseSample caches the statistics of an open database. They are read again only after a
@@ -106,18 +106,18 @@ type databaseSample struct {
 // sample returns the current problems, load and databases of this node.
 func (hs *healthSampler) sample() gossip.Record {
 	s, now := hs.service, hs.service.now()
-	r := gossip.Record{Started: s.startedAt.UTC(), Version: s.version}
+	report := gossip.Record{Started: s.startedAt.UTC(), Version: s.version}
 	if err := s.cluster.Failed(); err != nil {
-		r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.LogFailed, Text: err.Error()})
+		report.Problems = append(report.Problems, gossip.Problem{Kind: gossip.LogFailed, Text: err.Error()})
 	}
 	if err := s.cluster.Excluded(); err != nil {
-		r.Problems = append(r.Problems, gossip.Problem{Kind: gossip.Excluded, Text: err.Error()})
+		report.Problems = append(report.Problems, gossip.Problem{Kind: gossip.Excluded, Text: err.Error()})
 	}
-	hs.readDatabases(&r)
-	r.Problems = append(r.Problems, s.problems.Problems()...)
+	hs.readDatabases(&report)
+	report.Problems = append(report.Problems, s.problems.Problems()...)
 	if hs.slowOps > 0 && now.Sub(hs.lastSlowOp) < slowIOReportPeriod {
-		r.Problems = append(
-			r.Problems,
+		report.Problems = append(
+			report.Problems,
 			gossip.Problem{
 				Kind: gossip.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", hs.slowOps,
 					s.config.Storage.SlowIOThreshold),
@@ -128,39 +128,39 @@ func (hs *healthSampler) sample() gossip.Record {
 	}
 	status := s.memory.Status()
 	if status.Severity != memory.Normal {
-		r.Problems = append(r.Problems, gossip.Problem{
+		report.Problems = append(report.Problems, gossip.Problem{
 			Kind: gossip.LowMemory, Text: fmt.Sprintf("%d MiB of memory are available.", status.AvailableBytes>>20),
 		})
 	}
 	times, _ := s.CPUTimes()
-	r.Load.CPU, r.Load.MachineCPU = times.SharesSince(hs.cpuTimes)
+	report.Load.CPU, report.Load.MachineCPU = times.SharesSince(hs.cpuTimes)
 	requests := s.node.Requests()
-	r.Load.RequestsPerSecond = float64(requests-hs.requests) / max(now.Sub(hs.at), time.Millisecond).Seconds()
-	r.Load.MemoryBytes, r.Load.AvailableBytes = memory.ReadNow(os.DirFS("/")).ResidentBytes, status.AvailableBytes
-	hs.at, hs.cpuTimes, hs.requests = now, times, requests
-	return r
+	report.Load.RequestsPerSecond = float64(requests-hs.requests) / max(now.Sub(hs.lastSampledAt), time.Millisecond).Seconds()
+	report.Load.MemoryBytes, report.Load.AvailableBytes = memory.TakeReading(os.DirFS("/")).ResidentBytes, status.AvailableBytes
+	hs.lastSampledAt, hs.cpuTimes, hs.requests = now, times, requests
+	return report
 }
 
 // readDatabases adds the databases of this node and their problems to report, sorted by database
 // name.
-func (hs *healthSampler) readDatabases(r *gossip.Record) {
+func (hs *healthSampler) readDatabases(report *gossip.Record) {
 	open := map[string]databaseSample{}
-	r.Problems = append(r.Problems, hs.service.node.LoadFailures()...)
+	report.Problems = append(report.Problems, hs.service.node.LoadFailures()...)
 	for rep := range hs.service.replicas.All() {
 		name := rep.Record.Name
 		if p, ok := writeProblem(rep); ok {
-			r.Problems = append(r.Problems, p)
+			report.Problems = append(report.Problems, p)
 		}
-		d, err := hs.readDatabase(rep, r)
+		d, err := hs.readDatabase(rep, report)
 		if err != nil {
 			continue // the database is closing, or has failed, which is reported as a problem already
 		}
 		open[name] = d
-		r.Databases = append(r.Databases, d.Database)
+		report.Databases = append(report.Databases, d.Database)
 	}
 	hs.databases = open
-	slices.SortFunc(r.Databases, func(a, b gossip.Database) int { return cmp.Compare(a.Name, b.Name) })
-	slices.SortFunc(r.Problems, func(a, b gossip.Problem) int { return cmp.Compare(a.Database, b.Database) })
+	slices.SortFunc(report.Databases, func(a, b gossip.Database) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(report.Problems, func(a, b gossip.Problem) int { return cmp.Compare(a.Database, b.Database) })
 }
 
 // writeProblem returns the problem that keeps an open database from accepting writes, and reports
@@ -182,35 +182,35 @@ func writeProblem(rep *Replica) (gossip.Problem, bool) {
 
 // readDatabase returns the sample of an open database, and adds its pending writes to the load in
 // report.
-func (hs *healthSampler) readDatabase(rep *Replica, r *gossip.Record) (d databaseSample, err error) {
+func (hs *healthSampler) readDatabase(rep *Replica, report *gossip.Record) (sample databaseSample, err error) {
 	stats := rep.DB.StorageStats()
-	d, known := hs.databases[rep.Record.Name]
-	if known && stats.SlowIO > d.slowIO {
-		hs.slowOps, hs.lastSlowOp = hs.slowOps+stats.SlowIO-d.slowIO, hs.service.now()
+	sample, known := hs.databases[rep.Record.Name]
+	if known && stats.SlowIO > sample.slowIO {
+		hs.slowOps, hs.lastSlowOp = hs.slowOps+stats.SlowIO-sample.slowIO, hs.service.now()
 	}
-	if !known || stats.Tx != d.tx {
+	if !known || stats.Tx != sample.tx {
 		dbStats, err := rep.DB.Stats()
 		if err != nil {
-			return d, err
+			return sample, err
 		}
-		d = databaseSample{
+		sample = databaseSample{
 			tx: stats.Tx, Database: gossip.Database{
 				Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents,
 			},
 		}
 		if err := rep.Links.Measure(); err != nil {
-			return d, err
+			return sample, err
 		}
 	}
-	d.slowIO, d.Links = stats.SlowIO, nil
-	r.Load.PendingWrites += rep.DB.WritesQueued()
-	for _, s := range rep.Links.States() {
-		link := gossip.Link{To: s.Tag, IsDown: !s.Connected, Items: s.Behind.Items, Bytes: s.Behind.Bytes, Lag: s.Behind.Duration}
-		link.Relays = s.Relays
-		if s.Err != nil {
-			link.Error = s.Err.Error()
+	sample.slowIO, sample.Links = stats.SlowIO, nil
+	report.Load.PendingWrites += rep.DB.WritesQueued()
+	for _, linkState := range rep.Links.States() {
+		link := gossip.Link{To: linkState.Tag, IsDown: !linkState.Connected, Items: linkState.Behind.Items, Bytes: linkState.Behind.Bytes, Lag: linkState.Behind.Duration}
+		link.Relays = linkState.IsRelaying
+		if linkState.Err != nil {
+			link.Error = linkState.Err.Error()
 		}
-		d.Links = append(d.Links, link)
+		sample.Links = append(sample.Links, link)
 	}
-	return d, nil
+	return sample, nil
 }

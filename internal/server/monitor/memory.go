@@ -62,15 +62,15 @@ func (m *memoryMonitor) check(now time.Time) {
 	if m.scavenger.Step(memory.AllocatedBytes(), now) {
 		m.releaseMemory()
 	}
-	before := m.pressure.Status().Severity
+	previous := m.pressure.Status().Severity
 	if available, ok := m.service.machine.AvailableBytes(); ok && m.pressure.Step(available, now) {
-		m.onSeverityChange(before, m.pressure.Status())
+		m.onSeverityChange(previous, m.pressure.Status())
 	}
 	if space := memory.ReadAddressSpace(os.DirFS("/")); m.addresses.Step(space) {
 		m.service.log.Warn("address space nearly used up", "used_bytes", space.UsedBytes, "limit_bytes", space.LimitBytes)
 	}
 	status := m.pressure.Status()
-	status.GivenBack, status.AddressWarning = m.releases, m.addresses.Warned()
+	status.Releases, status.AddressWarning = m.releases, m.addresses.Warned()
 	m.service.memory.Publish(status)
 	if now.Sub(m.lastSample) >= samples.Interval {
 		m.service.processSamples.Add(m.service.sampleProcess())
@@ -80,13 +80,13 @@ func (m *memoryMonitor) check(now time.Time) {
 
 // onSeverityChange logs the new severity of memory pressure, and releases memory if the severity
 // has increased.
-func (m *memoryMonitor) onSeverityChange(before memory.Severity, s memory.Status) {
-	if s.Severity == memory.Normal {
-		m.service.log.Warn("memory is no longer low", "available_bytes", s.AvailableBytes)
+func (m *memoryMonitor) onSeverityChange(previous memory.Severity, status memory.Status) {
+	if status.Severity == memory.Normal {
+		m.service.log.Warn("memory is no longer low", "available_bytes", status.AvailableBytes)
 		return
 	}
-	m.service.log.Warn("memory is low", "severity", s.Severity.String(), "available_bytes", s.AvailableBytes, "low_bytes", s.LowBytes)
-	if s.Severity > before {
+	m.service.log.Warn("memory is low", "severity", status.Severity.String(), "available_bytes", status.AvailableBytes, "low_bytes", status.LowBytes)
+	if status.Severity > previous {
 		m.releaseMemory()
 		m.scavenger.MarkReleased()
 	}
@@ -127,7 +127,7 @@ func (s *Service) MemoryProfile() memory.Profile { return s.profile }
 
 // MemoryReport returns a breakdown of this process's memory. It takes a few milliseconds.
 func (s *Service) MemoryReport() memory.Report {
-	return memory.ReportNow(os.DirFS("/"), resolvePath(s.config.DataDir), s.pageMemory.Stats().Bytes)
+	return memory.NewReport(os.DirFS("/"), resolvePath(s.config.DataDir), s.pageMemory.Stats().Bytes)
 }
 
 // DatabaseMemory is the memory that the pages of one open database use.
@@ -150,11 +150,11 @@ func (s *Service) DatabaseMemory() []DatabaseMemory {
 // resolvePath returns dir as an absolute path without symbolic links, which is how the operating
 // system lists memory-mapped files.
 func resolvePath(dir string) string {
-	if full, err := filepath.Abs(dir); err == nil {
-		dir = full
+	if absolute, err := filepath.Abs(dir); err == nil {
+		dir = absolute
 	}
-	if real, err := filepath.EvalSymlinks(dir); err == nil {
-		dir = real
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = resolved
 	}
 	return dir
 }

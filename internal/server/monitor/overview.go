@@ -34,7 +34,7 @@ func (s *Service) ClusterOverview() ClusterOverview {
 	o, statuses := s.overviewWithoutRecords()
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
-		if j := slices.IndexFunc(statuses, func(t cluster.PeerStatus) bool { return t.Tag == n.Tag }); j >= 0 {
+		if j := slices.IndexFunc(statuses, func(status cluster.PeerStatus) bool { return status.Tag == n.Tag }); j >= 0 {
 			n.Record, n.Err = gossip.DecodeRecord(statuses[j].Payload)
 		}
 	}
@@ -49,10 +49,10 @@ func (s *Service) overviewWithoutRecords() (ClusterOverview, []cluster.PeerStatu
 	statuses := s.cluster.PeerStatuses()
 	for _, n := range o.State.Nodes {
 		node := NodeOverview{Tag: n.Tag}
-		if i := slices.IndexFunc(statuses, func(t cluster.PeerStatus) bool { return t.Tag == n.Tag }); i >= 0 {
-			t := statuses[i]
-			node.LastReport, node.generation = t.At, t.Generation
-			node.Responsive = s.now().Sub(t.At) < time.Duration(missedReportsBase+bits.Len(uint(len(o.State.Nodes))))*reportInterval
+		if i := slices.IndexFunc(statuses, func(status cluster.PeerStatus) bool { return status.Tag == n.Tag }); i >= 0 {
+			status := statuses[i]
+			node.LastReport, node.generation = status.At, status.Generation
+			node.Responsive = s.now().Sub(status.At) < time.Duration(missedReportsBase+bits.Len(uint(len(o.State.Nodes))))*reportInterval
 		}
 		o.Nodes = append(o.Nodes, node)
 	}

@@ -17,9 +17,9 @@ type ProcessSample struct {
 
 // sampleProcess returns the current memory and CPU usage of the process.
 func (s *Service) sampleProcess() ProcessSample {
-	m := ProcessSample{At: s.now().UTC(), Reading: memory.ReadNow(os.DirFS("/")), AvailableBytes: s.memory.Status().AvailableBytes}
-	m.CPU, _ = s.CPUTimes()
-	return m
+	sample := ProcessSample{At: s.now().UTC(), Reading: memory.TakeReading(os.DirFS("/")), AvailableBytes: s.memory.Status().AvailableBytes}
+	sample.CPU, _ = s.CPUTimes()
+	return sample
 }
 
 // ProcessSamples returns the samples of the last half hour, oldest first. There are none unless the

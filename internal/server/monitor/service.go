@@ -69,23 +69,23 @@ type Service struct {
 }
 
 // New returns a Service. It starts no goroutines.
-func New(o Options) *Service {
+func New(opts Options) *Service {
 	return &Service{
-		node:           o.Node,
-		replicas:       o.Replicas,
-		problems:       o.Problems,
-		config:         o.Config,
-		cluster:        o.Cluster,
-		events:         o.Events,
-		disk:           o.Disk,
-		machine:        o.Machine,
-		profile:        o.Profile,
-		pageMemory:     o.PageMemory,
-		reportAgeMax:   o.ReportAgeMax,
-		version:        o.Version,
-		startedAt:      o.StartedAt,
-		now:            o.Now,
-		log:            o.Logger,
+		node:           opts.Node,
+		replicas:       opts.Replicas,
+		problems:       opts.Problems,
+		config:         opts.Config,
+		cluster:        opts.Cluster,
+		events:         opts.Events,
+		disk:           opts.Disk,
+		machine:        opts.Machine,
+		profile:        opts.Profile,
+		pageMemory:     opts.PageMemory,
+		reportAgeMax:   opts.ReportAgeMax,
+		version:        opts.Version,
+		startedAt:      opts.StartedAt,
+		now:            opts.Now,
+		log:            opts.Logger,
 		processSamples: ringbuffer.New[ProcessSample](processSamplesMax),
 		reportNow:      make(chan struct{}, 1),
 	}

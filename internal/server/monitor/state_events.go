@@ -44,8 +44,8 @@ func stateEvents(before, after *state.State) (list []eventlog.Event) {
 // nodeEvents returns events for the nodes that have joined, left, changed their role, or started or
 // stopped draining.
 func nodeEvents(before, after *state.State) (list []eventlog.Event) {
-	add := func(kind eventlog.Kind, severity eventlog.Severity, tag, what string) {
-		list = append(list, eventlog.Event{Kind: kind, Severity: severity, Node: tag, Text: "Node " + tag + " " + what})
+	add := func(kind eventlog.Kind, severity eventlog.Severity, tag, change string) {
+		list = append(list, eventlog.Event{Kind: kind, Severity: severity, Node: tag, Text: "Node " + tag + " " + change})
 	}
 	for _, prev := range before.Nodes {
 		if n, ok := after.Node(prev.Tag); !ok || n.ID() != prev.ID() {
@@ -141,7 +141,7 @@ func decisionEvents(before, after *state.State) (list []eventlog.Event) {
 // they share one event.
 func taskEvents(before, after *state.State, prev, d *state.Database) (list []eventlog.Event) {
 	var changes []eventlog.Event // the distinct results of taskChanges, in order
-	names := map[eventlog.Event][]string{}
+	namesByChange := map[eventlog.Event][]string{}
 	for _, t := range d.Tasks {
 		old := prev.Task(t.TaskName)
 		if after.SameOwnersAs(before) && old.Holder == t.Holder && old.Paused == t.Paused && old.Mentor == t.Mentor &&
@@ -149,18 +149,18 @@ func taskEvents(before, after *state.State, prev, d *state.Database) (list []eve
 			continue
 		}
 		for _, e := range taskChanges(before, after, prev, d, old, *t) {
-			if names[e] = append(names[e], t.Name); len(names[e]) == 1 {
+			if namesByChange[e] = append(namesByChange[e], t.Name); len(namesByChange[e]) == 1 {
 				changes = append(changes, e)
 			}
 		}
 	}
 	for _, e := range changes {
-		all, what := names[e], e.Text
-		if len(all) > taskEventsMax {
-			all = []string{fmt.Sprintf("%s, like %d others,", all[0], len(all)-1)}
+		taskNames, change := namesByChange[e], e.Text
+		if len(taskNames) > taskEventsMax {
+			taskNames = []string{fmt.Sprintf("%s, like %d others,", taskNames[0], len(taskNames)-1)}
 		}
-		for _, name := range all {
-			e.Text = fmt.Sprintf("%s: task %s %s", d.Name, name, what)
+		for _, name := range taskNames {
+			e.Text = fmt.Sprintf("%s: task %s %s", d.Name, name, change)
 			list = append(list, e)
 		}
 	}
@@ -170,8 +170,8 @@ func taskEvents(before, after *state.State, prev, d *state.Database) (list []eve
 // taskChanges returns events for the changes from old to t. Their texts do not name the task ("was
 // paused"), so that taskEvents can group equal changes.
 func taskChanges(before, after *state.State, prev, d *state.Database, old, t state.Task) (list []eventlog.Event) {
-	add := func(severity eventlog.Severity, tag, what string) {
-		list = append(list, eventlog.Event{Kind: eventlog.TaskEvent, Severity: severity, Node: tag, Database: d.Name, Text: what})
+	add := func(severity eventlog.Severity, tag, change string) {
+		list = append(list, eventlog.Event{Kind: eventlog.TaskEvent, Severity: severity, Node: tag, Database: d.Name, Text: change})
 	}
 	switch {
 	case t.Paused && !old.Paused:
@@ -182,14 +182,14 @@ func taskChanges(before, after *state.State, prev, d *state.Database, old, t sta
 	switch owner := after.TaskOwner(d, t); {
 	case t.Paused || len(after.Nodes) == 1:
 	case t.Holder != "" && t.Holder != old.Holder:
-		what := "runs on node " + t.Holder
+		change := "runs on node " + t.Holder
 		if old.Holder != "" {
-			what = fmt.Sprintf("moved from node %s to node %s", old.Holder, t.Holder)
+			change = fmt.Sprintf("moved from node %s to node %s", old.Holder, t.Holder)
 		}
 		if owner.Tag == t.Holder { // otherwise the task is about to move again
-			what += " (" + owner.Why + ")"
+			change += " (" + owner.Why + ")"
 		}
-		add(eventlog.Info, t.Holder, what)
+		add(eventlog.Info, t.Holder, change)
 	case owner.Tag == "" && old.Holder != "" && before.TaskOwner(prev, old).Tag != "":
 		add(eventlog.Warning, old.Holder, "has no owner: "+owner.Why)
 	}

@@ -18,7 +18,7 @@ import (
 // the disk or for another node.
 type watcher struct {
 	service  *Service
-	before   ClusterOverview          // the previous overview; empty at the first check
+	previous ClusterOverview          // the previous overview; empty at the first check
 	problems map[string]gossip.Record // the last reported problems and unreachable peers of each node, by tag
 	// joined is when this node moved to another cluster. Reports from before then are this node's
 	// own, sent under its former tag.
@@ -58,9 +58,9 @@ func (s *Service) RunWatcher(ctx context.Context) {
 func (w *watcher) checkState() {
 	w.recordElections()
 	current, _ := w.service.overviewWithoutRecords()
-	switch before := w.before.State; {
-	case before == nil:
-	case before.ClusterID != current.State.ClusterID:
+	switch previous := w.previous.State; {
+	case previous == nil:
+	case previous.ClusterID != current.State.ClusterID:
 		w.joined = w.service.now()
 		w.record(eventlog.Event{
 			Kind: eventlog.MembershipEvent, Node: w.service.cluster.Tag(),
@@ -68,11 +68,11 @@ func (w *watcher) checkState() {
 		})
 	default:
 		w.compareLiveness(current)
-		for _, e := range stateEvents(before, current.State) {
+		for _, e := range stateEvents(previous, current.State) {
 			w.record(e)
 		}
 	}
-	w.before = current
+	w.previous = current
 }
 
 // checkReports runs one round of the checks that are due once a second: the problems that nodes
@@ -80,22 +80,22 @@ func (w *watcher) checkState() {
 func (w *watcher) checkReports() {
 	current, statuses := w.service.overviewWithoutRecords()
 	problems := map[string]gossip.Record{}
-	for _, t := range statuses {
-		prev, next := w.problems[t.Tag], gossip.DecodeProblems(t.Payload)
-		w.compareProblems(t.Tag, prev.Problems, next.Problems)
+	for _, status := range statuses {
+		prev, next := w.problems[status.Tag], gossip.DecodeProblems(status.Payload)
+		w.compareProblems(status.Tag, prev.Problems, next.Problems)
 		// Skip this node's own report, because checkConnections has more detail about its
 		// connections.
-		if problems[t.Tag] = next; t.Tag != w.service.cluster.Tag() {
-			w.comparePartitions(current, t.Tag, prev.Unreached, next.Unreached)
+		if problems[status.Tag] = next; status.Tag != w.service.cluster.Tag() {
+			w.comparePartitions(current, status.Tag, prev.Unreached, next.Unreached)
 		}
 	}
 	w.problems = problems
 	w.checkConnections(current)
-	for _, r := range w.service.cluster.Refusals(w.lastRefusal) {
-		w.lastRefusal = r.Number
+	for _, refusal := range w.service.cluster.Refusals(w.lastRefusal) {
+		w.lastRefusal = refusal.Number
 		w.service.events.AddRepeated(eventlog.Event{
 			Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
-			Text: fmt.Sprintf("A connection from %s was refused: %s", r.From, r.Reason),
+			Text: fmt.Sprintf("A connection from %s was refused: %s", refusal.From, refusal.Reason),
 		})
 	}
 	w.service.events.Tick()
@@ -120,7 +120,7 @@ func (w *watcher) recordElections() {
 // compareLiveness records the nodes that have stopped responding, have restarted, or respond again.
 func (w *watcher) compareLiveness(current ClusterOverview) {
 	for _, n := range current.Nodes {
-		switch prev, _ := w.before.Node(n.Tag); {
+		switch prev, _ := w.previous.Node(n.Tag); {
 		case !prev.LastReport.After(w.joined) || n.LastReport.IsZero() || n.Tag == w.service.cluster.Tag():
 			// There is nothing to compare: n is this node, or this node has just started or joined,
 			// or was paused.
@@ -136,20 +136,20 @@ func (w *watcher) compareLiveness(current ClusterOverview) {
 
 // compareProblems records when a problem of a node begins and when it ends. It identifies a problem
 // by its kind and database, because the text changes while the problem lasts.
-func (w *watcher) compareProblems(tag string, before, current []gossip.Problem) {
-	has := func(list []gossip.Problem, p gossip.Problem) bool {
+func (w *watcher) compareProblems(tag string, previous, current []gossip.Problem) {
+	contains := func(list []gossip.Problem, p gossip.Problem) bool {
 		return slices.ContainsFunc(list, func(q gossip.Problem) bool { return q.Kind == p.Kind && q.Database == p.Database })
 	}
 	for i, p := range current {
-		if !has(before, p) && !has(current[:i], p) {
+		if !contains(previous, p) && !contains(current[:i], p) {
 			w.record(eventlog.Event{
 				Severity: eventlog.Warning, Node: tag, Database: p.Database,
 				Text: fmt.Sprintf("Node %s reports %s: %s", tag, w.problemName(p), p.Text),
 			})
 		}
 	}
-	for i, p := range before {
-		if !has(current, p) && !has(before[:i], p) {
+	for i, p := range previous {
+		if !contains(current, p) && !contains(previous[:i], p) {
 			w.record(eventlog.Event{
 				Severity: eventlog.Good, Node: tag, Database: p.Database,
 				Text: fmt.Sprintf("Node %s no longer reports %s", tag, w.problemName(p)),
@@ -206,33 +206,33 @@ func (w *watcher) comparePartitions(current ClusterOverview, from string, prev, 
 func (w *watcher) checkConnections(current ClusterOverview) {
 	self, unreachable, links := w.service.cluster.Tag(), w.service.cluster.UnreachableNodes(), map[string]failingLink{}
 	var partitioned []string
-	for _, n := range current.Nodes {
-		err, link := unreachable[n.Tag], w.failing[n.Tag]
+	for _, peer := range current.Nodes {
+		err, link := unreachable[peer.Tag], w.failing[peer.Tag]
 		wasPartitioned := link.rounds >= partitionRounds
 		if err == nil {
 			if wasPartitioned {
 				w.record(eventlog.Event{
-					Severity: eventlog.Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", self, n.Tag),
+					Severity: eventlog.Good, Node: peer.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", self, peer.Tag),
 				})
 			}
 			continue
 		}
-		e := eventlog.Event{
-			Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s: %v", self, n.Tag, err),
+		event := eventlog.Event{
+			Severity: eventlog.Warning, Node: peer.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s: %v", self, peer.Tag, err),
 		}
 		if _, isRefused := errors.AsType[*transport.RefusedError](err); isRefused {
-			e.Kind = eventlog.RefusalEvent
+			event.Kind = eventlog.RefusalEvent
 		}
 		switch {
-		case e.Kind == eventlog.RefusalEvent || !link.lastReport.IsZero() && n.LastReport.After(link.lastReport):
+		case event.Kind == eventlog.RefusalEvent || !link.lastReport.IsZero() && peer.LastReport.After(link.lastReport):
 			link.rounds++
-		case !n.Responsive && !wasPartitioned:
+		case !peer.Responsive && !wasPartitioned:
 			link.rounds = 0
 		}
-		link.lastReport = n.LastReport
-		if links[n.Tag] = link; link.rounds >= partitionRounds {
-			if partitioned = append(partitioned, n.Tag); !wasPartitioned {
-				w.record(e)
+		link.lastReport = peer.LastReport
+		if links[peer.Tag] = link; link.rounds >= partitionRounds {
+			if partitioned = append(partitioned, peer.Tag); !wasPartitioned {
+				w.record(event)
 			}
 		}
 	}

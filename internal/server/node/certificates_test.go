@@ -40,9 +40,9 @@ type certFixture struct {
 func newCertFixture(t *testing.T) *certFixture {
 	t.Helper()
 	t.Parallel()
-	s := &certFixture{t: t, dir: t.TempDir()}
-	s.ca = s.newCA()
-	return s
+	fixture := &certFixture{t: t, dir: t.TempDir()}
+	fixture.ca = fixture.newCA()
+	return fixture
 }
 
 func (f *certFixture) must(err error) {
@@ -85,14 +85,14 @@ func withUsage(usage x509.ExtKeyUsage) func(*x509.Certificate) {
 	return func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{usage} }
 }
 
-func (f *certFixture) pfx(pair *cert.Pair, password string) []byte {
+func (f *certFixture) encodePFX(pair *cert.Pair, password string) []byte {
 	data, err := pair.PFX(password)
 	f.must(err)
 	return data
 }
 
 // writeFile atomically replaces a file in the fixture's directory, and returns its path.
-func (f *certFixture) write(name string, data []byte) string {
+func (f *certFixture) writeFile(name string, data []byte) string {
 	file := filepath.Join(f.dir, name)
 	f.must(os.WriteFile(file+".tmp", data, 0o700))
 	f.must(os.Rename(file+".tmp", file))
@@ -102,17 +102,17 @@ func (f *certFixture) write(name string, data []byte) string {
 // writeServerCert writes pair to the server's certificate file, and returns the setting that refers
 // to the file.
 func (f *certFixture) writeServerCert(pair *cert.Pair) string {
-	return "--Security.Certificate.Path=" + f.write("server.pfx", f.pfx(pair, ""))
+	return "--Security.Certificate.Path=" + f.writeFile("server.pfx", f.encodePFX(pair, ""))
 }
 
 // writeScript writes a shell script that runs in the fixture's directory, and returns the settings
 // that make it the certificate program with the given name.
-func (f *certFixture) script(name, text string) []string {
+func (f *certFixture) writeScript(name, text string) []string {
 	if runtime.GOOS == "windows" {
 		f.t.Skip("needs a shell")
 	}
 	key := "--Security.Certificate." + name + ".Exec"
-	return []string{key + "=sh", fmt.Sprintf("%s.Arguments=%q", key, f.write(name+".sh", []byte("cd \"$(dirname \"$0\")\"\n"+text)))}
+	return []string{key + "=sh", fmt.Sprintf("%s.Arguments=%q", key, f.writeFile(name+".sh", []byte("cd \"$(dirname \"$0\")\"\n"+text)))}
 }
 
 // tryStart starts the node, in memory unless settings override that.
@@ -137,7 +137,7 @@ func (f *certFixture) tryStart(settings ...string) error {
 
 // newTransport returns a transport that verifies the server as db.test. Like a browser, it only
 // sends a client certificate whose issuer the server lists.
-func (f *certFixture) transport(client *cert.Pair) *http.Transport {
+func (f *certFixture) newTransport(client *cert.Pair) *http.Transport {
 	c := &tls.Config{ServerName: "db.test", RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{*client.TLS()}}
 	c.RootCAs.AddCert(f.ca.Leaf)
 	return &http.Transport{TLSClientConfig: c, DisableKeepAlives: true}
@@ -165,16 +165,16 @@ func (f *certFixture) send(transport *http.Transport, method, path string, body 
 
 // wantResponse sends a request with the given client certificate, and checks that the result of
 // send contains want.
-func (f *certFixture) want(client *cert.Pair, method, path string, body any, want string) {
+func (f *certFixture) wantResponse(client *cert.Pair, method, path string, body any, want string) {
 	f.t.Helper()
-	wantText(f.t, f.send(f.transport(client), method, path, body), want)
+	wantText(f.t, f.send(f.newTransport(client), method, path, body), want)
 }
 
 // wantCaller asks the node to identify the client certificate, and checks that the response
 // contains want: a clearance, an error code or a status.
 func (f *certFixture) wantCaller(client *cert.Pair, want string) {
 	f.t.Helper()
-	transport := f.transport(client)
+	transport := f.newTransport(client)
 	// always send the certificate, so that a rejection is about that certificate
 	if !strings.HasPrefix(want, "Cluster") {
 		transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return client.TLS(), nil }
@@ -199,139 +199,139 @@ func (f *certFixture) awaitPresented(pair *cert.Pair) {
 const refreshPath, replacePath = "/admin/certificates/refresh", "/admin/certificates/replace-cluster-cert?replaceImmediately=true"
 
 func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
-	s := newCertFixture(t)
-	first := s.newCert()
-	s.must(s.tryStart(s.writeServerCert(first)))
-	if !s.presents(first, "db.test") || s.presents(first, "other.test") || s.presents(first, "") || s.presents(first, "db.test", "rookery-any/1") {
+	fixture := newCertFixture(t)
+	first := fixture.newCert()
+	fixture.must(fixture.tryStart(fixture.writeServerCert(first)))
+	if !fixture.presents(first, "db.test") || fixture.presents(first, "other.test") || fixture.presents(first, "") || fixture.presents(first, "db.test", "rookery-any/1") {
 		t.Error("want the certificate presented only for the name db.test, and never to another node")
 	}
-	s.wantCaller(first, "ClusterNode")
-	s.wantCaller(s.newCert(), errcode.Unregistered.Code)
-	s.want(first, "GET", "/admin/certificates/server", nil, `"Source":"Settings"`)
-	s.want(first, "GET", "/databases", nil, "Strict-Transport-Security")
-	if _, err := os.Stat(filepath.Join(s.dir, "data")); err == nil {
+	fixture.wantCaller(first, "ClusterNode")
+	fixture.wantCaller(fixture.newCert(), errcode.Unregistered.Code)
+	fixture.wantResponse(first, "GET", "/admin/certificates/server", nil, `"Source":"Settings"`)
+	fixture.wantResponse(first, "GET", "/databases", nil, "Strict-Transport-Security")
+	if _, err := os.Stat(filepath.Join(fixture.dir, "data")); err == nil {
 		t.Error("an in-memory server created its data directory, want no files")
 	}
 
-	s.write("server.pfx", []byte("half a file"))
-	s.want(first, "POST", refreshPath, nil, errcode.BadFile.Code)
-	s.writeServerCert(s.issue(s.ca, -1, nil, nil))
-	s.want(first, "POST", refreshPath, nil, errcode.NotCurrent.Code)
+	fixture.writeFile("server.pfx", []byte("half a file"))
+	fixture.wantResponse(first, "POST", refreshPath, nil, errcode.BadFile.Code)
+	fixture.writeServerCert(fixture.issue(fixture.ca, -1, nil, nil))
+	fixture.wantResponse(first, "POST", refreshPath, nil, errcode.NotCurrent.Code)
 
-	second := s.issue(s.ca, 30, nil, func(c *x509.Certificate) { c.DNSNames = nil })
-	s.writeServerCert(second)
-	s.awaitPresented(second)
-	if !s.presents(second, "") || s.presents(second, "other.test") || s.presents(second, "", "rookery-any/1") {
+	second := fixture.issue(fixture.ca, 30, nil, func(c *x509.Certificate) { c.DNSNames = nil })
+	fixture.writeServerCert(second)
+	fixture.awaitPresented(second)
+	if !fixture.presents(second, "") || fixture.presents(second, "other.test") || fixture.presents(second, "", "rookery-any/1") {
 		t.Error("want a certificate without DNS names presented for an empty server name, but not for another name or to another node")
 	}
-	public := s.issue(s.ca, 30, nil, func(c *x509.Certificate) {
+	public := fixture.issue(fixture.ca, 30, nil, func(c *x509.Certificate) {
 		c.ExtKeyUsage, c.IPAddresses = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []net.IP{net.IPv4(127, 0, 0, 1)}
 	})
-	s.writeServerCert(public)
-	s.must(s.Server.Security().Refresh(t.Context()))
-	s.wantCaller(first, errcode.Unregistered.Code)
-	s.wantCaller(public, errcode.Unregistered.Code)
-	if !s.presents(public, "") {
+	fixture.writeServerCert(public)
+	fixture.must(fixture.Server.Security().Refresh(t.Context()))
+	fixture.wantCaller(first, errcode.Unregistered.Code)
+	fixture.wantCaller(public, errcode.Unregistered.Code)
+	if !fixture.presents(public, "") {
 		t.Error("the certificate is not presented for its address")
 	}
 }
 
 func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
-	s := newCertFixture(t)
-	f := func(want string, settings ...string) {
+	fixture := newCertFixture(t)
+	wantStartError := func(want string, settings ...string) {
 		t.Helper()
-		wantText(t, fmt.Sprint(s.tryStart(settings...)), want)
+		wantText(t, fmt.Sprint(fixture.tryStart(settings...)), want)
 	}
 	const prefix = "--Security.Certificate."
-	f(errcode.NoCertificateFile.Code, prefix+"Path="+filepath.Join(s.dir, "missing"))
-	f(errcode.BadPassword.Code, prefix+"Path="+s.write("locked.pfx", s.pfx(s.newCert(), "secret")))
-	f(errcode.NotForServers.Code, s.writeServerCert(s.issue(s.ca, 1, nil, withUsage(x509.ExtKeyUsageClientAuth))))
-	f(errcode.NotAnIssuer.Code, "--Security.WellKnownIssuers.Admin="+s.write("leaf.pem", cert.PEM(s.newCert().Leaf)))
-	f("40 or 64 hexadecimal digits", "--Security.WellKnownCertificates.Admin=ABCD")
-	f("some of TLS_", "--Security.TlsCipherSuites=TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA")
-	f("without a port", "--Outgoing.AllowedHosts=a.test:1")
-	f("remove one of the two", prefix+"Path=a", prefix+"Load.Exec=b")
-	f("the vault is sealed\": run it by hand", s.script("Load", "echo the vault is sealed >&2; exit 1")...)
-	f("timed out", append(s.script("Load", "sleep 60"), prefix+"Exec.TimeoutInSec=1")...)
-	f("printed too much", s.script("Load", "yes")...)
-	f(errcode.BadFile.Code, s.script("Load", "true")...)
+	wantStartError(errcode.NoCertificateFile.Code, prefix+"Path="+filepath.Join(fixture.dir, "missing"))
+	wantStartError(errcode.BadPassword.Code, prefix+"Path="+fixture.writeFile("locked.pfx", fixture.encodePFX(fixture.newCert(), "secret")))
+	wantStartError(errcode.NotForServers.Code, fixture.writeServerCert(fixture.issue(fixture.ca, 1, nil, withUsage(x509.ExtKeyUsageClientAuth))))
+	wantStartError(errcode.NotAnIssuer.Code, "--Security.WellKnownIssuers.Admin="+fixture.writeFile("leaf.pem", cert.PEM(fixture.newCert().Leaf)))
+	wantStartError("40 or 64 hexadecimal digits", "--Security.WellKnownCertificates.Admin=ABCD")
+	wantStartError("some of TLS_", "--Security.TlsCipherSuites=TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA")
+	wantStartError("without a port", "--Outgoing.AllowedHosts=a.test:1")
+	wantStartError("remove one of the two", prefix+"Path=a", prefix+"Load.Exec=b")
+	wantStartError("the vault is sealed\": run it by hand", fixture.writeScript("Load", "echo the vault is sealed >&2; exit 1")...)
+	wantStartError("timed out", append(fixture.writeScript("Load", "sleep 60"), prefix+"Exec.TimeoutInSec=1")...)
+	wantStartError("printed too much", fixture.writeScript("Load", "yes")...)
+	wantStartError(errcode.BadFile.Code, fixture.writeScript("Load", "true")...)
 }
 
 func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
-	s := newCertFixture(t)
-	first, renewed := s.newCert(), s.issue(s.ca, 60, nil, nil)
-	s.write("vault", base64.StdEncoding.AppendEncode(nil, s.pfx(first, "open sesame")))
-	s.write("renewed", s.pfx(renewed, "open sesame"))
-	settings := append(s.script("Load", "grep -q LoadCertificate && cat vault"), s.script("Password", "echo >>asked; echo open sesame")...)
-	s.must(s.tryStart(settings...))
-	s.want(first, "POST", refreshPath, nil, "status 204")
-	if asked, _ := os.ReadFile(filepath.Join(s.dir, "asked")); len(asked) != 1 {
-		t.Errorf("the password program ran %d times, want 1", len(asked))
+	fixture := newCertFixture(t)
+	first, renewed := fixture.newCert(), fixture.issue(fixture.ca, 60, nil, nil)
+	fixture.writeFile("vault", base64.StdEncoding.AppendEncode(nil, fixture.encodePFX(first, "open sesame")))
+	fixture.writeFile("renewed", fixture.encodePFX(renewed, "open sesame"))
+	settings := append(fixture.writeScript("Load", "grep -q LoadCertificate && cat vault"), fixture.writeScript("Password", "echo >>asked; echo open sesame")...)
+	fixture.must(fixture.tryStart(settings...))
+	fixture.wantResponse(first, "POST", refreshPath, nil, "status 204")
+	if passwordRequests, _ := os.ReadFile(filepath.Join(fixture.dir, "asked")); len(passwordRequests) != 1 {
+		t.Errorf("the password program ran %d times, want 1", len(passwordRequests))
 	}
-	s.kill()
+	fixture.kill()
 
-	s.must(s.tryStart(append(append(s.script("Renew", "cat renewed"), s.script("Change", "cat >next && mv next vault && touch stored")...), settings...)...))
-	s.awaitPresented(renewed)
-	acmetest.Await(t, "Change.Exec", func() bool { _, err := os.Stat(filepath.Join(s.dir, "stored")); return err == nil })
-	s.kill()
-	s.must(s.tryStart(settings...))
-	s.wantCaller(renewed, "ClusterNode")
+	fixture.must(fixture.tryStart(append(append(fixture.writeScript("Renew", "cat renewed"), fixture.writeScript("Change", "cat >next && mv next vault && touch stored")...), settings...)...))
+	fixture.awaitPresented(renewed)
+	acmetest.Await(t, "Change.Exec", func() bool { _, err := os.Stat(filepath.Join(fixture.dir, "stored")); return err == nil })
+	fixture.kill()
+	fixture.must(fixture.tryStart(settings...))
+	fixture.wantCaller(renewed, "ClusterNode")
 }
 
 func TestReplace_TheLastChangeWins(t *testing.T) {
-	s := newCertFixture(t)
-	first, uploaded, last := s.newCert(), s.newCert(), s.newCert()
-	settings := []string{s.writeServerCert(first), fmt.Sprint("--RunInMemory=", testing.Short())}
-	s.must(s.tryStart(settings...))
-	for _, bad := range [][]byte{nil, []byte("text"), cert.PEM(uploaded.Leaf), s.pfx(s.issue(s.ca, -1, nil, nil), "")} {
-		s.want(first, "POST", replacePath, map[string]any{"Certificate": bad}, "Unable to load the provided certificate")
+	fixture := newCertFixture(t)
+	first, uploaded, last := fixture.newCert(), fixture.newCert(), fixture.newCert()
+	settings := []string{fixture.writeServerCert(first), fmt.Sprint("--RunInMemory=", testing.Short())}
+	fixture.must(fixture.tryStart(settings...))
+	for _, bad := range [][]byte{nil, []byte("text"), cert.PEM(uploaded.Leaf), fixture.encodePFX(fixture.issue(fixture.ca, -1, nil, nil), "")} {
+		fixture.wantResponse(first, "POST", replacePath, map[string]any{"Certificate": bad}, "Unable to load the provided certificate")
 	}
-	s.want(first, "POST", replacePath, map[string]any{"Name": "new", "Certificate": s.pfx(uploaded, "secret"), "Password": "secret"}, "status 204")
-	check := func(want, gone *cert.Pair) {
+	fixture.wantResponse(first, "POST", replacePath, map[string]any{"Name": "new", "Certificate": fixture.encodePFX(uploaded, "secret"), "Password": "secret"}, "status 204")
+	wantCurrentCert := func(want, replaced *cert.Pair) {
 		t.Helper()
 		if !testing.Short() {
-			s.kill()
-			s.must(s.tryStart(settings...))
+			fixture.kill()
+			fixture.must(fixture.tryStart(settings...))
 		}
-		if !s.presents(want, "db.test") {
+		if !fixture.presents(want, "db.test") {
 			t.Error("the node does not present the most recently installed certificate")
 		}
-		s.wantCaller(want, "ClusterNode")
-		s.wantCaller(gone, errcode.Unregistered.Code)
+		fixture.wantCaller(want, "ClusterNode")
+		fixture.wantCaller(replaced, errcode.Unregistered.Code)
 	}
-	check(uploaded, first)
-	s.writeServerCert(last)
-	s.want(uploaded, "POST", refreshPath, nil, "status ")
-	check(last, uploaded)
+	wantCurrentCert(uploaded, first)
+	fixture.writeServerCert(last)
+	fixture.wantResponse(uploaded, "POST", refreshPath, nil, "status ")
+	wantCurrentCert(last, uploaded)
 }
 
-func TestWellKnown_AreAdministrators(t *testing.T) {
-	s := newCertFixture(t)
-	admins, named := s.newCA(), s.issue(s.newCA(), 1, nil, nil)
-	server := s.writeServerCert(s.newCert())
-	s.must(s.tryStart(server, "--Security.WellKnownIssuers.Admin="+base64.StdEncoding.EncodeToString(admins.Leaf.Raw), "--Security.DisableHsts=true"))
-	admin := s.issue(admins, 1, nil, nil)
-	s.wantCaller(admin, "ClusterAdmin")
-	if got := s.send(s.transport(admin), "GET", "/databases", nil); strings.Contains(got, "Strict-Transport") {
+func TestWellKnown_CertificatesAndIssuersGrantAdminAccess(t *testing.T) {
+	fixture := newCertFixture(t)
+	adminCA, listedCert := fixture.newCA(), fixture.issue(fixture.newCA(), 1, nil, nil)
+	serverSetting := fixture.writeServerCert(fixture.newCert())
+	fixture.must(fixture.tryStart(serverSetting, "--Security.WellKnownIssuers.Admin="+base64.StdEncoding.EncodeToString(adminCA.Leaf.Raw), "--Security.DisableHsts=true"))
+	admin := fixture.issue(adminCA, 1, nil, nil)
+	fixture.wantCaller(admin, "ClusterAdmin")
+	if got := fixture.send(fixture.newTransport(admin), "GET", "/databases", nil); strings.Contains(got, "Strict-Transport") {
 		t.Error(got)
 	}
-	intermediate := s.issue(admins, 1, nil, func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid, c.Subject.CommonName = true, true, "team" })
-	s.wantCaller(s.issue(intermediate, 1, nil, nil), "ClusterAdmin")
-	s.wantCaller(s.issue(admins, -1, nil, nil), "status 403")
-	s.wantCaller(s.issue(admins, 1, nil, withUsage(x509.ExtKeyUsageServerAuth)), "status 403")
-	s.wantCaller(s.issue(s.lookalikeCA(admins), 1, nil, nil), "status 403")
-	s.wantCaller(named, "status 403")
-	s.kill()
+	intermediate := fixture.issue(adminCA, 1, nil, func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid, c.Subject.CommonName = true, true, "team" })
+	fixture.wantCaller(fixture.issue(intermediate, 1, nil, nil), "ClusterAdmin")
+	fixture.wantCaller(fixture.issue(adminCA, -1, nil, nil), "status 403")
+	fixture.wantCaller(fixture.issue(adminCA, 1, nil, withUsage(x509.ExtKeyUsageServerAuth)), "status 403")
+	fixture.wantCaller(fixture.issue(fixture.lookalikeCA(adminCA), 1, nil, nil), "status 403")
+	fixture.wantCaller(listedCert, "status 403")
+	fixture.kill()
 
 	const suite = tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
-	s.must(s.tryStart(server, "--Security.WellKnownCertificates.Admin="+strings.ToLower(cert.Thumbprint(named.Leaf)),
+	fixture.must(fixture.tryStart(serverSetting, "--Security.WellKnownCertificates.Admin="+strings.ToLower(cert.Thumbprint(listedCert.Leaf)),
 		"--Security.TlsCipherSuites="+tls.CipherSuiteName(suite)))
-	s.wantCaller(named, "ClusterAdmin")
-	s.wantCaller(admin, "status 403")
+	fixture.wantCaller(listedCert, "ClusterAdmin")
+	fixture.wantCaller(admin, "status 403")
 	for offered, want := range map[uint16]string{suite: "status 200", tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: "handshake failure"} {
-		transport := s.transport(named)
+		transport := fixture.newTransport(listedCert)
 		transport.TLSClientConfig.MaxVersion, transport.TLSClientConfig.CipherSuites = tls.VersionTLS12, []uint16{offered}
-		wantText(t, s.send(transport, "GET", "/databases", nil), want)
+		wantText(t, fixture.send(transport, "GET", "/databases", nil), want)
 	}
 }
 
@@ -343,57 +343,57 @@ func (f *certFixture) lookalikeCA(ca *cert.Pair) *cert.Pair {
 }
 
 func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
-	s := newCertFixture(t)
-	admin, users := s.newCert(), s.newCA()
-	s.must(s.tryStart(s.writeServerCert(admin)))
+	fixture := newCertFixture(t)
+	admin, userCA := fixture.newCert(), fixture.newCA()
+	fixture.must(fixture.tryStart(fixture.writeServerCert(admin)))
 	register := func(chain ...*x509.Certificate) {
 		t.Helper()
-		s.want(admin, "PUT", "/admin/certificates",
+		fixture.wantResponse(admin, "PUT", "/admin/certificates",
 			map[string]any{"Name": "app", "SecurityClearance": "Operator", "Certificate": cert.PEM(chain...)},
 			"status 204")
 	}
-	old := s.issue(users, -1, nil, nil)
-	renewed := s.issue(users, 30, old.Key, nil)
+	old := fixture.issue(userCA, -1, nil, nil)
+	renewed := fixture.issue(userCA, 30, old.Key, nil)
 	register(old.Leaf)
-	s.wantCaller(renewed, errcode.UnknownIssuer.Code)
-	register(old.Leaf, users.Leaf)
-	s.wantCaller(renewed, "Operator")
-	s.wantCaller(old, errcode.Expired.Code)
-	s.wantCaller(s.issue(users, 30, nil, nil), errcode.Unregistered.Code)
-	s.wantCaller(s.issue(s.lookalikeCA(users), 30, old.Key, nil), errcode.UnknownIssuer.Code)
-	s.wantCaller(s.issue(users, 30, old.Key, func(c *x509.Certificate) { c.Subject.CommonName = "other" }), errcode.UnknownIssuer.Code)
+	fixture.wantCaller(renewed, errcode.UnknownIssuer.Code)
+	register(old.Leaf, userCA.Leaf)
+	fixture.wantCaller(renewed, "Operator")
+	fixture.wantCaller(old, errcode.Expired.Code)
+	fixture.wantCaller(fixture.issue(userCA, 30, nil, nil), errcode.Unregistered.Code)
+	fixture.wantCaller(fixture.issue(fixture.lookalikeCA(userCA), 30, old.Key, nil), errcode.UnknownIssuer.Code)
+	fixture.wantCaller(fixture.issue(userCA, 30, old.Key, func(c *x509.Certificate) { c.Subject.CommonName = "other" }), errcode.UnknownIssuer.Code)
 
-	register(renewed.Leaf, users.Leaf)
-	s.want(admin, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(renewed.Leaf), nil, "status 204")
-	s.wantCaller(renewed, "status 403")
+	register(renewed.Leaf, userCA.Leaf)
+	fixture.wantResponse(admin, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(renewed.Leaf), nil, "status 204")
+	fixture.wantCaller(renewed, "status 403")
 
-	own := s.newCA() // the certificate's holder is also its issuer
-	self := s.issue(own, 1, own.Key, nil)
-	register(self.Leaf, own.Leaf)
-	s.wantCaller(s.issue(own, 30, own.Key, nil), errcode.UnknownIssuer.Code)
+	ownCA := fixture.newCA() // the certificate's holder is also its issuer
+	selfIssued := fixture.issue(ownCA, 1, ownCA.Key, nil)
+	register(selfIssued.Leaf, ownCA.Leaf)
+	fixture.wantCaller(fixture.issue(ownCA, 30, ownCA.Key, nil), errcode.UnknownIssuer.Code)
 }
 
 // Half of the clients reuse their connection, and the others open a new one for each request.
 func TestReload_FailsNoRequest(t *testing.T) {
-	s := newCertFixture(t)
+	fixture := newCertFixture(t)
 	reloads, requestsPerReload := 50, 200
 	if testing.Short() {
 		reloads, requestsPerReload = 10, 16
 	}
-	user := s.newCert()
-	s.must(s.tryStart(s.writeServerCert(s.newCert()), "--Security.WellKnownCertificates.Admin="+cert.Thumbprint(user.Leaf)))
+	user := fixture.newCert()
+	fixture.must(fixture.tryStart(fixture.writeServerCert(fixture.newCert()), "--Security.WellKnownCertificates.Admin="+cert.Thumbprint(user.Leaf)))
 	requests := make(chan struct{})
 	var clients sync.WaitGroup
 	var served, connections atomic.Int64
 	for i := range 8 {
-		transport := s.transport(user)
+		transport := fixture.newTransport(user)
 		if transport.DisableKeepAlives = i%2 == 0; !transport.DisableKeepAlives {
 			transport.TLSClientConfig.VerifyConnection = func(tls.ConnectionState) error { connections.Add(1); return nil }
 		}
 		clients.Go(func() {
 			defer transport.CloseIdleConnections()
 			for range requests {
-				if got := s.send(transport, "GET", "/databases", nil); strings.HasPrefix(got, "status 200") {
+				if got := fixture.send(transport, "GET", "/databases", nil); strings.HasPrefix(got, "status 200") {
 					served.Add(1)
 				} else {
 					t.Error(got)
@@ -403,13 +403,13 @@ func TestReload_FailsNoRequest(t *testing.T) {
 	}
 	var reloading sync.WaitGroup
 	for range reloads {
-		next := s.newCert()
-		s.writeServerCert(next)
-		reloading.Go(func() { s.want(user, "POST", refreshPath, nil, "status 204") })
+		next := fixture.newCert()
+		fixture.writeServerCert(next)
+		reloading.Go(func() { fixture.wantResponse(user, "POST", refreshPath, nil, "status 204") })
 		for range requestsPerReload {
 			requests <- struct{}{}
 		}
-		if reloading.Wait(); !s.presents(next, "db.test") {
+		if reloading.Wait(); !fixture.presents(next, "db.test") {
 			t.Error("the node does not present the new certificate after a refresh")
 		}
 	}

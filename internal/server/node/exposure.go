@@ -18,26 +18,26 @@ const exposureWarnInterval = time.Hour
 // reach; on a secured node, it warns about every unauthenticated listener. The warnings are
 // repeated periodically until the server closes.
 func (n *Node) checkExposure(o Options) error {
-	var open []config.BoundAddress
-	for _, b := range plainAddresses(o, n.nodeListener) {
-		if err := o.Config.CheckBound(b); err != nil {
+	var exposed []config.BoundAddress
+	for _, addr := range plainAddresses(o, n.nodeListener) {
+		if err := o.Config.CheckBound(addr); err != nil {
 			return err
 		}
-		if b.Exposure() > config.AccessLocal || o.Config.Secured() {
-			open = append(open, b)
+		if addr.Exposure() > config.AccessLocal || o.Config.Secured() {
+			exposed = append(exposed, addr)
 		}
 	}
-	if len(open) == 0 {
+	if len(exposed) == 0 {
 		return nil
 	}
-	warnExposed(n.log, open)
+	warnExposed(n.log, exposed)
 	go func() {
-		tick := time.NewTicker(exposureWarnInterval)
-		defer tick.Stop()
+		ticker := time.NewTicker(exposureWarnInterval)
+		defer ticker.Stop()
 		for {
 			select {
-			case <-tick.C:
-				warnExposed(n.log, open)
+			case <-ticker.C:
+				warnExposed(n.log, exposed)
 			case <-n.Server.Closing():
 				return
 			}
@@ -48,10 +48,10 @@ func (n *Node) checkExposure(o Options) error {
 
 // plainAddresses returns the addresses on which the node listens without TLS and authentication.
 // nodeListener may be nil. It is ignored on a secured node, where it uses TLS.
-func plainAddresses(o Options, nodes net.Listener) (list []config.BoundAddress) {
+func plainAddresses(o Options, nodeListener net.Listener) (list []config.BoundAddress) {
 	add := func(key, scheme string, l net.Listener) {
-		if at, ok := l.Addr().(*net.TCPAddr); ok {
-			addr := at.AddrPort()
+		if tcpAddr, ok := l.Addr().(*net.TCPAddr); ok {
+			addr := tcpAddr.AddrPort()
 			list = append(list, config.BoundAddress{Key: key, Scheme: scheme, Addr: netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())})
 		}
 	}
@@ -61,15 +61,15 @@ func plainAddresses(o Options, nodes net.Listener) (list []config.BoundAddress) 
 			add("ServerUrl", "http", l)
 		}
 	}
-	if nodes != nil && !o.Config.Secured() {
-		add("ServerUrl.Tcp", "tcp", nodes)
+	if nodeListener != nil && !o.Config.Secured() {
+		add("ServerUrl.Tcp", "tcp", nodeListener)
 	}
 	return list
 }
 
-func warnExposed(log *slog.Logger, open []config.BoundAddress) {
-	for _, b := range open {
+func warnExposed(log *slog.Logger, exposed []config.BoundAddress) {
+	for _, addr := range exposed {
 		log.Warn("anyone who reaches this address has full access without authentication: use --secure with https addresses only",
-			"url", b.String(), "reach", b.Exposure().String())
+			"url", addr.String(), "reach", addr.Exposure().String())
 	}
 }

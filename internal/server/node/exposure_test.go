@@ -35,15 +35,15 @@ func (w exposureWarnings) Write(line []byte) (int, error) {
 }
 
 func TestStart_ChecksExposureOfBoundAddresses(t *testing.T) {
-	f := func(settings string, bound []string, perHour int, wantErr string) {
+	check := func(settings string, bound []string, warningsPerHour int, wantErr string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			cfg, _, err := config.Parse(strings.Fields("--RunInMemory --Cluster.ElectionTimeoutInMs=600000 --DataDir="+t.TempDir()+" "+settings), nil, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			warned := make(exposureWarnings, 100)
-			o := node.Options{Config: cfg, Logger: slog.New(slog.NewTextHandler(warned, nil))}
+			warnings := make(exposureWarnings, 100)
+			o := node.Options{Config: cfg, Logger: slog.New(slog.NewTextHandler(warnings, nil))}
 			for _, addr := range bound {
 				o.Listeners = append(o.Listeners, fakeAddrListener{node.NewPipe(), addr})
 			}
@@ -54,21 +54,21 @@ func TestStart_ChecksExposureOfBoundAddresses(t *testing.T) {
 				}
 				return
 			}
-			atStart := len(warned)
-			if perHour > 0 {
+			atStart := len(warnings)
+			if warningsPerHour > 0 {
 				<-time.After(61 * time.Minute)
 			}
-			if err := n.Kill(); err != nil || atStart != perHour || len(warned) != 2*perHour {
-				t.Errorf("%v: %d warnings at the start and %d after an hour, want %d and %d: %v", bound, atStart, len(warned), perHour, 2*perHour, err)
+			if err := n.Kill(); err != nil || atStart != warningsPerHour || len(warnings) != 2*warningsPerHour {
+				t.Errorf("%v: %d warnings at the start and %d after an hour, want %d and %d: %v", bound, atStart, len(warnings), warningsPerHour, 2*warningsPerHour, err)
 			}
 		})
 	}
 	const allow = " --Security.UnsecuredAccessAllowed="
-	f("--ServerUrl=http://localhost"+allow+"PublicNetwork", []string{"[::ffff:127.0.0.1]:80"}, 0, "")
-	f("--ServerUrl=http://intranet"+allow+"PrivateNetwork", []string{"10.0.0.1:80"}, 1, "")
+	check("--ServerUrl=http://localhost"+allow+"PublicNetwork", []string{"[::ffff:127.0.0.1]:80"}, 0, "")
+	check("--ServerUrl=http://intranet"+allow+"PrivateNetwork", []string{"10.0.0.1:80"}, 1, "")
 	// The name localhost resolves to a public address here, so Start must refuse it.
-	f("--ServerUrl=http://localhost", []string{"203.0.113.9:80"}, 0, "UnsecuredAccessAllowed=PublicNetwork")
+	check("--ServerUrl=http://localhost", []string{"203.0.113.9:80"}, 0, "UnsecuredAccessAllowed=PublicNetwork")
 	if !testing.Short() {
-		f("--ServerUrl=https://0.0.0.0;http://localhost"+allow+"Local", []string{"[::]:443", "127.0.0.1:80"}, 1, "")
+		check("--ServerUrl=https://0.0.0.0;http://localhost"+allow+"Local", []string{"[::]:443", "127.0.0.1:80"}, 1, "")
 	}
 }

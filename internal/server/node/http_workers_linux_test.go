@@ -21,16 +21,16 @@ func TestStream_DetectsDeadPeer(t *testing.T) {
 	}
 	n := nodetest.Start(t, t.TempDir())
 	standby := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
-	standby.create(1, "")
-	standby.put("a", "")
+	standby.createSubscription(1, "")
+	standby.putOrder("a", "")
 	var conn *net.TCPConn
-	vanishing := newSecuredShopClient(t, n,
+	deadWorker := newSecuredShopClient(t, n,
 		&http.Transport{TLSClientConfig: n.TLS(n.Admin), DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			c, err := new(net.Dialer).DialContext(ctx, network, address)
 			conn, _ = c.(*net.TCPConn)
 			return c, err
 		}})
-	vanishing.stream("&ack=explicit").want(`"@id":"a"`)
+	deadWorker.openStream("&ack=explicit").wantBatch(`"@id":"a"`)
 	raw, err := conn.SyscallConn()
 	if err != nil {
 		t.Fatal(err)
@@ -44,6 +44,6 @@ func TestStream_DetectsDeadPeer(t *testing.T) {
 	}
 	start := time.Now()
 	standby.http.Timeout = time.Minute // TCP alone would take 15 minutes to notice
-	standby.stream("&strategy=WaitForFree").want(`"@id":"a"`)
+	standby.openStream("&strategy=WaitForFree").wantBatch(`"@id":"a"`)
 	t.Logf("the standby worker received the batch after %v", time.Since(start))
 }

@@ -47,17 +47,17 @@ func withSynctestNode(t *testing.T, options string, test func(*shopClient)) {
 		}
 		s := &shopClient{t: t, url: "http://127.0.0.1", http: pipe.HTTPClient(), stop: sync.OnceValue(n.Stop)}
 		defer func() { _ = s.stop() }()
-		s.create(1, options)
+		s.createSubscription(1, options)
 		test(s)
 	})
 }
 
 // createSubscription creates the database Shop and its subscription. The string options holds
 // additional JSON properties of the subscription.
-func (s *shopClient) create(replicas int, options string) {
+func (s *shopClient) createSubscription(replicas int, options string) {
 	s.t.Helper()
-	s.want(http.StatusCreated, "PUT", fmt.Sprint("/admin/databases?name=Shop&replicationFactor=", replicas), `{"DatabaseName":"Shop"}`)
-	s.want(http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"s","Query":"from Orders include Company"`+options+`}`)
+	s.wantResponse(http.StatusCreated, "PUT", fmt.Sprint("/admin/databases?name=Shop&replicationFactor=", replicas), `{"DatabaseName":"Shop"}`)
+	s.wantResponse(http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"s","Query":"from Orders include Company"`+options+`}`)
 }
 
 // send sends a request. A path without a leading slash is relative to the subscription routes.
@@ -79,7 +79,7 @@ func (s *shopClient) send(method, path, body string) *http.Response {
 
 // wantResponse sends a request, checks that the response has the given status and contains all
 // parts, and returns its body.
-func (s *shopClient) want(status int, method, path, body string, parts ...string) string {
+func (s *shopClient) wantResponse(status int, method, path, body string, parts ...string) string {
 	s.t.Helper()
 	response := s.send(method, path, body)
 	defer response.Body.Close()
@@ -100,9 +100,9 @@ func wantParts(t *testing.T, text string, parts ...string) {
 	}
 }
 
-func (s *shopClient) put(id, properties string) {
+func (s *shopClient) putOrder(id, properties string) {
 	s.t.Helper()
-	s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id="+id, `{`+properties+`"@metadata":{"@collection":"Orders"}}`)
+	s.wantResponse(http.StatusCreated, "PUT", "/databases/Shop/docs?id="+id, `{`+properties+`"@metadata":{"@collection":"Orders"}}`)
 }
 
 // streamReader reads a subscription's HTTP stream, which has one JSON object per line.
@@ -112,7 +112,7 @@ type streamReader struct {
 	io.Closer
 }
 
-func (s *shopClient) stream(query string) *streamReader {
+func (s *shopClient) openStream(query string) *streamReader {
 	s.t.Helper()
 	response := s.send("POST", "stream?name=s"+query, "")
 	s.t.Cleanup(func() { response.Body.Close() })
@@ -124,7 +124,7 @@ func (s *shopClient) stream(query string) *streamReader {
 
 // wantBatch reads to the end of a batch or of the stream, checks that the text contains all parts,
 // and returns the ID of the batch.
-func (r *streamReader) want(parts ...string) (batch string) {
+func (r *streamReader) wantBatch(parts ...string) (batch string) {
 	r.t.Helper()
 	text := ""
 	for heartbeats := 0; heartbeats < 100; {
@@ -153,14 +153,14 @@ func advanceTime(d time.Duration) {
 
 func TestStream_AcknowledgesAutomatically(t *testing.T) {
 	withSynctestNode(t, "", func(s *shopClient) {
-		s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id=c", `{"Name":"Acme"}`)
-		s.put("a", "\n"+`"Company":"c","Text":"two\nlines",`)
-		s.put("large", `"Text":"`+strings.Repeat("x", 300_000)+`",`)
-		first := s.stream("&closeWhenNoDocsLeft=true")
-		first.want(`"Size":2}`, `{"Item":{"Company":"c","Text":"two\nlines",`, `"Try":1}`, `{"Includes":{"c":{"Name":"Acme"`)
-		first.want(`SubscriptionClosedException"`, `"CanReconnect":false,"NoDocsLeft":true}`)
+		s.wantResponse(http.StatusCreated, "PUT", "/databases/Shop/docs?id=c", `{"Name":"Acme"}`)
+		s.putOrder("a", "\n"+`"Company":"c","Text":"two\nlines",`)
+		s.putOrder("large", `"Text":"`+strings.Repeat("x", 300_000)+`",`)
+		first := s.openStream("&closeWhenNoDocsLeft=true")
+		first.wantBatch(`"Size":2}`, `{"Item":{"Company":"c","Text":"two\nlines",`, `"Try":1}`, `{"Includes":{"c":{"Name":"Acme"`)
+		first.wantBatch(`SubscriptionClosedException"`, `"CanReconnect":false,"NoDocsLeft":true}`)
 
-		second, start := s.stream(""), time.Now()
+		second, start := s.openStream(""), time.Now()
 		for range 4 {
 			if line, err := second.ReadString('\n'); line != "\n" {
 				s.t.Fatalf("got line %q, error %v, want a heartbeat", line, err)
@@ -169,53 +169,56 @@ func TestStream_AcknowledgesAutomatically(t *testing.T) {
 		if took := time.Since(start); took != 3*time.Second {
 			s.t.Errorf("four heartbeats took %v, want 3s", took)
 		}
-		s.want(http.StatusConflict, "POST", "stream?name=s", "", "SubscriptionInUseException")
-		s.put("b", "")
-		second.want(`"Size":1}`, `"@id":"b"`)
-		third := s.stream("&strategy=takeover")
-		second.want("SubscriptionInUseException", `"CanReconnect":false`)
-		s.want(http.StatusNoContent, "DELETE", "/databases/Shop/subscriptions?taskName=s", "")
-		third.want("SubscriptionDoesNotExistException", `"CanReconnect":false`)
+		s.wantResponse(http.StatusConflict, "POST", "stream?name=s", "", "SubscriptionInUseException")
+		s.putOrder("b", "")
+		second.wantBatch(`"Size":1}`, `"@id":"b"`)
+		third := s.openStream("&strategy=takeover")
+		second.wantBatch("SubscriptionInUseException", `"CanReconnect":false`)
+		s.wantResponse(http.StatusNoContent, "DELETE", "/databases/Shop/subscriptions?taskName=s", "")
+		third.wantBatch("SubscriptionDoesNotExistException", `"CanReconnect":false`)
 	})
 }
 
 func TestStream_WaitsForAcknowledgements(t *testing.T) {
 	withSynctestNode(t, `,"Retries":2,"VisibilityTimeout":"00:00:10"`, func(s *shopClient) {
-		s.put("a", "")
-		lost := s.stream("&ack=explicit")
-		batch := lost.want(`"@id":"a"`)
-		lost.Close()
+		s.putOrder("a", "")
+		disconnected := s.openStream("&ack=explicit")
+		batch := disconnected.wantBatch(`"@id":"a"`)
+		disconnected.Close()
 		synctest.Wait()
-		s.want(http.StatusConflict, "POST", "ack?name=s&batch="+batch, "", "BatchExpiredException")
+		s.wantResponse(http.StatusConflict, "POST", "ack?name=s&batch="+batch, "", "BatchExpiredException")
 
-		w := s.stream("&ack=explicit")
-		batch = w.want(`"@id":"a"`)
-		s.want(http.StatusNoContent, "POST", "extend?name=s&batch="+batch+"&by=00:00:20", "")
+		worker := s.openStream("&ack=explicit")
+		batch = worker.wantBatch(`"@id":"a"`)
+		s.wantResponse(http.StatusNoContent, "POST", "extend?name=s&batch="+batch+"&by=00:00:20", "")
 		advanceTime(15 * time.Second)
-		s.want(http.StatusBadRequest, "POST", "ack?name=s&batch="+batch, `{"failed":[{"Id":"a"}]}`, "expected Failed")
-		s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+batch, "")
+		s.wantResponse(http.StatusBadRequest, "POST", "ack?name=s&batch="+batch, `{"failed":[{"Id":"a"}]}`, "expected Failed")
+		s.wantResponse(http.StatusNoContent, "POST", "ack?name=s&batch="+batch, "")
 
-		s.put("b", "")
-		for _, try := range []string{`"Try":1`, `"Try":2`} {
-			s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+w.want(`"@id":"b"`, try), `{"Failed":[{"Id":"b","Error":"no stock"}]}`)
+		s.putOrder("b", "")
+		for _, attempt := range []string{`"Try":1`, `"Try":2`} {
+			s.wantResponse(http.StatusNoContent, "POST", "ack?name=s&batch="+worker.wantBatch(`"@id":"b"`, attempt), `{"Failed":[{"Id":"b","Error":"no stock"}]}`)
 		}
-		s.want(http.StatusOK, "GET", "dead-letters?name=s", "", `"TotalResults":1`, `"Tries":2,"Error":"no stock"`)
-		s.want(http.StatusOK, "POST", "dead-letters/retry?name=s", `{"All":true}`, `{"Count":1}`)
-		s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+w.want(`"@id":"b"`, `"Try":1`), "")
-		s.want(http.StatusOK, "GET", "dead-letters?name=s&state=Retrying", "", `"TotalResults":0`)
+		s.wantResponse(http.StatusOK, "GET", "dead-letters?name=s", "", `"TotalResults":1`, `"Tries":2,"Error":"no stock"`)
+		s.wantResponse(http.StatusOK, "POST", "dead-letters/retry?name=s", `{"All":true}`, `{"Count":1}`)
+		s.wantResponse(http.StatusNoContent, "POST", "ack?name=s&batch="+worker.wantBatch(`"@id":"b"`, `"Try":1`), "")
+		s.wantResponse(http.StatusOK, "GET", "dead-letters?name=s&state=Retrying", "", `"TotalResults":0`)
 	})
 }
 
 func TestStop_DisconnectsWorkersPromptly(t *testing.T) {
 	withSynctestNode(t, "", func(s *shopClient) {
-		s.put("large", `"Text":"`+strings.Repeat("x", 100_000)+`",`)
-		s.stream("&strategy=Concurrent") // this worker reads nothing, so the server's write blocks
+		s.putOrder("large", `"Text":"`+strings.Repeat("x", 100_000)+`",`)
+		s.openStream("&strategy=Concurrent") // this worker reads nothing, so the server's write blocks
 		synctest.Wait()
-		idle := s.stream("&strategy=Concurrent")
+		idle := s.openStream("&strategy=Concurrent")
 		var workers sync.WaitGroup
-		workers.Go(func() { idle.want("the server is stopping", `"CanReconnect":true`); _, _ = io.Copy(io.Discard, idle) })
 		workers.Go(func() {
-			s.want(http.StatusServiceUnavailable, "POST", "stream?name=s&strategy=WaitForFree", "", "the server is stopping")
+			idle.wantBatch("the server is stopping", `"CanReconnect":true`)
+			_, _ = io.Copy(io.Discard, idle)
+		})
+		workers.Go(func() {
+			s.wantResponse(http.StatusServiceUnavailable, "POST", "stream?name=s&strategy=WaitForFree", "", "the server is stopping")
 		})
 		synctest.Wait()
 		start := time.Now()
@@ -226,28 +229,28 @@ func TestStop_DisconnectsWorkersPromptly(t *testing.T) {
 	})
 }
 
-func TestNext_WaitsAndExpires(t *testing.T) {
+func TestNext_LongPollsAndExpiresUnacknowledgedBatches(t *testing.T) {
 	withSynctestNode(t, "", func(s *shopClient) {
-		next := func(query string, parts ...string) string {
+		fetchBatch := func(query string, parts ...string) string {
 			s.t.Helper()
 			var got struct{ Batch string }
-			if err := json.Unmarshal([]byte(s.want(http.StatusOK, "POST", "next?name=s"+query, "", parts...)), &got); err != nil {
+			if err := json.Unmarshal([]byte(s.wantResponse(http.StatusOK, "POST", "next?name=s"+query, "", parts...)), &got); err != nil {
 				s.t.Fatal(err)
 			}
 			return got.Batch
 		}
 		start := time.Now()
-		s.want(http.StatusNoContent, "POST", "next?name=s", "")
-		s.want(http.StatusNoContent, "POST", "next?name=s&wait=7", "")
+		s.wantResponse(http.StatusNoContent, "POST", "next?name=s", "")
+		s.wantResponse(http.StatusNoContent, "POST", "next?name=s&wait=7", "")
 		if took := time.Since(start).Truncate(time.Second); took != 7*time.Second {
 			s.t.Errorf("the requests waited for %v, want 7s", took)
 		}
-		s.put("a", "")
-		s.put("b", "")
-		forgotten := next("&maxDocs=1", `"@id":"a"`)
-		s.want(http.StatusNoContent, "POST", "next?name=s&ack="+next("", `"@id":"b"`), "")
-		next("&wait=00:01:00", `"@id":"a"`)
-		s.want(http.StatusConflict, "POST", "next?name=s&ack="+forgotten, "", "BatchExpiredException")
+		s.putOrder("a", "")
+		s.putOrder("b", "")
+		unacknowledged := fetchBatch("&maxDocs=1", `"@id":"a"`)
+		s.wantResponse(http.StatusNoContent, "POST", "next?name=s&ack="+fetchBatch("", `"@id":"b"`), "")
+		fetchBatch("&wait=00:01:00", `"@id":"a"`)
+		s.wantResponse(http.StatusConflict, "POST", "next?name=s&ack="+unacknowledged, "", "BatchExpiredException")
 	})
 }
 
@@ -263,19 +266,19 @@ func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 	}
 	n := nodetest.Start(t, t.TempDir())
 	admin := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
-	admin.create(1, "")
+	admin.createSubscription(1, "")
 	grant := func(level access.Level) access.Grant {
 		return access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Shop": level}}
 	}
 	userCert := n.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), grant(access.ReadWrite))
 	user := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(userCert)})
-	w := user.stream("")
+	worker := user.openStream("")
 	n.Register(userCert, grant(access.Read))
 	// the server sends one heartbeat byte per second
-	if rest, err := io.ReadAll(io.LimitReader(w, 30)); err == nil {
+	if rest, err := io.ReadAll(io.LimitReader(worker, 30)); err == nil {
 		t.Errorf("the stream continued with %q after the rights were revoked, want an error", rest)
 	}
-	user.want(http.StatusForbidden, "POST", "stream?name=s", "")
+	user.wantResponse(http.StatusForbidden, "POST", "stream?name=s", "")
 }
 
 func TestStream_RedirectsToOwner(t *testing.T) {
@@ -285,16 +288,16 @@ func TestStream_RedirectsToOwner(t *testing.T) {
 	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
 	first, owner := nodes[0], nodes[1]
 	s := newSecuredShopClient(t, first, &http.Transport{TLSClientConfig: first.TLS(first.Admin)})
-	s.create(2, `,"MentorNode":"`+owner.Server.NodeTag()+`"`)
+	s.createSubscription(2, `,"MentorNode":"`+owner.Server.NodeTag()+`"`)
 	owner.CatchUp(first)
-	s.put("a", "")
-	w := s.stream("&ack=explicit")
-	s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+w.want(`"@id":"a"`), `{"Failed":[]}`)
+	s.putOrder("a", "")
+	worker := s.openStream("&ack=explicit")
+	s.wantResponse(http.StatusNoContent, "POST", "ack?name=s&batch="+worker.wantBatch(`"@id":"a"`), `{"Failed":[]}`)
 
 	s.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	s.want(http.StatusTemporaryRedirect, "POST", "next?name=s", "", `{"Url":"`+owner.URL+`/databases/Shop/subscriptions/next?name=s"`)
-	s.want(http.StatusOK, "POST", "/databases/Shop/admin/tasks/assign?name=s&node="+first.Server.NodeTag(), "")
-	w.want(`"Url":"` + first.URL + `","CanReconnect":true`)
+	s.wantResponse(http.StatusTemporaryRedirect, "POST", "next?name=s", "", `{"Url":"`+owner.URL+`/databases/Shop/subscriptions/next?name=s"`)
+	s.wantResponse(http.StatusOK, "POST", "/databases/Shop/admin/tasks/assign?name=s&node="+first.Server.NodeTag(), "")
+	worker.wantBatch(`"Url":"` + first.URL + `","CanReconnect":true`)
 }
 
 func TestSecret_StoreTakesPrecedenceOverDirectory(t *testing.T) {

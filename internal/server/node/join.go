@@ -57,30 +57,30 @@ func (n *Node) join(ctx context.Context, seed, ownURL string) {
 
 // tryJoin makes one attempt to join, and reports whether there is nothing more to do.
 func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, err error) {
-	c := n.Server.Cluster()
+	nodeCluster := n.Server.Cluster()
 	switch {
 	case n.Server.Security() != nil:
 		return n.tryJoinSecured(ctx, seed, ownURL)
-	case len(c.State().Nodes) == 1:
+	case len(nodeCluster.State().Nodes) == 1:
 		// The join is not done until the Raft log arrives, because the seed may itself join another
 		// cluster first.
 		return false, requestJoin(ctx, seed, ownURL)
-	case c.IsForming():
+	case nodeCluster.IsForming():
 		return false, nil // another node is joining this node, which may still join the seed later
 	}
 	isBehind, err := n.Server.Membership().Discover(ctx, seed)
 	if isBehind {
 		return false, requestJoin(ctx, seed, ownURL)
 	}
-	return err == nil || c.Leadership().Leader != "", err
+	return err == nil || nodeCluster.Leadership().Leader != "", err
 }
 
 // tryJoinSecured is like tryJoin, but joins with a token. A node that is already a member only uses
 // the token if the other nodes reject its certificate, or have recovered without it.
 func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone bool, err error) {
-	c, sec := n.Server.Cluster(), n.Server.Security()
+	nodeCluster, sec := n.Server.Cluster(), n.Server.Security()
 	if !sec.NeedsToJoin() {
-		if c.IsAlone() || c.Leadership().Leader != "" {
+		if nodeCluster.IsAlone() || nodeCluster.Leadership().Leader != "" {
 			return true, nil
 		}
 		isBehind, err := n.Server.Membership().Discover(ctx, seed)
@@ -89,7 +89,7 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 			return false, err // this node may still learn that it was removed
 		}
 	}
-	address, err := membership.TLSAddressOf(seed)
+	address, err := membership.TLSAddress(seed)
 	if err == nil {
 		err = sec.Join(ctx, address, ownURL)
 	}
@@ -98,12 +98,12 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 
 // isPermanent reports whether err means that retrying with the same token cannot succeed.
 func isPermanent(err error) bool {
-	m := errcode.Of(err)
-	return m != nil && slices.Contains([]*errcode.Descriptor{
+	code := errcode.Of(err)
+	return code != nil && slices.Contains([]*errcode.Descriptor{
 		errcode.TokenMissing, errcode.TokenMalformed, errcode.TokenUnknown, errcode.TokenExpired, errcode.TokenUsedUp,
 		errcode.TokenOfOtherCluster,
 	},
-		m)
+		code)
 }
 
 // abortJoin reports a permanent failure to join. If the node has nothing to serve without joining,
@@ -112,7 +112,7 @@ func (n *Node) abortJoin(seed string, cause error) {
 	n.log.Error("cannot join the cluster", "seed", seed, "err", cause)
 	n.Server.Membership().RecordFailedJoin(seed, cause)
 	if n.Server.Security().NeedsToJoin() {
-		n.failed <- fmt.Errorf("join %s: %w", seed, cause)
+		n.joinErr <- fmt.Errorf("join %s: %w", seed, cause)
 	}
 }
 
@@ -131,12 +131,12 @@ func requestJoin(ctx context.Context, seed, ownURL string) error {
 		return err
 	}
 	defer func() { _ = response.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(response.Body, joinResponseBytesMax))
+	body, err := io.ReadAll(io.LimitReader(response.Body, joinResponseBytesMax))
 	if err != nil || response.StatusCode == http.StatusOK {
 		return err
 	}
 	var failure struct{ Message string }
-	if json.Unmarshal(text, &failure) != nil || failure.Message == "" {
+	if json.Unmarshal(body, &failure) != nil || failure.Message == "" {
 		return fmt.Errorf("the answer has status %d, and is not that of a node", response.StatusCode)
 	}
 	return errors.New(failure.Message)

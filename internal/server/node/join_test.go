@@ -20,10 +20,10 @@ import (
 )
 
 // wantLogged waits until every node has logged the given error code.
-func wantLogged(t *testing.T, m *errcode.Descriptor, nodes ...*nodetest.Node) {
+func wantLogged(t *testing.T, code *errcode.Descriptor, nodes ...*nodetest.Node) {
 	t.Helper()
 	for _, n := range nodes {
-		n.Log.Await(t, "["+m.Code+"]")
+		n.Log.Await(t, "["+code.Code+"]")
 	}
 }
 
@@ -38,7 +38,7 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Vault&replicationFactor=2", `{"DatabaseName":"Vault","Encrypted":true}`)
 	a.Want(a.Admin, 201, "PUT", "/databases/Vault/docs?id=a", `{"Text":"only for replicas"}`)
 
-	c := b.StartJoining(t.TempDir(), b.Token(`{"Role":"Watcher"}`), nil, "--ServerUrl.Tcp=tcp://127.0.0.1:0")
+	c := b.StartJoining(t.TempDir(), b.CreateToken(`{"Role":"Watcher"}`), nil, "--ServerUrl.Tcp=tcp://127.0.0.1:0")
 	c.Await("node C has joined", func() bool { return len(c.Server.Cluster().State().Nodes) == 3 })
 	if self, _ := c.Server.Cluster().State().Node("C"); self.Role != "Watcher" {
 		t.Errorf("role of the joined node = %q, want Watcher", self.Role)
@@ -73,51 +73,51 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused := func(m *errcode.Descriptor, token string, change func(*node.Options)) *nodetest.Node {
+	wantRefused := func(code *errcode.Descriptor, token string, change func(*node.Options)) *nodetest.Node {
 		t.Helper()
 		n := a.StartJoining(t.TempDir(), token, change)
-		wantLogged(t, m, n, a)
+		wantLogged(t, code, n, a)
 		if log := n.Log.Await(t, "") + a.Log.Await(t, ""); strings.Contains(log, token[len(token)-32:]) {
 			t.Errorf("the token is in a log:\n%s", log)
 		}
 		return n
 	}
-	once, brief := a.Token(`{"MaxUses":1,"Role":"Watcher"}`), a.Token(`{"ValidForSec":30}`)
+	singleUseToken, shortLivedToken := a.CreateToken(`{"MaxUses":1,"Role":"Watcher"}`), a.CreateToken(`{"ValidForSec":30}`)
 	clockOffset.Store(int64(time.Minute))
-	if err := <-refused(errcode.TokenExpired, brief, nil).Failed(); errcode.Of(err) != errcode.TokenExpired {
+	if err := <-wantRefused(errcode.TokenExpired, shortLivedToken, nil).Failed(); errcode.Of(err) != errcode.TokenExpired {
 		t.Errorf("Failed() received %v, want TokenExpired", err)
 	}
 	clockOffset.Store(0)
-	refused(errcode.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
-	refused(errcode.TokenOfOtherCluster, join.NewToken(nodetest.ForeignCertificate(t, time.Now()).Issuers[0]).Text(), nil)
-	refused(errcode.ClockSkew, once, withClockOffset(time.Hour)).Close()
-	unreachable := refused(errcode.UnreachableFromCluster, once, func(o *node.Options) { o.URL = a.URL })
-	wantLogged(t, errcode.NotAMember, unreachable.StartJoining(t.TempDir(), once, nil))
+	wantRefused(errcode.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
+	wantRefused(errcode.TokenOfOtherCluster, join.NewToken(nodetest.ForeignCertificate(t, time.Now()).Issuers[0]).Text(), nil)
+	wantRefused(errcode.ClockSkew, singleUseToken, withClockOffset(time.Hour)).Close()
+	unreachable := wantRefused(errcode.UnreachableFromCluster, singleUseToken, func(o *node.Options) { o.URL = a.URL })
+	wantLogged(t, errcode.NotAMember, unreachable.StartJoining(t.TempDir(), singleUseToken, nil))
 	unreachable.Close()
 
-	a.StartJoining(t.TempDir(), once, nil) // none of the failures above used up the token
+	a.StartJoining(t.TempDir(), singleUseToken, nil) // none of the failures above used up the token
 	a.Log.Await(t, "a node has joined")
-	refused(errcode.TokenUsedUp, once, nil)
+	wantRefused(errcode.TokenUsedUp, singleUseToken, nil)
 	for _, part := range []string{"receive node credentials", "node B at https://", errcode.TokenExpired.Code} {
 		wantText(t, a.Want(a.Admin, 200, "GET", "/admin/audit", ""), part)
 	}
 
-	fails := func(m *errcode.Descriptor, dir, token string) {
+	wantStartError := func(code *errcode.Descriptor, dir, token string) {
 		t.Helper()
-		if _, err := nodetest.TryStart(t, dir, nil, "--Cluster.Join="+a.URL, "--Cluster.Token="+token); errcode.Of(err) != m {
-			t.Errorf("got %v, want %s", err, m.Code)
+		if _, err := nodetest.TryStart(t, dir, nil, "--Cluster.Join="+a.URL, "--Cluster.Token="+token); errcode.Of(err) != code {
+			t.Errorf("got %v, want %s", err, code.Code)
 		}
 	}
-	fails(errcode.TokenMissing, t.TempDir(), "")
-	fails(errcode.TokenMalformed, t.TempDir(), once[:40])
+	wantStartError(errcode.TokenMissing, t.TempDir(), "")
+	wantStartError(errcode.TokenMalformed, t.TempDir(), singleUseToken[:40])
 	a.Close()
 	other := nodetest.Start(t, t.TempDir())
 	other.Close()
-	fails(errcode.OwnAuthority, other.Dir, once)
+	wantStartError(errcode.HasOwnAuthority, other.Dir, singleUseToken)
 	other = nodetest.Start(t, other.Dir)
 	other.Want(other.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 	other.Close()
-	fails(errcode.HasDatabases, other.Dir, once)
+	wantStartError(errcode.HasDatabases, other.Dir, singleUseToken)
 }
 
 // Six nodes join concurrently with a token that allows six uses. Each is killed at a random step,
@@ -131,7 +131,7 @@ func TestJoin_KilledNodesJoinWithTheSameCommand(t *testing.T) {
 	t.Log("seed", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	a := nodetest.Start(t, t.TempDir())
-	token := a.Token(`{"MaxUses":6}`)
+	token := a.CreateToken(`{"MaxUses":6}`)
 	var nodes []*nodetest.Node
 	for range 6 {
 		nodes = append(nodes, a.StartJoining(t.TempDir(), token, nil))
@@ -181,7 +181,7 @@ func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]
-	token := a.Token("{}")
+	token := a.CreateToken("{}")
 	c.Close()
 	const rotate = "/admin/certificates/authority/rotate"
 	wantText(t, b.Want(a.Admin, 200, "POST", rotate, ""), `"State":"Trusted"`)
@@ -200,7 +200,7 @@ func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	b.StartJoining(t.TempDir(), token, nil).AwaitVoters(4) // the token refers to the first CA
 }
 
-func TestRotation_NowLocksOutOfflineNode(t *testing.T) {
+func TestRotation_ImmediateRotationLocksOutOfflineNode(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
@@ -208,17 +208,17 @@ func TestRotation_NowLocksOutOfflineNode(t *testing.T) {
 	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop&replicationFactor=3", `{"DatabaseName":"Shop"}`)
 	c.CatchUp(a)
 	c.Want(a.Admin, 201, "PUT", "/databases/Shop/docs?id=kept", "{}")
-	old := a.Token("{}")
+	oldToken := a.CreateToken("{}")
 	c.Close()
 	wantText(t, a.Want(a.Admin, 200, "POST", "/admin/certificates/authority/rotate?now=true", ""), `"State":"Retired"`)
 	nodes[1].CatchUp(a)
 
-	c = a.StartJoining(c.Dir, old, nil)
+	c = a.StartJoining(c.Dir, oldToken, nil)
 	wantLogged(t, errcode.NodeRetired, a, c)
 	wantLogged(t, errcode.TokenUnknown, a, c)
 	c.Close()
 
-	c = a.StartJoining(c.Dir, a.Token("{}"), nil)
+	c = a.StartJoining(c.Dir, a.CreateToken("{}"), nil)
 	c.CatchUp(a)
 	c.AwaitVoters(3)
 	c.Want(a.Admin, 200, "GET", "/databases/Shop/docs?id=kept", "")
@@ -232,28 +232,28 @@ func TestRotation_IsDueAfterNineYears(t *testing.T) {
 	if log := n.Log.Await(t, ""); strings.Contains(log, warning) {
 		t.Errorf("got an expiration warning for a new CA:\n%s", log)
 	}
-	old, err := nodetest.TryStart(t, n.Dir, withClockOffset(cert.AuthorityLifetime-24*time.Hour))
+	agedNode, err := nodetest.TryStart(t, n.Dir, withClockOffset(cert.AuthorityLifetime-24*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
-	old.Log.Await(t, warning)
+	agedNode.Log.Await(t, warning)
 }
 
 func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
 	t.Parallel()
 	a := nodetest.Start(t, t.TempDir())
-	once := a.Token(`{"MaxUses":1}`)
-	b := a.StartJoining(t.TempDir(), once, nil)
+	singleUseToken := a.CreateToken(`{"MaxUses":1}`)
+	b := a.StartJoining(t.TempDir(), singleUseToken, nil)
 	b.AwaitVoters(2)
 	a.Want(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
 	b.Await("node B has left the cluster", b.Server.Security().NeedsToJoin)
 	b.Want(a.Admin, 403, "GET", "/databases", "")
 	b.Close()
 
-	b = a.StartJoining(b.Dir, once, nil)
+	b = a.StartJoining(b.Dir, singleUseToken, nil)
 	wantLogged(t, errcode.TokenUsedUp, a, b)
 	b.Close()
-	b = a.StartJoining(b.Dir, a.Token("{}"), nil)
+	b = a.StartJoining(b.Dir, a.CreateToken("{}"), nil)
 	b.AwaitVoters(2)
 	wantText(t, b.Want(a.Admin, 200, "GET", "/cluster/topology", ""), fmt.Sprintf(`"C":%q`, b.URL))
 }

@@ -71,8 +71,8 @@ type Node struct {
 	Server *server.Server
 	http   *http.Server
 	// results of http.Server.Serve; buffered for all listeners, so that none blocks on exit
-	served       chan error
-	failed       chan error     // receives a permanent failure to join a cluster; has capacity 1
+	serveErrs    chan error
+	joinErr      chan error     // receives a permanent failure to join a cluster; has capacity 1
 	nodeListener net.Listener   // listener of the TCP port, if that port has no TLS; owned by an element of ports
 	acceptors    sync.WaitGroup // goroutines that accept TCP workers, and nodes that join with a token
 	ports        []*tlsport.Port
@@ -102,7 +102,7 @@ func Start(o Options) (*Node, error) {
 	if err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners))
 	}
-	n := &Node{Server: s, served: make(chan error, len(o.Listeners)), failed: make(chan error, 1), log: o.Logger, stopJoin: func() {}}
+	n := &Node{Server: s, serveErrs: make(chan error, len(o.Listeners)), joinErr: make(chan error, 1), log: o.Logger, stopJoin: func() {}}
 	n.workers = tcpapi.New(s, o.Logger)
 	if err := n.serveNodes(o); err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners), s.Close())
@@ -118,7 +118,7 @@ func Start(o Options) (*Node, error) {
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
 	}
 	for _, l := range n.openPorts(o) {
-		go func() { n.served <- n.http.Serve(l) }()
+		go func() { n.serveErrs <- n.http.Serve(l) }()
 	}
 	if o.ListenNodes != nil {
 		n.startJoin(o.Config.Cluster.Join, o.URL)
@@ -135,7 +135,7 @@ func (n *Node) serveNodes(o Options) error {
 		// TLS, for repairs.
 		return nil
 	case o.Config.SharesTLSPort():
-		address, err := membership.TLSAddressOf(o.URL)
+		address, err := membership.TLSAddress(o.URL)
 		if u, parseErr := url.Parse(o.Config.PublicTCPURL); parseErr == nil && u.Host != "" {
 			address = u.Host
 		}
@@ -144,8 +144,8 @@ func (n *Node) serveNodes(o Options) error {
 		}
 		return err
 	}
-	own, _ := n.Server.Cluster().State().Node(n.Server.NodeTag())
-	l, address, err := o.ListenNodes(own.Address)
+	self, _ := n.Server.Cluster().State().Node(n.Server.NodeTag())
+	l, address, err := o.ListenNodes(self.Address)
 	if err != nil {
 		return err
 	}
@@ -193,11 +193,11 @@ func (n *Node) Handler() http.Handler { return n.http.Handler }
 
 // Served returns a channel that receives an error for each listener that stops serving. Before Stop
 // is called, that is a failure.
-func (n *Node) Served() <-chan error { return n.served }
+func (n *Node) Served() <-chan error { return n.serveErrs }
 
 // Failed returns a channel that receives an error if the node can never join the cluster that it is
 // configured to join. The caller should then stop the node.
-func (n *Node) Failed() <-chan error { return n.failed }
+func (n *Node) Failed() <-chan error { return n.joinErr }
 
 // Stop shuts the node down gracefully: it lets in-flight requests finish, and then closes the data.
 // It must be called only once.
@@ -212,9 +212,9 @@ func (n *Node) Stop() error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = n.http.Close()
 	}
-	for range cap(n.served) {
-		if served := <-n.served; !errors.Is(served, http.ErrServerClosed) {
-			err = errors.Join(err, served)
+	for range cap(n.serveErrs) {
+		if serveErr := <-n.serveErrs; !errors.Is(serveErr, http.ErrServerClosed) {
+			err = errors.Join(err, serveErr)
 		}
 	}
 	return errors.Join(err, n.closePorts(), n.Server.Close())
@@ -226,8 +226,8 @@ func (n *Node) Stop() error {
 func (n *Node) Kill() error {
 	n.stopJoin()
 	err := n.http.Close()
-	for range cap(n.served) {
-		if err := <-n.served; !errors.Is(err, http.ErrServerClosed) {
+	for range cap(n.serveErrs) {
+		if err := <-n.serveErrs; !errors.Is(err, http.ErrServerClosed) {
 			n.log.Debug("HTTP listener failed", "err", err)
 		}
 	}

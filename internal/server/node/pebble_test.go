@@ -9,15 +9,15 @@ import (
 )
 
 func TestPebble_ANodeThatJoinsGetsThePublicCertificate(t *testing.T) {
-	p := acmetest.Start(t)
-	a := nodetest.Start(t, t.TempDir(), p.Arguments("*.db.test")...)
+	acmeServer := acmetest.Start(t)
+	a := nodetest.Start(t, t.TempDir(), acmeServer.Arguments("*.db.test")...)
 	for _, n := range a.Grow(2) {
 		acmetest.Await(t, "the public certificate", func() bool {
-			shown, _ := n.Server.Security().ServerCertificate(&tls.ClientHelloInfo{ServerName: "b.db.test"})
-			return shown.Leaf.VerifyHostname("b.db.test") == nil
+			presented, _ := n.Server.Security().ServerCertificate(&tls.ClientHelloInfo{ServerName: "b.db.test"})
+			return presented.Leaf.VerifyHostname("b.db.test") == nil
 		})
 	}
-	if p.Orders() != 1 {
-		t.Errorf("the nodes placed %d ACME orders, want 1", p.Orders())
+	if acmeServer.Orders() != 1 {
+		t.Errorf("the nodes placed %d ACME orders, want 1", acmeServer.Orders())
 	}
 }

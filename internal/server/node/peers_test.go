@@ -29,7 +29,7 @@ func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service s
 	t.Helper()
 	tlsConfig := n.TLS(pair)
 	tlsConfig.NextProtos = []string{security.NodeProtocol}
-	e := transport.New(transport.Options{
+	endpoint := transport.New(transport.Options{
 		Network: dialFunc(func(ctx context.Context, address string) (net.Conn, error) {
 			return (&tls.Dialer{Config: tlsConfig}).DialContext(ctx, "tcp", address)
 		}),
@@ -40,8 +40,8 @@ func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service s
 			}
 		},
 	})
-	t.Cleanup(e.Close)
-	return e.DialAddress(t.Context(), strings.TrimPrefix(n.URL, "https://"), service)
+	t.Cleanup(endpoint.Close)
+	return endpoint.DialAddress(t.Context(), strings.TrimPrefix(n.URL, "https://"), service)
 }
 
 func TestPeers_OnlyMembersCanConnect(t *testing.T) {
@@ -56,8 +56,8 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	self, _ := cert.NodeOf(copied.Leaf)
-	foreign := func(n cert.Node) *cert.Pair {
+	self, _ := cert.NodeIdentity(copied.Leaf)
+	issueByForeignCA := func(n cert.Node) *cert.Pair {
 		ca, err := cert.NewAuthority(time.Now())
 		if err != nil {
 			t.Fatal(err)
@@ -68,20 +68,20 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 		}
 		return &cert.Pair{Key: copied.Key, Leaf: leaf}
 	}
-	refused := func(m *errcode.Descriptor, pair *cert.Pair, instance string) {
+	wantRefused := func(code *errcode.Descriptor, pair *cert.Pair, instance string) {
 		t.Helper()
 		for _, service := range []string{"members", "join"} {
-			if _, err := dialAs(t, a, pair, instance, service); err == nil || !strings.Contains(err.Error(), m.Code) {
-				t.Errorf("%s: got %v, want %s", service, err, m.Code)
+			if _, err := dialAs(t, a, pair, instance, service); err == nil || !strings.Contains(err.Error(), code.Code) {
+				t.Errorf("%s: got %v, want %s", service, err, code.Code)
 			}
 		}
-		wantLogged(t, m, a)
+		wantLogged(t, code, a)
 	}
-	refused(errcode.NotANode, nil, self.Instance)
-	refused(errcode.NotANode, a.Admin, self.Instance)
-	refused(errcode.NotANode, foreign(self), self.Instance)
-	refused(errcode.NotANode, copied, "somebody else")
-	refused(errcode.OtherCluster, foreign(cert.Node{ClusterID: "other", Instance: self.Instance}), self.Instance)
+	wantRefused(errcode.NotANode, nil, self.Instance)
+	wantRefused(errcode.NotANode, a.Admin, self.Instance)
+	wantRefused(errcode.NotANode, issueByForeignCA(self), self.Instance)
+	wantRefused(errcode.NotANode, copied, "somebody else")
+	wantRefused(errcode.OtherCluster, issueByForeignCA(cert.Node{ClusterID: "other", Instance: self.Instance}), self.Instance)
 	a.Want(copied, 403, "GET", "/databases", "") // a node certificate is not a user credential
 
 	conn, err := dialAs(t, a, copied, self.Instance, "members")
@@ -93,5 +93,5 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	if _, _, err := conn.Receive(); err == nil {
 		t.Error("Receive succeeded after the node was removed, want an error")
 	}
-	refused(errcode.NodeRemoved, copied, self.Instance)
+	wantRefused(errcode.NodeRemoved, copied, self.Instance)
 }

@@ -19,7 +19,7 @@ func TestReplace_ASecuredNodeGetsItsEncryptedDatabaseBack(t *testing.T) {
 	a.Want(a.Admin, 201, "PUT", "/databases/Vault/docs?id=a", `{"Text":"only for replicas"}`)
 	old.Close()
 
-	rebuilt := a.StartJoining(t.TempDir(), a.Token(`{"MaxUses":1}`), nil, "--ServerUrl="+old.URL)
+	rebuilt := a.StartJoining(t.TempDir(), a.CreateToken(`{"MaxUses":1}`), nil, "--ServerUrl="+old.URL)
 	rebuilt.Log.Await(t, "rookery node replace URL "+tag)
 	a.Want(a.Admin, 200, "POST", "/admin/cluster/replace?nodeTag="+tag, "")
 	rebuilt.AwaitVoters(3)

@@ -36,15 +36,15 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	for _, name := range []string{"Hidden", "Shop"} {
 		n.Want(n.Admin, 201, "PUT", "/admin/databases?name="+name, `{"DatabaseName":"`+name+`"}`)
 	}
-	reads := access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Read}}
+	readGrant := access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Read}}
 	const stats = "/databases/Shop/stats"
 	n.Want(nil, 200, "GET", "/build/version", "")
 	wantText(t, n.Want(nil, 403, "GET", stats, ""), errcode.NoCredentials.Code)
 	wantText(t, n.Want(nodetest.ForeignCertificate(t, now), 403, "GET", stats, ""), errcode.Unregistered.Code)
-	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(-2*time.Hour)), reads), 403, "GET", stats, ""), errcode.Expired.Code)
-	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(time.Hour)), reads), 403, "GET", stats, ""), errcode.NotYetValid.Code)
+	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(-2*time.Hour)), readGrant), 403, "GET", stats, ""), errcode.Expired.Code)
+	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(time.Hour)), readGrant), 403, "GET", stats, ""), errcode.NotYetValid.Code)
 
-	reader := n.Register(nodetest.ForeignCertificate(t, now), reads)
+	reader := n.Register(nodetest.ForeignCertificate(t, now), readGrant)
 	wantText(t, n.Want(reader, 200, "GET", "/topology?name=Shop", ""), n.URL)
 	wantText(t, n.Want(reader, 200, "GET", "/databases?namesOnly=true", ""), `["Shop"]`)
 	wantText(t, n.Want(reader, 403, "PUT", "/databases/Shop/docs?id=a", "{}"), errcode.NotPermitted.Code)
@@ -88,20 +88,20 @@ func TestSecured_BothSidesExplainConnectionFailure(t *testing.T) {
 		defer func() { _ = resp.Body.Close() }()
 		return resp.Status + resp.Header.Get("Location")
 	}
-	same, plain := func(*tls.Config) {}, strings.Replace(n.URL, "https", "http", 1)
-	wantText(t, get(plain, "", same), "400")
-	wantText(t, get(plain+"/studio/", "text/html", same), n.URL+"/studio/")
+	unchanged, plainURL := func(*tls.Config) {}, strings.Replace(n.URL, "https", "http", 1)
+	wantText(t, get(plainURL, "", unchanged), "400")
+	wantText(t, get(plainURL+"/studio/", "text/html", unchanged), n.URL+"/studio/")
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.RootCAs = nil }), errcode.UnknownCA.Code)
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.ServerName = "other.invalid" }), errcode.WrongName.Code)
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.Time = func() time.Time { return time.Now().AddDate(1, 0, 0) } }), errcode.ServerExpired.Code)
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS11, tls.VersionTLS11 }), "protocol version")
-	for _, m := range []*errcode.Descriptor{errcode.PlainOnTLS, errcode.ServerRejected, errcode.OldTLS} {
-		n.Log.Await(t, m.Code)
+	for _, code := range []*errcode.Descriptor{errcode.PlainOnTLS, errcode.ServerRejected, errcode.OldTLS} {
+		n.Log.Await(t, code.Code)
 	}
 	other := httptest.NewServer(nil)
 	defer other.Close()
-	wantText(t, get(strings.Replace(other.URL, "http", "https", 1), "", same), errcode.TLSOnPlain.Code)
-	wantText(t, get("https://127.0.0.1:0", "", same), errcode.Unreachable.Code)
+	wantText(t, get(strings.Replace(other.URL, "http", "https", 1), "", unchanged), errcode.TLSOnPlain.Code)
+	wantText(t, get("https://127.0.0.1:0", "", unchanged), errcode.Unreachable.Code)
 }
 
 func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
@@ -109,11 +109,11 @@ func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
 	dir := t.TempDir()
 	first := nodetest.Start(t, dir)
 	first.Close()
-	again := nodetest.Start(t, dir)
-	again.Want(first.Admin, 200, "GET", "/databases", "")
-	again.Close()
+	restarted := nodetest.Start(t, dir)
+	restarted.Want(first.Admin, 200, "GET", "/databases", "")
+	restarted.Close()
 
-	refused := func(want string, settings ...string) {
+	wantStartError := func(want string, settings ...string) {
 		t.Helper()
 		cfg, _, err := config.Parse(append(settings, "--DataDir="+dir), nil, nil)
 		if err == nil {
@@ -124,9 +124,9 @@ func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
 		}
 		wantText(t, err.Error(), want)
 	}
-	refused("start it with --secure")
-	refused("choose another DataDir", "--Setup.Mode=Secured", "--RunInMemory=true")
+	wantStartError("start it with --secure")
+	wantStartError("choose another DataDir", "--Setup.Mode=Secured", "--RunInMemory=true")
 	if runtime.GOOS != "windows" && os.Chmod(dir+"/certificates/node.pem", 0o644) == nil {
-		refused(errcode.FilePermissions.Code, "--Setup.Mode=Secured")
+		wantStartError(errcode.FilePermissions.Code, "--Setup.Mode=Secured")
 	}
 }

@@ -30,8 +30,8 @@ const (
 // tcpWorker is a minimal client for the TCP subscription protocol.
 type tcpWorker struct {
 	net.Conn
-	t  *testing.T
-	in *json.Decoder
+	t       *testing.T
+	decoder *json.Decoder
 }
 
 // dialWorker connects to the Url in info, a response of /info/tcp, and sends text. It uses TLS
@@ -60,17 +60,17 @@ func dialWorker(t *testing.T, info string, tlsConfig *tls.Config, text string) *
 		}
 		w.Conn = tls.Client(conn, tlsConfig)
 	}
-	w.in = json.NewDecoder(w)
+	w.decoder = json.NewDecoder(w)
 	_, _ = io.WriteString(w, text) // a failed write shows up in wantMessages
 	return w
 }
 
 // wantMessages reads one message for each part, and checks that the message contains the part.
-func (w *tcpWorker) want(parts ...string) {
+func (w *tcpWorker) wantMessages(parts ...string) {
 	w.t.Helper()
 	for _, part := range parts {
 		var got json.RawMessage
-		if err := w.in.Decode(&got); err != nil {
+		if err := w.decoder.Decode(&got); err != nil {
 			w.t.Fatalf("%v, want a message with %s", err, part)
 		}
 		wantText(w.t, string(got), part)
@@ -86,15 +86,15 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/docs?id=users/1", `{"@metadata":{"@collection":"Users"}}`)
 	info := n.Want(n.Admin, http.StatusOK, "GET", ownerPath, "")
 	wantText(t, info, `"tcp://`+strings.TrimPrefix(n.URL, "https://"))
-	user := func(database string, a access.Level) *cert.Pair {
+	newUser := func(database string, level access.Level) *cert.Pair {
 		return n.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{
-			Clearance: access.ValidUser, Databases: map[string]access.Level{database: a},
+			Clearance: access.ValidUser, Databases: map[string]access.Level{database: level},
 		})
 	}
 	const opening = workerHeader + `{"SubscriptionName":"feed"}`
-	refused := func(secured *tls.Config, code string) {
+	wantRefused := func(tlsConfig *tls.Config, code string) {
 		t.Helper()
-		w := dialWorker(t, info, secured, opening)
+		w := dialWorker(t, info, tlsConfig, opening)
 		got, err := io.ReadAll(w)
 		if err != nil || strings.Count(string(got), "\n") != 1 {
 			t.Errorf("got %s, %v, want one message", got, err)
@@ -102,38 +102,38 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 		wantText(t, string(got), `{"Status":"AuthorizationFailed"`)
 		wantText(t, string(got), code)
 	}
-	refused(nil, "/subscriptions/stream")
+	wantRefused(nil, "/subscriptions/stream")
 	plain := httptest.NewRecorder()
 	n.Handler().ServeHTTP(plain, httptest.NewRequestWithContext(t.Context(), "GET", "http://localhost"+ownerPath, nil))
 	wantText(t, plain.Body.String(), "/subscriptions/stream")
 	wantText(t, n.Want(n.Admin, http.StatusOK, "GET", "/admin/audit", ""), `"Action":"TCP Subscription","Target":"database=Shop"`)
-	refused(n.TLS(nil), "worker-needs-certificate")
-	stranger := nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute))
+	wantRefused(n.TLS(nil), "worker-needs-certificate")
+	unregistered := nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute))
 	for range 6 {
-		refused(n.TLS(stranger), "unregistered-certificate")
+		wantRefused(n.TLS(unregistered), "unregistered-certificate")
 	}
 	start := time.Now()
-	if refused(n.TLS(stranger), "unregistered-certificate"); time.Since(start) < 100*time.Millisecond {
+	if wantRefused(n.TLS(unregistered), "unregistered-certificate"); time.Since(start) < 100*time.Millisecond {
 		t.Error("a repeated refusal took less than 100ms, want it to be delayed")
 	}
-	reader := user("Shop", access.Read)
-	refused(n.TLS(reader), "not-permitted")
-	refused(n.TLS(user("Blog", access.Admin)), "not-permitted")
+	reader := newUser("Shop", access.Read)
+	wantRefused(n.TLS(reader), "not-permitted")
+	wantRefused(n.TLS(newUser("Blog", access.Admin)), "not-permitted")
 	n.Want(reader, http.StatusForbidden, "GET", ownerPath, "")
 
-	writer := user("Shop", access.ReadWrite)
+	writer := newUser("Shop", access.ReadWrite)
 	w := dialWorker(t, info, n.TLS(writer), opening)
-	w.want(`"Ok"`, "Accepted", "users/1", "EndOfBatch")
+	w.wantMessages(`"Ok"`, "Accepted", "users/1", "EndOfBatch")
 	if !testing.Short() { // permissions are rechecked once per second
 		n.Register(writer, access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Shop": access.Read}})
-		w.want("lost its access")
+		w.wantMessages("lost its access")
 	}
 }
 
 // startUnsecured starts an unsecured in-memory node, with a TCP port if withPort is set, and
 // creates a database with a subscription. It also returns a function that sends the node a request
 // with the given host name.
-func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, send func(host, method, path, body string) string) {
+func startUnsecured(t *testing.T, withPort bool, settings ...string) (n *node.Node, send func(host, method, path, body string) string) {
 	t.Helper()
 	cfg, _, err := config.Parse(append(settings, "--RunInMemory=true", "--Security.AllowedHosts=*"), nil, nil)
 	if err != nil {
@@ -153,9 +153,9 @@ func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, 
 		t.Fatal(err)
 	}
 	send = func(host, method, path, body string) string {
-		got := httptest.NewRecorder()
-		n.Handler().ServeHTTP(got, httptest.NewRequestWithContext(t.Context(), method, "http://"+host+path, strings.NewReader(body)))
-		return got.Body.String()
+		recorder := httptest.NewRecorder()
+		n.Handler().ServeHTTP(recorder, httptest.NewRequestWithContext(t.Context(), method, "http://"+host+path, strings.NewReader(body)))
+		return recorder.Body.String()
 	}
 	wantText(t, send("localhost", "GET", ownerPath, ""), "DatabaseDoesNotExistException")
 	send("localhost", "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
@@ -165,7 +165,7 @@ func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, 
 
 func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
 	t.Parallel()
-	n, send := startPlain(t, true)
+	n, send := startUnsecured(t, true)
 	info := send("localhost", "GET", ownerPath, "")
 	wantText(t, info, `"Url":"tcp://127.0.0.1:`)
 	wantText(t, send("db.test:80", "GET", ownerPath, ""), `"Url":"tcp://db.test:`)
@@ -175,15 +175,15 @@ func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
 	if got, _ := io.ReadAll(dialWorker(t, info, nil, fromBrowser)); len(got) > 0 {
 		t.Errorf("an HTTP request to the worker port got %q, want no response", got)
 	}
-	lost := dialWorker(t, info, nil, strings.Replace(opening, "Shop", "Blog", 1))
-	lost.want(`"Ok"`, "DatabaseDoesNotExistException")
-	lost.Close()
+	wrongDatabase := dialWorker(t, info, nil, strings.Replace(opening, "Shop", "Blog", 1))
+	wrongDatabase.wantMessages(`"Ok"`, "DatabaseDoesNotExistException")
+	wrongDatabase.Close()
 
 	w := dialWorker(t, info, nil, opening)
-	w.want(`"Ok"`, "Accepted")
+	w.wantMessages(`"Ok"`, "Accepted")
 	stopped := make(chan error)
 	go func() { stopped <- n.Stop() }()
-	w.want("shutting down")
+	w.wantMessages("shutting down")
 	if err := cmp.Or(w.Close(), <-stopped); err != nil {
 		t.Error(err)
 	}
@@ -191,14 +191,14 @@ func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
 
 func TestUnsecured_AdvertisesWorkerAddress(t *testing.T) {
 	t.Parallel()
-	f := func(want string, withPort bool, settings ...string) {
+	check := func(want string, withPort bool, settings ...string) {
 		t.Helper()
-		n, send := startPlain(t, withPort, settings...)
+		n, send := startUnsecured(t, withPort, settings...)
 		wantText(t, send("db.test", "GET", ownerPath, ""), want)
 		if err := n.Stop(); err != nil {
 			t.Error(err)
 		}
 	}
-	f(`"Url":"tcp://localhost:7"`, true, "--PublicServerUrl.Tcp=tcp://localhost:7")
-	f("use HTTP streaming", false) // a node without a TCP port, such as an embedded node
+	check(`"Url":"tcp://localhost:7"`, true, "--PublicServerUrl.Tcp=tcp://localhost:7")
+	check("use HTTP streaming", false) // a node without a TCP port, such as an embedded node
 }

@@ -13,9 +13,9 @@ import (
 
 // fakePeer is a Dialer that serves each connection by calling the function itself as the request
 // handler.
-type peer func(int) (int, bool)
+type fakePeer func(int) (int, bool)
 
-func (handle peer) Dial(context.Context, string, string) (*transport.Conn, error) {
+func (handle fakePeer) Dial(context.Context, string, string) (*transport.Conn, error) {
 	client, server := net.Pipe()
 	go func() {
 		conn := transport.Wrap(server, time.Minute)
@@ -27,8 +27,8 @@ func (handle peer) Dial(context.Context, string, string) (*transport.Conn, error
 
 func TestCall_ReturnsResponseOrError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		increment := peer(func(n int) (int, bool) { return n + 1, n >= 0 })
-		f := func(request any, want int, wantErr bool) {
+		increment := fakePeer(func(n int) (int, bool) { return n + 1, n >= 0 })
+		check := func(request any, want int, wantErr bool) {
 			t.Helper()
 			var got int
 			err := noderpc.Call(t.Context(), increment, noderpc.Endpoint{}, request, &got)
@@ -36,16 +36,16 @@ func TestCall_ReturnsResponseOrError(t *testing.T) {
 				t.Errorf("request %v: got %d, %v; want %d, error %t", request, got, err, want, wantErr)
 			}
 		}
-		f(41, 42, false)
-		f(nil, 1, false)
-		f(-1, 0, true)
-		f("not a number", 0, true)
+		check(41, 42, false)
+		check(nil, 1, false)
+		check(-1, 0, true)
+		check("not a number", 0, true)
 	})
 }
 
 func TestCall_EndsWithContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stalled := peer(func(int) (int, bool) {
+		stalled := fakePeer(func(int) (int, bool) {
 			<-t.Context().Done()
 			return 0, false
 		})

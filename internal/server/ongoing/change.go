@@ -67,29 +67,29 @@ func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref)
 
 // Put creates or replaces an ongoing task of any kind. It does not connect to the task's
 // destination or source.
-func (s *Service) Put(ctx context.Context, database string, c Change) (taskconfig.Result, error) {
-	st := s.taskConfig.SyncedState(ctx)
-	d, err := st.Find(database)
+func (s *Service) Put(ctx context.Context, database string, change Change) (taskconfig.Result, error) {
+	clusterState := s.taskConfig.SyncedState(ctx)
+	d, err := clusterState.Find(database)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	result, isRetry := st.RequestResult(c.RequestID)
+	result, isRetry := clusterState.RequestResult(change.RequestID)
 	if !isRetry {
-		cmd, err := s.preparePut(d, c)
+		cmd, err := s.preparePut(d, change)
 		if err != nil {
 			return taskconfig.Result{}, err
 		}
-		proposed, err := s.node.Propose(ctx, c.RequestID, cmd)
+		proposed, err := s.node.Propose(ctx, change.RequestID, cmd)
 		if err != nil {
 			return taskconfig.Result{}, err
 		}
 		result = state.Result{Index: proposed.Index, Outcomes: proposed.Outcomes}
 	}
 	taskResult := taskconfig.NewResult(result.Index, result.Index, result.Outcomes)
-	if kind, _ := state.FindOngoingKind(c.Kind); !kind.IsEtl {
+	if kind, _ := state.FindOngoingKind(change.Kind); !kind.IsEtl {
 		if d, ok := s.cluster.State().Database(database); ok {
 			t, _ := d.OngoingByName(taskResult.Name)
-			taskResult.ID = cmp.Or(t.ID, c.ID, taskResult.ID)
+			taskResult.ID = cmp.Or(t.ID, change.ID, taskResult.ID)
 		}
 	}
 	return taskResult, nil
@@ -97,48 +97,48 @@ func (s *Service) Put(ctx context.Context, database string, c Change) (taskconfi
 
 // Check returns the error that Put would return, as far as this node can determine it. It changes
 // nothing.
-func (s *Service) Check(d *state.Database, c Change) error {
-	_, err := s.preparePut(d, c)
+func (s *Service) Check(d *state.Database, change Change) error {
+	_, err := s.preparePut(d, change)
 	return err
 }
 
 // preparePut validates change and returns the command that stores the task. It checks as much as it
 // can, because proposing the command may raise the cluster version of a single-node cluster, which
 // an invalid request must not do.
-func (s *Service) preparePut(d *state.Database, c Change) (cmd state.PutOngoingTask, err error) {
-	kind, _ := state.FindOngoingKind(c.Kind)
-	old, err := c.findReplaced(d, kind)
+func (s *Service) preparePut(d *state.Database, change Change) (cmd state.PutOngoingTask, err error) {
+	kind, _ := state.FindOngoingKind(change.Kind)
+	old, err := change.findReplaced(d, kind)
 	if err != nil {
 		return cmd, err
 	}
-	t := state.OngoingTask{
-		Key: old.Key, ID: old.ID, Etag: cmp.Or(c.Etag, old.Etag), Kind: c.Kind,
-		Name: cmp.Or(c.Name, old.Name, c.defaultName(d, kind)), Definition: c.Definition,
+	task := state.OngoingTask{
+		Key: old.Key, ID: old.ID, Etag: cmp.Or(change.Etag, old.Etag), Kind: change.Kind,
+		Name: cmp.Or(change.Name, old.Name, change.defaultName(d, kind)), Definition: change.Definition,
 	}
 	if kind.Connection != "" {
-		t.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString}
+		task.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: change.ConnectionString}
 	}
-	if err := t.Check(); err != nil {
+	if err := task.Check(); err != nil {
 		return cmd, err
 	}
-	if _, ok := d.ConnectionString(t.ConnectionString); !ok && kind.Connection != "" {
-		return cmd, d.MissingConnection(t.ConnectionString)
+	if _, ok := d.ConnectionString(task.ConnectionString); !ok && kind.Connection != "" {
+		return cmd, d.MissingConnectionError(task.ConnectionString)
 	}
 	oldSecrets, secretsErr := s.taskSecrets(d, old)
-	if c.Secrets, err = withStoredSecrets(c.Secrets, oldSecrets); err != nil {
+	if change.Secrets, err = withStoredSecrets(change.Secrets, oldSecrets); err != nil {
 		return cmd, cmp.Or(secretsErr, err)
 	}
-	if check := kindOf(c.Kind).Check; check != nil {
-		if err := check(s.bindTask(d, t), old, &c); err != nil {
+	if check := hooksForKind(change.Kind).Check; check != nil {
+		if err := check(s.bindTask(d, task), old, &change); err != nil {
 			return cmd, err
 		}
 	}
-	t.Definition = c.Definition
-	if t.Secrets, err = s.taskConfig.SealSecrets(d, c.Secrets, oldSecrets, old.Secrets); err != nil {
+	task.Definition = change.Definition
+	if task.Secrets, err = s.taskConfig.SealSecrets(d, change.Secrets, oldSecrets, old.Secrets); err != nil {
 		return cmd, err
 	}
-	cmd = state.PutOngoingTask{Name: d.Name, DatabaseID: d.ID, Task: t, Paused: &c.Disabled}
-	cmd.Assign, err = taskconfig.Reassign(d, old.Task(), c.assignment())
+	cmd = state.PutOngoingTask{Name: d.Name, DatabaseID: d.ID, Task: task, Paused: &change.Disabled}
+	cmd.Assign, err = taskconfig.Reassign(d, old.Task(), change.assignment())
 	return cmd, err
 }
 
@@ -147,14 +147,14 @@ func (c *Change) findReplaced(d *state.Database, kind state.OngoingKind) (old st
 	switch {
 	case c.ID != 0:
 		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil &&
-			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.Member), func(k taskconfig.InactiveTask) bool { return k.TaskID == c.ID }) {
+			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.Member), func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == c.ID }) {
 			err = nil // the new task replaces an inactive task in the database record
 		}
 	case c.Replace || c.Kind == state.HubKind:
 		old, _ = taskconfig.Ref{Kind: c.Kind, Name: c.Name}.FindOngoing(d)
 	}
 	if old.ServerWide {
-		return old, &state.OngoingConflictError{Name: old.Name, Why: state.IsServerWide}
+		return old, &state.OngoingConflictError{Name: old.Name, Why: state.ReasonServerWide}
 	}
 	return old, asUnknownTask(err)
 }
@@ -179,7 +179,7 @@ func (c *Change) defaultName(d *state.Database, kind state.OngoingKind) string {
 	default:
 		return ""
 	}
-	return taskconfig.FreeName(name+c.ConnectionString, func(name string) bool {
+	return taskconfig.UnusedName(name+c.ConnectionString, func(name string) bool {
 		_, taken := d.OngoingByName(name)
 		return taken
 	})
@@ -227,8 +227,8 @@ func (s *Service) SetDisabled(
 // destination. The task's dead letters are removed asynchronously.
 func (s *Service) Delete(ctx context.Context, requestID, database string, ref taskconfig.Ref) (taskconfig.Result, error) {
 	d, t, err := s.Find(ctx, database, ref)
-	if before, ok := s.cluster.State().RequestResult(requestID); ok {
-		return taskconfig.NewResult(ref.ID, before.Index, before.Outcomes), nil
+	if previous, ok := s.cluster.State().RequestResult(requestID); ok {
+		return taskconfig.NewResult(ref.ID, previous.Index, previous.Outcomes), nil
 	}
 	if err != nil {
 		return taskconfig.Result{}, asUnknownTask(err)

@@ -58,7 +58,7 @@ func (s *Service) completeConnection(
 	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
 ) (_ connection.String, approved bool, err error) {
 	if old.ServerWide && d != nil {
-		return c, false, &state.ConnectionConflictError{Name: old.Name, Why: state.IsServerWide}
+		return c, false, &state.ConnectionConflictError{Name: old.Name, Why: state.ReasonServerWide}
 	}
 	if err := c.Validate(); err != nil {
 		return c, false, err
@@ -90,7 +90,7 @@ func (s *Service) DeleteConnectionString(
 	}
 	// Proposing the command may raise the cluster version of a single-node cluster, which an
 	// invalid request must not do.
-	if missing := d.MissingConnection(name); st.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
+	if missing := d.MissingConnectionError(name); st.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
 		return cluster.Result{}, missing
 	}
 	return s.node.Propose(ctx, requestID, state.DeleteConnectionString{Name: d.Name, DatabaseID: d.ID, String: name})

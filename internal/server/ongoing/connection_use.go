@@ -18,7 +18,7 @@ import (
 func (s *Service) Connection(d *state.Database, name state.ConnectionName) (connection.String, error) {
 	stored, ok := d.ConnectionString(name)
 	if !ok {
-		return connection.String{}, d.MissingConnection(name)
+		return connection.String{}, d.MissingConnectionError(name)
 	}
 	secrets, err := s.connectionSecrets(d, stored)
 	if err != nil {
@@ -50,9 +50,9 @@ func (s *Service) connectionSecrets(d *state.Database, stored state.ConnectionSt
 // certificate. That happens to tasks that come from a backup or an export.
 func checkCredentials(d *state.Database, t state.OngoingTask) error {
 	if _, ok := d.ConnectionString(t.ConnectionString); !ok {
-		return d.MissingConnection(t.ConnectionString)
+		return d.MissingConnectionError(t.ConnectionString)
 	}
-	if len(t.Secrets) == 0 && t.Kind == state.SinkKind && propertiesOf(t.Definition)["CertificateWithPrivateKey"] != nil {
+	if len(t.Secrets) == 0 && t.Kind == state.SinkKind && parseProperties(t.Definition)["CertificateWithPrivateKey"] != nil {
 		return &state.OngoingConflictError{
 			Name: t.Name, Why: "lacks its certificate, because backups and exports do not contain secrets: put the task again with it",
 		}
@@ -62,14 +62,14 @@ func checkCredentials(d *state.Database, t state.OngoingTask) error {
 
 // nodeResources returns the resources of this node that c may use. c is a stored connection string,
 // as Connection returns it.
-func (s *Service) loadNode(d *state.Database, c connection.String) connection.Node {
+func (s *Service) nodeResources(d *state.Database, c connection.String) connection.Node {
 	stored, _ := d.ConnectionString(connectionName(c))
-	return s.newLoadNode(d, c, stored.ByOperator)
+	return s.newNodeResources(d, c, stored.ByOperator)
 }
 
 // newNodeResources is like nodeResources for a connection string that need not be stored. The
 // node's certificate is included only if an operator has approved c.
-func (s *Service) newLoadNode(d *state.Database, c connection.String, approved bool) connection.Node {
+func (s *Service) newNodeResources(d *state.Database, c connection.String, approved bool) connection.Node {
 	node := connection.Node{
 		Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name),
 	}
@@ -79,7 +79,7 @@ func (s *Service) newLoadNode(d *state.Database, c connection.String, approved b
 		}
 	}
 	if c.Type == connection.Raven {
-		node.Policy.Nodes = s.loopbackNodes()
+		node.Policy.Nodes = s.loopbackAddresses()
 	}
 	return node
 }
@@ -87,7 +87,7 @@ func (s *Service) newLoadNode(d *state.Database, c connection.String, approved b
 // loopbackAddresses returns the loopback addresses of the cluster's nodes, so that tasks can reach
 // the other databases of a cluster that runs on one machine. This gives a task no more access than
 // its author has, because a cluster authenticates either all callers or none.
-func (s *Service) loopbackNodes() (list []netip.AddrPort) {
+func (s *Service) loopbackAddresses() (list []netip.AddrPort) {
 	for _, n := range s.cluster.State().Nodes {
 		u, err := url.Parse(n.URL)
 		if err != nil || s.security != nil && u.Scheme != "https" {
@@ -101,7 +101,7 @@ func (s *Service) loopbackNodes() (list []netip.AddrPort) {
 }
 
 // findDriver returns the driver that a connection string needs. The error is of kind fault.Invalid.
-func (s *Service) driverFor(c connection.String) (load.Driver, error) {
+func (s *Service) findDriver(c connection.String) (load.Driver, error) {
 	name, err := c.Driver()
 	if err == nil && s.drivers[name] == nil {
 		err = connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build",
@@ -131,14 +131,14 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 	var node connection.Node
 	if test.Sent == nil {
 		c, err = s.Connection(d, test.Stored)
-		node = s.loadNode(d, c)
+		node = s.nodeResources(d, c)
 	} else {
 		sent := *test.Sent
 		sent.Name = cmp.Or(sent.Name, "(test)")
 		old, _ := d.ConnectionString(connectionName(sent))
 		var approved bool
 		c, approved, err = s.completeConnection(d, old, sent, test.ByOperator)
-		node = s.newLoadNode(d, c, approved)
+		node = s.newNodeResources(d, c, approved)
 	}
 	if err != nil {
 		return load.Report{}, err
@@ -159,10 +159,10 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 func (s *Service) tryConnection(
 	ctx context.Context, d *state.Database, c connection.String, node connection.Node, kind string,
 ) (load.Report, error) {
-	if test := kindOf(kind).Test; test != nil {
+	if test := hooksForKind(kind).Test; test != nil {
 		return test(ctx, s, d, c, node), nil
 	}
-	driver, err := s.driverFor(c)
+	driver, err := s.findDriver(c)
 	if err != nil {
 		return load.Report{}, err
 	}

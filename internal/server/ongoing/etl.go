@@ -21,20 +21,20 @@ import (
 // etlKind returns the hooks that all five kinds of ETL share.
 func etlKind() kindHooks {
 	return kindHooks{
-		Check: checkETL, Run: runETL, Lag: etlLag, Position: etlPosition, Seek: seekETL, Details: etlDetails,
+		Check: checkETL, Run: runETL, Lag: etlLag, Position: etlPosition, Seek: seekETL, Details: addETLDetails,
 		AddProperties: addETLProperties,
 	}
 }
 
 // newETLRunner returns the runner for the ETL tasks of an open replica.
 func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
-	c := s.config.ETL
+	settings := s.config.ETL
 	return etl.New(etl.Options{
 		DB: rep.DB, DatabaseID: rep.Record.ID, Replicas: rep.Links, Scripts: s.scripts, Budget: s.etlBudget, Now: s.now, Logger: s.log,
 		Settings: etl.Settings{
-			DocumentsMax: c.DocumentsMax, FileDocumentsMax: c.FileDocumentsMax, BatchBytesMax: c.BatchBytesMax,
-			TransformTimeMax: c.TransformTimeMax, BackoffMax: c.BackoffMax,
-			FailedThreshold: c.FailedThreshold,
+			DocumentsMax: settings.DocumentsMax, FileDocumentsMax: settings.FileDocumentsMax, BatchBytesMax: settings.BatchBytesMax,
+			TransformTimeMax: settings.TransformTimeMax, BackoffMax: settings.BackoffMax,
+			FailedThreshold: settings.FailedThreshold,
 		},
 		OnEvent: func(e etl.Event) {
 			severity := eventlog.Warning
@@ -51,39 +51,39 @@ func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 // etlTask returns the ETL task with the connection string and the driver of its destination. If
 // only the connection string or the driver is unavailable, the task that is returned with the error
 // still has its definition.
-func (o boundTask) etlTask() (task etl.Task, err error) {
-	task.Key = o.def.Key
-	if task.Definition, err = etl.DefinitionOf(o.def); err != nil {
+func (bound boundTask) etlTask() (task etl.Task, err error) {
+	task.Key = bound.def.Key
+	if task.Definition, err = etl.ParseDefinition(bound.def); err != nil {
 		return task, err
 	}
-	d, c := &task.Definition, o.s.config.ETL
-	if d.LoadRequestTimeoutInSec == nil && d.EtlType == connection.Raven && c.LoadTimeoutSeconds > 0 {
-		d.LoadRequestTimeoutInSec = &c.LoadTimeoutSeconds
+	definition, settings := &task.Definition, bound.service.config.ETL
+	if definition.LoadRequestTimeoutInSec == nil && definition.EtlType == connection.Raven && settings.LoadTimeoutSeconds > 0 {
+		definition.LoadRequestTimeoutInSec = &settings.LoadTimeoutSeconds
 	}
-	if d.CommandTimeout == nil && d.EtlType == connection.SQL && c.CommandTimeoutSeconds > 0 {
-		d.CommandTimeout = &c.CommandTimeoutSeconds
+	if definition.CommandTimeout == nil && definition.EtlType == connection.SQL && settings.CommandTimeoutSeconds > 0 {
+		definition.CommandTimeout = &settings.CommandTimeoutSeconds
 	}
-	if task.Connection, task.Node, err = o.resolveConnection(); err != nil {
+	if task.Connection, task.Node, err = bound.resolveConnection(); err != nil {
 		return task, err
 	}
-	task.Driver, err = o.s.driverFor(task.Connection)
+	task.Driver, err = bound.service.findDriver(task.Connection)
 	return task, err
 }
 
-func checkETL(o boundTask, _ state.OngoingTask, change *Change) error {
-	d, err := etl.DefinitionOf(o.def)
+func checkETL(bound boundTask, _ state.OngoingTask, change *Change) error {
+	definition, err := etl.ParseDefinition(bound.def)
 	if err == nil {
-		err = d.Check()
+		err = definition.Check()
 	}
 	if err == nil {
-		change.Definition, err = o.withBroker(d)
+		change.Definition, err = bound.definitionWithBroker(definition)
 	}
 	if err != nil {
 		return err
 	}
-	o.def.Definition = change.Definition
-	task, _ := o.etlTask() // if this node cannot use the connection string, the task reports that when it runs
-	err = etl.Validate(o.s.scripts, o.d.Name, task)
+	bound.def.Definition = change.Definition
+	task, _ := bound.etlTask() // if this node cannot use the connection string, the task reports that when it runs
+	err = etl.Validate(bound.service.scripts, bound.record.Name, task)
 	// The API reports a ParseError as a server error, because clients expect that for patches. Here
 	// it is an invalid definition.
 	if _, ok := errors.AsType[*script.ParseError](err); ok {
@@ -94,44 +94,44 @@ func checkETL(o boundTask, _ state.OngoingTask, change *Change) error {
 
 // definitionWithBroker returns the JSON of a definition with BrokerType set from its connection
 // string, because the meaning of the scripts depends on the broker.
-func (o boundTask) withBroker(d etldef.Definition) ([]byte, error) {
-	stored, ok := o.d.ConnectionString(o.def.ConnectionString)
-	broker := RedactedConnection(o.d, stored).BrokerType
+func (bound boundTask) definitionWithBroker(definition etldef.Definition) ([]byte, error) {
+	stored, ok := bound.record.ConnectionString(bound.def.ConnectionString)
+	broker := RedactedConnection(bound.record, stored).BrokerType
 	switch {
-	case !ok || d.EtlType != connection.Queue || d.BrokerType == broker:
-		return o.def.Definition, nil
-	case d.BrokerType != "" && d.BrokerType != "None":
+	case !ok || definition.EtlType != connection.Queue || definition.BrokerType == broker:
+		return bound.def.Definition, nil
+	case definition.BrokerType != "" && definition.BrokerType != "None":
 		return nil, &etldef.Error{Member: "BrokerType", Reason: "the connection string is for " + string(broker)}
 	}
-	m := propertiesOf(o.def.Definition)
-	m.set("BrokerType", broker)
-	return state.MustMarshal(m), nil
+	properties := parseProperties(bound.def.Definition)
+	properties.set("BrokerType", broker)
+	return state.MustMarshal(properties), nil
 }
 
-func runETL(ctx context.Context, o boundTask, handle *job.Task) error {
-	task, err := o.etlTask()
+func runETL(ctx context.Context, bound boundTask, handle *job.Task) error {
+	task, err := bound.etlTask()
 	if err != nil {
 		return err
 	}
-	return o.replica.etl.Run(ctx, task, handle)
+	return bound.replica.etl.Run(ctx, task, handle)
 }
 
-func seekETL(o boundTask, position, from string) (string, error) {
-	return o.resetPosition(position, "", from)
+func seekETL(bound boundTask, position, from string) (string, error) {
+	return bound.resetPosition(position, "", from)
 }
 
 // resetPosition returns position with one transform reset to from, which is a job.FeedPoint. The
 // empty transform name means all transforms.
-func (o boundTask) resetPosition(position, transform, from string) (string, error) {
-	d, err := etl.DefinitionOf(o.def)
+func (bound boundTask) resetPosition(position, transform, from string) (string, error) {
+	definition, err := etl.ParseDefinition(bound.def)
 	if err != nil {
 		return "", err
 	}
-	transforms, err := d.Select(transform)
+	transforms, err := definition.Select(transform)
 	if err != nil {
 		return "", err
 	}
-	progress, err := etl.ReadProgress(position).Reset(o.replica.DB, transforms, job.FeedPoint(from))
+	progress, err := etl.ParseProgress(position).Reset(bound.replica.DB, transforms, job.FeedPoint(from))
 	return progress.String(), err
 }
 
@@ -144,7 +144,7 @@ func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 	})
 	for _, def := range d.Ongoing {
 		if etl.IsKind(def.Kind) {
-			list = append(list, rep.etl.Followed(def, rep.Jobs.SavedPosition(d, def.Task()))...)
+			list = append(list, rep.etl.FeedConsumers(def, rep.Jobs.SavedPosition(d, def.Task()))...)
 		}
 	}
 	return list
@@ -154,18 +154,18 @@ func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 // has paused itself resumes if its definition changes, even if Disabled is set, because clients
 // send back the value of Disabled that they have read. Errors are those of Parse and Put.
 func (s *Service) PutETL(ctx context.Context, requestID, database string, id uint64, text []byte) (taskconfig.Result, error) {
-	d, c, err := s.parseETL(ctx, database, text)
+	d, change, err := s.parseETL(ctx, database, text)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	c.ID, c.RequestID = id, requestID
+	change.ID, change.RequestID = id, requestID
 	if old, err := (taskconfig.Ref{ID: id}).FindOngoing(d); id != 0 && err == nil &&
-		(!bytes.Equal(old.Definition, c.Definition) || old.ConnectionString.Name != c.ConnectionString) {
-		if o := s.bindTask(d, old); o.replica != nil && etl.ReadProgress(o.replica.Jobs.SavedPosition(d, old.Task())).HasPaused() {
-			c.Disabled = false
+		(!bytes.Equal(old.Definition, change.Definition) || old.ConnectionString.Name != change.ConnectionString) {
+		if bound := s.bindTask(d, old); bound.replica != nil && etl.ParseProgress(bound.replica.Jobs.SavedPosition(d, old.Task())).HasPaused() {
+			change.Disabled = false
 		}
 	}
-	return s.Put(ctx, database, c)
+	return s.Put(ctx, database, change)
 }
 
 func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*state.Database, Change, error) {
@@ -177,25 +177,25 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 	if err != nil {
 		return nil, Change{}, err
 	}
-	c, err := Parse(kind, text)
-	return d, c, err
+	change, err := Parse(kind, text)
+	return d, change, err
 }
 
 // ResetETL restarts a transform of a task at from, which is a job.FeedPoint. The empty transform
 // name means all transforms. It returns the errors of FindETL and Node.Propose,
 // *etldef.TransformMissingError and *feed.StartError.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
-	o, err := s.bindETL(ctx, database, name)
+	bound, err := s.bindETL(ctx, database, name)
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	status := o.replica.Jobs.Status(s.cluster.State(), o.d, o.def.Task())
-	position, err := o.resetPosition(status.Progress.Position, transform, from)
+	status := bound.replica.Jobs.Status(s.cluster.State(), bound.record, bound.def.Task())
+	position, err := bound.resetPosition(status.Progress.Position, transform, from)
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	cmd := state.ChangeTask{Name: o.d.Name, DatabaseID: o.d.ID, Task: o.def.Task()}
-	if cmd.Restart, err = o.replica.Jobs.WithPosition(status, position); err != nil {
+	cmd := state.ChangeTask{Name: bound.record.Name, DatabaseID: bound.record.ID, Task: bound.def.Task()}
+	if cmd.Restart, err = bound.replica.Jobs.WithPosition(status, position); err != nil {
 		return cluster.Result{}, err
 	}
 	return s.node.Propose(ctx, requestID, cmd)
@@ -204,20 +204,20 @@ func (s *Service) ResetETL(ctx context.Context, requestID, database, name, trans
 // FindETL returns the ETL task with this name. Errors: those of replica.Source.Await, and
 // *state.OngoingMissingError.
 func (s *Service) FindETL(ctx context.Context, database, name string) (state.OngoingTask, error) {
-	o, err := s.bindETL(ctx, database, name)
-	return o.def, err
+	bound, err := s.bindETL(ctx, database, name)
+	return bound.def, err
 }
 
 // bindETL is like bindDatabase, and sets def to the ETL task with this name.
-func (s *Service) bindETL(ctx context.Context, database, name string) (o boundTask, err error) {
-	if o, err = s.bindDatabase(ctx, database); err != nil {
-		return o, err
+func (s *Service) bindETL(ctx context.Context, database, name string) (bound boundTask, err error) {
+	if bound, err = s.bindDatabase(ctx, database); err != nil {
+		return bound, err
 	}
 	var ok bool
-	if o.def, ok = o.d.OngoingByName(name); !ok || !etl.IsKind(o.def.Kind) {
-		return o, &state.OngoingMissingError{TaskName: state.TaskName{Kind: "ETL", Name: name}}
+	if bound.def, ok = bound.record.OngoingByName(name); !ok || !etl.IsKind(bound.def.Kind) {
+		return bound, &state.OngoingMissingError{TaskName: state.TaskName{Kind: "ETL", Name: name}}
 	}
-	return o, nil
+	return bound, nil
 }
 
 // bindDatabase waits until a database is open on this node, and returns a boundTask for it whose
@@ -228,33 +228,33 @@ func (s *Service) bindDatabase(ctx context.Context, database string) (boundTask,
 		return boundTask{}, err
 	}
 	rep, err := s.replicas.Await(ctx, database)
-	return boundTask{s: s, replica: rep, d: d}, err
+	return boundTask{service: s, replica: rep, record: d}, err
 }
 
 // ETLTask returns a task and its runner for a dry run or a check. The task is the one defined in
 // text, which need not be stored, or the one with this name if text is empty.
 func (s *Service) ETLTask(ctx context.Context, database, name string, text []byte) (*etl.Runner, etl.Task, error) {
-	o, err := s.bindETL(ctx, database, name)
+	bound, err := s.bindETL(ctx, database, name)
 	if _, missing := errors.AsType[*state.OngoingMissingError](err); len(text) > 0 && (err == nil || missing) {
-		o, err = o.withDraft(ctx, text)
+		bound, err = bound.bindDraft(ctx, text)
 	}
 	if err != nil {
 		return nil, etl.Task{}, err
 	}
-	task, err := o.etlTask()
-	return o.replica.etl, task, err
+	task, err := bound.etlTask()
+	return bound.replica.etl, task, err
 }
 
 // bindDraft returns a copy of bound for the task that would result from putting the definition in
 // text.
-func (o boundTask) withDraft(ctx context.Context, text []byte) (boundTask, error) {
-	d, c, err := o.s.parseETL(ctx, o.d.Name, text)
+func (bound boundTask) bindDraft(ctx context.Context, text []byte) (boundTask, error) {
+	d, change, err := bound.service.parseETL(ctx, bound.record.Name, text)
 	if err != nil {
-		return o, err
+		return bound, err
 	}
-	old, _ := taskconfig.Ref{Kind: c.Kind, ID: c.ID, Name: c.Name}.FindOngoing(d)
-	c.ID = old.ID
-	cmd, err := o.s.preparePut(d, c)
-	o.d, o.def = d, cmd.Task
-	return o, err
+	old, _ := taskconfig.Ref{Kind: change.Kind, ID: change.ID, Name: change.Name}.FindOngoing(d)
+	change.ID = old.ID
+	cmd, err := bound.service.preparePut(d, change)
+	bound.record, bound.def = d, cmd.Task
+	return bound, err
 }

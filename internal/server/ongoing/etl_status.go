@@ -22,30 +22,30 @@ type ETLStatus struct {
 // ETLStatuses returns the status of the ETL task with this name, or of all ETL tasks if name is
 // empty, as this node's replica sees it. Errors are those of FindETL.
 func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list []ETLStatus, err error) {
-	var o boundTask
+	var bound boundTask
 	var tasks []state.OngoingTask
 	if name == "" {
-		if o, err = s.bindDatabase(ctx, database); err == nil {
-			tasks = o.d.Ongoing
+		if bound, err = s.bindDatabase(ctx, database); err == nil {
+			tasks = bound.record.Ongoing
 		}
 	} else {
-		o, err = s.bindETL(ctx, database, name)
-		tasks = append(tasks, o.def)
+		bound, err = s.bindETL(ctx, database, name)
+		tasks = append(tasks, bound.def)
 	}
 	if err != nil {
 		return nil, err
 	}
-	for _, o.def = range tasks {
-		if !etl.IsKind(o.def.Kind) {
+	for _, bound.def = range tasks {
+		if !etl.IsKind(bound.def.Kind) {
 			continue
 		}
-		status := o.replica.Jobs.Status(s.cluster.State(), o.d, o.def.Task())
-		transforms, err := o.etlStatus(status)
+		status := bound.replica.Jobs.Status(s.cluster.State(), bound.record, bound.def.Task())
+		transforms, err := bound.transformStatuses(status)
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, ETLStatus{
-			OngoingTask: o.def, Owner: status.Owner.Tag, Aggregate: etl.Aggregate(transforms), Transforms: transforms,
+			OngoingTask: bound.def, Owner: status.Owner.Tag, Aggregate: etl.Aggregate(transforms), Transforms: transforms,
 		})
 	}
 	return list, nil
@@ -53,54 +53,54 @@ func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list 
 
 // transformStatuses returns the status of each transform. If the task as a whole cannot run, the
 // cause becomes the reason of every transform that is not paused.
-func (o boundTask) etlStatus(status job.TaskStatus) ([]etl.Status, error) {
+func (bound boundTask) transformStatuses(status job.TaskStatus) ([]etl.Status, error) {
 	var list []etl.Status
 	var err error
-	if o.replica != nil {
-		list, err = o.replica.etl.Status(o.def, status.Progress.Position, status.Task.Paused)
+	if bound.replica != nil {
+		list, err = bound.replica.etl.Status(bound.def, status.Progress.Position, status.Task.Paused)
 	} else {
-		list, err = etl.SavedStatus(o.def, status.Progress.Position, status.Task.Paused, o.s.now())
+		list, err = etl.SavedStatus(bound.def, status.Progress.Position, status.Task.Paused, bound.service.now())
 	}
 	overall := baseDetails(status)
 	isTransformError := slices.ContainsFunc(list, func(s etl.Status) bool { return s.State == etl.Retrying }) && status.State != job.Stopped
-	missing := checkCredentials(o.d, o.def)
+	credentialsErr := checkCredentials(bound.record, bound.def)
 	for i := range list {
 		s := &list[i]
 		if overall.Status == Retrying && !isTransformError && s.State != etl.Paused {
 			s.State, s.Reason = etl.Retrying, overall.Reason
 		}
-		if missing != nil {
-			s.Reason = missing.Error()
+		if credentialsErr != nil {
+			s.Reason = credentialsErr.Error()
 		}
-		if o.s.cluster.Tag() != status.Owner.Tag {
+		if bound.service.cluster.Tag() != status.Owner.Tag {
 			s.BatchSize, s.Batches = 0, nil
 		}
 	}
 	return list, err
 }
 
-func etlDetails(o boundTask, status job.TaskStatus, details *Details) {
-	transforms, err := o.etlStatus(status)
+func addETLDetails(bound boundTask, status job.TaskStatus, details *Details) {
+	transforms, err := bound.transformStatuses(status)
 	if err != nil {
 		details.Reason = cmp.Or(details.Reason, err.Error())
 		return
 	}
-	sum := etl.Aggregate(transforms)
-	details.Status, details.Reason, details.NextTry, details.Guarantee, details.Note = string(sum.State), sum.Reason, sum.NextTry, sum.Guarantee, sum.Note
-	if o.replica != nil {
-		details.DeadLetters, details.HeldTombstones = new(int64(sum.DeadLetters)), &sum.HeldTombstones
+	aggregate := etl.Aggregate(transforms)
+	details.Status, details.Reason, details.NextTry, details.Guarantee, details.Note = string(aggregate.State), aggregate.Reason, aggregate.NextTry, aggregate.Guarantee, aggregate.Note
+	if bound.replica != nil {
+		details.DeadLetters, details.HeldTombstones = new(int64(aggregate.DeadLetters)), &aggregate.HeldTombstones
 	}
 }
 
-func etlLag(o boundTask, position string) (job.Lag, error) {
-	lag, err := o.replica.etl.Lag(o.def, position)
+func etlLag(bound boundTask, position string) (job.Lag, error) {
+	lag, err := bound.replica.etl.Lag(bound.def, position)
 	return job.Lag{Items: lag.Documents, More: lag.AtLeast, Since: lag.Oldest}, err
 }
 
 // etlPosition returns the change vector of a task with one transform. It returns the empty string
 // for several transforms, because no single vector describes their positions.
 func etlPosition(_ boundTask, position string) string {
-	if progress := etl.ReadProgress(position); len(progress) == 1 {
+	if progress := etl.ParseProgress(position); len(progress) == 1 {
 		return feed.ChangeVector(progress[0].Position)
 	}
 	return ""
@@ -108,9 +108,9 @@ func etlPosition(_ boundTask, position string) string {
 
 // addETLProperties adds the first URL of a Raven destination, which is the URL that the task tries
 // first.
-func addETLProperties(o boundTask, _ job.TaskStatus, properties map[string]any) {
-	stored, _ := o.d.ConnectionString(o.def.ConnectionString)
-	if to := RedactedConnection(o.d, stored); o.def.Kind == state.RavenEtlKind && len(to.URLs) > 0 {
-		properties["DestinationUrl"] = to.URLs[0]
+func addETLProperties(bound boundTask, _ job.TaskStatus, properties map[string]any) {
+	stored, _ := bound.record.ConnectionString(bound.def.ConnectionString)
+	if destination := RedactedConnection(bound.record, stored); bound.def.Kind == state.RavenEtlKind && len(destination.URLs) > 0 {
+		properties["DestinationUrl"] = destination.URLs[0]
 	}
 }

@@ -71,11 +71,11 @@ func (t sessionTerms) equal(other sessionTerms) bool {
 // nothing, not even whether the database exists.
 func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, error) {
 	st := s.cluster.State()
-	t, err := s.termsFor(st, peer)
+	terms, err := s.authorizePeer(st, peer)
 	if err != nil {
 		return nil, err
 	}
-	admission := &Admission{Response: s.responseFor(st, t, peer.IgnorePreferred), Caller: t.caller, service: s, peer: peer, terms: t}
+	admission := &Admission{Response: s.buildResponse(st, terms, peer.IgnorePreferred), Caller: terms.caller, service: s, peer: peer, terms: terms}
 	if admission.Response.Why != "" {
 		return admission, nil
 	}
@@ -91,79 +91,79 @@ func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, erro
 	if err := s.cluster.RequireVersion(ctx, "replication from another cluster", state.OngoingVersion); err != nil {
 		return nil, err
 	}
-	if admission.replica, err = s.replicas.Await(ctx, t.record.Name); err != nil {
+	if admission.replica, err = s.replicas.Await(ctx, terms.record.Name); err != nil {
 		return nil, err
 	}
-	if admission.replica.Record.ID != t.record.ID { // The name belongs to another database now.
-		return nil, &state.DatabaseMissingError{Name: t.record.Name}
+	if admission.replica.Record.ID != terms.record.ID { // The name belongs to another database now.
+		return nil, &state.DatabaseMissingError{Name: terms.record.Name}
 	}
 	return admission, admission.replica.external.checkCapacity()
 }
 
 // authorizePeer authenticates and authorizes a peer, and returns the terms on which it may
 // replicate in the state st.
-func (s *Service) termsFor(st *state.State, peer InboundPeer) (t sessionTerms, err error) {
-	t.record, _ = st.Database(peer.Database)
-	if t.record != nil && peer.Hub != "" {
-		t.task, _ = hubByName(t.record, peer.Hub)
+func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessionTerms, err error) {
+	terms.record, _ = st.Database(peer.Database)
+	if terms.record != nil && peer.Hub != "" {
+		terms.task, _ = hubByName(terms.record, peer.Hub)
 	}
-	registered, isRegistered, err := s.identifyPeer(&t, peer)
+	registeredPaths, isRegistered, err := s.identifyPeer(&terms, peer)
 	switch {
 	case err != nil:
-		return t, err
-	case t.record == nil || peer.DatabaseID != "" && peer.DatabaseID != t.record.ID:
-		return t, &state.DatabaseMissingError{Name: peer.Database}
-	case t.record.Disabled:
-		return t, &replica.DisabledError{Name: t.record.Name}
-	case t.record.Encrypted && !peer.TLS:
-		return t, &kindError{
+		return terms, err
+	case terms.record == nil || peer.DatabaseID != "" && peer.DatabaseID != terms.record.ID:
+		return terms, &state.DatabaseMissingError{Name: peer.Database}
+	case terms.record.Disabled:
+		return terms, &replica.DisabledError{Name: terms.record.Name}
+	case terms.record.Encrypted && !peer.TLS:
+		return terms, &kindError{
 			FaultKind: fault.Forbidden,
-			Text:      fmt.Sprintf("database %q is encrypted, and replicates only over TLS: use the https address", t.record.Name),
+			Text:      fmt.Sprintf("database %q is encrypted, and replicates only over TLS: use the https address", terms.record.Name),
 		}
 	case peer.Hub == "":
-		return t, nil
-	case t.task.Key == 0:
-		return t, errMissingHub(t.record, peer.Hub)
-	case t.record.Task(t.task.Task()).Paused:
-		return t, &kindError{FaultKind: fault.Unavailable, Text: fmt.Sprintf("hub %q is disabled", t.task.Name)}
+		return terms, nil
+	case terms.task.Key == 0:
+		return terms, errMissingHub(terms.record, peer.Hub)
+	case terms.record.Task(terms.task.Task()).Paused:
+		return terms, &kindError{FaultKind: fault.Unavailable, Text: fmt.Sprintf("hub %q is disabled", terms.task.Name)}
 	}
-	t.mentor = t.record.Task(t.task.Task()).Mentor
-	if t.hub, err = repldef.ParseHub(t.task.Definition); err != nil {
-		return t, err
+	terms.mentor = terms.record.Task(terms.task.Task()).Mentor
+	if terms.hub, err = repldef.ParseHub(terms.task.Definition); err != nil {
+		return terms, err
 	}
 	switch {
 	case isRegistered:
-		t.rights = t.hub.RightsOf(registered)
-	case t.hub.WithFiltering:
-		return t, errNoHubAccess(t.task.Name, "it filters")
-	case t.caller.May(access.WriteDatabase, peer.Database):
-		t.rights.Mode = repldef.HubToSink | repldef.SinkToHub
+		terms.rights = terms.hub.CertificateRights(registeredPaths)
+	case terms.hub.WithFiltering:
+		return terms, errNoHubAccess(terms.task.Name, "it filters")
+	case terms.caller.May(access.WriteDatabase, peer.Database):
+		terms.rights.Mode = repldef.HubToSink | repldef.SinkToHub
 	default:
-		t.rights.Mode = repldef.HubToSink
+		terms.rights.Mode = repldef.HubToSink
 	}
-	t.mode, err = t.hub.Grant(t.rights, peer.Mode)
-	return t, err
+	terms.mode, err = terms.hub.Grant(terms.rights, peer.Mode)
+	return terms, err
 }
 
 // identifyPeer sets terms.caller and checks its permission. A certificate that is registered for
 // the hub gets the rights of that registration, whatever other permissions it has.
-func (s *Service) identifyPeer(t *sessionTerms, peer InboundPeer) (paths repldef.Paths, isRegistered bool, err error) {
-	if t.task.Key != 0 && s.security != nil {
-		if found, ok, err := s.security.IdentifySink(hubID(t.record, t.task), peer.Chain); ok {
-			t.caller = access.Caller{Via: access.ViaCertificate, ID: found.Thumbprint, Name: found.Name}
+func (s *Service) identifyPeer(terms *sessionTerms, peer InboundPeer) (paths repldef.Paths, isRegistered bool, err error) {
+	if terms.task.Key != 0 && s.security != nil {
+		if found, ok, err := s.security.IdentifySink(hubID(terms.record, terms.task), peer.Chain); ok {
+			terms.caller = access.Caller{Via: access.ViaCertificate, ID: found.Thumbprint, Name: found.Name}
 			return repldef.Paths{HubToSink: found.HubToSink, SinkToHub: found.SinkToHub}, true, err
 		}
 	}
-	t.caller, err = peer.Caller()
+	terms.caller, err = peer.Caller()
 	switch {
 	case peer.Hub != "" && errcode.Of(err) == errcode.Unregistered:
 		return paths, false, errNoHubAccess(peer.Hub, "it does not exist, or this one is not registered or was revoked")
 	case err != nil:
 		return paths, false, err
 	case peer.Hub == "":
-		return paths, false, t.caller.Check(access.WriteDatabase, peer.Database)
+		return paths, false, terms.caller.Check(access.WriteDatabase, peer.Database)
 	}
-	return paths, false, t.caller.Check(access.ReadDatabase, peer.Database)
+	return paths, false, terms.caller.Check(access.ReadDatabase, peer.Database)
 }
 
 func errNoHubAccess(hub, reason string) error {
@@ -195,9 +195,9 @@ func errMissingHub(d *state.Database, name string) error {
 // buildResponse returns the URLs of the nodes that can serve a peer, and the reason if this node
 // will not. Unless the hub is pinned, any member of the database group can serve the peer, because
 // a peer behind a tunnel can reach only one node.
-func (s *Service) responseFor(st *state.State, t sessionTerms, ignorePreferred bool) dial.Response {
+func (s *Service) buildResponse(st *state.State, terms sessionTerms, ignorePreferred bool) dial.Response {
 	self := s.cluster.Tag()
-	response, tags, hub := dial.Response{DatabaseID: t.record.ID, NodeTag: self, Mode: t.mode}, slices.Clone(t.record.Topology.Members), t.record.Task(t.task.Task())
+	response, tags, hub := dial.Response{DatabaseID: terms.record.ID, NodeTag: self, Mode: terms.mode}, slices.Clone(terms.record.Topology.Members), terms.record.Task(terms.task.Task())
 	if i := slices.Index(tags, hub.Mentor); i >= 0 {
 		tags[0], tags[i] = tags[i], tags[0]
 	}
@@ -225,9 +225,9 @@ func (s *Service) responseFor(st *state.State, t sessionTerms, ignorePreferred b
 func (a *Admission) Serve(ctx context.Context, conn net.Conn) {
 	defer func() { _ = conn.Close() }() // in case the session does not start
 	s, rep := a.service, a.replica
-	session, err := a.session()
+	session, err := a.newSession()
 	if err == nil {
-		err = rep.external.run(ctx, s, a.check, func(ctx context.Context) error { return rep.Links.Exchange(ctx, conn, session) })
+		err = rep.external.run(ctx, s, a.recheck, func(ctx context.Context) error { return rep.Links.Exchange(ctx, conn, session) })
 	}
 	if _, refused := errors.AsType[*replication.RefusedError](err); refused {
 		s.log.Warn("replication with another cluster refused", "db", rep.Record.Name, "from", a.peer.Address, "err", err)
@@ -236,27 +236,27 @@ func (a *Admission) Serve(ctx context.Context, conn net.Conn) {
 	}
 }
 
-func (a *Admission) session() (replication.Session, error) {
-	t := a.terms
-	session := replication.Session{Peer: t.caller.Name, Address: a.peer.Address}
-	if t.task.Key == 0 {
+func (a *Admission) newSession() (replication.Session, error) {
+	terms := a.terms
+	session := replication.Session{Peer: terms.caller.Name, Address: a.peer.Address}
+	if terms.task.Key == 0 {
 		session.Receive = &replication.Flow{}
 		return session, nil
 	}
-	send, err1 := flowOf(t.mode, repldef.HubToSink, t.rights.HubToSink)
-	receive, err2 := flowOf(t.mode, repldef.SinkToHub, t.rights.SinkToHub)
+	send, sendErr := allowedFlow(terms.mode, repldef.HubToSink, terms.rights.HubToSink)
+	receive, receiveErr := allowedFlow(terms.mode, repldef.SinkToHub, terms.rights.SinkToHub)
 	if receive != nil {
-		receive.PreventDeletions = t.hub.PreventsDeletions()
+		receive.PreventDeletions = terms.hub.PreventsDeletions()
 	}
-	session.Link, session.Send, session.Receive, session.Delay = linkName(t.task), send, receive, t.hub.Delay.Duration()
-	return session, cmp.Or(err1, err2)
+	session.Link, session.Send, session.Receive, session.Delay = linkName(terms.task), send, receive, terms.hub.Delay.Duration()
+	return session, cmp.Or(sendErr, receiveErr)
 }
 
 // recheck returns an error unless the peer would be admitted in the state st, and on the same
 // terms.
-func (a *Admission) check(st *state.State) error {
-	t, err := a.service.termsFor(st, a.peer)
-	if err == nil && (!t.equal(a.terms) || a.service.responseFor(st, t, true).Why != "") {
+func (a *Admission) recheck(st *state.State) error {
+	terms, err := a.service.authorizePeer(st, a.peer)
+	if err == nil && (!terms.equal(a.terms) || a.service.buildResponse(st, terms, true).Why != "") {
 		return errTermsChanged
 	}
 	return err

@@ -49,26 +49,26 @@ func (s *Service) HubAccesses(ctx context.Context, database, hub string) ([]secu
 }
 
 // PutHubAccess allows a certificate to connect to a hub, or changes its name and paths.
-func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, name string, c *x509.Certificate, paths repldef.Paths) error {
+func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, name string, certificate *x509.Certificate, paths repldef.Paths) error {
 	d, def, err := s.findHub(ctx, database, hub)
 	if err != nil {
 		return err
 	}
-	parsed, err := repldef.ParseHub(def.Definition)
+	hubDef, err := repldef.ParseHub(def.Definition)
 	switch err = cmp.Or(err, paths.Check()); {
 	case err != nil:
 		return err
 	case s.security == nil:
 		return errHubsUnsecured
-	case parsed.WithFiltering && paths.Directions() == 0:
+	case hubDef.WithFiltering && paths.Directions() == 0:
 		return &kindError{
 			FaultKind: fault.Invalid,
 			Text: fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`,
 				def.Name),
 		}
 	}
-	a := security.HubAccess{Hub: hubID(d, def), Name: name, HubToSink: paths.HubToSink, SinkToHub: paths.SinkToHub}
-	return s.awaitAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, a, c))
+	hubAccess := security.HubAccess{Hub: hubID(d, def), Name: name, HubToSink: paths.HubToSink, SinkToHub: paths.SinkToHub}
+	return s.awaitAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, hubAccess, certificate))
 }
 
 // DeleteHubAccess revokes the access of a certificate to a hub.

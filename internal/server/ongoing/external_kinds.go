@@ -35,14 +35,14 @@ func sinkKind() kindHooks {
 	return kindHooks{Check: checkSink, Run: runSink, Lag: linkLag, Details: addLinkDetails, AddProperties: addSinkProperties}
 }
 
-func checkExternal(o boundTask, _ state.OngoingTask, change *Change) error {
+func checkExternal(bound boundTask, _ state.OngoingTask, change *Change) error {
 	_, err := repldef.ParseExternal(change.Definition)
-	return cmp.Or(err, o.checkTLS())
+	return cmp.Or(err, bound.checkTLS())
 }
 
-func checkHub(o boundTask, _ state.OngoingTask, change *Change) error {
+func checkHub(bound boundTask, _ state.OngoingTask, change *Change) error {
 	hub, err := repldef.ParseHub(change.Definition)
-	if err == nil && hub.WithFiltering && o.s.security == nil {
+	if err == nil && hub.WithFiltering && bound.service.security == nil {
 		return errHubsUnsecured
 	}
 	return err
@@ -50,23 +50,23 @@ func checkHub(o boundTask, _ state.OngoingTask, change *Change) error {
 
 // checkSink validates a sink. It keeps the stored certificate unless the change includes one; an
 // empty certificate removes the stored one.
-func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
+func checkSink(bound boundTask, old state.OngoingTask, change *Change) error {
 	_, err := repldef.ParseSink(change.Definition)
-	if err := cmp.Or(err, o.checkTLS()); err != nil {
+	if err := cmp.Or(err, bound.checkTLS()); err != nil {
 		return err
 	}
 	if _, sent := change.Secrets[SinkCertificateProperty]; !sent {
-		if change.Secrets, err = o.s.taskSecrets(o.d, old); err != nil {
+		if change.Secrets, err = bound.service.taskSecrets(bound.record, old); err != nil {
 			return err
 		}
 	}
-	m := propertiesOf(change.Definition)
+	properties := parseProperties(change.Definition)
 	for _, name := range taskdef.SecretProperties {
-		if delete(m, name); change.Secrets[SinkCertificateProperty] != "" && change.Secrets[name] != "" {
-			m.set(name, redact.Mask)
+		if delete(properties, name); change.Secrets[SinkCertificateProperty] != "" && change.Secrets[name] != "" {
+			properties.set(name, redact.Mask)
 		}
 	}
-	if change.Definition = state.MustMarshal(m); change.Secrets[SinkCertificateProperty] == "" {
+	if change.Definition = state.MustMarshal(properties); change.Secrets[SinkCertificateProperty] == "" {
 		change.Secrets = nil
 		return nil
 	}
@@ -76,19 +76,19 @@ func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
 
 // checkTLS rejects a destination without TLS for an encrypted database. The dialer would reject it
 // too, but only when the task runs.
-func (o boundTask) checkTLS() error {
-	urls := o.redactedTarget().URLs
-	if i := slices.IndexFunc(urls, func(u string) bool { return !strings.HasPrefix(strings.ToLower(u), "https://") }); i >= 0 && o.d.Encrypted {
+func (bound boundTask) checkTLS() error {
+	urls := bound.redactedTarget().URLs
+	if i := slices.IndexFunc(urls, func(u string) bool { return !strings.HasPrefix(strings.ToLower(u), "https://") }); i >= 0 && bound.record.Encrypted {
 		return &kindError{
 			FaultKind: fault.Invalid,
-			Text:      fmt.Sprintf("database %q is encrypted, and %s does not use TLS: use an https address", o.d.Name, urls[i]),
+			Text:      fmt.Sprintf("database %q is encrypted, and %s does not use TLS: use an https address", bound.record.Name, urls[i]),
 		}
 	}
 	return nil
 }
 
-func (o boundTask) sinkCertificate() (*cert.Pair, error) {
-	secrets, err := o.s.taskSecrets(o.d, o.def)
+func (bound boundTask) sinkCertificate() (*cert.Pair, error) {
+	secrets, err := bound.service.taskSecrets(bound.record, bound.def)
 	if err != nil {
 		return nil, err
 	}
@@ -112,13 +112,13 @@ func parseSinkCertificate(secrets map[string]string) (*cert.Pair, error) {
 // HubJSON is like TaskJSON for a hub, but adds the defaults of properties that the definition
 // omits.
 func HubJSON(d *state.Database, def state.OngoingTask) []byte {
-	m := propertiesOf(TaskJSON(d, def))
+	properties := parseProperties(TaskJSON(d, def))
 	hub, _ := repldef.ParseHub(def.Definition) // validated when the task was put
-	m.set("Mode", hub.Mode)
-	m.set("WithFiltering", hub.WithFiltering)
-	m.set("PreventDeletionsMode", cmp.Or(hub.PreventDeletionsMode, "None"))
-	m.set("DelayReplicationFor", timeSpan(hub.Delay.Duration()))
-	return state.MustMarshal(m)
+	properties.set("Mode", hub.Mode)
+	properties.set("WithFiltering", hub.WithFiltering)
+	properties.set("PreventDeletionsMode", cmp.Or(hub.PreventDeletionsMode, "None"))
+	properties.set("DelayReplicationFor", timeSpan(hub.Delay.Duration()))
+	return state.MustMarshal(properties)
 }
 
 func timeSpan(d time.Duration) timespan.Span { return timespan.Span(d) }

@@ -41,34 +41,34 @@ func parseLinkDetails(text string) (details linkDetails) {
 // outgoingLink holds the state of an external replication or a sink for one run of its job.
 type outgoingLink struct {
 	boundTask
-	handle  *job.Task
-	to      connection.String
-	query   url.Values
-	session func(granted repldef.Mode) (replication.Session, error)
+	handle     *job.Task
+	target     connection.String
+	query      url.Values
+	newSession func(granted repldef.Mode) (replication.Session, error)
 
 	dialer     *dial.Dialer
 	targetHash string
 }
 
-func runExternal(ctx context.Context, o boundTask, handle *job.Task) error {
-	def, err := repldef.ParseExternal(o.def.Definition)
+func runExternal(ctx context.Context, bound boundTask, handle *job.Task) error {
+	def, err := repldef.ParseExternal(bound.def.Definition)
 	if err != nil {
 		return err
 	}
-	l := outgoingLink{boundTask: o, handle: handle, session: func(repldef.Mode) (replication.Session, error) {
+	l := outgoingLink{boundTask: bound, handle: handle, newSession: func(repldef.Mode) (replication.Session, error) {
 		return replication.Session{Send: &replication.Flow{}, Delay: def.Delay.Duration()}, nil
 	}}
 	return l.reconnectLoop(ctx, "")
 }
 
-func runSink(ctx context.Context, o boundTask, handle *job.Task) error {
-	def, err := repldef.ParseSink(o.def.Definition)
+func runSink(ctx context.Context, bound boundTask, handle *job.Task) error {
+	def, err := repldef.ParseSink(bound.def.Definition)
 	if err != nil {
 		return err
 	}
 	var certPEM []byte
 	if def.Certificate != "" {
-		pair, err := o.sinkCertificate()
+		pair, err := bound.sinkCertificate()
 		if err == nil {
 			certPEM, err = pair.PEM()
 		}
@@ -76,11 +76,11 @@ func runSink(ctx context.Context, o boundTask, handle *job.Task) error {
 			return err
 		}
 	}
-	l := outgoingLink{boundTask: o, handle: handle, query: url.Values{"hub": {def.HubName}, "mode": {def.Mode.String()}}}
-	l.session = func(granted repldef.Mode) (replication.Session, error) {
-		receive, err1 := flowOf(def.Mode&granted, repldef.HubToSink, def.HubToSink)
-		send, err2 := flowOf(def.Mode&granted, repldef.SinkToHub, def.SinkToHub)
-		return replication.Session{Send: send, Receive: receive}, cmp.Or(err1, err2)
+	l := outgoingLink{boundTask: bound, handle: handle, query: url.Values{"hub": {def.HubName}, "mode": {def.Mode.String()}}}
+	l.newSession = func(granted repldef.Mode) (replication.Session, error) {
+		receive, receiveErr := allowedFlow(def.Mode&granted, repldef.HubToSink, def.HubToSink)
+		send, sendErr := allowedFlow(def.Mode&granted, repldef.SinkToHub, def.SinkToHub)
+		return replication.Session{Send: send, Receive: receive}, cmp.Or(receiveErr, sendErr)
 	}
 	return l.reconnectLoop(ctx, string(certPEM))
 }
@@ -92,27 +92,27 @@ func (l *outgoingLink) reconnectLoop(ctx context.Context, certificate string) er
 		return err
 	}
 	defer l.dialer.Close()
-	defer l.replica.external.nextTry.Delete(l.def.Key)
-	jitter, failingSince, lastLogged := l.s.node.NewRand(), time.Now(), ""
+	defer l.replica.external.nextAttempt.Delete(l.def.Key)
+	jitter, failingSince, lastLogged := l.service.node.NewRand(), time.Now(), ""
 	for {
-		lasted, err := l.runSession(ctx)
+		duration, err := l.runSession(ctx)
 		if l.setDetails(linkDetails{}); ctx.Err() != nil {
 			return nil
 		}
-		if lasted >= backoffResetAfter {
+		if duration >= backoffResetAfter {
 			failingSince, lastLogged = time.Now(), ""
 		}
 		// After errTermsChanged, this run of the job is about to be canceled, so there is nothing
 		// to report.
-		if err = l.to.Redact(err); !errors.Is(err, errTermsChanged) {
+		if err = l.target.Redact(err); !errors.Is(err, errTermsChanged) {
 			if l.handle.Report(err); err.Error() != lastLogged {
 				lastLogged = err.Error()
-				l.s.log.Warn("replication with another cluster failed, retrying", "db", l.d.Name, "task", l.def.Name, "err", err)
-				l.publish(ctx)
+				l.service.log.Warn("replication with another cluster failed, retrying", "db", l.record.Name, "task", l.def.Name, "err", err)
+				l.publishStatus(ctx)
 			}
 		}
 		backoff := reconnectBackoff(time.Since(failingSince), jitter.Float64())
-		l.replica.external.nextTry.Store(l.def.Key, l.s.now().Add(backoff))
+		l.replica.external.nextAttempt.Store(l.def.Key, l.service.now().Add(backoff))
 		select {
 		case <-time.After(backoff):
 		case <-ctx.Done():
@@ -130,20 +130,20 @@ func reconnectBackoff(failingFor time.Duration, jitter float64) time.Duration {
 }
 
 func (l *outgoingLink) prepare(certificate string) error {
-	to, node, err := l.resolveConnection()
+	target, node, err := l.resolveConnection()
 	if err != nil {
 		return err
 	}
-	settings := to.RavenSettings
+	settings := target.RavenSettings
 	// AllowEtlOnNonEncryptedChannel does not apply to replication
-	if node.RequireTLS = l.d.Encrypted; certificate != "" {
+	if node.RequireTLS = l.record.Encrypted; certificate != "" {
 		settings.APIKey, settings.Certificate = "", certificate
 	}
 	if l.dialer, err = dial.New(settings, node); err != nil {
 		return err
 	}
-	sum := sha256.Sum256(state.MustMarshal([]any{to.Database, to.URLs}))
-	l.to, l.targetHash = to, hex.EncodeToString(sum[:8])
+	sum := sha256.Sum256(state.MustMarshal([]any{target.Database, target.URLs}))
+	l.target, l.targetHash = target, hex.EncodeToString(sum[:8])
 	// Reuse the saved addresses only if they were learned for the same destination.
 	if saved := parseLinkDetails(l.handle.Details()); saved.Of == l.targetHash {
 		l.dialer.Known = saved.Known
@@ -154,7 +154,7 @@ func (l *outgoingLink) prepare(certificate string) error {
 
 // runSession connects once, and returns when the connection ends. duration is how long the session
 // was established. The error is never nil.
-func (l *outgoingLink) runSession(ctx context.Context) (lasted time.Duration, err error) {
+func (l *outgoingLink) runSession(ctx context.Context) (duration time.Duration, err error) {
 	if err := l.handle.Confirm(ctx); err != nil {
 		return 0, err
 	}
@@ -163,38 +163,38 @@ func (l *outgoingLink) runSession(ctx context.Context) (lasted time.Duration, er
 		return 0, err
 	}
 	defer func() { _ = conn.Close() }() // in case the session does not start
-	session, err := l.session(conn.Mode)
+	session, err := l.newSession(conn.Mode)
 	if err != nil {
 		return 0, err
 	}
 	established := make(chan struct{})
 	session.Link, session.Address, session.Established = linkName(l.def), conn.URL, func() { close(established) }
-	ended := make(chan error, 1)
+	result := make(chan error, 1)
 	go func() {
-		ended <- l.replica.external.run(ctx, l.s, l.check, func(ctx context.Context) error { return l.replica.Links.Exchange(ctx, conn, session) })
+		result <- l.replica.external.run(ctx, l.service, l.checkUnchanged, func(ctx context.Context) error { return l.replica.Links.Exchange(ctx, conn, session) })
 	}()
 	select {
 	case <-established:
 		since := time.Now()
-		l.setDetails(linkDetails{From: l.s.cluster.Tag(), To: conn.NodeTag, Mode: conn.Mode})
+		l.setDetails(linkDetails{From: l.service.cluster.Tag(), To: conn.NodeTag, Mode: conn.Mode})
 		l.handle.Connected()
-		l.publish(ctx)
-		err = <-ended
-		lasted = time.Since(since)
-	case err = <-ended:
+		l.publishStatus(ctx)
+		err = <-result
+		duration = time.Since(since)
+	case err = <-result:
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok { // drop the local port, which differs for each connection
 		err = op.Err
 	} else if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errors.New("the other side has closed it")
 	}
-	return lasted, fmt.Errorf("the connection to %s has ended: %w", conn.URL, err)
+	return duration, fmt.Errorf("the connection to %s has ended: %w", conn.URL, err)
 }
 
 // checkUnchanged returns errTermsChanged if the task was changed, paused or deleted. That ends the
 // session at once, whereas the job's context is canceled a moment later.
-func (l *outgoingLink) check(st *state.State) error {
-	if d, ok := st.Database(l.d.Name); ok {
+func (l *outgoingLink) checkUnchanged(st *state.State) error {
+	if d, ok := st.Database(l.record.Name); ok {
 		if def, ok := d.OngoingByKey(l.def.Key); ok && def.Etag == l.def.Etag && !d.Task(def.Task()).Paused {
 			return nil
 		}
@@ -209,7 +209,7 @@ func (l *outgoingLink) setDetails(details linkDetails) {
 
 // publishStatus saves the task's progress, so that all nodes report the new status at once and not
 // after a few seconds.
-func (l *outgoingLink) publish(ctx context.Context) {
+func (l *outgoingLink) publishStatus(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
 	defer cancel()
 	_ = l.handle.Save(ctx) // on failure, a later save includes the status

@@ -21,10 +21,10 @@ import (
 // externalSessions tracks the connections of one open database with other clusters. A session
 // continues only while the definition and the rights that allowed it stay the same.
 type externalSessions struct {
-	nextTry sync.Map // maps the key of a task that waits to reconnect to the time.Time of its next attempt
+	nextAttempt sync.Map // maps the key of a task that waits to reconnect to the time.Time of its next attempt
 
 	mu         sync.Mutex // guards the fields below
-	all        map[*externalSession]struct{}
+	active     map[*externalSession]struct{}
 	lastInputs sessionInputs // the inputs at the last call of revalidate
 	closed     bool
 	running    sync.WaitGroup
@@ -38,8 +38,8 @@ type externalSession struct {
 // sessionInputs is the part of the cluster's state on which sessions depend. Sessions are
 // revalidated only when it changes.
 type sessionInputs struct {
-	tasks    string
-	accesses *state.SecurityTable
+	tasks       string
+	hubAccesses *state.SecurityTable
 }
 
 var (
@@ -49,16 +49,16 @@ var (
 
 // run registers a session and calls exchange with a context that is canceled when check fails. The
 // error is never nil.
-func (x *externalSessions) run(
+func (es *externalSessions) run(
 	ctx context.Context, s *Service, check func(*state.State) error, exchange func(context.Context) error,
 ) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	session := &externalSession{check: check, cancel: cancel}
-	if err := x.add(session); err != nil {
+	if err := es.add(session); err != nil {
 		return err
 	}
-	defer x.remove(session)
+	defer es.remove(session)
 	// Check again, because revalidate did not see this session if the state changed between the
 	// caller's check and add.
 	if err := check(s.cluster.State()); err != nil {
@@ -90,32 +90,32 @@ func (session *externalSession) watch(ctx context.Context, s *Service) error {
 	}
 }
 
-func (x *externalSessions) add(session *externalSession) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if err := x.checkCapacityLocked(); err != nil {
+func (es *externalSessions) add(session *externalSession) error {
+	es.mu.Lock()
+	defer es.mu.Unlock()
+	if err := es.checkCapacityLocked(); err != nil {
 		return err
 	}
-	if x.all == nil {
-		x.all = map[*externalSession]struct{}{}
+	if es.active == nil {
+		es.active = map[*externalSession]struct{}{}
 	}
-	x.all[session] = struct{}{}
-	x.running.Add(1)
+	es.active[session] = struct{}{}
+	es.running.Add(1)
 	return nil
 }
 
 // checkCapacity returns the error that add would return now, if any.
-func (x *externalSessions) checkCapacity() error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.checkCapacityLocked()
+func (es *externalSessions) checkCapacity() error {
+	es.mu.Lock()
+	defer es.mu.Unlock()
+	return es.checkCapacityLocked()
 }
 
-func (x *externalSessions) checkCapacityLocked() error {
+func (es *externalSessions) checkCapacityLocked() error {
 	switch {
-	case x.closed:
+	case es.closed:
 		return errReplicaClosed
-	case len(x.all) >= externalSessionsMax:
+	case len(es.active) >= externalSessionsMax:
 		return &kindError{
 			FaultKind: fault.Unavailable,
 			Text: fmt.Sprintf("the database has %d connections with other clusters on this node, which is the limit",
@@ -125,27 +125,27 @@ func (x *externalSessions) checkCapacityLocked() error {
 	return nil
 }
 
-func (x *externalSessions) remove(session *externalSession) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	delete(x.all, session)
-	x.running.Done()
+func (es *externalSessions) remove(session *externalSession) {
+	es.mu.Lock()
+	defer es.mu.Unlock()
+	delete(es.active, session)
+	es.running.Done()
 }
 
 // revalidate cancels the sessions that the new state st no longer allows. It runs before the
 // request that changed the state gets its response.
-func (x *externalSessions) revalidate(st *state.State, d *state.Database, tag string) {
+func (es *externalSessions) revalidate(st *state.State, d *state.Database, tag string) {
 	var toCheck []*externalSession
-	x.mu.Lock()
-	if len(x.all) == 0 {
-		x.lastInputs = sessionInputs{}
-	} else if inputs := currentSessionInputs(st, d, tag); inputs != x.lastInputs {
-		x.lastInputs = inputs
-		for session := range x.all {
+	es.mu.Lock()
+	if len(es.active) == 0 {
+		es.lastInputs = sessionInputs{}
+	} else if inputs := currentSessionInputs(st, d, tag); inputs != es.lastInputs {
+		es.lastInputs = inputs
+		for session := range es.active {
 			toCheck = append(toCheck, session)
 		}
 	}
-	x.mu.Unlock()
+	es.mu.Unlock()
 	for _, session := range toCheck {
 		if err := session.check(st); err != nil {
 			session.cancel(err)
@@ -162,18 +162,18 @@ func currentSessionInputs(st *state.State, d *state.Database, tag string) sessio
 			fmt.Fprintln(&text, def.Etag, t.Paused, t.Mentor, t.Pinned)
 		}
 	}
-	return sessionInputs{tasks: text.String(), accesses: st.Security(security.HubAccessKind)}
+	return sessionInputs{tasks: text.String(), hubAccesses: st.Security(security.HubAccessKind)}
 }
 
 // close ends all sessions, and waits for them.
-func (x *externalSessions) close() {
-	x.mu.Lock()
-	x.closed = true
-	for session := range x.all {
+func (es *externalSessions) close() {
+	es.mu.Lock()
+	es.closed = true
+	for session := range es.active {
 		session.cancel(errReplicaClosed)
 	}
-	x.mu.Unlock()
-	x.running.Wait()
+	es.mu.Unlock()
+	es.running.Wait()
 }
 
 func isExternalKind(kind string) bool {
@@ -211,7 +211,7 @@ func externalLink(def state.OngoingTask) (link replication.Link, ok bool) {
 
 // allowedFlow returns the flow that one side allows in a direction, or nil if mode does not include
 // the direction. Empty paths mean all documents.
-func flowOf(mode, direction repldef.Mode, paths []string) (*replication.Flow, error) {
+func allowedFlow(mode, direction repldef.Mode, paths []string) (*replication.Flow, error) {
 	if !mode.Has(direction) {
 		return nil, nil
 	}

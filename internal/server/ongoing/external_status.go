@@ -14,42 +14,42 @@ import (
 )
 
 // peers returns this node's status of the remote databases with which the task has replicated.
-func (o boundTask) peers() []replication.PeerStatus {
-	if o.replica == nil {
+func (bound boundTask) peers() []replication.PeerStatus {
+	if bound.replica == nil {
 		return nil
 	}
-	return o.replica.Links.Peers(linkName(o.def))
+	return bound.replica.Links.Peers(linkName(bound.def))
 }
 
 // sendsChanges reports whether the task sends changes to another cluster.
-func (o boundTask) sends() bool {
-	link, _ := externalLink(o.def)
+func (bound boundTask) sendsChanges() bool {
+	link, _ := externalLink(bound.def)
 	return link.Sends
 }
 
 // redactedTarget returns the settings of the task's connection string with masks in place of
 // secrets, or the zero value if the connection string does not exist.
-func (o boundTask) redactedTarget() connection.RavenSettings {
-	stored, ok := o.d.ConnectionString(o.def.ConnectionString)
+func (bound boundTask) redactedTarget() connection.RavenSettings {
+	stored, ok := bound.record.ConnectionString(bound.def.ConnectionString)
 	if !ok {
 		return connection.RavenSettings{}
 	}
-	return RedactedConnection(o.d, stored).RavenSettings
+	return RedactedConnection(bound.record, stored).RavenSettings
 }
 
 // linkLag returns the lag of the remote database that is furthest behind. A sink that only receives
 // cannot know its own lag.
-func linkLag(o boundTask, _ string) (job.Lag, error) {
-	if !o.sends() {
+func linkLag(bound boundTask, _ string) (job.Lag, error) {
+	if !bound.sendsChanges() {
 		return job.Lag{}, errNoLag
 	}
 	var worst replication.Lag
-	for _, p := range o.peers() {
+	for _, p := range bound.peers() {
 		worst.Items, worst.Duration = max(worst.Items, p.Behind.Items), max(worst.Duration, p.Behind.Duration)
 	}
 	lag := job.Lag{Items: worst.Items}
 	if worst.Items > 0 {
-		lag.Since = o.s.now().Add(-worst.Duration)
+		lag.Since = bound.service.now().Add(-worst.Duration)
 	}
 	return lag, nil
 }
@@ -61,27 +61,27 @@ func activeLink(status job.TaskStatus) (link linkDetails, ok bool) {
 	return link, status.State == job.Active && link.From != "" && link.From == status.Owner.Tag
 }
 
-func addLinkDetails(o boundTask, status job.TaskStatus, details *Details) {
+func addLinkDetails(bound boundTask, status job.TaskStatus, details *Details) {
 	var notes []string
 	switch link, ok := activeLink(status); {
 	case ok:
 		notes = append(notes, fmt.Sprintf("Connected to %s (node %s).", link.Known.Last, link.To))
-		if sink, err := repldef.ParseSink(o.def.Definition); err == nil && link.Mode != 0 && link.Mode != sink.Mode {
+		if sink, err := repldef.ParseSink(bound.def.Definition); err == nil && link.Mode != 0 && link.Mode != sink.Mode {
 			notes = append(notes, fmt.Sprintf("The hub allows only %s.", link.Mode))
 		}
 	case details.Status == Running:
 		details.Status = Idle
-	case details.Status == Retrying && o.replica != nil:
+	case details.Status == Retrying && bound.replica != nil:
 		// only the owner knows the time of the next attempt
-		if at, ok := o.replica.external.nextTry.Load(o.def.Key); ok {
-			details.NextTry, _ = at.(time.Time)
+		if nextAttempt, ok := bound.replica.external.nextAttempt.Load(bound.def.Key); ok {
+			details.NextTry, _ = nextAttempt.(time.Time)
 		}
 	}
-	o.addPeerDetails(o.peers(), notes, details)
+	bound.addPeerDetails(bound.peers(), notes, details)
 }
 
-func addHubDetails(o boundTask, _ job.TaskStatus, details *Details) {
-	peers, connectedCount := o.peers(), 0
+func addHubDetails(bound boundTask, _ job.TaskStatus, details *Details) {
+	peers, connectedCount := bound.peers(), 0
 	for _, p := range peers {
 		if p.Connected {
 			connectedCount++
@@ -90,11 +90,11 @@ func addHubDetails(o boundTask, _ job.TaskStatus, details *Details) {
 	if connectedCount == 0 && details.Status == Running {
 		details.Status = Idle
 	}
-	o.addPeerDetails(peers, []string{fmt.Sprintf("Sinks connected to node %s: %d.", o.s.cluster.Tag(), connectedCount)}, details)
+	bound.addPeerDetails(peers, []string{fmt.Sprintf("Sinks connected to node %s: %d.", bound.service.cluster.Tag(), connectedCount)}, details)
 }
 
-func (o boundTask) addPeerDetails(peers []replication.PeerStatus, notes []string, details *Details) {
-	if o.replica != nil && o.sends() {
+func (bound boundTask) addPeerDetails(peers []replication.PeerStatus, notes []string, details *Details) {
+	if bound.replica != nil && bound.sendsChanges() {
 		details.HeldTombstones = new(int64)
 		for _, p := range peers {
 			*details.HeldTombstones = max(*details.HeldTombstones, p.HeldTombstones)
@@ -125,23 +125,23 @@ func addLinkProperties(status job.TaskStatus, properties map[string]any) {
 	}
 }
 
-func addExternalProperties(o boundTask, status job.TaskStatus, properties map[string]any) {
+func addExternalProperties(bound boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
-	def, _ := repldef.ParseExternal(o.def.Definition) // validated when the task was put
+	def, _ := repldef.ParseExternal(bound.def.Definition) // validated when the task was put
 	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())
 }
 
-func addSinkProperties(o boundTask, status job.TaskStatus, properties map[string]any) {
+func addSinkProperties(bound boundTask, status job.TaskStatus, properties map[string]any) {
 	addLinkProperties(status, properties)
-	def, _ := repldef.ParseSink(o.def.Definition) // validated when the task was put
+	def, _ := repldef.ParseSink(bound.def.Definition) // validated when the task was put
 	properties["HubName"], properties["HubDefinitionName"], properties["Mode"], properties["AccessName"] = def.HubName, def.HubName, def.Mode, def.AccessName
 	properties["AllowedHubToSinkPaths"], properties["AllowedSinkToHubPaths"], properties["CertificatePublicKey"] = def.HubToSink, def.SinkToHub, nil
-	if pair, err := o.sinkCertificate(); err == nil {
+	if pair, err := bound.sinkCertificate(); err == nil {
 		properties["CertificatePublicKey"] = base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
 	}
 }
 
-func addHubProperties(o boundTask, _ job.TaskStatus, properties map[string]any) {
-	def, _ := repldef.ParseHub(o.def.Definition) // validated when the task was put
+func addHubProperties(bound boundTask, _ job.TaskStatus, properties map[string]any) {
+	def, _ := repldef.ParseHub(bound.def.Definition) // validated when the task was put
 	properties["Mode"], properties["DelayReplicationFor"], properties["DestinationUrl"], properties["DestinationDatabase"] = def.Mode, timeSpan(def.Delay.Duration()), nil, nil
 }

@@ -14,7 +14,7 @@ import (
 // propertyMap holds the JSON properties of a definition, by name.
 type propertyMap taskdef.Properties
 
-func propertiesOf(text []byte) propertyMap { return propertyMap(taskdef.PropertiesOf(text)) }
+func parseProperties(text []byte) propertyMap { return propertyMap(taskdef.DecodeProperties(text)) }
 
 // take decodes the named property into value, and removes it from m.
 func (m propertyMap) take(name string, value any) error {
@@ -38,22 +38,22 @@ func TaskJSON(d *state.Database, t state.OngoingTask) json.RawMessage { return t
 // ETLKind returns the kind of the ETL task in text, from its EtlType or else from the type of its
 // connection string.
 func ETLKind(d *state.Database, text []byte) (string, error) {
-	m, err := taskdef.ParseProperties(text)
+	properties, err := taskdef.ParseProperties(text)
 	var etlType, name string
 	if err == nil {
-		err = errors.Join(m.Take("EtlType", &etlType), m.Take("ConnectionStringName", &name))
+		err = errors.Join(properties.Take("EtlType", &etlType), properties.Take("ConnectionStringName", &name))
 	}
 	if err != nil {
 		return "", err
 	}
 	for _, kind := range state.OngoingKinds {
-		_, has := d.ConnectionString(state.ConnectionName{Type: kind.Connection, Name: name})
-		if kind.IsEtl && (strings.EqualFold(etlType, kind.Connection) || etlType == "" && has) {
+		_, connectionExists := d.ConnectionString(state.ConnectionName{Type: kind.Connection, Name: name})
+		if kind.IsEtl && (strings.EqualFold(etlType, kind.Connection) || etlType == "" && connectionExists) {
 			return kind.Name, nil
 		}
 	}
 	if etlType == "" && name != "" {
-		return "", d.MissingConnection(state.ConnectionName{Name: name})
+		return "", d.MissingConnectionError(state.ConnectionName{Name: name})
 	}
 	if etlType == "" {
 		return state.RavenEtlKind, nil // older clients omit EtlType only for this kind
@@ -66,13 +66,13 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 // StoredJSON returns what TaskJSON would return after change was put. That can differ from the JSON
 // in change, because the Check hook of a kind may complete a definition. An invalid definition is
 // returned unchanged.
-func (s *Service) StoredJSON(d *state.Database, c Change) json.RawMessage {
-	cmd, err := s.preparePut(d, c)
+func (s *Service) StoredJSON(d *state.Database, change Change) json.RawMessage {
+	cmd, err := s.preparePut(d, change)
 	if err != nil {
-		kind, _ := state.FindOngoingKind(c.Kind)
+		kind, _ := state.FindOngoingKind(change.Kind)
 		cmd.Task = state.OngoingTask{
-			Kind: c.Kind, Name: c.Name, Definition: c.Definition,
-			ConnectionString: state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString},
+			Kind: change.Kind, Name: change.Name, Definition: change.Definition,
+			ConnectionString: state.ConnectionName{Type: kind.Connection, Name: change.ConnectionString},
 		}
 	}
 	return TaskJSON(d, cmd.Task)

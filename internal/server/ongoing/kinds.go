@@ -10,7 +10,7 @@ import (
 )
 
 // hooksForKind returns the hooks of a kind of ongoing task. All hooks are nil for an unknown kind.
-func kindOf(kind string) kindHooks {
+func hooksForKind(kind string) kindHooks {
 	switch kind {
 	case state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind:
 		return etlKind()
@@ -37,45 +37,45 @@ type kindHooks struct {
 	// it will be stored, but without its sealed secrets; it has a Key only if it replaces old. The
 	// masks in change.Secrets have been replaced already. Check may modify change.Definition and
 	// change.Secrets.
-	Check func(o boundTask, old state.OngoingTask, change *Change) error
+	Check func(bound boundTask, old state.OngoingTask, change *Change) error
 	// Run transfers data until ctx ends. After an error it is called again. The caller redacts
 	// secrets from the error. If Run is nil, the task has no work of its own.
-	Run func(ctx context.Context, o boundTask, handle *job.Task) error
+	Run func(ctx context.Context, bound boundTask, handle *job.Task) error
 	// Lag returns the work that remains for a task at position, according to this node's replica.
-	Lag func(o boundTask, position string) (job.Lag, error)
+	Lag func(bound boundTask, position string) (job.Lag, error)
 	// Position formats a position for operators. If it is nil, no position is shown.
-	Position func(o boundTask, position string) string
+	Position func(bound boundTask, position string) string
 	// Seek returns the position that corresponds to from, a starting point such as job.Beginning,
-	// or a *job.PointError. If Seek is nil, the task can only restart from the beginning, with an
+	// or a *job.StartingPointError. If Seek is nil, the task can only restart from the beginning, with an
 	// empty position.
-	Seek func(o boundTask, position, from string) (string, error)
+	Seek func(bound boundTask, position, from string) (string, error)
 	// Details corrects and extends the details that are reported for every kind of task. It never
 	// blocks.
-	Details func(o boundTask, status job.TaskStatus, details *Details)
+	Details func(bound boundTask, status job.TaskStatus, details *Details)
 	// AddProperties adds or replaces properties in the response of GET /task.
-	AddProperties func(o boundTask, status job.TaskStatus, properties map[string]any)
+	AddProperties func(bound boundTask, status job.TaskStatus, properties map[string]any)
 	// Test tests a connection string for this kind of task. If it is set, it is used instead of the
 	// Check method of the connection string's driver.
-	Test func(ctx context.Context, s *Service, d *state.Database, to connection.String, node connection.Node) load.Report
+	Test func(ctx context.Context, s *Service, d *state.Database, target connection.String, node connection.Node) load.Report
 }
 
 // boundTask is the definition of an ongoing task, bound to its database record and to this node's
 // replica.
 type boundTask struct {
-	s       *Service
+	service *Service
 	replica *Replica // nil if the replica is not open; never nil in Run, Lag and Seek
-	d       *state.Database
+	record  *state.Database
 	def     state.OngoingTask
 }
 
 // resolveConnection returns the task's connection string with its secrets, and the resources of the
 // node that it may use. It does not connect.
-func (o boundTask) resolveConnection() (connection.String, connection.Node, error) {
-	to, err := o.s.Connection(o.d, o.def.ConnectionString)
+func (bound boundTask) resolveConnection() (connection.String, connection.Node, error) {
+	target, err := bound.service.Connection(bound.record, bound.def.ConnectionString)
 	if err != nil {
-		return to, connection.Node{}, err
+		return target, connection.Node{}, err
 	}
-	node := o.s.loadNode(o.d, to)
-	node.RequireTLS = node.RequireTLS && string(propertiesOf(o.def.Definition)["AllowEtlOnNonEncryptedChannel"]) != "true"
-	return to, node, nil
+	node := bound.service.nodeResources(bound.record, target)
+	node.RequireTLS = node.RequireTLS && string(parseProperties(bound.def.Definition)["AllowEtlOnNonEncryptedChannel"]) != "true"
+	return target, node, nil
 }

@@ -39,8 +39,8 @@ func AddToRecord(d *state.Database) *state.Database {
 		}
 	}
 	for _, typ := range state.ConnectionTypes {
-		if stored, property := RedactedConnections(d, typ), state.RecordConnections(typ); len(stored) > 0 {
-			all := propertiesOf(d.Field(property))
+		if stored, property := RedactedConnections(d, typ), state.ConnectionStringsProperty(typ); len(stored) > 0 {
+			all := parseProperties(d.Field(property))
 			maps.Copy(all, stored)
 			view = view.WithField(property, state.MustMarshal(all))
 		}
@@ -51,13 +51,13 @@ func AddToRecord(d *state.Database) *state.Database {
 // RedactedConnections returns the connection strings of a type by name, with masks in place of
 // secrets.
 func RedactedConnections(d *state.Database, connectionType string) map[string]json.RawMessage {
-	named := map[string]json.RawMessage{}
+	byName := map[string]json.RawMessage{}
 	for _, c := range d.ConnectionStrings {
 		if c.Type == connectionType {
-			named[c.Name] = RedactedConnection(d, c).JSON()
+			byName[c.Name] = RedactedConnection(d, c).JSON()
 		}
 	}
-	return named
+	return byName
 }
 
 // PutRecord removes the entries that AddToRecord has added from a client's record, and calls
@@ -72,7 +72,7 @@ func (s *Service) PutRecord(
 		if i := slices.IndexFunc(state.OngoingKinds, func(k state.OngoingKind) bool { return k.Member == name }); i >= 0 && value.Kind() == jsondoc.Array {
 			return stripOngoingTasks(d, state.OngoingKinds[i], value)
 		}
-		if typ, ok := strings.CutSuffix(name, state.RecordConnections("")); ok &&
+		if typ, ok := strings.CutSuffix(name, state.ConnectionStringsProperty("")); ok &&
 			slices.Contains(state.ConnectionTypes, typ) && value.Kind() == jsondoc.Object {
 			return s.stripConnections(d, connection.Type(typ), value, &toStore)
 		}
@@ -96,16 +96,16 @@ func (s *Service) PutRecord(
 // if the client has modified one of them, because ignoring the modification would look like a
 // success.
 func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.Value) ([]byte, error) {
-	kept, before := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.Member)
+	kept, inactive := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.Member)
 	for item := range list.Items() {
 		var sent taskconfig.InactiveTask
 		_ = json.Unmarshal(item.Raw(), &sent) // the item may be any JSON value
-		t, missing := taskconfig.Ref{Kind: kind.Name, Name: sent.Name}.FindOngoing(d)
-		if missing != nil && sent.TaskID != 0 {
-			t, missing = taskconfig.Ref{Kind: kind.Name, ID: sent.TaskID}.FindOngoing(d)
+		t, findErr := taskconfig.Ref{Kind: kind.Name, Name: sent.Name}.FindOngoing(d)
+		if findErr != nil && sent.TaskID != 0 {
+			t, findErr = taskconfig.Ref{Kind: kind.Name, ID: sent.TaskID}.FindOngoing(d)
 		}
 		switch {
-		case missing != nil || slices.Contains(before, sent) && (sent.TaskID != t.ID || sent.Name != t.Name):
+		case findErr != nil || slices.Contains(inactive, sent) && (sent.TaskID != t.ID || sent.Name != t.Name):
 			kept = append(kept, item.Raw())
 		case !equivalentJSON(item.Raw(), TaskJSON(d, t)):
 			return nil, &state.OngoingConflictError{
@@ -121,10 +121,10 @@ func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.V
 // the record already contained, and the ones that cannot be stored as real connection strings. It
 // appends new and changed connection strings to toStore, and omits unchanged ones.
 func (s *Service) stripConnections(
-	d *state.Database, typ connection.Type, named jsondoc.Value, toStore *[]connection.String,
+	d *state.Database, typ connection.Type, byName jsondoc.Value, toStore *[]connection.String,
 ) ([]byte, error) {
-	kept, before := propertyMap{}, propertiesOf(d.Field(state.RecordConnections(string(typ))))
-	for name, value := range named.Fields() {
+	kept, existing := propertyMap{}, parseProperties(d.Field(state.ConnectionStringsProperty(string(typ))))
+	for name, value := range byName.Fields() {
 		c, err := connection.ParseAs(value.Raw(), typ, name)
 		old, exists := d.ConnectionString(state.ConnectionName{Type: string(typ), Name: name})
 		if exists && equivalentJSON(value.Raw(), RedactedConnection(d, old).JSON()) {
@@ -139,19 +139,19 @@ func (s *Service) stripConnections(
 		if err == nil {
 			err = (&state.ConnectionString{ConnectionName: connectionName(c), Definition: c.JSON()}).Check()
 		}
-		switch wasKept := before[name] != nil && equivalentJSON(value.Raw(), before[name]); {
+		switch wasInRecord := existing[name] != nil && equivalentJSON(value.Raw(), existing[name]); {
 		case exists && err != nil:
 			return nil, err
-		case err != nil && !wasKept && value.Kind() != jsondoc.Null: // no task could use this connection string
+		case err != nil && !wasInRecord && value.Kind() != jsondoc.Null: // no task could use this connection string
 			return nil, fmt.Errorf("connection string %q in the database record: %w", name, err)
-		case !exists && (err != nil || wasKept || !s.node.HasVersion(state.OngoingVersion)):
+		case !exists && (err != nil || wasInRecord || !s.node.HasVersion(state.OngoingVersion)):
 			kept[name] = value.Raw()
 		default:
 			*toStore = append(*toStore, c)
 		}
 	}
-	if len(kept) == named.Len() {
-		return named.Raw(), nil
+	if len(kept) == byName.Len() {
+		return byName.Raw(), nil
 	}
 	return state.MustMarshal(kept), nil
 }
@@ -171,7 +171,7 @@ func equivalentValues(property string, sent, shown any) bool {
 	case map[string]any:
 		known, ok := shown.(map[string]any)
 		for name, value := range sent {
-			if shownValue, has := known[name]; has && !equivalentValues(name, value, shownValue) {
+			if shownValue, found := known[name]; found && !equivalentValues(name, value, shownValue) {
 				return false
 			}
 		}

@@ -21,13 +21,13 @@ func (s *Service) ListServerWide(ctx context.Context, name string) []state.Serve
 // RedactedServerWideReplication returns a server-wide replication in the form in which clients put
 // it, with masks in place of secrets.
 func RedactedServerWideReplication(r state.ServerWideReplication) json.RawMessage {
-	m := propertiesOf(RedactedConnection(nil, r.To).JSON())
-	delete(m, "Type")
-	delete(m, "Database")
-	maps.Copy(m, propertiesOf(r.Task.Definition))
-	taskdef.Properties(m).SetCommon(r.Task, r.Paused, r.Assign)
-	m.set("ExcludedDatabases", append([]string{}, r.Excluded...))
-	return state.MustMarshal(m)
+	properties := parseProperties(RedactedConnection(nil, r.To).JSON())
+	delete(properties, "Type")
+	delete(properties, "Database")
+	maps.Copy(properties, parseProperties(r.Task.Definition))
+	taskdef.Properties(properties).SetCommon(r.Task, r.Paused, r.Assign)
+	properties.set("ExcludedDatabases", append([]string{}, r.Excluded...))
+	return state.MustMarshal(properties)
 }
 
 func findReplication(st *state.State, ref taskconfig.Ref) (state.ServerWideReplication, error) {
@@ -43,42 +43,42 @@ func findReplication(st *state.State, ref taskconfig.Ref) (state.ServerWideRepli
 // which it finds by TaskId or else by name. text is JSON as official clients send it, and may
 // include the credentials of a connection string. The caller must be an operator.
 func (s *Service) PutServerWide(ctx context.Context, requestID string, text []byte) (taskconfig.Result, error) {
-	c, err := Parse(state.ReplicationKind, text)
+	change, err := Parse(state.ReplicationKind, text)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
 	st := s.taskConfig.SyncedState(ctx)
-	old, err := findReplication(st, taskconfig.Ref{ID: c.ID, Name: c.Name})
-	if err != nil && c.ID != 0 {
+	old, err := findReplication(st, taskconfig.Ref{ID: change.ID, Name: change.Name})
+	if err != nil && change.ID != 0 {
 		return taskconfig.Result{}, err
 	}
-	r := state.ServerWideReplication{Paused: c.Disabled, Assign: c.assignment()}
-	m, to := propertiesOf(c.Definition), connection.String{Type: connection.Raven}
-	err = cmp.Or(m.take("ExcludedDatabases", &r.Excluded), m.take("TopologyDiscoveryUrls", &to.URLs),
-		m.take("ApiKey", &to.APIKey), m.take("Certificate", &to.Certificate),
-		m.take("Authority", &to.Authority), m.take("Database", new(string)))
+	repl := state.ServerWideReplication{Paused: change.Disabled, Assign: change.assignment()}
+	properties, target := parseProperties(change.Definition), connection.String{Type: connection.Raven}
+	err = cmp.Or(properties.take("ExcludedDatabases", &repl.Excluded), properties.take("TopologyDiscoveryUrls", &target.URLs),
+		properties.take("ApiKey", &target.APIKey), properties.take("Certificate", &target.Certificate),
+		properties.take("Authority", &target.Authority), properties.take("Database", new(string)))
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	to.Database = "*" // each database replicates to the database of the same name
-	to.Name = cmp.Or(c.Name, old.Task.Name, taskconfig.FreeName("External Replication", taskconfig.ServerWideReplications(st).HasName))
-	if r.To, err = s.prepareConnection(nil, old.To, to, true); err != nil {
+	target.Database = "*" // each database replicates to the database of the same name
+	target.Name = cmp.Or(change.Name, old.Task.Name, taskconfig.UnusedName("External Replication", taskconfig.ServerWideReplications(st).HasName))
+	if repl.To, err = s.prepareConnection(nil, old.To, target, true); err != nil {
 		return taskconfig.Result{}, err
 	}
-	c.Definition = state.MustMarshal(m)
-	r.Task = state.OngoingTask{
-		Key: old.Task.Key, ID: old.Task.ID, Etag: old.Task.Etag, Kind: c.Kind, Name: to.Name,
-		ConnectionString: r.To.ConnectionName, Definition: c.Definition,
+	change.Definition = state.MustMarshal(properties)
+	repl.Task = state.OngoingTask{
+		Key: old.Task.Key, ID: old.Task.ID, Etag: old.Task.Etag, Kind: change.Kind, Name: target.Name,
+		ConnectionString: repl.To.ConnectionName, Definition: change.Definition,
 	}
-	if check := kindOf(c.Kind).Check; check != nil { // check the task as if it were in an otherwise empty database
-		d := &state.Database{Name: to.Database, ConnectionStrings: []state.ConnectionString{r.To}}
+	if check := hooksForKind(change.Kind).Check; check != nil { // check the task as if it were in an otherwise empty database
+		d := &state.Database{Name: target.Database, ConnectionStrings: []state.ConnectionString{repl.To}}
 		d.ConnectionStrings[0].ServerWide = true
-		if err := check(boundTask{s: s, d: d, def: r.Task}, old.Task, &c); err != nil {
+		if err := check(boundTask{service: s, record: d, def: repl.Task}, old.Task, &change); err != nil {
 			return taskconfig.Result{}, err
 		}
 	}
-	r.Task.Definition = c.Definition
-	result, err := s.node.Propose(ctx, requestID, state.PutServerWideReplication{Replication: r})
+	repl.Task.Definition = change.Definition
+	result, err := s.node.Propose(ctx, requestID, state.PutServerWideReplication{Replication: repl})
 	return taskconfig.NewResult(cmp.Or(old.Task.ID, result.Index), result.Index, result.Outcomes), err
 }
 
@@ -96,8 +96,8 @@ func (s *Service) SetServerWideDisabled(ctx context.Context, requestID, name str
 // DeleteServerWide deletes an external replication for all databases.
 func (s *Service) DeleteServerWide(ctx context.Context, requestID, name string) (taskconfig.Result, error) {
 	st := s.taskConfig.SyncedState(ctx)
-	if before, ok := st.RequestResult(requestID); ok {
-		return taskconfig.NewResult(0, before.Index, before.Outcomes), nil
+	if previous, ok := st.RequestResult(requestID); ok {
+		return taskconfig.NewResult(0, previous.Index, previous.Outcomes), nil
 	}
 	r, err := findReplication(st, taskconfig.Ref{Name: name})
 	if err != nil {

@@ -38,7 +38,7 @@ type Status struct {
 }
 
 func (s *Service) bindTask(d *state.Database, def state.OngoingTask) boundTask {
-	return boundTask{s: s, replica: s.replicas.Find(d.Name, d.ID), d: d, def: def}
+	return boundTask{service: s, replica: s.replicas.Find(d.Name, d.ID), record: d, def: def}
 }
 
 // Status returns the status of an ongoing task without its lag. It never waits, and needs no
@@ -53,14 +53,14 @@ func (s *Service) Status(st *state.State, d *state.Database, def state.OngoingTa
 
 // Describe is like Status, for a caller that already has the task's job.TaskStatus.
 func (s *Service) Describe(d *state.Database, def state.OngoingTask, status job.TaskStatus) Status {
-	o, kind := s.bindTask(d, def), kindOf(def.Kind)
+	bound, hooks := s.bindTask(d, def), hooksForKind(def.Kind)
 	result := Status{OngoingTask: def, Status: status, Details: baseDetails(status)}
-	result.Status.Seekable = kind.Seek != nil
-	if kind.Position != nil {
-		result.Position = kind.Position(o, status.Progress.Position)
+	result.Status.Seekable = hooks.Seek != nil
+	if hooks.Position != nil {
+		result.Position = hooks.Position(bound, status.Progress.Position)
 	}
-	if kind.Details != nil {
-		kind.Details(o, status, &result.Details)
+	if hooks.Details != nil {
+		hooks.Details(bound, status, &result.Details)
 	}
 	if status.Task.Paused {
 		result.Details.Status, result.Details.NextTry = Paused, time.Time{}
@@ -69,9 +69,9 @@ func (s *Service) Describe(d *state.Database, def state.OngoingTask, status job.
 		return result
 	}
 	if stored, ok := d.ConnectionString(def.ConnectionString); ok {
-		to := RedactedConnection(d, stored)
-		result.Location = to.Location()
-		result.Driver, _ = to.Driver() // a connection string without a driver is reported when the task runs
+		target := RedactedConnection(d, stored)
+		result.Location = target.Location()
+		result.Driver, _ = target.Driver() // a connection string without a driver is reported when the task runs
 	}
 	// Missing credentials are reported even while the task is paused, for example after a restore.
 	if err := checkCredentials(d, def); err != nil {
@@ -97,7 +97,7 @@ func baseDetails(status job.TaskStatus) Details {
 // AddProperties adds the properties that are specific to the task's kind to a response of GET
 // /task.
 func (s *Service) AddProperties(d *state.Database, t Status, properties map[string]any) {
-	if add := kindOf(t.Kind).AddProperties; add != nil {
+	if add := hooksForKind(t.Kind).AddProperties; add != nil {
 		add(s.bindTask(d, t.OngoingTask), t.Status, properties)
 	}
 }

@@ -35,10 +35,10 @@ type writer struct {
 }
 
 // parseSchema parses the type in text. It records a syntax error in w.err, prefixed with location.
-func (w *writer) schemaFor(where, text string) schema {
+func (w *writer) parseSchema(location, text string) schema {
 	s, err := parseType(text)
 	if err != nil {
-		w.err = errors.Join(w.err, fmt.Errorf("%s: %w", where, err))
+		w.err = errors.Join(w.err, fmt.Errorf("%s: %w", location, err))
 	}
 	return s
 }
@@ -54,7 +54,7 @@ func (w *writer) tags() []any {
 func (w *writer) types() schema {
 	out := schema{}
 	for _, t := range w.spec.Types {
-		s := w.schemaFor(t.Name, t.Definition)
+		s := w.parseSchema(t.Name, t.Definition)
 		if t.Description != "" {
 			described := schema{"description": t.Description}
 			maps.Copy(described, s) // copy s, because it may be shared
@@ -130,13 +130,13 @@ func (w *writer) operation(group string, r *Route) schema {
 }
 
 // parameter returns the OpenAPI object for p. The argument in is "query" or "header".
-func (w *writer) parameter(where, in string, p Param) schema {
+func (w *writer) parameter(location, in string, p Param) schema {
 	name, required := strings.CutSuffix(p[0], "!")
-	text, fallback, hasDefault := strings.Cut(p[1], " = ")
-	s := w.schemaFor(where+" "+name, text)
+	text, defaultValue, hasDefault := strings.Cut(p[1], " = ")
+	s := w.parseSchema(location+" "+name, text)
 	if hasDefault {
-		withDefault := schema{"default": fallback}
-		if n, err := strconv.Atoi(fallback); err == nil {
+		withDefault := schema{"default": defaultValue}
+		if n, err := strconv.Atoi(defaultValue); err == nil {
 			withDefault["default"] = n
 		}
 		maps.Copy(withDefault, s)
@@ -173,22 +173,22 @@ func (w *writer) responses(r *Route) schema {
 		}
 	}
 	out["default"] = schema{
-		"description": "what went wrong", "content": schema{"application/json": schema{"schema": w.schemaFor("Failure", w.spec.Failure)}},
+		"description": "what went wrong", "content": schema{"application/json": schema{"schema": w.parseSchema("Failure", w.spec.Failure)}},
 	}
 	return out
 }
 
 // addContent adds a body to the content map of a request or response.
-func (w *writer) addContent(where, text string, to schema) {
+func (w *writer) addContent(location, text string, content schema) {
 	media, typeText := "application/json", text
 	if first, rest, _ := strings.Cut(text, " "); strings.Contains(first, "/") {
 		media, typeText = first, rest
 	}
 	if typeText == "" {
-		to[media] = schema{}
+		content[media] = schema{}
 		return
 	}
-	to[media] = schema{"schema": w.schemaFor(where, typeText)}
+	content[media] = schema{"schema": w.parseSchema(location, typeText)}
 }
 
 // operationID returns the operation's name for generated clients. For example, "GET

@@ -34,7 +34,7 @@ func (e *typeError) Error() string {
 // parseType parses a type in the notation described in the package comment.
 func parseType(text string) (schema, error) {
 	p := typeParser{text: text}
-	s := p.union()
+	s := p.parseUnion()
 	if p.skipSpace(); p.err == nil && p.pos < len(text) {
 		p.fail("the end")
 	}
@@ -79,7 +79,7 @@ func (p *typeParser) expect(token string) {
 
 // scanWord consumes and returns the text up to the next white space or punctuation character of the
 // notation.
-func (p *typeParser) word() string {
+func (p *typeParser) scanWord() string {
 	p.skipSpace()
 	end := strings.IndexAny(p.text[p.pos:], " \t\n{}[]()|,:?'")
 	if end < 0 {
@@ -94,23 +94,23 @@ func (p *typeParser) word() string {
 }
 
 // parseUnion parses one or more types separated by "|".
-func (p *typeParser) union() schema {
-	all := []schema{p.postfix()}
+func (p *typeParser) parseUnion() schema {
+	members := []schema{p.parsePostfix()}
 	for p.accept("|") {
-		all = append(all, p.postfix())
+		members = append(members, p.parsePostfix())
 	}
-	if len(all) == 1 {
-		return all[0]
+	if len(members) == 1 {
+		return members[0]
 	}
-	return oneOf(all)
+	return unionSchema(members)
 }
 
 // unionSchema returns the most compact schema for a union: a list of values, a list of types, or a
 // list of alternatives.
-func oneOf(all []schema) schema {
+func unionSchema(members []schema) schema {
 	var values, types []any
 	var others []schema
-	for _, s := range all {
+	for _, s := range members {
 		if value, ok := s["const"]; ok {
 			values = append(values, value)
 		} else if t, ok := s["type"]; ok && len(s) == 1 {
@@ -135,22 +135,22 @@ func oneOf(all []schema) schema {
 }
 
 // parsePostfix parses a type followed by any number of "[]", each of which makes an array.
-func (p *typeParser) postfix() schema {
-	s := p.primary()
+func (p *typeParser) parsePostfix() schema {
+	s := p.parsePrimary()
 	for p.accept("[]") {
 		s = schema{"type": "array", "items": s}
 	}
 	return s
 }
 
-func (p *typeParser) primary() schema {
+func (p *typeParser) parsePrimary() schema {
 	switch {
 	case p.accept("("):
-		s := p.union()
+		s := p.parseUnion()
 		p.expect(")")
 		return s
 	case p.accept("{"):
-		return p.object()
+		return p.parseObject()
 	case p.accept("'"):
 		value, _, ok := strings.Cut(p.text[p.pos:], "'")
 		if !ok {
@@ -159,7 +159,7 @@ func (p *typeParser) primary() schema {
 		p.pos = min(p.pos+len(value)+1, len(p.text))
 		return schema{"const": value}
 	}
-	name := p.word()
+	name := p.scanWord()
 	if s, ok := builtinTypes[name]; ok {
 		return s
 	}
@@ -167,24 +167,24 @@ func (p *typeParser) primary() schema {
 }
 
 // parseObject parses properties up to the closing brace.
-func (p *typeParser) object() schema {
+func (p *typeParser) parseObject() schema {
 	s, properties, required := schema{"type": "object"}, schema{}, []string{}
 	for !p.accept("}") && p.err == nil {
 		switch {
 		case p.accept("..."):
 			s["additionalProperties"] = true
 		case p.accept("["):
-			p.word()
+			p.scanWord()
 			p.expect("]")
 			p.expect(":")
-			s["additionalProperties"] = p.union()
+			s["additionalProperties"] = p.parseUnion()
 		default:
-			name := p.word()
+			name := p.scanWord()
 			if !p.accept("?") {
 				required = append(required, name)
 			}
 			p.expect(":")
-			properties[name] = p.union()
+			properties[name] = p.parseUnion()
 		}
 		if !p.accept(",") {
 			p.expect("}")

@@ -132,13 +132,13 @@ func (r *Registry) claimLocked(id ID, database string) error {
 // Run is like StartAs, but runs work in the caller's goroutine, and also cancels it when ctx is
 // canceled. By the time Run returns the outcome, Status reports the same outcome.
 func (r *Registry) Run(ctx context.Context, id ID, spec Spec, work Work) (result any, err error) {
-	ctx, a, err := r.beginInline(ctx, id, spec)
+	ctx, op, err := r.beginInline(ctx, id, spec)
 	if err != nil {
 		return nil, err
 	}
 	defer r.running.Done()
 	r.notify(spec.Database, id)
-	return r.run(ctx, a, work)
+	return r.run(ctx, op, work)
 }
 
 func (r *Registry) beginInline(ctx context.Context, id ID, spec Spec) (context.Context, *activeOperation, error) {
@@ -148,8 +148,8 @@ func (r *Registry) beginInline(ctx context.Context, id ID, spec Spec) (context.C
 		return nil, nil, err
 	}
 	r.running.Add(1)
-	ctx, a := r.beginLocked(ctx, id, spec)
-	return ctx, a, nil
+	ctx, op := r.beginLocked(ctx, id, spec)
+	return ctx, op, nil
 }
 
 func (r *Registry) checkCanStartLocked() error {
@@ -163,24 +163,24 @@ func (r *Registry) checkCanStartLocked() error {
 }
 
 func (r *Registry) startLocked(id ID, spec Spec, work Work) {
-	ctx, a := r.beginLocked(context.Background(), id, spec)
-	r.running.Go(func() { _, _ = r.run(ctx, a, work) })
+	ctx, op := r.beginLocked(context.Background(), id, spec)
+	r.running.Go(func() { _, _ = r.run(ctx, op, work) })
 }
 
 // beginLocked registers a running operation, and returns its cancelable context.
 func (r *Registry) beginLocked(ctx context.Context, id ID, spec Spec) (context.Context, *activeOperation) {
 	ctx, cancel := context.WithCancel(ctx)
-	a := &activeOperation{status: Status{ID: id, Spec: spec, StartedAt: r.now()}, cancel: cancel}
-	r.active[id] = a
-	return ctx, a
+	op := &activeOperation{status: Status{ID: id, Spec: spec, StartedAt: r.now()}, cancel: cancel}
+	r.active[id] = op
+	return ctx, op
 }
 
 // run calls work, records the outcome, and notifies subscribers.
-func (r *Registry) run(ctx context.Context, a *activeOperation, work Work) (result any, err error) {
-	defer a.cancel()
-	result, err = runRecovering(ctx, work, func(progress any) { r.report(a, progress) })
-	r.finish(a, result, err)
-	r.notify(a.status.Database, a.status.ID)
+func (r *Registry) run(ctx context.Context, op *activeOperation, work Work) (result any, err error) {
+	defer op.cancel()
+	result, err = runRecovering(ctx, work, func(progress any) { r.report(op, progress) })
+	r.finish(op, result, err)
+	r.notify(op.status.Database, op.status.ID)
 	return result, err
 }
 
@@ -194,17 +194,17 @@ func runRecovering(ctx context.Context, work Work, report func(any)) (result any
 	return work(ctx, report)
 }
 
-func (r *Registry) report(a *activeOperation, progress any) {
+func (r *Registry) report(op *activeOperation, progress any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	a.status.Progress = progress
+	op.status.Progress = progress
 }
 
 // finish records the outcome of an operation, and moves it from r.active to r.finished.
-func (r *Registry) finish(a *activeOperation, result any, err error) {
+func (r *Registry) finish(op *activeOperation, result any, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s := &a.status
+	s := &op.status
 	switch {
 	case err == nil:
 		s.State, s.Result = Completed, result
@@ -236,12 +236,12 @@ func (r *Registry) logFailureLocked(s *Status) {
 
 // pruneLocked drops the finished operations that exceed finishedRetention or finishedMax.
 func (r *Registry) pruneLocked() {
-	old := max(0, len(r.finished)-finishedMax)
+	expired := max(0, len(r.finished)-finishedMax)
 	now := r.now()
-	for old < len(r.finished) && now.Sub(r.finished[old].EndedAt) > finishedRetention {
-		old++
+	for expired < len(r.finished) && now.Sub(r.finished[expired].EndedAt) > finishedRetention {
+		expired++
 	}
-	r.finished = slices.Delete(r.finished, 0, old)
+	r.finished = slices.Delete(r.finished, 0, expired)
 }
 
 // Status returns the status of an operation of database, or of the server if database is empty. It
@@ -250,8 +250,8 @@ func (r *Registry) Status(database string, id ID) (Status, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.pruneLocked()
-	if a, ok := r.active[id]; ok && a.status.Database == database {
-		return a.status, nil
+	if op, ok := r.active[id]; ok && op.status.Database == database {
+		return op.status, nil
 	}
 	if i := slices.IndexFunc(r.finished, func(s Status) bool { return s.ID == id && s.Database == database }); i >= 0 {
 		return r.finished[i], nil
@@ -299,9 +299,9 @@ func (r *Registry) Kill(database string, id ID) error {
 func (r *Registry) kill(database string, id ID) (ended bool, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if a, ok := r.active[id]; ok && a.status.Database == database {
-		a.status.Cancelling = true
-		a.cancel()
+	if op, ok := r.active[id]; ok && op.status.Database == database {
+		op.status.Cancelling = true
+		op.cancel()
 		return false, nil
 	}
 	if i := slices.Index(r.reserved, reservation{id: id, database: database}); i >= 0 {
@@ -323,8 +323,8 @@ func (r *Registry) kill(database string, id ID) (ended bool, err error) {
 func (r *Registry) Close() {
 	r.mu.Lock()
 	r.closed = true
-	for _, a := range r.active {
-		a.cancel()
+	for _, op := range r.active {
+		op.cancel()
 	}
 	r.mu.Unlock()
 	r.running.Wait()

@@ -15,9 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
-var compact = operation.Spec{Kind: "Compact", Description: "Shop"}
+var compactSpec = operation.Spec{Kind: "Compact", Description: "Shop"}
 
-func start(t *testing.T) *operation.Registry {
+func newRegistry(t *testing.T) *operation.Registry {
 	t.Helper()
 	r := operation.New(operation.Options{Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(r.Close)
@@ -26,7 +26,7 @@ func start(t *testing.T) *operation.Registry {
 
 func mustStart(t *testing.T, r *operation.Registry, work operation.Work) operation.ID {
 	t.Helper()
-	id, err := r.Start(compact, work)
+	id, err := r.Start(compactSpec, work)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,18 +57,18 @@ func waitForCancel(ctx context.Context, _ func(any)) (any, error) {
 
 func TestStart_ReportsAndCompletes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t)
-		next := make(chan struct{})
+		r := newRegistry(t)
+		proceed := make(chan struct{})
 		id := mustStart(t, r, func(_ context.Context, report func(any)) (any, error) {
 			report("half")
-			<-next
+			<-proceed
 			return "all", nil
 		})
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.InProgress); s.Progress != "half" || s.Kind != "Compact" || s.StartedAt.IsZero() {
 			t.Errorf("Status = %+v, want the values that the work reported, and its timestamps set", s)
 		}
-		close(next)
+		close(proceed)
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.Completed); s.Result != "all" || s.EndedAt.IsZero() {
 			t.Errorf("Status = %+v, want the values that the work reported, and its timestamps set", s)
@@ -78,12 +78,12 @@ func TestStart_ReportsAndCompletes(t *testing.T) {
 
 func TestStart_ErrorsAndPanicsAreFaulted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t)
-		broken := errors.New("broken")
-		failing := mustStart(t, r, func(context.Context, func(any)) (any, error) { return nil, broken })
+		r := newRegistry(t)
+		errBroken := errors.New("broken")
+		failing := mustStart(t, r, func(context.Context, func(any)) (any, error) { return nil, errBroken })
 		panicking := mustStart(t, r, func(context.Context, func(any)) (any, error) { panic("defect") })
 		synctest.Wait()
-		if s := wantState(t, r, failing, operation.Faulted); !errors.Is(s.Err, broken) {
+		if s := wantState(t, r, failing, operation.Faulted); !errors.Is(s.Err, errBroken) {
 			t.Errorf("error = %v, want the error that the work returned", s.Err)
 		}
 		wantKind(t, wantState(t, r, panicking, operation.Faulted).Err, fault.Internal)
@@ -92,7 +92,7 @@ func TestStart_ErrorsAndPanicsAreFaulted(t *testing.T) {
 
 func TestKill_CancelsWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t)
+		r := newRegistry(t)
 		id := mustStart(t, r, waitForCancel)
 		other := mustStart(t, r, waitForCancel)
 		if err := r.Kill("", id); err != nil {
@@ -109,18 +109,18 @@ func TestKill_CancelsWork(t *testing.T) {
 }
 
 // Work that completes despite Kill is Completed: the state reflects what actually happened.
-func TestKill_TooLate(t *testing.T) {
+func TestKill_WorkThatCompletesAnywayIsCompleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t)
-		next := make(chan struct{})
-		id := mustStart(t, r, func(context.Context, func(any)) (any, error) { <-next; return 1, nil })
+		r := newRegistry(t)
+		proceed := make(chan struct{})
+		id := mustStart(t, r, func(context.Context, func(any)) (any, error) { <-proceed; return 1, nil })
 		if err := r.Kill("", id); err != nil {
 			t.Error(err)
 		}
 		if s := wantState(t, r, id, operation.InProgress); !s.Cancelling {
 			t.Error("Cancelling = false after Kill, want true")
 		}
-		close(next)
+		close(proceed)
 		synctest.Wait()
 		if s := wantState(t, r, id, operation.Completed); s.Cancelling {
 			t.Error("Cancelling = true after the work returned, want false")
@@ -130,23 +130,23 @@ func TestKill_TooLate(t *testing.T) {
 
 func TestReserve_IssuesIDsForLaterWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t)
+		r := newRegistry(t)
 		id := r.Reserve("Shop")
 		if s, err := r.Status("Shop", id); err != nil || s.State != operation.InProgress {
 			t.Errorf("Status of a reserved ID = %+v, %v, want InProgress", s, err)
 		}
-		imports := operation.Spec{Database: "Shop", Kind: "Import"}
+		importSpec := operation.Spec{Database: "Shop", Kind: "Import"}
 		wantKind(t, r.StartAs(id, operation.Spec{Database: "Other"}, waitForCancel), fault.Conflict)
-		if err := r.StartAs(id, imports, waitForCancel); err != nil {
+		if err := r.StartAs(id, importSpec, waitForCancel); err != nil {
 			t.Fatal(err)
 		}
-		wantKind(t, r.StartAs(id, imports, waitForCancel), fault.Conflict)
-		wantKind(t, r.StartAs(id+1, imports, waitForCancel), fault.Conflict)
+		wantKind(t, r.StartAs(id, importSpec, waitForCancel), fault.Conflict)
+		wantKind(t, r.StartAs(id+1, importSpec, waitForCancel), fault.Conflict)
 		killed := r.Reserve("Shop")
 		if err := r.Kill("Shop", killed); err != nil {
 			t.Fatal(err)
 		}
-		wantKind(t, r.StartAs(killed, imports, waitForCancel), fault.Conflict)
+		wantKind(t, r.StartAs(killed, importSpec, waitForCancel), fault.Conflict)
 		if s, err := r.Status("Shop", killed); err != nil || s.State != operation.Canceled {
 			t.Errorf("Status of a killed reservation = %+v, %v, want Canceled", s, err)
 		}
@@ -154,7 +154,7 @@ func TestReserve_IssuesIDsForLaterWork(t *testing.T) {
 }
 
 func TestStatus_IsScopedToDatabase(t *testing.T) {
-	r := start(t)
+	r := newRegistry(t)
 	id, err := r.Start(operation.Spec{Database: "Shop"}, waitForCancel)
 	if err != nil {
 		t.Fatal(err)
@@ -174,21 +174,21 @@ func TestStatus_IsScopedToDatabase(t *testing.T) {
 
 func TestStatus_FinishedOperationsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t)
+		r := newRegistry(t)
 		id := mustStart(t, r, func(context.Context, func(any)) (any, error) { return nil, nil })
-		long := mustStart(t, r, waitForCancel)
+		running := mustStart(t, r, waitForCancel)
 		time.Sleep(59 * time.Minute) //nolint:forbidigo // virtual time
 		wantState(t, r, id, operation.Completed)
 		time.Sleep(2 * time.Minute) //nolint:forbidigo // virtual time
 		_, err := r.Status("", id)
 		wantKind(t, err, fault.NotFound)
-		wantState(t, r, long, operation.InProgress)
+		wantState(t, r, running, operation.InProgress)
 	})
 }
 
 func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		before := start(t)
+		before := newRegistry(t)
 		var mu sync.Mutex
 		var ids []operation.ID
 		var wg sync.WaitGroup
@@ -206,7 +206,7 @@ func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 			t.Errorf("Reserve returned %v, want 20 distinct IDs", ids)
 		}
 		time.Sleep(time.Second) //nolint:forbidigo // virtual time
-		after := start(t)
+		after := newRegistry(t)
 		if id := after.Reserve("Shop"); id <= ids[19] || id > 1<<53 {
 			t.Errorf("first ID after a restart = %d, want above %d and at most 2^53", id, ids[19])
 		}
@@ -214,36 +214,36 @@ func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 }
 
 func TestClose_CancelsAllAndRejectsNewOperations(t *testing.T) {
-	r := start(t)
+	r := newRegistry(t)
 	id := mustStart(t, r, waitForCancel)
 	r.Close()
 	wantState(t, r, id, operation.Canceled)
-	_, err := r.Start(compact, waitForCancel)
+	_, err := r.Start(compactSpec, waitForCancel)
 	wantKind(t, err, fault.Unavailable)
 }
 
-func TestStart_IsBounded(t *testing.T) {
-	r := start(t)
+func TestStart_LimitsRunningOperations(t *testing.T) {
+	r := newRegistry(t)
 	for range 1000 {
 		mustStart(t, r, waitForCancel)
 	}
-	_, err := r.Start(compact, waitForCancel)
+	_, err := r.Start(compactSpec, waitForCancel)
 	wantKind(t, err, fault.Unavailable)
 }
 
 // Status must report the outcome by the time Run returns, because clients that get an error
 // response ask the operation for the reason.
-func TestRun_InTheCallersGoroutine(t *testing.T) {
+func TestRun_RecordsOutcomeBeforeReturning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t)
-		insert := operation.Spec{Database: "Shop", Kind: "BulkInsert"}
+		r := newRegistry(t)
+		insertSpec := operation.Spec{Database: "Shop", Kind: "BulkInsert"}
 		id := r.Reserve("Shop")
-		broken := errors.New("broken")
-		_, err := r.Run(t.Context(), id, insert, func(context.Context, func(any)) (any, error) { return nil, broken })
-		if s, _ := r.Status("Shop", id); !errors.Is(err, broken) || s.State != operation.Faulted {
+		errBroken := errors.New("broken")
+		_, err := r.Run(t.Context(), id, insertSpec, func(context.Context, func(any)) (any, error) { return nil, errBroken })
+		if s, _ := r.Status("Shop", id); !errors.Is(err, errBroken) || s.State != operation.Faulted {
 			t.Errorf("Run error = %v and Status = %+v, want both to report the work's error", err, s)
 		}
-		_, err = r.Run(t.Context(), id, insert, waitForCancel)
+		_, err = r.Run(t.Context(), id, insertSpec, waitForCancel)
 		wantKind(t, err, fault.Conflict)
 
 		killed := r.Reserve("Shop")
@@ -253,13 +253,13 @@ func TestRun_InTheCallersGoroutine(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		_, err = r.Run(t.Context(), killed, insert, waitForCancel)
+		_, err = r.Run(t.Context(), killed, insertSpec, waitForCancel)
 		if s, _ := r.Status("Shop", killed); !errors.Is(err, context.Canceled) || s.State != operation.Canceled {
 			t.Errorf("Run error = %v and Status = %+v, want both to report the work's error", err, s)
 		}
-		ended, end := context.WithCancel(t.Context())
-		end()
-		if _, err := r.Run(ended, r.Reserve("Shop"), insert, waitForCancel); !errors.Is(err, context.Canceled) {
+		canceledCtx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if _, err := r.Run(canceledCtx, r.Reserve("Shop"), insertSpec, waitForCancel); !errors.Is(err, context.Canceled) {
 			t.Errorf("error = %v, want the error that the work returned", err)
 		}
 	})

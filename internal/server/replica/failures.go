@@ -17,7 +17,7 @@ type FailureCounters struct {
 }
 
 // Counter returns the counter of the subscription with this ID, or of the queue sink with this key.
-func (f *FailureCounters) For(d *state.Database, id uint64) *deadletter.Counter {
+func (f *FailureCounters) Counter(d *state.Database, id uint64) *deadletter.Counter {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.byID == nil {

@@ -55,11 +55,11 @@ func (r *Replica) ExternalKeys() func() *crypt.ExternalKeys {
 // subscriptions may each have a long backlog.
 func (r *Replica) LagCounter(now func() time.Time) func(job.TaskStatus) job.TaskStatus {
 	deadline := now().Add(lagTimeMax)
-	return func(t job.TaskStatus) job.TaskStatus {
+	return func(status job.TaskStatus) job.TaskStatus {
 		if now().After(deadline) {
-			return t
+			return status
 		}
-		return r.Jobs.WithLag(t)
+		return r.Jobs.WithLag(status)
 	}
 }
 

@@ -36,8 +36,8 @@ type shipper struct {
 // categories yields the categories in ID order.
 func (g *generator) categories() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
-		for i, s := range categorySpecs {
-			if !yield(id("categories", i+1), category{s.name, s.description, metadata{"Categories"}}) {
+		for i, spec := range categorySpecs {
+			if !yield(documentID("categories", i+1), category{spec.name, spec.description, metadata{"Categories"}}) {
 				return
 			}
 		}
@@ -47,15 +47,15 @@ func (g *generator) categories() iter.Seq2[string, any] {
 // products generates and yields the products. It shuffles them, so that each category's products
 // are spread over the list as if they had been added over the years.
 func (g *generator) products() iter.Seq2[string, any] {
-	for i, s := range categorySpecs {
-		for _, noun := range s.goods {
+	for i, spec := range categorySpecs {
+		for _, noun := range spec.goods {
 			g.allProducts = append(g.allProducts, g.newProduct(i, noun))
 		}
 	}
 	g.rand.Shuffle(len(g.allProducts), func(i, j int) { g.allProducts[i], g.allProducts[j] = g.allProducts[j], g.allProducts[i] })
 	return func(yield func(string, any) bool) {
 		for i, p := range g.allProducts {
-			if !yield(id("products", i+1), p) {
+			if !yield(documentID("products", i+1), p) {
 				return
 			}
 		}
@@ -63,20 +63,20 @@ func (g *generator) products() iter.Seq2[string, any] {
 }
 
 func (g *generator) newProduct(categoryIndex int, noun string) product {
-	s := categorySpecs[categoryIndex]
+	spec := categorySpecs[categoryIndex]
 	p := product{
 		Name:            pick(g, adjectives) + " " + noun,
-		Supplier:        id("suppliers", g.between(1, supplierCount)),
-		Category:        id("categories", categoryIndex+1),
-		QuantityPerUnit: fmt.Sprintf(pick(g, s.packs), pick(g, []int{6, 10, 12, 16, 20, 24, 36, 48})),
-		PricePerUnit:    cents(g.between(s.priceLow, s.priceHigh) * 5),
-		UnitsInStock:    g.between(0, 125),
-		ReorderLevel:    5 * g.between(0, 6),
+		Supplier:        documentID("suppliers", g.intBetween(1, supplierCount)),
+		Category:        documentID("categories", categoryIndex+1),
+		QuantityPerUnit: fmt.Sprintf(pick(g, spec.packs), pick(g, []int{6, 10, 12, 16, 20, 24, 36, 48})),
+		PricePerUnit:    cents(g.intBetween(spec.priceLow, spec.priceHigh) * 5),
+		UnitsInStock:    g.intBetween(0, 125),
+		ReorderLevel:    5 * g.intBetween(0, 6),
 		Discontinued:    g.rand.IntN(10) == 0,
 		Metadata:        metadata{"Products"},
 	}
 	if p.UnitsInStock <= p.ReorderLevel && !p.Discontinued {
-		p.UnitsOnOrder = 10 * g.between(1, 10)
+		p.UnitsOnOrder = 10 * g.intBetween(1, 10)
 	}
 	return p
 }
@@ -86,7 +86,7 @@ func (g *generator) shippers() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for i, name := range shipperNames {
 			doc := shipper{name, fmt.Sprintf("(503) 555-01%02d", 31+7*i), metadata{"Shippers"}}
-			if !yield(id("shippers", i+1), doc) {
+			if !yield(documentID("shippers", i+1), doc) {
 				return
 			}
 		}

@@ -57,20 +57,20 @@ func (g *generator) companies() iter.Seq2[string, any] {
 	for range companyCount {
 		surname := g.takeSurname()
 		name := fmt.Sprintf(pick(g, companyNames), surname)
-		p := pick(g, places)
+		city := pick(g, places)
 		g.customers = append(g.customers, company{
 			ExternalID: externalID(name, taken),
 			Name:       name,
 			Contact:    g.newContact(),
-			Address:    g.newAddress(p),
-			Phone:      g.newPhone(p),
-			Fax:        g.newFax(p),
+			Address:    g.newAddress(city),
+			Phone:      g.newPhone(city),
+			Fax:        g.newFax(city),
 			Metadata:   metadata{"Companies"},
 		})
 	}
 	return func(yield func(string, any) bool) {
 		for i, c := range g.customers {
-			if !yield(id("companies", i+1), c) {
+			if !yield(documentID("companies", i+1), c) {
 				return
 			}
 		}
@@ -82,20 +82,20 @@ func (g *generator) suppliers() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for i := range supplierCount {
 			surname := g.takeSurname()
-			p := pick(g, places)
+			city := pick(g, places)
 			doc := supplier{
 				Name:     fmt.Sprintf(pick(g, supplierNames), surname),
 				Contact:  g.newContact(),
-				Address:  g.newAddress(p),
-				Phone:    g.newPhone(p),
-				Fax:      g.newFax(p),
+				Address:  g.newAddress(city),
+				Phone:    g.newPhone(city),
+				Fax:      g.newFax(city),
 				Metadata: metadata{"Suppliers"},
 			}
 			if g.rand.IntN(5) == 0 {
-				page := "http://" + strings.ToLower(surname) + ".example/"
-				doc.HomePage = &page
+				homePage := "http://" + strings.ToLower(surname) + ".example/"
+				doc.HomePage = &homePage
 			}
-			if !yield(id("suppliers", i+1), doc) {
+			if !yield(documentID("suppliers", i+1), doc) {
 				return
 			}
 		}
@@ -122,19 +122,19 @@ func (g *generator) newContact() contact {
 	return contact{Name: pick(g, firstNames) + " " + pick(g, surnames), Title: pick(g, titles)}
 }
 
-func (g *generator) newAddress(p place) address {
+func (g *generator) newAddress(city place) address {
 	a := address{
-		Line1:      fmt.Sprintf("%d %s", g.between(1, 240), pick(g, streets)),
-		City:       p.city,
-		PostalCode: postalCode(g, p.postal),
-		Country:    p.country,
-		Location:   location{p.latitude + degrees(g.between(-300, 300)), p.longitude + degrees(g.between(-300, 300))},
+		Line1:      fmt.Sprintf("%d %s", g.intBetween(1, 240), pick(g, streets)),
+		City:       city.city,
+		PostalCode: postalCode(g, city.postal),
+		Country:    city.country,
+		Location:   location{city.latitude + degrees(g.intBetween(-300, 300)), city.longitude + degrees(g.intBetween(-300, 300))},
 	}
-	if p.region != "" {
-		a.Region = &p.region
+	if city.region != "" {
+		a.Region = &city.region
 	}
 	if g.rand.IntN(12) == 0 {
-		floor := fmt.Sprintf("Floor %d", g.between(1, 9))
+		floor := fmt.Sprintf("Floor %d", g.intBetween(1, 9))
 		a.Line2 = &floor
 	}
 	return a
@@ -155,15 +155,15 @@ func postalCode(g *generator, pattern string) string {
 	return string(code)
 }
 
-func (g *generator) newPhone(p place) string {
-	return fmt.Sprintf("(%s) 555-01%02d", p.areaCode, g.rand.IntN(100))
+func (g *generator) newPhone(city place) string {
+	return fmt.Sprintf("(%s) 555-01%02d", city.areaCode, g.rand.IntN(100))
 }
 
 // newFax returns a fax number, or nil in one third of the cases.
-func (g *generator) newFax(p place) *string {
+func (g *generator) newFax(city place) *string {
 	if g.rand.IntN(3) == 0 {
 		return nil
 	}
-	number := g.newPhone(p)
+	number := g.newPhone(city)
 	return &number
 }

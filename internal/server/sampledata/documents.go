@@ -41,10 +41,10 @@ const seed = 0x526f6f6b657279
 func Documents() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		g := newGenerator()
-		for _, each := range []func() iter.Seq2[string, any]{
+		for _, generate := range []func() iter.Seq2[string, any]{
 			g.categories, g.suppliers, g.products, g.regions, g.employees, g.shippers, g.companies, g.orders, hiloDocuments,
 		} {
-			for id, doc := range each() {
+			for id, doc := range generate() {
 				if !yield(id, encode(doc)) {
 					return
 				}
@@ -69,10 +69,10 @@ func newGenerator() *generator {
 }
 
 // intBetween returns a random integer from lo to hi, inclusive.
-func (g *generator) between(lo, hi int) int { return lo + g.rand.IntN(hi-lo+1) }
+func (g *generator) intBetween(lo, hi int) int { return lo + g.rand.IntN(hi-lo+1) }
 
 // pick returns a random element of items.
-func pick[T any](g *generator, words []T) T { return words[g.rand.IntN(len(words))] }
+func pick[T any](g *generator, items []T) T { return items[g.rand.IntN(len(items))] }
 
 // takeSurname returns a surname that no other company or supplier uses.
 func (g *generator) takeSurname() string {
@@ -99,7 +99,7 @@ type metadata struct {
 
 // documentID returns the ID of the nth document with the given prefix, as a client of node A would
 // generate it.
-func id(prefix string, n int) string { return fmt.Sprintf("%s/%d-A", prefix, n) }
+func documentID(prefix string, n int) string { return fmt.Sprintf("%s/%d-A", prefix, n) }
 
 // encode returns doc as one line of JSON, without escaping &, < and >.
 func encode(doc any) []byte {

@@ -38,7 +38,7 @@ func allDocuments(t *testing.T) map[string]map[string]any {
 	return docs
 }
 
-func collection(doc map[string]any) string {
+func collectionName(doc map[string]any) string {
 	metadata, _ := doc["@metadata"].(map[string]any)
 	name, _ := metadata["@collection"].(string)
 	return name
@@ -47,7 +47,7 @@ func collection(doc map[string]any) string {
 func TestDocuments_HasTheCountsThatClientsExpect(t *testing.T) {
 	got := map[string]int{}
 	for _, doc := range allDocuments(t) {
-		got[collection(doc)]++
+		got[collectionName(doc)]++
 	}
 	want := map[string]int{
 		"Categories": 8, "Companies": 91, "Employees": 9, "Orders": 830, "Products": 77, "Regions": 4, "Shippers": 3, "Suppliers": 29,
@@ -92,13 +92,13 @@ func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 		if err := json.Unmarshal(text, &doc); err != nil {
 			t.Fatal(err)
 		}
-		for _, s := range stringsIn(doc) {
+		for _, s := range collectStrings(doc) {
 			if !strings.HasSuffix(s, "-A") {
 				continue
 			}
 			references++
-			forward := collection(doc.(map[string]any)) == "Employees" // employees may report to a later employee
-			if !seen[s] && !forward {
+			mayReferForward := collectionName(doc.(map[string]any)) == "Employees" // employees may report to a later employee
+			if !seen[s] && !mayReferForward {
 				t.Errorf("%s refers to %s, which did not come before", id, s)
 			}
 		}
@@ -108,8 +108,8 @@ func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 		t.Errorf("found only %d references, want at least 4 per order", references)
 	}
 	for id, doc := range allDocuments(t) {
-		if to, ok := doc["ReportsTo"].(string); ok && (!seen[to] || to == id) {
-			t.Errorf("%s reports to %s, want another employee that exists", id, to)
+		if manager, ok := doc["ReportsTo"].(string); ok && (!seen[manager] || manager == id) {
+			t.Errorf("%s reports to %s, want another employee that exists", id, manager)
 		}
 	}
 }
@@ -137,21 +137,21 @@ func TestDocuments_HiLoCoversEveryID(t *testing.T) {
 // Documentation and courses rely on these property names, and a rename would break them silently.
 func TestDocuments_HaveTheKnownShapes(t *testing.T) {
 	docs := allDocuments(t)
-	f := func(id, want string) {
+	wantProperties := func(id, want string) {
 		t.Helper()
 		names := slices.Sorted(maps.Keys(docs[id]))
 		if got := strings.Join(names, " "); got != want {
 			t.Errorf("%s:\ngot  %s\nwant %s", id, got, want)
 		}
 	}
-	f("orders/1-A", "@metadata Company Employee Freight Lines OrderedAt RequireAt ShipTo ShipVia ShippedAt")
-	f("companies/1-A", "@metadata Address Contact ExternalId Fax Name Phone")
-	f("employees/1-A", "@metadata Address Birthday Extension FirstName HiredAt HomePhone LastName Notes ReportsTo Territories Title")
-	f("products/1-A", "@metadata Category Discontinued Name PricePerUnit QuantityPerUnit ReorderLevel Supplier UnitsInStock UnitsOnOrder")
-	f("suppliers/1-A", "@metadata Address Contact Fax HomePage Name Phone")
-	f("categories/1-A", "@metadata Description Name")
-	f("regions/1-A", "@metadata Name Territories")
-	f("shippers/1-A", "@metadata Name Phone")
+	wantProperties("orders/1-A", "@metadata Company Employee Freight Lines OrderedAt RequireAt ShipTo ShipVia ShippedAt")
+	wantProperties("companies/1-A", "@metadata Address Contact ExternalId Fax Name Phone")
+	wantProperties("employees/1-A", "@metadata Address Birthday Extension FirstName HiredAt HomePhone LastName Notes ReportsTo Territories Title")
+	wantProperties("products/1-A", "@metadata Category Discontinued Name PricePerUnit QuantityPerUnit ReorderLevel Supplier UnitsInStock UnitsOnOrder")
+	wantProperties("suppliers/1-A", "@metadata Address Contact Fax HomePage Name Phone")
+	wantProperties("categories/1-A", "@metadata Description Name")
+	wantProperties("regions/1-A", "@metadata Name Territories")
+	wantProperties("shippers/1-A", "@metadata Name Phone")
 
 	line := docs["orders/1-A"]["Lines"].([]any)[0].(map[string]any)
 	if got, want := strings.Join(slices.Sorted(maps.Keys(line)), " "), "Discount PricePerUnit Product ProductName Quantity"; got != want {
@@ -164,18 +164,18 @@ func TestDocuments_HaveTheKnownShapes(t *testing.T) {
 }
 
 func TestDocuments_CompanyNamesAreUnique(t *testing.T) {
-	names, externals := map[any]string{}, map[any]string{}
+	names, externalIDs := map[any]string{}, map[any]string{}
 	for id, doc := range allDocuments(t) {
-		if collection(doc) != "Companies" {
+		if collectionName(doc) != "Companies" {
 			continue
 		}
 		if other := names[doc["Name"]]; other != "" {
 			t.Errorf("%s and %s are both called %v", id, other, doc["Name"])
 		}
-		if other := externals[doc["ExternalId"]]; other != "" {
+		if other := externalIDs[doc["ExternalId"]]; other != "" {
 			t.Errorf("%s and %s have the same ExternalId %v", id, other, doc["ExternalId"])
 		}
-		names[doc["Name"]], externals[doc["ExternalId"]] = id, id
+		names[doc["Name"]], externalIDs[doc["ExternalId"]] = id, id
 		if external, _ := doc["ExternalId"].(string); len(external) != 5 {
 			t.Errorf("%s: ExternalId %q is not five letters", id, external)
 		}
@@ -185,7 +185,7 @@ func TestDocuments_CompanyNamesAreUnique(t *testing.T) {
 func TestDocuments_OrderLinesHaveDistinctProducts(t *testing.T) {
 	ordered := map[string]bool{}
 	for id, doc := range allDocuments(t) {
-		if collection(doc) != "Orders" {
+		if collectionName(doc) != "Orders" {
 			continue
 		}
 		inOrder := map[string]bool{}
@@ -215,20 +215,20 @@ func TestDocuments_StopsOnBreak(t *testing.T) {
 }
 
 // collectStrings returns all string values in v, recursively.
-func stringsIn(v any) []string {
+func collectStrings(v any) []string {
 	switch v := v.(type) {
 	case string:
 		return []string{v}
 	case []any:
 		var all []string
 		for _, item := range v {
-			all = append(all, stringsIn(item)...)
+			all = append(all, collectStrings(item)...)
 		}
 		return all
 	case map[string]any:
 		var all []string
 		for _, item := range v {
-			all = append(all, stringsIn(item)...)
+			all = append(all, collectStrings(item)...)
 		}
 		return all
 	}

@@ -51,7 +51,7 @@ func (g *generator) regions() iter.Seq2[string, any] {
 				p := places[(i*territoriesPerRegion+k)%len(places)]
 				doc.Territories = append(doc.Territories, territory{territoryCode(i+1, k), p.city, p.areaCode})
 			}
-			if !yield(id("regions", i+1), doc) {
+			if !yield(documentID("regions", i+1), doc) {
 				return
 			}
 		}
@@ -61,21 +61,21 @@ func (g *generator) regions() iter.Seq2[string, any] {
 // employees yields the nine employees. The second leads the company, the fifth manages the sales
 // office, and all others report to one of these two.
 func (g *generator) employees() iter.Seq2[string, any] {
-	boss := id("employees", 2)
-	salesManager := id("employees", 5)
+	boss := documentID("employees", 2)
+	salesManager := documentID("employees", 5)
 	return func(yield func(string, any) bool) {
-		for i, s := range staff {
-			p := places[i%2*7] // employees alternate between two offices, places[0] and places[7]
+		for i, person := range staff {
+			office := places[i%2*7] // employees alternate between two offices, places[0] and places[7]
 			doc := employee{
-				LastName:    s.last,
-				FirstName:   s.first,
-				Title:       s.title,
-				Address:     g.newAddress(p),
-				HiredAt:     date(time.Date(1992, time.April, 1, 0, 0, 0, 0, time.UTC).AddDate(0, 0, g.between(0, 950))),
-				Birthday:    date(time.Date(1940, time.January, 3, 0, 0, 0, 0, time.UTC).AddDate(0, 0, g.between(0, 9900))),
-				HomePhone:   g.newPhone(p),
-				Extension:   fmt.Sprintf("%d", g.between(200, 5999)),
-				Notes:       []string{s.note},
+				LastName:    person.last,
+				FirstName:   person.first,
+				Title:       person.title,
+				Address:     g.newAddress(office),
+				HiredAt:     date(time.Date(1992, time.April, 1, 0, 0, 0, 0, time.UTC).AddDate(0, 0, g.intBetween(0, 950))),
+				Birthday:    date(time.Date(1940, time.January, 3, 0, 0, 0, 0, time.UTC).AddDate(0, 0, g.intBetween(0, 9900))),
+				HomePhone:   g.newPhone(office),
+				Extension:   fmt.Sprintf("%d", g.intBetween(200, 5999)),
+				Notes:       []string{person.note},
 				Territories: g.newTerritories(i),
 				Metadata:    metadata{"Employees"},
 			}
@@ -86,7 +86,7 @@ func (g *generator) employees() iter.Seq2[string, any] {
 			default:
 				doc.ReportsTo = &salesManager
 			}
-			if !yield(id("employees", i+1), doc) {
+			if !yield(documentID("employees", i+1), doc) {
 				return
 			}
 		}
@@ -95,9 +95,9 @@ func (g *generator) employees() iter.Seq2[string, any] {
 
 // newTerritories returns the codes of consecutive territories of one region for employee i.
 func (g *generator) newTerritories(i int) []string {
-	first := g.between(0, territoriesPerRegion-8)
+	first := g.intBetween(0, territoriesPerRegion-8)
 	codes := []string{}
-	for k := range g.between(2, 7) {
+	for k := range g.intBetween(2, 7) {
 		codes = append(codes, territoryCode(i%regionCount+1, first+k))
 	}
 	return codes

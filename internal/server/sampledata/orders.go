@@ -32,15 +32,15 @@ type orderLine struct {
 const orderDays = 672
 
 // unshippedCount is the number of the newest orders that have not been shipped.
-const notYetShipped = 21
+const unshippedCount = 21
 
-func firstOrder() time.Time { return time.Date(1996, time.July, 4, 0, 0, 0, 0, time.UTC) }
+func firstOrderDate() time.Time { return time.Date(1996, time.July, 4, 0, 0, 0, 0, time.UTC) }
 
 // orders yields the orders, oldest first.
 func (g *generator) orders() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for n := range orderCount {
-			if !yield(id("orders", n+1), g.newOrder(n)) {
+			if !yield(documentID("orders", n+1), g.newOrder(n)) {
 				return
 			}
 		}
@@ -49,20 +49,20 @@ func (g *generator) orders() iter.Seq2[string, any] {
 
 func (g *generator) newOrder(n int) order {
 	buyer := g.rand.IntN(companyCount)
-	day := firstOrder().AddDate(0, 0, n*orderDays/orderCount)
+	day := firstOrderDate().AddDate(0, 0, n*orderDays/orderCount)
 	o := order{
-		Company:   id("companies", buyer+1),
-		Employee:  id("employees", g.between(1, employeeCount)),
+		Company:   documentID("companies", buyer+1),
+		Employee:  documentID("employees", g.intBetween(1, employeeCount)),
 		OrderedAt: date(day),
 		RequireAt: date(day.AddDate(0, 0, 14*pick(g, []int{1, 2, 2, 2, 2, 3}))),
 		ShipTo:    g.customers[buyer].Address,
-		ShipVia:   id("shippers", g.between(1, shipperCount)),
-		Freight:   cents(g.between(15, 9000) * g.between(1, 3)),
+		ShipVia:   documentID("shippers", g.intBetween(1, shipperCount)),
+		Freight:   cents(g.intBetween(15, 9000) * g.intBetween(1, 3)),
 		Lines:     g.newLines(n),
 		Metadata:  metadata{"Orders"},
 	}
-	if n < orderCount-notYetShipped {
-		shipped := date(day.AddDate(0, 0, g.between(1, 21)))
+	if n < orderCount-unshippedCount {
+		shipped := date(day.AddDate(0, 0, g.intBetween(1, 21)))
 		o.ShippedAt = &shipped
 	}
 	return o
@@ -74,7 +74,7 @@ func (g *generator) newOrder(n int) order {
 // The other lines follow at a fixed step. Their products are distinct, because 77 is coprime to 1
 // through 5, so up to five equal steps never return to an earlier product.
 func (g *generator) newLines(n int) []orderLine {
-	step := g.between(1, productCount-1)
+	step := g.intBetween(1, productCount-1)
 	var lines []orderLine
 	for k := range pick(g, []int{1, 2, 2, 2, 3, 3, 3, 4, 5, 6}) {
 		lines = append(lines, g.newLine(n, (n+k*step)%productCount))
@@ -89,7 +89,7 @@ func (g *generator) newLine(n, productIndex int) orderLine {
 		price -= price / 5 // the earliest orders had 20% lower prices
 	}
 	return orderLine{
-		Product:      id("products", productIndex+1),
+		Product:      documentID("products", productIndex+1),
 		ProductName:  p.Name,
 		PricePerUnit: price,
 		Quantity:     pick(g, []int{1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 16, 18, 20, 20, 21, 24, 25, 28, 30, 30, 35, 40, 50, 60, 70, 120}),

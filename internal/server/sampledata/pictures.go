@@ -24,12 +24,12 @@ var colors = []string{"#7a3e9d", "#2f6f4f", "#a3402f", "#2b5f9e", "#8a6414", "#9
 func Pictures() iter.Seq[Picture] {
 	return func(yield func(Picture) bool) {
 		for i, s := range categorySpecs {
-			if !yield(newPicture(id("categories", i+1), "image.svg", square, i, s.name[:1])) {
+			if !yield(newPicture(documentID("categories", i+1), "image.svg", square, i, s.name[:1])) {
 				return
 			}
 		}
 		for i, s := range staff {
-			if !yield(newPicture(id("employees", i+1), "photo.svg", circle, i, s.first[:1]+s.last[:1])) {
+			if !yield(newPicture(documentID("employees", i+1), "photo.svg", circle, i, s.first[:1]+s.last[:1])) {
 				return
 			}
 		}
@@ -41,10 +41,10 @@ const (
 	circle = `<circle cx="48" cy="48" r="48" fill="%s"/>`
 )
 
-func newPicture(documentID, name, shape string, i int, letters string) Picture {
-	text := fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 96 96">`+shape, colors[i%len(colors)])
+func newPicture(docID, name, shape string, colorIndex int, letters string) Picture {
+	text := fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 96 96">`+shape, colors[colorIndex%len(colors)])
 	text = fmt.Appendf(text,
 		`<text x="48" y="62" font-family="sans-serif" font-size="40" text-anchor="middle" fill="#fff">%s</text></svg>`+"\n",
 		letters)
-	return Picture{documentID, name, text}
+	return Picture{docID, name, text}
 }

@@ -31,8 +31,8 @@ func (w *Window[T]) Add(at time.Time, value T) {
 	} else {
 		w.runs = append(w.runs, sampleRun[T]{at, at, value})
 	}
-	kept := slices.IndexFunc(w.runs, func(run sampleRun[T]) bool { return at.Sub(run.last) <= retention })
-	w.runs = slices.Delete(w.runs, 0, max(kept, len(w.runs)-samplesMax))
+	firstKept := slices.IndexFunc(w.runs, func(run sampleRun[T]) bool { return at.Sub(run.last) <= retention })
+	w.runs = slices.Delete(w.runs, 0, max(firstKept, len(w.runs)-samplesMax))
 }
 
 // Newest returns the last value. ok is false if there is none.

@@ -16,7 +16,7 @@ import (
 const (
 	// After a failed order, the retry delay doubles from orderRetryMin up to orderRetryMax. Let's
 	// Encrypt allows five failed validations per hour.
-	orderRetryFirst, orderRetryMax = 2 * time.Minute, time.Hour
+	orderRetryMin, orderRetryMax = 2 * time.Minute, time.Hour
 	// expiredStateRetention is how long the saved ACME state of an expired certificate is kept if
 	// no node orders a certificate for its names anymore.
 	expiredStateRetention = 30 * 24 * time.Hour
@@ -25,7 +25,7 @@ const (
 // acmeManager manages the public certificates from ACME. Accounts, orders and certificates are
 // encrypted records in the cluster state, so every node can serve the certificates, and any node
 // with the same settings can resume an order.
-type acmeState struct {
+type acmeManager struct {
 	records table[sealedValue]
 	leases  table[orderLease] // by acme.Client.StateName
 
@@ -44,15 +44,15 @@ type orderLease struct {
 }
 
 func (s *Service) openACME() (err error) {
-	p, settings := &s.serving.acme, s.o.Config.Certificates.ACME
-	p.records.kind, p.leases.kind = "acme", "acme lease"
+	manager, settings := &s.serving.acme, s.opts.Config.Certificates.ACME
+	manager.records.kind, manager.leases.kind = "acme", "acme lease"
 	if !settings.Enabled {
 		return nil
 	}
-	if p.transport, err = acme.NewTransport(s.o.Config.Outgoing, s.o.Disk, settings.CAPath); err != nil {
+	if manager.transport, err = acme.NewTransport(s.opts.Config.Outgoing, s.opts.Disk, settings.CAPath); err != nil {
 		return err
 	}
-	p.client, err = acme.New(acme.Options{ACME: settings, Transport: p.transport, Now: s.o.Now, Logger: s.o.Logger})
+	manager.client, err = acme.New(acme.Options{ACME: settings, Transport: manager.transport, Now: s.opts.Now, Logger: s.opts.Logger})
 	return err
 }
 
@@ -67,28 +67,28 @@ func (s *Service) OrderFailure() string {
 
 // runACME orders and renews the public certificate until ctx is canceled.
 func (s *Service) runACME(ctx context.Context) {
-	p := &s.serving.acme
-	defer p.transport.CloseIdleConnections()
+	manager := &s.serving.acme
+	defer manager.transport.CloseIdleConnections()
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	var stopListening func()
 	var retryAt time.Time
-	for backoff := orderRetryFirst; ctx.Err() == nil; {
-		if !s.o.Now().Before(retryAt) {
+	for backoff := orderRetryMin; ctx.Err() == nil; {
+		if !s.opts.Now().Before(retryAt) {
 			var err error
 			if stopListening == nil {
-				stopListening, err = p.client.Listen(ctx, &sealedStore{s: s})
+				stopListening, err = manager.client.Listen(ctx, &sealedStore{service: s})
 			}
 			if err == nil {
 				err = s.orderIfDue(ctx)
 			}
 			if err == nil {
-				backoff = orderRetryFirst
-				p.lastFailure.Store(nil)
+				backoff = orderRetryMin
+				manager.lastFailure.Store(nil)
 			} else if ctx.Err() == nil {
-				retryAt, backoff = s.o.Now().Add(backoff), min(2*backoff, orderRetryMax)
-				p.lastFailure.Store(new(err.Error()))
-				s.o.Logger.Error("failed to obtain public certificate", "retry", retryAt, "err", err)
+				retryAt, backoff = s.opts.Now().Add(backoff), min(2*backoff, orderRetryMax)
+				manager.lastFailure.Store(new(err.Error()))
+				s.opts.Logger.Error("failed to obtain public certificate", "retry", retryAt, "err", err)
 			}
 		}
 		select {
@@ -104,27 +104,27 @@ func (s *Service) runACME(ctx context.Context) {
 // orderIfDue takes the lease and calls acme.Client.Obtain if the certificate is due to be ordered
 // or renewed, unless another node holds the lease.
 func (s *Service) orderIfDue(ctx context.Context) error {
-	p, now, snapshot := &s.serving.acme, s.o.Now(), s.state()
-	if _, keyErr := s.cipher(); keyErr != nil || !s.canSign() {
+	manager, now, snapshot := &s.serving.acme, s.opts.Now(), s.state()
+	if _, keyErr := s.newAEAD(); keyErr != nil || !s.canSign() {
 		return nil // the node is still joining
 	}
-	name, self := p.client.StateName(), s.o.Cluster.Tag()
-	saved, err := acme.LoadState(&sealedStore{s: s, snapshot: snapshot}, name)
-	current := p.leases.rows(snapshot)[name]
+	name, self := manager.client.StateName(), s.opts.Cluster.Tag()
+	saved, err := acme.LoadState(&sealedStore{service: s, snapshot: snapshot}, name)
+	current := manager.leases.rows(snapshot)[name]
 	if err != nil || !saved.Due(now) || current.value.Node != self && now.Before(current.value.Until) {
 		return err
 	}
 	newLease := orderLease{self, now.Add(acme.AttemptTimeout)}
-	if s.change(ctx, "", p.leases.put(name, newLease).If(current.etag)) != nil {
+	if s.applyChanges(ctx, "", manager.leases.put(name, newLease).IfEtag(current.etag)) != nil {
 		return nil // another node took the lease first, or there is no quorum, which the cluster reports itself
 	}
 	snapshot = s.state()
-	if current = p.leases.rows(snapshot)[name]; current.value.Node != self {
+	if current = manager.leases.rows(snapshot)[name]; current.value.Node != self {
 		return nil
 	}
-	_, err = p.client.Obtain(ctx, &sealedStore{s: s, snapshot: snapshot})
+	_, err = manager.client.Obtain(ctx, &sealedStore{service: s, snapshot: snapshot})
 	// if this fails, the lease expires on its own
-	_ = s.change(ctx, "", append(s.expiredStateRemovals(name), p.leases.remove(name).If(current.etag))...)
+	_ = s.applyChanges(ctx, "", append(s.expiredStateRemovals(name), manager.leases.remove(name).IfEtag(current.etag))...)
 	return errors.Join(err, s.updateServingCerts(ctx))
 }
 
@@ -134,8 +134,8 @@ func (s *Service) expiredStateRemovals(except string) (changes []state.SecurityC
 	snapshot, records := s.state(), &s.serving.acme.records
 	for name, r := range records.rows(snapshot) {
 		if c, _ := s.publicCertificate(snapshot, name); name != except && c.Leaf != nil &&
-			s.o.Now().Sub(c.Leaf.NotAfter) > expiredStateRetention {
-			changes = append(changes, records.remove(name).If(r.etag))
+			s.opts.Now().Sub(c.Leaf.NotAfter) > expiredStateRetention {
+			changes = append(changes, records.remove(name).IfEtag(r.etag))
 		}
 	}
 	return changes
@@ -144,13 +144,13 @@ func (s *Service) expiredStateRemovals(except string) (changes []state.SecurityC
 // publicCertificates returns the ACME certificates: first the one for this node's settings, and
 // then the others, newest first.
 func (s *Service) publicCertificates(snapshot *state.State) (list []ServedCertificate, err error) {
-	p := &s.serving.acme
+	manager := &s.serving.acme
 	var own []ServedCertificate
-	for name := range p.records.rows(snapshot) {
-		switch c, failure := s.publicCertificate(snapshot, name); {
+	for name := range manager.records.rows(snapshot) {
+		switch c, loadErr := s.publicCertificate(snapshot, name); {
 		case c.Leaf == nil:
-			err = errors.Join(err, failure)
-		case p.client != nil && name == p.client.StateName():
+			err = errors.Join(err, loadErr)
+		case manager.client != nil && name == manager.client.StateName():
 			own = append(own, c)
 		default:
 			list = append(list, c)
@@ -166,7 +166,7 @@ func (s *Service) publicCertificate(snapshot *state.State, name string) (ServedC
 	if !strings.HasPrefix(name, acme.StatePrefix) {
 		return ServedCertificate{}, nil
 	}
-	saved, err := acme.LoadState(&sealedStore{s: s, snapshot: snapshot}, name)
+	saved, err := acme.LoadState(&sealedStore{service: s, snapshot: snapshot}, name)
 	if err != nil {
 		return ServedCertificate{}, err
 	}
@@ -181,38 +181,38 @@ func (s *Service) publicCertificate(snapshot *state.State, name string) (ServedC
 // overwrites the version of a record that the store has seen, so a node that was paused cannot undo
 // the work of the node that took over.
 type sealedStore struct {
-	s *Service
+	service *Service
 	// snapshot is the cluster state as of the store's last change. If it is nil, the store is
 	// read-only and reads the latest state.
 	snapshot *state.State
 }
 
-func (st *sealedStore) Load(name string) ([]byte, error) {
-	snapshot := st.snapshot
+func (store *sealedStore) Load(name string) ([]byte, error) {
+	snapshot := store.snapshot
 	if snapshot == nil {
-		snapshot = st.s.state()
+		snapshot = store.service.state()
 	}
-	r, ok := st.s.serving.acme.records.rows(snapshot)[name]
+	r, ok := store.service.serving.acme.records.rows(snapshot)[name]
 	if !ok {
 		return nil, nil
 	}
-	return st.s.unseal("acme "+name, r.value.Sealed)
+	return store.service.unseal("acme "+name, r.value.Sealed)
 }
 
-func (st *sealedStore) Save(ctx context.Context, name string, data []byte) error {
-	records := &st.s.serving.acme.records
-	sealed, err := st.s.seal("acme "+name, data)
+func (store *sealedStore) Save(ctx context.Context, name string, data []byte) error {
+	records := &store.service.serving.acme.records
+	sealed, err := store.service.seal("acme "+name, data)
 	if err != nil {
 		return err
 	}
-	seen := records.rows(st.snapshot)
-	if err := st.s.change(ctx, "", records.put(name, sealedValue{sealed}).If(seen[name].etag)); err != nil {
+	seen := records.rows(store.snapshot)
+	if err := store.service.applyChanges(ctx, "", records.put(name, sealedValue{sealed}).IfEtag(seen[name].etag)); err != nil {
 		return err
 	}
-	snapshot := st.s.state()
+	snapshot := store.service.state()
 	if !slices.Equal(records.rows(snapshot)[name].value.Sealed, sealed) {
 		return &state.SecurityConflictError{Of: records.kind, Name: name}
 	}
-	st.snapshot = snapshot
+	store.snapshot = snapshot
 	return nil
 }

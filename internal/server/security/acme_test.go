@@ -55,7 +55,7 @@ func newTestCluster(t *testing.T, settings ...string) *testCluster {
 		member.SetListenAddress(n.Address)
 		go func() { _ = member.Serve(port) }()
 		s := &Service{
-			o: Options{
+			opts: Options{
 				Config: cfg, FS: disk, Disk: vfs.OS(), Cluster: member, Logger: log,
 				Now: func() time.Time { return time.Now().Add(time.Duration(c.clockOffset.Load())) },
 			},
@@ -73,7 +73,7 @@ func newTestCluster(t *testing.T, settings ...string) *testCluster {
 	c.must(err)
 	c.must(c.nodes[0].propose(t.Context(), "", signerChange))
 	for _, n := range c.nodes {
-		c.must(n.o.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
+		c.must(n.opts.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
 	}
 	return c
 }
@@ -88,9 +88,9 @@ func (c *testCluster) must(err error) {
 // run starts the background loops of node i, and returns a function that kills the node.
 func (c *testCluster) run(i int) (kill func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
-	var work sync.WaitGroup
-	work.Go(func() { c.nodes[i].runServing(ctx) })
-	kill = func() { c.stop[i](); cancel(); work.Wait() }
+	var wg sync.WaitGroup
+	wg.Go(func() { c.nodes[i].runServing(ctx) })
+	kill = func() { c.stop[i](); cancel(); wg.Wait() }
 	c.t.Cleanup(kill)
 	return kill
 }
@@ -109,43 +109,43 @@ func (c *testCluster) awaitPresented(name string, old *x509.Certificate, nodes .
 	return leaf
 }
 
-func TestPebble_RenewalOutlivesTheNodeThatOrdered(t *testing.T) {
-	p := acmetest.Start(t)
-	c := newTestCluster(t, p.Arguments("*.db.test")...)
+func TestPebble_RenewalContinuesAfterOrderingNodeIsKilled(t *testing.T) {
+	acmeServer := acmetest.Start(t)
+	c := newTestCluster(t, acmeServer.Arguments("*.db.test")...)
 	kill := c.run(0)
 	first := c.awaitPresented("a.db.test", nil, 0)
 	c.run(1)
 	c.run(2)
-	if shared := c.awaitPresented("b.db.test", nil, 1, 2); !shared.Equal(first) || p.Orders() != 1 {
-		t.Fatalf("the nodes placed %d orders, want 1 order and one shared certificate", p.Orders())
+	if shared := c.awaitPresented("b.db.test", nil, 1, 2); !shared.Equal(first) || acmeServer.Orders() != 1 {
+		t.Fatalf("the nodes placed %d orders, want 1 order and one shared certificate", acmeServer.Orders())
 	}
 	if caller, err := c.nodes[1].Identify([]*x509.Certificate{first}); err == nil || caller.May(access.AnyUser, "") {
 		t.Error("Identify accepted the ACME certificate as a client credential, want an error")
 	}
 	kill()
 	c.clockOffset.Store(int64(82 * 24 * time.Hour))
-	if c.awaitPresented("b.db.test", first, 1, 2); p.Orders() != 2 {
-		t.Errorf("got %d orders, want  2", p.Orders())
+	if c.awaitPresented("b.db.test", first, 1, 2); acmeServer.Orders() != 2 {
+		t.Errorf("got %d orders, want  2", acmeServer.Orders())
 	}
 }
 
 func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
-	p := acmetest.Start(t)
-	c := newTestCluster(t, p.Arguments("db.test")...)
-	stuck := p.Settings("db.test")
-	stuck.Hook.Path = "true" // the TXT record never appears
+	acmeServer := acmetest.Start(t)
+	c := newTestCluster(t, acmeServer.Arguments("db.test")...)
+	stuckSettings := acmeServer.Settings("db.test")
+	stuckSettings.Hook.Path = "true" // the TXT record never appears
 	a := c.nodes[0]
 	var err error
-	a.serving.acme.client, err = acme.New(acme.Options{ACME: stuck, Transport: a.serving.acme.transport, Now: a.o.Now, Logger: a.o.Logger})
+	a.serving.acme.client, err = acme.New(acme.Options{ACME: stuckSettings, Transport: a.serving.acme.transport, Now: a.opts.Now, Logger: a.opts.Logger})
 	c.must(err)
 	kill := c.run(0)
-	acmetest.Await(t, "the order", func() bool { return p.Orders() == 1 })
+	acmetest.Await(t, "the order", func() bool { return acmeServer.Orders() == 1 })
 	kill()
 	c.run(1)
 	c.run(2)
 	c.clockOffset.Store(int64(acme.AttemptTimeout + time.Minute))
-	if c.awaitPresented("db.test", nil, 1, 2); p.Orders() != 1 {
-		t.Errorf("got %d orders, want  1", p.Orders())
+	if c.awaitPresented("db.test", nil, 1, 2); acmeServer.Orders() != 1 {
+		t.Errorf("got %d orders, want  1", acmeServer.Orders())
 	}
 }
 
@@ -159,7 +159,7 @@ func TestSealedStore_RejectsStaleWriter(t *testing.T) {
 	if err := b.Save(t.Context(), "order", []byte("late")); !errors.As(err, new(*state.SecurityConflictError)) {
 		t.Errorf("got %v, want a conflict", err)
 	}
-	if got, err := a.Load("order"); string(got) != secretText || bytes.Contains(a.s.serving.acme.records.rows(a.snapshot)["order"].value.Sealed, got) {
+	if got, err := a.Load("order"); string(got) != secretText || bytes.Contains(a.service.serving.acme.records.rows(a.snapshot)["order"].value.Sealed, got) {
 		t.Errorf("Load = %q, %v, want the saved text, stored only in encrypted form", got, err)
 	}
 }
@@ -178,7 +178,7 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	c.run(1)
 	key := c.nodes[2].clusterKey.Swap(nil) // simulate a node that is still joining
 	c.must(c.nodes[0].Replace(t.Context(), "", text, ""))
-	c.must(c.nodes[2].o.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
+	c.must(c.nodes[2].opts.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
 	c.must(c.nodes[2].startServing(t.Context()))
 	c.nodes[2].clusterKey.Store(key)
 	c.run(2)
@@ -193,12 +193,12 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 		t.Error("checkExpiry = nil five days before expiration, want an error")
 	}
 	newer := &cert.Pair{Key: pair.Key}
-	newer.Leaf, err = c.nodes[0].nodeCert.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), c.nodes[0].o.Now())
+	newer.Leaf, err = c.nodes[0].nodeCert.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), c.nodes[0].opts.Now())
 	c.must(err)
-	late := &Service{o: c.nodes[0].o} // a node that has never seen the upload
-	late.o.FS = memfs.New()
-	c.must(late.openServing(t.Context()))
-	if got, err := late.chooseServerCert(late.state(), newer); got != newer {
+	lateNode := &Service{opts: c.nodes[0].opts} // a node that has never seen the upload
+	lateNode.opts.FS = memfs.New()
+	c.must(lateNode.openServing(t.Context()))
+	if got, err := lateNode.chooseServerCert(lateNode.state(), newer); got != newer {
 		t.Errorf("chooseServerCert did not prefer the newer file to an old upload (error: %v)", err)
 	}
 }

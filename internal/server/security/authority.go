@@ -86,13 +86,13 @@ func (s *Service) putSigner(ca *cert.Pair, chain [][]byte) (state.SecurityChange
 // it proposes the change to the cluster state. If the node crashes in between, the next start
 // replaces the files.
 func (s *Service) bootstrap(ctx context.Context) error {
-	if _, err := s.o.Disk.Stat(s.File(nodeFile)); err == nil && s.o.Config.RunInMemory {
+	if _, err := s.opts.Disk.Stat(s.File(nodeFile)); err == nil && s.opts.Config.RunInMemory {
 		return errors.New("it runs in memory, and would overwrite the certificates of another node: choose another DataDir")
 	}
 	if err := s.newClusterKey(ctx); err != nil {
 		return err
 	}
-	ca, err := cert.NewAuthority(s.o.Now())
+	ca, err := cert.NewAuthority(s.opts.Now())
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (s *Service) bootstrap(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.needsNoAdmin() {
+	if s.canSkipAdmin() {
 		return s.propose(ctx, "", signerChange)
 	}
 	admin, err := s.writeAdmin(ca)
@@ -119,38 +119,38 @@ func (s *Service) writeAdmin(ca *cert.Pair) (*cert.Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	admin, err := ca.IssueClient("admin", key, s.o.Now(), s.o.Now().Add(cert.ClientLifetime))
+	admin, err := ca.IssueClient("admin", key, s.opts.Now(), s.opts.Now().Add(cert.ClientLifetime))
 	if err != nil {
 		return nil, err
 	}
-	pem, err1 := admin.PEM()
-	pfx, err2 := admin.PFX("")
-	if err := errors.Join(err1, err2, s.o.Disk.MkdirAll(s.File(""))); err != nil {
+	pem, pemErr := admin.PEM()
+	pfx, pfxErr := admin.PFX("")
+	if err := errors.Join(pemErr, pfxErr, s.opts.Disk.MkdirAll(s.File(""))); err != nil {
 		return nil, err
 	}
 	for name, data := range map[string][]byte{AdminPEMFile: pem, AdminPFXFile: pfx, AuthoritiesFile: cert.PEM(ca.Leaf)} {
-		if err := vfs.WriteFileDurable(s.o.Disk, s.File(name), data); err != nil {
+		if err := vfs.WriteFileDurable(s.opts.Disk, s.File(name), data); err != nil {
 			return nil, err
 		}
 	}
-	s.o.Logger.Warn("created a certificate with full access: move its files to a safe place",
+	s.opts.Logger.Warn("created a certificate with full access: move its files to a safe place",
 		"pfx", s.File(AdminPFXFile), "pem", s.File(AdminPEMFile))
 	return admin, nil
 }
 
-func parseCertificates(list [][]byte) (all []*x509.Certificate, err error) {
-	all = make([]*x509.Certificate, len(list))
+func parseCertificates(list [][]byte) (certs []*x509.Certificate, err error) {
+	certs = make([]*x509.Certificate, len(list))
 	for i, der := range list {
-		if all[i], err = x509.ParseCertificate(der); err != nil {
+		if certs[i], err = x509.ParseCertificate(der); err != nil {
 			return nil, err
 		}
 	}
-	return all, nil
+	return certs, nil
 }
 
-func rawCertificates(list []*x509.Certificate) (all [][]byte) {
+func rawCertificates(list []*x509.Certificate) (encoded [][]byte) {
 	for _, c := range list {
-		all = append(all, c.Raw)
+		encoded = append(encoded, c.Raw)
 	}
-	return all
+	return encoded
 }

@@ -55,10 +55,10 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 		return old, errcode.Unregistered.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
 	}
 	verified := len(old.IssuerCertificate) > 0 &&
-		s.serving.verifyCache.check(cert.Fingerprint(leaf)+old.Thumbprint, s.o.Now(), func() bool {
-			issuer, err1 := x509.ParseCertificate(old.IssuerCertificate)
-			registered, err2 := x509.ParseCertificate(old.Certificate)
-			return err1 == nil && err2 == nil && bytes.Equal(leaf.RawSubject, registered.RawSubject) &&
+		s.serving.verifyCache.check(cert.Fingerprint(leaf)+old.Thumbprint, s.opts.Now(), func() bool {
+			issuer, issuerErr := x509.ParseCertificate(old.IssuerCertificate)
+			registered, registeredErr := x509.ParseCertificate(old.Certificate)
+			return issuerErr == nil && registeredErr == nil && bytes.Equal(leaf.RawSubject, registered.RawSubject) &&
 				leaf.CheckSignatureFrom(issuer) == nil
 		})
 	if !verified {
@@ -71,11 +71,11 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 // removeClient returns the changes that revoke a certificate. They also disable renewal for older
 // certificates with the same key, so that the revoked certificate is not accepted as their renewal.
 func (s *Service) removeClient(key string, removed row[Client]) []state.SecurityChange {
-	changes := []state.SecurityChange{s.clients.remove(key).If(removed.etag)}
+	changes := []state.SecurityChange{s.clients.remove(key).IfEtag(removed.etag)}
 	for name, r := range s.clients.rows(s.state()) {
 		if c := r.value; c.IssuerCertificate != nil && c.KeyHash == removed.value.KeyHash && c.NotAfter.Before(removed.value.NotAfter) {
 			c.IssuerCertificate = nil
-			changes = append(changes, s.clients.put(name, c).If(r.etag))
+			changes = append(changes, s.clients.put(name, c).IfEtag(r.etag))
 		}
 	}
 	return changes

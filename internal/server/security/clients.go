@@ -43,7 +43,7 @@ func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	}
 	leaf := chain[0]
 	c, err := s.findClient(chain)
-	switch now := s.o.Now(); {
+	switch now := s.opts.Now(); {
 	case err != nil:
 		return access.Caller{}, err
 	case now.After(leaf.NotAfter):
@@ -80,7 +80,7 @@ type issuerHints struct {
 //
 // The pool contains only names and no keys, so it cannot verify anything.
 func (s *Service) Issuers() *x509.CertPool {
-	if len(s.o.Config.Certificates.AdminThumbprints) > 0 {
+	if len(s.opts.Config.Certificates.AdminThumbprints) > 0 {
 		return nil
 	}
 	st := s.state()

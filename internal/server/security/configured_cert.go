@@ -51,61 +51,61 @@ func (s *Service) reloadIfChanged(ctx context.Context) error { return s.reload(c
 // changed. It compares content rather than modification times, which also works when a symlink is
 // swapped, as with Kubernetes secrets.
 func (s *Service) reload(ctx context.Context, force bool) error {
-	c, settings := &s.serving.configured, &s.o.Config.Certificates
+	configured, settings := &s.serving.configured, &s.opts.Config.Certificates
 	if !settings.Configured() {
 		return nil
 	}
-	c.loadMu.Lock()
-	defer c.loadMu.Unlock()
-	data, source, shared, err := s.fetchConfigured(ctx)
+	configured.loadMu.Lock()
+	defer configured.loadMu.Unlock()
+	data, source, worldReadable, err := s.fetchConfigured(ctx)
 	if err != nil {
 		return err
 	}
 	defer clear(data)
-	sum, now := sha256.Sum256(data), s.o.Now()
-	if !force && sum == c.lastHash && (c.retryAt.IsZero() || now.Before(c.retryAt)) {
+	sum, now := sha256.Sum256(data), s.opts.Now()
+	if !force && sum == configured.lastHash && (configured.retryAt.IsZero() || now.Before(configured.retryAt)) {
 		return nil
 	}
-	c.lastHash, c.retryAt = sum, now.Add(retryInterval)
+	configured.lastHash, configured.retryAt = sum, now.Add(retryInterval)
 	pair, err := s.parseWithPassword(ctx, data, source)
 	if err != nil {
 		return err
 	}
-	old := c.pair.Load()
+	old := configured.pair.Load()
 	if err := checkValidityPeriod(pair.Leaf, now, source); err != nil && old != nil {
 		return err
 	} else if err != nil {
 		// This is the first load, so start anyway: the node's own certificate works, and an
 		// uploaded certificate may have replaced the configured one.
-		s.o.Logger.Warn("server certificate not in use", "err", err)
+		s.opts.Logger.Warn("server certificate not in use", "err", err)
 	}
-	c.pair.Store(pair)
-	if c.retryAt = (time.Time{}); old != nil && old.Leaf.Equal(pair.Leaf) {
+	configured.pair.Store(pair)
+	if configured.retryAt = (time.Time{}); old != nil && old.Leaf.Equal(pair.Leaf) {
 		return nil
 	}
-	if shared { // only a warning, because test drivers and container platforms provide such files
-		s.o.Logger.Warn("server certificate file is readable by other users",
+	if worldReadable { // only a warning, because test drivers and container platforms provide such files
+		s.opts.Logger.Warn("server certificate file is readable by other users",
 			"err", errcode.FilePermissions.Errorf("other users can read %s", source))
 	}
-	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf),
+	s.opts.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf),
 		"expires", pair.Leaf.NotAfter, "admin", allowsClientAuth(pair.Leaf))
 	return nil
 }
 
 // fetchConfigured reads the configured certificate from its file or program. source describes the
 // origin for messages, and worldReadable reports whether other users can read the file.
-func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source string, shared bool, err error) {
-	settings := &s.o.Config.Certificates
+func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source string, worldReadable bool, err error) {
+	settings := &s.opts.Config.Certificates
 	if settings.Path == "" {
 		data, err = runProgram(ctx, settings.Load, "LoadCertificate", certificateBytesMax)
-		return data, outputOf(settings.Load), false, err
+		return data, describeOutput(settings.Load), false, err
 	}
-	info, err := s.o.Disk.Stat(settings.Path)
+	info, err := s.opts.Disk.Stat(settings.Path)
 	if err == nil && info.SizeBytes > certificateBytesMax {
 		return nil, "", false, errcode.BadFile.Errorf("%s is larger than %d bytes", settings.Path, certificateBytesMax)
 	}
 	if err == nil {
-		data, err = vfs.ReadFile(s.o.Disk, settings.Path)
+		data, err = vfs.ReadFile(s.opts.Disk, settings.Path)
 	}
 	if err != nil {
 		err = errcode.NoCertificateFile.Errorf("cannot read Security.Certificate.Path (%v)", err)
@@ -117,7 +117,7 @@ func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source stri
 // does not work, because the program may prompt a user.
 func (s *Service) parseWithPassword(ctx context.Context, data []byte, source string) (*cert.Pair, error) {
 	pair, err := parseServerPair(data, s.password(), source)
-	passwordProgram := s.o.Config.Certificates.PasswordProgram
+	passwordProgram := s.opts.Config.Certificates.PasswordProgram
 	if e, ok := errors.AsType[*errcode.Error](err); !ok || e.Descriptor != errcode.BadPassword || passwordProgram.Path == "" {
 		return pair, err
 	}
@@ -134,7 +134,7 @@ func (s *Service) password() string {
 	if cached := s.serving.configured.password.Load(); cached != nil {
 		return *cached
 	}
-	return s.o.Config.Certificates.Password
+	return s.opts.Config.Certificates.Password
 }
 
 // parseServerPair parses PEM or PFX, either of which may be base64-encoded, as secret vaults print
@@ -159,4 +159,4 @@ func runProgram(ctx context.Context, p subprocess.Program, operation string, byt
 	return out, nil
 }
 
-func outputOf(p subprocess.Program) string { return fmt.Sprintf("the output of %q", p.Path) }
+func describeOutput(p subprocess.Program) string { return fmt.Sprintf("the output of %q", p.Path) }

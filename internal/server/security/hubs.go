@@ -53,32 +53,32 @@ func (s *Service) HubAccesses(h Hub) (list []HubAccess) {
 
 // PutHubAccess registers certificate for hubAccess.Hub, replacing any earlier registration of the
 // certificate for that hub. It also removes the registrations for hubs that no longer exist.
-func (s *Service) PutHubAccess(ctx context.Context, requestID string, a HubAccess, c *x509.Certificate) error {
-	if err := checkName(a.Name); err != nil {
+func (s *Service) PutHubAccess(ctx context.Context, requestID string, hubAccess HubAccess, certificate *x509.Certificate) error {
+	if err := checkName(hubAccess.Name); err != nil {
 		return err
 	}
-	st, record := s.state(), a.Hub.recordName(c)
-	a.Thumbprint, a.Certificate = cert.Thumbprint(c), c.Raw
-	put := s.sinks.put(record, a)
+	st, record := s.state(), hubAccess.Hub.recordName(certificate)
+	hubAccess.Thumbprint, hubAccess.Certificate = cert.Thumbprint(certificate), certificate.Raw
+	put := s.sinks.put(record, hubAccess)
 	if len(put.Value) > hubAccessBytesMax {
 		return &RequestError{
 			fmt.Sprintf("the certificate and the paths take more than %d KiB: use prefixes such as orders/*", hubAccessBytesMax>>10),
 		}
 	}
 	var changes []state.SecurityChange
-	hubs, inDatabase := existingHubs(st), 0
+	hubs, countInDatabase := existingHubs(st), 0
 	for name, r := range s.sinks.rows(st) {
 		switch {
 		case !hubs[r.value.Hub]:
 			changes = append(changes, s.sinks.remove(name))
-		case r.value.Hub.DatabaseID == a.Hub.DatabaseID && name != record:
-			inDatabase++
+		case r.value.Hub.DatabaseID == hubAccess.Hub.DatabaseID && name != record:
+			countInDatabase++
 		}
 	}
-	if inDatabase >= hubAccessesMax {
+	if countInDatabase >= hubAccessesMax {
 		return &RequestError{fmt.Sprintf("the hubs of a database take up to %d certificates: revoke unused ones", hubAccessesMax)}
 	}
-	return s.change(ctx, requestID, append(changes, put)...)
+	return s.applyChanges(ctx, requestID, append(changes, put)...)
 }
 
 func existingHubs(st *state.State) map[Hub]bool {
@@ -98,7 +98,7 @@ func existingHubs(st *state.State) map[Hub]bool {
 func (s *Service) DeleteHubAccess(ctx context.Context, requestID string, h Hub, thumbprint string) error {
 	for name, r := range s.sinks.rows(s.state()) {
 		if r.value.Hub == h && strings.EqualFold(r.value.Thumbprint, thumbprint) {
-			return s.change(ctx, requestID, s.sinks.remove(name))
+			return s.applyChanges(ctx, requestID, s.sinks.remove(name))
 		}
 	}
 	return &RequestError{fmt.Sprintf("no access of the hub has the thumbprint %.64q", thumbprint)}
@@ -113,7 +113,7 @@ func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, f
 	}
 	leaf := chain[0]
 	r, found := s.sinks.rows(s.state())[h.recordName(leaf)]
-	switch a, now := r.value, s.o.Now(); {
+	switch a, now := r.value, s.opts.Now(); {
 	case !found:
 	case now.After(leaf.NotAfter):
 		err = errcode.Expired.Errorf("certificate %q (%s) expired at %s", a.Name, a.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
@@ -134,11 +134,11 @@ func (s *Service) IssueSink(name string, lifetime time.Duration) (*cert.Pair, er
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
-	now := s.o.Now()
+	now := s.opts.Now()
 	pair, err := cert.NewSelfSigned(name, now, now.Add(cmp.Or(lifetime, cert.ClientLifetime)))
 	if err != nil {
 		return nil, err
 	}
-	pair.Issuers = s.trusted().authorities
+	pair.Issuers = s.currentTrust().authorities
 	return pair, nil
 }

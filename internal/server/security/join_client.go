@@ -17,8 +17,8 @@ import (
 // checkJoin returns an error if the node is configured to join a cluster but never can. A node that
 // is already a member ignores Cluster.Token, even if it is the last member left.
 func (s *Service) checkJoin() error {
-	c := s.o.Config.Cluster
-	if c.Join == "" || !s.o.Cluster.IsAlone() || c.Token == "" && s.canSign() {
+	c := s.opts.Config.Cluster
+	if c.Join == "" || !s.opts.Cluster.IsAlone() || c.Token == "" && s.canSign() {
 		return nil
 	}
 	token, err := s.configuredToken()
@@ -34,26 +34,26 @@ func (s *Service) checkJoin() error {
 	case n > 0:
 		return errcode.HasDatabases.Errorf("it is to join %s, and has databases (%d)", c.Join, n)
 	case s.canSign():
-		return errcode.OwnAuthority.Errorf("it is to join %s, and has a certificate authority of its own", c.Join)
+		return errcode.HasOwnAuthority.Errorf("it is to join %s, and has a certificate authority of its own", c.Join)
 	}
 	return nil
 }
 
 func (s *Service) configuredToken() (join.Token, error) {
-	if c := s.o.Config.Cluster; c.Token == "" {
+	if c := s.opts.Config.Cluster; c.Token == "" {
 		return join.Token{}, errcode.TokenMissing.Errorf("joining %s needs a token", c.Join)
 	}
-	return join.ParseToken(s.o.Config.Cluster.Token)
+	return join.ParseToken(s.opts.Config.Cluster.Token)
 }
 
 // isCatchingUp reports whether the node has been added to the cluster that issued its certificate,
 // even if that cluster has not sent its state yet.
 func (s *Service) isCatchingUp() bool {
 	pair := s.nodeCert.Load()
-	if pair == nil || s.o.Cluster.IsAlone() {
+	if pair == nil || s.opts.Cluster.IsAlone() {
 		return false
 	}
-	self, _ := cert.NodeOf(pair.Leaf)
+	self, _ := cert.NodeIdentity(pair.Leaf)
 	return self.ClusterID == s.state().ClusterID
 }
 
@@ -64,7 +64,7 @@ func (s *Service) ensureJoinKey() error {
 	if s.nodeCert.Load() != nil {
 		return nil
 	}
-	pair, err := cert.NewForJoin(s.o.Now())
+	pair, err := cert.NewForJoin(s.opts.Now())
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (s *Service) ensureJoinKey() error {
 }
 
 // NeedsToJoin reports whether the node is not yet part of any secured cluster.
-func (s *Service) NeedsToJoin() bool { return s.o.Cluster.IsAlone() && !s.canSign() }
+func (s *Service) NeedsToJoin() bool { return s.opts.Cluster.IsAlone() && !s.canSign() }
 
 // Join asks the member at address to admit this node, using the token from the settings. The url is
 // this node's own URL. If the node is already a member, it receives a new certificate.
@@ -93,7 +93,7 @@ func (s *Service) Join(ctx context.Context, address, url string) error {
 		return err
 	}
 	request := join.Request{
-		Token: token.Text(), Instance: s.o.Cluster.NodeID(), URL: url, Address: s.o.Cluster.NodeAddress(), Hosts: s.o.Hosts,
+		Token: token.Text(), Instance: s.opts.Cluster.NodeID(), URL: url, Address: s.opts.Cluster.NodeAddress(), Hosts: s.opts.Hosts,
 	}
 	var admitted join.Admitted
 	if err := roundTrip(conn, request, &admitted); err != nil {
@@ -105,11 +105,11 @@ func (s *Service) Join(ctx context.Context, address, url string) error {
 	return roundTrip(conn, join.Ready{}, &join.Joined{})
 }
 
-func roundTrip(conn net.Conn, send, receive any) error {
-	if err := join.Send(conn, send); err != nil {
+func roundTrip(conn net.Conn, request, response any) error {
+	if err := join.Send(conn, request); err != nil {
 		return err
 	}
-	return join.Receive(conn, receive)
+	return join.Receive(conn, response)
 }
 
 // verifyMember checks that the peer is a node of the cluster that the token belongs to. The token
@@ -124,16 +124,16 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 		return err
 	}
 	roots = slices.DeleteFunc(roots, func(ca *x509.Certificate) bool { return !token.MatchesAuthority(ca) })
-	if skew := s.o.Now().Sub(hello.Now); len(roots) > 0 && skew.Abs() > clockSkewMax {
+	if skew := s.opts.Now().Sub(hello.Now); len(roots) > 0 && skew.Abs() > clockSkewMax {
 		return errcode.ClockSkew.Errorf("the clock of the new node differs from that of %s by %s", address, skew.Round(time.Minute))
 	}
 	chain := peerChain(conn)
-	member, isNode := cert.NodeOf(chain[0])
-	if !isNode || verifyChain(chain, roots, s.o.Now()) != nil {
+	member, isNode := cert.NodeIdentity(chain[0])
+	if !isNode || verifyChain(chain, roots, s.opts.Now()) != nil {
 		return errcode.TokenOfOtherCluster.Errorf("the join token is not for the cluster at %s", address)
 	}
-	if own := s.state().ClusterID; !s.NeedsToJoin() && member.ClusterID != own {
-		return errcode.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", own,
+	if ownClusterID := s.state().ClusterID; !s.NeedsToJoin() && member.ClusterID != ownClusterID {
+		return errcode.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", ownClusterID,
 			address, member.ClusterID)
 	}
 	return nil
@@ -141,24 +141,24 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 
 // installCredentials stores the credentials from an admission. It stores the node certificate last,
 // so that a node that has the certificate also has everything else.
-func (s *Service) installCredentials(ctx context.Context, a join.Admitted) error {
-	defer clear(a.ClusterKey)
-	chain, err1 := parseCertificates(a.Chain)
-	authorities, err2 := parseCertificates(a.Authorities)
-	if err := errors.Join(err1, err2); err != nil || len(chain) == 0 || len(a.ClusterKey) != secret.KeyBytes {
+func (s *Service) installCredentials(ctx context.Context, admitted join.Admitted) error {
+	defer clear(admitted.ClusterKey)
+	chain, chainErr := parseCertificates(admitted.Chain)
+	authorities, authoritiesErr := parseCertificates(admitted.Authorities)
+	if err := errors.Join(chainErr, authoritiesErr); err != nil || len(chain) == 0 || len(admitted.ClusterKey) != secret.KeyBytes {
 		return errors.Join(errors.New("the cluster sent incomplete credentials"), err)
 	}
 	s.filesMu.Lock()
 	defer s.filesMu.Unlock()
-	own := s.nodeCert.Load()
-	if cert.KeyHash(own.Leaf) != cert.KeyHash(chain[0]) {
+	nodeCert := s.nodeCert.Load()
+	if cert.KeyHash(nodeCert.Leaf) != cert.KeyHash(chain[0]) {
 		return errors.New("the node's key was renewed in the meantime")
 	}
-	if err := s.installClusterKey(ctx, (*[secret.KeyBytes]byte)(a.ClusterKey)); err != nil {
+	if err := s.installClusterKey(ctx, (*[secret.KeyBytes]byte)(admitted.ClusterKey)); err != nil {
 		return err
 	}
 	if err := s.saveAuthorities(authorities); err != nil {
 		return err
 	}
-	return s.installNodeCert(&cert.Pair{Key: own.Key, Leaf: chain[0], Issuers: chain[1:]})
+	return s.installNodeCert(&cert.Pair{Key: nodeCert.Key, Leaf: chain[0], Issuers: chain[1:]})
 }

@@ -29,8 +29,8 @@ type JoinHooks struct {
 // ServeJoins admits nodes that present a valid join token, until l is closed. The listener must
 // return *tls.Conn values.
 func (s *Service) ServeJoins(l net.Listener, hooks JoinHooks) {
-	var work sync.WaitGroup
-	defer work.Wait()
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	slots := make(chan struct{}, joinsMax)
@@ -41,7 +41,7 @@ func (s *Service) ServeJoins(l net.Listener, hooks JoinHooks) {
 		}
 		select {
 		case slots <- struct{}{}:
-			work.Go(func() {
+			wg.Go(func() {
 				s.serveJoin(ctx, conn, hooks)
 				<-slots
 			})
@@ -60,37 +60,37 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, hooks JoinHooks)
 		join.Refuse(conn, errNoAuthority())
 		return
 	}
-	entry := audit.Entry{Action: "join the cluster", Via: "join token", From: hostOf(conn.RemoteAddr().String()), Outcome: audit.Succeeded}
+	entry := audit.Entry{Action: "join the cluster", Via: "join token", From: addressHost(conn.RemoteAddr().String()), Outcome: audit.Succeeded}
 	switch node, err := s.admitNode(ctx, conn, hooks, &entry); {
 	case err == nil:
 		entry.Target = "node " + node.Tag + " at " + node.URL
 		hooks.Audit(entry)
-		s.o.Logger.Info("a node has joined with a token", "node", node.Tag, "url", node.URL)
+		s.opts.Logger.Info("a node has joined with a token", "node", node.Tag, "url", node.URL)
 	case !errors.Is(err, io.EOF):
 		entry.Outcome, entry.Reason = audit.Refused, err.Error()
 		hooks.Audit(entry)
 		join.Refuse(conn, err)
-		s.o.Logger.Warn("failed to admit joining node", "from", entry.From, "err", err)
+		s.opts.Logger.Warn("failed to admit joining node", "from", entry.From, "err", err)
 	}
 }
 
 // admitNode runs the member's side of the join exchange. It records the token's name and ID in
 // entry.
 func (s *Service) admitNode(ctx context.Context, conn net.Conn, hooks JoinHooks, entry *audit.Entry) (node cluster.NewNode, err error) {
-	request, j, err := s.receiveJoinRequest(conn)
+	request, candidate, err := s.receiveJoinRequest(conn)
 	if err != nil {
 		return node, err
 	}
 	if err := s.barrier(ctx); err != nil { // the token may have just been created or revoked
 		return node, err
 	}
-	if _, _, err := s.checkToken(j); err != nil {
+	if _, _, err := s.checkToken(candidate); err != nil {
 		return node, s.failLogin(ctx, conn.RemoteAddr().String(), "", err)
 	}
-	if err := s.checkReachable(ctx, conn, request.Address, j.keyHash); err != nil {
+	if err := s.checkReachable(ctx, conn, request.Address, candidate.keyHash); err != nil {
 		return node, err
 	}
-	token, err := s.useToken(ctx, j)
+	token, err := s.useToken(ctx, candidate)
 	if err != nil {
 		return node, err
 	}
@@ -114,32 +114,32 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, hooks JoinHooks,
 	return node, join.Send(conn, join.Joined{Tag: node.Tag})
 }
 
-func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, j joinCandidate, err error) {
-	hello := join.Hello{Now: s.o.Now()}
+func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, candidate joinCandidate, err error) {
+	hello := join.Hello{Now: s.opts.Now()}
 	for _, r := range s.authorities.rows(s.state()) {
 		hello.Authorities = append(hello.Authorities, r.value.Certificate)
 	}
 	if err := errors.Join(conn.SetReadDeadline(time.Now().Add(preAuthTimeout)), join.Send(conn, hello)); err != nil {
-		return request, j, err
+		return request, candidate, err
 	}
 	if err := join.Receive(conn, &request); err != nil {
-		return request, j, err
+		return request, candidate, err
 	}
 	chain := peerChain(conn)
 	if len(chain) == 0 {
-		return request, j, errcode.NotANode.Errorf("the new node has no certificate")
+		return request, candidate, errcode.NotANode.Errorf("the new node has no certificate")
 	}
-	j = joinCandidate{instance: request.Instance, keyHash: cert.KeyHash(chain[0])}
-	if j.token, err = join.ParseToken(request.Token); err != nil {
-		return request, j, err
+	candidate = joinCandidate{instance: request.Instance, keyHash: cert.KeyHash(chain[0])}
+	if candidate.token, err = join.ParseToken(request.Token); err != nil {
+		return request, candidate, err
 	}
-	return request, j, conn.SetReadDeadline(time.Time{})
+	return request, candidate, conn.SetReadDeadline(time.Time{})
 }
 
 // checkReachable dials back to the address that the new node advertises, and checks that the server
 // at that address has the same key. It runs before the join consumes a use of the token.
-func (s *Service) checkReachable(ctx context.Context, from net.Conn, address, keyHash string) error {
-	if IsLoopback(hostOf(address)) && !IsLoopback(hostOf(from.RemoteAddr().String())) {
+func (s *Service) checkReachable(ctx context.Context, joinConn net.Conn, address, keyHash string) error {
+	if IsLoopback(addressHost(address)) && !IsLoopback(addressHost(joinConn.RemoteAddr().String())) {
 		return errcode.UnreachableFromCluster.Errorf("the new node is on another machine, and announces %.100s", address)
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialBackTimeout)
@@ -168,11 +168,11 @@ func (s *Service) sendCredentials(conn net.Conn, request join.Request) error {
 	sealed.Close()
 	defer clear(key)
 	return join.Send(conn, join.Admitted{
-		Chain: rawCertificates(chain), Authorities: rawCertificates(s.trusted().authorities), ClusterKey: key,
+		Chain: rawCertificates(chain), Authorities: rawCertificates(s.currentTrust().authorities), ClusterKey: key,
 	})
 }
 
-func hostOf(address string) string {
+func addressHost(address string) string {
 	host, _, _ := net.SplitHostPort(address) // empty if address is malformed
 	return host
 }

@@ -48,10 +48,10 @@ func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.D
 	if err != nil {
 		return t, "", err
 	}
-	token, now := join.NewToken(ca), s.o.Now()
+	token, now := join.NewToken(ca), s.opts.Now()
 	t.ID, t.NotAfter = token.Hash()[:tokenIDLength], now.Add(validFor).UTC()
-	changes := s.removeTokens(func(old JoinToken) bool { return now.Sub(old.NotAfter) > expiredTokenRetention })
-	return t, token.Text(), s.change(ctx, "", append(changes, s.tokens.put(token.Hash(), t))...)
+	changes := s.tokenRemovals(func(old JoinToken) bool { return now.Sub(old.NotAfter) > expiredTokenRetention })
+	return t, token.Text(), s.applyChanges(ctx, "", append(changes, s.tokens.put(token.Hash(), t))...)
 }
 
 // JoinCommand returns the shell command that starts a node and joins it to the node at url.
@@ -65,7 +65,7 @@ func JoinCommand(url, token string) string {
 // JoinTokens returns the tokens that have not expired, latest expiration first.
 func (s *Service) JoinTokens() (list []JoinToken) {
 	for _, r := range s.tokens.rows(s.state()) {
-		if s.o.Now().Before(r.value.NotAfter) {
+		if s.opts.Now().Before(r.value.NotAfter) {
 			list = append(list, r.value)
 		}
 	}
@@ -78,15 +78,15 @@ func (s *Service) RevokeJoinToken(ctx context.Context, id string) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
 	}
-	changes := s.removeTokens(func(t JoinToken) bool { return t.ID == id })
+	changes := s.tokenRemovals(func(t JoinToken) bool { return t.ID == id })
 	if len(changes) == 0 {
 		return &RequestError{fmt.Sprintf("no join token has the ID %.16q", id)}
 	}
-	return s.change(ctx, "", changes...)
+	return s.applyChanges(ctx, "", changes...)
 }
 
 // tokenRemovals returns the changes that remove the join tokens for which match returns true.
-func (s *Service) removeTokens(match func(JoinToken) bool) (changes []state.SecurityChange) {
+func (s *Service) tokenRemovals(match func(JoinToken) bool) (changes []state.SecurityChange) {
 	for hash, r := range s.tokens.rows(s.state()) {
 		if match(r.value) {
 			changes = append(changes, s.tokens.remove(hash))
@@ -104,16 +104,16 @@ type joinCandidate struct {
 // checkToken returns the record of the candidate's token, or an error if the token does not admit
 // the candidate. The result isRetry reports that the use is already counted, because the node has
 // used the token before and has not been removed since.
-func (s *Service) checkToken(j joinCandidate) (r row[JoinToken], isRetry bool, err error) {
+func (s *Service) checkToken(candidate joinCandidate) (r row[JoinToken], isRetry bool, err error) {
 	st := s.state()
-	r, ok := s.tokens.rows(st)[j.token.Hash()]
+	r, ok := s.tokens.rows(st)[candidate.token.Hash()]
 	t := &r.value
-	isRetry = slices.Contains(t.UsedBy, j.keyHash) &&
-		!slices.ContainsFunc(st.Removed, func(n state.Node) bool { return n.Instance == j.instance })
+	isRetry = slices.Contains(t.UsedBy, candidate.keyHash) &&
+		!slices.ContainsFunc(st.Removed, func(n state.Node) bool { return n.Instance == candidate.instance })
 	switch {
 	case !ok:
 		err = errcode.TokenUnknown.Errorf("the cluster does not know this join token")
-	case !s.o.Now().Before(t.NotAfter):
+	case !s.opts.Now().Before(t.NotAfter):
 		err = errcode.TokenExpired.Errorf("join token %s expired at %s", t.ID, t.NotAfter.Format(time.RFC3339))
 	case !isRetry && len(t.UsedBy) >= cmp.Or(t.MaxUses, tokenUsesMax):
 		err = errcode.TokenUsedUp.Errorf("join token %s was used %d of %[2]d times", t.ID, len(t.UsedBy))
@@ -123,14 +123,14 @@ func (s *Service) checkToken(j joinCandidate) (r row[JoinToken], isRetry bool, e
 
 // useToken records a use of the candidate's token. The change is conditional on the record's etag,
 // so only one of several competing nodes gets the last use.
-func (s *Service) useToken(ctx context.Context, j joinCandidate) (JoinToken, error) {
+func (s *Service) useToken(ctx context.Context, candidate joinCandidate) (JoinToken, error) {
 	for {
-		r, isRetry, err := s.checkToken(j)
+		r, isRetry, err := s.checkToken(candidate)
 		if err != nil || isRetry {
 			return r.value, err
 		}
-		r.value.UsedBy = append(slices.Clip(r.value.UsedBy), j.keyHash)
-		err = s.change(ctx, "", s.tokens.put(j.token.Hash(), r.value).If(r.etag))
+		r.value.UsedBy = append(slices.Clip(r.value.UsedBy), candidate.keyHash)
+		err = s.applyChanges(ctx, "", s.tokens.put(candidate.token.Hash(), r.value).IfEtag(r.etag))
 		if _, conflict := errors.AsType[*state.SecurityConflictError](err); !conflict {
 			return r.value, err
 		}
@@ -142,7 +142,7 @@ func (s *Service) useToken(ctx context.Context, j joinCandidate) (JoinToken, err
 
 // barrier waits until this node has applied all changes that were committed before the call.
 func (s *Service) barrier(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, s.o.Config.Cluster.OperationTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.opts.Config.Cluster.OperationTimeout)
 	defer cancel()
-	return s.o.Cluster.Barrier(ctx)
+	return s.opts.Cluster.Barrier(ctx)
 }

@@ -57,7 +57,7 @@ const tokenSecretBytes = 32
 // Keys manages API keys on behalf of one caller, which cannot create, change or revoke a key with a
 // higher clearance than its own.
 type Keys struct {
-	s         *Service
+	service   *Service
 	caller    access.Caller
 	requestID string
 }
@@ -69,8 +69,8 @@ func (s *Service) Keys(caller access.Caller, requestID string) *Keys {
 
 // List returns all keys, sorted by account and then by creation time.
 func (k *Keys) List() (list []APIKey) {
-	for id, r := range k.s.keys.records.rows(k.s.state()) {
-		r.value.LastUsed = k.s.lastUse(id)
+	for id, r := range k.service.keys.records.rows(k.service.state()) {
+		r.value.LastUsed = k.service.lastUse(id)
 		list = append(list, r.value.APIKey)
 	}
 	slices.SortFunc(list, func(a, b APIKey) int {
@@ -81,29 +81,29 @@ func (k *Keys) List() (list []APIKey) {
 
 // Create adds a key with the account, name, grant and expiration of spec. An empty name defaults to
 // the account's name. The key's secret text is only returned here, and never stored.
-func (k *Keys) Create(ctx context.Context, want APIKey) (created APIKey, text string, err error) {
+func (k *Keys) Create(ctx context.Context, spec APIKey) (created APIKey, text string, err error) {
 	key := login.NewKey()
-	want.ID, want.Name, want.CreatedAt = key.ID.String(), cmp.Or(want.Name, want.Account), k.s.o.Now().UTC()
-	if err := k.check(want); err != nil {
+	spec.ID, spec.Name, spec.CreatedAt = key.ID.String(), cmp.Or(spec.Name, spec.Account), k.service.opts.Now().UTC()
+	if err := k.validate(spec); err != nil {
 		return created, "", err
 	}
-	if want.expired(want.CreatedAt) {
-		return created, "", &RequestError{"the API key would have expired at " + want.NotAfter.Format(time.RFC3339)}
+	if spec.isExpired(spec.CreatedAt) {
+		return created, "", &RequestError{"the API key would have expired at " + spec.NotAfter.Format(time.RFC3339)}
 	}
 	secrets := append(make([]byte, tokenSecretBytes), key.Proof()...)
 	defer clear(secrets)
 	_, _ = rand.Read(secrets[:tokenSecretBytes]) // never fails
-	sealed, err := k.s.seal("API key "+want.ID, secrets)
+	sealed, err := k.service.seal("API key "+spec.ID, secrets)
 	if err != nil {
 		return created, "", err
 	}
 	// Do not pass the request ID: a retried request generates a different key, which must be stored
 	// too.
-	if err := k.s.change(ctx, "",
-		k.s.keys.records.put(want.ID, keyRecord{APIKey: want, Public: key.Public(), Sealed: sealed}).If(0)); err != nil {
+	if err := k.service.applyChanges(ctx, "",
+		k.service.keys.records.put(spec.ID, keyRecord{APIKey: spec, Public: key.Public(), Sealed: sealed}).IfEtag(0)); err != nil {
 		return created, "", err
 	}
-	return want, key.Text(), nil
+	return spec, key.Text(), nil
 }
 
 // Edit replaces the name and grant of a key. The change also applies to tokens that were already
@@ -114,10 +114,10 @@ func (k *Keys) Edit(ctx context.Context, id, name string, g access.Grant) error 
 		return err
 	}
 	old.value.Name, old.value.Grant = cmp.Or(name, old.value.Name), g
-	if err := k.check(old.value.APIKey); err != nil {
+	if err := k.validate(old.value.APIKey); err != nil {
 		return err
 	}
-	return k.s.change(ctx, k.requestID, k.s.keys.records.put(old.value.ID, old.value).If(old.etag))
+	return k.service.applyChanges(ctx, k.requestID, k.service.keys.records.put(old.value.ID, old.value).IfEtag(old.etag))
 }
 
 // Revoke deletes a key, which invalidates its tokens and ends its sessions and streams.
@@ -129,8 +129,8 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 	if id = old.value.ID; id == k.caller.ID {
 		return &RequestError{"you cannot revoke the API key that you are using: create its replacement, and revoke it with that one"}
 	}
-	all := &k.s.keys
-	return k.s.change(ctx, k.requestID, all.records.remove(id).If(old.etag), all.uses.remove(id), all.signOuts.remove(id))
+	tables := &k.service.keys
+	return k.service.applyChanges(ctx, k.requestID, tables.records.remove(id).IfEtag(old.etag), tables.uses.remove(id), tables.signOuts.remove(id))
 }
 
 // find returns the key whose ID is text, if the caller may manage it.
@@ -139,19 +139,19 @@ func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
 	if !ok { // do not quote text in the error, since it may be a complete key with its secret
 		return row[keyRecord]{}, &RequestError{"the ID of an API key has 32 hexadecimal digits: see rookery api-key list"}
 	}
-	if _, ok := k.s.keys.records.rows(k.s.state())[id.String()]; !ok {
-		if err := k.s.catchUp(ctx); err != nil {
+	if _, ok := k.service.keys.records.rows(k.service.state())[id.String()]; !ok {
+		if err := k.service.catchUp(ctx); err != nil {
 			return row[keyRecord]{}, err
 		}
 	}
-	r, ok := k.s.keys.records.rows(k.s.state())[id.String()]
+	r, ok := k.service.keys.records.rows(k.service.state())[id.String()]
 	if !ok {
 		return r, &RequestError{fmt.Sprintf("no API key has the ID %s: see rookery api-key list", id)}
 	}
-	return r, k.mayManage(r.value.Grant)
+	return r, k.checkMayManage(r.value.Grant)
 }
 
-func (k *Keys) check(key APIKey) error {
+func (k *Keys) validate(key APIKey) error {
 	for _, name := range []string{key.Account, key.Name} {
 		if n := utf8.RuneCountInString(name); n == 0 || n > nameLengthMax || strings.ContainsFunc(name, unicode.IsControl) {
 			return &RequestError{fmt.Sprintf("the account and the name of an API key need 1 to %d printable characters", nameLengthMax)}
@@ -160,17 +160,17 @@ func (k *Keys) check(key APIKey) error {
 	if key.Clearance == access.ClusterNode {
 		return &RequestError{"an API key cannot have the clearance ClusterNode: use ValidUser, Operator or ClusterAdmin"}
 	}
-	return cmp.Or(key.Validate(), k.mayManage(key.Grant))
+	return cmp.Or(key.Validate(), k.checkMayManage(key.Grant))
 }
 
-func (k *Keys) mayManage(g access.Grant) error {
+func (k *Keys) checkMayManage(g access.Grant) error {
 	if k.caller.MayManage(g) {
 		return nil
 	}
 	return errcode.NotPermitted.Errorf("the clearance %s cannot manage API keys with the clearance %s", k.caller.Clearance, g.Clearance)
 }
 
-func (k *APIKey) expired(now time.Time) bool { return !k.NotAfter.IsZero() && now.After(k.NotAfter) }
+func (k *APIKey) isExpired(now time.Time) bool { return !k.NotAfter.IsZero() && now.After(k.NotAfter) }
 
 // fullName returns the name of the key in messages and logs.
 func (k *APIKey) fullName() string {

@@ -32,12 +32,12 @@ var dummyKey = sync.OnceValue(func() *keyRecord { return &keyRecord{Public: logi
 var errKeyRefused = errcode.KeyRefused.Errorf("the API key is not valid")
 
 // LoginKey returns the public key to which clients encrypt their logins at this node.
-func (s *Service) LoginKey() ([]byte, error) { return s.keys.server.PublicKey(s.o.Now()) }
+func (s *Service) LoginKey() ([]byte, error) { return s.keys.server.PublicKey(s.opts.Now()) }
 
 // Login handles a login request from the peer address source. The origin is the URL that the client
 // connected to. The error may be login.ErrStale.
 func (s *Service) Login(ctx context.Context, source, origin string, message []byte) (response []byte, caller access.Caller, err error) {
-	request, err := s.keys.server.Open(s.o.Now(), message, origin)
+	request, err := s.keys.server.Open(s.opts.Now(), message, origin)
 	if errors.Is(err, login.ErrMalformed) {
 		return nil, caller, s.failLogin(ctx, source, "", errKeyRefused)
 	}
@@ -51,7 +51,7 @@ func (s *Service) Login(ctx context.Context, source, origin string, message []by
 	if err := s.checkOrigin(origin); err != nil {
 		return nil, caller, err
 	}
-	token := login.NewToken(login.Bearer, request.Key, s.o.Now().Add(tokenLifetime), key.tokenSecret)
+	token := login.NewToken(login.Bearer, request.Key, s.opts.Now().Add(tokenLifetime), key.tokenSecret)
 	if response, err = request.Respond(token, tokenLifetime, key.proof); err != nil {
 		return nil, caller, errKeyRefused
 	}
@@ -65,17 +65,17 @@ func (s *Service) checkOrigin(origin string) error {
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https":
 		return errcode.KeyWrongHost.Errorf("the login is for %.100q, which is not a server URL", origin)
-	case u.Scheme == "http" && !s.o.Config.Security.KeysOverHTTP:
+	case u.Scheme == "http" && !s.opts.Config.Security.KeysOverHTTP:
 		return errcode.KeyOverHTTP.Errorf("the client has connected to %.100q", origin)
-	case u.Scheme == "https" && !s.hasName(u.Hostname()):
+	case u.Scheme == "https" && !s.isOwnHostName(u.Hostname()):
 		return errcode.KeyWrongHost.Errorf("the client has connected to %.100q, which is not this server", origin)
 	}
 	return nil
 }
 
-func (s *Service) hasName(host string) bool {
+func (s *Service) isOwnHostName(host string) bool {
 	host = strings.TrimSuffix(host, ".")
-	if slices.ContainsFunc(s.o.Config.HostNames(), func(name string) bool { return strings.EqualFold(name, host) }) {
+	if slices.ContainsFunc(s.opts.Config.HostNames(), func(name string) bool { return strings.EqualFold(name, host) }) {
 		return true
 	}
 	served, err := s.ServerCertificate(&tls.ClientHelloInfo{ServerName: host})
@@ -100,7 +100,7 @@ func (s *Service) completeLogin(
 // keys from the same address.
 func (s *Service) authenticateKey(ctx context.Context, source string, id login.ID, verify func(*keyRecord) bool) (*keyRecord, error) {
 	name := id.String()
-	try := func() *keyRecord {
+	lookupAndVerify := func() *keyRecord {
 		if r, ok := s.keys.records.rows(s.state())[name]; !ok {
 			verify(dummyKey())
 		} else if verify(&r.value) {
@@ -108,14 +108,14 @@ func (s *Service) authenticateKey(ctx context.Context, source string, id login.I
 		}
 		return nil
 	}
-	if r := try(); r != nil {
+	if r := lookupAndVerify(); r != nil {
 		return r, nil
 	}
 	if err := s.loginThrottle.Wait(ctx, source, name); err != nil {
-		return nil, busyOr(err, errKeyRefused)
+		return nil, busyOrRefusal(err, errKeyRefused)
 	}
 	catchUpErr := s.catchUp(ctx)
-	if r := try(); r != nil {
+	if r := lookupAndVerify(); r != nil {
 		return r, nil
 	}
 	if s.loginThrottle.Failed(source, name); catchUpErr != nil {
@@ -127,9 +127,9 @@ func (s *Service) authenticateKey(ctx context.Context, source string, id login.I
 // catchUp waits until this node has applied all committed changes. It is used for an unknown key,
 // which another node may have just created.
 func (s *Service) catchUp(ctx context.Context) error {
-	limited, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	timeoutCtx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	if s.o.Cluster.Barrier(limited) != nil && ctx.Err() == nil {
+	if s.opts.Cluster.Barrier(timeoutCtx) != nil && ctx.Err() == nil {
 		return &keysUnavailableError{errors.New("it cannot reach the majority of the cluster")}
 	}
 	return nil
@@ -138,8 +138,8 @@ func (s *Service) catchUp(ctx context.Context) error {
 // acceptKey checks that an authenticated key has not expired, and records its use. It returns the
 // key's secrets and the caller.
 func (s *Service) acceptKey(r *keyRecord, via access.Via) (*unsealedKey, access.Caller, error) {
-	now := s.o.Now()
-	if r.expired(now) {
+	now := s.opts.Now()
+	if r.isExpired(now) {
 		return nil, access.Caller{}, errcode.KeyExpired.Errorf("API key %q (%s) expired at %s", r.fullName(), r.ID,
 			r.NotAfter.Format(time.RFC3339))
 	}
@@ -148,8 +148,8 @@ func (s *Service) acceptKey(r *keyRecord, via access.Via) (*unsealedKey, access.
 		return nil, access.Caller{}, err
 	}
 	// store at most once per second, so that most requests only read the shared value
-	if second := now.Unix(); key.lastUse.Load() < second {
-		key.lastUse.Store(second)
+	if nowUnix := now.Unix(); key.lastUse.Load() < nowUnix {
+		key.lastUse.Store(nowUnix)
 	}
 	return key, access.Caller{Grant: r.Grant, Via: via, ID: r.ID, Name: r.fullName()}, nil
 }

@@ -39,20 +39,20 @@ type endedSession struct {
 	Expires time.Time
 }
 
-func (o signOuts) has(t login.Token) bool {
-	return !t.Expires().After(o.Until) ||
-		slices.ContainsFunc(o.Sessions, func(e endedSession) bool { return bytes.Equal(e.Nonce, t.Nonce()) })
+func (so signOuts) contains(t login.Token) bool {
+	return !t.Expires().After(so.Until) ||
+		slices.ContainsFunc(so.Sessions, func(e endedSession) bool { return bytes.Equal(e.Nonce, t.Nonce()) })
 }
 
 // add returns a copy of so that includes the session t. It folds expired sessions, and the oldest
 // ones beyond signOutsMax, into Until.
-func (o signOuts) with(t login.Token, now time.Time) signOuts {
-	o.Sessions = append(slices.Clone(o.Sessions), endedSession{t.Nonce(), t.Expires()})
-	slices.SortFunc(o.Sessions, func(a, b endedSession) int { return a.Expires.Compare(b.Expires) })
-	for len(o.Sessions) > signOutsMax || len(o.Sessions) > 0 && o.Sessions[0].Expires.Before(now) {
-		o.Until, o.Sessions = o.Sessions[0].Expires, o.Sessions[1:]
+func (so signOuts) add(t login.Token, now time.Time) signOuts {
+	so.Sessions = append(slices.Clone(so.Sessions), endedSession{t.Nonce(), t.Expires()})
+	slices.SortFunc(so.Sessions, func(a, b endedSession) int { return a.Expires.Compare(b.Expires) })
+	for len(so.Sessions) > signOutsMax || len(so.Sessions) > 0 && so.Sessions[0].Expires.Before(now) {
+		so.Until, so.Sessions = so.Sessions[0].Expires, so.Sessions[1:]
 	}
-	return o
+	return so
 }
 
 // SessionCookie returns the name of the Studio's session cookie. Cookies are not scoped by port, so
@@ -74,7 +74,7 @@ func (s *Service) SignIn(ctx context.Context, source, text string) (cookie strin
 	if err != nil {
 		return "", caller, err
 	}
-	return login.NewToken(login.Session, key.ID, s.o.Now().Add(sessionLifetime), secrets.tokenSecret).Text(), caller, nil
+	return login.NewToken(login.Session, key.ID, s.opts.Now().Add(sessionLifetime), secrets.tokenSecret).Text(), caller, nil
 }
 
 // IdentifySession authenticates a session cookie that was sent from the peer address source. A
@@ -98,7 +98,7 @@ func (s *Service) RecheckSession(cookie string) (access.Caller, error) {
 }
 
 func (s *Service) acceptSession(token login.Token, r *keyRecord) (access.Caller, error) {
-	if !s.o.Now().Before(token.Expires()) || s.keys.signOuts.rows(s.state())[r.ID].value.has(token) {
+	if !s.opts.Now().Before(token.Expires()) || s.keys.signOuts.rows(s.state())[r.ID].value.contains(token) {
 		return access.Caller{}, errSessionEnded
 	}
 	_, caller, err := s.acceptKey(r, access.ViaSession)
@@ -110,12 +110,12 @@ func (s *Service) acceptSession(token login.Token, r *keyRecord) (access.Caller,
 func (s *Service) SignOut(ctx context.Context, cookie string) (err error) {
 	token, _ := login.ParseToken(cookie)
 	for range signOutAttempts {
-		caller, invalid := s.RecheckSession(cookie)
-		if invalid != nil {
+		caller, sessionErr := s.RecheckSession(cookie)
+		if sessionErr != nil {
 			return nil
 		}
 		old := s.keys.signOuts.rows(s.state())[caller.ID]
-		if err = s.change(ctx, "", s.keys.signOuts.put(caller.ID, old.value.with(token, s.o.Now())).If(old.etag)); fault.Of(err) != fault.Conflict {
+		if err = s.applyChanges(ctx, "", s.keys.signOuts.put(caller.ID, old.value.add(token, s.opts.Now())).IfEtag(old.etag)); fault.Of(err) != fault.Conflict {
 			break
 		}
 	}

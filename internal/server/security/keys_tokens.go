@@ -23,7 +23,7 @@ func (s *Service) IdentifyBearer(ctx context.Context, source, text string) (acce
 	if err != nil {
 		return access.Caller{}, err
 	}
-	if !s.o.Now().Before(token.Expires()) {
+	if !s.opts.Now().Before(token.Expires()) {
 		return access.Caller{}, errcode.BearerExpired.Errorf("the bearer token expired at %s", token.Expires().Format(time.RFC3339))
 	}
 	_, caller, err := s.acceptKey(r, access.ViaKey)

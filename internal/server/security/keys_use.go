@@ -27,25 +27,25 @@ type unsealedKey struct {
 }
 
 func (s *Service) unsealKey(r *keyRecord) (*unsealedKey, error) {
-	known, ok := s.keys.unsealed.Load(r.ID)
+	cached, ok := s.keys.unsealed.Load(r.ID)
 	if !ok {
 		secrets, err := s.unseal("API key "+r.ID, r.Sealed)
 		if err != nil {
 			return nil, &keysUnavailableError{err}
 		}
-		known, _ = s.keys.unsealed.LoadOrStore(r.ID, &unsealedKey{
+		cached, _ = s.keys.unsealed.LoadOrStore(r.ID, &unsealedKey{
 			tokenSecret: secrets[:tokenSecretBytes], proof: secrets[tokenSecretBytes:],
 		})
 	}
-	return known.(*unsealedKey), nil
+	return cached.(*unsealedKey), nil
 }
 
 // lastUse returns when the key id was last used. That is exact for uses on this node, and lags by
 // up to keyUseInterval for uses on other nodes.
 func (s *Service) lastUse(id string) time.Time {
 	last := s.keys.uses.rows(s.state())[id].value
-	if known, ok := s.keys.unsealed.Load(id); ok {
-		if local := known.(*unsealedKey).lastUse.Load(); local > max(last.Unix(), 0) {
+	if cached, ok := s.keys.unsealed.Load(id); ok {
+		if local := cached.(*unsealedKey).lastUse.Load(); local > max(last.Unix(), 0) {
 			return time.Unix(local, 0).UTC()
 		}
 	}
@@ -55,13 +55,13 @@ func (s *Service) lastUse(id string) time.Time {
 // RunKeyUse calls PublishKeyUse periodically until ctx is canceled. It is separate from Run, which
 // must not wait for a quorum.
 func (s *Service) RunKeyUse(ctx context.Context) {
-	tick := time.NewTicker(keyUseInterval)
-	defer tick.Stop()
+	ticker := time.NewTicker(keyUseInterval)
+	defer ticker.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-ticker.C:
 			if err := s.PublishKeyUse(ctx); err != nil {
-				s.o.Logger.Debug("failed to store last use of API keys", "err", err) // retried at the next tick
+				s.opts.Logger.Debug("failed to store last use of API keys", "err", err) // retried at the next tick
 			}
 		case <-ctx.Done():
 			return
@@ -85,13 +85,13 @@ func (s *Service) PublishKeyUse(ctx context.Context) error {
 		if _, ok := records[id]; !ok {
 			s.keys.unsealed.Delete(id)
 		} else if last := s.lastUse(id); last.After(uses[id].value) {
-			changes = append(changes, s.keys.uses.put(id, last).If(uses[id].etag))
+			changes = append(changes, s.keys.uses.put(id, last).IfEtag(uses[id].etag))
 		}
 	}
 	if len(changes) == 0 {
 		return nil
 	}
-	return s.change(ctx, "", changes[:min(len(changes), keyUsesMax)]...)
+	return s.applyChanges(ctx, "", changes[:min(len(changes), keyUsesMax)]...)
 }
 
 // keysUnavailableError reports that this node cannot determine whether a key is valid. Clients then

@@ -16,7 +16,7 @@ import (
 )
 
 func (s *Service) loadNodeCert() error {
-	pair, err := readPair(s.o.FS, s.File(nodeFile), "")
+	pair, err := readPair(s.opts.FS, s.File(nodeFile), "")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -59,16 +59,16 @@ func (s *Service) maintainNodeCert(ctx context.Context) {
 	var warnedAt time.Time
 	for lastLogged := ""; ; {
 		seen := s.state()
-		if now := s.o.Now(); now.Sub(warnedAt) >= authorityWarnInterval && s.warnIfAuthorityExpiring() {
+		if now := s.opts.Now(); now.Sub(warnedAt) >= authorityWarnInterval && s.warnIfAuthorityExpiring() {
 			warnedAt = now
 		}
 		if err := s.renewNodeCert(); err != nil {
-			s.o.Logger.Warn("failed to renew node certificate", "expires", s.nodeCert.Load().Leaf.NotAfter, "err", err)
+			s.opts.Logger.Warn("failed to renew node certificate", "expires", s.nodeCert.Load().Leaf.NotAfter, "err", err)
 		}
 		err := errors.Join(s.recordAdmission(ctx), s.finishRotation(ctx))
 		if err != nil && ctx.Err() == nil && err.Error() != lastLogged {
 			lastLogged = err.Error()
-			s.o.Logger.Info("failed to record node certificate or finish CA rotation; retrying", "err", err)
+			s.opts.Logger.Info("failed to record node certificate or finish CA rotation; retrying", "err", err)
 		}
 		wait := ticker.C
 		// poll, because leadership can change without a change of the cluster state
@@ -85,7 +85,7 @@ func (s *Service) maintainNodeCert(ctx context.Context) {
 // fires. It returns false if ctx is canceled.
 func (s *Service) waitForChange(ctx context.Context, seen *state.State, timeout <-chan time.Time) bool {
 	for {
-		st, changed := s.o.Cluster.Changed()
+		st, changed := s.opts.Cluster.Changed()
 		differs := func(kind string) bool { return st.Security(kind) != seen.Security(kind) }
 		if st.TopologyEtag != seen.TopologyEtag || differs(s.authorities.kind) || differs(s.admissions.kind) {
 			return ctx.Err() == nil
@@ -108,11 +108,11 @@ func (s *Service) renewNodeCert() error {
 	if !s.canSign() {
 		return nil
 	}
-	self := cert.Node{ClusterID: s.state().ClusterID, Instance: s.o.Cluster.NodeID(), Hosts: s.o.Hosts}
+	self := cert.Node{ClusterID: s.state().ClusterID, Instance: s.opts.Cluster.NodeID(), Hosts: s.opts.Hosts}
 	if pair := s.nodeCert.Load(); pair != nil {
-		if previous, _ := cert.NodeOf(pair.Leaf); previous.ClusterID == self.ClusterID && previous.Instance == self.Instance {
+		if previous, _ := cert.NodeIdentity(pair.Leaf); previous.ClusterID == self.ClusterID && previous.Instance == self.Instance {
 			if self.Admission = previous.Admission; !s.needsRenewal(pair) {
-				return s.saveAuthorities(s.trusted().authorities)
+				return s.saveAuthorities(s.currentTrust().authorities)
 			}
 		}
 	}
@@ -127,24 +127,24 @@ func (s *Service) renewNodeCert() error {
 	if err := s.installNodeCert(&cert.Pair{Key: key, Leaf: chain[0], Issuers: chain[1:]}); err != nil {
 		return err
 	}
-	s.o.Logger.Info("node certificate issued", "hosts", s.o.Hosts, "expires", chain[0].NotAfter)
-	return s.saveAuthorities(s.trusted().authorities)
+	s.opts.Logger.Info("node certificate issued", "hosts", s.opts.Hosts, "expires", chain[0].NotAfter)
+	return s.saveAuthorities(s.currentTrust().authorities)
 }
 
 // needsRenewal reports whether the node's certificate must be replaced. A certificate from a CA
 // that is not yet in the local state is kept as long as it is valid.
 func (s *Service) needsRenewal(pair *cert.Pair) bool {
-	now, st, leaf := s.o.Now(), s.state(), pair.Leaf
+	now, st, leaf := s.opts.Now(), s.state(), pair.Leaf
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
 		return true
 	}
 	signer, _, _ := s.signingRecord(st)
-	issuer, known := s.issuerOf(st, leaf)
+	issuer, known := s.findIssuer(st, leaf)
 	if !known {
-		return s.o.Cluster.IsAlone() // a node that is alone will never learn of that CA
+		return s.opts.Cluster.IsAlone() // a node that is alone will never learn of that CA
 	}
-	lacks := func(host string) bool { return leaf.VerifyHostname(host) != nil }
-	return issuer != signer || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.o.Hosts, lacks)
+	isMissingHost := func(host string) bool { return leaf.VerifyHostname(host) != nil }
+	return issuer != signer || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.opts.Hosts, isMissingHost)
 }
 
 // issueNode issues a node certificate, and returns it followed by its chain.
@@ -153,7 +153,7 @@ func (s *Service) issueNode(n cert.Node, key crypto.PublicKey) ([]*x509.Certific
 	if err != nil {
 		return nil, err
 	}
-	leaf, err := ca.IssueNode(n, key, s.o.Now())
+	leaf, err := ca.IssueNode(n, key, s.opts.Now())
 	return append([]*x509.Certificate{leaf}, ca.Issuers...), err
 }
 
@@ -163,10 +163,10 @@ func (s *Service) installNodeCert(pair *cert.Pair) error {
 	if err != nil {
 		return err
 	}
-	if err := s.o.FS.MkdirAll(s.File("")); err != nil {
+	if err := s.opts.FS.MkdirAll(s.File("")); err != nil {
 		return err
 	}
-	if err := vfs.WriteFileDurable(s.o.FS, s.File(nodeFile), text); err != nil {
+	if err := vfs.WriteFileDurable(s.opts.FS, s.File(nodeFile), text); err != nil {
 		return err
 	}
 	s.nodeCert.Store(pair)
@@ -177,13 +177,13 @@ func (s *Service) installNodeCert(pair *cert.Pair) error {
 // already recorded.
 func (s *Service) recordAdmission(ctx context.Context) error {
 	st, leaf := s.state(), s.nodeCert.Load().Leaf
-	self, _ := cert.NodeOf(leaf)
-	issuer, known := s.issuerOf(st, leaf)
-	want := admission{RaftID: s.o.Cluster.RaftID(), Authority: issuer, NotAfter: leaf.NotAfter}
+	self, _ := cert.NodeIdentity(leaf)
+	issuer, known := s.findIssuer(st, leaf)
+	want := admission{RaftID: s.opts.Cluster.RaftID(), Authority: issuer, NotAfter: leaf.NotAfter}
 	recorded := s.admissions.rows(st)[admissionName(self)].value
 	if _, isMember := st.NodeByID(want.RaftID); !known || !isMember ||
 		recorded.RaftID == want.RaftID && recorded.Authority == issuer && recorded.NotAfter.Equal(want.NotAfter) {
 		return nil
 	}
-	return s.change(ctx, "", s.admissions.put(admissionName(self), want))
+	return s.applyChanges(ctx, "", s.admissions.put(admissionName(self), want))
 }

@@ -22,7 +22,7 @@ const NodeProtocol = "rookery-node/1"
 type Peers struct {
 	network transport.Network
 	ready   chan struct{} // closed when service is set
-	s       *Service
+	service *Service
 }
 
 // NewPeers returns a Peers that connects over network. The network is nil for a node that never
@@ -32,7 +32,7 @@ func NewPeers(network transport.Network) *Peers {
 }
 
 func (p *Peers) attach(s *Service) {
-	p.s = s
+	p.service = s
 	close(p.ready)
 }
 
@@ -43,19 +43,19 @@ func (p *Peers) Dial(ctx context.Context, address string) (net.Conn, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	return p.s.dial(ctx, address, NodeProtocol)
+	return p.service.dial(ctx, address, NodeProtocol)
 }
 
 // Verify returns an error unless the peer of conn has a valid node certificate of this cluster.
 func (p *Peers) Verify(conn net.Conn) error {
-	_, err := p.s.verifyNode(peerChain(conn))
+	_, err := p.service.verifyNode(peerChain(conn))
 	return err
 }
 
 // Identify is like Verify, and also checks that the certificate belongs to the node that the peer
 // claims to be.
 func (p *Peers) Identify(conn net.Conn, peer transport.Identity) error {
-	n, err := p.s.verifyNode(peerChain(conn))
+	n, err := p.service.verifyNode(peerChain(conn))
 	if err == nil && n.Instance != peer.Instance {
 		return errcode.NotANode.Errorf("node %.4s has the certificate of another node", peer.Tag)
 	}
@@ -65,9 +65,9 @@ func (p *Peers) Identify(conn net.Conn, peer transport.Identity) error {
 // CheckRevoked returns an error if the peer's certificate belongs to a node that was removed. An
 // unknown node passes, because it may have joined while this node was offline.
 func (p *Peers) CheckRevoked(conn net.Conn) error {
-	n, _ := cert.NodeOf(peerChain(conn)[0]) // Identify has already validated the chain
-	st := p.s.state()
-	if r, known := p.s.admissions.rows(st)[admissionName(n)]; known {
+	n, _ := cert.NodeIdentity(peerChain(conn)[0]) // Identify has already validated the chain
+	st := p.service.state()
+	if r, known := p.service.admissions.rows(st)[admissionName(n)]; known {
 		if _, isMember := st.NodeByID(r.value.RaftID); !isMember {
 			return errcode.NodeRemoved.Errorf("the certificate belongs to node %s, which is no longer a member", n.Instance)
 		}
@@ -78,7 +78,7 @@ func (p *Peers) CheckRevoked(conn net.Conn) error {
 // dial opens a TLS connection to address and presents the node's certificate. It does not verify
 // the peer's certificate; the caller must do that before it sends anything.
 func (s *Service) dial(ctx context.Context, address, protocol string) (net.Conn, error) {
-	raw, err := s.o.Peers.network.Dial(ctx, address)
+	raw, err := s.opts.Peers.network.Dial(ctx, address)
 	if err != nil {
 		return nil, errcode.FromDialError(address, err)
 	}

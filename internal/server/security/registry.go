@@ -20,7 +20,7 @@ import (
 // Registry manages client certificates on behalf of one caller, which cannot create, change or
 // delete a certificate with a higher clearance than its own.
 type Registry struct {
-	s         *Service
+	service   *Service
 	caller    access.Caller
 	requestID string
 }
@@ -32,7 +32,7 @@ func (s *Service) Registry(caller access.Caller, requestID string) *Registry {
 
 // List returns all registered certificates, sorted by name.
 func (r *Registry) List() (list []Client) {
-	for _, record := range r.s.clients.rows(r.s.state()) {
+	for _, record := range r.service.clients.rows(r.service.state()) {
 		list = append(list, record.value)
 	}
 	slices.SortFunc(list, func(a, b Client) int {
@@ -44,15 +44,15 @@ func (r *Registry) List() (list []Client) {
 // Issue creates a certificate with a new key, which is returned to the caller and not stored. It
 // does not register the certificate. If notAfter is zero, the certificate is valid for
 // cert.ClientLifetime.
-func (r *Registry) Issue(name string, g access.Grant, until time.Time) (*cert.Pair, error) {
-	now := r.s.o.Now()
-	if until = cmp.Or(until, now.Add(cert.ClientLifetime)); until.Before(now) {
-		return nil, &RequestError{"the certificate would have expired at " + until.Format(time.RFC3339)}
+func (r *Registry) Issue(name string, g access.Grant, notAfter time.Time) (*cert.Pair, error) {
+	now := r.service.opts.Now()
+	if notAfter = cmp.Or(notAfter, now.Add(cert.ClientLifetime)); notAfter.Before(now) {
+		return nil, &RequestError{"the certificate would have expired at " + notAfter.Format(time.RFC3339)}
 	}
-	if err := r.check(name, g); err != nil {
+	if err := r.validate(name, g); err != nil {
 		return nil, err
 	}
-	ca, err := r.s.signer()
+	ca, err := r.service.signer()
 	if err != nil {
 		return nil, err
 	}
@@ -60,28 +60,28 @@ func (r *Registry) Issue(name string, g access.Grant, until time.Time) (*cert.Pa
 	if err != nil {
 		return nil, err
 	}
-	return ca.IssueClient(name, key, now, until)
+	return ca.IssueClient(name, key, now, notAfter)
 }
 
 // Put registers a certificate with the grant g, replacing any earlier registration. If the
 // certificate's issuer is among issuers, renewals of the certificate are accepted too.
 func (r *Registry) Put(ctx context.Context, name string, c *x509.Certificate, g access.Grant, issuers ...*x509.Certificate) error {
 	key := cert.Fingerprint(c)
-	old := r.s.clients.rows(r.s.state())[key]
-	if err := cmp.Or(r.check(name, g), r.mayManage(old.value.Grant)); err != nil {
+	old := r.service.clients.rows(r.service.state())[key]
+	if err := cmp.Or(r.validate(name, g), r.checkMayManage(old.value.Grant)); err != nil {
 		return err
 	}
-	return r.s.change(ctx, r.requestID, r.s.clients.put(key, newClient(name, c, g).withIssuer(c, issuers)).If(old.etag))
+	return r.service.applyChanges(ctx, r.requestID, r.service.clients.put(key, newClient(name, c, g).withIssuer(c, issuers)).IfEtag(old.etag))
 }
 
 // Edit replaces the name and the grant of a certificate.
 func (r *Registry) Edit(ctx context.Context, thumbprint, name string, g access.Grant) error {
 	key, old, err := r.find(thumbprint)
-	if err := cmp.Or(err, r.check(name, g)); err != nil {
+	if err := cmp.Or(err, r.validate(name, g)); err != nil {
 		return err
 	}
 	old.value.Name, old.value.Grant = name, g
-	return r.s.change(ctx, r.requestID, r.s.clients.put(key, old.value).If(old.etag))
+	return r.service.applyChanges(ctx, r.requestID, r.service.clients.put(key, old.value).IfEtag(old.etag))
 }
 
 // Delete revokes a certificate. An unknown thumbprint is an error, so that a typo does not look
@@ -94,21 +94,21 @@ func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
 	if old.value.Thumbprint == r.caller.ID {
 		return &RequestError{"you cannot delete the certificate that you are using: create its replacement, and delete it with that one"}
 	}
-	return r.s.change(ctx, r.requestID, r.s.removeClient(key, old)...)
+	return r.service.applyChanges(ctx, r.requestID, r.service.removeClient(key, old)...)
 }
 
 // find returns the certificate with the given thumbprint, if the caller may manage it.
 func (r *Registry) find(thumbprint string) (key string, found row[Client], err error) {
-	for key, record := range r.s.clients.rows(r.s.state()) {
+	for key, record := range r.service.clients.rows(r.service.state()) {
 		if strings.EqualFold(record.value.Thumbprint, thumbprint) {
-			return key, record, r.mayManage(record.value.Grant)
+			return key, record, r.checkMayManage(record.value.Grant)
 		}
 	}
 	return "", found, &RequestError{fmt.Sprintf("no certificate has the thumbprint %.64q", thumbprint)}
 }
 
-func (r *Registry) check(name string, g access.Grant) error {
-	return cmp.Or(checkName(name), g.Validate(), r.mayManage(g))
+func (r *Registry) validate(name string, g access.Grant) error {
+	return cmp.Or(checkName(name), g.Validate(), r.checkMayManage(g))
 }
 
 func checkName(name string) error {
@@ -118,7 +118,7 @@ func checkName(name string) error {
 	return nil
 }
 
-func (r *Registry) mayManage(g access.Grant) error {
+func (r *Registry) checkMayManage(g access.Grant) error {
 	if r.caller.MayManage(g) {
 		return nil
 	}

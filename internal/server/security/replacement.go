@@ -49,16 +49,16 @@ func (s *Service) Replace(ctx context.Context, requestID string, data []byte, pa
 	const source = "the request"
 	pair, err := parseServerPair(data, password, source)
 	if err == nil {
-		err = checkValidityPeriod(pair.Leaf, s.o.Now(), source)
+		err = checkValidityPeriod(pair.Leaf, s.opts.Now(), source)
 	}
 	if err != nil {
 		// applications match this text
 		return &RequestError{"Unable to load the provided certificate: " + err.Error()}
 	}
-	return s.upload(ctx, requestID, pair)
+	return s.storeUpload(ctx, requestID, pair)
 }
 
-func (s *Service) upload(ctx context.Context, requestID string, pair *cert.Pair) error {
+func (s *Service) storeUpload(ctx context.Context, requestID string, pair *cert.Pair) error {
 	text, err := pair.PEM()
 	if err != nil {
 		return err
@@ -68,10 +68,10 @@ func (s *Service) upload(ctx context.Context, requestID string, pair *cert.Pair)
 	if err != nil {
 		return err
 	}
-	if err := s.change(ctx, requestID, s.serving.replacement.records.put(uploadedName, upload{sealed, s.o.Now()})); err != nil {
+	if err := s.applyChanges(ctx, requestID, s.serving.replacement.records.put(uploadedName, upload{sealed, s.opts.Now()})); err != nil {
 		return err
 	}
-	s.o.Logger.Info("server certificate replaced", "thumbprint", cert.Thumbprint(pair.Leaf), "names", pair.Leaf.DNSNames,
+	s.opts.Logger.Info("server certificate replaced", "thumbprint", cert.Thumbprint(pair.Leaf), "names", pair.Leaf.DNSNames,
 		"expires", pair.Leaf.NotAfter)
 	return s.updateServingCerts(ctx)
 }
@@ -89,79 +89,79 @@ func (s *Service) chooseServerCert(st *state.State, configured *cert.Pair) (*cer
 	if configured != nil {
 		fingerprint = cert.Fingerprint(configured.Leaf)
 	}
-	m, err := s.updateMarker(func(m *uploadMarker) {
-		if m.Upload != record.etag {
-			m.Upload, m.Replaced = record.etag, fingerprint
+	marker, err := s.updateMarker(func(marker *uploadMarker) {
+		if marker.Upload != record.etag {
+			marker.Upload, marker.Replaced = record.etag, fingerprint
 		}
 	})
-	if configured != nil && err == nil && m.Replaced != fingerprint {
+	if configured != nil && err == nil && marker.Replaced != fingerprint {
 		return configured, nil
 	}
-	text, err2 := s.unseal(uploadedLabel, record.value.Sealed)
-	if err2 != nil {
-		return nil, err2
+	text, uploadErr := s.unseal(uploadedLabel, record.value.Sealed)
+	if uploadErr != nil {
+		return nil, uploadErr
 	}
 	defer clear(text)
-	pair, err2 := cert.ParsePair(text, "", "the "+uploadedLabel)
-	return pair, errors.Join(err, err2)
+	pair, uploadErr := cert.ParsePair(text, "", "the "+uploadedLabel)
+	return pair, errors.Join(err, uploadErr)
 }
 
 // updateMarker applies change to the upload marker, and returns the result once it is durable. The
 // caller must hold s.serving.mu.
-func (s *Service) updateMarker(change func(*uploadMarker)) (m uploadMarker, err error) {
-	r := &s.serving.replacement
-	if r.marker == nil {
-		text, err := vfs.ReadFile(s.o.FS, s.File(markerFile))
+func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker, err error) {
+	replacement := &s.serving.replacement
+	if replacement.marker == nil {
+		text, err := vfs.ReadFile(s.opts.FS, s.File(markerFile))
 		if err == nil {
-			err = json.Unmarshal(text, &m)
+			err = json.Unmarshal(text, &marker)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return m, fmt.Errorf("read %s: %w", s.File(markerFile), err)
+			return marker, fmt.Errorf("read %s: %w", s.File(markerFile), err)
 		}
-		r.marker = new(m)
+		replacement.marker = new(marker)
 	}
-	m = *r.marker
-	if change(&m); m == *r.marker {
-		return m, nil
+	marker = *replacement.marker
+	if change(&marker); marker == *replacement.marker {
+		return marker, nil
 	}
-	if err := vfs.WriteFileDurable(s.o.FS, s.File(markerFile), state.MustMarshal(m)); err != nil {
-		return m, err
+	if err := vfs.WriteFileDurable(s.opts.FS, s.File(markerFile), state.MustMarshal(marker)); err != nil {
+		return marker, err
 	}
-	*r.marker = m
-	return m, nil
+	*replacement.marker = marker
+	return marker, nil
 }
 
 // renewIfDue runs Renew.Exec if this node is the leader. The result only replaces the current
 // certificate if it expires later, so that an outdated vault cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
-	r, renewer, now := &s.serving.replacement, s.o.Config.Certificates.Renew, s.o.Now()
-	if _, keyErr := s.cipher(); keyErr != nil || now.Before(r.renewAt) || s.o.Cluster.Leadership().Leader != s.o.Cluster.Tag() {
+	replacement, renewer, now := &s.serving.replacement, s.opts.Config.Certificates.Renew, s.opts.Now()
+	if _, keyErr := s.newAEAD(); keyErr != nil || now.Before(replacement.renewAt) || s.opts.Cluster.Leadership().Leader != s.opts.Cluster.Tag() {
 		return nil // a joining node has no cluster key, and nothing to renew
 	}
-	r.renewAt = now.Add(programInterval)
+	replacement.renewAt = now.Add(programInterval)
 	data, err := runProgram(ctx, renewer, "RenewCertificate", certificateBytesMax)
 	if err != nil || len(data) == 0 {
 		return err
 	}
 	defer clear(data)
-	pair, err := s.parseWithPassword(ctx, data, outputOf(renewer))
+	pair, err := s.parseWithPassword(ctx, data, describeOutput(renewer))
 	if err != nil {
 		return err
 	}
 	if list := s.currentCerts().list; len(list) > 0 && list[0].Source != FromACME && !pair.Leaf.NotAfter.After(list[0].Leaf.NotAfter) {
 		return nil
 	}
-	if err := checkValidityPeriod(pair.Leaf, s.o.Now(), outputOf(renewer)); err != nil {
+	if err := checkValidityPeriod(pair.Leaf, s.opts.Now(), describeOutput(renewer)); err != nil {
 		return err
 	}
-	return s.upload(ctx, "", pair)
+	return s.storeUpload(ctx, "", pair)
 }
 
 // announceReplacement passes an uploaded certificate to Change.Exec. Later calls retry until the
 // program succeeds.
 func (s *Service) announceReplacement(ctx context.Context) error {
-	r, pair := &s.serving.replacement, s.currentCerts().uploaded
-	if pair == nil || s.o.Now().Before(r.announceAt) {
+	replacement, pair := &s.serving.replacement, s.currentCerts().uploaded
+	if pair == nil || s.opts.Now().Before(replacement.announceAt) {
 		return nil
 	}
 	update := func(change func(*uploadMarker)) (uploadMarker, error) {
@@ -170,21 +170,21 @@ func (s *Service) announceReplacement(ctx context.Context) error {
 		return s.updateMarker(change)
 	}
 	fingerprint := cert.Fingerprint(pair.Leaf)
-	if m, err := update(func(*uploadMarker) {}); err != nil || m.Announced == fingerprint {
+	if marker, err := update(func(*uploadMarker) {}); err != nil || marker.Announced == fingerprint {
 		return err
 	}
-	r.announceAt = s.o.Now().Add(retryInterval)
+	replacement.announceAt = s.opts.Now().Add(retryInterval)
 	pfx, err := pair.PFX(s.password())
 	if err != nil {
 		return err
 	}
-	if _, err := s.o.Config.Certificates.Change.Run(ctx, base64.StdEncoding.AppendEncode(nil, pfx), 0); err != nil {
+	if _, err := s.opts.Config.Certificates.Change.Run(ctx, base64.StdEncoding.AppendEncode(nil, pfx), 0); err != nil {
 		return errcode.ProgramFailed.Errorf("%v", err)
 	}
-	if _, err := update(func(m *uploadMarker) { m.Announced = fingerprint }); err != nil {
+	if _, err := update(func(marker *uploadMarker) { marker.Announced = fingerprint }); err != nil {
 		return err
 	}
-	r.announceAt = time.Time{}
-	s.o.Logger.Info("passed server certificate to Change.Exec", "thumbprint", cert.Thumbprint(pair.Leaf))
+	replacement.announceAt = time.Time{}
+	s.opts.Logger.Info("passed server certificate to Change.Exec", "thumbprint", cert.Thumbprint(pair.Leaf))
 	return nil
 }

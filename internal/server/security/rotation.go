@@ -68,9 +68,9 @@ func (s *Service) Authorities() (list []AuthorityStatus) {
 }
 
 // Nodes returns the certificate status of the members, ordered by tag.
-func (s *Service) Nodes() []NodeStatus { return s.nodesIn(s.state()) }
+func (s *Service) Nodes() []NodeStatus { return s.nodeStatuses(s.state()) }
 
-func (s *Service) nodesIn(st *state.State) (list []NodeStatus) {
+func (s *Service) nodeStatuses(st *state.State) (list []NodeStatus) {
 	signer, _, _ := s.signingRecord(st)
 	newest := map[uint64]row[admission]{}
 	for _, r := range s.admissions.rows(st) {
@@ -91,7 +91,7 @@ func (s *Service) nodesIn(st *state.State) (list []NodeStatus) {
 // nodesNotRenewed returns the tags of the nodes that have no certificate from the signing CA yet,
 // and how many of them are voters.
 func (s *Service) nodesNotRenewed(st *state.State) (tags []string, voters int) {
-	for _, n := range s.nodesIn(st) {
+	for _, n := range s.nodeStatuses(st) {
 		if !n.Current {
 			if tags = append(tags, n.Tag); n.isVoter {
 				voters++
@@ -117,7 +117,7 @@ func (s *Service) Rotate(ctx context.Context) error {
 	}
 	if st := s.awaitRenewals(ctx); s.isRotating() {
 		if tags, _ := s.nodesNotRenewed(st); len(tags) == 0 {
-			return s.retire(ctx, st)
+			return s.retireAuthorities(ctx, st)
 		}
 	}
 	return nil
@@ -129,7 +129,7 @@ func (s *Service) RotateNow(ctx context.Context) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
 	}
-	if err := s.replaceSigner(ctx, s.removeTokens(func(JoinToken) bool { return true })...); err != nil {
+	if err := s.replaceSigner(ctx, s.tokenRemovals(func(JoinToken) bool { return true })...); err != nil {
 		return err
 	}
 	st := s.awaitRenewals(ctx)
@@ -139,7 +139,7 @@ func (s *Service) RotateNow(ctx context.Context) error {
 				strings.Join(tags, ", ")),
 		}
 	}
-	return s.retire(ctx, st)
+	return s.retireAuthorities(ctx, st)
 }
 
 // replaceSigner creates the next CA and deletes the private key of the current one, atomically with
@@ -150,7 +150,7 @@ func (s *Service) replaceSigner(ctx context.Context, extra ...state.SecurityChan
 	if err != nil {
 		return err
 	}
-	next, err := cert.NewAuthority(s.o.Now())
+	next, err := cert.NewAuthority(s.opts.Now())
 	if err != nil {
 		return err
 	}
@@ -163,8 +163,8 @@ func (s *Service) replaceSigner(ctx context.Context, extra ...state.SecurityChan
 	if err != nil {
 		return err
 	}
-	return s.change(ctx, "",
-		append(extra, signerChange, s.authorities.put(name, authority{Certificate: old.value.Certificate}).If(old.etag))...)
+	return s.applyChanges(ctx, "",
+		append(extra, signerChange, s.authorities.put(name, authority{Certificate: old.value.Certificate}).IfEtag(old.etag))...)
 }
 
 // awaitRenewals waits until all nodes that this node can reach have renewed their certificates, or
@@ -175,7 +175,7 @@ func (s *Service) awaitRenewals(ctx context.Context) *state.State {
 	for {
 		st := s.state()
 		tags, _ := s.nodesNotRenewed(st)
-		for _, peer := range s.o.Cluster.Peers(ctx) {
+		for _, peer := range s.opts.Cluster.Peers(ctx) {
 			tags = slices.DeleteFunc(tags, func(tag string) bool { return tag == peer.Tag && peer.IsDown() })
 		}
 		if len(tags) == 0 || !s.waitForChange(ctx, st, time.After(recheckInterval)) {
@@ -189,10 +189,10 @@ func (s *Service) awaitRenewals(ctx context.Context) *state.State {
 // expires.
 func (s *Service) warnIfAuthorityExpiring() bool {
 	all := s.Authorities()
-	if len(all) == 0 || all[0].Certificate.NotAfter.Sub(s.o.Now()) > authorityWarnBefore {
+	if len(all) == 0 || all[0].Certificate.NotAfter.Sub(s.opts.Now()) > authorityWarnBefore {
 		return false
 	}
-	s.o.Logger.Warn("the cluster's certificate authority expires soon: run rookery cert rotate-authority, and give clients the new ca.pem",
+	s.opts.Logger.Warn("the cluster's certificate authority expires soon: run rookery cert rotate-authority, and give clients the new ca.pem",
 		"expires", all[0].Certificate.NotAfter)
 	return true
 }
@@ -211,15 +211,15 @@ func (s *Service) isRotating() bool {
 // finishRotation retires the old CA once no node needs it anymore. Only the leader does this.
 func (s *Service) finishRotation(ctx context.Context) error {
 	st := s.state()
-	if tags, _ := s.nodesNotRenewed(st); len(tags) > 0 || s.o.Cluster.Leadership().Role != raft.Leader {
+	if tags, _ := s.nodesNotRenewed(st); len(tags) > 0 || s.opts.Cluster.Leadership().Role != raft.Leader {
 		return nil
 	}
-	return s.retire(ctx, st)
+	return s.retireAuthorities(ctx, st)
 }
 
 // retireAuthorities marks the CAs that do not sign in st as retired, so that they are no longer
 // trusted, and removes the oldest retired CAs.
-func (s *Service) retire(ctx context.Context, st *state.State) error {
+func (s *Service) retireAuthorities(ctx context.Context, st *state.State) error {
 	var changes []state.SecurityChange
 	var retired []uint64
 	rows := s.authorities.rows(st)
@@ -227,7 +227,7 @@ func (s *Service) retire(ctx context.Context, st *state.State) error {
 		if r.value.Retired {
 			retired = append(retired, r.etag)
 		} else if r.value.Sealed == nil {
-			changes = append(changes, s.authorities.put(name, authority{Certificate: r.value.Certificate, Retired: true}).If(r.etag))
+			changes = append(changes, s.authorities.put(name, authority{Certificate: r.value.Certificate, Retired: true}).IfEtag(r.etag))
 		}
 	}
 	if len(changes) == 0 {
@@ -239,7 +239,7 @@ func (s *Service) retire(ctx context.Context, st *state.State) error {
 			changes = append(changes, s.authorities.remove(name))
 		}
 	}
-	err := s.change(ctx, "", changes...)
+	err := s.applyChanges(ctx, "", changes...)
 	if _, conflict := errors.AsType[*state.SecurityConflictError](err); conflict {
 		return s.barrier(ctx) // another node has retired them first
 	}

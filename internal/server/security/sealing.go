@@ -21,7 +21,7 @@ func ClusterKey(dataDir string) keyring.Database {
 }
 
 func (s *Service) loadClusterKey(ctx context.Context) error {
-	key, err := s.o.Keys.Load(ctx, ClusterKey(s.o.Config.DataDir))
+	key, err := s.opts.Keys.Load(ctx, ClusterKey(s.opts.Config.DataDir))
 	s.clusterKey.Store(key)
 	return err
 }
@@ -36,7 +36,7 @@ func (s *Service) newClusterKey(ctx context.Context) error {
 }
 
 func (s *Service) installClusterKey(ctx context.Context, key *[secret.KeyBytes]byte) error {
-	if err := s.o.Keys.Replace(ctx, ClusterKey(s.o.Config.DataDir), key); err != nil {
+	if err := s.opts.Keys.Replace(ctx, ClusterKey(s.opts.Config.DataDir), key); err != nil {
 		return err
 	}
 	return s.loadClusterKey(ctx)
@@ -45,7 +45,7 @@ func (s *Service) installClusterKey(ctx context.Context, key *[secret.KeyBytes]b
 // seal encrypts a secret for storage in the cluster state. Decryption requires the same label, so
 // that the ciphertext cannot be moved to another record.
 func (s *Service) seal(label string, plain []byte) ([]byte, error) {
-	aead, err := s.cipher()
+	aead, err := s.newAEAD()
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (s *Service) UnsealBackup(owner string, sealed []byte) ([]byte, error) {
 }
 
 func (s *Service) unseal(label string, sealed []byte) ([]byte, error) {
-	aead, err := s.cipher()
+	aead, err := s.newAEAD()
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (s *Service) unseal(label string, sealed []byte) ([]byte, error) {
 
 // newAEAD returns an AES-GCM cipher for the cluster key. It fails if this node does not have the
 // key yet.
-func (s *Service) cipher() (cipher.AEAD, error) {
+func (s *Service) newAEAD() (cipher.AEAD, error) {
 	key := s.clusterKey.Load()
 	if key == nil {
 		return nil, errors.New("this node does not have the cluster key")

@@ -23,8 +23,8 @@ const (
 // Secrets is the cluster's store for cloud credentials, connection strings and passphrases. It
 // implements redact.Source.
 type Secrets struct {
-	s     *Service
-	table table[storedSecret] // by name
+	service *Service
+	table   table[storedSecret] // by name
 }
 
 type storedSecret struct {
@@ -42,7 +42,7 @@ type SecretInfo struct {
 
 // Secrets returns the secret store.
 func (s *Service) Secrets() *Secrets {
-	return &Secrets{s: s, table: table[storedSecret]{kind: "secret"}}
+	return &Secrets{service: s, table: table[storedSecret]{kind: "secret"}}
 }
 
 // secretLabel returns the label for sealing a secret. It prevents a value from being decrypted
@@ -51,7 +51,7 @@ func secretLabel(name string) string { return "secret " + name }
 
 // Put creates or replaces a secret. The argument updatedBy is the caller's name, and requestID may
 // be empty.
-func (x *Secrets) Put(ctx context.Context, requestID, updatedBy, name string, value redact.Value) error {
+func (store *Secrets) Put(ctx context.Context, requestID, updatedBy, name string, value redact.Value) error {
 	if err := CheckSecretName(name); err != nil {
 		return err
 	}
@@ -60,44 +60,44 @@ func (x *Secrets) Put(ctx context.Context, requestID, updatedBy, name string, va
 	if len(plain) == 0 || len(plain) > SecretBytesMax {
 		return &RequestError{fmt.Sprintf("the value of secret %q has %d bytes: expected 1 to %d", name, len(plain), SecretBytesMax)}
 	}
-	sealed, err := x.s.seal(secretLabel(name), plain)
+	sealed, err := store.service.seal(secretLabel(name), plain)
 	if err != nil {
 		return err
 	}
-	return x.s.change(ctx, requestID, x.table.put(name, storedSecret{Sealed: sealed, UpdatedAt: x.s.o.Now().UTC(), UpdatedBy: updatedBy}))
+	return store.service.applyChanges(ctx, requestID, store.table.put(name, storedSecret{Sealed: sealed, UpdatedAt: store.service.opts.Now().UTC(), UpdatedBy: updatedBy}))
 }
 
 // Secret returns the decrypted value of the named secret.
-func (x *Secrets) Secret(name string) (redact.Value, error) {
-	r, err := x.find(name)
+func (store *Secrets) Secret(name string) (redact.Value, error) {
+	r, err := store.find(name)
 	if err != nil {
 		return redact.Value{}, err
 	}
-	plain, err := x.s.unseal(secretLabel(name), r.value.Sealed)
+	plain, err := store.service.unseal(secretLabel(name), r.value.Sealed)
 	defer clear(plain)
 	return redact.New(string(plain)), err
 }
 
 // Delete deletes a secret. An unknown name is an error, so that a typo does not look like a
 // successful deletion.
-func (x *Secrets) Delete(ctx context.Context, requestID, name string) error {
-	if _, err := x.find(name); err != nil {
+func (store *Secrets) Delete(ctx context.Context, requestID, name string) error {
+	if _, err := store.find(name); err != nil {
 		return err
 	}
-	return x.s.change(ctx, requestID, x.table.remove(name))
+	return store.service.applyChanges(ctx, requestID, store.table.remove(name))
 }
 
 // List returns the metadata of all secrets, sorted by name.
-func (x *Secrets) List() (list []SecretInfo) {
-	for name, r := range x.table.rows(x.s.state()) {
+func (store *Secrets) List() (list []SecretInfo) {
+	for name, r := range store.table.rows(store.service.state()) {
 		list = append(list, SecretInfo{Name: name, UpdatedAt: r.value.UpdatedAt, UpdatedBy: r.value.UpdatedBy})
 	}
 	slices.SortFunc(list, func(a, b SecretInfo) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 
-func (x *Secrets) find(name string) (row[storedSecret], error) {
-	r, ok := x.table.rows(x.s.state())[name]
+func (store *Secrets) find(name string) (row[storedSecret], error) {
+	r, ok := store.table.rows(store.service.state())[name]
 	if !ok {
 		return r, cmp.Or(CheckSecretName(name), errcode.UnknownSecret.Errorf("secret %q does not exist", name))
 	}

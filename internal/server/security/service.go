@@ -48,7 +48,7 @@ type Options struct {
 // Service manages the credentials of one node, and authenticates its callers. It is safe for
 // concurrent use.
 type Service struct {
-	o Options
+	opts Options
 
 	authorities      table[authority] // by key hash
 	admissions       table[admission] // by admissionName
@@ -74,7 +74,7 @@ type Service struct {
 // Open loads the node's credentials. On the first start of a node that is alone and not configured
 // to join a cluster, it creates the CA and the first administrator.
 func Open(ctx context.Context, o Options) (*Service, error) {
-	s := &Service{o: o}
+	s := &Service{opts: o}
 	s.authorities.kind, s.admissions.kind, s.tokens.kind = authorityKind, "admission", "join token"
 	s.clients.kind, s.sinks.kind = "certificate", HubAccessKind
 	s.keys.init()
@@ -95,9 +95,9 @@ func (s *Service) openNode(ctx context.Context) error {
 	case err != nil:
 	case s.canSign() || s.isCatchingUp():
 		err = s.loadClusterKey(ctx)
-	case !s.o.Cluster.IsAlone():
+	case !s.opts.Cluster.IsAlone():
 		err = errors.New("it belongs to an unsecured cluster: remove the other nodes, secure this one, and let them join with a token")
-	case s.o.Config.Cluster.Join != "":
+	case s.opts.Config.Cluster.Join != "":
 		err = s.ensureJoinKey()
 	default:
 		err = s.bootstrap(ctx)
@@ -114,10 +114,10 @@ func (s *Service) CreatedAuthority() bool { return s.createdAuthority }
 // Run keeps the node's credentials up to date, and ends requests whose callers have lost their
 // permission, until ctx is canceled.
 func (s *Service) Run(ctx context.Context) {
-	var work sync.WaitGroup
-	defer work.Wait()
-	work.Go(func() { s.runServing(ctx) })
-	work.Go(func() { s.maintainNodeCert(ctx) })
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { s.runServing(ctx) })
+	wg.Go(func() { s.maintainNodeCert(ctx) })
 	recheck := time.NewTicker(recheckInterval)
 	defer recheck.Stop()
 	for {
@@ -131,14 +131,14 @@ func (s *Service) Run(ctx context.Context) {
 }
 
 // File returns the path of a file in the node's certificate directory.
-func (s *Service) File(name string) string { return path.Join(s.o.Config.DataDir, DirName, name) }
+func (s *Service) File(name string) string { return path.Join(s.opts.Config.DataDir, DirName, name) }
 
 // state returns the latest cluster state that this node has applied.
-func (s *Service) state() *state.State { return s.o.Cluster.State() }
+func (s *Service) state() *state.State { return s.opts.Cluster.State() }
 
 // applyChanges proposes changes as one atomic command, and waits until this node has applied it.
 // Unlike propose, it fails if the cluster has no signing CA.
-func (s *Service) change(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
+func (s *Service) applyChanges(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
 	if !s.canSign() {
 		return errNoAuthority() // the state of a node that is waiting to join will be discarded
 	}
@@ -146,11 +146,11 @@ func (s *Service) change(ctx context.Context, requestID string, changes ...state
 }
 
 func (s *Service) propose(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
-	ctx, cancel := context.WithTimeout(ctx, s.o.Config.Cluster.OperationTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.opts.Config.Cluster.OperationTimeout)
 	defer cancel()
-	result, err := s.o.Cluster.Propose(ctx, cluster.Proposal{RequestID: requestID, Command: state.ChangeSecurity{Changes: changes}})
+	result, err := s.opts.Cluster.Propose(ctx, cluster.Proposal{RequestID: requestID, Command: state.ChangeSecurity{Changes: changes}})
 	if err != nil {
 		return err
 	}
-	return s.o.Cluster.WaitIndex(ctx, result.Index)
+	return s.opts.Cluster.WaitIndex(ctx, result.Index)
 }

@@ -59,7 +59,7 @@ type ServedCertificate struct {
 type servingState struct {
 	configured  configuredCert
 	replacement replacementState
-	acme        acmeState
+	acme        acmeManager
 
 	wellKnown   wellKnownIssuers
 	verifyCache verifyCache
@@ -89,7 +89,7 @@ func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.C
 	if hello != nil && !slices.ContainsFunc(hello.SupportedProtos, func(p string) bool { return strings.HasPrefix(p, nodeProtocolPrefix) }) {
 		for _, c := range s.currentCerts().list {
 			matches := matchesHello(c.Leaf, hello) || hello.ServerName == "" && host != "" && c.Leaf.VerifyHostname(host) == nil
-			if matches && checkValidityPeriod(c.Leaf, s.o.Now(), "") == nil {
+			if matches && checkValidityPeriod(c.Leaf, s.opts.Now(), "") == nil {
 				return c.tls
 			}
 		}
@@ -99,8 +99,8 @@ func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.C
 
 // Served returns the server certificates in order of preference.
 func (s *Service) Served() []ServedCertificate {
-	own := s.nodeCert.Load().Leaf
-	return append(slices.Clone(s.currentCerts().list), ServedCertificate{Source: FromCluster, Leaf: own, RenewAt: cert.RenewAt(own)})
+	nodeLeaf := s.nodeCert.Load().Leaf
+	return append(slices.Clone(s.currentCerts().list), ServedCertificate{Source: FromCluster, Leaf: nodeLeaf, RenewAt: cert.RenewAt(nodeLeaf)})
 }
 
 func (s *Service) currentCerts() *servingCerts {
@@ -155,28 +155,28 @@ func (s *Service) openServing(ctx context.Context) error {
 // runServing keeps the server certificates up to date until ctx is canceled. External programs and
 // CAs may be slow, so each task has its own goroutine, and none can delay a replacement.
 func (s *Service) runServing(ctx context.Context) {
-	var work sync.WaitGroup
-	defer work.Wait()
-	settings := &s.o.Config.Certificates
-	every := func(interval time.Duration, task string, step func(context.Context) error) {
-		work.Go(func() { s.runPeriodically(ctx, interval, task, step) })
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	settings := &s.opts.Config.Certificates
+	startPeriodic := func(interval time.Duration, task string, step func(context.Context) error) {
+		wg.Go(func() { s.runPeriodically(ctx, interval, task, step) })
 	}
-	every(pollInterval, "read the certificates of the cluster", s.updateServingCerts)
-	every(programInterval, "keep the certificates current", s.checkExpiry)
+	startPeriodic(pollInterval, "read the certificates of the cluster", s.updateServingCerts)
+	startPeriodic(programInterval, "keep the certificates current", s.checkExpiry)
 	if settings.Path != "" {
-		every(pollInterval, "reload the certificate file", s.reloadIfChanged)
+		startPeriodic(pollInterval, "reload the certificate file", s.reloadIfChanged)
 	}
 	if settings.Load.Path != "" {
-		every(programInterval, "run Load.Exec", s.Refresh)
+		startPeriodic(programInterval, "run Load.Exec", s.Refresh)
 	}
 	if settings.Renew.Path != "" {
-		every(pollInterval, "run Renew.Exec", s.renewIfDue)
+		startPeriodic(pollInterval, "run Renew.Exec", s.renewIfDue)
 	}
 	if settings.Change.Path != "" {
-		every(pollInterval, "run Change.Exec", s.announceReplacement)
+		startPeriodic(pollInterval, "run Change.Exec", s.announceReplacement)
 	}
 	if settings.ACME.Enabled {
-		work.Go(func() { s.runACME(ctx) })
+		wg.Go(func() { s.runACME(ctx) })
 	}
 }
 
@@ -185,17 +185,17 @@ func (s *Service) runServing(ctx context.Context) {
 func (s *Service) runPeriodically(ctx context.Context, interval time.Duration, task string, step func(context.Context) error) {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
-	var last string
-	var logged time.Time
+	var lastErr string
+	var loggedAt time.Time
 	for {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
-		if err := step(ctx); err != nil && ctx.Err() == nil && (err.Error() != last || time.Since(logged) >= programInterval/2) {
-			last, logged = err.Error(), time.Now()
-			s.o.Logger.Warn("problem with a server certificate", "task", task, "err", err)
+		if err := step(ctx); err != nil && ctx.Err() == nil && (err.Error() != lastErr || time.Since(loggedAt) >= programInterval/2) {
+			lastErr, loggedAt = err.Error(), time.Now()
+			s.opts.Logger.Warn("problem with a server certificate", "task", task, "err", err)
 		}
 	}
 }
@@ -205,8 +205,8 @@ func (s *Service) runPeriodically(ctx context.Context, interval time.Duration, t
 // their names may no longer be in use.
 func (s *Service) checkExpiry(context.Context) (err error) {
 	for _, c := range s.currentCerts().list {
-		left := c.Leaf.NotAfter.Sub(s.o.Now())
-		if left < min(c.Leaf.NotAfter.Sub(c.Leaf.NotBefore)/9, warnBeforeMax) && (left > 0 || c.Source != FromACME) {
+		remaining := c.Leaf.NotAfter.Sub(s.opts.Now())
+		if remaining < min(c.Leaf.NotAfter.Sub(c.Leaf.NotBefore)/9, warnBeforeMax) && (remaining > 0 || c.Source != FromACME) {
 			err = errors.Join(err, errcode.NotCurrent.Errorf("the server certificate %s is only valid until %s",
 				cert.Thumbprint(c.Leaf), c.Leaf.NotAfter.Format(time.RFC3339)))
 		}

@@ -28,32 +28,32 @@ func (s *Service) startServing(ctx context.Context) error {
 // uploaded certificate, it does not fall back to the configured one, which the upload may have
 // replaced.
 func (s *Service) updateServingCerts(context.Context) error {
-	v := &s.serving
-	v.mu.Lock()
-	defer v.mu.Unlock()
+	serving := &s.serving
+	serving.mu.Lock()
+	defer serving.mu.Unlock()
 	st := s.state()
-	inputs := servingInputs{v.configured.pair.Load(), st.Security(v.replacement.records.kind), st.Security(v.acme.records.kind)}
-	if inputs == v.inputs {
+	inputs := servingInputs{serving.configured.pair.Load(), st.Security(serving.replacement.records.kind), st.Security(serving.acme.records.kind)}
+	if inputs == serving.inputs {
 		return nil
 	}
-	own, err1 := s.chooseServerCert(st, inputs.configured)
-	public, err2 := s.publicCertificates(st)
+	serverCert, serverErr := s.chooseServerCert(st, inputs.configured)
+	public, publicErr := s.publicCertificates(st)
 	next := &servingCerts{}
-	if own != nil {
+	if serverCert != nil {
 		source := FromSettings
-		if own != inputs.configured {
-			source, next.uploaded = FromUpload, own
+		if serverCert != inputs.configured {
+			source, next.uploaded = FromUpload, serverCert
 		}
-		next.list = []ServedCertificate{{Source: source, Leaf: own.Leaf, tls: own.TLS()}}
-		if inputs.configured != nil && allowsClientAuth(own.Leaf) {
-			next.admin = own.Leaf
+		next.list = []ServedCertificate{{Source: source, Leaf: serverCert.Leaf, tls: serverCert.TLS()}}
+		if inputs.configured != nil && allowsClientAuth(serverCert.Leaf) {
+			next.admin = serverCert.Leaf
 		}
 	}
 	next.list = append(next.list, public...)
-	v.current.Store(next)
-	err := errors.Join(err1, err2)
-	if v.inputs = inputs; err != nil {
-		v.inputs = servingInputs{}
+	serving.current.Store(next)
+	err := errors.Join(serverErr, publicErr)
+	if serving.inputs = inputs; err != nil {
+		serving.inputs = servingInputs{}
 	}
 	return err
 }
@@ -66,7 +66,7 @@ func allowsClientAuth(c *x509.Certificate) bool { return hasUsage(c, x509.ExtKey
 // canSkipAdmin reports whether a new cluster can skip creating the first administrator. Test
 // drivers start many in-memory servers concurrently in one directory, and authenticate with the
 // server certificate, so an RSA key and its files would only slow them down.
-func (s *Service) needsNoAdmin() bool {
+func (s *Service) canSkipAdmin() bool {
 	pair := s.serving.configured.pair.Load()
-	return s.o.Config.RunInMemory && pair != nil && allowsClientAuth(pair.Leaf)
+	return s.opts.Config.RunInMemory && pair != nil && allowsClientAuth(pair.Leaf)
 }

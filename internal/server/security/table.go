@@ -38,7 +38,7 @@ func (t *table[T]) rows(s *state.State) map[string]row[T] {
 	}
 	next := &decodedTable[T]{source: source, rows: make(map[string]row[T], len(source.Records))}
 	for name, record := range source.Records {
-		r, ok := last.unchanged(name, record)
+		r, ok := last.unchangedRow(name, record)
 		if r.etag = record.Etag; ok || json.Unmarshal(record.Value, &r.value) == nil {
 			next.rows[name] = r
 		}
@@ -49,7 +49,7 @@ func (t *table[T]) rows(s *state.State) map[string]row[T] {
 
 // unchangedRow returns the decoded row for name if record has not changed since d was decoded. d
 // may be nil.
-func (d *decodedTable[T]) unchanged(name string, record state.SecurityRecord) (r row[T], ok bool) {
+func (d *decodedTable[T]) unchangedRow(name string, record state.SecurityRecord) (r row[T], ok bool) {
 	if d != nil && string(d.source.Records[name].Value) == string(record.Value) {
 		r, ok = d.rows[name]
 	}

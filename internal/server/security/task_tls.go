@@ -22,7 +22,7 @@ func (s *Service) RootCAs() *x509.CertPool {
 	if err != nil { // the system has no root certificates
 		pool = x509.NewCertPool()
 	}
-	for _, ca := range s.trusted().authorities {
+	for _, ca := range s.currentTrust().authorities {
 		pool.AddCert(ca)
 	}
 	for _, served := range s.currentCerts().list {

@@ -14,12 +14,12 @@ import (
 func (s *Service) failLogin(ctx context.Context, source, name string, refusal error) error {
 	err := s.loginThrottle.Wait(ctx, source, name)
 	s.loginThrottle.Failed(source, name)
-	return busyOr(err, refusal)
+	return busyOrRefusal(err, refusal)
 }
 
 // busyOrRefusal returns waitErr if it is a *throttle.BusyError, and refusal otherwise. A caller
 // that disconnects during the delay thus still counts as refused.
-func busyOr(waitErr, refusal error) error {
+func busyOrRefusal(waitErr, refusal error) error {
 	if _, busy := errors.AsType[*throttle.BusyError](waitErr); busy {
 		return waitErr
 	}

@@ -21,7 +21,7 @@ import (
 // the table of CAs and one certificate of this node.
 type trustStore struct {
 	source      *state.SecurityTable
-	own         *cert.Pair
+	nodeCert    *cert.Pair
 	authorities []*x509.Certificate
 	// fingerprints of verified certificates; cached because connections are rechecked every second
 	verified sync.Map
@@ -30,29 +30,29 @@ type trustStore struct {
 // currentTrust returns the CAs that are not retired. A node that has just joined may have a
 // certificate from a CA that its state does not contain yet. Such a node trusts the CAs that it
 // received when it joined.
-func (s *Service) trusted() *trustStore {
+func (s *Service) currentTrust() *trustStore {
 	st := s.state()
-	t := &trustStore{source: st.Security(s.authorities.kind), own: s.nodeCert.Load()}
-	if last := s.trust.Load(); last != nil && last.source == t.source && last.own == t.own {
+	store := &trustStore{source: st.Security(s.authorities.kind), nodeCert: s.nodeCert.Load()}
+	if last := s.trust.Load(); last != nil && last.source == store.source && last.nodeCert == store.nodeCert {
 		return last
 	}
-	if _, known := s.issuerOf(st, t.own.Leaf); known {
+	if _, known := s.findIssuer(st, store.nodeCert.Leaf); known {
 		rows := s.authorities.rows(st)
 		for _, name := range slices.Sorted(maps.Keys(rows)) {
 			if c, err := x509.ParseCertificate(rows[name].value.Certificate); err == nil && !rows[name].value.Retired {
-				t.authorities = append(t.authorities, c)
+				store.authorities = append(store.authorities, c)
 			}
 		}
 	} else if saved := s.savedAuthorities.Load(); saved != nil {
-		t.authorities = *saved
+		store.authorities = *saved
 	}
-	s.trust.Store(t)
-	return t
+	s.trust.Store(store)
+	return store
 }
 
 // findIssuer returns the record name of the cluster's CA that signed leaf, whether or not that CA
 // is retired.
-func (s *Service) issuerOf(st *state.State, leaf *x509.Certificate) (name string, known bool) {
+func (s *Service) findIssuer(st *state.State, leaf *x509.Certificate) (name string, known bool) {
 	for name, r := range s.authorities.rows(st) {
 		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil &&
 			bytes.Equal(ca.RawSubject, leaf.RawIssuer) && leaf.CheckSignatureFrom(ca) == nil {
@@ -68,31 +68,31 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	if len(chain) == 0 {
 		return cert.Node{}, errcode.NotANode.Errorf("the other node has no certificate")
 	}
-	t, leaf, now := s.trusted(), chain[0], s.o.Now()
-	own, isMember := cert.NodeOf(t.own.Leaf)
-	n, isNode := cert.NodeOf(leaf)
+	store, leaf, now := s.currentTrust(), chain[0], s.opts.Now()
+	self, isMember := cert.NodeIdentity(store.nodeCert.Leaf)
+	peer, isNode := cert.NodeIdentity(leaf)
 	switch {
 	case !isMember:
-		return n, errNoAuthority()
+		return peer, errNoAuthority()
 	case !isNode:
-		return n, errcode.NotANode.Errorf("certificate %.64q is not that of a node", leaf.Subject.CommonName)
-	case n.ClusterID != own.ClusterID:
-		return n, errcode.OtherCluster.Errorf("one node belongs to cluster %.36s, and the other to cluster %s", n.ClusterID, own.ClusterID)
+		return peer, errcode.NotANode.Errorf("certificate %.64q is not that of a node", leaf.Subject.CommonName)
+	case peer.ClusterID != self.ClusterID:
+		return peer, errcode.OtherCluster.Errorf("one node belongs to cluster %.36s, and the other to cluster %s", peer.ClusterID, self.ClusterID)
 	case now.Before(leaf.NotBefore) || now.After(leaf.NotAfter):
-		return n, errcode.NodeExpired.Errorf("the certificate of node %.36s is only valid from %s to %s", n.Instance,
+		return peer, errcode.NodeExpired.Errorf("the certificate of node %.36s is only valid from %s to %s", peer.Instance,
 			leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
 	}
-	if _, ok := t.verified.Load(cert.Fingerprint(leaf)); ok {
-		return n, nil
+	if _, ok := store.verified.Load(cert.Fingerprint(leaf)); ok {
+		return peer, nil
 	}
-	if err := verifyChain(chain, t.authorities, now); err != nil {
-		if _, known := s.issuerOf(s.state(), leaf); known {
-			return n, errcode.NodeRetired.Errorf("the certificate of node %.36s is signed by an authority that was retired", n.Instance)
+	if err := verifyChain(chain, store.authorities, now); err != nil {
+		if _, known := s.findIssuer(s.state(), leaf); known {
+			return peer, errcode.NodeRetired.Errorf("the certificate of node %.36s is signed by an authority that was retired", peer.Instance)
 		}
-		return n, errcode.NotANode.Errorf("the certificate of node %.36s is not signed by this cluster (%v)", n.Instance, err)
+		return peer, errcode.NotANode.Errorf("the certificate of node %.36s is not signed by this cluster (%v)", peer.Instance, err)
 	}
-	t.verified.Store(cert.Fingerprint(leaf), true)
-	return n, nil
+	store.verified.Store(cert.Fingerprint(leaf), true)
+	return peer, nil
 }
 
 // verifyChain checks that chain is a server certificate that chains to one of roots. It ignores
@@ -112,7 +112,7 @@ func newCertPool(list []*x509.Certificate) *x509.CertPool {
 
 // loadSavedAuthorities reads the CAs that this node last trusted from AuthoritiesFile.
 func (s *Service) loadSavedAuthorities() error {
-	text, err := vfs.ReadFile(s.o.FS, s.File(AuthoritiesFile))
+	text, err := vfs.ReadFile(s.opts.FS, s.File(AuthoritiesFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -131,7 +131,7 @@ func (s *Service) saveAuthorities(authorities []*x509.Certificate) error {
 	if slices.EqualFunc(*s.savedAuthorities.Load(), authorities, (*x509.Certificate).Equal) {
 		return nil
 	}
-	if err := vfs.WriteFileDurable(s.o.FS, s.File(AuthoritiesFile), cert.PEM(authorities...)); err != nil {
+	if err := vfs.WriteFileDurable(s.opts.FS, s.File(AuthoritiesFile), cert.PEM(authorities...)); err != nil {
 		return err
 	}
 	s.savedAuthorities.Store(&authorities)

@@ -20,17 +20,17 @@ type connWatch struct {
 // Watch calls check periodically until done is called, and closes conn within two seconds of check
 // starting to fail. This ends a stream when its caller loses permission.
 func (s *Service) Watch(conn io.Closer, check func() error) (done func()) {
-	r, w := &s.watches, &connWatch{conn: conn, check: check}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.watches == nil {
-		r.watches = map[*connWatch]struct{}{}
+	set, w := &s.watches, &connWatch{conn: conn, check: check}
+	set.mu.Lock()
+	defer set.mu.Unlock()
+	if set.watches == nil {
+		set.watches = map[*connWatch]struct{}{}
 	}
-	r.watches[w] = struct{}{}
+	set.watches[w] = struct{}{}
 	return func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		delete(r.watches, w)
+		set.mu.Lock()
+		defer set.mu.Unlock()
+		delete(set.watches, w)
 	}
 }
 

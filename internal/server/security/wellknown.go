@@ -29,14 +29,14 @@ type wellKnownIssuers struct {
 }
 
 func (s *Service) loadWellKnown() error {
-	w := &s.serving.wellKnown
-	w.roots = x509.NewCertPool()
-	for _, entry := range s.o.Config.Certificates.AdminIssuers {
+	wellKnown := &s.serving.wellKnown
+	wellKnown.roots = x509.NewCertPool()
+	for _, entry := range s.opts.Config.Certificates.AdminIssuers {
 		// if the entry is not a base64 certificate, it is a file name
 		data, _ := base64.StdEncoding.DecodeString(entry)
 		issuer, err := x509.ParseCertificate(data)
 		if err != nil {
-			if data, err = vfs.ReadFile(s.o.Disk, entry); err != nil {
+			if data, err = vfs.ReadFile(s.opts.Disk, entry); err != nil {
 				return errcode.NoCertificateFile.Errorf("cannot read Security.WellKnownIssuers.Admin (%.300s)", err)
 			}
 			if issuer, err = cert.Parse(data, "", entry); err != nil {
@@ -47,11 +47,11 @@ func (s *Service) loadWellKnown() error {
 			return errcode.NotAnIssuer.Errorf("%q in Security.WellKnownIssuers.Admin is not a certificate authority",
 				issuer.Subject.CommonName)
 		}
-		if _, own := s.authorities.rows(s.state())[cert.KeyHash(issuer)]; own {
+		if _, isClusterCA := s.authorities.rows(s.state())[cert.KeyHash(issuer)]; isClusterCA {
 			return errcode.NotAnIssuer.Errorf("Security.WellKnownIssuers.Admin has the cluster's own authority, which would make every user an administrator")
 		}
-		w.issuers = append(w.issuers, issuer)
-		w.roots.AddCert(issuer)
+		wellKnown.issuers = append(wellKnown.issuers, issuer)
+		wellKnown.roots.AddCert(issuer)
 	}
 	return nil
 }
@@ -60,9 +60,9 @@ func (s *Service) loadWellKnown() error {
 // there is none. The settings take precedence over the registry, where an operator could lower the
 // clearance.
 func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearance {
-	leaf, thumbprints := chain[0], s.o.Config.Certificates.AdminThumbprints
-	switch own := s.currentCerts().admin; {
-	case own != nil && own.Equal(leaf):
+	leaf, thumbprints := chain[0], s.opts.Config.Certificates.AdminThumbprints
+	switch serverCert := s.currentCerts().admin; {
+	case serverCert != nil && serverCert.Equal(leaf):
 		return access.ClusterNode
 	case len(thumbprints) > 0 &&
 		(slices.Contains(thumbprints, cert.Thumbprint(leaf)) || slices.Contains(thumbprints, strings.ToUpper(cert.Fingerprint(leaf)))):
@@ -74,7 +74,7 @@ func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearanc
 }
 
 func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
-	key, now := "well-known", s.o.Now()
+	key, now := "well-known", s.opts.Now()
 	for _, c := range chain {
 		key += cert.Fingerprint(c)
 	}
@@ -90,8 +90,8 @@ func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
 		return slices.ContainsFunc(paths, func(path []*x509.Certificate) bool {
 			// Exclude the cluster's own CAs again here, because a joining node only learns of them
 			// after Open has checked the issuers.
-			_, own := s.authorities.rows(s.state())[cert.KeyHash(path[len(path)-1])]
-			return !own
+			_, isClusterCA := s.authorities.rows(s.state())[cert.KeyHash(path[len(path)-1])]
+			return !isClusterCA
 		})
 	})
 }

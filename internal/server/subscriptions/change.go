@@ -51,30 +51,30 @@ func (e *InvalidError) Unwrap() error { return e.Cause }
 // Create creates a subscription. It changes nothing if a subscription with the same name and
 // definition exists. It returns the errors of replica.Source.Await, Node.Propose and
 // state.CreateSubscription, and *InvalidError.
-func (s *Service) Create(ctx context.Context, requestID, dbName string, c Change) (Result, error) {
-	return s.retryEdit(ctx, requestID, dbName, func(e *editAttempt) (Result, error) { return e.create(ctx, c) })
+func (s *Service) Create(ctx context.Context, requestID, dbName string, change Change) (Result, error) {
+	return s.retryEdit(ctx, requestID, dbName, func(e *editAttempt) (Result, error) { return e.create(ctx, change) })
 }
 
 // Update changes a subscription. If it does not exist and createNew is true, Update creates it;
 // without a name, the requested ID becomes its name. Errors: those of Create and
 // state.UpdateSubscription.
-func (s *Service) Update(ctx context.Context, requestID, dbName string, c Change, createNew bool) (Result, error) {
+func (s *Service) Update(ctx context.Context, requestID, dbName string, change Change, createNew bool) (Result, error) {
 	return s.retryEdit(ctx, requestID, dbName, func(e *editAttempt) (Result, error) {
-		c := c
-		old, err := c.FindSubscription(e.record)
+		change := change
+		old, err := change.FindSubscription(e.record)
 		if err != nil && createNew {
-			if c.Name == "" && c.ID != 0 {
-				c.Name = strconv.FormatUint(c.ID, 10)
+			if change.Name == "" && change.ID != 0 {
+				change.Name = strconv.FormatUint(change.ID, 10)
 			}
-			c.ID = 0
-			if old, err = c.FindSubscription(e.record); err != nil {
-				return e.create(ctx, c)
+			change.ID = 0
+			if old, err = change.FindSubscription(e.record); err != nil {
+				return e.create(ctx, change)
 			}
 		}
 		if err != nil {
 			return Result{}, err
 		}
-		return e.update(ctx, old, c)
+		return e.update(ctx, old, change)
 	})
 }
 
@@ -113,9 +113,9 @@ func (s *Service) retryEdit(
 		}
 		result, err = attempt(&e)
 		_, raced := errors.AsType[*state.SubscriptionConflictError](err)
-		exists, taken := errors.AsType[*state.SubscriptionExistsError](err)
-		if taken {
-			_, existedBefore := e.record.Subscription(exists.Name)
+		existsErr, nameTaken := errors.AsType[*state.SubscriptionExistsError](err)
+		if nameTaken {
+			_, existedBefore := e.record.Subscription(existsErr.Name)
 			raced = !existedBefore
 		}
 		if !raced {
@@ -125,64 +125,64 @@ func (s *Service) retryEdit(
 	return result, err
 }
 
-func (e *editAttempt) create(ctx context.Context, c Change) (Result, error) {
-	def, err := c.Define(state.Subscription{Name: c.Name})
+func (e *editAttempt) create(ctx context.Context, change Change) (Result, error) {
+	def, err := change.Define(state.Subscription{Name: change.Name})
 	if err != nil {
 		return Result{}, err
 	}
 	if old, ok := e.record.Subscription(def.Name); ok {
 		if def.Name = old.Name; old.SameDefinition(def) {
-			return e.unchanged(old), nil
+			return e.unchangedResult(old), nil
 		}
 		return Result{}, &state.SubscriptionExistsError{Name: old.Name}
 	}
 	cmd := state.CreateSubscription{
-		Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def, Paused: c.Disabled != nil && *c.Disabled,
+		Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def, Paused: change.Disabled != nil && *change.Disabled,
 	}
 	if err := e.check(def); err != nil {
 		return Result{}, err
 	}
-	if cmd.Assign, err = e.assignment(state.Assignment{}, c); err != nil {
+	if cmd.Assign, err = e.assignment(state.Assignment{}, change); err != nil {
 		return Result{}, err
 	}
-	if c.From == nil {
-		c.From = new("")
+	if change.From == nil {
+		change.From = new("")
 	}
-	if cmd.Progress, err = e.progressAt(job.Progress{}, *c.From); err != nil {
+	if cmd.Progress, err = e.encodeProgress(job.Progress{}, *change.From); err != nil {
 		return Result{}, err
 	}
 	return e.propose(ctx, 0, cmd)
 }
 
-func (e *editAttempt) update(ctx context.Context, old state.Subscription, c Change) (Result, error) {
-	def, err := c.Define(old)
+func (e *editAttempt) update(ctx context.Context, old state.Subscription, change Change) (Result, error) {
+	def, err := change.Define(old)
 	if err != nil {
 		return Result{}, err
 	}
-	if c.ID != 0 && c.Name != "" {
-		def.Name = c.Name
+	if change.ID != 0 && change.Name != "" {
+		def.Name = change.Name
 	}
-	t := e.task(old)
+	status := e.taskStatus(old)
 	cmd := state.UpdateSubscription{Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def}
-	if c.Disabled != nil && *c.Disabled != t.Task.Paused {
-		cmd.Paused = c.Disabled
+	if change.Disabled != nil && *change.Disabled != status.Task.Paused {
+		cmd.Paused = change.Disabled
 	}
-	prev := state.Assignment{Mentor: t.Task.Mentor, Pinned: t.Task.Pinned}
-	assigned, err := e.assignment(prev, c)
+	prev := state.Assignment{Mentor: status.Task.Mentor, Pinned: status.Task.Pinned}
+	assigned, err := e.assignment(prev, change)
 	if assigned != prev {
 		cmd.Assign = &assigned
 	}
 	if err == nil && !old.SameDefinition(def) {
 		err = e.check(def)
 	}
-	if err == nil && c.From != nil {
-		cmd.Restart, err = e.progressAt(t.Progress, *c.From)
+	if err == nil && change.From != nil {
+		cmd.Restart, err = e.encodeProgress(status.Progress, *change.From)
 	}
 	switch {
 	case err != nil:
 		return Result{}, err
 	case old.SameDefinition(def) && cmd.Paused == nil && cmd.Assign == nil && cmd.Restart == nil:
-		return e.unchanged(old), nil
+		return e.unchangedResult(old), nil
 	}
 	return e.propose(ctx, old.ID, cmd)
 }
@@ -204,7 +204,7 @@ func Check(db *database.DB, def state.Subscription) error {
 }
 
 // encodeProgress returns p, encoded, with its position set to the starting point from.
-func (e *editAttempt) progressAt(p job.Progress, from string) ([]byte, error) {
+func (e *editAttempt) encodeProgress(p job.Progress, from string) ([]byte, error) {
 	position, err := feed.Start(e.replica.DB, job.FeedPoint(from))
 	if err != nil {
 		return nil, asInvalidError(err)
@@ -223,24 +223,24 @@ func asInvalidError(err error) error {
 }
 
 // assignment returns the mentor and the pinning of a subscription after change is applied to prev.
-func (e *editAttempt) assignment(prev state.Assignment, c Change) (state.Assignment, error) {
-	to := prev
-	if c.Mentor != nil {
-		to.Mentor, to.Pinned = *c.Mentor, to.Pinned && *c.Mentor != ""
+func (e *editAttempt) assignment(prev state.Assignment, change Change) (state.Assignment, error) {
+	next := prev
+	if change.Mentor != nil {
+		next.Mentor, next.Pinned = *change.Mentor, next.Pinned && *change.Mentor != ""
 	}
-	if c.Pinned != nil {
-		to.Pinned = *c.Pinned
+	if change.Pinned != nil {
+		next.Pinned = *change.Pinned
 	}
 	switch {
-	case to != prev && to.Mentor != "" && !e.record.Topology.Has(to.Mentor):
-		return prev, &state.NodeMissingError{Tag: to.Mentor, Database: e.record.Name}
-	case to.Pinned && to.Mentor == "":
+	case next != prev && next.Mentor != "" && !e.record.Topology.Has(next.Mentor):
+		return prev, &state.NodeMissingError{Tag: next.Mentor, Database: e.record.Name}
+	case next.Pinned && next.Mentor == "":
 		return prev, &state.InvalidCommandError{Field: "PinToMentorNode", Why: "needs a MentorNode"}
 	}
-	return to, nil
+	return next, nil
 }
 
-func (e *editAttempt) unchanged(def state.Subscription) Result {
+func (e *editAttempt) unchangedResult(def state.Subscription) Result {
 	return Result{Ref: taskconfig.Ref{ID: def.ID, Name: def.Name}, Index: e.clusterState.Index}
 }
 
@@ -263,7 +263,7 @@ func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command)
 
 // HasAllWrites reports whether db has all writes of the change vector in text, so that a
 // subscription can start from that vector.
-func HasWritesOf(db *database.DB, text string) bool {
+func HasAllWrites(db *database.DB, text string) bool {
 	position, err := changevector.Parse(text)
 	if err != nil || len(position) == 0 {
 		return false

@@ -31,33 +31,33 @@ type history struct {
 // Sample adds a sample to the history of each subscription that this node owns. lastEtag is the
 // database's last etag at the time now.
 func (rep *Replica) Sample(now time.Time, lastEtag int64) {
-	v, err := rep.viewSubscriptions(rep.service)
+	view, err := rep.viewSubscriptions(rep.service)
 	if err != nil {
 		return // The database was deleted.
 	}
-	rep.history.add(now, v.sampleDeliveries(lastEtag, now.Add(historyLagTimeMax)))
+	rep.history.add(now, view.sampleDeliveries(lastEtag, now.Add(historyLagTimeMax)))
 }
 
 // sampleDeliveries returns a sample of each subscription that this node owns, by ID. After
 // deadline, it no longer computes lag.
 func (v *subscriptionView) sampleDeliveries(etag int64, deadline time.Time) map[uint64]Delivery {
-	all := map[uint64]Delivery{}
+	byID := map[uint64]Delivery{}
 	for _, def := range v.record.Subscriptions {
-		t := v.task(def)
-		if t.Owner.Tag != v.service.cluster.Tag() {
+		status := v.taskStatus(def)
+		if status.Owner.Tag != v.service.cluster.Tag() {
 			continue
 		}
-		d := Delivery{Delivered: t.Progress.Processed, etag: etag, position: t.Progress.Position}
+		d := Delivery{Delivered: status.Progress.Processed, etag: etag, position: status.Progress.Position}
 		if prev := v.replica.history.lastDelivery(def.ID); prev.lagStillValid(d) {
 			d = prev
 		} else if !v.service.now().After(deadline) {
-			if lag := v.replica.Jobs.WithLag(t).Lag; lag != nil {
+			if lag := v.replica.Jobs.WithLag(status).Lag; lag != nil {
 				d.Lag, d.LagKnown = *lag, true
 			}
 		}
-		all[def.ID] = d
+		byID[def.ID] = d
 	}
-	return all
+	return byID
 }
 
 // lagStillValid reports whether the lag of d also holds for next. That is the case if the
@@ -70,8 +70,8 @@ func (d Delivery) lagStillValid(next Delivery) bool {
 func (h *history) lastDelivery(id uint64) (d Delivery) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if r := h.deliveries[id]; r != nil {
-		d, _ = r.Newest()
+	if window := h.deliveries[id]; window != nil {
+		d, _ = window.Newest()
 	}
 	return d
 }
@@ -91,11 +91,11 @@ func (h *history) add(at time.Time, deliveries map[uint64]Delivery) {
 	h.deliveries = kept
 }
 
-func (h *history) samplesOf(def state.Subscription) []samples.Sample[Delivery] {
+func (h *history) deliverySamples(def state.Subscription) []samples.Sample[Delivery] {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if r := h.deliveries[def.ID]; r != nil {
-		return r.Samples()
+	if window := h.deliveries[def.ID]; window != nil {
+		return window.Samples()
 	}
 	return nil
 }
@@ -104,15 +104,15 @@ func (h *history) samplesOf(def state.Subscription) []samples.Sample[Delivery] {
 // tag of the owner that has taken them. Both are empty if the subscription has no owner. Errors:
 // those of Find, and *OwnerUnreachableError.
 func (s *Service) DeliveryHistory(ctx context.Context, database string, ref taskconfig.Ref) (list []samples.Sample[Delivery], owner string, err error) {
-	v, err := s.viewSubscriptions(ctx, database)
+	view, err := s.viewSubscriptions(ctx, database)
 	if err != nil {
 		return nil, "", err
 	}
-	def, err := ref.FindSubscription(v.record)
+	def, err := ref.FindSubscription(view.record)
 	if err != nil {
 		return nil, "", err
 	}
-	sub := Subscription{Subscription: def, Status: v.task(def)}
-	responses, errs := v.callOwners(ctx, []Subscription{sub}, workersRequest{History: true})
+	sub := Subscription{Subscription: def, Status: view.taskStatus(def)}
+	responses, errs := view.callOwners(ctx, []Subscription{sub}, workersRequest{History: true})
 	return responses[0].History, sub.Status.Owner.Tag, errs[0]
 }

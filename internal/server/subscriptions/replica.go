@@ -44,9 +44,9 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 		DatabaseID:     id,
 		Cluster:        s.cluster,
 		Replicas:       r.Links,
-		Values:         executor.ValuesOf(s.cluster, name, id),
+		Values:         executor.NewValues(s.cluster, name, id),
 		Webhook:        runWebhook,
-		Budget:         s.batches,
+		Budget:         s.batchBudget,
 		ConnectionsMax: s.config.WorkersMax,
 		Now:            s.now,
 		Logger:         s.log,
@@ -84,26 +84,26 @@ func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 func (rep *Replica) plan(o job.Options, def state.Subscription) job.Plan {
 	plan := job.LongPass(func(ctx context.Context) error {
 		_, err := rep.hub.Run(ctx, def, o.Task)
-		if _, gone := errors.AsType[*webhook.GoneError](err); gone {
+		if _, endpointGone := errors.AsType[*webhook.GoneError](err); endpointGone {
 			return o.Task.Pause(ctx, err)
 		}
 		return err
 	})
 	// The query is parsed on demand, because most subscriptions are idle or run on other nodes.
-	source := sync.OnceValues(func() (feed.Source, error) { return sourceOf(def) })
+	source := sync.OnceValues(func() (feed.Source, error) { return feedSource(def) })
 	plan.Lag = func(position string) (job.Lag, error) {
 		from, err := source()
 		if err != nil {
 			return job.Lag{}, err
 		}
-		lag, err := feed.LagOf(o.DB, from, position)
+		lag, err := feed.MeasureLag(o.DB, from, position)
 		return job.Lag{Items: lag.Documents, More: lag.AtLeast, Since: lag.Oldest}, err
 	}
 	return plan
 }
 
 // feedSource returns the part of the change feed that a subscription reads.
-func sourceOf(def state.Subscription) (feed.Source, error) {
+func feedSource(def state.Subscription) (feed.Source, error) {
 	m, err := query.NewMatcher(def.Query, query.MatcherOptions{})
 	if err != nil {
 		return feed.Source{}, err
@@ -121,7 +121,7 @@ func (rep *Replica) FeedTasks(d *state.Database) []feed.Task {
 		source, ok := cached[def.Query]
 		if !ok {
 			var err error
-			if source, err = sourceOf(def); err != nil {
+			if source, err = feedSource(def); err != nil {
 				continue // The owner reports the error, and delivers nothing.
 			}
 		}

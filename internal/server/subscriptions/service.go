@@ -52,20 +52,20 @@ type Service struct {
 	now        func() time.Time
 	log        *slog.Logger
 
-	batches *subscription.Budget // shared by the hubs of all databases
+	batchBudget *subscription.Budget // shared by the hubs of all databases
 }
 
 // New returns a Service. It starts no goroutines.
 func New(o Options) *Service {
 	return &Service{
-		node:       o.Node,
-		replicas:   o.Replicas,
-		config:     o.Config,
-		cluster:    o.Cluster,
-		security:   o.Security,
-		taskConfig: o.TaskConfig,
-		now:        o.Now,
-		log:        o.Logger,
-		batches:    subscription.NewBudget(o.Profile.DeliveryBytes),
+		node:        o.Node,
+		replicas:    o.Replicas,
+		config:      o.Config,
+		cluster:     o.Cluster,
+		security:    o.Security,
+		taskConfig:  o.TaskConfig,
+		now:         o.Now,
+		log:         o.Logger,
+		batchBudget: subscription.NewBudget(o.Profile.DeliveryBytes),
 	}
 }

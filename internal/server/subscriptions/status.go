@@ -64,7 +64,7 @@ func (s *Service) Status(ctx context.Context, database string, ref taskconfig.Re
 			sub.Status = withLag(sub.Status)
 		}
 		list[i] = LiveStatus{Subscription: sub, OwnerStatus: responses[i].Status, OwnerErr: errs[i]}
-		if list[i].Failures, err = v.replica.Failures.For(v.record, sub.ID).Count(deadletter.List{DB: v.replica.DB, Task: sub.ID}); err != nil {
+		if list[i].Failures, err = v.replica.Failures.Counter(v.record, sub.ID).Count(deadletter.List{DB: v.replica.DB, Task: sub.ID}); err != nil {
 			return nil, err
 		}
 	}
@@ -82,7 +82,7 @@ func (s *Service) DropWorkers(ctx context.Context, database string, ref taskconf
 	if err != nil {
 		return err
 	}
-	_, errs := v.callOwners(ctx, []Subscription{{Subscription: def, Status: v.task(def)}}, workersRequest{Drop: true, WorkerID: workerID})
+	_, errs := v.callOwners(ctx, []Subscription{{Subscription: def, Status: v.taskStatus(def)}}, workersRequest{Drop: true, WorkerID: workerID})
 	return errs[0]
 }
 
@@ -154,11 +154,11 @@ func (v *subscriptionView) handleRequest(req workersRequest) []workersResponse {
 		switch def, ok := v.record.Subscription(name); {
 		case !ok: // the requesting node has a newer or an older state
 		case req.History:
-			responses[i].History = v.replica.history.samplesOf(def)
+			responses[i].History = v.replica.history.deliverySamples(def)
 		case req.Drop:
 			v.replica.hub.Drop(def.Name, req.WorkerID)
 		default:
-			responses[i] = workersResponse{Status: v.replica.hub.Status(def.Name), Lag: withLag(v.task(def)).Lag}
+			responses[i] = workersResponse{Status: v.replica.hub.Status(def.Name), Lag: withLag(v.taskStatus(def)).Lag}
 		}
 	}
 	return responses

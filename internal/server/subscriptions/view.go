@@ -66,7 +66,7 @@ func (rep *Replica) viewSubscriptions(s *Service) (subscriptionView, error) {
 	return subscriptionView{service: s, replica: rep, clusterState: st, record: d}, nil
 }
 
-func (v *subscriptionView) task(def state.Subscription) job.TaskStatus {
+func (v *subscriptionView) taskStatus(def state.Subscription) job.TaskStatus {
 	return v.replica.Jobs.Status(v.clusterState, v.record, def.Task())
 }
 
@@ -81,7 +81,7 @@ func (v *subscriptionView) find(ref taskconfig.Ref) ([]Subscription, error) {
 	}
 	list := make([]Subscription, len(definitions))
 	for i, def := range definitions {
-		list[i] = Subscription{Subscription: def, Status: v.task(def)}
+		list[i] = Subscription{Subscription: def, Status: v.taskStatus(def)}
 	}
 	return list, nil
 }

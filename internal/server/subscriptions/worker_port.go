@@ -67,7 +67,7 @@ func (s *Service) WorkerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificat
 // FindWorkerPort returns the port of the node with this tag. If there is no such node, or a secured
 // node does not respond, it returns OwnWorkerPort(local); the worker learns the reason when it
 // connects there.
-func (s *Service) WorkerPortOf(ctx context.Context, tag string, local net.Addr) WorkerPort {
+func (s *Service) FindWorkerPort(ctx context.Context, tag string, local net.Addr) WorkerPort {
 	node, ok := s.cluster.State().Node(tag)
 	switch {
 	case !ok || node.Address == "" || tag == s.cluster.Tag():
@@ -111,10 +111,10 @@ func (s *Service) Owner(ctx context.Context, database, name string) (string, err
 		if synced {
 			return "", err
 		}
-		bounded, cancel := context.WithTimeout(ctx, workerPortTimeout)
+		timeoutCtx, cancel := context.WithTimeout(ctx, workerPortTimeout)
 		// the subscription may have just been created on another node; without a leader, use the
 		// local state
-		_ = s.cluster.Barrier(bounded)
+		_ = s.cluster.Barrier(timeoutCtx)
 		cancel()
 	}
 }

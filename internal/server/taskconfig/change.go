@@ -118,12 +118,12 @@ func NewResult(id, index uint64, outcomes []state.Outcome) Result {
 }
 
 // UnusedName returns the first of "name", "name #2", "name #3" and so on that is not taken.
-func FreeName(name string, isTaken func(string) bool) string {
-	free := name
-	for n := 2; isTaken(free); n++ {
-		free = fmt.Sprintf("%s #%d", name, n)
+func UnusedName(name string, isTaken func(string) bool) string {
+	candidate := name
+	for n := 2; isTaken(candidate); n++ {
+		candidate = fmt.Sprintf("%s #%d", name, n)
 	}
-	return free
+	return candidate
 }
 
 // NewAssignment returns the assignment that a client requests. A task without a mentor (its
@@ -139,12 +139,12 @@ func NewAssignment(mentor string, pinned bool) state.Assignment {
 // If the new mentor has no replica, the error is a *state.NodeMissingError. The cluster checks that
 // too, but proposing the command may raise the cluster version of a single-node cluster, which an
 // invalid request must not do.
-func Reassign(d *state.Database, task state.TaskName, to state.Assignment) (*state.Assignment, error) {
-	if current := d.Task(task); to.Mentor == current.Mentor && to.Pinned == current.Pinned {
+func Reassign(d *state.Database, task state.TaskName, assignment state.Assignment) (*state.Assignment, error) {
+	if current := d.Task(task); assignment.Mentor == current.Mentor && assignment.Pinned == current.Pinned {
 		return nil, nil
 	}
-	if to.Mentor != "" && !d.Topology.Has(to.Mentor) {
-		return nil, &state.NodeMissingError{Tag: to.Mentor, Database: d.Name}
+	if assignment.Mentor != "" && !d.Topology.Has(assignment.Mentor) {
+		return nil, &state.NodeMissingError{Tag: assignment.Mentor, Database: d.Name}
 	}
-	return &to, nil
+	return &assignment, nil
 }

@@ -14,7 +14,7 @@ func TestServerWide_SelectsByIDBeforeName(t *testing.T) {
 		{Backup: state.Backup{ID: 1, Name: "Daily"}},
 		{Backup: state.Backup{ID: 2, Name: "Weekly"}},
 	}})
-	f := func(ref taskconfig.Ref, want ...uint64) {
+	check := func(ref taskconfig.Ref, want ...uint64) {
 		t.Helper()
 		var got []uint64
 		for _, b := range tasks.List(ref) {
@@ -24,29 +24,29 @@ func TestServerWide_SelectsByIDBeforeName(t *testing.T) {
 			t.Errorf("List(%+v) (-got +want):\n%s", ref, diff)
 		}
 	}
-	f(taskconfig.Ref{}, 1, 2)
-	f(taskconfig.Ref{Name: "weekly"}, 2)
-	f(taskconfig.Ref{ID: 1, Name: "Weekly"}, 1)
-	f(taskconfig.Ref{ID: 3, Name: "Weekly"})
+	check(taskconfig.Ref{}, 1, 2)
+	check(taskconfig.Ref{Name: "weekly"}, 2)
+	check(taskconfig.Ref{ID: 1, Name: "Weekly"}, 1)
+	check(taskconfig.Ref{ID: 3, Name: "Weekly"})
 
 	if _, ok := tasks.Find(taskconfig.Ref{}); ok {
 		t.Error("Find selected a task for the zero Ref")
 	}
-	if got, want := taskconfig.FreeName("daily", tasks.HasName), "daily #2"; got != want {
+	if got, want := taskconfig.UnusedName("daily", tasks.HasName), "daily #2"; got != want {
 		t.Errorf("got free name %q, want %q", got, want)
 	}
 }
 
 func TestReassign_RejectsMentorWithoutReplica(t *testing.T) {
 	d := &state.Database{Name: "db", Topology: state.Topology{Members: []string{"A"}}}
-	f := func(mentor string, want *state.Assignment, wantErr bool) {
+	check := func(mentor string, want *state.Assignment, wantErr bool) {
 		t.Helper()
 		got, err := taskconfig.Reassign(d, state.TaskName{}, taskconfig.NewAssignment(mentor, true))
 		if !cmp.Equal(got, want) || (err != nil) != wantErr {
 			t.Errorf("mentor %q: got %+v, %v; want %+v, error %t", mentor, got, err, want, wantErr)
 		}
 	}
-	f("", nil, false)
-	f("a", &state.Assignment{Mentor: "A", Pinned: true}, false)
-	f("B", nil, true)
+	check("", nil, false)
+	check("a", &state.Assignment{Mentor: "A", Pinned: true}, false)
+	check("B", nil, true)
 }

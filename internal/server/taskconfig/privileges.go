@@ -28,24 +28,24 @@ func (s *Service) isInDataDir(folder string) bool {
 	if !filepath.IsAbs(folder) {
 		folder = filepath.Join(s.config.Backup.LocalRoot, folder)
 	}
-	isIn := func(dir, path string) bool {
+	contains := func(dir, path string) bool {
 		dir, _ = filepath.Abs(dir) // without a working directory, both paths become empty and compare equal
 		path, _ = filepath.Abs(path)
 		rel, err := filepath.Rel(strings.ToLower(dir), strings.ToLower(path))
 		return err == nil && filepath.IsLocal(rel)
 	}
-	return isIn(s.config.DataDir, folder) && isIn(s.config.Backup.LocalRoot, s.config.DataDir)
+	return contains(s.config.DataDir, folder) && contains(s.config.Backup.LocalRoot, s.config.DataDir)
 }
 
 // CheckTargets returns an error for targets that this node's settings do not allow.
 func (s *Service) CheckTargets(targets objstore.Settings) error {
-	for _, to := range targets.Enabled() {
-		if err := s.targets.Check(to); err != nil {
+	for _, target := range targets.Enabled() {
+		if err := s.targets.Check(target); err != nil {
 			return err
 		}
-		if l := to.Local; l != nil && l.FolderPath != "" && s.config.Backup.LocalRoot == "" && !filepath.IsAbs(l.FolderPath) {
+		if local := target.Local; local != nil && local.FolderPath != "" && s.config.Backup.LocalRoot == "" && !filepath.IsAbs(local.FolderPath) {
 			return objstore.Invalidf("LocalSettings.FolderPath is %q: use an absolute path on the server, or set Backup.LocalRootPath",
-				l.FolderPath)
+				local.FolderPath)
 		}
 	}
 	return nil

@@ -58,8 +58,8 @@ func refusalEntry(caller access.Caller, conn net.Conn, database string, refusal 
 	if host, _, err := net.SplitHostPort(e.From); err == nil {
 		e.From = host // the audit log groups refusals by host
 	}
-	if m, ok := errors.AsType[*errcode.Error](refusal); ok {
-		e.Reason = m.Descriptor.Code + ": " + m.What
+	if codeErr, ok := errors.AsType[*errcode.Error](refusal); ok {
+		e.Reason = codeErr.Descriptor.Code + ": " + codeErr.What
 	}
 	return e
 }

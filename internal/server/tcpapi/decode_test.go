@@ -9,19 +9,19 @@ import (
 
 // The decoder finds the same objects as encoding/json, however the input is split into packets.
 func FuzzDecoder(f *testing.F) {
-	f.Add([]byte(headerOf(53_000) + "\r\n" + `{"SubscriptionName":"a}\"{\\"}{"Type":"Acknowledge"}`))
+	f.Add([]byte(headerJSON(53_000) + "\r\n" + `{"SubscriptionName":"a}\"{\\"}{"Type":"Acknowledge"}`))
 	f.Add([]byte(` {"a":[{}]} [1]`))
 	f.Add([]byte(`{"a":"\`))
 	f.Add([]byte(`{]}{}`))
 	f.Fuzz(func(t *testing.T, input []byte) {
-		ours, theirs := newDecoder(iotest.OneByteReader(bytes.NewReader(input))), json.NewDecoder(bytes.NewReader(input))
+		dec, stdDec := newDecoder(iotest.OneByteReader(bytes.NewReader(input))), json.NewDecoder(bytes.NewReader(input))
 		for {
 			var got, want json.RawMessage
-			err := ours.decode(&got)
-			if len(ours.text) > messageBytesMax {
-				t.Fatalf("the decoder buffered %d bytes, want at most messageBytesMax", len(ours.text))
+			err := dec.decode(&got)
+			if len(dec.text) > messageBytesMax {
+				t.Fatalf("the decoder buffered %d bytes, want at most messageBytesMax", len(dec.text))
 			}
-			if theirs.Decode(&want) != nil || want[0] != '{' || len(want) > messageBytesMax {
+			if stdDec.Decode(&want) != nil || want[0] != '{' || len(want) > messageBytesMax {
 				if err == nil {
 					t.Fatalf("got %q, want an error", got)
 				}
@@ -31,7 +31,7 @@ func FuzzDecoder(f *testing.F) {
 				t.Fatalf("got %q, %v, want %q", got, err, want)
 			}
 			var h header
-			if newDecoder(bytes.NewReader(got)).decode(&h) == nil && replyTo(h).Version > max(h.OperationVersion, versionNone) {
+			if newDecoder(bytes.NewReader(got)).decode(&h) == nil && negotiateVersion(h).Version > max(h.OperationVersion, versionNone) {
 				t.Fatalf("header %+v was offered a newer version than it requested", h)
 			}
 		}

@@ -30,12 +30,12 @@ type encoder struct {
 }
 
 // send writes one message.
-func (e *encoder) send(m any) error { return e.sendUnless(nil, m) }
+func (e *encoder) send(message any) error { return e.sendIfIdle(nil, message) }
 
 // sendIfIdle is like send, but writes nothing if unacknowledged is true, which means that a batch
 // has just been sent. If unacknowledged is nil, it always sends.
-func (e *encoder) sendUnless(unacknowledged *atomic.Bool, m any) error {
-	text, err := json.Marshal(m)
+func (e *encoder) sendIfIdle(unacknowledged *atomic.Bool, message any) error {
+	text, err := json.Marshal(message)
 	if err != nil {
 		panic("BUG: cannot encode message as JSON: " + err.Error())
 	}
@@ -47,7 +47,7 @@ func (e *encoder) sendUnless(unacknowledged *atomic.Bool, m any) error {
 	return e.err
 }
 
-func (e *encoder) failed() bool {
+func (e *encoder) hasFailed() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.err != nil

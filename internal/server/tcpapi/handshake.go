@@ -37,7 +37,7 @@ func (s *session) negotiate(ctx context.Context) (h header, done func(), err err
 	for range versions { // a client falls back by at least one version per round
 		h = header{}
 		if err := s.read(&h); err != nil {
-			if _, invalid := errors.AsType[*protocolError](err); invalid {
+			if _, isProtocolErr := errors.AsType[*protocolError](err); isProtocolErr {
 				return h, nil, s.refuse("TcpVersionMismatch", err.Error())
 			}
 			return h, nil, err
@@ -48,7 +48,7 @@ func (s *session) negotiate(ctx context.Context) (h header, done func(), err err
 		if done, err = s.server.node.authorize(ctx, s.conn, h.DatabaseName, s.revoke); err != nil {
 			return h, nil, s.refuse("AuthorizationFailed", err.Error())
 		}
-		reply := replyTo(h)
+		reply := negotiateVersion(h)
 		if err = s.out.send(reply); err == nil && reply.Status == "Ok" {
 			return h, done, nil
 		}
@@ -68,7 +68,7 @@ func (s *session) refuse(status, reason string) error {
 
 // negotiateVersion returns the reply to h, which accepts the version in h or offers the newest
 // supported version below it.
-func replyTo(h header) headerReply {
+func negotiateVersion(h header) headerReply {
 	mismatch := func(offer int, reason string) headerReply {
 		return headerReply{Status: "TcpVersionMismatch", Message: &reason, Version: offer}
 	}

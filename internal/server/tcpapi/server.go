@@ -41,7 +41,7 @@ func (n serverNode) connect(ctx context.Context, database, name string, o subscr
 	hub, err := n.Subscriptions().Hub(ctx, database)
 	if _, elsewhere := errors.AsType[*replica.ElsewhereError](err); elsewhere {
 		owner, ownerErr := n.Subscriptions().Owner(ctx, database, name)
-		return nil, cmp.Or[error](ownerErr, &subscription.ElsewhereError{Name: name, Tag: owner, Reason: err.Error()})
+		return nil, cmp.Or[error](ownerErr, &subscription.NotOwnerError{Name: name, Tag: owner, Reason: err.Error()})
 	}
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ type Server struct {
 	node         node
 	writeTimeout time.Duration
 	log          *slog.Logger
-	work         sync.WaitGroup
+	wg           sync.WaitGroup
 
 	mu          sync.Mutex // guards the fields below
 	sessions    map[*session]struct{}
@@ -99,54 +99,54 @@ func (s *Server) Serve(l net.Listener) {
 
 func (s *Server) start(conn net.Conn) {
 	ctx, end := context.WithCancelCause(context.Background())
-	c := newSession(s, conn, end)
+	sess := newSession(s, conn, end)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopped {
-		c.abort(errStopping)
+		sess.abort(errStopping)
 		return
 	}
-	s.sessions[c] = struct{}{}
-	if s.handshaking = append(s.handshaking, c); len(s.handshaking) > handshakesMax {
+	s.sessions[sess] = struct{}{}
+	if s.handshaking = append(s.handshaking, sess); len(s.handshaking) > handshakesMax {
 		s.handshaking[0].abort(errTooManyHandshakes)
 		s.handshaking = s.handshaking[1:]
 	}
-	s.work.Go(func() {
-		defer s.removeSession(c)
-		c.run(ctx)
+	s.wg.Go(func() {
+		defer s.removeSession(sess)
+		sess.run(ctx)
 	})
 }
 
 // finishHandshake removes sess from the sessions that are still in their handshake.
-func (s *Server) finishHandshake(c *session) {
+func (s *Server) finishHandshake(sess *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.handshaking = slices.DeleteFunc(s.handshaking, func(other *session) bool { return other == c })
+	s.handshaking = slices.DeleteFunc(s.handshaking, func(other *session) bool { return other == sess })
 }
 
-func (s *Server) removeSession(c *session) {
-	s.finishHandshake(c)
+func (s *Server) removeSession(sess *session) {
+	s.finishHandshake(sess)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.sessions, c)
+	delete(s.sessions, sess)
 }
 
 // Shutdown asks all workers to reconnect, and waits until they have disconnected, which takes at
 // most two seconds. New connections are closed immediately.
-func (s *Server) Shutdown() { s.stop(func(c *session) { c.end(errStopping) }) }
+func (s *Server) Shutdown() { s.stop(func(sess *session) { sess.end(errStopping) }) }
 
 // Close is like Shutdown, but closes the connections without notifying the workers.
-func (s *Server) Close() { s.stop(func(c *session) { c.abort(errStopping) }) }
+func (s *Server) Close() { s.stop(func(sess *session) { sess.abort(errStopping) }) }
 
 func (s *Server) stop(end func(*session)) {
 	s.mu.Lock()
 	s.stopped = true
-	for _, c := range s.handshaking {
-		c.abort(errStopping)
+	for _, sess := range s.handshaking {
+		sess.abort(errStopping)
 	}
-	for c := range s.sessions {
-		end(c)
+	for sess := range s.sessions {
+		end(sess)
 	}
 	s.mu.Unlock()
-	s.work.Wait()
+	s.wg.Wait()
 }

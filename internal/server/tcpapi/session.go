@@ -35,9 +35,9 @@ type session struct {
 	in     *decoder
 	out    *encoder
 	end    context.CancelCauseFunc // ends the session; the socket stays open for up to closeTimeout afterward
-	work   sync.WaitGroup
+	wg     sync.WaitGroup
 
-	database, name string // set after the handshake
+	database, subscriptionName string // set after the handshake
 
 	unacknowledged atomic.Bool   // whether a batch is awaiting acknowledgment
 	acks           chan struct{} // has capacity 1, because only the first acknowledgment of a batch is forwarded
@@ -70,7 +70,7 @@ func (s *session) revoke() { s.end(errRevoked) }
 // run serves the connection from start to finish. Calling s.end cancels ctx.
 func (s *session) run(ctx context.Context) {
 	connCtx, closeConn := context.WithCancel(context.WithoutCancel(ctx))
-	s.work.Go(func() { s.watch(ctx, connCtx, closeConn) })
+	s.wg.Go(func() { s.watch(ctx, connCtx, closeConn) })
 	err := s.serve(ctx, connCtx)
 	if ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, errDisconnected)) {
 		err = context.Cause(ctx)
@@ -82,11 +82,11 @@ func (s *session) run(ctx context.Context) {
 	} else if isInternalError(err) {
 		level = slog.LevelError
 	}
-	s.server.log.Log(connCtx, level, "worker connection ended", "db", s.database, "subscription", s.name, "from",
+	s.server.log.Log(connCtx, level, "worker connection ended", "db", s.database, "subscription", s.subscriptionName, "from",
 		s.conn.RemoteAddr().String(), "err", err)
 	s.sendFinalMessage(err)
 	closeConn()
-	s.work.Wait()
+	s.wg.Wait()
 }
 
 // watch closes the socket when connCtx is canceled, or closeTimeout after ctx is canceled at the
@@ -94,11 +94,11 @@ func (s *session) run(ctx context.Context) {
 func (s *session) watch(ctx, connCtx context.Context, closeConn func()) {
 	defer s.abort(errDisconnected)
 	defer closeConn()
-	tick := time.NewTicker(heartbeatInterval)
-	defer tick.Stop()
+	ticker := time.NewTicker(heartbeatInterval)
+	defer ticker.Stop()
 	for ctx.Err() == nil {
 		select {
-		case <-tick.C:
+		case <-ticker.C:
 			if deadpeer.Detect(s.socket) {
 				s.abort(errPeerDead)
 			}
@@ -128,16 +128,16 @@ func (s *session) serve(ctx, connCtx context.Context) (err error) {
 		return err
 	}
 	defer done()
-	var o workerOptions
-	if err := s.read(&o); err != nil {
+	var options workerOptions
+	if err := s.read(&options); err != nil {
 		return err
 	}
 	handshakeTimer.Stop()
 	s.server.finishHandshake(s)
-	s.database, s.name, s.drained = h.DatabaseName, o.SubscriptionName, make(chan struct{})
-	s.work.Go(s.readLoop)
-	s.work.Go(func() { s.heartbeatLoop(ctx) })
-	w, err := s.connect(ctx, o)
+	s.database, s.subscriptionName, s.drained = h.DatabaseName, options.SubscriptionName, make(chan struct{})
+	s.wg.Go(s.readLoop)
+	s.wg.Go(func() { s.heartbeatLoop(ctx) })
+	w, err := s.connect(ctx, options)
 	if err != nil {
 		return err
 	}
@@ -152,16 +152,16 @@ func (s *session) connect(ctx context.Context, o workerOptions) (worker, error) 
 		Protocol: "TCP", Address: s.conn.RemoteAddr().String(),
 	}
 	start := time.Now()
-	w, err := s.server.node.connect(ctx, s.database, s.name, options)
+	w, err := s.server.node.connect(ctx, s.database, s.subscriptionName, options)
 	if _, inUse := errors.AsType[*subscription.InUseError](err); inUse {
 		select {
 		case <-time.After(inUseGrace):
-			w, err = s.server.node.connect(ctx, s.database, s.name, options)
+			w, err = s.server.node.connect(ctx, s.database, s.subscriptionName, options)
 		case <-ctx.Done():
 		}
 	}
 	if err != nil {
-		return nil, &waitedError{error: err, waited: time.Since(start)}
+		return nil, &connectError{error: err, waited: time.Since(start)}
 	}
 	return w, nil
 }
@@ -225,7 +225,7 @@ func (s *session) awaitAck(ctx context.Context, w worker) error {
 // client cannot react any earlier, and an earlier end causes an unhandled promise rejection that
 // terminates its process.
 func (s *session) awaitHandler(ctx context.Context) {
-	if !s.unacknowledged.Load() || s.out.failed() {
+	if !s.unacknowledged.Load() || s.out.hasFailed() {
 		return
 	}
 	select {
@@ -238,7 +238,7 @@ func (s *session) awaitHandler(ctx context.Context) {
 // read decodes the next message. It wraps connection errors in errDisconnected.
 func (s *session) read(v any) error {
 	err := s.in.decode(v)
-	if _, invalid := errors.AsType[*protocolError](err); err == nil || invalid {
+	if _, isProtocolErr := errors.AsType[*protocolError](err); err == nil || isProtocolErr {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errDisconnected, err)
@@ -259,7 +259,7 @@ func (s *session) readLoop() {
 		case s.unacknowledged.CompareAndSwap(true, false):
 			s.acks <- struct{}{}
 		default: // no batch is outstanding; the client acknowledges what it regards as an empty batch
-			err = s.out.sendUnless(&s.unacknowledged, message{Type: "Confirm"})
+			err = s.out.sendIfIdle(&s.unacknowledged, message{Type: "Confirm"})
 		}
 	}
 	s.end(err)
@@ -269,11 +269,11 @@ func (s *session) readLoop() {
 func (s *session) drain() { _, _ = io.Copy(io.Discard, s.in.in) } // returns when the connection is closed
 
 func (s *session) heartbeatLoop(ctx context.Context) {
-	tick := time.NewTicker(heartbeatInterval)
-	defer tick.Stop()
+	ticker := time.NewTicker(heartbeatInterval)
+	defer ticker.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-ticker.C:
 			if err := s.out.heartbeat(); err != nil {
 				s.end(err)
 			}
@@ -287,17 +287,17 @@ func (s *session) heartbeatLoop(ctx context.Context) {
 // Closing with unread data would reset the connection, and the message might be lost.
 func (s *session) sendFinalMessage(cause error) {
 	m, ok := finalMessage(cause, s.server.node.NodeTag())
-	if canReconnect, _ := m.Data["CanReconnect"].(bool); canReconnect && s.server.node.isRevisionsSubscription(s.database, s.name) {
+	if canReconnect, _ := m.Data["CanReconnect"].(bool); canReconnect && s.server.node.isRevisionsSubscription(s.database, s.subscriptionName) {
 		// a Node.js worker for revisions treats every Data as a pair of revisions, so it would miss
 		// CanReconnect and stop permanently
 		m.Status = "ConcurrencyReconnect"
 	}
-	if ok && s.out.send(m) != nil || s.out.failed() {
+	if ok && s.out.send(m) != nil || s.out.hasFailed() {
 		return
 	}
 	for _, conn := range []net.Conn{s.conn, s.socket} {
-		if half, ok := conn.(interface{ CloseWrite() error }); ok {
-			_ = half.CloseWrite() // if this fails, the client only notices the end later
+		if halfCloser, ok := conn.(interface{ CloseWrite() error }); ok {
+			_ = halfCloser.CloseWrite() // if this fails, the client only notices the end later
 			break
 		}
 	}

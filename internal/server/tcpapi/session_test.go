@@ -40,10 +40,10 @@ type fakeNode struct {
 
 func newFakeNode(t *testing.T, connectErrs ...error) *fakeNode {
 	t.Helper()
-	s := &fakeNode{t: t, batches: make(chan *subscription.Batch, 1), acked: make(chan string, 10), ended: make(chan struct{}), connectErrs: connectErrs}
-	s.server = newServer(s, testWriteTimeout, slog.New(slog.DiscardHandler))
-	t.Cleanup(s.server.Close)
-	return s
+	fake := &fakeNode{t: t, batches: make(chan *subscription.Batch, 1), acked: make(chan string, 10), ended: make(chan struct{}), connectErrs: connectErrs}
+	fake.server = newServer(fake, testWriteTimeout, slog.New(slog.DiscardHandler))
+	t.Cleanup(fake.server.Close)
+	return fake
 }
 
 func (n *fakeNode) NodeTag() string { return "A" }
@@ -104,58 +104,58 @@ func (n *fakeNode) wantClosed(want bool) {
 	}
 }
 
-type client struct {
+type testClient struct {
 	net.Conn
 	t  *testing.T
 	in *json.Decoder
 }
 
-func (n *fakeNode) dial() *client {
-	ours, theirs := net.Pipe()
-	n.server.start(theirs)
-	return &client{Conn: ours, t: n.t, in: json.NewDecoder(ours)}
+func (n *fakeNode) dial() *testClient {
+	clientConn, serverConn := net.Pipe()
+	n.server.start(serverConn)
+	return &testClient{Conn: clientConn, t: n.t, in: json.NewDecoder(clientConn)}
 }
 
-func headerOf(version int) string {
+func headerJSON(version int) string {
 	return fmt.Sprintf(`{"DatabaseName":"Shop","Operation":"Subscription","SourceNodeTag":null,"OperationVersion":%d,"AuthorizeInfo":null,"LicensedFeatures":{"dataCompression":true}}`,
 		version)
 }
 
 // open connects a client, and sends the header and the options.
-func (n *fakeNode) open(version int) *client {
+func (n *fakeNode) open(version int) *testClient {
 	n.t.Helper()
 	c := n.dial()
-	c.send(headerOf(version))
-	c.want(fmt.Sprintf(`{"Status":"Ok","Message":null,"Version":%d,"LicensedFeatures":{"DataCompression":false}}`, version))
+	c.send(headerJSON(version))
+	c.wantMessages(fmt.Sprintf(`{"Status":"Ok","Message":null,"Version":%d,"LicensedFeatures":{"DataCompression":false}}`, version))
 	c.send(`{"SubscriptionName":"feed","TimeToWaitBeforeConnectionRetry":"00:00:05.0000000","Strategy":"TakeOver","MaxDocsPerBatch":7,"CloseWhenNoDocsLeft":true,"WorkerId":"w1"}` +
 		"\n")
 	return c
 }
 
 // openWithBatch returns a client that has read a batch and not yet acknowledged it.
-func (n *fakeNode) openWithBatch() *client {
+func (n *fakeNode) openWithBatch() *testClient {
 	n.t.Helper()
 	c := n.open(versionBase)
 	n.batches <- &subscription.Batch{ID: "1", Items: []subscription.Item{{Data: []byte(`{}`)}}}
-	c.want("Accepted", `"Data"`, "EndOfBatch")
+	c.wantMessages("Accepted", `"Data"`, "EndOfBatch")
 	return c
 }
 
-func (c *client) send(text string) {
+func (c *testClient) send(text string) {
 	c.t.Helper()
 	if _, err := io.WriteString(c, text); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-func (c *client) ack() {
+func (c *testClient) ack() {
 	c.t.Helper()
 	c.send(`{"ChangeVector":"A:9-kR0","Type":"Acknowledge"}`)
 }
 
 // wantMessages reads one message for each of parts, checks that the message contains that part, and
 // returns the last message.
-func (c *client) want(parts ...string) (last string) {
+func (c *testClient) wantMessages(parts ...string) (last string) {
 	c.t.Helper()
 	for _, part := range parts {
 		var got json.RawMessage
@@ -167,7 +167,7 @@ func (c *client) want(parts ...string) (last string) {
 	return last
 }
 
-func (c *client) wantEnd() {
+func (c *testClient) wantEOF() {
 	c.t.Helper()
 	var got json.RawMessage
 	if err := c.in.Decode(&got); !errors.Is(err, io.EOF) {
@@ -188,178 +188,180 @@ func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
 		`{"Type":"TimeSeriesIncludes","TimeSeriesIncludes":{"u/1":{}}}`,
 	}
 	large := `{"Text":"` + strings.Repeat("0123456789", writeBytes/4) + `"}`
-	for version, known := range map[int]int{40: 0, 41_400: 1, 50_000: 2, 51_000: 3, 53_000: 3} {
-		runCase(t, fmt.Sprint(version), func(s *fakeNode) {
-			c := s.open(version)
-			c.want(`{"Type":"ConnectionStatus","Status":"Accepted"}`)
+	for version, extraCount := range map[int]int{40: 0, 41_400: 1, 50_000: 2, 51_000: 3, 53_000: 3} {
+		runCase(t, fmt.Sprint(version), func(fake *fakeNode) {
+			c := fake.open(version)
+			c.wantMessages(`{"Type":"ConnectionStatus","Status":"Accepted"}`)
 			if want := (subscription.WorkerOptions{
 				ID: "w1", Strategy: "TakeOver", MaxDocs: 7, CloseWhenNoDocsLeft: true, Protocol: "TCP", Address: "pipe",
-			}); s.options != want {
-				s.t.Errorf("worker options = %+v, want %+v", s.options, want)
+			}); fake.options != want {
+				fake.t.Errorf("worker options = %+v, want %+v", fake.options, want)
 			}
-			s.batches <- &subscription.Batch{
+			fake.batches <- &subscription.Batch{
 				ID: "1", Items: []subscription.Item{{Data: []byte(`{"N":1}`)}, {Data: []byte(`{}`), Exception: `"boom"`}},
 				Includes: []byte(`{"a/1":null}`), CounterIncludes: []byte(`{"u/1":[null]}`),
 				IncludedCounterNames: []byte(`{"u/1":["likes"]}`), TimeSeriesIncludes: []byte(`{"u/1":{}}`),
 			}
-			c.want(`{"Type":"Data","Data":{"N":1}}`, `{"Type":"Data","Data":{},"Exception":"\"boom\""}`)
-			c.want(extras[:known]...)
-			c.want(`{"Type":"EndOfBatch"}`)
-			s.batches <- &subscription.Batch{ID: "2", Items: []subscription.Item{{Data: []byte(large)}}, Includes: []byte(`{}`)}
+			c.wantMessages(`{"Type":"Data","Data":{"N":1}}`, `{"Type":"Data","Data":{},"Exception":"\"boom\""}`)
+			c.wantMessages(extras[:extraCount]...)
+			c.wantMessages(`{"Type":"EndOfBatch"}`)
+			fake.batches <- &subscription.Batch{ID: "2", Items: []subscription.Item{{Data: []byte(large)}}, Includes: []byte(`{}`)}
 			c.ack()
-			c.want(`{"Type":"Confirm"}`, `{"Type":"Data","Data":`+large+`}`, "EndOfBatch")
-			if got := <-s.acked; got != "1" || len(s.acked) > 0 {
-				s.t.Errorf("acknowledged %q and %d more, want only the first batch", got, len(s.acked))
+			c.wantMessages(`{"Type":"Confirm"}`, `{"Type":"Data","Data":`+large+`}`, "EndOfBatch")
+			if got := <-fake.acked; got != "1" || len(fake.acked) > 0 {
+				fake.t.Errorf("acknowledged %q and %d more, want only the first batch", got, len(fake.acked))
 			}
 		})
 	}
 }
 
-func TestSession_Negotiates(t *testing.T) {
-	f := func(name, sent, want string) {
-		runCase(t, name, func(s *fakeNode) {
-			c := s.dial()
+func TestSession_NegotiatesVersionAndRejectsBadHeaders(t *testing.T) {
+	wantRejected := func(name, sent, want string) {
+		runCase(t, name, func(fake *fakeNode) {
+			c := fake.dial()
 			go func() { _, _ = io.WriteString(c, sent) }()
 			if want != "" {
-				c.want(want)
+				c.wantMessages(want)
 			}
-			c.wantEnd()
+			c.wantEOF()
 		})
 	}
-	f("too old", headerOf(39), `the oldest is 40","Version":-1`)
-	f("replication", `{"Operation":"Replication","OperationVersion":53000}`, `"Version":-1`)
-	f("drop", `{"Operation":"Drop"}`, "")
-	f("no access", strings.Replace(headerOf(53_000), "Shop", "Secret", 1), `{"Status":"AuthorizationFailed","Message":"no access"`)
-	f("syntax", `{"Operation" 1}`, "invalid JSON at byte 14")
-	f("type", `{"OperationVersion":"40"}`, "OperationVersion must be of type int")
-	f("too long", `{"Info":"`+strings.Repeat("x", messageBytesMax)+`"}`, "longer than 65536 bytes")
-	f("truncated", `{"Operation":`, "")
+	wantRejected("too old", headerJSON(39), `the oldest is 40","Version":-1`)
+	wantRejected("replication", `{"Operation":"Replication","OperationVersion":53000}`, `"Version":-1`)
+	wantRejected("drop", `{"Operation":"Drop"}`, "")
+	wantRejected("no access", strings.Replace(headerJSON(53_000), "Shop", "Secret", 1), `{"Status":"AuthorizationFailed","Message":"no access"`)
+	wantRejected("syntax", `{"Operation" 1}`, "invalid JSON at byte 14")
+	wantRejected("type", `{"OperationVersion":"40"}`, "OperationVersion must be of type int")
+	wantRejected("too long", `{"Info":"`+strings.Repeat("x", messageBytesMax)+`"}`, "longer than 65536 bytes")
+	wantRejected("truncated", `{"Operation":`, "")
 
-	runCase(t, "newer", func(s *fakeNode) {
-		c := s.dial()
-		c.send(headerOf(62_000))
-		c.want(`use 53000","Version":53000`)
-		c.send(headerOf(52_000))
-		c.want(`{"Status":"TcpVersionMismatch","Message":"version 52000 is not supported: use 51000","Version":51000`)
-		c.send(headerOf(51_000))
-		c.want(`"Ok"`)
+	runCase(t, "newer", func(fake *fakeNode) {
+		c := fake.dial()
+		c.send(headerJSON(62_000))
+		c.wantMessages(`use 53000","Version":53000`)
+		c.send(headerJSON(52_000))
+		c.wantMessages(`{"Status":"TcpVersionMismatch","Message":"version 52000 is not supported: use 51000","Version":51000`)
+		c.send(headerJSON(51_000))
+		c.wantMessages(`"Ok"`)
 	})
 }
 
 func TestSession_SendsReasonForClosing(t *testing.T) {
-	f := func(cause error, parts ...string) {
-		check := func(c *client) {
-			got := c.want("")
+	wantFinalMessage := func(cause error, parts ...string) {
+		check := func(c *testClient) {
+			got := c.wantMessages("")
 			for _, part := range parts {
 				if !strings.Contains(got, part) {
 					c.t.Errorf("got %s, want %s in it", got, part)
 				}
 			}
-			c.wantEnd()
+			c.wantEOF()
 		}
-		runCase(t, fmt.Sprintf("%T on connect", cause), func(s *fakeNode) {
-			s.connectErrs = []error{cause, cause}
-			check(s.open(versionBase))
+		runCase(t, fmt.Sprintf("%T on connect", cause), func(fake *fakeNode) {
+			fake.connectErrs = []error{cause, cause}
+			check(fake.open(versionBase))
 		})
-		runCase(t, fmt.Sprintf("%T after connect", cause), func(s *fakeNode) {
-			c := s.open(versionBase)
-			c.want("Accepted")
-			s.end(cause)
+		runCase(t, fmt.Sprintf("%T after connect", cause), func(fake *fakeNode) {
+			c := fake.open(versionBase)
+			c.wantMessages("Accepted")
+			fake.end(cause)
 			check(c)
-			s.wantClosed(true)
+			fake.wantClosed(true)
 		})
 	}
-	f(&subscription.InUseError{}, `"Status":"InUse"`)
-	f(&subscription.MissingError{}, `"Status":"NotFound"`)
-	f(&subscription.InvalidError{}, `"Status":"Invalid"`)
-	f(&subscription.BatchExpiredError{}, `"Status":"ConcurrencyReconnect"`)
-	f(&subscription.ClosedError{Reason: "dropped"}, `"Status":"Closed"`, `"Data":{"CanReconnect":false}`, "dropped")
-	f(&subscription.ClosedError{CanReconnect: true}, `"Status":"Closed"`, `"Data":{"CanReconnect":true}`)
-	f(&subscription.ElsewhereError{Tag: "B"}, `"Status":"Redirect"`, `"RedirectedTag":"B"`, `"redirectedTag":"B"`,
+	wantFinalMessage(&subscription.InUseError{}, `"Status":"InUse"`)
+	wantFinalMessage(&subscription.NotFoundError{}, `"Status":"NotFound"`)
+	wantFinalMessage(&subscription.InvalidError{}, `"Status":"Invalid"`)
+	wantFinalMessage(&subscription.BatchExpiredError{}, `"Status":"ConcurrencyReconnect"`)
+	wantFinalMessage(&subscription.ClosedError{Reason: "dropped"}, `"Status":"Closed"`, `"Data":{"CanReconnect":false}`, "dropped")
+	wantFinalMessage(&subscription.ClosedError{CanReconnect: true}, `"Status":"Closed"`, `"Data":{"CanReconnect":true}`)
+	wantFinalMessage(&subscription.NotOwnerError{Tag: "B"}, `"Status":"Redirect"`, `"RedirectedTag":"B"`, `"redirectedTag":"B"`,
 		`"CurrentTag":"A"`, `"currentTag":"A"`, "InTicks")
-	f(&subscription.ElsewhereError{}, `"RedirectedTag":null`, `"redirectedTag":null`)
-	f(&state.DatabaseMissingError{Name: "Shop"}, `"Type":"Error"`, "DatabaseDoesNotExistException")
-	f(errors.New("disk"), `"Type":"Error"`, "disk")
+	wantFinalMessage(&subscription.NotOwnerError{}, `"RedirectedTag":null`, `"redirectedTag":null`)
+	wantFinalMessage(&state.DatabaseMissingError{Name: "Shop"}, `"Type":"Error"`, "DatabaseDoesNotExistException")
+	wantFinalMessage(errors.New("disk"), `"Type":"Error"`, "disk")
 }
 
-func TestSession_Ends(t *testing.T) {
-	runCase(t, "an acknowledgment just before a disconnect is saved", func(s *fakeNode) {
+func TestSession_HandlesDisconnectsAndShutdown(t *testing.T) {
+	runCase(t, "an acknowledgment just before a disconnect is saved", func(fake *fakeNode) {
 		for range 20 { // repeat, because select chooses at random
-			s = newFakeNode(s.t)
-			c := s.openWithBatch()
+			fake = newFakeNode(fake.t)
+			c := fake.openWithBatch()
 			c.ack()
 			c.Close()
-			if s.wantClosed(true); len(s.acked) != 1 {
-				s.t.Fatal("the acknowledgment was lost")
+			if fake.wantClosed(true); len(fake.acked) != 1 {
+				fake.t.Fatal("the acknowledgment was lost")
 			}
 		}
 	})
-	runCase(t, "the worker closes immediately, but the final message waits for the handler", func(s *fakeNode) {
-		c := s.openWithBatch()
-		s.end(&subscription.ClosedError{CanReconnect: true})
-		s.wantClosed(true)
+	runCase(t, "the worker closes immediately, but the final message waits for the handler", func(fake *fakeNode) {
+		c := fake.openWithBatch()
+		fake.end(&subscription.ClosedError{CanReconnect: true})
+		fake.wantClosed(true)
 		start := time.Now()
 		time.AfterFunc(time.Minute, c.ack)
-		if c.want("Closed"); time.Since(start) != time.Minute || len(s.acked) > 0 {
-			s.t.Errorf("got the final message after %v, with %d acknowledgments, want 1m and 0", time.Since(start), len(s.acked))
+		if c.wantMessages("Closed"); time.Since(start) != time.Minute || len(fake.acked) > 0 {
+			fake.t.Errorf("got the final message after %v, with %d acknowledgments, want 1m and 0", time.Since(start), len(fake.acked))
 		}
 	})
-	runCase(t, "a worker that stops reading is closed after the write timeout", func(s *fakeNode) {
-		s.open(versionBase).want("Accepted")
-		s.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`{}`)}}}
+	runCase(t, "a worker that stops reading is closed after the write timeout", func(fake *fakeNode) {
+		fake.open(versionBase).wantMessages("Accepted")
+		fake.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`{}`)}}}
 		<-time.After(testWriteTimeout - time.Second)
-		s.wantClosed(false)
+		fake.wantClosed(false)
 		<-time.After(time.Second)
-		s.wantClosed(true)
+		fake.wantClosed(true)
 	})
-	runCase(t, "a revoked permission ends the session", func(s *fakeNode) {
-		c := s.openWithBatch()
-		s.revoke()
-		c.want("lost its access")
-		s.wantClosed(true)
+	runCase(t, "a revoked permission ends the session", func(fake *fakeNode) {
+		c := fake.openWithBatch()
+		fake.revoke()
+		c.wantMessages("lost its access")
+		fake.wantClosed(true)
 	})
-	runCase(t, "an unknown message ends the session", func(s *fakeNode) {
-		c := s.openWithBatch()
+	runCase(t, "an unknown message ends the session", func(fake *fakeNode) {
+		c := fake.openWithBatch()
 		c.send(`{"Type":"None"} {"Type":"Hello"}`)
-		c.want("expected Acknowledge")
-		c.wantEnd()
+		c.wantMessages("expected Acknowledge")
+		c.wantEOF()
 	})
-	runCase(t, "a shutdown accepts a last acknowledgment", func(s *fakeNode) {
-		c := s.openWithBatch()
-		go s.server.Shutdown()
+	runCase(t, "a shutdown accepts a last acknowledgment", func(fake *fakeNode) {
+		c := fake.openWithBatch()
+		go fake.server.Shutdown()
 		<-time.After(stopGrace / 2)
 		c.ack()
-		c.want("Confirm", `"Redirect"`)
-		s.dial().wantEnd()
+		c.wantMessages("Confirm", `"Redirect"`)
+		fake.dial().wantEOF()
 	})
-	runCase(t, "a shutdown does not wait for a worker that hangs", func(s *fakeNode) {
-		s.openWithBatch()
-		s.dial()
+	runCase(t, "a shutdown does not wait for a worker that hangs", func(fake *fakeNode) {
+		fake.openWithBatch()
+		fake.dial()
 		start := time.Now()
-		if s.server.Shutdown(); time.Since(start) > closeTimeout {
-			s.t.Errorf("Shutdown took %v, want at most closeTimeout", time.Since(start))
+		if fake.server.Shutdown(); time.Since(start) > closeTimeout {
+			fake.t.Errorf("Shutdown took %v, want at most closeTimeout", time.Since(start))
 		}
-		if s.wantClosed(true); !s.released.Load() {
-			s.t.Error("the batch was not released, so it counts as a failed delivery")
+		if fake.wantClosed(true); !fake.released.Load() {
+			fake.t.Error("the batch was not released, so it counts as a failed delivery")
 		}
 	})
 }
 
 func TestSession_WaitsBrieflyForPreviousWorker(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { newFakeNode(t, &subscription.InUseError{}).open(versionBase).want("Accepted") })
+	synctest.Test(t, func(t *testing.T) {
+		newFakeNode(t, &subscription.InUseError{}).open(versionBase).wantMessages("Accepted")
+	})
 }
 
 func TestSession_StaysOpenWhileIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newFakeNode(t)
-		c := s.open(versionBase)
-		c.want("Accepted")
-		start, beats := time.Now(), make([]byte, 2*30)
-		if _, err := io.ReadFull(c, beats); err != nil || string(beats) != strings.Repeat("\r\n", 30) || time.Since(start) != 30*time.Second {
-			t.Fatalf("got %q, %v after %v, want 30 heartbeats in 30s", beats, err, time.Since(start))
+		fake := newFakeNode(t)
+		c := fake.open(versionBase)
+		c.wantMessages("Accepted")
+		start, heartbeats := time.Now(), make([]byte, 2*30)
+		if _, err := io.ReadFull(c, heartbeats); err != nil || string(heartbeats) != strings.Repeat("\r\n", 30) || time.Since(start) != 30*time.Second {
+			t.Fatalf("got %q, %v after %v, want 30 heartbeats in 30s", heartbeats, err, time.Since(start))
 		}
 		c.send(`{"Type":"Acknowledge"}`)
-		if c.want("Confirm"); len(s.acked) > 0 {
+		if c.wantMessages("Confirm"); len(fake.acked) > 0 {
 			t.Error("an acknowledgment without a batch reached the worker, want it ignored")
 		}
 	})
@@ -367,19 +369,19 @@ func TestSession_StaysOpenWhileIdle(t *testing.T) {
 
 func TestServer_BoundsHandshakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newFakeNode(t)
-		working, start := s.openWithBatch(), time.Now()
-		oldest, second := s.dial(), s.dial()
+		fake := newFakeNode(t)
+		activeClient, start := fake.openWithBatch(), time.Now()
+		oldest, second := fake.dial(), fake.dial()
 		for range handshakesMax - 1 {
-			s.dial()
+			fake.dial()
 		}
-		if oldest.wantEnd(); time.Since(start) != 0 {
+		if oldest.wantEOF(); time.Since(start) != 0 {
 			t.Errorf("the oldest handshake was closed after %v, want immediately", time.Since(start))
 		}
-		if second.wantEnd(); time.Since(start) != handshakeTimeout {
+		if second.wantEOF(); time.Since(start) != handshakeTimeout {
 			t.Errorf("the second handshake was closed after %v, want handshakeTimeout", time.Since(start))
 		}
-		working.ack()
-		working.want("Confirm")
+		activeClient.ack()
+		activeClient.wantMessages("Confirm")
 	})
 }

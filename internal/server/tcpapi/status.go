@@ -25,12 +25,12 @@ type message struct {
 
 // connectError wraps a failure to connect a worker, with the time that the worker waited for the
 // connection.
-type waitedError struct {
+type connectError struct {
 	error
 	waited time.Duration
 }
 
-func (e *waitedError) Unwrap() error { return e.error }
+func (e *connectError) Unwrap() error { return e.error }
 
 // finalMessage returns the message that explains to the client why its connection ends. It returns
 // false if no message should be sent.
@@ -44,29 +44,29 @@ func finalMessage(err error, tag string) (m message, ok bool) {
 	if closed, ok := errors.AsType[*subscription.ClosedError](err); ok {
 		return status("Closed", map[string]any{"CanReconnect": closed.CanReconnect})
 	}
-	if elsewhere, ok := errors.AsType[*subscription.ElsewhereError](err); ok {
+	if elsewhere, ok := errors.AsType[*subscription.NotOwnerError](err); ok {
 		return status("Redirect", redirectData(tag, elsewhere.Tag, err))
 	}
 	switch {
 	case isConnectionError(err):
 		return message{}, false
-	case errors.Is(err, errStopping), is[*replica.ServerClosedError](err):
+	case errors.Is(err, errStopping), isErrorType[*replica.ServerClosedError](err):
 		// Do not use the status Closed, after which some clients never reconnect.
 		return status("Redirect", redirectData(tag, "", err))
 	case errors.Is(err, errRevoked):
 		// the next attempt is then rejected with the error type and reason that clients recognize
 		return status("Closed", map[string]any{"CanReconnect": true})
-	case is[*subscription.InUseError](err):
+	case isErrorType[*subscription.InUseError](err):
 		return status("InUse", nil)
-	case is[*subscription.MissingError](err):
+	case isErrorType[*subscription.NotFoundError](err):
 		return status("NotFound", nil)
-	case is[*subscription.InvalidError](err):
+	case isErrorType[*subscription.InvalidError](err):
 		return status("Invalid", nil)
-	case is[*subscription.BatchExpiredError](err):
+	case isErrorType[*subscription.BatchExpiredError](err):
 		return status("ConcurrencyReconnect", nil)
-	case is[*state.DatabaseMissingError](err):
+	case isErrorType[*state.DatabaseMissingError](err):
 		return failure("Database.DatabaseDoesNotExistException")
-	case is[*replica.DisabledError](err):
+	case isErrorType[*replica.DisabledError](err):
 		return failure("Database.DatabaseDisabledException")
 	}
 	return failure("RavenException")
@@ -75,18 +75,18 @@ func finalMessage(err error, tag string) (m message, ok bool) {
 // redirectData returns the Data of a Redirect status. Its properties appear in both Pascal case and
 // camel case, because the Node.js client reads them in camel case. That client only prints the
 // reasons, so it gets them as a string. targetTag is empty if the target node is unknown.
-func redirectData(from, to string, cause error) map[string]any {
+func redirectData(currentTag, targetTag string, cause error) map[string]any {
 	var target any
-	if to != "" {
-		target = to
+	if targetTag != "" {
+		target = targetTag
 	}
 	var waited time.Duration
-	if refusal, ok := errors.AsType[*waitedError](cause); ok {
-		waited = refusal.waited
+	if connectErr, ok := errors.AsType[*connectError](cause); ok {
+		waited = connectErr.waited
 	}
 	return map[string]any{
-		"CurrentTag": from, "RedirectedTag": target, "Reasons": map[string]string{from: cause.Error()},
-		"currentTag": from, "redirectedTag": target, "reasons": cause.Error(),
+		"CurrentTag": currentTag, "RedirectedTag": target, "Reasons": map[string]string{currentTag: cause.Error()},
+		"currentTag": currentTag, "redirectedTag": target, "reasons": cause.Error(),
 		"RegisterConnectionDurationInTicks": waited.Nanoseconds() / 100,
 	}
 }
@@ -94,8 +94,8 @@ func redirectData(from, to string, cause error) map[string]any {
 // isConnectionError reports whether err means that the connection can no longer deliver a final
 // message, or needs none.
 func isConnectionError(err error) bool {
-	for _, other := range []error{errHandshakeFailed, errDisconnected, errPeerDead, errStalled, errHandshakeTimeout, errTooManyHandshakes} {
-		if errors.Is(err, other) {
+	for _, target := range []error{errHandshakeFailed, errDisconnected, errPeerDead, errStalled, errHandshakeTimeout, errTooManyHandshakes} {
+		if errors.Is(err, target) {
 			return true
 		}
 	}
@@ -110,7 +110,7 @@ func isInternalError(err error) bool {
 	return ok && m.Type == "Error" && (kind == fault.Internal || kind == fault.Corrupt)
 }
 
-func is[E error](err error) bool {
+func isErrorType[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
 }

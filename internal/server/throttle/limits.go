@@ -6,7 +6,7 @@ const (
 	// After freeFailures failures, an attempt is delayed by delayMin. The delay doubles with each
 	// further failure, up to delayMax. A failure count is reset failureTTL after its last failure.
 	freeFailures = 5
-	delayFirst   = 100 * time.Millisecond
+	delayMin     = 100 * time.Millisecond
 	delayMax     = 5 * time.Second
 	failureTTL   = time.Minute
 

@@ -75,7 +75,7 @@ func (t *Throttle) acquireSlot(source, name string) (time.Duration, error) {
 	}
 	t.waiting[source]++
 	t.waitingTotal++
-	return min(delayFirst<<min(failures-freeFailures, 16), delayMax), nil
+	return min(delayMin<<min(failures-freeFailures, 16), delayMax), nil
 }
 
 func (t *Throttle) releaseSlot(source string) {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func (t *Throttle) fail(n int, source, name string) {
+func (t *Throttle) recordFailures(n int, source, name string) {
 	for range n {
 		t.Failed(source, name)
 	}
@@ -24,14 +24,14 @@ func wantDelay(t *testing.T, th *Throttle, source, name string, want time.Durati
 	}
 }
 
-func TestThrottle_DoublesTheDelayAndForgets(t *testing.T) {
+func TestThrottle_DoublesDelayAndExpiresFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle
 		for _, ms := range []time.Duration{0, 0, 0, 0, 0, 100, 200, 400, 800, 1600, 3200, 5000, 5000} {
 			wantDelay(t, &th, "192.0.2.1:1", "", ms*time.Millisecond)
 			th.Failed("192.0.2.1:2", "")
 		}
-		th.fail(100, "192.0.2.1", "")
+		th.recordFailures(100, "192.0.2.1", "")
 		wantDelay(t, &th, "192.0.2.1", "", delayMax)
 		wantDelay(t, &th, "192.0.2.2", "", 0)
 		<-time.After(failureTTL)
@@ -44,15 +44,15 @@ func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle
 		th.Succeeded("192.0.2.9:1", "ann")
-		th.fail(5, "192.0.2.1:1", "ann")
-		th.fail(5, "[2001:db8::1%eth0]:1", "bob")
+		th.recordFailures(5, "192.0.2.1:1", "ann")
+		th.recordFailures(5, "[2001:db8::1%eth0]:1", "bob")
 		th.Succeeded("192.0.2.1:1", "eve")
 		// a success does not reset the source's own failures
-		wantDelay(t, &th, "[::ffff:192.0.2.1]:7", "eve", delayFirst)
-		wantDelay(t, &th, "192.0.2.2:1", "ann", delayFirst)
+		wantDelay(t, &th, "[::ffff:192.0.2.1]:7", "eve", delayMin)
+		wantDelay(t, &th, "192.0.2.2:1", "ann", delayMin)
 		wantDelay(t, &th, "192.0.2.9:2", "ann", 0)
-		wantDelay(t, &th, "192.0.2.9:2", "bob", delayFirst)
-		wantDelay(t, &th, "2001:db8::ffff", "", delayFirst)
+		wantDelay(t, &th, "192.0.2.9:2", "bob", delayMin)
+		wantDelay(t, &th, "2001:db8::ffff", "", delayMin)
 		wantDelay(t, &th, "2001:db8:0:1::1", "", 0)
 	})
 }
@@ -60,9 +60,9 @@ func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 func TestThrottle_LimitsWaitingAttempts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle
-		th.fail(5, "first", "ann")
+		th.recordFailures(5, "first", "ann")
 		ctx, cancel := context.WithCancel(t.Context())
-		fill := func(n int, source func(int) string, next string) {
+		fillSlots := func(n int, source func(int) string, rejectedSource string) {
 			for i := range n {
 				go func() {
 					if err := th.Wait(ctx, source(i), "ann"); !errors.Is(err, context.Canceled) {
@@ -71,16 +71,16 @@ func TestThrottle_LimitsWaitingAttempts(t *testing.T) {
 				}()
 			}
 			synctest.Wait()
-			if _, busy := errors.AsType[*BusyError](th.Wait(ctx, next, "ann")); !busy {
-				t.Errorf("source %s got a waiting slot, want a BusyError", next)
+			if _, busy := errors.AsType[*BusyError](th.Wait(ctx, rejectedSource, "ann")); !busy {
+				t.Errorf("source %s got a waiting slot, want a BusyError", rejectedSource)
 			}
 		}
-		fill(waitingPerSourceMax, func(int) string { return "first" }, "first")
-		fill(waitingMax-waitingPerSourceMax, func(i int) string { return fmt.Sprint(i) }, "last")
+		fillSlots(waitingPerSourceMax, func(int) string { return "first" }, "first")
+		fillSlots(waitingMax-waitingPerSourceMax, func(i int) string { return fmt.Sprint(i) }, "last")
 		wantDelay(t, &th, "last", "bob", 0)
 		cancel()
 		synctest.Wait()
-		wantDelay(t, &th, "first", "ann", delayFirst)
+		wantDelay(t, &th, "first", "ann", delayMin)
 		if len(th.waiting) > 0 {
 			t.Errorf("%d sources still hold waiting slots", len(th.waiting))
 		}
@@ -94,8 +94,8 @@ func TestThrottle_BoundsItsMemory(t *testing.T) {
 			th.Failed(fmt.Sprint(i), fmt.Sprint(i))
 			th.Succeeded(fmt.Sprint(i), "")
 		}
-		th.fail(5, "new", "")
-		wantDelay(t, &th, "new", "", delayFirst)
+		th.recordFailures(5, "new", "")
+		wantDelay(t, &th, "new", "", delayMin)
 		if got := max(len(th.sources), len(th.names), len(th.trusted)); got != entriesMax {
 			t.Errorf("the largest table has %d entries, want entriesMax", got)
 		}

@@ -32,7 +32,7 @@ func (p *Port) respondPlainHTTP(conn net.Conn) error {
 		Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(body)),
 		ContentLength: int64(len(body)),
 	}
-	if !p.o.NoRedirect && req.Method == http.MethodGet && strings.Contains(req.Header.Get("Accept"), "text/html") {
+	if !p.opts.NoRedirect && req.Method == http.MethodGet && strings.Contains(req.Header.Get("Accept"), "text/html") {
 		// Use a temporary redirect: browsers would cache a permanent one, and apply it to the next
 		// program that uses this port.
 		resp.StatusCode = http.StatusTemporaryRedirect

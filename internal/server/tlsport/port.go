@@ -53,12 +53,12 @@ type Options struct {
 
 // Port accepts connections on one listener, and distributes them to one listener per protocol.
 type Port struct {
-	o         Options
+	opts      Options
 	inner     net.Listener
 	config    *tls.Config                  // nil without TLS
 	listeners map[string]*protocolListener // by protocol
 	stop      context.CancelFunc
-	work      sync.WaitGroup
+	wg        sync.WaitGroup
 
 	mu          sync.Mutex // guards handshaking
 	handshaking []net.Conn // connections with a handshake in progress, oldest first
@@ -78,12 +78,12 @@ func WithoutTLS(l net.Listener, log *slog.Logger) *Port {
 
 func start(l net.Listener, o Options, config *tls.Config, protocols ...string) *Port {
 	ctx, stop := context.WithCancel(context.Background())
-	p := &Port{o: o, inner: l, config: config, listeners: map[string]*protocolListener{}, stop: stop}
+	p := &Port{opts: o, inner: l, config: config, listeners: map[string]*protocolListener{}, stop: stop}
 	for _, protocol := range slices.Concat(protocols, []string{Workers}) {
-		open, cancel := context.WithCancel(ctx)
-		p.listeners[protocol] = &protocolListener{addr: l.Addr(), conns: make(chan net.Conn), closed: open.Done(), close: cancel}
+		listenerCtx, cancel := context.WithCancel(ctx)
+		p.listeners[protocol] = &protocolListener{addr: l.Addr(), conns: make(chan net.Conn), closed: listenerCtx.Done(), close: cancel}
 	}
-	p.work.Go(func() { p.accept(ctx) })
+	p.wg.Go(func() { p.accept(ctx) })
 	return p
 }
 
@@ -119,7 +119,7 @@ func (p *Port) Listener(protocol string) net.Listener { return p.listeners[proto
 func (p *Port) Close() error {
 	p.stop()
 	err := p.inner.Close()
-	p.work.Wait()
+	p.wg.Wait()
 	return err
 }
 
@@ -131,12 +131,12 @@ func (p *Port) accept(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			p.o.Logger.Warn("cannot accept a connection", "err", err)
+			p.opts.Logger.Warn("cannot accept a connection", "err", err)
 			<-time.After(acceptRetryDelay)
 			continue
 		}
 		p.beginHandshake(conn)
-		p.work.Go(func() {
+		p.wg.Go(func() {
 			if !p.dispatch(ctx, conn) {
 				_ = conn.Close() // no listener has taken the connection
 			}
@@ -166,7 +166,7 @@ func (p *Port) endHandshake(conn net.Conn) {
 // dispatch performs the handshake, and passes conn to the listener of its protocol. It reports
 // whether that listener accepted it.
 func (p *Port) dispatch(ctx context.Context, conn net.Conn) bool {
-	ready, protocol, err := p.handshake(ctx, conn)
+	protocolConn, protocol, err := p.handshake(ctx, conn)
 	if err != nil {
 		level := slog.LevelDebug // usually port scans and health checks of load balancers
 		if _, known := errors.AsType[*errcode.Error](err); known {
@@ -174,54 +174,54 @@ func (p *Port) dispatch(ctx context.Context, conn net.Conn) bool {
 		}
 		// omit the port, so that the log can coalesce repeats
 		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
-		p.o.Logger.Log(ctx, level, "handshake failed", "from", host, "err", err)
+		p.opts.Logger.Log(ctx, level, "handshake failed", "from", host, "err", err)
 		return false
 	}
-	q := p.listeners[protocol]
+	listener := p.listeners[protocol]
 	select {
-	case q.conns <- ready:
+	case listener.conns <- protocolConn:
 		return true
-	case <-q.closed:
+	case <-listener.closed:
 		return false
 	}
 }
 
 // handshake determines which protocol conn speaks, and returns the connection to pass to that
 // protocol's listener.
-func (p *Port) handshake(ctx context.Context, conn net.Conn) (ready net.Conn, protocol string, err error) {
+func (p *Port) handshake(ctx context.Context, conn net.Conn) (protocolConn net.Conn, protocol string, err error) {
 	defer p.endHandshake(conn)
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	in, err := peek(conn)
+	peeked, err := peek(conn)
 	switch {
 	case err != nil:
 		return nil, "", err
-	case p.o.Workers && in.isJSON():
-		return in, Workers, nil
+	case p.opts.Workers && peeked.isJSON():
+		return peeked, Workers, nil
 	case p.config == nil:
-		return in, Nodes, nil
-	case in.first[0] != recordHandshake:
-		return nil, "", p.respondPlainHTTP(in)
+		return peeked, Nodes, nil
+	case peeked.first[0] != recordHandshake:
+		return nil, "", p.respondPlainHTTP(peeked)
 	}
-	tlsConn := tls.Server(in, p.config)
+	tlsConn := tls.Server(peeked, p.config)
 	if err := tlsConn.Handshake(); err != nil {
 		return nil, "", errcode.FromHandshakeError(err)
 	}
 	if negotiated := tlsConn.ConnectionState().NegotiatedProtocol; negotiated != "" {
 		return tlsConn, negotiated, nil
 	}
-	if !p.o.Workers {
+	if !p.opts.Workers {
 		return tlsConn, HTTP, nil
 	}
 	// A client that sends nothing in time has opened the connection for later use, so treat it as
 	// HTTP. The HTTP server has its own timeout for that, and encounters any other error again when
 	// it reads.
-	if in, err = peek(tlsConn); err != nil {
+	if peeked, err = peek(tlsConn); err != nil {
 		return tlsConn, HTTP, nil
 	}
-	if in.isJSON() {
-		return peekedTLSConn{in, tlsConn}, Workers, nil
+	if peeked.isJSON() {
+		return peekedTLSConn{peeked, tlsConn}, Workers, nil
 	}
-	return peekedTLSConn{in, tlsConn}, HTTP, nil
+	return peekedTLSConn{peeked, tlsConn}, HTTP, nil
 }
 
 // protocolListener is the net.Listener for one protocol.

@@ -45,7 +45,7 @@ func (c *checker) reportErr(err error) {
 	}
 }
 
-func (c *checker) report(no page.No, reason string) { c.reportErr(corrupt(no, reason)) }
+func (c *checker) report(no page.No, reason string) { c.reportErr(newCorruptError(no, reason)) }
 
 func (c *checker) markReached(no page.No, pages int) {
 	if c.visit != nil {
@@ -63,7 +63,7 @@ func (c *checker) walk(no page.No, height int, low, high []byte) {
 	if c.stopped {
 		return
 	}
-	n, err := load(c.view.pages, no, kindAt(height))
+	n, err := load(c.view.pages, no, kindAtHeight(height))
 	if err != nil {
 		c.reportErr(err)
 		return
@@ -75,12 +75,12 @@ func (c *checker) walk(no page.No, height int, low, high []byte) {
 	}
 	if height == 0 {
 		c.found.LeafPages++
-		c.found.Entries += uint64(n.entries())
+		c.found.Entries += uint64(n.entryCount())
 		c.walkRuns(n)
 		return
 	}
 	c.found.BranchPages++
-	for i := range n.count() {
+	for i := range n.slotCount() {
 		e, _ := n.entry(i) // checked by validate
 		child, ok := n.child(i)
 		if !ok || child == 0 {
@@ -91,30 +91,30 @@ func (c *checker) walk(no page.No, height int, low, high []byte) {
 		if i == 0 {
 			childLow = low
 		}
-		if i+1 < n.count() {
+		if i+1 < n.slotCount() {
 			next, _ := n.entry(i + 1)
 			childHigh = next.key
 		}
-		page.Within(c.view.pages, func() { c.walk(child, height-1, childLow, childHigh) })
+		page.WithScope(c.view.pages, func() { c.walk(child, height-1, childLow, childHigh) })
 	}
 }
 
 // walkRuns checks the overflow runs of a leaf.
 func (c *checker) walkRuns(leaf node) {
-	for i := range leaf.count() {
+	for i := range leaf.slotCount() {
 		e, _ := leaf.entry(i)
 		if !e.overflow || c.stopped || leaf.isGap(i) {
 			continue
 		}
-		r := decodeRef(e.value)
+		ref := decodeRef(e.value)
 		var err error
-		page.Within(c.view.pages, func() { _, err = loadRun(c.view.pages, r) })
+		page.WithScope(c.view.pages, func() { _, err = loadRun(c.view.pages, ref) })
 		if err != nil {
 			c.reportErr(err)
 			continue
 		}
-		c.markReached(r.no, page.RunPages(r.bytes))
-		c.found.OverflowPages += uint64(page.RunPages(r.bytes))
+		c.markReached(ref.no, page.RunPages(ref.bytes))
+		c.found.OverflowPages += uint64(page.RunPages(ref.bytes))
 	}
 }
 
@@ -123,15 +123,15 @@ func (c *checker) compareCounts() {
 	if c.damaged {
 		return
 	}
-	s, f := c.view.state, c.found
+	recorded, found := c.view.state, c.found
 	for _, count := range [...]struct {
 		name            string
 		recorded, found uint64
 	}{
-		{"entries", s.Entries, f.Entries},
-		{"leaf pages", s.LeafPages, f.LeafPages},
-		{"branch pages", s.BranchPages, f.BranchPages},
-		{"overflow pages", s.OverflowPages, f.OverflowPages},
+		{"entries", recorded.Entries, found.Entries},
+		{"leaf pages", recorded.LeafPages, found.LeafPages},
+		{"branch pages", recorded.BranchPages, found.BranchPages},
+		{"overflow pages", recorded.OverflowPages, found.OverflowPages},
 	} {
 		if count.recorded != count.found {
 			c.report(0, fmt.Sprintf("state says %d %s, found %d", count.recorded, count.name, count.found))
@@ -141,8 +141,8 @@ func (c *checker) compareCounts() {
 
 // validate describes the first problem with the entries of n, or returns "" if there is none.
 func (n node) validate(low, high []byte) string {
-	bytesUsed, last := 0, low
-	for i := range n.count() {
+	bytesUsed, prevKey := 0, low
+	for i := range n.slotCount() {
 		if !n.isBranch() && n.isGap(i) {
 			continue
 		}
@@ -151,19 +151,19 @@ func (n node) validate(low, high []byte) string {
 			return fmt.Sprintf("entry %d does not lie in the page as it must", i)
 		}
 		bytesUsed += e.size()
-		switch first := i == 0 && n.isBranch(); {
-		case first && len(e.key) != 0:
+		switch isFirstBranchKey := i == 0 && n.isBranch(); {
+		case isFirstBranchKey && len(e.key) != 0:
 			return "the first key of a branch is not empty"
-		case first:
+		case isFirstBranchKey:
 			continue
 		case len(e.key) == 0 || len(e.key) > KeyBytesMax:
 			return fmt.Sprintf("entry %d has a key of %d bytes", i, len(e.key))
-		case i > 0 && bytes.Compare(e.key, last) <= 0 && last != nil, bytes.Compare(e.key, low) < 0:
+		case i > 0 && bytes.Compare(e.key, prevKey) <= 0 && prevKey != nil, bytes.Compare(e.key, low) < 0:
 			return fmt.Sprintf("entry %d is out of order", i)
 		case high != nil && bytes.Compare(e.key, high) >= 0:
 			return fmt.Sprintf("entry %d is above the range of the page", i)
 		}
-		last = e.key
+		prevKey = e.key
 	}
 	if page.Upper(n)+page.Dead(n)+bytesUsed != page.SizeBytes {
 		return fmt.Sprintf("entries take %d bytes, the header says %d", bytesUsed, page.SizeBytes-page.Upper(n)-page.Dead(n))

@@ -20,7 +20,7 @@ func exerciseTree(t testing.TB, pages *memPages, state btree.State, key []byte) 
 	t.Helper()
 	view := btree.NewView(pages, state)
 	for err := range btree.Check(view, nil) {
-		if fault.Of(err) != fault.Corrupt && !errors.Is(err, errUnknown) {
+		if fault.Of(err) != fault.Corrupt && !errors.Is(err, errNoSuchPage) {
 			t.Fatalf("Check yielded %v, want only corruption or a missing page", err)
 		}
 	}
@@ -52,7 +52,7 @@ func exerciseFixedTree(t testing.TB, pages *memPages, state btree.FixedState, ke
 	t.Helper()
 	view := btree.NewFixedView(pages, state)
 	for err := range btree.CheckFixed(view, nil) {
-		if fault.Of(err) != fault.Corrupt && !errors.Is(err, errUnknown) {
+		if fault.Of(err) != fault.Corrupt && !errors.Is(err, errNoSuchPage) {
 			t.Fatalf("Check yielded %v, want only corruption or a missing page", err)
 		}
 	}
@@ -80,7 +80,7 @@ func exerciseFixedTree(t testing.TB, pages *memPages, state btree.FixedState, ke
 
 // splitIntoPages splits data into pages numbered from 3. It sets each page's number, and maps its
 // kind byte to one of kinds.
-func pagesOf(data []byte, kinds ...page.Kind) *memPages {
+func splitIntoPages(data []byte, kinds ...page.Kind) *memPages {
 	pages := newMemPages()
 	for len(data) > 0 && pages.next < 11 {
 		p := make([]byte, page.SizeBytes)
@@ -109,11 +109,11 @@ func fuzzSeed(f *testing.F) []byte {
 
 // concatPages concatenates the pages in page number order.
 func concatPages(pages *memPages) []byte {
-	var row []byte
+	var data []byte
 	for no := page.No(3); no < pages.next; no++ {
-		row = append(row, pages.runs[no]...)
+		data = append(data, pages.runs[no]...)
 	}
-	return row
+	return data
 }
 
 // FuzzTree checks that no operation panics, hangs or reads out of bounds, whatever the pages
@@ -124,7 +124,7 @@ func FuzzTree(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, depth, root uint8, key []byte) {
 		for _, kinds := range [][]page.Kind{{page.Leaf}, {page.Branch}, {page.Branch, page.Leaf, page.Overflow}} {
 			state := btree.State{Root: page.No(root), Depth: depth, Entries: 10, LeafPages: 2}
-			exerciseTree(t, pagesOf(data, kinds...), state, key)
+			exerciseTree(t, splitIntoPages(data, kinds...), state, key)
 		}
 	})
 }
@@ -142,7 +142,7 @@ func FuzzFixedTree(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, depth, root, valueBytes uint8, key uint64) {
 		for _, kinds := range [][]page.Kind{{page.FixedLeaf}, {page.FixedBranch}, {page.FixedBranch, page.FixedLeaf}} {
 			state := btree.State{Root: page.No(root), Depth: depth, Entries: 10, LeafPages: 2}
-			exerciseFixedTree(t, pagesOf(data, kinds...), btree.FixedState{State: state, ValueBytes: valueBytes % 65}, key)
+			exerciseFixedTree(t, splitIntoPages(data, kinds...), btree.FixedState{State: state, ValueBytes: valueBytes % 65}, key)
 		}
 	})
 }
@@ -169,7 +169,7 @@ func FuzzState(f *testing.F) {
 
 // TestTree_DoesNotPanicOnCorruptPages corrupts random bytes of a real three-level tree, which
 // covers far more than the fuzz seeds do in a unit test run.
-func TestTree_SurvivesDamage(t *testing.T) {
+func TestTree_DoesNotPanicOnCorruptPages(t *testing.T) {
 	const seed = 7
 	random := rand.New(rand.NewPCG(seed, seed))
 	rounds := 300
@@ -188,11 +188,11 @@ func TestTree_SurvivesDamage(t *testing.T) {
 		for range 1 + round%4 {
 			no := page.No(3 + random.IntN(int(pages.next)-3))
 			if p, ok := pages.runs[no]; ok {
-				at := 8 + random.IntN(200) // header and slots
+				offset := 8 + random.IntN(200) // header and slots
 				if random.IntN(2) == 0 {
-					at = random.IntN(page.SizeBytes)
+					offset = random.IntN(page.SizeBytes)
 				}
-				p[at] ^= byte(1 + random.IntN(255))
+				p[offset] ^= byte(1 + random.IntN(255))
 			}
 		}
 		exerciseTree(t, pages, tree.State(), []byte(fmt.Sprintf("%0900d", random.IntN(60))))
@@ -202,7 +202,7 @@ func TestTree_SurvivesDamage(t *testing.T) {
 // TestCheck_FindsDamage injects one fault at a time into a valid tree, and expects Check to
 // describe it.
 func TestCheck_FindsDamage(t *testing.T) {
-	f := func(want string, damage func(pages *memPages, state *btree.State)) {
+	wantReported := func(want string, damage func(pages *memPages, state *btree.State)) {
 		t.Helper()
 		pages := newMemPages()
 		tree := btree.New(pages, btree.State{})
@@ -223,23 +223,23 @@ func TestCheck_FindsDamage(t *testing.T) {
 			t.Errorf("got errors %q, want one that contains %q", got, want)
 		}
 	}
-	leaf := func(pages *memPages) []byte { // returns the first leaf
+	firstLeaf := func(pages *memPages) []byte { // returns the first leaf
 		return pages.runs[3]
 	}
-	swap := func(p []byte, i, j int) {
+	swapSlots := func(p []byte, i, j int) {
 		a, b := 64+2*i, 64+2*j
 		p[a], p[a+1], p[b], p[b+1] = p[b], p[b+1], p[a], p[a+1]
 	}
-	f("out of order", func(p *memPages, _ *btree.State) { swap(leaf(p), 0, 1) })
-	f("does not lie in the page", func(p *memPages, _ *btree.State) { leaf(p)[64], leaf(p)[65] = 0xFF, 0xFF })
-	f("header says", func(p *memPages, _ *btree.State) { page.SetDead(leaf(p), page.Dead(leaf(p))+1) })
-	f("out of bounds", func(p *memPages, _ *btree.State) { page.SetLower(leaf(p), 63) })
-	f("has the number", func(p *memPages, _ *btree.State) { page.Init(leaf(p), 4, page.Leaf) })
-	f("is a bitmap page, not a leaf page", func(p *memPages, _ *btree.State) { page.Init(leaf(p), 3, page.Bitmap) })
-	f("state says 1001 entries", func(_ *memPages, s *btree.State) { s.Entries++ })
-	f("overflow pages", func(_ *memPages, s *btree.State) { s.OverflowPages-- })
-	f("impossible depth", func(_ *memPages, s *btree.State) { s.Depth = 0 })
-	f("not the length", func(p *memPages, _ *btree.State) {
+	wantReported("out of order", func(p *memPages, _ *btree.State) { swapSlots(firstLeaf(p), 0, 1) })
+	wantReported("does not lie in the page", func(p *memPages, _ *btree.State) { firstLeaf(p)[64], firstLeaf(p)[65] = 0xFF, 0xFF })
+	wantReported("header says", func(p *memPages, _ *btree.State) { page.SetDead(firstLeaf(p), page.Dead(firstLeaf(p))+1) })
+	wantReported("out of bounds", func(p *memPages, _ *btree.State) { page.SetLower(firstLeaf(p), 63) })
+	wantReported("has the number", func(p *memPages, _ *btree.State) { page.Init(firstLeaf(p), 4, page.Leaf) })
+	wantReported("is a bitmap page, not a leaf page", func(p *memPages, _ *btree.State) { page.Init(firstLeaf(p), 3, page.Bitmap) })
+	wantReported("state says 1001 entries", func(_ *memPages, s *btree.State) { s.Entries++ })
+	wantReported("overflow pages", func(_ *memPages, s *btree.State) { s.OverflowPages-- })
+	wantReported("impossible depth", func(_ *memPages, s *btree.State) { s.Depth = 0 })
+	wantReported("not the length", func(p *memPages, _ *btree.State) {
 		for _, run := range p.runs {
 			if page.KindOf(run) == page.Overflow {
 				page.SetOverflowBytes(run, page.OverflowBytes(run)-1)
@@ -247,18 +247,18 @@ func TestCheck_FindsDamage(t *testing.T) {
 			}
 		}
 	})
-	f("above the range", func(p *memPages, s *btree.State) {
+	wantReported("above the range", func(p *memPages, s *btree.State) {
 		root := p.runs[s.Root] // make the first child pointer equal to the second
 		off := func(i int) int { return int(binary.LittleEndian.Uint16(root[64+2*i:])) }
 		child := func(i int) []byte {
-			at := off(i) + 4 + int(binary.LittleEndian.Uint16(root[off(i):]))
-			return root[at : at+8]
+			offset := off(i) + 4 + int(binary.LittleEndian.Uint16(root[off(i):]))
+			return root[offset : offset+8]
 		}
 		copy(child(0), child(1))
 	})
 }
 
-func TestCheck_FindsAKeyOfTheNextLeaf(t *testing.T) {
+func TestCheck_FindsKeyThatBelongsToNextLeaf(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	for key := 'a'; key <= 'z'; key++ {
@@ -280,7 +280,7 @@ func TestCheck_FindsAKeyOfTheNextLeaf(t *testing.T) {
 // TestCheckFixed_FindsDamage injects one fault at a time into a valid fixed-size tree, and expects
 // CheckFixed to describe it.
 func TestCheckFixed_FindsDamage(t *testing.T) {
-	f := func(want string, damage func(pages *memPages, state *btree.FixedState)) {
+	wantReported := func(want string, damage func(pages *memPages, state *btree.FixedState)) {
 		t.Helper()
 		pages := newMemPages()
 		tree := btree.NewFixed(pages, btree.FixedState{ValueBytes: 8})
@@ -300,21 +300,21 @@ func TestCheckFixed_FindsDamage(t *testing.T) {
 			t.Errorf("got errors %q, want one that contains %q", got, want)
 		}
 	}
-	keyOf := func(p []byte, i int) []byte { return p[64+8*i : 72+8*i] }
-	f("out of order", func(p *memPages, _ *btree.FixedState) { copy(keyOf(p.runs[3], 7), keyOf(p.runs[3], 6)) })
-	f("out of order", func(p *memPages, s *btree.FixedState) { // the first leaf's range starts after its first key
-		copy(keyOf(p.runs[s.Root], 0), keyOf(p.runs[3], 1))
+	keyBytes := func(p []byte, i int) []byte { return p[64+8*i : 72+8*i] }
+	wantReported("out of order", func(p *memPages, _ *btree.FixedState) { copy(keyBytes(p.runs[3], 7), keyBytes(p.runs[3], 6)) })
+	wantReported("out of order", func(p *memPages, s *btree.FixedState) { // the first leaf's range starts after its first key
+		copy(keyBytes(p.runs[s.Root], 0), keyBytes(p.runs[3], 1))
 	})
-	f("above the range", func(p *memPages, s *btree.FixedState) { // the first leaf's range ends before its last key
-		copy(keyOf(p.runs[s.Root], 1), keyOf(p.runs[3], 507))
+	wantReported("above the range", func(p *memPages, s *btree.FixedState) { // the first leaf's range ends before its last key
+		copy(keyBytes(p.runs[s.Root], 1), keyBytes(p.runs[3], 507))
 	})
-	f("out of bounds", func(p *memPages, _ *btree.FixedState) { page.SetUpper(p.runs[3], 8000) })
-	f("state says 2001 entries", func(_ *memPages, s *btree.FixedState) { s.Entries++ })
-	f("impossible depth", func(_ *memPages, s *btree.FixedState) { s.Depth = 0 })
-	f("not a fixed leaf page", func(p *memPages, _ *btree.FixedState) { page.Init(p.runs[3], 3, page.Leaf) })
+	wantReported("out of bounds", func(p *memPages, _ *btree.FixedState) { page.SetUpper(p.runs[3], 8000) })
+	wantReported("state says 2001 entries", func(_ *memPages, s *btree.FixedState) { s.Entries++ })
+	wantReported("impossible depth", func(_ *memPages, s *btree.FixedState) { s.Depth = 0 })
+	wantReported("not a fixed leaf page", func(p *memPages, _ *btree.FixedState) { page.Init(p.runs[3], 3, page.Leaf) })
 }
 
-func TestDump_ShowsTheTree(t *testing.T) {
+func TestDump_PrintsPagesAndEntries(t *testing.T) {
 	tree := btree.New(newMemPages(), btree.State{})
 	mustPut(t, tree, "b", "two")
 	mustPut(t, tree, "a", strings.Repeat("x", 9000))

@@ -13,21 +13,21 @@ import (
 // cursor is unpositioned and Err returns the error. A Cursor is large (about 500 bytes), so avoid
 // copying it in loops.
 type Cursor struct {
-	view  View
-	path  [depthMax]step // from the root to the parent of leaf
-	leaf  node
-	no    page.No // page number of leaf
-	i, n  int     // the slot of the current entry in leaf, and the number of slots in leaf
-	entry entry   // the current entry
-	pos   cursorPos
-	err   error
-	sink  uint64 // result of prefetch loads, stored so that they are not optimized away
+	view            View
+	path            [depthMax]pathStep // from the root to the parent of leaf
+	leaf            node
+	leafNo          page.No // page number of leaf
+	slot, slotCount int     // the slot of the current entry in leaf, and the number of slots in leaf
+	entry           entry   // the current entry
+	pos             cursorPos
+	err             error
+	sink            uint64 // result of prefetch loads, stored so that they are not optimized away
 }
 
 // A pathStep is one page on the path from the root, with the index of the child that was followed.
-type step struct {
-	no page.No
-	i  int
+type pathStep struct {
+	no         page.No
+	childIndex int
 }
 
 // cursorPos describes where a cursor is positioned.
@@ -86,13 +86,13 @@ func (c *Cursor) Seek(key []byte) bool {
 		if err != nil {
 			return c.fail(err)
 		}
-		i, ok := n.childFor(key)
+		i, ok := n.findChild(key)
 		if !ok {
-			return c.fail(corrupt(no, entryReason))
+			return c.fail(newCorruptError(no, entryReason))
 		}
-		c.path[level] = step{no, i}
+		c.path[level] = pathStep{no, i}
 		if no, ok = n.child(i); !ok {
-			return c.fail(corrupt(c.path[level].no, entryReason))
+			return c.fail(newCorruptError(c.path[level].no, entryReason))
 		}
 	}
 	if !c.enterLeaf(no) {
@@ -100,9 +100,9 @@ func (c *Cursor) Seek(key []byte) bool {
 	}
 	i, _, ok := c.leaf.search(0, key)
 	if !ok {
-		return c.fail(corrupt(no, entryReason))
+		return c.fail(newCorruptError(no, entryReason))
 	}
-	if i == c.n { // all keys of this leaf are below key, so continue in the next leaf
+	if i == c.slotCount { // all keys of this leaf are below key, so continue in the next leaf
 		return c.nextLeaf(1)
 	}
 	return c.setEntry(i)
@@ -117,7 +117,7 @@ func (c *Cursor) Next() bool {
 	case c.pos != onEntry:
 		return false
 	default:
-		if i := c.leaf.nextEntrySlot(c.i); i < c.n {
+		if i := c.leaf.nextEntrySlot(c.slot); i < c.slotCount {
 			return c.setEntry(i)
 		}
 		return c.nextLeaf(1)
@@ -135,20 +135,20 @@ type Pair struct {
 //
 // The cursor must be Valid. A result of 0 means that an error occurred; see Err.
 func (c *Cursor) NextBatch(batch []Pair, dir int) int {
-	n, last, at := 0, 0, c.i // prevOff is the offset of the previous entry, or 0
-	for i := c.i; n < len(batch) && i >= 0 && i < c.n; i += dir {
+	n, prevOff, lastSlot := 0, 0, c.slot // prevOff is the offset of the previous entry, or 0
+	for i := c.slot; n < len(batch) && i >= 0 && i < c.slotCount; i += dir {
 		off := c.leaf.off(i)
-		if off == last {
+		if off == prevOff {
 			continue // a gap slot, which repeats the previous entry's offset
 		}
 		if !c.leaf.readPair(off, &batch[n]) {
-			c.fail(corrupt(c.no, entryReason))
+			c.fail(newCorruptError(c.leafNo, entryReason))
 			return 0
 		}
-		n, last, at = n+1, off, i
+		n, prevOff, lastSlot = n+1, off, i
 	}
 	if n > 1 {
-		c.setEntry(at)
+		c.setEntry(lastSlot)
 	}
 	return n
 }
@@ -162,7 +162,7 @@ func (c *Cursor) Prev() bool {
 	case c.pos != onEntry:
 		return false
 	default:
-		if i := c.leaf.firstSlot(c.i); i > 0 {
+		if i := c.leaf.firstSlot(c.slot); i > 0 {
 			return c.setEntry(i - 1)
 		}
 		return c.nextLeaf(-1)
@@ -175,18 +175,18 @@ func (c *Cursor) branchLevels() int { return max(0, min(int(c.view.state.Depth),
 // Skip is equivalent to n calls of Next if dir is 1, or of Prev if dir is -1, but only counts the
 // entries of the leaves in between. The cursor must be Valid, and n must not be negative.
 func (c *Cursor) Skip(n, dir int) bool {
-	for left := c.remaining(dir); n > left; left = c.remaining(dir) {
+	for inLeaf := c.remaining(dir); n > inLeaf; inLeaf = c.remaining(dir) {
 		if !c.nextLeafNoPrefetch(dir) {
 			return false
 		}
-		n -= left + 1
+		n -= inLeaf + 1
 	}
-	step := c.Next
+	advance := c.Next
 	if dir < 0 {
-		step = c.Prev
+		advance = c.Prev
 	}
 	for range n {
-		if !step() {
+		if !advance() {
 			return false
 		}
 	}
@@ -195,10 +195,10 @@ func (c *Cursor) Skip(n, dir int) bool {
 
 // remaining returns the number of entries in the leaf that follow the current one in direction dir.
 func (c *Cursor) remaining(dir int) int {
-	n, last := 0, c.leaf.off(c.i)
-	for i := c.i; i >= 0 && i < c.n; i += dir {
-		if off := c.leaf.off(i); off != last {
-			n, last = n+1, off
+	n, prevOff := 0, c.leaf.off(c.slot)
+	for i := c.slot; i >= 0 && i < c.slotCount; i += dir {
+		if off := c.leaf.off(i); off != prevOff {
+			n, prevOff = n+1, off
 		}
 	}
 	return n
@@ -219,9 +219,9 @@ func (c *Cursor) nextLeaf(dir int) bool {
 // A corrupt tree may refer to the same page twice. Requiring the first keys of successive leaves to
 // be strictly ordered guarantees that a scan terminates.
 func (c *Cursor) nextLeafNoPrefetch(dir int) bool {
-	old, ok := c.leaf.entry(0)
+	prevFirst, ok := c.leaf.entry(0)
 	if !ok {
-		return c.fail(corrupt(c.no, entryReason))
+		return c.fail(newCorruptError(c.leafNo, entryReason))
 	}
 	for level := c.branchLevels() - 1; level >= 0; level-- {
 		s := &c.path[level]
@@ -229,20 +229,20 @@ func (c *Cursor) nextLeafNoPrefetch(dir int) bool {
 		if err != nil {
 			return c.fail(err)
 		}
-		if s.i+dir < 0 || s.i+dir >= n.count() {
+		if s.childIndex+dir < 0 || s.childIndex+dir >= n.slotCount() {
 			continue
 		}
-		s.i += dir
-		child, ok := n.child(s.i)
+		s.childIndex += dir
+		child, ok := n.child(s.childIndex)
 		if !ok {
-			return c.fail(corrupt(s.no, entryReason))
+			return c.fail(newCorruptError(s.no, entryReason))
 		}
 		if !c.descendEdge(unpositioned, level+1, child, dir < 0) {
 			return false
 		}
 		first, ok := c.leaf.entry(0)
-		if !ok || bytes.Compare(first.key, old.key)*dir <= 0 {
-			return c.fail(corrupt(c.no, "leaves are out of order"))
+		if !ok || bytes.Compare(first.key, prevFirst.key)*dir <= 0 {
+			return c.fail(newCorruptError(c.leafNo, "leaves are out of order"))
 		}
 		return true
 	}
@@ -265,8 +265,8 @@ func prefetchLeaf(n node) (sink uint64) {
 // descendEdge descends from page no, at the given level, to the first entry of its subtree, or to
 // the last entry if toLast is set. If the tree is empty, it sets the cursor's position to
 // posIfEmpty.
-func (c *Cursor) descendEdge(empty cursorPos, level int, no page.No, last bool) bool {
-	c.pos, c.err = empty, nil
+func (c *Cursor) descendEdge(posIfEmpty cursorPos, level int, no page.No, toLast bool) bool {
+	c.pos, c.err = posIfEmpty, nil
 	if no == 0 && level == 0 {
 		return false
 	}
@@ -276,21 +276,21 @@ func (c *Cursor) descendEdge(empty cursorPos, level int, no page.No, last bool) 
 			return c.fail(err)
 		}
 		i := 0
-		if last {
-			i = n.count() - 1
+		if toLast {
+			i = n.slotCount() - 1
 		}
-		c.path[level] = step{no, i}
+		c.path[level] = pathStep{no, i}
 		child, ok := n.child(i)
 		if !ok {
-			return c.fail(corrupt(no, entryReason))
+			return c.fail(newCorruptError(no, entryReason))
 		}
 		no = child
 	}
 	if !c.enterLeaf(no) {
 		return false
 	}
-	if last {
-		return c.setEntry(c.n - 1)
+	if toLast {
+		return c.setEntry(c.slotCount - 1)
 	}
 	return c.setEntry(0)
 }
@@ -301,7 +301,7 @@ func (c *Cursor) enterLeaf(no page.No) bool {
 	if err != nil {
 		return c.fail(err)
 	}
-	c.leaf, c.no, c.n = n, no, n.count()
+	c.leaf, c.leafNo, c.slotCount = n, no, n.slotCount()
 	return true
 }
 
@@ -309,9 +309,9 @@ func (c *Cursor) enterLeaf(no page.No) bool {
 func (c *Cursor) setEntry(i int) bool {
 	e, ok := c.leaf.entry(i)
 	if !ok {
-		return c.fail(corrupt(c.no, entryReason))
+		return c.fail(newCorruptError(c.leafNo, entryReason))
 	}
-	c.entry, c.i, c.pos = e, i, onEntry
+	c.entry, c.slot, c.pos = e, i, onEntry
 	return true
 }
 

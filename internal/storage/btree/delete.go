@@ -20,7 +20,7 @@ func (t *Tree) Delete(key []byte) (bool, error) {
 	level := int(t.state.Depth) - 1
 	old, ok := leaf.entry(i)
 	if !ok {
-		return false, corrupt(t.path[level].no, entryReason)
+		return false, newCorruptError(t.path[level].no, entryReason)
 	}
 	if err := t.freeRun(old); err != nil {
 		return false, err
@@ -36,7 +36,7 @@ func (t *Tree) removeEntry(n node, level, i int) error {
 	if n.hasOneEntry() {
 		return t.unlink(level)
 	}
-	n, err := t.copyAny(no)
+	n, err := t.copyValidated(no)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (t *Tree) removeEntry(n node, level, i int) error {
 		return t.removeFirstChild(n, level)
 	}
 	if !n.remove(i) {
-		return corrupt(no, entryReason)
+		return newCorruptError(no, entryReason)
 	}
 	return t.afterRemove(n, level)
 }
@@ -53,7 +53,7 @@ func (t *Tree) removeEntry(n node, level, i int) error {
 func (t *Tree) removeFirstChild(n node, level int) error {
 	second, ok := n.child(1)
 	if !ok || !n.remove(1) || !n.setChild(0, second) {
-		return corrupt(t.path[level].no, entryReason)
+		return newCorruptError(t.path[level].no, entryReason)
 	}
 	return t.afterRemove(n, level)
 }
@@ -73,7 +73,7 @@ func (n node) setChild(i int, no page.No) bool {
 func (t *Tree) unlink(level int) error {
 	t.sameLeaf = false
 	height := int(t.state.Depth) - 1 - level
-	if err := t.freePage(t.path[level].no, kindAt(height)); err != nil {
+	if err := t.freePage(t.path[level].no, kindAtHeight(height)); err != nil {
 		return err
 	}
 	if level == 0 {
@@ -84,7 +84,7 @@ func (t *Tree) unlink(level int) error {
 	if err != nil {
 		return err
 	}
-	return t.removeEntry(parent, level-1, t.path[level-1].i)
+	return t.removeEntry(parent, level-1, t.path[level-1].childIndex)
 }
 
 // afterRemove rebalances n, the page at the given level of t.path, if removing an entry has left it
@@ -93,7 +93,7 @@ func (t *Tree) afterRemove(n node, level int) error {
 	switch {
 	case level == 0:
 		return t.collapseRoot(n)
-	case n.used() < mergeBelowBytes:
+	case n.usedBytes() < mergeBelowBytes:
 		return t.rebalance(level)
 	default:
 		return nil
@@ -102,10 +102,10 @@ func (t *Tree) afterRemove(n node, level int) error {
 
 // collapseRoot replaces the root with its child for as long as it has only one.
 func (t *Tree) collapseRoot(root node) error {
-	for root.isBranch() && root.count() == 1 {
+	for root.isBranch() && root.slotCount() == 1 {
 		child, ok := root.child(0)
 		if !ok {
-			return corrupt(t.state.Root, entryReason)
+			return newCorruptError(t.state.Root, entryReason)
 		}
 		if err := t.freePage(t.state.Root, page.Branch); err != nil {
 			return err
@@ -113,7 +113,7 @@ func (t *Tree) collapseRoot(root node) error {
 		t.state.Root = child
 		t.state.Depth--
 		var err error
-		if root, err = load(t.pages, child, kindAt(int(t.state.Depth)-1)); err != nil {
+		if root, err = load(t.pages, child, kindAtHeight(int(t.state.Depth)-1)); err != nil {
 			return err
 		}
 	}
@@ -123,7 +123,7 @@ func (t *Tree) collapseRoot(root node) error {
 // siblings describes two adjacent children of one parent.
 type siblings struct {
 	parent          node
-	i               int // index of right in parent
+	rightIndex      int // index of right in parent
 	leftNo, rightNo page.No
 	left, right     node
 	sep             []byte // the key of right in parent
@@ -138,51 +138,51 @@ func (t *Tree) rebalance(level int) error {
 	if err != nil {
 		return err
 	}
-	var borrow *siblings
-	at := t.path[level-1].i
-	for _, i := range [...]int{at, at + 1} { // try the left sibling first, then the right one
-		if i < 1 || i >= parent.count() {
+	var borrowPair *siblings
+	childIndex := t.path[level-1].childIndex
+	for _, i := range [...]int{childIndex, childIndex + 1} { // try the left sibling first, then the right one
+		if i < 1 || i >= parent.slotCount() {
 			continue
 		}
-		p, err := t.loadSiblings(parent, level, i)
+		pair, err := t.loadSiblings(parent, level, i)
 		if err != nil {
 			return err
 		}
-		if p.mergedBytes() <= mergedBytesMax {
-			return t.merge(p, level)
+		if pair.mergedBytes() <= mergedBytesMax {
+			return t.merge(pair, level)
 		}
-		if borrow == nil && !p.left.isBranch() {
-			borrow = &p
+		if borrowPair == nil && !pair.left.isBranch() {
+			borrowPair = &pair
 		}
 	}
-	if borrow == nil {
+	if borrowPair == nil {
 		return nil
 	}
-	return t.borrow(*borrow)
+	return t.borrow(*borrowPair)
 }
 
 // loadSiblings returns children i-1 and i of parent. The children are at the given level.
 func (t *Tree) loadSiblings(parent node, level, i int) (siblings, error) {
-	p := siblings{parent: parent, i: i}
+	pair := siblings{parent: parent, rightIndex: i}
 	e, ok := parent.entry(i)
 	left, leftOK := parent.child(i - 1)
 	right, rightOK := parent.child(i)
 	if !ok || !leftOK || !rightOK || left == right {
-		return siblings{}, corrupt(page.Number(parent), entryReason)
+		return siblings{}, newCorruptError(page.Number(parent), entryReason)
 	}
-	p.sep, p.leftNo, p.rightNo = e.key, left, right
-	kind := kindAt(int(t.state.Depth) - 1 - level)
+	pair.sep, pair.leftNo, pair.rightNo = e.key, left, right
+	kind := kindAtHeight(int(t.state.Depth) - 1 - level)
 	var err error
-	if p.left, err = load(t.pages, left, kind); err != nil {
+	if pair.left, err = load(t.pages, left, kind); err != nil {
 		return siblings{}, err
 	}
-	p.right, err = load(t.pages, right, kind)
-	return p, err
+	pair.right, err = load(t.pages, right, kind)
+	return pair, err
 }
 
 // mergedBytes returns the space that the entries of both pages would take in one.
 func (s *siblings) mergedBytes() int {
-	n := s.left.used() + s.right.used()
+	n := s.left.usedBytes() + s.right.usedBytes()
 	if s.left.isBranch() {
 		n += len(s.sep) // the separator moves down as the key of right's first child
 	}
@@ -190,97 +190,97 @@ func (s *siblings) mergedBytes() int {
 }
 
 // merge appends all entries of pair.right to pair.left, and frees pair.right.
-func (t *Tree) merge(p siblings, level int) error {
-	left, err := t.copyAny(p.leftNo)
+func (t *Tree) merge(pair siblings, level int) error {
+	left, err := t.copyValidated(pair.leftNo)
 	if err != nil {
 		return err
 	}
-	for j := range p.right.count() {
-		if p.right.isGap(j) && !left.isBranch() {
+	for j := range pair.right.slotCount() {
+		if pair.right.isGap(j) && !left.isBranch() {
 			continue
 		}
-		e, ok := p.right.entry(j)
+		e, ok := pair.right.entry(j)
 		if !ok {
-			return corrupt(p.rightNo, entryReason)
+			return newCorruptError(pair.rightNo, entryReason)
 		}
 		if j == 0 && left.isBranch() {
-			e.key = p.sep
+			e.key = pair.sep
 		}
-		if err := t.insertDefragmenting(left, left.count(), e); err != nil {
+		if err := t.insertDefragmenting(left, left.slotCount(), e); err != nil {
 			return err
 		}
 	}
-	if err := t.freePage(p.rightNo, page.KindOf(left)); err != nil {
+	if err := t.freePage(pair.rightNo, page.KindOf(left)); err != nil {
 		return err
 	}
-	return t.removeEntry(p.parent, level-1, p.i)
+	return t.removeEntry(pair.parent, level-1, pair.rightIndex)
 }
 
 // borrow moves entries between two leaves until they are about equally full, and updates their
 // separator. It moves nothing if the parent has no space for the new separator.
-func (t *Tree) borrow(p siblings) (err error) {
-	if p.left, _, err = t.withoutGaps(p.left, 0); err != nil {
+func (t *Tree) borrow(pair siblings) (err error) {
+	if pair.left, _, err = t.withoutGaps(pair.left, 0); err != nil {
 		return err
 	}
-	if p.right, _, err = t.withoutGaps(p.right, 0); err != nil {
+	if pair.right, _, err = t.withoutGaps(pair.right, 0); err != nil {
 		return err
 	}
-	s := rebalancer{left: p.left, right: p.right}
-	at, ok := midpoint(s.left.count()+s.right.count(), s.entry)
+	entries := siblingEntries{left: pair.left, right: pair.right}
+	leftCount, ok := midpoint(entries.left.slotCount()+entries.right.slotCount(), entries.entry)
 	if !ok {
-		return corrupt(p.leftNo, entryReason)
+		return newCorruptError(pair.leftNo, entryReason)
 	}
-	last, ok := s.entry(at - 1)
-	first, ok2 := s.entry(at)
-	if !ok || !ok2 {
-		return corrupt(p.rightNo, entryReason)
+	last, ok := entries.entry(leftCount - 1)
+	first, firstOK := entries.entry(leftCount)
+	if !ok || !firstOK {
+		return newCorruptError(pair.rightNo, entryReason)
 	}
 	sep := append(t.separators[t.sepIndex][:0], separator(last.key, first.key)...)
-	if p.parent.free()+len(p.sep) < len(sep) || at == p.left.count() {
+	if pair.parent.freeBytes()+len(pair.sep) < len(sep) || leftCount == pair.left.slotCount() {
 		return nil
 	}
-	if err := t.moveBetween(p, at); err != nil {
+	if err := t.moveBetween(pair, leftCount); err != nil {
 		return err
 	}
-	parent, err := t.copyAny(page.Number(p.parent))
+	parent, err := t.copyValidated(page.Number(pair.parent))
 	if err != nil {
 		return err
 	}
 	child := t.children[t.sepIndex][:]
-	binary.LittleEndian.PutUint64(child, uint64(p.rightNo))
-	if !parent.remove(p.i) {
-		return corrupt(page.Number(parent), entryReason)
+	binary.LittleEndian.PutUint64(child, uint64(pair.rightNo))
+	if !parent.remove(pair.rightIndex) {
+		return newCorruptError(page.Number(parent), entryReason)
 	}
-	return t.insertDefragmenting(parent, p.i, entry{key: sep, value: child})
+	return t.insertDefragmenting(parent, pair.rightIndex, entry{key: sep, value: child})
 }
 
 // siblingEntries presents the entries of two siblings as one sequence.
-type rebalancer struct{ left, right node }
+type siblingEntries struct{ left, right node }
 
-func (r *rebalancer) entry(j int) (entry, bool) {
-	if n := r.left.count(); j >= n {
+func (r *siblingEntries) entry(j int) (entry, bool) {
+	if n := r.left.slotCount(); j >= n {
 		return r.right.entry(j - n)
 	}
 	return r.left.entry(j)
 }
 
 // moveBetween moves entries between two sibling leaves until the left one has leftCount entries.
-func (t *Tree) moveBetween(p siblings, at int) error {
-	left, err := t.copyAny(p.leftNo)
+func (t *Tree) moveBetween(pair siblings, leftCount int) error {
+	left, err := t.copyValidated(pair.leftNo)
 	if err != nil {
 		return err
 	}
-	right, err := t.copyAny(p.rightNo)
+	right, err := t.copyValidated(pair.rightNo)
 	if err != nil {
 		return err
 	}
-	for left.count() < at {
-		if err := t.move(left, left.count(), right, 0); err != nil {
+	for left.slotCount() < leftCount {
+		if err := t.moveEntry(left, left.slotCount(), right, 0); err != nil {
 			return err
 		}
 	}
-	for left.count() > at {
-		if err := t.move(right, 0, left, left.count()-1); err != nil {
+	for left.slotCount() > leftCount {
+		if err := t.moveEntry(right, 0, left, left.slotCount()-1); err != nil {
 			return err
 		}
 	}
@@ -288,19 +288,19 @@ func (t *Tree) moveBetween(p siblings, at int) error {
 }
 
 // moveEntry removes entry j from src and inserts it at index i of dst.
-func (t *Tree) move(to node, i int, from node, j int) error {
-	e, ok := from.entry(j)
+func (t *Tree) moveEntry(dst node, i int, src node, j int) error {
+	e, ok := src.entry(j)
 	if !ok {
-		return corrupt(page.Number(from), entryReason)
+		return newCorruptError(page.Number(src), entryReason)
 	}
-	if to.free() < e.sizeWithSlot() {
-		return corrupt(page.Number(to), "entries take more bytes than the header says")
+	if dst.freeBytes() < e.sizeWithSlot() {
+		return newCorruptError(page.Number(dst), "entries take more bytes than the header says")
 	}
-	if err := t.insertDefragmenting(to, i, e); err != nil {
+	if err := t.insertDefragmenting(dst, i, e); err != nil {
 		return err
 	}
-	if !from.remove(j) {
-		return corrupt(page.Number(from), entryReason)
+	if !src.remove(j) {
+		return newCorruptError(page.Number(src), entryReason)
 	}
 	return nil
 }

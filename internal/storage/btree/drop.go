@@ -17,11 +17,11 @@ func Drop(pages Pages, state State) error {
 // the page itself. It terminates on a corrupt tree too, because Pages fails when a freed page is
 // reached again.
 func dropSubtree(t *Tree, no page.No, height int) error {
-	n, err := load(t.pages, no, kindAt(height))
+	n, err := load(t.pages, no, kindAtHeight(height))
 	if err != nil {
 		return err
 	}
-	for i := range n.count() {
+	for i := range n.slotCount() {
 		if height == 0 && n.isGap(i) {
 			continue
 		}
@@ -29,7 +29,7 @@ func dropSubtree(t *Tree, no page.No, height int) error {
 			return err
 		}
 	}
-	return t.freePage(no, kindAt(height))
+	return t.freePage(no, kindAtHeight(height))
 }
 
 // dropEntry frees the subtree or overflow run that entry i of n refers to.
@@ -37,13 +37,13 @@ func dropEntry(t *Tree, n node, i, height int) error {
 	if height > 0 {
 		child, ok := n.child(i)
 		if !ok {
-			return corrupt(page.Number(n), entryReason)
+			return newCorruptError(page.Number(n), entryReason)
 		}
 		return dropSubtree(t, child, height-1)
 	}
 	e, ok := n.entry(i)
 	if !ok {
-		return corrupt(page.Number(n), entryReason)
+		return newCorruptError(page.Number(n), entryReason)
 	}
 	return t.freeRun(e)
 }

@@ -13,10 +13,10 @@ import (
 func Dump(w io.Writer, v View) error {
 	d := dumper{w: w, seen: map[page.No]bool{}}
 	s := v.state
-	d.line(0, "tree: depth %d, %d entries, %d leaf, %d branch, %d overflow pages",
+	d.printLine(0, "tree: depth %d, %d entries, %d leaf, %d branch, %d overflow pages",
 		s.Depth, s.Entries, s.LeafPages, s.BranchPages, s.OverflowPages)
 	if s.Root != 0 {
-		d.node(v.pages, s.Root, int(s.Depth)-1, 1)
+		d.dumpNode(v.pages, s.Root, int(s.Depth)-1, 1)
 	}
 	return d.err
 }
@@ -25,10 +25,10 @@ func Dump(w io.Writer, v View) error {
 func DumpFixed(w io.Writer, v FixedView) error {
 	d := dumper{w: w, seen: map[page.No]bool{}}
 	s := v.state
-	d.line(0, "fixed-size tree: depth %d, %d entries of %d bytes, %d leaf, %d branch pages",
+	d.printLine(0, "fixed-size tree: depth %d, %d entries of %d bytes, %d leaf, %d branch pages",
 		s.Depth, s.Entries, s.ValueBytes, s.LeafPages, s.BranchPages)
 	if s.Root != 0 {
-		d.fixedNode(v, s.Root, int(s.Depth)-1, 1)
+		d.dumpFixedNode(v, s.Root, int(s.Depth)-1, 1)
 	}
 	return d.err
 }
@@ -43,34 +43,34 @@ type dumper struct {
 // shouldDump reports whether page no should be dumped: it was loaded without error, has not been
 // dumped before, and no write has failed. It marks the page as seen, and prints a line for a
 // damaged or repeated page.
-func (d *dumper) enter(no page.No, indent int, err error) bool {
+func (d *dumper) shouldDump(no page.No, indent int, err error) bool {
 	switch {
 	case d.err != nil:
 		return false
 	case err != nil:
-		d.line(indent, "damaged: %v", err)
+		d.printLine(indent, "damaged: %v", err)
 		return false
 	case d.seen[no]:
-		d.line(indent, "damaged: page %d again", no)
+		d.printLine(indent, "damaged: page %d again", no)
 		return false
 	}
 	d.seen[no] = true
 	return true
 }
 
-func (d *dumper) line(indent int, format string, args ...any) {
+func (d *dumper) printLine(indent int, format string, args ...any) {
 	if d.err == nil {
 		_, d.err = fmt.Fprintf(d.w, strings.Repeat("  ", indent)+format+"\n", args...)
 	}
 }
 
-func (d *dumper) node(pages Reader, no page.No, height, indent int) {
-	n, err := load(pages, no, kindAt(height))
-	if !d.enter(no, indent, err) {
+func (d *dumper) dumpNode(pages Reader, no page.No, height, indent int) {
+	n, err := load(pages, no, kindAtHeight(height))
+	if !d.shouldDump(no, indent, err) {
 		return
 	}
-	d.line(indent, "%v %d: %d entries, %d bytes used, %d dead", page.KindOf(n), no, n.entries(), n.used(), page.Dead(n))
-	for i := range n.count() {
+	d.printLine(indent, "%v %d: %d entries, %d bytes used, %d dead", page.KindOf(n), no, n.entryCount(), n.usedBytes(), page.Dead(n))
+	for i := range n.slotCount() {
 		if height == 0 && n.isGap(i) {
 			continue
 		}
@@ -78,31 +78,31 @@ func (d *dumper) node(pages Reader, no page.No, height, indent int) {
 		child, isChild := n.child(i)
 		switch {
 		case !ok, height > 0 && !isChild:
-			d.line(indent+1, "entry %d: damaged", i)
+			d.printLine(indent+1, "entry %d: damaged", i)
 		case height > 0:
-			d.line(indent+1, "from %q", e.key)
-			d.node(pages, child, height-1, indent+2)
+			d.printLine(indent+1, "from %q", e.key)
+			d.dumpNode(pages, child, height-1, indent+2)
 		case e.overflow:
 			r := decodeRef(e.value)
-			d.line(indent+1, "%q = %d bytes in run %d", e.key, r.bytes, r.no)
+			d.printLine(indent+1, "%q = %d bytes in run %d", e.key, r.bytes, r.no)
 		default:
-			d.line(indent+1, "%q = %q", e.key, e.value)
+			d.printLine(indent+1, "%q = %q", e.key, e.value)
 		}
 	}
 }
 
-func (d *dumper) fixedNode(v FixedView, no page.No, height, indent int) {
-	n, err := v.load(no, fixedKindAt(height))
-	if !d.enter(no, indent, err) {
+func (d *dumper) dumpFixedNode(v FixedView, no page.No, height, indent int) {
+	n, err := v.load(no, fixedKindAtHeight(height))
+	if !d.shouldDump(no, indent, err) {
 		return
 	}
-	d.line(indent, "%v %d: %d of %d entries", page.KindOf(n.page), no, n.count(), n.capacity())
+	d.printLine(indent, "%v %d: %d of %d entries", page.KindOf(n.page), no, n.count(), n.capacity())
 	for i := range n.count() {
 		if height > 0 {
-			d.line(indent+1, "from %d", n.key(i))
-			d.fixedNode(v, n.child(i), height-1, indent+2)
+			d.printLine(indent+1, "from %d", n.key(i))
+			d.dumpFixedNode(v, n.child(i), height-1, indent+2)
 			continue
 		}
-		d.line(indent+1, "%d = %x", n.key(i), n.value(i))
+		d.printLine(indent+1, "%d = %x", n.key(i), n.value(i))
 	}
 }

@@ -19,9 +19,9 @@ func (n node) insert(i int, e entry) {
 // makeSlot opens a slot before slot i and returns its index. In a leaf it uses a nearby gap if
 // there is one; otherwise it extends the slot array.
 func (n node) makeSlot(i int) int {
-	if !n.isBranch() && i < n.count() {
-		if at, ok := n.openSlot(i); ok {
-			return at
+	if !n.isBranch() && i < n.slotCount() {
+		if slot, ok := n.openSlot(i); ok {
+			return slot
 		}
 	}
 	lower := page.Lower(n)
@@ -32,12 +32,12 @@ func (n node) makeSlot(i int) int {
 
 // write encodes e at offset off.
 func (n node) write(off int, e entry) {
-	word := uint16(len(e.value))
+	valueLenField := uint16(len(e.value))
 	if e.overflow {
-		word |= overflowBit
+		valueLenField |= overflowBit
 	}
 	binary.LittleEndian.PutUint16(n[off+keyBytesOff:], uint16(len(e.key)))
-	binary.LittleEndian.PutUint16(n[off+valueBytesOff:], word)
+	binary.LittleEndian.PutUint16(n[off+valueBytesOff:], valueLenField)
 	copy(n[off+keyOff:], e.key)
 	copy(n[off+keyOff+len(e.key):], e.value)
 }
@@ -53,7 +53,7 @@ func (n node) remove(i int) bool {
 		end = n.nextEntrySlot(i)
 	}
 	switch {
-	case n.isBranch() || end == n.count():
+	case n.isBranch() || end == n.slotCount():
 		copy(n[slotOff(i):], n[slotOff(end):lower])
 		page.SetLower(n, lower-slotBytes*(end-i))
 	case i > 0:
@@ -112,7 +112,7 @@ func (n node) replace(i int, old, e entry) (fits, ok bool) {
 // truncate removes the entries at index from and above. from must be at least 1, and the page must
 // have no gaps. It returns false if one of these entries is malformed.
 func (n node) truncate(from int) bool {
-	for i := from; i < n.count(); i++ {
+	for i := from; i < n.slotCount(); i++ {
 		if !n.releaseEntry(i) {
 			return false
 		}
@@ -129,7 +129,7 @@ func (n node) defragment(scratch []byte) bool {
 	defer clear(old) // the page may hold decrypted data, and scratch outlives the transaction
 	copy(old, n)
 	off, lower := page.SizeBytes, page.Lower(n)
-	for i := range old.count() {
+	for i := range old.slotCount() {
 		if !n.isBranch() && old.isGap(i) {
 			n.setOff(i, off)
 			continue

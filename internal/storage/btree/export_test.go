@@ -4,7 +4,7 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 
 // The page search algorithms that BenchmarkLookups compares.
 var (
-	ByWholeKeys  = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.count(), key) }
+	ByWholeKeys  = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.slotCount(), key) }
 	ByProbes     = node.search
 	ByBranchless = node.searchBranchless
 )
@@ -25,12 +25,12 @@ func (v View) Has(key []byte, inBranch, inLeaf func(node, int, []byte) (int, boo
 
 // searchBranchless runs a single branchlessSearch.
 func (n node) searchBranchless(from int, key []byte) (i int, found, ok bool) {
-	var h branchlessSearch
-	if !h.begin(n, from, key) {
+	var search branchlessSearch
+	if !search.begin(n, from, key) {
 		return 0, false, false
 	}
-	for h.remaining > 1 {
-		h.step(headAfter(h.p, h.middle(), h.skip))
+	for search.remaining > 1 {
+		search.step(headAfter(search.data, search.middle(), search.skip))
 	}
-	return h.finish(key)
+	return search.finish(key)
 }

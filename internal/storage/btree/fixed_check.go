@@ -37,7 +37,7 @@ func (c *fixedChecker) walk(no page.No, height int, low uint64, high *uint64) {
 	if c.stopped {
 		return
 	}
-	n, err := c.fixed.load(no, fixedKindAt(height))
+	n, err := c.fixed.load(no, fixedKindAtHeight(height))
 	if err != nil {
 		c.reportErr(err)
 		return
@@ -59,7 +59,7 @@ func (c *fixedChecker) walk(no page.No, height int, low uint64, high *uint64) {
 			next := n.key(i + 1)
 			childHigh = &next
 		}
-		page.Within(c.fixed.pages, func() { c.walk(n.child(i), height-1, childLow, childHigh) })
+		page.WithScope(c.fixed.pages, func() { c.walk(n.child(i), height-1, childLow, childHigh) })
 	}
 }
 
@@ -87,7 +87,7 @@ func DropFixed(pages Pages, state FixedState) error {
 // dropFixedSubtree frees the descendants of page no, which is height levels above the leaves, and
 // then the page itself.
 func dropFixedSubtree(t *FixedTree, no page.No, height int) error {
-	n, err := t.load(no, fixedKindAt(height))
+	n, err := t.load(no, fixedKindAtHeight(height))
 	if err != nil {
 		return err
 	}
@@ -98,5 +98,5 @@ func dropFixedSubtree(t *FixedTree, no page.No, height int) error {
 			}
 		}
 	}
-	return t.freePage(no, fixedKindAt(height))
+	return t.freePage(no, fixedKindAtHeight(height))
 }

@@ -8,13 +8,13 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 // It is a separate type because fixed-size entries are addressed by index and cannot be malformed,
 // whereas Cursor has to validate every entry.
 type FixedCursor struct {
-	view FixedView
-	path [depthMax]step // from the root to the parent of leaf
-	leaf fixedNode
-	no   page.No // page number of leaf
-	i, n int     // the index of the current entry in leaf, and the number of entries in leaf
-	pos  cursorPos
-	err  error
+	view              FixedView
+	path              [depthMax]pathStep // from the root to the parent of leaf
+	leaf              fixedNode
+	leafNo            page.No // page number of leaf
+	index, entryCount int     // the index of the current entry in leaf, and the number of entries in leaf
+	pos               cursorPos
+	err               error
 }
 
 // Cursor returns a new cursor on the view.
@@ -27,11 +27,11 @@ func (c *FixedCursor) Valid() bool { return c.pos == onEntry }
 func (c *FixedCursor) Err() error { return c.err }
 
 // Key returns the current key. The cursor must be Valid.
-func (c *FixedCursor) Key() uint64 { return c.leaf.key(c.i) }
+func (c *FixedCursor) Key() uint64 { return c.leaf.key(c.index) }
 
 // Value returns the current value, which has the same lifetime as a result of View.Get. The cursor
 // must be Valid.
-func (c *FixedCursor) Value() []byte { return c.leaf.value(c.i) }
+func (c *FixedCursor) Value() []byte { return c.leaf.value(c.index) }
 
 // First moves to the first entry. It returns false if the tree is empty.
 func (c *FixedCursor) First() bool {
@@ -58,17 +58,17 @@ func (c *FixedCursor) Seek(key uint64) bool {
 		if err != nil {
 			return c.fail(err)
 		}
-		c.path[level] = step{no, n.childFor(key)}
-		no = n.child(c.path[level].i)
+		c.path[level] = pathStep{no, n.findChild(key)}
+		no = n.child(c.path[level].childIndex)
 	}
 	if !c.enterLeaf(no) {
 		return false
 	}
 	i, _ := c.leaf.search(0, key)
-	if i == c.n { // all keys of this leaf are below key, so continue in the next leaf
+	if i == c.entryCount { // all keys of this leaf are below key, so continue in the next leaf
 		return c.nextLeaf(1)
 	}
-	c.i, c.pos = i, onEntry
+	c.index, c.pos = i, onEntry
 	return true
 }
 
@@ -80,8 +80,8 @@ func (c *FixedCursor) Next() bool {
 		return c.First()
 	case c.pos != onEntry:
 		return false
-	case c.i+1 < c.n:
-		c.i++
+	case c.index+1 < c.entryCount:
+		c.index++
 		return true
 	default:
 		return c.nextLeaf(1)
@@ -96,8 +96,8 @@ func (c *FixedCursor) Prev() bool {
 		return c.Last()
 	case c.pos != onEntry:
 		return false
-	case c.i > 0:
-		c.i--
+	case c.index > 0:
+		c.index--
 		return true
 	default:
 		return c.nextLeaf(-1)
@@ -106,13 +106,13 @@ func (c *FixedCursor) Prev() bool {
 
 // Skip is like Cursor.Skip.
 func (c *FixedCursor) Skip(n, dir int) bool {
-	for left := c.remaining(dir); n > left; left = c.remaining(dir) {
+	for inLeaf := c.remaining(dir); n > inLeaf; inLeaf = c.remaining(dir) {
 		if !c.nextLeaf(dir) {
 			return false
 		}
-		n -= left + 1
+		n -= inLeaf + 1
 	}
-	c.i += n * dir
+	c.index += n * dir
 	return true
 }
 
@@ -120,7 +120,7 @@ func (c *FixedCursor) Skip(n, dir int) bool {
 // current one. It reads only the entry count of each leaf.
 func (c *FixedCursor) CountRemaining() (n int) {
 	for c.Valid() {
-		n += c.n - c.i
+		n += c.entryCount - c.index
 		c.nextLeaf(1)
 	}
 	return n
@@ -129,9 +129,9 @@ func (c *FixedCursor) CountRemaining() (n int) {
 // remaining returns the number of entries in the leaf that follow the current one in direction dir.
 func (c *FixedCursor) remaining(dir int) int {
 	if dir < 0 {
-		return c.i
+		return c.index
 	}
-	return c.n - 1 - c.i
+	return c.entryCount - 1 - c.index
 }
 
 // branchLevels returns the number of branch pages on the path to a leaf, or zero for an empty tree.
@@ -141,22 +141,22 @@ func (c *FixedCursor) branchLevels() int { return max(0, min(int(c.view.state.De
 // is -1. As in Cursor, the first keys of successive leaves must be strictly ordered, so that a scan
 // of a corrupt tree terminates.
 func (c *FixedCursor) nextLeaf(dir int) bool {
-	old := c.leaf.key(0)
+	prevFirst := c.leaf.key(0)
 	for level := c.branchLevels() - 1; level >= 0; level-- {
 		s := &c.path[level]
 		n, err := c.view.load(s.no, page.FixedBranch)
 		if err != nil {
 			return c.fail(err)
 		}
-		if s.i+dir < 0 || s.i+dir >= n.count() {
+		if s.childIndex+dir < 0 || s.childIndex+dir >= n.count() {
 			continue
 		}
-		s.i += dir
-		if !c.descendEdge(level+1, n.child(s.i), dir < 0) {
+		s.childIndex += dir
+		if !c.descendEdge(level+1, n.child(s.childIndex), dir < 0) {
 			return false
 		}
-		if first := c.leaf.key(0); first == old || (first > old) != (dir > 0) {
-			return c.fail(corrupt(c.no, "leaves are out of order"))
+		if first := c.leaf.key(0); first == prevFirst || (first > prevFirst) != (dir > 0) {
+			return c.fail(newCorruptError(c.leafNo, "leaves are out of order"))
 		}
 		return true
 	}
@@ -168,25 +168,25 @@ func (c *FixedCursor) nextLeaf(dir int) bool {
 
 // descendEdge descends from page no, at the given level, to the first entry of its subtree, or to
 // the last entry if toLast is set.
-func (c *FixedCursor) descendEdge(level int, no page.No, last bool) bool {
+func (c *FixedCursor) descendEdge(level int, no page.No, toLast bool) bool {
 	for ; level < c.branchLevels(); level++ {
 		n, err := c.view.load(no, page.FixedBranch)
 		if err != nil {
 			return c.fail(err)
 		}
 		i := 0
-		if last {
+		if toLast {
 			i = n.count() - 1
 		}
-		c.path[level] = step{no, i}
+		c.path[level] = pathStep{no, i}
 		no = n.child(i)
 	}
 	if !c.enterLeaf(no) {
 		return false
 	}
-	c.i, c.pos = 0, onEntry
-	if last {
-		c.i = c.n - 1
+	c.index, c.pos = 0, onEntry
+	if toLast {
+		c.index = c.entryCount - 1
 	}
 	return true
 }
@@ -197,7 +197,7 @@ func (c *FixedCursor) enterLeaf(no page.No) bool {
 	if err != nil {
 		return c.fail(err)
 	}
-	c.leaf, c.no, c.n = n, no, n.count()
+	c.leaf, c.leafNo, c.entryCount = n, no, n.count()
 	return true
 }
 

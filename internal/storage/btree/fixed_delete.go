@@ -44,7 +44,7 @@ func (t *FixedTree) removeEntry(n fixedNode, level, i int) error {
 // unlink frees the page at the given level of t.path, whose last entry is being removed, and
 // removes it from its parent.
 func (t *FixedTree) unlink(level int) error {
-	if err := t.freePage(t.path[level].no, fixedKindAt(int(t.state.Depth)-1-level)); err != nil {
+	if err := t.freePage(t.path[level].no, fixedKindAtHeight(int(t.state.Depth)-1-level)); err != nil {
 		return err
 	}
 	if level == 0 {
@@ -55,7 +55,7 @@ func (t *FixedTree) unlink(level int) error {
 	if err != nil {
 		return err
 	}
-	return t.removeEntry(parent, level-1, t.path[level-1].i)
+	return t.removeEntry(parent, level-1, t.path[level-1].childIndex)
 }
 
 // collapseRoot replaces the root with its child for as long as it has only one.
@@ -68,7 +68,7 @@ func (t *FixedTree) collapseRoot(root fixedNode) error {
 		t.state.Root = child
 		t.state.Depth--
 		var err error
-		if root, err = t.load(child, fixedKindAt(int(t.state.Depth)-1)); err != nil {
+		if root, err = t.load(child, fixedKindAtHeight(int(t.state.Depth)-1)); err != nil {
 			return err
 		}
 	}
@@ -83,10 +83,10 @@ func (t *FixedTree) rebalance(level int) error {
 	if err != nil {
 		return err
 	}
-	kind := fixedKindAt(int(t.state.Depth) - 1 - level)
-	borrowAt := 0
-	at := t.path[level-1].i
-	for _, i := range [...]int{at, at + 1} { // try the left sibling first, then the right one
+	kind := fixedKindAtHeight(int(t.state.Depth) - 1 - level)
+	borrowIndex := 0
+	childIndex := t.path[level-1].childIndex
+	for _, i := range [...]int{childIndex, childIndex + 1} { // try the left sibling first, then the right one
 		if i < 1 || i >= parent.count() {
 			continue
 		}
@@ -97,20 +97,20 @@ func (t *FixedTree) rebalance(level int) error {
 		if left.count()+right.count() <= left.capacity()/8*7 {
 			return t.merge(parent, level, i)
 		}
-		if borrowAt == 0 && kind == page.FixedLeaf {
-			borrowAt = i
+		if borrowIndex == 0 && kind == page.FixedLeaf {
+			borrowIndex = i
 		}
 	}
-	if borrowAt == 0 {
+	if borrowIndex == 0 {
 		return nil
 	}
-	return t.borrow(parent, borrowAt)
+	return t.borrow(parent, borrowIndex)
 }
 
 // loadSiblings returns children i-1 and i of parent, which must be pages of the given kind.
 func (t *FixedTree) loadSiblings(parent fixedNode, i int, kind page.Kind) (left, right fixedNode, err error) {
 	if parent.child(i-1) == parent.child(i) {
-		return left, right, corrupt(page.Number(parent.page), "two entries have the same child")
+		return left, right, newCorruptError(page.Number(parent.page), "two entries have the same child")
 	}
 	if left, err = t.load(parent.child(i-1), kind); err != nil {
 		return left, right, err
@@ -124,7 +124,7 @@ func (t *FixedTree) loadSiblings(parent fixedNode, i int, kind page.Kind) (left,
 // so it is a valid separator in the merged page too.
 func (t *FixedTree) merge(parent fixedNode, level, i int) error {
 	leftNo, rightNo := parent.child(i-1), parent.child(i)
-	left, right, err := t.loadSiblings(parent, i, fixedKindAt(int(t.state.Depth)-1-level))
+	left, right, err := t.loadSiblings(parent, i, fixedKindAtHeight(int(t.state.Depth)-1-level))
 	if err != nil {
 		return err
 	}

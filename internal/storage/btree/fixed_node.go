@@ -42,13 +42,13 @@ func asFixedNode(p []byte, no page.No, kind page.Kind, valueBytes int) (fixedNod
 	}
 	lower, upper := page.Lower(p), page.HeaderBytes+fixedKeyBytes*fixedCapacity(valueBytes)
 	if page.Upper(p) != upper || lower <= page.HeaderBytes || lower > upper || lower%fixedKeyBytes != 0 {
-		return fixedNode{}, corrupt(no, "lower and upper are out of bounds")
+		return fixedNode{}, newCorruptError(no, "lower and upper are out of bounds")
 	}
 	return fixedNode{page: p[:page.SizeBytes], valueBytes: valueBytes}, nil
 }
 
 // fixedKindAtHeight returns the kind of the pages that are height levels above the leaves.
-func fixedKindAt(height int) page.Kind {
+func fixedKindAtHeight(height int) page.Kind {
 	if height == 0 {
 		return page.FixedLeaf
 	}
@@ -104,7 +104,7 @@ func (n fixedNode) search(from int, key uint64) (i int, found bool) {
 }
 
 // findChild returns the index of the child whose range contains key.
-func (n fixedNode) childFor(key uint64) int {
+func (n fixedNode) findChild(key uint64) int {
 	i, found := n.search(1, key) // the first entry counts as less than all keys
 	if !found {
 		i--
@@ -132,21 +132,21 @@ func (n fixedNode) remove(i int) {
 
 // moveTail moves the entries of n at index from and above to the front of dst, which must have
 // space for them.
-func (n fixedNode) moveTail(from int, to fixedNode) {
-	count, moved, had := n.count(), n.count()-from, to.count()
-	copy(to.page[fixedKeyOff(moved):fixedKeyOff(had+moved)], to.page[fixedKeyOff(0):])
-	copy(to.page[to.valueOff(moved):to.valueOff(had+moved)], to.page[to.valueOff(0):])
-	copy(to.page[fixedKeyOff(0):], n.page[fixedKeyOff(from):fixedKeyOff(count)])
-	copy(to.page[to.valueOff(0):], n.page[n.valueOff(from):n.valueOff(count)])
+func (n fixedNode) moveTail(from int, dst fixedNode) {
+	count, moved, dstCount := n.count(), n.count()-from, dst.count()
+	copy(dst.page[fixedKeyOff(moved):fixedKeyOff(dstCount+moved)], dst.page[fixedKeyOff(0):])
+	copy(dst.page[dst.valueOff(moved):dst.valueOff(dstCount+moved)], dst.page[dst.valueOff(0):])
+	copy(dst.page[fixedKeyOff(0):], n.page[fixedKeyOff(from):fixedKeyOff(count)])
+	copy(dst.page[dst.valueOff(0):], n.page[n.valueOff(from):n.valueOff(count)])
 	n.setCount(from)
-	to.setCount(had + moved)
+	dst.setCount(dstCount + moved)
 }
 
 // moveHead moves the first entries of n, as many as moved, to the end of dst, which must have space
 // for them.
-func (n fixedNode) moveHead(moved int, to fixedNode) {
+func (n fixedNode) moveHead(moved int, dst fixedNode) {
 	count := n.count()
-	n.copyHead(moved, to)
+	n.copyHead(moved, dst)
 	copy(n.page[fixedKeyOff(0):fixedKeyOff(count)], n.page[fixedKeyOff(moved):fixedKeyOff(count)])
 	copy(n.page[n.valueOff(0):n.valueOff(count)], n.page[n.valueOff(moved):n.valueOff(count)])
 	n.setCount(count - moved)
@@ -154,9 +154,9 @@ func (n fixedNode) moveHead(moved int, to fixedNode) {
 
 // copyHead appends the first entries of n, as many as copied, to dst, which must have space for
 // them. It does not modify n.
-func (n fixedNode) copyHead(copied int, to fixedNode) {
-	had := to.count()
-	copy(to.page[fixedKeyOff(had):], n.page[fixedKeyOff(0):fixedKeyOff(copied)])
-	copy(to.page[to.valueOff(had):], n.page[n.valueOff(0):n.valueOff(copied)])
-	to.setCount(had + copied)
+func (n fixedNode) copyHead(copied int, dst fixedNode) {
+	dstCount := dst.count()
+	copy(dst.page[fixedKeyOff(dstCount):], n.page[fixedKeyOff(0):fixedKeyOff(copied)])
+	copy(dst.page[dst.valueOff(dstCount):], n.page[n.valueOff(0):n.valueOff(copied)])
+	dst.setCount(dstCount + copied)
 }

@@ -68,24 +68,24 @@ func wantFixedContents(t fatalHelper, view btree.FixedView, model map[uint64]str
 func wantFixedSeek(t fatalHelper, view btree.FixedView, model map[uint64]string, key uint64) {
 	t.Helper()
 	keys := slices.Sorted(maps.Keys(model))
-	at, found := slices.BinarySearch(keys, key)
+	index, found := slices.BinarySearch(keys, key)
 	if _, ok, err := view.Get(key); ok != found || err != nil {
 		t.Fatalf("Get(%d): %v, %v; want %v", key, ok, err, found)
 	}
 	c := view.Cursor()
-	if got, want := c.Seek(key), at < len(keys); got != want || c.Valid() != want || c.Err() != nil {
+	if got, want := c.Seek(key), index < len(keys); got != want || c.Valid() != want || c.Err() != nil {
 		t.Fatalf("Seek(%d) = %v, %v; want %v", key, got, c.Err(), want)
 	}
-	if c.Valid() && c.Key() != keys[at] {
-		t.Fatalf("Seek(%d) is on %d, want %d", key, c.Key(), keys[at])
+	if c.Valid() && c.Key() != keys[index] {
+		t.Fatalf("Seek(%d) is on %d, want %d", key, c.Key(), keys[index])
 	}
-	if got, want := c.Prev(), at > 0; got != want {
+	if got, want := c.Prev(), index > 0; got != want {
 		t.Fatalf("Prev after Seek(%d) = %v, want %v", key, got, want)
 	}
-	if c.Valid() && c.Key() != keys[at-1] {
-		t.Fatalf("Prev after Seek(%d) is on %d, want %d", key, c.Key(), keys[at-1])
+	if c.Valid() && c.Key() != keys[index-1] {
+		t.Fatalf("Prev after Seek(%d) is on %d, want %d", key, c.Key(), keys[index-1])
 	}
-	if got, want := c.Next(), at < len(keys); got != want {
+	if got, want := c.Next(), index < len(keys); got != want {
 		t.Fatalf("Next after Prev after Seek(%d) = %v, want %v", key, got, want)
 	}
 }
@@ -160,7 +160,7 @@ func TestFixedTree_MatchesMap(t *testing.T) {
 
 func TestFixedTree_SequentialInsertsFillPages(t *testing.T) {
 	const count, valueBytes = 100_000, 8
-	f := func(name string, key func(i int) uint64) {
+	check := func(name string, key func(i int) uint64) {
 		t.Helper()
 		pages := newMemPages()
 		tree := btree.NewFixed(pages, btree.FixedState{ValueBytes: valueBytes})
@@ -180,8 +180,8 @@ func TestFixedTree_SequentialInsertsFillPages(t *testing.T) {
 			t.Errorf("%s: %d pages left after drop, %v", name, len(pages.runs), err)
 		}
 	}
-	f("ascending", func(i int) uint64 { return uint64(i) })
-	f("descending", func(i int) uint64 { return uint64(count - i) })
+	check("ascending", func(i int) uint64 { return uint64(i) })
+	check("descending", func(i int) uint64 { return uint64(count - i) })
 }
 
 // TestFixedDelete_FreesLeavesWithOneEntry empties the first leaf, which descending inserts have
@@ -243,15 +243,15 @@ func TestFixedPut_AppendTouchesFewBytes(t *testing.T) {
 
 func TestFixedPut_RejectsWrongValueSize(t *testing.T) {
 	tree := btree.NewFixed(newMemPages(), btree.FixedState{ValueBytes: 8})
-	f := func(bytes int, want fault.Kind) {
+	wantRejected := func(bytes int, want fault.Kind) {
 		t.Helper()
 		var sizeErr *btree.ValueSizeError
 		if err := tree.Put(1, make([]byte, bytes)); !errors.As(err, &sizeErr) || fault.Of(err) != want {
 			t.Errorf("value of %d bytes: %v, want *ValueSizeError of kind %v", bytes, err, want)
 		}
 	}
-	f(7, fault.Invalid)
-	f(9, fault.TooLarge)
+	wantRejected(7, fault.Invalid)
+	wantRejected(9, fault.TooLarge)
 }
 
 // TestFixedTree_PropagatesPageErrors fails the page operations of a workload one at a time.
@@ -270,12 +270,12 @@ func TestFixedTree_PropagatesPageErrors(t *testing.T) {
 		}
 		return nil
 	}
-	count := newMemPages()
-	count.failAt = 1 << 30
-	if err := workload(count); err != nil {
+	countingPages := newMemPages()
+	countingPages.failAt = 1 << 30
+	if err := workload(countingPages); err != nil {
 		t.Fatal(err)
 	}
-	calls := 1<<30 - count.failAt
+	calls := 1<<30 - countingPages.failAt
 	for i := 1; i <= calls; i += 1 + i/20 {
 		pages := newMemPages()
 		pages.failAt = i

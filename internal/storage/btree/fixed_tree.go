@@ -15,7 +15,7 @@ import (
 type FixedTree struct {
 	pages Pages
 	state FixedState
-	path  [depthMax]step // path of the last descend: the page and the index in it for each level, from the root
+	path  [depthMax]pathStep // path of the last descend: the page and the index in it for each level, from the root
 }
 
 // NewFixed returns the tree with the given state, which it modifies through pages. It panics if
@@ -75,24 +75,24 @@ func (t *FixedTree) createRoot(key uint64, value []byte) error {
 // in t.path.
 func (t *FixedTree) descend(key uint64) (leaf fixedNode, i int, found bool, err error) {
 	no := t.state.Root
-	last := int(t.state.Depth) - 1
-	if last < 0 || last >= depthMax {
-		return fixedNode{}, 0, false, corrupt(no, depthReason)
+	leafLevel := int(t.state.Depth) - 1
+	if leafLevel < 0 || leafLevel >= depthMax {
+		return fixedNode{}, 0, false, newCorruptError(no, depthReason)
 	}
-	for level := range last {
+	for level := range leafLevel {
 		n, err := t.load(no, page.FixedBranch)
 		if err != nil {
 			return fixedNode{}, 0, false, err
 		}
-		t.path[level] = step{no, n.childFor(key)}
-		no = n.child(t.path[level].i)
+		t.path[level] = pathStep{no, n.findChild(key)}
+		no = n.child(t.path[level].childIndex)
 	}
 	leaf, err = t.load(no, page.FixedLeaf)
 	if err != nil {
 		return fixedNode{}, 0, false, err
 	}
 	i, found = leaf.search(0, key)
-	t.path[last] = step{no, i}
+	t.path[leafLevel] = pathStep{no, i}
 	return leaf, i, found, nil
 }
 
@@ -131,7 +131,7 @@ func (t *FixedTree) insert(n fixedNode, i int, key uint64, value []byte) error {
 			return t.growRoot(sep, right)
 		}
 		binary.LittleEndian.PutUint64(child[:], uint64(right))
-		i, key, value = t.path[level-1].i+1, sep, child[:]
+		i, key, value = t.path[level-1].childIndex+1, sep, child[:]
 		if n, err = t.load(t.path[level-1].no, page.FixedBranch); err != nil {
 			return err
 		}
@@ -148,9 +148,9 @@ func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []by
 	if err != nil {
 		return 0, 0, err
 	}
-	count, first := n.count(), 0
+	count, firstInsertIndex := n.count(), 0
 	if n.isBranch() {
-		first = 1 // a new child always follows an existing one
+		firstInsertIndex = 1 // a new child always follows an existing one
 	}
 	if i == count { // n is unchanged
 		right.insert(0, key, value)
@@ -159,15 +159,15 @@ func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []by
 	if n, err = t.copyNode(no, page.KindOf(n.page)); err != nil {
 		return 0, 0, err
 	}
-	at := count / 2
-	if i == first {
-		at = i
+	splitIndex := count / 2
+	if i == firstInsertIndex {
+		splitIndex = i
 	}
-	n.moveTail(at, right)
-	if i <= at {
+	n.moveTail(splitIndex, right)
+	if i <= splitIndex {
 		n.insert(i, key, value)
 	} else {
-		right.insert(i-at, key, value)
+		right.insert(i-splitIndex, key, value)
 	}
 	return rightNo, right.key(0), nil
 }

@@ -26,7 +26,7 @@ func DecodeFixedState(src []byte) (FixedState, []byte, error) {
 		return FixedState{}, nil, err
 	}
 	if len(rest) == 0 || rest[0] > FixedValueBytesMax {
-		return FixedState{}, nil, corrupt(s.Root, "fixed-size tree state has no length of values")
+		return FixedState{}, nil, newCorruptError(s.Root, "fixed-size tree state has no length of values")
 	}
 	return FixedState{State: s, ValueBytes: rest[0]}, rest[1:], nil
 }
@@ -60,7 +60,7 @@ func (v FixedView) Get(key uint64) (value []byte, ok bool, err error) {
 		if err != nil {
 			return nil, false, err
 		}
-		no = n.child(n.childFor(key))
+		no = n.child(n.findChild(key))
 	}
 	n, err := v.load(no, page.FixedLeaf)
 	if err != nil {

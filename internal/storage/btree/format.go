@@ -39,7 +39,7 @@ type overflowRef struct {
 }
 
 // encode encodes r into dst, which must be refBytes long.
-func (r overflowRef) put(dst []byte) {
+func (r overflowRef) encode(dst []byte) {
 	binary.LittleEndian.PutUint64(dst[refNoOff:], uint64(r.no))
 	binary.LittleEndian.PutUint32(dst[refBytesOff:], uint32(r.bytes))
 }

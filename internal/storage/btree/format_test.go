@@ -16,7 +16,7 @@ import (
 
 // readFormatTable returns the offset and length columns of the table in docs/format/btree.md whose
 // first column has the given heading.
-func documentTable(t *testing.T, first string) [][2]string {
+func readFormatTable(t *testing.T, heading string) [][2]string {
 	t.Helper()
 	file, err := os.Open("../../../docs/format/btree.md")
 	if err != nil {
@@ -30,7 +30,7 @@ func documentTable(t *testing.T, first string) [][2]string {
 		switch {
 		case !strings.HasPrefix(lines.Text(), "|"):
 			inside = false
-		case strings.TrimSpace(cells[0]) == first:
+		case strings.TrimSpace(cells[0]) == heading:
 			inside = true
 		case inside && !strings.HasPrefix(cells[0], "-"):
 			rows = append(rows, [2]string{strings.TrimSpace(cells[0]), strings.TrimSpace(cells[1])})
@@ -46,7 +46,7 @@ func TestState_MatchesDocumentedFormat(t *testing.T) {
 	}
 	data := btree.AppendFixedState(nil, state)
 	var got []byte
-	for _, row := range documentTable(t, "state offset") {
+	for _, row := range readFormatTable(t, "state offset") {
 		off, err := strconv.Atoi(row[0])
 		if err != nil {
 			t.Fatal(err)
@@ -63,11 +63,11 @@ func TestState_MatchesDocumentedFormat(t *testing.T) {
 
 func TestEntry_MatchesDocumentedFormat(t *testing.T) {
 	want := [][2]string{{"0", "2"}, {"2", "2"}, {"4", "K"}, {"4 + K", "V"}}
-	if diff := cmp.Diff(want, documentTable(t, "entry offset")); diff != "" {
+	if diff := cmp.Diff(want, readFormatTable(t, "entry offset")); diff != "" {
 		t.Fatalf("the documented offsets have changed:\n%s", diff)
 	}
 	want = [][2]string{{"0", "8"}, {"8", "4"}}
-	if diff := cmp.Diff(want, documentTable(t, "reference offset")); diff != "" {
+	if diff := cmp.Diff(want, readFormatTable(t, "reference offset")); diff != "" {
 		t.Fatalf("the documented offsets have changed:\n%s", diff)
 	}
 	pages := newMemPages()

@@ -34,16 +34,16 @@ func (n node) firstSlot(i int) int {
 // there is none.
 func (n node) nextEntrySlot(i int) int {
 	off := n.off(i)
-	for i++; i < n.count() && n.off(i) == off; {
+	for i++; i < n.slotCount() && n.off(i) == off; {
 		i++
 	}
 	return i
 }
 
 // entryCount returns the number of entries, not counting gaps. It has to scan all slots.
-func (n node) entries() int {
+func (n node) entryCount() int {
 	entries := 0
-	for i := range n.count() {
+	for i := range n.slotCount() {
 		if !n.isGap(i) {
 			entries++
 		}
@@ -52,13 +52,13 @@ func (n node) entries() int {
 }
 
 // hasOneEntry reports whether n has exactly one entry.
-func (n node) hasOneEntry() bool { return n.off(0) == n.off(n.count()-1) }
+func (n node) hasOneEntry() bool { return n.off(0) == n.off(n.slotCount()-1) }
 
 // openSlot opens a slot for a new entry before slot i of a leaf, by shifting slots toward the
 // nearest gap, and returns its index. If there is no gap nearby, it changes nothing and returns
 // false.
-func (n node) openSlot(i int) (at int, ok bool) {
-	count := n.count()
+func (n node) openSlot(i int) (slot int, ok bool) {
+	count := n.slotCount()
 	if n.isGap(i) { // a gap of the preceding entry, so take that entry's last slot
 		return n.nextEntrySlot(i) - 1, true
 	}
@@ -82,10 +82,10 @@ func (n node) openSlot(i int) (at int, ok bool) {
 // leaves that were filled in key order have no gaps and must be scanned in full: it XORs four slots
 // with their predecessors, and tests the result for a zero 16-bit lane.
 func (n node) hasGap(from, to int) bool {
-	const lows, highs = 0x0001_0001_0001_0001, 0x8000_8000_8000_8000
+	const lowBits, highBits = 0x0001_0001_0001_0001, 0x8000_8000_8000_8000
 	for ; from+4 <= to; from += 4 {
 		x := binary.LittleEndian.Uint64(n[slotOff(from):]) ^ binary.LittleEndian.Uint64(n[slotOff(from-1):])
-		if (x-lows)&^x&highs != 0 {
+		if (x-lowBits)&^x&highBits != 0 {
 			return true
 		}
 	}
@@ -99,22 +99,22 @@ func (n node) hasGap(from, to int) bool {
 
 // removeGaps removes all gaps, and returns the new index of slot i. i may be slotCount().
 func (n node) removeGaps(i int) int {
-	count, kept, at := n.count(), 0, 0
-	last := 0
+	count, kept, newIndex := n.slotCount(), 0, 0
+	prevOff := 0
 	for j := range count {
 		if j == i {
-			at = kept
+			newIndex = kept
 		}
-		if off := n.off(j); j == 0 || off != last {
+		if off := n.off(j); j == 0 || off != prevOff {
 			n.setOff(kept, off)
-			kept, last = kept+1, off
+			kept, prevOff = kept+1, off
 		}
 	}
 	if i == count {
-		at = kept
+		newIndex = kept
 	}
 	page.SetLower(n, slotOff(kept))
-	return at
+	return newIndex
 }
 
 // addGaps defragments the leaf n and spreads gaps evenly between its slots, one for each further
@@ -125,19 +125,19 @@ func (n node) addGaps(scratch []byte) bool {
 	if !n.defragment(scratch) {
 		return false
 	}
-	count := n.count()
-	gaps := min(n.free()*count/n.used(), n.contiguousFree()/slotBytes)
+	count := n.slotCount()
+	gaps := min(n.freeBytes()*count/n.usedBytes(), n.contiguousFree()/slotBytes)
 	if count+gaps > page.PayloadBytes/slotBytes {
 		return false // valid entries cannot be this small
 	}
 	slots := node(scratch[:page.SizeBytes])
 	copy(slots, n[:slotOff(count)])
-	at := 0
+	slot := 0
 	for i := range count {
-		for end := i + 1 + (i+1)*gaps/count; at < end; at++ {
-			binary.LittleEndian.PutUint16(n[slotOff(at):], uint16(slots.off(i)))
+		for end := i + 1 + (i+1)*gaps/count; slot < end; slot++ {
+			binary.LittleEndian.PutUint16(n[slotOff(slot):], uint16(slots.off(i)))
 		}
 	}
-	page.SetLower(n, slotOff(at))
+	page.SetLower(n, slotOff(slot))
 	return true
 }

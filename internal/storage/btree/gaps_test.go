@@ -21,8 +21,8 @@ func TestTree_MatchesMapWithManyEntriesOnAPage(t *testing.T) {
 		pages := newMemPages()
 		tree, model := btree.New(pages, btree.State{}), map[string]string{}
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
-		space := rapid.SampledFrom([]int{300, 3000, 30000}).Draw(t, "keys")
-		key := func() string { return fmt.Sprintf("%05d", random.IntN(space)) }
+		keyCount := rapid.SampledFrom([]int{300, 3000, 30000}).Draw(t, "keys")
+		key := func() string { return fmt.Sprintf("%05d", random.IntN(keyCount)) }
 		for range rapid.IntRange(1, 6).Draw(t, "phases") {
 			deletes := rapid.IntRange(0, 10).Draw(t, "deletes of ten")
 			for range rapid.IntRange(1, 800).Draw(t, "operations") {
@@ -46,7 +46,7 @@ func TestTree_MatchesMapWithManyEntriesOnAPage(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			wantBothWays(t, tree.View(), model)
+			wantScansMatchModel(t, tree.View(), model)
 			for err := range btree.Check(tree.View(), nil) {
 				t.Fatal(err)
 			}
@@ -55,30 +55,30 @@ func TestTree_MatchesMapWithManyEntriesOnAPage(t *testing.T) {
 }
 
 func wantValue(t *rapid.T, tree *btree.Tree, model map[string]string, key string) {
-	want, wanted := model[key]
+	want, wantFound := model[key]
 	value, ok, err := tree.Get([]byte(key))
-	if err != nil || ok != wanted || string(value) != want {
-		t.Fatalf("get %s: got %q, %v, %v, want %q, %v", key, value, ok, err, want, wanted)
+	if err != nil || ok != wantFound || string(value) != want {
+		t.Fatalf("get %s: got %q, %v, %v, want %q, %v", key, value, ok, err, want, wantFound)
 	}
 }
 
 // wantScansMatchModel compares a forward and a backward scan with the model.
-func wantBothWays(t *rapid.T, view btree.View, model map[string]string) {
-	var want, up, down []string
+func wantScansMatchModel(t *rapid.T, view btree.View, model map[string]string) {
+	var want, forward, backward []string
 	for k, v := range model {
 		want = append(want, k+"="+v)
 	}
 	slices.Sort(want)
 	c := view.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
-		up = append(up, string(c.Key())+"="+string(c.Value()))
+		forward = append(forward, string(c.Key())+"="+string(c.Value()))
 	}
 	for ok := c.Last(); ok; ok = c.Prev() {
-		down = append(down, string(c.Key())+"="+string(c.Value()))
+		backward = append(backward, string(c.Key())+"="+string(c.Value()))
 	}
-	slices.Reverse(down)
-	if c.Err() != nil || !slices.Equal(up, want) || !slices.Equal(down, want) || view.Entries() != uint64(len(want)) {
-		t.Fatalf("forward scan has %d entries, backward scan %d, Entries() = %d, want %d (error: %v)", len(up), len(down), view.Entries(), len(want), c.Err())
+	slices.Reverse(backward)
+	if c.Err() != nil || !slices.Equal(forward, want) || !slices.Equal(backward, want) || view.Entries() != uint64(len(want)) {
+		t.Fatalf("forward scan has %d entries, backward scan %d, Entries() = %d, want %d (error: %v)", len(forward), len(backward), view.Entries(), len(want), c.Err())
 	}
 }
 
@@ -129,7 +129,7 @@ func changedBytes(before, after []byte) (n int) {
 
 // A Put or Delete may reuse the result of the immediately preceding Get, but of no earlier one.
 func TestPut_ReusesOnlyTheLastLookup(t *testing.T) {
-	do := map[string]func(tree *btree.Tree, pages *memPages, key string){
+	operations := map[string]func(tree *btree.Tree, pages *memPages, key string){
 		"get":    func(tree *btree.Tree, _ *memPages, key string) { _, _, _ = tree.Get([]byte(key)) },
 		"put":    func(tree *btree.Tree, _ *memPages, key string) { mustPut(t, tree, key, "new") },
 		"delete": func(tree *btree.Tree, _ *memPages, key string) { _, _ = tree.Delete([]byte(key)) },
@@ -141,7 +141,7 @@ func TestPut_ReusesOnlyTheLastLookup(t *testing.T) {
 			pages.failAt = 0
 		},
 	}
-	f := func(key string, want uint64, steps ...string) {
+	wantEntries := func(key string, want uint64, steps ...string) {
 		t.Helper()
 		pages := newMemPages()
 		tree := btree.New(pages, btree.State{})
@@ -149,23 +149,23 @@ func TestPut_ReusesOnlyTheLastLookup(t *testing.T) {
 			mustPut(t, tree, fmt.Sprintf("key/%04d", 2*i), "old")
 		}
 		for _, step := range steps {
-			do[step](tree, pages, key)
+			operations[step](tree, pages, key)
 		}
 		if got := tree.State().Entries; got != want {
 			t.Errorf("%s %v: %d entries, want %d", key, steps, got, want)
 		}
 		wantValid(t, pages, tree.State())
 	}
-	f("key/3001", 2001, "get", "put")
-	f("key/3001", 2001, "get", "put", "put")
-	f("key/3001", 2000, "get", "put", "delete")
-	f("key/3001", 2000, "get", "delete")
-	f("key/3000", 2000, "get", "put")
-	f("key/3000", 1999, "get", "delete")
-	f("key/3000", 1999, "get", "delete", "delete")
-	f("key/3000", 2000, "get", "delete", "put")
-	f("key/3001", 2001, "get", "failing get", "put")
-	f("key/3000", 1999, "get", "failing get", "delete")
+	wantEntries("key/3001", 2001, "get", "put")
+	wantEntries("key/3001", 2001, "get", "put", "put")
+	wantEntries("key/3001", 2000, "get", "put", "delete")
+	wantEntries("key/3001", 2000, "get", "delete")
+	wantEntries("key/3000", 2000, "get", "put")
+	wantEntries("key/3000", 1999, "get", "delete")
+	wantEntries("key/3000", 1999, "get", "delete", "delete")
+	wantEntries("key/3000", 2000, "get", "delete", "put")
+	wantEntries("key/3001", 2001, "get", "failing get", "put")
+	wantEntries("key/3000", 1999, "get", "failing get", "delete")
 }
 
 // A gap may duplicate the slot of an entry that has an overflow run. Check, Drop and every other
@@ -186,7 +186,7 @@ func TestDrop_FreesOverflowRunBehindGapOnce(t *testing.T) {
 	if err := btree.Drop(pages, tree.State()); err != nil {
 		t.Fatal(err)
 	}
-	if left := len(pages.runs); left > 0 {
-		t.Errorf("%d pages and runs are left after Drop, want 0", left)
+	if leaked := len(pages.runs); leaked > 0 {
+		t.Errorf("%d pages and runs are left after Drop, want 0", leaked)
 	}
 }

@@ -38,21 +38,21 @@ func (v View) GetMany(l *Lookups, n int) {
 		if height == 0 {
 			l.sink += pages.Prefetch(l.locations[:n])
 		}
-		l.runSteps(l.begin(v.pages, n, kindAt(height)), n)
-		l.finish(n, height == 0)
+		l.runSteps(l.beginSearches(v.pages, n, kindAtHeight(height)), n)
+		l.finishSearches(n, height == 0)
 	}
 }
 
 // beginSearches starts the search for each key in the page that the key has reached, and returns
 // the largest number of entries that any search has to consider. An abandoned search has a nil
 // page.
-func (l *Lookups) begin(pages Reader, n int, kind page.Kind) (remainingMax int) {
+func (l *Lookups) beginSearches(pages Reader, n int, kind page.Kind) (remainingMax int) {
 	for k := range n {
-		h := &l.searches[k]
-		*h = branchlessSearch{}
+		search := &l.searches[k]
+		*search = branchlessSearch{}
 		if no := l.locations[k].Page; no != 0 {
 			if p, err := load(pages, no, kind); err == nil {
-				h.p = (*[page.SizeBytes]byte)(p)
+				search.data = (*[page.SizeBytes]byte)(p)
 			}
 		}
 	}
@@ -60,11 +60,11 @@ func (l *Lookups) begin(pages Reader, n int, kind page.Kind) (remainingMax int) 
 		l.prefetchEnds(n)
 	}
 	for k := range n {
-		h := &l.searches[k]
-		if h.p != nil && !h.begin(h.p[:], boolToInt(kind == page.Branch), l.Keys[k]) {
-			*h = branchlessSearch{}
+		search := &l.searches[k]
+		if search.data != nil && !search.begin(search.data[:], boolToInt(kind == page.Branch), l.Keys[k]) {
+			*search = branchlessSearch{}
 		}
-		remainingMax = max(remainingMax, h.remaining)
+		remainingMax = max(remainingMax, search.remaining)
 	}
 	return remainingMax
 }
@@ -73,9 +73,9 @@ func (l *Lookups) begin(pages Reader, n int, kind page.Kind) (remainingMax int) 
 func (l *Lookups) prefetchEnds(n int) {
 	var sink uint64
 	for k := range n {
-		if p := l.searches[k].p; p != nil {
+		if p := l.searches[k].data; p != nil {
 			leaf := node(p[:])
-			sink += uint64(p[leaf.off(0)%page.SizeBytes]) + uint64(p[leaf.off(leaf.count()-1)%page.SizeBytes])
+			sink += uint64(p[leaf.off(0)%page.SizeBytes]) + uint64(p[leaf.off(leaf.slotCount()-1)%page.SizeBytes])
 		}
 	}
 	l.sink += sink
@@ -85,25 +85,25 @@ func (l *Lookups) prefetchEnds(n int) {
 func (l *Lookups) runSteps(remainingMax, n int) {
 	for ; remainingMax > 1; remainingMax -= remainingMax >> 1 {
 		for k := range l.searches[:n] {
-			if h := &l.searches[k]; h.remaining > 0 {
-				h.step(headAfter(h.p, h.middle(), h.skip))
+			if search := &l.searches[k]; search.remaining > 0 {
+				search.step(headAfter(search.data, search.middle(), search.skip))
 			}
 		}
 	}
 }
 
 // finishSearches resolves each search to a child page or, in a leaf, to its value.
-func (l *Lookups) finish(n int, leaves bool) {
+func (l *Lookups) finishSearches(n int, atLeaves bool) {
 	for k := range n {
-		h := &l.searches[k]
-		if l.locations[k].Page = 0; h.p == nil {
+		search := &l.searches[k]
+		if l.locations[k].Page = 0; search.data == nil {
 			continue
 		}
-		p := node(h.p[:])
-		i, found, ok := h.finish(l.Keys[k])
+		p := node(search.data[:])
+		i, found, ok := search.finish(l.Keys[k])
 		var pair Pair
 		switch {
-		case ok && !leaves:
+		case ok && !atLeaves:
 			l.locations[k].Page, _ = p.child(i - boolToInt(!found)) // 0 if the entry is malformed
 		case ok && found && p.readPair(p.off(i), &pair):
 			l.Values[k] = pair.Value

@@ -15,11 +15,11 @@ func (m *memPages) Prefetch([]page.Location) uint64 { return 0 }
 
 func (s *slicePages) InMemory() bool { return true }
 
-func (s *slicePages) Prefetch(at []page.Location) (seen uint64) {
-	for _, loc := range at {
-		seen += uint64(s.pages[loc.Page][0]) + uint64(s.pages[loc.Page][loc.Off])
+func (s *slicePages) Prefetch(locations []page.Location) (sink uint64) {
+	for _, loc := range locations {
+		sink += uint64(s.pages[loc.Page][0]) + uint64(s.pages[loc.Page][loc.Off])
 	}
-	return seen
+	return sink
 }
 
 // wantGetManyMatchesGet checks that GetMany returns the same values as Get, and nil only for
@@ -47,46 +47,46 @@ func wantGetManyMatchesGet(t fatalHelper, view btree.View, keys []string) {
 // result page with four successively optimized algorithms, in a tree that fits into the CPU cache
 // and in one that does not.
 func BenchmarkLookups(b *testing.B) {
-	for _, all := range []int{20_000, 5_000_000} {
-		b.Run(fmt.Sprint("ids=", all), func(b *testing.B) { benchLookups(b, all) })
+	for _, idCount := range []int{20_000, 5_000_000} {
+		b.Run(fmt.Sprint("ids=", idCount), func(b *testing.B) { benchLookups(b, idCount) })
 	}
 }
 
-func benchLookups(b *testing.B, all int) {
+func benchLookups(b *testing.B, idCount int) {
 	b.Helper()
-	const onPage = 25
+	const idsPerPage = 25
 	tree := btree.New(&slicePages{pages: make([][]byte, 3)}, btree.State{})
 	var key []byte
-	for i := range all {
+	for i := range idCount {
 		key = fmt.Appendf(key[:0], "orders/%d-a", i)
 		if err := tree.Put(key, []byte("12345678")); err != nil {
 			b.Fatal(err)
 		}
 	}
-	random, ids := rand.New(rand.NewPCG(1, 2)), make([][]byte, onPage<<14)
+	random, ids := rand.New(rand.NewPCG(1, 2)), make([][]byte, idsPerPage<<14)
 	for i := range ids {
-		ids[i] = fmt.Appendf(nil, "orders/%d-a", random.IntN(all))
+		ids[i] = fmt.Appendf(nil, "orders/%d-a", random.IntN(idCount))
 	}
 	view := tree.View()
 	var l btree.Lookups
-	each := func(has func(id []byte) bool) func([][]byte) bool {
+	findAll := func(has func(id []byte) bool) func([][]byte) bool {
 		return func(ids [][]byte) bool { return !slices.ContainsFunc(ids, func(id []byte) bool { return !has(id) }) }
 	}
 	for _, step := range []struct {
 		name string
 		find func(ids [][]byte) bool
 	}{
-		{"1-bisect", each(func(id []byte) bool { return view.Has(id, btree.ByWholeKeys, btree.ByWholeKeys) })},
-		{"2-branchless", each(func(id []byte) bool { return view.Has(id, btree.ByBranchless, btree.ByBranchless) })},
-		{"3-probes", each(func(id []byte) bool { return view.Has(id, btree.ByBranchless, btree.ByProbes) })},
+		{"1-bisect", findAll(func(id []byte) bool { return view.Has(id, btree.ByWholeKeys, btree.ByWholeKeys) })},
+		{"2-branchless", findAll(func(id []byte) bool { return view.Has(id, btree.ByBranchless, btree.ByBranchless) })},
+		{"3-probes", findAll(func(id []byte) bool { return view.Has(id, btree.ByBranchless, btree.ByProbes) })},
 		{"4-together", func(ids [][]byte) bool {
 			view.GetMany(&l, copy(l.Keys[:], ids))
 			return l.Values[0] != nil
 		}},
 	} {
 		b.Run(step.name, func(b *testing.B) {
-			for at := 0; b.Loop(); at = (at + onPage) % len(ids) {
-				if !step.find(ids[at : at+onPage]) {
+			for start := 0; b.Loop(); start = (start + idsPerPage) % len(ids) {
+				if !step.find(ids[start : start+idsPerPage]) {
 					b.Fatal("an ID is missing")
 				}
 			}

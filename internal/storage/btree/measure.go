@@ -11,14 +11,14 @@ import (
 // It may return a *CorruptError or an error from reading a page.
 func Measure(v View) (usedBytes uint64, err error) {
 	m := measurer{pagesLeft: v.state.BranchPages + v.state.LeafPages}
-	err = m.walk(v.state, func(no page.No, height int) error { return m.node(v, no, height) })
+	err = m.walk(v.state, func(no page.No, height int) error { return m.measureNode(v, no, height) })
 	return m.used, err
 }
 
 // MeasureFixed is Measure for fixed-size trees.
 func MeasureFixed(v FixedView) (usedBytes uint64, err error) {
 	m := measurer{pagesLeft: v.state.BranchPages + v.state.LeafPages}
-	err = m.walk(v.state.State, func(no page.No, height int) error { return m.fixedNode(v, no, height) })
+	err = m.walk(v.state.State, func(no page.No, height int) error { return m.measureFixedNode(v, no, height) })
 	return m.used, err
 }
 
@@ -28,41 +28,41 @@ type measurer struct {
 	pagesLeft uint64 // pages in the State not yet visited; bounds the walk if a corrupt tree repeats a page
 }
 
-func (m *measurer) walk(s State, root func(no page.No, height int) error) error {
+func (m *measurer) walk(s State, measureRoot func(no page.No, height int) error) error {
 	switch {
 	case s.Root == 0:
 		return nil
 	case s.Depth == 0 || s.Depth > depthMax:
-		return corrupt(s.Root, depthReason)
+		return newCorruptError(s.Root, depthReason)
 	}
-	return root(s.Root, int(s.Depth)-1)
+	return measureRoot(s.Root, int(s.Depth)-1)
 }
 
 // addPage counts page no, whose entries take the given number of bytes.
 func (m *measurer) addPage(no page.No, bytes int) error {
 	if m.pagesLeft == 0 {
-		return corrupt(no, "the tree has more pages than its state says")
+		return newCorruptError(no, "the tree has more pages than its state says")
 	}
 	m.pagesLeft--
 	m.used += page.HeaderBytes + uint64(bytes)
 	return nil
 }
 
-func (m *measurer) node(v View, no page.No, height int) error {
-	n, err := load(v.pages, no, kindAt(height))
+func (m *measurer) measureNode(v View, no page.No, height int) error {
+	n, err := load(v.pages, no, kindAtHeight(height))
 	if err == nil {
-		err = m.addPage(no, n.used())
+		err = m.addPage(no, n.usedBytes())
 	}
 	if err != nil {
 		return err
 	}
-	for i := range n.count() {
+	for i := range n.slotCount() {
 		if height == 0 && n.isGap(i) {
 			continue
 		}
 		e, ok := n.entry(i)
 		if !ok {
-			return corrupt(no, entryReason)
+			return newCorruptError(no, entryReason)
 		}
 		if height == 0 {
 			if e.overflow {
@@ -72,9 +72,9 @@ func (m *measurer) node(v View, no page.No, height int) error {
 		}
 		child, ok := n.child(i)
 		if !ok {
-			return corrupt(no, entryReason)
+			return newCorruptError(no, entryReason)
 		}
-		page.Within(v.pages, func() { err = m.node(v, child, height-1) })
+		page.WithScope(v.pages, func() { err = m.measureNode(v, child, height-1) })
 		if err != nil {
 			return err
 		}
@@ -82,8 +82,8 @@ func (m *measurer) node(v View, no page.No, height int) error {
 	return nil
 }
 
-func (m *measurer) fixedNode(v FixedView, no page.No, height int) error {
-	n, err := v.load(no, fixedKindAt(height))
+func (m *measurer) measureFixedNode(v FixedView, no page.No, height int) error {
+	n, err := v.load(no, fixedKindAtHeight(height))
 	if err == nil {
 		err = m.addPage(no, n.count()*(fixedKeyBytes+n.valueBytes))
 	}
@@ -91,7 +91,7 @@ func (m *measurer) fixedNode(v FixedView, no page.No, height int) error {
 		return err
 	}
 	for i := range n.count() {
-		page.Within(v.pages, func() { err = m.fixedNode(v, n.child(i), height-1) })
+		page.WithScope(v.pages, func() { err = m.measureFixedNode(v, n.child(i), height-1) })
 		if err != nil {
 			return err
 		}

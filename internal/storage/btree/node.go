@@ -39,7 +39,7 @@ func asNode(p []byte, no page.No, kind page.Kind) (node, error) {
 	}
 	lower, upper := page.Lower(p), page.Upper(p)
 	if lower < page.HeaderBytes+slotBytes || lower > upper || upper > page.SizeBytes || lower%slotBytes != 0 {
-		return nil, corrupt(no, "lower and upper are out of bounds")
+		return nil, newCorruptError(no, "lower and upper are out of bounds")
 	}
 	return node(p[:page.SizeBytes]), nil
 }
@@ -48,16 +48,16 @@ func asNode(p []byte, no page.No, kind page.Kind) (node, error) {
 func headerError(p []byte, no page.No, kind page.Kind) error {
 	switch {
 	case len(p) < page.SizeBytes:
-		return corrupt(no, "page is cut short")
+		return newCorruptError(no, "page is cut short")
 	case page.Number(p) != no:
-		return corrupt(no, "page has the number "+page.Number(p).String())
+		return newCorruptError(no, "page has the number "+page.Number(p).String())
 	default:
-		return corrupt(no, "page is a "+page.KindOf(p).String()+" page, not a "+kind.String()+" page")
+		return newCorruptError(no, "page is a "+page.KindOf(p).String()+" page, not a "+kind.String()+" page")
 	}
 }
 
 // kindAtHeight returns the kind of the pages that are height levels above the leaves.
-func kindAt(height int) page.Kind {
+func kindAtHeight(height int) page.Kind {
 	if height == 0 {
 		return page.Leaf
 	}
@@ -67,16 +67,16 @@ func kindAt(height int) page.Kind {
 func (n node) isBranch() bool { return page.KindOf(n) == page.Branch }
 
 // slotCount returns the number of slots, which in a leaf includes gaps; see gaps.go.
-func (n node) count() int { return (page.Lower(n) - page.HeaderBytes) / slotBytes }
+func (n node) slotCount() int { return (page.Lower(n) - page.HeaderBytes) / slotBytes }
 
 // contiguousFree returns the number of bytes between the slot array and the entries.
 func (n node) contiguousFree() int { return page.Upper(n) - page.Lower(n) }
 
 // freeBytes returns the space available for new slots and entries, which may require defragment.
-func (n node) free() int { return n.contiguousFree() + page.Dead(n) }
+func (n node) freeBytes() int { return n.contiguousFree() + page.Dead(n) }
 
 // usedBytes returns the space taken by slots and entries.
-func (n node) used() int { return page.PayloadBytes - n.free() }
+func (n node) usedBytes() int { return page.PayloadBytes - n.freeBytes() }
 
 func slotOff(i int) int { return page.HeaderBytes + slotBytes*i }
 
@@ -94,8 +94,8 @@ func (n node) entry(i int) (entry, bool) {
 		return entry{}, false
 	}
 	keyBytes := int(binary.LittleEndian.Uint16(n[off+keyBytesOff:]))
-	word := int(binary.LittleEndian.Uint16(n[off+valueBytesOff:]))
-	valueBytes := word &^ overflowBit
+	valueLenField := int(binary.LittleEndian.Uint16(n[off+valueBytesOff:]))
+	valueBytes := valueLenField &^ overflowBit
 	valueOff := off + keyOff + keyBytes
 	if valueOff+valueBytes > page.SizeBytes {
 		return entry{}, false
@@ -103,7 +103,7 @@ func (n node) entry(i int) (entry, bool) {
 	e := entry{
 		key:      n[off+keyOff : valueOff : valueOff],
 		value:    n[valueOff : valueOff+valueBytes : valueOff+valueBytes],
-		overflow: word != valueBytes,
+		overflow: valueLenField != valueBytes,
 	}
 	if e.overflow && valueBytes != refBytes {
 		return entry{}, false
@@ -141,10 +141,10 @@ func (n node) child(i int) (page.No, bool) {
 }
 
 // findChild returns the index of the child whose range contains key.
-func (n node) childFor(key []byte) (i int, ok bool) {
+func (n node) findChild(key []byte) (i int, ok bool) {
 	// Start at 1, because the first entry counts as less than all keys. A plain binary search
 	// suffices, since branch pages are few and usually cached.
-	i, found, ok := n.bisect(1, n.count(), key)
+	i, found, ok := n.bisect(1, n.slotCount(), key)
 	if !found {
 		i--
 	}

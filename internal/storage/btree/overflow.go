@@ -27,13 +27,13 @@ func loadRun(pages Reader, r overflowRef) ([]byte, error) {
 		return nil, headerError(run, r.no, page.Overflow)
 	}
 	if page.OverflowBytes(run) != r.bytes || r.bytes > ValueBytesMax || len(run) < page.HeaderBytes+r.bytes {
-		return nil, corrupt(r.no, "overflow run has not the length that its entry says")
+		return nil, newCorruptError(r.no, "overflow run has not the length that its entry says")
 	}
 	return run, nil
 }
 
 // allocRun writes value to a new overflow run.
-func (t *Tree) makeRun(value []byte) (overflowRef, error) {
+func (t *Tree) allocRun(value []byte) (overflowRef, error) {
 	pages := page.RunPages(len(value))
 	no, run, err := t.pages.Alloc(pages)
 	if err != nil {

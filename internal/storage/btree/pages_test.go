@@ -13,46 +13,46 @@ import (
 // was not copied, using a page's old bytes after Copy or Free, freeing twice, and accessing freed
 // pages.
 type memPages struct {
-	runs   map[page.No][]byte
-	copied map[page.No]bool // pages that are writable in this transaction
-	sums   map[page.No]uint64
-	free   map[int][]page.No // freed runs by length, for reuse
-	next   page.No
-	failAt int // countdown to the page operation that fails; zero means never
-	copies int
+	runs      map[page.No][]byte
+	copied    map[page.No]bool // pages that are writable in this transaction
+	checksums map[page.No]uint64
+	free      map[int][]page.No // freed runs by length, for reuse
+	next      page.No
+	failAt    int // countdown to the page operation that fails; zero means never
+	copies    int
 }
 
 var (
-	errInjected = errors.New("injected")
-	errUnknown  = errors.New("no such page")
-	sumSeed     = maphash.MakeSeed()
+	errInjected   = errors.New("injected")
+	errNoSuchPage = errors.New("no such page")
+	sumSeed       = maphash.MakeSeed()
 )
 
 func newMemPages() *memPages {
 	return &memPages{
-		runs: map[page.No][]byte{}, copied: map[page.No]bool{}, sums: map[page.No]uint64{}, free: map[int][]page.No{},
+		runs: map[page.No][]byte{}, copied: map[page.No]bool{}, checksums: map[page.No]uint64{}, free: map[int][]page.No{},
 		next: 3,
 	}
 }
 
 // shouldFail counts a page operation and reports whether it should fail.
-func (m *memPages) fail() bool {
+func (m *memPages) shouldFail() bool {
 	m.failAt--
 	return m.failAt == 0
 }
 
 func (m *memPages) Page(no page.No) ([]byte, error) {
-	if m.fail() {
+	if m.shouldFail() {
 		return nil, errInjected
 	}
 	if run, ok := m.runs[no]; ok {
 		return run, nil
 	}
-	return nil, errUnknown
+	return nil, errNoSuchPage
 }
 
 func (m *memPages) Alloc(pages int) (page.No, []byte, error) {
-	if m.fail() {
+	if m.shouldFail() {
 		return 0, nil, errInjected
 	}
 	no := m.next
@@ -68,12 +68,12 @@ func (m *memPages) Alloc(pages int) (page.No, []byte, error) {
 }
 
 func (m *memPages) Copy(no page.No) ([]byte, error) {
-	if m.fail() {
+	if m.shouldFail() {
 		return nil, errInjected
 	}
 	run, ok := m.runs[no]
 	if !ok {
-		return nil, errUnknown
+		return nil, errNoSuchPage
 	}
 	if m.copied[no] {
 		return run, nil
@@ -86,17 +86,17 @@ func (m *memPages) Copy(no page.No) ([]byte, error) {
 }
 
 func (m *memPages) Free(no page.No) error {
-	if m.fail() {
+	if m.shouldFail() {
 		return errInjected
 	}
 	run, ok := m.runs[no]
 	if !ok {
-		return errUnknown
+		return errNoSuchPage
 	}
 	poison(run)
 	delete(m.runs, no)
 	delete(m.copied, no)
-	delete(m.sums, no)
+	delete(m.checksums, no)
 	m.free[len(run)/page.SizeBytes] = append(m.free[len(run)/page.SizeBytes], no)
 	return nil
 }
@@ -115,10 +115,10 @@ func (m *memPages) commit(t testing.TB) {
 	t.Helper()
 	for no, run := range m.runs {
 		sum := maphash.Bytes(sumSeed, run)
-		if old, ok := m.sums[no]; ok && !m.copied[no] && old != sum {
+		if old, ok := m.checksums[no]; ok && !m.copied[no] && old != sum {
 			t.Fatalf("page %d was written to without Copy", no)
 		}
-		m.sums[no] = sum
+		m.checksums[no] = sum
 		if page.Tx(run) != 77 {
 			t.Fatalf("page %d: the tree overwrote the transaction ID", no)
 		}

@@ -17,10 +17,10 @@ import (
 // key order, so narrow loads several at once and overlaps the misses. If the remaining keys share a
 // prefix, the search repeats with the eight bytes after that prefix.
 func (n node) search(from int, key []byte) (i int, found, ok bool) {
-	if n.count()-from <= smallSearchMax {
-		return n.bisect(from, n.count(), key)
+	if n.slotCount()-from <= smallSearchMax {
+		return n.bisect(from, n.slotCount(), key)
 	}
-	lo, hi := n.narrow(from, n.count(), 0, keyHead(key))
+	lo, hi := n.narrow(from, n.slotCount(), 0, keyHead(key))
 	for skip := 0; hi-lo > 1; {
 		common, order, ok := n.commonPrefix(lo, hi, key)
 		switch {
@@ -89,14 +89,14 @@ type probes struct{ base, step, shift, skip int }
 
 // compareHeads loads the heads of the first len(heads) probes, and counts how many are below and
 // above want.
-func compareHeads(p *[page.SizeBytes]byte, at probes, heads []uint64, want uint64) (below, above int) {
-	if at.skip == 0 {
+func compareHeads(p *[page.SizeBytes]byte, probe probes, heads []uint64, want uint64) (below, above int) {
+	if probe.skip == 0 {
 		for k := range heads {
-			heads[k] = headAt(p, at.base+(k+1)*at.step>>at.shift)
+			heads[k] = headAt(p, probe.base+(k+1)*probe.step>>probe.shift)
 		}
 	} else {
 		for k := range heads {
-			heads[k] = headAfter(p, at.base+(k+1)*at.step>>at.shift, at.skip)
+			heads[k] = headAfter(p, probe.base+(k+1)*probe.step>>probe.shift, probe.skip)
 		}
 	}
 	for _, h := range heads {
@@ -110,8 +110,8 @@ func compareHeads(p *[page.SizeBytes]byte, at probes, heads []uint64, want uint6
 func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
-		at, ok := n.keyAt(n.off(mid))
-		switch order := bytes.Compare(at, key); {
+		midKey, ok := n.keyAt(n.off(mid))
+		switch order := bytes.Compare(midKey, key); {
 		case !ok:
 			return 0, false, false
 		case order == 0:
@@ -129,16 +129,16 @@ func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 // at least two entries. If the prefix alone determines how all of them compare with key, order is
 // that nonzero result.
 func (n node) commonPrefix(lo, hi int, key []byte) (common, order int, ok bool) {
-	first, ok1 := n.keyAt(n.off(lo))
-	last, ok2 := n.keyAt(n.off(hi - 1))
-	if !ok1 || !ok2 {
+	first, firstOK := n.keyAt(n.off(lo))
+	last, lastOK := n.keyAt(n.off(hi - 1))
+	if !firstOK || !lastOK {
 		return 0, 0, false
 	}
-	most := min(len(first), len(last))
-	for common+8 <= most && binary.LittleEndian.Uint64(first[common:]) == binary.LittleEndian.Uint64(last[common:]) {
+	maxLen := min(len(first), len(last))
+	for common+8 <= maxLen && binary.LittleEndian.Uint64(first[common:]) == binary.LittleEndian.Uint64(last[common:]) {
 		common += 8
 	}
-	for common < most && first[common] == last[common] {
+	for common < maxLen && first[common] == last[common] {
 		common++
 	}
 	return common, bytes.Compare(first[:common], key[:min(common, len(key))]), true
@@ -156,8 +156,8 @@ func boolToInt(b bool) int {
 // headAt is small enough to be inlined.
 func headAt(p *[page.SizeBytes]byte, i int) uint64 {
 	off := min(int(binary.LittleEndian.Uint16(p[slotOff(i):])), page.SizeBytes-entryHeaderBytes)
-	at := min(off+keyOff, page.SizeBytes-8) // near the end of the page, the 8-byte load starts before the key
-	h := binary.BigEndian.Uint64(p[at:]) << (8 * uint(off+keyOff-at))
+	loadOff := min(off+keyOff, page.SizeBytes-8) // near the end of the page, the 8-byte load starts before the key
+	h := binary.BigEndian.Uint64(p[loadOff:]) << (8 * uint(off+keyOff-loadOff))
 	unused := 64 - 8*min(uint(binary.LittleEndian.Uint16(p[off+keyBytesOff:])), 8) // bits beyond the end of the key
 	return h >> unused << unused
 }
@@ -165,15 +165,15 @@ func headAt(p *[page.SizeBytes]byte, i int) uint64 {
 // headAfter is like headAt, but skips the first skip bytes of the key.
 func headAfter(p *[page.SizeBytes]byte, i, skip int) uint64 {
 	off := min(int(binary.LittleEndian.Uint16(p[page.HeaderBytes+slotBytes*i:])), page.SizeBytes-entryHeaderBytes)
-	at := min(off+keyOff+skip, page.SizeBytes-8)
-	left := max(int(binary.LittleEndian.Uint16(p[off+keyBytesOff:]))-skip, 0)
-	return binary.BigEndian.Uint64(p[at:]) << (8 * uint(off+keyOff+skip-at)) &^ (math.MaxUint64 >> (8 * uint(left)))
+	loadOff := min(off+keyOff+skip, page.SizeBytes-8)
+	keyBytesLeft := max(int(binary.LittleEndian.Uint16(p[off+keyBytesOff:]))-skip, 0)
+	return binary.BigEndian.Uint64(p[loadOff:]) << (8 * uint(off+keyOff+skip-loadOff)) &^ (math.MaxUint64 >> (8 * uint(keyBytesLeft)))
 }
 
 // compareAt compares the key of entry i with key.
 func (n node) compareAt(i int, key []byte) (order int, ok bool) {
-	at, ok := n.keyAt(n.off(i))
-	return bytes.Compare(at, key), ok
+	entryKey, ok := n.keyAt(n.off(i))
+	return bytes.Compare(entryKey, key), ok
 }
 
 // keyAt returns the key of the entry at offset off, or false if it extends beyond the page. keyAt

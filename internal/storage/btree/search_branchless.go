@@ -11,7 +11,7 @@ import (
 // many such searches. A single such search is slower than bisect, where speculation loads the next
 // entry early; see BenchmarkLookups.
 type branchlessSearch struct {
-	p    *[page.SizeBytes]byte
+	data *[page.SizeBytes]byte
 	want uint64 // the head of the search key, after skip bytes
 	skip int    // length of the prefix shared by all keys of the page
 	// All entries before lo have heads smaller than want. The first entry whose head is not smaller
@@ -22,8 +22,8 @@ type branchlessSearch struct {
 // begin starts a search for key among the entries of n at index from and above. It returns false if
 // an entry is malformed.
 func (s *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
-	count := n.count()
-	s.p, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), from, 0
+	count := n.slotCount()
+	s.data, s.lo, s.remaining = (*[page.SizeBytes]byte)(n), from, 0
 	if count-from <= smallSearchMax {
 		return true
 	}
@@ -51,16 +51,16 @@ func (s *branchlessSearch) step(middle uint64) {
 // finish returns the same results as node.search, after the last step. It compares full keys to
 // decide between equal heads.
 func (s *branchlessSearch) finish(key []byte) (i int, found, ok bool) {
-	n, lo := node(s.p[:]), s.lo
+	n, lo := node(s.data[:]), s.lo
 	if s.remaining == 0 {
-		return n.bisect(lo, n.count(), key)
+		return n.bisect(lo, n.slotCount(), key)
 	}
-	if lo += boolToInt(headAfter(s.p, lo, s.skip) < s.want); lo == n.count() {
+	if lo += boolToInt(headAfter(s.data, lo, s.skip) < s.want); lo == n.slotCount() {
 		return lo, false, true
 	}
-	at, ok := n.keyAt(n.off(lo))
-	if order := bytes.Compare(at, key); order >= 0 || !ok {
+	entryKey, ok := n.keyAt(n.off(lo))
+	if order := bytes.Compare(entryKey, key); order >= 0 || !ok {
 		return lo, order == 0, ok
 	}
-	return n.bisect(lo+1, n.count(), key)
+	return n.bisect(lo+1, n.slotCount(), key)
 }

@@ -17,15 +17,15 @@ import (
 func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		prefix := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a'}), 0, 20).Draw(t, "prefix")
-		draw := rapid.Custom(func(t *rapid.T) string {
+		keyGen := rapid.Custom(func(t *rapid.T) string {
 			n := rapid.IntRange(0, len(prefix)).Draw(t, "common")
 			if rapid.IntRange(0, 3).Draw(t, "use full prefix") > 0 {
 				n = len(prefix)
 			}
-			end := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 1, 'a', 'b', 'z', 255}), 1, 12).Draw(t, "end")
-			return string(append(bytes.Clone(prefix[:n]), end...))
+			suffix := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 1, 'a', 'b', 'z', 255}), 1, 12).Draw(t, "end")
+			return string(append(bytes.Clone(prefix[:n]), suffix...))
 		})
-		keys := rapid.SliceOfNDistinct(draw, 1, 400, func(s string) string { return s }).Draw(t, "keys")
+		keys := rapid.SliceOfNDistinct(keyGen, 1, 400, func(s string) string { return s }).Draw(t, "keys")
 		tree := btree.New(newMemPages(), btree.State{})
 		for _, key := range keys {
 			if err := tree.Put([]byte(key), []byte(key)); err != nil {
@@ -34,16 +34,16 @@ func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 		}
 		slices.Sort(keys)
 		view := tree.View()
-		wantGetManyMatchesGet(t, view, append(slices.Clone(keys), draw.Draw(t, "missing")))
-		for _, key := range append(slices.Clone(keys), draw.Draw(t, "another")) {
-			at, want := slices.BinarySearch(keys, key)
+		wantGetManyMatchesGet(t, view, append(slices.Clone(keys), keyGen.Draw(t, "missing")))
+		for _, key := range append(slices.Clone(keys), keyGen.Draw(t, "another")) {
+			index, want := slices.BinarySearch(keys, key)
 			value, ok, err := view.Get([]byte(key))
 			if err != nil || ok != want || ok && string(value) != key {
 				t.Fatalf("get %q: got %q, %v, %v, want %v", key, value, ok, err, want)
 			}
 			c := view.Cursor()
-			if found := c.Seek([]byte(key)); found != (at < len(keys)) || found && string(c.Key()) != keys[at] {
-				t.Fatalf("seek %q: got %v, want position %d of %q", key, found, at, keys)
+			if found := c.Seek([]byte(key)); found != (index < len(keys)) || found && string(c.Key()) != keys[index] {
+				t.Fatalf("seek %q: got %v, want position %d of %q", key, found, index, keys)
 			}
 		}
 	})
@@ -68,14 +68,14 @@ func TestCursorNextBatch_MatchesNextAndPrev(t *testing.T) {
 	}
 	for _, size := range []int{1, 2, 63, 64} {
 		for _, dir := range []int{1, -1} {
-			group, c := make([]btree.Pair, size), tree.View().Cursor()
+			batch, c := make([]btree.Pair, size), tree.View().Cursor()
 			var got []string
 			begin, step := c.First, c.Next
 			if dir < 0 {
 				begin, step = c.Last, c.Prev
 			}
 			for more := begin(); more; more = step() {
-				for _, p := range group[:c.NextBatch(group, dir)] {
+				for _, p := range batch[:c.NextBatch(batch, dir)] {
 					got = append(got, string(p.Key)+"="+string(p.Value))
 				}
 			}

@@ -32,30 +32,30 @@ func TestSkip_MatchesRepeatedSteps(t *testing.T) {
 		}
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		begin, n := rapid.IntRange(0, entries-1).Draw(t, "begin"), rapid.OneOf(rapid.IntRange(0, 300), rapid.IntRange(0, 2*entries)).Draw(t, "n")
+		start, n := rapid.IntRange(0, entries-1).Draw(t, "begin"), rapid.OneOf(rapid.IntRange(0, 300), rapid.IntRange(0, 2*entries)).Draw(t, "n")
 		dir := rapid.SampledFrom([]int{1, -1}).Draw(t, "direction")
-		want := begin + n*dir
-		f := func(c anyCursor, at func() string, name func(int) string) {
+		want := start + n*dir
+		checkSkip := func(c anyCursor, currentKey func() string, keyName func(int) string) {
 			t.Helper()
 			found := c.Skip(n, dir)
-			if inside := want >= 0 && want < entries; found != inside || c.Valid() != inside || c.Err() != nil || inside && at() != name(want) {
-				t.Fatalf("Skip by %d from entry %d = %v, %v, want %v at key %s", n*dir, begin, found, c.Err(), inside, name(want))
+			if inside := want >= 0 && want < entries; found != inside || c.Valid() != inside || c.Err() != nil || inside && currentKey() != keyName(want) {
+				t.Fatalf("Skip by %d from entry %d = %v, %v, want %v at key %s", n*dir, start, found, c.Err(), inside, keyName(want))
 			}
 			if found {
 				return
 			}
-			back, edge := c.Prev, entries-1
+			stepBack, edge := c.Prev, entries-1
 			if dir < 0 {
-				back, edge = c.Next, 0
+				stepBack, edge = c.Next, 0
 			}
-			if !back() || at() != name(edge) {
+			if !stepBack() || currentKey() != keyName(edge) {
 				t.Fatalf("cannot step back after skipping past the end")
 			}
 		}
-		c, d := tree.View().Cursor(), fixed.View().Cursor()
-		c.Seek(fmt.Appendf(nil, "key-%06d", begin))
-		d.Seek(uint64(begin))
-		f(&c, func() string { return string(c.Key()) }, func(i int) string { return fmt.Sprintf("key-%06d", i) })
-		f(&d, func() string { return fmt.Sprint(d.Key()) }, func(i int) string { return fmt.Sprint(i) })
+		c, fixedCursor := tree.View().Cursor(), fixed.View().Cursor()
+		c.Seek(fmt.Appendf(nil, "key-%06d", start))
+		fixedCursor.Seek(uint64(start))
+		checkSkip(&c, func() string { return string(c.Key()) }, func(i int) string { return fmt.Sprintf("key-%06d", i) })
+		checkSkip(&fixedCursor, func() string { return fmt.Sprint(fixedCursor.Key()) }, func(i int) string { return fmt.Sprint(i) })
 	})
 }

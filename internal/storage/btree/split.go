@@ -11,34 +11,34 @@ import (
 // for index i between n and a new right sibling. It returns the parent's entry for the new page.
 // That entry is stored in one of two alternating buffers, so its bytes survive the next split, but
 // not the one after it.
-func (t *Tree) split(n node, level, i int, e entry) (up entry, err error) {
+func (t *Tree) split(n node, level, i int, e entry) (parent entry, err error) {
 	t.sameLeaf = false
 	no := t.path[level].no
-	s := splitter{n: n, i: i, e: e}
-	at, ok := s.splitPoint()
+	s := splitter{node: n, newIndex: i, newEntry: e}
+	leftCount, ok := s.splitPoint()
 	if !ok {
-		return entry{}, corrupt(no, entryReason)
+		return entry{}, newCorruptError(no, entryReason)
 	}
-	right, err := t.splitOff(s, at)
+	right, err := t.splitOff(s, leftCount)
 	if err != nil {
 		return entry{}, err
 	}
-	up = t.parentEntry(s, at, page.Number(right))
-	if err := t.keepLeft(s, at, no); err != nil || !s.halved {
-		return up, err
+	parent = t.parentEntry(s, leftCount, page.Number(right))
+	if err := t.keepLeft(s, leftCount, no); err != nil || !s.halved {
+		return parent, err
 	}
-	return up, t.addGapsToBoth(no, right)
+	return parent, t.addGapsToBoth(no, right)
 }
 
 // addGapsToBoth adds gaps to both halves of a leaf that was split in the middle, because it is
 // likely to receive more inserts in the middle.
 func (t *Tree) addGapsToBoth(no page.No, right node) error {
-	left, err := t.copyAny(no)
+	left, err := t.copyValidated(no)
 	if err != nil {
 		return err
 	}
 	if !left.addGaps(t.scratchPage()) || !right.addGaps(t.scratchPage()) {
-		return corrupt(no, entryReason)
+		return newCorruptError(no, entryReason)
 	}
 	return nil
 }
@@ -46,21 +46,21 @@ func (t *Tree) addGapsToBoth(no page.No, right node) error {
 // splitter presents a page without gaps and a new entry as one sequence of node.slotCount()+1
 // entries.
 type splitter struct {
-	n      node
-	i      int // index of newEntry in the sequence
-	e      entry
-	halved bool // the page is a leaf and is split in the middle
+	node     node
+	newIndex int // index of newEntry in the sequence
+	newEntry entry
+	halved   bool // the page is a leaf and is split in the middle
 }
 
 // entry returns entry j of the sequence.
 func (s *splitter) entry(j int) (entry, bool) {
 	switch {
-	case j < s.i:
-		return s.n.entry(j)
-	case j == s.i:
-		return s.e, true
+	case j < s.newIndex:
+		return s.node.entry(j)
+	case j == s.newIndex:
+		return s.newEntry, true
 	default:
-		return s.n.entry(j - 1)
+		return s.node.entry(j - 1)
 	}
 }
 
@@ -72,48 +72,52 @@ func (s *splitter) entry(j int) (entry, bool) {
 //   - If ascending keys are being inserted in the middle of the page, the split comes after the new
 //     entry, which moves the later entries out of the way once.
 //   - Otherwise each side gets half of the bytes.
-func (s *splitter) splitPoint() (at int, ok bool) {
-	count, first := s.n.count(), 0
-	if s.n.isBranch() {
-		first = 1 // a new child always follows an existing one
+func (s *splitter) splitPoint() (leftCount int, ok bool) {
+	count, firstInsertIndex := s.node.slotCount(), 0
+	if s.node.isBranch() {
+		firstInsertIndex = 1 // a new child always follows an existing one
 	}
 	switch {
-	case s.i == count:
+	case s.newIndex == count:
 		return count, true
-	case s.i == first:
-		return s.i + 1, true
-	case !s.n.isBranch() && s.isSequential():
-		return s.afterNewEntry()
+	case s.newIndex == firstInsertIndex:
+		return s.newIndex + 1, true
+	case !s.node.isBranch() && s.isSequential():
+		return s.pointAfterNewEntry()
 	default:
-		s.halved = !s.n.isBranch()
-		return s.half()
+		s.halved = !s.node.isBranch()
+		return s.halfwayPoint()
 	}
 }
 
 // isSequential reports whether the entry before the new one was the page's most recent insert, in
 // which case it has the lowest offset. Each page thus detects ascending inserts by itself, however
 // many such sequences are interleaved in the tree.
-func (s *splitter) isSequential() bool { return s.i > 0 && s.n.off(s.i-1) == page.Upper(s.n) }
+func (s *splitter) isSequential() bool {
+	return s.newIndex > 0 && s.node.off(s.newIndex-1) == page.Upper(s.node)
+}
 
 // pointAfterNewEntry returns the split point after the new entry, or before it if the entry does
 // not fit on the left.
-func (s *splitter) afterNewEntry() (at int, ok bool) {
-	left := s.e.sizeWithSlot()
-	for j := range s.i {
-		e, ok := s.n.entry(j)
+func (s *splitter) pointAfterNewEntry() (leftCount int, ok bool) {
+	leftBytes := s.newEntry.sizeWithSlot()
+	for j := range s.newIndex {
+		e, ok := s.node.entry(j)
 		if !ok {
 			return 0, false
 		}
-		left += e.sizeWithSlot()
+		leftBytes += e.sizeWithSlot()
 	}
-	if left <= page.PayloadBytes {
-		return s.i + 1, true
+	if leftBytes <= page.PayloadBytes {
+		return s.newIndex + 1, true
 	}
-	return s.i, true
+	return s.newIndex, true
 }
 
 // halfwayPoint returns the split point at which the sizes of the two sides differ least.
-func (s *splitter) half() (at int, ok bool) { return midpoint(s.n.count()+1, s.entry) }
+func (s *splitter) halfwayPoint() (leftCount int, ok bool) {
+	return midpoint(s.node.slotCount()+1, s.entry)
+}
 
 // midpoint returns how many of count entries to put on the left so that both sides have nearly the
 // same size: at least one, and not all. count must be at least 2. It returns false if an entry is
@@ -123,7 +127,7 @@ func (s *splitter) half() (at int, ok bool) { return midpoint(s.n.count()+1, s.e
 // and a third, so they total at most 12,190 bytes. No entry exceeds 4062 bytes (see
 // inlineBytesMax), so the larger side has at most half the total plus half an entry, which is 8126
 // bytes.
-func midpoint(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
+func midpoint(count int, entry func(j int) (entry, bool)) (leftCount int, ok bool) {
 	total := 0
 	for j := range count {
 		e, ok := entry(j)
@@ -132,15 +136,15 @@ func midpoint(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
 		}
 		total += e.sizeWithSlot()
 	}
-	left := 0
+	leftBytes := 0
 	for j := range count - 1 {
 		e, _ := entry(j)
-		before := left
-		left += e.sizeWithSlot()
+		before := leftBytes
+		leftBytes += e.sizeWithSlot()
 		switch {
-		case left*2 < total:
+		case leftBytes*2 < total:
 			continue
-		case total-2*before < 2*left-total: // splitting before j is closer to the middle
+		case total-2*before < 2*leftBytes-total: // splitting before j is closer to the middle
 			return j, true
 		default:
 			return j + 1, true
@@ -150,35 +154,35 @@ func midpoint(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
 }
 
 // splitOff copies the entries at index leftCount and above to a new page.
-func (t *Tree) splitOff(s splitter, at int) (node, error) {
-	_, right, err := t.newPage(page.KindOf(s.n))
+func (t *Tree) splitOff(s splitter, leftCount int) (node, error) {
+	_, right, err := t.newPage(page.KindOf(s.node))
 	if err != nil {
 		return nil, err
 	}
-	for j := at; j <= s.n.count(); j++ {
-		if mutation.Is(mutation.SplitLosesEntry) && j == s.n.count() && j > at && page.Number(right)%16 == 3 {
+	for j := leftCount; j <= s.node.slotCount(); j++ {
+		if mutation.Is(mutation.SplitLosesEntry) && j == s.node.slotCount() && j > leftCount && page.Number(right)%16 == 3 {
 			break
 		}
 		e, ok := s.entry(j)
-		if j == at && s.n.isBranch() {
+		if j == leftCount && s.node.isBranch() {
 			e.key = nil // the key moves up to the parent; a branch's first key is empty
 		}
 		if !ok || right.contiguousFree() < e.sizeWithSlot() {
-			return nil, corrupt(page.Number(s.n), entryReason)
+			return nil, newCorruptError(page.Number(s.node), entryReason)
 		}
-		right.insert(j-at, e)
+		right.insert(j-leftCount, e)
 	}
 	return right, nil
 }
 
 // parentEntry returns the parent's entry for the new page right: the separator key at index
 // leftCount, and the page number.
-func (t *Tree) parentEntry(s splitter, at int, right page.No) entry {
+func (t *Tree) parentEntry(s splitter, leftCount int, right page.No) entry {
 	t.sepIndex = 1 - t.sepIndex
-	last, _ := s.entry(at - 1) // both were validated by splitOff and splitPoint
-	first, _ := s.entry(at)
+	last, _ := s.entry(leftCount - 1) // both were validated by splitOff and splitPoint
+	first, _ := s.entry(leftCount)
 	key := first.key
-	if !s.n.isBranch() {
+	if !s.node.isBranch() {
 		key = separator(last.key, first.key)
 	}
 	key = append(t.separators[t.sepIndex][:0], key...)
@@ -189,27 +193,27 @@ func (t *Tree) parentEntry(s splitter, at int, right page.No) entry {
 
 // keepLeft removes the entries that moved right from page no, and inserts the new entry if it
 // belongs on the left. It does not touch a page whose entries are unchanged.
-func (t *Tree) keepLeft(s splitter, at int, no page.No) error {
-	old := at // number of existing entries that stay
-	if s.i < at {
-		old--
+func (t *Tree) keepLeft(s splitter, leftCount int, no page.No) error {
+	keptCount := leftCount // number of existing entries that stay
+	if s.newIndex < leftCount {
+		keptCount--
 	}
-	if old == s.n.count() {
+	if keptCount == s.node.slotCount() {
 		return nil
 	}
-	n, err := t.copyAny(no)
+	n, err := t.copyValidated(no)
 	if err != nil {
 		return err
 	}
-	if old == 0 { // only the new entry stays
+	if keptCount == 0 { // only the new entry stays
 		page.SetLower(n, page.HeaderBytes)
 		page.SetUpper(n, page.SizeBytes)
 		page.SetDead(n, 0)
-	} else if !n.truncate(old) {
-		return corrupt(no, entryReason)
+	} else if !n.truncate(keptCount) {
+		return newCorruptError(no, entryReason)
 	}
-	if s.i < at {
-		return t.insertDefragmenting(n, s.i, s.e)
+	if s.newIndex < leftCount {
+		return t.insertDefragmenting(n, s.newIndex, s.newEntry)
 	}
 	return nil
 }

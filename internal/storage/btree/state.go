@@ -38,7 +38,7 @@ func AppendState(dst []byte, s State) []byte {
 // *CorruptError if src is too short or the fields are inconsistent.
 func DecodeState(src []byte) (State, []byte, error) {
 	if len(src) < StateBytes {
-		return State{}, nil, corrupt(0, "tree state is cut short")
+		return State{}, nil, newCorruptError(0, "tree state is cut short")
 	}
 	s := State{
 		Root:          page.No(binary.LittleEndian.Uint64(src)),
@@ -49,7 +49,7 @@ func DecodeState(src []byte) (State, []byte, error) {
 		OverflowPages: binary.LittleEndian.Uint64(src[33:]),
 	}
 	if (s.Root == 0) != (s.Depth == 0) || s.Depth > depthMax {
-		return State{}, nil, corrupt(s.Root, depthReason)
+		return State{}, nil, newCorruptError(s.Root, depthReason)
 	}
 	return s, src[StateBytes:], nil
 }

@@ -14,8 +14,8 @@ import (
 type Tree struct {
 	pages    Pages
 	state    State
-	path     [depthMax]step // path of the last descend: the page and the index in it for each level, from the root
-	lastGet  lookup
+	path     [depthMax]pathStep // path of the last descend: the page and the index in it for each level, from the root
+	lastGet  cachedLookup
 	sameLeaf bool // the last two keys were in the same leaf and path still leads there, so try that leaf first
 	// recentLeaves are the last leaves searched, which are probably in the CPU cache. There are two
 	// because an update deletes at one end of an index and inserts at the other.
@@ -42,7 +42,7 @@ func (t *Tree) View() View { return View{pages: t.pages, state: t.state} }
 
 // cachedLookup holds the result of the last Get. If the next operation is for the same key, it need
 // not descend again: Tree.path is still valid, because only modifications move entries.
-type lookup struct {
+type cachedLookup struct {
 	key   []byte // empty if the tree has been modified since
 	found bool
 }
@@ -62,7 +62,7 @@ func (t *Tree) Get(key []byte) (value []byte, ok bool, err error) {
 	}
 	e, ok := leaf.entry(i)
 	if !ok {
-		return nil, false, corrupt(page.Number(leaf), entryReason)
+		return nil, false, newCorruptError(page.Number(leaf), entryReason)
 	}
 	value, err = readValue(t.pages, e)
 	return value, err == nil, err
@@ -73,9 +73,9 @@ func (t *Tree) find(key []byte) (leaf node, i int, found bool, err error) {
 	if len(t.lastGet.key) == 0 || !bytes.Equal(t.lastGet.key, key) {
 		return t.descend(key)
 	}
-	at := t.path[t.state.Depth-1]
-	leaf, err = load(t.pages, at.no, page.Leaf)
-	return leaf, at.i, t.lastGet.found, err
+	leafStep := t.path[t.state.Depth-1]
+	leaf, err = load(t.pages, leafStep.no, page.Leaf)
+	return leaf, leafStep.childIndex, t.lastGet.found, err
 }
 
 // Put inserts or replaces the value of key. It copies both slices, which must not point into this
@@ -132,30 +132,30 @@ func (t *Tree) createRoot(key, value []byte) error {
 func (t *Tree) descend(key []byte) (leaf node, i int, found bool, err error) {
 	t.lastGet.key = t.lastGet.key[:0] // the cached lookup depends on the path, which is about to change
 	no := t.state.Root
-	last := int(t.state.Depth) - 1
-	if last < 0 || last >= depthMax {
-		return nil, 0, false, corrupt(no, depthReason)
+	leafLevel := int(t.state.Depth) - 1
+	if leafLevel < 0 || leafLevel >= depthMax {
+		return nil, 0, false, newCorruptError(no, depthReason)
 	}
 	inLeaf, err := t.inCurrentLeaf(key)
 	if err != nil {
 		return nil, 0, false, err
 	}
 	if inLeaf {
-		return t.searchLeaf(t.path[last].no, key)
+		return t.searchLeaf(t.path[leafLevel].no, key)
 	}
-	prevLeaf := t.path[last].no
-	for level := range last {
+	prevLeaf := t.path[leafLevel].no
+	for level := range leafLevel {
 		n, err := load(t.pages, no, page.Branch)
 		if err != nil {
 			return nil, 0, false, err
 		}
-		i, ok := n.childFor(key)
+		i, ok := n.findChild(key)
 		if !ok {
-			return nil, 0, false, corrupt(no, entryReason)
+			return nil, 0, false, newCorruptError(no, entryReason)
 		}
-		t.path[level] = step{no, i}
+		t.path[level] = pathStep{no, i}
 		if no, ok = n.child(i); !ok {
-			return nil, 0, false, corrupt(t.path[level].no, entryReason)
+			return nil, 0, false, newCorruptError(t.path[level].no, entryReason)
 		}
 	}
 	t.sameLeaf = no == prevLeaf
@@ -170,13 +170,13 @@ func (t *Tree) searchLeaf(no page.No, key []byte) (leaf node, i int, found bool,
 	}
 	var ok bool
 	if no == t.recentLeaves[0] || no == t.recentLeaves[1] {
-		i, found, ok = leaf.bisect(0, leaf.count(), key)
+		i, found, ok = leaf.bisect(0, leaf.slotCount(), key)
 	} else {
 		i, found, ok = leaf.search(0, key)
 		t.recentLeaves = [2]page.No{no, t.recentLeaves[0]}
 	}
-	t.path[t.state.Depth-1] = step{no, i}
-	return leaf, i, found, entryErrorUnless(ok, no)
+	t.path[t.state.Depth-1] = pathStep{no, i}
+	return leaf, i, found, checkEntry(ok, no)
 }
 
 // inCurrentLeaf reports whether key is in the range of the leaf at the end of t.path, which lets
@@ -186,14 +186,14 @@ func (t *Tree) inCurrentLeaf(key []byte) (bool, error) {
 	if !t.sameLeaf || t.state.Depth < 2 {
 		return false, nil
 	}
-	at := t.path[t.state.Depth-2]
-	parent, err := load(t.pages, at.no, page.Branch)
-	if err != nil || at.i < 1 || at.i+1 >= parent.count() {
+	parentStep := t.path[t.state.Depth-2]
+	parent, err := load(t.pages, parentStep.no, page.Branch)
+	if err != nil || parentStep.childIndex < 1 || parentStep.childIndex+1 >= parent.slotCount() {
 		return false, err
 	}
-	low, ok := parent.compareAt(at.i, key)
-	high, ok2 := parent.compareAt(at.i+1, key)
-	return ok && ok2 && low <= 0 && high > 0, nil
+	low, ok := parent.compareAt(parentStep.childIndex, key)
+	high, highOK := parent.compareAt(parentStep.childIndex+1, key)
+	return ok && highOK && low <= 0 && high > 0, nil
 }
 
 // newEntry returns the leaf entry for key and value. It writes a long value to a new overflow run.
@@ -201,7 +201,7 @@ func (t *Tree) newEntry(key, value []byte) (entry, error) {
 	if len(value) <= inlineBytesMax {
 		return entry{key: key, value: value}, nil
 	}
-	r, err := t.makeRun(value)
+	r, err := t.allocRun(value)
 	if err != nil {
 		return entry{}, err
 	}
@@ -211,7 +211,7 @@ func (t *Tree) newEntry(key, value []byte) (entry, error) {
 // refEntry returns the entry of a key whose value is in an overflow run.
 func refEntry(key []byte, r overflowRef) entry {
 	value := make([]byte, refBytes)
-	r.put(value)
+	r.encode(value)
 	return entry{key: key, value: value, overflow: true}
 }
 
@@ -220,7 +220,7 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 	no := t.path[t.state.Depth-1].no
 	old, ok := leaf.entry(i)
 	if !ok {
-		return corrupt(no, entryReason)
+		return newCorruptError(no, entryReason)
 	}
 	if !old.overflow && bytes.Equal(old.value, value) {
 		return nil
@@ -239,7 +239,7 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 	old, _ = leaf.entry(i) // reload it from the copy
 	fits, ok := leaf.replace(i, old, e)
 	if fits || !ok {
-		return entryErrorUnless(ok, no)
+		return checkEntry(ok, no)
 	}
 	if leaf.hasOneEntry() { // the only entry always fits once its old bytes are dropped
 		page.SetLower(leaf, page.HeaderBytes)
@@ -249,7 +249,7 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 		return nil
 	}
 	if !leaf.remove(i) {
-		return corrupt(no, entryReason)
+		return newCorruptError(no, entryReason)
 	}
 	return t.insert(leaf, i, e)
 }
@@ -277,24 +277,24 @@ func (t *Tree) replacementEntry(old entry, value []byte) (entry, error) {
 func (t *Tree) insert(n node, i int, e entry) error {
 	for level := int(t.state.Depth) - 1; ; level-- {
 		no := t.path[level].no
-		if n.free() >= e.sizeWithSlot() {
-			return t.insertCopied(no, i, e)
+		if n.freeBytes() >= e.sizeWithSlot() {
+			return t.copyAndInsert(no, i, e)
 		}
 		var err error
 		if n, i, err = t.withoutGaps(n, i); err != nil {
 			return err
 		}
-		if n.free() >= e.sizeWithSlot() { // removing the gaps has freed enough space
-			return t.insertCopied(no, i, e)
+		if n.freeBytes() >= e.sizeWithSlot() { // removing the gaps has freed enough space
+			return t.copyAndInsert(no, i, e)
 		}
-		up, err := t.split(n, level, i, e)
+		parentEntry, err := t.split(n, level, i, e)
 		if err != nil {
 			return err
 		}
 		if level == 0 {
-			return t.growRoot(up)
+			return t.growRoot(parentEntry)
 		}
-		i, e = t.path[level-1].i+1, up
+		i, e = t.path[level-1].childIndex+1, parentEntry
 		if n, err = load(t.pages, t.path[level-1].no, page.Branch); err != nil {
 			return err
 		}
@@ -304,10 +304,10 @@ func (t *Tree) insert(n node, i int, e entry) error {
 // withoutGaps returns n without gaps, and the new index of slot i. If n had gaps, the result is a
 // writable copy.
 func (t *Tree) withoutGaps(n node, i int) (node, int, error) {
-	if n.isBranch() || n.entries() == n.count() {
+	if n.isBranch() || n.entryCount() == n.slotCount() {
 		return n, i, nil
 	}
-	n, err := t.copyAny(page.Number(n))
+	n, err := t.copyValidated(page.Number(n))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -317,8 +317,8 @@ func (t *Tree) withoutGaps(n node, i int) (node, int, error) {
 
 // copyAndInsert copies page no and inserts e at index i. The page must have enough free space,
 // though it may be fragmented.
-func (t *Tree) insertCopied(no page.No, i int, e entry) error {
-	n, err := t.copyAny(no)
+func (t *Tree) copyAndInsert(no page.No, i int, e entry) error {
+	n, err := t.copyValidated(no)
 	if err != nil {
 		return err
 	}
@@ -330,7 +330,7 @@ func (t *Tree) insertCopied(no page.No, i int, e entry) error {
 func (t *Tree) insertDefragmenting(n node, i int, e entry) error {
 	if n.contiguousFree() < e.sizeWithSlot() {
 		if !n.defragment(t.scratchPage()) || n.contiguousFree() < e.sizeWithSlot() {
-			return corrupt(page.Number(n), "entries take more bytes than the header says")
+			return newCorruptError(page.Number(n), "entries take more bytes than the header says")
 		}
 	}
 	n.insert(i, e)
@@ -339,7 +339,7 @@ func (t *Tree) insertDefragmenting(n node, i int, e entry) error {
 
 // growRoot creates a new root above the old root and parentEntry, the entry for the page that was
 // split off from it.
-func (t *Tree) growRoot(up entry) error {
+func (t *Tree) growRoot(parentEntry entry) error {
 	no, n, err := t.newPage(page.Branch)
 	if err != nil {
 		return err
@@ -347,7 +347,7 @@ func (t *Tree) growRoot(up entry) error {
 	var child [childBytes]byte
 	binary.LittleEndian.PutUint64(child[:], uint64(t.state.Root))
 	n.insert(0, entry{value: child[:]})
-	n.insert(1, up)
+	n.insert(1, parentEntry)
 	t.state.Root = no
 	t.state.Depth++
 	return nil
@@ -388,7 +388,7 @@ func (t *Tree) copyNode(no page.No, kind page.Kind) (node, error) {
 }
 
 // copyValidated is like copyNode, for a page whose header was already validated.
-func (t *Tree) copyAny(no page.No) (node, error) {
+func (t *Tree) copyValidated(no page.No) (node, error) {
 	p, err := t.pages.Copy(no)
 	if err != nil {
 		return nil, err

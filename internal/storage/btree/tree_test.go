@@ -182,28 +182,28 @@ func TestTree_MatchesMap(t *testing.T) {
 func wantSeek(t fatalHelper, view btree.View, model map[string]string, key string) {
 	t.Helper()
 	keys := slices.Sorted(maps.Keys(model))
-	at, _ := slices.BinarySearch(keys, key)
+	index, _ := slices.BinarySearch(keys, key)
 	c := view.Cursor()
-	if got, want := c.Seek([]byte(key)), at < len(keys); got != want || c.Err() != nil {
+	if got, want := c.Seek([]byte(key)), index < len(keys); got != want || c.Err() != nil {
 		t.Fatalf("Seek(%.40q) = %v, %v; want %v", key, got, c.Err(), want)
 	}
-	if c.Valid() && string(c.Key()) != keys[at] {
-		t.Fatalf("Seek(%.40q) is on %.40q, want %.40q", key, c.Key(), keys[at])
+	if c.Valid() && string(c.Key()) != keys[index] {
+		t.Fatalf("Seek(%.40q) is on %.40q, want %.40q", key, c.Key(), keys[index])
 	}
-	if got, want := c.Prev(), at > 0; got != want {
+	if got, want := c.Prev(), index > 0; got != want {
 		t.Fatalf("Prev after Seek(%.40q) = %v, want %v", key, got, want)
 	}
-	if c.Valid() && string(c.Key()) != keys[at-1] {
-		t.Fatalf("Prev after Seek(%.40q) is on %.40q, want %.40q", key, c.Key(), keys[at-1])
+	if c.Valid() && string(c.Key()) != keys[index-1] {
+		t.Fatalf("Prev after Seek(%.40q) is on %.40q, want %.40q", key, c.Key(), keys[index-1])
 	}
-	if got, want := c.Next(), at < len(keys); got != want {
+	if got, want := c.Next(), index < len(keys); got != want {
 		t.Fatalf("Next after Prev after Seek(%.40q) = %v, want %v", key, got, want)
 	}
 }
 
 func TestPut_RefusesKeysAndValuesOutOfBounds(t *testing.T) {
 	tree := btree.New(newMemPages(), btree.State{})
-	f := func(bytes int, want fault.Kind) {
+	wantKeyRejected := func(bytes int, want fault.Kind) {
 		t.Helper()
 		err := tree.Put(make([]byte, bytes), nil)
 		var sizeErr *btree.KeySizeError
@@ -211,8 +211,8 @@ func TestPut_RefusesKeysAndValuesOutOfBounds(t *testing.T) {
 			t.Errorf("key of %d bytes: %v, want *KeySizeError of kind %v", bytes, err, want)
 		}
 	}
-	f(0, fault.Invalid)
-	f(btree.KeyBytesMax+1, fault.TooLarge)
+	wantKeyRejected(0, fault.Invalid)
+	wantKeyRejected(btree.KeyBytesMax+1, fault.TooLarge)
 	if debug.SetMemoryLimit(-1) < 2*btree.ValueBytesMax {
 		t.Skip("the memory limit is too low to allocate an oversized value")
 	}
@@ -240,7 +240,7 @@ func TestGet_InvalidKeysAreNotFound(t *testing.T) {
 
 func TestPut_SequentialInsertsFillPages(t *testing.T) {
 	const count = 20_000
-	f := func(name string, key func(i int) uint64) {
+	check := func(name string, key func(i int) uint64) {
 		t.Helper()
 		pages := newMemPages()
 		tree := btree.New(pages, btree.State{})
@@ -253,10 +253,10 @@ func TestPut_SequentialInsertsFillPages(t *testing.T) {
 			t.Errorf("%s: %d leaves, want at most %d", name, got, limit)
 		}
 	}
-	f("ascending", func(i int) uint64 { return uint64(i) })
-	f("descending", func(i int) uint64 { return uint64(count - i) })
-	f("four interleaved ascending sequences", func(i int) uint64 { return uint64(i%4)<<40 + uint64(i/4) })
-	f("eight ascending runs in descending order", func(i int) uint64 { return uint64(8-i/2500)<<40 + uint64(i) })
+	check("ascending", func(i int) uint64 { return uint64(i) })
+	check("descending", func(i int) uint64 { return uint64(count - i) })
+	check("four interleaved ascending sequences", func(i int) uint64 { return uint64(i%4)<<40 + uint64(i/4) })
+	check("eight ascending runs in descending order", func(i int) uint64 { return uint64(8-i/2500)<<40 + uint64(i) })
 }
 
 func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
@@ -265,7 +265,7 @@ func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
 	for i := range 5000 {
 		mustPut(t, tree, fmt.Sprintf("key/%06d", i*2), "value of one length")
 	}
-	changed := func(op func()) (pageCount, byteCount int) {
+	measureChanges := func(op func()) (pageCount, byteCount int) {
 		pages.commit(t)
 		before := map[page.No][]byte{}
 		for no, run := range pages.runs {
@@ -286,22 +286,22 @@ func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
 		}
 		return pageCount, byteCount
 	}
-	f := func(name string, pagesMax, bytesMax int, op func()) {
+	wantAtMost := func(name string, pagesMax, bytesMax int, op func()) {
 		t.Helper()
-		if gotPages, gotBytes := changed(op); gotPages > pagesMax || gotBytes > bytesMax {
+		if gotPages, gotBytes := measureChanges(op); gotPages > pagesMax || gotBytes > bytesMax {
 			t.Errorf("%s: %d pages and %d bytes changed, want at most %d and %d", name, gotPages, gotBytes, pagesMax, bytesMax)
 		}
 	}
 	copies := pages.copies
-	f("the same value", 0, 0, func() { mustPut(t, tree, "key/000100", "value of one length") })
+	wantAtMost("the same value", 0, 0, func() { mustPut(t, tree, "key/000100", "value of one length") })
 	if pages.copies != copies {
 		t.Error("putting the same value copied a page")
 	}
-	f("a value of the same length", 1, 19, func() { mustPut(t, tree, "key/000100", "VALUE OF ONE LENGTH") })
-	f("a shorter value", 1, 24, func() { mustPut(t, tree, "key/000100", "short") })
-	f("a longer value", 1, 60, func() { mustPut(t, tree, "key/009998", "a value that is longer than before") })
-	f("a key at the end", 1, 60, func() { mustPut(t, tree, "key/009999", "value of one length") })
-	f("a key in the middle", 1, 600, func() { mustPut(t, tree, "key/009991", "value of one length") })
+	wantAtMost("a value of the same length", 1, 19, func() { mustPut(t, tree, "key/000100", "VALUE OF ONE LENGTH") })
+	wantAtMost("a shorter value", 1, 24, func() { mustPut(t, tree, "key/000100", "short") })
+	wantAtMost("a longer value", 1, 60, func() { mustPut(t, tree, "key/009998", "a value that is longer than before") })
+	wantAtMost("a key at the end", 1, 60, func() { mustPut(t, tree, "key/009999", "value of one length") })
+	wantAtMost("a key in the middle", 1, 600, func() { mustPut(t, tree, "key/009991", "value of one length") })
 }
 
 func TestPut_GrowsOnlyEntryOfFragmentedPage(t *testing.T) {
@@ -333,7 +333,7 @@ func TestDecodeState_RejectsInvalidState(t *testing.T) {
 	if got, rest, err := btree.DecodeFixedState(append(data, 9)); err != nil || got != valid || !bytes.Equal(rest, []byte{9}) {
 		t.Errorf("DecodeFixedState = %+v, rest %v, %v, want the encoded state and rest [9]", got, rest, err)
 	}
-	f := func(name string, data []byte) {
+	wantCorrupt := func(name string, data []byte) {
 		t.Helper()
 		var corruptErr *btree.CorruptError
 		if _, _, err := btree.DecodeFixedState(data); !errors.As(err, &corruptErr) {
@@ -341,30 +341,30 @@ func TestDecodeState_RejectsInvalidState(t *testing.T) {
 		}
 	}
 	for n := range data {
-		f(fmt.Sprintf("%d bytes", n), data[:n])
+		wantCorrupt(fmt.Sprintf("%d bytes", n), data[:n])
 	}
-	change := func(at int, b byte) []byte {
+	withByte := func(index int, b byte) []byte {
 		changed := bytes.Clone(data)
-		changed[at] = b
+		changed[index] = b
 		return changed
 	}
-	f("depth 0 with a root", change(8, 0))
-	f("depth 25", change(8, 25))
-	f("values of 65 bytes", change(41, 65))
+	wantCorrupt("depth 0 with a root", withByte(8, 0))
+	wantCorrupt("depth 25", withByte(8, 25))
+	wantCorrupt("values of 65 bytes", withByte(41, 65))
 }
 
 func TestErrors_IncludeDetails(t *testing.T) {
-	f := func(err error, want string) {
+	wantMessage := func(err error, want string) {
 		t.Helper()
 		if got := err.Error(); !strings.Contains(got, want) {
 			t.Errorf("Error() = %q, want it to contain %q", got, want)
 		}
 	}
-	f(&btree.KeySizeError{Bytes: 3000}, "3000")
-	f(&btree.ValueSizeError{Bytes: 7, Want: 8}, "takes 8")
-	f(&btree.DepthError{Depth: 24}, "24 levels")
-	f(&btree.CorruptError{Page: 7, Reason: "r"}, "page 7: r")
-	f(&btree.CorruptError{Reason: "r"}, "tree: r")
+	wantMessage(&btree.KeySizeError{Bytes: 3000}, "3000")
+	wantMessage(&btree.ValueSizeError{Bytes: 7, Want: 8}, "takes 8")
+	wantMessage(&btree.DepthError{Depth: 24}, "24 levels")
+	wantMessage(&btree.CorruptError{Page: 7, Reason: "r"}, "page 7: r")
+	wantMessage(&btree.CorruptError{Reason: "r"}, "tree: r")
 	if got := fault.Of(&btree.DepthError{}); got != fault.TooLarge {
 		t.Errorf("kind of DepthError = %v, want TooLarge", got)
 	}
@@ -374,7 +374,7 @@ func TestPut_KeepsOverflowRunOfTheSameLength(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	mustPut(t, tree, "k", strings.Repeat("a", 20_000))
-	f := func(size int, wantPages uint64) {
+	putAndCheck := func(size int, wantPages uint64) {
 		t.Helper()
 		pages.commit(t)
 		value := strings.Repeat("b", size)
@@ -385,12 +385,12 @@ func TestPut_KeepsOverflowRunOfTheSameLength(t *testing.T) {
 			t.Errorf("value of %d bytes: %d overflow pages, want %d", size, got, wantPages)
 		}
 	}
-	f(20_000, 3)
-	f(19_000, 3)
-	f(9_000, 2)
-	f(2_033, 1)
-	f(2_032, 0)
-	f(50_000, 7)
+	putAndCheck(20_000, 3)
+	putAndCheck(19_000, 3)
+	putAndCheck(9_000, 2)
+	putAndCheck(2_033, 1)
+	putAndCheck(2_032, 0)
+	putAndCheck(50_000, 7)
 }
 
 func TestDelete_MergesPages(t *testing.T) {
@@ -528,12 +528,12 @@ func TestTree_PropagatesPageErrors(t *testing.T) {
 		}
 		return nil
 	}
-	count := newMemPages()
-	count.failAt = 1 << 30
-	if err := workload(count); err != nil {
+	countingPages := newMemPages()
+	countingPages.failAt = 1 << 30
+	if err := workload(countingPages); err != nil {
 		t.Fatal(err)
 	}
-	calls := 1<<30 - count.failAt
+	calls := 1<<30 - countingPages.failAt
 	for i := 1; i <= calls; i += 1 + i/50 {
 		pages := newMemPages()
 		pages.failAt = i

@@ -33,13 +33,13 @@ func (v View) Get(key []byte) (value []byte, ok bool, err error) {
 		if err != nil {
 			return nil, false, err
 		}
-		i, ok := n.childFor(key)
+		i, ok := n.findChild(key)
 		if !ok {
-			return nil, false, corrupt(no, entryReason)
+			return nil, false, newCorruptError(no, entryReason)
 		}
 		child, ok := n.child(i)
 		if !ok {
-			return nil, false, corrupt(no, entryReason)
+			return nil, false, newCorruptError(no, entryReason)
 		}
 		no = child
 	}
@@ -49,11 +49,11 @@ func (v View) Get(key []byte) (value []byte, ok bool, err error) {
 	}
 	i, found, ok := n.search(0, key)
 	if !found || !ok {
-		return nil, false, entryErrorUnless(ok, no)
+		return nil, false, checkEntry(ok, no)
 	}
 	e, ok := n.entry(i)
 	if !ok {
-		return nil, false, corrupt(no, entryReason)
+		return nil, false, newCorruptError(no, entryReason)
 	}
 	value, err = readValue(v.pages, e)
 	return value, err == nil, err
@@ -64,9 +64,9 @@ const entryReason = "an entry does not lie in the page as it must"
 
 // checkEntry returns nil if ok is true, and otherwise a *CorruptError for a malformed entry in page
 // no.
-func entryErrorUnless(ok bool, no page.No) error {
+func checkEntry(ok bool, no page.No) error {
 	if ok {
 		return nil
 	}
-	return corrupt(no, entryReason)
+	return newCorruptError(no, entryReason)
 }

@@ -14,7 +14,7 @@ type background struct {
 
 // scheduleTraining makes the training goroutine train a dictionary for each name that is due, and
 // starts the goroutine if necessary.
-func (s *Service) trainSoon() {
+func (s *Service) scheduleTraining() {
 	b := &s.background
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -63,7 +63,7 @@ func BenchmarkDecompress(b *testing.B) {
 	s.view(b, func(tx *storage.ReadTx) {
 		var all [][]byte
 		for i := range 256 {
-			all = append(all, storedIn(b, tx, "new"+string(rune('a'+i%26))+string(rune('0'+i/26))))
+			all = append(all, storedValue(b, tx, "new"+string(rune('a'+i%26))+string(rune('0'+i/26))))
 		}
 		b.Run("value=order/dictionary=trained", func(b *testing.B) {
 			dst := make([]byte, 0, 4<<10)

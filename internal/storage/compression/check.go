@@ -27,21 +27,21 @@ func CheckCounts(tx storage.Tx, counted map[uint32]uint64) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{tx: tx, yield: yield}
 		for id, n := range counted {
-			u, found, err := usageIn(tx, id)
+			u, found, err := loadUsage(tx, id)
 			switch {
 			case err != nil:
 				c.report(err)
 			case id != 0 && !found:
 				c.report(&zdict.UnknownDictionaryError{ID: id})
 			}
-			if err == nil && found && u.values != n {
-				c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("%d values need it, and %d are counted", n, u.values)})
+			if err == nil && found && u.refCount != n {
+				c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("%d values need it, and %d are counted", n, u.refCount)})
 			}
 		}
-		for d, err := range dictionariesIn(tx) {
-			u, _, usageErr := usageIn(tx, d.ID)
-			if _, known := counted[d.ID]; err == nil && usageErr == nil && !known && u.values != 0 {
-				c.report(&CorruptError{Dictionary: d.ID, Reason: fmt.Sprintf("no value needs it, and %d are counted", u.values)})
+		for d, err := range registeredDictionaries(tx) {
+			u, _, usageErr := loadUsage(tx, d.ID)
+			if _, known := counted[d.ID]; err == nil && usageErr == nil && !known && u.refCount != 0 {
+				c.report(&CorruptError{Dictionary: d.ID, Reason: fmt.Sprintf("no value needs it, and %d are counted", u.refCount)})
 			}
 		}
 	}
@@ -62,18 +62,18 @@ func (c *checker) report(err error) {
 }
 
 func (c *checker) checkDictionaries() {
-	next, err := nextIDIn(c.tx)
+	next, err := loadNextID(c.tx)
 	c.report(err)
-	for d, err := range dictionariesIn(c.tx) {
+	for d, err := range registeredDictionaries(c.tx) {
 		if err != nil {
 			c.report(err)
 			continue
 		}
 		c.names[d.ID] = d.Name
-		if _, found, err := dictionaryIn(c.tx, d.ID); err != nil || !found {
+		if _, found, err := loadDictionary(c.tx, d.ID); err != nil || !found {
 			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Reason: "it stands under another id"}, err))
 		}
-		if _, found, err := usageIn(c.tx, d.ID); err != nil || !found {
+		if _, found, err := loadUsage(c.tx, d.ID); err != nil || !found {
 			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Reason: "it has no count"}, err))
 		}
 		if d.ID >= next {
@@ -96,7 +96,7 @@ func (c *checker) checkCurrent() {
 		name := string(cursor.Key()[1:])
 		id, err := decodeID(cursor.Value())
 		c.report(err)
-		if dictName, exists := c.names[id]; err == nil && (!exists || dictName != name) {
+		if dictName, registered := c.names[id]; err == nil && (!registered || dictName != name) {
 			c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("%q uses it, which has no such dictionary", name)})
 		}
 	}
@@ -120,26 +120,26 @@ func (c *checker) checkUsages() {
 
 // Dump writes the registry to w as text, in ID order.
 func Dump(w io.Writer, tx storage.Tx) error {
-	for d, err := range dictionariesIn(tx) {
+	for d, err := range registeredDictionaries(tx) {
 		if err != nil {
 			return err
 		}
-		u, _, err := usageIn(tx, d.ID)
+		u, _, err := loadUsage(tx, d.ID)
 		if err != nil {
 			return err
 		}
-		current, err := currentIn(tx, d.Name)
+		current, err := loadCurrentID(tx, d.Name)
 		if err != nil {
 			return err
 		}
-		use := "old values only"
+		purpose := "old values only"
 		if current == d.ID {
-			use = "new values"
+			purpose = "new values"
 		}
 		if _, err := fmt.Fprintf(w,
 			"dictionary %d of %q, for %s: %d bytes, trained %s on %d samples, ratio %.3f, registered by %d, needed by %d\n",
-			d.ID, d.Name, use, len(d.Bytes), d.Trained.Format("2006-01-02T15:04:05.000Z"), d.Samples, d.Ratio,
-			u.registeredTx, u.values); err != nil {
+			d.ID, d.Name, purpose, len(d.Bytes), d.Trained.Format("2006-01-02T15:04:05.000Z"), d.Samples, d.Ratio,
+			u.registeredTx, u.refCount); err != nil {
 			return err
 		}
 	}

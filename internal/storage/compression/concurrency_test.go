@@ -31,13 +31,13 @@ func TestService_ReadsDuringBackgroundTraining(t *testing.T) {
 		t.Fatal(err)
 	}
 	svc, err := compression.Open(compression.Options{
-		Env: env, FS: disk, Dir: storagetest.Dir, Rand: seeded(), TrainAfterValues: 64,
+		Env: env, FS: disk, Dir: storagetest.Dir, Rand: newSeededRand(), TrainAfterValues: 64,
 		Now: func() time.Time { return time.Unix(0, 0) }, Wipe: true,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &store{disk: disk, env: env, svc: svc}
+	s := &testStore{disk: disk, env: env, svc: svc}
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
 	for range 3 {
@@ -48,7 +48,7 @@ func TestService_ReadsDuringBackgroundTraining(t *testing.T) {
 					return
 				default:
 				}
-				if err := s.readSome(n); err != nil {
+				if err := s.readOneOrder(n); err != nil {
 					t.Error(err)
 					return
 				}
@@ -80,7 +80,7 @@ func TestService_ReadsDuringBackgroundTraining(t *testing.T) {
 }
 
 // highestDictionary returns the highest ID of any current dictionary.
-func (s *store) highestDictionary() int {
+func (s *testStore) highestDictionary() int {
 	highest := 0
 	for _, n := range s.svc.Stats().Names {
 		highest = max(highest, int(n.Dictionary))
@@ -88,7 +88,7 @@ func (s *store) highestDictionary() int {
 	return highest
 }
 
-func (s *store) readSome(n int) error {
+func (s *testStore) readOneOrder(n int) error {
 	return s.env.View(func(tx *storage.ReadTx) error {
 		tree, found := tx.Tree(valuesTree)
 		if !found {
@@ -108,11 +108,11 @@ func (s *store) readSome(n int) error {
 
 // A transaction may begin before the previous one is durable, and then uses the dictionary that the
 // previous one registered.
-func TestSession_NextBeginsBeforeCommitted(t *testing.T) {
+func TestSession_UsesDictionaryOfPendingCommit(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
 	all := map[string][]byte{}
-	finish := func() {}
+	finishPrevious := func() {}
 	for round := range 20 {
 		w := s.begin(t)
 		for i := range 64 {
@@ -123,12 +123,12 @@ func TestSession_NextBeginsBeforeCommitted(t *testing.T) {
 				t.Fatalf("%q reads as %q in its own transaction, want the value that was put", key, got)
 			}
 		}
-		finish()
+		finishPrevious()
 		pending, err := w.tx.CommitAsync()
 		if err != nil {
 			t.Fatal(err)
 		}
-		finish = func() {
+		finishPrevious = func() {
 			if err := pending.Wait(); err != nil {
 				t.Fatal(err)
 			}
@@ -138,16 +138,16 @@ func TestSession_NextBeginsBeforeCommitted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	finish()
-	if s.statsOf(t, "Orders").Dictionary != 1 {
-		t.Errorf("dictionary %d, want 1", s.statsOf(t, "Orders").Dictionary)
+	finishPrevious()
+	if s.nameStats(t, "Orders").Dictionary != 1 {
+		t.Errorf("dictionary %d, want 1", s.nameStats(t, "Orders").Dictionary)
 	}
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 }
 
 // If a commit fails while another transaction already builds on it, both are lost. So is the
 // registration of the dictionary that the first one added and the second one used.
-func TestSession_FailsWithTheCommitItBuildsOn(t *testing.T) {
+func TestSession_IsLostWhenPendingCommitFails(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	s := openStore(t, disk, compression.Options{})
 	defer s.close(t)
@@ -167,7 +167,7 @@ func TestSession_FailsWithTheCommitItBuildsOn(t *testing.T) {
 	second := s.begin(t)
 	second.put(t, "Orders", "second", orders.Next())
 	for _, key := range []string{"first", "second"} {
-		if h, _, err := zdict.DecodeHeader(storedIn(t, second.tx, key)); err != nil || h.Dictionary != 1 {
+		if h, _, err := zdict.DecodeHeader(storedValue(t, second.tx, key)); err != nil || h.Dictionary != 1 {
 			t.Fatalf("%q: %+v, %v, want dictionary 1", key, h, err)
 		}
 		s.read(t, second.tx, key)
@@ -185,18 +185,18 @@ func TestSession_FailsWithTheCommitItBuildsOn(t *testing.T) {
 
 	s.check(t)
 	maps.Copy(all, s.putMany(t, "Orders", "new", orders, 20))
-	if s.dictionaryOf(t, "newa0") != 1 {
-		t.Errorf("dictionary %d, want 1", s.dictionaryOf(t, "newa0"))
+	if s.dictionaryID(t, "newa0") != 1 {
+		t.Errorf("dictionary %d, want 1", s.dictionaryID(t, "newa0"))
 	}
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.reopen(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.check(t)
 }
 
 // With more names than cached encoders and decoders, each name still gets its dictionary, and
 // memory stays bounded.
-func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
+func TestService_BoundsCachedEncodersAndDecoders(t *testing.T) {
 	tiertest.Medium(t)
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)
@@ -219,7 +219,7 @@ func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
 		put(i, 2)
 	}
 	for range 2 {
-		s.wantAll(t, all)
+		s.wantValues(t, all)
 	}
 	s.update(t, func(w *writeTx) { // all names in one transaction
 		for i := range names {
@@ -231,7 +231,7 @@ func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
 			t.Errorf("the session holds %d encoders, want at most %d", got, compression.EncodersMax)
 		}
 	})
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	decoders, encoders := s.svc.CachedCoders()
 	if decoders > compression.DecodersCachedMax+1 || encoders > compression.EncodersMax || decoders < 2 || encoders < 2 {
 		t.Errorf("%d decoders and %d encoders are cached, want at least 2 of each and no more than the limits", decoders, encoders)

@@ -16,16 +16,16 @@ import (
 // could be read is returned even if there is an error.
 func ReadCopies(fsys vfs.FS, dir string, sealer zdict.Sealer) (zdict.Copies, error) {
 	var all zdict.Copies
-	var problems error
+	var errs error
 	for _, name := range zdict.CopyNames() {
 		c, err := readCopy(fsys, path.Join(dir, name), sealer)
 		if err != nil {
-			problems = errors.Join(problems, fmt.Errorf("read %q: %w", name, err))
+			errs = errors.Join(errs, fmt.Errorf("read %q: %w", name, err))
 			continue
 		}
 		all = zdict.MergeCopies(all, c)
 	}
-	return all, problems
+	return all, errs
 }
 
 func readCopy(fsys vfs.FS, name string, sealer zdict.Sealer) (zdict.Copies, error) {
@@ -50,7 +50,7 @@ func coversRegistry(c zdict.Copies, tx storage.Tx) bool {
 	for _, d := range c.Dictionaries {
 		known[d.ID] = true
 	}
-	for d, err := range dictionariesIn(tx) {
+	for d, err := range registeredDictionaries(tx) {
 		if err != nil || !known[d.ID] {
 			return false
 		}
@@ -93,7 +93,7 @@ func (s *Service) collectCopies(added *zdict.Dictionary) (zdict.Copies, error) {
 		c.Dictionaries = append(c.Dictionaries, *added)
 	}
 	err := s.opts.Env.View(func(tx *storage.ReadTx) error {
-		for d, err := range dictionariesIn(tx) {
+		for d, err := range registeredDictionaries(tx) {
 			if err != nil {
 				return err
 			}

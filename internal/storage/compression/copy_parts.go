@@ -16,22 +16,22 @@ type usagePart struct{}
 
 func (usagePart) Names() []string { return []string{valuesTree} }
 
-func (usagePart) Entries(from storage.Tx) uint64 {
-	tree, _ := from.FixedTree(valuesTree)
+func (usagePart) Entries(src storage.Tx) uint64 {
+	tree, _ := src.FixedTree(valuesTree)
 	return tree.Entries()
 }
 
 func (usagePart) Copy(b *storage.Batch) (done bool, err error) {
-	from, _ := b.From.FixedTree(valuesTree)
-	to, err := b.To.WriteFixedTree(valuesTree, usageBytes)
+	src, _ := b.From.FixedTree(valuesTree)
+	dst, err := b.To.WriteFixedTree(valuesTree, usageBytes)
 	if err != nil {
 		return false, err
 	}
-	c := from.Cursor()
+	c := src.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
 		u := decodeUsage(c.Value())
 		u.registeredTx = b.To.ID()
-		if err := to.Put(c.Key(), appendUsage(nil, u)); err != nil {
+		if err := dst.Put(c.Key(), appendUsage(nil, u)); err != nil {
 			return false, err
 		}
 		b.Count()

@@ -61,7 +61,7 @@ func recordHistory(t *testing.T) *history {
 			}
 		}
 	}
-	if n := s.statsOf(t, "Orders").Dictionary; n < 2 {
+	if n := s.nameStats(t, "Orders").Dictionary; n < 2 {
 		t.Fatalf("the history ends with dictionary %d, want two trainings", n)
 	}
 	s.close(t)
@@ -70,7 +70,7 @@ func recordHistory(t *testing.T) *history {
 
 // recoverableRange returns the range of commit counts that recovery may find after a power cut at
 // operation op.
-func (h *history) allowed(op int) (from, to int) {
+func (h *history) recoverableRange(op int) (from, to int) {
 	for from < len(h.acked) && h.acked[from] <= op {
 		from++
 	}
@@ -93,9 +93,9 @@ func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 	for i := range images {
 		op := h.disk.OpCount() * i / images
 		mode := memfs.CrashModes()[i%4]
-		from, to := h.allowed(op)
+		from, to := h.recoverableRange(op)
 		crashed := h.disk.CrashAt(op, mode, uint64(i))
-		found := wantOneOf(t, fmt.Sprintf("image %d, operation %d, %v", i, op, mode), crashed, h.states[from:to+1])
+		found := recoverAndMatchState(t, fmt.Sprintf("image %d, operation %d, %v", i, op, mode), crashed, h.states[from:to+1])
 		if t.Failed() {
 			t.Fatalf("image %d, operation %d, %v: %d commits confirmed, state %d found", i, op, mode, from, from+found)
 		}
@@ -105,7 +105,7 @@ func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 
 // recoverAndMatchState recovers a disk, checks that it holds one of states, and returns the index
 // of that state.
-func wantOneOf(t *testing.T, image string, disk *memfs.FS, states []map[string][]byte) int {
+func recoverAndMatchState(t *testing.T, image string, disk *memfs.FS, states []map[string][]byte) int {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(disk))
 	if err != nil {
@@ -118,8 +118,8 @@ func wantOneOf(t *testing.T, image string, disk *memfs.FS, states []map[string][
 	s := openStore(t, disk, compression.Options{})
 	defer s.close(t)
 	found := 0
-	s.view(t, func(tx *storage.ReadTx) { found = whichState(t, s, tx, states) })
-	s.wantAll(t, states[found])
+	s.view(t, func(tx *storage.ReadTx) { found = findState(t, s, tx, states) })
+	s.wantValues(t, states[found])
 	s.check(t)
 	return found
 }
@@ -127,7 +127,7 @@ func wantOneOf(t *testing.T, image string, disk *memfs.FS, states []map[string][
 // checkCopiesBeforeRepair checks the copies as the crash left them, before Open can repair them.
 func checkCopiesBeforeRepair(t *testing.T, disk *memfs.FS, env *storage.Env) {
 	t.Helper()
-	s := &store{disk: disk, env: env}
+	s := &testStore{disk: disk, env: env}
 	s.view(t, func(tx *storage.ReadTx) {
 		needed := map[uint32]uint64{}
 		if tree, found := tx.Tree(valuesTree); found {
@@ -143,18 +143,18 @@ func checkCopiesBeforeRepair(t *testing.T, disk *memfs.FS, env *storage.Env) {
 }
 
 // findState returns the index of the first state whose values all match tx.
-func whichState(t *testing.T, s *store, tx storage.Tx, states []map[string][]byte) int {
+func findState(t *testing.T, s *testStore, tx storage.Tx, states []map[string][]byte) int {
 	t.Helper()
 	for i, state := range states {
 		same := true
 		for key, want := range state {
-			stored := storedIn(t, tx, key)
+			stored := storedValue(t, tx, key)
 			if stored == nil || string(s.read(t, tx, key)) != string(want) {
 				same = false
 				break
 			}
 		}
-		if same && (len(state) > 0 || len(states) == 1 || storedIn(t, tx, "orders/0") == nil) {
+		if same && (len(state) > 0 || len(states) == 1 || storedValue(t, tx, "orders/0") == nil) {
 			return i
 		}
 	}

@@ -84,13 +84,13 @@ func TestDamage_FallsBackToCopies(t *testing.T) {
 		}
 		svc, err := compression.Open(compression.Options{
 			Env: env, FS: damaged, Dir: storagetest.Dir, Logger: slog.New(log), ManualTraining: true,
-			Now: func() time.Time { return time.Unix(0, 0) }, Rand: seeded(),
+			Now: func() time.Time { return time.Unix(0, 0) }, Rand: newSeededRand(),
 		})
 		if err != nil {
 			t.Fatalf("page %d destroyed: %v", no, err)
 		}
-		r, l := readAllPossible(t, svc, env, all, no)
-		readable, lost = readable+r, lost+l
+		pageReadable, pageLost := readSurvivingValues(t, svc, env, all, no)
+		readable, lost = readable+pageReadable, lost+pageLost
 		if err := svc.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +104,7 @@ func TestDamage_FallsBackToCopies(t *testing.T) {
 
 // readSurvivingValues checks every value whose own pages are intact after page no was destroyed,
 // and returns the numbers of readable and lost values.
-func readAllPossible(t *testing.T, svc *compression.Service, env *storage.Env, all map[string][]byte, no int64) (readable, lost int) {
+func readSurvivingValues(t *testing.T, svc *compression.Service, env *storage.Env, all map[string][]byte, no int64) (readable, lost int) {
 	t.Helper()
 	err := env.View(func(tx *storage.ReadTx) error {
 		tree, found := tx.Tree(valuesTree)
@@ -157,7 +157,7 @@ func TestDamage_EachCopyIsEnough(t *testing.T) {
 		}
 		s.view(t, func(tx *storage.ReadTx) {
 			for key, want := range all {
-				got, err := set.Append(nil, storedIn(t, tx, key))
+				got, err := set.Append(nil, storedValue(t, tx, key))
 				if err != nil || !bytes.Equal(got, want) {
 					t.Fatalf("%s: %q: %v", name, key, err)
 				}
@@ -176,18 +176,18 @@ func TestDamage_EachCopyIsEnough(t *testing.T) {
 // Open rewrites copies that are missing, corrupt or outdated. They are not needed until then.
 func TestOpen_RepairsCopies(t *testing.T) {
 	disk, all := flushedDisk(t)
-	one, two := storagetest.Dir+"/"+zdict.CopyNames()[0], storagetest.Dir+"/"+zdict.CopyNames()[1]
-	f := func(what string, corrupt func(disk *memfs.FS)) {
+	firstFile, secondFile := storagetest.Dir+"/"+zdict.CopyNames()[0], storagetest.Dir+"/"+zdict.CopyNames()[1]
+	wantRepaired := func(what string, corrupt func(disk *memfs.FS)) {
 		t.Helper()
 		damaged := disk.AfterCrash(memfs.SyncedOnly, 0)
 		corrupt(damaged)
-		_, before := compression.ReadCopies(damaged, storagetest.Dir, nil)
-		if fault.Of(before) != fault.Corrupt && !isMissing(before) {
-			t.Errorf("%s: ReadCopies error = %v, want corruption or a missing file", what, before)
+		_, readErr := compression.ReadCopies(damaged, storagetest.Dir, nil)
+		if fault.Of(readErr) != fault.Corrupt && !isMissing(readErr) {
+			t.Errorf("%s: ReadCopies error = %v, want corruption or a missing file", what, readErr)
 		}
 		s := openStore(t, damaged, compression.Options{})
 		defer s.close(t)
-		s.wantAll(t, all)
+		s.wantValues(t, all)
 		s.check(t)
 		if _, err := compression.ReadCopies(damaged, storagetest.Dir, nil); err != nil {
 			t.Errorf("%s: ReadCopies after Open = %v, want nil", what, err)
@@ -209,12 +209,12 @@ func TestOpen_RepairsCopies(t *testing.T) {
 			}
 		}
 	}
-	f("first removed", remove(one))
-	f("second removed", remove(two))
-	f("both removed", remove(one, two))
-	f("first damaged", flip(one))
-	f("second damaged", flip(two))
-	f("both damaged", flip(one, two))
+	wantRepaired("first removed", remove(firstFile))
+	wantRepaired("second removed", remove(secondFile))
+	wantRepaired("both removed", remove(firstFile, secondFile))
+	wantRepaired("first damaged", flip(firstFile))
+	wantRepaired("second damaged", flip(secondFile))
+	wantRepaired("both damaged", flip(firstFile, secondFile))
 }
 
 // Copies in a newer format must not be repaired as if they were corrupt, because that would destroy

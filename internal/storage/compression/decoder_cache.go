@@ -33,11 +33,11 @@ func (c *decoderCache) init(plain *zdict.Decoder) {
 
 // get returns the decoder for id, or nil if it is not cached.
 func (c *decoderCache) get(id uint32) *cachedDecoder {
-	found := (*c.current.Load())[id]
-	if found != nil && !found.used.Load() { // load first, to avoid contended writes to the cache line
-		found.used.Store(true)
+	cached := (*c.current.Load())[id]
+	if cached != nil && !cached.used.Load() { // load first, to avoid contended writes to the cache line
+		cached.used.Store(true)
 	}
-	return found
+	return cached
 }
 
 // add caches a decoder, unless another goroutine has already added one for id.

@@ -70,11 +70,11 @@ func (s *Service) loadDecoder(tx storage.Tx, id uint32) (*zdict.Decoder, error) 
 
 // lookupRegistered returns a dictionary from the registry, and the transaction that registered it.
 func lookupRegistered(tx storage.Tx, id uint32) (d zdict.Dictionary, registeredTx storage.TxID, found bool, err error) {
-	d, found, err = dictionaryIn(tx, id)
+	d, found, err = loadDictionary(tx, id)
 	if err != nil || !found {
 		return d, 0, found, err
 	}
-	u, _, err := usageIn(tx, id)
+	u, _, err := loadUsage(tx, id)
 	return d, u.registeredTx, true, err
 }
 

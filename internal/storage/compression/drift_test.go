@@ -16,39 +16,39 @@ func TestDrift_RatioRecoversAfterRetraining(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
 	all := s.putMany(t, "Orders", "first", orders, 300)
-	without := s.statsOf(t, "Orders").Ratio
+	ratioWithoutDictionary := s.nameStats(t, "Orders").Ratio
 	s.train(t, 1)
 	write := func(prefix string) float64 {
 		t.Helper()
 		maps.Copy(all, s.putMany(t, "Orders", prefix, orders, 600))
-		return s.statsOf(t, "Orders").Ratio
+		return s.nameStats(t, "Orders").Ratio
 	}
 	fitting := write("fitting")
 	s.train(t, 0) // the dictionary fits, so nothing is trained
 	orders.Era = 1
 	drifted := fitting
-	for n := 0; s.statsOf(t, "Orders").Dictionary == 1; n++ {
+	for n := 0; s.nameStats(t, "Orders").Dictionary == 1; n++ {
 		if n == 30 {
 			t.Fatal("no new dictionary for data that the old one does not fit")
 		}
 		maps.Copy(all, s.putMany(t, "Orders", "drifted"+string(rune('a'+n)), orders, 64))
-		drifted = min(drifted, s.statsOf(t, "Orders").Ratio)
+		drifted = min(drifted, s.nameStats(t, "Orders").Ratio)
 		if _, err := s.svc.Train(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	recovered := write("recovered")
 	t.Logf("ratio %.2f without a dictionary, %.2f with one, %.2f after the data changed, %.2f after retraining",
-		without, fitting, drifted, recovered)
-	if fitting < 2*without || drifted > 0.6*fitting || recovered < 0.85*fitting {
-		t.Errorf("ratios: %.2f without a dictionary, %.2f with one, %.2f after drift, %.2f after retraining; want it to double, drop to 0.6 of that, and recover to 0.85 of it", without, fitting, drifted, recovered)
+		ratioWithoutDictionary, fitting, drifted, recovered)
+	if fitting < 2*ratioWithoutDictionary || drifted > 0.6*fitting || recovered < 0.85*fitting {
+		t.Errorf("ratios: %.2f without a dictionary, %.2f with one, %.2f after drift, %.2f after retraining; want it to double, drop to 0.6 of that, and recover to 0.85 of it", ratioWithoutDictionary, fitting, drifted, recovered)
 	}
-	s.wantAll(t, all)
-	if first, last := s.dictionaryOf(t, "fittinga0"), s.dictionaryOf(t, "recovereda0"); first != 1 || last != 2 {
+	s.wantValues(t, all)
+	if first, last := s.dictionaryID(t, "fittinga0"), s.dictionaryID(t, "recovereda0"); first != 1 || last != 2 {
 		t.Errorf("values need dictionaries %d and %d, want 1 and 2", first, last)
 	}
 	s.reopen(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 }
 
 // Training on incompressible data gains nothing, and must not be repeated constantly.
@@ -65,10 +65,10 @@ func TestDrift_BacksOffAfterTrainingWithoutGain(t *testing.T) {
 		s.train(t, 0)
 	}
 	stats := s.svc.Stats()
-	if stats.InVain == 0 || stats.InVain > 3 || stats.Trainings != stats.InVain+1 {
-		t.Errorf("%d trainings, %d of them without gain, for 3840 values of noise; want 1 to 3 without gain and one with", stats.Trainings, stats.InVain)
+	if stats.NoGain == 0 || stats.NoGain > 3 || stats.Trainings != stats.NoGain+1 {
+		t.Errorf("%d trainings, %d of them without gain, for 3840 values of noise; want 1 to 3 without gain and one with", stats.Trainings, stats.NoGain)
 	}
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 }
 
 // Values of transactions that were rolled back are not sampled.
@@ -107,16 +107,16 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 	all := map[string][]byte{}
 	// trainOnEra writes orders of the given era for up to the given number of rounds, and reports
 	// whether a dictionary was trained.
-	learn := func(era, rounds int) bool {
+	trainOnEra := func(era, rounds int) bool {
 		t.Helper()
 		orders.Era = era
 		for n := range rounds {
 			maps.Copy(all, s.putMany(t, "Orders", fmt.Sprintf("era%c%c", 'a'+era, 'a'+n), orders, 64))
-			made, err := s.svc.Train()
+			trained, err := s.svc.Train()
 			if err != nil {
 				t.Fatal(err)
 			}
-			if made > 0 {
+			if trained > 0 {
 				maps.Copy(all, s.putMany(t, "Orders", fmt.Sprintf("era%c/new", 'a'+era), orders, 8))
 				return true
 			}
@@ -124,14 +124,14 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 		return false
 	}
 	for era := range 8 {
-		if !learn(era, 20) {
+		if !trainOnEra(era, 20) {
 			t.Fatalf("no dictionary for era %d", era)
 		}
 	}
-	if learn(8, 20) || s.statsOf(t, "Orders").Dictionary != 8 || s.svc.Stats().Postponed == 0 {
+	if trainOnEra(8, 20) || s.nameStats(t, "Orders").Dictionary != 8 || s.svc.Stats().Postponed == 0 {
 		t.Errorf("Stats = %+v, want the ninth training postponed while values need all eight dictionaries", s.svc.Stats())
 	}
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	// Deleting the values of the early dictionaries makes space for another one.
 	s.update(t, func(w *writeTx) {
 		for key := range all {
@@ -141,10 +141,10 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 			}
 		}
 	})
-	if !learn(9, 25) {
+	if !trainOnEra(9, 25) {
 		t.Error("no ninth dictionary was trained, although the first dictionaries are unused")
 	}
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.check(t)
 }
 

@@ -31,7 +31,7 @@ type tester interface {
 }
 
 // testStore is an environment that compresses its values the way a document store would.
-type store struct {
+type testStore struct {
 	disk vfs.FS
 	env  *storage.Env
 	svc  *compression.Service
@@ -40,21 +40,21 @@ type store struct {
 	writing *writeTx // the open transaction, if any; a failed test must roll it back, or Close would block
 }
 
-func openStore(t tester, disk vfs.FS, opts compression.Options) *store {
+func openStore(t tester, disk vfs.FS, opts compression.Options) *testStore {
 	t.Helper()
-	s := &store{disk: disk, opts: opts}
+	s := &testStore{disk: disk, opts: opts}
 	s.open(t)
 	return s
 }
 
-func newStore(t testing.TB) *store {
+func newStore(t testing.TB) *testStore {
 	t.Helper()
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{})
 	t.Cleanup(func() { s.check(t); s.close(t) })
 	return s
 }
 
-func (s *store) open(t tester) {
+func (s *testStore) open(t tester) {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(s.disk))
 	if err != nil {
@@ -75,7 +75,7 @@ func (s *store) open(t tester) {
 	s.env, s.svc = env, svc
 }
 
-func (s *store) close(t tester) {
+func (s *testStore) close(t tester) {
 	t.Helper()
 	if s.writing != nil {
 		s.writing.rollback()
@@ -85,7 +85,7 @@ func (s *store) close(t tester) {
 	}
 }
 
-func (s *store) reopen(t tester) {
+func (s *testStore) reopen(t tester) {
 	t.Helper()
 	s.close(t)
 	s.open(t)
@@ -93,18 +93,18 @@ func (s *store) reopen(t tester) {
 
 // writeTx is a write transaction of a testStore.
 type writeTx struct {
-	*store
+	*testStore
 	tx      *storage.WriteTx
 	session *compression.Session
 }
 
-func (s *store) begin(t tester) *writeTx {
+func (s *testStore) begin(t tester) *writeTx {
 	t.Helper()
 	tx, err := s.env.Write()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.writing = &writeTx{store: s, tx: tx, session: s.svc.Begin(tx)}
+	s.writing = &writeTx{testStore: s, tx: tx, session: s.svc.Begin(tx)}
 	return s.writing
 }
 
@@ -146,7 +146,7 @@ func (w *writeTx) putStored(t tester, key string, stored []byte) {
 }
 
 // deleteWithoutRelease deletes key without releasing its dictionary.
-func (w *writeTx) remove(t tester, key string) {
+func (w *writeTx) deleteWithoutRelease(t tester, key string) {
 	t.Helper()
 	tree, err := w.tx.WriteTree(valuesTree)
 	if err == nil {
@@ -160,12 +160,12 @@ func (w *writeTx) remove(t tester, key string) {
 func (w *writeTx) delete(t tester, key string) {
 	t.Helper()
 	w.release(t, key)
-	w.remove(t, key)
+	w.deleteWithoutRelease(t, key)
 }
 
 func (w *writeTx) release(t tester, key string) {
 	t.Helper()
-	if old := storedIn(t, w.tx, key); old != nil {
+	if old := storedValue(t, w.tx, key); old != nil {
 		h, _, err := zdict.DecodeHeader(old)
 		if err == nil {
 			err = w.session.Release(h.Dictionary)
@@ -177,7 +177,7 @@ func (w *writeTx) release(t tester, key string) {
 }
 
 // storedValue returns a copy of the stored value of key, or nil if there is none.
-func storedIn(t tester, tx storage.Tx, key string) []byte {
+func storedValue(t tester, tx storage.Tx, key string) []byte {
 	t.Helper()
 	tree, found := tx.Tree(valuesTree)
 	if !found {
@@ -194,7 +194,7 @@ func storedIn(t tester, tx storage.Tx, key string) []byte {
 }
 
 // update runs fn in a transaction and commits it.
-func (s *store) update(t tester, fn func(w *writeTx)) {
+func (s *testStore) update(t tester, fn func(w *writeTx)) {
 	t.Helper()
 	w := s.begin(t)
 	fn(w)
@@ -202,7 +202,7 @@ func (s *store) update(t tester, fn func(w *writeTx)) {
 }
 
 // view runs fn on a snapshot.
-func (s *store) view(t tester, fn func(tx *storage.ReadTx)) {
+func (s *testStore) view(t tester, fn func(tx *storage.ReadTx)) {
 	t.Helper()
 	if err := s.env.View(func(tx *storage.ReadTx) error { fn(tx); return nil }); err != nil {
 		t.Fatal(err)
@@ -211,23 +211,23 @@ func (s *store) view(t tester, fn func(tx *storage.ReadTx)) {
 
 // putMany commits n orders, 64 per transaction, and returns them by key. Each key is prefix
 // followed by a letter and a digit, starting with "a0".
-func (s *store) putMany(t tester, name, prefix string, orders *compressiontest.Orders, n int) map[string][]byte {
+func (s *testStore) putMany(t tester, name, prefix string, orders *compressiontest.Orders, n int) map[string][]byte {
 	t.Helper()
-	put := map[string][]byte{}
-	for len(put) < n {
+	written := map[string][]byte{}
+	for len(written) < n {
 		s.update(t, func(w *writeTx) {
-			for range min(64, n-len(put)) {
-				key := prefix + string(rune('a'+len(put)%26)) + string(rune('0'+len(put)/26))
-				put[key] = orders.Next()
-				w.put(t, name, key, put[key])
+			for range min(64, n-len(written)) {
+				key := prefix + string(rune('a'+len(written)%26)) + string(rune('0'+len(written)/26))
+				written[key] = orders.Next()
+				w.put(t, name, key, written[key])
 			}
 		})
 	}
-	return put
+	return written
 }
 
 // train runs the trainings that are due, and fails the test unless they produce want dictionaries.
-func (s *store) train(t tester, want int) {
+func (s *testStore) train(t tester, want int) {
 	t.Helper()
 	got, err := s.svc.Train()
 	if err != nil || got != want {
@@ -236,12 +236,12 @@ func (s *store) train(t tester, want int) {
 }
 
 // wantValues checks that the store holds exactly the values in want.
-func (s *store) wantAll(t tester, want map[string][]byte) {
+func (s *testStore) wantValues(t tester, want map[string][]byte) {
 	t.Helper()
-	s.view(t, func(tx *storage.ReadTx) { s.wantAllIn(t, tx, want) })
+	s.view(t, func(tx *storage.ReadTx) { s.wantValuesInTx(t, tx, want) })
 }
 
-func (s *store) wantAllIn(t tester, tx storage.Tx, want map[string][]byte) {
+func (s *testStore) wantValuesInTx(t tester, tx storage.Tx, want map[string][]byte) {
 	t.Helper()
 	found := 0
 	tree, ok := tx.Tree(valuesTree)
@@ -254,7 +254,7 @@ func (s *store) wantAllIn(t tester, tx storage.Tx, want map[string][]byte) {
 	var got []byte
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		var err error
-		if got, err = s.svc.Decompress(tx, got[:0], storedIn(t, tx, key)); err != nil {
+		if got, err = s.svc.Decompress(tx, got[:0], storedValue(t, tx, key)); err != nil {
 			t.Fatalf("read %q: %v", key, err)
 		}
 		if !bytes.Equal(got, want[key]) {
@@ -264,7 +264,7 @@ func (s *store) wantAllIn(t tester, tx storage.Tx, want map[string][]byte) {
 }
 
 // check reports all problems with the registry, the reference counts and the copies.
-func (s *store) check(t tester) {
+func (s *testStore) check(t tester) {
 	t.Helper()
 	s.view(t, func(tx *storage.ReadTx) {
 		for err := range storage.Check(tx) {
@@ -294,7 +294,7 @@ func (s *store) check(t tester) {
 }
 
 // checkCopies checks that each file of copies contains all needed dictionaries.
-func (s *store) checkCopies(t tester, needed map[uint32]uint64) {
+func (s *testStore) checkCopies(t tester, needed map[uint32]uint64) {
 	t.Helper()
 	if len(needed) == 0 {
 		return
@@ -322,10 +322,10 @@ func (s *store) checkCopies(t tester, needed map[uint32]uint64) {
 }
 
 // dictionaryID returns the ID of the dictionary that the value of key was compressed with.
-func (s *store) dictionaryOf(t tester, key string) (id uint32) {
+func (s *testStore) dictionaryID(t tester, key string) (id uint32) {
 	t.Helper()
 	s.view(t, func(tx *storage.ReadTx) {
-		h, _, err := zdict.DecodeHeader(storedIn(t, tx, key))
+		h, _, err := zdict.DecodeHeader(storedValue(t, tx, key))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -335,7 +335,7 @@ func (s *store) dictionaryOf(t tester, key string) (id uint32) {
 }
 
 // nameStats returns the service's statistics for name.
-func (s *store) statsOf(t tester, name string) compression.NameStats {
+func (s *testStore) nameStats(t tester, name string) compression.NameStats {
 	t.Helper()
 	for _, n := range s.svc.Stats().Names {
 		if n.Name == name {

@@ -31,19 +31,19 @@ func (s *Session) Encoders() int { return len(s.encoders) }
 // and the result is a best effort even then.
 func Dictionaries(tx storage.Tx, fsys vfs.FS, dir string, sealer zdict.Sealer) ([]zdict.Dictionary, error) {
 	var registered zdict.Copies
-	var problems error
-	for d, err := range dictionariesIn(tx) {
+	var errs error
+	for d, err := range registeredDictionaries(tx) {
 		if err != nil {
-			problems = errors.Join(problems, err)
+			errs = errors.Join(errs, err)
 			continue
 		}
 		d.Bytes = slices.Clone(d.Bytes)
 		registered.Dictionaries = append(registered.Dictionaries, d)
 	}
 	copies, err := ReadCopies(fsys, dir, sealer)
-	if fault.Of(err) == fault.Corrupt || problems != nil {
-		problems = errors.Join(problems, err)
+	if fault.Of(err) == fault.Corrupt || errs != nil {
+		errs = errors.Join(errs, err)
 	}
 	registered.Next = copies.Next // so that MergeCopies prefers the registry's dictionaries
-	return zdict.MergeCopies(registered, copies).Dictionaries, problems
+	return zdict.MergeCopies(registered, copies).Dictionaries, errs
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-func seeded() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
+func newSeededRand() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 
 // If the copies cannot be written, the new dictionary is not used, and nothing else is affected.
 func TestTrain_RetriesAfterDiskError(t *testing.T) {
@@ -31,7 +31,7 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 		all := s.putMany(t, "Orders", "old", orders, 70)
 		remaining := i
 		disk.Fail(func(op errorfs.Op) error {
-			if !strings.Contains(op.Name, "dictionaries.") && !op.In(errorfs.SyncDir) {
+			if !strings.Contains(op.Name, "dictionaries.") && !op.HasKind(errorfs.SyncDir) {
 				return nil
 			}
 			if remaining--; remaining == -1 {
@@ -50,10 +50,10 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 		}
 		failed++
 		maps.Copy(all, s.putMany(t, "Orders", "more", orders, 30))
-		if s.dictionaryOf(t, "morea0") != 0 {
+		if s.dictionaryID(t, "morea0") != 0 {
 			t.Fatalf("operation %d failed: the dictionary is used though no copy of it is durable", i)
 		}
-		for n := 0; s.statsOf(t, "Orders").Dictionary == 0; n++ { // the name retries after a backoff
+		for n := 0; s.nameStats(t, "Orders").Dictionary == 0; n++ { // the name retries after a backoff
 			if n == 40 {
 				t.Fatalf("operation %d failed: no later training produced a dictionary", i)
 			}
@@ -62,7 +62,7 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s.wantAll(t, all)
+		s.wantValues(t, all)
 		s.check(t)
 		s.close(t)
 	}
@@ -92,10 +92,10 @@ func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
 	w.session.Drop()
 	disk.SetSizeBytesMax(0)
 	maps.Copy(all, s.putMany(t, "Orders", "new", orders, 20))
-	if s.dictionaryOf(t, "newa0") != 1 {
-		t.Errorf("dictionary %d, want 1", s.dictionaryOf(t, "newa0"))
+	if s.dictionaryID(t, "newa0") != 1 {
+		t.Errorf("dictionary %d, want 1", s.dictionaryID(t, "newa0"))
 	}
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.check(t)
 }
 
@@ -121,7 +121,7 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 		t.Errorf("Train without a key = %v, want the sealer's error", err)
 	}
 	sealer.err = nil
-	for n := 0; s.statsOf(t, "Orders").Dictionary == 0; n++ {
+	for n := 0; s.nameStats(t, "Orders").Dictionary == 0; n++ {
 		if n == 40 {
 			t.Fatal("no dictionary was trained after the key became available")
 		}
@@ -130,7 +130,7 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.check(t)
 	for _, name := range zdict.CopyNames() {
 		file, err := vfs.ReadFile(disk, storagetest.Dir+"/"+name)
@@ -142,7 +142,7 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 		}
 	}
 	s.reopen(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.close(t)
 
 	// Without the key, Open must fail, because the service would write the dictionaries
@@ -152,7 +152,7 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer env.Close()
-	_, err = compression.Open(compression.Options{Env: env, FS: disk, Dir: storagetest.Dir, Now: storagetest.Options(disk).Now, Rand: seeded()})
+	_, err = compression.Open(compression.Options{Env: env, FS: disk, Dir: storagetest.Dir, Now: storagetest.Options(disk).Now, Rand: newSeededRand()})
 	if _, ok := errors.AsType[*zdict.SealedError](err); !ok || fault.Of(err) != fault.Forbidden {
 		t.Errorf("Open without the key = %v, want *SealedError", err)
 	}
@@ -160,24 +160,24 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 
 // A value cannot need a dictionary that was registered after the value's snapshot. If it claims to,
 // it is corrupt.
-func TestDecompress_NoDictionaryIsNewerThanTheSnapshot(t *testing.T) {
+func TestDecompress_RejectsDictionaryNewerThanSnapshot(t *testing.T) {
 	s, orders, all := trainedStore(t)
-	before, err := s.env.Read()
+	oldSnapshot, err := s.env.Read()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer before.Close()
+	defer oldSnapshot.Close()
 	orders.Era = 1
 	s.retrain(t, orders, all)
-	var later []byte
-	s.view(t, func(tx *storage.ReadTx) { later = storedIn(t, tx, "aftera0") })
+	var newerValue []byte
+	s.view(t, func(tx *storage.ReadTx) { newerValue = storedValue(t, tx, "aftera0") })
 	var unknown *zdict.UnknownDictionaryError
-	if _, err := s.svc.Decompress(before, nil, later); !errors.As(err, &unknown) || unknown.ID != 2 {
+	if _, err := s.svc.Decompress(oldSnapshot, nil, newerValue); !errors.As(err, &unknown) || unknown.ID != 2 {
 		t.Errorf("Decompress in an older snapshot, dictionary not cached: got %v, want *UnknownDictionaryError", err)
 	}
-	s.wantAll(t, all) // loads the dictionary into the cache
+	s.wantValues(t, all) // loads the dictionary into the cache
 	var corrupt *compression.CorruptError
-	if _, err := s.svc.Decompress(before, nil, later); !errors.As(err, &corrupt) || corrupt.Dictionary != 2 {
+	if _, err := s.svc.Decompress(oldSnapshot, nil, newerValue); !errors.As(err, &corrupt) || corrupt.Dictionary != 2 {
 		t.Errorf("Decompress in an older snapshot, dictionary cached: got %v, want *CorruptError", err)
 	}
 }

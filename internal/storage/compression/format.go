@@ -29,27 +29,27 @@ const (
 	stateNextOff = 1
 	stateBytes   = 5
 
-	usageValuesOff = 0
-	usageSinceOff  = 8
-	usageBytes     = 16
+	usageRefCountOff     = 0
+	usageRegisteredTxOff = 8
+	usageBytes           = 16
 )
 
 // usage is the registry's bookkeeping for one dictionary.
 type usage struct {
-	values       uint64       // number of values that need the dictionary
+	refCount     uint64       // number of values that need the dictionary
 	registeredTx storage.TxID // transaction that registered it
 }
 
 func appendUsage(dst []byte, u usage) []byte {
-	dst = binary.BigEndian.AppendUint64(dst, u.values)
+	dst = binary.BigEndian.AppendUint64(dst, u.refCount)
 	return binary.BigEndian.AppendUint64(dst, uint64(u.registeredTx))
 }
 
 // decodeUsage decodes a value of the fixed-size tree, which guarantees its length.
 func decodeUsage(b []byte) usage {
 	return usage{
-		values:       binary.BigEndian.Uint64(b[usageValuesOff:]),
-		registeredTx: storage.TxID(binary.BigEndian.Uint64(b[usageSinceOff:])),
+		refCount:     binary.BigEndian.Uint64(b[usageRefCountOff:]),
+		registeredTx: storage.TxID(binary.BigEndian.Uint64(b[usageRegisteredTxOff:])),
 	}
 }
 

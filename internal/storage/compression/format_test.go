@@ -8,18 +8,18 @@ import (
 
 // TestFormat_MatchesDocumentedEncoding pins the encoding of the registry, and checks that the
 // documentation describes it.
-func TestFormat_Bytes(t *testing.T) {
-	f := func(what string, got []byte, want string) {
+func TestFormat_MatchesDocumentedEncoding(t *testing.T) {
+	wantEncoding := func(what string, got []byte, want string) {
 		t.Helper()
 		if string(got) != want {
 			t.Errorf("%s = %q, want %q", what, got, want)
 		}
 	}
-	f("key of a dictionary", appendDictionaryKey(nil, 0x01020304), "d\x01\x02\x03\x04")
-	f("key of a name", appendNameKey(nil, "Orders"), "nOrders")
-	f("state", appendState(nil, 0x01020304), "\x01\x01\x02\x03\x04")
-	f("count", appendUsage(nil, usage{values: 5, registeredTx: 258}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x01\x02")
-	if got := decodeUsage(appendUsage(nil, usage{values: 5, registeredTx: 258})); got.values != 5 || got.registeredTx != 258 {
+	wantEncoding("key of a dictionary", appendDictionaryKey(nil, 0x01020304), "d\x01\x02\x03\x04")
+	wantEncoding("key of a name", appendNameKey(nil, "Orders"), "nOrders")
+	wantEncoding("state", appendState(nil, 0x01020304), "\x01\x01\x02\x03\x04")
+	wantEncoding("count", appendUsage(nil, usage{refCount: 5, registeredTx: 258}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x01\x02")
+	if got := decodeUsage(appendUsage(nil, usage{refCount: 5, registeredTx: 258})); got.refCount != 5 || got.registeredTx != 258 {
 		t.Errorf("decodeUsage = %+v, want 5 references and transaction 258", got)
 	}
 	text, err := os.ReadFile("../../../docs/format/compression.md")

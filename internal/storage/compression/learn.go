@@ -8,7 +8,7 @@ import (
 //
 // A candidate is kept until it is known to be committed, because the transaction that registers it
 // may be rolled back.
-func (s *Service) candidateFor(name string, current uint32) *candidate {
+func (s *Service) pendingCandidate(name string, current uint32) *candidate {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c := s.candidates[name]; c != nil && c.replaces == current {
@@ -24,12 +24,12 @@ func (s *Service) expectedRatio(tx storage.Tx, name string, current uint32) (flo
 		return 1, nil
 	}
 	s.mu.Lock()
-	m := s.names[name]
+	m := s.monitors[name]
 	s.mu.Unlock()
 	if m != nil && m.current == current {
-		return m.expected, nil
+		return m.expectedRatio, nil
 	}
-	d, _, err := dictionaryIn(tx, current)
+	d, _, err := loadDictionary(tx, current)
 	return d.Ratio, err
 }
 
@@ -48,10 +48,10 @@ func (s *Service) wantsSamples(name string, current uint32) bool {
 // monitorLocked returns the monitor for name, creating it if necessary. It returns nil if there are
 // too many names or the service is closed.
 func (s *Service) monitorLocked(name string) *monitor {
-	m := s.names[name]
-	if m == nil && len(s.names) < namesMax && !s.background.isStopped() {
-		m = &monitor{expected: 1}
-		s.names[name] = m
+	m := s.monitors[name]
+	if m == nil && len(s.monitors) < namesMax && !s.background.isStopped() {
+		m = &monitor{expectedRatio: 1}
+		s.monitors[name] = m
 	}
 	return m
 }
@@ -63,7 +63,7 @@ func (s *Service) startCollectingLocked(m *monitor) {
 		return
 	}
 	freeSlots := collectorsMax
-	for _, other := range s.names {
+	for _, other := range s.monitors {
 		if !other.collecting {
 			continue
 		}
@@ -78,39 +78,39 @@ func (s *Service) startCollectingLocked(m *monitor) {
 }
 
 // mergeSession merges the statistics and samples of a session whose transaction has committed.
-func (s *Service) learn(session *Session) {
+func (s *Service) mergeSession(session *Session) {
 	tx, err := s.opts.Env.Read()
 	if err != nil {
 		return // the environment was closed in the meantime
 	}
 	defer tx.Close()
-	if tx.ID() < session.id {
+	if tx.ID() < session.txID {
 		return // Committed was called, but the transaction was rolled back or empty
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	due := false
-	for _, l := range session.names {
-		s.counts.values += uint64(l.values)
-		s.counts.rawBytes += uint64(l.raw)
-		s.counts.storedBytes += uint64(l.stored)
-		s.committedValues += uint64(l.values)
-		s.dropStaleCandidateLocked(tx, l.name)
-		m := s.monitorLocked(l.name)
+	for _, state := range session.names {
+		s.counts.values += uint64(state.values)
+		s.counts.rawBytes += uint64(state.rawBytes)
+		s.counts.storedBytes += uint64(state.storedBytes)
+		s.committedValues += uint64(state.values)
+		s.dropStaleCandidateLocked(tx, state.name)
+		m := s.monitorLocked(state.name)
 		if m == nil {
 			continue
 		}
-		m.setDictionary(l.current, l.ratio)
-		m.observe(l)
+		m.setDictionary(state.current, state.ratio)
+		m.observe(state)
 		s.startCollectingLocked(m)
-		if m.collecting && l.samples.seen > 0 {
-			m.samples.merge(&l.samples, &session.rng)
+		if m.collecting && state.samples.seen > 0 {
+			m.samples.merge(&state.samples, &session.rng)
 			m.lastSampledAt = s.committedValues
 		}
-		due = due || m.due(s.opts.TrainAfterValues)
+		due = due || m.isDue(s.opts.TrainAfterValues)
 	}
 	if due {
-		s.trainSoon()
+		s.scheduleTraining()
 	}
 }
 
@@ -121,7 +121,7 @@ func (s *Service) dropStaleCandidateLocked(tx storage.Tx, name string) {
 	if c == nil {
 		return
 	}
-	if current, err := currentIn(tx, name); err == nil && current != c.replaces {
+	if current, err := loadCurrentID(tx, name); err == nil && current != c.replaces {
 		delete(s.candidates, name)
 	}
 }

@@ -21,10 +21,10 @@ import (
 // and copies must be correct, and old snapshots must not change.
 func TestService_MatchesMap(t *testing.T) {
 	tiertest.Medium(t)
-	var seen struct{ trained, registered, rolledBack, dropped, old int }
+	var coverage struct{ trained, registered, rolledBack, dropped, old int }
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
-		defer m.end(t)
+		defer m.finish(t)
 		t.Repeat(map[string]func(*rapid.T){
 			"put":    m.put,
 			"delete": m.delete,
@@ -39,7 +39,7 @@ func TestService_MatchesMap(t *testing.T) {
 					t.Skip("no transaction")
 				}
 				m.rollback()
-				seen.rolledBack++
+				coverage.rolledBack++
 			},
 			"restart": func(t *rapid.T) {
 				m.closeAll(t)
@@ -54,12 +54,12 @@ func TestService_MatchesMap(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				seen.trained += n
+				coverage.trained += n
 			},
 			"drift": func(t *rapid.T) {
 				m.orders.Era = rapid.IntRange(0, 3).Draw(t, "era")
 				if rapid.IntRange(0, 3).Draw(t, "long drift") == 0 {
-					seen.trained += m.learn(t, 9)
+					coverage.trained += m.writeAndTrain(t, 9)
 				}
 			},
 			"drop unused": func(t *rapid.T) {
@@ -67,32 +67,32 @@ func TestService_MatchesMap(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				seen.dropped += n
+				coverage.dropped += n
 			},
-			"snapshot": m.snapshot,
+			"snapshot": m.takeSnapshot,
 			"check": func(t *rapid.T) {
-				m.store.wantAll(t, m.committed)
+				m.store.wantValues(t, m.committed)
 				m.store.check(t)
 				for _, s := range m.snapshots {
-					m.store.wantAllIn(t, s.tx, s.values)
-					seen.old++
+					m.store.wantValuesInTx(t, s.tx, s.values)
+					coverage.old++
 				}
 			},
 		})
 		for _, n := range m.store.svc.Stats().Names {
 			if n.Dictionary != 0 {
-				seen.registered++
+				coverage.registered++
 			}
 		}
 	})
-	t.Logf("%+v", seen)
-	if seen.trained == 0 || seen.registered == 0 || seen.rolledBack == 0 {
-		t.Errorf("the random histories covered too little: %+v, want trainings, registrations and rollbacks", seen)
+	t.Logf("%+v", coverage)
+	if coverage.trained == 0 || coverage.registered == 0 || coverage.rolledBack == 0 {
+		t.Errorf("the random histories covered too little: %+v, want trainings, registrations and rollbacks", coverage)
 	}
 }
 
 type model struct {
-	store     *store
+	store     *testStore
 	orders    *compressiontest.Orders
 	write     *writeTx // nil if no transaction is open
 	committed map[string][]byte
@@ -113,14 +113,14 @@ func newModel(t *rapid.T) *model {
 		committed: map[string][]byte{},
 	}
 	if rapid.IntRange(0, 3).Draw(t, "trained") > 0 {
-		m.learn(t, 2)
+		m.writeAndTrain(t, 2)
 	}
 	return m
 }
 
 // writeAndTrain runs the given number of rounds, each of which writes 90 orders and trains. It
 // returns the number of dictionaries trained.
-func (m *model) learn(t *rapid.T, rounds int) (trained int) {
+func (m *model) writeAndTrain(t *rapid.T, rounds int) (trained int) {
 	t.Helper()
 	for range rounds {
 		w := m.begin(t)
@@ -139,11 +139,11 @@ func (m *model) learn(t *rapid.T, rounds int) (trained int) {
 	return trained
 }
 
-func (m *model) end(t *rapid.T) {
+func (m *model) finish(t *rapid.T) {
 	t.Helper()
 	m.closeAll(t)
 	m.store.reopen(t)
-	m.store.wantAll(t, m.committed)
+	m.store.wantValues(t, m.committed)
 	m.store.check(t)
 	m.store.close(t)
 }
@@ -199,7 +199,7 @@ func (m *model) put(t *rapid.T) {
 func (m *model) delete(t *rapid.T) {
 	w := m.begin(t)
 	for range min(len(m.pending), rapid.IntRange(1, 60).Draw(t, "count")) {
-		key := m.pick(t)
+		key := m.drawKey(t)
 		w.delete(t, key)
 		delete(m.pending, key)
 	}
@@ -210,22 +210,22 @@ func (m *model) move(t *rapid.T) {
 	if len(m.pending) == 0 {
 		t.Skip("nothing to move")
 	}
-	from := m.pick(t)
+	from := m.drawKey(t)
 	to := "moved/" + from
-	stored := storedIn(t, w.tx, from)
+	stored := storedValue(t, w.tx, from)
 	w.release(t, to)
-	w.remove(t, from)
+	w.deleteWithoutRelease(t, from)
 	w.putStored(t, to, stored)
 	m.pending[to] = m.pending[from]
 	delete(m.pending, from)
 }
 
-func (m *model) pick(t *rapid.T) string {
+func (m *model) drawKey(t *rapid.T) string {
 	t.Helper()
 	return rapid.SampledFrom(slices.Sorted(maps.Keys(m.pending))).Draw(t, "key")
 }
 
-func (m *model) snapshot(t *rapid.T) {
+func (m *model) takeSnapshot(t *rapid.T) {
 	if len(m.snapshots) == 3 {
 		m.snapshots[0].tx.Close()
 		m.snapshots = m.snapshots[1:]

@@ -5,13 +5,13 @@ import "math"
 // A monitor tracks how well the dictionary of one name compresses, and holds the samples for
 // training the next dictionary.
 type monitor struct {
-	current  uint32  // the dictionary being monitored, or 0 for none
-	expected float64 // the ratio that current should maintain: measured at training, or the best since
-	values   uint64  // number of values compressed with current
+	current       uint32  // the dictionary being monitored, or 0 for none
+	expectedRatio float64 // the ratio that current should maintain: measured at training, or the best since
+	values        uint64  // number of values compressed with current
 	// avgRawBytes and avgStoredBytes are moving averages of the value size, over averageValues
 	// values.
-	raw    float64
-	stored float64
+	avgRawBytes    float64
+	avgStoredBytes float64
 
 	collecting    bool
 	samples       reservoir
@@ -28,34 +28,34 @@ func (m *monitor) setDictionary(current uint32, expected float64) {
 		return
 	}
 	m.samples.wipe()
-	*m = monitor{current: current, expected: expected, training: m.training}
+	*m = monitor{current: current, expectedRatio: expected, training: m.training}
 }
 
 // observe adds one session's values to the averages.
-func (m *monitor) observe(l *nameState) {
-	if l.values == 0 {
+func (m *monitor) observe(state *nameState) {
+	if state.values == 0 {
 		return
 	}
-	weight := math.Pow(1-1.0/averageValues, float64(l.values))
+	weight := math.Pow(1-1.0/averageValues, float64(state.values))
 	if m.values == 0 {
 		weight = 0
 	}
-	m.raw = m.raw*weight + float64(l.raw)/float64(l.values)*(1-weight)
-	m.stored = m.stored*weight + float64(l.stored)/float64(l.values)*(1-weight)
-	m.values += uint64(l.values)
-	m.backoff -= min(m.backoff, uint64(l.values))
+	m.avgRawBytes = m.avgRawBytes*weight + float64(state.rawBytes)/float64(state.values)*(1-weight)
+	m.avgStoredBytes = m.avgStoredBytes*weight + float64(state.storedBytes)/float64(state.values)*(1-weight)
+	m.values += uint64(state.values)
+	m.backoff -= min(m.backoff, uint64(state.values))
 	if m.values >= monitorValuesMin {
 		// training may underestimate the ratio, because samples can be parts of values
-		m.expected = max(m.expected, m.ratio())
+		m.expectedRatio = max(m.expectedRatio, m.ratio())
 	}
 }
 
 // ratio returns the average compression ratio.
 func (m *monitor) ratio() float64 {
-	if m.stored == 0 {
+	if m.avgStoredBytes == 0 {
 		return 1
 	}
-	return m.raw / m.stored
+	return m.avgRawBytes / m.avgStoredBytes
 }
 
 // wantsSamples reports whether there is no dictionary yet, or the current one no longer fits the
@@ -64,11 +64,11 @@ func (m *monitor) wantsSamples(retrainBelow float64) bool {
 	if m.training || m.backoff > 0 {
 		return false
 	}
-	return m.current == 0 || m.values >= monitorValuesMin && m.ratio() < m.expected*retrainBelow
+	return m.current == 0 || m.values >= monitorValuesMin && m.ratio() < m.expectedRatio*retrainBelow
 }
 
 // isDue reports whether there are enough samples to train on.
-func (m *monitor) due(trainAfter int) bool {
+func (m *monitor) isDue(trainAfter int) bool {
 	return m.collecting && m.samples.seen >= uint64(trainAfter)
 }
 
@@ -78,7 +78,7 @@ func (m *monitor) recordNoGain(trainAfter int) {
 	m.backoff = uint64(trainAfter) * backoffFactor << m.failures
 	m.failures = min(m.failures+1, failuresMax)
 	if m.values > 0 {
-		m.expected = m.ratio()
+		m.expectedRatio = m.ratio()
 	}
 }
 

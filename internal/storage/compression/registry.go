@@ -11,7 +11,7 @@ import (
 const keyBytesMax = 1 + zdict.NameBytesMax
 
 // loadDictionary returns a registered dictionary. Its Bytes point into a page of tx.
-func dictionaryIn(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, err error) {
+func loadDictionary(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, err error) {
 	var key [1 + idBytes]byte
 	record, found, err := registryValue(tx, appendDictionaryKey(key[:0], id))
 	if err != nil || !found {
@@ -27,7 +27,7 @@ func dictionaryIn(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, err
 }
 
 // loadCurrentID returns the ID of the dictionary for new values of name, or 0 if there is none.
-func currentIn(tx storage.Tx, name string) (uint32, error) {
+func loadCurrentID(tx storage.Tx, name string) (uint32, error) {
 	var key [keyBytesMax]byte
 	value, found, err := registryValue(tx, appendNameKey(key[:0], name))
 	if err != nil || !found {
@@ -37,7 +37,7 @@ func currentIn(tx storage.Tx, name string) (uint32, error) {
 }
 
 // loadNextID returns the lowest ID that is above all IDs ever registered.
-func nextIDIn(tx storage.Tx) (uint32, error) {
+func loadNextID(tx storage.Tx) (uint32, error) {
 	value, found, err := registryValue(tx, []byte(stateKey))
 	if err != nil || !found {
 		return 1, err
@@ -46,7 +46,7 @@ func nextIDIn(tx storage.Tx) (uint32, error) {
 }
 
 // loadUsage returns the usage of a dictionary. found is false if it is not registered.
-func usageIn(tx storage.Tx, id uint32) (u usage, found bool, err error) {
+func loadUsage(tx storage.Tx, id uint32) (u usage, found bool, err error) {
 	tree, found := tx.FixedTree(valuesTree)
 	if !found {
 		return u, false, nil
@@ -72,7 +72,7 @@ func registryValue(tx storage.Tx, key []byte) (value []byte, found bool, err err
 // registeredDictionaries yields the registered dictionaries in ID order. Their Bytes point into
 // pages of tx. It yields an error for a corrupt dictionary and continues; after an error from the
 // tree itself, it stops.
-func dictionariesIn(tx storage.Tx) iter.Seq2[zdict.Dictionary, error] {
+func registeredDictionaries(tx storage.Tx) iter.Seq2[zdict.Dictionary, error] {
 	return func(yield func(zdict.Dictionary, error) bool) {
 		tree, found := tx.Tree(registryTree)
 		if !found {
@@ -96,7 +96,7 @@ func dictionariesIn(tx storage.Tx) iter.Seq2[zdict.Dictionary, error] {
 
 // register makes d the dictionary for new values of its name.
 func register(tx *storage.WriteTx, d zdict.Dictionary) error {
-	next, err := nextIDIn(tx)
+	next, err := loadNextID(tx)
 	if err != nil {
 		return err
 	}
@@ -137,11 +137,11 @@ func adjustRefCount(tx *storage.WriteTx, id uint32, increment bool) error {
 	u := decodeUsage(stored)
 	switch {
 	case increment:
-		u.values++
-	case u.values == 0:
+		u.refCount++
+	case u.refCount == 0:
 		return &CorruptError{Dictionary: id, Reason: "more values were released than were compressed with it"}
 	default:
-		u.values--
+		u.refCount--
 	}
 	var buf [usageBytes]byte
 	return values.Put(uint64(id), appendUsage(buf[:0], u))
@@ -150,7 +150,7 @@ func adjustRefCount(tx *storage.WriteTx, id uint32, increment bool) error {
 // dropUnused removes the dictionaries that have no references and are not current, and returns
 // their number.
 func dropUnused(tx *storage.WriteTx) (int, error) {
-	unused, err := unusedIn(tx)
+	unused, err := listUnused(tx)
 	if err != nil || len(unused) == 0 {
 		return 0, err
 	}
@@ -174,21 +174,21 @@ func dropUnused(tx *storage.WriteTx) (int, error) {
 }
 
 // listUnused returns the IDs of the dictionaries that dropUnused would remove.
-func unusedIn(tx storage.Tx) ([]uint32, error) {
+func listUnused(tx storage.Tx) ([]uint32, error) {
 	var unused []uint32
-	for d, err := range dictionariesIn(tx) {
+	for d, err := range registeredDictionaries(tx) {
 		if err != nil {
 			return nil, err
 		}
-		current, err := currentIn(tx, d.Name)
+		current, err := loadCurrentID(tx, d.Name)
 		if err != nil {
 			return nil, err
 		}
-		u, found, err := usageIn(tx, d.ID)
+		u, found, err := loadUsage(tx, d.ID)
 		if err != nil {
 			return nil, err
 		}
-		if found && u.values == 0 && current != d.ID {
+		if found && u.refCount == 0 && current != d.ID {
 			unused = append(unused, d.ID)
 		}
 	}

@@ -35,21 +35,21 @@ func (r *reservoir) offer(value []byte, rng rand.Source) {
 
 // merge moves the samples of other into r, and leaves other empty. Once r is full, each of its
 // slots is replaced with a probability equal to other's share of all values seen.
-func (r *reservoir) merge(t *reservoir, rng rand.Source) {
-	seen := r.seen + t.seen
-	for len(r.items) < samplesMax && len(t.items) > 0 {
-		r.items = append(r.items, t.popRandom(rng))
+func (r *reservoir) merge(other *reservoir, rng rand.Source) {
+	seen := r.seen + other.seen
+	for len(r.items) < samplesMax && len(other.items) > 0 {
+		r.items = append(r.items, other.popRandom(rng))
 	}
 	for i := range r.items {
-		if len(t.items) == 0 {
+		if len(other.items) == 0 {
 			break
 		}
-		if rng.Uint64()%seen < t.seen {
-			r.items[i] = t.popRandom(rng)
+		if rng.Uint64()%seen < other.seen {
+			r.items[i] = other.popRandom(rng)
 		}
 	}
 	r.seen = seen
-	t.items, t.seen = nil, 0
+	other.items, other.seen = nil, 0
 }
 
 // popRandom removes and returns a random sample.
@@ -63,7 +63,7 @@ func (r *reservoir) popRandom(rng rand.Source) []byte {
 
 // shuffle shuffles the samples and returns them. Without that, the earliest values would come
 // first.
-func (r *reservoir) shuffled(rng rand.Source) [][]byte {
+func (r *reservoir) shuffle(rng rand.Source) [][]byte {
 	rand.New(rng).Shuffle(len(r.items), func(i, j int) { r.items[i], r.items[j] = r.items[j], r.items[i] })
 	return r.items
 }

@@ -27,8 +27,8 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 			"wiped memory": {TrainAfterValues: 64, Wipe: true},
 		} {
 			t.Run(fmt.Sprintf("seed=%d/%s", seed, name), func(t *testing.T) {
-				trained := playOrders(t, opts, seed)
-				if never := opts.TrainAfterValues > 64; never == (trained > 0) {
+				trained := runRandomHistory(t, opts, seed)
+				if wantNone := opts.TrainAfterValues > 64; wantNone == (trained > 0) {
 					t.Errorf("%d dictionaries were trained, want some if TrainAfterValues is 64, and otherwise none", trained)
 				}
 			})
@@ -37,7 +37,7 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 }
 
 // runRandomHistory runs the history for seed, and returns the number of dictionaries trained.
-func playOrders(t *testing.T, opts compression.Options, seed uint64) (trained int) {
+func runRandomHistory(t *testing.T, opts compression.Options, seed uint64) (trained int) {
 	t.Helper()
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), opts)
 	defer s.close(t)
@@ -65,7 +65,7 @@ func playOrders(t *testing.T, opts compression.Options, seed uint64) (trained in
 		if random.IntN(8) == 0 {
 			s.reopen(t)
 		}
-		s.wantAll(t, want)
+		s.wantValues(t, want)
 		s.check(t)
 	}
 	return trained

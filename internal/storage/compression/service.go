@@ -19,8 +19,8 @@ type Service struct {
 
 	trainMu sync.Mutex // held while a dictionary is trained and the copies are written
 
-	mu    sync.Mutex // guards the fields below
-	names map[string]*monitor
+	mu       sync.Mutex // guards the fields below
+	monitors map[string]*monitor
 	// by name: trained and saved in the copies, but not yet known to be committed
 	candidates      map[string]*candidate
 	nextID          uint32           // no dictionary with this or a higher ID has ever been created
@@ -44,7 +44,7 @@ type candidate struct {
 // returns a *zdict.NewerFormatError if a newer release wrote the registry or the copies.
 func Open(opts Options) (*Service, error) {
 	opts = opts.withDefaults()
-	s := &Service{opts: opts, names: map[string]*monitor{}, candidates: map[string]*candidate{}}
+	s := &Service{opts: opts, monitors: map[string]*monitor{}, candidates: map[string]*candidate{}}
 	plain, err := zdict.NewDecoder(nil, s.decoderOptions())
 	if err != nil {
 		return nil, err
@@ -65,10 +65,10 @@ func (s *Service) openCopies() error {
 		return err
 	}
 	defer tx.Close()
-	next, err := nextIDIn(tx)
+	next, err := loadNextID(tx)
 	// writing anything would destroy data in the newer format
-	if newer := errors.Join(copiesErr, err); isNewer(newer) {
-		return newer
+	if joined := errors.Join(copiesErr, err); isNewerFormat(joined) {
+		return joined
 	}
 	if err != nil {
 		s.opts.Logger.Error("dictionary registry is corrupt", "dir", s.opts.Dir, "err", err)
@@ -81,7 +81,7 @@ func (s *Service) openCopies() error {
 	if _, ok := errors.AsType[*zdict.SealedError](copiesErr); ok {
 		return copiesErr // the key is missing, or unencrypted files were planted, so there is nothing to repair
 	}
-	if err := s.writeCopies(nil); isNewer(err) {
+	if err := s.writeCopies(nil); isNewerFormat(err) {
 		return err
 	} else if err != nil { // the registry has the dictionaries, and the next training tries again
 		s.opts.Logger.Warn("failed to repair dictionary copies", "dir", s.opts.Dir, "err", err)
@@ -89,7 +89,7 @@ func (s *Service) openCopies() error {
 	return nil
 }
 
-func isNewer(err error) bool {
+func isNewerFormat(err error) bool {
 	_, newer := errors.AsType[*zdict.NewerFormatError](err)
 	return newer
 }
@@ -100,9 +100,9 @@ func (s *Service) Close() error {
 	s.background.stop()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name, w := range s.names {
-		w.stopCollecting()
-		delete(s.names, name)
+	for name, m := range s.monitors {
+		m.stopCollecting()
+		delete(s.monitors, name)
 	}
 	s.encoders = nil
 	return nil
@@ -114,7 +114,7 @@ func (s *Service) Begin(tx *storage.WriteTx) *Session {
 	invariant.Assert(!s.opts.ReadOnly, "session started on a read-only service")
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	session := &Session{service: s, tx: tx, id: tx.ID(), byName: map[string]*nameState{}}
+	session := &Session{service: s, tx: tx, txID: tx.ID(), byName: map[string]*nameState{}}
 	session.rng = *rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64())
 	return session
 }
@@ -145,7 +145,7 @@ func (s *Service) takeEncoder(tx storage.Tx, id uint32) (*zdict.Encoder, error) 
 	if id == 0 {
 		return zdict.NewEncoder(nil)
 	}
-	d, found, err := dictionaryIn(tx, id)
+	d, found, err := loadDictionary(tx, id)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 type Session struct {
 	service  *Service
 	tx       *storage.WriteTx
-	id       storage.TxID
+	txID     storage.TxID
 	names    []*nameState // in order of first use
 	byName   map[string]*nameState
 	encoders []*zdict.Encoder // most recently used last
@@ -26,14 +26,14 @@ type Session struct {
 
 // nameState is a session's state for one name.
 type nameState struct {
-	name       string
-	current    uint32  // dictionary for new values, or 0 for none
-	ratio      float64 // the ratio expected of current
-	values     int     // values in this session whose length is suitable for a dictionary
-	raw        int     // their total size before compression
-	stored     int     // their total size after compression
-	collecting bool
-	samples    reservoir
+	name        string
+	current     uint32  // dictionary for new values, or 0 for none
+	ratio       float64 // the ratio expected of current
+	values      int     // values in this session whose length is suitable for a dictionary
+	rawBytes    int     // their total size before compression
+	storedBytes int     // their total size after compression
+	collecting  bool
+	samples     reservoir
 }
 
 // Compress appends the stored form of value to dst. It compresses the value with name's dictionary
@@ -43,11 +43,11 @@ type nameState struct {
 // On error, Compress returns dst unchanged, with a *NameError or a storage error. After a storage
 // error, the transaction can only be rolled back.
 func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error) {
-	l, err := s.stateFor(name)
+	state, err := s.nameState(name)
 	if err != nil {
 		return dst, err
 	}
-	id := l.current
+	id := state.current
 	if len(value) > zdict.DictionaryValueBytesMax {
 		id = 0
 	}
@@ -57,27 +57,27 @@ func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error
 	}
 	start := len(dst)
 	dst = e.Append(dst, value)
-	if h, _, _ := zdict.DecodeHeader(dst[start:]); h.Dictionary != 0 && !mutation.Is(mutation.ForgetUse) {
+	if h, _, _ := zdict.DecodeHeader(dst[start:]); h.Dictionary != 0 && !mutation.Is(mutation.SkipDictionaryTracking) {
 		if err := adjustRefCount(s.tx, id, true); err != nil {
 			return dst[:start], err
 		}
 	}
-	l.record(value, len(dst)-start, &s.rng)
+	state.record(value, len(dst)-start, &s.rng)
 	return dst, nil
 }
 
 // AddReference adds a reference to dictionary, because a value compressed with it was stored a
 // second time. It does nothing if dictionary is 0.
-func (s *Session) Copied(dictionary uint32) error { return s.count(dictionary, true) }
+func (s *Session) AddReference(dictionary uint32) error { return s.adjustRefs(dictionary, true) }
 
 // Release removes a reference to dictionary, because a value compressed with it was replaced or
 // deleted. It does nothing if dictionary is 0.
 //
 // It returns a *CorruptError if the reference count is already zero. It may also return a
 // *zdict.UnknownDictionaryError or a storage error.
-func (s *Session) Release(dictionary uint32) error { return s.count(dictionary, false) }
+func (s *Session) Release(dictionary uint32) error { return s.adjustRefs(dictionary, false) }
 
-func (s *Session) count(dictionary uint32, increment bool) error {
+func (s *Session) adjustRefs(dictionary uint32, increment bool) error {
 	invariant.Assert(!s.ended, "reference count changed after the session ended")
 	if dictionary == 0 {
 		return nil
@@ -95,7 +95,7 @@ func (s *Session) DropUnused() (int, error) {
 // Committed ends the session after its transaction has committed.
 func (s *Session) Committed() {
 	invariant.Assert(!s.ended, "session ended twice")
-	s.service.learn(s)
+	s.service.mergeSession(s)
 	s.end()
 }
 
@@ -109,9 +109,9 @@ func (s *Session) Drop() {
 
 func (s *Session) end() {
 	s.ended = true
-	for _, l := range s.names {
+	for _, state := range s.names {
 		if s.service.opts.Wipe {
-			l.samples.wipe()
+			state.samples.wipe()
 		}
 	}
 	for _, e := range s.encoders {
@@ -122,19 +122,19 @@ func (s *Session) end() {
 
 // nameState returns the session's state for name. On first use, it looks up the current dictionary
 // in the transaction, and registers a waiting candidate.
-func (s *Session) stateFor(name string) (*nameState, error) {
+func (s *Session) nameState(name string) (*nameState, error) {
 	invariant.Assert(!s.ended, "Compress called after the session ended")
-	if l := s.byName[name]; l != nil {
-		return l, nil
+	if state := s.byName[name]; state != nil {
+		return state, nil
 	}
 	if len(name) == 0 || len(name) > zdict.NameBytesMax {
 		return nil, &NameError{Bytes: len(name)}
 	}
-	current, err := currentIn(s.tx, name)
+	current, err := loadCurrentID(s.tx, name)
 	if err != nil {
 		return nil, err
 	}
-	if c := s.service.candidateFor(name, current); c != nil {
+	if c := s.service.pendingCandidate(name, current); c != nil {
 		if err := s.register(c); err != nil {
 			return nil, err
 		}
@@ -144,9 +144,9 @@ func (s *Session) stateFor(name string) (*nameState, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &nameState{name: name, current: current, ratio: ratio, collecting: s.service.wantsSamples(name, current)}
-	s.names, s.byName[name] = append(s.names, l), l
-	return l, nil
+	state := &nameState{name: name, current: current, ratio: ratio, collecting: s.service.wantsSamples(name, current)}
+	s.names, s.byName[name] = append(s.names, state), state
+	return state, nil
 }
 
 // register registers a trained dictionary in the transaction, and drops unused ones.
@@ -190,8 +190,8 @@ func (s *nameState) record(value []byte, stored int, rng rand.Source) {
 		return
 	}
 	s.values++
-	s.raw += len(value)
-	s.stored += stored
+	s.rawBytes += len(value)
+	s.storedBytes += stored
 	if s.collecting {
 		s.samples.offer(value, rng)
 	}

@@ -16,28 +16,28 @@ import (
 
 // trainedStore returns a store with dictionary 1 for "Orders". The values whose keys start with
 // "new" use it.
-func trainedStore(t testing.TB) (*store, *compressiontest.Orders, map[string][]byte) {
+func trainedStore(t testing.TB) (*testStore, *compressiontest.Orders, map[string][]byte) {
 	t.Helper()
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
 	all := s.putMany(t, "Orders", "old", orders, 300)
 	s.train(t, 1)
 	maps.Copy(all, s.putMany(t, "Orders", "new", orders, 20))
-	if s.dictionaryOf(t, "olda0") != 0 || s.dictionaryOf(t, "newa0") != 1 {
-		t.Fatalf("dictionaries %d and %d, want 0 before the training and 1 after it", s.dictionaryOf(t, "olda0"), s.dictionaryOf(t, "newa0"))
+	if s.dictionaryID(t, "olda0") != 0 || s.dictionaryID(t, "newa0") != 1 {
+		t.Fatalf("dictionaries %d and %d, want 0 before the training and 1 after it", s.dictionaryID(t, "olda0"), s.dictionaryID(t, "newa0"))
 	}
 	return s, orders, all
 }
 
-func TestCompress_UsesADictionaryOnceThereIsOne(t *testing.T) {
+func TestCompress_UsesTrainedDictionary(t *testing.T) {
 	s, _, all := trainedStore(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.reopen(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.view(t, func(tx *storage.ReadTx) {
-		old, new := len(storedIn(t, tx, "olda0")), len(storedIn(t, tx, "newa0"))
-		if new*2 > old {
-			t.Errorf("%d bytes with the dictionary, %d without, want at most half", new, old)
+		plainBytes, dictionaryBytes := len(storedValue(t, tx, "olda0")), len(storedValue(t, tx, "newa0"))
+		if dictionaryBytes*2 > plainBytes {
+			t.Errorf("%d bytes with the dictionary, %d without, want at most half", dictionaryBytes, plainBytes)
 		}
 		var dump strings.Builder
 		if err := compression.Dump(&dump, tx); err != nil {
@@ -61,19 +61,19 @@ func TestCompress_DiscardsRolledBackRegistration(t *testing.T) {
 
 	w := s.begin(t)
 	w.put(t, "Orders", "dropped", orders.Next())
-	if h, _, err := zdict.DecodeHeader(storedIn(t, w.tx, "dropped")); err != nil || h.Dictionary == 0 {
+	if h, _, err := zdict.DecodeHeader(storedValue(t, w.tx, "dropped")); err != nil || h.Dictionary == 0 {
 		t.Fatalf("the transaction registered no dictionary: %+v, %v", h, err)
 	}
-	s.wantAllIn(t, w.tx, merged(all, "dropped", s.read(t, w.tx, "dropped")))
+	s.wantValuesInTx(t, w.tx, withValue(all, "dropped", s.read(t, w.tx, "dropped")))
 	w.rollback()
 
 	s.check(t) // no trace of the registration may remain
 	maps.Copy(all, s.putMany(t, "Orders", "later", orders, 20))
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.reopen(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.check(t)
-	if s.dictionaryOf(t, "latera0") == 0 {
+	if s.dictionaryID(t, "latera0") == 0 {
 		t.Error("the trained dictionary was lost with the rolled back transaction")
 	}
 }
@@ -93,23 +93,23 @@ func TestCompress_NeverReusesDictionaryID(t *testing.T) {
 	maps.Copy(all, s.putMany(t, "Orders", "more", orders, 300))
 	s.train(t, 1)
 	maps.Copy(all, s.putMany(t, "Orders", "new", orders, 20))
-	if id := s.dictionaryOf(t, "newa0"); id != 2 {
+	if id := s.dictionaryID(t, "newa0"); id != 2 {
 		t.Errorf("dictionary %d, want 2: ID 1 was already used", id)
 	}
 	s.reopen(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 }
 
-func (s *store) read(t tester, tx storage.Tx, key string) []byte {
+func (s *testStore) read(t tester, tx storage.Tx, key string) []byte {
 	t.Helper()
-	value, err := s.svc.Decompress(tx, nil, storedIn(t, tx, key))
+	value, err := s.svc.Decompress(tx, nil, storedValue(t, tx, key))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return value
 }
 
-func merged(all map[string][]byte, key string, value []byte) map[string][]byte {
+func withValue(all map[string][]byte, key string, value []byte) map[string][]byte {
 	all = maps.Clone(all)
 	all[key] = value
 	return all
@@ -121,20 +121,20 @@ func TestCompress_MovedValuesKeepTheirBytes(t *testing.T) {
 	moved := map[string][]byte{}
 	s.update(t, func(w *writeTx) {
 		for key, value := range all {
-			stored := storedIn(t, w.tx, key)
-			w.remove(t, key)
+			stored := storedValue(t, w.tx, key)
+			w.deleteWithoutRelease(t, key)
 			w.putStored(t, "moved/"+key, stored)
-			if got := storedIn(t, w.tx, "moved/"+key); !bytes.Equal(got, stored) {
+			if got := storedValue(t, w.tx, "moved/"+key); !bytes.Equal(got, stored) {
 				t.Errorf("the stored bytes of %q changed when it was moved", key)
 			}
 			moved["moved/"+key] = value
 		}
 	})
-	s.wantAll(t, moved)
+	s.wantValues(t, moved)
 	s.check(t)
 }
 
-func TestCompress_TakesValuesOfAnyLength(t *testing.T) {
+func TestCompress_AcceptsValuesOfAnyLength(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	values := map[string][]byte{
 		"empty": {}, "one": {1}, "noise": orders.Noise(2000), "long": bytes.Repeat(orders.Next(), 100),
@@ -147,12 +147,12 @@ func TestCompress_TakesValuesOfAnyLength(t *testing.T) {
 		}
 	})
 	for key, want := range map[string]uint32{"edge": 1, "over": 0, "long": 0, "noise": 0} {
-		if got := s.dictionaryOf(t, key); got != want {
+		if got := s.dictionaryID(t, key); got != want {
 			t.Errorf("%q needs dictionary %d, want %d", key, got, want)
 		}
 	}
 	maps.Copy(all, values)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 }
 
 // Compression is turned off by not calling Compress. Existing values stay readable and are released
@@ -166,7 +166,7 @@ func TestCompress_OldValuesAreReadableWhenOff(t *testing.T) {
 		w.delete(t, "newa0")
 		delete(all, "newa0")
 	})
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 	s.check(t)
 }
 
@@ -175,9 +175,9 @@ func TestCompress_RejectsInvalidNames(t *testing.T) {
 	w := s.begin(t)
 	defer w.rollback()
 	for _, name := range []string{"", strings.Repeat("n", zdict.NameBytesMax+1)} {
-		var bad *compression.NameError
+		var nameErr *compression.NameError
 		dst, err := w.session.Compress([]byte("before"), name, []byte("value"))
-		if !errors.As(err, &bad) || bad.Bytes != len(name) || fault.Of(err) != fault.Invalid || string(dst) != "before" {
+		if !errors.As(err, &nameErr) || nameErr.Bytes != len(name) || fault.Of(err) != fault.Invalid || string(dst) != "before" {
 			t.Errorf("name of %d bytes: got %q, %v, want dst unchanged and a *NameError", len(name), dst, err)
 		}
 	}
@@ -186,7 +186,7 @@ func TestCompress_RejectsInvalidNames(t *testing.T) {
 	}
 }
 
-func TestRelease_CountsDown(t *testing.T) {
+func TestRelease_DecrementsReferenceCount(t *testing.T) {
 	s, _, all := trainedStore(t)
 	s.update(t, func(w *writeTx) {
 		for key := range all {
@@ -197,7 +197,7 @@ func TestRelease_CountsDown(t *testing.T) {
 		}
 	})
 	s.check(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 
 	w := s.begin(t)
 	defer w.rollback()
@@ -215,14 +215,14 @@ func TestRelease_CountsDown(t *testing.T) {
 }
 
 // A value that is stored twice holds two references to its dictionary.
-func TestCopied_CountsUp(t *testing.T) {
+func TestAddReference_IncrementsReferenceCount(t *testing.T) {
 	s, _, all := trainedStore(t)
 	s.update(t, func(w *writeTx) {
 		for key := range all {
-			stored := storedIn(t, w.tx, key)
+			stored := storedValue(t, w.tx, key)
 			h, _, err := zdict.DecodeHeader(stored)
 			if err == nil {
-				err = w.session.Copied(h.Dictionary)
+				err = w.session.AddReference(h.Dictionary)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -236,7 +236,7 @@ func TestCopied_CountsUp(t *testing.T) {
 // A dictionary is dropped only when no value needs it and it is no longer current.
 func TestDropUnused_KeepsReferencedDictionaries(t *testing.T) {
 	s, orders, all := trainedStore(t)
-	drop := func(want int) {
+	wantDropped := func(want int) {
 		t.Helper()
 		s.update(t, func(w *writeTx) {
 			if got, err := w.session.DropUnused(); err != nil || got != want {
@@ -244,12 +244,12 @@ func TestDropUnused_KeepsReferencedDictionaries(t *testing.T) {
 			}
 		})
 		s.check(t)
-		s.wantAll(t, all)
+		s.wantValues(t, all)
 	}
-	drop(0)
+	wantDropped(0)
 	orders.Era = 1
 	s.retrain(t, orders, all)
-	drop(0) // 20 values still need the first dictionary
+	wantDropped(0) // 20 values still need the first dictionary
 	before, err := s.env.Read()
 	if err != nil {
 		t.Fatal(err)
@@ -257,23 +257,23 @@ func TestDropUnused_KeepsReferencedDictionaries(t *testing.T) {
 	snapshotValues := maps.Clone(all)
 	s.update(t, func(w *writeTx) {
 		for key := range all {
-			if h, _, _ := zdict.DecodeHeader(storedIn(t, w.tx, key)); h.Dictionary == 1 {
+			if h, _, _ := zdict.DecodeHeader(storedValue(t, w.tx, key)); h.Dictionary == 1 {
 				w.delete(t, key)
 				delete(all, key)
 			}
 		}
 	})
-	drop(1)
-	drop(0)
-	s.wantAllIn(t, before, snapshotValues) // an older snapshot still contains it
+	wantDropped(1)
+	wantDropped(0)
+	s.wantValuesInTx(t, before, snapshotValues) // an older snapshot still contains it
 	before.Close()
 	s.reopen(t)
-	s.wantAll(t, all)
+	s.wantValues(t, all)
 }
 
 // retrain writes drifted orders until a new dictionary is trained, and then some orders that use
 // it.
-func (s *store) retrain(t tester, orders *compressiontest.Orders, all map[string][]byte) {
+func (s *testStore) retrain(t tester, orders *compressiontest.Orders, all map[string][]byte) {
 	t.Helper()
 	trained := 0
 	for n := 0; trained == 0; n++ {

@@ -10,7 +10,7 @@ type Stats struct {
 	Values                uint64 // committed values whose length is suitable for a dictionary
 	RawBytes, StoredBytes uint64 // their total size before and after compression
 	Trainings             uint64
-	InVain, Postponed     uint64 // trainings that gave no gain; trainings that failed or found the registry full
+	NoGain, Postponed     uint64 // trainings that gave no gain; trainings that failed or found the registry full
 	Names                 []NameStats
 }
 
@@ -19,7 +19,7 @@ type NameStats struct {
 	Name          string
 	Dictionary    uint32  // dictionary for new values, or 0 for none
 	Ratio         float64 // moving average of raw size divided by stored size
-	PromisedRatio float64 // the ratio that the dictionary is expected to maintain
+	ExpectedRatio float64 // the ratio that the dictionary is expected to maintain
 	Values        uint64  // values written since the dictionary became current
 	Collecting    bool
 }
@@ -36,11 +36,11 @@ func (s *Service) Stats() Stats {
 	c := s.counts
 	stats := Stats{
 		Values: c.values, RawBytes: c.rawBytes, StoredBytes: c.storedBytes,
-		Trainings: c.trainings, InVain: c.noGain, Postponed: c.postponed,
+		Trainings: c.trainings, NoGain: c.noGain, Postponed: c.postponed,
 	}
-	for name, w := range s.names {
+	for name, m := range s.monitors {
 		stats.Names = append(stats.Names, NameStats{
-			Name: name, Dictionary: w.current, Ratio: w.ratio(), PromisedRatio: w.expected, Values: w.values, Collecting: w.collecting,
+			Name: name, Dictionary: m.current, Ratio: m.ratio(), ExpectedRatio: m.expectedRatio, Values: m.values, Collecting: m.collecting,
 		})
 	}
 	slices.SortFunc(stats.Names, func(a, b NameStats) int { return cmp.Compare(a.Name, b.Name) })

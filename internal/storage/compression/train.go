@@ -22,22 +22,22 @@ func (s *Service) Train() (int, error) {
 	s.trainMu.Lock()
 	defer s.trainMu.Unlock()
 	trained := 0
-	var failures error
+	var errs error
 	for _, name := range s.dueNames() {
 		sampled := s.takeSamples(name)
-		result, err := s.trainFor(name, sampled)
+		result, err := s.trainDictionary(name, sampled)
 		if err != nil {
-			failures = errors.Join(failures, fmt.Errorf("train a dictionary for %q: %w", name, err))
+			errs = errors.Join(errs, fmt.Errorf("train a dictionary for %q: %w", name, err))
 		}
 		if result == improved {
 			trained++
 		}
-		s.trainingEnded(name, result)
+		s.finishTraining(name, result)
 		if s.opts.Wipe {
 			sampled.wipe()
 		}
 	}
-	return trained, failures
+	return trained, errs
 }
 
 // trainOutcome is the result of one training.
@@ -54,8 +54,8 @@ func (s *Service) dueNames() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var due []string
-	for name, m := range s.names {
-		if m.due(s.opts.TrainAfterValues) && s.candidates[name] == nil {
+	for name, m := range s.monitors {
+		if m.isDue(s.opts.TrainAfterValues) && s.candidates[name] == nil {
 			due = append(due, name)
 		}
 	}
@@ -65,24 +65,24 @@ func (s *Service) dueNames() []string {
 
 // trainDictionary trains a dictionary for name on the samples, and makes it a candidate if it is
 // good enough.
-func (s *Service) trainFor(name string, sampled reservoir) (trainOutcome, error) {
-	current, hasCapacity, err := s.currentOf(name)
+func (s *Service) trainDictionary(name string, sampled reservoir) (trainOutcome, error) {
+	current, hasCapacity, err := s.committedDictionary(name)
 	if err != nil || !hasCapacity {
 		return postponed, err
 	}
 	id := s.allocateID()
-	t, err := zdict.Train(id, sampled.items, current)
+	result, err := zdict.Train(id, sampled.items, current)
 	if _, untrainable := errors.AsType[*zdict.UntrainableError](err); untrainable {
 		return noGain, nil // nothing to gain, which is not a failure
 	}
 	if err != nil {
 		return postponed, err
 	}
-	if t.StoredBytes*100 > t.CurrentBytes*acceptPercentMax {
+	if result.StoredBytes*100 > result.CurrentBytes*acceptPercentMax {
 		return noGain, nil
 	}
 	c := &candidate{dictionary: zdict.Dictionary{
-		ID: id, Name: name, Trained: s.opts.Now().UTC(), Samples: uint32(t.Samples), Ratio: t.Ratio(), Bytes: t.Bytes,
+		ID: id, Name: name, Trained: s.opts.Now().UTC(), Samples: uint32(result.Samples), Ratio: result.Ratio(), Bytes: result.Bytes,
 	}}
 	if current != nil {
 		c.replaces = current.ID
@@ -97,20 +97,20 @@ func (s *Service) trainFor(name string, sampled reservoir) (trainOutcome, error)
 func (s *Service) takeSamples(name string) reservoir {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	m := s.names[name]
+	m := s.monitors[name]
 	sampled := m.samples
-	sampled.shuffled(rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64()))
+	sampled.shuffle(rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64()))
 	m.collecting, m.samples, m.training = false, reservoir{}, true
 	return sampled
 }
 
 // finishTraining lets name collect samples again, after a backoff if the training produced no
 // dictionary.
-func (s *Service) trainingEnded(name string, result trainOutcome) {
+func (s *Service) finishTraining(name string, result trainOutcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.trainings++
-	m := s.names[name]
+	m := s.monitors[name]
 	if m == nil {
 		return // the service was closed in the meantime
 	}
@@ -128,34 +128,34 @@ func (s *Service) trainingEnded(name string, result trainOutcome) {
 
 // committedDictionary returns name's committed dictionary, or nil if it has none, and reports
 // whether the registry has capacity for another.
-func (s *Service) currentOf(name string) (current *zdict.Dictionary, hasCapacity bool, err error) {
+func (s *Service) committedDictionary(name string) (current *zdict.Dictionary, hasCapacity bool, err error) {
 	err = s.opts.Env.View(func(tx *storage.ReadTx) error {
-		id, err := currentIn(tx, name)
+		id, err := loadCurrentID(tx, name)
 		if err != nil {
 			return err
 		}
-		unused, err := unusedIn(tx)
+		unused, err := listUnused(tx)
 		if err != nil {
 			return err
 		}
-		all, ofName := 0, 0
-		for d, err := range dictionariesIn(tx) {
+		total, withName := 0, 0
+		for d, err := range registeredDictionaries(tx) {
 			if err != nil {
 				return err
 			}
 			if slices.Contains(unused, d.ID) { // it will be dropped when the new one is registered
 				continue
 			}
-			all++
+			total++
 			if d.Name == name {
-				ofName++
+				withName++
 			}
 			if d.ID == id {
 				d.Bytes = slices.Clone(d.Bytes)
 				current = &d
 			}
 		}
-		hasCapacity = ofName < dictionariesPerNameMax && all < dictionariesMax
+		hasCapacity = withName < dictionariesPerNameMax && total < dictionariesMax
 		return nil
 	})
 	return current, hasCapacity, err

@@ -14,7 +14,7 @@ func BenchmarkSealPage(b *testing.B) {
 			b.ReportAllocs()
 			b.SetBytes(page.SizeBytes)
 			for b.Loop() {
-				k.SealPage(run, nonce(1))
+				k.SealPage(run, testNonce(1))
 			}
 		})
 	}
@@ -39,7 +39,7 @@ func BenchmarkOpenPage(b *testing.B) {
 func BenchmarkNewKeys(b *testing.B) {
 	for _, a := range algorithms {
 		b.Run(a.String(), func(b *testing.B) {
-			key, id := numbered(32, 0), numbered(16, 1)
+			key, id := sequentialBytes(32, 0), sequentialBytes(16, 1)
 			b.ReportAllocs()
 			for b.Loop() {
 				crypt.NewKeys(a, key, id).Wipe()

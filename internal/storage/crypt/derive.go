@@ -65,7 +65,7 @@ func (k *Keys) newAEAD(s *scratch) cipher.AEAD {
 	block := mustAES(s.key[:])
 	aead, err := cipher.NewGCM(block) // copies the block cipher
 	invariant.Assert(err == nil, "GCM: %v", err)
-	k.blocks.erase(block)
+	k.blockEraser.erase(block)
 	return aead
 }
 

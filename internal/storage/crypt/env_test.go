@@ -11,7 +11,7 @@ import (
 var algorithms = []crypt.Algorithm{crypt.AESGCM, crypt.ChaCha20Poly1305}
 
 // forEachAlgorithm runs f as a subtest for each algorithm.
-func eachAlgorithm(t *testing.T, f func(t *testing.T, k *crypt.Keys)) {
+func forEachAlgorithm(t *testing.T, f func(t *testing.T, k *crypt.Keys)) {
 	t.Helper()
 	for _, a := range algorithms {
 		t.Run(a.String(), func(t *testing.T) { f(t, newKeys(a)) })
@@ -20,11 +20,11 @@ func eachAlgorithm(t *testing.T, f func(t *testing.T, k *crypt.Keys)) {
 
 // newKeys returns the same keys each time.
 func newKeys(a crypt.Algorithm) *crypt.Keys {
-	return crypt.NewKeys(a, numbered(32, 0), numbered(16, 100))
+	return crypt.NewKeys(a, sequentialBytes(32, 0), sequentialBytes(16, 100))
 }
 
 // sequentialBytes returns n bytes that count up from first.
-func numbered(n int, first byte) []byte {
+func sequentialBytes(n int, first byte) []byte {
 	b := make([]byte, n)
 	for i := range b {
 		b[i] = first + byte(i)
@@ -58,10 +58,10 @@ func plainRun(no page.No, pages int) []byte {
 // sealedRun returns plainRun(no, pages) as it would be stored in a file.
 func sealedRun(k *crypt.Keys, no page.No, pages int) []byte {
 	run := plainRun(no, pages)
-	k.SealPage(run, nonce(1))
+	k.SealPage(run, testNonce(1))
 	return run
 }
 
-func nonce(n byte) [crypt.NonceBytes]byte {
-	return [crypt.NonceBytes]byte(numbered(crypt.NonceBytes, n))
+func testNonce(n byte) [crypt.NonceBytes]byte {
+	return [crypt.NonceBytes]byte(sequentialBytes(crypt.NonceBytes, n))
 }

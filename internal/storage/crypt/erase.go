@@ -17,9 +17,9 @@ type eraser struct {
 }
 
 // newEraser returns the eraser for ciphers of the same type as example.
-func eraserFor(example any) eraser {
+func newEraser(example any) eraser {
 	typ := reflect.TypeOf(example)
-	if typ == nil || typ.Kind() != reflect.Pointer || !isFlat(typ.Elem()) {
+	if typ == nil || typ.Kind() != reflect.Pointer || !isPointerFree(typ.Elem()) {
 		return eraser{}
 	}
 	return eraser{typ: typ, bytes: typ.Elem().Size()}
@@ -35,7 +35,7 @@ func (e eraser) erase(cipher any) {
 
 // algorithmErasers returns the erasers for an algorithm's ciphers. blocks does nothing unless the
 // algorithm is AES.
-func erasers(a Algorithm) (blocks, aeads eraser) {
+func algorithmErasers(a Algorithm) (blocks, aeads eraser) {
 	if a == AESGCM {
 		return aesErasers()
 	}
@@ -45,30 +45,30 @@ func erasers(a Algorithm) (blocks, aeads eraser) {
 // The cipher types are inspected only once, because that takes longer than opening a page.
 var (
 	aesErasers = sync.OnceValues(func() (blocks, aeads eraser) {
-		return eraserFor(mustAES(make([]byte, KeyBytes))), exampleEraser(AESGCM)
+		return newEraser(mustAES(make([]byte, KeyBytes))), aeadEraser(AESGCM)
 	})
-	chachaEraser = sync.OnceValue(func() eraser { return exampleEraser(ChaCha20Poly1305) })
+	chachaEraser = sync.OnceValue(func() eraser { return aeadEraser(ChaCha20Poly1305) })
 )
 
 // aeadEraser returns the eraser for the AEAD type of algorithm a, by inspecting a cipher with an
 // all-zero key.
-func exampleEraser(a Algorithm) eraser {
+func aeadEraser(a Algorithm) eraser {
 	k := &Keys{algorithm: a}
-	return eraserFor(k.newAEAD(new(scratch)))
+	return newEraser(k.newAEAD(new(scratch)))
 }
 
 // isPointerFree reports whether t contains no pointers, so that it can be zeroed without involving
 // the garbage collector.
-func isFlat(t reflect.Type) bool {
+func isPointerFree(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Bool, reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,
 		reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		return true
 	case reflect.Array:
-		return isFlat(t.Elem())
+		return isPointerFree(t.Elem())
 	case reflect.Struct:
 		for field := range t.Fields() {
-			if !isFlat(field.Type) {
+			if !isPointerFree(field.Type) {
 				return false
 			}
 		}

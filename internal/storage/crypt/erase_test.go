@@ -18,7 +18,7 @@ import (
 // types so that they cannot be cleared. erase.go must then be updated; until it is, page keys would
 // remain in garbage memory.
 func TestErase_SupportsCurrentCipherTypes(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		memory, erase := k.SealingCipher(7)
 		if len(memory) < crypt.KeyBytes {
@@ -28,9 +28,9 @@ func TestErase_SupportsCurrentCipherTypes(t *testing.T) {
 		if k.Algorithm() != crypt.AESGCM {
 			return
 		}
-		key := [32]byte(numbered(32, 50))
+		key := [32]byte(sequentialBytes(32, 50))
 		memory, erase = k.DerivingBlock(key)
-		if !bytes.Contains(memory, key[:]) && !bytes.Contains(memory, swapped(key[:])) {
+		if !bytes.Contains(memory, key[:]) && !bytes.Contains(memory, swapWordBytes(key[:])) {
 			t.Error("the key is not in the memory that is erased")
 		}
 		wantErased(t, memory, erase)
@@ -39,7 +39,7 @@ func TestErase_SupportsCurrentCipherTypes(t *testing.T) {
 
 // swapWordBytes returns b with the bytes of each 32-bit word reversed, as key schedules store them
 // on some CPUs.
-func swapped(b []byte) []byte {
+func swapWordBytes(b []byte) []byte {
 	var s []byte
 	for i := 0; i < len(b); i += 4 {
 		s = binary.BigEndian.AppendUint32(s, binary.LittleEndian.Uint32(b[i:]))
@@ -59,7 +59,7 @@ func wantErased(t *testing.T, memory []byte, erase func()) {
 }
 
 func TestWipe_LeavesNoKey(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		for name, memory := range k.Secrets() {
 			if len(memory) < crypt.KeyBytes || bytes.Count(memory, []byte{0}) > len(memory)/2 {
@@ -80,7 +80,7 @@ func TestWipe_LeavesNoKey(t *testing.T) {
 // and the key of a page that was sealed and opened. After Wipe, it also searches for the
 // environment's keys.
 func TestKeys_StayOutOfTheHeap(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // keep garbage in the heap, so that the dump includes it
 		// the search patterns are masked, so that they do not put the keys in the heap themselves
@@ -90,30 +90,30 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 		for i := range databaseKey {
 			databaseKey[i] = byte(random.Uint32())
 		}
-		fresh := crypt.NewKeys(k.Algorithm(), databaseKey, numbered(16, 1))
+		keys := crypt.NewKeys(k.Algorithm(), databaseKey, sequentialBytes(16, 1))
 		secrets := map[string][]byte{"database key": maskedCopy(databaseKey, mask)}
-		crypt.AddIntermediateSecrets(secrets, databaseKey, numbered(16, 1), func(b []byte) []byte { return maskedCopy(b, mask) })
+		crypt.AddIntermediateSecrets(secrets, databaseKey, sequentialBytes(16, 1), func(b []byte) []byte { return maskedCopy(b, mask) })
 		clear(databaseKey)
-		addPageKey(secrets, fresh, mask)
+		addPageKey(secrets, keys, mask)
 		if len(secrets) != 4 {
 			t.Fatal("cannot find the page key in the cipher's memory")
 		}
-		run := sealedRun(fresh, 7, 1)
-		if err := fresh.OpenPage(run, run, 7); err != nil {
+		run := sealedRun(keys, 7, 1)
+		if err := keys.OpenPage(run, run, 7); err != nil {
 			t.Fatal(err)
 		}
-		fresh.HeaderMAC(run)
-		if found := inHeap(t, secrets, mask); found != nil {
+		keys.HeaderMAC(run)
+		if found := findInHeap(t, secrets, mask); found != nil {
 			t.Errorf("after use: %q are in the heap", found)
 		}
-		for name, memory := range fresh.Secrets() {
+		for name, memory := range keys.Secrets() {
 			secrets[name] = maskedCopy(memory[:32], mask)
 		}
-		if len(inHeap(t, secrets, mask)) != 3 {
+		if len(findInHeap(t, secrets, mask)) != 3 {
 			t.Error("the search misses keys that are known to be in the heap")
 		}
-		fresh.Wipe()
-		if found := inHeap(t, secrets, mask); found != nil {
+		keys.Wipe()
+		if found := findInHeap(t, secrets, mask); found != nil {
 			t.Errorf("after Wipe: %q are in the heap", found)
 		}
 	})
@@ -141,7 +141,7 @@ func maskedCopy(b []byte, mask byte) []byte {
 }
 
 // findInHeap returns the names of the secrets that occur in the heap.
-func inHeap(t *testing.T, secrets map[string][]byte, mask byte) (found []string) {
+func findInHeap(t *testing.T, secrets map[string][]byte, mask byte) (found []string) {
 	t.Helper()
 	file, err := os.Create(filepath.Join(t.TempDir(), "heap"))
 	if err != nil {

@@ -25,7 +25,7 @@ func AddIntermediateSecrets(secrets map[string][]byte, databaseKey, envID []byte
 	h := sha256.New()
 	keyedHash(h, &extracted, envID, 0x36, [][]byte{databaseKey})
 	secrets["inner hash"] = mask(extracted[:])
-	eraserFor(h).erase(h)
+	newEraser(h).erase(h)
 	wipe(extracted[:])
 }
 
@@ -54,7 +54,7 @@ func NewAEAD(a Algorithm, key [KeyBytes]byte) cipher.AEAD {
 }
 
 // NewLimitedNonces returns a generator that is exhausted after limit flushes.
-func NewNoncesUpTo(limit uint32, random io.Reader) *Nonces {
+func NewLimitedNonces(limit uint32, random io.Reader) *Nonces {
 	return &Nonces{random: random, limit: limit}
 }
 
@@ -67,7 +67,7 @@ func (k *Keys) Secrets() map[string][]byte {
 	for name, d := range map[string]*deriver{"pages key": &k.pages, "journal key": &k.journal} {
 		secrets[name] = d.secret[:]
 		if k.algorithm == AESGCM {
-			secrets[name] = memoryOf(k.blocks, d.block)
+			secrets[name] = erasableMemory(k.blockEraser, d.block)
 		}
 	}
 	return secrets
@@ -76,19 +76,19 @@ func (k *Keys) Secrets() map[string][]byte {
 // SealingCipher creates a cipher as SealPage does. It returns the cipher's memory, and the function
 // that SealPage would call to erase it.
 func (k *Keys) SealingCipher(number uint64) (memory []byte, erase func()) {
-	aead := k.cipherOf(new(scratch), &k.pages, number)
-	return memoryOf(k.aeads, aead), func() { k.aeads.erase(aead) }
+	aead := k.deriveAEAD(new(scratch), &k.pages, number)
+	return erasableMemory(k.aeadEraser, aead), func() { k.aeadEraser.erase(aead) }
 }
 
 // DerivingBlock is like SealingCipher for the block cipher from which GCM is created.
 func (k *Keys) DerivingBlock(key [KeyBytes]byte) (memory []byte, erase func()) {
 	block := mustAES(key[:])
-	return memoryOf(k.blocks, block), func() { k.blocks.erase(block) }
+	return erasableMemory(k.blockEraser, block), func() { k.blockEraser.erase(block) }
 }
 
 // erasableMemory returns the memory that e would clear, or nil if e does not support the cipher's
 // type.
-func memoryOf(e eraser, cipher any) []byte {
+func erasableMemory(e eraser, cipher any) []byte {
 	if e.typ == nil {
 		return nil
 	}

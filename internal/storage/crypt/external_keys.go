@@ -18,7 +18,7 @@ const NameTagBytes = 16
 // such as in the cluster's log. They depend only on the database, so all its replicas can read that
 // data. ExternalKeys is not safe for concurrent use.
 type ExternalKeys struct {
-	nameTag, nameText, value [KeyBytes]byte
+	nameTagKey, nameTextKey, valueKey [KeyBytes]byte
 }
 
 // NewExternalKeys derives the keys from a database's key and ID. The caller must call Wipe when it
@@ -28,24 +28,24 @@ func NewExternalKeys(databaseKey *[KeyBytes]byte, databaseID string) *ExternalKe
 	defer wipe(extracted[:])
 	hkdfExtract(&extracted, []byte(databaseID), databaseKey[:])
 	k := new(ExternalKeys)
-	hkdfExpand(&k.nameTag, &extracted, nameTagInfo)
-	hkdfExpand(&k.nameText, &extracted, nameTextInfo)
-	hkdfExpand(&k.value, &extracted, valueInfo)
+	hkdfExpand(&k.nameTagKey, &extracted, nameTagInfo)
+	hkdfExpand(&k.nameTextKey, &extracted, nameTextInfo)
+	hkdfExpand(&k.valueKey, &extracted, valueInfo)
 	return k
 }
 
 // Wipe erases the keys. They must not be used afterwards.
 func (k *ExternalKeys) Wipe() {
-	wipe(k.nameTag[:])
-	wipe(k.nameText[:])
-	wipe(k.value[:])
+	wipe(k.nameTagKey[:])
+	wipe(k.nameTextKey[:])
+	wipe(k.valueKey[:])
 }
 
 // AppendName encrypts name deterministically and appends the result, which is NameTagBytes longer
 // than name, to dst. It uses a synthetic IV (Rogaway and Shrimpton, "Deterministic
 // Authenticated-Encryption", 2006) with HMAC-SHA256 and ChaCha20.
 func (k *ExternalKeys) AppendName(dst, name []byte) []byte {
-	tag := k.tagOf(name)
+	tag := k.computeTag(name)
 	return k.appendXORKeyStream(append(dst, tag[:]...), name, &tag)
 }
 
@@ -57,23 +57,23 @@ func (k *ExternalKeys) OpenName(dst, sealed []byte) (name []byte, ok bool) {
 	}
 	tag := [NameTagBytes]byte(sealed)
 	name = k.appendXORKeyStream(dst, sealed[NameTagBytes:], &tag)
-	if computed := k.tagOf(name[len(dst):]); subtle.ConstantTimeCompare(computed[:], tag[:]) == 0 {
+	if computed := k.computeTag(name[len(dst):]); subtle.ConstantTimeCompare(computed[:], tag[:]) == 0 {
 		wipe(name[len(dst):])
 		return dst, false
 	}
 	return name, true
 }
 
-func (k *ExternalKeys) tagOf(name []byte) [NameTagBytes]byte {
+func (k *ExternalKeys) computeTag(name []byte) [NameTagBytes]byte {
 	var sum [sha256.Size]byte
-	hmacSHA256(&sum, k.nameTag[:], name)
+	hmacSHA256(&sum, k.nameTagKey[:], name)
 	return [NameTagBytes]byte(sum[:])
 }
 
 // appendXORKeyStream appends text XORed with the key stream for tag, which both encrypts and
 // decrypts. It discards the AEAD's own tag, because the name's tag already authenticates the text.
 func (k *ExternalKeys) appendXORKeyStream(dst, text []byte, tag *[NameTagBytes]byte) []byte {
-	aead, erase := newXChaCha(&k.nameText, tag[:])
+	aead, erase := newXChaCha(&k.nameTextKey, tag[:])
 	defer erase()
 	n := len(dst) + len(text)
 	return aead.Seal(dst, make([]byte, NonceBytes), text, nil)[:n]
@@ -82,7 +82,7 @@ func (k *ExternalKeys) appendXORKeyStream(dst, text []byte, tag *[NameTagBytes]b
 // AppendValue seals value with XChaCha20-Poly1305. It appends the nonce, which must be random, and
 // len(value)+TagBytes further bytes to dst.
 func (k *ExternalKeys) AppendValue(dst, value []byte, nonce *[ExternalNonceBytes]byte, associated []byte) []byte {
-	aead, erase := newXChaCha(&k.value, nonce[:16])
+	aead, erase := newXChaCha(&k.valueKey, nonce[:16])
 	defer erase()
 	return aead.Seal(append(dst, nonce[:]...), shortNonce(nonce), value, associated)
 }
@@ -94,7 +94,7 @@ func (k *ExternalKeys) OpenValue(dst, sealed, associated []byte) (value []byte, 
 		return dst, false
 	}
 	nonce := [ExternalNonceBytes]byte(sealed)
-	aead, erase := newXChaCha(&k.value, nonce[:16])
+	aead, erase := newXChaCha(&k.valueKey, nonce[:16])
 	defer erase()
 	value, err := aead.Open(dst, shortNonce(&nonce), sealed[ExternalNonceBytes:], associated)
 	if err != nil {

@@ -15,15 +15,15 @@ import (
 
 func newExternalKeys(t *testing.T, databaseKey [32]byte, id string) *crypt.ExternalKeys {
 	t.Helper()
-	o := crypt.NewExternalKeys(&databaseKey, id)
-	t.Cleanup(o.Wipe)
-	return o
+	keys := crypt.NewExternalKeys(&databaseKey, id)
+	t.Cleanup(keys.Wipe)
+	return keys
 }
 
 // An independent implementation with the library ciphers must produce the same bytes.
 func TestExternalKeys_MatchReferenceImplementation(t *testing.T) {
-	key, nonce := [32]byte(numbered(32, 1)), [24]byte(numbered(24, 50))
-	derived := func(info string) []byte {
+	key, nonce := [32]byte(sequentialBytes(32, 1)), [24]byte(sequentialBytes(24, 50))
+	deriveKey := func(info string) []byte {
 		t.Helper()
 		k, err := hkdf.Key(sha256.New, key[:], []byte("an id"), info, 32)
 		if err != nil {
@@ -31,68 +31,68 @@ func TestExternalKeys_MatchReferenceImplementation(t *testing.T) {
 		}
 		return k
 	}
-	o := newExternalKeys(t, key, "an id")
+	keys := newExternalKeys(t, key, "an id")
 
-	aead, err := chacha20poly1305.NewX(derived("rookery outside value 1"))
+	aead, err := chacha20poly1305.NewX(deriveKey("rookery outside value 1"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := append([]byte("x"), aead.Seal(slices.Clone(nonce[:]), nonce[:], []byte("value"), []byte("name"))...)
-	if got := o.AppendValue([]byte("x"), []byte("value"), &nonce, []byte("name")); !bytes.Equal(got, want) {
+	if got := keys.AppendValue([]byte("x"), []byte("value"), &nonce, []byte("name")); !bytes.Equal(got, want) {
 		t.Errorf("value: got %x, want %x", got, want)
 	}
 
-	mac := hmac.New(sha256.New, derived("rookery outside name tag 1"))
+	mac := hmac.New(sha256.New, deriveKey("rookery outside name tag 1"))
 	_, _ = mac.Write([]byte("users/1"))
 	tag := mac.Sum(nil)[:16]
-	stream, err := chacha20.NewUnauthenticatedCipher(derived("rookery outside name text 1"), append(slices.Clone(tag), make([]byte, 8)...))
+	stream, err := chacha20.NewUnauthenticatedCipher(deriveKey("rookery outside name text 1"), append(slices.Clone(tag), make([]byte, 8)...))
 	if err != nil {
 		t.Fatal(err)
 	}
 	stream.SetCounter(1)
 	text := make([]byte, 7)
 	stream.XORKeyStream(text, []byte("users/1"))
-	if got, want := o.AppendName(nil, []byte("users/1")), append(tag, text...); !bytes.Equal(got, want) {
+	if got, want := keys.AppendName(nil, []byte("users/1")), append(tag, text...); !bytes.Equal(got, want) {
 		t.Errorf("name: got %x, want %x", got, want)
 	}
 }
 
 func TestExternalKeys_DetectTampering(t *testing.T) {
-	key, nonce := [32]byte(numbered(32, 1)), [24]byte(numbered(24, 50))
-	o := newExternalKeys(t, key, "an id")
+	key, nonce := [32]byte(sequentialBytes(32, 1)), [24]byte(sequentialBytes(24, 50))
+	keys := newExternalKeys(t, key, "an id")
 	for _, length := range []int{0, 1, 15, 64, 65, 1000} {
-		plain := numbered(length, 3)
-		name, value := o.AppendName(nil, plain), o.AppendValue(nil, plain, &nonce, []byte("name"))
-		if got, ok := o.OpenName([]byte("x"), name); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
+		plain := sequentialBytes(length, 3)
+		name, value := keys.AppendName(nil, plain), keys.AppendValue(nil, plain, &nonce, []byte("name"))
+		if got, ok := keys.OpenName([]byte("x"), name); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
 			t.Errorf("OpenName for %d bytes = %x, %v, want the plaintext", length, got, ok)
 		}
-		if got, ok := o.OpenValue([]byte("x"), value, []byte("name")); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
+		if got, ok := keys.OpenValue([]byte("x"), value, []byte("name")); !ok || !bytes.Equal(got, append([]byte("x"), plain...)) {
 			t.Errorf("OpenValue for %d bytes = %x, %v, want the plaintext", length, got, ok)
 		}
 	}
-	name, value := o.AppendName(nil, []byte("users/1")), o.AppendValue(nil, []byte("Ada"), &nonce, []byte("name"))
-	refused := func(what string, o *crypt.ExternalKeys, name, value, associated []byte) {
+	name, value := keys.AppendName(nil, []byte("users/1")), keys.AppendValue(nil, []byte("Ada"), &nonce, []byte("name"))
+	wantRejected := func(caseName string, keys *crypt.ExternalKeys, name, value, associated []byte) {
 		t.Helper()
-		if got, ok := o.OpenName([]byte("x"), name); name != nil && (ok || string(got) != "x") {
-			t.Errorf("%s: OpenName = %q, want failure with dst unchanged", what, got)
+		if got, ok := keys.OpenName([]byte("x"), name); name != nil && (ok || string(got) != "x") {
+			t.Errorf("%s: OpenName = %q, want failure with dst unchanged", caseName, got)
 		}
-		if got, ok := o.OpenValue([]byte("x"), value, associated); value != nil && (ok || string(got) != "x") {
-			t.Errorf("%s: OpenValue = %q, want failure with dst unchanged", what, got)
+		if got, ok := keys.OpenValue([]byte("x"), value, associated); value != nil && (ok || string(got) != "x") {
+			t.Errorf("%s: OpenValue = %q, want failure with dst unchanged", caseName, got)
 		}
 	}
-	refused("another key", newExternalKeys(t, [32]byte(numbered(32, 2)), "an id"), name, value, []byte("name"))
-	refused("another database", newExternalKeys(t, key, "no id"), name, value, []byte("name"))
-	refused("another name", o, nil, value, []byte("eman"))
-	refused("too short", o, name[:15], value[:39], []byte("name"))
-	refused("truncated", o, name[:len(name)-1], value[:len(value)-1], []byte("name"))
+	wantRejected("another key", newExternalKeys(t, [32]byte(sequentialBytes(32, 2)), "an id"), name, value, []byte("name"))
+	wantRejected("another database", newExternalKeys(t, key, "no id"), name, value, []byte("name"))
+	wantRejected("another name", keys, nil, value, []byte("eman"))
+	wantRejected("too short", keys, name[:15], value[:39], []byte("name"))
+	wantRejected("truncated", keys, name[:len(name)-1], value[:len(value)-1], []byte("name"))
 	for bit := range len(name) * 8 {
 		changed := slices.Clone(name)
 		changed[bit/8] ^= 1 << (bit % 8)
-		refused("a flipped bit", o, changed, nil, nil)
+		wantRejected("a flipped bit", keys, changed, nil, nil)
 	}
 	for bit := range len(value) * 8 {
 		changed := slices.Clone(value)
 		changed[bit/8] ^= 1 << (bit % 8)
-		refused("a flipped bit", o, nil, changed, []byte("name"))
+		wantRejected("a flipped bit", keys, nil, changed, []byte("name"))
 	}
 }

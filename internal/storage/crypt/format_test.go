@@ -25,7 +25,7 @@ import (
 // written from the format documentation.
 func referenceKey(t *testing.T, a crypt.Algorithm, purpose string, number uint64) []byte {
 	t.Helper()
-	secret, err := hkdf.Key(sha256.New, numbered(32, 0), numbered(16, 100), purpose, 32)
+	secret, err := hkdf.Key(sha256.New, sequentialBytes(32, 0), sequentialBytes(16, 100), purpose, 32)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,11 +68,11 @@ func referenceSeal(t *testing.T, a crypt.Algorithm, key, nonce, plain, associate
 }
 
 func TestSealPage_MatchesDocumentedFormat(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		for _, pages := range []int{1, 3} {
 			plain, got := plainRun(7, pages), sealedRun(k, 7, pages)
-			key, nonce := referenceKey(t, k.Algorithm(), "rookery pages 1", 7), nonce(1)
+			key, nonce := referenceKey(t, k.Algorithm(), "rookery pages 1", 7), testNonce(1)
 			sealed, tag := referenceSeal(t, k.Algorithm(), key, nonce[:], plain[64:], plain[:36])
 			want := bytes.Join([][]byte{plain[:36], tag, nonce[:], sealed}, nil)
 			if !bytes.Equal(got, want) {
@@ -83,9 +83,9 @@ func TestSealPage_MatchesDocumentedFormat(t *testing.T) {
 }
 
 func TestSealRecord_MatchesDocumentedFormat(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
-		got, associated, nonce := []byte("payload of a record"), []byte("header"), nonce(9)
+		got, associated, nonce := []byte("payload of a record"), []byte("header"), testNonce(9)
 		key := referenceKey(t, k.Algorithm(), "rookery journal 1", 55)
 		want, wantTag := referenceSeal(t, k.Algorithm(), key, nonce[:], got, associated)
 		var gotTag [16]byte
@@ -97,14 +97,14 @@ func TestSealRecord_MatchesDocumentedFormat(t *testing.T) {
 }
 
 func TestHeaderMAC_MatchesDocumentedFormat(t *testing.T) {
-	secret, err := hkdf.Key(sha256.New, numbered(32, 0), numbered(16, 100), "rookery header 1", 32)
+	secret, err := hkdf.Key(sha256.New, sequentialBytes(32, 0), sequentialBytes(16, 100), "rookery header 1", 32)
 	if err != nil {
 		t.Fatal(err)
 	}
-	header := numbered(4096, 5)
+	header := sequentialBytes(4096, 5)
 	h := hmac.New(sha256.New, secret)
 	h.Write(header)
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		got := k.HeaderMAC(header)
 		if want := h.Sum(nil)[:16]; !bytes.Equal(got[:], want) {
@@ -114,12 +114,12 @@ func TestHeaderMAC_MatchesDocumentedFormat(t *testing.T) {
 }
 
 // Existing files must remain readable forever, so this test pins hashes of the sealed output.
-func TestFormat_StaysTheSame(t *testing.T) {
-	f := func(k *crypt.Keys, wantPage, wantRun, wantRecord, wantHeader string) {
+func TestFormat_MatchesGoldenDigests(t *testing.T) {
+	wantDigests := func(k *crypt.Keys, wantPage, wantRun, wantRecord, wantHeader string) {
 		t.Helper()
-		record, tag := numbered(1000, 1), [16]byte{}
-		k.SealRecord(record, &tag, nonce(9), 55, []byte("header"))
-		mac := k.HeaderMAC(numbered(4096, 5))
+		record, tag := sequentialBytes(1000, 1), [16]byte{}
+		k.SealRecord(record, &tag, testNonce(9), 55, []byte("header"))
+		mac := k.HeaderMAC(sequentialBytes(4096, 5))
 		got := []string{
 			digest(sealedRun(k, 7, 1)), digest(sealedRun(k, 1<<40, 3)), digest(append(record, tag[:]...)), hex.EncodeToString(mac[:]),
 		}
@@ -127,9 +127,9 @@ func TestFormat_StaysTheSame(t *testing.T) {
 			t.Errorf("%v (-want +got):\n%s", k.Algorithm(), diff)
 		}
 	}
-	f(newKeys(crypt.AESGCM), "25be21038c0af71c8e6fcc45a5791fd2", "0e5516919895c835ed56dd00e255fac0",
+	wantDigests(newKeys(crypt.AESGCM), "25be21038c0af71c8e6fcc45a5791fd2", "0e5516919895c835ed56dd00e255fac0",
 		"e22aa0a44f3b244291d1af32b87b1405", "63e557772c98b15065d2f3eff9c9403d")
-	f(newKeys(crypt.ChaCha20Poly1305), "7c7c67c54748eb2e3605e58228817c93", "50ccdaf58f79cd020a40c214df192543",
+	wantDigests(newKeys(crypt.ChaCha20Poly1305), "7c7c67c54748eb2e3605e58228817c93", "50ccdaf58f79cd020a40c214df192543",
 		"78a6232885df1369705b4363c53bf119", "63e557772c98b15065d2f3eff9c9403d")
 }
 
@@ -139,7 +139,7 @@ func digest(b []byte) string {
 }
 
 // The table in docs/format/encryption.md must match the layout that SealPage produces.
-func TestFormat_AgreesWithTheDocument(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/format/encryption.md")
 	if err != nil {
 		t.Fatal(err)
@@ -162,11 +162,11 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("code (-) and document (+) differ:\n%s", diff)
 	}
-	for _, words := range []string{
+	for _, phrase := range []string{
 		"`rookery pages 1`", "`rookery journal 1`", "`rookery header 1`", "| 1 | " + crypt.AESGCM.String(), "| 2 | " + crypt.ChaCha20Poly1305.String(),
 	} {
-		if !strings.Contains(string(text), words) {
-			t.Errorf("docs/format/encryption.md does not contain %s", words)
+		if !strings.Contains(string(text), phrase) {
+			t.Errorf("docs/format/encryption.md does not contain %s", phrase)
 		}
 	}
 }

@@ -14,7 +14,7 @@ type Keys struct {
 	journal   deriver
 	header    [KeyBytes]byte
 
-	blocks, aeads eraser // for AES block ciphers, and for the per-message AEADs
+	blockEraser, aeadEraser eraser // for AES block ciphers, and for the per-message AEADs
 }
 
 // scratchPool holds idle *scratch values. It is global because Keys live only as long as the
@@ -38,7 +38,7 @@ func NewKeys(a Algorithm, databaseKey, envID []byte) *Keys {
 	hkdfExpand(&journal, &extracted, journalInfo)
 	k := &Keys{algorithm: a, pages: newDeriver(a, &pages), journal: newDeriver(a, &journal)}
 	hkdfExpand(&k.header, &extracted, headerInfo)
-	k.blocks, k.aeads = erasers(a)
+	k.blockEraser, k.aeadEraser = algorithmErasers(a)
 	return k
 }
 
@@ -49,7 +49,7 @@ func (k *Keys) Algorithm() Algorithm { return k.algorithm }
 func (k *Keys) Wipe() {
 	for _, d := range []*deriver{&k.pages, &k.journal} {
 		wipe(d.secret[:])
-		k.blocks.erase(d.block)
+		k.blockEraser.erase(d.block)
 	}
 	wipe(k.header[:])
 }
@@ -96,8 +96,8 @@ func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []b
 	s := getScratch(len(plain))
 	defer putScratch(s)
 	copy(s.nonce[:], nonce)
-	aead := k.cipherOf(s, d, number)
-	defer k.aeads.erase(aead)
+	aead := k.deriveAEAD(s, d, number)
+	defer k.aeadEraser.erase(aead)
 	s.sealed = aead.Seal(s.sealed[:0], s.nonce[:], plain, associated)
 	copy(plain, s.sealed)
 	copy(tag, s.sealed[len(plain):])
@@ -112,8 +112,8 @@ func (k *Keys) open(d *deriver, number uint64, dst, sealed, tag, nonce, associat
 	defer putScratch(s)
 	copy(s.nonce[:], nonce)
 	s.sealed = append(append(s.sealed[:0], sealed...), tag...)
-	aead := k.cipherOf(s, d, number)
-	defer k.aeads.erase(aead)
+	aead := k.deriveAEAD(s, d, number)
+	defer k.aeadEraser.erase(aead)
 	_, err := aead.Open(dst[:0], s.nonce[:], s.sealed, associated)
 	if err != nil {
 		clear(dst)
@@ -122,7 +122,7 @@ func (k *Keys) open(d *deriver, number uint64, dst, sealed, tag, nonce, associat
 }
 
 // deriveAEAD returns the cipher for one page or record number. The caller must erase it after use.
-func (k *Keys) cipherOf(s *scratch, d *deriver, number uint64) cipher.AEAD {
+func (k *Keys) deriveAEAD(s *scratch, d *deriver, number uint64) cipher.AEAD {
 	d.derive(s, number)
 	return k.newAEAD(s)
 }

@@ -25,7 +25,7 @@ func TestAlgorithm_RecognizesKnownCiphers(t *testing.T) {
 
 // Concurrent goroutines must never see each other's pages.
 func TestKeys_AreSafeForConcurrentUse(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		var workers sync.WaitGroup
 		for no := range page.No(8) {
@@ -44,7 +44,7 @@ func TestKeys_AreSafeForConcurrentUse(t *testing.T) {
 }
 
 func TestKeys_PanicOnMisuse(t *testing.T) {
-	f := func(name string, misuse func()) {
+	wantPanic := func(name string, misuse func()) {
 		t.Helper()
 		defer func() {
 			if recover() == nil {
@@ -53,10 +53,10 @@ func TestKeys_PanicOnMisuse(t *testing.T) {
 		}()
 		misuse()
 	}
-	f("a short key", func() { crypt.NewKeys(crypt.AESGCM, make([]byte, 31), make([]byte, 16)) })
-	f("no algorithm", func() { crypt.NewKeys(0, make([]byte, 32), make([]byte, 16)) })
-	f("half a run", func() { newKeys(crypt.AESGCM).SealPage(plainRun(7, 2)[:page.SizeBytes], nonce(1)) })
-	f("more than a page", func() { newKeys(crypt.AESGCM).SealPage(make([]byte, 2*page.SizeBytes), nonce(1)) })
+	wantPanic("a short key", func() { crypt.NewKeys(crypt.AESGCM, make([]byte, 31), make([]byte, 16)) })
+	wantPanic("no algorithm", func() { crypt.NewKeys(0, make([]byte, 32), make([]byte, 16)) })
+	wantPanic("half a run", func() { newKeys(crypt.AESGCM).SealPage(plainRun(7, 2)[:page.SizeBytes], testNonce(1)) })
+	wantPanic("more than a page", func() { newKeys(crypt.AESGCM).SealPage(make([]byte, 2*page.SizeBytes), testNonce(1)) })
 }
 
 // FuzzOpenPage checks that OpenPage never panics, and that a sealed page opens until any one bit is
@@ -83,14 +83,14 @@ func FuzzOpenPage(f *testing.F) {
 			clear(page.MAC(plain))
 			clear(page.Nonce(plain))
 			sealed := append([]byte(nil), plain...)
-			k.SealPage(sealed, nonce(byte(bit)))
+			k.SealPage(sealed, testNonce(byte(bit)))
 			if err := k.OpenPage(dst, sealed, page.No(no)); err != nil || !bytes.Equal(dst[:len(plain)], plain) {
 				t.Fatalf("unmodified data does not round-trip (error: %v)", err)
 			}
-			at := int(bit) % (len(sealed) * 8)
-			sealed[at/8] ^= 1 << (at % 8)
+			flipped := int(bit) % (len(sealed) * 8)
+			sealed[flipped/8] ^= 1 << (flipped % 8)
 			if k.OpenPage(dst, sealed, page.No(no)) == nil {
-				t.Fatalf("flipped bit %d was not detected", at)
+				t.Fatalf("flipped bit %d was not detected", flipped)
 			}
 		}
 	})
@@ -103,22 +103,22 @@ func FuzzOpenRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, plain, associated []byte, tx uint64, bit uint32) {
 		for _, a := range algorithms {
 			k, tag := newKeys(a), [16]byte{}
-			if k.OpenRecord(append([]byte(nil), plain...), tag, nonce(1), tx, associated) == nil {
+			if k.OpenRecord(append([]byte(nil), plain...), tag, testNonce(1), tx, associated) == nil {
 				t.Fatal("opened data that was never sealed")
 			}
 			sealed := append([]byte(nil), plain...)
-			k.SealRecord(sealed, &tag, nonce(1), tx, associated)
+			k.SealRecord(sealed, &tag, testNonce(1), tx, associated)
 			opened := append([]byte(nil), sealed...)
-			if err := k.OpenRecord(opened, tag, nonce(1), tx, associated); err != nil || !bytes.Equal(opened, plain) {
+			if err := k.OpenRecord(opened, tag, testNonce(1), tx, associated); err != nil || !bytes.Equal(opened, plain) {
 				t.Fatalf("unmodified data does not round-trip (error: %v)", err)
 			}
 			if len(sealed) == 0 {
 				continue
 			}
-			at := int(bit) % (len(sealed) * 8)
-			sealed[at/8] ^= 1 << (at % 8)
-			if k.OpenRecord(sealed, tag, nonce(1), tx, associated) == nil {
-				t.Fatalf("flipped bit %d was not detected", at)
+			flipped := int(bit) % (len(sealed) * 8)
+			sealed[flipped/8] ^= 1 << (flipped % 8)
+			if k.OpenRecord(sealed, tag, testNonce(1), tx, associated) == nil {
+				t.Fatalf("flipped bit %d was not detected", flipped)
 			}
 		}
 	})

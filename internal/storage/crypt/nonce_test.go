@@ -16,8 +16,8 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-func TestNonces_AreRandomBytesAndTheCount(t *testing.T) {
-	n := crypt.NewNonces(bytes.NewReader(numbered(16, 1)))
+func TestNonces_ConsistOfRandomBytesAndCounter(t *testing.T) {
+	n := crypt.NewNonces(bytes.NewReader(sequentialBytes(16, 1)))
 	for _, want := range [][12]byte{
 		{1, 2, 3, 4, 5, 6, 7, 8, 1, 0, 0, 0},
 		{9, 10, 11, 12, 13, 14, 15, 16, 2, 0, 0, 0},
@@ -32,8 +32,8 @@ func TestNonces_AreRandomBytesAndTheCount(t *testing.T) {
 	}
 }
 
-func TestNonces_EndBeforeTheyRepeat(t *testing.T) {
-	n := crypt.NewNoncesUpTo(2, newRandom(1))
+func TestNonces_FailBeforeCounterWraps(t *testing.T) {
+	n := crypt.NewLimitedNonces(2, newRandom(1))
 	for range 2 {
 		if _, err := n.Next(); err != nil {
 			t.Fatal(err)
@@ -50,9 +50,9 @@ func TestNonces_EndBeforeTheyRepeat(t *testing.T) {
 
 // If the random source fails partway, no partial nonce is returned.
 func TestNonces_FailWhenEntropyFails(t *testing.T) {
-	broken := errors.New("no entropy")
-	n := crypt.NewNonces(io.MultiReader(bytes.NewReader(numbered(3, 1)), iotest.ErrReader(broken)))
-	if got, err := n.Next(); !errors.Is(err, broken) || got != [12]byte{} {
+	errEntropy := errors.New("no entropy")
+	n := crypt.NewNonces(io.MultiReader(bytes.NewReader(sequentialBytes(3, 1)), iotest.ErrReader(errEntropy)))
+	if got, err := n.Next(); !errors.Is(err, errEntropy) || got != [12]byte{} {
 		t.Errorf("Next = %x, %v, want a zero nonce and the source's error", got, err)
 	}
 }

@@ -40,17 +40,17 @@ func (k *Keys) OpenPage(dst, src []byte, no page.No) error {
 // checkPage validates src's header and returns the length in pages that it declares. The header is
 // not authenticated yet at this point.
 func checkPage(src []byte, no page.No) (pages int, err error) {
-	refuse := func(r Reason, found page.No) (int, error) {
+	tamperError := func(r Reason, found page.No) (int, error) {
 		return 0, &TamperError{Part: PagePart, Number: uint64(no), Found: uint64(found), Reason: r}
 	}
 	if len(src) < page.SizeBytes {
-		return refuse(BadSize, 0)
+		return tamperError(BadSize, 0)
 	}
 	if found := page.Number(src); found != no {
-		return refuse(WrongNumber, found)
+		return tamperError(WrongNumber, found)
 	}
 	if page.OverflowBytes(src) > page.OverflowBytesMax || len(src) < page.RunLen(src)*page.SizeBytes {
-		return refuse(BadSize, 0)
+		return tamperError(BadSize, 0)
 	}
 	return page.RunLen(src), nil
 }

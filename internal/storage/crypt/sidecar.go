@@ -11,11 +11,11 @@ const (
 // SealSidecar encrypts plain and appends the result to dst. nonce must be random, and OpenSidecar
 // must be given the same associated data.
 func (k *Keys) SealSidecar(dst, plain, associated []byte, nonce [NonceBytes]byte) []byte {
-	head := len(dst) + NonceBytes
+	tagOff := len(dst) + NonceBytes
 	dst = append(append(dst, nonce[:]...), make([]byte, TagBytes)...)
-	at := len(dst)
+	textOff := len(dst)
 	dst = append(dst, plain...)
-	k.SealRecord(dst[at:], (*[TagBytes]byte)(dst[head:at]), nonce, sidecarTx, associated)
+	k.SealRecord(dst[textOff:], (*[TagBytes]byte)(dst[tagOff:textOff]), nonce, sidecarTx, associated)
 	return dst
 }
 
@@ -25,11 +25,11 @@ func (k *Keys) OpenSidecar(dst, sealed, associated []byte) ([]byte, error) {
 	if len(sealed) < sidecarHeaderBytes {
 		return dst, &TamperError{Part: RecordPart, Number: sidecarTx, Reason: BadSize}
 	}
-	at := len(dst)
+	textOff := len(dst)
 	dst = append(dst, sealed[sidecarHeaderBytes:]...)
 	nonce, tag := [NonceBytes]byte(sealed[:NonceBytes]), [TagBytes]byte(sealed[NonceBytes:sidecarHeaderBytes])
-	if err := k.OpenRecord(dst[at:], tag, nonce, sidecarTx, associated); err != nil {
-		return dst[:at], err
+	if err := k.OpenRecord(dst[textOff:], tag, nonce, sidecarTx, associated); err != nil {
+		return dst[:textOff], err
 	}
 	return dst, nil
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func TestOpenPage_RoundTrips(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		for _, pages := range []int{1, 2, 5, 200} { // 200 pages exceed the pooled scratch buffer
 			plain, sealed := plainRun(7, pages), sealedRun(k, 7, pages)
@@ -34,8 +34,8 @@ func TestOpenPage_RoundTrips(t *testing.T) {
 	})
 }
 
-func TestOpenPage_FindsEveryFlippedBit(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+func TestOpenPage_DetectsEveryFlippedBit(t *testing.T) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		for _, pages := range []int{1, 3} {
 			run, dst := sealedRun(k, 7, pages), make([]byte, pages*page.SizeBytes)
@@ -45,8 +45,8 @@ func TestOpenPage_FindsEveryFlippedBit(t *testing.T) {
 			}
 			for bit := 0; bit < len(run)*8; bit += step {
 				run[bit/8] ^= 1 << (bit % 8)
-				var tampered *crypt.TamperError
-				if err := k.OpenPage(dst, run, 7); !errors.As(err, &tampered) {
+				var tamperErr *crypt.TamperError
+				if err := k.OpenPage(dst, run, 7); !errors.As(err, &tamperErr) {
 					t.Fatalf("%d pages: flipped bit %d: got %v, want *TamperError", pages, bit, err)
 				}
 				run[bit/8] ^= 1 << (bit % 8)
@@ -59,9 +59,9 @@ func TestOpenPage_FindsEveryFlippedBit(t *testing.T) {
 }
 
 func TestOpenPage_ReportsReason(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
-		f := func(run []byte, no page.No, want crypt.TamperError, wantText string) {
+		wantTamperError := func(run []byte, no page.No, want crypt.TamperError, wantText string) {
 			t.Helper()
 			dst := bytes.Repeat([]byte{0xEE}, max(len(run), page.SizeBytes))
 			err := k.OpenPage(dst, run, no)
@@ -75,38 +75,38 @@ func TestOpenPage_ReportsReason(t *testing.T) {
 			}
 		}
 		// A page at the wrong location, first unchanged and then with its number adjusted.
-		f(sealedRun(k, 7, 1), 8, crypt.TamperError{Found: 7, Reason: crypt.WrongNumber}, "encrypted page 8: found page 7 in its place")
+		wantTamperError(sealedRun(k, 7, 1), 8, crypt.TamperError{Found: 7, Reason: crypt.WrongNumber}, "encrypted page 8: found page 7 in its place")
 		moved := sealedRun(k, 7, 1)
 		moved[0] = 8
-		f(moved, 8, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 8: the tag does not agree")
+		wantTamperError(moved, 8, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 8: the tag does not agree")
 		// A page whose header claims a later transaction.
 		newer := sealedRun(k, 7, 1)
 		page.SetTx(newer, page.Tx(newer)+1)
-		f(newer, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
+		wantTamperError(newer, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
 		// A run that is truncated in the file, or by its own header.
-		f(sealedRun(k, 7, 3)[:2*page.SizeBytes], 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
-		cut := sealedRun(k, 7, 3)
-		page.SetOverflowBytes(cut, 2*page.SizeBytes-page.HeaderBytes)
-		f(cut, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
+		wantTamperError(sealedRun(k, 7, 3)[:2*page.SizeBytes], 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
+		truncated := sealedRun(k, 7, 3)
+		page.SetOverflowBytes(truncated, 2*page.SizeBytes-page.HeaderBytes)
+		wantTamperError(truncated, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
 		huge := sealedRun(k, 7, 2)
 		page.SetOverflowBytes(huge, page.OverflowBytesMax+1)
-		f(huge, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
-		f(nil, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
+		wantTamperError(huge, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
+		wantTamperError(nil, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
 		// A page that was never sealed, or has only a plain checksum.
-		f(make([]byte, page.SizeBytes), 0, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 0: the tag does not agree")
+		wantTamperError(make([]byte, page.SizeBytes), 0, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 0: the tag does not agree")
 		plain := plainRun(7, 1)
 		page.Seal(plain)
-		f(plain, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
+		wantTamperError(plain, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
 		// A page sealed in another environment of the same database, or with the other algorithm.
-		f(sealedRun(crypt.NewKeys(k.Algorithm(), numbered(32, 0), numbered(16, 101)), 7, 1), 7,
+		wantTamperError(sealedRun(crypt.NewKeys(k.Algorithm(), sequentialBytes(32, 0), sequentialBytes(16, 101)), 7, 1), 7,
 			crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
-		f(sealedRun(newKeys(3-k.Algorithm()), 7, 1), 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
+		wantTamperError(sealedRun(newKeys(3-k.Algorithm()), 7, 1), 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
 	})
 }
 
 // A caller that ignores the error must still get no plaintext.
-func TestOpenPage_LeavesNothingOfATamperedPage(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+func TestOpenPage_ReturnsNoPlaintextOfTamperedPage(t *testing.T) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		run, dst := sealedRun(k, 7, 1), make([]byte, page.SizeBytes)
 		run[page.SizeBytes-1] ^= 1
@@ -119,11 +119,11 @@ func TestOpenPage_LeavesNothingOfATamperedPage(t *testing.T) {
 	})
 }
 
-func TestOpenRecord_FindsEveryFlippedBit(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+func TestOpenRecord_DetectsEveryFlippedBit(t *testing.T) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
-		plain := numbered(333, 1)
-		sealed, associated, tag, nonce := slices.Clone(plain), numbered(256, 7), [16]byte{}, nonce(1)
+		plain := sequentialBytes(333, 1)
+		sealed, associated, tag, nonce := slices.Clone(plain), sequentialBytes(256, 7), [16]byte{}, testNonce(1)
 		k.SealRecord(sealed, &tag, nonce, 55, associated)
 		open := func(tx uint64) error {
 			payload := slices.Clone(sealed)
@@ -136,8 +136,8 @@ func TestOpenRecord_FindsEveryFlippedBit(t *testing.T) {
 		for name, part := range map[string][]byte{"payload": sealed, "tag": tag[:], "nonce": nonce[:], "header": associated} {
 			for bit := range len(part) * 8 {
 				part[bit/8] ^= 1 << (bit % 8)
-				var tampered *crypt.TamperError
-				if err := open(55); !errors.As(err, &tampered) {
+				var tamperErr *crypt.TamperError
+				if err := open(55); !errors.As(err, &tamperErr) {
 					t.Fatalf("flipped bit %d of the %s: got %v, want *TamperError", bit, name, err)
 				}
 				part[bit/8] ^= 1 << (bit % 8)
@@ -152,24 +152,24 @@ func TestOpenRecord_FindsEveryFlippedBit(t *testing.T) {
 	})
 }
 
-func TestSealPage_EqualPagesDiffer(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+func TestSealPage_EqualPagesGetDifferentCiphertexts(t *testing.T) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		seen := map[string]string{}
 		add := func(name string, k *crypt.Keys, no page.No, nonce [12]byte) {
 			run := make([]byte, page.SizeBytes)
 			page.Init(run, no, page.Leaf)
 			k.SealPage(run, nonce)
-			if other, twice := seen[string(run[64:])]; twice {
+			if other, duplicate := seen[string(run[64:])]; duplicate {
 				t.Errorf("%s has the same bytes as %s", name, other)
 			}
 			seen[string(run[64:])] = name
 		}
-		add("a page", k, 7, nonce(1))
-		add("its next version", k, 7, nonce(2))
-		add("another page", k, 8, nonce(1))
-		add("the page in another environment", crypt.NewKeys(k.Algorithm(), numbered(32, 0), numbered(16, 1)), 7, nonce(1))
-		add("the page in another database", crypt.NewKeys(k.Algorithm(), numbered(32, 1), numbered(16, 100)), 7, nonce(1))
+		add("a page", k, 7, testNonce(1))
+		add("its next version", k, 7, testNonce(2))
+		add("another page", k, 8, testNonce(1))
+		add("the page in another environment", crypt.NewKeys(k.Algorithm(), sequentialBytes(32, 0), sequentialBytes(16, 1)), 7, testNonce(1))
+		add("the page in another database", crypt.NewKeys(k.Algorithm(), sequentialBytes(32, 1), sequentialBytes(16, 100)), 7, testNonce(1))
 	})
 }
 
@@ -177,14 +177,14 @@ func TestSealPage_EqualPagesDiffer(t *testing.T) {
 // of 255 and a standard deviation of 22.6, and the bounds are five deviations away. The keys are
 // fixed, so the test is deterministic.
 func TestSealPage_OutputIsUniform(t *testing.T) {
-	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
+	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		var count [256]float64
 		const pages = 256
 		for no := range page.No(pages) {
 			run := make([]byte, page.SizeBytes)
 			page.Init(run, no, page.Leaf)
-			k.SealPage(run, nonce(1))
+			k.SealPage(run, testNonce(1))
 			for _, b := range run[page.HeaderBytes:] {
 				count[b]++
 			}

@@ -25,7 +25,7 @@ func fromHex(t *testing.T, text string) []byte {
 
 // The library ciphers must reproduce the published test vectors.
 func TestAEAD_PublishedVectors(t *testing.T) {
-	f := func(a crypt.Algorithm, key, nonce, associated, plain, sealed string) {
+	check := func(a crypt.Algorithm, key, nonce, associated, plain, sealed string) {
 		t.Helper()
 		aead := crypt.NewAEAD(a, [32]byte(fromHex(t, key)))
 		got := aead.Seal(nil, fromHex(t, nonce), fromHex(t, plain), fromHex(t, associated))
@@ -34,14 +34,14 @@ func TestAEAD_PublishedVectors(t *testing.T) {
 		}
 	}
 	// McGrew and Viega, "The Galois/Counter Mode of Operation", test case 16
-	f(crypt.AESGCM, "feffe9928665731c6d6a8f9467308308 feffe9928665731c6d6a8f9467308308", "cafebabefacedbaddecaf888",
+	check(crypt.AESGCM, "feffe9928665731c6d6a8f9467308308 feffe9928665731c6d6a8f9467308308", "cafebabefacedbaddecaf888",
 		"feedfacedeadbeeffeedfacedeadbeefabaddad2",
 		`d9313225f88406e5a55909c5aff5269a 86a7a9531534f7da2e4c303d8a318a72
 		 1c3c0c95956809532fcf0e2449a6b525 b16aedf5aa0de657ba637b39`,
 		`522dc1f099567d07f47f37a32a84427d 643a8cdcbfe5c0c97598a2bd2555d1aa
 		 8cb08e48590dbb3da7b08b1056828838 c5f61e6393ba7a0abcc9f662 76fc6ece0f4e1768cddf8853bb2d551b`)
 	// RFC 8439, section 2.8.2
-	f(crypt.ChaCha20Poly1305, "808182838485868788898a8b8c8d8e8f 909192939495969798999a9b9c9d9e9f", "070000004041424344454647",
+	check(crypt.ChaCha20Poly1305, "808182838485868788898a8b8c8d8e8f 909192939495969798999a9b9c9d9e9f", "070000004041424344454647",
 		"50515253c0c1c2c3c4c5c6c7",
 		hex.EncodeToString([]byte("Ladies and Gentlemen of the class of '99: If I could offer you only one tip for the future, "+
 			"sunscreen would be it.")),
@@ -59,20 +59,20 @@ func TestDerive_PublishedVectors(t *testing.T) {
 		t.Errorf("AES: got %x, want %x", got, want)
 	}
 	// draft-irtf-cfrg-xchacha, section 2.2.1
-	key, err := chacha20.HChaCha20(numbered(32, 0), fromHex(t, "000000090000004a0000000031415927"))
+	key, err := chacha20.HChaCha20(sequentialBytes(32, 0), fromHex(t, "000000090000004a0000000031415927"))
 	want = fromHex(t, "82413b4227b27bfed30e42508a877d73 a0f9e4d58a74a853c12ec41326d3ecdc")
 	if err != nil || !bytes.Equal(key, want) {
 		t.Errorf("HChaCha20: got %x, %v, want %x", key, err, want)
 	}
 	// Derive passes the number, little-endian and padded with zeros, to HChaCha20.
-	got = crypt.Derive(crypt.ChaCha20Poly1305, [32]byte(numbered(32, 0)), 0x0807060504030201)
-	want, _ = chacha20.HChaCha20(numbered(32, 0), fromHex(t, "0102030405060708 0000000000000000"))
+	got = crypt.Derive(crypt.ChaCha20Poly1305, [32]byte(sequentialBytes(32, 0)), 0x0807060504030201)
+	want, _ = chacha20.HChaCha20(sequentialBytes(32, 0), fromHex(t, "0102030405060708 0000000000000000"))
 	if !bytes.Equal(got[:], want) {
 		t.Errorf("ChaCha20: got %x, want %x", got, want)
 	}
 }
 
-func TestDerive_DiffersByEveryBitOfTheNumber(t *testing.T) {
+func TestDerive_DependsOnEveryBitOfTheNumber(t *testing.T) {
 	for _, a := range algorithms {
 		seen := map[[32]byte]bool{crypt.Derive(a, [32]byte{1}, 0): true}
 		for bit := range 64 {
@@ -85,7 +85,7 @@ func TestDerive_DiffersByEveryBitOfTheNumber(t *testing.T) {
 }
 
 func TestHKDF_PublishedVectors(t *testing.T) {
-	f := func(secret, salt, info, want string) {
+	check := func(secret, salt, info, want string) {
 		t.Helper()
 		got := crypt.HKDF(fromHex(t, secret), fromHex(t, salt), string(fromHex(t, info)))
 		if !bytes.Equal(got[:], fromHex(t, want)) {
@@ -93,9 +93,9 @@ func TestHKDF_PublishedVectors(t *testing.T) {
 		}
 	}
 	// RFC 5869, appendix A, cases 1 and 3: the first 32 bytes
-	f(strings.Repeat("0b", 22), "000102030405060708090a0b0c", "f0f1f2f3f4f5f6f7f8f9",
+	check(strings.Repeat("0b", 22), "000102030405060708090a0b0c", "f0f1f2f3f4f5f6f7f8f9",
 		"3cb25f25faacd57a90434f64d0362f2a 2d2d0a90cf1a5a4c5db02d56ecc4c5bf")
-	f(strings.Repeat("0b", 22), "", "", "8da4e775a563c18f715f802a063c5a31 b8a11f5c5ee1879ec3454e5f3c738d2d")
+	check(strings.Repeat("0b", 22), "", "", "8da4e775a563c18f715f802a063c5a31 b8a11f5c5ee1879ec3454e5f3c738d2d")
 }
 
 func TestHKDF_MatchesStandardLibrary(t *testing.T) {

@@ -52,16 +52,16 @@ func Unwrap(key, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, wrapped, a
 
 // newWrapper returns the key-wrapping cipher for one nonce, and a function that erases it.
 func newWrapper(master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte) (cipher.AEAD, func()) {
-	var wrapping [KeyBytes]byte
-	defer wipe(wrapping[:])
-	deriveFromMaster(&wrapping, master, wrapInfo)
-	return newXChaCha(&wrapping, nonce[:16])
+	var wrappingKey [KeyBytes]byte
+	defer wipe(wrappingKey[:])
+	deriveFromMaster(&wrappingKey, master, wrapInfo)
+	return newXChaCha(&wrappingKey, nonce[:16])
 }
 
 // newXChaCha returns the cipher that XChaCha20-Poly1305 derives from a key and the first 16 bytes
 // of a nonce, and a function that erases it.
-func newXChaCha(from *[KeyBytes]byte, nonce []byte) (cipher.AEAD, func()) {
-	key, err := chacha20.HChaCha20(from[:], nonce)
+func newXChaCha(parentKey *[KeyBytes]byte, nonce []byte) (cipher.AEAD, func()) {
+	key, err := chacha20.HChaCha20(parentKey[:], nonce)
 	invariant.Assert(err == nil, "HChaCha20: %v", err)
 	defer wipe(key)
 	aead, err := chacha20poly1305.New(key)

@@ -15,7 +15,7 @@ import (
 )
 
 func TestAppendWrapped_IsXChaCha20Poly1305(t *testing.T) {
-	master, key, nonce := [32]byte(numbered(32, 1)), [32]byte(numbered(32, 100)), [24]byte(numbered(24, 50))
+	master, key, nonce := [32]byte(sequentialBytes(32, 1)), [32]byte(sequentialBytes(32, 100)), [24]byte(sequentialBytes(24, 50))
 	wrapping, err := hkdf.Key(sha256.New, master[:], nil, "rookery wrap 1", 32)
 	if err != nil {
 		t.Fatal(err)
@@ -40,22 +40,22 @@ func TestAppendWrapped_IsXChaCha20Poly1305(t *testing.T) {
 	}
 }
 
-func TestUnwrap_FindsEveryFlippedBit(t *testing.T) {
-	master, key, nonce, name := [32]byte(numbered(32, 1)), [32]byte(numbered(32, 100)), [24]byte(numbered(24, 50)), []byte("name")
+func TestUnwrap_DetectsEveryFlippedBit(t *testing.T) {
+	master, key, nonce, name := [32]byte(sequentialBytes(32, 1)), [32]byte(sequentialBytes(32, 100)), [24]byte(sequentialBytes(24, 50)), []byte("name")
 	wrapped := crypt.AppendWrapped(nil, &master, &key, &nonce, name)
 	unwrap := func() bool {
-		got := [32]byte(numbered(32, 7))
+		got := [32]byte(sequentialBytes(32, 7))
 		ok := crypt.Unwrap(&got, &master, &nonce, slices.Clone(wrapped), name)
 		if ok && got != key || !ok && got != [32]byte{} {
 			t.Errorf("Unwrap = %v with key %x, want the key on success and zeros on failure", ok, got)
 		}
 		return ok
 	}
-	for what, part := range map[string][]byte{"master": master[:], "nonce": nonce[:], "wrapped": wrapped, "name": name} {
+	for partName, part := range map[string][]byte{"master": master[:], "nonce": nonce[:], "wrapped": wrapped, "name": name} {
 		for bit := range len(part) * 8 {
 			part[bit/8] ^= 1 << (bit % 8)
 			if unwrap() {
-				t.Errorf("flipped bit %d of the %s was not detected", bit, what)
+				t.Errorf("flipped bit %d of the %s was not detected", bit, partName)
 			}
 			part[bit/8] ^= 1 << (bit % 8)
 		}
@@ -77,7 +77,7 @@ func TestWrap_LeavesNoKeyInTheHeap(t *testing.T) {
 	secrets := map[string][]byte{"master key": maskedCopy(master[:], mask), "key": maskedCopy(key[:], mask)}
 	crypt.AddIntermediateWrapSecrets(secrets, master, &nonce, func(b []byte) []byte { return maskedCopy(b, mask) })
 	wrapped := crypt.AppendWrapped(nil, master, key, &nonce, nil)
-	if len(inHeap(t, secrets, mask)) != 2 {
+	if len(findInHeap(t, secrets, mask)) != 2 {
 		t.Error("the search misses keys that are known to be in the heap")
 	}
 	if !crypt.Unwrap(key, master, &nonce, wrapped, nil) {
@@ -86,7 +86,7 @@ func TestWrap_LeavesNoKeyInTheHeap(t *testing.T) {
 	crypt.MasterID(master)
 	clear(master[:])
 	clear(key[:])
-	if found := inHeap(t, secrets, mask); found != nil {
+	if found := findInHeap(t, secrets, mask); found != nil {
 		t.Errorf("%q are in the heap", found)
 	}
 }

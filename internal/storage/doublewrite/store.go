@@ -62,12 +62,12 @@ type Options struct {
 // once all its pages are durable in the data file. Until then, a flush switches to the other file
 // if that one is free.
 type Store struct {
-	opts    Options
-	tx      uint64 // the transaction being flushed
-	current int
-	files   [2]imageFile
-	batch   []byte
-	found   map[page.No]Image // during recovery: the newest image of each page
+	opts      Options
+	tx        uint64 // the transaction being flushed
+	current   int
+	files     [2]imageFile
+	batch     []byte
+	recovered map[page.No]Image // during recovery: the newest image of each page
 }
 
 // imageFile is the state of one image file.
@@ -80,7 +80,7 @@ type imageFile struct {
 
 // Open opens the existing image files and indexes their images for recovery.
 func Open(opts Options) (*Store, error) {
-	s := &Store{opts: opts, found: map[page.No]Image{}}
+	s := &Store{opts: opts, recovered: map[page.No]Image{}}
 	mode := vfs.Write
 	if opts.ReadOnly {
 		mode = 0
@@ -108,7 +108,7 @@ const keepForRecovery = ^uint64(0)
 // FinishRecovery frees both files. It is called once the recovered state is durable in the data
 // file.
 func (s *Store) FinishRecovery() {
-	s.found = nil
+	s.recovered = nil
 	for i := range s.files {
 		s.files[i].reset()
 		s.files[i].upTo = 0
@@ -205,9 +205,9 @@ func (s *Store) create(f *imageFile) error {
 
 // appendBatch appends an encoded batch, whose size is a whole number of pages, to dst.
 func (s *Store) appendBatch(dst []byte, prev uint64, entries []Image, sealed []byte) []byte {
-	head := dataOff(len(entries))
+	dataOffset := dataOff(len(entries))
 	base := len(dst)
-	dst = append(dst, make([]byte, head)...)
+	dst = append(dst, make([]byte, dataOffset)...)
 	b := dst[base:]
 	binary.LittleEndian.PutUint64(b[magicOff:], imagesMagic)
 	copy(b[envOff:], s.opts.EnvID[:])
@@ -223,7 +223,7 @@ func (s *Store) appendBatch(dst []byte, prev uint64, entries []Image, sealed []b
 		dst = append(dst, sealed[image.Off:image.Off+int64(image.Pages)*page.SizeBytes]...)
 	}
 	b = dst[base:] // append may have reallocated dst
-	binary.LittleEndian.PutUint64(b[bytesOff:], uint64(len(b)-head))
+	binary.LittleEndian.PutUint64(b[bytesOff:], uint64(len(b)-dataOffset))
 	binary.LittleEndian.PutUint64(b[hashOff:], xxh3.Hash(b[envOff:]))
 	return dst
 }
@@ -266,7 +266,7 @@ func (s *Store) scanFile(i int, newest map[page.No]uint64) error {
 		for _, image := range b.images {
 			if newest[image.No] <= b.tx {
 				newest[image.No] = b.tx
-				s.found[image.No] = Image{No: image.No, Pages: image.Pages, Off: f.off + image.Off, file: i}
+				s.recovered[image.No] = Image{No: image.No, Pages: image.Pages, Off: f.off + image.Off, file: i}
 			}
 		}
 		if s.tx <= b.tx {
@@ -317,11 +317,11 @@ func (s *Store) readBatchBody(f vfs.File, head []byte, off, size int64) (decoded
 	if uint64(count)*page.SizeBytes > bytes || bytes > uint64(size-off) || int64(dataOff(int(count))) > size-off-int64(bytes) {
 		return decodedBatch{}, nil
 	}
-	whole := make([]byte, dataOff(int(count))+int(bytes))
-	if _, err := f.ReadAt(whole, off); err != nil {
+	encoded := make([]byte, dataOff(int(count))+int(bytes))
+	if _, err := f.ReadAt(encoded, off); err != nil {
 		return decodedBatch{}, err
 	}
-	return decodeBatch(whole, int(count)), nil
+	return decodeBatch(encoded, int(count)), nil
 }
 
 // decodeBatch decodes a batch of count images. It returns the zero decodedBatch if the hash or the
@@ -334,14 +334,14 @@ func decodeBatch(b []byte, count int) decodedBatch {
 		tx: binary.LittleEndian.Uint64(b[txOff:]), bytes: int64(len(b)),
 		hash: binary.LittleEndian.Uint64(b[hashOff:]), prev: binary.LittleEndian.Uint64(b[prevOff:]),
 	}
-	at := int64(dataOff(count))
+	offset := int64(dataOff(count))
 	for i := range count {
 		entry := b[headerBytes+i*entryBytes:]
 		pages := binary.LittleEndian.Uint32(entry[8:])
-		batch.images = append(batch.images, Image{No: page.No(binary.LittleEndian.Uint64(entry)), Pages: int(pages), Off: at})
-		at += int64(pages) * page.SizeBytes
+		batch.images = append(batch.images, Image{No: page.No(binary.LittleEndian.Uint64(entry)), Pages: int(pages), Off: offset})
+		offset += int64(pages) * page.SizeBytes
 	}
-	if at != int64(len(b)) {
+	if offset != int64(len(b)) {
 		return decodedBatch{}
 	}
 	return batch
@@ -349,7 +349,7 @@ func decodeBatch(b []byte, count int) decodedBatch {
 
 // Read fills p with the image of page no that Open found, and reports whether there is one.
 func (s *Store) Read(p []byte, no page.No) (found bool, err error) {
-	image, found := s.found[no]
+	image, found := s.recovered[no]
 	if !found || image.Pages*page.SizeBytes != len(p) {
 		return false, nil
 	}

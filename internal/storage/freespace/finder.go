@@ -18,7 +18,7 @@ const noRun = -1
 // direction.
 type Runs struct {
 	Cells Cells
-	At    int // next cell to examine
+	Pos   int // next cell to examine
 	// Total is the number of cells in the bitmap, and is capped at the number in Cells. It is 0 if
 	// Cells is a prefix of a bitmap of unknown length.
 	Total     int
@@ -32,22 +32,22 @@ func (r *Runs) Next() (Run, bool) { return r.next(1, r.end()) }
 // next returns the next run of at least n cells that begins in a word below cell limit. It reads
 // each word once, and a second time if a returned run ends in that word.
 func (r *Runs) next(n, limit int) (Run, bool) {
-	end, open := r.end(), noRun
-	i := r.At / wordBits
-	for ; i*wordBits < end && (open != noRun || i*wordBits < limit); i++ {
-		free, first := r.freeBits(i, end), i*wordBits
-		if free == 0 && open == noRun {
+	end, openStart := r.end(), noRun
+	i := r.Pos / wordBits
+	for ; i*wordBits < end && (openStart != noRun || i*wordBits < limit); i++ {
+		free, wordStart := r.freeBits(i, end), i*wordBits
+		if free == 0 && openStart == noRun {
 			continue
 		}
-		if open != noRun {
+		if openStart != noRun {
 			if free == allFree {
 				continue
 			}
-			if run := (Run{open, first + bits.TrailingZeros64(^free) - open}); run.Count >= n {
-				r.At = run.end()
+			if run := (Run{openStart, wordStart + bits.TrailingZeros64(^free) - openStart}); run.Count >= n {
+				r.Pos = run.end()
 				return run, true
 			}
-			if open = noRun; first >= limit { // this word was read only to find the end of the run
+			if openStart = noRun; wordStart >= limit { // this word was read only to find the end of the run
 				break
 			}
 		}
@@ -55,19 +55,19 @@ func (r *Runs) next(n, limit int) (Run, bool) {
 			start := bits.TrailingZeros64(starts)
 			count := bits.TrailingZeros64(^(free >> start))
 			if start+count < wordBits {
-				r.At = first + start + count
-				return Run{first + start, count}, true
+				r.Pos = wordStart + start + count
+				return Run{wordStart + start, count}, true
 			}
-			open = first + start
+			openStart = wordStart + start
 		} else if count := bits.LeadingZeros64(^free); count > 0 {
-			open = first + wordBits - count
+			openStart = wordStart + wordBits - count
 		}
 	}
-	r.At = min(i*wordBits, end)
-	if open == noRun || r.Total == 0 || end-open < n {
+	r.Pos = min(i*wordBits, end)
+	if openStart == noRun || r.Total == 0 || end-openStart < n {
 		return Run{}, false
 	}
-	return Run{open, end - open}, true
+	return Run{openStart, end - openStart}, true
 }
 
 // end returns the number of cells to examine.
@@ -82,11 +82,11 @@ func (r *Runs) end() int {
 // those at or after end.
 func (r *Runs) freeBits(i, end int) uint64 {
 	r.WordsRead++
-	free, first := ^r.Cells.word(i), i*wordBits
-	if first < r.At {
-		free = free >> (r.At - first) << (r.At - first)
+	free, wordStart := ^r.Cells.word(i), i*wordBits
+	if wordStart < r.Pos {
+		free = free >> (r.Pos - wordStart) << (r.Pos - wordStart)
 	}
-	if excess := first + wordBits - end; excess > 0 {
+	if excess := wordStart + wordBits - end; excess > 0 {
 		free = free << excess >> excess
 	}
 	return free
@@ -105,10 +105,10 @@ func runStarts(n int, free uint64) uint64 {
 	if n > wordBits {
 		return 0
 	}
-	for have := 1; have < n; {
-		step := min(have, n-have)
+	for length := 1; length < n; {
+		step := min(length, n-length)
 		free &= free >> step
-		have += step
+		length += step
 	}
 	return free
 }
@@ -117,19 +117,19 @@ func runStarts(n int, free uint64) uint64 {
 // ascending order, and skips the remainder of each run. It is a plain value: a copy continues from
 // the same position. FinderBack works in the opposite direction.
 type Finder struct {
-	Runs Runs
-	N    int // cells per piece, at least 1
-	rest Run // remainder of the run being split
+	Runs       Runs
+	PieceCells int // cells per piece, at least 1
+	rest       Run // remainder of the run being split
 }
 
 // Next returns the first cell of the next piece, or false if there are no more pieces.
 func (f *Finder) Next() (cell int, ok bool) {
-	if f.rest.Count < f.N {
-		if f.rest, ok = f.Runs.next(f.N, f.Runs.end()); !ok {
+	if f.rest.Count < f.PieceCells {
+		if f.rest, ok = f.Runs.next(f.PieceCells, f.Runs.end()); !ok {
 			return 0, false
 		}
 	}
 	cell = f.rest.Start
-	f.rest = Run{Start: cell + f.N, Count: f.rest.Count - f.N}
+	f.rest = Run{Start: cell + f.PieceCells, Count: f.rest.Count - f.PieceCells}
 	return cell, true
 }

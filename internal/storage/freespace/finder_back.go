@@ -6,10 +6,10 @@ import "math/bits"
 // It is a plain value: a copy continues from the same position. Runs iterates in the opposite
 // direction.
 type RunsBack struct {
-	Cells     Cells
-	At        int  // the cells before this one remain to be examined; a value past the end means all cells
-	Open      bool // Cells is a suffix of a bitmap whose start is unknown
-	WordsRead int  // words read so far, a measure of the cost of the search
+	Cells        Cells
+	Pos          int  // the cells before this one remain to be examined; a value past the end means all cells
+	UnknownStart bool // Cells is a suffix of a bitmap whose start is unknown
+	WordsRead    int  // words read so far, a measure of the cost of the search
 }
 
 // Next returns the next maximal run. If UnknownStart is set, a run that reaches the start of Cells
@@ -19,24 +19,24 @@ func (r *RunsBack) Next() (Run, bool) { return r.next(1, 0) }
 // next returns the next run of at least n cells that ends in a word above cell limit. It reads each
 // word once, and a second time if a returned run begins in that word.
 func (r *RunsBack) next(n, limit int) (Run, bool) {
-	open := noRun // end (exclusive) of the run that extends into the next lower word
-	r.At = min(r.At, r.Cells.words()*wordBits)
-	i := (r.At+wordBits-1)/wordBits - 1
-	for ; i >= 0 && (open != noRun || (i+1)*wordBits > limit); i-- {
-		free, first := r.freeBits(i), i*wordBits
-		if free == 0 && open == noRun {
+	openEnd := noRun // end (exclusive) of the run that extends into the next lower word
+	r.Pos = min(r.Pos, r.Cells.words()*wordBits)
+	i := (r.Pos+wordBits-1)/wordBits - 1
+	for ; i >= 0 && (openEnd != noRun || (i+1)*wordBits > limit); i-- {
+		free, wordStart := r.freeBits(i), i*wordBits
+		if free == 0 && openEnd == noRun {
 			continue
 		}
-		if open != noRun {
+		if openEnd != noRun {
 			if free == allFree {
 				continue
 			}
-			start := first + wordBits - bits.LeadingZeros64(^free)
-			if run := (Run{start, open - start}); run.Count >= n {
-				r.At = start
+			start := wordStart + wordBits - bits.LeadingZeros64(^free)
+			if run := (Run{start, openEnd - start}); run.Count >= n {
+				r.Pos = start
 				return run, true
 			}
-			if open = noRun; first+wordBits <= limit { // this word was read only to find the start of the run
+			if openEnd = noRun; wordStart+wordBits <= limit { // this word was read only to find the start of the run
 				break
 			}
 		}
@@ -44,26 +44,26 @@ func (r *RunsBack) next(n, limit int) (Run, bool) {
 			end := bits.Len64(starts) + n - 1
 			count := bits.LeadingZeros64(^(free << (wordBits - end)))
 			if count < end {
-				r.At = first + end - count
-				return Run{r.At, count}, true
+				r.Pos = wordStart + end - count
+				return Run{r.Pos, count}, true
 			}
-			open = first + end
+			openEnd = wordStart + end
 		} else if count := bits.TrailingZeros64(^free); count > 0 {
-			open = first + count
+			openEnd = wordStart + count
 		}
 	}
-	r.At = (i + 1) * wordBits
-	if open == noRun || r.Open || open < n {
+	r.Pos = (i + 1) * wordBits
+	if openEnd == noRun || r.UnknownStart || openEnd < n {
 		return Run{}, false
 	}
-	return Run{0, open}, true
+	return Run{0, openEnd}, true
 }
 
 // freeBits returns word i with a bit set for each free cell, excluding the cells at or after Pos.
 func (r *RunsBack) freeBits(i int) uint64 {
 	r.WordsRead++
 	free := ^r.Cells.word(i)
-	if excess := (i+1)*wordBits - r.At; excess > 0 {
+	if excess := (i+1)*wordBits - r.Pos; excess > 0 {
 		free = free << excess >> excess
 	}
 	return free
@@ -73,18 +73,18 @@ func (r *RunsBack) freeBits(i int) uint64 {
 // descending order. It starts at the end of each run and skips the remainder. It is a plain value:
 // a copy continues from the same position. Finder works in the opposite direction.
 type FinderBack struct {
-	Runs RunsBack
-	N    int // cells per piece, at least 1
-	rest Run // remainder of the run being split
+	Runs       RunsBack
+	PieceCells int // cells per piece, at least 1
+	rest       Run // remainder of the run being split
 }
 
 // Next returns the first cell of the next piece, or false if there are no more pieces.
 func (f *FinderBack) Next() (cell int, ok bool) {
-	if f.rest.Count < f.N {
-		if f.rest, ok = f.Runs.next(f.N, 0); !ok {
+	if f.rest.Count < f.PieceCells {
+		if f.rest, ok = f.Runs.next(f.PieceCells, 0); !ok {
 			return 0, false
 		}
 	}
-	f.rest.Count -= f.N
+	f.rest.Count -= f.PieceCells
 	return f.rest.end(), true
 }

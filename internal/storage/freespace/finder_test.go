@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func cellsOf(words ...uint64) freespace.Cells {
+func newCells(words ...uint64) freespace.Cells {
 	var cells freespace.Cells
 	for _, w := range words {
 		cells = binary.LittleEndian.AppendUint64(cells, w)
@@ -20,9 +20,9 @@ func cellsOf(words ...uint64) freespace.Cells {
 }
 
 // collectPieces returns every piece that a Finder yields.
-func pieces(cells freespace.Cells, total, n int) []int {
+func collectPieces(cells freespace.Cells, total, n int) []int {
 	found := []int{}
-	finder := freespace.Finder{Runs: freespace.Runs{Cells: cells, Total: total}, N: n}
+	finder := freespace.Finder{Runs: freespace.Runs{Cells: cells, Total: total}, PieceCells: n}
 	for cell, ok := finder.Next(); ok; cell, ok = finder.Next() {
 		found = append(found, cell)
 	}
@@ -34,52 +34,52 @@ func pieces(cells freespace.Cells, total, n int) []int {
 const exampleWord = 0x80520A27102E21
 
 func TestFinder_SplitsClosedRunsWithinWord(t *testing.T) {
-	f := func(n int, want ...int) {
+	wantPieces := func(n int, want ...int) {
 		t.Helper()
-		if diff := cmp.Diff(want, pieces(cellsOf(exampleWord), 0, n)); diff != "" {
+		if diff := cmp.Diff(want, collectPieces(newCells(exampleWord), 0, n)); diff != "" {
 			t.Errorf("pieces of %d (- want, + got):\n%s", n, diff)
 		}
 	}
-	f(8, 47)
-	f(7, 47)
-	f(6, 14, 47)
-	f(5, 14, 36, 47)
-	f(4, 1, 14, 36, 47, 51)
-	f(3, 1, 6, 14, 17, 21, 30, 36, 47, 50)
-	f(2, 1, 3, 6, 14, 16, 18, 21, 27, 30, 36, 38, 42, 47, 49, 51, 53)
-	f(1, 1, 2, 3, 4, 6, 7, 8, 12, 14, 15, 16, 17, 18, 19, 21, 22, 23, 27, 28, 30, 31, 32, 34,
+	wantPieces(8, 47)
+	wantPieces(7, 47)
+	wantPieces(6, 14, 47)
+	wantPieces(5, 14, 36, 47)
+	wantPieces(4, 1, 14, 36, 47, 51)
+	wantPieces(3, 1, 6, 14, 17, 21, 30, 36, 47, 50)
+	wantPieces(2, 1, 3, 6, 14, 16, 18, 21, 27, 30, 36, 38, 42, 47, 49, 51, 53)
+	wantPieces(1, 1, 2, 3, 4, 6, 7, 8, 12, 14, 15, 16, 17, 18, 19, 21, 22, 23, 27, 28, 30, 31, 32, 34,
 		36, 37, 38, 39, 40, 42, 43, 45, 47, 48, 49, 50, 51, 52, 53, 54)
 }
 
 func TestFinder_ReturnsTrailingRunIfLengthIsKnown(t *testing.T) {
-	f := func(total, n int, want ...int) {
+	wantPieces := func(total, n int, want ...int) {
 		t.Helper()
-		if diff := cmp.Diff(want, pieces(cellsOf(exampleWord), total, n)); diff != "" {
+		if diff := cmp.Diff(want, collectPieces(newCells(exampleWord), total, n)); diff != "" {
 			t.Errorf("pieces of %d in %d cells (- want, + got):\n%s", n, total, diff)
 		}
 	}
-	f(64, 8, 47, 56)
-	f(63, 7, 47, 56)
-	f(62, 7, 47) // the trailing run now has only six cells
-	f(50, 3, 1, 6, 14, 17, 21, 30, 36, 47)
+	wantPieces(64, 8, 47, 56)
+	wantPieces(63, 7, 47, 56)
+	wantPieces(62, 7, 47) // the trailing run now has only six cells
+	wantPieces(50, 3, 1, 6, 14, 17, 21, 30, 36, 47)
 }
 
 func TestFinder_CrossesWordBoundaries(t *testing.T) {
-	cells := cellsOf(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
-	if diff := cmp.Diff([]int{56, 70, 88, 108}, pieces(cells, 0, 13)); diff != "" {
+	cells := newCells(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
+	if diff := cmp.Diff([]int{56, 70, 88, 108}, collectPieces(cells, 0, 13)); diff != "" {
 		t.Errorf("pieces of 13:\n%s", diff)
 	}
-	all := cellsOf(0, 0, 0)
-	if diff := cmp.Diff([]int{0, 96}, pieces(all, 192, 96)); diff != "" {
+	all := newCells(0, 0, 0)
+	if diff := cmp.Diff([]int{0, 96}, collectPieces(all, 192, 96)); diff != "" {
 		t.Errorf("pieces of 96 in three free words:\n%s", diff)
 	}
-	if got := pieces(all, 0, 1); len(got) != 0 {
+	if got := collectPieces(all, 0, 1); len(got) != 0 {
 		t.Errorf("three free words without a known end: got %v, want no pieces", got)
 	}
 }
 
 func TestFinder_CopyResumesAtSamePosition(t *testing.T) {
-	finder := freespace.Finder{Runs: freespace.Runs{Cells: cellsOf(exampleWord)}, N: 2}
+	finder := freespace.Finder{Runs: freespace.Runs{Cells: newCells(exampleWord)}, PieceCells: 2}
 	for range 5 {
 		finder.Next()
 	}
@@ -92,17 +92,17 @@ func TestFinder_CopyResumesAtSamePosition(t *testing.T) {
 }
 
 func TestFit_ChoosesTheExampleRuns(t *testing.T) {
-	cells := cellsOf(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
-	f := func(n, near, want int) {
+	cells := newCells(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
+	wantFit := func(n, near, want int) {
 		t.Helper()
 		if got, ok := freespace.Fit(cells, 256, n, near); !ok || got != want {
 			t.Errorf("Fit(%d near %d) = %d, %v; want %d", n, near, got, ok, want)
 		}
 	}
-	f(1, 9, 12)
-	f(2, 9, 27)
-	f(4, 85, 64)
-	f(7, 198, 47)
+	wantFit(1, 9, 12)
+	wantFit(2, 9, 27)
+	wantFit(4, 85, 64)
+	wantFit(7, 198, 47)
 	if got, ok := freespace.Fit(cells, 256, 60, 0); ok {
 		t.Errorf("Fit(60) = %d, want none", got)
 	}
@@ -114,19 +114,19 @@ func drawCells(t *rapid.T) freespace.Cells {
 		rapid.Uint64(),
 		rapid.SampledFrom([]uint64{0, ^uint64(0), 1, 1 << 63, 0xFFFFFFFF}),
 	), 1, 8).Draw(t, "words")
-	return cellsOf(words...)
+	return newCells(words...)
 }
 
 // naiveRuns finds the runs by scanning one cell at a time.
 func naiveRuns(cells freespace.Cells, total int) []freespace.Run {
 	var runs []freespace.Run
-	open := false
+	inRun := false
 	for i := range total {
 		free := cells[i/8]&(1<<(i%8)) == 0
-		if free && !open {
+		if free && !inRun {
 			runs = append(runs, freespace.Run{Start: i})
 		}
-		if open = free; free {
+		if inRun = free; free {
 			runs[len(runs)-1].Count++
 		}
 	}
@@ -145,7 +145,7 @@ func TestFinderAndFit_MatchNaiveScan(t *testing.T) {
 				want = append(want, cell)
 			}
 		}
-		if diff := cmp.Diff(want, pieces(cells, total, n)); diff != "" {
+		if diff := cmp.Diff(want, collectPieces(cells, total, n)); diff != "" {
 			t.Fatalf("pieces:\n%s", diff)
 		}
 		near := rapid.IntRange(0, total).Draw(t, "near")

@@ -24,22 +24,22 @@ func fit(cells Cells, total, n, near int) (best Run, wordsRead int, ok bool) {
 	if n > total {
 		return Run{}, 0, false
 	}
-	from := min(near, total) / wordBits * wordBits
-	above := Runs{Cells: cells, At: from, Total: total}
+	origin := min(near, total) / wordBits * wordBits
+	above := Runs{Cells: cells, Pos: origin, Total: total}
 	best, ok = tightestAbove(&above, n)
 	if ok {
 		return best, above.WordsRead, true
 	}
 	// A run that straddles origin has fewer than n cells at or above origin; otherwise the upward
 	// search would have found it.
-	below := RunsBack{Cells: cells, At: min(total, from+n)}
-	best, ok = tightestBelow(&below, n, from)
+	below := RunsBack{Cells: cells, Pos: min(total, origin+n)}
+	best, ok = tightestBelow(&below, n, origin)
 	return best, above.WordsRead + below.WordsRead, ok
 }
 
 // tightestAbove returns the best run of at least n cells at or after runs.Pos.
 func tightestAbove(runs *Runs, n int) (best Run, found bool) {
-	from, limit := runs.At, runs.end()
+	origin, limit := runs.Pos, runs.end()
 	for {
 		wanted := n
 		if mutation.Is(mutation.FitOneShort) && n > 1 {
@@ -56,13 +56,13 @@ func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 		if run.Count <= n {
 			return best, true
 		}
-		limit = min(limit, from+(run.Count-n+1)*wordBits)
+		limit = min(limit, origin+(run.Count-n+1)*wordBits)
 	}
 }
 
 // tightestBelow returns the best run of at least n cells, measuring distance downward from the cell
 // origin.
-func tightestBelow(runs *RunsBack, n, from int) (best Run, found bool) {
+func tightestBelow(runs *RunsBack, n, origin int) (best Run, found bool) {
 	limit := 0
 	for {
 		run, ok := runs.next(n, limit)
@@ -76,6 +76,6 @@ func tightestBelow(runs *RunsBack, n, from int) (best Run, found bool) {
 		if run.Count == n {
 			return best, true
 		}
-		limit = max(limit, from-(run.Count-n+1)*wordBits)
+		limit = max(limit, origin-(run.Count-n+1)*wordBits)
 	}
 }

@@ -21,8 +21,8 @@ func naiveFit(cells freespace.Cells, total, n, near int) (int, bool) {
 		}
 	}
 	for _, run := range naiveRuns(cells, total) {
-		if cut := max(from-run.Start, 0); cut < run.Count {
-			start, count := run.Start+cut, run.Count-cut
+		if skipped := max(from-run.Start, 0); skipped < run.Count {
+			start, count := run.Start+skipped, run.Count-skipped
 			offer(candidate{start, count - n, (start - from) / 64})
 		}
 	}
@@ -50,25 +50,25 @@ func TestFit_MatchesNaiveImplementation(t *testing.T) {
 	})
 }
 
-func TestFit_PrefersTheNearestBelow(t *testing.T) {
+func TestFit_TradesTightnessAgainstDistance(t *testing.T) {
 	cells := allBusyCells(freespace.SpanPages)
 	for _, cell := range []int{100, 5000, 60_000} {
 		clearCells(cells, cell, 10)
 	}
-	f := func(n, near, want int) {
+	wantFit := func(n, near, want int) {
 		t.Helper()
 		if got, ok := freespace.Fit(cells, freespace.SpanPages, n, near); !ok || got != want {
 			t.Errorf("Fit(%d near %d) = %d, %v; want %d", n, near, got, ok, want)
 		}
 	}
-	f(10, 65_000, 60_000)
-	f(8, 65_000, 60_000)
-	f(8, 20_000, 60_000) // the upward search comes first
+	wantFit(10, 65_000, 60_000)
+	wantFit(8, 65_000, 60_000)
+	wantFit(8, 20_000, 60_000) // the upward search comes first
 	clearCells(cells, 59_900, 8)
-	f(8, 60_100, 59_900) // tighter, and not much farther away
-	f(8, 65_000, 60_000) // from here, the tighter run is too far away
+	wantFit(8, 60_100, 59_900) // tighter, and not much farther away
+	wantFit(8, 65_000, 60_000) // from here, the tighter run is too far away
 	clearCells(cells, 50_000, 7)
-	f(7, 60_100, 59_900)
+	wantFit(7, 60_100, 59_900)
 }
 
 // A run that turns out to be too short can lead the search into a word beyond the distance limit.
@@ -104,7 +104,7 @@ const wordsReadMax = 2*freespace.SpanPages/64 + 1 + 450
 
 func TestFit_ReadsBoundedNumberOfWords(t *testing.T) {
 	worst := 0
-	f := func(name string, cells freespace.Cells, n, near int) {
+	checkCost := func(name string, cells freespace.Cells, n, near int) {
 		t.Helper()
 		_, wordsRead, _ := freespace.FitWithCost(cells, freespace.SpanPages, n, near)
 		if worst = max(worst, wordsRead); wordsRead > wordsReadMax {
@@ -114,11 +114,11 @@ func TestFit_ReadsBoundedNumberOfWords(t *testing.T) {
 	positions := []int{0, 1, 64, 1000, freespace.SpanPages / 2, freespace.SpanPages - 65, freespace.SpanPages}
 	for _, n := range []int{1, 2, 3, 8, 63, 64, 65, 1000, freespace.SpanPages} {
 		for _, near := range positions {
-			f("all free", make(freespace.Cells, freespace.SpanPages/8), n, near)
-			f("all busy", allBusyCells(freespace.SpanPages), n, near)
-			f("every other cell free", alternatingCells(), n, near)
-			f("worst case upward", worstCaseCells(n, near, 1), n, near)
-			f("worst case downward", worstCaseCells(n, near, -1), n, near)
+			checkCost("all free", make(freespace.Cells, freespace.SpanPages/8), n, near)
+			checkCost("all busy", allBusyCells(freespace.SpanPages), n, near)
+			checkCost("every other cell free", alternatingCells(), n, near)
+			checkCost("worst case upward", worstCaseCells(n, near, 1), n, near)
+			checkCost("worst case downward", worstCaseCells(n, near, -1), n, near)
 		}
 	}
 	random := rand.New(rand.NewPCG(3, 4))
@@ -132,7 +132,7 @@ func TestFit_ReadsBoundedNumberOfWords(t *testing.T) {
 				}
 			}
 		}
-		f("random", cells, 1+random.IntN(70), random.IntN(freespace.SpanPages))
+		checkCost("random", cells, 1+random.IntN(70), random.IntN(freespace.SpanPages))
 	}
 	t.Logf("at most %d words in one search, of %d in a span", worst, freespace.SpanPages/64)
 	if worst < freespace.SpanPages/64 {
@@ -170,13 +170,13 @@ func worstCaseCells(n, near, direction int) freespace.Cells {
 	cells := allBusyCells(freespace.SpanPages)
 	from := near / 64 * 64
 	if direction > 0 {
-		for at := from; ; {
-			count := n + (at-from)/64 + 1
-			if at+count >= freespace.SpanPages {
+		for pos := from; ; {
+			count := n + (pos-from)/64 + 1
+			if pos+count >= freespace.SpanPages {
 				return cells
 			}
-			clearCells(cells, at, count)
-			at += count + 1
+			clearCells(cells, pos, count)
+			pos += count + 1
 		}
 	}
 	for end := min(from, freespace.SpanPages); ; {

@@ -24,13 +24,13 @@ const (
 )
 
 // spanIndex returns the index of the span that contains page no, which must not be below FirstPage.
-func spanOf(no page.No) int { return int((no - FirstPage) / SpanPages) }
+func spanIndex(no page.No) int { return int((no - FirstPage) / SpanPages) }
 
 // cellIndex returns the index of page no within its span.
-func cellOf(no page.No) int { return int((no - FirstPage) % SpanPages) }
+func cellIndex(no page.No) int { return int((no - FirstPage) % SpanPages) }
 
 // bitmapPage returns the page number of a span's bitmap page.
-func bitmapOf(span int) page.No { return FirstPage + page.No(span)*SpanPages }
+func bitmapPage(span int) page.No { return FirstPage + page.No(span)*SpanPages }
 
 // Cells is a bitmap with one bit (cell) per page, such as the payload of a bitmap page. Its length
 // is a multiple of eight bytes.
@@ -45,14 +45,14 @@ func (c Cells) word(i int) uint64 { return binary.LittleEndian.Uint64(c[i*wordBy
 func (c Cells) setWord(i int, w uint64) { binary.LittleEndian.PutUint64(c[i*wordBytes:], w) }
 
 // isBusy reports whether a cell is set.
-func (c Cells) busy(cell int) bool { return c[cell/8]&(1<<(cell%8)) != 0 }
+func (c Cells) isBusy(cell int) bool { return c[cell/8]&(1<<(cell%8)) != 0 }
 
 // nextBusy returns the first busy cell at or after start, or the number of cells if there is none.
-func (c Cells) nextBusy(at int) int {
-	for i := at / wordBits; i < c.words(); i++ {
+func (c Cells) nextBusy(start int) int {
+	for i := start / wordBits; i < c.words(); i++ {
 		w := c.word(i)
-		if i == at/wordBits {
-			w = w >> (at % wordBits) << (at % wordBits)
+		if i == start/wordBits {
+			w = w >> (start % wordBits) << (start % wordBits)
 		}
 		if w != 0 {
 			return i*wordBits + bits.TrailingZeros64(w)

@@ -28,8 +28,8 @@ func TestFormat_MatchesDocumentedConstants(t *testing.T) {
 
 func TestFormat_MatchesDocumentedBitOrder(t *testing.T) {
 	s, pages := newSpace(t)
-	alloc(t, s, 20, 0)
-	free(t, s, freespace.FirstPage+11, 1) // bit 3 of byte 1
+	mustAlloc(t, s, 20, 0)
+	mustFree(t, s, freespace.FirstPage+11, 1) // bit 3 of byte 1
 	got := page.Payload(pages.current[freespace.FirstPage])[:4]
 	if want := []byte{0xFF, 0xF7, 0x1F, 0}; string(got) != string(want) {
 		t.Errorf("cells %x, want %x", got, want)

@@ -18,7 +18,7 @@ type hint struct {
 func (h *Hints) Drop() { h.spans = h.spans[:0] }
 
 // spanHint returns the hint for a span. The pointer is valid until the next call.
-func (h *Hints) forSpan(span int) *hint {
+func (h *Hints) spanHint(span int) *hint {
 	for len(h.spans) <= span {
 		h.spans = append(h.spans, hint{runMax: SpanPages})
 	}

@@ -14,34 +14,34 @@ import (
 
 // historyModel is the reference model for a long history: a busy flag per page, and the list of
 // allocated runs.
-type ledger struct {
-	space *freespace.Space
-	pages *flatPages
-	busy  []bool
-	count int // allocated pages, excluding bitmap pages
-	runs  []freespace.FreeRun
+type historyModel struct {
+	space     *freespace.Space
+	pages     *flatPages
+	busy      []bool
+	allocated int // allocated pages, excluding bitmap pages
+	runs      []freespace.FreeRun
 }
 
-func newLedger(t *testing.T) *ledger {
+func newHistoryModel(t *testing.T) *historyModel {
 	t.Helper()
 	pages := &flatPages{bitmaps: map[page.No][]byte{}}
 	space, err := freespace.Create(pages)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &ledger{space: space, pages: pages, busy: make([]bool, 16*freespace.SpanPages)}
+	return &historyModel{space: space, pages: pages, busy: make([]bool, 16*freespace.SpanPages)}
 }
 
 // freeCount returns the number of free pages below the end of the file.
-func (l *ledger) freeCount() int {
-	return int(l.space.NextPage()) - int(freespace.FirstPage) - l.pages.created - l.count
+func (m *historyModel) freeCount() int {
+	return int(m.space.NextPage()) - int(freespace.FirstPage) - m.pages.created - m.allocated
 }
 
 // hasFreeRun reports whether some span has n consecutive free pages below page next.
-func (l *ledger) fits(n int, next page.No) bool {
+func (m *historyModel) hasFreeRun(n int, next page.No) bool {
 	count := 0
 	for no := freespace.FirstPage; no < next; no++ {
-		if count++; l.busy[no] || (no-freespace.FirstPage)%freespace.SpanPages == 0 {
+		if count++; m.busy[no] || (no-freespace.FirstPage)%freespace.SpanPages == 0 {
 			count = 0
 		}
 		if count == n {
@@ -54,52 +54,52 @@ func (l *ledger) fits(n int, next page.No) bool {
 // alloc allocates n pages and checks that none of them was already allocated, that the file grew
 // only if no free run was long enough, and that a bitmap page was created only if the file grew
 // into a new span.
-func (l *ledger) alloc(t *testing.T, n int, near page.No) {
+func (m *historyModel) alloc(t *testing.T, n int, near page.No) {
 	t.Helper()
-	next, bitmaps, free := l.space.NextPage(), l.pages.created, l.freeCount()
-	no := alloc(t, l.space, n, near)
+	next, bitmaps, free := m.space.NextPage(), m.pages.created, m.freeCount()
+	no := mustAlloc(t, m.space, n, near)
 	for i := no; i < no+page.No(n); i++ {
-		if int(i) >= len(l.busy) {
+		if int(i) >= len(m.busy) {
 			t.Fatalf("Alloc(%d) = %d: the file grows without bound", n, no)
 		}
-		if l.busy[i] || (i-freespace.FirstPage)%freespace.SpanPages == 0 {
+		if m.busy[i] || (i-freespace.FirstPage)%freespace.SpanPages == 0 {
 			t.Fatalf("Alloc(%d) = %d: page %d is already allocated, or is a bitmap page", n, no, i)
 		}
-		l.busy[i] = true
+		m.busy[i] = true
 	}
-	l.count += n
-	l.runs = append(l.runs, freespace.FreeRun{No: no, Pages: n})
-	grown := l.space.NextPage() - next
-	if grown > 0 && free >= n && l.fits(n, next) {
+	m.allocated += n
+	m.runs = append(m.runs, freespace.FreeRun{No: no, Pages: n})
+	grown := m.space.NextPage() - next
+	if grown > 0 && free >= n && m.hasFreeRun(n, next) {
 		t.Fatalf("Alloc(%d) = %d grew the file by %d pages although a free run was available", n, no, grown)
 	}
-	spans := int((l.space.NextPage()-1-freespace.FirstPage)/freespace.SpanPages) + 1
-	if l.pages.created != spans || grown == 0 && l.pages.created != bitmaps {
-		t.Fatalf("Alloc(%d) = %d: %d bitmap pages before, %d after it, for %d spans", n, no, bitmaps, l.pages.created, spans)
+	spans := int((m.space.NextPage()-1-freespace.FirstPage)/freespace.SpanPages) + 1
+	if m.pages.created != spans || grown == 0 && m.pages.created != bitmaps {
+		t.Fatalf("Alloc(%d) = %d: %d bitmap pages before, %d after it, for %d spans", n, no, bitmaps, m.pages.created, spans)
 	}
 }
 
 // freeRun frees all pages of the i-th run.
-func (l *ledger) freeOne(t *testing.T, i int) {
+func (m *historyModel) freeRun(t *testing.T, i int) {
 	t.Helper()
-	run, next, bitmaps := l.runs[i], l.space.NextPage(), l.pages.created
-	free(t, l.space, run.No, run.Pages)
+	run, next, bitmaps := m.runs[i], m.space.NextPage(), m.pages.created
+	mustFree(t, m.space, run.No, run.Pages)
 	for no := run.No; no < run.No+page.No(run.Pages); no++ {
-		l.busy[no] = false
+		m.busy[no] = false
 	}
-	l.count -= run.Pages
-	l.runs[i] = l.runs[len(l.runs)-1]
-	l.runs = l.runs[:len(l.runs)-1]
-	if l.pages.created != bitmaps || l.space.NextPage() != next {
+	m.allocated -= run.Pages
+	m.runs[i] = m.runs[len(m.runs)-1]
+	m.runs = m.runs[:len(m.runs)-1]
+	if m.pages.created != bitmaps || m.space.NextPage() != next {
 		t.Fatalf("Free(%d) changed the number of bitmap pages or the length of the file", run.No)
 	}
 }
 
 // check compares the state of every page with the model.
-func (l *ledger) check(t *testing.T) {
+func (m *historyModel) check(t *testing.T) {
 	t.Helper()
-	got := make([]bool, len(l.busy))
-	for run, err := range l.space.View().FreeRuns() {
+	got := make([]bool, len(m.busy))
+	for run, err := range m.space.View().FreeRuns() {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,8 +107,8 @@ func (l *ledger) check(t *testing.T) {
 			got[run.No+i] = true
 		}
 	}
-	for no := freespace.FirstPage; no < l.space.NextPage(); no++ {
-		want := !l.busy[no] && (no-freespace.FirstPage)%freespace.SpanPages != 0
+	for no := freespace.FirstPage; no < m.space.NextPage(); no++ {
+		want := !m.busy[no] && (no-freespace.FirstPage)%freespace.SpanPages != 0
 		if got[no] != want {
 			t.Fatalf("page %d: free %v, want %v", no, got[no], want)
 		}
@@ -138,63 +138,63 @@ func TestSpace_LeaksNoPagesInLongHistory(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 1))
-	l, ops := newLedger(t), historyLength(t)
+	m, ops := newHistoryModel(t), historyLength(t)
 	const spans = 2
 	timesFull, growing := 0, true
 	for op := range ops {
-		full := l.freeCount() == 0 && l.space.NextPage() == freespace.FirstPage+spans*freespace.SpanPages
+		full := m.freeCount() == 0 && m.space.NextPage() == freespace.FirstPage+spans*freespace.SpanPages
 		switch {
 		case full:
 			timesFull++
-			l.check(t)
+			m.check(t)
 			growing = false
-		case l.count < 1000:
+		case m.allocated < 1000:
 			growing = true
 		}
-		if !full && growing == (random.IntN(8) > 0) || len(l.runs) == 0 {
-			l.alloc(t, l.drawRunLen(random, spans), page.No(random.Uint64N(uint64(l.space.NextPage()))))
+		if !full && growing == (random.IntN(8) > 0) || len(m.runs) == 0 {
+			m.alloc(t, m.drawRunLen(random, spans), page.No(random.Uint64N(uint64(m.space.NextPage()))))
 		} else {
-			l.freeOne(t, random.IntN(len(l.runs)))
+			m.freeRun(t, random.IntN(len(m.runs)))
 		}
 		if op%(ops/8) == 0 {
-			l.check(t)
+			m.check(t)
 		}
 	}
 	if timesFull == 0 {
 		t.Error("the file was never full")
 	}
 	t.Logf("%d operations; the file was full %d times", ops, timesFull)
-	for len(l.runs) > 0 {
-		l.freeOne(t, len(l.runs)-1)
+	for len(m.runs) > 0 {
+		m.freeRun(t, len(m.runs)-1)
 	}
-	l.check(t)
-	for range l.pages.created { // nothing leaked: every span can be allocated as one run
-		l.alloc(t, freespace.RunPagesMax, 0)
+	m.check(t)
+	for range m.pages.created { // nothing leaked: every span can be allocated as one run
+		m.alloc(t, freespace.RunPagesMax, 0)
 	}
 }
 
 // drawRunLen picks the number of pages to allocate: usually few, sometimes many, but never so many
 // that the file outgrows the given number of spans.
-func (l *ledger) drawRunLen(random *rand.Rand, spans int) int {
+func (m *historyModel) drawRunLen(random *rand.Rand, spans int) int {
 	n := 1 + random.IntN(4)
 	if random.IntN(256) == 0 {
 		n = 1 + random.IntN(3000)
 	}
-	if end := freespace.FirstPage + page.No(spans)*freespace.SpanPages; l.space.NextPage()+page.No(n) > end {
+	if end := freespace.FirstPage + page.No(spans)*freespace.SpanPages; m.space.NextPage()+page.No(n) > end {
 		return 1
 	}
 	return n
 }
 
 func TestSpace_PanicsOnReentrantCall(t *testing.T) {
-	f := func(name string, outer, inner func(s *freespace.Space)) {
+	wantPanic := func(name string, outer, inner func(s *freespace.Space)) {
 		t.Helper()
 		pages := &flatPages{bitmaps: map[page.No][]byte{}}
 		s, err := freespace.Create(pages)
 		if err != nil {
 			t.Fatal(err)
 		}
-		alloc(t, s, 100, 0)
+		mustAlloc(t, s, 100, 0)
 		defer func() {
 			if text, _ := recover().(string); !strings.HasPrefix(text, "BUG: ") {
 				t.Errorf("%s: recovered %q, want a BUG panic", name, text)
@@ -206,9 +206,9 @@ func TestSpace_PanicsOnReentrantCall(t *testing.T) {
 	allocPage := func(s *freespace.Space) { _, _ = s.Alloc(1, 0) }
 	allocSpan := func(s *freespace.Space) { _, _ = s.Alloc(freespace.RunPagesMax, 0) }
 	freePage := func(s *freespace.Space) { _ = s.Free(50, 1) }
-	f("alloc within alloc", allocPage, allocPage)
-	f("free within alloc", allocPage, freePage)
-	f("alloc within free", freePage, allocPage)
-	f("free within free", freePage, freePage)
-	f("alloc while creating a span", allocSpan, allocPage)
+	wantPanic("alloc within alloc", allocPage, allocPage)
+	wantPanic("free within alloc", allocPage, freePage)
+	wantPanic("alloc within free", freePage, allocPage)
+	wantPanic("free within free", freePage, freePage)
+	wantPanic("alloc while creating a span", allocSpan, allocPage)
 }

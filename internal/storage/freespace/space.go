@@ -62,11 +62,11 @@ func (s *Space) Alloc(n int, near page.No) (page.No, error) {
 	s.beginChange()
 	defer s.endChange()
 	near = min(max(near, FirstPage), s.view.Next-1)
-	if no, ok, err := s.allocInSpan(spanOf(near), n, cellOf(near)); ok || err != nil {
+	if no, ok, err := s.allocInSpan(spanIndex(near), n, cellIndex(near)); ok || err != nil {
 		return no, err
 	}
-	for span := range s.view.spans() {
-		if span == spanOf(near) {
+	for span := range s.view.spanCount() {
+		if span == spanIndex(near) {
 			continue
 		}
 		if no, ok, err := s.allocInSpan(span, n, 0); ok || err != nil {
@@ -87,7 +87,7 @@ func (s *Space) endChange() { s.changing = false }
 // allocInSpan allocates n cells of a span close to cell near. It returns false if the span has no
 // such run below NextPage.
 func (s *Space) allocInSpan(span, n, near int) (page.No, bool, error) {
-	h := s.hints.forSpan(span)
+	h := s.hints.spanHint(span)
 	if h.runMax < n {
 		return 0, false, nil
 	}
@@ -95,7 +95,7 @@ func (s *Space) allocInSpan(span, n, near int) (page.No, bool, error) {
 	if err != nil {
 		return 0, false, err
 	}
-	cell, ok := Fit(cells, s.view.total(span), n, max(near, h.fullWords*wordBits))
+	cell, ok := Fit(cells, s.view.cellCount(span), n, max(near, h.fullWords*wordBits))
 	if !ok {
 		h.recordMiss(n)
 		return 0, false, nil
@@ -108,16 +108,16 @@ func (s *Space) allocInSpan(span, n, near int) (page.No, bool, error) {
 // there. If the last span is too short, grow starts a new span, and the remaining pages of the
 // previous span become free.
 func (s *Space) grow(n int) (page.No, error) {
-	span := s.view.spans() - 1
+	span := s.view.spanCount() - 1
 	cells, err := s.view.cells(span)
 	if err != nil {
 		return 0, err
 	}
-	if end := cells.lastBusy(s.view.total(span)) + 1; end+n <= SpanPages {
+	if end := cells.lastBusy(s.view.cellCount(span)) + 1; end+n <= SpanPages {
 		return s.markBusy(span, end, n)
 	}
-	if rest := SpanPages - s.view.total(span); rest > 0 {
-		s.hints.forSpan(span).recordFree(s.view.total(span), rest)
+	if rest := SpanPages - s.view.cellCount(span); rest > 0 {
+		s.hints.spanHint(span).recordFree(s.view.cellCount(span), rest)
 	}
 	if err := s.createSpan(span + 1); err != nil {
 		return 0, err
@@ -127,7 +127,7 @@ func (s *Space) grow(n int) (page.No, error) {
 
 // createSpan creates the bitmap page of a span that the file is growing into.
 func (s *Space) createSpan(span int) error {
-	no := bitmapOf(span)
+	no := bitmapPage(span)
 	p, err := s.pages.Create(no)
 	if err != nil {
 		return err
@@ -147,11 +147,11 @@ func (s *Space) markBusy(span, cell, n int) (page.No, error) {
 		return 0, err
 	}
 	if cells.nextBusy(cell) < cell+n {
-		return 0, &BitmapError{No: bitmapOf(span)}
+		return 0, &BitmapError{No: bitmapPage(span)}
 	}
 	cells.set(cell, n)
-	s.hints.forSpan(span).recordAlloc(cells)
-	no := bitmapOf(span) + page.No(cell)
+	s.hints.spanHint(span).recordAlloc(cells)
+	no := bitmapPage(span) + page.No(cell)
 	s.view.Next = max(s.view.Next, no+page.No(n))
 	return no, nil
 }
@@ -160,12 +160,12 @@ func (s *Space) markBusy(span, cell, n int) (page.No, error) {
 // allocated or cannot form a single run.
 func (s *Space) Free(no page.No, n int) error {
 	if no < FirstPage || n < 1 || n > RunPagesMax || no >= s.view.Next || page.No(n) > s.view.Next-no ||
-		cellOf(no) == 0 || cellOf(no)+n > SpanPages {
+		cellIndex(no) == 0 || cellIndex(no)+n > SpanPages {
 		return &NotAllocatedError{No: no, Pages: n}
 	}
 	s.beginChange()
 	defer s.endChange()
-	span, cell := spanOf(no), cellOf(no)
+	span, cell := spanIndex(no), cellIndex(no)
 	cells, err := s.view.cells(span)
 	if err != nil {
 		return err
@@ -177,7 +177,7 @@ func (s *Space) Free(no page.No, n int) error {
 		return err
 	}
 	cells.clear(cell, n)
-	s.hints.forSpan(span).recordFree(cell, n)
+	s.hints.spanHint(span).recordFree(cell, n)
 	return nil
 }
 
@@ -186,10 +186,10 @@ func (s *Space) IsFree(no page.No) (bool, error) { return s.view.IsFree(no) }
 
 // copyCells returns the cells of a span for writing.
 func (s *Space) copyCells(span int) (Cells, error) {
-	no := bitmapOf(span)
+	no := bitmapPage(span)
 	p, err := s.pages.Copy(no)
 	if err != nil {
 		return nil, err
 	}
-	return cellsIn(p, no)
+	return decodeBitmap(p, no)
 }

@@ -36,19 +36,19 @@ func (m *flatPages) Create(no page.No) ([]byte, error) {
 }
 
 // newFragmentedSpace returns the Space of a four-span file in which only every gap-th page is free.
-func fragmented(b *testing.B, gap int) *freespace.Space {
+func newFragmentedSpace(b *testing.B, gap int) *freespace.Space {
 	b.Helper()
 	s, err := freespace.Create(&flatPages{bitmaps: map[page.No][]byte{}})
 	if err != nil {
 		b.Fatal(err)
 	}
-	var first []page.No
+	var runStarts []page.No
 	for range 4 {
-		first = append(first, alloc(b, s, freespace.RunPagesMax, 0))
+		runStarts = append(runStarts, mustAlloc(b, s, freespace.RunPagesMax, 0))
 	}
-	for _, no := range first {
+	for _, no := range runStarts {
 		for cell := gap; cell < freespace.RunPagesMax; cell += gap {
-			free(b, s, no+page.No(cell), 1)
+			mustFree(b, s, no+page.No(cell), 1)
 		}
 	}
 	return s
@@ -59,11 +59,11 @@ func fragmented(b *testing.B, gap int) *freespace.Space {
 func BenchmarkAlloc_Fragmented(b *testing.B) {
 	for _, gap := range []int{2, 64, 4096} {
 		b.Run(fmt.Sprintf("gap=%d", gap), func(b *testing.B) {
-			s := fragmented(b, gap)
+			s := newFragmentedSpace(b, gap)
 			random := rand.New(rand.NewPCG(1, 2))
 			for b.Loop() {
-				no := alloc(b, s, 1, page.No(random.Uint64N(uint64(s.NextPage()))))
-				free(b, s, no, 1)
+				no := mustAlloc(b, s, 1, page.No(random.Uint64N(uint64(s.NextPage()))))
+				mustFree(b, s, no, 1)
 			}
 		})
 	}
@@ -74,12 +74,12 @@ func BenchmarkAlloc_Fragmented(b *testing.B) {
 func BenchmarkAlloc_Miss(b *testing.B) {
 	for _, gap := range []int{2, 64} {
 		b.Run(fmt.Sprintf("gap=%d", gap), func(b *testing.B) {
-			s := fragmented(b, gap)
+			s := newFragmentedSpace(b, gap)
 			for b.Loop() {
-				no := alloc(b, s, 1, 0)
-				run := alloc(b, s, 2, 0)
-				free(b, s, run, 2)
-				free(b, s, no, 1)
+				no := mustAlloc(b, s, 1, 0)
+				run := mustAlloc(b, s, 2, 0)
+				mustFree(b, s, run, 2)
+				mustFree(b, s, no, 1)
 			}
 		})
 	}

@@ -29,20 +29,20 @@ func newMemPages() *memPages {
 	return &memPages{current: map[page.No][]byte{}, committed: map[page.No][]byte{}, copied: map[page.No]bool{}}
 }
 
-func (m *memPages) fail() bool {
+func (m *memPages) shouldFail() bool {
 	m.failAt--
 	return m.failAt == 0
 }
 
 func (m *memPages) Page(no page.No) ([]byte, error) {
-	if m.fail() {
+	if m.shouldFail() {
 		return nil, errInjected
 	}
 	return m.current[no], nil
 }
 
 func (m *memPages) Copy(no page.No) ([]byte, error) {
-	if m.fail() {
+	if m.shouldFail() {
 		return nil, errInjected
 	}
 	if !m.copied[no] {
@@ -52,7 +52,7 @@ func (m *memPages) Copy(no page.No) ([]byte, error) {
 }
 
 func (m *memPages) Create(no page.No) ([]byte, error) {
-	if m.fail() {
+	if m.shouldFail() {
 		return nil, errInjected
 	}
 	if m.current[no] != nil {
@@ -76,7 +76,7 @@ func newSpace(t testing.TB) (*freespace.Space, *memPages) {
 	return s, pages
 }
 
-func alloc(t testing.TB, s *freespace.Space, n int, near page.No) page.No {
+func mustAlloc(t testing.TB, s *freespace.Space, n int, near page.No) page.No {
 	t.Helper()
 	no, err := s.Alloc(n, near)
 	if err != nil {
@@ -85,7 +85,7 @@ func alloc(t testing.TB, s *freespace.Space, n int, near page.No) page.No {
 	return no
 }
 
-func free(t testing.TB, s *freespace.Space, no page.No, n int) {
+func mustFree(t testing.TB, s *freespace.Space, no page.No, n int) {
 	t.Helper()
 	if err := s.Free(no, n); err != nil {
 		t.Fatalf("Free(%d, %d): %v", no, n, err)
@@ -95,7 +95,7 @@ func free(t testing.TB, s *freespace.Space, no page.No, n int) {
 func TestAlloc_AllocatesPagesInOrder(t *testing.T) {
 	s, _ := newSpace(t)
 	for want := page.No(3); want < 500; want++ {
-		if got := alloc(t, s, 1, 0); got != want {
+		if got := mustAlloc(t, s, 1, 0); got != want {
 			t.Fatalf("got page %d, want %d", got, want)
 		}
 	}
@@ -106,22 +106,22 @@ func TestAlloc_AllocatesPagesInOrder(t *testing.T) {
 
 func TestAlloc_UsesFreedPagesFirst(t *testing.T) {
 	s, _ := newSpace(t)
-	alloc(t, s, 1000, 0)
-	free(t, s, 100, 1)
-	free(t, s, 200, 5)
-	free(t, s, 900, 20)
-	f := func(n int, near, want page.No) {
+	mustAlloc(t, s, 1000, 0)
+	mustFree(t, s, 100, 1)
+	mustFree(t, s, 200, 5)
+	mustFree(t, s, 900, 20)
+	wantAlloc := func(n int, near, want page.No) {
 		t.Helper()
-		if got := alloc(t, s, n, near); got != want {
+		if got := mustAlloc(t, s, n, near); got != want {
 			t.Errorf("Alloc(%d, near %d) = %d, want %d", n, near, got, want)
 		}
 	}
-	f(5, 0, 200)
-	f(1, 0, 100)
-	f(2, 890, 900)
-	f(1, 5_000_000, 902) // past the end of the file
-	f(17, 0, 903)
-	f(3, 0, 1003)
+	wantAlloc(5, 0, 200)
+	wantAlloc(1, 0, 100)
+	wantAlloc(2, 890, 900)
+	wantAlloc(1, 5_000_000, 902) // past the end of the file
+	wantAlloc(17, 0, 903)
+	wantAlloc(3, 0, 1003)
 	if got, want := s.NextPage(), page.No(1006); got != want {
 		t.Errorf("NextPage() = %d, want %d", got, want)
 	}
@@ -129,23 +129,23 @@ func TestAlloc_UsesFreedPagesFirst(t *testing.T) {
 
 func TestAlloc_ReusesPagesFreedBeforeHintPosition(t *testing.T) {
 	s, _ := newSpace(t)
-	alloc(t, s, 1000, 0)
-	free(t, s, 100, 1)
-	free(t, s, 900, 1)
-	if got := alloc(t, s, 1, 0); got != 100 {
+	mustAlloc(t, s, 1000, 0)
+	mustFree(t, s, 100, 1)
+	mustFree(t, s, 900, 1)
+	if got := mustAlloc(t, s, 1, 0); got != 100 {
 		t.Errorf("near the start: got page %d, want 100", got)
 	}
-	free(t, s, 100, 1)
-	if got := alloc(t, s, 1, 950); got != 900 {
+	mustFree(t, s, 100, 1)
+	if got := mustAlloc(t, s, 1, 950); got != 900 {
 		t.Errorf("near the end: got page %d, want 900", got)
 	}
 }
 
 func TestAlloc_GrowsFromFreePagesAtTheEnd(t *testing.T) {
 	s, _ := newSpace(t)
-	alloc(t, s, 100, 0)
-	free(t, s, 93, 10)
-	if got, want := alloc(t, s, 12, 0), page.No(93); got != want {
+	mustAlloc(t, s, 100, 0)
+	mustFree(t, s, 93, 10)
+	if got, want := mustAlloc(t, s, 12, 0), page.No(93); got != want {
 		t.Errorf("got page %d, want %d", got, want)
 	}
 	if got, want := s.NextPage(), page.No(105); got != want {
@@ -156,24 +156,24 @@ func TestAlloc_GrowsFromFreePagesAtTheEnd(t *testing.T) {
 func TestAlloc_NeverCrossesABitmapPage(t *testing.T) {
 	s, pages := newSpace(t)
 	const second = freespace.FirstPage + freespace.SpanPages
-	if got := alloc(t, s, 1, 0); got != 3 { // the hint now records that no page is free below the end
+	if got := mustAlloc(t, s, 1, 0); got != 3 { // the hint now records that no page is free below the end
 		t.Fatalf("got page %d, want 3", got)
 	}
-	if got := alloc(t, s, freespace.RunPagesMax-11, 0); got != 4 {
+	if got := mustAlloc(t, s, freespace.RunPagesMax-11, 0); got != 4 {
 		t.Fatalf("got page %d, want 4", got)
 	}
-	if got, want := alloc(t, s, 11, 0), second+1; got != want { // only ten pages remain in the first span
+	if got, want := mustAlloc(t, s, 11, 0), second+1; got != want { // only ten pages remain in the first span
 		t.Errorf("got page %d, want %d", got, want)
 	}
 	for i := range page.No(10) {
-		if got, want := alloc(t, s, 1, 0), second-10+i; got != want {
+		if got, want := mustAlloc(t, s, 1, 0), second-10+i; got != want {
 			t.Errorf("got page %d, want %d", got, want)
 		}
 	}
-	if got, want := alloc(t, s, 1, 0), second+12; got != want {
+	if got, want := mustAlloc(t, s, 1, 0), second+12; got != want {
 		t.Errorf("got page %d, want %d", got, want)
 	}
-	if got, want := alloc(t, s, freespace.RunPagesMax, 0), second+freespace.SpanPages+1; got != want {
+	if got, want := mustAlloc(t, s, freespace.RunPagesMax, 0), second+freespace.SpanPages+1; got != want {
 		t.Errorf("longest run: got page %d, want %d", got, want)
 	}
 	want := []page.No{freespace.FirstPage, second, second + freespace.SpanPages}
@@ -198,38 +198,38 @@ func TestAlloc_RejectsInvalidRunLengths(t *testing.T) {
 
 func TestFree_RejectsUnallocatedPages(t *testing.T) {
 	s, _ := newSpace(t)
-	alloc(t, s, freespace.RunPagesMax, 0)
-	alloc(t, s, 20, 0)
-	free(t, s, 50, 2)
+	mustAlloc(t, s, freespace.RunPagesMax, 0)
+	mustAlloc(t, s, 20, 0)
+	mustFree(t, s, 50, 2)
 	const second = freespace.FirstPage + freespace.SpanPages
-	f := func(no page.No, n int) {
+	wantRejected := func(no page.No, n int) {
 		t.Helper()
 		err := s.Free(no, n)
-		var busyErr *freespace.NotAllocatedError
-		if !errors.As(err, &busyErr) || busyErr.No != no || fault.Of(err) != fault.Corrupt {
+		var notAllocatedErr *freespace.NotAllocatedError
+		if !errors.As(err, &notAllocatedErr) || notAllocatedErr.No != no || fault.Of(err) != fault.Corrupt {
 			t.Errorf("Free(%d, %d): %v, want *NotAllocatedError", no, n, err)
 		}
 	}
-	f(0, 1)
-	f(1, 1)
-	f(freespace.FirstPage, 1)
-	f(second, 1)
-	f(second-1, 2) // across a span boundary
-	f(50, 1)       // double free
-	f(49, 2)
-	f(51, 2)
-	f(100, 0)
-	f(100, -1)
-	f(s.NextPage(), 1)
-	f(s.NextPage()-1, 2)
-	f(^page.No(0), 5)
+	wantRejected(0, 1)
+	wantRejected(1, 1)
+	wantRejected(freespace.FirstPage, 1)
+	wantRejected(second, 1)
+	wantRejected(second-1, 2) // across a span boundary
+	wantRejected(50, 1)       // double free
+	wantRejected(49, 2)
+	wantRejected(51, 2)
+	wantRejected(100, 0)
+	wantRejected(100, -1)
+	wantRejected(s.NextPage(), 1)
+	wantRejected(s.NextPage()-1, 2)
+	wantRejected(^page.No(0), 5)
 }
 
 func TestSpace_DetectsCorruptBitmap(t *testing.T) {
-	f := func(name string, damage func(p []byte)) {
+	wantDetected := func(name string, damage func(p []byte)) {
 		t.Helper()
 		s, pages := newSpace(t)
-		alloc(t, s, 1, 0)
+		mustAlloc(t, s, 1, 0)
 		damage(pages.current[freespace.FirstPage])
 		_, err := s.Alloc(1, 0)
 		for _, err := range []error{err, s.Free(3, 1)} {
@@ -239,15 +239,15 @@ func TestSpace_DetectsCorruptBitmap(t *testing.T) {
 			}
 		}
 	}
-	f("number", func(p []byte) { page.Init(p, 7, page.Bitmap) })
-	f("kind", func(p []byte) { page.Init(p, freespace.FirstPage, page.Leaf) })
-	f("own cell", func(p []byte) { page.Payload(p)[0] &^= 1 })
+	wantDetected("number", func(p []byte) { page.Init(p, 7, page.Bitmap) })
+	wantDetected("kind", func(p []byte) { page.Init(p, freespace.FirstPage, page.Leaf) })
+	wantDetected("own cell", func(p []byte) { page.Payload(p)[0] &^= 1 })
 }
 
 func TestAlloc_DetectsBusyCellsPastEndOfFile(t *testing.T) {
 	for _, cell := range []int{2, 5, 64, 100} { // cell 2 is the first page that was never used
 		s, pages := newSpace(t)
-		alloc(t, s, 1, 0)
+		mustAlloc(t, s, 1, 0)
 		page.Payload(pages.current[freespace.FirstPage])[cell/8] |= 1 << (cell % 8)
 		var bitmapErr *freespace.BitmapError
 		if _, err := s.Alloc(200, 0); !errors.As(err, &bitmapErr) {
@@ -276,12 +276,12 @@ func TestSpace_PropagatesPageErrors(t *testing.T) {
 		}
 		return nil
 	}
-	count := newMemPages()
-	count.failAt = 1 << 30
-	if err := workload(count); err != nil {
+	countingPages := newMemPages()
+	countingPages.failAt = 1 << 30
+	if err := workload(countingPages); err != nil {
 		t.Fatal(err)
 	}
-	for i := 1; i <= 1<<30-count.failAt; i++ {
+	for i := 1; i <= 1<<30-countingPages.failAt; i++ {
 		pages := newMemPages()
 		pages.failAt = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
@@ -303,7 +303,7 @@ func (m *model) clone() *model {
 
 // hasFreeRun reports whether some span has n consecutive free pages below next. It scans one page
 // at a time.
-func (m *model) fits(n int) bool {
+func (m *model) hasFreeRun(n int) bool {
 	count := 0
 	for no := freespace.FirstPage; no < m.next; no++ {
 		if count++; m.busy[no] {
@@ -325,9 +325,9 @@ func TestSpace_MatchesNaiveScan(t *testing.T) {
 		pages.commit()
 		committed := current.clone()
 		allocRun := func(rt *rapid.T, n int, near page.No) {
-			mustReuse := current.fits(n)
+			mustReuse := current.hasFreeRun(n)
 			bitmaps := len(pages.created)
-			no := alloc(t, s, n, near)
+			no := mustAlloc(t, s, n, near)
 			for i := range page.No(n) {
 				if current.busy[no+i] {
 					rt.Fatalf("Alloc(%d) = %d: page %d is busy", n, no, no+i)
@@ -372,7 +372,7 @@ func TestSpace_MatchesNaiveScan(t *testing.T) {
 					if !ok {
 						continue
 					}
-					free(t, s, no, n)
+					mustFree(t, s, no, n)
 					delete(current.runs, no)
 					for i := range page.No(n) {
 						delete(current.busy, no+i)
@@ -411,10 +411,10 @@ func TestSpace_MatchesNaiveScan(t *testing.T) {
 
 func TestFreeRuns_EndAtSpanBoundaries(t *testing.T) {
 	s, _ := newSpace(t)
-	first := alloc(t, s, freespace.RunPagesMax, 0)
-	second := alloc(t, s, 100, 0)
-	free(t, s, first, freespace.RunPagesMax)
-	free(t, s, second, 40)
+	first := mustAlloc(t, s, freespace.RunPagesMax, 0)
+	second := mustAlloc(t, s, 100, 0)
+	mustFree(t, s, first, freespace.RunPagesMax)
+	mustFree(t, s, second, 40)
 	var got []freespace.FreeRun
 	for run, err := range s.View().FreeRuns() {
 		if err != nil {
@@ -429,13 +429,13 @@ func TestFreeRuns_EndAtSpanBoundaries(t *testing.T) {
 }
 
 func TestErrors_NameThePages(t *testing.T) {
-	f := func(err error, want string) {
+	wantMessage := func(err error, want string) {
 		t.Helper()
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q does not contain %q", err, want)
 		}
 	}
-	f(&freespace.NotAllocatedError{No: 5, Pages: 3}, "pages 5 to 7")
-	f(&freespace.RunSizeError{Pages: 70_000}, "70000 pages")
-	f(&freespace.BitmapError{No: 2}, "page 2")
+	wantMessage(&freespace.NotAllocatedError{No: 5, Pages: 3}, "pages 5 to 7")
+	wantMessage(&freespace.RunSizeError{Pages: 70_000}, "70000 pages")
+	wantMessage(&freespace.BitmapError{No: 2}, "page 2")
 }

@@ -25,26 +25,26 @@ func (v View) IsFree(no page.No) (bool, error) {
 	if no < FirstPage || no >= v.Next {
 		return no >= v.Next, nil
 	}
-	cells, err := v.cells(spanOf(no))
+	cells, err := v.cells(spanIndex(no))
 	if err != nil {
 		return false, err
 	}
-	return !cells.busy(cellOf(no)), nil
+	return !cells.isBusy(cellIndex(no)), nil
 }
 
 // FreeRuns yields the runs of free pages below Next in ascending order. A run ends at a span
 // boundary. The sequence stops at the first error.
 func (v View) FreeRuns() iter.Seq2[FreeRun, error] {
 	return func(yield func(FreeRun, error) bool) {
-		for span := range v.spans() {
+		for span := range v.spanCount() {
 			cells, err := v.cells(span)
 			if err != nil {
 				yield(FreeRun{}, err)
 				return
 			}
-			runs := Runs{Cells: cells, Total: v.total(span)}
+			runs := Runs{Cells: cells, Total: v.cellCount(span)}
 			for run, ok := runs.Next(); ok; run, ok = runs.Next() {
-				if !yield(FreeRun{No: bitmapOf(span) + page.No(run.Start), Pages: run.Count}, nil) {
+				if !yield(FreeRun{No: bitmapPage(span) + page.No(run.Start), Pages: run.Count}, nil) {
 					return
 				}
 			}
@@ -73,8 +73,8 @@ func (v View) FreePages() (uint64, error) {
 // BitmapPages returns the numbers of the bitmap pages in use.
 func (v View) BitmapPages() iter.Seq[page.No] {
 	return func(yield func(page.No) bool) {
-		for span := range v.spans() {
-			if !yield(bitmapOf(span)) {
+		for span := range v.spanCount() {
+			if !yield(bitmapPage(span)) {
 				return
 			}
 		}
@@ -82,33 +82,33 @@ func (v View) BitmapPages() iter.Seq[page.No] {
 }
 
 // spanCount returns the number of spans that begin below Next. Each of them has a bitmap page.
-func (v View) spans() int {
+func (v View) spanCount() int {
 	if v.Next <= FirstPage {
 		return 0
 	}
-	return spanOf(v.Next-1) + 1
+	return spanIndex(v.Next-1) + 1
 }
 
 // cellCount returns the number of a span's cells that are below Next.
-func (v View) total(span int) int { return int(min(v.Next-bitmapOf(span), SpanPages)) }
+func (v View) cellCount(span int) int { return int(min(v.Next-bitmapPage(span), SpanPages)) }
 
 // cells returns the read-only cells of a span, or a *BitmapError if its bitmap page is invalid.
 func (v View) cells(span int) (Cells, error) {
-	no := bitmapOf(span)
+	no := bitmapPage(span)
 	p, err := v.Pages.Page(no)
 	if err != nil {
 		return nil, err
 	}
-	return cellsIn(p, no)
+	return decodeBitmap(p, no)
 }
 
 // decodeBitmap verifies that p is bitmap page no, and returns its cells.
-func cellsIn(p []byte, no page.No) (Cells, error) {
+func decodeBitmap(p []byte, no page.No) (Cells, error) {
 	if len(p) != page.SizeBytes || page.Number(p) != no || page.KindOf(p) != page.Bitmap {
 		return nil, &BitmapError{No: no}
 	}
 	cells := Cells(page.Payload(p))
-	if !cells.busy(0) {
+	if !cells.isBusy(0) {
 		return nil, &BitmapError{No: no}
 	}
 	return cells, nil

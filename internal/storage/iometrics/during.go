@@ -8,7 +8,7 @@ type BusyTime [kindEnd]time.Duration
 // BusyTimeBetween returns how much of the interval between from and to was spent in each kind of
 // operation. It includes operations that are still running, but not events that have already left
 // the ring buffer.
-func (r *Recorder) During(from, to time.Time) (spent BusyTime) {
+func (r *Recorder) BusyTimeBetween(from, to time.Time) (spent BusyTime) {
 	add := func(kind Kind, start, end time.Time) {
 		spent[kind] += max(0, min(end.Sub(from), to.Sub(from))-max(0, start.Sub(from)))
 	}

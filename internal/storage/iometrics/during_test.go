@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-func TestDuring_CountsOnlyTimeWithinInterval(t *testing.T) {
+func TestBusyTimeBetween_CountsOnlyTimeWithinInterval(t *testing.T) {
 	clock := newClock()
 	r, start := iometrics.New(iometrics.Options{Now: clock.read}), clock.now
 	at := func(ms time.Duration) time.Time { return start.Add(ms * time.Millisecond) }
@@ -22,7 +22,7 @@ func TestDuring_CountsOnlyTimeWithinInterval(t *testing.T) {
 	}
 	var want iometrics.BusyTime
 	want[iometrics.JournalWrite], want[iometrics.Sync] = 149500*time.Microsecond, 50*time.Millisecond
-	if got := r.During(at(50).Add(time.Millisecond/2), at(350)); got != want {
+	if got := r.BusyTimeBetween(at(50).Add(time.Millisecond/2), at(350)); got != want {
 		t.Errorf("BusyTimeBetween = %v, want %v", got, want)
 	}
 }

@@ -30,15 +30,15 @@ type Environment struct {
 }
 
 // AppendHead appends the first line of an export file.
-func AppendHead(dst []byte, x Export) []byte {
+func AppendHead(dst []byte, export Export) []byte {
 	dst = append(dst, `{"Format":"`+FormatName+`","Version":`...)
 	dst = strconv.AppendInt(dst, FormatVersion, 10)
 	dst = append(dst, `,"Database":`...)
-	dst = appendString(dst, x.Database)
+	dst = appendString(dst, export.Database)
 	dst = append(dst, `,"Node":`...)
-	dst = appendString(dst, x.Node)
+	dst = appendString(dst, export.Node)
 	dst = append(dst, `,"Taken":`...)
-	dst = AppendTime(dst, x.Taken)
+	dst = AppendTime(dst, export.Taken)
 	return append(dst, "}\n"...)
 }
 
@@ -71,58 +71,58 @@ func ReadExport(r io.Reader) (Export, error) {
 	lines.Buffer(make([]byte, 0, 4096), lineBytesMax)
 	d := decoder{}
 	for lines.Scan() {
-		d.line++
+		d.lineNumber++
 		if reason := d.decode(lines.Bytes()); reason != "" {
-			return Export{}, &FormatError{Line: d.line, Reason: reason}
+			return Export{}, &FormatError{Line: d.lineNumber, Reason: reason}
 		}
 	}
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
-		return Export{}, &FormatError{Line: d.line + 1, Reason: fmt.Sprintf("longer than %d bytes", lineBytesMax)}
+		return Export{}, &FormatError{Line: d.lineNumber + 1, Reason: fmt.Sprintf("longer than %d bytes", lineBytesMax)}
 	case err != nil:
 		return Export{}, fmt.Errorf("read recording: %w", err)
 	case !d.ended:
-		return Export{}, &FormatError{Line: d.line + 1, Reason: "the file ends before its last line"}
+		return Export{}, &FormatError{Line: d.lineNumber + 1, Reason: "the file ends before its last line"}
 	}
 	return d.export, nil
 }
 
 // decoder decodes an export file line by line.
 type decoder struct {
-	export Export
-	line   int
-	events int
-	ended  bool
+	export     Export
+	lineNumber int
+	eventCount int
+	ended      bool
 }
 
 // decode consumes the next line. It returns the reason if the line is invalid, and "" otherwise.
 func (d *decoder) decode(text []byte) (reason string) {
-	if d.line == 1 {
-		return d.head(text)
+	if d.lineNumber == 1 {
+		return d.decodeHead(text)
 	}
 	if d.ended {
 		return "something follows the last line"
 	}
-	var l bodyLine
-	if err := json.Unmarshal(text, &l); err != nil {
+	var line bodyLine
+	if err := json.Unmarshal(text, &line); err != nil {
 		return err.Error()
 	}
 	switch {
-	case l.Environment != nil:
-		return d.environment(&l)
-	case l.Sequence != nil:
-		return d.event(&l)
-	case l.Events != nil:
+	case line.Environment != nil:
+		return d.addEnvironment(&line)
+	case line.Sequence != nil:
+		return d.addEvent(&line)
+	case line.Events != nil:
 		d.ended = true
-		if *l.Events != d.events {
-			return fmt.Sprintf("%d events are announced, %d are there", *l.Events, d.events)
+		if *line.Events != d.eventCount {
+			return fmt.Sprintf("%d events are announced, %d are there", *line.Events, d.eventCount)
 		}
 		return ""
 	}
 	return "neither an environment nor an event nor the end"
 }
 
-func (d *decoder) head(text []byte) (reason string) {
+func (d *decoder) decodeHead(text []byte) (reason string) {
 	var h headLine
 	if err := json.Unmarshal(text, &h); err != nil || h.Format != FormatName {
 		return fmt.Sprintf("the first line does not say %q", FormatName)
@@ -130,29 +130,29 @@ func (d *decoder) head(text []byte) (reason string) {
 	if h.Version < 1 || h.Version > FormatVersion {
 		return fmt.Sprintf("version %d; this program reads up to %d", h.Version, FormatVersion)
 	}
-	if !validTime(h.Taken) {
+	if !isValidTime(h.Taken) {
 		return "the time of recording is out of range"
 	}
 	d.export = Export{Database: h.Database, Node: h.Node, Taken: h.Taken.UTC()}
 	return ""
 }
 
-func (d *decoder) environment(l *bodyLine) (reason string) {
+func (d *decoder) addEnvironment(line *bodyLine) (reason string) {
 	if len(d.export.Environments) == environmentsMax {
 		return fmt.Sprintf("more than %d environments", environmentsMax)
 	}
-	d.export.Environments = append(d.export.Environments, Environment{Name: *l.Environment, Type: l.Type, Path: l.Path, Lost: l.Lost})
+	d.export.Environments = append(d.export.Environments, Environment{Name: *line.Environment, Type: line.Type, Path: line.Path, Lost: line.Lost})
 	return ""
 }
 
-func (d *decoder) event(l *bodyLine) (reason string) {
+func (d *decoder) addEvent(line *bodyLine) (reason string) {
 	if len(d.export.Environments) == 0 {
 		return "an event stands before the first environment"
 	}
-	if d.events == importEventsMax {
+	if d.eventCount == importEventsMax {
 		return fmt.Sprintf("more than %d events", importEventsMax)
 	}
-	e, reason := l.event()
+	e, reason := line.toEvent()
 	if reason != "" {
 		return reason
 	}
@@ -161,6 +161,6 @@ func (d *decoder) event(l *bodyLine) (reason string) {
 		return "the sequence does not grow"
 	}
 	env.Events = append(env.Events, e)
-	d.events++
+	d.eventCount++
 	return ""
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // sampleExport returns an Export that uses every field.
-func sample() iometrics.Export {
+func sampleExport() iometrics.Export {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 123456789, time.UTC)
 	return iometrics.Export{
 		Database: "Northwind", Node: "A", Taken: at.Add(time.Minute),
@@ -41,7 +41,7 @@ func TestExport_MatchesDocumentedFormat(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := strings.ReplaceAll(string(page), "\r\n", "\n")
-	if written := string(appendExport(nil, sample())); !strings.Contains(text, "```json\n"+written+"```\n") {
+	if written := string(appendExport(nil, sampleExport())); !strings.Contains(text, "```json\n"+written+"```\n") {
 		t.Errorf("the documented example differs from the output:\n%s", written)
 	}
 	for _, kind := range iometrics.Kinds() {
@@ -55,18 +55,18 @@ func TestExport_RoundTrips(t *testing.T) {
 	check := func(t interface {
 		Helper()
 		Fatalf(string, ...any)
-	}, x iometrics.Export,
+	}, export iometrics.Export,
 	) {
 		t.Helper()
-		got, err := iometrics.ReadExport(bytes.NewReader(appendExport(nil, x)))
+		got, err := iometrics.ReadExport(bytes.NewReader(appendExport(nil, export)))
 		if err != nil {
 			t.Fatalf("ReadExport failed: %v", err)
 		}
-		if diff := cmp.Diff(x, got); diff != "" {
+		if diff := cmp.Diff(export, got); diff != "" {
 			t.Fatalf("export after a round trip (-want +got):\n%s", diff)
 		}
 	}
-	check(t, sample())
+	check(t, sampleExport())
 	rapid.Check(t, func(t *rapid.T) { check(t, drawExport(t)) })
 }
 
@@ -74,7 +74,7 @@ func drawExport(t *rapid.T) iometrics.Export {
 	instant := rapid.Custom(func(t *rapid.T) time.Time {
 		return time.Unix(rapid.Int64Range(0, 7_000_000_000).Draw(t, "seconds"), rapid.Int64Range(0, 999_999_999).Draw(t, "nanoseconds")).UTC()
 	})
-	x := iometrics.Export{Database: rapid.String().Draw(t, "database"), Node: rapid.String().Draw(t, "node"), Taken: instant.Draw(t, "taken")}
+	export := iometrics.Export{Database: rapid.String().Draw(t, "database"), Node: rapid.String().Draw(t, "node"), Taken: instant.Draw(t, "taken")}
 	for range rapid.IntRange(0, 3).Draw(t, "environments") {
 		env := iometrics.Environment{
 			Name: rapid.String().Draw(t, "name"), Type: rapid.String().Draw(t, "type"), Path: rapid.String().Draw(t, "path"),
@@ -88,76 +88,76 @@ func drawExport(t *rapid.T) iometrics.Export {
 				Bytes:    rapid.Int64Range(0, 1<<62).Draw(t, "bytes"),
 			})
 		}
-		x.Environments = append(x.Environments, env)
+		export.Environments = append(export.Environments, env)
 	}
-	return x
+	return export
 }
 
 func TestReadExport_ReportsLineAndReason(t *testing.T) {
-	whole := string(appendExport(nil, sample()))
-	f := func(line int, reason, text string) {
+	valid := string(appendExport(nil, sampleExport()))
+	wantFormatError := func(line int, reason, text string) {
 		t.Helper()
 		_, err := iometrics.ReadExport(strings.NewReader(text))
-		format, ok := errors.AsType[*iometrics.FormatError](err)
-		if !ok || format.Line != line || !strings.Contains(format.Reason, reason) || fault.Of(err) != fault.Invalid {
+		formatErr, ok := errors.AsType[*iometrics.FormatError](err)
+		if !ok || formatErr.Line != line || !strings.Contains(formatErr.Reason, reason) || fault.Of(err) != fault.Invalid {
 			t.Errorf("got %v, want line %d: %s", err, line, reason)
 		}
 	}
-	change := func(from, to string) string {
+	replace := func(from, to string) string {
 		t.Helper()
-		if !strings.Contains(whole, from) {
+		if !strings.Contains(valid, from) {
 			t.Fatalf("%s is not in the sample", from)
 		}
-		return strings.Replace(whole, from, to, 1)
+		return strings.Replace(valid, from, to, 1)
 	}
-	f(1, "ends before its last line", "")
-	f(1, "does not say", "PNG\n")
-	f(1, "does not say", change("rookery-io-metrics", "rookery-io-diary"))
-	f(1, "version 2", change(`"Version":1`, `"Version":2`))
-	f(1, "version 0", change(`"Version":1`, `"Version":0`))
-	f(1, "out of range", change("2026-03-01T12:01:", "1926-03-01T12:01:"))
-	f(3, "unknown type", change("JournalWrite", "JournalBurn"))
-	f(3, "sequences begin with 1", change(`"Sequence":4`, `"Sequence":0`))
-	f(4, "does not grow", change(`"Sequence":5`, `"Sequence":4`))
-	f(3, "size is negative", change(`"Size":4096`, `"Size":-1`))
-	f(3, "duration is out of range", change(`"Duration":0.123456`, `"Duration":-0.1`))
-	f(3, "duration is out of range", change(`"Duration":0.123456`, `"Duration":562949953.5`))
-	f(3, "start is out of range", change("2026-03-01T12:00:00.1", "2226-03-01T12:00:00.1"))
-	f(3, "end of JSON", change(`"Size":4096}`, `"Size":4096`))
-	f(2, "before the first environment", change(strings.Split(whole, "\n")[1]+"\n", ""))
-	f(3, "neither", change(strings.Split(whole, "\n")[2], "{}"))
-	f(7, "4 events are announced", change(`"Events":3`, `"Events":4`))
-	f(8, "follows the last line", whole+"{}\n")
-	f(7, "ends before", change("{\"Events\":3}\n", ""))
-	f(2, "longer than", change(`"Type":"Documents"`, `"Type":"`+strings.Repeat("D", 100_000)+`"`))
+	wantFormatError(1, "ends before its last line", "")
+	wantFormatError(1, "does not say", "PNG\n")
+	wantFormatError(1, "does not say", replace("rookery-io-metrics", "rookery-io-diary"))
+	wantFormatError(1, "version 2", replace(`"Version":1`, `"Version":2`))
+	wantFormatError(1, "version 0", replace(`"Version":1`, `"Version":0`))
+	wantFormatError(1, "out of range", replace("2026-03-01T12:01:", "1926-03-01T12:01:"))
+	wantFormatError(3, "unknown type", replace("JournalWrite", "JournalBurn"))
+	wantFormatError(3, "sequences begin with 1", replace(`"Sequence":4`, `"Sequence":0`))
+	wantFormatError(4, "does not grow", replace(`"Sequence":5`, `"Sequence":4`))
+	wantFormatError(3, "size is negative", replace(`"Size":4096`, `"Size":-1`))
+	wantFormatError(3, "duration is out of range", replace(`"Duration":0.123456`, `"Duration":-0.1`))
+	wantFormatError(3, "duration is out of range", replace(`"Duration":0.123456`, `"Duration":562949953.5`))
+	wantFormatError(3, "start is out of range", replace("2026-03-01T12:00:00.1", "2226-03-01T12:00:00.1"))
+	wantFormatError(3, "end of JSON", replace(`"Size":4096}`, `"Size":4096`))
+	wantFormatError(2, "before the first environment", replace(strings.Split(valid, "\n")[1]+"\n", ""))
+	wantFormatError(3, "neither", replace(strings.Split(valid, "\n")[2], "{}"))
+	wantFormatError(7, "4 events are announced", replace(`"Events":3`, `"Events":4`))
+	wantFormatError(8, "follows the last line", valid+"{}\n")
+	wantFormatError(7, "ends before", replace("{\"Events\":3}\n", ""))
+	wantFormatError(2, "longer than", replace(`"Type":"Documents"`, `"Type":"`+strings.Repeat("D", 100_000)+`"`))
 }
 
 // FuzzReadExport checks that ReadExport never panics, and that every export it accepts survives a
 // round trip.
 func FuzzReadExport(f *testing.F) {
-	f.Add(appendExport(nil, sample()))
+	f.Add(appendExport(nil, sampleExport()))
 	f.Add(appendExport(nil, iometrics.Export{}))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		x, err := iometrics.ReadExport(bytes.NewReader(text))
+		export, err := iometrics.ReadExport(bytes.NewReader(text))
 		if err != nil {
 			return
 		}
-		again, err := iometrics.ReadExport(bytes.NewReader(appendExport(nil, x)))
-		if diff := cmp.Diff(x, again); err != nil || diff != "" {
+		reread, err := iometrics.ReadExport(bytes.NewReader(appendExport(nil, export)))
+		if diff := cmp.Diff(export, reread); err != nil || diff != "" {
 			t.Errorf("round trip: error %v, export (-want +got):\n%s", err, diff)
 		}
-		var picture strings.Builder
-		if err := (iometrics.Timeline{}).Draw(&picture, x); err != nil {
+		var timeline strings.Builder
+		if err := (iometrics.Timeline{}).Draw(&timeline, export); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
 // appendExport appends the complete file encoding of export to dst.
-func appendExport(dst []byte, x iometrics.Export) []byte {
-	dst = iometrics.AppendHead(dst, x)
+func appendExport(dst []byte, export iometrics.Export) []byte {
+	dst = iometrics.AppendHead(dst, export)
 	n := 0
-	for _, env := range x.Environments {
+	for _, env := range export.Environments {
 		dst = iometrics.AppendEnvironment(dst, env)
 		for _, e := range env.Events {
 			dst = append(iometrics.AppendEvent(dst, e), '\n')

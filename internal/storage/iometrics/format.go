@@ -95,9 +95,9 @@ func appendString(dst []byte, s string) []byte {
 }
 
 // toEvent converts the line to an Event. If the line is invalid, it returns the reason instead.
-func (l *bodyLine) event() (e Event, reason string) {
+func (l *bodyLine) toEvent() (e Event, reason string) {
 	kind, ok := parseKind(l.Type)
-	took := math.Round(l.Duration * float64(time.Millisecond))
+	nanoseconds := math.Round(l.Duration * float64(time.Millisecond))
 	switch {
 	case !ok:
 		return Event{}, "unknown type " + strconv.Quote(l.Type)
@@ -105,20 +105,20 @@ func (l *bodyLine) event() (e Event, reason string) {
 		return Event{}, "sequences begin with 1"
 	case l.Size < 0:
 		return Event{}, "the size is negative"
-	case !(took >= 0 && took <= float64(DurationMax)):
+	case !(nanoseconds >= 0 && nanoseconds <= float64(DurationMax)):
 		return Event{}, "the duration is out of range"
-	case !validTime(l.Start):
+	case !isValidTime(l.Start):
 		return Event{}, "the start is out of range"
 	}
 	return Event{
-		Sequence: *l.Sequence, Kind: kind, File: l.File, Start: l.Start.UTC(), Duration: time.Duration(took), Bytes: l.Size,
+		Sequence: *l.Sequence, Kind: kind, File: l.File, Start: l.Start.UTC(), Duration: time.Duration(nanoseconds), Bytes: l.Size,
 		Failed: l.Failed,
 	}, ""
 }
 
 // isValidTime reports whether t, and the end of any event that starts at t, can be represented as
 // nanoseconds since 1970.
-func validTime(t time.Time) bool {
+func isValidTime(t time.Time) bool {
 	const yearMin, yearMax = 1970, 2200
 	return t.UTC().Year() >= yearMin && t.UTC().Year() <= yearMax
 }

@@ -70,20 +70,20 @@ func (op Op) Done(err error) { op.DoneBytes(op.bytes, err) }
 func (op Op) DoneBytes(bytes int64, err error) {
 	r := op.recorder
 	took := max(0, min(r.now().Sub(op.start), DurationMax))
-	s := slot{
+	event := compactEvent{
 		start: op.start.UnixNano(), duration: int64(took), bytes: bytes, file: op.file, kind: op.kind, failed: err != nil,
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	countedAsSlow := r.running.remove(op.slot)
-	r.ring.add(s)
-	f := &r.stats[op.kind]
-	f.add(&s)
+	r.ring.add(event)
+	stats := &r.stats[op.kind]
+	stats.add(&event)
 	if took >= r.slowAfter && op.kind.IsSingleCall() {
 		if !countedAsSlow {
-			f.totals.Slow++
+			stats.totals.Slow++
 		}
-		r.slow.add(r.ring.at(r.ring.last))
+		r.slow.add(r.ring.event(r.ring.last))
 	}
 }
 
@@ -99,13 +99,13 @@ func (r *Recorder) Last() uint64 {
 // include operations that end while Since is copying.
 func (r *Recorder) Since(sequence uint64, limit int, dst []Event) (events []Event, lost uint64) {
 	for limit > 0 {
-		var missing uint64
-		before := len(dst)
-		dst, missing = r.copyBatch(sequence, min(limit, copyEventsMax), dst)
-		lost += missing
-		sequence += missing + uint64(len(dst)-before)
-		limit -= len(dst) - before
-		if len(dst) == before {
+		var batchLost uint64
+		lenBefore := len(dst)
+		dst, batchLost = r.copyBatch(sequence, min(limit, copyEventsMax), dst)
+		lost += batchLost
+		sequence += batchLost + uint64(len(dst)-lenBefore)
+		limit -= len(dst) - lenBefore
+		if len(dst) == lenBefore {
 			break
 		}
 	}
@@ -118,7 +118,7 @@ func (r *Recorder) copyBatch(sequence uint64, limit int, dst []Event) (events []
 	defer r.mu.Unlock()
 	next := max(sequence+1, r.ring.oldest())
 	for ; limit > 0 && next <= r.ring.last; next++ {
-		dst = append(dst, r.ring.at(next))
+		dst = append(dst, r.ring.event(next))
 		limit--
 	}
 	return dst, max(sequence+1, r.ring.oldest()) - (sequence + 1)

@@ -12,13 +12,13 @@ import (
 )
 
 // fakeClock is a clock that tests advance manually.
-type clock struct{ now time.Time }
+type fakeClock struct{ now time.Time }
 
-func newClock() *clock { return &clock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
+func newClock() *fakeClock { return &fakeClock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
 
-func (c *clock) read() time.Time { return c.now }
+func (c *fakeClock) read() time.Time { return c.now }
 
-func (c *clock) advance(d time.Duration) { c.now = c.now.Add(d) }
+func (c *fakeClock) advance(d time.Duration) { c.now = c.now.Add(d) }
 
 // However operations overlap, the recorder retains the newest events and has correct statistics for
 // all of them.
@@ -32,7 +32,7 @@ func TestRecorder_MatchesListOfEvents(t *testing.T) {
 
 type model struct {
 	t        *rapid.T
-	clock    *clock
+	clock    *fakeClock
 	recorder *iometrics.Recorder
 	running  []runningOp
 	events   []iometrics.Event
@@ -50,8 +50,8 @@ func (m *model) begin(t *rapid.T) {
 		Kind: rapid.SampledFrom(iometrics.Kinds()).Draw(t, "kind"), File: rapid.SampledFrom([]string{"data", "header.one"}).Draw(t, "file"),
 		Bytes: rapid.Int64Range(0, 1<<40).Draw(t, "bytes"), Start: m.clock.now,
 	}
-	watched := len(m.recorder.Running()) < 16
-	m.running = append(m.running, runningOp{m.recorder.Begin(e.Kind, e.File, e.Bytes), e, watched})
+	tracked := len(m.recorder.Running()) < 16
+	m.running = append(m.running, runningOp{m.recorder.Begin(e.Kind, e.File, e.Bytes), e, tracked})
 }
 
 func (m *model) end(t *rapid.T) {
@@ -67,7 +67,7 @@ func (m *model) end(t *rapid.T) {
 		err = errors.New("injected error")
 	}
 	r.op.Done(err)
-	m.ended(r.event)
+	m.recordEnd(r.event)
 }
 
 // burst records up to a full ring of events, so that older events are overwritten.
@@ -78,11 +78,11 @@ func (m *model) burst(t *rapid.T) {
 		op := m.recorder.Begin(e.Kind, e.File, 0)
 		m.clock.advance(100 * time.Microsecond)
 		op.DoneBytes(e.Bytes, nil)
-		m.ended(e)
+		m.recordEnd(e)
 	}
 }
 
-func (m *model) ended(e iometrics.Event) {
+func (m *model) recordEnd(e iometrics.Event) {
 	e.Sequence, e.Duration = uint64(len(m.events)+1), m.clock.now.Sub(e.Start)
 	m.events = append(m.events, e)
 	total := m.totals[e.Kind]
@@ -133,14 +133,14 @@ func (m *model) check(t *rapid.T) {
 			t.Fatalf("totals: %s", diff)
 		}
 	}
-	watched := 0
+	tracked := 0
 	for _, r := range m.running {
 		if r.tracked {
-			watched++
+			tracked++
 		}
 	}
-	if n := len(m.recorder.Running()); n != watched {
-		t.Fatalf("%d operations are running, want %d", n, watched)
+	if n := len(m.recorder.Running()); n != tracked {
+		t.Fatalf("%d operations are running, want %d", n, tracked)
 	}
 }
 
@@ -178,7 +178,7 @@ func TestRecorder_AssignsEventsToMinuteOfTheirEnd(t *testing.T) {
 
 // Concurrent readers see every event of many concurrent writers exactly once.
 func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
-	const writers, each = 20, 300 // more writers than can be tracked, but fewer events than the ring holds
+	const writers, eventsPerWriter = 20, 300 // more writers than can be tracked, but fewer events than the ring holds
 	r := iometrics.New(iometrics.Options{Now: time.Now})
 	var writing, reading sync.WaitGroup
 	stop := make(chan struct{})
@@ -207,7 +207,7 @@ func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
 	}
 	for w := range writers {
 		writing.Go(func() {
-			for range each {
+			for range eventsPerWriter {
 				r.Begin(iometrics.JournalWrite, "journals/1", int64(w+1)).Done(nil)
 			}
 		})
@@ -215,7 +215,7 @@ func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
 	writing.Wait()
 	close(stop)
 	reading.Wait()
-	if total := r.Totals()[0]; total.Count != writers*each || total.Bytes != each*writers*(writers+1)/2 {
+	if total := r.Totals()[0]; total.Count != writers*eventsPerWriter || total.Bytes != eventsPerWriter*writers*(writers+1)/2 {
 		t.Errorf("Totals = %d events and %d bytes, want all that the writers recorded", total.Count, total.Bytes)
 	}
 	if running := r.Running(); len(running) != 0 {
@@ -240,35 +240,35 @@ func TestWatch_ReportsEachSlowOperationOnce(t *testing.T) {
 	clock := newClock()
 	r := iometrics.New(iometrics.Options{Now: clock.read, SlowAfter: 5 * time.Second})
 	watch := r.Watch()
-	poll := func(hanging, ended int) {
+	wantPoll := func(hanging, ended int) {
 		t.Helper()
 		h, e := watch.Poll()
 		if len(h) != hanging || len(e) != ended {
 			t.Errorf("hanging %v, ended %v; want %d and %d", h, e, hanging, ended)
 		}
 	}
-	hangs := r.Begin(iometrics.Sync, "data", 0)
+	hangingSync := r.Begin(iometrics.Sync, "data", 0)
 	flush := r.Begin(iometrics.Flush, "data", 0)
-	poll(0, 0)
+	wantPoll(0, 0)
 	clock.advance(5 * time.Second)
 	if r.SlowCount() != 0 {
 		t.Error("counted as slow before the first poll")
 	}
-	poll(1, 0)
-	poll(0, 0)
+	wantPoll(1, 0)
+	wantPoll(0, 0)
 	if r.SlowCount() != 1 {
 		t.Errorf("SlowCount() = %d while one operation hangs, want 1", r.SlowCount())
 	}
-	hangs.Done(nil)
+	hangingSync.Done(nil)
 	flush.Done(nil) // a flush never counts as slow: its duration depends on the amount of work
-	poll(0, 1)
-	poll(0, 0)
+	wantPoll(0, 1)
+	wantPoll(0, 0)
 	for range iometrics.SlowMax + 5 {
 		op := r.Begin(iometrics.Sync, "data", 0)
 		clock.advance(time.Minute)
 		op.Done(nil)
 	}
-	poll(0, iometrics.SlowMax)
+	wantPoll(0, iometrics.SlowMax)
 	if n := r.SlowCount(); n != iometrics.SlowMax+6 {
 		t.Errorf("%d slow operations, want %d", n, iometrics.SlowMax+6)
 	}

@@ -5,23 +5,23 @@ import "time"
 // ring is a ring buffer of the newest events. It doubles in size until it holds EventsMax events;
 // after that, each new event overwrites the oldest. It is guarded by Recorder.mu.
 type ring struct {
-	slots []slot
+	slots []compactEvent
 	last  uint64 // sequence number of the newest event; 0 if there is none
 }
 
 // compactEvent is a compact form of Event. The sequence number is implied by its position in the
 // ring.
-type slot struct {
+type compactEvent struct {
 	start, duration, bytes int64 // in nanoseconds since 1970, nanoseconds and bytes
 	file                   string
 	kind                   Kind
 	failed                 bool
 }
 
-func (r *ring) add(s slot) {
+func (r *ring) add(s compactEvent) {
 	// The ring only grows before it has wrapped, so the events keep their indexes.
 	if int(r.last) == len(r.slots) && len(r.slots) < EventsMax {
-		grown := make([]slot, min(EventsMax, max(eventsMin, 2*len(r.slots))))
+		grown := make([]compactEvent, min(EventsMax, max(eventsMin, 2*len(r.slots))))
 		copy(grown, r.slots)
 		r.slots = grown
 	}
@@ -38,7 +38,7 @@ func (r *ring) oldest() uint64 {
 }
 
 // event returns the event with the given sequence number, which must be between oldest and last.
-func (r *ring) at(sequence uint64) Event {
+func (r *ring) event(sequence uint64) Event {
 	s := r.slots[(sequence-1)%uint64(len(r.slots))]
 	return Event{
 		Sequence: sequence, Kind: s.kind, File: s.file, Start: time.Unix(0, s.start).UTC(), Duration: time.Duration(s.duration),

@@ -25,15 +25,15 @@ var shades = []rune(" ▁▂▃▄▅▆▇█")
 // Draw writes export to w as text. For each environment it writes one row per track, in which each
 // column covers an equal time slice and shows how busy the disk was. The rows are followed by
 // statistics per kind of operation, and by the longest and the failed operations.
-func (t Timeline) Draw(w io.Writer, x Export) error {
+func (t Timeline) Draw(w io.Writer, export Export) error {
 	if t.Width == 0 {
 		t.Width = 100
 	}
 	t.Width = min(max(t.Width, 10), timelineWidthMax)
 	var b strings.Builder
-	fmt.Fprintf(&b, "database %s on node %s, recorded %s\n", printable(x.Database), printable(x.Node), formatTime(x.Taken))
-	for _, env := range x.Environments {
-		fmt.Fprintf(&b, "\n%s (%s) in %s\n", printable(env.Name), printable(env.Type), printable(env.Path))
+	fmt.Fprintf(&b, "database %s on node %s, recorded %s\n", sanitize(export.Database), sanitize(export.Node), formatTime(export.Taken))
+	for _, env := range export.Environments {
+		fmt.Fprintf(&b, "\n%s (%s) in %s\n", sanitize(env.Name), sanitize(env.Type), sanitize(env.Path))
 		t.drawEnvironment(&b, env)
 	}
 	_, err := io.WriteString(w, b.String())
@@ -81,23 +81,23 @@ func timeRange(events []Event) (from, to time.Time) {
 // drawTracks draws the time axis and, below it, one row per track.
 func (t Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.Time) {
 	width := time.Duration(t.Width)
-	column := max(to.Sub(from)/width, 1)
-	if column*width < to.Sub(from) {
-		column++ // round up, so that the last event falls into the last column
+	columnDuration := max(to.Sub(from)/width, 1)
+	if columnDuration*width < to.Sub(from) {
+		columnDuration++ // round up, so that the last event falls into the last column
 	}
 	left, right := formatTime(from), "+"+formatDuration(to.Sub(from))
 	fmt.Fprintf(b, "  %s%s%s, %s a column\n", left, strings.Repeat(" ", max(1, t.Width+10-len(left)-len(right))), right,
-		formatDuration(column))
+		formatDuration(columnDuration))
 	for track := range trackEnd {
-		line, busy := drawTrack(events, track, from, column, t.Width)
-		if busy {
+		line, hasEvents := drawTrack(events, track, from, columnDuration, t.Width)
+		if hasEvents {
 			fmt.Fprintf(b, "  %-8s|%s|\n", track, line)
 		}
 	}
 }
 
 // drawTrack returns the row for one track, and reports whether the track has any events.
-func drawTrack(events []Event, track Track, from time.Time, column time.Duration, width int) (line string, busy bool) {
+func drawTrack(events []Event, track Track, from time.Time, columnDuration time.Duration, width int) (line string, hasEvents bool) {
 	used := make([]time.Duration, width)
 	// offset up to which earlier events cover the track, so that overlapping time counts once
 	var covered time.Duration
@@ -106,10 +106,10 @@ func drawTrack(events []Event, track Track, from time.Time, column time.Duration
 	touched := make([]bool, width)
 	for _, e := range sorted {
 		start, end := e.Start.Sub(from), e.End().Sub(from)
-		touched[min(start/column, time.Duration(width-1))] = true
+		touched[min(start/columnDuration, time.Duration(width-1))] = true
 		for start = max(start, covered); start < end; {
-			i := min(start/column, time.Duration(width-1))
-			next := min(end, (i+1)*column)
+			i := min(start/columnDuration, time.Duration(width-1))
+			next := min(end, (i+1)*columnDuration)
 			used[i] += next - start
 			touched[i] = true
 			start = next
@@ -118,7 +118,7 @@ func drawTrack(events []Event, track Track, from time.Time, column time.Duration
 	}
 	runes := make([]rune, width)
 	for i := range runes {
-		shade := int(math.Ceil(8 * float64(used[i]) / float64(column)))
+		shade := int(math.Ceil(8 * float64(used[i]) / float64(columnDuration)))
 		if touched[i] {
 			shade = max(shade, 1) // even the shortest event is visible
 		}
@@ -131,18 +131,18 @@ func drawTrack(events []Event, track Track, from time.Time, column time.Duration
 func writeStats(b *strings.Builder, events []Event) {
 	fmt.Fprintf(b, "  %-13s %8s %10s %10s %10s %10s %10s\n", "", "count", "bytes", "time", "half below", "99% below", "longest")
 	for _, kind := range Kinds() {
-		var f kindStats
+		var stats kindStats
 		for _, e := range events {
 			if e.Kind == kind {
-				f.add(&slot{start: e.Start.UnixNano(), duration: int64(e.Duration), bytes: e.Bytes, failed: e.Failed})
+				stats.add(&compactEvent{start: e.Start.UnixNano(), duration: int64(e.Duration), bytes: e.Bytes, failed: e.Failed})
 			}
 		}
-		t := &f.totals
-		if t.Count == 0 {
+		totals := &stats.totals
+		if totals.Count == 0 {
 			continue
 		}
-		fmt.Fprintf(b, "  %-13s %8d %10s %10s %10s %10s %10s\n", kind, t.Count, formatBytes(t.Bytes), formatDuration(t.Time),
-			formatDuration(t.Histogram.Quantile(0.5)), formatDuration(t.Histogram.Quantile(0.99)), formatDuration(t.Longest))
+		fmt.Fprintf(b, "  %-13s %8d %10s %10s %10s %10s %10s\n", kind, totals.Count, formatBytes(totals.Bytes), formatDuration(totals.Time),
+			formatDuration(totals.Histogram.Quantile(0.5)), formatDuration(totals.Histogram.Quantile(0.99)), formatDuration(totals.Longest))
 	}
 }
 
@@ -157,11 +157,11 @@ func writeLongest(b *strings.Builder, events []Event) {
 	for _, e := range single[:min(longestShown, len(single))] {
 		writeEvent(b, e)
 	}
-	failed := false
+	wroteHeading := false
 	for _, e := range events {
-		if e.Failed && !failed {
+		if e.Failed && !wroteHeading {
 			b.WriteString("  failed:\n")
-			failed = true
+			wroteHeading = true
 		}
 		if e.Failed {
 			writeEvent(b, e)
@@ -171,7 +171,7 @@ func writeLongest(b *strings.Builder, events []Event) {
 
 func writeEvent(b *strings.Builder, e Event) {
 	fmt.Fprintf(b, "    %s %10s %10s  %-13s %s\n", formatTime(e.Start), formatDuration(e.Duration), formatBytes(e.Bytes),
-		e.Kind, printable(e.File))
+		e.Kind, sanitize(e.File))
 }
 
 // formatTime formats t in UTC with millisecond precision.
@@ -199,20 +199,20 @@ func formatBytes(n int64) string {
 	return fmt.Sprintf("%d B", n)
 }
 
-func formatThreeDigits(x float64) string {
+func formatThreeDigits(export float64) string {
 	switch {
-	case x >= 100:
-		return fmt.Sprintf("%.0f", x)
-	case x >= 10:
-		return fmt.Sprintf("%.1f", x)
+	case export >= 100:
+		return fmt.Sprintf("%.0f", export)
+	case export >= 10:
+		return fmt.Sprintf("%.1f", export)
 	default:
-		return fmt.Sprintf("%.2f", x)
+		return fmt.Sprintf("%.2f", export)
 	}
 }
 
 // sanitize replaces unprintable characters, so that strings from an untrusted file cannot send
 // escape sequences to the terminal.
-func printable(s string) string {
+func sanitize(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r

@@ -11,12 +11,12 @@ import (
 
 // The workload is one second of commits, a concurrent flush, and the sync that follows the flush.
 func TestTimeline_DrawsKnownWorkload(t *testing.T) {
-	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	origin := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	const ms = time.Millisecond
 	var events []iometrics.Event
 	add := func(kind iometrics.Kind, file string, start, took time.Duration, bytes int64) {
 		events = append(events, iometrics.Event{
-			Sequence: uint64(len(events) + 1), Kind: kind, File: file, Start: at.Add(start), Duration: took, Bytes: bytes,
+			Sequence: uint64(len(events) + 1), Kind: kind, File: file, Start: origin.Add(start), Duration: took, Bytes: bytes,
 		})
 	}
 	for i := range time.Duration(10) {
@@ -29,20 +29,20 @@ func TestTimeline_DrawsKnownWorkload(t *testing.T) {
 	add(iometrics.Flush, "data", 290*ms, 270*ms, 2<<20)
 	add(iometrics.Sync, "data", 560*ms, 440*ms, 0)
 	events[len(events)-1].Failed = true
-	x := iometrics.Export{Database: "Northwind", Node: "A", Taken: at.Add(time.Minute), Environments: []iometrics.Environment{
+	export := iometrics.Export{Database: "Northwind", Node: "A", Taken: origin.Add(time.Minute), Environments: []iometrics.Environment{
 		{Name: "documents", Type: "Documents", Path: "data\x1b[2J/northwind", Lost: 7, Events: events}, {Name: "idle", Type: "Index", Path: "x"},
 	}}
-	f := func(p iometrics.Timeline, want string) {
+	wantDrawing := func(timeline iometrics.Timeline, want string) {
 		t.Helper()
 		var got strings.Builder
-		if err := p.Draw(&got, x); err != nil {
+		if err := timeline.Draw(&got, export); err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(want[1:], got.String()); diff != "" {
 			t.Error(diff)
 		}
 	}
-	f(iometrics.Timeline{Width: 20}, `
+	wantDrawing(iometrics.Timeline{Width: 20}, `
 database Northwind on node A, recorded 2026-03-01 12:01:00.000Z
 
 documents (Documents) in data?[2J/northwind

@@ -30,13 +30,13 @@ func (h *Histogram) Add(d time.Duration) {
 // Quantile returns an upper bound for the q-quantile of the durations, where q is between 0 and 1:
 // the BucketBound of the bucket that contains it. It returns 0 if the histogram is empty.
 func (h *Histogram) Quantile(q float64) time.Duration {
-	var all, seen uint64
+	var total, seen uint64
 	for _, n := range h {
-		all += n
+		total += n
 	}
 	for i, n := range h {
 		seen += n
-		if n > 0 && float64(seen) >= q*float64(all) {
+		if n > 0 && float64(seen) >= q*float64(total) {
 			return BucketBound(i)
 		}
 	}
@@ -55,18 +55,18 @@ type Minute struct {
 // kindStats holds the statistics of one kind of operation. It is guarded by Recorder.mu.
 type kindStats struct {
 	totals  Totals
-	minutes *[MinutesMax]minute // allocated on the first event, because most kinds are rare
+	minutes *[MinutesMax]minuteStats // allocated on the first event, because most kinds are rare
 }
 
 // minuteStats is a compact form of Minute. number is in minutes since 1970.
-type minute struct {
+type minuteStats struct {
 	number        int64
 	count         uint64
 	bytes         int64
 	time, longest int64
 }
 
-func (k *kindStats) add(s *slot) {
+func (k *kindStats) add(s *compactEvent) {
 	t := &k.totals
 	t.Count++
 	t.Bytes += s.bytes
@@ -77,12 +77,12 @@ func (k *kindStats) add(s *slot) {
 		t.Failed++
 	}
 	if k.minutes == nil {
-		k.minutes = new([MinutesMax]minute)
+		k.minutes = new([MinutesMax]minuteStats)
 	}
 	number := (s.start + s.duration) / int64(time.Minute)
 	m := &k.minutes[uint64(number)%MinutesMax]
 	if m.number != number {
-		*m = minute{number: number}
+		*m = minuteStats{number: number}
 	}
 	m.count++
 	m.bytes += s.bytes
@@ -114,7 +114,7 @@ func (r *Recorder) Minutes() []Minute {
 	var list []Minute
 	for _, kind := range Kinds() {
 		for number := last - MinutesMax + 1; number <= last; number++ {
-			if m, ok := r.minute(kind, number); ok {
+			if m, ok := r.loadMinute(kind, number); ok {
 				list = append(list, Minute{
 					Kind: kind, Start: time.Unix(60*number, 0).UTC(), Count: m.count, Bytes: m.bytes,
 					Time: time.Duration(m.time), Longest: time.Duration(m.longest),
@@ -126,12 +126,12 @@ func (r *Recorder) Minutes() []Minute {
 }
 
 // loadMinute returns a copy of one minute's statistics, or false if that minute had no events.
-func (r *Recorder) minute(kind Kind, number int64) (minute, bool) {
+func (r *Recorder) loadMinute(kind Kind, number int64) (minuteStats, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	minutes := r.stats[kind].minutes
 	if minutes == nil {
-		return minute{}, false
+		return minuteStats{}, false
 	}
 	m := minutes[uint64(number)%MinutesMax]
 	return m, m.number == number && m.count > 0

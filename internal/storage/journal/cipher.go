@@ -26,23 +26,23 @@ type Cipher interface {
 
 // encrypt encrypts payload in place and stores the tag, nonce and algorithm in header. All other
 // header fields except the hash must already be set.
-func encrypt(head, payload []byte, tx uint64, c Cipher) error {
+func encrypt(header, payload []byte, tx uint64, c Cipher) error {
 	nonce, err := c.Nonce()
 	if err != nil {
 		return err
 	}
-	copy(head[nonceOff:], nonce[:])
-	head[cipherOff] = c.Algorithm()
+	copy(header[nonceOff:], nonce[:])
+	header[cipherOff] = c.Algorithm()
 	var tag [TagBytes]byte
-	c.SealRecord(payload, &tag, nonce, tx, head) // the hash and tag in header are still zero
-	copy(head[tagOff:], tag[:])
+	c.SealRecord(payload, &tag, nonce, tx, header) // the hash and tag in header are still zero
+	copy(header[tagOff:], tag[:])
 	return nil
 }
 
 // decrypt returns the plaintext of payload: payload itself if the record is not encrypted, and
 // otherwise a buffer owned by d.
-func (d *Decoder) decrypt(head, payload []byte) ([]byte, error) {
-	algorithm := head[cipherOff]
+func (d *Decoder) decrypt(header, payload []byte) ([]byte, error) {
+	algorithm := header[cipherOff]
 	switch {
 	case algorithm == 0 && (d.Cipher == nil || mutation.Is(mutation.AcceptPlain)):
 		return payload, nil
@@ -53,16 +53,16 @@ func (d *Decoder) decrypt(head, payload []byte) ([]byte, error) {
 	case algorithm != d.Cipher.Algorithm():
 		return nil, &DecodeError{Reason: "the payload is encrypted in another way"}
 	}
-	associated := [HeaderBytes]byte(head)
+	associated := [HeaderBytes]byte(header)
 	clear(associated[hashOff:versionOff])
 	clear(associated[tagOff : tagOff+TagBytes])
-	tag, nonce := [TagBytes]byte(head[tagOff:nonceOff]), [NonceBytes]byte(head[nonceOff:cipherOff])
+	tag, nonce := [TagBytes]byte(header[tagOff:nonceOff]), [NonceBytes]byte(header[nonceOff:cipherOff])
 	if cap(d.plain) < len(payload) {
 		clear(d.plain[:cap(d.plain)])
 		d.plain = make([]byte, len(payload))
 	}
 	plain := d.plain[:copy(d.plain[:cap(d.plain)], payload)]
-	if err := d.Cipher.OpenRecord(plain, tag, nonce, binary.LittleEndian.Uint64(head[txOff:]), associated[:]); err != nil {
+	if err := d.Cipher.OpenRecord(plain, tag, nonce, binary.LittleEndian.Uint64(header[txOff:]), associated[:]); err != nil {
 		return nil, &DecodeError{Reason: "the payload is not what was encrypted"}
 	}
 	return plain, nil

@@ -36,16 +36,16 @@ func TestDecoder_RejectsMismatchedEncryption(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(c journal.Cipher, record []byte, want bool) {
+	check := func(c journal.Cipher, record []byte, wantOK bool) {
 		t.Helper()
 		d := journal.Decoder{Cipher: c}
 		got, err := d.Decode(record)
-		if (err == nil) != want || (want && string(got.Payload) != string(payload)) {
-			t.Errorf("got %q, %v, want accepted %v", got.Payload, err, want)
+		if (err == nil) != wantOK || (wantOK && string(got.Payload) != string(payload)) {
+			t.Errorf("got %q, %v, want accepted %v", got.Payload, err, wantOK)
 		}
 	}
-	f(nil, plain, true)
-	f(xorCipher{}, sealed, true)
-	f(xorCipher{}, plain, false)
-	f(nil, sealed, false)
+	check(nil, plain, true)
+	check(xorCipher{}, sealed, true)
+	check(xorCipher{}, plain, false)
+	check(nil, sealed, false)
 }

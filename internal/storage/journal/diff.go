@@ -117,8 +117,8 @@ func decodeRange(src []byte, off, size int) (content []byte, start int, rest []b
 		return nil, 0, nil, &DecodeError{Reason: "a range without distance"}
 	}
 	src = src[n:]
-	free := uint64(size - off)
-	if distance > free || length > free-distance {
+	remaining := uint64(size - off)
+	if distance > remaining || length > remaining-distance {
 		return nil, 0, nil, &DecodeError{Reason: "a range beyond the end of its page"}
 	}
 	if length > uint64(len(src)) {
@@ -153,16 +153,16 @@ func nextDifference(a, b []byte, off int) int {
 func differenceEnd(a, b []byte, off int) int {
 	end := off + 1
 	for i := off &^ 7; i+8 <= len(b); i += 8 {
-		x := binary.LittleEndian.Uint64(a[i:]) ^ binary.LittleEndian.Uint64(b[i:])
-		if x != 0 {
+		xor := binary.LittleEndian.Uint64(a[i:]) ^ binary.LittleEndian.Uint64(b[i:])
+		if xor != 0 {
 			for i-off >= longDiffBytes && i+strideBytes+8 <= len(b) {
-				ahead := binary.LittleEndian.Uint64(a[i+strideBytes:]) ^ binary.LittleEndian.Uint64(b[i+strideBytes:])
-				if ahead == 0 {
+				nextXOR := binary.LittleEndian.Uint64(a[i+strideBytes:]) ^ binary.LittleEndian.Uint64(b[i+strideBytes:])
+				if nextXOR == 0 {
 					break
 				}
-				i, x = i+strideBytes, ahead
+				i, xor = i+strideBytes, nextXOR
 			}
-			end = i + 8 - bits.LeadingZeros64(x)/8
+			end = i + 8 - bits.LeadingZeros64(xor)/8
 		} else if i+8-end >= mergeGapBytes {
 			break
 		}

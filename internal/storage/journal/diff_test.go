@@ -54,7 +54,7 @@ func randomPage(random *rand.Rand) []byte {
 }
 
 func TestDiff_IsSmallForSmallChanges(t *testing.T) {
-	f := func(want int, change func(p []byte)) {
+	wantDiffBytes := func(want int, change func(p []byte)) {
 		t.Helper()
 		before, after := make([]byte, journal.PageBytes), make([]byte, journal.PageBytes)
 		change(after)
@@ -62,12 +62,12 @@ func TestDiff_IsSmallForSmallChanges(t *testing.T) {
 			t.Errorf("the encoded ranges have %d bytes, want %d", got, want)
 		}
 	}
-	f(1, func([]byte) {})                             // only the terminator
-	f(1+2+1, func(p []byte) { p[0] = 1 })             // length, distance, byte
-	f(1+3+1, func(p []byte) { p[8191] = 1 })          // the distance takes two bytes
-	f(1+2+9, func(p []byte) { p[3], p[11] = 1, 1 })   // a small gap is included in the range
-	f(1+2*2+2, func(p []byte) { p[0], p[64] = 1, 1 }) // a large gap starts a new range
-	f(1+3+300, func(p []byte) { copy(p, bytes.Repeat([]byte{1}, 300)) })
+	wantDiffBytes(1, func([]byte) {})                             // only the terminator
+	wantDiffBytes(1+2+1, func(p []byte) { p[0] = 1 })             // length, distance, byte
+	wantDiffBytes(1+3+1, func(p []byte) { p[8191] = 1 })          // the distance takes two bytes
+	wantDiffBytes(1+2+9, func(p []byte) { p[3], p[11] = 1, 1 })   // a small gap is included in the range
+	wantDiffBytes(1+2*2+2, func(p []byte) { p[0], p[64] = 1, 1 }) // a large gap starts a new range
+	wantDiffBytes(1+3+300, func(p []byte) { copy(p, bytes.Repeat([]byte{1}, 300)) })
 }
 
 func TestAppendNew_EncodesRunUpToLastNonzeroByte(t *testing.T) {
@@ -81,22 +81,22 @@ func TestAppendNew_EncodesRunUpToLastNonzeroByte(t *testing.T) {
 }
 
 func TestApply_RejectsMalformedRanges(t *testing.T) {
-	f := func(src []byte) {
+	wantRejected := func(src []byte) {
 		t.Helper()
 		_, err := journal.Apply(make([]byte, 16), src)
-		var bad *journal.DecodeError
-		if !errors.As(err, &bad) || fault.Of(err) != fault.Corrupt {
+		var decodeErr *journal.DecodeError
+		if !errors.As(err, &decodeErr) || fault.Of(err) != fault.Corrupt {
 			t.Errorf("got %v, want *DecodeError", err)
 		}
 	}
-	f(nil)
-	f([]byte{1})
-	f([]byte{1, 0})
-	f([]byte{1, 16, 'x', 0})
-	f([]byte{2, 15, 'x', 'x', 0})
-	f([]byte{1, 0, 'x'}) // no terminator
-	f([]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 1})
-	f([]byte{1, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 'x'})
+	wantRejected(nil)
+	wantRejected([]byte{1})
+	wantRejected([]byte{1, 0})
+	wantRejected([]byte{1, 16, 'x', 0})
+	wantRejected([]byte{2, 15, 'x', 'x', 0})
+	wantRejected([]byte{1, 0, 'x'}) // no terminator
+	wantRejected([]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 1})
+	wantRejected([]byte{1, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 'x'})
 }
 
 // FuzzApplyDiff checks that Apply never writes outside the page, and that applying the diff of any

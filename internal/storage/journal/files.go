@@ -11,27 +11,29 @@ import (
 
 // Names of the files in a journal directory.
 const (
-	suffix      = ".journal"
+	fileSuffix  = ".journal"
 	sparePrefix = "spare-"
 	tempName    = "making.new" // a file that is being filled with zeros; discarded after a crash
 	nameDigits  = 19           // digits of the largest int64, so that names sort numerically
 )
 
 // fileInfo describes one journal file, either in use or spare.
-type file struct {
+type fileInfo struct {
 	Number    uint64
 	SizeBytes int64
 }
 
 // listing describes the contents of a journal directory.
 type listing struct {
-	journals  []file // sorted by number
-	spares    []file // in the order of their names
+	journals  []fileInfo // sorted by number
+	spares    []fileInfo // in the order of their names
 	tempFiles []string
 }
 
-func fileName(number uint64) string  { return fmt.Sprintf("%0*d%s", nameDigits, number, suffix) }
-func spareName(number uint64) string { return sparePrefix + strconv.FormatUint(number, 10) + suffix }
+func fileName(number uint64) string { return fmt.Sprintf("%0*d%s", nameDigits, number, fileSuffix) }
+func spareName(number uint64) string {
+	return sparePrefix + strconv.FormatUint(number, 10) + fileSuffix
+}
 
 // listFiles reads a journal directory. It ignores files with names that this package does not use.
 func listFiles(fsys vfs.FS, dir string) (listing, error) {
@@ -41,7 +43,7 @@ func listFiles(fsys vfs.FS, dir string) (listing, error) {
 	}
 	var l listing
 	for _, name := range names {
-		stem, isJournal := strings.CutSuffix(name, suffix)
+		stem, isJournal := strings.CutSuffix(name, fileSuffix)
 		if !isJournal {
 			if name == tempName {
 				l.tempFiles = append(l.tempFiles, name)
@@ -58,9 +60,9 @@ func listFiles(fsys vfs.FS, dir string) (listing, error) {
 			return listing{}, fmt.Errorf("look at journal %q: %w", name, err)
 		}
 		if isSpare {
-			l.spares = append(l.spares, file{Number: number, SizeBytes: info.SizeBytes})
+			l.spares = append(l.spares, fileInfo{Number: number, SizeBytes: info.SizeBytes})
 		} else {
-			l.journals = append(l.journals, file{Number: number, SizeBytes: info.SizeBytes})
+			l.journals = append(l.journals, fileInfo{Number: number, SizeBytes: info.SizeBytes})
 		}
 	}
 	return l, nil // List sorts by name, which is numeric order for journals; the order of spares does not matter

@@ -21,20 +21,20 @@ var ErrNoSuccessor = errors.New("the next record is not in the journals")
 // Follower never reads past the end position that it was given, because a write may be in progress
 // there.
 type Follower struct {
-	opts    Options
-	at      Start // the position may precede the next record, and may be in a file that no longer exists
-	end     Position
-	window  fileWindow
-	numbers []uint64 // numbers of the files up to end; loaded on first use
+	opts        Options
+	current     Start // the position may precede the next record, and may be in a file that no longer exists
+	end         Position
+	window      fileWindow
+	fileNumbers []uint64 // numbers of the files up to end; loaded on first use
 }
 
 // Follow returns a Follower for the records between from and end. The caller must close it.
 func Follow(opts Options, from Start, end Position) *Follower {
-	return &Follower{opts: opts, at: from, end: end, window: fileWindow{mode: vfs.ReadOnce}}
+	return &Follower{opts: opts, current: from, end: end, window: fileWindow{mode: vfs.ReadOnce}}
 }
 
 // Current returns the point just after the last record read.
-func (f *Follower) At() Start { return f.at }
+func (f *Follower) Current() Start { return f.current }
 
 // Close closes the Follower's open file, if any.
 func (f *Follower) Close() { f.window.close() }
@@ -42,25 +42,25 @@ func (f *Follower) Close() { f.window.close() }
 // Next returns the next record without its padding. The bytes are valid until the next call. Next
 // returns ErrNoSuccessor if there is no such record.
 func (f *Follower) Next() (Header, []byte, error) {
-	for p := f.at.Position; ; {
-		h, record, err := f.read(p)
+	for pos := f.current.Position; ; {
+		h, record, err := f.read(pos)
 		if err != nil {
 			return Header{}, nil, err
 		}
-		if record != nil && h.Tx == f.at.Tx+1 && h.Prev == f.at.Hash {
-			p.Off += int64(paddedBytes(len(record)))
-			f.at = Start{Position: p, Tx: h.Tx, Hash: h.Hash}
+		if record != nil && h.Tx == f.current.Tx+1 && h.Prev == f.current.Hash {
+			pos.Off += int64(paddedBytes(len(record)))
+			f.current = Start{Position: pos, Tx: h.Tx, Hash: h.Hash}
 			return h, record, nil
 		}
 		if err := f.loadFileNumbers(); err != nil {
 			return Header{}, nil, err
 		}
-		i, _ := slices.BinarySearch(f.numbers, p.Journal+1)
+		i, _ := slices.BinarySearch(f.fileNumbers, pos.Journal+1)
 		// Skip files that never held a record, but stop at a record that is not the successor.
-		if i == len(f.numbers) || record != nil {
+		if i == len(f.fileNumbers) || record != nil {
 			return Header{}, nil, ErrNoSuccessor
 		}
-		p = Position{Journal: f.numbers[i]}
+		pos = Position{Journal: f.fileNumbers[i]}
 	}
 }
 
@@ -71,15 +71,15 @@ func (f *Follower) Seek(tx uint64) error {
 	if err := f.loadFileNumbers(); err != nil {
 		return err
 	}
-	for _, number := range slices.Backward(f.numbers) {
+	for _, number := range slices.Backward(f.fileNumbers) {
 		first := Position{Journal: number}
 		h, record, err := f.read(first)
 		if err != nil {
 			return err
 		}
 		if record != nil && h.Tx <= tx+1 {
-			f.at = Start{Position: first, Tx: h.Tx - 1, Hash: h.Prev}
-			return f.Skip(tx)
+			f.current = Start{Position: first, Tx: h.Tx - 1, Hash: h.Prev}
+			return f.SkipPast(tx)
 		}
 	}
 	return ErrNoSuccessor
@@ -87,8 +87,8 @@ func (f *Follower) Seek(tx uint64) error {
 
 // SkipPast reads forward until it has passed the record of transaction tx. It returns
 // ErrNoSuccessor if the records end before that.
-func (f *Follower) Skip(tx uint64) error {
-	for f.at.Tx < tx {
+func (f *Follower) SkipPast(tx uint64) error {
+	for f.current.Tx < tx {
 		if _, _, err := f.Next(); err != nil {
 			return err
 		}
@@ -106,11 +106,11 @@ func (f *Follower) read(p Position) (Header, []byte, error) {
 	if p.Journal == f.end.Journal {
 		f.window.size = min(f.window.size, f.end.Off)
 	}
-	head, err := f.window.bytes(p.Off, BlockBytes)
-	if err != nil || !f.opts.matchesHeader(head, p.Journal) {
+	header, err := f.window.bytes(p.Off, BlockBytes)
+	if err != nil || !f.opts.matchesHeader(header, p.Journal) {
 		return Header{}, nil, err
 	}
-	stored, decodeErr := storedBytes(head)
+	stored, decodeErr := storedBytes(header)
 	if decodeErr != nil {
 		return Header{}, nil, nil //nolint:nilerr // an invalid record is not a read error
 	}
@@ -128,18 +128,18 @@ func (f *Follower) read(p Position) (Header, []byte, error) {
 // loadFileNumbers loads f.fileNumbers on first use. It looks only at file names, because files may
 // be created and renamed concurrently.
 func (f *Follower) loadFileNumbers() error {
-	if f.numbers != nil {
+	if f.fileNumbers != nil {
 		return nil
 	}
 	names, err := f.opts.FS.List(f.opts.Dir)
 	if err != nil {
 		return fmt.Errorf("list journals: %w", err)
 	}
-	f.numbers = []uint64{}
+	f.fileNumbers = []uint64{}
 	for _, name := range names {
-		digits, ok := strings.CutSuffix(name, suffix)
+		digits, ok := strings.CutSuffix(name, fileSuffix)
 		if number, err := strconv.ParseUint(digits, 10, 64); ok && err == nil && number <= f.end.Journal {
-			f.numbers = append(f.numbers, number)
+			f.fileNumbers = append(f.fileNumbers, number)
 		}
 	}
 	return nil

@@ -39,12 +39,12 @@ type Log struct {
 	pool *pool
 
 	// The following fields are used only by Append.
-	current vfs.File
-	number  uint64
-	size    int64 // size of current
-	off     int64 // offset of the next record in current
-	prev    uint64
-	buf     []byte // encoding buffer, aligned for write-through
+	current  vfs.File
+	number   uint64
+	size     int64 // size of current
+	off      int64 // offset of the next record in current
+	prevHash uint64
+	buf      []byte // encoding buffer, aligned for write-through
 }
 
 // AppendResult describes a record that Append has written.
@@ -59,12 +59,12 @@ type AppendResult struct {
 //
 // Existing journals remain until they are retired, and existing spares are reused. If the returned
 // error is transient according to vfs.IsTransient, Create may be called again.
-func Create(opts Options, prev uint64) (*Log, error) {
+func Create(opts Options, prevHash uint64) (*Log, error) {
 	p, err := newPool(opts)
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{opts: opts, pool: p, prev: prev}
+	l := &Log{opts: opts, pool: p, prevHash: prevHash}
 	if err := l.rotate(0); err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 			return AppendResult{}, err
 		}
 	}
-	h.Env, h.Journal, h.Prev = l.opts.Env, l.number, l.prev
+	h.Env, h.Journal, h.Prev = l.opts.Env, l.number, l.prevHash
 	hash, err := seal(record, h, payloadInfo{stored: stored, raw: len(payload), flags: flags}, l.opts.Cipher)
 	if err != nil {
 		return AppendResult{}, err
@@ -106,7 +106,7 @@ func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 		return AppendResult{}, &WriteError{At: l.End(), Err: err}
 	}
 	l.off += int64(len(record))
-	l.prev = hash
+	l.prevHash = hash
 	if l.opts.Cipher != nil {
 		clear(l.buf[len(record):cap(l.buf)]) // wipe any plaintext that compression left in the buffer
 	}
@@ -118,8 +118,8 @@ func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 
 // rotate switches to the next file, which must hold at least minBytes bytes. If no such file can be
 // obtained, the current file stays in use.
-func (l *Log) rotate(need int64) error {
-	next, err := l.pool.takeNext(need)
+func (l *Log) rotate(minBytes int64) error {
+	next, err := l.pool.takeNext(minBytes)
 	if err != nil {
 		return err
 	}

@@ -25,11 +25,11 @@ func newDisk(t *testing.T, opts ...memfs.Option) *memfs.FS {
 	return disk
 }
 
-func options(fs vfs.FS) journal.Options {
+func testOptions(fs vfs.FS) journal.Options {
 	return journal.Options{FS: fs, Dir: dir, Env: journal.EnvID{7}, BytesMin: 8 << 10, BytesMax: 32 << 10, CompressAbove: neverCompress}
 }
 
-func create(t *testing.T, opts journal.Options) *journal.Log {
+func createLog(t *testing.T, opts journal.Options) *journal.Log {
 	t.Helper()
 	log, err := journal.Create(opts, 0)
 	if err != nil {
@@ -40,16 +40,16 @@ func create(t *testing.T, opts journal.Options) *journal.Log {
 }
 
 // appendRecord appends a record whose payload is size bytes of text.
-func write(t *testing.T, log *journal.Log, tx, size int) journal.AppendResult {
+func appendRecord(t *testing.T, log *journal.Log, tx, size int) journal.AppendResult {
 	t.Helper()
-	a, err := log.Append(journal.Header{Tx: uint64(tx), NextPage: 3, State: fmt.Append(nil, "state ", tx)}, payload(tx, size))
+	result, err := log.Append(journal.Header{Tx: uint64(tx), NextPage: 3, State: fmt.Append(nil, "state ", tx)}, newPayload(tx, size))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return a
+	return result
 }
 
-func payload(tx, size int) []byte {
+func newPayload(tx, size int) []byte {
 	return []byte(strings.Repeat(fmt.Sprint("tx ", tx, ";"), size)[:size])
 }
 
@@ -65,18 +65,18 @@ func replay(opts journal.Options, from journal.Start) (lines []string, end journ
 func TestReplay_ReturnsAppendedRecords(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
-	log := create(t, options(disk))
+	log := createLog(t, testOptions(disk))
 	var want []string
 	var last journal.AppendResult
 	for tx := 1; tx <= 30; tx++ {
 		size := tx * 997 // up to 30 KB, which is larger than the first files
-		last = write(t, log, tx, size)
+		last = appendRecord(t, log, tx, size)
 		want = append(want, fmt.Sprintf("%d state %d %d", tx, tx, size))
 		if err := log.Prepare(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	got, end, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	got, end, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,14 +95,14 @@ func TestReplay_ReturnsAppendedRecords(t *testing.T) {
 func TestReplay_StartsAtGivenPosition(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
-	log := create(t, options(disk))
+	log := createLog(t, testOptions(disk))
 	var middle journal.AppendResult
 	for tx := 1; tx <= 9; tx++ {
-		if a := write(t, log, tx, 3000); tx == 5 {
-			middle = a
+		if result := appendRecord(t, log, tx, 3000); tx == 5 {
+			middle = result
 		}
 	}
-	got, _, err := replay(options(disk), journal.Start{Position: middle.End, Tx: 5, Hash: middle.Hash})
+	got, _, err := replay(testOptions(disk), journal.Start{Position: middle.End, Tx: 5, Hash: middle.Hash})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,16 +115,16 @@ func TestReplay_StartsAtGivenPosition(t *testing.T) {
 func TestReplay_EndsAtATornRecord(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
-	log := create(t, options(disk))
+	log := createLog(t, testOptions(disk))
 	for tx := 1; tx <= 4; tx++ {
-		write(t, log, tx, 3000)
+		appendRecord(t, log, tx, 3000)
 	}
 	end := log.End()
 	disk.Corrupt(fmt.Sprintf("%s/%019d.journal", dir, end.Journal), func(b []byte) []byte {
 		b[end.Off-2000]++ // in the payload of the last record
 		return b
 	})
-	got, _, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	got, _, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,20 +135,20 @@ func TestReplay_EndsAtATornRecord(t *testing.T) {
 
 func TestReplay_RejectsGapInLog(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	f := func(name string, damage func(disk *memfs.FS)) {
+	wantGapDetected := func(name string, damage func(disk *memfs.FS)) {
 		t.Helper()
 		disk := newDisk(t)
-		log := create(t, options(disk))
+		log := createLog(t, testOptions(disk))
 		for tx := 1; tx <= 9; tx++ { // 2 records in the first file, 4 in the second, 3 in the third
-			write(t, log, tx, 3000)
+			appendRecord(t, log, tx, 3000)
 		}
 		damage(disk)
 		start := journal.Start{Position: journal.Position{Journal: 1}}
-		got, _, err := replay(options(disk), start)
+		got, _, err := replay(testOptions(disk), start)
 		if _, ok := errors.AsType[*journal.CorruptError](err); !ok {
 			t.Errorf("%s: got %v after %d records, want *CorruptError", name, err, len(got))
 		}
-		ignoring := options(disk)
+		ignoring := testOptions(disk)
 		ignoring.IgnoreInvalid = true
 		_, end, err := replay(ignoring, start)
 		if err != nil || end.Ignored == nil {
@@ -158,7 +158,7 @@ func TestReplay_RejectsGapInLog(t *testing.T) {
 			t.Errorf("%s: newest transaction seen is %d, want 9", name, end.TxSeen)
 		}
 	}
-	flip := func(number int, off int64) func(*memfs.FS) {
+	flipBit := func(number int, off int64) func(*memfs.FS) {
 		return func(disk *memfs.FS) {
 			disk.Corrupt(fmt.Sprintf("%s/%019d.journal", dir, number), func(b []byte) []byte {
 				b[off] ^= 4
@@ -166,11 +166,11 @@ func TestReplay_RejectsGapInLog(t *testing.T) {
 			})
 		}
 	}
-	f("first record", flip(1, 500))
-	f("last record of a file", flip(1, 4500))
-	f("header of a record in the middle", flip(2, 8192+20))
-	f("first record of the last file", flip(3, 300))
-	f("a missing file in the middle", func(disk *memfs.FS) {
+	wantGapDetected("first record", flipBit(1, 500))
+	wantGapDetected("last record of a file", flipBit(1, 4500))
+	wantGapDetected("header of a record in the middle", flipBit(2, 8192+20))
+	wantGapDetected("first record of the last file", flipBit(3, 300))
+	wantGapDetected("a missing file in the middle", func(disk *memfs.FS) {
 		if err := disk.Remove(fmt.Sprintf("%s/%019d.journal", dir, 2)); err != nil {
 			t.Fatal(err)
 		}
@@ -179,9 +179,9 @@ func TestReplay_RejectsGapInLog(t *testing.T) {
 
 func TestRetire_RecyclesUsedFiles(t *testing.T) {
 	disk := newDisk(t)
-	log := create(t, options(disk))
+	log := createLog(t, testOptions(disk))
 	for tx := 1; tx <= 400; tx++ {
-		write(t, log, tx, 3000)
+		appendRecord(t, log, tx, 3000)
 		if tx%10 == 0 {
 			if err := log.Retire(log.End().Journal); err != nil {
 				t.Fatal(err)
@@ -196,7 +196,7 @@ func TestRetire_RecyclesUsedFiles(t *testing.T) {
 		t.Errorf("%d bytes on disk, want at most 8 files of 32 KiB", used)
 	}
 	// Stale records in a recycled file must not be replayed.
-	got, _, err := replay(options(disk), journal.Start{
+	got, _, err := replay(testOptions(disk), journal.Start{
 		Position: journal.Position{Journal: s.FirstNumber}, Tx: firstTx(t, disk, s.FirstNumber) - 1, Hash: prevHash(t, disk, s.FirstNumber),
 	})
 	if err != nil {
@@ -232,18 +232,18 @@ func prevHash(t *testing.T, disk vfs.FS, number uint64) uint64 {
 
 func TestAppend_RecoversFromFullDisk(t *testing.T) {
 	disk := newDisk(t)
-	log := create(t, options(disk))
-	write(t, log, 1, 3000)
-	write(t, log, 2, 3000)
+	log := createLog(t, testOptions(disk))
+	appendRecord(t, log, 1, 3000)
+	appendRecord(t, log, 2, 3000)
 	disk.SetSizeBytesMax(disk.UsedBytes() + 4096)
 	for range 3 {
-		if _, err := log.Append(journal.Header{Tx: 3}, payload(3, 3000)); !errors.Is(err, vfs.ErrNoSpace) {
+		if _, err := log.Append(journal.Header{Tx: 3}, newPayload(3, 3000)); !errors.Is(err, vfs.ErrNoSpace) {
 			t.Fatalf("got %v, want ErrNoSpace", err)
 		}
 	}
 	disk.SetSizeBytesMax(0)
-	write(t, log, 3, 3000)
-	got, _, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	appendRecord(t, log, 3, 3000)
+	got, _, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
 	if err != nil || len(got) != 3 {
 		t.Errorf("replay = %q, %v, want 3 records", got, err)
 	}
@@ -253,18 +253,18 @@ func TestAppend_RecoversFromFullDisk(t *testing.T) {
 // ones.
 func TestAppend_KeepsTheNextFileForSmallerRecords(t *testing.T) {
 	disk := newDisk(t)
-	log := create(t, options(disk))
-	write(t, log, 1, 3000)
+	log := createLog(t, testOptions(disk))
+	appendRecord(t, log, 1, 3000)
 	if err := log.Prepare(); err != nil {
 		t.Fatal(err)
 	}
 	disk.SetSizeBytesMax(disk.UsedBytes())
-	if _, err := log.Append(journal.Header{Tx: 2}, payload(2, 30_000)); !errors.Is(err, vfs.ErrNoSpace) {
+	if _, err := log.Append(journal.Header{Tx: 2}, newPayload(2, 30_000)); !errors.Is(err, vfs.ErrNoSpace) {
 		t.Fatalf("got %v, want ErrNoSpace", err)
 	}
-	write(t, log, 2, 3000)
-	write(t, log, 3, 3000)
-	got, _, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	appendRecord(t, log, 2, 3000)
+	appendRecord(t, log, 3, 3000)
+	got, _, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
 	if err != nil || len(got) != 3 {
 		t.Errorf("replay = %q, %v, want 3 records", got, err)
 	}
@@ -274,9 +274,9 @@ func TestAppend_RejectsOversizedPayload(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs 1 GiB of address space")
 	}
-	log := create(t, options(newDisk(t)))
-	var large *journal.TooLargeError
-	if _, err := log.Append(journal.Header{Tx: 1}, make([]byte, journal.PayloadBytesMax+1)); !errors.As(err, &large) {
+	log := createLog(t, testOptions(newDisk(t)))
+	var tooLargeErr *journal.TooLargeError
+	if _, err := log.Append(journal.Header{Tx: 1}, make([]byte, journal.PayloadBytesMax+1)); !errors.As(err, &tooLargeErr) {
 		t.Errorf("got %v, want *TooLargeError", err)
 	}
 }
@@ -289,12 +289,12 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 		if disk.MkdirAll(dir) != nil {
 			return 0
 		}
-		log, err := journal.Create(options(disk), 0)
+		log, err := journal.Create(testOptions(disk), 0)
 		if err != nil {
 			return 0
 		}
 		for tx := 1; tx <= 20; tx++ {
-			if _, err := log.Append(journal.Header{Tx: uint64(tx), State: fmt.Append(nil, "state ", tx)}, payload(tx, tx*400)); err != nil {
+			if _, err := log.Append(journal.Header{Tx: uint64(tx), State: fmt.Append(nil, "state ", tx)}, newPayload(tx, tx*400)); err != nil {
 				return acked
 			}
 			acked = tx
@@ -304,15 +304,15 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 		}
 		return acked
 	}
-	whole := memfs.New()
-	workload(whole)
+	completeRun := memfs.New()
+	workload(completeRun)
 	random := rand.New(rand.NewPCG(5, 6))
-	for i := range whole.OpCount() {
+	for i := range completeRun.OpCount() {
 		disk := memfs.New(memfs.DieAtOp(i))
 		acked := workload(disk)
 		for _, mode := range memfs.CrashModes() {
 			crashed := disk.AfterCrash(mode, random.Uint64())
-			got, _, err := replay(options(crashed), journal.Start{Position: journal.Position{Journal: 1}})
+			got, _, err := replay(testOptions(crashed), journal.Start{Position: journal.Position{Journal: 1}})
 			if err != nil {
 				if acked == 0 {
 					continue // the first file did not have its name yet
@@ -329,12 +329,12 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 // Keeping the files of huge records as spares could waste gigabytes forever.
 func TestRetire_DeletesOversizedFiles(t *testing.T) {
 	disk := newDisk(t)
-	opts := options(disk)
-	log := create(t, opts)
+	opts := testOptions(disk)
+	log := createLog(t, opts)
 	for tx := 1; tx <= 4; tx++ {
-		write(t, log, tx, int(8*opts.BytesMax))
+		appendRecord(t, log, tx, int(8*opts.BytesMax))
 	}
-	last := write(t, log, 5, 100)
+	last := appendRecord(t, log, 5, 100)
 	if err := log.Retire(last.End.Journal); err != nil {
 		t.Fatal(err)
 	}
@@ -348,20 +348,20 @@ func TestRetire_DeletesOversizedFiles(t *testing.T) {
 func TestReplay_RejectsRecordFromAnotherHashChain(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
-	log := create(t, options(disk))
-	write(t, log, 1, 100)
+	log := createLog(t, testOptions(disk))
+	appendRecord(t, log, 1, 100)
 	if err := log.Close(); err != nil {
 		t.Fatal(err)
 	}
-	other, err := journal.Create(options(disk), 4711)
+	other, err := journal.Create(testOptions(disk), 4711)
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, other, 2, 100)
+	appendRecord(t, other, 2, 100)
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
-	got, _, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	got, _, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
 	if _, ok := errors.AsType[*journal.CorruptError](err); !ok {
 		t.Errorf("got %v and records %v, want *CorruptError", err, got)
 	}

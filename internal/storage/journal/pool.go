@@ -21,8 +21,8 @@ type pool struct {
 
 	mu          sync.Mutex
 	changed     *sync.Cond // signaled when next or creating changes
-	files       []file     // files in use, sorted by number; the last is the current one
-	spares      []file
+	files       []fileInfo // files in use, sorted by number; the last is the current one
+	spares      []fileInfo
 	next        *preparedFile
 	creating    bool
 	lastNumber  uint64 // highest number that any file has had
@@ -34,7 +34,7 @@ type pool struct {
 // preparedFile is a file that is ready for records: all its blocks have been written, and its name
 // is durable.
 type preparedFile struct {
-	file
+	fileInfo
 	handle vfs.File
 }
 
@@ -42,18 +42,18 @@ type preparedFile struct {
 // may be retired later; those above it become spares. It deletes any temporary file left by a
 // crash.
 func newPool(opts Options) (*pool, error) {
-	found, err := listFiles(opts.FS, opts.Dir)
+	listed, err := listFiles(opts.FS, opts.Dir)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range found.tempFiles {
+	for _, name := range listed.tempFiles {
 		if err := opts.FS.Remove(opts.path(name)); err != nil {
 			return nil, fmt.Errorf("remove half made journal: %w", err)
 		}
 	}
-	p := &pool{opts: opts, files: found.journals, spares: found.spares}
+	p := &pool{opts: opts, files: listed.journals, spares: listed.spares}
 	p.changed = sync.NewCond(&p.mu)
-	for _, f := range slices.Concat(found.journals, found.spares) {
+	for _, f := range slices.Concat(listed.journals, listed.spares) {
 		p.lastNumber = max(p.lastNumber, f.Number)
 	}
 	return p, p.recycleUnused()
@@ -76,24 +76,24 @@ func (p *pool) recycleUnused() error {
 }
 
 // takeNext returns the next file. If no prepared file can hold minBytes bytes, it creates one now.
-func (p *pool) takeNext(need int64) (*preparedFile, error) {
+func (p *pool) takeNext(minBytes int64) (*preparedFile, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waitForCreateLocked()
-	if p.next != nil && p.next.SizeBytes < need {
-		if err := p.replaceNextLocked(need); err != nil {
+	if p.next != nil && p.next.SizeBytes < minBytes {
+		if err := p.replaceNextLocked(minBytes); err != nil {
 			return nil, err
 		}
 	}
 	if p.next == nil {
-		if err := p.createNextLocked(need); err != nil {
+		if err := p.createNextLocked(minBytes); err != nil {
 			return nil, err
 		}
 	}
 	taken := p.next
 	p.next = nil
 	p.needsNext.Store(true)
-	p.files = append(p.files, taken.file)
+	p.files = append(p.files, taken.fileInfo)
 	p.rotations++
 	return taken, nil
 }
@@ -117,30 +117,30 @@ func (p *pool) waitForCreateLocked() {
 // replaceNextLocked replaces a next file that is too small for a large record. The small file never
 // holds a record, and is retired like any other. If the large file cannot be created, the small one
 // remains the next file, for smaller records.
-func (p *pool) replaceNextLocked(need int64) error {
+func (p *pool) replaceNextLocked(minBytes int64) error {
 	small := p.next
 	p.next = nil
-	if err := p.createNextLocked(need); err != nil {
+	if err := p.createNextLocked(minBytes); err != nil {
 		p.next = small
 		p.needsNext.Store(false)
 		return err
 	}
-	p.files = append(p.files, small.file)
+	p.files = append(p.files, small.fileInfo)
 	return small.handle.Close()
 }
 
 // createNextLocked creates the next file with space for at least minBytes bytes, reusing a spare if
 // one is large enough. It releases mu while it works.
-func (p *pool) createNextLocked(need int64) error {
-	size := p.nextSizeLocked(need)
+func (p *pool) createNextLocked(minBytes int64) error {
+	size := p.nextSizeLocked(minBytes)
 	p.lastNumber++
 	number := p.lastNumber
-	spare, found := p.takeSpareLocked(size, need)
+	spare, hasSpare := p.takeSpareLocked(size, minBytes)
 	p.creating = true
 	p.mu.Unlock()
-	made, err := p.createFile(number, size, spare, found)
-	if minSize := p.minFileSize(need); errors.Is(err, vfs.ErrNoSpace) && size > minSize && !found {
-		made, err = p.createFile(number, minSize, spare, found) // a small file is better than none
+	created, err := p.createFile(number, size, spare, hasSpare)
+	if minSize := p.minFileSize(minBytes); errors.Is(err, vfs.ErrNoSpace) && size > minSize && !hasSpare {
+		created, err = p.createFile(number, minSize, spare, hasSpare) // a small file is better than none
 	}
 	p.mu.Lock()
 	p.creating = false
@@ -148,31 +148,31 @@ func (p *pool) createNextLocked(need int64) error {
 	if err != nil {
 		return err
 	}
-	p.next = made
+	p.next = created
 	p.needsNext.Store(false)
-	if found {
+	if hasSpare {
 		p.recycled++
 	} else {
-		p.filledBytes += made.SizeBytes
+		p.filledBytes += created.SizeBytes
 	}
 	return nil
 }
 
 // nextSizeLocked returns the size of the next file: twice that of the current file, up to BytesMax.
 // A record that needs more gets a file that is large enough for it.
-func (p *pool) nextSizeLocked(need int64) int64 {
+func (p *pool) nextSizeLocked(minBytes int64) int64 {
 	size := p.opts.BytesMin
 	if n := len(p.files); n > 0 && p.rotations > 0 {
 		size = min(2*p.files[n-1].SizeBytes, p.opts.BytesMax)
 	}
-	return max(size, p.minFileSize(need))
+	return max(size, p.minFileSize(minBytes))
 }
 
 // minFileSize returns the smallest file size, BytesMin times a power of two, that holds a record of
 // minBytes bytes.
-func (p *pool) minFileSize(need int64) int64 {
+func (p *pool) minFileSize(minBytes int64) int64 {
 	size := p.opts.BytesMin
-	for size < need {
+	for size < minBytes {
 		size *= 2
 	}
 	return size
@@ -181,15 +181,15 @@ func (p *pool) minFileSize(need int64) int64 {
 // takeSpareLocked removes and returns the largest spare that holds minBytes bytes and is at least a
 // quarter of the wanted size. Files therefore stop growing while spares are available. That is
 // intended: filling a new file with zeros costs as much as writing the records that it will hold.
-func (p *pool) takeSpareLocked(size, need int64) (file, bool) {
+func (p *pool) takeSpareLocked(size, minBytes int64) (fileInfo, bool) {
 	best := -1
 	for i, s := range p.spares {
-		if s.SizeBytes >= max(need, size/4) && (best < 0 || s.SizeBytes > p.spares[best].SizeBytes) {
+		if s.SizeBytes >= max(minBytes, size/4) && (best < 0 || s.SizeBytes > p.spares[best].SizeBytes) {
 			best = i
 		}
 	}
 	if best < 0 {
-		return file{}, false
+		return fileInfo{}, false
 	}
 	spare := p.spares[best]
 	p.spares = slices.Delete(p.spares, best, best+1)
@@ -198,22 +198,22 @@ func (p *pool) takeSpareLocked(size, need int64) (file, bool) {
 
 // createFile prepares the journal file with the given number: by renaming spare if recycle is set,
 // and otherwise by filling a new file of the given size with zeros.
-func (p *pool) createFile(number uint64, size int64, spare file, recycle bool) (*preparedFile, error) {
+func (p *pool) createFile(number uint64, size int64, spare fileInfo, recycle bool) (*preparedFile, error) {
 	name := p.opts.path(fileName(number))
-	from := p.opts.path(tempName)
+	source := p.opts.path(tempName)
 	if recycle {
-		from, size = p.opts.path(spareName(spare.Number)), spare.SizeBytes
-	} else if err := p.fill(from, size); err != nil {
-		return nil, fmt.Errorf("make journal %d: %w", number, errors.Join(err, p.removeIfExists(from)))
+		source, size = p.opts.path(spareName(spare.Number)), spare.SizeBytes
+	} else if err := p.createZeroed(source, size); err != nil {
+		return nil, fmt.Errorf("make journal %d: %w", number, errors.Join(err, p.removeIfExists(source)))
 	}
-	if err := p.opts.FS.Rename(from, name); err != nil {
+	if err := p.opts.FS.Rename(source, name); err != nil {
 		if recycle {
 			p.putBack(&p.spares, spare)
 		}
 		return nil, fmt.Errorf("name journal %d: %w", number, err)
 	}
 	if err := p.opts.FS.SyncDir(p.opts.Dir); errors.Is(err, vfs.ErrExhausted) { // the sync was not attempted
-		p.revertToSpare(file{Number: number, SizeBytes: size})
+		p.revertToSpare(fileInfo{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("sync the journal directory: %w", err)
 	} else if err != nil {
 		// fatal even if the disk is merely full, because the name may be lost
@@ -222,15 +222,15 @@ func (p *pool) createFile(number uint64, size int64, spare file, recycle bool) (
 	}
 	handle, err := p.opts.FS.Open(name, vfs.Write|vfs.WriteThrough)
 	if err != nil {
-		p.revertToSpare(file{Number: number, SizeBytes: size})
+		p.revertToSpare(fileInfo{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("open journal %d: %w", number, err)
 	}
-	return &preparedFile{file: file{Number: number, SizeBytes: size}, handle: handle}, nil
+	return &preparedFile{fileInfo: fileInfo{Number: number, SizeBytes: size}, handle: handle}, nil
 }
 
 // revertToSpare turns a file that already has its journal name, but cannot be used now, into a
 // spare. If the rename fails, the file is left to be retired; it holds no records.
-func (p *pool) revertToSpare(f file) {
+func (p *pool) revertToSpare(f fileInfo) {
 	if p.opts.FS.Rename(p.opts.path(fileName(f.Number)), p.opts.path(spareName(f.Number))) == nil {
 		p.putBack(&p.spares, f)
 		return
@@ -242,7 +242,7 @@ func (p *pool) revertToSpare(f file) {
 
 // createZeroed creates a file and writes zeros to all its blocks, because a write to blocks that
 // are only preallocated costs twice as much.
-func (p *pool) fill(name string, size int64) (err error) {
+func (p *pool) createZeroed(name string, size int64) (err error) {
 	f, err := p.opts.FS.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
 		return err
@@ -271,11 +271,11 @@ func (p *pool) removeIfExists(name string) error {
 // SparesMax spares and deletes the others.
 func (p *pool) retire(before uint64) error {
 	for {
-		used, keep, ok := p.popRetirable(before)
+		retired, keep, ok := p.popRetirable(before)
 		if !ok {
 			return nil
 		}
-		if err := p.retireFile(used, keep); err != nil {
+		if err := p.retireFile(retired, keep); err != nil {
 			return err
 		}
 	}
@@ -283,17 +283,17 @@ func (p *pool) retire(before uint64) error {
 
 // popRetirable removes the first file from the list if its number is less than before. keep reports
 // whether the file is worth keeping as a spare.
-func (p *pool) popRetirable(before uint64) (used file, keep, ok bool) {
+func (p *pool) popRetirable(before uint64) (retired fileInfo, keep, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.files) == 0 || p.files[0].Number >= before {
-		return file{}, false, false
+		return fileInfo{}, false, false
 	}
-	used = p.files[0]
+	retired = p.files[0]
 	p.files = slices.Delete(p.files, 0, 1)
-	keep = len(p.spares) < SparesMax || p.smallestSpareLocked() < used.SizeBytes
+	keep = len(p.spares) < SparesMax || p.smallestSpareLocked() < retired.SizeBytes
 	// keeping the file of a huge record would waste disk space forever
-	return used, keep && used.SizeBytes <= p.opts.BytesMax, true
+	return retired, keep && retired.SizeBytes <= p.opts.BytesMax, true
 }
 
 func (p *pool) smallestSpareLocked() int64 {
@@ -306,21 +306,21 @@ func (p *pool) smallestSpareLocked() int64 {
 
 // retireFile deletes a retired file or, if keep is set, renames it to a spare. If that makes too
 // many spares, it deletes the smallest.
-func (p *pool) retireFile(used file, keep bool) error {
-	name := p.opts.path(fileName(used.Number))
+func (p *pool) retireFile(retired fileInfo, keep bool) error {
+	name := p.opts.path(fileName(retired.Number))
 	if !keep {
 		if err := p.opts.FS.Remove(name); err != nil {
-			p.putBack(&p.files, used)
-			return fmt.Errorf("remove used journal %d: %w", used.Number, err)
+			p.putBack(&p.files, retired)
+			return fmt.Errorf("remove used journal %d: %w", retired.Number, err)
 		}
 		return nil
 	}
-	if err := p.opts.FS.Rename(name, p.opts.path(spareName(used.Number))); err != nil {
-		p.putBack(&p.files, used)
-		return fmt.Errorf("keep used journal %d: %w", used.Number, err)
+	if err := p.opts.FS.Rename(name, p.opts.path(spareName(retired.Number))); err != nil {
+		p.putBack(&p.files, retired)
+		return fmt.Errorf("keep used journal %d: %w", retired.Number, err)
 	}
 	p.mu.Lock()
-	p.spares = append(p.spares, used)
+	p.spares = append(p.spares, retired)
 	dropped, drop := p.takeSurplusLocked()
 	p.mu.Unlock()
 	if !drop {
@@ -334,16 +334,16 @@ func (p *pool) retireFile(used file, keep bool) error {
 
 // putBack reinserts f at the front of files after a file operation failed without effect, so that
 // the operation can be retried.
-func (p *pool) putBack(files *[]file, f file) {
+func (p *pool) putBack(files *[]fileInfo, f fileInfo) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	*files = slices.Insert(*files, 0, f)
 }
 
 // takeSurplusLocked removes and returns the smallest spare if there are more than SparesMax.
-func (p *pool) takeSurplusLocked() (file, bool) {
+func (p *pool) takeSurplusLocked() (fileInfo, bool) {
 	if len(p.spares) <= SparesMax {
-		return file{}, false
+		return fileInfo{}, false
 	}
 	smallest := 0
 	for i, s := range p.spares {

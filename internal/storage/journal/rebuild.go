@@ -56,14 +56,14 @@ func (r *Rebuilder) Add(record []byte) error {
 
 // checkFollows returns a *DecodeError unless h belongs to env and is the successor of the record
 // that ends at previous.
-func checkFollows(h Header, env EnvID, before Start) error {
+func checkFollows(h Header, env EnvID, previous Start) error {
 	switch {
 	case h.Env != env:
 		return &DecodeError{Reason: fmt.Sprintf("transaction %d is of another environment", h.Tx)}
-	case h.Tx != before.Tx+1:
-		return &DecodeError{Reason: fmt.Sprintf("transaction %d does not follow transaction %d", h.Tx, before.Tx)}
-	case h.Prev != before.Hash || h.Journal < before.Journal:
-		return &DecodeError{Reason: fmt.Sprintf("transaction %d follows another transaction %d", h.Tx, before.Tx)}
+	case h.Tx != previous.Tx+1:
+		return &DecodeError{Reason: fmt.Sprintf("transaction %d does not follow transaction %d", h.Tx, previous.Tx)}
+	case h.Prev != previous.Hash || h.Journal < previous.Journal:
+		return &DecodeError{Reason: fmt.Sprintf("transaction %d follows another transaction %d", h.Tx, previous.Tx)}
 	}
 	return nil
 }

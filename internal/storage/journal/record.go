@@ -117,27 +117,27 @@ func ReadHeader(src []byte) (h Header, size int, err error) {
 // A record of the current version whose version field alone is corrupt is not reported as newer:
 // its hash matches once the field is restored. To check this, NewerVersion calls read, which must
 // return the first n bytes of the record, or fewer at the end of the file.
-func NewerVersion(head []byte, read func(n int) ([]byte, error)) (found uint16, err error) {
-	if len(head) < HeaderBytes || binary.LittleEndian.Uint64(head[magicOff:]) != magic {
+func NewerVersion(header []byte, read func(n int) ([]byte, error)) (found uint16, err error) {
+	if len(header) < HeaderBytes || binary.LittleEndian.Uint64(header[magicOff:]) != magic {
 		return 0, nil
 	}
-	found = binary.LittleEndian.Uint16(head[versionOff:])
+	found = binary.LittleEndian.Uint16(header[versionOff:])
 	if found <= Version {
 		return 0, nil
 	}
-	patched := append([]byte(nil), head[:HeaderBytes]...)
+	patched := append([]byte(nil), header[:HeaderBytes]...)
 	binary.LittleEndian.PutUint16(patched[versionOff:], Version)
 	stored, err := storedBytes(patched)
 	if err != nil {
 		return found, nil //nolint:nilerr // another version may define this input
 	}
-	whole, err := read(HeaderBytes + stored)
-	if err != nil || len(whole) < HeaderBytes+stored {
+	record, err := read(HeaderBytes + stored)
+	if err != nil || len(record) < HeaderBytes+stored {
 		return found, err
 	}
 	h := xxh3.New()
 	_, _ = h.Write(patched[versionOff:])
-	_, _ = h.Write(whole[HeaderBytes:])
+	_, _ = h.Write(record[HeaderBytes:])
 	if h.Sum64() == binary.LittleEndian.Uint64(patched[hashOff:]) {
 		return 0, nil
 	}
@@ -192,9 +192,9 @@ func storedBytes(src []byte) (int, error) {
 }
 
 // decompress returns the payload in its original, uncompressed form.
-func (d *Decoder) decompress(head, payload []byte) ([]byte, error) {
-	raw := binary.LittleEndian.Uint64(head[rawOff:])
-	if binary.LittleEndian.Uint16(head[flagsOff:])&flagCompressed == 0 {
+func (d *Decoder) decompress(header, payload []byte) ([]byte, error) {
+	raw := binary.LittleEndian.Uint64(header[rawOff:])
+	if binary.LittleEndian.Uint16(header[flagsOff:])&flagCompressed == 0 {
 		if raw != uint64(len(payload)) {
 			return nil, &DecodeError{Reason: "payload lengths disagree"}
 		}
@@ -234,39 +234,39 @@ type payloadInfo struct {
 
 // seal completes a record whose payload is already in place. It writes the header, clears the
 // padding, encrypts the payload if c is not nil, and returns the record's hash.
-func seal(record []byte, h Header, b payloadInfo, c Cipher) (uint64, error) {
+func seal(record []byte, h Header, info payloadInfo, c Cipher) (uint64, error) {
 	invariant.Assert(len(h.State) <= StateBytesMax, "state of %d bytes", len(h.State))
 	clear(record[:HeaderBytes])
-	clear(record[HeaderBytes+b.stored:])
+	clear(record[HeaderBytes+info.stored:])
 	binary.LittleEndian.PutUint64(record[magicOff:], magic)
 	binary.LittleEndian.PutUint16(record[versionOff:], Version)
-	binary.LittleEndian.PutUint16(record[flagsOff:], b.flags)
+	binary.LittleEndian.PutUint16(record[flagsOff:], info.flags)
 	binary.LittleEndian.PutUint16(record[stateLenOff:], uint16(len(h.State)))
 	copy(record[envOff:], h.Env[:])
 	binary.LittleEndian.PutUint64(record[journalOff:], h.Journal)
 	binary.LittleEndian.PutUint64(record[txOff:], h.Tx)
 	binary.LittleEndian.PutUint64(record[prevOff:], h.Prev)
-	binary.LittleEndian.PutUint64(record[storedOff:], uint64(b.stored))
-	binary.LittleEndian.PutUint64(record[rawOff:], uint64(b.raw))
+	binary.LittleEndian.PutUint64(record[storedOff:], uint64(info.stored))
+	binary.LittleEndian.PutUint64(record[rawOff:], uint64(info.raw))
 	binary.LittleEndian.PutUint64(record[nextPageOff:], h.NextPage)
 	copy(record[stateOff:], h.State)
 	if c != nil {
-		if err := encrypt(record[:HeaderBytes], record[HeaderBytes:HeaderBytes+b.stored], h.Tx, c); err != nil {
+		if err := encrypt(record[:HeaderBytes], record[HeaderBytes:HeaderBytes+info.stored], h.Tx, c); err != nil {
 			return 0, err
 		}
 	}
-	hash := xxh3.Hash(record[versionOff : HeaderBytes+b.stored])
+	hash := xxh3.Hash(record[versionOff : HeaderBytes+info.stored])
 	binary.LittleEndian.PutUint64(record[hashOff:], hash)
 	return hash, nil
 }
 
 // recordBytesMax returns the buffer size needed to encode a record with a payload of the given
 // length, including the scratch space that S2 requires.
-func recordBytesMax(payload, compressAbove int) int {
-	if payload > compressAbove {
-		payload = s2.MaxEncodedLen(payload)
+func recordBytesMax(payloadBytes, compressAbove int) int {
+	if payloadBytes > compressAbove {
+		payloadBytes = s2.MaxEncodedLen(payloadBytes)
 	}
-	return paddedBytes(HeaderBytes + payload)
+	return paddedBytes(HeaderBytes + payloadBytes)
 }
 
 // paddedBytes rounds n up to whole blocks.

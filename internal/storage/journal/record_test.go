@@ -24,7 +24,7 @@ func TestRecord_RoundTrips(t *testing.T) {
 	for i := range noise {
 		noise[i] = byte(random.Uint32())
 	}
-	f := func(payload []byte, compressAbove, wantBytes int) {
+	check := func(payload []byte, compressAbove, wantBytes int) {
 		t.Helper()
 		record, hash, _ := journal.AppendRecord(nil, sampleHeader, payload, compressAbove, nil)
 		got, err := journal.DecodeRecord(append(record, "what follows"...))
@@ -40,12 +40,12 @@ func TestRecord_RoundTrips(t *testing.T) {
 			t.Errorf("%d bytes, want %d", len(record), wantBytes)
 		}
 	}
-	f([]byte("x"), neverCompress, 4096)
-	f(noise[:4096-256], neverCompress, 4096)
-	f(noise[:4096-255], neverCompress, 8192)
-	f(bytes.Repeat([]byte("ab"), 10_000), 4096, 4096)
-	f(bytes.Repeat([]byte("ab"), 10_000), neverCompress, 20_480)
-	f(noise, 4096, 20_480) // stored uncompressed, because compression saves nothing
+	check([]byte("x"), neverCompress, 4096)
+	check(noise[:4096-256], neverCompress, 4096)
+	check(noise[:4096-255], neverCompress, 8192)
+	check(bytes.Repeat([]byte("ab"), 10_000), 4096, 4096)
+	check(bytes.Repeat([]byte("ab"), 10_000), neverCompress, 20_480)
+	check(noise, 4096, 20_480) // stored uncompressed, because compression saves nothing
 }
 
 func TestDecodeRecord_DetectsEveryFlippedBit(t *testing.T) {
@@ -98,8 +98,8 @@ func TestDecodeChange_RejectsMalformedInput(t *testing.T) {
 		{1, 0x80},
 		{1, 4, 1, 2, 3, 4, 5, 6, 7, 8, 1, 0xFF, 0xFF, 3, 'x', 0},
 	} {
-		var bad *journal.DecodeError
-		if _, _, err := journal.DecodeChange(src); !errors.As(err, &bad) {
+		var decodeErr *journal.DecodeError
+		if _, _, err := journal.DecodeChange(src); !errors.As(err, &decodeErr) {
 			t.Errorf("% x: got %v, want *DecodeError", src, err)
 		}
 	}
@@ -108,9 +108,9 @@ func TestDecodeChange_RejectsMalformedInput(t *testing.T) {
 // FuzzDecodeRecord checks that decoding never panics, and that any payload survives a round trip.
 func FuzzDecodeRecord(f *testing.F) {
 	record, _, _ := journal.AppendRecord(nil, sampleHeader, []byte("a payload"), neverCompress, nil)
-	packed, _, _ := journal.AppendRecord(nil, sampleHeader, bytes.Repeat([]byte("a payload"), 1000), 100, nil)
+	compressed, _, _ := journal.AppendRecord(nil, sampleHeader, bytes.Repeat([]byte("a payload"), 1000), 100, nil)
 	f.Add(record, 10)
-	f.Add(packed, 10)
+	f.Add(compressed, 10)
 	f.Add([]byte{}, 0)
 	f.Fuzz(func(t *testing.T, src []byte, compressAbove int) {
 		if r, err := journal.DecodeRecord(src); err == nil {
@@ -127,8 +127,8 @@ func FuzzDecodeRecord(f *testing.F) {
 				break
 			}
 		}
-		again, _, _ := journal.AppendRecord(nil, sampleHeader, src, max(compressAbove, 0), nil)
-		got, err := journal.DecodeRecord(again)
+		encoded, _, _ := journal.AppendRecord(nil, sampleHeader, src, max(compressAbove, 0), nil)
+		got, err := journal.DecodeRecord(encoded)
 		if err != nil || !bytes.Equal(got.Payload, src) {
 			t.Fatalf("%d bytes did not round-trip: %v", len(src), err)
 		}

@@ -43,31 +43,31 @@ type ReplayResult struct {
 // from one goroutine at a time, though not always the same one, and never after Replay has
 // returned.
 func Replay(opts Options, from Start, apply func(Record) error) (ReplayResult, error) {
-	found, err := listFiles(opts.FS, opts.Dir)
+	listed, err := listFiles(opts.FS, opts.Dir)
 	if err != nil {
 		return ReplayResult{}, err
 	}
-	r := &replayer{opts: opts, files: found.journals, end: ReplayResult{Start: from, TxSeen: from.Tx}}
+	r := &replayer{opts: opts, files: listed.journals, result: ReplayResult{Start: from, TxSeen: from.Tx}}
 	r.decoders[0].Cipher, r.decoders[1].Cipher = opts.Cipher, opts.Cipher
 	if n := len(r.files); n > 0 {
-		r.end.LastNumber = r.files[n-1].Number
+		r.result.LastNumber = r.files[n-1].Number
 	}
 	defer r.window.close()
 	defer r.wipe()
 	if err := r.run(apply); err != nil {
 		return ReplayResult{}, err
 	}
-	return r.end, nil
+	return r.result, nil
 }
 
 // replayer holds the state of one call to Replay.
 type replayer struct {
 	opts        Options
-	files       []file
+	files       []fileInfo
 	window      fileWindow
 	decoders    [2]Decoder // two, because the next record is read while the previous one is applied
 	nextDecoder int        // index of the decoder for the next record
-	end         ReplayResult
+	result      ReplayResult
 }
 
 func (r *replayer) wipe() {
@@ -77,15 +77,15 @@ func (r *replayer) wipe() {
 }
 
 func (r *replayer) run(apply func(Record) error) error {
-	if !r.hasFile(r.end.Journal) {
-		if err := r.corrupt("the file is missing"); err != nil {
+	if !r.hasFile(r.result.Journal) {
+		if err := r.reportCorrupt("the file is missing"); err != nil {
 			return err
 		}
 		return r.checkEnd() // still scan the later files, to find the highest transaction
 	}
 	waitApplied := noWait
 	for {
-		record, ok, err := r.successor()
+		record, ok, err := r.readSuccessor()
 		if applyErr := waitApplied(); applyErr != nil {
 			return applyErr // takes precedence over any error from reading the next record
 		}
@@ -95,12 +95,12 @@ func (r *replayer) run(apply func(Record) error) error {
 		if !ok {
 			return r.checkEnd()
 		}
-		waitApplied = r.apply(record, apply)
-		r.end.Off += int64(record.Bytes)
-		r.end.Tx, r.end.Hash = record.Tx, record.Hash
-		r.end.TxSeen = max(r.end.TxSeen, record.Tx)
-		r.end.Records++
-		r.end.Bytes += int64(record.Bytes)
+		waitApplied = r.startApply(record, apply)
+		r.result.Off += int64(record.Bytes)
+		r.result.Tx, r.result.Hash = record.Tx, record.Hash
+		r.result.TxSeen = max(r.result.TxSeen, record.Tx)
+		r.result.Records++
+		r.result.Bytes += int64(record.Bytes)
 	}
 }
 
@@ -109,7 +109,7 @@ func noWait() error { return nil }
 // startApply starts applying record in another goroutine, and returns a function that waits for the
 // result. Reading the next record in the meantime halves the recovery time if a second CPU is idle.
 // With a cipher, apply runs synchronously, because the cipher must not be used concurrently.
-func (r *replayer) apply(record Record, apply func(Record) error) (wait func() error) {
+func (r *replayer) startApply(record Record, apply func(Record) error) (wait func() error) {
 	run := func() error {
 		if err := apply(record); err != nil {
 			return fmt.Errorf("apply transaction %d: %w", record.Tx, err)
@@ -130,59 +130,59 @@ func (r *replayer) apply(record Record, apply func(Record) error) (wait func() e
 // readSuccessor returns the valid record that follows the last one, either directly after it or at
 // the start of a later file. It skips files that never held a record, such as one that was too
 // small for a large record.
-func (r *replayer) successor() (Record, bool, error) {
-	record, ok, err := r.recordAt(r.end.Position)
-	if err != nil || (ok && r.follows(record)) {
+func (r *replayer) readSuccessor() (Record, bool, error) {
+	record, ok, err := r.readRecord(r.result.Position)
+	if err != nil || (ok && r.isSuccessor(record)) {
 		return record, ok, err
 	}
-	for _, f := range r.files[r.indexAfter(r.end.Journal):] {
+	for _, f := range r.files[r.indexAfter(r.result.Journal):] {
 		first := Position{Journal: f.Number}
-		record, ok, err = r.recordAt(first)
+		record, ok, err = r.readRecord(first)
 		if err != nil {
 			return Record{}, false, err
 		}
-		if ok && r.follows(record) {
-			r.end.Position = first
+		if ok && r.isSuccessor(record) {
+			r.result.Position = first
 			return record, true, nil
 		}
 	}
 	return Record{}, false, nil
 }
 
-func (r *replayer) follows(next Record) bool {
-	return next.Tx == r.end.Tx+1 && next.Prev == r.end.Hash
+func (r *replayer) isSuccessor(next Record) bool {
+	return next.Tx == r.result.Tx+1 && next.Prev == r.result.Hash
 }
 
 // readRecord reads the record at p. It returns false if there is no valid record for this
 // environment and file.
-func (r *replayer) recordAt(p Position) (Record, bool, error) {
+func (r *replayer) readRecord(p Position) (Record, bool, error) {
 	if err := r.window.open(&r.opts, p.Journal); err != nil {
 		return Record{}, false, err
 	}
-	head, err := r.window.bytes(p.Off, BlockBytes)
-	if err != nil || !r.opts.matchesHeader(head, p.Journal) {
+	header, err := r.window.bytes(p.Off, BlockBytes)
+	if err != nil || !r.opts.matchesHeader(header, p.Journal) {
 		return Record{}, false, err
 	}
-	if binary.LittleEndian.Uint16(head[versionOff:]) > Version {
-		return Record{}, false, r.checkNewerVersion(head, p)
+	if binary.LittleEndian.Uint16(header[versionOff:]) > Version {
+		return Record{}, false, r.checkNewerVersion(header, p)
 	}
-	stored, err := storedBytes(head)
+	stored, err := storedBytes(header)
 	if err != nil || p.Off+int64(paddedBytes(HeaderBytes+stored)) > r.window.size {
 		return Record{}, false, nil
 	}
-	whole, err := r.window.bytes(p.Off, paddedBytes(HeaderBytes+stored))
+	encoded, err := r.window.bytes(p.Off, paddedBytes(HeaderBytes+stored))
 	if err != nil {
 		return Record{}, false, err
 	}
-	record, err := r.decoders[r.nextDecoder].Decode(whole)
+	record, err := r.decoders[r.nextDecoder].Decode(encoded)
 	return record, err == nil, nil
 }
 
 // checkNewerVersion returns a *NewerVersionError if the record at p, which starts with header, has
 // a newer version. Such a record holds a committed transaction, so it must not be mistaken for the
 // end of the log.
-func (r *replayer) checkNewerVersion(head []byte, p Position) error {
-	found, err := NewerVersion(head, func(n int) ([]byte, error) { return r.window.bytes(p.Off, n) })
+func (r *replayer) checkNewerVersion(header []byte, p Position) error {
+	found, err := NewerVersion(header, func(n int) ([]byte, error) { return r.window.bytes(p.Off, n) })
 	if err == nil && found > 0 {
 		err = &NewerVersionError{At: p, Found: found}
 	}
@@ -191,9 +191,9 @@ func (r *replayer) checkNewerVersion(head []byte, p Position) error {
 
 // matchesHeader reports whether header claims to start a record of this environment and of the
 // given file. It is the cheap part of validation and does not check the hash.
-func (o *Options) matchesHeader(head []byte, number uint64) bool {
-	return len(head) >= HeaderBytes && binary.LittleEndian.Uint64(head) == magic &&
-		EnvID(head[envOff:envOff+16]) == o.Env && binary.LittleEndian.Uint64(head[journalOff:]) == number
+func (o *Options) matchesHeader(header []byte, number uint64) bool {
+	return len(header) >= HeaderBytes && binary.LittleEndian.Uint64(header) == magic &&
+		EnvID(header[envOff:envOff+16]) == o.Env && binary.LittleEndian.Uint64(header[journalOff:]) == number
 }
 
 // checkEnd verifies that no valid record of a later transaction exists anywhere past the end of the
@@ -202,17 +202,17 @@ func (r *replayer) checkEnd() error {
 	if mutation.Is(mutation.AcceptGap) {
 		return nil
 	}
-	off := r.end.Off
-	for i := r.indexAfter(r.end.Journal - 1); i < len(r.files); i++ {
-		if r.files[i].Number != r.end.Journal {
+	off := r.result.Off
+	for i := r.indexAfter(r.result.Journal - 1); i < len(r.files); i++ {
+		if r.files[i].Number != r.result.Journal {
 			off = 0
 		}
-		later, found, err := r.scan(Position{Journal: r.files[i].Number, Off: off})
+		laterTx, found, err := r.findLaterRecord(Position{Journal: r.files[i].Number, Off: off})
 		if err != nil {
 			return err
 		}
 		if found {
-			err = r.corrupt(fmt.Sprintf("no valid record, but transaction %d follows in journal %d", later, r.files[i].Number))
+			err = r.reportCorrupt(fmt.Sprintf("no valid record, but transaction %d follows in journal %d", laterTx, r.files[i].Number))
 			if err != nil {
 				return err
 			}
@@ -224,17 +224,17 @@ func (r *replayer) checkEnd() error {
 // findLaterRecord searches from p to the end of its file for a valid record of a later transaction.
 //
 // With IgnoreInvalid it continues past the first match, to find the highest transaction.
-func (r *replayer) scan(p Position) (tx uint64, found bool, err error) {
+func (r *replayer) findLaterRecord(p Position) (tx uint64, found bool, err error) {
 	if err := r.window.open(&r.opts, p.Journal); err != nil {
 		return 0, false, err
 	}
 	for ; p.Off < r.window.size; p.Off += BlockBytes {
-		record, ok, err := r.recordAt(p)
+		record, ok, err := r.readRecord(p)
 		if err != nil {
 			return 0, false, err
 		}
-		if ok && record.Tx > r.end.Tx {
-			r.end.TxSeen = max(r.end.TxSeen, record.Tx)
+		if ok && record.Tx > r.result.Tx {
+			r.result.TxSeen = max(r.result.TxSeen, record.Tx)
 			tx, found = record.Tx, true
 			if !r.opts.IgnoreInvalid {
 				break
@@ -246,13 +246,13 @@ func (r *replayer) scan(p Position) (tx uint64, found bool, err error) {
 
 // reportCorrupt returns a *CorruptError for the current position. With IgnoreInvalid, it records
 // the first such error and returns nil instead.
-func (r *replayer) corrupt(reason string) error {
-	e := &CorruptError{At: r.end.Position, Reason: reason}
+func (r *replayer) reportCorrupt(reason string) error {
+	e := &CorruptError{At: r.result.Position, Reason: reason}
 	if !r.opts.IgnoreInvalid {
 		return e
 	}
-	if r.end.Ignored == nil {
-		r.end.Ignored = e
+	if r.result.Ignored == nil {
+		r.result.Ignored = e
 	}
 	return nil
 }
@@ -264,7 +264,7 @@ func (r *replayer) hasFile(number uint64) bool {
 
 // indexAfter returns the index of the first file whose number is above number.
 func (r *replayer) indexAfter(number uint64) int {
-	i, _ := slices.BinarySearchFunc(r.files, number+1, func(f file, n uint64) int {
+	i, _ := slices.BinarySearchFunc(r.files, number+1, func(f fileInfo, n uint64) int {
 		switch {
 		case f.Number < n:
 			return -1
@@ -316,7 +316,7 @@ func (w *fileWindow) bytes(off int64, n int) ([]byte, error) {
 	}
 	n = int(min(int64(n), w.size-off))
 	if off < w.start || off+int64(n) > w.start+int64(len(w.buf)) {
-		if err := w.read(off, n); err != nil {
+		if err := w.fill(off, n); err != nil {
 			return nil, err
 		}
 	}
@@ -324,7 +324,7 @@ func (w *fileWindow) bytes(off int64, n int) ([]byte, error) {
 	return w.buf[at : at+n], nil
 }
 
-func (w *fileWindow) read(off int64, n int) error {
+func (w *fileWindow) fill(off int64, n int) error {
 	want := int(min(int64(max(n, windowBytes)), w.size-off))
 	if cap(w.buf) < want {
 		w.buf = make([]byte, want)

@@ -32,11 +32,11 @@ func (l *Log) BytesBetween(from, to Position) (total int64) {
 // disk.
 func (l *Log) Remove(before uint64) error {
 	for {
-		used, _, ok := l.pool.popRetirable(before)
+		retired, _, ok := l.pool.popRetirable(before)
 		if !ok {
 			return nil
 		}
-		if err := l.pool.retireFile(used, false); err != nil {
+		if err := l.pool.retireFile(retired, false); err != nil {
 			return err
 		}
 	}
@@ -45,11 +45,11 @@ func (l *Log) Remove(before uint64) error {
 // RemoveBefore deletes the journals in dir whose numbers are less than before, and returns how many
 // it deleted. No Log may be open on dir.
 func RemoveBefore(fsys vfs.FS, dir string, before uint64) (removed int, err error) {
-	found, err := listFiles(fsys, dir)
+	listed, err := listFiles(fsys, dir)
 	if err != nil {
 		return 0, err
 	}
-	for _, f := range found.journals {
+	for _, f := range listed.journals {
 		if f.Number >= before {
 			break
 		}

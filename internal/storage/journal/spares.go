@@ -10,11 +10,11 @@ import (
 // RemoveSpares deletes the spare files in dir, which a log keeps for reuse. No Log may be open on
 // dir.
 func RemoveSpares(fsys vfs.FS, dir string) error {
-	found, err := listFiles(fsys, dir)
+	listed, err := listFiles(fsys, dir)
 	if err != nil {
 		return err
 	}
-	for _, f := range found.spares {
+	for _, f := range listed.spares {
 		if err := fsys.Remove(path.Join(dir, spareName(f.Number))); err != nil {
 			return fmt.Errorf("remove spare journal %d: %w", f.Number, err)
 		}

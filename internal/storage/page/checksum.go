@@ -27,15 +27,15 @@ func Verify(run []byte, no No) error {
 	if len(run) < SizeBytes {
 		return &ChecksumError{No: no, Reason: BadSize}
 	}
-	if Number(run) != no && !mutation.Is(mutation.TrustPlace) {
+	if Number(run) != no && !mutation.Is(mutation.AcceptMisplacedPage) {
 		return &ChecksumError{No: no, Want: uint64(no), Got: uint64(Number(run)), Reason: WrongNumber}
 	}
 	if OverflowBytes(run) > OverflowBytesMax || len(run) < RunLen(run)*SizeBytes {
 		return &ChecksumError{No: no, Reason: BadSize}
 	}
 	run = run[:RunLen(run)*SizeBytes]
-	want, rest := StoredChecksum(run), binary.LittleEndian.Uint64(MAC(run)[checksumBytes:])
-	if got := checksum(run); (got != want || rest != 0) && !mutation.Is(mutation.TrustPages) {
+	want, macPadding := StoredChecksum(run), binary.LittleEndian.Uint64(MAC(run)[checksumBytes:])
+	if got := checksum(run); (got != want || macPadding != 0) && !mutation.Is(mutation.TrustPages) {
 		return &ChecksumError{No: no, Want: want, Got: got, Reason: BadChecksum}
 	}
 	return nil
@@ -49,11 +49,11 @@ func checksum(run []byte) uint64 {
 		clear(p[macOff : macOff+macBytes])
 		return xxh3.Hash(p[:])
 	}
-	var head [HeaderBytes]byte
-	copy(head[:], run)
-	clear(head[macOff : macOff+macBytes])
+	var header [HeaderBytes]byte
+	copy(header[:], run)
+	clear(header[macOff : macOff+macBytes])
 	var h xxh3.Hasher
-	_, _ = h.Write(head[:]) // never fails
+	_, _ = h.Write(header[:]) // never fails
 	_, _ = h.Write(run[HeaderBytes:])
 	return h.Sum64()
 }

@@ -48,7 +48,7 @@ func TestVerify_DetectsEveryFlippedBit(t *testing.T) {
 }
 
 func TestVerify_ReportsReason(t *testing.T) {
-	f := func(run []byte, no page.No, want page.Reason) {
+	wantReason := func(run []byte, no page.No, want page.Reason) {
 		t.Helper()
 		err := page.Verify(run, no)
 		var checksumErr *page.ChecksumError
@@ -59,17 +59,17 @@ func TestVerify_ReportsReason(t *testing.T) {
 			t.Errorf("%v:\n%s", err, diff)
 		}
 	}
-	f(sealedRun(7, 1), 8, page.WrongNumber) // a page written to the wrong location
-	f(sealedRun(7, 1)[:page.SizeBytes-1], 7, page.BadSize)
-	f(sealedRun(7, 3)[:2*page.SizeBytes], 7, page.BadSize) // a truncated overflow run
-	f(nil, 7, page.BadSize)
-	f(make([]byte, page.SizeBytes), 0, page.BadChecksum) // never written
+	wantReason(sealedRun(7, 1), 8, page.WrongNumber) // a page written to the wrong location
+	wantReason(sealedRun(7, 1)[:page.SizeBytes-1], 7, page.BadSize)
+	wantReason(sealedRun(7, 3)[:2*page.SizeBytes], 7, page.BadSize) // a truncated overflow run
+	wantReason(nil, 7, page.BadSize)
+	wantReason(make([]byte, page.SizeBytes), 0, page.BadChecksum) // never written
 	huge := sealedRun(7, 2)
 	page.SetOverflowBytes(huge, page.OverflowBytesMax+1)
-	f(huge, 7, page.BadSize)
+	wantReason(huge, 7, page.BadSize)
 	changed := sealedRun(7, 1)
 	changed[5000]++
-	f(changed, 7, page.BadChecksum)
+	wantReason(changed, 7, page.BadChecksum)
 }
 
 // Because the checksum covers the page number, a tool that does not know where a page belongs can
@@ -78,8 +78,8 @@ func TestSeal_CoversPageNumber(t *testing.T) {
 	for pages := 1; pages <= 2; pages++ {
 		run := sealedRun(7, pages)
 		run[0]++ // the least significant byte of the page number
-		var wrong *page.ChecksumError
-		if err := page.Verify(run, 8); !errors.As(err, &wrong) || wrong.Reason != page.BadChecksum {
+		var checksumErr *page.ChecksumError
+		if err := page.Verify(run, 8); !errors.As(err, &checksumErr) || checksumErr.Reason != page.BadChecksum {
 			t.Errorf("%d pages: got %v, want a bad checksum", pages, err)
 		}
 	}
@@ -93,9 +93,9 @@ func TestVerify_IgnoresBytesAfterTheRun(t *testing.T) {
 }
 
 func TestSealAndVerify_DoNotAllocate(t *testing.T) {
-	one, many := sealedRun(7, 1), sealedRun(7, 4)
+	singlePage, overflowRun := sealedRun(7, 1), sealedRun(7, 4)
 	allocs := testing.AllocsPerRun(100, func() {
-		for _, run := range [][]byte{one, many} {
+		for _, run := range [][]byte{singlePage, overflowRun} {
 			page.Seal(run)
 			if err := page.Verify(run, 7); err != nil {
 				t.Fatal(err)
@@ -128,10 +128,10 @@ func FuzzVerify(f *testing.F) {
 		if err := page.Verify(run, page.No(no)); err != nil {
 			t.Fatalf("Verify of an unmodified run = %v, want nil", err)
 		}
-		at := int(bit) % (len(run) * 8)
-		run[at/8] ^= 1 << (at % 8)
+		flipped := int(bit) % (len(run) * 8)
+		run[flipped/8] ^= 1 << (flipped % 8)
 		if page.Verify(run, page.No(no)) == nil {
-			t.Fatalf("flipped bit %d was not detected", at)
+			t.Fatalf("flipped bit %d was not detected", flipped)
 		}
 	})
 }

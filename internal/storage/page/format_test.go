@@ -85,9 +85,9 @@ func TestKinds_MatchDocumentedFormat(t *testing.T) {
 
 // tableRows returns the cells of the table in the Markdown file at path whose first column has the
 // given heading.
-func tableRows(t *testing.T, name, first string) [][]string {
+func tableRows(t *testing.T, path, heading string) [][]string {
 	t.Helper()
-	file, err := os.Open(name)
+	file, err := os.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,14 +102,14 @@ func tableRows(t *testing.T, name, first string) [][]string {
 		switch {
 		case !strings.HasPrefix(lines.Text(), "|"):
 			inside = false
-		case cells[0] == first:
+		case cells[0] == heading:
 			inside = true
 		case inside && !strings.HasPrefix(cells[0], "-"):
 			rows = append(rows, cells)
 		}
 	}
 	if len(rows) == 0 {
-		t.Fatalf("no table %q in %s", first, name)
+		t.Fatalf("no table %q in %s", heading, path)
 	}
 	return rows
 }

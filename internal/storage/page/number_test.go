@@ -7,19 +7,19 @@ import (
 )
 
 func TestRunPages(t *testing.T) {
-	f := func(bytes, want int) {
+	check := func(bytes, want int) {
 		t.Helper()
 		if got := page.RunPages(bytes); got != want {
 			t.Errorf("RunPages(%d) = %d, want %d", bytes, got, want)
 		}
 	}
-	f(0, 1)
-	f(page.PayloadBytes, 1)
-	f(page.PayloadBytes+1, 2) // only the first page has a header
-	f(page.PayloadBytes+page.SizeBytes, 2)
-	f(page.PayloadBytes+page.SizeBytes+1, 3)
-	f(page.OverflowBytesMax, page.RunPagesMax)
-	f(page.OverflowBytesMax+1, page.RunPagesMax+1)
+	check(0, 1)
+	check(page.PayloadBytes, 1)
+	check(page.PayloadBytes+1, 2) // only the first page has a header
+	check(page.PayloadBytes+page.SizeBytes, 2)
+	check(page.PayloadBytes+page.SizeBytes+1, 3)
+	check(page.OverflowBytesMax, page.RunPagesMax)
+	check(page.OverflowBytesMax+1, page.RunPagesMax+1)
 }
 
 func TestRunLen_CountsPagesOfOverflowOnly(t *testing.T) {

@@ -12,7 +12,7 @@ type Scope interface {
 }
 
 // WithScope calls fn. If reader is a Scope, it then releases the pages that fn obtained from it.
-func Within(reader any, fn func()) {
+func WithScope(reader any, fn func()) {
 	if s, ok := reader.(Scope); ok {
 		defer s.Release(s.Mark())
 	}

@@ -67,7 +67,7 @@ func (a *Arena) grow(frames int) (*chunk, error) {
 		return nil, err
 	}
 	c := newChunk(memory)
-	i, _ := a.find(c.address)
+	i, _ := a.findChunk(c.address)
 	a.chunks = slices.Insert(a.chunks, i, c)
 	return c, nil
 }
@@ -78,7 +78,7 @@ func (a *Arena) Free(b []byte) {
 	wipe(b)
 	a.chunksMu.Lock()
 	defer a.chunksMu.Unlock()
-	i, exact := a.find(addressOf(b))
+	i, exact := a.findChunk(addressOf(b))
 	if !exact {
 		i--
 	}
@@ -140,7 +140,7 @@ func (a *Arena) releaseChunk(i int) {
 
 // findChunk returns the index of the first chunk at or after address, and whether it starts exactly
 // at address.
-func (a *Arena) find(address uintptr) (i int, exact bool) {
+func (a *Arena) findChunk(address uintptr) (i int, exact bool) {
 	return slices.BinarySearchFunc(a.chunks, address, func(c *chunk, address uintptr) int {
 		switch {
 		case c.address < address:

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-const frame = secret.FrameBytes
+const frameBytes = secret.FrameBytes
 
 func newArena(t *testing.T) *secret.Arena {
 	t.Helper()
@@ -35,8 +35,8 @@ func mustAlloc(t *testing.T, a *secret.Arena, n int) []byte {
 
 func TestArena_WipesFreedMemory(t *testing.T) {
 	a := newArena(t)
-	kept := mustAlloc(t, a, frame) // keeps the chunk mapped, so that the freed memory can be inspected
-	b := mustAlloc(t, a, 3*frame)
+	kept := mustAlloc(t, a, frameBytes) // keeps the chunk mapped, so that the freed memory can be inspected
+	b := mustAlloc(t, a, 3*frameBytes)
 	for i := range b {
 		b[i] = 'x'
 	}
@@ -49,7 +49,7 @@ func TestArena_WipesFreedMemory(t *testing.T) {
 
 func TestArena_ReportsStats(t *testing.T) {
 	a := newArena(t)
-	want := func(bytes, used int64) {
+	wantStats := func(bytes, used int64) {
 		t.Helper()
 		got := a.Stats()
 		got.LockFailures = 0 // locking may or may not be permitted on this machine
@@ -61,33 +61,33 @@ func TestArena_ReportsStats(t *testing.T) {
 			t.Errorf("Stats (-want +got):\n%s", diff)
 		}
 	}
-	want(0, 0)
-	one, three := mustAlloc(t, a, frame), mustAlloc(t, a, 3*frame)
-	want(secret.ChunkBytes, 4*frame)
-	long := mustAlloc(t, a, secret.ChunkBytes+frame) // gets its own chunk, which is released as soon as it is freed
-	want(2*secret.ChunkBytes+frame, secret.ChunkBytes+5*frame)
+	wantStats(0, 0)
+	one, three := mustAlloc(t, a, frameBytes), mustAlloc(t, a, 3*frameBytes)
+	wantStats(secret.ChunkBytes, 4*frameBytes)
+	long := mustAlloc(t, a, secret.ChunkBytes+frameBytes) // gets its own chunk, which is released as soon as it is freed
+	wantStats(2*secret.ChunkBytes+frameBytes, secret.ChunkBytes+5*frameBytes)
 	a.Free(long)
-	want(secret.ChunkBytes, 4*frame)
+	wantStats(secret.ChunkBytes, 4*frameBytes)
 	a.Free(one)
 	a.Free(three)
-	want(secret.ChunkBytes, 0)
+	wantStats(secret.ChunkBytes, 0)
 }
 
 func TestArena_ReusesMemoryBeforeGrowing(t *testing.T) {
 	a := newArena(t)
 	var allocated [][]byte
-	for range secret.ChunkBytes / frame {
-		allocated = append(allocated, mustAlloc(t, a, frame))
+	for range secret.ChunkBytes / frameBytes {
+		allocated = append(allocated, mustAlloc(t, a, frameBytes))
 	}
 	for _, i := range []int{3, 4, 5, 9} {
 		a.Free(allocated[i])
 	}
-	run := mustAlloc(t, a, 3*frame)
-	single := mustAlloc(t, a, frame)
+	run := mustAlloc(t, a, 3*frameBytes)
+	single := mustAlloc(t, a, frameBytes)
 	if got := a.Stats().Bytes; got != secret.ChunkBytes {
 		t.Errorf("Stats().Bytes = %d after reusing freed frames, want %d", got, secret.ChunkBytes)
 	}
-	another := mustAlloc(t, a, frame)
+	another := mustAlloc(t, a, frameBytes)
 	if got := a.Stats().Bytes; got != 2*secret.ChunkBytes {
 		t.Errorf("Stats().Bytes = %d after outgrowing one chunk, want two chunks", got)
 	}
@@ -103,37 +103,37 @@ func TestArena_ReusesMemoryBeforeGrowing(t *testing.T) {
 
 func TestShrink_ReleasesIdleChunks(t *testing.T) {
 	a := newArena(t)
-	want := func(chunks int64) {
+	wantChunks := func(chunks int64) {
 		t.Helper()
 		if got := a.Stats().Bytes; got != chunks*secret.ChunkBytes {
 			t.Errorf("%d bytes, want %d chunks", got, chunks)
 		}
 	}
-	first, second := mustAlloc(t, a, secret.ChunkBytes), mustAlloc(t, a, frame)
+	first, second := mustAlloc(t, a, secret.ChunkBytes), mustAlloc(t, a, frameBytes)
 	a.Free(first)
 	a.Shrink()
-	want(2) // empty, but not yet known to be idle
+	wantChunks(2) // empty, but not yet known to be idle
 	a.Free(mustAlloc(t, a, secret.ChunkBytes))
 	a.Shrink()
-	want(2) // used since the last Shrink
+	wantChunks(2) // used since the last Shrink
 	a.Shrink()
-	want(1)
+	wantChunks(1)
 	a.Shrink()
-	want(1) // in use
+	wantChunks(1) // in use
 	a.Free(second)
 	a.Shrink()
 	a.Shrink()
-	want(0)
+	wantChunks(0)
 }
 
 func TestArena_PanicsOnMisuse(t *testing.T) {
 	a := newArena(t)
-	one, three := mustAlloc(t, a, frame), mustAlloc(t, a, 3*frame)
-	wantPanic(t, "a part of a run", func() { a.Free(three[frame:]) })
-	wantPanic(t, "less than was allocated", func() { a.Free(three[:frame]) })
+	one, three := mustAlloc(t, a, frameBytes), mustAlloc(t, a, 3*frameBytes)
+	wantPanic(t, "a part of a run", func() { a.Free(three[frameBytes:]) })
+	wantPanic(t, "less than was allocated", func() { a.Free(three[:frameBytes]) })
 	wantPanic(t, "not the start of a frame", func() { a.Free(three[1:]) })
-	wantPanic(t, "foreign memory", func() { a.Free(make([]byte, frame)) })
-	wantPanic(t, "size is not a multiple of a frame", func() { _, _ = a.Alloc(frame + 1) })
+	wantPanic(t, "foreign memory", func() { a.Free(make([]byte, frameBytes)) })
+	wantPanic(t, "size is not a multiple of a frame", func() { _, _ = a.Alloc(frameBytes + 1) })
 	wantPanic(t, "zero size", func() { _, _ = a.Alloc(0) })
 	wantPanic(t, "Close while in use", a.Close)
 	a.Free(one)
@@ -148,9 +148,9 @@ func TestArena_PoisonsUnderInvariants(t *testing.T) {
 		t.Skip("built without invariants")
 	}
 	a := newArena(t)
-	kept, b := mustAlloc(t, a, frame), mustAlloc(t, a, frame)
+	kept, b := mustAlloc(t, a, frameBytes), mustAlloc(t, a, frameBytes)
 	a.Free(b)
-	if b[0] != 0xDB || b[frame-1] != 0xDB {
+	if b[0] != 0xDB || b[frameBytes-1] != 0xDB {
 		t.Errorf("first byte of freed memory = %x, want the poison value db at both ends", b[0])
 	}
 	a.Free(kept)
@@ -162,16 +162,16 @@ func TestArena_AllocationsDoNotOverlap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := secret.NewArena(secret.Options{})
 		defer a.Close()
-		type loan struct {
+		type allocation struct {
 			bytes []byte
 			mark  byte
 		}
-		var allocated []loan
+		var allocated []allocation
 		var used int64
 		free := func(i int) {
 			b := allocated[i].bytes
-			for off := 0; off < len(b); off += frame {
-				if b[off] != allocated[i].mark || b[off+frame-1] != allocated[i].mark {
+			for off := 0; off < len(b); off += frameBytes {
+				if b[off] != allocated[i].mark || b[off+frameBytes-1] != allocated[i].mark {
 					t.Fatalf("allocation %d of %d bytes was overwritten at %d", allocated[i].mark, len(b), off)
 				}
 			}
@@ -188,15 +188,15 @@ func TestArena_AllocationsDoNotOverlap(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"alloc": func(t *rapid.T) {
 				frames := rapid.OneOf(rapid.IntRange(1, 4), rapid.IntRange(1, 140)).Draw(t, "frames")
-				b, err := a.Alloc(frames * frame)
+				b, err := a.Alloc(frames * frameBytes)
 				if err != nil {
 					t.Fatal(err)
 				}
 				mark++
-				for off := 0; off < len(b); off += frame {
-					b[off], b[off+frame-1] = mark, mark
+				for off := 0; off < len(b); off += frameBytes {
+					b[off], b[off+frameBytes-1] = mark, mark
 				}
-				allocated, used = append(allocated, loan{b, mark}), used+int64(len(b))
+				allocated, used = append(allocated, allocation{b, mark}), used+int64(len(b))
 			},
 			"free": func(t *rapid.T) {
 				if len(allocated) == 0 {
@@ -216,12 +216,12 @@ func TestArena_AllocationsDoNotOverlap(t *testing.T) {
 
 func TestArena_IsSafeForConcurrentUse(t *testing.T) {
 	a := newArena(t)
-	var users sync.WaitGroup
+	var wg sync.WaitGroup
 	for id := range byte(8) {
-		users.Go(func() {
+		wg.Go(func() {
 			random := rand.New(rand.NewPCG(1, uint64(id)))
 			for range 500 {
-				b, err := a.Alloc((1 + random.IntN(40)) * frame)
+				b, err := a.Alloc((1 + random.IntN(40)) * frameBytes)
 				if err != nil {
 					t.Error(err)
 					return
@@ -237,7 +237,7 @@ func TestArena_IsSafeForConcurrentUse(t *testing.T) {
 			}
 		})
 	}
-	users.Wait()
+	wg.Wait()
 	if got := a.Stats().UsedBytes; got != 0 {
 		t.Errorf("%d bytes are still allocated", got)
 	}
@@ -247,7 +247,7 @@ func BenchmarkTakeGive(b *testing.B) {
 	a := secret.NewArena(secret.Options{})
 	b.ReportAllocs()
 	for b.Loop() {
-		p, err := a.Alloc(frame)
+		p, err := a.Alloc(frameBytes)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -69,7 +69,7 @@ func (c *chunk) freeRun(b []byte) int {
 
 // wipe overwrites memory that is being freed.
 func wipe(b []byte) {
-	if mutation.Is(mutation.KeepClear) {
+	if mutation.Is(mutation.SkipWipe) {
 		return
 	}
 	clear(b)

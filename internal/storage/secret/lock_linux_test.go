@@ -19,7 +19,7 @@ import (
 // mappingFlags returns the kernel's two-letter flags of the mapping that contains b.
 func mappingFlags(t *testing.T, b []byte) string {
 	t.Helper()
-	flags := flagsOf(t, uintptr(unsafe.Pointer(unsafe.SliceData(b))))
+	flags := flagsAtAddress(t, uintptr(unsafe.Pointer(unsafe.SliceData(b))))
 	if flags == "" {
 		t.Fatal("the memory is in no mapping")
 	}
@@ -28,7 +28,7 @@ func mappingFlags(t *testing.T, b []byte) string {
 
 // flagsAtAddress returns the kernel's flags of the mapping that contains address, or "" if the
 // address is not mapped.
-func flagsOf(t *testing.T, address uintptr) string {
+func flagsAtAddress(t *testing.T, address uintptr) string {
 	t.Helper()
 	maps, err := os.Open("/proc/self/smaps")
 	if err != nil {
@@ -49,8 +49,8 @@ func flagsOf(t *testing.T, address uintptr) string {
 }
 
 func TestMemory_IsLockedAndExcludedFromCoreDumps(t *testing.T) {
-	a, s := newArena(t), sealed(t)
-	b := mustAlloc(t, a, frame)
+	a, s := newArena(t), newSealed(t)
+	b := mustAlloc(t, a, frameBytes)
 	defer a.Free(b)
 	key, _ := s.Memory()
 	for name, memory := range map[string][]byte{"frame": b, "key": key} {
@@ -77,7 +77,7 @@ func TestSealed_IsDestroyedWhenUnreachable(t *testing.T) {
 	}()
 	for range 1000 { // cleanups run asynchronously, so this can take several GC cycles
 		runtime.GC()
-		if !strings.Contains(flagsOf(t, address), " dd ") {
+		if !strings.Contains(flagsAtAddress(t, address), " dd ") {
 			return
 		}
 	}
@@ -119,10 +119,10 @@ func limitLockedMemory(t *testing.T, bytes uint64) {
 	}
 }
 
-func TestChild_WorksOnWithoutLocks(t *testing.T) {
+func TestChild_WorksWithoutLocking(t *testing.T) {
 	limitLockedMemory(t, 0)
-	a, s := newArena(t), sealed(t)
-	b := mustAlloc(t, a, frame)
+	a, s := newArena(t), newSealed(t)
+	b := mustAlloc(t, a, frameBytes)
 	defer a.Free(b)
 	if got := a.Stats(); got.LockedBytes != 0 || got.LockFailures != 1 || got.Bytes != secret.ChunkBytes {
 		t.Errorf("Stats = %+v, which does not match the expected locked bytes and lock failures", got)
@@ -133,16 +133,16 @@ func TestChild_WorksOnWithoutLocks(t *testing.T) {
 	s.Close()
 }
 
-func TestChild_RefusesWhenItMustLock(t *testing.T) {
+func TestChild_FailsWithMustLock(t *testing.T) {
 	limitLockedMemory(t, 0)
 	a := secret.NewArena(secret.Options{MustLock: true})
 	defer a.Close()
-	_, takeErr := a.Alloc(frame)
+	_, allocErr := a.Alloc(frameBytes)
 	key := newKey()
 	_, sealErr := secret.Seal(key, fixedPad(), secret.Options{MustLock: true})
-	for _, err := range []error{takeErr, sealErr} {
-		var lock *secret.LockError
-		if !errors.As(err, &lock) || fault.Of(err) != fault.Unavailable || lock.Bytes == 0 {
+	for _, err := range []error{allocErr, sealErr} {
+		var lockErr *secret.LockError
+		if !errors.As(err, &lockErr) || fault.Of(err) != fault.Unavailable || lockErr.Bytes == 0 {
 			t.Fatalf("got %v, want *LockError", err)
 		}
 		for _, hint := range []string{"ulimit -l", "LimitMEMLOCK", "Security.DoNotConsiderMemoryLockFailureAsCatastrophicError"} {

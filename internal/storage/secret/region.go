@@ -16,8 +16,8 @@ type region struct {
 // releases the memory and returns the *LockError, together with a region that has no bytes but
 // still has lockErr set.
 func allocRegion(n int, o Options) (region, error) {
-	page := systemPageBytes()
-	n = (n + page - 1) / page * page
+	pageBytes := systemPageBytes()
+	n = (n + pageBytes - 1) / pageBytes * pageBytes
 	bytes, err := systemAlloc(n)
 	if err != nil {
 		return region{}, fault.Errorf(fault.Unavailable, "take %d bytes outside the heap: %w", n, err)

@@ -22,7 +22,7 @@ func newKey() *[secret.KeyBytes]byte {
 // fixedPad returns a deterministic replacement for a source of randomness.
 func fixedPad() io.Reader { return bytes.NewReader(bytes.Repeat([]byte{0xA5}, secret.KeyBytes)) }
 
-func sealed(t *testing.T) *secret.Sealed {
+func newSealed(t *testing.T) *secret.Sealed {
 	t.Helper()
 	s, err := secret.Seal(newKey(), fixedPad(), secret.Options{})
 	if err != nil {
@@ -33,18 +33,18 @@ func sealed(t *testing.T) *secret.Sealed {
 }
 
 // wantPanic fails the test unless f panics.
-func wantPanic(t *testing.T, mistake string, f func()) {
+func wantPanic(t *testing.T, misuse string, f func()) {
 	t.Helper()
 	defer func() {
 		if recover() == nil {
-			t.Errorf("%s: got no panic", mistake)
+			t.Errorf("%s: got no panic", misuse)
 		}
 	}()
 	f()
 }
 
 func TestSealed_HoldsPlaintextOnlyWhileOpen(t *testing.T) {
-	s := sealed(t)
+	s := newSealed(t)
 	memory, pad := s.Memory()
 	hasPlaintext := func() bool { return bytes.Contains(memory, newKey()[:]) || bytes.Contains(pad[:], newKey()[:]) }
 	if hasPlaintext() {
@@ -54,9 +54,9 @@ func TestSealed_HoldsPlaintextOnlyWhileOpen(t *testing.T) {
 	if *key != *newKey() {
 		t.Errorf("got %x, want %x", *key, *newKey())
 	}
-	again := s.Open() // a second user, which keeps the key open longer
+	secondKey := s.Open() // a second user, which keeps the key open longer
 	s.Close()
-	if *again != *newKey() || !hasPlaintext() {
+	if *secondKey != *newKey() || !hasPlaintext() {
 		t.Error("key wiped while still open")
 	}
 	s.Close()
@@ -89,7 +89,7 @@ func TestSeal_WipesSourceKey(t *testing.T) {
 }
 
 func TestDestroy_IsDeferredUntilLastClose(t *testing.T) {
-	s := sealed(t)
+	s := newSealed(t)
 	key := s.Open()
 	s.Destroy()
 	if *key != *newKey() {
@@ -106,10 +106,10 @@ func TestDestroy_IsDeferredUntilLastClose(t *testing.T) {
 }
 
 func TestSealed_IsSafeForConcurrentUse(t *testing.T) {
-	s := sealed(t)
-	var users sync.WaitGroup
+	s := newSealed(t)
+	var wg sync.WaitGroup
 	for range 8 {
-		users.Go(func() {
+		wg.Go(func() {
 			for range 1000 {
 				if key := s.Open(); *key != *newKey() {
 					t.Errorf("Open = %x, want the original key", *key)
@@ -118,7 +118,7 @@ func TestSealed_IsSafeForConcurrentUse(t *testing.T) {
 			}
 		})
 	}
-	users.Wait()
+	wg.Wait()
 	if memory, _ := s.Memory(); bytes.Contains(memory, newKey()[:]) {
 		t.Error("plaintext key present after the last Close")
 	}

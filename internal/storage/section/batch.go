@@ -13,7 +13,7 @@ const BatchMax = 64
 // BatchSize returns the number of rows to look up at once: BatchMax if the pages are in memory, and
 // otherwise 1, so that no page is read before its row is needed.
 func (v View) BatchSize() int {
-	if t, ok := v.reader.(page.Prefetcher); ok && t.InMemory() {
+	if prefetcher, ok := v.reader.(page.Prefetcher); ok && prefetcher.InMemory() {
 		return BatchMax
 	}
 	return 1
@@ -36,38 +36,38 @@ type Batch struct {
 // on cache misses. GetBatch performs each step for the whole batch before it starts the next, which
 // lets the misses overlap. It first prefetches the page header and slot of every row, and then the
 // first two cache lines of every row.
-func (v View) GetBatch(b *Batch, n int) (got int, err error) {
+func (v View) GetBatch(b *Batch, n int) (count int, err error) {
 	v.prefetchPages(b, n)
-	pages := 0
-	for ; pages < n && err == nil; pages++ {
-		b.Rows[pages], err = v.reader.Page(b.IDs[pages].Page())
+	loaded := 0
+	for ; loaded < n && err == nil; loaded++ {
+		b.Rows[loaded], err = v.reader.Page(b.IDs[loaded].Page())
 	}
 	if err != nil {
-		pages--
+		loaded--
 	}
-	for got < pages {
-		row, rowErr := v.rowIn(b.Rows[got], b.IDs[got])
+	for count < loaded {
+		row, rowErr := v.rowFromPage(b.Rows[count], b.IDs[count])
 		if rowErr != nil {
 			err = rowErr // this row precedes any page that failed to load
 			break
 		}
-		b.Rows[got] = row
-		got++
+		b.Rows[count] = row
+		count++
 	}
-	b.prefetchRows(got)
-	return got, err
+	b.prefetchRows(count)
+	return count, err
 }
 
 // prefetchPages prefetches the page header and the slot of each row.
 func (v View) prefetchPages(b *Batch, n int) {
-	t, ok := v.reader.(page.Prefetcher)
+	prefetcher, ok := v.reader.(page.Prefetcher)
 	if !ok {
 		return
 	}
 	for i, id := range b.IDs[:n] {
 		b.locations[i] = page.Location{Page: id.Page(), Off: slotsOff + slotBytes*id.Slot()}
 	}
-	b.sink += t.Prefetch(b.locations[:n])
+	b.sink += prefetcher.Prefetch(b.locations[:n])
 }
 
 // cacheLineBytes is the size of a cache line on current processors.

@@ -36,16 +36,16 @@ func TestGetBatch_MatchesGet(t *testing.T) {
 	if got := f.BatchSize(); got != 1 {
 		t.Errorf("batch size %d, want 1 for a reader without prefetching", got)
 	}
-	var g section.Batch
+	var batch section.Batch
 	for n := range section.BatchMax + 1 {
-		copy(g.IDs[:], ids)
-		got, err := view.GetBatch(&g, n)
+		copy(batch.IDs[:], ids)
+		got, err := view.GetBatch(&batch, n)
 		if err != nil || got != n {
 			t.Fatalf("GetBatch of %d rows = %d, %v, want all rows and no error", n, got, err)
 		}
 		for i, id := range ids[:n] {
-			if want, err := f.Get(id); err != nil || !bytes.Equal(g.Rows[i], want) {
-				t.Fatalf("row %d of %d: got %d bytes, want %d (%v)", i, n, len(g.Rows[i]), len(want), err)
+			if want, err := f.Get(id); err != nil || !bytes.Equal(batch.Rows[i], want) {
+				t.Fatalf("row %d of %d: got %d bytes, want %d (%v)", i, n, len(batch.Rows[i]), len(want), err)
 			}
 		}
 	}
@@ -59,27 +59,27 @@ func TestGetBatch_StopsAtFirstError(t *testing.T) {
 	f := newFixture(t)
 	first, second := f.insert(10), f.insert(5000)
 	missing := first + 1000
-	far := section.RowID(1<<40) << 10
-	try := func(want int, ids ...section.RowID) error {
+	beyondFile := section.RowID(1<<40) << 10
+	wantError := func(want int, ids ...section.RowID) error {
 		t.Helper()
-		var g section.Batch
-		got, err := f.GetBatch(&g, copy(g.IDs[:], ids))
+		var batch section.Batch
+		got, err := f.GetBatch(&batch, copy(batch.IDs[:], ids))
 		if got != want || err == nil {
 			t.Errorf("%v: got %d rows, %v, want %d and an error", ids, got, err, want)
 		}
 		return err
 	}
-	var none *section.NoRowError
-	if err := try(1, first, missing, second); !errors.As(err, &none) || none.ID != missing {
+	var noRow *section.NoRowError
+	if err := wantError(1, first, missing, second); !errors.As(err, &noRow) || noRow.ID != missing {
 		t.Errorf("got %v, want *NoRowError for %v", err, missing)
 	}
-	if err := try(1, second, missing, far); !errors.As(err, &none) {
+	if err := wantError(1, second, missing, beyondFile); !errors.As(err, &noRow) {
 		t.Errorf("got %v, want the error of the earlier row", err)
 	}
-	_ = try(2, first, second, far)
-	_ = try(0, far, first)
+	_ = wantError(2, first, second, beyondFile)
+	_ = wantError(0, beyondFile, first)
 	var corrupt *section.CorruptError
-	if err := try(0, section.RowID(uint64(f.State().First)<<10)); !errors.As(err, &corrupt) {
+	if err := wantError(0, section.RowID(uint64(f.State().First)<<10)); !errors.As(err, &corrupt) {
 		t.Errorf("got %v, want *CorruptError for a header page", err)
 	}
 }

@@ -37,7 +37,7 @@ func (s *slicePages) Alloc(pages int) (page.No, []byte, error) {
 func BenchmarkInsert(b *testing.B) {
 	for _, n := range []int{100, 1000, 4000} {
 		b.Run(fmt.Sprintf("row=%dB", n), func(b *testing.B) {
-			data := row(1, n)
+			data := newRow(1, n)
 			b.ReportAllocs()
 			b.SetBytes(int64(n))
 			s := section.New(&slicePages{pages: make([][]byte, 3)}, section.State{})
@@ -55,7 +55,7 @@ func BenchmarkGet(b *testing.B) {
 	s := section.New(&slicePages{pages: make([][]byte, 3)}, section.State{})
 	var ids []section.RowID
 	for range 1000 {
-		ids = append(ids, insert(b, s, row(1, 400)))
+		ids = append(ids, insert(b, s, newRow(1, 400)))
 	}
 	b.ReportAllocs()
 	i := 0
@@ -74,14 +74,14 @@ func BenchmarkDeleteInsert(b *testing.B) {
 	const rows = 20_000
 	ids := make([]section.RowID, rows)
 	for i := range ids {
-		ids[i] = insert(b, s, row(i, 100+i*37%900))
+		ids[i] = insert(b, s, newRow(i, 100+i*37%900))
 	}
 	b.ReportAllocs()
 	i := 0
 	for b.Loop() {
-		at := i * 7919 % rows
-		must(b, s.Delete(ids[at]))
-		ids[at] = insert(b, s, make([]byte, 100+i*53%900))
+		victim := i * 7919 % rows
+		must(b, s.Delete(ids[victim]))
+		ids[victim] = insert(b, s, make([]byte, 100+i*53%900))
 		i++
 	}
 	b.ReportMetric(float64(s.State().Bytes)/float64(s.State().Pages*page.SizeBytes)*100, "%full")

@@ -18,9 +18,9 @@ import (
 func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{view: v, visit: visit, yield: yield, pendingLevels: map[page.No]uint8{}}
-		c.sections()
+		c.checkSections()
 		for list := range v.state.FreeLists {
-			c.freeList(uint8(list) + level1KiB)
+			c.checkFreeList(uint8(list) + level1KiB)
 		}
 		c.compareCounts()
 	}
@@ -48,23 +48,23 @@ func (c *checker) report(err error) {
 // expect reports a problem on page no unless ok is true.
 func (c *checker) expect(ok bool, no page.No, reason string) {
 	if !ok {
-		c.report(corrupt(no, reason))
+		c.report(newCorruptError(no, reason))
 	}
 }
 
-func (c *checker) reached(no page.No, pages int) {
+func (c *checker) markReached(no page.No, pages int) {
 	if c.visit != nil {
 		c.visit(no, pages)
 	}
 }
 
 // checkSections walks the list of all sections.
-func (c *checker) sections() {
+func (c *checker) checkSections() {
 	prev := page.No(0)
 	c.found.First, c.found.FreeLists = c.view.state.First, c.view.state.FreeLists
 	for no := c.view.state.First; no != 0 && !c.stopped; {
 		next := page.No(0)
-		page.Within(c.view.reader, func() { next = c.checkLinkedSection(no, prev) })
+		page.WithScope(c.view.reader, func() { next = c.checkLinkedSection(no, prev) })
 		prev, no = no, next
 	}
 }
@@ -72,11 +72,11 @@ func (c *checker) sections() {
 // checkLinkedSection checks section no, which follows section prev in the list of all sections. It
 // returns the next section, or zero if there is none or it cannot be determined.
 func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
-	if _, again := c.pendingLevels[no]; again {
-		c.report(corrupt(no, "the list of sections is a ring"))
+	if _, visited := c.pendingLevels[no]; visited {
+		c.report(newCorruptError(no, "the list of sections is a ring"))
 		return 0
 	}
-	h, err := readHeader(c.view.reader, no)
+	h, err := readHeaderPage(c.view.reader, no)
 	if err != nil {
 		c.report(err)
 		return 0
@@ -84,44 +84,44 @@ func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
 	c.expect(h.no() == no && page.Owner(h) == uint64(no), no, "header of another section")
 	c.expect(h.link(previousOff) == prev, no, "the section before does not lead here")
 	c.pendingLevels[no] = h.highestLevel()
-	c.section(h, no)
+	c.checkSection(h, no)
 	return h.link(nextOff)
 }
 
-func (c *checker) section(h headerPage, no page.No) {
-	c.reached(no, h.pages())
+func (c *checker) checkSection(h headerPage, no page.No) {
+	c.markReached(no, h.pageCount())
 	c.found.Sections++
-	c.found.Pages += uint64(h.pages())
-	for i := range h.created() {
-		page.Within(c.view.reader, func() { c.data(h, no, i) })
+	c.found.Pages += uint64(h.pageCount())
+	for i := range h.createdCount() {
+		page.WithScope(c.view.reader, func() { c.checkDataPage(h, no, i) })
 	}
-	c.expect(!slices.ContainsFunc(h[levelsOff+h.created():levelsOff+SectionPagesMax-1], notZero), no, "levels of pages that are not made")
-	c.expect(h.created() > 0 && !h.empty(), no, "a section without rows")
+	c.expect(!slices.ContainsFunc(h[levelsOff+h.createdCount():levelsOff+SectionPagesMax-1], isNonzero), no, "levels of pages that are not made")
+	c.expect(h.createdCount() > 0 && !h.isEmpty(), no, "a section without rows")
 }
 
-func notZero(b byte) bool { return b != 0 }
+func isNonzero(b byte) bool { return b != 0 }
 
-func (c *checker) data(h headerPage, header page.No, i int) {
+func (c *checker) checkDataPage(h headerPage, header page.No, i int) {
 	no := header + 1 + page.No(i)
-	d, err := readData(c.view.reader, no)
+	d, err := readDataPage(c.view.reader, no)
 	if err != nil {
 		c.report(err)
 		return
 	}
-	c.expect(page.Number(d) == no && d.header() == header, no, "data page of another section")
+	c.expect(page.Number(d) == no && d.headerNo() == header, no, "data page of another section")
 	if no == c.view.state.Active {
 		c.found.Active = no
 		c.expect(h.levels()[i] == levelFull, no, "the active page is offered to others")
 	} else {
 		c.expect(h.levels()[i] == d.level(), no, "the header has another level of room")
 	}
-	c.cells(d, no)
-	c.freeSlots(d, no)
+	c.checkCells(d, no)
+	c.checkFreeSlots(d, no)
 }
 
 // checkCells checks that the cells of a page are within bounds, do not overlap, and match the
 // page's counts.
-func (c *checker) cells(d dataPage, no page.No) {
+func (c *checker) checkCells(d dataPage, no page.No) {
 	var spans [][2]int
 	rows, bytes := 0, 0
 	for slot := range d.slotCount() {
@@ -130,7 +130,7 @@ func (c *checker) cells(d dataPage, no page.No) {
 		}
 		cell, stub, ok := d.cell(slot)
 		if !ok {
-			c.report(corrupt(no, "a cell leaves the page"))
+			c.report(newCorruptError(no, "a cell leaves the page"))
 			continue
 		}
 		if off, _ := d.slot(slot); len(cell) > 0 {
@@ -138,49 +138,49 @@ func (c *checker) cells(d dataPage, no page.No) {
 		}
 		rows++
 		bytes += len(cell)
-		c.row(d, no, cell, stub)
+		c.checkRow(d, no, cell, stub)
 	}
 	slices.SortFunc(spans, func(a, b [2]int) int { return a[0] - b[0] })
 	for i := 1; i < len(spans); i++ {
 		c.expect(spans[i-1][1] <= spans[i][0], no, "two cells overlap")
 	}
-	c.expect(rows == d.rows(), no, "the count of rows is wrong")
+	c.expect(rows == d.rowCount(), no, "the count of rows is wrong")
 	c.expect(page.SizeBytes-page.Upper(d) == bytes+page.Dead(d), no, "the count of dead bytes is wrong")
 }
 
-func (c *checker) row(d dataPage, no page.No, cell []byte, stub bool) {
+func (c *checker) checkRow(d dataPage, no page.No, cell []byte, stub bool) {
 	c.found.Rows++
 	if !stub {
 		c.found.Bytes += uint64(len(cell))
 		c.expect(len(cell) <= CellBytesMax, no, "a long row lies in the page")
 		return
 	}
-	runNo := stubRun(cell)
+	runNo := stubTarget(cell)
 	run, err := readRun(c.view.reader, runNo)
 	if err != nil {
 		c.report(err)
 		return
 	}
 	n := page.OverflowBytes(run)
-	c.reached(runNo, page.RunPages(n))
+	c.markReached(runNo, page.RunPages(n))
 	c.found.Bytes += uint64(n)
 	c.found.OverflowPages += uint64(page.RunPages(n))
-	c.expect(page.Number(run) == runNo && page.No(page.Owner(run)) == d.header(), runNo, "run of a row in another section")
+	c.expect(page.Number(run) == runNo && page.No(page.Owner(run)) == d.headerNo(), runNo, "run of a row in another section")
 	c.expect(n > CellBytesMax, runNo, "run of a row that is short")
 }
 
 // checkFreeSlots checks that the free slot chain contains each free slot exactly once.
-func (c *checker) freeSlots(d dataPage, no page.No) {
+func (c *checker) checkFreeSlots(d dataPage, no page.No) {
 	next := d.firstFree()
-	for range d.slotCount() - min(d.rows(), d.slotCount()) {
+	for range d.slotCount() - min(d.rowCount(), d.slotCount()) {
 		if next == 0 || next > d.slotCount() {
-			c.report(corrupt(no, "a free slot is not in the chain"))
+			c.report(newCorruptError(no, "a free slot is not in the chain"))
 			return
 		}
 		off := 0
 		off, next = d.slot(next - 1)
 		if off != 0 {
-			c.report(corrupt(no, "a slot in the chain is not free"))
+			c.report(newCorruptError(no, "a slot in the chain is not free"))
 			return
 		}
 	}
@@ -188,11 +188,11 @@ func (c *checker) freeSlots(d dataPage, no page.No) {
 }
 
 // checkFreeList walks the list of sections with the given free space level.
-func (c *checker) freeList(level uint8) {
+func (c *checker) checkFreeList(level uint8) {
 	prev := page.No(0)
 	for no := c.view.state.FreeLists[level-level1KiB]; no != 0 && !c.stopped; {
 		next := page.No(0)
-		page.Within(c.view.reader, func() { next = c.checkFreeListEntry(no, prev, level) })
+		page.WithScope(c.view.reader, func() { next = c.checkFreeListEntry(no, prev, level) })
 		prev, no = no, next
 	}
 }
@@ -200,18 +200,18 @@ func (c *checker) freeList(level uint8) {
 // checkFreeListEntry is like checkLinkedSection, for the list of sections with the given free space
 // level.
 func (c *checker) checkFreeListEntry(no, prev page.No, level uint8) (next page.No) {
-	best, known := c.pendingLevels[no]
+	highest, known := c.pendingLevels[no]
 	if !known {
-		c.report(corrupt(no, "listed more than once, or not a section at all"))
+		c.report(newCorruptError(no, "listed more than once, or not a section at all"))
 		return 0
 	}
 	delete(c.pendingLevels, no)
-	h, err := readHeader(c.view.reader, no)
+	h, err := readHeaderPage(c.view.reader, no)
 	if err != nil {
 		c.report(err)
 		return 0
 	}
-	c.expect(best == level && h.listLevel() == level, no, "in the list of another level of room")
+	c.expect(highest == level && h.listLevel() == level, no, "in the list of another level of room")
 	c.expect(h.link(prevInListOff) == prev, no, "the section before in the list does not lead here")
 	return h.link(nextInListOff)
 }
@@ -221,9 +221,9 @@ func (c *checker) compareCounts() {
 		return
 	}
 	for _, no := range slices.Sorted(maps.Keys(c.pendingLevels)) { // the sections that are in no free list
-		best := c.pendingLevels[no]
-		h, err := readHeader(c.view.reader, no) // reads only one page per section
-		c.expect(err == nil && best == levelFull && h.listLevel() == levelFull, no, "has room and is in no list")
+		highest := c.pendingLevels[no]
+		h, err := readHeaderPage(c.view.reader, no) // reads only one page per section
+		c.expect(err == nil && highest == levelFull && h.listLevel() == levelFull, no, "has room and is in no list")
 	}
 	if !c.damaged {
 		c.expect(c.found == c.view.state, 0, "the counts of the state are wrong")

@@ -12,25 +12,25 @@ type dataPage []byte
 
 // asDataPage validates the header fields that the methods of dataPage rely on, and returns p as a
 // dataPage.
-func checkData(p []byte, no page.No) (dataPage, error) {
+func asDataPage(p []byte, no page.No) (dataPage, error) {
 	if len(p) != page.SizeBytes || page.KindOf(p) != page.SectionData {
-		return nil, corrupt(no, "not a data page")
+		return nil, newCorruptError(no, "not a data page")
 	}
 	d := dataPage(p)
 	lower, upper := page.Lower(p), page.Upper(p)
 	switch {
 	case lower < slotsOff || lower > upper || upper > page.SizeBytes:
-		return nil, corrupt(no, "slots and cells overlap or leave the page")
+		return nil, newCorruptError(no, "slots and cells overlap or leave the page")
 	case (lower-slotsOff)%slotBytes != 0 || d.slotCount() > slotsMax || d.firstFree() > d.slotCount():
-		return nil, corrupt(no, "impossible slots")
+		return nil, newCorruptError(no, "impossible slots")
 	case page.Dead(p) > page.SizeBytes-upper:
-		return nil, corrupt(no, "more dead bytes than cells")
+		return nil, newCorruptError(no, "more dead bytes than cells")
 	}
 	return d, nil
 }
 
 // initDataPage initializes p as an empty data page of the section whose header page is header.
-func initData(p []byte, no, header page.No) dataPage {
+func initDataPage(p []byte, no, header page.No) dataPage {
 	page.Init(p, no, page.SectionData)
 	page.SetOwner(p, uint64(header))
 	d := dataPage(p)
@@ -44,10 +44,10 @@ func (d dataPage) clear() {
 	page.SetUpper(d, page.SizeBytes)
 	page.SetDead(d, 0)
 	d.setFirstFree(0)
-	d.setRows(0)
+	d.setRowCount(0)
 }
 
-func (d dataPage) header() page.No { return page.No(page.Owner(d)) }
+func (d dataPage) headerNo() page.No { return page.No(page.Owner(d)) }
 
 func (d dataPage) slotCount() int { return (page.Lower(d) - slotsOff) / slotBytes }
 
@@ -55,8 +55,8 @@ func (d dataPage) slotCount() int { return (page.Lower(d) - slotsOff) / slotByte
 func (d dataPage) firstFree() int     { return int(binary.LittleEndian.Uint16(d[firstFreeOff:])) }
 func (d dataPage) setFirstFree(n int) { binary.LittleEndian.PutUint16(d[firstFreeOff:], uint16(n)) }
 
-func (d dataPage) rows() int     { return int(binary.LittleEndian.Uint16(d[rowsOff:])) }
-func (d dataPage) setRows(n int) { binary.LittleEndian.PutUint16(d[rowsOff:], uint16(n)) }
+func (d dataPage) rowCount() int     { return int(binary.LittleEndian.Uint16(d[rowsOff:])) }
+func (d dataPage) setRowCount(n int) { binary.LittleEndian.PutUint16(d[rowsOff:], uint16(n)) }
 
 // slot returns the offset and length fields of slot i, which must be below slotCount.
 func (d dataPage) slot(i int) (off, length int) {
@@ -93,7 +93,7 @@ func (d dataPage) freeBytes() int { return page.Upper(d) - page.Lower(d) + page.
 
 // level returns the page's free space level, as the section header should record it.
 func (d dataPage) level() uint8 {
-	if d.rows() == 0 {
+	if d.rowCount() == 0 {
 		return levelEmpty
 	}
 	if d.firstFree() == 0 && d.slotCount() == slotsMax {
@@ -128,7 +128,7 @@ func (d dataPage) allocCell(n int) (slot int, cell []byte, ok bool) {
 	if !ok || page.Upper(d)-page.Lower(d) < n {
 		return 0, nil, false
 	}
-	d.setRows(d.rows() + 1)
+	d.setRowCount(d.rowCount() + 1)
 	return slot, d.putCell(slot, n), true
 }
 
@@ -159,14 +159,14 @@ func (d dataPage) markStub(slot int) {
 
 // remove frees a slot that holds a row, and its cell.
 func (d dataPage) remove(slot int) {
-	if d.rows() <= 1 {
+	if d.rowCount() <= 1 {
 		d.clear()
 		return
 	}
 	d.dropCell(slot)
 	d.setSlot(slot, 0, d.firstFree())
 	d.setFirstFree(slot + 1)
-	d.setRows(d.rows() - 1)
+	d.setRowCount(d.rowCount() - 1)
 }
 
 // dropCell frees the bytes of the cell in slot.
@@ -211,20 +211,20 @@ func (d dataPage) resize(slot, n int) ([]byte, bool) {
 func (d dataPage) compact() bool {
 	var old [page.SizeBytes]byte
 	copy(old[:], d)
-	from := dataPage(old[:])
+	src := dataPage(old[:])
 	upper, slots := page.SizeBytes, 0
-	for i := range from.slotCount() {
-		cell, _, ok := from.cell(i)
+	for i := range src.slotCount() {
+		cell, _, ok := src.cell(i)
 		if !ok {
 			continue
 		}
 		upper -= len(cell)
 		if upper < page.Lower(d) {
-			copy(d, from)
+			copy(d, src)
 			return false
 		}
 		copy(d[upper:], cell)
-		_, length := from.slot(i)
+		_, length := src.slot(i)
 		d.setSlot(i, upper, length)
 		slots = i + 1
 	}

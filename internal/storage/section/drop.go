@@ -9,13 +9,13 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 // caller must then roll back the transaction.
 func Drop(pages Pages, state State) error {
 	s := New(pages, state)
-	return s.eachSection(func(h headerPage) error {
-		for i := range h.created() {
-			if err := s.dropRuns(h.data(i)); err != nil {
+	return s.forEachSection(func(h headerPage) error {
+		for i := range h.createdCount() {
+			if err := s.dropRuns(h.dataPageNo(i)); err != nil {
 				return err
 			}
 		}
-		return pages.FreeRun(h.no(), h.pages())
+		return pages.FreeRun(h.no(), h.pageCount())
 	})
 }
 
@@ -24,13 +24,13 @@ func (s *Sections) dropRuns(no page.No) error {
 	if s.state.OverflowPages == 0 {
 		return nil // no overflow runs remain, so the page need not be read
 	}
-	d, err := readData(s.pages, no)
+	d, err := readDataPage(s.pages, no)
 	if err != nil {
 		return err
 	}
 	for slot := range d.slotCount() {
 		if cell, stub, ok := d.cell(slot); ok && stub {
-			if _, err := s.freeRun(stubRun(cell)); err != nil {
+			if _, err := s.freeRun(stubTarget(cell)); err != nil {
 				return err
 			}
 		}

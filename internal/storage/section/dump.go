@@ -14,9 +14,9 @@ func Dump(w io.Writer, v View) error {
 	if err != nil {
 		return err
 	}
-	return v.eachSection(func(h headerPage) error {
-		_, err := fmt.Fprintf(w, "section %d pages %d made %d list %d\n", h.no(), h.pages(), h.created(), h.listLevel())
-		for i := 0; i < h.created() && err == nil; i++ {
+	return v.forEachSection(func(h headerPage) error {
+		_, err := fmt.Fprintf(w, "section %d pages %d made %d list %d\n", h.no(), h.pageCount(), h.createdCount(), h.listLevel())
+		for i := 0; i < h.createdCount() && err == nil; i++ {
 			err = v.dumpPage(w, h, i)
 		}
 		return err
@@ -24,14 +24,14 @@ func Dump(w io.Writer, v View) error {
 }
 
 func (v View) dumpPage(w io.Writer, h headerPage, i int) error {
-	d, err := readData(v.reader, h.data(i))
+	d, err := readDataPage(v.reader, h.dataPageNo(i))
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "  page %d level %d room %d rows %d slots %d\n", h.data(i), h.levels()[i], d.freeBytes(),
-		d.rows(), d.slotCount())
+	_, err = fmt.Fprintf(w, "  page %d level %d room %d rows %d slots %d\n", h.dataPageNo(i), h.levels()[i], d.freeBytes(),
+		d.rowCount(), d.slotCount())
 	for slot := 0; slot < d.slotCount() && err == nil; slot++ {
-		err = v.dumpRow(w, d, rowID(h.data(i), slot))
+		err = v.dumpRow(w, d, rowID(h.dataPageNo(i), slot))
 	}
 	return err
 }
@@ -49,6 +49,6 @@ func (v View) dumpRow(w io.Writer, d dataPage, id RowID) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "    row %v %d bytes in run %d\n", id, len(row), stubRun(cell))
+	_, err = fmt.Fprintf(w, "    row %v %d bytes in run %d\n", id, len(row), stubTarget(cell))
 	return err
 }

@@ -41,4 +41,4 @@ func (e *CorruptError) Error() string {
 	return fmt.Sprintf("section page %d: %s", e.Page, e.Reason)
 }
 
-func corrupt(no page.No, reason string) error { return &CorruptError{Page: no, Reason: reason} }
+func newCorruptError(no page.No, reason string) error { return &CorruptError{Page: no, Reason: reason} }

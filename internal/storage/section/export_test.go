@@ -27,7 +27,7 @@ func Fields() map[string][2]int {
 // SamplePage returns a data page with rows in slots 0 and 2, and a free slot between them.
 func SamplePage() []byte {
 	p := make([]byte, page.SizeBytes)
-	d := initData(p, 9, 3)
+	d := initDataPage(p, 9, 3)
 	for i, cell := range []string{"first", "gone", "third"} {
 		_, buf, _ := d.allocCell(len(cell))
 		copy(buf, cell)

@@ -71,7 +71,7 @@ const (
 var levelBytes = [...]int{levelFull: 0, level1KiB: 1 << 10, level2KiB: 2 << 10, levelAnyCell: CellBytesMax + slotBytes}
 
 // requiredLevel returns the lowest level at which a cell of n bytes is guaranteed to fit.
-func levelFor(n int) uint8 {
+func requiredLevel(n int) uint8 {
 	level := uint8(level1KiB)
 	for levelBytes[level] < n+slotBytes {
 		level++

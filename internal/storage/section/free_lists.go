@@ -4,11 +4,11 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 
 // ensureActivePage returns the active page, writable and with space for a cell of n bytes. If the
 // current active page is too full, it activates another.
-func (s *Sections) activePageFor(n int) (dataPage, error) {
+func (s *Sections) ensureActivePage(n int) (dataPage, error) {
 	if s.state.Active == 0 {
 		return s.activateNew()
 	}
-	d, err := readData(s.pages, s.state.Active)
+	d, err := readDataPage(s.pages, s.state.Active)
 	if err != nil {
 		return nil, err
 	}
@@ -18,13 +18,13 @@ func (s *Sections) activePageFor(n int) (dataPage, error) {
 	if err := s.retireActive(d); err != nil {
 		return nil, err
 	}
-	return s.activate(d.header(), levelFor(n))
+	return s.activate(d.headerNo(), requiredLevel(n))
 }
 
 // retireActive deactivates the active page, and records its free space level in its section's
 // header.
 func (s *Sections) retireActive(d dataPage) error {
-	h, i, err := s.headerOf(s.state.Active, d)
+	h, i, err := s.findHeader(s.state.Active, d)
 	if err != nil {
 		return err
 	}
@@ -37,11 +37,11 @@ func (s *Sections) retireActive(d dataPage) error {
 // it tries the first section of the lowest sufficient free list, and finally it creates a new
 // section.
 func (s *Sections) activate(preferred page.No, level uint8) (dataPage, error) {
-	h, err := readHeader(s.pages, preferred)
+	h, err := readHeaderPage(s.pages, preferred)
 	if err != nil {
 		return nil, err
 	}
-	if i := h.find(level); i >= 0 {
+	if i := h.findPage(level); i >= 0 {
 		return s.activateAt(preferred, i)
 	}
 	for list := level; list <= levelAnyCell; list++ {
@@ -49,13 +49,13 @@ func (s *Sections) activate(preferred page.No, level uint8) (dataPage, error) {
 		if no == 0 {
 			continue
 		}
-		if h, err = readHeader(s.pages, no); err != nil {
+		if h, err = readHeaderPage(s.pages, no); err != nil {
 			return nil, err
 		}
-		if i := h.find(level); i >= 0 {
+		if i := h.findPage(level); i >= 0 {
 			return s.activateAt(no, i)
 		}
-		return nil, corrupt(no, "listed with room that it does not have")
+		return nil, newCorruptError(no, "listed with room that it does not have")
 	}
 	return s.activateNew()
 }
@@ -74,9 +74,9 @@ func (s *Sections) activateAt(header page.No, i int) (dataPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	no := h.data(i)
+	no := h.dataPageNo(i)
 	s.state.Active = no
-	if i < h.created() {
+	if i < h.createdCount() {
 		if err := s.setLevel(header, i, levelFull); err != nil {
 			return nil, err
 		}
@@ -84,15 +84,15 @@ func (s *Sections) activateAt(header page.No, i int) (dataPage, error) {
 		if err != nil {
 			return nil, err
 		}
-		return checkData(p, no)
+		return asDataPage(p, no)
 	}
 	p, err := s.pages.Create(no)
 	if err != nil {
 		return nil, err
 	}
-	h.setCreated(i + 1)
+	h.setCreatedCount(i + 1)
 	h.levels()[i] = levelFull
-	return initData(p, no, header), s.relist(h)
+	return initDataPage(p, no, header), s.updateFreeList(h)
 }
 
 // updateLevel records the free space level of data page no in its section's header, if the level
@@ -101,7 +101,7 @@ func (s *Sections) updateLevel(no page.No, d dataPage) error {
 	if no == s.state.Active {
 		return nil // the header is updated when another page becomes active
 	}
-	h, i, err := s.headerOf(no, d)
+	h, i, err := s.findHeader(no, d)
 	if err != nil || h.levels()[i] == d.level() {
 		return err
 	}
@@ -110,14 +110,14 @@ func (s *Sections) updateLevel(no page.No, d dataPage) error {
 
 // findHeader returns the read-only header of a data page's section, and the page's index in that
 // section.
-func (s *Sections) headerOf(no page.No, d dataPage) (headerPage, int, error) {
-	h, err := readHeader(s.pages, d.header())
+func (s *Sections) findHeader(no page.No, d dataPage) (headerPage, int, error) {
+	h, err := readHeaderPage(s.pages, d.headerNo())
 	if err != nil {
 		return nil, 0, err
 	}
-	i, ok := h.indexOf(no)
+	i, ok := h.dataPageIndex(no)
 	if !ok {
-		return nil, 0, corrupt(no, "not a page of the section that it names")
+		return nil, 0, newCorruptError(no, "not a page of the section that it names")
 	}
 	return h, i, nil
 }
@@ -127,7 +127,7 @@ func (s *Sections) copyHeader(no page.No) (headerPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return checkHeader(p, no)
+	return asHeaderPage(p, no)
 }
 
 func (s *Sections) setLevel(header page.No, i int, level uint8) error {
@@ -136,30 +136,30 @@ func (s *Sections) setLevel(header page.No, i int, level uint8) error {
 		return err
 	}
 	h.levels()[i] = level
-	if level == levelEmpty && h.empty() {
+	if level == levelEmpty && h.isEmpty() {
 		return s.freeSection(h)
 	}
-	return s.relist(h)
+	return s.updateFreeList(h)
 }
 
 // updateFreeList moves a section to the free list for its highest level.
-func (s *Sections) relist(h headerPage) error {
-	best := h.highestLevel()
-	if best == h.listLevel() {
+func (s *Sections) updateFreeList(h headerPage) error {
+	highest := h.highestLevel()
+	if highest == h.listLevel() {
 		return nil
 	}
-	if err := s.unlist(h); err != nil {
+	if err := s.removeFromFreeList(h); err != nil {
 		return err
 	}
-	if best == levelFull {
+	if highest == levelFull {
 		return nil
 	}
-	h.setListLevel(best)
-	return s.link(h, &s.state.FreeLists[best-level1KiB], nextInListOff, prevInListOff)
+	h.setListLevel(highest)
+	return s.link(h, &s.state.FreeLists[highest-level1KiB], nextInListOff, prevInListOff)
 }
 
 // removeFromFreeList removes a section from its free list, if it is in one.
-func (s *Sections) unlist(h headerPage) error {
+func (s *Sections) removeFromFreeList(h headerPage) error {
 	listed := h.listLevel()
 	if listed == levelFull {
 		return nil
@@ -185,46 +185,46 @@ func (s *Sections) newSection() (page.No, error) {
 	if err := s.link(h, &s.state.First, nextOff, previousOff); err != nil {
 		return 0, err
 	}
-	return no, s.relist(h)
+	return no, s.updateFreeList(h)
 }
 
 func (s *Sections) freeSection(h headerPage) error {
-	if err := s.unlist(h); err != nil {
+	if err := s.removeFromFreeList(h); err != nil {
 		return err
 	}
 	if err := s.unlink(h, &s.state.First, nextOff, previousOff); err != nil {
 		return err
 	}
 	s.state.Sections--
-	s.state.Pages -= uint64(h.pages())
-	return s.pages.FreeRun(h.no(), h.pages())
+	s.state.Pages -= uint64(h.pageCount())
+	return s.pages.FreeRun(h.no(), h.pageCount())
 }
 
 // link inserts a section at the head of a list. nextLinkOff and prevLinkOff are the header offsets
 // of that list's links.
-func (s *Sections) link(h headerPage, head *page.No, next, previous int) error {
+func (s *Sections) link(h headerPage, head *page.No, nextLinkOff, prevLinkOff int) error {
 	if *head != 0 {
 		second, err := s.copyHeader(*head)
 		if err != nil {
 			return err
 		}
-		second.setLink(previous, h.no())
+		second.setLink(prevLinkOff, h.no())
 	}
-	h.setLink(next, *head)
-	h.setLink(previous, 0)
+	h.setLink(nextLinkOff, *head)
+	h.setLink(prevLinkOff, 0)
 	*head = h.no()
 	return nil
 }
 
 // unlink removes a section from a list. It is the inverse of link.
-func (s *Sections) unlink(h headerPage, head *page.No, next, previous int) error {
-	after, before := h.link(next), h.link(previous)
+func (s *Sections) unlink(h headerPage, head *page.No, nextLinkOff, prevLinkOff int) error {
+	after, before := h.link(nextLinkOff), h.link(prevLinkOff)
 	if after != 0 {
 		n, err := s.copyHeader(after)
 		if err != nil {
 			return err
 		}
-		n.setLink(previous, before)
+		n.setLink(prevLinkOff, before)
 	}
 	if before == 0 {
 		*head = after
@@ -233,9 +233,9 @@ func (s *Sections) unlink(h headerPage, head *page.No, next, previous int) error
 		if err != nil {
 			return err
 		}
-		n.setLink(next, after)
+		n.setLink(nextLinkOff, after)
 	}
-	h.setLink(next, 0)
-	h.setLink(previous, 0)
+	h.setLink(nextLinkOff, 0)
+	h.setLink(prevLinkOff, 0)
 	return nil
 }

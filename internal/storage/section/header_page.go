@@ -11,13 +11,13 @@ type headerPage []byte
 
 // asHeaderPage validates the fields that the methods of headerPage rely on, and returns p as a
 // headerPage.
-func checkHeader(p []byte, no page.No) (headerPage, error) {
+func asHeaderPage(p []byte, no page.No) (headerPage, error) {
 	if len(p) != page.SizeBytes || page.KindOf(p) != page.SectionHeader {
-		return nil, corrupt(no, "not a section header")
+		return nil, newCorruptError(no, "not a section header")
 	}
 	h := headerPage(p)
-	if h.pages() < SectionPagesMin || h.pages() > SectionPagesMax || h.created() >= h.pages() || h.listLevel() > listCount {
-		return nil, corrupt(no, "impossible section header")
+	if h.pageCount() < SectionPagesMin || h.pageCount() > SectionPagesMax || h.createdCount() >= h.pageCount() || h.listLevel() > listCount {
+		return nil, newCorruptError(no, "impossible section header")
 	}
 	return h, nil
 }
@@ -34,27 +34,27 @@ func initHeader(p []byte, no page.No, pages int) headerPage {
 func (h headerPage) no() page.No { return page.Number(h) }
 
 // pageCount returns the number of pages in the section, including the header.
-func (h headerPage) pages() int { return int(binary.LittleEndian.Uint16(h[pagesOff:])) }
+func (h headerPage) pageCount() int { return int(binary.LittleEndian.Uint16(h[pagesOff:])) }
 
 // createdCount returns the number of data pages created so far.
-func (h headerPage) created() int     { return int(binary.LittleEndian.Uint16(h[createdOff:])) }
-func (h headerPage) setCreated(n int) { binary.LittleEndian.PutUint16(h[createdOff:], uint16(n)) }
+func (h headerPage) createdCount() int     { return int(binary.LittleEndian.Uint16(h[createdOff:])) }
+func (h headerPage) setCreatedCount(n int) { binary.LittleEndian.PutUint16(h[createdOff:], uint16(n)) }
 
 // allCreated reports whether all data pages have been created.
-func (h headerPage) allCreated() bool { return h.created() == h.pages()-1 }
+func (h headerPage) allCreated() bool { return h.createdCount() == h.pageCount()-1 }
 
 // dataPageNo returns the page number of the i-th data page, counting from 0.
-func (h headerPage) data(i int) page.No { return h.no() + 1 + page.No(i) }
+func (h headerPage) dataPageNo(i int) page.No { return h.no() + 1 + page.No(i) }
 
 // dataPageIndex returns the index of page no among the data pages, or false if it is not a created
 // data page of this section.
-func (h headerPage) indexOf(no page.No) (int, bool) {
+func (h headerPage) dataPageIndex(no page.No) (int, bool) {
 	i := no - h.no() - 1 // wraps around if the page precedes the first data page
-	return int(i), i < page.No(h.created())
+	return int(i), i < page.No(h.createdCount())
 }
 
 // levels returns the free space levels of the data pages created so far.
-func (h headerPage) levels() []byte { return h[levelsOff:][:h.created()] }
+func (h headerPage) levels() []byte { return h[levelsOff:][:h.createdCount()] }
 
 func (h headerPage) listLevel() uint8         { return h[listLevelOff] }
 func (h headerPage) setListLevel(level uint8) { h[listLevelOff] = level }
@@ -69,7 +69,7 @@ func (h headerPage) setLink(off int, no page.No) {
 
 // findPage returns the index of the first data page with at least the given level. Failing that, it
 // returns the index of the next page to be created, or -1 if all have been created.
-func (h headerPage) find(level uint8) int {
+func (h headerPage) findPage(level uint8) int {
 	for i, l := range h.levels() {
 		if l >= level {
 			return i
@@ -78,7 +78,7 @@ func (h headerPage) find(level uint8) int {
 	if h.allCreated() {
 		return -1
 	}
-	return h.created()
+	return h.createdCount()
 }
 
 // highestLevel returns the level of the free list in which the section belongs: the highest level
@@ -87,16 +87,16 @@ func (h headerPage) highestLevel() uint8 {
 	if !h.allCreated() {
 		return levelAnyCell
 	}
-	best := uint8(levelFull)
+	highest := uint8(levelFull)
 	for _, l := range h.levels() {
-		best = max(best, l)
+		highest = max(highest, l)
 	}
-	return min(best, levelAnyCell)
+	return min(highest, levelAnyCell)
 }
 
 // isEmpty reports whether no data page has rows. The active page has level 0, so it counts as
 // having rows.
-func (h headerPage) empty() bool {
+func (h headerPage) isEmpty() bool {
 	for _, l := range h.levels() {
 		if l != levelEmpty {
 			return false

@@ -28,18 +28,18 @@ func drawLength(t *rapid.T) int {
 // State.
 func TestSections_MatchMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		pages, model, next := newMemPages(), map[section.RowID][]byte{}, 0
-		s := section.New(pages, section.State{})
-		draw := func(t *rapid.T) (section.RowID, bool) {
+		pages, model, seed := newMemPages(), map[section.RowID][]byte{}, 0
+		sections := section.New(pages, section.State{})
+		drawID := func(t *rapid.T) (section.RowID, bool) {
 			if len(model) == 0 {
 				return 0, false
 			}
 			return rapid.SampledFrom(sortedIDs(model)).Draw(t, "id"), true
 		}
 		add := func(t *rapid.T, n int) {
-			next++
-			data := row(next, n)
-			id, err := s.Insert(data)
+			seed++
+			data := newRow(seed, n)
+			id, err := sections.Insert(data)
 			must(t, err)
 			if _, taken := model[id]; taken {
 				t.Fatalf("ID %v was assigned twice", id)
@@ -47,13 +47,13 @@ func TestSections_MatchMap(t *testing.T) {
 			model[id] = data
 		}
 		remove := func(t *rapid.T, id section.RowID) {
-			must(t, s.Delete(id))
+			must(t, sections.Delete(id))
 			delete(model, id)
-			var none *section.NoRowError
+			var noRow *section.NoRowError
 			var freed *section.CorruptError
-			if _, err := s.Get(id); err == nil {
+			if _, err := sections.Get(id); err == nil {
 				t.Fatalf("Get(%v) succeeded after Delete, want an error", id)
-			} else if pages.committed[id.Page()] != nil && !errors.As(err, &none) && !errors.As(err, &freed) {
+			} else if pages.committed[id.Page()] != nil && !errors.As(err, &noRow) && !errors.As(err, &freed) {
 				t.Fatalf("Get of deleted row %v = %v, want *NoRowError or *CorruptError", id, err)
 			}
 		}
@@ -66,24 +66,24 @@ func TestSections_MatchMap(t *testing.T) {
 				}
 			},
 			"replace": func(t *rapid.T) {
-				id, ok := draw(t)
+				id, ok := drawID(t)
 				if !ok {
 					t.Skip("no rows")
 				}
-				next++
+				seed++
 				n := drawLength(t)
-				data := row(next, n)
-				newID, err := s.Replace(id, data)
+				data := newRow(seed, n)
+				newID, err := sections.Replace(id, data)
 				must(t, err)
-				before := len(model[id])
-				if newID != id && (n <= before && before <= section.CellBytesMax || model[newID] != nil) {
-					t.Fatalf("a row of %d bytes moved from %v to %v when replaced by %d bytes, want no move if it fits, and an unused ID otherwise", before, id, newID, n)
+				oldLength := len(model[id])
+				if newID != id && (n <= oldLength && oldLength <= section.CellBytesMax || model[newID] != nil) {
+					t.Fatalf("a row of %d bytes moved from %v to %v when replaced by %d bytes, want no move if it fits, and an unused ID otherwise", oldLength, id, newID, n)
 				}
 				delete(model, id)
 				model[newID] = data
 			},
 			"delete": func(t *rapid.T) {
-				if id, ok := draw(t); ok {
+				if id, ok := drawID(t); ok {
 					remove(t, id)
 				}
 			},
@@ -97,20 +97,20 @@ func TestSections_MatchMap(t *testing.T) {
 			},
 			"commit and open again": func(t *rapid.T) {
 				pages.commit(t)
-				encoded := section.AppendState([]byte("x"), s.State())
+				encoded := section.AppendState([]byte("x"), sections.State())
 				state, rest, err := section.DecodeState(append(encoded[1:], 'y'))
 				must(t, err)
 				if !bytes.Equal(rest, []byte("y")) || len(encoded) != 1+section.StateBytes {
 					t.Fatalf("DecodeState left %q of %d bytes, want only the byte after the state", rest, len(encoded))
 				}
-				s = section.New(pages, state)
+				sections = section.New(pages, state)
 			},
 			"": func(t *rapid.T) {
-				wantValid(t, pages, s.View)
-				wantRows(t, s.View, model)
+				wantValid(t, pages, sections.View)
+				wantRows(t, sections.View, model)
 			},
 		})
-		must(t, section.Drop(pages, s.State()))
+		must(t, section.Drop(pages, sections.State()))
 		if len(pages.allocated) != 0 {
 			t.Fatalf("allocated runs after Drop = %v, want none", pages.allocated)
 		}
@@ -124,14 +124,14 @@ func TestSections_PropagatesPageErrors(t *testing.T) {
 		s := section.New(m, section.State{})
 		var ids []section.RowID
 		for i := range 40 {
-			id, err := s.Insert(row(i, 100+300*i))
+			id, err := s.Insert(newRow(i, 100+300*i))
 			if err != nil {
 				return err
 			}
 			ids = append(ids, id)
 		}
 		for i, id := range ids {
-			newID, err := s.Replace(id, row(i, 9000-200*i))
+			newID, err := s.Replace(id, newRow(i, 9000-200*i))
 			if err != nil {
 				return err
 			}

@@ -131,7 +131,7 @@ func (m *memPages) FreeRun(first page.No, pages int) error {
 }
 
 // commit ends a transaction.
-func (m *memPages) commit(t failer) {
+func (m *memPages) commit(t testingT) {
 	t.Helper()
 	for no, p := range m.committed {
 		if !bytes.Equal(p, m.pristine[no]) {
@@ -146,13 +146,13 @@ func (m *memPages) commit(t failer) {
 }
 
 // testingT is *testing.T or *rapid.T.
-type failer interface {
+type testingT interface {
 	Helper()
 	Fatal(args ...any)
 	Fatalf(format string, args ...any)
 }
 
-func must(t failer, err error) {
+func must(t testingT, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +160,7 @@ func must(t failer, err error) {
 }
 
 // wantValid checks that Check finds no problem, and reaches every allocated page exactly once.
-func wantValid(t failer, m *memPages, v section.View) {
+func wantValid(t testingT, m *memPages, v section.View) {
 	t.Helper()
 	reached := map[page.No]int{}
 	for err := range section.Check(v, func(no page.No, pages int) { reached[no] += pages }) {
@@ -172,7 +172,7 @@ func wantValid(t failer, m *memPages, v section.View) {
 }
 
 // newRow returns n bytes whose contents depend on seed.
-func row(seed, n int) []byte {
+func newRow(seed, n int) []byte {
 	r := make([]byte, n)
 	for i := range r {
 		r[i] = byte(seed*131 + i*7 + i>>8)
@@ -180,7 +180,7 @@ func row(seed, n int) []byte {
 	return r
 }
 
-func wantRow(t failer, v section.View, id section.RowID, want []byte) {
+func wantRow(t testingT, v section.View, id section.RowID, want []byte) {
 	t.Helper()
 	got, err := v.Get(id)
 	must(t, err)
@@ -189,7 +189,7 @@ func wantRow(t failer, v section.View, id section.RowID, want []byte) {
 	}
 }
 
-func wantRows(t failer, v section.View, want map[section.RowID][]byte) {
+func wantRows(t testingT, v section.View, want map[section.RowID][]byte) {
 	t.Helper()
 	seen := 0
 	for r, err := range v.Rows() {

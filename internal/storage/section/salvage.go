@@ -9,25 +9,25 @@ import (
 
 // DataPage is a data page read in isolation, without the State of its sections. It is meant for
 // tools that scan a file page by page. Its methods never panic on bytes that ReadDataPage accepted.
-type DataPage struct{ d dataPage }
+type DataPage struct{ page dataPage }
 
 // ReadDataPage interprets p, the contents of page no, as a data page. It returns a *CorruptError if
 // p is not one.
 func ReadDataPage(p []byte, no page.No) (DataPage, error) {
-	d, err := checkData(p, no)
+	d, err := asDataPage(p, no)
 	return DataPage{d}, err
 }
 
 // Slots returns the number of slots, including free ones.
-func (p DataPage) Slots() int { return p.d.slotCount() }
+func (p DataPage) Slots() int { return p.page.slotCount() }
 
 // Cell returns the contents of a slot: either a row, which points into the page, or the nonzero
 // number of the overflow run that holds the row. ok is false if the slot is free or its cell is out
 // of bounds.
 func (p DataPage) Cell(slot int) (row []byte, run page.No, ok bool) {
-	cell, stub, ok := p.d.cell(slot)
+	cell, stub, ok := p.page.cell(slot)
 	if ok && stub {
-		return nil, stubRun(cell), true
+		return nil, stubTarget(cell), true
 	}
 	return cell, 0, ok
 }
@@ -38,13 +38,13 @@ func (p DataPage) Cell(slot int) (row []byte, run page.No, ok bool) {
 func (p DataPage) Remnants(magic []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		starts := p.cellStarts()
-		for at := page.Lower(p.d); ; at++ {
-			next := bytes.Index(p.d[at:], magic)
+		for off := page.Lower(p.page); ; off++ {
+			next := bytes.Index(p.page[off:], magic)
 			if next < 0 {
 				return
 			}
-			at += next
-			if starts[at/8]&(1<<(at%8)) == 0 && !p.inCell(at) && !yield(p.d[at:]) {
+			off += next
+			if starts[off/8]&(1<<(off%8)) == 0 && !p.inCell(off) && !yield(p.page[off:]) {
 				return
 			}
 		}
@@ -54,7 +54,7 @@ func (p DataPage) Remnants(magic []byte) iter.Seq[[]byte] {
 // cellStarts returns a bitmap of the page offsets at which a cell begins.
 func (p DataPage) cellStarts() (bits [page.SizeBytes / 8]uint8) {
 	for i := range p.Slots() {
-		if off, _ := p.d.slot(i); off != 0 && off < page.SizeBytes {
+		if off, _ := p.page.slot(i); off != 0 && off < page.SizeBytes {
 			bits[off/8] |= 1 << (off % 8)
 		}
 	}
@@ -64,7 +64,7 @@ func (p DataPage) cellStarts() (bits [page.SizeBytes / 8]uint8) {
 // inCell reports whether the byte at off belongs to a live cell.
 func (p DataPage) inCell(off int) bool {
 	for i := range p.Slots() {
-		start, length := p.d.slot(i)
+		start, length := p.page.slot(i)
 		if start != 0 && start <= off && off < start+length&^stubBit {
 			return true
 		}
@@ -77,9 +77,9 @@ func (p DataPage) inCell(off int) bool {
 // These directly follow the header, and the pages after them are uninitialized. It returns a
 // *CorruptError if p is not a section header.
 func ReadHeader(p []byte, no page.No) (pages, created int, err error) {
-	h, err := checkHeader(p, no)
+	h, err := asHeaderPage(p, no)
 	if err != nil {
 		return 0, 0, err
 	}
-	return h.pages(), h.created(), nil
+	return h.pageCount(), h.createdCount(), nil
 }

@@ -44,13 +44,13 @@ func (s *Sections) ReserveInsert(n int) (RowID, []byte, error) {
 	if n > RowBytesMax {
 		return 0, nil, &RowSizeError{Bytes: n}
 	}
-	d, err := s.activePageFor(cellBytes(n))
+	d, err := s.ensureActivePage(cellBytes(n))
 	if err != nil {
 		return 0, nil, err
 	}
 	slot, cell, ok := d.allocCell(cellBytes(n))
 	if !ok {
-		return 0, nil, corrupt(s.state.Active, "room in the page is not where its header says")
+		return 0, nil, newCorruptError(s.state.Active, "room in the page is not where its header says")
 	}
 	s.state.Rows++
 	s.state.Bytes += uint64(n)
@@ -72,13 +72,13 @@ func (s *Sections) rowBuffer(d dataPage, slot int, cell []byte, n int) ([]byte, 
 	if n <= CellBytesMax {
 		return cell, nil
 	}
-	no, run, err := s.newRun(d.header(), n)
+	no, run, err := s.newRun(d.headerNo(), n)
 	if err != nil {
 		return nil, err
 	}
 	binary.LittleEndian.PutUint64(cell, uint64(no))
 	d.markStub(slot)
-	return runRow(run), nil
+	return overflowRow(run), nil
 }
 
 func (s *Sections) newRun(header page.No, n int) (page.No, []byte, error) {
@@ -130,7 +130,7 @@ func (s *Sections) ReserveReplace(id RowID, n int) (RowID, []byte, error) {
 		return 0, nil, err
 	}
 	if stub && n > CellBytesMax {
-		buf, ok, err := s.rewriteRun(stubRun(cell), n)
+		buf, ok, err := s.rewriteRun(stubTarget(cell), n)
 		if ok || err != nil {
 			return id, buf, err
 		}
@@ -159,18 +159,18 @@ func (s *Sections) rewriteRun(no page.No, n int) (buf []byte, ok bool, err error
 	s.state.Bytes += uint64(n) - uint64(page.OverflowBytes(run))
 	page.SetOverflowBytes(run, n)
 	clear(run[page.HeaderBytes+n:])
-	return runRow(run), true, nil
+	return overflowRow(run), true, nil
 }
 
 // resize resizes the row with the given ID to n bytes within the same slot, and returns its buffer.
 func (s *Sections) resize(id RowID, n int) ([]byte, error) {
-	d, oldLen, err := s.release(id)
+	d, oldLen, err := s.prepareRowChange(id)
 	if err != nil {
 		return nil, err
 	}
 	cell, ok := d.resize(id.Slot(), cellBytes(n))
 	if !ok {
-		return nil, corrupt(id.Page(), "room in the page is not where its header says")
+		return nil, newCorruptError(id.Page(), "room in the page is not where its header says")
 	}
 	s.state.Bytes += uint64(n) - uint64(oldLen)
 	buf, err := s.rowBuffer(d, id.Slot(), cell, n)
@@ -182,14 +182,14 @@ func (s *Sections) resize(id RowID, n int) ([]byte, error) {
 
 // prepareRowChange frees a row's overflow run, if it has one. It returns the row's data page,
 // writable, and the row's length.
-func (s *Sections) release(id RowID) (dataPage, int, error) {
+func (s *Sections) prepareRowChange(id RowID) (dataPage, int, error) {
 	_, cell, stub, err := findCell(s.pages, id)
 	if err != nil {
 		return nil, 0, err
 	}
 	n := len(cell)
 	if stub {
-		if n, err = s.freeRun(stubRun(cell)); err != nil {
+		if n, err = s.freeRun(stubTarget(cell)); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -201,7 +201,7 @@ func (s *Sections) release(id RowID) (dataPage, int, error) {
 // are reused, and an empty section is freed unless it contains the active page. Delete returns a
 // *NoRowError if there is no such row.
 func (s *Sections) Delete(id RowID) error {
-	d, n, err := s.release(id)
+	d, n, err := s.prepareRowChange(id)
 	if err != nil {
 		return err
 	}

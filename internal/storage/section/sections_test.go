@@ -36,18 +36,18 @@ func newFixture(t *testing.T) *fixture {
 // insert inserts a row of n bytes, whose contents depend on n.
 func (f *fixture) insert(n int) section.RowID {
 	f.Helper()
-	return insert(f, f.Sections, row(n, n))
+	return insert(f, f.Sections, newRow(n, n))
 }
 
 // wantRow checks that the row with the given ID is the one that insert(n) writes.
-func (f *fixture) want(id section.RowID, n int) {
+func (f *fixture) wantRow(id section.RowID, n int) {
 	f.Helper()
-	wantRow(f, f.View, id, row(n, n))
+	wantRow(f, f.View, id, newRow(n, n))
 }
 
 func TestInsert_ModifiesOnePageWithoutAllocating(t *testing.T) {
 	f := newFixture(t)
-	data := row(1, 200)
+	data := newRow(1, 200)
 	insert(f, f.Sections, data)
 	f.pages.commit(t)
 	for range 30 {
@@ -81,7 +81,7 @@ func TestInsert_CreatesPagesLazily(t *testing.T) {
 	}
 }
 
-func TestInsert_SectionsDouble(t *testing.T) {
+func TestInsert_DoublesSectionSize(t *testing.T) {
 	f := newFixture(t)
 	var got []uint64
 	for pages := uint64(0); len(got) < 8; {
@@ -125,28 +125,28 @@ func TestInsert_EmptyRowsUseAllSlots(t *testing.T) {
 func TestInsert_RejectsOversizedRow(t *testing.T) {
 	f := newFixture(t)
 	_, _, err := f.ReserveInsert(section.RowBytesMax + 1)
-	var size *section.RowSizeError
-	if !errors.As(err, &size) || fault.Of(err) != fault.TooLarge {
+	var sizeErr *section.RowSizeError
+	if !errors.As(err, &sizeErr) || fault.Of(err) != fault.TooLarge {
 		t.Errorf("got %v, want *RowSizeError", err)
 	}
 	id := f.insert(1)
-	if _, _, err := f.ReserveReplace(id, section.RowBytesMax+1); !errors.As(err, &size) {
+	if _, _, err := f.ReserveReplace(id, section.RowBytesMax+1); !errors.As(err, &sizeErr) {
 		t.Errorf("got %v, want *RowSizeError", err)
 	}
-	f.want(id, 1)
+	f.wantRow(id, 1)
 }
 
 func TestReplace_KeepsIDWhileRowFitsPage(t *testing.T) {
 	f := newFixture(t)
 	id, neighbour := f.insert(3000), f.insert(3000)
 	for _, n := range []int{3000, 100, 5000, 0, 4000, 20_000, 21_000, 50_000, 7, 4058, 4059} {
-		got, err := f.Replace(id, row(n, n))
+		got, err := f.Replace(id, newRow(n, n))
 		must(t, err)
 		if got != id {
 			t.Fatalf("a row of %d bytes moved from %v to %v, want it to keep its ID", n, id, got)
 		}
-		f.want(id, n)
-		f.want(neighbour, 3000)
+		f.wantRow(id, n)
+		f.wantRow(neighbour, 3000)
 		wantValid(t, f.pages, f.View)
 	}
 }
@@ -155,15 +155,15 @@ func TestReplace_MovesWhenThePageIsFull(t *testing.T) {
 	f := newFixture(t)
 	id, neighbour := f.insert(100), f.insert(section.CellBytesMax)
 	f.insert(3800)
-	moved, err := f.Replace(id, row(2000, 2000))
+	moved, err := f.Replace(id, newRow(2000, 2000))
 	must(t, err)
 	if moved.Page() == id.Page() {
 		t.Errorf("row %v stayed in its page as %v, want it moved to another page", id, moved)
 	}
-	f.want(moved, 2000)
-	f.want(neighbour, section.CellBytesMax)
-	var none *section.NoRowError
-	if _, err := f.Get(id); !errors.As(err, &none) || none.ID != id || fault.Of(err) != fault.Corrupt {
+	f.wantRow(moved, 2000)
+	f.wantRow(neighbour, section.CellBytesMax)
+	var noRow *section.NoRowError
+	if _, err := f.Get(id); !errors.As(err, &noRow) || noRow.ID != id || fault.Of(err) != fault.Corrupt {
 		t.Errorf("the old id: got %v, want *NoRowError", err)
 	}
 }
@@ -172,13 +172,13 @@ func TestReplace_LongRowInPlaceChangesItsRunOnly(t *testing.T) {
 	f := newFixture(t)
 	id := f.insert(20_000)
 	f.pages.commit(t)
-	_, err := f.Replace(id, row(20_100, 20_100))
+	_, err := f.Replace(id, newRow(20_100, 20_100))
 	must(t, err)
-	f.want(id, 20_100)
+	f.wantRow(id, 20_100)
 	if len(f.pages.changed) != 1 {
 		t.Errorf("%d runs and pages changed, want 1", len(f.pages.changed))
 	}
-	_, err = f.Replace(id, row(20_000, 20_000))
+	_, err = f.Replace(id, newRow(20_000, 20_000))
 	must(t, err)
 	for _, run := range f.pages.changed {
 		if !bytes.Equal(run[page.HeaderBytes+20_000:], make([]byte, len(run)-page.HeaderBytes-20_000)) {
@@ -190,21 +190,21 @@ func TestReplace_LongRowInPlaceChangesItsRunOnly(t *testing.T) {
 func TestReplace_UsesLastFreeByteOfPage(t *testing.T) {
 	f := newFixture(t)
 	id, neighbour := f.insert(100), f.insert(3500)
-	all := page.SizeBytes - 68 - 3*4 // slots begin at offset 68 and take 4 bytes each
-	f.insert(all - 100 - 3500 - 500)
-	grown, err := f.Replace(id, row(600, 600))
+	usableBytes := page.SizeBytes - 68 - 3*4 // slots begin at offset 68 and take 4 bytes each
+	f.insert(usableBytes - 100 - 3500 - 500)
+	grown, err := f.Replace(id, newRow(600, 600))
 	must(t, err)
 	if grown != id {
 		t.Errorf("row %v moved to %v, want it to grow by 500 bytes into the 500 free bytes of its page", id, grown)
 	}
-	f.want(id, 600)
-	moved, err := f.Replace(id, row(601, 601))
+	f.wantRow(id, 600)
+	moved, err := f.Replace(id, newRow(601, 601))
 	must(t, err)
 	if moved == id {
 		t.Error("a row in a full page grew by one byte in place, want it moved")
 	}
-	f.want(moved, 601)
-	f.want(neighbour, 3500)
+	f.wantRow(moved, 601)
+	f.wantRow(neighbour, 3500)
 }
 
 func TestReplace_CompactsCellsAndStubs(t *testing.T) {
@@ -216,18 +216,18 @@ func TestReplace_CompactsCellsAndStubs(t *testing.T) {
 	}
 	for _, i := range []int{0, 2, 4} { // leaves holes between stubs
 		lengths[i] = 10
-		_, err := f.Replace(ids[i], row(10, 10))
+		_, err := f.Replace(ids[i], newRow(10, 10))
 		must(t, err)
 	}
 	lengths[6] = 4000
 	f.insert(3000) // uses up the contiguous free space, so that growing a row requires compaction
-	got, err := f.Replace(ids[6], row(4000, 4000))
+	got, err := f.Replace(ids[6], newRow(4000, 4000))
 	must(t, err)
 	if got != ids[6] {
 		t.Fatalf("row %v moved to %v, want it to keep its ID", ids[6], got)
 	}
 	for i, id := range ids {
-		f.want(id, lengths[i])
+		f.wantRow(id, lengths[i])
 	}
 }
 
@@ -256,7 +256,7 @@ func TestDelete_MakesSpaceReusable(t *testing.T) {
 			t.Errorf("rows of %d bytes: %d pages after deleting and reinserting, want at most %d", n, got, pages)
 		}
 		for _, id := range ids {
-			f.want(id, n)
+			f.wantRow(id, n)
 		}
 	}
 }
@@ -273,17 +273,17 @@ func TestDelete_FreesEmptySectionsExceptActive(t *testing.T) {
 	if got := f.State(); got.Sections != 1 || got.Rows != 0 || got.Bytes != 0 || len(f.pages.allocated) != 1 {
 		t.Errorf("state after deleting all rows = %+v, want one empty section", got)
 	}
-	f.want(f.insert(10), 10)
+	f.wantRow(f.insert(10), 10)
 }
 
-func TestDelete_NoSuchRow(t *testing.T) {
+func TestSections_RejectsUnknownRowID(t *testing.T) {
 	f := newFixture(t)
 	id := f.insert(10)
-	var none *section.NoRowError
-	if err := f.Delete(id + 1); !errors.As(err, &none) {
+	var noRow *section.NoRowError
+	if err := f.Delete(id + 1); !errors.As(err, &noRow) {
 		t.Errorf("got %v, want *NoRowError", err)
 	}
-	if _, err := f.Replace(id+1, nil); !errors.As(err, &none) {
+	if _, err := f.Replace(id+1, nil); !errors.As(err, &noRow) {
 		t.Errorf("got %v, want *NoRowError", err)
 	}
 	var corrupt *section.CorruptError
@@ -338,17 +338,17 @@ func TestDecodeState_RejectsInconsistentState(t *testing.T) {
 	if err != nil || len(rest) != 0 || got != good {
 		t.Errorf("DecodeState = %+v, %d bytes left, %v, want the encoded state and nothing left", got, len(rest), err)
 	}
-	bad := func(src []byte) {
+	wantCorrupt := func(src []byte) {
 		t.Helper()
 		if _, _, err := section.DecodeState(src); fault.Of(err) != fault.Corrupt {
 			t.Errorf("DecodeState = %v, want an error of kind Corrupt", err)
 		}
 	}
-	bad(nil)
-	bad(encoded[:section.StateBytes-1])
-	bad(section.AppendState(nil, section.State{First: 3, Sections: 1}))
-	bad(section.AppendState(nil, section.State{First: 3, Active: 4}))
-	bad(section.AppendState(nil, section.State{Rows: 1}))
+	wantCorrupt(nil)
+	wantCorrupt(encoded[:section.StateBytes-1])
+	wantCorrupt(section.AppendState(nil, section.State{First: 3, Sections: 1}))
+	wantCorrupt(section.AppendState(nil, section.State{First: 3, Active: 4}))
+	wantCorrupt(section.AppendState(nil, section.State{Rows: 1}))
 }
 
 // TestCheck_DetectsCorruptMetadata changes, one at a time, each byte that describes the location of
@@ -362,7 +362,7 @@ func TestCheck_DetectsCorruptMetadata(t *testing.T) {
 	for no, p := range f.pages.committed {
 		for _, off := range metadataOffsets(p) {
 			p[off]++
-			if len(problems(f.View)) == 0 {
+			if len(collectProblems(f.View)) == 0 {
 				t.Errorf("page %d (%v), byte %d changed: Check found nothing", no, page.KindOf(p), off)
 			}
 			p[off]--
@@ -372,13 +372,13 @@ func TestCheck_DetectsCorruptMetadata(t *testing.T) {
 		encoded := section.AppendState(nil, f.State())
 		encoded[8*i]++
 		state, _, err := section.DecodeState(encoded)
-		if err == nil && len(problems(section.NewView(f.pages, state))) == 0 {
+		if err == nil && len(collectProblems(section.NewView(f.pages, state))) == 0 {
 			t.Errorf("number %d of the state changed: Check found nothing", i)
 		}
 	}
 }
 
-func problems(v section.View) []error {
+func collectProblems(v section.View) []error {
 	return slices.Collect(section.Check(v, nil))
 }
 
@@ -417,21 +417,21 @@ func FuzzPages(f *testing.F) {
 		s := section.New(m, section.State{})
 		var ids []section.RowID
 		for i := range 12 {
-			ids = append(ids, insert(t, s, row(i, 97*i*i)))
+			ids = append(ids, insert(t, s, newRow(i, 97*i*i)))
 		}
-		nos := []page.No{3, 4, 5, 11} // header, data page, data page, overflow run
-		p := m.changed[nos[int(which)%len(nos)]]
+		pageNos := []page.No{3, 4, 5, 11} // header, data page, data page, overflow run
+		p := m.changed[pageNos[int(which)%len(pageNos)]]
 		copy(p[int(off)%len(p):], damage)
-		_ = problems(s.View)
+		_ = collectProblems(s.View)
 		for _, err := range s.Rows() {
 			_ = err
 		}
 		for i, id := range ids {
 			_, _ = s.Get(id)
-			_, _ = s.Replace(id, row(i, 5000-97*i))
+			_, _ = s.Replace(id, newRow(i, 5000-97*i))
 		}
 		for i := range 12 {
-			_, _ = s.Insert(row(i, 300*i))
+			_, _ = s.Insert(newRow(i, 300*i))
 			_ = s.Delete(ids[i])
 		}
 		_ = section.Drop(m, s.State())

@@ -15,26 +15,26 @@ type Usage struct {
 // Measure computes the Usage of v. It reads every data page, but no overflow runs. It returns a
 // *CorruptError, or the error from a page that cannot be read.
 func Measure(v View) (Usage, error) {
-	s := v.state
-	u := Usage{RowBytes: s.Bytes}
-	err := v.eachSection(func(h headerPage) (err error) {
-		u.UnmadeBytes += uint64(h.pages()-1-h.created()) * page.SizeBytes
-		for i := 0; i < h.created() && err == nil; i++ {
-			page.Within(v.reader, func() { err = v.measurePage(h.data(i), &u) })
+	state := v.state
+	u := Usage{RowBytes: state.Bytes}
+	err := v.forEachSection(func(h headerPage) (err error) {
+		u.UnmadeBytes += uint64(h.pageCount()-1-h.createdCount()) * page.SizeBytes
+		for i := 0; i < h.createdCount() && err == nil; i++ {
+			page.WithScope(v.reader, func() { err = v.measurePage(h.dataPageNo(i), &u) })
 		}
 		return err
 	})
-	total := (s.Pages + s.OverflowPages) * page.SizeBytes
-	known := u.RowBytes + u.DeadBytes + u.FreeBytes + u.UnmadeBytes
-	if err == nil && known > total {
-		err = corrupt(s.First, "rows take more bytes than there are pages")
+	total := (state.Pages + state.OverflowPages) * page.SizeBytes
+	accounted := u.RowBytes + u.DeadBytes + u.FreeBytes + u.UnmadeBytes
+	if err == nil && accounted > total {
+		err = newCorruptError(state.First, "rows take more bytes than there are pages")
 	}
-	u.OtherBytes = total - known
+	u.OtherBytes = total - accounted
 	return u, err
 }
 
 func (v View) measurePage(no page.No, u *Usage) error {
-	d, err := readData(v.reader, no)
+	d, err := readDataPage(v.reader, no)
 	if err != nil {
 		return err
 	}

@@ -32,12 +32,12 @@ func (v View) Get(id RowID) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.rowIn(p, id)
+	return v.rowFromPage(p, id)
 }
 
 // rowFromPage returns the row with the given ID, whose data page is p.
-func (v View) rowIn(p []byte, id RowID) ([]byte, error) {
-	d, err := checkData(p, id.Page())
+func (v View) rowFromPage(p []byte, id RowID) ([]byte, error) {
+	d, err := asDataPage(p, id.Page())
 	if err != nil {
 		return nil, err
 	}
@@ -48,16 +48,16 @@ func (v View) rowIn(p []byte, id RowID) ([]byte, error) {
 	if !stub {
 		return cell, nil
 	}
-	run, err := readRun(v.reader, stubRun(cell))
+	run, err := readRun(v.reader, stubTarget(cell))
 	if err != nil {
 		return nil, err
 	}
-	return runRow(run), nil
+	return overflowRow(run), nil
 }
 
 // findCell returns the data page and the cell of a row.
 func findCell(pages Reader, id RowID) (d dataPage, cell []byte, stub bool, err error) {
-	if d, err = readData(pages, id.Page()); err != nil {
+	if d, err = readDataPage(pages, id.Page()); err != nil {
 		return nil, nil, false, err
 	}
 	cell, stub, ok := d.cell(id.Slot())
@@ -67,20 +67,20 @@ func findCell(pages Reader, id RowID) (d dataPage, cell []byte, stub bool, err e
 	return d, cell, stub, nil
 }
 
-func readData(pages Reader, no page.No) (dataPage, error) {
+func readDataPage(pages Reader, no page.No) (dataPage, error) {
 	p, err := pages.Page(no)
 	if err != nil {
 		return nil, err
 	}
-	return checkData(p, no)
+	return asDataPage(p, no)
 }
 
-func readHeader(pages Reader, no page.No) (headerPage, error) {
+func readHeaderPage(pages Reader, no page.No) (headerPage, error) {
 	p, err := pages.Page(no)
 	if err != nil {
 		return nil, err
 	}
-	return checkHeader(p, no)
+	return asHeaderPage(p, no)
 }
 
 // readRun returns the overflow run of a row.
@@ -94,16 +94,16 @@ func readRun(pages Reader, no page.No) ([]byte, error) {
 
 func checkRun(p []byte, no page.No) error {
 	if len(p) < page.SizeBytes || page.KindOf(p) != page.Overflow || len(p) < page.HeaderBytes+page.OverflowBytes(p) {
-		return corrupt(no, "not the overflow run of a row")
+		return newCorruptError(no, "not the overflow run of a row")
 	}
 	return nil
 }
 
 // stubTarget returns the page number of the overflow run that a stub points to.
-func stubRun(cell []byte) page.No { return page.No(binary.LittleEndian.Uint64(cell)) }
+func stubTarget(cell []byte) page.No { return page.No(binary.LittleEndian.Uint64(cell)) }
 
 // overflowRow returns the row stored in an overflow run.
-func runRow(run []byte) []byte {
+func overflowRow(run []byte) []byte {
 	end := page.HeaderBytes + page.OverflowBytes(run)
 	return run[page.HeaderBytes:end:end]
 }
@@ -119,9 +119,9 @@ type Row struct {
 // that cannot be read. The sections must not be modified during the iteration.
 func (v View) Rows() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
-		err := v.eachSection(func(h headerPage) error {
-			for i := range h.created() {
-				if err := v.pageRows(h.data(i), yield); err != nil {
+		err := v.forEachSection(func(h headerPage) error {
+			for i := range h.createdCount() {
+				if err := v.yieldPageRows(h.dataPageNo(i), yield); err != nil {
 					return err
 				}
 			}
@@ -134,8 +134,8 @@ func (v View) Rows() iter.Seq2[Row, error] {
 }
 
 // yieldPageRows yields the rows of one page. It returns errStop if yield returns false.
-func (v View) pageRows(no page.No, yield func(Row, error) bool) error {
-	d, err := readData(v.reader, no)
+func (v View) yieldPageRows(no page.No, yield func(Row, error) bool) error {
+	d, err := readDataPage(v.reader, no)
 	if err != nil {
 		return err
 	}
@@ -157,13 +157,13 @@ func (v View) pageRows(no page.No, yield func(Row, error) bool) error {
 
 // forEachSection calls fn with each section header until fn returns an error. It terminates even if
 // the list has a cycle.
-func (v View) eachSection(fn func(h headerPage) error) error {
+func (v View) forEachSection(fn func(h headerPage) error) error {
 	no := v.state.First
 	for range v.state.Sections {
 		if no == 0 {
 			break
 		}
-		h, err := readHeader(v.reader, no)
+		h, err := readHeaderPage(v.reader, no)
 		if err != nil {
 			return err
 		}

@@ -80,8 +80,8 @@ func (e *Env) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 // MustRollBack runs fn in a write transaction and rolls it back.
 func (e *Env) MustRollBack(t rapid.TB, fn func(tx *storage.WriteTx)) {
 	t.Helper()
-	errDropped := errors.New("rolled back by the test")
-	if err := e.Update(func(tx *storage.WriteTx) error { fn(tx); return errDropped }); !errors.Is(err, errDropped) {
+	errRollBack := errors.New("rolled back by the test")
+	if err := e.Update(func(tx *storage.WriteTx) error { fn(tx); return errRollBack }); !errors.Is(err, errRollBack) {
 		t.Fatal(err)
 	}
 }

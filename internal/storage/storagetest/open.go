@@ -67,5 +67,5 @@ func Check(t testing.TB, env *storage.Env) {
 
 // IsJournalWrite reports whether op writes to a journal.
 func IsJournalWrite(op errorfs.Op) bool {
-	return op.In(errorfs.WriteAt) && strings.HasSuffix(op.Name, ".journal")
+	return op.HasKind(errorfs.WriteAt) && strings.HasSuffix(op.Name, ".journal")
 }

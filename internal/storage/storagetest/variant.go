@@ -38,7 +38,7 @@ func (s *sharedRandom) Read(p []byte) (int, error) {
 
 // SkipIfEncrypted skips the test if the helpers create encrypted environments. It is for tests that
 // count something that encryption changes.
-func PlainOnly(t testing.TB, reason string) {
+func SkipIfEncrypted(t testing.TB, reason string) {
 	t.Helper()
 	if Encrypted {
 		t.Skip(reason)

@@ -33,18 +33,18 @@ type Workload struct {
 
 	tree  map[string]string
 	fixed map[uint64]string
-	rows  map[string]row
+	rows  map[string]indexedRow
 }
 
 // indexedRow is the expected ID and content of an indexed row.
-type row struct {
+type indexedRow struct {
 	id   section.RowID
 	text string
 }
 
 // NewWorkload returns a workload that has made no commits yet.
 func NewWorkload(seed uint64) *Workload {
-	return &Workload{seed: seed, tree: map[string]string{}, fixed: map[uint64]string{}, rows: map[string]row{}}
+	return &Workload{seed: seed, tree: map[string]string{}, fixed: map[uint64]string{}, rows: map[string]indexedRow{}}
 }
 
 // Commits returns the number of commits that the workload has submitted successfully.
@@ -53,9 +53,9 @@ func (w *Workload) Commits() int { return w.commits }
 // Commit commits the next transaction, which has one to twelve changes. After an error, the
 // workload must not be used for further commits.
 func (w *Workload) Commit(env *storage.Env) error {
-	p, err := w.CommitAsync(env)
+	pending, err := w.CommitAsync(env)
 	if err == nil {
-		err = p.Wait()
+		err = pending.Wait()
 	}
 	return err
 }
@@ -63,24 +63,24 @@ func (w *Workload) Commit(env *storage.Env) error {
 // CommitAsync is like Commit, but does not wait for durability. After an error from it or from
 // Wait, the workload must not be used for further commits.
 func (w *Workload) CommitAsync(env *storage.Env) (*storage.Pending, error) {
-	p, err := w.commit(env)
+	pending, err := w.commit(env)
 	if err != nil {
 		return nil, fmt.Errorf("commit %d: %w", w.commits+1, err)
 	}
 	w.commits++
-	return p, nil
+	return pending, nil
 }
 
 func (w *Workload) commit(env *storage.Env) (*storage.Pending, error) {
 	random := rand.New(rand.NewPCG(w.seed, uint64(w.commits)))
-	prepares := rand.New(rand.NewPCG(w.seed, ^uint64(w.commits)))
+	prepareRandom := rand.New(rand.NewPCG(w.seed, ^uint64(w.commits)))
 	tx, err := env.Write()
 	if err != nil {
 		return nil, err
 	}
 	defer tx.Rollback()
 	for range 1 + random.IntN(12) {
-		if prepares.IntN(3) == 0 {
+		if prepareRandom.IntN(3) == 0 {
 			tx.Prepare()
 		}
 		if err := w.change(tx, random); err != nil {
@@ -166,7 +166,7 @@ func (w *Workload) putRow(tx *storage.WriteTx, random *rand.Rand) error {
 	if err != nil {
 		return err
 	}
-	w.rows[name] = row{id, content}
+	w.rows[name] = indexedRow{id, content}
 	if found && id == old.id {
 		return nil
 	}
@@ -236,9 +236,9 @@ func randomText(random *rand.Rand) string {
 		n = random.IntN(5000)
 	}
 	b := make([]byte, n)
-	span := []uint32{1, 8, 250}[random.IntN(3)]
+	alphabetSize := []uint32{1, 8, 250}[random.IntN(3)]
 	for i := range b {
-		b[i] = byte(random.Uint32N(span)) + 'a'
+		b[i] = byte(random.Uint32N(alphabetSize)) + 'a'
 	}
 	return string(b)
 }
@@ -276,7 +276,7 @@ func (w *Workload) Digest() uint64 {
 }
 
 // ReadDigest computes the same hash as Workload.Digest from the contents of an environment.
-func DigestOf(tx storage.Tx) (uint64, error) {
+func ReadDigest(tx storage.Tx) (uint64, error) {
 	var d digest
 	if err := d.addTree(tx); err != nil {
 		return 0, err

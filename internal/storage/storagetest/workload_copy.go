@@ -46,7 +46,7 @@ func (w *Workload) ReloadRowIDs(env *storage.Env) error {
 			if err := requireFound(found, err); err != nil {
 				return err
 			}
-			w.rows[name] = row{section.RowID(binary.BigEndian.Uint64(id)), r.text}
+			w.rows[name] = indexedRow{section.RowID(binary.BigEndian.Uint64(id)), r.text}
 		}
 		return nil
 	})

@@ -15,13 +15,13 @@ func (t *Table) yieldRows(rows section.View, yield func(Row, error) bool, fill f
 	sizeMax := rows.BatchSize()
 	for size := min(batchMin, sizeMax); ; size = min(2*size, sizeMax) {
 		n, stopErr := fill(batch.IDs[:size])
-		got, err := rows.GetBatch(batch, n)
+		fetched, err := rows.GetBatch(batch, n)
 		if err != nil {
 			stopErr = err // this error concerns an earlier entry than any error from fill
 		}
-		for i, b := range batch.Rows[:got] {
+		for i, data := range batch.Rows[:fetched] {
 			var row Row
-			err := t.parseRow(batch.IDs[i], b, &row)
+			err := t.parseRow(batch.IDs[i], data, &row)
 			if !yield(row, err) || err != nil {
 				return
 			}

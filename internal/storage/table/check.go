@@ -21,10 +21,10 @@ func (t *Table) Check(tx storage.Tx) iter.Seq[error] {
 		if c.isConsistent() {
 			return
 		}
-		c.rows()
-		c.orphans()
+		c.checkRows()
+		c.checkOrphans()
 		for i := range t.indexes {
-			c.entries(&t.indexes[i])
+			c.checkEntries(&t.indexes[i])
 		}
 	}
 }
@@ -46,13 +46,13 @@ func (c *checker) report(err error) {
 
 // checkRows visits each row through the primary index, and checks that every secondary index has an
 // entry for it.
-func (c *checker) rows() {
+func (c *checker) checkRows() {
 	ix := &c.table.primary
 	for e := range c.walk(ix) {
-		row, ok := c.row(ix, e)
+		row, ok := c.loadVerifiedRow(ix, e)
 		for i := range c.table.indexes {
 			if ok {
-				c.report(c.hasEntry(&c.table.indexes[i], e.id, &row))
+				c.report(c.checkHasEntry(&c.table.indexes[i], e.id, &row))
 			}
 		}
 	}
@@ -60,8 +60,8 @@ func (c *checker) rows() {
 
 // checkOrphans visits each row in the sections, and checks that the primary index has an entry for
 // it.
-func (c *checker) orphans() {
-	rows, ok := c.tx.Sections(c.table.rows)
+func (c *checker) checkOrphans() {
+	rows, ok := c.tx.Sections(c.table.sectionsName)
 	if !ok {
 		return
 	}
@@ -74,7 +74,7 @@ func (c *checker) orphans() {
 			err = c.table.parseRow(r.ID, r.Data, &row)
 		}
 		if err == nil {
-			err = c.hasEntry(&c.table.primary, binary.BigEndian.AppendUint64(nil, uint64(r.ID)), &row)
+			err = c.checkHasEntry(&c.table.primary, binary.BigEndian.AppendUint64(nil, uint64(r.ID)), &row)
 		}
 		c.report(err)
 	}
@@ -82,18 +82,18 @@ func (c *checker) orphans() {
 
 // checkEntries checks that each entry of a secondary index points to a row that has the entry's key
 // and is also in the primary index.
-func (c *checker) entries(ix *index) {
+func (c *checker) checkEntries(ix *index) {
 	for e := range c.walk(ix) {
-		row, ok := c.row(ix, e)
+		row, ok := c.loadVerifiedRow(ix, e)
 		if ok {
-			c.report(c.hasEntry(&c.table.primary, e.id, &row))
+			c.report(c.checkHasEntry(&c.table.primary, e.id, &row))
 		}
 	}
 }
 
 // loadVerifiedRow loads and verifies the row that an entry points to, and checks that it has the
 // entry's key.
-func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
+func (c *checker) loadVerifiedRow(ix *index, e entry) (row Row, ok bool) {
 	row, err := c.table.loadEntryRow(c.table.sections(c.tx), ix, e.key, e.id)
 	if err == nil {
 		err = row.Verify()
@@ -111,7 +111,7 @@ func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
 }
 
 // checkHasEntry checks that ix has an entry that points to row, whose encoded ID is id.
-func (c *checker) hasEntry(ix *index, id []byte, row *Row) error {
+func (c *checker) checkHasEntry(ix *index, id []byte, row *Row) error {
 	c.key = ix.appendKey(c.key[:0], row)
 	n := len(c.key)
 	if ix.allowsDuplicates() {
@@ -140,23 +140,23 @@ func (c *checker) indexError(ix *index, key []byte, reason string) error {
 // two entries point to the same row. If there are also as many entries as rows, every row has its
 // entry. When isConsistent returns false, Check finds the specific problems with lookups.
 func (c *checker) isConsistent() bool {
-	rows, valid := 0, true
-	if sections, ok := c.tx.Sections(c.table.rows); ok {
+	rowCount, valid := 0, true
+	if sections, ok := c.tx.Sections(c.table.sectionsName); ok {
 		for _, err := range sections.Rows() {
-			rows++
+			rowCount++
 			valid = valid && err == nil
 		}
 	}
-	valid = valid && c.isOneToOne(&c.table.primary, rows)
+	valid = valid && c.isOneToOne(&c.table.primary, rowCount)
 	for i := range c.table.indexes {
-		valid = valid && c.isOneToOne(&c.table.indexes[i], rows)
+		valid = valid && c.isOneToOne(&c.table.indexes[i], rowCount)
 	}
 	return valid
 }
 
 // isOneToOne reports whether ix has exactly rowCount entries, in strictly ascending order, each
 // pointing to a valid row with the entry's key.
-func (c *checker) isOneToOne(ix *index, rows int) bool {
+func (c *checker) isOneToOne(ix *index, rowCount int) bool {
 	verifier := batchVerifier{checker: c, index: ix, rows: c.table.sections(c.tx)}
 	verifier.batch = c.table.batchPool.Get().(*section.Batch)
 	defer c.table.batchPool.Put(verifier.batch)
@@ -170,7 +170,7 @@ func (c *checker) isOneToOne(ix *index, rows int) bool {
 		}
 	}
 	verifier.flush()
-	return !verifier.failed && verifier.entries == rows
+	return !verifier.failed && verifier.entryCount == rowCount
 }
 
 // batchVerifier verifies the entries of an index in batches, because fetching rows in batches is
@@ -181,12 +181,12 @@ type batchVerifier struct {
 	rows    section.View
 	batch   *section.Batch
 
-	last    []byte // key of the previous entry, including the row ID in a non-unique index
-	keys    []byte // concatenated keys of the entries in the batch
-	ends    [section.BatchMax]int
-	n       int // number of entries in the batch
-	entries int // total number of entries
-	failed  bool
+	last       []byte // key of the previous entry, including the row ID in a non-unique index
+	keys       []byte // concatenated keys of the entries in the batch
+	keyEnds    [section.BatchMax]int
+	batchLen   int // number of entries in the batch
+	entryCount int // total number of entries
+	failed     bool
 }
 
 func (v *batchVerifier) add(e entry) {
@@ -198,38 +198,38 @@ func (v *batchVerifier) add(e entry) {
 	if v.index.allowsDuplicates() {
 		v.checker.key = append(v.checker.key, e.id...)
 	}
-	if v.entries > 0 && bytes.Compare(v.checker.key, v.last) <= 0 {
+	if v.entryCount > 0 && bytes.Compare(v.checker.key, v.last) <= 0 {
 		v.failed = true
 	}
 	v.last = append(v.last[:0], v.checker.key...)
 	v.keys = append(v.keys, e.key...)
-	v.batch.IDs[v.n] = section.RowID(binary.BigEndian.Uint64(e.id))
-	v.ends[v.n] = len(v.keys)
-	v.n++
-	v.entries++
-	if v.n == v.rows.BatchSize() {
+	v.batch.IDs[v.batchLen] = section.RowID(binary.BigEndian.Uint64(e.id))
+	v.keyEnds[v.batchLen] = len(v.keys)
+	v.batchLen++
+	v.entryCount++
+	if v.batchLen == v.rows.BatchSize() {
 		v.flush()
 	}
 }
 
 // flush fetches and verifies the rows of the current batch, and empties it.
 func (v *batchVerifier) flush() {
-	got, err := v.rows.GetBatch(v.batch, v.n)
+	fetched, err := v.rows.GetBatch(v.batch, v.batchLen)
 	v.failed = v.failed || err != nil
-	from := 0
-	for i, b := range v.batch.Rows[:got] {
+	keyStart := 0
+	for i, b := range v.batch.Rows[:fetched] {
 		var row Row
 		if v.checker.table.parseRow(v.batch.IDs[i], b, &row) != nil || row.Verify() != nil {
 			v.failed = true
 			return
 		}
 		v.checker.key = v.index.appendKey(v.checker.key[:0], &row)
-		if !bytes.Equal(v.checker.key, v.keys[from:v.ends[i]]) {
+		if !bytes.Equal(v.checker.key, v.keys[keyStart:v.keyEnds[i]]) {
 			v.failed = true
 		}
-		from = v.ends[i]
+		keyStart = v.keyEnds[i]
 	}
-	v.n, v.keys = 0, v.keys[:0]
+	v.batchLen, v.keys = 0, v.keys[:0]
 }
 
 // entry is an entry of any kind of index: its key without the row ID, and the encoded row ID.

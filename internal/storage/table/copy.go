@@ -18,22 +18,22 @@ import (
 // the source, and that row's leading key leads to its ID in the copy. No per-row state is needed,
 // however large the table is, and every tree is filled in key order, which produces full pages.
 func (t *Table) Part() storage.Part {
-	p := &tableCopier{table: t, leading: &t.primary}
+	copier := &tableCopier{table: t, leading: &t.primary}
 	for i := range t.indexes {
 		// A Uint64 index usually follows the order of writes, so rows that were adjacent stay
 		// adjacent.
 		if t.indexes[i].Uint64 {
-			p.leading = &t.indexes[i]
+			copier.leading = &t.indexes[i]
 			break
 		}
 	}
-	p.order = append(p.order, p.leading)
+	copier.order = append(copier.order, copier.leading)
 	for _, ix := range t.allIndexes() {
-		if ix != p.leading {
-			p.order = append(p.order, ix)
+		if ix != copier.leading {
+			copier.order = append(copier.order, ix)
 		}
 	}
-	return p
+	return copier
 }
 
 // allIndexes returns all indexes, starting with the primary one.
@@ -47,17 +47,17 @@ func (t *Table) allIndexes() []*index {
 
 // tableCopier is the storage.Part of a table. It holds the progress of the copy between batches.
 type tableCopier struct {
-	table   *Table
-	leading *index
-	order   []*index // the leading index comes first
-	done    int      // number of indexes in order that are completely copied
-	last    []byte   // tree key of the last entry copied from the current index; nil before the first
-	key     []byte   // scratch buffer for keys
+	table       *Table
+	leading     *index
+	order       []*index // the leading index comes first
+	indexesDone int      // number of indexes in order that are completely copied
+	last        []byte   // tree key of the last entry copied from the current index; nil before the first
+	key         []byte   // scratch buffer for keys
 }
 
 // Names returns the names of the table's sections and index trees.
 func (c *tableCopier) Names() []string {
-	names := []string{c.table.rows}
+	names := []string{c.table.sectionsName}
 	for _, ix := range c.order {
 		names = append(names, ix.tree)
 	}
@@ -67,26 +67,26 @@ func (c *tableCopier) Names() []string {
 // Entries returns the total number of entries in all indexes.
 func (c *tableCopier) Entries(from storage.Tx) (n uint64) {
 	for _, ix := range c.order {
-		n += ix.entries(from)
+		n += ix.entryCount(from)
 	}
 	return n
 }
 
 // Copy copies index entries, and the rows of the leading index, until the batch is full.
 func (c *tableCopier) Copy(b *storage.Batch) (done bool, err error) {
-	for c.done < len(c.order) {
-		s, err := c.begin(b)
+	for c.indexesDone < len(c.order) {
+		copier, err := c.beginIndex(b)
 		if err != nil {
 			return false, err
 		}
-		ended, err := s.run()
+		ended, err := copier.run()
 		if err != nil {
-			return false, fmt.Errorf("index %q: %w", s.ix.Name, err)
+			return false, fmt.Errorf("index %q: %w", copier.ix.Name, err)
 		}
 		if !ended {
 			return false, nil
 		}
-		c.done++
+		c.indexesDone++
 		c.last = nil
 	}
 	return true, c.checkCounts(b.From)
@@ -97,7 +97,7 @@ func (c *tableCopier) Copy(b *storage.Batch) (done bool, err error) {
 func (c *tableCopier) checkCounts(from storage.Tx) error {
 	rows := c.table.sections(from).State().Rows
 	for _, ix := range c.order {
-		if n := ix.entries(from); n != rows {
+		if n := ix.entryCount(from); n != rows {
 			return &CorruptIndexError{
 				Table: c.table.schema.Name, Index: ix.Name, Reason: fmt.Sprintf("it has %d entries for %d rows", n, rows),
 			}
@@ -107,7 +107,7 @@ func (c *tableCopier) checkCounts(from storage.Tx) error {
 }
 
 // entryCount returns the number of entries in the index.
-func (ix *index) entries(tx storage.Tx) uint64 {
+func (ix *index) entryCount(tx storage.Tx) uint64 {
 	if ix.Uint64 {
 		tree, _ := tx.FixedTree(ix.tree)
 		return tree.Entries()
@@ -128,139 +128,139 @@ type indexCopier struct {
 
 // beginIndex opens the structures needed to copy the current index. It creates them in the
 // destination even if they will stay empty.
-func (c *tableCopier) begin(b *storage.Batch) (*indexCopier, error) {
-	s := &indexCopier{tableCopier: c, batch: b, ix: c.order[c.done], from: c.table.sections(b.From)}
+func (c *tableCopier) beginIndex(b *storage.Batch) (*indexCopier, error) {
+	copier := &indexCopier{tableCopier: c, batch: b, ix: c.order[c.indexesDone], from: c.table.sections(b.From)}
 	var err error
-	if s.to, err = b.To.WriteSections(c.table.rows); err != nil {
+	if copier.to, err = b.To.WriteSections(c.table.sectionsName); err != nil {
 		return nil, err
 	}
-	if s.ix.Uint64 {
-		s.tree.fixed, err = b.To.WriteFixedTree(s.ix.tree, rowIDBytes)
+	if copier.ix.Uint64 {
+		copier.tree.fixed, err = b.To.WriteFixedTree(copier.ix.tree, rowIDBytes)
 	} else {
-		s.tree.tree, err = b.To.WriteTree(s.ix.tree)
+		copier.tree.tree, err = b.To.WriteTree(copier.ix.tree)
 	}
-	return s, err
+	return copier, err
 }
 
 // run copies entries until the batch is full or the index ends. ended reports whether the index is
 // complete.
-func (i *indexCopier) run() (ended bool, err error) {
-	if i.ix.Uint64 {
-		return i.runFixed()
+func (ic *indexCopier) run() (ended bool, err error) {
+	if ic.ix.Uint64 {
+		return ic.runFixed()
 	}
-	tree, ok := i.batch.From.Tree(i.ix.tree)
+	tree, ok := ic.batch.From.Tree(ic.ix.tree)
 	if !ok {
 		return true, nil
 	}
-	c := tree.Cursor()
-	for ok := i.resume(&c); ok; ok = c.Next() {
-		key, id := i.ix.split(c.Key(), c.Value())
-		if err := i.copyEntry(key, id); err != nil {
+	cursor := tree.Cursor()
+	for ok := ic.resume(&cursor); ok; ok = cursor.Next() {
+		key, id := ic.ix.split(cursor.Key(), cursor.Value())
+		if err := ic.copyEntry(key, id); err != nil {
 			return false, err
 		}
-		if i.batch.Full() {
-			i.last = append(i.last[:0], c.Key()...)
+		if ic.batch.Full() {
+			ic.last = append(ic.last[:0], cursor.Key()...)
 			return false, nil
 		}
 	}
-	return true, c.Err()
+	return true, cursor.Err()
 }
 
 // resume positions cursor on the first entry that has not been copied yet, and reports whether
 // there is one.
-func (i *indexCopier) resume(c *btree.Cursor) bool {
-	if i.last == nil {
-		return c.First()
+func (ic *indexCopier) resume(cursor *btree.Cursor) bool {
+	if ic.last == nil {
+		return cursor.First()
 	}
-	return c.Seek(i.last) && c.Next()
+	return cursor.Seek(ic.last) && cursor.Next()
 }
 
 // runFixed implements run for an index stored in a fixed-size tree.
-func (i *indexCopier) runFixed() (ended bool, err error) {
-	tree, ok := i.batch.From.FixedTree(i.ix.tree)
+func (ic *indexCopier) runFixed() (ended bool, err error) {
+	tree, ok := ic.batch.From.FixedTree(ic.ix.tree)
 	if !ok {
 		return true, nil
 	}
 	var key [8]byte
-	c := tree.Cursor()
-	for ok := i.resumeFixed(&c); ok; ok = c.Next() {
-		binary.BigEndian.PutUint64(key[:], c.Key())
-		if err := i.copyEntry(key[:], c.Value()); err != nil {
+	cursor := tree.Cursor()
+	for ok := ic.resumeFixed(&cursor); ok; ok = cursor.Next() {
+		binary.BigEndian.PutUint64(key[:], cursor.Key())
+		if err := ic.copyEntry(key[:], cursor.Value()); err != nil {
 			return false, err
 		}
-		if i.batch.Full() {
-			i.last = append(i.last[:0], key[:]...)
+		if ic.batch.Full() {
+			ic.last = append(ic.last[:0], key[:]...)
 			return false, nil
 		}
 	}
-	return true, c.Err()
+	return true, cursor.Err()
 }
 
-func (i *indexCopier) resumeFixed(c *btree.FixedCursor) bool {
-	if i.last == nil {
-		return c.First()
+func (ic *indexCopier) resumeFixed(cursor *btree.FixedCursor) bool {
+	if ic.last == nil {
+		return cursor.First()
 	}
-	return c.Seek(binary.BigEndian.Uint64(i.last)) && c.Next()
+	return cursor.Seek(binary.BigEndian.Uint64(ic.last)) && cursor.Next()
 }
 
 // copyEntry copies the entry for key, which points to the source row with the encoded ID id.
-func (i *indexCopier) copyEntry(key, id []byte) error {
-	row, err := i.table.loadEntryRow(i.from, i.ix, key, id)
+func (ic *indexCopier) copyEntry(key, id []byte) error {
+	row, err := ic.table.loadEntryRow(ic.from, ic.ix, key, id)
 	if err != nil {
 		return err
 	}
-	if i.key = i.ix.appendKey(i.key[:0], &row); !bytes.Equal(i.key, key) {
-		return i.corrupt(key, "leads to a row of another key")
+	if ic.key = ic.ix.appendKey(ic.key[:0], &row); !bytes.Equal(ic.key, key) {
+		return ic.indexError(key, "leads to a row of another key")
 	}
 	var rowID section.RowID
-	if i.ix == i.leading {
-		rowID, err = i.copyRow(&row)
+	if ic.ix == ic.leading {
+		rowID, err = ic.copyRow(&row)
 	} else {
-		rowID, err = i.copiedRowID(&row)
+		rowID, err = ic.copiedRowID(&row)
 	}
 	if err != nil {
 		return err
 	}
-	i.batch.Count()
-	return i.put(key, rowID)
+	ic.batch.Count()
+	return ic.put(key, rowID)
 }
 
 // copyRow verifies row and inserts it into the destination.
-func (i *indexCopier) copyRow(row *Row) (section.RowID, error) {
+func (ic *indexCopier) copyRow(row *Row) (section.RowID, error) {
 	if err := row.Verify(); err != nil {
 		return 0, err
 	}
-	return i.to.Insert(row.Bytes())
+	return ic.to.Insert(row.Bytes())
 }
 
 // copiedRowID returns the ID that row received in the destination.
-func (i *indexCopier) copiedRowID(row *Row) (section.RowID, error) {
-	i.key = i.leading.appendKey(i.key[:0], row)
-	value, ok, err := i.leading.lookup(i.batch.To, i.key)
+func (ic *indexCopier) copiedRowID(row *Row) (section.RowID, error) {
+	ic.key = ic.leading.appendKey(ic.key[:0], row)
+	value, ok, err := ic.leading.lookup(ic.batch.To, ic.key)
 	if err != nil {
 		return 0, err
 	}
 	if !ok {
-		return 0, i.corrupt(i.key, "leads to a row that the leading index does not have")
+		return 0, ic.indexError(ic.key, "leads to a row that the leading index does not have")
 	}
-	return i.table.rowID(i.leading, i.key, value)
+	return ic.table.decodeRowID(ic.leading, ic.key, value)
 }
 
 // put adds the entry to the destination's index.
-func (i *indexCopier) put(key []byte, id section.RowID) error {
+func (ic *indexCopier) put(key []byte, id section.RowID) error {
 	var idBytes [rowIDBytes]byte
 	binary.BigEndian.PutUint64(idBytes[:], uint64(id))
 	switch {
-	case i.ix.Uint64:
-		return i.tree.fixed.Put(binary.BigEndian.Uint64(key), idBytes[:])
-	case i.ix.Unique:
-		return i.tree.tree.Put(key, idBytes[:])
+	case ic.ix.Uint64:
+		return ic.tree.fixed.Put(binary.BigEndian.Uint64(key), idBytes[:])
+	case ic.ix.Unique:
+		return ic.tree.tree.Put(key, idBytes[:])
 	default:
-		i.key = append(append(i.key[:0], key...), idBytes[:]...)
-		return i.tree.tree.Put(i.key, nil)
+		ic.key = append(append(ic.key[:0], key...), idBytes[:]...)
+		return ic.tree.tree.Put(ic.key, nil)
 	}
 }
 
-func (i *indexCopier) corrupt(key []byte, reason string) error {
-	return &CorruptIndexError{Table: i.table.schema.Name, Index: i.ix.Name, Key: bytes.Clone(key), Reason: reason}
+func (ic *indexCopier) indexError(key []byte, reason string) error {
+	return &CorruptIndexError{Table: ic.table.schema.Name, Index: ic.ix.Name, Key: bytes.Clone(key), Reason: reason}
 }

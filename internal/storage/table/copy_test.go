@@ -29,16 +29,16 @@ func copyInto(e *storagetest.Env, to *storage.Env, parts ...storage.Part) error 
 func TestPart_CopiesRowsAndIndexes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
-		c := &churn{Env: storagetest.NewEnv(t), table: newPeople(), random: rand.New(rand.NewPCG(seed, 1)), sizes: []int{0, 10, 300, 3000, 5000, 20_000}}
+		c := &churnTable{Env: storagetest.NewEnv(t), table: newPeople(), random: rand.New(rand.NewPCG(seed, 1)), sizes: []int{0, 10, 300, 3000, 5000, 20_000}}
 		defer c.MustClose(t)
 		c.add(t, rapid.IntRange(0, 300).Draw(t, "rows"))
 		c.removeHalf(t)
-		to := openSmall(t)
+		to := openSmallEnv(t)
 		defer to.MustClose(t)
 		if err := copyInto(c.Env, to.Env, newPeople().Part()); err != nil {
 			t.Fatal(err)
 		}
-		copied := &churn{Env: to, table: newPeople()}
+		copied := &churnTable{Env: to, table: newPeople()}
 		copied.check(t)
 		for _, index := range []string{byKey, byNumber, byTown, byName} {
 			wantSameRows(t, c, copied, index)
@@ -48,9 +48,9 @@ func TestPart_CopiesRowsAndIndexes(t *testing.T) {
 
 // wantSameRows compares all rows byte for byte. In a non-unique index, rows with equal keys have no
 // stable order, so only the counts are compared.
-func wantSameRows(t *rapid.T, a, b *churn, index string) {
+func wantSameRows(t *rapid.T, source, copied *churnTable, index string) {
 	t.Helper()
-	read := func(c *churn) (rows [][]byte) {
+	read := func(c *churnTable) (rows [][]byte) {
 		c.MustView(t, func(tx storage.Tx) {
 			for row, err := range c.table.Ascend(tx, index, nil) {
 				if err != nil {
@@ -61,15 +61,15 @@ func wantSameRows(t *rapid.T, a, b *churn, index string) {
 		})
 		return rows
 	}
-	x, y := read(a), read(b)
-	if len(x) != len(y) || len(x) != len(a.live) {
-		t.Fatalf("index %q: the source has %d rows and the copy %d, want %d in both", index, len(x), len(y), len(a.live))
+	want, got := read(source), read(copied)
+	if len(want) != len(got) || len(want) != len(source.live) {
+		t.Fatalf("index %q: the source has %d rows and the copy %d, want %d in both", index, len(want), len(got), len(source.live))
 	}
 	if index == byTown {
 		return
 	}
-	for i := range x {
-		if !bytes.Equal(x[i], y[i]) {
+	for i := range want {
+		if !bytes.Equal(want[i], got[i]) {
 			t.Fatalf("index %q: row %d differs", index, i)
 		}
 	}
@@ -77,7 +77,7 @@ func wantSameRows(t *rapid.T, a, b *churn, index string) {
 
 // openSmallEnv opens an environment with a low limit on unflushed bytes, so that a copy into it
 // uses small transactions.
-func openSmall(t rapid.TB) *storagetest.Env {
+func openSmallEnv(t rapid.TB) *storagetest.Env {
 	t.Helper()
 	opts := storagetest.InMemory()
 	opts.MaxUnflushedBytes = 24 << 20
@@ -88,31 +88,31 @@ func openSmall(t rapid.TB) *storagetest.Env {
 func TestPart_UsesPrimaryKeyAsLeadingIndex(t *testing.T) {
 	e := storagetest.NewEnv(t)
 	defer e.MustClose(t)
-	plain := func() *table.Table {
+	newPlainTable := func() *table.Table {
 		return table.New(table.Schema{
 			Name: "plain", Kind: 5, Fields: 2, Primary: table.Index{Name: "key", Fields: []int{0}},
 			Indexes: []table.Index{{Name: "town", Fields: []int{1}}},
 		})
 	}
 	e.MustUpdate(t, func(tx *storage.WriteTx) error {
-		return errors.Join(plain().Put(tx, fields("b", "x")), plain().Put(tx, fields("a", "y")), plain().Put(tx, fields("c", "x")))
+		return errors.Join(newPlainTable().Put(tx, byteFields("b", "x")), newPlainTable().Put(tx, byteFields("a", "y")), newPlainTable().Put(tx, byteFields("c", "x")))
 	})
-	to := openSmall(t)
+	to := openSmallEnv(t)
 	defer to.MustClose(t)
-	if err := copyInto(e, to.Env, plain().Part()); err != nil {
+	if err := copyInto(e, to.Env, newPlainTable().Part()); err != nil {
 		t.Fatal(err)
 	}
 	to.MustView(t, func(tx storage.Tx) {
-		for problem := range plain().Check(tx) {
+		for problem := range newPlainTable().Check(tx) {
 			t.Error(problem)
 		}
-		if n := plain().Count(tx); n != 3 {
+		if n := newPlainTable().Count(tx); n != 3 {
 			t.Errorf("Count = %d, want 3", n)
 		}
 	})
 }
 
-func fields(list ...string) (out [][]byte) {
+func byteFields(list ...string) (out [][]byte) {
 	for _, f := range list {
 		out = append(out, []byte(f))
 	}
@@ -121,19 +121,19 @@ func fields(list ...string) (out [][]byte) {
 
 // Copying an inconsistent table fails, rather than silently omitting data.
 func TestPart_RejectsCorruptTable(t *testing.T) {
-	f := func(name string, damage func(tx *storage.WriteTx) error) {
+	wantCopyError := func(name string, damage func(tx *storage.WriteTx) error) {
 		t.Helper()
-		c := &churn{Env: storagetest.NewEnv(t), table: newPeople(), random: rand.New(rand.NewPCG(1, 1)), sizes: []int{10}}
+		c := &churnTable{Env: storagetest.NewEnv(t), table: newPeople(), random: rand.New(rand.NewPCG(1, 1)), sizes: []int{10}}
 		defer c.MustClose(t)
 		c.add(t, 20)
 		c.MustUpdate(t, damage)
-		to := openSmall(t)
+		to := openSmallEnv(t)
 		defer to.MustClose(t)
 		if err := copyInto(c.Env, to.Env, newPeople().Part()); err == nil {
 			t.Errorf("%s: Copy succeeded, want an error", name)
 		}
 	}
-	f("an index lacks a row", func(tx *storage.WriteTx) error {
+	wantCopyError("an index lacks a row", func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("people.name")
 		if err != nil {
 			return err
@@ -143,7 +143,7 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 		_, err = tree.Delete(bytes.Clone(c.Key()))
 		return err
 	})
-	f("the leading index lacks a row", func(tx *storage.WriteTx) error {
+	wantCopyError("the leading index lacks a row", func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteFixedTree("people.number", 8)
 		if err != nil {
 			return err
@@ -151,7 +151,7 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 		_, err = tree.Delete(7)
 		return err
 	})
-	f("a row that no index has", func(tx *storage.WriteTx) error {
+	wantCopyError("a row that no index has", func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("people")
 		if err != nil {
 			return err
@@ -159,7 +159,7 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 		_, err = rows.Insert(row.Append(nil, 77, newPerson().fields()...))
 		return err
 	})
-	f("a malformed row", func(tx *storage.WriteTx) error {
+	wantCopyError("a malformed row", func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("people")
 		if err != nil {
 			return err
@@ -173,7 +173,7 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 		}
 		return nil
 	})
-	f("a row with a bad checksum", func(tx *storage.WriteTx) error {
+	wantCopyError("a row with a bad checksum", func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("people")
 		if err != nil {
 			return err

@@ -13,7 +13,7 @@ const countStride = 1024
 // CountPrefix counts the rows whose keys in the index start with prefix and are at least from. It
 // reads no rows. It stops once the count reaches limit, and may then return slightly more.
 func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, from []byte, limit int64) (int64, error) {
-	tree, ok := tx.Tree(t.mustFind(index).tree)
+	tree, ok := tx.Tree(t.mustFindIndex(index).tree)
 	if !ok {
 		return 0, nil
 	}

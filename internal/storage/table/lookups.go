@@ -39,9 +39,9 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 			count++
 		}
 	}
-	got, _ := t.sections(tx).GetBatch(&l.rows, count) // the caller's fallback to Get will report the error
-	l.rows.PrefetchRest(got)
-	for i, b := range l.rows.Rows[:got] {
+	fetched, _ := t.sections(tx).GetBatch(&l.rows, count) // the caller's fallback to Get will report the error
+	l.rows.PrefetchRest(fetched)
+	for i, b := range l.rows.Rows[:fetched] {
 		l.found[positions[i]] = b
 	}
 }

@@ -20,7 +20,7 @@ func (t *Table) Get(tx storage.Tx, key []byte) (Row, bool, error) {
 // GetBy returns the row with the given key in a unique index; "" names the primary index. It panics
 // if the index is not unique.
 func (t *Table) GetBy(tx storage.Tx, index string, key []byte) (Row, bool, error) {
-	ix := t.mustFind(index)
+	ix := t.mustFindIndex(index)
 	invariant.Assert(!ix.allowsDuplicates(), "table %q: GetBy with the non-unique index %q", t.schema.Name, index)
 	return t.get(tx, ix, key)
 }
@@ -39,11 +39,11 @@ func (t *Table) get(tx storage.Tx, ix *index, key []byte) (row Row, ok bool, err
 	if err != nil || !ok {
 		return Row{}, false, err
 	}
-	id, err := t.rowID(ix, key, value)
+	id, err := t.decodeRowID(ix, key, value)
 	if err != nil {
 		return Row{}, false, err
 	}
-	if err := t.load(t.sections(tx), id, &row); err != nil {
+	if err := t.loadRow(t.sections(tx), id, &row); err != nil {
 		return Row{}, false, err
 	}
 	return row, true, nil
@@ -76,7 +76,7 @@ func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err e
 
 // sections returns a read-only view of the table's rows.
 func (t *Table) sections(tx storage.Tx) section.View {
-	rows, ok := tx.Sections(t.rows)
+	rows, ok := tx.Sections(t.sectionsName)
 	if !ok {
 		return section.NewView(missingSections{table: t.schema.Name}, section.State{})
 	}
@@ -93,7 +93,7 @@ func (s missingSections) Page(storage.PageNo) ([]byte, error) {
 }
 
 // loadRow sets row to the row with the given ID.
-func (t *Table) load(rows section.View, id section.RowID, row *Row) error {
+func (t *Table) loadRow(rows section.View, id section.RowID, row *Row) error {
 	b, err := rows.Get(id)
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (t *Table) parseRow(id section.RowID, b []byte, row *Row) error {
 }
 
 // decodeRowID decodes value, the row ID that ix stores for key.
-func (t *Table) rowID(ix *index, key, value []byte) (section.RowID, error) {
+func (t *Table) decodeRowID(ix *index, key, value []byte) (section.RowID, error) {
 	if len(value) != rowIDBytes {
 		return 0, t.badRowIDError(ix, key)
 	}
@@ -139,7 +139,7 @@ func (ix *index) appendKey(dst []byte, row *Row) []byte {
 
 // findIndex returns the index with the given name, or nil if there is none. "" names the primary
 // index.
-func (t *Table) find(name string) *index {
+func (t *Table) findIndex(name string) *index {
 	if name == "" || name == t.primary.Name {
 		return &t.primary
 	}
@@ -151,8 +151,8 @@ func (t *Table) find(name string) *index {
 	return nil
 }
 
-func (t *Table) mustFind(name string) *index {
-	ix := t.find(name)
+func (t *Table) mustFindIndex(name string) *index {
+	ix := t.findIndex(name)
 	invariant.Assert(ix != nil, "table %q has no index %q", t.schema.Name, name)
 	return ix
 }

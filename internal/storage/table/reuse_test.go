@@ -17,7 +17,7 @@ import (
 
 // churnTable is a table whose rows are repeatedly replaced by others with the same size
 // distribution.
-type churn struct {
+type churnTable struct {
 	*storagetest.Env
 	table    *table.Table
 	random   *rand.Rand
@@ -26,7 +26,7 @@ type churn struct {
 	live     []person
 }
 
-func (c *churn) add(t rapid.TB, n int) {
+func (c *churnTable) add(t rapid.TB, n int) {
 	t.Helper()
 	for chunk := range slices.Chunk(make([]struct{}, n), 200) {
 		c.MustUpdate(t, func(tx *storage.WriteTx) error {
@@ -47,7 +47,7 @@ func (c *churn) add(t rapid.TB, n int) {
 }
 
 // removeHalf deletes a random half of the rows.
-func (c *churn) removeHalf(t rapid.TB) {
+func (c *churnTable) removeHalf(t rapid.TB) {
 	t.Helper()
 	c.random.Shuffle(len(c.live), func(i, j int) { c.live[i], c.live[j] = c.live[j], c.live[i] })
 	half := len(c.live) / 2
@@ -64,7 +64,7 @@ func (c *churn) removeHalf(t rapid.TB) {
 	c.live = c.live[:half]
 }
 
-func (c *churn) check(t rapid.TB) {
+func (c *churnTable) check(t rapid.TB) {
 	t.Helper()
 	c.MustView(t, func(tx storage.Tx) {
 		for problem := range storage.Check(tx) {
@@ -86,17 +86,17 @@ func TestTable_ReusesFreedSpace(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sizes := rapid.SliceOfN(rapid.OneOf(rapid.IntRange(0, 300), rapid.IntRange(0, 4000), rapid.IntRange(0, 40_000)), 1, 5).Draw(t, "sizes")
 		seed := rapid.Uint64().Draw(t, "seed")
-		c := &churn{Env: storagetest.NewEnv(t), table: newPeople(), random: rand.New(rand.NewPCG(seed, 1)), sizes: sizes}
+		c := &churnTable{Env: storagetest.NewEnv(t), table: newPeople(), random: rand.New(rand.NewPCG(seed, 1)), sizes: sizes}
 		defer c.MustClose(t)
 		c.add(t, 1000)
-		first := c.Stats().UsedPages
+		initialPages := c.Stats().UsedPages
 		for range 6 {
 			c.removeHalf(t)
 			c.add(t, 500)
 		}
 		const sectionPagesMax = 512
-		if last := c.Stats().UsedPages; last > first*3/2+min(first, sectionPagesMax) {
-			t.Errorf("%d pages at first, %d after six rounds, want at most 1.5 times as many plus one section", first, last)
+		if finalPages := c.Stats().UsedPages; finalPages > initialPages*3/2+min(initialPages, sectionPagesMax) {
+			t.Errorf("%d pages at first, %d after six rounds, want at most 1.5 times as many plus one section", initialPages, finalPages)
 		}
 		c.check(t)
 	})

@@ -17,12 +17,12 @@ import (
 //
 // In a write transaction, the table must not be modified during the iteration.
 func (t *Table) Ascend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFind(index), scanSpec{from: from})
+	return t.scan(tx, t.mustFindIndex(index), scanSpec{from: from})
 }
 
 // AscendPrefix is like Ascend, for the rows whose keys start with prefix.
 func (t *Table) AscendPrefix(tx storage.Tx, index string, prefix []byte) iter.Seq2[Row, error] {
-	ix := t.mustFind(index)
+	ix := t.mustFindIndex(index)
 	invariant.Assert(!ix.Uint64, "table %q: prefix of a number in index %q", t.schema.Name, index)
 	return t.scan(tx, ix, scanSpec{from: prefix, prefix: prefix})
 }
@@ -31,13 +31,13 @@ func (t *Table) AscendPrefix(tx storage.Tx, index string, prefix []byte) iter.Se
 // from, or with the last row if from is nil. In a non-unique index, it includes all rows whose key
 // equals from.
 func (t *Table) Descend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFind(index), scanSpec{from: from, descending: true})
+	return t.scan(tx, t.mustFindIndex(index), scanSpec{from: from, descending: true})
 }
 
 // DescendPast is like Descend, but omits the first skip rows. It skips their index entries without
 // reading the rows.
 func (t *Table) DescendPast(tx storage.Tx, index string, from []byte, skip int) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFind(index), scanSpec{from: from, descending: true, skip: skip})
+	return t.scan(tx, t.mustFindIndex(index), scanSpec{from: from, descending: true, skip: skip})
 }
 
 // scanSpec describes the range and direction of an index scan.
@@ -48,37 +48,37 @@ type scanSpec struct {
 	skip       int // number of entries to skip at the start
 }
 
-func (t *Table) scan(tx storage.Tx, ix *index, s scanSpec) iter.Seq2[Row, error] {
+func (t *Table) scan(tx storage.Tx, ix *index, spec scanSpec) iter.Seq2[Row, error] {
 	if ix.Uint64 {
-		return t.scanFixed(tx, ix, s)
+		return t.scanFixed(tx, ix, spec)
 	}
-	return t.scanTree(tx, ix, s)
+	return t.scanTree(tx, ix, spec)
 }
 
 // scanTree scans an index that is stored in a B+tree.
-func (t *Table) scanTree(tx storage.Tx, ix *index, s scanSpec) iter.Seq2[Row, error] {
+func (t *Table) scanTree(tx storage.Tx, ix *index, spec scanSpec) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		tree, ok := tx.Tree(ix.tree)
 		if !ok {
 			return
 		}
 		c := tree.Cursor()
-		more := s.seek(ix, &c) && (s.skip == 0 || c.Skip(s.skip, s.direction()))
+		more := spec.seek(ix, &c) && (spec.skip == 0 || c.Skip(spec.skip, spec.direction()))
 		var entries [section.BatchMax]btree.Pair
 		t.yieldRows(t.sections(tx), yield, func(ids []section.RowID) (n int, err error) {
 			for n < len(ids) && more {
-				for _, e := range entries[:c.NextBatch(entries[:len(ids)-n], s.direction())] {
+				for _, e := range entries[:c.NextBatch(entries[:len(ids)-n], spec.direction())] {
 					key, value := ix.split(e.Key, e.Value)
-					if len(s.prefix) > 0 && !bytes.HasPrefix(key, s.prefix) {
+					if len(spec.prefix) > 0 && !bytes.HasPrefix(key, spec.prefix) {
 						more = false
 						return n, nil
 					}
-					if ids[n], err = t.rowID(ix, key, value); err != nil {
+					if ids[n], err = t.decodeRowID(ix, key, value); err != nil {
 						return n, err
 					}
 					n++
 				}
-				more = s.step(&c)
+				more = spec.step(&c)
 			}
 			return n, c.Err()
 		})
@@ -136,16 +136,16 @@ func (ix *index) split(key, value []byte) (indexKey, id []byte) {
 }
 
 // scanFixed scans an index that is stored in a fixed-size tree.
-func (t *Table) scanFixed(tx storage.Tx, ix *index, s scanSpec) iter.Seq2[Row, error] {
+func (t *Table) scanFixed(tx storage.Tx, ix *index, spec scanSpec) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		tree, ok := tx.FixedTree(ix.tree)
 		if !ok {
 			return
 		}
 		c := tree.Cursor()
-		more := s.seekFixed(&c) && (s.skip == 0 || c.Skip(s.skip, s.direction()))
+		more := spec.seekFixed(&c) && (spec.skip == 0 || c.Skip(spec.skip, spec.direction()))
 		t.yieldRows(t.sections(tx), yield, func(ids []section.RowID) (n int, err error) {
-			for ; n < len(ids) && more; more = s.stepFixed(&c) {
+			for ; n < len(ids) && more; more = spec.stepFixed(&c) {
 				value := c.Value()
 				if len(value) != rowIDBytes {
 					return n, t.badRowIDError(ix, binary.BigEndian.AppendUint64(nil, c.Key()))
@@ -183,9 +183,9 @@ func (s *scanSpec) stepFixed(c *btree.FixedCursor) bool {
 
 // loadEntryRow returns the row that an entry of ix points to.
 func (t *Table) loadEntryRow(rows section.View, ix *index, key, value []byte) (row Row, err error) {
-	id, err := t.rowID(ix, key, value)
+	id, err := t.decodeRowID(ix, key, value)
 	if err == nil {
-		err = t.load(rows, id, &row)
+		err = t.loadRow(rows, id, &row)
 	}
 	return row, err
 }

@@ -53,9 +53,9 @@ type index struct {
 
 // impliesUnique reports whether the key of def contains all fields of a unique index that t already
 // has.
-func (t *Table) impliesUnique(in Index) bool {
+func (t *Table) impliesUnique(def Index) bool {
 	for _, ix := range append([]index{t.primary}, t.indexes...) {
-		if !ix.allowsDuplicates() && !slices.ContainsFunc(ix.Fields, func(f int) bool { return !slices.Contains(in.Fields, f) }) {
+		if !ix.allowsDuplicates() && !slices.ContainsFunc(ix.Fields, func(f int) bool { return !slices.Contains(def.Fields, f) }) {
 			return true
 		}
 	}
@@ -67,13 +67,13 @@ func (t *Table) impliesUnique(in Index) bool {
 func (ix *index) allowsDuplicates() bool { return !ix.Unique && !ix.Uint64 }
 
 // newIndex validates def and derives the name of its tree.
-func newIndex(s Schema, in Index) index {
-	where := fmt.Sprintf("table %q, index %q", s.Name, in.Name)
-	invariant.Assert(in.Name != "", "%s: an index needs a name", where)
-	invariant.Assert(len(in.Fields) > 0, "%s: an index needs fields", where)
-	invariant.Assert(!in.Uint64 || len(in.Fields) == 1, "%s: a Uint64 index has one field", where)
-	for _, f := range in.Fields {
+func newIndex(s Schema, def Index) index {
+	where := fmt.Sprintf("table %q, index %q", s.Name, def.Name)
+	invariant.Assert(def.Name != "", "%s: an index needs a name", where)
+	invariant.Assert(len(def.Fields) > 0, "%s: an index needs fields", where)
+	invariant.Assert(!def.Uint64 || len(def.Fields) == 1, "%s: a Uint64 index has one field", where)
+	for _, f := range def.Fields {
 		invariant.Assert(f >= 0 && f < s.Fields, "%s: no field %d", where, f)
 	}
-	return index{Index: in, tree: s.Name + "." + in.Name}
+	return index{Index: def, tree: s.Name + "." + def.Name}
 }

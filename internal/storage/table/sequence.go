@@ -21,7 +21,7 @@ type Sequence struct {
 
 // Sequence returns a Sequence of the rows whose keys in a Uint64 index are at least from.
 func (t *Table) Sequence(tx storage.Tx, index string, from uint64) (s Sequence, err error) {
-	s.table, s.index = t, t.mustFind(index)
+	s.table, s.index = t, t.mustFindIndex(index)
 	tree, ok := tx.FixedTree(s.index.tree)
 	if !ok {
 		return s, nil
@@ -46,12 +46,12 @@ func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) 
 	var keys [section.BatchMax]uint64 // keys of the batch being yielded
 	i := 0
 	more = true
-	each := func(row Row, err error) bool {
+	yieldWithKey := func(row Row, err error) bool {
 		more = yield(keys[min(i, len(keys)-1)], row, err) && err == nil
 		i++
 		return more
 	}
-	s.table.yieldRows(s.rows, each, func(ids []section.RowID) (n int, err error) {
+	s.table.yieldRows(s.rows, yieldWithKey, func(ids []section.RowID) (n int, err error) {
 		for i = 0; n < len(ids) && s.cursor.Valid() && s.cursor.Key() <= last; s.cursor.Next() {
 			value := s.cursor.Value()
 			if len(value) != rowIDBytes {
@@ -68,7 +68,7 @@ func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) 
 // CountFrom counts the rows whose keys in a Uint64 index are at least from. It reads only the
 // index, about one page per few hundred rows.
 func (t *Table) CountFrom(tx storage.Tx, index string, from uint64) (int64, error) {
-	tree, ok := tx.FixedTree(t.mustFind(index).tree)
+	tree, ok := tx.FixedTree(t.mustFindIndex(index).tree)
 	if !ok {
 		return 0, nil
 	}

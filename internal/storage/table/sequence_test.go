@@ -38,10 +38,10 @@ func TestSequence_MatchesAscend(t *testing.T) {
 				last := next + rapid.Uint64Range(0, 150).Draw(t, "piece")
 				if !s.Take(last, func(key uint64, row table.Row, err error) bool {
 					must(t, err)
-					if p := personOf(row); p.number != key || key > last {
+					if p := decodePerson(row); p.number != key || key > last {
 						t.Fatalf("the row with number %d was yielded with key %d, want its own number and at most %d", p.number, key, last)
 					}
-					got = append(got, personOf(row))
+					got = append(got, decodePerson(row))
 					return true
 				}) {
 					t.Fatal("the sequence ended early")

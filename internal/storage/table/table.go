@@ -16,12 +16,12 @@ import (
 // Table is a schema together with scratch memory for writes. It holds no data: the rows are in the
 // environment of the transaction passed to each method.
 type Table struct {
-	schema     Schema
-	rows       string // name of the rows' sections in the environment
-	primary    index
-	indexes    []index
-	writeState writeOp   // reused by the single writer
-	batchPool  sync.Pool // holds *section.Batch values for scans
+	schema       Schema
+	sectionsName string // name of the rows' sections in the environment
+	primary      index
+	indexes      []index
+	writeState   writeOp   // reused by the single writer
+	batchPool    sync.Pool // holds *section.Batch values for scans
 }
 
 // New returns a Table with schema s. It panics if the schema is invalid.
@@ -29,13 +29,13 @@ func New(s Schema) *Table {
 	invariant.Assert(s.Name != "", "a table needs a name")
 	invariant.Assert(s.Fields >= 1 && s.Fields <= FieldsMax, "table %q with %d fields", s.Name, s.Fields)
 	s.Primary.Unique = true
-	t := &Table{schema: s, rows: s.Name, primary: newIndex(s, s.Primary)}
+	t := &Table{schema: s, sectionsName: s.Name, primary: newIndex(s, s.Primary)}
 	t.batchPool.New = func() any { return new(section.Batch) }
 	invariant.Assert(!s.Primary.Uint64, "table %q: the primary index is a B+tree", s.Name)
-	for _, in := range s.Indexes {
-		invariant.Assert(t.find(in.Name) == nil, "table %q: two indexes are called %q", s.Name, in.Name)
-		ix := newIndex(s, in)
-		ix.uniqueImplied = t.impliesUnique(in)
+	for _, def := range s.Indexes {
+		invariant.Assert(t.findIndex(def.Name) == nil, "table %q: two indexes are called %q", s.Name, def.Name)
+		ix := newIndex(s, def)
+		ix.uniqueImplied = t.impliesUnique(def)
 		t.indexes = append(t.indexes, ix)
 	}
 	t.writeState = writeOp{table: t, trees: make([]indexTree, len(t.indexes))}
@@ -44,7 +44,7 @@ func New(s Schema) *Table {
 
 // Structures returns the names of the sections and trees that store the table in an environment.
 func (t *Table) Structures() []string {
-	names := []string{t.rows, t.primary.tree}
+	names := []string{t.sectionsName, t.primary.tree}
 	for _, ix := range t.indexes {
 		names = append(names, ix.tree)
 	}
@@ -73,7 +73,7 @@ func (t *Table) Insert(tx *storage.WriteTx, fields [][]byte) error {
 	w.buildKeys(fields)
 	if invariant.Enabled {
 		w.findOld()
-		invariant.Assert(!w.replaces, "table %q: Insert of a key that has a row", t.schema.Name)
+		invariant.Assert(!w.rowExists, "table %q: Insert of a key that has a row", t.schema.Name)
 	}
 	w.store()
 	return w.finish()
@@ -90,7 +90,7 @@ func (t *Table) Delete(tx *storage.WriteTx, key []byte) (bool, error) {
 	w.deleteIndexes()
 	w.deletePrimary()
 	w.deleteRow()
-	return w.replaces, w.finish()
+	return w.rowExists, w.finish()
 }
 
 // writeOp is the state of a Put or Delete in progress. Each step does nothing once err is set. The
@@ -107,8 +107,8 @@ type writeOp struct {
 	idBytes [rowIDBytes]byte // id in the encoding that the trees store
 	oldID   section.RowID
 	// rowExists is true if a row with the same primary key exists. oldID is then its ID.
-	replaces bool
-	err      error
+	rowExists bool
+	err       error
 }
 
 // indexTree is the state of one index during a write. Exactly one of tree and fixed is set.
@@ -121,8 +121,8 @@ type indexTree struct {
 // startWrite opens the table's sections and trees in tx, which creates them on the first write.
 func (t *Table) startWrite(tx *storage.WriteTx) *writeOp {
 	w := &t.writeState
-	w.row, w.keyBuf, w.replaces, w.err = w.row[:0], w.keyBuf[:0], false, nil
-	w.rows, w.err = tx.WriteSections(t.rows)
+	w.row, w.keyBuf, w.rowExists, w.err = w.row[:0], w.keyBuf[:0], false, nil
+	w.rows, w.err = tx.WriteSections(t.sectionsName)
 	if w.err == nil {
 		w.primary, w.err = tx.WriteTree(t.primary.tree)
 	}
@@ -207,15 +207,15 @@ func (w *writeOp) findOld() {
 		w.err = err
 		return
 	}
-	w.oldID, w.err = w.table.rowID(&w.table.primary, w.key, value)
+	w.oldID, w.err = w.table.decodeRowID(&w.table.primary, w.key, value)
 	if w.err != nil {
 		return
 	}
 	var old Row
-	if w.err = w.table.load(w.rows.View, w.oldID, &old); w.err != nil {
+	if w.err = w.table.loadRow(w.rows.View, w.oldID, &old); w.err != nil {
 		return
 	}
-	w.replaces = true
+	w.rowExists = true
 	for i := range w.table.indexes {
 		w.trees[i].oldKey = w.copyKey(&w.table.indexes[i], &old)
 	}
@@ -239,16 +239,16 @@ func (w *writeOp) store() {
 // checkUnique fails the write if another row has the same key in a unique index.
 func (w *writeOp) checkUnique() {
 	for i := range w.trees {
-		ix, t := &w.table.indexes[i], &w.trees[i]
+		ix, tree := &w.table.indexes[i], &w.trees[i]
 		if w.err != nil {
 			return
 		}
-		if ix.allowsDuplicates() || ix.uniqueImplied || w.replaces && bytes.Equal(t.key, t.oldKey) {
+		if ix.allowsDuplicates() || ix.uniqueImplied || w.rowExists && bytes.Equal(tree.key, tree.oldKey) {
 			continue
 		}
-		exists, err := t.has(t.key)
+		exists, err := tree.has(tree.key)
 		if err == nil && exists {
-			err = &DuplicateKeyError{Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(t.key)}
+			err = &DuplicateKeyError{Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(tree.key)}
 		}
 		w.err = err
 	}
@@ -259,7 +259,7 @@ func (w *writeOp) putRow() {
 	if w.err != nil {
 		return
 	}
-	if w.replaces {
+	if w.rowExists {
 		w.id, w.err = w.rows.Replace(w.oldID, w.row)
 	} else {
 		w.id, w.err = w.rows.Insert(w.row)
@@ -271,7 +271,7 @@ func (w *writeOp) putRow() {
 }
 
 func (w *writeOp) putPrimary() {
-	if w.err == nil && !(w.replaces && w.id == w.oldID) {
+	if w.err == nil && !(w.rowExists && w.id == w.oldID) {
 		w.err = w.primary.Put(w.key, w.idBytes[:])
 	}
 }
@@ -279,50 +279,50 @@ func (w *writeOp) putPrimary() {
 // putIndexes updates every secondary index from the old row to the new one.
 func (w *writeOp) putIndexes() {
 	for i := range w.trees {
-		ix, t := &w.table.indexes[i], &w.trees[i]
-		same := w.replaces && bytes.Equal(t.key, t.oldKey)
-		if w.err != nil || same && w.id == w.oldID {
+		ix, tree := &w.table.indexes[i], &w.trees[i]
+		sameKey := w.rowExists && bytes.Equal(tree.key, tree.oldKey)
+		if w.err != nil || sameKey && w.id == w.oldID {
 			continue
 		}
-		if w.replaces && (!same || ix.allowsDuplicates()) {
-			w.removeEntry(ix, t)
+		if w.rowExists && (!sameKey || ix.allowsDuplicates()) {
+			w.removeEntry(ix, tree)
 		}
-		w.putEntry(ix, t)
+		w.putEntry(ix, tree)
 	}
 }
 
 // putEntry adds an entry from tree's new key to the new row.
-func (w *writeOp) putEntry(ix *index, t *indexTree) {
+func (w *writeOp) putEntry(ix *index, tree *indexTree) {
 	if w.err != nil {
 		return
 	}
 	switch {
 	case ix.Uint64:
-		w.err = t.fixed.Put(binary.BigEndian.Uint64(t.key), w.idBytes[:])
+		w.err = tree.fixed.Put(binary.BigEndian.Uint64(tree.key), w.idBytes[:])
 	case ix.Unique:
-		w.err = t.tree.Put(t.key, w.idBytes[:])
+		w.err = tree.tree.Put(tree.key, w.idBytes[:])
 	default:
-		w.err = t.tree.Put(w.keyWithRowID(t.key, w.id), nil)
+		w.err = tree.tree.Put(w.keyWithRowID(tree.key, w.id), nil)
 	}
 }
 
 // removeEntry removes the old row's entry from tree.
-func (w *writeOp) removeEntry(ix *index, t *indexTree) {
+func (w *writeOp) removeEntry(ix *index, tree *indexTree) {
 	if w.err != nil {
 		return
 	}
 	var found bool
 	switch {
 	case ix.Uint64:
-		found, w.err = t.fixed.Delete(binary.BigEndian.Uint64(t.oldKey))
+		found, w.err = tree.fixed.Delete(binary.BigEndian.Uint64(tree.oldKey))
 	case ix.Unique:
-		found, w.err = t.tree.Delete(t.oldKey)
+		found, w.err = tree.tree.Delete(tree.oldKey)
 	default:
-		found, w.err = t.tree.Delete(w.keyWithRowID(t.oldKey, w.oldID))
+		found, w.err = tree.tree.Delete(w.keyWithRowID(tree.oldKey, w.oldID))
 	}
 	if w.err == nil && !found {
 		w.err = &CorruptIndexError{
-			Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(t.oldKey), Reason: "the row's entry is missing",
+			Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(tree.oldKey), Reason: "the row's entry is missing",
 		}
 	}
 }
@@ -336,7 +336,7 @@ func (w *writeOp) keyWithRowID(key []byte, id section.RowID) []byte {
 }
 
 func (w *writeOp) deleteIndexes() {
-	if !w.replaces {
+	if !w.rowExists {
 		return
 	}
 	for i := range w.trees {
@@ -345,13 +345,13 @@ func (w *writeOp) deleteIndexes() {
 }
 
 func (w *writeOp) deletePrimary() {
-	if w.err == nil && w.replaces {
+	if w.err == nil && w.rowExists {
 		_, w.err = w.primary.Delete(w.key)
 	}
 }
 
 func (w *writeOp) deleteRow() {
-	if w.err == nil && w.replaces {
+	if w.err == nil && w.rowExists {
 		w.err = w.rows.Delete(w.oldID)
 	}
 }

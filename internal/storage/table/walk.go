@@ -23,7 +23,7 @@ import (
 // rows. The sequence stops at the first error, which is a *storage.ClosedError if the environment
 // is closed.
 func (t *Table) Walk(tx *storage.ReadTx, index string, from []byte) iter.Seq2[Row, error] {
-	ix := t.mustFind(index)
+	ix := t.mustFindIndex(index)
 	invariant.Assert(!ix.allowsDuplicates(), "table %q: Walk by the non-unique index %q", t.schema.Name, index)
 	return func(yield func(Row, error) bool) {
 		for next := from; ; {

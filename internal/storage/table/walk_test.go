@@ -21,7 +21,7 @@ func newWalkTable() *table.Table {
 	})
 }
 
-func openWithPulse(t rapid.TB, pulseBytes int64) *storagetest.Env {
+func openWithPulseBytes(t rapid.TB, pulseBytes int64) *storagetest.Env {
 	t.Helper()
 	opts := storagetest.InMemory()
 	opts.PulseBytes = pulseBytes
@@ -39,7 +39,7 @@ func putNumber(t rapid.TB, env *storagetest.Env, rows *table.Table, name string,
 // renews its transaction.
 func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		env, rows := openWithPulse(t, int64(rapid.IntRange(1, 3000).Draw(t, "pulse"))), newWalkTable()
+		env, rows := openWithPulseBytes(t, int64(rapid.IntRange(1, 3000).Draw(t, "pulse"))), newWalkTable()
 		defer env.MustClose(t)
 		unseen := map[string]bool{}
 		for i := range rapid.IntRange(0, 60).Draw(t, "rows") {
@@ -55,7 +55,7 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer tx.Close()
-		first, previous := tx.ID(), ""
+		startTx, previous := tx.ID(), ""
 		for row, err := range rows.Walk(tx, index, nil) {
 			if err != nil {
 				t.Fatal(err)
@@ -77,7 +77,7 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 		if len(unseen) > 0 {
 			t.Fatalf("Walk did not yield the unchanged rows %v", unseen)
 		}
-		if env.Stats().Tx > first+20 && tx.ID() == first && env.Stats().UsedPages > 0 {
+		if env.Stats().Tx > startTx+20 && tx.ID() == startTx && env.Stats().UsedPages > 0 {
 			t.Log("the walk never renewed its transaction") // PulseBytes was large
 		}
 	})
@@ -86,8 +86,8 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 // With a small PulseBytes, the walk's snapshot keeps up with new commits, so the data file can
 // advance. With a large one, the snapshot stays where it was.
 func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
-	for pulse, wantMove := range map[int64]bool{1 << 10: true, 1 << 30: false} {
-		env, rows := openWithPulse(t, pulse), newWalkTable()
+	for pulse, wantRenewed := range map[int64]bool{1 << 10: true, 1 << 30: false} {
+		env, rows := openWithPulseBytes(t, pulse), newWalkTable()
 		for i := range 200 {
 			putNumber(t, env, rows, fmt.Sprintf("%03d", i), uint64(i))
 		}
@@ -106,8 +106,8 @@ func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 			}
 		}
 		behind := env.Stats().Tx - tx.ID()
-		if moved := tx.ID() > start; moved != wantMove || moved && behind > 20 {
-			t.Errorf("PulseBytes %d: renewed = %v, %d transactions behind; want a renewal only for the small value, and then at most 20 behind", pulse, moved, behind)
+		if renewed := tx.ID() > start; renewed != wantRenewed || renewed && behind > 20 {
+			t.Errorf("PulseBytes %d: renewed = %v, %d transactions behind; want a renewal only for the small value, and then at most 20 behind", pulse, renewed, behind)
 		}
 		tx.Close()
 		env.MustClose(t)
@@ -117,7 +117,7 @@ func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 // After a row with the longest possible key, the resume key is longer than any key that can be
 // stored.
 func TestWalk_ResumesAfterLongestKey(t *testing.T) {
-	env, rows := openWithPulse(t, 1), newWalkTable()
+	env, rows := openWithPulseBytes(t, 1), newWalkTable()
 	defer env.MustClose(t)
 	long := string(make([]byte, table.KeyBytesMax))
 	putNumber(t, env, rows, long, 1)

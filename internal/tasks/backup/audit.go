@@ -14,28 +14,28 @@ import (
 // audit lists the target to check that it still has the log files and backups that were uploaded,
 // and records a gap if some are missing.
 func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
-	began, upTo := time.Now(), s.position.Tx
+	began, startTx := time.Now(), s.position.Tx
 	listing, err := s.listWhileSending(ctx, hold)
 	if err != nil {
 		return err
 	}
-	s.r.mu.Lock()
-	defer s.r.mu.Unlock()
+	s.runner.mu.Lock()
+	defer s.runner.mu.Unlock()
 	if !s.isConnected() {
 		return nil
 	}
 	// Ignore the files that were uploaded while the listing ran, because it may lack any of them.
-	if log := listing.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > upTo {
-		log.Files = slices.DeleteFunc(log.Files, func(f archive.LogFile) bool { return f.First > upTo })
-		listing.analyze(s.d.state.Damaged)
+	if log := listing.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > startTx {
+		log.Files = slices.DeleteFunc(log.Files, func(f archive.LogFile) bool { return f.First > startTx })
+		listing.analyze(s.dest.state.Damaged)
 	}
-	after, gap := listing.log.after, listing.log.gap
+	contiguousAfter, gap := listing.log.after, listing.log.gap
 	if listing.log.end < s.auditedTx && s.contiguousAfter < s.auditedTx {
-		after, gap = s.position.Tx, nil
+		contiguousAfter, gap = s.position.Tx, nil
 	}
-	if after > s.contiguousAfter {
-		if s.contiguousAfter = after; gap == nil && !s.isRestorable() && s.d.base != nil {
-			gap = &Gap{AfterTx: s.d.base.end.Tx, From: s.d.base.time, Reason: reasonLogMissing}
+	if contiguousAfter > s.contiguousAfter {
+		if s.contiguousAfter = contiguousAfter; gap == nil && !s.isRestorable() && s.dest.base != nil {
+			gap = &Gap{AfterTx: s.dest.base.end.Tx, From: s.dest.base.time, Reason: reasonLogMissing}
 		}
 		if gap != nil {
 			s.recordGap(*gap)
@@ -58,7 +58,7 @@ func (s *shipper) listWhileSending(ctx context.Context, hold *storage.LogHold) (
 	timeline := s.timeline
 	wg.Go(func() {
 		defer stop()
-		listing, err = s.r.listTarget(listCtx, s.d, timeline)
+		listing, err = s.runner.listTarget(listCtx, s.dest, timeline)
 	})
 	for retry.Sleep(listCtx, shipEvery) == nil {
 		if err := s.send(ctx, hold); err != nil {

@@ -32,7 +32,7 @@ func (r *Runner) Backup(ctx context.Context, full bool, progress func(Progress))
 		return Result{}, err
 	}
 	defer r.runMu.unlock()
-	return (&backupRun{Runner: r, full: full, report: progress}).backUp(ctx, r.destinations)
+	return (&backupRun{Runner: r, full: full, onProgress: progress}).backUp(ctx, r.destinations)
 }
 
 // backupRun holds the state of one backup of the task, across all its targets.
@@ -42,22 +42,22 @@ type backupRun struct {
 	// forceSnapshot makes an incremental backup write a snapshot even if the log would suffice or
 	// nothing has changed.
 	forceSnapshot bool
-	report        func(Progress)
+	onProgress    func(Progress)
 
 	waitForSlow bool // do not drop a target for being slower than the others
 	started     time.Time
 	etag        int64
 	progress    Progress
-	written     atomic.Int64
+	sentBytes   atomic.Int64
 }
 
 // backUp backs up to the given destinations. Targets that were dropped from the first pass for
 // being slow get a second pass of their own. The caller holds Runner.runMu.
 func (r *backupRun) backUp(ctx context.Context, destinations []*destination) (Result, error) {
-	r.started = r.o.Now()
+	r.started = r.opts.Now()
 	defer r.clearProgress()
-	if err := logical.Release(ctx, r.o.DB, func(hold string) bool { return r.isObsoleteHold(hold, r.holdsTombstones()) }); err != nil {
-		r.o.Logger.Warn("cannot release tombstones that a backup task no longer needs", "err", err)
+	if err := logical.Release(ctx, r.opts.DB, func(hold string) bool { return r.isObsoleteHold(hold, r.holdsTombstones()) }); err != nil {
+		r.opts.Logger.Warn("cannot release tombstones that a backup task no longer needs", "err", err)
 	}
 	uploads := make([]*targetUpload, len(destinations))
 	for i, d := range destinations {
@@ -71,7 +71,7 @@ func (r *backupRun) backUp(ctx context.Context, destinations []*destination) (Re
 		r.waitForSlow = true
 		r.runPass(ctx, slow)
 	}
-	result := Result{Started: r.started, Duration: r.o.Now().Sub(r.started)}
+	result := Result{Started: r.started, Duration: r.opts.Now().Sub(r.started)}
 	var failures []error
 	for _, up := range uploads {
 		if up.err != nil {
@@ -93,7 +93,7 @@ func (r *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
 		r.chooseMethod(ctx, up)
 	}
 	for _, group := range groupUploads(uploads) {
-		if r.progress.Full = group[0].parent == nil; r.c.Kind == archive.Snapshot {
+		if r.progress.Full = group[0].parent == nil; r.config.Kind == archive.Snapshot {
 			r.writeSnapshot(ctx, group, timeline)
 		} else {
 			r.writeLogical(ctx, group, timeline)
@@ -102,9 +102,9 @@ func (r *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
 	r.flushLogs(ctx, uploads)
 	r.recordOutcomes(ctx, uploads)
 	for _, up := range activeUploads(uploads) {
-		if r.c.Drill && up.result.Method == MethodFull {
+		if r.config.Drill && up.result.Method == MethodFull {
 			r.beginStage(StageDrill, 0, 0)
-			if up.err = r.drill(ctx, up.destination, plan.Request{LastFileName: up.result.File}); is[*verify.NoSpaceError](up.err) {
+			if up.err = r.drill(ctx, up.destination, plan.Request{LastFileName: up.result.File}); isErrorType[*verify.NoSpaceError](up.err) {
 				r.beginStage(StageRetention, 0, 0)
 				_ = r.applyRetention(ctx, up) // retention may free the missing space; its errors go into the result
 			}
@@ -124,9 +124,9 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 		if up.targetListing, err = r.Runner.listTarget(ctx, up.destination, timeline); err != nil {
 			return err
 		}
-		conflicting := r.contradicts(up.targetListing)
+		conflicting := r.contradictsDatabase(up.targetListing)
 		if err = r.checkOpen(); err == nil && !shipping {
-			conflicting, err = r.diverged(ctx, up.destination, up.targetListing)
+			conflicting, err = r.hasDiverged(ctx, up.destination, up.targetListing)
 		}
 		if conflicting && err == nil {
 			diverged.Store(true)
@@ -144,7 +144,7 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 
 // readEtag records the database's last etag. If it cannot be read, all uploads fail.
 func (r *backupRun) readEtag(uploads []*targetUpload) {
-	stats, err := r.o.DB.Stats()
+	stats, err := r.opts.DB.Stats()
 	if r.etag = stats.Documents.LastEtag; err != nil {
 		failUploads(uploads, err)
 	}
@@ -161,7 +161,7 @@ func (r *backupRun) chooseMethod(ctx context.Context, up *targetUpload) {
 	switch {
 	case up.parent == nil:
 		up.result.Method = MethodFull
-	case r.forceSnapshot || r.c.Kind == archive.Logical:
+	case r.forceSnapshot || r.config.Kind == archive.Logical:
 		up.result.Method = MethodIncremental
 	case r.isUnchanged(up):
 		r.finishWithoutFiles(up, MethodUnchanged)
@@ -174,12 +174,12 @@ func (r *backupRun) chooseMethod(ctx context.Context, up *targetUpload) {
 
 // finishWithoutFiles fills in the result of an incremental backup that writes no backup files.
 func (r *backupRun) finishWithoutFiles(up *targetUpload, method Method) {
-	up.result.Summary = r.summary(&up.parent.Manifest, method)
+	up.result.Summary = r.newSummary(&up.parent.Manifest, method)
 	up.result.Time = r.started
 }
 
-func (r *backupRun) summary(m *archive.Manifest, method Method) Summary {
-	s := Summary{Method: method, Folder: m.Folder, File: m.FileName(), Time: m.Time, Duration: r.o.Now().Sub(r.started), Etag: r.etag}
+func (r *backupRun) newSummary(m *archive.Manifest, method Method) Summary {
+	s := Summary{Method: method, Folder: m.Folder, File: m.FileName(), Time: m.Time, Duration: r.opts.Now().Sub(r.started), Etag: r.etag}
 	if m.Documents != nil {
 		s.Tx = m.Documents.End.Tx
 	}
@@ -196,7 +196,7 @@ func samePoint(a, b storage.LogPoint) bool { return a.Tx == b.Tx && a.Hash == b.
 
 // groupUploads returns the uploads that need backup files, grouped so that the members of a group
 // receive identical files.
-func groupUploads(uploads []*targetUpload) (all [][]*targetUpload) {
+func groupUploads(uploads []*targetUpload) (groups [][]*targetUpload) {
 	groupIndex := map[string]int{}
 	for _, up := range activeUploads(uploads) {
 		if up.result.Method != MethodFull && up.result.Method != MethodIncremental {
@@ -213,32 +213,32 @@ func groupUploads(uploads []*targetUpload) (all [][]*targetUpload) {
 			continue
 		}
 		if _, ok := groupIndex[string(key)]; !ok {
-			groupIndex[string(key)], all = len(all), append(all, nil)
+			groupIndex[string(key)], groups = len(groups), append(groups, nil)
 		}
-		all[groupIndex[string(key)]] = append(all[groupIndex[string(key)]], up)
+		groups[groupIndex[string(key)]] = append(groups[groupIndex[string(key)]], up)
 	}
-	return all
+	return groups
 }
 
 // newManifest starts the manifest of the backup for one group of uploads.
 func (r *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timeline) archive.Manifest {
 	m := archive.Manifest{
-		Kind: r.c.Kind, Owner: r.owner, Database: r.o.DB.Name(), Node: r.o.NodeTag, ReplicaID: r.o.DB.ID(), Timeline: timeline.Name(),
-		Encrypted: r.c.Key != nil, DatabaseEncrypted: timeline.Identity.Encrypted, Continuous: r.c.Continuous,
+		Kind: r.config.Kind, Owner: r.owner, Database: r.opts.DB.Name(), Node: r.opts.NodeTag, ReplicaID: r.opts.DB.ID(), Timeline: timeline.Name(),
+		Encrypted: r.config.Key != nil, DatabaseEncrypted: timeline.Identity.Encrypted, Continuous: r.config.Continuous,
 	}
-	now := r.o.Now()
-	stamp := now
+	now := r.opts.Now()
+	idTime := now
 	// IDs must increase even if the clock goes back, because the newest backup is found by its ID.
 	for _, up := range uploads {
-		if up.newest != nil && stamp.Sub(up.newest.ID.Time()) < time.Millisecond {
-			stamp = up.newest.ID.Time().Add(time.Millisecond)
+		if up.newest != nil && idTime.Sub(up.newest.ID.Time()) < time.Millisecond {
+			idTime = up.newest.ID.Time().Add(time.Millisecond)
 		}
 	}
 	if parent := uploads[0].parent; parent != nil {
-		m.Follow(&parent.Manifest, stamp, r.o.Random)
+		m.Follow(&parent.Manifest, idTime, r.opts.Random)
 		m.KeepUntil = parent.KeepUntil
 	} else {
-		m.StartChain(stamp, r.o.Random)
+		m.StartChain(idTime, r.opts.Random)
 		m.KeepUntil = r.keepUntil(now)
 	}
 	return m
@@ -247,19 +247,19 @@ func (r *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timel
 // addSentBytes counts a file that was uploaded and verified. It is called from the goroutines of a
 // fanOut.
 func (r *backupRun) addSentBytes(up *targetUpload, bytes int64) {
-	r.written.Add(bytes)
+	r.sentBytes.Add(bytes)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	up.result.SentBytes += bytes
 }
 
 // recordCompleted records a backup whose manifest has been stored in the target of up.
-func (r *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {
+func (r *backupRun) recordCompleted(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {
 	method, chainStart := MethodFull, m.Time
 	if !m.Full() {
 		method, chainStart = MethodIncremental, up.chain[0].Time
 	}
-	summary := r.summary(m, method)
+	summary := r.newSummary(m, method)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	summary.SentBytes, summary.Resumed = up.result.SentBytes, up.result.Resumed
@@ -267,13 +267,13 @@ func (r *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *cluste
 	if up.timeline != r.state.Timeline {
 		return
 	}
-	up.setBase(baseOf(m, chainStart))
+	up.setBase(newBaseBackup(m, chainStart))
 	up.base.mark = mark
 	if m.Documents != nil {
 		up.advanceSafePoint(m.Documents.End, m.Time)
 	}
 	if s := up.shipper; s != nil {
-		s.stale, s.bytes = false, 0
+		s.snapshotRequested, s.logBytes = false, 0
 		s.updateSafePoint()
 	}
 }
@@ -281,7 +281,7 @@ func (r *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *cluste
 // recordOutcomes stores each target's success or failure in its result and in the task's state, and
 // saves the state. It skips the targets that will get a second pass.
 func (r *backupRun) recordOutcomes(ctx context.Context, uploads []*targetUpload) {
-	now := r.o.Now()
+	now := r.opts.Now()
 	r.mu.Lock()
 	for _, up := range uploads {
 		switch summary := up.result.Summary; {
@@ -308,13 +308,13 @@ func (r *backupRun) beginStage(stage Stage, round int, totalBytes int64) {
 }
 
 func (r *backupRun) reportProgress(readBytes int64) {
-	r.progress.ReadBytes, r.progress.SentBytes = readBytes, r.written.Load()
+	r.progress.ReadBytes, r.progress.SentBytes = readBytes, r.sentBytes.Load()
 	p := r.progress
 	r.mu.Lock()
 	r.running = &p
 	r.mu.Unlock()
-	if r.report != nil {
-		r.report(p)
+	if r.onProgress != nil {
+		r.onProgress(p)
 	}
 }
 

@@ -23,27 +23,27 @@ import (
 )
 
 // putOrder returns a command that stores a document of about 1.2 KB.
-func order(b *testing.B, r *rand.Rand, no int) *database.Put {
+func putOrder(b *testing.B, rng *rand.Rand, no int) *database.Put {
 	b.Helper()
 	var text strings.Builder
 	fmt.Fprintf(&text, `{"@metadata":{"@collection":"Orders"},"Company":"companies/%d","OrderedAt":"2026-%02d-%02dT%02d:00:00Z","Lines":[`,
-		r.IntN(5000), 1+r.IntN(12), 1+r.IntN(28), r.IntN(24))
+		rng.IntN(5000), 1+rng.IntN(12), 1+rng.IntN(28), rng.IntN(24))
 	for range 10 {
-		product := r.IntN(800)
+		product := rng.IntN(800)
 		fmt.Fprintf(&text, `{"Product":"products/%d","ProductName":"Product number %d of the catalog","PricePerUnit":%d.5,"Quantity":%d},`,
-			product, product, product%90, r.IntN(40))
+			product, product, product%90, rng.IntN(40))
 	}
-	fmt.Fprintf(&text, `{}],"Freight":%d}`, r.IntN(100))
-	return put(b, fmt.Sprint("orders/", no), text.String())
+	fmt.Fprintf(&text, `{}],"Freight":%d}`, rng.IntN(100))
+	return putCommand(b, fmt.Sprint("orders/", no), text.String())
 }
 
-func openOrders(b *testing.B, fsys vfs.FS, dir string, documents int, r *rand.Rand) *database.DB {
+func openOrders(b *testing.B, fsys vfs.FS, dir string, documents int, rng *rand.Rand) *database.DB {
 	b.Helper()
 	db := backuptest.Open(b, fsys, dbName, func(o *database.Options) { o.Dir, o.Storage = dir, database.StorageOptions{} })
 	for no := 0; no < documents; no += 500 {
 		var batch database.Batch
 		for i := range 500 {
-			batch.Commands = append(batch.Commands, order(b, r, no+i))
+			batch.Commands = append(batch.Commands, putOrder(b, rng, no+i))
 		}
 		must(b, db.Do(b.Context(), &batch))
 	}
@@ -63,8 +63,8 @@ func BenchmarkThirtyDays(b *testing.B) {
 		"logical": {TaskID: 3, Kind: archive.Logical, Incremental: true},
 	}
 	for b.Loop() {
-		r, disk, c := rand.New(rand.NewPCG(1, 2)), memfs.New(memfs.WithoutCrashes()), backuptest.Cluster(b, dbName)
-		db := openOrders(b, disk, dbName, documents, r)
+		rng, disk, c := rand.New(rand.NewPCG(1, 2)), memfs.New(memfs.WithoutCrashes()), backuptest.Cluster(b, dbName)
+		db := openOrders(b, disk, dbName, documents, rng)
 		ctx, cancel := context.WithCancel(b.Context())
 		var wg sync.WaitGroup
 		runners, targets := map[string]*Runner{}, map[string]*targettest.Memory{}
@@ -88,7 +88,7 @@ func BenchmarkThirtyDays(b *testing.B) {
 				}
 			}
 			for i := 0; i < documents/100 && day < days; i++ {
-				must(b, db.Do(ctx, order(b, r, r.IntN(documents))))
+				must(b, db.Do(ctx, putOrder(b, rng, rng.IntN(documents))))
 			}
 		}
 		b.ReportMetric(float64(db.StorageStats().UsedPages)*archive.PageBytes/1e6, "database-MB")
@@ -113,10 +113,10 @@ func openOnDisk(b *testing.B) (db *database.DB, dir string, snapshot func(contex
 	dir = filepath.ToSlash(b.TempDir())
 	db = openOrders(b, vfs.OS(), dir+"/db", 150_000, rand.New(rand.NewPCG(1, 2)))
 	return db, dir, func(ctx context.Context) error {
-		r := New(Options{DB: db, NodeTag: "A", Open: objstore.Options{}.Open, FS: vfs.OS(), Dir: dir + "/db"},
-			Config{Kind: archive.Snapshot, Destinations: []objstore.Destination{objstore.InFolder(dir + "/backups")}})
-		defer r.Close()
-		_, err := r.Backup(ctx, true, nil)
+		runner := New(Options{DB: db, NodeTag: "A", Open: objstore.Options{}.Open, FS: vfs.OS(), Dir: dir + "/db"},
+			Config{Kind: archive.Snapshot, Destinations: []objstore.Destination{objstore.LocalDestination(dir + "/backups")}})
+		defer runner.Close()
+		_, err := runner.Backup(ctx, true, nil)
 		return err
 	}
 }
@@ -127,7 +127,7 @@ func BenchmarkSnapshot(b *testing.B) {
 	db, dir, snapshot := openOnDisk(b)
 	size := int64(db.StorageStats().UsedPages) * archive.PageBytes
 	b.SetBytes(size)
-	var copying time.Duration
+	var copyTime time.Duration
 	for b.Loop() {
 		must(b, snapshot(b.Context()))
 		b.StopTimer()
@@ -139,32 +139,32 @@ func BenchmarkSnapshot(b *testing.B) {
 		_, err = io.CopyN(to, from, size)
 		must(b, err)
 		must(b, to.Sync())
-		copying += time.Since(start)
+		copyTime += time.Since(start)
 		from.Close()
 		to.Close()
 		os.Remove(dir + "/copy")
 		os.RemoveAll(dir + "/backups")
 		b.StartTimer()
 	}
-	b.ReportMetric(copying.Seconds()/b.Elapsed().Seconds(), "rate/copy")
+	b.ReportMetric(copyTime.Seconds()/b.Elapsed().Seconds(), "rate/copy")
 }
 
 // BenchmarkPutBesideSnapshot measures the put latency of one client, alternately during a snapshot
 // and for an equal time without one.
 func BenchmarkPutBesideSnapshot(b *testing.B) {
 	db, _, snapshot := openOnDisk(b)
-	r := rand.New(rand.NewPCG(3, 4))
+	rng := rand.New(rand.NewPCG(3, 4))
 	putUntil := func(done <-chan time.Time) (took []time.Duration) {
 		for len(done) == 0 {
-			cmd := order(b, r, r.IntN(150_000))
+			cmd := putOrder(b, rng, rng.IntN(150_000))
 			start := time.Now()
 			must(b, db.Do(b.Context(), cmd))
 			took = append(took, time.Since(start))
 		}
 		return took
 	}
-	var alone, during []time.Duration
-	var backingUp time.Duration
+	var latenciesAlone, latenciesDuring []time.Duration
+	var snapshotTime time.Duration
 	for b.Loop() {
 		start, done := time.Now(), make(chan time.Time, 1)
 		go func() {
@@ -173,16 +173,16 @@ func BenchmarkPutBesideSnapshot(b *testing.B) {
 			}
 			done <- time.Now()
 		}()
-		during = append(during, putUntil(done)...)
+		latenciesDuring = append(latenciesDuring, putUntil(done)...)
 		took := (<-done).Sub(start)
 		time.AfterFunc(took, func() { done <- time.Now() })
-		alone, backingUp = append(alone, putUntil(done)...), backingUp+took
+		latenciesAlone, snapshotTime = append(latenciesAlone, putUntil(done)...), snapshotTime+took
 	}
 	p99 := func(all []time.Duration) float64 {
 		slices.Sort(all)
 		return float64(all[len(all)*99/100].Microseconds())
 	}
-	b.ReportMetric(p99(alone), "p99-µs-alone")
-	b.ReportMetric(p99(during), "p99-µs-beside")
-	b.ReportMetric(backingUp.Seconds()/float64(b.N), "s/snapshot")
+	b.ReportMetric(p99(latenciesAlone), "p99-µs-alone")
+	b.ReportMetric(p99(latenciesDuring), "p99-µs-beside")
+	b.ReportMetric(snapshotTime.Seconds()/float64(b.N), "s/snapshot")
 }

@@ -13,29 +13,29 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 )
 
-func (r *Runner) source() clusterdata.Source {
+func (r *Runner) clusterSource() clusterdata.Source {
 	return clusterdata.Source{
-		Cluster: r.o.Cluster, Database: r.o.DB.Name(), Keys: r.o.Keys, Encrypted: r.c.Key != nil, ClearText: r.c.AllowClearText,
+		Cluster: r.opts.Cluster, Database: r.opts.DB.Name(), Keys: r.opts.Keys, Encrypted: r.config.Key != nil, ClearText: r.config.AllowClearText,
 	}
 }
 
 // databaseRecord returns the database's record in the cluster state. It returns false if the runner
 // has no cluster, or the cluster has no such database.
-func (r *Runner) record() (*state.Database, bool) {
-	if r.o.Cluster == nil {
+func (r *Runner) databaseRecord() (*state.Database, bool) {
+	if r.opts.Cluster == nil {
 		return nil, false
 	}
-	return r.o.Cluster.State().Database(r.o.DB.Name())
+	return r.opts.Cluster.State().Database(r.opts.DB.Name())
 }
 
 // lastClusterTx returns the index of the last cluster-wide transaction that the database has
 // applied. Every later state of the database includes it.
 func (r *Runner) lastClusterTx() (uint64, error) {
-	d, ok := r.record()
+	record, ok := r.databaseRecord()
 	if !ok {
 		return 0, nil
 	}
-	index, err := r.o.DB.LastClusterTx(d.Topology.ClusterTransactionID)
+	index, err := r.opts.DB.LastClusterTx(record.Topology.ClusterTransactionID)
 	return uint64(index), err
 }
 
@@ -44,50 +44,50 @@ func (r *Runner) lastClusterTx() (uint64, error) {
 // data would then lack the transaction's values. If no majority answers, the backup continues, and
 // a restore reports what is missing.
 func (r *Runner) awaitClusterLog(ctx context.Context) {
-	if d, ok := r.record(); !ok || len(d.Topology.Nodes()) == 1 && len(d.Topology.Leaving) == 0 {
+	if record, ok := r.databaseRecord(); !ok || len(record.Topology.Nodes()) == 1 && len(record.Topology.Leaving) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
 	defer cancel()
-	if err := r.o.Cluster.Barrier(ctx); err != nil {
-		r.o.Logger.Debug("failed to wait for the cluster's log before reading cluster data", "err", err)
+	if err := r.opts.Cluster.Barrier(ctx); err != nil {
+		r.opts.Logger.Debug("failed to wait for the cluster's log before reading cluster data", "err", err)
 	}
 }
 
 // holdTransactions is Cluster.HoldTransactions for the runner's database.
 func (r *Runner) holdTransactions() (release func()) {
-	d, ok := r.record()
+	record, ok := r.databaseRecord()
 	if !ok {
 		return func() {}
 	}
-	return r.o.Cluster.HoldTransactions(d.ID)
+	return r.opts.Cluster.HoldTransactions(record.ID)
 }
 
 // recordChanges starts to record the changes of the database's values. It returns nil if the runner
 // has no cluster.
 func (r *Runner) recordChanges() *values.Recorder {
-	d, ok := r.record()
+	record, ok := r.databaseRecord()
 	if !ok {
 		return nil
 	}
-	return r.o.Cluster.RecordValues(d.ID, func() values.CommitPoint {
-		return values.CommitPoint{Tx: r.env.LastCommit().Tx, Time: r.o.Now().UTC()}
+	return r.opts.Cluster.RecordValues(record.ID, func() values.CommitPoint {
+		return values.CommitPoint{Tx: r.env.LastCommit().Tx, Time: r.opts.Now().UTC()}
 	})
 }
 
 // hasClusterData reports whether the parent backup of up is known to contain the current cluster
 // data.
 func (r *Runner) hasClusterData(up *targetUpload) bool {
-	if r.o.Cluster == nil {
+	if r.opts.Cluster == nil {
 		return true
 	}
 	r.mu.Lock()
-	b := up.base
+	base := up.base
 	r.mu.Unlock()
-	if b == nil || b.id != up.parent.ID {
+	if base == nil || base.id != up.parent.ID {
 		return false
 	}
-	changed, err := clusterdata.Changed(r.source(), b.mark)
+	changed, err := clusterdata.Changed(r.clusterSource(), base.mark)
 	return err == nil && !changed
 }
 
@@ -100,14 +100,14 @@ type clusterCapture struct {
 
 // captureCluster writes the current cluster data to a spool. It returns nil if the runner has no
 // cluster.
-func (r *Runner) capture(ctx context.Context, lastClusterTx uint64) (_ *clusterCapture, err error) {
-	if r.o.Cluster == nil {
+func (r *Runner) captureCluster(ctx context.Context, lastClusterTx uint64) (_ *clusterCapture, err error) {
+	if r.opts.Cluster == nil {
 		return nil, nil
 	}
 	r.awaitClusterLog(ctx)
 	c := &clusterCapture{spool: &spool{runner: r}}
 	w := archive.NewStreamWriter(c.spool, r.packing)
-	if c.mark, err = clusterdata.Capture(r.source(), nil, lastClusterTx, w); err == nil {
+	if c.mark, err = clusterdata.Capture(r.clusterSource(), nil, lastClusterTx, w); err == nil {
 		c.stream, err = w.Finish()
 	}
 	if err != nil {
@@ -140,10 +140,10 @@ func (c *clusterCapture) close() {
 // clusterLog tracks the cluster data that is shipped along with the log to one target: a full file,
 // followed by deltas.
 type clusterLog struct {
-	index   uint64            // log index of the last stored file
-	mark    *clusterdata.Mark // nil if the next file must be a full one
-	pending *packedCluster
-	covered storage.TxID // the stored files have the values of all documents up to this commit
+	index     uint64            // log index of the last stored file
+	mark      *clusterdata.Mark // nil if the next file must be a full one
+	pending   *packedCluster
+	coveredTx storage.TxID // the stored files have the values of all documents up to this commit
 
 	// The time and size of the last full file, and the number and size of the deltas since.
 	fullAt     time.Time
@@ -161,7 +161,7 @@ type packedCluster struct {
 
 // resumeClusterLog returns a clusterLog that continues after the last file of cluster data in log,
 // which may be nil.
-func clusterLogOf(log *archive.LogFolder) (c clusterLog) {
+func resumeClusterLog(log *archive.LogFolder) (c clusterLog) {
 	if log != nil && len(log.Cluster) > 0 {
 		c.index = log.Cluster[len(log.Cluster)-1].Index
 	}
@@ -172,36 +172,36 @@ func clusterLogOf(log *archive.LogFolder) (c clusterLog) {
 // which case the log must wait. Other problems do not hold up the log, and are left in
 // s.clusterErr.
 func (s *shipper) sendCluster(ctx context.Context) error {
-	if s.r.o.Cluster == nil {
+	if s.runner.opts.Cluster == nil {
 		return nil
 	}
-	last := s.r.env.LastCommit().Tx
-	err := s.shipCluster(ctx) // retry a file whose upload failed earlier
+	last := s.runner.env.LastCommit().Tx
+	err := s.uploadPendingCluster(ctx) // retry a file whose upload failed earlier
 	if err == nil {
-		s.r.awaitClusterLog(ctx)
+		s.runner.awaitClusterLog(ctx)
 		s.clusterErr = s.packCluster()
-		err = s.shipCluster(ctx)
+		err = s.uploadPendingCluster(ctx)
 	}
 	if isBadUpload(err) {
 		s.clusterErr = err
 		return nil
 	}
 	if err == nil {
-		s.cluster.covered = last
+		s.cluster.coveredTx = last
 	}
 	return err
 }
 
 // packCluster prepares the next file in s.cluster.pending, if the cluster data has changed.
 func (s *shipper) packCluster() error {
-	r, c := s.r, &s.cluster
-	source := r.source()
+	r, log := s.runner, &s.cluster
+	source := r.clusterSource()
 	source.Changes = s.changes
-	if changed, err := clusterdata.Changed(source, c.mark); err != nil || !changed {
+	if changed, err := clusterdata.Changed(source, log.mark); err != nil || !changed {
 		return err
 	}
-	since, now := c.mark, r.o.Now()
-	if c.deltas >= deltasMax || c.deltaBytes > c.fullBytes || now.Sub(c.fullAt) > fullClusterDataEvery {
+	since, now := log.mark, r.opts.Now()
+	if log.deltas >= deltasMax || log.deltaBytes > log.fullBytes || now.Sub(log.fullAt) > fullClusterDataEvery {
 		since = nil
 	}
 	lastClusterTx, err := r.lastClusterTx()
@@ -213,45 +213,45 @@ func (s *shipper) packCluster() error {
 	if err != nil {
 		return fmt.Errorf("read cluster data: %w", err)
 	}
-	if mark.Index() <= c.index { // the target received it before a restart
-		if mark.Index() == c.index {
-			c.mark = mark
+	if mark.Index() <= log.index { // the target received it before a restart
+		if mark.Index() == log.index {
+			log.mark = mark
 		}
 		return nil
 	}
-	f := archive.ClusterFile{Index: mark.Index(), Previous: c.index, Delta: since != nil, Tx: r.env.LastCommit().Tx, Time: r.o.Now()}
+	f := archive.ClusterFile{Index: mark.Index(), Previous: log.index, Delta: since != nil, Tx: r.env.LastCommit().Tx, Time: r.opts.Now()}
 	f, b, err := s.timeline.PackCluster(f, data.Bytes(), r.packing)
 	if err == nil {
-		c.pending = &packedCluster{ClusterFile: f, bytes: b, mark: mark}
+		log.pending = &packedCluster{ClusterFile: f, bytes: b, mark: mark}
 	}
 	return err
 }
 
 // uploadPendingCluster uploads the pending file of cluster data, if there is one.
-func (s *shipper) shipCluster(ctx context.Context) error {
-	r, c := s.r, &s.cluster
-	p := c.pending
-	if p == nil {
+func (s *shipper) uploadPendingCluster(ctx context.Context) error {
+	r, log := s.runner, &s.cluster
+	pending := log.pending
+	if pending == nil {
 		return nil
 	}
-	err := s.d.putBytes(ctx, s.target, p.Object, p.bytes, r.keepUntil(r.o.Now()))
+	err := s.dest.putBytes(ctx, s.target, pending.Object, pending.bytes, r.keepUntil(r.opts.Now()))
 	switch {
 	case isBadUpload(err):
-		r.recordDamage(s.d, p.Name)
-		*c = clusterLog{index: p.Index}
+		r.recordDamage(s.dest, pending.Name)
+		*log = clusterLog{index: pending.Index}
 		return err
 	case err != nil:
 		return err
-	case p.Delta:
-		c.index, c.mark, c.pending, c.deltas, c.deltaBytes = p.Index, p.mark, nil, c.deltas+1, c.deltaBytes+p.Size
+	case pending.Delta:
+		log.index, log.mark, log.pending, log.deltas, log.deltaBytes = pending.Index, pending.mark, nil, log.deltas+1, log.deltaBytes+pending.Size
 	default:
-		*c = clusterLog{index: p.Index, mark: p.mark, fullAt: p.Time, fullBytes: p.Size}
+		*log = clusterLog{index: pending.Index, mark: pending.mark, fullAt: pending.Time, fullBytes: pending.Size}
 	}
 	if s.changes != nil {
-		s.changes.Discard(p.mark.ValuesIndex())
+		s.changes.Discard(pending.mark.ValuesIndex())
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s.clusterIndex = p.Index
+	s.clusterIndex = pending.Index
 	return nil
 }

@@ -18,8 +18,8 @@ import (
 // destination is one target of the task, together with the Runner's state for it.
 type destination struct {
 	objstore.Destination
-	hold string // name of the hold that retains journals or tombstones for this target
-	sent atomic.Int64
+	holdName  string // name of the hold that retains journals or tombstones for this target
+	sentBytes atomic.Int64
 
 	openMu ctxMutex // guards opened
 	opened objstore.Target
@@ -42,7 +42,7 @@ type baseBackup struct {
 	mark         *clusterdata.Mark // position of its cluster data; nil unless this Runner wrote it
 }
 
-func baseOf(m *archive.Manifest, chainStart time.Time) *baseBackup {
+func newBaseBackup(m *archive.Manifest, chainStart time.Time) *baseBackup {
 	b := &baseBackup{id: m.ID, name: m.Name(), folder: m.Folder, time: m.Time, chainStart: chainStart, keepUntil: m.KeepUntil}
 	if m.Documents != nil {
 		b.end = m.Documents.End
@@ -52,7 +52,7 @@ func baseOf(m *archive.Manifest, chainStart time.Time) *baseBackup {
 
 func newDestination(d objstore.Destination, task uint64) *destination {
 	sum := sha256.Sum256([]byte(d.Location()))
-	return &destination{Destination: d, hold: fmt.Sprintf("%d/%s-%x", task, d.Kind(), sum[:4]), openMu: newCtxMutex()}
+	return &destination{Destination: d, holdName: fmt.Sprintf("%d/%s-%x", task, d.Kind(), sum[:4]), openMu: newCtxMutex()}
 }
 
 func (d *destination) setBase(b *baseBackup) {
@@ -62,13 +62,13 @@ func (d *destination) setBase(b *baseBackup) {
 
 // openTarget returns the target, opening it on first use. The target is wrapped in the task's rate
 // limit and a watchdog.
-func (r *Runner) open(ctx context.Context, d *destination) (objstore.Target, error) {
+func (r *Runner) openTarget(ctx context.Context, d *destination) (objstore.Target, error) {
 	if err := d.openMu.lock(ctx); err != nil {
 		return nil, err
 	}
 	defer d.openMu.unlock()
 	if d.opened == nil {
-		t, err := r.o.Open(ctx, d.Destination)
+		t, err := r.opts.Open(ctx, d.Destination)
 		if err != nil {
 			return nil, err
 		}
@@ -87,19 +87,19 @@ func (d *destination) close() error {
 
 // put stores a file and reads it back. If the file appears damaged, put tries once more, to
 // distinguish a bad download from a bad file.
-func (d *destination) put(ctx context.Context, t objstore.Target, o archive.Object, content io.ReaderAt, keepUntil time.Time) error {
-	err := archive.PutVerified(ctx, t, o, content, keepUntil)
-	if is[*archive.DamagedError](err) {
-		if retryErr := archive.PutVerified(ctx, t, o, content, keepUntil); !isBadUpload(err) || !isBadUpload(retryErr) {
+func (d *destination) put(ctx context.Context, target objstore.Target, object archive.Object, content io.ReaderAt, keepUntil time.Time) error {
+	err := archive.PutVerified(ctx, target, object, content, keepUntil)
+	if isErrorType[*archive.DamagedError](err) {
+		if retryErr := archive.PutVerified(ctx, target, object, content, keepUntil); !isBadUpload(err) || !isBadUpload(retryErr) {
 			err = retryErr
 		}
 	}
 	if err == nil {
-		d.sent.Add(o.Size)
+		d.sentBytes.Add(object.Size)
 	}
 	return err
 }
 
-func (d *destination) putBytes(ctx context.Context, t objstore.Target, o archive.Object, b []byte, keepUntil time.Time) error {
-	return d.put(ctx, t, o, bytes.NewReader(b), keepUntil)
+func (d *destination) putBytes(ctx context.Context, target objstore.Target, object archive.Object, b []byte, keepUntil time.Time) error {
+	return d.put(ctx, target, object, bytes.NewReader(b), keepUntil)
 }

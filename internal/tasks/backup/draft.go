@@ -36,7 +36,7 @@ type pageRange struct {
 const noEnd = storage.PageNo(math.MaxInt64)
 
 // allPagesSince returns a single range that selects every page written after p.
-func allSince(p storage.LogPoint) []pageRange { return []pageRange{{End: noEnd, Since: p}} }
+func allPagesSince(p storage.LogPoint) []pageRange { return []pageRange{{End: noEnd, Since: p}} }
 
 // remainingRanges returns the ranges that remain to be copied once an export that began at start
 // has reached page end.
@@ -66,8 +66,8 @@ func (r *backupRun) resumableDraft(up *targetUpload) *draft {
 	}
 	m := &d.Manifest
 	switch {
-	case m.Timeline != up.timeline.Name() || m.Continuous != r.c.Continuous || !r.lockSuffices(m.KeepUntil):
-	case r.o.Now().Sub(m.ID.Time()) > draftAgeMax || up.newest != nil && up.newest.ID >= m.ID:
+	case m.Timeline != up.timeline.Name() || m.Continuous != r.config.Continuous || !r.lockSuffices(m.KeepUntil):
+	case r.opts.Now().Sub(m.ID.Time()) > draftAgeMax || up.newest != nil && up.newest.ID >= m.ID:
 	case !m.Full() && (up.parent == nil || up.parent.ID != m.Parent):
 	case slices.ContainsFunc(up.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == m.ID }):
 	case d.isListedIn(up.catalog):
@@ -82,9 +82,9 @@ func (r *backupRun) resumableDraft(up *targetUpload) *draft {
 // isListedIn reports whether c lists all files of the draft with their expected sizes.
 func (d *draft) isListedIn(c *archive.Catalog) bool {
 	sizes := map[string]int64{}
-	for _, loose := range c.Loose {
-		if loose.ID == d.Manifest.ID {
-			for _, f := range loose.Files {
+	for _, group := range c.Loose {
+		if group.ID == d.Manifest.ID {
+			for _, f := range group.Files {
 				sizes[f.Name] = f.Size
 			}
 		}

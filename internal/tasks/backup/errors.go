@@ -43,11 +43,11 @@ func isBadUpload(err error) bool {
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		return damage.Damage != archive.Missing
 	}
-	return is[*objstore.ExistsError](err)
+	return isErrorType[*objstore.ExistsError](err)
 }
 
 // isErrorType reports whether err is or wraps an error of type E.
-func is[E error](err error) bool {
+func isErrorType[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
 }

@@ -45,13 +45,13 @@ type uploadOutcome struct {
 // startFanOut starts a goroutine that calls work for each upload that has not failed. The caller
 // must call wait.
 func startFanOut(ctx context.Context, uploads []*targetUpload, work func(context.Context, *targetUpload) error) *fanOut {
-	s := &fanOut{cancels: map[*targetUpload]context.CancelCauseFunc{}, outcomes: make(chan uploadOutcome, len(uploads))}
+	f := &fanOut{cancels: map[*targetUpload]context.CancelCauseFunc{}, outcomes: make(chan uploadOutcome, len(uploads))}
 	for _, up := range activeUploads(uploads) {
 		uploadCtx, cancel := context.WithCancelCause(ctx)
-		s.cancels[up] = cancel
-		go func() { s.outcomes <- uploadOutcome{up, work(uploadCtx, up)} }()
+		f.cancels[up] = cancel
+		go func() { f.outcomes <- uploadOutcome{up, work(uploadCtx, up)} }()
 	}
-	return s
+	return f
 }
 
 // wait waits for all goroutines and records each error in its upload. Unless waitForSlow is set, an
@@ -66,16 +66,16 @@ func (f *fanOut) wait(waitForSlow bool) {
 	timedOut := false
 	for len(f.cancels) > 0 {
 		select {
-		case o := <-f.outcomes:
-			f.cancels[o.upload](nil)
-			delete(f.cancels, o.upload)
-			if timedOut && o.err != nil && !isBadUpload(o.err) {
-				o.err = errLagging
+		case outcome := <-f.outcomes:
+			f.cancels[outcome.upload](nil)
+			delete(f.cancels, outcome.upload)
+			if timedOut && outcome.err != nil && !isBadUpload(outcome.err) {
+				outcome.err = errLagging
 			}
-			if o.upload.err == nil {
-				o.upload.err = o.err
+			if outcome.upload.err == nil {
+				outcome.upload.err = outcome.err
 			}
-			if o.upload.err == nil && lagTimer == nil && !waitForSlow {
+			if outcome.upload.err == nil && lagTimer == nil && !waitForSlow {
 				lagTimer = time.After(lagMax)
 			}
 		case <-lagTimer:

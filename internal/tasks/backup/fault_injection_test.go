@@ -25,15 +25,15 @@ import (
 type faultInjector struct {
 	*fixture
 	// coverage counts how often each interesting situation occurred, by name.
-	seen map[string]int
+	coverage map[string]int
 
-	mu        sync.Mutex // guards the fields below
-	faultRand *rand.Rand
-	faults    []targettest.Fault
-	percent   int
-	cutIn     int // calls until the power cut; negative means never
-	cut       *crashImage
-	damaged   bool // a target has stored wrong bytes
+	mu            sync.Mutex // guards the fields below
+	faultRand     *rand.Rand
+	faults        []targettest.Fault
+	faultPercent  int
+	callsUntilCut int // calls until the power cut; negative means never
+	image         *crashImage
+	damaged       bool // a target has stored wrong bytes
 }
 
 // crashImage is the node's disk and its targets after a power cut, and the status that the node had
@@ -47,10 +47,10 @@ type crashImage struct {
 func (fi *faultInjector) fault(c targettest.Call) targettest.Fault {
 	fi.mu.Lock()
 	defer fi.mu.Unlock()
-	if fi.cutIn--; fi.cutIn == -1 {
+	if fi.callsUntilCut--; fi.callsUntilCut == -1 {
 		fi.cutPower()
 	}
-	if fi.faultRand.IntN(100) >= fi.percent {
+	if fi.faultRand.IntN(100) >= fi.faultPercent {
 		return targettest.None
 	}
 	f := fi.faults[fi.faultRand.IntN(len(fi.faults))]
@@ -63,43 +63,43 @@ func (fi *faultInjector) fault(c targettest.Call) targettest.Fault {
 }
 
 func (fi *faultInjector) cutPower() {
-	fi.cut = &crashImage{status: fi.runner.Status(), disk: fi.disk.AfterCrash(memfs.CrashModes()[fi.faultRand.IntN(4)], fi.faultRand.Uint64())}
-	for _, m := range fi.targets {
-		fi.cut.targets = append(fi.cut.targets, m.Clone())
+	fi.image = &crashImage{status: fi.runner.Status(), disk: fi.disk.AfterCrash(memfs.CrashModes()[fi.faultRand.IntN(4)], fi.faultRand.Uint64())}
+	for _, target := range fi.targets {
+		fi.image.targets = append(fi.image.targets, target.Clone())
 	}
 }
 
-func (fi *faultInjector) isCut() bool {
+func (fi *faultInjector) isPowerCut() bool {
 	fi.mu.Lock()
 	defer fi.mu.Unlock()
-	return fi.cut != nil
+	return fi.image != nil
 }
 
 // runUntilPowerCut starts the node, runs random steps until a power cut, and checks what remains.
 func (fi *faultInjector) runUntilPowerCut() {
 	fi.start()
 	fi.mu.Lock()
-	fi.cutIn, fi.cut = fi.faultRand.IntN(120), nil
+	fi.callsUntilCut, fi.image = fi.faultRand.IntN(120), nil
 	fi.mu.Unlock()
-	for _, m := range fi.targets {
-		m.SetFaults(fi.fault)
+	for _, target := range fi.targets {
+		target.SetFaults(fi.fault)
 	}
-	for steps := 0; steps < 12 && !fi.isCut(); steps++ {
+	for steps := 0; steps < 12 && !fi.isPowerCut(); steps++ {
 		fi.step()
 	}
 	fi.mu.Lock()
-	if fi.cutIn = -1; fi.cut == nil {
+	if fi.callsUntilCut = -1; fi.image == nil {
 		fi.cutPower()
 	} else {
-		fi.seen["a power cut in a call"]++
+		fi.coverage["a power cut in a call"]++
 	}
-	cut := fi.cut
+	cut := fi.image
 	fi.mu.Unlock()
 	fi.shutDown()
 	fi.disk, fi.targets = cut.disk, cut.targets
 	fi.wantReportedPoints(cut.status)
 	if fi.wait(time.Second); fi.rng.IntN(10) == 0 {
-		_, err := database.Compact(fi.t.Context(), fi.options(fi.disk), nil)
+		_, err := database.Compact(fi.t.Context(), fi.databaseOptions(fi.disk), nil)
 		must(fi.t, err)
 	}
 }
@@ -113,13 +113,13 @@ func (fi *faultInjector) step() {
 		result, _ := fi.runner.Backup(ctx, fi.rng.IntN(3) == 0, nil)
 		for _, t := range result.Targets {
 			if t.Error == "" {
-				fi.seen[string(t.Method)]++
+				fi.coverage[string(t.Method)]++
 			}
 			if t.Resumed {
-				fi.seen["a resumed backup"]++
+				fi.coverage["a resumed backup"]++
 			}
 			if t.Removed > 0 {
-				fi.seen["a removal"]++
+				fi.coverage["a removal"]++
 			}
 		}
 	case 2:
@@ -139,60 +139,60 @@ func (fi *faultInjector) step() {
 // wantReportedPoints restores the points that the status reported as safe, and one point that the
 // listing offers.
 func (fi *faultInjector) wantReportedPoints(s Status) {
-	for i, t := range s.Targets {
-		m := fi.targets[i]
-		var wants []plan.Request
-		if last := t.LastFull; t.Log == nil && last != nil {
-			if next := t.LastIncremental; next != nil && !next.Time.Before(last.Time) && next.Folder == last.Folder {
+	for i, status := range s.Targets {
+		target := fi.targets[i]
+		var requests []plan.Request
+		if last := status.LastFull; status.Log == nil && last != nil {
+			if next := status.LastIncremental; next != nil && !next.Time.Before(last.Time) && next.Folder == last.Folder {
 				last = next
 			}
-			wants = append(wants, plan.Request{LastFileName: last.File})
+			requests = append(requests, plan.Request{LastFileName: last.File})
 		}
-		if t.Log != nil && t.Log.Tx != 0 {
-			wants = append(wants, plan.Request{Timeline: s.Timeline, Tx: t.Log.Tx})
-			fi.seen["a gap"] += len(t.Log.Gaps)
+		if status.Log != nil && status.Log.Tx != 0 {
+			requests = append(requests, plan.Request{Timeline: s.Timeline, Tx: status.Log.Tx})
+			fi.coverage["a gap"] += len(status.Log.Gaps)
 		}
-		for _, want := range wants {
-			r, err := fi.tryRestore(m, want)
-			if err != nil && want.LastFileName != "" && fi.isSuperseded(m, want.LastFileName) {
+		for _, request := range requests {
+			r, err := fi.tryRestore(target, request)
+			if err != nil && request.LastFileName != "" && fi.isSuperseded(target, request.LastFileName) {
 				continue
 			}
-			if err != nil || want.Tx != 0 && r.point.Tx != want.Tx {
-				fi.t.Fatalf("%s: restore %+v gave transaction %d, %v, want the reported point\nstatus %+v\nlog %+v", t.Location, want, r.point.Tx, err, t, t.Log)
+			if err != nil || request.Tx != 0 && r.point.Tx != request.Tx {
+				fi.t.Fatalf("%s: restore %+v gave transaction %d, %v, want the reported point\nstatus %+v\nlog %+v", status.Location, request, r.point.Tx, err, status, status.Log)
 			}
 			if fi.wantConsistent(r) {
-				fi.seen["a reported point compared"]++
+				fi.coverage["a reported point compared"]++
 			}
 		}
-		fi.wantListedPoint(m)
+		fi.wantListedPoint(target)
 	}
 }
 
 // isSuperseded reports whether a target has a later backup, in which case retention may have
 // deleted this one.
-func (fi *faultInjector) isSuperseded(m *targettest.Memory, file string) bool {
-	all := fi.catalog(m).Backups
+func (fi *faultInjector) isSuperseded(target *targettest.Memory, file string) bool {
+	all := fi.catalog(target).Backups
 	return fi.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file
 }
 
-func (fi *faultInjector) wantListedPoint(m *targettest.Memory) {
-	points := plan.Points(fi.catalog(m))
+func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
+	points := plan.Points(fi.catalog(target))
 	for _, b := range points.Backups {
 		if len(b.Faults) > 0 {
-			fi.t.Fatalf("%s: manifest %s was stored for an incomplete backup: %v", m.Location(), b.Name(), b.Faults[0])
+			fi.t.Fatalf("%s: manifest %s was stored for an incomplete backup: %v", target.Location(), b.Name(), b.Faults[0])
 		}
 	}
 	if len(points.Spans) == 0 {
 		return
 	}
 	span := points.Spans[fi.rng.IntN(len(points.Spans))]
-	want := plan.Request{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(fi.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
-	r, err := fi.tryRestore(m, want)
-	if is[*archive.DamagedError](err) && fi.damaged { // a listing cannot detect corrupt content
+	request := plan.Request{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(fi.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
+	r, err := fi.tryRestore(target, request)
+	if isErrorType[*archive.DamagedError](err) && fi.damaged { // a listing cannot detect corrupt content
 		return
 	}
-	if err != nil || r.point.Tx != want.Tx {
-		fi.t.Fatalf("%s: restore %+v gave transaction %d, %v, want the requested transaction", m.Location(), want, r.point.Tx, err)
+	if err != nil || r.point.Tx != request.Tx {
+		fi.t.Fatalf("%s: restore %+v gave transaction %d, %v, want the requested transaction", target.Location(), request, r.point.Tx, err)
 	}
 	fi.wantConsistent(r)
 }
@@ -204,33 +204,33 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
 	schedules, seen := iterations(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
 	for seed := first; seed < first+uint64(schedules) && !t.Failed(); seed++ {
-		withFixture(t, seed, 1+int(seed%2), func(w *fixture) {
-			x := &faultInjector{fixture: w, seen: seen, faultRand: rand.New(rand.NewPCG(seed, 3)), percent: []int{0, 2, 5, 15}[w.rng.IntN(4)]}
-			x.faults = []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Stale, targettest.Refuse, targettest.Hang}
-			if w.rng.IntN(2) == 0 {
-				x.faults = append(x.faults, targettest.Flip, targettest.Shorten)
+		withFixture(t, seed, 1+int(seed%2), func(f *fixture) {
+			injector := &faultInjector{fixture: f, coverage: seen, faultRand: rand.New(rand.NewPCG(seed, 3)), faultPercent: []int{0, 2, 5, 15}[f.rng.IntN(4)]}
+			injector.faults = []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Stale, targettest.Refuse, targettest.Hang}
+			if f.rng.IntN(2) == 0 {
+				injector.faults = append(injector.faults, targettest.Flip, targettest.Shorten)
 			}
-			x.configure()
+			injector.configure()
 			for range 2 {
-				x.runUntilPowerCut()
+				injector.runUntilPowerCut()
 			}
 			// Once the faults stop, the task recovers by itself.
-			w.start()
-			w.change(1)
-			if w.config.Continuous {
-				w.wait(time.Minute)
-				w.recordState()
-				w.wantProtected()
+			f.start()
+			f.change(1)
+			if f.config.Continuous {
+				f.wait(time.Minute)
+				f.recordState()
+				f.wantProtected()
 			} else {
-				w.backUp(false)
-				w.wantNewest()
+				f.backUp(false)
+				f.wantNewest()
 			}
-			if w.cluster != nil {
-				w.wantClusterData(w.targets[0])
+			if f.cluster != nil {
+				f.wantClusterData(f.targets[0])
 			}
-			w.stop()
-			if w.runner.Cleanup(); len(w.db.Env().LogHolds()) > 0 {
-				w.t.Errorf("log holds after Cleanup = %q, want none", w.db.Env().LogHolds())
+			f.stop()
+			if f.runner.Cleanup(); len(f.db.Env().LogHolds()) > 0 {
+				f.t.Errorf("log holds after Cleanup = %q, want none", f.db.Env().LogHolds())
 			}
 		})
 	}

@@ -37,10 +37,10 @@ type fixture struct {
 	config  Config
 
 	// Settings for the next start.
-	encrypted bool
-	storage   database.StorageOptions
-	tuning    tuning
-	confirm   func(context.Context) error
+	encrypted        bool
+	storage          database.StorageOptions
+	tuning           tuning
+	confirmOwnership func(context.Context) error
 
 	db     *database.DB
 	runner *Runner
@@ -49,10 +49,10 @@ type fixture struct {
 }
 
 // withFixture runs test with a fixture that has not been started yet.
-func withFixture(t *testing.T, seed uint64, targets int, test func(w *fixture)) {
+func withFixture(t *testing.T, seed uint64, targets int, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &fixture{
+		f := &fixture{
 			t: t, rng: rand.New(rand.NewPCG(seed, 21)), disk: memfs.New(), states: map[uint64]backuptest.Contents{}, stop: func() {},
 			config:  Config{TaskID: 7, Name: "nightly", Kind: archive.Snapshot},
 			storage: database.StorageOptions{JournalBytesMin: 64 << 10, JournalBytesMax: 64 << 10},
@@ -61,18 +61,18 @@ func withFixture(t *testing.T, seed uint64, targets int, test func(w *fixture)) 
 			},
 		}
 		for i := range targets {
-			w.targets = append(w.targets, targettest.Named(fmt.Sprint("/target", i)))
+			f.targets = append(f.targets, targettest.Named(fmt.Sprint("/target", i)))
 		}
 		defer func() {
-			if w.shutDown(); t.Failed() {
+			if f.shutDown(); t.Failed() {
 				t.Logf("seed %d", seed)
 			}
 		}()
-		test(w)
+		test(f)
 	})
 }
 
-func (f *fixture) options(disk *memfs.FS) database.Options {
+func (f *fixture) databaseOptions(disk *memfs.FS) database.Options {
 	o := backuptest.Options(disk, dbName)
 	o.Storage, o.Rand = f.storage, rand.New(rand.NewPCG(f.rng.Uint64(), 1))
 	if f.encrypted {
@@ -84,7 +84,7 @@ func (f *fixture) options(disk *memfs.FS) database.Options {
 // open opens the database without starting its task. A new database gets some initial contents.
 func (f *fixture) open() database.Options {
 	f.t.Helper()
-	o := f.options(f.disk)
+	o := f.databaseOptions(f.disk)
 	db, err := database.Open(o)
 	must(f.t, err)
 	f.db = db
@@ -103,10 +103,10 @@ func (f *fixture) start() {
 		f.open()
 	}
 	f.config.Destinations = nil
-	for _, m := range f.targets {
-		f.config.Destinations = append(f.config.Destinations, m.Destination())
+	for _, target := range f.targets {
+		f.config.Destinations = append(f.config.Destinations, target.Destination())
 	}
-	o := Options{DB: f.db, Cluster: f.cluster, NodeTag: "A", Open: targettest.Opener(f.targets...), FS: f.disk, Dir: dbName, ConfirmOwnership: f.confirm}
+	o := Options{DB: f.db, Cluster: f.cluster, NodeTag: "A", Open: targettest.Opener(f.targets...), FS: f.disk, Dir: dbName, ConfirmOwnership: f.confirmOwnership}
 	if f.encrypted {
 		o.DatabaseKey = storagetest.Encryption(0, 0).Key
 	}
@@ -144,7 +144,7 @@ func (f *fixture) recordState() (p storage.LogPoint) {
 	f.t.Helper()
 	must(f.t, f.db.View(func(tx *storage.ReadTx) error {
 		if p = tx.Point(); f.states[p.Hash] == nil {
-			f.states[p.Hash] = backuptest.DigestOf(f.t, f.db.Store(), tx, false)
+			f.states[p.Hash] = backuptest.DigestTx(f.t, f.db.Store(), tx, false)
 		}
 		return nil
 	}))
@@ -183,27 +183,27 @@ func (f *fixture) backUp(full bool, methods ...Method) Result {
 
 func (f *fixture) status(i int) TargetStatus { return f.runner.Status().Targets[i] }
 
-func (f *fixture) catalog(m *targettest.Memory) *archive.Catalog {
+func (f *fixture) catalog(target *targettest.Memory) *archive.Catalog {
 	f.t.Helper()
-	c, err := archive.List(f.t.Context(), m.Clone(), f.config.Key)
+	c, err := archive.List(f.t.Context(), target.Clone(), f.config.Key)
 	must(f.t, err)
 	return c
 }
 
 // restoredDB is a restored copy of the database. The caller must close it.
-type restored struct {
+type restoredDB struct {
 	*database.DB
 	path  plan.Path
 	point storage.LogPoint
 }
 
-func (f *fixture) tryRestore(m *targettest.Memory, want plan.Request) (r restored, err error) {
+func (f *fixture) tryRestore(target *targettest.Memory, request plan.Request) (r restoredDB, err error) {
 	f.t.Helper()
-	if r.path, err = plan.Find(f.catalog(m), want); err != nil {
+	if r.path, err = plan.Find(f.catalog(target), request); err != nil {
 		return r, err
 	}
 	disk := memfs.New(memfs.WithoutCrashes())
-	result, err := restore.Files(f.t.Context(), m.Clone(), r.path, f.config.Key, disk, dbName, nil)
+	result, err := restore.Files(f.t.Context(), target.Clone(), r.path, f.config.Key, disk, dbName, nil)
 	if err != nil {
 		return r, err
 	}
@@ -218,7 +218,7 @@ func (f *fixture) tryRestore(m *targettest.Memory, want plan.Request) (r restore
 
 // wantConsistent checks a restored database, compares it with the original if that state was
 // recorded, and closes it.
-func (f *fixture) wantConsistent(r restored) (compared bool) {
+func (f *fixture) wantConsistent(r restoredDB) (compared bool) {
 	f.t.Helper()
 	defer r.Close()
 	must(f.t, r.View(func(tx *storage.ReadTx) error {
@@ -236,14 +236,14 @@ func (f *fixture) wantConsistent(r restored) (compared bool) {
 }
 
 // wantPoint restores from target, and checks that the result is the state recorded at p.
-func (f *fixture) wantPoint(m *targettest.Memory, want plan.Request, p storage.LogPoint) {
+func (f *fixture) wantPoint(target *targettest.Memory, request plan.Request, p storage.LogPoint) {
 	f.t.Helper()
-	r, err := f.tryRestore(m, want)
+	r, err := f.tryRestore(target, request)
 	if err != nil {
-		f.t.Fatalf("restore %+v from %s: %v", want, m.Location(), err)
+		f.t.Fatalf("restore %+v from %s: %v", request, target.Location(), err)
 	}
 	if compared := f.wantConsistent(r); !compared || !samePoint(r.point, p) {
-		f.t.Fatalf("restore %+v from %s gave transaction %d, want %d (recorded: %v)", want, m.Location(), r.point.Tx, p.Tx, compared)
+		f.t.Fatalf("restore %+v from %s gave transaction %d, want %d (recorded: %v)", request, target.Location(), r.point.Tx, p.Tx, compared)
 	}
 }
 
@@ -251,33 +251,33 @@ func (f *fixture) wantPoint(m *targettest.Memory, want plan.Request, p storage.L
 // database.
 func (f *fixture) wantNewest() {
 	f.t.Helper()
-	for _, m := range f.targets {
-		f.wantPoint(m, plan.Request{}, f.recordState())
+	for _, target := range f.targets {
+		f.wantPoint(target, plan.Request{}, f.recordState())
 	}
 }
 
 // wantClusterData checks that the newest restore point of a target has the current cluster data.
-func (f *fixture) wantClusterData(m *targettest.Memory) {
+func (f *fixture) wantClusterData(target *targettest.Memory) {
 	f.t.Helper()
-	b := restore.Backup{Target: m.Clone(), Key: f.config.Key}
-	p, err := plan.Find(f.catalog(m), plan.Request{})
+	b := restore.Backup{Target: target.Clone(), Key: f.config.Key}
+	p, err := plan.Find(f.catalog(target), plan.Request{})
 	must(f.t, err)
 	var got clusterdata.Data
 	must(f.t, b.ClusterData(f.t.Context(), p, got.Add))
 	var current strings.Builder
-	_, err = clusterdata.Capture(f.runner.source(), nil, 0, &current)
+	_, err = clusterdata.Capture(f.runner.clusterSource(), nil, 0, &current)
 	must(f.t, err)
 	want, err := clusterdata.Read(strings.NewReader(current.String()))
 	must(f.t, err)
 	if got.Digest() != want.Digest() {
-		f.t.Fatalf("the cluster data in %s differs from the cluster's", m.Location())
+		f.t.Fatalf("the cluster data in %s differs from the cluster's", target.Location())
 	}
 }
 
 // uploadedNames returns the names of the files that were uploaded to target, starting with the call
 // whose index is from.
-func puts(m *targettest.Memory, from int) (names []string) {
-	for _, c := range m.Calls()[from:] {
+func uploadedNames(target *targettest.Memory, from int) (names []string) {
+	for _, c := range target.Calls()[from:] {
 		if c.Verb == targettest.Put {
 			names = append(names, c.Name)
 		}
@@ -287,22 +287,22 @@ func puts(m *targettest.Memory, from int) (names []string) {
 
 // faultOnPut injects fault into the nth upload (counting from 0) whose name contains text. If
 // persistent is set, it also injects fault into the later ones.
-func onPut(text string, n int, f targettest.Fault, all bool) func(targettest.Call) targettest.Fault {
+func faultOnPut(text string, n int, fault targettest.Fault, persistent bool) func(targettest.Call) targettest.Fault {
 	var mu sync.Mutex
 	return func(c targettest.Call) targettest.Fault {
 		mu.Lock()
 		defer mu.Unlock()
 		if c.Verb == targettest.Put && strings.Contains(c.Name, text) {
-			if n--; n == -1 || n < 0 && all {
-				return f
+			if n--; n == -1 || n < 0 && persistent {
+				return fault
 			}
 		}
 		return targettest.None
 	}
 }
 
-func newestFile(m *targettest.Memory, suffix string) (name string) {
-	for _, n := range m.Names() {
+func newestFile(target *targettest.Memory, suffix string) (name string) {
+	for _, n := range target.Names() {
 		if strings.HasSuffix(n, suffix) {
 			name = n
 		}
@@ -310,10 +310,10 @@ func newestFile(m *targettest.Memory, suffix string) (name string) {
 	return name
 }
 
-func flipBit(m *targettest.Memory, name string) {
-	b := m.File(name)
+func flipBit(target *targettest.Memory, name string) {
+	b := target.File(name)
 	b[len(b)/2] ^= 1
-	m.SetFile(name, b)
+	target.SetFile(name, b)
 }
 
 func testKey() *archive.Key { return archive.NewKey(&[archive.KeyBytes]byte{7}) }

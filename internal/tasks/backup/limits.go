@@ -77,18 +77,18 @@ const (
 	pauseFactor = 3
 	// firstRoundPauseFactor applies to the first round of a snapshot, which does most of the work
 	// and needs no log. Later rounds must catch up with the writers.
-	gentlePauseFactor = 11
-	yieldBytes        = 128 << 10 // bytes read back between two pauses
-	yieldPause        = 3 * time.Millisecond
-	pauseMin          = time.Millisecond // the resolution of timers
-	pauseMax          = time.Second
+	firstRoundPauseFactor = 11
+	yieldBytes            = 128 << 10 // bytes read back between two pauses
+	yieldPause            = 3 * time.Millisecond
+	pauseMin              = time.Millisecond // the resolution of timers
+	pauseMax              = time.Second
 )
 
 // Verification, and limits of the task's state.
 const (
 	watchEvery       = 10 * time.Minute
 	verifyEvery      = time.Hour
-	drillRetry       = 6 * time.Hour
+	drillRetryAfter  = 6 * time.Hour
 	drillEvery       = 24 * time.Hour
 	verifyWithin     = 30 * 24 * time.Hour
 	sweepAfter       = 24 * time.Hour

@@ -45,38 +45,38 @@ func (l *targetListing) head() *archive.Backup {
 
 // listTarget lists a target, and updates the destination's base backup from the listing.
 func (r *Runner) listTarget(ctx context.Context, d *destination, timeline *archive.Timeline) (*targetListing, error) {
-	t, err := r.open(ctx, d)
+	target, err := r.openTarget(ctx, d)
 	if err != nil {
 		return nil, err
 	}
 	r.mu.Lock()
-	known, version := d.base, d.baseVersion
+	knownBase, version := d.base, d.baseVersion
 	r.mu.Unlock()
-	s := &targetListing{target: t, catalog: &archive.Catalog{}, timeline: timeline}
-	if r.c.TaskID == 0 {
-		return s, nil
+	listing := &targetListing{target: target, catalog: &archive.Catalog{}, timeline: timeline}
+	if r.config.TaskID == 0 {
+		return listing, nil
 	}
-	if s.catalog, err = archive.ListOwn(ctx, t, r.c.Key, r.owner); err != nil {
+	if listing.catalog, err = archive.ListOwn(ctx, target, r.config.Key, r.owner); err != nil {
 		return nil, err
 	}
 	staleListing := false // a listing may not show the newest files yet
-	if known != nil && !slices.ContainsFunc(s.catalog.Backups, func(b *archive.Backup) bool { return b.ID == known.id }) &&
-		!slices.ContainsFunc(s.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == known.id }) {
-		if staleListing, err = archive.Exists(ctx, t, known.name); err != nil {
+	if knownBase != nil && !slices.ContainsFunc(listing.catalog.Backups, func(b *archive.Backup) bool { return b.ID == knownBase.id }) &&
+		!slices.ContainsFunc(listing.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == knownBase.id }) {
+		if staleListing, err = archive.Exists(ctx, target, knownBase.name); err != nil {
 			return nil, err
 		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s.analyze(d.state.Damaged)
-	if head := s.head(); !staleListing && version == d.baseVersion && timeline == r.state.Timeline {
+	listing.analyze(d.state.Damaged)
+	if head := listing.head(); !staleListing && version == d.baseVersion && timeline == r.state.Timeline {
 		if head == nil {
 			d.invalidateBase()
 		} else if d.base == nil || d.base.id != head.ID {
-			d.setBase(baseOf(&head.Manifest, s.chain[0].Time))
+			d.setBase(newBaseBackup(&head.Manifest, listing.chain[0].Time))
 		}
 	}
-	return s, nil
+	return listing, nil
 }
 
 // invalidateBase records that the current chain can no longer be relied on. The caller holds
@@ -103,7 +103,7 @@ func (l *targetListing) analyze(damaged []string) {
 		}
 	}
 	if l.newest != nil && !slices.ContainsFunc(damaged, func(name string) bool { return inFolder(name, l.newest.Folder) }) {
-		l.chain = chainOf(l.newest, byID)
+		l.chain = buildChain(l.newest, byID)
 	}
 	if log := l.catalog.Log(l.timeline.Name()); log != nil {
 		l.analyzeLog(log, damaged)
@@ -114,7 +114,7 @@ func inFolder(name, folder string) bool { return strings.HasPrefix(name, folder+
 
 // buildChain returns the backups from the full backup to b. It returns nil if one of them is
 // missing or has a fault.
-func chainOf(b *archive.Backup, byID map[archive.ID]*archive.Backup) (chain []*archive.Backup) {
+func buildChain(b *archive.Backup, byID map[archive.ID]*archive.Backup) (chain []*archive.Backup) {
 	for ; b != nil && len(b.Faults) == 0; b = byID[b.Parent] {
 		if chain = append(chain, b); b.Full() {
 			slices.Reverse(chain)
@@ -130,69 +130,69 @@ func (l *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 	for _, f := range log.Faults {
 		wrongSize[f.Name] = true
 	}
-	at, since := &l.log, time.Time{}
+	span, endTime := &l.log, time.Time{}
 	for i, f := range log.Files {
-		_, bad := slices.BinarySearch(damaged, f.Name)
+		_, isDamaged := slices.BinarySearch(damaged, f.Name)
 		switch {
-		case bad || wrongSize[f.Name]:
-			at.after, at.gap = max(at.after, f.Last), &Gap{AfterTx: f.First - 1, From: f.Earliest, Reason: reasonLogDamaged}
+		case isDamaged || wrongSize[f.Name]:
+			span.after, span.gap = max(span.after, f.Last), &Gap{AfterTx: f.First - 1, From: f.Earliest, Reason: reasonLogDamaged}
 		case i == 0:
-			at.after = f.First - 1
-		case f.First > at.end+1:
-			at.after, at.gap = f.First-1, &Gap{AfterTx: at.end, From: since, Reason: reasonLogMissing}
+			span.after = f.First - 1
+		case f.First > span.end+1:
+			span.after, span.gap = f.First-1, &Gap{AfterTx: span.end, From: endTime, Reason: reasonLogMissing}
 			if f.AfterGap {
-				at.gap.Reason = reasonJournalsGone
+				span.gap.Reason = reasonJournalsGone
 			}
 		}
-		if !bad && !wrongSize[f.Name] && (at.last == nil || f.Last > at.last.Last) {
-			at.last = &log.Files[i]
+		if !isDamaged && !wrongSize[f.Name] && (span.last == nil || f.Last > span.last.Last) {
+			span.last = &log.Files[i]
 		}
-		if f.Last > at.end {
-			at.end, since = f.Last, f.Time
+		if f.Last > span.end {
+			span.end, endTime = f.Last, f.Time
 		}
 		if l.newest != nil && l.newest.Documents != nil && f.Last > l.newest.Documents.End.Tx {
-			at.bytes += f.Size
+			span.bytes += f.Size
 		}
 	}
 }
 
 // contradictsDatabase reports whether the backups or the names of the log files show a history that
 // differs from the database's.
-func (r *Runner) contradicts(s *targetListing) bool {
+func (r *Runner) contradictsDatabase(listing *targetListing) bool {
 	last := r.env.LastCommit()
 	if mutation.Is(mutation.KeepTimeline) {
 		return false
 	}
-	if s.newest != nil && s.newest.Documents != nil {
-		if e := s.newest.Documents; !r.env.DescendsFrom(e.Start) || e.End.Tx > last.Tx {
+	if listing.newest != nil && listing.newest.Documents != nil {
+		if e := listing.newest.Documents; !r.env.DescendsFrom(e.Start) || e.End.Tx > last.Tx {
 			return true
 		}
 	}
-	return s.log.end > last.Tx
+	return listing.log.end > last.Tx
 }
 
 // findLogEnd returns the last commit of the shipped log; ok is false if there is no log file. The
 // last file may never have been read back. If it is damaged, findLogEnd records that, updates
 // listing, and tries the file before it.
-func (r *Runner) logEnd(ctx context.Context, d *destination, s *targetListing) (end storage.LogPoint, ok bool, err error) {
-	for s.log.last != nil {
-		records, err := archive.ReadLogFile(ctx, s.target, r.c.Key, *s.log.last)
-		if is[*archive.DamagedError](err) {
+func (r *Runner) findLogEnd(ctx context.Context, d *destination, listing *targetListing) (end storage.LogPoint, ok bool, err error) {
+	for listing.log.last != nil {
+		records, err := archive.ReadLogFile(ctx, listing.target, r.config.Key, *listing.log.last)
+		if isErrorType[*archive.DamagedError](err) {
 			// retry, in case the download was at fault
-			records, err = archive.ReadLogFile(ctx, s.target, r.c.Key, *s.log.last)
+			records, err = archive.ReadLogFile(ctx, listing.target, r.config.Key, *listing.log.last)
 		}
 		if err == nil {
 			return records[len(records)-1].LogPoint, true, nil
 		}
-		if !is[*archive.DamagedError](err) {
+		if !isErrorType[*archive.DamagedError](err) {
 			return end, false, err
 		}
-		last := s.log.last
+		last := listing.log.last
 		r.recordDamage(d, last.Name)
 		r.mu.Lock()
-		s.analyze(d.state.Damaged)
+		listing.analyze(d.state.Damaged)
 		r.mu.Unlock()
-		if s.log.last == last { // more files are damaged than the state can record
+		if listing.log.last == last { // more files are damaged than the state can record
 			return end, false, err
 		}
 	}
@@ -201,17 +201,17 @@ func (r *Runner) logEnd(ctx context.Context, d *destination, s *targetListing) (
 
 // hasDiverged reports whether the target's history of the timeline differs from the database's. Use
 // it for a target to which no log is being shipped.
-func (r *Runner) diverged(ctx context.Context, d *destination, s *targetListing) (bool, error) {
-	if r.contradicts(s) {
+func (r *Runner) hasDiverged(ctx context.Context, d *destination, listing *targetListing) (bool, error) {
+	if r.contradictsDatabase(listing) {
 		return true, r.checkOpen()
 	}
-	end, ok, err := r.logEnd(ctx, d, s)
+	end, ok, err := r.findLogEnd(ctx, d, listing)
 	if !ok {
 		return false, err
 	}
-	hold, err := r.env.HoldLog(d.hold+"/probe", end)
-	if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
-		return gone.Diverged, nil
+	hold, err := r.env.HoldLog(d.holdName+"/probe", end)
+	if goneErr, ok := errors.AsType[*storage.LogGoneError](err); ok {
+		return goneErr.Diverged, nil
 	} else if errors.Is(err, vfs.ErrNoSpace) { // the point was found; only saving the hold failed
 		return false, nil
 	} else if err != nil {
@@ -224,8 +224,8 @@ func (r *Runner) diverged(ctx context.Context, d *destination, s *targetListing)
 // closed database is not mistaken for one that was rolled back.
 func (r *Runner) checkOpen() error {
 	select {
-	case <-r.o.DB.Closing():
-		return &storage.ClosedError{Dir: r.o.Dir}
+	case <-r.opts.DB.Closing():
+		return &storage.ClosedError{Dir: r.opts.Dir}
 	default:
 		return r.env.Failed()
 	}

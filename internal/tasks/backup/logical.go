@@ -23,11 +23,11 @@ type logicalBackup struct {
 }
 
 func (r *backupRun) writeLogical(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
-	x := &logicalBackup{backupRun: r, uploads: uploads, manifest: r.newManifest(uploads, timeline)}
-	err := x.write(ctx)
-	x.close()
-	if is[*logical.FullNeededError](err) && uploads[0].parent != nil {
-		r.o.Logger.Info("taking a full backup instead of an incremental one", "reason", err)
+	backup := &logicalBackup{backupRun: r, uploads: uploads, manifest: r.newManifest(uploads, timeline)}
+	err := backup.write(ctx)
+	backup.close()
+	if isErrorType[*logical.FullNeededError](err) && uploads[0].parent != nil {
+		r.opts.Logger.Info("taking a full backup instead of an incremental one", "reason", err)
 		for _, up := range uploads {
 			up.parent, up.result.Method, r.progress.Full = nil, MethodFull, true
 		}
@@ -40,11 +40,11 @@ func (r *backupRun) writeLogical(ctx context.Context, uploads []*targetUpload, t
 // holdsTombstones reports whether the task retains tombstones for its next incremental logical
 // backup.
 func (r *Runner) holdsTombstones() bool {
-	return r.c.Kind == archive.Logical && r.c.Incremental && r.c.TaskID != 0
+	return r.config.Kind == archive.Logical && r.config.Incremental && r.config.TaskID != 0
 }
 
 func (l *logicalBackup) write(ctx context.Context) error {
-	result, err := l.read(ctx)
+	result, err := l.export(ctx)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (l *logicalBackup) write(ctx context.Context) error {
 		return err
 	}
 	stream.Name = m.ExportName()
-	m.Export, m.Finished = &stream, l.o.Now()
+	m.Export, m.Finished = &stream, l.opts.Now()
 	m.Counts = map[string]int64{
 		"Documents": result.Counts.Documents, "Revisions": result.Counts.Revisions, "Versions": result.Counts.Versions,
 	}
@@ -71,19 +71,19 @@ func (l *logicalBackup) write(ctx context.Context) error {
 	l.beginStage(StageUploading, 0, stream.Size)
 	startFanOut(ctx, l.uploads, l.send).wait(true)
 	for _, up := range activeUploads(l.uploads) {
-		l.complete(up, m, l.cluster.mark)
+		l.recordCompleted(up, m, l.cluster.mark)
 		if !l.holdsTombstones() {
 			continue
 		}
-		if err := logical.Advance(ctx, l.o.DB, up.hold, result.Point); err != nil {
-			l.o.Logger.Warn("cannot record the end of a logical backup; the next one will be a full backup", "err", err)
+		if err := logical.Advance(ctx, l.opts.DB, up.holdName, result.Point); err != nil {
+			l.opts.Logger.Warn("cannot record the end of a logical backup; the next one will be a full backup", "err", err)
 		}
 	}
 	return nil
 }
 
 // export exports the database into the spool, and captures the cluster data.
-func (l *logicalBackup) read(ctx context.Context) (logical.Result, error) {
+func (l *logicalBackup) export(ctx context.Context) (logical.Result, error) {
 	var after logical.Point
 	if parent := l.uploads[0].parent; parent != nil {
 		if err := json.Unmarshal(parent.Resume, &after); err != nil || after.IsZero() {
@@ -92,21 +92,21 @@ func (l *logicalBackup) read(ctx context.Context) (logical.Result, error) {
 	}
 	pace := pacer{env: l.env}
 	src := logical.Source{
-		DB: l.o.DB, Cluster: l.o.Cluster, Encrypted: l.c.Key != nil, ClearText: l.c.AllowClearText, FS: l.o.TempFS, TempDir: l.o.TempDir,
-		Compression: map[archive.Compression]dump.Compression{archive.Zstd: dump.Zstd, archive.NoCompression: dump.Plain}[l.c.Compression],
+		DB: l.opts.DB, Cluster: l.opts.Cluster, Encrypted: l.config.Key != nil, ClearText: l.config.AllowClearText, FS: l.opts.TempFS, TempDir: l.opts.TempDir,
+		Compression: map[archive.Compression]dump.Compression{archive.Zstd: dump.Zstd, archive.NoCompression: dump.Plain}[l.config.Compression],
 		Progress:    func(p logical.Progress) { l.reportProgress(p.Bytes) },
 	}
 	for _, up := range l.uploads {
 		if l.holdsTombstones() {
-			src.Holds = append(src.Holds, up.hold)
+			src.Holds = append(src.Holds, up.holdName)
 		}
 	}
 	l.beginStage(StageDocuments, 0, 0)
 	result, err := logical.Write(ctx, src, after, func(lastClusterTx uint64) (w io.Writer, err error) {
 		l.close()
-		l.manifest.Time, l.spool = l.o.Now(), &spool{runner: l.Runner}
-		l.stream = archive.NewStreamWriter(l.spool, archive.Packing{Compression: archive.NoCompression, Key: l.c.Key})
-		l.cluster, err = l.capture(ctx, lastClusterTx)
+		l.manifest.Time, l.spool = l.opts.Now(), &spool{runner: l.Runner}
+		l.stream = archive.NewStreamWriter(l.spool, archive.Packing{Compression: archive.NoCompression, Key: l.config.Key})
+		l.cluster, err = l.captureCluster(ctx, lastClusterTx)
 		return writerFunc(func(b []byte) (int, error) {
 			if err := pace.step(ctx); err != nil {
 				return 0, err
@@ -134,7 +134,7 @@ func (l *logicalBackup) send(ctx context.Context, up *targetUpload) error {
 		return err
 	}
 	l.addSentBytes(up, m.Bytes())
-	return m.Put(ctx, up.target, l.c.Key)
+	return m.Put(ctx, up.target, l.config.Key)
 }
 
 func (l *logicalBackup) close() {

@@ -15,12 +15,12 @@ import (
 // below a millisecond. Pauses are proportional to the measured duration of the work, so the pacer
 // suits slow and fast disks and CPUs alike.
 type pacer struct {
-	env       *storage.Env
-	gentle    bool
-	tx        storage.TxID
-	seen      bool
-	lastBusy  time.Time
-	workStart time.Time // start of the current slice of work; zero before the first step
+	env        *storage.Env
+	firstRound bool
+	lastTx     storage.TxID
+	hasLastTx  bool
+	lastBusy   time.Time
+	workStart  time.Time // start of the current slice of work; zero before the first step
 }
 
 // resetWork starts a new slice of work. Call it after waiting for something else, so that the wait
@@ -29,8 +29,8 @@ func (p *pacer) resetWork() { p.workStart = time.Now() }
 
 // factor returns the ratio of pause time to work time.
 func (p *pacer) factor() time.Duration {
-	if p.gentle {
-		return gentlePauseFactor
+	if p.firstRound {
+		return firstRoundPauseFactor
 	}
 	return pauseFactor
 }
@@ -39,14 +39,14 @@ func (p *pacer) factor() time.Duration {
 // done.
 func (p *pacer) step(ctx context.Context) error {
 	now, tx := time.Now(), p.env.LastCommit().Tx
-	if p.seen && tx != p.tx {
+	if p.hasLastTx && tx != p.lastTx {
 		p.lastBusy = now
 	}
-	p.tx, p.seen = tx, true
+	p.lastTx, p.hasLastTx = tx, true
 	if p.workStart.IsZero() || now.Sub(p.lastBusy) > busyWindow {
 		p.workStart = now
-	} else if owed := now.Sub(p.workStart) * p.factor(); owed >= pauseMin {
-		_ = retry.Sleep(ctx, min(owed, pauseMax))
+	} else if pause := now.Sub(p.workStart) * p.factor(); pause >= pauseMin {
+		_ = retry.Sleep(ctx, min(pause, pauseMax))
 		p.resetWork()
 	}
 	return context.Cause(ctx)
@@ -87,16 +87,16 @@ func (t yieldingTarget) Get(ctx context.Context, name string, from, length int64
 
 type yieldingReader struct {
 	io.ReadCloser
-	yield func() bool
-	read  int // bytes since the last pause
+	yield     func() bool
+	readBytes int // bytes since the last pause
 }
 
 func (r *yieldingReader) Read(b []byte) (int, error) {
-	if r.read >= yieldBytes {
-		r.read = 0
+	if r.readBytes >= yieldBytes {
+		r.readBytes = 0
 		r.yield()
 	}
 	n, err := r.ReadCloser.Read(b)
-	r.read += n
+	r.readBytes += n
 	return n, err
 }

@@ -15,16 +15,16 @@ import (
 // applyRetention applies the retention rule in a target whose backup succeeded. Errors go into the
 // result and do not fail the backup, so it always returns nil.
 func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error {
-	if r.c.TaskID == 0 {
+	if r.config.TaskID == 0 {
 		return nil
 	}
 	if err := r.removeExpired(ctx, up); err != nil {
 		up.result.RetentionError = err.Error()
-		r.o.Logger.Warn("cannot apply retention in a backup target", "target", up.Location(), "err", err)
+		r.opts.Logger.Warn("cannot apply retention in a backup target", "target", up.Location(), "err", err)
 	}
 	if up.result.Method == MethodFull {
-		if err := up.target.Sweep(ctx, r.o.Now().Add(-sweepAfter)); err != nil {
-			r.o.Logger.Debug("cannot remove unfinished uploads from a backup target", "target", up.Location(), "err", err)
+		if err := up.target.Sweep(ctx, r.opts.Now().Add(-sweepAfter)); err != nil {
+			r.opts.Logger.Debug("cannot remove unfinished uploads from a backup target", "target", up.Location(), "err", err)
 		}
 	}
 	return nil
@@ -34,52 +34,52 @@ func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error 
 // backup, the backup that last passed a drill, an unfinished snapshot, and backups that a restore
 // is reading. It deletes nothing after a failed drill, unless the drill only lacked disk space.
 func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
-	own := plan.TaskInfo{Owner: r.owner, Timeline: up.timeline.Name()}
+	task := plan.TaskInfo{Owner: r.owner, Timeline: up.timeline.Name()}
 	r.mu.Lock()
-	m := *up.state
-	m.Damaged = slices.Clone(m.Damaged)
+	state := *up.state
+	state.Damaged = slices.Clone(state.Damaged)
 	if up.base != nil {
-		own.Keep = append(own.Keep, up.base.id)
+		task.Keep = append(task.Keep, up.base.id)
 	}
 	r.mu.Unlock()
-	if r.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !m.NoRoom && !mutation.Is(mutation.RetainUnproven) {
+	if r.config.Drill && state.LastDrill != nil && state.LastDrill.Error != "" && !state.NoRoom && !mutation.Is(mutation.RetainUnproven) {
 		return errors.New("nothing is removed until a restore drill passes")
 	}
-	if m.Proven != "" {
-		own.Keep = append(own.Keep, m.Proven)
+	if state.Proven != "" {
+		task.Keep = append(task.Keep, state.Proven)
 	}
-	if m.Draft != nil {
-		own.Keep = append(own.Keep, m.Draft.Manifest.ID)
+	if state.Draft != nil {
+		task.Keep = append(task.Keep, state.Draft.Manifest.ID)
 	}
 	catalog := up.catalog
 	if up.result.Method == MethodFull || up.result.Method == MethodIncremental {
 		var err error
-		if catalog, err = archive.ListOwn(ctx, up.target, r.c.Key, r.owner); err != nil {
+		if catalog, err = archive.ListOwn(ctx, up.target, r.config.Key, r.owner); err != nil {
 			return err
 		}
 	}
-	markDamage(catalog, m.Damaged)
-	expired := plan.Retain(catalog, r.c.Retention, own, r.o.Now())
+	markDamage(catalog, state.Damaged)
+	expired := plan.Retain(catalog, r.config.Retention, task, r.opts.Now())
 	if len(expired.Remove) > 0 {
 		var err error
-		if own.Pinned, err = r.pinned(ctx); err != nil {
+		if task.Pinned, err = r.pinnedBackups(ctx); err != nil {
 			return err
 		}
-		expired = plan.Retain(catalog, r.c.Retention, own, r.o.Now())
+		expired = plan.Retain(catalog, r.config.Retention, task, r.opts.Now())
 	}
 	up.result.RetentionNotes = expired.Warnings
 	if len(expired.Remove) == 0 {
 		return nil
 	}
-	if r.o.ConfirmOwnership != nil {
-		if err := r.o.ConfirmOwnership(ctx); err != nil {
+	if r.opts.ConfirmOwnership != nil {
+		if err := r.opts.ConfirmOwnership(ctx); err != nil {
 			return fmt.Errorf("confirm that this node still runs the task: %w", err)
 		}
 	}
 	r.mu.Lock()
 	up.state.LogSince = later(up.state.LogSince, r.logSince())
 	r.mu.Unlock()
-	return r.removeAll(ctx, up, expired.Remove, own.Pinned)
+	return r.removeAll(ctx, up, expired.Remove, task.Pinned)
 }
 
 // removeAll carries out removals that were planned to spare the pinned backups. That can take a
@@ -87,7 +87,7 @@ func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 func (r *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []plan.Removal, pinned []archive.ID) error {
 	for i, removal := range removals {
 		if i > 0 {
-			current, err := r.pinned(ctx)
+			current, err := r.pinnedBackups(ctx)
 			if err != nil {
 				return err
 			}
@@ -104,26 +104,26 @@ func (r *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []
 
 // pinnedBackups returns the backups of this task that restores in this cluster are reading, on any
 // node.
-func (r *Runner) pinned(ctx context.Context) ([]archive.ID, error) {
-	ids := r.beingRestored()
-	if r.o.Pinned != nil {
-		more, err := r.o.Pinned(ctx)
+func (r *Runner) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
+	ids := r.backupsBeingRestored()
+	if r.opts.Pinned != nil {
+		more, err := r.opts.Pinned(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("nothing is removed while a restore may be reading it: %w", err)
 		}
 		ids = append(ids, more...)
 	}
-	return slices.DeleteFunc(ids, func(id archive.ID) bool { return id == "" || !id.IsOf(r.owner) }), nil
+	return slices.DeleteFunc(ids, func(id archive.ID) bool { return id == "" || !id.BelongsTo(r.owner) }), nil
 }
 
 // backupsBeingRestored returns the backups that the cluster state names for restores of whole
 // databases. Unlike the results of Options.Pinned, these are also known for nodes that are
 // unreachable or run an older build.
-func (r *Runner) beingRestored() (ids []archive.ID) {
-	if r.o.Cluster == nil {
+func (r *Runner) backupsBeingRestored() (ids []archive.ID) {
+	if r.opts.Cluster == nil {
 		return nil
 	}
-	for d := range r.o.Cluster.State().Databases() {
+	for d := range r.opts.Cluster.State().Databases() {
 		if d.IsRestoring() {
 			ids = append(ids, archive.ID(d.Restore.Backup))
 		}
@@ -151,7 +151,7 @@ func markDamage(c *archive.Catalog, damaged []string) {
 func (r *backupRun) remove(ctx context.Context, up *targetUpload, removal plan.Removal) error {
 	for i, name := range removal.Files {
 		err := up.target.Remove(ctx, name)
-		if is[*objstore.RefusedError](err) {
+		if isErrorType[*objstore.RefusedError](err) {
 			if up.result.RefusedCount += len(removal.Files) - i; len(up.result.Refused) < reportedNamesMax {
 				up.result.Refused = append(up.result.Refused, fmt.Sprintf("%s: %v", removal.What, err))
 			}

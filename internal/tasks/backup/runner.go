@@ -24,8 +24,8 @@ import (
 // Runner does the work of one backup task on one open database. Its methods are safe for concurrent
 // use; backups and drills run one at a time.
 type Runner struct {
-	o            Options
-	c            Config
+	opts         Options
+	config       Config
 	env          *storage.Env
 	owner        archive.Owner
 	packing      archive.Packing
@@ -45,37 +45,37 @@ type Runner struct {
 
 // New returns a Runner for a task. It loads the state that an earlier Runner saved, and contacts no
 // target. The caller must call Close.
-func New(o Options, c Config) *Runner {
-	if o.Now == nil {
-		o.Now = time.Now
+func New(opts Options, config Config) *Runner {
+	if opts.Now == nil {
+		opts.Now = time.Now
 	}
-	if o.TempFS == nil {
-		o.TempFS = o.FS
+	if opts.TempFS == nil {
+		opts.TempFS = opts.FS
 	}
-	o.TempDir = cmp.Or(o.TempDir, path.Join(o.Dir, stateDir, "temp"))
-	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler)).With("db", o.DB.Name(), "task", c.Name)
-	c.FullEvery = cmp.Or(c.FullEvery, c.LockFor)
+	opts.TempDir = cmp.Or(opts.TempDir, path.Join(opts.Dir, stateDir, "temp"))
+	opts.Logger = cmp.Or(opts.Logger, slog.New(slog.DiscardHandler)).With("db", opts.DB.Name(), "task", config.Name)
+	config.FullEvery = cmp.Or(config.FullEvery, config.LockFor)
 	r := &Runner{
-		o: o, c: c, env: o.DB.Env(), owner: archive.Owner{DatabaseID: o.DB.GroupID(), Task: c.TaskID}, created: o.Now(),
+		opts: opts, config: config, env: opts.DB.Env(), owner: archive.Owner{DatabaseID: opts.DB.GroupID(), Task: config.TaskID}, created: opts.Now(),
 		runMu: newCtxMutex(), tuning: defaultTuning,
-		packing: archive.Packing{Compression: c.Compression, Key: c.Key}, limiter: objstore.NewLimiter(c.BytesPerSecond),
+		packing: archive.Packing{Compression: config.Compression, Key: config.Key}, limiter: objstore.NewLimiter(config.BytesPerSecond),
 	}
-	for _, d := range c.Destinations {
-		r.destinations = append(r.destinations, newDestination(d, c.TaskID))
+	for _, d := range config.Destinations {
+		r.destinations = append(r.destinations, newDestination(d, config.TaskID))
 	}
 	r.loadState()
 	r.removeSpools()
-	if err := releaseLogs(r.env, func(hold string) bool { return r.isObsoleteHold(hold, c.Continuous) }); err != nil {
-		o.Logger.Warn("cannot release journals that a backup task no longer needs", "err", err)
+	if err := releaseLogs(r.env, func(hold string) bool { return r.isObsoleteHold(hold, config.Continuous) }); err != nil {
+		opts.Logger.Warn("cannot release journals that a backup task no longer needs", "err", err)
 	}
 	return r
 }
 
 // isObsoleteHold reports whether a hold belongs to this task but is no longer needed, because the
 // task's definition has changed. inUse is true if the task still uses this kind of hold.
-func (r *Runner) isObsoleteHold(hold string, wanted bool) bool {
-	task, ok := taskOf(hold)
-	return ok && task == r.c.TaskID && !(wanted && slices.ContainsFunc(r.destinations, func(d *destination) bool { return d.hold == hold }))
+func (r *Runner) isObsoleteHold(hold string, inUse bool) bool {
+	task, ok := parseTaskID(hold)
+	return ok && task == r.config.TaskID && !(inUse && slices.ContainsFunc(r.destinations, func(d *destination) bool { return d.holdName == hold }))
 }
 
 // Close saves the task's state and closes the connections to the targets. All other methods must
@@ -84,7 +84,7 @@ func (r *Runner) Close() {
 	r.saveState()
 	for _, d := range r.destinations {
 		if err := d.close(); err != nil {
-			r.o.Logger.Debug("cannot close a backup target", "target", d.Location(), "err", err)
+			r.opts.Logger.Debug("cannot close a backup target", "target", d.Location(), "err", err)
 		}
 	}
 }
@@ -100,8 +100,8 @@ func (r *Runner) Cleanup() {
 	r.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), stallMax)
 	defer cancel()
-	if err := Sweep(ctx, r.o.DB, r.o.FS, r.o.Dir, func(task uint64) bool { return task != r.c.TaskID }); err != nil {
-		r.o.Logger.Warn("cannot release the holds and state of a backup task", "err", err)
+	if err := Sweep(ctx, r.opts.DB, r.opts.FS, r.opts.Dir, func(task uint64) bool { return task != r.config.TaskID }); err != nil {
+		r.opts.Logger.Warn("cannot release the holds and state of a backup task", "err", err)
 	}
 }
 
@@ -109,7 +109,7 @@ func (r *Runner) Cleanup() {
 // for the tasks for which keep returns true.
 func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep func(task uint64) bool) error {
 	unwanted := func(name string) bool {
-		task, ok := taskOf(name)
+		task, ok := parseTaskID(name)
 		return ok && !keep(task)
 	}
 	return errors.Join(releaseLogs(db.Env(), unwanted), logical.Release(ctx, db, unwanted), removeStateFiles(fsys, dir, unwanted))
@@ -126,7 +126,7 @@ func releaseLogs(env *storage.Env, unwanted func(hold string) bool) (err error) 
 
 // parseTaskID parses the task ID in the name of a hold or a state file: the digits before the first
 // slash or period.
-func taskOf(name string) (task uint64, ok bool) {
+func parseTaskID(name string) (task uint64, ok bool) {
 	end := strings.IndexAny(name, "/.")
 	task, err := strconv.ParseUint(name[:max(end, 0)], 10, 64)
 	return task, err == nil
@@ -135,26 +135,26 @@ func taskOf(name string) (task uint64, ok bool) {
 // Status returns the current status of the task. It contacts no target and does not wait for a
 // running backup.
 func (r *Runner) Status() Status {
-	last, now := r.env.LastCommit(), r.o.Now()
+	last, now := r.env.LastCommit(), r.opts.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s := Status{Running: r.running}
+	status := Status{Running: r.running}
 	if timeline := r.state.Timeline; timeline != nil {
-		s.Timeline = timeline.Name()
+		status.Timeline = timeline.Name()
 	}
 	for _, d := range r.destinations {
-		m := d.state
-		t := TargetStatus{
-			Target: string(d.Kind()), Location: d.Location(), LastFull: m.LastFull, LastIncremental: m.LastIncremental,
-			Error: m.Error, SentBytes: d.sent.Load(),
-			LastDrill: m.LastDrill, LastProven: m.LastProven, LastVerification: m.LastVerification, Damaged: m.damagedNames(),
+		state := d.state
+		target := TargetStatus{
+			Target: string(d.Kind()), Location: d.Location(), LastFull: state.LastFull, LastIncremental: state.LastIncremental,
+			Error: state.Error, SentBytes: d.sentBytes.Load(),
+			LastDrill: state.LastDrill, LastProven: state.LastProven, LastVerification: state.LastVerification, Damaged: state.damagedNames(),
 		}
-		if r.c.Continuous {
-			t.Log = r.logStatus(d, last, now)
+		if r.config.Continuous {
+			target.Log = r.logStatus(d, last, now)
 		}
-		s.Targets = append(s.Targets, t)
+		status.Targets = append(status.Targets, target)
 	}
-	return s
+	return status
 }
 
 // checkConfig returns an *InvalidError if the Config cannot be used.
@@ -162,16 +162,16 @@ func (r *Runner) checkConfig() error {
 	switch {
 	case len(r.destinations) == 0:
 		return &InvalidError{
-			Reason: fmt.Sprintf("backup task %q has no target: add a folder, a bucket, a container or an SFTP server", r.c.Name),
+			Reason: fmt.Sprintf("backup task %q has no target: add a folder, a bucket, a container or an SFTP server", r.config.Name),
 		}
-	case r.c.Kind != archive.Snapshot && r.c.Kind != archive.Logical:
-		return &InvalidError{Reason: fmt.Sprintf("backup task %q has the unknown kind %q", r.c.Name, r.c.Kind)}
-	case r.c.Kind == archive.Logical && r.o.Cluster == nil:
+	case r.config.Kind != archive.Snapshot && r.config.Kind != archive.Logical:
+		return &InvalidError{Reason: fmt.Sprintf("backup task %q has the unknown kind %q", r.config.Name, r.config.Kind)}
+	case r.config.Kind == archive.Logical && r.opts.Cluster == nil:
 		return &InvalidError{Reason: "a logical backup needs the database's record"}
-	case r.c.Continuous && (r.c.Kind != archive.Snapshot || r.c.TaskID == 0):
+	case r.config.Continuous && (r.config.Kind != archive.Snapshot || r.config.TaskID == 0):
 		return &InvalidError{Reason: "only a schedule of snapshots can have a continuous log"}
-	case r.env.Identity().Encrypted && r.c.Key == nil && !r.c.AllowClearText:
-		return &InvalidError{Reason: fmt.Sprintf("database %q is encrypted, so its backups need a key", r.o.DB.Name())}
+	case r.env.Identity().Encrypted && r.config.Key == nil && !r.config.AllowClearText:
+		return &InvalidError{Reason: fmt.Sprintf("database %q is encrypted, so its backups need a key", r.opts.DB.Name())}
 	}
 	return nil
 }
@@ -179,16 +179,16 @@ func (r *Runner) checkConfig() error {
 // keepUntil returns the end of the object lock for a chain that starts now, or for a log file
 // written now. It is later than now+LockFor, because later restore points need these files too.
 func (r *Runner) keepUntil(now time.Time) time.Time {
-	if r.c.LockFor == 0 {
+	if r.config.LockFor == 0 {
 		return time.Time{}
 	}
-	return now.Add(r.c.FullEvery + lockSlack + r.c.LockFor).UTC().Truncate(time.Second)
+	return now.Add(r.config.FullEvery + lockSlack + r.config.LockFor).UTC().Truncate(time.Second)
 }
 
 // lockSuffices reports whether an object lock that ends at until protects a restore point taken now
 // for at least LockFor.
 func (r *Runner) lockSuffices(until time.Time) bool {
-	return r.c.LockFor == 0 || !until.Before(r.o.Now().Add(r.c.LockFor))
+	return r.config.LockFor == 0 || !until.Before(r.opts.Now().Add(r.config.LockFor))
 }
 
 // ctxMutex is a mutex whose lock method gives up when its context is done.
@@ -209,12 +209,12 @@ func (m ctxMutex) unlock() { <-m }
 
 // updateFailure returns the Failure that replaces previous after an attempt with outcome err. It is
 // nil after a success, and keeps Since across consecutive failures.
-func updateFailure(before *Failure, err error, now time.Time) *Failure {
+func updateFailure(previous *Failure, err error, now time.Time) *Failure {
 	if err == nil {
 		return nil
 	}
-	if before != nil {
-		now = before.Since
+	if previous != nil {
+		now = previous.Since
 	}
 	return &Failure{Message: err.Error(), Since: now}
 }

@@ -20,7 +20,7 @@ func (r *Runner) Ship(ctx context.Context) error {
 	if err := r.checkConfig(); err != nil {
 		return err
 	}
-	if !r.c.Continuous {
+	if !r.config.Continuous {
 		return &InvalidError{Reason: "the backup task has no continuous log"}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -30,7 +30,7 @@ func (r *Runner) Ship(ctx context.Context) error {
 		wg.Go(func() { s.run(ctx) })
 	}
 	wg.Go(func() { r.runBaseBackups(ctx) })
-	for retry.Sleep(ctx, pollEvery) == nil && !is[*storage.ClosedError](r.checkOpen()) {
+	for retry.Sleep(ctx, pollEvery) == nil && !isErrorType[*storage.ClosedError](r.checkOpen()) {
 		r.refreshLogStatus()
 	}
 	cancel()
@@ -48,7 +48,7 @@ func (r *Runner) Ship(ctx context.Context) error {
 // refreshLogStatus keeps the status current while a shipper is blocked on its target. It advances
 // SafeAt for an idle database, and detects that held journals were discarded.
 func (r *Runner) refreshLogStatus() {
-	now := r.o.Now()
+	now := r.opts.Now()
 	last := r.env.LastCommit()
 	for _, d := range r.destinations {
 		r.mu.Lock()
@@ -62,8 +62,8 @@ func (r *Runner) refreshLogStatus() {
 			continue
 		}
 		for _, err := range hold.Records() {
-			if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
-				s.dropHold(hold, gone)
+			if goneErr, ok := errors.AsType[*storage.LogGoneError](err); ok {
+				s.dropHold(hold, goneErr)
 			}
 			break
 		}
@@ -83,10 +83,10 @@ func (r *Runner) runBaseBackups(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			r.o.Logger.Warn("backup for the continuous log failed", "err", err)
+			r.opts.Logger.Warn("backup for the continuous log failed", "err", err)
 		}
-		if r.o.OnBackup != nil && len(result.Targets) > 0 {
-			r.o.OnBackup(result, err)
+		if r.opts.OnBackup != nil && len(result.Targets) > 0 {
+			r.opts.OnBackup(result, err)
 		}
 		// Back off after a success too: a target that corrupts every file must not cause an endless
 		// series of backups.
@@ -133,8 +133,8 @@ func (r *Runner) backUpForLog(ctx context.Context) (Result, error) {
 // backup. done releases both.
 func (r *Runner) acquireRun(ctx context.Context) (done func(), err error) {
 	release := func() {}
-	if r.o.AcquireSlot != nil {
-		if release, err = r.o.AcquireSlot(ctx); err != nil {
+	if r.opts.AcquireSlot != nil {
+		if release, err = r.opts.AcquireSlot(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -157,30 +157,30 @@ func (r *Runner) isShipping(d *destination, timeline *archive.Timeline) bool {
 // the target. It records that commit p of the timeline can be restored, and that no later commit
 // was made before at. The caller holds Runner.mu.
 func (d *destination) advanceSafePoint(p storage.LogPoint, at time.Time) {
-	if m := d.state; p.Tx >= m.Safe.Tx {
-		if m.Safe = p; at.After(m.SafeAt) {
-			m.SafeAt = at
+	if state := d.state; p.Tx >= state.Safe.Tx {
+		if state.Safe = p; at.After(state.SafeAt) {
+			state.SafeAt = at
 		}
 	}
 }
 
 func (r *Runner) logStatus(d *destination, last storage.LogPoint, now time.Time) *LogStatus {
-	m := d.state
-	s := &LogStatus{Tx: m.Safe.Tx, Time: m.SafeAt, Gaps: slices.Clone(m.Gaps)}
+	state := d.state
+	status := &LogStatus{Tx: state.Safe.Tx, Time: state.SafeAt, Gaps: slices.Clone(state.Gaps)}
 	switch {
-	case m.SafeAt.IsZero():
-		s.UnprotectedFor = now.Sub(r.created)
-	case samePoint(m.Safe, last):
-		s.Time = now
+	case state.SafeAt.IsZero():
+		status.UnprotectedFor = now.Sub(r.created)
+	case samePoint(state.Safe, last):
+		status.Time = now
 	default:
-		s.UnprotectedFor = max(0, now.Sub(m.SafeAt))
+		status.UnprotectedFor = max(0, now.Sub(state.SafeAt))
 	}
 	if sh := d.shipper; sh != nil {
-		if s.Error = sh.failure; sh.hold != nil {
-			s.HeldBytes = sh.hold.HeldBytes()
+		if status.Error = sh.failure; sh.hold != nil {
+			status.HeldBytes = sh.hold.HeldBytes()
 		}
 	}
-	return s
+	return status
 }
 
 // logSuffices reports whether the shipped log can serve as the incremental backup. After scattered
@@ -190,7 +190,7 @@ func (r *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
 	s := up.shipper
 	healthy := s.isConnected() && s.failure == nil && !s.needsBackup()
 	r.mu.Unlock()
-	rule := r.c.Retention
+	rule := r.config.Retention
 	switch {
 	case !healthy || up.log.bytes > r.tuning.replayBytesMax:
 		return false
@@ -206,22 +206,22 @@ func (r *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
 // they compress like the pages of the full backup. After a read error it returns true, so that the
 // snapshot reports the error.
 func (r *backupRun) pagesAreSmaller(ctx context.Context, up *targetUpload) bool {
-	packed, pages := 1.0, 0.0
+	packedBytes, pages := 1.0, 0.0
 	for _, p := range up.chain[0].Documents.Parts {
-		packed, pages = packed+float64(p.Size), pages+float64(p.Pages)
+		packedBytes, pages = packedBytes+float64(p.Size), pages+float64(p.Pages)
 	}
-	x, err := r.env.Export()
+	export, err := r.env.Export()
 	if err != nil {
 		return true
 	}
-	defer x.Close()
+	defer export.Close()
 	pace, buf := pacer{env: r.env}, make([]byte, archive.FrameBytes)
-	for left := float64(up.log.bytes) * pages / packed; left > 0; {
-		_, changed, err := x.Next(up.parent.Documents.Start.Tx, buf)
+	for pagesLeft := float64(up.log.bytes) * pages / packedBytes; pagesLeft > 0; {
+		_, changed, err := export.Next(up.parent.Documents.Start.Tx, buf)
 		if err != nil || pace.step(ctx) != nil { // usually io.EOF
 			return true
 		}
-		left -= float64(len(changed) / archive.PageBytes)
+		pagesLeft -= float64(len(changed) / archive.PageBytes)
 	}
 	return false
 }

@@ -23,7 +23,7 @@ import (
 const shipDeadline = 10 * time.Second
 
 // startShipping starts a continuous task, and waits for its first backup.
-func (f *fixture) ship() {
+func (f *fixture) startShipping() {
 	f.t.Helper()
 	f.config.Continuous = true
 	f.start()
@@ -43,7 +43,7 @@ func (f *fixture) wantProtected() {
 	f.wantNewest()
 }
 
-func (f *fixture) wantBackups(i, n int) {
+func (f *fixture) wantBackupCount(i, n int) {
 	f.t.Helper()
 	if got := len(f.catalog(f.targets[i]).Backups); got != n {
 		f.t.Fatalf("target %d has %d backups, want %d", i, got, n)
@@ -53,43 +53,43 @@ func (f *fixture) wantBackups(i, n int) {
 func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 	points := iterations(t, "ROOKERY_BACKUP_POINTS", 4, 200)
 	for seed := uint64(0); points > 0; seed, points = seed+1, points-50 {
-		withFixture(t, seed, 1, func(w *fixture) {
-			if w.encrypted = seed%4 == 3; seed%2 == 1 {
-				w.config.Key = testKey()
+		withFixture(t, seed, 1, func(f *fixture) {
+			if f.encrypted = seed%4 == 3; seed%2 == 1 {
+				f.config.Key = testKey()
 			}
-			w.tuning.replayBytesMax = 100_000
-			w.ship()
+			f.tuning.replayBytesMax = 100_000
+			f.startShipping()
 			type moment struct {
 				at    time.Time
 				point storage.LogPoint
 			}
 			var moments []moment
 			for range min(points, 50) {
-				w.change(1 + w.rng.IntN(2))
-				w.wait(time.Duration(1+w.rng.IntN(3000)) * time.Millisecond)
-				moments = append(moments, moment{time.Now(), w.recordState()})
-				switch w.wait(time.Microsecond); w.rng.IntN(20) {
+				f.change(1 + f.rng.IntN(2))
+				f.wait(time.Duration(1+f.rng.IntN(3000)) * time.Millisecond)
+				moments = append(moments, moment{time.Now(), f.recordState()})
+				switch f.wait(time.Microsecond); f.rng.IntN(20) {
 				case 0:
-					w.backUp(w.rng.IntN(2) == 0)
+					f.backUp(f.rng.IntN(2) == 0)
 				case 1:
-					w.restart()
+					f.restart()
 				case 2:
-					disk := w.disk.AfterCrash(memfs.RandomSubset, w.rng.Uint64())
-					w.shutDown()
-					w.disk = disk
-					w.start()
+					disk := f.disk.AfterCrash(memfs.RandomSubset, f.rng.Uint64())
+					f.shutDown()
+					f.disk = disk
+					f.start()
 				}
 			}
-			w.change(1)
-			w.wait(shipDeadline)
-			if w.wantProtected(); len(w.status(0).Log.Gaps) > 0 {
-				w.t.Errorf("wrong number of gaps (want one after losing a file, otherwise none): %+v", w.status(0).Log.Gaps)
+			f.change(1)
+			f.wait(shipDeadline)
+			if f.wantProtected(); len(f.status(0).Log.Gaps) > 0 {
+				f.t.Errorf("wrong number of gaps (want one after losing a file, otherwise none): %+v", f.status(0).Log.Gaps)
 			}
 			for i, m := range moments {
 				if want := (plan.Request{Time: m.at}); i%4 != 3 {
-					w.wantPoint(w.targets[0], want, m.point)
+					f.wantPoint(f.targets[0], want, m.point)
 				} else {
-					w.wantPoint(w.targets[0], plan.Request{Tx: m.point.Tx}, m.point)
+					f.wantPoint(f.targets[0], plan.Request{Tx: m.point.Tx}, m.point)
 				}
 			}
 		})
@@ -97,28 +97,28 @@ func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 }
 
 func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
-	withFixture(t, 1, 1, func(w *fixture) {
-		w.cluster = backuptest.Cluster(w.t, dbName)
-		w.ship()
-		m := w.targets[0]
+	withFixture(t, 1, 1, func(f *fixture) {
+		f.cluster = backuptest.Cluster(f.t, dbName)
+		f.startShipping()
+		target := f.targets[0]
 		for range 3 {
-			backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 4)
-			w.wait(shipDeadline)
-			w.wantClusterData(m)
+			backuptest.ChangeCluster(f.t, f.cluster, dbName, f.rng, 4)
+			f.wait(shipDeadline)
+			f.wantClusterData(target)
 		}
-		backuptest.Propose(w.t, w.cluster, state.PutRecordFields{Name: dbName, Fields: json.RawMessage(`{"Expiration":{"Disabled":false}}`)})
-		w.wait(shipDeadline) // the database record has changed, but no value has
-		w.wantClusterData(m)
-		m.SetFaults(onPut(".log", 0, targettest.FailBefore, false))
-		w.change(2)
-		w.wait(shipDeadline)
-		w.wantProtected()
-		calls := len(m.Calls())
-		w.wait(auditEvery + time.Minute)
-		w.restart()
-		w.wait(time.Minute)
-		if w.wantBackups(0, 1); len(puts(m, calls)) > 0 {
-			w.t.Errorf("an idle database uploaded %q", puts(m, calls))
+		backuptest.Propose(f.t, f.cluster, state.PutRecordFields{Name: dbName, Fields: json.RawMessage(`{"Expiration":{"Disabled":false}}`)})
+		f.wait(shipDeadline) // the database record has changed, but no value has
+		f.wantClusterData(target)
+		target.SetFaults(faultOnPut(".log", 0, targettest.FailBefore, false))
+		f.change(2)
+		f.wait(shipDeadline)
+		f.wantProtected()
+		calls := len(target.Calls())
+		f.wait(auditEvery + time.Minute)
+		f.restart()
+		f.wait(time.Minute)
+		if f.wantBackupCount(0, 1); len(uploadedNames(target, calls)) > 0 {
+			f.t.Errorf("an idle database uploaded %q", uploadedNames(target, calls))
 		}
 	})
 }
@@ -126,24 +126,24 @@ func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
 func TestShip_SurvivesTargetOutage(t *testing.T) {
 	skipIfShort(t)
 	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Hang} {
-		withFixture(t, 2, 2, func(w *fixture) {
-			w.ship()
-			w.targets[0].SetFaults(targettest.Every(targettest.Put, fault))
-			w.wait(time.Hour)
-			middle := w.change(5)
-			w.wait(5 * time.Minute)
-			w.wantPoint(w.targets[1], plan.Request{}, middle)
-			if s := w.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil ||
-				s.HeldBytes == 0 || w.status(1).Log.UnprotectedFor != 0 {
-				w.t.Errorf("fault %d: log status %+v, other target %+v, want an error and 5 minutes unprotected in the first target only", fault, s, w.status(1).Log)
+		withFixture(t, 2, 2, func(f *fixture) {
+			f.startShipping()
+			f.targets[0].SetFaults(targettest.Every(targettest.Put, fault))
+			f.wait(time.Hour)
+			middle := f.change(5)
+			f.wait(5 * time.Minute)
+			f.wantPoint(f.targets[1], plan.Request{}, middle)
+			if s := f.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil ||
+				s.HeldBytes == 0 || f.status(1).Log.UnprotectedFor != 0 {
+				f.t.Errorf("fault %d: log status %+v, other target %+v, want an error and 5 minutes unprotected in the first target only", fault, s, f.status(1).Log)
 			}
-			w.restart()
-			w.change(5)
-			w.targets[0].SetFaults(nil)
-			w.wait(stallMax + shipDeadline)
-			w.wantProtected()
-			w.wantPoint(w.targets[0], plan.Request{Tx: middle.Tx}, middle)
-			w.wantBackups(0, 1)
+			f.restart()
+			f.change(5)
+			f.targets[0].SetFaults(nil)
+			f.wait(stallMax + shipDeadline)
+			f.wantProtected()
+			f.wantPoint(f.targets[0], plan.Request{Tx: middle.Tx}, middle)
+			f.wantBackupCount(0, 1)
 		})
 	}
 }
@@ -151,35 +151,35 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 func TestShip_ReportsAndClosesAGap(t *testing.T) {
 	skipIfShort(t)
 	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.Hang} {
-		withFixture(t, 3, 1, func(w *fixture) {
-			w.storage.HeldLogBytesMax = 256 << 10
-			w.ship()
-			before := w.change(1)
-			w.wait(shipDeadline)
-			m, from := w.targets[0], time.Now()
-			m.SetFaults(targettest.From(0, fault))
-			inGap := w.change(1)
-			w.wait(shipDeadline)
+		withFixture(t, 3, 1, func(f *fixture) {
+			f.storage.HeldLogBytesMax = 256 << 10
+			f.startShipping()
+			before := f.change(1)
+			f.wait(shipDeadline)
+			target, from := f.targets[0], time.Now()
+			target.SetFaults(targettest.From(0, fault))
+			inGap := f.change(1)
+			f.wait(shipDeadline)
 			for range 6 {
-				w.change(20)
-				must(w.t, errors.Join(w.db.Env().Flush(), w.db.Env().Sync()))
+				f.change(20)
+				must(f.t, errors.Join(f.db.Env().Flush(), f.db.Env().Sync()))
 			}
-			w.wait(time.Minute)
-			s := w.status(0).Log
+			f.wait(time.Minute)
+			s := f.status(0).Log
 			if len(s.Gaps) != 1 || s.Gaps[0].AfterTx != before.Tx || s.Gaps[0].From.Sub(from).Abs() > shipEvery || !s.Gaps[0].To.IsZero() || s.HeldBytes != 0 {
-				w.t.Fatalf("fault %d: log status %+v, want one open gap from the start of the outage, and no held journals", fault, s)
+				f.t.Fatalf("fault %d: log status %+v, want one open gap from the start of the outage, and no held journals", fault, s)
 			}
-			m.SetFaults(nil)
-			w.wait(stallMax + shipDeadline)
-			w.change(1)
-			w.wait(shipDeadline)
-			w.wantProtected()
-			if all := w.catalog(m).Backups; len(all) != 2 || all[1].Full() || len(w.status(0).Log.Gaps) != 1 {
-				w.t.Errorf("%d backups and the gaps %+v, want a full and an incremental backup, and one gap", len(all), w.status(0).Log.Gaps)
+			target.SetFaults(nil)
+			f.wait(stallMax + shipDeadline)
+			f.change(1)
+			f.wait(shipDeadline)
+			f.wantProtected()
+			if all := f.catalog(target).Backups; len(all) != 2 || all[1].Full() || len(f.status(0).Log.Gaps) != 1 {
+				f.t.Errorf("%d backups and the gaps %+v, want a full and an incremental backup, and one gap", len(all), f.status(0).Log.Gaps)
 			}
-			w.wantPoint(m, plan.Request{Tx: before.Tx}, before)
-			if _, err := w.tryRestore(m, plan.Request{Tx: inGap.Tx}); !is[*plan.NoPointError](err) {
-				w.t.Errorf("restore to a point in the gap = %v, want an error that there is no such point", err)
+			f.wantPoint(target, plan.Request{Tx: before.Tx}, before)
+			if _, err := f.tryRestore(target, plan.Request{Tx: inGap.Tx}); !isErrorType[*plan.UnrestorableError](err) {
+				f.t.Errorf("restore to a point in the gap = %v, want an error that there is no such point", err)
 			}
 		})
 	}
@@ -187,34 +187,37 @@ func TestShip_ReportsAndClosesAGap(t *testing.T) {
 
 func TestShip_DetectsLostFiles(t *testing.T) {
 	skipIfShort(t)
-	for name, lose := range map[string]func(w *fixture, m *targettest.Memory){
-		"a log file is damaged during upload": func(w *fixture, m *targettest.Memory) {
-			m.SetFaults(onPut(".log", 0, targettest.Flip, false))
-			w.change(1)
+	for name, lose := range map[string]func(f *fixture, target *targettest.Memory){
+		"a log file is damaged during upload": func(f *fixture, target *targettest.Memory) {
+			target.SetFaults(faultOnPut(".log", 0, targettest.Flip, false))
+			f.change(1)
 		},
-		"a log file is deleted":        func(w *fixture, m *targettest.Memory) { m.SetFile(newestFile(m, ".log"), nil); w.change(1) },
-		"the last log file is deleted": func(_ *fixture, m *targettest.Memory) { m.SetFile(newestFile(m, ".log"), nil) },
-		"the last log file is damaged": func(w *fixture, m *targettest.Memory) {
-			flipBit(m, newestFile(m, ".log"))
-			w.restart()
+		"a log file is deleted": func(f *fixture, target *targettest.Memory) {
+			target.SetFile(newestFile(target, ".log"), nil)
+			f.change(1)
 		},
-		"everything is deleted": func(_ *fixture, m *targettest.Memory) {
-			for _, name := range m.Names() {
-				m.SetFile(name, nil)
+		"the last log file is deleted": func(_ *fixture, target *targettest.Memory) { target.SetFile(newestFile(target, ".log"), nil) },
+		"the last log file is damaged": func(f *fixture, target *targettest.Memory) {
+			flipBit(target, newestFile(target, ".log"))
+			f.restart()
+		},
+		"everything is deleted": func(_ *fixture, target *targettest.Memory) {
+			for _, name := range target.Names() {
+				target.SetFile(name, nil)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFixture(t, 4, 1, func(w *fixture) {
-				w.ship()
+			withFixture(t, 4, 1, func(f *fixture) {
+				f.startShipping()
 				for range 2 {
-					w.change(2)
-					w.wait(shipDeadline)
+					f.change(2)
+					f.wait(shipDeadline)
 				}
-				lose(w, w.targets[0])
-				w.wait(2*auditEvery + time.Minute)
-				if w.wantProtected(); len(w.status(0).Log.Gaps) != 1 {
-					w.t.Errorf("wrong number of gaps (want one after losing a file, otherwise none): %+v", w.status(0).Log.Gaps)
+				lose(f, f.targets[0])
+				f.wait(2*auditEvery + time.Minute)
+				if f.wantProtected(); len(f.status(0).Log.Gaps) != 1 {
+					f.t.Errorf("wrong number of gaps (want one after losing a file, otherwise none): %+v", f.status(0).Log.Gaps)
 				}
 			})
 		})
@@ -223,44 +226,44 @@ func TestShip_DetectsLostFiles(t *testing.T) {
 
 func TestShip_StartsNewTimeline(t *testing.T) {
 	skipIfShort(t)
-	for name, disrupt := range map[string]func(w *fixture, older *memfs.FS){
-		"after a compaction": func(w *fixture, _ *memfs.FS) {
-			w.shutDown()
-			_, err := database.Compact(w.t.Context(), w.options(w.disk), nil)
-			must(w.t, err)
+	for name, disrupt := range map[string]func(f *fixture, older *memfs.FS){
+		"after a compaction": func(f *fixture, _ *memfs.FS) {
+			f.shutDown()
+			_, err := database.Compact(f.t.Context(), f.databaseOptions(f.disk), nil)
+			must(f.t, err)
 		},
-		"after the task moved to another node and back": func(w *fixture, _ *memfs.FS) {
-			w.stop()
-			if w.runner.Cleanup(); len(w.db.Env().LogHolds()) > 0 {
-				w.t.Errorf("log holds after Cleanup = %q, want none", w.db.Env().LogHolds())
+		"after the task moved to another node and back": func(f *fixture, _ *memfs.FS) {
+			f.stop()
+			if f.runner.Cleanup(); len(f.db.Env().LogHolds()) > 0 {
+				f.t.Errorf("log holds after Cleanup = %q, want none", f.db.Env().LogHolds())
 			}
 		},
-		"after older files were put back": func(w *fixture, older *memfs.FS) { w.shutDown(); w.disk = older },
-		"after older files were put back and written past the log": func(w *fixture, older *memfs.FS) {
-			w.shutDown()
-			w.disk = older
-			w.open()
-			w.change(20)
+		"after older files were put back": func(f *fixture, older *memfs.FS) { f.shutDown(); f.disk = older },
+		"after older files were put back and written past the log": func(f *fixture, older *memfs.FS) {
+			f.shutDown()
+			f.disk = older
+			f.open()
+			f.change(20)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFixture(t, 5, 1, func(w *fixture) {
-				w.ship()
-				m, timeline, older := w.targets[0], w.runner.Status().Timeline, w.disk.AfterCrash(memfs.AllWritten, 0)
-				last := w.change(4)
-				w.stop()
-				calls, names := len(m.Calls()), m.Names()
-				disrupt(w, older)
-				w.ship()
-				w.change(2)
-				w.wait(shipDeadline)
-				if w.wantProtected(); w.runner.Status().Timeline == timeline {
-					w.t.Error("the timeline is unchanged, want a new one")
+			withFixture(t, 5, 1, func(f *fixture) {
+				f.startShipping()
+				target, timeline, older := f.targets[0], f.runner.Status().Timeline, f.disk.AfterCrash(memfs.AllWritten, 0)
+				last := f.change(4)
+				f.stop()
+				calls, names := len(target.Calls()), target.Names()
+				disrupt(f, older)
+				f.startShipping()
+				f.change(2)
+				f.wait(shipDeadline)
+				if f.wantProtected(); f.runner.Status().Timeline == timeline {
+					f.t.Error("the timeline is unchanged, want a new one")
 				}
-				if slices.ContainsFunc(puts(m, calls), func(name string) bool { return slices.Contains(names, name) }) {
-					w.t.Errorf("uploads %q reuse a file name of the old timeline", puts(m, calls))
+				if slices.ContainsFunc(uploadedNames(target, calls), func(name string) bool { return slices.Contains(names, name) }) {
+					f.t.Errorf("uploads %q reuse a file name of the old timeline", uploadedNames(target, calls))
 				}
-				w.wantPoint(m, plan.Request{Timeline: timeline, Tx: last.Tx}, last)
+				f.wantPoint(target, plan.Request{Timeline: timeline, Tx: last.Tx}, last)
 			})
 		})
 	}
@@ -268,104 +271,104 @@ func TestShip_StartsNewTimeline(t *testing.T) {
 
 func TestBackup_UsesLogAsIncrementalBackup(t *testing.T) {
 	skipIfShort(t)
-	withFixture(t, 6, 1, func(w *fixture) {
-		w.config.Retention = plan.Rule{MinAge: 30 * 24 * time.Hour, PointInTimeFor: 2 * time.Hour}
-		w.ship()
-		if p := w.change(1); w.backUp(false, MethodLog).Targets[0].Tx != p.Tx {
-			w.t.Errorf("the incremental backup does not end with transaction %d", p.Tx)
+	withFixture(t, 6, 1, func(f *fixture) {
+		f.config.Retention = plan.Rule{MinAge: 30 * 24 * time.Hour, PointInTimeFor: 2 * time.Hour}
+		f.startShipping()
+		if p := f.change(1); f.backUp(false, MethodLog).Targets[0].Tx != p.Tx {
+			f.t.Errorf("the incremental backup does not end with transaction %d", p.Tx)
 		}
-		w.wantProtected()
+		f.wantProtected()
 
-		w.runner.tuning.compareLogBytesMin = 1
+		f.runner.tuning.compareLogBytesMin = 1
 		for range 300 { // a lot of log, but few changed pages
-			must(w.t, w.db.Do(w.t.Context(), put(w.t, "hot/1", `{"N":1}`)))
+			must(f.t, f.db.Do(f.t.Context(), putCommand(f.t, "hot/1", `{"N":1}`)))
 		}
-		w.wait(shipDeadline)
-		w.backUp(false, MethodIncremental)
-		must(w.t, w.db.Do(w.t.Context(), put(w.t, "hot/1", `{"N":2}`)))
-		w.wait(shipDeadline)
-		w.backUp(false, MethodLog)
+		f.wait(shipDeadline)
+		f.backUp(false, MethodIncremental)
+		must(f.t, f.db.Do(f.t.Context(), putCommand(f.t, "hot/1", `{"N":2}`)))
+		f.wait(shipDeadline)
+		f.backUp(false, MethodLog)
 
-		w.wait(2 * time.Hour)
-		w.backUp(false, MethodIncremental) // retention deletes the log earlier than the backups
-		w.wantProtected()
+		f.wait(2 * time.Hour)
+		f.backUp(false, MethodIncremental) // retention deletes the log earlier than the backups
+		f.wantProtected()
 	})
 }
 
 func TestBackup_WorksOnAFullDisk(t *testing.T) {
 	skipIfShort(t)
-	withFixture(t, 7, 1, func(w *fixture) {
-		w.ship()
-		w.change(3)
-		w.wait(shipDeadline)
-		w.stop()
-		w.change(3)
-		must(w.t, w.db.Env().Flush())
-		w.disk.SetSizeBytesMax(w.disk.UsedBytes())
+	withFixture(t, 7, 1, func(f *fixture) {
+		f.startShipping()
+		f.change(3)
+		f.wait(shipDeadline)
+		f.stop()
+		f.change(3)
+		must(f.t, f.db.Env().Flush())
+		f.disk.SetSizeBytesMax(f.disk.UsedBytes())
 		for _, method := range []Method{MethodIncremental, MethodFull} {
 			// without Ship, so that the backup has to find the end of the log itself
-			w.runner = New(w.runner.o, w.runner.c)
-			w.backUp(method == MethodFull, method)
-			w.wantNewest()
-			w.runner.Close()
+			f.runner = New(f.runner.opts, f.runner.config)
+			f.backUp(method == MethodFull, method)
+			f.wantNewest()
+			f.runner.Close()
 		}
-		w.disk.SetSizeBytesMax(0)
-		w.ship()
-		w.wantProtected()
+		f.disk.SetSizeBytesMax(0)
+		f.startShipping()
+		f.wantProtected()
 	})
 }
 
 // Shipping must continue during a listing, because weeks of log take minutes to list.
 func TestShip_ContinuesDuringListing(t *testing.T) {
 	skipIfShort(t)
-	withFixture(t, 9, 1, func(w *fixture) {
-		w.ship()
+	withFixture(t, 9, 1, func(f *fixture) {
+		f.startShipping()
 		var lists atomic.Int32
-		m, listed := w.targets[0], make(chan struct{})
-		m.SetFaults(func(c targettest.Call) targettest.Fault {
+		target, listed := f.targets[0], make(chan struct{})
+		target.SetFaults(func(c targettest.Call) targettest.Fault {
 			if c.Verb == targettest.List && lists.Add(1) == 1 {
 				<-listed
 			}
 			return targettest.None
 		})
 		for lists.Load() == 0 {
-			w.wait(pollEvery)
+			f.wait(pollEvery)
 		}
-		var late string
+		var omittedFile string
 		for range 2 {
-			late = newestFile(m, ".log")
-			w.change(2)
-			if w.wait(shipDeadline); w.status(0).Log.UnprotectedFor > 0 {
-				w.t.Errorf("log status during the listing = %+v, want up to date", w.status(0).Log)
+			omittedFile = newestFile(target, ".log")
+			f.change(2)
+			if f.wait(shipDeadline); f.status(0).Log.UnprotectedFor > 0 {
+				f.t.Errorf("log status during the listing = %+v, want up to date", f.status(0).Log)
 			}
 		}
-		w.wait(time.Minute)
+		f.wait(time.Minute)
 		// a listing can lack a file that was uploaded while it ran, yet include the next one
-		content := m.File(late)
-		m.SetFile(late, nil)
+		content := target.File(omittedFile)
+		target.SetFile(omittedFile, nil)
 		close(listed)
-		w.wait(0)
-		m.SetFile(late, content)
-		w.wait(auditEvery + time.Minute)
-		if w.wantProtected(); len(w.status(0).Log.Gaps) > 0 || lists.Load() > 1 {
-			w.t.Errorf("%d listings, gaps %+v, want one listing and no gaps", lists.Load(), w.status(0).Log.Gaps)
+		f.wait(0)
+		target.SetFile(omittedFile, content)
+		f.wait(auditEvery + time.Minute)
+		if f.wantProtected(); len(f.status(0).Log.Gaps) > 0 || lists.Load() > 1 {
+			f.t.Errorf("%d listings, gaps %+v, want one listing and no gaps", lists.Load(), f.status(0).Log.Gaps)
 		}
 	})
 }
 
 // If the node is lost between two uploads, the target must not have documents without their values.
 func TestShip_StoresClusterDataBeforeTheLog(t *testing.T) {
-	withFixture(t, 1, 1, func(w *fixture) {
-		w.cluster = backuptest.Cluster(w.t, dbName)
-		w.ship()
-		m := w.targets[0]
-		from := len(m.Calls())
-		backuptest.Propose(w.t, w.cluster, values.SeedIdentity{Name: dbName, Identity: "users|", Value: 7})
-		w.change(1)
-		w.wait(shipDeadline)
-		if got := puts(m, from); len(got) != 2 || !strings.HasSuffix(got[0], ".cluster") {
-			w.t.Errorf("got the uploads %q, want cluster data and then the log", got)
+	withFixture(t, 1, 1, func(f *fixture) {
+		f.cluster = backuptest.Cluster(f.t, dbName)
+		f.startShipping()
+		target := f.targets[0]
+		from := len(target.Calls())
+		backuptest.Propose(f.t, f.cluster, values.SeedIdentity{Name: dbName, Identity: "users|", Value: 7})
+		f.change(1)
+		f.wait(shipDeadline)
+		if got := uploadedNames(target, from); len(got) != 2 || !strings.HasSuffix(got[0], ".cluster") {
+			f.t.Errorf("got the uploads %q, want cluster data and then the log", got)
 		}
-		w.wantClusterData(m)
+		f.wantClusterData(target)
 	})
 }

@@ -27,8 +27,8 @@ const (
 // the newest commit, and the log becomes restorable again once a snapshot ends at or after that
 // commit.
 type shipper struct {
-	r *Runner
-	d *destination
+	runner *Runner
+	dest   *destination
 
 	shipMu     ctxMutex // guards the fields below, up to auditedTx
 	target     objstore.Target
@@ -44,14 +44,14 @@ type shipper struct {
 
 	// The fields below are guarded by Runner.mu. Changing them also requires shipMu, except in
 	// dropHold, when damage is recorded, and when a backup completes.
-	timeline        *archive.Timeline
-	hold            *storage.LogHold // nil until the target has been listed
-	contiguousAfter storage.TxID     // the target has every commit in (contiguousAfter, position]
-	position        storage.LogPoint
-	upTo            time.Time // all commits before this time are at or before position
-	bytes           int64     // size of the log since the base backup
-	stale           bool      // a snapshot is needed although the log is restorable
-	failure         *Failure
+	timeline          *archive.Timeline
+	hold              *storage.LogHold // nil until the target has been listed
+	contiguousAfter   storage.TxID     // the target has every commit in (contiguousAfter, position]
+	position          storage.LogPoint
+	shippedUntil      time.Time // all commits before this time are at or before position
+	logBytes          int64     // size of the log since the base backup
+	snapshotRequested bool      // a snapshot is needed although the log is restorable
+	failure           *Failure
 
 	clusterIndex        uint64       // index of the last cluster data that this shipper stored
 	auditRequested      bool         // damage was found, so an audit is due
@@ -67,7 +67,7 @@ type packedLog struct {
 }
 
 func newShipper(r *Runner, d *destination) *shipper {
-	s := &shipper{r: r, d: d, shipMu: newCtxMutex(), changes: r.recordChanges()}
+	s := &shipper{runner: r, dest: d, shipMu: newCtxMutex(), changes: r.recordChanges()}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	d.shipper = s
@@ -78,24 +78,26 @@ func newShipper(r *Runner, d *destination) *shipper {
 // nil. It requires Runner.mu, as do the next three methods.
 
 func (s *shipper) isConnected() bool {
-	return s != nil && s.hold != nil && s.timeline == s.r.state.Timeline
+	return s != nil && s.hold != nil && s.timeline == s.runner.state.Timeline
 }
 
 // isRestorable reports whether position can be restored: no gap lies between the base backup and
 // position.
-func (s *shipper) isRestorable() bool { return s.d.base != nil && s.d.base.end.Tx >= s.contiguousAfter }
+func (s *shipper) isRestorable() bool {
+	return s.dest.base != nil && s.dest.base.end.Tx >= s.contiguousAfter
+}
 
 func (s *shipper) needsBackup() bool {
-	return !s.isRestorable() || s.stale || s.bytes > s.r.tuning.replayBytesMax || !s.r.lockSuffices(s.d.base.keepUntil)
+	return !s.isRestorable() || s.snapshotRequested || s.logBytes > s.runner.tuning.replayBytesMax || !s.runner.lockSuffices(s.dest.base.keepUntil)
 }
 
 // updateSafePoint advances the safe point and closes an open gap, if the log is restorable. Call it
 // after the position or the base backup has changed.
 func (s *shipper) updateSafePoint() {
 	if s.isConnected() && s.isRestorable() {
-		s.d.advanceSafePoint(s.d.base.end, s.d.base.time)
-		s.d.advanceSafePoint(s.position, s.upTo)
-		s.d.state.closeGap(s.d.base.time)
+		s.dest.advanceSafePoint(s.dest.base.end, s.dest.base.time)
+		s.dest.advanceSafePoint(s.position, s.shippedUntil)
+		s.dest.state.closeGap(s.dest.base.time)
 	}
 }
 
@@ -120,9 +122,9 @@ func (s *shipper) run(ctx context.Context) {
 // finish ships the last commits to a healthy target when the task stops. After a compaction or a
 // change of owner, they would otherwise never be shipped.
 func (s *shipper) finish(ctx context.Context) {
-	s.r.mu.Lock()
+	s.runner.mu.Lock()
 	healthy := s.isConnected() && s.failure == nil
-	s.r.mu.Unlock()
+	s.runner.mu.Unlock()
 	if healthy {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalShipTimeout)
 		defer cancel()
@@ -133,8 +135,8 @@ func (s *shipper) finish(ctx context.Context) {
 // isDue reports whether it is time for the next step. Commits are batched for shipEvery, unless
 // there are many.
 func (s *shipper) isDue() bool {
-	s.r.mu.Lock()
-	defer s.r.mu.Unlock()
+	s.runner.mu.Lock()
+	defer s.runner.mu.Unlock()
 	return time.Since(s.lastStep) >= shipEvery || s.failure == nil && (!s.isConnected() || s.hold.HeldBytes() >= 4*logFileBytes)
 }
 
@@ -149,21 +151,21 @@ func (s *shipper) shipNow(ctx context.Context) error {
 
 // step calls ship and records the outcome in s.failure. The caller holds shipMu.
 func (s *shipper) step(ctx context.Context) error {
-	r := s.r
+	r := s.runner
 	s.lastStep = time.Now()
 	err := s.ship(ctx)
-	if ctx.Err() != nil || is[*storage.ClosedError](err) {
+	if ctx.Err() != nil || isErrorType[*storage.ClosedError](err) {
 		return err
 	}
 	r.mu.Lock()
-	before := s.failure
-	s.failure = updateFailure(before, err, r.o.Now())
+	previous := s.failure
+	s.failure = updateFailure(previous, err, r.opts.Now())
 	r.mu.Unlock()
-	if err != nil && before == nil {
-		r.o.Logger.Warn("cannot ship the log to a backup target", "target", s.d.Location(), "err", err)
+	if err != nil && previous == nil {
+		r.opts.Logger.Warn("cannot ship the log to a backup target", "target", s.dest.Location(), "err", err)
 		r.saveState()
-	} else if err == nil && before != nil {
-		r.o.Logger.Info("log shipping to a backup target resumed", "target", s.d.Location())
+	} else if err == nil && previous != nil {
+		r.opts.Logger.Info("log shipping to a backup target resumed", "target", s.dest.Location())
 	}
 	return err
 }
@@ -178,11 +180,11 @@ func (s *shipper) ship(ctx context.Context) error {
 	if err := s.send(ctx, hold); err != nil {
 		return err
 	}
-	s.r.mu.Lock()
+	s.runner.mu.Lock()
 	if s.auditRequested {
 		s.auditRequested, s.lastAudit, s.auditedTx, s.cluster.fullAt = false, time.Time{}, max(s.auditedTx, s.verifiedTx), time.Time{}
 	}
-	s.r.mu.Unlock()
+	s.runner.mu.Unlock()
 	if time.Since(s.lastAudit) < auditEvery {
 		return nil
 	}
@@ -192,14 +194,14 @@ func (s *shipper) ship(ctx context.Context) error {
 // send uploads new log records and cluster data.
 func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 	s.clusterErr = nil
-	covered := s.cluster.covered
+	covered := s.cluster.coveredTx
 	if err := s.shipRecords(ctx, hold); err != nil {
-		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
-			s.dropHold(hold, gone)
+		if goneErr, ok := errors.AsType[*storage.LogGoneError](err); ok {
+			s.dropHold(hold, goneErr)
 		}
 		return err
 	}
-	if s.cluster.covered == covered { // the cluster data was not sent along with a log file
+	if s.cluster.coveredTx == covered { // the cluster data was not sent along with a log file
 		if err := s.sendCluster(ctx); err != nil {
 			return err
 		}
@@ -210,42 +212,42 @@ func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 // ensureConnected returns the shipper's hold on the journals, connecting first if necessary. It
 // starts a new timeline if the target's history has diverged from the database's.
 func (s *shipper) ensureConnected(ctx context.Context) (*storage.LogHold, error) {
-	timeline := s.r.currentTimeline()
+	timeline := s.runner.currentTimeline()
 	for {
-		s.r.mu.Lock()
+		s.runner.mu.Lock()
 		hold, ok := s.hold, s.isConnected()
-		s.r.mu.Unlock()
+		s.runner.mu.Unlock()
 		if ok {
 			return hold, nil
 		}
 		diverged, err := s.connect(ctx, timeline)
-		if err = cmp.Or(err, s.r.checkOpen()); err != nil {
+		if err = cmp.Or(err, s.runner.checkOpen()); err != nil {
 			return nil, err
 		}
 		if diverged {
-			s.r.startTimeline(timeline, reasonRolledBack)
+			s.runner.startTimeline(timeline, reasonRolledBack)
 		}
-		timeline = s.r.currentTimeline()
+		timeline = s.runner.currentTimeline()
 	}
 }
 
 // connect finds the end of the target's log, and holds the database's journals from there. If those
 // journals are gone, it continues from the best point that is still available.
 func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (diverged bool, err error) {
-	r := s.r
-	listing, err := r.listTarget(ctx, s.d, timeline)
+	r := s.runner
+	listing, err := r.listTarget(ctx, s.dest, timeline)
 	if err != nil {
 		return false, err
 	}
-	if r.contradicts(listing) {
+	if r.contradictsDatabase(listing) {
 		return true, nil
 	}
-	end, hasLog, err := r.logEnd(ctx, s.d, listing)
+	end, hasLog, err := r.findLogEnd(ctx, s.dest, listing)
 	if err != nil {
 		return false, err
 	}
 	// The log can be restored without the timeline file, and a damaged one cannot be replaced.
-	if err := timeline.Put(ctx, listing.target, r.c.Key, r.keepUntil(r.o.Now())); err != nil && !isBadUpload(err) {
+	if err := timeline.Put(ctx, listing.target, r.config.Key, r.keepUntil(r.opts.Now())); err != nil && !isBadUpload(err) {
 		return false, err
 	}
 	var points []storage.LogPoint // points from which the log could continue, best first
@@ -255,55 +257,55 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	if head := listing.head(); head != nil && head.Documents.End.Tx >= listing.log.end {
 		points = append(points, head.Documents.End)
 	}
-	hold, at, err := s.holdFirst(points, listing.log.end)
-	if gone, ok := errors.AsType[*storage.LogGoneError](err); ok && gone.Diverged {
+	hold, resumePoint, err := s.holdFirstAvailable(points, listing.log.end)
+	if goneErr, ok := errors.AsType[*storage.LogGoneError](err); ok && goneErr.Diverged {
 		return true, nil
 	} else if err != nil {
 		return false, err
 	}
-	s.target, s.pending, s.writer, s.lastAudit, s.auditedTx = listing.target, nil, nil, time.Now(), at.Tx
-	s.afterGap = listing.log.end == 0 || at.Tx != listing.log.end
-	s.cluster = clusterLogOf(listing.catalog.Log(timeline.Name()))
-	s.resumeAt(listing, hold, at, end)
+	s.target, s.pending, s.writer, s.lastAudit, s.auditedTx = listing.target, nil, nil, time.Now(), resumePoint.Tx
+	s.afterGap = listing.log.end == 0 || resumePoint.Tx != listing.log.end
+	s.cluster = resumeClusterLog(listing.catalog.Log(timeline.Name()))
+	s.resumeAt(listing, hold, resumePoint, end)
 	return false, nil
 }
 
 // holdFirstAvailable holds the journals from the first of points that is still available and not
 // before minTx, or else from the last commit.
-func (s *shipper) holdFirst(points []storage.LogPoint, minTx storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
+func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
 	for i := 0; ; i++ {
-		at := s.r.env.LastCommit()
+		point := s.runner.env.LastCommit()
 		if i < len(points) {
-			at = points[i]
+			point = points[i]
 		}
-		hold, err := s.r.env.HoldLog(s.d.hold, at)
-		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok && !gone.Diverged && i <= len(points) || err == nil && at.Tx < minTx {
+		hold, err := s.runner.env.HoldLog(s.dest.holdName, point)
+		if goneErr, ok := errors.AsType[*storage.LogGoneError](err); ok && !goneErr.Diverged && i <= len(points) || err == nil && point.Tx < minTx {
 			continue
 		}
-		return hold, at, err
+		return hold, point, err
 	}
 }
 
 // resumeAt records that shipping continues after resumePoint, and records the gap before that
 // point, if any. end is the end of the target's log, or zero.
-func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, at, end storage.LogPoint) {
-	s.r.mu.Lock()
-	defer s.r.mu.Unlock()
-	s.timeline, s.hold, s.position, s.upTo, s.bytes, s.contiguousAfter = listing.timeline, hold, at, at.Time, listing.log.bytes, at.Tx
-	if s.verifiedTx, s.clusterIndex = 0, 0; listing.timeline != s.r.state.Timeline {
+func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resumePoint, end storage.LogPoint) {
+	s.runner.mu.Lock()
+	defer s.runner.mu.Unlock()
+	s.timeline, s.hold, s.position, s.shippedUntil, s.logBytes, s.contiguousAfter = listing.timeline, hold, resumePoint, resumePoint.Time, listing.log.bytes, resumePoint.Tx
+	if s.verifiedTx, s.clusterIndex = 0, 0; listing.timeline != s.runner.state.Timeline {
 		return
 	}
 	gap := listing.log.gap
 	switch head := listing.head(); {
-	case at.Tx == listing.log.end:
+	case resumePoint.Tx == listing.log.end:
 		s.contiguousAfter = listing.log.after
 	case listing.log.end > end.Tx: // the last log file is damaged
 	case listing.log.end > 0:
 		gap = &Gap{AfterTx: end.Tx, From: end.Time, Reason: reasonJournalsGone}
-	case head != nil && at.Tx > head.Documents.End.Tx:
+	case head != nil && resumePoint.Tx > head.Documents.End.Tx:
 		gap = &Gap{AfterTx: head.Documents.End.Tx, From: head.Time, Reason: reasonJournalsGone}
 	}
-	if gap != nil && s.d.base != nil {
+	if gap != nil && s.dest.base != nil {
 		s.recordGap(*gap)
 	}
 	s.updateSafePoint()
@@ -312,40 +314,40 @@ func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, at, en
 // recordGap records a gap in the log. Commits after the gap cannot be restored unless the base
 // backup is later, so the safe point may move back. The caller holds Runner.mu.
 func (s *shipper) recordGap(g Gap) {
-	m, b := s.d.state, s.d.base
-	if !s.isRestorable() && b != nil && m.Safe.Tx > g.AfterTx && m.Safe.Tx > b.end.Tx {
-		m.Safe, m.SafeAt = b.end, b.time
-		if g.AfterTx > b.end.Tx {
-			m.Safe, m.SafeAt = storage.LogPoint{Tx: g.AfterTx}, g.From
+	state, base := s.dest.state, s.dest.base
+	if !s.isRestorable() && base != nil && state.Safe.Tx > g.AfterTx && state.Safe.Tx > base.end.Tx {
+		state.Safe, state.SafeAt = base.end, base.time
+		if g.AfterTx > base.end.Tx {
+			state.Safe, state.SafeAt = storage.LogPoint{Tx: g.AfterTx}, g.From
 		}
 	}
-	for _, known := range m.Gaps {
+	for _, known := range state.Gaps {
 		if known.AfterTx == g.AfterTx && (known.To.IsZero() || s.isRestorable()) {
 			return
 		}
 	}
-	m.openGap(g)
-	s.r.o.Logger.Warn("the continuous log has a gap, which the next backup closes", "target", s.d.Location(),
+	state.openGap(g)
+	s.runner.opts.Logger.Warn("the continuous log has a gap, which the next backup closes", "target", s.dest.Location(),
 		"from", g.From, "tx", g.AfterTx, "reason", g.Reason)
 }
 
 // dropHold records that the database has discarded the journals that the given hold was retaining.
 // The shipper has no new hold until the target can be listed again.
-func (s *shipper) dropHold(hold *storage.LogHold, gone *storage.LogGoneError) {
-	s.r.mu.Lock()
-	known := s.hold != hold
-	if !known {
+func (s *shipper) dropHold(hold *storage.LogHold, goneErr *storage.LogGoneError) {
+	s.runner.mu.Lock()
+	alreadyDropped := s.hold != hold
+	if !alreadyDropped {
 		if s.isConnected() {
 			s.recordGap(Gap{
-				AfterTx: s.position.Tx, From: cmp.Or(later(s.upTo, s.d.state.SafeAt), s.r.created),
-				Reason: fmt.Sprintf("%s: %s", reasonJournalsGone, gone.Reason),
+				AfterTx: s.position.Tx, From: cmp.Or(later(s.shippedUntil, s.dest.state.SafeAt), s.runner.created),
+				Reason: fmt.Sprintf("%s: %s", reasonJournalsGone, goneErr.Reason),
 			})
 		}
 		s.hold = nil
 	}
-	s.r.mu.Unlock()
-	if !known {
-		s.r.saveState()
+	s.runner.mu.Unlock()
+	if !alreadyDropped {
+		s.runner.saveState()
 	}
 }
 
@@ -361,8 +363,8 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 	if err := s.sendPending(ctx, hold); err != nil {
 		return err
 	}
-	now := s.r.o.Now()
-	if s.r.env.LastCommit().Tx == s.position.Tx {
+	now := s.runner.opts.Now()
+	if s.runner.env.LastCommit().Tx == s.position.Tx {
 		s.writer = nil // release the buffer while the database is idle
 	} else if err := s.packRecords(ctx, hold); err != nil {
 		if s.pending == nil {
@@ -370,9 +372,9 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 		}
 		return err
 	}
-	s.r.mu.Lock()
-	defer s.r.mu.Unlock()
-	s.upTo = now
+	s.runner.mu.Lock()
+	defer s.runner.mu.Unlock()
+	s.shippedUntil = now
 	s.updateSafePoint()
 	return nil
 }
@@ -380,7 +382,7 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 // packRecords packs the held records into log files, and uploads each file.
 func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error {
 	if s.writer == nil {
-		s.writer = archive.NewLogWriter(s.r.packing)
+		s.writer = archive.NewLogWriter(s.runner.packing)
 	}
 	var last storage.LogPoint
 	flush := func() error {
@@ -394,7 +396,7 @@ func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error 
 		if err == nil {
 			err = s.writer.Add(record)
 		}
-		if last = record.LogPoint; err == nil && s.writer.Bytes() >= s.r.tuning.logFileBytes {
+		if last = record.LogPoint; err == nil && s.writer.Bytes() >= s.runner.tuning.logFileBytes {
 			err = flush()
 		}
 		if err != nil {
@@ -410,33 +412,33 @@ func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error 
 // sendPending uploads the pending log file, if any, and advances the hold past its records. If the
 // target corrupts the file, that becomes a gap.
 func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error {
-	r, p := s.r, s.pending
-	if p == nil {
+	r, pending := s.runner, s.pending
+	if pending == nil {
 		return nil
 	}
 	// Cluster data goes first, so that the target never has the documents of a cluster-wide
 	// transaction without its values. A restore ignores values that are ahead of its point.
-	if s.cluster.covered < p.Last {
+	if s.cluster.coveredTx < pending.Last {
 		if err := s.sendCluster(ctx); err != nil {
 			return err
 		}
 	}
-	err := s.d.putBytes(ctx, s.target, p.Object, p.bytes, r.keepUntil(r.o.Now()))
+	err := s.dest.putBytes(ctx, s.target, pending.Object, pending.bytes, r.keepUntil(r.opts.Now()))
 	badUpload := isBadUpload(err)
 	if badUpload {
-		r.recordDamage(s.d, p.Name)
+		r.recordDamage(s.dest, pending.Name)
 		err = r.writeState() // Persist the damage now, because after a restart only the last file is read again.
 	}
 	if err != nil && !mutation.Is(mutation.ShipUnconfirmed) {
 		return err
 	}
 	r.mu.Lock()
-	s.pending, s.position, s.upTo, s.bytes = nil, p.last, later(s.upTo, p.last.Time), s.bytes+p.Size
+	s.pending, s.position, s.shippedUntil, s.logBytes = nil, pending.last, later(s.shippedUntil, pending.last.Time), s.logBytes+pending.Size
 	if badUpload {
-		s.contiguousAfter = p.Last
-		s.recordGap(Gap{AfterTx: p.First - 1, From: p.Earliest, Reason: reasonLogDamaged})
+		s.contiguousAfter = pending.Last
+		s.recordGap(Gap{AfterTx: pending.First - 1, From: pending.Earliest, Reason: reasonLogDamaged})
 	}
 	s.updateSafePoint()
 	r.mu.Unlock()
-	return hold.Advance(p.last)
+	return hold.Advance(pending.last)
 }

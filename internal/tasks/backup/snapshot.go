@@ -27,10 +27,10 @@ type snapshot struct {
 	inFlight []inFlightFile
 	// writers are used in rotation, because a part stays in its writer's buffer until it is
 	// uploaded.
-	writers  [filesInFlight + 1]*archive.PartWriter
-	parts    int
-	lastSave time.Time
-	cluster  *clusterCapture
+	writers   [filesInFlight + 1]*archive.PartWriter
+	partCount int
+	lastSave  time.Time
+	cluster   *clusterCapture
 }
 
 // inFlightFile is a file that is being uploaded, with the draft that describes the progress once
@@ -74,18 +74,18 @@ func (s *snapshot) write(ctx context.Context) error {
 	if err := s.copyIndexes(ctx); err != nil { // indexes first: an index must not be ahead of its documents
 		return err
 	}
-	var at time.Time
+	var endTime time.Time
 	release := func() {}
 	defer func() { release() }()
 	documents, err := s.copyEnvironment(ctx, "", s.env, func() (afterEnd func() error, err error) {
 		release() // release the hold of an earlier round
 		release = s.holdTransactions()
-		at = s.o.Now()
+		endTime = s.opts.Now()
 		lastClusterTx, err := s.lastClusterTx()
 		return func() (err error) {
 			defer release()
 			s.cluster.close()
-			s.cluster, err = s.capture(ctx, lastClusterTx)
+			s.cluster, err = s.captureCluster(ctx, lastClusterTx)
 			return err
 		}, err
 	})
@@ -93,24 +93,24 @@ func (s *snapshot) write(ctx context.Context) error {
 		return err
 	}
 	m := s.draft.Manifest
-	m.Documents, m.Time = &documents, at
+	m.Documents, m.Time = &documents, endTime
 	s.beginStage(StageUploading, 0, 0)
 	if s.cluster != nil {
 		if err := s.send(ctx, s.cluster.addTo(&m), s.cluster.spool); err != nil {
 			return err
 		}
 	}
-	if key := s.o.DatabaseKey; key != nil && s.c.Key != nil {
-		m.DatabaseKey = s.c.Key.Wrap(key.Open())
+	if key := s.opts.DatabaseKey; key != nil && s.config.Key != nil {
+		m.DatabaseKey = s.config.Key.Wrap(key.Open())
 		key.Close()
 	}
 	if !mutation.Is(mutation.ManifestEarly) {
 		s.awaitUploads(0)
 	}
-	m.Finished = s.o.Now()
-	startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error { return m.Put(ctx, up.target, s.c.Key) }).wait(s.waitForSlow)
+	m.Finished = s.opts.Now()
+	startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error { return m.Put(ctx, up.target, s.config.Key) }).wait(s.waitForSlow)
 	for _, up := range activeUploads(s.uploads) {
-		s.complete(up, &m, s.cluster.markOrNil())
+		s.recordCompleted(up, &m, s.cluster.markOrNil())
 	}
 	return nil
 }
@@ -118,33 +118,33 @@ func (s *snapshot) write(ctx context.Context) error {
 // copyIndexes copies the indexes that the draft does not have yet. It skips an index that cannot be
 // read, which a restore then rebuilds.
 func (s *snapshot) copyIndexes(ctx context.Context) error {
-	var all []database.Environment
-	if !s.c.ExcludeIndexes {
-		all = s.o.DB.Environments()[1:]
+	var indexes []database.Environment
+	if !s.config.ExcludeIndexes {
+		indexes = s.opts.DB.Environments()[1:]
 	}
 	m := &s.draft.Manifest
-	m.Indexes = slices.DeleteFunc(slices.Clone(m.Indexes), func(done archive.Environment) bool {
-		return !slices.ContainsFunc(all, func(x database.Environment) bool {
-			return path.Base(x.Dir) == done.Name && descendsFrom(x.Env(), &done)
+	m.Indexes = slices.DeleteFunc(slices.Clone(m.Indexes), func(copied archive.Environment) bool {
+		return !slices.ContainsFunc(indexes, func(index database.Environment) bool {
+			return path.Base(index.Dir) == copied.Name && descendsFrom(index.Env(), &copied)
 		})
 	})
 	if s.draft.Copy.canResume("", s.env) {
 		return nil // the copy of the documents has already begun
 	}
-	for _, x := range all {
-		name := path.Base(x.Dir)
-		if slices.ContainsFunc(m.Indexes, func(done archive.Environment) bool { return done.Name == name }) {
+	for _, index := range indexes {
+		name := path.Base(index.Dir)
+		if slices.ContainsFunc(m.Indexes, func(copied archive.Environment) bool { return copied.Name == name }) {
 			continue
 		}
-		e, err := s.copyEnvironment(ctx, name, x.Env(), nil)
+		e, err := s.copyEnvironment(ctx, name, index.Env(), nil)
 		s.draft.Copy = envCopy{}
 		switch {
 		case err == nil:
 			m.Indexes = append(m.Indexes, e)
 		case ctx.Err() != nil || errors.Is(err, errAllTargetsFailed):
 			return err
-		case !is[*storage.ClosedError](err): // a closed index was deleted or reset
-			s.o.Logger.Warn("snapshot skips an index, which a restore will rebuild", "index", x.Name, "err", err)
+		case !isErrorType[*storage.ClosedError](err): // a closed index was deleted or reset
+			s.opts.Logger.Warn("snapshot skips an index, which a restore will rebuild", "index", index.Name, "err", err)
 		}
 	}
 	return nil
@@ -173,15 +173,15 @@ type endHook func() (afterEnd func() error, err error)
 
 // copyEnvironment copies an environment in rounds. Each round copies the pages that changed during
 // the previous one, until little log remains for a restore to replay.
-func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, end endHook) (archive.Environment, error) {
-	c := &s.draft.Copy
-	if !c.canResume(name, env) {
+func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, beforeEnd endHook) (archive.Environment, error) {
+	progress := &s.draft.Copy
+	if !progress.canResume(name, env) {
 		since := s.parentStart(name, env)
-		*c = envCopy{Name: name, ID: env.Identity().ID, Since: since.Tx, Ranges: allSince(since)}
+		*progress = envCopy{Name: name, ID: env.Identity().ID, Since: since.Tx, Ranges: allPagesSince(since)}
 	}
 	for round := 1; ; round++ {
-		e, done, err := s.copyRound(ctx, env, round, end)
-		if done || err != nil && (round == roundsMax || !is[*storage.LogGoneError](err)) {
+		e, done, err := s.copyRound(ctx, env, round, beforeEnd)
+		if done || err != nil && (round == roundsMax || !isErrorType[*storage.LogGoneError](err)) {
 			return e, err
 		}
 	}
@@ -189,64 +189,64 @@ func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storag
 
 // copyRound runs one round of copyEnvironment. done is false if too much was journaled during the
 // round, so that another round is needed.
-func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, end endHook) (e archive.Environment, done bool, err error) {
-	x, err := env.Export()
+func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, beforeEnd endHook) (copied archive.Environment, done bool, err error) {
+	export, err := env.Export()
 	if err != nil {
-		return e, false, fmt.Errorf("begin a snapshot: %w", err)
+		return copied, false, fmt.Errorf("begin a snapshot: %w", err)
 	}
-	defer x.Close()
-	journaled, c := env.Stats().JournaledBytes, &s.draft.Copy
-	e = archive.Environment{
-		Name: c.Name, Identity: env.Identity(), DataBytes: int64(x.Pages()) * archive.PageBytes, Since: c.Since,
-		Start: x.Start(), End: x.Start(),
+	defer export.Close()
+	journaled, progress := env.Stats().JournaledBytes, &s.draft.Copy
+	copied = archive.Environment{
+		Name: progress.Name, Identity: env.Identity(), DataBytes: int64(export.Pages()) * archive.PageBytes, Since: progress.Since,
+		Start: export.Start(), End: export.Start(),
 	}
-	if c.Name == "" {
-		s.beginStage(StageDocuments, round, e.DataBytes)
+	if progress.Name == "" {
+		s.beginStage(StageDocuments, round, copied.DataBytes)
 	} else {
-		s.beginStage(StageIndexes, round, e.DataBytes)
+		s.beginStage(StageIndexes, round, copied.DataBytes)
 	}
-	s.pacer.gentle = round == 1
-	if err := s.copyPages(ctx, x); err != nil {
-		return e, false, err
+	s.pacer.firstRound = round == 1
+	if err := s.copyPages(ctx, export); err != nil {
+		return copied, false, err
 	}
 	if round < roundsMax && env.Stats().JournaledBytes-journaled > s.tuning.tailBytesMax {
-		return e, false, nil
+		return copied, false, nil
 	}
-	e.Header, e.Parts = x.Header(), c.Parts
-	err = s.copyTail(ctx, x, &e, end)
-	return e, err == nil, err
+	copied.Header, copied.Parts = export.Header(), progress.Parts
+	err = s.copyTail(ctx, export, &copied, beforeEnd)
+	return copied, err == nil, err
 }
 
 // copyPages makes one pass over the data file, and uploads the pages that the draft's ranges
 // select.
-func (s *snapshot) copyPages(ctx context.Context, x *storage.Export) error {
-	c := &s.draft.Copy
-	ranges, buf := c.Ranges, make([]byte, archive.FrameBytes)
-	var at storage.PageNo
+func (s *snapshot) copyPages(ctx context.Context, export *storage.Export) error {
+	progress := &s.draft.Copy
+	ranges, buf := progress.Ranges, make([]byte, archive.FrameBytes)
+	var nextPage storage.PageNo
 	s.pacer.resetWork()
 	for _, r := range ranges {
-		if mutation.Is(mutation.ResumeBlind) && r.End != noEnd {
-			at = r.End
+		if mutation.Is(mutation.ResumeWithoutRecopy) && r.End != noEnd {
+			nextPage = r.End
 		}
-		for x.Seek(at); at < r.End; {
-			no, pages, err := x.Next(r.Since.Tx, buf)
+		for export.Seek(nextPage); nextPage < r.End; {
+			no, pages, err := export.Next(r.Since.Tx, buf)
 			if errors.Is(err, io.EOF) || err == nil && no >= r.End {
-				at = r.End
+				nextPage = r.End
 				break
 			}
-			if at = no + storage.PageNo(len(pages)/archive.PageBytes); err == nil && len(pages) > 0 {
-				err = s.writer().Add(no, pages)
+			if nextPage = no + storage.PageNo(len(pages)/archive.PageBytes); err == nil && len(pages) > 0 {
+				err = s.partWriter().Add(no, pages)
 			}
 			if err != nil {
-				s.writers[s.parts%len(s.writers)] = nil
+				s.writers[s.partCount%len(s.writers)] = nil
 				return fmt.Errorf("copy pages: %w", err)
 			}
-			if s.writer().Pages() >= s.tuning.partPages {
-				if err := s.sendPart(ctx, remainingRanges(ranges, x.Start(), at)); err != nil {
+			if s.partWriter().Pages() >= s.tuning.partPages {
+				if err := s.sendPart(ctx, remainingRanges(ranges, export.Start(), nextPage)); err != nil {
 					return err
 				}
 			}
-			if read := int64(at) * archive.PageBytes; read-s.progress.ReadBytes >= 1<<20 {
+			if read := int64(nextPage) * archive.PageBytes; read-s.progress.ReadBytes >= 1<<20 {
 				s.reportProgress(min(read, s.progress.TotalBytes))
 			}
 			if err := s.pacer.step(ctx); err != nil {
@@ -255,11 +255,11 @@ func (s *snapshot) copyPages(ctx context.Context, x *storage.Export) error {
 		}
 	}
 	s.reportProgress(s.progress.TotalBytes)
-	return s.sendPart(ctx, allSince(x.Start()))
+	return s.sendPart(ctx, allPagesSince(export.Start()))
 }
 
-func (s *snapshot) writer() *archive.PartWriter {
-	w := &s.writers[s.parts%len(s.writers)]
+func (s *snapshot) partWriter() *archive.PartWriter {
+	w := &s.writers[s.partCount%len(s.writers)]
 	if *w == nil {
 		*w = archive.NewPartWriter(s.packing)
 	}
@@ -269,23 +269,23 @@ func (s *snapshot) writer() *archive.PartWriter {
 // sendPart uploads the packed pages, if there are any. remaining describes the pages that are still
 // to be copied after them.
 func (s *snapshot) sendPart(ctx context.Context, remaining []pageRange) error {
-	c := &s.draft.Copy
-	if c.Ranges = remaining; s.writer().Pages() == 0 {
+	progress := &s.draft.Copy
+	if progress.Ranges = remaining; s.partWriter().Pages() == 0 {
 		return nil
 	}
-	part, b := s.writer().Finish()
+	part, b := s.partWriter().Finish()
 	part.Name = s.draft.Manifest.PartName(part)
-	c.Parts = append(c.Parts, part)
-	s.parts++
+	progress.Parts = append(progress.Parts, part)
+	s.partCount++
 	return s.send(ctx, part.Object, bytes.NewReader(b))
 }
 
 // copyTail uploads the log from the start of export up to the last commit, which becomes the end of
 // the copy.
-func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.Environment, end endHook) (err error) {
+func (s *snapshot) copyTail(ctx context.Context, export *storage.Export, copied *archive.Environment, beforeEnd endHook) (err error) {
 	afterEnd := func() error { return nil }
-	if end != nil {
-		if afterEnd, err = end(); err != nil {
+	if beforeEnd != nil {
+		if afterEnd, err = beforeEnd(); err != nil {
 			return err
 		}
 	}
@@ -293,17 +293,17 @@ func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.E
 	flush := func() error {
 		f, b := w.Finish()
 		f.Name = s.draft.Manifest.TailName(f)
-		e.Tail, w = append(e.Tail, f), archive.NewLogWriter(s.packing)
+		copied.Tail, w = append(copied.Tail, f), archive.NewLogWriter(s.packing)
 		return s.send(ctx, f.Object, bytes.NewReader(b))
 	}
-	for record, err := range x.Tail() {
-		if err == nil && e.End.Tx == e.Start.Tx {
+	for record, err := range export.Tail() {
+		if err == nil && copied.End.Tx == copied.Start.Tx {
 			err = afterEnd()
 		}
 		if err == nil {
 			err = w.Add(record)
 		}
-		if e.End = record.LogPoint; err == nil && w.Bytes() >= s.tuning.logFileBytes {
+		if copied.End = record.LogPoint; err == nil && w.Bytes() >= s.tuning.logFileBytes {
 			err = flush()
 		}
 		if err == nil {
@@ -313,7 +313,7 @@ func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.E
 			return err
 		}
 	}
-	if e.End.Tx == e.Start.Tx {
+	if copied.End.Tx == copied.Start.Tx {
 		return afterEnd()
 	}
 	if w.Bytes() > 0 {

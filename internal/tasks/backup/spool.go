@@ -26,18 +26,18 @@ func (s *spool) Write(b []byte) (int, error) {
 		return len(b), nil
 	}
 	if err := s.spill(); err != nil {
-		return 0, fmt.Errorf("write a temporary file in %q: %w", s.runner.o.TempDir, err)
+		return 0, fmt.Errorf("write a temporary file in %q: %w", s.runner.opts.TempDir, err)
 	}
 	return len(b), nil
 }
 
 func (s *spool) spill() (err error) {
 	if r := s.runner; s.file == nil {
-		if err := r.o.TempFS.MkdirAll(r.o.TempDir); err != nil {
+		if err := r.opts.TempFS.MkdirAll(r.opts.TempDir); err != nil {
 			return err
 		}
-		s.name = path.Join(r.o.TempDir, string(archive.NewID(r.owner, r.o.Now(), r.o.Random))+spoolSuffix)
-		if s.file, err = r.o.TempFS.Open(s.name, vfs.Write|vfs.Create|vfs.Exclusive); err != nil {
+		s.name = path.Join(r.opts.TempDir, string(archive.NewID(r.owner, r.opts.Now(), r.opts.Random))+spoolSuffix)
+		if s.file, err = r.opts.TempFS.Open(s.name, vfs.Write|vfs.Create|vfs.Exclusive); err != nil {
 			return err
 		}
 	}
@@ -63,8 +63,8 @@ func (s *spool) close() {
 	if s == nil || s.file == nil {
 		return
 	}
-	if err := errors.Join(s.file.Close(), s.runner.o.TempFS.Remove(s.name)); err != nil {
-		s.runner.o.Logger.Warn("cannot remove a temporary file of a backup", "err", err)
+	if err := errors.Join(s.file.Close(), s.runner.opts.TempFS.Remove(s.name)); err != nil {
+		s.runner.opts.Logger.Warn("cannot remove a temporary file of a backup", "err", err)
 	}
 	s.file = nil
 }
@@ -74,11 +74,11 @@ const spoolSuffix = ".spool"
 // removeSpools deletes this task's spool files that a crash left behind. One-time backups can run
 // concurrently, so their files are deleted only when they are old.
 func (r *Runner) removeSpools() {
-	names, _ := r.o.TempFS.List(r.o.TempDir) // the directory usually does not exist
+	names, _ := r.opts.TempFS.List(r.opts.TempDir) // the directory usually does not exist
 	for _, name := range names {
 		id := archive.ID(name[:len(name)-len(path.Ext(name))])
-		if path.Ext(name) == spoolSuffix && id.IsOf(r.owner) && (r.c.TaskID != 0 || r.o.Now().Sub(id.Time()) > draftAgeMax) {
-			_ = r.o.TempFS.Remove(path.Join(r.o.TempDir, name)) // the next Runner tries again
+		if path.Ext(name) == spoolSuffix && id.BelongsTo(r.owner) && (r.config.TaskID != 0 || r.opts.Now().Sub(id.Time()) > draftAgeMax) {
+			_ = r.opts.TempFS.Remove(path.Join(r.opts.TempDir, name)) // the next Runner tries again
 		}
 	}
 }

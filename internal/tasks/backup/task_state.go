@@ -72,24 +72,24 @@ type stateFile struct {
 }
 
 func (r *Runner) statePath() string {
-	return path.Join(r.o.Dir, stateDir, strconv.FormatUint(r.c.TaskID, 10)+".json")
+	return path.Join(r.opts.Dir, stateDir, strconv.FormatUint(r.config.TaskID, 10)+".json")
 }
 
 func (r *Runner) loadState() {
-	if r.c.TaskID != 0 {
-		b, err := vfs.ReadFile(r.o.FS, r.statePath())
+	if r.config.TaskID != 0 {
+		b, err := vfs.ReadFile(r.opts.FS, r.statePath())
 		if err == nil {
 			r.state, err = decodeState(b)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			r.o.Logger.Warn("cannot read the state of a backup task; its next backup is a full one", "err", err)
+			r.opts.Logger.Warn("cannot read the state of a backup task; its next backup is a full one", "err", err)
 		}
 	}
 	known := r.state.Targets
 	r.state.Targets = map[string]*targetState{}
 	for _, d := range r.destinations {
-		d.state = cmp.Or(known[d.hold], &targetState{})
-		r.state.Targets[d.hold] = d.state
+		d.state = cmp.Or(known[d.holdName], &targetState{})
+		r.state.Targets[d.holdName] = d.state
 	}
 }
 
@@ -101,17 +101,17 @@ func decodeState(b []byte) (taskState, error) {
 	if stored.Version != stateVersion || stored.CRC32 != crc32.ChecksumIEEE(stored.Memory) {
 		return taskState{}, fmt.Errorf("it is damaged, or not of format %d", stateVersion)
 	}
-	var m taskState
-	if err := json.Unmarshal(stored.Memory, &m); err != nil {
+	var state taskState
+	if err := json.Unmarshal(stored.Memory, &state); err != nil {
 		return taskState{}, err
 	}
-	return m, nil
+	return state, nil
 }
 
 // saveState writes the state file and only logs a failure: a full disk must not stop a backup.
 func (r *Runner) saveState() {
 	if err := r.writeState(); err != nil {
-		r.o.Logger.Warn("cannot save the state of a backup task", "err", err)
+		r.opts.Logger.Warn("cannot save the state of a backup task", "err", err)
 	}
 }
 
@@ -120,21 +120,21 @@ func (r *Runner) writeState() error {
 	defer r.saveMu.Unlock()
 	r.mu.Lock()
 	b, err := json.Marshal(&r.state)
-	wanted := r.c.TaskID != 0 && !r.state.discarded && r.state.Timeline != nil
+	shouldWrite := r.config.TaskID != 0 && !r.state.discarded && r.state.Timeline != nil
 	r.mu.Unlock()
-	if err != nil || !wanted {
+	if err != nil || !shouldWrite {
 		return err
 	}
 	if b, err = json.Marshal(stateFile{Version: stateVersion, CRC32: crc32.ChecksumIEEE(b), Memory: b}); err != nil {
 		return err
 	}
-	if _, err := r.o.FS.Stat(r.o.Dir); err != nil {
+	if _, err := r.opts.FS.Stat(r.opts.Dir); err != nil {
 		return err // do not recreate the directory of a deleted database
 	}
-	if err := r.o.FS.MkdirAll(path.Dir(r.statePath())); err != nil {
+	if err := r.opts.FS.MkdirAll(path.Dir(r.statePath())); err != nil {
 		return err
 	}
-	return vfs.WriteFileDurable(r.o.FS, r.statePath(), b)
+	return vfs.WriteFileDurable(r.opts.FS, r.statePath(), b)
 }
 
 func removeStateFiles(fsys vfs.FS, dir string, unwanted func(name string) bool) error {
@@ -154,9 +154,9 @@ func removeStateFiles(fsys vfs.FS, dir string, unwanted func(name string) bool) 
 // addDamaged records a damaged file. Beyond damagedMax it keeps only the newest names, since only
 // they can belong to the current chain.
 func (s *targetState) addDamaged(name string) (isNew bool) {
-	at, known := slices.BinarySearch(s.Damaged, name)
+	i, known := slices.BinarySearch(s.Damaged, name)
 	if !known {
-		s.Damaged = slices.Insert(s.Damaged, at, name)
+		s.Damaged = slices.Insert(s.Damaged, i, name)
 		s.Damaged = s.Damaged[max(0, len(s.Damaged)-damagedMax):]
 	}
 	return !known

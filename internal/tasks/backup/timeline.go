@@ -18,11 +18,11 @@ func (r *Runner) currentTimeline() *archive.Timeline {
 	switch {
 	case tl == nil:
 		return r.startTimeline(tl, "the task began on this node")
-	case tl.Owner != r.owner || tl.ReplicaID != r.o.DB.ID():
+	case tl.Owner != r.owner || tl.ReplicaID != r.opts.DB.ID():
 		return r.startTimeline(tl, "the database is another replica")
 	case tl.Identity != r.env.Identity():
 		return r.startTimeline(tl, "the database was compacted")
-	case kind != r.c.Kind || keyID != r.c.Key.ID():
+	case kind != r.config.Kind || keyID != r.config.Key.ID():
 		return r.startTimeline(tl, "the task's kind or encryption key was changed")
 	}
 	return tl
@@ -33,44 +33,44 @@ func (r *Runner) currentTimeline() *archive.Timeline {
 // reused.
 func (r *Runner) startTimeline(old *archive.Timeline, reason string) *archive.Timeline {
 	tl := &archive.Timeline{
-		Owner: r.owner, Database: r.o.DB.Name(), Node: r.o.NodeTag, ReplicaID: r.o.DB.ID(), Identity: r.env.Identity(),
-		Encrypted: r.c.Key != nil, Reason: reason,
+		Owner: r.owner, Database: r.opts.DB.Name(), Node: r.opts.NodeTag, ReplicaID: r.opts.DB.ID(), Identity: r.env.Identity(),
+		Encrypted: r.config.Key != nil, Reason: reason,
 	}
 	if old == nil {
-		tl.Parent = r.origin()
+		tl.Parent = r.restoreOrigin()
 	}
-	tl.Start(r.o.Now(), r.o.Random)
+	tl.Start(r.opts.Now(), r.opts.Random)
 	r.mu.Lock()
 	if current := r.state.Timeline; current != old {
 		r.mu.Unlock()
 		return current
 	}
-	r.state.Timeline, r.state.Kind, r.state.KeyID = tl, r.c.Kind, r.c.Key.ID()
+	r.state.Timeline, r.state.Kind, r.state.KeyID = tl, r.config.Kind, r.config.Key.ID()
 	for _, d := range r.destinations {
-		m := d.state
-		if r.c.Continuous && !m.SafeAt.IsZero() {
-			m.openGap(Gap{AfterTx: m.Safe.Tx, From: m.SafeAt, Reason: reason})
+		state := d.state
+		if r.config.Continuous && !state.SafeAt.IsZero() {
+			state.openGap(Gap{AfterTx: state.Safe.Tx, From: state.SafeAt, Reason: reason})
 		}
-		m.Draft, m.Safe = nil, storage.LogPoint{}
+		state.Draft, state.Safe = nil, storage.LogPoint{}
 		d.setBase(nil)
 	}
 	r.mu.Unlock()
 	if reason == reasonRolledBack {
-		r.o.Logger.Warn("the database is older than its backups; a new timeline begins with a full backup", "timeline", tl.Name())
+		r.opts.Logger.Warn("the database is older than its backups; a new timeline begins with a full backup", "timeline", tl.Name())
 	} else if old != nil {
-		r.o.Logger.Info("a new timeline begins with a full backup", "timeline", tl.Name(), "reason", reason)
+		r.opts.Logger.Info("a new timeline begins with a full backup", "timeline", tl.Name(), "reason", reason)
 	}
 	r.saveState()
 	return tl
 }
 
 // restoreOrigin returns the point from which the database was restored, or nil.
-func (r *Runner) origin() *archive.Branch {
-	d, ok := r.record()
-	if !ok || d.Restore == nil || d.Restore.From.Timeline == "" {
+func (r *Runner) restoreOrigin() *archive.Branch {
+	record, ok := r.databaseRecord()
+	if !ok || record.Restore == nil || record.Restore.From.Timeline == "" {
 		return nil
 	}
-	from := d.Restore.From
+	from := record.Restore.From
 	return &archive.Branch{
 		DatabaseID: from.DatabaseID, Timeline: from.Timeline,
 		Point: storage.LogPoint{Tx: storage.TxID(from.Transaction), Hash: from.Hash, Time: from.Time},

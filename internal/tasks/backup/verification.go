@@ -35,16 +35,16 @@ func (r *Runner) Drill(ctx context.Context) error {
 
 // drill runs a restore drill for one target and records the outcome. The caller holds runMu, so
 // that retention cannot delete files during the drill.
-func (r *Runner) drill(ctx context.Context, d *destination, want plan.Request) error {
+func (r *Runner) drill(ctx context.Context, d *destination, request plan.Request) error {
 	r.mu.Lock()
 	round := d.state.Drills
 	r.mu.Unlock()
 	var result verify.DrillResult
-	t, err := r.open(ctx, d)
+	target, err := r.openTarget(ctx, d)
 	if err == nil {
 		result, err = verify.Drill(ctx, verify.DrillOptions{
-			Target: t, Key: r.c.Key, Owner: r.owner, Request: want, DB: r.o.DB, Cluster: r.source(), FS: r.o.TempFS,
-			TempDir: r.o.TempDir, Round: round, Now: r.o.Now,
+			Target: target, Key: r.config.Key, Owner: r.owner, Request: request, DB: r.opts.DB, Cluster: r.clusterSource(), FS: r.opts.TempFS,
+			TempDir: r.opts.TempDir, Round: round, Now: r.opts.Now,
 		})
 	}
 	if err != nil && (ctx.Err() != nil || r.checkOpen() != nil) {
@@ -54,20 +54,20 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Request) e
 		r.recordProblem(d, damage.Name, damage.Damage)
 	}
 	outcome := &Drill{
-		Time: r.o.Now(), Duration: result.Duration, Summary: strings.Join(append([]string{result.Summary}, result.Notes...), " "),
+		Time: r.opts.Now(), Duration: result.Duration, Summary: strings.Join(append([]string{result.Summary}, result.Notes...), " "),
 	}
 	r.mu.Lock()
-	m, b := d.state, d.base
-	m.NoRoom = is[*verify.NoSpaceError](err)
-	if m.LastDrill, m.Drills, m.Undrilled = outcome, round+1, false; err != nil {
+	state, base := d.state, d.base
+	state.NoRoom = isErrorType[*verify.NoSpaceError](err)
+	if state.LastDrill, state.Drills, state.Undrilled = outcome, round+1, false; err != nil {
 		outcome.Error = err.Error()
 	} else if result.Proven {
-		m.LastProven, m.Proven = outcome.Time, result.Backup
+		state.LastProven, state.Proven = outcome.Time, result.Backup
 	}
 	r.mu.Unlock()
-	if is[*verify.MismatchError](err) && b != nil && b.id == result.Backup {
+	if isErrorType[*verify.MismatchError](err) && base != nil && base.id == result.Backup {
 		// No single file is damaged, but an incremental backup on this base would be just as wrong.
-		r.recordDamage(d, b.name)
+		r.recordDamage(d, base.name)
 	}
 	r.saveState()
 	return err
@@ -84,36 +84,36 @@ func (r *Runner) Verify(ctx context.Context, budgetBytes int64) (Verification, e
 	if err := r.checkConfig(); err != nil {
 		return Verification{}, err
 	}
-	all := Verification{Time: r.o.Now()}
+	total := Verification{Time: r.opts.Now()}
 	var failures []error
 	for _, d := range r.destinations {
 		v, err := r.verify(ctx, d, budgetBytes)
-		all.Files, all.Bytes, all.Damaged = all.Files+v.Files, all.Bytes+v.Bytes, append(all.Damaged, v.Damaged...)
-		all.Warnings = append(all.Warnings, v.Warnings...)
+		total.Files, total.Bytes, total.Damaged = total.Files+v.Files, total.Bytes+v.Bytes, append(total.Damaged, v.Damaged...)
+		total.Warnings = append(total.Warnings, v.Warnings...)
 		if err != nil {
 			failures = append(failures, &TargetError{Location: d.Location(), Err: err})
 		}
 	}
 	err := errors.Join(failures...)
 	if err != nil {
-		all.Error = err.Error()
+		total.Error = err.Error()
 	}
-	return all, err
+	return total, err
 }
 
 func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) (Verification, error) {
-	o := verify.Options{Owner: &r.owner, BudgetBytes: budgetBytes}
+	opts := verify.Options{Owner: &r.owner, BudgetBytes: budgetBytes}
 	r.mu.Lock()
 	if budgetBytes > 0 {
-		o.Cursor = d.state.VerifiedUpTo
+		opts.Cursor = d.state.VerifiedUpTo
 	}
 	manifest := d.state.Manifest
-	o.Expect = r.expectedFiles(d)
+	opts.Expect = r.expectedFiles(d)
 	r.mu.Unlock()
 	var report verify.Report
-	t, err := r.open(ctx, d)
+	target, err := r.openTarget(ctx, d)
 	if err == nil {
-		report, err = verify.Files(ctx, t, r.c.Key, o)
+		report, err = verify.Files(ctx, target, r.config.Key, opts)
 	}
 	if ctx.Err() != nil {
 		return Verification{}, context.Cause(ctx)
@@ -125,13 +125,13 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 	}
 	// If a newer backup has completed, retention may have deleted the expected files in the
 	// meantime.
-	if readOK && report.ProblemCount > 0 && !r.isNewest(d, manifest) {
-		o.Expect = verify.Expect{}
-		report, err = verify.Files(ctx, t, r.c.Key, o)
+	if readOK && report.ProblemCount > 0 && !r.isNewestManifest(d, manifest) {
+		opts.Expect = verify.Expect{}
+		report, err = verify.Files(ctx, target, r.config.Key, opts)
 		readOK = err == nil
 	}
 	v := Verification{
-		Time: r.o.Now(), Files: report.Files, Bytes: report.Bytes, Warnings: report.Warnings[:min(len(report.Warnings), reportedNamesMax)],
+		Time: r.opts.Now(), Files: report.Files, Bytes: report.Bytes, Warnings: report.Warnings[:min(len(report.Warnings), reportedNamesMax)],
 	}
 	for i, p := range report.Problems {
 		if r.recordProblem(d, p.File, p.Damage); i < reportedNamesMax {
@@ -156,30 +156,30 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 // expectedFiles describes the files whose loss a listing cannot reveal, because no other file
 // refers to them. The caller holds Runner.mu.
 func (r *Runner) expectedFiles(d *destination) verify.Expect {
-	e := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.state.LogSince, r.logSince()))}
+	expect := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.state.LogSince, r.logSince()))}
 	if name := d.state.Manifest; name != "" {
-		e.Backups = []string{name}
+		expect.Backups = []string{name}
 	}
 	if s := d.shipper; s.isConnected() {
-		e.Timeline, e.ClusterIndex = s.timeline.Name(), s.clusterIndex
+		expect.Timeline, expect.ClusterIndex = s.timeline.Name(), s.clusterIndex
 		// otherwise retention may have deleted the last log file
 		if s.isRestorable() && s.position.Tx > d.base.end.Tx {
-			e.Tx, s.verifiedTx = s.position.Tx, s.position.Tx
+			expect.Tx, s.verifiedTx = s.position.Tx, s.position.Tx
 		}
 	}
-	return e
+	return expect
 }
 
 // logSince returns the time before which retention deletes the log of retained chains, or zero if
 // it keeps that log.
 func (r *Runner) logSince() time.Time {
-	if r.c.Retention.PointInTimeFor == 0 {
+	if r.config.Retention.PointInTimeFor == 0 {
 		return time.Time{}
 	}
-	return r.o.Now().Add(-r.c.Retention.PointInTimeFor)
+	return r.opts.Now().Add(-r.config.Retention.PointInTimeFor)
 }
 
-func (r *Runner) isNewest(d *destination, manifest string) bool {
+func (r *Runner) isNewestManifest(d *destination, manifest string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return d.state.Manifest == manifest
@@ -220,7 +220,7 @@ func (s *shipper) requestAudit(name string) {
 	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.damagedClusterFiles, name) &&
 		len(s.damagedClusterFiles) < damagedMax {
 		// a snapshot contains all cluster data
-		s.stale, s.damagedClusterFiles = true, append(s.damagedClusterFiles, name)
+		s.snapshotRequested, s.damagedClusterFiles = true, append(s.damagedClusterFiles, name)
 	}
 }
 
@@ -245,7 +245,7 @@ func (r *Runner) Watch(ctx context.Context) {
 			budgetBytes, drill := r.dueChecks(d)
 			if budgetBytes > 0 {
 				if _, err := r.verify(ctx, d, budgetBytes); err != nil && ctx.Err() == nil {
-					r.o.Logger.Warn("verification of backup files failed", "target", d.Location(), "err", err)
+					r.opts.Logger.Warn("verification of backup files failed", "target", d.Location(), "err", err)
 				}
 			}
 			if !drill {
@@ -260,7 +260,7 @@ func (r *Runner) Watch(ctx context.Context) {
 				err = r.drill(ctx, d, plan.Request{})
 			}
 			if done(); err != nil && ctx.Err() == nil {
-				r.o.Logger.Warn("restore drill failed", "target", d.Location(), "err", err)
+				r.opts.Logger.Warn("restore drill failed", "target", d.Location(), "err", err)
 			}
 		}
 	}
@@ -269,27 +269,27 @@ func (r *Runner) Watch(ctx context.Context) {
 // dueChecks returns how many bytes of a target are due for verification, and whether a drill is
 // due.
 func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drill bool) {
-	now := r.o.Now()
+	now := r.opts.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	m := d.state
-	if m.LastFull == nil {
+	state := d.state
+	if state.LastFull == nil {
 		return 0, false
 	}
 	// Use the absolute difference, because the clock may have been ahead.
 	isOlder := func(t time.Time, age time.Duration) bool { return now.Sub(t).Abs() >= age }
-	if v := m.LastVerification; v == nil || isOlder(v.Time, verifyEvery) {
+	if v := state.LastVerification; v == nil || isOlder(v.Time, verifyEvery) {
 		// The budget is doubled, because new files are added in the meantime.
-		budgetBytes = 1 + m.StoredBytes/int64(verifyWithin/verifyEvery)*2
+		budgetBytes = 1 + state.StoredBytes/int64(verifyWithin/verifyEvery)*2
 	}
-	switch last := m.LastDrill; {
-	case !r.c.Drill || r.c.Continuous && (!d.shipper.isConnected() || d.shipper.needsBackup()):
-	case last == nil || m.Undrilled:
+	switch last := state.LastDrill; {
+	case !r.config.Drill || r.config.Continuous && (!d.shipper.isConnected() || d.shipper.needsBackup()):
+	case last == nil || state.Undrilled:
 		drill = true
 	case last.Error != "":
-		drill = isOlder(last.Time, drillRetry)
+		drill = isOlder(last.Time, drillRetryAfter)
 	default:
-		drill = r.c.Continuous && isOlder(last.Time, drillEvery)
+		drill = r.config.Continuous && isOlder(last.Time, drillEvery)
 	}
 	return budgetBytes, drill
 }

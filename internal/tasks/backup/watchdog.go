@@ -43,7 +43,7 @@ func (t *watchdogTarget) begin(ctx context.Context) (context.Context, *watchdog)
 // await runs call, which is a target's method or one Read or Close, in its own goroutine. If await
 // returns an error, call may still be running, so the caller must not read anything that call
 // writes.
-func await[T any](ctx context.Context, w *watchdog, do func() (T, error)) (zero T, err error) {
+func await[T any](ctx context.Context, w *watchdog, call func() (T, error)) (zero T, err error) {
 	if w.target.abandoned.Load() > 0 {
 		return zero, w.target.stallError()
 	}
@@ -55,10 +55,10 @@ func await[T any](ctx context.Context, w *watchdog, do func() (T, error)) (zero 
 	w.timer.Reset(stallMax)
 	defer w.timer.Stop()
 	go func() {
-		value, err := do()
+		value, err := call()
 		done <- outcome{value, err}
 	}()
-	ended := ctx.Done()
+	ctxDone := ctx.Done()
 	var abandon <-chan time.Time
 	for {
 		select {
@@ -67,8 +67,8 @@ func await[T any](ctx context.Context, w *watchdog, do func() (T, error)) (zero 
 				o.err = context.Cause(ctx)
 			}
 			return o.value, o.err
-		case <-ended:
-			ended, abandon = nil, time.After(abandonAfter)
+		case <-ctxDone:
+			ctxDone, abandon = nil, time.After(abandonAfter)
 		case <-abandon:
 			w.target.abandoned.Add(1)
 			go func() {
@@ -81,7 +81,7 @@ func await[T any](ctx context.Context, w *watchdog, do func() (T, error)) (zero 
 }
 
 // runCall runs a call that returns only an error.
-func (t *watchdogTarget) do(ctx context.Context, call func(context.Context, *watchdog) error) error {
+func (t *watchdogTarget) runCall(ctx context.Context, call func(context.Context, *watchdog) error) error {
 	ctx, w := t.begin(ctx)
 	defer w.cancel(nil)
 	_, err := await(ctx, w, func() (struct{}, error) { return struct{}{}, call(ctx, w) })
@@ -92,7 +92,7 @@ func (t *watchdogTarget) do(ctx context.Context, call func(context.Context, *wat
 func (t *watchdogTarget) Put(ctx context.Context, name string, c objstore.Content, keepUntil time.Time) error {
 	lease := &readLease{}
 	defer lease.end()
-	return t.do(ctx, func(ctx context.Context, w *watchdog) error {
+	return t.runCall(ctx, func(ctx context.Context, w *watchdog) error {
 		return t.Target.Put(ctx, name, c.Wrap(func(from io.ReaderAt) io.ReaderAt { return leasedReader{from, lease, w.timer} }), keepUntil)
 	})
 }
@@ -137,17 +137,17 @@ func (t *watchdogTarget) Get(ctx context.Context, name string, from, length int6
 		return nil, err
 	}
 	var buf []byte // an abandoned Read must not write to the caller's buffer
-	var failed error
+	var readErr error
 	read := func(p []byte) (n int, err error) {
-		if failed != nil {
-			return 0, failed
+		if readErr != nil {
+			return 0, readErr
 		}
 		if size := min(len(p), readBytesMax); len(buf) < size {
 			buf = make([]byte, size)
 		}
-		into := buf[:min(len(p), len(buf))]
-		n, failed = await(ctx, w, func() (int, error) { return r.Read(into) })
-		return copy(p, into[:n]), failed
+		chunk := buf[:min(len(p), len(buf))]
+		n, readErr = await(ctx, w, func() (int, error) { return r.Read(chunk) })
+		return copy(p, chunk[:n]), readErr
 	}
 	return objstore.ReadCloser(read, func() error {
 		defer w.cancel(nil)
@@ -159,8 +159,8 @@ func (t *watchdogTarget) Get(ctx context.Context, name string, from, length int6
 // List lists files. Time spent in the caller's loop body does not count as a stall.
 func (t *watchdogTarget) List(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
 	return func(yield func(objstore.Object, error) bool) {
-		lease, wanted := &readLease{}, true
-		err := t.do(ctx, func(ctx context.Context, w *watchdog) error {
+		lease, wantsMore := &readLease{}, true
+		err := t.runCall(ctx, func(ctx context.Context, w *watchdog) error {
 			for o, err := range t.Target.List(ctx, prefix) {
 				if err != nil {
 					return err
@@ -169,8 +169,8 @@ func (t *watchdogTarget) List(ctx context.Context, prefix string) iter.Seq2[objs
 				more := !lease.ended
 				if more {
 					w.timer.Stop()
-					wanted = yield(o, nil)
-					more = wanted
+					wantsMore = yield(o, nil)
+					more = wantsMore
 					w.timer.Reset(stallMax)
 				}
 				lease.mu.RUnlock()
@@ -180,7 +180,7 @@ func (t *watchdogTarget) List(ctx context.Context, prefix string) iter.Seq2[objs
 			}
 			return nil
 		})
-		if lease.end(); err != nil && wanted {
+		if lease.end(); err != nil && wantsMore {
 			yield(objstore.Object{}, err)
 		}
 	}
@@ -188,10 +188,10 @@ func (t *watchdogTarget) List(ctx context.Context, prefix string) iter.Seq2[objs
 
 // Remove deletes a file, under the watchdog.
 func (t *watchdogTarget) Remove(ctx context.Context, name string) error {
-	return t.do(ctx, func(ctx context.Context, _ *watchdog) error { return t.Target.Remove(ctx, name) })
+	return t.runCall(ctx, func(ctx context.Context, _ *watchdog) error { return t.Target.Remove(ctx, name) })
 }
 
 // Sweep deletes unfinished uploads, under the watchdog.
 func (t *watchdogTarget) Sweep(ctx context.Context, before time.Time) error {
-	return t.do(ctx, func(ctx context.Context, _ *watchdog) error { return t.Target.Sweep(ctx, before) })
+	return t.runCall(ctx, func(ctx context.Context, _ *watchdog) error { return t.Target.Sweep(ctx, before) })
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-func parse(t *testing.T, text string) connection.String {
+func mustParse(t *testing.T, text string) connection.String {
 	t.Helper()
 	c, err := connection.ParseAs([]byte(text), "", "n")
 	if err != nil {
@@ -21,21 +21,21 @@ func parse(t *testing.T, text string) connection.String {
 	return c
 }
 
-func sql(factory, text string) string {
+func sqlJSON(factory, text string) string {
 	quoted, _ := json.Marshal(text)
 	return `{"Type":"Sql","FactoryName":"` + factory + `","ConnectionString":` + string(quoted) + `}`
 }
 
-func rabbit(url string) string {
+func rabbitJSON(url string) string {
 	return `{"Type":"Queue","BrokerType":"rabbitmq","RabbitMqConnectionSettings":{"ConnectionString":"` + url + `"}}`
 }
 
-func kafka(servers, options string) string {
+func kafkaJSON(servers, options string) string {
 	return `{"Type":"Queue","BrokerType":"Kafka","KafkaConnectionSettings":{"BootstrapServers":"` + servers + `","ConnectionOptions":{` + options + `}}}`
 }
 
-func TestPairs(t *testing.T) {
-	f := func(text, want string) {
+func TestPairs_ParsesQuotesAndReportsPositions(t *testing.T) {
+	check := func(text, want string) {
 		t.Helper()
 		pairs, err := connection.Pairs(text)
 		got := ""
@@ -49,28 +49,28 @@ func TestPairs(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
 	}
-	f(` Host = db ;; User ID=a b;Empty=;Last=x=y`, "host<db>userid<a b>empty<>last<x=y>")
-	f(`A='x;''y"' ; B=" z""";C=it's`, `a<x;'y">b< z">c<it's>`)
-	f(`Password=a;hunter2`, "no key=value at byte 12")
-	f(`Password='hunter2`, "quote at byte 10")
-	f(`Password='a'hunter2`, "semicolon at byte 13")
+	check(` Host = db ;; User ID=a b;Empty=;Last=x=y`, "host<db>userid<a b>empty<>last<x=y>")
+	check(`A='x;''y"' ; B=" z""";C=it's`, `a<x;'y">b< z">c<it's>`)
+	check(`Password=a;hunter2`, "no key=value at byte 12")
+	check(`Password='hunter2`, "quote at byte 10")
+	check(`Password='a'hunter2`, "semicolon at byte 13")
 }
 
 // secretCases has connection strings with the secret hunter2 in every position that can hold a
 // secret.
-var withSecrets = []struct{ text, driver, location string }{
-	{sql("Npgsql", `Host=db;Database=dw;Password='a;hunter2';SSL Password=hunter2;PWD=hunter2;pwd=hunter2b`), connection.PostgreSQLDriver, "db:5432/dw"},
-	{sql("MySql.Data.MySqlClient", `Server=::1;Port=3307;Uid=u;Pwd=hunter2`), connection.MySQLDriver, "[::1]:3307"},
-	{sql("Microsoft.Data.SqlClient", `Data Source=tcp:db,1433;Initial Catalog=dw;Access Token=hunter2`), connection.SQLServerDriver, "tcp:db,1433/dw"},
-	{sql("Npgsql", `postgres://u:hunter2/#@x@db:5433/dw?sslpassword=hunter2`), connection.PostgreSQLDriver, "postgres://db:5433/dw"},
-	{sql("Npgsql", `postgres://db/dw?password=a@hunter2`), connection.PostgreSQLDriver, ""},
-	{sql("Npgsql", `host=db password=hunter2`), connection.PostgreSQLDriver, ""},
-	{sql("MySqlConnector.MySqlConnectorFactory", `u:hunter2@tcp(db)/dw?tls=true`), connection.MySQLDriver, ""},
-	{sql("Oracle.ManagedDataAccess.Client", `scott/hunter2@db`), "", ""},
-	{rabbit("amqps://u:hunter2@mq/vhost"), connection.RabbitMQDriver, "amqps://mq/vhost"},
-	{rabbit("u:hunter2@mq"), connection.RabbitMQDriver, "mq"},
+var secretCases = []struct{ text, driver, location string }{
+	{sqlJSON("Npgsql", `Host=db;Database=dw;Password='a;hunter2';SSL Password=hunter2;PWD=hunter2;pwd=hunter2b`), connection.PostgreSQLDriver, "db:5432/dw"},
+	{sqlJSON("MySql.Data.MySqlClient", `Server=::1;Port=3307;Uid=u;Pwd=hunter2`), connection.MySQLDriver, "[::1]:3307"},
+	{sqlJSON("Microsoft.Data.SqlClient", `Data Source=tcp:db,1433;Initial Catalog=dw;Access Token=hunter2`), connection.SQLServerDriver, "tcp:db,1433/dw"},
+	{sqlJSON("Npgsql", `postgres://u:hunter2/#@x@db:5433/dw?sslpassword=hunter2`), connection.PostgreSQLDriver, "postgres://db:5433/dw"},
+	{sqlJSON("Npgsql", `postgres://db/dw?password=a@hunter2`), connection.PostgreSQLDriver, ""},
+	{sqlJSON("Npgsql", `host=db password=hunter2`), connection.PostgreSQLDriver, ""},
+	{sqlJSON("MySqlConnector.MySqlConnectorFactory", `u:hunter2@tcp(db)/dw?tls=true`), connection.MySQLDriver, ""},
+	{sqlJSON("Oracle.ManagedDataAccess.Client", `scott/hunter2@db`), "", ""},
+	{rabbitJSON("amqps://u:hunter2@mq/vhost"), connection.RabbitMQDriver, "amqps://mq/vhost"},
+	{rabbitJSON("u:hunter2@mq"), connection.RabbitMQDriver, "mq"},
 	{
-		kafka("k:9092", `"sasl.password":"hunter2","ssl.key.pem":"hunter2","sasl.oauthbearer.client.secret":"hunter2","x":"-----BEGIN PRIVATE KEY hunter2"`),
+		kafkaJSON("k:9092", `"sasl.password":"hunter2","ssl.key.pem":"hunter2","sasl.oauthbearer.client.secret":"hunter2","x":"-----BEGIN PRIVATE KEY hunter2"`),
 		connection.KafkaDriver, "k:9092",
 	},
 	{
@@ -83,11 +83,11 @@ var withSecrets = []struct{ text, driver, location string }{
 }
 
 func TestString_RedactsAndRestoresSecrets(t *testing.T) {
-	for _, test := range withSecrets {
-		c := parse(t, test.text)
+	for _, test := range secretCases {
+		c := mustParse(t, test.text)
 		before := string(c.JSON())
 		redacted, secrets := c.Split()
-		redacted = parse(t, string(redacted.JSON()))
+		redacted = mustParse(t, string(redacted.JSON()))
 		if all := fmt.Sprintf("%s %v %+v %s", redacted.JSON(), c, &c, c.RedactText(fmt.Sprint(secrets))); strings.Contains(all, "hunter2") {
 			t.Errorf("%s leaks its secret in %s", test.text, all)
 		}
@@ -96,9 +96,9 @@ func TestString_RedactsAndRestoresSecrets(t *testing.T) {
 			t.Errorf("%s: driver = %q, location = %q, Validate() = %v; want the values in the table and no error", test.text, driver, c.Location(), err)
 		}
 		joined, err := redacted.Join(secrets)
-		putBack, err2 := redacted.WithSecretsOf(redacted, secrets)
-		if string(joined.JSON()) != before || string(putBack.JSON()) != before || string(c.JSON()) != before {
-			t.Errorf("want the original %s; Join() = %s (%v), WithSecretsOf() = %s (%v)", before, joined.JSON(), err, putBack.JSON(), err2)
+		restored, restoreErr := redacted.WithSecretsOf(redacted, secrets)
+		if string(joined.JSON()) != before || string(restored.JSON()) != before || string(c.JSON()) != before {
+			t.Errorf("want the original %s; Join() = %s (%v), WithSecretsOf() = %s (%v)", before, joined.JSON(), err, restored.JSON(), restoreErr)
 		}
 		if _, err := redacted.WithSecretsOf(connection.String{}, nil); fault.Of(err) != fault.Invalid {
 			t.Errorf("%s without stored secrets: WithSecretsOf() = %v, want an Invalid error", redacted.JSON(), err)
@@ -107,50 +107,50 @@ func TestString_RedactsAndRestoresSecrets(t *testing.T) {
 }
 
 func TestString_KeepsASecretOnlyForTheSameRecipient(t *testing.T) {
-	f := func(text, from, to string, keeps bool) {
+	checkEdit := func(text, from, to string, wantKept bool) {
 		t.Helper()
-		old, secrets := parse(t, text).Split()
-		c, err := parse(t, strings.Replace(string(old.JSON()), from, to, 1)).WithSecretsOf(old, secrets)
-		if (err == nil) != keeps || keeps != strings.Contains(string(c.JSON()), "hunter2") {
+		old, secrets := mustParse(t, text).Split()
+		c, err := mustParse(t, strings.Replace(string(old.JSON()), from, to, 1)).WithSecretsOf(old, secrets)
+		if (err == nil) != wantKept || wantKept != strings.Contains(string(c.JSON()), "hunter2") {
 			t.Errorf("replacing %s with %s: WithSecretsOf() = %s, %v; want the secret only if the recipient is the same", from, to, c.JSON(), err)
 		}
 	}
-	pg := sql("Npgsql", "Host=db;Database=dw;SSL Mode=VerifyFull;Password=hunter2")
-	f(pg, "Database=dw", "Database=other;Timeout=3", true)
-	f(pg, "***", "'***'", true)
-	f(pg, "Host=db", "Host=other", false)
-	f(pg, "***", "***;Server=other", false)
-	f(pg, "***", "***;Port=1", false)
-	f(pg, "VerifyFull", "Disable", false)
-	f(pg, "Password", "Pwd", false)
-	f(pg, "Npgsql", "MySql.Data.MySqlClient", false)
-	f(rabbit("amqps://u:hunter2@mq/"), "@mq", "@other", false)
-	f(rabbit("amqps://u:hunter2@mq/"), "amqps", "amqp", false)
-	k := kafka("k:9092", `"sasl.password":"hunter2"`)
-	f(k, `"sasl.`, `"linger.ms":"5","sasl.`, true)
-	f(k, `"sasl.`, `"bootstrap.servers":"other","sasl.`, false)
-	f(k, "k:9092", "other:9092", false)
+	pg := sqlJSON("Npgsql", "Host=db;Database=dw;SSL Mode=VerifyFull;Password=hunter2")
+	checkEdit(pg, "Database=dw", "Database=other;Timeout=3", true)
+	checkEdit(pg, "***", "'***'", true)
+	checkEdit(pg, "Host=db", "Host=other", false)
+	checkEdit(pg, "***", "***;Server=other", false)
+	checkEdit(pg, "***", "***;Port=1", false)
+	checkEdit(pg, "VerifyFull", "Disable", false)
+	checkEdit(pg, "Password", "Pwd", false)
+	checkEdit(pg, "Npgsql", "MySql.Data.MySqlClient", false)
+	checkEdit(rabbitJSON("amqps://u:hunter2@mq/"), "@mq", "@other", false)
+	checkEdit(rabbitJSON("amqps://u:hunter2@mq/"), "amqps", "amqp", false)
+	kafka := kafkaJSON("k:9092", `"sasl.password":"hunter2"`)
+	checkEdit(kafka, `"sasl.`, `"linger.ms":"5","sasl.`, true)
+	checkEdit(kafka, `"sasl.`, `"bootstrap.servers":"other","sasl.`, false)
+	checkEdit(kafka, "k:9092", "other:9092", false)
 	raven := `{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://b"],"ApiKey":"hunter2"}`
-	f(raven, `"https://b"`, `"https://b","https://other"`, false)
-	f(raven, `"ApiKey"`, `"Authority":"mine","ApiKey"`, false)
-	f(`{"Type":"ElasticSearch","Nodes":["https://es"],"Authentication":{"Basic":{"Password":"hunter2"}}}`, "//es", "//other", false)
+	checkEdit(raven, `"https://b"`, `"https://b","https://other"`, false)
+	checkEdit(raven, `"ApiKey"`, `"Authority":"mine","ApiKey"`, false)
+	checkEdit(`{"Type":"ElasticSearch","Nodes":["https://es"],"Authentication":{"Basic":{"Password":"hunter2"}}}`, "//es", "//other", false)
 	es := `{"Type":"ElasticSearch","Nodes":["https://u:p@es"],"Authentication":{"Basic":{"Password":"hunter2"},"Certificate":{"CertificatesBase64":["ours"]}}}`
-	f(es, `["***"]`, `["ours"]`, true)
-	f(es, `["***"]`, `["mine"]`, false)
-	f(es, `["***"]`, `[]`, false)
-	f(es, "u:***@es", "u:@other/@es", false)
-	f(`{"Type":"Olap","S3Settings":{"AwsSecretKey":"hunter2"}}`, `"CustomServerUrl":""`, `"CustomServerUrl":"https://other"`, false)
+	checkEdit(es, `["***"]`, `["ours"]`, true)
+	checkEdit(es, `["***"]`, `["mine"]`, false)
+	checkEdit(es, `["***"]`, `[]`, false)
+	checkEdit(es, "u:***@es", "u:@other/@es", false)
+	checkEdit(`{"Type":"Olap","S3Settings":{"AwsSecretKey":"hunter2"}}`, `"CustomServerUrl":""`, `"CustomServerUrl":"https://other"`, false)
 }
 
 func TestString_RejectsInvalidWithHint(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"Type":"Ai"}`:                                  "use Raven, Sql",
-		`{"Type":"Sql","ConnectionString":7}`:            "ConnectionString cannot be this number",
-		`{"Type":"Sql","ConnectionString":hunter2}`:      "not valid JSON at byte",
-		`{"Type":"Queue","BrokerType":"AmazonSqs"}`:      "supports Kafka and RabbitMq",
-		sql("", "Host=db"):                               "FactoryName is missing",
-		sql("Npgsql", "Password=a;hunter2"):              "at byte 12",
-		sql("Oracle.ManagedDataAccess.Client", "Host=x"): "can store but not connect",
+		`{"Type":"Ai"}`:                                                                   "use Raven, Sql",
+		`{"Type":"Sql","ConnectionString":7}`:                                             "ConnectionString cannot be this number",
+		`{"Type":"Sql","ConnectionString":hunter2}`:                                       "not valid JSON at byte",
+		`{"Type":"Queue","BrokerType":"AmazonSqs"}`:                                       "supports Kafka and RabbitMq",
+		sqlJSON("", "Host=db"):                                                            "FactoryName is missing",
+		sqlJSON("Npgsql", "Password=a;hunter2"):                                           "at byte 12",
+		sqlJSON("Oracle.ManagedDataAccess.Client", "Host=x"):                              "can store but not connect",
 		`{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://u:hunter2@b"]}`: "has credentials",
 	} {
 		c, err := connection.ParseAs([]byte(text), "", "n")
@@ -166,34 +166,34 @@ func TestString_RejectsInvalidWithHint(t *testing.T) {
 	}
 }
 
-func TestString_Privileges(t *testing.T) {
+func TestString_ListsRequiredPrivileges(t *testing.T) {
 	for text, want := range map[string]int{
-		sql("Npgsql", "Host=db;Password=/x"):                                                    0,
-		sql("Npgsql", "Host=db,/run/postgresql;Root Certificate=ca.pem;Passfile=p"):             3,
-		sql("Npgsql", "postgres://db/dw?sslkey=k"):                                              1,
-		rabbit("amqps://mq/?keyfile=k"):                                                         1,
-		kafka("k", `"ssl.ca.pem":"x","ssl.key.location":"k"`):                                   1,
+		sqlJSON("Npgsql", "Host=db;Password=/x"):                                                0,
+		sqlJSON("Npgsql", "Host=db,/run/postgresql;Root Certificate=ca.pem;Passfile=p"):         3,
+		sqlJSON("Npgsql", "postgres://db/dw?sslkey=k"):                                          1,
+		rabbitJSON("amqps://mq/?keyfile=k"):                                                     1,
+		kafkaJSON("k", `"ssl.ca.pem":"x","ssl.key.location":"k"`):                               1,
 		`{"Type":"Queue","KafkaConnectionSettings":{"UseRavenCertificate":true}}`:               1,
 		`{"Type":"Olap","LocalSettings":{"FolderPath":"/x"},"S3Settings":{"SecretName":"key"}}`: 2,
 	} {
-		if got := parse(t, text).Privileges(); len(got) != want {
+		if got := mustParse(t, text).Privileges(); len(got) != want {
 			t.Errorf("%s: Privileges() = %v, want %d of them", text, got, want)
 		}
 	}
 }
 
-func TestString_Redact(t *testing.T) {
-	f := func(text, message, want string) {
+func TestString_RedactMasksEncodedSecrets(t *testing.T) {
+	check := func(text, message, want string) {
 		t.Helper()
-		err := parse(t, text).Redact(fmt.Errorf("%s: %w", message, io.EOF))
+		err := mustParse(t, text).Redact(fmt.Errorf("%s: %w", message, io.EOF))
 		if err.Error() != want+": EOF" || !errors.Is(err, io.EOF) {
 			t.Errorf("got %q, want %q", err, want)
 		}
 	}
-	f(sql("Npgsql", `Password='it''s a/b'`), `bad it's a/b, it%27s+a%2Fb`, "bad ***, ***")
-	f(rabbit("amqp://u:p%40ssword@mq"), "p@ssword and p%40ssword", "*** and ***")
-	f(sql("Npgsql", "Password=a"), `password "a" failed`, `password "***" failed`)
-	f(`{"Type":"ElasticSearch","Authentication":{"Basic":{"Username":"u","Password":"hunter2"}}}`, "Basic dTpodW50ZXIy", "Basic ***")
+	check(sqlJSON("Npgsql", `Password='it''s a/b'`), `bad it's a/b, it%27s+a%2Fb`, "bad ***, ***")
+	check(rabbitJSON("amqp://u:p%40ssword@mq"), "p@ssword and p%40ssword", "*** and ***")
+	check(sqlJSON("Npgsql", "Password=a"), `password "a" failed`, `password "***" failed`)
+	check(`{"Type":"ElasticSearch","Authentication":{"Basic":{"Username":"u","Password":"hunter2"}}}`, "Basic dTpodW50ZXIy", "Basic ***")
 }
 
 func FuzzPairs(f *testing.F) {
@@ -208,7 +208,7 @@ func FuzzPairs(f *testing.F) {
 
 // FuzzSplit checks that Split and Join round-trip any stored string, whatever its syntax.
 func FuzzSplit(f *testing.F) {
-	for _, test := range withSecrets {
+	for _, test := range secretCases {
 		f.Add(test.text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -218,8 +218,8 @@ func FuzzSplit(f *testing.F) {
 		}
 		_, _, _ = c.Validate(), c.Location(), c.Privileges()
 		redacted, secrets := c.Split()
-		if whole, err := redacted.Join(secrets); err != nil || string(whole.JSON()) != string(c.JSON()) {
-			t.Errorf("Join(Split(%s)) = %s, %v; want the original", c.JSON(), whole.JSON(), err)
+		if joined, err := redacted.Join(secrets); err != nil || string(joined.JSON()) != string(c.JSON()) {
+			t.Errorf("Join(Split(%s)) = %s, %v; want the original", c.JSON(), joined.JSON(), err)
 		}
 	})
 }

@@ -62,21 +62,21 @@ func (s SQLSettings) driver() string {
 // secrets.
 func (c String) Location() string {
 	c, _ = c.Split()
-	var list []string
+	var locations []string
 	switch c.Type {
 	case Raven:
 		for _, u := range c.URLs {
-			list = append(list, strings.TrimRight(u, "/")+"/databases/"+c.Database)
+			locations = append(locations, strings.TrimRight(u, "/")+"/databases/"+c.Database)
 		}
 	case SQL:
 		return c.location()
 	case Olap:
-		for _, to := range c.Enabled() {
-			list = append(list, to.Location())
+		for _, destination := range c.Enabled() {
+			locations = append(locations, destination.Location())
 		}
 	case ElasticSearch:
 		for _, u := range c.Nodes {
-			list = append(list, splitURL(u).location())
+			locations = append(locations, splitURL(u).location())
 		}
 	case Queue:
 		if c.BrokerType == Kafka && c.Kafka != nil {
@@ -86,7 +86,7 @@ func (c String) Location() string {
 			return splitURL(c.RabbitMQ.ConnectionString).location()
 		}
 	}
-	return strings.Join(list, ", ")
+	return strings.Join(locations, ", ")
 }
 
 func (s SQLSettings) location() string {

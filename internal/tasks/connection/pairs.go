@@ -29,27 +29,27 @@ func (p Pair) Name() string {
 // quotes; inside them, that quote character is doubled. The error is of kind fault.Invalid, gives a
 // position, and never quotes the text.
 func Pairs(text string) (pairs []Pair, err error) {
-	for at := 0; ; {
-		if at = skip(text, at, whitespace+";"); at == len(text) {
+	for pos := 0; ; {
+		if pos = skipChars(text, pos, whitespace+";"); pos == len(text) {
 			return pairs, nil
 		}
-		n := strings.IndexAny(text[at:], "=;")
-		if n <= 0 || text[at+n] == ';' {
+		n := strings.IndexAny(text[pos:], "=;")
+		if n <= 0 || text[pos+n] == ';' {
 			return nil, Invalidf("ConnectionString has no key=value at byte %d: write it like Host=db;Database=dw, with quotes around a value that has a semicolon",
-				at+1)
+				pos+1)
 		}
-		p := Pair{Key: strings.TrimSpace(text[at : at+n]), from: skip(text, at+n+1, whitespace)}
+		p := Pair{Key: strings.TrimSpace(text[pos : pos+n]), from: skipChars(text, pos+n+1, whitespace)}
 		if err := p.readValue(text); err != nil {
 			return nil, err
 		}
-		pairs, at = append(pairs, p), p.to
+		pairs, pos = append(pairs, p), p.to
 	}
 }
 
 const whitespace = " \t\r\n"
 
-func skip(text string, at int, set string) int {
-	return len(text) - len(strings.TrimLeft(text[at:], set))
+func skipChars(text string, pos int, chars string) int {
+	return len(text) - len(strings.TrimLeft(text[pos:], chars))
 }
 
 func (p *Pair) readValue(text string) error {
@@ -71,7 +71,7 @@ func (p *Pair) readValue(text string) error {
 		}
 	}
 	p.Value = strings.ReplaceAll(text[p.from+1:p.to-1], quote+quote, quote)
-	if next := skip(text, p.to, whitespace); next < len(text) && text[next] != ';' {
+	if next := skipChars(text, p.to, whitespace); next < len(text) && text[next] != ';' {
 		return Invalidf("ConnectionString needs a semicolon at byte %d, after the closing quote: double a quote inside a value", next+1)
 	}
 	return nil

@@ -18,7 +18,7 @@ type Privilege struct {
 	IsFolder bool   // whether the setting is the folder of a local target
 }
 
-const readsFile = "read a file of the server"
+const readFileAction = "read a file of the server"
 
 // fileKeys are the keys in SQL connection strings and URLs whose values name a file on the
 // connecting machine.
@@ -48,18 +48,18 @@ func (c String) Privileges() (list []Privilege) {
 	if c.Kafka != nil {
 		for _, key := range slices.Sorted(maps.Keys(c.Kafka.ConnectionOptions)) {
 			if containsAny(key, ".location", "keytab", ".paths", ".cmd") {
-				list = append(list, Privilege{Property: "KafkaConnectionSettings.ConnectionOptions." + key, Action: readsFile})
+				list = append(list, Privilege{Property: "KafkaConnectionSettings.ConnectionOptions." + key, Action: readFileAction})
 			}
 		}
 	}
 	if c.RabbitMQ != nil {
-		list = append(list, privilegesIn("RabbitMqConnectionSettings.ConnectionString", c.RabbitMQ.ConnectionString)...)
+		list = append(list, textPrivileges("RabbitMqConnectionSettings.ConnectionString", c.RabbitMQ.ConnectionString)...)
 	}
-	list = append(list, privilegesIn("ConnectionString", c.ConnectionString)...)
+	list = append(list, textPrivileges("ConnectionString", c.ConnectionString)...)
 	return append(list, TargetPrivileges(c.Settings, objstore.Settings{})...)
 }
 
-func privilegesIn(property, text string) (list []Privilege) {
+func textPrivileges(property, text string) (list []Privilege) {
 	pairs, _ := Pairs(text) // drivers reject an unparsable string
 	if u, err := url.Parse(text); err == nil && isURL(text) {
 		pairs = nil
@@ -73,7 +73,7 @@ func privilegesIn(property, text string) (list []Privilege) {
 		switch isHost := slices.Contains(hostKeys, p.Name()); {
 		case p.Value == "" || strings.HasPrefix(p.Value, "-----BEGIN"):
 		case slices.Contains(fileKeys, p.Name()):
-			list = append(list, Privilege{Property: p.Key + " in " + property, Action: readsFile})
+			list = append(list, Privilege{Property: p.Key + " in " + property, Action: readFileAction})
 		case isHost && strings.ContainsAny(p.Value, "/@"):
 			list = append(list, Privilege{Property: p.Key + " in " + property, Action: "connect to a socket of the server"})
 		}

@@ -54,12 +54,12 @@ func (c String) RedactText(text string) string {
 // longest first.
 func (c String) secretEncodings() (list []string) {
 	_, secrets := c.Split()
-	for _, written := range secrets {
-		plain := []string{written}
-		if pairs, err := Pairs("k=" + written); err == nil && len(pairs) == 1 {
+	for _, raw := range secrets {
+		plain := []string{raw}
+		if pairs, err := Pairs("k=" + raw); err == nil && len(pairs) == 1 {
 			plain = append(plain, pairs[0].Value)
 		}
-		if unescaped, err := url.PathUnescape(written); err == nil {
+		if unescaped, err := url.PathUnescape(raw); err == nil {
 			plain = append(plain, unescaped)
 		}
 		for _, s := range plain {
@@ -78,19 +78,19 @@ func (c String) secretEncodings() (list []string) {
 }
 
 func maskWord(text, word string) string {
-	isInWord := func(r rune, _ int) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	isWordRune := func(r rune, _ int) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 	var out strings.Builder
-	for at := 0; ; {
-		n := strings.Index(text[at:], word)
+	for pos := 0; ; {
+		n := strings.Index(text[pos:], word)
 		if n < 0 {
-			return out.String() + text[at:]
+			return out.String() + text[pos:]
 		}
-		from, to := at+n, at+n+len(word)
-		if isInWord(utf8.DecodeLastRuneInString(text[:from])) || isInWord(utf8.DecodeRuneInString(text[to:])) {
-			out.WriteString(text[at:to])
+		from, to := pos+n, pos+n+len(word)
+		if isWordRune(utf8.DecodeLastRuneInString(text[:from])) || isWordRune(utf8.DecodeRuneInString(text[to:])) {
+			out.WriteString(text[pos:to])
 		} else {
-			out.WriteString(text[at:from] + redact.Mask)
+			out.WriteString(text[pos:from] + redact.Mask)
 		}
-		at = to
+		pos = to
 	}
 }

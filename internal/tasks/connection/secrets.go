@@ -17,7 +17,7 @@ import (
 type Secrets = map[string]string
 
 // A secretMapper returns the replacement for a secret.
-type visitor func(property, value string) string
+type secretMapper func(property, value string) string
 
 // Split returns a copy of c in which each secret is replaced by redact.Mask, and the secrets.
 func (c String) Split() (String, Secrets) {
@@ -58,14 +58,14 @@ func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err
 		c.Settings, err = c.Settings.WithSecretsOf(old.Settings)
 		return c, err
 	}
-	isSame := c.recipient() == old.recipient() && !c.changesRecipientSecrets(secrets)
+	sameRecipient := c.recipient() == old.recipient() && !c.changesRecipientSecrets(secrets)
 	complete = c.mapSecrets(func(property, value string) string {
 		switch {
 		case !isMask(value):
 			return value
 		case secrets[property] == "":
 			err = cmp.Or(err, Invalidf("%s is %s, which only stands for a stored secret: send the secret itself", property, redact.Mask))
-		case !isSame:
+		case !sameRecipient:
 			err = cmp.Or(err, Invalidf("%s is %s, but the server, the account or the TLS settings have changed: send the secret itself",
 				property, redact.Mask))
 		}
@@ -133,7 +133,7 @@ func containsAny(text string, words ...string) bool {
 
 // mapSecrets returns a copy in which each non-empty secret is replaced by the result of replace.
 // Each secret gets a unique property name.
-func (c String) mapSecrets(f visitor) String {
+func (c String) mapSecrets(replace secretMapper) String {
 	seen := map[string]int{}
 	visit := func(property, value string) string {
 		if value == "" {
@@ -142,7 +142,7 @@ func (c String) mapSecrets(f visitor) String {
 		if seen[property]++; seen[property] > 1 {
 			property = fmt.Sprintf("%s (%d)", property, seen[property])
 		}
-		return f(property, value)
+		return replace(property, value)
 	}
 	c.APIKey, c.Certificate = visit("ApiKey", c.APIKey), visit("Certificate", c.Certificate)
 	c.ConnectionString = mapSQL(c.ConnectionString, visit)
@@ -152,43 +152,43 @@ func (c String) mapSecrets(f visitor) String {
 	return c
 }
 
-func mapTargets(s objstore.Settings, f visitor) objstore.Settings {
-	s, _ = s.MapSecrets(func(property, value string) (string, error) { return f(property, value), nil })
+func mapTargets(s objstore.Settings, replace secretMapper) objstore.Settings {
+	s, _ = s.MapSecrets(func(property, value string) (string, error) { return replace(property, value), nil })
 	return s
 }
 
-func mapSQL(text string, f visitor) string {
+func mapSQL(text string, replace secretMapper) string {
 	const property = "ConnectionString"
 	if isURL(text) && !strings.Contains(text, ";") {
-		return mapURL(property, text, f)
+		return mapURL(property, text, replace)
 	}
 	pairs, err := Pairs(text)
 	// the secret part cannot be located, so mask everything
 	if err != nil || isURL(text) || slices.ContainsFunc(pairs, mayEmbedSecret) {
-		return f(property, text)
+		return replace(property, text)
 	}
 	var out strings.Builder
-	at := 0
+	pos := 0
 	for _, p := range pairs {
 		if p.Value != "" && isSecretName(p.Key) {
-			out.WriteString(text[at:p.from] + f(property+"."+p.Name(), text[p.from:p.to]))
-			at = p.to
+			out.WriteString(text[pos:p.from] + replace(property+"."+p.Name(), text[p.from:p.to]))
+			pos = p.to
 		}
 	}
-	return out.String() + text[at:]
+	return out.String() + text[pos:]
 }
 
 // mayEmbedSecret reports whether p comes from a string in another syntax that happens to contain
 // "=", such as user:password@host/db?tls=true, or host=db password=secret.
 func mayEmbedSecret(p Pair) bool {
-	nests := strings.Contains(p.Value, "=") && isSecretName(p.Value) || isURL(p.Value) && splitURL(p.Value).password != ""
-	return strings.ContainsAny(p.Key, ":/@") || nests && !isSecretName(p.Key)
+	hasNestedSecret := strings.Contains(p.Value, "=") && isSecretName(p.Value) || isURL(p.Value) && splitURL(p.Value).password != ""
+	return strings.ContainsAny(p.Key, ":/@") || hasNestedSecret && !isSecretName(p.Key)
 }
 
-func (s ElasticSettings) mapSecrets(f visitor) ElasticSettings {
+func (s ElasticSettings) mapSecrets(replace secretMapper) ElasticSettings {
 	s.Nodes = slices.Clone(s.Nodes)
 	for i, node := range s.Nodes {
-		s.Nodes[i] = mapURL(fmt.Sprintf("Nodes[%d]", i), node, f)
+		s.Nodes[i] = mapURL(fmt.Sprintf("Nodes[%d]", i), node, replace)
 	}
 	if s.Authentication == nil {
 		return s
@@ -196,16 +196,16 @@ func (s ElasticSettings) mapSecrets(f visitor) ElasticSettings {
 	a := *s.Authentication
 	if k := a.APIKey; k != nil {
 		a.APIKey = &ElasticAPIKey{
-			ID: k.ID, Key: f("Authentication.ApiKey.ApiKey", k.Key), Encoded: f("Authentication.ApiKey.EncodedApiKey", k.Encoded),
+			ID: k.ID, Key: replace("Authentication.ApiKey.ApiKey", k.Key), Encoded: replace("Authentication.ApiKey.EncodedApiKey", k.Encoded),
 		}
 	}
 	if b := a.Basic; b != nil {
-		a.Basic = &ElasticBasic{Username: b.Username, Password: f("Authentication.Basic.Password", b.Password)}
+		a.Basic = &ElasticBasic{Username: b.Username, Password: replace("Authentication.Basic.Password", b.Password)}
 	}
 	if a.Certificate != nil {
 		list := slices.Clone(a.Certificate.CertificatesBase64)
 		for i := range list {
-			list[i] = f(fmt.Sprintf("Authentication.Certificate.CertificatesBase64[%d]", i), list[i])
+			list[i] = replace(fmt.Sprintf("Authentication.Certificate.CertificatesBase64[%d]", i), list[i])
 		}
 		a.Certificate = &ElasticCertificate{CertificatesBase64: list}
 	}
@@ -213,10 +213,10 @@ func (s ElasticSettings) mapSecrets(f visitor) ElasticSettings {
 	return s
 }
 
-func (s QueueSettings) mapSecrets(f visitor) QueueSettings {
+func (s QueueSettings) mapSecrets(replace secretMapper) QueueSettings {
 	if s.RabbitMQ != nil {
 		s.RabbitMQ = &RabbitMQSettings{
-			ConnectionString: mapURL("RabbitMqConnectionSettings.ConnectionString", s.RabbitMQ.ConnectionString, f),
+			ConnectionString: mapURL("RabbitMqConnectionSettings.ConnectionString", s.RabbitMQ.ConnectionString, replace),
 		}
 	}
 	if s.Kafka != nil {
@@ -224,7 +224,7 @@ func (s QueueSettings) mapSecrets(f visitor) QueueSettings {
 		options := maps.Clone(s.Kafka.ConnectionOptions)
 		for _, key := range slices.Sorted(maps.Keys(options)) {
 			if isSecretName(key) || options[key] == redact.Mask || strings.Contains(options[key], "PRIVATE KEY") {
-				options[key] = f("KafkaConnectionSettings.ConnectionOptions."+key, options[key])
+				options[key] = replace("KafkaConnectionSettings.ConnectionOptions."+key, options[key])
 			}
 		}
 		s.Kafka.ConnectionOptions = options

@@ -38,18 +38,18 @@ func splitURL(text string) (u urlParts) {
 func (u urlParts) location() string { return u.scheme + strings.TrimPrefix(u.hostPath, "@") }
 
 // mapURL replaces the password of a URL and the secrets in its query with the results of replace.
-func mapURL(property, text string, f visitor) string {
+func mapURL(property, text string, replace secretMapper) string {
 	if head, query, ok := strings.Cut(text, "?"); ok && strings.Contains(query, "@") && isSecretName(query) {
-		return f(property, head+"?"+query) // the end of the password is ambiguous, so mask everything
+		return replace(property, head+"?"+query) // the end of the password is ambiguous, so mask everything
 	}
 	u := splitURL(text)
 	if len(u.password) > 1 {
-		u.password = ":" + f(property+".password", u.password[1:])
+		u.password = ":" + replace(property+".password", u.password[1:])
 	}
 	parameters := strings.Split(u.query, "&")
 	for i, p := range parameters {
 		if key, value, _ := strings.Cut(p, "="); value != "" && isSecretName(key) {
-			parameters[i] = key + "=" + f(property+"."+strings.TrimPrefix(key, "?"), value)
+			parameters[i] = key + "=" + replace(property+"."+strings.TrimPrefix(key, "?"), value)
 		}
 	}
 	return u.scheme + u.user + u.password + u.hostPath + strings.Join(parameters, "&")

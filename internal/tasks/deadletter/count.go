@@ -15,7 +15,7 @@ func (l List) Count(tx storage.Tx) (c Counts, err error) {
 		if err != nil {
 			return Counts{}, err
 		}
-		switch stateOf(&d) {
+		switch peekState(&d) {
 		case Retrying:
 			c.Retrying++
 		case Dead:
@@ -29,8 +29,8 @@ func (l List) Count(tx storage.Tx) (c Counts, err error) {
 // Counter caches counts until the entries change. The zero value is ready to use, and it is safe
 // for concurrent use.
 type Counter struct {
-	mu   sync.Mutex // guards cached
-	last cachedCounts
+	mu     sync.Mutex // guards cached
+	cached cachedCounts
 }
 
 type cachedCounts struct {
@@ -42,18 +42,18 @@ type cachedCounts struct {
 // Count is like List.Count on the latest snapshot.
 func (c *Counter) Count(l List) (Counts, error) {
 	c.mu.Lock()
-	last := c.last
+	cached := c.cached
 	c.mu.Unlock()
 	err := l.DB.View(func(tx *storage.ReadTx) (err error) {
-		changed := last.list != l
+		changed := cached.list != l
 		if !changed {
-			changed, err = l.changed(tx, last.etag)
+			changed, err = l.mayHaveChanged(tx, cached.etag)
 		}
 		if changed && err == nil {
-			last.counts, err = l.Count(tx)
+			cached.counts, err = l.Count(tx)
 		}
-		if last.list = l; err == nil {
-			last.etag, err = l.DB.Store().LastEtag(tx)
+		if cached.list = l; err == nil {
+			cached.etag, err = l.DB.Store().LastEtag(tx)
 		}
 		return err
 	})
@@ -62,6 +62,6 @@ func (c *Counter) Count(l List) (Counts, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.last = last
-	return last.counts, nil
+	c.cached = cached
+	return cached.counts, nil
 }

@@ -22,22 +22,22 @@ import (
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-func open(t *testing.T) (*databasetest.DB, deadletter.List) {
+func openList(t *testing.T) (*databasetest.DB, deadletter.List) {
 	t.Helper()
 	db := databasetest.Open(t, noon)
 	t.Cleanup(db.MustClose)
 	return db, deadletter.List{DB: db.DB, Task: 7}
 }
 
-func dead(id string) deadletter.Entry {
+func deadEntry(id string) deadletter.Entry {
 	return deadletter.Entry{ID: id, ChangeVector: "A:1-x", Tries: 3, Error: "boom", FailedAt: noon, Dead: true}
 }
 
-func retrying(id string) deadletter.Entry {
+func retryingEntry(id string) deadletter.Entry {
 	return deadletter.Entry{ID: id, ChangeVector: "A:1-x", Tries: 1, Error: "boom", FailedAt: noon, NextTry: noon.Add(time.Hour)}
 }
 
-func record(db *databasetest.DB, task uint64, entries ...deadletter.Entry) {
+func recordEntries(db *databasetest.DB, task uint64, entries ...deadletter.Entry) {
 	db.MustDo(&deadletter.Record{Task: task, Put: entries})
 }
 
@@ -66,14 +66,14 @@ func lastEtag(db *databasetest.DB) (etag int64) {
 }
 
 func TestRecord_KeepsAnEntryForAnyID(t *testing.T) {
-	db, l := open(t)
-	want := retrying(strings.Repeat("Ü", docstore.IDBytesMax/2-1) + `"/`)
+	db, l := openList(t)
+	want := retryingEntry(strings.Repeat("Ü", docstore.IDBytesMax/2-1) + `"/`)
 	want.OrderingKey, want.Etag = `"customers/1"`, 1
-	record(db, 7, want)
-	record(db, 7, want) // writes nothing
-	long := dead("long")
+	recordEntries(db, 7, want)
+	recordEntries(db, 7, want) // writes nothing
+	long := deadEntry("long")
 	long.Error = "x" + strings.Repeat("é", 5000)
-	record(db, 7, long)
+	recordEntries(db, 7, long)
 	db.MustView(func(tx *storage.ReadTx) error {
 		got, _, err := l.Get(tx, deadletter.Key{ID: strings.ToLower(want.ID)})
 		if diff := cmp.Diff(got, want); diff != "" {
@@ -89,13 +89,13 @@ func TestRecord_KeepsAnEntryForAnyID(t *testing.T) {
 }
 
 func TestList_RetriesAndDiscards(t *testing.T) {
-	db, l := open(t)
-	first, second := dead("r"), dead("r")
+	db, l := openList(t)
+	first, second := deadEntry("r"), deadEntry("r")
 	first.Revision, second.Revision, second.ChangeVector = true, true, "A:2-x"
-	record(db, 7, dead("a"), retrying("b"), dead("c"), retrying("d"), first, second)
-	record(db, 70, dead("a"))
+	recordEntries(db, 7, deadEntry("a"), retryingEntry("b"), deadEntry("c"), retryingEntry("d"), first, second)
+	recordEntries(db, 70, deadEntry("a"))
 	var counter deadletter.Counter
-	step := func(n int, err error) func(int, deadletter.Counts) {
+	checkResult := func(n int, err error) func(int, deadletter.Counts) {
 		return func(want int, wantCounts deadletter.Counts) {
 			t.Helper()
 			counts, countErr := counter.Count(l)
@@ -104,23 +104,23 @@ func TestList_RetriesAndDiscards(t *testing.T) {
 			}
 		}
 	}
-	step(l.Discard(t.Context(), deadletter.Selection{}))(0, deadletter.Counts{Retrying: 2, Dead: 4})
-	step(l.Discard(t.Context(), deadletter.Selection{IDs: []string{"R", "r", "d", "none"}}))(3, deadletter.Counts{Retrying: 1, Dead: 2})
-	step(l.Retry(t.Context(), deadletter.Selection{IDs: []string{"a"}}, noon))(1, deadletter.Counts{Retrying: 2, Dead: 1})
+	checkResult(l.Discard(t.Context(), deadletter.Selection{}))(0, deadletter.Counts{Retrying: 2, Dead: 4})
+	checkResult(l.Discard(t.Context(), deadletter.Selection{IDs: []string{"R", "r", "d", "none"}}))(3, deadletter.Counts{Retrying: 1, Dead: 2})
+	checkResult(l.Retry(t.Context(), deadletter.Selection{IDs: []string{"a"}}, noon))(1, deadletter.Counts{Retrying: 2, Dead: 1})
 	wantPage(t, db, l, "a:Retrying:0 c:Dead:3 b:Retrying:1")
-	step(l.Discard(t.Context(), deadletter.Selection{All: true}))(1, deadletter.Counts{Retrying: 2})
+	checkResult(l.Discard(t.Context(), deadletter.Selection{All: true}))(1, deadletter.Counts{Retrying: 2})
 	wantPage(t, db, deadletter.List{DB: db.DB, Task: 70}, "a:Dead:3")
 }
 
 func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
-	db, l := open(t)
+	db, l := openList(t)
 	var entries []deadletter.Entry
 	for i := range 600 {
-		entries = append(entries, dead(fmt.Sprint("orders/", i)))
+		entries = append(entries, deadEntry(fmt.Sprint("orders/", i)))
 	}
-	record(db, 7, entries...)
-	record(db, 70, dead("kept"))
-	record(db, 8, dead("gone"))
+	recordEntries(db, 7, entries...)
+	recordEntries(db, 70, deadEntry("kept"))
+	recordEntries(db, 8, deadEntry("gone"))
 	db.MustPut("@failed-deliveries/7/mine", `{"@metadata":{"@collection":"Notes"}}`)
 	db.MustPut("@failed-deliveries/007", `{}`)
 	if n, err := l.Retry(t.Context(), deadletter.Selection{All: true}, noon); n != 600 || err != nil {
@@ -135,21 +135,21 @@ func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
 
 func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, l := open(t)
-		record(db, 7, dead("a"), dead("b"))
-		after, woke := lastEtag(db), make(chan error, 1)
+		db, l := openList(t)
+		recordEntries(db, 7, deadEntry("a"), deadEntry("b"))
+		after, awaitResult := lastEtag(db), make(chan error, 1)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go func() { woke <- l.Await(ctx, after) }()
+		go func() { awaitResult <- l.Await(ctx, after) }()
 		db.MustPut("orders/1", `{}`)
-		record(db, 8, dead("a"))
-		if synctest.Wait(); len(woke) > 0 {
+		recordEntries(db, 8, deadEntry("a"))
+		if synctest.Wait(); len(awaitResult) > 0 {
 			t.Fatal("Await returned after writes that do not belong to its task")
 		}
 		if _, err := l.Retry(ctx, deadletter.Selection{IDs: []string{"b"}}, noon); err != nil {
 			t.Fatal(err)
 		}
-		if err := <-woke; err != nil {
+		if err := <-awaitResult; err != nil {
 			t.Fatal(err)
 		}
 		db.MustView(func(tx *storage.ReadTx) error {
@@ -166,17 +166,17 @@ func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 }
 
 // replicatedWrite is a command that applies a version written by another replica.
-type applied docstore.Incoming
+type replicatedWrite docstore.Incoming
 
-func (a *applied) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (a *replicatedWrite) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	_, err := store.Documents().Apply(tx, docstore.Incoming(*a), nil)
 	return err
 }
 
-func (a *applied) SizeBytes() int { return len(a.Data) }
+func (a *replicatedWrite) SizeBytes() int { return len(a.Data) }
 
 // onlyDocument returns the only document of the database.
-func stored(db *databasetest.DB) (id, text string) {
+func onlyDocument(db *databasetest.DB) (id, text string) {
 	db.MustView(func(tx *storage.ReadTx) error {
 		for d := range db.Store().ByID(tx, "") {
 			id, text = d.ID, string(d.Data.Root().Raw())
@@ -187,18 +187,18 @@ func stored(db *databasetest.DB) (id, text string) {
 }
 
 func TestEntries_HaveNoConflictsAndNoRevisions(t *testing.T) {
-	db, l := open(t)
+	db, l := openList(t)
 	db.Store().Documents().SetKeptConflicts(&docstore.KeptConflicts{All: true})
 	db.Store().Documents().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
-	record(db, 7, dead("a"))
-	id, text := stored(db)
+	recordEntries(db, 7, deadEntry("a"))
+	id, text := onlyDocument(db)
 	data, err := jsondoc.Parse([]byte(strings.Replace(text, `"Tries":3`, `"Tries":4`, 1)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	db.MustDo(&applied{ID: id, ChangeVector: "B:1-BBBBBBBBBBBBBBBBBBBBBB", At: noon.Add(time.Second), Data: data})
+	db.MustDo(&replicatedWrite{ID: id, ChangeVector: "B:1-BBBBBBBBBBBBBBBBBBBBBB", At: noon.Add(time.Second), Data: data})
 	wantPage(t, db, l, "a:Dead:4")
-	db.MustDo(&applied{ID: id, ChangeVector: "C:1-CCCCCCCCCCCCCCCCCCCCCC", At: noon.Add(time.Minute), Collection: deadletter.Collection})
+	db.MustDo(&replicatedWrite{ID: id, ChangeVector: "C:1-CCCCCCCCCCCCCCCCCCCCCC", At: noon.Add(time.Minute), Collection: deadletter.Collection})
 	wantPage(t, db, l, "")
 	db.MustView(func(tx *storage.ReadTx) error {
 		stats, err := db.Store().Documents().Stats(tx)
@@ -210,9 +210,9 @@ func TestEntries_HaveNoConflictsAndNoRevisions(t *testing.T) {
 }
 
 func TestRecord_ReplacesAStrayDocument(t *testing.T) {
-	db, l := open(t)
-	record(db, 7, dead("a"))
-	id, _ := stored(db)
+	db, l := openList(t)
+	recordEntries(db, 7, deadEntry("a"))
+	id, _ := onlyDocument(db)
 	for _, text := range []string{
 		`{"Id":"a","State":"Dead"}`, `{"Id":7,"State":[],"@metadata":{"@collection":"@failed-deliveries"}}`,
 		`{"@metadata":{"@collection":"@failed-deliveries"}}`,
@@ -220,7 +220,7 @@ func TestRecord_ReplacesAStrayDocument(t *testing.T) {
 		db.MustDo(&database.Delete{ID: id})
 		db.MustPut(id, text)
 		wantPage(t, db, l, "")
-		record(db, 7, dead("a"))
+		recordEntries(db, 7, deadEntry("a"))
 		wantPage(t, db, l, "a:Dead:3")
 	}
 }
@@ -232,9 +232,9 @@ func BenchmarkList(b *testing.B) {
 	for i := range 100 {
 		entries := make([]deadletter.Entry, 1000)
 		for k := range entries {
-			entries[k] = dead(fmt.Sprint("orders/", i*1000+k))
+			entries[k] = deadEntry(fmt.Sprint("orders/", i*1000+k))
 		}
-		record(db, 7, entries...)
+		recordEntries(db, 7, entries...)
 	}
 	l := deadletter.List{DB: db.DB, Task: 7}
 	for name, read := range map[string]func(*storage.ReadTx) error{
@@ -261,43 +261,43 @@ func FuzzEntry(f *testing.F) {
 		if err != nil {
 			return
 		}
-		db, l := open(t)
-		record(db, 7, dead("a"))
-		id, _ := stored(db)
+		db, l := openList(t)
+		recordEntries(db, 7, deadEntry("a"))
+		id, _ := onlyDocument(db)
 		if db.Do(t.Context(), &database.Put{In: docstore.Put{ID: id, Data: data}}) != nil {
 			return
 		}
-		one := deadletter.Selection{IDs: []string{"a"}}
-		retried, err := l.Retry(t.Context(), one, noon)
-		discarded, discardErr := l.Discard(t.Context(), one)
+		selection := deadletter.Selection{IDs: []string{"a"}}
+		retried, err := l.Retry(t.Context(), selection, noon)
+		discarded, discardErr := l.Discard(t.Context(), selection)
 		if retried != discarded || err != nil || discardErr != nil {
 			t.Errorf("Retry() = %d, %v; Discard() = %d, %v; want equal counts and no errors", retried, err, discarded, discardErr)
 		}
 	})
 }
 
-func TestList_KeepsScriptsApart(t *testing.T) {
-	db, all := open(t)
-	of := func(script, id string) deadletter.Entry {
-		e := dead(id)
+func TestList_SeparatesEntriesByScript(t *testing.T) {
+	db, all := openList(t)
+	scriptEntry := func(script, id string) deadletter.Entry {
+		e := deadEntry(id)
 		e.Script, e.Step, e.Line, e.Input, e.Origin = script, "Transform", 3, `{"N":1}`, "orders"
 		return e
 	}
-	record(db, 7, of("one", "a"), of("two", "a"), of("two", "b"), of("three", "a"))
-	two := deadletter.List{DB: db.DB, Task: 7, Script: "TWO"}
-	wantPage(t, db, two, "b:Dead:3 a:Dead:3")
+	recordEntries(db, 7, scriptEntry("one", "a"), scriptEntry("two", "a"), scriptEntry("two", "b"), scriptEntry("three", "a"))
+	scriptTwo := deadletter.List{DB: db.DB, Task: 7, Script: "TWO"}
+	wantPage(t, db, scriptTwo, "b:Dead:3 a:Dead:3")
 	db.MustView(func(tx *storage.ReadTx) error {
-		got, _, err := two.Get(tx, deadletter.Key{ID: "b", Script: "two"})
-		if got.Etag = 0; got != of("two", "b") {
+		got, _, err := scriptTwo.Get(tx, deadletter.Key{ID: "b", Script: "two"})
+		if got.Etag = 0; got != scriptEntry("two", "b") {
 			t.Errorf("Get() = %+v, want the recorded entry", got)
 		}
 		return err
 	})
-	a := deadletter.Selection{IDs: []string{"A"}}
-	if n, err := two.Retry(t.Context(), a, noon); n != 1 || err != nil {
+	selection := deadletter.Selection{IDs: []string{"A"}}
+	if n, err := scriptTwo.Retry(t.Context(), selection, noon); n != 1 || err != nil {
 		t.Errorf("Retry() = %d, %v; want 1", n, err)
 	}
-	if n, err := all.Discard(t.Context(), a); n != 3 || err != nil {
+	if n, err := all.Discard(t.Context(), selection); n != 3 || err != nil {
 		t.Errorf("Discard() = %d, %v; want 3", n, err)
 	}
 	wantPage(t, db, all, "b:Dead:3")

@@ -72,7 +72,7 @@ func (e *Entry) State() State {
 }
 
 // taskPrefix returns the ID prefix of a task's entries.
-func taskPrefix(task uint64) string { return prefixIn(Collection, task) }
+func taskPrefix(task uint64) string { return collectionTaskPrefix(Collection, task) }
 
 // scriptPrefix returns the ID prefix of the entries of one of a task's scripts, or taskPrefix if
 // script is empty.
@@ -80,7 +80,7 @@ func scriptPrefix(task uint64, script string) string {
 	if script == "" {
 		return taskPrefix(task)
 	}
-	return taskPrefix(task) + hash(docstore.Folded(script))[:scriptHashBytes] + "-"
+	return taskPrefix(task) + hexHash(docstore.Folded(script))[:scriptHashBytes] + "-"
 }
 
 const scriptHashBytes = 16
@@ -88,21 +88,21 @@ const scriptHashBytes = 16
 // storedID returns the ID of the document that holds an entry. It contains a hash of the failed
 // document's ID, which may already have the maximum length.
 func storedID(task uint64, key Key) string {
-	id := scriptPrefix(task, key.Script) + hash(docstore.Folded(key.ID))
+	id := scriptPrefix(task, key.Script) + hexHash(docstore.Folded(key.ID))
 	if key.Revision != "" {
-		id += "/" + hash([]byte(key.Revision))
+		id += "/" + hexHash([]byte(key.Revision))
 	}
 	return id
 }
 
-func hash(text []byte) string {
+func hexHash(text []byte) string {
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:16])
 }
 
 func (e *Entry) encode() (jsondoc.Doc, error) {
-	text := appendText(make([]byte, 0, 320+len(e.Error)+len(e.Input)), `{"Id":`, e.ID)
-	text = appendText(text, `,"ChangeVector":`, e.ChangeVector)
+	text := appendProperty(make([]byte, 0, 320+len(e.Error)+len(e.Input)), `{"Id":`, e.ID)
+	text = appendProperty(text, `,"ChangeVector":`, e.ChangeVector)
 	if e.Revision {
 		text = append(text, `,"Revision":true`...)
 	}
@@ -117,15 +117,15 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 		{`,"Origin":`, e.Origin},
 	} {
 		if property[1] != "" {
-			text = appendText(text, property[0], property[1])
+			text = appendProperty(text, property[0], property[1])
 		}
 	}
 	if e.Line > 0 {
 		text = strconv.AppendInt(append(text, `,"Line":`...), int64(e.Line), 10)
 	}
-	text = appendText(text, `,"State":`, string(e.State()))
+	text = appendProperty(text, `,"State":`, string(e.State()))
 	text = strconv.AppendInt(append(text, `,"Tries":`...), int64(e.Tries), 10)
-	text = appendText(text, `,"Error":`, truncateError(e.Error))
+	text = appendProperty(text, `,"Error":`, truncateError(e.Error))
 	text = append(timestamp.Append(append(text, `,"FailedAt":"`...), e.FailedAt), '"')
 	if !e.Dead {
 		text = append(timestamp.Append(append(text, `,"NextTry":"`...), e.NextTry), '"')
@@ -133,7 +133,7 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	return jsondoc.Parse(append(text, `,"@metadata":{"@collection":"`+Collection+`"}}`...))
 }
 
-func appendText(dst []byte, prefix, text string) []byte {
+func appendProperty(dst []byte, prefix, text string) []byte {
 	return jsondoc.AppendString(append(dst, prefix...), strings.ToValidUTF8(text, "\uFFFD"))
 }
 
@@ -146,7 +146,7 @@ func truncateError(message string) string {
 
 // peekState returns the state of an entry without decoding all of it. It returns AnyState if d is
 // not an entry.
-func stateOf(d *docstore.Document) State {
+func peekState(d *docstore.Document) State {
 	if id, _ := d.Data.Root().Field("Id"); id.Kind() != jsondoc.String || !strings.EqualFold(d.Collection, Collection) {
 		return AnyState
 	}
@@ -163,7 +163,7 @@ func stateOf(d *docstore.Document) State {
 // decode decodes an entry of a task; the result does not refer to d's memory. It rejects a document
 // whose ID is not the one that Record would use, because nothing could remove such an entry.
 func decode(task uint64, d *docstore.Document) (Entry, bool) {
-	state := stateOf(d)
+	state := peekState(d)
 	if state == AnyState {
 		return Entry{}, false
 	}

@@ -44,7 +44,7 @@ func (l List) IsEmpty(tx storage.Tx) (bool, error) {
 // All yields the entries in a state, in no particular order. It does not read the entries of other
 // tasks.
 func (l List) All(tx storage.Tx, state State) iter.Seq2[Entry, error] {
-	return l.entries(l.documents(tx), state)
+	return l.decodeEntries(l.documents(tx), state)
 }
 
 // Since yields the entries that were written after an etag of this replica, oldest first, whether
@@ -52,7 +52,7 @@ func (l List) All(tx storage.Tx, state State) iter.Seq2[Entry, error] {
 // entry again when it is due. Since has to scan past the writes of other tasks, so the caller
 // should start with All, and continue from the last etag of that snapshot.
 func (l List) Since(tx storage.Tx, after int64) iter.Seq2[Entry, error] {
-	return l.entries(l.DB.Store().InCollection(tx, Collection, after), AnyState)
+	return l.decodeEntries(l.DB.Store().InCollection(tx, Collection, after), AnyState)
 }
 
 // Await blocks until an entry of the task may have been written or removed after an etag of this
@@ -62,7 +62,7 @@ func (l List) Await(ctx context.Context, after int64) error {
 	for {
 		written, changed := l.DB.NextWrite(Collection), false
 		err := l.DB.View(func(tx *storage.ReadTx) (err error) {
-			if changed, err = l.changed(tx, after); err == nil {
+			if changed, err = l.mayHaveChanged(tx, after); err == nil {
 				after, err = l.DB.Store().LastEtag(tx)
 			}
 			return err
@@ -81,7 +81,7 @@ func (l List) Await(ctx context.Context, after int64) error {
 }
 
 // mayHaveChanged reports whether an entry has changed after an etag. It may return false positives.
-func (l List) changed(tx storage.Tx, after int64) (bool, error) {
+func (l List) mayHaveChanged(tx storage.Tx, after int64) (bool, error) {
 	store := l.DB.Store().Documents()
 	if changed, err := store.ChangeFeed().CollectionChanged(tx, Collection, after); !changed || err != nil {
 		return false, err
@@ -93,7 +93,7 @@ func (l List) documents(tx storage.Tx) iter.Seq2[docstore.Document, error] {
 	return l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: l.prefix()})
 }
 
-func (l List) entries(documents iter.Seq2[docstore.Document, error], state State) iter.Seq2[Entry, error] {
+func (l List) decodeEntries(documents iter.Seq2[docstore.Document, error], state State) iter.Seq2[Entry, error] {
 	prefix := l.prefix()
 	return func(yield func(Entry, error) bool) {
 		for d, err := range documents {
@@ -101,7 +101,7 @@ func (l List) entries(documents iter.Seq2[docstore.Document, error], state State
 				yield(Entry{}, err)
 				return
 			}
-			if !strings.HasPrefix(d.ID, prefix) || state != AnyState && stateOf(&d) != state {
+			if !strings.HasPrefix(d.ID, prefix) || state != AnyState && peekState(&d) != state {
 				continue
 			}
 			if e, ok := decode(l.Task, &d); ok && !yield(e, nil) {

@@ -19,19 +19,19 @@ type Selection struct {
 // Retry makes the selected entries due at now, and returns their number. A dead letter starts over
 // with no failed tries. After an error, some entries may have been changed.
 func (l List) Retry(ctx context.Context, s Selection, now time.Time) (int, error) {
-	return l.change(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {
+	return l.updateSelected(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {
 		if e.Dead {
 			e.Dead, e.Tries = false, 0
 		}
 		e.NextTry = now
-		return put(tx, store, l.Task, e)
+		return putEntry(tx, store, l.Task, e)
 	})
 }
 
 // Discard removes the selected entries, and returns their number. The documents remain, and are
 // delivered when they next change. After an error, some entries may have been removed.
 func (l List) Discard(ctx context.Context, s Selection) (int, error) {
-	return l.change(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {
+	return l.updateSelected(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {
 		_, _, err := store.Delete(tx, storedID(l.Task, e.Key()), docstore.Any())
 		return err
 	})
@@ -41,17 +41,17 @@ type entryFunc func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error
 
 // updateSelected calls update for the selected entries. It selects them in one snapshot, so that it
 // terminates even if retried entries fail again in the meantime.
-func (l List) change(ctx context.Context, s Selection, do entryFunc) (count int, err error) {
+func (l List) updateSelected(ctx context.Context, s Selection, update entryFunc) (count int, err error) {
 	var ids []string
 	err = l.DB.View(func(tx *storage.ReadTx) (err error) {
-		ids, err = l.selected(tx, s)
+		ids, err = l.selectedIDs(tx, s)
 		return err
 	})
 	if err != nil {
 		return 0, err
 	}
 	for chunk := range slices.Chunk(ids, writesMax) {
-		cmd := changeCommand{task: l.Task, ids: chunk, onlyDead: s.All, do: do}
+		cmd := updateCommand{task: l.Task, ids: chunk, onlyDead: s.All, update: update}
 		if err := l.DB.Do(ctx, &cmd); err != nil {
 			return count, err
 		}
@@ -61,7 +61,7 @@ func (l List) change(ctx context.Context, s Selection, do entryFunc) (count int,
 }
 
 // selectedIDs returns the IDs under which the selected entries are stored, without duplicates.
-func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
+func (l List) selectedIDs(tx storage.Tx, s Selection) (ids []string, err error) {
 	prefixes := []string{l.prefix()}
 	if !s.All {
 		scripts, err := l.scriptPrefixes(tx)
@@ -72,7 +72,7 @@ func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
 		for _, script := range scripts {
 			for _, id := range s.IDs {
 				// the prefix also matches the entries for the document's revisions
-				prefixes = append(prefixes, script+hash(docstore.Folded(id)))
+				prefixes = append(prefixes, script+hexHash(docstore.Folded(id)))
 			}
 		}
 		slices.Sort(prefixes)
@@ -82,7 +82,7 @@ func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
 			if err != nil {
 				return nil, err
 			}
-			if !s.All || stateOf(&d) == Dead {
+			if !s.All || peekState(&d) == Dead {
 				ids = append(ids, d.ID)
 			}
 		}
@@ -111,16 +111,16 @@ func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 }
 
 // updateCommand is the command that applies a function to the current version of each entry.
-type changeCommand struct {
+type updateCommand struct {
 	task     uint64
 	ids      []string
 	onlyDead bool
-	do       entryFunc
+	update   entryFunc
 	count    int
 }
 
 // Run calls c.update for each entry that still exists and matches, and counts these entries.
-func (c *changeCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c *updateCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.count = 0 // a command may be run again
 	for _, id := range c.ids {
 		d, ok, err := store.Get(tx, id)
@@ -134,7 +134,7 @@ func (c *changeCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		if !ok || c.onlyDead && !e.Dead {
 			continue
 		}
-		if err := c.do(tx, store, &e); err != nil {
+		if err := c.update(tx, store, &e); err != nil {
 			return err
 		}
 		c.count++
@@ -143,4 +143,4 @@ func (c *changeCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // SizeBytes estimates the size of the writes.
-func (c *changeCommand) SizeBytes() int { return len(c.ids) * 2 * entryBytes }
+func (c *updateCommand) SizeBytes() int { return len(c.ids) * 2 * entryOverheadBytes }

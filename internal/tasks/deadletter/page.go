@@ -11,22 +11,24 @@ import (
 // entries in that state. The most recently written entry comes first.
 func (l List) Page(tx storage.Tx, state State, start, size int) (page []Entry, total int, err error) {
 	type entryRef struct {
-		written, etag int64
-		id            string
+		modifiedAt, etag int64
+		id               string
 	}
 	var refs []entryRef
 	for d, err := range l.documents(tx) {
 		if err != nil {
 			return nil, 0, err
 		}
-		if entryState := stateOf(&d); entryState != AnyState && (state == AnyState || entryState == state) {
+		if entryState := peekState(&d); entryState != AnyState && (state == AnyState || entryState == state) {
 			refs = append(refs, entryRef{d.LastModified.UnixNano(), d.Etag, d.ID})
 		}
 	}
-	slices.SortFunc(refs, func(a, b entryRef) int { return cmp.Or(cmp.Compare(b.written, a.written), cmp.Compare(b.etag, a.etag)) })
+	slices.SortFunc(refs, func(a, b entryRef) int {
+		return cmp.Or(cmp.Compare(b.modifiedAt, a.modifiedAt), cmp.Compare(b.etag, a.etag))
+	})
 	rest := refs[min(start, len(refs)):]
-	for _, p := range rest[:min(size, len(rest))] {
-		d, _, err := l.DB.Store().Get(tx, p.id)
+	for _, ref := range rest[:min(size, len(rest))] {
+		d, _, err := l.DB.Store().Get(tx, ref.id)
 		if err != nil {
 			return nil, 0, err
 		}

@@ -26,9 +26,9 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		}
 	}
 	for i := range c.Put {
-		in, err := c.putOf(tx, store, &c.Put[i])
+		in, err := c.preparePut(tx, store, &c.Put[i])
 		if err == nil {
-			err = replace(tx, store, in)
+			err = putReplacingStray(tx, store, in)
 		}
 		if err != nil {
 			return err
@@ -40,8 +40,8 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // preparePut returns the write for e. A repeated failure of the same version only updates its
 // entry, so that write is marked as automatic, and loses if a user has concurrently retried or
 // discarded the entry on another replica. The failure of a new version must not be lost that way.
-func (c *Record) putOf(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
-	in, err := putOf(c.Task, e)
+func (c *Record) preparePut(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
+	in, err := newPut(c.Task, e)
 	if err != nil {
 		return in, err
 	}
@@ -58,32 +58,32 @@ func (c *Record) putOf(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.P
 
 // SizeBytes estimates the size of the writes.
 func (c *Record) SizeBytes() int {
-	n := len(c.Remove) * entryBytes
+	n := len(c.Remove) * entryOverheadBytes
 	for i := range c.Put {
 		e := &c.Put[i]
-		n += entryBytes + len(e.ID) + len(e.ChangeVector) + len(e.OrderingKey) + len(e.Input) + len(e.Origin) +
+		n += entryOverheadBytes + len(e.ID) + len(e.ChangeVector) + len(e.OrderingKey) + len(e.Input) + len(e.Origin) +
 			min(len(e.Error), ErrorBytesMax)
 	}
 	return n
 }
 
 // entryOverheadBytes is the approximate size of an entry without its strings.
-const entryBytes = 256
+const entryOverheadBytes = 256
 
-func put(tx *storage.WriteTx, store *bundle.Store, task uint64, e *Entry) error {
-	in, err := putOf(task, e)
+func putEntry(tx *storage.WriteTx, store *bundle.Store, task uint64, e *Entry) error {
+	in, err := newPut(task, e)
 	if err != nil {
 		return err
 	}
-	return replace(tx, store, in)
+	return putReplacingStray(tx, store, in)
 }
 
-func putOf(task uint64, e *Entry) (docstore.Put, error) {
+func newPut(task uint64, e *Entry) (docstore.Put, error) {
 	data, err := e.encode()
 	return docstore.Put{ID: storedID(task, e.Key()), Data: data, SkipUnchanged: true, Separator: docstore.NoSeparator}, err
 }
 
-func replace(tx *storage.WriteTx, store *bundle.Store, in docstore.Put) error {
+func putReplacingStray(tx *storage.WriteTx, store *bundle.Store, in docstore.Put) error {
 	_, err := store.Put(tx, in)
 	// a stray document with this ID must not block the task forever
 	if _, mismatch := errors.AsType[*docstore.CollectionMismatchError](err); mismatch {

@@ -25,26 +25,26 @@ func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) err
 		collides = collides || tasks[newID] != 0
 	}
 	if !collides {
-		return move(ctx, db, tasks)
+		return moveDocuments(ctx, db, tasks)
 	}
-	if err := move(ctx, db, toTemp); err != nil {
+	if err := moveDocuments(ctx, db, toTemp); err != nil {
 		return err
 	}
-	return move(ctx, db, fromTemp)
+	return moveDocuments(ctx, db, fromTemp)
 }
 
 // moveDocuments moves documents from old task IDs to new ones, preserving their order. No new ID
 // may also be an old ID.
-func move(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
+func moveDocuments(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
 	for _, collection := range taskCollections {
-		if err := moveIn(ctx, db, collection, tasks); err != nil {
+		if err := moveCollection(ctx, db, collection, tasks); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func moveIn(ctx context.Context, db *database.DB, collection string, tasks map[uint64]uint64) error {
+func moveCollection(ctx context.Context, db *database.DB, collection string, tasks map[uint64]uint64) error {
 	for after := int64(0); ; {
 		var batch database.Batch
 		err := db.View(func(tx *storage.ReadTx) error {
@@ -56,7 +56,7 @@ func moveIn(ctx context.Context, db *database.DB, collection string, tasks map[u
 				number, rest, _ := strings.Cut(strings.TrimPrefix(string(docstore.Folded(d.ID)), collection+"/"), "/")
 				if old, err := strconv.ParseUint(number, 10, 64); err == nil && tasks[old] != 0 {
 					put := docstore.Put{
-						ID: prefixIn(collection, tasks[old]) + rest, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator,
+						ID: collectionTaskPrefix(collection, tasks[old]) + rest, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator,
 					}
 					batch.Commands = append(batch.Commands, &database.Delete{ID: d.ID}, &database.Put{In: put})
 				}

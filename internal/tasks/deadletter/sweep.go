@@ -14,19 +14,19 @@ import (
 // queue sinks keep of their messages are removed and renumbered together with their dead letters.
 var taskCollections = []string{Collection, docstore.QueueSinksCollection}
 
-func prefixIn(collection string, task uint64) string {
+func collectionTaskPrefix(collection string, task uint64) string {
 	return collection + "/" + strconv.FormatUint(task, 10) + "/"
 }
 
-// Sweep removes the entries and other bookkeeping documents of the tasks for which isDeleted
+// Sweep removes the entries and other bookkeeping documents of the tasks for which isTaskDeleted
 // returns true, and returns the number of documents removed. It costs one lookup for each other
 // task that has such documents.
 //
-// An entry may arrive by replication before this node knows of its task. isDeleted must therefore
+// An entry may arrive by replication before this node knows of its task. isTaskDeleted must therefore
 // return false for an ID greater than the last Raft log index that the node knows.
-func Sweep(ctx context.Context, db *database.DB, deleted func(task uint64) bool) (count int, err error) {
+func Sweep(ctx context.Context, db *database.DB, isDeleted func(task uint64) bool) (count int, err error) {
 	for _, collection := range taskCollections {
-		n, err := sweep(ctx, db, collection, deleted)
+		n, err := sweepCollection(ctx, db, collection, isDeleted)
 		if count += n; err != nil {
 			return count, err
 		}
@@ -34,20 +34,20 @@ func Sweep(ctx context.Context, db *database.DB, deleted func(task uint64) bool)
 	return count, nil
 }
 
-func sweep(ctx context.Context, db *database.DB, collection string, deleted func(task uint64) bool) (count int, err error) {
+func sweepCollection(ctx context.Context, db *database.DB, collection string, isDeleted func(task uint64) bool) (count int, err error) {
 	for after := ""; ; {
-		id, err := firstAfter(db, collection+"/", after)
+		id, err := nextDocumentID(db, collection+"/", after)
 		if err != nil || id == "" {
 			return count, err
 		}
 		number, _, _ := strings.Cut(strings.TrimPrefix(id, collection+"/"), "/")
 		task, err := strconv.ParseUint(number, 10, 64)
-		prefix := prefixIn(collection, task)
+		prefix := collectionTaskPrefix(collection, task)
 		if after = id; err != nil || !strings.HasPrefix(id, prefix) {
 			continue // a user's own document
 		}
 		after = max(id, prefix+"g") // "g" sorts after all hex hashes
-		if deleted(task) {
+		if isDeleted(task) {
 			n, err := removeAll(ctx, db, collection, prefix)
 			if count += n; err != nil {
 				return count, err
@@ -56,7 +56,7 @@ func sweep(ctx context.Context, db *database.DB, collection string, deleted func
 	}
 }
 
-func firstAfter(db *database.DB, prefix, after string) (id string, err error) {
+func nextDocumentID(db *database.DB, prefix, after string) (id string, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for d, err := range db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix, StartAfter: after, Limit: 1}) {
 			id = string(docstore.Folded(d.ID))

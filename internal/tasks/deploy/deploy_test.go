@@ -13,19 +13,19 @@ import (
 )
 
 // newTaskKinds returns one in-memory kind whose Key property is a secret.
-func tasks(stored map[string]string) []*deploy.Kind {
-	masked := func(text []byte) []byte {
+func newTaskKinds(stored map[string]string) []*deploy.Kind {
+	maskKey := func(text []byte) []byte {
 		return regexp.MustCompile(`"Key": ?"[^"]*"`).ReplaceAll(text, []byte(`"Key":"***"`))
 	}
 	return []*deploy.Kind{{
 		Name: "Task", Folder: "tasks", Local: []string{"TaskId", "Disabled"}, Initial: []string{"Disabled"}, OmitZero: true,
 		List: func() (list []deploy.Stored, _ error) {
 			for name, text := range stored {
-				list = append(list, deploy.Stored{Name: name, Text: masked([]byte(text))})
+				list = append(list, deploy.Stored{Name: name, Text: maskKey([]byte(text))})
 			}
 			return list, nil
 		},
-		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) { return masked(text), nil },
+		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) { return maskKey(text), nil },
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
 			if c.Wanted["Script"] == "wrong" {
 				return errors.New("the script is wrong")
@@ -44,13 +44,13 @@ func tasks(stored map[string]string) []*deploy.Kind {
 	}}
 }
 
-func planOf(t *testing.T, stored map[string]string, prune bool, pairs ...string) (plan deploy.Plan, summary []string) {
+func newPlan(t *testing.T, stored map[string]string, prune bool, pathsAndContents ...string) (plan deploy.Plan, summary []string) {
 	t.Helper()
 	var files []deploy.File
-	for i := 0; i < len(pairs); i += 2 {
-		files = append(files, deploy.File{File: pairs[i], Definition: []byte(pairs[i+1])})
+	for i := 0; i < len(pathsAndContents); i += 2 {
+		files = append(files, deploy.File{File: pathsAndContents[i], Definition: []byte(pathsAndContents[i+1])})
 	}
-	plan, err := deploy.NewPlan(tasks(stored), files, prune)
+	plan, err := deploy.NewPlan(newTaskKinds(stored), files, prune)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func planOf(t *testing.T, stored map[string]string, prune bool, pairs ...string)
 }
 
 func TestExport_OmitsSecretsAndLocalProperties(t *testing.T) {
-	files, err := deploy.Export(tasks(map[string]string{
+	files, err := deploy.Export(newTaskKinds(map[string]string{
 		"a/b": `{"TaskId":7,"Disabled":true,"Big":12345678901234567890,"Name":"a/b","Off":false,"To":{"Key":"s3cret","Off":false,"Port":null},"List":[]}`,
 		"a_b": `{}`, "../NUL": `{}`, "NUL": `{}`,
 	}))
@@ -87,14 +87,14 @@ func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 		"tasks/same.json", `{"Name":"same","Off":false,"Disabled":true}`, "Tasks/new.json", `{"Name":"New","TaskId":7,"Disabled":true,"Key":"***"}`,
 		"tasks/any name.json", `{"Name":"Orders","Disabled":false,"Script":"a\nB\nc","To":{}}`,
 	}
-	kept, summary := planOf(t, stored, false, files...)
+	kept, summary := newPlan(t, stored, false, files...)
 	if diff := cmp.Diff([]string{"Create Tasks/new.json", "Update tasks/any name.json", "Keep tasks/Old.json"}, summary); diff != "" {
 		t.Fatal(diff)
 	}
 	if !strings.Contains(kept[1].Diff, "\n     a\n-    b\n+    B\n     c\n") {
 		t.Errorf("the diff does not show the line that changes:\n%s", kept[1].Diff)
 	}
-	pruned, _ := planOf(t, stored, true, files...)
+	pruned, _ := newPlan(t, stored, true, files...)
 	if err := pruned.Apply(); err != nil || pruned.ID() == kept.ID() {
 		t.Fatal(err, pruned.ID())
 	}
@@ -105,13 +105,13 @@ func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 	if diff := cmp.Diff(want, stored); diff != "" {
 		t.Error(diff)
 	}
-	if _, summary := planOf(t, stored, true, files...); summary != nil {
+	if _, summary := newPlan(t, stored, true, files...); summary != nil {
 		t.Errorf("the second plan has %q, want no changes", summary)
 	}
 }
 
 func TestPlan_ReportsEachInvalidFile(t *testing.T) {
-	plan, summary := planOf(t, nil, false, "task/a.json", `{}`, "tasks/b.json", `[]`, "tasks/c.json", `{}`,
+	plan, summary := newPlan(t, nil, false, "task/a.json", `{}`, "tasks/b.json", `[]`, "tasks/c.json", `{}`,
 		"tasks/d.json", `{"Name":"d","Script":"wrong"}`, "tasks/e.json", `{"Name":"D"}`,
 		"tasks/f.json", `{"Name":"f","To":{"Key":"s3cret"}}`)
 	want := []string{

@@ -59,12 +59,12 @@ type File struct {
 func Export(kinds []*Kind) ([]File, error) {
 	files := []File{}
 	for _, k := range kinds {
-		list, paths, err := k.list()
+		list, paths, err := k.listSorted()
 		if err != nil {
 			return nil, err
 		}
 		for i, s := range list {
-			o, err := k.portable(s.Text)
+			o, err := k.portablePart(s.Text)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", paths[i], err)
 			}
@@ -75,7 +75,7 @@ func Export(kinds []*Kind) ([]File, error) {
 }
 
 // listSorted returns the definitions sorted by name, and the file path of each.
-func (k *Kind) list() (list []Stored, paths []string, err error) {
+func (k *Kind) listSorted() (list []Stored, paths []string, err error) {
 	if list, err = k.List(); err != nil {
 		return nil, nil, err
 	}

@@ -53,7 +53,7 @@ func NewPlan(kinds []*Kind, files []File, prune bool) (Plan, error) {
 	for _, f := range files {
 		i := slices.IndexFunc(kinds, func(k *Kind) bool { return strings.EqualFold(k.Folder, path.Dir(f.File)) })
 		if i < 0 {
-			plan = append(plan, &Change{File: f.File, Action: Refused, Note: "it is in none of the folders " + folders(kinds)})
+			plan = append(plan, &Change{File: f.File, Action: Refused, Note: "it is in none of the folders " + folderList(kinds)})
 			continue
 		}
 		byKind[kinds[i]] = append(byKind[kinds[i]], f)
@@ -73,14 +73,14 @@ func NewPlan(kinds []*Kind, files []File, prune bool) (Plan, error) {
 		}
 	}
 	for _, c := range plan {
-		if c.applies() {
-			c.refuse(c.kind.Prepare(c, plan))
+		if c.isApplicable() {
+			c.refuseOnError(c.kind.Prepare(c, plan))
 		}
 	}
 	return plan, nil
 }
 
-func folders(kinds []*Kind) string {
+func folderList(kinds []*Kind) string {
 	var names []string
 	for _, k := range kinds {
 		names = append(names, k.Folder)
@@ -88,11 +88,11 @@ func folders(kinds []*Kind) string {
 	return strings.Join(names, ", ")
 }
 
-func (c *Change) applies() bool {
+func (c *Change) isApplicable() bool {
 	return c.Action == Create || c.Action == Update || c.Action == Delete
 }
 
-func (c *Change) refuse(err error) {
+func (c *Change) refuseOnError(err error) {
 	if err != nil {
 		c.Action, c.Note = Refused, err.Error()
 	}
@@ -100,7 +100,7 @@ func (c *Change) refuse(err error) {
 
 // compare returns the changes for files, and in extra the definitions that have no file.
 func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
-	list, paths, err := k.list()
+	list, paths, err := k.listSorted()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -124,13 +124,13 @@ func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 				err = c.compare()
 			}
 		}
-		if c.refuse(err); c.Action != "" {
+		if c.refuseOnError(err); c.Action != "" {
 			changes = append(changes, c)
 		}
 	}
 	for i, s := range list {
 		if seen[strings.ToLower(s.Name)] == "" {
-			old, _ := k.portable(s.Text) // a definition that is not a JSON object can still be deleted
+			old, _ := k.portablePart(s.Text) // a definition that is not a JSON object can still be deleted
 			extra = append(extra, &Change{
 				Kind: k.Name, Name: s.Name, File: paths[i], Action: Keep, Diff: k.diff(paths[i], old, nil), Old: &list[i], kind: k,
 			})
@@ -143,8 +143,8 @@ func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 func (c *Change) compare() error {
 	k, old := c.kind, Object{}
 	var before Object
-	if strip(c.Wanted); c.Old != nil {
-		before, _ = k.portable(c.Old.Text) // a definition that is not a JSON object is replaced
+	if stripNullsAndMasks(c.Wanted); c.Old != nil {
+		before, _ = k.portablePart(c.Old.Text) // a definition that is not a JSON object is replaced
 		old, _ = parse(c.Old.Text)
 		if !k.NamedByFile {
 			c.Wanted["Name"] = c.Old.Name // keep the stored casing
@@ -161,14 +161,14 @@ func (c *Change) compare() error {
 	if err != nil {
 		return err
 	}
-	normal, _ := parse(text) // portablePart reports the error below
-	if property := secretIn(c.Wanted, normal); property != "" {
+	normalized, _ := parse(text) // portablePart reports the error below
+	if property := findSecret(c.Wanted, normalized); property != "" {
 		return fmt.Errorf("%s is a secret, which does not belong in a file: remove it, and set it in each environment", property)
 	}
-	if err := checkKnown(c.Wanted, normal); err != nil {
+	if err := checkKnown(c.Wanted, normalized); err != nil {
 		return err
 	}
-	after, err := k.portable(text)
+	after, err := k.portablePart(text)
 	if err != nil || before != nil && bytes.Equal(marshal(before), marshal(after)) {
 		return err
 	}
@@ -202,7 +202,7 @@ func (p Plan) IsRefused() bool {
 func (p Plan) Apply() error {
 	done := 0
 	for _, c := range p {
-		if !c.applies() {
+		if !c.isApplicable() {
 			continue
 		}
 		if err := c.kind.Apply(c); err != nil {

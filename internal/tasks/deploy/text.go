@@ -27,12 +27,12 @@ func parse(text []byte) (o Object, err error) {
 }
 
 // portablePart returns the part of a definition that is the same in all environments.
-func (k *Kind) portable(text []byte) (Object, error) {
+func (k *Kind) portablePart(text []byte) (Object, error) {
 	o, err := parse(text)
 	if err != nil {
 		return nil, err
 	}
-	strip(o)
+	stripNullsAndMasks(o)
 	maps.DeleteFunc(o, func(name string, v any) bool {
 		defaultValue, hasDefault := k.Defaults[name]
 		return slices.Contains(k.Local, name) || k.OmitZero && isZero(v) || hasDefault && v == defaultValue
@@ -41,17 +41,17 @@ func (k *Kind) portable(text []byte) (Object, error) {
 }
 
 // stripNullsAndMasks recursively removes the properties that are null or a masked secret.
-func strip(v any) {
+func stripNullsAndMasks(v any) {
 	switch v := v.(type) {
 	case Object:
 		for name, value := range v {
-			if strip(value); value == nil || value == redact.Mask {
+			if stripNullsAndMasks(value); value == nil || value == redact.Mask {
 				delete(v, name)
 			}
 		}
 	case []any:
 		for _, item := range v {
-			strip(item)
+			stripNullsAndMasks(item)
 		}
 	}
 }
@@ -68,9 +68,9 @@ func isZero(v any) bool {
 
 // findSecret returns the path of a property that has a value in given but is masked in normalized,
 // or "" if there is none.
-func secretIn(given, normal Object) string {
+func findSecret(given, normalized Object) string {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		for other, v := range normal {
+		for other, v := range normalized {
 			if !strings.EqualFold(name, other) { // routes match property names case-insensitively
 				continue
 			}
@@ -78,8 +78,8 @@ func secretIn(given, normal Object) string {
 				return name
 			}
 			inner, _ := given[name].(Object)
-			if normal, ok := v.(Object); ok {
-				if path := secretIn(inner, normal); path != "" {
+			if normalized, ok := v.(Object); ok {
+				if path := findSecret(inner, normalized); path != "" {
 					return name + "." + path
 				}
 			}
@@ -90,8 +90,8 @@ func secretIn(given, normal Object) string {
 
 // checkKnown rejects a property that the kind would drop. Otherwise the file would appear to be
 // applied, but have no effect.
-func checkKnown(given, normal Object) error {
-	known := slices.Sorted(maps.Keys(normal))
+func checkKnown(given, normalized Object) error {
+	known := slices.Sorted(maps.Keys(normalized))
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if !isZero(given[name]) && !slices.ContainsFunc(known, func(other string) bool { return strings.EqualFold(name, other) }) {
 			return fmt.Errorf("the property %q is unknown: there are %s", name, strings.Join(known, ", "))

@@ -19,8 +19,8 @@ type batch struct {
 	done          chan struct{} // closed when the loader has finished with the batch
 
 	// Used only by the loader.
-	inWindow      int // number of items already added to the failure window
-	hasNewLetters bool
+	windowedItems     int // number of items already added to the failure window
+	hasNewDeadLetters bool
 }
 
 // item is a feed row, or a dead letter that is being retried, with the script's output for it.
@@ -32,9 +32,9 @@ type item struct {
 	partial bool // the change is to counters or time series only, not to the document
 	// retryFingerprint is the fingerprint of the retried dead letter. It is empty for a feed row,
 	// which stays open in the cursor until it is settled.
-	retry   string
-	letter  deadletter.Key // key of the retried dead letter
-	failure *failure
+	retryFingerprint string
+	retryKey         deadletter.Key // key of the retried dead letter
+	failure          *failure
 
 	isSettled     bool
 	hadDeadLetter bool // the document already had a dead letter
@@ -72,21 +72,21 @@ func (b *batch) add(it item) {
 }
 
 // memoryBytes estimates the size of the batch before it is rendered.
-func (b *batch) memory() int { return b.stats.Bytes + len(b.items)*itemBytes }
+func (b *batch) memoryBytes() int { return b.stats.Bytes + len(b.items)*itemBytes }
 
 // split returns the items to send to the destination, and the skipped or failed ones.
-func (b *batch) split() (sent, others []*item) {
+func (b *batch) split() (toSend, others []*item) {
 	for i := range b.items {
 		if it := &b.items[i]; it.skip || it.failure != nil {
 			others = append(others, it)
 		} else {
-			sent = append(sent, it)
+			toSend = append(toSend, it)
 		}
 	}
-	return sent, others
+	return toSend, others
 }
 
-func changesOf(items []*item) *load.Batch {
+func newLoadBatch(items []*item) *load.Batch {
 	changes := make([]load.Change, len(items))
 	for i, it := range items {
 		changes[i] = it.change
@@ -95,10 +95,10 @@ func changesOf(items []*item) *load.Batch {
 }
 
 // openEtags returns the etags of the items that are open in the cursor, which excludes retries.
-func etagsOf(items []*item) []int64 {
+func openEtags(items []*item) []int64 {
 	etags := make([]int64, 0, len(items))
 	for _, it := range items {
-		if it.retry == "" {
+		if it.retryFingerprint == "" {
 			etags = append(etags, it.etag)
 		}
 	}
@@ -108,20 +108,20 @@ func etagsOf(items []*item) []int64 {
 // newBatch reserves memory for a batch and its rendered form, and returns the size limit for its
 // items.
 func (s *session) newBatch() (b *batch, bytesMax int) {
-	limit := s.o.Settings.BatchBytesMax
-	reserved := s.o.Budget.Grant(2*min(batchBytesMin, limit), 2*limit)
-	return &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.o.Now().UTC()}}, reserved / 2
+	limit := s.options.Settings.BatchBytesMax
+	reserved := s.options.Budget.Grant(2*min(batchBytesMin, limit), 2*limit)
+	return &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.options.Now().UTC()}}, reserved / 2
 }
 
 // trimReservation returns the memory that a filled batch has not used to the budget, and records
 // the transform time.
-func (s *session) trimReservation(b *batch, began time.Time) {
-	used := 2 * min(b.memory(), s.o.Settings.BatchBytesMax) // any excess is an attachment, which is streamed
-	s.o.Budget.Add(used - b.reservedBytes)
-	b.reservedBytes, b.stats.Transform = used, time.Since(began)
+func (s *session) trimReservation(b *batch, start time.Time) {
+	used := 2 * min(b.memoryBytes(), s.options.Settings.BatchBytesMax) // any excess is an attachment, which is streamed
+	s.options.Budget.Add(used - b.reservedBytes)
+	b.reservedBytes, b.stats.Transform = used, time.Since(start)
 }
 
-func (s *session) release(b *batch) {
-	s.o.Budget.Add(-b.reservedBytes)
+func (s *session) releaseBatch(b *batch) {
+	s.options.Budget.Add(-b.reservedBytes)
 	close(b.done)
 }

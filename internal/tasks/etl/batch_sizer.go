@@ -37,9 +37,9 @@ func (s *batchSizer) halve() { s.set(s.get() / 2) }
 // observeLoad adjusts the size according to how long a batch took to load.
 func (s *batchSizer) observeLoad(documents int, took time.Duration) {
 	switch size := s.get(); {
-	case took > slowLoad && !s.isFixed:
+	case took > slowLoadTime && !s.isFixed:
 		s.set(max(min(size, documents)/2, slowBatchSize))
-	case s.isFixed, documents >= size && (took < fastLoad || size < slowBatchSize):
+	case s.isFixed, documents >= size && (took < fastLoadTime || size < slowBatchSize):
 		s.set(2 * size)
 	}
 }

@@ -16,7 +16,7 @@ type Report struct {
 // Check checks that the destination of each transform is reachable and has everything that the task
 // needs. It returns the errors of transform.Compile and of the driver.
 func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err error) {
-	pipelines, err := r.o.sourceDB().newPipelines(&task, "")
+	pipelines, err := r.options.sourceDB().newPipelines(&task, "")
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err er
 			reports = append(reports, Report{Transform: p.name, Report: reports[0].Report})
 			continue
 		}
-		dest, err := p.open()
+		dest, err := p.openDestination()
 		if err != nil {
 			return nil, task.Connection.Redact(err)
 		}
@@ -58,7 +58,7 @@ func Validate(scripts *script.Engine, database string, task Task) error {
 	}
 	probe.Close()
 	for _, p := range pipelines {
-		dest, err := p.open()
+		dest, err := p.openDestination()
 		if err != nil {
 			return task.Connection.Redact(err)
 		}

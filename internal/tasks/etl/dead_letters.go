@@ -12,11 +12,11 @@ import (
 )
 
 // deadLetterKey returns the key of the dead letter that an item has, or would get.
-func (s *session) keyOf(it *item) deadletter.Key {
+func (s *session) deadLetterKey(it *item) deadletter.Key {
 	switch {
-	case it.retry != "":
-		return it.letter
-	case s.pipe.target.Transform.Revisions:
+	case it.retryFingerprint != "":
+		return it.retryKey
+	case s.pipe.loadOptions.Transform.Revisions:
 		return deadletter.Key{ID: it.change.ID, Revision: it.change.ChangeVector, Script: s.pipe.name}
 	}
 	return deadletter.Key{ID: it.change.ID, Script: s.pipe.name}
@@ -25,24 +25,24 @@ func (s *session) keyOf(it *item) deadletter.Key {
 // removeOutdatedDeadLetters removes the dead letters of documents that the feed has delivered
 // again. It runs before the load, because after the load the row may never be read again. That is
 // safe: the row is either sent or gets a new dead letter.
-func (s *session) clearOutdated(ctx context.Context, b *batch) error {
+func (s *session) removeOutdatedDeadLetters(ctx context.Context, b *batch) error {
 	var keys []deadletter.Key
 	var toRetry deadletter.Selection
-	err := s.o.DB.View(func(tx *storage.ReadTx) error {
+	err := s.options.DB.View(func(tx *storage.ReadTx) error {
 		if isEmpty, err := s.deadLetters.IsEmpty(tx); isEmpty || err != nil {
 			return err
 		}
 		for i := range b.items {
 			it := &b.items[i]
-			if it.retry != "" {
+			if it.retryFingerprint != "" {
 				continue
 			}
-			letter, ok, err := s.deadLetters.Get(tx, s.keyOf(it))
+			letter, ok, err := s.deadLetters.Get(tx, s.deadLetterKey(it))
 			if err != nil {
 				return err
 			}
 			switch it.hadDeadLetter = ok; {
-			case !ok || it.failure != nil || it.partial || isOlder(it.change.ChangeVector, letter.ChangeVector):
+			case !ok || it.failure != nil || it.partial || isOlderVersion(it.change.ChangeVector, letter.ChangeVector):
 			case it.omitsSeries():
 				toRetry.IDs = append(toRetry.IDs, letter.ID)
 			default:
@@ -53,12 +53,12 @@ func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 	})
 	for chunk := range slices.Chunk(keys, writesMax) {
 		if err == nil {
-			err = s.write(ctx, &deadletter.Record{Task: s.task.Key, Remove: chunk})
+			err = s.writeToSource(ctx, &deadletter.Record{Task: s.task.Key, Remove: chunk})
 		}
 	}
 	// the failed change may be to a time series, and only a retry sends the whole series
 	if err == nil && len(toRetry.IDs) > 0 {
-		_, err = s.deadLetters.Retry(ctx, toRetry, s.o.Now())
+		_, err = s.deadLetters.Retry(ctx, toRetry, s.options.Now())
 	}
 	return err
 }
@@ -66,21 +66,21 @@ func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 // recordDeadLetters writes a dead letter for each failed item, and removes the dead letters of
 // retries that succeeded.
 func (s *session) recordDeadLetters(ctx context.Context, b *batch, items []*item) error {
-	items = slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return it.failure == nil && it.retry == "" })
+	items = slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return it.failure == nil && it.retryFingerprint == "" })
 	for chunk := range slices.Chunk(items, writesMax) {
 		record := deadletter.Record{Task: s.task.Key}
-		if err := s.o.DB.View(func(tx *storage.ReadTx) error {
+		if err := s.options.DB.View(func(tx *storage.ReadTx) error {
 			for _, it := range chunk {
 				if it.failure == nil {
-					record.Remove = append(record.Remove, it.letter)
+					record.Remove = append(record.Remove, it.retryKey)
 					continue
 				}
 				letter, err := s.newDeadLetter(tx, it)
 				if err != nil {
 					return err
 				}
-				if record.Put = append(record.Put, letter); it.retry == "" && !it.hadDeadLetter {
-					b.hasNewLetters, s.deadLettersLeft = true, s.deadLettersLeft-1
+				if record.Put = append(record.Put, letter); it.retryFingerprint == "" && !it.hadDeadLetter {
+					b.hasNewDeadLetters, s.deadLettersLeft = true, s.deadLettersLeft-1
 				}
 				s.lastFailure = letter.Error
 			}
@@ -88,7 +88,7 @@ func (s *session) recordDeadLetters(ctx context.Context, b *batch, items []*item
 		}); err != nil {
 			return err
 		}
-		if err := s.write(ctx, &record); err != nil {
+		if err := s.writeToSource(ctx, &record); err != nil {
 			return err
 		}
 	}
@@ -101,9 +101,9 @@ func (s *session) recordDeadLetters(ctx context.Context, b *batch, items []*item
 func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, error) {
 	c := &it.change
 	letter := deadletter.Entry{
-		ID: c.ID, ChangeVector: c.ChangeVector, Revision: s.keyOf(it).Revision != "", Deleted: c.Deleted,
+		ID: c.ID, ChangeVector: c.ChangeVector, Revision: s.deadLetterKey(it).Revision != "", Deleted: c.Deleted,
 		Origin: c.Collection, Script: s.pipe.name,
-		Step: it.failure.step, Error: it.failure.message, Line: it.failure.line, Tries: 1, FailedAt: s.o.Now().UTC(), Dead: true,
+		Step: it.failure.step, Error: it.failure.message, Line: it.failure.line, Tries: 1, FailedAt: s.options.Now().UTC(), Dead: true,
 	}
 	row, ok, err := s.cursor.GetVersion(tx, c.ID, c.ChangeVector)
 	if it.partial {
@@ -119,11 +119,11 @@ func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, erro
 
 // writeToSource runs a command on the source database, after confirming that this node still owns
 // the task.
-func (s *session) write(ctx context.Context, cmd database.Command) error {
+func (s *session) writeToSource(ctx context.Context, cmd database.Command) error {
 	if err := s.ownership.Confirm(ctx); err != nil {
 		return err
 	}
-	if err := s.o.DB.Do(ctx, cmd); err != nil {
+	if err := s.options.DB.Do(ctx, cmd); err != nil {
 		return fmt.Errorf("write to the source database: %w", err)
 	}
 	if s.cursor == nil {

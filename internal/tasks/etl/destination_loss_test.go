@@ -12,16 +12,16 @@ import (
 
 // startFollower makes the replica follow the task's position, as a server does. The caller must
 // close the follower.
-func (n *node) follow(heldTombstonesMax int64) *feed.Follower {
-	task, runner := state.OngoingTask{Key: taskKey, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}, etl.New(n.o)
+func (n *node) startFollower(heldTombstonesMax int64) *feed.Follower {
+	task, runner := state.OngoingTask{Key: taskKey, Kind: etl.TaskKind(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}, etl.New(n.options)
 	closed := make(chan struct{})
 	close(closed)
 	return feed.NewFollower(feed.FollowerOptions{
-		DB: n.db.DB, Logger: n.o.Logger, Prefixes: []string{etl.ConsumerPrefix}, HeldTombstonesMax: heldTombstonesMax,
+		DB: n.db.DB, Logger: n.options.Logger, Prefixes: []string{etl.ConsumerPrefix}, HeldTombstonesMax: heldTombstonesMax,
 		Tasks: func() (_ []feed.Task, _ <-chan struct{}, ok bool) {
 			var position string
-			n.locked(func() { position = n.ownership.position })
-			return runner.Followed(task, position), closed, true
+			n.withLock(func() { position = n.ownership.position })
+			return runner.FeedConsumers(task, position), closed, true
 		},
 	})
 }
@@ -30,18 +30,18 @@ func TestRun_ResendsBatchesThatTheDestinationLost(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = ""
 		n.store.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
-		defer n.follow(100).Close()
-		n.putMany(0, 5, good)
+		defer n.startFollower(100).Close()
+		n.putMany(0, 5, validFields)
 		n.start()
 		n.wantCounts(5, 0)
-		failOver := n.store.Snapshot()
-		n.putMany(5, 1100, good) // enough for a bookmark
+		restoreSnapshot := n.store.Snapshot()
+		n.putMany(5, 1100, validFields) // enough for a bookmark
 		n.put("orders/long", `"Long":true`)
 		n.wantCounts(1100, 1)
 		n.start() // a step without a load must not count as a loss
 		n.wantCounts(1100, 1)
-		advance(time.Minute)
-		failOver()
+		advanceClock(time.Minute)
+		restoreSnapshot()
 		n.start()
 		n.wantCounts(1100, 1)
 		n.start()

@@ -60,16 +60,16 @@ func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results
 			Reason: fmt.Sprintf("a dry run takes at most %d documents, not %d", DryRunDocumentsMax, n), kind: fault.Invalid,
 		}
 	}
-	pipelines, err := r.o.sourceDB().newPipelines(&task, request.Transform)
+	pipelines, err := r.options.sourceDB().newPipelines(&task, request.Transform)
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range pipelines {
 		d := dryRunner{
-			o: &r.o, pipe: p, request: request,
+			options: &r.options, pipe: p, request: request,
 			DryRunResult: DryRunResult{Transform: p.name, Steps: []load.Step{}, Documents: []DryRunDocument{}},
 		}
-		if err := r.o.DB.View(func(tx *storage.ReadTx) error { return d.transform(ctx, tx) }); err != nil {
+		if err := r.options.DB.View(func(tx *storage.ReadTx) error { return d.transform(ctx, tx) }); err != nil {
 			return nil, err
 		}
 		if err := d.render(ctx); err != nil {
@@ -78,10 +78,10 @@ func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results
 		results = append(results, d.DryRunResult)
 	}
 	for _, id := range request.IDs {
-		has := func(r DryRunResult) bool {
+		hasDocument := func(r DryRunResult) bool {
 			return slices.ContainsFunc(r.Documents, func(d DryRunDocument) bool { return strings.EqualFold(d.ID, id) })
 		}
-		if !slices.ContainsFunc(results, has) {
+		if !slices.ContainsFunc(results, hasDocument) {
 			return nil, &DryRunError{
 				Reason: fmt.Sprintf("document %.200q does not exist in the collections of the task", id), kind: fault.NotFound,
 			}
@@ -93,7 +93,7 @@ func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results
 // dryRunner performs the dry run of one transform.
 type dryRunner struct {
 	DryRunResult
-	o       *Options
+	options *Options
 	pipe    *pipeline
 	request DryRun
 
@@ -112,13 +112,13 @@ func (d *dryRunner) transform(ctx context.Context, tx *storage.ReadTx) error {
 		if d.request.Deleted {
 			row.Deleted, row.Data = true, nil
 		}
-		result, err := d.pipe.transformer.Apply(ctx, d.o.DB, tx, row)
+		result, err := d.pipe.transformer.Apply(ctx, d.options.DB, tx, row)
 		if err := d.add(row.ID, result, err); err != nil {
 			return err
 		}
 	}
 	for _, doc := range d.request.Documents {
-		result, err := d.pipe.transformer.ApplyDocument(ctx, d.o.DB, tx, doc, d.request.Deleted)
+		result, err := d.pipe.transformer.ApplyDocument(ctx, d.options.DB, tx, doc, d.request.Deleted)
 		if err := d.add(result.Change.ID, result, err); err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func (d *dryRunner) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row,
 		if len(d.request.IDs) > 0 {
 			source.Revisions = false // an ID refers to the current version
 		}
-		cursor, err := feed.Open(d.o.DB, source, "", nil)
+		cursor, err := feed.Open(d.options.DB, source, "", nil)
 		if err != nil {
 			yield(nil, err)
 			return
@@ -153,7 +153,7 @@ func (d *dryRunner) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row,
 			if err == nil {
 				row.Refetched = true // include its counters and time series
 			}
-			if !yield(row, err) || len(d.Documents) == dryRunSample {
+			if !yield(row, err) || len(d.Documents) == dryRunSampleSize {
 				return
 			}
 		}
@@ -183,7 +183,7 @@ func (d *dryRunner) add(id string, result transform.Result, err error) error {
 // render renders the changes. Like a real batch, it omits the changes that the destination would
 // refuse.
 func (d *dryRunner) render(ctx context.Context) error {
-	dest, err := d.pipe.open()
+	dest, err := d.pipe.openDestination()
 	if err != nil {
 		return err
 	}
@@ -198,20 +198,20 @@ func (d *dryRunner) render(ctx context.Context) error {
 		if !ok {
 			return err
 		}
-		bad := 0
-		for bad < len(d.changes) && refused.Changes[bad] == nil {
-			bad++
+		refusedIndex := 0
+		for refusedIndex < len(d.changes) && refused.Changes[refusedIndex] == nil {
+			refusedIndex++
 		}
-		if bad < len(d.changes) {
-			err = refused.Changes[bad]
+		if refusedIndex < len(d.changes) {
+			err = refused.Changes[refusedIndex]
 		} else { // find the first change that makes the batch fail
-			bad = sort.Search(len(d.changes)-1, func(i int) bool {
+			refusedIndex = sort.Search(len(d.changes)-1, func(i int) bool {
 				_, err := dest.render(ctx, &load.Batch{Changes: d.changes[:i+1]})
 				return err != nil
 			})
 		}
-		d.Documents[d.documentIndex[bad]].Error = &transform.Error{Message: d.pipe.task.Connection.RedactText(err.Error())}
-		d.changes, d.documentIndex = slices.Delete(d.changes, bad, bad+1), slices.Delete(d.documentIndex, bad, bad+1)
+		d.Documents[d.documentIndex[refusedIndex]].Error = &transform.Error{Message: d.pipe.task.Connection.RedactText(err.Error())}
+		d.changes, d.documentIndex = slices.Delete(d.changes, refusedIndex, refusedIndex+1), slices.Delete(d.documentIndex, refusedIndex, refusedIndex+1)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 func TestDryRun_ShowsStepsAndSendsNothing(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 5, func(i int) string { return map[int]string{1: `,"Bad":true`}[i] })
-		f := func(request etl.DryRun, want string) {
+		check := func(request etl.DryRun, want string) {
 			t.Helper()
 			results, err := n.runner.DryRun(n.t.Context(), n.task(), request)
 			var got []string
@@ -34,13 +34,13 @@ func TestDryRun_ShowsStepsAndSendsNothing(t *testing.T) {
 				t.Errorf("got %s, want %s", text, want)
 			}
 		}
-		f(etl.DryRun{}, `PUT {"N":0}; PUT {"N":2}; orders/1 fails in line 2`)
-		f(etl.DryRun{IDs: []string{"ORDERS/4", "orders/4"}}, `PUT {"N":4}`)
-		f(etl.DryRun{IDs: []string{"orders/4"}, Deleted: true}, `DELETE orders/4`)
-		f(etl.DryRun{Documents: []json.RawMessage{[]byte(`{"N":9}`), []byte(`{"N":10}`)}}, `PUT {"N":9}; PUT {"N":10}`)
-		f(etl.DryRun{IDs: []string{"orders/9"}}, `true document "orders/9" does not exist in the collections of the task`)
-		f(etl.DryRun{Transform: "mian"}, `true transform "mian" does not exist: the task has main`)
-		f(etl.DryRun{IDs: make([]string, 101)}, `false a dry run takes at most 100 documents, not 101`)
+		check(etl.DryRun{}, `PUT {"N":0}; PUT {"N":2}; orders/1 fails in line 2`)
+		check(etl.DryRun{IDs: []string{"ORDERS/4", "orders/4"}}, `PUT {"N":4}`)
+		check(etl.DryRun{IDs: []string{"orders/4"}, Deleted: true}, `DELETE orders/4`)
+		check(etl.DryRun{Documents: []json.RawMessage{[]byte(`{"N":9}`), []byte(`{"N":10}`)}}, `PUT {"N":9}; PUT {"N":10}`)
+		check(etl.DryRun{IDs: []string{"orders/9"}}, `true document "orders/9" does not exist in the collections of the task`)
+		check(etl.DryRun{Transform: "mian"}, `true transform "mian" does not exist: the task has main`)
+		check(etl.DryRun{IDs: make([]string, 101)}, `false a dry run takes at most 100 documents, not 101`)
 		if r := n.store.Record(); r.Begins+len(r.Sizes) > 0 {
 			t.Errorf("DryRun used the destination: %+v, want no calls", r)
 		}

@@ -6,7 +6,7 @@ import (
 
 const PositionsBytesMax = positionsBytesMax
 
-var Message = truncateMessage
+var TruncateMessage = truncateMessage
 
 // TaskKind returns the task kind for ETL through a type of connection string.
-func KindOf(t connection.Type) string { return string(t) + kindSuffix }
+func TaskKind(t connection.Type) string { return string(t) + kindSuffix }

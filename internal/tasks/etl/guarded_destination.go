@@ -17,8 +17,8 @@ type guardedDestination struct {
 	calls       sync.WaitGroup
 }
 
-func (p *pipeline) open() (*guardedDestination, error) {
-	destination, err := p.task.Driver(p.target)
+func (p *pipeline) openDestination() (*guardedDestination, error) {
+	destination, err := p.task.Driver(p.loadOptions)
 	if err != nil {
 		return nil, err
 	}
@@ -26,19 +26,19 @@ func (p *pipeline) open() (*guardedDestination, error) {
 }
 
 func (g *guardedDestination) begin(ctx context.Context, term uint64) (load.Resume, error) {
-	return call(ctx, g, beginTimeout, func(ctx context.Context) (load.Resume, error) { return g.destination.Begin(ctx, term) })
+	return guardedCall(ctx, g, beginTimeout, func(ctx context.Context) (load.Resume, error) { return g.destination.Begin(ctx, term) })
 }
 
 func (g *guardedDestination) check(ctx context.Context) (load.Report, error) {
-	return call(ctx, g, checkTimeout, func(ctx context.Context) (load.Report, error) { return g.destination.Check(ctx), nil })
+	return guardedCall(ctx, g, checkTimeout, func(ctx context.Context) (load.Report, error) { return g.destination.Check(ctx), nil })
 }
 
 func (g *guardedDestination) render(ctx context.Context, b *load.Batch) (load.Rendered, error) {
-	return call(ctx, g, fileTimeout, func(context.Context) (load.Rendered, error) { return g.destination.Render(b) })
+	return guardedCall(ctx, g, fileTimeout, func(context.Context) (load.Rendered, error) { return g.destination.Render(b) })
 }
 
-func (g *guardedDestination) load(ctx context.Context, timeout time.Duration, r load.Rendered, at load.Checkpoint) error {
-	_, err := call(ctx, g, timeout, func(ctx context.Context) (struct{}, error) { return struct{}{}, g.destination.Load(ctx, r, at) })
+func (g *guardedDestination) load(ctx context.Context, timeout time.Duration, r load.Rendered, checkpoint load.Checkpoint) error {
+	_, err := guardedCall(ctx, g, timeout, func(ctx context.Context) (struct{}, error) { return struct{}{}, g.destination.Load(ctx, r, checkpoint) })
 	return err
 }
 
@@ -60,7 +60,7 @@ func (g *guardedDestination) close() {
 
 // guardedCall runs f in a new goroutine, and converts a panic to an error. It returns soon after
 // ctx is done or the timeout expires, even if f does not.
-func call[T any](ctx context.Context, g *guardedDestination, timeout time.Duration, f func(context.Context) (T, error)) (T, error) {
+func guardedCall[T any](ctx context.Context, g *guardedDestination, timeout time.Duration, f func(context.Context) (T, error)) (T, error) {
 	type outcome struct {
 		value T
 		err   error
@@ -69,27 +69,27 @@ func call[T any](ctx context.Context, g *guardedDestination, timeout time.Durati
 	defer cancel()
 	done := make(chan outcome, 1)
 	g.calls.Go(func() {
-		var o outcome
+		var result outcome
 		defer func() {
 			if cause := recover(); cause != nil {
-				o.err = fmt.Errorf("BUG: the driver of the destination panicked: %v", cause)
+				result.err = fmt.Errorf("BUG: the driver of the destination panicked: %v", cause)
 			}
-			done <- o
+			done <- result
 		}()
-		o.value, o.err = f(ctx)
+		result.value, result.err = f(ctx)
 	})
-	var o outcome
+	var result outcome
 	select {
-	case o = <-done:
+	case result = <-done:
 	case <-ctx.Done():
 		select {
-		case o = <-done:
+		case result = <-done:
 		case <-time.After(abandonAfter):
-			o.err = ctx.Err()
+			result.err = ctx.Err()
 		}
 	}
-	if o.err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		o.err = fmt.Errorf("the destination has not answered within %v", timeout)
+	if result.err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		result.err = fmt.Errorf("the destination has not answered within %v", timeout)
 	}
-	return o.value, o.err
+	return result.value, result.err
 }

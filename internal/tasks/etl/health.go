@@ -22,8 +22,8 @@ func (e *tooManyFailuresError) Error() string {
 
 // failureWindow is a sliding window of the outcomes of the most recent documents, in feed order.
 type failureWindow struct {
-	failed        [windowSize]bool
-	seen, failing int
+	failed         [windowSize]bool
+	seen, failures int
 }
 
 // seed fills the window with the successes of earlier runs, so that a few bad documents after a
@@ -33,10 +33,10 @@ func (w *failureWindow) seed(processed int64) { w.seen = int(min(processed, wind
 func (w *failureWindow) add(failed bool) {
 	slot := &w.failed[w.seen%windowSize]
 	if *slot {
-		w.failing--
+		w.failures--
 	}
 	if *slot = failed; failed {
-		w.failing++
+		w.failures++
 	}
 	w.seen++
 }
@@ -46,24 +46,24 @@ func (w *failureWindow) size() int { return min(w.seen, windowSize) }
 // exceeds reports whether the window has at least minCount documents, and more than share of them
 // failed.
 func (w *failureWindow) exceeds(share float64, minCount int) bool {
-	return w.size() >= minCount && float64(w.failing) > share*float64(w.size())
+	return w.size() >= minCount && float64(w.failures) > share*float64(w.size())
 }
 
 // checkFailures adds the batch's items to the window, up to the first item that is not settled. It
 // returns a *tooManyFailuresError if the task should pause.
 func (s *session) checkFailures(b *batch) error {
-	for ; b.inWindow < len(b.items) && b.items[b.inWindow].isSettled; b.inWindow++ {
+	for ; b.windowedItems < len(b.items) && b.items[b.windowedItems].isSettled; b.windowedItems++ {
 		// a document that keeps failing counts once
-		if it := &b.items[b.inWindow]; it.retry == "" && (it.failure == nil || !it.hadDeadLetter) {
-			if s.window.add(it.failure != nil); it.failure != nil && s.window.exceeds(s.o.Settings.FailedThreshold, windowSize) {
+		if it := &b.items[b.windowedItems]; it.retryFingerprint == "" && (it.failure == nil || !it.hadDeadLetter) {
+			if s.window.add(it.failure != nil); it.failure != nil && s.window.exceeds(s.options.Settings.FailedThreshold, windowSize) {
 				return s.failureRateError()
 			}
 		}
 	}
-	if !b.hasNewLetters {
+	if !b.hasNewDeadLetters {
 		return nil
 	}
-	if b.inWindow == len(b.items) && b.caughtUp && s.window.exceeds(s.o.Settings.FailedThreshold, windowMin) {
+	if b.windowedItems == len(b.items) && b.caughtUp && s.window.exceeds(s.options.Settings.FailedThreshold, windowMin) {
 		return s.failureRateError()
 	}
 	return s.checkDeadLetterCount()
@@ -72,7 +72,7 @@ func (s *session) checkFailures(b *batch) error {
 func (s *session) failureRateError() error {
 	return &tooManyFailuresError{
 		transform: s.pipe.name, summary: fmt.Sprintf("%d of the last %d documents failed in transform %s",
-			s.window.failing, s.window.size(), s.pipe.name),
+			s.window.failures, s.window.size(), s.pipe.name),
 		advice: "fix the script or the destination, and resume the task to send them again", lastError: s.lastFailure,
 	}
 }
@@ -84,7 +84,7 @@ func (s *session) checkDeadLetterCount() error {
 		return nil
 	}
 	counts, err := s.counter.Count(s.deadLetters)
-	if s.deadLettersLeft = s.o.Settings.DeadLettersMax - counts.Dead; err != nil || s.deadLettersLeft > 0 {
+	if s.deadLettersLeft = s.options.Settings.DeadLettersMax - counts.Dead; err != nil || s.deadLettersLeft > 0 {
 		return err
 	}
 	return &tooManyFailuresError{

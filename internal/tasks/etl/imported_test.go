@@ -16,8 +16,8 @@ func TestRun_RejectsInvalidImportedDefinition(t *testing.T) {
 		// The transform is disabled, because it would otherwise run in a busy loop.
 		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Disabled = connection.Olap, "now and then", true
 		n.start()
-		advance(time.Second)
-		if _, ok := errors.AsType[*etldef.Error](n.end()); !ok {
+		advanceClock(time.Second)
+		if _, ok := errors.AsType[*etldef.Error](n.stopRun()); !ok {
 			t.Error("Run accepted an invalid definition")
 		}
 	})

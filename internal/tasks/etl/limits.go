@@ -14,8 +14,8 @@ const (
 	// more than slowLoadTime.
 	initialBatchSize = 512
 	slowBatchSize    = 64
-	fastLoad         = time.Second
-	slowLoad         = 5 * time.Second
+	fastLoadTime     = time.Second
+	slowLoadTime     = 5 * time.Second
 	// batchBytesMin is the memory that a batch gets when the node's budget is exhausted.
 	batchBytesMin = 256 << 10
 	// itemBytes is the approximate size of a document in a batch, excluding its rows.
@@ -80,7 +80,7 @@ const (
 	// DryRunDocumentsMax limits the documents of a dry run. dryRunSampleSize is the number of
 	// documents that a dry run uses if the request names none.
 	DryRunDocumentsMax = 100
-	dryRunSample       = 3
+	dryRunSampleSize   = 3
 	// dryRunBytesMax limits the script output of one transform in a dry run.
 	dryRunBytesMax = 16 << 20
 )

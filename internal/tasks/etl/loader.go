@@ -17,24 +17,24 @@ func (s *session) deliver(ctx context.Context, b *batch) error {
 		}
 		return s.advance(0)
 	}
-	began := time.Now()
-	sent, others := b.split()
-	if err := s.clearOutdated(ctx, b); err != nil {
+	start := time.Now()
+	toSend, others := b.split()
+	if err := s.removeOutdatedDeadLetters(ctx, b); err != nil {
 		return err
 	}
 	if err := s.settle(ctx, b, others); err != nil {
 		return err
 	}
-	if err := s.send(ctx, b, sent, b.rendered); err != nil {
+	if err := s.send(ctx, b, toSend, b.rendered); err != nil {
 		return err
 	}
 	if b.caughtUp {
 		s.recordSuccess()
 	}
-	b.stats.Load = time.Since(began)
+	b.stats.Load = time.Since(start)
 	s.sizer.observeLoad(len(b.items), b.stats.Load)
 	s.withTransformState(s.task.Key, s.pipe.name, func(t *transformState) {
-		t.size, t.batches = s.sizer.get(), append(t.batches[max(0, len(t.batches)+1-batchesKept):], b.stats)
+		t.batchSize, t.batches = s.sizer.get(), append(t.batches[max(0, len(t.batches)+1-batchesKept):], b.stats)
 	})
 	return nil
 }
@@ -108,22 +108,22 @@ func (s *session) markRefused(items []*item, refused *load.RefusedError) (failed
 // load calls Destination.Load once, with the checkpoint that applies if the call succeeds.
 func (s *session) load(ctx context.Context, items []*item, rendered load.Rendered) (err error) {
 	if rendered == nil {
-		if rendered, err = s.dest.render(ctx, changesOf(items)); err != nil {
+		if rendered, err = s.dest.render(ctx, newLoadBatch(items)); err != nil {
 			return err
 		}
 	}
 	// Wait until another replica has these versions. If they were lost with this node, the next
 	// owner would not know that the destination has them.
-	if err := s.cursor.AwaitReplicationOf(ctx, items[len(items)-1].etag); err != nil {
+	if err := s.cursor.AwaitReplicationUpTo(ctx, items[len(items)-1].etag); err != nil {
 		return err
 	}
-	at := s.checkpointAfter(items)
+	position := s.encodeCheckpoint(items)
 	if err := s.ownership.Confirm(ctx); err != nil {
 		return err
 	}
-	timeout, began := s.loadTimeout(), time.Now()
-	err = s.dest.load(ctx, timeout, rendered, load.Checkpoint{Term: s.term, Number: s.nextLoadNumber(), Position: at})
-	if _, busy := errors.AsType[*load.BusyError](err); busy || err != nil && time.Since(began) > slowLoad {
+	timeout, start := s.loadTimeout(), time.Now()
+	err = s.dest.load(ctx, timeout, rendered, load.Checkpoint{Term: s.term, Number: s.nextLoadNumber(), Position: position})
+	if _, busy := errors.AsType[*load.BusyError](err); busy || err != nil && time.Since(start) > slowLoadTime {
 		s.sizer.set(len(items) / 2)
 	}
 	if err == nil {
@@ -133,12 +133,12 @@ func (s *session) load(ctx context.Context, items []*item, rendered load.Rendere
 }
 
 // encodeCheckpoint returns the checkpoint that the destination stores together with items.
-func (s *session) checkpointAfter(items []*item) string {
-	c := checkpoint{Mark: s.progressOf(s.pipe.name).Mark}
-	c.Position, c.Sequence, c.Processed = s.cursor.PositionAfter(etagsOf(items)), s.sequence+1, c.Processed+int64(len(items))
+func (s *session) encodeCheckpoint(items []*item) string {
+	c := checkpoint{Mark: s.transformProgress(s.pipe.name).Mark}
+	c.Position, c.Sequence, c.Processed = s.cursor.PositionAfter(openEtags(items)), s.sequence+1, c.Processed+int64(len(items))
 	for _, it := range items {
-		if it.retry != "" {
-			c.Retried = append(c.Retried, it.retry)
+		if it.retryFingerprint != "" {
+			c.Retried = append(c.Retried, it.retryFingerprint)
 		}
 	}
 	return marshalString(c)
@@ -184,8 +184,8 @@ func (s *session) settle(ctx context.Context, b *batch, items []*item) error {
 			done = append(done, it)
 		}
 	}
-	s.cursor.Drop(etagsOf(failed)...)
-	s.cursor.Done(etagsOf(done)...)
+	s.cursor.Drop(openEtags(failed)...)
+	s.cursor.Done(openEtags(done)...)
 	s.sequence++
 	if err := s.advance(len(done)); err != nil {
 		return err

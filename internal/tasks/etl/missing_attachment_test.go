@@ -11,20 +11,22 @@ import (
 
 // missingContentDestination is a destination that always finds the content of an attachment
 // missing.
-type withoutContent struct{ load.Destination }
+type missingContentDestination struct{ load.Destination }
 
-func (withoutContent) Render(*load.Batch) (load.Rendered, error) { return nil, load.ErrChanged }
+func (missingContentDestination) Render(*load.Batch) (load.Rendered, error) {
+	return nil, load.ErrChanged
+}
 
 func TestRun_ReportsPermanentlyMissingAttachment(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
-		n.putMany(0, 3, good)
+		n.putMany(0, 3, validFields)
 		task := n.task()
 		task.Driver = func(o load.Options) (load.Destination, error) {
 			d, err := n.store.Driver(o)
-			return withoutContent{d}, err
+			return missingContentDestination{d}, err
 		}
 		n.startWith(task)
-		advance(time.Minute)
+		advanceClock(time.Minute)
 		if s, begins := n.status(), n.store.Record().Begins; s.State != etl.Retrying || !strings.Contains(s.Reason, "attachment") || begins > 50 {
 			t.Errorf("state = %s, reason = %q after %d connections; want Retrying because of an attachment, and at most 50 connections", s.State, s.Reason, begins)
 		}

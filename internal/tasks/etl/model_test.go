@@ -52,7 +52,7 @@ type model struct {
 	version int
 	resetAt map[string]uint64 // the term of the last reset of each transform
 	// staleOwners has the stop functions of Runs whose ownership was taken over.
-	zombies     []func() error
+	staleOwners []func() error
 	acceptsLong bool // the destination accepts long values; guarded by the store's lock
 }
 
@@ -75,15 +75,15 @@ func (m *model) run(faults, confirmFaults *rand.Rand) {
 	})
 	m.start()
 	for range 100 {
-		m.locked(func() { m.ownership.failConfirm = func() bool { return confirmFaults.IntN(20) == 0 } })
+		m.withLock(func() { m.ownership.failConfirm = func() bool { return confirmFaults.IntN(20) == 0 } })
 		m.step()
 	}
 	m.store.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
-	m.locked(func() { m.ownership.failConfirm = nil })
-	for _, stop := range m.zombies {
+	m.withLock(func() { m.ownership.failConfirm = nil })
+	for _, stop := range m.staleOwners {
 		_ = stop()
 	}
-	advance(time.Hour) // let hung calls time out
+	advanceClock(time.Hour) // let hung calls time out
 	m.checkState()
 	if m.fenced {
 		m.checkOnceAndInOrder()
@@ -91,27 +91,27 @@ func (m *model) run(faults, confirmFaults *rand.Rand) {
 }
 
 func (m *model) step() {
-	id := func() string { return fmt.Sprint("orders/", m.rand.IntN(modelDocuments)) }
+	randomID := func() string { return fmt.Sprint("orders/", m.rand.IntN(modelDocuments)) }
 	switch action := m.rand.IntN(100); {
 	case action < 35:
 		for range 1 + m.rand.IntN(8) {
 			m.version++
-			m.put(id(), fmt.Sprintf(`"N":%d,"Bad":%t,"Long":%t`, m.version, m.rand.IntN(10) == 0, m.rand.IntN(5) == 0))
+			m.put(randomID(), fmt.Sprintf(`"N":%d,"Bad":%t,"Long":%t`, m.version, m.rand.IntN(10) == 0, m.rand.IntN(5) == 0))
 		}
 	case action < 42:
-		m.db.MustDo(&database.Delete{ID: id()})
+		m.db.MustDo(&database.Delete{ID: randomID()})
 	case action < 68:
-		advance(time.Duration(m.rand.IntN(5000)) * time.Millisecond)
+		advanceClock(time.Duration(m.rand.IntN(5000)) * time.Millisecond)
 	case action < 73:
 		_ = m.ownership.Save(m.t.Context())
 	case action < 81: // a takeover that the old owner has not noticed yet
-		if m.zombies, m.stop = append(m.zombies, m.stop), nil; len(m.zombies) > 2 {
-			_, m.zombies = m.zombies[0](), m.zombies[1:]
+		if m.staleOwners, m.stop = append(m.staleOwners, m.stop), nil; len(m.staleOwners) > 2 {
+			_, m.staleOwners = m.staleOwners[0](), m.staleOwners[1:]
 		}
 		m.takeOver()
 		m.start()
 	case action < 85:
-		m.edit()
+		m.editDefinition()
 	case action < 87:
 		transform := []string{"main", "plain"}[m.rand.IntN(2)]
 		m.reset(transform, "")
@@ -125,9 +125,9 @@ func (m *model) step() {
 
 // editDefinition starts another Run in the same term. Any abandoned load has ended by then, as the
 // transaction of a closed connection would have.
-func (m *model) edit() {
-	_ = m.end()
-	advance(loadtest.LateBy)
+func (m *model) editDefinition() {
+	_ = m.stopRun()
+	advanceClock(loadtest.LateBy)
 	m.def.Transforms = []etldef.Transform{m.def.Transforms[1], m.def.Transforms[0]}
 	m.start()
 }
@@ -142,7 +142,7 @@ func (m *model) checkState() {
 				id := fmt.Sprint("orders/", i)
 				d, exists, err := m.db.Store().Get(tx, id)
 				m.must(err)
-				letter, failed, err := m.list().Get(tx, deadletter.Key{ID: id, Script: transform})
+				letter, failed, err := m.deadLetterList().Get(tx, deadletter.Key{ID: id, Script: transform})
 				m.must(err)
 				if failed && (!exists || !letter.Dead || letter.ChangeVector != d.ChangeVector) {
 					m.t.Errorf("%s has the outdated dead letter %+v", id, letter)

@@ -38,7 +38,7 @@ type node struct {
 	t         *testing.T
 	db        *databasetest.DB
 	store     *loadtest.Store
-	o         etl.Options
+	options   etl.Options
 	runner    *etl.Runner
 	def       etldef.Definition
 	ownership *fakeOwnership
@@ -59,10 +59,10 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 		defer engine.Close()
 		n := &node{t: t, db: databasetest.OpenWith(t, time.Now(), engine), store: &loadtest.Store{}}
 		defer n.db.MustClose()
-		n.o = etl.Options{
+		n.options = etl.Options{
 			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s,
 			Now: time.Now, Logger: slog.New(slog.DiscardHandler),
-			OnEvent: func(e etl.Event) { n.locked(func() { n.events = append(n.events, e) }) },
+			OnEvent: func(e etl.Event) { n.withLock(func() { n.events = append(n.events, e) }) },
 		}
 		n.def = etldef.Definition{
 			Name: "sales", ConnectionStringName: "dw", EtlType: connection.Queue,
@@ -72,10 +72,10 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = isLong })
 		n.takeOver()
 		defer func() {
-			_ = n.end()
-			advance(loadtest.LateBy)
-			if r := n.store.Record(); len(r.Violations) > 0 || r.Open != 0 || n.o.Budget.UsedBytes() != 0 {
-				t.Errorf("after the test, %d destinations are open, %d bytes are reserved, violations = %q; want none", r.Open, n.o.Budget.UsedBytes(), r.Violations)
+			_ = n.stopRun()
+			advanceClock(loadtest.LateBy)
+			if r := n.store.Record(); len(r.Violations) > 0 || r.Open != 0 || n.options.Budget.UsedBytes() != 0 {
+				t.Errorf("after the test, %d destinations are open, %d bytes are reserved, violations = %q; want none", r.Open, n.options.Budget.UsedBytes(), r.Violations)
 			}
 		}()
 		test(n)
@@ -87,12 +87,12 @@ func isLong(c *load.Change) bool {
 }
 
 // advanceClock lets virtual time pass.
-func advance(d time.Duration) {
+func advanceClock(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
-func (n *node) locked(f func()) {
+func (n *node) withLock(f func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f()
@@ -100,15 +100,15 @@ func (n *node) locked(f func()) {
 
 func (n *node) task() etl.Task {
 	// The API key makes the word "destination" a secret.
-	to := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}}
-	return etl.Task{Key: taskKey, Definition: n.def, Connection: to, Driver: n.store.Driver}
+	conn := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}}
+	return etl.Task{Key: taskKey, Definition: n.def, Connection: conn, Driver: n.store.Driver}
 }
 
 // takeOver starts a new term from the saved position, as if in another process.
 func (n *node) takeOver() {
-	n.locked(func() {
+	n.withLock(func() {
 		n.term++
-		n.ownership, n.runner = &fakeOwnership{node: n, term: n.term, position: n.saved}, etl.New(n.o)
+		n.ownership, n.runner = &fakeOwnership{node: n, term: n.term, position: n.saved}, etl.New(n.options)
 	})
 }
 
@@ -116,10 +116,10 @@ func (n *node) takeOver() {
 func (n *node) start() { n.startWith(n.task()) }
 
 func (n *node) startWith(task etl.Task) {
-	_ = n.end()
+	_ = n.stopRun()
 	ctx, cancel := context.WithCancel(n.t.Context())
 	ended, runner, ownership := make(chan error, 1), n.runner, n.ownership
-	n.locked(func() { ownership.paused = nil })
+	n.withLock(func() { ownership.paused = nil })
 	go func() { ended <- runner.Run(ctx, task, ownership) }()
 	n.stop = func() error {
 		cancel()
@@ -128,7 +128,7 @@ func (n *node) startWith(task etl.Task) {
 	synctest.Wait()
 }
 
-func (n *node) end() (err error) {
+func (n *node) stopRun() (err error) {
 	if n.stop != nil {
 		err, n.stop = n.stop(), nil
 	}
@@ -137,11 +137,11 @@ func (n *node) end() (err error) {
 
 // reset does what the cluster does for a RESET request.
 func (n *node) reset(transform, from string) {
-	_ = n.end()
+	_ = n.stopRun()
 	transforms, _ := n.def.Select(transform)
-	progress, err := etl.ReadProgress(n.ownership.Position()).Reset(n.db.DB, transforms, from)
+	progress, err := etl.ParseProgress(n.ownership.Position()).Reset(n.db.DB, transforms, from)
 	n.must(err)
-	n.locked(func() { n.saved = progress.String() })
+	n.withLock(func() { n.saved = progress.String() })
 	n.takeOver()
 	n.start()
 }
@@ -168,28 +168,28 @@ func (n *node) putMany(from, to int, fields func(i int) string) {
 	n.db.MustDo(&batch)
 }
 
-func good(int) string { return "" }
-func bad(int) string  { return `,"Bad":true` }
+func validFields(int) string    { return "" }
+func throwingFields(int) string { return `,"Bad":true` }
 
-func (n *node) list() deadletter.List { return deadletter.List{DB: n.db.DB, Task: taskKey} }
+func (n *node) deadLetterList() deadletter.List { return deadletter.List{DB: n.db.DB, Task: taskKey} }
 
 func (n *node) deadLetters() (page []deadletter.Entry) {
 	n.db.MustView(func(tx *storage.ReadTx) (err error) {
-		page, _, err = n.list().Page(tx, deadletter.AnyState, 0, 1<<20)
+		page, _, err = n.deadLetterList().Page(tx, deadletter.AnyState, 0, 1<<20)
 		return err
 	})
 	return page
 }
 
 func (n *node) retryAll() {
-	_, err := n.list().Retry(n.t.Context(), deadletter.Selection{All: true}, time.Now())
+	_, err := n.deadLetterList().Retry(n.t.Context(), deadletter.Selection{All: true}, time.Now())
 	n.must(err)
 }
 
 func (n *node) status() etl.Status {
 	n.etag++
-	task := state.OngoingTask{Key: taskKey, Etag: n.etag, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}
-	list, err := n.runner.Status(task, n.ownership.Position(), n.ownership.pausedFor() != nil)
+	task := state.OngoingTask{Key: taskKey, Etag: n.etag, Kind: etl.TaskKind(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}
+	list, err := n.runner.Status(task, n.ownership.Position(), n.ownership.pauseReason() != nil)
 	n.must(err)
 	return list[0]
 }
@@ -197,9 +197,9 @@ func (n *node) status() etl.Status {
 // wantCounts waits a moment, and checks the numbers of delivered changes and of dead letters.
 func (n *node) wantCounts(delivered, letters int) {
 	n.t.Helper()
-	advance(3 * time.Second)
-	if d, l := len(n.store.Record().Deliveries), len(n.deadLetters()); d != delivered || l != letters {
-		n.t.Fatalf("%d delivered and %d dead letters, want %d and %d; the status is %+v", d, l, delivered, letters, n.status().TransformProgress)
+	advanceClock(3 * time.Second)
+	if gotDelivered, gotLetters := len(n.store.Record().Deliveries), len(n.deadLetters()); gotDelivered != delivered || gotLetters != letters {
+		n.t.Fatalf("%d delivered and %d dead letters, want %d and %d; the status is %+v", gotDelivered, gotLetters, delivered, letters, n.status().TransformProgress)
 	}
 }
 
@@ -208,7 +208,7 @@ type fakeOwnership struct {
 	node        *node
 	term        uint64
 	position    string
-	failing     error
+	reportedErr error
 	paused      error
 	saves       int
 	failConfirm func() bool // reports whether the leader fails to confirm
@@ -216,18 +216,18 @@ type fakeOwnership struct {
 
 var errFenced = errors.New("fenced")
 
-func (o *fakeOwnership) Position() (p string)                 { o.node.locked(func() { p = o.position }); return p }
-func (o *fakeOwnership) Advance(p string)                     { o.node.locked(func() { o.position = p }) }
-func (o *fakeOwnership) Report(err error)                     { o.node.locked(func() { o.failing = err }) }
+func (o *fakeOwnership) Position() (p string)                 { o.node.withLock(func() { p = o.position }); return p }
+func (o *fakeOwnership) Advance(p string)                     { o.node.withLock(func() { o.position = p }) }
+func (o *fakeOwnership) Report(err error)                     { o.node.withLock(func() { o.reportedErr = err }) }
 func (o *fakeOwnership) Count(int64)                          {}
 func (o *fakeOwnership) Term(context.Context) (uint64, error) { return o.term, nil }
-func (o *fakeOwnership) pausedFor() (reason error) {
-	o.node.locked(func() { reason = o.paused })
+func (o *fakeOwnership) pauseReason() (reason error) {
+	o.node.withLock(func() { reason = o.paused })
 	return reason
 }
 
 func (o *fakeOwnership) Confirm(ctx context.Context) (err error) {
-	o.node.locked(func() {
+	o.node.withLock(func() {
 		if err = ctx.Err(); o.term != o.node.term || o.failConfirm != nil && o.failConfirm() {
 			err = errFenced
 		}
@@ -236,7 +236,7 @@ func (o *fakeOwnership) Confirm(ctx context.Context) (err error) {
 }
 
 func (o *fakeOwnership) Save(context.Context) (err error) {
-	o.node.locked(func() {
+	o.node.withLock(func() {
 		if o.saves++; o.term == o.node.term {
 			o.node.saved = o.position
 		} else {
@@ -248,13 +248,13 @@ func (o *fakeOwnership) Save(context.Context) (err error) {
 
 func (o *fakeOwnership) Pause(ctx context.Context, reason error) error {
 	if o.Save(ctx) == nil {
-		o.node.locked(func() { o.paused = reason })
+		o.node.withLock(func() { o.paused = reason })
 	}
 	return reason
 }
 
 // lastReported returns the error that the task last reported.
-func (o *fakeOwnership) reported() (err error) {
-	o.node.locked(func() { err = o.failing })
+func (o *fakeOwnership) lastReported() (err error) {
+	o.node.withLock(func() { err = o.reportedErr })
 	return err
 }

@@ -88,7 +88,7 @@ type pipeline struct {
 	task        *Task
 	name        string
 	transformer *transform.Transformer
-	target      load.Options
+	loadOptions load.Options
 }
 
 // sourceDB identifies the database that tasks read, as their destinations see it.
@@ -109,12 +109,12 @@ func (d sourceDB) newPipeline(task *Task, t etldef.Transform) (*pipeline, error)
 	if strings.TrimSpace(t.Script) == "" {
 		t.Script = ""
 	}
-	database, name := sha256.Sum256([]byte(d.id)), sha256.Sum256(docstore.Folded(t.Name))
-	target := load.Options{
+	databaseHash, nameHash := sha256.Sum256([]byte(d.id)), sha256.Sum256(docstore.Folded(t.Name))
+	loadOptions := load.Options{
 		Connection: task.Connection, Definition: task.Definition, Transform: t, Node: task.Node,
-		Task:   fmt.Sprintf("%x-%d-%x", database[:12], task.Key, name[:6]),
+		Task:   fmt.Sprintf("%x-%d-%x", databaseHash[:12], task.Key, nameHash[:6]),
 		Source: "/databases/" + url.PathEscape(d.name) + "/etl/" + url.PathEscape(task.Definition.Name), SourceID: d.replica,
 	}
-	target.Targets, target.AnyTarget = transformer.Targets()
-	return &pipeline{task: task, name: t.Name, transformer: transformer, target: target}, nil
+	loadOptions.Targets, loadOptions.AnyTarget = transformer.Targets()
+	return &pipeline{task: task, name: t.Name, transformer: transformer, loadOptions: loadOptions}, nil
 }

@@ -19,19 +19,19 @@ func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
 	if len(queues) == 0 {
 		return nil
 	}
-	deletes := func(row load.Row) bool {
+	isDeletingQueue := func(row load.Row) bool {
 		return slices.ContainsFunc(queues, func(q etldef.Queue) bool {
 			return q.DeleteProcessedDocuments && strings.EqualFold(q.Name, row.Target)
 		})
 	}
-	var sent deleteSent
+	var sent deleteSentCommand
 	for _, it := range items {
-		if c := &it.change; !c.Deleted && slices.ContainsFunc(c.Rows, deletes) {
+		if c := &it.change; !c.Deleted && slices.ContainsFunc(c.Rows, isDeletingQueue) {
 			sent = append(sent, c)
 		}
 	}
 	for chunk := range slices.Chunk(sent, writesMax) {
-		if err := s.write(ctx, chunk); err != nil {
+		if err := s.writeToSource(ctx, chunk); err != nil {
 			return err
 		}
 	}
@@ -40,10 +40,10 @@ func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
 
 // deleteSentCommand is the command that deletes sent documents. It skips documents that have
 // changed since, which the feed delivers again.
-type deleteSent []*load.Change
+type deleteSentCommand []*load.Change
 
 // Run deletes each document that still has the change vector that was sent.
-func (c deleteSent) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c deleteSentCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	for _, sent := range c {
 		d, ok, err := store.Get(tx, sent.ID)
 		if err == nil && ok && d.ChangeVector == sent.ChangeVector {
@@ -57,4 +57,4 @@ func (c deleteSent) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // SizeBytes estimates the size of the writes.
-func (c deleteSent) SizeBytes() int { return len(c) * itemBytes }
+func (c deleteSentCommand) SizeBytes() int { return len(c) * itemBytes }

@@ -60,7 +60,7 @@ type checkpoint struct {
 
 // parseCheckpoint parses the checkpoint that a destination has stored. It returns a zero checkpoint
 // if the stored one is from another epoch.
-func readCheckpoint(text, epoch string) (c checkpoint) {
+func parseCheckpoint(text, epoch string) (c checkpoint) {
 	if json.Unmarshal([]byte(text), &c) != nil || c.Epoch != epoch {
 		return checkpoint{}
 	}
@@ -77,7 +77,7 @@ func (m Mark) supersedes(saved Mark, positionBytesMax int) bool {
 func newEpoch() string { return rand.Text()[:16] }
 
 // ParseProgress parses the position of a task. An unreadable position means the beginning.
-func ReadProgress(position string) Progress {
+func ParseProgress(position string) Progress {
 	var p Progress
 	if json.Unmarshal([]byte(position), &p) != nil {
 		return nil
@@ -93,7 +93,7 @@ func marshalString(v any) string {
 }
 
 // Lookup returns the progress of a transform. The name is case-insensitive.
-func (p Progress) Of(name string) TransformProgress {
+func (p Progress) Lookup(name string) TransformProgress {
 	if i := p.index(name); i >= 0 {
 		return p[i]
 	}

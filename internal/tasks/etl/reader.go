@@ -31,8 +31,8 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 		return err
 	}
 	for {
-		began := time.Now()
-		b, err := r.next(ctx)
+		start := time.Now()
+		b, err := r.nextBatch(ctx)
 		if err != nil {
 			return err
 		}
@@ -41,7 +41,7 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 		case batches <- b:
 			r.lastDone = b.done
 		case <-ctx.Done():
-			r.release(b)
+			r.releaseBatch(b)
 			return ctx.Err()
 		}
 		switch {
@@ -50,34 +50,34 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 				return nil
 			}
 		case caughtUp:
-			if err := r.await(ctx); err != nil {
+			if err := r.awaitWork(ctx); err != nil {
 				return err
 			}
-			_ = retry.Sleep(ctx, batchIntervalMin-time.Since(began))
+			_ = retry.Sleep(ctx, batchIntervalMin-time.Since(start))
 		}
 	}
 }
 
 // nextBatch returns a batch of retries if any are due, and otherwise a batch from the feed.
-func (r *reader) next(ctx context.Context) (*batch, error) {
+func (r *reader) nextBatch(ctx context.Context) (*batch, error) {
 	fill := r.fillFromFeed
 	if due, err := r.awaitRetries(ctx); err != nil {
 		return nil, err
 	} else if due {
 		fill = r.fillWithRetries
 	}
-	began := time.Now()
+	start := time.Now()
 	b, bytesMax := r.newBatch()
 	err := fill(ctx, b, bytesMax)
-	if sent, _ := b.split(); err == nil && len(sent) > 0 {
-		b.rendered, err = r.dest.render(ctx, changesOf(sent))
+	if toSend, _ := b.split(); err == nil && len(toSend) > 0 {
+		b.rendered, err = r.dest.render(ctx, newLoadBatch(toSend))
 		// the loader identifies the refused items
 		if _, refused := errors.AsType[*load.RefusedError](err); refused {
 			b.rendered, err = nil, nil
 		}
 	}
-	if r.trimReservation(b, began); err != nil {
-		r.release(b)
+	if r.trimReservation(b, start); err != nil {
+		r.releaseBatch(b)
 		return nil, err
 	}
 	return b, nil
@@ -86,11 +86,11 @@ func (r *reader) next(ctx context.Context) (*batch, error) {
 // fillFromFeed reads the feed in short-lived snapshots until the batch is full or the feed has no
 // more rows.
 func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error {
-	began, size, seen := time.Now(), r.sizer.get(), map[string]struct{}{}
+	start, size, seen := time.Now(), r.sizer.get(), map[string]struct{}{}
 	take := func(it item) {
-		if !it.partial && !r.pipe.target.Transform.Revisions {
+		if !it.partial && !r.pipe.loadOptions.Transform.Revisions {
 			id := string(docstore.Folded(it.change.ID))
-			if _, twice := seen[id]; twice {
+			if _, duplicate := seen[id]; duplicate {
 				r.carry = &it
 				return
 			}
@@ -100,17 +100,17 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 		r.readUpTo = it.etag
 	}
 	isFull := func() bool {
-		return r.carry != nil || len(b.items) >= size || b.memory() >= bytesMax || b.stats.Failed >= windowSize
+		return r.carry != nil || len(b.items) >= size || b.memoryBytes() >= bytesMax || b.stats.Failed >= windowSize
 	}
 	if it := r.carry; it != nil {
 		r.carry = nil
 		take(*it)
 	}
-	for !isFull() && !b.caughtUp && time.Since(began) < r.o.Settings.TransformTimeMax {
+	for !isFull() && !b.caughtUp && time.Since(start) < r.options.Settings.TransformTimeMax {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := r.o.DB.View(func(tx *storage.ReadTx) (err error) {
+		if err := r.options.DB.View(func(tx *storage.ReadTx) (err error) {
 			b.caughtUp, err = r.readSnapshot(ctx, tx, func(it item) bool { take(it); return !isFull() })
 			return err
 		}); err != nil {
@@ -123,28 +123,28 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 // readSnapshot transforms rows of one snapshot for up to snapshotTimeMax, or until take returns
 // false.
 func (r *reader) readSnapshot(ctx context.Context, tx *storage.ReadTx, take func(item) bool) (caughtUp bool, err error) {
-	began := time.Now()
+	start := time.Now()
 	for row, err := range r.cursor.Read(tx) {
 		if err != nil {
 			return false, err
 		}
-		it, err := r.itemOf(ctx, tx, row)
-		if err != nil || !take(it) || time.Since(began) >= snapshotTimeMax {
+		it, err := r.transformRow(ctx, tx, row)
+		if err != nil || !take(it) || time.Since(start) >= snapshotTimeMax {
 			return false, err
 		}
 	}
 	if !r.cursor.CaughtUp() {
 		return false, nil
 	}
-	r.readUpTo, err = r.o.DB.Store().LastEtag(tx)
+	r.readUpTo, err = r.options.DB.Store().LastEtag(tx)
 	return true, err
 }
 
 // transformRow runs the script on a row. A script error is recorded in the item rather than
 // returned.
-func (r *reader) itemOf(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (item, error) {
-	result, err := r.pipe.transformer.Apply(ctx, r.o.DB, tx, row)
-	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, partial: row.Part != nil}
+func (r *reader) transformRow(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (item, error) {
+	result, err := r.pipe.transformer.Apply(ctx, r.options.DB, tx, row)
+	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, partial: row.ExtensionChange != nil}
 	if scriptErr, ok := errors.AsType[*transform.Error](err); ok && ctx.Err() == nil {
 		it.failure, err = &failure{step: transformStep, message: scriptErr.Message, line: scriptErr.Line}, nil
 	}
@@ -155,7 +155,7 @@ func (r *reader) itemOf(ctx context.Context, tx *storage.ReadTx, row *feed.Row) 
 }
 
 // awaitWork blocks until the feed or the dead letters may have something new.
-func (r *reader) await(ctx context.Context) error {
+func (r *reader) awaitWork(ctx context.Context) error {
 	waitCtx, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()

@@ -22,20 +22,20 @@ import (
 type retries struct {
 	due, deferred  []deadletter.Key
 	recheckAt      time.Time       // when deferred becomes due, by the monotonic clock
-	seenTo         int64           // dead letters up to this etag have been collected
-	written        <-chan struct{} // closed by the first commit to the dead letters after collectedUpTo
+	collectedUpTo  int64           // dead letters up to this etag have been collected
+	nextWrite      <-chan struct{} // closed by the first commit to the dead letters after collectedUpTo
 	finalCheckDone bool            // a scheduled run has checked deferred for the last time
 }
 
 // findRetries collects all pending retries, and returns the last etag of the database.
 func (r *reader) findRetries() (int64, error) {
-	err := r.collectRetries(func(tx *storage.ReadTx) entries { return r.deadLetters.All(tx, deadletter.Retrying) })
-	return r.seenTo, err
+	err := r.collectRetries(func(tx *storage.ReadTx) entrySeq { return r.deadLetters.All(tx, deadletter.Retrying) })
+	return r.collectedUpTo, err
 }
 
-func (r *reader) collectRetries(list func(*storage.ReadTx) entries) error {
-	r.written = r.o.DB.NextWrite(deadletter.Collection)
-	return r.o.DB.View(func(tx *storage.ReadTx) (err error) {
+func (r *reader) collectRetries(list func(*storage.ReadTx) entrySeq) error {
+	r.nextWrite = r.options.DB.NextWrite(deadletter.Collection)
+	return r.options.DB.View(func(tx *storage.ReadTx) (err error) {
 		for e, err := range list(tx) {
 			if err != nil {
 				return err
@@ -44,7 +44,7 @@ func (r *reader) collectRetries(list func(*storage.ReadTx) entries) error {
 				r.due = append(r.due, e.Key())
 			}
 		}
-		r.seenTo, err = r.o.DB.Store().LastEtag(tx)
+		r.collectedUpTo, err = r.options.DB.Store().LastEtag(tx)
 		return err
 	})
 }
@@ -53,8 +53,8 @@ func (r *reader) collectRetries(list func(*storage.ReadTx) entries) error {
 // idle, so that no document is in flight twice.
 func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 	select {
-	case <-r.written:
-		err = r.collectRetries(func(tx *storage.ReadTx) entries { return r.deadLetters.Since(tx, r.seenTo) })
+	case <-r.nextWrite:
+		err = r.collectRetries(func(tx *storage.ReadTx) entrySeq { return r.deadLetters.Since(tx, r.collectedUpTo) })
 	default:
 	}
 	if len(r.due) == 0 && !time.Now().Before(r.recheckAt) {
@@ -90,7 +90,7 @@ func (r *reader) awaitDeadLetters(ctx context.Context) {
 		recheck = time.After(time.Until(r.recheckAt))
 	}
 	select {
-	case <-r.written:
+	case <-r.nextWrite:
 	case <-recheck:
 	case <-ctx.Done():
 	}
@@ -99,12 +99,12 @@ func (r *reader) awaitDeadLetters(ctx context.Context) {
 func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) error {
 	seen := map[string]bool{}
 	wantsMore := func() bool {
-		return len(r.due) > 0 && len(b.items) < min(retriesMax, r.sizer.get()) && b.memory() < bytesMax
+		return len(r.due) > 0 && len(b.items) < min(retriesMax, r.sizer.get()) && b.memoryBytes() < bytesMax
 	}
 	for wantsMore() {
-		began := time.Now()
-		if err := r.o.DB.View(func(tx *storage.ReadTx) error {
-			for wantsMore() && time.Since(began) < snapshotTimeMax {
+		start := time.Now()
+		if err := r.options.DB.View(func(tx *storage.ReadTx) error {
+			for wantsMore() && time.Since(start) < snapshotTimeMax {
 				key := r.due[0]
 				r.due = r.due[1:]
 				name := string(docstore.Folded(key.ID)) + "\x00" + key.Revision
@@ -133,7 +133,7 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 	switch {
 	case err != nil:
 		return err
-	case ok && (row.Etag > r.readUpTo || isOlder(row.ChangeVector, letter.ChangeVector)):
+	case ok && (row.Etag > r.readUpTo || isOlderVersion(row.ChangeVector, letter.ChangeVector)):
 		// the feed or another replica will deliver it
 		r.deferred, r.recheckAt = append(r.deferred, key), time.Now().Add(retryPollInterval)
 		return nil
@@ -143,11 +143,11 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 	}
 	it := item{skip: true}
 	if ok || letter.Deleted && !letter.Revision {
-		if it, err = r.itemOf(ctx, tx, &row); err != nil {
+		if it, err = r.transformRow(ctx, tx, &row); err != nil {
 			return err
 		}
 	}
-	it.retry, it.letter = fingerprint(&letter), key
+	it.retryFingerprint, it.retryKey = fingerprint(&letter), key
 	b.add(it)
 	return nil
 }
@@ -159,7 +159,7 @@ func (s *session) removeRetried(ctx context.Context, fingerprints []string) erro
 		return nil
 	}
 	record := deadletter.Record{Task: s.task.Key}
-	err := s.o.DB.View(func(tx *storage.ReadTx) error {
+	err := s.options.DB.View(func(tx *storage.ReadTx) error {
 		for e, err := range s.deadLetters.All(tx, deadletter.Retrying) {
 			if err != nil {
 				return err
@@ -173,7 +173,7 @@ func (s *session) removeRetried(ctx context.Context, fingerprints []string) erro
 	if err != nil || len(record.Remove) == 0 {
 		return err
 	}
-	return s.write(ctx, &record)
+	return s.writeToSource(ctx, &record)
 }
 
 // fingerprint identifies one request to retry a dead letter. It is the same on every replica.
@@ -182,11 +182,11 @@ func fingerprint(e *deadletter.Entry) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 
-func isOlder(a, b string) bool {
+func isOlderVersion(a, b string) bool {
 	x, errA := changevector.Parse(a)
 	y, errB := changevector.Parse(b)
 	order, _ := changevector.CompareStates(x, y)
 	return errA == nil && errB == nil && order == changevector.Before
 }
 
-type entries = iter.Seq2[deadletter.Entry, error]
+type entrySeq = iter.Seq2[deadletter.Entry, error]

@@ -15,7 +15,7 @@ import (
 // Runner runs the ETL tasks of one open database. It is safe for concurrent use, but only one Run
 // may be active for each task.
 type Runner struct {
-	o Options
+	options Options
 
 	mu        sync.Mutex           // guards the fields below, and the contents of states
 	taskInfos map[uint64]*taskInfo // by task key
@@ -29,10 +29,10 @@ type transformKey struct {
 
 // transformState is the in-memory state of a transform that outlives a single Run.
 type transformState struct {
-	term, number uint64 // identify the last load; a changed definition starts another Run within the same term
-	size         int
-	batches      []BatchStats
-	counter      deadletter.Counter
+	term, loadNumber uint64 // identify the last load; a changed definition starts another Run within the same term
+	batchSize        int
+	batches          []BatchStats
+	counter          deadletter.Counter
 }
 
 // BatchStats holds the statistics of a finished batch.
@@ -45,7 +45,7 @@ type BatchStats struct {
 // New returns a Runner. It starts no goroutines, and does not need to be closed.
 func New(o Options) *Runner {
 	o.Settings = o.Settings.withDefaults()
-	return &Runner{o: o, taskInfos: map[uint64]*taskInfo{}, states: map[transformKey]*transformState{}}
+	return &Runner{options: o, taskInfos: map[uint64]*taskInfo{}, states: map[transformKey]*transformState{}}
 }
 
 // Run runs a task. It returns when ctx is done, when it has paused the task, if the definition is
@@ -54,8 +54,8 @@ func (r *Runner) Run(ctx context.Context, task Task, ownership Ownership) error 
 	if err := task.Definition.Check(); err != nil { // an import or a restore stores definitions unchecked
 		return err
 	}
-	p := &taskRun{Runner: r, task: &task, ownership: ownership}
-	workers, err := p.begin(ctx)
+	run := &taskRun{Runner: r, task: &task, ownership: ownership}
+	workers, err := run.begin(ctx)
 	if err != nil {
 		return err
 	}
@@ -71,10 +71,10 @@ func (r *Runner) Run(ctx context.Context, task Task, ownership Ownership) error 
 	if !ok {
 		return nil
 	}
-	p.updateProgress(tooMany.transform, func(s *TransformProgress) {
-		s.Paused, s.NextTry, s.LastError = true, time.Time{}, Failure{At: r.o.Now().UTC(), Message: truncateMessage(tooMany.Error())}
+	run.updateProgress(tooMany.transform, func(s *TransformProgress) {
+		s.Paused, s.NextTry, s.LastError = true, time.Time{}, Failure{At: r.options.Now().UTC(), Message: truncateMessage(tooMany.Error())}
 	})
-	r.o.OnEvent(Event{Text: fmt.Sprintf("ETL task %s paused itself: %s", task.Definition.Name, tooMany.summary)})
+	r.options.OnEvent(Event{Text: fmt.Sprintf("ETL task %s paused itself: %s", task.Definition.Name, tooMany.summary)})
 	return ownership.Pause(ctx, tooMany)
 }
 
@@ -86,14 +86,14 @@ func (r *Runner) Prune(exists func(task uint64) bool) {
 	maps.DeleteFunc(r.states, func(key transformKey, _ *transformState) bool { return !exists(key.task) })
 }
 
-func (r *Runner) withTransformState(task uint64, transform string, do func(*transformState)) {
+func (r *Runner) withTransformState(task uint64, transform string, fn func(*transformState)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	key := transformKey{task, strings.ToLower(transform)}
 	if r.states[key] == nil {
 		r.states[key] = &transformState{}
 	}
-	do(r.states[key])
+	fn(r.states[key])
 }
 
 // taskRun is one call to Run: it lasts while this node owns the task and its definition is
@@ -115,49 +115,49 @@ func (r *taskRun) begin(ctx context.Context) (workers []*worker, err error) {
 	if r.term, err = r.ownership.Term(ctx); err != nil {
 		return nil, err
 	}
-	saved := ReadProgress(r.ownership.Position())
+	saved := ParseProgress(r.ownership.Position())
 	for _, t := range r.task.Definition.Transforms {
-		s := saved.Of(t.Name)
-		if s.Name = t.Name; s.Epoch == "" {
-			s.Epoch = newEpoch()
+		progress := saved.Lookup(t.Name)
+		if progress.Name = t.Name; progress.Epoch == "" {
+			progress.Epoch = newEpoch()
 		}
 		if t.Disabled {
-			s.NextTry = time.Time{}
+			progress.NextTry = time.Time{}
 		} else {
-			compiled, err := r.o.sourceDB().newPipeline(r.task, t)
+			compiled, err := r.options.sourceDB().newPipeline(r.task, t)
 			if err != nil {
 				return nil, err
 			}
-			workers = append(workers, newWorker(r, compiled, s))
+			workers = append(workers, newWorker(r, compiled, progress))
 		}
-		r.progress = append(r.progress, s)
+		r.progress = append(r.progress, progress)
 	}
-	if err := r.clearRemoved(ctx, saved); err != nil {
+	if err := r.clearRemovedTransforms(ctx, saved); err != nil {
 		return nil, err
 	}
 	r.ownership.Advance(r.progress.String())
-	r.ownership.Report(r.failure())
+	r.ownership.Report(r.currentError())
 	return workers, r.ownership.Save(ctx)
 }
 
 // clearRemovedTransforms removes the dead letters of transforms that the task no longer has, since
 // nothing could send them.
-func (r *taskRun) clearRemoved(ctx context.Context, saved Progress) error {
+func (r *taskRun) clearRemovedTransforms(ctx context.Context, saved Progress) error {
 	for _, s := range saved {
 		if s.Name == "" || r.progress.index(s.Name) >= 0 {
 			continue
 		}
-		if _, err := (deadletter.List{DB: r.o.DB, Task: r.task.Key, Script: s.Name}).Clear(ctx); err != nil {
+		if _, err := (deadletter.List{DB: r.options.DB, Task: r.task.Key, Script: s.Name}).Clear(ctx); err != nil {
 			return fmt.Errorf("remove the dead letters of transform %s: %w", s.Name, err)
 		}
 	}
 	return nil
 }
 
-func (r *taskRun) progressOf(name string) TransformProgress {
+func (r *taskRun) transformProgress(name string) TransformProgress {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.progress.Of(name)
+	return r.progress.Lookup(name)
 }
 
 // updateProgress applies update to the progress of a transform. If that changes it, the new
@@ -174,11 +174,11 @@ func (r *taskRun) updateProgress(name string, update func(*TransformProgress)) {
 	if s.Processed > before.Processed {
 		r.ownership.Count(s.Processed - before.Processed)
 	}
-	r.ownership.Report(r.failure())
+	r.ownership.Report(r.currentError())
 }
 
 // currentError returns the error of the first transform that is backing off, or nil.
-func (r *taskRun) failure() error {
+func (r *taskRun) currentError() error {
 	for _, s := range r.progress {
 		if !s.NextTry.IsZero() {
 			return fmt.Errorf("transform %s: %s", s.Name, s.LastError.Message)

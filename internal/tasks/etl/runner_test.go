@@ -20,7 +20,7 @@ import (
 )
 
 // injectFault injects a fault into all calls, or only into loads if onlyLoads is set.
-func (n *node) failWith(fault loadtest.Fault, onlyLoads bool) {
+func (n *node) injectFault(fault loadtest.Fault, onlyLoads bool) {
 	n.store.Configure(func(b *loadtest.Behavior) {
 		b.Fault = func(batch *load.Batch) loadtest.Fault {
 			if onlyLoads && batch == nil {
@@ -48,7 +48,7 @@ func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 		n.retryAll()
 		n.wantCounts(38, 2)
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
-		_, err := n.list().Discard(t.Context(), deadletter.Selection{IDs: []string{"orders/17"}})
+		_, err := n.deadLetterList().Discard(t.Context(), deadletter.Selection{IDs: []string{"orders/17"}})
 		n.must(err)
 		n.retryAll()
 		n.wantCounts(39, 0)
@@ -81,12 +81,12 @@ func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
 }
 
 func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
-	f := func(s etl.Settings, documents int, fields func(int) string, wantLetters int, wantReason string) {
+	check := func(s etl.Settings, documents int, fields func(int) string, wantLetters int, wantReason string) {
 		t.Helper()
 		withNode(t, s, func(n *node) {
 			n.putMany(0, documents, fields)
 			n.start()
-			advance(time.Second)
+			advanceClock(time.Second)
 			status := n.status()
 			if status.DeadLetters != wantLetters || !strings.HasPrefix(status.Reason, wantReason) || (status.State == etl.Paused) != (wantReason != "") {
 				t.Fatalf("%d dead letters, %s for %q; want %d and %q", status.DeadLetters, status.State, status.Reason, wantLetters, wantReason)
@@ -102,117 +102,117 @@ func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 			n.wantCounts(documents, 0)
 		})
 	}
-	f(etl.Settings{}, 700, bad, 500, "500 of the last 500 documents failed")
-	f(etl.Settings{}, 25, bad, 25, "25 of the last 25")
-	f(etl.Settings{}, 5, bad, 5, "")
-	everyOther := func(i int) string { return []string{"", bad(i)}[i%2] }
-	f(etl.Settings{}, 60, everyOther, 30, "")
-	f(etl.Settings{DeadLettersMax: 10, DocumentsMax: 20}, 60, everyOther, 10, "transform main has 10 dead letters")
+	check(etl.Settings{}, 700, throwingFields, 500, "500 of the last 500 documents failed")
+	check(etl.Settings{}, 25, throwingFields, 25, "25 of the last 25")
+	check(etl.Settings{}, 5, throwingFields, 5, "")
+	everyOther := func(i int) string { return []string{"", throwingFields(i)}[i%2] }
+	check(etl.Settings{}, 60, everyOther, 30, "")
+	check(etl.Settings{DeadLettersMax: 10, DocumentsMax: 20}, 60, everyOther, 10, "transform main has 10 dead letters")
 }
 
 func TestRun_ContinuesWhenFewFailAfterRestart(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
-		n.putMany(0, 30, good)
+		n.putMany(0, 30, validFields)
 		n.start()
 		n.wantCounts(30, 0)
 		n.start()
-		n.putMany(30, 55, bad)
+		n.putMany(30, 55, throwingFields)
 		n.wantCounts(30, 25)
-		if reason := n.ownership.pausedFor(); reason != nil {
+		if reason := n.ownership.pauseReason(); reason != nil {
 			t.Errorf("the task paused with %v, want it to keep running", reason)
 		}
 	})
 }
 
-func TestRun_BacksOffAndHoldsNothing(t *testing.T) {
+func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 	withNode(t, etl.Settings{BackoffMax: time.Minute}, func(n *node) {
-		n.putMany(0, 10, good)
-		n.failWith(loadtest.Down, true)
+		n.putMany(0, 10, validFields)
+		n.injectFault(loadtest.Down, true)
 		n.start()
 		for i, limit := range []time.Duration{1, 2, 4, 8, 16, 32, 60, 60} {
 			s, record := n.status(), n.store.Record()
 			wait := time.Until(s.NextTry)
-			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.Begins != i+1 || record.Open != 0 || n.o.Budget.UsedBytes() != 0 {
-				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.Begins, wait, record.Open, n.o.Budget.UsedBytes())
+			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.Begins != i+1 || record.Open != 0 || n.options.Budget.UsedBytes() != 0 {
+				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.Begins, wait, record.Open, n.options.Budget.UsedBytes())
 			}
-			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.reported() == nil || s.Lag.Documents != 10 {
+			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.lastReported() == nil || s.Lag.Documents != 10 {
 				t.Fatalf("unexpected status %+v", s)
 			}
-			advance(wait)
+			advanceClock(wait)
 		}
-		n.failWith(loadtest.Busy, true)
+		n.injectFault(loadtest.Busy, true)
 		n.start() // retries immediately
 		if wait := time.Until(n.status().NextTry); wait != loadtest.RetryAfter {
 			t.Errorf("backoff = %v, want the destination's RetryAfter", wait)
 		}
-		n.failWith(loadtest.NoFault, true)
-		advance(loadtest.RetryAfter)
+		n.injectFault(loadtest.NoFault, true)
+		advanceClock(loadtest.RetryAfter)
 		n.wantCounts(10, 0)
-		if sizes := n.store.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.ownership.reported() != nil {
-			t.Errorf("batch sizes = %v, events = %v, reported error = %v; want a last batch of 5, an outage and a recovery, and no error", sizes, n.events, n.ownership.reported())
+		if sizes := n.store.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.ownership.lastReported() != nil {
+			t.Errorf("batch sizes = %v, events = %v, reported error = %v; want a last batch of 5, an outage and a recovery, and no error", sizes, n.events, n.ownership.lastReported())
 		}
 	})
 }
 
 func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
-		n.putMany(0, 3, good)
-		n.failWith(loadtest.Panics, false)
+		n.putMany(0, 3, validFields)
+		n.injectFault(loadtest.Panics, false)
 		n.start()
 		if s := n.status(); !strings.Contains(s.Reason, "panicked") {
 			t.Errorf("unexpected status %+v", s)
 		}
-		n.failWith(loadtest.Hangs, true)
+		n.injectFault(loadtest.Hangs, true)
 		n.start()
-		advance(10*time.Minute + time.Millisecond)
+		advanceClock(10*time.Minute + time.Millisecond)
 		if s := n.status(); !strings.HasSuffix(s.Reason, "has not answered within 10m0s") {
 			t.Errorf("unexpected status %+v", s)
 		}
-		n.failWith(loadtest.Late, true)
+		n.injectFault(loadtest.Late, true)
 		n.start()
-		began := time.Now()
-		if err := n.end(); err != nil || time.Since(began) > 2*time.Second {
-			t.Errorf("Run returned after %v with %v, want nil within 2s", time.Since(began), err)
+		start := time.Now()
+		if err := n.stopRun(); err != nil || time.Since(start) > 2*time.Second {
+			t.Errorf("Run returned after %v with %v, want nil within 2s", time.Since(start), err)
 		}
 	})
 }
 
-func TestRun_AdaptsBatches(t *testing.T) {
-	f := func(s etl.Settings, prepare func(n *node), want ...int) {
+func TestRun_AdaptsBatchSize(t *testing.T) {
+	wantBatchSizes := func(s etl.Settings, prepare func(n *node), want ...int) {
 		t.Helper()
 		withNode(t, s, func(n *node) {
 			n.def.Transforms[0].Script = ""
 			prepare(n)
 			n.start()
-			advance(time.Hour)
+			advanceClock(time.Hour)
 			if got := n.store.Record().Sizes; len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
 				t.Errorf("got batches of %v, want first %v", got, want)
 			}
 		})
 	}
-	slow := func(n *node) {
-		n.putMany(0, 1500, good)
-		n.failWith(loadtest.Late, true)
+	putWithSlowLoads := func(n *node) {
+		n.putMany(0, 1500, validFields)
+		n.injectFault(loadtest.Late, true)
 	}
-	f(etl.Settings{}, slow, 512, 512, 256, 128, 64) // the second batch was read while the first was loading
-	large := func(n *node) {
+	wantBatchSizes(etl.Settings{}, putWithSlowLoads, 512, 512, 256, 128, 64) // the second batch was read while the first was loading
+	putLargeDocuments := func(n *node) {
 		n.putMany(0, 10, func(int) string { return `,"Text":"` + strings.Repeat("x", 100<<10) + `"` })
 	}
-	f(etl.Settings{BatchBytesMax: 450 << 10}, large, 5, 5)
-	f(etl.Settings{}, func(n *node) {
-		n.o.Budget = memory.NewBudget(0)
+	wantBatchSizes(etl.Settings{BatchBytesMax: 450 << 10}, putLargeDocuments, 5, 5)
+	wantBatchSizes(etl.Settings{}, func(n *node) {
+		n.options.Budget = memory.NewBudget(0)
 		n.takeOver()
-		large(n)
+		putLargeDocuments(n)
 	}, 3, 3, 3, 1)
 }
 
 func TestRun_BatchesATrickleOfWrites(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.start()
-		advance(time.Second)
+		advanceClock(time.Second)
 		for i := range 100 {
 			n.put(fmt.Sprint("orders/", i), `"N":1`)
-			if advance(10 * time.Millisecond); len(n.store.Record().Deliveries) == 0 {
+			if advanceClock(10 * time.Millisecond); len(n.store.Record().Deliveries) == 0 {
 				t.Fatal("the first write was not delivered immediately")
 			}
 		}
@@ -227,7 +227,7 @@ func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.store.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
 		n.def.Transforms = append(n.def.Transforms, etldef.Transform{Name: "plain", Collections: []string{"Orders"}})
-		n.putMany(0, 5, good)
+		n.putMany(0, 5, validFields)
 		n.start()
 		n.wantCounts(10, 0)
 		n.takeOver() // nothing was saved
@@ -235,8 +235,8 @@ func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 		n.wantCounts(10, 0)
 		n.reset("PLAIN", "")
 		n.wantCounts(15, 0)
-		_ = n.end()
-		n.putMany(5, 8, good)
+		_ = n.stopRun()
+		n.putMany(5, 8, validFields)
 		n.reset("main", "LastDocument")
 		n.wantCounts(18, 0)
 	})
@@ -248,7 +248,7 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 		n.putMany(0, 10, func(i int) string { return map[int]string{9: `,"Long":true`}[i] })
 		n.start()
 		n.wantCounts(9, 1)
-		n.putMany(10, 12, good)
+		n.putMany(10, 12, validFields)
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		n.retryAll()
 		n.takeOver()
@@ -258,7 +258,7 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.store.Record().Open != 0 {
 			t.Fatalf("unexpected status %+v", s)
 		}
-		advance(time.Until(s.NextTry))
+		advanceClock(time.Until(s.NextTry))
 		n.wantCounts(12, 0)
 	})
 }
@@ -266,11 +266,11 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Queues = []etldef.Queue{{Name: "orders", DeleteProcessedDocuments: true}}
-		n.putMany(0, 3, good)
-		n.failWith(loadtest.Late, true)
+		n.putMany(0, 3, validFields)
+		n.injectFault(loadtest.Late, true)
 		n.start()
 		n.put("orders/1", `"Bad":true`)
-		advance(time.Minute)
+		advanceClock(time.Minute)
 		n.wantCounts(3, 1)
 		for i := range 3 {
 			cmd := database.Delete{ID: fmt.Sprint("orders/", i)}
@@ -282,20 +282,20 @@ func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 }
 
 func TestProgress_FitsTheClusterState(t *testing.T) {
-	hostile := strings.Repeat(`"`, 4096)
+	allQuotes := strings.Repeat(`"`, 4096)
 	var p etl.Progress
 	for range etldef.TransformsMax {
 		now := time.Now()
 		p = append(p, etl.TransformProgress{
-			Name: hostile[:etldef.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.Message(hostile), RanAt: now,
+			Name: allQuotes[:etldef.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.TruncateMessage(allQuotes), RanAt: now,
 			NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true,
-			LastError: etl.Failure{At: now, Message: etl.Message(hostile)},
+			LastError: etl.Failure{At: now, Message: etl.TruncateMessage(allQuotes)},
 			Mark: etl.Mark{
 				Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/etldef.TransformsMax),
 			},
 		})
 	}
-	if size := len(state.MustMarshal(job.Progress{Position: p.String(), LastError: job.Failure{Message: hostile[:1024]}})); size > state.TaskProgressBytesMax-256 {
+	if size := len(state.MustMarshal(job.Progress{Position: p.String(), LastError: job.Failure{Message: allQuotes[:1024]}})); size > state.TaskProgressBytesMax-256 {
 		t.Errorf("the progress has %d bytes, want it to fit in TaskProgressBytesMax", size)
 	}
 }

@@ -29,15 +29,15 @@ func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
 		n.put("orders/1", `"N":1`)
 		n.appendEntry(1)
 		n.start()
-		advance(time.Second)
+		advanceClock(time.Second)
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = hasEntry })
 		n.appendEntry(2)
-		if advance(time.Second); len(n.deadLetters()) != 1 {
+		if advanceClock(time.Second); len(n.deadLetters()) != 1 {
 			n.t.Fatalf("dead letters = %v, want one", n.deadLetters())
 		}
 		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		n.put("orders/1", `"N":2`)
-		advance(time.Minute)
+		advanceClock(time.Minute)
 		if !slices.ContainsFunc(n.store.Record().Deliveries, func(d loadtest.Delivery) bool { return hasEntry(&d.Change) }) || len(n.deadLetters()) != 0 {
 			t.Errorf("the entry has not arrived, or there are dead letters: %v", n.deadLetters())
 		}

@@ -38,7 +38,7 @@ func (w *worker) runSession(ctx context.Context) (err error) {
 	if err := w.recordMissedDeletes(); err != nil {
 		return err
 	}
-	if s.dest, err = w.pipe.open(); err != nil {
+	if s.dest, err = w.pipe.openDestination(); err != nil {
 		return err
 	}
 	defer s.dest.close()
@@ -48,7 +48,7 @@ func (w *worker) runSession(ctx context.Context) (err error) {
 	}
 	source := w.pipe.transformer.Source()
 	source.PositionBytes = s.positionBytesMax()
-	if s.cursor, err = feed.Open(w.o.DB, source, position, w.o.Replicas); err != nil {
+	if s.cursor, err = feed.Open(w.options.DB, source, position, w.options.Replicas); err != nil {
 		return err
 	}
 	defer s.cursor.Close()
@@ -58,10 +58,10 @@ func (w *worker) runSession(ctx context.Context) (err error) {
 // retryAfterPause retries all dead letters if this transform had paused the task. A user who
 // resumes the task is assumed to have fixed their cause.
 func (w *worker) retryAfterPause(ctx context.Context) error {
-	if !w.progressOf(w.pipe.name).Paused {
+	if !w.transformProgress(w.pipe.name).Paused {
 		return nil
 	}
-	if _, err := w.deadLetters.Retry(ctx, deadletter.Selection{All: true}, w.o.Now()); err != nil {
+	if _, err := w.deadLetters.Retry(ctx, deadletter.Selection{All: true}, w.options.Now()); err != nil {
 		return fmt.Errorf("retry dead letters: %w", err)
 	}
 	w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.Paused = false })
@@ -71,8 +71,8 @@ func (w *worker) retryAfterPause(ctx context.Context) error {
 // recordMissedDeletes records in the progress that deletes may have been missed. Replicas record
 // that by bookmark, and the bookmark changes after a takeover or a change of collections.
 func (w *worker) recordMissedDeletes() error {
-	held, err := feed.RetentionOf(w.o.DB, feed.Task{Source: w.pipe.transformer.Source(), Position: w.progressOf(w.pipe.name).Position})
-	if held.MayMissDeletes {
+	retention, err := feed.ReadRetention(w.options.DB, feed.Task{Source: w.pipe.transformer.Source(), Position: w.transformProgress(w.pipe.name).Position})
+	if retention.MayMissDeletes {
 		w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.Overdue = true })
 	}
 	return err
@@ -84,8 +84,8 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 	if err != nil {
 		return "", err
 	}
-	saved := s.progressOf(s.pipe.name)
-	stored := readCheckpoint(resumed.Position, saved.Epoch)
+	saved := s.transformProgress(s.pipe.name)
+	stored := parseCheckpoint(resumed.Position, saved.Epoch)
 	if err := s.removeRetried(ctx, stored.Retried); err != nil {
 		return "", err
 	}
@@ -93,16 +93,16 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 	if err != nil {
 		return "", err
 	}
-	s.updateProgress(s.pipe.name, func(to *TransformProgress) {
-		to.Guarantee, to.Note = resumed.Guarantee, truncateMessage(s.task.Connection.RedactText(resumed.Note))
+	s.updateProgress(s.pipe.name, func(progress *TransformProgress) {
+		progress.Guarantee, progress.Note = resumed.Guarantee, truncateMessage(s.task.Connection.RedactText(resumed.Note))
 		if len(mark.Position) <= s.positionBytesMax() {
-			to.Mark = mark
+			progress.Mark = mark
 		} else { // too long to save; the cursor's first step yields a position that fits
-			to.Processed = mark.Processed
+			progress.Processed = mark.Processed
 		}
 	})
 	if s.sequence = mark.Sequence; resumed.Guarantee == load.ExactlyOnce {
-		err = feed.AwaitHandled(ctx, s.o.DB, s.pipe.transformer.Source(), mark.Position)
+		err = feed.AwaitHandled(ctx, s.options.DB, s.pipe.transformer.Source(), mark.Position)
 	}
 	return mark.Position, err
 }
@@ -114,12 +114,12 @@ func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err 
 	s.confirmed = cmp.Or(stored.Sequence, saved.Loaded)
 	switch {
 	case s.confirmed < saved.Loaded:
-		s.o.OnEvent(Event{
+		s.options.OnEvent(Event{
 			Text: fmt.Sprintf("ETL task %s sends again what %s has lost, but for deletes whose tombstones are gone",
 				s.task.Definition.Name, s.task.Connection.Name),
 		})
 		stored.Sequence = saved.Sequence // so that the next checkpoint supersedes any saved mark
-		stored.Position, err = feed.Rewound(stored.Position)
+		stored.Position, err = feed.Rewind(stored.Position)
 		return stored, err
 	case stored.supersedes(saved.Mark, s.positionBytesMax()):
 		return stored, nil
@@ -134,21 +134,21 @@ func (s *session) positionBytesMax() int {
 // runPipeline runs the reader in a new goroutine, which prepares each batch while the previous one
 // is loaded.
 func (s *session) runPipeline(ctx context.Context) (err error) {
-	flowCtx, stop := context.WithCancel(ctx)
+	pipelineCtx, stop := context.WithCancel(ctx)
 	batches := make(chan *batch)
 	var readErr error
 	go func() {
 		defer close(batches)
-		readErr = (&reader{session: s}).run(flowCtx, batches)
+		readErr = (&reader{session: s}).run(pipelineCtx, batches)
 	}()
 	defer stop()
 	for b := range batches {
 		if err == nil {
-			if err = s.deliver(flowCtx, b); err != nil {
+			if err = s.deliver(pipelineCtx, b); err != nil {
 				stop()
 			}
 		}
-		s.release(b)
+		s.releaseBatch(b)
 	}
 	if err != nil {
 		return err
@@ -164,8 +164,8 @@ func (s *session) advance(documents int) error {
 	if err != nil {
 		return err
 	}
-	s.updateProgress(s.pipe.name, func(to *TransformProgress) {
-		to.Position, to.Sequence, to.Loaded, to.Processed = position, s.sequence, s.confirmed, to.Processed+int64(documents)
+	s.updateProgress(s.pipe.name, func(progress *TransformProgress) {
+		progress.Position, progress.Sequence, progress.Loaded, progress.Processed = position, s.sequence, s.confirmed, progress.Processed+int64(documents)
 	})
 	return nil
 }

@@ -38,19 +38,19 @@ type Status struct {
 	Batches   []BatchStats // the most recent batches, oldest first
 }
 
-const missedDeletes = "The task was more deletes behind than Replication.MaxHeldTombstones, so the destination may keep rows of deleted documents. Empty it, and reset the task."
+const missedDeletesNote = "The task was more deletes behind than Replication.MaxHeldTombstones, so the destination may keep rows of deleted documents. Empty it, and reset the task."
 
 // Status returns the status of each transform of a task at a position. It reads for a few
 // milliseconds per transform.
 func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]Status, error) {
-	o, err := r.taskInfoOf(t)
+	info, err := r.loadTaskInfo(t)
 	if err != nil {
 		return nil, err
 	}
-	list := statusOf(o.definition, ReadProgress(position), paused, r.o.Now())
+	list := baseStatuses(info.definition, ParseProgress(position), paused, r.options.Now())
 	for i := range list {
 		s := &list[i]
-		if err := r.addMetrics(t, o.sources[i], s); err != nil {
+		if err := r.addMetrics(t, info.sources[i], s); err != nil {
 			return nil, err
 		}
 		if s.State == Running && s.Lag.Documents == 0 {
@@ -62,15 +62,15 @@ func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]St
 
 // SavedStatus is like Runner.Status for a node that has no replica, and so has no metrics.
 func SavedStatus(t state.OngoingTask, position string, paused bool, now time.Time) ([]Status, error) {
-	d, err := DefinitionOf(t)
-	return statusOf(d, ReadProgress(position), paused, now), err
+	d, err := ParseDefinition(t)
+	return baseStatuses(d, ParseProgress(position), paused, now), err
 }
 
-func statusOf(d etldef.Definition, progress Progress, paused bool, now time.Time) []Status {
+func baseStatuses(d etldef.Definition, progress Progress, paused bool, now time.Time) []Status {
 	list := make([]Status, len(d.Transforms))
 	for i, tr := range d.Transforms {
 		s := &list[i]
-		s.TransformProgress = progress.Of(tr.Name)
+		s.TransformProgress = progress.Lookup(tr.Name)
 		s.Name, s.State = tr.Name, Running
 		switch next := NextRun(d.Schedule(), s.TransformProgress); {
 		case paused && s.Paused:
@@ -92,18 +92,18 @@ func statusOf(d etldef.Definition, progress Progress, paused bool, now time.Time
 func (r *Runner) addMetrics(t state.OngoingTask, source feed.Source, s *Status) (err error) {
 	var counter *deadletter.Counter
 	r.withTransformState(t.Key, s.Name, func(t *transformState) {
-		s.BatchSize, s.Batches, counter = t.size, slices.Clone(t.batches), &t.counter
+		s.BatchSize, s.Batches, counter = t.batchSize, slices.Clone(t.batches), &t.counter
 	})
-	counts, err := counter.Count(deadletter.List{DB: r.o.DB, Task: t.Key, Script: s.Name})
+	counts, err := counter.Count(deadletter.List{DB: r.options.DB, Task: t.Key, Script: s.Name})
 	if s.DeadLetters = counts.Dead + counts.Retrying; err != nil {
 		return err
 	}
-	if s.Lag, err = feed.LagOf(r.o.DB, source, s.Position); err != nil {
+	if s.Lag, err = feed.MeasureLag(r.options.DB, source, s.Position); err != nil {
 		return err
 	}
-	held, err := feed.RetentionOf(r.o.DB, feed.Task{Name: consumerName(t.Name, s.Name), Source: source, Position: s.Position})
-	if s.HeldTombstones = held.Tombstones; held.MayMissDeletes || s.Overdue {
-		s.Note = strings.TrimSpace(missedDeletes + " " + s.Note)
+	retention, err := feed.ReadRetention(r.options.DB, feed.Task{Name: consumerName(t.Name, s.Name), Source: source, Position: s.Position})
+	if s.HeldTombstones = retention.Tombstones; retention.MayMissDeletes || s.Overdue {
+		s.Note = strings.TrimSpace(missedDeletesNote + " " + s.Note)
 	}
 	return err
 }
@@ -132,16 +132,16 @@ func Aggregate(transforms []Status) (sum Status) {
 
 // Lag returns the combined backlog of a task's enabled transforms at a position.
 func (r *Runner) Lag(t state.OngoingTask, position string) (sum feed.Lag, err error) {
-	o, err := r.taskInfoOf(t)
+	info, err := r.loadTaskInfo(t)
 	if err != nil {
 		return sum, err
 	}
-	progress := ReadProgress(position)
-	for i, tr := range o.definition.Transforms {
+	progress := ParseProgress(position)
+	for i, tr := range info.definition.Transforms {
 		if tr.Disabled {
 			continue
 		}
-		lag, err := feed.LagOf(r.o.DB, o.sources[i], progress.Of(tr.Name).Position)
+		lag, err := feed.MeasureLag(r.options.DB, info.sources[i], progress.Lookup(tr.Name).Position)
 		if err != nil {
 			return sum, err
 		}

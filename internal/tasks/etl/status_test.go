@@ -11,28 +11,28 @@ import (
 
 func TestStatus_ReportsMissedDeletesUntilReset(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
-		defer n.follow(2).Close()
-		want := func(delivered int, missed bool) {
+		defer n.startFollower(2).Close()
+		check := func(delivered int, wantMissed bool) {
 			n.t.Helper()
-			if n.wantCounts(delivered, 0); strings.Contains(n.status().Note, "MaxHeldTombstones") != missed {
+			if n.wantCounts(delivered, 0); strings.Contains(n.status().Note, "MaxHeldTombstones") != wantMissed {
 				n.t.Fatalf("Note = %q, want a warning only while deletes may have been missed", n.status().Note)
 			}
 		}
-		n.putMany(0, 5, good)
+		n.putMany(0, 5, validFields)
 		n.start()
-		want(5, false)
-		_ = n.end()
+		check(5, false)
+		_ = n.stopRun()
 		for i := range 5 {
 			n.db.MustDo(&database.Delete{ID: fmt.Sprint("orders/", i)})
 		}
-		want(5, true)
+		check(5, true)
 		n.start()
-		want(10, true)
+		check(10, true)
 		// gives the replica a different bookmark, as a failover with counters does
 		n.def.Transforms[0].Collections = []string{"Orders", "Users"}
 		n.start()
-		want(10, true)
+		check(10, true)
 		n.reset("", "LastDocument")
-		want(10, false)
+		check(10, false)
 	})
 }

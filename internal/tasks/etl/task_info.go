@@ -21,7 +21,7 @@ func IsKind(kind string) bool { return strings.HasSuffix(kind, kindSuffix) }
 
 // ParseDefinition returns the definition of a task in the cluster state. It returns the same errors
 // as etldef.Parse.
-func DefinitionOf(t state.OngoingTask) (etldef.Definition, error) {
+func ParseDefinition(t state.OngoingTask) (etldef.Definition, error) {
 	d, err := etldef.Parse(t.Definition)
 	d.Name, d.EtlType, d.ConnectionStringName = t.Name, connection.Type(strings.TrimSuffix(t.Kind, kindSuffix)), t.ConnectionString.Name
 	return d, err
@@ -37,29 +37,29 @@ type taskInfo struct {
 
 // loadTaskInfo returns the taskInfo of a task. It compiles the scripts, which determine what the
 // task reads, once for each version of the definition.
-func (r *Runner) taskInfoOf(t state.OngoingTask) (o *taskInfo, err error) {
+func (r *Runner) loadTaskInfo(t state.OngoingTask) (info *taskInfo, err error) {
 	r.mu.Lock()
-	o = r.taskInfos[t.Key]
+	info = r.taskInfos[t.Key]
 	r.mu.Unlock()
-	if o != nil && o.etag == t.Etag {
-		return o, nil
+	if info != nil && info.etag == t.Etag {
+		return info, nil
 	}
-	o = &taskInfo{etag: t.Etag}
-	if o.definition, err = DefinitionOf(t); err != nil {
+	info = &taskInfo{etag: t.Etag}
+	if info.definition, err = ParseDefinition(t); err != nil {
 		return nil, err
 	}
-	for _, tr := range o.definition.Transforms {
+	for _, tr := range info.definition.Transforms {
 		// fallback for a script that does not compile: retain its deletes until it is fixed
 		source := feed.Source{Collections: tr.Collections, Deletes: true}
-		if transformer, err := transform.Compile(r.o.Scripts, o.definition, tr); err == nil {
+		if transformer, err := transform.Compile(r.options.Scripts, info.definition, tr); err == nil {
 			source = transformer.Source()
 		}
-		o.sources = append(o.sources, source)
+		info.sources = append(info.sources, source)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.taskInfos[t.Key] = o
-	return o, nil
+	r.taskInfos[t.Key] = info
+	return info, nil
 }
 
 // consumerName returns a name that is unique to a transform, even though task and transform names
@@ -72,15 +72,15 @@ var slashEscaper = strings.NewReplacer("%", "%25", "/", "%2F")
 
 // FeedConsumers returns the consumers that a feed.Follower must track for a task at its saved
 // position: one for each transform, including disabled transforms.
-func (r *Runner) Followed(t state.OngoingTask, position string) []feed.Task {
-	o, err := r.taskInfoOf(t)
+func (r *Runner) FeedConsumers(t state.OngoingTask, position string) []feed.Task {
+	info, err := r.loadTaskInfo(t)
 	if err != nil {
 		return nil // Run reports the error, and sends nothing
 	}
-	progress := ReadProgress(position)
-	tasks := make([]feed.Task, len(o.sources))
-	for i, tr := range o.definition.Transforms {
-		tasks[i] = feed.Task{Name: consumerName(t.Name, tr.Name), Source: o.sources[i], Position: progress.Of(tr.Name).Position}
+	progress := ParseProgress(position)
+	tasks := make([]feed.Task, len(info.sources))
+	for i, tr := range info.definition.Transforms {
+		tasks[i] = feed.Task{Name: consumerName(t.Name, tr.Name), Source: info.sources[i], Position: progress.Lookup(tr.Name).Position}
 	}
 	return tasks
 }

@@ -7,13 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
-func TestFollowed_GivesEachTransformAUniqueName(t *testing.T) {
+func TestFeedConsumers_GivesEachTransformAUniqueName(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
-		nameOf := func(key uint64, task, transform string) string {
+		consumerName := func(key uint64, task, transform string) string {
 			n.def.Transforms[0].Name = transform
-			return n.runner.Followed(state.OngoingTask{Key: key, Kind: state.QueueEtlKind, Name: task, Definition: state.MustMarshal(n.def)}, "")[0].Name
+			return n.runner.FeedConsumers(state.OngoingTask{Key: key, Kind: state.QueueEtlKind, Name: task, Definition: state.MustMarshal(n.def)}, "")[0].Name
 		}
-		if a, b := nameOf(1, "dw/orders", "main"), nameOf(2, "dw", "orders/main"); a == b {
+		if a, b := consumerName(1, "dw/orders", "main"), consumerName(2, "dw", "orders/main"); a == b {
 			t.Errorf("both transforms have the consumer name %s, want different names", a)
 		}
 	})

@@ -26,15 +26,15 @@ type worker struct {
 
 var errNoContent = errors.New("the content of an attachment is missing on this node: put it again or delete it, or assign the task to another node")
 
-func newWorker(p *taskRun, pipe *pipeline, s TransformProgress) *worker {
-	w := &worker{taskRun: p, pipe: pipe, deadLetters: deadletter.List{DB: p.o.DB, Task: p.task.Key, Script: pipe.name}}
+func newWorker(run *taskRun, pipe *pipeline, progress TransformProgress) *worker {
+	w := &worker{taskRun: run, pipe: pipe, deadLetters: deadletter.List{DB: run.options.DB, Task: run.task.Key, Script: pipe.name}}
 	if w.isScheduled() {
-		w.sizer.initFixed(p.o.Settings.FileDocumentsMax)
+		w.sizer.initFixed(run.options.Settings.FileDocumentsMax)
 	} else {
-		w.sizer.initAdaptive(p.o.Settings.DocumentsMax)
+		w.sizer.initAdaptive(run.options.Settings.DocumentsMax)
 	}
-	if !s.Paused {
-		w.window.seed(s.Processed)
+	if !progress.Paused {
+		w.window.seed(progress.Processed)
 	}
 	return w
 }
@@ -45,14 +45,14 @@ func (w *worker) isScheduled() bool { return w.task.Definition.Schedule() != "" 
 // *tooManyFailuresError.
 func (w *worker) run(ctx context.Context) error {
 	for w.awaitSchedule(ctx) {
-		began := w.o.Now().UTC()
+		start := w.options.Now().UTC()
 		err := w.runSession(ctx)
 		switch _, isTooMany := errors.AsType[*tooManyFailuresError](err); {
 		case isTooMany:
 			return err
 		case ctx.Err() != nil:
 		case err == nil: // a scheduled run has finished
-			w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.RanAt = began })
+			w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.RanAt = start })
 			_ = w.ownership.Save(ctx) // if this fails, the progress is saved within a few seconds anyway
 		case errors.Is(err, load.ErrChanged) && w.rereads == rereadsMax:
 			_ = retry.Sleep(ctx, w.recordFailure(errNoContent))
@@ -71,7 +71,7 @@ func (w *worker) run(ctx context.Context) error {
 // due immediately, and so is a missed one.
 func (w *worker) awaitSchedule(ctx context.Context) bool {
 	for ctx.Err() == nil {
-		wait := NextRun(w.task.Definition.Schedule(), w.progressOf(w.pipe.name)).Sub(w.o.Now())
+		wait := NextRun(w.task.Definition.Schedule(), w.transformProgress(w.pipe.name)).Sub(w.options.Now())
 		if wait <= 0 {
 			return true
 		}
@@ -86,17 +86,17 @@ func NextRun(schedule string, s TransformProgress) time.Time {
 	if s.RanAt.IsZero() {
 		return time.Time{}
 	}
-	times, err := cron.Parse(schedule)
+	timetable, err := cron.Parse(schedule)
 	if err != nil {
 		return time.Time{}
 	}
-	return times.Next(s.RanAt, time.UTC)
+	return timetable.Next(s.RanAt, time.UTC)
 }
 
 // recordFailure records and reports an error, and returns how long to back off.
 func (w *worker) recordFailure(err error) time.Duration {
 	w.failures++
-	wait, now := backoff(w.failures, w.o.Settings.BackoffMax, err), w.o.Now().UTC()
+	wait, now := backoff(w.failures, w.options.Settings.BackoffMax, err), w.options.Now().UTC()
 	text, isNew, isOutage := truncateMessage(w.task.Connection.Redact(err).Error()), false, false
 	w.updateProgress(w.pipe.name, func(s *TransformProgress) {
 		if isNew = s.NextTry.IsZero(); isNew || s.LastError.Message != text {
@@ -106,11 +106,11 @@ func (w *worker) recordFailure(err error) time.Duration {
 		s.NextTry, s.Outage = now.Add(wait), s.Outage || isOutage
 	})
 	if isNew {
-		w.o.Logger.Warn("ETL task failed to load and will retry", "db", w.o.DB.Name(), "task", w.task.Definition.Name,
+		w.options.Logger.Warn("ETL task failed to load and will retry", "db", w.options.DB.Name(), "task", w.task.Definition.Name,
 			"transform", w.pipe.name, "err", text)
 	}
 	if isOutage {
-		w.o.OnEvent(Event{
+		w.options.OnEvent(Event{
 			Text: fmt.Sprintf("ETL task %s cannot load to %s, and keeps trying", w.task.Definition.Name, w.task.Connection.Name),
 		})
 	}
@@ -123,10 +123,10 @@ func (w *worker) recordSuccess() {
 	var previous TransformProgress
 	w.updateProgress(w.pipe.name, func(s *TransformProgress) { previous, s.NextTry, s.Outage = *s, time.Time{}, false })
 	if w.failures, w.rereads = 0, 0; !previous.NextTry.IsZero() {
-		w.o.Logger.Info("ETL task resumed loading", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name)
+		w.options.Logger.Info("ETL task resumed loading", "db", w.options.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name)
 	}
 	if previous.Outage {
-		w.o.OnEvent(Event{
+		w.options.OnEvent(Event{
 			Text: fmt.Sprintf("ETL task %s loads to %s again", w.task.Definition.Name, w.task.Connection.Name), Recovered: true,
 		})
 	}
@@ -136,10 +136,10 @@ func (w *worker) recordSuccess() {
 func (w *worker) nextLoadNumber() (n uint64) {
 	w.withTransformState(w.task.Key, w.pipe.name, func(t *transformState) {
 		if t.term != w.term {
-			t.term, t.number = w.term, 0
+			t.term, t.loadNumber = w.term, 0
 		}
-		t.number++
-		n = t.number
+		t.loadNumber++
+		n = t.loadNumber
 	})
 	return n
 }

@@ -12,18 +12,18 @@ import (
 // absentFields tracks, for one query, the fields that no document has, so that they can be left out
 // of its auto-index. See docs/adr/0092-absent-fields.md.
 type absentFields struct {
-	past    *storage.ReadTx   // the snapshot that the query reads, or nil for the latest
-	watch   *index.FieldWatch // nil until a field is checked
-	empty   bool              // the collection has no documents
-	paths   []string          // fields that no document has, and that the chosen index lacks
-	present []string          // fields that appeared while the query was waiting
+	snapshot *storage.ReadTx   // the snapshot that the query reads, or nil for the latest
+	watch    *index.FieldWatch // nil until a field is checked
+	isEmpty  bool              // the collection has no documents
+	paths    []string          // fields that no document has, and that the chosen index lacks
+	present  []string          // fields that appeared while the query was waiting
 }
 
 // check determines which fields of need are absent. A field counts as present if its absence cannot
 // be proven within absenceProofTimeout, because indexing a field is always correct.
 func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Requirements) (err error) {
-	from := schema.Source{Collection: need.Collection, Snapshot: a.past}
-	if a.empty, err = set.Presence().IsEmpty(from); a.empty || err != nil {
+	source := schema.Source{Collection: need.Collection, Snapshot: a.snapshot}
+	if a.isEmpty, err = set.Presence().IsEmpty(source); a.isEmpty || err != nil {
 		return err
 	}
 	// Start the watch first, so that every document is seen by either the watch or the proof.
@@ -34,7 +34,7 @@ func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Req
 		if slices.Contains(a.present, path) {
 			continue
 		}
-		absent, err := set.Presence().IsAbsent(proofCtx, from, path)
+		absent, err := set.Presence().IsAbsent(proofCtx, source, path)
 		if err != nil && (proofCtx.Err() == nil || ctx.Err() != nil) {
 			return err
 		}
@@ -51,7 +51,7 @@ func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Req
 func (a *absentFields) stillAbsent() bool {
 	before := len(a.present)
 	for _, path := range a.paths {
-		if a.past == nil && a.watch.Seen(path) {
+		if a.snapshot == nil && a.watch.Seen(path) {
 			a.present = append(a.present, path)
 		}
 	}
@@ -63,5 +63,5 @@ func (a *absentFields) reset() {
 	if a.watch != nil {
 		a.watch.Close()
 	}
-	a.watch, a.empty, a.paths = nil, false, nil
+	a.watch, a.isEmpty, a.paths = nil, false, nil
 }

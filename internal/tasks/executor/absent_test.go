@@ -12,19 +12,19 @@ import (
 )
 
 func nonStaleRequest(text string) executor.Request {
-	in := executor.NewRequest(text, nil)
-	in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
-	return in
+	request := executor.NewRequest(text, nil)
+	request.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
+	return request
 }
 
-func (n *node) wantFound(text string, want int) {
+func (n *node) wantResultCount(text string, want int) {
 	n.t.Helper()
 	if ids := n.queryIDs(nonStaleRequest(text)); len(ids) != want {
 		n.t.Errorf("%s: found %v, want %d", text, ids, want)
 	}
 }
 
-var provisional = regexp.MustCompile(`/Provisional-\w+$`)
+var provisionalSuffix = regexp.MustCompile(`/Provisional-\w+$`)
 
 // wantIndexes checks the names of this node's indexes; "?" marks a provisional index. All other
 // indexes must be in the database record.
@@ -32,10 +32,10 @@ func (n *node) wantIndexes(want string) {
 	n.t.Helper()
 	var names []string
 	record, _ := n.cluster.State().Database("db1")
-	for _, x := range n.db.Indexes().All() {
-		names = append(names, provisional.ReplaceAllString(strings.TrimPrefix(x.Name(), "Auto/Shops/"), "?"))
-		if decided := strings.Contains(string(record.Field("AutoIndexes")), fmt.Sprintf("%q", x.Name())); decided == provisional.MatchString(x.Name()) {
-			n.t.Errorf("%s is in the database record = %t, want true unless the index is provisional", x.Name(), decided)
+	for _, idx := range n.db.Indexes().All() {
+		names = append(names, provisionalSuffix.ReplaceAllString(strings.TrimPrefix(idx.Name(), "Auto/Shops/"), "?"))
+		if inRecord := strings.Contains(string(record.Field("AutoIndexes")), fmt.Sprintf("%q", idx.Name())); inRecord == provisionalSuffix.MatchString(idx.Name()) {
+			n.t.Errorf("%s is in the database record = %t, want true unless the index is provisional", idx.Name(), inRecord)
 		}
 	}
 	if got := strings.Join(names, " "); got != want {
@@ -45,16 +45,16 @@ func (n *node) wantIndexes(want string) {
 
 func TestQuery_KeepsAbsentFieldsOutOfTheIndex(t *testing.T) {
 	n := startNode(t)
-	n.wantFound("from Shops where City = 'Ulm' order by Size", 0)
-	n.wantFound("from Shops group by City", 0)
+	n.wantResultCount("from Shops where City = 'Ulm' order by Size", 0)
+	n.wantResultCount("from Shops group by City", 0)
 	n.wantIndexes("")
 	n.putShops()
-	n.wantFound("from Shops where City = 'Ulm' and not exists(Closed)", 2)
-	n.wantFound("from Shops where Closed = true", 0)
-	n.wantFound("from Shops order by Closed", 3)
+	n.wantResultCount("from Shops where City = 'Ulm' and not exists(Closed)", 2)
+	n.wantResultCount("from Shops where Closed = true", 0)
+	n.wantResultCount("from Shops order by Closed", 3)
 	n.wantIndexes("ByCity")
 	n.put("shops/1", `{"City":"Ulm","Closed":true,"@metadata":{"@collection":"Shops"}}`)
-	n.wantFound("from Shops where City = 'Ulm' and not exists(Closed) order by Rank", 1)
+	n.wantResultCount("from Shops where City = 'Ulm' and not exists(Closed) order by Rank", 1)
 	n.wantIndexes("ByCity ByCityAndClosed")
 }
 
@@ -64,10 +64,10 @@ func TestQuery_DetectsFieldAddedWhileWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
 		n.putShops()
-		n.wantFound("from Shops where City = 'Ulm'", 2)
+		n.wantResultCount("from Shops where City = 'Ulm'", 2)
 		n.db.Indexes().Pause()
 		n.put("shops/4", `{"City":"Bonn","@metadata":{"@collection":"Shops"}}`)
-		go n.wantFound("from Shops where City = 'Ulm' and not exists(Closed)", 2)
+		go n.wantResultCount("from Shops where City = 'Ulm' and not exists(Closed)", 2)
 		synctest.Wait()
 		n.put("shops/5", `{"City":"Ulm","Closed":true,"@metadata":{"@collection":"Shops"}}`)
 		n.db.Indexes().Resume()
@@ -80,21 +80,21 @@ func TestQuery_ProvisionalIndexesExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
 		n.putShops()
-		after := func(d time.Duration, want string) {
+		wantIndexesAfter := func(d time.Duration, want string) {
 			t.Helper()
 			<-time.After(d)
 			n.must(n.db.Indexes().DropProvisional())
 			n.wantIndexes(want)
 		}
-		n.wantFound("from Shops order by Closed", 3)
-		n.wantFound("from Shops group by city", 1)
-		n.wantFound("from Shops group by City select sum(Sise)", 2)
-		n.wantFound("from Shops group by City", 2)
-		after(29*time.Minute, "ByCountAndSiseReducedByCity? ByCountReducedByCity ByCountReducedBycity? Byid()?")
-		n.wantFound("from Shops group by city", 1)
-		after(time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
-		after(30*time.Minute, "ByCountReducedByCity")
-		n.wantFound("from Shops group by city", 1) // used again, so that it is not rebuilt each time
-		after(40*time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
+		n.wantResultCount("from Shops order by Closed", 3)
+		n.wantResultCount("from Shops group by city", 1)
+		n.wantResultCount("from Shops group by City select sum(Sise)", 2)
+		n.wantResultCount("from Shops group by City", 2)
+		wantIndexesAfter(29*time.Minute, "ByCountAndSiseReducedByCity? ByCountReducedByCity ByCountReducedBycity? Byid()?")
+		n.wantResultCount("from Shops group by city", 1)
+		wantIndexesAfter(time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
+		wantIndexesAfter(30*time.Minute, "ByCountReducedByCity")
+		n.wantResultCount("from Shops group by city", 1) // used again, so that it is not rebuilt each time
+		wantIndexesAfter(40*time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
 	})
 }

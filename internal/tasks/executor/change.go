@@ -41,8 +41,8 @@ type Progress struct{ Processed, Total int64 }
 
 // Delete returns a Change that deletes all documents that a query matches. It returns the errors of
 // Executor.Query.
-func (e *Executor) Delete(from Source, req Request) (*Change, error) {
-	q, err := e.Query(from, req)
+func (e *Executor) Delete(source Source, req Request) (*Change, error) {
+	q, err := e.Query(source, req)
 	if err != nil {
 		return nil, err
 	}
@@ -55,33 +55,33 @@ func (e *Executor) Delete(from Source, req Request) (*Change, error) {
 // Update is a Change that runs the script in the query's update clause.
 type Update struct {
 	Change
-	AnySteps bool // lift the limit on the script's steps
+	IgnoreStepLimit bool // lift the limit on the script's steps
 
 	script patch.Request // the patch for each document, without the ID
 }
 
 // Update returns the operation for a query with an update clause. It returns the errors of
 // rql.Parse and query.NewUpdate.
-func (e *Executor) Update(from Source, req Request) (*Update, error) {
+func (e *Executor) Update(source Source, req Request) (*Update, error) {
 	parsed, err := rql.Parse(req.Text)
 	if err != nil {
 		return nil, err
 	}
-	planned, err := query.NewUpdate(parsed, req.Parameters, e.planEnv(&from))
+	planned, err := query.NewUpdate(parsed, req.Parameters, e.planEnv(&source))
 	if err != nil {
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
-	u := &Update{script: patch.Request{Change: patch.Change{Script: planned.Script, Args: req.Parameters}, Values: e.Values(from.DB)}}
+	u := &Update{script: patch.Request{Change: patch.Change{Script: planned.Script, Args: req.Parameters}, Values: e.Values(source.DB)}}
 	u.Change = Change{
-		StaleTimeout: WaitMax, query: &Query{Request: req, Plan: planned.Plan, Source: from, executor: e},
-		command: func(id string) database.Command { return u.patch(id) }, locateError: planned.RelocateError,
+		StaleTimeout: WaitMax, query: &Query{Request: req, Plan: planned.Plan, Source: source, executor: e},
+		command: func(id string) database.Command { return u.newPatch(id) }, locateError: planned.RelocateError,
 	}
 	return u, nil
 }
 
-func (u *Update) patch(id string) *database.Patch {
+func (u *Update) newPatch(id string) *database.Patch {
 	c := &database.Patch{In: u.script}
-	c.In.ID, c.In.IgnoreStepLimit = id, u.AnySteps
+	c.In.ID, c.In.IgnoreStepLimit = id, u.IgnoreStepLimit
 	return c
 }
 
@@ -97,7 +97,7 @@ type DryRunResult struct {
 
 // DryRun reports what the update would do to the document with the given ID or, if id is empty, to
 // the first match of the query. It writes nothing.
-func (u *Update) DryRun(ctx context.Context, id string) (t DryRunResult, err error) {
+func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, err error) {
 	q := *u.query
 	q.Page.Documents = true
 	err = q.Run(ctx, func(result *query.Result) error {
@@ -113,19 +113,19 @@ func (u *Update) DryRun(ctx context.Context, id string) (t DryRunResult, err err
 			}
 			break
 		}
-		t = DryRunResult{Total: result.PageCount(), IndexName: result.IndexName, Stale: result.Stale, Hints: result.Hints}
+		dryRun = DryRunResult{Total: result.PageCount(), IndexName: result.IndexName, Stale: result.Stale, Hints: result.Hints}
 		return nil
 	})
 	if err != nil || id == "" {
-		return t, err
+		return dryRun, err
 	}
-	c := u.patch(id)
+	c := u.newPatch(id)
 	c.In.Show = patch.Show{Modified: true, Original: true}
 	if err := u.query.Source.DB.DryRunPatch(ctx, c); err != nil {
-		return t, u.locateError(err)
+		return dryRun, u.locateError(err)
 	}
-	t.ID, t.Outcome = cmp.Or(c.Out.ID, id), c.Out
-	return t, nil
+	dryRun.ID, dryRun.Outcome = cmp.Or(c.Out.ID, id), c.Out
+	return dryRun, nil
 }
 
 // Run changes the documents, and returns their number. It calls report once after the query has
@@ -152,7 +152,7 @@ type changeRun struct {
 }
 
 func (r *changeRun) run(ctx context.Context) error {
-	r.matches.sharedBytes = &r.query.executor.foundBytes
+	r.matches.sharedBytes = &r.query.executor.matchBytes
 	defer r.matches.release()
 	if err := r.collectMatches(ctx); err != nil {
 		return err
@@ -274,13 +274,13 @@ func (r *changeRun) write(ctx context.Context, ids []string) (total int64, err e
 	r.total += int64(len(ids))
 	if r.OnChanged != nil {
 		for _, c := range batch.Commands {
-			r.OnChanged(resultOf(c))
+			r.OnChanged(newChangeResult(c))
 		}
 	}
 	return r.total, nil
 }
 
-func resultOf(c database.Command) ChangeResult {
+func newChangeResult(c database.Command) ChangeResult {
 	switch c := c.(type) {
 	case *database.Patch:
 		return ChangeResult{ID: c.Out.ID, ChangeVector: c.Out.ChangeVector, Status: string(c.Out.Status)}

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-func ignore(executor.Progress) {}
+func ignoreProgress(executor.Progress) {}
 
 // The script can read compare-exchange values, and the caller receives progress reports.
 func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
@@ -22,10 +22,10 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 	n.must(err)
 	u, err := n.Update(n.source(), executor.NewRequest("from Shops where City = 'Ulm' update { this.Size += cmpxchg('growth') }", nil))
 	n.must(err)
-	trial, err := u.DryRun(t.Context(), "")
+	dryRun, err := u.DryRun(t.Context(), "")
 	n.must(err)
-	if trial.Total != 2 || trial.ID != "shops/1" || len(trial.Outcome.Modified) == 0 {
-		t.Errorf("DryRun() = %+v, want 2 matches and a modified shops/1", trial)
+	if dryRun.Total != 2 || dryRun.ID != "shops/1" || len(dryRun.Outcome.Modified) == 0 {
+		t.Errorf("DryRun() = %+v, want 2 matches and a modified shops/1", dryRun)
 	}
 	var ids []string
 	u.OnChanged = func(c executor.ChangeResult) { ids = append(ids, c.ID+" "+c.Status) }
@@ -35,9 +35,9 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 	if total != 2 || last != (executor.Progress{Processed: 2, Total: 2}) || !slices.Equal(ids, []string{"shops/1 Patched", "shops/3 Patched"}) {
 		t.Errorf("Run() = %d, last progress %+v, results %v; want shops/1 and shops/3 patched", total, last, ids)
 	}
-	in := executor.NewRequest("from Shops where Size > 100", nil)
-	in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
-	if ids := n.queryIDs(in); len(ids) != 2 {
+	request := executor.NewRequest("from Shops where Size > 100", nil)
+	request.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
+	if ids := n.queryIDs(request); len(ids) != 2 {
 		t.Errorf("query after the update = %v, want 2 results", ids)
 	}
 }
@@ -45,24 +45,24 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 func TestDelete_WaitsForTheIndex(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
-	in := executor.NewRequest("from Shops where City = 'Ulm'", nil)
-	n.queryIDs(in)
+	request := executor.NewRequest("from Shops where City = 'Ulm'", nil)
+	n.queryIDs(request)
 	n.db.Indexes().Pause()
 	n.put("shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
-	c, err := n.Delete(n.source(), in)
+	c, err := n.Delete(n.source(), request)
 	n.must(err)
 	c.StaleTimeout = time.Millisecond
-	_, err = c.Run(t.Context(), ignore)
+	_, err = c.Run(t.Context(), ignoreProgress)
 	if stale, ok := errors.AsType[*executor.StaleError](err); !ok || stale.Index != "Auto/Shops/ByCity" {
 		t.Fatalf("Run() with a paused index = %v, want a StaleError", err)
 	}
 	c.AllowStale = true
-	if total, err := c.Run(t.Context(), ignore); total != 2 || err != nil {
+	if total, err := c.Run(t.Context(), ignoreProgress); total != 2 || err != nil {
 		t.Errorf("Run() with AllowStale = %d, %v; want 2", total, err)
 	}
 	n.db.Indexes().Resume()
 	c.AllowStale, c.StaleTimeout = false, time.Minute
-	if total, err := c.Run(t.Context(), ignore); total != 1 || err != nil {
+	if total, err := c.Run(t.Context(), ignoreProgress); total != 1 || err != nil {
 		t.Errorf("Run() after the index caught up = %d, %v; want 1", total, err)
 	}
 }
@@ -74,17 +74,17 @@ func TestChange_SharesMemoryLimit(t *testing.T) {
 	n.putShops()
 	c, err := n.Delete(n.source(), executor.NewRequest("from Shops", nil))
 	n.must(err)
-	held := n.FoundBytes()
-	held.Add(executor.FoundBytesMax - 20) // enough memory for only one or two shops
-	_, err = c.Run(t.Context(), ignore)
+	matchBytes := n.MatchBytes()
+	matchBytes.Add(executor.SharedMatchBytesMax - 20) // enough memory for only one or two shops
+	_, err = c.Run(t.Context(), ignoreProgress)
 	if _, full := errors.AsType[*executor.SharedMemoryLimitError](err); !full {
 		t.Fatalf("Run() at the memory limit = %v, want a SharedMemoryLimitError", err)
 	}
-	held.Add(20 - executor.FoundBytesMax)
-	if total, err := c.Run(t.Context(), ignore); total != 3 || err != nil {
+	matchBytes.Add(20 - executor.SharedMatchBytesMax)
+	if total, err := c.Run(t.Context(), ignoreProgress); total != 3 || err != nil {
 		t.Errorf("Run() below the memory limit = %d, %v; want 3", total, err)
 	}
-	if left := held.Load(); left != 0 {
+	if left := matchBytes.Load(); left != 0 {
 		t.Errorf("%d bytes are held by changes that have ended", left)
 	}
 }

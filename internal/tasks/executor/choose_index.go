@@ -20,13 +20,13 @@ type Freshness struct {
 
 // waitForIndex waits until idx has indexed everything that was written before the call. fresh is
 // false if the wait timed out, or if f.Wait is false.
-func (f Freshness) waitForIndex(ctx context.Context, x *index.Index) (fresh bool, err error) {
+func (f Freshness) waitForIndex(ctx context.Context, idx *index.Index) (fresh bool, err error) {
 	if !f.Wait {
 		return false, nil
 	}
 	waitCtx, cancel := context.WithTimeout(ctx, f.Timeout)
 	defer cancel()
-	err = x.Wait(waitCtx)
+	err = idx.Wait(waitCtx)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return false, nil
 	}
@@ -36,56 +36,56 @@ func (f Freshness) waitForIndex(ctx context.Context, x *index.Index) (fresh bool
 // readIndex chooses the index for the query, opens it with read, and stores the result in snapshot.
 // past is the document snapshot that the query reads, or nil for the latest. An index can be
 // replaced by a wider or a newer index at any time; readIndex then retries with the replacement.
-func (q *Query) readIndex(ctx context.Context, o *IndexSnapshot, past *storage.ReadTx, read func(*index.Index) (*index.Snapshot, error)) {
+func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *storage.ReadTx, read func(*index.Index) (*index.Snapshot, error)) {
 	const triesMax = 10 // Indexes are not replaced faster than they can be opened, unless something is wrong.
-	absent := absentFields{past: past}
+	absent := absentFields{snapshot: past}
 	defer absent.reset()
 	for tries := 0; tries < triesMax; {
 		absent.reset()
-		var x *index.Index
-		if x, o.err = q.chooseIndex(ctx, &absent); absent.empty {
-			o.emptyIndexName, o.emptyCollection = q.Plan.IndexName(), q.Plan.Collection()
+		var idx *index.Index
+		if idx, snapshot.err = q.chooseIndex(ctx, &absent); absent.isEmpty {
+			snapshot.emptyIndexName, snapshot.emptyCollection = q.Plan.IndexName(), q.Plan.Collection()
 			return
 		}
-		if o.err == nil {
-			o.reading, o.err = read(x)
+		if snapshot.err == nil {
+			snapshot.snapshot, snapshot.err = read(idx)
 		}
-		if o.err == nil && !absent.stillAbsent() { // This happens at most once for each field.
-			o.reading.Close()
+		if snapshot.err == nil && !absent.stillAbsent() { // This happens at most once for each field.
+			snapshot.snapshot.Close()
 			continue
 		}
-		if _, removed := errors.AsType[*index.RemovedError](o.err); !removed {
+		if _, removed := errors.AsType[*index.RemovedError](snapshot.err); !removed {
 			break
 		}
 		tries++
 	}
-	o.omitsFields = len(absent.paths) > 0
+	snapshot.omitsFields = len(absent.paths) > 0
 }
 
 // chooseIndex returns the index that the query names, or an auto-index that covers the query,
 // creating one if necessary. The query waits for an auto-index until its initial build is complete,
 // because a new index has only a small part of the results. No index is created for an empty
 // collection.
-func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (x *index.Index, err error) {
+func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *index.Index, err error) {
 	set := q.Source.DB.Indexes()
 	if q.Plan.Index() != "" {
 		return set.IndexForQuery(q.Plan.Index())
 	}
 	need := *q.Plan.Requirements()
-	if x = set.Covering(need); x == nil {
-		if err := absent.check(ctx, set, need); err != nil || absent.empty {
+	if idx = set.Covering(need); idx == nil {
+		if err := absent.check(ctx, set, need); err != nil || absent.isEmpty {
 			return nil, err
 		}
-		if x, err = q.findOrCreateIndex(ctx, need, absent); err != nil {
+		if idx, err = q.findOrCreateIndex(ctx, need, absent); err != nil {
 			return nil, err
 		}
 	}
 	// Always wait for a temporary index: it replaces a scan, which would miss no write.
-	if x.Built() && !x.IsTemporary() {
-		return x, nil
+	if idx.Built() && !idx.IsTemporary() {
+		return idx, nil
 	}
-	_, err = Freshness{Wait: true, Timeout: WaitDefault}.waitForIndex(ctx, x)
-	return x, err
+	_, err = Freshness{Wait: true, Timeout: WaitDefault}.waitForIndex(ctx, idx)
+	return idx, err
 }
 
 // findOrCreateIndex finds or creates an index for the fields of need that are not absent.
@@ -96,37 +96,37 @@ func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, 
 		absent.paths = nil
 	}
 	need = need.Without(absent.paths)
-	x, missing := set.Find(need)
-	if x != nil {
-		return x, nil
+	idx, missing := set.Find(need)
+	if idx != nil {
+		return idx, nil
 	}
 	if anyAbsent && (grouped || len(need.Fields) == 0) {
-		if x, err := set.Provisional(need); x != nil || err != nil {
-			return x, err
+		if idx, err := set.Provisional(need); idx != nil || err != nil {
+			return idx, err
 		}
 	}
 	if err := q.executor.createAutoIndex(ctx, q.Source.DB, missing); err != nil {
 		return nil, err
 	}
-	if x, missing = set.Find(need); x == nil {
+	if idx, missing = set.Find(need); idx == nil {
 		return nil, &index.RemovedError{Name: missing.Name}
 	}
-	return x, nil
+	return idx, nil
 }
 
 // createAutoIndex proposes an auto-index to the cluster. When it returns, this node is building the
 // index. If the cluster cannot commit the proposal, the node scans the collection into a temporary
 // index instead, so that a partitioned node can still serve queries.
-func (e *Executor) createAutoIndex(ctx context.Context, db *database.DB, x *index.AutoDefinition) error {
+func (e *Executor) createAutoIndex(ctx context.Context, db *database.DB, def *index.AutoDefinition) error {
 	if c := e.node.Cluster(); len(c.State().Nodes) > 1 && c.Leadership().Leader == "" {
-		return db.Indexes().CreateTemporary(x)
+		return db.Indexes().CreateTemporary(def)
 	}
 	proposeCtx, cancel := context.WithTimeout(ctx, indexProposalTimeout)
 	defer cancel()
-	_, err := e.propose(proposeCtx, state.PutIndexes{Name: db.Name(), Automatic: index.AutoDefinitionsJSON(x)})
+	_, err := e.propose(proposeCtx, state.PutIndexes{Name: db.Name(), Automatic: index.AutoDefinitionsJSON(def)})
 	_, noQuorum := errors.AsType[*cluster.NoMajorityError](err)
 	if noQuorum || err != nil && proposeCtx.Err() != nil && ctx.Err() == nil {
-		return db.Indexes().CreateTemporary(x)
+		return db.Indexes().CreateTemporary(def)
 	}
 	return err
 }

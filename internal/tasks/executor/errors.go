@@ -47,5 +47,5 @@ func (*SharedMemoryLimitError) Kind() fault.Kind { return fault.Unavailable }
 
 func (*SharedMemoryLimitError) Error() string {
 	return fmt.Sprintf("the running operations together need more than %d MiB for document IDs: nothing was changed, retry when other operations have completed",
-		sharedFoundBytesMax>>20)
+		sharedMatchBytesMax>>20)
 }

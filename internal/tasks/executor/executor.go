@@ -39,7 +39,7 @@ type Executor struct {
 	now     func() time.Time
 	queries running.Registry
 
-	foundBytes atomic.Int64 // memory that running Changes use for the IDs of their matches
+	matchBytes atomic.Int64 // memory that running Changes use for the IDs of their matches
 }
 
 // New returns an executor. It starts no goroutines.
@@ -50,7 +50,7 @@ func (e *Executor) Running() *running.Registry { return &e.queries }
 
 // Values returns the compare-exchange values of a database.
 func (e *Executor) Values(db *database.DB) Values {
-	return ValuesOf(e.node.Cluster(), db.Name(), db.GroupID())
+	return NewValues(e.node.Cluster(), db.Name(), db.GroupID())
 }
 
 // propose commits a command through Raft, and returns when it has taken effect on this node.
@@ -65,15 +65,15 @@ func (e *Executor) propose(ctx context.Context, cmd state.Command) (cluster.Resu
 // the server-wide ones, sorted by name. If database is empty, it returns only the server-wide ones.
 func (e *Executor) Code(database string, kind state.CodeKind) ([]state.Code, error) {
 	clusterState := e.node.Cluster().State()
-	var d *state.Database
+	var record *state.Database
 	if database != "" {
 		var ok bool
-		if d, ok = clusterState.Database(database); !ok {
+		if record, ok = clusterState.Database(database); !ok {
 			return nil, &state.DatabaseMissingError{Name: database}
 		}
 	}
 	var byName map[string]state.Code
-	if err := json.Unmarshal(clusterState.Code(d, kind), &byName); err != nil {
+	if err := json.Unmarshal(clusterState.Code(record, kind), &byName); err != nil {
 		return nil, err
 	}
 	list := []state.Code{}

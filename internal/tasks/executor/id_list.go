@@ -14,14 +14,14 @@ type idList struct {
 }
 
 func (l *idList) add(id string, size int) error {
-	if len(l.bytes) > foundBytesMax {
+	if len(l.bytes) > matchBytesMax {
 		return &TooManyMatchesError{Count: l.count}
 	}
 	before := len(l.bytes)
 	l.bytes = binary.AppendUvarint(l.bytes, uint64(size))
 	l.bytes = append(binary.AppendUvarint(l.bytes, uint64(len(id))), id...)
 	l.count++
-	if l.sharedBytes.Add(int64(len(l.bytes)-before)) > sharedFoundBytesMax {
+	if l.sharedBytes.Add(int64(len(l.bytes)-before)) > sharedMatchBytesMax {
 		return &SharedMemoryLimitError{}
 	}
 	return nil

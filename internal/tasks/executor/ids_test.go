@@ -27,10 +27,10 @@ func TestDo_CompletesIDs(t *testing.T) {
 		}
 	}
 	n.must(n.ClusterAccess(n.db).Propose(t.Context(), state.PutClientConfiguration{Name: "db1", Configuration: []byte(`{"IdentityPartsSeparator":"-"}`)}))
-	one := &database.Put{In: docstore.Put{ID: "users|", Data: n.parse(`{}`)}}
-	n.must(n.Do(t.Context(), n.db, one))
-	if one.Out.ID != "users-5" {
-		t.Errorf("ID with another separator = %q, want users-5", one.Out.ID)
+	put := &database.Put{In: docstore.Put{ID: "users|", Data: n.parse(`{}`)}}
+	n.must(n.Do(t.Context(), n.db, put))
+	if put.Out.ID != "users-5" {
+		t.Errorf("ID with another separator = %q, want users-5", put.Out.ID)
 	}
 	missing := &database.Put{In: docstore.Put{ID: "users/2", Expected: docstore.Missing(), Data: n.parse(`{}`)}}
 	if _, conflict := errors.AsType[*docstore.ConflictError](n.Do(t.Context(), n.db, missing)); !conflict {
@@ -39,7 +39,7 @@ func TestDo_CompletesIDs(t *testing.T) {
 }
 
 // Import and export use this interface to read and write the cluster-level state of a database.
-func TestInCluster_ReadsAndProposes(t *testing.T) {
+func TestClusterAccess_ReadsAndProposes(t *testing.T) {
 	n := startNode(t)
 	c := n.ClusterAccess(n.db)
 	n.must(c.Propose(t.Context(), values.SeedIdentity{Name: "db1", Identity: "users|", Value: 7}))

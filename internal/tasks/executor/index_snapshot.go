@@ -12,9 +12,9 @@ import (
 
 // IndexSnapshot is a snapshot of the index that serves a query.
 type IndexSnapshot struct {
-	reading *index.Snapshot
-	fresh   bool  // includes everything that was written before the request
-	err     error // the error, if the index could not be opened
+	snapshot *index.Snapshot
+	fresh    bool  // includes everything that was written before the request
+	err      error // the error, if the index could not be opened
 	// omitsFields is set if the index omits fields that none of its documents has. A newer snapshot
 	// may then not be a valid substitute.
 	omitsFields bool
@@ -26,28 +26,28 @@ type IndexSnapshot struct {
 
 // BorrowIndexSnapshot wraps a snapshot that the caller has opened and remains responsible for
 // closing. The snapshot is treated as up to date.
-func BorrowIndexSnapshot(reading *index.Snapshot) *IndexSnapshot {
-	return &IndexSnapshot{reading: reading, fresh: true}
+func BorrowIndexSnapshot(snapshot *index.Snapshot) *IndexSnapshot {
+	return &IndexSnapshot{snapshot: snapshot, fresh: true}
 }
 
 // openIndex opens the latest snapshot of the index that serves q.
 func (q *Query) openIndex(ctx context.Context) *IndexSnapshot {
-	o := &IndexSnapshot{}
-	q.readIndex(ctx, o, nil, func(x *index.Index) (_ *index.Snapshot, err error) {
-		if o.fresh, err = q.Freshness.waitForIndex(ctx, x); err != nil {
+	opened := &IndexSnapshot{}
+	q.readIndex(ctx, opened, nil, func(idx *index.Index) (_ *index.Snapshot, err error) {
+		if opened.fresh, err = q.Freshness.waitForIndex(ctx, idx); err != nil {
 			return nil, err
 		}
-		return x.OpenSnapshot()
+		return idx.OpenSnapshot()
 	})
-	if o.emptyIndexName != "" {
-		o.fresh = q.Freshness.Wait
+	if opened.emptyIndexName != "" {
+		opened.fresh = q.Freshness.Wait
 	}
-	return o
+	return opened
 }
 
 func (s *IndexSnapshot) close() {
 	if s.err == nil && s.emptyIndexName == "" {
-		s.reading.Close()
+		s.snapshot.Close()
 	}
 }
 
@@ -68,17 +68,17 @@ func (s *IndexSnapshot) view(
 			db.Index = &query.Index{Name: s.emptyIndexName, Reader: new(inverted.Reader), Stale: written && !s.fresh}
 			return fn(tx, db)
 		}
-		stale, err := s.reading.IsStale(tx)
+		stale, err := s.snapshot.IsStale(tx)
 		if err != nil {
 			return err
 		}
 		db.Index = &query.Index{
-			Name: s.reading.Name, Reader: s.reading.Reader, IndexedAt: s.reading.IndexedAt, Etag: s.reading.Etag,
+			Name: s.snapshot.Name, Reader: s.snapshot.Reader, IndexedAt: s.snapshot.IndexedAt, Etag: s.snapshot.Etag,
 			Stale:  stale && !s.fresh, // A caller that waited asked only for the writes before its request.
-			Fields: s.reading.Fields(), OnExtensions: s.reading.OnExtensions(), Temporary: s.reading.IsTemporary(),
+			Fields: s.snapshot.Fields(), OnExtensions: s.snapshot.OnExtensions(), Temporary: s.snapshot.IsTemporary(),
 		}
-		if s.reading.IsMapReduce() {
-			db.Index.Group = s.reading.ResultFinder()
+		if s.snapshot.IsMapReduce() {
+			db.Index.Group = s.snapshot.ResultFinder()
 		}
 		return fn(tx, db)
 	})
@@ -99,37 +99,37 @@ func (s *IndexSnapshotSet) Open(ctx context.Context, q *Query) *IndexSnapshot {
 	if !q.Plan.NeedsIndex() {
 		return nil
 	}
-	o := q.openIndex(ctx)
-	if o.err != nil || o.emptyIndexName != "" {
-		return o
+	opened := q.openIndex(ctx)
+	if opened.err != nil || opened.emptyIndexName != "" {
+		return opened
 	}
-	if o.omitsFields {
-		s.unshared = append(s.unshared, o)
-		return o
+	if opened.omitsFields {
+		s.unshared = append(s.unshared, opened)
+		return opened
 	}
 	if s.newest == nil {
 		s.newest = map[string]*index.Snapshot{}
 	}
-	name := o.reading.Name
+	name := opened.snapshot.Name
 	if previous := s.newest[name]; previous != nil {
 		for _, other := range s.shared {
-			if other.reading == previous {
-				other.reading = o.reading
+			if other.snapshot == previous {
+				other.snapshot = opened.snapshot
 			}
 		}
 		previous.Close()
 	}
-	s.newest[name] = o.reading
-	s.shared = append(s.shared, o)
-	return o
+	s.newest[name] = opened.snapshot
+	s.shared = append(s.shared, opened)
+	return opened
 }
 
 // Close closes all snapshots.
 func (s *IndexSnapshotSet) Close() {
-	for _, reading := range s.newest {
-		reading.Close()
+	for _, snapshot := range s.newest {
+		snapshot.Close()
 	}
-	for _, o := range s.unshared {
-		o.close()
+	for _, opened := range s.unshared {
+		opened.close()
 	}
 }

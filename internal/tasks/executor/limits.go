@@ -25,10 +25,10 @@ const (
 	changeWriters    = 4
 	// matchBytesMax limits the memory for the IDs and sizes of one Change's matches. 128 MiB holds
 	// about five million.
-	foundBytesMax = 128 << 20
+	matchBytesMax = 128 << 20
 	// sharedMatchBytesMax limits that memory for all running Changes together. Up to a thousand may
 	// run at once.
-	sharedFoundBytesMax = 256 << 20
+	sharedMatchBytesMax = 256 << 20
 	// identityAttemptsMax limits how many identity values are tried when the generated IDs already
 	// exist. Each attempt costs a Raft command. With a longer run of such documents, the identity
 	// should be seeded.

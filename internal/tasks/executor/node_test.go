@@ -46,7 +46,7 @@ func startNode(t *testing.T) *node {
 	t.Cleanup(scripts.Close)
 	n.db, err = database.Open(database.Options{
 		Name: "db1", Dir: "db1", FS: disk, NodeTag: "A", DatabaseID: record.ID, Now: time.Now, Rand: random(), Logger: log,
-		Scripts: scripts, Values: executor.ValuesOf(n.cluster, "db1", record.ID),
+		Scripts: scripts, Values: executor.NewValues(n.cluster, "db1", record.ID),
 	})
 	n.must(err)
 	t.Cleanup(func() { n.must(n.db.Close()) })
@@ -102,9 +102,9 @@ func (n *node) putShops() {
 func (n *node) source() executor.Source { return executor.Source{DB: n.db} }
 
 // queryIDs runs a request and returns the IDs of the matching documents.
-func (n *node) queryIDs(in executor.Request) (ids []string) {
+func (n *node) queryIDs(request executor.Request) (ids []string) {
 	n.t.Helper()
-	q, err := n.Query(n.source(), in)
+	q, err := n.Query(n.source(), request)
 	n.must(err)
 	n.must(q.Run(n.t.Context(), func(result *query.Result) error {
 		for row, err := range result.Rows() {

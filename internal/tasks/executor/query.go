@@ -68,23 +68,23 @@ type Query struct {
 }
 
 // Query parses and plans a request. It returns the errors of rql.Parse and query.NewPlanWith.
-func (e *Executor) Query(from Source, req Request) (*Query, error) {
+func (e *Executor) Query(source Source, req Request) (*Query, error) {
 	parsed, err := rql.Parse(req.Text)
 	if err != nil {
 		return nil, err
 	}
-	plan, err := query.NewPlanWith(parsed, req.Parameters, e.planEnv(&from))
+	plan, err := query.NewPlanWith(parsed, req.Parameters, e.planEnv(&source))
 	if err != nil {
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
-	return &Query{Request: req, Plan: plan, Source: from, executor: e}, nil
+	return &Query{Request: req, Plan: plan, Source: source, executor: e}, nil
 }
 
 // planEnv returns the planner's inputs other than the request itself.
-func (e *Executor) planEnv(from *Source) query.PlanEnv {
-	return query.PlanEnv{Now: e.now(), Values: e.Values(from.DB), Sorter: e.sorterLookup(from.DB.Name()), Document: func(id string) (text jsondoc.Doc, found bool, err error) {
-		err = from.view(func(tx *storage.ReadTx) error {
-			doc, ok, err := from.DB.Store().Documents().Get(tx, id)
+func (e *Executor) planEnv(source *Source) query.PlanEnv {
+	return query.PlanEnv{Now: e.now(), Values: e.Values(source.DB), Sorter: e.sorterLookup(source.DB.Name()), Document: func(id string) (text jsondoc.Doc, found bool, err error) {
+		err = source.view(func(tx *storage.ReadTx) error {
+			doc, ok, err := source.DB.Store().Documents().Get(tx, id)
 			text, found = slices.Clone(doc.Data), ok
 			return err
 		})
@@ -119,11 +119,11 @@ func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) 
 	if err != nil || q.Plan.Index() != "" {
 		return result, err
 	}
-	from := schema.Source{Collection: q.Plan.Collection()}
+	source := schema.Source{Collection: q.Plan.Collection()}
 	if q.Source.Past {
-		from.Snapshot = tx
+		source.Snapshot = tx
 	}
-	hints, err := q.Source.DB.Indexes().Presence().Hints(ctx, from, q.Plan, db.Now)
+	hints, err := q.Source.DB.Indexes().Presence().Hints(ctx, source, q.Plan, db.Now)
 	result.AddHints(hints)
 	return result, err
 }
@@ -176,28 +176,28 @@ func (q *Query) View(ctx context.Context, fn func(View) error) (err error) {
 // view calls fn with a snapshot of the documents and, if the plan needs one, a slightly older
 // snapshot of an index.
 func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Database) error) error {
-	from := &q.Source
-	db := q.executor.queryDatabase(from.DB)
+	source := &q.Source
+	db := q.executor.queryDatabase(source.DB)
 	switch {
 	case !q.Plan.NeedsIndex():
-		return from.view(func(tx *storage.ReadTx) error { return fn(tx, db) })
-	case from.Index != nil:
-		return from.Index.view(from.view, db, fn)
-	case from.Past:
-		return from.view(func(tx *storage.ReadTx) error { return q.viewPast(ctx, tx, db, fn) })
+		return source.view(func(tx *storage.ReadTx) error { return fn(tx, db) })
+	case source.Index != nil:
+		return source.Index.view(source.view, db, fn)
+	case source.Past:
+		return source.view(func(tx *storage.ReadTx) error { return q.viewPast(ctx, tx, db, fn) })
 	}
 	snapshot := q.openIndex(ctx)
 	defer snapshot.close()
-	return snapshot.view(from.DB.View, db, fn)
+	return snapshot.view(source.DB.View, db, fn)
 }
 
 // viewPast calls fn with the older snapshot tx, and with the index as it would be if nothing had
 // been written since tx.
 func (q *Query) viewPast(ctx context.Context, tx *storage.ReadTx, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
-	o := &IndexSnapshot{fresh: true}
-	q.readIndex(ctx, o, tx, func(x *index.Index) (*index.Snapshot, error) { return x.OpenSnapshotAt(ctx, tx) })
-	defer o.close()
-	return o.view(func(fn func(*storage.ReadTx) error) error { return fn(tx) }, db, fn)
+	snapshot := &IndexSnapshot{fresh: true}
+	q.readIndex(ctx, snapshot, tx, func(x *index.Index) (*index.Snapshot, error) { return x.OpenSnapshotAt(ctx, tx) })
+	defer snapshot.close()
+	return snapshot.view(func(fn func(*storage.ReadTx) error) error { return fn(tx) }, db, fn)
 }
 
 // Explain returns the name of the index that would serve the query, or "" if one would have to be
@@ -222,7 +222,7 @@ func (q *Query) Explain(ctx context.Context) (indexName string, list []index.Exp
 		if err := absent.check(ctx, indexes, *need); err != nil {
 			return "", nil, err
 		}
-		if absent.empty {
+		if absent.isEmpty {
 			return q.Plan.IndexName(), []index.Explanation{
 				{Index: q.Plan.IndexName(), Reason: "the query needs no index: there are no documents"},
 			}, nil

@@ -18,8 +18,8 @@ import (
 func TestQuery_CreatesAutoIndex(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
-	in := executor.NewRequest("from Shops where City = $city order by Size as long", n.parse(`{"city":"ulm"}`))
-	if ids := n.queryIDs(in); !slices.Equal(ids, []string{"shops/1", "shops/3"}) {
+	request := executor.NewRequest("from Shops where City = $city order by Size as long", n.parse(`{"city":"ulm"}`))
+	if ids := n.queryIDs(request); !slices.Equal(ids, []string{"shops/1", "shops/3"}) {
 		t.Errorf("query results = %v, want exactly the matching shops", ids)
 	}
 	all := n.db.Indexes().All()
@@ -27,8 +27,8 @@ func TestQuery_CreatesAutoIndex(t *testing.T) {
 		t.Fatalf("indexes = %v, want only Auto/Shops/ByCityAndSize", all)
 	}
 	n.put("shops/4", `{"City":"Ulm","Size":1,"@metadata":{"@collection":"Shops"}}`)
-	in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
-	if ids := n.queryIDs(in); !slices.Equal(ids, []string{"shops/4", "shops/1", "shops/3"}) {
+	request.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
+	if ids := n.queryIDs(request); !slices.Equal(ids, []string{"shops/4", "shops/1", "shops/3"}) {
 		t.Errorf("non-stale query after a put = %v, want shops 4, 1 and 3", ids)
 	}
 	if ids := n.queryIDs(executor.NewRequest("from Shops order by id() desc limit 1", nil)); !slices.Equal(ids, []string{"shops/4"}) {
@@ -42,14 +42,14 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
 		n.putShops()
-		in := executor.NewRequest("from Shops where City = 'Ulm'", nil)
+		request := executor.NewRequest("from Shops where City = 'Ulm'", nil)
 		n.partitioned = true
-		if ids := n.queryIDs(in); len(ids) != 2 {
+		if ids := n.queryIDs(request); len(ids) != 2 {
 			t.Errorf("query results = %v, want exactly the matching shops", ids)
 		}
 		n.put("shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
-		in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
-		if ids := n.queryIDs(in); len(ids) != 3 {
+		request.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
+		if ids := n.queryIDs(request); len(ids) != 3 {
 			t.Errorf("query after a put = %v, want 3 results", ids)
 		}
 		n.partitioned = false
@@ -59,7 +59,7 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 		if all := n.db.Indexes().All(); len(all) != 1 || all[0].Name() != "Auto/Shops/ByCityAndSize" {
 			t.Errorf("the indexes are %v, want the one in the database record", all)
 		}
-		if ids := n.queryIDs(in); len(ids) != 3 {
+		if ids := n.queryIDs(request); len(ids) != 3 {
 			t.Errorf("query after the partition healed = %v, want 3 results", ids)
 		}
 	})
@@ -95,18 +95,18 @@ func TestQuery_CanBeKilled(t *testing.T) {
 
 // Queries that read the same document snapshot share the indexes that were opened before it was
 // taken.
-func TestBundle_OpensEachIndexOnce(t *testing.T) {
+func TestIndexSnapshotSet_OpensEachIndexOnce(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
-	var b executor.IndexSnapshotSet
-	defer b.Close()
+	var snapshots executor.IndexSnapshotSet
+	defer snapshots.Close()
 	var queries []*executor.Query
 	for i, text := range []string{"from Shops where Size > 10", "from Shops", "from Shops where Size < 10"} {
-		in := executor.NewRequest(text, nil)
-		in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
-		q, err := n.Query(n.source(), in)
+		request := executor.NewRequest(text, nil)
+		request.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
+		q, err := n.Query(n.source(), request)
 		n.must(err)
-		q.Source.Index = b.Open(t.Context(), q)
+		q.Source.Index = snapshots.Open(t.Context(), q)
 		queries = append(queries, q)
 		n.put(fmt.Sprint("shops/9", i), `{"Size":20,"@metadata":{"@collection":"Shops"}}`)
 	}

@@ -17,15 +17,15 @@ type Values struct {
 }
 
 // NewValues returns the compare-exchange values of the database with the given name and ID.
-func ValuesOf(c *cluster.Cluster, name, id string) Values {
+func NewValues(c *cluster.Cluster, name, id string) Values {
 	return Values{cluster: c, name: name, id: id}
 }
 
 // CompareExchange returns the object stored under key, and whether there is one. Keys are
 // case-insensitive.
 func (v Values) CompareExchange(key string) (object jsondoc.Doc, found bool, err error) {
-	err = v.View(func(x index.CompareExchangeSnapshot) error {
-		object, _, found, err = x.Get(key)
+	err = v.View(func(snapshot index.CompareExchangeSnapshot) error {
+		object, _, found, err = snapshot.Get(key)
 		return err
 	})
 	return object, found, err
@@ -34,8 +34,8 @@ func (v Values) CompareExchange(key string) (object jsondoc.Doc, found bool, err
 // State returns the Raft log index up to which values are applied. It changes whenever a value may
 // have changed.
 func (v Values) State() (logIndex uint64, err error) {
-	err = v.View(func(x index.CompareExchangeSnapshot) error {
-		logIndex, err = x.Index()
+	err = v.View(func(snapshot index.CompareExchangeSnapshot) error {
+		logIndex, err = snapshot.Index()
 		return err
 	})
 	return logIndex, err

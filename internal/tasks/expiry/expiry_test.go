@@ -32,7 +32,7 @@ type node struct {
 	t rapid.TB
 }
 
-func start(t rapid.TB) *node {
+func startNode(t rapid.TB) *node {
 	t.Helper()
 	return &node{databasetest.Open(t, baseTime), t}
 }
@@ -42,15 +42,15 @@ func (n *node) put(id, metadata string) {
 	n.MustPut(id, `{"@metadata":{"@collection":"Users"`+metadata+`}}`)
 }
 
-func (n *node) apply(on docstore.Schedule, itemsMax int64) int64 {
+func (n *node) apply(schedule docstore.Schedule, itemsMax int64) int64 {
 	n.t.Helper()
-	done, err := expiry.Apply(context.Background(), n.DB.DB, on, n.Now(), itemsMax)
+	done, err := expiry.Apply(context.Background(), n.DB.DB, schedule, n.Now(), itemsMax)
 	must(n.t, err)
 	return done
 }
 
 // documentEtags checks the database's consistency, and returns the etag of every document by ID.
-func (n *node) documents() map[string]int64 {
+func (n *node) documentEtags() map[string]int64 {
 	n.t.Helper()
 	all := map[string]int64{}
 	n.MustView(func(tx *storage.ReadTx) error {
@@ -71,11 +71,11 @@ func TestApply_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	type dates struct{ expires, refresh time.Time }
 	rapid.Check(t, func(t *rapid.T) {
-		n := start(t)
+		n := startNode(t)
 		defer n.MustClose()
 		model := map[string]dates{}
 		id := rapid.SampledFrom([]string{"users/1", "Users/2", "users/30", "Ünïcode"})
-		date := func(t *rapid.T, key string) (at time.Time, text string) {
+		drawDate := func(t *rapid.T, key string) (at time.Time, text string) {
 			seconds := rapid.IntRange(-1, 40).Draw(t, key)
 			if seconds < 0 {
 				return at, ""
@@ -86,10 +86,10 @@ func TestApply_MatchesModel(t *testing.T) {
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
-				expires, first := date(t, "@expires")
-				refresh, second := date(t, "@refresh")
+				expires, expiresJSON := drawDate(t, "@expires")
+				refresh, refreshJSON := drawDate(t, "@refresh")
 				id := id.Draw(t, "id")
-				n.put(id, first+second)
+				n.put(id, expiresJSON+refreshJSON)
 				model[id] = dates{expires, refresh}
 			},
 			"extend": func(t *rapid.T) { // a write that leaves the body unchanged
@@ -119,9 +119,9 @@ func TestApply_MatchesModel(t *testing.T) {
 				}
 			},
 			"refresh": func(t *rapid.T) {
-				before := n.documents()
+				before := n.documentEtags()
 				n.apply(docstore.Refresh, 0)
-				after := n.documents()
+				after := n.documentEtags()
 				for id, d := range model {
 					due := !d.refresh.IsZero() && !d.refresh.After(n.Now())
 					if due != (before[id] != after[id]) {
@@ -133,7 +133,7 @@ func TestApply_MatchesModel(t *testing.T) {
 				}
 			},
 			"": func(t *rapid.T) {
-				got := n.documents()
+				got := n.documentEtags()
 				if len(got) != len(model) {
 					t.Fatalf("documents = %v, want %v", got, model)
 				}
@@ -149,7 +149,7 @@ func TestApply_MatchesModel(t *testing.T) {
 
 // Apply splits its work into several transactions, and respects itemsMax.
 func TestApply_UsesBoundedBatches(t *testing.T) {
-	n := start(t)
+	n := startNode(t)
 	defer n.MustClose()
 	const documents = 600
 	for i := range documents {
@@ -170,7 +170,7 @@ func TestApply_UsesBoundedBatches(t *testing.T) {
 
 // Expiration and refresh are ordinary writes.
 func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
-	n := start(t)
+	n := startNode(t)
 	defer n.MustClose()
 	n.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	n.put("users/1", `,"@expires":"2024-05-06T07:00:01Z","@refresh":"2024-05-06T07:00:01Z","own":1`)
@@ -198,14 +198,14 @@ func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
 
 // Malformed dates are rejected in the metadata properties that the server acts on.
 func TestPut_RefusesMalformedDates(t *testing.T) {
-	n := start(t)
+	n := startNode(t)
 	defer n.MustClose()
-	for _, bad := range []string{`"tomorrow"`, `12`, `""`, `{}`, `"2024-13-01T00:00:00Z"`} {
-		data, err := jsondoc.Parse([]byte(`{"@metadata":{"@expires":` + bad + `}}`))
+	for _, malformed := range []string{`"tomorrow"`, `12`, `""`, `{}`, `"2024-13-01T00:00:00Z"`} {
+		data, err := jsondoc.Parse([]byte(`{"@metadata":{"@expires":` + malformed + `}}`))
 		must(t, err)
 		err = n.Do(context.Background(), &database.Put{In: docstore.Put{ID: "a", Data: data}})
 		if _, ok := err.(*docstore.InvalidDocumentError); !ok { //nolint:errorlint // the error is never wrapped
-			t.Errorf("Put with @expires %s = %v, want an InvalidDocumentError", bad, err)
+			t.Errorf("Put with @expires %s = %v, want an InvalidDocumentError", malformed, err)
 		}
 	}
 	n.put("a", `,"@expires":null`)

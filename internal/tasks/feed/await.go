@@ -43,7 +43,7 @@ func (c *Cursor) Await(ctx context.Context) error {
 		c.promoteCuts(replicated)
 		if len(c.pendingCuts) == 0 {
 			changed = nil
-			if (len(c.beyond) > 0 || c.parts.isBehind()) && !c.rescanned && relayTimer == nil {
+			if (len(c.listed) > 0 || c.extensions.isBehind()) && !c.rescanned && relayTimer == nil {
 				relayTimer = time.After(relayDelay)
 			}
 		}
@@ -78,10 +78,10 @@ func (c *Cursor) Await(ctx context.Context) error {
 // hasMore reports whether Read would visit any row.
 func (c *Cursor) hasMore() (more bool, err error) {
 	c.mu.Lock()
-	at, isRewound := c.readPos, c.readPos < c.readUpTo
+	readPos, isRewound := c.readPos, c.readPos < c.readUpTo
 	c.mu.Unlock()
 	err = c.db.View(func(tx *storage.ReadTx) (err error) {
-		more, err = c.source.hasAfter(tx, c.db.Store(), at)
+		more, err = c.source.hasRowsAfter(tx, c.db.Store(), readPos)
 		return err
 	})
 	return more || isRewound, err
@@ -94,10 +94,10 @@ func (c *Cursor) hasMore() (more bool, err error) {
 // The wait is best effort, because no row is missed without it. AwaitReplication returns at once if
 // no other replica is live, and waits only once for a replica that is connected but unresponsive.
 // The only error is ctx.Err().
-func (c *Cursor) AwaitReplication(ctx context.Context) error { return c.AwaitReplicationOf(ctx, 0) }
+func (c *Cursor) AwaitReplication(ctx context.Context) error { return c.AwaitReplicationUpTo(ctx, 0) }
 
 // AwaitReplicationUpTo is like AwaitReplication, but also waits for the open rows up to etag.
-func (c *Cursor) AwaitReplicationOf(ctx context.Context, etag int64) error {
+func (c *Cursor) AwaitReplicationUpTo(ctx context.Context, etag int64) error {
 	c.mu.Lock()
 	last := max(c.lastClosed, etag)
 	c.mu.Unlock()

@@ -24,7 +24,7 @@ import (
 // catchUp waits for the replica to receive everything in p.listedBound. If the wait times out, it
 // removes from p the versions that the replica lacks.
 func (p *position) catchUp(db *database.DB) error {
-	known, isBehind, err := p.awaitReach(context.Background(), db, catchUpIdleTimeout, catchUpWaitMax)
+	known, isBehind, err := p.awaitListed(context.Background(), db, catchUpIdleTimeout, catchUpWaitMax)
 	if isBehind {
 		p.retract(known, db.ID())
 	}
@@ -38,17 +38,17 @@ func AwaitHandled(ctx context.Context, db *database.DB, source Source, text stri
 	p, err := decode(text)
 	// takeOverExtensions also lowers the cuts to the versions that the replica has, so wait for the
 	// versions in the cuts too.
-	if err == nil && source.hasParts() {
+	if err == nil && source.hasExtensions() {
 		err = db.View(func(tx *storage.ReadTx) error {
-			writers, err := writersIn(tx, db.Store())
+			writers, err := trackedWriters(tx, db.Store())
 			for _, c := range p.cuts {
-				p.reach = changevector.Merge(p.reach, restrictTo(c.done, writers))
+				p.listedBound = changevector.Merge(p.listedBound, restrictToReplicas(c.bound, writers))
 			}
 			return err
 		})
 	}
 	if err == nil {
-		_, _, err = p.awaitReach(ctx, db, handledIdleTimeout, handledWaitMax)
+		_, _, err = p.awaitListed(ctx, db, handledIdleTimeout, handledWaitMax)
 	}
 	return err
 }
@@ -56,19 +56,19 @@ func AwaitHandled(ctx context.Context, db *database.DB, source Source, text stri
 // awaitListed waits until the replica has everything in p.listedBound. It gives up after
 // idleTimeout without progress, or after timeout in total, and then returns isBehind and the
 // replica's known vector.
-func (p *position) awaitReach(
+func (p *position) awaitListed(
 	ctx context.Context, db *database.DB, idleTimeout, timeout time.Duration,
 ) (known vector, isBehind bool, err error) {
 	start := time.Now()
 	lastProgress, progress := start, int64(-1)
-	for len(p.reach) > 0 && !mutation.Is(mutation.TrustBehind) && ctx.Err() == nil {
+	for len(p.listedBound) > 0 && !mutation.Is(mutation.SkipNewerVersion) && ctx.Err() == nil {
 		var received int64
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
-			if known, err = knownIn(tx, db.Store()); err == nil {
+			if known, err = knownVector(tx, db.Store()); err == nil {
 				received, err = p.catchUpProgress(tx, db.Store(), known)
 			}
 			return err
-		}); err != nil || docstore.Contains(known, p.reach) {
+		}); err != nil || docstore.Contains(known, p.listedBound) {
 			return nil, false, err
 		}
 		if received != progress {
@@ -85,13 +85,13 @@ func (p *position) awaitReach(
 
 // catchUpProgress returns a number that increases while the missing writes are arriving.
 func (p *position) catchUpProgress(tx storage.Tx, store *bundle.Store, known vector) (sum int64, err error) {
-	for _, e := range p.reach {
-		if has := known.Etag(e.Tag, e.DatabaseID); !known.Includes(e) {
-			at, err := store.PositionOf(tx, e.DatabaseID)
+	for _, e := range p.listedBound {
+		if knownEtag := known.Etag(e.Tag, e.DatabaseID); !known.Includes(e) {
+			received, err := store.ReplicaPosition(tx, e.DatabaseID)
 			if err != nil {
 				return 0, err
 			}
-			sum += has + at.Own
+			sum += knownEtag + received.Own
 		}
 	}
 	return sum, nil
@@ -100,20 +100,20 @@ func (p *position) catchUpProgress(tx storage.Tx, store *bundle.Store, known vec
 // retract removes from p the listed versions that this replica lacks, and the closed etags of other
 // replicas, so that the affected versions are delivered again. The cuts remain valid.
 func (p *position) retract(known vector, replica string) {
-	p.beyond = slices.DeleteFunc(p.beyond, func(v vector) bool { return !docstore.Contains(known, restrictTo(v, p.reach)) })
-	p.read = slices.DeleteFunc(p.read, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, replica) })
-	p.reach = withoutZeros(changevector.Intersect(p.reach, known))
+	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.Contains(known, restrictToReplicas(v, p.listedBound)) })
+	p.closedEtags = slices.DeleteFunc(p.closedEtags, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, replica) })
+	p.listedBound = withoutZeros(changevector.Intersect(p.listedBound, known))
 }
 
 // restrictToReplicas returns the entries of v for the replicas that have a nonzero entry in
 // replicas.
-func restrictTo(v, replicas vector) vector {
+func restrictToReplicas(v, replicas vector) vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return replicas.Etag(e.Tag, e.DatabaseID) == 0 })
 }
 
 // trackedWriters returns a vector with an entry for each writer whose progress all replicas track.
 // Other entries, such as the entries of imported versions, are never waited for.
-func writersIn(tx storage.Tx, store *bundle.Store) (vector, error) {
+func trackedWriters(tx storage.Tx, store *bundle.Store) (vector, error) {
 	known, err := store.KnownVector(tx)
 	if err != nil {
 		return nil, err
@@ -125,24 +125,24 @@ func writersIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 
 // isFinal reports whether a step remains handled no matter which replica takes over, so that a
 // bookmark may advance past it. closedEtag is this replica's etag in p.closedEtags.
-func (p *position) isFinal(s Source, step *step, vectorParser *parser, read int64) (bool, error) {
+func (p *position) isFinal(s Source, step *step, vectorParser *parser, closedEtag int64) (bool, error) {
 	v, pending, err := p.isPending(s, step, vectorParser)
-	if err != nil || pending && step.etag > read {
+	if err != nil || pending && step.etag > closedEtag {
 		return false, err
 	}
-	return v.vector == nil || v.local || covered(p.cuts, v) || !docstore.Contains(p.reach, v.vector), nil
+	return v.vector == nil || v.local || isCovered(p.cuts, v) || !docstore.Contains(p.listedBound, v.vector), nil
 }
 
 // mergeInPlace returns the merge of merged and v. It updates merged in place if merged already has
 // an entry for every replica in v, and adds no entries beyond replicasMax.
-func mergeInto(top, v vector) vector {
+func mergeInPlace(merged, v vector) vector {
 	for _, e := range v {
-		i := slices.IndexFunc(top, func(t changevector.Entry) bool { return sameReplica(t, e) })
+		i := slices.IndexFunc(merged, func(t changevector.Entry) bool { return sameReplica(t, e) })
 		if i >= 0 {
-			top[i].Etag = max(top[i].Etag, e.Etag)
-		} else if len(top) < replicasMax {
-			top = top.With(e.Tag, e.Etag, e.DatabaseID)
+			merged[i].Etag = max(merged[i].Etag, e.Etag)
+		} else if len(merged) < replicasMax {
+			merged = merged.With(e.Tag, e.Etag, e.DatabaseID)
 		}
 	}
-	return top
+	return merged
 }

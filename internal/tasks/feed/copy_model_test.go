@@ -23,7 +23,7 @@ import (
 // A consumer mirrors two collections with their counters and time series, as an ETL task does, and
 // commits the position with each batch. Ownership moves between replicas that lag and get lost. In
 // the end the mirror must equal the database.
-func TestModel_Copy(t *testing.T) {
+func TestModel_MirrorEqualsDatabase(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := *seedsFlag / 3
 	if testing.Short() {
@@ -42,26 +42,26 @@ type mirroredDoc map[string]string
 
 type copyModel struct {
 	*model
-	copy map[string]mirroredDoc
+	mirror map[string]mirroredDoc
 }
 
 func newCopyModel(t *testing.T, seed uint64) *copyModel {
 	t.Helper()
 	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 1)), docs: []int{2, 8}[seed%2]}
 	m.source = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true, TimeSeries: true, PositionBytes: []int{0, 0, 1}[seed%3]}
-	m.cursor = m.replicas[0].cursor(m.source, "")
+	m.cursor = m.replicas[0].openCursor(m.source, "")
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(strings.Join(m.trace, "\n"))
 		}
 	})
-	return &copyModel{model: m, copy: map[string]mirroredDoc{}}
+	return &copyModel{model: m, mirror: map[string]mirroredDoc{}}
 }
 
 func (m *copyModel) run() {
 	actions := []func(){
 		m.put, m.put, m.delete, m.changeCounter, m.changeCounter, m.changeCounter, m.changeSeries, m.changeSeries,
-		m.changeSeries, m.deliver, m.deliver, m.deliver, m.follow, m.move,
+		m.changeSeries, m.deliver, m.deliver, m.deliver, m.follow, m.moveOwnership,
 	}
 	if m.rand.IntN(3) == 0 {
 		actions = append(actions, m.keepConflicts)
@@ -71,7 +71,7 @@ func (m *copyModel) run() {
 		actions[m.rand.IntN(len(actions))]()
 	}
 	m.converge()
-	m.deliverSome(all)
+	m.deliverSome(noLimit)
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		for i := range m.docs {
 			id := fmt.Sprint("docs/", i)
@@ -86,17 +86,17 @@ func (m *copyModel) run() {
 			} else {
 				must(m.t, err)
 			}
-			if !maps.Equal(m.copy[id], want) && !m.wasNeverHere(tx, id) {
-				m.t.Errorf("the copy of %s is %v, want %v", id, m.copy[id], want)
+			if !maps.Equal(m.mirror[id], want) && !m.wasNeverInSource(tx, id) {
+				m.t.Errorf("the copy of %s is %v, want %v", id, m.mirror[id], want)
 			}
 		}
 	})
 	m.sync()
 	m.saved = m.cursor.position()
 	for _, r := range m.replicas {
-		for _, row := range r.cursor(m.source, m.saved).read(all) {
-			if row.Part != nil && !m.degraded && docstore.Contains(r.known(), m.cursor.r.known()) {
-				m.t.Errorf("at the end, replica %s delivers %s %+v again, want no repeats", r.tag, row.ID, row.Part)
+		for _, row := range r.openCursor(m.source, m.saved).read(noLimit) {
+			if row.ExtensionChange != nil && !m.degraded && docstore.Contains(r.knownVector(), m.cursor.r.knownVector()) {
+				m.t.Errorf("at the end, replica %s delivers %s %+v again, want no repeats", r.tag, row.ID, row.ExtensionChange)
 			}
 		}
 	}
@@ -104,19 +104,19 @@ func (m *copyModel) run() {
 
 // wasNeverInSource reports whether the owner has only ever stored the document in a collection
 // outside the source. Only replicas that stored it in a source collection know that it was there.
-func (m *copyModel) wasNeverHere(tx storage.Tx, id string) bool {
-	_, isOfSource, err := m.cursor.Get(tx, id, 0)
+func (m *copyModel) wasNeverInSource(tx storage.Tx, id string) bool {
+	_, inSource, err := m.cursor.Get(tx, id, 0)
 	must(m.t, err)
-	step, _, err := m.cursor.r.Store().ChangeFeed().StepOf(tx, "", id)
+	step, _, err := m.cursor.r.Store().ChangeFeed().DocumentStep(tx, "", id)
 	must(m.t, err)
-	return !isOfSource && step.IsIn("third")
+	return !inSource && step.InCollection("third")
 }
 
 // put writes a document, and occasionally moves it to another collection.
 func (m *copyModel) put() {
 	r, id, collection := m.anyReplica(), m.anyID(), []string{"Items", "Items", "Others", "Third"}[m.rand.IntN(4)]
 	put := func() error {
-		return r.Do(m.t.Context(), &database.Put{In: docstore.Put{ID: id, Data: body(collection, len(m.trace))}})
+		return r.Do(m.t.Context(), &database.Put{In: docstore.Put{ID: id, Data: newDocument(collection, len(m.trace))}})
 	}
 	m.elapsed.Add(1000)
 	err := put()
@@ -147,27 +147,27 @@ func (m *copyModel) changeSeries() {
 	m.logf("%s changes %+v: %v", r.tag, change, r.Do(m.t.Context(), &database.ChangeSeries{In: change}))
 }
 
-func (m *copyModel) move() {
+func (m *copyModel) moveOwnership() {
 	if old := m.cursor.r; !m.degraded && m.rand.IntN(8) == 0 {
 		m.sync() // otherwise the mirror would contain lost writes
 		m.degraded = true
 		i := slices.Index(m.replicas, old)
 		m.replicas[i] = m.newReplica(old.tag, memfs.New())
-		m.replicas[(i+1)%3].send(m.replicas[i], all, true)
+		m.replicas[(i+1)%3].send(m.replicas[i], noLimit, true)
 		m.logf("%s is lost", old.tag)
 	}
-	m.cursor = m.anyReplica().cursor(m.source, m.saved)
+	m.cursor = m.anyReplica().openCursor(m.source, m.saved)
 	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
 }
 
-func (m *copyModel) deliver() { m.deliverSome([]int{1, 3, all, all}[m.rand.IntN(4)]) }
+func (m *copyModel) deliver() { m.deliverSome([]int{1, 3, noLimit, noLimit}[m.rand.IntN(4)]) }
 
 func (m *copyModel) deliverSome(limit int) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		for row, err := range m.cursor.Read(tx) {
 			must(m.t, err)
 			m.apply(tx, row)
-			m.logf("consumer applies %d %v %+v: %v", row.Etag, versionOfRow(*row), row.Part, m.copy[row.ID])
+			m.logf("consumer applies %d %v %+v: %v", row.Etag, rowVersion(*row), row.ExtensionChange, m.mirror[row.ID])
 			if m.cursor.Done(row.Etag); limit == 1 {
 				break
 			}
@@ -179,45 +179,45 @@ func (m *copyModel) deliverSome(limit int) {
 
 // apply updates the mirror with a row, as an ETL task and its destination would.
 func (m *copyModel) apply(tx storage.Tx, row *feed.Row) {
-	doc, part := m.copy[row.ID], row.Part
+	doc, extension := m.mirror[row.ID], row.ExtensionChange
 	switch {
 	case row.Deleted:
-		delete(m.copy, row.ID)
+		delete(m.mirror, row.ID)
 		return
-	case part == nil || part.BeforeDocument:
+	case extension == nil || extension.BeforeDocument:
 		if doc == nil || !strings.Contains(doc["body"], row.Collection) {
 			doc = mirroredDoc{}
 		}
-		m.copy[row.ID], doc["body"] = doc, string(row.Data.Text())
+		m.mirror[row.ID], doc["body"] = doc, string(row.Data.Text())
 	case doc == nil:
 		return
 	}
 	isEntry := func(name, _ string) bool { return name[0] == 's' }
-	if part == nil {
+	if extension == nil {
 		if maps.DeleteFunc(doc, func(name, _ string) bool { return name[0] == 'c' }); row.Extensions.TimeSeries == nil {
 			maps.DeleteFunc(doc, isEntry)
 		}
 		m.setCounters(tx, row.ID, doc)
 	}
-	if (part == nil || part.Series != "") && !slices.ContainsFunc(slices.Collect(maps.Keys(doc)), func(name string) bool { return isEntry(name, "") }) {
+	if (extension == nil || extension.Series != "") && !slices.ContainsFunc(slices.Collect(maps.Keys(doc)), func(name string) bool { return isEntry(name, "") }) {
 		missed, err := m.cursor.r.Store().SeriesWrittenBefore(tx, row.ID, "s", row.Etag)
 		if must(m.t, err); missed {
 			m.setEntries(tx, row.ID, doc, timeseries.InstantMin, timeseries.InstantMax)
 		}
 	}
-	if part == nil {
+	if extension == nil {
 		return
 	}
-	for _, c := range part.Counters {
+	for _, c := range extension.Counters {
 		if doc[c.Name] = fmt.Sprint(c.Total); !c.Parts.Live() {
 			delete(doc, c.Name)
 		}
 	}
-	if part.Series != "" {
-		for at := max(part.From, 0); part.Cleared && at <= min(part.To, 6<<34); at = (at>>34 + 1) << 34 {
+	if extension.Series != "" {
+		for at := max(extension.From, 0); extension.Cleared && at <= min(extension.To, 6<<34); at = (at>>34 + 1) << 34 {
 			delete(doc, fmt.Sprint("s", int64(at)))
 		}
-		m.setEntries(tx, row.ID, doc, part.From, part.To)
+		m.setEntries(tx, row.ID, doc, extension.From, extension.To)
 	}
 }
 

@@ -26,9 +26,9 @@ type Cursor struct {
 	initial  position // the position passed to Open; rows are compared with it, never with later progress
 	parser   parser   // used only by Read
 
-	scanMu sync.Mutex // guards lookahead
-	ahead  lookahead
-	scanWG sync.WaitGroup
+	scanMu    sync.Mutex // guards lookahead
+	lookahead lookahead
+	scanWG    sync.WaitGroup
 
 	mu          sync.Mutex // guards the fields below
 	readUpTo    int64      // rows up to this etag were yielded or skipped
@@ -37,10 +37,10 @@ type Cursor struct {
 	caughtUp    bool
 	limiter     limiter
 	rows        []trackedRow // sorted by etag
-	closed      int          // number of closed entries in rows
+	closedCount int          // number of closed entries in rows
 	lastClosed  int64        // highest etag of a closed row
 	vectorArena vector       // backing memory for the vectors in rows
-	parts       partProgress
+	extensions  extensionProgress
 	progress
 }
 
@@ -78,12 +78,12 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 	c := &Cursor{db: db, source: source, replicas: replicas}
 	var writers vector
 	if err := db.View(func(tx *storage.ReadTx) error {
-		if err := p.takeOverParts(tx, db.Store(), source); err != nil {
+		if err := p.takeOverExtensions(tx, db.Store(), source); err != nil {
 			return err
 		}
-		bookmark, read, err := p.resume(tx, db.Store(), source)
-		if c.readUpTo = max(bookmark, read); err == nil {
-			writers, err = writersIn(tx, db.Store())
+		bookmark, closedEtag, err := p.resume(tx, db.Store(), source)
+		if c.readUpTo = max(bookmark, closedEtag); err == nil {
+			writers, err = trackedWriters(tx, db.Store())
 		}
 		return err
 	}); err != nil {
@@ -97,16 +97,16 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 	}
 	c.initial, c.readPos = p, c.readUpTo
 	c.progress = progress{
-		cuts: slices.Clone(p.cuts), inherited: len(p.cuts), unlisted: slices.Clone(p.reach),
-		writers: changevector.Merge(writers, p.reach), needsScan: true, live: true, wake: make(chan struct{}, 1),
+		cuts: slices.Clone(p.cuts), inheritedCuts: len(p.cuts), unlisted: slices.Clone(p.listedBound),
+		writers: changevector.Merge(writers, p.listedBound), needsScan: true, live: true, wake: make(chan struct{}, 1),
 	}
-	c.parts.handled = p.parts
+	c.extensions.handled = p.extensions
 	for _, cut := range p.cuts {
-		c.limiter.top = changevector.Merge(c.limiter.top, cut.done)
+		c.limiter.merged = changevector.Merge(c.limiter.merged, cut.bound)
 	}
 	now := time.Now()
-	for _, v := range p.beyond {
-		c.beyond = append(c.beyond, handledVersion{version: version{vector: v}, at: now})
+	for _, v := range p.listed {
+		c.listed = append(c.listed, handledVersion{version: version{vector: v}, listedAt: now})
 	}
 	return c, nil
 }
@@ -164,7 +164,7 @@ func (c *Cursor) read(tx storage.Tx, yield func(*Row, error) bool) error {
 		}
 	}
 	c.advance(last, rewinds, true)
-	return c.checkpointParts(tx, last)
+	return c.checkpointExtensions(tx, last)
 }
 
 // openRow advances to a row that the initial position does not cover, and reports whether Read
@@ -177,11 +177,11 @@ func (c *Cursor) openRow(etag int64, v version, rewinds int) bool {
 	}
 	c.dropUnseen(etag - 1)
 	if c.readPos = etag; etag <= c.readUpTo {
-		i, ok := c.find(etag)
+		i, ok := c.findRow(etag)
 		return ok && c.rows[i].state == rowOpen
 	}
-	if v.part {
-		c.parts.reach, v.vector = mergeInto(c.parts.reach, v.vector), nil
+	if v.isExtension {
+		c.extensions.yieldedBound, v.vector = mergeInPlace(c.extensions.yieldedBound, v.vector), nil
 	}
 	if len(v.vector) > cap(c.vectorArena)-len(c.vectorArena) {
 		c.vectorArena = make(vector, 0, max(len(v.vector), min(2*cap(c.vectorArena), 256)))
@@ -209,16 +209,16 @@ func (c *Cursor) advance(etag int64, rewinds int, isEnd bool) {
 
 // dropUnseen drops the open rows up to the given etag that a Read after Rewind did not encounter
 // again, which means that their documents have changed.
-func (c *Cursor) dropUnseen(upto int64) {
+func (c *Cursor) dropUnseen(upTo int64) {
 	if c.readPos >= c.readUpTo {
 		return
 	}
-	for i, _ := c.find(c.readPos + 1); i < len(c.rows) && c.rows[i].etag <= upto; i++ {
+	for i, _ := c.findRow(c.readPos + 1); i < len(c.rows) && c.rows[i].etag <= upTo; i++ {
 		c.closeRow(i, rowDropped)
 	}
 }
 
-func (c *Cursor) find(etag int64) (int, bool) {
+func (c *Cursor) findRow(etag int64) (int, bool) {
 	return slices.BinarySearchFunc(c.rows, etag, func(r trackedRow, etag int64) int { return cmp.Compare(r.etag, etag) })
 }
 
@@ -234,13 +234,13 @@ func (c *Cursor) CaughtUp() bool {
 func (c *Cursor) Rewind() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.readPos, c.caughtUp = c.front(), false
+	c.readPos, c.caughtUp = c.closedUpTo(), false
 	c.rewinds++
 	c.notify()
 }
 
 // closedUpTo returns the highest etag up to which no row is open.
-func (c *Cursor) front() int64 {
+func (c *Cursor) closedUpTo() int64 {
 	for i := range c.rows {
 		if c.rows[i].state == rowOpen {
 			return c.rows[i].etag - 1
@@ -266,51 +266,51 @@ func (c *Cursor) closeRows(etags []int64, state rowState) {
 	for _, etag := range etags {
 		ok := true
 		if i++; i < 0 || i >= len(c.rows) || c.rows[i].etag != etag {
-			i, ok = c.find(etag)
+			i, ok = c.findRow(etag)
 		}
 		if ok {
 			c.closeRow(i, state)
 		}
 	}
-	if c.closed > scanRowsMax && 2*c.closed > len(c.rows) {
-		c.sweep()
+	if c.closedCount > scanRowsMax && 2*c.closedCount > len(c.rows) {
+		c.removeClosedRows()
 	}
 }
 
 func (c *Cursor) closeRow(i int, state rowState) {
 	if c.rows[i].state == rowOpen {
 		c.rows[i].state, c.needsScan, c.rescanned = state, true, false
-		c.closed, c.lastClosed = c.closed+1, max(c.lastClosed, c.rows[i].etag)
-		if c.rows[i].part && state == rowDropped {
-			c.parts.checkpoints = nil // the superseding write is in a later snapshot
+		c.closedCount, c.lastClosed = c.closedCount+1, max(c.lastClosed, c.rows[i].etag)
+		if c.rows[i].isExtension && state == rowDropped {
+			c.extensions.checkpoints = nil // the superseding write is in a later snapshot
 		}
 	}
 }
 
 // removeClosedRows removes all closed rows from c.rows, and moves the done rows to c.listed as long
 // as they fit.
-func (c *Cursor) sweep() {
-	if c.closed == 0 {
+func (c *Cursor) removeClosedRows() {
+	if c.closedCount == 0 {
 		return
 	}
-	limit, now := beyondMax, time.Now()
+	limit, now := listedMax, time.Now()
 	if !c.live {
-		limit = beyondAloneMax
+		limit = listedAloneMax
 	}
 	kept := c.rows[:0]
 	for i := range c.rows {
 		switch r := &c.rows[i]; {
 		case r.state == rowOpen:
 			kept = append(kept, *r)
-		case r.state == rowDropped && !mutation.Is(mutation.TrustDropped), len(r.vector) == 0:
-		case len(c.beyond) < limit:
-			c.beyond = append(c.beyond, handledVersion{version: r.version, etag: r.etag, at: now})
+		case r.state == rowDropped && !mutation.Is(mutation.MarkUndeliveredHandled), len(r.vector) == 0:
+		case len(c.listed) < limit:
+			c.listed = append(c.listed, handledVersion{version: r.version, etag: r.etag, listedAt: now})
 		default:
-			c.unlisted = mergeInto(c.unlisted, r.vector)
+			c.unlisted = mergeInPlace(c.unlisted, r.vector)
 		}
 	}
 	clear(c.rows[len(kept):])
-	if c.rows, c.closed = kept, 0; len(kept) == 0 && c.caughtUp {
+	if c.rows, c.closedCount = kept, 0; len(kept) == 0 && c.caughtUp {
 		c.rows = nil // release the memory of an idle cursor
 	}
 }
@@ -336,7 +336,7 @@ func (c *Cursor) get(tx storage.Tx, id string, etag int64, changeVector string) 
 		previous = new(docstore.Document)
 		found, ok, err = c.source.revisionStep(tx, store, id, etag, changeVector)
 	} else {
-		found, ok, err = c.source.stepOf(tx, store, id)
+		found, ok, err = c.source.latestStep(tx, store, id)
 	}
 	if err != nil || !ok || !c.source.includes(&found) {
 		return row, false, err

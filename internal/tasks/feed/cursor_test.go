@@ -17,11 +17,11 @@ import (
 )
 
 var (
-	items       = feed.Source{Collection: "Items"}
-	withDeletes = feed.Source{Collection: "Items", Deletes: true}
+	itemsSource      = feed.Source{Collection: "Items"}
+	itemsWithDeletes = feed.Source{Collection: "Items", Deletes: true}
 )
 
-func TestCursor_Sources(t *testing.T) {
+func TestCursor_YieldsRowsOfItsSource(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "kept", "deleted", "moved", "back")
 	a.put("Others", "other")
@@ -33,21 +33,21 @@ func TestCursor_Sources(t *testing.T) {
 	a.put("Others", "moved", "back")
 	a.delete("back")
 	a.put("Items", "back")
-	a.cursor(feed.Source{Collection: "ITEMS"}, "").want("kept", "back")
-	a.cursor(withDeletes, "").want("kept", "-deleted", "-moved", "back")
-	a.cursor(feed.Source{}, "").want("kept", "other", "moved", "back")
-	a.cursor(feed.Source{Deletes: true}, "").want("kept", "other", "-deleted", "moved", "back")
-	a.cursor(feed.Source{Collection: docstore.FailedDeliveriesCollection}, "").want("failed")
+	a.openCursor(feed.Source{Collection: "ITEMS"}, "").wantIDs("kept", "back")
+	a.openCursor(itemsWithDeletes, "").wantIDs("kept", "-deleted", "-moved", "back")
+	a.openCursor(feed.Source{}, "").wantIDs("kept", "other", "moved", "back")
+	a.openCursor(feed.Source{Deletes: true}, "").wantIDs("kept", "other", "-deleted", "moved", "back")
+	a.openCursor(feed.Source{Collection: docstore.FailedDeliveriesCollection}, "").wantIDs("failed")
 }
 
-func TestCursor_Revisions(t *testing.T) {
+func TestCursor_YieldsRevisionsWithPredecessors(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	a.put("Items", "a", "b", "a")
 	a.delete("a")
 	a.put("Items", "a")
-	c := a.cursor(feed.Source{Collection: "Items", Revisions: true}, "")
-	rows := c.read(all)
+	c := a.openCursor(feed.Source{Collection: "Items", Revisions: true}, "")
+	rows := c.read(noLimit)
 	var got []string
 	for _, row := range rows {
 		previous := slices.IndexFunc(rows, func(r feed.Row) bool { return row.Previous != nil && r.ChangeVector == row.Previous.ChangeVector })
@@ -64,25 +64,25 @@ func TestCursor_Revisions(t *testing.T) {
 	})
 }
 
-func TestCursor_Rewind(t *testing.T) {
+func TestCursor_RewindYieldsOpenRowsAgain(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "a", "b", "c", "d")
-	c := a.cursor(items, "")
+	c := a.openCursor(itemsSource, "")
 	c.Done(c.read(3)[1].Etag)
 	a.put("Items", "a")
 	c.Rewind()
-	c.want("c", "d", "a")
-	a.cursor(items, c.position()).want()
+	c.wantIDs("c", "d", "a")
+	a.openCursor(itemsSource, c.position()).wantIDs()
 }
 
-func TestStart(t *testing.T) {
+func TestStart_ResolvesStartingPoints(t *testing.T) {
 	g := newGroup(t, 2)
 	a, b := g.replicas[0], g.replicas[1]
 	a.put("Items", "1")
 	b.put("Items", "2")
 	g.sync()
-	c := a.cursor(items, "")
-	c.want("1", "2")
+	c := a.openCursor(itemsSource, "")
+	c.wantIDs("1", "2")
 	g.sync()
 	g.elapsed.Add(int64(time.Hour))
 	afterTwo := feed.ChangeVector(c.position())
@@ -102,7 +102,7 @@ func TestStart(t *testing.T) {
 	g.sync()
 	for from, want := range wants {
 		for _, r := range g.replicas {
-			if got := r.cursor(items, starts[from]).consume(all); strings.Join(slices.Sorted(slices.Values(got)), " ") != want {
+			if got := r.openCursor(itemsSource, starts[from]).consume(noLimit); strings.Join(slices.Sorted(slices.Values(got)), " ") != want {
 				t.Errorf("from %q, %s yields %q, want %s", from, r.tag, got, want)
 			}
 		}
@@ -121,13 +121,13 @@ func TestPosition_SafeIfOwnerIsLost(t *testing.T) {
 	a.put("Items", "changed", "other")
 	g.sync()
 	a.put("Items", "changed")
-	c := a.cursor(items, "")
+	c := a.openCursor(itemsSource, "")
 	c.consume(1)
-	b.cursor(items, c.position()).want("changed")
+	b.openCursor(itemsSource, c.position()).wantIDs("changed")
 	g.sync()
-	b.cursor(items, c.position()).want("changed")
-	c.want("changed")
-	b.cursor(items, c.position()).want()
+	b.openCursor(itemsSource, c.position()).wantIDs("changed")
+	c.wantIDs("changed")
+	b.openCursor(itemsSource, c.position()).wantIDs()
 }
 
 // A new owner that lacks a handled version delivers the older version that it has. The newer one
@@ -139,12 +139,12 @@ func TestPosition_LaggingOwnerRedelivers(t *testing.T) {
 		a.put("Items", "changed")
 		g.sync()
 		a.put("Items", "changed")
-		first := a.cursor(items, "")
-		first.want("changed")
-		must(t, feed.FollowOnce(t.Context(), a.DB, feed.Task{Source: items, Position: first.position()}))
-		second := b.cursor(items, first.position())
-		second.want("changed")
-		a.cursor(items, second.position()).want("changed")
+		first := a.openCursor(itemsSource, "")
+		first.wantIDs("changed")
+		must(t, feed.FollowOnce(t.Context(), a.DB, feed.Task{Source: itemsSource, Position: first.position()}))
+		second := b.openCursor(itemsSource, first.position())
+		second.wantIDs("changed")
+		a.openCursor(itemsSource, second.position()).wantIDs("changed")
 	})
 }
 
@@ -154,51 +154,51 @@ func TestPosition_DeliversResolvedConflict(t *testing.T) {
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
 	a.put("Items", "torn")
 	b.put("Items", "torn", "other")
-	a.send(c, all, false)
-	first := a.cursor(items, "")
-	first.want("torn")
+	a.send(c, noLimit, false)
+	first := a.openCursor(itemsSource, "")
+	first.wantIDs("torn")
 	position := first.position()
 	g.sync()
-	second := b.cursor(items, position)
+	second := b.openCursor(itemsSource, position)
 	second.consume(1)
-	c.cursor(items, second.position()).want("torn")
+	c.openCursor(itemsSource, second.position()).wantIDs("torn")
 }
 
 // After older files are restored, etags are reused, under the same database ID or a new one.
-func TestPosition_AfterFilesAreRolledBack(t *testing.T) {
+func TestPosition_MissesNothingAfterFilesAreRolledBack(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "1", "2", "3")
-	c := a.cursor(items, "")
-	c.consume(all)
+	c := a.openCursor(itemsSource, "")
+	c.consume(noLimit)
 	position, id := c.position(), a.ID()
 	must(t, a.Close())
 	a.disk = memfs.New()
 	a.open(id)
 	a.put("Items", "1", "new")
-	c = a.cursor(items, position)
+	c = a.openCursor(itemsSource, position)
 	c.consume(1)
 	position = c.position()
 	must(t, a.Close())
 	a.open("another000000000000000")
 	a.put("Items", "newer")
-	c = a.cursor(items, position)
+	c = a.openCursor(itemsSource, position)
 	if got := c.consume(1); got[0] != "new" {
 		t.Errorf("first document after the rollback = %s, want new", got)
 	}
-	a.cursor(items, c.position()).want("newer")
+	a.openCursor(itemsSource, c.position()).wantIDs("newer")
 }
 
 // In a long backlog written by another replica, the position stays small, and the next owner
 // resumes at it without reading the earlier rows.
-func TestPosition_LongBacklog(t *testing.T) {
+func TestPosition_StaysSmallInLongBacklog(t *testing.T) {
 	const n = 17_500 // more than scanRowsMax
 	g := newGroup(t, 2)
 	a, b := g.replicas[0], g.replicas[1]
 	b.fill(0, n, "")
 	g.sync()
-	c := a.cursor(items, "")
+	c := a.openCursor(itemsSource, "")
 	c.consume(100)
-	if got := b.cursor(items, c.position()).consume(1); got[0] != "items/100" {
+	if got := b.openCursor(itemsSource, c.position()).consume(1); got[0] != "items/100" {
 		t.Errorf("during the owner's background scan, the next owner begins with %s, want items/100", got)
 	}
 	c.AwaitScan()
@@ -207,19 +207,19 @@ func TestPosition_LongBacklog(t *testing.T) {
 	if len(position) > 250 {
 		t.Errorf("the position has %d bytes, want at most 250", len(position))
 	}
-	must(t, feed.FollowOnce(t.Context(), b.DB, feed.Task{Source: items, Position: position}))
-	next := b.cursor(items, position)
+	must(t, feed.FollowOnce(t.Context(), b.DB, feed.Task{Source: itemsSource, Position: position}))
+	next := b.openCursor(itemsSource, position)
 	if after, got := next.StartsAfter(), next.consume(1); after < 9900 || got[0] != "items/10000" {
 		t.Errorf("the next owner starts after etag %d with %s, want at least 9900 and items/10000", after, got)
 	}
 	for _, r := range g.replicas {
-		if lag, err := feed.LagOf(r.DB, items, position); err != nil || lag.Documents != n-10_000 || lag.AtLeast || lag.Oldest.Before(baseTime) {
+		if lag, err := feed.MeasureLag(r.DB, itemsSource, position); err != nil || lag.Documents != n-10_000 || lag.AtLeast || lag.Oldest.Before(baseTime) {
 			t.Errorf("lag on %s = %+v, %v; want exactly the remaining documents", r.tag, lag, err)
 		}
 	}
 	restarted, err := feed.Start(a.DB, "")
 	must(t, err)
-	if got := b.cursor(items, a.cursor(items, restarted).position()).consume(1); got[0] != "items/0" {
+	if got := b.openCursor(itemsSource, a.openCursor(itemsSource, restarted).position()).consume(1); got[0] != "items/0" {
 		t.Errorf("first document after a restart = %s, want items/0", got)
 	}
 }
@@ -244,12 +244,12 @@ func startAsync(t *testing.T, f func(context.Context) error) func() bool {
 	}
 }
 
-func TestCursor_Await(t *testing.T) {
+func TestCursor_AwaitWakesOnlyForItsSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newGroup(t, 1).replicas[0]
-		c := a.cursor(withDeletes, "")
+		c := a.openCursor(itemsWithDeletes, "")
 		for _, write := range []func(){func() { a.put("ITEMS", "a") }, func() { a.delete("a") }, func() { a.put("Others", "a") }} {
-			c.consume(all)
+			c.consume(noLimit)
 			woken := startAsync(t, c.Await)
 			if a.put("Others", "other"); woken() {
 				t.Fatal("a write to another collection wakes the cursor")
@@ -258,7 +258,7 @@ func TestCursor_Await(t *testing.T) {
 				t.Fatal("a write does not wake the cursor")
 			}
 		}
-		c.consume(all)
+		c.consume(noLimit)
 		a.Close()
 		if err := c.Await(t.Context()); err == nil {
 			t.Error("Await of a closed database succeeds")
@@ -294,15 +294,15 @@ func (r fakeReplicas) set(etag int64, live bool) {
 	close(before.changed)
 }
 
-func TestCursor_AwaitReplication(t *testing.T) {
+func TestCursor_AwaitReplicationWaitsForLiveReplicas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, others := newGroup(t, 1).replicas[0], fakeReplicas{make(chan fakeReplicasState, 1)}
 		others.state <- fakeReplicasState{live: true, changed: make(chan struct{})}
-		opened, err := feed.Open(a.DB, items, "", others)
+		opened, err := feed.Open(a.DB, itemsSource, "", others)
 		must(t, err)
 		c := cursor{opened, a}
 		a.put("Items", "a")
-		c.want("a")
+		c.wantIDs("a")
 		early := feed.ChangeVector(c.position())
 		replicated, woken := startAsync(t, c.AwaitReplication), startAsync(t, c.Await)
 		if early != "" || replicated() || woken() {
@@ -312,7 +312,7 @@ func TestCursor_AwaitReplication(t *testing.T) {
 			t.Error("the cursor did not advance after the row was replicated")
 		}
 		a.put("Items", "b")
-		c.want("b")
+		c.wantIDs("b")
 		replicated = startAsync(t, c.AwaitReplication)
 		if others.set(1, false); !replicated() {
 			t.Error("the cursor waits although no other replica is live")
@@ -320,7 +320,7 @@ func TestCursor_AwaitReplication(t *testing.T) {
 		others.set(1, true)
 		must(t, c.AwaitReplication(t.Context()))
 		a.put("Items", "c")
-		if c.want("c"); !startAsync(t, c.AwaitReplication)() {
+		if c.wantIDs("c"); !startAsync(t, c.AwaitReplication)() {
 			t.Error("the cursor waits a second time for an unresponsive replica")
 		}
 	})
@@ -334,7 +334,7 @@ func BenchmarkCursor(b *testing.B) {
 	// Reads 1 KB rows written by another replica, including the lookahead scan, and computes a
 	// position every 4,096 rows.
 	for b.Loop() {
-		c := g.replicas[1].cursor(items, "")
+		c := g.replicas[1].openCursor(itemsSource, "")
 		for etags := make([]int64, 0, 4096); !c.CaughtUp(); etags = etags[:0] {
 			c.r.view(func(tx *storage.ReadTx) {
 				for row, err := range c.Read(tx) {

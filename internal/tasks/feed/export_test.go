@@ -10,7 +10,7 @@ import (
 // FollowOnce runs a Follower's passes for one task until it has caught up, and writes a bookmark
 // however few rows it skipped.
 func FollowOnce(ctx context.Context, db *database.DB, task Task) error {
-	f := &Follower{o: FollowerOptions{DB: db, Logger: slog.New(slog.DiscardHandler), Prefixes: []string{"tasks/"}, HeldTombstonesMax: 1 << 40}, stop: func() {}}
+	f := &Follower{options: FollowerOptions{DB: db, Logger: slog.New(slog.DiscardHandler), Prefixes: []string{"tasks/"}, HeldTombstonesMax: 1 << 40}, stop: func() {}}
 	defer f.Close()
 	for more := true; more; {
 		var err error

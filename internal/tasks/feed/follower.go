@@ -41,10 +41,10 @@ type FollowerOptions struct {
 // a takeover does not depend on the size of the database. For tasks that need deletes, it also
 // retains the tombstones after the bookmark.
 type Follower struct {
-	o    FollowerOptions
-	wake chan struct{} // capacity 1
-	stop context.CancelFunc
-	wg   sync.WaitGroup
+	options FollowerOptions
+	wake    chan struct{} // capacity 1
+	stop    context.CancelFunc
+	wg      sync.WaitGroup
 
 	tasks map[string]*taskTracker // by name; owned by the run goroutine
 }
@@ -52,7 +52,7 @@ type Follower struct {
 // NewFollower starts a Follower. It is idle while there are no tasks.
 func NewFollower(o FollowerOptions) *Follower {
 	ctx, stop := context.WithCancel(context.Background())
-	f := &Follower{o: o, wake: make(chan struct{}, 1), stop: stop, tasks: map[string]*taskTracker{}}
+	f := &Follower{options: o, wake: make(chan struct{}, 1), stop: stop, tasks: map[string]*taskTracker{}}
 	f.wg.Go(func() { f.run(ctx) })
 	return f
 }
@@ -77,8 +77,8 @@ func (f *Follower) Close() {
 func (f *Follower) run(ctx context.Context) {
 	lastError := ""
 	for ctx.Err() == nil {
-		written := f.o.DB.NextWrite("")
-		tasks, changed, ok := f.o.Tasks()
+		written := f.options.DB.NextWrite("")
+		tasks, changed, ok := f.options.Tasks()
 		var more bool
 		var err error
 		if ok {
@@ -86,16 +86,16 @@ func (f *Follower) run(ctx context.Context) {
 		}
 		if err != nil && err.Error() != lastError && ctx.Err() == nil {
 			lastError = err.Error()
-			f.o.Logger.Warn("failed to track task position on this replica", "db", f.o.DB.Name(), "err", err)
+			f.options.Logger.Warn("failed to track task position on this replica", "db", f.options.DB.Name(), "err", err)
 		}
 		switch {
 		case more:
 		case err != nil:
 			f.sleep(ctx)
 		case ok && len(tasks) == 0:
-			f.await(ctx, nil, nil)
+			f.awaitWork(ctx, nil, nil)
 		case f.sleep(ctx):
-			f.await(ctx, changed, written)
+			f.awaitWork(ctx, changed, written)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func (f *Follower) sleep(ctx context.Context) bool {
 	return false
 }
 
-func (f *Follower) await(ctx context.Context, changed, written <-chan struct{}) {
+func (f *Follower) awaitWork(ctx context.Context, changed, written <-chan struct{}) {
 	select {
 	case <-changed:
 	case <-written:
@@ -129,7 +129,7 @@ func (f *Follower) advanceAll(ctx context.Context, tasks []Task) (more bool, err
 	for _, task := range tasks {
 		t := before[task.Name]
 		if delete(before, task.Name); t == nil {
-			t = &taskTracker{o: &f.o}
+			t = &taskTracker{options: &f.options}
 		}
 		f.tasks[task.Name] = t
 		errs = append(errs, t.update(ctx, task))
@@ -137,45 +137,45 @@ func (f *Follower) advanceAll(ctx context.Context, tasks []Task) (more bool, err
 	for _, t := range before {
 		t.release()
 	}
-	marks := setBookmarks{}
+	bookmarks := setBookmarks{}
 	for _, task := range tasks {
-		hasMore, err := f.tasks[task.Name].advance(ctx, marks)
+		hasMore, err := f.tasks[task.Name].advance(ctx, bookmarks)
 		more, errs = more || hasMore, append(errs, err)
 	}
-	return more, errors.Join(append(errs, f.saveAndCleanUp(ctx, marks))...)
+	return more, errors.Join(append(errs, f.saveAndCleanUp(ctx, bookmarks))...)
 }
 
 // saveAndCleanUp writes bookmarks, and removes the consumers and bookmarks that no task needs any
 // more, even if the task changed while the database was closed.
-func (f *Follower) saveAndCleanUp(ctx context.Context, marks setBookmarks) error {
+func (f *Follower) saveAndCleanUp(ctx context.Context, bookmarks setBookmarks) error {
 	var obsolete []string
-	err := f.o.DB.View(func(tx *storage.ReadTx) error {
-		for c, err := range f.o.DB.Store().Consumers(tx) {
+	err := f.options.DB.View(func(tx *storage.ReadTx) error {
+		for c, err := range f.options.DB.Store().Consumers(tx) {
 			if err != nil {
 				return err
 			}
-			isTask := slices.ContainsFunc(f.o.Prefixes, func(prefix string) bool { return strings.HasPrefix(c.Name, prefix) })
+			isTask := slices.ContainsFunc(f.options.Prefixes, func(prefix string) bool { return strings.HasPrefix(c.Name, prefix) })
 			if t := f.tasks[c.Name]; isTask && (t == nil || !t.wantsTombstones()) {
 				obsolete = append(obsolete, c.Name)
 			}
 		}
-		keys, err := f.o.DB.Store().Bookmarks(tx)
+		keys, err := f.options.DB.Store().Bookmarks(tx)
 		used := map[bundle.BookmarkKey]bool{}
 		for _, t := range f.tasks {
-			used[t.key], used[overdueMark(t.key)] = true, true
+			used[t.key], used[overdueKey(t.key)] = true, true
 		}
 		for _, key := range slices.DeleteFunc(keys, func(key bundle.BookmarkKey) bool { return used[key] }) {
-			marks[key] = 0
+			bookmarks[key] = 0
 		}
 		return err
 	})
 	for _, name := range obsolete {
-		err = errors.Join(err, f.o.DB.RemoveConsumer(ctx, name))
+		err = errors.Join(err, f.options.DB.RemoveConsumer(ctx, name))
 	}
-	if err != nil || len(marks) == 0 {
+	if err != nil || len(bookmarks) == 0 {
 		return err
 	}
-	return f.o.DB.Do(ctx, marks)
+	return f.options.DB.Do(ctx, bookmarks)
 }
 
 // setBookmarks is a database.Command that sets bookmarks to etags. An etag of 0 removes the

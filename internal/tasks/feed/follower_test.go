@@ -28,11 +28,11 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 		}
 		f := start()
 		defer func() { f.Close() }()
-		follow := func(list ...feed.Task) {
+		setTasks := func(list ...feed.Task) {
 			tasks.Store(&list)
 			f.Wake()
 		}
-		want := func(consumers string, tombstones int64) {
+		wantRetained := func(consumers string, tombstones int64) {
 			t.Helper()
 			<-time.After(3 * time.Second)
 			list, err := b.Consumers() // before the cleanup, which brings every task below the limit
@@ -47,7 +47,7 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 				t.Errorf("%d tombstones and %q (%v), want %d and %q", stats.Documents.Tombstones, got, err, tombstones, consumers)
 			}
 		}
-		remove := func(ids ...string) {
+		putAndDelete := func(ids ...string) {
 			a.put("Items", ids...)
 			for _, id := range ids {
 				a.delete(id)
@@ -55,30 +55,30 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 			g.sync()
 		}
 
-		follow(feed.Task{Name: "tasks/d", Source: withDeletes}, feed.Task{Name: "tasks/plain", Source: items})
+		setTasks(feed.Task{Name: "tasks/d", Source: itemsWithDeletes}, feed.Task{Name: "tasks/plain", Source: itemsSource})
 		synctest.Wait()
-		remove("1", "2", "3")
-		want("tasks/d 3 false", 3)
-		c := a.cursor(withDeletes, "")
+		putAndDelete("1", "2", "3")
+		wantRetained("tasks/d 3 false", 3)
+		c := a.openCursor(itemsWithDeletes, "")
 		c.consume(1)
-		follow(feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()})
-		want("tasks/d 2 false", 2)
-		b.cursor(withDeletes, c.position()).want("-2", "-3")
+		setTasks(feed.Task{Name: "tasks/d", Source: itemsWithDeletes, Position: c.position()})
+		wantRetained("tasks/d 2 false", 2)
+		b.openCursor(itemsWithDeletes, c.position()).wantIDs("-2", "-3")
 
 		f.Close()
-		want("tasks/d 2 false", 2)
+		wantRetained("tasks/d 2 false", 2)
 		f = start()
-		remove("4", "5", "6")
-		want("tasks/d 0 true", 0) // over the limit
-		if held, err := feed.RetentionOf(b.DB, feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()}); !held.MayMissDeletes {
-			t.Errorf("retention after the tombstones were purged = %+v, %v; want MayMissDeletes", held, err)
+		putAndDelete("4", "5", "6")
+		wantRetained("tasks/d 0 true", 0) // over the limit
+		if retention, err := feed.ReadRetention(b.DB, feed.Task{Name: "tasks/d", Source: itemsWithDeletes, Position: c.position()}); !retention.MayMissDeletes {
+			t.Errorf("retention after the tombstones were purged = %+v, %v; want MayMissDeletes", retention, err)
 		}
-		follow(feed.Task{Name: "tasks/d", Source: withDeletes})
-		remove("7")
-		want("tasks/d 1 false", 1)
+		setTasks(feed.Task{Name: "tasks/d", Source: itemsWithDeletes})
+		putAndDelete("7")
+		wantRetained("tasks/d 1 false", 1)
 
-		follow()
-		want("", 0)
+		setTasks()
+		wantRetained("", 0)
 		b.view(func(tx *storage.ReadTx) {
 			if keys, err := b.Store().Bookmarks(tx); err != nil || len(keys) > 0 {
 				t.Errorf("%d bookmarks remain (error %v), want none", len(keys), err)

@@ -28,40 +28,40 @@ import (
 // vector's etags as signed deltas from the previous vector. Runs are compressed: after the first
 // vector, all-zero deltas are followed by the number of times that the previous deltas repeat.
 const (
-	formatVersion   = 1
-	formatWithParts = 2
+	formatVersion        = 1
+	formatWithExtensions = 2
 )
 
 var textEncoding = base64.RawURLEncoding.Strict()
 
 // encode encodes p with the longest prefix of listed that fits. It ignores p.listed.
-func encode(p position, beyond []vector) string { return encodeWithin(PositionBytesMax, p, beyond) }
+func encode(p position, listed []vector) string { return encodeLimited(PositionBytesMax, p, listed) }
 
 // encodeLimited is encode with a size limit. It omits the newest listed versions first, then the
 // oldest cuts. Omitting either can only cause duplicates.
-func encodeWithin(bytesMax int, p position, beyond []vector) string {
+func encodeLimited(bytesMax int, p position, listed []vector) string {
 	for {
-		p.beyond = newVersionSet(slices.Clone(beyond))
-		data, ok := p.append(nil)
+		p.listed = newVersionSet(slices.Clone(listed))
+		data, ok := p.appendBinary(nil)
 		switch {
 		case ok && textEncoding.EncodedLen(len(data)) <= bytesMax:
 			return textEncoding.EncodeToString(data)
-		case len(beyond) > 0:
-			beyond = beyond[:len(beyond)*2/3]
+		case len(listed) > 0:
+			listed = listed[:len(listed)*2/3]
 		case len(p.cuts) > 0:
 			p.cuts = p.cuts[1:]
 		default:
-			p.read, p.reach, p.parts = nil, nil, nil
+			p.closedEtags, p.listedBound, p.extensions = nil, nil, nil
 		}
 	}
 }
 
 // appendBinary appends the binary form of p to dst. ok is false if p has more entries than decode
 // accepts.
-func (p *position) append(dst []byte) (_ []byte, ok bool) {
-	sets := []versionSet{setOf(p.read), setOf(p.reach), p.beyond, setOf(p.parts)}
+func (p *position) appendBinary(dst []byte) (_ []byte, ok bool) {
+	sets := []versionSet{singletonSet(p.closedEtags), singletonSet(p.listedBound), p.listed, singletonSet(p.extensions)}
 	for _, c := range p.cuts {
-		sets = append(sets, setOf(c.done), c.owed)
+		sets = append(sets, singletonSet(c.bound), c.exceptions)
 	}
 	var replicas vector
 	entries := 0
@@ -79,31 +79,31 @@ func (p *position) append(dst []byte) (_ []byte, ok bool) {
 		replicas[i].Etag = 0
 	}
 	version := byte(formatVersion)
-	if len(p.parts) > 0 {
-		version = formatWithParts
+	if len(p.extensions) > 0 {
+		version = formatWithExtensions
 	}
 	dst = binary.BigEndian.AppendUint64(append(dst, version), p.epoch)
 	since := uint64(0)
 	if !p.since.IsZero() {
-		since = uint64(docrow.TicksOf(p.since)) + 1
+		since = uint64(docrow.TimeToTicks(p.since)) + 1
 	}
 	names := replicas.String()
 	dst = append(binary.AppendUvarint(binary.AppendUvarint(dst, since), uint64(len(names))), names...)
-	dst = appendSet(appendSet(dst, setOf(p.read), replicas), setOf(p.reach), replicas)
+	dst = appendSet(appendSet(dst, singletonSet(p.closedEtags), replicas), singletonSet(p.listedBound), replicas)
 	dst = binary.AppendUvarint(dst, uint64(len(p.cuts)))
 	for _, c := range p.cuts {
 		if dst = append(dst, 0); c.departures {
 			dst[len(dst)-1] = 1
 		}
-		dst = appendSet(appendSet(dst, setOf(c.done), replicas), c.owed, replicas)
+		dst = appendSet(appendSet(dst, singletonSet(c.bound), replicas), c.exceptions, replicas)
 	}
-	if dst = appendSet(dst, p.beyond, replicas); version == formatWithParts {
-		dst = appendSet(dst, setOf(p.parts), replicas)
+	if dst = appendSet(dst, p.listed, replicas); version == formatWithExtensions {
+		dst = appendSet(dst, singletonSet(p.extensions), replicas)
 	}
 	return dst, true
 }
 
-func setOf(v vector) versionSet {
+func singletonSet(v vector) versionSet {
 	if len(v) == 0 {
 		return nil
 	}
@@ -177,25 +177,25 @@ func decode(text string) (p position, err error) {
 	if err != nil || len(data) < 9 {
 		return p, &PositionError{Reason: "it is not base64, or too short"}
 	}
-	if data[0] != formatVersion && data[0] != formatWithParts {
+	if data[0] != formatVersion && data[0] != formatWithExtensions {
 		return p, &PositionError{Reason: "it has a format that this version does not know"}
 	}
 	d := decoder{data: data[9:], entriesLeft: entriesMax}
 	p.epoch = binary.BigEndian.Uint64(data[1:])
 	if since := d.uvarint(1 << 62); since > 0 {
-		p.since = docrow.TimeOf(since - 1)
+		p.since = docrow.TicksToTime(since - 1)
 	}
 	n := d.uvarint(int64(len(d.data)))
 	n = min(n, int64(len(d.data)))
 	d.replicas, err = changevector.Parse(string(d.data[:n]))
 	d.data, d.failed = d.data[n:], d.failed || err != nil
-	p.read, p.reach = d.vector(), d.vector()
+	p.closedEtags, p.listedBound = d.vector(), d.vector()
 	for range d.uvarint(cutsMax) {
-		p.cuts = append(p.cuts, cut{departures: d.uvarint(1) == 1, done: d.vector(), owed: d.set()})
+		p.cuts = append(p.cuts, cut{departures: d.uvarint(1) == 1, bound: d.vector(), exceptions: d.set()})
 	}
-	if p.beyond = d.set(); data[0] == formatWithParts {
-		p.parts = d.vector()
-		d.failed = d.failed || len(p.parts) == 0
+	if p.listed = d.set(); data[0] == formatWithExtensions {
+		p.extensions = d.vector()
+		d.failed = d.failed || len(p.extensions) == 0
 	}
 	if d.failed || len(d.data) > 0 {
 		return position{}, &PositionError{Reason: "it is damaged"}
@@ -261,30 +261,30 @@ func (d *decoder) set() (set versionSet) {
 func (d *decoder) group(set versionSet, last vector) versionSet {
 	count := d.uvarint(d.entriesLeft / int64(len(last)))
 	d.entriesLeft -= count * int64(len(last))
-	memory := make(vector, 0, count*int64(len(last)))
+	backing := make(vector, 0, count*int64(len(last)))
 	differences, next := make([]int64, len(last)), make([]int64, len(last))
-	for left := count; left > 0 && !d.failed; {
-		isRun := left < count
+	for remaining := count; remaining > 0 && !d.failed; {
+		isRun := remaining < count
 		for k := range next {
 			next[k] = d.delta()
 			isRun = isRun && next[k] == 0
 		}
 		run := int64(1)
 		if isRun {
-			run = d.uvarint(left)
+			run = d.uvarint(remaining)
 		} else {
 			copy(differences, next)
 		}
 		for range run {
-			memory = append(memory, last...)
-			last = slices.Clip(memory[len(memory)-len(last):])
+			backing = append(backing, last...)
+			last = slices.Clip(backing[len(backing)-len(last):])
 			for k := range last {
 				last[k].Etag += differences[k]
 				d.failed = d.failed || last[k].Etag < 0
 			}
 			set = append(set, last)
 		}
-		left -= run
+		remaining -= run
 	}
 	return set
 }

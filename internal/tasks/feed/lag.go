@@ -17,20 +17,20 @@ type Lag struct {
 // MeasureLag returns the lag of the position in text. It works on any replica and takes at most a
 // few milliseconds: it reads only the start of a long backlog, and counts the rest. It returns the
 // same errors as Open.
-func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
+func MeasureLag(db *database.DB, source Source, text string) (lag Lag, err error) {
 	p, err := decode(text)
 	if err != nil {
 		return lag, err
 	}
 	err = db.View(func(tx *storage.ReadTx) error {
 		store := db.Store()
-		bookmark, read, err := p.resume(tx, store, source)
+		bookmark, closedEtag, err := p.resume(tx, store, source)
 		if err != nil {
 			return err
 		}
 		var vectorParser parser
 		skipped := 0
-		for step, err := range source.steps(tx, store, max(bookmark, read)) {
+		for step, err := range source.steps(tx, store, max(bookmark, closedEtag)) {
 			pending := false
 			if err == nil {
 				_, pending, err = p.isPending(source, step, &vectorParser)
@@ -45,12 +45,12 @@ func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
 				}
 				continue
 			}
-			if lag.Documents++; lag.Oldest.IsZero() && step.part == nil {
+			if lag.Documents++; lag.Oldest.IsZero() && step.extension == nil {
 				lag.Oldest = step.doc.Time()
 			}
 			if lag.Documents == lagRowsMax {
 				rest, err := source.count(tx, store, step.etag)
-				lag.Documents, lag.AtLeast = lag.Documents+rest, !source.isAll() && rest >= lagDocumentsMax || source.hasParts()
+				lag.Documents, lag.AtLeast = lag.Documents+rest, !source.isAll() && rest >= lagDocumentsMax || source.hasExtensions()
 				return err
 			}
 		}

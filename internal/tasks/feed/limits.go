@@ -12,8 +12,8 @@ const (
 	positionBytesMin = 512
 	// listedMax limits the list of handled versions that no cut covers. listedAloneMax applies
 	// instead while no other replica is live, when the list would only grow.
-	beyondMax      = 32 << 10
-	beyondAloneMax = 1 << 10
+	listedMax      = 32 << 10
+	listedAloneMax = 1 << 10
 	// entriesMax limits the total number of change vector entries in a position, and thereby the
 	// memory needed to decode it.
 	entriesMax = 256 << 10

@@ -48,10 +48,10 @@ type model struct {
 	source feed.Source
 	docs   int
 
-	cursor  cursor
-	open    []feed.Row
-	unsaved []feed.Row // done, but not yet covered by a saved position
-	saved   string
+	cursor   cursor
+	openRows []feed.Row
+	unsaved  []feed.Row // done, but not yet covered by a saved position
+	saved    string
 
 	clusterTxs []*database.ApplyClusterTx
 	degraded   bool // a replica was lost, and the others may not have converged since
@@ -71,11 +71,11 @@ type docVersion struct {
 }
 
 type delivery struct {
-	vector string
-	at     int
+	vector    string
+	traceLine int
 }
 
-func versionOfRow(row feed.Row) docVersion { return docVersion{row.ID, row.ChangeVector, row.Deleted} }
+func rowVersion(row feed.Row) docVersion { return docVersion{row.ID, row.ChangeVector, row.Deleted} }
 
 func newModel(t *testing.T, seed uint64) *model {
 	t.Helper()
@@ -90,7 +90,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	for _, r := range m.replicas {
 		m.configure(r)
 	}
-	m.cursor = m.replicas[0].cursor(m.source, "")
+	m.cursor = m.replicas[0].openCursor(m.source, "")
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("%+v\n%s", m.source, strings.Join(m.trace, "\n"))
@@ -132,7 +132,7 @@ func (m *model) run() {
 		{10, m.save},
 		{1, m.rewind},
 		{3, m.follow},
-		{4, m.move},
+		{4, m.moveOwnership},
 		{1, m.converge},
 	}
 	var choices []func()
@@ -142,18 +142,18 @@ func (m *model) run() {
 	for range 400 {
 		choices[m.rand.IntN(len(choices))]()
 	}
-	m.move()
+	m.moveOwnership()
 	m.finish()
 }
 
 func (m *model) put() {
 	r, id, collection := m.anyReplica(), m.anyID(), []string{"Items", "Items", "Items", "Others"}[m.rand.IntN(4)]
-	cmd := &database.Put{In: docstore.Put{ID: id, Data: body(collection, len(m.trace))}}
+	cmd := &database.Put{In: docstore.Put{ID: id, Data: newDocument(collection, len(m.trace))}}
 	err := r.Do(m.t.Context(), cmd)
 	if other, ok := errors.AsType[*docstore.CollectionMismatchError](err); ok {
 		collection = other.Existing
-		cmd.In.Data = body(collection, len(m.trace))
-		r.do(cmd)
+		cmd.In.Data = newDocument(collection, len(m.trace))
+		r.mustDo(cmd)
 	} else {
 		must(m.t, err)
 	}
@@ -178,17 +178,17 @@ func (m *model) increment() {
 func (m *model) addClusterTx() {
 	d := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: int64(len(m.clusterTxs) + 1), ID: "decisions0000000000000", At: m.now()}}
 	for i := range 1 + m.rand.IntN(2) {
-		d.Writes = append(d.Writes, database.ClusterTxWrite{ID: fmt.Sprint("decided/", 2*m.rand.IntN(3)+i), Data: body("Items", len(m.trace))})
+		d.Writes = append(d.Writes, database.ClusterTxWrite{ID: fmt.Sprint("decided/", 2*m.rand.IntN(3)+i), Data: newDocument("Items", len(m.trace))})
 	}
 	m.clusterTxs = append(m.clusterTxs, d)
 }
 
-func (m *model) applyClusterTx() { m.applyOn(m.anyReplica()) }
+func (m *model) applyClusterTx() { m.applyNextClusterTx(m.anyReplica()) }
 
-func (m *model) applyOn(r *replica) bool {
+func (m *model) applyNextClusterTx(r *replica) bool {
 	last, err := r.LastClusterTx("decisions0000000000000")
 	if must(m.t, err); int(last) < len(m.clusterTxs) {
-		r.do(m.clusterTxs[last])
+		r.mustDo(m.clusterTxs[last])
 		m.logf("%s applies cluster transaction %d", r.tag, last+1)
 	}
 	return int(last) < len(m.clusterTxs)
@@ -199,19 +199,19 @@ func (m *model) skipEtags() {
 	r := m.anyReplica()
 	stats, err := r.Stats()
 	must(m.t, err)
-	r.do(&database.ReplicationBatch{Source: "none", Known: changevector.Vector{}.With(r.tag, stats.Documents.LastEtag+2000, "predecessor00000000000")})
+	r.mustDo(&database.ReplicationBatch{Source: "none", Known: changevector.Vector{}.With(r.tag, stats.Documents.LastEtag+2000, "predecessor00000000000")})
 }
 
 func (m *model) startEpoch() {
 	r := m.anyReplica()
 	m.logf("epoch on %s", r.tag)
-	r.do(startEpoch(changevector.NewEpochID(r.ID(), m.rand)))
+	r.mustDo(startEpochCommand(changevector.NewEpochID(r.ID(), m.rand)))
 }
 
 // startEpochCommand is a command that makes a replica write under a new ID.
-type startEpoch string
+type startEpochCommand string
 
-func (id startEpoch) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (id startEpochCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	written, err := store.WrittenVector(tx)
 	if err != nil {
 		return err
@@ -220,7 +220,7 @@ func (id startEpoch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return store.EndEpoch(tx, last, docstore.Epoch{ID: string(id), After: last.Etag + 1000})
 }
 
-func (startEpoch) SizeBytes() int { return 0 }
+func (startEpochCommand) SizeBytes() int { return 0 }
 
 func (m *model) keepConflicts() {
 	r, keeps := m.anyReplica(), m.rand.IntN(2) == 0
@@ -230,7 +230,7 @@ func (m *model) keepConflicts() {
 
 func (m *model) send() {
 	if from, to := m.anyReplica(), m.anyReplica(); from != to {
-		limit, relay := []int{1, 3, all}[m.rand.IntN(3)], m.rand.IntN(3) == 0
+		limit, relay := []int{1, 3, noLimit}[m.rand.IntN(3)], m.rand.IntN(3) == 0
 		if from.send(to, limit, relay) {
 			m.logf("%s sends %d to %s, relays: %t", from.tag, limit, to.tag, relay)
 		}
@@ -247,21 +247,21 @@ func (m *model) read() { m.readSome([]int{1, 2, 5, 100}[m.rand.IntN(4)]) }
 
 func (m *model) readSome(limit int) {
 	for _, row := range m.cursor.read(limit) {
-		m.logf("read %d %v", row.Etag, versionOfRow(row))
+		m.logf("read %d %v", row.Etag, rowVersion(row))
 		// A row that the replica rewrites under the same vector is delivered again by the same
 		// cursor. A departure may be too, because its vector belongs to a document in another
 		// collection.
 		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0
-		if by := m.confirmed[versionOfRow(row)]; by != nil && !(by == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
-			m.t.Fatalf("%v was confirmed, but delivered again", versionOfRow(row))
+		if confirmedBy := m.confirmed[rowVersion(row)]; confirmedBy != nil && !(confirmedBy == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
+			m.t.Fatalf("%v was confirmed, but delivered again", rowVersion(row))
 		}
-		m.open, m.readAt[row.Etag] = append(m.open, row), len(m.trace)
+		m.openRows, m.readAt[row.Etag] = append(m.openRows, row), len(m.trace)
 	}
 }
 
 func (m *model) hasLeft(row feed.Row) (left bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
-		step, _, err := m.cursor.r.Store().ChangeFeed().StepOf(tx, m.source.Collection, row.ID)
+		step, _, err := m.cursor.r.Store().ChangeFeed().DocumentStep(tx, m.source.Collection, row.ID)
 		must(m.t, err)
 		left = row.Deleted && step.Kind == docstore.StepLeft
 	})
@@ -270,19 +270,19 @@ func (m *model) hasLeft(row feed.Row) (left bool) {
 
 // handle closes a few rows, usually the oldest. Rows whose documents have changed may be dropped.
 func (m *model) handle() {
-	for n := 1 + m.rand.IntN(6); n > 0 && len(m.open) > 0; n-- {
-		i := m.rand.IntN(len(m.open)) * m.rand.IntN(2)
-		row := m.open[i]
-		m.open = slices.Delete(m.open, i, i+1)
+	for n := 1 + m.rand.IntN(6); n > 0 && len(m.openRows) > 0; n-- {
+		i := m.rand.IntN(len(m.openRows)) * m.rand.IntN(2)
+		row := m.openRows[i]
+		m.openRows = slices.Delete(m.openRows, i, i+1)
 		m.cursor.r.view(func(tx *storage.ReadTx) {
-			now, ok, err := m.cursor.Get(tx, row.ID, row.Etag)
-			if must(m.t, err); (!ok || now.Etag != row.Etag) && m.rand.IntN(4) > 0 {
+			current, ok, err := m.cursor.Get(tx, row.ID, row.Etag)
+			if must(m.t, err); (!ok || current.Etag != row.Etag) && m.rand.IntN(4) > 0 {
 				m.cursor.Drop(row.Etag)
 				m.logf("drop %d", row.Etag)
 				return
 			}
 			m.cursor.Done(row.Etag)
-			m.handled[versionOfRow(row)], m.unsaved = true, append(m.unsaved, row)
+			m.handled[rowVersion(row)], m.unsaved = true, append(m.unsaved, row)
 			m.logf("done %d", row.Etag)
 		})
 	}
@@ -291,8 +291,8 @@ func (m *model) handle() {
 func (m *model) save() {
 	m.saved = m.cursor.position()
 	for _, row := range m.unsaved {
-		m.confirmed[versionOfRow(row)] = m.cursor.Cursor
-		if at := m.readAt[row.Etag]; at > m.latest[row.ID].at {
+		m.confirmed[rowVersion(row)] = m.cursor.Cursor
+		if at := m.readAt[row.Etag]; at > m.latest[row.ID].traceLine {
 			m.latest[row.ID] = delivery{row.ChangeVector, at}
 		}
 	}
@@ -302,7 +302,7 @@ func (m *model) save() {
 
 func (m *model) rewind() {
 	m.cursor.Rewind()
-	m.open = nil
+	m.openRows = nil
 	m.logf("rewind")
 }
 
@@ -314,28 +314,28 @@ func (m *model) follow() {
 
 // moveOwnership assigns the task to a random replica. Often the previous owner is lost and replaced
 // by an empty replica.
-func (m *model) move() {
+func (m *model) moveOwnership() {
 	if old := m.cursor.r; !m.degraded && m.rand.IntN(2) == 0 {
 		m.degraded = true
 		i := slices.Index(m.replicas, old)
 		m.replicas[i] = m.newReplica(old.tag, memfs.New())
 		m.configure(m.replicas[i])
-		m.replicas[(i+1)%3].send(m.replicas[i], all, true)
+		m.replicas[(i+1)%3].send(m.replicas[i], noLimit, true)
 		m.logf("%s is lost", old.tag)
 	}
-	m.cursor, m.open, m.unsaved = m.anyReplica().cursor(m.source, m.saved), nil, nil
+	m.cursor, m.openRows, m.unsaved = m.anyReplica().openCursor(m.source, m.saved), nil, nil
 	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
-	known := m.cursor.r.known() // a real acknowledgement would have waited until the live replicas had the row
-	maps.DeleteFunc(m.confirmed, func(s docVersion, _ *feed.Cursor) bool { return !docstore.Contains(known, parse(s.vector)) })
+	known := m.cursor.r.knownVector() // a real acknowledgement would have waited until the live replicas had the row
+	maps.DeleteFunc(m.confirmed, func(s docVersion, _ *feed.Cursor) bool { return !docstore.Contains(known, parseVector(s.vector)) })
 }
 
-func (r *replica) known() (v changevector.Vector) {
+func (r *replica) knownVector() (v changevector.Vector) {
 	r.view(func(tx *storage.ReadTx) {
 		known, err := r.Store().KnownVector(tx)
 		must(r.g.t, err)
-		made, err := r.Store().AuthoredVector(tx)
+		authored, err := r.Store().AuthoredVector(tx)
 		must(r.g.t, err)
-		v = changevector.Merge(known, made)
+		v = changevector.Merge(known, authored)
 	})
 	return v
 }
@@ -344,29 +344,29 @@ func (r *replica) known() (v changevector.Vector) {
 func (m *model) finish() {
 	for _, r := range m.replicas {
 		for more := true; more; {
-			more = m.applyOn(r)
+			more = m.applyNextClusterTx(r)
 		}
 	}
 	m.converge()
-	for m.readSome(all); len(m.open) > 0; {
+	for m.readSome(noLimit); len(m.openRows) > 0; {
 		m.handle()
 	}
 	m.save()
-	for _, row := range m.cursor.r.cursor(m.source, "").read(all) {
+	for _, row := range m.cursor.r.openCursor(m.source, "").read(noLimit) {
 		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.hasLeft(row) &&
-			changevector.Compare(parse(last), parse(row.ChangeVector)) == changevector.Before {
-			m.t.Errorf("the consumer is left with %s instead of %v", last, versionOfRow(row))
+			changevector.Compare(parseVector(last), parseVector(row.ChangeVector)) == changevector.Before {
+			m.t.Errorf("the consumer is left with %s instead of %v", last, rowVersion(row))
 		}
-		if !m.handled[versionOfRow(row)] && !(m.hasLeft(row) && m.sawDelete(row.ID)) && !m.isLateRevision(row) {
-			m.t.Errorf("%v was missed", versionOfRow(row))
+		if !m.handled[rowVersion(row)] && !(m.hasLeft(row) && m.sawDelete(row.ID)) && !m.isLateRevision(row) {
+			m.t.Errorf("%v was missed", rowVersion(row))
 		}
 	}
 	m.sync()
 	m.save()
 	for _, r := range m.replicas {
-		for _, row := range r.cursor(m.source, m.saved).read(all) {
-			if m.cursor.r = r; m.handled[versionOfRow(row)] && !m.hasLeft(row) && docstore.Contains(r.known(), parse(row.ChangeVector)) {
-				m.t.Errorf("at the end, replica %s delivers %v again, want no repeats", r.tag, versionOfRow(row))
+		for _, row := range r.openCursor(m.source, m.saved).read(noLimit) {
+			if m.cursor.r = r; m.handled[rowVersion(row)] && !m.hasLeft(row) && docstore.Contains(r.knownVector(), parseVector(row.ChangeVector)) {
+				m.t.Errorf("at the end, replica %s delivers %v again, want no repeats", r.tag, rowVersion(row))
 			}
 		}
 	}
@@ -377,8 +377,8 @@ func (m *model) finish() {
 func (m *model) sawDelete(id string) bool {
 	for put := range m.handled {
 		followed := put.id != id || put.deleted
-		for gone := range m.handled {
-			followed = followed || gone.id == id && gone.deleted && changevector.Compare(parse(gone.vector), parse(put.vector)) != changevector.Before
+		for deletion := range m.handled {
+			followed = followed || deletion.id == id && deletion.deleted && changevector.Compare(parseVector(deletion.vector), parseVector(put.vector)) != changevector.Before
 		}
 		if !followed {
 			return false
@@ -399,7 +399,7 @@ func (m *model) isLateRevision(row feed.Row) (late bool) {
 	return late
 }
 
-func parse(text string) changevector.Vector {
+func parseVector(text string) changevector.Vector {
 	v, _ := changevector.Parse(text) // vectors of rows are always valid
 	return v
 }

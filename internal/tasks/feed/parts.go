@@ -26,7 +26,7 @@ import (
 
 // ExtensionChange describes a change to a document's counters or time series. Consumers use it to
 // set absolute values, so duplicates are harmless.
-type Part struct {
+type ExtensionChange struct {
 	// Counters holds all counters of the changed group, including deleted ones, whose Parts are not
 	// live.
 	Counters []counter.Counter
@@ -41,15 +41,15 @@ type Part struct {
 	BeforeDocument bool
 }
 
-func (s Source) hasParts() bool { return (s.Counters || s.TimeSeries) && !s.Revisions }
+func (s Source) hasExtensions() bool { return (s.Counters || s.TimeSeries) && !s.Revisions }
 
-func (s Source) partSteps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2[*step, error] {
+func (s Source) extensionSteps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2[*step, error] {
 	var kinds bundle.Kinds
 	if s.Counters {
-		kinds |= bundle.KindsOf(bundle.Counters)
+		kinds |= bundle.NewKinds(bundle.Counters)
 	}
 	if s.TimeSeries {
-		kinds |= bundle.KindsOf(bundle.TimeSeries, bundle.DeletedRanges)
+		kinds |= bundle.NewKinds(bundle.TimeSeries, bundle.DeletedRanges)
 	}
 	return func(yield func(*step, error) bool) {
 		for change, err := range store.Feed(tx, after, kinds) {
@@ -58,7 +58,7 @@ func (s Source) partSteps(tx storage.Tx, store *bundle.Store, after int64) iter.
 				id, _ := change.Owner()
 				next, err = s.ownerStep(tx, store, id)
 			}
-			next.etag, next.part = change.Etag, &change
+			next.etag, next.extension = change.Etag, &change
 			if !yield(&next, err) || err != nil {
 				return
 			}
@@ -69,7 +69,7 @@ func (s Source) partSteps(tx storage.Tx, store *bundle.Store, after int64) iter.
 // ownerStep returns the step of the document that an extension row belongs to. Its doc is nil if
 // the document is not in the source.
 func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, error) {
-	if found, ok, err := s.stepOf(tx, store, id); err != nil || ok {
+	if found, ok, err := s.latestStep(tx, store, id); err != nil || ok {
 		return found, err
 	}
 	for _, name := range s.collectionNames() {
@@ -86,104 +86,104 @@ func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, 
 // document may be recreated before its tombstone is read: a consumer that still held the old
 // document would not request the change that is skipped here. The row of a document in conflict has
 // no body.
-func decodePart(store *bundle.Store, step *step, row *Row) (err error) {
-	part := &Part{BeforeDocument: row.Etag > step.etag, Cleared: step.part.Kind == bundle.DeletedRanges}
+func decodeExtension(store *bundle.Store, step *step, row *Row) (err error) {
+	change := &ExtensionChange{BeforeDocument: row.Etag > step.etag, Cleared: step.extension.Kind == bundle.DeletedRanges}
 	if step.doc.Kind == docstore.StepInConflict {
-		row.Deleted, part.BeforeDocument = false, false
+		row.Deleted, change.BeforeDocument = false, false
 	}
 	if row.Etag = step.etag; row.Deleted {
 		return nil
 	}
-	if row.Part = part; step.part.Kind != bundle.Counters {
-		_, part.Series = step.part.Owner()
-		part.From, part.To, err = step.part.Span()
+	if row.ExtensionChange = change; step.extension.Kind != bundle.Counters {
+		_, change.Series = step.extension.Owner()
+		change.From, change.To, err = step.extension.Span()
 		return err
 	}
-	for c, err := range store.CountersOfChange(step.part) {
+	for c, err := range store.ChangedCounters(step.extension) {
 		if err != nil {
 			return err
 		}
-		part.Counters = append(part.Counters, c)
+		change.Counters = append(change.Counters, c)
 	}
 	return nil
 }
 
 // extensionProgress is the state from which a cursor computes position.extensions.
-type partProgress struct {
-	handled     vector
-	checkpoints []partCheckpoint // at most two: the oldest, so that one is promoted even under load, and the newest
-	reach       vector           // upper bound of the extension rows that were yielded
+type extensionProgress struct {
+	handled      vector
+	checkpoints  []extensionCheckpoint // at most two: the oldest, so that one is promoted even under load, and the newest
+	yieldedBound vector                // upper bound of the extension rows that were yielded
 }
 
 // extensionCheckpoint describes a snapshot whose rows have all been yielded.
-type partCheckpoint struct {
-	known vector
-	last  int64
+type extensionCheckpoint struct {
+	known    vector
+	lastEtag int64
 }
 
 // isBehind reports whether some yielded extension row has writes that p.handled does not contain
 // yet.
-func (p *partProgress) isBehind() bool { return !docstore.Contains(p.handled, p.reach) }
+func (p *extensionProgress) isBehind() bool { return !docstore.Contains(p.handled, p.yieldedBound) }
 
 // promote applies the checkpoints up to closedUpTo, the etag up to which no row is open, and
 // returns the handled vector.
-func (p *partProgress) promote(front int64) vector {
-	for len(p.checkpoints) > 0 && p.checkpoints[0].last <= front {
+func (p *extensionProgress) promote(closedUpTo int64) vector {
+	for len(p.checkpoints) > 0 && p.checkpoints[0].lastEtag <= closedUpTo {
 		p.handled, p.checkpoints = p.checkpoints[0].known, p.checkpoints[1:]
 	}
 	return p.handled
 }
 
 // checkpointExtensions records that Read has reached the end of the snapshot tx.
-func (c *Cursor) checkpointParts(tx storage.Tx, last int64) error {
-	if !c.source.hasParts() {
+func (c *Cursor) checkpointExtensions(tx storage.Tx, last int64) error {
+	if !c.source.hasExtensions() {
 		return nil
 	}
-	known, err := knownIn(tx, c.db.Store())
+	known, err := knownVector(tx, c.db.Store())
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil && c.readPos >= c.readUpTo { // otherwise the cursor was rewound in the meantime
-		c.parts.promote(c.front())
-		c.parts.checkpoints = append(c.parts.checkpoints[:min(len(c.parts.checkpoints), 1)],
-			partCheckpoint{known: withoutZeros(known), last: last})
+		c.extensions.promote(c.closedUpTo())
+		c.extensions.checkpoints = append(c.extensions.checkpoints[:min(len(c.extensions.checkpoints), 1)],
+			extensionCheckpoint{known: withoutZeros(known), lastEtag: last})
 	}
 	return err
 }
 
 // checkpointExtensionsIfIdle picks up advances of the replica's known vector since the last Read,
 // provided that no row is open or pending.
-func (c *Cursor) checkpointPartsIfIdle() error {
+func (c *Cursor) checkpointExtensionsIfIdle() error {
 	c.mu.Lock()
-	at, isDue := c.readPos, c.parts.isBehind() && c.front() == c.readUpTo && c.readPos == c.readUpTo
+	readPos, isDue := c.readPos, c.extensions.isBehind() && c.closedUpTo() == c.readUpTo && c.readPos == c.readUpTo
 	c.mu.Unlock()
 	if !isDue {
 		return nil
 	}
 	return c.db.View(func(tx *storage.ReadTx) error {
-		if more, err := c.source.hasAfter(tx, c.db.Store(), at); more || err != nil {
+		if more, err := c.source.hasRowsAfter(tx, c.db.Store(), readPos); more || err != nil {
 			return err
 		}
-		return c.checkpointParts(tx, at)
+		return c.checkpointExtensions(tx, readPos)
 	})
 }
 
 // takeOverExtensions adapts a position that another owner saved to this replica. See the comment at
 // the top of the file.
-func (p *position) takeOverParts(tx storage.Tx, store *bundle.Store, s Source) error {
+func (p *position) takeOverExtensions(tx storage.Tx, store *bundle.Store, s Source) error {
 	tag, id := store.LastWriter()
-	if !s.hasParts() || !slices.ContainsFunc(p.read, func(e changevector.Entry) bool { return e.Tag != tag || e.DatabaseID != id }) {
+	if !s.hasExtensions() || !slices.ContainsFunc(p.closedEtags, func(e changevector.Entry) bool { return e.Tag != tag || e.DatabaseID != id }) {
 		return nil
 	}
-	known, err := knownIn(tx, store)
+	known, err := knownVector(tx, store)
 	if err != nil {
 		return err
 	}
 	// Extension rows that arrive before their document are skipped, so the document must be
 	// delivered as a row when it arrives.
 	for i := range p.cuts {
-		p.cuts[i].done = withoutZeros(changevector.Intersect(p.cuts[i].done, known))
+		p.cuts[i].bound = withoutZeros(changevector.Intersect(p.cuts[i].bound, known))
 	}
-	p.beyond = slices.DeleteFunc(p.beyond, func(v vector) bool { return !docstore.Contains(known, v) })
-	p.parts, p.read, p.epoch = withoutZeros(changevector.Intersect(p.parts, known)), nil, 0
+	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.Contains(known, v) })
+	p.extensions, p.closedEtags, p.epoch = withoutZeros(changevector.Intersect(p.extensions, known)), nil, 0
 	return nil
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-var several = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true}
+var multiSource = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true}
 
-func TestCursor_SeveralCollections(t *testing.T) {
+func TestCursor_MergesSeveralCollections(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
-	c := a.cursor(several, "")
+	c := a.openCursor(multiSource, "")
 	var ids []string
 	for i := range 40 { // more than the first chunks that a mergeInput buffers
 		id := fmt.Sprint(i)
@@ -24,23 +24,23 @@ func TestCursor_SeveralCollections(t *testing.T) {
 			ids = append(ids, id)
 		}
 	}
-	if lag, err := feed.LagOf(a.DB, several, ""); err != nil || lag.Documents != 30 {
+	if lag, err := feed.MeasureLag(a.DB, multiSource, ""); err != nil || lag.Documents != 30 {
 		t.Errorf("MeasureLag() = %+v, %v; want 30 documents", lag, err)
 	}
-	c.want(ids...)
+	c.wantIDs(ids...)
 	for _, id := range []string{"0", "1", "2"} {
 		a.delete(id)
 	}
 	a.put("Others", "0", "0")
 	a.put("Third", "1")
-	c.want("-2", "0", "-1")
+	c.wantIDs("-2", "0", "-1")
 }
 
 func TestCursor_IsNotWokenByOtherCollections(t *testing.T) {
-	for _, source := range []feed.Source{several, {NoSystem: true}} {
+	for _, source := range []feed.Source{multiSource, {NoSystem: true}} {
 		synctest.Test(t, func(t *testing.T) {
 			a := newGroup(t, 1).replicas[0]
-			c, woken := a.cursor(source, ""), make(chan error, 1)
+			c, woken := a.openCursor(source, ""), make(chan error, 1)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			go func() { woken <- c.Await(ctx) }()
@@ -52,22 +52,22 @@ func TestCursor_IsNotWokenByOtherCollections(t *testing.T) {
 			if synctest.Wait(); len(woken) == 0 {
 				t.Errorf("%+v is not woken", source)
 			}
-			c.want("b")
+			c.wantIDs("b")
 		})
 	}
 }
 
 func (r *replica) increment(id string) {
-	r.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "n", Value: 1}}})
+	r.mustDo(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "n", Value: 1}}})
 }
 
 // wantTotals reads and closes all rows, and checks the values of the counter rows.
 func (c cursor) wantTotals(want ...int64) {
 	c.r.g.t.Helper()
 	var got []int64
-	for _, row := range c.read(all) {
-		if c.Done(row.Etag); row.Part != nil {
-			got = append(got, row.Part.Counters[0].Total)
+	for _, row := range c.read(noLimit) {
+		if c.Done(row.Etag); row.ExtensionChange != nil {
+			got = append(got, row.ExtensionChange.Counters[0].Total)
 		}
 	}
 	if !slices.Equal(got, want) {
@@ -75,42 +75,42 @@ func (c cursor) wantTotals(want ...int64) {
 	}
 }
 
-func TestCursor_CountersAfterAMove(t *testing.T) {
+func TestCursor_RedeliversCountersAfterOwnerChange(t *testing.T) {
 	g := newGroup(t, 3)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
 	a.put("Items", "x")
 	a.increment("x")
 	g.sync()
-	first := a.cursor(several, "")
+	first := a.openCursor(multiSource, "")
 	first.wantTotals(1)
-	b.cursor(several, first.position()).wantTotals()
+	b.openCursor(multiSource, first.position()).wantTotals()
 
 	a.increment("x")
-	a.send(c, all, false)
-	open := first.read(all)
-	c.cursor(several, first.position()).wantTotals(2)
+	a.send(c, noLimit, false)
+	open := first.read(noLimit)
+	c.openCursor(multiSource, first.position()).wantTotals(2)
 	first.Done(open[0].Etag)
 	position := first.position()
-	c.cursor(several, position).wantTotals()
-	must(t, feed.FollowOnce(t.Context(), c.DB, feed.Task{Name: "t", Source: several, Position: position}))
+	c.openCursor(multiSource, position).wantTotals()
+	must(t, feed.FollowOnce(t.Context(), c.DB, feed.Task{Name: "t", Source: multiSource, Position: position}))
 
 	// B lacks the second increment, so its document is delivered with the older value. Any replica
 	// that has the increment must deliver it again.
 	b.put("Items", "x")
-	second := b.cursor(several, position)
+	second := b.openCursor(multiSource, position)
 	second.wantTotals()
 	for _, r := range []*replica{a, c} {
-		r.cursor(several, second.position()).wantTotals(2)
+		r.openCursor(multiSource, second.position()).wantTotals(2)
 	}
-	a.send(b, all, false)
+	a.send(b, noLimit, false)
 	second.wantTotals(2)
 }
 
-func TestCursor_PositionBytes(t *testing.T) {
+func TestCursor_RespectsPositionBytes(t *testing.T) {
 	a := newGroup(t, 2).replicas[0]
 	a.fill(0, 3000, "")
-	c := a.cursor(feed.Source{Collection: "Items", PositionBytes: 600}, "")
-	for i, row := range c.read(all) {
+	c := a.openCursor(feed.Source{Collection: "Items", PositionBytes: 600}, "")
+	for i, row := range c.read(noLimit) {
 		if i*i%7 < 2 {
 			c.Done(row.Etag)
 		}

@@ -17,15 +17,15 @@ import (
 // version is valid on its own, so omitting one can cause duplicates but never a gap.
 // docs/format/position.md describes the encoding.
 type position struct {
-	epoch  uint64     // random, chosen when the task starts or restarts; 0 if it has not started
-	since  time.Time  // versions last modified before this time are skipped; zero skips none
-	read   vector     // per replica, the local etag up to which its rows are closed; meaningless on other replicas
-	cuts   []cut      // oldest first
-	beyond versionSet // handled versions that no cut covers
+	epoch       uint64     // random, chosen when the task starts or restarts; 0 if it has not started
+	since       time.Time  // versions last modified before this time are skipped; zero skips none
+	closedEtags vector     // per replica, the local etag up to which its rows are closed; meaningless on other replicas
+	cuts        []cut      // oldest first
+	listed      versionSet // handled versions that no cut covers
 	// listedBound is an upper bound of all handled versions that no cut covers, including any that
 	// did not fit into listed. See catch_up.go.
-	reach vector
-	parts vector // counter and time series writes contained in this vector are handled; see extensions.go
+	listedBound vector
+	extensions  vector // counter and time series writes contained in this vector are handled; see extensions.go
 }
 
 // cut is a consistent cut of the database's writes, computed by one replica's scan of one snapshot.
@@ -35,8 +35,8 @@ type position struct {
 // Cuts are never merged. A resolved conflict gets no change vector entry of its own, so the merge
 // of two cuts could contain it although no owner has seen it.
 type cut struct {
-	done       vector
-	owed       versionSet
+	bound      vector
+	exceptions versionSet
 	departures bool // the cut also covers documents that have left the collection
 }
 
@@ -45,28 +45,28 @@ type version struct {
 	vector vector
 	// departure is set if the document has left the collection. vector is then from its new
 	// collection, and may have changed since.
-	departure bool
-	local     bool // other replicas do not have the row under this vector, so no cut covers it
-	part      bool // the row holds counters or time series; implies local
+	departure   bool
+	local       bool // other replicas do not have the row under this vector, so no cut covers it
+	isExtension bool // the row holds counters or time series; implies local
 }
 
 // stepVersion returns the version of a step. The result is valid until p is used again.
-func versionOf(step *docstore.Step, p *parser) (version, error) {
+func stepVersion(step *docstore.Step, p *parser) (version, error) {
 	v, err := p.parse(step.Vector())
 	isEmpty := !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Etag > 0 })
 	return version{vector: v, departure: step.Kind == docstore.StepLeft, local: isEmpty || step.Flags()&docstore.Artificial != 0}, err
 }
 
 func (c *cut) covers(v version) bool {
-	return !v.local && (c.departures || !v.departure) && docstore.Contains(c.done, v.vector) && (len(c.owed) == 0 || !c.owed.has(v.vector))
+	return !v.local && (c.departures || !v.departure) && docstore.Contains(c.bound, v.vector) && (len(c.exceptions) == 0 || !c.exceptions.has(v.vector))
 }
 
 // supersedes reports whether old can be discarded in favor of c with little loss of coverage.
 func (c *cut) supersedes(old *cut) bool {
-	return (c.departures || !old.departures) && docstore.Contains(c.done, old.done)
+	return (c.departures || !old.departures) && docstore.Contains(c.bound, old.bound)
 }
 
-func covered(cuts []cut, v version) bool {
+func isCovered(cuts []cut, v version) bool {
 	for i := range cuts {
 		if cuts[i].covers(v) {
 			return true
@@ -80,38 +80,38 @@ func (p *position) isPending(s Source, step *step, vectorParser *parser) (v vers
 	if !s.includes(step) {
 		return v, false, nil
 	}
-	if step.part != nil {
-		parsed, err := vectorParser.parse(step.part.VectorText())
-		return version{vector: parsed, local: true, part: true}, len(parsed) == 0 || !docstore.Contains(p.parts, parsed), err
+	if step.extension != nil {
+		parsed, err := vectorParser.parse(step.extension.VectorText())
+		return version{vector: parsed, local: true, isExtension: true}, len(parsed) == 0 || !docstore.Contains(p.extensions, parsed), err
 	}
 	if !p.since.IsZero() && step.doc.Vector() != nil && step.doc.Time().Before(p.since) {
 		return v, false, nil
 	}
-	if v, err = versionOf(step.doc, vectorParser); err != nil {
+	if v, err = stepVersion(step.doc, vectorParser); err != nil {
 		return v, false, err
 	}
-	return v, !covered(p.cuts, v) && (len(p.beyond) == 0 || !p.beyond.has(v.vector)), nil
+	return v, !isCovered(p.cuts, v) && (len(p.listed) == 0 || !p.listed.has(v.vector)), nil
 }
 
 // resume adapts p to this replica, and returns two local etags up to which no row is pending: the
 // replica's bookmark, and the etag that it reached when it was the owner.
-func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmark, read int64, err error) {
+func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmark, closedEtag int64, err error) {
 	last, err := store.LastEtag(tx)
 	if err != nil {
 		return 0, 0, err
 	}
 	tag, id := store.LastWriter()
 	isAhead := func(v vector) bool { return v.Etag(tag, id) > last }
-	if isAhead(p.read) || isAhead(p.reach) || isAhead(p.parts) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) {
+	if isAhead(p.closedEtags) || isAhead(p.listedBound) || isAhead(p.extensions) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.bound) }) {
 		*p = position{since: p.since} // older files were restored, so etags are being reused
 	}
-	if read = p.read.Etag(tag, id); mutation.Is(mutation.ForeignEtag) && len(p.read) > 0 {
-		read = min(last, p.read[0].Etag)
+	if closedEtag = p.closedEtags.Etag(tag, id); mutation.Is(mutation.ForeignEtag) && len(p.closedEtags) > 0 {
+		closedEtag = min(last, p.closedEtags[0].Etag)
 	}
 	if p.epoch != 0 {
 		bookmark, err = store.Bookmark(tx, s.bookmarkKey(p.epoch))
 	}
-	return bookmark, read, err
+	return bookmark, closedEtag, err
 }
 
 // newEpoch returns a random nonzero ID for a start of a task, which invalidates the bookmarks of
@@ -124,13 +124,13 @@ func newEpoch() uint64 {
 
 // Rewind prepares an earlier position of a task to replace a later position. It assigns a new
 // epoch, so that bookmarks written since then do not apply. Any error is a *PositionError.
-func Rewound(text string) (string, error) {
+func Rewind(text string) (string, error) {
 	p, err := decode(text)
 	if err != nil {
 		return "", err
 	}
 	p.epoch = newEpoch()
-	return encode(p, p.beyond), nil
+	return encode(p, p.listed), nil
 }
 
 // ChangeVector returns a change vector that contains only versions which the position has handled,
@@ -142,24 +142,24 @@ func ChangeVector(text string) string {
 		return ""
 	}
 	newest := p.cuts[len(p.cuts)-1]
-	l := limiter{top: slices.Clone(newest.done)}
-	for _, v := range newest.owed {
-		limit, _ := l.limit(v)
-		newest.done = newest.done.Lower(limit)
+	limits := limiter{merged: slices.Clone(newest.bound)}
+	for _, v := range newest.exceptions {
+		limit, _ := limits.limit(v)
+		newest.bound = newest.bound.Lower(limit)
 	}
-	return withoutZeros(newest.done).String()
+	return withoutZeros(newest.bound).String()
 }
 
 // UpperBound returns a vector that contains every write that a position has handled or passed. It
 // is empty if text is not a position.
-func Reached(text string) changevector.Vector {
+func UpperBound(text string) changevector.Vector {
 	p, err := decode(text)
 	if err != nil {
 		return nil
 	}
-	reached := changevector.Merge(changevector.Merge(p.read, p.reach), p.parts)
+	reached := changevector.Merge(changevector.Merge(p.closedEtags, p.listedBound), p.extensions)
 	for _, c := range p.cuts {
-		reached = changevector.Merge(reached, c.done)
+		reached = changevector.Merge(reached, c.bound)
 	}
 	return reached
 }

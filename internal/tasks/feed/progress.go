@@ -11,13 +11,13 @@ import (
 
 // progress is the state from which a cursor builds its next position.
 type progress struct {
-	cuts        []cut
-	inherited   int              // number of leading cuts that came from the initial position
-	pendingCuts []pendingCut     // at most two: the oldest, so that one is promoted even under load, and the newest
-	beyond      []handledVersion // oldest first
-	unlisted    vector           // upper bound of the handled versions that did not fit into listed
-	known       vector           // the replica's known vector at the last scan
-	writers     vector           // writers seen up to the last scan; see trackedWriters
+	cuts          []cut
+	inheritedCuts int              // number of leading cuts that came from the initial position
+	pendingCuts   []pendingCut     // at most two: the oldest, so that one is promoted even under load, and the newest
+	listed        []handledVersion // oldest first
+	unlisted      vector           // upper bound of the handled versions that did not fit into listed
+	known         vector           // the replica's known vector at the last scan
+	writers       vector           // writers seen up to the last scan; see trackedWriters
 
 	needsScan bool          // rows were closed since the last scan
 	rescanned bool          // a scan for relayed writes was triggered since a row was last closed
@@ -38,8 +38,8 @@ type pendingCut struct {
 // handledVersion is a row that is done but not yet covered by a cut.
 type handledVersion struct {
 	version
-	etag int64 // 0 if the version came from the initial position
-	at   time.Time
+	etag     int64 // 0 if the version came from the initial position
+	listedAt time.Time
 	// isStray is set if no cut will ever cover the version. It stays listed for a while, but is
 	// excluded from position.listedBound so that bookmarks can pass it.
 	isStray bool
@@ -53,58 +53,60 @@ func (c *Cursor) Position() (string, error) {
 	if err := c.scanIfDue(); err != nil {
 		return "", err
 	}
-	if err := c.checkpointPartsIfIdle(); err != nil {
+	if err := c.checkpointExtensionsIfIdle(); err != nil {
 		return "", err
 	}
-	return c.position(nil, c.source.positionBytes()), nil
+	return c.encodePosition(nil, c.source.positionBytes()), nil
 }
 
 // PositionAfter returns the position that will be valid once the open rows with the given etags are
 // done. It is for consumers that commit the position together with those rows. The rows stay open,
 // and etags must be ascending. The result is limited only by PositionBytesMax, not by
 // Source.PositionBytes.
-func (c *Cursor) PositionAfter(etags []int64) string { return c.position(etags, PositionBytesMax) }
+func (c *Cursor) PositionAfter(etags []int64) string {
+	return c.encodePosition(etags, PositionBytesMax)
+}
 
 // encodePosition encodes the current position in at most bytesMax bytes, treating the open rows
 // with the given etags as handled.
-func (c *Cursor) position(etags []int64, bytesMax int) string {
+func (c *Cursor) encodePosition(etags []int64, bytesMax int) string {
 	replicated, live, _ := c.replicas.Replicated()
 	tag, id := c.db.Store().LastWriter()
 	c.mu.Lock()
 	c.live = live
-	c.sweep()
-	front := c.front()
+	c.removeClosedRows()
+	closedUpTo := c.closedUpTo()
 	c.promoteCuts(replicated)
-	c.prune(front)
-	p := position{epoch: c.initial.epoch, since: c.initial.since, cuts: slices.Clone(c.cuts), parts: c.parts.promote(front)}
-	beyond := make([]vector, len(c.beyond))
-	p.reach = slices.Clone(c.unlisted)
-	for i := range c.beyond {
-		if beyond[i] = c.beyond[i].vector; !c.beyond[i].isStray {
-			p.reach = mergeInto(p.reach, beyond[i])
+	c.prune(closedUpTo)
+	p := position{epoch: c.initial.epoch, since: c.initial.since, cuts: slices.Clone(c.cuts), extensions: c.extensions.promote(closedUpTo)}
+	vectors := make([]vector, len(c.listed))
+	p.listedBound = slices.Clone(c.unlisted)
+	for i := range c.listed {
+		if vectors[i] = c.listed[i].vector; !c.listed[i].isStray {
+			p.listedBound = mergeInPlace(p.listedBound, vectors[i])
 		}
 	}
 	if len(etags) > 0 {
-		var listed []vector
-		listed, front = c.assumeDone(etags)
-		for _, v := range listed {
-			beyond, p.reach = append(beyond, v), mergeInto(p.reach, v)
+		var assumed []vector
+		assumed, closedUpTo = c.assumeDone(etags)
+		for _, v := range assumed {
+			vectors, p.listedBound = append(vectors, v), mergeInPlace(p.listedBound, v)
 		}
 	}
-	p.reach = withoutZeros(restrictTo(p.reach, c.writers))
+	p.listedBound = withoutZeros(restrictToReplicas(p.listedBound, c.writers))
 	c.mu.Unlock()
-	if mutation.Is(mutation.ForgetBeyond) {
-		beyond = nil
+	if mutation.Is(mutation.OmitOutOfOrder) {
+		vectors = nil
 	}
-	replaced := func(e changevector.Entry) bool { return e.Tag == tag }
-	p.read = withoutZeros(slices.DeleteFunc(slices.Clone(c.initial.read), replaced).With(tag, front, id))
-	return encodeWithin(bytesMax, p, beyond)
+	isOwnEntry := func(e changevector.Entry) bool { return e.Tag == tag }
+	p.closedEtags = withoutZeros(slices.DeleteFunc(slices.Clone(c.initial.closedEtags), isOwnEntry).With(tag, closedUpTo, id))
+	return encodeLimited(bytesMax, p, vectors)
 }
 
 // assumeDone returns the vectors of the open rows with the given etags, and the etag up to which no
 // other row is open.
-func (c *Cursor) assumeDone(etags []int64) (vectors []vector, front int64) {
-	front = c.readUpTo
+func (c *Cursor) assumeDone(etags []int64) (vectors []vector, closedUpTo int64) {
+	closedUpTo = c.readUpTo
 	for i := range c.rows {
 		r := &c.rows[i]
 		for len(etags) > 0 && etags[0] < r.etag {
@@ -113,12 +115,12 @@ func (c *Cursor) assumeDone(etags []int64) (vectors []vector, front int64) {
 		switch {
 		case r.state != rowOpen:
 		case len(etags) == 0 || etags[0] != r.etag:
-			front = min(front, r.etag-1)
+			closedUpTo = min(closedUpTo, r.etag-1)
 		case len(r.vector) > 0:
 			vectors = append(vectors, r.vector)
 		}
 	}
-	return vectors, front
+	return vectors, closedUpTo
 }
 
 // scanIfDue scans for a new cut if rows were closed since the last scan. A long scan continues in
@@ -167,7 +169,7 @@ func (c *Cursor) addPendingCut(found cut, known, writers vector, snapshotEtag in
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if mutation.Is(mutation.MergeSent) {
-		found = cut{done: slices.Clone(c.limiter.top), departures: true}
+		found = cut{bound: slices.Clone(c.limiter.merged), departures: true}
 	}
 	c.promoteCuts(replicated)
 	c.writers = changevector.Merge(c.writers, writers)
@@ -177,19 +179,19 @@ func (c *Cursor) addPendingCut(found cut, known, writers vector, snapshotEtag in
 // promoteCuts moves the pending cuts whose snapshots another replica has to c.cuts, and removes the
 // cuts that they supersede.
 func (p *progress) promoteCuts(replicated int64) {
-	for len(p.pendingCuts) > 0 && (p.pendingCuts[0].snapshotEtag <= replicated || mutation.Is(mutation.ClaimUncopied)) {
+	for len(p.pendingCuts) > 0 && (p.pendingCuts[0].snapshotEtag <= replicated || mutation.Is(mutation.SkipForUnreplicated)) {
 		next := p.pendingCuts[0].cut
 		p.pendingCuts = p.pendingCuts[1:]
 		for i := len(p.cuts) - 1; i >= 0; i-- {
-			if mutation.Is(mutation.MergeCuts) {
-				next.done = changevector.Merge(next.done, p.cuts[i].done)
+			if mutation.Is(mutation.MergePositions) {
+				next.bound = changevector.Merge(next.bound, p.cuts[i].bound)
 			}
 			if next.supersedes(&p.cuts[i]) {
 				p.removeCut(i)
 			}
 		}
-		if len(p.cuts) == cutsMax && p.inherited < cutsMax-1 {
-			p.removeCut(p.inherited) // this cursor's oldest cut adds the least to the others
+		if len(p.cuts) == cutsMax && p.inheritedCuts < cutsMax-1 {
+			p.removeCut(p.inheritedCuts) // this cursor's oldest cut adds the least to the others
 		} else if len(p.cuts) == cutsMax {
 			p.removeCut(0)
 		}
@@ -198,32 +200,32 @@ func (p *progress) promoteCuts(replicated int64) {
 }
 
 func (p *progress) removeCut(i int) {
-	if p.cuts = slices.Delete(p.cuts, i, i+1); i < p.inherited {
-		p.inherited--
+	if p.cuts = slices.Delete(p.cuts, i, i+1); i < p.inheritedCuts {
+		p.inheritedCuts--
 	}
 }
 
 // prune removes from p.listed the versions that a cut or closedUpTo already covers, and the
 // versions that no cut has been able to cover for a long time.
-func (p *progress) prune(front int64) {
+func (p *progress) prune(closedUpTo int64) {
 	now := time.Now()
-	kept := p.beyond[:0]
-	for _, h := range p.beyond {
-		isOld := p.known != nil && h.at.Before(now.Add(-strayAfter)) && !docstore.Contains(p.known, h.vector)
-		if covered(p.cuts, h.version) || h.local && h.etag <= front || isOld && h.isStray {
+	kept := p.listed[:0]
+	for _, h := range p.listed {
+		isOld := p.known != nil && h.listedAt.Before(now.Add(-strayAfter)) && !docstore.Contains(p.known, h.vector)
+		if isCovered(p.cuts, h.version) || h.local && h.etag <= closedUpTo || isOld && h.isStray {
 			continue
 		}
 		if isOld {
-			h.isStray, h.at = true, now
+			h.isStray, h.listedAt = true, now
 		}
 		kept = append(kept, h)
 	}
-	clear(p.beyond[len(kept):])
-	p.beyond = kept
-	if p.unlisted != nil && covered(p.cuts, version{vector: restrictTo(p.unlisted, p.writers)}) {
+	clear(p.listed[len(kept):])
+	p.listed = kept
+	if p.unlisted != nil && isCovered(p.cuts, version{vector: restrictToReplicas(p.unlisted, p.writers)}) {
 		p.unlisted = nil
 	}
-	if len(p.beyond) == 0 && cap(p.beyond) > beyondAloneMax {
-		p.beyond = nil
+	if len(p.listed) == 0 && cap(p.listed) > listedAloneMax {
+		p.listed = nil
 	}
 }

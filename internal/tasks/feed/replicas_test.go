@@ -84,7 +84,7 @@ func (r *replica) Replicated() (etag int64, live bool, changed <-chan struct{}) 
 
 func (r *replica) ReplicatedToAll() int64 { return 0 }
 
-func (r *replica) do(cmd database.Command) {
+func (r *replica) mustDo(cmd database.Command) {
 	r.g.t.Helper()
 	r.g.elapsed.Add(int64(time.Millisecond))
 	must(r.g.t, r.Do(r.g.t.Context(), cmd))
@@ -98,7 +98,7 @@ func (r *replica) view(fn func(tx *storage.ReadTx)) {
 	}))
 }
 
-func body(collection string, value any) jsondoc.Doc {
+func newDocument(collection string, value any) jsondoc.Doc {
 	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"v":"%v","@metadata":{"@collection":%q}}`, value, collection))
 	if err != nil {
 		panic(err)
@@ -109,22 +109,22 @@ func body(collection string, value any) jsondoc.Doc {
 func (r *replica) put(collection string, ids ...string) {
 	r.g.t.Helper()
 	for _, id := range ids {
-		r.do(&database.Put{In: docstore.Put{ID: id, Data: body(collection, r.g.now().Sub(baseTime))}})
+		r.mustDo(&database.Put{In: docstore.Put{ID: id, Data: newDocument(collection, r.g.now().Sub(baseTime))}})
 	}
 }
 
-func (r *replica) delete(id string) { r.do(&database.Delete{ID: id}) }
+func (r *replica) delete(id string) { r.mustDo(&database.Delete{ID: id}) }
 
 // fill writes the documents items/N for N in [from, to).
 func (r *replica) fill(from, to int, value string) {
 	r.g.t.Helper()
-	data := body("Items", value)
+	data := newDocument("Items", value)
 	for from < to {
 		batch := &database.Batch{Failed: -1}
 		for ; from < to && len(batch.Commands) < 2000; from++ {
 			batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("items/", from), Data: data}})
 		}
-		r.do(batch)
+		r.mustDo(batch)
 	}
 }
 
@@ -133,53 +133,53 @@ func (r *replica) fill(from, to int, value string) {
 func (r *replica) send(to *replica, limit int, relay bool) bool {
 	t, store := r.g.t, r.Store()
 	cmd := &database.ReplicationBatch{Source: r.ID()}
-	var theirs changevector.Vector
+	var receiverKnown changevector.Vector
 	var err error
 	to.view(func(tx *storage.ReadTx) {
-		cmd.From, err = to.Store().PositionOf(tx, r.ID())
+		cmd.From, err = to.Store().ReplicaPosition(tx, r.ID())
 		must(t, err)
-		theirs, err = to.Store().KnownVector(tx)
+		receiverKnown, err = to.Store().KnownVector(tx)
 		must(t, err)
 	})
 	cmd.To = cmd.From
 	r.view(func(tx *storage.ReadTx) {
 		last, err := store.LastEtag(tx)
 		must(t, err)
-		collect := func(at *int64, wanted func(bundle.Change, changevector.Vector) bool) (ended bool) {
-			for c, err := range store.Feed(tx, *at, bundle.Replicated) {
+		collectChanges := func(position *int64, wanted func(bundle.Change, changevector.Vector) bool) (ended bool) {
+			for c, err := range store.Feed(tx, *position, bundle.Replicated) {
 				if must(t, err); len(cmd.Items) == limit {
 					return false
 				}
 				v, err := changevector.Parse(string(c.VectorText()))
 				if must(t, err); wanted(c, v) {
-					item, ok, err := store.ItemOf(tx, c)
+					item, ok, err := store.MakeItem(tx, c)
 					if must(t, err); ok {
 						cmd.Items = append(cmd.Items, item)
 					}
 				}
-				*at = c.Etag
+				*position = c.Etag
 			}
-			*at = last
+			*position = last
 			return true
 		}
 		isOwn := func(_ bundle.Change, v changevector.Vector) bool {
-			return !docstore.Contains(theirs, v.OfReplica(r.tag, r.ID()))
+			return !docstore.Contains(receiverKnown, v.OfReplica(r.tag, r.ID()))
 		}
-		if !collect(&cmd.To.Own, isOwn) {
+		if !collectChanges(&cmd.To.Own, isOwn) {
 			return
 		}
 		r.replicatedTo[to] = last
 		cmd.Known, err = store.WrittenVector(tx)
 		must(t, err)
-		if relay && collect(&cmd.To.Relayed, func(c bundle.Change, v changevector.Vector) bool {
-			return c.IsLate() || !isOwn(c, v) && !docstore.Contains(theirs, v)
+		if relay && collectChanges(&cmd.To.Relayed, func(c bundle.Change, v changevector.Vector) bool {
+			return c.IsLate() || !isOwn(c, v) && !docstore.Contains(receiverKnown, v)
 		}) {
 			cmd.Known, err = store.KnownVector(tx)
 			must(t, err)
 		}
 	})
-	if cmd.To != cmd.From || !docstore.Contains(theirs, cmd.Known) {
-		to.do(cmd)
+	if cmd.To != cmd.From || !docstore.Contains(receiverKnown, cmd.Known) {
+		to.mustDo(cmd)
 	}
 	close(r.changed)
 	r.changed = make(chan struct{})
@@ -204,7 +204,7 @@ type cursor struct {
 	r *replica
 }
 
-func (r *replica) cursor(source feed.Source, position string) cursor {
+func (r *replica) openCursor(source feed.Source, position string) cursor {
 	r.g.t.Helper()
 	var others feed.Replicas
 	if len(r.g.replicas) > 1 {
@@ -222,11 +222,11 @@ func (c cursor) read(limit int) (rows []feed.Row) {
 		c.r.view(func(tx *storage.ReadTx) {
 			for row, err := range c.Read(tx) {
 				must(c.r.g.t, err)
-				kept := *row
-				if kept.Data, kept.Extensions = nil, (docstore.Extensions{}); row.Previous != nil {
-					kept.Previous = &docstore.Document{ChangeVector: row.Previous.ChangeVector}
+				copied := *row
+				if copied.Data, copied.Extensions = nil, (docstore.Extensions{}); row.Previous != nil {
+					copied.Previous = &docstore.Document{ChangeVector: row.Previous.ChangeVector}
 				}
-				if rows = append(rows, kept); len(rows) == limit {
+				if rows = append(rows, copied); len(rows) == limit {
 					break
 				}
 			}
@@ -248,11 +248,11 @@ func (c cursor) consume(limit int) (ids []string) {
 }
 
 // noLimit is a limit on rows or changes that no test reaches.
-const all = 1 << 30
+const noLimit = 1 << 30
 
-func (c cursor) want(ids ...string) {
+func (c cursor) wantIDs(ids ...string) {
 	c.r.g.t.Helper()
-	if got := c.consume(all); !slices.Equal(got, ids) {
+	if got := c.consume(noLimit); !slices.Equal(got, ids) {
 		c.r.g.t.Errorf("the cursor on %s yields %.20q, want %q", c.r.tag, got, ids)
 	}
 }

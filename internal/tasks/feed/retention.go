@@ -17,19 +17,19 @@ type Retention struct {
 }
 
 // ReadRetention returns the Retention of a task. It returns the same errors as Open.
-func RetentionOf(db *database.DB, task Task) (held Retention, err error) {
+func ReadRetention(db *database.DB, task Task) (retention Retention, err error) {
 	p, err := decode(task.Position)
 	if err != nil {
-		return held, err
+		return retention, err
 	}
 	err = db.View(func(tx *storage.ReadTx) error {
-		mark, err := db.Store().Bookmark(tx, overdueMark(task.Source.bookmarkKey(p.epoch)))
-		if held.MayMissDeletes = mark != 0; err != nil {
+		mark, err := db.Store().Bookmark(tx, overdueKey(task.Source.bookmarkKey(p.epoch)))
+		if retention.MayMissDeletes = mark != 0; err != nil {
 			return err
 		}
 		for c, err := range db.Store().Consumers(tx) {
 			if err == nil && c.Name == task.Name {
-				held.Tombstones, err = db.Store().CountTombstones(tx, c.Position)
+				retention.Tombstones, err = db.Store().CountTombstones(tx, c.Position)
 			}
 			if err != nil {
 				return err
@@ -37,13 +37,13 @@ func RetentionOf(db *database.DB, task Task) (held Retention, err error) {
 		}
 		return nil
 	})
-	return held, err
+	return retention, err
 }
 
 // overdueKey derives from a task's bookmark key the key of a second bookmark, whose presence
 // records that the task has exceeded the tombstone limit. The tombstone count cannot serve that
 // purpose, because it drops once the tombstones are purged.
-func overdueMark(key bundle.BookmarkKey) bundle.BookmarkKey {
+func overdueKey(key bundle.BookmarkKey) bundle.BookmarkKey {
 	sum := sha256.Sum256(append(key[:], "overdue"...))
 	return bundle.BookmarkKey(sum[:])
 }

@@ -81,11 +81,11 @@ func (l *lookahead) add(etag int64, v version) {
 }
 
 // discardUpTo discards the information about rows that have been read.
-func (l *lookahead) discardUpTo(upto int64) {
-	l.scannedUpTo = max(l.scannedUpTo, upto)
-	l.stragglers = slices.DeleteFunc(l.stragglers, func(r trackedRow) bool { return r.etag <= upto })
+func (l *lookahead) discardUpTo(upTo int64) {
+	l.scannedUpTo = max(l.scannedUpTo, upTo)
+	l.stragglers = slices.DeleteFunc(l.stragglers, func(r trackedRow) bool { return r.etag <= upTo })
 	for i := range l.watermarks {
-		for s := &l.watermarks[i]; len(s.marks) > 0 && s.marks[0].until <= upto; {
+		for s := &l.watermarks[i]; len(s.marks) > 0 && s.marks[0].until <= upTo; {
 			s.marks = s.marks[1:]
 		}
 	}
@@ -96,13 +96,13 @@ func (l *lookahead) discardUpTo(upto int64) {
 // versions to list as exceptions, and whether a departure is pending.
 type cutConstraints struct {
 	limits     vector
-	owed       []vector
+	exceptions []vector
 	departures bool
 }
 
 func (c *cutConstraints) addLimit(e changevector.Entry) {
 	if slices.ContainsFunc(c.limits, func(l changevector.Entry) bool { return sameReplica(l, e) }) {
-		lower(c.limits, e)
+		lowerEntry(c.limits, e)
 	} else {
 		c.limits = append(c.limits, e)
 	}
@@ -110,7 +110,7 @@ func (c *cutConstraints) addLimit(e changevector.Entry) {
 
 // openRowConstraints returns the constraints from the open rows, and the etag after which rows are
 // unread.
-func (c *Cursor) openRowConstraints() (w cutConstraints, upto int64) {
+func (c *Cursor) openRowConstraints() (constraints cutConstraints, upTo int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.needsScan = false
@@ -118,15 +118,15 @@ func (c *Cursor) openRowConstraints() (w cutConstraints, upto int64) {
 		switch r := &c.rows[i]; {
 		case r.state != rowOpen || r.local:
 		case r.departure:
-			w.departures = true
-		case r.isStraggler && len(w.owed) < stragglersMax:
-			w.owed = append(w.owed, r.vector)
+			constraints.departures = true
+		case r.isStraggler && len(constraints.exceptions) < stragglersMax:
+			constraints.exceptions = append(constraints.exceptions, r.vector)
 		default:
-			w.addLimit(r.limit)
+			constraints.addLimit(r.limit)
 		}
 	}
-	c.ahead.limiter.top = changevector.Merge(c.ahead.limiter.top, c.limiter.top)
-	return w, c.readUpTo
+	c.lookahead.limiter.merged = changevector.Merge(c.lookahead.limiter.merged, c.limiter.merged)
+	return constraints, c.readUpTo
 }
 
 // scan visits a bounded number of unread rows. If it reaches the last one, it adds a pending cut
@@ -136,26 +136,26 @@ func (c *Cursor) scan() (ended bool, err error) {
 	defer c.scanMu.Unlock()
 	// This call must precede the snapshot, so that the snapshot has the write that superseded any
 	// dropped row.
-	w, upto := c.openRowConstraints()
-	c.ahead.discardUpTo(upto)
+	constraints, upTo := c.openRowConstraints()
+	c.lookahead.discardUpTo(upTo)
 	err = c.db.View(func(tx *storage.ReadTx) error {
 		last, err := c.db.Store().LastEtag(tx)
 		if err != nil {
 			return err
 		}
-		if ended, err = c.scanUnread(tx, &w, upto, last); err != nil || !ended {
+		if ended, err = c.scanUnread(tx, &constraints, upTo, last); err != nil || !ended {
 			return err
 		}
-		known, err := knownIn(tx, c.db.Store())
+		known, err := knownVector(tx, c.db.Store())
 		if err != nil {
 			return err
 		}
-		if ok, err := c.excludeConflicts(tx, &w); err != nil || !ok {
+		if ok, err := c.excludeConflicts(tx, &constraints); err != nil || !ok {
 			return err
 		}
-		writers, err := writersIn(tx, c.db.Store())
+		writers, err := trackedWriters(tx, c.db.Store())
 		if err == nil {
-			c.addPendingCut(w.cut(known), known, writers, last)
+			c.addPendingCut(constraints.buildCut(known), known, writers, last)
 		}
 		return err
 	})
@@ -164,39 +164,39 @@ func (c *Cursor) scan() (ended bool, err error) {
 
 // scanUnread adds the constraints from the rows after upTo to constraints. It returns false if it
 // stopped after scanRowsMax rows.
-func (c *Cursor) scanUnread(tx storage.Tx, w *cutConstraints, upto, last int64) (bool, error) {
-	a, store := &c.ahead, c.db.Store()
+func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, upTo, last int64) (bool, error) {
+	ahead, store := &c.lookahead, c.db.Store()
 	if singleWriter, err := isSingleWriter(tx, store); err != nil || singleWriter && !c.source.Revisions {
 		tag, id := store.LastWriter()
-		w.addLimit(changevector.Entry{Tag: tag, Etag: upto, DatabaseID: id})
-		w.departures = w.departures || c.source.Deletes && upto < last
+		constraints.addLimit(changevector.Entry{Tag: tag, Etag: upTo, DatabaseID: id})
+		constraints.departures = constraints.departures || c.source.Deletes && upTo < last
 		return err == nil, err
 	}
-	if mutation.Is(mutation.ClaimKnown) {
+	if mutation.Is(mutation.ClaimUnread) {
 		return true, nil
 	}
 	rows := 0
-	for step, err := range c.source.steps(tx, store, a.scannedUpTo) {
+	for step, err := range c.source.steps(tx, store, ahead.scannedUpTo) {
 		if err != nil {
 			return false, err
 		}
-		v, pending, err := c.initial.isPending(c.source, step, &a.parser)
+		v, pending, err := c.initial.isPending(c.source, step, &ahead.parser)
 		if err != nil {
 			return false, err
 		}
-		if a.scannedUpTo = step.etag; pending {
-			a.add(step.etag, v)
+		if ahead.scannedUpTo = step.etag; pending {
+			ahead.add(step.etag, v)
 		}
 		if rows++; rows == scanRowsMax {
 			return false, nil
 		}
 	}
-	a.scannedUpTo, w.departures = last, w.departures || a.lastDeparture > upto
-	for _, s := range a.watermarks {
-		w.addLimit(changevector.Entry{Tag: s.replica.Tag, Etag: s.marks[0].limit, DatabaseID: s.replica.DatabaseID})
+	ahead.scannedUpTo, constraints.departures = last, constraints.departures || ahead.lastDeparture > upTo
+	for _, s := range ahead.watermarks {
+		constraints.addLimit(changevector.Entry{Tag: s.replica.Tag, Etag: s.marks[0].limit, DatabaseID: s.replica.DatabaseID})
 	}
-	for _, r := range a.stragglers {
-		w.owed = append(w.owed, r.vector)
+	for _, r := range ahead.stragglers {
+		constraints.exceptions = append(constraints.exceptions, r.vector)
 	}
 	return true, nil
 }
@@ -204,7 +204,7 @@ func (c *Cursor) scanUnread(tx storage.Tx, w *cutConstraints, upto, last int64) 
 // excludeConflicts adds an exception for each document in conflict. Such a document can get the
 // merge of its versions' vectors without a new write, if another replica resolves the conflict.
 // excludeConflicts returns false if there are too many conflicting versions.
-func (c *Cursor) excludeConflicts(tx storage.Tx, w *cutConstraints) (bool, error) {
+func (c *Cursor) excludeConflicts(tx storage.Tx, constraints *cutConstraints) (bool, error) {
 	if c.source.Revisions {
 		return true, nil
 	}
@@ -224,18 +224,18 @@ func (c *Cursor) excludeConflicts(tx storage.Tx, w *cutConstraints) (bool, error
 			inSource = inSource || c.source.hasCollection(versions[i].Collection)
 		}
 		if inSource && len(merged) > 0 {
-			w.owed = append(w.owed, merged)
+			constraints.exceptions = append(constraints.exceptions, merged)
 		}
 	}
 	return true, nil
 }
 
 // buildCut returns the largest cut within known that satisfies the constraints.
-func (c *cutConstraints) cut(known vector) cut {
-	done := slices.Clone(known)
+func (c *cutConstraints) buildCut(known vector) cut {
+	bound := slices.Clone(known)
 	for _, limit := range c.limits {
-		done = done.Lower(limit)
+		bound = bound.Lower(limit)
 	}
-	owed := slices.DeleteFunc(c.owed, func(v vector) bool { return !docstore.Contains(done, v) || mutation.Is(mutation.ForgetOwed) })
-	return cut{done: withoutZeros(done), owed: newVersionSet(owed), departures: !c.departures}
+	exceptions := slices.DeleteFunc(c.exceptions, func(v vector) bool { return !docstore.Contains(bound, v) || mutation.Is(mutation.OmitPending) })
+	return cut{bound: withoutZeros(bound), exceptions: newVersionSet(exceptions), departures: !c.departures}
 }

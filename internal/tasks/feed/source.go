@@ -39,7 +39,7 @@ type Row struct {
 	Previous *docstore.Document // the preceding revision; nil for the first revision and after a delete
 	// ExtensionChange is set if the change is to the document's counters or time series. Etag is
 	// then the etag of that change, and no other row of the document supersedes it.
-	Part *Part
+	ExtensionChange *ExtensionChange
 	// Refetched indicates that the row came from Get. It then represents all rows of its document,
 	// including the rows with an ExtensionChange.
 	Refetched bool
@@ -64,7 +64,7 @@ func (s Source) hasCollection(collection string) bool {
 
 // isInCollections reports whether the row of a step is in one of s.Collections.
 func (s Source) isInCollections(doc *docstore.Step) bool {
-	return slices.ContainsFunc(s.Collections, func(name string) bool { return doc.IsIn(string(docstore.Folded(name))) })
+	return slices.ContainsFunc(s.Collections, func(name string) bool { return doc.InCollection(string(docstore.Folded(name))) })
 }
 
 // watchedCollection returns the collection whose writes wake the cursor, or "" for all collections.
@@ -90,7 +90,7 @@ func (s Source) positionBytes() int {
 func (s Source) includes(step *step) bool {
 	doc := step.doc
 	switch {
-	case doc == nil, s.isAll() && (isInternal(doc) || s.NoSystem && doc.IsInSystem()):
+	case doc == nil, s.isAll() && (isInternal(doc) || s.NoSystem && doc.InSystemCollection()):
 		return false
 	case doc.Kind == docstore.StepLeft && len(s.Collections) > 1 && s.isInCollections(doc):
 		// the step in the other collection supersedes this one
@@ -100,7 +100,7 @@ func (s Source) includes(step *step) bool {
 }
 
 func isInternal(doc *docstore.Step) bool {
-	return doc.IsIn(docstore.HiLoCollection) || doc.IsBookkeeping()
+	return doc.InCollection(docstore.HiLoCollection) || doc.IsBookkeeping()
 }
 
 // decode fills row from step. previous provides the memory for row.Previous.
@@ -108,12 +108,12 @@ func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row,
 	if row.Document, err = store.ChangeFeed().DocumentOfStep(tx, step.doc); err != nil {
 		return err
 	}
-	row.Deleted, row.Previous, row.Part = step.doc.Kind != docstore.StepWritten, nil, nil
+	row.Deleted, row.Previous, row.ExtensionChange = step.doc.Kind != docstore.StepWritten, nil, nil
 	if step.doc.Kind == docstore.StepLeft {
 		row.Collection = step.collection
 	}
-	if step.part != nil {
-		return decodePart(store, step, row)
+	if step.extension != nil {
+		return decodeExtension(store, step, row)
 	}
 	if !s.Revisions {
 		return nil
@@ -132,7 +132,7 @@ func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row,
 // feed. The key changes with the epoch and with the source.
 func (s Source) bookmarkKey(epoch uint64) bundle.BookmarkKey {
 	text := fmt.Appendf(nil, "%d %t %t %s", epoch, s.Deletes, s.Revisions, docstore.Folded(s.Collection))
-	if len(s.Collections) > 0 || s.NoSystem || s.hasParts() {
+	if len(s.Collections) > 0 || s.NoSystem || s.hasExtensions() {
 		text = fmt.Appendf(text, "\x00%t %t %t", s.NoSystem, s.Counters, s.TimeSeries)
 		for _, name := range s.Collections {
 			text = append(append(text, 0), docstore.Folded(name)...)

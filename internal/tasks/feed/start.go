@@ -49,30 +49,30 @@ func Start(db *database.DB, from string) (text string, err error) {
 }
 
 func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
-	known, err := knownIn(tx, store)
+	known, err := knownVector(tx, store)
 	if err != nil {
 		return err
 	}
-	p.cuts = []cut{{done: known, departures: true}}
+	p.cuts = []cut{{bound: known, departures: true}}
 	tag, id := store.LastWriter()
 	for _, e := range known {
 		// use the etag up to which that replica has sent everything, which saves it a scan
 		if e.Tag != tag || e.DatabaseID != id {
-			sent, err := store.PositionOf(tx, e.DatabaseID)
+			sent, err := store.ReplicaPosition(tx, e.DatabaseID)
 			if err != nil {
 				return err
 			}
 			e.Etag = min(sent.Own, sent.Relayed)
 		}
-		p.read = append(p.read, e)
+		p.closedEtags = append(p.closedEtags, e)
 	}
-	p.read = withoutZeros(p.read)
+	p.closedEtags = withoutZeros(p.closedEtags)
 	return nil
 }
 
 func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) error {
-	done, err := changevector.Parse(from)
-	done = done.Local()
+	bound, err := changevector.Parse(from)
+	bound = bound.Local()
 	if err != nil {
 		if tag, _, ok := strings.Cut(from, ":"); !ok || len(tag) > changevector.TagBytesMax {
 			err = nil
@@ -84,18 +84,18 @@ func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) e
 		return err
 	}
 	tag, id := store.LastWriter()
-	lower(done, changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
-	p.cuts = []cut{{done: withoutZeros(done), departures: true}}
+	lowerEntry(bound, changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
+	p.cuts = []cut{{bound: withoutZeros(bound), departures: true}}
 	singleWriter, err := isSingleWriter(tx, store)
-	if etag := p.cuts[0].done.Etag(tag, id); singleWriter && etag > 0 {
-		p.read = vector{}.With(tag, etag, id)
+	if etag := p.cuts[0].bound.Etag(tag, id); singleWriter && etag > 0 {
+		p.closedEtags = vector{}.With(tag, etag, id)
 	}
 	return err
 }
 
 // knownVector returns a vector such that the replica has every write in it, or a later version of
 // the same item.
-func knownIn(tx storage.Tx, store *bundle.Store) (vector, error) {
+func knownVector(tx storage.Tx, store *bundle.Store) (vector, error) {
 	known, err := store.KnownVector(tx)
 	if err != nil {
 		return nil, err

@@ -13,25 +13,25 @@ type step struct {
 	etag       int64
 	doc        *docstore.Step // for an extension row, the step of its document, or nil if there is none
 	collection string         // the collection whose feed contains the step
-	part       *bundle.Change
+	extension  *bundle.Change
 }
 
 // steps yields the steps after an etag, including steps that Source.includes rejects. The step is
 // reused between iterations.
 func (s Source) steps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2[*step, error] {
-	if len(s.Collections) <= 1 && !s.hasParts() {
-		return s.stepsIn(tx, store, s.watchedCollection(), after)
+	if len(s.Collections) <= 1 && !s.hasExtensions() {
+		return s.collectionSteps(tx, store, s.watchedCollection(), after)
 	}
 	return func(yield func(*step, error) bool) {
 		var inputs []*mergeInput
 		for _, name := range s.collectionNames() {
 			inputs = append(inputs, &mergeInput{
-				after: after, open: func(after int64) iter.Seq2[*step, error] { return s.stepsIn(tx, store, name, after) },
+				after: after, open: func(after int64) iter.Seq2[*step, error] { return s.collectionSteps(tx, store, name, after) },
 			})
 		}
-		if s.hasParts() {
+		if s.hasExtensions() {
 			inputs = append(inputs, &mergeInput{
-				after: after, open: func(after int64) iter.Seq2[*step, error] { return s.partSteps(tx, store, after) },
+				after: after, open: func(after int64) iter.Seq2[*step, error] { return s.extensionSteps(tx, store, after) },
 			})
 		}
 		if err := s.merge(inputs, yield); err != nil {
@@ -40,10 +40,10 @@ func (s Source) steps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2
 	}
 }
 
-func (s Source) stepsIn(tx storage.Tx, store *bundle.Store, collection string, after int64) iter.Seq2[*step, error] {
+func (s Source) collectionSteps(tx storage.Tx, store *bundle.Store, collection string, after int64) iter.Seq2[*step, error] {
 	return func(yield func(*step, error) bool) {
 		next := step{collection: collection}
-		each := func(doc *docstore.Step, err error) bool {
+		visit := func(doc *docstore.Step, err error) bool {
 			if err != nil {
 				return yield(nil, err)
 			}
@@ -51,9 +51,9 @@ func (s Source) stepsIn(tx storage.Tx, store *bundle.Store, collection string, a
 			return yield(&next, nil)
 		}
 		if s.Revisions {
-			store.ChangeFeed().RevisionSteps(tx, collection, after)(each)
+			store.ChangeFeed().RevisionSteps(tx, collection, after)(visit)
 		} else {
-			store.ChangeFeed().Steps(tx, collection, s.Deletes, after)(each)
+			store.ChangeFeed().Steps(tx, collection, s.Deletes, after)(visit)
 		}
 	}
 }
@@ -63,12 +63,12 @@ func (s Source) stepsIn(tx storage.Tx, store *bundle.Store, collection string, a
 func (s Source) merge(inputs []*mergeInput, yield func(*step, error) bool) error {
 	for last := int64(-1); ; {
 		var first *mergeInput
-		for _, l := range inputs {
-			if err := l.fill(); err != nil {
+		for _, input := range inputs {
+			if err := input.fill(); err != nil {
 				return err
 			}
-			if l.pos < len(l.buffer) && (first == nil || l.etag() < first.etag() || l.etag() == first.etag() && s.includes(l.head())) {
-				first = l
+			if input.pos < len(input.buffer) && (first == nil || input.etag() < first.etag() || input.etag() == first.etag() && s.includes(input.head())) {
+				first = input
 			}
 		}
 		if first == nil {
@@ -94,53 +94,53 @@ type mergeInput struct {
 // bufferedStep is a step with its own copies of the values that it points to.
 type bufferedStep struct {
 	step
-	ownDoc  docstore.Step
-	ownPart bundle.Change
+	docCopy       docstore.Step
+	extensionCopy bundle.Change
 }
 
-func (i *mergeInput) etag() int64 { return i.buffer[i.pos].etag }
+func (in *mergeInput) etag() int64 { return in.buffer[in.pos].etag }
 
-func (i *mergeInput) head() *step {
-	k := &i.buffer[i.pos]
-	if k.doc != nil {
-		k.doc = &k.ownDoc
+func (in *mergeInput) head() *step {
+	buffered := &in.buffer[in.pos]
+	if buffered.doc != nil {
+		buffered.doc = &buffered.docCopy
 	}
-	if k.part != nil {
-		k.part = &k.ownPart
+	if buffered.extension != nil {
+		buffered.extension = &buffered.extensionCopy
 	}
-	return &k.step
+	return &buffered.step
 }
 
-func (i *mergeInput) fill() error {
-	if i.pos < len(i.buffer) || i.ended {
+func (in *mergeInput) fill() error {
+	if in.pos < len(in.buffer) || in.ended {
 		return nil
 	}
-	limit := min(max(2, 4*len(i.buffer)), mergeRowsMax)
-	i.buffer, i.pos = i.buffer[:0], 0
-	for next, err := range i.open(i.after) {
+	limit := min(max(2, 4*len(in.buffer)), mergeRowsMax)
+	in.buffer, in.pos = in.buffer[:0], 0
+	for next, err := range in.open(in.after) {
 		if err != nil {
 			return err
 		}
-		k := bufferedStep{step: *next}
+		buffered := bufferedStep{step: *next}
 		if next.doc != nil {
-			k.ownDoc = *next.doc
+			buffered.docCopy = *next.doc
 		}
-		if next.part != nil {
-			k.ownPart = *next.part
+		if next.extension != nil {
+			buffered.extensionCopy = *next.extension
 		}
-		if i.buffer, i.after = append(i.buffer, k), next.etag; len(i.buffer) == limit {
+		if in.buffer, in.after = append(in.buffer, buffered), next.etag; len(in.buffer) == limit {
 			return nil
 		}
 	}
-	i.ended = true
+	in.ended = true
 	return nil
 }
 
 // hasRowsAfter reports whether Read may find a row after an etag.
-func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
+func (s Source) hasRowsAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
 	visited := 0
 	for next, err := range s.steps(tx, store, after) {
-		if visited++; err != nil || !s.needsWakeFilter() && !s.hasParts() || s.includes(next) || visited == peekRowsMax {
+		if visited++; err != nil || !s.needsWakeFilter() && !s.hasExtensions() || s.includes(next) || visited == peekRowsMax {
 			return true, err
 		}
 	}
@@ -148,9 +148,9 @@ func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool,
 }
 
 // latestStep returns the latest step of a document in the source's collections.
-func (s Source) stepOf(tx storage.Tx, store *bundle.Store, id string) (last step, found bool, err error) {
+func (s Source) latestStep(tx storage.Tx, store *bundle.Store, id string) (last step, found bool, err error) {
 	for _, name := range s.collectionNames() {
-		doc, ok, err := store.ChangeFeed().StepOf(tx, name, id)
+		doc, ok, err := store.ChangeFeed().DocumentStep(tx, name, id)
 		if err != nil {
 			return last, false, err
 		}

@@ -11,7 +11,7 @@ import (
 
 // taskTracker tracks how far a task's saved position extends in this replica's change feed.
 type taskTracker struct {
-	o           *FollowerOptions
+	options     *FollowerOptions
 	task        Task
 	position    position
 	undecodable bool // the position cannot be decoded, so the tracker does not advance
@@ -26,7 +26,7 @@ type taskTracker struct {
 }
 
 func (t *taskTracker) wantsTombstones() bool {
-	return (t.task.Source.Deletes || t.task.Source.hasParts()) && !t.task.Source.Revisions
+	return (t.task.Source.Deletes || t.task.Source.hasExtensions()) && !t.task.Source.Revisions
 }
 
 // update switches the tracker to the task's current source and position.
@@ -44,7 +44,7 @@ func (t *taskTracker) update(ctx context.Context, task Task) (err error) {
 }
 
 func (t *taskTracker) register(ctx context.Context) (err error) {
-	t.consumer, err = t.o.DB.OpenConsumer(ctx, t.task.Name)
+	t.consumer, err = t.options.DB.OpenConsumer(ctx, t.task.Name)
 	return err
 }
 
@@ -57,11 +57,11 @@ func (t *taskTracker) release() {
 
 // advance skips handled rows, and adds a bookmark to bookmarks once it has skipped enough rows.
 // more reports that it stopped before the end of the handled rows.
-func (t *taskTracker) advance(ctx context.Context, marks setBookmarks) (more bool, err error) {
+func (t *taskTracker) advance(ctx context.Context, bookmarks setBookmarks) (more bool, err error) {
 	if t.undecodable {
 		return false, nil
 	}
-	if err := t.o.DB.View(func(tx *storage.ReadTx) (err error) {
+	if err := t.options.DB.View(func(tx *storage.ReadTx) (err error) {
 		more, err = t.scan(tx)
 		return err
 	}); err != nil {
@@ -71,15 +71,15 @@ func (t *taskTracker) advance(ctx context.Context, marks setBookmarks) (more boo
 		return more, t.retainTombstones(ctx)
 	}
 	if t.sinceBookmark >= bookmarkRows && t.position.epoch != 0 {
-		marks[t.key], t.sinceBookmark = t.etag, 0
+		bookmarks[t.key], t.sinceBookmark = t.etag, 0
 	}
 	return more, nil
 }
 
 // scan advances t.etag over at most scanRowsMax handled rows.
 func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
-	store, source := t.o.DB.Store(), t.task.Source
-	bookmark, read, err := t.position.resume(tx, store, source)
+	store, source := t.options.DB.Store(), t.task.Source
+	bookmark, closedEtag, err := t.position.resume(tx, store, source)
 	if err != nil {
 		return false, err
 	}
@@ -88,15 +88,15 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 	}
 	// If listedBound is empty, no later owner can retract anything, so the rows up to closedEtag
 	// are final.
-	if t.etag = max(t.etag, bookmark); len(t.position.reach) == 0 && read > t.etag {
-		t.etag, t.sinceBookmark = read, t.sinceBookmark+int(min(read-t.etag, bookmarkRows))
+	if t.etag = max(t.etag, bookmark); len(t.position.listedBound) == 0 && closedEtag > t.etag {
+		t.etag, t.sinceBookmark = closedEtag, t.sinceBookmark+int(min(closedEtag-t.etag, bookmarkRows))
 	}
 	rows := 0
 	for step, err := range source.steps(tx, store, t.etag) {
 		if err != nil {
 			return false, err
 		}
-		if isFinal, err := t.position.isFinal(source, step, &t.parser, read); err != nil {
+		if isFinal, err := t.position.isFinal(source, step, &t.parser, closedEtag); err != nil {
 			return false, err
 		} else if !isFinal {
 			t.etag = step.etag - 1
@@ -118,36 +118,36 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 func (t *taskTracker) retainTombstones(ctx context.Context) error {
 	if t.etag < t.consumer.Position() { // the task was restarted, and a consumer cannot move backward
 		t.release()
-		if err := t.o.DB.RemoveConsumer(ctx, t.task.Name); err != nil {
+		if err := t.options.DB.RemoveConsumer(ctx, t.task.Name); err != nil {
 			return err
 		}
 		if err := t.register(ctx); err != nil {
 			return err
 		}
 	}
-	held, err := t.consumer.HeldBack()
+	held, err := t.consumer.RetainedTombstones()
 	if err == nil && t.etag > t.consumer.Position() && (held > 0 || t.sinceBookmark >= bookmarkRows) {
-		marks := setBookmarks{}
+		bookmarks := setBookmarks{}
 		if t.position.epoch != 0 {
-			marks[t.key] = t.etag
+			bookmarks[t.key] = t.etag
 		}
-		if err = t.consumer.Acknowledge(ctx, t.etag, marks); err == nil {
+		if err = t.consumer.Acknowledge(ctx, t.etag, bookmarks); err == nil {
 			t.sinceBookmark = 0
-			held, err = t.consumer.HeldBack()
+			held, err = t.consumer.RetainedTombstones()
 		}
 	}
 	if err != nil {
 		return err
 	}
-	overdue, reason := held > t.o.HeldTombstonesMax, ""
+	overdue, reason := held > t.options.HeldTombstonesMax, ""
 	if overdue {
-		reason = fmt.Sprintf("More than %d deletes behind: tombstones no longer stay for it", t.o.HeldTombstonesMax)
+		reason = fmt.Sprintf("More than %d deletes behind: tombstones no longer stay for it", t.options.HeldTombstonesMax)
 	}
 	if overdue && !t.overdue {
-		t.o.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.o.DB.Name(),
+		t.options.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.options.DB.Name(),
 			"task", t.task.Name, "tombstones", held)
 		if t.position.epoch != 0 { // otherwise the task has sent nothing, so it cannot miss a delete
-			if err := t.o.DB.Do(ctx, setBookmarks{overdueMark(t.key): 1}); err != nil {
+			if err := t.options.DB.Do(ctx, setBookmarks{overdueKey(t.key): 1}); err != nil {
 				return err
 			}
 		}

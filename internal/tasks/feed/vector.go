@@ -96,7 +96,7 @@ func (s versionSet) has(v vector) bool {
 }
 
 // lowerEntry caps the entry of limit's replica in v at limit.Etag.
-func lower(v vector, limit changevector.Entry) {
+func lowerEntry(v vector, limit changevector.Entry) {
 	for i := range v {
 		if sameReplica(v[i], limit) {
 			v[i].Etag = min(v[i].Etag, limit.Etag)
@@ -108,20 +108,20 @@ func lower(v vector, limit changevector.Entry) {
 // entry would be correct. The best entry excludes the fewest earlier rows from the cut, and usually
 // the row has an entry that is higher than in all earlier rows.
 type limiter struct {
-	top vector // merge of the vectors seen so far
+	merged vector // merge of the vectors seen so far
 }
 
 // limit returns the highest entry that a cut may have without containing v. gap is the number of
 // etags by which v's entry trails earlier rows.
 func (l *limiter) limit(v vector) (limit changevector.Entry, gap int64) {
 	for _, e := range v {
-		at := slices.IndexFunc(l.top, func(t changevector.Entry) bool { return sameReplica(t, e) })
+		i := slices.IndexFunc(l.merged, func(t changevector.Entry) bool { return sameReplica(t, e) })
 		behind := -e.Etag
-		if at >= 0 {
-			behind += l.top[at].Etag
-			l.top[at].Etag = max(l.top[at].Etag, e.Etag)
-		} else if len(l.top) < replicasMax {
-			l.top = l.top.With(e.Tag, e.Etag, e.DatabaseID)
+		if i >= 0 {
+			behind += l.merged[i].Etag
+			l.merged[i].Etag = max(l.merged[i].Etag, e.Etag)
+		} else if len(l.merged) < replicasMax {
+			l.merged = l.merged.With(e.Tag, e.Etag, e.DatabaseID)
 		}
 		if e.Etag > 0 && (limit.Tag == "" || behind < gap) {
 			limit, gap = e, behind

@@ -41,13 +41,13 @@ type docState struct {
 // machine is a database with a model that records the state of all documents at each second.
 type machine struct {
 	*databasetest.DB
-	t    rapid.TB
-	past []map[string]docState // indexed by seconds since baseTime
+	t      rapid.TB
+	states []map[string]docState // indexed by seconds since baseTime
 }
 
-func start(t rapid.TB) *machine {
+func newMachine(t rapid.TB) *machine {
 	t.Helper()
-	m := &machine{DB: databasetest.Open(t, baseTime), t: t, past: []map[string]docState{{}}}
+	m := &machine{DB: databasetest.Open(t, baseTime), t: t, states: []map[string]docState{{}}}
 	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	return m
 }
@@ -56,13 +56,13 @@ func start(t rapid.TB) *machine {
 // not exist. The document is deleted if change returns false.
 func (m *machine) tick(id string, change func(docState) (docState, bool)) {
 	m.SetNow(m.Now().Add(time.Second))
-	all := maps.Clone(m.past[len(m.past)-1])
-	if s, stays := change(all[id]); stays {
+	all := maps.Clone(m.states[len(m.states)-1])
+	if s, exists := change(all[id]); exists {
 		all[id] = s
 	} else {
 		delete(all, id)
 	}
-	m.past = append(m.past, all)
+	m.states = append(m.states, all)
 }
 
 func (m *machine) put(id, text string) {
@@ -72,7 +72,7 @@ func (m *machine) put(id, text string) {
 }
 
 // copyWithKey returns a copy of all with key set to value. A zero value deletes the key.
-func with[V comparable](all map[string]V, key string, value V) map[string]V {
+func copyWithKey[V comparable](all map[string]V, key string, value V) map[string]V {
 	all = maps.Clone(all)
 	var none V
 	if value == none {
@@ -90,7 +90,7 @@ func with[V comparable](all map[string]V, key string, value V) map[string]V {
 
 // wantState checks the database's consistency, and compares its documents with a state of the
 // model.
-func (m *machine) want(want map[string]docState) {
+func (m *machine) wantState(want map[string]docState) {
 	m.t.Helper()
 	got := map[string]docState{}
 	m.MustView(func(tx *storage.ReadTx) error {
@@ -102,12 +102,12 @@ func (m *machine) want(want map[string]docState) {
 				a, ok, err := store.Attachment(tx, d.ID, name)
 				must(m.t, err)
 				if ok {
-					s.Attachments = with(s.Attachments, name, contentOf(a))
+					s.Attachments = copyWithKey(s.Attachments, name, attachmentContent(a))
 				}
 			}
 			for c, err := range store.Counters(tx, d.ID) {
 				must(m.t, err)
-				s.Counters = with(s.Counters, c.Name, c.Total)
+				s.Counters = copyWithKey(s.Counters, c.Name, c.Total)
 			}
 			got[d.ID] = s
 		}
@@ -121,7 +121,7 @@ func (m *machine) want(want map[string]docState) {
 var contents = []string{"one", "two", "three"}
 
 // attachmentContent returns the entry of contents that has the attachment's hash.
-func contentOf(a bundle.Attachment) string {
+func attachmentContent(a bundle.Attachment) string {
 	for _, c := range contents {
 		if a.Hash == sha256.Sum256([]byte(c)) {
 			return c
@@ -135,12 +135,12 @@ func contentOf(a bundle.Attachment) string {
 func TestRevertTo_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		m := start(t)
+		m := newMachine(t)
 		defer m.MustClose()
 		drawID := func(t *rapid.T) string {
 			return rapid.SampledFrom([]string{"users/1", "users/2", "Users/30"}).Draw(t, "id")
 		}
-		latest := func() map[string]docState { return m.past[len(m.past)-1] }
+		latest := func() map[string]docState { return m.states[len(m.states)-1] }
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
 				id := drawID(t)
@@ -161,7 +161,10 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 				if _, ok := latest()[id]; !ok {
 					return
 				}
-				m.tick(id, func(s docState) (docState, bool) { s.Attachments = with(s.Attachments, name, text); return s, true })
+				m.tick(id, func(s docState) (docState, bool) {
+					s.Attachments = copyWithKey(s.Attachments, name, text)
+					return s, true
+				})
 				if text == "" {
 					m.MustDo(&database.DeleteAttachment{DocumentID: id, Name: name})
 					return
@@ -181,31 +184,34 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 				if s.Counters[name] == 0 {
 					op.Kind, op.Value = counter.Put, rapid.Int64Range(1, 3).Draw(t, "value")
 				}
-				m.tick(id, func(s docState) (docState, bool) { s.Counters = with(s.Counters, name, op.Value); return s, true })
+				m.tick(id, func(s docState) (docState, bool) {
+					s.Counters = copyWithKey(s.Counters, name, op.Value)
+					return s, true
+				})
 				m.MustDo(&database.ChangeCounters{ID: id, Ops: []counter.Op{op}})
 			},
 			"revert": func(t *rapid.T) {
-				second := rapid.IntRange(0, len(m.past)-1).Draw(t, "second")
+				second := rapid.IntRange(0, len(m.states)-1).Draw(t, "second")
 				to := history.RevertOptions{To: baseTime.Add(time.Duration(second) * time.Second), Window: time.Hour}
 				m.SetNow(m.Now().Add(time.Second))
-				m.past = append(m.past, m.past[second])
+				m.states = append(m.states, m.states[second])
 				_, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.RevertProgress) {})
 				must(t, err)
-				m.want(latest())
+				m.wantState(latest())
 				again, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.RevertProgress) {})
 				if err != nil || again.Changed != 0 {
 					t.Fatalf("a second RevertTo changed %d documents (error %v), want 0", again.Changed, err)
 				}
 			},
-			"": func(*rapid.T) { m.want(latest()) },
+			"": func(*rapid.T) { m.wantState(latest()) },
 		})
 	})
 }
 
 // If the target revision was purged, RevertTo uses the oldest one left. It reverts only the
 // selected collections.
-func TestRevertTo_WithLimitedHistory(t *testing.T) {
-	m := start(t)
+func TestRevertTo_UsesOldestRemainingRevision(t *testing.T) {
+	m := newMachine(t)
 	defer m.MustClose()
 	two := int64(2)
 	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &two}})
@@ -218,7 +224,7 @@ func TestRevertTo_WithLimitedHistory(t *testing.T) {
 	}
 	_, err := history.RevertTo(context.Background(), m.DB.DB, history.RevertOptions{To: baseTime.Add(3 * time.Second), Collections: []string{"users"}}, func(history.RevertProgress) {})
 	must(t, err)
-	m.want(map[string]docState{"users/1": {Text: text(3, "Users")}, "orders/1": {Text: text(4, "Orders")}})
+	m.wantState(map[string]docState{"users/1": {Text: text(3, "Users")}, "orders/1": {Text: text(4, "Orders")}})
 }
 
 // putMany advances the clock by a second, and writes the value n to many documents in one
@@ -236,8 +242,8 @@ func (m *machine) putMany(documents, n int) {
 }
 
 // The revert spans several transactions and several snapshots.
-func TestRevertTo_ManyDocuments(t *testing.T) {
-	m := start(t)
+func TestRevertTo_SpansSeveralTransactions(t *testing.T) {
+	m := newMachine(t)
 	defer m.MustClose()
 	const documents = 3000
 	m.putMany(documents, 1)
@@ -251,8 +257,8 @@ func TestRevertTo_ManyDocuments(t *testing.T) {
 
 // A document that is written during a revert ends up either reverted or as written, and the
 // concurrent write is kept as a revision.
-func TestRevertTo_WhileOthersWrite(t *testing.T) {
-	m := start(t)
+func TestRevertTo_KeepsConcurrentWritesAsRevisions(t *testing.T) {
+	m := newMachine(t)
 	defer m.MustClose()
 	const documents = 200 // enough for four transactions
 	m.putMany(documents, 1)
@@ -277,13 +283,13 @@ func TestRevertTo_WhileOthersWrite(t *testing.T) {
 		t.Errorf("document bodies = %v, want each of %d documents either reverted or as concurrently written", found, documents)
 	}
 	for i := range documents {
-		if n := m.revisions(fmt.Sprint("users/", i)); n != 4 {
+		if n := m.revisionCount(fmt.Sprint("users/", i)); n != 4 {
 			t.Errorf("users/%d has %d revisions, want 4: three writes and a revert", i, n)
 		}
 	}
 }
 
-func (m *machine) revisions(id string) (n int64) {
+func (m *machine) revisionCount(id string) (n int64) {
 	m.MustView(func(tx *storage.ReadTx) (err error) {
 		n, err = m.Store().RevisionCount(tx, id)
 		return err
@@ -293,8 +299,8 @@ func (m *machine) revisions(id string) (n int64) {
 
 // Enforce removes the revisions that the configuration does not keep. In collections without a
 // configuration, it keeps only explicitly created revisions.
-func TestEnforce(t *testing.T) {
-	m := start(t)
+func TestEnforce_RemovesRevisionsOutsideConfiguration(t *testing.T) {
+	m := newMachine(t)
 	defer m.MustClose()
 	for n := range 1500 {
 		m.put("users/1", fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Users"}}`, n))
@@ -307,22 +313,22 @@ func TestEnforce(t *testing.T) {
 	m.MustDo(&database.SaveRevision{ID: "orders/1"})
 	two := int64(2)
 	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Collections: map[string]docstore.RevisionPolicy{"users": {Keep: &two, Disabled: true}}})
-	enforce := func(e docstore.EnforceOptions, removed, users, orders int64) {
+	checkEnforce := func(e docstore.EnforceOptions, removed, users, orders int64) {
 		t.Helper()
 		done, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.RemoveProgress) {})
-		if err != nil || done.Revisions != removed || m.revisions("users/1") != users || m.revisions("orders/1") != orders {
-			t.Errorf("Enforce() = %+v, %v, leaving %d user and %d order revisions; want the counts passed to checkEnforce", done, err, m.revisions("users/1"), m.revisions("orders/1"))
+		if err != nil || done.Revisions != removed || m.revisionCount("users/1") != users || m.revisionCount("orders/1") != orders {
+			t.Errorf("Enforce() = %+v, %v, leaving %d user and %d order revisions; want the counts passed to checkEnforce", done, err, m.revisionCount("users/1"), m.revisionCount("orders/1"))
 		}
 	}
-	enforce(docstore.EnforceOptions{Collections: []string{"nobody", "user"}}, 0, 1500, 6)
-	enforce(docstore.EnforceOptions{Collections: []string{"uSErs"}}, 1498, 2, 6)
-	enforce(docstore.EnforceOptions{}, 5, 2, 1)
-	enforce(docstore.EnforceOptions{IncludeForced: true}, 1, 2, 0)
+	checkEnforce(docstore.EnforceOptions{Collections: []string{"nobody", "user"}}, 0, 1500, 6)
+	checkEnforce(docstore.EnforceOptions{Collections: []string{"uSErs"}}, 1498, 2, 6)
+	checkEnforce(docstore.EnforceOptions{}, 5, 2, 1)
+	checkEnforce(docstore.EnforceOptions{IncludeForced: true}, 1, 2, 0)
 }
 
 // Delete removes the revisions in a time range, using several transactions.
-func TestDelete(t *testing.T) {
-	m := start(t)
+func TestDelete_RemovesRevisionsInTimeRange(t *testing.T) {
+	m := newMachine(t)
 	defer m.MustClose()
 	for n := range 2000 {
 		m.put("users/1", fmt.Sprintf(`{"n":%d}`, n))
@@ -330,7 +336,7 @@ func TestDelete(t *testing.T) {
 	n, err := history.Delete(context.Background(), m.DB.DB, []string{"users/404", "Users/1"}, docstore.RevisionFilter{
 		From: baseTime.Add(100 * time.Second), To: baseTime.Add(1899 * time.Second),
 	})
-	if n != 1800 || err != nil || m.revisions("users/1") != 200 {
-		t.Errorf("Delete() = %d, %v, leaving %d revisions; want 1800 removed and 200 left", n, err, m.revisions("users/1"))
+	if n != 1800 || err != nil || m.revisionCount("users/1") != 200 {
+		t.Errorf("Delete() = %d, %v, leaving %d revisions; want 1800 removed and 200 left", n, err, m.revisionCount("users/1"))
 	}
 }

@@ -15,20 +15,20 @@ type RemoveProgress struct{ Documents, Revisions int64 }
 // longer written. It also removes the revisions of collections that have no configuration, except
 // for explicitly created revisions, which are removed only if options asks for it. Enforce ignores
 // the limit in options.
-func Enforce(ctx context.Context, db *database.DB, e docstore.EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
-	var done RemoveProgress
+func Enforce(ctx context.Context, db *database.DB, options docstore.EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
+	var progress RemoveProgress
 	for last := ""; ; {
 		ids, err := nextIDsWithRevisions(db, last)
 		if err != nil || len(ids) == 0 {
-			return done, err
+			return progress, err
 		}
-		n, err := remove(ctx, db, database.RemoveRevisions{IDs: ids, Enforce: &e, Limit: removeBatchMax})
-		done.Revisions += n
+		n, err := removeAll(ctx, db, database.RemoveRevisions{IDs: ids, Enforce: &options, Limit: removeBatchMax})
+		progress.Revisions += n
 		if err != nil {
-			return done, err
+			return progress, err
 		}
-		done.Documents += int64(len(ids))
-		report(done)
+		progress.Documents += int64(len(ids))
+		report(progress)
 		last = ids[len(ids)-1]
 	}
 }
@@ -51,11 +51,11 @@ func nextIDsWithRevisions(db *database.DB, after string) (ids []string, err erro
 
 // Delete removes the revisions of the given documents that match filter, and returns their number.
 func Delete(ctx context.Context, db *database.DB, ids []string, filter docstore.RevisionFilter) (int64, error) {
-	return remove(ctx, db, database.RemoveRevisions{IDs: ids, Filter: filter, Limit: removeBatchMax})
+	return removeAll(ctx, db, database.RemoveRevisions{IDs: ids, Filter: filter, Limit: removeBatchMax})
 }
 
 // removeAll repeats cmd until there is nothing left to remove.
-func remove(ctx context.Context, db *database.DB, cmd database.RemoveRevisions) (removed int64, err error) {
+func removeAll(ctx context.Context, db *database.DB, cmd database.RemoveRevisions) (removed int64, err error) {
 	for {
 		if err := db.Do(ctx, &cmd); err != nil {
 			return removed, err

@@ -28,22 +28,22 @@ type RevertProgress struct{ Revisions, Documents, Changed int64 }
 // RevertTo restores all documents that have revisions to their state at options.To. It deletes
 // documents that were created later, and skips documents that have not changed since. Documents
 // that are written concurrently may or may not be reverted.
-func RevertTo(ctx context.Context, db *database.DB, in RevertOptions, report func(RevertProgress)) (RevertProgress, error) {
-	s := revertScan{RevertOptions: in, db: db}
+func RevertTo(ctx context.Context, db *database.DB, options RevertOptions, report func(RevertProgress)) (RevertProgress, error) {
+	s := revertScan{RevertOptions: options, db: db}
 	stats, err := db.Stats()
 	s.start, s.next = stats.Documents.LastEtag, stats.Documents.LastEtag
 	for err == nil && !s.ended {
-		cmd := database.RevertTo{At: in.To}
+		cmd := database.RevertTo{At: options.To}
 		if cmd.IDs, err = s.nextIDs(); err == nil && len(cmd.IDs) > 0 {
 			err = db.Do(ctx, &cmd)
 		}
-		s.done.Changed += int64(cmd.Changed)
-		report(s.done)
+		s.progress.Changed += int64(cmd.Changed)
+		report(s.progress)
 		if err == nil {
 			err = ctx.Err()
 		}
 	}
-	return s.done, err
+	return s.progress, err
 }
 
 // revertScan iterates over revisions, newest first.
@@ -52,7 +52,7 @@ type revertScan struct {
 	db          *database.DB
 	start, next int64 // etags of the newest revision to consider, and of the next one to visit
 	ended       bool
-	done        RevertProgress
+	progress    RevertProgress
 }
 
 // nextIDs returns the next batch of documents that have changed since s.To. Each document is
@@ -60,29 +60,29 @@ type revertScan struct {
 func (s *revertScan) nextIDs() (ids []string, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error {
 		scanned := 0
-		for t, err := range s.db.Store().RevisionHeaders(tx, s.next) {
+		for header, err := range s.db.Store().RevisionHeaders(tx, s.next) {
 			if err != nil {
 				return err
 			}
-			if t.LastModified.Before(s.To.Add(-s.Window)) {
+			if header.LastModified.Before(s.To.Add(-s.Window)) {
 				break
 			}
 			if scanned == scanBatchMax || len(ids) == revertBatchMax {
-				s.next = t.Etag
+				s.next = header.Etag
 				return nil
 			}
 			scanned++
-			s.done.Revisions++
-			if !t.LastModified.After(s.To) || !s.includes(t) {
+			s.progress.Revisions++
+			if !header.LastModified.After(s.To) || !s.includes(header) {
 				continue
 			}
-			newest, err := s.db.Store().IsNewestRevision(tx, t, s.start)
+			newest, err := s.db.Store().IsNewestRevision(tx, header, s.start)
 			if err != nil {
 				return err
 			}
 			if newest {
-				s.done.Documents++
-				ids = append(ids, t.ID)
+				s.progress.Documents++
+				ids = append(ids, header.ID)
 			}
 		}
 		s.ended = true
@@ -91,6 +91,6 @@ func (s *revertScan) nextIDs() (ids []string, err error) {
 	return ids, err
 }
 
-func (s *revertScan) includes(t docstore.RevisionHeader) bool {
-	return len(s.Collections) == 0 || slices.ContainsFunc(s.Collections, func(c string) bool { return strings.EqualFold(c, t.Collection) })
+func (s *revertScan) includes(header docstore.RevisionHeader) bool {
+	return len(s.Collections) == 0 || slices.ContainsFunc(s.Collections, func(c string) bool { return strings.EqualFold(c, header.Collection) })
 }

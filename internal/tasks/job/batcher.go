@@ -98,9 +98,9 @@ func (b *batcher[T]) dequeue() []*request[T] {
 	return next
 }
 
-func (b *batcher[T]) send(ctx context.Context, all []*request[T]) {
-	items := make([]T, len(all))
-	for i, r := range all {
+func (b *batcher[T]) send(ctx context.Context, requests []*request[T]) {
+	items := make([]T, len(requests))
+	for i, r := range requests {
 		items[i] = r.item
 	}
 	ctx, cancel := context.WithTimeout(ctx, b.timeout)
@@ -110,7 +110,7 @@ func (b *batcher[T]) send(ctx context.Context, all []*request[T]) {
 	if err == nil {
 		b.confirmed.record(start)
 	}
-	for i, r := range all {
+	for i, r := range requests {
 		if r.err = err; err == nil && result.Outcomes[i].Done {
 			r.index = result.Index
 		}

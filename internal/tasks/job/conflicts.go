@@ -27,20 +27,20 @@ var conflictResolution = Job{
 		if err != nil || c == nil {
 			return Plan{}, err
 		}
-		sum := func() string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(append([]byte(o.DB.ID()), text...))) }
-		resolver := func(position string) *resolution.Resolver {
+		checksum := func() string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(append([]byte(o.DB.ID()), text...))) }
+		newResolver := func(position string) *resolution.Resolver {
 			r := &resolution.Resolver{DB: o.ownedDB(), Config: c}
-			if at := conflictPosition.FindStringSubmatch(position); at != nil && at[1] == o.Cluster.Tag() &&
-				(at[3] == "" || at[3] == sum()) {
-				r.After, _ = strconv.ParseInt(at[2], 10, 64) // the pattern guarantees a valid number
+			if match := conflictPositionPattern.FindStringSubmatch(position); match != nil && match[1] == o.Cluster.Tag() &&
+				(match[3] == "" || match[3] == checksum()) {
+				r.After, _ = strconv.ParseInt(match[2], 10, 64) // the pattern guarantees a valid number
 			}
 			return r
 		}
 		pass := func(ctx context.Context) (int64, error) {
-			r := resolver(o.Task.Position())
+			r := newResolver(o.Task.Position())
 			done, err := r.Pass(ctx)
 			if r.After > 0 {
-				o.Task.Advance(fmt.Sprintf("%s:%d/%s", o.Cluster.Tag(), r.After, sum()))
+				o.Task.Advance(fmt.Sprintf("%s:%d/%s", o.Cluster.Tag(), r.After, checksum()))
 			}
 			return done, err
 		}
@@ -48,16 +48,16 @@ var conflictResolution = Job{
 		// has examined.
 		lag := func(string) (Lag, error) {
 			open, since, err := resolution.CountConflicts(o.DB, lagItemsMax)
-			return lagOf(open, since), err
+			return newLag(open, since), err
 		}
 		return Plan{Interval: 250 * time.Millisecond, Pass: pass, Lag: lag}, nil
 	}),
 	Seek: func(_ Options, from string) (string, error) {
-		if !conflictPosition.MatchString(from) {
-			return "", &PointError{From: from, Want: Beginning + ", or a node and its etag such as B:123"}
+		if !conflictPositionPattern.MatchString(from) {
+			return "", &StartingPointError{From: from, Want: Beginning + ", or a node and its etag such as B:123"}
 		}
 		return from, nil
 	},
 }
 
-var conflictPosition = regexp.MustCompile(`^([A-Z]{1,4}):(\d{1,18})(?:/([0-9a-f]{8}))?$`)
+var conflictPositionPattern = regexp.MustCompile(`^([A-Z]{1,4}):(\d{1,18})(?:/([0-9a-f]{8}))?$`)

@@ -15,7 +15,7 @@ var deadLetterCleanup = Job{
 	FailureMessage: "failed to remove dead letters",
 	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		return Plan{Interval: time.Minute, Pass: func(ctx context.Context) (int64, error) {
-			removed, err := deadletter.Sweep(ctx, o.DB, o.isDeleted)
+			removed, err := deadletter.Sweep(ctx, o.DB, o.isTaskDeleted)
 			return int64(removed), err
 		}}, nil
 	}),
@@ -24,10 +24,10 @@ var deadLetterCleanup = Job{
 // isTaskDeleted reports whether the subscription with the given ID, or the ongoing task with the
 // given Key, was deleted. Both are Raft indexes, so it can return false for a task whose creation
 // this node has not applied yet.
-func (o Options) isDeleted(id uint64) bool {
-	cs, _ := o.Cluster.Changed()
-	d, ok := cs.Database(o.DB.Name())
-	if !ok || d.ID != o.DatabaseID || id > cs.Index {
+func (o Options) isTaskDeleted(id uint64) bool {
+	clusterState, _ := o.Cluster.Changed()
+	d, ok := clusterState.Database(o.DB.Name())
+	if !ok || d.ID != o.DatabaseID || id > clusterState.Index {
 		return false
 	}
 	_, isSubscription := d.SubscriptionByID(id)

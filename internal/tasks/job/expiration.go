@@ -32,7 +32,7 @@ func planSchedule(schedule docstore.Schedule) func(Options, []byte) (Plan, error
 		}
 		lag := func(string) (Lag, error) {
 			due, since, err := expiry.CountDue(o.DB, schedule, o.Now(), lagItemsMax)
-			return lagOf(due, since), err
+			return newLag(due, since), err
 		}
 		return Plan{Interval: c.Interval, Pass: pass, Lag: lag}, nil
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	groupID         = "kR0AAAAAAAAAAAAAAAAAAA"
+	databaseID      = "kR0AAAAAAAAAAAAAAAAAAA"
 	electionTimeout = 300 * time.Millisecond
 )
 
@@ -38,11 +38,11 @@ type fakeCluster struct {
 // fakeNode is a node of a fakeCluster. It implements job.Cluster.
 type fakeNode struct {
 	*job.Set
-	g   *fakeCluster
-	tag string
-	db  *databasetest.DB
+	cluster *fakeCluster
+	tag     string
+	db      *databasetest.DB
 
-	seen *state.State
+	localState *state.State
 	// partitioned: the node receives no updates; noLeader: it has noticed that it has no leader
 	partitioned, noLeader bool
 	changed               chan struct{}
@@ -52,20 +52,20 @@ type fakeNode struct {
 
 func newFakeCluster(t *testing.T, version int, tags ...string) *fakeCluster {
 	t.Helper()
-	first, err := state.New("cluster", state.Node{Tag: tags[0]})
+	initial, err := state.New("cluster", state.Node{Tag: tags[0]})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, tag := range tags[1:] {
-		first.Nodes = append(first.Nodes, state.Node{Tag: tag})
+		initial.Nodes = append(initial.Nodes, state.Node{Tag: tag})
 	}
-	g := &fakeCluster{t: t, committed: first, nodes: map[string]*fakeNode{}}
+	c := &fakeCluster{t: t, committed: initial, nodes: map[string]*fakeNode{}}
 	for _, tag := range tags {
-		g.nodes[tag] = &fakeNode{g: g, tag: tag, seen: first, changed: make(chan struct{}), leaderChanged: make(chan struct{})}
+		c.nodes[tag] = &fakeNode{cluster: c, tag: tag, localState: initial, changed: make(chan struct{}), leaderChanged: make(chan struct{})}
 	}
-	g.commit(state.RaiseVersion{To: version})
-	g.commit(state.CreateDatabase{Name: "db1", ReplicationFactor: len(tags), DatabaseID: groupID, TopologyID: groupID, ClusterTransactionID: groupID})
-	return g
+	c.commit(state.RaiseVersion{To: version})
+	c.commit(state.CreateDatabase{Name: "db1", ReplicationFactor: len(tags), DatabaseID: databaseID, TopologyID: databaseID, ClusterTransactionID: databaseID})
+	return c
 }
 
 func (c *fakeCluster) apply(cmd state.Command) state.Result {
@@ -73,10 +73,10 @@ func (c *fakeCluster) apply(cmd state.Command) state.Result {
 	defer c.mu.Unlock()
 	var result state.Result
 	c.committed, result = state.Apply(c.committed, state.Entry{Index: c.committed.Index + 1, Command: cmd, At: time.Now()})
-	for _, m := range c.nodes {
-		if !m.partitioned {
-			m.seen = c.committed
-			m.notify()
+	for _, node := range c.nodes {
+		if !node.partitioned {
+			node.localState = c.committed
+			node.notify()
 		}
 	}
 	return result
@@ -100,12 +100,12 @@ func (c *fakeCluster) state() *state.State {
 // changeTask commits a change to the single task of a kind.
 func (c *fakeCluster) changeTask(kind string, cmd state.ChangeTask) {
 	c.t.Helper()
-	cmd.Name, cmd.DatabaseID, cmd.Task = "db1", groupID, state.TaskName{Kind: kind, Name: kind}
+	cmd.Name, cmd.DatabaseID, cmd.Task = "db1", databaseID, state.TaskName{Kind: kind, Name: kind}
 	c.commit(cmd)
 }
 
 // setMentor makes a node the preferred owner of the single task of a kind.
-func (c *fakeCluster) prefer(kind, tag string) {
+func (c *fakeCluster) setMentor(kind, tag string) {
 	c.t.Helper()
 	c.changeTask(kind, state.ChangeTask{Assign: &state.Assignment{Mentor: tag}})
 }
@@ -116,23 +116,23 @@ func (c *fakeCluster) start(table []job.Job, fields string) {
 	c.t.Helper()
 	c.commit(state.PutRecordFields{Name: "db1", Fields: json.RawMessage(fields)})
 	d, _ := c.state().Database("db1")
-	for _, m := range c.nodes {
-		m.db = databasetest.Open(c.t, time.Now())
+	for _, node := range c.nodes {
+		node.db = databasetest.Open(c.t, time.Now())
 		o := job.Options{
-			DB: m.db.DB, DatabaseID: groupID, Cluster: m, Now: time.Now, Logger: slog.New(slog.DiscardHandler), FirstLive: func() string { return "A" },
+			DB: node.db.DB, DatabaseID: databaseID, Cluster: node, Now: time.Now, Logger: slog.New(slog.DiscardHandler), FirstLive: func() string { return "A" },
 			Keys: c.keys, Random: rand.Reader, ElectionTimeout: electionTimeout, TombstoneCleanupInterval: time.Minute,
 		}
 		if table == nil {
-			m.Set = job.New(o)
+			node.Set = job.New(o)
 		} else {
-			m.Set = job.NewWithTable(table, o)
+			node.Set = job.NewWithTable(table, o)
 		}
-		c.t.Cleanup(m.db.MustClose)
-		c.t.Cleanup(m.Close)
-		if err := m.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
+		c.t.Cleanup(node.db.MustClose)
+		c.t.Cleanup(node.Close)
+		if err := node.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 			c.t.Fatal(err)
 		}
-		m.Reconcile(d)
+		node.Reconcile(d)
 	}
 	synctest.Wait()
 }
@@ -144,27 +144,27 @@ func (c *fakeCluster) sleep(d time.Duration) {
 
 // status returns the status of the only task, as this node reports it.
 func (n *fakeNode) status() job.TaskStatus {
-	n.g.t.Helper()
-	now, _ := n.Changed()
-	d, _ := now.Database("db1")
-	list := n.Tasks(now, d)
+	n.cluster.t.Helper()
+	current, _ := n.Changed()
+	d, _ := current.Database("db1")
+	list := n.Tasks(current, d)
 	if len(list) != 1 {
-		n.g.t.Fatalf("node %s: Tasks() = %+v, want exactly one task", n.tag, list)
+		n.cluster.t.Fatalf("node %s: Tasks() = %+v, want exactly one task", n.tag, list)
 	}
 	return n.WithLag(list[0])
 }
 
 // setConnectivity partitions the node or lets it catch up. A partitioned node that still believes
 // it has a leader behaves like a frozen process.
-func (n *fakeNode) connect(connected, hasLeader bool) {
-	n.g.mu.Lock()
+func (n *fakeNode) setConnectivity(connected, hasLeader bool) {
+	n.cluster.mu.Lock()
 	if n.partitioned, n.noLeader = !connected, !hasLeader; connected {
-		n.seen = n.g.committed
+		n.localState = n.cluster.committed
 	}
 	n.notify()
 	close(n.leaderChanged)
 	n.leaderChanged = make(chan struct{})
-	n.g.mu.Unlock()
+	n.cluster.mu.Unlock()
 	synctest.Wait()
 }
 
@@ -176,24 +176,24 @@ func (n *fakeNode) notify() {
 func (n *fakeNode) Tag() string { return n.tag }
 
 func (n *fakeNode) Changed() (*state.State, <-chan struct{}) {
-	n.g.mu.Lock()
-	defer n.g.mu.Unlock()
+	n.cluster.mu.Lock()
+	defer n.cluster.mu.Unlock()
 	n.stateReads.Add(1)
-	return n.seen, n.changed
+	return n.localState, n.changed
 }
 
 func (n *fakeNode) HasLeader() (bool, <-chan struct{}) {
-	n.g.mu.Lock()
-	defer n.g.mu.Unlock()
+	n.cluster.mu.Lock()
+	defer n.cluster.mu.Unlock()
 	return !n.noLeader, n.leaderChanged
 }
 
 func (n *fakeNode) Barrier(ctx context.Context) error {
 	for ctx.Err() == nil {
-		n.g.mu.Lock()
-		cut, changed := n.partitioned, n.changed
-		n.g.mu.Unlock()
-		if !cut {
+		n.cluster.mu.Lock()
+		partitioned, changed := n.partitioned, n.changed
+		n.cluster.mu.Unlock()
+		if !partitioned {
 			return nil
 		}
 		select {
@@ -208,12 +208,12 @@ func (n *fakeNode) Propose(ctx context.Context, p cluster.Proposal) (cluster.Res
 	if err := n.Barrier(ctx); err != nil {
 		return cluster.Result{}, err
 	}
-	n.g.mu.Lock()
-	err := n.g.proposeErr
-	n.g.mu.Unlock()
+	n.cluster.mu.Lock()
+	err := n.cluster.proposeErr
+	n.cluster.mu.Unlock()
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	result := n.g.apply(p.Command)
+	result := n.cluster.apply(p.Command)
 	return cluster.Result{Index: result.Index, Outcomes: result.Outcomes}, result.Err
 }

@@ -16,15 +16,15 @@ func (s *Set) notifyTasks(ctx context.Context) {
 	var previous *state.State
 	var leaderBefore <-chan struct{}
 	for ctx.Err() == nil {
-		current, changed := s.o.Cluster.Changed()
-		_, leaderChanged := s.o.Cluster.HasLeader()
+		current, changed := s.options.Cluster.Changed()
+		_, leaderChanged := s.options.Cluster.HasLeader()
 		switch {
 		case previous == nil || leaderChanged != leaderBefore || !current.SameOwnersAs(previous):
-			for _, w := range s.runners.Load().list {
-				w.wake()
+			for _, r := range s.runners.Load().list {
+				r.wake()
 			}
 		case !current.OnlyProgressSince(previous.Index):
-			s.wakeChanged(s.tasksIn(previous), s.tasksIn(current))
+			s.wakeChanged(s.databaseTasks(previous), s.databaseTasks(current))
 		}
 		previous, leaderBefore = current, leaderChanged
 		select {
@@ -35,8 +35,8 @@ func (s *Set) notifyTasks(ctx context.Context) {
 	}
 }
 
-func (s *Set) tasksIn(cs *state.State) []*state.Task {
-	if d, ok := cs.Database(s.o.DB.Name()); ok {
+func (s *Set) databaseTasks(clusterState *state.State) []*state.Task {
+	if d, ok := clusterState.Database(s.options.DB.Name()); ok {
 		return d.Tasks
 	}
 	return nil
@@ -52,14 +52,14 @@ func (s *Set) wakeChanged(previous, current []*state.Task) {
 		}
 		if len(previous) > 0 && previous[0] == t {
 			previous = previous[1:]
-		} else if w := runners[t.TaskName]; w != nil {
-			w.wake()
+		} else if r := runners[t.TaskName]; r != nil {
+			r.wake()
 		}
 	}
 }
 
 func (r *runner) wake() {
-	t := r.o.Task
+	t := r.options.Task
 	if t == nil {
 		return
 	}

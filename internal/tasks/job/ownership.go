@@ -20,7 +20,7 @@ const (
 	modeFirstLive
 )
 
-func modeOf(s *state.State) ownershipMode {
+func currentOwnershipMode(s *state.State) ownershipMode {
 	switch {
 	case len(s.Nodes) == 1:
 		return modeSingleNode
@@ -45,16 +45,16 @@ type ownershipView struct {
 
 func (t *Task) currentView() ownershipView {
 	changed := t.nextChange()
-	s, _ := t.o.Cluster.Changed()
-	v := ownershipView{mode: modeOf(s), self: t.o.Cluster.Tag(), changed: changed}
-	v.hasLeader, _ = t.o.Cluster.HasLeader()
-	d, ok := s.Database(t.o.DB.Name())
-	if !ok || d.ID != t.o.DatabaseID {
+	s, _ := t.options.Cluster.Changed()
+	v := ownershipView{mode: currentOwnershipMode(s), self: t.options.Cluster.Tag(), changed: changed}
+	v.hasLeader, _ = t.options.Cluster.HasLeader()
+	d, ok := s.Database(t.options.DB.Name())
+	if !ok || d.ID != t.options.DatabaseID {
 		return v // the database is about to be closed
 	}
 	v.task = d.Task(t.name)
 	if etag := t.etag.Load(); etag != 0 {
-		v.outdated = etagIn(d, t.name) != etag
+		v.outdated = definitionEtag(d, t.name) != etag
 	}
 	v.shouldRun = !v.outdated && !v.task.Paused && (v.mode == modeFirstLive || s.TaskOwner(d, v.task).Tag == v.self)
 	holder, ok := s.Node(v.task.Holder)
@@ -62,7 +62,7 @@ func (t *Task) currentView() ownershipView {
 	return v
 }
 
-func etagIn(d *state.Database, name state.TaskName) uint64 {
+func definitionEtag(d *state.Database, name state.TaskName) uint64 {
 	if name.Kind == state.BackupKind {
 		def, _ := d.Backup(name.Name)
 		return def.Etag
@@ -101,21 +101,21 @@ func (t *Task) mayRun(v ownershipView) bool {
 func (t *Task) runWhileHeld(ctx context.Context, etag uint64, run func(context.Context)) {
 	t.etag.Store(etag)
 	for t.acquire(ctx) {
-		held, stop := context.WithCancel(ctx)
+		heldCtx, stop := context.WithCancel(ctx)
 		t.mu.Lock()
 		t.stop = stop
 		t.mu.Unlock()
-		var helpers sync.WaitGroup
-		helpers.Go(func() {
+		var wg sync.WaitGroup
+		wg.Go(func() {
 			defer stop()
-			for v := t.currentView(); held.Err() == nil && t.mayRun(v); v = t.currentView() {
-				v.wait(held, nil)
+			for v := t.currentView(); heldCtx.Err() == nil && t.mayRun(v); v = t.currentView() {
+				v.wait(heldCtx, nil)
 			}
 		})
-		helpers.Go(func() { t.autoSave(held) })
-		run(held)
+		wg.Go(func() { t.autoSave(heldCtx) })
+		run(heldCtx)
 		stop()
-		helpers.Wait()
+		wg.Wait()
 	}
 }
 
@@ -132,7 +132,7 @@ func (t *Task) acquire(ctx context.Context) bool {
 		if !v.shouldRun || !v.heldByLiveNode {
 			handOverDeadline = time.Time{}
 		} else if handOverDeadline.IsZero() {
-			handOverDeadline = time.Now().Add(handOverTimeouts * t.o.ElectionTimeout)
+			handOverDeadline = time.Now().Add(handOverTimeouts * t.options.ElectionTimeout)
 		}
 		var err error
 		switch {
@@ -149,16 +149,16 @@ func (t *Task) acquire(ctx context.Context) bool {
 		}
 		if _, fenced := errors.AsType[*FencedError](err); err != nil && !fenced && ctx.Err() == nil {
 			v.changed = nil // back off fully: the failed command may itself have changed the state
-			t.o.Logger.Debug("failed to claim or release task", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
-			v.wait(ctx, time.After(t.o.ElectionTimeout))
+			t.options.Logger.Debug("failed to claim or release task", "db", t.options.DB.Name(), "task", t.name.Name, "err", err)
+			v.wait(ctx, time.After(t.options.ElectionTimeout))
 		}
 	}
 	return false
 }
 
 // claim starts a new term for this node, provided that the task's current term is previousTerm.
-func (t *Task) claim(ctx context.Context, after uint64) error {
-	term, err := t.proposeClaim(ctx, after)
+func (t *Task) claim(ctx context.Context, previousTerm uint64) error {
+	term, err := t.proposeClaim(ctx, previousTerm)
 	if err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (t *Task) claim(ctx context.Context, after uint64) error {
 		return &FencedError{Task: t.name.Name}
 	}
 	t.mu.Lock()
-	if t.progressTerm == after { // no other node held the task in between, so the local progress is the newest
+	if t.progressTerm == previousTerm { // no other node held the task in between, so the local progress is the newest
 		t.progressTerm = term
 	}
 	t.mu.Unlock()
@@ -176,14 +176,14 @@ func (t *Task) claim(ctx context.Context, after uint64) error {
 	if t.name.Kind == state.SubscriptionKind { // there may be thousands of subscriptions
 		level = slog.LevelDebug
 	}
-	t.o.Logger.Log(ctx, level, "task claimed", "db", t.o.DB.Name(), "task", t.name.Name, "term", term)
+	t.options.Logger.Log(ctx, level, "task claimed", "db", t.options.DB.Name(), "task", t.name.Name, "term", term)
 	return nil
 }
 
 // proposeClaim proposes a claim that succeeds the given term. It returns the new term, or 0 if the
 // claim was rejected.
-func (t *Task) proposeClaim(ctx context.Context, after uint64) (uint64, error) {
-	return t.claims.add(state.TaskClaim{Task: t.name, After: after}, len(t.name.Name)).await(ctx)
+func (t *Task) proposeClaim(ctx context.Context, previousTerm uint64) (uint64, error) {
+	return t.claims.add(state.TaskClaim{Task: t.name, After: previousTerm}, len(t.name.Name)).await(ctx)
 }
 
 // release saves the final progress and gives up the task, so that the next owner can start.
@@ -200,7 +200,7 @@ func (t *Task) release(ctx context.Context, term uint64) error {
 // adopt loads the saved progress if its term is new to this process. claimed is that term if this
 // process holds it, and 0 otherwise.
 func (t *Task) adopt(saved state.Task, claimed uint64) {
-	progress, err := t.o.decode(saved)
+	progress, err := t.options.decode(saved)
 	t.mu.Lock()
 	isNew := saved.Term != t.progressTerm
 	if isNew {
@@ -211,7 +211,7 @@ func (t *Task) adopt(saved state.Task, claimed uint64) {
 	}
 	t.mu.Unlock()
 	if isNew && err != nil {
-		t.o.Logger.Warn("task progress is unreadable, starting from the beginning", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+		t.options.Logger.Warn("task progress is unreadable, starting from the beginning", "db", t.options.DB.Name(), "task", t.name.Name, "err", err)
 	}
 }
 
@@ -221,7 +221,7 @@ func (t *Task) autoSave(ctx context.Context) {
 	var lastAttempt time.Time
 	for ctx.Err() == nil {
 		changed := t.nextChange()
-		s, _ := t.o.Cluster.Changed()
+		s, _ := t.options.Cluster.Changed()
 		switch wait := time.Until(lastAttempt.Add(saveInterval)); {
 		case t.isSaved():
 			select {
@@ -237,7 +237,7 @@ func (t *Task) autoSave(ctx context.Context) {
 		case t.staysUnsaved(ctx, wait):
 			lastAttempt = time.Now()
 			if err := t.Save(ctx); err != nil && ctx.Err() == nil {
-				t.o.Logger.Debug("failed to save task progress", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+				t.options.Logger.Debug("failed to save task progress", "db", t.options.DB.Name(), "task", t.name.Name, "err", err)
 			}
 		default:
 			lastAttempt = time.Now() // the passes save explicitly; check again after saveInterval
@@ -277,6 +277,6 @@ func (t *Task) saveOnClose(ctx context.Context) {
 		return
 	}
 	if err := t.save(ctx, term, false); err != nil {
-		t.o.Logger.Debug("failed to save task progress on close", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+		t.options.Logger.Debug("failed to save task progress on close", "db", t.options.DB.Name(), "task", t.name.Name, "err", err)
 	}
 }

@@ -15,13 +15,13 @@ type pausedError struct{ error }
 // always returns an error, which the pass must return. If the cluster cannot commit the pause, the
 // next pass starts as after any other failure.
 func (t *Task) Pause(ctx context.Context, reason error) error {
-	run, tag := Run{Start: t.o.Now(), Err: reason}, t.o.Cluster.Tag()
+	run, tag := Run{Start: t.options.Now(), Err: reason}, t.options.Cluster.Tag()
 	t.update(func(p Progress) Progress { return p.withRun(run, tag) })
 	if err := t.Save(ctx); err != nil { // Save also fences a node that has lost the task
 		return reason
 	}
-	cmd := state.ChangeTask{Name: t.o.DB.Name(), DatabaseID: t.o.DatabaseID, Task: t.name, Paused: new(true)}
-	if _, err := t.o.Cluster.Propose(ctx, cluster.Proposal{Command: cmd}); err != nil && ctx.Err() == nil {
+	cmd := state.ChangeTask{Name: t.options.DB.Name(), DatabaseID: t.options.DatabaseID, Task: t.name, Paused: new(true)}
+	if _, err := t.options.Cluster.Propose(ctx, cluster.Proposal{Command: cmd}); err != nil && ctx.Err() == nil {
 		return reason
 	}
 	return &pausedError{reason}

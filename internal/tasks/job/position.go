@@ -27,14 +27,14 @@ func (t *TaskStatus) DisplayPosition() string {
 	case state.SubscriptionKind:
 		return feed.ChangeVector(t.Progress.Position)
 	case state.BackupKind:
-		return lastBackupIn(t.Progress.Position)
+		return lastBackupTime(t.Progress.Position)
 	}
 	return t.Progress.Position
 }
 
 // lastBackupTime returns the time of the last backup from a position, which is an encoded
 // schedule.Status.
-func lastBackupIn(position string) string {
+func lastBackupTime(position string) string {
 	var status struct{ LastBackup time.Time }
 	if json.Unmarshal([]byte(position), &status) != nil || status.LastBackup.IsZero() {
 		return ""
@@ -46,12 +46,12 @@ func lastBackupIn(position string) string {
 // state.ChangeTask.Restart.
 func (s *Set) WithPosition(t TaskStatus, position string) (progress []byte, err error) {
 	t.Progress.Position, t.Progress.Failing = position, false
-	return s.o.encode(t.Task.TaskName, t.Progress)
+	return s.options.encode(t.Task.TaskName, t.Progress)
 }
 
 // SavedPosition returns the position that the cluster has stored for a task. All work before it is
 // done, whichever node continues. A position that cannot be read counts as the beginning.
 func (s *Set) SavedPosition(d *state.Database, name state.TaskName) string {
-	progress, _ := s.o.decode(d.Task(name))
+	progress, _ := s.options.decode(d.Task(name))
 	return progress.Position
 }

@@ -62,7 +62,7 @@ func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 	}
 	keys := o.Keys()
 	defer keys.Wipe()
-	return keys.AppendValue(nil, text, &nonce, name.SealedFor()), nil
+	return keys.AppendValue(nil, text, &nonce, name.AssociatedData()), nil
 }
 
 var errKeyMismatch = errors.New("the replicas of this encrypted database have different keys: store the same key on all nodes")
@@ -77,7 +77,7 @@ func (o *Options) decode(t state.Task) (p Progress, err error) {
 		keys := o.Keys()
 		defer keys.Wipe()
 		var ok bool
-		if text, ok = keys.OpenValue(nil, text, t.SealedFor()); !ok {
+		if text, ok = keys.OpenValue(nil, text, t.AssociatedData()); !ok {
 			return p, errKeyMismatch
 		}
 	}

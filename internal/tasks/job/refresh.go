@@ -31,10 +31,10 @@ func refreshTasks(d *state.Database) iter.Seq[Definition] {
 		return FromRecord("Refresh", planSchedule(docstore.Refresh))(d)
 	}
 	// This Config is not JSON, so it differs from every configuration in a record.
-	return slices.Values([]Definition{{Config: []byte("on time"), Plan: planRefreshOnTime}})
+	return slices.Values([]Definition{{Config: []byte("on time"), Plan: planPromptRefresh}})
 }
 
-func planRefreshOnTime(o Options) (Plan, error) {
+func planPromptRefresh(o Options) (Plan, error) {
 	plan, err := planSchedule(docstore.Refresh)(o, []byte("{}")) // only for plan.Lag
 	plan.Interval = promptRefreshRetryDelay
 	plan.Pass = func(ctx context.Context) (int64, error) {
@@ -58,13 +58,13 @@ func refreshPromptly(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	soon, first, err := expiry.CountDue(o.DB, docstore.Refresh, now.Add(promptRefreshSleepMax), 1)
+	dueSoon, firstDue, err := expiry.CountDue(o.DB, docstore.Refresh, now.Add(promptRefreshSleepMax), 1)
 	if err != nil {
 		return err
 	}
 	sleep := promptRefreshSleepMax
-	if soon > 0 {
-		sleep = first.Sub(o.Now())
+	if dueSoon > 0 {
+		sleep = firstDue.Sub(o.Now())
 	}
 	due, minSleep := time.NewTimer(sleep), time.NewTimer(promptRefreshSleepMin)
 	defer due.Stop()

@@ -16,46 +16,46 @@ import (
 
 func TestRefresh_IsPromptWithDelayedSubscription(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &fixture{t: t, db: databasetest.Open(t, time.Now())}
-		b.Set = job.New(job.Options{
-			DB: b.db.DB, DatabaseID: groupID, Cluster: newFakeCluster(t, state.FirstVersion, "A").nodes["A"],
+		f := &fixture{t: t, db: databasetest.Open(t, time.Now())}
+		f.Set = job.New(job.Options{
+			DB: f.db.DB, DatabaseID: databaseID, Cluster: newFakeCluster(t, state.FirstVersion, "A").nodes["A"],
 			Now: time.Now, FirstLive: func() string { return "A" },
 			TombstoneCleanupInterval: time.Minute, ElectionTimeout: time.Second, Logger: slog.New(slog.DiscardHandler),
 		})
-		defer b.db.MustClose()
-		defer b.Close()
-		delay := func(id string, by time.Duration) {
-			b.db.MustPut(id, fmt.Sprintf(`{"@metadata":{"@refresh":%q}}`, time.Now().Add(by).UTC().Format(time.RFC3339Nano)))
+		defer f.db.MustClose()
+		defer f.Close()
+		putDelayed := func(id string, by time.Duration) {
+			f.db.MustPut(id, fmt.Sprintf(`{"@metadata":{"@refresh":%q}}`, time.Now().Add(by).UTC().Format(time.RFC3339Nano)))
 		}
 		wantWaiting := func(id string, want bool) {
 			t.Helper()
-			b.db.MustView(func(tx *storage.ReadTx) error {
-				d, _, err := b.db.Store().Get(tx, id)
+			f.db.MustView(func(tx *storage.ReadTx) error {
+				d, _, err := f.db.Store().Get(tx, id)
 				if got := docstore.HasRefreshDate(d.Data); got != want {
 					t.Errorf("HasRefreshDate(%s) = %t, want %t", id, got, want)
 				}
 				return err
 			})
 		}
-		off := record{"Refresh": `{"Disabled":true}`}
-		b.Reconcile(off.database(state.Subscription{
+		refreshDisabled := record{"Refresh": `{"Disabled":true}`}
+		f.Reconcile(refreshDisabled.database(state.Subscription{
 			ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true},
 		}))
-		delay("late", time.Minute)
-		b.sleep(time.Second)
-		delay("early", 2*time.Second)
-		b.sleep(2*time.Second - time.Millisecond)
+		putDelayed("late", time.Minute)
+		f.sleep(time.Second)
+		putDelayed("early", 2*time.Second)
+		f.sleep(2*time.Second - time.Millisecond)
 		wantWaiting("early", true)
-		b.sleep(50 * time.Millisecond)
+		f.sleep(50 * time.Millisecond)
 		wantWaiting("early", false)
 		wantWaiting("late", true)
-		b.sleep(57 * time.Second)
+		f.sleep(57 * time.Second)
 		wantWaiting("late", false)
 
-		b.Reconcile(off.database())
-		b.sleep(0)
-		delay("never", time.Second)
-		b.sleep(2 * time.Minute)
+		f.Reconcile(refreshDisabled.database())
+		f.sleep(0)
+		putDelayed("never", time.Second)
+		f.sleep(2 * time.Minute)
 		wantWaiting("never", true)
 	})
 }

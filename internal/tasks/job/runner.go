@@ -31,9 +31,9 @@ type Run struct {
 
 // runner runs one job or task of a database, across changes of its configuration.
 type runner struct {
-	job  *Job
-	name state.TaskName
-	o    Options
+	job     *Job
+	name    state.TaskName
+	options Options
 
 	mu    sync.Mutex // guards state and plan
 	state State
@@ -55,10 +55,10 @@ func (r *runner) hasConfig(def definition) bool {
 // configure switches to a new configuration, and reports whether it started a goroutine. That
 // goroutine runs its first pass once the previous goroutine has exited and all channels in
 // predecessors are closed.
-func (r *runner) configure(def definition, after []<-chan struct{}, wg *sync.WaitGroup) (started bool) {
-	plan, err := def.Plan(r.o)
+func (r *runner) configure(def definition, predecessors []<-chan struct{}, wg *sync.WaitGroup) (started bool) {
+	plan, err := def.Plan(r.options)
 	if err != nil {
-		r.o.Logger.Error(r.job.InvalidConfigMessage, "db", r.o.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
+		r.options.Logger.Error(r.job.InvalidConfigMessage, "db", r.options.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
 		return false
 	}
 	r.stop()
@@ -72,20 +72,20 @@ func (r *runner) configure(def definition, after []<-chan struct{}, wg *sync.Wai
 	r.mu.Unlock()
 	ctx, cancel := context.WithCancel(context.Background())
 	if r.done != nil {
-		after = append(after, r.done)
+		predecessors = append(predecessors, r.done)
 	}
 	ended := make(chan struct{})
 	r.cancel, r.done = cancel, ended
 	wg.Go(func() {
 		defer close(ended)
-		for _, before := range after {
-			<-before
+		for _, predecessor := range predecessors {
+			<-predecessor
 		}
-		if r.o.Task == nil {
+		if r.options.Task == nil {
 			r.run(ctx, plan)
 			return
 		}
-		r.o.Task.runWhileHeld(ctx, def.Etag, func(held context.Context) { r.run(held, plan) })
+		r.options.Task.runWhileHeld(ctx, def.Etag, func(heldCtx context.Context) { r.run(heldCtx, plan) })
 	})
 	return true
 }
@@ -111,7 +111,7 @@ func (r *runner) updateState(fn func(*State)) {
 	fn(&r.state)
 }
 
-func (r *runner) current() (State, Plan) {
+func (r *runner) stateAndPlan() (State, Plan) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.state, r.plan
@@ -131,7 +131,7 @@ func (r *runner) run(ctx context.Context, p Plan) {
 		}
 		if r.runsElsewhere() {
 			timer.Reset(p.Interval)
-			r.updateState(func(s *State) { s.Next = r.o.Now().Add(p.Interval) })
+			r.updateState(func(s *State) { s.Next = r.options.Now().Add(p.Interval) })
 			continue
 		}
 		r.updateState(func(s *State) { s.Next = time.Time{} })
@@ -142,7 +142,7 @@ func (r *runner) run(ctx context.Context, p Plan) {
 		}
 		timer.Reset(wait)
 		r.updateState(func(s *State) {
-			s.Next, s.Last = r.o.Now().Add(wait), last
+			s.Next, s.Last = r.options.Now().Add(wait), last
 			if last.Err != nil {
 				s.LastFailed = last
 			}
@@ -153,27 +153,27 @@ func (r *runner) run(ctx context.Context, p Plan) {
 // runsElsewhere reports whether another node runs the next pass, in a cluster whose version
 // predates claims.
 func (r *runner) runsElsewhere() bool {
-	cs, _ := r.o.Cluster.Changed()
-	return r.o.Task != nil && modeOf(cs) == modeFirstLive && r.o.FirstLive() != r.o.Cluster.Tag()
+	clusterState, _ := r.options.Cluster.Changed()
+	return r.options.Task != nil && currentOwnershipMode(clusterState) == modeFirstLive && r.options.FirstLive() != r.options.Cluster.Tag()
 }
 
 // runPass runs one pass and logs its failure. An error after ctx was canceled does not count as a
 // failure.
 func (r *runner) runPass(ctx context.Context, p Plan) Run {
-	start, began := r.o.Now(), time.Now()
+	start, monotonicStart := r.options.Now(), time.Now()
 	done, err := p.Pass(ctx)
 	switch _, paused := errors.AsType[*pausedError](err); {
 	case paused:
-		r.o.Logger.Warn("task paused itself", r.logAttrs(err)...)
+		r.options.Logger.Warn("task paused itself", r.logAttrs(err)...)
 	case ctx.Err() != nil:
 		err = nil
 	case err != nil:
-		r.o.Logger.Warn(r.job.FailureMessage, r.logAttrs(err)...) //nolint:sloglint // a constant of the table
+		r.options.Logger.Warn(r.job.FailureMessage, r.logAttrs(err)...) //nolint:sloglint // a constant of the table
 	}
-	run := Run{Start: start, Duration: time.Since(began), Done: done, Err: err}
-	if r.o.Task != nil {
-		tag := r.o.Cluster.Tag()
-		r.o.Task.update(func(p Progress) Progress { return p.withRun(run, tag) })
+	run := Run{Start: start, Duration: time.Since(monotonicStart), Done: done, Err: err}
+	if r.options.Task != nil {
+		tag := r.options.Cluster.Tag()
+		r.options.Task.update(func(p Progress) Progress { return p.withRun(run, tag) })
 	}
 	return run
 }
@@ -182,7 +182,7 @@ func (r *runner) runPass(ctx context.Context, p Plan) Run {
 // tasks.
 func (r *runner) logAttrs(err error) []any {
 	if r.name.Name == r.job.Name {
-		return []any{"db", r.o.DB.Name(), "err", err}
+		return []any{"db", r.options.DB.Name(), "err", err}
 	}
-	return []any{"db", r.o.DB.Name(), "task", r.name.Name, "err", err}
+	return []any{"db", r.options.DB.Name(), "task", r.name.Name, "err", err}
 }

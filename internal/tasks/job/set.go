@@ -11,14 +11,14 @@ import (
 
 // Set runs all jobs of one open database. It is safe for concurrent use.
 type Set struct {
-	o         Options
+	options   Options
 	table     []Job
 	claims    *batcher[state.TaskClaim]
 	saves     *batcher[state.TaskSave]
 	confirmed confirmation
 	runners   atomic.Pointer[runnerList] // replaced while holding mu
 	wg        sync.WaitGroup             // the runners' goroutines and notifyTasks
-	closing   sync.Once
+	closeOnce sync.Once
 
 	mu           sync.Mutex         // guards the fields below, and the runner fields marked as such
 	stopping     []*runner          // removed runners whose goroutines may not have exited yet
@@ -32,15 +32,15 @@ type runnerList struct {
 	byName map[state.TaskName]*runner
 }
 
-func (l *runnerList) add(w *runner) {
-	l.list, l.byName[w.name] = append(l.list, w), w
+func (l *runnerList) add(r *runner) {
+	l.list, l.byName[r.name] = append(l.list, r), r
 }
 
 // New returns the jobs of a database: the built-in ones, followed by extra. None has started yet.
 func New(o Options, extra ...Job) *Set { return newSet(slices.Concat(builtin, extra), o) }
 
 func newSet(table []Job, o Options) *Set {
-	s := &Set{o: o, table: table}
+	s := &Set{options: o, table: table}
 	s.claims = newBatcher(o, &s.confirmed, func(all []state.TaskClaim) state.Command {
 		return state.ClaimTasks{Name: o.DB.Name(), DatabaseID: o.DatabaseID, Tag: o.Cluster.Tag(), Claims: all}
 	})
@@ -58,12 +58,12 @@ func newSet(table []Job, o Options) *Set {
 }
 
 func (s *Set) newRunner(j *Job, name state.TaskName) *runner {
-	w := &runner{job: j, name: name, o: s.o, cancel: func() {}, state: State{Name: name.Name, Placement: j.Placement}}
+	r := &runner{job: j, name: name, options: s.options, cancel: func() {}, state: State{Name: name.Name, Placement: j.Placement}}
 	if j.Placement == OneNode {
-		w.o.Task = &Task{name: name, o: &s.o, claims: s.claims, saves: s.saves, confirmed: &s.confirmed, stop: func() {}}
-		w.o.Task.dirty, w.o.Task.claiming = make(chan struct{}, 1), make(chan struct{}, 1)
+		r.options.Task = &Task{name: name, options: &s.options, claims: s.claims, saves: s.saves, confirmed: &s.confirmed, stop: func() {}}
+		r.options.Task.dirty, r.options.Task.claiming = make(chan struct{}, 1), make(chan struct{}, 1)
 	}
-	return w
+	return r
 }
 
 // find returns the runner with the given name, or nil.
@@ -84,21 +84,21 @@ func (s *Set) Reconcile(d *state.Database) {
 	var changed []definition
 	for i := range s.table {
 		for def := range s.table[i].definitions(d) {
-			w := before.byName[def.name]
-			if w == nil {
-				w = s.newRunner(&s.table[i], def.name)
+			r := before.byName[def.name]
+			if r == nil {
+				r = s.newRunner(&s.table[i], def.name)
 			}
-			if all.add(w); !w.hasConfig(def) {
+			if all.add(r); !r.hasConfig(def) {
 				changed = append(changed, def)
 			}
 		}
 	}
 	s.runners.Store(all) // before starting them, so that they miss no notification
 	s.stopping = slices.DeleteFunc(s.stopping, (*runner).isDone)
-	for _, w := range before.list {
-		if all.byName[w.name] == nil && !w.isDone() {
-			w.stop()
-			s.stopping = append(s.stopping, w)
+	for _, r := range before.list {
+		if all.byName[r.name] == nil && !r.isDone() {
+			r.stop()
+			s.stopping = append(s.stopping, r)
 		}
 	}
 	for _, def := range changed {
@@ -106,14 +106,14 @@ func (s *Set) Reconcile(d *state.Database) {
 	}
 }
 
-func (s *Set) reconfigure(w *runner, def definition) {
-	var after []<-chan struct{}
+func (s *Set) reconfigure(r *runner, def definition) {
+	var predecessors []<-chan struct{}
 	for _, old := range s.stopping {
 		if def.replaces(*old.def) {
-			after = append(after, old.done)
+			predecessors = append(predecessors, old.done)
 		}
 	}
-	if started := w.configure(def, after, &s.wg); started && w.o.Task != nil && s.stopNotifier == nil {
+	if started := r.configure(def, predecessors, &s.wg); started && r.options.Task != nil && s.stopNotifier == nil {
 		ctx, stop := context.WithCancel(context.Background())
 		s.stopNotifier = stop
 		s.wg.Go(func() { s.notifyTasks(ctx) })
@@ -123,7 +123,7 @@ func (s *Set) reconfigure(w *runner, def definition) {
 // Close stops all jobs and waits for them. No job starts afterwards. It must be called before the
 // database is closed.
 func (s *Set) Close() {
-	s.closing.Do(func() {
+	s.closeOnce.Do(func() {
 		s.stopAll()
 		s.wg.Wait()
 		s.saveOnClose()
@@ -136,8 +136,8 @@ func (s *Set) stopAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = true
-	for _, w := range s.runners.Load().list {
-		w.stop()
+	for _, r := range s.runners.Load().list {
+		r.stop()
 	}
 	if s.stopNotifier != nil {
 		s.stopNotifier()
@@ -146,24 +146,24 @@ func (s *Set) stopAll() {
 
 // saveOnClose saves the unsaved progress of all tasks concurrently, so that the saves are batched.
 func (s *Set) saveOnClose() {
-	ctx, cancel := context.WithTimeout(context.Background(), s.o.ElectionTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), s.options.ElectionTimeout)
 	defer cancel()
-	var saving sync.WaitGroup
-	for _, w := range s.runners.Load().list {
-		if t := w.o.Task; t != nil && !t.isSaved() {
-			saving.Go(func() { t.saveOnClose(ctx) })
+	var wg sync.WaitGroup
+	for _, r := range s.runners.Load().list {
+		if t := r.options.Task; t != nil && !t.isSaved() {
+			wg.Go(func() { t.saveOnClose(ctx) })
 		}
 	}
-	saving.Wait()
+	wg.Wait()
 }
 
 // States returns the state of each job, in table order. It omits subscriptions and ongoing tasks;
 // see Tasks for those.
 func (s *Set) States() []State {
 	var list []State
-	for _, w := range s.runners.Load().list {
-		if w.name.Kind != state.SubscriptionKind && !w.name.IsOngoing() {
-			current, _ := w.current()
+	for _, r := range s.runners.Load().list {
+		if r.name.Kind != state.SubscriptionKind && !r.name.IsOngoing() {
+			current, _ := r.stateAndPlan()
 			list = append(list, current)
 		}
 	}

@@ -43,17 +43,17 @@ type fixture struct {
 }
 
 // newFixture creates a Set with the jobs of table, or with all jobs if table is nil.
-func start(t *testing.T, table []job.Job) *fixture {
+func newFixture(t *testing.T, table []job.Job) *fixture {
 	t.Helper()
-	b := &fixture{t: t, db: databasetest.Open(t, time.Now())}
-	first := func() string {
-		if b.otherNodeIsFirst.Load() {
+	f := &fixture{t: t, db: databasetest.Open(t, time.Now())}
+	firstLive := func() string {
+		if f.otherNodeIsFirst.Load() {
 			return "B"
 		}
 		return "A"
 	}
 	node := newFakeCluster(t, state.FirstVersion, "A", "B").nodes["A"]
-	o := job.Options{DB: b.db.DB, DatabaseID: groupID, Cluster: node, Now: time.Now, FirstLive: first, TombstoneCleanupInterval: time.Minute, Logger: slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{
+	o := job.Options{DB: f.db.DB, DatabaseID: databaseID, Cluster: node, Now: time.Now, FirstLive: firstLive, TombstoneCleanupInterval: time.Minute, Logger: slog.New(slog.NewTextHandler(&f.log, &slog.HandlerOptions{
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == slog.TimeKey {
 				return slog.Attr{}
@@ -61,12 +61,12 @@ func start(t *testing.T, table []job.Job) *fixture {
 			return a
 		},
 	}))}
-	if b.Set = job.New(o); table != nil {
-		b.Set = job.NewWithTable(table, o)
+	if f.Set = job.New(o); table != nil {
+		f.Set = job.NewWithTable(table, o)
 	}
-	t.Cleanup(b.db.MustClose)
-	t.Cleanup(b.Close)
-	return b
+	t.Cleanup(f.db.MustClose)
+	t.Cleanup(f.Close)
+	return f
 }
 
 // sleep advances the fake clock, and waits until all work that is due is done.
@@ -93,7 +93,7 @@ func (f *fixture) wantState(want job.State) {
 
 // countingJob returns a job that runs pass at an interval, given in seconds by the record field
 // Count.
-func counting(pass func(ctx context.Context) (int64, error)) job.Job {
+func countingJob(pass func(ctx context.Context) (int64, error)) job.Job {
 	return job.Job{
 		Name: "Counting", Placement: job.OneNode, InvalidConfigMessage: "count not configured", FailureMessage: "not counted",
 		Tasks: job.FromRecord("Count", func(_ job.Options, text []byte) (job.Plan, error) {
@@ -113,75 +113,75 @@ func counting(pass func(ctx context.Context) (int64, error)) job.Job {
 func TestSet_AppliesConfigurationChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes atomic.Int64
-		b := start(t, []job.Job{counting(func(context.Context) (int64, error) { passes.Add(1); return 1, nil })})
-		want := func(want int64) { // checks the number of passes since the last call
+		f := newFixture(t, []job.Job{countingJob(func(context.Context) (int64, error) { passes.Add(1); return 1, nil })})
+		wantPasses := func(wantPasses int64) { // checks the number of passes since the last call
 			t.Helper()
-			if got := passes.Swap(0); got != want {
-				t.Errorf("passes = %d, want %d", got, want)
+			if got := passes.Swap(0); got != wantPasses {
+				t.Errorf("passes = %d, want %d", got, wantPasses)
 			}
 		}
-		follow := func(r record) {
-			b.Reconcile(r.database())
+		reconcile := func(r record) {
+			f.Reconcile(r.database())
 			synctest.Wait()
 		}
-		follow(record{})
-		b.sleep(time.Minute)
-		want(0)
-		follow(record{"Count": "10"})
-		want(1)
-		b.sleep(25 * time.Second)
-		want(2)
-		follow(record{"Count": "10", "Other": "1"})
-		want(0)
-		b.sleep(5 * time.Second)
-		want(1)
-		b.wantLog("")
-		follow(record{"Count": `"often"`})
-		b.wantLog("level=ERROR msg=\"count not configured\" db=db1 err=\"json: cannot unmarshal string into Go value of type int\"\n")
-		b.sleep(10 * time.Second)
-		want(1)
-		follow(record{"Count": "2"})
-		want(1)
-		b.sleep(5 * time.Second)
-		want(2)
-		follow(record{"Count": "0"})
-		b.sleep(time.Hour)
-		want(0)
-		follow(record{"Count": "2"})
-		want(1)
-		b.Close()
-		b.Close()
-		b.sleep(time.Hour)
-		follow(record{"Count": "3"})
-		want(0)
+		reconcile(record{})
+		f.sleep(time.Minute)
+		wantPasses(0)
+		reconcile(record{"Count": "10"})
+		wantPasses(1)
+		f.sleep(25 * time.Second)
+		wantPasses(2)
+		reconcile(record{"Count": "10", "Other": "1"})
+		wantPasses(0)
+		f.sleep(5 * time.Second)
+		wantPasses(1)
+		f.wantLog("")
+		reconcile(record{"Count": `"often"`})
+		f.wantLog("level=ERROR msg=\"count not configured\" db=db1 err=\"json: cannot unmarshal string into Go value of type int\"\n")
+		f.sleep(10 * time.Second)
+		wantPasses(1)
+		reconcile(record{"Count": "2"})
+		wantPasses(1)
+		f.sleep(5 * time.Second)
+		wantPasses(2)
+		reconcile(record{"Count": "0"})
+		f.sleep(time.Hour)
+		wantPasses(0)
+		reconcile(record{"Count": "2"})
+		wantPasses(1)
+		f.Close()
+		f.Close()
+		f.sleep(time.Hour)
+		reconcile(record{"Count": "3"})
+		wantPasses(0)
 	})
 }
 
 // A canceled pass is waited for, and does not count as failed.
 func TestSet_CancelsRunningPass(t *testing.T) {
-	for name, end := range map[string]func(*fixture){
-		"close":     func(b *fixture) { b.Close() },
-		"configure": func(b *fixture) { b.Reconcile(record{}.database()); b.sleep(time.Second) },
+	for name, cancelPass := range map[string]func(*fixture){
+		"close":     func(f *fixture) { f.Close() },
+		"configure": func(f *fixture) { f.Reconcile(record{}.database()); f.sleep(time.Second) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ended := false
-				b := start(t, []job.Job{counting(func(ctx context.Context) (int64, error) {
+				f := newFixture(t, []job.Job{countingJob(func(ctx context.Context) (int64, error) {
 					<-ctx.Done()
 					time.Sleep(time.Second) //nolint:forbidigo // virtual time
 					ended = true
 					return 3, ctx.Err()
 				})})
-				began := time.Now()
-				b.Reconcile(record{"Count": "1"}.database())
-				b.sleep(time.Minute)
-				b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true})
-				end(b)
+				startTime := time.Now()
+				f.Reconcile(record{"Count": "1"}.database())
+				f.sleep(time.Minute)
+				f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true})
+				cancelPass(f)
 				if !ended {
 					t.Error("the pass is still running after it was canceled")
 				}
-				b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Last: job.Run{Start: began, Duration: 61 * time.Second, Done: 3}})
-				b.wantLog("")
+				f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Last: job.Run{Start: startTime, Duration: 61 * time.Second, Done: 3}})
+				f.wantLog("")
 			})
 		})
 	}
@@ -190,25 +190,25 @@ func TestSet_CancelsRunningPass(t *testing.T) {
 // A failed pass is logged and recorded, and the next pass starts on schedule.
 func TestSet_ContinuesAfterFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		full, passes := errors.New("disk full"), int64(0)
-		b := start(t, []job.Job{counting(func(context.Context) (int64, error) {
+		errDiskFull, passes := errors.New("disk full"), int64(0)
+		f := newFixture(t, []job.Job{countingJob(func(context.Context) (int64, error) {
 			time.Sleep(2 * time.Second) //nolint:forbidigo // virtual time
 			if passes++; passes == 1 {
-				return 0, full
+				return 0, errDiskFull
 			}
 			return passes, nil
 		})})
-		began := time.Now()
-		at := func(second int) time.Time { return began.Add(time.Duration(second) * time.Second) }
-		b.Reconcile(record{"Count": "10"}.database())
-		b.sleep(3 * time.Second)
-		failed := job.Run{Start: began, Duration: 2 * time.Second, Err: full}
-		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: at(10), Last: failed, LastFailed: failed})
-		b.wantLog("level=WARN msg=\"not counted\" db=db1 err=\"disk full\"\n")
-		b.sleep(10 * time.Second)
+		startTime := time.Now()
+		at := func(second int) time.Time { return startTime.Add(time.Duration(second) * time.Second) }
+		f.Reconcile(record{"Count": "10"}.database())
+		f.sleep(3 * time.Second)
+		failed := job.Run{Start: startTime, Duration: 2 * time.Second, Err: errDiskFull}
+		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: at(10), Last: failed, LastFailed: failed})
+		f.wantLog("level=WARN msg=\"not counted\" db=db1 err=\"disk full\"\n")
+		f.sleep(10 * time.Second)
 		last := job.Run{Start: at(10), Duration: 2 * time.Second, Done: 2}
-		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: at(20), Last: last, LastFailed: failed})
-		b.wantLog("")
+		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: at(20), Last: last, LastFailed: failed})
+		f.wantLog("")
 	})
 }
 
@@ -216,20 +216,20 @@ func TestSet_ContinuesAfterFailure(t *testing.T) {
 func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		passes := int64(0)
-		b := start(t, []job.Job{counting(func(context.Context) (int64, error) {
+		f := newFixture(t, []job.Job{countingJob(func(context.Context) (int64, error) {
 			passes++
 			return passes, nil
 		})})
-		began := time.Now()
-		b.otherNodeIsFirst.Store(true)
-		b.Reconcile(record{"Count": "10"}.database())
-		b.sleep(time.Second)
-		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: began.Add(10 * time.Second)})
-		b.otherNodeIsFirst.Store(false)
-		b.sleep(10 * time.Second)
-		b.wantState(job.State{
-			Name: "Counting", Placement: job.OneNode, Enabled: true, Next: began.Add(20 * time.Second),
-			Last: job.Run{Start: began.Add(10 * time.Second), Done: 1},
+		startTime := time.Now()
+		f.otherNodeIsFirst.Store(true)
+		f.Reconcile(record{"Count": "10"}.database())
+		f.sleep(time.Second)
+		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: startTime.Add(10 * time.Second)})
+		f.otherNodeIsFirst.Store(false)
+		f.sleep(10 * time.Second)
+		f.wantState(job.State{
+			Name: "Counting", Placement: job.OneNode, Enabled: true, Next: startTime.Add(20 * time.Second),
+			Last: job.Run{Start: startTime.Add(10 * time.Second), Done: 1},
 		})
 	})
 }
@@ -238,18 +238,18 @@ func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
 func TestSet_WakesJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes []time.Duration
-		began, wake := time.Now(), make(chan struct{})
-		b := start(t, []job.Job{{Tasks: job.FromRecord("", func(job.Options, []byte) (job.Plan, error) {
+		startTime, wake := time.Now(), make(chan struct{})
+		f := newFixture(t, []job.Job{{Tasks: job.FromRecord("", func(job.Options, []byte) (job.Plan, error) {
 			return job.Plan{
 				Wake: wake,
 				Next: func() time.Duration { return time.Duration(len(passes)) * time.Minute },
-				Pass: func(context.Context) (int64, error) { passes = append(passes, time.Since(began)); return 0, nil },
+				Pass: func(context.Context) (int64, error) { passes = append(passes, time.Since(startTime)); return 0, nil },
 			}, nil
 		})}})
-		b.Reconcile(record{}.database())
-		b.sleep(70 * time.Second)
+		f.Reconcile(record{}.database())
+		f.sleep(70 * time.Second)
 		wake <- struct{}{}
-		b.sleep(200 * time.Second)
+		f.sleep(200 * time.Second)
 		if diff := cmp.Diff([]time.Duration{0, time.Minute, 70 * time.Second, 250 * time.Second}, passes); diff != "" {
 			t.Errorf("passes (-want +got):\n%s", diff)
 		}

@@ -42,7 +42,7 @@ type Lag struct {
 	Since time.Time // when the oldest item became due; zero if unknown
 }
 
-func lagOf(items int64, since time.Time) Lag {
+func newLag(items int64, since time.Time) Lag {
 	return Lag{Items: items, More: items >= lagItemsMax, Since: since}
 }
 
@@ -69,11 +69,11 @@ func (e *TaskMissingError) Error() string {
 }
 
 // StartingPointError reports a starting point from which a task cannot restart.
-type PointError struct{ From, Want string }
+type StartingPointError struct{ From, Want string }
 
-func (e *PointError) Kind() fault.Kind { return fault.Invalid }
+func (e *StartingPointError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *PointError) Error() string {
+func (e *StartingPointError) Error() string {
 	return fmt.Sprintf("the task cannot restart from %q: use %s", e.From, e.Want)
 }
 
@@ -96,11 +96,11 @@ func Tasks(s *state.State, d *state.Database, extra ...Job) []TaskStatus {
 }
 
 // Tasks returns the tasks of the Set's database in table order, without their lag.
-func (s *Set) Tasks(cs *state.State, d *state.Database) []TaskStatus {
+func (s *Set) Tasks(clusterState *state.State, d *state.Database) []TaskStatus {
 	var list []TaskStatus
-	for _, w := range s.runners.Load().list {
-		if current, _ := w.current(); w.o.Task != nil && current.Enabled {
-			list = append(list, s.status(w.job, cs, d, w.name))
+	for _, r := range s.runners.Load().list {
+		if current, _ := r.stateAndPlan(); r.options.Task != nil && current.Enabled {
+			list = append(list, s.status(r.job, clusterState, d, r.name))
 		}
 	}
 	return list
@@ -109,23 +109,23 @@ func (s *Set) Tasks(cs *state.State, d *state.Database) []TaskStatus {
 // Status returns the status of one task without its lag, even if the set has not started it yet. s
 // is nil on a node without an open replica, which cannot read the progress of an encrypted
 // database.
-func (s *Set) Status(now *state.State, d *state.Database, name state.TaskName) TaskStatus {
-	row := &Job{Name: name.Kind}
+func (s *Set) Status(clusterState *state.State, d *state.Database, name state.TaskName) TaskStatus {
+	j := &Job{Name: name.Kind}
 	if s == nil {
 		progress, _ := (&Options{}).decode(d.Task(name))
-		return row.status(now, d, name, progress)
+		return j.status(clusterState, d, name, progress)
 	}
 	if i := slices.IndexFunc(s.table, func(j Job) bool { return j.Name == name.Kind }); i >= 0 {
-		row = &s.table[i]
+		j = &s.table[i]
 	}
-	return s.status(row, now, d, name)
+	return s.status(j, clusterState, d, name)
 }
 
 // status returns the status of a task, even if the Set has not reconciled it yet.
-func (s *Set) status(j *Job, cs *state.State, d *state.Database, name state.TaskName) TaskStatus {
-	status := j.status(cs, d, name, s.latestProgress(cs, d.Task(name)))
-	if modeOf(cs) == modeFirstLive {
-		status.Owner.Tag = s.o.FirstLive()
+func (s *Set) status(j *Job, clusterState *state.State, d *state.Database, name state.TaskName) TaskStatus {
+	status := j.status(clusterState, d, name, s.latestProgress(clusterState, d.Task(name)))
+	if currentOwnershipMode(clusterState) == modeFirstLive {
+		status.Owner.Tag = s.options.FirstLive()
 	}
 	return status
 }
@@ -133,11 +133,11 @@ func (s *Set) status(j *Job, cs *state.State, d *state.Database, name state.Task
 // WithLag returns t with the lag measured on this node's replica, if it is available. It reads the
 // database for at most a few milliseconds.
 func (s *Set) WithLag(t TaskStatus) TaskStatus {
-	w := s.find(t.Task.TaskName)
-	if w == nil {
+	r := s.find(t.Task.TaskName)
+	if r == nil {
 		return t
 	}
-	if _, plan := w.current(); plan.Lag != nil {
+	if _, plan := r.stateAndPlan(); plan.Lag != nil {
 		// an error means that the database has failed or is closing, which is reported elsewhere
 		if lag, err := plan.Lag(t.Progress.Position); err == nil {
 			t.Lag = &lag
@@ -149,27 +149,27 @@ func (s *Set) WithLag(t TaskStatus) TaskStatus {
 // latestProgress returns the saved progress of a task, or this node's in-memory progress if that
 // may be newer. That is the case in modes that do not require saves, and on the holder of a
 // subscription or ongoing task, which delays saves that no caller waits for.
-func (s *Set) latestProgress(cs *state.State, saved state.Task) Progress {
-	if w := s.find(saved.TaskName); w != nil {
-		t := w.o.Task
+func (s *Set) latestProgress(clusterState *state.State, saved state.Task) Progress {
+	if r := s.find(saved.TaskName); r != nil {
+		t := r.options.Task
 		t.mu.Lock()
-		progress, known := t.progress, t.progressTerm
+		progress, progressTerm := t.progress, t.progressTerm
 		t.mu.Unlock()
-		if known == saved.Term &&
-			(modeOf(cs) != modeClaimed ||
-				(saved.Kind == state.SubscriptionKind || saved.IsOngoing()) && saved.Holder == s.o.Cluster.Tag()) {
+		if progressTerm == saved.Term &&
+			(currentOwnershipMode(clusterState) != modeClaimed ||
+				(saved.Kind == state.SubscriptionKind || saved.IsOngoing()) && saved.Holder == s.options.Cluster.Tag()) {
 			return progress
 		}
 	}
-	progress, err := s.o.decode(saved)
+	progress, err := s.options.decode(saved)
 	if err != nil {
-		progress.LastError = Failure{At: s.o.Now().UTC(), Node: s.o.Cluster.Tag(), Message: err.Error()}
+		progress.LastError = Failure{At: s.options.Now().UTC(), Node: s.options.Cluster.Tag(), Message: err.Error()}
 	}
 	return progress
 }
 
 func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p Progress) TaskStatus {
-	t, mode := d.Task(name), modeOf(s)
+	t, mode := d.Task(name), currentOwnershipMode(s)
 	status := TaskStatus{Task: t, Owner: s.TaskOwner(d, t), State: Active, Progress: p, Seekable: j.Seek != nil}
 	switch {
 	case d.Disabled:
@@ -213,25 +213,25 @@ func Find(list []TaskStatus, name string) (TaskStatus, error) {
 // Restart returns the encoded progress that restarts a task from a starting point, for use in a
 // state.ChangeTask. It returns a *StartingPointError or a *TaskMissingError.
 func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
-	w, p := s.find(t.Task.TaskName), t.Progress
-	if w == nil {
+	r, p := s.find(t.Task.TaskName), t.Progress
+	if r == nil {
 		return nil, &TaskMissingError{Name: t.Task.Name}
 	}
-	_, plan := w.current()
+	_, plan := r.stateAndPlan()
 	switch p.Position, p.Failing = "", false; {
 	case plan.Seek != nil:
 		if p.Position, err = plan.Seek(t.Progress.Position, from); err != nil {
 			return nil, err
 		}
 	case t.Task.Kind == state.BackupKind: // the position is the task's only record of its backups
-		return nil, &PointError{From: from, Want: `"run now" to make a backup at once`}
+		return nil, &StartingPointError{From: from, Want: `"run now" to make a backup at once`}
 	case from == Beginning && t.Task.Kind != state.SubscriptionKind:
-	case w.job.Seek == nil:
-		return nil, &PointError{From: from, Want: Beginning + ", as it has no other position to go back to"}
+	case r.job.Seek == nil:
+		return nil, &StartingPointError{From: from, Want: Beginning + ", as it has no other position to go back to"}
 	default:
-		if p.Position, err = w.job.Seek(s.o, from); err != nil {
+		if p.Position, err = r.job.Seek(s.options, from); err != nil {
 			return nil, err
 		}
 	}
-	return w.o.encode(t.Task.TaskName, p)
+	return r.options.encode(t.Task.TaskName, p)
 }

@@ -20,27 +20,27 @@ import (
 // test can use their Task handles directly.
 type subscriptionFixture struct {
 	*fakeCluster
-	a      *fakeNode
+	nodeA  *fakeNode
 	linger time.Duration // how long a canceled pass takes to return
 
 	mu     sync.Mutex // guards the fields below
 	tasks  map[string]*job.Task
-	passes []string
+	events []string
 }
 
 func startSubscriptions(t *testing.T, names ...string) *subscriptionFixture {
 	t.Helper()
 	s := &subscriptionFixture{fakeCluster: newFakeCluster(t, state.SubscriptionsVersion, "A", "B"), tasks: map[string]*job.Task{}}
-	s.a = s.nodes["A"]
+	s.nodeA = s.nodes["A"]
 	for _, name := range names {
 		s.create(name)
 	}
 	plan := func(o job.Options, def state.Subscription) job.Plan {
 		return job.Plan{Pass: func(ctx context.Context) (int64, error) {
-			s.record(def, o.Task, "begins at "+o.Task.Position())
+			s.recordEvent(def, o.Task, "begins at "+o.Task.Position())
 			<-ctx.Done()
 			<-time.After(s.linger)
-			s.record(def, nil, "ends")
+			s.recordEvent(def, nil, "ends")
 			return 0, nil
 		}}
 	}
@@ -55,20 +55,20 @@ func startSubscriptions(t *testing.T, names ...string) *subscriptionFixture {
 		return slices.Values(all)
 	}
 	s.start([]job.Job{{Name: state.SubscriptionKind, Placement: job.OneNode, Tasks: tasks}}, `{}`)
-	s.passes = nil
+	s.events = nil
 	return s
 }
 
 func (s *subscriptionFixture) create(name string) {
 	s.commit(state.CreateSubscription{
-		Name: "db1", DatabaseID: groupID, Subscription: state.Subscription{Name: name, Query: "q1"}, Assign: state.Assignment{Mentor: "A"},
+		Name: "db1", DatabaseID: databaseID, Subscription: state.Subscription{Name: name, Query: "q1"}, Assign: state.Assignment{Mentor: "A"},
 	})
 }
 
-func (s *subscriptionFixture) record(def state.Subscription, hold *job.Task, what string) {
+func (s *subscriptionFixture) recordEvent(def state.Subscription, task *job.Task, event string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.tasks[def.Name], s.passes = hold, append(s.passes, def.Name+" "+def.Query+" "+what)
+	s.tasks[def.Name], s.events = task, append(s.events, def.Name+" "+def.Query+" "+event)
 }
 
 func (s *subscriptionFixture) definition(name string) state.Subscription {
@@ -79,18 +79,18 @@ func (s *subscriptionFixture) definition(name string) state.Subscription {
 
 func (s *subscriptionFixture) reconcile() {
 	d, _ := s.state().Database("db1")
-	s.a.Reconcile(d)
+	s.nodeA.Reconcile(d)
 }
 
-func (s *subscriptionFixture) wantPasses(want ...string) {
+func (s *subscriptionFixture) wantEvents(want ...string) {
 	s.t.Helper()
 	s.sleep(time.Minute)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if fmt.Sprintf("%q", s.passes) != fmt.Sprintf("%q", want) {
-		s.t.Errorf("pass events = %q, want %q", s.passes, want)
+	if fmt.Sprintf("%q", s.events) != fmt.Sprintf("%q", want) {
+		s.t.Errorf("pass events = %q, want %q", s.events, want)
 	}
-	s.passes = nil
+	s.events = nil
 }
 
 func (s *subscriptionFixture) acknowledge(ctx context.Context, name, position string) error {
@@ -101,32 +101,32 @@ func (s *subscriptionFixture) acknowledge(ctx context.Context, name, position st
 
 // The passes of one subscription never overlap, none combines an old query with a new position, and
 // Reconcile does not wait for them.
-func TestSubscriptions_FollowTheirDefinitions(t *testing.T) {
+func TestSubscriptions_RestartWhenDefinitionChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSubscriptions(t, "a")
 		s.linger = 5 * time.Second
 		update := func(name, query, restart string) {
 			def := s.definition("a")
 			def.Name, def.Query = name, query
-			s.commit(state.UpdateSubscription{Name: "db1", DatabaseID: groupID, Subscription: def, Restart: []byte(restart)})
+			s.commit(state.UpdateSubscription{Name: "db1", DatabaseID: databaseID, Subscription: def, Restart: []byte(restart)})
 		}
 		update("a", "q2", `{"Position":"7"}`)
-		s.wantPasses("a q1 ends")
+		s.wantEvents("a q1 ends")
 		s.reconcile()
-		s.wantPasses("a q2 begins at 7")
+		s.wantEvents("a q2 begins at 7")
 
-		began := time.Now()
+		start := time.Now()
 		update("b", "q3", "")
-		if s.reconcile(); !time.Now().Equal(began) {
+		if s.reconcile(); !time.Now().Equal(start) {
 			t.Error("Reconcile blocked")
 		}
-		s.wantPasses("a q2 ends", "b q3 begins at 7")
+		s.wantEvents("a q2 ends", "b q3 begins at 7")
 
-		s.commit(state.DeleteSubscription{Name: "db1", DatabaseID: groupID, ID: s.definition("b").ID})
+		s.commit(state.DeleteSubscription{Name: "db1", DatabaseID: databaseID, ID: s.definition("b").ID})
 		s.reconcile()
 		s.create("b")
 		s.reconcile()
-		s.wantPasses("b q3 ends", "b q1 begins at ")
+		s.wantEvents("b q3 ends", "b q1 begins at ")
 	})
 }
 
@@ -139,7 +139,7 @@ func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 			names = append(names, strconv.Itoa(i))
 		}
 		s := startSubscriptions(t, names...)
-		index, reads := s.state().Index, s.a.stateReads.Load()
+		index, reads := s.state().Index, s.nodeA.stateReads.Load()
 		for i := range acks {
 			if err := errors.Join(s.acknowledge(t.Context(), "0", strconv.Itoa(i)), s.tasks["0"].Save(t.Context())); err != nil {
 				t.Fatal(err)
@@ -150,7 +150,7 @@ func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 			t.Errorf("%d acknowledgements added %d Raft entries, want one each", acks, entries)
 		}
 		s.changeTask(state.SubscriptionKind+"x", state.ChangeTask{Paused: new(true)})
-		if got := s.a.stateReads.Load() - reads; got > 4*acks {
+		if got := s.nodeA.stateReads.Load() - reads; got > 4*acks {
 			t.Errorf("the node read the state %d times, want at most 4 per acknowledgement", got)
 		}
 
@@ -160,8 +160,8 @@ func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 		if got := s.nodes["B"].Tasks(s.state(), d); got[0].Progress.Processed != acks || got[1].Progress.Position != "unasked" {
 			t.Errorf("node B reports progress %+v and %+v, want all acknowledgements counted and the advanced position saved", got[0].Progress, got[1].Progress)
 		}
-		s.commit(state.ChangeTask{Name: "db1", DatabaseID: groupID, Task: s.definition("7").Task(), Paused: new(true)})
-		s.wantPasses("7 q1 ends")
+		s.commit(state.ChangeTask{Name: "db1", DatabaseID: databaseID, Task: s.definition("7").Task(), Paused: new(true)})
+		s.wantEvents("7 q1 ends")
 	})
 }
 
@@ -169,13 +169,13 @@ func TestSubscriptions_ReportErrorsOnAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSubscriptions(t, "a")
 		for _, c := range []struct {
-			trouble error
-			want    job.TaskState
+			err  error
+			want job.TaskState
 		}{{errors.New("receiver down"), job.Failing}, {nil, job.Active}} {
-			s.tasks["a"].Report(c.trouble)
+			s.tasks["a"].Report(c.err)
 			s.sleep(10 * time.Second)
 			if got := s.nodes["B"].status(); got.State != c.want || got.Progress.LastError.Message != "receiver down" {
-				t.Errorf("status after Report(%v) = %+v, want Failing only for an error, and the last error kept", c.trouble, got)
+				t.Errorf("status after Report(%v) = %+v, want Failing only for an error, and the last error kept", c.err, got)
 			}
 		}
 	})
@@ -184,22 +184,22 @@ func TestSubscriptions_ReportErrorsOnAllNodes(t *testing.T) {
 func TestSubscriptions_SaveSurvivesCanceledCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSubscriptions(t, "a", "b", "c")
-		s.a.connect(false, true)
-		leaving, leave := context.WithCancel(t.Context())
+		s.nodeA.setConnectivity(false, true)
+		cancelCtx, cancel := context.WithCancel(t.Context())
 		results := map[string]chan error{}
 		for _, name := range []string{"a", "b", "c"} {
-			ctx, result := leaving, make(chan error, 1)
+			ctx, result := cancelCtx, make(chan error, 1)
 			if results[name] = result; name == "c" {
 				ctx = t.Context()
 			}
 			go func() { result <- s.acknowledge(ctx, name, "1") }()
 			synctest.Wait()
 		}
-		leave()
+		cancel()
 		if err := errors.Join(<-results["a"], <-results["b"]); !errors.Is(err, context.Canceled) {
 			t.Errorf("the canceled saves returned %v, want context.Canceled", err)
 		}
-		s.a.connect(true, true)
+		s.nodeA.setConnectivity(true, true)
 		if err := <-results["c"]; err != nil {
 			t.Error(err)
 		}

@@ -40,7 +40,7 @@ type Job struct {
 	Tasks func(d *state.Database) iter.Seq[Definition]
 	// Seek returns the position for a starting point given by an operator, or a
 	// *StartingPointError. If Seek is nil, the task can restart only from the beginning.
-	Seek func(o Options, from string) (position string, err error)
+	Seek func(options Options, from string) (position string, err error)
 
 	// InvalidConfigMessage is logged when Plan rejects a configuration, and FailureMessage when a
 	// pass fails. Both are constant strings.
@@ -188,9 +188,9 @@ type Cluster interface {
 func LongPass(run func(ctx context.Context) error) Plan {
 	var pause time.Duration // before the next pass
 	pass := func(ctx context.Context) (int64, error) {
-		began := time.Now()
+		start := time.Now()
 		err := run(ctx)
-		if time.Since(began) > RestartPauseMax {
+		if time.Since(start) > RestartPauseMax {
 			pause = 0
 		}
 		pause = min(max(2*pause, restartPauseMin), RestartPauseMax)

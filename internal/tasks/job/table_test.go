@@ -18,7 +18,7 @@ import (
 
 // processedByJob returns the number of items that each enabled job processed in its last pass, by
 // job name.
-func (f *fixture) done() map[string]int64 {
+func (f *fixture) processedByJob() map[string]int64 {
 	f.t.Helper()
 	all := map[string]int64{}
 	for _, s := range f.States() {
@@ -33,78 +33,78 @@ func (f *fixture) done() map[string]int64 {
 }
 
 // Each job is enabled by its record field, or always if it has none, and runs on schedule.
-func TestJobs_WorkByTheClock(t *testing.T) {
+func TestJobs_RunOnSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := start(t, nil)
-		if err := b.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
+		f := newFixture(t, nil)
+		if err := f.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 			t.Fatal(err)
 		}
-		want := func(want map[string]int64) {
+		wantProcessed := func(wantProcessed map[string]int64) {
 			t.Helper()
-			if diff := cmp.Diff(want, b.done()); diff != "" {
+			if diff := cmp.Diff(wantProcessed, f.processedByJob()); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		}
-		began := time.Now()
-		soon := began.Add(90 * time.Second).Format(time.RFC3339)
+		startTime := time.Now()
+		soon := startTime.Add(90 * time.Second).Format(time.RFC3339)
 		for i := range 3 {
-			b.db.MustPut(fmt.Sprint("old/", i), fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, soon))
+			f.db.MustPut(fmt.Sprint("old/", i), fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, soon))
 		}
 		for i := range 2 {
-			b.db.MustPut(fmt.Sprint("new/", i), fmt.Sprintf(`{"@metadata":{"@collection":"Users","@refresh":%q}}`, soon))
+			f.db.MustPut(fmt.Sprint("new/", i), fmt.Sprintf(`{"@metadata":{"@collection":"Users","@refresh":%q}}`, soon))
 		}
-		b.db.MustDo(&database.ChangeSeries{
-			In: bundle.SeriesChange{ID: "new/1", Name: "HR", Appends: []timeseries.Entry{{At: timeseries.InstantOf(began), Values: []float64{7}}}},
+		f.db.MustDo(&database.ChangeSeries{
+			In: bundle.SeriesChange{ID: "new/1", Name: "HR", Appends: []timeseries.Entry{{At: timeseries.InstantOf(startTime), Values: []float64{7}}}},
 		})
 
-		b.Reconcile(record{}.database())
+		f.Reconcile(record{}.database())
 		synctest.Wait()
-		want(map[string]int64{"TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
+		wantProcessed(map[string]int64{"TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 
 		configured := record{
 			"Expiration": `{"DeleteFrequencyInSec":100}`, "Refresh": `{"RefreshFrequencyInSec":110}`,
 			"TimeSeries": `{"PolicyCheckFrequency":"00:01:40","Collections":{"Users":{"Policies":[{"Name":"ByMinute","AggregationTime":{"Value":60,"Unit":"Second"},"RetentionTime":{"Value":864000,"Unit":"Second"}}]}}}`,
 		}
-		b.Reconcile(configured.database())
-		b.sleep(99 * time.Second)
-		want(map[string]int64{
+		f.Reconcile(configured.database())
+		f.sleep(99 * time.Second)
+		wantProcessed(map[string]int64{
 			"TimeSeriesPolicies": 0, "Expiration": 0, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
 		})
-		b.sleep(2 * time.Second)
-		want(map[string]int64{
+		f.sleep(2 * time.Second)
+		wantProcessed(map[string]int64{
 			"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
 		})
-		b.sleep(10 * time.Second)
-		want(map[string]int64{
+		f.sleep(10 * time.Second)
+		wantProcessed(map[string]int64{
 			"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
 		})
-		b.sleep(70 * time.Second) // one pass after the pass that first saw the tombstones
-		want(map[string]int64{
+		f.sleep(70 * time.Second) // one pass after the pass that first saw the tombstones
+		wantProcessed(map[string]int64{
 			"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 3, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
 		})
-		var left []string
-		b.db.MustView(func(tx *storage.ReadTx) error {
-			for d, err := range b.db.Store().Newest(tx) {
+		var remaining []string
+		f.db.MustView(func(tx *storage.ReadTx) error {
+			for d, err := range f.db.Store().Newest(tx) {
 				if err != nil {
 					return err
 				}
-				left = append(left, d.ID)
+				remaining = append(remaining, d.ID)
 			}
 			return nil
 		})
-		if slices.Sort(left); !slices.Equal(left, []string{"new/0", "new/1"}) {
-			t.Errorf("remaining documents = %v, want [new/0 new/1]", left)
+		if slices.Sort(remaining); !slices.Equal(remaining, []string{"new/0", "new/1"}) {
+			t.Errorf("remaining documents = %v, want [new/0 new/1]", remaining)
 		}
-		b.wantLog("")
+		f.wantLog("")
 	})
 }
 
 // Each invalid configuration is logged, and does not keep the other jobs from being configured.
 func TestJobs_LogInvalidConfigurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := start(t, nil)
-		b.Reconcile(record{"Expiration": `{"DeleteFrequencyInSec":0}`, "Refresh": `[]`, "TimeSeries": `{"Collections":{"Users":null}}`}.database())
-		b.wantLog(`level=ERROR msg="failed to apply the time series configuration" db=db1 err="the time series configuration of collection \"Users\" is empty"
+		f := newFixture(t, nil)
+		f.Reconcile(record{"Expiration": `{"DeleteFrequencyInSec":0}`, "Refresh": `[]`, "TimeSeries": `{"Collections":{"Users":null}}`}.database())
+		f.wantLog(`level=ERROR msg="failed to apply the time series configuration" db=db1 err="the time series configuration of collection \"Users\" is empty"
 level=ERROR msg="failed to apply the expiration configuration" db=db1 err="configuration of expiration or refresh: DeleteFrequencyInSec is 0, wanted 1 to 31622400"
 level=ERROR msg="failed to apply the refresh configuration" db=db1 err="configuration of expiration or refresh: it is array, expected an object"
 `)
@@ -113,10 +113,10 @@ level=ERROR msg="failed to apply the refresh configuration" db=db1 err="configur
 
 // Job names are visible to users and programs, so they must not change. Every job has a valid
 // placement.
-func TestJobs_AreNamed(t *testing.T) {
+func TestJobs_HaveStableNamesAndValidPlacements(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var names []string
-		for _, s := range start(t, nil).States() {
+		for _, s := range newFixture(t, nil).States() {
 			names = append(names, s.Name)
 			if s.Placement != job.EachNode && s.Placement != job.OneNode {
 				t.Errorf("job %s has placement %q, want EachNode or OneNode", s.Name, s.Placement)

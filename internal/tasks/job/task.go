@@ -15,11 +15,11 @@ import (
 // Task is the handle through which passes use this node's ownership of a task. It is safe for
 // concurrent use.
 type Task struct {
-	name   state.TaskName
-	o      *Options
-	claims *batcher[state.TaskClaim]
-	saves  *batcher[state.TaskSave]
-	dirty  chan struct{} // signals that the progress has changed; capacity 1
+	name    state.TaskName
+	options *Options
+	claims  *batcher[state.TaskClaim]
+	saves   *batcher[state.TaskSave]
+	dirty   chan struct{} // signals that the progress has changed; capacity 1
 
 	confirmed *confirmation
 	etag      atomic.Uint64 // etag of the definition that the passes execute; 0 if it has none
@@ -35,7 +35,7 @@ type Task struct {
 	progress      Progress
 	sequence      uint64                   // incremented on each change of progress
 	savedSequence uint64                   // the latest sequence that the cluster has committed
-	saving        *request[state.TaskSave] // the latest save that carries progress
+	lastSave      *request[state.TaskSave] // the latest save that carries progress
 	changed       chan struct{}            // see nextChange; nil if there are no waiters
 	stop          func()                   // cancels the running passes
 }
@@ -67,7 +67,7 @@ func (t *Task) Advance(position string) {
 // Count adds n to the number of processed items. It is for long-running passes, which cannot return
 // that number. The count is saved with the position.
 func (t *Task) Count(n int64) {
-	now := t.o.Now().UTC()
+	now := t.options.Now().UTC()
 	t.update(func(p Progress) Progress {
 		p.Processed, p.At, p.Failing = p.Processed+n, now, false
 		return p
@@ -92,7 +92,7 @@ func (t *Task) Details() string {
 
 // Connected records that a subscription has accepted a worker.
 func (t *Task) Connected() {
-	now := t.o.Now().UTC()
+	now := t.options.Now().UTC()
 	t.update(func(p Progress) Progress {
 		p.ConnectedAt, p.Failing = now, false
 		return p
@@ -101,7 +101,7 @@ func (t *Task) Connected() {
 
 // Report marks a pass that is still running as failing with err. A nil err clears the mark.
 func (t *Task) Report(err error) {
-	run, tag := Run{Start: t.o.Now(), Err: err}, t.o.Cluster.Tag()
+	run, tag := Run{Start: t.options.Now(), Err: err}, t.options.Cluster.Tag()
 	t.update(func(p Progress) Progress { return p.withRun(run, tag) })
 }
 
@@ -127,9 +127,9 @@ func (t *Task) notifyDirty() {
 // process that was frozen thus notices before it acts. Confirm adds no entry to the Raft log. If it
 // returns a *FencedError, the pass's context has been canceled.
 func (t *Task) Confirm(ctx context.Context) error {
-	if s, _ := t.o.Cluster.Changed(); modeOf(s) == modeClaimed && t.confirmed.age() >= t.o.ElectionTimeout/2 {
+	if s, _ := t.options.Cluster.Changed(); currentOwnershipMode(s) == modeClaimed && t.confirmed.age() >= t.options.ElectionTimeout/2 {
 		start := time.Now()
-		if err := t.o.Cluster.Barrier(ctx); err != nil {
+		if err := t.options.Cluster.Barrier(ctx); err != nil {
 			return err
 		}
 		t.confirmed.record(start)
@@ -162,7 +162,7 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
-	term, after := t.terms()
+	term, previousTerm := t.terms()
 	if term != 0 {
 		return term, nil
 	}
@@ -172,9 +172,9 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 		// been released since
 		return 0, t.fence()
 	case v.task.Holder == v.self: // an earlier claim succeeded, but its response was lost
-		after = v.task.Term
+		previousTerm = v.task.Term
 	}
-	term, err := t.proposeClaim(ctx, after)
+	term, err := t.proposeClaim(ctx, previousTerm)
 	if err != nil {
 		return 0, err
 	}
@@ -187,7 +187,7 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 	return term, nil
 }
 
-func (t *Task) terms() (claimed, known uint64) {
+func (t *Task) terms() (term, progressTerm uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.term, t.progressTerm
@@ -230,7 +230,7 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	save := state.TaskSave{Task: t.name, Term: term, Release: release}
-	switch last := t.saving; {
+	switch last := t.lastSave; {
 	case t.term != term:
 	case !release && t.sequence == t.savedSequence:
 		return nil, nil
@@ -238,7 +238,7 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 		return last, nil
 	case t.sequence > t.savedSequence:
 		save.Sequence = t.sequence
-		save.Progress, err = t.o.encode(t.name, t.progress)
+		save.Progress, err = t.options.encode(t.name, t.progress)
 		// Check the size here, because otherwise the cluster would reject the whole batch,
 		// including other tasks' saves.
 		if err == nil && len(save.Progress) > state.TaskProgressBytesMax {
@@ -250,7 +250,7 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 	}
 	r = t.saves.add(save, len(t.name.Name)+len(save.Progress))
 	if len(save.Progress) > 0 {
-		t.saving = r
+		t.lastSave = r
 	}
 	return r, nil
 }

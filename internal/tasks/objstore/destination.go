@@ -35,7 +35,9 @@ type Destination struct {
 }
 
 // LocalDestination returns the destination for a local folder.
-func InFolder(dir string) Destination { return Destination{Local: &LocalSettings{FolderPath: dir}} }
+func LocalDestination(dir string) Destination {
+	return Destination{Local: &LocalSettings{FolderPath: dir}}
+}
 
 // Sub returns the destination for a folder below d.
 func (d Destination) Sub(dir string) Destination {
@@ -109,9 +111,9 @@ func ParseURL(text string) (Destination, error) {
 	host, folder, _ := strings.Cut(rest, "/")
 	switch scheme = strings.ToLower(scheme); {
 	case !isURL && text != "":
-		return InFolder(text), nil
+		return LocalDestination(text), nil
 	case scheme == "file" && host == "" && folder != "":
-		return InFolder(rest), nil
+		return LocalDestination(rest), nil
 	case host == "":
 	case scheme == "s3" && !strings.ContainsAny(host, "@:?"):
 		return Destination{S3: &S3Settings{BucketName: host, RemoteFolderName: folder}}, nil
@@ -123,7 +125,7 @@ func ParseURL(text string) (Destination, error) {
 		if err != nil {
 			break
 		}
-		if _, has := u.User.Password(); has {
+		if _, hasPassword := u.User.Password(); hasPassword {
 			return Destination{}, Invalidf("the backup location has a password in it: give the password separately")
 		}
 		port, _ := strconv.Atoi(u.Port()) // 0 if there is none

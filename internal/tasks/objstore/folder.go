@@ -57,12 +57,12 @@ func (f *Folder) Put(ctx context.Context, name string, c Content, _ time.Time) e
 	// Sync the directory for an existing file too, because its writer may have crashed before this
 	// step.
 	if err == nil {
-		err = f.fs.SyncDir(f.parent(name))
+		err = f.fs.SyncDir(f.parentDir(name))
 	}
 	return f.convertError(ctx, "write", name, err)
 }
 
-func (f *Folder) parent(name string) string {
+func (f *Folder) parentDir(name string) string {
 	if dir := path.Dir(name); dir != "." {
 		return f.root + dir
 	}
@@ -71,7 +71,7 @@ func (f *Folder) parent(name string) string {
 
 func (f *Folder) write(ctx context.Context, name string, c Content) error {
 	temp := f.root + path.Join(path.Dir(name), TemporaryName(time.Now()))
-	file, err := f.create(f.parent(name), temp)
+	file, err := f.create(f.parentDir(name), temp)
 	if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[Object, erro
 
 func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return Walk(ctx, prefix, func(dir string) ([]Entry, error) {
-		names, err := f.fs.List(f.parent(dir + "x"))
+		names, err := f.fs.List(f.parentDir(dir + "x"))
 		entries := make([]Entry, 0, len(names))
 		for _, name := range names {
 			if !strings.HasPrefix(dir+name, prefix) {
@@ -211,7 +211,7 @@ func (f *Folder) remove(name string) error {
 	// must not bring back the manifest alone.
 	err := f.fs.Remove(f.root + name)
 	if err == nil {
-		err = f.fs.SyncDir(f.parent(name))
+		err = f.fs.SyncDir(f.parentDir(name))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -45,9 +45,9 @@ func wantWorkload(t *testing.T, disk vfs.FS, confirmed int) {
 	folder := objstore.NewFolder(disk, "/backups")
 	var names []string
 	for o, err := range folder.List(t.Context(), "") {
-		b, err2 := objstore.ReadAll(t.Context(), folder, o.Name)
-		if errors.Join(err, err2) != nil || !bytes.Equal(b, targettest.Random(1, 9000)) {
-			t.Fatalf("%q is incomplete: %v", o.Name, errors.Join(err, err2))
+		b, readErr := objstore.ReadAll(t.Context(), folder, o.Name)
+		if errors.Join(err, readErr) != nil || !bytes.Equal(b, targettest.Random(1, 9000)) {
+			t.Fatalf("%q is incomplete: %v", o.Name, errors.Join(err, readErr))
 		}
 		names = append(names, o.Name)
 	}

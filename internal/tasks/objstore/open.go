@@ -35,22 +35,22 @@ type Options struct {
 
 // Check rejects a destination that is invalid or that this node does not allow. It runs no script
 // and makes no connection.
-func (o Options) Check(d Destination) error { return cmp.Or(d.Validate(), o.allow(d)) }
+func (o Options) Check(d Destination) error { return cmp.Or(d.Validate(), o.checkAllowed(d)) }
 
-func (o Options) allow(d Destination) error {
+func (o Options) checkAllowed(d Destination) error {
 	switch script := d.script(); {
 	case script != nil && !slices.Contains(o.Programs, script.Exec):
 		return Invalidf("%sSettings.GetBackupConfigurationScript: this server may not run %q. Add it to the setting Backup.AllowedPrograms of each node",
 			d.Kind(), script.Exec)
 	case d.Kind() == Local && script == nil && d.Local != nil:
-		_, err := o.folder(d.Local.FolderPath)
+		_, err := o.resolveLocalFolder(d.Local.FolderPath)
 		return err
 	}
 	return nil
 }
 
 // resolveLocalFolder resolves dir against LocalRoot, and rejects a folder outside of it.
-func (o Options) folder(dir string) (string, error) {
+func (o Options) resolveLocalFolder(dir string) (string, error) {
 	if o.LocalRoot == "" {
 		return dir, nil
 	}
@@ -61,7 +61,7 @@ func (o Options) folder(dir string) (string, error) {
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(root, dir)
 	}
-	if below, err := filepath.Rel(root, dir); err != nil || !filepath.IsLocal(below) {
+	if rel, err := filepath.Rel(root, dir); err != nil || !filepath.IsLocal(rel) {
 		return "", Invalidf("the folder %q is outside Backup.LocalRootPath: choose one in %q", dir, root)
 	}
 	return dir, nil
@@ -70,7 +70,7 @@ func (o Options) folder(dir string) (string, error) {
 // Open opens a destination, and can be used as an Opener. It runs the destination's script, but
 // connects only when the target is used. Remote targets retry failed calls by themselves.
 func (o Options) Open(ctx context.Context, d Destination) (Target, error) {
-	if err := cmp.Or(d.validate(), o.allow(d)); err != nil {
+	if err := cmp.Or(d.validate(), o.checkAllowed(d)); err != nil {
 		return nil, err
 	}
 	session, err := newSession(ctx, o, d)
@@ -79,7 +79,7 @@ func (o Options) Open(ctx context.Context, d Destination) (Target, error) {
 	}
 	switch {
 	case d.Kind() == Local:
-		dir, err := o.folder(session.Destination.Local.FolderPath)
+		dir, err := o.resolveLocalFolder(session.Destination.Local.FolderPath)
 		if err != nil {
 			return nil, err
 		}

@@ -11,9 +11,9 @@ import (
 
 // Part is a byte range of a Content.
 type Part struct {
-	No      int // zero-based
+	Index   int // zero-based
 	content Content
-	from    int64
+	offset  int64
 	Size    int64
 }
 
@@ -23,14 +23,14 @@ func (c Content) Parts(partBytes int64) []Part {
 	size := max(partBytes, (c.Size+partsMax-1)/partsMax)
 	var parts []Part
 	for from := int64(0); from == 0 || from < c.Size; from += size {
-		parts = append(parts, Part{No: len(parts), content: c, from: from, Size: min(size, c.Size-from)})
+		parts = append(parts, Part{Index: len(parts), content: c, offset: from, Size: min(size, c.Size-from)})
 	}
 	return parts
 }
 
 // Reader reads the part from its start.
 func (p Part) Reader() *io.SectionReader {
-	return io.NewSectionReader(p.content.ReaderAt, p.from, p.Size)
+	return io.NewSectionReader(p.content.ReaderAt, p.offset, p.Size)
 }
 
 // MD5 returns the checksum with which S3 and Azure detect corruption in transit. S3 requires it to
@@ -56,9 +56,9 @@ func (sess *Session) SendParts(ctx context.Context, parts []Part, send func(ctx 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Int64
-	var group sync.WaitGroup
+	var wg sync.WaitGroup
 	for range concurrentParts {
-		group.Go(func() {
+		wg.Go(func() {
 			for i := next.Add(1) - 1; i < int64(len(parts)) && ctx.Err() == nil; i = next.Add(1) - 1 {
 				sum, err := parts[i].MD5()
 				if err == nil {
@@ -70,6 +70,6 @@ func (sess *Session) SendParts(ctx context.Context, parts []Part, send func(ctx 
 			}
 		})
 	}
-	group.Wait()
+	wg.Wait()
 	return context.Cause(ctx)
 }

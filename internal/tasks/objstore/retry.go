@@ -16,15 +16,15 @@ import (
 // Backoff specifies how a failed call is retried. The zero value makes 6 attempts within about 15
 // seconds. Longer outages are left to the task, which reports them and tries again later.
 type Backoff struct {
-	Attempts int           // total number of attempts
-	First    time.Duration // upper bound of the first delay; each later delay is twice as long
+	Attempts   int           // total number of attempts
+	FirstDelay time.Duration // upper bound of the first delay; each later delay is twice as long
 }
 
 // Do calls fn until it succeeds, fails permanently, or ctx is done. After the last attempt it
 // returns an *UnavailableError.
-func (b Backoff) Do(ctx context.Context, location string, try func() error) error {
+func (b Backoff) Do(ctx context.Context, location string, fn func() error) error {
 	for attempt := 1; ; attempt++ {
-		if err := b.afterAttempt(ctx, location, attempt, try()); !errors.Is(err, errRetry) {
+		if err := b.afterAttempt(ctx, location, attempt, fn()); !errors.Is(err, errRetry) {
 			return err
 		}
 	}
@@ -52,8 +52,8 @@ func (b Backoff) afterAttempt(ctx context.Context, location string, attempt int,
 	case attempt >= cmp.Or(b.Attempts, attemptsDefault):
 		return &UnavailableError{Location: location, Attempts: attempt, Err: err}
 	}
-	longest := cmp.Or(b.First, 500*time.Millisecond) << min(attempt-1, 6)
-	return cmp.Or(retry.Sleep(ctx, longest-rand.N(longest/4+1)), errRetry)
+	delayMax := cmp.Or(b.FirstDelay, 500*time.Millisecond) << min(attempt-1, 6)
+	return cmp.Or(retry.Sleep(ctx, delayMax-rand.N(delayMax/4+1)), errRetry)
 }
 
 // isTransient reports whether a retry may succeed after err.

@@ -118,7 +118,7 @@ func (sess *Session) fetch(ctx context.Context) (credentials, error) {
 		return c, err
 	}
 	if script := d.script(); script != nil {
-		if err := c.addOutput(ctx, script); err != nil {
+		if err := c.addScriptOutput(ctx, script); err != nil {
 			return c, err
 		}
 	}
@@ -166,7 +166,7 @@ func (c *credentials) addSecret(secrets redact.Source) error {
 	return nil
 }
 
-func (c *credentials) addOutput(ctx context.Context, s *Script) error {
+func (c *credentials) addScriptOutput(ctx context.Context, s *Script) error {
 	p := subprocess.Program{
 		Path: s.Exec, Arguments: s.Arguments, Timeout: cmp.Or(time.Duration(s.TimeoutInMs)*time.Millisecond, programTimeoutDefault),
 	}

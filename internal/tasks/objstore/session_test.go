@@ -16,10 +16,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-func sessionOf(t *testing.T, o objstore.Options, d objstore.Destination) (session *objstore.Session, err error) {
+func openSession(t *testing.T, o objstore.Options, d objstore.Destination) (session *objstore.Session, err error) {
 	t.Helper()
-	o.Connect = func(_ context.Context, l *objstore.Session) (objstore.Target, error) {
-		session = l
+	o.Connect = func(_ context.Context, s *objstore.Session) (objstore.Target, error) {
+		session = s
 		return targettest.New(), nil
 	}
 	_, err = o.Open(t.Context(), d)
@@ -44,12 +44,12 @@ func (i *issuer) Secret(string) (redact.Value, error) {
 func TestSession_RenewsCredentials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &issuer{}
-		session, err := sessionOf(t, objstore.Options{Secrets: source},
+		session, err := openSession(t, objstore.Options{Secrets: source},
 			objstore.Destination{S3: &objstore.S3Settings{BucketName: "bucket", SecretName: "backup/s3"}}.Sub("shop"))
 		if must(t, err); session.Destination.S3.RemoteFolderName != "shop" {
 			t.Errorf("RemoteFolderName = %q, want shop", session.Destination.S3.RemoteFolderName)
 		}
-		f := func(after time.Duration, response error, want string) {
+		wantKeysUsed := func(after time.Duration, response error, want string) {
 			t.Helper()
 			<-time.After(after)
 			used := ""
@@ -62,17 +62,17 @@ func TestSession_RenewsCredentials(t *testing.T) {
 			}
 		}
 		refusal := &objstore.RefusedError{}
-		f(4*time.Minute, nil, "1")
-		f(2*time.Minute, nil, "2") // renewed halfway to their expiration
-		f(0, targettest.ErrInjected, "2")
-		f(0, refusal, "23")
-		f(time.Second, refusal, "3") // not renewed for every refusal
-		f(time.Minute, refusal, "34")
+		wantKeysUsed(4*time.Minute, nil, "1")
+		wantKeysUsed(2*time.Minute, nil, "2") // renewed halfway to their expiration
+		wantKeysUsed(0, targettest.ErrInjected, "2")
+		wantKeysUsed(0, refusal, "23")
+		wantKeysUsed(time.Second, refusal, "3") // not renewed for every refusal
+		wantKeysUsed(time.Minute, refusal, "34")
 		source.down = true
-		f(9*time.Minute, nil, "4") // the old credentials are still valid
-		f(2*time.Minute, nil, "")
+		wantKeysUsed(9*time.Minute, nil, "4") // the old credentials are still valid
+		wantKeysUsed(2*time.Minute, nil, "")
 		source.down = false
-		f(0, nil, "5")
+		wantKeysUsed(0, nil, "5")
 	})
 }
 
@@ -83,17 +83,17 @@ func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
 	script := &objstore.Script{Exec: "echo", TimeoutInMs: 120000}
 	d, o := objstore.Destination{S3: &objstore.S3Settings{BucketName: "bucket", Script: script}}, objstore.Options{Programs: []string{"echo"}, LocalRoot: "/backups"}
 	wantError[*objstore.InvalidError](t, objstore.Options{}.Check(d), "Backup.AllowedPrograms")
-	_, err := sessionOf(t, objstore.Options{Programs: []string{"/other/echo"}}, d)
+	_, err := openSession(t, objstore.Options{Programs: []string{"/other/echo"}}, d)
 	wantError[*objstore.InvalidError](t, err, "Backup.AllowedPrograms")
 
 	script.Arguments = `'{"AccessKeyId":"a","SecretAccessKey":"hunter2","SessionToken":"t","GetBackupConfigurationScript":{"Exec":"other"}}'`
-	session, err := sessionOf(t, o, d)
+	session, err := openSession(t, o, d)
 	if must(t, err); session.Destination.S3.AwsSessionToken != "t" || script.Exec != "echo" || d.S3.AwsAccessKey != "" {
 		t.Errorf("definition %+v with script %+v resolved to %+v; want session token t, and the definition unchanged", *d.S3, *script, *session.Destination.S3)
 	}
 	for output, want := range map[string]string{`hunter2`: "one JSON object", `'{"Expiration":"hunter2"}'`: "RFC 3339", `{}`: "AwsAccessKey is required"} {
 		script.Arguments = output
-		_, err = sessionOf(t, o, d)
+		_, err = openSession(t, o, d)
 		wantError[*objstore.InvalidError](t, err, want)
 	}
 
@@ -107,12 +107,12 @@ func TestOpen_KeepsFoldersInTheRoot(t *testing.T) {
 	root := t.TempDir()
 	o := objstore.Options{FS: memfs.New(), LocalRoot: root}
 	for dir, want := range map[string]string{"a": "/a/shop", root: "/shop", root + "/a/../b": "/b/shop"} {
-		to, err := o.Open(t.Context(), objstore.InFolder(dir).Sub("shop"))
-		if must(t, err); to.Location() != filepath.ToSlash(root)+want {
-			t.Errorf("Open(%s).Location() = %s, want the matching folder below the root", dir, to.Location())
+		target, err := o.Open(t.Context(), objstore.LocalDestination(dir).Sub("shop"))
+		if must(t, err); target.Location() != filepath.ToSlash(root)+want {
+			t.Errorf("Open(%s).Location() = %s, want the matching folder below the root", dir, target.Location())
 		}
 	}
-	for _, d := range []objstore.Destination{objstore.InFolder("../a"), objstore.InFolder(root + "2"), objstore.InFolder("a").Sub("../.."), {}} {
+	for _, d := range []objstore.Destination{objstore.LocalDestination("../a"), objstore.LocalDestination(root + "2"), objstore.LocalDestination("a").Sub("../.."), {}} {
 		_, err := o.Open(t.Context(), d)
 		wantError[*objstore.InvalidError](t, err)
 		wantError[*objstore.InvalidError](t, o.Check(d))

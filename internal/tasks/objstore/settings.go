@@ -170,12 +170,12 @@ func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 // MapSecrets returns a copy in which each non-empty secret is replaced by the result of f. property
 // has the form "S3Settings.AwsSecretKey".
 func (s Settings) MapSecrets(f func(property, value string) (string, error)) (Settings, error) {
-	var first error
+	var firstErr error
 	visit := func(property string, value *string) {
 		if *value != "" {
 			var err error
 			*value, err = f(property, *value)
-			first = cmp.Or(first, err)
+			firstErr = cmp.Or(firstErr, err)
 		}
 	}
 	if s.S3 = clone(s.S3); s.S3 != nil {
@@ -191,22 +191,22 @@ func (s Settings) MapSecrets(f func(property, value string) (string, error)) (Se
 		visit("SftpSettings.PrivateKey", &s.SFTP.PrivateKey)
 		visit("SftpSettings.PrivateKeyPassphrase", &s.SFTP.PrivateKeyPassphrase)
 	}
-	raw := func(kind string, u Unsupported, properties ...string) Unsupported {
+	visitUnsupported := func(kind string, u Unsupported, properties ...string) Unsupported {
 		u = maps.Clone(u)
 		for key, text := range u {
 			var value string
-			secret := slices.ContainsFunc(properties, func(m string) bool { return strings.EqualFold(m, key) })
-			if secret && json.Unmarshal(text, &value) == nil && value != "" {
+			isSecret := slices.ContainsFunc(properties, func(m string) bool { return strings.EqualFold(m, key) })
+			if isSecret && json.Unmarshal(text, &value) == nil && value != "" {
 				visit(kind+"."+key, &value)
 				u[key], _ = json.Marshal(value) // encoding a string cannot fail
 			}
 		}
 		return u
 	}
-	s.GoogleCloud = raw("GoogleCloudSettings", s.GoogleCloud, "GoogleCredentialsJson")
-	s.FTP = raw("FtpSettings", s.FTP, "Password", "CertificateAsBase64")
-	s.Glacier = raw("GlacierSettings", s.Glacier, "AwsSecretKey", "AwsSessionToken")
-	return s, first
+	s.GoogleCloud = visitUnsupported("GoogleCloudSettings", s.GoogleCloud, "GoogleCredentialsJson")
+	s.FTP = visitUnsupported("FtpSettings", s.FTP, "Password", "CertificateAsBase64")
+	s.Glacier = visitUnsupported("GlacierSettings", s.Glacier, "AwsSecretKey", "AwsSessionToken")
+	return s, firstErr
 }
 
 func clone[T any](p *T) *T {

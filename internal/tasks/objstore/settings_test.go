@@ -11,67 +11,67 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-func settingsOf(t *testing.T, text string) (s objstore.Settings) {
+func parseSettings(t *testing.T, text string) (s objstore.Settings) {
 	t.Helper()
 	must(t, json.Unmarshal([]byte(text), &s))
 	return s
 }
 
 const (
-	bucket    = `"S3Settings":{"BucketName":"bucket","AwsAccessKey":"a","AwsSecretKey":"hunter2"`
-	container = `"AzureSettings":{"AccountName":"account","StorageContainer":"box"`
-	host      = `"SftpSettings":{"Host":"h","UserName":"u","Password":"hunter2"`
-	pinned    = host + `,"HostKeyFingerprint":"SHA256:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU"`
+	s3JSON         = `"S3Settings":{"BucketName":"bucket","AwsAccessKey":"a","AwsSecretKey":"hunter2"`
+	azureJSON      = `"AzureSettings":{"AccountName":"account","StorageContainer":"box"`
+	sftpJSON       = `"SftpSettings":{"Host":"h","UserName":"u","Password":"hunter2"`
+	pinnedSFTPJSON = sftpJSON + `,"HostKeyFingerprint":"SHA256:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU"`
 )
 
-func TestSettings_Validate(t *testing.T) {
-	f := func(properties, want string) {
+func TestSettings_ValidateExplainsInvalidSettings(t *testing.T) {
+	check := func(properties, wantErr string) {
 		t.Helper()
-		if err := settingsOf(t, "{"+properties+"}}").Validate(); want != "" {
-			wantError[*objstore.InvalidError](t, err, want)
+		if err := parseSettings(t, "{"+properties+"}}").Validate(); wantErr != "" {
+			wantError[*objstore.InvalidError](t, err, wantErr)
 		} else if err != nil {
 			t.Error(err)
 		}
 	}
-	f(bucket, "")
-	f(pinned, "")
-	f(container+`,"SasToken":"?sv=1&sig=hunter2"`, "")
-	f(`"S3Settings":{"Disabled":true`, "")
-	f(`"FtpSettings":null,"GlacierSettings":{"Disabled":true,"VaultName":"v"`, "")
-	f(`"S3Settings":{"GetBackupConfigurationScript":{"Exec":"x"}`, "")
-	f(`"S3Settings":{"BucketName":"bucket","SecretName":"backup/s3"`, "")
+	check(s3JSON, "")
+	check(pinnedSFTPJSON, "")
+	check(azureJSON+`,"SasToken":"?sv=1&sig=hunter2"`, "")
+	check(`"S3Settings":{"Disabled":true`, "")
+	check(`"FtpSettings":null,"GlacierSettings":{"Disabled":true,"VaultName":"v"`, "")
+	check(`"S3Settings":{"GetBackupConfigurationScript":{"Exec":"x"}`, "")
+	check(`"S3Settings":{"BucketName":"bucket","SecretName":"backup/s3"`, "")
 
-	f(`"FtpSettings":{"Url":"ftp://h"`, "Use SftpSettings")
-	f(`"GlacierSettings":{"Disabled":false`, "Use S3Settings")
-	f(`"GoogleCloudSettings":{"BucketName":"b"`, "HMAC key")
-	f(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":""}`, "LocalSettings.FolderPath is required")
-	f(bucket+`,"BucketName":"bucket/folder"`, "RemoteFolderName")
-	f(bucket+`,"AwsRegionName":"a.example/"`, "AwsRegionName")
-	f(bucket+`,"CustomServerUrl":"storage:9000"`, "must look like")
-	f(bucket+`,"CustomServerUrl":"https://u:hunter2@storage"`, "without credentials")
-	f(bucket+`,"CustomServerUrl":"https://storage/bucket"`, "cannot have a path")
-	f(bucket+`,"RemoteFolderName":"a/../b"`, "RemoteFolderName")
-	f(bucket+`,"SecretName":"webhooks/a"`, "must start with backup/")
-	f(container, "AccountKey, SasToken or SecretName")
-	f(container+`,"AccountKey":"hunter2"`, "Base64")
-	f(container+`,"SasToken":"https://account/box?sv=1&sig=hunter2"`, "after the question mark")
-	f(container+`,"AccountName":"a.example/x"`, "AccountName")
-	f(host, "ssh-keygen")
-	f(host+`,"HostKeyFingerprint":"MD5:aa:bb"`, "SHA256:")
-	f(pinned+`,"Host":"h:22"`, "without a user, a port")
+	check(`"FtpSettings":{"Url":"ftp://h"`, "Use SftpSettings")
+	check(`"GlacierSettings":{"Disabled":false`, "Use S3Settings")
+	check(`"GoogleCloudSettings":{"BucketName":"b"`, "HMAC key")
+	check(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":""}`, "LocalSettings.FolderPath is required")
+	check(s3JSON+`,"BucketName":"bucket/folder"`, "RemoteFolderName")
+	check(s3JSON+`,"AwsRegionName":"a.example/"`, "AwsRegionName")
+	check(s3JSON+`,"CustomServerUrl":"storage:9000"`, "must look like")
+	check(s3JSON+`,"CustomServerUrl":"https://u:hunter2@storage"`, "without credentials")
+	check(s3JSON+`,"CustomServerUrl":"https://storage/bucket"`, "cannot have a path")
+	check(s3JSON+`,"RemoteFolderName":"a/../b"`, "RemoteFolderName")
+	check(s3JSON+`,"SecretName":"webhooks/a"`, "must start with backup/")
+	check(azureJSON, "AccountKey, SasToken or SecretName")
+	check(azureJSON+`,"AccountKey":"hunter2"`, "Base64")
+	check(azureJSON+`,"SasToken":"https://account/box?sv=1&sig=hunter2"`, "after the question mark")
+	check(azureJSON+`,"AccountName":"a.example/x"`, "AccountName")
+	check(sftpJSON, "ssh-keygen")
+	check(sftpJSON+`,"HostKeyFingerprint":"MD5:aa:bb"`, "SHA256:")
+	check(pinnedSFTPJSON+`,"Host":"h:22"`, "without a user, a port")
 }
 
 func TestSettings_RedactsSecrets(t *testing.T) {
-	text := "{" + bucket + `,"AwsSessionToken":"hunter2"},` + container + `,"AccountKey":"hunter2","SasToken":"hunter2"},` +
-		host + `,"PrivateKey":"hunter2","PrivateKeyPassphrase":"hunter2"},"FtpSettings":{"password":"hunter2","Port":21},` +
+	text := "{" + s3JSON + `,"AwsSessionToken":"hunter2"},` + azureJSON + `,"AccountKey":"hunter2","SasToken":"hunter2"},` +
+		sftpJSON + `,"PrivateKey":"hunter2","PrivateKeyPassphrase":"hunter2"},"FtpSettings":{"password":"hunter2","Port":21},` +
 		`"GlacierSettings":{"AwsSecretKey":"hunter2"},"GoogleCloudSettings":{"GoogleCredentialsJson":"hunter2"}}`
-	s := settingsOf(t, text)
+	s := parseSettings(t, text)
 	redacted, err := json.Marshal(s.Redacted())
 	if all := fmt.Sprintf("%s %+v", redacted, s.Enabled()); err != nil || strings.Contains(all, "hunter2") {
 		t.Fatalf("redacted settings = %s, error %v; want no secret in them", all, err)
 	}
-	back, err := settingsOf(t, string(redacted)).WithSecretsOf(s)
-	if diff := cmp.Diff(back, settingsOf(t, text)); err != nil || diff != "" {
+	restored, err := parseSettings(t, string(redacted)).WithSecretsOf(s)
+	if diff := cmp.Diff(restored, parseSettings(t, text)); err != nil || diff != "" {
 		t.Errorf("WithSecretsOf() error %v, settings (-got +want):\n%s", err, diff)
 	}
 
@@ -92,7 +92,7 @@ var locations = []string{
 	"/var/backups", "s3://bucket", "s3://bucket/100% é", "azure://account/box/a/b", "sftp://ada@host/srv", "sftp://ada@[::1]:2222/~/a", "sftp://ada@host/~",
 }
 
-func TestParseURL(t *testing.T) {
+func TestParseURL_RoundTripsAndRejectsInvalidLocations(t *testing.T) {
 	for _, text := range locations {
 		if d, err := objstore.ParseURL(text); err != nil || d.Location() != text || d.Sub("x").Sub("y").Location() != text+"/x/y" {
 			t.Errorf("ParseURL(%s) = %s, %v; want the same location back", text, d, err)

@@ -11,23 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-func TestTargets_Conform(t *testing.T) {
-	f := func(name string, open func(t *testing.T) objstore.Target) {
+func TestTargets_PassConformanceSuite(t *testing.T) {
+	run := func(name string, open func(t *testing.T) objstore.Target) {
 		t.Helper()
 		t.Run(name, func(t *testing.T) { targettest.Run(t, open) })
 	}
-	f("memory", func(*testing.T) objstore.Target { return targettest.New() })
-	f("folder in memory", func(*testing.T) objstore.Target { return objstore.NewFolder(memfs.New(), "/backups/shop") })
-	f("folder", func(t *testing.T) objstore.Target {
+	run("memory", func(*testing.T) objstore.Target { return targettest.New() })
+	run("folder in memory", func(*testing.T) objstore.Target { return objstore.NewFolder(memfs.New(), "/backups/shop") })
+	run("folder", func(t *testing.T) objstore.Target {
 		t.Helper()
 		return objstore.NewFolder(vfs.OS(), t.TempDir()+"/new")
 	})
-	f("wrapped, with every third call failing", func(*testing.T) objstore.Target {
+	run("wrapped, with every third call failing", func(*testing.T) objstore.Target {
 		m := targettest.New()
 		m.SetFaults(func(c targettest.Call) targettest.Fault {
-			return map[int]targettest.Fault{0: targettest.FailBefore, 3: targettest.FailAfter}[c.No%6]
+			return map[int]targettest.Fault{0: targettest.FailBefore, 3: targettest.FailAfter}[c.Index%6]
 		})
-		return objstore.Throttle(objstore.Retry(targettest.Sub(m, "a/b"), objstore.Backoff{Attempts: 100, First: 1}), objstore.NewLimiter(1<<40))
+		return objstore.Throttle(objstore.Retry(targettest.Sub(m, "a/b"), objstore.Backoff{Attempts: 100, FirstDelay: 1}), objstore.NewLimiter(1<<40))
 	})
 }
 
@@ -52,7 +52,7 @@ func wantError[E error](t *testing.T, err error, parts ...string) {
 }
 
 func TestParts_CoverTheContent(t *testing.T) {
-	f := func(size int64, want int) {
+	wantParts := func(size int64, want int) {
 		t.Helper()
 		parts, sum := objstore.Content{Size: size}.Parts(objstore.PartBytesDefault), int64(0)
 		for _, p := range parts {
@@ -62,8 +62,8 @@ func TestParts_CoverTheContent(t *testing.T) {
 			t.Errorf("Parts() of %d bytes = %d parts with %d bytes in total, want %d parts that cover the content", size, len(parts), sum, want)
 		}
 	}
-	f(0, 1)
-	f(objstore.PartBytesDefault, 1)
-	f(objstore.PartBytesDefault+1, 2)
-	f(5<<40+1, 10000)
+	wantParts(0, 1)
+	wantParts(objstore.PartBytesDefault, 1)
+	wantParts(objstore.PartBytesDefault+1, 2)
+	wantParts(5<<40+1, 10000)
 }

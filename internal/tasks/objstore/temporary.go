@@ -23,8 +23,8 @@ func IsTemporary(name string) bool { return strings.HasSuffix(name, inProgressSu
 // IsAbandoned reports whether the last element of name is a TemporaryName from before the given
 // time.
 func IsAbandoned(name string, before time.Time) bool {
-	rest, ours := strings.CutPrefix(name[strings.LastIndexByte(name, '/')+1:], "rookery-")
+	rest, hasPrefix := strings.CutPrefix(name[strings.LastIndexByte(name, '/')+1:], "rookery-")
 	digits, _, _ := strings.Cut(rest, "-")
 	seconds, err := strconv.ParseInt(digits, 10, 64)
-	return ours && err == nil && IsTemporary(name) && seconds < before.Unix()
+	return hasPrefix && err == nil && IsTemporary(name) && seconds < before.Unix()
 }

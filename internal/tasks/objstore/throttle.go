@@ -59,7 +59,7 @@ type throttled struct {
 }
 
 func (t throttled) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
-	c.ReaderAt = throttledContent{from: c.ReaderAt, wait: func(n int) error { return t.limiter.up.wait(ctx, n) }}
+	c.ReaderAt = throttledContent{source: c.ReaderAt, wait: func(n int) error { return t.limiter.up.wait(ctx, n) }}
 	return t.Target.Put(ctx, name, c, keepUntil)
 }
 
@@ -78,15 +78,15 @@ func (t throttled) Get(ctx context.Context, name string, from, length int64) (io
 }
 
 type throttledContent struct {
-	from io.ReaderAt
-	wait func(n int) error
+	source io.ReaderAt
+	wait   func(n int) error
 }
 
 func (c throttledContent) ReadAt(p []byte, off int64) (int, error) {
 	if err := c.wait(len(p)); err != nil {
 		return 0, err
 	}
-	return c.from.ReadAt(p, off)
+	return c.source.ReadAt(p, off)
 }
 
 // Unthrottled returns the content without its rate limits, for reads that send nothing, such as
@@ -97,7 +97,7 @@ func (c Content) Unthrottled() Content {
 		if !ok {
 			return c
 		}
-		c.ReaderAt = throttledReader.from
+		c.ReaderAt = throttledReader.source
 	}
 }
 
@@ -105,7 +105,7 @@ func (c Content) Unthrottled() Content {
 // wrapper, so it never sees their waits.
 func (c Content) Wrap(wrap func(io.ReaderAt) io.ReaderAt) Content {
 	if throttledReader, ok := c.ReaderAt.(throttledContent); ok {
-		throttledReader.from = Content{ReaderAt: throttledReader.from}.Wrap(wrap).ReaderAt
+		throttledReader.source = Content{ReaderAt: throttledReader.source}.Wrap(wrap).ReaderAt
 		c.ReaderAt = throttledReader
 	} else {
 		c.ReaderAt = wrap(c.ReaderAt)

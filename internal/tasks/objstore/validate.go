@@ -88,15 +88,15 @@ const lowerAndDigits = "abcdefghijklmnopqrstuvwxyz0123456789"
 
 // isValidName reports whether text has between minLen and maxLen bytes, all in allowed. The check
 // matters for names that become part of a host name.
-func consistsOf(text, allowed string, minLen, maxLen int) bool {
+func isValidName(text, allowed string, minLen, maxLen int) bool {
 	return len(text) >= minLen && len(text) <= maxLen && strings.Trim(text, allowed) == ""
 }
 
 func (s *S3Settings) problem() string {
 	switch {
-	case !consistsOf(strings.ToLower(s.BucketName), lowerAndDigits+".-_", 3, 63):
+	case !isValidName(strings.ToLower(s.BucketName), lowerAndDigits+".-_", 3, 63):
 		return "BucketName must have 3 to 63 letters, digits, dots or hyphens. A folder in the bucket goes into RemoteFolderName"
-	case !consistsOf(strings.ToLower(s.AwsRegionName), lowerAndDigits+"-_", 0, 63):
+	case !isValidName(strings.ToLower(s.AwsRegionName), lowerAndDigits+"-_", 0, 63):
 		return "AwsRegionName must be a name such as us-east-1"
 	case s.AwsAccessKey == "" && s.SecretName == "":
 		return "AwsAccessKey is required. The credentials of the machine are never used: to get temporary ones, set GetBackupConfigurationScript"
@@ -117,9 +117,9 @@ func (s *AzureSettings) problem() string {
 	_, keyErr := base64.StdEncoding.DecodeString(s.AccountKey)
 	token, tokenErr := url.ParseQuery(strings.TrimPrefix(s.SasToken, "?"))
 	switch {
-	case !consistsOf(s.AccountName, lowerAndDigits, 3, 24):
+	case !isValidName(s.AccountName, lowerAndDigits, 3, 24):
 		return "AccountName must have 3 to 24 lowercase letters or digits"
-	case !consistsOf(s.StorageContainer, lowerAndDigits+"-", 3, 63):
+	case !isValidName(s.StorageContainer, lowerAndDigits+"-", 3, 63):
 		return "StorageContainer must have 3 to 63 lowercase letters, digits or hyphens. A folder in the container goes into RemoteFolderName"
 	case s.AccountKey == "" && s.SasToken == "" && s.SecretName == "":
 		return "AccountKey, SasToken or SecretName is required"
@@ -135,7 +135,7 @@ func (s *AzureSettings) problem() string {
 
 func (s *SFTPSettings) problem() string {
 	switch {
-	case !consistsOf(strings.ToLower(s.Host), lowerAndDigits+".-_:", 1, 253), strings.Count(s.Host, ":") == 1:
+	case !isValidName(strings.ToLower(s.Host), lowerAndDigits+".-_:", 1, 253), strings.Count(s.Host, ":") == 1:
 		return "Host must be a host name or an IP address, without a user, a port or a path"
 	case s.Port < 0 || s.Port > 65535:
 		return "Port must be between 1 and 65535"

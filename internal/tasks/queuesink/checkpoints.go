@@ -23,7 +23,7 @@ const Collection = docstore.QueueSinksCollection
 // digits follow the prefix, as in the IDs of dead letters.
 type checkpointStore string
 
-func checkpointsOf(task uint64) checkpointStore {
+func newCheckpointStore(task uint64) checkpointStore {
 	return checkpointStore(Collection + "/" + strconv.FormatUint(task, 10) + "/")
 }
 
@@ -85,12 +85,12 @@ func (s checkpointStore) putOffsets(tx *storage.WriteTx, store *bundle.Store, o 
 }
 
 func putCheckpoint(tx *storage.WriteTx, store *bundle.Store, id string, data jsondoc.Doc) error {
-	in := docstore.Put{ID: id, Data: data, Separator: docstore.NoSeparator}
-	_, err := store.Put(tx, in)
+	put := docstore.Put{ID: id, Data: data, Separator: docstore.NoSeparator}
+	_, err := store.Put(tx, put)
 	// a stray document with this ID must not block the task forever
-	if _, taken := errors.AsType[*docstore.CollectionMismatchError](err); taken {
+	if _, isMismatch := errors.AsType[*docstore.CollectionMismatchError](err); isMismatch {
 		if _, _, err = store.Delete(tx, id, docstore.Any()); err == nil {
-			_, err = store.Put(tx, in)
+			_, err = store.Put(tx, put)
 		}
 	}
 	return err

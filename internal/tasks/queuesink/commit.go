@@ -18,15 +18,15 @@ type item struct {
 	program *program
 	retried *deadletter.Entry // the dead letter being retried; nil if the message came from the broker
 
-	plan          *patch.Plan // nil if the script has not run yet or has failed
-	failure       error
-	final         bool // failure does not depend on the database's state at commit, so the script is not run again
-	writeRejected bool // the failure came from a write
+	plan           *patch.Plan // nil if the script has not run yet or has failed
+	failure        error
+	failureIsFinal bool // failure does not depend on the database's state at commit, so the script is not run again
+	writeRejected  bool // the failure came from a write
 }
 
 // commitCommand is a database.Command that stores items in order and updates the sink's
 // checkpoints. It stops early rather than block other writers for long.
-type commit struct {
+type commitCommand struct {
 	*sink
 	items []item
 
@@ -34,8 +34,8 @@ type commit struct {
 	rejectedAt int // index of the item whose write failed the command, or -1
 	etag       int64
 
-	topics map[string]*topicOffsets
-	turn   patch.PlanState
+	topics    map[string]*topicOffsets
+	planState patch.PlanState
 }
 
 // commitResult describes the outcome of a commit.
@@ -47,8 +47,8 @@ type commitResult struct {
 
 var errScriptBudget = errors.New("the time for scripts in the writer is over")
 
-func (c *commit) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.commitResult, c.rejectedAt, c.topics, c.turn = commitResult{}, -1, map[string]*topicOffsets{}, patch.PlanState{TimeLeft: urgentTimeMax, Urgent: true}
+func (c *commitCommand) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	c.commitResult, c.rejectedAt, c.topics, c.planState = commitResult{}, -1, map[string]*topicOffsets{}, patch.PlanState{TimeLeft: urgentTimeMax, Urgent: true}
 	for ; c.done < len(c.items); c.done++ {
 		if err := c.storeItem(tx, store, &c.items[c.done]); errors.Is(err, errScriptBudget) {
 			break
@@ -70,9 +70,9 @@ func (c *commit) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 
 // storeItem stores an item, unless its offset, its ID or another retry shows that it was stored
 // before.
-func (c *commit) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) error {
+func (c *commitCommand) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	if it.retried != nil {
-		entry, exists, err := c.letters.Get(tx, it.retried.Key())
+		entry, exists, err := c.deadLetters.Get(tx, it.retried.Key())
 		if err != nil || !exists || entry.Dead {
 			return err
 		}
@@ -82,7 +82,7 @@ func (c *commit) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) e
 	if position == nil {
 		return c.apply(tx, store, it)
 	}
-	o, err := c.offsetsOf(tx, store, it.message)
+	o, err := c.loadOffsets(tx, store, it.message)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (c *commit) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) e
 	return nil
 }
 
-func (c *commit) offsetsOf(tx storage.Tx, store *bundle.Store, m *consume.Message) (*topicOffsets, error) {
+func (c *commitCommand) loadOffsets(tx storage.Tx, store *bundle.Store, m *consume.Message) (*topicOffsets, error) {
 	if o := c.topics[m.Queue]; o != nil {
 		return o, nil
 	}
@@ -114,9 +114,9 @@ func (c *commit) offsetsOf(tx storage.Tx, store *bundle.Store, m *consume.Messag
 
 // apply applies the script's writes for a message, or stores the message as a dead letter. A failed
 // message gets no receipt, so that its producer can send it again.
-func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error {
-	receiptID, seen, err := c.isDuplicate(tx, it.message)
-	if err == nil && !seen {
+func (c *commitCommand) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error {
+	receiptID, isDuplicate, err := c.isDuplicate(tx, it.message)
+	if err == nil && !isDuplicate {
 		err = c.ensurePlan(tx, store, it)
 	}
 	if err != nil {
@@ -124,7 +124,7 @@ func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error
 	}
 	record := deadletter.Record{Task: c.Key}
 	switch {
-	case seen:
+	case isDuplicate:
 		c.duplicates++
 	case it.failure != nil:
 		letter, err := it.deadLetter(c.Now())
@@ -154,7 +154,7 @@ func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error
 }
 
 // recordFirstWrite sets sink.firstWriteAfter before the pass's first script write.
-func (c *commit) recordFirstWrite(tx storage.Tx, store *bundle.Store) error {
+func (c *commitCommand) recordFirstWrite(tx storage.Tx, store *bundle.Store) error {
 	if c.firstWriteAfter.Load() != nil {
 		return nil
 	}
@@ -167,19 +167,19 @@ func (c *commit) recordFirstWrite(tx storage.Tx, store *bundle.Store) error {
 
 // ensurePlan gives the item either a plan that is still valid or a failure, running its script
 // again on the current state if necessary.
-func (c *commit) ensurePlan(tx *storage.WriteTx, store *bundle.Store, it *item) error {
-	if it.final {
+func (c *commitCommand) ensurePlan(tx *storage.WriteTx, store *bundle.Store, it *item) error {
+	if it.failureIsFinal {
 		return nil
 	}
 	if it.plan != nil {
-		if holds, err := it.plan.IsValid(tx, store); holds || err != nil {
+		if isValid, err := it.plan.IsValid(tx, store); isValid || err != nil {
 			return err
 		}
 	}
-	if c.turn.TimeLeft <= 0 {
+	if c.planState.TimeLeft <= 0 {
 		return errScriptBudget
 	}
-	plan, err := it.program.plan(context.Background(), tx, it.message, &c.turn)
+	plan, err := it.program.plan(context.Background(), tx, it.message, &c.planState)
 	if limit, ok := errors.AsType[*script.LimitError](err); ok && limit.Limit == script.Time {
 		return errScriptBudget
 	}
@@ -190,7 +190,7 @@ func (c *commit) ensurePlan(tx *storage.WriteTx, store *bundle.Store, it *item) 
 	return nil
 }
 
-func (c *commit) SizeBytes() (n int) {
+func (c *commitCommand) SizeBytes() (n int) {
 	for i := range c.items {
 		n += c.items[i].sizeBytes()
 	}

@@ -85,19 +85,19 @@ func (d *Definition) Check(engine *script.Engine) error {
 	}
 	var queues []string
 	for i, s := range d.Scripts {
-		at := fmt.Sprintf("Scripts[%d]", i)
-		if err := s.check(at, engine); err != nil {
+		field := fmt.Sprintf("Scripts[%d]", i)
+		if err := s.check(field, engine); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(d.Scripts[:i], func(other Script) bool { return strings.EqualFold(other.Name, s.Name) }) {
-			return invalidField(at+".Name", "%q is there twice; names are case-insensitive", s.Name)
+			return invalidField(field+".Name", "%q is there twice; names are case-insensitive", s.Name)
 		}
 		for _, queue := range s.Queues {
 			if s.Disabled {
 				break
 			}
 			if slices.Contains(queues, queue) {
-				return invalidField(at+".Queues", "%q is read twice, but each message goes to one script: merge the scripts", queue)
+				return invalidField(field+".Queues", "%q is read twice, but each message goes to one script: merge the scripts", queue)
 			}
 			queues = append(queues, queue)
 		}
@@ -105,35 +105,35 @@ func (d *Definition) Check(engine *script.Engine) error {
 	return nil
 }
 
-func (s *Script) check(at string, engine *script.Engine) error {
+func (s *Script) check(field string, engine *script.Engine) error {
 	isInvalidName := func(name string) bool {
 		return strings.TrimSpace(name) == "" || len(name) > nameBytesMax || strings.ContainsFunc(name, unicode.IsControl)
 	}
 	switch {
 	case isInvalidName(s.Name):
-		return invalidField(at+".Name", "use 1 to %d bytes without control characters", nameBytesMax)
+		return invalidField(field+".Name", "use 1 to %d bytes without control characters", nameBytesMax)
 	case len(s.Queues) == 0 || len(s.Queues) > QueuesMax:
-		return invalidField(at+".Queues", "name 1 to %d queues or topics", QueuesMax)
+		return invalidField(field+".Queues", "name 1 to %d queues or topics", QueuesMax)
 	case slices.ContainsFunc(s.Queues, isInvalidName):
-		return invalidField(at+".Queues", "each name needs 1 to %d bytes without control characters", nameBytesMax)
+		return invalidField(field+".Queues", "each name needs 1 to %d bytes without control characters", nameBytesMax)
 	case strings.TrimSpace(s.Script) == "":
-		return invalidField(at+".Script", `it is empty, so messages would be dropped: write one, such as "put('orders/' + this.Id, this)"`)
+		return invalidField(field+".Script", `it is empty, so messages would be dropped: write one, such as "put('orders/' + this.Id, this)"`)
 	}
 	if _, err := engine.Compile(s.Script, script.PatchBody); err != nil {
-		return invalidField(at+".Script", "%v", err)
+		return invalidField(field+".Script", "%v", err)
 	}
 	return nil
 }
 
 // findScript returns the enabled script that reads queue, or else the enabled script with the given
 // name, or nil.
-func (d *Definition) scriptFor(queue, name string) *Script {
-	at := slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && slices.Contains(s.Queues, queue) })
-	if at < 0 {
-		at = slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && strings.EqualFold(s.Name, name) })
+func (d *Definition) findScript(queue, name string) *Script {
+	i := slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && slices.Contains(s.Queues, queue) })
+	if i < 0 {
+		i = slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && strings.EqualFold(s.Name, name) })
 	}
-	if at < 0 {
+	if i < 0 {
 		return nil
 	}
-	return &d.Scripts[at]
+	return &d.Scripts[i]
 }

@@ -12,17 +12,17 @@ import (
 // expireReceipts deletes the receipts that are older than the deduplication window. It is suspended
 // while the broker is unreachable, because the broker may hold messages that were stored but not
 // acknowledged.
-func (s *sink) expire(ctx context.Context, onProgress func(backlog int64)) error {
+func (s *sink) expireReceipts(ctx context.Context, onProgress func(backlog int64)) error {
 	for after, wasFailing := int64(0), false; ; {
 		if err := retry.Sleep(ctx, expireInterval); err != nil {
 			return err
 		}
 		onProgress(0)
-		isFailing := StatusOf(s.Task.Position()).Reason != ""
+		isFailing := ParseStatus(s.Task.Position()).Reason != ""
 		for more := !isFailing && !wasFailing; more; {
 			var batch database.Batch
 			err := s.DB.View(func(tx *storage.ReadTx) (err error) {
-				batch.Commands, after, more, err = s.expired(tx, after)
+				batch.Commands, after, more, err = s.findExpiredReceipts(tx, after)
 				return err
 			})
 			if err == nil && len(batch.Commands) > 0 {
@@ -41,14 +41,14 @@ func (s *sink) expire(ctx context.Context, onProgress func(backlog int64)) error
 // findExpiredReceipts returns delete commands for the expired receipts after an etag, and the etag
 // from which to continue. It stops at the first unexpired receipt, since receipts are in the order
 // in which they were written or replicated.
-func (s *sink) expired(tx storage.Tx, after int64) (deletes []database.Command, next int64, more bool, err error) {
-	before, scanned := s.Now().Add(-s.Definition.Window()), 0
+func (s *sink) findExpiredReceipts(tx storage.Tx, after int64) (deletes []database.Command, next int64, more bool, err error) {
+	cutoff, scanned := s.Now().Add(-s.Definition.Window()), 0
 	for d, err := range s.DB.Store().InCollection(tx, Collection, after) {
 		if scanned++; err != nil || len(deletes) == expireBatchMax || scanned > expireScanMax {
 			return deletes, after, true, err
 		}
 		if strings.HasPrefix(d.ID, string(s.checkpoints)) && !strings.HasPrefix(d.ID, s.checkpoints.offsetsPrefix()) {
-			if d.LastModified.After(before) {
+			if d.LastModified.After(cutoff) {
 				break
 			}
 			deletes = append(deletes, &database.Delete{ID: d.ID})

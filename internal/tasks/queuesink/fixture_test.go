@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	taskKey  = 7
-	counting = `const c = load('count') ?? { N: 0 }; put('count', { N: c.N + this.By })`
+	taskKey        = 7
+	countingScript = `const c = load('count') ?? { N: 0 }; put('count', { N: c.N + this.By })`
 )
 
 // fixture holds a real database, and fakes a task, a broker with the queue "q" and another replica.
@@ -38,39 +38,39 @@ type fixture struct {
 
 	mu          sync.Mutex // guards the fields below
 	changed     chan struct{}
-	log         string // consume.Position.Log of the topic; empty if the broker has no offsets
+	logID       string // consume.Position.Log of the topic; empty if the broker has no offsets
 	messages    []consume.Message
 	next, acked int
 	opens       int
 	delivered   int // messages that were delivered at least once
 	ackFailure  error
 	saved       string // the position at the last Save
-	down        error
+	brokerErr   error
 	connecting  bool
 	losesAcks   bool
 	replicated  int64
 	position    string
 	failure     error
-	paused      error
+	pauseReason error
 	onConfirm   func() error
 }
 
 // withFixture calls test in a synctest bubble, with a fixture whose sink runs the script source.
-func run(t *testing.T, source string, test func(w *fixture)) {
+func withFixture(t *testing.T, source string, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		engine := script.New(script.Options{})
 		defer engine.Close()
-		w := &fixture{t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}), replicated: 1 << 60, stop: func() {}}
-		defer w.db.MustClose()
-		w.options = queuesink.Options{
-			DB: w.db.DB, Now: time.Now, Key: taskKey, Task: w, Replicas: w, Logger: slog.New(slog.DiscardHandler),
+		f := &fixture{t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}), replicated: 1 << 60, stop: func() {}}
+		defer f.db.MustClose()
+		f.options = queuesink.Options{
+			DB: f.db.DB, Now: time.Now, Key: taskKey, Task: f, Replicas: f, Logger: slog.New(slog.DiscardHandler),
 			Definition: queuesink.Definition{Scripts: []queuesink.Script{{Name: "s", Queues: []string{"q"}, Script: source}}},
-			Consumer:   func([]string) (consume.Consumer, error) { return w, nil },
+			Consumer:   func([]string) (consume.Consumer, error) { return f, nil },
 			Redact:     func(err error) error { return errors.New(strings.ReplaceAll(err.Error(), "hunter2", "***")) },
 		}
-		defer func() { w.stop() }()
-		test(w)
+		defer func() { f.stop() }()
+		test(f)
 	})
 }
 
@@ -85,8 +85,8 @@ func (f *fixture) start() {
 }
 
 // update changes the fixture, and waits until the sink has reacted.
-func (f *fixture) set(change func()) {
-	f.locked(func() {
+func (f *fixture) update(change func()) {
+	f.withLock(func() {
 		change()
 		close(f.changed)
 		f.changed = make(chan struct{})
@@ -94,10 +94,10 @@ func (f *fixture) set(change func()) {
 	synctest.Wait()
 }
 
-func (f *fixture) locked(do func()) {
+func (f *fixture) withLock(fn func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	do()
+	fn()
 }
 
 func (f *fixture) sleep(d time.Duration) {
@@ -108,7 +108,7 @@ func (f *fixture) sleep(d time.Duration) {
 
 // send enqueues messages, each given as "body" or "id=body".
 func (f *fixture) send(texts ...string) {
-	f.set(func() {
+	f.update(func() {
 		for _, text := range texts {
 			m := consume.Message{Queue: "q", Body: []byte(text)}
 			if id, body, ok := strings.Cut(text, "="); ok {
@@ -119,7 +119,7 @@ func (f *fixture) send(texts ...string) {
 	})
 }
 
-func (f *fixture) want(id, want string) {
+func (f *fixture) wantDocument(id, want string) {
 	f.t.Helper()
 	got := ""
 	f.db.MustView(func(tx *storage.ReadTx) error {
@@ -137,12 +137,12 @@ func (f *fixture) want(id, want string) {
 func (f *fixture) wantAcked(want int) {
 	f.t.Helper()
 	var got int
-	if f.locked(func() { got = f.acked }); got != want {
+	if f.withLock(func() { got = f.acked }); got != want {
 		f.t.Fatalf("%d messages are acknowledged, want %d", got, want)
 	}
 }
 
-func (f *fixture) count(prefix string) (n int) {
+func (f *fixture) countDocuments(prefix string) (n int) {
 	f.db.MustView(func(tx *storage.ReadTx) error {
 		for range f.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix}) {
 			n++
@@ -152,13 +152,15 @@ func (f *fixture) count(prefix string) (n int) {
 	return n
 }
 
-func (f *fixture) list() deadletter.List { return deadletter.List{DB: f.db.DB, Task: taskKey} }
+func (f *fixture) deadLetterList() deadletter.List {
+	return deadletter.List{DB: f.db.DB, Task: taskKey}
+}
 
 // deadLetters returns the dead letters by their input.
-func (f *fixture) letters() map[string]deadletter.Entry {
+func (f *fixture) deadLetters() map[string]deadletter.Entry {
 	all := map[string]deadletter.Entry{}
 	f.db.MustView(func(tx *storage.ReadTx) error {
-		for e, err := range f.list().All(tx, deadletter.AnyState) {
+		for e, err := range f.deadLetterList().All(tx, deadletter.AnyState) {
 			if err != nil {
 				return err
 			}
@@ -169,9 +171,9 @@ func (f *fixture) letters() map[string]deadletter.Entry {
 	return all
 }
 
-func (f *fixture) status() queuesink.Status { return queuesink.StatusOf(f.Position()) }
+func (f *fixture) status() queuesink.Status { return queuesink.ParseStatus(f.Position()) }
 
-func repeat(n int, format string) (texts []string) {
+func numberedMessages(n int, format string) (texts []string) {
 	for i := range n {
 		texts = append(texts, fmt.Sprintf(format, i))
 	}
@@ -181,10 +183,10 @@ func repeat(n int, format string) (texts []string) {
 // The methods below implement consume.Consumer.
 
 func (f *fixture) Open(_ context.Context, stored map[string]consume.Offsets) (err error) {
-	f.locked(func() {
-		f.opens, f.next, err = f.opens+1, f.acked, f.down
-		if o := stored["q"]; f.log != "" {
-			if f.next = 0; o.Log == f.log {
+	f.withLock(func() {
+		f.opens, f.next, err = f.opens+1, f.acked, f.brokerErr
+		if o := stored["q"]; f.logID != "" {
+			if f.next = 0; o.Log == f.logID {
 				f.next = int(o.Next[0])
 			} else if o.Start == consume.Latest {
 				f.next = len(f.messages)
@@ -197,11 +199,11 @@ func (f *fixture) Open(_ context.Context, stored map[string]consume.Offsets) (er
 func (f *fixture) Receive(ctx context.Context) (b consume.Batch, err error) {
 	for {
 		var changed chan struct{}
-		f.locked(func() {
-			for changed, err = f.changed, f.down; f.next < len(f.messages) && len(b.Messages) < consume.BatchMax; f.next++ {
+		f.withLock(func() {
+			for changed, err = f.changed, f.brokerErr; f.next < len(f.messages) && len(b.Messages) < consume.BatchMax; f.next++ {
 				m := f.messages[f.next]
-				if f.log != "" {
-					m.Place = &consume.Position{Log: f.log, Offset: int64(f.next)}
+				if f.logID != "" {
+					m.Place = &consume.Position{Log: f.logID, Offset: int64(f.next)}
 				}
 				b.Messages = append(b.Messages, m)
 				b.Redelivered = b.Redelivered || f.next < f.delivered
@@ -220,7 +222,7 @@ func (f *fixture) Receive(ctx context.Context) (b consume.Batch, err error) {
 }
 
 func (f *fixture) Acknowledge(context.Context) (err error) {
-	f.locked(func() {
+	f.withLock(func() {
 		if err = f.ackFailure; err == nil && !f.losesAcks {
 			f.acked = f.next
 		}
@@ -234,18 +236,18 @@ func (f *fixture) Close() {}
 type countingBroker struct{ *fixture }
 
 func (b countingBroker) HadBacklog() (had bool) {
-	b.locked(func() { had = b.acked < len(b.messages) })
+	b.withLock(func() { had = b.acked < len(b.messages) })
 	return had
 }
 
-func (f *fixture) countDeliveries() {
+func (f *fixture) useCountingBroker() {
 	f.options.Consumer = func([]string) (consume.Consumer, error) { return countingBroker{f}, nil }
 }
 
 // The methods below implement queuesink.Replicas.
 
 func (f *fixture) Replicated() (etag int64, live bool, changed <-chan struct{}) {
-	f.locked(func() { etag, changed = f.replicated, f.changed })
+	f.withLock(func() { etag, changed = f.replicated, f.changed })
 	return etag, etag >= 0, changed
 }
 
@@ -255,7 +257,7 @@ func (f *fixture) ReplicatedToAll() int64 {
 }
 
 func (f *fixture) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
-	f.locked(func() { complete, changed = !f.connecting, f.changed })
+	f.withLock(func() { complete, changed = !f.connecting, f.changed })
 	return nil, complete, changed
 }
 
@@ -280,28 +282,28 @@ func (r replicatedReceipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // The methods below implement queuesink.Task.
 
 func (f *fixture) Confirm(context.Context) error {
-	var do func() error
-	if f.locked(func() { do = f.onConfirm }); do != nil {
-		return do()
+	var onConfirm func() error
+	if f.withLock(func() { onConfirm = f.onConfirm }); onConfirm != nil {
+		return onConfirm()
 	}
 	return nil
 }
 
 func (f *fixture) Position() (position string) {
-	f.locked(func() { position = f.position })
+	f.withLock(func() { position = f.position })
 	return position
 }
 
-func (f *fixture) Advance(position string) { f.locked(func() { f.position = position }) }
+func (f *fixture) Advance(position string) { f.withLock(func() { f.position = position }) }
 func (f *fixture) Count(int64)             {}
-func (f *fixture) Report(err error)        { f.locked(func() { f.failure = err }) }
+func (f *fixture) Report(err error)        { f.withLock(func() { f.failure = err }) }
 
 func (f *fixture) Save(context.Context) error {
-	f.locked(func() { f.saved = f.position })
+	f.withLock(func() { f.saved = f.position })
 	return nil
 }
 
-func (f *fixture) Pause(_ context.Context, why error) error {
-	f.locked(func() { f.paused = why })
-	return why
+func (f *fixture) Pause(_ context.Context, reason error) error {
+	f.withLock(func() { f.pauseReason = reason })
+	return reason
 }

@@ -30,7 +30,7 @@ type program struct {
 
 var metadataAccess = regexp.MustCompile("\\[\\s*['\"`]@metadata")
 
-func (o *Options) program(s *Script) *program {
+func (o *Options) newProgram(s *Script) *program {
 	engine, limits := o.DB.Scripts()
 	return &program{
 		Script: s, runner: &patch.Runner{Engine: engine, Store: o.DB.Store(), Limits: limits, Now: o.Now}, values: o.Values,
@@ -47,22 +47,22 @@ func (e *MessageError) Kind() fault.Kind { return fault.Invalid }
 func (e *MessageError) Error() string { return e.Reason }
 
 // plan runs the script for a message, and returns its writes without applying them.
-func (p *program) plan(ctx context.Context, tx storage.Tx, m *consume.Message, turn *patch.PlanState) (*patch.Plan, error) {
-	this, err := p.this(m)
+func (p *program) plan(ctx context.Context, tx storage.Tx, m *consume.Message, planState *patch.PlanState) (*patch.Plan, error) {
+	this, err := p.parseBody(m)
 	if err != nil {
 		return nil, err
 	}
 	request := &patch.Request{Change: patch.Change{Script: p.Script.Script}, Values: p.values}
 	if p.readsMessage {
-		if request.Change.Args, err = argsOf(m); err != nil {
+		if request.Change.Args, err = messageArgs(m); err != nil {
 			return nil, err
 		}
 	}
-	return p.runner.PlanScript(ctx, tx, request, this, turn)
+	return p.runner.PlanScript(ctx, tx, request, this, planState)
 }
 
 // parseBody returns the value that the script receives as "this".
-func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
+func (p *program) parseBody(m *consume.Message) (jsondoc.Doc, error) {
 	body := m.Body
 	if m.Tombstone {
 		if !p.Tombstones {
@@ -88,7 +88,7 @@ func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
 }
 
 // messageArgs returns the script arguments that provide $message.
-func argsOf(m *consume.Message) (jsondoc.Doc, error) {
+func messageArgs(m *consume.Message) (jsondoc.Doc, error) {
 	fields := map[string]any{
 		"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil,
 		"Tombstone": m.Tombstone,

@@ -15,10 +15,10 @@ type reader struct {
 	program *program
 	name    string // identifies the script in the status and in errors
 
-	recent   [failuresWindow]bool // ring buffer: whether each of the latest messages failed
-	count    int                  // total number of messages
-	failures int                  // number of failures in recentFailed
-	stalled  int64                // the last etag that some replica did not receive in time
+	recentFailed [failuresWindow]bool // ring buffer: whether each of the latest messages failed
+	count        int                  // total number of messages
+	failures     int                  // number of failures in recentFailed
+	stalledEtag  int64                // the last etag that some replica did not receive in time
 }
 
 // read connects to the broker, and stores batches until an error occurs.
@@ -129,7 +129,7 @@ func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, me
 		return err
 	}
 	for _, failed := range outcome.failed {
-		slot := &r.recent[r.count%failuresWindow]
+		slot := &r.recentFailed[r.count%failuresWindow]
 		if *slot {
 			r.failures--
 		}
@@ -149,15 +149,15 @@ func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, me
 // storeWithRetry stores items, and repeats the write for as long as it fails. The connection stays
 // open meanwhile: closing it would count as a failed delivery in RabbitMQ, and would lose the start
 // offsets of a Kafka topic that is read from its end.
-func (r *reader) storeWithRetry(ctx context.Context, items []item) (all commitResult, etag int64, err error) {
+func (r *reader) storeWithRetry(ctx context.Context, items []item) (total commitResult, etag int64, err error) {
 	err = r.runWithRetry(ctx, r.name, func(ctx context.Context, _ func(int64)) error {
-		part, last, err := r.store(ctx, items)
-		items = items[part.done:]
-		all.failed = append(all.failed, part.failed...)
-		etag = last
+		result, lastEtag, err := r.store(ctx, items)
+		items = items[result.done:]
+		total.failed = append(total.failed, result.failed...)
+		etag = lastEtag
 		return err
 	})
-	return all, etag, err
+	return total, etag, err
 }
 
 // acknowledge waits for replication and acknowledges the batch. It continues for ackGracePeriod
@@ -186,7 +186,7 @@ func (r *reader) awaitReplication(ctx context.Context, etag int64) error {
 	var timer <-chan time.Time
 	for r.Replicas != nil {
 		replicated, live, changed := r.Replicas.Replicated()
-		if byAll := r.Replicas.ReplicatedToAll(); !live || replicated >= etag && (byAll >= etag || byAll < r.stalled) {
+		if replicatedToAll := r.Replicas.ReplicatedToAll(); !live || replicated >= etag && (replicatedToAll >= etag || replicatedToAll < r.stalledEtag) {
 			break
 		}
 		if replicated >= etag && timer == nil {
@@ -195,7 +195,7 @@ func (r *reader) awaitReplication(ctx context.Context, etag int64) error {
 		select {
 		case <-changed:
 		case <-timer:
-			r.stalled, timer = etag, nil
+			r.stalledEtag, timer = etag, nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -13,104 +13,104 @@ import (
 )
 
 func TestRun_KeepsItsBatchWhileWritesFail(t *testing.T) {
-	source := counting + `; if (this.Other) put('user', { '@metadata': { '@collection': 'Other' } })`
-	run(t, source, func(w *fixture) {
-		w.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
+	source := countingScript + `; if (this.Other) put('user', { '@metadata': { '@collection': 'Other' } })`
+	withFixture(t, source, func(f *fixture) {
+		f.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
 		confirms := 0
-		w.onConfirm = func() error { // The rejected write splits the batch, and its first part commits.
+		f.onConfirm = func() error { // The rejected write splits the batch, and its first part commits.
 			if confirms++; confirms > 2 {
 				return errors.New("no leader")
 			}
 			return nil
 		}
-		w.send(`{"By":1}`, `{"By":10,"Other":true}`, `{"By":100}`)
-		w.start()
-		w.sleep(time.Hour)
-		w.want("count", `{"N":1}`)
-		if reason := w.status().Reason; w.opens != 1 || reason != `script "s": no leader` {
-			w.t.Fatalf("got %d connections and the reason %q, want 1 connection and the Confirm error", w.opens, reason)
+		f.send(`{"By":1}`, `{"By":10,"Other":true}`, `{"By":100}`)
+		f.start()
+		f.sleep(time.Hour)
+		f.wantDocument("count", `{"N":1}`)
+		if reason := f.status().Reason; f.opens != 1 || reason != `script "s": no leader` {
+			f.t.Fatalf("got %d connections and the reason %q, want 1 connection and the Confirm error", f.opens, reason)
 		}
-		w.set(func() { w.onConfirm = nil })
-		w.sleep(time.Minute)
-		w.want("count", `{"N":101}`)
-		w.wantAcked(3)
-		if reason := w.status().Reason; reason != "" {
-			w.t.Errorf("Status.Reason after recovery = %q, want none", reason)
+		f.update(func() { f.onConfirm = nil })
+		f.sleep(time.Minute)
+		f.wantDocument("count", `{"N":101}`)
+		f.wantAcked(3)
+		if reason := f.status().Reason; reason != "" {
+			f.t.Errorf("Status.Reason after recovery = %q, want none", reason)
 		}
 	})
 }
 
 func TestRun_KeepsItsStartOffsetWhileWritesFail(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.log, w.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
-		w.onConfirm = func() error { return errors.New("no leader") }
-		w.start()
-		w.send(`{"By":1}`)
-		w.sleep(time.Minute)
-		w.set(func() { w.onConfirm = nil })
-		w.sleep(time.Minute)
-		w.want("count", `{"N":1}`)
+	withFixture(t, countingScript, func(f *fixture) {
+		f.logID, f.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
+		f.onConfirm = func() error { return errors.New("no leader") }
+		f.start()
+		f.send(`{"By":1}`)
+		f.sleep(time.Minute)
+		f.update(func() { f.onConfirm = nil })
+		f.sleep(time.Minute)
+		f.wantDocument("count", `{"N":1}`)
 	})
 }
 
 func TestRun_TakesNoMessagesThatItCannotStore(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.countDeliveries()
-		w.onConfirm = func() error { return errors.New("no leader") }
-		w.send(`{"By":1}`)
-		w.start()
-		if w.sleep(time.Hour); w.opens != 0 {
-			w.t.Errorf("got %d connections, want none", w.opens)
+	withFixture(t, countingScript, func(f *fixture) {
+		f.useCountingBroker()
+		f.onConfirm = func() error { return errors.New("no leader") }
+		f.send(`{"By":1}`)
+		f.start()
+		if f.sleep(time.Hour); f.opens != 0 {
+			f.t.Errorf("got %d connections, want none", f.opens)
 		}
 	})
 }
 
 func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.countDeliveries()
-		w.ackFailure = errors.New("connection reset")
-		w.send(`a={"By":1}`)
-		w.start()
-		w.sleep(time.Hour)
-		if w.opens != 8 || !strings.Contains(fmt.Sprint(w.paused), "8 connections in a row") {
-			w.t.Fatalf("got %d connections and pause reason %v, want a pause after 8 connections", w.opens, w.paused)
+	withFixture(t, countingScript, func(f *fixture) {
+		f.useCountingBroker()
+		f.ackFailure = errors.New("connection reset")
+		f.send(`a={"By":1}`)
+		f.start()
+		f.sleep(time.Hour)
+		if f.opens != 8 || !strings.Contains(fmt.Sprint(f.pauseReason), "8 connections in a row") {
+			f.t.Fatalf("got %d connections and pause reason %v, want a pause after 8 connections", f.opens, f.pauseReason)
 		}
-		w.set(func() { w.ackFailure = nil })
-		w.start()
-		w.wantAcked(1)
-		w.send(`{"By":10}`)
-		w.want("count", `{"N":11}`)
-		if got := w.status().Deliveries; len(got) != 0 {
-			w.t.Errorf("Status.Deliveries after a new message = %v, want none", got)
+		f.update(func() { f.ackFailure = nil })
+		f.start()
+		f.wantAcked(1)
+		f.send(`{"By":10}`)
+		f.wantDocument("count", `{"N":11}`)
+		if got := f.status().Deliveries; len(got) != 0 {
+			f.t.Errorf("Status.Deliveries after a new message = %v, want none", got)
 		}
 	})
 }
 
 func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	run(t, counting, func(w *fixture) {
-		w.countDeliveries()
-		w.replicated = 0 // No batch is ever acknowledged.
-		w.send(`a={"By":1}`)
+	withFixture(t, countingScript, func(f *fixture) {
+		f.useCountingBroker()
+		f.replicated = 0 // No batch is ever acknowledged.
+		f.send(`a={"By":1}`)
 		for range 9 {
-			w.stop()
-			w.position = w.saved
-			w.start()
+			f.stop()
+			f.position = f.saved
+			f.start()
 		}
-		if w.opens != 8 || w.paused == nil {
-			w.t.Errorf("got %d connections and pause reason %v, want a pause after 8 connections", w.opens, w.paused)
+		if f.opens != 8 || f.pauseReason == nil {
+			f.t.Errorf("got %d connections and pause reason %v, want a pause after 8 connections", f.opens, f.pauseReason)
 		}
 	})
 }
 
 func TestRun_DoesNotPauseForUnreachableBroker(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.countDeliveries()
-		w.down = errors.New("connection refused")
-		w.send(`{"By":1}`)
-		w.start()
-		if w.sleep(time.Hour); w.paused != nil {
-			w.t.Error(w.paused)
+	withFixture(t, countingScript, func(f *fixture) {
+		f.useCountingBroker()
+		f.brokerErr = errors.New("connection refused")
+		f.send(`{"By":1}`)
+		f.start()
+		if f.sleep(time.Hour); f.pauseReason != nil {
+			f.t.Error(f.pauseReason)
 		}
 	})
 }

@@ -12,17 +12,17 @@ import (
 
 // retryDeadLetters runs the current scripts for the dead letters that a user has marked for retry.
 // It does not need the broker.
-func (s *sink) retry(ctx context.Context, onProgress func(backlog int64)) error {
+func (s *sink) retryDeadLetters(ctx context.Context, onProgress func(backlog int64)) error {
 	for after := int64(0); ; {
 		var items []item
 		err := s.DB.View(func(tx *storage.ReadTx) (err error) {
 			bytes := 0
-			for e, err := range s.letters.Since(tx, after) {
+			for e, err := range s.deadLetters.Since(tx, after) {
 				if err != nil || len(items) == consume.BatchMax || bytes >= transactionBytesMax {
 					return err
 				}
 				if after = e.Etag; !e.Dead {
-					items, bytes = append(items, s.itemOf(&e)), bytes+len(e.Origin)
+					items, bytes = append(items, s.newRetryItem(&e)), bytes+len(e.Origin)
 				}
 			}
 			after, err = s.DB.Store().LastEtag(tx)
@@ -33,7 +33,7 @@ func (s *sink) retry(ctx context.Context, onProgress func(backlog int64)) error 
 		}
 		if err == nil {
 			onProgress(0)
-			err = s.letters.Await(ctx, after)
+			err = s.deadLetters.Await(ctx, after)
 		}
 		if err != nil {
 			return err
@@ -41,14 +41,14 @@ func (s *sink) retry(ctx context.Context, onProgress func(backlog int64)) error 
 	}
 }
 
-func (s *sink) itemOf(e *deadletter.Entry) item {
+func (s *sink) newRetryItem(e *deadletter.Entry) item {
 	it := item{message: &consume.Message{}, program: &program{Script: &Script{}}, retried: e}
 	if json.Unmarshal([]byte(e.Origin), it.message) != nil {
-		it.failure, it.final = &MessageError{"the dead letter was changed, and holds no message any more: discard it"}, true
-	} else if script := s.Definition.scriptFor(it.message.Queue, e.Script); script != nil {
-		it.program = s.program(script)
+		it.failure, it.failureIsFinal = &MessageError{"the dead letter was changed, and holds no message any more: discard it"}, true
+	} else if script := s.Definition.findScript(it.message.Queue, e.Script); script != nil {
+		it.program = s.newProgram(script)
 	} else {
-		it.failure, it.final = fmt.Errorf("no enabled script reads %q", it.message.Queue), true
+		it.failure, it.failureIsFinal = fmt.Errorf("no enabled script reads %q", it.message.Queue), true
 	}
 	return it
 }

@@ -55,7 +55,7 @@ type Task interface {
 type sink struct {
 	Options
 	checkpoints checkpointStore
-	letters     deadletter.List
+	deadLetters deadletter.List
 	restart     Restart
 	// nothing has been stored since the restart, so its starting point also applies to topics
 	// without stored offsets
@@ -71,11 +71,11 @@ type pauseError struct{ error }
 // broker is unreachable.
 func Run(ctx context.Context, o Options) error {
 	s := &sink{
-		Options: o, checkpoints: checkpointsOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatusTracker(o.Task),
+		Options: o, checkpoints: newCheckpointStore(o.Key), deadLetters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatusTracker(o.Task),
 	}
 	s.restart, s.isFresh = s.status.current.Restart, s.status.current.Written == ""
 	s.status.pruneDeliveries(o.Definition.Scripts)
-	s.catchUp(ctx)
+	s.awaitPreviousOwnerWrites(ctx)
 	s.awaitPeerWrites(ctx)
 	runCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -85,12 +85,12 @@ func Run(ctx context.Context, o Options) error {
 	}
 	for i := range o.Definition.Scripts {
 		if script := &o.Definition.Scripts[i]; !script.Disabled {
-			r := &reader{sink: s, program: o.program(script), name: fmt.Sprintf("script %q", script.Name)}
+			r := &reader{sink: s, program: o.newProgram(script), name: fmt.Sprintf("script %q", script.Name)}
 			start(r.name, r.read)
 		}
 	}
-	start("retry dead letters", s.retry)
-	start("remove old message IDs", s.expire)
+	start("retry dead letters", s.retryDeadLetters)
+	start("remove old message IDs", s.expireReceipts)
 	wg.Wait()
 	if pause, ok := errors.AsType[pauseError](context.Cause(runCtx)); ok {
 		return o.Task.Pause(ctx, pause.error)
@@ -100,7 +100,7 @@ func Run(ctx context.Context, o Options) error {
 
 // awaitPreviousOwnerWrites waits for the previous owner's writes to be replicated here. Without
 // these writes, the messages that it stored would be applied again.
-func (s *sink) catchUp(ctx context.Context) {
+func (s *sink) awaitPreviousOwnerWrites(ctx context.Context) {
 	written, err := changevector.Parse(s.status.current.Written)
 	if err != nil || len(written) == 0 {
 		return
@@ -136,9 +136,9 @@ func (s *sink) awaitPeerWrites(ctx context.Context) {
 // pause. work calls onProgress whenever it has made progress.
 func (s *sink) runWithRetry(ctx context.Context, name string, work func(ctx context.Context, onProgress func(backlog int64)) error) error {
 	backoff := retry.Backoff{Min: backoffMin, Max: backoffMax}
-	for pause := backoffMin; ; pause = backoff.Next(pause) {
+	for delay := backoffMin; ; delay = backoff.Next(delay) {
 		err := work(ctx, func(backlog int64) {
-			pause = backoffMin
+			delay = backoffMin
 			s.status.recordSuccess(name, backlog)
 		})
 		if err == nil {
@@ -147,15 +147,15 @@ func (s *sink) runWithRetry(ctx context.Context, name string, work func(ctx cont
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		_, isFinal := errors.AsType[pauseError](err)
-		if err = fmt.Errorf("%s: %w", name, s.Redact(err)); isFinal {
+		_, mustPause := errors.AsType[pauseError](err)
+		if err = fmt.Errorf("%s: %w", name, s.Redact(err)); mustPause {
 			return pauseError{err}
 		}
-		if pause == backoffMin {
+		if delay == backoffMin {
 			s.Logger.Warn("queue sink failed", "err", err)
 		}
-		s.status.recordFailure(name, err, s.Now().Add(pause))
-		if err := retry.Sleep(ctx, pause); err != nil {
+		s.status.recordFailure(name, err, s.Now().Add(delay))
+		if err := retry.Sleep(ctx, delay); err != nil {
 			return err
 		}
 	}

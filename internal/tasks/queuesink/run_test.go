@@ -15,283 +15,283 @@ import (
 )
 
 func TestRun_DeduplicatesWithinWindow(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.losesAcks = true
-		w.send(`a={"By":1}`, `A={"By":10}`, `a={"By":1}`, `{"By":100}`)
-		w.start()
-		w.want("count", `{"N":111}`)
-		w.set(func() { w.losesAcks = false })
-		w.start()
-		w.want("count", `{"N":211}`) // only the message without an ID is applied again
-		if got := w.status().Duplicates; got != 4 {
-			w.t.Errorf("%d duplicates, want 4", got)
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.losesAcks = true
+		fx.send(`a={"By":1}`, `A={"By":10}`, `a={"By":1}`, `{"By":100}`)
+		fx.start()
+		fx.wantDocument("count", `{"N":111}`)
+		fx.update(func() { fx.losesAcks = false })
+		fx.start()
+		fx.wantDocument("count", `{"N":211}`) // only the message without an ID is applied again
+		if got := fx.status().Duplicates; got != 4 {
+			fx.t.Errorf("%d duplicates, want 4", got)
 		}
 
-		w.sleep(queuesink.WindowDefault - time.Minute)
-		w.send(`a={"By":1}`, `b={"By":1000}`)
-		w.want("count", `{"N":1211}`)
-		w.sleep(3 * time.Minute)
-		if got := w.count(queuesink.Collection); got != 1 {
-			w.t.Errorf("%d IDs are remembered, want only b", got)
+		fx.sleep(queuesink.WindowDefault - time.Minute)
+		fx.send(`a={"By":1}`, `b={"By":1000}`)
+		fx.wantDocument("count", `{"N":1211}`)
+		fx.sleep(3 * time.Minute)
+		if got := fx.countDocuments(queuesink.Collection); got != 1 {
+			fx.t.Errorf("%d IDs are remembered, want only b", got)
 		}
-		w.send(`a={"By":1}`, `b={"By":1000}`)
-		w.want("count", `{"N":1212}`)
+		fx.send(`a={"By":1}`, `b={"By":1000}`)
+		fx.wantDocument("count", `{"N":1212}`)
 	})
 }
 
 func TestRun_ResumesFromStoredOffsets(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.log, w.losesAcks = "first", true
-		w.send(`{"By":1}`, `{"By":10}`)
-		w.start()
-		w.start()
-		w.want("count", `{"N":11}`)
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.logID, fx.losesAcks = "first", true
+		fx.send(`{"By":1}`, `{"By":10}`)
+		fx.start()
+		fx.start()
+		fx.wantDocument("count", `{"N":11}`)
 
-		w.set(func() { w.next = 0 }) // as if a previous owner's batch had been replicated late
-		w.send(`{"By":100}`)
-		w.want("count", `{"N":111}`)
-		w.sleep(2 * queuesink.WindowDefault) // offsets do not expire
-		w.start()
-		w.want("count", `{"N":111}`)
+		fx.update(func() { fx.next = 0 }) // as if a previous owner's batch had been replicated late
+		fx.send(`{"By":100}`)
+		fx.wantDocument("count", `{"N":111}`)
+		fx.sleep(2 * queuesink.WindowDefault) // offsets do not expire
+		fx.start()
+		fx.wantDocument("count", `{"N":111}`)
 
-		w.stop()
-		w.position = queuesink.RestartAt(consume.Beginning, time.Now())
-		w.start()
-		w.start()
-		w.want("count", `{"N":222}`)
+		fx.stop()
+		fx.position = queuesink.RestartAt(consume.Beginning, time.Now())
+		fx.start()
+		fx.start()
+		fx.wantDocument("count", `{"N":222}`)
 
-		w.stop()
-		w.log = "created again"
-		w.start()
-		w.want("count", `{"N":333}`)
+		fx.stop()
+		fx.logID = "created again"
+		fx.start()
+		fx.wantDocument("count", `{"N":333}`)
 	})
 }
 
 func TestRun_RestartsASinkThatHasNeverRun(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.log, w.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
-		w.send(`{"By":1}`)
-		w.start()
-		w.send(`{"By":10}`)
-		w.want("count", `{"N":10}`)
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.logID, fx.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
+		fx.send(`{"By":1}`)
+		fx.start()
+		fx.send(`{"By":10}`)
+		fx.wantDocument("count", `{"N":10}`)
 	})
 }
 
 func TestRun_AcknowledgesOnlyAfterReplication(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.replicated = 0
-		w.start()
-		w.send(`{"By":1}`)
-		w.sleep(time.Hour)
-		w.want("count", `{"N":1}`)
-		w.wantAcked(0)
-		w.set(func() { w.replicated = 1 })
-		w.wantAcked(1)
-		w.send(`{"By":1}`)
-		w.wantAcked(1)
-		w.set(func() { w.replicated = -1 }) // the other replica is no longer live
-		w.wantAcked(2)
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.replicated = 0
+		fx.start()
+		fx.send(`{"By":1}`)
+		fx.sleep(time.Hour)
+		fx.wantDocument("count", `{"N":1}`)
+		fx.wantAcked(0)
+		fx.update(func() { fx.replicated = 1 })
+		fx.wantAcked(1)
+		fx.send(`{"By":1}`)
+		fx.wantAcked(1)
+		fx.update(func() { fx.replicated = -1 }) // the other replica is no longer live
+		fx.wantAcked(2)
 
-		w.set(func() { w.replicated = 0 })
-		w.send(`{"By":1}`)
-		go w.stop()
+		fx.update(func() { fx.replicated = 0 })
+		fx.send(`{"By":1}`)
+		go fx.stop()
 		synctest.Wait()
-		w.set(func() { w.replicated = 3 })
-		w.wantAcked(3)
+		fx.update(func() { fx.replicated = 3 })
+		fx.wantAcked(3)
 	})
 }
 
 func TestRun_WaitsForPreviousOwnersWrites(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.position = `{"Written":"B:5-1123456789012345678901"}`
-		w.send(`{"By":1}`)
-		w.start()
-		w.want("count", "")
-		w.sleep(time.Minute)
-		w.want("count", `{"N":1}`)
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.position = `{"Written":"B:5-1123456789012345678901"}`
+		fx.send(`{"By":1}`)
+		fx.start()
+		fx.wantDocument("count", "")
+		fx.sleep(time.Minute)
+		fx.wantDocument("count", `{"N":1}`)
 	})
 }
 
 func TestRun_IgnoresReceiptsReplicatedAfterFirstWrite(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.connecting = true
-		w.send(`a={"By":1}`, `b={"By":10}`)
-		w.start()
-		w.db.MustDo(replicatedReceipt{"a", 1})
-		w.set(func() { w.connecting = false })
-		w.want("count", `{"N":10}`)
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.connecting = true
+		fx.send(`a={"By":1}`, `b={"By":10}`)
+		fx.start()
+		fx.db.MustDo(replicatedReceipt{"a", 1})
+		fx.update(func() { fx.connecting = false })
+		fx.wantDocument("count", `{"N":10}`)
 
 		// the write of "count" that came with this receipt lost a conflict with the write above
-		w.db.MustDo(replicatedReceipt{"c", 2})
-		w.send(`c={"By":100}`, `a={"By":1}`, `b={"By":10}`, `c={"By":100}`)
-		w.want("count", `{"N":110}`)
+		fx.db.MustDo(replicatedReceipt{"c", 2})
+		fx.send(`c={"By":100}`, `a={"By":1}`, `b={"By":10}`, `c={"By":100}`)
+		fx.wantDocument("count", `{"N":110}`)
 	})
 }
 
-func TestRun_WritesNothingOnceDeposed(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.onConfirm = func() error { return errors.New("deposed") }
-		w.send(`{"By":1}`)
-		w.start()
-		w.want("count", "")
-		w.wantAcked(0)
+func TestRun_WritesNothingAfterLosingOwnership(t *testing.T) {
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.onConfirm = func() error { return errors.New("deposed") }
+		fx.send(`{"By":1}`)
+		fx.start()
+		fx.wantDocument("count", "")
+		fx.wantAcked(0)
 	})
 }
 
 func TestRun_SeesConcurrentWrites(t *testing.T) {
-	run(t, counting+`; put('orders/', this); incrementCounter('count', 'all'); put('seen', { N: counter('count', 'all') })`, func(w *fixture) {
-		w.onConfirm = func() error {
-			w.db.MustPut("count", `{"N":1000}`)
+	withFixture(t, countingScript+`; put('orders/', this); incrementCounter('count', 'all'); put('seen', { N: counter('count', 'all') })`, func(fx *fixture) {
+		fx.onConfirm = func() error {
+			fx.db.MustPut("count", `{"N":1000}`)
 			return nil
 		}
-		w.send(`{"By":1}`, `{"By":1}`, `{"By":1}`)
-		w.start()
-		w.want("count", `{"N":1003}`)
-		w.want("seen", `{"N":3}`)
-		if got := w.count("orders/"); got != 3 {
-			w.t.Errorf("%d orders, want 3", got)
+		fx.send(`{"By":1}`, `{"By":1}`, `{"By":1}`)
+		fx.start()
+		fx.wantDocument("count", `{"N":1003}`)
+		fx.wantDocument("seen", `{"N":3}`)
+		if got := fx.countDocuments("orders/"); got != 3 {
+			fx.t.Errorf("%d orders, want 3", got)
 		}
 	})
 }
 
 func TestRun_StoresAndRetriesDeadLetters(t *testing.T) {
-	run(t, counting+";\nif (this.Throw) throw new Error('no');\nif (this.Other) put('user', { '@metadata': { '@collection': 'Other' } })", func(w *fixture) {
-		w.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
+	withFixture(t, countingScript+";\nif (this.Throw) throw new Error('no');\nif (this.Other) put('user', { '@metadata': { '@collection': 'Other' } })", func(fx *fixture) {
+		fx.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
 		const thrown, refused, broken = `{"By":10,"Throw":true}`, `{"By":100,"Other":true}`, "{\"By\":\xff"
-		w.send(`{"By":1}`, "t="+thrown, refused, broken, `5`, `{"By":1}`)
-		w.start()
-		w.want("count", `{"N":2}`)
-		w.wantAcked(6)
-		letters := w.letters()
+		fx.send(`{"By":1}`, "t="+thrown, refused, broken, `5`, `{"By":1}`)
+		fx.start()
+		fx.wantDocument("count", `{"N":2}`)
+		fx.wantAcked(6)
+		letters := fx.deadLetters()
 		for input, want := range map[string]string{thrown: "Script 2", refused: "Write 0", "{\"By\":\uFFFD": "Parse 0", "5": "Parse 0"} {
 			if e := letters[input]; fmt.Sprint(e.Step, " ", e.Line) != want || !e.Dead {
-				w.t.Errorf("%s: got %+v, want %s", input, e, want)
+				fx.t.Errorf("%s: got %+v, want %s", input, e, want)
 			}
 		}
-		var kept consume.Message
-		if err := json.Unmarshal([]byte(letters["{\"By\":\uFFFD"].Origin), &kept); err != nil || string(kept.Body) != broken {
-			w.t.Errorf("stored body of the dead letter = %q, error %v; want the original bytes", kept.Body, err)
+		var stored consume.Message
+		if err := json.Unmarshal([]byte(letters["{\"By\":\uFFFD"].Origin), &stored); err != nil || string(stored.Body) != broken {
+			fx.t.Errorf("stored body of the dead letter = %q, error %v; want the original bytes", stored.Body, err)
 		}
 
-		w.stop()
-		w.options.Definition.Scripts[0].Script, w.down = counting, errors.New("absent")
-		w.start()
-		if n, err := w.list().Retry(w.t.Context(), deadletter.Selection{All: true}, time.Now()); n != 4 || err != nil {
-			w.t.Fatal(n, err)
+		fx.stop()
+		fx.options.Definition.Scripts[0].Script, fx.brokerErr = countingScript, errors.New("absent")
+		fx.start()
+		if n, err := fx.deadLetterList().Retry(fx.t.Context(), deadletter.Selection{All: true}, time.Now()); n != 4 || err != nil {
+			fx.t.Fatal(n, err)
 		}
 		synctest.Wait()
-		w.want("count", `{"N":112}`)
-		if letters = w.letters(); len(letters) != 2 || !letters["5"].Dead {
-			w.t.Errorf("dead letters after the retry = %+v, want only the two unparsable messages", letters)
+		fx.wantDocument("count", `{"N":112}`)
+		if letters = fx.deadLetters(); len(letters) != 2 || !letters["5"].Dead {
+			fx.t.Errorf("dead letters after the retry = %+v, want only the two unparsable messages", letters)
 		}
-		w.set(func() { w.down = nil })
-		w.send("t=" + thrown)
-		w.sleep(time.Minute)
-		w.wantAcked(7)
-		w.want("count", `{"N":112}`)
+		fx.update(func() { fx.brokerErr = nil })
+		fx.send("t=" + thrown)
+		fx.sleep(time.Minute)
+		fx.wantAcked(7)
+		fx.wantDocument("count", `{"N":112}`)
 	})
 }
 
-func TestRun_PausesWhenMostFail(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.send(repeat(450, "broken %d")...)
-		w.start()
-		if w.paused != nil {
-			w.t.Fatal(w.paused)
+func TestRun_PausesWhenMostMessagesFail(t *testing.T) {
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.send(numberedMessages(450, "broken %d")...)
+		fx.start()
+		if fx.pauseReason != nil {
+			fx.t.Fatal(fx.pauseReason)
 		}
-		w.send("one more")
-		if w.paused == nil || !strings.Contains(w.paused.Error(), "451 of the last 451 messages") {
-			w.t.Fatalf("pause reason = %v, want a pause at the limit", w.paused)
+		fx.send("one more")
+		if fx.pauseReason == nil || !strings.Contains(fx.pauseReason.Error(), "451 of the last 451 messages") {
+			fx.t.Fatalf("pause reason = %v, want a pause at the limit", fx.pauseReason)
 		}
-		w.wantAcked(451)
+		fx.wantAcked(451)
 	})
 }
 
 func TestRun_BacksOffFromUnreachableBroker(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.down = errors.New("no answer for hunter2")
-		w.start()
-		w.sleep(10 * time.Minute)
-		if s := w.status(); w.opens != 15 || s.Reason != `script "s": no answer for ***` || !s.NextTry.After(time.Now()) || w.failure == nil {
-			w.t.Errorf("got %d attempts and status %+v; want 15, a redacted reason and a future NextTry", w.opens, s)
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.brokerErr = errors.New("no answer for hunter2")
+		fx.start()
+		fx.sleep(10 * time.Minute)
+		if s := fx.status(); fx.opens != 15 || s.Reason != `script "s": no answer for ***` || !s.NextTry.After(time.Now()) || fx.failure == nil {
+			fx.t.Errorf("got %d attempts and status %+v; want 15, a redacted reason and a future NextTry", fx.opens, s)
 		}
-		w.set(func() { w.down = nil })
-		w.send(`{"By":1}`)
-		w.sleep(time.Minute)
-		w.want("count", `{"N":1}`)
-		if s := w.status(); s.Reason != "" || w.failure != nil {
-			w.t.Errorf("status after the broker recovered = %+v, want no failure", s)
+		fx.update(func() { fx.brokerErr = nil })
+		fx.send(`{"By":1}`)
+		fx.sleep(time.Minute)
+		fx.wantDocument("count", `{"N":1}`)
+		if s := fx.status(); s.Reason != "" || fx.failure != nil {
+			fx.t.Errorf("status after the broker recovered = %+v, want no failure", s)
 		}
 	})
 }
 
 func TestTry_ShowsWhatAScriptDoes(t *testing.T) {
-	run(t, "", func(w *fixture) {
-		f := func(s queuesink.Script, m consume.Message, want string) {
-			w.t.Helper()
-			trial, err := queuesink.Try(w.t.Context(), w.options, &s, &m)
-			if got, _ := json.Marshal(trial); err != nil || !strings.Contains(string(got), want) {
-				w.t.Errorf("%s: got %s, %v; want %s", s.Script, got, err, want)
+	withFixture(t, "", func(fx *fixture) {
+		check := func(s queuesink.Script, m consume.Message, want string) {
+			fx.t.Helper()
+			dryRun, err := queuesink.Try(fx.t.Context(), fx.options, &s, &m)
+			if got, _ := json.Marshal(dryRun); err != nil || !strings.Contains(string(got), want) {
+				fx.t.Errorf("%s: got %s, %v; want %s", s.Script, got, err, want)
 			}
 		}
 		body := func(text string) consume.Message { return consume.Message{Body: []byte(text)} }
-		f(queuesink.Script{Script: `this['@metadata']['@collection'] = 'Users'; put(this.Id, this); del('old'); console.log('hi')`},
+		check(queuesink.Script{Script: `this['@metadata']['@collection'] = 'Users'; put(this.Id, this); del('old'); console.log('hi')`},
 			body(`{"Id":"u/1","N":1.10}`),
 			`[{"Type":"PUT","Id":"u/1","Document":{"Id":"u/1","N":1.10,"@metadata":{"@collection":"Users"}}},{"Type":"DELETE","Id":"old"}],"Output":["hi"],"Error":null`)
-		f(queuesink.Script{Script: `for (const o of this) put('o/' + o, {})`}, body(`[1,2]`), `"Id":"o/2"`)
-		f(queuesink.Script{Script: `put($message.Id, { K: $message.Key, H: $message.Headers.h })`},
+		check(queuesink.Script{Script: `for (const o of this) put('o/' + o, {})`}, body(`[1,2]`), `"Id":"o/2"`)
+		check(queuesink.Script{Script: `put($message.Id, { K: $message.Key, H: $message.Headers.h })`},
 			consume.Message{ID: "i", Key: "k", Headers: map[string]string{"h": "v"}, Body: []byte("{}")}, `"Id":"i","Document":{"K":"k","H":"v"}`)
-		f(queuesink.Script{Script: `if ($message.Tombstone) del($message.Key)`, Tombstones: true},
+		check(queuesink.Script{Script: `if ($message.Tombstone) del($message.Key)`, Tombstones: true},
 			consume.Message{Key: "k", Tombstone: true}, `"DELETE","Id":"k"`)
-		f(queuesink.Script{Script: `put('a/', this)`}, consume.Message{Tombstone: true}, `the record is a tombstone`)
-		f(queuesink.Script{Script: "\nnothing()"}, body(`{}`), `"Line":2`)
-		f(queuesink.Script{Script: "for (;;);"}, body(`{}`), `over the limit`)
-		w.want("u/1", "")
+		check(queuesink.Script{Script: `put('a/', this)`}, consume.Message{Tombstone: true}, `the record is a tombstone`)
+		check(queuesink.Script{Script: "\nnothing()"}, body(`{}`), `"Line":2`)
+		check(queuesink.Script{Script: "for (;;);"}, body(`{}`), `over the limit`)
+		fx.wantDocument("u/1", "")
 	})
 }
 
-func TestDefinition_Check(t *testing.T) {
-	run(t, "", func(w *fixture) {
-		engine, _ := w.db.Scripts()
-		f := func(text, want string) {
-			w.t.Helper()
+func TestDefinition_CheckExplainsInvalidFields(t *testing.T) {
+	withFixture(t, "", func(fx *fixture) {
+		engine, _ := fx.db.Scripts()
+		check := func(text, want string) {
+			fx.t.Helper()
 			d, err := queuesink.Parse([]byte(text))
 			if err == nil {
 				err = d.Check(engine)
 			}
 			if !strings.Contains(fmt.Sprint(err), want) {
-				w.t.Errorf("%s: got %v, want %s", text, err, want)
+				fx.t.Errorf("%s: got %v, want %s", text, err, want)
 			}
 		}
-		const one = `{"Queues":["q"],"Script":"del('a')"}`
-		f(`{"Scripts":[`+one+`,{"Queues":["q"],"Script":"1","Disabled":true}]}`, "<nil>")
-		f(`{}`, "Scripts: add at least one")
-		f(`{"Scripts":[`+one+`,`+one+`]}`, `Scripts[1].Queues: "q" is read twice`)
-		f(`{"Scripts":[{"Script":"1"}]}`, "Scripts[0].Queues: name 1 to")
-		f(`{"Scripts":[{"Queues":["q"]}]}`, "Scripts[0].Script: it is empty")
-		f(`{"Scripts":[{"Queues":["q"],"Script":"put(,"}]}`, "line 1, column")
-		f(`{"DeduplicationWindow":"31.00:00:00","Scripts":[`+one+`]}`, "the limit is 30.00:00:00")
-		f(`{"DeduplicationWindow":"1h","Scripts":[`+one+`]}`, "hh:mm:ss")
+		const validScript = `{"Queues":["q"],"Script":"del('a')"}`
+		check(`{"Scripts":[`+validScript+`,{"Queues":["q"],"Script":"1","Disabled":true}]}`, "<nil>")
+		check(`{}`, "Scripts: add at least one")
+		check(`{"Scripts":[`+validScript+`,`+validScript+`]}`, `Scripts[1].Queues: "q" is read twice`)
+		check(`{"Scripts":[{"Script":"1"}]}`, "Scripts[0].Queues: name 1 to")
+		check(`{"Scripts":[{"Queues":["q"]}]}`, "Scripts[0].Script: it is empty")
+		check(`{"Scripts":[{"Queues":["q"],"Script":"put(,"}]}`, "line 1, column")
+		check(`{"DeduplicationWindow":"31.00:00:00","Scripts":[`+validScript+`]}`, "the limit is 30.00:00:00")
+		check(`{"DeduplicationWindow":"1h","Scripts":[`+validScript+`]}`, "hh:mm:ss")
 	})
 }
 
 func TestCheckpoints_AreRenumberedAndSweptWithTask(t *testing.T) {
-	run(t, counting, func(w *fixture) {
-		w.log = "log"
-		w.send(`a={"By":1}`, `{"By":10}`)
-		w.start()
-		w.stop()
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.logID = "log"
+		fx.send(`a={"By":1}`, `{"By":10}`)
+		fx.start()
+		fx.stop()
 		// A restore renumbers tasks in the same way.
-		if err := deadletter.Renumber(w.t.Context(), w.db.DB, map[uint64]uint64{taskKey: 9}); err != nil {
-			w.t.Fatal(err)
+		if err := deadletter.Renumber(fx.t.Context(), fx.db.DB, map[uint64]uint64{taskKey: 9}); err != nil {
+			fx.t.Fatal(err)
 		}
-		w.options.Key = 9
-		w.start()
-		w.send(`a={"By":1}`, `{"By":100}`)
-		w.want("count", `{"N":111}`)
-		w.stop()
-		if n, err := deadletter.Sweep(w.t.Context(), w.db.DB, func(task uint64) bool { return task == 9 }); n != 2 || err != nil || w.count(queuesink.Collection) != 0 {
-			w.t.Errorf("Sweep() = %d, %v; want 2, and no checkpoints left", n, err)
+		fx.options.Key = 9
+		fx.start()
+		fx.send(`a={"By":1}`, `{"By":100}`)
+		fx.wantDocument("count", `{"N":111}`)
+		fx.stop()
+		if n, err := deadletter.Sweep(fx.t.Context(), fx.db.DB, func(task uint64) bool { return task == 9 }); n != 2 || err != nil || fx.countDocuments(queuesink.Collection) != 0 {
+			fx.t.Errorf("Sweep() = %d, %v; want 2, and no checkpoints left", n, err)
 		}
 	})
 }
@@ -300,13 +300,13 @@ func TestRun_PausesAboveMessageSizeLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes some 20 MiB")
 	}
-	run(t, counting, func(w *fixture) {
-		w.start()
-		w.send(strings.Repeat("x", queuesink.MessageBytesMax))
-		w.wantAcked(1)
-		w.send(strings.Repeat("x", queuesink.MessageBytesMax+1))
-		if w.wantAcked(1); w.paused == nil || len(w.letters()) != 1 {
-			w.t.Errorf("pause reason = %v, want a pause at the limit", w.paused)
+	withFixture(t, countingScript, func(fx *fixture) {
+		fx.start()
+		fx.send(strings.Repeat("x", queuesink.MessageBytesMax))
+		fx.wantAcked(1)
+		fx.send(strings.Repeat("x", queuesink.MessageBytesMax+1))
+		if fx.wantAcked(1); fx.pauseReason == nil || len(fx.deadLetters()) != 1 {
+			fx.t.Errorf("pause reason = %v, want a pause at the limit", fx.pauseReason)
 		}
 	})
 }

@@ -34,7 +34,7 @@ type Status struct {
 }
 
 // ParseStatus decodes the position of a sink's task.
-func StatusOf(position string) (s Status) {
+func ParseStatus(position string) (s Status) {
 	_ = json.Unmarshal([]byte(position), &s) // a new task has no position
 	return s
 }
@@ -79,12 +79,12 @@ type workerFailure struct {
 
 func newStatusTracker(task Task) *statusTracker {
 	return &statusTracker{
-		task: task, current: StatusOf(task.Position()), backlogs: map[string]int64{}, failures: map[string]workerFailure{},
+		task: task, current: ParseStatus(task.Position()), backlogs: map[string]int64{}, failures: map[string]workerFailure{},
 	}
 }
 
 // recordCommit updates the status after a commit.
-func (s *statusTracker) recordCommit(c *commit) {
+func (s *statusTracker) recordCommit(c *commitCommand) {
 	tag, id := c.DB.Store().LastWriter()
 	s.update(func() {
 		s.current.Written = changevector.Vector{{Tag: tag, Etag: c.etag, DatabaseID: id}}.String()
@@ -139,10 +139,10 @@ func (s *statusTracker) recordFailure(name string, err error, nextTry time.Time)
 	s.update(func() { s.failures[name] = workerFailure{err, nextTry.UTC()} })
 }
 
-func (s *statusTracker) update(do func()) {
+func (s *statusTracker) update(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	do()
+	change()
 	s.current.Backlog, s.current.Reason, s.current.NextTry = 0, "", time.Time{}
 	for _, n := range s.backlogs {
 		s.current.Backlog += n

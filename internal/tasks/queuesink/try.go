@@ -35,24 +35,24 @@ type Failure struct {
 
 // Try runs a script for a message on a snapshot, without writing anything.
 func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (DryRun, error) {
-	t := DryRun{Commands: []Command{}, Output: []string{}}
+	dryRun := DryRun{Commands: []Command{}, Output: []string{}}
 	var plan *patch.Plan
 	err := o.DB.View(func(tx *storage.ReadTx) (err error) {
-		plan, err = o.program(s).plan(ctx, tx, m, &patch.PlanState{TimeLeft: scriptTimeMax})
+		plan, err = o.newProgram(s).plan(ctx, tx, m, &patch.PlanState{TimeLeft: scriptTimeMax})
 		return err
 	})
 	if err != nil {
 		if !isMessageFault(err) {
-			return t, fmt.Errorf("run script %q: %w", s.Name, err)
+			return dryRun, fmt.Errorf("run script %q: %w", s.Name, err)
 		}
-		t.Error = &Failure{Message: err.Error()}
+		dryRun.Error = &Failure{Message: err.Error()}
 		if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
-			t.Error.Line, t.Error.Column, t.Output = thrown.Line, thrown.Col, append(t.Output, thrown.Output...)
+			dryRun.Error.Line, dryRun.Error.Column, dryRun.Output = thrown.Line, thrown.Col, append(dryRun.Output, thrown.Output...)
 		}
-		return t, nil
+		return dryRun, nil
 	}
 	outcome := plan.Outcome()
-	t.Output = append(t.Output, outcome.Output...)
+	dryRun.Output = append(dryRun.Output, outcome.Output...)
 	var puts []*patch.Write // unlike outcome.Actions, these writes have the server-generated IDs
 	for w := range plan.Writes() {
 		if w.Data != nil {
@@ -76,7 +76,7 @@ func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (DryRun,
 				}
 			}
 		}
-		t.Commands = append(t.Commands, c)
+		dryRun.Commands = append(dryRun.Commands, c)
 	}
-	return t, nil
+	return dryRun, nil
 }

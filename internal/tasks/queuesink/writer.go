@@ -19,56 +19,56 @@ var errContended = fmt.Errorf("other writes keep changing what the script reads,
 // store commits items, in one transaction unless they are large or slow or a write is rejected. It
 // returns the database's last etag after the commit. After an error, the first total.done items are
 // committed.
-func (s *sink) store(ctx context.Context, items []item) (all commitResult, etag int64, err error) {
+func (s *sink) store(ctx context.Context, items []item) (total commitResult, etag int64, err error) {
 	for limit, attempts := len(items), 0; len(items) > 0; {
 		n, err := s.planAhead(ctx, items[:min(limit, len(items))])
 		if err == nil {
 			err = s.Task.Confirm(ctx)
 		}
 		if err != nil {
-			return all, 0, err
+			return total, 0, err
 		}
-		cmd := commit{sink: s, items: items[:n], rejectedAt: -1}
+		cmd := commitCommand{sink: s, items: items[:n], rejectedAt: -1}
 		if err := s.DB.Do(ctx, &cmd); err != nil {
 			if cmd.rejectedAt < 0 || !isMessageFault(err) {
-				return all, 0, err
+				return total, 0, err
 			}
 			it := &items[cmd.rejectedAt]
 			// End the next transaction at this item, so that earlier messages are not rolled back
 			// repeatedly.
-			it.plan, it.failure, it.final, it.writeRejected, limit = nil, err, true, true, cmd.rejectedAt+1
+			it.plan, it.failure, it.failureIsFinal, it.writeRejected, limit = nil, err, true, true, cmd.rejectedAt+1
 			continue
 		}
 		s.status.recordCommit(&cmd)
-		all.done += cmd.done
-		all.failed, etag, items, limit = append(all.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
+		total.done += cmd.done
+		total.failed, etag, items, limit = append(total.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
 		if attempts++; cmd.done > 0 {
 			attempts = 0
 		} else if attempts == attemptsMax {
-			items[0].plan, items[0].failure, items[0].final = nil, errContended, true
+			items[0].plan, items[0].failure, items[0].failureIsFinal = nil, errContended, true
 		}
 	}
-	return all, etag, nil
+	return total, etag, nil
 }
 
 // planAhead runs the scripts of items on snapshots, outside the write transaction. Each script sees
 // the planned writes of the earlier ones. It returns the number of items that fit into one
 // transaction.
 func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
-	turn, began, bytes := patch.PlanState{Background: true}, time.Now(), 0
+	planState, start, bytes := patch.PlanState{Background: true}, time.Now(), 0
 	planned := map[string]bool{} // by receipt ID
-	for ; n < len(items) && (n == 0 || bytes < transactionBytesMax && time.Since(began) < planTimeMax); n++ {
+	for ; n < len(items) && (n == 0 || bytes < transactionBytesMax && time.Since(start) < planTimeMax); n++ {
 		it := &items[n]
-		if it.message.Marker || it.final {
+		if it.message.Marker || it.failureIsFinal {
 			continue
 		}
-		it.plan, it.failure, turn.TimeLeft = nil, nil, scriptTimeMax
+		it.plan, it.failure, planState.TimeLeft = nil, nil, scriptTimeMax
 		err := s.DB.View(func(tx *storage.ReadTx) error {
 			receiptID, seen, err := s.isDuplicate(tx, it.message)
 			if err != nil || seen || planned[receiptID] {
 				return err
 			}
-			if it.plan, err = it.program.plan(ctx, tx, it.message, &turn); err == nil && receiptID != "" {
+			if it.plan, err = it.program.plan(ctx, tx, it.message, &planState); err == nil && receiptID != "" {
 				planned[receiptID] = true
 			}
 			return err
@@ -82,11 +82,11 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 			// Only the first item read the real state. An exception in a later one may be due to
 			// writes that planning did not foresee.
 			_, thrown := errors.AsType[*script.ScriptError](err)
-			it.failure, it.final = err, n == 0 || !thrown
+			it.failure, it.failureIsFinal = err, n == 0 || !thrown
 		case it.plan != nil:
 			for w := range it.plan.Writes() {
 				if w.IsDocument() {
-					turn.RecordWrite(w.ID, w.Data)
+					planState.RecordWrite(w.ID, w.Data)
 				}
 			}
 		}
@@ -106,9 +106,9 @@ func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string,
 	}
 	receiptID = s.checkpoints.receiptID(m)
 	d, seen, err := s.DB.Store().Get(tx, receiptID)
-	if began := s.firstWriteAfter.Load(); seen && began != nil && d.Etag > *began {
+	if firstWriteAfter := s.firstWriteAfter.Load(); seen && firstWriteAfter != nil && d.Etag > *firstWriteAfter {
 		vector, _ := changevector.Parse(d.ChangeVector) // stored vectors are valid
-		seen = vector.Etag(s.DB.Store().LastWriter()) > *began
+		seen = vector.Etag(s.DB.Store().LastWriter()) > *firstWriteAfter
 	}
 	return receiptID, seen, err
 }

@@ -19,17 +19,17 @@ type Client struct {
 }
 
 // New returns a Client without connecting. Any error is a *SettingsError.
-func New(to connection.RavenSettings, node connection.Node) (*Client, error) {
-	settings, err := tlsSettings(to, node)
+func New(target connection.RavenSettings, node connection.Node) (*Client, error) {
+	config, err := newTLSConfig(target, node)
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{transport: node.Policy.Transport(settings), requireTLS: node.RequireTLS}
+	c := &Client{transport: node.Policy.Transport(config), requireTLS: node.RequireTLS}
 	c.transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return dialTLS(ctx, node.Policy, settings, network, address)
+		return dialTLS(ctx, node.Policy, config, network, address)
 	}
-	if to.APIKey != "" {
-		key, ok := parseKey(to.APIKey)
+	if target.APIKey != "" {
+		key, ok := parseKey(target.APIKey)
 		if !ok {
 			return nil, &SettingsError{
 				"the ApiKey of the connection string is incomplete or has a typo: copy the whole key, which begins with rk1-",
@@ -42,19 +42,19 @@ func New(to connection.RavenSettings, node connection.Node) (*Client, error) {
 	return c, nil
 }
 
-func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config, error) {
+func newTLSConfig(target connection.RavenSettings, node connection.Node) (*tls.Config, error) {
 	roots := rootPool(node)
-	if to.Authority != "" && !roots.AppendCertsFromPEM([]byte(to.Authority)) {
+	if target.Authority != "" && !roots.AppendCertsFromPEM([]byte(target.Authority)) {
 		return nil, &SettingsError{
 			"the Authority of the connection string has no certificate in PEM format: use certificates/ca.pem of the other cluster",
 		}
 	}
 	clientCert := node.Certificate
 	switch {
-	case to.APIKey != "":
+	case target.APIKey != "":
 		clientCert = nil
-	case to.Certificate != "":
-		pair, err := tls.X509KeyPair([]byte(to.Certificate), []byte(to.Certificate))
+	case target.Certificate != "":
+		pair, err := tls.X509KeyPair([]byte(target.Certificate), []byte(target.Certificate))
 		if err != nil { // do not wrap err, which may quote the key
 			return nil, &SettingsError{
 				"the Certificate of the connection string is not a certificate with its unencrypted key in PEM format",
@@ -68,11 +68,11 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 		}
 		clientCert = func() *tls.Certificate { return &pair }
 	}
-	settings := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
+	config := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	// Send the certificate regardless of the issuers that the server lists: a hub does not list the
 	// issuers of its sinks' certificates, and a server that sees the certificate can explain why it
 	// rejects it.
-	settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		if clientCert != nil {
 			if c := clientCert(); c != nil {
 				return c, nil
@@ -80,7 +80,7 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 		}
 		return &tls.Certificate{}, nil
 	}
-	return settings, nil
+	return config, nil
 }
 
 // rootPool returns a copy of the trusted roots, which the caller may modify.
@@ -131,7 +131,7 @@ func (c *Client) authorize(req *http.Request, origin string) (bearer string, err
 func (c *Client) send(req *http.Request) (*http.Response, error) {
 	resp, err := c.transport.RoundTrip(req)
 	if err != nil {
-		return nil, explain(err)
+		return nil, addAdvice(err)
 	}
 	return resp, nil
 }

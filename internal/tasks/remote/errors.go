@@ -37,7 +37,7 @@ func (e *RefusedError) Error() string {
 
 // ReadRefusal converts a response to an error, and closes its body. It quotes only error responses
 // of database servers, so that a task cannot be used to read from other services.
-func Refusal(resp *http.Response) *RefusedError {
+func ReadRefusal(resp *http.Response) *RefusedError {
 	defer func() { _ = resp.Body.Close() }()
 	var body struct {
 		Type, Message string
@@ -52,7 +52,7 @@ func Refusal(resp *http.Response) *RefusedError {
 }
 
 // addAdvice adds advice to connection and TLS handshake errors.
-func explain(err error) error {
+func addAdvice(err error) error {
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return fmt.Errorf("the port does not use TLS: use http://, or the https port (%w)", err)
 	}

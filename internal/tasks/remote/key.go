@@ -27,9 +27,9 @@ const (
 var errServerProof = errors.New("the server has not proved that it knows the API key: check the URL")
 
 type apiKey struct {
-	id     []byte
-	signer ed25519.PrivateKey
-	proof  []byte
+	id       []byte
+	signer   ed25519.PrivateKey
+	proofKey []byte
 }
 
 func parseKey(text string) (k apiKey, ok bool) {
@@ -37,22 +37,22 @@ func parseKey(text string) (k apiKey, ok bool) {
 	if len(parts) != 4 || parts[0] != "rk1" {
 		return k, false
 	}
-	id, err1 := hex.DecodeString(parts[1])
-	seed, err2 := hex.DecodeString(parts[2])
+	id, idErr := hex.DecodeString(parts[1])
+	seed, seedErr := hex.DecodeString(parts[2])
 	sum := sha256.Sum256([]byte(strings.Join(parts[:3], "-")))
-	if err1 != nil || err2 != nil || len(id) != 16 || len(seed) != 32 || parts[3] != hex.EncodeToString(sum[:4]) {
+	if idErr != nil || seedErr != nil || len(id) != 16 || len(seed) != 32 || parts[3] != hex.EncodeToString(sum[:4]) {
 		return k, false
 	}
 	return apiKey{
-		id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof")),
+		id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proofKey: mac(seed, []byte("rookery key 1 proof")),
 	}, true
 }
 
 // beginLogin returns a login request for the node whose public key is serverKey, and a function
 // that verifies the response and extracts the token.
-func (k apiKey) beginLogin(server []byte, origin string) (request []byte, finish func(response []byte) (string, error), err error) {
+func (k apiKey) beginLogin(serverKey []byte, origin string) (request []byte, finish func(response []byte) (string, error), err error) {
 	kem := hpke.DHKEM(ecdh.X25519())
-	to, err := kem.NewPublicKey(server)
+	recipient, err := kem.NewPublicKey(serverKey)
 	if err != nil {
 		return nil, nil, errServerProof
 	}
@@ -61,16 +61,16 @@ func (k apiKey) beginLogin(server []byte, origin string) (request []byte, finish
 		return nil, nil, err
 	}
 	fields := slices.Concat(k.id, ephemeral.PublicKey().Bytes())
-	signature := ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), server, fields, []byte(origin)))
-	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), slices.Concat(fields, signature))
+	signature := ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), serverKey, fields, []byte(origin)))
+	sealed, err := hpke.Seal(recipient, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), slices.Concat(fields, signature))
 	if err != nil {
 		return nil, nil, errServerProof
 	}
-	hint := sha256.Sum256(server)
+	hint := sha256.Sum256(serverKey)
 	request = slices.Concat(hint[:8], sealed)
 	return request, func(response []byte) (string, error) {
 		plain, err := hpke.Open(ephemeral, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
-		if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(k.proof, request, plain[:grantBytes])) {
+		if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(k.proofKey, request, plain[:grantBytes])) {
 			return "", errServerProof
 		}
 		return "rkt1." + base64.RawURLEncoding.EncodeToString(plain[:tokenBytes]), nil

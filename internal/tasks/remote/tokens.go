@@ -24,8 +24,8 @@ type tokenCache struct {
 }
 
 type token struct {
-	text  string
-	until time.Time
+	text    string
+	renewAt time.Time
 }
 
 type sender func(*http.Request) (*http.Response, error)
@@ -34,7 +34,7 @@ func (t *tokenCache) get(ctx context.Context, origin string, send sender) (strin
 	t.mu.Lock()
 	cached, start := t.byOrigin[origin], t.now()
 	t.mu.Unlock()
-	if start.Before(cached.until) {
+	if start.Before(cached.renewAt) {
 		return cached.text, nil
 	}
 	text, err := t.logIn(ctx, origin, send)
@@ -43,7 +43,7 @@ func (t *tokenCache) get(ctx context.Context, origin string, send sender) (strin
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.byOrigin[origin] = token{text: text, until: start.Add(tokenRenewAfter)}
+	t.byOrigin[origin] = token{text: text, renewAt: start.Add(tokenRenewAfter)}
 	return text, nil
 }
 
@@ -94,7 +94,7 @@ func doLoginRequest(ctx context.Context, send sender, method, address string, me
 		return 0, nil, err
 	}
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusMisdirectedRequest {
-		return 0, nil, Refusal(resp)
+		return 0, nil, ReadRefusal(resp)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err = io.ReadAll(io.LimitReader(resp.Body, responseBytesMax))

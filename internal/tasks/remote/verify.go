@@ -10,7 +10,7 @@ import (
 )
 
 // dialTLS connects like net/http, but checks the server's certificate with verify.
-func dialTLS(ctx context.Context, policy egress.Policy, settings *tls.Config, network, address string) (net.Conn, error) {
+func dialTLS(ctx context.Context, policy egress.Policy, baseConfig *tls.Config, network, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -19,9 +19,9 @@ func dialTLS(ctx context.Context, policy egress.Policy, settings *tls.Config, ne
 	if err != nil {
 		return nil, err
 	}
-	config := settings.Clone()
+	config := baseConfig.Clone()
 	config.ServerName, config.InsecureSkipVerify = host, true
-	config.VerifyConnection = func(state tls.ConnectionState) error { return verify(state.PeerCertificates, settings.RootCAs, host) }
+	config.VerifyConnection = func(state tls.ConnectionState) error { return verify(state.PeerCertificates, baseConfig.RootCAs, host) }
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	conn := tls.Client(plain, config)

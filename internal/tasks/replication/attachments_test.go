@@ -58,7 +58,7 @@ func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
 
 // One replica deletes a document while another adds an attachment to it. All replicas agree on the
 // winner, and a new document with that ID inherits nothing.
-func TestSet_AttachmentsOfDeletedDocuments(t *testing.T) {
+func TestSet_DropsAttachmentAddedConcurrentlyWithDelete(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		a.put(t, "docs/1", `{}`)
@@ -82,7 +82,7 @@ func TestSet_AttachmentsOfDeletedDocuments(t *testing.T) {
 
 // A batch may contain both a revision with an attachment, which the receiver's revision limit
 // purges, and a document that still has the same content.
-func TestSet_ContentsOfOneBatch(t *testing.T) {
+func TestSet_KeepsContentSharedWithPurgedRevisionInSameBatch(t *testing.T) {
 	keep := int64(1)
 	configure := func(s *docstore.Store) {
 		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})

@@ -12,19 +12,19 @@ import (
 // of ctx, or context.Canceled if the Set is closed; confirmed is then the number of replicas that
 // had confirmed.
 func (s *Set) Await(
-	ctx context.Context, at changevector.Entry, n int, counts func(tag string) bool,
-) (have int, err error) {
+	ctx context.Context, at changevector.Entry, n int, isEligible func(tag string) bool,
+) (confirmed int, err error) {
 	err = s.awaitConfirmation(ctx, func() bool {
-		have = s.countHoldersLocked(at, counts)
-		return have >= n
+		confirmed = s.countHoldersLocked(at, isEligible)
+		return confirmed >= n
 	})
-	return have, err
+	return confirmed, err
 }
 
 // awaitConfirmation returns when done reports true. It calls done with s.mu held, at once and after
 // each confirmation. The wait is listed in s.waits, so that pacing does not prolong it.
 func (s *Set) awaitConfirmation(ctx context.Context, done func() bool) error {
-	since := s.o.Now()
+	since := s.opts.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.waits == nil {
@@ -61,9 +61,9 @@ func (s *Set) nextConfirmationLocked() <-chan struct{} {
 
 // countHoldersLocked returns the number of replicas that isEligible accepts and that have reached
 // the position at.
-func (s *Set) countHoldersLocked(at changevector.Entry, counts func(tag string) bool) (n int) {
+func (s *Set) countHoldersLocked(at changevector.Entry, isEligible func(tag string) bool) (n int) {
 	for tag, l := range s.links {
-		if l.has(at) && counts(tag) {
+		if l.hasPosition(at) && isEligible(tag) {
 			n++
 		}
 	}
@@ -72,22 +72,22 @@ func (s *Set) countHoldersLocked(at changevector.Entry, counts func(tag string) 
 
 // hasPosition reports whether the other replica has confirmed a position, or is the replica that
 // wrote it.
-func (l *link) has(at changevector.Entry) bool {
-	tag, id := l.set.o.DB.Store().LastWriter()
+func (l *link) hasPosition(at changevector.Entry) bool {
+	tag, id := l.set.opts.DB.Store().LastWriter()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if at.Tag == tag && at.DatabaseID == id && l.drained >= at.Etag {
+	if at.Tag == tag && at.DatabaseID == id && l.drainedEtag >= at.Etag {
 		return true // the etags after the last local write belong to changes of other replicas
 	}
 	return changevector.SameReplica(l.member.Replica, at.DatabaseID) || l.known.Includes(at)
 }
 
 // confirm records the other replica's known vector, and wakes the callers that wait for it.
-func (l *link) confirm(theirs changevector.Vector) {
-	tag, id := l.set.o.DB.Store().LastWriter()
-	now := l.set.o.Now()
+func (l *link) confirm(peerKnown changevector.Vector) {
+	tag, id := l.set.opts.DB.Store().LastWriter()
+	now := l.set.opts.Now()
 	l.updateState(func(s *LinkState) {
-		s.Durable, l.known = max(s.Durable, theirs.Etag(tag, id)), theirs
+		s.Durable, l.known = max(s.Durable, peerKnown.Etag(tag, id)), peerKnown
 		l.flow.ackedAt = now
 		l.flow.stalled = false
 	})

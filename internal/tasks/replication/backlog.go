@@ -44,9 +44,9 @@ func (b *backlog) add(now time.Time, etag, bytes int64) {
 		return
 	}
 	kept := b.samples[:1]
-	for i, m := range b.samples[1:] {
+	for i, sample := range b.samples[1:] {
 		if i > backlogSamplesMax/2 || i%2 == 0 { // the writes of a dropped sample are attributed to the next one
-			kept = append(kept, m)
+			kept = append(kept, sample)
 		}
 	}
 	b.samples = kept
@@ -66,20 +66,20 @@ func (b *backlog) lagAfter(etag int64, now time.Time) Lag {
 	if i == 0 || i == len(b.samples) {
 		return Lag{}
 	}
-	before, next, newest := b.samples[i-1], b.samples[i], b.samples[len(b.samples)-1]
-	share := float64(etag-before.etag) / float64(next.etag-before.etag)
-	sentBytes := before.bytes + int64(share*float64(next.bytes-before.bytes))
+	prev, next, newest := b.samples[i-1], b.samples[i], b.samples[len(b.samples)-1]
+	share := float64(etag-prev.etag) / float64(next.etag-prev.etag)
+	sentBytes := prev.bytes + int64(share*float64(next.bytes-prev.bytes))
 	return Lag{Items: newest.etag - etag, Bytes: max(0, newest.bytes-sentBytes), Duration: max(0, now.Sub(next.at))}
 }
 
 // lagAfterLocked returns the lag after an etag. The difference of etags counts the changes, unless
 // an epoch began in between; then documents and tombstones are counted instead.
-func (s *Set) lagLocked(etag int64) Lag {
-	lag := s.backlog.lagAfter(etag, s.o.Now())
+func (s *Set) lagAfterLocked(etag int64) Lag {
+	lag := s.backlog.lagAfter(etag, s.opts.Now())
 	if lag.Items >= epochGapMin {
 		lag.Items = 1 // fallback if the database is closing
-		_ = s.o.DB.View(func(tx *storage.ReadTx) error {
-			count, err := s.o.DB.Store().ChangeFeed().CountSteps(tx, "", true, false, etag, 0)
+		_ = s.opts.DB.View(func(tx *storage.ReadTx) error {
+			count, err := s.opts.DB.Store().ChangeFeed().CountSteps(tx, "", true, false, etag, 0)
 			lag.Items = max(1, count)
 			return err
 		})
@@ -92,13 +92,15 @@ func (b *backlog) isRelaying(l *LinkState, now time.Time) bool {
 	return l.Connected && !l.Standby && !l.Feeding && b.lagAfter(l.Relayed, now).Duration < relayLagMax
 }
 
-func compareSample(m backlogSample, etag int64) int { return int(min(1, max(-1, m.etag-etag))) }
+func compareSample(sample backlogSample, etag int64) int {
+	return int(min(1, max(-1, sample.etag-etag)))
+}
 
 // Measure samples the database's write position, from which States computes the lag of other
 // replicas. Call it about once per second.
 func (s *Set) Measure() error {
-	db := s.o.DB
-	last, err := lastEtagOf(db)
+	db := s.opts.DB
+	last, err := readLastEtag(db)
 	if err != nil {
 		return err
 	}
@@ -106,14 +108,14 @@ func (s *Set) Measure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.backlog.samples == nil {
-		before := db.Batches().Bytes
+		initialBytes := db.Batches().Bytes
 		if last > 0 { // estimate the writes before this node started by the size of the database
-			before -= int64(db.StorageStats().UsedPages) * pageBytes
+			initialBytes -= int64(db.StorageStats().UsedPages) * pageBytes
 		}
-		s.backlog.samples = []backlogSample{{at: s.o.Now(), bytes: before}}
+		s.backlog.samples = []backlogSample{{at: s.opts.Now(), bytes: initialBytes}}
 	}
 	if newest := s.backlog.samples[len(s.backlog.samples)-1]; last > newest.etag {
-		s.backlog.add(s.o.Now(), last, db.Batches().Bytes)
+		s.backlog.add(s.opts.Now(), last, db.Batches().Bytes)
 	}
 	for _, l := range s.links {
 		if l.isLeaving {

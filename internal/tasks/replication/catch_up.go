@@ -9,20 +9,20 @@ import (
 // known vector advances only at the end of such a backlog, so other sources would relay all of it a
 // second time unless the receiver asked them to wait (see ack.Hold).
 type backlogDetector struct {
-	mu     sync.Mutex // guards the fields below
-	source string
-	at     time.Time // time of the source's last batch that did not reach the end of its feed
+	mu          sync.Mutex // guards the fields below
+	source      string
+	lastBatchAt time.Time // time of the source's last batch that did not reach the end of its feed
 }
 
 // observe records a batch, and reports whether its source should postpone relaying.
-func (d *backlogDetector) observe(source string, moreToCome bool, now time.Time) (hold bool) {
+func (d *backlogDetector) observe(source string, moreToCome bool, now time.Time) (delayRelay bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
 	case moreToCome:
-		d.source, d.at = source, now
+		d.source, d.lastBatchAt = source, now
 	case d.source == source:
-		d.at = time.Time{}
+		d.lastBatchAt = time.Time{}
 	}
-	return d.source != source && now.Sub(d.at) < relayDelay
+	return d.source != source && now.Sub(d.lastBatchAt) < relayDelay
 }

@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-func TestBacklogDetector_HoldsOthersOnlyWhileABacklogArrives(t *testing.T) {
-	var c backlogDetector
+func TestBacklogDetector_DelaysOtherSourcesOnlyWhileBacklogArrives(t *testing.T) {
+	var detector backlogDetector
 	now := time.Now()
-	f := func(source string, moreToCome, want bool) {
+	check := func(source string, moreToCome, wantDelayed bool) {
 		t.Helper()
-		if got := c.observe(source, moreToCome, now); got != want {
-			t.Errorf("observe(%s) = %t, want %t", source, got, want)
+		if got := detector.observe(source, moreToCome, now); got != wantDelayed {
+			t.Errorf("observe(%s) = %t, want %t", source, got, wantDelayed)
 		}
 	}
-	f("b", false, false)
-	f("a", true, false)
-	f("b", false, true)
-	f("a", false, false) // the end of the backlog
-	f("b", false, false)
-	f("a", true, false)
+	check("b", false, false)
+	check("a", true, false)
+	check("b", false, true)
+	check("a", false, false) // the end of the backlog
+	check("b", false, false)
+	check("a", true, false)
 	now = now.Add(relayDelay) // source a has died halfway
-	f("b", false, false)
+	check("b", false, false)
 }

@@ -26,17 +26,17 @@ import (
 // replicaVectors holds the known and settled vectors of a replica.
 type replicaVectors struct{ known, settled changevector.Vector }
 
-func vectorsOf(tx *storage.ReadTx, store *bundle.Store) (s replicaVectors, err error) {
-	if s.known, err = store.KnownVector(tx); err == nil {
-		s.settled, err = store.SettledVector(tx)
+func readVectors(tx *storage.ReadTx, store *bundle.Store) (v replicaVectors, err error) {
+	if v.known, err = store.KnownVector(tx); err == nil {
+		v.settled, err = store.SettledVector(tx)
 	}
-	return s, err
+	return v, err
 }
 
 // needsCensus reports whether other replicas may have purged tombstones that this replica has not
 // seen, given another replica's settled vector. An empty replica never needs a census.
-func (v *replicaVectors) needsCensus(theirs changevector.Vector) bool {
-	return len(v.known) > 0 && !docstore.Contains(changevector.Merge(v.known, v.settled), theirs)
+func (v *replicaVectors) needsCensus(peerSettled changevector.Vector) bool {
+	return len(v.known) > 0 && !docstore.Contains(changevector.Merge(v.known, v.settled), peerSettled)
 }
 
 // errNeedsCensus ends a session in which this replica would send or accept changes before it has
@@ -50,13 +50,13 @@ var errCensusRan = errors.New("this replica was compared with another one")
 
 // checkNeedsCensus returns errNeedsCensus if this replica needs a census, given another replica's
 // settled vector.
-func (s *Set) checkNeedsCensus(theirs changevector.Vector) error {
-	if len(theirs) == 0 {
+func (s *Set) checkNeedsCensus(peerSettled changevector.Vector) error {
+	if len(peerSettled) == 0 {
 		return nil
 	}
-	return s.o.DB.View(func(tx *storage.ReadTx) error {
-		local, err := vectorsOf(tx, s.o.DB.Store())
-		if err == nil && local.needsCensus(theirs) {
+	return s.opts.DB.View(func(tx *storage.ReadTx) error {
+		local, err := readVectors(tx, s.opts.DB.Store())
+		if err == nil && local.needsCensus(peerSettled) {
 			err = errNeedsCensus
 		}
 		return err
@@ -66,27 +66,27 @@ func (s *Set) checkNeedsCensus(theirs changevector.Vector) error {
 // handshake opens an outgoing session, and sends a census if the receiver asks for one. outdated
 // reports that this replica has missed deletes, but continues anyway because it is handing over.
 func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *sealedConn, response openResponse, outdated bool, err error) {
-	db := l.set.o.DB
+	db := l.set.opts.DB
 	var local replicaVectors
-	if err := db.View(func(tx *storage.ReadTx) (err error) { local, err = vectorsOf(tx, db.Store()); return err }); err != nil {
+	if err := db.View(func(tx *storage.ReadTx) (err error) { local, err = readVectors(tx, db.Store()); return err }); err != nil {
 		return nil, response, false, err
 	}
-	open := OpenRequest{
-		Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.newNonce(),
+	request := OpenRequest{
+		Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.opts.Tag, Nonce: l.set.newNonce(),
 		turnRequest: l.turnRequest(0),
 	}
 	// Announce only the settled writes that this replica has: its census would lack the documents
 	// of settled writes that have not arrived here yet.
-	open.Settled = changevector.Intersect(local.known, local.settled).String()
-	open.Received = local.known.Latest(l.member.Tag, l.member.Replica).Etag
-	text, err := json.Marshal(open)
+	request.Settled = changevector.Intersect(local.known, local.settled).String()
+	request.Received = local.known.Latest(l.member.Tag, l.member.Replica).Etag
+	text, err := json.Marshal(request)
 	if err != nil {
 		return nil, response, false, err
 	}
 	if err := rawConn.Send(openKind, text); err != nil {
 		return nil, response, false, err
 	}
-	conn = l.set.wrap(rawConn, clientSide, serverSide, open.Nonce)
+	conn = l.set.newSealedConn(rawConn, clientSide, serverSide, request.Nonce)
 	if err := l.awaitAccept(ctx, conn, &response); err != nil {
 		return conn, response, false, err
 	}
@@ -107,13 +107,13 @@ func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *se
 			return conn, response, false, err
 		}
 	}
-	theirs, err := parseVector(response.Settled)
+	peerSettled, err := parseVector(response.Settled)
 	if err != nil {
 		return conn, response, false, err
 	}
 	// A replica that is handing over receives no census, and needs none. A census deletes only
 	// settled versions, which the receiver already knows and which are therefore not sent.
-	if err = l.set.checkNeedsCensus(theirs); errors.Is(err, errNeedsCensus) && l.set.handsOver() {
+	if err = l.set.checkNeedsCensus(peerSettled); errors.Is(err, errNeedsCensus) && l.set.handsOver() {
 		return conn, response, true, nil
 	}
 	return conn, response, false, err
@@ -121,17 +121,17 @@ func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *se
 
 // sendCensus sends the IDs of all documents, in parts.
 func (l *link) sendCensus(conn *sealedConn) error {
-	l.set.o.Logger.Info("replica was offline for too long: comparing documents", "db", l.set.o.DB.Name(), "node", l.member.Tag)
+	l.set.opts.Logger.Info("replica was offline for too long: comparing documents", "db", l.set.opts.DB.Name(), "node", l.member.Tag)
 	for part := (bundle.Census{}); ; part.After = part.Upto {
-		err := l.set.o.DB.View(func(tx *storage.ReadTx) error {
-			ids, more, err := l.set.o.DB.Store().IDs(tx, part.After, censusIDsMax)
+		err := l.set.opts.DB.View(func(tx *storage.ReadTx) error {
+			ids, more, err := l.set.opts.DB.Store().IDs(tx, part.After, censusIDsMax)
 			if part.IDs, part.Upto = ids, ""; more {
 				part.Upto = ids[len(ids)-1]
 			}
 			if err != nil {
 				return err
 			}
-			part.Vectors, err = l.set.o.DB.Store().VectorsOf(tx, ids)
+			part.Vectors, err = l.set.opts.DB.Store().ChangeVectors(tx, ids)
 			return err
 		})
 		if err != nil {
@@ -170,7 +170,7 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 			}
 		}
 		cmd := &database.ApplyCensus{Part: part.Census, Settled: settled}
-		if err := r.set.o.DB.Do(ctx, cmd); err != nil {
+		if err := r.set.opts.DB.Do(ctx, cmd); err != nil {
 			return err
 		}
 		deleted += cmd.Deleted
@@ -181,8 +181,8 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 			return err
 		}
 		if cmd.Part.Upto == "" {
-			r.set.o.Logger.Info("compared with the documents of another replica after a long absence",
-				"db", r.set.o.DB.Name(), "node", r.source.Tag, "deleted", deleted)
+			r.set.opts.Logger.Info("compared with the documents of another replica after a long absence",
+				"db", r.set.opts.DB.Name(), "node", r.source.Tag, "deleted", deleted)
 			return nil
 		}
 	}
@@ -190,28 +190,28 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 
 // checkRetention counts the tombstones retained for a disconnected replica, and marks the replica
 // overdue if there are too many.
-func (l *link) checkRetention(ctx context.Context, feed *database.Consumer) {
+func (l *link) checkRetention(ctx context.Context, consumer *database.Consumer) {
 	if l.set.handsOver() {
 		return // a replica that is leaving must not advance the settled vector
 	}
-	held, err := feed.HeldBack()
+	held, err := consumer.RetainedTombstones()
 	if err != nil {
 		return // the database is closing
 	}
 	// The lock ensures that a source that is accepted later sees the settled vector that excludes
 	// the overdue replica.
 	defer l.set.censusLock.lock()()
-	overdue := (l.isOverdue() || held > l.set.o.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
+	overdue := (l.isOverdue() || held > l.set.opts.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
 	if overdue && !l.isOverdue() {
-		l.set.o.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it",
-			"db", l.set.o.DB.Name(), "node", l.member.Tag, "tombstones", held)
+		l.set.opts.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it",
+			"db", l.set.opts.DB.Name(), "node", l.member.Tag, "tombstones", held)
 	}
-	feed.SetOverdue(overdue)
-	l.updateState(func(s *LinkState) { s.HeldBack, s.Overdue = held, overdue })
+	consumer.SetOverdue(overdue)
+	l.updateState(func(s *LinkState) { s.HeldTombstones, s.Overdue = held, overdue })
 	if overdue {
 		if err := l.set.refreshSettled(ctx); err != nil && ctx.Err() == nil {
-			l.set.o.Logger.Warn("failed to advance the settled vector: tombstones are retained for now",
-				"db", l.set.o.DB.Name(), "err", err)
+			l.set.opts.Logger.Warn("failed to advance the settled vector: tombstones are retained for now",
+				"db", l.set.opts.DB.Name(), "err", err)
 		}
 	}
 }
@@ -252,19 +252,19 @@ func (s *Set) isReceivingFrom(replica string) bool {
 func (s *Set) reachesMajority() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	lowestID, hasLowest, reached := s.o.DB.ID(), true, 1
+	lowestID, hasLowest, reachable := s.opts.DB.ID(), true, 1
 	for _, m := range s.members {
 		l := s.links[m.Tag]
 		connected := l != nil && l.isConnected()
 		if connected {
-			reached++
+			reachable++
 		}
 		if m.Replica < lowestID {
 			lowestID, hasLowest = m.Replica, connected
 		}
 	}
-	all := len(s.members) + 1
-	return 2*reached > all || 2*reached == all && hasLowest
+	total := len(s.members) + 1
+	return 2*reachable > total || 2*reachable == total && hasLowest
 }
 
 func (l *link) isConnected() bool {
@@ -275,12 +275,12 @@ func (l *link) isConnected() bool {
 
 // markConnected resets the link's state for a new session, and resumes retaining tombstones for the
 // replica.
-func (l *link) markConnected(feed *database.Consumer, confirmed int64) {
-	feed.SetStallReason("")
-	feed.SetOverdue(false)
+func (l *link) markConnected(consumer *database.Consumer, confirmed int64) {
+	consumer.SetStallReason("")
+	consumer.SetOverdue(false)
 	l.updateState(func(s *LinkState) {
-		s.Connected, s.Confirmed, s.Err, s.HeldBack, s.Overdue = true, confirmed, nil, 0, false
-		s.Durable, l.drained = 0, 0 // The peer may have been rolled back.
+		s.Connected, s.Confirmed, s.Err, s.HeldTombstones, s.Overdue = true, confirmed, nil, 0, false
+		s.Durable, l.drainedEtag = 0, 0 // The peer may have been rolled back.
 	})
 }
 

@@ -16,8 +16,8 @@ import (
 // their total.
 func (g *group) purgeTombstones() (n int) {
 	g.t.Helper()
-	for _, c := range g.replicas {
-		removed, err := c.db.CleanTombstones(g.t.Context(), 1<<60)
+	for _, replica := range g.replicas {
+		removed, err := replica.db.CleanTombstones(g.t.Context(), 1<<60)
 		must(g.t, err)
 		n += removed
 	}
@@ -68,8 +68,8 @@ func TestSet_CensusAfterLongOutage(t *testing.T) {
 // Replicas converge regardless of which ones are offline and how often tombstones are purged.
 func TestSet_RandomOutages(t *testing.T) {
 	tiertest.Medium(t)
-	runs, first := envUint("ROOKERY_REPLICATION_RUNS", 20), envUint("ROOKERY_REPLICATION_SEED", 1)
-	for seed := first; seed < first+runs; seed++ {
+	runs, firstSeed := envUint("ROOKERY_REPLICATION_RUNS", 20), envUint("ROOKERY_REPLICATION_SEED", 1)
+	for seed := firstSeed; seed < firstSeed+runs; seed++ {
 		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 2))
 			withGroup(t, 2+rng.IntN(2), func(g *group) {
@@ -81,10 +81,10 @@ func TestSet_RandomOutages(t *testing.T) {
 					}
 				})
 				for range 10 + rng.IntN(80) {
-					h.offlineStep()
+					h.outageStep()
 				}
-				for _, c := range g.replicas {
-					g.network.Heal(c.tag)
+				for _, replica := range g.replicas {
+					g.network.Heal(replica.tag)
 				}
 				time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 				g.wantSame()
@@ -94,15 +94,15 @@ func TestSet_RandomOutages(t *testing.T) {
 }
 
 // outageStep performs one random action: a partition, its end, a pause, a purge, a delete or a put.
-func (h *history) offlineStep() {
-	c, id := h.replicas[h.rng.IntN(len(h.replicas))], h.id()
+func (h *history) outageStep() {
+	replica, id := h.replicas[h.rng.IntN(len(h.replicas))], h.randomID()
 	switch h.rng.IntN(8) {
 	case 0:
-		h.logf(c.tag, "partition")
-		h.network.Cut(c.tag)
+		h.logf(replica.tag, "partition")
+		h.network.Cut(replica.tag)
 	case 1:
-		h.logf(c.tag, "heal")
-		h.network.Heal(c.tag)
+		h.logf(replica.tag, "heal")
+		h.network.Heal(replica.tag)
 	case 2:
 		pause := time.Duration(h.rng.IntN(20)) * time.Second
 		h.logf("", "pause %s", pause)
@@ -110,19 +110,19 @@ func (h *history) offlineStep() {
 	case 3:
 		h.logf("", "purges %d tombstones", h.purgeTombstones())
 	case 4, 5:
-		h.logf(c.tag, "delete %s", id)
-		h.check(c.db.Do(h.t.Context(), &database.Delete{ID: id}))
+		h.logf(replica.tag, "delete %s", id)
+		h.checkWriteError(replica.db.Do(h.t.Context(), &database.Delete{ID: id}))
 	default:
-		h.logf(c.tag, "put %s", id)
-		c.put(h.t, id, fmt.Sprintf(`{"n":%d}`, len(h.trace)))
+		h.logf(replica.tag, "put %s", id)
+		replica.put(h.t, id, fmt.Sprintf(`{"n":%d}`, len(h.trace)))
 	}
 }
 
 // setTombstoneLimit sets HeldTombstonesMax, and restarts all replicas.
 func (g *group) setTombstoneLimit(limit int64) {
-	g.heldMax = limit
-	for _, c := range g.replicas {
-		g.stop(c)
-		g.start(c)
+	g.heldTombstonesMax = limit
+	for _, replica := range g.replicas {
+		g.stop(replica)
+		g.start(replica)
 	}
 }

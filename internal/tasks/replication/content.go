@@ -24,10 +24,10 @@ func sendChunks(content *database.ContentReader, send func(kind byte, body []byt
 			onSent(n)
 		}
 		if n == 0 || err != nil {
-			if failed := content.Err(); failed != nil {
-				return failed
+			if readErr := content.Err(); readErr != nil {
+				return readErr
 			}
-			return send(endKind, nil)
+			return send(contentEndKind, nil)
 		}
 	}
 }
@@ -41,13 +41,13 @@ func receiveContent(
 	for {
 		kind, body, err := receive()
 		switch {
-		case err != nil || kind == goneKind:
+		case err != nil || kind == contentMissingKind:
 			return c, false, err
 		case kind == chunkKind:
 			if err := upload.Write(ctx, body); err != nil {
 				return c, false, err
 			}
-		case kind == endKind:
+		case kind == contentEndKind:
 			c, err = upload.Finish(ctx)
 			if err == nil && c.Hash != h {
 				err = &bundle.ItemError{Why: "the content of an attachment that has another hash"}
@@ -59,7 +59,7 @@ func receiveContent(
 	}
 }
 
-func contentsIn(contents map[blob.Hash]*bundle.Content) bundle.ContentLookup {
+func newContentLookup(contents map[blob.Hash]*bundle.Content) bundle.ContentLookup {
 	return func(h blob.Hash) (bundle.Content, bool) {
 		if c := contents[h]; c != nil {
 			return *c, true
@@ -70,7 +70,7 @@ func contentsIn(contents map[blob.Hash]*bundle.Content) bundle.ContentLookup {
 
 // retryWhileDiskFull repeats write with backoff for as long as it fails because the disk is full.
 func retryWhileDiskFull(ctx context.Context, write func() error) error {
-	for pause := backoffMin; ; pause = nextRetry(pause) {
+	for pause := backoffMin; ; pause = nextBackoff(pause) {
 		err := write()
 		if _, full := errors.AsType[*storage.DiskFullError](err); !full {
 			return err

@@ -42,7 +42,7 @@ func (d *destination) position(replica string) int64 {
 	return d.Streams[0].Upto[replica]
 }
 
-func (d *destination) streamOf(paths []string) *stream {
+func (d *destination) findStream(paths []string) *stream {
 	for i := range d.Streams {
 		if slices.Equal(d.Streams[i].Paths, paths) {
 			return &d.Streams[i]
@@ -66,13 +66,13 @@ func (s *stream) advance(upto map[string]int64) (changed bool) {
 
 // merge merges another record of the same destination into d, and reports whether d changed.
 func (d *destination) merge(other *destination) (changed bool) {
-	later := func(local *time.Time, theirs time.Time) {
-		if theirs.After(*local) {
-			*local, changed = theirs, true
+	keepLater := func(local *time.Time, remote time.Time) {
+		if remote.After(*local) {
+			*local, changed = remote, true
 		}
 	}
-	later(&d.Seen, other.Seen)
-	later(&d.Acknowledged, other.Acknowledged)
+	keepLater(&d.Seen, other.Seen)
+	keepLater(&d.Acknowledged, other.Acknowledged)
 	if other.MissedDeletes && !d.MissedDeletes {
 		d.MissedDeletes, changed = true, true
 	}
@@ -88,13 +88,13 @@ func (d *destination) merge(other *destination) (changed bool) {
 	}
 	changed = mergeMarks(&d.Marks, other.Marks) || changed
 	changed = mergeMarks(&d.Received, other.Received) || changed
-	for _, theirs := range other.Streams {
-		if local := d.streamOf(theirs.Paths); local != nil {
-			later(&local.Began, theirs.Began)
-			changed = local.advance(theirs.Upto) || changed
-		} else if n := len(d.Streams); n < streamsMax || theirs.Began.After(d.Streams[n-1].Began) {
-			theirs.Upto = maps.Clone(theirs.Upto)
-			d.Streams, changed = append(d.Streams[:min(n, streamsMax-1)], theirs), true
+	for _, remote := range other.Streams {
+		if local := d.findStream(remote.Paths); local != nil {
+			keepLater(&local.Began, remote.Began)
+			changed = local.advance(remote.Upto) || changed
+		} else if n := len(d.Streams); n < streamsMax || remote.Began.After(d.Streams[n-1].Began) {
+			remote.Upto = maps.Clone(remote.Upto)
+			d.Streams, changed = append(d.Streams[:min(n, streamsMax-1)], remote), true
 		}
 		slices.SortFunc(d.Streams, func(a, b stream) int { return cmp.Or(b.Began.Compare(a.Began), slices.Compare(a.Paths, b.Paths)) })
 	}

@@ -35,21 +35,21 @@ type EpochOptions struct {
 // its epoch if every peer has confirmed that it has received nothing newer than the files.
 // Databases outside the group cannot all be asked, so they always cause a new epoch.
 type epochGuard struct {
-	set    *Set
-	opened int64 // the last etag when the database was opened
-	isNew  bool
+	set        *Set
+	etagAtOpen int64 // the last etag when the database was opened
+	isNew      bool
 
 	mu         sync.Mutex
 	decided    bool
-	nextID     string // the ID of the next epoch, if a hello has announced it
-	epochAfter int64  // the etag after which this process's latest epoch begins; 0 if it has started none
-	lost       int64  // the highest etag that a peer has and the files lack; 0 if there is none
-	fork       *fork  // planned and not yet committed
+	nextID     string       // the ID of the next epoch, if a hello has announced it
+	epochAfter int64        // the etag after which this process's latest epoch begins; 0 if it has started none
+	lostEtag   int64        // the highest etag that a peer has and the files lack; 0 if there is none
+	fork       *forkCommand // planned and not yet committed
 	isForking  bool
 
 	// The maps below are keyed by the peer's replica ID.
 	confirmed    map[string]bool  // the peer has nothing newer than the files
-	tried        map[string]bool  // the first handshake has ended, whatever the result
+	attempted    map[string]bool  // the first handshake has ended, whatever the result
 	changed      chan struct{}    // closed and replaced when attempted grows
 	sent         map[string]int64 // the highest position sent since the database was opened
 	acknowledged map[string]int64 // the highest sent position that the peer has acknowledged
@@ -59,57 +59,57 @@ func newEpochGuard(s *Set) *epochGuard {
 	g := &epochGuard{
 		set:          s,
 		confirmed:    map[string]bool{},
-		tried:        map[string]bool{},
+		attempted:    map[string]bool{},
 		changed:      make(chan struct{}),
 		sent:         map[string]int64{},
 		acknowledged: map[string]int64{},
 	}
-	store := s.o.DB.Store()
+	store := s.opts.DB.Store()
 	var written changevector.Vector
 	// If the read fails, no peer confirms the files, which is safe.
-	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		if g.opened, err = store.LastEtag(tx); err == nil {
+	err := s.opts.DB.View(func(tx *storage.ReadTx) (err error) {
+		if g.etagAtOpen, err = store.LastEtag(tx); err == nil {
 			written, err = store.AuthoredVector(tx)
 		}
 		return err
 	})
-	if s.o.Epochs == nil {
+	if s.opts.Epochs == nil {
 		g.decided = true
 		return g
 	}
-	g.isNew = s.o.Epochs.IsNew && err == nil && written.Latest(store.LastWriter()).Etag == 0
+	g.isNew = s.opts.Epochs.IsNew && err == nil && written.Latest(store.LastWriter()).Etag == 0
 	store.SetEpochPolicy(g.decide)
 	return g
 }
 
 // decide is the store's epoch policy.
 func (g *epochGuard) decide() (docstore.Epoch, bool) {
-	o := &g.set.o
+	opts := &g.set.opts
 	peers := g.set.linkedReplicas()
 	hasExternalPeers := g.set.external.needsEpoch(len(peers) > 0)
-	if o.Epochs.HasUnverifiableReaders != nil && o.Epochs.HasUnverifiableReaders() {
+	if opts.Epochs.HasUnverifiableReaders != nil && opts.Epochs.HasUnverifiableReaders() {
 		hasExternalPeers = true
 	}
 	var consumed int64
-	if o.Epochs.Consumed != nil {
-		consumed = o.Epochs.Consumed()
+	if opts.Epochs.Consumed != nil {
+		consumed = opts.Epochs.Consumed()
 	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.decided = true
-	if consumed > g.opened {
-		o.Logger.Warn("the replica's files are older than the position of a task",
-			"db", o.DB.Name(), "last_etag", g.opened, "task_etag", consumed)
-		g.lost = max(g.lost, consumed)
+	if consumed > g.etagAtOpen {
+		opts.Logger.Warn("the replica's files are older than the position of a task",
+			"db", opts.DB.Name(), "last_etag", g.etagAtOpen, "task_etag", consumed)
+		g.lostEtag = max(g.lostEtag, consumed)
 	}
 	verified := g.isNew || !hasExternalPeers && containsAll(g.confirmed, peers)
-	if verified && g.lost == 0 || !o.Epochs.Allowed() {
+	if verified && g.lostEtag == 0 || !opts.Epochs.Allowed() {
 		return docstore.Epoch{}, false
 	}
 	epoch := g.newEpochLocked()
-	o.Logger.Info("started a new epoch because not all peers have confirmed the replica's last etag",
-		"db", o.DB.Name(), "epoch", epoch.ID, "last_etag", g.opened)
+	opts.Logger.Info("started a new epoch because not all peers have confirmed the replica's last etag",
+		"db", opts.DB.Name(), "epoch", epoch.ID, "last_etag", g.etagAtOpen)
 	return epoch, true
 }
 
@@ -117,9 +117,9 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 // which is higher than any etag that lost writes can have had. That keeps positions in the change
 // feed valid and generated document IDs unique.
 func (g *epochGuard) newEpochLocked() docstore.Epoch {
-	o := &g.set.o
-	g.epochAfter = min(o.Now().UnixMicro(), epochClockMax)
-	if used := max(g.opened, g.lost); g.epochAfter <= used { // The clock was set back.
+	opts := &g.set.opts
+	g.epochAfter = min(opts.Now().UnixMicro(), epochClockMax)
+	if used := max(g.etagAtOpen, g.lostEtag); g.epochAfter <= used { // The clock was set back.
 		g.epochAfter = used + epochGapMin
 	}
 	epoch := docstore.Epoch{ID: g.nextIDLocked(), After: g.epochAfter}
@@ -129,7 +129,7 @@ func (g *epochGuard) newEpochLocked() docstore.Epoch {
 
 func (g *epochGuard) nextIDLocked() string {
 	if g.nextID == "" {
-		g.nextID = changevector.NewEpochID(g.set.o.DB.ID(), g.set.o.Epochs.Rand)
+		g.nextID = changevector.NewEpochID(g.set.opts.DB.ID(), g.set.opts.Epochs.Rand)
 	}
 	return g.nextID
 }
@@ -138,8 +138,8 @@ func (g *epochGuard) nextIDLocked() string {
 // decision. A replica that sends to another cluster starts an epoch at its first write, unless it
 // is new.
 func (g *epochGuard) writerID() string {
-	o := &g.set.o
-	mayStartEpoch := o.Epochs != nil && !g.isNew && o.Epochs.Allowed()
+	opts := &g.set.opts
+	mayStartEpoch := opts.Epochs != nil && !g.isNew && opts.Epochs.Allowed()
 	g.mu.Lock()
 	decided, next := g.decided, ""
 	if !decided && mayStartEpoch {
@@ -148,11 +148,11 @@ func (g *epochGuard) writerID() string {
 	g.mu.Unlock()
 	switch {
 	case decided:
-		return o.DB.Store().WriterID()
+		return opts.DB.Store().WriterID()
 	case mayStartEpoch:
 		return next
 	}
-	_, id := o.DB.Store().LastWriter()
+	_, id := opts.DB.Store().LastWriter()
 	return id
 }
 
@@ -181,18 +181,18 @@ func (g *epochGuard) recordAcknowledged(replica string, to bundle.Position) {
 
 // verify compares a peer's response to the handshake with what this replica has written, and
 // returns the position from which to read the change feed for that peer.
-func (g *epochGuard) verify(peer Member, response *openResponse, theirs changevector.Vector) (bundle.Position, error) {
-	last, err := lastEtagOf(g.set.o.DB)
+func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown changevector.Vector) (bundle.Position, error) {
+	last, err := readLastEtag(g.set.opts.DB)
 	if err != nil {
 		return bundle.Position{}, err
 	}
 	from := response.Position
 	received := max(from.Own, from.Relayed)
-	known := theirs.Latest(g.set.o.Tag, g.set.o.DB.ID()).Etag
+	known := peerKnown.Latest(g.set.opts.Tag, g.set.opts.DB.ID()).Etag
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if received <= max(g.opened, g.sent[peer.Replica]) && known <= last {
+	if received <= max(g.etagAtOpen, g.sent[peer.Replica]) && known <= last {
 		g.confirmed[peer.Replica] = !response.Busy
 		return from, nil
 	}
@@ -202,33 +202,33 @@ func (g *epochGuard) verify(peer Member, response *openResponse, theirs changeve
 	if known > last {
 		received = max(received, known)
 	}
-	g.planForkLocked(peer, received, theirs)
-	return bundle.Position{Own: min(from.Own, g.opened), Relayed: min(from.Relayed, g.opened)}, nil
+	g.planForkLocked(peer, received, peerKnown)
+	return bundle.Position{Own: min(from.Own, g.etagAtOpen), Relayed: min(from.Relayed, g.etagAtOpen)}, nil
 }
 
 // verifySource checks how far a peer that is about to send has received this replica's writes.
 func (g *epochGuard) verifySource(tag string, received int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.decided && received > g.opened {
+	if !g.decided && received > g.etagAtOpen {
 		g.recordLostLocked(tag, received)
 	}
 }
 
 func (g *epochGuard) recordLostLocked(tag string, etag int64) {
-	if g.lost == 0 {
-		g.set.o.Logger.Warn("the replica's files are older than what it has sent to another node: fetching the missing writes",
-			"db", g.set.o.DB.Name(), "node", tag, "last_etag", g.opened, "sent_etag", etag)
+	if g.lostEtag == 0 {
+		g.set.opts.Logger.Warn("the replica's files are older than what it has sent to another node: fetching the missing writes",
+			"db", g.set.opts.DB.Name(), "node", tag, "last_etag", g.etagAtOpen, "sent_etag", etag)
 	}
-	g.lost = max(g.lost, etag)
+	g.lostEtag = max(g.lostEtag, etag)
 }
 
 // recordAttempt records that an attempt to connect to a peer has ended.
 func (g *epochGuard) recordAttempt(replica string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.tried[replica] {
-		g.tried[replica] = true
+	if !g.attempted[replica] {
+		g.attempted[replica] = true
 		close(g.changed)
 		g.changed = make(chan struct{})
 	}
@@ -239,10 +239,10 @@ func (g *epochGuard) recordAttempt(replica string) {
 func (g *epochGuard) awaitHandshakes(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeWaitMax)
 	defer cancel()
-	peers := g.set.replicas()[1:]
+	peers := g.set.replicaIDs()[1:]
 	for ctx.Err() == nil {
 		g.mu.Lock()
-		done := g.decided || g.isNew || containsAll(g.tried, peers)
+		done := g.decided || g.isNew || containsAll(g.attempted, peers)
 		changed := g.changed
 		g.mu.Unlock()
 		if done {

@@ -9,15 +9,15 @@ const (
 	BatchKind  = batchKind
 	AckKind    = ackKind
 	ChunkKind  = chunkKind
-	EndKind    = endKind
-	GoneKind   = goneKind
+	EndKind    = contentEndKind
+	GoneKind   = contentMissingKind
 )
 
 // Ack is the acknowledgement that the receiving side of external replication sends.
 type Ack = externalAck
 
 // EncodeBatch encodes items as a batch message.
-func BatchOf(items ...bundle.Item) []byte {
+func EncodeBatch(items ...bundle.Item) []byte {
 	b := batch{batchHeader: batchHeader{To: bundle.Position{Own: 1}, Items: len(items)}}
 	for i := range items {
 		b.items = bundle.AppendItem(b.items, &items[i])

@@ -85,18 +85,18 @@ type Volume struct {
 // replicas.
 func (s *Set) SetLinks(links []Link) {
 	if len(links) > 0 {
-		s.o.DB.Store().SetExternal(true)
+		s.opts.DB.Store().SetExternal(true)
 	}
-	o := &s.external
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	named := make(map[string]Link, len(links))
+	state := &s.external
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	byName := make(map[string]Link, len(links))
 	for _, l := range links {
-		named[l.Name] = l
+		byName[l.Name] = l
 	}
-	if o.links == nil || !maps.Equal(o.links, named) {
-		o.links = named
-		o.wakeTrackerLocked()
+	if state.links == nil || !maps.Equal(state.links, byName) {
+		state.links = byName
+		state.wakeTrackerLocked()
 	}
 }
 
@@ -105,26 +105,26 @@ func (s *Set) SetLinks(links []Link) {
 // always has one entry.
 func (s *Set) Peers(link string) (list []PeerStatus) {
 	_ = s.Measure() // if the database is closing, the previous samples are used
-	o, own := &s.external, s.o.DB.ID()
+	state, localID := &s.external, s.opts.DB.ID()
 	var destinations []int // indexes in list of the peers that receive changes
-	o.mu.Lock()
-	l := o.links[link]
-	for i, p := range o.peersOfLocked(link) {
+	state.mu.Lock()
+	l := state.links[link]
+	for i, p := range state.linkPeersLocked(link) {
 		list = append(list, PeerStatus{
 			Peer: p.Peer, Address: p.address, Database: p.Database, DatabaseID: p.DatabaseID, Node: p.node,
 			Connected: p.sessions > 0, Since: p.since, Sends: p.sends, Receives: p.receives, Err: p.err, Sent: p.sent,
 			Received: p.received, LastReceived: p.lastReceived,
-			LastAcknowledged: p.Acknowledged, Acknowledged: max(p.stored, p.position(own)), Overdue: p.isOverdue,
+			LastAcknowledged: p.Acknowledged, Acknowledged: max(p.stored, p.position(localID)), Overdue: p.isOverdue,
 			MissedDeletes: p.MissedDeletes,
 		})
 		if !p.isOverdue {
-			list[i].HeldTombstones = p.held
+			list[i].HeldTombstones = p.heldTombstones
 		}
 		if len(p.Streams) > 0 && l.Sends {
 			destinations = append(destinations, i)
 		}
 	}
-	o.mu.Unlock()
+	state.mu.Unlock()
 	if len(list) == 0 && l.Sends && !l.IsHub {
 		list, destinations = []PeerStatus{s.neverConnectedStatus()}, []int{0}
 	}
@@ -132,7 +132,7 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 	defer s.mu.Unlock()
 	for _, i := range destinations {
 		if len(s.backlog.samples) > 0 {
-			list[i].Behind = s.lagLocked(list[i].Acknowledged)
+			list[i].Behind = s.lagAfterLocked(list[i].Acknowledged)
 		}
 	}
 	return list
@@ -140,11 +140,11 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 
 // neverConnectedStatus returns the status of a destination that has never been reached.
 func (s *Set) neverConnectedStatus() (status PeerStatus) {
-	_ = s.o.DB.View(func(tx *storage.ReadTx) (err error) { // fails only if the database is closing
-		status.HeldTombstones, err = s.o.DB.Store().CountDeletionMarkers(tx, 0)
+	_ = s.opts.DB.View(func(tx *storage.ReadTx) (err error) { // fails only if the database is closing
+		status.HeldTombstones, err = s.opts.DB.Store().CountDeletionMarkers(tx, 0)
 		return err
 	})
-	if status.HeldTombstones > s.o.HeldTombstonesMax {
+	if status.HeldTombstones > s.opts.HeldTombstonesMax {
 		status.HeldTombstones, status.Overdue = 0, true
 	}
 	return status

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-func parsed(t *testing.T, text string) jsondoc.Doc {
+func mustParse(t *testing.T, text string) jsondoc.Doc {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	must(t, err)
@@ -18,28 +18,28 @@ func parsed(t *testing.T, text string) jsondoc.Doc {
 }
 
 // applyClusterTx applies a cluster-wide transaction with the given Raft index on one replica.
-func (g *group) applyClusterTx(number int, index int64, writes ...database.ClusterTxWrite) {
+func (g *group) applyClusterTx(replicaIndex int, index int64, writes ...database.ClusterTxWrite) {
 	g.t.Helper()
-	g.replicas[number].do(g.t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: writes})
+	g.replicas[replicaIndex].do(g.t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: writes})
 }
 
 // A partitioned node receives a later version of a document from outside the group, before it
 // applies the cluster-wide transaction that wrote the earlier version.
 func TestExchange_LateClusterTxDoesNotOverwriteSuccessor(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(2), w.add(1)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(2), env.addGroup(1)
 		x.network.Cut("B")
-		write := database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{"n":1}`)}
+		write := database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{"n":1}`)}
 		x.applyClusterTx(0, 7, write)
-		w.replicate(x, y).connect(0, 0)
+		env.addReplication(x, y).connect(0, 0)
 		settle()
 		y.replicas[0].put(t, "docs/1", `{"n":2}`)
-		w.replicate(y, x).connect(0, 1)
+		env.addReplication(y, x).connect(0, 1)
 		settle()
 		x.applyClusterTx(1, 7, write)
 		x.network.Heal("B")
 		settle()
-		if lines := w.wantSame("", true, x, y); !strings.Contains(lines[0], `"n":2`) {
+		if lines := env.wantSame("", true, x, y); !strings.Contains(lines[0], `"n":2`) {
 			t.Errorf("content = %s, want the later version with n = 2", lines)
 		}
 	})

@@ -30,7 +30,7 @@ func (e *exporter) run(ctx context.Context) error {
 	if err := e.start(); err != nil {
 		return err
 	}
-	defer e.updatePeer(func(p *peer) { p.checkpoints = e.reader.ahead })
+	defer e.updatePeer(func(p *peer) { p.checkpoints = e.reader.pendingCheckpoints })
 	for {
 		pause, err := e.step(ctx)
 		if err != nil {
@@ -45,9 +45,9 @@ func (e *exporter) run(ctx context.Context) error {
 // start determines where to resume: at the group's saved position for the destination, or at the
 // position that the remote replica reports, if that is further.
 func (e *exporter) start() error {
-	db := e.set.o.DB
-	at, earlier := e.set.external.resume(e.peer, e.out.Paths)
-	last, err := lastEtagOf(db)
+	db := e.set.opts.DB
+	at, earlierRanges := e.set.external.resume(e.peer, e.outFlow.Paths)
+	last, err := readLastEtag(db)
 	if err != nil {
 		return err
 	}
@@ -59,15 +59,15 @@ func (e *exporter) start() error {
 		at, e.sentUpTo = e.lastAck.Stored, e.lastAck.Stored
 	}
 	e.reader = externalReader{
-		set: e.set, flow: *e.out, delay: e.o.Delay, earlier: earlier, at: min(at, last), from: digest(db.GroupID()),
-		to:           digest(e.theirs.GroupID),
-		sendsOrigins: e.theirs.Origins, hasLostWrite: e.lostWrites(),
+		set: e.set, flow: *e.outFlow, delay: e.session.Delay, earlierRanges: earlierRanges, at: min(at, last), senderID: digest(db.GroupID()),
+		receiverID:   digest(e.remoteHello.GroupID),
+		sendsOrigins: e.remoteHello.Origins, hasLostWrite: e.lostWritePredicate(),
 	}
 	// the receiver may already have much of the backlog, from another sender or a backup
 	if !e.lastAck.IsEmpty && last-at > offerMax {
 		e.reader.offersUpTo = last
 	}
-	e.updatePeer(func(p *peer) { e.reader.ahead, p.checkpoints = p.checkpoints, nil })
+	e.updatePeer(func(p *peer) { e.reader.pendingCheckpoints, p.checkpoints = p.checkpoints, nil })
 	return e.beginResend(last)
 }
 
@@ -111,24 +111,24 @@ func (e *exporter) recordProgress() {
 // that long for an acknowledgement or a write.
 func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 	if pause > 0 {
-		waiting, cancel := context.WithTimeout(ctx, pause)
-		ended := make(chan struct{})
+		waitCtx, cancel := context.WithTimeout(ctx, pause)
+		waitDone := make(chan struct{})
 		go func() {
-			defer close(ended)
+			defer close(waitDone)
 			if e.reader.isAtEnd {
-				_, _ = e.set.o.DB.Await(waiting, e.reader.at) // a timeout or an error also ends the wait
+				_, _ = e.set.opts.DB.Await(waitCtx, e.reader.at) // a timeout or an error also ends the wait
 			} else {
-				<-waiting.Done()
+				<-waitCtx.Done()
 			}
 		}()
 		var a externalAck
 		var ok bool
 		select {
 		case a, ok = <-e.acks:
-		case <-ended:
+		case <-waitDone:
 		}
 		cancel()
-		if <-ended; ok {
+		if <-waitDone; ok {
 			if err := e.handleAck(a); err != nil {
 				return err
 			}
@@ -145,7 +145,7 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 // handleAck records an acknowledgement, and sends the contents that it requests.
 func (e *exporter) handleAck(a externalAck) error {
 	if a.Answered < e.lastAck.Answered || a.Answered > e.requests {
-		return refused("an answer is about no batch that was sent")
+		return refusedf("an answer is about no batch that was sent")
 	}
 	if a.Answered > e.lastAck.Answered {
 		e.set.external.recordAck(e.peer)
@@ -159,7 +159,7 @@ func (e *exporter) handleAck(a externalAck) error {
 	for _, name := range a.Wants {
 		h, ok := blob.ParseHash(name)
 		if !ok || len(e.allowedContents) == 0 || !e.allowedContents[0][h] {
-			return refused("a content was asked for that belongs to no document that was sent")
+			return refusedf("a content was asked for that belongs to no document that was sent")
 		}
 		if err := e.sendContent(h); err != nil {
 			return err
@@ -169,9 +169,9 @@ func (e *exporter) handleAck(a externalAck) error {
 }
 
 func (e *exporter) sendContent(h blob.Hash) error {
-	content, err := e.set.o.DB.OpenContent(h)
-	if _, gone := errors.AsType[*blob.MissingError](err); gone {
-		return e.conn.Send(goneKind, nil)
+	content, err := e.set.opts.DB.OpenContent(h)
+	if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {
+		return e.conn.Send(contentMissingKind, nil)
 	}
 	if err != nil {
 		return err
@@ -184,12 +184,12 @@ func (e *exporter) sendContent(h blob.Hash) error {
 // sendOffer asks which of the next documents the receiver already has, so that they need not be
 // read or sent.
 func (e *exporter) sendOffer(ctx context.Context) error {
-	o, etags, err := e.reader.nextOffer()
+	nextOffer, etags, err := e.reader.nextOffer()
 	if err != nil || len(etags) == 0 {
 		return err
 	}
 	e.requests, e.allowedContents, e.lastAck.Has = e.requests+1, append(e.allowedContents, nil), nil
-	if err := e.sendJSON(offerKind, o); err != nil {
+	if err := e.sendJSON(offerKind, nextOffer); err != nil {
 		return err
 	}
 	for e.lastAck.Answered < e.requests {
@@ -203,7 +203,7 @@ func (e *exporter) sendOffer(ctx context.Context) error {
 		}
 	}
 	if len(e.lastAck.Has) != len(etags) {
-		return refused("an answer is about other documents")
+		return refusedf("an answer is about other documents")
 	}
 	for i, has := range e.lastAck.Has {
 		if has != 0 {

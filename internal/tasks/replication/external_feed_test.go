@@ -14,18 +14,18 @@ import (
 // A subscription or ETL task at the destination moves between replicas. It receives each external
 // change once, including old versions that arrive after the paths are widened.
 func TestExchange_FeedsTasksOfTheDestination(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, hub, sink := w.t, w.add(1), w.add(2)
+	withEnv(t, func(env *testEnv) {
+		t, hub, sink := env.t, env.addGroup(1), env.addGroup(2)
 		position := ""
-		deliver := func(owner int, want ...string) {
+		wantDelivered := func(owner int, want ...string) {
 			t.Helper()
-			c := sink.replicas[owner]
-			cursor, err := feed.Open(c.db, feed.Source{}, position, c.set)
+			replica := sink.replicas[owner]
+			cursor, err := feed.Open(replica.db, feed.Source{}, position, replica.set)
 			must(t, err)
 			defer cursor.Close()
 			var got []string
 			var etags []int64
-			must(t, c.db.View(func(tx *storage.ReadTx) error {
+			must(t, replica.db.View(func(tx *storage.ReadTx) error {
 				for row, err := range cursor.Read(tx) {
 					if err != nil {
 						return err
@@ -37,12 +37,12 @@ func TestExchange_FeedsTasksOfTheDestination(t *testing.T) {
 			cursor.Done(etags...)
 			position, err = cursor.Position()
 			if must(t, err); !slices.Equal(got, want) {
-				t.Errorf("node %s has delivered %q, want %q", c.tag, got, want)
+				t.Errorf("node %s has delivered %q, want %q", replica.tag, got, want)
 			}
-			d, _ := c.document(t, "docs/199")
-			done, _ := changevector.Parse(feed.ChangeVector(position))
-			if v, _ := changevector.Parse(d.ChangeVector); !docstore.Contains(done, v) {
-				t.Errorf("the change vector of the position is %s, want it to contain %s", done, v)
+			doc, _ := replica.document(t, "docs/199")
+			positionVector, _ := changevector.Parse(feed.ChangeVector(position))
+			if v, _ := changevector.Parse(doc.ChangeVector); !docstore.Contains(positionVector, v) {
+				t.Errorf("the change vector of the position is %s, want it to contain %s", positionVector, v)
 			}
 		}
 		hub.replicas[0].put(t, "old/1", `{}`)
@@ -51,14 +51,14 @@ func TestExchange_FeedsTasksOfTheDestination(t *testing.T) {
 			docs = append(docs, fmt.Sprint("docs/", i))
 		}
 		hub.replicas[0].putBatch(t, "docs", len(docs), 1)
-		l := w.sink(sink, hub, "docs/*").connect(0, 0)
+		task := env.addSink(sink, hub, "docs/*").connect(0, 0)
 		settle()
-		deliver(1, docs...)
-		deliver(0)
-		l.serverSession.Send = flow(t)
-		l.connect(1, 0)
+		wantDelivered(1, docs...)
+		wantDelivered(0)
+		task.serverSession.Send = newFlow(t)
+		task.connect(1, 0)
 		settle()
-		deliver(0, "old/1")
-		deliver(1)
+		wantDelivered(0, "old/1")
+		wantDelivered(1)
 	})
 }

@@ -31,16 +31,16 @@ type mockPeer struct {
 const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Replica":"r","Send":{"Paths":["*"]},"Receive":{"Paths":["*"]}}`
 
 // mockVector is the change vector of a write by the mockPeer.
-var mockWrite = "FRGN:1-" + replicaID(77)
+var mockVector = "FRGN:1-" + replicaID(77)
 
 // dialMockPeer connects a mockPeer to the first replica of a group, and exchanges the hello
 // messages.
-func dial(t *testing.T, g *group, session replication.Session) *mockPeer {
+func dialMockPeer(t *testing.T, g *group, session replication.Session) *mockPeer {
 	t.Helper()
-	a, b := net.Pipe()
+	clientEnd, serverEnd := net.Pipe()
 	set := g.replicas[0].set
-	go func() { _ = set.Exchange(t.Context(), b, session) }() // the mockPeer receives the error as a refusal
-	m := &mockPeer{t: t, conn: transport.Wrap(a, time.Minute)}
+	go func() { _ = set.Exchange(t.Context(), serverEnd, session) }() // the mockPeer receives the error as a refusal
+	m := &mockPeer{t: t, conn: transport.Wrap(clientEnd, time.Minute)}
 	t.Cleanup(func() { _ = m.conn.Close() })
 	must(t, m.conn.Send(replication.HelloKind, []byte(mockHello)))
 	_, _, err := m.conn.Receive()
@@ -51,7 +51,7 @@ func dial(t *testing.T, g *group, session replication.Session) *mockPeer {
 // send sends a batch, and waits until it is stored or refused.
 func (m *mockPeer) send(items ...bundle.Item) error {
 	m.batches++
-	return m.roundTrip(replication.BatchKind, replication.BatchOf(items...))
+	return m.roundTrip(replication.BatchKind, replication.EncodeBatch(items...))
 }
 
 // roundTrip sends a message, and waits for a refusal or for the acknowledgement of the last batch.
@@ -60,27 +60,27 @@ func (m *mockPeer) roundTrip(kind byte, body []byte) error {
 	go func() { _ = m.conn.Send(kind, body) }() // a pipe is unbuffered, and the other side may be sending too
 	for {
 		kind, body, err := m.conn.Receive()
-		var a replication.Ack
+		var ack replication.Ack
 		switch {
 		case err != nil:
 			return err
 		case kind == replication.RefuseKind:
 			_ = m.conn.Close()
 			return &replication.RefusedError{Reason: string(body)}
-		case kind != replication.AckKind || json.Unmarshal(body, &a) != nil:
-		case m.batches > 0 && a.Answered == m.batches:
+		case kind != replication.AckKind || json.Unmarshal(body, &ack) != nil:
+		case m.batches > 0 && ack.Answered == m.batches:
 			return nil
 		}
-		for range a.Wants {
+		for range ack.Wants {
 			must(m.t, m.conn.Send(replication.GoneKind, nil))
 		}
 	}
 }
 
 // newDocumentItem returns a document item, or a tombstone if text is empty.
-func document(t testing.TB, id, vector, text string) bundle.Item {
+func newDocumentItem(t testing.TB, id, vector, text string) bundle.Item {
 	t.Helper()
-	item := bundle.Item{Kind: bundle.Tombstones, ID: id, ChangeVector: vector, Ticks: docrow.TicksOf(time.Now()), Collection: "Docs"}
+	item := bundle.Item{Kind: bundle.Tombstones, ID: id, ChangeVector: vector, Ticks: docrow.TimeToTicks(time.Now()), Collection: "Docs"}
 	if text != "" {
 		var err error
 		if item.Data, err = jsondoc.Parse([]byte(text)); err != nil {
@@ -99,7 +99,7 @@ func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 			if err != nil {
 				return err
 			}
-			item, ok, err := db.Store().ExternalItemOf(tx, c, replicaID(78), replicaID(79))
+			item, ok, err := db.Store().MakeExternalItem(tx, c, replicaID(78), replicaID(79))
 			if err != nil {
 				return err
 			}
@@ -115,59 +115,59 @@ func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 }
 
 func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, hub, other := w.t, w.add(2), w.add(1)
+	withEnv(t, func(env *testEnv) {
+		t, hub, other := env.t, env.addGroup(2), env.addGroup(1)
 		hub.replicas[0].putWithExtensions(t, "secret/1")
 		other.replicas[0].putWithExtensions(t, "secret/2")
 		settle()
-		session := replication.Session{Link: "hub", Send: flow(t, "mine/*"), Receive: flow(t, "mine/*")}
+		session := replication.Session{Link: "hub", Send: newFlow(t, "mine/*"), Receive: newFlow(t, "mine/*")}
 		before := hub.replicas[0].dump(t)
-		var many changevector.Vector
+		var oversizedVector changevector.Vector
 		for i := range 60 {
-			many = many.With(changevector.ForeignTag, 1, replicaID(5000+i))
+			oversizedVector = oversizedVector.With(changevector.ForeignTag, 1, replicaID(5000+i))
 		}
-		late := document(t, "mine/1", mockWrite, `{}`)
-		late.Ticks = 1 << 62
-		for _, c := range []struct {
+		farFuture := newDocumentItem(t, "mine/1", mockVector, `{}`)
+		farFuture.Ticks = 1 << 62
+		for _, tt := range []struct {
 			want string
 			item bundle.Item
 		}{
-			{"outside the allowed paths", document(t, "secret/1", mockWrite, "")},
-			{"no change vector that may come", document(t, "mine/1", "A:999-"+replicaID(77), `{}`)},
-			{"no change vector that may come", document(t, "mine/1", mockWrite+", RCVD:999-"+replicaID(hub.base), `{}`)},
-			{"no database reaches", document(t, "mine/1", fmt.Sprintf("FRGN:%d-%s", int64(1)<<62, replicaID(77)), `{}`)},
-			{"too many replicas", document(t, "mine/1", many.String(), `{}`)},
-			{"out of range", late},
-			{"does not leave a cluster", bundle.Item{Kind: bundle.Receipts, ID: "mine/1", ChangeVector: mockWrite}},
+			{"outside the allowed paths", newDocumentItem(t, "secret/1", mockVector, "")},
+			{"no change vector that may come", newDocumentItem(t, "mine/1", "A:999-"+replicaID(77), `{}`)},
+			{"no change vector that may come", newDocumentItem(t, "mine/1", mockVector+", RCVD:999-"+replicaID(hub.idBase), `{}`)},
+			{"no database reaches", newDocumentItem(t, "mine/1", fmt.Sprintf("FRGN:%d-%s", int64(1)<<62, replicaID(77)), `{}`)},
+			{"too many replicas", newDocumentItem(t, "mine/1", oversizedVector.String(), `{}`)},
+			{"out of range", farFuture},
+			{"does not leave a cluster", bundle.Item{Kind: bundle.Receipts, ID: "mine/1", ChangeVector: mockVector}},
 		} {
-			wantRefusal(t, dial(t, hub, session).send(document(t, "mine/0", mockWrite, `{}`), c.item), c.want)
+			wantRefusal(t, dialMockPeer(t, hub, session).send(newDocumentItem(t, "mine/0", mockVector, `{}`), tt.item), tt.want)
 		}
 		for _, item := range externalItems(t, other.replicas[0].db) {
 			if item.Kind != bundle.Documents {
 				item.ID = "" // the row itself names its document
 			}
-			wantRefusal(t, dial(t, hub, session).send(item), "outside the allowed paths")
+			wantRefusal(t, dialMockPeer(t, hub, session).send(item), "outside the allowed paths")
 		}
 		if after := hub.replicas[0].dump(t); after != before {
 			t.Errorf("refused batches changed the content of the hub:\n%s", after)
 		}
 
-		secret := externalItems(t, hub.replicas[0].db)
+		hubItems := externalItems(t, hub.replicas[0].db)
 		var attached []bundle.Attachment
-		for _, item := range secret {
+		for _, item := range hubItems {
 			attached = append(attached, item.Attachments...)
 		}
 		request, err := json.Marshal(replication.Ack{Wants: []string{attached[0].Hash.String()}})
 		must(t, err)
-		m := dial(t, hub, session)
+		m := dialMockPeer(t, hub, session)
 		must(t, m.conn.Send(replication.AckKind, []byte(`{}`)))
 		wantRefusal(t, m.roundTrip(replication.AckKind, request), "belongs to no document that was sent")
 
-		claim := document(t, "mine/1", "FRGN:4000000000-"+replicaID(77), `{}`)
-		claim.Attachments = attached[:1]
-		must(t, dial(t, hub, session).send(claim, document(t, "mine/2", mockWrite, `{"@metadata":{"@collection":"@failed-deliveries"}}`)))
+		stolenAttachment := newDocumentItem(t, "mine/1", "FRGN:4000000000-"+replicaID(77), `{}`)
+		stolenAttachment.Attachments = attached[:1]
+		must(t, dialMockPeer(t, hub, session).send(stolenAttachment, newDocumentItem(t, "mine/2", mockVector, `{"@metadata":{"@collection":"@failed-deliveries"}}`)))
 		if d, _ := hub.replicas[0].document(t, "mine/1"); d.ID == "" || d.Extensions.Attachments != nil || d.Etag > 100 ||
-			hub.replicas[0].count(t, "mine") != 1 {
+			hub.replicas[0].countByPrefix(t, "mine") != 1 {
 			t.Errorf("mine/1 on the hub = %+v, want it to be the only document under mine/, with no attachments and an etag of at most 100", d)
 		}
 	})
@@ -176,28 +176,28 @@ func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 // If forged writes of the hub were stored, other sinks would treat the hub's real writes as
 // outdated.
 func TestExchange_IgnoresForgedWrites(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, hub, sink := w.t, w.add(2), w.add(1)
-		l := w.sink(sink, hub, "docs/*").connect(0, 0)
-		for i, c := range hub.replicas {
+	withEnv(t, func(env *testEnv) {
+		t, hub, sink := env.t, env.addGroup(2), env.addGroup(1)
+		task := env.addSink(sink, hub, "docs/*").connect(0, 0)
+		for i, replica := range hub.replicas {
 			id := fmt.Sprint("docs/", i)
-			must(t, dial(t, hub, l.serverSession).send(document(t, id, mockWrite+", FRGN:999-"+c.db.ID(), `{"n":1}`)))
+			must(t, dialMockPeer(t, hub, task.serverSession).send(newDocumentItem(t, id, mockVector+", FRGN:999-"+replica.db.ID(), `{"n":1}`)))
 			settle()
-			c.put(t, id, `{"n":2}`)
-			c.do(t, increment(id))
+			replica.put(t, id, `{"n":2}`)
+			replica.do(t, increment(id))
 		}
 		settle()
-		w.wantSame("", true, hub, sink)
+		env.wantSame("", true, hub, sink)
 
 		// advance the sink's etags beyond those of the twin group below, which has the same replica
 		// ID
 		for range 50 {
 			sink.replicas[0].do(t, increment("docs/0"))
 		}
-		twin := w.add(2, func(g *group) { g.base = sink.base })
+		twin := env.addGroup(2, func(g *group) { g.idBase = sink.idBase })
 		for _, item := range externalItems(t, sink.replicas[0].db) {
 			if item.Kind == bundle.Counters {
-				must(t, dial(t, twin, l.serverSession).send(item))
+				must(t, dialMockPeer(t, twin, task.serverSession).send(item))
 			}
 		}
 		twin.replicas[0].put(t, "docs/0", `{}`)
@@ -207,7 +207,7 @@ func TestExchange_IgnoresForgedWrites(t *testing.T) {
 	})
 }
 
-func TestExchange_NeedsACommonVersion(t *testing.T) {
+func TestExchange_RequiresCommonProtocolVersion(t *testing.T) {
 	wantRefusal(t, replication.Negotiate([]byte(strings.Replace(mockHello, `"Oldest":1,"Newest":1`, `"Oldest":2,"Newest":3`, 1))), "update the older cluster")
 	must(t, replication.Negotiate([]byte(strings.Replace(mockHello, `"Newest":1`, `"Newest":3,"More":true`, 1))))
 }
@@ -232,22 +232,22 @@ func FuzzForeignBatch(f *testing.F) {
 	source.MustDo(&database.Delete{ID: "docs/2"})
 	kinds := map[bundle.Kind]bool{}
 	for _, item := range externalItems(f, source.DB) {
-		if item.ChangeVector = mockWrite; !kinds[item.Kind] {
+		if item.ChangeVector = mockVector; !kinds[item.Kind] {
 			// seed the fields separately, because the fuzzer cannot guess a row's checksum
 			if r, _, err := row.Decode(item.Row); err == nil {
-				f.Add(replication.BatchOf(item), false, r.Field(0), r.Field(1), r.Field(3), r.Field(4))
+				f.Add(replication.EncodeBatch(item), false, r.Field(0), r.Field(1), r.Field(3), r.Field(4))
 			}
-			f.Add(replication.BatchOf(item), true, []byte{}, []byte{}, []byte{}, []byte{})
+			f.Add(replication.EncodeBatch(item), true, []byte{}, []byte{}, []byte{}, []byte{})
 		}
 		kinds[item.Kind] = true
 	}
 	source.MustClose()
-	f.Fuzz(func(t *testing.T, body []byte, keepsDeleted bool, place, key, from, data []byte) {
-		_, list, err := replication.DecodeExternalBatch(body, &replication.Flow{PreventDeletions: keepsDeleted})
-		if len(list) == 1 && len(place) > 0 {
-			if r, _, notPart := row.Decode(list[0].Row); notPart == nil && r.Fields() == 5 {
-				list[0].Row = row.Append(nil, r.Kind(), place, key, r.Field(2), from, data)
-				_, list, err = replication.DecodeExternalBatch(replication.BatchOf(list[0].Item), &replication.Flow{PreventDeletions: keepsDeleted})
+	f.Fuzz(func(t *testing.T, body []byte, preventDeletions bool, place, key, from, data []byte) {
+		_, items, err := replication.DecodeExternalBatch(body, &replication.Flow{PreventDeletions: preventDeletions})
+		if len(items) == 1 && len(place) > 0 {
+			if r, _, decodeErr := row.Decode(items[0].Row); decodeErr == nil && r.Fields() == 5 {
+				items[0].Row = row.Append(nil, r.Kind(), place, key, r.Field(2), from, data)
+				_, items, err = replication.DecodeExternalBatch(replication.EncodeBatch(items[0].Item), &replication.Flow{PreventDeletions: preventDeletions})
 			}
 		}
 		if err != nil {
@@ -257,7 +257,7 @@ func FuzzForeignBatch(f *testing.F) {
 		defer db.MustClose()
 		db.MustPut("docs/1", `{"@metadata":{"@collection":"Docs"}}`)
 		// the batch may be rejected
-		_ = db.Do(t.Context(), &database.ReplicationBatch{Source: "mock", To: bundle.Position{Own: 1}, External: &bundle.ExternalBatch{Items: list}})
+		_ = db.Do(t.Context(), &database.ReplicationBatch{Source: "mock", To: bundle.Position{Own: 1}, External: &bundle.ExternalBatch{Items: items}})
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			for err := range db.Store().Check(tx) {
 				return err

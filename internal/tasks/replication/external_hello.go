@@ -41,15 +41,15 @@ type wireFlow struct {
 	PreventDeletions bool `json:",omitempty"`
 }
 
-func wireFlowOf(f *Flow) *wireFlow {
+func toWireFlow(f *Flow) *wireFlow {
 	if f == nil {
 		return nil
 	}
 	return &wireFlow{Paths: f.Paths.List(), PreventDeletions: f.PreventDeletions}
 }
 
-func (s *Set) helloOf(o *Session) (hello, error) {
-	db := s.o.DB
+func (s *Set) newHello(session *Session) (hello, error) {
+	db := s.opts.DB
 	writer := s.epochs.writerID()
 	var mark string
 	err := db.View(func(tx *storage.ReadTx) (err error) {
@@ -58,59 +58,59 @@ func (s *Set) helloOf(o *Session) (hello, error) {
 	})
 	return hello{
 		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(),
-		Tag: s.o.Tag, Link: o.Link,
-		Send: wireFlowOf(o.Send), Receive: wireFlowOf(o.Receive), Mark: &mark, Writer: writer, Origins: true,
+		Tag: s.opts.Tag, Link: session.Link,
+		Send: toWireFlow(session.Send), Receive: toWireFlow(session.Receive), Mark: &mark, Writer: writer, Origins: true,
 	}, err
 }
 
 // agreement is the result of the handshake.
 type agreement struct {
-	theirs  hello
-	out, in *Flow // nil if nothing flows in that direction
+	remoteHello     hello
+	outFlow, inFlow *Flow // nil if nothing flows in that direction
 }
 
 // negotiate parses and checks the other side's hello. Any error is a *RefusedError.
-func negotiate(local *hello, o *Session, text []byte) (t agreement, err error) {
-	h := &t.theirs
-	if json.Unmarshal(text, h) != nil {
-		return t, refused("the other side does not speak Rookery's replication protocol")
+func negotiate(local *hello, session *Session, text []byte) (agreed agreement, err error) {
+	remote := &agreed.remoteHello
+	if json.Unmarshal(text, remote) != nil {
+		return agreed, refusedf("the other side does not speak Rookery's replication protocol")
 	}
-	if h.Newest < protocolOldest || h.Oldest > protocolNewest {
-		return t, refused("one side speaks versions %d to %d of the replication protocol, the other %d to %d: update the older cluster",
-			protocolOldest, protocolNewest, h.Oldest, h.Newest)
+	if remote.Newest < protocolOldest || remote.Oldest > protocolNewest {
+		return agreed, refusedf("one side speaks versions %d to %d of the replication protocol, the other %d to %d: update the older cluster",
+			protocolOldest, protocolNewest, remote.Oldest, remote.Newest)
 	}
-	for _, name := range [...]string{h.Database, h.GroupID, h.Replica, h.Tag, h.Link} {
-		if len(name) > nameBytesMax || name != sanitize(name) || h.GroupID == "" || h.Replica == "" {
-			return t, refused("the other side does not say who it is")
+	for _, name := range [...]string{remote.Database, remote.GroupID, remote.Replica, remote.Tag, remote.Link} {
+		if len(name) > nameBytesMax || name != sanitize(name) || remote.GroupID == "" || remote.Replica == "" {
+			return agreed, refusedf("the other side does not say who it is")
 		}
 	}
-	if h.GroupID == local.GroupID || h.Replica == local.Replica {
-		return t, refused("both sides are the same database, or one runs on a copy of the other's files: name another database, or restore a backup instead of copying files")
+	if remote.GroupID == local.GroupID || remote.Replica == local.Replica {
+		return agreed, refusedf("both sides are the same database, or one runs on a copy of the other's files: name another database, or restore a backup instead of copying files")
 	}
-	if t.out, err = intersectFlows(o.Send, h.Receive); err != nil {
-		return t, err
+	if agreed.outFlow, err = intersectFlows(session.Send, remote.Receive); err != nil {
+		return agreed, err
 	}
-	if t.in, err = intersectFlows(o.Receive, h.Send); err != nil {
-		return t, err
+	if agreed.inFlow, err = intersectFlows(session.Receive, remote.Send); err != nil {
+		return agreed, err
 	}
-	if t.out != nil {
-		t.out.PreventDeletions = h.Receive.PreventDeletions
-	} else if t.in == nil {
-		return t, refused("the two sides allow no common direction: check the modes of both tasks")
+	if agreed.outFlow != nil {
+		agreed.outFlow.PreventDeletions = remote.Receive.PreventDeletions
+	} else if agreed.inFlow == nil {
+		return agreed, refusedf("the two sides allow no common direction: check the modes of both tasks")
 	}
-	return t, nil
+	return agreed, nil
 }
 
-func intersectFlows(local *Flow, theirs *wireFlow) (*Flow, error) {
-	if local == nil || theirs == nil {
+func intersectFlows(local *Flow, remote *wireFlow) (*Flow, error) {
+	if local == nil || remote == nil {
 		return nil, nil //nolint:nilnil // a missing flow is not an error
 	}
-	if len(theirs.Paths) > 2*PathsMax { // the list may be the intersection of two lists
-		return nil, refused("one side has more than %d paths", 2*PathsMax)
+	if len(remote.Paths) > 2*PathsMax { // the list may be the intersection of two lists
+		return nil, refusedf("one side has more than %d paths", 2*PathsMax)
 	}
-	paths, err := parsePaths(theirs.Paths)
+	paths, err := parsePaths(remote.Paths)
 	if err != nil {
-		return nil, refused("%v", err)
+		return nil, refusedf("%v", err)
 	}
 	return &Flow{Paths: local.Paths.Intersect(paths), PreventDeletions: local.PreventDeletions}, nil
 }
@@ -122,7 +122,7 @@ func digest(parts ...string) string {
 	return base64.RawStdEncoding.EncodeToString(sum[:16])[:changevector.DatabaseIDBytes]
 }
 
-func refused(format string, args ...any) error {
+func refusedf(format string, args ...any) error {
 	return &RefusedError{Reason: fmt.Sprintf(format, args...)}
 }
 

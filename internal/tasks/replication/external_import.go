@@ -31,7 +31,7 @@ type importer struct {
 	// isRestricted is set if this side limits the sender's paths. The sender's claims are then not
 	// trusted without proof.
 	isRestricted bool
-	proven       map[blob.Hash]bool // contents that the sender has transferred in this session
+	transferred  map[blob.Hash]bool // contents that the sender has transferred in this session
 }
 
 // pendingPosition is a stored position in the sender's feed. It becomes safe once another replica
@@ -39,48 +39,48 @@ type importer struct {
 type pendingPosition struct{ stored, localEtag int64 }
 
 func newImporter(x *exchange) *importer {
-	names := append([]string{x.set.o.DB.GroupID(), x.peer.Key, x.theirs.Replica}, x.in.Paths.List()...)
+	names := append([]string{x.set.opts.DB.GroupID(), x.peer.Key, x.remoteHello.Replica}, x.inFlow.Paths.List()...)
 	return &importer{
-		exchange: x, source: externalPrefix + digest(names...), proven: map[blob.Hash]bool{},
-		isRestricted: x.o.Receive.Paths.limited || x.o.Send != nil && x.o.Send.Paths.limited,
+		exchange: x, source: externalPrefix + digest(names...), transferred: map[blob.Hash]bool{},
+		isRestricted: x.session.Receive.Paths.limited || x.session.Send != nil && x.session.Send.Paths.limited,
 	}
 }
 
-func (m *importer) run(ctx context.Context) error {
-	db := m.set.o.DB
+func (im *importer) run(ctx context.Context) error {
+	db := im.set.opts.DB
 	err := db.View(func(tx *storage.ReadTx) error {
-		at, err := db.Store().PositionOf(tx, m.source)
+		at, err := db.Store().ReplicaPosition(tx, im.source)
 		if err != nil {
 			return err
 		}
 		ids, _, err := db.Store().IDs(tx, "", 1)
-		m.ack.Stored, m.ack.IsEmpty = at.Own, len(ids) == 0
+		im.ack.Stored, im.ack.IsEmpty = at.Own, len(ids) == 0
 		return err
 	})
 	for needsAck := true; err == nil; {
 		if needsAck {
-			if err := m.recordStored(); err != nil {
+			if err := im.recordStored(); err != nil {
 				return err
 			}
 		}
-		replicated, _, changed := m.set.Replicated()
-		if m.advanceSafe(replicated) || needsAck {
-			if err := m.sendJSON(ackKind, m.ack); err != nil {
+		replicated, _, changed := im.set.Replicated()
+		if im.advanceSafe(replicated) || needsAck {
+			if err := im.sendJSON(ackKind, im.ack); err != nil {
 				return err
 			}
-			m.ack.IsEmpty, m.ack.Has = false, nil
+			im.ack.IsEmpty, im.ack.Has = false, nil
 		}
-		if needsAck = false; len(m.unreplicated) == 0 {
+		if needsAck = false; len(im.unreplicated) == 0 {
 			changed = nil
 		}
 		select {
-		case next := <-m.requests:
+		case next := <-im.requests:
 			if next.kind == offerKind {
-				err = m.handleOffer(next.body, replicated)
+				err = im.handleOffer(next.body, replicated)
 			} else {
-				err = m.applyBatch(ctx, next.body)
+				err = im.applyBatch(ctx, next.body)
 			}
-			m.ack.Answered, needsAck = m.ack.Answered+1, true
+			im.ack.Answered, needsAck = im.ack.Answered+1, true
 		case <-changed:
 		case <-ctx.Done():
 			return ctx.Err()
@@ -89,14 +89,14 @@ func (m *importer) run(ctx context.Context) error {
 	return err
 }
 
-func (m *importer) recordStored() error {
-	return m.set.o.DB.View(func(tx *storage.ReadTx) error {
-		last, err := m.set.o.DB.Store().LastEtag(tx)
+func (im *importer) recordStored() error {
+	return im.set.opts.DB.View(func(tx *storage.ReadTx) error {
+		last, err := im.set.opts.DB.Store().LastEtag(tx)
 		if err != nil {
 			return err
 		}
-		m.unreplicated = append(m.unreplicated[:min(len(m.unreplicated), 1)], pendingPosition{m.ack.Stored, last})
-		m.ack.Mark, err = m.set.highWaterMark(tx)
+		im.unreplicated = append(im.unreplicated[:min(len(im.unreplicated), 1)], pendingPosition{im.ack.Stored, last})
+		im.ack.Mark, err = im.set.highWaterMark(tx)
 		return err
 	})
 }
@@ -104,87 +104,87 @@ func (m *importer) recordStored() error {
 // advanceSafe advances ack.Safe over the positions that are now replicated, and reports whether it
 // moved. Until then the sender must be able to resend the changes, because this replica may be
 // lost.
-func (m *importer) advanceSafe(replicated int64) (advanced bool) {
-	for len(m.unreplicated) > 0 && (m.unreplicated[0].localEtag <= replicated || mutation.Is(mutation.ConfirmUncopied)) {
-		m.ack.Safe, m.unreplicated, advanced = m.unreplicated[0].stored, m.unreplicated[1:], true
+func (im *importer) advanceSafe(replicated int64) (advanced bool) {
+	for len(im.unreplicated) > 0 && (im.unreplicated[0].localEtag <= replicated || mutation.Is(mutation.AckUnreplicated)) {
+		im.ack.Safe, im.unreplicated, advanced = im.unreplicated[0].stored, im.unreplicated[1:], true
 	}
 	return advanced
 }
 
 // decodeExternalBatch decodes and validates a batch from outside the group. Any error is a
 // *RefusedError.
-func decodeExternalBatch(body []byte, allowed *Flow) (h batchHeader, list []bundle.ValidatedItem, err error) {
+func decodeExternalBatch(body []byte, allowed *Flow) (h batchHeader, items []bundle.ValidatedItem, err error) {
 	if n, _ := binary.Uvarint(body); n > externalHeaderBytesMax {
-		return h, nil, refused("the header of a batch is too long")
+		return h, nil, refusedf("the header of a batch is too long")
 	}
-	h, items, err := decodeBatch(body)
+	h, decoded, err := decodeBatch(body)
 	if err != nil {
-		return h, nil, refused("%v", err)
+		return h, nil, refusedf("%v", err)
 	}
 	if h.To.Own <= 0 {
-		return h, nil, refused("a batch does not say where it ends")
+		return h, nil, refusedf("a batch does not say where it ends")
 	}
-	for i := range items {
-		a, ok, err := bundle.Validate(items[i], allowed.PreventDeletions)
+	for i := range decoded {
+		item, ok, err := bundle.Validate(decoded[i], allowed.PreventDeletions)
 		if err != nil {
-			return h, nil, refused("change of %q: %v", sanitize(a.DocumentID), err)
+			return h, nil, refusedf("change of %q: %v", sanitize(item.DocumentID), err)
 		}
-		if !allowed.Paths.Allows(a.DocumentID) {
-			return h, nil, refused("%q is outside the allowed paths", a.DocumentID)
+		if !allowed.Paths.Allows(item.DocumentID) {
+			return h, nil, refusedf("%q is outside the allowed paths", item.DocumentID)
 		}
 		if ok {
-			list = append(list, a)
+			items = append(items, item)
 		}
 	}
-	return h, list, nil
+	return h, items, nil
 }
 
 // applyBatch validates and stores a batch.
-func (m *importer) applyBatch(ctx context.Context, body []byte) error {
-	h, list, err := decodeExternalBatch(body, m.in)
+func (im *importer) applyBatch(ctx context.Context, body []byte) error {
+	h, items, err := decodeExternalBatch(body, im.inFlow)
 	if err != nil {
 		return err
 	}
-	m.noteBatchMark(h.Mark)
-	cmd := &database.ReplicationBatch{Source: m.source, To: bundle.Position{Own: h.To.Own}, External: &bundle.ExternalBatch{Items: list}}
-	cmd.External.DeliveredEtag = m.set.external.delivered(m.theirs.GroupID)
-	if m.isRestricted {
-		cmd.External.Peers = m.set.replicas()
-		for i, sender := 0, digest(m.theirs.GroupID); i < len(list); i++ {
-			list[i].DropOtherHolders(sender)
+	im.recordBatchMark(h.Mark)
+	cmd := &database.ReplicationBatch{Source: im.source, To: bundle.Position{Own: h.To.Own}, External: &bundle.ExternalBatch{Items: items}}
+	cmd.External.DeliveredEtag = im.set.external.deliveredEtag(im.remoteHello.GroupID)
+	if im.isRestricted {
+		cmd.External.Peers = im.set.replicaIDs()
+		for i, sender := 0, digest(im.remoteHello.GroupID); i < len(items); i++ {
+			items[i].DropOtherHolders(sender)
 		}
 	}
 	for {
-		err = m.store(ctx, cmd)
+		err = im.store(ctx, cmd)
 		// retry if a content was deleted here after fetch found it
-		if _, gone := errors.AsType[*blob.MissingError](err); !gone {
+		if _, isMissing := errors.AsType[*blob.MissingError](err); !isMissing {
 			break
 		}
 	}
 	if kind := fault.Of(err); kind == fault.Invalid || kind == fault.TooLarge {
-		return refused("%v", err)
+		return refusedf("%v", err)
 	}
 	if err != nil {
 		return err
 	}
-	m.ack.Stored = h.To.Own
-	m.updatePeer(func(p *peer) {
-		p.received.Rows, p.received.Bytes, p.lastReceived = p.received.Rows+int64(h.Items), p.received.Bytes+int64(len(body)), m.set.o.Now()
+	im.ack.Stored = h.To.Own
+	im.updatePeer(func(p *peer) {
+		p.received.Rows, p.received.Bytes, p.lastReceived = p.received.Rows+int64(h.Items), p.received.Bytes+int64(len(body)), im.set.opts.Now()
 	})
 	return nil
 }
 
-func (m *importer) store(ctx context.Context, cmd *database.ReplicationBatch) error {
-	uploads := m.set.o.DB.NewUploads()
+func (im *importer) store(ctx context.Context, cmd *database.ReplicationBatch) error {
+	uploads := im.set.opts.DB.NewUploads()
 	defer uploads.Close()
-	contents, err := m.fetch(ctx, uploads, cmd.External.Items)
+	contents, err := im.fetch(ctx, uploads, cmd.External.Items)
 	if err != nil {
 		return err
 	}
-	cmd.Contents = contentsIn(contents)
+	cmd.Contents = newContentLookup(contents)
 	for waited := time.Duration(0); ; waited += backoffMin {
 		cmd.External.TrimUnknown = waited >= aheadWaitMax
-		err := retryWhileDiskFull(ctx, func() error { return m.set.o.DB.Do(ctx, cmd) })
+		err := retryWhileDiskFull(ctx, func() error { return im.set.opts.DB.Do(ctx, cmd) })
 		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.External.TrimUnknown ||
 			retry.Sleep(ctx, backoffMin) != nil {
 			// An *AheadError means that the batch contains a write of another replica of this group
@@ -197,35 +197,35 @@ func (m *importer) store(ctx context.Context, cmd *database.ReplicationBatch) er
 
 // fetch requests the contents that this replica lacks. It drops attachments whose contents the
 // sender no longer has: their documents have changed since, and will be sent again.
-func (m *importer) fetch(
-	ctx context.Context, uploads *database.Uploads, list []bundle.ValidatedItem,
+func (im *importer) fetch(
+	ctx context.Context, uploads *database.Uploads, items []bundle.ValidatedItem,
 ) (map[blob.Hash]*bundle.Content, error) {
-	wanted, err := m.missingContents(list)
+	wanted, err := im.missingContents(items)
 	if err != nil {
 		return nil, err
 	}
-	contents, gone := map[blob.Hash]*bundle.Content{}, map[blob.Hash]bool{}
+	contents, isMissing := map[blob.Hash]*bundle.Content{}, map[blob.Hash]bool{}
 	for chunk := range slices.Chunk(wanted, contentRequestsMax) {
-		request := m.ack
+		request := im.ack
 		for _, a := range chunk {
 			request.Wants = append(request.Wants, a.Hash.String())
 		}
-		m.pendingContents.Add(int64(len(chunk)))
-		if err := m.sendJSON(ackKind, request); err != nil {
+		im.pendingContents.Add(int64(len(chunk)))
+		if err := im.sendJSON(ackKind, request); err != nil {
 			return nil, err
 		}
 		for _, a := range chunk {
-			c, ok, err := m.fetchOne(ctx, uploads, a)
+			c, ok, err := im.fetchOne(ctx, uploads, a)
 			if err != nil {
 				return nil, err
 			}
-			if gone[a.Hash] = !ok; ok {
+			if isMissing[a.Hash] = !ok; ok {
 				contents[a.Hash] = &c
 			}
 		}
 	}
-	for i := range list {
-		list[i].Attachments = slices.DeleteFunc(list[i].Attachments, func(a bundle.Attachment) bool { return gone[a.Hash] })
+	for i := range items {
+		items[i].Attachments = slices.DeleteFunc(items[i].Attachments, func(a bundle.Attachment) bool { return isMissing[a.Hash] })
 	}
 	return contents, uploads.Flush(ctx, slices.Collect(maps.Values(contents)))
 }
@@ -234,23 +234,23 @@ func (m *importer) fetch(
 // restricted sender must transfer even a content that is stored here, unless the same document has
 // it already. Otherwise knowing a hash would give the sender access to the attachments of documents
 // that it may not see.
-func (m *importer) missingContents(list []bundle.ValidatedItem) (wanted []bundle.Attachment, err error) {
-	store, listed := m.set.o.DB.Store(), map[blob.Hash]bool{}
-	return wanted, m.set.o.DB.View(func(tx *storage.ReadTx) error {
-		for i := range list {
+func (im *importer) missingContents(items []bundle.ValidatedItem) (wanted []bundle.Attachment, err error) {
+	store, listed := im.set.opts.DB.Store(), map[blob.Hash]bool{}
+	return wanted, im.set.opts.DB.View(func(tx *storage.ReadTx) error {
+		for i := range items {
 			var attached map[blob.Hash]bool
-			for _, a := range list[i].Attachments {
-				here, err := store.HasContent(tx, a.Hash)
-				if err == nil && here && m.isRestricted && !m.proven[a.Hash] && !mutation.Is(mutation.TrustHash) {
+			for _, a := range items[i].Attachments {
+				isStored, err := store.HasContent(tx, a.Hash)
+				if err == nil && isStored && im.isRestricted && !im.transferred[a.Hash] && !mutation.Is(mutation.TrustHash) {
 					if attached == nil {
-						attached, err = store.ContentsOf(tx, list[i].DocumentID)
+						attached, err = store.ContentHashes(tx, items[i].DocumentID)
 					}
-					here = attached[a.Hash]
+					isStored = attached[a.Hash]
 				}
 				if err != nil {
 					return err
 				}
-				if !here && !listed[a.Hash] {
+				if !isStored && !listed[a.Hash] {
 					wanted, listed[a.Hash] = append(wanted, a), true
 				}
 			}
@@ -259,13 +259,13 @@ func (m *importer) missingContents(list []bundle.ValidatedItem) (wanted []bundle
 	})
 }
 
-func (m *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a bundle.Attachment) (c bundle.Content, ok bool, err error) {
-	left := a.Length
+func (im *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a bundle.Attachment) (c bundle.Content, ok bool, err error) {
+	remaining := a.Length
 	c, ok, err = receiveContent(ctx, uploads, a.Hash, func() (byte, []byte, error) {
 		select {
-		case next := <-m.chunks:
-			if left -= int64(len(next.body)); left < 0 {
-				return 0, nil, refused("the content of an attachment is longer than it was said to be")
+		case next := <-im.chunks:
+			if remaining -= int64(len(next.body)); remaining < 0 {
+				return 0, nil, refusedf("the content of an attachment is longer than it was said to be")
 			}
 			return next.kind, next.body, nil
 		case <-ctx.Done():
@@ -275,36 +275,36 @@ func (m *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a bu
 	if !ok {
 		return c, false, err
 	}
-	if len(m.proven) == provenMax {
-		clear(m.proven)
+	if len(im.transferred) == transferredContentsMax {
+		clear(im.transferred)
 	}
-	m.proven[a.Hash] = true
-	m.updatePeer(func(p *peer) {
+	im.transferred[a.Hash] = true
+	im.updatePeer(func(p *peer) {
 		p.received.Contents, p.received.ContentBytes = p.received.Contents+1, p.received.ContentBytes+c.Length
 	})
 	return c, true, nil
 }
 
 // handleOffer determines which of the offered documents are stored here and on a second replica.
-func (m *importer) handleOffer(body []byte, replicated int64) error {
+func (im *importer) handleOffer(body []byte, replicated int64) error {
 	var o offer
 	if json.Unmarshal(body, &o) != nil || len(o.IDs) != len(o.Vectors) || len(o.IDs) == 0 || len(o.IDs) > offerMax {
-		return refused("an offer cannot be read")
+		return refusedf("an offer cannot be read")
 	}
-	m.ack.Has = make([]byte, len(o.IDs))
-	return m.set.o.DB.View(func(tx *storage.ReadTx) error {
+	im.ack.Has = make([]byte, len(o.IDs))
+	return im.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		for i, id := range o.IDs {
 			version, err := changevector.Parse(o.Vectors[i])
-			if err != nil || !m.in.Paths.Allows(id) {
-				return refused("%q may not be offered", sanitize(id))
+			if err != nil || !im.inFlow.Paths.Allows(id) {
+				return refusedf("%q may not be offered", sanitize(id))
 			}
-			d, ok, err := m.set.o.DB.Store().Get(tx, id)
+			d, ok, err := im.set.opts.DB.Store().Get(tx, id)
 			if err != nil || !ok || d.Etag > replicated {
 				continue // the document is then sent, and any error surfaces when it is applied
 			}
-			if here, err := changevector.Parse(d.ChangeVector); err == nil &&
-				changevector.CompareVersions(version, here) == changevector.Equal {
-				m.ack.Has[i] = 1
+			if storedVersion, err := changevector.Parse(d.ChangeVector); err == nil &&
+				changevector.CompareVersions(version, storedVersion) == changevector.Equal {
+				im.ack.Has[i] = 1
 			}
 		}
 		return nil

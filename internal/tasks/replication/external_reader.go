@@ -23,24 +23,24 @@ import (
 // replica. Once the destination has everything that this replica had at a checkpoint, it also has
 // the other feeds up to the recorded positions, and any replica can resume from its own position.
 type externalReader struct {
-	set      *Set
-	flow     Flow
-	delay    time.Duration
-	from, to string      // holder IDs of the sending and the receiving group
-	earlier  []sentRange // what was sent under earlier path lists
-	at       int64
+	set                  *Set
+	flow                 Flow
+	delay                time.Duration
+	senderID, receiverID string      // holder IDs of the sending and the receiving group
+	earlierRanges        []sentRange // what was sent under earlier path lists
+	at                   int64
 
 	resendUpTo   int64 // see exporter.beginResend
 	sendsOrigins bool  // the receiver can decode origins
 
 	hasLostWrite func(changevector.Vector) bool // see exchange.lostWritePredicate
 
-	ahead          []feedCheckpoint // checkpoints that the reader has not reached yet, oldest first
-	behind         []feedCheckpoint // checkpoints that the reader has passed
-	checkpointedAt time.Time
+	pendingCheckpoints []feedCheckpoint // checkpoints that the reader has not reached yet, oldest first
+	passedCheckpoints  []feedCheckpoint // checkpoints that the reader has passed
+	checkpointedAt     time.Time
 
-	offersUpTo, offered int64   // see exporter.sendOffer
-	present             []int64 // ascending etags of offered documents that the receiver has
+	offersUpTo, offeredUpTo int64   // see exporter.sendOffer
+	present                 []int64 // ascending etags of offered documents that the receiver has
 
 	// The fields below describe the last batch.
 	contents map[blob.Hash]bool
@@ -70,9 +70,9 @@ var errDelayed = errors.New("the change is delayed")
 
 // next returns the next batch, which may be empty.
 func (r *externalReader) next() (b batch, err error) {
-	store := r.set.o.DB.Store()
-	r.contents, r.pause, b.rowsMax = nil, progressInterval, batchItemsMax*skippedPerItem
-	err = r.set.o.DB.View(func(tx *storage.ReadTx) error {
+	store := r.set.opts.DB.Store()
+	r.contents, r.pause, b.rowsMax = nil, progressInterval, batchItemsMax*skippedRowsPerItem
+	err = r.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		last, err := store.LastEtag(tx)
 		if err == nil {
 			err = r.addCheckpoint(tx, last)
@@ -85,7 +85,7 @@ func (r *externalReader) next() (b batch, err error) {
 		}
 		upto := last
 		if r.at < r.offersUpTo {
-			upto = r.offered
+			upto = r.offeredUpTo
 		}
 		ended, err := r.collect(tx, &b, upto)
 		if r.isAtEnd = ended && upto == last; errors.Is(err, errDelayed) {
@@ -103,42 +103,42 @@ func (r *externalReader) next() (b batch, err error) {
 // collect adds the changes up to an etag to b. ended is false if the batch is full. It returns
 // errDelayed at the first change that is too young to send.
 func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ended bool, err error) {
-	store, now := r.set.o.DB.Store(), r.set.o.Now()
+	store, now := r.set.opts.DB.Store(), r.set.opts.Now()
 	var command struct { // start of the transaction that the current row may belong to
 		before       int64
 		items, bytes int
-		made         time.Time
+		writtenAt    time.Time
 	}
-	ages := writeTimes{reader: r, tx: tx, now: now}
+	times := writeTimes{reader: r, tx: tx, now: now}
 	ended, err = appendChanges(store.Feed(tx, r.at, bundle.External), b, &r.at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		if r.delay > 0 {
-			made, err := ages.of(c)
+			writtenAt, err := times.estimate(c)
 			if err != nil {
 				return item, false, err
 			}
 			if c.BeginsCommand() {
-				command.before, command.items, command.bytes, command.made = c.Etag-1, b.Items, len(b.items), made
+				command.before, command.items, command.bytes, command.writtenAt = c.Etag-1, b.Items, len(b.items), writtenAt
 			}
-			if wait := made.Add(r.delay).Sub(now); wait > 0 {
+			if wait := writtenAt.Add(r.delay).Sub(now); wait > 0 {
 				// hold back the whole transaction
-				if r.pause = min(r.pause, wait); made.Sub(command.made) < transactionSpanMax+r.checkpointInterval() {
+				if r.pause = min(r.pause, wait); writtenAt.Sub(command.writtenAt) < transactionSpanMax+r.checkpointInterval() {
 					r.at, b.Items, b.items = command.before, command.items, b.items[:command.bytes]
 				}
 				return item, false, errDelayed
 			}
 		}
-		if !r.wants(c) {
+		if !r.shouldSend(c) {
 			return item, false, nil
 		}
 		vector, err := changevector.Parse(string(c.VectorText()))
 		if err != nil {
 			return item, false, err
 		}
-		to := r.to
+		receiverID := r.receiverID
 		if c.Etag <= r.resendUpTo || r.hasLostWrite(vector) {
-			to = "" // resend even changes that list the destination as a holder
+			receiverID = "" // resend even changes that list the destination as a holder
 		}
-		if item, ok, err = store.ExternalItemOf(tx, *c, r.from, to); ok && len(item.Attachments) > 0 {
+		if item, ok, err = store.MakeExternalItem(tx, *c, r.senderID, receiverID); ok && len(item.Attachments) > 0 {
 			r.allowContents(&item)
 		}
 		if !r.sendsOrigins {
@@ -158,12 +158,12 @@ func (r *externalReader) allowContents(item *bundle.Item) {
 	}
 }
 
-func (r *externalReader) wants(c *bundle.Change) bool {
+func (r *externalReader) shouldSend(c *bundle.Change) bool {
 	id := c.DocumentID()
-	if _, had := slices.BinarySearch(r.present, c.Etag); had || !r.flow.Paths.Allows(id) || r.flow.PreventDeletions && c.Deletes() {
+	if _, isPresent := slices.BinarySearch(r.present, c.Etag); isPresent || !r.flow.Paths.Allows(id) || r.flow.PreventDeletions && c.IsDelete() {
 		return false
 	}
-	return !slices.ContainsFunc(r.earlier, func(e sentRange) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
+	return !slices.ContainsFunc(r.earlierRanges, func(e sentRange) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
 }
 
 // checkpointInterval returns the minimum time between two checkpoints.
@@ -173,37 +173,37 @@ func (r *externalReader) checkpointInterval() time.Duration {
 
 // addCheckpoint records a checkpoint, unless the last one is too recent.
 func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
-	now := r.set.o.Now()
+	now := r.set.opts.Now()
 	if now.Sub(r.checkpointedAt) < r.checkpointInterval() {
 		return nil
 	}
-	m := feedCheckpoint{at: now, etag: last, others: map[string]int64{}}
-	for _, replica := range r.set.replicas()[1:] {
-		at, err := r.set.o.DB.Store().PositionOf(tx, replica)
+	checkpoint := feedCheckpoint{at: now, etag: last, others: map[string]int64{}}
+	for _, replica := range r.set.replicaIDs()[1:] {
+		at, err := r.set.opts.DB.Store().ReplicaPosition(tx, replica)
 		if err != nil {
 			return err
 		}
-		if m.others[replica] = min(at.Own, at.Relayed); mutation.Is(mutation.HoldOnSender) {
-			m.others[replica] = last
+		if checkpoint.others[replica] = min(at.Own, at.Relayed); mutation.Is(mutation.UseReplicaFeedPositions) {
+			checkpoint.others[replica] = last
 		}
 	}
-	if n := len(r.ahead); n > 0 && r.ahead[n-1].etag == last {
-		r.ahead[n-1].others = m.others
+	if n := len(r.pendingCheckpoints); n > 0 && r.pendingCheckpoints[n-1].etag == last {
+		r.pendingCheckpoints[n-1].others = checkpoint.others
 		return nil
 	}
-	r.checkpointedAt, r.ahead = now, append(r.ahead[:min(len(r.ahead), checkpointsMax-1)], m)
+	r.checkpointedAt, r.pendingCheckpoints = now, append(r.pendingCheckpoints[:min(len(r.pendingCheckpoints), checkpointsMax-1)], checkpoint)
 	return nil
 }
 
 // passCheckpoints moves the checkpoints that the reader has reached from pendingCheckpoints to
 // passedCheckpoints. last is the last etag of the current snapshot.
 func (r *externalReader) passCheckpoints(last int64) {
-	for len(r.ahead) > 0 && r.ahead[0].etag <= r.at {
-		m := r.ahead[0]
-		if m.etag < last {
-			m.needsEtag = last
+	for len(r.pendingCheckpoints) > 0 && r.pendingCheckpoints[0].etag <= r.at {
+		checkpoint := r.pendingCheckpoints[0]
+		if checkpoint.etag < last {
+			checkpoint.needsEtag = last
 		}
-		r.ahead, r.behind = r.ahead[1:], append(r.behind[:min(len(r.behind), inFlightMax)], m)
+		r.pendingCheckpoints, r.passedCheckpoints = r.pendingCheckpoints[1:], append(r.passedCheckpoints[:min(len(r.passedCheckpoints), inFlightMax)], checkpoint)
 	}
 }
 
@@ -211,21 +211,21 @@ func (r *externalReader) passCheckpoints(last int64) {
 // has this replica's feed up to the etag safe.
 func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	upto := map[string]int64{}
-	for len(r.behind) > 0 && r.behind[0].etag <= safe && r.behind[0].needsEtag <= replicated {
-		upto, r.behind = r.behind[0].others, r.behind[1:]
+	for len(r.passedCheckpoints) > 0 && r.passedCheckpoints[0].etag <= safe && r.passedCheckpoints[0].needsEtag <= replicated {
+		upto, r.passedCheckpoints = r.passedCheckpoints[0].others, r.passedCheckpoints[1:]
 	}
-	upto[r.set.o.DB.ID()] = safe
+	upto[r.set.opts.DB.ID()] = safe
 	return upto
 }
 
-func (r *externalReader) needsOffer() bool { return r.at < r.offersUpTo && r.at >= r.offered }
+func (r *externalReader) needsOffer() bool { return r.at < r.offersUpTo && r.at >= r.offeredUpTo }
 
 // nextOffer returns the next offer, and the etags of its documents.
 func (r *externalReader) nextOffer() (o offer, etags []int64, err error) {
-	r.present, r.offered = r.present[:0], r.offersUpTo
+	r.present, r.offeredUpTo = r.present[:0], r.offersUpTo
 	rows, bytes := 0, 0
-	err = r.set.o.DB.View(func(tx *storage.ReadTx) error {
-		for c, err := range r.set.o.DB.Store().Feed(tx, r.at, bundle.KindsOf(bundle.Documents)) {
+	err = r.set.opts.DB.View(func(tx *storage.ReadTx) error {
+		for c, err := range r.set.opts.DB.Store().Feed(tx, r.at, bundle.NewKinds(bundle.Documents)) {
 			if err != nil || c.Etag > r.offersUpTo {
 				return err
 			}
@@ -233,12 +233,12 @@ func (r *externalReader) nextOffer() (o offer, etags []int64, err error) {
 			if err != nil {
 				return err
 			}
-			if id, version := c.DocumentID(), v.Version().String(); r.wants(&c) && !c.StaysInCluster() {
+			if id, version := c.DocumentID(), v.Version().String(); r.shouldSend(&c) && !c.StaysInCluster() {
 				o.IDs, o.Vectors, etags = append(o.IDs, id), append(o.Vectors, version), append(etags, c.Etag)
-				bytes += escapedBytes*len(id) + len(version) + escapedBytes
+				bytes += escapedByteSizeMax*len(id) + len(version) + escapedByteSizeMax
 			}
 			if rows++; rows == offerMax || bytes > controlBytesMax/2 {
-				r.offered = c.Etag
+				r.offeredUpTo = c.Etag
 				break
 			}
 		}
@@ -261,33 +261,33 @@ type writeTimes struct {
 // estimate returns the modification time of c, or the time when this replica first saw c if that is
 // earlier, so that a clock which runs ahead cannot delay all later changes. Counters and time
 // series have no modification time, but are older than the next document.
-func (t *writeTimes) of(c *bundle.Change) (time.Time, error) {
+func (t *writeTimes) estimate(c *bundle.Change) (time.Time, error) {
 	written := t.now
-	waiting := t.reader.ahead
-	if i, _ := slices.BinarySearchFunc(waiting, c.Etag, func(m feedCheckpoint, etag int64) int { return cmp.Compare(m.etag, etag) }); i < len(waiting) {
-		written = waiting[i].at
+	pending := t.reader.pendingCheckpoints
+	if i, _ := slices.BinarySearchFunc(pending, c.Etag, func(checkpoint feedCheckpoint, etag int64) int { return cmp.Compare(checkpoint.etag, etag) }); i < len(pending) {
+		written = pending[i].at
 	}
 	if ticks, ok := c.Ticks(); ok {
-		return minTime(written, docrow.TimeOf(ticks)), nil
+		return minTime(written, docrow.TicksToTime(ticks)), nil
 	}
 	if c.Etag > t.nextEtag {
-		if err := t.lookAhead(c.Etag); err != nil {
+		if err := t.findNextLocalWrite(c.Etag); err != nil {
 			return written, err
 		}
 	}
 	return minTime(written, t.nextTime), nil
 }
 
-func (t *writeTimes) lookAhead(after int64) error {
+func (t *writeTimes) findNextLocalWrite(after int64) error {
 	t.nextEtag, t.nextTime = math.MaxInt64, t.now
 	rows := 0
-	for c, err := range t.reader.set.o.DB.Store().Feed(t.tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones)) {
+	for c, err := range t.reader.set.opts.DB.Store().Feed(t.tx, after, bundle.NewKinds(bundle.Documents, bundle.Tombstones)) {
 		if err != nil {
 			return err
 		}
 		v, err := changevector.Parse(string(c.VectorText()))
-		if ticks, _ := c.Ticks(); err == nil && v.Latest(t.reader.set.o.DB.Store().LastWriter()).Etag == c.Etag {
-			t.nextEtag, t.nextTime = c.Etag, docrow.TimeOf(ticks)
+		if ticks, _ := c.Ticks(); err == nil && v.Latest(t.reader.set.opts.DB.Store().LastWriter()).Etag == c.Etag {
+			t.nextEtag, t.nextTime = c.Etag, docrow.TicksToTime(ticks)
 			return nil
 		}
 		if rows++; rows == lookAheadRows || err != nil {

@@ -13,16 +13,16 @@ import (
 func TestExchange_AcceptsRecreatedDocument(t *testing.T) {
 	wantBody := func(t *testing.T, g *group, want string) {
 		t.Helper()
-		for _, c := range g.replicas {
-			if text := c.dump(t); !strings.Contains(text, want) || strings.Contains(text, " version ") || strings.Contains(text, " revision ") {
-				t.Errorf("node %s of group %d should have only %s, and has:\n%s", c.tag, g.base, want, text)
+		for _, replica := range g.replicas {
+			if text := replica.dump(t); !strings.Contains(text, want) || strings.Contains(text, " version ") || strings.Contains(text, " revision ") {
+				t.Errorf("node %s of group %d should have only %s, and has:\n%s", replica.tag, g.idBase, want, text)
 			}
 		}
 	}
 	t.Run("one way, without conflicts", func(t *testing.T) {
-		withWorld(t, func(w *world) {
-			t, x, y := w.t, w.add(2), w.add(2, keepingConflicts)
-			w.replicate(x, y).connect(0, 0)
+		withEnv(t, func(env *testEnv) {
+			t, x, y := env.t, env.addGroup(2), env.addGroup(2, keepConflicts)
+			env.addReplication(x, y).connect(0, 0)
 			for range 2 {
 				x.replicas[1].put(t, "docs/1", `{"n":1}`)
 				x.replicas[1].do(t, &database.Delete{ID: "docs/1"})
@@ -40,12 +40,12 @@ func TestExchange_AcceptsRecreatedDocument(t *testing.T) {
 	})
 	for name, deleter := range map[string]int{"after a cluster-wide transaction at the source": 0, "after a cluster-wide transaction at the destination": 1} {
 		t.Run(name, func(t *testing.T) {
-			withWorld(t, func(w *world) {
-				t, x, y := w.t, w.add(1), w.add(1)
-				w.sink(x, y).connect(0, 0)
-				w.groups[deleter].applyClusterTx(0, 7, database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{"n":1}`)})
+			withEnv(t, func(env *testEnv) {
+				t, x, y := env.t, env.addGroup(1), env.addGroup(1)
+				env.addSink(x, y).connect(0, 0)
+				env.groups[deleter].applyClusterTx(0, 7, database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{"n":1}`)})
 				settle()
-				w.groups[deleter].applyClusterTx(0, 8, database.ClusterTxWrite{ID: "docs/1"})
+				env.groups[deleter].applyClusterTx(0, 8, database.ClusterTxWrite{ID: "docs/1"})
 				x.wantTombstones(0)
 				x.replicas[0].put(t, "docs/1", `{"n":2}`)
 				settle()
@@ -55,16 +55,16 @@ func TestExchange_AcceptsRecreatedDocument(t *testing.T) {
 		})
 	}
 	t.Run("a write concurrent with a cluster-wide delete loses", func(t *testing.T) {
-		withWorld(t, func(w *world) {
-			t, x, y := w.t, w.add(1), w.add(1)
-			l := w.sink(x, y).connect(0, 0)
+		withEnv(t, func(env *testEnv) {
+			t, x, y := env.t, env.addGroup(1), env.addGroup(1)
+			task := env.addSink(x, y).connect(0, 0)
 			x.replicas[0].put(t, "docs/1", `{"n":1}`)
 			settle()
-			l.disconnect()
+			task.disconnect()
 			y.applyClusterTx(0, 7, database.ClusterTxWrite{ID: "docs/1"})
 			advanceTime(time.Second)
 			x.replicas[0].put(t, "docs/1", `{"n":2}`)
-			l.connect(0, 0)
+			task.connect(0, 0)
 			settle()
 			x.wantIDs()
 			y.wantIDs()

@@ -13,25 +13,25 @@ import (
 // prefix of the version strings of the others. Sending their revisions twice must not duplicate
 // any.
 func TestExchange_DoesNotDuplicateRevisions(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(1, keepingRevisions), w.add(1)
-		body := parsed(t, `{"@metadata":{"@collection":"Docs"}}`)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(1, keepRevisions), env.addGroup(1)
+		body := mustParse(t, `{"@metadata":{"@collection":"Docs"}}`)
 		x.applyClusterTx(0, 7, database.ClusterTxWrite{ID: "docs/1", Data: body}, database.ClusterTxWrite{ID: "docs/2", Data: body})
 		x.replicas[0].put(t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
 		for range 2 {
-			w.replicate(x, y).connect(0, 0) // each new task sends everything
+			env.addReplication(x, y).connect(0, 0) // each new task sends everything
 			settle()
 		}
-		w.wantSame("", true, x, y)
+		env.wantSame("", true, x, y)
 	})
 }
 
 // Every received revision is looked up before it is stored, and usually it is not found.
 func TestExchange_LookupOfMissingRevisionIsCheap(t *testing.T) {
-	withWorld(t, func(w *world) {
+	withEnv(t, func(env *testEnv) {
 		const revisions = 300
-		t, x := w.t, w.add(1, keepingRevisions)
-		x.link(replication.Link{Name: "hub", IsHub: true})
+		t, x := env.t, env.addGroup(1, keepRevisions)
+		x.addLink(replication.Link{Name: "hub", IsHub: true})
 		a := x.replicas[0]
 		for i := range revisions {
 			a.put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))

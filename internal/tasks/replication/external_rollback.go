@@ -17,30 +17,30 @@ import (
 
 // highWaterMark returns this replica's high-water mark, encoded as a change vector.
 func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
-	known, err := s.o.DB.Store().KnownVector(tx)
-	return marksOf(known, s.o.Tag, s.o.DB.ID()).String(), err
+	known, err := s.opts.DB.Store().KnownVector(tx)
+	return extractMark(known, s.opts.Tag, s.opts.DB.ID()).String(), err
 }
 
 // extractMark returns the entries of v that belong to the high-water mark of a replica.
-func marksOf(v changevector.Vector, tag, replica string) changevector.Vector {
+func extractMark(v changevector.Vector, tag, replica string) changevector.Vector {
 	return changevector.Merge(v.OfReplica(tag, replica), v.OfReplica(changevector.ReceivedTag, replica))
 }
 
 // parseRemoteMark parses a mark that the other side has reported. An invalid mark counts as empty.
-func (x *exchange) theirMark(text string) changevector.Vector {
+func (x *exchange) parseRemoteMark(text string) changevector.Vector {
 	v, _ := changevector.Parse(text)
-	return marksOf(v, x.theirs.Tag, x.theirs.Replica)
+	return extractMark(v, x.remoteHello.Tag, x.remoteHello.Replica)
 }
 
 // lostWritePredicate returns a function that reports whether a change vector includes a lost write:
 // a write that the remote replica made, but no longer had when it sent its hello.
-func (x *exchange) lostWrites() func(changevector.Vector) bool {
-	if x.theirs.Mark == nil || x.theirs.Writer == "" {
+func (x *exchange) lostWritePredicate() func(changevector.Vector) bool {
+	if x.remoteHello.Mark == nil || x.remoteHello.Writer == "" {
 		return func(changevector.Vector) bool { return false }
 	}
-	mark := x.theirMark(*x.theirs.Mark).Version()
+	mark := x.parseRemoteMark(*x.remoteHello.Mark).Version()
 	isLost := func(e changevector.Entry) bool {
-		hasEnded := e.DatabaseID != x.theirs.Writer && changevector.SameReplica(e.DatabaseID, x.theirs.Replica)
+		hasEnded := e.DatabaseID != x.remoteHello.Writer && changevector.SameReplica(e.DatabaseID, x.remoteHello.Replica)
 		return hasEnded && !mark.Includes(e)
 	}
 	return func(v changevector.Vector) bool { return slices.ContainsFunc(v.Version(), isLost) }
@@ -48,16 +48,16 @@ func (x *exchange) lostWrites() func(changevector.Vector) bool {
 
 // detectRollbackLocked restarts the progress of p if the hello of x shows that p has lost changes.
 func (e *externalState) detectRollbackLocked(x *exchange, p *peer) {
-	if x.theirs.Mark == nil || len(p.Streams) == 0 {
+	if x.remoteHello.Mark == nil || len(p.Streams) == 0 {
 		return
 	}
-	current, before := x.theirMark(*x.theirs.Mark), x.theirMark(p.Marks)
-	order := changevector.Compare(before, current)
-	if (order == changevector.Before || order == changevector.Equal) && !x.lostWrites()(x.theirMark(p.Received)) {
+	current, previous := x.parseRemoteMark(*x.remoteHello.Mark), x.parseRemoteMark(p.Marks)
+	order := changevector.Compare(previous, current)
+	if (order == changevector.Before || order == changevector.Equal) && !x.lostWritePredicate()(x.parseRemoteMark(p.Received)) {
 		return
 	}
-	e.set.o.Logger.Warn("external destination was rolled back: resending changes",
-		"db", e.set.o.DB.Name(), "destination", p.Database, "node", x.theirs.Tag)
+	e.set.opts.Logger.Warn("external destination was rolled back: resending changes",
+		"db", e.set.opts.DB.Name(), "destination", p.Database, "node", x.remoteHello.Tag)
 	p.Rollbacks++
 	p.Streams = []stream{{Paths: p.Streams[0].Paths, Began: p.Streams[0].Began}}
 	p.Marks, p.Received = current.String(), ""
@@ -69,7 +69,7 @@ func (x *exchange) recordMark(text string) {
 	if text == "" {
 		return
 	}
-	mark := x.theirMark(text).String()
+	mark := x.parseRemoteMark(text).String()
 	x.updatePeer(func(p *peer) {
 		if p.Rollbacks == x.rollbacks && mergeMarks(&p.Marks, mark) {
 			p.isChanged = true
@@ -80,14 +80,14 @@ func (x *exchange) recordMark(text string) {
 // recordBatchMark is like recordMark, for the mark of a batch. It also records the mark for the
 // other links that send to the same database, because these links do not send back the writes that
 // came from that database.
-func (x *exchange) noteBatchMark(text string) {
+func (x *exchange) recordBatchMark(text string) {
 	x.recordMark(text)
-	mark := x.theirMark(text).String()
-	o := &x.set.external
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for _, p := range o.peers {
-		if p != x.peer && p.DatabaseID == x.theirs.GroupID && len(p.Streams) > 0 && mergeMarks(&p.Received, mark) {
+	mark := x.parseRemoteMark(text).String()
+	state := &x.set.external
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	for _, p := range state.peers {
+		if p != x.peer && p.DatabaseID == x.remoteHello.GroupID && len(p.Streams) > 0 && mergeMarks(&p.Received, mark) {
 			p.isChanged = true
 		}
 	}
@@ -114,8 +114,8 @@ func (e *exporter) beginResend(last int64) error {
 		return nil
 	}
 	e.reader.resendUpTo = last
-	return e.set.o.DB.View(func(tx *storage.ReadTx) error {
-		purged, err := e.set.o.DB.Store().PurgedEtag(tx)
+	return e.set.opts.DB.View(func(tx *storage.ReadTx) error {
+		purged, err := e.set.opts.DB.Store().PurgedEtag(tx)
 		if purged > e.reader.at && !e.lastAck.IsEmpty {
 			e.updatePeer(func(p *peer) { p.MissedDeletes, p.isChanged = true, true })
 		}

@@ -18,10 +18,10 @@ import (
 // dispatches each message to the exporter or the importer.
 type exchange struct {
 	agreement
-	set  *Set
-	o    Session
-	conn *transport.Conn
-	peer *peer
+	set     *Set
+	session Session
+	conn    *transport.Conn
+	peer    *peer
 	// rollbacks is the peer's rollback count at the start of the session.
 	rollbacks int
 
@@ -57,7 +57,7 @@ type externalAck struct {
 // rejected the other side or its data.
 func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err error) {
 	x := &exchange{
-		set: s, o: session, conn: transport.Wrap(conn, externalIdleTimeout),
+		set: s, session: session, conn: transport.Wrap(conn, externalIdleTimeout),
 		acks: make(chan externalAck, acksMax), requests: make(chan message, inFlightMax), chunks: make(chan message),
 	}
 	closeConn := func() { _ = x.conn.Close() } // the session's error gives the cause
@@ -90,7 +90,7 @@ func (x *exchange) handshake() error {
 	// heartbeats alone must not keep the handshake alive
 	timer := time.AfterFunc(externalIdleTimeout, func() { _ = x.conn.Close() })
 	defer timer.Stop()
-	local, err := x.set.helloOf(&x.o)
+	local, err := x.set.newHello(&x.session)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (x *exchange) handshake() error {
 	if kind != openKind {
 		text = nil
 	}
-	x.agreement, err = negotiate(&local, &x.o, text)
+	x.agreement, err = negotiate(&local, &x.session, text)
 	return err
 }
 
@@ -121,9 +121,9 @@ func (x *exchange) sendJSON(kind byte, v any) error {
 // run runs the session's goroutines, waits for all of them, and returns the first error.
 func (x *exchange) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
-	var running sync.WaitGroup
+	var wg sync.WaitGroup
 	readDone := make(chan struct{})
-	running.Go(func() {
+	wg.Go(func() {
 		defer close(readDone)
 		fail(x.readLoop(ctx))
 		for { // Keep reading: closing with unread data could discard our refusal before the other side gets it.
@@ -132,11 +132,11 @@ func (x *exchange) run(ctx context.Context) error {
 			}
 		}
 	})
-	if x.out != nil {
-		running.Go(func() { fail(newExporter(x).run(ctx)) })
+	if x.outFlow != nil {
+		wg.Go(func() { fail(newExporter(x).run(ctx)) })
 	}
-	if x.in != nil {
-		running.Go(func() { fail(newImporter(x).run(ctx)) })
+	if x.inFlow != nil {
+		wg.Go(func() { fail(newImporter(x).run(ctx)) })
 	}
 	<-ctx.Done()
 	err := context.Cause(ctx)
@@ -147,7 +147,7 @@ func (x *exchange) run(ctx context.Context) error {
 		timer.Stop()
 	}
 	_ = x.conn.Close()
-	running.Wait()
+	wg.Wait()
 	return err
 }
 
@@ -162,7 +162,7 @@ func isLocalRefusal(err error) bool {
 // never block on the exporter or the importer while that one is itself waiting for the other side.
 func (x *exchange) readLoop(ctx context.Context) error {
 	limit := controlBytesMax
-	if x.in != nil {
+	if x.inFlow != nil {
 		limit = transport.MessageBytesMax
 	}
 	for ctx.Err() == nil {
@@ -171,37 +171,37 @@ func (x *exchange) readLoop(ctx context.Context) error {
 		case err != nil:
 			return err
 		case kind != batchKind && len(body) > controlBytesMax:
-			return refused("a message of %d bytes is too long", len(body))
+			return refusedf("a message of %d bytes is too long", len(body))
 		case kind == refuseKind:
 			return &RefusedError{Reason: sanitize(string(body)), Remote: true}
-		case kind == ackKind && x.out != nil:
+		case kind == ackKind && x.outFlow != nil:
 			var a externalAck
 			if json.Unmarshal(body, &a) != nil {
-				return refused("an answer cannot be read")
+				return refusedf("an answer cannot be read")
 			}
 			sendOrDone(ctx, x.acks, a)
-		case (kind == batchKind || kind == offerKind) && x.in != nil:
+		case (kind == batchKind || kind == offerKind) && x.inFlow != nil:
 			select {
 			case x.requests <- message{kind, bytes.Clone(body)}:
 			default:
-				return refused("more than %d batches were sent without an answer", inFlightMax)
+				return refusedf("more than %d batches were sent without an answer", inFlightMax)
 			}
-		case (kind == chunkKind || kind == endKind || kind == goneKind) && x.pendingContents.Load() > 0:
+		case (kind == chunkKind || kind == contentEndKind || kind == contentMissingKind) && x.pendingContents.Load() > 0:
 			if kind != chunkKind {
 				x.pendingContents.Add(-1)
 			}
 			sendOrDone(ctx, x.chunks, message{kind, bytes.Clone(body)})
 		default:
-			return refused("a message of kind %d was not expected", kind)
+			return refusedf("a message of kind %d was not expected", kind)
 		}
 	}
 	return ctx.Err()
 }
 
 // sendOrDone sends v on a channel, or gives up when ctx is canceled.
-func sendOrDone[T any](ctx context.Context, to chan<- T, v T) {
+func sendOrDone[T any](ctx context.Context, ch chan<- T, v T) {
 	select {
-	case to <- v:
+	case ch <- v:
 	case <-ctx.Done():
 	}
 }

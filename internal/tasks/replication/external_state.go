@@ -50,9 +50,9 @@ type peer struct {
 	stored      int64
 	checkpoints []feedCheckpoint // unreached checkpoints of the last session, kept for the next one
 
-	held        int64
-	isOverdue   bool
-	safeToPurge int64 // at the last check, tombstones up to this etag were already purged or delivered
+	heldTombstones int64
+	isOverdue      bool
+	safeToPurge    int64 // at the last check, tombstones up to this etag were already purged or delivered
 }
 
 // loadLocked reads the stored records on first use. The caller must hold e.mu.
@@ -60,8 +60,8 @@ func (e *externalState) loadLocked() error {
 	if e.peers != nil {
 		return nil
 	}
-	peers, store := map[string]*peer{}, e.set.o.DB.Store()
-	err := e.set.o.DB.View(func(tx *storage.ReadTx) error {
+	peers, store := map[string]*peer{}, e.set.opts.DB.Store()
+	err := e.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		for record, err := range store.Destinations(tx) {
 			if err != nil {
 				return err
@@ -94,27 +94,27 @@ func (e *externalState) addGoroutine() bool {
 
 // startSession records the start of a session, and returns its peer.
 func (e *externalState) startSession(x *exchange) (*peer, error) {
-	e.set.o.DB.Store().SetExternal(true)
+	e.set.opts.DB.Store().SetExternal(true)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if err := e.loadLocked(); err != nil {
 		return nil, err
 	}
-	key := digest(x.o.Link, x.o.Peer, x.theirs.GroupID, x.theirs.Link)
+	key := digest(x.session.Link, x.session.Peer, x.remoteHello.GroupID, x.remoteHello.Link)
 	p := e.peers[key]
 	if p == nil {
-		if !e.evictIfFullLocked(x.o.Link) {
-			return nil, refused("%d databases are connected to this task already", peersMax)
+		if !e.evictIfFullLocked(x.session.Link) {
+			return nil, refusedf("%d databases are connected to this task already", peersMax)
 		}
 		p = &peer{
-			destination: destination{Key: key, Link: x.o.Link, Peer: x.o.Peer, Database: x.theirs.Database, DatabaseID: x.theirs.GroupID},
+			destination: destination{Key: key, Link: x.session.Link, Peer: x.session.Peer, Database: x.remoteHello.Database, DatabaseID: x.remoteHello.GroupID},
 		}
 		e.peers[key] = p
 	}
 	e.detectRollbackLocked(x, p)
 	x.rollbacks = p.Rollbacks
 	p.sessions++
-	p.address, p.node, p.since, p.sends, p.receives, p.err = x.o.Address, x.theirs.Tag, e.set.o.Now(), x.out != nil, x.in != nil, nil
+	p.address, p.node, p.since, p.sends, p.receives, p.err = x.session.Address, x.remoteHello.Tag, e.set.opts.Now(), x.outFlow != nil, x.inFlow != nil, nil
 	p.Seen = p.since
 	return p, nil
 }
@@ -126,7 +126,7 @@ func (e *externalState) evictIfFullLocked(link string) bool {
 	if len(e.peers) < peersMax {
 		return true
 	}
-	list := e.peersOfLocked(link)
+	list := e.linkPeersLocked(link)
 	if len(list) < peersMax {
 		return true
 	}
@@ -137,7 +137,7 @@ func (e *externalState) evictIfFullLocked(link string) bool {
 }
 
 // linkPeersLocked returns the peers of a link in a stable order. The caller must hold e.mu.
-func (e *externalState) peersOfLocked(link string) (list []*peer) {
+func (e *externalState) linkPeersLocked(link string) (list []*peer) {
 	for _, p := range e.peers {
 		if p.Link == link {
 			list = append(list, p)
@@ -171,26 +171,26 @@ func (e *externalState) endSession(x *exchange, cause error, canceled bool) {
 
 // resume makes the stream for paths the current one. It returns that stream's position in this
 // replica's feed, and the ranges that earlier streams have covered.
-func (e *externalState) resume(p *peer, paths Paths) (at int64, earlier []sentRange) {
+func (e *externalState) resume(p *peer, paths Paths) (at int64, earlierRanges []sentRange) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if list := paths.List(); len(p.Streams) == 0 || !slices.Equal(p.Streams[0].Paths, list) {
-		began := e.set.o.Now()
+		began := e.set.opts.Now()
 		if len(p.Streams) > 0 && !began.After(p.Streams[0].Began) {
 			began = p.Streams[0].Began.Add(time.Microsecond)
 		}
 		p.merge(&destination{Streams: []stream{{Paths: list, Began: began}}})
 		p.stored = 0
 	}
-	own := e.set.o.DB.ID()
+	localID := e.set.opts.DB.ID()
 	for _, s := range p.Streams[1:] {
 		if paths, err := parsePaths(s.Paths); err == nil {
-			earlier = append(earlier, sentRange{paths, s.Upto[own]})
+			earlierRanges = append(earlierRanges, sentRange{paths, s.Upto[localID]})
 		}
 	}
 	p.isChanged = true
 	e.wakeTrackerLocked()
-	return p.position(own), earlier
+	return p.position(localID), earlierRanges
 }
 
 // advance records the progress of a destination.
@@ -201,10 +201,10 @@ func (e *externalState) advance(x *exchange, stored int64, upto map[string]int64
 	if p.Rollbacks != x.rollbacks { // the session predates a rollback of the destination
 		return
 	}
-	if s := p.streamOf(x.out.Paths.List()); s != nil && s.advance(upto) {
+	if s := p.findStream(x.outFlow.Paths.List()); s != nil && s.advance(upto) {
 		p.isChanged = true
 	}
-	if now := e.set.o.Now(); now.Sub(p.Seen) >= seenInterval {
+	if now := e.set.opts.Now(); now.Sub(p.Seen) >= seenInterval {
 		p.Seen, p.isChanged = now, true
 	}
 	p.stored = stored
@@ -213,7 +213,7 @@ func (e *externalState) advance(x *exchange, stored int64, upto map[string]int64
 func (e *externalState) recordAck(p *peer) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	p.Acknowledged, p.isChanged = e.set.o.Now(), true
+	p.Acknowledged, p.isChanged = e.set.opts.Now(), true
 }
 
 // recordsSince returns the records published after the sequence number after, up to about
@@ -289,12 +289,12 @@ func (e *externalState) sendsAny() bool {
 
 // deliveredEtag returns the local etag up to which another group has received changes, through any
 // link.
-func (e *externalState) delivered(groupID string) (etag int64) {
+func (e *externalState) deliveredEtag(groupID string) (etag int64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, p := range e.peers {
 		if p.DatabaseID == groupID {
-			etag = max(etag, p.position(e.set.o.DB.ID()))
+			etag = max(etag, p.position(e.set.opts.DB.ID()))
 		}
 	}
 	return etag
@@ -307,7 +307,7 @@ func (e *externalState) minPosition(last int64) int64 {
 	defer e.mu.Unlock()
 	for _, p := range e.peers {
 		if len(p.Streams) > 0 {
-			last = min(last, p.position(e.set.o.DB.ID()))
+			last = min(last, p.position(e.set.opts.DB.ID()))
 		}
 	}
 	return last

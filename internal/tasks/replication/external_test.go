@@ -19,15 +19,15 @@ import (
 )
 
 // keepRevisions is an option for testEnv.addGroup that enables revisions.
-func keepingRevisions(g *group) {
-	g.configure = func(s *docstore.Store) {
-		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+func keepRevisions(g *group) {
+	g.configure = func(store *docstore.Store) {
+		store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	}
 }
 
 // keepConflicts is an option for testEnv.addGroup that disables automatic conflict resolution.
-func keepingConflicts(g *group) {
-	g.configure = func(s *docstore.Store) { s.SetKeptConflicts(&docstore.KeptConflicts{All: true}) }
+func keepConflicts(g *group) {
+	g.configure = func(store *docstore.Store) { store.SetKeptConflicts(&docstore.KeptConflicts{All: true}) }
 }
 
 // increment returns a command that adds 1 to the counter "likes" of a document.
@@ -51,7 +51,7 @@ func (r *testReplica) putWithExtensions(t *testing.T, id string) {
 	r.do(t, appendEntry(id, 1))
 }
 
-func wantLine(t *testing.T, lines []string, parts ...string) {
+func wantLinesContain(t *testing.T, lines []string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, part) }) {
@@ -61,105 +61,105 @@ func wantLine(t *testing.T, lines []string, parts ...string) {
 }
 
 func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(1, keepingRevisions), w.add(2)
-		a, l := x.replicas[0], w.replicate(x, y)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(1, keepRevisions), env.addGroup(2)
+		a, task := x.replicas[0], env.addReplication(x, y)
 		a.putWithExtensions(t, "docs/1")
 		a.putWithExtensions(t, "docs/2")
 		a.put(t, "docs/3", `{}`)
 		a.do(t, &database.Delete{ID: "docs/3"})
 		a.put(t, "letters/1", `{"@metadata":{"@collection":"@failed-deliveries"}}`)
 		a.put(t, "offsets/1", `{"@metadata":{"@collection":"@queue-sinks"}}`)
-		l.connect(0, 1)
+		task.connect(0, 1)
 		settle()
-		wantLine(t, w.wantSame("docs/", true, x, y), "photo", "counter likes 1", "series pulse", "DeleteRevision")
+		wantLinesContain(t, env.wantSame("docs/", true, x, y), "photo", "counter likes 1", "series pulse", "DeleteRevision")
 		y.wantIDs("docs/1", "docs/2")
-		if s := l.status(0); !s.Connected || s.Behind.Items != 0 || s.LastAcknowledged.IsZero() || s.Sent.Contents != 1 ||
-			s.Sent.ContentBytes != 300_000 || s.Node != "B" {
-			t.Errorf("unexpected peer status %+v", s)
+		if status := task.status(0); !status.Connected || status.Behind.Items != 0 || status.LastAcknowledged.IsZero() || status.Sent.Contents != 1 ||
+			status.Sent.ContentBytes != 300_000 || status.Node != "B" {
+			t.Errorf("unexpected peer status %+v", status)
 		}
 		if d, _ := y.replicas[0].document(t, "docs/1"); !strings.Contains(y.replicas[0].dump(t), "docs/1 revision "+d.ChangeVector) {
 			t.Errorf("no revision has the change vector of the document, %s", d.ChangeVector)
 		}
-		if advanceTime(5 * time.Minute); !l.status(0).Connected {
-			t.Errorf("the idle connection was closed: %v", l.status(0).Err)
+		if advanceTime(5 * time.Minute); !task.status(0).Connected {
+			t.Errorf("the idle connection was closed: %v", task.status(0).Err)
 		}
 	})
 }
 
-func TestExchange_NeedsNoCommonKey(t *testing.T) {
-	withWorld(t, func(w *world) {
-		x, y := w.add(1, func(g *group) { g.key = 1 }), w.add(1, func(g *group) { g.key = 2 })
-		x.replicas[0].putWithExtensions(w.t, "docs/1")
-		y.replicas[0].putWithExtensions(w.t, "docs/2")
-		w.sink(x, y).connect(0, 0)
+func TestExchange_ReplicatesBetweenDifferentEncryptionKeys(t *testing.T) {
+	withEnv(t, func(env *testEnv) {
+		x, y := env.addGroup(1, func(g *group) { g.key = 1 }), env.addGroup(1, func(g *group) { g.key = 2 })
+		x.replicas[0].putWithExtensions(env.t, "docs/1")
+		y.replicas[0].putWithExtensions(env.t, "docs/2")
+		env.addSink(x, y).connect(0, 0)
 		settle()
-		wantLine(w.t, w.wantSame("", true, x, y), "docs/1", "docs/2")
+		wantLinesContain(env.t, env.wantSame("", true, x, y), "docs/1", "docs/2")
 	})
 }
 
 // A range that one side has issued is not issued again by the other, and the HiLo document's change
 // vector does not grow.
 func TestExchange_RaisesHiLo(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, hub, sink := w.t, w.add(1), w.add(1)
+	withEnv(t, func(env *testEnv) {
+		t, hub, sink := env.t, env.addGroup(1), env.addGroup(1)
 		hub.replicas[0].put(t, "Raven/Hilo/users", `{"Max":32,"@metadata":{"@collection":"@hilo"}}`)
 		sink.replicas[0].put(t, "Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
-		w.sink(sink, hub).connect(0, 0)
+		env.addSink(sink, hub).connect(0, 0)
 		settle()
-		for _, g := range w.groups {
+		for _, g := range env.groups {
 			if d, body := g.replicas[0].document(t, "Raven/Hilo/users"); !strings.Contains(body, `"Max":64`) || strings.Contains(d.ChangeVector, ",") {
-				t.Errorf("group %d has %s with change vector %s, want Max 64 and a single entry", g.base, body, d.ChangeVector)
+				t.Errorf("group %d has %s with change vector %s, want Max 64 and a single entry", g.idBase, body, d.ChangeVector)
 			}
 		}
 	})
 }
 
-func TestExchange_SendsNoEcho(t *testing.T) {
+func TestExchange_DoesNotSendChangesBackToTheirSource(t *testing.T) {
 	const rows = 4 // a document, its counters, its time series, and a tombstone
-	write := func(w *world, g *group, id string) {
-		g.replicas[0].putWithExtensions(w.t, id)
-		g.replicas[0].put(w.t, id+"/gone", `{}`)
-		g.replicas[0].do(w.t, &database.Delete{ID: id + "/gone"})
+	write := func(env *testEnv, g *group, id string) {
+		g.replicas[0].putWithExtensions(env.t, id)
+		g.replicas[0].put(env.t, id+"/gone", `{}`)
+		g.replicas[0].do(env.t, &database.Delete{ID: id + "/gone"})
 	}
 	t.Run("both directions, through different nodes", func(t *testing.T) {
-		withWorld(t, func(w *world) {
-			x, y := w.add(2), w.add(2)
-			there, back := w.replicate(x, y), w.replicate(y, x)
-			write(w, x, "docs/1")
+		withEnv(t, func(env *testEnv) {
+			x, y := env.addGroup(2), env.addGroup(2)
+			forward, reverse := env.addReplication(x, y), env.addReplication(y, x)
+			write(env, x, "docs/1")
 			settle()
-			there.connect(0, 0)
-			back.connect(1, 1)
+			forward.connect(0, 0)
+			reverse.connect(1, 1)
 			settle()
-			y.replicas[1].put(w.t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
-			y.replicas[1].do(w.t, increment("docs/1"))
-			y.replicas[1].do(w.t, appendEntry("docs/1", 2))
+			y.replicas[1].put(env.t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
+			y.replicas[1].do(env.t, increment("docs/1"))
+			y.replicas[1].do(env.t, appendEntry("docs/1", 2))
 			settle()
-			w.wantSame("", true, x, y)
-			there.wantRows(rows, 0)
-			back.wantRows(3, 0)
+			env.wantSame("", true, x, y)
+			forward.wantRows(rows, 0)
+			reverse.wantRows(3, 0)
 		})
 	})
 	t.Run("ring", func(t *testing.T) {
-		withWorld(t, func(w *world) {
-			x, y, z := w.add(1), w.add(1), w.add(1)
-			write(w, x, "docs/1")
-			write(w, y, "docs/2")
-			lines := []*externalTask{w.replicate(x, y).connect(0, 0), w.replicate(y, z).connect(0, 0), w.replicate(z, x).connect(0, 0)}
+		withEnv(t, func(env *testEnv) {
+			x, y, z := env.addGroup(1), env.addGroup(1), env.addGroup(1)
+			write(env, x, "docs/1")
+			write(env, y, "docs/2")
+			tasks := []*externalTask{env.addReplication(x, y).connect(0, 0), env.addReplication(y, z).connect(0, 0), env.addReplication(z, x).connect(0, 0)}
 			settle()
-			w.wantSame("", true, x, y, z)
+			env.wantSame("", true, x, y, z)
 			for i, want := range []int64{rows, 2 * rows, rows} {
-				lines[i].wantRows(want, 0)
+				tasks[i].wantRows(want, 0)
 			}
 		})
 	})
 	t.Run("hub", func(t *testing.T) {
-		withWorld(t, func(w *world) {
-			hub, x, y := w.add(1), w.add(1), w.add(1)
-			write(w, x, "docs/1")
-			first, second := w.sink(x, hub).connect(0, 0), w.sink(y, hub).connect(0, 0)
+		withEnv(t, func(env *testEnv) {
+			hub, x, y := env.addGroup(1), env.addGroup(1), env.addGroup(1)
+			write(env, x, "docs/1")
+			first, second := env.addSink(x, hub).connect(0, 0), env.addSink(y, hub).connect(0, 0)
 			settle()
-			w.wantSame("", true, hub, x, y)
+			env.wantSame("", true, hub, x, y)
 			first.wantRows(rows, 0)
 			second.wantRows(0, rows)
 		})
@@ -170,13 +170,13 @@ func TestExchange_AppliesTransactionsAtomically(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes several batches")
 	}
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(1), w.add(1)
-		l := w.replicate(x, y)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(1), env.addGroup(1)
+		task := env.addReplication(x, y)
 		for _, prefix := range []string{"a", "b", "c"} {
 			x.replicas[0].putBatch(t, prefix, 1500, 1)
 		}
-		l.connect(0, 0)
+		task.connect(0, 0)
 		for last := int64(0); last < 4500; {
 			var err error
 			last, err = y.replicas[0].db.Await(t.Context(), last)
@@ -188,48 +188,48 @@ func TestExchange_AppliesTransactionsAtomically(t *testing.T) {
 }
 
 func TestExchange_ResumesFromAnyNode(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(3), w.add(2)
-		l := w.replicate(x, y).connect(0, 0)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(3), env.addGroup(2)
+		task := env.addReplication(x, y).connect(0, 0)
 		for i := range 6 {
 			x.replicas[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
 		}
 		settle()
 		x.network.Cut("A")
 		x.replicas[2].put(t, "docs/6", `{}`)
-		l.connect(1, 1)
+		task.connect(1, 1)
 		settle()
-		l.wantRows(7, 0)
+		task.wantRows(7, 0)
 
 		// Writes that only a partitioned node has must not count as progress of the others, whose
 		// own writes must still be sent.
-		l.connect(0, 0)
+		task.connect(0, 0)
 		for range 20 {
 			x.replicas[0].put(t, "docs/7", `{}`)
 		}
 		x.replicas[1].put(t, "docs/8", `{}`)
 		settle()
-		l.disconnect()
+		task.disconnect()
 		x.network.Heal("A")
 		settle()
-		l.connect(1, 1)
+		task.connect(1, 1)
 		settle()
-		w.wantSame("", true, x, y)
+		env.wantSame("", true, x, y)
 	})
 }
 
 // A replica of the destination is lost together with batches that only it has received.
 func TestExchange_ResendsUnreplicatedBatches(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(1), w.add(3)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(1), env.addGroup(3)
 		y.network.Cut("A")
-		l := w.replicate(x, y).connect(0, 0)
+		task := env.addReplication(x, y).connect(0, 0)
 		x.replicas[0].put(t, "docs/1", `{}`)
 		settle()
-		l.connect(0, 0)
+		task.connect(0, 0)
 		settle()
-		l.wantRows(1, 0)
-		l.connect(0, 1)
+		task.wantRows(1, 0)
+		task.connect(0, 1)
 		settle()
 		y.wantIDs("docs/1")
 		y.network.Heal("A")
@@ -240,27 +240,27 @@ func TestExchange_ResendsUnreplicatedBatches(t *testing.T) {
 
 // A sender without saved progress, as after a takeover, offers a large backlog before sending it,
 // and skips the rows that the destination already has.
-func TestExchange_OffersBeforeSendingLargeBacklog(t *testing.T) {
+func TestExchange_SkipsBacklogThatDestinationAlreadyHas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes several batches")
 	}
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(1), w.add(1)
-		first := w.replicate(x, y).connect(0, 0)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(1), env.addGroup(1)
+		first := env.addReplication(x, y).connect(0, 0)
 		x.replicas[0].putBatch(t, "docs", 5000, 1)
 		settle()
 		first.disconnect()
 		x.replicas[0].put(t, "docs/new", `{}`)
-		second := w.replicate(x, y).connect(0, 0) // shares no progress with the first task
+		second := env.addReplication(x, y).connect(0, 0) // shares no progress with the first task
 		settle()
 		second.wantRows(1, 0)
 	})
 }
 
 func TestExchange_RetainsTombstones(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, hub, sink := w.t, w.add(2, func(g *group) { g.heldMax = 3 }), w.add(2)
-		l := w.sink(sink, hub).connect(0, 0)
+	withEnv(t, func(env *testEnv) {
+		t, hub, sink := env.t, env.addGroup(2, func(g *group) { g.heldTombstonesMax = 3 }), env.addGroup(2)
+		task := env.addSink(sink, hub).connect(0, 0)
 		remove := func(from, to int) {
 			for i := from; i < to; i++ {
 				hub.replicas[1].do(t, &database.Delete{ID: fmt.Sprint("docs/", i)})
@@ -268,36 +268,36 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		}
 		sink.replicas[1].putBatch(t, "docs", 6, 1)
 		settle()
-		l.disconnect()
+		task.disconnect()
 		remove(0, 2)
 		hub.stop(hub.replicas[1])
 		hub.start(hub.replicas[1])
 		hub.wantTombstones(2)
-		if s := hub.replicas[1].set.Peers("hub")[0]; s.HeldTombstones != 2 || s.Overdue || s.Behind.Items == 0 || s.Connected {
-			t.Errorf("unexpected peer status %+v", s)
+		if status := hub.replicas[1].set.Peers("hub")[0]; status.HeldTombstones != 2 || status.Overdue || status.Behind.Items == 0 || status.Connected {
+			t.Errorf("unexpected peer status %+v", status)
 		}
-		l.connect(1, 1)
+		task.connect(1, 1)
 		hub.wantTombstones(0)
 		sink.wantTombstones(0)
 		sink.wantIDs("docs/2", "docs/3", "docs/4", "docs/5")
 
-		l.disconnect()
+		task.disconnect()
 		remove(2, 6)
 		hub.wantTombstones(0)
-		l.connect(0, 0)
+		task.connect(0, 0)
 		settle()
 		hub.wantIDs() // the sink still has the documents, but knows that they came from the hub or were sent to it
-		for _, c := range hub.replicas {
-			if s := c.set.Peers("hub")[0]; !s.MissedDeletes || s.Overdue {
-				t.Errorf("status on node %s = %+v, want MissedDeletes and not Overdue", c.tag, s)
+		for _, replica := range hub.replicas {
+			if status := replica.set.Peers("hub")[0]; !status.MissedDeletes || status.Overdue {
+				t.Errorf("status on node %s = %+v, want MissedDeletes and not Overdue", replica.tag, status)
 			}
 		}
 
-		l.disconnect()
+		task.disconnect()
 		hub.replicas[0].put(t, "docs/9", `{}`)
 		hub.replicas[0].do(t, &database.Delete{ID: "docs/9"})
-		for _, c := range hub.replicas {
-			c.set.SetLinks(nil)
+		for _, replica := range hub.replicas {
+			replica.set.SetLinks(nil)
 		}
 		hub.wantTombstones(0)
 	})
@@ -306,26 +306,26 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 // The other side has obtained a document in a way that does not record its source, such as from a
 // backup.
 func TestExchange_DoesNotResurrectOwnDeletedDocument(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x := w.t, w.add(1)
+	withEnv(t, func(env *testEnv) {
+		t, x := env.t, env.addGroup(1)
 		x.replicas[0].put(t, "docs/1", `{}`)
 		x.replicas[0].do(t, &database.Delete{ID: "docs/1"})
 		x.wantTombstones(0)
-		must(t, dial(t, x, replication.Session{Receive: flow(t)}).send(document(t, "docs/1", "FRGN:1-"+replicaID(x.base), `{}`)))
+		must(t, dialMockPeer(t, x, replication.Session{Receive: newFlow(t)}).send(newDocumentItem(t, "docs/1", "FRGN:1-"+replicaID(x.idBase), `{}`)))
 		x.wantIDs()
 	})
 }
 
 func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, original := w.t, w.add(1, keepingRevisions).replicas[0]
+	withEnv(t, func(env *testEnv) {
+		t, original := env.t, env.addGroup(1, keepRevisions).replicas[0]
 		for _, id := range []string{"docs/1", "docs/2", "docs/3"} {
 			original.putWithExtensions(t, id)
 		}
 		last, err := original.db.Await(t.Context(), 0)
 		must(t, err)
 		restore := func() *group {
-			g := w.add(1, keepingRevisions, func(g *group) { g.files = original.fs })
+			g := env.addGroup(1, keepRevisions, func(g *group) { g.initialFiles = original.fs })
 			g.replicas[0].do(t, &database.ReplicationBatch{Source: "backup", Known: changevector.Vector{}.With("A", last, original.db.ID())})
 			return g
 		}
@@ -334,51 +334,51 @@ func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
 		x.replicas[0].do(t, increment("docs/2"))
 		y.replicas[0].do(t, increment("docs/2"))
 		y.replicas[0].put(t, "docs/3", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
-		l := w.sink(x, y).connect(0, 0)
+		task := env.addSink(x, y).connect(0, 0)
 		settle()
-		wantLine(t, w.wantSame("", true, x, y), "counter likes 3", `"n":2`)
+		wantLinesContain(t, env.wantSame("", true, x, y), "counter likes 3", `"n":2`)
 		x.wantIDs("docs/2", "docs/3")
-		if s := l.status(0); s.Sent.Contents+s.Received.Contents > 0 {
-			t.Errorf("status = %+v, want no attachment contents transferred", s)
+		if status := task.status(0); status.Sent.Contents+status.Received.Contents > 0 {
+			t.Errorf("status = %+v, want no attachment contents transferred", status)
 		}
 	})
 }
 
 func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
-	decide := func(t *testing.T, g *group, index int64, text string) {
+	putClusterWide := func(t *testing.T, g *group, index int64, text string) {
 		t.Helper()
 		doc, err := jsondoc.Parse([]byte(text))
 		must(t, err)
 		g.replicas[0].do(t, &database.ApplyClusterTx{
-			Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}},
+			Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.idBase + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}},
 		})
 	}
 	t.Run("a cluster-wide transaction wins, whatever the indexes of the other cluster", func(t *testing.T) {
-		withWorld(t, func(w *world) {
-			t, x, y := w.t, w.add(1), w.add(1)
-			l := w.sink(x, y).connect(0, 0)
-			decide(t, x, 1000, `{"n":1}`)
+		withEnv(t, func(env *testEnv) {
+			t, x, y := env.t, env.addGroup(1), env.addGroup(1)
+			task := env.addSink(x, y).connect(0, 0)
+			putClusterWide(t, x, 1000, `{"n":1}`)
 			settle()
-			l.disconnect()
-			decide(t, y, 5, `{"n":2}`)
+			task.disconnect()
+			putClusterWide(t, y, 5, `{"n":2}`)
 			advanceTime(time.Second)
 			x.replicas[0].put(t, "docs/1", `{"n":3}`)
-			l.connect(0, 0)
+			task.connect(0, 0)
 			settle()
-			w.wantSame("", true, x, y)
+			env.wantSame("", true, x, y)
 			if _, body := x.replicas[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
 				t.Errorf("docs/1 = %s, want n = 2 from the cluster-wide transaction", body)
 			}
 		})
 	})
 	t.Run("the settings of the destination apply", func(t *testing.T) {
-		withWorld(t, func(w *world) {
-			t, x, y, z := w.t, w.add(1), w.add(1, keepingConflicts), w.add(1)
+		withEnv(t, func(env *testEnv) {
+			t, x, y, z := env.t, env.addGroup(1), env.addGroup(1, keepConflicts), env.addGroup(1)
 			y.replicas[0].put(t, "docs/1", `{"n":1}`)
 			advanceTime(time.Second)
 			x.replicas[0].put(t, "docs/1", `{"n":2}`)
-			w.replicate(x, y).connect(0, 0)
-			w.replicate(y, z).connect(0, 0)
+			env.addReplication(x, y).connect(0, 0)
+			env.addReplication(y, z).connect(0, 0)
 			settle()
 			if text := y.replicas[0].dump(t); strings.Count(text, " version ") != 2 {
 				t.Errorf("want two conflicting versions in the database that keeps conflicts, got:\n%s", text)
@@ -389,32 +389,32 @@ func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
 		})
 	})
 	t.Run("two receiving replicas cause no conflict", func(t *testing.T) {
-		withWorld(t, func(w *world) {
-			t, x, y := w.t, w.add(1), w.add(2, keepingConflicts)
+		withEnv(t, func(env *testEnv) {
+			t, x, y := env.t, env.addGroup(1), env.addGroup(2, keepConflicts)
 			y.network.Cut("A")
-			l := w.replicate(x, y)
+			task := env.addReplication(x, y)
 			for i := range 2 {
 				x.replicas[0].put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
-				l.connect(0, i)
+				task.connect(0, i)
 				settle()
 			}
 			y.network.Heal("A")
 			settle()
-			w.wantSame("", true, x, y)
+			env.wantSame("", true, x, y)
 			y.wantSameVectors()
 		})
 	})
 }
 
 func TestExchange_RefusesInvalidPairings(t *testing.T) {
-	withWorld(t, func(w *world) {
-		x, y := w.add(2), w.add(1)
-		itself, crossed := w.replicate(x, x), w.replicate(x, y)
-		crossed.serverSession = replication.Session{Send: flow(w.t)}
-		for want, l := range map[string]*externalTask{"the same database": itself.connect(0, 1), "no common direction": crossed.connect(0, 0)} {
-			l.running.Wait()
-			for _, err := range l.errs {
-				wantRefusal(w.t, err, want)
+	withEnv(t, func(env *testEnv) {
+		x, y := env.addGroup(2), env.addGroup(1)
+		toItself, bothSend := env.addReplication(x, x), env.addReplication(x, y)
+		bothSend.serverSession = replication.Session{Send: newFlow(env.t)}
+		for want, task := range map[string]*externalTask{"the same database": toItself.connect(0, 1), "no common direction": bothSend.connect(0, 0)} {
+			task.running.Wait()
+			for _, err := range task.errs {
+				wantRefusal(env.t, err, want)
 			}
 		}
 	})

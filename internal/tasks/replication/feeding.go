@@ -17,26 +17,26 @@ import (
 // earlier mentor may have sent some of the next documents, it first sends an offer to find out
 // which.
 func (s *session) feedStep(ctx context.Context) error {
-	pacer, r := s.set.o.Pacer, &s.reader
+	pacer, r := s.set.opts.Pacer, &s.reader
 	paced := s.mentoring.Mentor != "" && s.set.pace(ctx, s.member.Tag)
 	// the mentor may have changed during the pause
 	if err := errors.Join(ctx.Err(), s.checkMentoring()); err != nil {
 		return err
 	}
 	r.paced, r.splitsTransactions = paced, s.mentoring.IsNew
-	if r.offers && r.at.Relayed >= r.offered {
+	if r.sendsOffers && r.at.Relayed >= r.offeredUpTo {
 		if err := s.sendOffer(ctx); err != nil {
 			return err
 		}
 	}
-	began := s.set.o.Now()
-	b, ok, err := r.next(s.theirs)
+	start := s.set.opts.Now()
+	b, ok, err := r.next(s.peerKnown)
 	if err == nil && ok {
 		err = s.sendBatch(&b)
 	}
 	if paced {
 		// Do not charge the pacer for new writes, which would also be sent to a regular member.
-		pacer.spend(s.set.o.Now().Sub(began) * pacedItems / time.Duration(r.grown+pacedItems))
+		pacer.spend(s.set.opts.Now().Sub(start) * pacedItems / time.Duration(r.etagGrowth+pacedItems))
 	}
 	if !r.feeding {
 		r.buffer, r.present = nil, nil
@@ -48,24 +48,24 @@ func (s *session) feedStep(ctx context.Context) error {
 // collectAll is the mentor's version of collect. It makes a single pass over everything that the
 // receiver lacks, including other replicas' writes, and needs no relay delay because no other
 // source is sending. It returns true at the end of the feed.
-func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, theirs changevector.Vector) (ended bool, err error) {
+func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, peerKnown changevector.Vector) (ended bool, err error) {
 	upto := last
 	// Send a short remainder without an offer, because under load new writes always leave a
 	// remainder.
-	if r.offers && last-r.offered > offerMax {
-		upto = r.offered
+	if r.sendsOffers && last-r.offeredUpTo > offerMax {
+		upto = r.offeredUpTo
 	} else {
-		r.offers = false
+		r.sendsOffers = false
 	}
 	// A paced batch is enlarged by the number of writes since the previous batch, so that the
 	// receiver catches up at any write rate.
-	r.grown, r.seen = min(last-r.seen, transactionItemsMax), last
-	if b.rowsMax = batchItemsMax * skippedPerItem; r.paced {
-		b.itemsMax, b.splitsTransactions = pacedItems+int(r.grown), r.splitsTransactions
-		b.rowsMax, b.items = b.itemsMax*skippedPerItem, r.buffer[:0]
+	r.etagGrowth, r.previousLastEtag = min(last-r.previousLastEtag, transactionItemsMax), last
+	if b.rowsMax = batchItemsMax * skippedRowsPerItem; r.paced {
+		b.itemsMax, b.splitsTransactions = pacedItems+int(r.etagGrowth), r.splitsTransactions
+		b.rowsMax, b.items = b.itemsMax*skippedRowsPerItem, r.buffer[:0]
 		defer func() { r.buffer = b.items }()
 	}
-	ended, err = r.collect(tx, b, &r.at.Relayed, upto, func(_ *bundle.Change, v changevector.Vector) bool { return !docstore.Contains(theirs, v) })
+	ended, err = r.collect(tx, b, &r.at.Relayed, upto, func(_ *bundle.Change, v changevector.Vector) bool { return !docstore.Contains(peerKnown, v) })
 	r.at.Own = max(r.at.Own, r.at.Relayed)
 	return ended && upto == last, err
 }
@@ -78,23 +78,23 @@ type offer struct{ IDs, Vectors []string }
 // sendOffer asks which of the next documents the receiver already has, so that they need not be
 // read or sent.
 func (s *session) sendOffer(ctx context.Context) error {
-	o, etags, err := s.reader.nextOffer(s.theirs)
+	nextOffer, etags, err := s.reader.nextOffer(s.peerKnown)
 	if err != nil || len(etags) == 0 {
 		return err
 	}
 	s.inFlight++
-	if err := sendJSON(s.conn, offerKind, o); err != nil {
+	if err := sendJSON(s.conn, offerKind, nextOffer); err != nil {
 		return s.preferRemoteError(err)
 	}
-	for s.has = nil; s.inFlight > 0; {
+	for s.offerResponse = nil; s.inFlight > 0; {
 		if err := s.await(ctx, nil); err != nil {
 			return err
 		}
 	}
-	if len(s.has) != len(etags) {
+	if len(s.offerResponse) != len(etags) {
 		return &bundle.ItemError{Why: "an answer about other documents"}
 	}
-	for i, has := range s.has {
+	for i, has := range s.offerResponse {
 		if has != 0 {
 			s.reader.present = append(s.reader.present, etags[i])
 		}
@@ -103,14 +103,14 @@ func (s *session) sendOffer(ctx context.Context) error {
 }
 
 // nextOffer returns the next offer, and the etags of its documents.
-func (r *reader) nextOffer(theirs changevector.Vector) (o offer, etags []int64, err error) {
+func (r *reader) nextOffer(peerKnown changevector.Vector) (o offer, etags []int64, err error) {
 	r.present = r.present[:0]
 	err = r.db.View(func(tx *storage.ReadTx) (err error) {
-		if r.offered, err = r.db.Store().LastEtag(tx); err != nil {
+		if r.offeredUpTo, err = r.db.Store().LastEtag(tx); err != nil {
 			return err
 		}
 		rows := 0
-		for c, err := range r.db.Store().Feed(tx, r.at.Relayed, bundle.KindsOf(bundle.Documents)) {
+		for c, err := range r.db.Store().Feed(tx, r.at.Relayed, bundle.NewKinds(bundle.Documents)) {
 			if err != nil {
 				return err
 			}
@@ -118,11 +118,11 @@ func (r *reader) nextOffer(theirs changevector.Vector) (o offer, etags []int64, 
 			if err != nil {
 				return err
 			}
-			if !docstore.Contains(theirs, v) && !c.IsLate() {
+			if !docstore.Contains(peerKnown, v) && !c.IsLate() {
 				o.IDs, o.Vectors, etags = append(o.IDs, c.DocumentID()), append(o.Vectors, string(c.VectorText())), append(etags, c.Etag)
 			}
 			if rows++; rows == offerMax {
-				r.offered = c.Etag
+				r.offeredUpTo = c.Etag
 				break
 			}
 		}
@@ -145,9 +145,9 @@ func (r *receiver) handleOffer(message []byte) (a ack, err error) {
 		return a, &bundle.ItemError{Why: "an offer that cannot be read"}
 	}
 	a.Has = make([]byte, len(o.IDs))
-	return a, r.set.o.DB.View(func(tx *storage.ReadTx) error {
+	return a, r.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		for i, id := range o.IDs {
-			d, ok, err := r.set.o.DB.Store().Get(tx, id)
+			d, ok, err := r.set.opts.DB.Store().Get(tx, id)
 			if _, inConflict := errors.AsType[*docstore.InConflictError](err); err != nil && !inConflict {
 				return err
 			}

@@ -19,7 +19,7 @@ import (
 var errForked = errors.New("this replica was rolled back, and is being repaired")
 
 // forkCommand repairs a replica that has reused etags.
-type fork struct {
+type forkCommand struct {
 	end   changevector.Entry
 	next  docstore.Epoch
 	peers []string
@@ -27,12 +27,12 @@ type fork struct {
 
 // Run forks the store. It also resets this replica's positions in the peers' feeds, because the
 // peers have skipped the writes that the replica seemed to have.
-func (c *fork) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c *forkCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err := store.Fork(tx, c.end, c.next); err != nil {
 		return err
 	}
 	for _, replica := range c.peers {
-		if err := store.SetPosition(tx, replica, bundle.Position{}); err != nil {
+		if err := store.SetReplicaPosition(tx, replica, bundle.Position{}); err != nil {
 			return err
 		}
 	}
@@ -40,23 +40,23 @@ func (c *fork) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // SizeBytes returns 0 because the command carries no documents.
-func (c *fork) SizeBytes() int { return 0 }
+func (c *forkCommand) SizeBytes() int { return 0 }
 
 // isOvertakenLocked reports whether a peer's vector implies the epoch that this process has
 // started. The peer then has lost epochs with higher etags, because the clock was set back after
 // them. It would treat the new writes as already known, and a census would delete them.
-func (g *epochGuard) isOvertakenLocked(theirs changevector.Vector) bool {
-	last, err := lastEtagOf(g.set.o.DB)
+func (g *epochGuard) isOvertakenLocked(peerKnown changevector.Vector) bool {
+	last, err := readLastEtag(g.set.opts.DB)
 	if err != nil || g.epochAfter == 0 || last <= g.epochAfter {
 		return false
 	}
-	tag, id := g.set.o.DB.Store().LastWriter()
-	return theirs.Etag(tag, id) == 0 && theirs.Includes(changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
+	tag, id := g.set.opts.DB.Store().LastWriter()
+	return peerKnown.Etag(tag, id) == 0 && peerKnown.Includes(changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
 }
 
 // needsFork reports whether the replica has to fork before it accepts a source with this settled
 // vector.
-func (g *epochGuard) awaitsFork(settled changevector.Vector) bool {
+func (g *epochGuard) needsFork(settled changevector.Vector) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.fork != nil || g.isOvertakenLocked(settled)
@@ -64,17 +64,17 @@ func (g *epochGuard) awaitsFork(settled changevector.Vector) bool {
 
 // planForkLocked plans a fork if a peer that is ahead has writes of the current epoch which the
 // replica never sent to it, or has overtaken that epoch. received is the peer's position.
-func (g *epochGuard) planForkLocked(peer Member, received int64, theirs changevector.Vector) {
-	tag, id := g.set.o.DB.Store().LastWriter()
-	common := max(g.opened, g.acknowledged[peer.Replica])
-	isReused := g.decided && received > g.epochAfter && theirs.Etag(tag, id) > common
-	if g.isOvertakenLocked(theirs) {
+func (g *epochGuard) planForkLocked(peer Member, received int64, peerKnown changevector.Vector) {
+	tag, id := g.set.opts.DB.Store().LastWriter()
+	common := max(g.etagAtOpen, g.acknowledged[peer.Replica])
+	isReused := g.decided && received > g.epochAfter && peerKnown.Etag(tag, id) > common
+	if g.isOvertakenLocked(peerKnown) {
 		common, isReused = 0, true
 	}
-	if !isReused || g.fork != nil || g.set.o.Epochs == nil || !g.set.o.Epochs.Allowed() {
+	if !isReused || g.fork != nil || g.set.opts.Epochs == nil || !g.set.opts.Epochs.Allowed() {
 		return
 	}
-	g.fork = &fork{end: changevector.Entry{Tag: tag, Etag: common, DatabaseID: id}, next: g.newEpochLocked()}
+	g.fork = &forkCommand{end: changevector.Entry{Tag: tag, Etag: common, DatabaseID: id}, next: g.newEpochLocked()}
 }
 
 // runFork runs the planned fork, if there is one, and then returns errForked. A fork that fails is
@@ -91,7 +91,7 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 		return errForked
 	}
 	planned.peers = g.set.linkedReplicas()
-	err := g.set.o.DB.Do(context.WithoutCancel(ctx), planned) // not cancelable, because the outcome must be known
+	err := g.set.opts.DB.Do(context.WithoutCancel(ctx), planned) // not cancelable, because the outcome must be known
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -100,7 +100,7 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 		return err
 	}
 	g.fork = nil
-	g.set.o.Logger.Error("the replica was reverted with its memory or its clock: reissued its recent writes, but counter increments may be lost",
-		"db", g.set.o.DB.Name(), "after_etag", planned.end.Etag)
+	g.set.opts.Logger.Error("the replica was reverted with its memory or its clock: reissued its recent writes, but counter increments may be lost",
+		"db", g.set.opts.DB.Name(), "after_etag", planned.end.Etag)
 	return errForked
 }

@@ -13,16 +13,16 @@ func TestSet_StartsOnFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	withGroup(t, 2, func(g *group) {
 		t := g.t
-		c := g.replicas[0]
-		c.put(g.t, "docs/1", `{}`)
+		replica := g.replicas[0]
+		replica.put(g.t, "docs/1", `{}`)
 		g.wantSame()
-		g.stop(c)
-		c.fs.SetSizeBytesMax(1)
-		g.start(c)
+		g.stop(replica)
+		replica.fs.SetSizeBytesMax(1)
+		g.start(replica)
 		time.Sleep(30 * time.Second) //nolint:forbidigo // virtual time
-		c.fs.SetSizeBytesMax(0)
+		replica.fs.SetSizeBytesMax(0)
 		time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
-		c.put(g.t, "docs/2", `{}`)
+		replica.put(g.t, "docs/2", `{}`)
 		if got := g.wantSame(); strings.Count(got, "docs/") != 2 {
 			t.Errorf("want 2 documents on the replicas, got\n%s", got)
 		}

@@ -34,63 +34,63 @@ import (
 // testReplica is one replica of the database "db", on its own node.
 type testReplica struct {
 	tag      string
-	number   int
+	index    int
 	fs       *memfs.FS
 	db       *database.DB
 	set      *replication.Set
 	endpoint *transport.Endpoint
 	port     interface{ Close() error }
 
-	starts       uint64
-	clockSkew    time.Duration // applied to the replication.Set from the next start on
-	handsOver    bool
-	requests     atomic.Uint64                      // number of client requests that the node has served
-	caughtUpFrom atomic.Pointer[replication.Member] // the member passed to the first call of OnCaughtUp
-	keys         func() *crypt.ExternalKeys
-	contents     atomic.Pointer[database.DB] // the database from which SendContent reads
+	starts        uint64
+	clockSkew     time.Duration // applied to the replication.Set from the next start on
+	handsOver     bool
+	requests      atomic.Uint64                      // number of client requests that the node has served
+	caughtUpFrom  atomic.Pointer[replication.Member] // the member passed to the first call of OnCaughtUp
+	keys          func() *crypt.ExternalKeys
+	contentSource atomic.Pointer[database.DB] // the database from which SendContent reads
 }
 
 func replicaID(i int) string { return fmt.Sprintf("%010d", i) + "00000000000A" }
 
 // group is a database group that runs in a synctest bubble.
 type group struct {
-	t         *testing.T
-	network   clustertest.Network
-	replicas  []*testReplica
-	heldMax   int64
-	base      int       // base of the replica IDs, which distinguishes groups
-	key       byte      // first byte of the encryption key of the files; 0 means unencrypted
-	files     *memfs.FS // initial files of the replicas; may be nil
-	links     []replication.Link
-	mentoring func(from, to string) replication.Mentoring             // if nil, all replicas are regular members
-	tap       func(number int, n transport.Network) transport.Network // optionally wraps each node's network
+	t                 *testing.T
+	network           clustertest.Network
+	replicas          []*testReplica
+	heldTombstonesMax int64
+	idBase            int       // base of the replica IDs, which distinguishes groups
+	key               byte      // first byte of the encryption key of the files; 0 means unencrypted
+	initialFiles      *memfs.FS // initial files of the replicas; may be nil
+	links             []replication.Link
+	mentoring         func(from, to string) replication.Mentoring             // if nil, all replicas are regular members
+	wrapNetwork       func(number int, n transport.Network) transport.Network // optionally wraps each node's network
 	// configure, if set, is applied to each replica when it opens.
 	configure func(*docstore.Store)
 }
 
 func newGroup(t *testing.T, n int, configure func(*docstore.Store)) *group {
 	t.Helper()
-	return (&group{t: t, configure: configure, heldMax: 1e6}).open(n)
+	return (&group{t: t, configure: configure, heldTombstonesMax: 1e6}).open(n)
 }
 
 // open starts n replicas.
 func (g *group) open(n int) *group {
 	g.t.Helper()
 	for i := range n {
-		c := &testReplica{tag: string(rune('A' + i)), number: i, fs: memfs.New()}
-		if g.files != nil {
-			c.fs = g.files.AfterCrash(memfs.CrashModes()[0], 1)
+		r := &testReplica{tag: string(rune('A' + i)), index: i, fs: memfs.New()}
+		if g.initialFiles != nil {
+			r.fs = g.initialFiles.AfterCrash(memfs.CrashModes()[0], 1)
 		}
-		g.replicas = append(g.replicas, c)
+		g.replicas = append(g.replicas, r)
 	}
-	for _, c := range g.replicas {
-		g.start(c)
+	for _, r := range g.replicas {
+		g.start(r)
 	}
 	return g
 }
 
 // start opens a replica, and starts replicating with the others.
-func (g *group) start(c *testReplica) {
+func (g *group) start(r *testReplica) {
 	g.t.Helper()
 	var encryption *storage.Encryption
 	if g.key != 0 {
@@ -99,101 +99,101 @@ func (g *group) start(c *testReplica) {
 		encryption = &storage.Encryption{Key: sealed, Memory: secret.NewArena(secret.Options{}), Random: crand.Reader}
 	}
 	db, err := database.Open(database.Options{
-		Name: "db", Dir: "db", FS: c.fs, NodeTag: c.tag, DatabaseID: replicaID(g.base + c.number),
-		GroupID: replicaID(g.base + 100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(c.number))),
+		Name: "db", Dir: "db", FS: r.fs, NodeTag: r.tag, DatabaseID: replicaID(g.idBase + r.index),
+		GroupID: replicaID(g.idBase + 100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(r.index))),
 		Logger: slog.New(slog.DiscardHandler), Encryption: encryption,
 	})
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	c.db = db
-	c.contents.Store(c.db)
+	r.db = db
+	r.contentSource.Store(r.db)
 	if g.configure != nil {
-		g.configure(c.db.Store().Documents())
+		g.configure(r.db.Store().Documents())
 	}
-	if err := c.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
+	if err := r.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 		g.t.Fatal(err)
 	}
-	port := g.network.Join(c.tag)
-	c.port = port
+	port := g.network.Join(r.tag)
+	r.port = port
 	mentoring := g.mentoring
-	c.starts++
-	skew := c.clockSkew
+	r.starts++
+	skew := r.clockSkew
 	now := func() time.Time { return time.Now().Add(skew) }
 	set := replication.New(replication.Options{
-		DB: c.db, Tag: c.tag, Now: now, Logger: slog.New(slog.DiscardHandler),
-		OnCaughtUp:        func(from replication.Member) { c.caughtUpFrom.CompareAndSwap(nil, &from) },
-		HeldTombstonesMax: g.heldMax, Keys: c.keys, HandsOver: c.handsOver, Pacer: replication.NewPacer(time.Now, c.requests.Load),
+		DB: r.db, Tag: r.tag, Now: now, Logger: slog.New(slog.DiscardHandler),
+		OnCaughtUp:        func(from replication.Member) { r.caughtUpFrom.CompareAndSwap(nil, &from) },
+		HeldTombstonesMax: g.heldTombstonesMax, Keys: r.keys, HandsOver: r.handsOver, Pacer: replication.NewPacer(time.Now, r.requests.Load),
 		Epochs: &replication.EpochOptions{
-			Allowed: func() bool { return true }, IsNew: c.starts == 1, Rand: rand.New(rand.NewPCG(c.starts, uint64(g.base+c.number))),
+			Allowed: func() bool { return true }, IsNew: r.starts == 1, Rand: rand.New(rand.NewPCG(r.starts, uint64(g.idBase+r.index))),
 		},
 		Mentoring: func(tag string) (m replication.Mentoring) {
 			if mentoring != nil {
-				m = mentoring(c.tag, tag)
+				m = mentoring(r.tag, tag)
 			}
 			return m
 		},
 		Dial: func(ctx context.Context, tag, service string) (*transport.Conn, error) {
-			return c.endpoint.Dial(ctx, uint64(tag[0]-'A'+1), service)
+			return r.endpoint.Dial(ctx, uint64(tag[0]-'A'+1), service)
 		},
-		Reachable: func(tag string) <-chan struct{} { return c.endpoint.NextHandshake(uint64(tag[0] - 'A' + 1)) },
+		Reachable: func(tag string) <-chan struct{} { return r.endpoint.NextHandshake(uint64(tag[0] - 'A' + 1)) },
 	})
-	c.set = set
+	r.set = set
 	var network transport.Network = port
-	if g.tap != nil {
-		network = g.tap(c.number, port)
+	if g.wrapNetwork != nil {
+		network = g.wrapNetwork(r.index, port)
 	}
-	c.endpoint = transport.New(transport.Options{
-		Network: network, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(2, uint64(c.number))), IdleTimeout: 3 * time.Second,
+	r.endpoint = transport.New(transport.Options{
+		Network: network, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(2, uint64(r.index))), IdleTimeout: 3 * time.Second,
 		Self: func() transport.Identity {
-			return transport.Identity{ClusterID: "c", RaftID: uint64(c.number + 1), Tag: c.tag, Instance: c.tag}
+			return transport.Identity{ClusterID: "c", RaftID: uint64(r.index + 1), Tag: r.tag, Instance: r.tag}
 		},
 		Addresses: func(id uint64) []string { return []string{string(rune('A' + id - 1))} },
 		Services: map[string]transport.Service{
 			replication.ChangesService: {Run: func(ctx context.Context, conn *transport.Conn) {
-				if o, err := replication.ReadOpenRequest(conn); err == nil {
-					replication.Refuse(conn, set.Receive(ctx, conn, o))
+				if req, err := replication.ReadOpenRequest(conn); err == nil {
+					replication.Refuse(conn, set.Receive(ctx, conn, req))
 				}
 			}},
 			replication.StagingService: {Run: func(ctx context.Context, conn *transport.Conn) {
-				if w, err := replication.ReadContentRequest(conn); err == nil {
-					_ = set.ReceiveStaging(ctx, conn, w)
+				if req, err := replication.ReadContentRequest(conn); err == nil {
+					_ = set.ReceiveStaging(ctx, conn, req)
 				}
 			}},
 			replication.ContentService: {Run: func(_ context.Context, conn *transport.Conn) {
-				if w, err := replication.ReadContentRequest(conn); err == nil {
-					_ = set.SendContent(conn, c.contents.Load(), w)
+				if req, err := replication.ReadContentRequest(conn); err == nil {
+					_ = set.SendContent(conn, r.contentSource.Load(), req)
 				}
 			}},
 		},
 	})
 	var others []replication.Member
 	for _, other := range g.replicas {
-		if other != c {
-			others = append(others, replication.Member{Tag: other.tag, Replica: replicaID(g.base + other.number)})
+		if other != r {
+			others = append(others, replication.Member{Tag: other.tag, Replica: replicaID(g.idBase + other.index)})
 		}
 	}
 	set.SetMembers(others)
 	set.SetLinks(g.links)
 
 	// Like the server, accept sessions only after the set knows its members.
-	endpoint := c.endpoint
+	endpoint := r.endpoint
 	go func() { _ = endpoint.Serve(port) }() // returns when port is closed
 }
 
-func (g *group) stop(c *testReplica) {
+func (g *group) stop(r *testReplica) {
 	g.t.Helper()
-	c.set.Close()
-	_ = c.port.Close()
-	c.endpoint.Close()
-	if err := c.db.Close(); err != nil {
+	r.set.Close()
+	_ = r.port.Close()
+	r.endpoint.Close()
+	if err := r.db.Close(); err != nil {
 		g.t.Error(err)
 	}
 }
 
 func (g *group) close() {
-	for _, c := range g.replicas {
-		g.stop(c)
+	for _, r := range g.replicas {
+		g.stop(r)
 	}
 }
 
@@ -251,15 +251,15 @@ func writeDocuments(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store)
 			}
 			fmt.Fprintln(b, "  counter", c.Name, c.Total)
 		}
-		for r, err := range store.SeriesOf(tx, d.ID) {
+		for record, err := range store.SeriesRecords(tx, d.ID) {
 			if err != nil {
 				return err
 			}
-			series, _, _, err := store.Series(tx, d.ID, r.Name)
+			series, _, _, err := store.Series(tx, d.ID, record.Name)
 			if err != nil {
 				return err
 			}
-			fmt.Fprint(b, "  series ", r.Name)
+			fmt.Fprint(b, "  series ", record.Name)
 			for e, err := range series.Range(timeseries.InstantMin, timeseries.InstantMax) {
 				if err != nil {
 					return err
@@ -315,9 +315,9 @@ func (g *group) wantSame() string {
 	g.t.Helper()
 	time.Sleep(20 * time.Second) //nolint:forbidigo // virtual time
 	want := g.replicas[0].dump(g.t)
-	for _, c := range g.replicas[1:] {
-		if got := c.dump(g.t); got != want {
-			g.t.Fatalf("node A (-) and %s (+) differ:\n%s", c.tag, cmp.Diff(strings.Split(want, "\n"), strings.Split(got, "\n")))
+	for _, r := range g.replicas[1:] {
+		if got := r.dump(g.t); got != want {
+			g.t.Fatalf("node A (-) and %s (+) differ:\n%s", r.tag, cmp.Diff(strings.Split(want, "\n"), strings.Split(got, "\n")))
 		}
 	}
 	return want

@@ -11,7 +11,7 @@ import (
 )
 
 func (r *testReplica) member() replication.Member {
-	return replication.Member{Tag: r.tag, Replica: replicaID(r.number)}
+	return replication.Member{Tag: r.tag, Replica: replicaID(r.index)}
 }
 
 // handOverAfterOutage makes C write while it is partitioned, get removed from the group, miss ten
@@ -36,15 +36,15 @@ func (g *group) handOverAfterOutage(whileOffline func(c *testReplica)) (got stri
 	<-time.After(2 * time.Minute)
 	b.put(t, "docs/later", `{}`)
 	<-time.After(time.Minute)
-	purged = g.without(c).purgeTombstones()
+	purged = g.groupWithout(c).purgeTombstones()
 	c.handsOver = true
 	g.network.Heal("C")
 	g.start(c)
-	got = g.without(c).wantSame()
+	got = g.groupWithout(c).wantSame()
 	stats, err := c.db.Stats()
 	must(t, err)
 	for _, l := range c.set.States() {
-		if l.Whole < stats.Documents.LastEtag {
+		if l.CaughtUpTo < stats.Documents.LastEtag {
 			t.Errorf("the handover to %s has not ended: %+v", l.Tag, l)
 		}
 	}
@@ -52,10 +52,10 @@ func (g *group) handOverAfterOutage(whileOffline func(c *testReplica)) (got stri
 }
 
 // groupWithout returns a group with only the other replicas, for use in assertions.
-func (g *group) without(c *testReplica) *group {
+func (g *group) groupWithout(excluded *testReplica) *group {
 	rest := &group{t: g.t}
 	for _, other := range g.replicas {
-		if other != c {
+		if other != excluded {
 			rest.replicas = append(rest.replicas, other)
 		}
 	}
@@ -65,9 +65,9 @@ func (g *group) without(c *testReplica) *group {
 func TestSet_HandsOverAfterTombstonesWerePurged(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		g.setTombstoneLimit(5)
-		got, forgotten := g.handOverAfterOutage(func(c *testReplica) { c.put(g.t, "docs/own", `{}`) })
-		if forgotten != 20 || strings.Count(got, "docs/") != 4 || !strings.Contains(got, "docs/own") {
-			g.t.Errorf("purged %d tombstones, want 20; want 4 documents including docs/own, got\n%s", forgotten, got)
+		got, purged := g.handOverAfterOutage(func(c *testReplica) { c.put(g.t, "docs/own", `{}`) })
+		if purged != 20 || strings.Count(got, "docs/") != 4 || !strings.Contains(got, "docs/own") {
+			g.t.Errorf("purged %d tombstones, want 20; want 4 documents including docs/own, got\n%s", purged, got)
 		}
 	})
 }
@@ -86,7 +86,7 @@ func TestSet_RemovesConsumersOfMembersThatLeftWhileClosed(t *testing.T) {
 		g.wantSame()
 		g.stop(g.replicas[2])
 		g.replicas = g.replicas[:2]
-		g.setTombstoneLimit(g.heldMax)
+		g.setTombstoneLimit(g.heldTombstonesMax)
 		g.replicas[0].put(g.t, "docs/1", `{}`)
 		must(g.t, g.replicas[0].db.Do(g.t.Context(), &database.Delete{ID: "docs/1"}))
 		g.wantSame()

@@ -57,7 +57,7 @@ const (
 	// offerMax limits the documents in one offer.
 	offerMax = 2048
 	// skippedRowsPerItem is the number of rows that can be skipped for the cost of sending one.
-	skippedPerItem = 8
+	skippedRowsPerItem = 8
 
 	// A node counts as busy if it serves busyRequests within loadWindow. That is 20 per second,
 	// more than monitoring causes.
@@ -70,9 +70,9 @@ const (
 	pacedItemBytes = 2 << 10
 	// A paced mentor pauses for pauseToWorkRatio times as long as it has worked, but between
 	// pauseMin and pauseMax, so that few requests coincide with a batch.
-	pausePerWork = 150
-	pauseMin     = 10 * time.Millisecond
-	pauseMax     = 500 * time.Millisecond
+	pauseToWorkRatio = 150
+	pauseMin         = 10 * time.Millisecond
+	pauseMax         = 500 * time.Millisecond
 	// pacedWaitMax is how long a write may wait for other replicas before catch-ups go at full
 	// speed.
 	pacedWaitMax = time.Second
@@ -132,14 +132,14 @@ const (
 	refusalBytesMax        = 1 << 10
 	nameBytesMax           = 256
 	// escapedByteSizeMax is the maximum size of one byte after JSON escaping.
-	escapedBytes = 6
+	escapedByteSizeMax = 6
 	// acksMax exceeds the number of acknowledgements that a receiver can send before the sender has
 	// to read one.
 	acksMax = 8
 	// contentRequestsMax limits the contents requested at once. transferredContentsMax limits the
 	// received contents that a session remembers.
-	contentRequestsMax = 4096
-	provenMax          = 64 << 10
+	contentRequestsMax     = 4096
+	transferredContentsMax = 64 << 10
 	// recordsBytesMax is the approximate limit for the destination records in a batch within the
 	// group.
 	recordsBytesMax = 256 << 10

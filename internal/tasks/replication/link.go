@@ -29,51 +29,51 @@ type link struct {
 
 	mentoring Mentoring // as last seen; owned by the run goroutine
 
-	mu      sync.Mutex // guards the fields below
-	state   LinkState
-	known   changevector.Vector // the receiver's known vector from its last acknowledgement
-	drained int64               // see markDrained
-	flow    linkFlow
+	mu          sync.Mutex // guards the fields below
+	state       LinkState
+	known       changevector.Vector // the receiver's known vector from its last acknowledgement
+	drainedEtag int64               // see markDrained
+	flow        linkFlow
 }
 
 // LinkState is the status of the link to one other replica, the receiver. Its etags are those of
 // the local replica.
 type LinkState struct {
 	Member
-	Connected bool
-	Feeding   bool      // this node is the receiver's mentor, and is catching it up
-	Standby   bool      // another node is the mentor, so this one sends nothing
-	Since     time.Time // when this node started replicating to the receiver
-	LastWrite time.Time // when the receiver was last sent a write made on this node
-	Confirmed int64     // the receiver needs no more local writes up to this etag
-	Durable   int64     // the receiver durably has all local writes up to this etag
-	Whole     int64     // the receiver has all changes up to this etag, including those of other replicas
-	Relayed   int64     // the receiver needs no relayed changes from this node up to this etag
-	Relays    bool      // this node relays the changes of other replicas without much delay
-	Behind    Lag
-	HeldBack  int64 // tombstones retained for the receiver while it is disconnected
-	Overdue   bool  // the receiver has been offline for so long that no tombstones are retained for it
-	Err       error // why replication is interrupted
+	Connected      bool
+	Feeding        bool      // this node is the receiver's mentor, and is catching it up
+	Standby        bool      // another node is the mentor, so this one sends nothing
+	Since          time.Time // when this node started replicating to the receiver
+	LastWrite      time.Time // when the receiver was last sent a write made on this node
+	Confirmed      int64     // the receiver needs no more local writes up to this etag
+	Durable        int64     // the receiver durably has all local writes up to this etag
+	CaughtUpTo     int64     // the receiver has all changes up to this etag, including those of other replicas
+	Relayed        int64     // the receiver needs no relayed changes from this node up to this etag
+	IsRelaying     bool      // this node relays the changes of other replicas without much delay
+	Behind         Lag
+	HeldTombstones int64 // tombstones retained for the receiver while it is disconnected
+	Overdue        bool  // the receiver has been offline for so long that no tombstones are retained for it
+	Err            error // why replication is interrupted
 }
 
 // run runs sessions, reconnecting with backoff, until ctx is canceled.
 func (l *link) run(ctx context.Context) {
 	defer close(l.done)
-	feed := l.openConsumer(ctx)
-	if feed == nil {
+	consumer := l.openConsumer(ctx)
+	if consumer == nil {
 		return
 	}
-	defer feed.Close()
-	l.updateState(func(s *LinkState) { s.Confirmed = feed.Position() })
+	defer consumer.Close()
+	l.updateState(func(s *LinkState) { s.Confirmed = consumer.Position() })
 	for l.isLeaving {
-		if l.checkRetention(ctx, feed); retry.Sleep(ctx, backoffMax) != nil {
+		if l.checkRetention(ctx, consumer); retry.Sleep(ctx, backoffMax) != nil {
 			return
 		}
 	}
 	lastError := ""
-	for backoff := backoffMin; ; backoff = nextRetry(backoff) {
-		began := l.set.o.Now()
-		err := l.runSession(ctx, feed)
+	for backoff := backoffMin; ; backoff = nextBackoff(backoff) {
+		start := l.set.opts.Now()
+		err := l.runSession(ctx, consumer)
 		if ctx.Err() != nil {
 			return
 		}
@@ -82,17 +82,17 @@ func (l *link) run(ctx context.Context) {
 		if errors.Is(err, errMentorChanged) {
 			continue
 		}
-		if l.set.o.Now().Sub(began) > backoffMax {
+		if l.set.opts.Now().Sub(start) > backoffMax {
 			backoff = backoffMin
 		}
 		if text := err.Error(); text != lastError {
 			lastError = text
-			l.set.o.Logger.Warn("replication interrupted", "db", l.set.o.DB.Name(), "node", l.member.Tag, "err", err)
+			l.set.opts.Logger.Warn("replication interrupted", "db", l.set.opts.DB.Name(), "node", l.member.Tag, "err", err)
 		}
-		feed.SetStallReason(err.Error())
+		consumer.SetStallReason(err.Error())
 		l.updateState(func(s *LinkState) { s.Connected, s.Err = false, err })
 		l.set.notifyConfirmed()
-		l.checkRetention(ctx, feed)
+		l.checkRetention(ctx, consumer)
 		var reachable <-chan struct{}
 		if unreachable, ok := errors.AsType[*unreachableError](err); ok {
 			reachable = unreachable.reachable
@@ -104,7 +104,7 @@ func (l *link) run(ctx context.Context) {
 }
 
 // nextBackoff returns the pause that follows the given one while an operation keeps failing.
-func nextRetry(pause time.Duration) time.Duration {
+func nextBackoff(pause time.Duration) time.Duration {
 	return retry.Backoff{Min: backoffMin, Max: backoffMax}.Next(pause)
 }
 
@@ -121,14 +121,14 @@ func (e *unreachableError) Unwrap() error { return e.error }
 // example while the disk is full. It returns nil if ctx is canceled.
 func (l *link) openConsumer(ctx context.Context) *database.Consumer {
 	lastError := ""
-	for backoff := backoffMin; ; backoff = nextRetry(backoff) {
-		feed, err := l.set.o.DB.OpenConsumer(ctx, consumerPrefix+l.member.Tag)
+	for backoff := backoffMin; ; backoff = nextBackoff(backoff) {
+		consumer, err := l.set.opts.DB.OpenConsumer(ctx, consumerPrefix+l.member.Tag)
 		if err == nil {
-			return feed
+			return consumer
 		}
 		if text := err.Error(); text != lastError && ctx.Err() == nil {
 			lastError = text
-			l.set.o.Logger.Warn("failed to start replication", "db", l.set.o.DB.Name(), "node", l.member.Tag, "err", err)
+			l.set.opts.Logger.Warn("failed to start replication", "db", l.set.opts.DB.Name(), "node", l.member.Tag, "err", err)
 		}
 		l.updateState(func(s *LinkState) { s.Connected, s.Err = false, err })
 		if retry.Sleep(ctx, backoff) != nil {
@@ -166,14 +166,14 @@ type session struct {
 	durable         int64      // the receiver needs no more changes up to this etag
 	ackedConsumerAt time.Time  // when the consumer was last advanced
 	acks            chan ack   // capacity inFlightMax
-	failed          chan error // capacity 1
+	readErr         chan error // capacity 1
 	inFlight        int        // unacknowledged batches and offers
-	theirs          changevector.Vector
+	peerKnown       changevector.Vector
 	// knownChanged comes from Set.nextKnownChange. It is obtained before a batch is read, so that
 	// no wakeup is lost.
-	knownChanged <-chan struct{}
-	has          []byte          // the response to the last offer
-	published    <-chan struct{} // closed when there are new destination records to send
+	knownChanged  <-chan struct{}
+	offerResponse []byte          // the response to the last offer
+	published     <-chan struct{} // closed when there are new destination records to send
 }
 
 // ack reports that the receiver has stored a batch durably.
@@ -187,10 +187,10 @@ type ack struct {
 }
 
 // runSession connects, and sends batches until an error occurs.
-func (l *link) runSession(ctx context.Context, feed *database.Consumer) error {
-	db := l.set.o.DB
-	reachable := l.set.o.Reachable(l.member.Tag)
-	conn, err := l.set.o.Dial(ctx, l.member.Tag, ChangesService)
+func (l *link) runSession(ctx context.Context, consumer *database.Consumer) error {
+	db := l.set.opts.DB
+	reachable := l.set.opts.Reachable(l.member.Tag)
+	conn, err := l.set.opts.Dial(ctx, l.member.Tag, ChangesService)
 	if _, refused := errors.AsType[*transport.RefusedError](err); err != nil && !refused {
 		return &unreachableError{err, reachable}
 	} else if err != nil {
@@ -198,41 +198,41 @@ func (l *link) runSession(ctx context.Context, feed *database.Consumer) error {
 	}
 	defer func() { _ = conn.Close() }() // the session's error gives the cause
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	wire, response, outdated, err := l.handshake(ctx, conn)
-	if wire != nil {
-		defer wire.wipe()
+	sealed, response, outdated, err := l.handshake(ctx, conn)
+	if sealed != nil {
+		defer sealed.wipe()
 	}
 	if err != nil {
 		return err
 	}
-	theirs, err := parseVector(response.Known)
+	peerKnown, err := parseVector(response.Known)
 	if err != nil {
 		return err
 	}
-	l.markConnected(feed, response.readFrom.Own)
-	l.confirm(theirs)
+	l.markConnected(consumer, response.readFrom.Own)
+	l.confirm(peerKnown)
 	s := &session{
-		link: l, conn: wire, consumer: feed, theirs: theirs, acks: make(chan ack, inFlightMax),
-		failed: make(chan error, 1), ackedConsumerAt: l.set.o.Now(),
+		link: l, conn: sealed, consumer: consumer, peerKnown: peerKnown, acks: make(chan ack, inFlightMax),
+		readErr: make(chan error, 1), ackedConsumerAt: l.set.opts.Now(),
 		reader: reader{
-			db: db, external: &l.set.external, now: l.set.o.Now, at: response.readFrom, sent: response.Position,
+			db: db, external: &l.set.external, now: l.set.opts.Now, at: response.readFrom, sent: response.Position,
 			relayUpTo: response.readFrom.Relayed, nextRelayUpTo: response.readFrom.Relayed,
 		},
 	}
 	s.reader.isOldBuild = conn.IsEarlyBuild()
-	s.reader.feeding, s.reader.offers = response.Feed, response.Partial
+	s.reader.feeding, s.reader.sendsOffers = response.Feed, response.Partial
 	if outdated {
-		s.reader.staleUpTo = theirs.Latest(db.Store().LastWriter()).Etag
+		s.reader.staleUpTo = peerKnown.Latest(db.Store().LastWriter()).Etag
 	}
 	l.updateState(func(s *LinkState) { s.Feeding, s.Standby = response.Feed, false })
-	listening := make(chan struct{})
+	readDone := make(chan struct{})
 	go func() {
-		defer close(listening)
-		s.failed <- s.readLoop()
+		defer close(readDone)
+		s.readErr <- s.readLoop()
 	}()
 	err = s.run(ctx)
 	_ = conn.Close() // stops readLoop
-	<-listening
+	<-readDone
 	return err
 }
 
@@ -276,7 +276,7 @@ func (s *session) run(ctx context.Context) error {
 		s.published = s.set.external.nextPublish()
 		s.knownChanged = s.set.nextKnownChange()
 		s.reader.applied = s.set.appliedTransactions()
-		b, ok, err := s.reader.next(s.theirs)
+		b, ok, err := s.reader.next(s.peerKnown)
 		if err != nil {
 			return err
 		}
@@ -284,7 +284,7 @@ func (s *session) run(ctx context.Context) error {
 			if s.inFlight == 0 { // the receiver also has everything that the reader skipped
 				s.durable = min(s.reader.at.Own, s.reader.at.Relayed)
 				s.updateState(func(st *LinkState) {
-					st.Confirmed, st.Relayed, st.Whole = s.reader.at.Own, s.durable, s.reader.wholeUpTo
+					st.Confirmed, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.durable, s.reader.caughtUpTo
 				})
 				s.markDrained(s.reader.at.Own)
 			}
@@ -300,8 +300,8 @@ func (s *session) run(ctx context.Context) error {
 }
 
 func (s *session) sendBatch(b *batch) error {
-	if s.inFlight++; b.hasOwn {
-		s.updateState(func(st *LinkState) { st.LastWrite = s.set.o.Now() })
+	if s.inFlight++; b.hasLocalWrites {
+		s.updateState(func(st *LinkState) { st.LastWrite = s.set.opts.Now() })
 	}
 	s.set.epochs.recordSent(s.member.Replica, b.To)
 	if err := s.conn.Send(batchKind, appendBatch(nil, b)); err != nil {
@@ -314,9 +314,9 @@ func (s *session) sendBatch(b *batch) error {
 // its consequence. Otherwise it returns err.
 func (s *session) preferRemoteError(err error) error {
 	select {
-	case failed := <-s.failed:
-		s.failed <- failed
-		return failed
+	case readErr := <-s.readErr:
+		s.readErr <- readErr
+		return readErr
 	default:
 		return err
 	}
@@ -324,12 +324,12 @@ func (s *session) preferRemoteError(err error) error {
 
 // idle blocks until there may be something to send.
 func (s *session) idle(ctx context.Context) error {
-	waiting, cancel := context.WithCancel(ctx)
+	waitCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		_, _ = s.set.o.DB.Await(waiting, s.reader.at.Own) // an error also ends the wait
+		_, _ = s.set.opts.DB.Await(waitCtx, s.reader.at.Own) // an error also ends the wait
 	}()
 	defer func() { cancel(); <-written }()
 	return s.await(ctx, written)
@@ -339,9 +339,9 @@ func (s *session) idle(ctx context.Context) error {
 // consumer.
 func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	var due <-chan time.Time
-	wait, ok := s.reader.nextRelayIn()
+	wait, ok := s.reader.timeUntilRelay()
 	if s.durable > s.consumer.Position() {
-		if until := s.ackedConsumerAt.Add(consumerAckInterval).Sub(s.set.o.Now()); !ok || until < wait {
+		if until := s.ackedConsumerAt.Add(consumerAckInterval).Sub(s.set.opts.Now()); !ok || until < wait {
 			wait, ok = max(0, until), true
 		}
 	}
@@ -353,8 +353,8 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	select {
 	case a := <-s.acks:
 		return s.handleAck(a)
-	case err := <-s.failed:
-		s.failed <- err
+	case err := <-s.readErr:
+		s.readErr <- err
 		return err
 	case <-written:
 	case <-due:
@@ -372,17 +372,17 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 func (s *session) handleAck(a ack) error {
 	s.inFlight--
 	if a.Has != nil {
-		s.has = a.Has
+		s.offerResponse = a.Has
 		return nil
 	}
 	known, err := parseVector(a.Known)
 	if err != nil {
 		return err
 	}
-	s.theirs = known
+	s.peerKnown = known
 	s.set.epochs.recordAcknowledged(s.member.Replica, a.To)
 	if a.Hold {
-		s.reader.heldUntil = s.set.o.Now().Add(relayDelay)
+		s.reader.relayPausedUntil = s.set.opts.Now().Add(relayDelay)
 	}
 	s.durable = min(a.To.Own, a.To.Relayed)
 	s.updateState(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.durable })
@@ -393,7 +393,7 @@ func (s *session) handleAck(a ack) error {
 // advanceConsumer saves the receiver's position in the change feed consumer, at most once per
 // consumerAckInterval.
 func (s *session) advanceConsumer(ctx context.Context) error {
-	if now := s.set.o.Now(); s.durable > s.consumer.Position() && now.Sub(s.ackedConsumerAt) >= consumerAckInterval {
+	if now := s.set.opts.Now(); s.durable > s.consumer.Position() && now.Sub(s.ackedConsumerAt) >= consumerAckInterval {
 		s.ackedConsumerAt = now
 		if err := s.consumer.Acknowledge(ctx, s.durable); !s.set.handsOver() { // an excluded node rejects the write
 			return err
@@ -403,12 +403,12 @@ func (s *session) advanceConsumer(ctx context.Context) error {
 }
 
 // roundTrip sends a JSON request, and decodes a response of the kind wantKind.
-func roundTrip(conn *sealedConn, kind byte, request any, want byte, response any) error {
+func roundTrip(conn *sealedConn, kind byte, request any, wantKind byte, response any) error {
 	if err := sendJSON(conn, kind, request); err != nil {
 		return err
 	}
-	got, text, err := conn.Receive()
-	return decodeResponse(got, text, err, want, response)
+	gotKind, text, err := conn.Receive()
+	return decodeResponse(gotKind, text, err, wantKind, response)
 }
 
 func sendJSON(conn *sealedConn, kind byte, message any) error {
@@ -421,13 +421,13 @@ func sendJSON(conn *sealedConn, kind byte, message any) error {
 
 // decodeResponse decodes the results of Receive into response. It turns a refusal or a message of a
 // kind other than wantKind into an error.
-func decodeResponse(got byte, text []byte, err error, want byte, response any) error {
+func decodeResponse(gotKind byte, text []byte, err error, wantKind byte, response any) error {
 	switch {
 	case err != nil:
 		return err
-	case got == refuseKind:
+	case gotKind == refuseKind:
 		return errors.New(string(text))
-	case got != want:
+	case gotKind != wantKind:
 		return &bundle.ItemError{Why: "an answer of another kind"}
 	}
 	return json.Unmarshal(text, response)

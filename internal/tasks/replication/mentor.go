@@ -53,41 +53,41 @@ type turnRequest struct {
 // standbyResponse is the response to a source that has to wait.
 type standbyResponse struct{ Vacant bool }
 
-func (s *Set) mentoringOf(tag string) Mentoring {
-	if s.o.Mentoring == nil {
+func (s *Set) currentMentoring(tag string) Mentoring {
+	if s.opts.Mentoring == nil {
 		return Mentoring{}
 	}
-	return s.o.Mentoring(tag)
+	return s.opts.Mentoring(tag)
 }
 
 // turnRequest returns this node's request, given how long the turn has been vacant.
 func (l *link) turnRequest(vacantFor time.Duration) turnRequest {
-	l.mentoring = l.set.mentoringOf(l.member.Tag)
+	l.mentoring = l.set.currentMentoring(l.member.Tag)
 	return turnRequest{
-		Filling: l.mentoring.Mentor != "", Take: l.mentoring.Mentor != "" && vacantFor >= l.mentoring.takeoverDelay(l.set.o.Tag),
+		Filling: l.mentoring.Mentor != "", Take: l.mentoring.Mentor != "" && vacantFor >= l.mentoring.takeoverDelay(l.set.opts.Tag),
 	}
 }
 
 // awaitAccept reads the response to the OpenRequest, staying on standby for as long as another
 // source has the turn.
 func (l *link) awaitAccept(ctx context.Context, conn *sealedConn, response *openResponse) error {
-	for occupiedAt := l.set.o.Now(); ; {
+	for occupiedAt := l.set.opts.Now(); ; {
 		kind, text, err := conn.Receive()
 		if err != nil || kind != standbyKind {
 			return decodeResponse(kind, text, err, acceptKind, response)
 		}
-		var answer standbyResponse
-		if err := json.Unmarshal(text, &answer); err != nil {
+		var standby standbyResponse
+		if err := json.Unmarshal(text, &standby); err != nil {
 			return err
 		}
-		if !answer.Vacant {
-			occupiedAt = l.set.o.Now()
+		if !standby.Vacant {
+			occupiedAt = l.set.opts.Now()
 		}
 		l.updateState(func(s *LinkState) { s.Connected, s.Standby, s.Err = true, true, nil })
 		if retry.Sleep(ctx, standbyInterval) != nil {
 			return ctx.Err()
 		}
-		if err := sendJSON(conn, standbyKind, l.turnRequest(l.set.o.Now().Sub(occupiedAt))); err != nil {
+		if err := sendJSON(conn, standbyKind, l.turnRequest(l.set.opts.Now().Sub(occupiedAt))); err != nil {
 			return err
 		}
 	}
@@ -96,9 +96,9 @@ func (l *link) awaitAccept(ctx context.Context, conn *sealedConn, response *open
 // checkMentoring returns errMentorChanged if the receiver has started to need a mentor, or if this
 // node should leave the feeding to another.
 func (s *session) checkMentoring() error {
-	before, current, tag := s.mentoring, s.set.mentoringOf(s.member.Tag), s.set.o.Tag
+	previous, current, tag := s.mentoring, s.set.currentMentoring(s.member.Tag), s.set.opts.Tag
 	s.mentoring = current
-	if before.Mentor == "" && current.Mentor != "" || s.reader.feeding && current.takeoverDelay(tag) > before.takeoverDelay(tag) {
+	if previous.Mentor == "" && current.Mentor != "" || s.reader.feeding && current.takeoverDelay(tag) > previous.takeoverDelay(tag) {
 		return errMentorChanged
 	}
 	return nil
@@ -107,11 +107,11 @@ func (s *session) checkMentoring() error {
 // awaitTurn blocks until the source may send. It sets r.isMentor if the source was granted the
 // turn.
 func (r *receiver) awaitTurn(conn *sealedConn) error {
-	for b := r.source.turnRequest; b.Filling; {
-		switch result := r.set.turn.request(r, b.Take, r.set.o.Now()); result {
+	for request := r.source.turnRequest; request.Filling; {
+		switch result := r.set.mentorTurn.request(r, request.Take, r.set.opts.Now()); result {
 		case turnGranted:
 			r.isMentor = true
-			r.set.o.Logger.Info("catching up from a mentor", "db", r.set.o.DB.Name(), "node", r.source.Tag)
+			r.set.opts.Logger.Info("catching up from a mentor", "db", r.set.opts.DB.Name(), "node", r.source.Tag)
 			return nil
 		case turnNotNeeded:
 			return nil
@@ -124,7 +124,7 @@ func (r *receiver) awaitTurn(conn *sealedConn) error {
 		if err != nil {
 			return err
 		}
-		if b = (turnRequest{}); kind != standbyKind || json.Unmarshal(text, &b) != nil {
+		if request = (turnRequest{}); kind != standbyKind || json.Unmarshal(text, &request) != nil {
 			return &bundle.ItemError{Why: "a message of another kind"}
 		}
 	}
@@ -157,8 +157,8 @@ func (t *mentorTurn) request(r *receiver, take bool, now time.Time) turnResult {
 		return turnNotNeeded
 	}
 	// the holder's disk may hang while its connection stays alive
-	isSilent := !t.waitingSince.IsZero() && now.Sub(t.waitingSince) >= mentorIdleTimeout
-	if t.holder != nil && t.holder.source.Replica != r.source.Replica && !isSilent {
+	isIdle := !t.waitingSince.IsZero() && now.Sub(t.waitingSince) >= mentorIdleTimeout
+	if t.holder != nil && t.holder.source.Replica != r.source.Replica && !isIdle {
 		return turnOccupied
 	}
 	if !take {

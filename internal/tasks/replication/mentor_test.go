@@ -15,13 +15,13 @@ import (
 
 // docsPerMember is the number of documents that each of two members has written before a third
 // replica catches up.
-const backlogEach = 400
+const docsPerMember = 400
 
 // prepareCatchUp makes A and B write while C is partitioned, and marks C as a new replica. It
 // returns a pointer through which the test can change C's mentor. C remains partitioned.
-func (g *group) prepareCatchUp(first string) *atomic.Pointer[string] {
+func (g *group) prepareCatchUp(initialMentor string) *atomic.Pointer[string] {
 	var mentor atomic.Pointer[string]
-	mentor.Store(&first)
+	mentor.Store(&initialMentor)
 	g.mentoring = func(_, to string) (m replication.Mentoring) {
 		if to == "C" {
 			m = replication.Mentoring{Mentor: *mentor.Load(), IsNew: true}
@@ -29,16 +29,16 @@ func (g *group) prepareCatchUp(first string) *atomic.Pointer[string] {
 		return m
 	}
 	g.network.Cut("C")
-	g.setTombstoneLimit(g.heldMax)
+	g.setTombstoneLimit(g.heldTombstonesMax)
 	g.replicas[2].caughtUpFrom.Store(nil) // a member may have reached C before the partition, with nothing to send
 	doc, err := jsondoc.Parse([]byte(`{}`))
 	must(g.t, err)
-	for _, c := range g.replicas[:2] {
+	for _, member := range g.replicas[:2] {
 		batch := &database.Batch{Failed: -1}
-		for i := range backlogEach {
-			batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("docs/", c.tag, i), Data: doc}})
+		for i := range docsPerMember {
+			batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("docs/", member.tag, i), Data: doc}})
 		}
-		must(g.t, c.db.Do(g.t.Context(), batch))
+		must(g.t, member.db.Do(g.t.Context(), batch))
 	}
 	<-time.After(10 * time.Second)
 	return &mentor
@@ -48,31 +48,31 @@ func (g *group) prepareCatchUp(first string) *atomic.Pointer[string] {
 // that took.
 func (g *group) serveUntil(done func() bool) time.Duration {
 	g.t.Helper()
-	began := time.Now()
+	start := time.Now()
 	for ; !done(); <-time.After(time.Millisecond) {
 		g.replicas[0].requests.Add(1)
 		g.replicas[1].requests.Add(1)
-		if time.Since(began) > time.Minute {
+		if time.Since(start) > time.Minute {
 			g.t.Fatalf("timed out; C has received %+v", g.replicas[2].set.Traffic())
 		}
 	}
-	return time.Since(began)
+	return time.Since(start)
 }
 
 func (r *testReplica) isCaughtUp() bool { return r.caughtUpFrom.Load() != nil }
 
 // wantCaughtUpFrom checks that C has caught up from the node with the given tag, and has received
 // exactly the given number of changes, so none twice.
-func (g *group) wantFedOnceBy(tag string, changes int) {
+func (g *group) wantCaughtUpFrom(tag string, changes int) {
 	g.t.Helper()
 	c := g.replicas[2]
 	g.wantSame()
-	if by, got := c.caughtUpFrom.Load(), c.set.Traffic(); by == nil || by.Tag != tag || got.Changes != changes {
-		g.t.Errorf("C caught up from %v with traffic %+v, want from %s with %d changes", by, got, tag, changes)
+	if mentor, got := c.caughtUpFrom.Load(), c.set.Traffic(); mentor == nil || mentor.Tag != tag || got.Changes != changes {
+		g.t.Errorf("C caught up from %v with traffic %+v, want from %s with %d changes", mentor, got, tag, changes)
 	}
 }
 
-func TestMentor_FeedsAloneAndAtFullSpeedWhenIdle(t *testing.T) {
+func TestMentor_IsOnlySenderAndIsNotPacedWhenIdle(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	withGroup(t, 3, func(g *group) {
 		g.prepareCatchUp("B")
@@ -81,10 +81,10 @@ func TestMentor_FeedsAloneAndAtFullSpeedWhenIdle(t *testing.T) {
 		for g.replicas[2].set.Traffic().Changes == 0 {
 			<-time.After(time.Millisecond)
 		}
-		if got := g.replicas[2].set.Traffic().Changes; got != 2*backlogEach {
+		if got := g.replicas[2].set.Traffic().Changes; got != 2*docsPerMember {
 			g.t.Errorf("the idle mentor paused after %d changes, want the whole backlog at once", got)
 		}
-		g.wantFedOnceBy("B", 2*backlogEach)
+		g.wantCaughtUpFrom("B", 2*docsPerMember)
 	})
 }
 
@@ -95,8 +95,8 @@ func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 		g.prepareCatchUp("B")
 		g.network.Heal("C")
 		g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
-		if fed, waits := b.set.States()[1], a.set.States()[1]; !fed.Feeding || waits.Feeding || c.isCaughtUp() {
-			g.t.Errorf("after the first batch, the link from B is %+v and the link from A is %+v; want only B feeding, and C not caught up", fed, waits)
+		if linkFromB, linkFromA := b.set.States()[1], a.set.States()[1]; !linkFromB.Feeding || linkFromA.Feeding || c.isCaughtUp() {
+			g.t.Errorf("after the first batch, the link from B is %+v and the link from A is %+v; want only B feeding, and C not caught up", linkFromB, linkFromA)
 		}
 		writes := 0
 		g.serveUntil(func() bool {
@@ -104,26 +104,26 @@ func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 			a.put(g.t, fmt.Sprint("new/", writes), `{}`)
 			return c.isCaughtUp()
 		})
-		g.wantFedOnceBy("B", 2*backlogEach+writes)
+		g.wantCaughtUpFrom("B", 2*docsPerMember+writes)
 	})
 }
 
 func TestMentor_SuccessorResumes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	f := func(name string, end func(g *group, mentor *atomic.Pointer[string])) {
+	run := func(name string, replaceMentor func(g *group, mentor *atomic.Pointer[string])) {
 		t.Run(name, func(t *testing.T) {
 			withGroup(t, 3, func(g *group) {
 				c := g.replicas[2]
 				mentor := g.prepareCatchUp("B")
 				g.network.Heal("C")
-				g.serveUntil(func() bool { return c.set.Traffic().Changes > backlogEach })
-				end(g, mentor)
+				g.serveUntil(func() bool { return c.set.Traffic().Changes > docsPerMember })
+				replaceMentor(g, mentor)
 				g.serveUntil(c.isCaughtUp)
 				g.network.Heal("B")
-				g.wantFedOnceBy("A", 2*backlogEach)
+				g.wantCaughtUpFrom("A", 2*docsPerMember)
 			})
 		})
 	}
-	f("the mentor is partitioned", func(g *group, _ *atomic.Pointer[string]) { g.network.Cut("B") })
-	f("the cluster designates another mentor", func(_ *group, mentor *atomic.Pointer[string]) { mentor.Store(new("A")) })
+	run("the mentor is partitioned", func(g *group, _ *atomic.Pointer[string]) { g.network.Cut("B") })
+	run("the cluster designates another mentor", func(_ *group, mentor *atomic.Pointer[string]) { mentor.Store(new("A")) })
 }

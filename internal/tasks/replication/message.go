@@ -22,10 +22,10 @@ const (
 	batchKind
 	ackKind
 	chunkKind
-	endKind
+	contentEndKind
 	censusKind
 	censusReplyKind
-	goneKind // the requested attachment content no longer exists
+	contentMissingKind // the requested attachment content no longer exists
 	standbyKind
 	offerKind
 )
@@ -81,8 +81,8 @@ type batchHeader struct {
 // batch is a sequence of encoded changes.
 type batch struct {
 	batchHeader
-	items  []byte
-	hasOwn bool // some changes were written on this node
+	items          []byte
+	hasLocalWrites bool // some changes were written on this node
 
 	itemsMax           int  // size of a paced batch; 0 means the regular limit
 	splitsTransactions bool // the batch may end within a transaction

@@ -20,12 +20,12 @@ const (
 	freshBody = `{"n":"fresh","@metadata":{"@collection":"Docs"}}`
 )
 
-func storeOrigins(s *docstore.Store) { s.SetOrigins(true) }
+func enableOrigins(s *docstore.Store) { s.SetOrigins(true) }
 
 // enableGroupOrigins is an option for testEnv.addGroup that makes the replicas store origins.
-func storingOrigins(g *group) { g.configure = storeOrigins }
+func enableGroupOrigins(g *group) { g.configure = enableOrigins }
 
-func runSchedule(schedule docstore.Schedule) database.Command {
+func scheduleCommand(schedule docstore.Schedule) database.Command {
 	return &database.ApplySchedule{Schedule: schedule, Now: time.Date(2060, 1, 1, 0, 0, 0, 0, time.UTC), Limit: 2}
 }
 
@@ -59,13 +59,13 @@ func derivedWrites(t *testing.T) map[string]func(*testReplica) {
 		"AggregationTime":{"Value":1,"Unit":"Second"},"RetentionTime":{"Value":2147483647,"Unit":"None"}}]}}}`))
 	must(t, err)
 	return map[string]func(*testReplica){
-		"rollup": func(c *testReplica) {
+		"rollup": func(r *testReplica) {
 			now := timeseries.InstantOf(time.Now())
-			c.do(t, &database.ApplySeriesPolicies{ID: "docs/1", Name: "Pulse", Policies: policies, Now: now})
+			r.do(t, &database.ApplySeriesPolicies{ID: "docs/1", Name: "Pulse", Policies: policies, Now: now})
 		},
-		"attachment": func(c *testReplica) { must(t, c.attach(t, "docs/1", "other", "y")) },
-		"refresh":    func(c *testReplica) { c.do(t, runSchedule(docstore.Refresh)) },
-		"expiration": func(c *testReplica) { c.do(t, runSchedule(docstore.Expiration)) },
+		"attachment": func(r *testReplica) { must(t, r.attach(t, "docs/1", "other", "y")) },
+		"refresh":    func(r *testReplica) { r.do(t, scheduleCommand(docstore.Refresh)) },
+		"expiration": func(r *testReplica) { r.do(t, scheduleCommand(docstore.Expiration)) },
 	}
 }
 
@@ -76,19 +76,19 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 				if testing.Short() && !keep {
 					t.Skip("the case that keeps conflicts covers more")
 				}
-				withWorld(t, func(w *world) {
-					t := w.t
+				withEnv(t, func(env *testEnv) {
+					t := env.t
 					configure := func(g *group) {
 						g.configure = func(s *docstore.Store) {
 							s.SetOrigins(true)
 							s.SetKeptConflicts(&docstore.KeptConflicts{All: keep})
 						}
 					}
-					x, y := w.add(2, configure), w.add(1, configure)
+					x, y := env.addGroup(2, configure), env.addGroup(1, configure)
 					x.replicas[0].putStale(t)
-					l := w.sink(y, x, "docs/*").connect(0, 0)
+					task := env.addSink(y, x, "docs/*").connect(0, 0)
 					settle()
-					l.disconnect()
+					task.disconnect()
 					x.network.Cut("B")
 					x.replicas[0].put(t, "docs/1", freshBody)
 					advanceTime(time.Second)
@@ -96,9 +96,9 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 					derive(x.replicas[1])
 					derive(y.replicas[0])
 					x.network.Heal("B")
-					l.connect(0, 1)
+					task.connect(0, 1)
 					settle()
-					wantFresh(t, strings.Join(w.wantSame("", true, x, y), ""))
+					wantFresh(t, strings.Join(env.wantSame("", true, x, y), ""))
 				})
 			})
 		}
@@ -107,31 +107,31 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 
 // A group that stores no origins must choose the same winner as one that does.
 func TestExchange_AgreesWithGroupWithoutOrigins(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(1, storingOrigins), w.add(1)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(1, enableGroupOrigins), env.addGroup(1)
 		x.replicas[0].putStale(t)
-		l := w.sink(y, x, "docs/*").connect(0, 0)
+		task := env.addSink(y, x, "docs/*").connect(0, 0)
 		settle()
-		l.disconnect()
+		task.disconnect()
 		y.replicas[0].put(t, "docs/1", freshBody)
 		advanceTime(time.Second)
-		x.replicas[0].do(t, runSchedule(docstore.Refresh))
-		l.connect(0, 0)
+		x.replicas[0].do(t, scheduleCommand(docstore.Refresh))
+		task.connect(0, 0)
 		settle()
-		wantFresh(t, strings.Join(w.wantSame("", false, x, y), ""))
+		wantFresh(t, strings.Join(env.wantSame("", false, x, y), ""))
 	})
 }
 
 // The source never learns that its expiration has lost, and completes the delete.
 func TestExchange_ExpirationSparesNewerVersionAtDestination(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(1, storingOrigins), w.add(1, storingOrigins)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(1, enableGroupOrigins), env.addGroup(1, enableGroupOrigins)
 		x.replicas[0].putStale(t)
-		w.replicate(x, y).connect(0, 0)
+		env.addReplication(x, y).connect(0, 0)
 		settle()
 		y.replicas[0].put(t, "docs/1", freshBody)
 		advanceTime(time.Second)
-		x.replicas[0].do(t, runSchedule(docstore.Expiration))
+		x.replicas[0].do(t, scheduleCommand(docstore.Expiration))
 		x.wantTombstones(1)
 		x.wantTombstones(0)
 		wantFresh(t, y.replicas[0].dump(t))
@@ -139,25 +139,25 @@ func TestExchange_ExpirationSparesNewerVersionAtDestination(t *testing.T) {
 }
 
 func TestExchange_DerivedWriteDoesNotRevivePurgedDocument(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, x, y := w.t, w.add(1, storingOrigins), w.add(1, storingOrigins)
+	withEnv(t, func(env *testEnv) {
+		t, x, y := env.t, env.addGroup(1, enableGroupOrigins), env.addGroup(1, enableGroupOrigins)
 		x.replicas[0].put(t, "docs/1", staleBody)
-		out := w.replicate(x, y).connect(0, 0)
+		task := env.addReplication(x, y).connect(0, 0)
 		settle()
-		y.replicas[0].do(t, runSchedule(docstore.Refresh))
-		out.disconnect()
+		y.replicas[0].do(t, scheduleCommand(docstore.Refresh))
+		task.disconnect()
 		x.links = nil
 		x.replicas[0].set.SetLinks(nil)
 		x.replicas[0].do(t, &database.Delete{ID: "docs/1"})
 		x.wantTombstones(0)
-		w.replicate(y, x).connect(0, 0)
+		env.addReplication(y, x).connect(0, 0)
 		settle()
 		x.wantIDs()
 	})
 }
 
 func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
-	withConfiguredGroup(t, 3, storeOrigins, func(g *group) {
+	withConfiguredGroup(t, 3, enableOrigins, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]
 		g.setTombstoneLimit(0)
 		a.put(t, "docs/1", staleBody)
@@ -172,7 +172,7 @@ func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
 		}
 		a.put(t, "docs/2", freshBody)
 		advanceTime(time.Second)
-		c.do(t, runSchedule(docstore.Refresh))
+		c.do(t, scheduleCommand(docstore.Refresh))
 		g.network.Heal("C")
 		g.wantSame()
 		g.wantIDs("docs/2")
@@ -182,13 +182,13 @@ func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
 	})
 }
 
-func TestSet_ExpirationDeletesExtensionsInTheEnd(t *testing.T) {
+func TestSet_ExpirationEventuallyDeletesExtensions(t *testing.T) {
 	for _, recreate := range []bool{false, true} {
-		withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+		withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 			t, a, b := g.t, g.replicas[0], g.replicas[1]
 			a.putStale(t)
 			settle()
-			b.do(t, runSchedule(docstore.Expiration))
+			b.do(t, scheduleCommand(docstore.Expiration))
 			settle()
 			if !recreate {
 				g.wantTombstones(1)
@@ -221,7 +221,7 @@ func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
 		settle()
 		g.network.Cut("B")
 		a.put(t, "docs/1", freshBody)
-		b.do(t, runSchedule(docstore.Expiration))
+		b.do(t, scheduleCommand(docstore.Expiration))
 		g.network.Heal("B")
 		settle()
 		g.wantTombstones(0)
@@ -243,7 +243,7 @@ func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 		advanceTime(time.Second)
 		a.put(t, "docs/1", staleBody)
 		stale, _ := a.document(t, "docs/1")
-		stale.Data = parsed(t, staleBody)
+		stale.Data = mustParse(t, staleBody)
 		b.do(t, &database.AddConflict{In: docstore.Version{Document: stale}})
 		a.put(t, "docs/1", freshBody)
 		advanceTime(time.Second)
@@ -258,13 +258,13 @@ func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 }
 
 func TestSet_ImportBeatsDerivedWrite(t *testing.T) {
-	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		a.put(t, "docs/1", staleBody)
 		settle()
 		g.network.Cut("B")
 		old := docstore.RestoreOptions{At: time.Unix(1000, 0)}
-		a.do(t, &database.Put{In: docstore.Put{ID: "docs/1", Data: parsed(t, freshBody), Restore: old}})
+		a.do(t, &database.Put{In: docstore.Put{ID: "docs/1", Data: mustParse(t, freshBody), Restore: old}})
 		b.do(t, increment("docs/1"))
 		g.network.Heal("B")
 		g.wantSame()
@@ -275,14 +275,14 @@ func TestSet_ImportBeatsDerivedWrite(t *testing.T) {
 }
 
 func TestSet_IndexOutputLosesToUserWrite(t *testing.T) {
-	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		g.network.Cut("B")
 		a.put(t, "docs/1", freshBody)
 		a.put(t, "docs/2", freshBody)
 		advanceTime(time.Second)
 		for _, id := range []string{"docs/1", "docs/2"} {
-			b.do(t, &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`), IndexOutput: true}})
+			b.do(t, &database.Put{In: docstore.Put{ID: id, Data: mustParse(t, `{}`), IndexOutput: true}})
 		}
 		b.do(t, deleteOutput{"docs/2"})
 		g.network.Heal("B")
@@ -295,19 +295,19 @@ func TestSet_IndexOutputLosesToUserWrite(t *testing.T) {
 }
 
 func TestSet_FailedRetryLosesToDiscard(t *testing.T) {
-	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
-		fail := func(tries int) {
+		recordFailure := func(tries int) {
 			entry := deadletter.Entry{ID: "docs/1", ChangeVector: "A:1-" + replicaID(0), Tries: tries}
 			b.do(t, &deadletter.Record{Task: 1, Put: []deadletter.Entry{entry}})
 		}
-		fail(1)
+		recordFailure(1)
 		settle()
 		g.network.Cut("B")
 		_, err := deadletter.List{DB: a.db, Task: 1}.Discard(t.Context(), deadletter.Selection{IDs: []string{"docs/1"}})
 		must(t, err)
 		advanceTime(time.Second)
-		fail(2)
+		recordFailure(2)
 		g.network.Heal("B")
 		settle()
 		g.wantIDs()
@@ -325,10 +325,10 @@ func (g *group) applyClusterTxOverCurrent(write database.ClusterTxWrite) {
 	}
 }
 
-func TestSet_VersionThatLosesToTransactionIsRevision(t *testing.T) {
-	f := func(data string, concurrent bool) {
+func TestSet_KeepsLoserOfConflictWithTransactionAsRevision(t *testing.T) {
+	check := func(data string, concurrent bool) {
 		t.Helper()
-		withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+		withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 			t := g.t
 			g.replicas[0].put(t, "docs/1", staleBody)
 			settle()
@@ -339,7 +339,7 @@ func TestSet_VersionThatLosesToTransactionIsRevision(t *testing.T) {
 			}
 			write := database.ClusterTxWrite{ID: "docs/1"}
 			if data != "" {
-				write.Data = parsed(t, data)
+				write.Data = mustParse(t, data)
 			}
 			g.applyClusterTxOverCurrent(write)
 			g.network.Heal("B")
@@ -349,19 +349,19 @@ func TestSet_VersionThatLosesToTransactionIsRevision(t *testing.T) {
 			}
 		})
 	}
-	f(freshBody, true)
-	f("", true)
-	f(freshBody, false)
+	check(freshBody, true)
+	check("", true)
+	check(freshBody, false)
 }
 
 func TestSet_TransactionOverrulesExpiration(t *testing.T) {
-	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t := g.t
 		g.replicas[0].putStale(t)
 		settle()
 		g.network.Cut("B")
-		g.replicas[1].do(t, runSchedule(docstore.Expiration))
-		g.applyClusterTxOverCurrent(database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, freshBody)})
+		g.replicas[1].do(t, scheduleCommand(docstore.Expiration))
+		g.applyClusterTxOverCurrent(database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, freshBody)})
 		g.network.Heal("B")
 		wantFresh(t, g.wantSame())
 	})

@@ -15,24 +15,24 @@ type Pacer struct {
 	now      func() time.Time
 	requests func() uint64
 
-	mu      sync.Mutex // guards the fields below
-	sampled time.Time
-	count   uint64 // request count at sampledAt
-	busy    bool
-	next    time.Time // earliest start of the next step
+	mu         sync.Mutex // guards the fields below
+	sampledAt  time.Time
+	count      uint64 // request count at sampledAt
+	busy       bool
+	nextStepAt time.Time // earliest start of the next step
 }
 
 // NewPacer returns a Pacer for a node. requests returns the total number of requests that the node
 // has served.
 func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
-	return &Pacer{now: now, requests: requests, sampled: now(), count: requests()}
+	return &Pacer{now: now, requests: requests, sampledAt: now(), count: requests()}
 }
 
 // pace blocks until the next step of feeding the replica on the given node is due, or ctx ends. It
 // reports whether the step should be small. A replica that writes depend on is never paced.
 func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
-	for s.o.Pacer != nil && !s.isNeeded(tag) {
-		pause, busy := s.o.Pacer.reserve()
+	for s.opts.Pacer != nil && !s.isNeededForWrites(tag) {
+		pause, busy := s.opts.Pacer.reserve()
 		if pause <= 0 || retry.Sleep(ctx, min(pause, loadWindow)) != nil {
 			return busy
 		}
@@ -45,17 +45,17 @@ func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
-	if since := now.Sub(p.sampled); since >= loadWindow {
+	if since := now.Sub(p.sampledAt); since >= loadWindow {
 		count := p.requests()
 		// after a long gap between samples, this errs in favor of the clients
 		p.busy = count-p.count >= busyRequests
-		p.sampled, p.count = now, count
+		p.sampledAt, p.count = now, count
 	}
 	if !p.busy {
 		return 0, false
 	}
-	if pause = p.next.Sub(now); pause <= 0 {
-		p.next = now.Add(pauseMin)
+	if pause = p.nextStepAt.Sub(now); pause <= 0 {
+		p.nextStepAt = now.Add(pauseMin)
 	}
 	return pause, true
 }
@@ -64,7 +64,7 @@ func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 func (p *Pacer) spend(took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if next := p.now().Add(min(took*pausePerWork, pauseMax)); next.After(p.next) {
-		p.next = next
+	if next := p.now().Add(min(took*pauseToWorkRatio, pauseMax)); next.After(p.nextStepAt) {
+		p.nextStepAt = next
 	}
 }

@@ -36,18 +36,18 @@ func parsePaths(list []string) (Paths, error) {
 			return Paths{}, &PathError{
 				Path: path[:docstore.IDBytesMax], Reason: fmt.Sprintf("it is longer than %d bytes", docstore.IDBytesMax),
 			}
-		case strings.Contains(stem(path), "*"):
+		case strings.Contains(trimWildcard(path), "*"):
 			return Paths{}, &PathError{Path: path, Reason: "* may only be the last character"}
 		}
 		folded[i] = string(docstore.Folded(path))
 	}
-	return pathsOf(folded), nil
+	return newPaths(folded), nil
 }
 
 // newPaths builds Paths from lower-case paths. It sorts list in place.
-func pathsOf(list []string) Paths {
+func newPaths(list []string) Paths {
 	slices.SortFunc(list, func(a, b string) int {
-		if c := strings.Compare(stem(a), stem(b)); c != 0 {
+		if c := strings.Compare(trimWildcard(a), trimWildcard(b)); c != 0 {
 			return c
 		}
 		return len(b) - len(a) // a prefix sorts before the equal ID
@@ -57,14 +57,14 @@ func pathsOf(list []string) Paths {
 		if path == "*" {
 			return Paths{}
 		}
-		if len(p.list) == 0 || !covers(p.list[len(p.list)-1], stem(path)) {
+		if len(p.list) == 0 || !covers(p.list[len(p.list)-1], trimWildcard(path)) {
 			p.list = append(p.list, path)
 		}
 	}
 	return p
 }
 
-func stem(path string) string { return strings.TrimSuffix(path, "*") }
+func trimWildcard(path string) string { return strings.TrimSuffix(path, "*") }
 
 func covers(path, id string) bool {
 	prefix, isPrefix := strings.CutSuffix(path, "*")
@@ -82,7 +82,7 @@ func (p Paths) Allows(id string) bool {
 
 // find returns the path that covers id, which must be in lower case.
 func (p Paths) find(id string) (path string, ok bool) {
-	i, found := slices.BinarySearchFunc(p.list, id, func(path, id string) int { return strings.Compare(stem(path), id) })
+	i, found := slices.BinarySearchFunc(p.list, id, func(path, id string) int { return strings.Compare(trimWildcard(path), id) })
 	if !found {
 		i--
 	}
@@ -100,13 +100,13 @@ func (p Paths) Intersect(other Paths) Paths {
 	case !other.limited:
 		return p
 	}
-	return pathsOf(append(p.within(other), other.within(p)...))
+	return newPaths(append(p.coveredBy(other), other.coveredBy(p)...))
 }
 
 // coveredBy returns the paths of p that other covers completely.
-func (p Paths) within(other Paths) (list []string) {
+func (p Paths) coveredBy(other Paths) (list []string) {
 	for _, path := range p.list {
-		if wider, ok := other.find(stem(path)); ok && (wider == path || wider != stem(wider)) {
+		if wider, ok := other.find(trimWildcard(path)); ok && (wider == path || wider != trimWildcard(wider)) {
 			list = append(list, path)
 		}
 	}

@@ -11,34 +11,34 @@ import (
 
 func TestPaths_IntersectMatchesModel(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
-	word := func() (text string) {
+	randomID := func() (text string) {
 		for range 1 + rng.IntN(3) {
 			text += string("aAb!/"[rng.IntN(5)])
 		}
 		return text
 	}
-	draw := func() (list []string, paths replication.Paths) {
+	randomPaths := func() (list []string, paths replication.Paths) {
 		for range rng.IntN(5) {
-			list = append(list, word()+strings.Repeat("*", rng.IntN(2)))
+			list = append(list, randomID()+strings.Repeat("*", rng.IntN(2)))
 		}
 		paths, err := replication.ParsePaths(list)
 		must(t, err)
 		return list, paths
 	}
-	allows := func(list []string, id string) bool {
+	modelAllows := func(list []string, id string) bool {
 		return slices.ContainsFunc(list, func(path string) bool {
 			prefix, isPrefix := strings.CutSuffix(strings.ToLower(path), "*")
 			return strings.EqualFold(path, id) || isPrefix && strings.HasPrefix(strings.ToLower(id), prefix)
 		})
 	}
 	for range 1000 {
-		a, first := draw()
-		b, second := draw()
-		both, err := replication.ParsePaths(first.Intersect(second).List())
+		firstList, first := randomPaths()
+		secondList, second := randomPaths()
+		intersection, err := replication.ParsePaths(first.Intersect(second).List())
 		must(t, err)
 		for range 20 {
-			if id := word(); first.Allows(id) != allows(a, id) || both.Allows(id) != (allows(a, id) && allows(b, id)) {
-				t.Fatalf("Allows(%q) differs from the model for paths %q and %q, whose intersection is %q", id, a, b, both.List())
+			if id := randomID(); first.Allows(id) != modelAllows(firstList, id) || intersection.Allows(id) != (modelAllows(firstList, id) && modelAllows(secondList, id)) {
+				t.Fatalf("Allows(%q) differs from the model for paths %q and %q, whose intersection is %q", id, firstList, secondList, intersection.List())
 			}
 		}
 	}

@@ -39,15 +39,15 @@ func (e *externalState) wakeTrackerLocked() {
 
 func (t *peerTracker) run(ctx context.Context) {
 	defer func() {
-		for _, feed := range t.consumers {
-			feed.Close()
+		for _, consumer := range t.consumers {
+			consumer.Close()
 		}
 	}()
 	for lastError := ""; ; {
 		err := t.update(ctx)
 		if err != nil && err.Error() != lastError && ctx.Err() == nil {
 			lastError = err.Error()
-			t.set.o.Logger.Warn("failed to store external replication progress", "db", t.set.o.DB.Name(), "err", err)
+			t.set.opts.Logger.Warn("failed to store external replication progress", "db", t.set.opts.DB.Name(), "err", err)
 		}
 		if err == nil && t.tryStop() || !sleepOrWake(ctx, progressInterval, t.wake) {
 			return
@@ -66,26 +66,26 @@ func (t *peerTracker) tryStop() bool {
 }
 
 func (t *peerTracker) update(ctx context.Context) error {
-	var holds map[string]int64
+	var retained map[string]int64
 	var stale []string
 	save := saveDestinations{}
-	err := t.set.o.DB.View(func(tx *storage.ReadTx) (err error) {
+	err := t.set.opts.DB.View(func(tx *storage.ReadTx) (err error) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if err := t.loadLocked(); err != nil {
 			return err
 		}
 		t.sweepLocked()
-		if holds, err = t.measureLocked(tx); err != nil {
+		if retained, err = t.measureLocked(tx); err != nil {
 			return err
 		}
 		t.publishLocked(save)
-		for c, err := range t.set.o.DB.Store().Consumers(tx) {
+		for c, err := range t.set.opts.DB.Store().Consumers(tx) {
 			if err != nil {
 				return err
 			}
 			link, ok := strings.CutPrefix(c.Name, externalPrefix)
-			if _, holds := holds[link]; ok && !holds {
+			if _, retained := retained[link]; ok && !retained {
 				stale = append(stale, link)
 			}
 		}
@@ -97,20 +97,20 @@ func (t *peerTracker) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.updateConsumers(ctx, holds, stale)
+	return t.updateConsumers(ctx, retained, stale)
 }
 
 // sweepLocked removes the peers of deleted links, and all but the most recent peer of a link that
 // is not a hub. The caller must hold t.mu.
 func (t *peerTracker) sweepLocked() {
-	last := map[string]*peer{}
+	latestByLink := map[string]*peer{}
 	for _, p := range t.peers {
-		if before := last[p.Link]; before == nil || p.Seen.After(before.Seen) || p.Seen.Equal(before.Seen) && p.Key > before.Key {
-			last[p.Link] = p
+		if latest := latestByLink[p.Link]; latest == nil || p.Seen.After(latest.Seen) || p.Seen.Equal(latest.Seen) && p.Key > latest.Key {
+			latestByLink[p.Link] = p
 		}
 	}
 	for _, p := range t.peers {
-		if l, ok := t.links[p.Link]; p.sessions == 0 && p.Link != "" && (!ok || !l.IsHub && last[p.Link] != p) {
+		if l, ok := t.links[p.Link]; p.sessions == 0 && p.Link != "" && (!ok || !l.IsHub && latestByLink[p.Link] != p) {
 			t.removeLocked(p)
 		}
 	}
@@ -118,32 +118,32 @@ func (t *peerTracker) sweepLocked() {
 
 // measureLocked counts the tombstones retained for each destination. It returns, by link name, the
 // etag after which tombstones must be retained. The caller must hold t.mu.
-func (t *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64, err error) {
-	store, limit := t.set.o.DB.Store(), t.set.o.HeldTombstonesMax
+func (t *peerTracker) measureLocked(tx *storage.ReadTx) (retainAfter map[string]int64, err error) {
+	store, limit := t.set.opts.DB.Store(), t.set.opts.HeldTombstonesMax
 	purged, err := store.PurgedEtag(tx)
 	if err != nil {
 		return nil, err
 	}
-	holds, hasPeer := map[string]int64{}, map[string]bool{}
+	retainAfter, hasPeer := map[string]int64{}, map[string]bool{}
 	for _, p := range t.peers {
 		if len(p.Streams) == 0 || !t.links[p.Link].Sends {
-			p.held, p.isOverdue = 0, false
+			p.heldTombstones, p.isOverdue = 0, false
 			continue
 		}
-		at := p.position(t.set.o.DB.ID())
+		at := p.position(t.set.opts.DB.ID())
 		if p.isOverdue && purged > p.safeToPurge && !p.MissedDeletes {
 			p.MissedDeletes, p.isChanged = true, true
 		}
-		if p.held, err = store.CountDeletionMarkers(tx, at); err != nil {
+		if p.heldTombstones, err = store.CountDeletionMarkers(tx, at); err != nil {
 			return nil, err
 		}
-		if !p.isOverdue && p.held > limit {
-			t.set.o.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it",
-				"db", t.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
+		if !p.isOverdue && p.heldTombstones > limit {
+			t.set.opts.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it",
+				"db", t.set.opts.DB.Name(), "destination", p.Database, "tombstones", p.heldTombstones)
 		}
-		p.isOverdue, p.safeToPurge, hasPeer[p.Link] = p.held > limit, max(at, purged), true
-		if before, ok := holds[p.Link]; !p.isOverdue && (!ok || at < before) {
-			holds[p.Link] = at
+		p.isOverdue, p.safeToPurge, hasPeer[p.Link] = p.heldTombstones > limit, max(at, purged), true
+		if current, ok := retainAfter[p.Link]; !p.isOverdue && (!ok || at < current) {
+			retainAfter[p.Link] = at
 		}
 	}
 	for _, l := range t.links {
@@ -154,11 +154,11 @@ func (t *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64,
 				return nil, err
 			}
 			if held <= limit {
-				holds[l.Name] = 0
+				retainAfter[l.Name] = 0
 			}
 		}
 	}
-	return holds, nil
+	return retainAfter, nil
 }
 
 // publishLocked makes changed records available to the other replicas, and adds unstored records to
@@ -189,7 +189,7 @@ func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	if len(save) == 0 {
 		return nil
 	}
-	if err := t.set.o.DB.Do(ctx, save); err != nil {
+	if err := t.set.opts.DB.Do(ctx, save); err != nil {
 		return err
 	}
 	t.mu.Lock()
@@ -208,25 +208,25 @@ func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 
 // updateConsumers advances the change feed consumers of the links in retainAfter, and removes the
 // consumers of the links in stale.
-func (t *peerTracker) updateConsumers(ctx context.Context, holds map[string]int64, stale []string) (err error) {
-	db := t.set.o.DB
+func (t *peerTracker) updateConsumers(ctx context.Context, retainAfter map[string]int64, stale []string) (err error) {
+	db := t.set.opts.DB
 	for _, link := range stale {
-		if feed := t.consumers[link]; feed != nil {
-			feed.Close()
+		if consumer := t.consumers[link]; consumer != nil {
+			consumer.Close()
 			delete(t.consumers, link)
 		}
 		err = errors.Join(err, db.RemoveConsumer(ctx, externalPrefix+link))
 	}
-	for _, link := range slices.Sorted(maps.Keys(holds)) {
+	for _, link := range slices.Sorted(maps.Keys(retainAfter)) {
 		if t.consumers[link] == nil {
-			feed, failed := db.OpenConsumer(ctx, externalPrefix+link)
-			if err = errors.Join(err, failed); failed != nil {
+			consumer, openErr := db.OpenConsumer(ctx, externalPrefix+link)
+			if err = errors.Join(err, openErr); openErr != nil {
 				continue
 			}
-			t.consumers[link] = feed
+			t.consumers[link] = consumer
 		}
-		if feed := t.consumers[link]; holds[link] > feed.Position() {
-			err = errors.Join(err, feed.Acknowledge(ctx, holds[link]))
+		if consumer := t.consumers[link]; retainAfter[link] > consumer.Position() {
+			err = errors.Join(err, consumer.Acknowledge(ctx, retainAfter[link]))
 		}
 	}
 	return err

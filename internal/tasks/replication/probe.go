@@ -28,7 +28,7 @@ type censusReply struct {
 
 // sendCensusPart sends a part, and answers probes until the receiver confirms it.
 func (l *link) sendCensusPart(conn *sealedConn, part bundle.Census) error {
-	db := l.set.o.DB
+	db := l.set.opts.DB
 	var message any = censusPart{Census: part, AnswersProbes: true}
 	for {
 		var reply censusReply
@@ -36,7 +36,7 @@ func (l *link) sendCensusPart(conn *sealedConn, part bundle.Census) error {
 			return err
 		}
 		err := db.View(func(tx *storage.ReadTx) (err error) {
-			message, err = db.Store().AnswerProbe(tx, *reply.Probe)
+			message, err = db.Store().FindMissing(tx, *reply.Probe)
 			return err
 		})
 		if err != nil {
@@ -48,7 +48,7 @@ func (l *link) sendCensusPart(conn *sealedConn, part bundle.Census) error {
 // probeExtensions removes the settled counter parts and time series entries that the source has
 // deleted.
 func (r *receiver) probeExtensions(ctx context.Context, conn *sealedConn, settled changevector.Vector) error {
-	store := r.set.o.DB.Store()
+	store := r.set.opts.DB.Store()
 	err := r.sendProbes(ctx, conn, func(tx storage.Tx, from []byte) (bundle.Probe, []byte, error) {
 		return store.NextCounterProbe(tx, from, probeGroupsMax, settled)
 	})
@@ -67,7 +67,7 @@ type probeReader func(tx storage.Tx, from []byte) (probe bundle.Probe, next []by
 // sendProbes sends all probes of a reader, and removes the data that the source lacks. It sends
 // empty probes too, which show the source that the receiver is making progress.
 func (r *receiver) sendProbes(ctx context.Context, conn *sealedConn, read probeReader) error {
-	db := r.set.o.DB
+	db := r.set.opts.DB
 	var next []byte
 	for {
 		var probe bundle.Probe

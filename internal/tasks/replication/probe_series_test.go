@@ -10,19 +10,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-const sensor = "sensors/1"
+const sensorID = "sensors/1"
 
 // deleteEntries deletes the entries in the range [first, end), given in seconds.
 func (r *testReplica) deleteEntries(t *testing.T, name string, first, end int) {
 	t.Helper()
-	within := bundle.SeriesRange{From: timeseries.Instant(first * 1000), To: timeseries.Instant(end*1000 - 1)}
-	r.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensor, Name: name, Deletes: []bundle.SeriesRange{within}}})
+	deleted := bundle.SeriesRange{From: timeseries.Instant(first * 1000), To: timeseries.Instant(end*1000 - 1)}
+	r.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensorID, Name: name, Deletes: []bundle.SeriesRange{deleted}}})
 }
 
 func (r *testReplica) wantEntries(t *testing.T, name string, want int) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) error {
-		_, record, _, err := r.db.Store().Series(tx, sensor, name)
+		_, record, _, err := r.db.Store().Series(tx, sensorID, name)
 		if record.Entries != want {
 			t.Errorf("node %s has %d entries in %s, want %d", r.tag, record.Entries, name, want)
 		}
@@ -30,15 +30,15 @@ func (r *testReplica) wantEntries(t *testing.T, name string, want int) {
 	}))
 }
 
-// rollBackAfter calls lostWrites, makes all replicas purge their tombstones and deleted ranges, and
+// rollBackAfter calls lostWritePredicate, makes all replicas purge their tombstones and deleted ranges, and
 // then rolls node C back to its files from before that call. It calls whilePartitioned before C
 // reconnects, and returns the content on which all replicas agree afterwards.
-func (g *group) rollBackPast(lost, alone func()) string {
+func (g *group) rollBackAfter(lostWrites, whilePartitioned func()) string {
 	g.t.Helper()
 	c := g.replicas[2]
 	g.wantSame()
 	snapshot := c.snapshot()
-	lost()
+	lostWrites()
 	advanceTime(time.Minute)
 	g.purgeTombstones()
 	must(g.t, g.replicas[0].db.View(func(tx *storage.ReadTx) error {
@@ -49,7 +49,7 @@ func (g *group) rollBackPast(lost, alone func()) string {
 	}))
 	g.network.Cut("C")
 	g.rollBack(c, snapshot)
-	alone()
+	whilePartitioned()
 	g.network.Heal("C")
 	return g.wantSame()
 }
@@ -57,9 +57,9 @@ func (g *group) rollBackPast(lost, alone func()) string {
 func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
 	names := []string{"Heat", "INC:Heat"}
 	tests := []struct {
-		name string
-		lost func(t *testing.T, a *testReplica)
-		want int
+		name       string
+		lostWrites func(t *testing.T, a *testReplica)
+		want       int
 	}{
 		{"range", func(t *testing.T, a *testReplica) {
 			t.Helper()
@@ -77,33 +77,33 @@ func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
 			t.Helper()
 			for _, name := range names {
 				a.deleteEntries(t, name, 0, 10)
-				a.appendEntries(t, sensor, name, 4, 6)
+				a.appendEntries(t, sensorID, name, 4, 6)
 			}
 		}, 2},
 		{"recreated document", func(t *testing.T, a *testReplica) {
 			t.Helper()
-			a.do(t, &database.Delete{ID: sensor})
-			a.put(t, sensor, `{}`)
+			a.do(t, &database.Delete{ID: sensorID})
+			a.put(t, sensorID, `{}`)
 		}, 0},
 		{"deleted document", func(t *testing.T, a *testReplica) {
 			t.Helper()
-			a.do(t, &database.Delete{ID: sensor})
+			a.do(t, &database.Delete{ID: sensorID})
 		}, 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withGroup(t, 3, func(g *group) {
 				t, a, c := g.t, g.replicas[0], g.replicas[2]
-				a.put(t, sensor, `{}`)
+				a.put(t, sensorID, `{}`)
 				for _, name := range names {
-					a.appendEntries(t, sensor, name, 0, 10)
+					a.appendEntries(t, sensorID, name, 0, 10)
 				}
-				g.rollBackPast(func() { tt.lost(t, a) }, func() {})
+				g.rollBackAfter(func() { tt.lostWrites(t, a) }, func() {})
 
 				// An append sends the whole segment to the others.
-				c.put(t, sensor, `{}`)
+				c.put(t, sensorID, `{}`)
 				for _, name := range names {
-					c.appendEntries(t, sensor, name, 20, 21)
+					c.appendEntries(t, sensorID, name, 20, 21)
 				}
 				g.wantSame()
 				for _, name := range names {
@@ -118,21 +118,21 @@ func TestCensus_KeepsEntriesWrittenAfterRollback(t *testing.T) {
 	const nextYear = 365 * 24 * 3600 // too far away to share a segment with the first entries
 	withGroup(t, 3, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]
-		a.put(t, sensor, `{}`)
+		a.put(t, sensorID, `{}`)
 		names := []string{"Shared", "INC:Shared", "Apart", "INC:Apart"}
 		for _, name := range names {
-			a.appendEntries(t, sensor, name, 0, 10)
+			a.appendEntries(t, sensorID, name, 0, 10)
 		}
-		g.rollBackPast(func() {
+		g.rollBackAfter(func() {
 			for _, name := range names {
 				a.deleteEntries(t, name, 0, 10)
 			}
 		}, func() {
-			c.appendEntries(t, sensor, "Shared", 20, 21)
-			c.appendEntries(t, sensor, "INC:Shared", 9, 11)
-			c.appendEntries(t, sensor, "Apart", nextYear, nextYear+1)
-			c.appendEntries(t, sensor, "INC:Apart", nextYear, nextYear+1)
-			c.appendEntries(t, sensor, "New", 0, 3)
+			c.appendEntries(t, sensorID, "Shared", 20, 21)
+			c.appendEntries(t, sensorID, "INC:Shared", 9, 11)
+			c.appendEntries(t, sensorID, "Apart", nextYear, nextYear+1)
+			c.appendEntries(t, sensorID, "INC:Apart", nextYear, nextYear+1)
+			c.appendEntries(t, sensorID, "New", 0, 3)
 		})
 		for name, want := range map[string]int{"Shared": 11, "INC:Shared": 11, "Apart": 1, "INC:Apart": 1, "New": 3} {
 			a.wantEntries(t, name, want)
@@ -144,17 +144,17 @@ func TestCensus_ProbesAllSegments(t *testing.T) {
 	const month, months = 30 * 24 * 3600, 150 // Each entry has its own segment, so there are several probes.
 	withGroup(t, 3, func(g *group) {
 		t, a := g.t, g.replicas[0]
-		a.put(t, sensor, `{}`)
+		a.put(t, sensorID, `{}`)
 		var entries []timeseries.Entry
 		for i := range months {
 			entries = append(entries, timeseries.Entry{At: timeseries.Instant(i * month * 1000), Values: []float64{1}})
 		}
 		for _, name := range []string{"Deleted", "Kept"} {
-			a.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensor, Name: name, Appends: entries}})
+			a.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensorID, Name: name, Appends: entries}})
 		}
-		g.rollBackPast(func() {
+		g.rollBackAfter(func() {
 			a.deleteEntries(t, "Deleted", 0, months*month)
-			a.appendEntries(t, sensor, "Deleted", 70*month, 70*month+1)
+			a.appendEntries(t, sensorID, "Deleted", 70*month, 70*month+1)
 		}, func() {})
 		a.wantEntries(t, "Deleted", 1)
 		a.wantEntries(t, "Kept", months)
@@ -169,25 +169,25 @@ func TestCensus_RepairsRollupsAfterRollback(t *testing.T) {
 	must(t, err)
 	withGroup(t, 3, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]
-		apply := func(replica *testReplica, second timeseries.Instant) {
+		applyPolicies := func(replica *testReplica, second timeseries.Instant) {
 			for _, name := range []string{"Deleted", "Expired"} {
-				replica.do(t, &database.ApplySeriesPolicies{ID: sensor, Name: name, Policies: policies, Now: second * 1000})
+				replica.do(t, &database.ApplySeriesPolicies{ID: sensorID, Name: name, Policies: policies, Now: second * 1000})
 			}
 		}
-		a.put(t, sensor, `{"@metadata":{"@collection":"Sensors"}}`)
-		a.appendEntries(t, sensor, "Deleted", 0, 120)
-		a.appendEntries(t, sensor, "Expired", 0, 120)
-		apply(a, 600)
+		a.put(t, sensorID, `{"@metadata":{"@collection":"Sensors"}}`)
+		a.appendEntries(t, sensorID, "Deleted", 0, 120)
+		a.appendEntries(t, sensorID, "Expired", 0, 120)
+		applyPolicies(a, 600)
 		a.wantEntries(t, "Deleted@Minute", 2)
-		got := g.rollBackPast(func() {
+		got := g.rollBackAfter(func() {
 			a.deleteEntries(t, "Deleted", 0, 120)
-			apply(a, 600)
-			apply(a, 7200)
+			applyPolicies(a, 600)
+			applyPolicies(a, 7200)
 			advanceTime(time.Minute)
-			apply(g.replicas[1], 7200)
+			applyPolicies(g.replicas[1], 7200)
 		}, func() {})
 		wantContent(t, got, nil, []string{"Deleted"})
-		apply(c, 7200)
+		applyPolicies(c, 7200)
 		g.wantSame()
 		c.wantEntries(t, "Expired", 0)
 		c.wantEntries(t, "Expired@Minute", 2)

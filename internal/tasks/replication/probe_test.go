@@ -34,7 +34,7 @@ func (r *testReplica) appendEntries(t *testing.T, id, name string, first, end in
 
 // runOutage partitions node C, calls change, makes the others purge their tombstones, calls
 // recreate and reconnects node C. It returns the content on which all replicas agree.
-func (g *group) whileOffline(change, recreate func()) string {
+func (g *group) runOutage(change, recreate func()) string {
 	g.t.Helper()
 	a := g.replicas[0]
 	a.put(g.t, "other", `{}`)
@@ -83,14 +83,14 @@ func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
 				a.appendEntries(t, "carts/1", "INC:both", 0, 3)
 				g.wantSame()
 				g.replicas[2].increment(t, "carts/1", "both", 100)
-				got := g.whileOffline(func() {
+				got := g.runOutage(func() {
 					must(t, a.db.Do(t.Context(), &database.Delete{ID: "carts/1"}))
 				}, func() {
-					n := g.replicas[creator]
-					n.put(t, "carts/1", `{"new":true}`)
-					n.increment(t, "carts/1", "both", 1)
-					n.appendEntries(t, "carts/1", "both", 2, 4)
-					n.appendEntries(t, "carts/1", "INC:both", 2, 4)
+					replica := g.replicas[creator]
+					replica.put(t, "carts/1", `{"new":true}`)
+					replica.increment(t, "carts/1", "both", 1)
+					replica.appendEntries(t, "carts/1", "both", 2, 4)
+					replica.appendEntries(t, "carts/1", "INC:both", 2, 4)
 				})
 				wantContent(t, got, []string{`"new":true`, "counter both 1\n", "series both"}, []string{"old"})
 			})
@@ -110,7 +110,7 @@ func TestCensus_KeepsCountersThatWereNotDeleted(t *testing.T) {
 			a.put(t, id, `{}`)
 			a.increment(t, id, "views", 1)
 		}
-		got := g.whileOffline(func() {
+		got := g.runOutage(func() {
 			for _, id := range []string{"pages/0", "pages/99"} { // the first and the last ID
 				must(t, a.db.Do(t.Context(), &database.Delete{ID: id}))
 			}

@@ -22,7 +22,7 @@ type Quorum struct {
 	Timeout  time.Duration // how long a write waits if Required is set
 }
 
-func (q *Quorum) counts(tag string) bool { return slices.Contains(q.Tags, tag) }
+func (q *Quorum) includes(tag string) bool { return slices.Contains(q.Tags, tag) }
 
 // SetQuorum replaces the quorum. The change also applies to writes that are already waiting.
 func (s *Set) SetQuorum(q Quorum) {
@@ -36,25 +36,25 @@ func (s *Set) RequiresMajority() bool { return s.quorum.Load().Required }
 // AwaitMajority returns nil when a majority of the replicas has the writes durably. Every error is
 // an *UnconfirmedError, also if ctx ends or the database closes: the writes are committed here, so
 // the error must not make a client send them to another node.
-func (s *Set) AwaitMajority(ctx context.Context, w database.Writes) error {
+func (s *Set) AwaitMajority(ctx context.Context, writes database.Writes) error {
 	q := s.quorum.Load()
 	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
 	defer cancel()
-	began := s.o.Now()
-	have := 0
-	positions, err := s.positionsOf(ctx, w)
+	start := s.opts.Now()
+	confirmed := 0
+	positions, err := s.requiredPositions(ctx, writes)
 	if err == nil {
 		err = s.awaitConfirmation(ctx, func() bool {
 			q = s.quorum.Load()
-			have = len(q.Tags)
+			confirmed = len(q.Tags)
 			for _, at := range positions {
-				have = min(have, s.countHoldersLocked(at, q.counts))
+				confirmed = min(confirmed, s.countHoldersLocked(at, q.includes))
 			}
-			return have >= q.Needed
+			return confirmed >= q.Needed
 		})
 	}
 	if err != nil {
-		return &UnconfirmedError{Have: have + 1, Majority: q.Needed + 1, Waited: s.o.Now().Sub(began)}
+		return &UnconfirmedError{Have: confirmed + 1, Majority: q.Needed + 1, Waited: s.opts.Now().Sub(start)}
 	}
 	return nil
 }
@@ -66,14 +66,14 @@ func (s *Set) AwaitMajority(ctx context.Context, w database.Writes) error {
 // may itself still lack a majority. Such a command therefore also waits for everything that this
 // replica has received from the current replicas. In a group of up to three, this replica and the
 // author of that write are a majority.
-func (s *Set) positionsOf(ctx context.Context, w database.Writes) ([]changevector.Entry, error) {
-	db := s.o.DB
+func (s *Set) requiredPositions(ctx context.Context, writes database.Writes) ([]changevector.Entry, error) {
+	db := s.opts.DB
 	tag, id := db.Store().LastWriter()
-	positions := []changevector.Entry{{Tag: tag, Etag: w.Etag, DatabaseID: id}}
-	if !w.HasNoOp || s.quorum.Load().Needed == 0 {
+	positions := []changevector.Entry{{Tag: tag, Etag: writes.Etag, DatabaseID: id}}
+	if !writes.HasNoOp || s.quorum.Load().Needed == 0 {
 		return positions, nil
 	}
-	if err := db.AwaitKnown(ctx, w.Replayed); err != nil {
+	if err := db.AwaitKnown(ctx, writes.Replayed); err != nil {
 		return nil, err
 	}
 	var known changevector.Vector
@@ -81,25 +81,25 @@ func (s *Set) positionsOf(ctx context.Context, w database.Writes) ([]changevecto
 		known, err = db.Store().KnownVector(tx)
 		return err
 	})
-	others := s.replicas()[1:]
+	others := s.replicaIDs()[1:]
 	for _, at := range known {
 		isAuthor := func(id string) bool { return changevector.SameReplica(id, at.DatabaseID) }
 		if slices.ContainsFunc(others, isAuthor) {
 			positions = append(positions, at)
 		}
 	}
-	return append(positions, w.Replayed...), err
+	return append(positions, writes.Replayed...), err
 }
 
 // isNeededForWrites reports whether writes depend on the catch-up of the replica on a node: either
 // the up-to-date replicas are not a majority without it, or a write has waited too long for
 // replicas.
-func (s *Set) isNeeded(tag string) bool {
+func (s *Set) isNeededForWrites(tag string) bool {
 	q := s.quorum.Load()
-	if !q.counts(tag) {
+	if !q.includes(tag) {
 		return false
 	}
-	now := s.o.Now()
+	now := s.opts.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for since := range s.waits {

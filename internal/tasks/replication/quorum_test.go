@@ -14,14 +14,14 @@ import (
 
 // requireMajority gives every replica the write concern Majority.
 func (g *group) requireMajority() {
-	for _, c := range g.replicas {
+	for _, replica := range g.replicas {
 		q := replication.Quorum{Needed: len(g.replicas) / 2, Required: true, Timeout: 5 * time.Second}
 		for _, other := range g.replicas {
-			if other != c {
+			if other != replica {
 				q.Tags = append(q.Tags, other.tag)
 			}
 		}
-		c.set.SetQuorum(q)
+		replica.set.SetQuorum(q)
 	}
 }
 
@@ -30,9 +30,9 @@ func (g *group) requireMajority() {
 func TestAwaitMajority_NoOpWaitsForEarlierWrite(t *testing.T) {
 	withGroup(t, 5, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
-		remove := func(c *testReplica) error {
-			return c.db.WithWriteConcern(t.Context(), func(ctx context.Context) error {
-				return c.db.Do(ctx, &database.Delete{ID: "docs/1"})
+		remove := func(replica *testReplica) error {
+			return replica.db.WithWriteConcern(t.Context(), func(ctx context.Context) error {
+				return replica.db.Do(ctx, &database.Delete{ID: "docs/1"})
 			})
 		}
 		g.requireMajority()
@@ -41,10 +41,10 @@ func TestAwaitMajority_NoOpWaitsForEarlierWrite(t *testing.T) {
 		for _, tag := range []string{"C", "D", "E"} {
 			g.network.Cut(tag)
 		}
-		for _, c := range []*testReplica{a, b} {
-			got, ok := errors.AsType[*replication.UnconfirmedError](remove(c))
+		for _, replica := range []*testReplica{a, b} {
+			got, ok := errors.AsType[*replication.UnconfirmedError](remove(replica))
 			if !ok || got.Have != 2 || got.Majority != 3 {
-				t.Errorf("node %s: got %v, want an UnconfirmedError with Have 2 and Majority 3", c.tag, got)
+				t.Errorf("node %s: got %v, want an UnconfirmedError with Have 2 and Majority 3", replica.tag, got)
 			}
 		}
 		g.network.Heal("C")
@@ -53,9 +53,9 @@ func TestAwaitMajority_NoOpWaitsForEarlierWrite(t *testing.T) {
 	})
 }
 
-func TestMentor_DoesNotPaceAReplicaThatWritesDependOn(t *testing.T) {
+func TestMentor_DoesNotPaceReplicaNeededForWriteConcern(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	f := func(name string, wantPaced bool, prepare func(g *group)) {
+	run := func(name string, wantPaced bool, prepare func(g *group)) {
 		t.Run(name, func(t *testing.T) {
 			withGroup(t, 3, func(g *group) {
 				c := g.replicas[2]
@@ -64,21 +64,21 @@ func TestMentor_DoesNotPaceAReplicaThatWritesDependOn(t *testing.T) {
 				prepare(g)
 				g.network.Heal("C")
 				g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
-				if got := c.set.Traffic().Changes; got < 2*backlogEach != wantPaced {
-					g.t.Errorf("the mentor sent %d of %d changes at once, want all of them if and only if it is not paced", got, 2*backlogEach)
+				if got := c.set.Traffic().Changes; got < 2*docsPerMember != wantPaced {
+					g.t.Errorf("the mentor sent %d of %d changes at once, want all of them if and only if it is not paced", got, 2*docsPerMember)
 				}
 			})
 		})
 	}
-	f("the members are a majority", true, func(*group) {})
-	f("the other member is unreachable", false, func(g *group) {
+	run("the members are a majority", true, func(*group) {})
+	run("the other member is unreachable", false, func(g *group) {
 		g.network.CutLink("A", "")
 		g.network.CutLink("B", "A")
 		<-time.After(10 * time.Second)
 	})
-	f("a write waits for all replicas", false, func(g *group) {
+	run("a write waits for all replicas", false, func(g *group) {
 		b := g.replicas[1]
-		at := changevector.Entry{Tag: b.tag, Etag: backlogEach, DatabaseID: b.db.ID()}
+		at := changevector.Entry{Tag: b.tag, Etag: docsPerMember, DatabaseID: b.db.ID()}
 		go func() { _, _ = b.set.Await(g.t.Context(), at, 2, func(string) bool { return true }) }()
 		<-time.After(2 * time.Second)
 	})

@@ -30,57 +30,57 @@ type history struct {
 	rng   *rand.Rand
 	trace []string
 
-	schedules bool // also run expiration and refresh
+	runsSchedules bool // also run expiration and refresh
 }
 
 func (h *history) pick(list ...string) string { return list[h.rng.IntN(len(list))] }
 
-func (h *history) id() string { return fmt.Sprint("docs/", h.rng.IntN(6)) }
+func (h *history) randomID() string { return fmt.Sprint("docs/", h.rng.IntN(6)) }
 
 // randomWrite returns a random write and its description. The write may be rejected if the document
 // does not exist.
 func (h *history) randomWrite() (string, database.Command) {
-	if h.schedules && h.rng.IntN(6) == 0 {
-		on := docstore.Schedule(h.rng.IntN(2))
-		return fmt.Sprint("run schedule ", on), runSchedule(on)
+	if h.runsSchedules && h.rng.IntN(6) == 0 {
+		schedule := docstore.Schedule(h.rng.IntN(2))
+		return fmt.Sprint("run schedule ", schedule), scheduleCommand(schedule)
 	}
-	id, name := h.id(), h.pick("a", "b", "A")
+	id, name := h.randomID(), h.pick("a", "b", "A")
 	switch h.rng.IntN(16) {
 	case 0, 1, 2, 3:
-		return h.putOf(id)
+		return h.randomPut(id)
 	case 4, 5:
 		return "delete " + id, &database.Delete{ID: id}
 	case 6:
 		return "detach " + id + " " + name, &database.DeleteAttachment{DocumentID: id, Name: name}
 	case 7:
-		take := bundle.AttachmentTransfer{DocumentID: id, Name: name, ToID: h.id(), ToName: h.pick("a", "b", "c")}
+		transfer := bundle.AttachmentTransfer{DocumentID: id, Name: name, ToID: h.randomID(), ToName: h.pick("a", "b", "c")}
 		if h.rng.IntN(2) == 0 {
-			return fmt.Sprint("copy ", take), &database.CopyAttachment{In: take}
+			return fmt.Sprint("copy ", transfer), &database.CopyAttachment{In: transfer}
 		}
-		return fmt.Sprint("move ", take), &database.MoveAttachment{In: take}
+		return fmt.Sprint("move ", transfer), &database.MoveAttachment{In: transfer}
 	case 8, 9:
 		op := counter.Op{Kind: counter.OpKind(1 + h.rng.IntN(3)), Name: name, Value: int64(h.rng.IntN(9))}
 		return fmt.Sprint("count ", id, " ", op), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}
 	case 10, 11, 12:
-		return h.seriesOf(id)
+		return h.randomSeriesChange(id)
 	case 13:
 		return "save " + id, &database.SaveRevision{ID: id}
 	default:
-		what, batch := "batch", &database.Batch{Failed: -1}
+		description, batch := "batch", &database.Batch{Failed: -1}
 		for range 1 + h.rng.IntN(3) {
-			text, put := h.putOf(h.id())
-			what, batch.Commands = what+", "+text, append(batch.Commands, put)
+			text, put := h.randomPut(h.randomID())
+			description, batch.Commands = description+", "+text, append(batch.Commands, put)
 		}
-		return what, batch
+		return description, batch
 	}
 }
 
-func (h *history) putOf(id string) (string, database.Command) {
+func (h *history) randomPut(id string) (string, database.Command) {
 	metadata := ""
 	if h.rng.IntN(4) == 0 {
 		metadata = `,"@expires":"2050-01-01T00:00:0` + strconv.Itoa(h.rng.IntN(9)) + `.0000000Z"`
 	}
-	if h.schedules {
+	if h.runsSchedules {
 		metadata += `,"@refresh":"2050-01-01"`
 	}
 	text := fmt.Sprintf(`{"n":%d,"pad":%q,"@metadata":{"@collection":%q%s}}`, h.rng.IntN(5),
@@ -92,15 +92,15 @@ func (h *history) putOf(id string) (string, database.Command) {
 	return "put " + id + " " + text, &database.Put{In: docstore.Put{ID: id, Data: doc}}
 }
 
-func (h *history) seriesOf(id string) (string, database.Command) {
+func (h *history) randomSeriesChange(id string) (string, database.Command) {
 	change := bundle.SeriesChange{ID: id, Name: h.pick("Pulse", "pulse", "INC:Steps")}
-	at := func() timeseries.Instant {
+	randomInstant := func() timeseries.Instant {
 		return timeseries.InstantOf(time.Date(2030, 1, 1, 0, 0, h.rng.IntN(8), 0, time.UTC))
 	}
-	entry := timeseries.Entry{At: at(), Values: []float64{float64(h.rng.IntN(9))}}
+	entry := timeseries.Entry{At: randomInstant(), Values: []float64{float64(h.rng.IntN(9))}}
 	switch {
 	case h.rng.IntN(3) == 0:
-		a, b := at(), at()
+		a, b := randomInstant(), randomInstant()
 		change.Deletes = []bundle.SeriesRange{{From: min(a, b), To: max(a, b)}}
 	case change.Name == "INC:Steps":
 		change.Increments = []timeseries.Entry{entry}
@@ -112,37 +112,37 @@ func (h *history) seriesOf(id string) (string, database.Command) {
 
 // step performs one random action on a random replica.
 func (h *history) step() {
-	c := h.replicas[h.rng.IntN(len(h.replicas))]
+	replica := h.replicas[h.rng.IntN(len(h.replicas))]
 	switch n := h.rng.IntN(40); {
 	case n < 4:
 		pause := time.Duration(h.rng.IntN(4000)) * time.Millisecond
 		h.logf("", "pause %s", pause)
 		time.Sleep(pause) //nolint:forbidigo // virtual time
 	case n == 4:
-		h.logf(c.tag, "cut")
-		h.network.Cut(c.tag)
+		h.logf(replica.tag, "cut")
+		h.network.Cut(replica.tag)
 	case n < 7:
-		h.logf(c.tag, "heal")
-		h.network.Heal(c.tag)
+		h.logf(replica.tag, "heal")
+		h.network.Heal(replica.tag)
 	case n == 7:
-		h.logf(c.tag, "restart")
-		h.stop(c)
-		h.start(c)
+		h.logf(replica.tag, "restart")
+		h.stop(replica)
+		h.start(replica)
 	case n == 8:
-		h.logf(c.tag, "power cut")
+		h.logf(replica.tag, "power cut")
 		synctest.Wait() // a real replica could not write or send between the power cut and its stop
-		left := c.fs.AfterCrash(memfs.CrashModes()[h.rng.IntN(len(memfs.CrashModes()))], h.rng.Uint64())
-		h.stop(c)
-		c.fs = left
-		h.start(c)
+		crashedFS := replica.fs.AfterCrash(memfs.CrashModes()[h.rng.IntN(len(memfs.CrashModes()))], h.rng.Uint64())
+		h.stop(replica)
+		replica.fs = crashedFS
+		h.start(replica)
 	case n < 12:
-		id, name, text := h.id(), h.pick("a", "b"), strings.Repeat(h.pick("x", "y"), h.rng.IntN(3000))
-		h.logf(c.tag, "attach %s %s, %d bytes", id, name, len(text))
-		h.check(c.attach(h.t, id, name, text))
+		id, name, text := h.randomID(), h.pick("a", "b"), strings.Repeat(h.pick("x", "y"), h.rng.IntN(3000))
+		h.logf(replica.tag, "attach %s %s, %d bytes", id, name, len(text))
+		h.checkWriteError(replica.attach(h.t, id, name, text))
 	default:
-		what, cmd := h.randomWrite()
-		h.logf(c.tag, "%s", what)
-		h.check(c.db.Do(h.t.Context(), cmd))
+		description, cmd := h.randomWrite()
+		h.logf(replica.tag, "%s", description)
+		h.checkWriteError(replica.db.Do(h.t.Context(), cmd))
 	}
 }
 
@@ -151,7 +151,7 @@ func (h *history) logf(tag, format string, args ...any) {
 }
 
 // checkWriteError fails the test unless err is nil or a legitimate rejection of the write.
-func (h *history) check(err error) {
+func (h *history) checkWriteError(err error) {
 	h.t.Helper()
 	if err == nil {
 		return
@@ -168,13 +168,13 @@ func (h *history) check(err error) {
 // ROOKERY_REPLICATION_SEED the first seed.
 func TestSet_RandomHistories(t *testing.T) {
 	tiertest.Medium(t)
-	runs, first := envUint("ROOKERY_REPLICATION_RUNS", 40), envUint("ROOKERY_REPLICATION_SEED", 1)
-	for seed := first; seed < first+runs; seed++ {
-		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) { playHistory(t, seed) })
+	runs, firstSeed := envUint("ROOKERY_REPLICATION_RUNS", 40), envUint("ROOKERY_REPLICATION_SEED", 1)
+	for seed := firstSeed; seed < firstSeed+runs; seed++ {
+		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) { runHistory(t, seed) })
 	}
 }
 
-func playHistory(t *testing.T, seed uint64) {
+func runHistory(t *testing.T, seed uint64) {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 1))
 	keep := int64(1 + rng.IntN(4))
@@ -191,7 +191,7 @@ func playHistory(t *testing.T, seed uint64) {
 		}
 	}
 	withConfiguredGroup(t, 2+rng.IntN(2), configure, func(g *group) {
-		h := &history{group: g, rng: rng, schedules: usesOrigins(seed)}
+		h := &history{group: g, rng: rng, runsSchedules: usesOrigins(seed)}
 		g.t.Cleanup(func() {
 			if g.t.Failed() {
 				g.t.Logf("keeps %d revisions: %v\n%s", keep, policies.Default != nil, strings.Join(h.trace, "\n"))
@@ -200,8 +200,8 @@ func playHistory(t *testing.T, seed uint64) {
 		for range 10 + rng.IntN(60) {
 			h.step()
 		}
-		for _, c := range g.replicas {
-			g.network.Heal(c.tag)
+		for _, replica := range g.replicas {
+			g.network.Heal(replica.tag)
 		}
 		if g.wantSame(); !keepsConflicts {
 			return

@@ -29,13 +29,13 @@ type reader struct {
 	// etag at the time relayAdvancedAt, and becomes the limit relayDelay later.
 	relayUpTo, nextRelayUpTo int64
 	relayAdvancedAt          time.Time
-	heldUntil                time.Time // nothing is relayed before this time
+	relayPausedUntil         time.Time // nothing is relayed before this time
 	checkedAt                time.Time // when receiverHasDelayed last scanned the feed
 
 	// caughtUpTo is the etag up to which the receiver has all changes, including relayed ones, once
 	// it has stored the last batch that was read.
-	wholeUpTo      int64
-	known, settled string // the vectors last sent
+	caughtUpTo             int64
+	sentKnown, sentSettled string // the vectors last sent
 
 	applied     string // Set.appliedTransactions, read before the snapshot of the next batch
 	sentApplied string // the last batchHeader.Transactions
@@ -57,20 +57,20 @@ type reader struct {
 	staleUpTo int64
 
 	// The fields below are used by a mentor; see feeding.go.
-	feeding                   bool // true until everything has been sent
-	paced, splitsTransactions bool
-	seen, grown               int64 // the last etag at the previous batch, and its growth since the batch before
+	feeding                      bool // true until everything has been sent
+	paced, splitsTransactions    bool
+	previousLastEtag, etagGrowth int64 // the last etag at the previous batch, and its growth since the batch before
 	// buffer is reused by paced batches, because more frequent garbage collection would affect
 	// clients.
-	buffer  []byte
-	offers  bool    // ask the receiver which documents it has before sending them
-	offered int64   // documents up to this etag have been offered
-	present []int64 // ascending etags of offered documents that the receiver has
+	buffer      []byte
+	sendsOffers bool    // ask the receiver which documents it has before sending them
+	offeredUpTo int64   // documents up to this etag have been offered
+	present     []int64 // ascending etags of offered documents that the receiver has
 }
 
 // next returns the next batch for a receiver whose known vector is peerKnown. ok is false if the
 // batch has neither changes nor new header information.
-func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) {
+func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err error) {
 	b.From = r.sent
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		last, err := r.db.Store().LastEtag(tx)
@@ -80,44 +80,44 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 		r.advanceRelayLimit(last)
 		r.initialEtag = cmp.Or(r.initialEtag, last)
 		if r.feeding {
-			r.seen = cmp.Or(r.seen, last)
-			all, err := r.collectAll(tx, &b, last, theirs)
+			r.previousLastEtag = cmp.Or(r.previousLastEtag, last)
+			allDone, err := r.collectAll(tx, &b, last, peerKnown)
 			if err != nil {
 				return err
 			}
-			if b.Complete = all; all {
-				r.feeding, r.wholeUpTo, r.relayUpTo, r.nextRelayUpTo = false, last, last, last
+			if b.Complete = allDone; allDone {
+				r.feeding, r.caughtUpTo, r.relayUpTo, r.nextRelayUpTo = false, last, last, last
 			}
-			return r.addVectors(tx, &b, all, all)
+			return r.addVectors(tx, &b, allDone, allDone)
 		}
-		own, err := r.collect(tx, &b, &r.at.Own, last, func(c *bundle.Change, v changevector.Vector) bool {
-			isOwn := r.isOwn(v, theirs)
-			b.hasOwn = b.hasOwn || isOwn && !isClusterTxOnly(v)
-			return isOwn || isHiLo(c) && !docstore.Contains(theirs, v)
+		directDone, err := r.collect(tx, &b, &r.at.Own, last, func(c *bundle.Change, v changevector.Vector) bool {
+			isDirect := r.mustSendDirectly(v, peerKnown)
+			b.hasLocalWrites = b.hasLocalWrites || isDirect && !isClusterTxOnly(v)
+			return isDirect || isHiLo(c) && !docstore.Contains(peerKnown, v)
 		})
 		if err != nil {
 			return err
 		}
-		relayed := false
-		if own && !r.now().Before(r.heldUntil) {
-			relayed, err = r.collect(tx, &b, &r.at.Relayed, r.relayUpTo, func(_ *bundle.Change, v changevector.Vector) bool {
-				return !r.isOwn(v, theirs) && !docstore.Contains(theirs, v)
+		relayDone := false
+		if directDone && !r.now().Before(r.relayPausedUntil) {
+			relayDone, err = r.collect(tx, &b, &r.at.Relayed, r.relayUpTo, func(_ *bundle.Change, v changevector.Vector) bool {
+				return !r.mustSendDirectly(v, peerKnown) && !docstore.Contains(peerKnown, v)
 			})
 			if err != nil {
 				return err
 			}
 		}
-		all := relayed && r.relayUpTo == last
-		if relayed && !all {
-			if all, err = r.receiverHasDelayed(tx, theirs); err != nil {
+		allDone := relayDone && r.relayUpTo == last
+		if relayDone && !allDone {
+			if allDone, err = r.receiverHasDelayed(tx, peerKnown); err != nil {
 				return err
 			}
 		}
-		if all {
-			r.wholeUpTo = last
+		if allDone {
+			r.caughtUpTo = last
 		}
-		b.Complete = r.complete || all || relayed && r.at.Relayed >= r.initialEtag
-		return r.addVectors(tx, &b, own, all)
+		b.Complete = r.complete || allDone || relayDone && r.at.Relayed >= r.initialEtag
+		return r.addVectors(tx, &b, directDone, allDone)
 	})
 	b.To = r.at
 	b.Destinations, r.sentRecords = r.external.recordsSince(r.sentRecords)
@@ -134,7 +134,7 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 // receiverHasDelayed reports whether the receiver already has all changes of other replicas that
 // are still waiting for the relay delay. That requires reading about a second of changes, so it
 // checks at most once per relayDelay, and returns false in between.
-func (r *reader) receiverHasDelayed(tx *storage.ReadTx, theirs changevector.Vector) (bool, error) {
+func (r *reader) receiverHasDelayed(tx *storage.ReadTx, peerKnown changevector.Vector) (bool, error) {
 	if r.now().Sub(r.checkedAt) < relayDelay {
 		return false, nil
 	}
@@ -144,7 +144,7 @@ func (r *reader) receiverHasDelayed(tx *storage.ReadTx, theirs changevector.Vect
 			return false, err
 		}
 		v, err := changevector.Parse(string(c.VectorText()))
-		if err != nil || !r.isOwn(v, theirs) && !docstore.Contains(theirs, v) {
+		if err != nil || !r.mustSendDirectly(v, peerKnown) && !docstore.Contains(peerKnown, v) {
 			return false, err
 		}
 	}
@@ -160,7 +160,7 @@ func (r *reader) advanceRelayLimit(last int64) {
 
 // timeUntilRelay returns the time until the relay limit advances. ok is false if no changes are
 // waiting to be relayed.
-func (r *reader) nextRelayIn() (wait time.Duration, ok bool) {
+func (r *reader) timeUntilRelay() (wait time.Duration, ok bool) {
 	return max(0, r.relayAdvancedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.nextRelayUpTo || r.nextRelayUpTo < r.at.Own
 }
 
@@ -169,14 +169,14 @@ func (r *reader) nextRelayIn() (wait time.Duration, ok bool) {
 // the group. It is also the case for the results of cluster-wide transactions: every replica writes
 // these results itself, but the receiver may lack them until it knows the transaction (see
 // transactions.go).
-func (r *reader) isOwn(v, theirs changevector.Vector) bool {
-	isMissing := func(e changevector.Entry) bool { return r.isOwnEntry(e) && !theirs.Includes(e) }
-	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v) && !docstore.Contains(theirs, v)
+func (r *reader) mustSendDirectly(v, peerKnown changevector.Vector) bool {
+	isMissing := func(e changevector.Entry) bool { return r.isLocalEntry(e) && !peerKnown.Includes(e) }
+	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v) && !docstore.Contains(peerKnown, v)
 }
 
 // isLocalEntry reports whether e counts what this replica has written or received from outside the
 // group, in any epoch.
-func (r *reader) isOwnEntry(e changevector.Entry) bool {
+func (r *reader) isLocalEntry(e changevector.Entry) bool {
 	tag, id := r.db.Store().LastWriter()
 	return (e.Tag == tag || e.Tag == changevector.ReceivedTag) && changevector.SameReplica(e.DatabaseID, id)
 }
@@ -211,7 +211,7 @@ func (r *reader) collect(
 		if r.isOldBuild && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
 			return item, false, nil
 		}
-		return store.ItemOf(tx, *c)
+		return store.MakeItem(tx, *c)
 	})
 }
 
@@ -247,11 +247,11 @@ func appendChanges(
 
 // isFull reports whether the batch must end before the next change. beginsTransaction indicates
 // that the change starts a transaction, and rows is the number of rows scanned, including this one.
-func (b *batch) isFull(begins bool, rows int) bool {
-	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax || b.rowsMax > 0 && rows > transactionItemsMax*skippedPerItem {
+func (b *batch) isFull(beginsTransaction bool, rows int) bool {
+	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax || b.rowsMax > 0 && rows > transactionItemsMax*skippedRowsPerItem {
 		return true
 	}
-	if !begins && !b.splitsTransactions && (b.Items > 0 || b.rowsMax == 0) {
+	if !beginsTransaction && !b.splitsTransactions && (b.Items > 0 || b.rowsMax == 0) {
 		return false
 	}
 	if b.rowsMax > 0 && rows > b.rowsMax {
@@ -266,31 +266,31 @@ func (b *batch) isFull(begins bool, rows int) bool {
 // addVectors adds to the header of b the vectors that have changed. If directDone is set, the batch
 // completes the local writes, so Known covers them. If allDone is also set, everything has been
 // relayed, so Known is this replica's entire known vector.
-func (r *reader) addVectors(tx *storage.ReadTx, b *batch, own, all bool) error {
+func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bool) error {
 	settled, err := r.db.Store().SettledVector(tx)
 	if err != nil {
 		return err
 	}
 	// The settled vector must arrive no later than the rows, because a document may have been
 	// recreated after its tombstone was purged.
-	if text := settled.String(); text != r.settled {
-		r.settled, b.Settled = text, text
+	if text := settled.String(); text != r.sentSettled {
+		r.sentSettled, b.Settled = text, text
 	}
-	if !own {
+	if !directDone {
 		return nil
 	}
-	if all && r.applied != r.sentApplied {
+	if allDone && r.applied != r.sentApplied {
 		r.sentApplied, b.Transactions = r.applied, r.applied
 	}
 	known, err := r.db.Store().KnownVector(tx)
 	if err != nil {
 		return err
 	}
-	if !all {
-		known = slices.DeleteFunc(known, func(e changevector.Entry) bool { return !r.isOwnEntry(e) })
+	if !allDone {
+		known = slices.DeleteFunc(known, func(e changevector.Entry) bool { return !r.isLocalEntry(e) })
 	}
-	if text := known.String(); text != r.known && (all || b.Items > 0) {
-		r.known, b.Known = text, text
+	if text := known.String(); text != r.sentKnown && (allDone || b.Items > 0) {
+		r.sentKnown, b.Known = text, text
 	}
 	return nil
 }

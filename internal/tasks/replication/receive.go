@@ -20,15 +20,15 @@ import (
 func compareTags(a, b string) int { return strings.Compare(a, b) }
 
 // ReadOpenRequest reads the first message of an incoming session.
-func ReadOpenRequest(conn *transport.Conn) (o OpenRequest, err error) {
+func ReadOpenRequest(conn *transport.Conn) (req OpenRequest, err error) {
 	kind, text, err := conn.Receive()
 	if err != nil {
-		return o, err
+		return req, err
 	}
 	if kind != openKind {
-		return o, &bundle.ItemError{Why: "it does not begin as it should"}
+		return req, &bundle.ItemError{Why: "it does not begin as it should"}
 	}
-	return o, json.Unmarshal(text, &o)
+	return req, json.Unmarshal(text, &req)
 }
 
 // Refuse sends the other side the reason why its request failed.
@@ -38,37 +38,37 @@ func Refuse(conn *transport.Conn, reason error) {
 
 // Receive applies the changes that another replica sends, until the connection ends or ctx is
 // canceled. The returned error is suitable for sending to the other side.
-func (s *Set) Receive(ctx context.Context, rawConn *transport.Conn, o OpenRequest) error {
-	conn := s.wrap(rawConn, serverSide, clientSide, o.Nonce)
+func (s *Set) Receive(ctx context.Context, rawConn *transport.Conn, req OpenRequest) error {
+	conn := s.newSealedConn(rawConn, serverSide, clientSide, req.Nonce)
 	defer conn.wipe()
-	err := s.receive(ctx, conn, o)
-	if err != nil && s.o.Keys != nil && !errors.Is(err, errKeyMismatch) && !errors.Is(err, errCensusRan) &&
+	err := s.receive(ctx, conn, req)
+	if err != nil && s.opts.Keys != nil && !errors.Is(err, errKeyMismatch) && !errors.Is(err, errCensusRan) &&
 		!errors.Is(err, errNeedsCensus) && !errors.Is(err, io.EOF) && ctx.Err() == nil {
-		s.o.Logger.Warn("replication from another node interrupted", "db", s.o.DB.Name(), "node", o.Tag, "err", err)
+		s.opts.Logger.Warn("replication from another node interrupted", "db", s.opts.DB.Name(), "node", req.Tag, "err", err)
 		return errRedacted
 	}
 	return err
 }
 
-func (s *Set) receive(ctx context.Context, conn *sealedConn, o OpenRequest) error {
-	s.epochs.verifySource(o.Tag, o.Received)
-	r := &receiver{set: s, source: o}
-	defer s.turn.release(r)
+func (s *Set) receive(ctx context.Context, conn *sealedConn, req OpenRequest) error {
+	s.epochs.verifySource(req.Tag, req.Received)
+	r := &receiver{set: s, source: req}
+	defer s.mentorTurn.release(r)
 	if err := r.awaitTurn(conn); err != nil {
 		return err
 	}
-	defer s.removeSource(o.Replica)
+	defer s.removeSource(req.Replica)
 	if err := r.accept(ctx, conn); err != nil {
 		return err
 	}
 	s.epochs.awaitHandshakes(ctx)
 	for {
-		s.turn.setWaiting(r, s.o.Now())
+		s.mentorTurn.setWaiting(r, s.opts.Now())
 		kind, body, err := conn.Receive()
 		if err != nil {
 			return err
 		}
-		s.turn.setWaiting(r, time.Time{})
+		s.mentorTurn.setWaiting(r, time.Time{})
 		var response ack
 		switch kind {
 		case batchKind:
@@ -101,28 +101,28 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 	unlock := r.set.censusLock.rlock()
 	r.censusCount = r.set.censusCount
 	busy := r.set.addSource(r.source.Replica)
-	theirs, err := parseVector(r.source.Settled)
+	peerSettled, err := parseVector(r.source.Settled)
 	if err != nil {
 		unlock()
 		return err
 	}
-	if r.set.epochs.awaitsFork(theirs) {
+	if r.set.epochs.needsFork(peerSettled) {
 		unlock()
 		return errForked
 	}
-	db := r.set.o.DB
+	db := r.set.opts.DB
 	response := openResponse{Replica: db.ID(), Nonce: r.set.newNonce(), Feed: r.isMentor, Busy: busy}
 	err = db.View(func(tx *storage.ReadTx) error {
-		at, err := db.Store().PositionOf(tx, r.source.Replica)
+		at, err := db.Store().ReplicaPosition(tx, r.source.Replica)
 		if err != nil {
 			return err
 		}
-		local, err := vectorsOf(tx, db.Store())
-		response.Position, response.Known, response.Settled, response.Census = at, local.known.String(), local.settled.String(), local.needsCensus(theirs)
+		local, err := readVectors(tx, db.Store())
+		response.Position, response.Known, response.Settled, response.Census = at, local.known.String(), local.settled.String(), local.needsCensus(peerSettled)
 		// A known vector with only this replica's entries means that it restarted during its
 		// initial catch-up.
-		hasOnlyItself := len(local.known) > 0 && len(local.known.OfReplica(r.set.o.Tag, db.ID())) == len(local.known)
-		response.Partial = r.isMentor && (hasOnlyItself || r.set.turn.isPartial())
+		hasOnlyItself := len(local.known) > 0 && len(local.known.OfReplica(r.set.opts.Tag, db.ID())) == len(local.known)
+		response.Partial = r.isMentor && (hasOnlyItself || r.set.mentorTurn.isPartial())
 		return err
 	})
 	unlock()
@@ -139,7 +139,7 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 	if conn.session += response.Nonce; !response.Census {
 		return nil
 	}
-	return r.receiveCensus(ctx, conn, theirs)
+	return r.receiveCensus(ctx, conn, peerSettled)
 }
 
 // apply stores a batch. It blocks while the disk is full; the source notices this only because the
@@ -163,7 +163,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	cmd := &database.ReplicationBatch{Source: r.source.Replica, From: h.From, To: h.To, Items: items, Known: known, Settled: settled}
 	for {
 		err := r.store(ctx, cmd)
-		if _, gone := errors.AsType[*blob.MissingError](err); gone {
+		if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {
 			continue // a content was deleted here after fetch found it
 		}
 		if err != nil {
@@ -178,25 +178,25 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	}
 	r.set.countTraffic(cmd)
 	if cmd.Out.HasExternalTag() {
-		r.set.o.DB.Store().SetExternal(true)
+		r.set.opts.DB.Store().SetExternal(true)
 	}
-	r.set.turn.recordBatch(r, h.Complete)
+	r.set.mentorTurn.recordBatch(r, h.Complete)
 	if h.Complete {
-		r.set.o.OnCaughtUp(Member{Tag: r.source.Tag, Replica: r.source.Replica})
+		r.set.opts.OnCaughtUp(Member{Tag: r.source.Tag, Replica: r.source.Replica})
 	}
 	moreToCome := known == nil && len(items) > 0 && h.To.Own > h.From.Own
-	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.backlogs.observe(r.source.Replica, moreToCome, r.set.o.Now())}, nil
+	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.backlogs.observe(r.source.Replica, moreToCome, r.set.opts.Now())}, nil
 }
 
 // store fetches the missing contents of a batch, and stores the batch.
 func (r *receiver) store(ctx context.Context, cmd *database.ReplicationBatch) error {
-	uploads := r.set.o.DB.NewUploads()
+	uploads := r.set.opts.DB.NewUploads()
 	defer uploads.Close()
 	contents, lost, err := r.fetch(ctx, uploads, cmd.Items)
 	if err != nil {
 		return err
 	}
-	cmd.Lost, cmd.Contents = lost, contentsIn(contents)
+	cmd.Lost, cmd.Contents = lost, newContentLookup(contents)
 	return retryWhileDiskFull(ctx, func() error { return r.write(ctx, cmd) })
 }
 
@@ -210,7 +210,7 @@ func (r *receiver) write(ctx context.Context, cmd *database.ReplicationBatch) er
 	if err := r.set.checkNeedsCensus(cmd.Settled); err != nil {
 		return err
 	}
-	if err := r.set.o.DB.Do(ctx, cmd); err != nil || cmd.Known == nil {
+	if err := r.set.opts.DB.Do(ctx, cmd); err != nil || cmd.Known == nil {
 		return err
 	}
 	r.set.recordPeerKnown(r.source.Replica, cmd.Known)
@@ -226,15 +226,15 @@ func (r *receiver) fetch(ctx context.Context, uploads *database.Uploads, items [
 			if contents[a.Hash] != nil || lost[a.Hash] {
 				continue
 			}
-			var here bool
-			err := r.set.o.DB.View(func(tx *storage.ReadTx) (err error) {
-				here, err = r.set.o.DB.Store().HasContent(tx, a.Hash)
+			var isStored bool
+			err := r.set.opts.DB.View(func(tx *storage.ReadTx) (err error) {
+				isStored, err = r.set.opts.DB.Store().HasContent(tx, a.Hash)
 				return err
 			})
 			if err != nil {
 				return nil, nil, err
 			}
-			if here {
+			if isStored {
 				continue
 			}
 			c, ok, err := r.claimOrFetch(ctx, uploads, a.Hash)
@@ -259,7 +259,7 @@ type ContentRequest struct {
 // fetchOne fetches a content from the source. ok is false if the source no longer has it, because
 // the document has changed since.
 func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h blob.Hash) (c bundle.Content, ok bool, err error) {
-	rawConn, err := r.set.o.Dial(ctx, r.source.Tag, ContentService)
+	rawConn, err := r.set.opts.Dial(ctx, r.source.Tag, ContentService)
 	if err != nil {
 		return c, false, err
 	}
@@ -273,42 +273,42 @@ func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h bl
 	if err := rawConn.Send(openKind, text); err != nil {
 		return c, false, err
 	}
-	conn := r.set.wrap(rawConn, clientSide, serverSide, request.Nonce)
+	conn := r.set.newSealedConn(rawConn, clientSide, serverSide, request.Nonce)
 	defer conn.wipe()
 	return receiveContent(ctx, uploads, h, func() (kind byte, body []byte, err error) {
 		if kind, body, err = conn.Receive(); kind == refuseKind && conn.receiveKeys == nil {
-			kind = goneKind
+			kind = contentMissingKind
 		}
 		return kind, body, err
 	})
 }
 
 // ReadContentRequest reads a ContentRequest from another node.
-func ReadContentRequest(conn *transport.Conn) (w ContentRequest, err error) {
+func ReadContentRequest(conn *transport.Conn) (req ContentRequest, err error) {
 	kind, text, err := conn.Receive()
 	if err != nil {
-		return w, err
+		return req, err
 	}
 	if kind != openKind {
-		return w, &bundle.ItemError{Why: "it does not begin as it should"}
+		return req, &bundle.ItemError{Why: "it does not begin as it should"}
 	}
-	return w, json.Unmarshal(text, &w)
+	return req, json.Unmarshal(text, &req)
 }
 
 // SendContent sends the content of an attachment. It reports the content as missing only if it no
 // longer exists, because the receiver treats that as final. After any other error, the caller must
 // close the connection without sending a refusal, so that the receiver retries.
-func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, w ContentRequest) error {
-	h, ok := s.decodeHash(w.Hash)
+func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, req ContentRequest) error {
+	h, ok := s.decodeHash(req.Hash)
 	if !ok {
 		return &bundle.ItemError{Why: "no hash, or one that was sealed with another key"}
 	}
-	conn := s.wrap(rawConn, serverSide, clientSide, w.Nonce)
+	conn := s.newSealedConn(rawConn, serverSide, clientSide, req.Nonce)
 	defer conn.wipe()
 	content, err := db.OpenContent(h)
-	if _, gone := errors.AsType[*blob.MissingError](err); gone {
+	if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {
 		if conn.sendKeys != nil { // a refusal is not authenticated, so it could be forged
-			return conn.Send(goneKind, nil)
+			return conn.Send(contentMissingKind, nil)
 		}
 		Refuse(rawConn, err)
 		return nil

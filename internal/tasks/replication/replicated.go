@@ -22,7 +22,7 @@ func (s *Set) Replicated() (etag int64, live bool, changed <-chan struct{}) {
 	for _, l := range s.links {
 		l.mu.Lock()
 		if l.state.Connected && !l.isLeaving {
-			etag, live = max(etag, l.state.Durable, l.drained), live || !l.state.Feeding && !l.state.Standby
+			etag, live = max(etag, l.state.Durable, l.drainedEtag), live || !l.state.Feeding && !l.state.Standby
 		}
 		l.mu.Unlock()
 	}
@@ -37,7 +37,7 @@ func (s *Set) ReplicatedToAll() int64 {
 	for _, l := range s.links {
 		l.mu.Lock()
 		if l.state.Connected && !l.isLeaving && !l.state.Feeding && !l.state.Standby {
-			etag = min(etag, max(l.state.Durable, l.drained))
+			etag = min(etag, max(l.state.Durable, l.drainedEtag))
 		}
 		l.mu.Unlock()
 	}
@@ -70,8 +70,8 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 // replicas.
 func (l *link) markDrained(etag int64) {
 	l.mu.Lock()
-	advanced := etag > max(l.drained, l.state.Durable)
-	l.drained = max(l.drained, etag)
+	advanced := etag > max(l.drainedEtag, l.state.Durable)
+	l.drainedEtag = max(l.drainedEtag, etag)
 	l.mu.Unlock()
 	if advanced {
 		l.set.notifyConfirmed()

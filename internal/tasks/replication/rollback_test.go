@@ -24,24 +24,24 @@ func (r *testReplica) snapshot() *memfs.FS {
 }
 
 // rollBack restarts a replica on a copy of a snapshot.
-func (g *group) rollBack(c *testReplica, snapshot *memfs.FS) {
-	g.stop(c)
+func (g *group) rollBack(replica *testReplica, snapshot *memfs.FS) {
+	g.stop(replica)
 	advanceTime(time.Second)
-	c.fs = snapshot.AfterCrash(memfs.CrashModes()[0], 1)
-	g.start(c)
+	replica.fs = snapshot.AfterCrash(memfs.CrashModes()[0], 1)
+	g.start(replica)
 }
 
 // putOrder writes a document and increments the counter of docs/total, in one transaction.
 func (r *testReplica) putOrder(t *testing.T, id string) {
 	t.Helper()
-	put := &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`)}}
+	put := &database.Put{In: docstore.Put{ID: id, Data: mustParse(t, `{}`)}}
 	r.do(t, &database.Batch{Commands: []database.Command{put, increment("docs/total")}})
 }
 
 // wantOrders checks the number of orders, and that the counter agrees with it.
 func (r *testReplica) wantOrders(t *testing.T, want int) {
 	t.Helper()
-	if got := r.count(t, "orders"); got != want {
+	if got := r.countByPrefix(t, "orders"); got != want {
 		t.Errorf("node %s has %d orders, want %d", r.tag, got, want)
 	}
 	must(t, r.db.View(func(tx *storage.ReadTx) error {
@@ -55,15 +55,15 @@ func (r *testReplica) wantOrders(t *testing.T, want int) {
 
 func TestSet_RecoversFromRollback(t *testing.T) {
 	tests := []struct {
-		name          string
-		missingFolder bool
-		writesAlone   int // writes before the replica reaches a peer
+		name              string
+		missingFolder     bool
+		partitionedWrites int // writes before the replica reaches a peer
 	}{
 		{name: "no writes before the first contact"},
-		{name: "fewer writes than were lost", writesAlone: 5},
-		{name: "more writes than were lost", writesAlone: 30},
+		{name: "fewer writes than were lost", partitionedWrites: 5},
+		{name: "more writes than were lost", partitionedWrites: 30},
 		{name: "missing folder", missingFolder: true},
-		{name: "missing folder and writes", missingFolder: true, writesAlone: 30},
+		{name: "missing folder and writes", missingFolder: true, partitionedWrites: 30},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestSet_RecoversFromRollback(t *testing.T) {
 				g.wantSame()
 				g.network.Cut("C")
 				g.rollBack(c, snapshot)
-				for range tt.writesAlone {
+				for range tt.partitionedWrites {
 					c.put(t, "docs/total", `{}`)
 					c.putOrder(t, "orders/")
 				}
@@ -91,7 +91,7 @@ func TestSet_RecoversFromRollback(t *testing.T) {
 				c.putOrder(t, "orders/")
 				g.wantSame()
 				for _, replica := range g.replicas {
-					replica.wantOrders(t, 22+tt.writesAlone)
+					replica.wantOrders(t, 22+tt.partitionedWrites)
 				}
 			})
 		})
@@ -109,9 +109,9 @@ func TestSet_KeepsBothVersionsAfterRollback(t *testing.T) {
 		g.rollBack(b, snapshot)
 		b.put(t, "docs/1", `{"v":"new"}`)
 		g.network.Heal("B")
-		all := g.wantSame()
-		if _, body := b.document(t, "docs/1"); body != `{"v":"new"}` || !strings.Contains(all, `"lost"`) {
-			t.Errorf("want the new version, and the lost one as a revision; got\n%s", all)
+		content := g.wantSame()
+		if _, body := b.document(t, "docs/1"); body != `{"v":"new"}` || !strings.Contains(content, `"lost"`) {
+			t.Errorf("want the new version, and the lost one as a revision; got\n%s", content)
 		}
 	})
 }
@@ -174,8 +174,8 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 			}
 		}
 		g.network.Heal("B")
-		if all := g.wantSame(); strings.Contains(all, "revision") {
-			t.Errorf("writes of one replica were in conflict:\n%s", all)
+		if content := g.wantSame(); strings.Contains(content, "revision") {
+			t.Errorf("writes of one replica were in conflict:\n%s", content)
 		}
 		if d, _ := b.document(t, "docs/1"); strings.Count(d.ChangeVector, "B:") != changevector.EpochsMax {
 			t.Errorf("the change vector is %s, want %d entries", d.ChangeVector, changevector.EpochsMax)
@@ -217,8 +217,8 @@ func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
 func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	const epochs = changevector.EpochsMax + 3
 	for _, skew := range []time.Duration{0, -time.Hour} {
-		for _, writesAlone := range []int{0, 1} {
-			t.Run(fmt.Sprintf("clock %v, %d writes", skew, writesAlone), func(t *testing.T) {
+		for _, partitionedWrites := range []int{0, 1} {
+			t.Run(fmt.Sprintf("clock %v, %d writes", skew, partitionedWrites), func(t *testing.T) {
 				withGroup(t, 2, func(g *group) {
 					t, b := g.t, g.replicas[1]
 					g.network.Cut("B")
@@ -238,12 +238,12 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 					g.network.Cut("B")
 					b.clockSkew = skew
 					g.rollBack(b, snapshot)
-					for range writesAlone {
+					for range partitionedWrites {
 						b.put(t, "docs/after", `{}`)
 					}
 					g.network.Heal("B")
 					g.wantSame()
-					if got, want := b.count(t, "docs"), 1+epochs+writesAlone; got != want {
+					if got, want := b.countByPrefix(t, "docs"), 1+epochs+partitionedWrites; got != want {
 						t.Errorf("there are %d documents, want %d", got, want)
 					}
 				})
@@ -255,9 +255,9 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 // A test cannot revert a running process, as restoring a virtual machine's snapshot does. Instead,
 // a twin of the replica sends the peer the writes that the replica is supposed to have lost, while
 // the replica itself is partitioned.
-func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
-	for _, writesAlone := range []int{0, 3, 30} {
-		t.Run(fmt.Sprint(writesAlone, " writes before the first contact"), func(t *testing.T) {
+func TestSet_ForksAfterRevertOfRunningProcess(t *testing.T) {
+	for _, partitionedWrites := range []int{0, 3, 30} {
+		t.Run(fmt.Sprint(partitionedWrites, " writes before the first contact"), func(t *testing.T) {
 			withGroup(t, 2, func(g *group) {
 				t, a, b := g.t, g.replicas[0], g.replicas[1]
 				b.put(t, "docs/total", `{}`)
@@ -273,31 +273,31 @@ func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
 					twin.put(t, "docs/shared", `{"v":"lost"}`)
 				})
 				advanceTime(time.Second)
-				if writesAlone > 0 {
+				if partitionedWrites > 0 {
 					b.put(t, "docs/shared", `{"v":"new"}`)
 					b.do(t, &database.Delete{ID: "docs/deleted"})
 					b.do(t, increment("docs/total"))
 					b.do(t, appendEntry("docs/total", 1))
 					must(t, b.attach(t, "docs/total", "photo", "content"))
 				}
-				for i := range writesAlone {
+				for i := range partitionedWrites {
 					b.put(t, fmt.Sprint("orders/new-", i), `{}`)
 				}
 				g.network.Heal("B")
-				all := g.wantSame()
-				if got := a.count(t, "orders"); got != 10+writesAlone {
-					t.Errorf("there are %d orders, want %d", got, 10+writesAlone)
+				content := g.wantSame()
+				if got := a.countByPrefix(t, "orders"); got != 10+partitionedWrites {
+					t.Errorf("there are %d orders, want %d", got, 10+partitionedWrites)
 				}
-				if writesAlone == 0 {
+				if partitionedWrites == 0 {
 					return
 				}
 				for _, want := range []string{"counter likes 1", "series Pulse", "photo", `{"v":"lost"}`} {
-					if !strings.Contains(all, want) {
-						t.Errorf("%s is missing in\n%s", want, all)
+					if !strings.Contains(content, want) {
+						t.Errorf("%s is missing in\n%s", want, content)
 					}
 				}
-				if _, body := a.document(t, "docs/shared"); body != `{"v":"new"}` || a.count(t, "docs") != 2 {
-					t.Errorf("the new version or the delete is lost:\n%s", all)
+				if _, body := a.document(t, "docs/shared"); body != `{"v":"new"}` || a.countByPrefix(t, "docs") != 2 {
+					t.Errorf("the new version or the delete is lost:\n%s", content)
 				}
 			})
 		})
@@ -306,23 +306,23 @@ func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
 
 // deliverFromTwin writes to a second database on a snapshot of source, and stores the changes in
 // peer as if source had sent them.
-func deliverFromTwin(t *testing.T, c, peer *testReplica, write func(twin *testReplica)) {
+func deliverFromTwin(t *testing.T, source, peer *testReplica, write func(twin *testReplica)) {
 	t.Helper()
 	db, err := database.Open(database.Options{
-		Name: "db", Dir: "db", FS: c.snapshot(), NodeTag: c.tag, DatabaseID: c.db.ID(), GroupID: c.db.GroupID(),
+		Name: "db", Dir: "db", FS: source.snapshot(), NodeTag: source.tag, DatabaseID: source.db.ID(), GroupID: source.db.GroupID(),
 		Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)),
 	})
 	must(t, err)
 	write(&testReplica{db: db})
 	batch := &database.ReplicationBatch{Source: db.ID()}
 	must(t, peer.db.View(func(tx *storage.ReadTx) (err error) {
-		batch.From, err = peer.db.Store().PositionOf(tx, db.ID())
+		batch.From, err = peer.db.Store().ReplicaPosition(tx, db.ID())
 		return err
 	}))
 	must(t, db.View(func(tx *storage.ReadTx) (err error) {
 		for change, err := range db.Store().Feed(tx, batch.From.Own, bundle.Replicated) {
 			must(t, err)
-			item, _, err := db.Store().ItemOf(tx, change)
+			item, _, err := db.Store().MakeItem(tx, change)
 			must(t, err)
 			batch.Items = append(batch.Items, item)
 			batch.To = bundle.Position{Own: change.Etag, Relayed: change.Etag}
@@ -341,34 +341,34 @@ func TestSet_RandomRollbacks(t *testing.T) {
 	if testing.Short() {
 		defaultRuns = 4
 	}
-	runs, first := envUint("ROOKERY_REPLICATION_RUNS", defaultRuns), envUint("ROOKERY_REPLICATION_SEED", 1)
-	for seed := first; seed < first+runs; seed++ {
+	runs, firstSeed := envUint("ROOKERY_REPLICATION_RUNS", defaultRuns), envUint("ROOKERY_REPLICATION_SEED", 1)
+	for seed := firstSeed; seed < firstSeed+runs; seed++ {
 		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) {
-			withGroup(t, 3, func(g *group) { playRollbacks(g, rand.New(rand.NewPCG(seed, 3))) })
+			withGroup(t, 3, func(g *group) { runRandomRollbacks(g, rand.New(rand.NewPCG(seed, 3))) })
 		})
 	}
 }
 
-func playRollbacks(g *group, rng *rand.Rand) {
+func runRandomRollbacks(g *group, rng *rand.Rand) {
 	t, victim := g.t, g.replicas[2]
 	victim.put(t, "docs/total", `{}`)
 	g.wantSame()
 	snapshot, orders := victim.snapshot(), map[string]bool{}
 	epochs, epochsInSnapshot := 0, 0 // epochs started since all replicas last converged
 	healAll := func() {
-		for _, c := range g.replicas {
-			g.network.Heal(c.tag)
+		for _, replica := range g.replicas {
+			g.network.Heal(replica.tag)
 		}
 		g.wantSame()
 		epochs = 0
 	}
 	for step := range 80 {
-		c := g.replicas[min(2, rng.IntN(5))]
+		replica := g.replicas[min(2, rng.IntN(5))]
 		switch n := rng.IntN(20); {
 		case n < 2:
-			g.network.Cut(c.tag)
+			g.network.Cut(replica.tag)
 		case n < 4:
-			g.network.Heal(c.tag)
+			g.network.Heal(replica.tag)
 		case n < 7:
 			advanceTime(time.Duration(rng.IntN(3000)) * time.Millisecond)
 		case n < 10 && epochs == changevector.EpochsMax-1:
@@ -376,32 +376,32 @@ func playRollbacks(g *group, rng *rand.Rand) {
 		case n == 7:
 			snapshot, epochsInSnapshot = victim.snapshot(), epochs
 		case n == 8:
-			g.rollBack(c, c.snapshot())
+			g.rollBack(replica, replica.snapshot())
 			epochs++
 		case n == 9:
 			g.network.Cut(victim.tag)
 			g.rollBack(victim, snapshot)
 			epochs = max(epochs, epochsInSnapshot) + 1
 			for id := range orders {
-				if !g.anyHas(id) {
+				if !g.anyReplicaHas(id) {
 					delete(orders, id)
 				}
 			}
 		default:
 			id := fmt.Sprint("orders/", step)
-			c.putOrder(t, id)
+			replica.putOrder(t, id)
 			orders[id] = true
 		}
 	}
 	healAll()
-	for _, c := range g.replicas {
-		c.wantOrders(t, len(orders))
+	for _, replica := range g.replicas {
+		replica.wantOrders(t, len(orders))
 	}
 }
 
-func (g *group) anyHas(id string) bool {
-	for _, c := range g.replicas {
-		if _, body := c.document(g.t, id); body != "" {
+func (g *group) anyReplicaHas(id string) bool {
+	for _, replica := range g.replicas {
+		if _, body := replica.document(g.t, id); body != "" {
 			return true
 		}
 	}
@@ -423,14 +423,14 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			withWorld(t, func(w *world) {
-				t, victims, peers := w.t, w.add(1), w.add(tt.peerReplicas)
+			withEnv(t, func(env *testEnv) {
+				t, victims, peers := env.t, env.addGroup(1), env.addGroup(tt.peerReplicas)
 				victim, peer := victims.replicas[0], peers.replicas[0]
 				sink, hub := victims, peers
 				if tt.hubRollsBack {
 					sink, hub = hub, sink
 				}
-				l := w.sink(sink, hub, "docs/*", "orders/*").connect(0, 0)
+				task := env.addSink(sink, hub, "docs/*", "orders/*").connect(0, 0)
 				victim.put(t, "docs/total", `{}`)
 				settle()
 				snapshot := victim.snapshot()
@@ -442,22 +442,22 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 					peer.putOrder(t, fmt.Sprint("orders/peer-", i))
 				}
 				settle()
-				l.disconnect()
+				task.disconnect()
 				victims.rollBack(victim, snapshot)
 				victim.put(t, "docs/total", `{}`)
 				for i := range 30 {
 					victim.putOrder(t, fmt.Sprint("orders/new-", i))
 				}
-				l.connect(0, tt.peerReplicas-1)
+				task.connect(0, tt.peerReplicas-1)
 				settle()
-				w.wantSame("orders/", false, victims, peers)
+				env.wantSame("orders/", false, victims, peers)
 				victim.wantOrders(t, 50)
 				peer.wantOrders(t, 50)
 
-				out, back := l.rows()
-				l.connect(0, 0)
+				sent, received := task.rows()
+				task.connect(0, 0)
 				settle()
-				l.wantRows(out, back) // the rollback is repaired only once
+				task.wantRows(sent, received) // the rollback is repaired only once
 			})
 		})
 	}
@@ -468,10 +468,10 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 	for _, newWrites := range []int{0, 30} {
 		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
-			withWorld(t, func(w *world) {
-				t, x, y := w.t, w.add(1), w.add(1)
+			withEnv(t, func(env *testEnv) {
+				t, x, y := env.t, env.addGroup(1), env.addGroup(1)
 				victim := x.replicas[0]
-				there, back := w.replicate(x, y).connect(0, 0), w.replicate(y, x).connect(0, 0)
+				forward, reverse := env.addReplication(x, y).connect(0, 0), env.addReplication(y, x).connect(0, 0)
 				victim.put(t, "docs/total", `{}`)
 				settle()
 				snapshot := victim.snapshot()
@@ -479,24 +479,24 @@ func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 					victim.putOrder(t, fmt.Sprint("orders/lost-", i))
 				}
 				settle()
-				w.disconnectAll()
+				env.disconnectAll()
 				x.rollBack(victim, snapshot)
 				for i := range newWrites {
 					victim.putOrder(t, fmt.Sprint("orders/new-", i))
 				}
-				there.connect(0, 0)
-				back.connect(0, 0)
+				forward.connect(0, 0)
+				reverse.connect(0, 0)
 				settle()
 				victim.wantOrders(t, 10+newWrites)
 				y.replicas[0].wantOrders(t, 10+newWrites)
 
 				// The rollback is repaired once, and new writes are not sent back.
-				sent, _ := back.rows()
+				sent, _ := reverse.rows()
 				victim.put(t, "docs/later", `{}`)
 				settle()
-				back.connect(0, 0)
+				reverse.connect(0, 0)
 				settle()
-				back.wantRows(sent, 0)
+				reverse.wantRows(sent, 0)
 			})
 		})
 	}
@@ -505,20 +505,20 @@ func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 // The hub has lost the sink's writes too, and gets them back from another sink after the first one
 // has connected.
 func TestExchange_ReturnsLostWritesThatArriveLater(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, hub, sink, other := w.t, w.add(1), w.add(1), w.add(1)
+	withEnv(t, func(env *testEnv) {
+		t, hub, sink, other := env.t, env.addGroup(1), env.addGroup(1), env.addGroup(1)
 		victim := sink.replicas[0]
-		first, second := w.sink(sink, hub).connect(0, 0), w.sink(other, hub).connect(0, 0)
+		first, second := env.addSink(sink, hub).connect(0, 0), env.addSink(other, hub).connect(0, 0)
 		victim.put(t, "docs/total", `{}`)
 		settle()
-		ofHub, ofSink := hub.replicas[0].snapshot(), victim.snapshot()
+		hubSnapshot, sinkSnapshot := hub.replicas[0].snapshot(), victim.snapshot()
 		for i := range 10 {
 			victim.putOrder(t, fmt.Sprint("orders/lost-", i))
 		}
 		settle()
-		w.disconnectAll()
-		hub.rollBack(hub.replicas[0], ofHub)
-		sink.rollBack(victim, ofSink)
+		env.disconnectAll()
+		hub.rollBack(hub.replicas[0], hubSnapshot)
+		sink.rollBack(victim, sinkSnapshot)
 		first.connect(0, 0)
 		settle()
 		second.connect(0, 0)
@@ -531,10 +531,10 @@ func TestExchange_ReturnsLostWritesThatArriveLater(t *testing.T) {
 func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
 	for _, purges := range []bool{false, true} {
 		t.Run(fmt.Sprint("tombstones removed: ", purges), func(t *testing.T) {
-			withWorld(t, func(w *world) {
-				t, source, destination := w.t, w.add(1), w.add(1)
+			withEnv(t, func(env *testEnv) {
+				t, source, destination := env.t, env.addGroup(1), env.addGroup(1)
 				from, to := source.replicas[0], destination.replicas[0]
-				l := w.replicate(source, destination).connect(0, 0)
+				task := env.addReplication(source, destination).connect(0, 0)
 				from.put(t, "docs/deleted", `{}`)
 				settle()
 				snapshot := to.snapshot()
@@ -544,11 +544,11 @@ func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
 				if purges && source.purgeTombstones() != 1 {
 					t.Fatal("the tombstone was not removed")
 				}
-				l.disconnect()
+				task.disconnect()
 				destination.rollBack(to, snapshot)
-				l.connect(0, 0)
+				task.connect(0, 0)
 				settle()
-				if got := l.status(0).MissedDeletes; got != purges {
+				if got := task.status(0).MissedDeletes; got != purges {
 					t.Errorf("MissedDeletes = %v, want %v", got, purges)
 				}
 				if purges {
@@ -562,22 +562,22 @@ func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
 }
 
 func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, source, destination := w.t, w.add(1), w.add(1)
+	withEnv(t, func(env *testEnv) {
+		t, source, destination := env.t, env.addGroup(1), env.addGroup(1)
 		from := source.replicas[0]
-		l := w.replicate(source, destination).connect(0, 0)
+		task := env.addReplication(source, destination).connect(0, 0)
 		from.put(t, "docs/total", `{}`)
 		snapshot := from.snapshot()
 		for range 10 {
 			from.putOrder(t, "orders/")
 		}
 		settle()
-		l.disconnect()
+		task.disconnect()
 		source.rollBack(from, snapshot)
 		for range 30 {
 			from.putOrder(t, "orders/")
 		}
-		l.connect(0, 0)
+		task.connect(0, 0)
 		settle()
 		destination.replicas[0].wantOrders(t, 40)
 	})

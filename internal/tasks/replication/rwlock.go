@@ -14,9 +14,9 @@ type rwLock struct {
 }
 
 func newRWLock() *rwLock {
-	t := &rwLock{}
-	t.changed.L = &t.mu
-	return t
+	l := &rwLock{}
+	l.changed.L = &l.mu
+	return l
 }
 
 // rlock acquires the lock for reading, and returns a function that releases it.

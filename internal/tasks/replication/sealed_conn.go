@@ -40,12 +40,12 @@ var errKeyMismatch = errors.New("the replicas of this encrypted database have di
 var errRedacted = errors.New("the other node cannot go on: see its log")
 
 // newSealedConn returns a sealedConn for one side of a session.
-func (s *Set) wrap(conn *transport.Conn, own, theirs byte, session string) *sealedConn {
-	w := &sealedConn{Conn: conn, localSide: own, remoteSide: theirs, session: session}
-	if s.o.Keys != nil {
-		w.sendKeys, w.receiveKeys = s.o.Keys(), s.o.Keys()
+func (s *Set) newSealedConn(conn *transport.Conn, localSide, remoteSide byte, session string) *sealedConn {
+	sealed := &sealedConn{Conn: conn, localSide: localSide, remoteSide: remoteSide, session: session}
+	if s.opts.Keys != nil {
+		sealed.sendKeys, sealed.receiveKeys = s.opts.Keys(), s.opts.Keys()
 	}
-	return w
+	return sealed
 }
 
 // wipe erases the keys. Call it after the last message.
@@ -59,7 +59,7 @@ func (c *sealedConn) wipe() {
 // newNonce returns a random string that makes a session unique, or "" if the database is not
 // encrypted.
 func (s *Set) newNonce() string {
-	if s.o.Keys == nil {
+	if s.opts.Keys == nil {
 		return ""
 	}
 	return rand.Text()
@@ -101,19 +101,19 @@ func (c *sealedConn) Receive() (kind byte, body []byte, err error) {
 
 // encodeHash returns h in the form used in a ContentRequest.
 func (s *Set) encodeHash(h blob.Hash) string {
-	if s.o.Keys == nil {
+	if s.opts.Keys == nil {
 		return h.String()
 	}
-	keys := s.o.Keys()
+	keys := s.opts.Keys()
 	defer keys.Wipe()
 	return base64.StdEncoding.EncodeToString(keys.AppendName(nil, []byte(h.String())))
 }
 
 func (s *Set) decodeHash(name string) (blob.Hash, bool) {
-	if s.o.Keys == nil {
+	if s.opts.Keys == nil {
 		return blob.ParseHash(name)
 	}
-	keys := s.o.Keys()
+	keys := s.opts.Keys()
 	defer keys.Wipe()
 	sealed, err := base64.StdEncoding.DecodeString(name)
 	if err != nil {

@@ -14,63 +14,63 @@ import (
 )
 
 // recordingNetwork records the traffic on the connections that a node opens.
-type tap struct {
+type recordingNetwork struct {
 	transport.Network
-	mu   sync.Mutex
-	seen bytes.Buffer
+	mu      sync.Mutex
+	traffic bytes.Buffer
 }
 
-func (t *tap) Dial(ctx context.Context, address string) (net.Conn, error) {
-	conn, err := t.Network.Dial(ctx, address)
+func (n *recordingNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := n.Network.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	return &tappedConn{Conn: conn, tap: t}, nil
+	return &recordingConn{Conn: conn, network: n}, nil
 }
 
-type tappedConn struct {
+type recordingConn struct {
 	net.Conn
-	tap *tap
+	network *recordingNetwork
 }
 
-func (c *tappedConn) record(b []byte) {
-	c.tap.mu.Lock()
-	defer c.tap.mu.Unlock()
-	c.tap.seen.Write(b)
+func (c *recordingConn) record(b []byte) {
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
+	c.network.traffic.Write(b)
 }
 
-func (c *tappedConn) Write(b []byte) (int, error) {
+func (c *recordingConn) Write(b []byte) (int, error) {
 	c.record(b)
 	return c.Conn.Write(b)
 }
 
-func (c *tappedConn) Read(b []byte) (int, error) {
+func (c *recordingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.record(b[:n])
 	return n, err
 }
 
-func keysOf(first byte) func() *crypt.ExternalKeys {
+func newKeySource(first byte) func() *crypt.ExternalKeys {
 	return func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{first}, replicaID(100)) }
 }
 
 // Replicas of an encrypted database send no data in plaintext, and a replica with a different key
 // receives nothing.
-func TestSet_EncryptedDatabases(t *testing.T) {
+func TestSet_EncryptsTrafficAndRejectsOtherKeys(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]
-		taps := make([]*tap, len(g.replicas))
-		g.tap = func(number int, n transport.Network) transport.Network {
-			taps[number] = &tap{Network: n}
-			return taps[number]
+		recorders := make([]*recordingNetwork, len(g.replicas))
+		g.wrapNetwork = func(number int, n transport.Network) transport.Network {
+			recorders[number] = &recordingNetwork{Network: n}
+			return recorders[number]
 		}
-		c.keys = keysOf(2)
-		for _, one := range g.replicas {
-			if one != c {
-				one.keys = keysOf(1)
+		c.keys = newKeySource(2)
+		for _, replica := range g.replicas {
+			if replica != c {
+				replica.keys = newKeySource(1)
 			}
-			g.stop(one)
-			g.start(one)
+			g.stop(replica)
+			g.start(replica)
 		}
 		a.put(t, "docs/1", `{"name":"clark-kent"}`)
 		must(t, a.attach(t, "docs/1", "a", strings.Repeat("superman", 1000)))
@@ -87,12 +87,12 @@ func TestSet_EncryptedDatabases(t *testing.T) {
 				t.Errorf("error of the link to the node with a different key = %v, want one about different keys", state.Err)
 			}
 		}
-		for _, tap := range taps {
-			tap.mu.Lock()
-			if s := tap.seen.String(); strings.Contains(s, "clark-kent") || strings.Contains(s, "superman") || strings.Contains(s, "docs/1") {
+		for _, recorder := range recorders {
+			recorder.mu.Lock()
+			if s := recorder.traffic.String(); strings.Contains(s, "clark-kent") || strings.Contains(s, "superman") || strings.Contains(s, "docs/1") {
 				t.Error("data was sent in plaintext")
 			}
-			tap.mu.Unlock()
+			recorder.mu.Unlock()
 		}
 	})
 }

@@ -64,15 +64,15 @@ type Member struct {
 
 // Set replicates one database with the other members of its group. It is safe for concurrent use.
 type Set struct {
-	backlogs backlogDetector
-	turn     mentorTurn
-	external externalState
-	epochs   *epochGuard
-	staging  staging
-	quorum   atomic.Pointer[Quorum] // never nil
-	o        Options
-	ctx      context.Context //nolint:containedctx // Close cancels it to stop the links
-	cancel   context.CancelFunc
+	backlogs   backlogDetector
+	mentorTurn mentorTurn
+	external   externalState
+	epochs     *epochGuard
+	staging    staging
+	quorum     atomic.Pointer[Quorum] // never nil
+	opts       Options
+	ctx        context.Context //nolint:containedctx // Close cancels it to stop the links
+	cancel     context.CancelFunc
 
 	censusLock  *rwLock // held exclusively during a census, and shared while storing a received batch
 	censusCount int     // number of censuses received; guarded by censusLock
@@ -91,8 +91,8 @@ type Set struct {
 	// cluster-wide transactions to its known vector
 	knownChanged chan struct{}
 
-	applied          string                         // see SetAppliedTransactions
-	sentTransactions map[string]changevector.Vector // by replica ID, the last batchHeader.Transactions received
+	appliedTxVector  string                         // see SetAppliedTransactions
+	peerTransactions map[string]changevector.Vector // by replica ID, the last batchHeader.Transactions received
 
 	confirmed chan struct{} // closed when another replica confirms more changes; nil if there are no waiters
 	backlog   backlog
@@ -101,47 +101,49 @@ type Set struct {
 }
 
 // New returns a Set without members.
-func New(o Options) *Set {
+func New(opts Options) *Set {
 	s := &Set{
-		o: o, links: map[string]*link{}, stopping: map[string]chan struct{}{},
+		opts: opts, links: map[string]*link{}, stopping: map[string]chan struct{}{},
 		peerKnown: map[string]changevector.Vector{}, sources: map[string]int{}, knownChanged: make(chan struct{}),
 		censusLock: newRWLock(),
 	}
-	s.sentTransactions = map[string]changevector.Vector{}
+	s.peerTransactions = map[string]changevector.Vector{}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.external.set, s.external.wake = s, make(chan struct{}, 1)
 	s.epochs = newEpochGuard(s)
 	s.quorum.Store(&Quorum{})
-	o.DB.SetReplicas(s)
-	_ = o.DB.View(func(tx *storage.ReadTx) error { // a read error will surface again with the first batch
-		known, err := o.DB.Store().KnownVector(tx)
+	opts.DB.SetReplicas(s)
+	_ = opts.DB.View(func(tx *storage.ReadTx) error { // a read error will surface again with the first batch
+		known, err := opts.DB.Store().KnownVector(tx)
 		s.external.hasReceived = known.HasExternalTag()
 		external := s.external.hasReceived
 		// a database that only sends also takes part in external replication
-		for range o.DB.Store().Destinations(tx) {
+		for range opts.DB.Store().Destinations(tx) {
 			external = true
 		}
-		o.DB.Store().SetExternal(external)
+		opts.DB.Store().SetExternal(external)
 		return err
 	})
 	return s
 }
 
 // handsOver reports whether this replica only sends what the others lack, and receives nothing.
-func (s *Set) handsOver() bool { return s.o.HandsOver || s.o.IsExcluded != nil && s.o.IsExcluded() }
+func (s *Set) handsOver() bool {
+	return s.opts.HandsOver || s.opts.IsExcluded != nil && s.opts.IsExcluded()
+}
 
-// replicas returns the IDs of all current replicas of the group, starting with this one.
-func (s *Set) replicas() []string {
+// replicaIDs returns the IDs of all current replicas of the group, starting with this one.
+func (s *Set) replicaIDs() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ids := []string{s.o.DB.ID()}
+	ids := []string{s.opts.DB.ID()}
 	for _, m := range s.members {
 		ids = append(ids, m.Replica)
 	}
 	return ids
 }
 
-func lastEtagOf(db *database.DB) (last int64, err error) {
+func readLastEtag(db *database.DB) (last int64, err error) {
 	err = db.View(func(tx *storage.ReadTx) (err error) {
 		last, err = db.Store().LastEtag(tx)
 		return err
@@ -162,20 +164,20 @@ func (s *Set) SetMembers(members []Member, leaving ...Member) {
 	}
 	s.members = slices.Clone(members)
 	all := slices.Concat(members, leaving)
-	if !s.hasMembers && !s.o.HandsOver {
+	if !s.hasMembers && !s.opts.HandsOver {
 		s.hasMembers = true
 		s.removeStaleConsumersLocked(all)
 	}
-	s.o.DB.Store().SetGrouped(len(all) > 0)
+	s.opts.DB.Store().SetGrouped(len(all) > 0)
 	for tag, l := range s.links {
-		if stays := slices.Contains(all, l.member); !stays || l.isLeaving != slices.Contains(leaving, l.member) {
+		if isStillListed := slices.Contains(all, l.member); !isStillListed || l.isLeaving != slices.Contains(leaving, l.member) {
 			l.stop()
 			delete(s.links, tag)
 			ended := make(chan struct{})
 			s.stopping[tag] = ended
 			go func() {
 				defer close(ended)
-				if <-l.done; !stays {
+				if <-l.done; !isStillListed {
 					s.removeConsumer(tag)
 				}
 			}()
@@ -193,14 +195,14 @@ func (s *Set) SetMembers(members []Member, leaving ...Member) {
 func (s *Set) startLinkLocked(m Member, isLeaving bool) {
 	ctx, stop := context.WithCancel(s.ctx)
 	l := &link{
-		set: s, member: m, isLeaving: isLeaving, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.o.Now()},
+		set: s, member: m, isLeaving: isLeaving, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.opts.Now()},
 	}
 	s.links[m.Tag] = l
-	before := s.stopping[m.Tag]
+	predecessorDone := s.stopping[m.Tag]
 	delete(s.stopping, m.Tag)
 	go func() {
-		if before != nil {
-			<-before
+		if predecessorDone != nil {
+			<-predecessorDone
 		}
 		l.run(ctx)
 	}()
@@ -208,16 +210,16 @@ func (s *Set) startLinkLocked(m Member, isLeaving bool) {
 
 // removeConsumer removes the change feed consumer of a former member.
 func (s *Set) removeConsumer(tag string) {
-	if err := s.o.DB.RemoveConsumer(s.ctx, consumerPrefix+tag); err != nil && s.ctx.Err() == nil {
-		s.o.Logger.Warn("failed to remove the change feed consumer of a former member", "db", s.o.DB.Name(), "node", tag, "err", err)
+	if err := s.opts.DB.RemoveConsumer(s.ctx, consumerPrefix+tag); err != nil && s.ctx.Err() == nil {
+		s.opts.Logger.Warn("failed to remove the change feed consumer of a former member", "db", s.opts.DB.Name(), "node", tag, "err", err)
 	}
 }
 
 // removeStaleConsumersLocked removes the consumers of nodes that left the group while this replica
 // was closed, which would otherwise retain tombstones forever. The caller must hold s.mu.
 func (s *Set) removeStaleConsumersLocked(all []Member) {
-	err := s.o.DB.View(func(tx *storage.ReadTx) error {
-		for c, err := range s.o.DB.Store().Consumers(tx) {
+	err := s.opts.DB.View(func(tx *storage.ReadTx) error {
+		for c, err := range s.opts.DB.Store().Consumers(tx) {
 			if err != nil {
 				return err
 			}
@@ -235,7 +237,7 @@ func (s *Set) removeStaleConsumersLocked(all []Member) {
 		return nil
 	})
 	if err != nil {
-		s.o.Logger.Warn("failed to list the change feed consumers of former members", "db", s.o.DB.Name(), "err", err)
+		s.opts.Logger.Warn("failed to list the change feed consumers of former members", "db", s.opts.DB.Name(), "err", err)
 	}
 }
 
@@ -265,7 +267,7 @@ func (s *Set) Close() {
 func (s *Set) States() []LinkState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	list := make([]LinkState, 0, len(s.links))
+	states := make([]LinkState, 0, len(s.links))
 	for _, l := range s.links {
 		if l.isLeaving {
 			continue
@@ -274,14 +276,14 @@ func (s *Set) States() []LinkState {
 		state := l.state
 		l.mu.Unlock()
 		if len(s.backlog.samples) > 0 {
-			state.Behind = s.lagLocked(state.Confirmed)
-			state.Behind.Duration = min(state.Behind.Duration, s.o.Now().Sub(state.Since))
-			state.Relays = s.backlog.isRelaying(&state, s.o.Now())
+			state.Behind = s.lagAfterLocked(state.Confirmed)
+			state.Behind.Duration = min(state.Behind.Duration, s.opts.Now().Sub(state.Since))
+			state.IsRelaying = s.backlog.isRelaying(&state, s.opts.Now())
 		}
-		list = append(list, state)
+		states = append(states, state)
 	}
-	slices.SortFunc(list, func(a, b LinkState) int { return compareTags(a.Tag, b.Tag) })
-	return list
+	slices.SortFunc(states, func(a, b LinkState) int { return compareTags(a.Tag, b.Tag) })
+	return states
 }
 
 // Traffic counts the changes received from other replicas since the Set was created.
@@ -347,22 +349,22 @@ func (s *Set) computeSettled(known changevector.Vector) changevector.Vector {
 // vector.
 func (s *Set) advanceSettled(ctx context.Context, known changevector.Vector) error {
 	settled := s.computeSettled(known)
-	var before changevector.Vector
-	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		before, err = s.o.DB.Store().SettledVector(tx)
+	var stored changevector.Vector
+	err := s.opts.DB.View(func(tx *storage.ReadTx) (err error) {
+		stored, err = s.opts.DB.Store().SettledVector(tx)
 		return err
 	})
-	if err != nil || changevector.Compare(changevector.Merge(before, settled), before) == changevector.Equal {
+	if err != nil || changevector.Compare(changevector.Merge(stored, settled), stored) == changevector.Equal {
 		return err
 	}
-	return s.o.DB.Do(ctx, &database.AdvanceSettled{Vector: settled})
+	return s.opts.DB.Do(ctx, &database.AdvanceSettled{Vector: settled})
 }
 
 // refreshSettled is like advanceSettled, for use when no batch has arrived.
 func (s *Set) refreshSettled(ctx context.Context) error {
 	var known changevector.Vector
-	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		known, err = s.o.DB.Store().KnownVector(tx)
+	err := s.opts.DB.View(func(tx *storage.ReadTx) (err error) {
+		known, err = s.opts.DB.Store().KnownVector(tx)
 		return err
 	})
 	if err != nil {

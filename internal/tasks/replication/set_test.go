@@ -21,17 +21,17 @@ func TestSet_ReplicasConverge(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t := g.t
 		for i := range 300 {
-			c := g.replicas[i%3]
-			c.put(t, fmt.Sprint("docs/", i), fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Docs"}}`, i))
+			replica := g.replicas[i%3]
+			replica.put(t, fmt.Sprint("docs/", i), fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Docs"}}`, i))
 		}
 		if got := strings.Count(g.wantSame(), "\n"); got != 300 {
 			t.Errorf("%d documents, want 300", got)
 		}
-		for _, c := range g.replicas {
-			if err := c.db.Do(t.Context(), &database.Delete{ID: "docs/" + strings.ToLower(c.tag)}); err != nil {
+		for _, replica := range g.replicas {
+			if err := replica.db.Do(t.Context(), &database.Delete{ID: "docs/" + strings.ToLower(replica.tag)}); err != nil {
 				t.Fatal(err)
 			}
-			if err := c.db.Do(t.Context(), &database.Delete{ID: "docs/7"}); err != nil {
+			if err := replica.db.Do(t.Context(), &database.Delete{ID: "docs/7"}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -50,9 +50,9 @@ func TestSet_ConvergesAfterPartition(t *testing.T) {
 		g.replicas[0].put(t, "docs/1", `{"by":"nobody"}`)
 		g.wantSame()
 		g.network.Cut("C")
-		for _, c := range g.replicas {
-			c.put(t, "docs/1", fmt.Sprintf(`{"by":%q}`, c.tag))
-			c.put(t, "docs/of-"+c.tag, `{}`)
+		for _, replica := range g.replicas {
+			replica.put(t, "docs/1", fmt.Sprintf(`{"by":%q}`, replica.tag))
+			replica.put(t, "docs/of-"+replica.tag, `{}`)
 			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		}
 		g.network.Heal("C")
@@ -78,29 +78,29 @@ func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
-		clean := func(want int) {
+		wantPurged := func(want int) {
 			t.Helper()
-			for _, c := range g.replicas {
-				got, err := c.db.CleanTombstones(t.Context(), 1<<60)
+			for _, replica := range g.replicas {
+				got, err := replica.db.CleanTombstones(t.Context(), 1<<60)
 				if err != nil || got != want {
-					t.Errorf("node %s purged %d tombstones, want %d: %v", c.tag, got, want, err)
+					t.Errorf("node %s purged %d tombstones, want %d: %v", replica.tag, got, want, err)
 				}
 			}
 		}
-		clean(0)
+		wantPurged(0)
 		g.network.Heal("C")
 		g.wantSame()
 		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
-		clean(10)
-		commits := func() (n uint64) {
-			for _, c := range g.replicas {
-				n += c.db.StorageStats().Commits
+		wantPurged(10)
+		countCommits := func() (n uint64) {
+			for _, replica := range g.replicas {
+				n += replica.db.StorageStats().Commits
 			}
 			return n
 		}
-		before := commits()
+		before := countCommits()
 		time.Sleep(time.Hour) //nolint:forbidigo // virtual time
-		if after := commits(); after > before+10 {
+		if after := countCommits(); after > before+10 {
 			t.Errorf("%d commits in an idle hour, want at most 10", after-before)
 		}
 	})
@@ -109,15 +109,15 @@ func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 // wantContents checks the number of distinct attachment contents on every replica.
 func (g *group) wantContents(want int64) {
 	g.t.Helper()
-	for _, c := range g.replicas {
+	for _, replica := range g.replicas {
 		var found int64
-		err := c.db.View(func(tx *storage.ReadTx) error {
-			stats, err := c.db.Store().AttachmentStats(tx)
+		err := replica.db.View(func(tx *storage.ReadTx) error {
+			stats, err := replica.db.Store().AttachmentStats(tx)
 			found = stats.Unique
 			return err
 		})
 		if err != nil || found != want {
-			g.t.Errorf("node %s has %d contents, want %d: %v", c.tag, found, want, err)
+			g.t.Errorf("node %s has %d contents, want %d: %v", replica.tag, found, want, err)
 		}
 	}
 }
@@ -138,18 +138,18 @@ func TestSet_RetriesUnreadableContent(t *testing.T) {
 		if err := closed.Close(); err != nil {
 			t.Fatal(err)
 		}
-		g.replicas[0].contents.Store(closed)
+		g.replicas[0].contentSource.Store(closed)
 		g.replicas[0].put(t, "docs/1", `{}`)
 		must(t, g.replicas[0].attach(t, "docs/1", "a", "content"))
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
-		g.replicas[0].contents.Store(g.replicas[0].db)
+		g.replicas[0].contentSource.Store(g.replicas[0].db)
 		g.wantSame()
 		g.wantContents(1)
 	})
 }
 
 // Attachments of any size are replicated with their documents, and each content is stored once.
-func TestSet_Attachments(t *testing.T) {
+func TestSet_ReplicatesAttachmentsAndStoresEachContentOnce(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t := g.t
 		long := strings.Repeat("long content ", 200_000)
@@ -166,15 +166,15 @@ func TestSet_Attachments(t *testing.T) {
 }
 
 // Concurrent increments add up, and the document lists its counters on every replica.
-func TestSet_Counters(t *testing.T) {
+func TestSet_MergesConcurrentCounterIncrements(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t := g.t
 		g.replicas[0].put(t, "docs/1", `{}`)
 		g.wantSame()
 		g.network.Cut("B")
-		for i, c := range g.replicas {
+		for i, replica := range g.replicas {
 			for range 10 {
-				err := c.db.Do(t.Context(), &database.ChangeCounters{
+				err := replica.db.Do(t.Context(), &database.ChangeCounters{
 					ID: "docs/1", Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: int64(i + 1)}},
 				})
 				if err != nil {
@@ -186,10 +186,10 @@ func TestSet_Counters(t *testing.T) {
 		if got := g.wantSame(); !strings.Contains(got, `["likes"]`) {
 			t.Errorf("the documents do not list the expected extensions:\n%s", got)
 		}
-		for _, c := range g.replicas {
-			err := c.db.View(func(tx *storage.ReadTx) error {
-				if likes, _, err := c.db.Store().Counter(tx, "docs/1", "likes"); err != nil || likes.Total != 60 {
-					t.Errorf("node %s has %d likes, want 60: %v", c.tag, likes.Total, err)
+		for _, replica := range g.replicas {
+			err := replica.db.View(func(tx *storage.ReadTx) error {
+				if likes, _, err := replica.db.Store().Counter(tx, "docs/1", "likes"); err != nil || likes.Total != 60 {
+					t.Errorf("node %s has %d likes, want 60: %v", replica.tag, likes.Total, err)
 				}
 				return nil
 			})
@@ -201,14 +201,14 @@ func TestSet_Counters(t *testing.T) {
 }
 
 // Concurrently written time series entries are merged, and the last write of an entry wins.
-func TestSet_TimeSeries(t *testing.T) {
+func TestSet_MergesConcurrentTimeSeriesEntries(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t := g.t
 		at := timeseries.InstantOf(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
-		write := func(c *testReplica, second int, value float64) {
+		write := func(replica *testReplica, second int, value float64) {
 			t.Helper()
 			e := timeseries.Entry{At: at + timeseries.Instant(second)*timeseries.Instant(time.Second/time.Millisecond), Values: []float64{value}}
-			if err := c.db.Do(t.Context(), &database.ChangeSeries{
+			if err := replica.db.Do(t.Context(), &database.ChangeSeries{
 				In: bundle.SeriesChange{ID: "docs/1", Name: "HeartRate", Appends: []timeseries.Entry{e}},
 			}); err != nil {
 				t.Fatal(err)
@@ -219,17 +219,17 @@ func TestSet_TimeSeries(t *testing.T) {
 		g.wantSame()
 		write(g.replicas[0], 0, 3) // lower than the previous value
 		g.network.Cut("B")
-		for i, c := range g.replicas {
-			write(c, i+1, float64(10*i))
+		for i, replica := range g.replicas {
+			write(replica, i+1, float64(10*i))
 		}
 		g.network.Heal("B")
 		if got := g.wantSame(); !strings.Contains(got, `["HeartRate"]`) {
 			t.Errorf("the documents do not list the expected extensions:\n%s", got)
 		}
-		for _, c := range g.replicas {
+		for _, replica := range g.replicas {
 			var got []float64
-			err := c.db.View(func(tx *storage.ReadTx) error {
-				series, _, _, err := c.db.Store().Series(tx, "docs/1", "HeartRate")
+			err := replica.db.View(func(tx *storage.ReadTx) error {
+				series, _, _, err := replica.db.Store().Series(tx, "docs/1", "HeartRate")
 				if err != nil {
 					return err
 				}
@@ -242,7 +242,7 @@ func TestSet_TimeSeries(t *testing.T) {
 				return nil
 			})
 			if err != nil || !slices.Equal(got, []float64{3, 0, 10, 20}) {
-				t.Errorf("values on node %s = %v, %v; want [3 0 10 20]", c.tag, got, err)
+				t.Errorf("values on node %s = %v, %v; want [3 0 10 20]", replica.tag, got, err)
 			}
 		}
 	})

@@ -50,10 +50,10 @@ type stagedContent struct {
 // majority has the content, when all requests have ended, or when no transfer has made progress for
 // stagingStallTimeout. Replicas that have not finished by then continue to fetch. The only error is
 // ctx.Err().
-func (s *Set) Stage(ctx context.Context, h blob.Hash) error {
-	q := s.quorum.Load()
+func (s *Set) Stage(ctx context.Context, hash blob.Hash) error {
+	quorum := s.quorum.Load()
 	s.mu.Lock()
-	links := s.currentLinksLocked(q)
+	links := s.currentLinksLocked(quorum)
 	s.mu.Unlock()
 
 	var requests sync.WaitGroup
@@ -62,13 +62,13 @@ func (s *Set) Stage(ctx context.Context, h blob.Hash) error {
 	defer cancel()
 	results := make(chan error, len(links))
 	for _, l := range links {
-		requests.Go(func() { results <- s.requestStaging(requestCtx, l.member.Tag, h) })
+		requests.Go(func() { results <- s.requestStaging(requestCtx, l.member.Tag, hash) })
 	}
 
 	stall := time.NewTicker(stagingStallTimeout)
 	defer stall.Stop()
 	sent := s.staging.chunksSent.Load()
-	for missing, pending := q.Needed, len(links); missing > 0 && pending > 0; {
+	for missing, pending := quorum.Needed, len(links); missing > 0 && pending > 0; {
 		select {
 		case err := <-results:
 			pending--
@@ -92,17 +92,17 @@ func (s *Set) Stage(ctx context.Context, h blob.Hash) error {
 // requestStaging asks the replica on the node with the given tag to fetch a content, and returns
 // nil once the replica has stored it. A node that runs an older build refuses the service.
 func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error {
-	conn, err := s.o.Dial(ctx, tag, StagingService)
+	conn, err := s.opts.Dial(ctx, tag, StagingService)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	text, err := json.Marshal(ContentRequest{Database: s.o.DB.Name(), GroupID: s.o.DB.GroupID(), Hash: s.encodeHash(h)})
+	body, err := json.Marshal(ContentRequest{Database: s.opts.DB.Name(), GroupID: s.opts.DB.GroupID(), Hash: s.encodeHash(h)})
 	if err != nil {
 		return err
 	}
-	if err := conn.Send(openKind, text); err != nil {
+	if err := conn.Send(openKind, body); err != nil {
 		return err
 	}
 	kind, _, err := conn.Receive()
@@ -114,14 +114,14 @@ func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error
 
 // ReceiveStaging serves a request of StagingService. It fetches the content, acknowledges the
 // request, and keeps the content until a batch claims it, stagedLifetime has passed or ctx ends.
-func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, w ContentRequest) error {
-	h, ok := s.decodeHash(w.Hash)
+func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, req ContentRequest) error {
+	hash, ok := s.decodeHash(req.Hash)
 	if !ok {
 		return &bundle.ItemError{Why: "no hash, or one that was sealed with another key"}
 	}
 	var stored bool
-	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		stored, err = s.o.DB.Store().HasContent(tx, h)
+	err := s.opts.DB.View(func(tx *storage.ReadTx) (err error) {
+		stored, err = s.opts.DB.Store().HasContent(tx, hash)
 		return err
 	})
 	if err != nil {
@@ -130,28 +130,28 @@ func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, w Conten
 	if stored {
 		return conn.Send(ackKind, nil)
 	}
-	c := &stagedContent{
+	staged := &stagedContent{
 		source:  conn.Peer.Tag,
 		fetched: make(chan struct{}),
 		claimed: make(chan struct{}),
-		uploads: s.o.DB.NewUploads(),
+		uploads: s.opts.DB.NewUploads(),
 	}
-	if !s.staging.add(h, c) {
+	if !s.staging.add(hash, staged) {
 		return errNotStaged
 	}
-	if err := s.fetchStaged(ctx, w, h, c); err != nil {
-		s.staging.discard(h, c)
-		close(c.fetched)
+	if err := s.fetchStaged(ctx, req, hash, staged); err != nil {
+		s.staging.discard(hash, staged)
+		close(staged.fetched)
 		return err
 	}
-	close(c.fetched)
-	defer s.staging.discard(h, c)
+	close(staged.fetched)
+	defer s.staging.discard(hash, staged)
 	_ = conn.Send(ackKind, nil) // the source stops listening once it has a majority
 	_ = conn.Close()
 	expiry := time.NewTimer(stagedLifetime)
 	defer expiry.Stop()
 	select {
-	case <-c.claimed:
+	case <-staged.claimed:
 	case <-expiry.C:
 	case <-ctx.Done():
 	case <-s.ctx.Done():
@@ -160,17 +160,17 @@ func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, w Conten
 }
 
 // fetchStaged fetches a content from its source and writes all of it to the disk.
-func (s *Set) fetchStaged(ctx context.Context, w ContentRequest, h blob.Hash, c *stagedContent) error {
-	r := &receiver{set: s, source: OpenRequest{Database: w.Database, GroupID: w.GroupID, Tag: c.source}}
-	content, ok, err := r.fetchOne(ctx, c.uploads, h)
+func (s *Set) fetchStaged(ctx context.Context, req ContentRequest, h blob.Hash, staged *stagedContent) error {
+	r := &receiver{set: s, source: OpenRequest{Database: req.Database, GroupID: req.GroupID, Tag: staged.source}}
+	content, ok, err := r.fetchOne(ctx, staged.uploads, h)
 	if err != nil {
 		return err
 	}
 	if !ok {
 		return errNotStaged
 	}
-	c.content = content
-	return c.uploads.Flush(ctx, []*bundle.Content{&c.content})
+	staged.content = content
+	return staged.uploads.Flush(ctx, []*bundle.Content{&staged.content})
 }
 
 // add registers c. It returns false if the content is already being staged, or if stagedMax
@@ -214,28 +214,28 @@ func (st *staging) claim(
 	ctx context.Context, source string, h blob.Hash, into *database.Uploads,
 ) (content bundle.Content, ok bool) {
 	st.mu.Lock()
-	c := st.contents[h]
+	staged := st.contents[h]
 	st.mu.Unlock()
-	if c == nil {
+	if staged == nil {
 		return content, false
 	}
-	if c.source == source {
+	if staged.source == source {
 		select {
-		case <-c.fetched:
+		case <-staged.fetched:
 		case <-ctx.Done():
 		}
 	}
 	select {
-	case <-c.fetched:
+	case <-staged.fetched:
 	default:
 		return content, false
 	}
-	if !st.remove(h, c) {
+	if !st.remove(h, staged) {
 		return content, false
 	}
-	into.Adopt(c.uploads)
-	close(c.claimed)
-	return c.content, true
+	into.Adopt(staged.uploads)
+	close(staged.claimed)
+	return staged.content, true
 }
 
 // claimOrFetch returns a content that is staged here, or else fetches it as fetchOne does.

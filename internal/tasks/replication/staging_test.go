@@ -10,10 +10,10 @@ import (
 
 // unreferencedContents returns how many attachment contents of a replica are pending uploads or
 // garbage.
-func (r *testReplica) looseContents(t *testing.T) (n int64) {
+func (r *testReplica) unreferencedContents(t *testing.T) (n int64) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) error {
-		n = r.db.Store().Blobs().Stats(tx).Loose
+		n = r.db.Store().Blobs().Stats(tx).Unreferenced
 		return nil
 	}))
 	return n
@@ -27,9 +27,9 @@ func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 		g.wantSame()
 		g.network.LimitLink("A", "B", 1<<20)
 		g.network.LimitLink("A", "C", 256<<10)
-		began := time.Now()
+		start := time.Now()
 		must(t, a.attach(t, "docs/1", "large", strings.Repeat("x", 2<<20+1)))
-		if took := time.Since(began); took < 2*time.Second || took > 3*time.Second {
+		if took := time.Since(start); took < 2*time.Second || took > 3*time.Second {
 			t.Errorf("the upload took %v, want the time of the faster link", took)
 		}
 		a.put(t, "docs/2", `{}`)
@@ -38,9 +38,9 @@ func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 		}
 		g.wantSame()
 		<-time.After(11 * time.Minute)
-		for _, c := range g.replicas {
-			if n := c.looseContents(t); n != 0 {
-				t.Errorf("node %s has %d unreferenced contents, want 0", c.tag, n)
+		for _, replica := range g.replicas {
+			if n := replica.unreferencedContents(t); n != 0 {
+				t.Errorf("node %s has %d unreferenced contents, want 0", replica.tag, n)
 			}
 		}
 	})
@@ -54,11 +54,11 @@ func TestStage_ReleasesAContentThatIsNeverAttached(t *testing.T) {
 		if a.attach(t, "missing", "large", strings.Repeat("x", 2<<20)) == nil {
 			t.Fatal("attaching to a missing document succeeded, want an error")
 		}
-		if n := b.looseContents(t); n != 1 {
+		if n := b.unreferencedContents(t); n != 1 {
 			t.Errorf("%d contents are staged, want 1", n)
 		}
 		<-time.After(11 * time.Minute)
-		if n := a.looseContents(t) + b.looseContents(t); n != 0 {
+		if n := a.unreferencedContents(t) + b.unreferencedContents(t); n != 0 {
 			t.Errorf("%d unreferenced contents are left, want 0", n)
 		}
 	})

@@ -23,21 +23,21 @@ import (
 // throttle is the state that all loads of a database share. It is guarded by Set.mu.
 type throttle struct {
 	admittedAt   time.Time
-	admittedEtag int64      // the last etag of the database at the last admission
-	history      []progress // one sample for each increase of the majority's etag, oldest first
+	admittedEtag int64            // the last etag of the database at the last admission
+	history      []progressSample // one sample for each increase of the majority's etag, oldest first
 }
 
 // progressSample records the etag that the majority had confirmed at a point in time.
-type progress struct {
+type progressSample struct {
 	at   time.Time
 	etag int64
 }
 
 // linkFlow is the throttle's state for one link. It is guarded by link.mu.
 type linkFlow struct {
-	ackedAt  time.Time
-	stalled  bool  // a load has waited loadStallTimeout for an acknowledgement
-	admitted int64 // LinkState.Confirmed at the last admission
+	ackedAt              time.Time
+	stalled              bool  // a load has waited loadStallTimeout for an acknowledgement
+	confirmedAtAdmission int64 // LinkState.Confirmed at the last admission
 }
 
 // Throttle blocks until a load may write its next batch. The only error is ctx.Err().
@@ -45,22 +45,22 @@ func (s *Set) Throttle(ctx context.Context) error {
 	if s.quorum.Load().Needed == 0 {
 		return nil
 	}
-	last, err := lastEtagOf(s.o.DB)
+	lastEtag, err := readLastEtag(s.opts.DB)
 	if err != nil {
 		return nil // the write fails with the same error
 	}
-	arrived := s.o.Now()
-	next := s.tryAdmit(last, arrived)
-	if next == nil {
+	arrived := s.opts.Now()
+	retry := s.tryAdmit(lastEtag, arrived)
+	if retry == nil {
 		return nil
 	}
 	stall := time.NewTicker(loadStallTimeout)
 	defer stall.Stop()
-	for ; next != nil; next = s.tryAdmit(last, arrived) {
+	for ; retry != nil; retry = s.tryAdmit(lastEtag, arrived) {
 		select {
-		case <-next:
+		case <-retry:
 		case <-stall.C:
-			s.markStalled(last)
+			s.markStalled(lastEtag)
 		case <-s.ctx.Done():
 			return nil
 		case <-ctx.Done():
@@ -73,24 +73,24 @@ func (s *Set) Throttle(ctx context.Context) error {
 // tryAdmit tries to admit a batch that arrived when the database was at lastEtag, and returns nil
 // on success. If the batch has to wait, it returns a channel that is closed when it is worth trying
 // again.
-func (s *Set) tryAdmit(last int64, arrived time.Time) <-chan struct{} {
-	now := s.o.Now()
+func (s *Set) tryAdmit(lastEtag int64, arrived time.Time) <-chan struct{} {
+	now := s.opts.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := &s.throttle
 	if confirmed, received, ok := s.majorityProgressLocked(); ok {
-		isClose := last-confirmed <= t.window(now, confirmed)
-		written := last - t.admittedEtag // meaningless if an epoch has made the etags skip
+		isNearlyConfirmed := lastEtag-confirmed <= t.window(now, confirmed)
+		written := lastEtag - t.admittedEtag // meaningless if an epoch has made the etags skip
 		isGaining := received >= catchUpFactor*written
-		isFirst := arrived.Sub(t.admittedAt) > loadIdleTimeout || written >= epochGapMin
-		if !isClose && !isGaining && !isFirst {
+		isFirstBatch := arrived.Sub(t.admittedAt) > loadIdleTimeout || written >= epochGapMin
+		if !isNearlyConfirmed && !isGaining && !isFirstBatch {
 			return s.nextConfirmationLocked()
 		}
 	}
 	t.admittedAt = now
-	t.admittedEtag = max(t.admittedEtag, last)
+	t.admittedEtag = max(t.admittedEtag, lastEtag)
 	for _, l := range s.links {
-		l.updateState(func(st *LinkState) { l.flow.admitted = st.Confirmed })
+		l.updateState(func(st *LinkState) { l.flow.confirmedAtAdmission = st.Confirmed })
 	}
 	return nil
 }
@@ -99,17 +99,17 @@ func (s *Set) tryAdmit(last int64, arrived time.Time) <-chan struct{} {
 // has received since the last admission. If too few links are active for a majority, the active
 // links stand in for it. ok is false if no link is active.
 func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
-	q := s.quorum.Load()
+	quorum := s.quorum.Load()
 	var etags, counts []int64
 	for tag, l := range s.links {
 		l.mu.Lock()
-		if q.counts(tag) && l.isActiveLocked() {
-			etags = append(etags, max(l.state.Durable, l.drained))
-			counts = append(counts, l.state.Confirmed-l.flow.admitted)
+		if quorum.includes(tag) && l.isActiveLocked() {
+			etags = append(etags, max(l.state.Durable, l.drainedEtag))
+			counts = append(counts, l.state.Confirmed-l.flow.confirmedAtAdmission)
 		}
 		l.mu.Unlock()
 	}
-	needed := min(q.Needed, len(etags))
+	needed := min(quorum.Needed, len(etags))
 	if needed == 0 {
 		return 0, 0, false
 	}
@@ -125,7 +125,7 @@ func (t *throttle) window(now time.Time, confirmed int64) int64 {
 		t.history = nil // the etags that an epoch skips are not progress
 	}
 	if n := len(t.history); n == 0 || confirmed > t.history[n-1].etag {
-		t.history = append(t.history, progress{at: now, etag: confirmed})
+		t.history = append(t.history, progressSample{at: now, etag: confirmed})
 	}
 	for len(t.history) > 1 && now.Sub(t.history[1].at) >= loadLagTarget {
 		t.history = t.history[1:]
@@ -138,13 +138,13 @@ func (t *throttle) window(now time.Time, confirmed int64) int64 {
 // markStalled stops counting the links that lack changes up to lastEtag and have not acknowledged
 // anything for loadStallTimeout, as when the other node's disk is full. They count again after
 // their next acknowledgement.
-func (s *Set) markStalled(last int64) {
-	now := s.o.Now()
+func (s *Set) markStalled(lastEtag int64) {
+	now := s.opts.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
 		l.updateState(func(st *LinkState) {
-			if max(st.Durable, l.drained) < last && now.Sub(l.flow.ackedAt) >= loadStallTimeout {
+			if max(st.Durable, l.drainedEtag) < lastEtag && now.Sub(l.flow.ackedAt) >= loadStallTimeout {
 				l.flow.stalled = true
 			}
 		})

@@ -16,26 +16,26 @@ func TestSet_RarelySendsDuplicates(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t := g.t
 		for i := range 1800 {
-			c := g.replicas[i%3]
+			replica := g.replicas[i%3]
 			id := fmt.Sprint("docs/", i%600)
 			switch {
 			case i%10 == 9:
-				err := c.db.Do(t.Context(), &database.ChangeCounters{
+				err := replica.db.Do(t.Context(), &database.ChangeCounters{
 					ID: fmt.Sprint("docs/", i%3), Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 1}},
 				})
 				must(t, err)
 			case i%10 == 8 && i > 600:
-				must(t, c.db.Do(t.Context(), &database.Delete{ID: id}))
+				must(t, replica.db.Do(t.Context(), &database.Delete{ID: id}))
 			default:
-				c.put(t, id, fmt.Sprintf(`{"n":%d,"text":"some text that makes it longer"}`, i))
+				replica.put(t, id, fmt.Sprintf(`{"n":%d,"text":"some text that makes it longer"}`, i))
 			}
 			time.Sleep(7 * time.Millisecond) //nolint:forbidigo // virtual time
 		}
 		g.wantSame()
-		for _, c := range g.replicas {
-			got := c.set.Traffic()
+		for _, replica := range g.replicas {
+			got := replica.set.Traffic()
 			if got.Changes < 900 || got.RepeatedChanges*100 > got.Changes || got.RepeatedBytes*100 > got.Bytes {
-				t.Errorf("traffic of node %s = %+v, want at least 900 changes, of which at most 1 in 100 is repeated", c.tag, got)
+				t.Errorf("traffic of node %s = %+v, want at least 900 changes, of which at most 1 in 100 is repeated", replica.tag, got)
 			}
 		}
 	})

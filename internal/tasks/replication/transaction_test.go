@@ -15,18 +15,18 @@ import (
 
 // putBatch writes n documents with an ID prefix in one transaction. Each has a string of textBytes
 // bytes.
-func (r *testReplica) putBatch(t *testing.T, prefix string, n, bytes int) {
+func (r *testReplica) putBatch(t *testing.T, prefix string, n, textBytes int) {
 	t.Helper()
 	batch := &database.Batch{Failed: -1}
 	for i := range n {
-		doc, err := jsondoc.Parse([]byte(`{"text":"` + strings.Repeat("x", bytes) + `"}`))
+		doc, err := jsondoc.Parse([]byte(`{"text":"` + strings.Repeat("x", textBytes) + `"}`))
 		must(t, err)
 		batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint(prefix, "/", i), Data: doc}})
 	}
 	must(t, r.db.Do(t.Context(), batch))
 }
 
-func (r *testReplica) count(t *testing.T, prefix string) (n int) {
+func (r *testReplica) countByPrefix(t *testing.T, prefix string) (n int) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) error {
 		for _, err := range r.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix + "/"}) {
@@ -61,14 +61,14 @@ func TestSet_AppliesTransactionsAtomically(t *testing.T) {
 			last := int64(0)
 			must(t, b.db.View(func(tx *storage.ReadTx) (err error) { last, err = b.db.Store().LastEtag(tx); return err }))
 			for prefix, want := range sizes {
-				if got := b.count(t, prefix); got != 0 && got != want {
+				if got := b.countByPrefix(t, prefix); got != 0 && got != want {
 					t.Fatalf("%d documents of a transaction are visible, want 0 or %d", got, want)
 				}
 			}
 			_, _ = b.db.Await(ctx, last)
 			cancel()
 		}
-		if got := b.count(t, "huge"); got != 20 {
+		if got := b.countByPrefix(t, "huge"); got != 20 {
 			t.Errorf("%d documents of the transaction over 16 MiB have arrived, want 20", got)
 		}
 		g.wantSame()

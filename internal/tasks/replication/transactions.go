@@ -27,10 +27,10 @@ func (s *Set) SetAppliedTransactions(v changevector.Vector) {
 	text := v.String()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if text == s.applied {
+	if text == s.appliedTxVector {
 		return
 	}
-	s.applied = text
+	s.appliedTxVector = text
 	close(s.knownChanged)
 	s.knownChanged = make(chan struct{})
 }
@@ -38,27 +38,27 @@ func (s *Set) SetAppliedTransactions(v changevector.Vector) {
 func (s *Set) appliedTransactions() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.applied
+	return s.appliedTxVector
 }
 
 // learnTransactions records that a replica has sent its results of the transactions that vectorText
 // covers. It then adds to the known vector the transactions for which all replicas have done so.
 // known is this replica's current known vector.
-func (s *Set) learnTransactions(ctx context.Context, replica, text string, known changevector.Vector) error {
-	sent, err := parseVector(text)
+func (s *Set) learnTransactions(ctx context.Context, replica, vectorText string, known changevector.Vector) error {
+	sent, err := parseVector(vectorText)
 	if err != nil || len(sent) == 0 {
 		return err
 	}
 	s.mu.Lock()
-	s.sentTransactions[replica] = sent
+	s.peerTransactions[replica] = sent
 	for _, l := range s.links {
-		sent = changevector.Intersect(sent, s.sentTransactions[l.member.Replica])
+		sent = changevector.Intersect(sent, s.peerTransactions[l.member.Replica])
 	}
 	s.mu.Unlock()
 	if docstore.Contains(known, sent) {
 		return nil
 	}
-	if err := s.o.DB.Do(ctx, &database.AdvanceKnown{Vector: sent}); err != nil {
+	if err := s.opts.DB.Do(ctx, &database.AdvanceKnown{Vector: sent}); err != nil {
 		return err
 	}
 	s.mu.Lock()

@@ -18,16 +18,16 @@ func (g *group) applyClusterTxEverywhere(index int64, writes ...database.Cluster
 }
 
 // announceApplied notifies every replica that all have applied the transactions up to index.
-func (g *group) announce(index int64) {
-	for _, c := range g.replicas {
-		c.set.SetAppliedTransactions(docstore.ClusterTxsUpTo(replicaID(g.base+200), index))
+func (g *group) announceApplied(index int64) {
+	for _, replica := range g.replicas {
+		replica.set.SetAppliedTransactions(docstore.ClusterTxsUpTo(replicaID(g.idBase+200), index))
 	}
 }
 
 func TestSet_RemovesTombstonesOfClusterWideWrites(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, g := w.t, w.add(3)
-		body := parsed(t, `{}`)
+	withEnv(t, func(env *testEnv) {
+		t, g := env.t, env.addGroup(3)
+		body := mustParse(t, `{}`)
 		create := []database.ClusterTxWrite{{ID: "docs/1", Data: body}, {ID: "docs/2", Data: body}}
 		g.applyClusterTxEverywhere(5, create...)
 		g.applyClusterTxEverywhere(6, database.ClusterTxWrite{ID: "docs/1"})
@@ -35,11 +35,11 @@ func TestSet_RemovesTombstonesOfClusterWideWrites(t *testing.T) {
 		settle()
 		g.wantTombstones(2)
 
-		g.announce(5)
+		g.announceApplied(5)
 		settle()
 		g.wantTombstones(1)
 
-		g.announce(6)
+		g.announceApplied(6)
 		settle()
 		g.wantTombstones(0)
 		g.wantIDs()
@@ -48,15 +48,15 @@ func TestSet_RemovesTombstonesOfClusterWideWrites(t *testing.T) {
 
 // Replica B applies the delete before the document arrives, so it has no tombstone of its own.
 func TestSet_SendsClusterWideDeleteThatHadNoEffectElsewhere(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, g := w.t, w.add(2)
+	withEnv(t, func(env *testEnv) {
+		t, g := env.t, env.addGroup(2)
 		remove := database.ClusterTxWrite{ID: "docs/1"}
 		g.applyClusterTx(1, 5, remove)
 		g.replicas[0].put(t, "docs/1", `{}`)
 		settle()
 		g.network.Cut("B")
 		g.applyClusterTx(0, 5, remove)
-		g.announce(5)
+		g.announceApplied(5)
 		settle()
 		g.wantTombstonesOn(0, 1)
 		g.network.Heal("B")
@@ -66,20 +66,20 @@ func TestSet_SendsClusterWideDeleteThatHadNoEffectElsewhere(t *testing.T) {
 	})
 }
 
-func (g *group) wantTombstonesOn(number int, want int64) {
+func (g *group) wantTombstonesOn(replicaIndex int, want int64) {
 	g.t.Helper()
-	if got := g.purgeAndCount()[number]; got != want {
-		g.t.Errorf("replica %d has %d tombstones, want %d", number, got, want)
+	if got := g.purgeAndCount()[replicaIndex]; got != want {
+		g.t.Errorf("replica %d has %d tombstones, want %d", replicaIndex, got, want)
 	}
 }
 
 // One replica removes the tombstone and creates the document again while another still has it.
 func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, g := w.t, w.add(3)
-		g.applyClusterTxEverywhere(5, database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{}`)})
+	withEnv(t, func(env *testEnv) {
+		t, g := env.t, env.addGroup(3)
+		g.applyClusterTxEverywhere(5, database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{}`)})
 		g.applyClusterTxEverywhere(6, database.ClusterTxWrite{ID: "docs/1"})
-		g.announce(6)
+		g.announceApplied(6)
 		settle()
 		removed, err := g.replicas[0].db.CleanTombstones(t.Context(), 1<<62)
 		if must(t, err); removed != 1 {
@@ -94,12 +94,12 @@ func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
 // A replica whose log is replayed from an older state encounters transactions that it already
 // knows.
 func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
-	withWorld(t, func(w *world) {
-		t, g := w.t, w.add(2)
-		create := database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{}`)}
+	withEnv(t, func(env *testEnv) {
+		t, g := env.t, env.addGroup(2)
+		create := database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{}`)}
 		g.applyClusterTx(0, 5, create)
 		g.replicas[0].do(t, &database.Delete{ID: "docs/1"})
-		g.announce(5)
+		g.announceApplied(5)
 		settle()
 		g.wantTombstones(0)
 		g.applyClusterTx(1, 5, create)
@@ -110,24 +110,24 @@ func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
 
 // The document was restored from a cluster whose log was longer than this one's.
 func TestSet_ClusterWideWriteWinsInARestoredDatabase(t *testing.T) {
-	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t := g.t
-		for _, c := range g.replicas {
-			c.do(t, &database.ApplyClusterTx{
+		for _, replica := range g.replicas {
+			replica.do(t, &database.ApplyClusterTx{
 				Tx:     docstore.ClusterTx{Index: 9000, ID: replicaID(300), At: time.Now()},
-				Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: parsed(t, `{"by":"original"}`)}},
+				Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: mustParse(t, `{"by":"original"}`)}},
 			})
 		}
 		settle()
 		g.network.Cut("B")
-		g.applyClusterTx(0, 5, database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{"by":"transaction"}`)})
+		g.applyClusterTx(0, 5, database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{"by":"transaction"}`)})
 		advanceTime(time.Second)
 		g.replicas[1].put(t, "docs/1", `{"by":"session"}`)
 		g.network.Heal("B")
 		settle()
-		g.applyClusterTx(1, 5, database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{"by":"transaction"}`)})
-		for i, c := range g.replicas {
-			if _, body := c.document(t, "docs/1"); !strings.Contains(body, "transaction") {
+		g.applyClusterTx(1, 5, database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{"by":"transaction"}`)})
+		for i, replica := range g.replicas {
+			if _, body := replica.document(t, "docs/1"); !strings.Contains(body, "transaction") {
 				t.Errorf("replica %d has %s, want the version of the cluster-wide transaction", i, body)
 			}
 		}

@@ -23,42 +23,42 @@ import (
 )
 
 // testEnv is a set of groups with external replication tasks between them, in a synctest bubble.
-type world struct {
+type testEnv struct {
 	t      *testing.T
 	groups []*group
 	tasks  []*externalTask
 }
 
 // withEnv runs test in a synctest bubble, with an empty testEnv that it closes afterwards.
-func withWorld(t *testing.T, test func(w *world)) {
+func withEnv(t *testing.T, test func(env *testEnv)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, 1)
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t}
+		env := &testEnv{t: t}
 		defer func() {
-			w.disconnectAll()
-			for _, g := range w.groups {
+			env.disconnectAll()
+			for _, g := range env.groups {
 				g.close()
 			}
 		}()
-		test(w)
+		test(env)
 	})
 }
 
-func (w *world) disconnectAll() {
-	for _, l := range w.tasks {
-		l.disconnect()
+func (env *testEnv) disconnectAll() {
+	for _, task := range env.tasks {
+		task.disconnect()
 	}
 }
 
 // addGroup applies the options to a new group, and opens it with n replicas.
-func (w *world) add(n int, options ...func(*group)) *group {
-	w.t.Helper()
-	g := &group{t: w.t, heldMax: 1e6, base: 1000 * (len(w.groups) + 1)}
+func (env *testEnv) addGroup(n int, options ...func(*group)) *group {
+	env.t.Helper()
+	g := &group{t: env.t, heldTombstonesMax: 1e6, idBase: 1000 * (len(env.groups) + 1)}
 	for _, option := range options {
 		option(g)
 	}
-	w.groups = append(w.groups, g.open(n))
+	env.groups = append(env.groups, g.open(n))
 	return g
 }
 
@@ -72,7 +72,7 @@ type externalTask struct {
 }
 
 // newFlow returns a Flow that allows the given paths, or all documents if there are none.
-func flow(t *testing.T, paths ...string) *replication.Flow {
+func newFlow(t *testing.T, paths ...string) *replication.Flow {
 	t.Helper()
 	if len(paths) == 0 {
 		return &replication.Flow{}
@@ -83,30 +83,30 @@ func flow(t *testing.T, paths ...string) *replication.Flow {
 }
 
 // addReplication creates an external replication task, which is not connected yet.
-func (w *world) replicate(from, to *group) *externalTask {
-	l := &externalTask{
-		from: from, to: to, clientSession: replication.Session{Link: fmt.Sprint(len(w.tasks)), Send: flow(w.t)},
-		serverSession: replication.Session{Receive: flow(w.t)},
+func (env *testEnv) addReplication(from, to *group) *externalTask {
+	task := &externalTask{
+		from: from, to: to, clientSession: replication.Session{Link: fmt.Sprint(len(env.tasks)), Send: newFlow(env.t)},
+		serverSession: replication.Session{Receive: newFlow(env.t)},
 	}
-	from.link(replication.Link{Name: l.clientSession.Link, Sends: true})
-	w.tasks = append(w.tasks, l)
-	return l
+	from.addLink(replication.Link{Name: task.clientSession.Link, Sends: true})
+	env.tasks = append(env.tasks, task)
+	return task
 }
 
 // addSink creates a two-way sink task, which the hub limits to the given paths. It is not connected
 // yet.
-func (w *world) sink(sink, hub *group, paths ...string) *externalTask {
-	l := w.replicate(sink, hub)
-	l.clientSession.Receive = flow(w.t)
-	l.serverSession = replication.Session{Link: "hub", Peer: "access", Send: flow(w.t, paths...), Receive: flow(w.t, paths...)}
-	hub.link(replication.Link{Name: "hub", Sends: true, IsHub: true})
-	return l
+func (env *testEnv) addSink(sink, hub *group, paths ...string) *externalTask {
+	task := env.addReplication(sink, hub)
+	task.clientSession.Receive = newFlow(env.t)
+	task.serverSession = replication.Session{Link: "hub", Peer: "access", Send: newFlow(env.t, paths...), Receive: newFlow(env.t, paths...)}
+	hub.addLink(replication.Link{Name: "hub", Sends: true, IsHub: true})
+	return task
 }
 
-func (g *group) link(l replication.Link) {
-	g.links = append(g.links, l)
-	for _, c := range g.replicas {
-		c.set.SetLinks(g.links)
+func (g *group) addLink(link replication.Link) {
+	g.links = append(g.links, link)
+	for _, replica := range g.replicas {
+		replica.set.SetLinks(g.links)
 	}
 }
 
@@ -116,11 +116,11 @@ func (e *externalTask) connect(from, to int) *externalTask {
 	e.disconnect()
 	var ctx context.Context
 	ctx, e.stop = context.WithCancel(e.from.t.Context())
-	a, b := net.Pipe()
+	clientEnd, serverEnd := net.Pipe()
 	dialer, server := e.from.replicas[from].set, e.to.replicas[to].set
-	dials, serves := e.clientSession, e.serverSession
-	e.running.Go(func() { e.errs[0] = dialer.Exchange(ctx, a, dials) })
-	e.running.Go(func() { e.errs[1] = server.Exchange(ctx, b, serves) })
+	clientSession, serverSession := e.clientSession, e.serverSession
+	e.running.Go(func() { e.errs[0] = dialer.Exchange(ctx, clientEnd, clientSession) })
+	e.running.Go(func() { e.errs[1] = server.Exchange(ctx, serverEnd, serverSession) })
 	return e
 }
 
@@ -132,9 +132,9 @@ func (e *externalTask) disconnect() {
 }
 
 // status returns the peer status on a replica of the dialing group.
-func (e *externalTask) status(number int) replication.PeerStatus {
+func (e *externalTask) status(replicaIndex int) replication.PeerStatus {
 	e.from.t.Helper()
-	peers := e.from.replicas[number].set.Peers(e.clientSession.Link)
+	peers := e.from.replicas[replicaIndex].set.Peers(e.clientSession.Link)
 	if len(peers) != 1 {
 		e.from.t.Fatalf("the link has %d peers, want 1", len(peers))
 	}
@@ -142,17 +142,17 @@ func (e *externalTask) status(number int) replication.PeerStatus {
 }
 
 // rows returns the number of rows that the dialing group has sent and received.
-func (e *externalTask) rows() (out, back int64) {
+func (e *externalTask) rows() (sent, received int64) {
 	for i := range e.from.replicas {
-		out, back = out+e.status(i).Sent.Rows, back+e.status(i).Received.Rows
+		sent, received = sent+e.status(i).Sent.Rows, received+e.status(i).Received.Rows
 	}
-	return out, back
+	return sent, received
 }
 
-func (e *externalTask) wantRows(out, back int64) {
+func (e *externalTask) wantRows(sent, received int64) {
 	e.from.t.Helper()
-	if gotOut, gotBack := e.rows(); gotOut != out || gotBack != back {
-		e.from.t.Errorf("task %s has sent %d rows and received %d, want %d and %d", e.clientSession.Link, gotOut, gotBack, out, back)
+	if gotSent, gotReceived := e.rows(); gotSent != sent || gotReceived != received {
+		e.from.t.Errorf("task %s has sent %d rows and received %d, want %d and %d", e.clientSession.Link, gotSent, gotReceived, sent, received)
 	}
 }
 
@@ -168,17 +168,17 @@ var vectorPattern = regexp.MustCompile(`[A-Z]+:\d+-[\w+/]{22}(, [A-Z]+:\d+-[\w+/
 
 // dumpLines returns the replica's content in a form that is comparable across groups. It includes
 // only documents with the given ID prefix, and their revisions if requested.
-func (r *testReplica) dumpLines(t *testing.T, prefix string, revisions bool) (lines []string) {
+func (r *testReplica) dumpLines(t *testing.T, prefix string, withRevisions bool) (lines []string) {
 	t.Helper()
-	owner := ""
+	documentID := ""
 	for line := range strings.Lines(r.dump(t)) {
 		if strings.HasPrefix(line, " ") {
-			line = owner + line
+			line = documentID + line
 		}
 		// in a ring, groups that created a series concurrently may each keep their own casing
 		line = strings.ReplaceAll(line, "Pulse", "pulse")
-		owner, _, _ = strings.Cut(line, " ")
-		if !strings.HasPrefix(owner, prefix) || !revisions && strings.Contains(line, " revision ") {
+		documentID, _, _ = strings.Cut(line, " ")
+		if !strings.HasPrefix(documentID, prefix) || !withRevisions && strings.Contains(line, " revision ") {
 			continue
 		}
 		lines = append(lines, vectorPattern.ReplaceAllStringFunc(line, func(text string) string {
@@ -192,13 +192,13 @@ func (r *testReplica) dumpLines(t *testing.T, prefix string, revisions bool) (li
 }
 
 // wantSame checks that all replicas of the given groups have the same content.
-func (w *world) wantSame(prefix string, revisions bool, groups ...*group) []string {
-	w.t.Helper()
-	want := groups[0].replicas[0].dumpLines(w.t, prefix, revisions)
+func (env *testEnv) wantSame(prefix string, withRevisions bool, groups ...*group) []string {
+	env.t.Helper()
+	want := groups[0].replicas[0].dumpLines(env.t, prefix, withRevisions)
 	for _, g := range groups {
-		for _, c := range g.replicas {
-			if got := c.dumpLines(w.t, prefix, revisions); !slices.Equal(got, want) {
-				w.t.Fatalf("node A of group %d (-) and %s of %d (+) differ:\n%s", groups[0].base, c.tag, g.base, cmp.Diff(want, got))
+		for _, replica := range g.replicas {
+			if got := replica.dumpLines(env.t, prefix, withRevisions); !slices.Equal(got, want) {
+				env.t.Fatalf("node A of group %d (-) and %s of %d (+) differ:\n%s", groups[0].idBase, replica.tag, g.idBase, cmp.Diff(want, got))
 			}
 		}
 	}
@@ -208,11 +208,11 @@ func (w *world) wantSame(prefix string, revisions bool, groups ...*group) []stri
 // wantIDs checks that every replica of the group has exactly the given documents.
 func (g *group) wantIDs(want ...string) {
 	g.t.Helper()
-	for _, c := range g.replicas {
-		must(g.t, c.db.View(func(tx *storage.ReadTx) error {
-			got, _, err := c.db.Store().IDs(tx, "", 100)
+	for _, replica := range g.replicas {
+		must(g.t, replica.db.View(func(tx *storage.ReadTx) error {
+			got, _, err := replica.db.Store().IDs(tx, "", 100)
 			if !slices.Equal(got, want) {
-				g.t.Errorf("node %s of group %d has %q, want %q", c.tag, g.base, got, want)
+				g.t.Errorf("node %s of group %d has %q, want %q", replica.tag, g.idBase, got, want)
 			}
 			return err
 		}))
@@ -240,11 +240,11 @@ func (r *testReplica) do(t *testing.T, cmd database.Command) {
 // replica.
 func (g *group) purgeAndCount() (left []int64) {
 	g.t.Helper()
-	for _, c := range g.replicas {
-		_, err := c.db.CleanTombstones(g.t.Context(), 1<<62)
+	for _, replica := range g.replicas {
+		_, err := replica.db.CleanTombstones(g.t.Context(), 1<<62)
 		must(g.t, err)
-		must(g.t, c.db.View(func(tx *storage.ReadTx) error {
-			n, err := c.db.Store().CountTombstones(tx, 0)
+		must(g.t, replica.db.View(func(tx *storage.ReadTx) error {
+			n, err := replica.db.Store().CountTombstones(tx, 0)
 			left = append(left, n)
 			return err
 		}))
@@ -256,6 +256,6 @@ func (g *group) wantTombstones(want int64) {
 	g.t.Helper()
 	advanceTime(25 * time.Second) // links within the group advance their consumers only infrequently
 	if left := g.purgeAndCount(); slices.Min(left) != want || slices.Max(left) != want {
-		g.t.Errorf("the replicas of group %d keep %v tombstones, want %d", g.base, left, want)
+		g.t.Errorf("the replicas of group %d keep %v tombstones, want %d", g.idBase, left, want)
 	}
 }

@@ -48,49 +48,49 @@ type Resolver struct {
 
 // Pass examines the conflicts that have new versions, and returns the number that it resolved. A
 // failing script does not end the pass; the returned error describes the first failure.
-func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
+func (r *Resolver) Pass(ctx context.Context) (count int64, firstErr error) {
 	for {
-		found, etag, err := r.next()
-		if err != nil || found == nil {
-			return done, errors.Join(failed, err)
+		next, etag, err := r.nextConflict()
+		if err != nil || next == nil {
+			return count, errors.Join(firstErr, err)
 		}
-		resolved, err := r.resolve(ctx, found)
+		resolved, err := r.resolve(ctx, next)
 		if err != nil && (ctx.Err() != nil || fault.Of(err) == fault.Unavailable) {
-			return done, err // not the script's fault, so the next pass retries
+			return count, err // not the script's fault, so the next pass retries
 		}
-		if err != nil && failed == nil {
-			failed = fmt.Errorf("the script did not resolve document %q: %w", found.id, err)
+		if err != nil && firstErr == nil {
+			firstErr = fmt.Errorf("the script did not resolve document %q: %w", next.id, err)
 		}
-		if !resolved && r.Config.latest() {
-			if err := r.write(ctx, found, latest(found.versions).Data); fault.Of(err) == fault.Invalid {
-				failed = cmp.Or(failed, fmt.Errorf("resolve document %q: %w", found.id, err))
+		if !resolved && r.Config.resolvesToLatest() {
+			if err := r.write(ctx, next, latestVersion(next.versions).Data); fault.Of(err) == fault.Invalid {
+				firstErr = cmp.Or(firstErr, fmt.Errorf("resolve document %q: %w", next.id, err))
 			} else if resolved = true; err != nil {
-				return done, err
+				return count, err
 			}
 		}
 		if r.After = etag; resolved {
-			done++
+			count++
 		}
 	}
 }
 
 // nextConflict returns the conflict that has the next version after r.After, and that version's
 // etag. It returns nil if there is none.
-func (r *Resolver) next() (found *conflict, etag int64, err error) {
+func (r *Resolver) nextConflict() (c *conflict, etag int64, err error) {
 	err = r.DB.View(func(tx *storage.ReadTx) error {
 		for v, err := range r.DB.Store().VersionsSince(tx, r.After) {
 			if err != nil {
 				return err
 			}
-			found, etag = &conflict{id: v.ID}, v.Etag
-			return found.read(tx, r.DB.Store().Documents())
+			c, etag = &conflict{id: v.ID}, v.Etag
+			return c.loadVersions(tx, r.DB.Store().Documents())
 		}
 		return nil
 	})
-	return found, etag, err
+	return c, etag, err
 }
 
-func (c *conflict) read(tx storage.Tx, store *docstore.Store) error {
+func (c *conflict) loadVersions(tx storage.Tx, store *docstore.Store) error {
 	var merged changevector.Vector
 	for v, err := range store.Versions(tx, c.id) {
 		if err != nil {
@@ -123,37 +123,37 @@ func (c *conflict) dropObsolete() {
 }
 
 // resolve writes the only remaining version, or runs the script if there are several.
-func (r *Resolver) resolve(ctx context.Context, found *conflict) (resolved bool, err error) {
-	if len(found.versions) > 1 {
-		return r.resolveByScript(ctx, found)
+func (r *Resolver) resolve(ctx context.Context, c *conflict) (resolved bool, err error) {
+	if len(c.versions) > 1 {
+		return r.resolveByScript(ctx, c)
 	}
-	err = r.write(ctx, found, found.versions[0].Data)
+	err = r.write(ctx, c, c.versions[0].Data)
 	return err == nil, err
 }
 
 // resolveByScript resolves a conflict with the collection's script, if there is one. A document
 // whose versions are all deletes stays deleted.
-func (r *Resolver) resolveByScript(ctx context.Context, found *conflict) (resolved bool, err error) {
+func (r *Resolver) resolveByScript(ctx context.Context, c *conflict) (resolved bool, err error) {
 	var data jsondoc.Doc
-	if live := slices.IndexFunc(found.versions, func(v docstore.Version) bool { return !v.Deleted }); live >= 0 {
-		text := r.Config.scriptFor(found)
+	if live := slices.IndexFunc(c.versions, func(v docstore.Version) bool { return !v.Deleted }); live >= 0 {
+		text := r.Config.conflictScript(c)
 		if text == "" {
 			return false, nil
 		}
-		if data, resolved, err = runScript(ctx, r.DB, text, found.versions); !resolved {
+		if data, resolved, err = runScript(ctx, r.DB, text, c.versions); !resolved {
 			return false, err
 		}
-		if data, err = withCollection(data, found.versions[live].Collection); err != nil {
+		if data, err = setDefaultCollection(data, c.versions[live].Collection); err != nil {
 			return false, err
 		}
 	}
-	err = r.write(ctx, found, data)
+	err = r.write(ctx, c, data)
 	return err == nil, err
 }
 
 // setDefaultCollection sets the collection of a script's result, unless the result already names
 // one.
-func withCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
+func setDefaultCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
 	if data == nil || data.Root().Kind() != jsondoc.Object || collection == docstore.EmptyCollection {
 		return data, nil
 	}
@@ -174,12 +174,12 @@ func withCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
 }
 
 // write replaces all versions with data. If data is empty, it deletes the document.
-func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc) error {
+func (r *Resolver) write(ctx context.Context, c *conflict, data jsondoc.Doc) error {
 	var cmd database.Command = &database.Put{
-		In: docstore.Put{ID: found.id, Expected: docstore.At(found.vector), Data: data, Automatic: true},
+		In: docstore.Put{ID: c.id, Expected: docstore.At(c.vector), Data: data, Automatic: true},
 	}
 	if len(data) == 0 {
-		cmd = &database.Delete{ID: found.id, Expected: docstore.At(found.vector), Automatic: true}
+		cmd = &database.Delete{ID: c.id, Expected: docstore.At(c.vector), Automatic: true}
 	}
 	err := r.DB.Do(ctx, cmd)
 	if _, changed := errors.AsType[*docstore.ConflictError](err); changed {
@@ -190,9 +190,9 @@ func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc)
 
 // conflictScript returns the script for the first of the conflict's versions whose collection has a
 // script, or "".
-func (c *Configuration) scriptFor(found *conflict) string {
-	for i := range found.versions {
-		if text := c.script(found.versions[i].Collection); text != "" {
+func (c *Configuration) conflictScript(conflict *conflict) string {
+	for i := range conflict.versions {
+		if text := c.collectionScript(conflict.versions[i].Collection); text != "" {
 			return text
 		}
 	}
@@ -201,7 +201,7 @@ func (c *Configuration) scriptFor(found *conflict) string {
 
 // latestVersion returns the most recently modified version. Ties are broken by change vector, so
 // all nodes choose the same one.
-func latest(versions []docstore.Version) *docstore.Version {
+func latestVersion(versions []docstore.Version) *docstore.Version {
 	best := &versions[0]
 	for i := range versions {
 		if v := &versions[i]; v.LastModified.After(best.LastModified) ||
@@ -227,21 +227,21 @@ func compile(engine *script.Engine, text string) (*script.Program, error) {
 // they refer to the user's code.
 func adjustErrorPosition(err error) error {
 	if e, ok := errors.AsType[*script.ParseError](err); ok && e.Line > 1 {
-		moved := *e
-		moved.Line, moved.Source = e.Line-1, strings.TrimPrefix(e.Source, scriptPrelude)
-		return &moved
+		adjusted := *e
+		adjusted.Line, adjusted.Source = e.Line-1, strings.TrimPrefix(e.Source, scriptPrelude)
+		return &adjusted
 	}
 	if e, ok := errors.AsType[*script.ScriptError](err); ok && e.Line > 1 {
-		moved := *e
-		moved.Line, moved.Source = e.Line-1, strings.TrimPrefix(e.Source, scriptPrelude)
-		return &moved
+		adjusted := *e
+		adjusted.Line, adjusted.Source = e.Line-1, strings.TrimPrefix(e.Source, scriptPrelude)
+		return &adjusted
 	}
 	return err
 }
 
 // runScript runs a resolution script on the versions, and returns the resolved document, or nil
 // data for a delete. resolved is false if the script returns nothing.
-func runScript(ctx context.Context, db Database, text string, versions []docstore.Version) (data jsondoc.Doc, decided bool, err error) {
+func runScript(ctx context.Context, db Database, text string, versions []docstore.Version) (data jsondoc.Doc, resolved bool, err error) {
 	engine, limits := db.Scripts()
 	if engine == nil {
 		return nil, false, errors.New("this database was opened without an engine for scripts")
@@ -250,10 +250,10 @@ func runScript(ctx context.Context, db Database, text string, versions []docstor
 	if err != nil {
 		return nil, false, err
 	}
-	args, deleted, n := []byte(`{"docs":[`), false, 0
+	args, hasTombstone, n := []byte(`{"docs":[`), false, 0
 	for i := range versions {
 		if versions[i].Deleted {
-			deleted = true
+			hasTombstone = true
 			continue
 		}
 		if n++; n > 1 {
@@ -261,12 +261,12 @@ func runScript(ctx context.Context, db Database, text string, versions []docstor
 		}
 		args = versions[i].Document.AppendJSON(args)
 	}
-	args = fmt.Appendf(args, `],"hasTombstone":%t,"resolveToTombstone":%s}`, deleted, deleteResult)
-	given, err := jsondoc.Parse(args)
+	args = fmt.Appendf(args, `],"hasTombstone":%t,"resolveToTombstone":%s}`, hasTombstone, deleteResult)
+	argsDoc, err := jsondoc.Parse(args)
 	if err != nil {
 		return nil, false, err
 	}
-	result, err := engine.Run(ctx, program, script.Input{Args: given, Limits: limits})
+	result, err := engine.Run(ctx, program, script.Input{Args: argsDoc, Limits: limits})
 	switch {
 	case err != nil:
 		return nil, false, adjustErrorPosition(err)

@@ -36,7 +36,7 @@ func addConflict(t *testing.T, db *databasetest.DB, id, text string) {
 }
 
 // Adding a counter later does not make a version's body the latest one, not even as scripts see it.
-func TestPass_ComparesTimesOfBodies(t *testing.T) {
+func TestPass_ComparesModificationTimesOfBodies(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()
 	const newest = `const at = d => d['@metadata']['@last-modified']; return at(docs[0]) > at(docs[1]) ? docs[0] : docs[1];`
@@ -71,21 +71,21 @@ func TestPass_ComparesTimesOfBodies(t *testing.T) {
 
 // Each case gives a configuration, the version that conflicts with items ["a"] (empty for a
 // delete), and the expected outcome: the start of the items array, "deleted" or "in conflict".
-func TestApply(t *testing.T) {
+func TestPass_ResolvesAccordingToConfiguration(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()
-	f := func(configuration, other, want string) {
+	check := func(configuration, otherVersion, want string) {
 		t.Helper()
 		db := databasetest.OpenWith(t, time.Unix(1e9, 0), engine)
 		defer db.MustClose()
 		db.MustPut("carts/1", `{"items":["a"],"@metadata":{"@collection":"Carts"}}`)
-		addConflict(t, db, "carts/1", other)
+		addConflict(t, db, "carts/1", otherVersion)
 		c, err := resolution.Parse([]byte(configuration))
 		if err != nil {
 			t.Fatal(err)
 		}
 		r := resolution.Resolver{DB: db.DB, Config: c}
-		_, failed := r.Pass(t.Context())
+		_, passErr := r.Pass(t.Context())
 		if n, err := r.Pass(t.Context()); n != 0 || err != nil {
 			t.Errorf("%s: second Pass() = %d, %v; want 0, nil", configuration, n, err)
 		}
@@ -106,24 +106,24 @@ func TestApply(t *testing.T) {
 			}
 			return err
 		})
-		if failed != nil {
+		if passErr != nil {
 			got += ", failed"
 		}
 		if got != want {
-			t.Errorf("%s with %q: got %s, want %s", configuration, other, got, want)
+			t.Errorf("%s with %q: got %s, want %s", configuration, otherVersion, got, want)
 		}
 	}
 	byScript := func(text string) string { return fmt.Sprintf(`{"ResolveByCollection":{"carts":{"Script":%q}}}`, text) }
-	const b = `{"items":["b"],"@metadata":{"@collection":"Carts"}}`
-	f(`{}`, b, `["a"`)
-	f(`{"ResolveToLatest":true}`, "", `["a"`)
-	f(`{"ResolveToLatest":false}`, b, "in conflict")
-	f(byScript("return { items: docs.flatMap(d => d.items).sort(), '@metadata': docs[0]['@metadata'] };"), b, `["a","b"`)
-	f(byScript("if (hasTombstone) return resolveToTombstone; return docs[0];"), "", "deleted")
-	f(byScript("return docs[1];"), b, `["b"`)
-	f(byScript("return null;"), b, `["a"`)
-	f(byScript("throw new Error('no');"), b, `["a", failed`)
-	f(byScript("return 7;"), b, `["a", failed`)
-	f(byScript("return {items: [1], '@metadata': null};"), b, `[1`)
-	f(`{"ResolveToLatest":false,"ResolveByCollection":{"CARTS":{"Script":"return docs.missing.items;"}}}`, b, "in conflict, failed")
+	const versionB = `{"items":["b"],"@metadata":{"@collection":"Carts"}}`
+	check(`{}`, versionB, `["a"`)
+	check(`{"ResolveToLatest":true}`, "", `["a"`)
+	check(`{"ResolveToLatest":false}`, versionB, "in conflict")
+	check(byScript("return { items: docs.flatMap(d => d.items).sort(), '@metadata': docs[0]['@metadata'] };"), versionB, `["a","b"`)
+	check(byScript("if (hasTombstone) return resolveToTombstone; return docs[0];"), "", "deleted")
+	check(byScript("return docs[1];"), versionB, `["b"`)
+	check(byScript("return null;"), versionB, `["a"`)
+	check(byScript("throw new Error('no');"), versionB, `["a", failed`)
+	check(byScript("return 7;"), versionB, `["a", failed`)
+	check(byScript("return {items: [1], '@metadata': null};"), versionB, `[1`)
+	check(`{"ResolveToLatest":false,"ResolveByCollection":{"CARTS":{"Script":"return docs.missing.items;"}}}`, versionB, "in conflict, failed")
 }

@@ -49,21 +49,23 @@ func (c *Configuration) Check(engine *script.Engine) error {
 
 // KeptConflicts returns which conflicts a replica must keep, instead of resolving them when it
 // receives a concurrent version.
-func (c *Configuration) Kept() *docstore.KeptConflicts {
+func (c *Configuration) KeptConflicts() *docstore.KeptConflicts {
 	if c == nil {
 		return nil
 	}
-	kept := &docstore.KeptConflicts{All: !c.latest()}
+	kept := &docstore.KeptConflicts{All: !c.resolvesToLatest()}
 	for name := range c.ResolveByCollection {
 		kept.Collections = append(kept.Collections, name)
 	}
 	return kept
 }
 
-func (c *Configuration) latest() bool { return c.ResolveToLatest == nil || *c.ResolveToLatest }
+func (c *Configuration) resolvesToLatest() bool {
+	return c.ResolveToLatest == nil || *c.ResolveToLatest
+}
 
 // collectionScript returns the script of a collection, whose name is case-insensitive, or "".
-func (c *Configuration) script(collection string) string {
+func (c *Configuration) collectionScript(collection string) string {
 	for name, s := range c.ResolveByCollection {
 		if string(docstore.Folded(name)) == string(docstore.Folded(collection)) {
 			return s.Script

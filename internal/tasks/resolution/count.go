@@ -15,7 +15,7 @@ func CountConflicts(db *database.DB, limit int64) (count int64, since time.Time,
 			if err != nil {
 				return err
 			}
-			if at := latest(versions).LastModified; count == 0 || at.Before(since) {
+			if at := latestVersion(versions).LastModified; count == 0 || at.Before(since) {
 				since = at
 			}
 			if count++; count == limit {

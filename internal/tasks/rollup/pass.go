@@ -26,27 +26,27 @@ type Database interface {
 // Apply does all the work that the policies of config require at time now, and returns the number
 // of series processed. A failing series does not stop the others, and all errors are joined. Apply
 // stops early if ctx is canceled.
-func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now time.Time) (done int64, err error) {
+func Apply(ctx context.Context, db Database, config *timeseries.Configuration, now time.Time) (count int64, err error) {
 	at := timeseries.InstantOf(now)
 	var errs []error
 	var last *seriesstore.Record
 	for {
-		due, err := dueAfter(db, c, at, last)
+		due, err := listDueSeries(db, config, at, last)
 		if err != nil {
-			return done, errors.Join(append(errs, err)...)
+			return count, errors.Join(append(errs, err)...)
 		}
 		for i := range due {
-			if err := applyTo(ctx, db, c, at, &due[i]); err != nil {
+			if err := applyToSeries(ctx, db, config, at, &due[i]); err != nil {
 				errs = append(errs, err)
 			} else {
-				done++
+				count++
 			}
 			if ctx.Err() != nil {
-				return done, errors.Join(errs...)
+				return count, errors.Join(errs...)
 			}
 		}
 		if len(due) < dueBatchMax {
-			return done, errors.Join(errs...)
+			return count, errors.Join(errs...)
 		}
 		last = &due[len(due)-1]
 	}
@@ -54,11 +54,11 @@ func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now ti
 
 // listDueSeries returns the next batch of series with due work after last, or from the first series
 // if last is nil.
-func dueAfter(
-	db Database, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
+func listDueSeries(
+	db Database, config *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
 ) (due []seriesstore.Record, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
-		for r, err := range db.Store().DueSeries(tx, c, now, last) {
+		for r, err := range db.Store().DueSeries(tx, config, now, last) {
 			if err != nil {
 				return err
 			}
@@ -72,8 +72,8 @@ func dueAfter(
 }
 
 // applyToSeries processes one series, one transaction at a time, until no more work is due.
-func applyTo(ctx context.Context, db Database, c *timeseries.Configuration, now timeseries.Instant, r *seriesstore.Record) error {
-	cmd := database.ApplySeriesPolicies{ID: r.Document, Name: r.Name, Policies: c, Now: now, More: true}
+func applyToSeries(ctx context.Context, db Database, config *timeseries.Configuration, now timeseries.Instant, r *seriesstore.Record) error {
+	cmd := database.ApplySeriesPolicies{ID: r.Document, Name: r.Name, Policies: config, Now: now, More: true}
 	for cmd.More {
 		if err := db.Do(ctx, &cmd); err != nil {
 			return err

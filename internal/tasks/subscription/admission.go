@@ -30,7 +30,7 @@ type WorkerOptions struct {
 	Protocol, Address   string // shown in the status
 }
 
-func (o *WorkerOptions) check(name string) error {
+func (o *WorkerOptions) validate(name string) error {
 	switch {
 	case !slices.Contains([]Strategy{"", OpenIfFree, TakeOver, WaitForFree, Concurrent}, o.Strategy):
 		return &InvalidError{
@@ -72,40 +72,40 @@ func decideAdmission(newcomer, incumbent Strategy) admissionResult {
 }
 
 // admit accepts a worker, puts it on standby, or refuses it.
-func (r *run) admit(o WorkerOptions, kind workerKind) (*Worker, error) {
-	h := r.hub
-	o.Strategy, o.MaxDocs = cmp.Or(o.Strategy, OpenIfFree), min(cmp.Or(o.MaxDocs, BatchDocsDefault), BatchDocsMax)
-	if o.ID == "" {
-		o.ID = "worker-" + strconv.FormatUint(h.nextID.Add(1), 10)
+func (r *run) admit(opts WorkerOptions, kind workerKind) (*Worker, error) {
+	hub := r.hub
+	opts.Strategy, opts.MaxDocs = cmp.Or(opts.Strategy, OpenIfFree), min(cmp.Or(opts.MaxDocs, BatchDocsDefault), BatchDocsMax)
+	if opts.ID == "" {
+		opts.ID = "worker-" + strconv.FormatUint(hub.nextID.Add(1), 10)
 	}
 	w := &Worker{
-		run: r, o: o, kind: kind, connectedAt: h.o.Now(), batchSize: pacedDocsMin,
+		run: r, opts: opts, kind: kind, connectedAt: hub.opts.Now(), batchSize: pacedDocsMin,
 		admitted: make(chan struct{}), done: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	hub.mu.Lock()
+	defer hub.mu.Unlock()
 	incumbent := r.incumbentLocked()
-	v := admitJoin
+	decision := admitJoin
 	if incumbent != nil {
-		v = decideAdmission(o.Strategy, incumbent.o.Strategy)
+		decision = decideAdmission(opts.Strategy, incumbent.opts.Strategy)
 	}
 	switch {
 	case r.err != nil:
 		return nil, r.err
 	case r.def.Webhook != nil && kind != kindWebhook:
 		return nil, &InUseError{Name: r.def.Name, Reason: "it is delivered to a webhook"}
-	case v == admitRefuse:
+	case decision == admitRefuse:
 		return nil, &InUseError{
-			Name: r.def.Name, Reason: fmt.Sprintf("%s is connected with strategy %s", incumbent.describe(), incumbent.o.Strategy),
+			Name: r.def.Name, Reason: fmt.Sprintf("%s is connected with strategy %s", incumbent.describe(), incumbent.opts.Strategy),
 		}
-	case kind != kindWebhook && v != admitReplace && h.connections >= h.o.ConnectionsMax:
+	case kind != kindWebhook && decision != admitReplace && hub.connections >= hub.opts.ConnectionsMax:
 		reason := fmt.Sprintf("the database has %d workers, which is the limit (Subscriptions.MaxNumberOfConcurrentConnections)",
-			h.connections)
+			hub.connections)
 		return nil, &ClosedError{Name: r.def.Name, Reason: reason, CanReconnect: true}
 	case kind != kindWebhook:
-		h.connections++
+		hub.connections++
 	}
-	switch v {
+	switch decision {
 	case admitReplace:
 		r.standby = slices.Insert(r.standby, 0, w)
 		w.takeOverTimer = time.AfterFunc(takeOverWait, func() { r.replace(incumbent, w) })
@@ -132,7 +132,7 @@ func (r *run) incumbentLocked() *Worker {
 // isTakeOverPendingLocked reports whether the current worker is about to be replaced. It then gets
 // no further batch.
 func (r *run) isTakeOverPendingLocked() bool {
-	return len(r.standby) > 0 && r.standby[0].o.Strategy == TakeOver
+	return len(r.standby) > 0 && r.standby[0].opts.Strategy == TakeOver
 }
 
 func (r *run) acceptLocked(w *Worker) {
@@ -155,8 +155,8 @@ func (r *run) promoteStandbyLocked() {
 	}
 	switch w := r.workers[0]; {
 	case r.isTakeOverPendingLocked() && (w.delivery == nil || w.delivery.sentAt.IsZero()):
-		w.endLocked(r.takenOverBy(r.standby[0]))
-	case w.overdue && w.o.Strategy != Concurrent: // otherwise a hung worker would keep its standby waiting forever
+		w.endLocked(r.takenOverError(r.standby[0]))
+	case w.overdue && w.opts.Strategy != Concurrent: // otherwise a hung worker would keep its standby waiting forever
 		w.endLocked(&ClosedError{
 			Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true,
 		})
@@ -168,11 +168,11 @@ func (r *run) replace(old, newcomer *Worker) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	if newcomer.err == nil {
-		old.endLocked(r.takenOverBy(newcomer))
+		old.endLocked(r.takenOverError(newcomer))
 	}
 }
 
-func (r *run) takenOverBy(w *Worker) error {
+func (r *run) takenOverError(w *Worker) error {
 	return &InUseError{Name: r.def.Name, Reason: w.describe() + " has taken it over"}
 }
 

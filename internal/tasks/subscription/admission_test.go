@@ -19,14 +19,14 @@ type pendingConnect struct {
 }
 
 func (ft *fakeTask) connectAsync(ctx context.Context, s subscription.Strategy) *pendingConnect {
-	a := &pendingConnect{done: make(chan struct{})}
+	pending := &pendingConnect{done: make(chan struct{})}
 	go func() {
-		defer close(a.done)
+		defer close(pending.done)
 		w, err := ft.hub.Connect(ctx, ft.def.Name, workerOptions{Strategy: s})
-		a.worker, a.err = &worker{Worker: w, t: ft.t}, err
+		pending.worker, pending.err = &worker{Worker: w, t: ft.t}, err
 	}()
 	synctest.Wait()
-	return a
+	return pending
 }
 
 func (c *pendingConnect) String() string {
@@ -45,10 +45,10 @@ func (c *pendingConnect) String() string {
 	return "accepted"
 }
 
-func wantConnects(t *testing.T, want string, arrivals ...*pendingConnect) {
+func wantConnects(t *testing.T, want string, connects ...*pendingConnect) {
 	t.Helper()
-	for _, a := range arrivals {
-		if got := a.String(); got != want {
+	for _, pending := range connects {
+		if got := pending.String(); got != want {
 			t.Fatalf("outcome of Connect = %q, want %q", got, want)
 		}
 	}
@@ -56,29 +56,29 @@ func wantConnects(t *testing.T, want string, arrivals ...*pendingConnect) {
 
 // Each case gives the strategy of a new worker, and the outcome when the connected worker has
 // OpenIfFree, WaitForFree, TakeOver and Concurrent, in that order.
-func TestConnect_FollowsTheStrategies(t *testing.T) {
+func TestConnect_AdmitsWorkersByStrategy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
-		k := n.orders(options{})
+		n := newDefaultNode(t)
+		task := n.startOrders(options{})
 		strategies := []subscription.Strategy{subscription.OpenIfFree, subscription.WaitForFree, subscription.TakeOver, subscription.Concurrent}
-		f := func(newcomer subscription.Strategy, want ...string) {
+		check := func(newcomer subscription.Strategy, want ...string) {
 			t.Helper()
-			for i, present := range strategies {
-				old := k.connect(workerOptions{Strategy: present})
-				got := k.connectAsync(t.Context(), newcomer).String()
+			for i, incumbent := range strategies {
+				old := task.connect(workerOptions{Strategy: incumbent})
+				got := task.connectAsync(t.Context(), newcomer).String()
 				if _, replaced := errors.AsType[*subscription.InUseError](old.Err()); replaced {
 					got += " instead"
 				}
 				if got != want[i] {
-					t.Errorf("%s connects while %s is connected: got %q, want %q", newcomer, present, got, want[i])
+					t.Errorf("%s connects while %s is connected: got %q, want %q", newcomer, incumbent, got, want[i])
 				}
 				n.hub.Drop("orders", "")
 			}
 		}
-		f(subscription.OpenIfFree, "in use", "in use", "in use", "in use")
-		f(subscription.WaitForFree, "waits", "waits", "waits", "waits")
-		f(subscription.TakeOver, "accepted instead", "accepted instead", "in use", "in use")
-		f(subscription.Concurrent, "in use", "in use", "in use", "accepted")
+		check(subscription.OpenIfFree, "in use", "in use", "in use", "in use")
+		check(subscription.WaitForFree, "waits", "waits", "waits", "waits")
+		check(subscription.TakeOver, "accepted instead", "accepted instead", "in use", "in use")
+		check(subscription.Concurrent, "in use", "in use", "in use", "accepted")
 		_, err := n.hub.Connect(t.Context(), "orders", workerOptions{Strategy: "Force"})
 		_ = wantError[*subscription.InvalidError](t, err, "unknown strategy")
 	})
@@ -86,95 +86,95 @@ func TestConnect_FollowsTheStrategies(t *testing.T) {
 
 func TestConnect_StandbysAreFirstComeFirstServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a")
-		k := n.orders(options{})
-		w := k.connect(workerOptions{}).want("a")
-		impatient, giveUp := context.WithCancel(t.Context())
-		gone, first, second := k.connectAsync(impatient, subscription.WaitForFree), k.connectAsync(t.Context(), subscription.WaitForFree), k.connectAsync(t.Context(), subscription.WaitForFree)
-		giveUp()
-		wantConnects(t, context.Canceled.Error(), gone)
+		task := n.startOrders(options{})
+		w := task.connect(workerOptions{}).wantBatch("a")
+		cancelableCtx, cancel := context.WithCancel(t.Context())
+		canceled, first, second := task.connectAsync(cancelableCtx, subscription.WaitForFree), task.connectAsync(t.Context(), subscription.WaitForFree), task.connectAsync(t.Context(), subscription.WaitForFree)
+		cancel()
+		wantConnects(t, context.Canceled.Error(), canceled)
 		if s := n.hub.Status("orders"); len(s.Workers) != 3 || s.Workers[0].Waiting || !s.Workers[1].Waiting || s.InFlight != 1 {
 			t.Errorf("unexpected Status() = %+v", s)
 		}
 		w.Close()
 		wantConnects(t, "accepted", first)
 		wantConnects(t, "waits", second)
-		if dropped := n.hub.Drop("orders", first.worker.want("a").ID()); dropped != 1 ||
+		if dropped := n.hub.Drop("orders", first.worker.wantBatch("a").ID()); dropped != 1 ||
 			wantError[*subscription.ClosedError](t, first.worker.Err(), "dropped").CanReconnect {
 			t.Errorf("Drop() = %d, and the worker ended with %+v; want 1 and CanReconnect false", dropped, first.worker.Err())
 		}
 		wantConnects(t, "accepted", second)
-		second.worker.want("a")
+		second.worker.wantBatch("a")
 	})
 }
 
-func TestConnect_TakeOverWaitsForTheBatch(t *testing.T) {
+func TestConnect_TakeOverWaitsForBatchInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a", "b")
-		k := n.orders(options{})
-		old := k.connect(workerOptions{MaxDocs: 1}).want("a")
-		next := k.connectAsync(t.Context(), subscription.TakeOver)
+		task := n.startOrders(options{})
+		old := task.connect(workerOptions{MaxDocs: 1}).wantBatch("a")
+		next := task.connectAsync(t.Context(), subscription.TakeOver)
 		wantConnects(t, "waits", next)
-		wantConnects(t, "in use", k.connectAsync(t.Context(), subscription.TakeOver))
+		wantConnects(t, "in use", task.connectAsync(t.Context(), subscription.TakeOver))
 		old.ack()
 		wantConnects(t, "accepted", next)
 		_ = wantError[*subscription.InUseError](t, old.Err(), "taken it over")
 		next.worker.Close()
 
-		k.connect(workerOptions{}).want("b") // this worker never acknowledges its batch
-		next = k.connectAsync(t.Context(), subscription.TakeOver)
+		task.connect(workerOptions{}).wantBatch("b") // this worker never acknowledges its batch
+		next = task.connectAsync(t.Context(), subscription.TakeOver)
 		advanceTime(2 * time.Second)
 		wantConnects(t, "accepted", next)
-		next.worker.want("b")
+		next.worker.wantBatch("b")
 	})
 }
 
 func TestConnect_RefusesWorkersBeyondTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t, nil, subscription.Options{ConnectionsMax: 2})
-		one, other := n.orders(options{}), n.create("other", "from Orders", options{}).start()
-		w := one.concurrent(0)
-		other.concurrent(0)
+		orders, other := n.startOrders(options{}), n.create("other", "from Orders", options{}).start()
+		w := orders.connectConcurrent(0)
+		other.connectConcurrent(0)
 		_, err := n.hub.Connect(t.Context(), "other", workerOptions{Strategy: subscription.Concurrent})
 		_ = wantError[*subscription.ClosedError](t, err, "MaxNumberOfConcurrentConnections")
 		w.Close()
 		w.Close()
-		other.concurrent(0)
+		other.connectConcurrent(0)
 	})
 }
 
-func TestConnect_WaitsForTheClaim(t *testing.T) {
+func TestConnect_WaitsUntilTaskIsClaimed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
-		k := n.create("orders", "from Orders", options{})
+		n := newDefaultNode(t)
+		task := n.create("orders", "from Orders", options{})
 		_, err := n.hub.Connect(t.Context(), "orders", workerOptions{})
-		_ = wantError[*subscription.ElsewhereError](t, err, "not been able to start")
-		a := k.connectAsync(t.Context(), subscription.OpenIfFree)
-		wantConnects(t, "waits", a)
-		k.start()
-		wantConnects(t, "accepted", a)
+		_ = wantError[*subscription.NotOwnerError](t, err, "not been able to start")
+		pending := task.connectAsync(t.Context(), subscription.OpenIfFree)
+		wantConnects(t, "waits", pending)
+		task.start()
+		wantConnects(t, "accepted", pending)
 	})
 }
 
 func TestRun_EndsWorkersWithReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		// endErrorAfter returns the error that ends a worker after change, and checks that a
 		// standby worker gets the same error.
-		f := func(name string, change func(def state.Subscription)) error {
+		endErrorAfter := func(name string, change func(def state.Subscription)) error {
 			t.Helper()
-			k := n.create(name, "from Orders", options{}).start()
-			w, standby := k.connect(workerOptions{}), k.connectAsync(t.Context(), subscription.WaitForFree)
-			change(k.def)
-			if err := k.stop(); err != nil {
+			task := n.create(name, "from Orders", options{}).start()
+			w, standby := task.connect(workerOptions{}), task.connectAsync(t.Context(), subscription.WaitForFree)
+			change(task.def)
+			if err := task.stop(); err != nil {
 				t.Fatal(err)
 			}
 			wantConnects(t, w.Err().Error(), standby)
 			return w.Err()
 		}
-		refusal := func(name string) error {
+		connectError := func(name string) error {
 			_, err := n.hub.Connect(t.Context(), name, workerOptions{})
 			return err
 		}
@@ -185,69 +185,69 @@ func TestRun_EndsWorkersWithReason(t *testing.T) {
 			}
 		}
 
-		err := f("deleted", func(def state.Subscription) {
+		err := endErrorAfter("deleted", func(def state.Subscription) {
 			n.apply(state.DeleteSubscription{Name: "db1", DatabaseID: databaseID, ID: def.ID})
 		})
-		_ = wantError[*subscription.MissingError](t, err, "deleted")
-		_ = wantError[*subscription.MissingError](t, refusal("deleted"), "deleted")
+		_ = wantError[*subscription.NotFoundError](t, err, "deleted")
+		_ = wantError[*subscription.NotFoundError](t, connectError("deleted"), "deleted")
 
-		wantClosed(f("off", func(def state.Subscription) {
+		wantClosed(endErrorAfter("off", func(def state.Subscription) {
 			n.apply(state.ChangeTask{Name: "db1", DatabaseID: databaseID, Task: def.Task(), Paused: new(true)})
 		}), "disabled", false)
-		wantClosed(refusal("off"), "disabled", false)
+		wantClosed(connectError("off"), "disabled", false)
 
-		wantClosed(f("edited", func(def state.Subscription) {
+		wantClosed(endErrorAfter("edited", func(def state.Subscription) {
 			def.Query = "from Users"
 			n.apply(state.UpdateSubscription{Name: "db1", DatabaseID: databaseID, Subscription: def})
 		}), "has changed", true)
 
-		err = f("moved", func(def state.Subscription) {
+		err = endErrorAfter("moved", func(def state.Subscription) {
 			n.apply(state.ChangeTask{Name: "db1", DatabaseID: databaseID, Task: def.Task(), Assign: &state.Assignment{Mentor: "B"}})
 		})
-		_ = wantError[*subscription.ElsewhereError](t, err, "node B")
-		_ = wantError[*subscription.ElsewhereError](t, n.hub.Ack(t.Context(), "moved", "7-1", nil), "node B")
+		_ = wantError[*subscription.NotOwnerError](t, err, "node B")
+		_ = wantError[*subscription.NotOwnerError](t, n.hub.Ack(t.Context(), "moved", "7-1", nil), "node B")
 
 		_, err = n.create("broken", "from Orders order by Name", options{}).start().hub.Poll(t.Context(), "broken", workerOptions{})
 		_ = wantError[*subscription.InvalidError](t, err, "order by")
 
-		wantClosed(f("closing", func(state.Subscription) { n.hub.Close() }), "closing", true)
-		wantClosed(refusal("closing"), "closing", true)
+		wantClosed(endErrorAfter("closing", func(state.Subscription) { n.hub.Close() }), "closing", true)
+		wantClosed(connectError("closing"), "closing", true)
 	})
 }
 
 func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		workers, gone := make(chan *subscription.Worker), make(chan error)
+		workers, webhookErr := make(chan *subscription.Worker), make(chan error)
 		n := newNode(t, nil, subscription.Options{Webhook: func(ctx context.Context, _ state.Subscription, w *subscription.Worker) error {
 			workers <- w
 			select {
-			case err := <-gone:
+			case err := <-webhookErr:
 				return err
 			case <-ctx.Done():
 				return ctx.Err()
 			}
 		}})
 		n.put("a", "b")
-		k := n.orders(options{Retries: 1, VisibilityTimeout: time.Second, Webhook: &state.Webhook{URL: "https://example.com", MaxDocs: 2}})
+		task := n.startOrders(options{Retries: 1, VisibilityTimeout: time.Second, Webhook: &state.Webhook{URL: "https://example.com", MaxDocs: 2}})
 		w := &worker{Worker: <-workers, t: t}
-		wantConnects(t, "in use", k.connectAsync(t.Context(), subscription.TakeOver))
+		wantConnects(t, "in use", task.connectAsync(t.Context(), subscription.TakeOver))
 
 		// An unreachable target counts against no document.
 		for range 3 {
-			w.want("a b").Report(errors.New("target is down"))
+			w.wantBatch("a b").Report(errors.New("target is down"))
 			advanceTime(time.Minute)
 			w.Release(w.batch.ID)
 		}
 		if s := n.hub.Status("orders"); s.Trouble != "target is down" || len(s.Errors) != 1 || n.hub.Drop("orders", "") != 0 {
 			t.Errorf("unexpected Status() = %+v", s)
 		}
-		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", w.want("a b").batch.ID, nil), "not in flight")
+		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", w.wantBatch("a b").batch.ID, nil), "not in flight")
 		w.ack("b")
-		k.wantRecords("b Dead 1")
+		task.wantRecords("b Dead 1")
 
-		gone <- errors.New("410")
+		webhookErr <- errors.New("410")
 		<-w.Done()
-		if err := k.stop(); err == nil || err.Error() != "410" {
+		if err := task.stop(); err == nil || err.Error() != "410" {
 			t.Errorf("Run() = %v, want the webhook's error 410", err)
 		}
 	})

@@ -17,9 +17,9 @@ type Budget struct {
 func NewBudget(bytes int64) *Budget { return &Budget{Budget: memory.NewBudget(bytes)} }
 
 // grantBatch reserves the memory for one batch, and returns its size in bytes.
-func (b *Budget) grant() int { return b.Grant(batchBytesMin, batchBytesMax) }
+func (b *Budget) grantBatch() int { return b.Grant(batchBytesMin, batchBytesMax) }
 
-func (b *Budget) buffer() []byte {
+func (b *Budget) getBuffer() []byte {
 	if p, ok := b.buffers.Get().(*[]byte); ok {
 		return (*p)[:0]
 	}

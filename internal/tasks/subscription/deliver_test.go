@@ -16,31 +16,31 @@ import (
 
 func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a", "b", "c")
 		n.db.MustPut("other", `{"@metadata":{"@collection":"Users"}}`)
-		k := n.orders(options{})
-		w := k.connect(workerOptions{MaxDocs: 2}).want("a b").want("").ack()
-		if k.saved == "" || k.count != 2 {
-			t.Fatalf("after Ack, saved position = %q and count = %d; want a position and 2", k.saved, k.count)
+		task := n.startOrders(options{})
+		w := task.connect(workerOptions{MaxDocs: 2}).wantBatch("a b").wantBatch("").ack()
+		if task.saved == "" || task.handled != 2 {
+			t.Fatalf("after Ack, saved position = %q and count = %d; want a position and 2", task.saved, task.handled)
 		}
-		w.want("c").Close()
+		w.wantBatch("c").Close()
 
-		w = k.connect(workerOptions{}).want("c")
+		w = task.connect(workerOptions{}).wantBatch("c")
 		if item := w.batch.Items[0]; !json.Valid(item.Data) || !strings.Contains(string(item.Data), item.ChangeVector) || item.Try != 2 {
 			t.Errorf("item = %+v with data %s, want Try 2 and valid JSON that includes the change vector", item, item.Data)
 		}
 		n.put("c", "d", "a", "d") // while c is in flight
-		w.ack().want("c a d").ack().want("")
+		w.ack().wantBatch("c a d").ack().wantBatch("")
 		if err := w.Ack(t.Context(), w.batch.ID, nil); err != nil {
 			t.Errorf("repeated Ack() = %v, want nil", err)
 		}
 		n.put("e")
-		w.want("e")
+		w.wantBatch("e")
 
-		k.failOver()
+		task.failOver()
 		_ = wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "restarting")
-		k.connect(workerOptions{}).want("e").ack().want("")
+		task.connect(workerOptions{}).wantBatch("e").ack().wantBatch("")
 		if s := n.hub.Status("ORDERS"); !s.Running || s.Delivered != 7 || len(s.Workers) != 1 || s.Workers[0].Delivered != 1 {
 			t.Errorf("unexpected result %+v", s)
 		}
@@ -49,33 +49,33 @@ func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 
 func TestWorker_PositionAdvancesOverUnmatchedDocuments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
-		k := n.create("ann", "from Orders where Customer = 'ann'", options{}).start()
-		w := k.connect(workerOptions{})
+		n := newDefaultNode(t)
+		task := n.create("ann", "from Orders where Customer = 'ann'", options{}).start()
+		w := task.connect(workerOptions{})
 		n.put("a:bob", "b:bob")
-		w.want("")
+		w.wantBatch("")
 		advanceTime(time.Second)
-		if k.Position() == "" || k.saved != "" {
-			t.Errorf("position = %q, saved position = %q; want the position advanced but not saved", k.Position(), k.saved)
+		if task.Position() == "" || task.saved != "" {
+			t.Errorf("position = %q, saved position = %q; want the position advanced but not saved", task.Position(), task.saved)
 		}
 		n.put("c:ann")
-		w.want("c").Close()
+		w.wantBatch("c").Close()
 		n.put("c:bob") // c is queued, but no longer matches
-		k.connect(workerOptions{}).want("")
+		task.connect(workerOptions{}).wantBatch("")
 	})
 }
 
-func TestWorker_IsNotConfirmedWithoutASave(t *testing.T) {
+func TestAck_FailsIfPositionCannotBeSaved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a")
-		k := n.orders(options{})
-		w := k.connect(workerOptions{}).want("a")
-		k.locked(func() { k.saveErr = errors.New("disk full") })
+		task := n.startOrders(options{})
+		w := task.connect(workerOptions{}).wantBatch("a")
+		task.withLock(func() { task.saveErr = errors.New("disk full") })
 		if closed := wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "disk full"); !closed.CanReconnect {
 			t.Error("CanReconnect is false, want true")
 		}
-		if err := k.stop(); err == nil || len(n.hub.Status("orders").Errors) != 1 {
+		if err := task.stop(); err == nil || len(n.hub.Status("orders").Errors) != 1 {
 			t.Errorf("Run() = %v with status %+v, want an error that is also in the status", err, n.hub.Status("orders"))
 		}
 	})
@@ -83,24 +83,24 @@ func TestWorker_IsNotConfirmedWithoutASave(t *testing.T) {
 
 func TestWorker_GetsNothingFromAnOwnerThatWasReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a")
-		k := n.orders(options{})
-		k.locked(func() { k.fenced = errors.New("fenced") })
-		_, err := k.connect(workerOptions{}).Next(t.Context())
+		task := n.startOrders(options{})
+		task.withLock(func() { task.confirmErr = errors.New("fenced") })
+		_, err := task.connect(workerOptions{}).Next(t.Context())
 		_ = wantError[*subscription.ClosedError](t, err, "fenced")
 	})
 }
 
 func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a", "b")
-		k := n.orders(options{})
-		other := k.concurrent(1).want("a")
-		w := k.connect(workerOptions{Strategy: subscription.Concurrent, CloseWhenNoDocsLeft: true}).want("b").ack().want("")
+		task := n.startOrders(options{})
+		other := task.connectConcurrent(1).wantBatch("a")
+		w := task.connect(workerOptions{Strategy: subscription.Concurrent, CloseWhenNoDocsLeft: true}).wantBatch("b").ack().wantBatch("")
 		other.Close()
-		_, err := w.want("a").ack().Next(t.Context())
+		_, err := w.wantBatch("a").ack().Next(t.Context())
 		if closed := wantError[*subscription.ClosedError](t, err, "no documents"); closed.CanReconnect || !closed.NoDocsLeft {
 			t.Errorf("unexpected result %+v", closed)
 		}
@@ -109,53 +109,53 @@ func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 
 func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a", "b")
-		with := n.create("with", "from Orders", options{Deletes: true}).start().connect(workerOptions{}).want("a b").ack()
-		without := n.orders(options{}).connect(workerOptions{}).want("a b").ack()
+		withDeletes := n.create("with", "from Orders", options{Deletes: true}).start().connect(workerOptions{}).wantBatch("a b").ack()
+		withoutDeletes := n.startOrders(options{}).connect(workerOptions{}).wantBatch("a b").ack()
 		n.db.MustDo(&database.Delete{ID: "a"})
-		without.want("")
-		if data := with.want("a").batch.Items[0].Data; !strings.Contains(string(data), `"@deleted":true`) {
+		withoutDeletes.wantBatch("")
+		if data := withDeletes.wantBatch("a").batch.Items[0].Data; !strings.Contains(string(data), `"@deleted":true`) {
 			t.Errorf("item = %s, want it marked @deleted", data)
 		}
 		// A delete that waits for a retry is delivered even after its tombstone is purged.
-		with.ack("a")
-		forget := database.PurgeTombstones{BatchMax: 10}
-		forget.Limits.Tombstones = 100
-		if n.db.MustDo(&forget); forget.Out.Tombstones != 1 {
-			t.Fatalf("unexpected result %+v", forget.Out)
+		withDeletes.ack("a")
+		purge := database.PurgeTombstones{BatchMax: 10}
+		purge.Limits.Tombstones = 100
+		if n.db.MustDo(&purge); purge.Out.Tombstones != 1 {
+			t.Fatalf("unexpected result %+v", purge.Out)
 		}
-		with.wantAfter(time.Second, "a").ack().want("")
+		withDeletes.wantBatchAfter(time.Second, "a").ack().wantBatch("")
 	})
 }
 
-func TestDelayed_DocumentComesOnceWhenItIsRefreshed(t *testing.T) {
+func TestDelayed_DeliversDocumentOnceAfterRefresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.db.MustPut("later", `{"@metadata":{"@collection":"Orders","@refresh":"2100-01-01T00:00:00Z"}}`)
 		n.put("now")
-		n.orders(options{}).connect(workerOptions{}).want("later now")
-		k := n.create("delayed", "from Orders", options{Delayed: true}).start()
-		k.connect(workerOptions{}).want("now").ack().want("")
-		k.failOver()
+		n.startOrders(options{}).connect(workerOptions{}).wantBatch("later now")
+		task := n.create("delayed", "from Orders", options{Delayed: true}).start()
+		task.connect(workerOptions{}).wantBatch("now").ack().wantBatch("")
+		task.failOver()
 		n.put("later") // as the refresh job would
-		k.connect(workerOptions{}).want("later")
+		task.connect(workerOptions{}).wantBatch("later")
 	})
 }
 
 func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a", "b")
-		n.orders(options{})
+		n.startOrders(options{})
 		poll := func(want string) string {
 			t.Helper()
 			b, err := n.hub.Poll(t.Context(), "orders", workerOptions{MaxDocs: 1, CloseWhenNoDocsLeft: true})
 			if b == nil {
 				b = &subscription.Batch{}
 			}
-			if err != nil || idsOf(b) != want {
-				t.Fatalf("Poll() = %q, %v; want %q", idsOf(b), err, want)
+			if err != nil || batchIDs(b) != want {
+				t.Fatalf("Poll() = %q, %v; want %q", batchIDs(b), err, want)
 			}
 			return b.ID
 		}
@@ -177,62 +177,62 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 	})
 }
 
-func TestConcurrent_KeepsDocumentsAndKeysWithOneWorker(t *testing.T) {
+func TestConcurrent_DeliversEachDocumentAndKeyToOneWorkerAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a:x", "b:y", "c:X", "d:y")
-		k := n.orders(options{OrderBy: "Customer"})
-		one, two, three := k.concurrent(1), k.concurrent(10), k.concurrent(10)
-		one.want("a")
-		two.want("b d")
+		task := n.startOrders(options{OrderBy: "Customer"})
+		one, two, three := task.connectConcurrent(1), task.connectConcurrent(10), task.connectConcurrent(10)
+		one.wantBatch("a")
+		two.wantBatch("b d")
 		n.put("a:z")
-		three.want("")
+		three.wantBatch("")
 		two.ack().Close()
 		one.ack()
-		three.want("c") // this worker gets only its share of the ordering keys
-		one.want("a")
+		three.wantBatch("c") // this worker gets only its share of the ordering keys
+		one.wantBatch("a")
 
 		// Documents that were confirmed while an older batch was in flight are not delivered again.
 		n.put("e:w")
-		k.concurrent(10).want("e").ack()
-		k.failOver()
-		k.concurrent(10).want("c a").ack().want("")
+		task.connectConcurrent(10).wantBatch("e").ack()
+		task.failOver()
+		task.connectConcurrent(10).wantBatch("c a").ack().wantBatch("")
 	})
 }
 
 // The position has space for the documents that were confirmed while an older batch was in flight,
 // however many unmatched documents are between them.
-func TestConcurrent_ConfirmedAheadSurvivesASparseFilter(t *testing.T) {
+func TestConcurrent_KeepsOutOfOrderAcksDespiteManyUnmatchedDocuments(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 40,000 documents")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
-		k := n.create("ann", "from Orders where Customer = 'ann'", options{}).start()
+		n := newDefaultNode(t)
+		task := n.create("ann", "from Orders where Customer = 'ann'", options{}).start()
 		n.put("first:ann")
-		k.concurrent(1).want("first")
-		n.putMany(40_000, numbered)
+		task.connectConcurrent(1).wantBatch("first")
+		n.putMany(40_000, numberField)
 		n.put("last:ann")
-		k.concurrent(1).want("last").ack()
-		k.failOver()
-		k.concurrent(10).want("first").ack().want("")
+		task.connectConcurrent(1).wantBatch("last").ack()
+		task.failOver()
+		task.connectConcurrent(10).wantBatch("first").ack().wantBatch("")
 	})
 }
 
 func TestConcurrent_FourWorkersAreOverThreeTimesAsFastAsOne(t *testing.T) {
-	const docs, each = 2000, 5 * time.Millisecond
+	const docs, timePerDoc = 2000, 5 * time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.putMany(docs, func(i int) string { return fmt.Sprintf(`"Few":%d`, i%8) })
 		for _, key := range []string{"", "Few"} {
-			k := n.create("by "+key, "from Orders", options{OrderBy: key}).start()
-			began := time.Now()
+			task := n.create("by "+key, "from Orders", options{OrderBy: key}).start()
+			start := time.Now()
 			var workers sync.WaitGroup
 			for range 4 {
-				w := k.connect(workerOptions{Strategy: subscription.Concurrent, CloseWhenNoDocsLeft: true})
+				w := task.connect(workerOptions{Strategy: subscription.Concurrent, CloseWhenNoDocsLeft: true})
 				workers.Go(func() {
 					for b, err := w.Next(t.Context()); err == nil; b, err = w.Next(t.Context()) {
-						<-time.After(each*time.Duration(len(b.Items)) + 2*time.Millisecond)
+						<-time.After(timePerDoc*time.Duration(len(b.Items)) + 2*time.Millisecond)
 						if err := w.Ack(t.Context(), b.ID, nil); err != nil {
 							t.Error(err)
 						}
@@ -240,9 +240,9 @@ func TestConcurrent_FourWorkersAreOverThreeTimesAsFastAsOne(t *testing.T) {
 				})
 			}
 			workers.Wait()
-			speedup := float64(docs*each) / float64(time.Since(began))
-			if t.Logf("by %q: %.2f times as fast", key, speedup); speedup < 3.3 || k.count != docs {
-				t.Errorf("ordered by %q: handled %d documents with a speedup of %.2f, want 2000 and at least 3.3", key, k.count, speedup)
+			speedup := float64(docs*timePerDoc) / float64(time.Since(start))
+			if t.Logf("by %q: %.2f times as fast", key, speedup); speedup < 3.3 || task.handled != docs {
+				t.Errorf("ordered by %q: handled %d documents with a speedup of %.2f, want 2000 and at least 3.3", key, task.handled, speedup)
 			}
 		}
 	})
@@ -272,21 +272,21 @@ func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 
 func TestTry_ReturnsMatchesWithoutAdvancing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a:ann", "b:bob", "c:ann")
-		f := func(from string, ids []string, limit int, want string) {
+		check := func(from string, ids []string, limit int, want string) {
 			t.Helper()
-			trial, err := n.hub.Try(t.Context(), "from Orders where Customer = 'ann'", options{}, from, ids, limit)
+			dryRun, err := n.hub.Try(t.Context(), "from Orders where Customer = 'ann'", options{}, from, ids, limit)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := fmt.Sprintf("%s; %d %t", idsOf(&trial.Batch), trial.Scanned, trial.Complete); got != want {
+			if got := fmt.Sprintf("%s; %d %t", batchIDs(&dryRun.Batch), dryRun.Scanned, dryRun.Complete); got != want {
 				t.Errorf("Try() returned IDs, Scanned and Complete %q, want %q", got, want)
 			}
 		}
-		f("", nil, 10, "a c; 3 true")
-		f("", nil, 1, "a; 1 false")
-		f("LastDocument", nil, 10, "; 0 true")
-		f("", []string{"C", "b", "missing"}, 10, "c; 2 true")
+		check("", nil, 10, "a c; 3 true")
+		check("", nil, 1, "a; 1 false")
+		check("LastDocument", nil, 10, "; 0 true")
+		check("", []string{"C", "b", "missing"}, 10, "c; 2 true")
 	})
 }

@@ -26,7 +26,7 @@ type delivery struct {
 }
 
 // visibilityTimeout returns the visibility timeout for the batches of w, or 0 if there is none.
-func (w *Worker) timeout() time.Duration {
+func (w *Worker) visibilityTimeout() time.Duration {
 	switch w.kind {
 	case kindPolling:
 		return cmp.Or(w.run.def.VisibilityTimeout, PollVisibilityDefault)
@@ -39,28 +39,28 @@ func (w *Worker) timeout() time.Duration {
 
 // markSent records that a batch is being sent, and starts its visibility timeout. It returns false
 // if the batch was returned to the queue in the meantime.
-func (r *run) markSent(f *delivery) bool {
+func (r *run) markSent(d *delivery) bool {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	if f.outcome != inFlight {
+	if d.outcome != inFlight {
 		return false
 	}
-	f.sentAt = time.Now()
-	if timeout := f.worker.timeout(); timeout > 0 {
-		f.deadline, f.timer = f.sentAt.Add(timeout), time.AfterFunc(timeout, func() { r.expire(f) })
+	d.sentAt = time.Now()
+	if timeout := d.worker.visibilityTimeout(); timeout > 0 {
+		d.deadline, d.timer = d.sentAt.Add(timeout), time.AfterFunc(timeout, func() { r.expire(d) })
 	}
 	return true
 }
 
-func (r *run) expire(f *delivery) {
+func (r *run) expire(d *delivery) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	if f.outcome != inFlight || time.Now().Before(f.deadline) { // the deadline was extended just as the timer fired
+	if d.outcome != inFlight || time.Now().Before(d.deadline) { // the deadline was extended just as the timer fired
 		return
 	}
-	w := f.worker
-	w.overdue, w.batchSize = true, max(len(f.batch.Items)/2, 1)
-	r.settleLocked(f, result{outcome: timedOut, reason: w.describe() + " did not acknowledge within the visibility timeout"})
+	w := d.worker
+	w.overdue, w.batchSize = true, max(len(d.batch.Items)/2, 1)
+	r.settleLocked(d, result{outcome: timedOut, reason: w.describe() + " did not acknowledge within the visibility timeout"})
 }
 
 func (r *run) extend(batchID string, by time.Duration) error {
@@ -69,29 +69,29 @@ func (r *run) extend(batchID string, by time.Duration) error {
 	}
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	f := r.deliveries[batchID]
-	if f == nil {
+	d := r.deliveries[batchID]
+	if d == nil {
 		return &BatchExpiredError{Name: r.def.Name, Batch: batchID}
 	}
-	if f.timer != nil && f.outcome == inFlight {
-		by = cmp.Or(by, f.worker.timeout())
-		f.deadline = time.Now().Add(by)
-		f.timer.Reset(by)
+	if d.timer != nil && d.outcome == inFlight {
+		by = cmp.Or(by, d.worker.visibilityTimeout())
+		d.deadline = time.Now().Add(by)
+		d.timer.Reset(by)
 	}
 	return nil
 }
 
 // ackAndWait acknowledges a batch of w, or of any worker if w is nil, and waits until it is
 // confirmed.
-func (r *run) ack(ctx context.Context, w *Worker, batchID string, failed []Failure) error {
-	f, err := r.acknowledge(w, batchID, failed)
-	if f == nil {
+func (r *run) ackAndWait(ctx context.Context, w *Worker, batchID string, failed []Failure) error {
+	d, err := r.acknowledge(w, batchID, failed)
+	if d == nil {
 		return err
 	}
 	select {
-	case <-f.confirmed:
+	case <-d.confirmed:
 	case <-r.ended:
-		if !isClosed(f.confirmed) {
+		if !isClosed(d.confirmed) {
 			return r.err
 		}
 	case <-ctx.Done():
@@ -105,10 +105,10 @@ func (r *run) ack(ctx context.Context, w *Worker, batchID string, failed []Failu
 func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*delivery, error) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	f := r.deliveries[batchID]
+	d := r.deliveries[batchID]
 	// A webhook's batch can be acknowledged only by that webhook: permission to acknowledge does
 	// not imply permission to affect what a webhook receives.
-	if f == nil || f.sentAt.IsZero() || f.worker != w && (w != nil || f.worker.kind == kindWebhook) {
+	if d == nil || d.sentAt.IsZero() || d.worker != w && (w != nil || d.worker.kind == kindWebhook) {
 		switch {
 		case slices.Contains(r.confirmed, batchID):
 			return nil, nil
@@ -117,29 +117,29 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*deliver
 		}
 		return nil, &BatchExpiredError{Name: r.def.Name, Batch: batchID}
 	}
-	byID, err := r.failuresOf(f.batch, failed)
+	byID, err := r.indexFailures(d.batch, failed)
 	if err != nil {
 		return nil, err
 	}
-	r.settleLocked(f, result{outcome: acknowledged, failed: byID})
-	return f, nil
+	r.settleLocked(d, result{outcome: acknowledged, failed: byID})
+	return d, nil
 }
 
 // indexFailures returns the failures by folded ID. Every ID must be in the batch, because a
 // document with a mistyped ID would otherwise count as a success.
-func (r *run) failuresOf(b *Batch, failed []Failure) (map[string]Failure, error) {
+func (r *run) indexFailures(b *Batch, failed []Failure) (map[string]Failure, error) {
 	if len(failed) == 0 {
 		return nil, nil
 	}
-	has := make(map[string]bool, len(b.Items))
+	inBatch := make(map[string]bool, len(b.Items))
 	for i := range b.Items {
-		has[folded(b.Items[i].ID)] = true
+		inBatch[foldID(b.Items[i].ID)] = true
 	}
 	byID := map[string]Failure{}
 	for _, f := range failed {
-		id := folded(f.ID)
+		id := foldID(f.ID)
 		switch {
-		case !has[id]:
+		case !inBatch[id]:
 			return nil, &InvalidError{Name: r.def.Name, Reason: fmt.Sprintf("the failed document %.600q is not in batch %s", f.ID, b.ID)}
 		case f.RetryAfter < 0 || f.RetryAfter > retryAfterMax:
 			return nil, &InvalidError{
@@ -154,48 +154,48 @@ func (r *run) failuresOf(b *Batch, failed []Failure) (map[string]Failure, error)
 }
 
 // settleLocked sets the result of a batch unless it already has one, and notifies the dispatcher.
-func (r *run) settleLocked(f *delivery, res result) {
-	if f.outcome != inFlight {
+func (r *run) settleLocked(d *delivery, res result) {
+	if d.outcome != inFlight {
 		return
 	}
-	f.result = res
-	if f.timer != nil {
-		f.timer.Stop()
+	d.result = res
+	if d.timer != nil {
+		d.timer.Stop()
 	}
-	r.settled = append(r.settled, f)
+	r.settled = append(r.settled, d)
 	r.wakeDispatcher()
-	w := f.worker
+	w := d.worker
 	if res.outcome != timedOut { // after a timeout, the batch may still be in transit to the worker
 		w.setHeldBytesLocked(0)
 	}
 	if res.outcome == acknowledged {
-		w.spare, w.batchSize = f.buffer, nextBatchSize(w.batchSize, len(f.batch.Items), time.Since(f.sentAt), w.timeout())
+		w.spare, w.batchSize = d.buffer, nextBatchSize(w.batchSize, len(d.batch.Items), time.Since(d.sentAt), w.visibilityTimeout())
 		return
 	}
 	if res.reason != "" {
-		r.recordErrorLocked("", fmt.Sprintf("batch %s: %s", f.batch.ID, res.reason))
+		r.recordErrorLocked("", fmt.Sprintf("batch %s: %s", d.batch.ID, res.reason))
 	}
-	r.finishLocked(f)
+	r.finishLocked(d)
 }
 
 // confirmLocked notifies the worker of an acknowledged batch that the position has been saved.
-func (r *run) confirmLocked(f *delivery, delivered int64) {
+func (r *run) confirmLocked(d *delivery, delivered int64) {
 	r.delivered += delivered
 	r.history.delivered += delivered
-	f.worker.delivered += delivered
+	d.worker.delivered += delivered
 	if len(r.confirmed) == confirmedIDsMax {
 		r.confirmed = slices.Delete(r.confirmed, 0, 1)
 	}
-	r.confirmed = append(r.confirmed, f.batch.ID)
-	close(f.confirmed)
-	r.finishLocked(f)
+	r.confirmed = append(r.confirmed, d.batch.ID)
+	close(d.confirmed)
+	r.finishLocked(d)
 	r.wakeDispatcher() // a worker with CloseWhenNoDocsLeft may be waiting for this batch
 }
 
 // finishLocked ends a delivery, so that its worker can get the next batch.
-func (r *run) finishLocked(f *delivery) {
-	w := f.worker
-	delete(r.deliveries, f.batch.ID)
+func (r *run) finishLocked(d *delivery) {
+	w := d.worker
+	delete(r.deliveries, d.batch.ID)
 	w.delivery = nil
 	notify(w.wake)
 	if w.kind == kindPolling {
@@ -206,11 +206,11 @@ func (r *run) finishLocked(f *delivery) {
 
 // nextBatchSize returns the size of a concurrent worker's next batch, given its current size and
 // the time that it took for docs documents.
-func nextBatchSize(size, docs int, took, timeout time.Duration) int {
-	perDoc := max(took/time.Duration(docs), time.Microsecond)
+func nextBatchSize(size, docs int, elapsed, timeout time.Duration) int {
+	perDoc := max(elapsed/time.Duration(docs), time.Microsecond)
 	next := int(pacedBatchDuration / perDoc)
 	// a partial batch is a poor measure, because the round trip may dominate its time
-	if docs < size && took < pacedBatchDuration {
+	if docs < size && elapsed < pacedBatchDuration {
 		next = max(next, size)
 	}
 	// A handler may have a fixed cost per batch, so slowness alone never makes batches tiny.
@@ -222,7 +222,7 @@ func nextBatchSize(size, docs int, took, timeout time.Duration) int {
 }
 
 // foldID returns the case-folded form in which IDs are compared.
-func folded(id string) string {
+func foldID(id string) string {
 	for i := range len(id) {
 		if c := id[i]; c >= 0x80 || 'A' <= c && c <= 'Z' {
 			return string(docstore.Folded(id))

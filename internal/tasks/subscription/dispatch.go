@@ -58,7 +58,7 @@ func (r *run) dispatch(ctx context.Context) error {
 }
 
 func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
-	o := &r.hub.o
+	opts := &r.hub.opts
 	matcher, err := query.NewMatcher(r.def.Query, query.MatcherOptions{OrderBy: r.def.OrderBy})
 	if err != nil {
 		return nil, &InvalidError{Name: r.def.Name, Reason: err.Error()}
@@ -67,19 +67,19 @@ func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
 	if d.term, err = r.task.Term(ctx); err != nil {
 		return nil, fmt.Errorf("claim the subscription: %w", err)
 	}
-	d.cursor, err = feed.Open(o.DB, d.feed(), r.task.Position(), o.Replicas)
+	d.cursor, err = feed.Open(opts.DB, d.feedSource(), r.task.Position(), opts.Replicas)
 	if _, unreadable := errors.AsType[*feed.PositionError](err); unreadable {
 		return nil, &InvalidError{Name: r.def.Name, Reason: err.Error()}
 	}
 	if err != nil {
 		return nil, err
 	}
-	first, longest := r.def.Backoff()
+	minDelay, maxDelay := r.def.Backoff()
 	d.queue = newQueue(queueOptions{
-		revisions: matcher.Revisions(), retries: r.def.Retries, retryAfter: first, retryAfterMax: longest,
+		revisions: matcher.Revisions(), retries: r.def.Retries, retryAfter: minDelay, retryAfterMax: maxDelay,
 		readAheadMax: readAheadMax, pauseThreshold: retriesPauseThreshold,
 	})
-	d.retrySync = retrySync{list: deadletter.List{DB: o.DB, Task: r.def.ID}, isPartial: true}
+	d.retrySync = retrySync{list: deadletter.List{DB: opts.DB, Task: r.def.ID}, isPartial: true}
 	d.saver = &saver{run: r, cursor: d.cursor, wake: make(chan struct{}, 1)}
 	return d, nil
 }
@@ -99,14 +99,14 @@ func (d *dispatcher) step(ctx context.Context) error {
 	if req.worker == nil {
 		return d.wait(ctx, false)
 	}
-	f, progressed, err := d.fill(ctx, req)
-	if f != nil {
-		d.assign(f)
+	del, progressed, err := d.fill(ctx, req)
+	if del != nil {
+		d.assign(del)
 	}
-	if err := cmp.Or(err, d.flush(ctx)); err != nil || f != nil || progressed {
+	if err := cmp.Or(err, d.flushEffects(ctx)); err != nil || del != nil || progressed {
 		return err
 	}
-	if err := d.closeIdle(req.worker); err != nil {
+	if err := d.closeIdleWorker(req.worker); err != nil {
 		return err
 	}
 	return d.wait(ctx, true)
@@ -128,7 +128,7 @@ func (d *dispatcher) collect() (settled []*delivery, req batchRequest) {
 		return settled, req
 	}
 	w := d.requesting[0]
-	req = batchRequest{worker: w, size: w.o.MaxDocs, workers: len(d.workers)}
+	req = batchRequest{worker: w, size: w.opts.MaxDocs, workers: len(d.workers)}
 	if w.isPaced() {
 		req.size = min(req.size, w.batchSize)
 	}
@@ -137,21 +137,21 @@ func (d *dispatcher) collect() (settled []*delivery, req batchRequest) {
 
 // isPaced reports whether the size of the worker's batches adapts to its speed. If the first
 // concurrent worker took the largest possible batch, several workers would be no faster than one.
-func (w *Worker) isPaced() bool { return w.kind == kindConnected && w.o.Strategy == Concurrent }
+func (w *Worker) isPaced() bool { return w.kind == kindConnected && w.opts.Strategy == Concurrent }
 
 // applyResults passes the results of batches to the queue, and hands the acknowledged batches to
 // the saver.
 func (d *dispatcher) applyResults(ctx context.Context, settled []*delivery) error {
-	now := d.hub.o.Now()
-	var acks []ack
-	for _, f := range settled {
-		handled := d.queue.settle(f.entries, f.result, now)
-		if f.outcome == acknowledged {
-			acks = append(acks, ack{flight: f, handled: handled})
+	now := d.hub.opts.Now()
+	var acks []ackedBatch
+	for _, del := range settled {
+		handled := d.queue.settle(del.entries, del.result, now)
+		if del.outcome == acknowledged {
+			acks = append(acks, ackedBatch{delivery: del, handled: handled})
 		}
 	}
 	d.queue.spillBlocked(now)
-	if err := d.flush(ctx); err != nil {
+	if err := d.flushEffects(ctx); err != nil {
 		return err
 	}
 	d.saver.add(acks)
@@ -160,14 +160,14 @@ func (d *dispatcher) applyResults(ctx context.Context, settled []*delivery) erro
 
 // flushEffects carries out the queue's effects. The writes come first, because the position may
 // pass a failed document only after it has been stored.
-func (d *dispatcher) flush(ctx context.Context) error {
-	e := d.queue.takeEffects()
-	if err := d.writeRecords(ctx, e.writes); err != nil {
+func (d *dispatcher) flushEffects(ctx context.Context) error {
+	pending := d.queue.takeEffects()
+	if err := d.writeRecords(ctx, pending.writes); err != nil {
 		return err
 	}
-	d.cursor.Done(e.done...)
-	d.cursor.Drop(e.dropped...)
-	d.positionDirty = d.positionDirty || len(e.done)+len(e.dropped) > 0
+	d.cursor.Done(pending.done...)
+	d.cursor.Drop(pending.dropped...)
+	d.positionDirty = d.positionDirty || len(pending.done)+len(pending.dropped) > 0
 	return nil
 }
 
@@ -177,32 +177,32 @@ func (d *dispatcher) advance() error {
 }
 
 // assign hands a batch to its worker, or releases it if the worker has left in the meantime.
-func (d *dispatcher) assign(f *delivery) {
-	w := f.worker
-	f.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.nextID.Add(1))
-	b := f.batch
-	bytes := cap(f.buffer) + len(b.Includes) + len(b.CounterIncludes) + len(b.IncludedCounterNames) + len(b.TimeSeriesIncludes)
+func (d *dispatcher) assign(del *delivery) {
+	w := del.worker
+	del.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.nextID.Add(1))
+	b := del.batch
+	sizeBytes := cap(del.buffer) + len(b.Includes) + len(b.CounterIncludes) + len(b.IncludedCounterNames) + len(b.TimeSeriesIncludes)
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
 	if w.err != nil {
-		f.outcome, d.settled = released, append(d.settled, f)
+		del.outcome, d.settled = released, append(d.settled, del)
 		return
 	}
 	if i := slices.IndexFunc(b.Items, func(item Item) bool { return item.Exception != "" }); i >= 0 {
 		d.recordErrorLocked(b.Items[i].ID, b.Items[i].Exception)
 	}
-	d.deliveries[b.ID], d.requesting, d.stallReason = f, without(d.requesting, w), ""
-	w.delivery, w.isRequesting = f, false
-	w.setHeldBytesLocked(bytes)
+	d.deliveries[b.ID], d.requesting, d.stallReason = del, removeWorker(d.requesting, w), ""
+	w.delivery, w.isRequesting = del, false
+	w.setHeldBytesLocked(sizeBytes)
 	notify(w.wake)
 }
 
 // closeIdleWorker ends a worker that has set CloseWhenNoDocsLeft. served is the worker whose
 // request has just found no documents.
-func (d *dispatcher) closeIdle(first *Worker) error {
+func (d *dispatcher) closeIdleWorker(served *Worker) error {
 	isDrained := d.queue.count == 0 && !d.isPartial && d.cursor.CaughtUp()
 	// Advance first, so that the status shows the final position once the worker has ended.
-	if isDrained && first.o.CloseWhenNoDocsLeft && d.positionDirty {
+	if isDrained && served.opts.CloseWhenNoDocsLeft && d.positionDirty {
 		if err := d.advance(); err != nil {
 			return err
 		}
@@ -215,12 +215,12 @@ func (d *dispatcher) closeIdle(first *Worker) error {
 	// Workers queued after served may have made their requests after the snapshot was taken, so
 	// they need their own fill before they can be ended.
 	i := slices.IndexFunc(d.requesting, func(w *Worker) bool {
-		return w.o.CloseWhenNoDocsLeft && (w.kind == kindPolling || isDrained && len(d.deliveries) == 0)
+		return w.opts.CloseWhenNoDocsLeft && (w.kind == kindPolling || isDrained && len(d.deliveries) == 0)
 	})
 	switch {
 	case i < 0:
-	case d.requesting[i] == first:
-		first.endLocked(&ClosedError{Name: d.def.Name, Reason: "no documents are left", NoDocsLeft: true})
+	case d.requesting[i] == served:
+		served.endLocked(&ClosedError{Name: d.def.Name, Reason: "no documents are left", NoDocsLeft: true})
 	default:
 		d.requesting[0], d.requesting[i] = d.requesting[i], d.requesting[0]
 		d.wakeDispatcher()
@@ -245,14 +245,14 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	if hasRequest && d.hasRecords { // the cursor may not report deletes
 		sourceWritten = d.sourceWritten
 	}
-	watching, stop := context.WithCancel(ctx)
+	watchCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	var watcher sync.WaitGroup
 	err := context.Canceled
 	if hasRequest && d.queue.mayRead() {
 		watcher.Go(func() {
 			defer stop()
-			err = d.cursor.Await(watching)
+			err = d.cursor.Await(watchCtx)
 		})
 	}
 	select {
@@ -260,7 +260,7 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	case <-timeout:
 	case <-listWritten:
 	case <-sourceWritten:
-	case <-watching.Done():
+	case <-watchCtx.Done():
 	}
 	stop()
 	watcher.Wait()
@@ -273,20 +273,20 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 
 // nextWakeup returns how long the dispatcher may sleep. It returns false if there is no limit.
 func (d *dispatcher) nextWakeup(hasRequest bool) (time.Duration, bool) {
-	var after []time.Duration
+	var delays []time.Duration
 	if d.positionDirty {
-		after = append(after, advanceInterval-time.Since(d.advancedAt))
+		delays = append(delays, advanceInterval-time.Since(d.advancedAt))
 	}
 	if hasRequest {
 		if due := d.queue.nextDue(d.snapshotAt); !due.IsZero() {
-			after = append(after, due.Sub(d.hub.o.Now()))
+			delays = append(delays, due.Sub(d.hub.opts.Now()))
 		}
 		if d.needsRecheck || d.isPartial {
-			after = append(after, recheckInterval)
+			delays = append(delays, recheckInterval)
 		}
 	}
-	if len(after) == 0 {
+	if len(delays) == 0 {
 		return 0, false
 	}
-	return slices.Min(after), true
+	return slices.Min(delays), true
 }

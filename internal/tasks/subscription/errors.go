@@ -7,11 +7,11 @@ import (
 )
 
 // NotFoundError reports a subscription that does not exist or was deleted.
-type MissingError struct{ Name string }
+type NotFoundError struct{ Name string }
 
-func (e *MissingError) Kind() fault.Kind { return fault.NotFound }
+func (e *NotFoundError) Kind() fault.Kind { return fault.NotFound }
 
-func (e *MissingError) Error() string { return fmt.Sprintf("subscription %q does not exist", e.Name) }
+func (e *NotFoundError) Error() string { return fmt.Sprintf("subscription %q does not exist", e.Name) }
 
 // InUseError reports that a worker was refused or replaced because another worker has the
 // subscription.
@@ -42,15 +42,15 @@ func (e *ClosedError) Error() string {
 }
 
 // NotOwnerError reports that this node does not serve the subscription.
-type ElsewhereError struct {
+type NotOwnerError struct {
 	Name   string
 	Tag    string // the node that serves it; empty if unknown
 	Reason string
 }
 
-func (e *ElsewhereError) Kind() fault.Kind { return fault.Unavailable }
+func (e *NotOwnerError) Kind() fault.Kind { return fault.Unavailable }
 
-func (e *ElsewhereError) Error() string {
+func (e *NotOwnerError) Error() string {
 	if e.Tag == "" {
 		return fmt.Sprintf("no node serves subscription %q right now: %s", e.Name, e.Reason)
 	}

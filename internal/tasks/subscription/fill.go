@@ -20,7 +20,7 @@ type batchBuilder struct {
 	tx         storage.Tx
 	matches    *query.MatchBatch
 	selection  *selection
-	began      time.Time // monotonic
+	startedAt  time.Time // monotonic
 	bytesMax   int
 	rows       int  // feed rows read so far
 	progressed bool // the queue or the cursor has advanced, so another attempt may find more
@@ -28,70 +28,70 @@ type batchBuilder struct {
 
 // fill returns a batch for a worker. If there is none, progressed reports whether it is worth
 // trying again immediately.
-func (d *dispatcher) fill(ctx context.Context, req batchRequest) (f *delivery, progressed bool, err error) {
-	budget := d.hub.o.Budget
-	v := &batchBuilder{dispatcher: d, itemBuffer: itemBuffer{buffer: budget.buffer()}, began: time.Now(), bytesMax: budget.grant()}
-	defer budget.Add(-v.bytesMax)
-	db := d.hub.o.DB
-	d.snapshotAt, d.listWritten, d.sourceWritten = d.hub.o.Now(), db.NextWrite(deadletter.Collection), db.NextWrite(d.matcher.Collection())
-	var in query.BatchIncludes
+func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery, progressed bool, err error) {
+	budget := d.hub.opts.Budget
+	builder := &batchBuilder{dispatcher: d, itemBuffer: itemBuffer{buffer: budget.getBuffer()}, startedAt: time.Now(), bytesMax: budget.grantBatch()}
+	defer budget.Add(-builder.bytesMax)
+	db := d.hub.opts.DB
+	d.snapshotAt, d.listWritten, d.sourceWritten = d.hub.opts.Now(), db.NextWrite(deadletter.Collection), db.NextWrite(d.matcher.Collection())
+	var includes query.BatchIncludes
 	err = db.View(func(tx *storage.ReadTx) (err error) {
-		v.tx = tx
-		in, err = v.build(ctx, req)
+		builder.tx = tx
+		includes, err = builder.build(ctx, req)
 		return err
 	})
-	if err != nil || len(v.list) == 0 {
-		budget.recycle(v.buffer)
-		return nil, v.progressed, err
+	if err != nil || len(builder.items) == 0 {
+		budget.recycle(builder.buffer)
+		return nil, builder.progressed, err
 	}
-	f = &delivery{entries: v.selection.entries, worker: req.worker, confirmed: make(chan struct{})}
-	if large := v.buffer; len(large) < cap(large)/2 { // a small batch must not pin a large buffer
-		v.buffer = bytes.Clone(large)
+	del = &delivery{entries: builder.selection.entries, worker: req.worker, confirmed: make(chan struct{})}
+	if large := builder.buffer; len(large) < cap(large)/2 { // a small batch must not pin a large buffer
+		builder.buffer = bytes.Clone(large)
 		budget.recycle(large)
 	}
-	f.batch, f.buffer = v.batch(in), v.buffer
-	return f, true, nil
+	del.batch, del.buffer = builder.batch(includes), builder.buffer
+	return del, true, nil
 }
 
 // build selects the documents of the batch, and returns its includes.
-func (b *batchBuilder) build(ctx context.Context, req batchRequest) (in query.BatchIncludes, err error) {
-	if err := b.sync(b.tx); err != nil {
-		return in, err
+func (b *batchBuilder) build(ctx context.Context, req batchRequest) (includes query.BatchIncludes, err error) {
+	if err := b.syncRetries(b.tx); err != nil {
+		return includes, err
 	}
 	if b.progressed, err = b.clearDeleted(b.tx); err != nil {
-		return in, err
+		return includes, err
 	}
 	b.queue.compact()
 	size := req.size
 	if req.workers > 1 { // read ahead first, because only queued documents can be shared among the workers
 		b.matches = b.matcher.Begin(ctx, b.tx, b.hub.queryDatabase())
-		enough := func() bool { return b.queue.waitingCount() >= size*req.workers }
-		if err := b.read(enough); err != nil {
-			return in, err
+		hasEnough := func() bool { return b.queue.waitingCount() >= size*req.workers }
+		if err := b.readFeed(hasEnough); err != nil {
+			return includes, err
 		}
-		if req.worker.isPaced() && !enough() && b.cursor.CaughtUp() {
-			size = min(size, b.queue.share(req.workers))
+		if req.worker.isPaced() && !hasEnough() && b.cursor.CaughtUp() {
+			size = min(size, b.queue.fairBatchSize(req.workers))
 		}
-		b.began, b.rows = time.Now(), 0
+		b.startedAt, b.rows = time.Now(), 0
 	}
 	b.matches, b.selection = b.matcher.Begin(ctx, b.tx, b.hub.queryDatabase()), b.queue.newSelection(b.snapshotAt, size, req.workers)
 	if err := b.takeWaiting(); err != nil {
-		return in, err
+		return includes, err
 	}
-	if err := b.read(b.selection.isFull); err != nil || len(b.list) == 0 {
-		return in, err
+	if err := b.readFeed(b.selection.isFull); err != nil || len(b.items) == 0 {
+		return includes, err
 	}
-	if in, err = b.matches.Includes(); fault.Of(err) == fault.TooLarge {
+	if includes, err = b.matches.Includes(); fault.Of(err) == fault.TooLarge {
 		b.queue.settle(b.selection.entries, result{outcome: rejected, reason: err.Error()}, b.snapshotAt)
-		b.list, err = nil, nil
+		b.items, err = nil, nil
 	}
-	return in, err
+	return includes, err
 }
 
 // isExhausted reports whether the builder has reached its limit of bytes, rows or time. It is never
 // true before the first row.
 func (b *batchBuilder) isExhausted() bool {
-	return len(b.buffer) >= b.bytesMax || b.rows >= fillRowsMax || b.progressed && time.Since(b.began) >= fillTimeMax
+	return len(b.buffer) >= b.bytesMax || b.rows >= fillRowsMax || b.progressed && time.Since(b.startedAt) >= fillTimeMax
 }
 
 // takeWaiting adds entries that are already queued to the batch, if their documents are unchanged.
@@ -99,17 +99,17 @@ func (b *batchBuilder) isExhausted() bool {
 func (b *batchBuilder) takeWaiting() error {
 	for e := range b.selection.waiting() {
 		b.progressed = true
-		r, ok, err := b.load(b.tx, e)
+		r, ok, err := b.loadEntryRow(b.tx, e)
 		if err != nil {
 			return err
 		}
 		if ok {
-			buffer, m, err := b.appendItem(b.buffer, b.matches, &r)
+			buffer, match, err := b.appendItem(b.buffer, b.matches, &r)
 			switch {
 			case err != nil:
 				return err
-			case m.OK:
-				b.take(e, buffer, &r, m)
+			case match.OK:
+				b.take(e, buffer, &r, match)
 			default:
 				b.queue.complete(e)
 			}
@@ -123,9 +123,9 @@ func (b *batchBuilder) takeWaiting() error {
 
 // readFeed reads more rows from the feed until hasEnough reports true. Before the selection has
 // begun, it only adds rows to the queue.
-func (b *batchBuilder) read(enough func() bool) error {
+func (b *batchBuilder) readFeed(hasEnough func() bool) error {
 	q := b.queue
-	isDone := func() bool { return enough() || b.isExhausted() || !q.mayRead() }
+	isDone := func() bool { return hasEnough() || b.isExhausted() || !q.mayRead() }
 	if isDone() {
 		return nil
 	}
@@ -153,16 +153,16 @@ func (b *batchBuilder) addRow(r *feed.Row) error {
 	if isStored, err := b.clearOutdated(b.tx, r); err != nil || isStored {
 		return err
 	}
-	buffer, m, err := b.appendItem(b.buffer, b.matches, r)
+	buffer, match, err := b.appendItem(b.buffer, b.matches, r)
 	if err != nil {
 		return err
 	}
-	if !m.OK {
+	if !match.OK {
 		b.queue.addUnmatched(r.Etag, r.ID)
 		return nil
 	}
-	if e := b.queue.add(b.rowOf(r)); b.selection != nil && b.selection.admits(e) {
-		b.take(e, buffer, r, m)
+	if e := b.queue.add(b.queueRow(r)); b.selection != nil && b.selection.admits(e) {
+		b.take(e, buffer, r, match)
 	} else {
 		b.undo(buffer)
 	}
@@ -170,12 +170,12 @@ func (b *batchBuilder) addRow(r *feed.Row) error {
 }
 
 // take adds an admitted entry to the batch. Its item is at the end of buffer.
-func (b *batchBuilder) take(e *entry, buffer []byte, r *feed.Row, m query.Match) {
-	if m.Exception != "" && b.options.Retries > 0 {
+func (b *batchBuilder) take(e *entry, buffer []byte, r *feed.Row, match query.Match) {
+	if match.Exception != "" && b.options.Retries > 0 {
 		b.undo(buffer)
-		b.selection.fail(e, m.Exception)
+		b.selection.fail(e, match.Exception)
 		return
 	}
 	b.selection.take(e)
-	b.add(buffer, r, m, e.sends+1)
+	b.add(buffer, r, match, e.sends+1)
 }

@@ -57,7 +57,7 @@ type Task interface {
 // Hub serves all subscriptions of one open database on this node. It is safe for concurrent use.
 // Subscription names are case-insensitive.
 type Hub struct {
-	o       Options
+	opts    Options
 	nextID  atomic.Uint64 // counter for batch and worker IDs
 	running sync.WaitGroup
 
@@ -77,7 +77,7 @@ func New(o Options) *Hub {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	o.Budget = cmp.Or(o.Budget, NewBudget(budgetDefault))
 	o.ConnectionsMax = cmp.Or(o.ConnectionsMax, ConnectionsDefault)
-	return &Hub{o: o, runs: map[uint64]*run{}, histories: map[uint64]*history{}, changed: make(chan struct{})}
+	return &Hub{opts: o, runs: map[uint64]*run{}, histories: map[uint64]*history{}, changed: make(chan struct{})}
 }
 
 // Close ends all workers and runs, and waits for the runs. It must be called before the database is
@@ -108,7 +108,7 @@ func (h *Hub) Connect(ctx context.Context, name string, o WorkerOptions) (*Worke
 }
 
 func (h *Hub) connect(ctx context.Context, name string, o WorkerOptions, kind workerKind) (*Worker, error) {
-	if err := o.check(name); err != nil {
+	if err := o.validate(name); err != nil {
 		return nil, err
 	}
 	r, err := h.awaitRun(ctx, name)
@@ -154,21 +154,21 @@ func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions) (*Batch, e
 // Ack is like Worker.Ack, for whichever worker has the batch. It can also return the errors of
 // Connect.
 func (h *Hub) Ack(ctx context.Context, name, batchID string, failed []Failure) error {
-	r, err := h.runOfBatch(name, batchID)
+	r, err := h.lookupBatchRun(name, batchID)
 	if err != nil {
 		return err
 	}
-	return r.ack(ctx, nil, batchID, failed)
+	return r.ackAndWait(ctx, nil, batchID, failed)
 }
 
 // Extend restarts the visibility timeout of a batch with the given duration; 0 means the full
 // timeout. It has no effect on a batch without a timeout. It returns the same errors as Ack.
-func (h *Hub) Extend(name, batchID string, by time.Duration) error {
-	r, err := h.runOfBatch(name, batchID)
+func (h *Hub) Extend(name, batchID string, duration time.Duration) error {
+	r, err := h.lookupBatchRun(name, batchID)
 	if err != nil {
 		return err
 	}
-	return r.extend(batchID, by)
+	return r.extend(batchID, duration)
 }
 
 // Drop ends the worker with the given ID, or all workers if the ID is empty, with an error whose
@@ -182,7 +182,7 @@ func (h *Hub) Drop(name, workerID string) (dropped int) {
 		return 0
 	}
 	for _, w := range r.allWorkersLocked() {
-		if w.kind != kindWebhook && (workerID == "" || w.o.ID == workerID) {
+		if w.kind != kindWebhook && (workerID == "" || w.opts.ID == workerID) {
 			w.endLocked(&ClosedError{Name: def.Name, Reason: "the connection was dropped by request"})
 			dropped++
 		}
@@ -192,6 +192,6 @@ func (h *Hub) Drop(name, workerID string) (dropped int) {
 
 // queryDatabase returns the environment for running a query now.
 func (h *Hub) queryDatabase() query.Database {
-	scripts, limits := h.o.DB.Scripts()
-	return query.Database{Store: h.o.DB.Store(), Scripts: scripts, Limits: limits, Values: h.o.Values, Now: h.o.Now()}
+	scripts, limits := h.opts.DB.Scripts()
+	return query.Database{Store: h.opts.DB.Store(), Scripts: scripts, Limits: limits, Values: h.opts.Values, Now: h.opts.Now()}
 }

@@ -31,20 +31,20 @@ type version struct {
 
 // queueModel simulates the database, the cursor, the dispatcher and the workers around a queue.
 type queueModel struct {
-	t     *testing.T
-	seed  uint64
-	rand  *rand.Rand
-	rules queueOptions
-	keys  int
-	now   time.Time
-	seen  map[string]int // how often each interesting case occurred, over all runs
+	t          *testing.T
+	seed       uint64
+	rand       *rand.Rand
+	opts       queueOptions
+	keys       int
+	now        time.Time
+	caseCounts map[string]int // how often each interesting case occurred, over all runs
 
 	versions []*version // the version with etag n is at index n-1
 	current  map[string]*version
 	records  map[deadletter.Key]deadletter.Entry
 
 	q             *queue
-	at            int64          // the cursor's read position
+	readPos       int64          // the cursor's read position
 	closed, saved map[int64]bool // rows that the position has passed, in memory and in the cluster
 	batches       [][]*entry
 }
@@ -60,26 +60,26 @@ func TestQueue_MatchesModel(t *testing.T) {
 	if *modelSeed != 0 {
 		first, last = *modelSeed, *modelSeed
 	}
-	seen := map[string]int{}
+	caseCounts := map[string]int{}
 	for seed := first; seed <= last; seed++ {
 		r := rand.New(rand.NewPCG(seed, 0))
-		w := &queueModel{
-			t: t, seed: seed, rand: r, keys: r.IntN(3) * 3, now: time.Unix(1e9, 0), seen: seen,
-			rules: queueOptions{
+		model := &queueModel{
+			t: t, seed: seed, rand: r, keys: r.IntN(3) * 3, now: time.Unix(1e9, 0), caseCounts: caseCounts,
+			opts: queueOptions{
 				revisions: seed%5 == 0, retries: r.IntN(4), retryAfter: time.Second, retryAfterMax: 4 * time.Second,
 				readAheadMax: 4 << r.IntN(4), pauseThreshold: 3 << r.IntN(4),
 			},
 			current: map[string]*version{}, records: map[deadletter.Key]deadletter.Entry{}, saved: map[int64]bool{},
 		}
-		w.failOver()
+		model.failOver()
 		for range 300 {
-			w.step()
+			model.step()
 		}
-		w.drain()
+		model.drain()
 	}
-	for _, what := range []string{"dead letter", "retry", "stored follower", "split", "paused", "far ahead", "stale"} {
-		if seen[what] == 0 && *modelSeed == 0 {
-			t.Errorf("case never occurred: %s", what)
+	for _, caseName := range []string{"dead letter", "retry", "stored follower", "split", "paused", "far ahead", "stale"} {
+		if caseCounts[caseName] == 0 && *modelSeed == 0 {
+			t.Errorf("case never occurred: %s", caseName)
 		}
 	}
 }
@@ -90,20 +90,20 @@ func (m *queueModel) failf(format string, args ...any) {
 }
 
 func (m *queueModel) step() {
-	switch x := m.rand.IntN(100); {
-	case x < 35:
+	switch roll := m.rand.IntN(100); {
+	case roll < 35:
 		m.write()
-	case x < 62 && len(m.batches) < 4:
+	case roll < 62 && len(m.batches) < 4:
 		m.fill([]int{1, 3, 10}[m.rand.IntN(3)], 1+m.rand.IntN(4))
-	case x < 82 && len(m.batches) > 0:
+	case roll < 82 && len(m.batches) > 0:
 		m.settle(m.rand.IntN(len(m.batches)), acknowledged, 5)
-	case x < 89 && len(m.batches) > 0:
+	case roll < 89 && len(m.batches) > 0:
 		m.settle(m.rand.IntN(len(m.batches)), []outcome{released, lost, timedOut, rejected}[m.rand.IntN(4)], 0)
-	case x < 92:
+	case roll < 92:
 		m.now = m.now.Add(time.Second)
-	case x < 97:
+	case roll < 97:
 		m.save()
-	case x < 98:
+	case roll < 98:
 		m.requeue()
 	default:
 		m.failOver()
@@ -111,7 +111,7 @@ func (m *queueModel) step() {
 }
 
 func (m *queueModel) write() {
-	v := &version{matches: m.rand.IntN(8) > 0, throws: m.rules.retries > 0 && m.rand.IntN(25) == 0}
+	v := &version{matches: m.rand.IntN(8) > 0, throws: m.opts.retries > 0 && m.rand.IntN(25) == 0}
 	v.etag, v.id = int64(len(m.versions)+1), fmt.Sprint("d", m.rand.IntN(25))
 	v.vector = fmt.Sprint(v.etag)
 	if m.keys > 0 {
@@ -120,22 +120,22 @@ func (m *queueModel) write() {
 	m.versions, m.current[v.id] = append(m.versions, v), v
 }
 
-func (m *queueModel) exists(v *version) bool { return m.rules.revisions || m.current[v.id] == v }
+func (m *queueModel) exists(v *version) bool { return m.opts.revisions || m.current[v.id] == v }
 
-func (m *queueModel) recordOf(v *version) (deadletter.Entry, bool) {
-	record, ok := m.records[m.q.keyOf(v.id, v.vector)]
+func (m *queueModel) lookupRecord(v *version) (deadletter.Entry, bool) {
+	record, ok := m.records[m.q.recordKey(v.id, v.vector)]
 	return record, ok && record.ChangeVector == v.vector
 }
 
 func (m *queueModel) failOver() {
-	m.q, m.at, m.closed, m.batches = newQueue(m.rules), 0, maps.Clone(m.saved), nil
+	m.q, m.readPos, m.closed, m.batches = newQueue(m.opts), 0, maps.Clone(m.saved), nil
 	for _, v := range m.versions {
-		m.adopt(v)
+		m.loadRetry(v)
 	}
 }
 
-func (m *queueModel) adopt(v *version) {
-	if record, ok := m.recordOf(v); ok && !record.Dead && m.exists(v) {
+func (m *queueModel) loadRetry(v *version) {
+	if record, ok := m.lookupRecord(v); ok && !record.Dead && m.exists(v) {
 		m.q.loadRetry(v.row, record.Tries, record.NextTry)
 	}
 }
@@ -143,10 +143,10 @@ func (m *queueModel) adopt(v *version) {
 // requeue marks the dead letters for retry.
 func (m *queueModel) requeue() {
 	for _, v := range m.versions {
-		if record, ok := m.recordOf(v); ok && record.Dead {
+		if record, ok := m.lookupRecord(v); ok && record.Dead {
 			record.Dead, record.Tries, record.NextTry = false, 0, m.now
 			m.records[record.Key()] = record
-			m.adopt(v)
+			m.loadRetry(v)
 		}
 	}
 }
@@ -157,61 +157,61 @@ func (m *queueModel) fill(size, workers int) {
 	if q.compact(); workers > 1 {
 		m.read(nil, func() bool { return q.waitingCount() >= size*workers })
 	}
-	p := q.newSelection(m.now, size, workers)
-	for e := range p.waiting() {
+	sel := q.newSelection(m.now, size, workers)
+	for e := range sel.waiting() {
 		if v := m.versions[e.etag-1]; m.exists(v) {
-			m.take(p, e)
+			m.take(sel, e)
 		} else {
-			q.outdate(e)
+			q.supersede(e)
 		}
 	}
-	m.read(p, p.isFull)
+	m.read(sel, sel.isFull)
 	m.flush()
-	if len(p.entries) > 0 {
-		m.checkBatch(p.entries, size)
-		m.batches = append(m.batches, p.entries)
+	if len(sel.entries) > 0 {
+		m.checkBatch(sel.entries, size)
+		m.batches = append(m.batches, sel.entries)
 	}
 }
 
-func (m *queueModel) read(p *selection, enough func() bool) {
+func (m *queueModel) read(sel *selection, enough func() bool) {
 	q := m.q
 	for !enough() && q.mayRead() {
-		if m.at == int64(len(m.versions)) {
-			q.markCaughtUp(m.at)
+		if m.readPos == int64(len(m.versions)) {
+			q.markCaughtUp(m.readPos)
 			return
 		}
-		v := m.versions[m.at]
-		if m.at++; !m.exists(v) || m.closed[v.etag] {
+		v := m.versions[m.readPos]
+		if m.readPos++; !m.exists(v) || m.closed[v.etag] {
 			continue
 		}
-		if _, ok := m.recordOf(v); ok {
+		if _, ok := m.lookupRecord(v); ok {
 			q.skip(v.etag)
 			continue
 		}
-		if key := q.keyOf(v.id, v.vector); m.records[key].ID != "" {
-			q.write(key, nil)
+		if key := q.recordKey(v.id, v.vector); m.records[key].ID != "" {
+			q.scheduleWrite(key, nil)
 		}
 		if !v.matches {
 			q.addUnmatched(v.etag, v.id)
-		} else if e := q.add(v.row); p != nil && p.admits(e) {
-			m.take(p, e)
+		} else if e := q.add(v.row); sel != nil && sel.admits(e) {
+			m.take(sel, e)
 		}
 	}
 	m.countCase("paused", q.isPaused())
-	m.countCase("far ahead", q.isFarAhead())
+	m.countCase("far ahead", q.isReadAheadFull())
 }
 
-func (m *queueModel) take(p *selection, e *entry) {
+func (m *queueModel) take(sel *selection, e *entry) {
 	if m.versions[e.etag-1].throws {
-		p.fail(e, "boom")
+		sel.fail(e, "boom")
 	} else {
-		p.take(e)
+		sel.take(e)
 	}
 }
 
-func (m *queueModel) countCase(what string, happened bool) {
+func (m *queueModel) countCase(caseName string, happened bool) {
 	if happened {
-		m.seen[what]++
+		m.caseCounts[caseName]++
 	}
 }
 
@@ -219,7 +219,7 @@ func shareGroup(a, b row) bool { return a.id == b.id || a.key != "" && a.key == 
 
 func (m *queueModel) checkBatch(batch []*entry, size int) {
 	// stale entries in flight may have been retries
-	if len(batch) > size || m.q.count-len(m.q.stored) > m.rules.readAheadMax+4*10 {
+	if len(batch) > size || m.q.count-len(m.q.stored) > m.opts.readAheadMax+4*10 {
 		m.failf("a limit is exceeded: %d documents in a batch of at most %d, and %d in the queue", len(batch), size, m.q.count)
 	}
 	for i, e := range batch {
@@ -229,7 +229,7 @@ func (m *queueModel) checkBatch(batch []*entry, size int) {
 				m.failf("%v and %v share a document or key, but are in flight in different batches", e.row, other.row)
 			}
 		}
-		record, isStored := m.recordOf(v)
+		record, isStored := m.lookupRecord(v)
 		if v.confirmed || !v.matches || !m.exists(v) || isStored && (record.Dead || record.NextTry.After(m.now)) {
 			m.failf("%+v must not be delivered at %v, with the record %+v", v, m.now, record)
 		}
@@ -247,53 +247,53 @@ func (m *queueModel) checkBatch(batch []*entry, size int) {
 
 // settle ends batch i with the given outcome. Each document of an acknowledged batch fails with
 // probability 1/oneIn; 0 means never.
-func (m *queueModel) settle(i int, how outcome, oneIn int) {
+func (m *queueModel) settle(i int, batchOutcome outcome, oneIn int) {
 	batch := m.batches[i]
 	m.batches = slices.Delete(m.batches, i, i+1)
-	r := result{outcome: how, failed: map[string]Failure{}, reason: "no answer"}
+	r := result{outcome: batchOutcome, failed: map[string]Failure{}, reason: "no answer"}
 	for _, e := range batch {
 		if m.countCase("stale", e.stale); oneIn > 0 && m.rand.IntN(oneIn) == 0 {
 			r.failed[e.id] = Failure{ID: e.id, Error: "no stock"}
 		}
 	}
-	var held []row // rows that are not handled; they also block later entries of their groups
+	var unhandled []row // rows that are not handled; they also block later entries of their groups
 	for _, e := range batch {
-		if _, failed := r.failed[e.id]; how != acknowledged || failed || slices.ContainsFunc(held, func(h row) bool { return shareGroup(h, e.row) }) {
-			held = append(held, e.row)
+		if _, failed := r.failed[e.id]; batchOutcome != acknowledged || failed || slices.ContainsFunc(unhandled, func(h row) bool { return shareGroup(h, e.row) }) {
+			unhandled = append(unhandled, e.row)
 		} else {
 			m.versions[e.etag-1].handled = true
 		}
 	}
-	if got := m.q.settle(batch, r, m.now); got != int64(len(batch)-len(held)) {
-		m.failf("settle counted %d of %d documents as handled, want all but %d", got, len(batch), len(held))
+	if got := m.q.settle(batch, r, m.now); got != int64(len(batch)-len(unhandled)) {
+		m.failf("settle counted %d of %d documents as handled, want all but %d", got, len(batch), len(unhandled))
 	}
 	m.q.spillBlocked(m.now)
 	m.flush()
 }
 
 func (m *queueModel) flush() {
-	e := m.q.takeEffects()
-	for key, record := range e.writes {
+	pending := m.q.takeEffects()
+	for key, record := range pending.writes {
 		if delete(m.records, key); record == nil {
 			continue
 		}
 		m.records[key] = *record
-		if record.Dead != (m.rules.retries > 0 && record.Tries >= m.rules.retries) {
-			m.failf("record %+v has the wrong Dead flag for a limit of %d retries", record, m.rules.retries)
+		if record.Dead != (m.opts.retries > 0 && record.Tries >= m.opts.retries) {
+			m.failf("record %+v has the wrong Dead flag for a limit of %d retries", record, m.opts.retries)
 		}
 		m.countCase("dead letter", record.Dead)
 		m.countCase("stored follower", record.Tries == 0)
 	}
 	for _, v := range m.versions {
-		record, ok := m.recordOf(v)
+		record, ok := m.lookupRecord(v)
 		v.wasDead = v.wasDead || ok && record.Dead
 	}
-	for _, etag := range e.done {
+	for _, etag := range pending.done {
 		if v := m.versions[etag-1]; v.matches && !v.handled {
 			m.failf("%v is done, but no worker has handled it", v.row)
 		}
 	}
-	for _, etag := range slices.Concat(e.done, e.dropped) {
+	for _, etag := range slices.Concat(pending.done, pending.dropped) {
 		m.closed[etag] = true
 	}
 }
@@ -301,7 +301,7 @@ func (m *queueModel) flush() {
 func (m *queueModel) save() {
 	m.saved = maps.Clone(m.closed)
 	for _, v := range m.versions {
-		_, isStored := m.recordOf(v)
+		_, isStored := m.lookupRecord(v)
 		if m.saved[v.etag] && m.exists(v) && v.matches && !v.handled && !isStored {
 			m.failf("the saved position has passed %v, which is neither handled nor stored", v.row)
 		}
@@ -311,7 +311,7 @@ func (m *queueModel) save() {
 
 // drain makes one reliable worker handle everything that is left.
 func (m *queueModel) drain() {
-	for round := 0; m.q.count > 0 || m.at < int64(len(m.versions)); round++ {
+	for round := 0; m.q.count > 0 || m.readPos < int64(len(m.versions)); round++ {
 		if round > 1000 {
 			m.failf("%d documents are never delivered", m.q.count)
 		}
@@ -321,7 +321,7 @@ func (m *queueModel) drain() {
 		}
 	}
 	for _, v := range m.versions {
-		if record, ok := m.recordOf(v); m.exists(v) && v.matches && !v.handled && !(ok && record.Dead) {
+		if record, ok := m.lookupRecord(v); m.exists(v) && v.matches && !v.handled && !(ok && record.Dead) {
 			m.failf("%v was never handled, and is not a dead letter", v.row)
 		}
 	}

@@ -42,7 +42,7 @@ type node struct {
 	changed chan struct{}
 }
 
-func plainNode(t testing.TB) *node {
+func newDefaultNode(t testing.TB) *node {
 	t.Helper()
 	return newNode(t, nil, subscription.Options{})
 }
@@ -118,7 +118,7 @@ func (n *node) putMany(count int, fields func(i int) string) {
 	}
 }
 
-func numbered(i int) string { return fmt.Sprintf(`"N":%d`, i) }
+func numberField(i int) string { return fmt.Sprintf(`"N":%d`, i) }
 
 // fakeTask implements subscription.Task, and controls the subscription's run.
 type fakeTask struct {
@@ -126,32 +126,32 @@ type fakeTask struct {
 	def  state.Subscription
 	stop func() error
 
-	mu              sync.Mutex
-	position, saved string
-	count           int64
-	saveErr, fenced error
+	mu                  sync.Mutex
+	position, saved     string
+	handled             int64
+	saveErr, confirmErr error
 }
 
-func (ft *fakeTask) locked(f func()) {
+func (ft *fakeTask) withLock(f func()) {
 	ft.mu.Lock()
 	defer ft.mu.Unlock()
 	f()
 }
 
-func (ft *fakeTask) Position() (p string)                 { ft.locked(func() { p = ft.position }); return p }
-func (ft *fakeTask) Advance(p string)                     { ft.locked(func() { ft.position = p }) }
-func (ft *fakeTask) Count(n int64)                        { ft.locked(func() { ft.count += n }) }
+func (ft *fakeTask) Position() (p string)                 { ft.withLock(func() { p = ft.position }); return p }
+func (ft *fakeTask) Advance(p string)                     { ft.withLock(func() { ft.position = p }) }
+func (ft *fakeTask) Count(n int64)                        { ft.withLock(func() { ft.handled += n }) }
 func (ft *fakeTask) Report(error)                         {}
 func (ft *fakeTask) Connected()                           {}
 func (ft *fakeTask) Term(context.Context) (uint64, error) { return 7, nil }
 
 func (ft *fakeTask) Confirm(context.Context) (err error) {
-	ft.locked(func() { err = ft.fenced })
+	ft.withLock(func() { err = ft.confirmErr })
 	return err
 }
 
 func (ft *fakeTask) Save(context.Context) (err error) {
-	ft.locked(func() {
+	ft.withLock(func() {
 		if err = ft.saveErr; err == nil {
 			ft.saved = ft.position
 		}
@@ -171,7 +171,7 @@ func (n *node) create(name, query string, o options) *fakeTask {
 }
 
 // startOrders creates and runs a subscription to all orders.
-func (n *node) orders(o options) *fakeTask { return n.create("orders", "from Orders", o).start() }
+func (n *node) startOrders(o options) *fakeTask { return n.create("orders", "from Orders", o).start() }
 
 func (ft *fakeTask) start() *fakeTask {
 	ctx, cancel := context.WithCancel(context.Background())
@@ -192,7 +192,7 @@ func (ft *fakeTask) failOver() {
 	if err := ft.stop(); err != nil {
 		ft.t.Fatal(err)
 	}
-	ft.locked(func() { ft.position = ft.saved })
+	ft.withLock(func() { ft.position = ft.saved })
 	ft.start()
 }
 
@@ -202,7 +202,7 @@ func (ft *fakeTask) wantRecords(want ...string) {
 	synctest.Wait()
 	var got []string
 	ft.db.MustView(func(tx *storage.ReadTx) error {
-		for e, err := range ft.list().All(tx, deadletter.AnyState) {
+		for e, err := range ft.deadLetters().All(tx, deadletter.AnyState) {
 			if err != nil {
 				return err
 			}
@@ -215,7 +215,9 @@ func (ft *fakeTask) wantRecords(want ...string) {
 	}
 }
 
-func (ft *fakeTask) list() deadletter.List { return deadletter.List{DB: ft.db.DB, Task: ft.def.ID} }
+func (ft *fakeTask) deadLetters() deadletter.List {
+	return deadletter.List{DB: ft.db.DB, Task: ft.def.ID}
+}
 
 // worker wraps a subscription.Worker, and fails the test on errors.
 type worker struct {
@@ -233,7 +235,7 @@ func (ft *fakeTask) connect(o workerOptions) *worker {
 	return &worker{Worker: w, t: ft.t}
 }
 
-func (ft *fakeTask) concurrent(maxDocs int) *worker {
+func (ft *fakeTask) connectConcurrent(maxDocs int) *worker {
 	ft.t.Helper()
 	return ft.connect(workerOptions{Strategy: subscription.Concurrent, MaxDocs: maxDocs})
 }
@@ -251,12 +253,12 @@ func (w *worker) nextWithin(d time.Duration) string {
 		w.t.Fatal(err)
 	}
 	w.batch = b
-	return idsOf(b)
+	return batchIDs(b)
 }
 
 // wantBatch checks the space-separated IDs of the batch that is ready now. If ids is empty, there
 // must be no batch.
-func (w *worker) want(ids string) *worker {
+func (w *worker) wantBatch(ids string) *worker {
 	w.t.Helper()
 	if got := w.nextWithin(time.Microsecond); got != ids {
 		w.t.Fatalf("got the batch %q, want %q", got, ids)
@@ -265,11 +267,11 @@ func (w *worker) want(ids string) *worker {
 }
 
 // wantBatchAfter checks that a batch arrives after exactly d.
-func (w *worker) wantAfter(d time.Duration, ids string) *worker {
+func (w *worker) wantBatchAfter(d time.Duration, ids string) *worker {
 	w.t.Helper()
-	began := time.Now()
-	if got := w.nextWithin(24 * time.Hour); got != ids || time.Since(began).Round(time.Millisecond) != d {
-		w.t.Fatalf("got the batch %q after %v, want %q after %v", got, time.Since(began), ids, d)
+	start := time.Now()
+	if got := w.nextWithin(24 * time.Hour); got != ids || time.Since(start).Round(time.Millisecond) != d {
+		w.t.Fatalf("got the batch %q after %v, want %q after %v", got, time.Since(start), ids, d)
 	}
 	return w
 }
@@ -287,7 +289,7 @@ func (w *worker) ack(failed ...string) *worker {
 	return w
 }
 
-func idsOf(b *subscription.Batch) string {
+func batchIDs(b *subscription.Batch) string {
 	var ids []string
 	for _, item := range b.Items {
 		ids = append(ids, item.ID)

@@ -10,15 +10,15 @@ import (
 
 // databaseRecord returns the record of the hub's database in s. It returns false if the database
 // was deleted.
-func (h *Hub) database(s *state.State) (*state.Database, bool) {
-	d, ok := s.Database(h.o.DB.Name())
-	return d, ok && d.ID == h.o.DatabaseID
+func (h *Hub) databaseRecord(s *state.State) (*state.Database, bool) {
+	d, ok := s.Database(h.opts.DB.Name())
+	return d, ok && d.ID == h.opts.DatabaseID
 }
 
 // definition returns the named subscription from this node's current cluster state.
 func (h *Hub) definition(name string) (state.Subscription, bool) {
-	s, _ := h.o.Cluster.Changed()
-	if d, ok := h.database(s); ok {
+	s, _ := h.opts.Cluster.Changed()
+	if d, ok := h.databaseRecord(s); ok {
 		return d.Subscription(name)
 	}
 	return state.Subscription{}, false
@@ -27,20 +27,20 @@ func (h *Hub) definition(name string) (state.Subscription, bool) {
 // lookupOwned returns the named subscription, and an error unless this node should serve it
 // according to s.
 func (h *Hub) lookupOwned(s *state.State, name string) (state.Subscription, error) {
-	d, ok := h.database(s)
+	d, ok := h.databaseRecord(s)
 	if !ok {
 		return state.Subscription{}, closingError(name)
 	}
 	def, ok := d.Subscription(name)
 	if !ok {
-		return def, &MissingError{Name: name}
+		return def, &NotFoundError{Name: name}
 	}
 	task := d.Task(def.Task())
 	if task.Paused {
 		return def, &ClosedError{Name: def.Name, Reason: "it is disabled"}
 	}
-	if owner := s.TaskOwner(d, task); owner.Tag != h.o.Cluster.Tag() {
-		return def, &ElsewhereError{Name: def.Name, Tag: owner.Tag, Reason: owner.Why}
+	if owner := s.TaskOwner(d, task); owner.Tag != h.opts.Cluster.Tag() {
+		return def, &NotOwnerError{Name: def.Name, Tag: owner.Tag, Reason: owner.Why}
 	}
 	return def, nil
 }
@@ -55,9 +55,9 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 	defer timeout.Stop()
 	var leaderless <-chan time.Time
 	for caughtUp := false; ; {
-		s, changed := h.o.Cluster.Changed()
+		s, changed := h.opts.Cluster.Changed()
 		def, err := h.lookupOwned(s, name)
-		if _, elsewhere := errors.AsType[*ElsewhereError](err); err != nil && !elsewhere && !caughtUp {
+		if _, notOwner := errors.AsType[*NotOwnerError](err); err != nil && !notOwner && !caughtUp {
 			// Workers give up permanently on this error, so catch up first: the subscription may
 			// just have been created or enabled through another node.
 			if err := h.catchUp(ctx, name); err != nil {
@@ -78,7 +78,7 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		case r != nil && r.def.Etag == def.Etag && !isClosed(r.ending):
 			return r, nil
 		}
-		hasLeader, leaderChanged := h.o.Cluster.HasLeader()
+		hasLeader, leaderChanged := h.opts.Cluster.HasLeader()
 		if hasLeader || len(s.Nodes) == 1 {
 			leaderless = nil
 		} else if leaderless == nil {
@@ -91,7 +91,7 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		case <-changed:
 		case <-runStarted:
 		case <-timeout.C:
-			return nil, &ElsewhereError{Name: def.Name, Reason: "node " + h.o.Cluster.Tag() + " has not been able to start it"}
+			return nil, &NotOwnerError{Name: def.Name, Reason: "node " + h.opts.Cluster.Tag() + " has not been able to start it"}
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -100,22 +100,22 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 
 // catchUp blocks until this node has applied all committed cluster commands.
 func (h *Hub) catchUp(ctx context.Context, name string) error {
-	bounded, cancel := context.WithTimeout(ctx, claimWait)
+	barrierCtx, cancel := context.WithTimeout(ctx, claimWait)
 	defer cancel()
-	if h.o.Cluster.Barrier(bounded) == nil || ctx.Err() != nil {
+	if h.opts.Cluster.Barrier(barrierCtx) == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	return h.noLeaderError(name)
 }
 
 func (h *Hub) noLeaderError(name string) error {
-	return &ElsewhereError{Name: name, Reason: "node " + h.o.Cluster.Tag() + " has no contact with the leader"}
+	return &NotOwnerError{Name: name, Reason: "node " + h.opts.Cluster.Tag() + " has no contact with the leader"}
 }
 
 // lookupBatchRun returns the run that may have the batch in flight. It does not wait for a run to
 // start, because a new run has no batches.
-func (h *Hub) runOfBatch(name, batchID string) (*run, error) {
-	s, _ := h.o.Cluster.Changed()
+func (h *Hub) lookupBatchRun(name, batchID string) (*run, error) {
+	s, _ := h.opts.Cluster.Changed()
 	def, err := h.lookupOwned(s, name)
 	if err != nil {
 		return nil, err
@@ -132,13 +132,13 @@ func (h *Hub) runOfBatch(name, batchID string) (*run, error) {
 // failure, if there was one.
 func (h *Hub) endError(def state.Subscription, cause error) error {
 	retryable := func(reason string) error { return &ClosedError{Name: def.Name, Reason: reason, CanReconnect: true} }
-	s, _ := h.o.Cluster.Changed()
+	s, _ := h.opts.Cluster.Changed()
 	current, err := h.lookupOwned(s, def.Name)
-	hasLeader, _ := h.o.Cluster.HasLeader()
+	hasLeader, _ := h.opts.Cluster.HasLeader()
 	_, invalid := errors.AsType[*InvalidError](cause)
 	switch {
 	case current.ID != 0 && current.ID != def.ID: // another subscription has taken its name
-		return &MissingError{Name: def.Name}
+		return &NotFoundError{Name: def.Name}
 	case err != nil:
 		return err
 	case current.Etag != def.Etag:

@@ -36,10 +36,10 @@ type queue struct {
 	count    int                       // number of entries that are not removed
 	inFlight int                       // number of entries in flight
 
-	added  int   // sequence number for the next feed row that becomes an entry
-	oldest int   // sequence number of the oldest open entry as of the last compact, or nextSeq if there is none
-	readTo int64 // all feed rows up to this etag have been read
-	rounds int64 // number of the current pass over the entries, so that marks on groups never need clearing
+	nextSeq       int   // sequence number for the next feed row that becomes an entry
+	oldestOpenSeq int   // sequence number of the oldest open entry as of the last compact, or nextSeq if there is none
+	readTo        int64 // all feed rows up to this etag have been read
+	round         int64 // number of the current pass over the entries, so that marks on groups never need clearing
 }
 
 // row is the queue's view of a document, a delete or a revision.
@@ -52,7 +52,7 @@ type row struct {
 // entry is a row that is waiting for delivery or in flight.
 type entry struct {
 	row
-	number int
+	seq    int
 	groups [2]*orderGroup // the group of its document, and the group of its ordering key if it has one
 
 	open     bool // the row is open in the cursor, and holds the position back
@@ -89,8 +89,8 @@ type effects struct {
 	writes  map[deadletter.Key]*deadletter.Entry // a nil value deletes the record
 }
 
-func newQueue(r queueOptions) *queue {
-	return &queue{queueOptions: r, docs: map[string]*orderGroup{}, keys: map[string]*orderGroup{}, stored: map[deadletter.Key]*entry{}}
+func newQueue(opts queueOptions) *queue {
+	return &queue{queueOptions: opts, docs: map[string]*orderGroup{}, keys: map[string]*orderGroup{}, stored: map[deadletter.Key]*entry{}}
 }
 
 // takeEffects returns the accumulated effects and resets them.
@@ -101,17 +101,17 @@ func (q *queue) takeEffects() effects {
 }
 
 // recordKey returns the key of a row's retry or dead letter.
-func (q *queue) keyOf(id, vector string) deadletter.Key {
+func (q *queue) recordKey(id, vector string) deadletter.Key {
 	if q.revisions {
-		return deadletter.Key{ID: folded(id), Revision: vector}
+		return deadletter.Key{ID: foldID(id), Revision: vector}
 	}
-	return deadletter.Key{ID: folded(id)}
+	return deadletter.Key{ID: foldID(id)}
 }
 
 // mayRead reports whether the queue accepts another row from the feed.
-func (q *queue) mayRead() bool { return !q.isFarAhead() && !q.isPaused() }
+func (q *queue) mayRead() bool { return !q.isReadAheadFull() && !q.isPaused() }
 
-func (q *queue) isFarAhead() bool { return q.added-q.oldest >= q.readAheadMax }
+func (q *queue) isReadAheadFull() bool { return q.nextSeq-q.oldestOpenSeq >= q.readAheadMax }
 
 // isPaused reports whether reading is paused because too many retries are waiting. Reading
 // continues while some retries are ahead of the feed, because those cannot be sent until the feed
@@ -123,10 +123,10 @@ func (q *queue) isPaused() bool {
 // add queues a feed row for delivery.
 func (q *queue) add(r row) *entry {
 	q.readTo = r.etag
-	q.outdateDocument(r.id)
+	q.supersedeDocument(r.id)
 	e := q.insert(r)
-	e.open, e.number = true, q.added
-	q.added++
+	e.open, e.seq = true, q.nextSeq
+	q.nextSeq++
 	return e
 }
 
@@ -137,7 +137,7 @@ func (q *queue) add(r row) *entry {
 // that workers have handled. The row is therefore dropped in that case, which only makes the next
 // owner read it again.
 func (q *queue) addUnmatched(etag int64, id string) {
-	if q.outdateDocument(id); q.oldest < q.added {
+	if q.supersedeDocument(id); q.oldestOpenSeq < q.nextSeq {
 		q.skip(etag)
 		return
 	}
@@ -153,24 +153,24 @@ func (q *queue) skip(etag int64) {
 // markCaughtUp records that the feed has no more rows up to etag, and reports whether a retry was
 // waiting for that.
 func (q *queue) markCaughtUp(etag int64) bool {
-	before := q.readTo
+	prevReadTo := q.readTo
 	q.readTo = etag
-	return len(q.stored) > 0 && before < etag && slices.ContainsFunc(q.entries, func(e *entry) bool { return e.etag > before })
+	return len(q.stored) > 0 && prevReadTo < etag && slices.ContainsFunc(q.entries, func(e *entry) bool { return e.etag > prevReadTo })
 }
 
 // supersedeDocument supersedes the queued version of a document, if there is one.
-func (q *queue) outdateDocument(id string) {
+func (q *queue) supersedeDocument(id string) {
 	if q.revisions || len(q.docs) == 0 {
 		return
 	}
-	if l := q.docs[folded(id)]; l != nil && l.newest != nil {
-		q.outdate(l.newest)
+	if group := q.docs[foldID(id)]; group != nil && group.newest != nil {
+		q.supersede(group.newest)
 	}
 }
 
 // supersede abandons an entry whose document was changed or deleted. An entry in flight is only
 // marked stale.
-func (q *queue) outdate(e *entry) {
+func (q *queue) supersede(e *entry) {
 	q.unstore(e)
 	if e.inFlight {
 		e.stale = true
@@ -193,10 +193,10 @@ func (q *queue) complete(e *entry) {
 
 // loadRetry adds a retry that is stored in the database. r is the row's current state.
 func (q *queue) loadRetry(r row, tries int, due time.Time) {
-	key := q.keyOf(r.id, r.vector)
+	key := q.recordKey(r.id, r.vector)
 	e := q.stored[key]
-	if l := q.docs[key.ID]; e == nil && l != nil && !q.revisions {
-		e = l.newest // the row was read before its retry was replicated here
+	if group := q.docs[key.ID]; e == nil && group != nil && !q.revisions {
+		e = group.newest // the row was read before its retry was replicated here
 	}
 	if e != nil && e.vector != r.vector {
 		q.discardRetry(e)
@@ -214,15 +214,15 @@ func (q *queue) loadRetry(r row, tries int, due time.Time) {
 // discardRetry abandons an entry whose retry record was removed or replaced by another writer.
 func (q *queue) discardRetry(e *entry) {
 	if e.stored {
-		delete(q.stored, q.keyOf(e.id, e.vector))
+		delete(q.stored, q.recordKey(e.id, e.vector))
 		e.stored = false
 	}
-	q.outdate(e)
+	q.supersede(e)
 }
 
 func (q *queue) insert(r row) *entry {
 	e := &entry{row: r}
-	e.groups[0] = joinGroup(q.docs, folded(r.id))
+	e.groups[0] = joinGroup(q.docs, foldID(r.id))
 	e.groups[0].newest = e
 	if r.key != "" && !mutation.Is(mutation.IgnoreKey) {
 		e.groups[1] = joinGroup(q.keys, r.key)
@@ -248,18 +248,18 @@ func (q *queue) remove(e *entry) {
 }
 
 func joinGroup(groups map[string]*orderGroup, name string) *orderGroup {
-	l := groups[name]
-	if l == nil {
-		l = &orderGroup{name: name}
-		groups[name] = l
+	group := groups[name]
+	if group == nil {
+		group = &orderGroup{name: name}
+		groups[name] = group
 	}
-	l.size++
-	return l
+	group.size++
+	return group
 }
 
-func leaveGroup(groups map[string]*orderGroup, l *orderGroup) {
-	if l.size--; l.size == 0 {
-		delete(groups, l.name)
+func leaveGroup(groups map[string]*orderGroup, group *orderGroup) {
+	if group.size--; group.size == 0 {
+		delete(groups, group.name)
 	}
 }
 
@@ -273,8 +273,8 @@ func (e *entry) orderGroups() []*orderGroup {
 
 // block prevents the entries after e in its groups from being sent in the given round.
 func (e *entry) block(round int64) {
-	for _, l := range e.orderGroups() {
-		l.blockedRound = round
+	for _, group := range e.orderGroups() {
+		group.blockedRound = round
 	}
 }
 
@@ -291,9 +291,9 @@ func (q *queue) compact() {
 		slices.SortStableFunc(q.entries, func(a, b *entry) int { return cmp.Compare(a.etag, b.etag) })
 		q.unsorted = false
 	}
-	q.oldest = q.added
+	q.oldestOpenSeq = q.nextSeq
 	if i := slices.IndexFunc(q.entries, func(e *entry) bool { return e.open }); i >= 0 {
-		q.oldest = q.entries[i].number
+		q.oldestOpenSeq = q.entries[i].seq
 	}
 }
 
@@ -305,14 +305,14 @@ func (q *queue) shrink() {
 }
 
 // nextDue returns the earliest due time of a retry after now, or the zero time if there is none.
-func (q *queue) nextDue(now time.Time) (first time.Time) {
+func (q *queue) nextDue(now time.Time) (earliest time.Time) {
 	if len(q.stored) == 0 {
-		return first
+		return earliest
 	}
 	for _, e := range q.entries {
-		if e.stored && e.due.After(now) && (first.IsZero() || e.due.Before(first)) {
-			first = e.due
+		if e.stored && e.due.After(now) && (earliest.IsZero() || e.due.Before(earliest)) {
+			earliest = e.due
 		}
 	}
-	return first
+	return earliest
 }

@@ -32,8 +32,8 @@ type retrySync struct {
 }
 
 // syncRetries updates the retries in the queue to match a snapshot.
-func (d *dispatcher) sync(tx storage.Tx) error {
-	store, since := d.hub.o.DB.Store(), d.syncedTo
+func (d *dispatcher) syncRetries(tx storage.Tx) error {
+	store, since := d.hub.opts.DB.Store(), d.syncedTo
 	isEmpty, err := d.list.IsEmpty(tx)
 	if err != nil {
 		return err
@@ -102,12 +102,12 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 // deleted.
 func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	q := d.queue
-	key := q.keyOf(record.ID, record.ChangeVector)
+	key := q.recordKey(record.ID, record.ChangeVector)
 	e := q.stored[key]
 	switch {
 	case record.Revision != q.revisions: // the record predates a change of the query
 		if !record.Dead {
-			q.write(record.Key(), nil)
+			q.scheduleWrite(record.Key(), nil)
 		}
 		return nil
 	case record.Dead:
@@ -119,20 +119,20 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 		d.isPartial = true
 		return nil
 	}
-	r, ok, err := d.rowOfRecord(tx, record)
-	isRecent := d.hub.o.Replicas != nil && d.snapshotAt.Sub(record.FailedAt) < arrivalWait
+	r, ok, err := d.loadRecordRow(tx, record)
+	isRecent := d.hub.opts.Replicas != nil && d.snapshotAt.Sub(record.FailedAt) < arrivalWait
 	switch {
 	case err != nil:
 		return err
 	case ok && r.ChangeVector == record.ChangeVector:
-		q.loadRetry(d.rowOf(&r), record.Tries, record.NextTry)
+		q.loadRetry(d.queueRow(&r), record.Tries, record.NextTry)
 	case ok && isOlder(r.ChangeVector, record.ChangeVector), !ok && e == nil && isRecent:
 		d.isPartial = true // its document has not been replicated here yet
 	default:
 		if e != nil {
 			q.discardRetry(e)
 		}
-		q.write(key, nil)
+		q.scheduleWrite(key, nil)
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 // The position has already passed a delete that waits for a retry, so its tombstone may be purged,
 // or the document may have changed in another collection. Such a delete is delivered as it was
 // recorded, unless the document has been recreated.
-func (d *dispatcher) rowOfRecord(tx storage.Tx, record *deadletter.Entry) (feed.Row, bool, error) {
+func (d *dispatcher) loadRecordRow(tx storage.Tx, record *deadletter.Entry) (feed.Row, bool, error) {
 	r, ok, err := d.cursor.GetVersion(tx, record.ID, record.ChangeVector)
 	if err != nil || !record.Deleted || record.Revision || ok && !r.Deleted {
 		return r, ok, err
@@ -157,21 +157,21 @@ func (d *dispatcher) rowOfRecord(tx storage.Tx, record *deadletter.Entry) (feed.
 
 // loadEntryRow returns the row of an entry that may be sent. ok is false if the row has changed or
 // its retry was discarded; the queue has then been updated.
-func (d *dispatcher) load(tx storage.Tx, e *entry) (r feed.Row, ok bool, err error) {
+func (d *dispatcher) loadEntryRow(tx storage.Tx, e *entry) (r feed.Row, ok bool, err error) {
 	if !e.stored {
 		if r, ok, err = d.cursor.Get(tx, e.id, e.etag); err == nil && (!ok || r.Etag != e.etag) {
-			d.queue.outdate(e)
+			d.queue.supersede(e)
 			return r, false, nil
 		}
 		return r, ok, err
 	}
-	record, ok, err := d.list.Get(tx, d.queue.keyOf(e.id, e.vector))
+	record, ok, err := d.list.Get(tx, d.queue.recordKey(e.id, e.vector))
 	if err != nil || !ok {
 		d.queue.discardRetry(e)
 		return r, false, err
 	}
-	if r, ok, err = d.rowOfRecord(tx, &record); err == nil && (!ok || r.ChangeVector != e.vector) {
-		d.queue.outdate(e)
+	if r, ok, err = d.loadRecordRow(tx, &record); err == nil && (!ok || r.ChangeVector != e.vector) {
+		d.queue.supersede(e)
 		return r, false, nil
 	}
 	return r, ok, err
@@ -183,7 +183,7 @@ func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, e
 	if !d.hasRecords {
 		return false, nil
 	}
-	key := d.queue.keyOf(r.ID, r.ChangeVector)
+	key := d.queue.recordKey(r.ID, r.ChangeVector)
 	record, ok, err := d.list.Get(tx, key)
 	switch {
 	case err != nil || !ok:
@@ -192,7 +192,7 @@ func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, e
 		d.queue.skip(r.Etag)
 		return true, nil
 	}
-	d.queue.write(key, nil)
+	d.queue.scheduleWrite(key, nil)
 	return false, nil
 }
 
@@ -202,11 +202,11 @@ func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, e
 func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
 	if d.hasRecords && !d.options.Deletes && !d.queue.revisions {
 		rows := 0
-		for gone, err := range d.hub.o.DB.Store().RemovedDocuments(tx, d.matcher.Collection(), d.clearedTo) {
+		for removed, err := range d.hub.opts.DB.Store().RemovedDocuments(tx, d.matcher.Collection(), d.clearedTo) {
 			if err == nil {
-				err = d.clearIfDeleted(tx, gone.ID)
+				err = d.clearIfDeleted(tx, removed.ID)
 			}
-			if rows, d.clearedTo = rows+1, gone.Etag; err != nil || rows == fillRowsMax {
+			if rows, d.clearedTo = rows+1, removed.Etag; err != nil || rows == fillRowsMax {
 				return true, err
 			}
 		}
@@ -216,23 +216,23 @@ func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
 }
 
 func (d *dispatcher) clearIfDeleted(tx storage.Tx, id string) error {
-	key := d.queue.keyOf(id, "")
+	key := d.queue.recordKey(id, "")
 	record, ok, err := d.list.Get(tx, key)
 	if err != nil || !ok {
 		return err
 	}
 	r, ok, err := d.cursor.GetVersion(tx, id, record.ChangeVector)
 	if err == nil && (!ok || r.Deleted) {
-		d.queue.outdateDocument(id)
-		d.queue.write(key, nil)
+		d.queue.supersedeDocument(id)
+		d.queue.scheduleWrite(key, nil)
 	}
 	return err
 }
 
 func isOlder(a, b string) bool {
-	x, errA := changevector.Parse(a)
-	y, errB := changevector.Parse(b)
-	order, _ := changevector.CompareStates(x, y)
+	vectorA, errA := changevector.Parse(a)
+	vectorB, errB := changevector.Parse(b)
+	order, _ := changevector.CompareStates(vectorA, vectorB)
 	return errA == nil && errB == nil && order == changevector.Before
 }
 
@@ -257,7 +257,7 @@ func (d *dispatcher) writeRecords(ctx context.Context, writes map[deadletter.Key
 		if err := d.task.Confirm(ctx); err != nil {
 			return err
 		}
-		if err := d.hub.o.DB.Do(ctx, &cmd); err != nil {
+		if err := d.hub.opts.DB.Do(ctx, &cmd); err != nil {
 			return fmt.Errorf("store failed deliveries: %w", err)
 		}
 	}

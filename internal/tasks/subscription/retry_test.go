@@ -19,34 +19,34 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-func (ft *fakeTask) requeue() {
+func (ft *fakeTask) retryDeadLetters() {
 	ft.t.Helper()
-	if _, err := ft.list().Retry(ft.t.Context(), deadletter.Selection{All: true}, time.Now()); err != nil {
+	if _, err := ft.deadLetters().Retry(ft.t.Context(), deadletter.Selection{All: true}, time.Now()); err != nil {
 		ft.t.Fatal(err)
 	}
 }
 
 func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a", "b")
-		k := n.orders(options{Retries: 4, RetryAfterMax: 3 * time.Second})
-		w := k.connect(workerOptions{}).want("a b").ack("A")
-		k.wantRecords("a Retrying 1")
-		w.wantAfter(time.Second, "a").ack("a").wantAfter(2*time.Second, "a").ack("a")
-		k.failOver()
-		w = k.connect(workerOptions{}).wantAfter(3*time.Second, "a")
+		task := n.startOrders(options{Retries: 4, RetryAfterMax: 3 * time.Second})
+		w := task.connect(workerOptions{}).wantBatch("a b").ack("A")
+		task.wantRecords("a Retrying 1")
+		w.wantBatchAfter(time.Second, "a").ack("a").wantBatchAfter(2*time.Second, "a").ack("a")
+		task.failOver()
+		w = task.connect(workerOptions{}).wantBatchAfter(3*time.Second, "a")
 		if try := w.batch.Items[0].Try; try != 4 {
 			t.Errorf("Try = %d, want 4", try)
 		}
 		w.ack("a")
-		k.wantRecords("a Dead 4")
+		task.wantRecords("a Dead 4")
 		if got := w.nextWithin(time.Hour); got != "" || n.hub.Status("orders").Errors[0].Message != "no stock" {
 			t.Errorf("got batch %q and status %+v, want no batch and the worker's error in the status", got, n.hub.Status("orders"))
 		}
-		k.requeue()
-		w.want("a").ack().want("")
-		k.wantRecords()
+		task.retryDeadLetters()
+		w.wantBatch("a").ack().wantBatch("")
+		task.wantRecords()
 	})
 }
 
@@ -71,67 +71,67 @@ func TestRetries_AreConfirmedWhenAnotherReplicaHasThem(t *testing.T) {
 		n := newNode(t, nil, subscription.Options{Replicas: other})
 		n.put("a")
 		other.replicated.Store(1)
-		k := n.orders(options{Retries: 1})
-		w := k.connect(workerOptions{}).want("a")
-		began := time.Now()
+		task := n.startOrders(options{Retries: 1})
+		w := task.connect(workerOptions{}).wantBatch("a")
+		start := time.Now()
 		time.AfterFunc(10*time.Millisecond, func() {
 			other.replicated.Store(math.MaxInt64)
 			close(other.caughtUp)
 		})
 		w.ack("a")
-		saved, _ := changevector.Parse(feed.ChangeVector(k.saved))
-		if len(saved) != 1 || saved[0].Etag < 1 || time.Since(began) != 10*time.Millisecond {
-			t.Errorf("confirmed after %v, with %q saved for other replicas; want 10ms and a change vector with one entry", time.Since(began), saved)
+		saved, _ := changevector.Parse(feed.ChangeVector(task.saved))
+		if len(saved) != 1 || saved[0].Etag < 1 || time.Since(start) != 10*time.Millisecond {
+			t.Errorf("confirmed after %v, with %q saved for other replicas; want 10ms and a change vector with one entry", time.Since(start), saved)
 		}
 	})
 }
 
 func TestRetries_AreUnlimitedByDefault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a")
-		k := n.orders(options{})
-		w := k.connect(workerOptions{}).want("a")
+		task := n.startOrders(options{})
+		w := task.connect(workerOptions{}).wantBatch("a")
 		for i := range 12 {
-			w.ack("a").wantAfter(min(time.Second<<i, 15*time.Minute), "a")
+			w.ack("a").wantBatchAfter(min(time.Second<<i, 15*time.Minute), "a")
 		}
 		if err := w.Ack(t.Context(), w.batch.ID, []failure{{ID: "a", RetryAfter: time.Hour}}); err != nil {
 			t.Fatal(err)
 		}
-		w.wantAfter(time.Hour, "a")
+		w.wantBatchAfter(time.Hour, "a")
 	})
 }
 
 func TestRetries_EndWhenDocumentIsChangedOrDeleted(t *testing.T) {
 	for retries := 1; retries <= 2; retries++ { // first with dead letters, then with retries
 		synctest.Test(t, func(t *testing.T) {
-			n := plainNode(t)
+			n := newDefaultNode(t)
 			n.put("changed", "deleted")
-			k := n.orders(options{Retries: retries})
-			w := k.connect(workerOptions{}).want("changed deleted").ack("changed", "deleted").want("")
+			task := n.startOrders(options{Retries: retries})
+			w := task.connect(workerOptions{}).wantBatch("changed deleted").ack("changed", "deleted").wantBatch("")
 			n.put("changed")
-			w.want("changed").ack().want("")
+			w.wantBatch("changed").ack().wantBatch("")
 			n.db.MustDo(&database.Delete{ID: "deleted"})
-			k.wantRecords()
+			task.wantRecords()
 		})
 	}
 }
 
 func TestRetries_BlockTheirOrderingKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a:x", "b:x", "c:y")
-		k := n.orders(options{OrderBy: "Customer", Retries: 2, RetryAfter: time.Minute})
-		k.connect(workerOptions{}).want("a b c").ack("a", "b")
-		k.wantRecords("a Retrying 1")
+		task := n.startOrders(options{OrderBy: "Customer", Retries: 2, RetryAfter: time.Minute})
+		task.connect(workerOptions{}).wantBatch("a b c").ack("a", "b")
+		task.wantRecords("a Retrying 1")
 		n.put("d:x", "e:y")
-		k.failOver()
-		w := k.connect(workerOptions{}).want("e").ack().wantAfter(time.Minute, "a b d").ack("a")
-		k.wantRecords("a Dead 2")
+		task.failOver()
+		w := task.connect(workerOptions{}).wantBatch("e").ack().wantBatchAfter(time.Minute, "a b d").ack("a")
+		task.wantRecords("a Dead 2")
 
 		// Discarding a retry also unblocks its key.
-		w.want("b d").ack("b").want("")
-		if _, err := k.list().Discard(t.Context(), deadletter.Selection{IDs: []string{"b"}}); err != nil {
+		w.wantBatch("b d").ack("b").wantBatch("")
+		if _, err := task.deadLetters().Discard(t.Context(), deadletter.Selection{IDs: []string{"b"}}); err != nil {
 			t.Fatal(err)
 		}
 		if got := w.nextWithin(2 * time.Second); got != "d" {
@@ -146,29 +146,29 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 		t.Skip("stores 20,000 documents; the model test covers this at a small scale")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		const docs = 20_000
 		n.putMany(docs, func(i int) string { return fmt.Sprintf(`"Key":%d`, i%100) })
-		k := n.orders(options{OrderBy: "Key", Retries: 2, RetryAfter: time.Hour})
-		w := k.connect(workerOptions{MaxDocs: 1000})
+		task := n.startOrders(options{OrderBy: "Key", Retries: 2, RetryAfter: time.Hour})
+		w := task.connect(workerOptions{MaxDocs: 1000})
 		w.nextWithin(time.Second)
 		for w.ack("o/0"); w.nextWithin(time.Second) != ""; w.ack() {
 			continue
 		}
-		if k.count != docs-docs/100 {
-			t.Fatalf("%d documents were handled, want all that are not blocked by a retry", k.count)
+		if task.handled != docs-docs/100 {
+			t.Fatalf("%d documents were handled, want all that are not blocked by a retry", task.handled)
 		}
-		k.failOver()
+		task.failOver()
 		var want []string
 		for i := 0; i < docs; i += 100 {
 			want = append(want, fmt.Sprint("o/", i))
 		}
-		w = k.connect(workerOptions{})
+		w = task.connect(workerOptions{})
 		if got := w.nextWithin(time.Hour); got != strings.Join(want, " ") {
 			t.Fatalf("batch = %s, want all documents of the blocked key in order", got)
 		}
 		w.ack()
-		k.wantRecords()
+		task.wantRecords()
 	})
 }
 
@@ -178,19 +178,19 @@ func TestRetries_OfManyDeadLettersAreLoadedIncrementally(t *testing.T) {
 		t.Skip("stores 40,000 documents")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		const docs = 40_000
-		n.putMany(docs, numbered)
-		k := n.orders(options{Retries: 1})
-		w := k.connect(workerOptions{})
+		n.putMany(docs, numberField)
+		task := n.startOrders(options{Retries: 1})
+		w := task.connect(workerOptions{})
 		for ids := w.nextWithin(time.Second); ids != ""; ids = w.nextWithin(time.Second) {
 			w.ack(strings.Fields(ids)...)
 		}
-		for k.requeue(); w.nextWithin(time.Minute) != ""; w.ack() {
+		for task.retryDeadLetters(); w.nextWithin(time.Minute) != ""; w.ack() {
 			continue
 		}
-		if k.wantRecords(); k.count != docs {
-			t.Errorf("%d documents were handled, want all that are not blocked by a retry", k.count)
+		if task.wantRecords(); task.handled != docs {
+			t.Errorf("%d documents were handled, want all that are not blocked by a retry", task.handled)
 		}
 	})
 }
@@ -198,79 +198,79 @@ func TestRetries_OfManyDeadLettersAreLoadedIncrementally(t *testing.T) {
 // The official clients' workers can report a failure only by disconnecting.
 func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
-		n.putMany(100, numbered)
-		k := n.orders(options{Retries: 2})
+		n := newDefaultNode(t)
+		n.putMany(100, numberField)
+		task := n.startOrders(options{Retries: 2})
 		crashes := 0
-		for w := k.connect(workerOptions{}); w.nextWithin(time.Minute) != ""; {
-			if !slices.Contains(strings.Fields(idsOf(w.batch)), "o/41") {
+		for w := task.connect(workerOptions{}); w.nextWithin(time.Minute) != ""; {
+			if !slices.Contains(strings.Fields(batchIDs(w.batch)), "o/41") {
 				w.ack()
 				continue
 			}
 			w.Close()
-			w, crashes = k.connect(workerOptions{}), crashes+1
+			w, crashes = task.connect(workerOptions{}), crashes+1
 		}
-		if k.wantRecords("o/41 Dead 2"); k.count != 99 || crashes > 10 {
-			t.Errorf("%d documents were handled, after %d crashes; want 99 after at most 10", k.count, crashes)
+		if task.wantRecords("o/41 Dead 2"); task.handled != 99 || crashes > 10 {
+			t.Errorf("%d documents were handled, after %d crashes; want 99 after at most 10", task.handled, crashes)
 		}
 
 		// One restart creates no dead letter, and without Retries no number of restarts does.
 		n.put("a")
 		once := n.create("once", "from Orders where id() = 'a'", options{Retries: 1}).start()
-		once.connect(workerOptions{}).want("a").Close()
-		once.connect(workerOptions{}).want("a")
+		once.connect(workerOptions{}).wantBatch("a").Close()
+		once.connect(workerOptions{}).wantBatch("a")
 		n.put("b")
 		plain := n.create("plain", "from Orders where id() in ('a', 'b')", options{}).start()
 		for range 5 {
-			plain.connect(workerOptions{}).want("a b").Close()
+			plain.connect(workerOptions{}).wantBatch("a b").Close()
 		}
 	})
 }
 
-func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
+func TestVisibilityTimeout_RedeliversBatchToAnotherWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.put("a", "b")
-		k := n.orders(options{VisibilityTimeout: 10 * time.Second})
-		slow, other := k.concurrent(0), k.concurrent(0)
-		slow.want("a")
-		other.want("b").ack()
+		task := n.startOrders(options{VisibilityTimeout: 10 * time.Second})
+		slow, other := task.connectConcurrent(0), task.connectConcurrent(0)
+		slow.wantBatch("a")
+		other.wantBatch("b").ack()
 		advanceTime(9 * time.Second)
 		if err := n.hub.Extend("orders", slow.batch.ID, 0); err != nil {
 			t.Fatal(err)
 		}
-		other.wantAfter(10*time.Second, "a").ack()
+		other.wantBatchAfter(10*time.Second, "a").ack()
 		_ = wantError[*subscription.BatchExpiredError](t, slow.Ack(t.Context(), slow.batch.ID, nil), "not in flight")
 		n.hub.Drop("orders", "")
 
 		// A hung worker is replaced by its standby. A batch that times out repeatedly is split.
 		n.put("c", "d")
-		hung := k.connect(workerOptions{}).want("c d")
-		standby := k.connectAsync(t.Context(), subscription.WaitForFree)
+		hung := task.connect(workerOptions{}).wantBatch("c d")
+		standby := task.connectAsync(t.Context(), subscription.WaitForFree)
 		advanceTime(10 * time.Second)
 		wantConnects(t, "accepted", standby)
 		_ = wantError[*subscription.ClosedError](t, hung.Err(), "visibility timeout")
-		standby.worker.want("c d").wantAfter(10*time.Second, "c").ack().want("d")
+		standby.worker.wantBatch("c d").wantBatchAfter(10*time.Second, "c").ack().wantBatch("d")
 	})
 }
 
-func TestRevisions_ComeInOrderAndFailOneByOne(t *testing.T) {
+func TestRevisions_AreDeliveredInOrderAndFailIndividually(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := plainNode(t)
+		n := newDefaultNode(t)
 		n.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 		n.put("a", "a:x", "b")
-		k := n.create("steps", "from Orders (Revisions = true)", options{Retries: 2}).start()
-		w := k.connect(workerOptions{}).want("a a b")
+		task := n.create("steps", "from Orders (Revisions = true)", options{Retries: 2}).start()
+		w := task.connect(workerOptions{}).wantBatch("a a b")
 		first := w.batch.Items[0].ChangeVector
 		w.ack("a")
 		n.put("a:y")
-		k.failOver()
-		w = k.connect(workerOptions{}).wantAfter(time.Second, "a a a")
+		task.failOver()
+		w = task.connect(workerOptions{}).wantBatchAfter(time.Second, "a a a")
 		if got := w.batch.Items[0].ChangeVector; got != first {
 			t.Errorf("got %s first, want %s", got, first)
 		}
-		w.ack("a").want("a a").ack()
-		k.wantRecords("a Dead 2")
+		w.ack("a").wantBatch("a a").ack()
+		task.wantRecords("a Dead 2")
 	})
 }
 
@@ -284,12 +284,12 @@ func TestScriptErrors_AreFailuresWithRetries(t *testing.T) {
 		n := newNode(t, scripts, subscription.Options{})
 		n.put("a:bad", "b:good")
 		const query = `declare function f(o) { if (o.Customer == 'bad') throw new Error('boom'); return o; } from Orders as o select f(o)`
-		w := n.create("plain", query, options{}).start().connect(workerOptions{}).want("a b")
+		w := n.create("plain", query, options{}).start().connect(workerOptions{}).wantBatch("a b")
 		if got := w.batch.Items[0].Exception; !strings.Contains(got, "boom") {
 			t.Errorf("Exception = %q, want it to contain boom", got)
 		}
-		k := n.create("retried", query, options{Retries: 2}).start()
-		k.connect(workerOptions{}).want("b").ack().nextWithin(time.Minute)
-		k.wantRecords("a Dead 2")
+		task := n.create("retried", query, options{Retries: 2}).start()
+		task.connect(workerOptions{}).wantBatch("b").ack().nextWithin(time.Minute)
+		task.wantRecords("a Dead 2")
 	})
 }

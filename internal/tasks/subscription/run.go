@@ -40,11 +40,11 @@ type run struct {
 // When it returns, its workers end with an error that gives the reason. It may be called again
 // after an error.
 func (h *Hub) Run(ctx context.Context, def state.Subscription, task Task) (delivered int64, err error) {
-	serving, cancel := context.WithCancel(ctx)
+	runCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r := &run{
-		hub: h, def: def, task: task, wake: make(chan struct{}, 1), ending: serving.Done(), cancel: cancel, ended: make(chan struct{}),
-		deliveries: map[string]*delivery{}, afterEnd: func(f func()) func() bool { return context.AfterFunc(serving, f) },
+		hub: h, def: def, task: task, wake: make(chan struct{}, 1), ending: runCtx.Done(), cancel: cancel, ended: make(chan struct{}),
+		deliveries: map[string]*delivery{}, afterEnd: func(f func()) func() bool { return context.AfterFunc(runCtx, f) },
 	}
 	if !h.register(r) {
 		<-ctx.Done() // the task is about to stop; returning now would only start another pass
@@ -56,11 +56,11 @@ func (h *Hub) Run(ctx context.Context, def state.Subscription, task Task) (deliv
 	if def.Webhook != nil {
 		webhook.Go(func() {
 			defer cancel()
-			webhookErr = r.runWebhook(serving)
+			webhookErr = r.runWebhook(runCtx)
 		})
 	}
-	err = r.dispatch(serving)
-	if serving.Err() != nil {
+	err = r.dispatch(runCtx)
+	if runCtx.Err() != nil {
 		err = nil
 	}
 	cancel()
@@ -71,7 +71,7 @@ func (h *Hub) Run(ctx context.Context, def state.Subscription, task Task) (deliv
 
 // register adds r to the hub. It returns false if the hub is closed.
 func (h *Hub) register(r *run) bool {
-	s, _ := h.o.Cluster.Changed()
+	s, _ := h.opts.Cluster.Changed()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {
@@ -79,7 +79,7 @@ func (h *Hub) register(r *run) bool {
 	}
 	h.running.Add(1)
 	h.runs[r.def.ID] = r
-	if d, ok := h.database(s); ok && len(h.histories) > 2*len(d.Subscriptions) {
+	if d, ok := h.databaseRecord(s); ok && len(h.histories) > 2*len(d.Subscriptions) {
 		h.pruneHistoriesLocked(d)
 	}
 	r.history = cmp.Or(h.histories[r.def.ID], &history{})
@@ -112,14 +112,14 @@ func (r *run) end(cause error) (delivered int64) {
 // runWebhook runs the webhook as the only worker. It ignores errors that occur after ctx was
 // canceled.
 func (r *run) runWebhook(ctx context.Context) error {
-	work := r.hub.o.Webhook
-	if work == nil {
+	webhook := r.hub.opts.Webhook
+	if webhook == nil {
 		return errors.New("this server does not send webhooks")
 	}
 	w, err := r.admit(WorkerOptions{ID: "webhook", Protocol: "Webhook", MaxDocs: max(r.def.Webhook.MaxDocs, 1)}, kindWebhook)
 	if err == nil {
 		r.task.Connected()
-		err = work(ctx, r.def, w)
+		err = webhook(ctx, r.def, w)
 	}
 	if ctx.Err() != nil {
 		return nil

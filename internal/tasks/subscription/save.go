@@ -19,16 +19,16 @@ type saver struct {
 	advanceMu sync.Mutex
 
 	mu   sync.Mutex // guards acks
-	acks []ack
+	acks []ackedBatch
 }
 
 // ackedBatch is an acknowledged batch whose rows are already closed in the cursor.
-type ack struct {
-	flight  *delivery
-	handled int64
+type ackedBatch struct {
+	delivery *delivery
+	handled  int64
 }
 
-func (s *saver) add(acks []ack) {
+func (s *saver) add(acks []ackedBatch) {
 	if len(acks) == 0 {
 		return
 	}
@@ -69,7 +69,7 @@ func (s *saver) loop(ctx context.Context) error {
 		}
 		s.run.hub.mu.Lock()
 		for _, a := range acks {
-			s.run.confirmLocked(a.flight, a.handled)
+			s.run.confirmLocked(a.delivery, a.handled)
 		}
 		s.run.hub.mu.Unlock()
 	}
@@ -78,7 +78,7 @@ func (s *saver) loop(ctx context.Context) error {
 // save saves the position for acks. It first waits for replication, because only then does the
 // position have a change vector to display, and pass a failed document on other replicas too.
 // Replication has had the worker's processing time to catch up, so the wait is usually short.
-func (s *saver) save(ctx context.Context, acks []ack) error {
+func (s *saver) save(ctx context.Context, acks []ackedBatch) error {
 	if err := s.cursor.AwaitReplication(ctx); err != nil {
 		return err
 	}

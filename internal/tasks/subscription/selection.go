@@ -24,12 +24,12 @@ type selection struct {
 // to wait for it.
 func (q *queue) newSelection(now time.Time, size, workers int) *selection {
 	q.compact()
-	q.rounds++
-	p := &selection{q: q, round: q.rounds, now: now, size: size, keysLeft: math.MaxInt}
+	q.round++
+	s := &selection{q: q, round: q.round, now: now, size: size, keysLeft: math.MaxInt}
 	if workers > 1 {
-		p.keysLeft = max(divideUp(len(q.keys), workers), 1)
+		s.keysLeft = max(ceilDiv(len(q.keys), workers), 1)
 	}
-	return p
+	return s
 }
 
 // waitingCount returns the number of entries that are not in flight.
@@ -37,11 +37,11 @@ func (q *queue) waitingCount() int { return q.count - q.inFlight }
 
 // fairBatchSize returns the batch size for one of the given number of workers once the feed is
 // exhausted. Batches shrink toward the end of a backlog, so that all workers finish together.
-func (q *queue) share(workers int) int {
-	return max(divideUp(q.waitingCount(), workers), min(divideUp(q.count, workers), pacedDocsMin), 1)
+func (q *queue) fairBatchSize(workers int) int {
+	return max(ceilDiv(q.waitingCount(), workers), min(ceilDiv(q.count, workers), pacedDocsMin), 1)
 }
 
-func divideUp(n, by int) int { return (n + by - 1) / by }
+func ceilDiv(n, by int) int { return (n + by - 1) / by }
 
 func (s *selection) isFull() bool { return len(s.entries) >= s.size }
 
@@ -65,9 +65,9 @@ func (s *selection) admits(e *entry) bool {
 	// A retry waits until the feed has reached its etag, because an older row with the same key may
 	// have to be redelivered first.
 	ok = ok && (!e.stored || !e.due.After(s.now) && e.etag <= s.q.readTo)
-	for i, l := range e.orderGroups() {
-		inThisBatch := l.sentRound == s.round
-		ok = ok && (inThisBatch || l.inFlight == 0 && (i == 0 || s.keysLeft > 0))
+	for i, group := range e.orderGroups() {
+		inThisBatch := group.sentRound == s.round
+		ok = ok && (inThisBatch || group.inFlight == 0 && (i == 0 || s.keysLeft > 0))
 	}
 	if !ok && !mutation.Is(mutation.ForgetWaiting) {
 		e.block(s.round)
@@ -77,11 +77,11 @@ func (s *selection) admits(e *entry) bool {
 
 // take adds an admitted entry to the batch.
 func (s *selection) take(e *entry) {
-	for i, l := range e.orderGroups() {
-		if i == 1 && l.sentRound != s.round {
+	for i, group := range e.orderGroups() {
+		if i == 1 && group.sentRound != s.round {
 			s.keysLeft--
 		}
-		l.inFlight, l.sentRound = l.inFlight+1, s.round
+		group.inFlight, group.sentRound = group.inFlight+1, s.round
 	}
 	if e.batchSizeMax > 0 {
 		s.size = min(s.size, e.batchSizeMax)

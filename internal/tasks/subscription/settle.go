@@ -31,8 +31,8 @@ type result struct {
 // settle applies the result of a batch, and returns the number of handled documents.
 func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) {
 	for _, e := range batch {
-		for _, l := range e.orderGroups() {
-			l.inFlight--
+		for _, group := range e.orderGroups() {
+			group.inFlight--
 		}
 		e.inFlight = false
 		if r.outcome != released {
@@ -46,11 +46,11 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 	for _, e := range batch {
 		switch {
 		case e.stale:
-			q.outdate(e)
+			q.supersede(e)
 		case mutation.Is(mutation.DropLost):
 			q.complete(e)
 		case r.outcome != released:
-			q.suspect(e, len(batch), r, now)
+			q.requeueSuspect(e, len(batch), r, now)
 		}
 	}
 	return 0
@@ -60,21 +60,21 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 // one of its groups is redelivered after it, whatever the worker did with it, and the failure is
 // not counted against it.
 func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.Time) (handled int64) {
-	q.rounds++
+	q.round++
 	for _, e := range batch {
-		f, hasFailed := failed[e.groups[0].name]
-		follows := e.isBlocked(q.rounds) && !mutation.Is(mutation.PassFailed)
-		if !hasFailed && !follows {
+		failure, hasFailed := failed[e.groups[0].name]
+		isBlocked := e.isBlocked(q.round) && !mutation.Is(mutation.PassFailed)
+		if !hasFailed && !isBlocked {
 			q.complete(e)
 			handled++
 			continue
 		}
-		e.block(q.rounds)
+		e.block(q.round)
 		switch {
 		case e.stale:
-			q.outdate(e)
-		case !follows:
-			q.fail(e, now, f)
+			q.supersede(e)
+		case !isBlocked:
+			q.fail(e, now, failure)
 		}
 	}
 	return handled
@@ -83,7 +83,7 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 // requeueSuspect requeues an entry of an unacknowledged batch. It is unknown which document caused
 // the failure, so the entries are sent in batches of half the size each time, until the culprit is
 // alone. The first loss does not trigger this bisection, because workers restart routinely.
-func (q *queue) suspect(e *entry, batchSize int, r result, now time.Time) {
+func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time) {
 	if r.outcome == lost && q.retries == 0 {
 		return
 	}
@@ -91,7 +91,7 @@ func (q *queue) suspect(e *entry, batchSize int, r result, now time.Time) {
 	repeated := e.losses > 1 || e.tries > 0 || r.outcome == rejected
 	switch {
 	case batchSize > 1 && repeated:
-		e.batchSizeMax = divideUp(batchSize, 2)
+		e.batchSizeMax = ceilDiv(batchSize, 2)
 	case batchSize == 1 && (r.outcome == rejected || q.retries > 0 && (repeated || r.outcome == timedOut)):
 		e.batchSizeMax = 1
 		q.fail(e, now, Failure{Error: r.reason})
@@ -99,17 +99,17 @@ func (q *queue) suspect(e *entry, batchSize int, r result, now time.Time) {
 }
 
 // fail counts a failed delivery, and turns the entry into a retry or a dead letter.
-func (q *queue) fail(e *entry, now time.Time, f Failure) {
+func (q *queue) fail(e *entry, now time.Time, failure Failure) {
 	e.tries++
 	e.sends = max(e.sends, e.tries)
 	if q.retries == 0 || e.tries < q.retries {
-		e.due = now.Add(cmp.Or(f.RetryAfter, q.backoff(e.tries)))
-		q.store(e, now, f.Error)
+		e.due = now.Add(cmp.Or(failure.RetryAfter, q.backoff(e.tries)))
+		q.store(e, now, failure.Error)
 		return
 	}
-	record := q.store(e, now, f.Error)
+	record := q.store(e, now, failure.Error)
 	record.Dead, record.NextTry = true, time.Time{}
-	delete(q.stored, q.keyOf(e.id, e.vector))
+	delete(q.stored, q.recordKey(e.id, e.vector))
 	q.remove(e)
 }
 
@@ -120,13 +120,13 @@ func (q *queue) backoff(tries int) time.Duration {
 
 // store schedules a write of the entry to the database, so that the position can pass it.
 func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry {
-	key := q.keyOf(e.id, e.vector)
+	key := q.recordKey(e.id, e.vector)
 	record := &deadletter.Entry{
 		ID: e.id, ChangeVector: e.vector, Revision: q.revisions, Deleted: e.deleted, OrderingKey: e.key,
 		Tries: e.tries, Error: message, FailedAt: now, NextTry: e.due,
 	}
 	if !mutation.Is(mutation.ForgetRetry) {
-		q.write(key, record)
+		q.scheduleWrite(key, record)
 	}
 	if e.open {
 		q.dropped = append(q.dropped, e.etag)
@@ -138,15 +138,15 @@ func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry
 // unstore schedules the removal of the entry's retry record, if it has one.
 func (q *queue) unstore(e *entry) {
 	if e.stored {
-		key := q.keyOf(e.id, e.vector)
+		key := q.recordKey(e.id, e.vector)
 		delete(q.stored, key)
-		q.write(key, nil)
+		q.scheduleWrite(key, nil)
 		e.stored = false
 	}
 }
 
 // scheduleWrite adds the write of a record to the effects. A nil record is a delete.
-func (q *queue) write(key deadletter.Key, record *deadletter.Entry) {
+func (q *queue) scheduleWrite(key deadletter.Key, record *deadletter.Entry) {
 	if q.writes == nil {
 		q.writes = map[deadletter.Key]*deadletter.Entry{}
 	}
@@ -157,16 +157,16 @@ func (q *queue) write(key deadletter.Key, record *deadletter.Entry) {
 // being read further. Otherwise one failing key would stall all others for the duration of its
 // backoff.
 func (q *queue) spillBlocked(now time.Time) {
-	if q.compact(); !q.isFarAhead() || len(q.stored) == 0 {
+	if q.compact(); !q.isReadAheadFull() || len(q.stored) == 0 {
 		return
 	}
-	q.rounds++
+	q.round++
 	for _, e := range q.entries {
-		follows := e.isBlocked(q.rounds)
-		if e.inFlight || !follows && (!e.stored || !e.due.After(now)) {
+		isBlocked := e.isBlocked(q.round)
+		if e.inFlight || !isBlocked && (!e.stored || !e.due.After(now)) {
 			continue
 		}
-		e.block(q.rounds)
+		e.block(q.round)
 		if !e.stored {
 			e.due = now
 			q.store(e, now, "waiting for the retry of an earlier document with the same ordering key")

@@ -17,7 +17,7 @@ type source struct {
 }
 
 // feedSource returns the feed.Source to read.
-func (s source) feed() feed.Source {
+func (s source) feedSource() feed.Source {
 	return feed.Source{Collection: s.matcher.Collection(), Revisions: s.matcher.Revisions(), Deletes: s.options.Deletes}
 }
 
@@ -32,14 +32,14 @@ func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) (
 	case s.matcher.Revisions():
 		return matches.AppendRevision(dst, r.Previous, &r.Document)
 	case r.Deleted:
-		gone := docstore.Tombstone{ID: r.ID, ChangeVector: r.ChangeVector, Collection: r.Collection, DeletedAt: r.LastModified}
-		return query.AppendDeleted(dst, &gone), query.Match{OK: true}, nil
+		tombstone := docstore.Tombstone{ID: r.ID, ChangeVector: r.ChangeVector, Collection: r.Collection, DeletedAt: r.LastModified}
+		return query.AppendDeleted(dst, &tombstone), query.Match{OK: true}, nil
 	}
 	return matches.Append(dst, &r.Document)
 }
 
 // queueRow returns the queue's view of a feed row.
-func (s source) rowOf(r *feed.Row) row {
+func (s source) queueRow(r *feed.Row) row {
 	var key string
 	switch {
 	case !r.Deleted:
@@ -58,26 +58,26 @@ func (s source) rowOf(r *feed.Row) row {
 // Item.Data is assigned only at the end.
 type itemBuffer struct {
 	buffer []byte
-	list   []Item
+	items  []Item
 	ends   []int // end offset of each item in buffer
 }
 
 // add keeps the item that was just appended to buffer.
-func (b *itemBuffer) add(buffer []byte, r *feed.Row, m query.Match, try int) {
+func (b *itemBuffer) add(buffer []byte, r *feed.Row, match query.Match, try int) {
 	b.buffer, b.ends = buffer, append(b.ends, len(buffer))
-	b.list = append(b.list, Item{ID: r.ID, ChangeVector: r.ChangeVector, Exception: m.Exception, Try: try})
+	b.items = append(b.items, Item{ID: r.ID, ChangeVector: r.ChangeVector, Exception: match.Exception, Try: try})
 }
 
 // undo discards the item that was just appended to buffer.
 func (b *itemBuffer) undo(buffer []byte) { b.buffer = buffer[:len(b.buffer)] }
 
-func (b *itemBuffer) batch(in query.BatchIncludes) *Batch {
+func (b *itemBuffer) batch(includes query.BatchIncludes) *Batch {
 	start := 0
 	for i, end := range b.ends {
-		b.list[i].Data, start = b.buffer[start:end:end], end
+		b.items[i].Data, start = b.buffer[start:end:end], end
 	}
 	return &Batch{
-		Items: b.list, Includes: in.Documents, CounterIncludes: in.Counters, IncludedCounterNames: in.CounterNames,
-		TimeSeriesIncludes: in.TimeSeries,
+		Items: b.items, Includes: includes.Documents, CounterIncludes: includes.Counters, IncludedCounterNames: includes.CounterNames,
+		TimeSeriesIncludes: includes.TimeSeries,
 	}
 }

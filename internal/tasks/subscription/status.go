@@ -53,8 +53,8 @@ func (h *Hub) Status(name string) (s Status) {
 	def, _ := h.definition(name)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if past := h.histories[def.ID]; past != nil {
-		s.Delivered, s.Errors = past.delivered, slices.Clone(past.errors)
+	if hist := h.histories[def.ID]; hist != nil {
+		s.Delivered, s.Errors = hist.delivered, slices.Clone(hist.errors)
 	}
 	r := h.runs[def.ID]
 	if r == nil {
@@ -62,14 +62,14 @@ func (h *Hub) Status(name string) (s Status) {
 	}
 	s.Running, s.Trouble = true, r.stallReason
 	for i, w := range slices.Concat(r.workers, r.standby) {
-		one := WorkerStatus{
-			ID: w.o.ID, Strategy: w.o.Strategy, Protocol: w.o.Protocol, Address: w.o.Address,
+		ws := WorkerStatus{
+			ID: w.opts.ID, Strategy: w.opts.Strategy, Protocol: w.opts.Protocol, Address: w.opts.Address,
 			ConnectedAt: w.connectedAt, Delivered: w.delivered, Waiting: i >= len(r.workers),
 		}
 		if w.delivery != nil {
-			one.InFlight = len(w.delivery.batch.Items)
+			ws.InFlight = len(w.delivery.batch.Items)
 		}
-		s.InFlight, s.Trouble, s.Workers = s.InFlight+one.InFlight, cmp.Or(w.reportedError, s.Trouble), append(s.Workers, one)
+		s.InFlight, s.Trouble, s.Workers = s.InFlight+ws.InFlight, cmp.Or(w.reportedError, s.Trouble), append(s.Workers, ws)
 	}
 	return s
 }
@@ -77,13 +77,13 @@ func (h *Hub) Status(name string) (s Status) {
 // recordErrorLocked adds an entry to the recent errors. A repeat of the latest error only updates
 // its time.
 func (r *run) recordErrorLocked(id, message string) {
-	e := RecentError{At: r.hub.o.Now(), Node: r.hub.o.Cluster.Tag(), ID: id, Message: truncateMessage(message)}
-	list := r.history.errors
-	if len(list) > 0 && list[0].ID == e.ID && list[0].Message == e.Message {
-		list[0] = e
+	e := RecentError{At: r.hub.opts.Now(), Node: r.hub.opts.Cluster.Tag(), ID: id, Message: truncateMessage(message)}
+	recent := r.history.errors
+	if len(recent) > 0 && recent[0].ID == e.ID && recent[0].Message == e.Message {
+		recent[0] = e
 		return
 	}
-	r.history.errors = slices.Insert(list[:min(len(list), recentErrorsMax-1)], 0, e)
+	r.history.errors = slices.Insert(recent[:min(len(recent), recentErrorsMax-1)], 0, e)
 }
 
 // pruneHistoriesLocked drops the histories of subscriptions that are no longer in d.

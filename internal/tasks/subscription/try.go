@@ -32,35 +32,35 @@ type dryRunner struct {
 // or, if there are none, the feed from the starting point from, as accepted by feed.Start. It works
 // on any replica, changes no position, and stops searching after tryTimeout. It returns the errors
 // of query.NewMatcher and feed.Start.
-func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions, from string, ids []string, limit int) (*DryRun, error) {
+func (h *Hub) Try(ctx context.Context, queryText string, o state.SubscriptionOptions, from string, ids []string, limit int) (*DryRun, error) {
 	db := h.queryDatabase()
-	matcher, err := query.NewMatcher(text, query.MatcherOptions{OrderBy: o.OrderBy, Scripts: db.Scripts})
+	matcher, err := query.NewMatcher(queryText, query.MatcherOptions{OrderBy: o.OrderBy, Scripts: db.Scripts})
 	if err != nil {
 		return nil, err
 	}
-	position, err := feed.Start(h.o.DB, from)
+	position, err := feed.Start(h.opts.DB, from)
 	if err != nil {
 		return nil, err
 	}
-	t := &dryRunner{source: source{options: o, matcher: matcher}, limit: min(max(limit, 1), TryDocsMax)}
-	if t.cursor, err = feed.Open(h.o.DB, t.feed(), position, nil); err != nil {
+	runner := &dryRunner{source: source{options: o, matcher: matcher}, limit: min(max(limit, 1), TryDocsMax)}
+	if runner.cursor, err = feed.Open(h.opts.DB, runner.feedSource(), position, nil); err != nil {
 		return nil, err
 	}
-	defer t.cursor.Close()
-	var in query.BatchIncludes
+	defer runner.cursor.Close()
+	var includes query.BatchIncludes
 	byID := len(ids) > 0
-	for began, isOver := time.Now(), false; !isOver; {
-		err := h.o.DB.View(func(tx *storage.ReadTx) (err error) {
-			if t.matches == nil {
-				t.matches = matcher.Begin(ctx, tx, db)
+	for start, done := time.Now(), false; !done; {
+		err := h.opts.DB.View(func(tx *storage.ReadTx) (err error) {
+			if runner.matches == nil {
+				runner.matches = matcher.Begin(ctx, tx, db)
 			}
-			if t.matches.Resume(tx); byID {
-				ids, err = t.fetchByID(tx, db, ids)
+			if runner.matches.Resume(tx); byID {
+				ids, err = runner.fetchByID(tx, db, ids)
 			} else {
-				err = t.scan(tx)
+				err = runner.scan(tx)
 			}
-			if isOver = t.complete || t.isFull() || time.Since(began) >= tryTimeout; isOver && err == nil {
-				in, err = t.matches.Includes()
+			if done = runner.complete || runner.isFull() || time.Since(start) >= tryTimeout; done && err == nil {
+				includes, err = runner.matches.Includes()
 			}
 			return err
 		})
@@ -71,20 +71,20 @@ func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions,
 			return nil, err
 		}
 	}
-	return &DryRun{Batch: *t.batch(in), Scanned: t.scanned, Complete: t.complete}, nil
+	return &DryRun{Batch: *runner.batch(includes), Scanned: runner.scanned, Complete: runner.complete}, nil
 }
 
-func (d *dryRunner) isFull() bool { return len(d.list) >= d.limit || len(d.buffer) >= batchBytesMax }
+func (d *dryRunner) isFull() bool { return len(d.items) >= d.limit || len(d.buffer) >= batchBytesMax }
 
 // scan reads more rows from the feed, for at most fillTimeMax.
 func (d *dryRunner) scan(tx storage.Tx) error {
-	began := time.Now()
+	start := time.Now()
 	for r, err := range d.cursor.Read(tx) {
 		if err != nil || d.isFull() {
 			return err
 		}
 		d.cursor.Drop(r.Etag) // so that the cursor does not accumulate rows
-		if err := d.addRow(r); err != nil || time.Since(began) >= fillTimeMax {
+		if err := d.addRow(r); err != nil || time.Since(start) >= fillTimeMax {
 			return err
 		}
 	}
@@ -95,7 +95,7 @@ func (d *dryRunner) scan(tx storage.Tx) error {
 // fetchByID examines the documents in ids for at most fillTimeMax, and returns the remaining IDs.
 // For a revisions subscription, it uses each document's latest revision.
 func (d *dryRunner) fetchByID(tx storage.Tx, db query.Database, ids []string) (rest []string, err error) {
-	for began := time.Now(); len(ids) > 0 && !d.isFull() && time.Since(began) < fillTimeMax; ids = ids[1:] {
+	for start := time.Now(); len(ids) > 0 && !d.isFull() && time.Since(start) < fillTimeMax; ids = ids[1:] {
 		doc, _, err := db.Store.Get(tx, ids[0])
 		if err != nil {
 			return nil, err

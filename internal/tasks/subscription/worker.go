@@ -19,7 +19,7 @@ const (
 // methods are safe for concurrent use.
 type Worker struct {
 	run         *run
-	o           WorkerOptions
+	opts        WorkerOptions
 	kind        workerKind
 	connectedAt time.Time
 	admitted    chan struct{}
@@ -40,7 +40,7 @@ type Worker struct {
 }
 
 // ID returns the worker's ID, which was generated if its options had none.
-func (w *Worker) ID() string { return w.o.ID }
+func (w *Worker) ID() string { return w.opts.ID }
 
 // Done returns a channel that is closed when the worker has ended.
 func (w *Worker) Done() <-chan struct{} { return w.done }
@@ -58,16 +58,16 @@ func (w *Worker) Err() error {
 // it may be called again. Any other error is the result of Err.
 func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 	for {
-		f, err := w.requestBatch()
+		d, err := w.requestBatch()
 		if err != nil {
 			return nil, err
 		}
-		if f != nil {
+		if d != nil {
 			if err := w.Confirm(ctx); err != nil {
 				return nil, err
 			}
-			if w.run.markSent(f) {
-				return f.batch, nil
+			if w.run.markSent(d) {
+				return d.batch, nil
 			}
 			continue
 		}
@@ -86,7 +86,7 @@ func (w *Worker) requestBatch() (*delivery, error) {
 	r := w.run
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	r.hub.o.Budget.recycle(w.spare)
+	r.hub.opts.Budget.recycle(w.spare)
 	w.spare, w.overdue = nil, false
 	switch {
 	case w.err != nil:
@@ -126,15 +126,15 @@ func (w *Worker) Confirm(ctx context.Context) error {
 // failed is invalid, in which case the batch stays in flight. If it returns the result of Err or
 // ctx.Err(), the batch may or may not have been confirmed.
 func (w *Worker) Ack(ctx context.Context, batchID string, failed []Failure) error {
-	return w.run.ack(ctx, w, batchID, failed)
+	return w.run.ackAndWait(ctx, w, batchID, failed)
 }
 
 // Release returns a batch to the queue, without counting a failure against any of its documents.
 func (w *Worker) Release(batchID string) {
 	w.run.hub.mu.Lock()
 	defer w.run.hub.mu.Unlock()
-	if f := w.delivery; f != nil && f.batch.ID == batchID {
-		w.run.settleLocked(f, result{outcome: released})
+	if d := w.delivery; d != nil && d.batch.ID == batchID {
+		w.run.settleLocked(d, result{outcome: released})
 	}
 }
 
@@ -156,8 +156,8 @@ func (w *Worker) Close() {
 	r := w.run
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	if f := w.delivery; f != nil && !f.sentAt.IsZero() && w.kind != kindWebhook {
-		r.settleLocked(f, result{outcome: lost, reason: w.describe() + " disconnected without acknowledging"})
+	if d := w.delivery; d != nil && !d.sentAt.IsZero() && w.kind != kindWebhook {
+		r.settleLocked(d, result{outcome: lost, reason: w.describe() + " disconnected without acknowledging"})
 	}
 	w.endLocked(&ClosedError{Name: r.def.Name, Reason: "the worker has left"})
 }
@@ -177,7 +177,7 @@ func (w *Worker) endLocked(err error) {
 	if w.kind != kindWebhook {
 		r.hub.connections--
 	}
-	r.workers, r.standby, r.requesting = without(r.workers, w), without(r.standby, w), without(r.requesting, w)
+	r.workers, r.standby, r.requesting = removeWorker(r.workers, w), removeWorker(r.standby, w), removeWorker(r.requesting, w)
 	if w.delivery != nil {
 		r.settleLocked(w.delivery, result{outcome: released})
 	}
@@ -188,18 +188,18 @@ func (w *Worker) endLocked(err error) {
 
 // setHeldBytesLocked sets how much of the budget the worker holds.
 func (w *Worker) setHeldBytesLocked(bytes int) {
-	w.run.hub.o.Budget.Add(bytes - w.heldBytes)
+	w.run.hub.opts.Budget.Add(bytes - w.heldBytes)
 	w.heldBytes = bytes
 }
 
 func (w *Worker) describe() string {
-	if w.o.Address == "" {
-		return "worker " + strconv.Quote(w.o.ID)
+	if w.opts.Address == "" {
+		return "worker " + strconv.Quote(w.opts.ID)
 	}
-	return "worker " + strconv.Quote(w.o.ID) + " at " + w.o.Address
+	return "worker " + strconv.Quote(w.opts.ID) + " at " + w.opts.Address
 }
 
-func without(workers []*Worker, w *Worker) []*Worker {
+func removeWorker(workers []*Worker, w *Worker) []*Worker {
 	if i := slices.Index(workers, w); i >= 0 {
 		return slices.Delete(workers, i, i+1)
 	}

@@ -15,12 +15,12 @@ import (
 type Properties map[string]json.RawMessage
 
 // DecodeProperties decodes a definition that the cluster has already validated.
-func PropertiesOf(text []byte) Properties {
-	var m Properties
-	if json.Unmarshal(text, &m) != nil || m == nil {
+func DecodeProperties(text []byte) Properties {
+	var props Properties
+	if json.Unmarshal(text, &props) != nil || props == nil {
 		return Properties{}
 	}
-	return m
+	return props
 }
 
 // Take removes a property and decodes it into value. The name is case-insensitive, as in
@@ -45,13 +45,13 @@ func (p Properties) Set(name string, value any) { p[name] = state.MustMarshal(va
 // ParseProperties parses a JSON object. Any error is a *state.InvalidCommandError, which does not
 // quote the input.
 func ParseProperties(text []byte) (Properties, error) {
-	var m Properties
-	err := json.Unmarshal(text, &m)
+	var props Properties
+	err := json.Unmarshal(text, &props)
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return nil, &state.InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is not valid JSON at byte %d", syntaxErr.Offset)}
 	}
-	if err != nil || m == nil {
+	if err != nil || props == nil {
 		return nil, &state.InvalidCommandError{Field: "Definition", Why: "must be a JSON object"}
 	}
-	return m, nil
+	return props, nil
 }

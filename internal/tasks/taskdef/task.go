@@ -30,69 +30,69 @@ type Task struct {
 // "Watcher". Unknown properties remain in the definition. Any error is a
 // *state.InvalidCommandError.
 func Parse(kind string, text []byte) (Task, error) {
-	known, ok := state.FindOngoingKind(kind)
+	kindInfo, ok := state.FindOngoingKind(kind)
 	if !ok {
 		return Task{}, &state.InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is no kind of ongoing task", kind)}
 	}
-	m, err := ParseProperties(text)
+	props, err := ParseProperties(text)
 	if err != nil {
 		return Task{}, err
 	}
-	c := Task{Kind: known.Name, Secrets: map[string]string{}}
-	err = errors.Join(m.Take("TaskId", &c.ID), m.Take("Name", &c.Name),
-		m.Take("ConnectionStringName", &c.ConnectionString), m.Take("Disabled", &c.Disabled),
-		m.Take("MentorNode", &c.Mentor), m.Take("PinToMentorNode", &c.Pinned))
+	task := Task{Kind: kindInfo.Name, Secrets: map[string]string{}}
+	err = errors.Join(props.Take("TaskId", &task.ID), props.Take("Name", &task.Name),
+		props.Take("ConnectionStringName", &task.ConnectionString), props.Take("Disabled", &task.Disabled),
+		props.Take("MentorNode", &task.Mentor), props.Take("PinToMentorNode", &task.Pinned))
 	for _, name := range SecretProperties {
 		var secret string
-		if err = errors.Join(err, m.Take(name, &secret)); secret != "" {
-			c.Secrets[name] = secret
-			m.Set(name, redact.Mask)
+		if err = errors.Join(err, props.Take(name, &secret)); secret != "" {
+			task.Secrets[name] = secret
+			props.Set(name, redact.Mask)
 		}
 	}
-	if known.IsEtl {
+	if kindInfo.IsEtl {
 		var etlType string
-		if err = errors.Join(err, m.Take("EtlType", &etlType)); etlType != "" && !strings.EqualFold(etlType, known.Connection) {
+		if err = errors.Join(err, props.Take("EtlType", &etlType)); etlType != "" && !strings.EqualFold(etlType, kindInfo.Connection) {
 			err = errors.Join(err, &state.InvalidCommandError{
-				Field: "EtlType", Why: fmt.Sprintf("is %q in a task of the type %s", etlType, known.Name),
+				Field: "EtlType", Why: fmt.Sprintf("is %q in a task of the type %s", etlType, kindInfo.Name),
 			})
 		}
-		m.Set("EtlType", known.Connection)
+		props.Set("EtlType", kindInfo.Connection)
 	}
-	c.Definition = state.MustMarshal(m)
-	return c, err
+	task.Definition = state.MustMarshal(props)
+	return task, err
 }
 
 // JSON returns a task as clients see it in the database record, with its secrets masked. Parse
 // accepts the result.
 func JSON(d *state.Database, t state.OngoingTask) json.RawMessage {
-	m, task := PropertiesOf(t.Definition), d.Task(t.Task())
-	m.SetCommon(t, task.Paused, state.Assignment{Mentor: task.Mentor, Pinned: task.Pinned})
+	props, task := DecodeProperties(t.Definition), d.Task(t.Task())
+	props.SetCommon(t, task.Paused, state.Assignment{Mentor: task.Mentor, Pinned: task.Pinned})
 	if t.ConnectionString.Type != "" {
-		m.Set("ConnectionStringName", t.ConnectionString.Name)
+		props.Set("ConnectionStringName", t.ConnectionString.Name)
 	}
 	if t.ServerWide {
-		m.Set("Database", d.Name)
+		props.Set("Database", d.Name)
 	}
-	return state.MustMarshal(m)
+	return state.MustMarshal(props)
 }
 
 // PastJSON returns an earlier definition of a task, without the properties that control whether and
 // where it runs.
 func PastJSON(p state.PastDefinition) json.RawMessage {
-	m := PropertiesOf(p.Definition)
-	if m.Set("Name", p.Name); p.ConnectionString != "" {
-		m.Set("ConnectionStringName", p.ConnectionString)
+	props := DecodeProperties(p.Definition)
+	if props.Set("Name", p.Name); p.ConnectionString != "" {
+		props.Set("ConnectionStringName", p.ConnectionString)
 	}
-	return state.MustMarshal(m)
+	return state.MustMarshal(props)
 }
 
 // SetCommon sets the properties that identify the task and control whether and where it runs.
-func (p Properties) SetCommon(t state.OngoingTask, paused bool, to state.Assignment) {
+func (p Properties) SetCommon(t state.OngoingTask, paused bool, assignment state.Assignment) {
 	p.Set("TaskId", t.ID)
 	p.Set("Name", t.Name)
 	p.Set("Disabled", paused)
-	p.Set("PinToMentorNode", to.Pinned)
-	if p.Set("MentorNode", nil); to.Mentor != "" {
-		p.Set("MentorNode", to.Mentor)
+	p.Set("PinToMentorNode", assignment.Pinned)
+	if p.Set("MentorNode", nil); assignment.Mentor != "" {
+		p.Set("MentorNode", assignment.Mentor)
 	}
 }

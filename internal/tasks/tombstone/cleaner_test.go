@@ -18,21 +18,21 @@ func TestCleaner_RemovesTombstonesOfPreviousPass(t *testing.T) {
 	if err := db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	c := tombstone.Cleaner{DB: db.DB}
-	pass := func(want int) {
+	cleaner := tombstone.Cleaner{DB: db.DB}
+	wantPassRemoves := func(want int) {
 		t.Helper()
-		if got, err := c.Pass(t.Context()); got != want || err != nil {
+		if got, err := cleaner.Pass(t.Context()); got != want || err != nil {
 			t.Errorf("%d tombstones were removed, want %d; %v", got, want, err)
 		}
 	}
-	pass(0)
+	wantPassRemoves(0)
 	for i, id := range []string{"users/1", "users/2", "users/3"} {
 		db.MustPut(id, `{"@metadata":{"@collection":"Users"}}`)
 		db.MustDo(&database.Delete{ID: id})
-		pass(min(i, 1))
+		wantPassRemoves(min(i, 1))
 	}
-	pass(1)
-	pass(0)
+	wantPassRemoves(1)
+	wantPassRemoves(0)
 }
 
 // The markers of deleted time series ranges are purged in the same way, even if no document was
@@ -43,14 +43,14 @@ func TestCleaner_RemovesDeletedRanges(t *testing.T) {
 	if err := db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	c := tombstone.Cleaner{DB: db.DB}
+	cleaner := tombstone.Cleaner{DB: db.DB}
 	db.MustPut("users/1", `{"@metadata":{"@collection":"Users"}}`)
 	db.MustDo(&database.ChangeSeries{
 		In: bundle.SeriesChange{ID: "users/1", Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1}}, {At: 2, Values: []float64{1}}}},
 	})
 	db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "users/1", Name: "HR", Deletes: []bundle.SeriesRange{{From: 1, To: 1}}}})
 	for pass, want := range []int64{1, 0} {
-		if _, err := c.Pass(t.Context()); err != nil {
+		if _, err := cleaner.Pass(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		s, err := db.Stats()

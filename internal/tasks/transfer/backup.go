@@ -65,11 +65,11 @@ type BackupOptions struct {
 
 // SnapshotLostError reports that a backup had to give up its snapshot, because writes needed the
 // memory or disk space. The partial output is unusable.
-type MovedError struct{}
+type SnapshotLostError struct{}
 
-func (*MovedError) Kind() fault.Kind { return fault.Unavailable }
+func (*SnapshotLostError) Kind() fault.Kind { return fault.Unavailable }
 
-func (*MovedError) Error() string {
+func (*SnapshotLostError) Error() string {
 	return "the database changed too fast for the backup to keep reading one snapshot"
 }
 
@@ -84,36 +84,36 @@ type backupState struct {
 // Backup writes one snapshot of a database, or the changes that lead from an earlier backup to that
 // snapshot. The caller must ensure that the tombstones and other deletion markers since the earlier
 // backup have not been purged. Backup returns a *SnapshotLostError if it loses its snapshot.
-func Backup(ctx context.Context, db *database.DB, c Cluster, o BackupOptions, report func(Report)) (Position, Report, error) {
-	record, err := c.Record()
+func Backup(ctx context.Context, db *database.DB, cluster Cluster, o BackupOptions, report func(Report)) (Position, Report, error) {
+	record, err := cluster.Record()
 	if err != nil {
 		return Position{}, Report{}, err
 	}
-	e := newExporter(ctx, db, c, ExportOptions{Options: allItems(), Form: dump.Dump, Subscriptions: o.Subscriptions}, report)
+	e := newExporter(ctx, db, cluster, ExportOptions{Options: allItems(), Form: dump.Dump, Subscriptions: o.Subscriptions}, report)
 	e.options.CompressionAlgorithm = o.Compression
-	b := &backupState{after: o.After, wasHidden: map[string]bool{}, hidden: map[string]bool{}}
+	backup := &backupState{after: o.After, wasHidden: map[string]bool{}, hidden: map[string]bool{}}
 	for _, id := range o.After.Hidden {
-		b.wasHidden[id] = true
+		backup.wasHidden[id] = true
 	}
-	if e.read, err = db.BeginLongRead(); err != nil {
+	if e.longRead, err = db.BeginLongRead(); err != nil {
 		return Position{}, Report{}, err
 	}
-	defer e.read.Close()
+	defer e.longRead.Close()
 	var w io.Writer
-	if err := e.read.View(func(tx *storage.ReadTx) (err error) {
-		if err = b.begin(tx, db, record.Topology.ClusterTransactionID); err == nil {
-			w, err = o.Begin(tx, &b.header)
+	if err := e.longRead.View(func(tx *storage.ReadTx) (err error) {
+		if err = backup.begin(tx, db, record.Topology.ClusterTransactionID); err == nil {
+			w, err = o.Begin(tx, &backup.header)
 		}
 		return err
 	}); err != nil {
 		return Position{}, Report{}, err
 	}
-	e.backup, e.lastEtag = b, b.header.Etag
+	e.backup, e.lastEtag = backup, backup.header.Etag
 	result, err := e.run(w, e.backupSources())
-	if b.position.Overflow = len(b.hidden) > hiddenMax; !b.position.Overflow {
-		b.position.Hidden = slices.Sorted(maps.Keys(b.hidden))
+	if backup.position.Overflow = len(backup.hidden) > hiddenMax; !backup.position.Overflow {
+		backup.position.Hidden = slices.Sorted(maps.Keys(backup.hidden))
 	}
-	return b.position, result, err
+	return backup.position, result, err
 }
 
 // allItems returns options that include every item.
@@ -123,7 +123,7 @@ func allItems() dump.Options {
 	return o
 }
 
-func (b *backupState) begin(tx storage.Tx, db *database.DB, decisionID string) error {
+func (b *backupState) begin(tx storage.Tx, db *database.DB, clusterTxID string) error {
 	store := db.Store()
 	stats, err := store.Stats(tx)
 	if err != nil {
@@ -143,8 +143,8 @@ func (b *backupState) begin(tx storage.Tx, db *database.DB, decisionID string) e
 		Etag: stats.LastEtag, Known: changevector.Merge(known, authored).String(),
 		Documents: stats.Documents, Revisions: stats.Revisions, Versions: stats.Versions,
 	}
-	if b.header.Decision, err = store.LastClusterTx(tx, decisionID); b.header.Decision > 0 {
-		b.header.DecisionID = decisionID
+	if b.header.Decision, err = store.LastClusterTx(tx, clusterTxID); b.header.Decision > 0 {
+		b.header.DecisionID = clusterTxID
 	}
 	return err
 }
@@ -153,33 +153,33 @@ func (b *backupState) begin(tx storage.Tx, db *database.DB, decisionID string) e
 // order, and tombstones come before conflicts, because a conflict may consist only of deletes.
 func (e *exporter) backupSources() []source {
 	return []source{
-		{dump.DatabaseRecord, e.record},
-		{dump.Attachments, func() error { return e.attachments(e.eachChanged) }},
-		{dump.Documents, func() error { return e.documents(e.eachChanged) }},
-		{dump.Tombstones, e.changedTombstones},
-		{dump.CounterGroups, e.changedCounters},
-		{dump.TimeSeriesDeletedRanges, e.changedRanges},
-		{dump.TimeSeries, e.changedSeries},
-		{dump.RevisionsKept, e.keptRevisions},
-		{dump.RevisionDocuments, e.revisions},
-		{dump.Conflicts, e.conflicts},
-		{dump.Identities, e.identities},
-		{dump.CompareExchange, e.exchanges},
-		{dump.Indexes, e.indexes},
-		{dump.Subscriptions, e.subscriptions},
+		{dump.DatabaseRecord, e.exportRecord},
+		{dump.Attachments, func() error { return e.exportAttachments(e.eachChanged) }},
+		{dump.Documents, func() error { return e.exportDocuments(e.eachChanged) }},
+		{dump.Tombstones, e.exportChangedTombstones},
+		{dump.CounterGroups, e.exportChangedCounters},
+		{dump.TimeSeriesDeletedRanges, e.exportChangedRanges},
+		{dump.TimeSeries, e.exportChangedSeries},
+		{dump.RevisionsKept, e.exportKeptRevisions},
+		{dump.RevisionDocuments, e.exportRevisions},
+		{dump.Conflicts, e.exportConflicts},
+		{dump.Identities, e.exportIdentities},
+		{dump.CompareExchange, e.exportCompareExchange},
+		{dump.Indexes, e.exportIndexes},
+		{dump.Subscriptions, e.exportSubscriptions},
 	}
 }
 
 // checkSnapshot returns a *SnapshotLostError if tx differs from the snapshot that the backup began
 // with. A newer snapshot is acceptable if nothing was written in between.
 func (e *exporter) checkSnapshot(tx *storage.ReadTx) error {
-	if e.backup == nil || e.read.Moves == 0 {
+	if e.backup == nil || e.longRead.Moves == 0 {
 		return nil
 	}
 	stats, err := e.db.Store().Stats(tx)
 	// removing a revision does not take an etag
 	if err == nil && (stats.LastEtag != e.lastEtag || stats.Revisions != e.backup.header.Revisions) {
-		return &MovedError{}
+		return &SnapshotLostError{}
 	}
 	return err
 }

@@ -25,11 +25,11 @@ type batch struct {
 // entry is one item that was read. At most one of command, exchange (a compare-exchange write),
 // clusterOp and problem is set; none is set if there is nothing to do.
 type entry struct {
-	kind   dump.Kind
-	at     dump.Position
-	item   int64
-	id     string    // used in problem reports
-	before dump.Mark // the marker at the start of the item
+	kind      dump.Kind
+	position  dump.Position
+	ordinal   int64
+	id        string    // used in problem reports
+	startMark dump.Mark // the marker at the start of the item
 
 	// The following flags apply to documents of plain files, that is, files other than dumps.
 	generated    bool // id is only the prefix of an ID that the server will generate
@@ -38,14 +38,14 @@ type entry struct {
 
 	command   database.Command
 	exchange  *values.ExchangeWrite
-	guard     string       // ID of a document that also needs an atomic guard
+	guardID   string       // ID of a document that also needs an atomic guard
 	clusterOp func() error // proposes commands to the cluster
 	problem   *Problem
 
 	done bool // the item has been written
 }
 
-func (b *batch) full(countMax int) bool {
+func (b *batch) isFull(countMax int) bool {
 	return b.sizeBytes >= batchBytes || len(b.entries) >= countMax
 }
 
@@ -56,7 +56,7 @@ func (b *batch) note(format string, args ...any) {
 }
 
 func (b *batch) add(e *entry) {
-	if e.command == nil && e.exchange == nil && e.guard == "" && e.clusterOp == nil && e.problem == nil {
+	if e.command == nil && e.exchange == nil && e.guardID == "" && e.clusterOp == nil && e.problem == nil {
 		return
 	}
 	const entryBytes = 256 // approximate size of an entry itself
@@ -74,20 +74,20 @@ func (b *batch) add(e *entry) {
 // which case the import cannot continue.
 func (e *entry) setProblem(item *dump.Item, err error) bool {
 	message := err.Error()
-	if bad, ok := errors.AsType[*dump.ItemError](err); ok {
-		e.kind, e.at, e.item = bad.Item, bad.At, bad.Ordinal
-		message = bad.Reason()
+	if itemErr, ok := errors.AsType[*dump.ItemError](err); ok {
+		e.kind, e.position, e.ordinal = itemErr.Item, itemErr.At, itemErr.Ordinal
+		message = itemErr.Reason()
 	} else if item.Doc == nil || !isItemFault(err) {
 		return false
 	}
 	e.command, e.exchange, e.clusterOp = nil, nil, nil
-	e.guard = ""
-	e.problem = e.problemOf(message)
+	e.guardID = ""
+	e.problem = e.newProblem(message)
 	return true
 }
 
-func (e *entry) problemOf(message string) *Problem {
-	return &Problem{Line: e.at.Line, Column: e.at.Col, Byte: e.at.Off, Item: e.item, Kind: e.kind.String(), ID: e.id, Message: message}
+func (e *entry) newProblem(message string) *Problem {
+	return &Problem{Line: e.position.Line, Column: e.position.Col, Byte: e.position.Off, Item: e.ordinal, Kind: e.kind.String(), ID: e.id, Message: message}
 }
 
 // isItemFault reports whether err is caused by one item, as opposed to a failure that would affect

@@ -31,9 +31,9 @@ func BenchmarkImport(b *testing.B) {
 	b.SetBytes(int64(len(file)))
 	b.ReportAllocs()
 	for b.Loop() {
-		db := open(b, vfs.OS(), b.TempDir(), database.StorageOptions{})
+		db := openDB(b, vfs.OS(), b.TempDir(), database.StorageOptions{})
 		o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}
-		if _, err := transfer.Import(b.Context(), db, nil, bytes.NewReader(file), o, ignore); err != nil {
+		if _, err := transfer.Import(b.Context(), db, nil, bytes.NewReader(file), o, ignoreReport); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -43,18 +43,18 @@ func BenchmarkImport(b *testing.B) {
 // BenchmarkExport exports the data that BenchmarkImport writes.
 func BenchmarkExport(b *testing.B) {
 	const count = 100_000
-	db := open(b, vfs.OS(), b.TempDir(), database.StorageOptions{})
+	db := openDB(b, vfs.OS(), b.TempDir(), database.StorageOptions{})
 	o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}
-	if _, err := transfer.Import(b.Context(), db, nil, bytes.NewReader(ordersFile(count)), o, ignore); err != nil {
+	if _, err := transfer.Import(b.Context(), db, nil, bytes.NewReader(ordersFile(count)), o, ignoreReport); err != nil {
 		b.Fatal(err)
 	}
 	for name, compression := range map[string]dump.Compression{"plain": dump.Plain, "gzip": dump.Gzip} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				e := exportOf(dump.DefaultOptions())
+				e := plainExportOptions(dump.DefaultOptions())
 				e.CompressionAlgorithm = compression
-				if _, err := transfer.Export(b.Context(), db, nil, io.Discard, e, ignore); err != nil {
+				if _, err := transfer.Export(b.Context(), db, nil, io.Discard, e, ignoreReport); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -73,7 +73,7 @@ func BenchmarkDryRun(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		o := transfer.ImportOptions{Options: dump.DefaultOptions(), DryRun: true, Collection: "Products", Source: "products.csv"}
-		if _, err := transfer.Import(b.Context(), nil, nil, bytes.NewReader(file.Bytes()), o, ignore); err != nil {
+		if _, err := transfer.Import(b.Context(), nil, nil, bytes.NewReader(file.Bytes()), o, ignoreReport); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -13,14 +13,14 @@ import (
 
 // importCode adds analyzers or sorters to the database. As with indexes, any that cannot run on
 // this server are skipped.
-func (m *importer) importCode(ctx context.Context, kind state.CodeKind, object jsondoc.Value, note func(format string, args ...any)) error {
+func (imp *importer) importCode(ctx context.Context, kind state.CodeKind, object jsondoc.Value, note func(format string, args ...any)) error {
 	if object.Kind() != jsondoc.Object {
 		return &dump.ShapeError{Msg: string(kind) + " of the database record are no object"}
 	}
 	put := map[string]state.Code{}
 	for name, value := range object.Fields() {
-		code := stringAt(value, "Code")
-		if err := m.checkCode(ctx, kind, name, code); err != nil {
+		code := stringField(value, "Code")
+		if err := imp.checkCode(ctx, kind, name, code); err != nil {
 			note("left out: %v", err)
 			continue
 		}
@@ -30,13 +30,13 @@ func (m *importer) importCode(ctx context.Context, kind state.CodeKind, object j
 	if err != nil {
 		return err
 	}
-	return m.cluster.Propose(ctx, state.PutCode{Name: m.db.Name(), Kind: kind, Put: text})
+	return imp.cluster.Propose(ctx, state.PutCode{Name: imp.db.Name(), Kind: kind, Put: text})
 }
 
-func (m *importer) checkCode(ctx context.Context, kind state.CodeKind, name, code string) error {
+func (imp *importer) checkCode(ctx context.Context, kind state.CodeKind, name, code string) error {
 	if kind == state.Analyzers {
 		return index.CheckAnalyzer(name, code)
 	}
-	engine, _ := m.db.Scripts()
+	engine, _ := imp.db.Scripts()
 	return query.CheckSorter(ctx, engine, name, code)
 }

@@ -14,7 +14,7 @@ import (
 // committer writes batches in its own goroutine, one at a time and in order.
 type committer struct {
 	importer *importer
-	work     chan *batch   // unbuffered, so a batch is accepted only when the previous one is durable
+	batches  chan *batch   // unbuffered, so a batch is accepted only when the previous one is durable
 	done     chan struct{} // closed when the goroutine has exited
 	err      error         // why the goroutine exited early; read only after done
 
@@ -27,15 +27,15 @@ type committer struct {
 	progress dump.Progress
 }
 
-func startCommitter(ctx context.Context, m *importer) *committer {
-	c := &committer{importer: m, work: make(chan *batch), done: make(chan struct{}), mark: m.options.Resume}
+func startCommitter(ctx context.Context, imp *importer) *committer {
+	c := &committer{importer: imp, batches: make(chan *batch), done: make(chan struct{}), mark: imp.options.Resume}
 	go func() {
 		defer close(c.done)
-		for b := range c.work {
+		for b := range c.batches {
 			if c.err = c.commit(ctx, b); c.err != nil {
 				return
 			}
-			m.report(c.currentReport("Importing."))
+			imp.report(c.currentReport("Importing."))
 		}
 	}()
 	return c
@@ -47,7 +47,7 @@ var errStopped = errors.New("the import was stopped")
 // submit waits for the previous batch to be written, and hands over the next one.
 func (c *committer) submit(b *batch) error {
 	select {
-	case c.work <- b:
+	case c.batches <- b:
 		return nil
 	case <-c.done:
 		return errStopped
@@ -56,7 +56,7 @@ func (c *committer) submit(b *batch) error {
 
 // close waits for the last batch, and returns the error that stopped the committer, if any.
 func (c *committer) close() error {
-	close(c.work)
+	close(c.batches)
 	<-c.done
 	return c.err
 }
@@ -79,11 +79,11 @@ func (c *committer) currentReport(message string) Report {
 func (c *committer) commit(ctx context.Context, b *batch) error {
 	c.tally.merge(b)
 	c.file = b.file
-	if mutation.Is(mutation.MarkEarly) {
+	if mutation.Is(mutation.ReportImportEarly) {
 		c.mark = b.mark
 		c.importer.report(c.currentReport("Importing."))
 	}
-	entries := c.upToLastAllowed(b.entries)
+	entries := c.truncateAtProblemLimit(b.entries)
 	if err := c.restoreGuards(ctx, entries); err != nil {
 		return err
 	}
@@ -104,26 +104,26 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 func (c *committer) restoreGuards(ctx context.Context, entries []entry) error {
 	var guards []values.MissingGuard
 	for i := range entries {
-		if id := entries[i].guard; id != "" {
+		if id := entries[i].guardID; id != "" {
 			guards = append(guards, values.MissingGuard{ID: id})
 		}
 	}
-	m := c.importer
-	if len(guards) == 0 || m.options.DryRun {
+	imp := c.importer
+	if len(guards) == 0 || imp.options.DryRun {
 		return nil
 	}
-	return values.RestoreGuards(ctx, m.db.Name(), guards, m.cluster.Propose)
+	return values.RestoreGuards(ctx, imp.db.Name(), guards, imp.cluster.Propose)
 }
 
 // truncateAtProblemLimit truncates entries after the unreadable item that exceeds the problem
 // limit, since the import cannot get past it in any case.
-func (c *committer) upToLastAllowed(entries []entry) []entry {
-	count := c.tally.count
+func (c *committer) truncateAtProblemLimit(entries []entry) []entry {
+	count := c.tally.problemCount
 	for i := range entries {
 		if entries[i].problem == nil {
 			continue
 		}
-		if count++; !c.allows(count) {
+		if count++; !c.isWithinProblemLimit(count) {
 			return entries[:i+1]
 		}
 	}
@@ -131,7 +131,7 @@ func (c *committer) upToLastAllowed(entries []entry) []entry {
 }
 
 // isWithinProblemLimit reports whether the import continues after the given number of problems.
-func (c *committer) allows(count int64) bool {
+func (c *committer) isWithinProblemLimit(count int64) bool {
 	o := &c.importer.options
 	return count <= o.ProblemsMax || o.SkipCorruptedData || o.DryRun
 }
@@ -139,10 +139,10 @@ func (c *committer) allows(count int64) bool {
 // recordProblem counts an item's problem. If that exceeds the limit, it returns a *ProblemsError
 // and sets the marker to the start of the item.
 func (c *committer) recordProblem(e *entry) error {
-	c.tally.problem(e.kind, *e.problem)
-	if !c.allows(c.tally.count) {
-		c.mark = e.before
-		return &ProblemsError{Last: *e.problem, Count: c.tally.count}
+	c.tally.addProblem(e.kind, *e.problem)
+	if !c.isWithinProblemLimit(c.tally.problemCount) {
+		c.mark = e.startMark
+		return &ProblemsError{Last: *e.problem, Count: c.tally.problemCount}
 	}
 	return nil
 }
@@ -200,7 +200,7 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 	if !isItemFault(err) {
 		return err
 	}
-	e.problem = e.problemOf(reasonOf(err))
+	e.problem = e.newProblem(rejectionReason(err))
 	return c.recordProblem(e)
 }
 
@@ -208,11 +208,11 @@ func (c *committer) write(ctx context.Context, entries []*entry) error {
 	if c.importer.options.DryRun {
 		return c.dryRunWrite(entries)
 	}
-	all := database.Batch{Commands: make([]database.Command, len(entries))}
+	batchCmd := database.Batch{Commands: make([]database.Command, len(entries))}
 	for i, e := range entries {
-		all.Commands[i] = e.command
+		batchCmd.Commands[i] = e.command
 	}
-	return c.importer.db.Do(ctx, &all)
+	return c.importer.db.Do(ctx, &batchCmd)
 }
 
 func (c *committer) writeExchanges(ctx context.Context, entries []*entry) error {
@@ -223,7 +223,7 @@ func (c *committer) writeExchanges(ctx context.Context, entries []*entry) error 
 	for i, e := range entries {
 		writes[i] = *e.exchange
 	}
-	return c.importer.putExchanges(ctx, writes)
+	return c.importer.putCompareExchange(ctx, writes)
 }
 
 // markWritten counts entries as written, and notes the parts of them that were skipped.

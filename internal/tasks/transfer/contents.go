@@ -15,7 +15,7 @@ import (
 // the database first, and later documents refer to them by hash.
 type contentTracker struct {
 	chunks  dump.ChunkDecoder
-	open    *database.Upload // the content being read, or nil
+	upload  *database.Upload // the content being read, or nil
 	hash    string           // hash of the content being read, as given in the file
 	pending []*bundle.Content
 	// also pending, but embedded in a document of the file, and used only by that document
@@ -38,40 +38,40 @@ type storedContent struct {
 func (c *contentTracker) find(h blob.Hash) (bundle.Content, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p, ok := c.stored[h]
-	return bundle.Content{Number: p.number, Length: p.length, Hash: h}, ok
+	stored, ok := c.stored[h]
+	return bundle.Content{Number: stored.number, Length: stored.length, Hash: h}, ok
 }
 
 // importChunk imports one chunk of a content.
-func (m *importer) importChunk(ctx context.Context, item *dump.Item) error {
-	c := &m.contents
+func (imp *importer) importChunk(ctx context.Context, item *dump.Item) error {
+	c := &imp.contents
 	chunk, err := c.chunks.Decode(item.Doc)
 	if chunk.Hash == "" {
-		c.open = nil
+		c.upload = nil
 		return err
 	}
-	if m.options.DryRun {
+	if imp.options.DryRun {
 		if chunk.Off == 0 {
-			m.batch.counts[dump.Attachments].ReadCount++
-			m.batch.counts[dump.Attachments].WrittenCount++
+			imp.batch.counts[dump.Attachments].ReadCount++
+			imp.batch.counts[dump.Attachments].WrittenCount++
 		}
 		return err
 	}
 	if chunk.Off == 0 {
-		if len(c.stored)+len(c.pending) >= contentsMax && m.restore == nil {
+		if len(c.stored)+len(c.pending) >= contentsMax && imp.restore == nil {
 			return &dump.TooLargeError{What: "different attachments in one file", Max: contentsMax}
 		}
-		c.open, c.hash = m.uploads.Begin(), chunk.Hash
-		m.batch.counts[dump.Attachments].ReadCount++
+		c.upload, c.hash = imp.uploads.Begin(), chunk.Hash
+		imp.batch.counts[dump.Attachments].ReadCount++
 	}
-	if c.open == nil { // the content's first chunk was invalid
+	if c.upload == nil { // the content's first chunk was invalid
 		return err
 	}
-	if writeErr := c.open.Write(ctx, chunk.Data); writeErr != nil {
+	if writeErr := c.upload.Write(ctx, chunk.Data); writeErr != nil {
 		return writeErr
 	}
-	if chunk.Last() {
-		if lastErr := m.finishContent(ctx, item.ForeignHash); lastErr != nil {
+	if chunk.IsLast() {
+		if lastErr := imp.finishContent(ctx, item.ForeignHash); lastErr != nil {
 			return lastErr
 		}
 	}
@@ -79,45 +79,45 @@ func (m *importer) importChunk(ctx context.Context, item *dump.Item) error {
 }
 
 // finishContent completes the current content, and queues it to be written with others.
-func (m *importer) finishContent(ctx context.Context, foreignHash bool) error {
-	c := &m.contents
-	content, err := c.open.Finish(ctx)
-	c.open = nil
+func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error {
+	c := &imp.contents
+	content, err := c.upload.Finish(ctx)
+	c.upload = nil
 	if err == nil {
-		err = m.uploads.Stage(ctx, &content)
+		err = imp.uploads.Stage(ctx, &content)
 	}
 	if err != nil {
 		return err
 	}
-	if theirs, ok := blob.ParseHash(c.hash); ok && foreignHash {
+	if fileHash, ok := blob.ParseHash(c.hash); ok && foreignHash {
 		if c.localHashes == nil {
 			c.localHashes = map[blob.Hash]blob.Hash{}
 		}
-		c.localHashes[theirs] = content.Hash
+		c.localHashes[fileHash] = content.Hash
 	} else if content.Hash.String() != c.hash {
 		return &dump.ChunkError{Hash: c.hash, Msg: "the content has another hash, " + content.Hash.String()}
 	}
 	c.pending = append(c.pending, &content)
-	return m.addPending(ctx, &content)
+	return imp.addPending(ctx, &content)
 }
 
 // addPending counts a newly pending content, and flushes the pending contents if there are enough.
-func (m *importer) addPending(ctx context.Context, content *bundle.Content) error {
-	c := &m.contents
-	m.batch.counts[dump.Attachments].WrittenCount++
+func (imp *importer) addPending(ctx context.Context, content *bundle.Content) error {
+	c := &imp.contents
+	imp.batch.counts[dump.Attachments].WrittenCount++
 	if c.pendingBytes += len(content.Rest); c.pendingBytes >= pendingContentBytes || len(c.pending)+len(c.inline) >= pendingContentsMax {
-		return m.flushContents(ctx)
+		return imp.flushContents(ctx)
 	}
 	return nil
 }
 
 // flushContents writes the pending contents, after which documents can refer to them.
-func (m *importer) flushContents(ctx context.Context) error {
-	c := &m.contents
+func (imp *importer) flushContents(ctx context.Context) error {
+	c := &imp.contents
 	if len(c.pending)+len(c.inline) == 0 {
 		return nil
 	}
-	if err := m.uploads.Flush(ctx, slices.Concat(c.pending, c.inline)); err != nil {
+	if err := imp.uploads.Flush(ctx, slices.Concat(c.pending, c.inline)); err != nil {
 		return err
 	}
 	c.mu.Lock()

@@ -18,31 +18,31 @@ import (
 // reported marker, gives the same result as an uninterrupted one.
 func TestImport_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	images := 60
+	crashImages := 60
 	if testing.Short() {
-		images = 20
+		crashImages = 20
 	}
-	values := emptyCluster(t)
-	file := sampleDump(t, values)
+	valuesCluster := newEmptyCluster(t)
+	file := sampleDump(t, valuesCluster)
 	o := transfer.ImportOptions{}
 	o.SetBatchSize(4)
 	disk := memfs.New(memfs.Record())
-	whole := newTarget(t, disk, values)
+	uninterrupted := newTarget(t, disk, valuesCluster)
 	type progressReport struct {
 		op   int
 		mark string
 	}
 	reports := []progressReport{{}}
-	_, err := whole.importWithReports(bytes.NewReader(file), o, func(r transfer.Report) { reports = append(reports, progressReport{disk.OpCount(), r.Mark}) })
+	_, err := uninterrupted.importWithReports(bytes.NewReader(file), o, func(r transfer.Report) { reports = append(reports, progressReport{disk.OpCount(), r.Mark}) })
 	must(t, err)
-	want := whole.contents()
-	must(t, whole.Close())
+	want := uninterrupted.contents()
+	must(t, uninterrupted.Close())
 	if len(reports) < 8 {
 		t.Fatalf("only %d reports: too few for a meaningful test", len(reports))
 	}
 	random, modes, ops := rand.New(rand.NewPCG(1, 2)), memfs.CrashModes(), disk.OpCount()+1
-	for i := range images {
-		op, mode, seed := i*ops/images, modes[i%len(modes)], random.Uint64()
+	for i := range crashImages {
+		op, mode, seed := i*ops/crashImages, modes[i%len(modes)], random.Uint64()
 		o.Resume = dump.Mark{}
 		for _, r := range reports[1:] {
 			if r.op <= op {
@@ -50,29 +50,29 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 				must(t, err)
 			}
 		}
-		again := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashes()), values)
-		again.cluster = whole.cluster // the cluster state is on another disk, and survives
-		if _, err := again.importFile(bytes.NewReader(file), o); err != nil {
+		resumed := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashes()), valuesCluster)
+		resumed.cluster = uninterrupted.cluster // the cluster state is on another disk, and survives
+		if _, err := resumed.importFile(bytes.NewReader(file), o); err != nil {
 			t.Fatalf("operation %d, %v %#x, from %s: %v", op, mode, seed, o.Resume, err)
 		}
-		if diff := cmp.Diff(want, again.contents()); diff != "" {
+		if diff := cmp.Diff(want, resumed.contents()); diff != "" {
 			t.Errorf("operation %d, %v %#x, from %s (-uninterrupted +resumed)\n%s", op, mode, seed, o.Resume, diff)
 		}
-		must(t, again.Close())
+		must(t, resumed.Close())
 	}
 }
 
 // Rows without IDs are stored once, whether the import resumes from its last marker or starts over.
 func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), optionsOf(t, "source=p.csv&collection=P")
+	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), parseOptions(t, "source=p.csv&collection=P")
 	disk := memfs.New(memfs.Record())
-	whole := newTarget(t, disk, nil)
+	uninterrupted := newTarget(t, disk, nil)
 	marks := map[int]string{} // markers, by the number of the disk operation after which each was reported
-	_, err := transfer.Import(t.Context(), whole.DB, nil, strings.NewReader(file), o, func(r transfer.Report) { marks[disk.OpCount()] = r.Mark })
+	_, err := transfer.Import(t.Context(), uninterrupted.DB, nil, strings.NewReader(file), o, func(r transfer.Report) { marks[disk.OpCount()] = r.Mark })
 	must(t, err)
-	want := textsOf(t, whole.DB)
-	must(t, whole.Close())
+	want := documentsByID(t, uninterrupted.DB)
+	must(t, uninterrupted.Close())
 	modes, mark := memfs.CrashModes(), ""
 	for op := range disk.OpCount() {
 		if marks[op] != "" {
@@ -80,13 +80,13 @@ func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
 		} else if mark == "" || testing.Short() && marks[op+1] == "" {
 			continue
 		}
-		again := newTarget(t, disk.CrashAt(op, modes[op%len(modes)], uint64(op), memfs.WithoutCrashes()), nil)
+		resumed := newTarget(t, disk.CrashAt(op, modes[op%len(modes)], uint64(op), memfs.WithoutCrashes()), nil)
 		for _, resume := range []string{mark, ""} {
-			again.importWithParams("source=p.csv&collection=P&resume="+resume, file)
-			if diff := cmp.Diff(want, textsOf(t, again.DB)); diff != "" || len(want) != 12 {
+			resumed.importWithParams("source=p.csv&collection=P&resume="+resume, file)
+			if diff := cmp.Diff(want, documentsByID(t, resumed.DB)); diff != "" || len(want) != 12 {
 				t.Errorf("operation %d, from %q (-uninterrupted +resumed)\n%s", op, resume, diff)
 			}
 		}
-		must(t, again.Close())
+		must(t, resumed.Close())
 	}
 }

@@ -14,19 +14,19 @@ import (
 
 // In another cluster, dead letters would be attributed to whichever subscription has the same ID.
 func TestTransfer_SkipsDeadLetters(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	put(t, db, "@failed-deliveries/7/a", `{"@metadata":{"@collection":"@failed-deliveries"}}`)
 	put(t, db, "orders/1", `{"@metadata":{"@collection":"Orders"}}`)
 	var file bytes.Buffer
-	if _, err := transfer.Export(t.Context(), db, nil, &file, exportOf(dump.DefaultOptions()), ignore); err != nil || strings.Contains(file.String(), "@failed") {
+	if _, err := transfer.Export(t.Context(), db, nil, &file, plainExportOptions(dump.DefaultOptions()), ignoreReport); err != nil || strings.Contains(file.String(), "@failed") {
 		t.Fatalf("Export() wrote %s with error %v, want no dead letter and no error", &file, err)
 	}
-	copied := open(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
-	made := strings.NewReader(strings.Replace(file.String(), `"Orders"`, `"@Failed-Deliveries"`, 1))
-	if _, err := transfer.Import(t.Context(), copied, nil, made, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignore); err != nil {
+	copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
+	withDeadLetter := strings.NewReader(strings.Replace(file.String(), `"Orders"`, `"@Failed-Deliveries"`, 1))
+	if _, err := transfer.Import(t.Context(), copied, nil, withDeadLetter, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport); err != nil {
 		t.Fatal(err)
 	}
-	if got := textsOf(t, copied); len(got) != 0 {
+	if got := documentsByID(t, copied); len(got) != 0 {
 		t.Errorf("imported %v, want no documents", got)
 	}
 }

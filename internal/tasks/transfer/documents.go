@@ -11,7 +11,7 @@ import (
 // This file has the sources of documents, revisions, tombstones and conflicts.
 
 // documentWalker iterates over documents, like eachDocument. It may visit only a subset.
-type walker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error
+type documentWalker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error
 
 // eachDocument calls visit for every document that passes the filter. A document in conflict is
 // represented by its main version. The documents come in ID order, so each is visited once even if
@@ -19,10 +19,10 @@ type walker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Docum
 //
 // If visit returns done == false, the current batch ends, and the next batch starts with the same
 // document.
-func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error {
+func (e *exporter) eachDocument(kind dump.Kind, visit func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error {
 	after := ""
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
-		if has, err := e.hasAny(tx, kind); err != nil || !has {
+		if has, err := e.mayHaveKind(tx, kind); err != nil || !has {
 			return false, err
 		}
 		for d, err := range e.db.Store().ByID(tx, after) {
@@ -30,14 +30,14 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 				return false, err
 			}
 			e.batch.scanned++
-			if !e.anyKind.Keep(dump.Documents, d.Data) || docstore.IsBookkeeping(d.Collection) {
+			if !e.ownerFilter.Keep(dump.Documents, d.Data) || docstore.IsBookkeeping(d.Collection) {
 				if kind == dump.Documents {
 					e.tally.counts[kind].SkippedCount++
 				}
-			} else if done, err := each(tx, &d); err != nil || !done {
+			} else if done, err := visit(tx, &d); err != nil || !done {
 				return true, err
 			}
-			if after = d.ID; e.batch.full() {
+			if after = d.ID; e.batch.isFull() {
 				return true, nil
 			}
 		}
@@ -47,7 +47,7 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 
 // mayHaveKind returns false if no document has extensions of the given kind, so that the scan can
 // be skipped.
-func (e *exporter) hasAny(tx storage.Tx, kind dump.Kind) (bool, error) {
+func (e *exporter) mayHaveKind(tx storage.Tx, kind dump.Kind) (bool, error) {
 	switch store := e.db.Store(); kind {
 	case dump.Attachments:
 		stats, err := store.AttachmentStats(tx)
@@ -61,8 +61,8 @@ func (e *exporter) hasAny(tx storage.Tx, kind dump.Kind) (bool, error) {
 	}
 }
 
-func (e *exporter) documents(each walker) error {
-	return each(dump.Documents, func(_ *storage.ReadTx, d *docstore.Document) (bool, error) {
+func (e *exporter) exportDocuments(walk documentWalker) error {
+	return walk(dump.Documents, func(_ *storage.ReadTx, d *docstore.Document) (bool, error) {
 		e.tally.counts[dump.Documents].ReadCount++
 		e.addDocument(d)
 		return true, nil
@@ -89,10 +89,10 @@ func (e *exporter) addDocument(d *docstore.Document) {
 
 // eachRevision is like eachDocument, for the revisions that existed when the export began, oldest
 // first. A batch never ends within a revision.
-func (e *exporter) eachRevision(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) error) error {
+func (e *exporter) eachRevision(kind dump.Kind, visit func(tx *storage.ReadTx, d *docstore.Document) error) error {
 	after := e.sinceEtag()
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
-		if has, err := e.hasAny(tx, kind); err != nil || !has {
+		if has, err := e.mayHaveKind(tx, kind); err != nil || !has {
 			return false, err
 		}
 		for d, err := range e.db.Store().RevisionsSince(tx, after) {
@@ -103,14 +103,14 @@ func (e *exporter) eachRevision(kind dump.Kind, each func(tx *storage.ReadTx, d 
 				return false, nil
 			}
 			e.batch.scanned++
-			if e.anyKind.Keep(dump.RevisionDocuments, d.Data) {
-				if err := each(tx, &d); err != nil {
+			if e.ownerFilter.Keep(dump.RevisionDocuments, d.Data) {
+				if err := visit(tx, &d); err != nil {
 					return false, err
 				}
 			} else if kind == dump.RevisionDocuments {
 				e.tally.counts[kind].SkippedCount++
 			}
-			if after = d.Etag; e.batch.full() {
+			if after = d.Etag; e.batch.isFull() {
 				return true, nil
 			}
 		}
@@ -118,7 +118,7 @@ func (e *exporter) eachRevision(kind dump.Kind, each func(tx *storage.ReadTx, d 
 	})
 }
 
-func (e *exporter) revisions() error {
+func (e *exporter) exportRevisions() error {
 	return e.eachRevision(dump.RevisionDocuments, func(_ *storage.ReadTx, d *docstore.Document) error {
 		e.tally.counts[dump.RevisionDocuments].ReadCount++
 		e.addDocument(d)
@@ -126,7 +126,7 @@ func (e *exporter) revisions() error {
 	})
 }
 
-func (e *exporter) tombstones() error {
+func (e *exporter) exportTombstones() error {
 	after := int64(0)
 	return e.walk(dump.Tombstones, func(tx *storage.ReadTx) (more bool, err error) {
 		for t, err := range e.db.Store().Tombstones(tx, after) {
@@ -140,7 +140,7 @@ func (e *exporter) tombstones() error {
 			if text := appendTombstone(nil, &t); !docstore.IsBookkeeping(t.Collection) && e.countAndFilter(dump.Tombstones, text) {
 				e.batch.add(func(dst []byte) []byte { return append(dst, text...) })
 			}
-			if after = t.Etag; e.batch.full() {
+			if after = t.Etag; e.batch.isFull() {
 				return true, nil
 			}
 		}
@@ -150,7 +150,7 @@ func (e *exporter) tombstones() error {
 
 // exportConflicts writes the versions of documents in conflict, except those already written as
 // documents.
-func (e *exporter) conflicts() error {
+func (e *exporter) exportConflicts() error {
 	after := ""
 	return e.walk(dump.Conflicts, func(tx *storage.ReadTx) (more bool, err error) {
 		for versions, err := range e.db.Store().InConflict(tx, after) {
@@ -170,7 +170,7 @@ func (e *exporter) conflicts() error {
 				}
 			}
 			e.batch.scanned += len(versions)
-			if after = versions[0].ID; e.batch.full() {
+			if after = versions[0].ID; e.batch.isFull() {
 				return true, nil
 			}
 		}

@@ -52,7 +52,7 @@ func RetypedColumns(ctx context.Context, file io.Reader, o dump.ReadOptions) (co
 	defer func() { _ = r.Close() }() // only releases memory, and never fails
 	for r.Format() == dump.CSV && ctx.Err() == nil {
 		_, err := r.Next()
-		if _, bad := errors.AsType[*dump.ItemError](err); err != nil && !bad {
+		if _, isItemErr := errors.AsType[*dump.ItemError](err); err != nil && !isItemErr {
 			break
 		}
 	}

@@ -38,11 +38,11 @@ func Export(ctx context.Context, db *database.DB, c Cluster, w io.Writer, o Expo
 	if e.transform, err = newTransform(db, o.TransformScript, o.MaxStepsForTransformScript); err != nil {
 		return Report{}, err
 	}
-	if e.read, err = db.BeginLongRead(); err != nil {
+	if e.longRead, err = db.BeginLongRead(); err != nil {
 		return Report{}, err
 	}
-	defer e.read.Close()
-	if err := e.read.View(func(tx *storage.ReadTx) error {
+	defer e.longRead.Close()
+	if err := e.longRead.View(func(tx *storage.ReadTx) error {
 		stats, err := db.Store().Stats(tx)
 		e.lastEtag = stats.LastEtag
 		return err
@@ -54,9 +54,9 @@ func Export(ctx context.Context, db *database.DB, c Cluster, w io.Writer, o Expo
 
 func newExporter(ctx context.Context, db *database.DB, c Cluster, o ExportOptions, report func(Report)) *exporter {
 	e := &exporter{ctx: ctx, db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report}
-	anyKind := *e.filter
-	anyKind.Kinds = dump.KindsAll
-	e.anyKind = &anyKind
+	ownerFilter := *e.filter
+	ownerFilter.Kinds = dump.KindsAll
+	e.ownerFilter = &ownerFilter
 	return e
 }
 
@@ -94,22 +94,22 @@ type source struct {
 // when its revisions are imported.
 func (e *exporter) sources() []source {
 	if e.options.Form != dump.Dump {
-		return []source{{dump.Documents, func() error { return e.documents(e.eachDocument) }}}
+		return []source{{dump.Documents, func() error { return e.exportDocuments(e.eachDocument) }}}
 	}
 	return []source{
-		{dump.DatabaseRecord, e.record},
-		{dump.Attachments, func() error { return e.attachments(e.eachDocument) }},
-		{dump.Documents, func() error { return e.documents(e.eachDocument) }},
-		{dump.CounterGroups, func() error { return e.counters(e.eachDocument) }},
-		{dump.TimeSeriesDeletedRanges, e.deletedRanges},
-		{dump.TimeSeries, func() error { return e.series(e.eachDocument) }},
-		{dump.RevisionDocuments, e.revisions},
-		{dump.Conflicts, e.conflicts},
-		{dump.Tombstones, e.tombstones},
-		{dump.Identities, e.identities},
-		{dump.CompareExchange, e.exchanges},
-		{dump.Indexes, e.indexes},
-		{dump.Subscriptions, e.subscriptions},
+		{dump.DatabaseRecord, e.exportRecord},
+		{dump.Attachments, func() error { return e.exportAttachments(e.eachDocument) }},
+		{dump.Documents, func() error { return e.exportDocuments(e.eachDocument) }},
+		{dump.CounterGroups, func() error { return e.exportCounters(e.eachDocument) }},
+		{dump.TimeSeriesDeletedRanges, e.exportDeletedRanges},
+		{dump.TimeSeries, func() error { return e.exportSeries(e.eachDocument) }},
+		{dump.RevisionDocuments, e.exportRevisions},
+		{dump.Conflicts, e.exportConflicts},
+		{dump.Tombstones, e.exportTombstones},
+		{dump.Identities, e.exportIdentities},
+		{dump.CompareExchange, e.exportCompareExchange},
+		{dump.Indexes, e.exportIndexes},
+		{dump.Subscriptions, e.exportSubscriptions},
 	}
 }
 
@@ -122,16 +122,16 @@ type exporter struct {
 	options      ExportOptions
 	filter       *dump.Filter
 	// filter without its restriction of kinds, for finding the owners of exported extensions
-	anyKind          *dump.Filter
+	ownerFilter      *dump.Filter
 	transform        *transform
-	read             *database.LongRead
+	longRead         *database.LongRead
 	out              output
-	dump             *dump.Writer // the writer behind out, if the output is a dump
+	dumpWriter       *dump.Writer // the writer behind out, if the output is a dump
 	batch            exportBatch
 	pendingContents  []attachment.Attachment // contents to write after the current batch
 	exportedContents map[blob.Hash]struct{}  // contents that are written or pending, and may be referenced again
 	tally            tally
-	bytes            int64
+	textBytes        int64
 	changedSnapshot  bool  // the export has left its initial snapshot, and the report has a note about it
 	lastEtag         int64 // the database's last etag at the start, so that the export does not chase later writes
 	report           func(Report)
@@ -152,7 +152,7 @@ func (b *exportBatch) add(appendJSON func(dst []byte) []byte) {
 }
 
 // isFull reports whether the batch should end.
-func (b *exportBatch) full() bool {
+func (b *exportBatch) isFull() bool {
 	return len(b.text) >= exportBatchBytes || b.scanned >= exportBatchItemsMax
 }
 
@@ -172,7 +172,7 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 			return err
 		}
 		e.batch.reset()
-		if err := e.read.View(func(tx *storage.ReadTx) (err error) {
+		if err := e.longRead.View(func(tx *storage.ReadTx) (err error) {
 			if err := e.checkSnapshot(tx); err != nil {
 				return err
 			}
@@ -181,7 +181,7 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 		}); err != nil {
 			return err
 		}
-		if err := e.write(kind); err != nil {
+		if err := e.writeBatch(kind); err != nil {
 			return err
 		}
 		e.report(e.currentReport("Exporting " + kind.String() + "."))
@@ -190,7 +190,7 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 }
 
 // writeBatch writes the items of the current batch.
-func (e *exporter) write(kind dump.Kind) error {
+func (e *exporter) writeBatch(kind dump.Kind) error {
 	if kind == dump.Attachments {
 		return e.writeContents()
 	}
@@ -200,7 +200,7 @@ func (e *exporter) write(kind dump.Kind) error {
 		start = end
 		if (kind == dump.Documents || kind == dump.Conflicts) && e.transform != nil {
 			var err error
-			if text, err = e.transformed(kind, text); err != nil {
+			if text, err = e.applyTransform(kind, text); err != nil {
 				return err
 			}
 			if text == nil {
@@ -209,7 +209,7 @@ func (e *exporter) write(kind dump.Kind) error {
 			}
 		}
 		e.tally.counts[kind].WrittenCount++
-		e.bytes += int64(len(text))
+		e.textBytes += int64(len(text))
 		if err := e.out.add(kind, text); err != nil {
 			return err
 		}
@@ -219,18 +219,18 @@ func (e *exporter) write(kind dump.Kind) error {
 
 // applyTransform applies the transform script to a document or a conflicting version. It returns
 // nil if the script skips it.
-func (e *exporter) transformed(kind dump.Kind, text []byte) ([]byte, error) {
+func (e *exporter) applyTransform(kind dump.Kind, text []byte) ([]byte, error) {
 	item, err := jsondoc.Parse(text)
 	if err != nil {
 		return nil, err
 	}
 	doc := item
 	if kind == dump.Conflicts {
-		if doc, err = docOf(item.Root()); err != nil || doc == nil {
+		if doc, err = parseVersionDoc(item.Root()); err != nil || doc == nil {
 			return text, err
 		}
 	}
-	id := stringAt(doc.Root(), "@metadata.@id")
+	id := stringField(doc.Root(), "@metadata.@id")
 	if doc, err = e.transform.run(e.ctx, id, doc); err != nil {
 		return nil, fmt.Errorf("transform document %q: %w", id, err)
 	}
@@ -242,11 +242,11 @@ func (e *exporter) transformed(kind dump.Kind, text []byte) ([]byte, error) {
 
 // currentReport returns a report of the progress so far.
 func (e *exporter) currentReport(message string) Report {
-	if !e.changedSnapshot && e.read.Moves > 0 && e.backup == nil {
+	if !e.changedSnapshot && e.longRead.Moves > 0 && e.backup == nil {
 		e.changedSnapshot = true
 		e.tally.note("Because of many writes during the export, it continued from a newer snapshot: items later in the file may be newer.")
 	}
 	r := e.tally.report(message)
-	r.TextBytes = e.bytes
+	r.TextBytes = e.textBytes
 	return r
 }

@@ -18,9 +18,9 @@ import (
 
 // exportAttachments writes each distinct attachment content of the documents once. It includes the
 // contents of revisions if revisions are exported.
-func (e *exporter) attachments(each walker) error {
+func (e *exporter) exportAttachments(walk documentWalker) error {
 	e.exportedContents = map[blob.Hash]struct{}{}
-	if err := each(dump.Attachments, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
+	if err := walk(dump.Attachments, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		return true, e.queueContents(tx, d)
 	}); err != nil || !e.filter.Kinds.Has(dump.RevisionDocuments) {
 		return err
@@ -36,7 +36,7 @@ func (e *exporter) queueContents(tx *storage.ReadTx, d *docstore.Document) error
 		return err
 	}
 	for _, a := range list {
-		if _, sent := e.exportedContents[a.Hash]; sent {
+		if _, exported := e.exportedContents[a.Hash]; exported {
 			continue
 		}
 		if backedUp, err := e.isBackedUp(tx, d.ID, &a); err != nil {
@@ -66,11 +66,11 @@ func (e *exporter) writeContents() error {
 			return err
 		}
 		e.tally.counts[dump.Attachments].ReadCount++
-		content, err := e.read.OpenContent(a.Hash)
+		content, err := e.longRead.OpenContent(a.Hash)
 		// the export has moved to a newer snapshot
 		if missing := (*blob.MissingError)(nil); errors.As(err, &missing) {
 			if e.backup != nil {
-				return cmp.Or(e.read.View(e.checkSnapshot), err)
+				return cmp.Or(e.longRead.View(e.checkSnapshot), err)
 			}
 			e.tally.counts[dump.Attachments].SkippedCount++
 			e.tally.note("attachment %s was deleted during the export", a.Hash)
@@ -79,15 +79,15 @@ func (e *exporter) writeContents() error {
 		if err != nil {
 			return err
 		}
-		err = e.dump.AddAttachment(a.Hash.String(), a.Length, content)
+		err = e.dumpWriter.AddAttachment(a.Hash.String(), a.Length, content)
 		content.Close()
 		if content.Err() != nil {
-			err = cmp.Or(e.read.View(e.checkSnapshot), err)
+			err = cmp.Or(e.longRead.View(e.checkSnapshot), err)
 		}
 		if err != nil {
 			return err
 		}
-		e.bytes += a.Length
+		e.textBytes += a.Length
 		e.tally.counts[dump.Attachments].WrittenCount++
 	}
 	e.pendingContents = e.pendingContents[:0]
@@ -95,39 +95,39 @@ func (e *exporter) writeContents() error {
 }
 
 // exportCounters writes the values of counters, several per item.
-func (e *exporter) counters(each walker) error {
-	return each(dump.CounterGroups, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
+func (e *exporter) exportCounters(walk documentWalker) error {
+	return walk(dump.CounterGroups, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		if d.Extensions.Counters == nil {
 			return true, nil
 		}
-		return true, e.countersOf(tx, d, 0)
+		return true, e.addDocumentCounters(tx, d, 0)
 	})
 }
 
 // addDocumentCounters adds the counters of a document whose groups were written after the given
 // etag.
-func (e *exporter) countersOf(tx *storage.ReadTx, d *docstore.Document, after int64) error {
-	piece := item.Counters{Owner: ownerOf(d)}
+func (e *exporter) addDocumentCounters(tx *storage.ReadTx, d *docstore.Document, after int64) error {
+	chunk := item.Counters{Owner: newOwner(d)}
 	for c, err := range e.db.Store().Counters(tx, d.ID) {
 		if err != nil {
 			return err
 		}
-		if c.Etag > after && piece.Add(c.Name, c.Total) {
-			e.addCounters(&piece)
+		if c.Etag > after && chunk.Add(c.Name, c.Total) {
+			e.addCounters(&chunk)
 		}
 	}
-	if piece.Len() > 0 {
-		e.addCounters(&piece)
+	if chunk.Len() > 0 {
+		e.addCounters(&chunk)
 	}
 	return nil
 }
 
-func (e *exporter) addCounters(piece *item.Counters) {
+func (e *exporter) addCounters(chunk *item.Counters) {
 	e.tally.counts[dump.CounterGroups].ReadCount++
-	e.batch.add(piece.Append)
+	e.batch.add(chunk.Append)
 }
 
-func ownerOf(d *docstore.Document) item.Owner {
+func newOwner(d *docstore.Document) item.Owner {
 	return item.Owner{ID: d.ID, Collection: d.Collection}
 }
 
@@ -139,16 +139,16 @@ type seriesPosition struct {
 }
 
 // exportSeries writes the entries of time series, many per item. A series may span several batches.
-func (e *exporter) series(each walker) error {
+func (e *exporter) exportSeries(walk documentWalker) error {
 	var pos seriesPosition
-	return each(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
+	return walk(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		if d.Extensions.TimeSeries == nil {
 			return true, nil
 		}
 		if pos.id != d.ID {
 			pos = seriesPosition{id: d.ID, from: timeseries.InstantMin, to: timeseries.InstantMax}
 		}
-		for r, err := range e.db.Store().SeriesOf(tx, d.ID) {
+		for r, err := range e.db.Store().SeriesRecords(tx, d.ID) {
 			if err != nil {
 				return false, err
 			}
@@ -159,7 +159,7 @@ func (e *exporter) series(each walker) error {
 			if order > 0 {
 				pos.name, pos.from = r.Name, timeseries.InstantMin
 			}
-			if done, err := e.entries(tx, d, &pos); err != nil || !done {
+			if done, err := e.addSeriesRange(tx, d, &pos); err != nil || !done {
 				return false, err
 			}
 		}
@@ -169,40 +169,40 @@ func (e *exporter) series(each walker) error {
 
 // addSeriesRange adds the entries of a series to the batch, starting at pos, until the range ends
 // or the batch is full.
-func (e *exporter) entries(tx *storage.ReadTx, d *docstore.Document, pos *seriesPosition) (done bool, err error) {
+func (e *exporter) addSeriesRange(tx *storage.ReadTx, d *docstore.Document, pos *seriesPosition) (done bool, err error) {
 	view, _, ok, err := e.db.Store().Series(tx, d.ID, pos.name)
 	if err != nil || !ok {
 		return true, err
 	}
-	piece := item.Series{Owner: ownerOf(d), Name: pos.name}
+	chunk := item.Series{Owner: newOwner(d), Name: pos.name}
 	for entry, err := range view.Range(pos.from, pos.to) {
 		if err != nil {
 			return false, err
 		}
-		if piece.Full(entry.At) {
-			e.addEntries(&piece)
-			if pos.from = entry.At; e.batch.full() {
+		if chunk.Full(entry.At) {
+			e.addEntries(&chunk)
+			if pos.from = entry.At; e.batch.isFull() {
 				return false, nil
 			}
 		}
-		piece.Add(&entry)
+		chunk.Add(&entry)
 	}
-	if piece.Len() > 0 {
-		e.addEntries(&piece)
+	if chunk.Len() > 0 {
+		e.addEntries(&chunk)
 	}
 	pos.from = timeseries.InstantMax
 	return true, nil
 }
 
-func (e *exporter) addEntries(piece *item.Series) {
+func (e *exporter) addEntries(chunk *item.Series) {
 	e.tally.counts[dump.TimeSeries].ReadCount++
-	e.batch.scanned += piece.Len() / 16
-	e.batch.add(piece.Append)
+	e.batch.scanned += chunk.Len() / 16
+	e.batch.add(chunk.Append)
 }
 
 // exportDeletedRanges writes the deleted ranges of time series. They precede the entries in a dump,
 // because entries in a range may have been written again.
-func (e *exporter) deletedRanges() error {
+func (e *exporter) exportDeletedRanges() error {
 	after := int64(0)
 	return e.walk(dump.TimeSeriesDeletedRanges, func(tx *storage.ReadTx) (more bool, err error) {
 		for r, err := range e.db.Store().DeletedRanges(tx, after) {
@@ -212,7 +212,7 @@ func (e *exporter) deletedRanges() error {
 			if r.Etag > e.lastEtag {
 				return false, nil
 			}
-			owner, err := e.ownerOf(tx, r.Document)
+			owner, err := e.lookupOwner(tx, r.Document)
 			if err != nil {
 				return false, err
 			}
@@ -221,7 +221,7 @@ func (e *exporter) deletedRanges() error {
 			if text := deleted.Append(nil); e.countAndFilter(dump.TimeSeriesDeletedRanges, text) {
 				e.batch.add(func(dst []byte) []byte { return append(dst, text...) })
 			}
-			if after = r.Etag; e.batch.full() {
+			if after = r.Etag; e.batch.isFull() {
 				return true, nil
 			}
 		}
@@ -231,16 +231,16 @@ func (e *exporter) deletedRanges() error {
 
 // lookupOwner returns the ID and collection of the document with the lower-case id, which may be
 // deleted or in conflict.
-func (e *exporter) ownerOf(tx *storage.ReadTx, id string) (item.Owner, error) {
+func (e *exporter) lookupOwner(tx *storage.ReadTx, id string) (item.Owner, error) {
 	store := e.db.Store()
 	d, ok, err := store.Get(tx, id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 		for v, err := range store.Versions(tx, id) {
-			return ownerOf(&v.Document), err
+			return newOwner(&v.Document), err
 		}
 	}
 	if err != nil || ok {
-		return ownerOf(&d), err
+		return newOwner(&d), err
 	}
 	t, ok, err := store.Tombstone(tx, id)
 	if !ok {

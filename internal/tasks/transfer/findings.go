@@ -39,10 +39,10 @@ type findings struct {
 	previewFull  bool
 	noCollection bool // some document of a plain file has no collection
 
-	foreign foreignKeys
+	foreign sourceKeys
 
-	keys     []keyCandidate // fields of the first document without an ID that could still be the key
-	keysSeen int            // number of documents that the candidates were checked against
+	keys        []keyCandidate // fields of the first document without an ID that could still be the key
+	sampledDocs int            // number of documents that the candidates were checked against
 }
 
 // keyCandidate is a field that is named like a key, and has had a unique value in every document so
@@ -53,10 +53,10 @@ type keyCandidate struct {
 }
 
 var (
-	keyName = regexp.MustCompile(`^(?i:_?id|key|uuid|guid|sku|isbn|code)$`)
+	keyNamePattern = regexp.MustCompile(`^(?i:_?id|key|uuid|guid|sku|isbn|code)$`)
 	// This pattern applies only to the first column. In later columns, such names usually refer to
 	// other tables.
-	firstKeyName = regexp.MustCompile(`(?i:[ _-](id|key|code|no|number))$|[a-z](Id|ID|Key|Code|No|Number)$`)
+	firstColumnKeyPattern = regexp.MustCompile(`(?i:[ _-](id|key|code|no|number))$|[a-z](Id|ID|Key|Code|No|Number)$`)
 )
 
 // checkKeyCandidates examines a document without an ID for a field that could serve as the ID. Only
@@ -66,20 +66,20 @@ func (f *findings) checkKeyCandidates(doc jsondoc.Doc) {
 	if !f.dryRun {
 		f.foreign.checkUnusedKey(doc)
 	}
-	if !f.dryRun || f.keysSeen == keySampleCount {
+	if !f.dryRun || f.sampledDocs == keySampleCount {
 		return
 	}
-	if f.keysSeen++; f.keysSeen == 1 {
-		names := firstKeyName
+	if f.sampledDocs++; f.sampledDocs == 1 {
+		pattern := firstColumnKeyPattern
 		for name := range doc.Root().Fields() {
-			if len(f.keys) < keyCandidatesMax && (keyName.MatchString(name) || names.MatchString(name)) {
+			if len(f.keys) < keyCandidatesMax && (keyNamePattern.MatchString(name) || pattern.MatchString(name)) {
 				f.keys = append(f.keys, keyCandidate{name: strings.Clone(name), values: map[string]struct{}{}})
 			}
-			names = keyName
+			pattern = keyNamePattern
 		}
 	}
 	f.keys = slices.DeleteFunc(f.keys, func(k keyCandidate) bool {
-		key, err := keyOf(doc, k.name)
+		key, err := extractKey(doc, k.name)
 		if err != nil || docstore.CheckID(key) != nil {
 			return true
 		}
@@ -112,27 +112,27 @@ type fileState struct {
 	notes, warnings []string
 }
 
-func (m *importer) fileState() fileState {
-	read, f := m.file.Report(), &m.findings
-	s := fileState{notes: slices.Clone(read.Notes), warnings: slices.Clone(read.Warnings)}
-	s.Format, s.Preview, s.Columns = m.file.Format().String(), slices.Clip(f.preview), slices.Clone(read.Columns)
+func (imp *importer) fileState() fileState {
+	fileReport, f := imp.file.Report(), &imp.findings
+	s := fileState{notes: slices.Clone(fileReport.Notes), warnings: slices.Clone(fileReport.Warnings)}
+	s.Format, s.Preview, s.Columns = imp.file.Format().String(), slices.Clip(f.preview), slices.Clone(fileReport.Columns)
 	for i := range s.Columns {
 		s.Columns[i].Samples = slices.Clone(s.Columns[i].Samples)
 	}
-	if read.Origin != dump.AnyOrigin {
-		s.Origin = read.Origin.String()
+	if fileReport.Origin != dump.AnyOrigin {
+		s.Origin = fileReport.Origin.String()
 	}
-	if len(read.Columns) > 0 {
-		s.Table = &read.Table
+	if len(fileReport.Columns) > 0 {
+		s.Table = &fileReport.Table
 	}
 	if f.noCollection {
-		s.SuggestedCollection = collectionOf(m.options.Source)
+		s.SuggestedCollection = collectionFromFileName(imp.options.Source)
 	}
-	if len(f.keys) > 0 && f.keysSeen > 1 {
-		s.SuggestedID, s.SuggestedIDPrefix = f.keys[0].name, m.options.generatedPrefix(cmp.Or(m.options.Collection, s.SuggestedCollection))
+	if len(f.keys) > 0 && f.sampledDocs > 1 {
+		s.SuggestedID, s.SuggestedIDPrefix = f.keys[0].name, imp.options.generatedPrefix(cmp.Or(imp.options.Collection, s.SuggestedCollection))
 		s.notes = append(s.notes,
 			fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents",
-				s.SuggestedID, f.keysSeen))
+				s.SuggestedID, f.sampledDocs))
 	}
 	f.foreign.addNotes(&s)
 	if f.previewBytes > previewBytesMax {
@@ -143,7 +143,7 @@ func (m *importer) fileState() fileState {
 
 // collectionFromFileName derives a collection name from a file name: order_lines-2024.csv gives
 // OrderLines. A source without an extension is not a file name, and gives "".
-func collectionOf(source string) string {
+func collectionFromFileName(source string) string {
 	name, _, isFile := strings.Cut(path.Base(source), ".")
 	if !isFile {
 		return ""

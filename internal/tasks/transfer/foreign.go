@@ -16,13 +16,13 @@ import (
 // makes. See docs/adr/0090-other-databases.md.
 
 // sourceKeys records how the original keys of a file's documents were treated.
-type foreignKeys struct {
+type sourceKeys struct {
 	prefix, example string // prefix and value of the first key that is unique only within its table
 	field           string // "id" or "_id", if the first document without an ID has that field
 	checked         bool
 }
 
-func (k *foreignKeys) recordLocalKey(prefix, key string) {
+func (k *sourceKeys) recordLocalKey(prefix, key string) {
 	if k.example == "" {
 		k.prefix, k.example = prefix, key
 	}
@@ -30,19 +30,19 @@ func (k *foreignKeys) recordLocalKey(prefix, key string) {
 
 // checkUnusedKey examines the first document that gets a generated ID for a key field. Plain JSON
 // does not reveal that a database wrote it, but users expect their keys to be kept.
-func (k *foreignKeys) checkUnusedKey(doc jsondoc.Doc) {
+func (k *sourceKeys) checkUnusedKey(doc jsondoc.Doc) {
 	if k.checked {
 		return
 	}
 	k.checked = true
 	for _, name := range []string{"id", "_id"} {
-		if _, err := keyOf(doc, name); err == nil {
+		if _, err := extractKey(doc, name); err == nil {
 			k.field = name
 		}
 	}
 }
 
-func (k *foreignKeys) addNotes(s *fileState) {
+func (k *sourceKeys) addNotes(s *fileState) {
 	switch {
 	case k.example == "":
 	case k.prefix == "":
@@ -62,13 +62,13 @@ func (k *foreignKeys) addNotes(s *fileState) {
 
 // attachInline writes the attachments that are embedded in a document, ahead of the document
 // itself. Only that document refers to them, so contentsMax does not apply.
-func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in *bundle.RestoredDocument) error {
+func (imp *importer) attachInline(ctx context.Context, list []dump.Attachment, restored *bundle.RestoredDocument) error {
 	if len(list) == 0 {
 		return nil
 	}
-	counts := &m.batch.counts[dump.Attachments]
+	counts := &imp.batch.counts[dump.Attachments]
 	counts.ReadCount += int64(len(list))
-	if !m.filter.Kinds.Has(dump.Attachments) {
+	if !imp.filter.Kinds.Has(dump.Attachments) {
 		counts.SkippedCount += int64(len(list))
 		return nil
 	}
@@ -77,28 +77,28 @@ func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in 
 			return err
 		}
 	}
-	if m.options.DryRun {
+	if imp.options.DryRun {
 		counts.WrittenCount += int64(len(list))
 		return nil
 	}
-	own := make(map[blob.Hash]*bundle.Content, len(list))
+	byHash := make(map[blob.Hash]*bundle.Content, len(list))
 	for _, a := range list {
-		content, err := m.uploads.Read(ctx, bytes.NewReader(a.Data))
+		content, err := imp.uploads.Read(ctx, bytes.NewReader(a.Data))
 		if err != nil {
 			return err
 		}
-		own[content.Hash] = &content
-		in.Attachments = append(in.Attachments, bundle.Attachment{
+		byHash[content.Hash] = &content
+		restored.Attachments = append(restored.Attachments, bundle.Attachment{
 			Name: a.Name, ContentType: a.ContentType, Hash: content.Hash, Length: content.Length,
 		})
-		m.contents.inline = append(m.contents.inline, &content)
-		if err := m.addPending(ctx, &content); err != nil {
+		imp.contents.inline = append(imp.contents.inline, &content)
+		if err := imp.addPending(ctx, &content); err != nil {
 			return err
 		}
 	}
-	in.SkipAttachments = false
+	restored.SkipAttachments = false
 	// the contents are flushed before their batch is submitted
-	in.Contents = func(h blob.Hash) (bundle.Content, bool) { return *own[h], true }
+	restored.Contents = func(h blob.Hash) (bundle.Content, bool) { return *byHash[h], true }
 	return nil
 }
 

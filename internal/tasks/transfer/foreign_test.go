@@ -19,7 +19,7 @@ import (
 func importForeign(t *testing.T, db *database.DB, file string, o transfer.ImportOptions) (transfer.Report, error) {
 	t.Helper()
 	o.Options = dump.DefaultOptions()
-	return transfer.Import(t.Context(), db, nil, strings.NewReader(file), o, ignore)
+	return transfer.Import(t.Context(), db, nil, strings.NewReader(file), o, ignoreReport)
 }
 
 func lastEtag(t *testing.T, db *database.DB, id string) (etag int64) {
@@ -34,83 +34,83 @@ func lastEtag(t *testing.T, db *database.DB, id string) (etag int64) {
 	return etag
 }
 
-func TestImport_KeepsForeignKeysApart(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
-	f := func(file string, o transfer.ImportOptions, want string) {
+func TestImport_PrefixesKeysFromOtherDatabases(t *testing.T) {
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	check := func(file string, o transfer.ImportOptions, want string) {
 		t.Helper()
 		r, err := importForeign(t, db, file, o)
 		if got := fmt.Sprint(err, r.Notes, r.Warnings); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", file, got, want)
 		}
 	}
-	into := func(collection string) transfer.ImportOptions {
+	mongoOptions := func(collection string) transfer.ImportOptions {
 		return transfer.ImportOptions{Collection: collection, Read: dump.ReadOptions{Origin: dump.MongoDB}}
 	}
 	const oid = "65a1b2c3d4e5f60718293a4b"
-	f(`{"_id":1}`, into("Users"), "1 became users/1")
-	f(`{"_id":1}`, into("Orders"), "1 became orders/1")
-	f(`{"_id":1}`, into(""), "have no prefix")
-	f(`{"_id":{"$oid":"`+oid+`"}}`, into("Users"), "<nil>")
-	f(`{"_id":{"$oid":"`+oid+`"}}`, into("Profiles"), "collection Users already has this ID")
-	f(`{"_id":"aB"}`+"\n"+`{"_id":"Ab"}`, into("Users"), `IDs are case-insensitive, and "users/aB" already exists`)
-	f(`{"_id":{"$oid":"`+oid+`"},"sku":"x"}`, transfer.ImportOptions{IDProperty: "sku"}, "<nil>")
+	check(`{"_id":1}`, mongoOptions("Users"), "1 became users/1")
+	check(`{"_id":1}`, mongoOptions("Orders"), "1 became orders/1")
+	check(`{"_id":1}`, mongoOptions(""), "have no prefix")
+	check(`{"_id":{"$oid":"`+oid+`"}}`, mongoOptions("Users"), "<nil>")
+	check(`{"_id":{"$oid":"`+oid+`"}}`, mongoOptions("Profiles"), "collection Users already has this ID")
+	check(`{"_id":"aB"}`+"\n"+`{"_id":"Ab"}`, mongoOptions("Users"), `IDs are case-insensitive, and "users/aB" already exists`)
+	check(`{"_id":{"$oid":"`+oid+`"},"sku":"x"}`, transfer.ImportOptions{IDProperty: "sku"}, "<nil>")
 	got := map[string]bool{}
-	for id, text := range textsOf(t, db) {
+	for id, text := range documentsByID(t, db) {
 		got[id] = strings.Contains(text, `"_id"`)
 	}
 	if diff := cmp.Diff(got, map[string]bool{"users/1": true, "orders/1": true, "1": true, oid: false, "users/aB": true, "x": true}); diff != "" {
 		t.Errorf("document IDs, and whether each keeps its _id field (-got +want)\n%s", diff)
 	}
-	f(`{"id":1}`, transfer.ImportOptions{}, `with "id" as the ID field`)
+	check(`{"id":1}`, transfer.ImportOptions{}, `with "id" as the ID field`)
 }
 
 func TestImport_StoresForeignAttachments(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
-	hashOf := func(content string) string {
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	hash := func(content string) string {
 		sum := sha256.Sum256([]byte(content))
 		return base64.StdEncoding.EncodeToString(sum[:])
 	}
 	raw := strings.Repeat("\x00\"]", dump.ChunkBytes/2)
-	withRaw := func(hash, flags string) string {
+	docWithAttachment := func(hash, flags string) string {
 		return fmt.Sprintf(`{"@metadata":{"@id":"a","@change-vector":"A:1-0123456789012345678901","@flags":%q,"@attachments":[{"Name":"raw","Hash":%q,"ContentType":"","Size":%d}]}}`,
 			flags, hash, len(raw))
 	}
-	theirs := hashOf("not the content")
-	raven := fmt.Sprintf(`{"BuildVersion":60,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":%q,"Size":%d}%s,%s],"RevisionDocuments":[%s]}`,
-		theirs, len(raw), raw, withRaw(theirs, "HasAttachments"), withRaw(theirs, "Revision"))
-	couch := `{"docs":[{"_id":"b","_attachments":{"x":{"data":"aGk="},"y":{"data":"aGk="},"z":{"data":""}}},{"_id":"_design/d"}]}`
+	foreignHash := hash("not the content")
+	ravenDump := fmt.Sprintf(`{"BuildVersion":60,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":%q,"Size":%d}%s,%s],"RevisionDocuments":[%s]}`,
+		foreignHash, len(raw), raw, docWithAttachment(foreignHash, "HasAttachments"), docWithAttachment(foreignHash, "Revision"))
+	couchDump := `{"docs":[{"_id":"b","_attachments":{"x":{"data":"aGk="},"y":{"data":"aGk="},"z":{"data":""}}},{"_id":"_design/d"}]}`
 
 	// truncated in the second chunk
-	stopped, err := importForeign(t, db, raven[:len(raven)/3*2+2000], transfer.ImportOptions{})
+	stopped, err := importForeign(t, db, ravenDump[:len(ravenDump)/3*2+2000], transfer.ImportOptions{})
 	mark, _ := dump.ParseMark(stopped.Mark)
 	if err == nil || mark.Items != 1 {
 		t.Fatalf("truncated file: got marker %s and error %v, want a marker after 1 item and an error", mark, err)
 	}
-	if _, err := importForeign(t, db, raven, transfer.ImportOptions{Resume: mark}); err != nil {
+	if _, err := importForeign(t, db, ravenDump, transfer.ImportOptions{Resume: mark}); err != nil {
 		t.Fatal(err)
 	}
-	r, err := importForeign(t, db, couch, transfer.ImportOptions{})
+	r, err := importForeign(t, db, couchDump, transfer.ImportOptions{})
 	if want := (transfer.Counts{ReadCount: 2, WrittenCount: 1, SkippedCount: 1}); err != nil || r.Items["Documents"] != want {
 		t.Fatalf("got %+v and %v, want %+v", r.Items, err, want)
 	}
 
 	before := lastEtag(t, db, "b")
-	if _, err = importForeign(t, db, couch, transfer.ImportOptions{}); err != nil || lastEtag(t, db, "b") != before {
+	if _, err = importForeign(t, db, couchDump, transfer.ImportOptions{}); err != nil || lastEtag(t, db, "b") != before {
 		t.Errorf("a repeated import rewrote the document or failed: %v", err)
 	}
 	// first with different attachments, then the same ones in another collection
 	for _, collection := range []string{"", "Posts"} {
-		if _, err = importForeign(t, db, strings.Replace(couch, `"z"`, `"last"`, 1), transfer.ImportOptions{Collection: collection}); err != nil {
+		if _, err = importForeign(t, db, strings.Replace(couchDump, `"z"`, `"last"`, 1), transfer.ImportOptions{Collection: collection}); err != nil {
 			t.Fatal(err)
 		}
 	}
 
 	var file strings.Builder
-	if _, err := transfer.Export(t.Context(), db, nil, &file, exportOf(dump.DefaultOptions()), ignore); err != nil {
+	if _, err := transfer.Export(t.Context(), db, nil, &file, plainExportOptions(dump.DefaultOptions()), ignoreReport); err != nil {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]int{
-		`"Name":"raw","Hash":"` + hashOf(raw): 2, `","Hash":"` + hashOf("hi"): 2, `"Name":"z"`: 0, `"Name":"last"`: 1, `"Data":"aGk="`: 1, theirs: 0,
+		`"Name":"raw","Hash":"` + hash(raw): 2, `","Hash":"` + hash("hi"): 2, `"Name":"z"`: 0, `"Name":"last"`: 1, `"Data":"aGk="`: 1, foreignHash: 0,
 	} {
 		if got := strings.Count(file.String(), text); got != want {
 			t.Errorf("the export has %s %d times, want %d", text, got, want)

@@ -34,26 +34,26 @@ import (
 )
 
 // testTime is the fixed time of the test clock.
-var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
+var testTime = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
 // importTarget is a database to import into, with a fake cluster that records the proposed
 // commands.
-type target struct {
+type importTarget struct {
 	*database.DB
 	t                testing.TB
 	cluster          fakeCluster
 	missedAttachment bool // an attachment was skipped because its content was missing
 }
 
-func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *target {
+func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *importTarget {
 	t.Helper()
 	db, err := database.Open(database.Options{
 		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: "0123456789012345678901",
-		Now: func() time.Time { return noon }, Rand: rand.New(rand.NewPCG(1, 2)),
+		Now: func() time.Time { return testTime }, Rand: rand.New(rand.NewPCG(1, 2)),
 		Logger: slog.New(slog.DiscardHandler), Storage: database.StorageOptions{JournalBytesMin: 64 << 10, ManualFlush: true},
 	})
 	must(t, err)
-	return &target{
+	return &importTarget{
 		DB: db, t: t, cluster: fakeCluster{values: values, exchanges: map[string]string{}, identities: map[string]int64{}, record: map[string]string{}},
 	}
 }
@@ -106,10 +106,10 @@ func (c *fakeCluster) Propose(_ context.Context, cmd state.Command) error {
 
 // newEmptyCluster returns a cluster with one database that has no compare-exchange values or
 // identities.
-func emptyCluster(t testing.TB) *cluster.Cluster {
+func newEmptyCluster(t testing.TB) *cluster.Cluster {
 	t.Helper()
 	c, err := cluster.Open(cluster.Options{
-		FS: memfs.New(memfs.WithoutCrashes()), Dir: "System", Now: func() time.Time { return noon }, Rand: rand.New(rand.NewPCG(1, 2)),
+		FS: memfs.New(memfs.WithoutCrashes()), Dir: "System", Now: func() time.Time { return testTime }, Rand: rand.New(rand.NewPCG(1, 2)),
 		Logger: slog.New(slog.DiscardHandler), Ticks: make(chan time.Time), NodeURL: "http://a",
 	})
 	must(t, err)
@@ -123,16 +123,16 @@ func emptyCluster(t testing.TB) *cluster.Cluster {
 }
 
 // importFile imports a file. Documents without an ID take it from their field n.
-func (g *target) importFile(file io.Reader, o transfer.ImportOptions) (transfer.Report, error) {
-	return g.importWithReports(file, o, ignore)
+func (tg *importTarget) importFile(file io.Reader, o transfer.ImportOptions) (transfer.Report, error) {
+	return tg.importWithReports(file, o, ignoreReport)
 }
 
-func (g *target) importWithReports(file io.Reader, o transfer.ImportOptions, onReport func(transfer.Report)) (transfer.Report, error) {
-	o.Options, o.Now = dump.DefaultOptions(), noon
+func (tg *importTarget) importWithReports(file io.Reader, o transfer.ImportOptions, onReport func(transfer.Report)) (transfer.Report, error) {
+	o.Options, o.Now = dump.DefaultOptions(), testTime
 	o.OperateOnTypes, o.IDProperty, o.IDPrefix = dump.KindsAll, "n", "made/"
-	report, err := transfer.Import(context.Background(), g.DB, &g.cluster, file, o, onReport)
+	report, err := transfer.Import(context.Background(), tg.DB, &tg.cluster, file, o, onReport)
 	for _, note := range report.Notes {
-		g.missedAttachment = g.missedAttachment || strings.Contains(note, "its content did not come")
+		tg.missedAttachment = tg.missedAttachment || strings.Contains(note, "its content did not come")
 	}
 	return report, err
 }
@@ -142,52 +142,52 @@ var vectorPattern = regexp.MustCompile(`"(@change-vector|ChangeVector)":"[^"]*"`
 
 // contents checks the database's consistency, and returns all of its data: the items of an export,
 // and the cluster state.
-func (g *target) contents() []string {
-	g.t.Helper()
-	must(g.t, g.View(func(tx *storage.ReadTx) error {
-		for problem := range g.Store().Check(tx) {
-			g.t.Errorf("check: %v", problem)
+func (tg *importTarget) contents() []string {
+	tg.t.Helper()
+	must(tg.t, tg.View(func(tx *storage.ReadTx) error {
+		for problem := range tg.Store().Check(tx) {
+			tg.t.Errorf("check: %v", problem)
 		}
 		return nil
 	}))
-	o := transfer.ExportOptions{Options: dump.DefaultOptions(), Form: dump.Dump, Now: noon}
+	o := transfer.ExportOptions{Options: dump.DefaultOptions(), Form: dump.Dump, Now: testTime}
 	o.OperateOnTypes, o.CompressionAlgorithm = dump.KindsAll, dump.Plain
 	var file bytes.Buffer
-	_, err := transfer.Export(context.Background(), g.DB, &g.cluster, &file, o, ignore)
-	must(g.t, err)
+	_, err := transfer.Export(context.Background(), tg.DB, &tg.cluster, &file, o, ignoreReport)
+	must(tg.t, err)
 	lines := strings.Split(vectorPattern.ReplaceAllString(file.String(), ""), "\n")
 	for i, line := range lines {
 		lines[i] = strings.TrimSuffix(line, ",")
 	}
 	slices.Sort(lines) // tombstones are exported in etag order, which may differ
-	return append(lines, fmt.Sprint(g.cluster.exchanges, g.cluster.identities, g.cluster.record))
+	return append(lines, fmt.Sprint(tg.cluster.exchanges, tg.cluster.identities, tg.cluster.record))
 }
 
 // sampleDump returns an export with a few items of each type.
 func sampleDump(t testing.TB, values *cluster.Cluster) []byte {
 	t.Helper()
-	from := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
-	defer func() { must(t, from.Close()) }()
-	from.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	source := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
+	defer func() { must(t, source.Close()) }()
+	source.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	for i := range 4 {
 		id := fmt.Sprintf("users/%d", i)
-		put(t, from.DB, id, fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Users"}}`, i))
-		uploads := from.NewUploads()
+		put(t, source.DB, id, fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Users"}}`, i))
+		uploads := source.NewUploads()
 		content, err := uploads.Read(t.Context(), strings.NewReader(strings.Repeat("x", i)))
 		must(t, err)
-		must(t, from.Do(t.Context(), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: "a", Content: content}}))
+		must(t, source.Do(t.Context(), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: "a", Content: content}}))
 		uploads.Close()
-		must(t, from.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: int64(i)}}}))
-		must(t, from.Do(t.Context(), &database.ChangeSeries{
+		must(t, source.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: int64(i)}}}))
+		must(t, source.Do(t.Context(), &database.ChangeSeries{
 			In: bundle.SeriesChange{ID: id, Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1, float64(i)}, Tag: "t"}}},
 		}))
 	}
-	put(t, from.DB, "x", `{}`)
-	must(t, from.Do(t.Context(), &database.Delete{ID: "users/3"}))
-	o := transfer.ExportOptions{Options: dump.DefaultOptions(), Form: dump.Dump, Now: noon}
+	put(t, source.DB, "x", `{}`)
+	must(t, source.Do(t.Context(), &database.Delete{ID: "users/3"}))
+	o := transfer.ExportOptions{Options: dump.DefaultOptions(), Form: dump.Dump, Now: testTime}
 	o.OperateOnTypes, o.CompressionAlgorithm = dump.KindsAll, dump.Plain
 	var file bytes.Buffer
-	_, err := transfer.Export(t.Context(), from.DB, &from.cluster, &file, o, ignore)
+	_, err := transfer.Export(t.Context(), source.DB, &source.cluster, &file, o, ignoreReport)
 	must(t, err)
 	return bytes.Replace(file.Bytes(), []byte("\n}"), []byte(`,
 "Identities":[
@@ -203,23 +203,23 @@ var errReset = errors.New("connection reset")
 // importWithResumes imports a file whose first transfer breaks off at breakOffset, and then resumes
 // repeatedly, each time getting past one more invalid item. It returns the error of the last
 // import.
-func (g *target) importWithResumes(file []byte, o transfer.ImportOptions, first int) error {
-	g.t.Helper()
-	_, err := g.importFile(io.MultiReader(bytes.NewReader(file[:first]), readerFunc(func([]byte) (int, error) { return 0, errReset })), o)
-	for again := true; again; {
+func (tg *importTarget) importWithResumes(file []byte, o transfer.ImportOptions, breakOffset int) error {
+	tg.t.Helper()
+	_, err := tg.importFile(io.MultiReader(bytes.NewReader(file[:breakOffset]), readerFunc(func([]byte) (int, error) { return 0, errReset })), o)
+	for retry := true; retry; {
 		if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 			before := o.Resume
 			o.Resume, err = dump.ParseMark(stopped.Report.Mark)
-			must(g.t, err)
+			must(tg.t, err)
 			if o.Resume == before && o.ProblemsMax > 0 {
-				g.t.Fatalf("the import makes no progress beyond %s: %v", before, stopped.Err)
+				tg.t.Fatalf("the import makes no progress beyond %s: %v", before, stopped.Err)
 			}
-			if _, bad := errors.AsType[*transfer.ProblemsError](stopped.Err); bad {
+			if _, isProblem := errors.AsType[*transfer.ProblemsError](stopped.Err); isProblem {
 				o.ProblemsMax = 1 // tolerate the problem at which it stopped
 			}
 		}
-		_, err = g.importFile(bytes.NewReader(file), o)
-		_, again = errors.AsType[*transfer.ProblemsError](err)
+		_, err = tg.importFile(bytes.NewReader(file), o)
+		_, retry = errors.AsType[*transfer.ProblemsError](err)
 	}
 	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 		return stopped.Err
@@ -231,7 +231,7 @@ func (g *target) importWithResumes(file []byte, o transfer.ImportOptions, first 
 // and that the database stays consistent. An import that is interrupted, and that stops at each
 // problem, must produce the same database as an uninterrupted one.
 func FuzzImport(f *testing.F) {
-	values := emptyCluster(f)
+	values := newEmptyCluster(f)
 	file := sampleDump(f, values)
 	f.Add(file, uint8(0), uint16(len(file)/2), uint8(3))
 	f.Add(bytes.ReplaceAll(file, []byte(`"users/1"`), []byte(`"users/2"`)), uint8(0), uint16(700), uint8(2))
@@ -244,32 +244,32 @@ func FuzzImport(f *testing.F) {
 	} {
 		f.Add([]byte(text), uint8(0), uint16(len(text)/2), uint8(2))
 	}
-	f.Fuzz(func(t *testing.T, file []byte, form uint8, first uint16, batchSize uint8) {
-		o := transfer.ImportOptions{Read: dump.ReadOptions{Format: dump.Format(form % 6)}, ProblemsMax: int64(len(file))}
+	f.Fuzz(func(t *testing.T, file []byte, format uint8, breakOffset uint16, batchSize uint8) {
+		o := transfer.ImportOptions{Read: dump.ReadOptions{Format: dump.Format(format % 6)}, ProblemsMax: int64(len(file))}
 		o.SetBatchSize(1 + int(batchSize)%8)
-		whole, parts := newTarget(t, memfs.New(memfs.WithoutCrashes()), values), newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
-		defer func() { must(t, errors.Join(whole.Close(), parts.Close())) }()
-		report, err := whole.importFile(bytes.NewReader(file), o)
-		wantAllAccountedFor(t, whole, file, o, &report)
+		uninterrupted, resumed := newTarget(t, memfs.New(memfs.WithoutCrashes()), values), newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
+		defer func() { must(t, errors.Join(uninterrupted.Close(), resumed.Close())) }()
+		report, err := uninterrupted.importFile(bytes.NewReader(file), o)
+		wantAllAccountedFor(t, uninterrupted, file, o, &report)
 		r, openErr := dump.Open(bytes.NewReader(file), o.Read)
 		if openErr != nil {
 			return // the start of the file alone could be detected as another format
 		}
 		o.Read.Format, o.ProblemsMax = r.Format(), 0
 		must(t, r.Close())
-		partsErr := parts.importWithResumes(file, o, min(int(first), len(file)))
+		resumedErr := resumed.importWithResumes(file, o, min(int(breakOffset), len(file)))
 		if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 			err = stopped.Err
 		}
-		if fmt.Sprint(err) != fmt.Sprint(partsErr) {
-			t.Errorf("uninterrupted import returns %v, resumed import %v", err, partsErr)
+		if fmt.Sprint(err) != fmt.Sprint(resumedErr) {
+			t.Errorf("uninterrupted import returns %v, resumed import %v", err, resumedErr)
 		}
-		if whole.missedAttachment || parts.missedAttachment {
+		if uninterrupted.missedAttachment || resumed.missedAttachment {
 			// If a document occurs twice, a content can be deleted with its only owner, while a
 			// resumed import reads it again.
 			return
 		}
-		if diff := cmp.Diff(whole.contents(), parts.contents()); diff != "" {
+		if diff := cmp.Diff(uninterrupted.contents(), resumed.contents()); diff != "" {
 			t.Errorf("contents differ (-uninterrupted +resumed)\n%s\nreport: %+v", diff, report)
 		}
 	})
@@ -277,14 +277,14 @@ func FuzzImport(f *testing.F) {
 
 // wantAllAccountedFor reads the file again, and checks that each document is in the database or
 // among the problems, unless a later item with the same ID replaced it.
-func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.ImportOptions, report *transfer.Report) {
+func wantAllAccountedFor(t testing.TB, tg *importTarget, file []byte, o transfer.ImportOptions, report *transfer.Report) {
 	t.Helper()
-	bad := map[int64]bool{}
+	problemItems := map[int64]bool{}
 	for _, p := range report.Problems {
 		if p.Line < 1 || p.Column < 1 || p.Message == "" {
 			t.Errorf("problem without a position: %+v", p)
 		}
-		bad[p.Item] = true
+		problemItems[p.Item] = true
 	}
 	for kind, c := range report.Items {
 		if kind == dump.Attachments.String() {
@@ -301,8 +301,8 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 	r, err := dump.Open(bytes.NewReader(file), o.Read)
 	must(t, err)
 	defer func() { must(t, r.Close()) }()
-	stored := textsOf(t, g.DB)
-	last := map[string]jsondoc.Doc{}
+	stored := documentsByID(t, tg.DB)
+	latestByID := map[string]jsondoc.Doc{}
 	for {
 		item, err := r.Next()
 		if _, ok := errors.AsType[*dump.ItemError](err); ok {
@@ -314,27 +314,27 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 		id, _ := item.Doc.Root().Path("@metadata.@id")
 		deleted, _ := item.Doc.Root().Field("Id")
 		switch {
-		case bad[item.Ordinal]:
+		case problemItems[item.Ordinal]:
 		case item.Kind == dump.Documents && id.Str() != "":
-			last[strings.ToLower(id.Str())] = slices.Clone(item.Doc)
+			latestByID[strings.ToLower(id.Str())] = slices.Clone(item.Doc)
 		case item.Kind == dump.Tombstones:
-			delete(last, strings.ToLower(deleted.Str()))
+			delete(latestByID, strings.ToLower(deleted.Str()))
 		}
 	}
 	for id, text := range stored {
-		if found := last[strings.ToLower(id)]; found != nil {
-			delete(last, strings.ToLower(id))
-			if a, b := propertiesOf(found), propertiesOf(parse(t, text)); !slices.Equal(a, b) {
-				t.Errorf("document %q has the fields %q, want %q as in the file", id, b, a)
+		if found := latestByID[strings.ToLower(id)]; found != nil {
+			delete(latestByID, strings.ToLower(id))
+			if inFile, inDatabase := userFields(found), userFields(mustParse(t, text)); !slices.Equal(inFile, inDatabase) {
+				t.Errorf("document %q has the fields %q, want %q as in the file", id, inDatabase, inFile)
 			}
 		}
 	}
-	if len(last) > 0 {
-		t.Errorf("documents are neither stored nor reported: %v", slices.Collect(maps.Keys(last)))
+	if len(latestByID) > 0 {
+		t.Errorf("documents are neither stored nor reported: %v", slices.Collect(maps.Keys(latestByID)))
 	}
 }
 
-func parse(t testing.TB, text string) jsondoc.Doc {
+func mustParse(t testing.TB, text string) jsondoc.Doc {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	must(t, err)
@@ -342,7 +342,7 @@ func parse(t testing.TB, text string) jsondoc.Doc {
 }
 
 // userFields returns the fields of a document other than @metadata, each as "name:value".
-func propertiesOf(doc jsondoc.Doc) (properties []string) {
+func userFields(doc jsondoc.Doc) (properties []string) {
 	for name, value := range doc.Root().Fields() {
 		if name != "@metadata" {
 			properties = append(properties, name+":"+string(value.Raw()))

@@ -35,42 +35,42 @@ type idAssigner struct {
 
 // assignID gives a document of a plain file its collection and its ID. If the server is to generate
 // the ID, e.id is only its prefix.
-func (m *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err error) {
-	o := &m.options
+func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err error) {
+	opts := &imp.options
 	doc = item.Doc
-	collection := stringAt(doc.Root(), "@metadata.@collection")
-	if collection == "" && o.Collection != "" {
-		collection = o.Collection
+	collection := stringField(doc.Root(), "@metadata.@collection")
+	if collection == "" && opts.Collection != "" {
+		collection = opts.Collection
 		if doc, err = jsondoc.Set(doc, []string{"@metadata", "@collection"}, jsondoc.AppendString(nil, collection)); err != nil {
 			return nil, err
 		}
 	}
 	switch {
-	case o.IDProperty != "" && (e.id == "" || item.ForeignID):
-		key, err := keyOf(doc, o.IDProperty)
+	case opts.IDProperty != "" && (e.id == "" || item.ForeignID):
+		key, err := extractKey(doc, opts.IDProperty)
 		if err != nil {
 			return nil, err
 		}
-		e.id = o.IDPrefix + key
+		e.id = opts.IDPrefix + key
 	case item.LocalID: // another table may have the same keys
-		prefix := o.generatedPrefix(collection)
-		m.findings.foreign.recordLocalKey(prefix, e.id)
+		prefix := opts.generatedPrefix(collection)
+		imp.findings.foreign.recordLocalKey(prefix, e.id)
 		e.id = prefix + e.id
 	case item.ForeignID:
-		e.id = o.IDPrefix + e.id
+		e.id = opts.IDPrefix + e.id
 	case e.id != "":
-	case o.Source != "":
-		m.findings.checkKeyCandidates(doc)
-		e.id = m.derivedID(item, collection)
+	case opts.Source != "":
+		imp.findings.checkKeyCandidates(doc)
+		e.id = imp.derivedID(item, collection)
 		return doc, nil
 	default:
-		m.findings.checkKeyCandidates(doc)
-		e.id, e.generated = o.generatedPrefix(o.Collection), true
+		imp.findings.checkKeyCandidates(doc)
+		e.id, e.generated = opts.generatedPrefix(opts.Collection), true
 		return doc, nil
 	}
 	var otherCase bool
 	// a real import detects this in the database
-	if e.isDuplicate, otherCase = m.ids.isDuplicate(e.id); otherCase && item.ForeignID && o.DryRun {
+	if e.isDuplicate, otherCase = imp.ids.isDuplicate(e.id); otherCase && item.ForeignID && opts.DryRun {
 		return nil, &docstore.InvalidIDError{
 			ID: e.id, Why: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field",
 		}
@@ -79,7 +79,7 @@ func (m *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err err
 }
 
 // extractKey returns the string or number in a field, as a string.
-func keyOf(doc jsondoc.Doc, path string) (string, error) {
+func extractKey(doc jsondoc.Doc, path string) (string, error) {
 	v, ok := doc.Root().Path(path)
 	if !ok {
 		v, _ = doc.Root().Field(path) // a column name with a dot, such as "Order No."
@@ -104,21 +104,21 @@ func (o *ImportOptions) generatedPrefix(collection string) string {
 
 // derivedID returns an ID that depends only on the row's content and position, the file name and
 // the collection, so that a repeated import yields the same ID.
-func (m *importer) derivedID(item *dump.Item, collection string) string {
-	d := &m.ids
-	if d.prefix == "" || d.collection != collection {
-		d.collection, d.seed = collection, xxh3.HashString(uncompressedName(m.options.Source)+"\x00"+strings.ToLower(collection))
-		d.prefix = m.options.generatedPrefix(collection) + string(appendBase32(nil, d.seed, idFileChars)) + "-"
+func (imp *importer) derivedID(item *dump.Item, collection string) string {
+	ids := &imp.ids
+	if ids.prefix == "" || ids.collection != collection {
+		ids.collection, ids.seed = collection, xxh3.HashString(uncompressedName(imp.options.Source)+"\x00"+strings.ToLower(collection))
+		ids.prefix = imp.options.generatedPrefix(collection) + string(appendBase32(nil, ids.seed, idFileChars)) + "-"
 	}
-	d.buf = m.file.AppendRow(d.buf[:0], item)
-	hash := xxh3.HashSeed(d.buf, d.seed)
+	ids.buf = imp.file.AppendRow(ids.buf[:0], item)
+	hash := xxh3.HashSeed(ids.buf, ids.seed)
 	row := strconv.FormatInt(item.Ordinal+1, 10)
-	d.buf = append(d.buf[:0], d.prefix...)
+	ids.buf = append(ids.buf[:0], ids.prefix...)
 	for range idRowDigits - len(row) {
-		d.buf = append(d.buf, '0')
+		ids.buf = append(ids.buf, '0')
 	}
-	d.buf = appendBase32(append(append(d.buf, row...), '-'), hash, idHashChars)
-	return string(d.buf)
+	ids.buf = appendBase32(append(append(ids.buf, row...), '-'), hash, idHashChars)
+	return string(ids.buf)
 }
 
 func appendBase32(dst []byte, bits uint64, chars int) []byte {

@@ -40,7 +40,7 @@ type ImportOptions struct {
 	IDPrefix string
 	Source   string // file name from which repeatable IDs are derived; if empty, the server generates new IDs
 
-	batchCount int // items per transaction, for tests with small files; 0 means batchItemsMax
+	batchSize int // items per transaction, for tests with small files; 0 means batchItemsMax
 }
 
 // Import writes the items of a file into a database, overwriting existing data. It calls report
@@ -53,51 +53,51 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 }
 
 func importFile(
-	ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, r *restoreState, report func(Report),
+	ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, restore *restoreState, report func(Report),
 ) (Report, error) {
-	if o.batchCount == 0 {
-		o.batchCount = batchItemsMax
+	if o.batchSize == 0 {
+		o.batchSize = batchItemsMax
 	}
-	m := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: r}
+	imp := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: restore}
 	if o.DryRun {
-		m.options.Resume, m.cluster, m.findings.dryRun = dump.Mark{}, nil, true
+		imp.options.Resume, imp.cluster, imp.findings.dryRun = dump.Mark{}, nil, true
 	} else {
-		m.uploads = db.NewUploads()
-		defer m.uploads.Close()
+		imp.uploads = db.NewUploads()
+		defer imp.uploads.Close()
 	}
 	var err error
-	if m.transform, err = newTransform(db, o.TransformScript, o.MaxStepsForTransformScript); err != nil {
+	if imp.transform, err = newTransform(db, o.TransformScript, o.MaxStepsForTransformScript); err != nil {
 		return Report{}, err
 	}
 	o.Read.NoIDs = o.IDProperty != ""
-	if m.file, err = dump.Open(file, o.Read); err != nil {
+	if imp.file, err = dump.Open(file, o.Read); err != nil {
 		return Report{}, orCanceled(ctx, err)
 	}
-	defer func() { _ = m.file.Close() }() // only releases memory, and never fails
-	m.committer = startCommitter(ctx, m)
-	err = m.run(ctx)
-	if failed := m.committer.close(); failed != nil {
-		err = failed // the reader's error is then just errStopped
+	defer func() { _ = imp.file.Close() }() // only releases memory, and never fails
+	imp.committer = startCommitter(ctx, imp)
+	err = imp.run(ctx)
+	if commitErr := imp.committer.close(); commitErr != nil {
+		err = commitErr // the reader's error is then just errStopped
 	}
 	if err == nil {
-		err = m.finishRecord(ctx)
+		err = imp.finishRecord(ctx)
 	}
 	// The marker is invalid, so do not return a StoppedError, which would advise resuming from it.
 	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark {
 		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
 	}
 	// The file is in the wrong format, so resuming would not help either.
-	if _, badFormat := errors.AsType[*dump.FormatError](err); badFormat && m.file.Report().Read[dump.Documents] == 0 {
+	if _, badFormat := errors.AsType[*dump.FormatError](err); badFormat && imp.file.Report().Read[dump.Documents] == 0 {
 		return Report{}, err
 	}
 	if err != nil {
-		r := m.committer.currentReport("The import was interrupted.")
-		return r, &StoppedError{Report: r, Err: orCanceled(ctx, err)}
+		restore := imp.committer.currentReport("The import was interrupted.")
+		return restore, &StoppedError{Report: restore, Err: orCanceled(ctx, err)}
 	}
 	if o.DryRun {
-		return m.committer.currentReport("Dry run completed. Nothing was written."), nil
+		return imp.committer.currentReport("Dry run completed. Nothing was written."), nil
 	}
-	return m.committer.currentReport("Import completed."), nil
+	return imp.committer.currentReport("Import completed."), nil
 }
 
 // importer holds the state of a running import. It is owned by the reading goroutine, which passes
@@ -123,70 +123,70 @@ type importer struct {
 }
 
 // run reads the file to its end. Each full batch is committed while the next one is read.
-func (m *importer) run(ctx context.Context) error {
-	if err := m.resume(ctx); err != nil {
+func (imp *importer) run(ctx context.Context) error {
+	if err := imp.resume(ctx); err != nil {
 		return err
 	}
-	for m.options.Limit == 0 || m.file.Mark().Items < m.options.Limit {
+	for imp.options.Limit == 0 || imp.file.Mark().Items < imp.options.Limit {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		entry := entry{before: m.file.Mark()}
-		item, err := m.file.Next()
+		entry := entry{startMark: imp.file.Mark()}
+		item, err := imp.file.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err == nil {
-			err = m.prepare(ctx, &item, &entry)
+			err = imp.prepare(ctx, &item, &entry)
 		}
 		if err != nil && !entry.setProblem(&item, err) {
-			return errors.Join(m.submitBatch(ctx), err) // the items before the failure are valid, so commit them
+			return errors.Join(imp.submitBatch(ctx), err) // the items before the failure are valid, so commit them
 		}
-		m.batch.add(&entry)
-		m.batch.mark = m.file.Mark()
-		if m.batch.full(m.options.batchCount) {
-			if err := m.submitBatch(ctx); err != nil {
+		imp.batch.add(&entry)
+		imp.batch.mark = imp.file.Mark()
+		if imp.batch.isFull(imp.options.batchSize) {
+			if err := imp.submitBatch(ctx); err != nil {
 				return err
 			}
 		}
 	}
-	m.noteUnknown()
-	return m.submitBatch(ctx)
+	imp.noteUnknown()
+	return imp.submitBatch(ctx)
 }
 
 // submitBatch passes the current batch to the committer, and starts a new one.
-func (m *importer) submitBatch(ctx context.Context) error {
-	if err := m.flushContents(ctx); err != nil {
+func (imp *importer) submitBatch(ctx context.Context) error {
+	if err := imp.flushContents(ctx); err != nil {
 		return err
 	}
-	full := m.batch
-	m.batch = &batch{mark: full.mark}
-	full.progress, full.file = m.file.Progress(), m.fileState()
-	return m.committer.submit(full)
+	full := imp.batch
+	imp.batch = &batch{mark: full.mark}
+	full.progress, full.file = imp.file.Progress(), imp.fileState()
+	return imp.committer.submit(full)
 }
 
 // resume skips to the marker of an earlier import. It reads again what that import kept in memory:
 // the attachment contents and the revisions configuration.
-func (m *importer) resume(ctx context.Context) error {
-	to := m.options.Resume
-	if to.Items == 0 {
+func (imp *importer) resume(ctx context.Context) error {
+	mark := imp.options.Resume
+	if mark.Items == 0 {
 		return nil
 	}
-	if m.file.Format() != dump.Dump {
-		m.batch.mark = to
-		return m.file.SkipTo(to)
+	if imp.file.Format() != dump.Dump {
+		imp.batch.mark = mark
+		return imp.file.SkipTo(mark)
 	}
-	for m.file.Mark().Items < to.Items {
-		item, err := m.file.Next()
+	for imp.file.Mark().Items < mark.Items {
+		item, err := imp.file.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err == nil && m.filter.Kinds.Has(item.Kind) {
+		if err == nil && imp.filter.Kinds.Has(item.Kind) {
 			switch item.Kind {
 			case dump.Attachments:
-				err = m.importChunk(ctx, &item)
+				err = imp.importChunk(ctx, &item)
 			case dump.DatabaseRecord:
-				err = m.importRecord(ctx, item.Doc.Root(), m.batch.note)
+				err = imp.importRecord(ctx, item.Doc.Root(), imp.batch.note)
 			default:
 			}
 		}
@@ -194,20 +194,20 @@ func (m *importer) resume(ctx context.Context) error {
 			return err
 		}
 	}
-	if m.file.Mark() != to {
-		return &dump.MarkError{Mark: to}
+	if imp.file.Mark() != mark {
+		return &dump.MarkError{Mark: mark}
 	}
-	m.batch = &batch{mark: to}
+	imp.batch = &batch{mark: mark}
 	return nil
 }
 
 // noteUnknown adds notes about the properties and options that this version ignores or may have
 // misinterpreted.
-func (m *importer) noteUnknown() {
-	for _, u := range m.file.Report().Unknown {
-		m.batch.note("the file has a member %q (%s), which this version does not know", u.Name, u.At)
+func (imp *importer) noteUnknown() {
+	for _, u := range imp.file.Report().Unknown {
+		imp.batch.note("the file has a member %q (%s), which this version does not know", u.Name, u.At)
 	}
-	for _, name := range m.options.Unknown {
-		m.batch.note("the option %q is unknown to this version", name)
+	for _, name := range imp.options.Unknown {
+		imp.batch.note("the option %q is unknown to this version", name)
 	}
 }

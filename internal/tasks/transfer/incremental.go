@@ -29,13 +29,13 @@ import (
 // eachSince calls visit for the rows written since the previous backup, oldest first. If visit
 // returns done == false, the current batch ends, and the next batch starts with the same row.
 func eachSince[T any](
-	e *exporter, kind dump.Kind, rows func(storage.Tx, int64) iter.Seq2[T, error], etagOf func(*T) int64,
-	each func(*storage.ReadTx, *T) (done bool, err error),
+	e *exporter, kind dump.Kind, rows func(storage.Tx, int64) iter.Seq2[T, error], getEtag func(*T) int64,
+	visit func(*storage.ReadTx, *T) (done bool, err error),
 ) error {
 	after := e.sinceEtag()
 	var row T // declared once, because it escapes to the heap
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
-		if has, err := e.hasAny(tx, kind); err != nil || !has {
+		if has, err := e.mayHaveKind(tx, kind); err != nil || !has {
 			return false, err
 		}
 		for row, err = range rows(tx, after) {
@@ -43,10 +43,10 @@ func eachSince[T any](
 				return false, err
 			}
 			e.batch.scanned++
-			if done, err := each(tx, &row); err != nil || !done {
+			if done, err := visit(tx, &row); err != nil || !done {
 				return true, err
 			}
-			if after = etagOf(&row); e.batch.full() {
+			if after = getEtag(&row); e.batch.isFull() {
 				return true, nil
 			}
 		}
@@ -57,34 +57,34 @@ func eachSince[T any](
 // eachChanged is the documentWalker of backups. It visits the changed documents in etag order,
 // which preserves their order for subscriptions after a restore. It then visits all documents in
 // conflict, because a restore can change their extensions only by rewriting them.
-func (e *exporter) eachChanged(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
+func (e *exporter) eachChanged(kind dump.Kind, visit func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
 	documents := func(tx storage.Tx, after int64) iter.Seq2[docstore.Document, error] {
 		return e.db.Store().Since(tx, after, 0)
 	}
-	if err := eachSince(e, kind, documents, func(d *docstore.Document) int64 { return d.Etag }, each); err != nil {
+	if err := eachSince(e, kind, documents, func(d *docstore.Document) int64 { return d.Etag }, visit); err != nil {
 		return err
 	}
 	return e.eachConflict(kind, func(tx *storage.ReadTx, versions []docstore.Version) error {
 		d, ok, err := e.mainVersion(tx, versions)
 		if ok {
-			_, err = each(tx, &d)
+			_, err = visit(tx, &d)
 		}
 		return err
 	})
 }
 
-func (e *exporter) eachConflict(kind dump.Kind, each func(*storage.ReadTx, []docstore.Version) error) error {
+func (e *exporter) eachConflict(kind dump.Kind, visit func(*storage.ReadTx, []docstore.Version) error) error {
 	after := ""
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
 		for versions, err := range e.db.Store().InConflict(tx, after) {
 			if err == nil {
-				err = each(tx, versions)
+				err = visit(tx, versions)
 			}
 			if err != nil {
 				return false, err
 			}
 			e.batch.scanned += len(versions)
-			if after = versions[0].ID; e.batch.full() {
+			if after = versions[0].ID; e.batch.isFull() {
 				return true, nil
 			}
 		}
@@ -135,8 +135,8 @@ func (e *exporter) liveDocument(tx storage.Tx, id string) (d docstore.Document, 
 }
 
 func (e *exporter) recordIfHidden(tx storage.Tx, id string) error {
-	left, err := e.db.Store().ExistingExtensions(tx, docstore.Folded(id))
-	if left.Flags() != 0 {
+	extensions, err := e.db.Store().ExistingExtensions(tx, docstore.Folded(id))
+	if extensions.Flags() != 0 {
 		e.backup.hide(id)
 	}
 	return err
@@ -150,14 +150,14 @@ func (b *backupState) hide(id string) {
 
 // eachRecreated is a documentWalker over the documents that were hidden in the previous backup (see
 // Position.Hidden) and exist again.
-func (e *exporter) eachRecreated(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
+func (e *exporter) eachRecreated(kind dump.Kind, visit func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
 	ids := e.backup.after.Hidden
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
-		for ; len(ids) > 0 && !e.batch.full(); ids = ids[1:] {
+		for ; len(ids) > 0 && !e.batch.isFull(); ids = ids[1:] {
 			d, ok, err := e.liveDocument(tx, ids[0])
 			done := !ok
 			if ok {
-				done, err = each(tx, &d)
+				done, err = visit(tx, &d)
 			}
 			if err != nil || !done {
 				return true, err
@@ -182,13 +182,13 @@ func (e *exporter) isBackedUp(tx storage.Tx, id string, a *attachment.Attachment
 	return ok, err
 }
 
-func (e *exporter) changedTombstones() error {
+func (e *exporter) exportChangedTombstones() error {
 	add := func(t *docstore.Tombstone) {
 		e.tally.counts[dump.Tombstones].ReadCount++
 		e.batch.add(func(dst []byte) []byte { return appendTombstone(dst, t) })
 	}
-	etagOf := func(t *docstore.Tombstone) int64 { return t.Etag }
-	if err := eachSince(e, dump.Tombstones, e.db.Store().Tombstones, etagOf, func(tx *storage.ReadTx, t *docstore.Tombstone) (bool, error) {
+	getEtag := func(t *docstore.Tombstone) int64 { return t.Etag }
+	if err := eachSince(e, dump.Tombstones, e.db.Store().Tombstones, getEtag, func(tx *storage.ReadTx, t *docstore.Tombstone) (bool, error) {
 		add(t)
 		return true, e.recordIfHidden(tx, t.ID)
 	}); err != nil {
@@ -207,44 +207,44 @@ func (e *exporter) changedTombstones() error {
 type recentIDs map[string]struct{}
 
 // add adds id to the set, and reports whether it was new.
-func (i recentIDs) add(id string) bool {
-	if _, ok := i[id]; ok {
+func (s recentIDs) add(id string) bool {
+	if _, ok := s[id]; ok {
 		return false
 	}
-	if len(i) == recentIDsMax {
-		clear(i)
+	if len(s) == recentIDsMax {
+		clear(s)
 	}
-	i[id] = struct{}{}
+	s[id] = struct{}{}
 	return true
 }
 
-func (e *exporter) changedCounters() error {
-	done := recentIDs{}
-	etagOf := func(c *counter.ChangedDocument) int64 { return c.Etag }
-	if err := eachSince(e, dump.CounterGroups, e.db.Store().CountersSince, etagOf, func(tx *storage.ReadTx, c *counter.ChangedDocument) (bool, error) {
-		if !done.add(c.Document) {
+func (e *exporter) exportChangedCounters() error {
+	seen := recentIDs{}
+	getEtag := func(c *counter.ChangedDocument) int64 { return c.Etag }
+	if err := eachSince(e, dump.CounterGroups, e.db.Store().CountersSince, getEtag, func(tx *storage.ReadTx, c *counter.ChangedDocument) (bool, error) {
+		if !seen.add(c.Document) {
 			return true, nil
 		}
 		d, ok, err := e.liveDocument(tx, c.Document)
 		if ok {
-			err = e.countersOf(tx, &d, e.sinceEtag())
+			err = e.addDocumentCounters(tx, &d, e.sinceEtag())
 		}
 		return true, err
 	}); err != nil {
 		return err
 	}
-	return e.counters(e.eachRecreated)
+	return e.exportCounters(e.eachRecreated)
 }
 
 // eachSpan calls visit for the time series ranges that may have changed. The series names have
 // their original casing.
 func (e *exporter) eachSpan(
-	kind dump.Kind, each func(*storage.ReadTx, *docstore.Document, *seriesstore.ChangedSpan) (done bool, err error),
+	kind dump.Kind, visit func(*storage.ReadTx, *docstore.Document, *seriesstore.ChangedSpan) (done bool, err error),
 ) error {
 	store := e.db.Store()
 	var owner docstore.Document // cached ID and collection, since a document's segments are usually consecutive
-	etagOf := func(s *seriesstore.ChangedSpan) int64 { return s.Etag }
-	return eachSince(e, kind, store.SpansSince, etagOf, func(tx *storage.ReadTx, s *seriesstore.ChangedSpan) (bool, error) {
+	getEtag := func(s *seriesstore.ChangedSpan) int64 { return s.Etag }
+	return eachSince(e, kind, store.SpansSince, getEtag, func(tx *storage.ReadTx, s *seriesstore.ChangedSpan) (bool, error) {
 		if !store.SameID(owner.ID, s.Document) {
 			d, ok, err := e.liveDocument(tx, s.Document)
 			if !ok {
@@ -257,25 +257,25 @@ func (e *exporter) eachSpan(
 			return true, err
 		}
 		s.Name = r.Name
-		return each(tx, &owner, s)
+		return visit(tx, &owner, s)
 	})
 }
 
-func (e *exporter) changedRanges() error {
+func (e *exporter) exportChangedRanges() error {
 	if e.sinceEtag() == 0 {
 		return nil
 	}
 	return e.eachSpan(dump.TimeSeriesDeletedRanges, func(_ *storage.ReadTx, d *docstore.Document, s *seriesstore.ChangedSpan) (bool, error) {
-		gone := item.DeletedRange{Owner: ownerOf(d), Name: s.Name, From: s.From, To: s.To}
+		deleted := item.DeletedRange{Owner: newOwner(d), Name: s.Name, From: s.From, To: s.To}
 		e.tally.counts[dump.TimeSeriesDeletedRanges].ReadCount++
-		e.batch.add(gone.Append)
+		e.batch.add(deleted.Append)
 		return true, nil
 	})
 }
 
 // exportChangedSeries writes the entries in the changed ranges. A full backup writes each series
 // completely at its first segment, because entries are restored faster in time order.
-func (e *exporter) changedSeries() error {
+func (e *exporter) exportChangedSeries() error {
 	var pos seriesPosition
 	var etag int64 // etag of the segment that pos belongs to
 	if err := e.eachSpan(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document, s *seriesstore.ChangedSpan) (bool, error) {
@@ -287,27 +287,27 @@ func (e *exporter) changedSeries() error {
 		if etag != s.Etag {
 			etag, pos = s.Etag, seriesPosition{name: s.Name, from: s.From, to: s.To}
 		}
-		return e.entries(tx, d, &pos)
+		return e.addSeriesRange(tx, d, &pos)
 	}); err != nil {
 		return err
 	}
-	return e.series(e.eachRecreated)
+	return e.exportSeries(e.eachRecreated)
 }
 
 // exportKeptRevisions writes, for each document that has changed or lost a revision, which of its
 // revisions from earlier backups still exist.
-func (e *exporter) keptRevisions() error {
+func (e *exporter) exportKeptRevisions() error {
 	if !e.backup.after.Revisions {
 		return nil
 	}
-	store, done := e.db.Store(), recentIDs{}
+	store, seen := e.db.Store(), recentIDs{}
 	changes := func(tx storage.Tx, after int64) iter.Seq2[bundle.Change, error] {
 		return store.Feed(tx, after,
-			bundle.KindsOf(bundle.Documents, bundle.Tombstones, bundle.Revisions, bundle.Conflicts, bundle.RemovedRevisions))
+			bundle.NewKinds(bundle.Documents, bundle.Tombstones, bundle.Revisions, bundle.Conflicts, bundle.RemovedRevisions))
 	}
 	return eachSince(e, dump.RevisionsKept, changes, func(c *bundle.Change) int64 { return c.Etag }, func(tx *storage.ReadTx, c *bundle.Change) (bool, error) {
 		id := c.DocumentID()
-		if !done.add(id) {
+		if !seen.add(id) {
 			return true, nil
 		}
 		var kept []byte
@@ -315,8 +315,8 @@ func (e *exporter) keptRevisions() error {
 			if err != nil {
 				return false, err
 			}
-			mark := fingerprintOf(vector)
-			kept = append(kept, mark[:]...)
+			fingerprint := computeFingerprint(vector)
+			kept = append(kept, fingerprint[:]...)
 		}
 		e.tally.counts[dump.RevisionsKept].ReadCount++
 		e.batch.add(func(dst []byte) []byte {
@@ -330,20 +330,20 @@ func (e *exporter) keptRevisions() error {
 // revisionFingerprint distinguishes a revision from the other revisions of its document.
 type revisionFingerprint [8]byte
 
-func fingerprintOf(changeVector []byte) revisionFingerprint {
+func computeFingerprint(changeVector []byte) revisionFingerprint {
 	sum := sha256.Sum256(changeVector)
 	return revisionFingerprint(sum[:])
 }
 
 // parseFingerprints decodes the list that exportKeptRevisions writes.
 func parseFingerprints(text string) (map[revisionFingerprint]bool, bool) {
-	all, err := base64.StdEncoding.DecodeString(text)
-	if err != nil || len(all)%len(revisionFingerprint{}) != 0 {
+	data, err := base64.StdEncoding.DecodeString(text)
+	if err != nil || len(data)%len(revisionFingerprint{}) != 0 {
 		return nil, false
 	}
-	marks := map[revisionFingerprint]bool{}
-	for mark := range slices.Chunk(all, len(revisionFingerprint{})) {
-		marks[revisionFingerprint(mark)] = true
+	fingerprints := map[revisionFingerprint]bool{}
+	for fingerprint := range slices.Chunk(data, len(revisionFingerprint{})) {
+		fingerprints[revisionFingerprint(fingerprint)] = true
 	}
-	return marks, true
+	return fingerprints, true
 }

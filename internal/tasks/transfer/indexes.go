@@ -12,7 +12,7 @@ import (
 
 // exportIndexes writes the definitions of static indexes. Auto-indexes are omitted, because queries
 // recreate them.
-func (e *exporter) indexes() error {
+func (e *exporter) exportIndexes() error {
 	record, err := e.cluster.Record()
 	if err != nil {
 		return err
@@ -45,26 +45,26 @@ func (e *exporter) indexes() error {
 // locked is skipped: it can be created later, and must not block the import of documents. The check
 // is deferred until all earlier items have been applied, because the index may use an analyzer from
 // the database record.
-func (m *importer) prepareIndex(ctx context.Context, definition jsondoc.Doc, e *entry) error {
-	if m.options.RemoveAnalyzers {
+func (imp *importer) prepareIndex(ctx context.Context, definition jsondoc.Doc, e *entry) error {
+	if imp.options.RemoveAnalyzers {
 		var err error
 		if definition, err = dump.RemoveAnalyzers(definition); err != nil {
 			return err
 		}
 	}
-	e.id = stringAt(definition.Root(), "Name")
+	e.id = stringField(definition.Root(), "Name")
 	d, err := index.ParseDefinition(definition.Root().Raw())
 	e.clusterOp = func() error {
 		if err != nil {
 			return &skippedError{"index", e.id, err}
 		}
-		return m.putIndex(ctx, d)
+		return imp.putIndex(ctx, d)
 	}
 	return nil
 }
 
-func (m *importer) putIndex(ctx context.Context, d *index.Definition) error {
-	set := m.db.Indexes()
+func (imp *importer) putIndex(ctx context.Context, d *index.Definition) error {
+	set := imp.db.Indexes()
 	if err := set.Check(d); err != nil {
 		return &skippedError{"index", d.Name, err}
 	}
@@ -75,16 +75,16 @@ func (m *importer) putIndex(ctx context.Context, d *index.Definition) error {
 	if len(changed) == 0 {
 		return nil
 	}
-	return m.cluster.Propose(ctx, state.PutIndexes{Name: m.db.Name(), Static: index.DefinitionsJSON(changed)})
+	return imp.cluster.Propose(ctx, state.PutIndexes{Name: imp.db.Name(), Static: index.DefinitionsJSON(changed)})
 }
 
 // skippedError reports an index, subscription or task that cannot be created here. It does not
 // count as a problem of the file.
 type skippedError struct {
-	what, name string
+	kind, name string
 	cause      error
 }
 
 func (e *skippedError) Error() string {
-	return fmt.Sprintf("%s %q was skipped: %v", e.what, e.name, e.cause)
+	return fmt.Sprintf("%s %q was skipped: %v", e.kind, e.name, e.cause)
 }

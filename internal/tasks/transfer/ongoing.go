@@ -48,21 +48,21 @@ func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 
 // importOngoing creates the tasks in list, disabled and without secrets even if the file has some.
 // It skips a task whose name is taken.
-func (m *importer) importOngoing(
+func (imp *importer) importOngoing(
 	ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any),
 ) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: kind.Member + " of the database record are no array"}
 	}
 	for item := range list.Items() {
-		t, err := m.putOngoing(ctx, kind, item)
+		t, err := imp.putOngoing(ctx, kind, item)
 		switch faultKind := fault.Of(err); {
 		case err == nil && t.ConnectionString.Name == "":
 			note("task %q was imported disabled", t.Name)
 		case err == nil:
 			note("task %q was imported disabled: create or check its connection string %q, and enable it", t.Name, t.ConnectionString.Name)
 		case faultKind == fault.Invalid || faultKind == fault.Conflict:
-			note("%v", &skippedError{"task", stringAt(item, "Name"), err})
+			note("%v", &skippedError{"task", stringField(item, "Name"), err})
 		default:
 			return err
 		}
@@ -70,23 +70,23 @@ func (m *importer) importOngoing(
 	return nil
 }
 
-func (m *importer) putOngoing(ctx context.Context, kind state.OngoingKind, item jsondoc.Value) (t state.OngoingTask, err error) {
-	sent, err := taskdef.Parse(kind.Name, item.Raw())
+func (imp *importer) putOngoing(ctx context.Context, kind state.OngoingKind, item jsondoc.Value) (t state.OngoingTask, err error) {
+	parsed, err := taskdef.Parse(kind.Name, item.Raw())
 	if err != nil {
 		return t, err
 	}
-	t = state.OngoingTask{Kind: kind.Name, Name: sent.Name, Definition: sent.Definition}
+	t = state.OngoingTask{Kind: kind.Name, Name: parsed.Name, Definition: parsed.Definition}
 	if kind.Connection != "" {
-		t.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: sent.ConnectionString}
+		t.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: parsed.ConnectionString}
 	}
-	record, err := m.cluster.Record()
+	record, err := imp.cluster.Record()
 	if err == nil {
 		err = t.Check()
 	}
 	if err != nil {
 		return t, err
 	}
-	return t, m.cluster.Propose(ctx, state.PutOngoingTask{
+	return t, imp.cluster.Propose(ctx, state.PutOngoingTask{
 		Name: record.Name, DatabaseID: record.ID, Task: t, Paused: new(true), Copied: true,
 	})
 }

@@ -32,13 +32,13 @@ func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
 	switch {
 	case e.isDuplicate:
 		if o.DuplicateCount++; o.DuplicateCount == 1 {
-			o.firstDuplicate = fmt.Sprintf("%q in line %d", e.id, e.at.Line)
+			o.firstDuplicate = fmt.Sprintf("%q in line %d", e.id, e.position.Line)
 		}
 	case cmd.Found == database.FoundSame:
 		o.UnchangedCount++
 	case cmd.Found == database.FoundElsewhere:
 		if o.moved++; o.moved == 1 {
-			o.firstMoved = fmt.Sprintf("%q in line %d", e.id, e.at.Line)
+			o.firstMoved = fmt.Sprintf("%q in line %d", e.id, e.position.Line)
 		}
 		o.ReplacedCount++
 	case cmd.Found == database.FoundOther:
@@ -67,9 +67,9 @@ func (o *outcomeCounter) warnings(suggestedCollection string) (list []string) {
 }
 
 // rejectionReason returns a user-facing explanation of why a document was rejected.
-func reasonOf(err error) string {
-	if taken, ok := errors.AsType[*docstore.CollectionMismatchError](err); ok {
-		return fmt.Sprintf("a document in the collection %s already has this ID: set an ID prefix to keep both", taken.Existing)
+func rejectionReason(err error) string {
+	if mismatch, ok := errors.AsType[*docstore.CollectionMismatchError](err); ok {
+		return fmt.Sprintf("a document in the collection %s already has this ID: set an ID prefix to keep both", mismatch.Existing)
 	}
 	return err.Error()
 }

@@ -36,8 +36,8 @@ func (e *exporter) newOutput(w io.Writer) (output, error) {
 		rows, err := dump.NewCSVWriter(w, dump.CSVOptions{Columns: columns, Delimiter: e.options.Delimiter, Compression: compression})
 		return rowsOutput{rows, e.emptyColumns}, err
 	default:
-		e.dump = dump.NewWriter(w, dump.WriteOptions{Compression: compression})
-		return dumpOutput{e.dump}, nil
+		e.dumpWriter = dump.NewWriter(w, dump.WriteOptions{Compression: compression})
+		return dumpOutput{e.dumpWriter}, nil
 	}
 }
 
@@ -71,31 +71,31 @@ func (o rowsOutput) add(_ dump.Kind, text []byte) error {
 // filtering and transformation.
 func (e *exporter) columns() (*dump.Columns, error) {
 	if len(e.options.Columns) > 0 {
-		columns, err := dump.ColumnsOf(e.options.Columns...)
+		columns, err := dump.NewColumns(e.options.Columns...)
 		if err != nil || columns.Exact() || e.options.Spreadsheet != nil {
 			return columns, err
 		}
-		return columns, e.prescan(valuesOutput{columns})
+		return columns, e.prescan(valueScanOutput{columns})
 	}
-	columns, err := dump.ColumnsOf("@id", "@collection") // even a table without rows has these columns
+	columns, err := dump.NewColumns("@id", "@collection") // even a table without rows has these columns
 	if err != nil {
 		return nil, err
 	}
-	return columns, e.prescan(columnsOutput{columns})
+	return columns, e.prescan(fieldScanOutput{columns})
 }
 
 // prescan passes all documents to an output that only inspects them.
 func (e *exporter) prescan(out output) error {
 	e.out = out
-	err := e.documents(e.eachDocument)
-	e.tally, e.bytes = tally{}, 0
+	err := e.exportDocuments(e.eachDocument)
+	e.tally, e.textBytes = tally{}, 0
 	return err
 }
 
 // valueScanOutput writes nothing. It records which values the chosen columns have.
-type valuesOutput struct{ columns *dump.Columns }
+type valueScanOutput struct{ columns *dump.Columns }
 
-func (o valuesOutput) add(_ dump.Kind, text []byte) error {
+func (o valueScanOutput) add(_ dump.Kind, text []byte) error {
 	doc, err := jsondoc.Parse(text)
 	if err == nil {
 		o.columns.ObserveValues(doc)
@@ -103,17 +103,17 @@ func (o valuesOutput) add(_ dump.Kind, text []byte) error {
 	return err
 }
 
-func (o valuesOutput) Close() error { return nil }
+func (o valueScanOutput) Close() error { return nil }
 
 // fieldScanOutput writes nothing. It records which fields the documents have.
-type columnsOutput struct{ columns *dump.Columns }
+type fieldScanOutput struct{ columns *dump.Columns }
 
 // optionalMetadata lists the metadata that becomes a CSV column only if it is requested by name.
-var implicitlyOmitted = []string{"@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"}
+var optionalMetadata = []string{"@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"}
 
-func (o columnsOutput) add(_ dump.Kind, text []byte) error {
+func (o fieldScanOutput) add(_ dump.Kind, text []byte) error {
 	doc, err := jsondoc.Parse(text)
-	for _, name := range implicitlyOmitted {
+	for _, name := range optionalMetadata {
 		if err == nil {
 			doc, err = jsondoc.Remove(doc, []string{"@metadata", name})
 		}
@@ -124,4 +124,4 @@ func (o columnsOutput) add(_ dump.Kind, text []byte) error {
 	return o.columns.AddFields(doc)
 }
 
-func (o columnsOutput) Close() error { return nil }
+func (o fieldScanOutput) Close() error { return nil }

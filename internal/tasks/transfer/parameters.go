@@ -56,60 +56,60 @@ func (o *ImportOptions) SetParameters(values func(name string) []string) (err er
 }
 
 func (o *ImportOptions) parameters() []parameter {
-	r := &o.Read
-	forms := map[string]dump.Format{
+	read := &o.Read
+	formats := map[string]dump.Format{
 		"dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "array": dump.Array, "document": dump.Single, "csv": dump.CSV,
 	}
 	return []parameter{
-		{name: "dryRun", set: oneOf(&o.DryRun, map[string]bool{"true": true, "false": false}, "true or false")},
+		{name: "dryRun", set: setChoice(&o.DryRun, map[string]bool{"true": true, "false": false}, "true or false")},
 		{name: "limit", set: setCount(&o.Limit)},
 		{name: "maxErrors", set: setCount(&o.ProblemsMax)},
-		{name: "size", set: setCount(&r.TotalBytes)},
+		{name: "size", set: setCount(&read.TotalBytes)},
 		{name: "source", set: setString(&o.Source)},
 		{name: "collection", set: setString(&o.Collection)},
 		{name: "id", set: setString(&o.IDProperty)},
 		{name: "idPrefix", set: setString(&o.IDPrefix)},
-		{name: "format", set: oneOf(&r.Format, forms, "dump, lines, array, document or csv")},
-		{name: "encoding", set: setString(&r.Encoding)},
-		{name: "decimal", set: oneOf(&r.Decimal, map[string]byte{".": '.', ",": ','}, `"." or ","`)},
-		{name: "dateOrder", set: oneOf(&r.DateOrder, map[string]string{"dmy": "dmy", "mdy": "mdy"}, "dmy or mdy")},
-		{name: "null", set: setString(&r.Null)},
-		{name: "path", set: setString(&r.Path)},
+		{name: "format", set: setChoice(&read.Format, formats, "dump, lines, array, document or csv")},
+		{name: "encoding", set: setString(&read.Encoding)},
+		{name: "decimal", set: setChoice(&read.Decimal, map[string]byte{".": '.', ",": ','}, `"." or ","`)},
+		{name: "dateOrder", set: setChoice(&read.DateOrder, map[string]string{"dmy": "dmy", "mdy": "mdy"}, "dmy or mdy")},
+		{name: "null", set: setString(&read.Null)},
+		{name: "path", set: setString(&read.Path)},
 		{name: "key", repeatable: true, set: func(value string) string {
-			r.Keys = append(r.Keys, value)
+			read.Keys = append(read.Keys, value)
 			return ""
 		}},
 		{name: "delimiter", set: func(value string) string {
 			if value == `\t` || strings.EqualFold(value, "tab") {
 				value = "\t"
 			}
-			r.Delimiter = value[0]
-			return unless(len(value) == 1, `one character, or "tab"`)
+			read.Delimiter = value[0]
+			return wantIfInvalid(len(value) == 1, `one character, or "tab"`)
 		}},
 		{name: "header", set: func(value string) string {
 			if strings.EqualFold(value, "none") {
 				value = "-1"
 			}
 			line, err := strconv.Atoi(value)
-			r.HeaderLine = line
-			return unless(err == nil && line >= -1, `the number of the line with the column names, or "none"`)
+			read.HeaderLine = line
+			return wantIfInvalid(err == nil && line >= -1, `the number of the line with the column names, or "none"`)
 		}},
 		{name: "from", set: func(value string) string {
 			origin, err := dump.ParseOrigin(value)
-			r.Origin = origin
-			return unless(err == nil, "json, mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy or ravendb")
+			read.Origin = origin
+			return wantIfInvalid(err == nil, "json, mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy or ravendb")
 		}},
 		{name: "column", repeatable: true, set: func(value string) string {
 			header, name := cutLast(value)
 			t, err := dump.ParseColumnType(name)
-			r.Columns = append(r.Columns, dump.ColumnOption{Header: header, Type: t})
-			return unless(err == nil && header != "",
+			read.Columns = append(read.Columns, dump.ColumnOption{Header: header, Type: t})
+			return wantIfInvalid(err == nil && header != "",
 				"HEADER=TYPE, with the type text, number, boolean, date, json, array, mixed, skip or auto")
 		}},
 		{name: "rename", repeatable: true, set: func(value string) string {
 			header, name := cutLast(value)
-			r.Columns = append(r.Columns, dump.ColumnOption{Header: header, Name: name})
-			return unless(header != "" && name != "", "HEADER=NAME")
+			read.Columns = append(read.Columns, dump.ColumnOption{Header: header, Name: name})
+			return wantIfInvalid(header != "" && name != "", "HEADER=NAME")
 		}},
 	}
 }
@@ -121,32 +121,32 @@ func cutLast(value string) (before, after string) {
 }
 
 // wantIfInvalid returns the result of parameter.set: "" if the value is valid, and otherwise want.
-func unless(ok bool, want string) string {
+func wantIfInvalid(ok bool, want string) string {
 	if ok {
 		return ""
 	}
 	return want
 }
 
-func setString(into *string) func(string) string {
+func setString(dst *string) func(string) string {
 	return func(value string) string {
-		*into = value
+		*dst = value
 		return ""
 	}
 }
 
-func setCount(into *int64) func(string) string {
+func setCount(dst *int64) func(string) string {
 	return func(value string) string {
 		n, err := strconv.ParseInt(value, 10, 64)
-		*into = n
-		return unless(err == nil && n >= 0, "a non-negative integer")
+		*dst = n
+		return wantIfInvalid(err == nil && n >= 0, "a non-negative integer")
 	}
 }
 
-func oneOf[T any](into *T, choices map[string]T, want string) func(string) string {
+func setChoice[T any](dst *T, choices map[string]T, want string) func(string) string {
 	return func(value string) string {
 		choice, ok := choices[strings.ToLower(value)]
-		*into = choice
-		return unless(ok, want)
+		*dst = choice
+		return wantIfInvalid(ok, want)
 	}
 }

@@ -21,9 +21,9 @@ import (
 
 // prepare fills e with the action that imports item. An error that is the item's fault affects only
 // that item.
-func (m *importer) prepare(ctx context.Context, item *dump.Item, e *entry) error {
-	e.kind, e.at, e.item = item.Kind, item.At, item.Ordinal
-	counts := &m.batch.counts[item.Kind]
+func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) error {
+	e.kind, e.position, e.ordinal = item.Kind, item.At, item.Ordinal
+	counts := &imp.batch.counts[item.Kind]
 	if item.Kind != dump.Attachments { // attachments come in chunks, and are counted by importChunk
 		counts.ReadCount++
 	}
@@ -31,27 +31,27 @@ func (m *importer) prepare(ctx context.Context, item *dump.Item, e *entry) error
 		counts.SkippedCount++
 		return nil
 	}
-	if handled, err := m.prepareBackupItem(item, e); handled || err != nil {
+	if handled, err := imp.prepareBackupItem(item, e); handled || err != nil {
 		return err
 	}
-	if !m.filter.Keep(item.Kind, item.Doc) {
+	if !imp.filter.Keep(item.Kind, item.Doc) {
 		counts.SkippedCount++
 		return nil
 	}
-	if item.Kind == dump.Subscriptions && m.options.Subscriptions != nil {
-		return m.prepareSubscription(ctx, item.Doc, e)
+	if item.Kind == dump.Subscriptions && imp.options.Subscriptions != nil {
+		return imp.prepareSubscription(ctx, item.Doc, e)
 	}
 	root := item.Doc.Root()
 	switch item.Kind {
 	case dump.Documents:
-		return m.prepareDocument(ctx, item, e)
+		return imp.prepareDocument(ctx, item, e)
 	case dump.RevisionDocuments:
-		e.command = m.revisionOf(item.Doc, e)
+		e.command = imp.newRevisionCommand(item.Doc, e)
 		return nil
 	case dump.Conflicts:
-		return m.prepareVersion(ctx, root, e)
+		return imp.prepareVersion(ctx, root, e)
 	case dump.Attachments:
-		return m.importChunk(ctx, item)
+		return imp.importChunk(ctx, item)
 	case dump.CounterGroups:
 		return prepareCounters(root, e)
 	case dump.TimeSeries:
@@ -59,22 +59,22 @@ func (m *importer) prepare(ctx context.Context, item *dump.Item, e *entry) error
 	case dump.TimeSeriesDeletedRanges:
 		return prepareDeletedRange(root, e)
 	case dump.Tombstones:
-		e.id = stringAt(root, "Id")
+		e.id = stringField(root, "Id")
 		e.command = &database.Delete{ID: e.id}
 		return docstore.CheckID(e.id)
 	case dump.Identities:
-		return m.prepareIdentity(ctx, root, e)
+		return imp.prepareIdentity(ctx, root, e)
 	case dump.CompareExchange:
-		return m.prepareExchange(root, e)
+		return imp.prepareExchange(root, e)
 	case dump.Indexes:
-		return m.prepareIndex(ctx, item.Doc, e)
+		return imp.prepareIndex(ctx, item.Doc, e)
 	case dump.DatabaseRecord:
 		record := jsondoc.Doc(bytes.Clone(item.Doc))
-		e.clusterOp = func() error { return m.importRecord(ctx, record.Root(), m.committer.tally.note) }
+		e.clusterOp = func() error { return imp.importRecord(ctx, record.Root(), imp.committer.tally.note) }
 		return nil
 	default:
 		if counts.SkippedCount++; counts.SkippedCount == 1 {
-			m.batch.note("items of type %s were skipped: this version does not support them", item.Kind)
+			imp.batch.note("items of type %s were skipped: this version does not support them", item.Kind)
 		}
 		return nil
 	}
@@ -82,67 +82,67 @@ func (m *importer) prepare(ctx context.Context, item *dump.Item, e *entry) error
 
 // isClusterWide reports whether a document of a dump was written by a cluster-wide transaction.
 func isClusterWide(doc jsondoc.Doc) bool {
-	return strings.Contains(stringAt(doc.Root(), "@metadata.@change-vector"), docstore.ClusterTxTag+":")
+	return strings.Contains(stringField(doc.Root(), "@metadata.@change-vector"), docstore.ClusterTxTag+":")
 }
 
 // prepareDocument prepares the import of a document in the form in which clients load it.
-func (m *importer) prepareDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
+func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
 	doc := item.Doc
-	e.id = stringAt(doc.Root(), "@metadata.@id")
-	if m.file.Format() != dump.Dump {
-		if doc, err = m.assignID(item, e); err != nil {
+	e.id = stringField(doc.Root(), "@metadata.@id")
+	if imp.file.Format() != dump.Dump {
+		if doc, err = imp.assignID(item, e); err != nil {
 			return err
 		}
 	} else if e.id == "" {
 		return &dump.ShapeError{Msg: "the document has no @id in its @metadata"}
 	}
-	if m.transform != nil {
-		if doc, err = m.transform.run(ctx, e.id, doc); err != nil {
+	if imp.transform != nil {
+		if doc, err = imp.transform.run(ctx, e.id, doc); err != nil {
 			return err
 		}
 		if doc == nil {
-			m.batch.counts[dump.Documents].SkippedCount++
+			imp.batch.counts[dump.Documents].SkippedCount++
 			return nil
 		}
 	}
 	meta, _ := doc.Root().Field("@metadata")
-	if docstore.IsBookkeeping(stringAt(meta, "@collection")) {
-		m.batch.counts[dump.Documents].SkippedCount++
+	if docstore.IsBookkeeping(stringField(meta, "@collection")) {
+		imp.batch.counts[dump.Documents].SkippedCount++
 		return nil
 	}
-	if m.file.Format() == dump.Dump && m.filter.Kinds.Has(dump.CompareExchange) && isClusterWide(item.Doc) {
-		e.guard = e.id
+	if imp.file.Format() == dump.Dump && imp.filter.Kinds.Has(dump.CompareExchange) && isClusterWide(item.Doc) {
+		e.guardID = e.id
 	}
-	flags := docstore.ParseFlags(stringAt(meta, "@flags"))
+	flags := docstore.ParseFlags(stringField(meta, "@flags"))
 	cmd := &database.Restore{In: bundle.RestoredDocument{
 		Put: docstore.Put{
-			ID: e.id, Data: m.stripper.Strip(doc), Separator: docstore.NoSeparator,
+			ID: e.id, Data: imp.stripper.Strip(doc), Separator: docstore.NoSeparator,
 			Restore: docstore.RestoreOptions{
-				At: timeOf(meta, "@last-modified"), SkipRevision: m.options.SkipRevisionCreation,
-				HasRevisions: flags&docstore.HasRevisions != 0 && m.file.Format() == dump.Dump &&
-					m.filter.Kinds.Has(dump.RevisionDocuments),
+				At: parseTimeField(meta, "@last-modified"), SkipRevision: imp.options.SkipRevisionCreation,
+				HasRevisions: flags&docstore.HasRevisions != 0 && imp.file.Format() == dump.Dump &&
+					imp.filter.Kinds.Has(dump.RevisionDocuments),
 			},
 		},
-		SkipAttachments: m.file.Format() != dump.Dump || !m.filter.Kinds.Has(dump.Attachments),
-		Contents:        m.contents.find,
+		SkipAttachments: imp.file.Format() != dump.Dump || !imp.filter.Kinds.Has(dump.Attachments),
+		Contents:        imp.contents.find,
 	}}
-	if err = m.attachInline(ctx, item.Attachments, &cmd.In); err != nil {
+	if err = imp.attachInline(ctx, item.Attachments, &cmd.In); err != nil {
 		return err
 	}
 	if e.generated {
 		cmd.In.Put.Separator = 0 // the server generates the rest of the ID
 	}
-	if m.restore == nil {
+	if imp.restore == nil {
 		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipAttachments || len(item.Attachments) > 0
 	}
-	e.noCollection = m.file.Format() != dump.Dump && stringAt(meta, "@collection") == ""
-	m.findings.noCollection = m.findings.noCollection || e.noCollection
-	m.findings.addPreview(e.id, cmd.In.Put.Data)
-	if list, ok := meta.Field("@attachments"); ok && !cmd.In.SkipAttachments && m.file.Format() == dump.Dump {
+	e.noCollection = imp.file.Format() != dump.Dump && stringField(meta, "@collection") == ""
+	imp.findings.noCollection = imp.findings.noCollection || e.noCollection
+	imp.findings.addPreview(e.id, cmd.In.Put.Data)
+	if list, ok := meta.Field("@attachments"); ok && !cmd.In.SkipAttachments && imp.file.Format() == dump.Dump {
 		if cmd.In.Attachments, err = attachment.ParseList(list.Raw()); err != nil {
 			return &dump.ShapeError{Msg: "@attachments is no list of attachments"}
 		}
-		m.contents.translateHashes(cmd.In.Attachments)
+		imp.contents.translateHashes(cmd.In.Attachments)
 	}
 	e.command = cmd
 	return nil
@@ -150,40 +150,40 @@ func (m *importer) prepareDocument(ctx context.Context, item *dump.Item, e *entr
 
 // newRevisionCommand returns the command that restores a revision, which is given in the form in
 // which clients load it.
-func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevision {
+func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) *database.RestoreRevision {
 	meta, _ := doc.Root().Field("@metadata")
-	e.id = stringAt(meta, "@id")
+	e.id = stringField(meta, "@id")
 	in := docstore.RestoredRevision{
-		ID: e.id, ChangeVector: stringAt(meta, "@change-vector"), At: timeOf(meta, "@last-modified"),
-		Flags: docstore.ParseFlags(stringAt(meta, "@flags")), Data: m.stripper.Strip(doc),
+		ID: e.id, ChangeVector: stringField(meta, "@change-vector"), At: parseTimeField(meta, "@last-modified"),
+		Flags: docstore.ParseFlags(stringField(meta, "@flags")), Data: imp.stripper.Strip(doc),
 	}
-	if m.filter.Kinds.Has(dump.Attachments) {
-		in.Extensions.Attachments = m.contents.translateHashesInJSON(rawOf(meta, "@attachments", jsondoc.Array))
+	if imp.filter.Kinds.Has(dump.Attachments) {
+		in.Extensions.Attachments = imp.contents.translateHashesInJSON(cloneRawField(meta, "@attachments", jsondoc.Array))
 	}
-	in.Extensions.Counters = rawOf(meta, "@counters-snapshot", jsondoc.Object)
-	in.Extensions.TimeSeries = rawOf(meta, "@timeseries-snapshot", jsondoc.Object)
-	return &database.RestoreRevision{In: in, Contents: m.contents.find}
+	in.Extensions.Counters = cloneRawField(meta, "@counters-snapshot", jsondoc.Object)
+	in.Extensions.TimeSeries = cloneRawField(meta, "@timeseries-snapshot", jsondoc.Object)
+	return &database.RestoreRevision{In: in, Contents: imp.contents.find}
 }
 
 // prepareVersion prepares the import of a conflicting version of a document.
-func (m *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *entry) error {
-	e.id = stringAt(item, "Id")
-	doc, err := docOf(item)
+func (imp *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *entry) error {
+	e.id = stringField(item, "Id")
+	doc, err := parseVersionDoc(item)
 	if err != nil {
 		return err
 	}
-	if m.transform != nil && doc != nil {
-		if doc, err = m.transform.run(ctx, e.id, doc); err != nil {
+	if imp.transform != nil && doc != nil {
+		if doc, err = imp.transform.run(ctx, e.id, doc); err != nil {
 			return err
 		}
 		if doc == nil {
-			m.batch.counts[dump.Conflicts].SkippedCount++
+			imp.batch.counts[dump.Conflicts].SkippedCount++
 			return nil
 		}
 	}
 	e.command = &database.RestoreVersion{In: docstore.Version{
 		Document: docstore.Document{
-			ID: e.id, Collection: stringAt(item, "Collection"), LastModified: timeOf(item, "LastModified"), Data: doc,
+			ID: e.id, Collection: stringField(item, "Collection"), LastModified: parseTimeField(item, "LastModified"), Data: doc,
 		},
 		Deleted: doc == nil,
 	}}
@@ -192,7 +192,7 @@ func (m *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *en
 
 // parseVersionDoc returns a copy of the document in a conflicting version, or nil if the version is
 // a delete.
-func docOf(version jsondoc.Value) (jsondoc.Doc, error) {
+func parseVersionDoc(version jsondoc.Value) (jsondoc.Doc, error) {
 	doc, ok := version.Field("Doc")
 	if !ok || doc.Kind() != jsondoc.Object && !doc.IsNull() {
 		return nil, &dump.ShapeError{Msg: "a version of a document in conflict has Id, a string, and Doc, an object or null"}
@@ -204,7 +204,7 @@ func docOf(version jsondoc.Value) (jsondoc.Doc, error) {
 }
 
 func prepareCounters(item jsondoc.Value, e *entry) error {
-	e.id = stringAt(item, "Id")
+	e.id = stringField(item, "Id")
 	values, _ := item.Field("Counters")
 	if e.id == "" || values.Kind() != jsondoc.Object {
 		return &dump.ShapeError{Msg: "counters have Id, a string, and Counters, an object"}
@@ -222,14 +222,14 @@ func prepareCounters(item jsondoc.Value, e *entry) error {
 }
 
 func prepareSeries(item jsondoc.Value, e *entry) error {
-	e.id = stringAt(item, "Id")
+	e.id = stringField(item, "Id")
 	entries, _ := item.Field("Entries")
-	cmd := &database.RestoreSeries{ID: e.id, Name: stringAt(item, "Name"), Entries: make([]timeseries.Entry, 0, entries.Len())}
+	cmd := &database.RestoreSeries{ID: e.id, Name: stringField(item, "Name"), Entries: make([]timeseries.Entry, 0, entries.Len())}
 	if cmd.ID == "" || entries.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: "a time series has Id and Name, strings, and Entries, an array"}
 	}
 	for v := range entries.Items() {
-		entry, ok := entryOf(v)
+		entry, ok := decodeSeriesEntry(v)
 		if !ok {
 			return &dump.ShapeError{Msg: "an entry of a time series is no array of a time in milliseconds, a tag and numbers"}
 		}
@@ -240,15 +240,15 @@ func prepareSeries(item jsondoc.Value, e *entry) error {
 }
 
 func prepareDeletedRange(item jsondoc.Value, e *entry) error {
-	e.id = stringAt(item, "Id")
+	e.id = stringField(item, "Id")
 	from, _ := item.Field("From")
 	to, _ := item.Field("To")
-	first, ok := from.Int64()
-	last, ok2 := to.Int64()
+	first, fromOK := from.Int64()
+	last, toOK := to.Int64()
 	cmd := &database.RestoreDeletedRange{
-		ID: e.id, Name: stringAt(item, "Name"), Range: bundle.SeriesRange{From: timeseries.Instant(first), To: timeseries.Instant(last)},
+		ID: e.id, Name: stringField(item, "Name"), Range: bundle.SeriesRange{From: timeseries.Instant(first), To: timeseries.Instant(last)},
 	}
-	if e.id == "" || cmd.Name == "" || !ok || !ok2 {
+	if e.id == "" || cmd.Name == "" || !fromOK || !toOK {
 		return &dump.ShapeError{Msg: "a deleted range of a time series has Id and Name, strings, and From and To, times in milliseconds"}
 	}
 	e.command = cmd
@@ -256,7 +256,7 @@ func prepareDeletedRange(item jsondoc.Value, e *entry) error {
 }
 
 // decodeSeriesEntry decodes a time series entry as written by item.Series.Add.
-func entryOf(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
+func decodeSeriesEntry(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
 	if v.Kind() != jsondoc.Array || v.Len() < 3 || v.At(1).Kind() != jsondoc.String {
 		return entry, false
 	}
@@ -275,8 +275,8 @@ func entryOf(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
 	return entry, ok
 }
 
-func (m *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e *entry) error {
-	e.id = stringAt(item, "Key")
+func (imp *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e *entry) error {
+	e.id = stringField(item, "Key")
 	value, _ := item.Field("Value")
 	last, ok := value.Int64()
 	if e.id == "" || !ok {
@@ -286,27 +286,27 @@ func (m *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e *e
 		e.id += "|"
 	}
 	// only raises the identity, so that no number is issued twice
-	seed := values.SeedIdentity{Name: m.db.Name(), Identity: e.id, Value: last}
-	e.clusterOp = func() error { return m.cluster.Propose(ctx, seed) }
+	seed := values.SeedIdentity{Name: imp.db.Name(), Identity: e.id, Value: last}
+	e.clusterOp = func() error { return imp.cluster.Propose(ctx, seed) }
 	return nil
 }
 
-func (m *importer) prepareExchange(item jsondoc.Value, e *entry) error {
-	e.id = stringAt(item, "Key")
+func (imp *importer) prepareExchange(item jsondoc.Value, e *entry) error {
+	e.id = stringField(item, "Key")
 	value, _ := item.Field("Value")
 	object, ok := value.Field("Object")
 	if e.id == "" || !ok {
 		return &dump.ShapeError{Msg: "a compare-exchange value has Key, a string, and Value, an object with Object"}
 	}
 	if values.IsGuardKey(e.id) {
-		e.guard = e.id[len(values.GuardPrefix):]
+		e.guardID = e.id[len(values.GuardPrefix):]
 		return nil
 	}
 	var metadata json.RawMessage
 	if v, ok := value.Field("@metadata"); ok && v.Len() > 0 {
 		metadata = bytes.Clone(v.Raw())
 	}
-	put, err := values.NewPutCompareExchange(m.db.Name(), e.id, 0, bytes.Clone(object.Raw()), metadata)
+	put, err := values.NewPutCompareExchange(imp.db.Name(), e.id, 0, bytes.Clone(object.Raw()), metadata)
 	e.exchange = &values.ExchangeWrite{Key: put.Key, Value: put.Value, Expires: put.Expires}
 	return err
 }
@@ -321,14 +321,14 @@ func (c *committer) noteMissingAttachments(e *entry, missing []bundle.Attachment
 }
 
 // stringField returns the string at a path, or "" if there is none.
-func stringAt(v jsondoc.Value, path string) string {
+func stringField(v jsondoc.Value, path string) string {
 	field, _ := v.Path(path)
 	return field.Str()
 }
 
 // cloneRawField returns a copy of a property's JSON, or nil if the property is empty or has another
 // type.
-func rawOf(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
+func cloneRawField(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
 	if field, ok := v.Field(name); ok && field.Kind() == kind && field.Len() > 0 {
 		return bytes.Clone(field.Raw())
 	}
@@ -337,8 +337,8 @@ func rawOf(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
 
 // parseTimeField returns the modification time in the named property. If that is missing or
 // invalid, it returns the zero time, which the store replaces with the current time.
-func timeOf(item jsondoc.Value, name string) time.Time {
-	at, err := time.Parse(time.RFC3339Nano, stringAt(item, name))
+func parseTimeField(item jsondoc.Value, name string) time.Time {
+	at, err := time.Parse(time.RFC3339Nano, stringField(item, name))
 	if err != nil || at.Year() < 1 || at.Year() > 9999 {
 		return time.Time{}
 	}

@@ -86,20 +86,20 @@ func (e *StoppedError) Kind() fault.Kind { return fault.Of(e.Err) }
 
 // CanceledError reports an export or import that was canceled, because its operation was canceled
 // or its client disconnected.
-type EndedError struct{}
+type CanceledError struct{}
 
-func (*EndedError) Error() string { return "it was canceled" }
+func (*CanceledError) Error() string { return "it was canceled" }
 
 // Unwrap returns context.Canceled, regardless of the error that the interrupted read or write
 // returned.
-func (*EndedError) Unwrap() error { return context.Canceled }
+func (*CanceledError) Unwrap() error { return context.Canceled }
 
-func (*EndedError) Kind() fault.Kind { return fault.Invalid }
+func (*CanceledError) Kind() fault.Kind { return fault.Invalid }
 
 // orCanceled returns err, or a *CanceledError instead if ctx is done.
 func orCanceled(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
-		return &EndedError{}
+		return &CanceledError{}
 	}
 	return err
 }
@@ -121,10 +121,10 @@ func (e *ProblemsError) Error() string {
 
 // tally accumulates the contents of a Report. It is not safe for concurrent use.
 type tally struct {
-	counts   [dump.Unknown + 1]Counts
-	problems []Problem
-	count    int64
-	notes    []string
+	counts       [dump.Unknown + 1]Counts
+	problems     []Problem
+	problemCount int64
+	notes        []string
 }
 
 func (t *tally) note(format string, args ...any) {
@@ -133,9 +133,9 @@ func (t *tally) note(format string, args ...any) {
 	}
 }
 
-func (t *tally) problem(kind dump.Kind, p Problem) {
+func (t *tally) addProblem(kind dump.Kind, p Problem) {
 	t.counts[kind].ErroredCount++
-	t.count++
+	t.problemCount++
 	if len(t.problems) < ReportEntriesMax {
 		t.problems = append(t.problems, p)
 	}
@@ -156,7 +156,7 @@ func (t *tally) merge(b *batch) {
 // report returns a copy of the current totals.
 func (t *tally) report(message string) Report {
 	r := Report{
-		Message: message, Items: map[string]Counts{}, Problems: slices.Clone(t.problems), ProblemCount: t.count,
+		Message: message, Items: map[string]Counts{}, Problems: slices.Clone(t.problems), ProblemCount: t.problemCount,
 		Notes: slices.Clone(t.notes),
 	}
 	for kind, c := range t.counts {

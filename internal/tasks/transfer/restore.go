@@ -47,16 +47,16 @@ type restoreState struct {
 // the file's header. It stops at the first problem. A plain export is imported instead, and has no
 // header.
 func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOptions, report func(Report)) (*Header, Report, error) {
-	in := ImportOptions{Options: allItems(), Read: dump.ReadOptions{Format: dump.Dump}, Subscriptions: o.Subscriptions}
-	in.SkipRevisionCreation = true
+	importOpts := ImportOptions{Options: allItems(), Read: dump.ReadOptions{Format: dump.Dump}, Subscriptions: o.Subscriptions}
+	importOpts.SkipRevisionCreation = true
 	if o.Cluster == nil {
-		in.OperateOnTypes &^= dump.KindsOf(dump.DatabaseRecord, dump.Identities, dump.CompareExchange, dump.Indexes, dump.Subscriptions)
+		importOpts.OperateOnTypes &^= dump.KindsOf(dump.DatabaseRecord, dump.Identities, dump.CompareExchange, dump.Indexes, dump.Subscriptions)
 	}
 	if o.SkipIndexes {
-		in.OperateOnTypes &^= dump.KindsOf(dump.Indexes)
+		importOpts.OperateOnTypes &^= dump.KindsOf(dump.Indexes)
 	}
 	r := &restoreState{RestoreOptions: o}
-	result, err := importFile(ctx, db, o.Cluster, file, in, r, report)
+	result, err := importFile(ctx, db, o.Cluster, file, importOpts, r, report)
 	if stopped, ok := errors.AsType[*StoppedError](err); ok {
 		err = stopped.Err // a restore cannot be resumed
 	}
@@ -80,19 +80,19 @@ func (r *restoreState) readHeader(record jsondoc.Value) error {
 	if err := json.Unmarshal(text.Raw(), &h); err != nil {
 		return &ChainError{Reason: "its header cannot be read: " + err.Error()}
 	}
-	switch p := r.Previous; {
+	switch prev := r.Previous; {
 	case h.Version > headerVersion:
 		return fault.Errorf(fault.Invalid,
 			"the backup has format version %d, and this server reads versions up to %d: restore it with a newer server, or import it",
 			h.Version, headerVersion)
-	case p == nil && h.Incremental:
+	case prev == nil && h.Incremental:
 		return &ChainError{Reason: "it is an incremental backup, and the full backup before it is missing"}
-	case p != nil && !h.Incremental:
+	case prev != nil && !h.Incremental:
 		return &ChainError{Reason: "it is a full backup, and another backup comes before it"}
-	case p != nil && (h.Replica != p.Replica || h.After != p.Etag):
+	case prev != nil && (h.Replica != prev.Replica || h.After != prev.Etag):
 		return &ChainError{
 			Reason: fmt.Sprintf("it continues at etag %d of replica %s, but the backup before it ends at etag %d of replica %s",
-				h.After, h.Replica, p.Etag, p.Replica),
+				h.After, h.Replica, prev.Etag, prev.Replica),
 		}
 	}
 	r.header = &h
@@ -123,8 +123,8 @@ func (r *restoreState) finish(tx *storage.WriteTx, store *bundle.Store) error {
 
 // prepareBackupItem is like prepare, for the items of a backup that a restore treats differently
 // from an import. handled is false for all other items.
-func (m *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool, err error) {
-	r, root := m.restore, item.Doc.Root()
+func (imp *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool, err error) {
+	r, root := imp.restore, item.Doc.Root()
 	switch {
 	case r == nil:
 		return false, nil
@@ -137,23 +137,23 @@ func (m *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool, e
 	}
 	switch item.Kind {
 	case dump.Documents:
-		m.restoreDocument(item.Doc, e)
+		imp.restoreDocument(item.Doc, e)
 		return true, nil
 	case dump.Tombstones:
-		e.id = stringAt(root, "Id")
+		e.id = stringField(root, "Id")
 		t := docstore.Tombstone{
-			ID: e.id, Collection: stringAt(root, "Collection"), ChangeVector: stringAt(root, "ChangeVector"),
-			DeletedAt: timeOf(root, "LastModified"),
+			ID: e.id, Collection: stringField(root, "Collection"), ChangeVector: stringField(root, "ChangeVector"),
+			DeletedAt: parseTimeField(root, "LastModified"),
 		}
 		e.command = &verbatimCommand{
 			run: func(tx *storage.WriteTx, store *bundle.Store) error { return store.PutTombstoneVerbatim(tx, &t) },
 		}
 		return true, nil
 	case dump.RevisionDocuments:
-		m.restoreRevision(item.Doc, e)
+		imp.restoreRevision(item.Doc, e)
 		return true, nil
 	case dump.RevisionsKept:
-		return true, restoreKept(root, e)
+		return true, prepareKeptRevisions(root, e)
 	case dump.Conflicts:
 		return true, restoreVersion(root, e)
 	case dump.CounterGroups:
@@ -197,24 +197,24 @@ func (v *putVerbatim) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (v *putVerbatim) SizeBytes() int { return len(v.Data) }
 
-func (m *importer) restoreDocument(doc jsondoc.Doc, e *entry) {
+func (imp *importer) restoreDocument(doc jsondoc.Doc, e *entry) {
 	meta, _ := doc.Root().Field("@metadata")
-	e.id = stringAt(meta, "@id")
+	e.id = stringField(meta, "@id")
 	d := docstore.Document{
-		ID: e.id, ChangeVector: stringAt(meta, "@change-vector"), LastModified: timeOf(meta, "@last-modified"),
-		Flags: docstore.ParseFlags(stringAt(meta, "@flags")), Data: m.stripper.Strip(doc),
+		ID: e.id, ChangeVector: stringField(meta, "@change-vector"), LastModified: parseTimeField(meta, "@last-modified"),
+		Flags: docstore.ParseFlags(stringField(meta, "@flags")), Data: imp.stripper.Strip(doc),
 	}
 	if d.Flags&docstore.HasExtensions != 0 {
 		d.Extensions = docstore.Extensions{
-			Attachments: rawOf(meta, "@attachments", jsondoc.Array), Counters: rawOf(meta, "@counters", jsondoc.Array),
-			TimeSeries: rawOf(meta, "@timeseries", jsondoc.Array),
+			Attachments: cloneRawField(meta, "@attachments", jsondoc.Array), Counters: cloneRawField(meta, "@counters", jsondoc.Array),
+			TimeSeries: cloneRawField(meta, "@timeseries", jsondoc.Array),
 		}
 	}
-	e.command = &putVerbatim{Document: d, contents: &m.contents, isNew: m.restore.Previous == nil}
+	e.command = &putVerbatim{Document: d, contents: &imp.contents, isNew: imp.restore.Previous == nil}
 }
 
-func (m *importer) restoreRevision(doc jsondoc.Doc, e *entry) {
-	cmd := m.revisionOf(doc, e)
+func (imp *importer) restoreRevision(doc jsondoc.Doc, e *entry) {
+	cmd := imp.newRevisionCommand(doc, e)
 	cmd.In.Verbatim = true
 	e.command = &verbatimCommand{sizeBytes: cmd.SizeBytes(), run: func(tx *storage.WriteTx, store *bundle.Store) error {
 		if err := cmd.Run(tx, store); err != nil || len(cmd.Missing) == 0 {
@@ -224,31 +224,31 @@ func (m *importer) restoreRevision(doc jsondoc.Doc, e *entry) {
 	}}
 }
 
-func restoreKept(item jsondoc.Value, e *entry) error {
-	id := stringAt(item, "Id")
+func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
+	id := stringField(item, "Id")
 	text, _ := item.Field("Kept")
 	kept, ok := parseFingerprints(text.Str())
 	if e.id = id; !ok || text.Kind() != jsondoc.String {
 		return &dump.ShapeError{Msg: "the revisions that a document keeps have Id, a string, and Kept, base64 of 8 bytes for each"}
 	}
 	e.command = &verbatimCommand{sizeBytes: len(text.Raw()), run: func(tx *storage.WriteTx, store *bundle.Store) error {
-		return store.KeepRevisions(tx, id, func(vector []byte) bool { return kept[fingerprintOf(vector)] })
+		return store.KeepRevisions(tx, id, func(vector []byte) bool { return kept[computeFingerprint(vector)] })
 	}}
 	return nil
 }
 
 func restoreVersion(item jsondoc.Value, e *entry) error {
-	e.id = stringAt(item, "Id")
-	doc, err := docOf(item)
+	e.id = stringField(item, "Id")
+	doc, err := parseVersionDoc(item)
 	if err != nil {
 		return err
 	}
-	if _, err := changevector.Parse(stringAt(item, "ChangeVector")); err != nil {
-		return &docstore.VectorError{ID: e.id, ChangeVector: stringAt(item, "ChangeVector")}
+	if _, err := changevector.Parse(stringField(item, "ChangeVector")); err != nil {
+		return &docstore.VectorError{ID: e.id, ChangeVector: stringField(item, "ChangeVector")}
 	}
 	e.command = &database.AddConflict{In: docstore.Version{Deleted: doc == nil, Document: docstore.Document{
-		ID: e.id, Collection: stringAt(item, "Collection"), ChangeVector: stringAt(item, "ChangeVector"),
-		LastModified: timeOf(item, "LastModified"), Data: doc,
+		ID: e.id, Collection: stringField(item, "Collection"), ChangeVector: stringField(item, "ChangeVector"),
+		LastModified: parseTimeField(item, "LastModified"), Data: doc,
 	}}}
 	return nil
 }

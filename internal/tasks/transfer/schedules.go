@@ -14,7 +14,7 @@ import (
 // encodeBackupTasks returns the database's own backup tasks in the clients' format, with their
 // secrets masked, or nil if it has none. It omits any opaque record field of the same name, which
 // never runs and may contain plaintext credentials.
-func schedulesOf(d *state.Database) ([]byte, error) {
+func encodeBackupTasks(d *state.Database) ([]byte, error) {
 	var list []backupdef.Task
 	for _, b := range d.Backups {
 		if b.ServerWide {
@@ -36,18 +36,18 @@ func schedulesOf(d *state.Database) ([]byte, error) {
 
 // importSchedules creates the backup tasks in list. They are disabled, have no secrets even if the
 // file has some, and lack an operator's approval.
-func (m *importer) importSchedules(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
+func (imp *importer) importSchedules(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}
 	}
 	for item := range list.Items() {
-		name, err := m.putSchedule(ctx, item)
+		name, err := imp.putSchedule(ctx, item)
 		switch kind := fault.Of(err); {
 		case err == nil:
 			note("backup task %q was imported disabled: check its targets, enter its credentials and key again if it has any, and enable it",
 				name)
 		case kind == fault.Invalid || kind == fault.Conflict:
-			note("%v", &skippedError{"backup task", stringAt(item, "Name"), err})
+			note("%v", &skippedError{"backup task", stringField(item, "Name"), err})
 		default:
 			return err
 		}
@@ -55,7 +55,7 @@ func (m *importer) importSchedules(ctx context.Context, list jsondoc.Value, note
 	return nil
 }
 
-func (m *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name string, err error) {
+func (imp *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name string, err error) {
 	task, err := backupdef.Parse(item.Raw())
 	if err == nil {
 		err = task.Validate()
@@ -63,16 +63,16 @@ func (m *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name st
 	if err != nil {
 		return "", err
 	}
-	record, err := m.cluster.Record()
+	record, err := imp.cluster.Record()
 	if err != nil {
 		return "", err
 	}
 	if name = task.Name; name == "" {
 		// a deterministic name lets a repeated import find the task
-		name = task.FreeName(func(string) bool { return false })
+		name = task.UnusedName(func(string) bool { return false })
 	}
 	masked, _ := task.Split()
-	return name, m.cluster.Propose(ctx, state.PutBackup{
+	return name, imp.cluster.Propose(ctx, state.PutBackup{
 		Name: record.Name, DatabaseID: record.ID,
 		Backup: state.Backup{Name: name, Definition: state.MustMarshal(masked)}, Paused: new(true),
 	})

@@ -21,7 +21,7 @@ type Subscriptions interface {
 	Put(ctx context.Context, item jsondoc.Value) (notes []string, err error)
 }
 
-func (e *exporter) subscriptions() error {
+func (e *exporter) exportSubscriptions() error {
 	if e.options.Subscriptions == nil {
 		return nil
 	}
@@ -40,19 +40,19 @@ func (e *exporter) subscriptions() error {
 
 // prepareSubscription prepares the import of a subscription. Like an index, a subscription that
 // cannot be created here is skipped.
-func (m *importer) prepareSubscription(ctx context.Context, item jsondoc.Doc, e *entry) error {
+func (imp *importer) prepareSubscription(ctx context.Context, item jsondoc.Doc, e *entry) error {
 	root := jsondoc.Doc(bytes.Clone(item)).Root()
-	if e.id = stringAt(root, "SubscriptionName"); e.id == "" {
+	if e.id = stringField(root, "SubscriptionName"); e.id == "" {
 		return &dump.ShapeError{Msg: "the subscription has no SubscriptionName"}
 	}
 	name := e.id
 	e.clusterOp = func() error {
-		notes, err := m.options.Subscriptions.Put(ctx, root)
+		notes, err := imp.options.Subscriptions.Put(ctx, root)
 		if kind := fault.Of(err); err != nil && (kind == fault.Invalid || kind == fault.Conflict) {
 			return &skippedError{"subscription", name, err}
 		}
 		for _, note := range notes {
-			m.committer.tally.note("subscription %q %s", name, note)
+			imp.committer.tally.note("subscription %q %s", name, note)
 		}
 		return err
 	}

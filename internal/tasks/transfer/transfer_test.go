@@ -28,7 +28,7 @@ import (
 // The tests of package api, which have a cluster, cover the copying of whole databases. The tests
 // here need direct control over the exporting or the importing side.
 
-func open(t testing.TB, fsys vfs.FS, dir string, o database.StorageOptions) *database.DB {
+func openDB(t testing.TB, fsys vfs.FS, dir string, o database.StorageOptions) *database.DB {
 	t.Helper()
 	db, err := database.Open(database.Options{
 		Name: "db1", Dir: dir, FS: fsys, NodeTag: "A", DatabaseID: "0123456789012345678901",
@@ -56,15 +56,15 @@ func put(t testing.TB, db *database.DB, id, text string) {
 	}
 }
 
-func exportOf(o dump.Options) transfer.ExportOptions {
+func plainExportOptions(o dump.Options) transfer.ExportOptions {
 	o.OperateOnTypes, o.CompressionAlgorithm = dump.KindsOf(dump.Documents, dump.Attachments, dump.RevisionDocuments), dump.Plain
 	return transfer.ExportOptions{Options: o, Form: dump.Dump, Now: time.Now()}
 }
 
-func ignore(transfer.Report) {}
+func ignoreReport(transfer.Report) {}
 
 // documentsByID returns the JSON of the documents of a database, by ID.
-func textsOf(t testing.TB, db *database.DB) map[string]string {
+func documentsByID(t testing.TB, db *database.DB) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
 	if err := db.View(func(tx *storage.ReadTx) error {
@@ -88,13 +88,13 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
 // A slow client must not block writes. The export continues from a newer snapshot, and the file
 // still has every document.
-func TestExport_GivesWayToWrites(t *testing.T) {
+func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 	tiertest.Medium(t)
 	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMapping: true}} {
 		if testing.Short() && o.NoMapping {
 			continue
 		}
-		db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", o)
+		db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", o)
 		random := rand.NewChaCha8([32]byte{1})
 		noise := make([]byte, 15_000) // incompressible
 		_, _ = random.Read(noise)
@@ -103,27 +103,27 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 			put(t, db, fmt.Sprintf("docs/%d", i), fmt.Sprintf(`{"n":0,"pad":%q}`, pad))
 		}
 		var file bytes.Buffer
-		turn := 0
-		slow := writerFunc(func(p []byte) (int, error) {
+		writes := 0
+		slowWriter := writerFunc(func(p []byte) (int, error) {
 			for range 40 { // writes while the client is not reading
-				turn++
-				put(t, db, fmt.Sprintf("docs/%d", turn*7%300), fmt.Sprintf(`{"n":%d,"pad":%q}`, turn, pad))
+				writes++
+				put(t, db, fmt.Sprintf("docs/%d", writes*7%300), fmt.Sprintf(`{"n":%d,"pad":%q}`, writes, pad))
 			}
 			return file.Write(p)
 		})
-		report, err := transfer.Export(t.Context(), db, nil, slow, exportOf(dump.DefaultOptions()), ignore)
+		report, err := transfer.Export(t.Context(), db, nil, slowWriter, plainExportOptions(dump.DefaultOptions()), ignoreReport)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(report.Notes) != 1 || !strings.Contains(report.Notes[0], "newer snapshot") {
-			t.Errorf("after %d writes the report is %+v, want exactly one note about a newer snapshot", turn, report)
+			t.Errorf("after %d writes the report is %+v, want exactly one note about a newer snapshot", writes, report)
 		}
-		copied := open(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
+		copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
 		if _, err := transfer.Import(t.Context(), copied, nil, &file,
-			transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignore); err != nil {
+			transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport); err != nil {
 			t.Fatal(err)
 		}
-		if got := len(textsOf(t, copied)); got != 300 {
+		if got := len(documentsByID(t, copied)); got != 300 {
 			t.Errorf("imported %d documents, want 300", got)
 		}
 	}
@@ -131,29 +131,29 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 
 // Export and Import stop when their context is canceled or the file fails.
 func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	for i := range 3000 {
 		put(t, db, fmt.Sprintf("docs/%d", i), fmt.Sprintf(`{"pad":%q}`, strings.Repeat("p", 1000)))
 	}
-	full := errors.New("no room")
-	if _, err := transfer.Export(t.Context(), db, nil, writerFunc(func([]byte) (int, error) { return 0, full }),
-		exportOf(dump.DefaultOptions()), ignore); !errors.Is(err, full) {
+	errDiskFull := errors.New("no room")
+	if _, err := transfer.Export(t.Context(), db, nil, writerFunc(func([]byte) (int, error) { return 0, errDiskFull }),
+		plainExportOptions(dump.DefaultOptions()), ignoreReport); !errors.Is(err, errDiskFull) {
 		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var file bytes.Buffer
-	_, err := transfer.Export(ctx, db, nil, writerFunc(func(p []byte) (int, error) { cancel(); return file.Write(p) }), exportOf(dump.DefaultOptions()), ignore)
+	_, err := transfer.Export(ctx, db, nil, writerFunc(func(p []byte) (int, error) { cancel(); return file.Write(p) }), plainExportOptions(dump.DefaultOptions()), ignoreReport)
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
 	}
-	broken := errors.New("connection reset")
-	from := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, broken }))
-	copied := open(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
-	report, err := transfer.Import(t.Context(), copied, nil, from, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignore)
-	if !errors.Is(err, broken) || report.Items["Documents"].WrittenCount == 0 {
+	errBroken := errors.New("connection reset")
+	from := io.MultiReader(&file, readerFunc(func([]byte) (int, error) { return 0, errBroken }))
+	copied := openDB(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
+	report, err := transfer.Import(t.Context(), copied, nil, from, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignoreReport)
+	if !errors.Is(err, errBroken) || report.Items["Documents"].WrittenCount == 0 {
 		t.Errorf("Import() returned %v with report %+v, want the reader's error after some documents were written", err, report)
 	}
-	if got := int64(len(textsOf(t, copied))); got != report.Items["Documents"].WrittenCount {
+	if got := int64(len(documentsByID(t, copied))); got != report.Items["Documents"].WrittenCount {
 		t.Errorf("the database has %d documents, want as many as the report counts: %+v", got, report)
 	}
 }
@@ -161,8 +161,8 @@ func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 // Canceling an operation interrupts its connection. The resulting I/O error must not be reported as
 // the cause.
 func TestTransfer_ReportsCancellation(t *testing.T) {
-	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
-	f := func(run func(ctx context.Context, interrupted func([]byte) (int, error)) error) {
+	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	wantCanceled := func(run func(ctx context.Context, interrupted func([]byte) (int, error)) error) {
 		t.Helper()
 		ctx, cancel := context.WithCancel(t.Context())
 		err := run(ctx, func([]byte) (int, error) { cancel(); return 0, os.ErrDeadlineExceeded })
@@ -170,15 +170,15 @@ func TestTransfer_ReportsCancellation(t *testing.T) {
 			t.Errorf("got error %v, want the writer's error or the cancellation that stopped the transfer", err)
 		}
 	}
-	f(func(ctx context.Context, interrupted func([]byte) (int, error)) error {
-		_, err := transfer.Export(ctx, db, nil, writerFunc(interrupted), exportOf(dump.DefaultOptions()), ignore)
+	wantCanceled(func(ctx context.Context, interrupted func([]byte) (int, error)) error {
+		_, err := transfer.Export(ctx, db, nil, writerFunc(interrupted), plainExportOptions(dump.DefaultOptions()), ignoreReport)
 		return err
 	})
-	f(func(ctx context.Context, interrupted func([]byte) (int, error)) error {
+	wantCanceled(func(ctx context.Context, interrupted func([]byte) (int, error)) error {
 		file := io.MultiReader(strings.NewReader("{}\n"), readerFunc(interrupted))
 		_, err := transfer.Import(ctx, db, nil, file,
 			transfer.ImportOptions{Options: dump.DefaultOptions(), Read: dump.ReadOptions{Format: dump.Lines}, Now: time.Now()},
-			ignore)
+			ignoreReport)
 		return err
 	})
 }

@@ -19,7 +19,7 @@ import (
 // This file exports and imports the cluster-level state of a database: identities, compare-exchange
 // values and parts of the database record.
 
-func (e *exporter) identities() error {
+func (e *exporter) exportIdentities() error {
 	return e.exportClusterItems(dump.Identities, func(v *values.View, add func(text []byte) error) error {
 		for identity, err := range v.Identities() {
 			if err != nil {
@@ -37,7 +37,7 @@ func (e *exporter) identities() error {
 
 // exportCompareExchange writes the compare-exchange values. It omits the atomic guards that
 // transactions wrote, which an import derives from the change vectors of their documents.
-func (e *exporter) exchanges() error {
+func (e *exporter) exportCompareExchange() error {
 	return e.exportClusterItems(dump.CompareExchange, func(v *values.View, add func(text []byte) error) error {
 		list, after := v.List(""), uint64(0)
 		if b := e.backup; b != nil {
@@ -70,7 +70,7 @@ func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, 
 		return read(v, func(text []byte) error {
 			e.tally.counts[kind].ReadCount++
 			e.tally.counts[kind].WrittenCount++
-			e.bytes += int64(len(text))
+			e.textBytes += int64(len(text))
 			return errors.Join(e.out.add(kind, text), e.ctx.Err())
 		})
 	})
@@ -87,7 +87,7 @@ var recordParts = []string{
 }
 
 // exportRecord writes the selected parts of the database record.
-func (e *exporter) record() error {
+func (e *exporter) exportRecord() error {
 	record, err := e.cluster.Record()
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (e *exporter) record() error {
 			value = record.Client.JSON
 		}
 		if part == state.RecordBackups {
-			if value, err = schedulesOf(record); err != nil {
+			if value, err = encodeBackupTasks(record); err != nil {
 				return err
 			}
 		}
@@ -120,9 +120,9 @@ func (e *exporter) record() error {
 }
 
 // putCompareExchange stores compare-exchange values, overwriting existing ones.
-func (m *importer) putExchanges(ctx context.Context, writes []values.ExchangeWrite) error {
+func (imp *importer) putCompareExchange(ctx context.Context, writes []values.ExchangeWrite) error {
 	for attempt := 0; ; attempt++ {
-		if err := m.cluster.ViewValues(func(v *values.View) error {
+		if err := imp.cluster.ViewValues(func(v *values.View) error {
 			for i := range writes {
 				current, _, err := v.Get(writes[i].Key)
 				if err != nil {
@@ -134,7 +134,7 @@ func (m *importer) putExchanges(ctx context.Context, writes []values.ExchangeWri
 		}); err != nil {
 			return err
 		}
-		err := m.cluster.Propose(ctx, values.Transaction{Name: m.db.Name(), Exchanges: writes})
+		err := imp.cluster.Propose(ctx, values.Transaction{Name: imp.db.Name(), Exchanges: writes})
 		if _, conflict := errors.AsType[*values.TransactionConflictError](err); !conflict || attempt == exchangeAttemptsMax {
 			return err
 		}
@@ -144,18 +144,18 @@ func (m *importer) putExchanges(ctx context.Context, writes []values.ExchangeWri
 // importRecord applies the selected parts of a database record, except for the revisions
 // configuration. That is applied last, because otherwise each imported document would get an extra
 // revision.
-func (m *importer) importRecord(ctx context.Context, record jsondoc.Value, note func(format string, args ...any)) error {
+func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, note func(format string, args ...any)) error {
 	var skipped []string
 	for name, value := range record.Fields() {
 		known := slices.Contains(recordParts, name)
-		kind, isOngoing := selectedKind(name, m.options.OperateOnDatabaseRecordType)
+		kind, isOngoing := selectedKind(name, imp.options.OperateOnDatabaseRecordType)
 		switch {
 		case value.IsNull() || name == "DatabaseName" || name == headerName:
 		case isOngoing:
-			if err := m.importOngoing(ctx, kind, value, note); err != nil {
+			if err := imp.importOngoing(ctx, kind, value, note); err != nil {
 				return err
 			}
-		case !known || !slices.Contains(m.options.OperateOnDatabaseRecordType, name):
+		case !known || !slices.Contains(imp.options.OperateOnDatabaseRecordType, name):
 			if value.Len() > 0 || value.Kind() < jsondoc.Array { // an empty object or array is not worth a note
 				skipped = append(skipped, name)
 			}
@@ -163,17 +163,17 @@ func (m *importer) importRecord(ctx context.Context, record jsondoc.Value, note 
 			if len(value.Raw()) > recordBytesMax {
 				return &dump.TooLargeError{What: "bytes of the configuration of revisions", Max: recordBytesMax}
 			}
-			m.revisionsConfiguration = slices.Clone(value.Raw())
+			imp.revisionsConfiguration = slices.Clone(value.Raw())
 		case name == state.RecordBackups:
-			if err := m.importSchedules(ctx, value, note); err != nil {
+			if err := imp.importSchedules(ctx, value, note); err != nil {
 				return err
 			}
 		case name == string(state.Analyzers), name == string(state.Sorters):
-			if err := m.importCode(ctx, state.CodeKind(name), value, note); err != nil {
+			if err := imp.importCode(ctx, state.CodeKind(name), value, note); err != nil {
 				return err
 			}
 		default:
-			if err := m.putRecordPart(ctx, name, value.Raw()); err != nil {
+			if err := imp.putRecordPart(ctx, name, value.Raw()); err != nil {
 				return err
 			}
 		}
@@ -185,23 +185,23 @@ func (m *importer) importRecord(ctx context.Context, record jsondoc.Value, note 
 }
 
 // finishRecord applies the revisions configuration.
-func (m *importer) finishRecord(ctx context.Context) error {
-	if m.revisionsConfiguration == nil {
+func (imp *importer) finishRecord(ctx context.Context) error {
+	if imp.revisionsConfiguration == nil {
 		return nil
 	}
-	return m.putRecordPart(ctx, "Revisions", m.revisionsConfiguration)
+	return imp.putRecordPart(ctx, "Revisions", imp.revisionsConfiguration)
 }
 
-func (m *importer) putRecordPart(ctx context.Context, name string, value []byte) error {
+func (imp *importer) putRecordPart(ctx context.Context, name string, value []byte) error {
 	if err := checkRecordPart(name, value); err != nil {
 		return err
 	}
 	value = slices.Clone(value)
 	if name == "Client" {
-		return m.cluster.Propose(ctx, state.PutClientConfiguration{Name: m.db.Name(), Configuration: value})
+		return imp.cluster.Propose(ctx, state.PutClientConfiguration{Name: imp.db.Name(), Configuration: value})
 	}
 	fields := append(jsondoc.AppendString([]byte{'{'}, name), ':')
-	return m.cluster.Propose(ctx, state.PutRecordFields{Name: m.db.Name(), Fields: json.RawMessage(append(append(fields, value...), '}'))})
+	return imp.cluster.Propose(ctx, state.PutRecordFields{Name: imp.db.Name(), Fields: json.RawMessage(append(append(fields, value...), '}'))})
 }
 
 // checkRecordPart rejects a configuration that a database could not apply.

@@ -17,7 +17,7 @@ func Check(w *state.Webhook) error {
 		return nil
 	}
 	u, err := url.Parse(w.URL)
-	const value = "is a secret, not the name of one: store the secret first, and give its name here"
+	const isSecretValue = "is a secret, not the name of one: store the secret first, and give its name here"
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
 		return &state.InvalidCommandError{
@@ -28,9 +28,9 @@ func Check(w *state.Webhook) error {
 			Field: "Webhook.Url", Why: "contains a user name or password, which would be stored unencrypted: set SecretName and verify the signature instead",
 		}
 	case strings.HasPrefix(w.SecretName, secretPrefix):
-		return &state.InvalidCommandError{Field: "Webhook.SecretName", Why: value}
+		return &state.InvalidCommandError{Field: "Webhook.SecretName", Why: isSecretValue}
 	case strings.HasPrefix(w.PreviousSecretName, secretPrefix):
-		return &state.InvalidCommandError{Field: "Webhook.PreviousSecretName", Why: value}
+		return &state.InvalidCommandError{Field: "Webhook.PreviousSecretName", Why: isSecretValue}
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func (s *sender) newMessage(batch *subscription.Batch, items []subscription.Item
 }
 
 // describeDocuments describes the documents of m for error messages.
-func (m *message) subject() string {
+func (m *message) describeDocuments() string {
 	if len(m.items) == 1 {
 		return fmt.Sprintf("document %q", m.items[0].ID)
 	}

@@ -30,7 +30,7 @@ const (
 )
 
 // postResult is the result of one request.
-type outcome struct {
+type postResult struct {
 	kind       resultKind
 	status     int                    // 0 if there was no response
 	failed     []subscription.Failure // the failures that a 2xx response lists
@@ -39,81 +39,81 @@ type outcome struct {
 }
 
 // post sends msg once.
-func (s *sender) post(ctx context.Context, m *message) outcome {
-	keys, err := keysOf(s.Secrets, s.def.Webhook.SecretName, s.def.Webhook.PreviousSecretName)
+func (s *sender) post(ctx context.Context, msg *message) postResult {
+	keys, err := loadSigningKeys(s.Secrets, s.def.Webhook.SecretName, s.def.Webhook.PreviousSecretName)
 	if err != nil {
-		return outcome{kind: resultNotSent, err: err}
+		return postResult{kind: resultNotSent, err: err}
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, s.timeout, errTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.def.Webhook.URL, bytes.NewReader(m.body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.def.Webhook.URL, bytes.NewReader(msg.body))
 	if err != nil {
-		return s.classifyError(ctx, m, err)
+		return s.classifyError(ctx, msg, err)
 	}
 	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header = http.Header{
-		"Content-Type": {"application/json"}, "User-Agent": {"Rookery"}, "webhook-id": {m.id}, "webhook-timestamp": {timestamp},
+		"Content-Type": {"application/json"}, "User-Agent": {"Rookery"}, "webhook-id": {msg.id}, "webhook-timestamp": {timestamp},
 		// not sent, but lets net/http retry on a new connection if the receiver closed an idle one
 		"Idempotency-Key": nil,
 	}
 	if len(keys) > 0 {
-		request.Header["webhook-signature"] = []string{signature(keys, m.id, timestamp, m.body)}
+		request.Header["webhook-signature"] = []string{signature(keys, msg.id, timestamp, msg.body)}
 	}
 	response, err := s.transport.RoundTrip(request) // unlike http.Client, this follows no redirects
 	if err != nil {
-		return s.classifyError(ctx, m, err)
+		return s.classifyError(ctx, msg, err)
 	}
 	defer func() { _ = response.Body.Close() }() // nothing more is needed from the body
 	body, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax+1))
 	if err != nil { // the missing part may have listed failures
-		return s.classifyError(ctx, m, err)
+		return s.classifyError(ctx, msg, err)
 	}
-	return s.classifyResponse(m, response, body)
+	return s.classifyResponse(msg, response, body)
 }
 
 var errTimeout = errors.New("timeout")
 
-func (s *sender) classifyError(ctx context.Context, m *message, err error) outcome {
-	if policy, ok := errors.AsType[*egress.RefusedError](err); ok {
-		return outcome{kind: resultNotSent, err: fmt.Errorf("cannot call the webhook: %w", policy)}
+func (s *sender) classifyError(ctx context.Context, msg *message, err error) postResult {
+	if refused, ok := errors.AsType[*egress.RefusedError](err); ok {
+		return postResult{kind: resultNotSent, err: fmt.Errorf("cannot call the webhook: %w", refused)}
 	}
 	reason := err.Error()
 	if errors.Is(context.Cause(ctx), errTimeout) {
 		reason = fmt.Sprintf("timed out after %v (Webhook.Timeout)", s.timeout)
 	}
 	reason, _, _ = strings.Cut(reason, `"`) // net/http quotes URLs, and whatever a peer sent instead of HTTP
-	return outcome{
+	return postResult{
 		kind: resultUnavailable,
-		err:  fmt.Errorf("no response from %s for %s: %s", s.address.Host, m.subject(), strings.TrimRight(reason, ": ")),
+		err:  fmt.Errorf("no response from %s for %s: %s", s.address.Host, msg.describeDocuments(), strings.TrimRight(reason, ": ")),
 	}
 }
 
-func (s *sender) classifyResponse(m *message, response *http.Response, body []byte) outcome {
+func (s *sender) classifyResponse(msg *message, response *http.Response, body []byte) postResult {
 	status := response.StatusCode
-	o := outcome{kind: resultUnavailable, status: status, retryAfter: retryAfter(response.Header.Get("Retry-After"), time.Now())}
-	reason := maskURLSecrets(reasonIn(body), s.address)
+	result := postResult{kind: resultUnavailable, status: status, retryAfter: parseRetryAfter(response.Header.Get("Retry-After"), time.Now())}
+	reason := maskURLSecrets(parseErrorMessage(body), s.address)
 	switch class := status / 100; {
 	case class == 2:
-		failed, err := failuresIn(body, m.items)
+		failed, err := parseFailures(body, msg.items)
 		if err == nil {
-			return outcome{kind: resultAccepted, status: status, failed: failed}
+			return postResult{kind: resultAccepted, status: status, failed: failed}
 		}
-		o.kind, reason = resultServerError, err.Error()
+		result.kind, reason = resultServerError, err.Error()
 	case class == 3:
 		reason = "redirects are not followed: set Webhook.Url to the final address"
 	case status == http.StatusGone:
-		o.kind = resultGone
+		result.kind = resultGone
 	case class == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests:
-		o.kind = resultRejected
+		result.kind = resultRejected
 	case status == http.StatusInternalServerError:
-		o.kind = resultServerError
+		result.kind = resultServerError
 	}
 	if reason != "" {
 		reason = ": " + reason
 	}
-	o.err = fmt.Errorf("%s responded with %s for %s%s", s.address.Host,
-		strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status)), m.subject(), reason)
-	return o
+	result.err = fmt.Errorf("%s responded with %s for %s%s", s.address.Host,
+		strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status)), msg.describeDocuments(), reason)
+	return result
 }
 
 // maskURLSecrets masks the parts of the URL that may be credentials in a receiver's message, and

@@ -18,7 +18,7 @@ import (
 // parseFailures parses the Failed property of a 2xx response. Receivers that do not know this
 // property may respond with anything. A list that cannot be understood is an error, though, because
 // ignoring it would acknowledge documents that have failed.
-func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, error) {
+func parseFailures(body []byte, sent []subscription.Item) ([]subscription.Failure, error) {
 	body = bytes.TrimSpace(body)
 	if !bytes.HasPrefix(body, []byte("{")) || !bytes.Contains(body, []byte(`"Failed"`)) {
 		return nil, nil
@@ -31,27 +31,27 @@ func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, 
 	if !ok || list.Kind() != jsondoc.Array {
 		return nil, nil
 	}
-	known := make(map[string]string, len(sent))
+	sentIDs := make(map[string]string, len(sent))
 	for i := range sent {
-		known[string(docstore.Folded(sent[i].ID))] = sent[i].ID
+		sentIDs[string(docstore.Folded(sent[i].ID))] = sent[i].ID
 	}
 	var failed []subscription.Failure
 	for item := range list.Items() {
-		id, ok := known[string(docstore.Folded(textIn(item, "Id")))]
+		id, ok := sentIDs[string(docstore.Folded(stringField(item, "Id")))]
 		if !ok {
 			return nil, errors.New(`each entry of Failed must be {"Id": …, "Error": …} with the ID of a document in the request`)
 		}
-		after, _ := timespan.Parse(textIn(item, "RetryAfter")) // an invalid value selects the default
-		after = min(after, documentRetryAfterMax)
+		delay, _ := timespan.Parse(stringField(item, "RetryAfter")) // an invalid value selects the default
+		delay = min(delay, documentRetryAfterMax)
 		failed = append(failed, subscription.Failure{
-			ID: id, Error: cmp.Or(textIn(item, "Error"), "the receiver reported a failure"), RetryAfter: after,
+			ID: id, Error: cmp.Or(stringField(item, "Error"), "the receiver reported a failure"), RetryAfter: delay,
 		})
 	}
 	return failed, nil
 }
 
 // parseErrorMessage returns the Error property of a response, or "" if the body has none.
-func reasonIn(body []byte) string {
+func parseErrorMessage(body []byte) string {
 	if !bytes.Contains(body, []byte(`"Error"`)) {
 		return ""
 	}
@@ -59,10 +59,10 @@ func reasonIn(body []byte) string {
 	if err != nil {
 		return ""
 	}
-	return textIn(doc.Root(), "Error")
+	return stringField(doc.Root(), "Error")
 }
 
-func textIn(object jsondoc.Value, name string) string {
+func stringField(object jsondoc.Value, name string) string {
 	if v, ok := object.Field(name); ok && v.Kind() == jsondoc.String {
 		return v.Str()
 	}
@@ -71,7 +71,7 @@ func textIn(object jsondoc.Value, name string) string {
 
 // parseRetryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110, section
 // 10.2.3). It returns 0 for anything else.
-func retryAfter(header string, now time.Time) time.Duration {
+func parseRetryAfter(header string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
 		return time.Duration(min(seconds, uint64(retryAfterMax/time.Second))) * time.Second
 	}

@@ -28,32 +28,32 @@ type sender struct {
 // deliver posts some items of a batch until the receiver has accepted or rejected each one. It
 // returns ctx.Err(), an error of the worker, or a *GoneError.
 func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items []subscription.Item) ([]subscription.Failure, error) {
-	m, serverErrors := s.newMessage(batch, items), 0
+	msg, serverErrors := s.newMessage(batch, items), 0
 	for {
 		if err := s.worker.Confirm(ctx); err != nil { // another node may have taken over during a pause
 			return nil, err
 		}
-		o := s.post(ctx, m)
-		if o.kind == resultServerError {
+		result := s.post(ctx, msg)
+		if result.kind == resultServerError {
 			serverErrors++
 		}
 		switch {
-		case o.kind == resultAccepted:
+		case result.kind == resultAccepted:
 			s.backoff = 0
 			s.worker.Report(nil)
-			return o.failed, nil
+			return result.failed, nil
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
-		case o.kind == resultGone:
-			return nil, &GoneError{Reason: o.err.Error()}
-		case o.kind == resultRejected, o.kind == resultServerError && s.blamesDocuments(items, serverErrors):
+		case result.kind == resultGone:
+			return nil, &GoneError{Reason: result.err.Error()}
+		case result.kind == resultRejected, result.kind == resultServerError && s.blamesDocuments(items, serverErrors):
 			s.worker.Report(nil) // from here on, the error is recorded with the documents
-			if len(items) == 1 || rejectsSender(o.status) {
-				return m.failures(o.err), nil
+			if len(items) == 1 || rejectsSender(result.status) {
+				return msg.failures(result.err), nil
 			}
 			return s.deliverEach(ctx, batch, items)
 		}
-		if err := s.wait(ctx, o); err != nil {
+		if err := s.wait(ctx, result); err != nil {
 			return nil, err
 		}
 	}
@@ -64,12 +64,12 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 func (s *sender) deliverEach(
 	ctx context.Context, batch *subscription.Batch, items []subscription.Item,
 ) (failed []subscription.Failure, err error) {
-	for one := range slices.Chunk(items, 1) {
-		more, err := s.deliver(ctx, batch, one)
+	for single := range slices.Chunk(items, 1) {
+		failures, err := s.deliver(ctx, batch, single)
 		if err != nil {
 			return nil, err
 		}
-		failed = append(failed, more...)
+		failed = append(failed, failures...)
 	}
 	return failed, nil
 }
@@ -92,13 +92,13 @@ func rejectsSender(status int) bool {
 }
 
 // wait reports the failure to the worker, and pauses before the next request.
-func (s *sender) wait(ctx context.Context, o outcome) error {
-	delay, reported := recheckInterval, o.err
-	if o.kind != resultNotSent {
-		first, longest := s.def.Backoff()
-		s.backoff = retry.Backoff{Min: first, Max: longest}.Next(s.backoff)
-		delay = max(retry.Jitter(s.backoff, jitter*s.Jitter()), o.retryAfter)
-		reported = fmt.Errorf("%w; next try at %s", o.err, time.Now().Add(delay).UTC().Format(time.RFC3339))
+func (s *sender) wait(ctx context.Context, result postResult) error {
+	delay, reported := recheckInterval, result.err
+	if result.kind != resultNotSent {
+		minDelay, maxDelay := s.def.Backoff()
+		s.backoff = retry.Backoff{Min: minDelay, Max: maxDelay}.Next(s.backoff)
+		delay = max(retry.Jitter(s.backoff, jitter*s.Jitter()), result.retryAfter)
+		reported = fmt.Errorf("%w; next try at %s", result.err, time.Now().Add(delay).UTC().Format(time.RFC3339))
 	}
 	s.worker.Report(reported)
 	return retry.Sleep(ctx, delay)

@@ -16,7 +16,7 @@ const secretPrefix = "whsec_"
 
 // loadSigningKeys returns the keys of the named secrets, ignoring empty names. Secrets are read for
 // each request, so a new value takes effect without a restart.
-func keysOf(secrets redact.Source, names ...string) (keys [][]byte, err error) {
+func loadSigningKeys(secrets redact.Source, names ...string) (keys [][]byte, err error) {
 	for _, name := range names {
 		if name == "" {
 			continue
@@ -25,9 +25,9 @@ func keysOf(secrets redact.Source, names ...string) (keys [][]byte, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("cannot sign the webhook: %w", err)
 		}
-		text, marked := strings.CutPrefix(strings.TrimSpace(secret.Reveal()), secretPrefix)
+		text, hasPrefix := strings.CutPrefix(strings.TrimSpace(secret.Reveal()), secretPrefix)
 		key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
-		if !marked || err != nil || len(key) < keyBytesMin {
+		if !hasPrefix || err != nil || len(key) < keyBytesMin {
 			return nil, fmt.Errorf("cannot sign the webhook: secret %q is not %s followed by %d or more bytes in base64: create one with echo \"%[2]s$(openssl rand -base64 32)\"",
 				name, secretPrefix, keyBytesMin)
 		}

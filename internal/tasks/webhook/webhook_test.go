@@ -56,10 +56,10 @@ type fixture struct {
 }
 
 func newFixture(batches ...[]string) *fixture {
-	b := &fixture{batches: batches}
-	b.def = state.Subscription{ID: 7, Name: `"orders"`}
-	b.def.Webhook = &state.Webhook{URL: "http://receiver.test/hooks/path-token?key=query-token", SecretName: "new"}
-	b.options = webhook.Options{
+	fx := &fixture{batches: batches}
+	fx.def = state.Subscription{ID: 7, Name: `"orders"`}
+	fx.def.Webhook = &state.Webhook{URL: "http://receiver.test/hooks/path-token?key=query-token", SecretName: "new"}
+	fx.options = webhook.Options{
 		Database: "Shop", DatabaseID: "id", Jitter: func() float64 { return 0 },
 		Secrets: secrets{
 			"new": secret + "\n", "old": "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 32)),
@@ -72,65 +72,65 @@ func newFixture(batches ...[]string) *fixture {
 				}, nil
 			},
 			Connect: func(context.Context, string, string) (net.Conn, error) {
-				ours, theirs := net.Pipe()
-				b.conns <- theirs
-				return ours, nil
+				clientEnd, serverEnd := net.Pipe()
+				fx.conns <- serverEnd
+				return clientEnd, nil
 			},
 		},
 	}
-	return b
+	return fx
 }
 
 // run runs the webhook for at most an hour, and returns the recorded events. "ab@3" is a request
 // with the documents a and b after 3 seconds, and "ack -b" is an acknowledgement in which b failed.
-func (fi *fixture) run(t *testing.T) string {
+func (fx *fixture) run(t *testing.T) string {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		fi.conns, fi.start = make(chan net.Conn), time.Now()
+		fx.conns, fx.start = make(chan net.Conn), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
-		receiver := &http.Server{Handler: fi}
-		go func() { _ = receiver.Serve(fi) }()
-		if gone, ok := errors.AsType[*webhook.GoneError](webhook.Run(ctx, fi.def, fi, fi.options)); ok {
-			fi.record("disabled: " + gone.Reason)
+		receiver := &http.Server{Handler: fx}
+		go func() { _ = receiver.Serve(fx) }()
+		if gone, ok := errors.AsType[*webhook.GoneError](webhook.Run(ctx, fx.def, fx, fx.options)); ok {
+			fx.record("disabled: " + gone.Reason)
 		}
 		receiver.Close()
 	})
-	all := strings.Join(append(fi.reported, fi.events...), " ")
+	all := strings.Join(append(fx.reported, fx.events...), " ")
 	if strings.Contains(all, "-token") || strings.Contains(all, secret[len("whsec_"):]) || strings.Contains(all, "private") {
 		t.Errorf("a secret was leaked: %s", all)
 	}
-	return strings.Join(fi.events, ", ")
+	return strings.Join(fx.events, ", ")
 }
 
 // wantEvents runs the webhook, and checks its events and that the reported errors contain reported.
-func (fi *fixture) want(t *testing.T, events, reported string) {
+func (fx *fixture) wantEvents(t *testing.T, events, reported string) {
 	t.Helper()
-	if got := fi.run(t); got != events {
+	if got := fx.run(t); got != events {
 		t.Errorf("got  %s\nwant %s", got, events)
 	}
-	if got := strings.Join(fi.reported, "\n"); !strings.Contains(got, reported) || reported == "" && got != "" {
+	if got := strings.Join(fx.reported, "\n"); !strings.Contains(got, reported) || reported == "" && got != "" {
 		t.Errorf("reported %.300q, want %q", got, reported)
 	}
 }
 
-func (fi *fixture) record(event string) {
-	fi.mu.Lock()
-	defer fi.mu.Unlock()
-	fi.events = append(fi.events, event)
+func (fx *fixture) record(event string) {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	fx.events = append(fx.events, event)
 }
 
-func (fi *fixture) Accept() (net.Conn, error) {
-	if conn, ok := <-fi.conns; ok {
+func (fx *fixture) Accept() (net.Conn, error) {
+	if conn, ok := <-fx.conns; ok {
 		return conn, nil
 	}
 	return nil, net.ErrClosed
 }
 
-func (fi *fixture) Close() error   { close(fi.conns); return nil }
-func (fi *fixture) Addr() net.Addr { return &net.TCPAddr{} }
+func (fx *fixture) Close() error   { close(fx.conns); return nil }
+func (fx *fixture) Addr() net.Addr { return &net.TCPAddr{} }
 
-func (fi *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (fx *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	var message struct {
 		Data struct {
@@ -142,81 +142,81 @@ func (fi *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for _, entry := range message.Data.Items {
 		ids += entry.Item.Name
 	}
-	fi.record(fmt.Sprintf("%s@%v", ids, time.Since(fi.start).Seconds()))
-	fi.mu.Lock()
-	fi.requests, fi.bodies = append(fi.requests, r), append(fi.bodies, string(body))
-	fi.mu.Unlock()
-	if fi.respond != nil {
-		fi.respond(w, r, ids)
+	fx.record(fmt.Sprintf("%s@%v", ids, time.Since(fx.start).Seconds()))
+	fx.mu.Lock()
+	fx.requests, fx.bodies = append(fx.requests, r), append(fx.bodies, string(body))
+	fx.mu.Unlock()
+	if fx.respond != nil {
+		fx.respond(w, r, ids)
 	}
 }
 
-func (fi *fixture) Next(context.Context) (*subscription.Batch, error) {
-	if len(fi.batches) == 0 {
+func (fx *fixture) Next(context.Context) (*subscription.Batch, error) {
+	if len(fx.batches) == 0 {
 		return nil, io.EOF
 	}
-	batch := &subscription.Batch{ID: strconv.Itoa(len(fi.batches)), Includes: []byte(`{"c/1":{}}`)}
-	for _, id := range fi.batches[0] {
+	batch := &subscription.Batch{ID: strconv.Itoa(len(fx.batches)), Includes: []byte(`{"c/1":{}}`)}
+	for _, id := range fx.batches[0] {
 		item := subscription.Item{ID: id[:1], ChangeVector: "A:1", Data: fmt.Appendf(nil, `{"Name":%q}`, id[:1]), Try: len(id)}
 		batch.Items = append(batch.Items, item)
 	}
-	fi.batches = fi.batches[1:]
+	fx.batches = fx.batches[1:]
 	return batch, nil
 }
 
-func (fi *fixture) Ack(_ context.Context, _ string, failed []subscription.Failure) error {
+func (fx *fixture) Ack(_ context.Context, _ string, failed []subscription.Failure) error {
 	event := "ack"
 	for _, f := range failed {
 		event += " -" + f.ID
-		fi.reported = append(fi.reported, fmt.Sprint(f.Error, " ", f.RetryAfter))
+		fx.reported = append(fx.reported, fmt.Sprint(f.Error, " ", f.RetryAfter))
 	}
-	fi.record(event)
+	fx.record(event)
 	return nil
 }
 
-func (fi *fixture) Confirm(context.Context) error {
-	if fi.fencedAfter > 0 && time.Since(fi.start) >= fi.fencedAfter {
+func (fx *fixture) Confirm(context.Context) error {
+	if fx.fencedAfter > 0 && time.Since(fx.start) >= fx.fencedAfter {
 		return errors.New("fenced")
 	}
 	return nil
 }
 
-func (fi *fixture) Report(err error) {
+func (fx *fixture) Report(err error) {
 	if err != nil {
-		fi.reported = append(fi.reported, err.Error())
+		fx.reported = append(fx.reported, err.Error())
 	}
 }
 
 // respondWith makes the receiver send the given responses, each as "status body", and status 200
 // afterwards. "status/n" sets Retry-After to n, "hang" never responds, and "raw" sends the body
 // without HTTP framing.
-func (fi *fixture) respondWith(list ...string) *fixture {
+func (fx *fixture) respondWith(list ...string) *fixture {
 	var mu sync.Mutex
-	fi.respond = func(w http.ResponseWriter, r *http.Request, _ string) {
+	fx.respond = func(w http.ResponseWriter, r *http.Request, _ string) {
 		mu.Lock()
-		answer := "200"
+		response := "200"
 		if len(list) > 0 {
-			answer, list = list[0], list[1:]
+			response, list = list[0], list[1:]
 		}
 		mu.Unlock()
-		first, body, _ := strings.Cut(answer, " ")
-		first, after, _ := strings.Cut(first, "/")
-		status, err := strconv.Atoi(first)
+		code, body, _ := strings.Cut(response, " ")
+		code, retryAfter, _ := strings.Cut(code, "/")
+		status, err := strconv.Atoi(code)
 		switch {
-		case first == "hang":
+		case code == "hang":
 			<-r.Context().Done()
 		case err != nil:
 			conn, _, _ := http.NewResponseController(w).Hijack()
 			_, _ = io.WriteString(conn, body)
 			conn.Close()
 		default:
-			w.Header().Set("Retry-After", after)
+			w.Header().Set("Retry-After", retryAfter)
 			w.Header().Set("Location", "http://receiver.test/elsewhere")
 			w.WriteHeader(status)
 			_, _ = io.WriteString(w, body)
 		}
 	}
-	return fi
+	return fx
 }
 
 func ids(list ...string) []string { return list }
@@ -228,106 +228,106 @@ func TestSignature_MatchesStandardWebhooks(t *testing.T) {
 	}
 }
 
-func TestRun_SignsEachTryUnderOneID(t *testing.T) {
-	b := newFixture(ids("a"), ids("a!"), ids("b")).respondWith("503")
-	b.def.Webhook.PreviousSecretName = "old"
-	b.want(t, "a@0, a@1, ack, a@1, ack, b@1, ack", "503 Service Unavailable")
-	id := func(i int) string { return b.requests[i].Header.Get("Webhook-Id") }
+func TestRun_SignsRetriesWithSameMessageID(t *testing.T) {
+	fx := newFixture(ids("a"), ids("a!"), ids("b")).respondWith("503")
+	fx.def.Webhook.PreviousSecretName = "old"
+	fx.wantEvents(t, "a@0, a@1, ack, a@1, ack, b@1, ack", "503 Service Unavailable")
+	id := func(i int) string { return fx.requests[i].Header.Get("Webhook-Id") }
 	if id(0) != id(1) || id(0) != id(2) || id(0) == id(3) || strings.Contains(id(0), ".") {
 		t.Errorf("message IDs = %s, %s, %s and %s; want no dots, and only the last to differ", id(0), id(1), id(2), id(3))
 	}
-	for i, r := range b.requests {
-		timestamp := strconv.FormatInt(b.start.Unix()+int64(min(i, 1)), 10)
-		want, _ := webhook.Sign(b.options.Secrets, id(i), timestamp, b.bodies[i], "new", "old")
+	for i, r := range fx.requests {
+		timestamp := strconv.FormatInt(fx.start.Unix()+int64(min(i, 1)), 10)
+		want, _ := webhook.Sign(fx.options.Secrets, id(i), timestamp, fx.bodies[i], "new", "old")
 		if got := r.Header.Get("Webhook-Signature"); got != want || strings.Count(got, "v1,") != 2 || r.Header.Get("Webhook-Timestamp") != timestamp {
 			t.Errorf("request %d has %v, want the signature %s", i, r.Header, want)
 		}
 	}
 	const want = `{"type":"rookery.documents","timestamp":"2000-01-01T00:00:00.0000000Z","data":{"Subscription":"\"orders\"","Database":"Shop","Items":[{"Item":{"Name":"a"},"Try":1}],"Includes":{"c/1":{}}}}`
-	if b.bodies[0] != want || b.bodies[1] != want {
-		t.Errorf("unexpected request bodies %q", b.bodies)
+	if fx.bodies[0] != want || fx.bodies[1] != want {
+		t.Errorf("unexpected request bodies %q", fx.bodies)
 	}
 }
 
-func TestRun_ActsOnResponses(t *testing.T) {
-	f := func(events, reported string, answers ...string) {
+func TestRun_RetriesOrFailsDocumentsByResponse(t *testing.T) {
+	check := func(events, reported string, responses ...string) {
 		t.Helper()
-		b := newFixture(ids("a", "b")).respondWith(answers...)
-		b.def.Retries = 2
-		b.want(t, events, reported)
+		fx := newFixture(ids("a", "b")).respondWith(responses...)
+		fx.def.Retries = 2
+		fx.wantEvents(t, events, reported)
 	}
 	large := strings.Repeat(" x", 600_000)
-	f("ab@0, ack", "", "204")
-	f("ab@0, ack", "", `200 {"Failed":0}`)
-	f("ab@0, ack", "", "200 "+large)
-	f("ab@0, ack -b", "no stock 1m0s", `200 {"Failed":[{"Id":"B","Error":"no stock","RetryAfter":"00:01:00"}]}`)
+	check("ab@0, ack", "", "204")
+	check("ab@0, ack", "", `200 {"Failed":0}`)
+	check("ab@0, ack", "", "200 "+large)
+	check("ab@0, ack -b", "no stock 1m0s", `200 {"Failed":[{"Id":"B","Error":"no stock","RetryAfter":"00:01:00"}]}`)
 	// A Failed list that cannot be understood acknowledges nothing.
-	f("ab@0, ab@1, ack", "each entry of Failed", `200 {"Failed":[{"id":"b"}]}`)
-	f("ab@0, ab@1, ack", "is not JSON of at most", `200 {"Failed":[{"Id":"b","Error":"`+large+`"}]}`)
-	f("ab@0, ab@1, ack", "unexpected EOF", "raw HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{")
+	check("ab@0, ab@1, ack", "each entry of Failed", `200 {"Failed":[{"id":"b"}]}`)
+	check("ab@0, ab@1, ack", "is not JSON of at most", `200 {"Failed":[{"Id":"b","Error":"`+large+`"}]}`)
+	check("ab@0, ab@1, ack", "unexpected EOF", "raw HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{")
 	// A rejection fails only the documents that are also rejected individually, unless it concerns
 	// the sender.
-	f("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`,
+	check("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`,
 		"413", "200", `422 {"Error":"no /hooks/path-token, no query-token"}`)
-	f("ab@0, ack -a -b", "401 Unauthorized", "401 private")
-	f(`ab@0, disabled: receiver.test responded with 410 Gone for 2 documents, starting with "a"`, "", "410")
+	check("ab@0, ack -a -b", "401 Unauthorized", "401 private")
+	check(`ab@0, disabled: receiver.test responded with 410 Gone for 2 documents, starting with "a"`, "", "410")
 	// None of these responses uses up a retry.
-	f("ab@0, ab@1, ab@3, ab@7, ab@15, ab@31, ack", "next try at 2000-01-01T00:00:31Z", "502 private", "503", "504", "408", "429")
-	f("ab@0, ab@90, ab@92, ack", "429", "429/90", "503/1")
-	f("ab@0, ab@1, ack", "redirects are not followed", "307")
-	f("ab@0, ab@31, ack", "timed out after 30s", "hang")
-	f("ab@0, ab@1, ack", "no response from receiver.test", "raw private banner\r\n")
+	check("ab@0, ab@1, ab@3, ab@7, ab@15, ab@31, ack", "next try at 2000-01-01T00:00:31Z", "502 private", "503", "504", "408", "429")
+	check("ab@0, ab@90, ab@92, ack", "429", "429/90", "503/1")
+	check("ab@0, ab@1, ack", "redirects are not followed", "307")
+	check("ab@0, ab@31, ack", "timed out after 30s", "hang")
+	check("ab@0, ab@1, ack", "no response from receiver.test", "raw private banner\r\n")
 }
 
 func TestRun_GetsPastADocumentThatAlwaysGets500(t *testing.T) {
-	poisoned := func(retries int, batches ...[]string) *fixture {
-		b := newFixture(batches...)
-		b.def.Retries, b.def.RetryAfterMax = retries, 20*time.Minute
-		b.respond = func(w http.ResponseWriter, _ *http.Request, ids string) {
+	newPoisonedFixture := func(retries int, batches ...[]string) *fixture {
+		fx := newFixture(batches...)
+		fx.def.Retries, fx.def.RetryAfterMax = retries, 20*time.Minute
+		fx.respond = func(w http.ResponseWriter, _ *http.Request, ids string) {
 			if strings.Contains(ids, "x") {
 				w.WriteHeader(http.StatusInternalServerError)
 			}
 		}
-		return b
+		return fx
 	}
-	poisoned(3, ids("x"), ids("a"), ids("x!"), ids("b")).want(t, "x@0, x@1, x@3, ack -x, a@3, ack, x@3, ack -x, b@3, ack", "500")
-	poisoned(3, ids("a", "x", "b")).want(t, "axb@0, axb@1, axb@3, a@3, x@3, x@4, x@6, b@6, ack -x", "500")
-	if got := poisoned(0, ids("x")).run(t); strings.Contains(got, "ack") {
+	newPoisonedFixture(3, ids("x"), ids("a"), ids("x!"), ids("b")).wantEvents(t, "x@0, x@1, x@3, ack -x, a@3, ack, x@3, ack -x, b@3, ack", "500")
+	newPoisonedFixture(3, ids("a", "x", "b")).wantEvents(t, "axb@0, axb@1, axb@3, a@3, x@3, x@4, x@6, b@6, ack -x", "500")
+	if got := newPoisonedFixture(0, ids("x")).run(t); strings.Contains(got, "ack") {
 		t.Errorf("events without Retries = %s, want no acknowledgement", got)
 	}
 	var many [][]string
 	for range 100 {
 		many = append(many, ids("x"))
 	}
-	if got := poisoned(3, many...).run(t); strings.Count(got, "ack") != 6 {
+	if got := newPoisonedFixture(3, many...).run(t); strings.Count(got, "ack") != 6 {
 		t.Errorf("events of an hour in which every request fails = %s, want 6 acknowledgements", got)
 	}
 }
 
 func TestRun_BacksOffWithJitterUntilFenced(t *testing.T) {
-	b := newFixture(ids("a")).respondWith("503", "503", "503", "503", "503")
-	b.def.RetryAfter, b.def.RetryAfterMax, b.fencedAfter = 10*time.Second, 20*time.Second, time.Minute
-	b.options.Jitter = func() float64 { return 0.5 }
-	b.want(t, "a@0, a@9, a@27, a@45", "503")
+	fx := newFixture(ids("a")).respondWith("503", "503", "503", "503", "503")
+	fx.def.RetryAfter, fx.def.RetryAfterMax, fx.fencedAfter = 10*time.Second, 20*time.Second, time.Minute
+	fx.options.Jitter = func() float64 { return 0.5 }
+	fx.wantEvents(t, "a@0, a@9, a@27, a@45", "503")
 }
 
-func TestRun_SendsNothingThatItMayNot(t *testing.T) {
-	f := func(w state.Webhook, reported string) {
+func TestRun_SendsNothingIfAddressOrSecretIsRefused(t *testing.T) {
+	wantNotSent := func(w state.Webhook, reported string) {
 		t.Helper()
-		b := newFixture(ids("a"))
-		w.URL = cmp.Or(w.URL, b.def.Webhook.URL)
-		b.def.Webhook, b.def.Retries, b.fencedAfter = &w, 1, 10*time.Second
-		b.want(t, "", reported)
+		fx := newFixture(ids("a"))
+		w.URL = cmp.Or(w.URL, fx.def.Webhook.URL)
+		fx.def.Webhook, fx.def.Retries, fx.fencedAfter = &w, 1, 10*time.Second
+		fx.wantEvents(t, "", reported)
 	}
-	f(state.Webhook{URL: "http://local.test/path-token"}, "Outgoing.AllowLoopback=true")
-	f(state.Webhook{URL: "http://link.test/path-token"}, "link-local")
-	f(state.Webhook{SecretName: "missing"}, `secret "missing" does not exist`)
-	f(state.Webhook{SecretName: "new", PreviousSecretName: "missing"}, `secret "missing" does not exist`)
-	f(state.Webhook{SecretName: "password"}, "is not whsec_ followed by")
-	f(state.Webhook{SecretName: "short"}, "24 or more bytes")
+	wantNotSent(state.Webhook{URL: "http://local.test/path-token"}, "Outgoing.AllowLoopback=true")
+	wantNotSent(state.Webhook{URL: "http://link.test/path-token"}, "link-local")
+	wantNotSent(state.Webhook{SecretName: "missing"}, `secret "missing" does not exist`)
+	wantNotSent(state.Webhook{SecretName: "new", PreviousSecretName: "missing"}, `secret "missing" does not exist`)
+	wantNotSent(state.Webhook{SecretName: "password"}, "is not whsec_ followed by")
+	wantNotSent(state.Webhook{SecretName: "short"}, "24 or more bytes")
 }
 
-func TestCheck_RefusesWithoutQuoting(t *testing.T) {
+func TestCheck_RejectsInvalidDefinitionWithoutQuotingIt(t *testing.T) {
 	for _, w := range []state.Webhook{
 		{URL: "private.test/hook"},
 		{URL: "ftp://private.test"},
@@ -349,7 +349,7 @@ func TestRetryAfter_IsSecondsOrADate(t *testing.T) {
 		"7": 7 * time.Second, "18446744073709551615": time.Hour, "-1": 0, "soon": 0,
 		"Wed, 02 Jan 2030 12:01:00 GMT": time.Minute, "Wed, 02 Jan 2030 11:00:00 GMT": 0,
 	} {
-		if got := webhook.RetryAfter(header, now); got != want {
+		if got := webhook.ParseRetryAfter(header, now); got != want {
 			t.Errorf("ParseRetryAfter(%q) = %v, want %v", header, got, want)
 		}
 	}
@@ -363,11 +363,11 @@ func FuzzResponse(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		webhook.ReasonIn(body)
-		failed, _ := webhook.FailuresIn(body, []subscription.Item{{ID: "a"}})
-		for _, one := range failed {
-			if one.ID != "a" || one.RetryAfter < 0 || one.RetryAfter > 30*24*time.Hour {
-				t.Errorf("invalid failure %+v, want document a and a delay of 0 to 30 days", one)
+		webhook.ParseErrorMessage(body)
+		failed, _ := webhook.ParseFailures(body, []subscription.Item{{ID: "a"}})
+		for _, failure := range failed {
+			if failure.ID != "a" || failure.RetryAfter < 0 || failure.RetryAfter > 30*24*time.Hour {
+				t.Errorf("invalid failure %+v, want document a and a delay of 0 to 30 days", failure)
 			}
 		}
 	})

@@ -14,7 +14,7 @@ import (
 
 // BuildBulk creates a database in dir with a data file of at least the given size, filled with
 // orders of about 1 KB. It returns the number of documents.
-func Bulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
+func BuildBulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
 	now := func() time.Time { return time.Unix(1_900_000_000, 0) }
@@ -24,7 +24,7 @@ func Bulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 	for written := 0; written < megabytes<<20; {
 		must(t, env.Update(func(tx *storage.WriteTx) error {
 			for range 5000 {
-				text := order(random, documents)
+				text := randomOrder(random, documents)
 				doc, err := jsondoc.Parse(text)
 				if err != nil {
 					return err
@@ -45,7 +45,7 @@ func Bulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 }
 
 // randomOrder returns a document of about 1 KB.
-func order(random *rand.Rand, n int) []byte {
+func randomOrder(random *rand.Rand, n int) []byte {
 	b := fmt.Appendf(nil, `{"Company":"companies/%d-A","Employee":"employees/%d-A","OrderedAt":"2031-02-03T04:05:06.0000000","Lines":[`,
 		random.IntN(1000), random.IntN(100))
 	for i := range 7 {

@@ -19,7 +19,7 @@ func (d *Database) CorruptPages(seed uint64, share float64) map[page.No]bool {
 func CorruptPages(disk *memfs.FS, seed uint64, share float64) map[page.No]bool {
 	random := rand.New(rand.NewPCG(seed, 2))
 	corrupted := map[page.No]bool{}
-	disk.Corrupt(Data, func(b []byte) []byte {
+	disk.Corrupt(DataFile, func(b []byte) []byte {
 		pages := len(b) / page.SizeBytes
 		for range max(1, int(float64(pages)*share)) {
 			no := random.IntN(pages)
@@ -47,13 +47,13 @@ func corruptPage(random *rand.Rand, p, file []byte) {
 		other := random.IntN(len(file) / page.SizeBytes)
 		copy(p, file[other*page.SizeBytes:][:page.SizeBytes])
 	case 4: // keep the page number, so that the header alone looks plausible
-		fill(random, p[8:])
+		fillRandom(random, p[8:])
 	default:
-		fill(random, p)
+		fillRandom(random, p)
 	}
 }
 
-func fill(random *rand.Rand, b []byte) {
+func fillRandom(random *rand.Rand, b []byte) {
 	for ; len(b) >= 8; b = b[8:] {
 		binary.LittleEndian.PutUint64(b, random.Uint64())
 	}

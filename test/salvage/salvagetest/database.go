@@ -22,8 +22,8 @@ import (
 
 // Dir is the directory in which Build creates the environment, and DataFile is its data file.
 const (
-	Dir  = "db"
-	Data = Dir + "/data"
+	Dir      = "db"
+	DataFile = Dir + "/data"
 )
 
 // Database is an environment with documents, together with the expected results of salvaging it.
@@ -36,9 +36,9 @@ type Database struct {
 	// Deleted maps each deleted ID to the page of its tombstone.
 	Deleted map[string]page.No
 	// LastWriteTx maps each live document to the transaction that last wrote it.
-	Changed map[string]uint64
+	LastWriteTx map[string]uint64
 	// Synced holds the live documents that have not changed since the data file was last synced.
-	Settled map[string]bool
+	Synced map[string]bool
 
 	env        *storage.Env
 	store      *docstore.Store
@@ -61,12 +61,12 @@ type Shape struct {
 	Ops  int // number of puts and deletes
 	IDs  int // number of distinct IDs that they choose from
 	// HugePerThousand is the number of documents per thousand that have 100 KB to 3 MB.
-	Huge int
+	HugePerThousand int
 	// Crash leaves the files as a power cut would, with some commits only in the journals.
 	Crash bool
 	// JournalsOnly never syncs the data file, so that the journals hold all data. It requires
 	// Crash.
-	LogOnly bool
+	JournalsOnly bool
 
 	// Key encrypts the environment with Algorithm. If it is nil, the environment is not encrypted.
 	Key       *[crypt.KeyBytes]byte
@@ -83,7 +83,7 @@ func Build(t testing.TB, shape Shape) *Database {
 	t.Helper()
 	d := &Database{
 		Disk: memfs.New(), Versions: map[string]map[string]bool{}, Live: map[string]Live{},
-		Deleted: map[string]page.No{}, Settled: map[string]bool{}, Changed: map[string]uint64{},
+		Deleted: map[string]page.No{}, Synced: map[string]bool{}, LastWriteTx: map[string]uint64{},
 		random: rand.New(rand.NewPCG(shape.Seed, 1)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC),
 	}
 	if !shape.Crash {
@@ -94,7 +94,7 @@ func Build(t testing.TB, shape Shape) *Database {
 		n := 1 + d.random.IntN(20)
 		d.commit(t, shape, n)
 		done += n
-		if d.random.IntN(12) == 0 && !shape.LogOnly {
+		if d.random.IntN(12) == 0 && !shape.JournalsOnly {
 			d.flush(t)
 		}
 	}
@@ -139,7 +139,7 @@ func (d *Database) flush(t testing.TB) {
 	must(t, d.env.View(func(tx *storage.ReadTx) error {
 		for doc, err := range d.store.Newest(tx) {
 			must(t, err)
-			d.Settled[key(doc.ID)] = true
+			d.Synced[lowerID(doc.ID)] = true
 		}
 		return nil
 	}))
@@ -184,14 +184,14 @@ func (d *Database) open(t testing.TB, shape Shape) {
 // commit performs n puts and deletes in one transaction.
 func (d *Database) commit(t testing.TB, shape Shape, n int) {
 	t.Helper()
-	var ended *storage.WriteTx
-	defer func() { d.train(t, ended) }()
+	var committed *storage.WriteTx
+	defer func() { d.train(t, committed) }()
 	must(t, d.env.Update(func(tx *storage.WriteTx) error {
-		ended = tx
+		committed = tx
 		for range n {
 			d.now = d.now.Add(time.Millisecond)
 			id := fmt.Sprintf("Items/%d-É", d.random.IntN(shape.IDs))
-			delete(d.Settled, key(id))
+			delete(d.Synced, lowerID(id))
 			if d.random.IntN(5) == 0 {
 				if _, _, err := d.store.Delete(tx, id, docstore.Any()); err != nil {
 					return err
@@ -207,7 +207,7 @@ func (d *Database) commit(t testing.TB, shape Shape, n int) {
 				return err
 			}
 			d.recordVersion(got)
-			d.Changed[key(id)] = uint64(tx.ID())
+			d.LastWriteTx[lowerID(id)] = uint64(tx.ID())
 		}
 		return nil
 	}))
@@ -237,10 +237,10 @@ func (d *Database) train(t testing.TB, tx *storage.WriteTx) {
 	}
 }
 
-func key(id string) string { return strings.ToLower(id) }
+func lowerID(id string) string { return strings.ToLower(id) }
 
 func (d *Database) recordVersion(doc docstore.Document) {
-	k := key(doc.ID)
+	k := lowerID(doc.ID)
 	if d.Versions[k] == nil {
 		d.Versions[k] = map[string]bool{}
 	}
@@ -252,7 +252,7 @@ func (d *Database) recordVersion(doc docstore.Document) {
 func (d *Database) randomBody(shape Shape) string {
 	size := 20 + d.random.IntN(1500)
 	switch roll := d.random.IntN(1000); {
-	case roll < shape.Huge:
+	case roll < shape.HugePerThousand:
 		size = 100_000 + d.random.IntN(2_900_000)
 	case roll < 100:
 		size = 3000 + d.random.IntN(60_000)
@@ -273,7 +273,7 @@ func (d *Database) locate(t testing.TB) {
 	must(t, d.env.View(func(tx *storage.ReadTx) error {
 		for doc, err := range d.store.Newest(tx) {
 			must(t, err)
-			d.Live[key(doc.ID)] = Live{JSON: string(doc.AppendJSON(nil))}
+			d.Live[lowerID(doc.ID)] = Live{JSON: string(doc.AppendJSON(nil))}
 		}
 		rows, _ := tx.Sections("documents")
 		for r, err := range rows.Rows() {
@@ -286,7 +286,7 @@ func (d *Database) locate(t testing.TB) {
 		}
 		for r, err := range tombstones.Rows() {
 			must(t, err)
-			d.Deleted[idOf(t, r.Data)] = r.ID.Page()
+			d.Deleted[rowID(t, r.Data)] = r.ID.Page()
 		}
 		return nil
 	}))
@@ -294,23 +294,23 @@ func (d *Database) locate(t testing.TB) {
 
 func (d *Database) locateRow(t testing.TB, tx *storage.ReadTx, r section.Row) {
 	t.Helper()
-	id := idOf(t, r.Data)
-	l, ok := d.Live[id]
+	id := rowID(t, r.Data)
+	live, ok := d.Live[id]
 	if !ok {
 		t.Fatalf("row of %q, which is not a live document", id)
 	}
-	l.Slot = r.ID.Page()
-	l.First, l.Last = l.Slot, l.Slot
-	p, err := tx.Page(l.Slot)
+	live.Slot = r.ID.Page()
+	live.First, live.Last = live.Slot, live.Slot
+	p, err := tx.Page(live.Slot)
 	must(t, err)
-	data, err := section.ReadDataPage(p, l.Slot)
+	data, err := section.ReadDataPage(p, live.Slot)
 	must(t, err)
 	if _, run, ok := data.Cell(r.ID.Slot()); ok && run != 0 {
 		p, err := tx.Page(run)
 		must(t, err)
-		l.First, l.Last = run, run+page.No(page.RunLen(p))-1
+		live.First, live.Last = run, run+page.No(page.RunLen(p))-1
 	}
-	d.Live[id] = l
+	d.Live[id] = live
 }
 
 // Open opens the environment read-only with the storage engine, so that a test can check whether it

@@ -15,13 +15,13 @@ import (
 
 // ReadDump returns the JSON text of each document in a dump, by lowercase ID. A duplicate ID fails
 // the test.
-func Read(t testing.TB, fs vfs.FS, name string) map[string]string {
+func ReadDump(t testing.TB, fs vfs.FS, name string) map[string]string {
 	t.Helper()
 	compressed, err := vfs.ReadFile(fs, name)
 	must(t, err)
-	zip, err := gzip.NewReader(bytes.NewReader(compressed))
+	gz, err := gzip.NewReader(bytes.NewReader(compressed))
 	must(t, err)
-	text, err := io.ReadAll(zip)
+	text, err := io.ReadAll(gz)
 	must(t, err)
 	var dump struct {
 		BuildVersion                                              int
@@ -35,7 +35,7 @@ func Read(t testing.TB, fs vfs.FS, name string) map[string]string {
 	if dump.BuildVersion == 0 {
 		t.Errorf("%s: no BuildVersion", name)
 	}
-	found := map[string]string{}
+	documents := map[string]string{}
 	for _, doc := range dump.Docs {
 		var head struct {
 			Metadata struct {
@@ -44,16 +44,16 @@ func Read(t testing.TB, fs vfs.FS, name string) map[string]string {
 		}
 		must(t, json.Unmarshal(doc, &head))
 		id := strings.ToLower(head.Metadata.ID)
-		if _, twice := found[id]; twice || id == "" {
+		if _, duplicate := documents[id]; duplicate || id == "" {
 			t.Errorf("%s: the ID %q is a duplicate or is empty", name, id)
 		}
-		found[id] = string(doc)
+		documents[id] = string(doc)
 	}
-	return found
+	return documents
 }
 
 // rowID returns the lowercase document ID of a row.
-func idOf(t testing.TB, b []byte) string {
+func rowID(t testing.TB, b []byte) string {
 	t.Helper()
 	r, _, err := row.Decode(b)
 	must(t, err)

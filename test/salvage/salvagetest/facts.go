@@ -32,7 +32,7 @@ import (
 type Facts map[string]string
 
 // CollectFacts returns the facts of everything in a database.
-func FactsOf(t testing.TB, db *database.DB) Facts {
+func CollectFacts(t testing.TB, db *database.DB) Facts {
 	t.Helper()
 	f := Facts{}
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -51,10 +51,10 @@ func FactsOf(t testing.TB, db *database.DB) Facts {
 		for r, err := range db.Store().RevisionsSince(tx, 0) {
 			must(t, err)
 			f.addRevision(&r)
-			if before := newest[key(r.ID)]; before.After(r.LastModified) {
+			if before := newest[lowerID(r.ID)]; before.After(r.LastModified) {
 				t.Errorf("revisions of %s are out of order: one of %s follows one of %s", r.ID, r.LastModified, before)
 			}
-			newest[key(r.ID)] = r.LastModified
+			newest[lowerID(r.ID)] = r.LastModified
 		}
 		return nil
 	}))
@@ -62,7 +62,7 @@ func FactsOf(t testing.TB, db *database.DB) Facts {
 }
 
 // addCurrent adds the current facts of one document.
-func (f Facts) add(t testing.TB, db *database.DB, id string) {
+func (f Facts) addCurrent(t testing.TB, db *database.DB, id string) {
 	t.Helper()
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		d, ok, err := db.Store().Get(tx, id)
@@ -98,7 +98,7 @@ func (f Facts) addVersions(versions []docstore.Version) {
 	}
 }
 
-func versionKey(id, at string) string { return "version\x00" + key(id) + "\x00" + at }
+func versionKey(id, at string) string { return "version\x00" + lowerID(id) + "\x00" + at }
 
 func (f Facts) addRevision(r *docstore.Document) {
 	text := fmt.Sprintf("revision of %s in %s at %s (%s): %s %s %s", r.ID, r.Collection, r.LastModified,
@@ -106,11 +106,11 @@ func (f Facts) addRevision(r *docstore.Document) {
 	f[text] = revisionKey(r.ID, r.LastModified.String())
 }
 
-func revisionKey(id, at string) string { return "revision\x00" + key(id) + at }
+func revisionKey(id, at string) string { return "revision\x00" + lowerID(id) + at }
 
 func (f Facts) addDocument(t testing.TB, db *database.DB, tx *storage.ReadTx, d *docstore.Document) {
 	t.Helper()
-	store, id := db.Store(), key(d.ID)
+	store, id := db.Store(), lowerID(d.ID)
 	f[fmt.Sprintf("document %s in %s at %s: %s", d.ID, d.Collection, d.LastModified, d.Data.Text())] = "document\x00" + id
 	list, err := attachment.ParseList(d.Extensions.Attachments)
 	must(t, err)
@@ -127,15 +127,15 @@ func (f Facts) addDocument(t testing.TB, db *database.DB, tx *storage.ReadTx, d 
 	}
 	for c, err := range store.Counters(tx, d.ID) {
 		must(t, err)
-		f[fmt.Sprintf("counter of %s: %s is %d", d.ID, c.Name, c.Total)] = "counter\x00" + id + "\x00" + key(c.Name)
+		f[fmt.Sprintf("counter of %s: %s is %d", d.ID, c.Name, c.Total)] = "counter\x00" + id + "\x00" + lowerID(c.Name)
 	}
-	for r, err := range store.SeriesOf(tx, d.ID) {
+	for r, err := range store.SeriesRecords(tx, d.ID) {
 		must(t, err)
 		view, _, _, err := store.Series(tx, d.ID, r.Name)
 		must(t, err)
 		for e, err := range view.Range(timeseries.InstantMin, timeseries.InstantMax) {
 			must(t, err)
-			f[fmt.Sprintf("entry of %s: %s at %d by %s is %v", d.ID, r.Name, e.At, e.Tag, e.Values)] = entryKey(id, key(r.Name), &e)
+			f[fmt.Sprintf("entry of %s: %s at %d by %s is %v", d.ID, r.Name, e.At, e.Tag, e.Values)] = entryKey(id, lowerID(r.Name), &e)
 		}
 	}
 }
@@ -149,7 +149,7 @@ func (f *Fixture) locate(t testing.TB) {
 	t.Helper()
 	pagesByKey := map[string][]page.No{}
 	must(t, f.db.View(func(tx *storage.ReadTx) error {
-		numbers := map[string]string{} // content hashes, by content number
+		hashByNumber := map[string]string{} // content hashes, by content number
 		for _, table := range []string{"documents", "conflicts", "revisions", "counters", "timeseries", "blobs", "blob-chunks"} {
 			rows, ok := tx.Sections(table)
 			if !ok {
@@ -159,8 +159,8 @@ func (f *Fixture) locate(t testing.TB) {
 				must(t, err)
 				decoded, _, err := row.Decode(r.Data)
 				must(t, err)
-				pages := pagesOf(t, tx, r.ID)
-				for _, k := range keysOf(t, &decoded, numbers) {
+				pages := rowPages(t, tx, r.ID)
+				for _, k := range factKeys(t, &decoded, hashByNumber) {
 					pagesByKey[k] = append(pagesByKey[k], pages...)
 				}
 			}
@@ -168,30 +168,30 @@ func (f *Fixture) locate(t testing.TB) {
 		return nil
 	}))
 	f.Current = map[string][]page.No{}
-	for fact, k := range FactsOf(t, f.db) {
-		needs := pagesByKey[k]
-		if needs == nil && !strings.Contains(fact, ", 0 bytes, ") {
+	for fact, k := range CollectFacts(t, f.db) {
+		needed := pagesByKey[k]
+		if needed == nil && !strings.Contains(fact, ", 0 bytes, ") {
 			t.Fatalf("found no row for the fact: %.200s", fact)
 		}
-		if of, ok := ownerOf(fact); ok {
-			needs = append(slices.Clip(needs), pagesByKey["document\x00"+key(of)]...)
+		if owner, ok := extensionOwner(fact); ok {
+			needed = append(slices.Clip(needed), pagesByKey["document\x00"+lowerID(owner)]...)
 		}
-		f.Current[fact] = needs
+		f.Current[fact] = needed
 	}
 }
 
 // extensionOwner returns the ID of the document without which a fact about an extension cannot be
 // recovered. ok is false for documents and revisions.
-func ownerOf(fact string) (id string, ok bool) {
-	what, rest, _ := strings.Cut(fact, " of ")
+func extensionOwner(fact string) (id string, ok bool) {
+	kind, rest, _ := strings.Cut(fact, " of ")
 	id, _, _ = strings.Cut(rest, ":")
-	return id, what == "attachment" || what == "counter" || what == "entry"
+	return id, kind == "attachment" || kind == "counter" || kind == "entry"
 }
 
 // FactDocumentID returns the ID of the document that a fact describes, or whose extension it
 // describes. ok is false for revisions, which are independent of their document.
-func DocumentOf(fact string) (id string, ok bool) {
-	if id, ok := ownerOf(fact); ok {
+func FactDocumentID(fact string) (id string, ok bool) {
+	if id, ok := extensionOwner(fact); ok {
 		return id, ok
 	}
 	rest, ok := strings.CutPrefix(fact, "document ")
@@ -200,14 +200,14 @@ func DocumentOf(fact string) (id string, ok bool) {
 }
 
 // factKeys returns the keys of all facts that depend on a row.
-func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string) {
+func factKeys(t testing.TB, r *row.Row, hashByNumber map[string]string) (keys []string) {
 	t.Helper()
 	switch r.Kind() {
 	case docrow.DocumentKind:
 		return []string{"document\x00" + string(r.Field(docrow.FieldKey))}
 	case docrow.ConflictKind:
 		d := docrow.Decode(r)
-		return []string{"document\x00" + key(d.ID), versionKey(d.ID, d.LastModified.String())}
+		return []string{"document\x00" + lowerID(d.ID), versionKey(d.ID, d.LastModified.String())}
 	case docrow.RevisionKind:
 		d := docrow.Decode(r)
 		return []string{revisionKey(d.ID, d.LastModified.String())}
@@ -217,7 +217,7 @@ func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string)
 		for rest := g.Entries; len(rest) > 0; {
 			var entry countrow.Entry
 			entry, rest, _ = countrow.NextEntry(rest)
-			keys = append(keys, "counter\x00"+string(r.Field(countrow.FieldDocument))+key(string(entry.Name)))
+			keys = append(keys, "counter\x00"+string(r.Field(countrow.FieldDocument))+lowerID(string(entry.Name)))
 		}
 	case seriesrow.SegmentKind:
 		id, name, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
@@ -228,9 +228,9 @@ func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string)
 			keys = append(keys, entryKey(id, name, &entry))
 		}
 	case 5: // a content row, with the hash and then the number
-		numbers[string(r.Field(1))] = blob.Hash(r.Field(0)).String()
+		hashByNumber[string(r.Field(1))] = blob.Hash(r.Field(0)).String()
 	case blobrow.ChunkKind:
-		if hash, ok := numbers[string(r.Field(blobrow.FieldChunkKey)[:8])]; ok {
+		if hash, ok := hashByNumber[string(r.Field(blobrow.FieldChunkKey)[:8])]; ok {
 			keys = append(keys, "content\x00"+hash)
 		}
 	}
@@ -238,7 +238,7 @@ func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string)
 }
 
 // rowPages returns the pages that hold a row's bytes.
-func pagesOf(t testing.TB, tx *storage.ReadTx, id section.RowID) (pages []page.No) {
+func rowPages(t testing.TB, tx *storage.ReadTx, id section.RowID) (pages []page.No) {
 	t.Helper()
 	p, err := tx.Page(id.Page())
 	must(t, err)

@@ -57,38 +57,38 @@ var FixtureKey = [32]byte{1, 2, 3}
 // facts.
 func BuildFixture(t testing.TB, shape FixtureShape) *Fixture {
 	t.Helper()
-	e := &Fixture{
+	f := &Fixture{
 		Disk: memfs.New(), Known: Facts{}, random: rand.New(rand.NewPCG(shape.Seed, 3)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC),
 	}
 	if !shape.Crash {
-		e.Disk = memfs.New(memfs.WithoutCrashes())
+		f.Disk = memfs.New(memfs.WithoutCrashes())
 	}
-	o := fixtureOptions(e.Disk, Dir)
-	o.Now = e.tick
+	o := fixtureOptions(f.Disk, Dir)
+	o.Now = f.tick
 	o.TrainAfterDocuments = 64
 	if shape.Encrypted {
 		o.Encryption = storagetest.Encryption(0, 1)
 	}
 	var err error
-	e.db, err = database.Open(o)
+	f.db, err = database.Open(o)
 	must(t, err)
 	keep := int64(4)
-	e.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})
-	e.db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: shape.Compress, Revisions: shape.Compress})
+	f.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})
+	f.db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: shape.Compress, Revisions: shape.Compress})
 	for range shape.Ops {
-		id := fmt.Sprintf("Docs/%d-É", e.random.IntN(12))
-		e.randomWrite(t, id)
-		e.Known.add(t, e.db, id)
+		id := fmt.Sprintf("Docs/%d-É", f.random.IntN(12))
+		f.randomWrite(t, id)
+		f.Known.addCurrent(t, f.db, id)
 	}
-	e.locate(t)
+	f.locate(t)
 	if !shape.Crash {
-		must(t, e.db.Close())
-		return e
+		must(t, f.db.Close())
+		return f
 	}
-	disk := e.Disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashes())
-	must(t, e.db.Close())
-	e.Disk = disk
-	return e
+	disk := f.Disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashes())
+	must(t, f.db.Close())
+	f.Disk = disk
+	return f
 }
 
 // tick advances the clock and returns the time. The storage engine also calls it from background
@@ -111,20 +111,20 @@ func fixtureOptions(fsys vfs.FS, dir string) database.Options {
 // randomWrite applies one random write to a document or its extensions.
 func (f *Fixture) randomWrite(t testing.TB, id string) {
 	t.Helper()
-	err := f.db.Do(context.Background(), f.command(t, id))
+	err := f.db.Do(context.Background(), f.randomCommand(t, id))
 	if err != nil && !strings.Contains(err.Error(), "does not exist") && !strings.Contains(err.Error(), "Conflict detected") {
 		t.Fatal(err)
 	}
 }
 
-func (f *Fixture) command(t testing.TB, id string) database.Command {
+func (f *Fixture) randomCommand(t testing.TB, id string) database.Command {
 	t.Helper()
 	roll := f.random.IntN(100)
 	switch {
 	case roll < 3:
 		return &database.Delete{ID: id}
 	case roll < 35:
-		text := fmt.Sprintf(`{"n":%d,"text":%q,"@metadata":{"@collection":"Docs"}}`, f.random.Int64(), f.noise(20+f.random.IntN(2000)))
+		text := fmt.Sprintf(`{"n":%d,"text":%q,"@metadata":{"@collection":"Docs"}}`, f.random.Int64(), f.randomText(20+f.random.IntN(2000)))
 		doc, err := jsondoc.Parse([]byte(text))
 		must(t, err)
 		return &database.Put{In: docstore.Put{ID: id, Data: doc}}
@@ -135,7 +135,7 @@ func (f *Fixture) command(t testing.TB, id string) database.Command {
 	case roll < 87:
 		return f.conflictCommand(t, id)
 	case roll < 90:
-		return &database.DeleteAttachment{DocumentID: id, Name: f.name()}
+		return &database.DeleteAttachment{DocumentID: id, Name: f.randomAttachmentName()}
 	}
 	length := f.random.IntN(3000)
 	if f.random.IntN(5) == 0 {
@@ -143,9 +143,9 @@ func (f *Fixture) command(t testing.TB, id string) database.Command {
 	}
 	uploads := f.db.NewUploads()
 	t.Cleanup(uploads.Close)
-	content, err := uploads.Read(context.Background(), strings.NewReader(f.noise(length)))
+	content, err := uploads.Read(context.Background(), strings.NewReader(f.randomText(length)))
 	must(t, err)
-	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: f.name(), ContentType: "text/plain", Content: content}}
+	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: f.randomAttachmentName(), ContentType: "text/plain", Content: content}}
 }
 
 // conflictCommand returns a command that adds a conflicting version, or deletion, from another
@@ -164,11 +164,11 @@ func (f *Fixture) conflictCommand(t testing.TB, id string) database.Command {
 	return &database.AddConflict{In: v}
 }
 
-func (f *Fixture) name() string {
+func (f *Fixture) randomAttachmentName() string {
 	return [...]string{"a.txt", "B.png", "ß ünï", "c"}[f.random.IntN(4)]
 }
 
-func (f *Fixture) noise(length int) string {
+func (f *Fixture) randomText(length int) string {
 	var b strings.Builder
 	for b.Len() < length {
 		fmt.Fprintf(&b, "%x ", f.random.Uint64())
@@ -224,18 +224,18 @@ func Import(t testing.TB, fsys vfs.FS, name string) *database.DB {
 
 // BuildBulkFixture creates a database with the given number of documents. Each has an attachment of
 // 900 KB, 200 counters and a time series of 5,000 entries.
-func BulkFixture(t testing.TB, fsys vfs.FS, dir string, documents int) {
+func BuildBulkFixture(t testing.TB, fsys vfs.FS, dir string, documents int) {
 	t.Helper()
 	var err error
-	e := &Fixture{random: rand.New(rand.NewPCG(1, 2))}
-	e.db, err = database.Open(fixtureOptions(fsys, dir))
+	f := &Fixture{random: rand.New(rand.NewPCG(1, 2))}
+	f.db, err = database.Open(fixtureOptions(fsys, dir))
 	must(t, err)
 	for i := range documents {
 		id := fmt.Sprintf("Docs/%d", i)
 		doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"n":%d}`, i))
 		must(t, err)
-		uploads := e.db.NewUploads()
-		content, err := uploads.Read(context.Background(), strings.NewReader(e.noise(900_000)))
+		uploads := f.db.NewUploads()
+		content, err := uploads.Read(context.Background(), strings.NewReader(f.randomText(900_000)))
 		must(t, err)
 		counters := &database.ChangeCounters{ID: id}
 		for n := range 200 {
@@ -243,13 +243,13 @@ func BulkFixture(t testing.TB, fsys vfs.FS, dir string, documents int) {
 		}
 		series := &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "HeartRate"}}
 		for n := range timeseries.Instant(5000) {
-			series.In.Appends = append(series.In.Appends, timeseries.Entry{At: n * 1000, Values: []float64{float64(e.random.IntN(100))}})
+			series.In.Appends = append(series.In.Appends, timeseries.Entry{At: n * 1000, Values: []float64{float64(f.random.IntN(100))}})
 		}
-		must(t, e.db.Do(context.Background(), &database.Batch{Commands: []database.Command{
+		must(t, f.db.Do(context.Background(), &database.Batch{Commands: []database.Command{
 			&database.Put{In: docstore.Put{ID: id, Data: doc}}, counters, series,
 			&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: "a", Content: content}},
 		}}))
 		uploads.Close()
 	}
-	must(t, e.db.Close())
+	must(t, f.db.Close())
 }

@@ -16,13 +16,13 @@ import (
 
 // BuildRaw creates an environment with the given cells in one set of sections. Tests use it for
 // rows that no store would write.
-func Raw(t testing.TB, cells ...[]byte) *memfs.FS {
+func BuildRaw(t testing.TB, cells ...[]byte) *memfs.FS {
 	t.Helper()
-	return RawDeleted(t, 0, cells...)
+	return BuildRawDeleted(t, 0, cells...)
 }
 
 // BuildRawDeleted is like BuildRaw, but then deletes the first n cells, without tombstones.
-func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
+func BuildRawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
 	env, err := storage.Open(storage.Options{
@@ -67,7 +67,7 @@ func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 func Fields(id string, etag int64, body []byte) [][]byte {
 	return [][]byte{
 		docrow.AppendFolded(nil, id), []byte(id), binary.BigEndian.AppendUint64(nil, uint64(etag)), []byte("A:1-2ZYfAzcv8Ee+U/12oFmTJQ"),
-		binary.BigEndian.AppendUint64(nil, uint64(docrow.TicksOf(time.Unix(1e9, 0)))), make([]byte, 4),
+		binary.BigEndian.AppendUint64(nil, uint64(docrow.TimeToTicks(time.Unix(1e9, 0)))), make([]byte, 4),
 		[]byte("@empty\x00"), []byte("@empty"), body,
 	}
 }

@@ -120,7 +120,7 @@ func main() {
 	if err != nil {
 		fail(err)
 	}
-	if err := write(dir, edits); err != nil {
+	if err := writeOverlay(dir, edits); err != nil {
 		fail(err)
 	}
 }
@@ -131,15 +131,15 @@ func fail(reason any) {
 }
 
 // writeOverlay writes the edited files and overlay.json to dir.
-func write(dir string, edits []edit) error {
+func writeOverlay(dir string, edits []edit) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	found, err := exec.Command("go", "env", "GOROOT").Output()
+	goRoot, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		return fmt.Errorf("find the source of Go: %w", err)
 	}
-	root := strings.TrimSpace(string(found))
+	root := strings.TrimSpace(string(goRoot))
 	texts, replace := map[string]string{}, map[string]string{}
 	for _, e := range edits {
 		name := filepath.Join(root, "src", filepath.FromSlash(e.file))

@@ -79,33 +79,33 @@ func apiKeysURL(server string) string { return strings.TrimRight(server, "/") + 
 
 func newAPIKeyCreateCommand() *cobra.Command {
 	var (
-		k    apiKey
-		days uint16
-		out  string
+		key     apiKey
+		days    uint16
+		outFile string
 	)
 	cmd := &cobra.Command{
 		Use: "create URL ACCOUNT", Short: "Create an API key, and print it this one time", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if k.Account = args[1]; days > 0 {
-				k.NotAfter = time.Now().UTC().AddDate(0, 0, int(days))
+			if key.Account = args[1]; days > 0 {
+				key.NotAfter = time.Now().UTC().AddDate(0, 0, int(days))
 			}
-			if out == "" {
-				return createAPIKey(cmd, args[0], k, cmd.OutOrStdout())
+			if outFile == "" {
+				return createAPIKey(cmd, args[0], key, cmd.OutOrStdout())
 			}
 			// Create the file first, because the server returns the key only once.
-			file, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+			file, err := os.OpenFile(outFile, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if err != nil {
 				return err
 			}
-			if err := errors.Join(createAPIKey(cmd, args[0], k, file), file.Close()); err != nil {
-				return errors.Join(err, os.Remove(out))
+			if err := errors.Join(createAPIKey(cmd, args[0], key, file), file.Close()); err != nil {
+				return errors.Join(err, os.Remove(outFile))
 			}
 			return nil
 		},
 	}
-	k.addFlags(cmd)
+	key.addFlags(cmd)
 	cmd.Flags().Uint16Var(&days, "days", 0, "`number` of days until it expires (default: never)")
-	cmd.Flags().StringVar(&out, "out", "", "write the key to this new `file`, which only you can read")
+	cmd.Flags().StringVar(&outFile, "out", "", "write the key to this new `file`, which only you can read")
 	return cli.Requires(access.Operate, "POST /admin/api-keys", cmd)
 }
 
@@ -125,32 +125,32 @@ func createAPIKey(cmd *cobra.Command, server string, k apiKey, w io.Writer) erro
 // newAPIKeyEditCommand returns "api-key edit". Properties whose flags are not given keep their
 // values.
 func newAPIKeyEditCommand() *cobra.Command {
-	var k apiKey
+	var key apiKey
 	cmd := &cobra.Command{
 		Use: "edit URL ID", Short: "Change the name, the clearance or the database access of an API key", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkKeyID(args[1]); err != nil {
 				return err
 			}
-			all, err := getAPIKeys(cmd, args[0])
+			keys, err := getAPIKeys(cmd, args[0])
 			if err != nil {
 				return err
 			}
-			i := slices.IndexFunc(all, func(old apiKey) bool { return strings.EqualFold(old.ID, args[1]) })
+			i := slices.IndexFunc(keys, func(old apiKey) bool { return strings.EqualFold(old.ID, args[1]) })
 			if i < 0 {
 				return fmt.Errorf("no API key has the ID %s: see rookery api-key list", args[1])
 			}
-			if k.ID = all[i].ID; !cmd.Flags().Changed("clearance") {
-				k.SecurityClearance = all[i].SecurityClearance
+			if key.ID = keys[i].ID; !cmd.Flags().Changed("clearance") {
+				key.SecurityClearance = keys[i].SecurityClearance
 			}
 			if !cmd.Flags().Changed("access") {
-				k.Permissions = all[i].Permissions
+				key.Permissions = keys[i].Permissions
 			}
-			_, err = k.post(cmd, apiKeysURL(args[0])+"/edit")
+			_, err = key.post(cmd, apiKeysURL(args[0])+"/edit")
 			return err
 		},
 	}
-	k.addFlags(cmd)
+	key.addFlags(cmd)
 	return cli.Requires(access.Operate, "POST /admin/api-keys/edit", cmd)
 }
 
@@ -172,11 +172,11 @@ func checkKeyID(id string) error {
 }
 
 func listAPIKeys(cmd *cobra.Command, args []string) error {
-	all, err := getAPIKeys(cmd, args[0])
+	keys, err := getAPIKeys(cmd, args[0])
 	if err != nil {
 		return err
 	}
-	orNever := func(t time.Time) string {
+	formatOrNever := func(t time.Time) string {
 		if t.IsZero() {
 			return "never"
 		}
@@ -184,13 +184,13 @@ func listAPIKeys(cmd *cobra.Command, args []string) error {
 	}
 	table := tabwriter.NewWriter(cli.TerminalSafe(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "ID\tAccount\tName\tExpires\tLast used\tClearance\tAccess")
-	for _, k := range all {
+	for _, k := range keys {
 		var levels []string
 		for _, database := range slices.Sorted(maps.Keys(k.Permissions)) {
 			levels = append(levels, database+"="+k.Permissions[database])
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", k.ID, k.Account, k.Name, orNever(k.NotAfter),
-			orNever(k.LastUsed), k.SecurityClearance, strings.Join(levels, ","))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", k.ID, k.Account, k.Name, formatOrNever(k.NotAfter),
+			formatOrNever(k.LastUsed), k.SecurityClearance, strings.Join(levels, ","))
 	}
 	return table.Flush()
 }
@@ -205,11 +205,11 @@ func getAPIKeys(cmd *cobra.Command, server string) ([]apiKey, error) {
 }
 
 func printToken(cmd *cobra.Command, args []string) error {
-	keys, ok := cli.HTTPClient(cmd.Context()).Transport.(*client.KeyTransport)
+	transport, ok := cli.HTTPClient(cmd.Context()).Transport.(*client.KeyTransport)
 	if !ok {
 		return cli.Usagef("a token needs an API key: use --key-file, or set ROOKERY_API_KEY and leave out --cert")
 	}
-	token, err := keys.Token(cmd.Context(), args[0])
+	token, err := transport.Token(cmd.Context(), args[0])
 	if err != nil {
 		return cli.ExplainConnectionError(args[0], err)
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-func TestAPIKey_FromCreationToRevocation(t *testing.T) {
+func TestAPIKey_AuthenticatesFromCreationUntilRevocation(t *testing.T) {
 	dir := t.TempDir()
-	secure, plain, stop := clitest.StartSecured(t, dir)
+	httpsURL, httpURL, stop := clitest.StartSecured(t, dir)
 	keyFile := filepath.Join(dir, "shop.key")
 	asAdmin, withKey := "--cert="+filepath.Join(dir, "certificates", "admin.pem"), "--key-file="+keyFile
 	t.Setenv("ROOKERY_CA", filepath.Join(dir, "certificates", "ca.pem"))
-	f := func(want string, args ...string) string {
+	runAPIKey := func(want string, args ...string) string {
 		t.Helper()
 		var out bytes.Buffer
 		root := program()
@@ -34,7 +34,7 @@ func TestAPIKey_FromCreationToRevocation(t *testing.T) {
 		}
 		return strings.TrimSpace(out.String())
 	}
-	send := func(want int, method, address, token string) {
+	wantStatus := func(want int, method, address, token string) {
 		t.Helper()
 		req, _ := http.NewRequestWithContext(t.Context(), method, address, nil)
 		req.Header.Set("X-Forwarded-Proto", "https")
@@ -52,37 +52,37 @@ func TestAPIKey_FromCreationToRevocation(t *testing.T) {
 		}
 	}
 
-	f("", "create", secure, "shop", "--clearance=Operator", "--days=1", "--out="+keyFile, asAdmin)
-	f("exists", "create", secure, "shop", "--out="+keyFile, asAdmin)
+	runAPIKey("", "create", httpsURL, "shop", "--clearance=Operator", "--days=1", "--out="+keyFile, asAdmin)
+	runAPIKey("exists", "create", httpsURL, "shop", "--out="+keyFile, asAdmin)
 	text, _ := os.ReadFile(keyFile)
 	key := strings.TrimSpace(string(text))
 	id := strings.Split(key, "-")[1]
-	f(id, "list", secure, withKey)
-	f("needs an API key", "token", secure)
-	f(errcode.KeyFormat.Code, "list", secure, "--key-file="+os.Getenv("ROOKERY_CA"))
-	if got := f("not the key", "list", secure, "--key-file="+key) + f("32 hexadecimal", "revoke", secure, key, asAdmin); strings.Contains(got, id) {
+	runAPIKey(id, "list", httpsURL, withKey)
+	runAPIKey("needs an API key", "token", httpsURL)
+	runAPIKey(errcode.KeyFormat.Code, "list", httpsURL, "--key-file="+os.Getenv("ROOKERY_CA"))
+	if got := runAPIKey("not the key", "list", httpsURL, "--key-file="+key) + runAPIKey("32 hexadecimal", "revoke", httpsURL, key, asAdmin); strings.Contains(got, id) {
 		t.Errorf("an error message leaks the key: %s", got)
 	}
 
-	f(errcode.NoBearer.Code, "list", plain)
+	runAPIKey(errcode.NoBearer.Code, "list", httpURL)
 	t.Setenv("ROOKERY_API_KEY", key)
-	f(id, "list", plain)
-	f("https address", "create", plain, "other")
-	token := f("rkt1.", "token", plain)
-	send(200, "GET", plain+"/admin/stats", token)
-	send(403, "POST", plain+"/admin/cluster/reelect", token)
-	send(403, "GET", plain+"/databases", "")
-	send(403, "POST", plain+"/studio-session", "")
+	runAPIKey(id, "list", httpURL)
+	runAPIKey("https address", "create", httpURL, "other")
+	token := runAPIKey("rkt1.", "token", httpURL)
+	wantStatus(200, "GET", httpURL+"/admin/stats", token)
+	wantStatus(403, "POST", httpURL+"/admin/cluster/reelect", token)
+	wantStatus(403, "GET", httpURL+"/databases", "")
+	wantStatus(403, "POST", httpURL+"/studio-session", "")
 
 	// A token stays valid after a restart: it does not depend on the in-memory state of the node
 	// that issued it.
 	stop()
-	secure, plain, _ = clitest.StartSecured(t, dir)
-	send(200, "GET", plain+"/admin/stats", token)
+	httpsURL, httpURL, _ = clitest.StartSecured(t, dir)
+	wantStatus(200, "GET", httpURL+"/admin/stats", token)
 
-	f("", "edit", secure, id, "--name=renamed", "--access=Shop=Read")
-	f("Operator   Shop=Read", "list", secure)
-	f("", "revoke", secure, id, asAdmin)
-	f(errcode.KeyRefused.Code, "token", secure)
-	send(403, "GET", plain+"/databases", token)
+	runAPIKey("", "edit", httpsURL, id, "--name=renamed", "--access=Shop=Read")
+	runAPIKey("Operator   Shop=Read", "list", httpsURL)
+	runAPIKey("", "revoke", httpsURL, id, asAdmin)
+	runAPIKey(errcode.KeyRefused.Code, "token", httpsURL)
+	wantStatus(403, "GET", httpURL+"/databases", token)
 }

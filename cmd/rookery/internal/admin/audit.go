@@ -35,7 +35,7 @@ func newAuditCommand() *cobra.Command {
 	list.Flags().IntVar(&limit, "limit", 50, "maximum number of entries")
 	list.Flags().Uint64Var(&before, "before", 0, "only entries below this `number`")
 
-	var cluster, node string
+	var clusterURL, node string
 	verify := &cobra.Command{
 		Use: "verify URL|DIR", Short: "Check that no entry was changed or removed", Args: cobra.ExactArgs(1),
 		Long: `Check that no entry was changed or removed. Exits with 1 if one was.
@@ -43,14 +43,14 @@ func newAuditCommand() *cobra.Command {
 A node checks its log against the anchor that the cluster keeps for it. To check a directory against that anchor, name any
 node with --cluster. Without an anchor, cut ends and a completely rewritten log cannot be found.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			report, err := verifyAudit(cmd.Context(), args[0], cluster, node)
+			report, err := verifyAudit(cmd.Context(), args[0], clusterURL, node)
 			if err != nil {
 				return err
 			}
 			return printAuditReport(cmd.OutOrStdout(), report)
 		},
 	}
-	verify.Flags().StringVar(&cluster, "cluster", "", "`URL` of a node that has the anchor for DIR")
+	verify.Flags().StringVar(&clusterURL, "cluster", "", "`URL` of a node that has the anchor for DIR")
 	verify.Flags().StringVar(&node, "node", "", "`tag` or ID of the node that wrote DIR")
 	verify.MarkFlagsRequiredTogether("cluster", "node")
 	cmd.AddCommand(
@@ -123,9 +123,9 @@ func fetchAuditPage(ctx context.Context, source string, before uint64, size int)
 	return audit.List(ctx, vfs.OS(), dir, before, size)
 }
 
-func verifyAudit(ctx context.Context, source, cluster, node string) (report audit.Report, err error) {
+func verifyAudit(ctx context.Context, source, clusterURL, node string) (report audit.Report, err error) {
 	if address := auditURL(source); address != "" {
-		if cluster != "" {
+		if clusterURL != "" {
 			return report, cli.Usagef("--cluster is for a directory: a node already checks its log against its anchor")
 		}
 		err = cli.GetJSON(ctx, address+"/verify", &report)
@@ -136,8 +136,8 @@ func verifyAudit(ctx context.Context, source, cluster, node string) (report audi
 		return report, err
 	}
 	var anchor audit.Anchor
-	if cluster != "" {
-		if anchor, err = fetchAnchor(ctx, cluster, node); err != nil {
+	if clusterURL != "" {
+		if anchor, err = fetchAnchor(ctx, clusterURL, node); err != nil {
 			return report, err
 		}
 	}
@@ -149,14 +149,14 @@ func verifyAudit(ctx context.Context, source, cluster, node string) (report audi
 
 // fetchAnchor returns the anchor that the cluster stores for a node, which is given by tag or ID.
 // It fails if several nodes have had the tag.
-func fetchAnchor(ctx context.Context, cluster, node string) (anchor audit.Anchor, err error) {
+func fetchAnchor(ctx context.Context, clusterURL, node string) (anchor audit.Anchor, err error) {
 	var resp struct {
 		Results []struct {
 			audit.Anchor
 			NodeTag, NodeID string
 		}
 	}
-	if err := cli.GetJSON(ctx, strings.TrimRight(cluster, "/")+"/admin/audit/anchors", &resp); err != nil {
+	if err := cli.GetJSON(ctx, strings.TrimRight(clusterURL, "/")+"/admin/audit/anchors", &resp); err != nil {
 		return anchor, err
 	}
 	var ids []string

@@ -23,16 +23,16 @@ func newAuthorityCommand() *cobra.Command {
 }
 
 func newRotateAuthorityCommand() *cobra.Command {
-	var now bool
+	var immediately bool
 	cmd := &cobra.Command{
 		Use: "rotate-authority URL", Short: "Replace the cluster's certificate authority", Args: cobra.ExactArgs(1),
 		Long: `Replace the cluster's certificate authority while it runs. Each node renews its certificate at once, or when it returns.
 The old authority is retired when all have done so. Client certificates stay valid.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return showAuthority(cmd, http.MethodPost, certificatesURL(args[0])+"/authority/rotate?now="+strconv.FormatBool(now))
+			return showAuthority(cmd, http.MethodPost, certificatesURL(args[0])+"/authority/rotate?now="+strconv.FormatBool(immediately))
 		},
 	}
-	cmd.Flags().BoolVar(&now, "now", false,
+	cmd.Flags().BoolVar(&immediately, "now", false,
 		"after a theft: revoke all join tokens, and do not wait for nodes that are down; they have to join again")
 	return cli.Requires(access.AdminCluster, "POST /admin/certificates/authority/rotate", cmd)
 }

@@ -108,17 +108,17 @@ func (c certificate) send(cmd *cobra.Command, method, address string) ([]byte, e
 
 // createCertificate asks the server to generate a certificate, and writes it with its private key
 // to fileName. It creates the file first, because the server returns the key only once.
-func createCertificate(cmd *cobra.Command, address, name string, c certificate) error {
-	ext := strings.ToLower(filepath.Ext(name))
+func createCertificate(cmd *cobra.Command, address, fileName string, c certificate) error {
+	ext := strings.ToLower(filepath.Ext(fileName))
 	if ext != ".pfx" && ext != ".pem" {
-		return cli.Usagef("%s: the name must end with .pfx or .pem", name)
+		return cli.Usagef("%s: the name must end with .pfx or .pem", fileName)
 	}
 	days, err := cmd.Flags().GetInt("days")
 	if err != nil {
 		return err
 	}
 	c.NotAfter = time.Now().UTC().AddDate(0, 0, days)
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := os.OpenFile(fileName, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -127,9 +127,9 @@ func createCertificate(cmd *cobra.Command, address, name string, c certificate) 
 		err = extractZipFile(file, archive, "client"+ext)
 	}
 	if err := errors.Join(err, file.Close()); err != nil {
-		return errors.Join(err, os.Remove(name))
+		return errors.Join(err, os.Remove(fileName))
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s, valid until %s\n", name, c.NotAfter.Format(time.DateOnly))
+	fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s, valid until %s\n", fileName, c.NotAfter.Format(time.DateOnly))
 	return nil
 }
 
@@ -145,12 +145,12 @@ func extractZipFile(w io.Writer, archive []byte, name string) error {
 	return err
 }
 
-func addCertificate(cmd *cobra.Command, address, name string, c certificate) error {
-	data, err := os.ReadFile(name)
+func addCertificate(cmd *cobra.Command, address, fileName string, c certificate) error {
+	data, err := os.ReadFile(fileName)
 	if err != nil {
 		return err
 	}
-	leaf, issuers, err := cert.ParseChain(data, "", name)
+	leaf, issuers, err := cert.ParseChain(data, "", fileName)
 	if err != nil {
 		return err
 	}
@@ -162,35 +162,35 @@ func addCertificate(cmd *cobra.Command, address, name string, c certificate) err
 // editCertificate changes a registered certificate. Properties whose flags are not given keep their
 // values.
 func editCertificate(cmd *cobra.Command, address, thumbprint string, c certificate) error {
-	all, err := getCertificates(cmd, address)
+	certificates, err := getCertificates(cmd, address)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(all, func(old certificate) bool { return strings.EqualFold(old.Thumbprint, thumbprint) })
+	i := slices.IndexFunc(certificates, func(old certificate) bool { return strings.EqualFold(old.Thumbprint, thumbprint) })
 	if i < 0 {
 		return fmt.Errorf("no certificate has the thumbprint %q: see rookery cert list", thumbprint)
 	}
 	if c.Thumbprint = thumbprint; !cmd.Flags().Changed("name") {
-		c.Name = all[i].Name
+		c.Name = certificates[i].Name
 	}
 	if !cmd.Flags().Changed("clearance") {
-		c.SecurityClearance = all[i].SecurityClearance
+		c.SecurityClearance = certificates[i].SecurityClearance
 	}
 	if !cmd.Flags().Changed("access") {
-		c.Permissions = all[i].Permissions
+		c.Permissions = certificates[i].Permissions
 	}
 	_, err = c.send(cmd, http.MethodPost, address+"/edit")
 	return err
 }
 
 func listCertificates(cmd *cobra.Command, args []string) error {
-	all, err := getCertificates(cmd, certificatesURL(args[0]))
+	certificates, err := getCertificates(cmd, certificatesURL(args[0]))
 	if err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(cli.TerminalSafe(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Thumbprint\tName\tExpires\tClearance\tAccess")
-	for _, c := range all {
+	for _, c := range certificates {
 		var levels []string
 		for _, database := range slices.Sorted(maps.Keys(c.Permissions)) {
 			levels = append(levels, database+"="+c.Permissions[database])

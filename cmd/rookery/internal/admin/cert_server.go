@@ -44,7 +44,7 @@ func serverCertCommands() []*cobra.Command {
 }
 
 func newACMECommand() *cobra.Command {
-	var o config.ACME
+	var settings config.ACME
 	cmd := &cobra.Command{
 		Use: "acme DIR NAME...", Short: "Order or renew a public certificate, and write it to a directory", Args: cobra.MinimumNArgs(2),
 		Long: `Order a certificate for the names from Let's Encrypt or another ACME authority, and write it with its key to
@@ -57,22 +57,22 @@ Without --dns-hook and --http, it prints the persistent DNS record to add, if th
 		Example: `  rookery cert acme public db.example.com '*.db.example.com' --dns-hook ./dns-hook
   rookery cert acme public db.example.com --http :80`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.Names = args[1:]
-			return orderCertificate(cmd, o, filepath.ToSlash(args[0]))
+			settings.Names = args[1:]
+			return orderCertificate(cmd, settings, filepath.ToSlash(args[0]))
 		},
 	}
-	f := cmd.Flags()
-	f.StringVar(&o.Directory, "acme-url", config.LetsEncryptURL, "`URL` of the ACME directory")
-	f.StringVar(&o.CAPath, "acme-ca", "", "PEM `file` with the root certificate of a private ACME server")
-	f.StringVar(&o.Email, "email", "", "contact `address` for a new account")
-	f.StringVar(&o.Profile, "profile", "", "certificate profile of the authority, such as shortlived")
-	f.StringVar(&o.Hook.Path, "dns-hook", "", "`program` that sets and removes TXT records (DNS-01)")
-	f.StringVar(&o.Hook.Arguments, "dns-hook-args", "", "arguments for that program")
-	f.DurationVar(&o.Hook.Timeout, "dns-hook-timeout", 30*time.Second, "timeout for that program")
-	f.StringSliceVar(&o.Resolvers, "resolver", nil,
+	flags := cmd.Flags()
+	flags.StringVar(&settings.Directory, "acme-url", config.LetsEncryptURL, "`URL` of the ACME directory")
+	flags.StringVar(&settings.CAPath, "acme-ca", "", "PEM `file` with the root certificate of a private ACME server")
+	flags.StringVar(&settings.Email, "email", "", "contact `address` for a new account")
+	flags.StringVar(&settings.Profile, "profile", "", "certificate profile of the authority, such as shortlived")
+	flags.StringVar(&settings.Hook.Path, "dns-hook", "", "`program` that sets and removes TXT records (DNS-01)")
+	flags.StringVar(&settings.Hook.Arguments, "dns-hook-args", "", "arguments for that program")
+	flags.DurationVar(&settings.Hook.Timeout, "dns-hook-timeout", 30*time.Second, "timeout for that program")
+	flags.StringSliceVar(&settings.Resolvers, "resolver", nil,
 		"IP `address` of a DNS server that must have the records; can be repeated (default: the system's)")
-	f.DurationVar(&o.DNSTimeout, "dns-timeout", 2*time.Minute, "how long to wait for the records")
-	f.StringVar(&o.HTTPAddress, "http", "", "`address` that answers HTTP-01 challenges, such as :80")
+	flags.DurationVar(&settings.DNSTimeout, "dns-timeout", 2*time.Minute, "how long to wait for the records")
+	flags.StringVar(&settings.HTTPAddress, "http", "", "`address` that answers HTTP-01 challenges, such as :80")
 	return cli.UsesFiles(cmd)
 }
 
@@ -80,9 +80,9 @@ func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err
 	// Catch signals so that the DNS hook is terminated too.
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	disk := vfs.OS()
+	fsys := vfs.OS()
 	// Loopback is allowed because the user typed the URL.
-	transport, err := acme.NewTransport(egress.Policy{AllowLoopback: true}, disk, settings.CAPath)
+	transport, err := acme.NewTransport(egress.Policy{AllowLoopback: true}, fsys, settings.CAPath)
 	if err != nil {
 		return err
 	}
@@ -95,12 +95,12 @@ func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	lock, err := disk.Lock(path.Join(dir, "lock"))
+	lock, err := fsys.Lock(path.Join(dir, "lock"))
 	if err != nil {
 		return fmt.Errorf("cannot lock %s, which only one command may use at a time: %w", dir, err)
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	store := acme.Dir{FS: disk, Path: dir}
+	store := acme.Dir{FS: fsys, Path: dir}
 	stopListening, err := client.Listen(ctx, store)
 	if err != nil {
 		return err
@@ -115,8 +115,8 @@ func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err
 		return err
 	}
 	file := path.Join(dir, "certificate.pem")
-	if old, _ := vfs.ReadFile(disk, file); !bytes.Equal(old, state.Certificate) { // An unreadable file is replaced.
-		if err := vfs.WriteFileDurable(disk, file, state.Certificate); err != nil {
+	if old, _ := vfs.ReadFile(fsys, file); !bytes.Equal(old, state.Certificate) { // An unreadable file is replaced.
+		if err := vfs.WriteFileDurable(fsys, file, state.Certificate); err != nil {
 			return err
 		}
 	}

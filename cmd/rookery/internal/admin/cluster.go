@@ -53,13 +53,13 @@ func newClusterCommand() *cobra.Command {
 			})),
 		cli.Requires(access.AdminCluster, "PUT /admin/cluster/node", add),
 		cli.Requires(access.AdminCluster, "DELETE /admin/cluster/node",
-			guardLastReplicas(newNodeCommand("remove",
+			guardLastReplicas(newMembershipCommand("remove",
 				"Remove a node, after it has handed over its writes if it is reachable", http.MethodDelete,
 				"/admin/cluster/node", "removed"))),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/promote",
-			newNodeCommand("promote", "Let a watcher vote", http.MethodPost, "/admin/cluster/promote", "promoted")),
+			newMembershipCommand("promote", "Let a watcher vote", http.MethodPost, "/admin/cluster/promote", "promoted")),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/demote",
-			newNodeCommand("demote", "Make a node a watcher", http.MethodPost, "/admin/cluster/demote", "demoted")),
+			newMembershipCommand("demote", "Make a node a watcher", http.MethodPost, "/admin/cluster/demote", "demoted")),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/node", &cobra.Command{
 			Use: "move URL TAG NODE-URL", Short: "Change the URL of a node that cannot announce it itself", Args: cobra.ExactArgs(3),
 			RunE: func(cmd *cobra.Command, args []string) error {
@@ -83,18 +83,18 @@ func newClusterCommand() *cobra.Command {
 }
 
 // newMembershipCommand returns a membership command that takes a URL and the tag of a node.
-func newNodeCommand(use, short, method, path, done string) *cobra.Command {
-	return withForce(&cobra.Command{
+func newMembershipCommand(use, short, method, path, pastVerb string) *cobra.Command {
+	return withForceFlag(&cobra.Command{
 		Use: use + " URL TAG", Short: short, Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return changeMembership(cmd, method, args[0]+path+"?nodeTag="+url.QueryEscape(args[1])+forceParam(cmd), done)
+			return changeMembership(cmd, method, args[0]+path+"?nodeTag="+url.QueryEscape(args[1])+forceParam(cmd), pastVerb)
 		},
 	})
 }
 
 // withForceFlag adds --force to a membership command. The flag overrides the server's majority
 // check.
-func withForce(cmd *cobra.Command) *cobra.Command {
+func withForceFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Bool("force", false, "make the change even if the nodes that respond are no majority afterwards")
 	return cmd
 }
@@ -109,7 +109,7 @@ func forceParam(cmd *cobra.Command) string {
 
 // changeMembership sends a request that changes a node of the cluster, and prints the result. The
 // argument pastVerb describes the change in the output, such as "added".
-func changeMembership(cmd *cobra.Command, method, address, done string) error {
+func changeMembership(cmd *cobra.Command, method, address, pastVerb string) error {
 	text, err := cli.Call(cmd.Context(), method, address, "")
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func changeMembership(cmd *cobra.Command, method, address, done string) error {
 		return fmt.Errorf("read the answer of %s: %w", address, err)
 	}
 	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "node %s %s\n", result.NodeTag, done)
+	fmt.Fprintf(out, "node %s %s\n", result.NodeTag, pastVerb)
 	cli.PrintWarnings(cmd.ErrOrStderr(), result.Warnings)
 	if len(result.RemovedDatabases) > 0 {
 		fmt.Fprintf(out, "databases without another replica, which are gone: %s\n", strings.Join(result.RemovedDatabases, ", "))

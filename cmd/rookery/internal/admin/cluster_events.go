@@ -63,22 +63,22 @@ func newEventsCommand() *cobra.Command {
 			case limit < 0 || since < 0:
 				return cli.Usagef("--limit and --since must not be negative")
 			}
-			r := eventReader{
+			reader := eventReader{
 				address: strings.TrimRight(args[0], "/") + "/admin/cluster/events", filters: url.Values{},
-				format: format, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr(),
+				format: format, out: cmd.OutOrStdout(), stderr: cmd.ErrOrStderr(),
 			}
 			for name, value := range filters {
 				if *value != "" {
-					r.filters.Set(name, *value)
+					reader.filters.Set(name, *value)
 				}
 			}
 			if since > 0 {
-				r.filters.Set("since", time.Now().Add(-since).UTC().Format(time.RFC3339Nano))
+				reader.filters.Set("since", time.Now().Add(-since).UTC().Format(time.RFC3339Nano))
 			}
-			if err := r.printNewest(cmd.Context(), limit); err != nil || !follow {
+			if err := reader.printNewest(cmd.Context(), limit); err != nil || !follow {
 				return err
 			}
-			return r.follow(cmd.Context())
+			return reader.follow(cmd.Context())
 		},
 	})
 	flags := cmd.Flags()
@@ -98,11 +98,11 @@ func newEventsCommand() *cobra.Command {
 
 // eventReader prints the event log of a node.
 type eventReader struct {
-	address    string
-	filters    url.Values
-	format     string
-	out, notes io.Writer
-	lastPage   eventsPage // the page that was printed last
+	address     string
+	filters     url.Values
+	format      string
+	out, stderr io.Writer
+	lastPage    eventsPage // the page that was printed last
 }
 
 func (r *eventReader) fetch(ctx context.Context, size int, after string) (page eventsPage, err error) {
@@ -135,9 +135,9 @@ func (r *eventReader) follow(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		page, err := r.next(ctx)
+		page, err := r.fetchNew(ctx)
 		if err != nil && !isDown && ctx.Err() == nil {
-			fmt.Fprintf(r.notes, "waiting for the node: %s\n", eventlog.Printable(err.Error()))
+			fmt.Fprintf(r.stderr, "waiting for the node: %s\n", eventlog.Printable(err.Error()))
 		}
 		if isDown = err != nil; isDown {
 			continue
@@ -149,7 +149,7 @@ func (r *eventReader) follow(ctx context.Context) error {
 }
 
 // fetchNew returns the events that have not been printed yet.
-func (r *eventReader) next(ctx context.Context) (eventsPage, error) {
+func (r *eventReader) fetchNew(ctx context.Context) (eventsPage, error) {
 	page, err := r.fetch(ctx, eventlog.EventsMax, strconv.FormatUint(r.lastPage.Last, 10))
 	if err != nil || page.Started.Equal(r.lastPage.Started) {
 		return page, err
@@ -163,7 +163,7 @@ func (r *eventReader) next(ctx context.Context) (eventsPage, error) {
 
 func (r *eventReader) print(page eventsPage) error {
 	if page.Error != "" && r.lastPage.Error == "" {
-		cli.PrintWarnings(r.notes, []string{"new events will not survive a restart: " + eventlog.Printable(page.Error)})
+		cli.PrintWarnings(r.stderr, []string{"new events will not survive a restart: " + eventlog.Printable(page.Error)})
 	}
 	r.lastPage = page
 	if r.format == "table" { // Do not print a real table, which would truncate long messages.

@@ -20,24 +20,24 @@ import (
 func TestClusterEvents_FollowsAcrossCrash(t *testing.T) {
 	t.Parallel()
 	first := eventlog.Event{Number: 1, At: time.Unix(1, 0), Text: "first\x1b[2J\u009b"}
-	before := eventsPage{Started: time.Unix(1, 0), Last: 2, Results: []eventlog.Event{{Number: 2, At: time.Unix(2, 0), Text: "unsaved", Count: 3}, first}}
-	after := eventsPage{Started: time.Unix(3, 0), Last: 2, Results: []eventlog.Event{first, {Number: 2, At: time.Unix(3, 0), Text: "restarted"}}}
+	beforeCrash := eventsPage{Started: time.Unix(1, 0), Last: 2, Results: []eventlog.Event{{Number: 2, At: time.Unix(2, 0), Text: "unsaved", Count: 3}, first}}
+	afterCrash := eventsPage{Started: time.Unix(3, 0), Last: 2, Results: []eventlog.Event{first, {Number: 2, At: time.Unix(3, 0), Text: "restarted"}}}
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		page := before
+		page := beforeCrash
 		if n, err := strconv.ParseUint(r.URL.Query().Get("after"), 10, 64); err == nil {
-			page = after
-			page.Results = slices.DeleteFunc(slices.Clone(after.Results), func(e eventlog.Event) bool { return e.Number <= n })
+			page = afterCrash
+			page.Results = slices.DeleteFunc(slices.Clone(afterCrash.Results), func(e eventlog.Event) bool { return e.Number <= n })
 		}
 		_ = json.NewEncoder(w).Encode(page)
 	}))
 	defer node.Close()
 	var out strings.Builder
-	r := eventReader{address: node.URL, filters: url.Values{}, format: "table", out: &out, notes: &out}
+	r := eventReader{address: node.URL, filters: url.Values{}, format: "table", out: &out, stderr: &out}
 	if err := r.printNewest(t.Context(), 10); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
-		page, err := r.next(t.Context())
+		page, err := r.fetchNew(t.Context())
 		if err == nil {
 			err = r.print(page)
 		}
@@ -54,11 +54,11 @@ func TestClusterEvents_FollowsAcrossCrash(t *testing.T) {
 	}
 }
 
-func TestClusterEvents_Filters(t *testing.T) {
+func TestClusterEvents_AppliesAndValidatesFilters(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)
 	address = address[:strings.LastIndex(address, "/")]
-	f := func(want string, args ...string) {
+	wantOutput := func(want string, args ...string) {
 		t.Helper()
 		out, _, err := program.Run(t, "", append([]string{"cluster", "events", address}, args...)...)
 		if err != nil {
@@ -68,9 +68,9 @@ func TestClusterEvents_Filters(t *testing.T) {
 			t.Errorf("cluster events %q printed %q, want it to contain %q", args, out, want)
 		}
 	}
-	f(`"Kind":"Node","Severity":"Info","Node":"A","Text":"Node A started`, "--json", "--since", "1h", "--node", "a")
-	f("Info     Node        Node A started", "-o", "table")
-	f("", "--kind", "election")
-	f("one of Node, Election", "--kind", "weather")
-	f("use table or ndjson", "--follow", "-o", "csv")
+	wantOutput(`"Kind":"Node","Severity":"Info","Node":"A","Text":"Node A started`, "--json", "--since", "1h", "--node", "a")
+	wantOutput("Info     Node        Node A started", "-o", "table")
+	wantOutput("", "--kind", "election")
+	wantOutput("one of Node, Election", "--kind", "weather")
+	wantOutput("use table or ndjson", "--follow", "-o", "csv")
 }

@@ -25,7 +25,7 @@ func newObserverCommands() []*cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return showDecisions(cmd, args[0], database) },
 	})
 	decisions.Flags().StringVar(&database, "database", "", "only the decisions about this database")
-	toggle := func(use, short string, suspended bool, done string) *cobra.Command {
+	newToggleCommand := func(use, short string, suspended bool, confirmation string) *cobra.Command {
 		return &cobra.Command{
 			Use: use + " URL", Short: short, Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
@@ -33,7 +33,7 @@ func newObserverCommands() []*cobra.Command {
 					args[0]+"/admin/cluster/observer/suspend?value="+strconv.FormatBool(suspended), ""); err != nil {
 					return err
 				}
-				fmt.Fprintln(cmd.OutOrStdout(), done)
+				fmt.Fprintln(cmd.OutOrStdout(), confirmation)
 				return nil
 			},
 		}
@@ -41,9 +41,9 @@ func newObserverCommands() []*cobra.Command {
 	return []*cobra.Command{
 		cli.Requires(access.Operate, "GET /admin/cluster/observer/decisions", decisions),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/observer/suspend",
-			toggle("suspend", "Stop the observer from changing database groups", true, "observer suspended")),
+			newToggleCommand("suspend", "Stop the observer from changing database groups", true, "observer suspended")),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/observer/suspend",
-			toggle("resume", "Let the observer change database groups again", false, "observer resumed")),
+			newToggleCommand("resume", "Let the observer change database groups again", false, "observer resumed")),
 	}
 }
 
@@ -83,10 +83,10 @@ func showDecisions(cmd *cobra.Command, address, database string) error {
 		}
 		return nil
 	}
-	type line struct{ Time, Database, Node, Action, Reason string }
+	type row struct{ Time, Database, Node, Action, Reason string }
 	var rows []any
 	for _, d := range slices.Backward(resp.ObserverLog) {
-		rows = append(rows, line{d.Date.Format(time.RFC3339Nano), d.Database, d.Node, d.Action, d.Reason})
+		rows = append(rows, row{d.Date.Format(time.RFC3339Nano), d.Database, d.Node, d.Action, d.Reason})
 	}
 	return cli.Show(cmd, rows)
 }
@@ -96,14 +96,14 @@ type catchUpStatus struct{ Node, Role, Mentor, Replaces, Status string }
 
 // catchUpRows returns a table row for each replica that is not a member of its database group.
 func (c *clusterReport) catchUpRows() (rows []any) {
-	type line struct{ Database, Node, Role, Mentor, Replaces, State string }
+	type row struct{ Database, Node, Role, Mentor, Replaces, State string }
 	states := map[string]string{
 		"Ok": "Up to date", "NotResponding": "No response", "Faulted": "Failed", "WaitingForResponse": "Starting",
 		"ChangeVectorNotMerged": "Catching up", "IndexNotUpToDate": "Indexing",
 	}
 	for _, d := range c.Databases {
 		for _, r := range d.CatchingUp {
-			rows = append(rows, line{d.Name, r.Node, r.Role, r.Mentor, r.Replaces, states[r.Status]})
+			rows = append(rows, row{d.Name, r.Node, r.Role, r.Mentor, r.Replaces, states[r.Status]})
 		}
 	}
 	return rows

@@ -133,7 +133,7 @@ func problemText(database, text string) string {
 
 // nodeRows returns a human-readable table row for each node.
 func (c *clusterReport) nodeRows(now time.Time) (rows []any) {
-	type line struct {
+	type tableRow struct {
 		Node, URL, Role, State string
 		CPU, Memory            string
 		Requests               string `json:"Requests/s"`
@@ -141,30 +141,30 @@ func (c *clusterReport) nodeRows(now time.Time) (rows []any) {
 		Problems               string
 	}
 	for _, n := range c.Nodes {
-		l := line{Node: n.Tag, URL: n.URL, Role: n.Role, State: "Up"}
+		row := tableRow{Node: n.Tag, URL: n.URL, Role: n.Role, State: "Up"}
 		var problems []string
 		switch {
 		case n.Responds:
-			l.Memory, l.Requests, l.Writes = cli.FormatSize(n.Load.Memory), fmt.Sprintf("%.0f", n.Load.RequestsPerSecond), n.Load.PendingWrites
+			row.Memory, row.Requests, row.Writes = cli.FormatSize(n.Load.Memory), fmt.Sprintf("%.0f", n.Load.RequestsPerSecond), n.Load.PendingWrites
 			if n.Load.CPU != nil {
-				l.CPU = fmt.Sprintf("%.0f%%", 100**n.Load.CPU)
+				row.CPU = fmt.Sprintf("%.0f%%", 100**n.Load.CPU)
 			}
 			for _, p := range n.Problems {
 				problems = append(problems, problemText(p.Database, p.Text))
 			}
 		case n.LastHeard == nil:
-			l.State = "No response"
+			row.State = "No response"
 		default:
-			l.State = fmt.Sprintf("No response for %v", now.Sub(*n.LastHeard).Round(time.Second))
+			row.State = fmt.Sprintf("No response for %v", now.Sub(*n.LastHeard).Round(time.Second))
 		}
 		if n.AwaySince != nil {
-			l.State = fmt.Sprintf("Away for %v", max(0, now.Sub(*n.AwaySince)).Round(time.Second))
+			row.State = fmt.Sprintf("Away for %v", max(0, now.Sub(*n.AwaySince)).Round(time.Second))
 		}
 		if n.Error != nil {
 			problems = append(problems, *n.Error)
 		}
-		l.Problems = strings.Join(problems, "; ")
-		rows = append(rows, l)
+		row.Problems = strings.Join(problems, "; ")
+		rows = append(rows, row)
 	}
 	return rows
 }
@@ -173,24 +173,24 @@ func (c *clusterReport) nodeRows(now time.Time) (rows []any) {
 // both nodes respond. If there is no such link and all nodes respond, it returns a single row that
 // reports the replicas as up to date.
 func (c *clusterReport) lagRows() (rows []any) {
-	type line struct{ Database, From, To, Lag, Pending, Reason string }
+	type tableRow struct{ Database, From, To, Lag, Pending, Reason string }
 	links, unresponsive := 0, map[string]bool{}
 	for _, n := range c.Nodes {
 		unresponsive[n.Tag] = !n.Responds
 	}
 	for _, d := range c.Databases {
-		for _, l := range d.Links {
+		for _, link := range d.Links {
 			links++
-			if l.Pending == 0 && (l.Connected || unresponsive[l.From] || unresponsive[l.To]) {
+			if link.Pending == 0 && (link.Connected || unresponsive[link.From] || unresponsive[link.To]) {
 				continue
 			}
-			row := line{
-				Database: d.Name, From: l.From, To: l.To,
-				Lag:     (time.Duration(l.LagInMs) * time.Millisecond).Round(100 * time.Millisecond).String(),
-				Pending: fmt.Sprintf("%d changes, %s", l.Pending, cli.FormatSize(l.PendingBytes)),
+			row := tableRow{
+				Database: d.Name, From: link.From, To: link.To,
+				Lag:     (time.Duration(link.LagInMs) * time.Millisecond).Round(100 * time.Millisecond).String(),
+				Pending: fmt.Sprintf("%d changes, %s", link.Pending, cli.FormatSize(link.PendingBytes)),
 			}
-			if l.Reason != nil {
-				row.Reason = *l.Reason
+			if link.Reason != nil {
+				row.Reason = *link.Reason
 			}
 			rows = append(rows, row)
 		}

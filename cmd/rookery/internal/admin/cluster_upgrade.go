@@ -33,16 +33,16 @@ Afterwards, older builds cannot run in this cluster. Nothing changes unless ever
 		Example: `  rookery cluster upgrade http://127.0.0.1:8080 --dry-run
   rookery cluster upgrade http://127.0.0.1:8080`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			u, err := callUpgrade(cmd, http.MethodGet, args[0])
+			status, err := callUpgrade(cmd, http.MethodGet, args[0])
 			if err == nil {
-				err = cli.ShowFull(cmd, u.nodeRows())
+				err = cli.ShowFull(cmd, status.nodeRows())
 			}
 			if err == nil && !dryRun {
-				u, err = callUpgrade(cmd, http.MethodPost, args[0])
+				status, err = callUpgrade(cmd, http.MethodPost, args[0])
 			}
 			if err == nil {
 				// Use standard error, because a program may parse the rows as JSON or CSV.
-				fmt.Fprintln(cmd.ErrOrStderr(), u.Text)
+				fmt.Fprintln(cmd.ErrOrStderr(), status.Text)
 			}
 			return err
 		},
@@ -51,15 +51,15 @@ Afterwards, older builds cannot run in this cluster. Nothing changes unless ever
 	return cli.Requires(access.AdminCluster, "POST /admin/cluster/upgrade", cli.WithOutput(cmd))
 }
 
-func callUpgrade(cmd *cobra.Command, method, address string) (u upgradeStatus, err error) {
+func callUpgrade(cmd *cobra.Command, method, address string) (status upgradeStatus, err error) {
 	text, err := cli.Call(cmd.Context(), method, address+"/admin/cluster/upgrade", "")
 	if err != nil {
-		return u, err
+		return status, err
 	}
-	if err := json.Unmarshal(text, &u); err != nil {
-		return u, fmt.Errorf("read the state of the upgrade: %w", err)
+	if err := json.Unmarshal(text, &status); err != nil {
+		return status, fmt.Errorf("read the state of the upgrade: %w", err)
 	}
-	return u, nil
+	return status, nil
 }
 
 func (u *upgradeStatus) nodeRows() (rows []any) {

@@ -48,9 +48,9 @@ func newDatabaseCommand() *cobra.Command {
 		newReloadCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
 			newDatabaseActionCommand("lock", "Protect a database from being deleted", "locked: it cannot be deleted",
-				setDatabaseLock("PreventDeletesError"))),
+				setLockModeAction("PreventDeletesError"))),
 		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
-			newDatabaseActionCommand("unlock", "Allow deleting a database again", "unlocked", setDatabaseLock("Unlock"))),
+			newDatabaseActionCommand("unlock", "Allow deleting a database again", "unlocked", setLockModeAction("Unlock"))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/studio/sample-data",
 			newDatabaseActionCommand("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data", func(ctx context.Context, db cli.Remote) error {
 				return db.Exchange(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
@@ -67,7 +67,7 @@ func newDatabaseCommand() *cobra.Command {
 			newExpirationCommand("refresh", "Show or set the rewriting of documents at their @refresh time", "RefreshFrequencyInSec")),
 		newCompressionCommand(),
 		newConflictSolverCommand(),
-		newPolicyCommand(),
+		newTimeSeriesPolicyCommand(),
 		newAnalyzerCommand(),
 		newSorterCommand(),
 	)
@@ -76,9 +76,9 @@ func newDatabaseCommand() *cobra.Command {
 
 // newDatabaseActionCommand returns a command that calls action for a database, and prints a
 // confirmation that ends with outcome.
-func newDatabaseActionCommand(verb, short, done string, do func(context.Context, cli.Remote) error) *cobra.Command {
+func newDatabaseActionCommand(verb, short, outcome string, action func(context.Context, cli.Remote) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE", short, cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		return cli.PrintIfOK(cmd, do(cmd.Context(), db), "Database %q %s.", db.Name, done)
+		return cli.PrintIfOK(cmd, action(cmd.Context(), db), "Database %q %s.", db.Name, outcome)
 	})
 }
 
@@ -118,28 +118,28 @@ func (d *databaseInfo) row() any {
 // getDatabaseInfo returns the entry of db in the list of databases, or an error if db does not
 // exist. Commands also use it as an existence check, because server-level routes report success for
 // a misspelled name.
-func getDatabaseInfo(ctx context.Context, d cli.Remote) (*databaseInfo, error) {
-	var all struct{ Databases []*databaseInfo }
-	if err := d.Server().Get(ctx, "/databases", nil, &all); err != nil {
+func getDatabaseInfo(ctx context.Context, db cli.Remote) (*databaseInfo, error) {
+	var resp struct{ Databases []*databaseInfo }
+	if err := db.Server().Get(ctx, "/databases", nil, &resp); err != nil {
 		return nil, err
 	}
-	for _, info := range all.Databases {
-		if strings.EqualFold(info.Name, d.Name) {
+	for _, info := range resp.Databases {
+		if strings.EqualFold(info.Name, db.Name) {
 			return info, nil
 		}
 	}
-	return nil, fmt.Errorf("database %q does not exist%s", d.Name, cli.MissingDatabaseHint(ctx, d.Server().BaseURL, d.Name))
+	return nil, fmt.Errorf("database %q does not exist%s", db.Name, cli.MissingDatabaseHint(ctx, db.Server().BaseURL, db.Name))
 }
 
 func newDatabaseListCommand() *cobra.Command {
 	return cli.Requires(access.AnyUser, "GET /databases",
 		cli.WithOutput(cli.ServerCommand("list URL", "List the databases with their states and nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
-			var all struct{ Databases []json.RawMessage }
-			if err := server.Get(cmd.Context(), "/databases", nil, &all); err != nil {
+			var resp struct{ Databases []json.RawMessage }
+			if err := server.Get(cmd.Context(), "/databases", nil, &resp); err != nil {
 				return err
 			}
 			return cli.ShowResults(cmd,
-				cli.NoteIfEmpty(cmd, all.Databases, "No databases. Create one with rookery database create."),
+				cli.NoteIfEmpty(cmd, resp.Databases, "No databases. Create one with rookery database create."),
 				(*databaseInfo).row, cli.FullTable)
 		})))
 }
@@ -173,7 +173,7 @@ func newDatabaseCreateCommand() *cobra.Command {
 			}
 		}
 		if err == nil {
-			cli.WarnOfSingleReplica(cmd, db)
+			cli.WarnIfSingleReplica(cmd, db)
 		}
 		return cli.PrintIfOK(cmd, err, "Database %q created on node %s.", db.Name, strings.Join(created.Topology.Members, ", "))
 	})
@@ -193,38 +193,38 @@ func newDatabaseCreateCommand() *cobra.Command {
 
 // storeEncryptionKey sends the key in file to the server, for a database that is about to be
 // created. It does nothing if file is empty.
-func storeEncryptionKey(cmd *cobra.Command, d cli.Remote, file string) error {
+func storeEncryptionKey(cmd *cobra.Command, db cli.Remote, file string) error {
 	if file == "" {
 		return nil
 	}
 	// The server would also reject the key, but only after it has crossed the network.
-	if !strings.HasPrefix(d.BaseURL, "https:") && !cli.IsLoopbackURL(d.BaseURL) {
-		return errcode.SecretWithoutTLS.Errorf("%s has no TLS", d.Server().BaseURL)
+	if !strings.HasPrefix(db.BaseURL, "https:") && !cli.IsLoopbackURL(db.BaseURL) {
+		return errcode.SecretWithoutTLS.Errorf("%s has no TLS", db.Server().BaseURL)
 	}
 	key, err := cli.ReadKeyFile(cmd, file)
 	if err != nil {
 		return err
 	}
-	return d.Server().Upload(cmd.Context(), http.MethodPost, "/admin/secrets", cli.Params("name", d.Name),
+	return db.Server().Upload(cmd.Context(), http.MethodPost, "/admin/secrets", cli.Params("name", db.Name),
 		strings.NewReader(key), "text/plain", nil)
 }
 
 func newDatabaseDeleteCommand() *cobra.Command {
 	var keepFiles bool
 	cmd := cli.DatabaseCommand("delete URL/DATABASE", "Delete a database on all nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		found, err := getDatabaseInfo(cmd.Context(), db)
+		info, err := getDatabaseInfo(cmd.Context(), db)
 		if err != nil {
 			return err
 		}
-		backup := cmp.Or(cli.FormatTime(found.Backup.LastProven), "none")
-		if err := found.checkDeletable(); err != nil {
+		backup := cmp.Or(cli.FormatTime(info.Backup.LastProven), "none")
+		if err := info.checkDeletable(); err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", found.Name,
-			strings.Join(found.nodes(), ", "), backup); err != nil {
+		if err := cli.Confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", info.Name,
+			strings.Join(info.nodes(), ", "), backup); err != nil {
 			return err
 		}
-		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, nil, keepFiles), "Database %q deleted.", found.Name)
+		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, nil, keepFiles), "Database %q deleted.", info.Name)
 	})
 	cmd.Flags().BoolVar(&keepFiles, "keep-files", false, "leave the files of the database on disk")
 	cmd.SuggestFor = []string{"drop", "remove"}
@@ -253,8 +253,8 @@ func deleteDatabase(cmd *cobra.Command, db cli.Remote, nodes []string, keepFiles
 }
 
 // toggleDatabase enables or disables the database; verb is "enable" or "disable".
-func toggleDatabase(ctx context.Context, d cli.Remote, verb string) error {
-	if _, err := getDatabaseInfo(ctx, d); err != nil {
+func toggleDatabase(ctx context.Context, db cli.Remote, verb string) error {
+	if _, err := getDatabaseInfo(ctx, db); err != nil {
 		return err
 	}
 	var toggled struct {
@@ -263,17 +263,17 @@ func toggleDatabase(ctx context.Context, d cli.Remote, verb string) error {
 			Reason  string
 		}
 	}
-	err := d.Server().Exchange(ctx, http.MethodPost, "/admin/databases/"+verb, nil,
-		map[string]any{"DatabaseNames": []string{d.Name}}, &toggled)
+	err := db.Server().Exchange(ctx, http.MethodPost, "/admin/databases/"+verb, nil,
+		map[string]any{"DatabaseNames": []string{db.Name}}, &toggled)
 	if err == nil && len(toggled.Status) == 1 && !toggled.Status[0].Success {
-		return fmt.Errorf("cannot %s database %q: %s", verb, d.Name, toggled.Status[0].Reason)
+		return fmt.Errorf("cannot %s database %q: %s", verb, db.Name, toggled.Status[0].Reason)
 	}
 	return err
 }
 
 // setLockModeAction returns an action for newDatabaseActionCommand that sets the lock mode of the
 // database.
-func setDatabaseLock(mode string) func(context.Context, cli.Remote) error {
+func setLockModeAction(mode string) func(context.Context, cli.Remote) error {
 	return func(ctx context.Context, db cli.Remote) error {
 		if _, err := getDatabaseInfo(ctx, db); err != nil {
 			return err

@@ -42,11 +42,11 @@ func (k codeKind) command(short, fileHelp string) *cobra.Command {
 	cmd := cli.WithLongHelp(&cobra.Command{Use: k.noun(), Short: short},
 		"Without DATABASE, the commands are about those that all databases share.")
 	list := cli.ServerCommand("list URL[/DATABASE]", "List the "+k.noun()+"s with their code", cobra.ExactArgs(1), func(cmd *cobra.Command, target cli.Remote, _ []string) error {
-		all, err := k.list(cmd, target)
+		entries, err := k.list(cmd, target)
 		if err != nil {
 			return err
 		}
-		return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, all, "No "+k.noun()+"s. Create one with rookery database "+k.noun()+" put."))
+		return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, entries, "No "+k.noun()+"s. Create one with rookery database "+k.noun()+" put."))
 	})
 	put := cli.ServerCommand("put URL[/DATABASE] NAME FILE", "Create or replace the "+k.noun()+" NAME", cli.NonEmptyArgs(3, 3), k.put)
 	remove := cli.ServerCommand("delete URL[/DATABASE] NAME", "Delete the "+k.noun()+" NAME", cli.NonEmptyArgs(2, 2), k.delete)
@@ -61,9 +61,9 @@ func (k codeKind) command(short, fileHelp string) *cobra.Command {
 }
 
 func (k codeKind) list(cmd *cobra.Command, target cli.Remote) ([]namedCode, error) {
-	var got map[string][]namedCode
-	err := target.Get(cmd.Context(), target.ScopedPath("/"+k.noun()+"s"), nil, &got)
-	return got[string(k)+"s"], err
+	var resp map[string][]namedCode
+	err := target.Get(cmd.Context(), target.ScopedPath("/"+k.noun()+"s"), nil, &resp)
+	return resp[string(k)+"s"], err
 }
 
 func (k codeKind) put(cmd *cobra.Command, target cli.Remote, args []string) error {
@@ -78,17 +78,17 @@ func (k codeKind) put(cmd *cobra.Command, target cli.Remote, args []string) erro
 
 func (k codeKind) delete(cmd *cobra.Command, target cli.Remote, args []string) error {
 	hasName := func(c namedCode) bool { return strings.EqualFold(c.Name, args[0]) }
-	all, err := k.list(cmd, target)
+	entries, err := k.list(cmd, target)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(all, hasName) {
+	if !slices.ContainsFunc(entries, hasName) {
 		return fmt.Errorf("%s %q does not exist", k.noun(), args[0])
 	}
 	if err := target.Exchange(cmd.Context(), http.MethodDelete, "/admin/"+k.noun()+"s", cli.Params("name", args[0]), nil, nil); err != nil {
 		return err
 	}
-	if all, err = k.list(cmd, target); slices.ContainsFunc(all, hasName) {
+	if entries, err = k.list(cmd, target); slices.ContainsFunc(entries, hasName) {
 		return cli.PrintIfOK(cmd, nil,
 			"Database %q now uses the %s %q that all databases share. To delete that one, leave DATABASE out of the URL.",
 			target.Name, k.noun(), args[0])

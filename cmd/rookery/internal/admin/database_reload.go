@@ -31,11 +31,11 @@ func newReloadCommand() *cobra.Command {
 // again.
 func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	ctx := cmd.Context()
-	found, err := getDatabaseInfo(ctx, db)
+	info, err := getDatabaseInfo(ctx, db)
 	if err != nil {
 		return err
 	}
-	if found.Disabled {
+	if info.Disabled {
 		return fmt.Errorf("database %q is disabled: load it with 'rookery database enable'", db.Name)
 	}
 	var cluster struct {
@@ -54,7 +54,7 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	}
 	waitCtx, cancel := context.WithTimeout(ctx, unloadTimeout)
 	defer cancel()
-	for _, tag := range found.nodes() {
+	for _, tag := range info.nodes() {
 		if tag != cluster.NodeTag &&
 			!waitUntilDisabled(waitCtx, cli.Address{Server: cluster.Topology.AllNodes[tag], Database: db.Name}.Remote()) {
 			cli.Notef(cmd, "warning: node %s has not confirmed the reload: it may keep the old settings until it restarts", tag)

@@ -48,7 +48,7 @@ func newReplicaCommand() *cobra.Command {
 			})),
 		cli.Requires(access.Operate, "POST /admin/databases/dynamic-node-distribution",
 			cli.DatabaseCommand("auto-replace URL/DATABASE on|off", "Set whether the cluster replaces a lost replica by itself", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				enabled, err := cli.Choose(args[0], [2]string{"on", "true"}, [2]string{"off", "false"})
+				enabled, err := cli.ParseChoice(args[0], [2]string{"on", "true"}, [2]string{"off", "false"})
 				if err != nil {
 					return err
 				}
@@ -62,22 +62,22 @@ func newReplicaCommand() *cobra.Command {
 
 // changeDatabaseGroup sends a request that changes the database group of db. The params are
 // alternating names and values of query parameters.
-func changeDatabaseGroup(cmd *cobra.Command, d cli.Remote, method, route string, body any, params ...string) error {
-	return d.Server().Exchange(cmd.Context(), method, "/admin/databases/"+route, cli.Params(append(params, "name", d.Name)...), body, nil)
+func changeDatabaseGroup(cmd *cobra.Command, db cli.Remote, method, route string, body any, params ...string) error {
+	return db.Server().Exchange(cmd.Context(), method, "/admin/databases/"+route, cli.Params(append(params, "name", db.Name)...), body, nil)
 }
 
 func listReplicas(cmd *cobra.Command, db cli.Remote, _ []string) error {
-	found, err := getDatabaseInfo(cmd.Context(), db)
+	info, err := getDatabaseInfo(cmd.Context(), db)
 	if err != nil {
 		return err
 	}
 	type replica struct{ Node, Role, Status, Reason string }
 	var rows []replica
-	t := found.NodesTopology
-	for i, tags := range [][]string{t.Members, t.Promotables, t.Rehabs} {
+	topology := info.NodesTopology
+	for i, tags := range [][]string{topology.Members, topology.Promotables, topology.Rehabs} {
 		for _, tag := range tags {
 			rows = append(rows, replica{
-				tag, []string{"Member", "Promotable", "Rehab"}[i], cmp.Or(t.PromotablesStatus[tag], "Ok"), t.DemotionReasons[tag],
+				tag, []string{"Member", "Promotable", "Rehab"}[i], cmp.Or(topology.PromotablesStatus[tag], "Ok"), topology.DemotionReasons[tag],
 			})
 		}
 	}
@@ -87,24 +87,24 @@ func listReplicas(cmd *cobra.Command, db cli.Remote, _ []string) error {
 func newReplicaRemoveCommand() *cobra.Command {
 	var keepFiles bool
 	cmd := cli.DatabaseCommand("remove URL/DATABASE TAG", "Delete the replica on a node, after it has sent its last writes", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, tags []string) error {
-		found, err := getDatabaseInfo(cmd.Context(), db)
+		info, err := getDatabaseInfo(cmd.Context(), db)
 		if err != nil {
 			return err
 		}
 		tag := strings.ToUpper(tags[0])
-		others := slices.DeleteFunc(slices.Clone(found.NodesTopology.Members), func(member string) bool { return member == tag })
+		otherMembers := slices.DeleteFunc(slices.Clone(info.NodesTopology.Members), func(member string) bool { return member == tag })
 		switch {
-		case !slices.Contains(found.nodes(), tag):
-			return fmt.Errorf("node %s has no replica of %q: the replicas are on %s", tag, found.Name, cli.JoinOrNone(found.nodes()))
-		case len(others) == 0:
+		case !slices.Contains(info.nodes(), tag):
+			return fmt.Errorf("node %s has no replica of %q: the replicas are on %s", tag, info.Name, cli.JoinOrNone(info.nodes()))
+		case len(otherMembers) == 0:
 			return fmt.Errorf("node %s has the last complete replica of %q: add another one first, or use 'rookery database delete'",
-				tag, found.Name)
+				tag, info.Name)
 		}
-		if err := found.checkDeletable(); err != nil {
+		if err := info.checkDeletable(); err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, "delete the replica of %q on node %s (members left: %s)", found.Name, tag,
-			strings.Join(others, ", ")); err != nil {
+		if err := cli.Confirm(cmd, "delete the replica of %q on node %s (members left: %s)", info.Name, tag,
+			strings.Join(otherMembers, ", ")); err != nil {
 			return err
 		}
 		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, []string{tag}, keepFiles), "Replica on node %s removed.", tag)

@@ -38,7 +38,7 @@ func newDatabaseStatsCommand() *cobra.Command {
 		if !isTableOutput(cmd) {
 			return cli.ShowObject(cmd, text)
 		}
-		var s struct {
+		var stats struct {
 			CountOfDocuments, CountOfDocumentsConflicts, CountOfRevisionDocuments, CountOfTombstones, CountOfAttachments  int64
 			CountOfCounterEntries, CountOfTimeSeriesSegments, CountOfIdentities, CountOfCompareExchange, LastDatabaseEtag int64
 
@@ -46,27 +46,27 @@ func newDatabaseStatsCommand() *cobra.Command {
 			SizeOnDisk                       remoteSize
 			DatabaseID, DatabaseChangeVector string
 		}
-		if err := json.Unmarshal(text, &s); err != nil {
+		if err := json.Unmarshal(text, &stats); err != nil {
 			return err
 		}
-		indexes := len(s.Indexes)
-		stale := len(slices.DeleteFunc(s.Indexes, func(x struct{ IsStale bool }) bool { return !x.IsStale }))
+		indexes := len(stats.Indexes)
+		stale := len(slices.DeleteFunc(stats.Indexes, func(x struct{ IsStale bool }) bool { return !x.IsStale }))
 		return cli.ShowAll(cmd, []struct{ Property, Value any }{
-			{"Documents", s.CountOfDocuments},
-			{"Documents in conflict", s.CountOfDocumentsConflicts},
-			{"Revisions", s.CountOfRevisionDocuments},
-			{"Tombstones", s.CountOfTombstones},
-			{"Attachments", s.CountOfAttachments},
-			{"Counters", s.CountOfCounterEntries},
-			{"Time series segments", s.CountOfTimeSeriesSegments},
-			{"Identities", s.CountOfIdentities},
-			{"Compare-exchange values", s.CountOfCompareExchange},
+			{"Documents", stats.CountOfDocuments},
+			{"Documents in conflict", stats.CountOfDocumentsConflicts},
+			{"Revisions", stats.CountOfRevisionDocuments},
+			{"Tombstones", stats.CountOfTombstones},
+			{"Attachments", stats.CountOfAttachments},
+			{"Counters", stats.CountOfCounterEntries},
+			{"Time series segments", stats.CountOfTimeSeriesSegments},
+			{"Identities", stats.CountOfIdentities},
+			{"Compare-exchange values", stats.CountOfCompareExchange},
 			{"Indexes", indexes},
 			{"Stale indexes", stale},
-			{"Size on disk", cli.FormatSize(s.SizeOnDisk.SizeInBytes)},
-			{"Last etag", s.LastDatabaseEtag},
-			{"Change vector", s.DatabaseChangeVector},
-			{"Database ID", s.DatabaseID},
+			{"Size on disk", cli.FormatSize(stats.SizeOnDisk.SizeInBytes)},
+			{"Last etag", stats.LastDatabaseEtag},
+			{"Change vector", stats.DatabaseChangeVector},
+			{"Database ID", stats.DatabaseID},
 		})
 	})
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/stats/detailed",
@@ -76,18 +76,18 @@ func newDatabaseStatsCommand() *cobra.Command {
 func newCollectionsCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/collections/stats/detailed",
 		cli.WithOutput(cli.DatabaseCommand("collections URL/DATABASE", "List the collections with their counts and sizes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			var got struct {
+			var resp struct {
 				Collections map[string]struct {
 					CountOfDocuments                             int64
 					DocumentsSize, RevisionsSize, TombstonesSize remoteSize
 				}
 			}
-			if err := db.Get(cmd.Context(), "/collections/stats/detailed", nil, &got); err != nil {
+			if err := db.Get(cmd.Context(), "/collections/stats/detailed", nil, &resp); err != nil {
 				return err
 			}
 			var rows []struct{ Name, Documents, Size, RevisionsSize, TombstonesSize any }
-			for _, name := range slices.Sorted(maps.Keys(got.Collections)) {
-				c := got.Collections[name]
+			for _, name := range slices.Sorted(maps.Keys(resp.Collections)) {
+				c := resp.Collections[name]
 				rows = append(rows, struct{ Name, Documents, Size, RevisionsSize, TombstonesSize any }{
 					name, c.CountOfDocuments, sizeCell(cmd, c.DocumentsSize.SizeInBytes),
 					sizeCell(cmd, c.RevisionsSize.SizeInBytes), sizeCell(cmd, c.TombstonesSize.SizeInBytes),
@@ -106,11 +106,11 @@ func newStorageCommand() *cobra.Command {
 		}
 	}
 	cmd := cli.DatabaseCommand("storage URL/DATABASE", "Show the disk space of the documents and of each index", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		var got struct{ Results []json.RawMessage }
-		if err := db.Get(cmd.Context(), "/debug/storage/report", nil, &got); err != nil {
+		var resp struct{ Results []json.RawMessage }
+		if err := db.Get(cmd.Context(), "/debug/storage/report", nil, &resp); err != nil {
 			return err
 		}
-		return cli.ShowResults(cmd, got.Results, func(e *environment) any {
+		return cli.ShowResults(cmd, resp.Results, func(e *environment) any {
 			file := e.Report.DataFile
 			return struct{ Name, Type, Total, Used, Free, Journals any }{
 				e.Name, e.Type, sizeCell(cmd, e.Report.TotalBytes), sizeCell(cmd, file.UsedSpaceInBytes),

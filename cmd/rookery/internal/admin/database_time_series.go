@@ -18,9 +18,9 @@ import (
 )
 
 // rawPolicyName is the name of the policy for entries that are not rolled up.
-const rawPolicy = "rawpolicy"
+const rawPolicyName = "rawpolicy"
 
-func newPolicyCommand() *cobra.Command {
+func newTimeSeriesPolicyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "time-series", Short: "Set the retention, rollups and value names of time series",
 		Example: `  rookery database time-series set http://127.0.0.1:8080/Northwind Products --keep 30d
@@ -93,36 +93,36 @@ func (p *period) Set(text string) error {
 	return nil
 }
 
-type policy struct {
+type timeSeriesPolicy struct {
 	Name            string
 	AggregationTime period `json:",omitzero"`
 	RetentionTime   period
 }
 
 // getPolicies returns the time series policies of each collection, with the raw policy first.
-func getPolicies(cmd *cobra.Command, d cli.Remote) (map[string][]policy, error) {
-	var got struct {
+func getPolicies(cmd *cobra.Command, db cli.Remote) (map[string][]timeSeriesPolicy, error) {
+	var resp struct {
 		Collections map[string]struct {
-			RawPolicy *policy
-			Policies  []policy
+			RawPolicy *timeSeriesPolicy
+			Policies  []timeSeriesPolicy
 		}
 	}
-	err := d.Get(cmd.Context(), "/timeseries/config", nil, &got)
-	all := map[string][]policy{}
-	for name, c := range got.Collections {
-		if all[name] = c.Policies; c.RawPolicy != nil {
-			all[name] = slices.Insert(c.Policies, 0, policy{Name: rawPolicy, RetentionTime: c.RawPolicy.RetentionTime})
+	err := db.Get(cmd.Context(), "/timeseries/config", nil, &resp)
+	byCollection := map[string][]timeSeriesPolicy{}
+	for name, c := range resp.Collections {
+		if byCollection[name] = c.Policies; c.RawPolicy != nil {
+			byCollection[name] = slices.Insert(c.Policies, 0, timeSeriesPolicy{Name: rawPolicyName, RetentionTime: c.RawPolicy.RetentionTime})
 		}
 	}
-	return all, err
+	return byCollection, err
 }
 
 // findPolicy returns the named policy of a collection, or nil if there is none. Both names are
 // case-insensitive.
-func findPolicy(cmd *cobra.Command, d cli.Remote, collection, name string) (*policy, error) {
-	all, err := getPolicies(cmd, d)
-	for key, list := range all {
-		if i := slices.IndexFunc(list, func(p policy) bool { return strings.EqualFold(p.Name, name) }); i >= 0 && strings.EqualFold(key, collection) {
+func findPolicy(cmd *cobra.Command, db cli.Remote, collection, name string) (*timeSeriesPolicy, error) {
+	byCollection, err := getPolicies(cmd, db)
+	for key, list := range byCollection {
+		if i := slices.IndexFunc(list, func(p timeSeriesPolicy) bool { return strings.EqualFold(p.Name, name) }); i >= 0 && strings.EqualFold(key, collection) {
 			return &list[i], nil
 		}
 	}
@@ -130,15 +130,15 @@ func findPolicy(cmd *cobra.Command, d cli.Remote, collection, name string) (*pol
 }
 
 func listPolicies(cmd *cobra.Command, db cli.Remote, _ []string) error {
-	all, err := getPolicies(cmd, db)
+	byCollection, err := getPolicies(cmd, db)
 	if err != nil {
 		return err
 	}
-	type line struct{ Collection, Policy, Aggregate, Keep string }
-	var rows []line
-	for _, collection := range slices.Sorted(maps.Keys(all)) {
-		for _, p := range all[collection] {
-			rows = append(rows, line{collection, p.Name, p.AggregationTime.String(), p.RetentionTime.String()})
+	type row struct{ Collection, Policy, Aggregate, Keep string }
+	var rows []row
+	for _, collection := range slices.Sorted(maps.Keys(byCollection)) {
+		for _, p := range byCollection[collection] {
+			rows = append(rows, row{collection, p.Name, p.AggregationTime.String(), p.RetentionTime.String()})
 		}
 	}
 	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows,
@@ -148,14 +148,14 @@ func listPolicies(cmd *cobra.Command, db cli.Remote, _ []string) error {
 func newPolicySetCommand() *cobra.Command {
 	var aggregate, keep period
 	cmd := cli.DatabaseCommand("set URL/DATABASE COLLECTION [POLICY]", "Set the retention of raw entries, or create or change a rollup", cli.NonEmptyArgs(2, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		name := append(args[1:], rawPolicy)[0]
+		name := append(args[1:], rawPolicyName)[0]
 		p, err := findPolicy(cmd, db, args[0], name)
 		if err != nil {
 			return err
 		}
-		p = cmp.Or(p, &policy{Name: name, RetentionTime: forever})
+		p = cmp.Or(p, &timeSeriesPolicy{Name: name, RetentionTime: forever})
 		p.AggregationTime, p.RetentionTime = cmp.Or(aggregate, p.AggregationTime), cmp.Or(keep, p.RetentionTime)
-		if strings.EqualFold(name, rawPolicy) != (p.AggregationTime == period{}) {
+		if strings.EqualFold(name, rawPolicyName) != (p.AggregationTime == period{}) {
 			return cli.Usagef("a rollup needs both a POLICY name and --aggregate")
 		}
 		return cli.PrintIfOK(cmd,

@@ -69,8 +69,8 @@ func readDefinitionFiles(folder string) ([]definitionFile, error) {
 // a file is written to that file, so that users can rename files.
 func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	folder := args[0]
-	var got definitionList
-	if err := db.Get(cmd.Context(), "/admin/definitions", nil, &got); err != nil {
+	var resp definitionList
+	if err := db.Get(cmd.Context(), "/admin/definitions", nil, &resp); err != nil {
 		return err
 	}
 	existing, err := readDefinitionFiles(folder)
@@ -89,7 +89,7 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	for _, f := range existing {
 		pathByIdentity[f.identity()], taken[strings.ToLower(f.File)] = f.File, true
 	}
-	for _, f := range got.Definitions {
+	for _, f := range resp.Definitions {
 		name := pathByIdentity[f.identity()]
 		for n := 1; name == ""; n++ {
 			if name = f.File; n > 1 {
@@ -117,7 +117,7 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 			cli.Notef(cmd, "Deleted %s.", f.File)
 		}
 	}
-	return cli.PrintIfOK(cmd, nil, "Definitions exported to %s: %d.", folder, len(got.Definitions))
+	return cli.PrintIfOK(cmd, nil, "Definitions exported to %s: %d.", folder, len(resp.Definitions))
 }
 
 // isDefinitionsFolder reports whether name is a subfolder that an export writes to. Pruning is

@@ -31,7 +31,7 @@ databases. It has no documents or secrets, but may contain document IDs. Use "-"
 
 func newDatabaseDebugCommand() *cobra.Command {
 	cmd := cli.DatabaseCommand("debug URL/DATABASE REPORT", "Print a diagnostic report of a database on one node as JSON", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		route, err := cli.Choose(args[0], [2]string{"jobs", "jobs"}, [2]string{"change-feed", "change-feed"},
+		route, err := cli.ParseChoice(args[0], [2]string{"jobs", "jobs"}, [2]string{"change-feed", "change-feed"},
 			[2]string{"replication", "replication"},
 			[2]string{"transactions", "txinfo"}, [2]string{"hints", "performance-hints"})
 		if err != nil {

@@ -43,23 +43,23 @@ func newHealthcheckCommand() *cobra.Command {
 				}
 			}
 			cmd.SetContext(ctx)
-			a, err := cli.ParseAddress(append(args, server)[0], cli.DefaultScheme(cmd))
+			address, err := cli.ParseAddress(append(args, server)[0], cli.DefaultScheme(cmd))
 			if err != nil {
 				return err
 			}
-			if a.Path != "" && (a.Database == "" || cli.IsServedAt(cmd, a.Server+"/"+a.Path)) {
-				a = cli.Address{Server: a.Server + "/" + a.Path}
+			if address.Path != "" && (address.Database == "" || cli.ServesAPI(cmd, address.Server+"/"+address.Path)) {
+				address = cli.Address{Server: address.Server + "/" + address.Path}
 			}
-			switch a.Database = cmp.Or(database, a.Database); {
+			switch address.Database = cmp.Or(database, address.Database); {
 			case local: // The other routes need credentials on a secured server.
-				err = a.Remote().Exchange(ctx, http.MethodGet, "/build/version", url.Values{"health": {"check"}}, nil, nil)
-			case a.Database == "":
-				err = a.Remote().Exchange(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)
+				err = address.Remote().Exchange(ctx, http.MethodGet, "/build/version", url.Values{"health": {"check"}}, nil, nil)
+			case address.Database == "":
+				err = address.Remote().Exchange(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)
 			default:
-				err = a.Remote().Exchange(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
+				err = address.Remote().Exchange(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
 			}
 			if errors.Is(err, context.DeadlineExceeded) {
-				return fmt.Errorf("%s did not respond within %v", a.Server, timeout)
+				return fmt.Errorf("%s did not respond within %v", address.Server, timeout)
 			}
 			return cli.PrintIfOK(cmd, err, "healthy")
 		},
@@ -82,12 +82,12 @@ func configuredServer(ctx context.Context) (context.Context, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	e := cfg.ServerURLs[0]
-	if addr, err := netip.ParseAddr(e.Host); err == nil && addr.IsUnspecified() {
-		e.Host = "127.0.0.1" // A wildcard address of either family accepts both IPv4 and IPv6.
+	endpoint := cfg.ServerURLs[0]
+	if addr, err := netip.ParseAddr(endpoint.Host); err == nil && addr.IsUnspecified() {
+		endpoint.Host = "127.0.0.1" // A wildcard address of either family accepts both IPv4 and IPv6.
 	}
-	if e.IsTLS() {
+	if endpoint.IsTLS() {
 		ctx, err = cli.Credentials{CAFile: filepath.Join(cfg.DataDir, security.DirName, security.AuthoritiesFile)}.Attach(ctx)
 	}
-	return ctx, e.String(), err
+	return ctx, endpoint.String(), err
 }

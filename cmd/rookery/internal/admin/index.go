@@ -60,12 +60,12 @@ func newIndexListCommand() *cobra.Command {
 	}
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/indexes/stats",
 		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List indexes and their status", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			var got struct{ Results []index }
-			if err := db.Get(cmd.Context(), "/indexes/stats", nil, &got); err != nil {
+			var resp struct{ Results []index }
+			if err := db.Get(cmd.Context(), "/indexes/stats", nil, &resp); err != nil {
 				return err
 			}
-			rows := make([]any, len(got.Results))
-			for i, r := range got.Results {
+			rows := make([]any, len(resp.Results))
+			for i, r := range resp.Results {
 				rows[i] = r
 			}
 			return cli.Show(cmd, rows)
@@ -85,15 +85,15 @@ func newIndexShowCommand() *cobra.Command {
 
 // getIndexDefinition returns the definition of the named index, or an error if the index does not
 // exist.
-func getIndexDefinition(cmd *cobra.Command, d cli.Remote, name string) (json.RawMessage, error) {
-	var got struct{ Results []json.RawMessage }
-	if err := d.Get(cmd.Context(), "/indexes", url.Values{"name": {name}}, &got); err != nil {
+func getIndexDefinition(cmd *cobra.Command, db cli.Remote, name string) (json.RawMessage, error) {
+	var resp struct{ Results []json.RawMessage }
+	if err := db.Get(cmd.Context(), "/indexes", url.Values{"name": {name}}, &resp); err != nil {
 		return nil, err
 	}
-	if len(got.Results) == 0 {
+	if len(resp.Results) == 0 {
 		return nil, fmt.Errorf("index %s not found", name)
 	}
-	return got.Results[0], nil
+	return resp.Results[0], nil
 }
 
 func newIndexPutCommand() *cobra.Command {
@@ -116,11 +116,11 @@ func newIndexPutCommand() *cobra.Command {
 			return err
 		}
 		defer func() { _ = resp.Body.Close() }()
-		var got struct{ Results []struct{ Index string } }
-		if err := json.NewDecoder(resp.Body).Decode(&got); err != nil {
+		var saved struct{ Results []struct{ Index string } }
+		if err := json.NewDecoder(resp.Body).Decode(&saved); err != nil {
 			return err
 		}
-		for _, r := range got.Results {
+		for _, r := range saved.Results {
 			cli.Notef(cmd, "index %s saved", r.Index)
 		}
 		return nil
@@ -157,24 +157,24 @@ func parseIndexDefinitions(text []byte, name string) (list []json.RawMessage, er
 }
 
 func newIndexErrorsCommand() *cobra.Command {
-	type failure struct{ Index, Timestamp, Document, Action, Error string }
+	type indexingError struct{ Index, Timestamp, Document, Action, Error string }
 	use := "errors URL/DATABASE [NAME…]"
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/indexes/errors",
 		cli.WithOutput(cli.DatabaseCommand(use, "List recent indexing errors", cobra.MinimumNArgs(1), func(cmd *cobra.Command, db cli.Remote, names []string) error {
-			var got struct {
+			var resp struct {
 				Results []struct {
 					Name   string
-					Errors []failure
+					Errors []indexingError
 				}
 			}
-			if err := db.Get(cmd.Context(), "/indexes/errors", url.Values{"name": names}, &got); err != nil {
+			if err := db.Get(cmd.Context(), "/indexes/errors", url.Values{"name": names}, &resp); err != nil {
 				return err
 			}
 			var rows []any
-			for _, x := range got.Results {
-				for _, f := range x.Errors {
-					f.Index = x.Name
-					rows = append(rows, f)
+			for _, index := range resp.Results {
+				for _, indexingErr := range index.Errors {
+					indexingErr.Index = index.Name
+					rows = append(rows, indexingErr)
 				}
 			}
 			return cli.Show(cmd, rows)
@@ -183,7 +183,7 @@ func newIndexErrorsCommand() *cobra.Command {
 
 // newIndexChangeCommand returns a command that sends a request for each index in its arguments. It
 // checks that all of the indexes exist before it changes any.
-func newIndexChangeCommand(verb, short, method, path, done string) *cobra.Command {
+func newIndexChangeCommand(verb, short, method, path, pastVerb string) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME…", short, cli.NonEmptyArgs(2, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, names []string) error {
 		for _, name := range names {
 			if _, err := getIndexDefinition(cmd, db, name); err != nil {
@@ -198,7 +198,7 @@ func newIndexChangeCommand(verb, short, method, path, done string) *cobra.Comman
 			if err := resp.Body.Close(); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "index %s %s\n", name, done)
+			fmt.Fprintf(cmd.ErrOrStderr(), "index %s %s\n", name, pastVerb)
 		}
 		return nil
 	})

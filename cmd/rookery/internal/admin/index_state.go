@@ -46,10 +46,10 @@ func indexStateCommands() []*cobra.Command {
 }
 
 // newIndexModeCommand returns a command that sets a property of an index to one of choices (see
-// [cli.Choose]).
-func newIndexModeCommand(verb, words, short, property string, choices ...[2]string) *cobra.Command {
-	return cli.DatabaseCommand(verb+" URL/DATABASE NAME "+words, short, cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		value, err := cli.Choose(args[1], choices...)
+// [cli.ParseChoice]).
+func newIndexModeCommand(verb, choicesUsage, short, property string, choices ...[2]string) *cobra.Command {
+	return cli.DatabaseCommand(verb+" URL/DATABASE NAME "+choicesUsage, short, cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		value, err := cli.ParseChoice(args[1], choices...)
 		if err != nil {
 			return err
 		}
@@ -63,13 +63,13 @@ func newIndexModeCommand(verb, words, short, property string, choices ...[2]stri
 }
 
 func listTerms(cmd *cobra.Command, db cli.Remote, args []string) error {
-	var got struct{ Terms []string }
+	var resp struct{ Terms []string }
 	if err := db.Get(cmd.Context(), "/indexes/terms",
-		cli.Params("name", args[0], "field", args[1], "pageSize", cli.PageSize(cmd)), &got); err != nil {
+		cli.Params("name", args[0], "field", args[1], "pageSize", cli.PageSize(cmd)), &resp); err != nil {
 		return cli.ReplaceNotFound(err, "index %s not found", args[0])
 	}
-	rows := make([]struct{ Term string }, len(got.Terms))
-	for i, term := range got.Terms {
+	rows := make([]struct{ Term string }, len(resp.Terms))
+	for i, term := range resp.Terms {
 		rows[i].Term = term
 	}
 	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No terms. 'rookery index show' prints the definition with its fields."))
@@ -82,14 +82,14 @@ func listBatches(cmd *cobra.Command, db cli.Remote, args []string) error {
 		InputCount, OutputCount, FailedCount int64
 		EndedBy                              string
 	}
-	var got struct {
+	var resp struct {
 		Results []struct{ Performance []json.RawMessage }
 	}
-	if err := db.Get(cmd.Context(), "/indexes/performance", url.Values{"name": args}, &got); err != nil || len(got.Results) == 0 {
+	if err := db.Get(cmd.Context(), "/indexes/performance", url.Values{"name": args}, &resp); err != nil || len(resp.Results) == 0 {
 		return cli.ReplaceNotFound(err, "index %s not found", args[0])
 	}
 	return cli.ShowResults(cmd,
-		cli.NoteIfEmpty(cmd, got.Results[0].Performance, "No batches since the index was loaded."),
+		cli.NoteIfEmpty(cmd, resp.Results[0].Performance, "No batches since the index was loaded."),
 		func(b *batch) any { return b }, cli.FullTable)
 }
 

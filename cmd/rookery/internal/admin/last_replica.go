@@ -28,8 +28,8 @@ type replicaPlacement struct {
 
 // isHealthy reports whether the node with the given tag responds and reports no problem with the
 // database.
-func (r *replicaPlacement) isHealthy(tag, database string) bool {
-	for _, n := range r.Nodes {
+func (placement *replicaPlacement) isHealthy(tag, database string) bool {
+	for _, n := range placement.Nodes {
 		if n.Tag == tag {
 			return n.Responds && !slices.ContainsFunc(n.Problems, func(p struct{ Database, Kind string }) bool {
 				// A failed backup does not mean that the replica is unhealthy.
@@ -42,14 +42,14 @@ func (r *replicaPlacement) isHealthy(tag, database string) bool {
 
 // describeRemoval returns lines that describe the node with the given tag and the databases that it
 // hosts. It also returns the hosted databases that have no member on another node.
-func (r *replicaPlacement) describeRemoval(tag string, proven map[string]time.Time) (lines, lastReplicaOf []string) {
-	for _, n := range r.Nodes {
+func (placement *replicaPlacement) describeRemoval(tag string, lastProvenBackup map[string]time.Time) (lines, lastReplicaOf []string) {
+	for _, n := range placement.Nodes {
 		if strings.EqualFold(n.Tag, tag) {
 			state := map[bool]string{true: "up", false: "no response"}[n.Responds]
 			tag, lines = n.Tag, append(lines, fmt.Sprintf("node %s at %s: %s, %s", n.Tag, n.URL, strings.ToLower(n.Role), state))
 		}
 	}
-	for _, d := range r.Databases {
+	for _, d := range placement.Databases {
 		if !slices.Contains(slices.Concat(d.Members, d.Promotables, d.Rehabs), tag) {
 			continue
 		}
@@ -57,10 +57,10 @@ func (r *replicaPlacement) describeRemoval(tag string, proven map[string]time.Ti
 		if len(others) == 0 {
 			lastReplicaOf = append(lastReplicaOf, d.Name)
 		}
-		healthy := slices.DeleteFunc(others, func(other string) bool { return !r.isHealthy(other, d.Name) })
+		healthy := slices.DeleteFunc(others, func(other string) bool { return !placement.isHealthy(other, d.Name) })
 		backup := "none"
-		if at := proven[d.Name]; !at.IsZero() {
-			backup = cli.FormatTime(at)
+		if provenAt := lastProvenBackup[d.Name]; !provenAt.IsZero() {
+			backup = cli.FormatTime(provenAt)
 		}
 		lines = append(lines, fmt.Sprintf("  %s: other healthy replicas: %s; last proven backup: %s", d.Name,
 			cli.JoinOrNone(healthy), backup))

@@ -16,14 +16,14 @@ func TestDescribeRemoval_ListsOtherHealthyReplicas(t *testing.T) {
 		t.Fatal(err)
 	}
 	proven := time.Date(2030, 5, 1, 2, 0, 0, 0, time.Local)
-	lines, last := placement.describeRemoval("a", map[string]time.Time{"shop": proven})
+	lines, lastReplicaOf := placement.describeRemoval("a", map[string]time.Time{"shop": proven})
 	want := []string{
 		"node A at http://a: leader, up",
 		"  shop: other healthy replicas: B; last proven backup: 2030-05-01 02:00:00",
 		"  sick: other healthy replicas: none; last proven backup: none",
 		"  solo: other healthy replicas: none; last proven backup: none",
 	}
-	if !slices.Equal(lines, want) || !slices.Equal(last, []string{"solo"}) {
-		t.Errorf("describeRemoval() = %q, %q, want the listed lines, and solo as the only last replica", lines, last)
+	if !slices.Equal(lines, want) || !slices.Equal(lastReplicaOf, []string{"solo"}) {
+		t.Errorf("describeRemoval() = %q, %q, want the listed lines, and solo as the only last replica", lines, lastReplicaOf)
 	}
 }

@@ -46,7 +46,7 @@ func newLogsCommand() *cobra.Command {
 		newRequestsCommand(),
 		cli.Requires(access.Operate, "POST /admin/logs/configuration",
 			cli.WithLongHelp(cli.ServerCommand("level URL [error|warn|info]",
-				"Show or set what a server writes to its standard error", cobra.RangeArgs(1, 2), logLevel),
+				"Show or set what a server writes to its standard error", cobra.RangeArgs(1, 2), showOrSetLogLevel),
 				"The level holds until the server restarts. To keep it, use the setting Logs.Mode.")),
 	)
 	return cmd
@@ -56,10 +56,10 @@ func newLogsCommand() *cobra.Command {
 // Logs.Mode.
 var logModes = [][2]string{{"error", "None"}, {"warn", "Operations"}, {"info", "Information"}}
 
-func logLevel(cmd *cobra.Command, server cli.Remote, args []string) error {
+func showOrSetLogLevel(cmd *cobra.Command, server cli.Remote, args []string) error {
 	const path = "/admin/logs/configuration"
 	if len(args) == 1 {
-		mode, err := cli.Choose(args[0], logModes...)
+		mode, err := cli.ParseChoice(args[0], logModes...)
 		if err != nil {
 			return err
 		}
@@ -67,14 +67,14 @@ func logLevel(cmd *cobra.Command, server cli.Remote, args []string) error {
 			server.Exchange(cmd.Context(), http.MethodPost, path, nil, cli.Object{"Mode": mode}, nil),
 			"Log level set to %s until the server restarts.", args[0])
 	}
-	var got struct{ CurrentMode string }
-	err := server.Get(cmd.Context(), path, nil, &got)
+	var resp struct{ CurrentMode string }
+	err := server.Get(cmd.Context(), path, nil, &resp)
 	for _, m := range logModes {
-		if m[1] == got.CurrentMode {
-			got.CurrentMode = m[0]
+		if m[1] == resp.CurrentMode {
+			resp.CurrentMode = m[0]
 		}
 	}
-	return cli.PrintIfOK(cmd, err, "%s", got.CurrentMode)
+	return cli.PrintIfOK(cmd, err, "%s", resp.CurrentMode)
 }
 
 // minLevelFlag is the value of the flag --level: the lowest level to print.
@@ -132,8 +132,8 @@ func newRecentLogsCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "GET /admin/logs/download", minLevel.register(cmd))
 }
 
-func getRecentLog(cmd *cobra.Command, d cli.Remote, since *cli.TimeFlag) ([]byte, error) {
-	resp, err := d.Send(cmd.Context(), http.MethodGet, "/admin/logs/download", cli.Params("from", since.String()), nil, "")
+func getRecentLog(cmd *cobra.Command, server cli.Remote, since *cli.TimeFlag) ([]byte, error) {
+	resp, err := server.Send(cmd.Context(), http.MethodGet, "/admin/logs/download", cli.Params("from", since.String()), nil, "")
 	if err != nil {
 		return nil, err
 	}

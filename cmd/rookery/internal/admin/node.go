@@ -21,7 +21,7 @@ import (
 const drainPollInterval = 300 * time.Millisecond
 
 // newNodeGroupCommand returns the command group "node".
-func newManageNodeCommand() *cobra.Command {
+func newNodeGroupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
 		Short: "Show the load of a node; drain, resume and replace it",
@@ -64,7 +64,7 @@ func newManageNodeCommand() *cobra.Command {
 	)
 	cmd.AddCommand(
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/drain", drain),
-		cli.Requires(access.AdminCluster, "POST /admin/cluster/replace", guardLastReplicas(withForce(replace))),
+		cli.Requires(access.AdminCluster, "POST /admin/cluster/replace", guardLastReplicas(withForceFlag(replace))),
 		cli.Requires(access.AdminCluster, "DELETE /admin/cluster/drain", &cobra.Command{
 			Use: "resume URL TAG", Short: "Put a drained node back into service", Args: cobra.ExactArgs(2),
 			RunE: func(cmd *cobra.Command, args []string) error {
@@ -86,29 +86,29 @@ func drainNode(cmd *cobra.Command, server, tag string, moveReplicas bool, timeou
 	method, address := http.MethodPost, route+"&moveReplicas="+strconv.FormatBool(moveReplicas)
 	var waiting, warned []string
 	for {
-		var p struct {
+		var progress struct {
 			Draining, SafeToStop bool
 			Waiting, Warnings    []string
 		}
-		if err := cli.CallJSON(cmd.Context(), method, address, "", &p); err != nil {
+		if err := cli.CallJSON(cmd.Context(), method, address, "", &progress); err != nil {
 			return err
 		}
 		if method == http.MethodPost {
 			fmt.Fprintf(out, "draining node %s\n", tag)
 		}
-		for _, reason := range p.Waiting {
+		for _, reason := range progress.Waiting {
 			if !slices.Contains(waiting, reason) {
 				fmt.Fprintln(out, "waiting:", reason)
 			}
 		}
-		p.Warnings = slices.DeleteFunc(p.Warnings, func(text string) bool { return slices.Contains(warned, text) })
-		cli.PrintWarnings(cmd.ErrOrStderr(), p.Warnings)
-		method, address, waiting, warned = http.MethodGet, route, p.Waiting, append(warned, p.Warnings...)
+		progress.Warnings = slices.DeleteFunc(progress.Warnings, func(text string) bool { return slices.Contains(warned, text) })
+		cli.PrintWarnings(cmd.ErrOrStderr(), progress.Warnings)
+		method, address, waiting, warned = http.MethodGet, route, progress.Waiting, append(warned, progress.Warnings...)
 		switch {
-		case p.SafeToStop:
+		case progress.SafeToStop:
 			fmt.Fprintf(out, "node %s is safe to stop\n", tag)
 			return nil
-		case !p.Draining:
+		case !progress.Draining:
 			return errors.New("the node was resumed before it was safe to stop")
 		case timeout > 0 && time.Since(start) >= timeout:
 			return fmt.Errorf("node %s is not safe to stop after %v, and keeps draining: %s", tag, timeout, strings.Join(waiting, "; "))

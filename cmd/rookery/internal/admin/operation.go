@@ -64,7 +64,7 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 
 // newOperationIDCommand returns a command that takes the ID of an operation. The command checks
 // that the operation exists, and then calls run.
-func newOperationIDCommand(verb, short string, do func(cmd *cobra.Command, o cli.Operation, id string) error) *cobra.Command {
+func newOperationIDCommand(verb, short string, run func(cmd *cobra.Command, o cli.Operation, id string) error) *cobra.Command {
 	return cli.ServerCommand(verb+" URL[/DATABASE] ID", short, cobra.ExactArgs(2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
 		if _, err := strconv.ParseUint(args[0], 10, 63); err != nil {
 			return cli.Usagef("%q is not an operation ID: 'rookery operation list' shows them", args[0])
@@ -73,7 +73,7 @@ func newOperationIDCommand(verb, short string, do func(cmd *cobra.Command, o cli
 			return cli.ReplaceNotFound(err,
 				"operation %s does not exist here: use the URL with which 'rookery operation list' shows it", args[0])
 		}
-		return do(cmd, cli.Operation{Name: "operation", Remote: target}, args[0])
+		return run(cmd, cli.Operation{Name: "operation", Remote: target}, args[0])
 	})
 }
 
@@ -95,15 +95,15 @@ func (o *operationInfo) row() any {
 }
 
 func listOperations(cmd *cobra.Command, target cli.Remote, _ []string) error {
-	var got struct{ Results []json.RawMessage }
-	if err := target.Get(cmd.Context(), target.ScopedPath("/operations"), nil, &got); err != nil {
+	var resp struct{ Results []json.RawMessage }
+	if err := target.Get(cmd.Context(), target.ScopedPath("/operations"), nil, &resp); err != nil {
 		return err
 	}
 	emptyNote := "No operations."
 	if target.Name == "" {
 		emptyNote = "No operations of the server. For those of a database, add it to the URL."
 	}
-	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, emptyNote), (*operationInfo).row, cli.FullTable)
+	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, resp.Results, emptyNote), (*operationInfo).row, cli.FullTable)
 }
 
 func waitForOperation(cmd *cobra.Command, o cli.Operation, id string, timeout time.Duration) error {
@@ -136,7 +136,7 @@ func cancelOperation(cmd *cobra.Command, o cli.Operation, id string) error {
 }
 
 func listRunningQueries(cmd *cobra.Command, target cli.Remote, _ []string) error {
-	var got struct {
+	var resp struct {
 		Results []struct {
 			DatabaseName   string
 			RunningQueries []struct {
@@ -146,14 +146,14 @@ func listRunningQueries(cmd *cobra.Command, target cli.Remote, _ []string) error
 			}
 		}
 	}
-	if err := target.Get(cmd.Context(), "/debug/queries/running", nil, &got); err != nil {
+	if err := target.Get(cmd.Context(), "/debug/queries/running", nil, &resp); err != nil {
 		return err
 	}
-	type line struct{ Database, ID, DurationInMs, Index, Query any }
-	var rows []line
-	for _, db := range got.Results {
+	type row struct{ Database, ID, DurationInMs, Index, Query any }
+	var rows []row
+	for _, db := range resp.Results {
 		for _, q := range db.RunningQueries {
-			rows = append(rows, line{db.DatabaseName, q.QueryID, q.DurationInMs, q.IndexName, q.QueryInfo.Query})
+			rows = append(rows, row{db.DatabaseName, q.QueryID, q.DurationInMs, q.IndexName, q.QueryInfo.Query})
 		}
 	}
 	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No running queries."))

@@ -52,19 +52,19 @@ run "rookery salvage" on these files and import the result into a new database.`
 
 // printRecovery prints what a cluster recovery keeps and what it loses. The argument applied is
 // false for a dry run.
-func printRecovery(out io.Writer, p cluster.Recovery, applied bool) {
-	lost := make([]string, len(p.Lost))
-	for i, n := range p.Lost {
+func printRecovery(out io.Writer, plan cluster.Recovery, applied bool) {
+	lost := make([]string, len(plan.Lost))
+	for i, n := range plan.Lost {
 		lost[i] = strings.TrimSpace(n.Tag + " " + n.URL)
 	}
-	fmt.Fprintf(out, "node %s, last decision: term %d, index %d\n", p.Node.Tag, p.Term, p.Index)
-	fmt.Fprintf(out, "decisions at the end of the log that may never have been confirmed: %d (they are kept)\n", p.Unconfirmed)
+	fmt.Fprintf(out, "node %s, last decision: term %d, index %d\n", plan.Node.Tag, plan.Term, plan.Index)
+	fmt.Fprintf(out, "decisions at the end of the log that may never have been confirmed: %d (they are kept)\n", plan.Unconfirmed)
 	fmt.Fprintf(out, "nodes that leave the cluster: %s\n", strings.Join(lost, ", "))
-	fmt.Fprintf(out, "databases without a replica on this node, which are lost: %s\n", cli.JoinOrNone(p.Gone))
-	fmt.Fprintf(out, "databases whose latest documents may have been on the other nodes only: %s\n", cli.JoinOrNone(p.Shared))
-	fmt.Fprintf(out, "decisions after index %d are lost, if there were any\n", p.Index)
+	fmt.Fprintf(out, "databases without a replica on this node, which are lost: %s\n", cli.JoinOrNone(plan.Gone))
+	fmt.Fprintf(out, "databases whose latest documents may have been on the other nodes only: %s\n", cli.JoinOrNone(plan.Shared))
+	fmt.Fprintf(out, "decisions after index %d are lost, if there were any\n", plan.Index)
 	if applied {
-		fmt.Fprintf(out, "node %s is now the only node of the cluster: start its server\n", p.Node.Tag)
+		fmt.Fprintf(out, "node %s is now the only node of the cluster: start its server\n", plan.Node.Tag)
 		return
 	}
 	fmt.Fprintln(out, "nothing was changed: to continue with this node alone, run the command again with --yes")

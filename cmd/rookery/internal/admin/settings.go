@@ -51,22 +51,22 @@ type remoteSetting struct {
 	Acts, OfDatabases           bool
 }
 
-func getSettings(cmd *cobra.Command, d cli.Remote) (raw []json.RawMessage, list []remoteSetting, err error) {
-	var got struct{ Settings []json.RawMessage }
-	if err := d.Get(cmd.Context(), "/admin/configuration/settings", nil, &got); err != nil {
+func getSettings(cmd *cobra.Command, target cli.Remote) (raw []json.RawMessage, list []remoteSetting, err error) {
+	var resp struct{ Settings []json.RawMessage }
+	if err := target.Get(cmd.Context(), "/admin/configuration/settings", nil, &resp); err != nil {
 		return nil, nil, err
 	}
-	err = json.Unmarshal(cli.JoinArray(got.Settings), &list)
-	return got.Settings, list, err
+	err = json.Unmarshal(cli.JoinArray(resp.Settings), &list)
+	return resp.Settings, list, err
 }
 
-func getSetting(cmd *cobra.Command, d cli.Remote, key string) (remoteSetting, error) {
-	_, all, err := getSettings(cmd, d)
+func getSetting(cmd *cobra.Command, target cli.Remote, key string) (remoteSetting, error) {
+	_, settings, err := getSettings(cmd, target)
 	if err != nil {
 		return remoteSetting{}, err
 	}
 	var keys []string
-	for _, s := range all {
+	for _, s := range settings {
 		if keys = append(keys, s.Key); strings.EqualFold(s.Key, key) {
 			return s, nil
 		}
@@ -78,12 +78,12 @@ func getSetting(cmd *cobra.Command, d cli.Remote, key string) (remoteSetting, er
 func newSettingsListCommand() *cobra.Command {
 	var changed bool
 	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
-		raw, all, err := getSettings(cmd, target)
+		raw, settings, err := getSettings(cmd, target)
 		if err != nil {
 			return err
 		}
 		var matching []json.RawMessage
-		for i, s := range all {
+		for i, s := range settings {
 			isDefault, matches := s.Source == "Default", strings.Contains(strings.ToLower(s.Key), strings.ToLower(strings.Join(args, "")))
 			if matches && (!isDefault || s.Acts && !changed) && (target.Name == "" || s.OfDatabases) {
 				matching = append(matching, raw[i])
@@ -103,14 +103,14 @@ json and ndjson also describe each setting.`))
 // changeSetting overrides the setting args[0] for a database with the value args[1]. If args has no
 // value, it removes the override.
 func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
-	s, err := getSetting(cmd, target, args[0])
+	setting, err := getSetting(cmd, target, args[0])
 	if err != nil {
 		return err
 	}
-	if target.Name == "" || !s.OfDatabases {
+	if target.Name == "" || !setting.OfDatabases {
 		advice := fmt.Sprintf("a server reads %s when it starts: change --%[1]s, ROOKERY_%s or its settings file, and restart it",
-			s.Key, strings.ReplaceAll(s.Key, ".", "_"))
-		if s.OfDatabases {
+			setting.Key, strings.ReplaceAll(setting.Key, ".", "_"))
+		if setting.OfDatabases {
 			advice += ". To change it for one database, add the database to the URL"
 		}
 		return cli.Usagef("%s", advice)
@@ -121,19 +121,19 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 	}
 	overrides := cli.Object{}
 	maps.Copy(overrides, record.Settings)
-	if existed := overrides.Remove(s.Key); len(args) == 2 {
-		overrides[s.Key] = args[1]
+	if existed := overrides.Remove(setting.Key); len(args) == 2 {
+		overrides[setting.Key] = args[1]
 	} else if !existed {
-		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", target.Name, s.Key)
+		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", target.Name, setting.Key)
 	}
 	if err := target.Exchange(cmd.Context(), http.MethodPut, "/admin/configuration/settings", nil, overrides, nil); err != nil {
 		return err
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
-		return cli.PrintIfOK(cmd, nil, "Setting %s saved. It takes effect after 'rookery database reload'.", s.Key)
+		return cli.PrintIfOK(cmd, nil, "Setting %s saved. It takes effect after 'rookery database reload'.", setting.Key)
 	}
 	if err := reloadDatabase(cmd, target); err != nil {
 		return fmt.Errorf("the setting was saved, but the reload failed: %w", err)
 	}
-	return cli.PrintIfOK(cmd, nil, "Setting %s saved, and database %q reloaded.", s.Key, target.Name)
+	return cli.PrintIfOK(cmd, nil, "Setting %s saved, and database %q reloaded.", setting.Key, target.Name)
 }

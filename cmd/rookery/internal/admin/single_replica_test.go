@@ -20,23 +20,23 @@ func startScriptedServer(t *testing.T, responses map[string]string) string {
 	return server.URL
 }
 
-func TestDatabaseCreate_WarnsOfTheDefaultOfOneReplica(t *testing.T) {
+func TestDatabaseCreate_WarnsAboutDefaultSingleReplica(t *testing.T) {
 	t.Parallel()
-	f := func(nodes string, want bool, flags ...string) {
+	check := func(nodes string, wantWarning bool, flags ...string) {
 		t.Helper()
 		url := startScriptedServer(t, map[string]string{
 			"PUT /admin/databases":  `{"Topology":{"Members":["A"]}}`,
 			"GET /cluster/topology": `{"Topology":{"AllNodes":` + nodes + `}}`,
 		})
-		_, notes, err := program.Run(t, "", append([]string{"database", "create", url + "/Shop"}, flags...)...)
-		if got := strings.Contains(notes, "has one replica"); err != nil || got != want {
-			t.Errorf("nodes %s, flags %q: got %q and %v, want a warning: %v", nodes, flags, notes, err, want)
+		_, stderr, err := program.Run(t, "", append([]string{"database", "create", url + "/Shop"}, flags...)...)
+		if got := strings.Contains(stderr, "has one replica"); err != nil || got != wantWarning {
+			t.Errorf("nodes %s, flags %q: got %q and %v, want a warning: %v", nodes, flags, stderr, err, wantWarning)
 		}
 	}
-	f(`{"A":"a","B":"b"}`, true)
-	f(`{"A":"a","B":"b"}`, false, "--replicas", "1")
-	f(`{"A":"a","B":"b"}`, false, "--nodes", "A")
-	f(`{"A":"a"}`, false)
+	check(`{"A":"a","B":"b"}`, true)
+	check(`{"A":"a","B":"b"}`, false, "--replicas", "1")
+	check(`{"A":"a","B":"b"}`, false, "--nodes", "A")
+	check(`{"A":"a"}`, false)
 }
 
 func TestClusterStatus_ShowsDatabasesWithOneReplica(t *testing.T) {

@@ -135,7 +135,7 @@ func normalizeURLArgument(cmd *cobra.Command, args []string) error {
 		args[0] = a.Server + "/" + a.Path
 	case strings.Contains(usage, "DATABASE") || strings.Contains(route, "{db}"):
 		args[0] = a.Remote().BaseURL
-	case a.Path != "" && IsServedAt(cmd, a.Server+"/"+a.Path):
+	case a.Path != "" && ServesAPI(cmd, a.Server+"/"+a.Path):
 		args[0] = a.Server + "/" + a.Path
 	case a.Database != "" && !strings.HasPrefix(route, http.MethodGet):
 		// Reject the database name: the user could believe that "cluster remove URL/shop B" affects
@@ -158,7 +158,7 @@ func DefaultScheme(cmd *cobra.Command) string {
 
 // ServesAPI reports whether the API responds under base, as it does behind a proxy that adds a path
 // prefix.
-func IsServedAt(cmd *cobra.Command, base string) bool {
+func ServesAPI(cmd *cobra.Command, base string) bool {
 	var build struct{ FullVersion string }
 	return GetJSON(cmd.Context(), base+"/build/version", &build) == nil && build.FullVersion != ""
 }
@@ -166,21 +166,21 @@ func IsServedAt(cmd *cobra.Command, base string) bool {
 // DatabaseCommand returns a command whose first argument is URL/DATABASE. The function run receives
 // the remaining arguments.
 func DatabaseCommand(
-	use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, db Remote, args []string) error,
+	use, short string, args cobra.PositionalArgs, run func(cmd *cobra.Command, db Remote, args []string) error,
 ) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) error {
 		db, err := ParseDatabaseURL(args[0])
 		if err != nil {
 			return err
 		}
-		return do(cmd, db, args[1:])
+		return run(cmd, db, args[1:])
 	}}
 }
 
 // ServerCommand is like [DatabaseCommand] for a first argument of URL or URL[/DATABASE]. If the
 // user names no database, the Name of target is empty.
 func ServerCommand(
-	use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, target Remote, args []string) error,
+	use, short string, args cobra.PositionalArgs, run func(cmd *cobra.Command, target Remote, args []string) error,
 ) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) (err error) {
 		target := Remote{BaseURL: args[0]}
@@ -189,7 +189,7 @@ func ServerCommand(
 				return err
 			}
 		}
-		return do(cmd, target, args[1:])
+		return run(cmd, target, args[1:])
 	}}
 }
 

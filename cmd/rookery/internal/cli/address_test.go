@@ -4,8 +4,8 @@ import (
 	"testing"
 )
 
-func TestParseAddress(t *testing.T) {
-	f := func(text, want string) {
+func TestParseServerOrDatabase_NormalizesOrRejectsURL(t *testing.T) {
+	check := func(text, want string) {
 		t.Helper()
 		remote, err := ParseServerOrDatabase(text)
 		if err != nil {
@@ -15,18 +15,18 @@ func TestParseAddress(t *testing.T) {
 			t.Errorf("ParseServerOrDatabase(%s) = %q, %v; want %q", text, remote.BaseURL, err, want)
 		}
 	}
-	f("http://h:1/", "http://h:1")
-	f("h:1/shop/", "http://h:1/databases/shop")
-	f("[::1]:1/shop", "http://[::1]:1/databases/shop")
-	f("HTTPS://h/databases/shop/docs?id=a", "https://h/databases/shop")
-	f("http://h/studio/#/db/my%20shop/documents?collection=a/b", "http://h/databases/my%20shop")
-	f("http://h/studio/index.html#/cluster", "http://h")
-	f("http://h/studio", "http://h/databases/studio")
-	f("http://h/databases", "http://h/databases/databases")
-	f("shop", "") // A misplaced word must not be contacted as a host.
-	f("orders.json", "")
-	f("h:99999", "")
-	f("http://h/shop/orders", "")
+	check("http://h:1/", "http://h:1")
+	check("h:1/shop/", "http://h:1/databases/shop")
+	check("[::1]:1/shop", "http://[::1]:1/databases/shop")
+	check("HTTPS://h/databases/shop/docs?id=a", "https://h/databases/shop")
+	check("http://h/studio/#/db/my%20shop/documents?collection=a/b", "http://h/databases/my%20shop")
+	check("http://h/studio/index.html#/cluster", "http://h")
+	check("http://h/studio", "http://h/databases/studio")
+	check("http://h/databases", "http://h/databases/databases")
+	check("shop", "") // A misplaced word must not be contacted as a host.
+	check("orders.json", "")
+	check("h:99999", "")
+	check("http://h/shop/orders", "")
 }
 
 func FuzzParseAddress(f *testing.F) {

@@ -79,7 +79,7 @@ func Params(pairs ...string) url.Values {
 
 // ParseChoice returns the API value for a word that the user typed. Each choice is a pair of the
 // command-line word and the API value. The word may be either of them, ignoring case.
-func Choose(word string, choices ...[2]string) (string, error) {
+func ParseChoice(word string, choices ...[2]string) (string, error) {
 	var words []string
 	for _, c := range choices {
 		if words = append(words, c[0]); strings.EqualFold(word, c[0]) || strings.EqualFold(word, c[1]) {

@@ -66,18 +66,18 @@ type Configuration struct {
 
 // Command returns the command for c, with extraHelp appended to its long help. The caller adds the
 // flags that c.Change reads.
-func (c Configuration) Command(more string) *cobra.Command {
+func (c Configuration) Command(extraHelp string) *cobra.Command {
 	if c.Path != "" {
-		c.Read = func(cmd *cobra.Command, db Remote) (got Object, err error) {
-			err = db.Get(cmd.Context(), c.Path, nil, &got)
-			return got, err
+		c.Read = func(cmd *cobra.Command, db Remote) (current Object, err error) {
+			err = db.Get(cmd.Context(), c.Path, nil, &current)
+			return current, err
 		}
 		c.Write = func(cmd *cobra.Command, db Remote, changed Object) error {
 			return db.Exchange(cmd.Context(), http.MethodPost, "/admin"+c.Path, nil, changed, nil)
 		}
 	}
 	cmd := WithOutput(DatabaseCommand(c.Verb+" URL/DATABASE", c.Short, cobra.ExactArgs(1), c.run))
-	return WithLongHelp(cmd, "Without flags, the command shows the configuration. Flags change only what they name.\n"+more)
+	return WithLongHelp(cmd, "Without flags, the command shows the configuration. Flags change only what they name.\n"+extraHelp)
 }
 
 func (c Configuration) run(cmd *cobra.Command, db Remote, _ []string) error {

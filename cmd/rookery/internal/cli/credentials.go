@@ -61,11 +61,11 @@ func (c Credentials) Attach(ctx context.Context) (context.Context, error) {
 	if c == (Credentials{}) {
 		return ctx, nil
 	}
-	settings, err := c.tlsConfig()
+	config, err := c.tlsConfig()
 	if err != nil {
 		return nil, err
 	}
-	transport, err := c.withKey(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: settings})
+	transport, err := c.wrapWithAPIKey(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config})
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (c Credentials) Attach(ctx context.Context) (context.Context, error) {
 
 // wrapWithAPIKey wraps base in a transport that logs in with the API key. It returns base if c has
 // no API key.
-func (c Credentials) withKey(base http.RoundTripper) (http.RoundTripper, error) {
+func (c Credentials) wrapWithAPIKey(base http.RoundTripper) (http.RoundTripper, error) {
 	source := "ROOKERY_API_KEY"
 	switch {
 	case strings.HasPrefix(c.keyFile, "rk1-") && len(c.keyFile) > 64:
@@ -106,7 +106,7 @@ func (c Credentials) tlsConfig() (*tls.Config, error) {
 	if err != nil {
 		roots = x509.NewCertPool()
 	}
-	settings := &tls.Config{RootCAs: roots}
+	config := &tls.Config{RootCAs: roots}
 	if c.CAFile != "" {
 		text, err := os.ReadFile(c.CAFile)
 		if err != nil {
@@ -117,7 +117,7 @@ func (c Credentials) tlsConfig() (*tls.Config, error) {
 		}
 	}
 	if c.CertFile == "" {
-		return settings, nil
+		return config, nil
 	}
 	data, err := os.ReadFile(c.CertFile)
 	if err != nil {
@@ -132,8 +132,8 @@ func (c Credentials) tlsConfig() (*tls.Config, error) {
 	}
 	// Send the certificate regardless of the issuers that the server asks for, so that the server
 	// can explain why it rejects the certificate.
-	settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair.TLS(), nil }
-	return settings, nil
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair.TLS(), nil }
+	return config, nil
 }
 
 // sendRequest sends req with the credentials of its context, and turns a connection failure into a

@@ -17,8 +17,8 @@ func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 }
 
 // WithLongHelp sets the long help of cmd to its short help followed by details.
-func WithLongHelp(cmd *cobra.Command, more string) *cobra.Command {
-	cmd.Long = cmd.Short + ".\n\n" + more
+func WithLongHelp(cmd *cobra.Command, details string) *cobra.Command {
+	cmd.Long = cmd.Short + ".\n\n" + details
 	return cmd
 }
 

@@ -80,27 +80,27 @@ func (o Operation) Run(cmd *cobra.Command, result any) error {
 // Wait shows the progress of an operation until it ends, and decodes its result. Closing cancel,
 // which may be nil, cancels the operation.
 func (o Operation) Wait(cmd *cobra.Command, operationID string, cancel <-chan struct{}, result any) error {
-	id := url.Values{"id": {operationID}}
+	idParams := url.Values{"id": {operationID}}
 	progress := NewProgress(cmd.ErrOrStderr(), o.Name, time.Now)
 	defer progress.End()
 	for interval := OperationPollMin; ; interval = min(2*interval, OperationPollMax) {
-		if ended, err := o.poll(cmd.Context(), id, progress, result); ended || err != nil {
+		if ended, err := o.poll(cmd.Context(), idParams, progress, result); ended || err != nil {
 			return err
 		}
 		select {
 		case <-time.After(interval):
 		case <-cancel:
 			cancel = nil
-			if err := o.Cancel(cmd.Context(), id); err != nil {
+			if err := o.Cancel(cmd.Context(), idParams); err != nil {
 				return fmt.Errorf("the %s continues on the server: %w", o.Name, err)
 			}
 		}
 	}
 }
 
-func (o Operation) poll(ctx context.Context, id url.Values, progress *Progress, result any) (ended bool, err error) {
+func (o Operation) poll(ctx context.Context, idParams url.Values, progress *Progress, result any) (ended bool, err error) {
 	var state OperationState
-	if err := o.Remote.Get(ctx, "/operations/state", id, &state); err != nil {
+	if err := o.Remote.Get(ctx, "/operations/state", idParams, &state); err != nil {
 		return false, fmt.Errorf("the outcome of the %s is unknown: %w", o.Name, err)
 	}
 	switch state.Status {
@@ -119,6 +119,6 @@ func (o Operation) poll(ctx context.Context, id url.Values, progress *Progress, 
 
 // Cancel asks the server to cancel an operation. The query parameters in idParams contain the
 // operation's ID.
-func (o Operation) Cancel(ctx context.Context, id url.Values) error {
-	return o.Remote.Exchange(ctx, http.MethodPost, o.Remote.ScopedPath("/operations/kill"), id, nil, nil)
+func (o Operation) Cancel(ctx context.Context, idParams url.Values) error {
+	return o.Remote.Exchange(ctx, http.MethodPost, o.Remote.ScopedPath("/operations/kill"), idParams, nil, nil)
 }

@@ -49,14 +49,14 @@ func flattenProperties(path string, object json.RawMessage) ([]property, error) 
 	if err != nil {
 		return nil, err
 	}
-	var all []property
+	var properties []property
 	for _, name := range r.Names {
 		value := r.Cells[name]
 		var objects []json.RawMessage
 		isList := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil &&
 			!slices.ContainsFunc(objects, func(o json.RawMessage) bool { return o[0] != '{' })
 		if !isList && value[0] != '{' {
-			all = append(all, property{path + name, FormatCell(value)})
+			properties = append(properties, property{path + name, FormatCell(value)})
 			continue
 		}
 		if !isList {
@@ -71,10 +71,10 @@ func flattenProperties(path string, object json.RawMessage) ([]property, error) 
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, inner...)
+			properties = append(properties, inner...)
 		}
 	}
-	return all, nil
+	return properties, nil
 }
 
 // PrintJSON prints a value with indentation. It preserves numbers and the order of properties.

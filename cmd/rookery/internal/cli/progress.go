@@ -22,7 +22,7 @@ type Progress struct {
 	w          io.Writer
 	Name       string
 	now        func() time.Time
-	bar        bool
+	useBar     bool
 	interval   time.Duration
 	nextUpdate time.Time
 	shown      bool
@@ -32,7 +32,7 @@ type Progress struct {
 func NewProgress(w io.Writer, name string, now func() time.Time) *Progress {
 	p := &Progress{w: w, Name: name, now: now, interval: lineInterval}
 	if IsTerminal(w) {
-		p.bar, p.interval = true, barInterval
+		p.useBar, p.interval = true, barInterval
 	}
 	p.nextUpdate = now().Add(p.interval) // Delay the first update, so that short work shows no progress.
 	return p
@@ -59,7 +59,7 @@ func (p *Progress) Update(done, total int64) {
 	if total > 0 {
 		fraction = min(1, float64(done)/float64(total))
 	}
-	if !p.bar {
+	if !p.useBar {
 		fmt.Fprintf(p.w, "%s: %.0f %%\n", p.Name, fraction*100)
 		return
 	}
@@ -69,7 +69,7 @@ func (p *Progress) Update(done, total int64) {
 
 // End erases the bar, so that later output starts on an empty line.
 func (p *Progress) End() {
-	if p.bar && p.shown {
+	if p.useBar && p.shown {
 		fmt.Fprint(p.w, "\r\x1b[K")
 	}
 }

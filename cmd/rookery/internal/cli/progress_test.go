@@ -7,17 +7,17 @@ import (
 )
 
 func TestProgress_ShowsABarOrALine(t *testing.T) {
-	f := func(bar bool, done, total int64, want string) {
+	check := func(useBar bool, done, total int64, want string) {
 		t.Helper()
 		var out strings.Builder
-		p := Progress{w: &out, Name: "copy", now: time.Now, bar: bar}
+		p := Progress{w: &out, Name: "copy", now: time.Now, useBar: useBar}
 		p.Update(done, total)
 		if got := out.String(); got != want {
 			t.Errorf("Update() wrote %q, want %q", got, want)
 		}
 	}
-	f(true, 5, 10, "\r\x1b[Kcopy [###############---------------]  50 %")
-	f(true, 11, 10, "\r\x1b[Kcopy [##############################] 100 %")
-	f(true, 0, 0, "\r\x1b[Kcopy [------------------------------]   0 %")
-	f(false, 5, 10, "copy: 50 %\n")
+	check(true, 5, 10, "\r\x1b[Kcopy [###############---------------]  50 %")
+	check(true, 11, 10, "\r\x1b[Kcopy [##############################] 100 %")
+	check(true, 0, 0, "\r\x1b[Kcopy [------------------------------]   0 %")
+	check(false, 5, 10, "copy: 50 %\n")
 }

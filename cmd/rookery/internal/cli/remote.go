@@ -20,10 +20,10 @@ type Remote struct {
 
 // Send sends a request and returns the response if it is a success. The caller must close the
 // response body.
-func (d Remote) Send(
+func (r Remote) Send(
 	ctx context.Context, method, path string, params url.Values, body io.Reader, contentType string,
 ) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, method, d.BaseURL+path+"?"+params.Encode(), body)
+	req, err := http.NewRequestWithContext(ctx, method, r.BaseURL+path+"?"+params.Encode(), body)
 	if err != nil {
 		return nil, err
 	}
@@ -34,32 +34,32 @@ func (d Remote) Send(
 }
 
 // ReserveOperationID returns the ID for an operation that the caller is about to start.
-func (d Remote) ReserveOperationID(ctx context.Context) (id string, err error) {
+func (r Remote) ReserveOperationID(ctx context.Context) (id string, err error) {
 	var next struct{ ID json.Number }
-	err = d.Get(ctx, "/operations/next-operation-id", nil, &next)
+	err = r.Get(ctx, "/operations/next-operation-id", nil, &next)
 	return next.ID.String(), err
 }
 
 // OperationError returns the error of a failed operation, or fallback if the server does not report
 // one.
-func (d Remote) OperationError(ctx context.Context, id string, fallback error) error {
+func (r Remote) OperationError(ctx context.Context, id string, fallback error) error {
 	var state struct {
 		Status string
 		Result struct{ Message string }
 	}
-	if d.Get(ctx, "/operations/state", url.Values{"id": {id}}, &state) != nil || state.Result.Message == "" {
+	if r.Get(ctx, "/operations/state", url.Values{"id": {id}}, &state) != nil || state.Result.Message == "" {
 		return fallback
 	}
 	return &RemoteError{Message: state.Result.Message}
 }
 
 // Get sends a GET request and decodes the response into result, which may be nil.
-func (d Remote) Get(ctx context.Context, path string, params url.Values, result any) error {
-	return d.Exchange(ctx, http.MethodGet, path, params, nil, result)
+func (r Remote) Get(ctx context.Context, path string, params url.Values, result any) error {
+	return r.Exchange(ctx, http.MethodGet, path, params, nil, result)
 }
 
 // Exchange sends body as JSON and decodes the response into result. Both may be nil.
-func (d Remote) Exchange(ctx context.Context, method, path string, params url.Values, body, result any) error {
+func (r Remote) Exchange(ctx context.Context, method, path string, params url.Values, body, result any) error {
 	var content io.Reader
 	contentType := ""
 	if body != nil {
@@ -69,14 +69,14 @@ func (d Remote) Exchange(ctx context.Context, method, path string, params url.Va
 		}
 		content, contentType = bytes.NewReader(text), "application/json"
 	}
-	return d.Upload(ctx, method, path, params, content, contentType, result)
+	return r.Upload(ctx, method, path, params, content, contentType, result)
 }
 
 // Upload sends content unchanged and decodes the response into result, which may be nil.
-func (d Remote) Upload(
+func (r Remote) Upload(
 	ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, result any,
 ) error {
-	resp, err := d.Send(ctx, method, path, params, content, contentType)
+	resp, err := r.Send(ctx, method, path, params, content, contentType)
 	if err != nil {
 		return err
 	}
@@ -123,17 +123,17 @@ func CallJSON(ctx context.Context, method, address, body string, result any) err
 }
 
 // Server returns the server that hosts r, for routes outside of databases.
-func (d Remote) Server() Remote {
-	if d.Name == "" {
-		return d
+func (r Remote) Server() Remote {
+	if r.Name == "" {
+		return r
 	}
-	return Remote{BaseURL: d.BaseURL[:strings.LastIndex(d.BaseURL, "/databases/")]}
+	return Remote{BaseURL: r.BaseURL[:strings.LastIndex(r.BaseURL, "/databases/")]}
 }
 
 // ScopedPath returns the path of a route that exists for both a database and the server. The
 // server's route has the prefix /admin.
-func (d Remote) ScopedPath(path string) string {
-	if d.Name == "" {
+func (r Remote) ScopedPath(path string) string {
+	if r.Name == "" {
 		return "/admin" + path
 	}
 	return path

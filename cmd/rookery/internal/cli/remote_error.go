@@ -78,7 +78,7 @@ func Do(req *http.Request) (*http.Response, error) {
 	remoteErr := &RemoteError{StatusCode: resp.StatusCode}
 	switch line := strings.TrimSpace(string(text)); {
 	case json.Unmarshal(text, remoteErr) == nil && remoteErr.Message != "":
-		remoteErr.Message += hintFor(req.Context(), server, remoteErr, resp.Header.Get("Database-Missing"))
+		remoteErr.Message += errorHint(req.Context(), server, remoteErr, resp.Header.Get("Database-Missing"))
 	case line == "" || strings.Contains(contentType, "json"):
 		remoteErr.Message = fmt.Sprintf("%s returned %s for %s", server, resp.Status, req.URL.Path)
 	case isHTMLPage || strings.ContainsAny(line, "<{\n"):
@@ -92,7 +92,7 @@ func Do(req *http.Request) (*http.Response, error) {
 
 // errorHint returns command-line advice to append to the server's error message, or "" if there is
 // none.
-func hintFor(ctx context.Context, server string, remoteErr *RemoteError, missingDatabase string) string {
+func errorHint(ctx context.Context, server string, remoteErr *RemoteError, missingDatabase string) string {
 	switch {
 	case missingDatabase != "":
 		return MissingDatabaseHint(ctx, server, missingDatabase)
@@ -111,8 +111,8 @@ func hintFor(ctx context.Context, server string, remoteErr *RemoteError, missing
 // MissingDatabaseHint returns the text to append to the error for a database that does not exist.
 // It suggests a similar name if the server has one.
 func MissingDatabaseHint(ctx context.Context, server, name string) string {
-	var all struct{ Databases []string }
-	_ = GetJSON(ctx, server+"/databases?namesOnly=true", &all) // The hint is useful even without a suggested name.
+	var resp struct{ Databases []string }
+	_ = GetJSON(ctx, server+"/databases?namesOnly=true", &resp) // The hint is useful even without a suggested name.
 	return fmt.Sprintf("%s\nList the databases with 'rookery database list %s', or create this one with 'rookery database create %[2]s/%s'.",
-		DidYouMean(name, all.Databases), server, url.PathEscape(name))
+		DidYouMean(name, resp.Databases), server, url.PathEscape(name))
 }

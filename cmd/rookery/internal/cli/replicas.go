@@ -6,7 +6,7 @@ import (
 
 // WarnIfSingleReplica warns that a new database has the default of one replica although the cluster
 // has more nodes. It stays silent if the user chose the replicas with a flag.
-func WarnOfSingleReplica(cmd *cobra.Command, db Remote) {
+func WarnIfSingleReplica(cmd *cobra.Command, db Remote) {
 	if cmd.Flags().Changed("replicas") || cmd.Flags().Changed("nodes") {
 		return
 	}

@@ -65,14 +65,14 @@ func PrintRows(w io.Writer, format string, rows []json.RawMessage) error {
 
 // JoinArray returns the rows as one JSON array. Unlike json.Marshal, it does not escape <, > and &.
 func JoinArray(rows []json.RawMessage) []byte {
-	all := []byte{'['}
+	array := []byte{'['}
 	for i, r := range rows {
 		if i > 0 {
-			all = append(all, ',')
+			array = append(array, ',')
 		}
-		all = append(all, r...)
+		array = append(array, r...)
 	}
-	return append(all, ']')
+	return append(array, ']')
 }
 
 // ParseRow parses a JSON object. Of its metadata, only the document ID is kept.

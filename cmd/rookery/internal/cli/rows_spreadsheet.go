@@ -21,7 +21,7 @@ func printSpreadsheet(w io.Writer, rows []json.RawMessage) error {
 			return err
 		}
 	}
-	columns, err := dump.ColumnsOf(dump.WithoutMetadata(seen.Names())...)
+	columns, err := dump.NewColumns(dump.WithoutMetadata(seen.Names())...)
 	if err != nil || len(rows) == 0 {
 		return err
 	}

@@ -12,9 +12,9 @@ func TestEscapingWriter_EscapesControlCharacters(t *testing.T) {
 	for i := range len(text) { // Split at every byte, including inside of multi-byte characters.
 		var b bytes.Buffer
 		w := &escapingWriter{w: &b}
-		_, first := io.WriteString(w, text[:i])
-		_, second := io.WriteString(w, text[i:])
-		if err := cmp.Or(first, second); err != nil || b.String() != want {
+		_, firstErr := io.WriteString(w, text[:i])
+		_, secondErr := io.WriteString(w, text[i:])
+		if err := cmp.Or(firstErr, secondErr); err != nil || b.String() != want {
 			t.Errorf("split at %d: got %q, %v; want %q", i, b.String(), err, want)
 		}
 	}

@@ -14,30 +14,30 @@ type TimeFlag struct{ time.Time }
 const TimeFlagHelp = `such as "2030-05-01 14:30", or 2h for two hours ago`
 
 // Type returns the name of the value in help texts.
-func (m *TimeFlag) Type() string { return "time" }
+func (f *TimeFlag) Type() string { return "time" }
 
 // Set parses text with ParseTime.
-func (m *TimeFlag) Set(text string) (err error) {
-	if m.Time, err = ParseTime(text, time.Now()); err != nil {
+func (f *TimeFlag) Set(text string) (err error) {
+	if f.Time, err = ParseTime(text, time.Now()); err != nil {
 		return Usagef("expected a time %s", TimeFlagHelp)
 	}
 	return nil
 }
 
 // String returns the time in the format of the API, or "" if the flag is not set.
-func (m *TimeFlag) String() string {
-	if m.IsZero() {
+func (f *TimeFlag) String() string {
+	if f.IsZero() {
 		return ""
 	}
-	return m.UTC().Format("2006-01-02T15:04:05.0000000Z")
+	return f.UTC().Format("2006-01-02T15:04:05.0000000Z")
 }
 
 // MarshalJSON encodes the time in the format of the API, or as null if the flag is not set.
-func (m *TimeFlag) MarshalJSON() ([]byte, error) {
-	if m.IsZero() {
+func (f *TimeFlag) MarshalJSON() ([]byte, error) {
+	if f.IsZero() {
 		return []byte("null"), nil
 	}
-	return json.Marshal(m.String())
+	return json.Marshal(f.String())
 }
 
 // DurationFlag is a flag value for a duration that also accepts days, such as 30d.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestParseTime(t *testing.T) {
+func TestParseTime_AcceptsAbsoluteAndRelativeTimes(t *testing.T) {
 	now := time.Date(2030, 5, 1, 15, 0, 0, 0, time.FixedZone("", 2*3600))
 	for text, want := range map[string]string{
 		"2030-05-01 14:29:30": "2030-05-01T12:29:30Z", "2030-05-01t14:29:30.25z": "2030-05-01T14:29:30.25Z", "2030-05-01 14:29": "2030-05-01T12:29:00Z",

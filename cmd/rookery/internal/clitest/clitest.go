@@ -36,7 +36,7 @@ func TempFile(t *testing.T, text string) string {
 // StartSecured starts a secured server in dir. It returns an https URL, an http URL that accepts
 // API keys, and a function that kills the server early. Otherwise the server is killed when the
 // test ends.
-func StartSecured(t *testing.T, dir string) (secure, plain string, stop func()) {
+func StartSecured(t *testing.T, dir string) (httpsURL, httpURL string, stop func()) {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{
 		"--DataDir=" + dir, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.ApiKeys.AllowHttp=true",
@@ -46,13 +46,13 @@ func StartSecured(t *testing.T, dir string) (secure, plain string, stop func()) 
 	n, err := launch.Start(launch.Options{
 		Config:    cfg,
 		Logs:      launch.NewLogs(io.Discard, cfg),
-		Customize: func(o *node.Options) { plain = "http://" + o.Listeners[1].Addr().String() },
+		Customize: func(o *node.Options) { httpURL = "http://" + o.Listeners[1].Addr().String() },
 	})
 	Must(t, err)
-	secure = n.URL
+	httpsURL = n.URL
 	stop = sync.OnceFunc(func() { _ = n.Kill() })
 	t.Cleanup(stop)
-	return secure, plain, stop
+	return httpsURL, httpURL, stop
 }
 
 // StartSample starts an in-memory server with three documents in the database "shop", and returns

@@ -28,33 +28,33 @@ func NewProgram(groups ...func() []*cobra.Command) Program {
 
 // Run runs the program with args and the given standard input. It returns the standard output, the
 // standard error and the error of the command.
-func (p Program) Run(t *testing.T, in string, args ...string) (out, notes string, err error) {
+func (p Program) Run(t *testing.T, stdin string, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
-	var o, n bytes.Buffer
+	var outBuf, errBuf bytes.Buffer
 	root := p()
 	root.SetArgs(args)
-	root.SetIn(strings.NewReader(in))
-	root.SetOut(&o)
-	root.SetErr(&n)
+	root.SetIn(strings.NewReader(stdin))
+	root.SetOut(&outBuf)
+	root.SetErr(&errBuf)
 	err = root.ExecuteContext(t.Context())
-	return o.String(), n.String(), err
+	return outBuf.String(), errBuf.String(), err
 }
 
 // RunCombined runs the program, and returns its exit code and all of its output, including the
 // error.
-func (p Program) Outcome(t *testing.T, in string, args ...string) (int, string) {
+func (p Program) RunCombined(t *testing.T, stdin string, args ...string) (int, string) {
 	t.Helper()
-	out, notes, err := p.Run(t, in, args...)
+	stdout, stderr, err := p.Run(t, stdin, args...)
 	if err != nil {
-		return cli.ExitCode(err), out + notes + err.Error()
+		return cli.ExitCode(err), stdout + stderr + err.Error()
 	}
-	return 0, out + notes
+	return 0, stdout + stderr
 }
 
 // Expect runs the program, and checks its exit code and that its output contains text.
 func (p Program) Expect(t *testing.T, code int, text string, args ...string) {
 	t.Helper()
-	if gotCode, got := p.Outcome(t, "", args...); gotCode != code || !strings.Contains(got, text) {
+	if gotCode, got := p.RunCombined(t, "", args...); gotCode != code || !strings.Contains(got, text) {
 		t.Errorf("rookery %q: exit code %d, output %q; want code %d and output that contains %q", args, gotCode, got, code, text)
 	}
 }
@@ -76,13 +76,13 @@ func (p Program) Matcher(t *testing.T) func(want string, args ...string) string 
 	t.Helper()
 	return func(want string, args ...string) string {
 		t.Helper()
-		out, notes, err := p.Run(t, "", args...)
+		stdout, stderr, err := p.Run(t, "", args...)
 		if err != nil {
-			notes += "error: " + err.Error()
+			stderr += "error: " + err.Error()
 		}
-		if !regexp.MustCompile("(?s)" + want).MatchString(out + notes) {
-			t.Errorf("rookery %q: stdout %q, stderr %q; want them to match %q", args, out, notes, want)
+		if !regexp.MustCompile("(?s)" + want).MatchString(stdout + stderr) {
+			t.Errorf("rookery %q: stdout %q, stderr %q; want them to match %q", args, stdout, stderr, want)
 		}
-		return out
+		return stdout
 	}
 }

@@ -24,19 +24,19 @@ func newCompareExchangeCommand() *cobra.Command {
 	}
 	var prefix string
 	list := cli.DatabaseCommand("list URL/DATABASE", "List values with their keys and indexes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		var got struct{ Results []json.RawMessage }
-		if err := db.Get(cmd.Context(), "/cmpxchg", cli.Params("startsWith", prefix, "pageSize", cli.PageSize(cmd)), &got); err != nil {
+		var resp struct{ Results []json.RawMessage }
+		if err := db.Get(cmd.Context(), "/cmpxchg", cli.Params("startsWith", prefix, "pageSize", cli.PageSize(cmd)), &resp); err != nil {
 			return err
 		}
 		return cli.ShowResults(cmd,
-			cli.ApplyLimit(cmd, got.Results, "No values. Create one with rookery compare-exchange put."),
-			(*exchangeValue).row, cli.FullTable)
+			cli.ApplyLimit(cmd, resp.Results, "No values. Create one with rookery compare-exchange put."),
+			(*compareExchangeValue).row, cli.FullTable)
 	})
 	list.Flags().StringVar(&prefix, "prefix", "", "only keys with this prefix")
 	put := cli.DatabaseCommand("put URL/DATABASE KEY VALUE", "Create a value, or replace one if its index still matches",
-		cli.NonEmptyArgs(3, 3), putExchangeValue)
+		cli.NonEmptyArgs(3, 3), putCompareExchange)
 	put.Flags().Uint64("index", 0, "replace the value that has this `index` (default: the key must be new)")
-	remove := cli.DatabaseCommand("delete URL/DATABASE KEY", "Delete a value", cli.NonEmptyArgs(2, 2), deleteExchangeValue)
+	remove := cli.DatabaseCommand("delete URL/DATABASE KEY", "Delete a value", cli.NonEmptyArgs(2, 2), deleteCompareExchange)
 	remove.Flags().Uint64("index", 0, "fail unless the value has this `index` (default: its current one)")
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/cmpxchg", cli.WithLimit(list)),
@@ -45,7 +45,7 @@ func newCompareExchangeCommand() *cobra.Command {
 		cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/cmpxchg", remove),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/cmpxchg",
 			cli.WithOutput(cli.DatabaseCommand("get URL/DATABASE KEY", "Show a value with its index", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				v, err := getExchangeValue(cmd, db, args[0])
+				v, err := getCompareExchange(cmd, db, args[0])
 				if err != nil {
 					return err
 				}
@@ -55,7 +55,7 @@ func newCompareExchangeCommand() *cobra.Command {
 	return cmd
 }
 
-type exchangeValue struct {
+type compareExchangeValue struct {
 	Key   string
 	Index uint64
 	Value struct {
@@ -65,57 +65,57 @@ type exchangeValue struct {
 	Successful bool
 }
 
-func (v *exchangeValue) row() any {
+func (v *compareExchangeValue) row() any {
 	return struct{ Key, Index, Value any }{v.Key, v.Index, v.Value.Object}
 }
 
-func getExchangeValue(cmd *cobra.Command, d cli.Remote, key string) (*exchangeValue, error) {
-	var got struct{ Results []*exchangeValue }
-	if err := d.Get(cmd.Context(), "/cmpxchg", cli.Params("key", key), &got); err != nil {
+func getCompareExchange(cmd *cobra.Command, db cli.Remote, key string) (*compareExchangeValue, error) {
+	var resp struct{ Results []*compareExchangeValue }
+	if err := db.Get(cmd.Context(), "/cmpxchg", cli.Params("key", key), &resp); err != nil {
 		return nil, err
 	}
-	if len(got.Results) == 0 {
+	if len(resp.Results) == 0 {
 		return nil, fmt.Errorf("compare-exchange value %q does not exist", key)
 	}
-	return got.Results[0], nil
+	return resp.Results[0], nil
 }
 
-func putExchangeValue(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
-	v := new(exchangeValue)
+func putCompareExchange(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
+	v := new(compareExchangeValue)
 	index, _ := cmd.Flags().GetUint64("index")
 	if index != 0 { // Load the current value to preserve its metadata, including its expiration time.
-		if v, err = getExchangeValue(cmd, db, args[0]); err != nil {
+		if v, err = getCompareExchange(cmd, db, args[0]); err != nil {
 			return err
 		}
 	}
 	if v.Value.Object = json.RawMessage(args[1]); !json.Valid(v.Value.Object) {
 		v.Value.Object, _ = json.Marshal(args[1]) // Marshaling a string cannot fail.
 	}
-	var got exchangeValue
+	var resp compareExchangeValue
 	if err := db.Exchange(cmd.Context(), http.MethodPut, "/cmpxchg",
-		cli.Params("key", args[0], "index", fmt.Sprint(index)), v.Value, &got); err != nil {
+		cli.Params("key", args[0], "index", fmt.Sprint(index)), v.Value, &resp); err != nil {
 		return err
 	}
-	if !got.Successful {
-		return fmt.Errorf("nothing was changed: %q has the index %d. To replace its value, use --index %[2]d", args[0], got.Index)
+	if !resp.Successful {
+		return fmt.Errorf("nothing was changed: %q has the index %d. To replace its value, use --index %[2]d", args[0], resp.Index)
 	}
-	return cli.PrintIfOK(cmd, nil, "Value %q saved with index %d.", args[0], got.Index)
+	return cli.PrintIfOK(cmd, nil, "Value %q saved with index %d.", args[0], resp.Index)
 }
 
-func deleteExchangeValue(cmd *cobra.Command, db cli.Remote, args []string) error {
-	v, err := getExchangeValue(cmd, db, args[0])
+func deleteCompareExchange(cmd *cobra.Command, db cli.Remote, args []string) error {
+	v, err := getCompareExchange(cmd, db, args[0])
 	if err != nil {
 		return err
 	}
 	if cmd.Flags().Changed("index") {
 		v.Index, _ = cmd.Flags().GetUint64("index")
 	}
-	var got exchangeValue
+	var resp compareExchangeValue
 	if err := db.Exchange(cmd.Context(), http.MethodDelete, "/cmpxchg",
-		cli.Params("key", args[0], "index", fmt.Sprint(v.Index)), nil, &got); err != nil {
+		cli.Params("key", args[0], "index", fmt.Sprint(v.Index)), nil, &resp); err != nil {
 		return err
 	}
-	if !got.Successful {
+	if !resp.Successful {
 		return fmt.Errorf("nothing was deleted: %q does not have the index %d", args[0], v.Index)
 	}
 	return cli.PrintIfOK(cmd, nil, "Value %q deleted.", args[0])
@@ -137,9 +137,9 @@ func newIdentityCommand() *cobra.Command {
 				cobra.ExactArgs(1), listIdentities))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/identity/next",
 			cli.DatabaseCommand("next URL/DATABASE NAME", "Take the next value of an identity, and print it", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				var got struct{ NewIdentityValue int64 }
-				err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/next", cli.Params("name", args[0]), nil, &got)
-				return cli.PrintIfOK(cmd, err, "%d", got.NewIdentityValue)
+				var resp struct{ NewIdentityValue int64 }
+				err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/next", cli.Params("name", args[0]), nil, &resp)
+				return cli.PrintIfOK(cmd, err, "%d", resp.NewIdentityValue)
 			})),
 	)
 	return cmd
@@ -150,10 +150,10 @@ func listIdentities(cmd *cobra.Command, db cli.Remote, _ []string) error {
 	if err := db.Get(cmd.Context(), "/debug/identities", nil, &latest); err != nil {
 		return err
 	}
-	type line struct{ Name, LatestValue any }
-	var rows []line
+	type row struct{ Name, LatestValue any }
+	var rows []row
 	for _, name := range slices.Sorted(maps.Keys(latest)) {
-		rows = append(rows, line{name, latest[name]})
+		rows = append(rows, row{name, latest[name]})
 	}
 	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No identities. Saving a document with an ID such as invoices| creates one."))
 }
@@ -163,13 +163,13 @@ func setIdentity(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if err != nil {
 		return cli.Usagef("%q is not an integer of 0 or more", args[1])
 	}
-	var got struct{ NewSeedValue uint64 }
+	var resp struct{ NewSeedValue uint64 }
 	params := cli.Params("name", args[0], "value", fmt.Sprint(value), "force", cmd.Flag("force").Value.String())
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/seed", params, nil, &got); err != nil {
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/seed", params, nil, &resp); err != nil {
 		return err
 	}
-	if got.NewSeedValue != value {
-		return fmt.Errorf("nothing was changed: identity %q is already at %d. To lower it, add --force", args[0], got.NewSeedValue)
+	if resp.NewSeedValue != value {
+		return fmt.Errorf("nothing was changed: identity %q is already at %d. To lower it, add --force", args[0], resp.NewSeedValue)
 	}
 	return cli.PrintIfOK(cmd, nil, "Identity %q set to %d.", args[0], value)
 }

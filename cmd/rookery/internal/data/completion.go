@@ -87,7 +87,7 @@ func (c *completer) complete(ctx context.Context, text string) (word string, can
 		if m := aliasPattern.FindStringSubmatch(text); m != nil && strings.HasPrefix(word, m[1]+".") {
 			alias = m[1] + "."
 		}
-		for _, path := range c.fieldsOf(ctx, text) {
+		for _, path := range c.sourceFields(ctx, text) {
 			candidates = append(candidates, alias+path)
 		}
 		candidates = slices.Concat(candidates, keywords, functions)
@@ -98,7 +98,7 @@ func (c *completer) complete(ctx context.Context, text string) (word string, can
 // sourceFields returns the fields of the collection or index that the query in text reads from. It
 // returns nil if they cannot be fetched, because an error message would only interrupt the user's
 // typing.
-func (c *completer) fieldsOf(ctx context.Context, text string) []string {
+func (c *completer) sourceFields(ctx context.Context, text string) []string {
 	from, fetchFields := "from index ", c.indexFields
 	m := fromIndexPattern.FindStringSubmatch(text)
 	if m == nil {
@@ -126,11 +126,11 @@ func (c *completer) collectionFields(ctx context.Context, name string) (paths []
 	if strings.EqualFold(name, "@all_docs") {
 		name = ""
 	}
-	var got struct{ Fields []struct{ Name string } }
-	if c.db.Get(ctx, "/studio/collections/fields", url.Values{"collection": {name}}, &got) != nil {
+	var resp struct{ Fields []struct{ Name string } }
+	if c.db.Get(ctx, "/studio/collections/fields", url.Values{"collection": {name}}, &resp) != nil {
 		return nil
 	}
-	for _, f := range got.Fields {
+	for _, f := range resp.Fields {
 		if !strings.HasPrefix(f.Name, "@metadata") && !strings.HasSuffix(f.Name, "[]") {
 			paths = append(paths, f.Name)
 		}
@@ -141,12 +141,12 @@ func (c *completer) collectionFields(ctx context.Context, name string) (paths []
 // indexFields returns the fields of the first entries of an index.
 func (c *completer) indexFields(ctx context.Context, name string) (paths []string) {
 	qr := queryRunner{db: c.db}
-	var got struct{ Results []map[string]json.RawMessage }
+	var resp struct{ Results []map[string]json.RawMessage }
 	query := "from index '" + strings.ReplaceAll(name, "'", "''") + "' limit 5"
-	if qr.post(ctx, "/queries", url.Values{"debug": {"entries"}}, query, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) }) != nil {
+	if qr.post(ctx, "/queries", url.Values{"debug": {"entries"}}, query, func(body io.Reader) error { return json.NewDecoder(body).Decode(&resp) }) != nil {
 		return nil
 	}
-	for _, entry := range got.Results {
+	for _, entry := range resp.Results {
 		delete(entry, "@metadata")
 		paths = slices.AppendSeq(paths, maps.Keys(entry))
 	}

@@ -67,34 +67,34 @@ type metadataEnvelope struct {
 
 // loadDocuments returns one document for each ID. It returns an error if any of them does not
 // exist.
-func loadDocuments(cmd *cobra.Command, d cli.Remote, ids []string, params url.Values) ([]json.RawMessage, error) {
-	var got struct{ Results []json.RawMessage }
-	if err := d.Exchange(cmd.Context(), http.MethodPost, "/docs", params, map[string]any{"Ids": ids}, &got); err != nil {
+func loadDocuments(cmd *cobra.Command, db cli.Remote, ids []string, params url.Values) ([]json.RawMessage, error) {
+	var resp struct{ Results []json.RawMessage }
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/docs", params, map[string]any{"Ids": ids}, &resp); err != nil {
 		return nil, cli.ReplaceNotFound(err, "document %q does not exist", ids[0])
 	}
 	for i, id := range ids {
-		if i >= len(got.Results) || string(got.Results[i]) == "null" {
+		if i >= len(resp.Results) || string(resp.Results[i]) == "null" {
 			return nil, fmt.Errorf("document %q does not exist", id)
 		}
 	}
-	return got.Results, nil
+	return resp.Results, nil
 }
 
 // loadMetadata returns the metadata of a document. Commands also use it as an existence check,
 // because many routes return an empty result for a misspelled ID.
-func loadMetadata(cmd *cobra.Command, d cli.Remote, id string) (metadata, error) {
+func loadMetadata(cmd *cobra.Command, db cli.Remote, id string) (metadata, error) {
 	var envelope metadataEnvelope
-	found, err := loadDocuments(cmd, d, []string{id}, cli.Params("metadataOnly", "true"))
+	docs, err := loadDocuments(cmd, db, []string{id}, cli.Params("metadataOnly", "true"))
 	if err == nil {
-		err = json.Unmarshal(found[0], &envelope)
+		err = json.Unmarshal(docs[0], &envelope)
 	}
 	return envelope.Metadata, err
 }
 
 func getDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
-	found, err := loadDocuments(cmd, db, ids, nil)
-	for i := 0; err == nil && i < len(found); i++ {
-		err = cli.PrintJSON(cmd, found[i])
+	docs, err := loadDocuments(cmd, db, ids, nil)
+	for i := 0; err == nil && i < len(docs); i++ {
+		err = cli.PrintJSON(cmd, docs[i])
 	}
 	return err
 }
@@ -118,7 +118,7 @@ func newDocumentListCommand() *cobra.Command {
 	var collection, prefix string
 	cmd := cli.DatabaseCommand("list URL/DATABASE", "List the IDs of documents, the last modified first", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		type line struct{ ID, Collection, LastModified, ChangeVector string }
-		var got struct {
+		var resp struct {
 			Results []struct {
 				line
 				metadataEnvelope
@@ -129,11 +129,11 @@ func newDocumentListCommand() *cobra.Command {
 			path, params = "/studio/collections/preview", cli.Params("collection", collection, "column", "@id",
 				"pageSize", cli.PageSize(cmd))
 		}
-		if err := db.Get(cmd.Context(), path, params, &got); err != nil {
+		if err := db.Get(cmd.Context(), path, params, &resp); err != nil {
 			return err
 		}
-		rows := make([]line, len(got.Results))
-		for i, r := range got.Results {
+		rows := make([]line, len(resp.Results))
+		for i, r := range resp.Results {
 			rows[i] = cmp.Or(r.line, line{r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified, r.Metadata.ChangeVector})
 		}
 		return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No documents. 'rookery database collections' shows what the database has."))
@@ -156,11 +156,11 @@ func newDocumentPutCommand() *cobra.Command {
 		if doc, err = setCollection(doc, collection); err != nil {
 			return err
 		}
-		var expected *string
+		var expectedChangeVector *string
 		if isNew || cmd.Flags().Changed("if-match") {
-			expected = &ifMatch // An empty change vector requires that the document does not exist.
+			expectedChangeVector = &ifMatch // An empty change vector requires that the document does not exist.
 		}
-		id, err := storeDocument(cmd, db, args[0], doc, expected)
+		id, err := storeDocument(cmd, db, args[0], doc, expectedChangeVector)
 		return cli.PrintIfOK(cmd, err, "Document %q saved.", id)
 	})
 	cmd.Flags().StringVar(&collection, "collection", "", "collection of the document, if FILE has none in @metadata")
@@ -174,14 +174,14 @@ ID that ends with / or |. For many documents, use "rookery import".`))
 
 // storeDocument saves a document, and returns its ID as completed by the server. If
 // expectedChangeVector is not nil, the document must have that change vector.
-func storeDocument(cmd *cobra.Command, d cli.Remote, id string, doc json.RawMessage, expected *string) (string, error) {
-	var got struct{ Results []metadata }
-	put := cli.Object{"Type": "PUT", "Id": id, "ChangeVector": expected, "Document": doc}
-	if err := d.Exchange(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": []cli.Object{put}},
-		&got); err != nil || len(got.Results) == 0 {
+func storeDocument(cmd *cobra.Command, db cli.Remote, id string, doc json.RawMessage, expectedChangeVector *string) (string, error) {
+	var resp struct{ Results []metadata }
+	put := cli.Object{"Type": "PUT", "Id": id, "ChangeVector": expectedChangeVector, "Document": doc}
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": []cli.Object{put}},
+		&resp); err != nil || len(resp.Results) == 0 {
 		return id, err
 	}
-	return got.Results[0].ID, nil
+	return resp.Results[0].ID, nil
 }
 
 // setCollection returns doc with collection in its metadata. It preserves the order of fields and
@@ -190,12 +190,12 @@ func setCollection(doc json.RawMessage, collection string) (json.RawMessage, err
 	if collection == "" {
 		return doc, nil
 	}
-	var all map[string]json.RawMessage
+	var properties map[string]json.RawMessage
 	meta := cli.Object{}
-	if err := json.Unmarshal(doc, &all); err != nil {
+	if err := json.Unmarshal(doc, &properties); err != nil {
 		return nil, err
 	}
-	if text := all["@metadata"]; text != nil && string(text) != "null" && json.Unmarshal(text, &meta) != nil {
+	if text := properties["@metadata"]; text != nil && string(text) != "null" && json.Unmarshal(text, &meta) != nil {
 		return nil, cli.Usagef("@metadata must be an object")
 	}
 	if existing, _ := meta["@collection"].(string); existing != "" && !strings.EqualFold(existing, collection) {
@@ -205,7 +205,7 @@ func setCollection(doc json.RawMessage, collection string) (json.RawMessage, err
 	fields, err := cli.ParseRow(doc)
 	out := bytes.NewBufferString("{")
 	for _, name := range fields.Names {
-		if value, isField := all[name]; isField {
+		if value, isField := properties[name]; isField {
 			quoted, _ := json.Marshal(name)
 			fmt.Fprintf(out, "%s:%s,", quoted, value)
 		}

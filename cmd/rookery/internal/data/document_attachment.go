@@ -50,8 +50,8 @@ func newAttachmentCommand() *cobra.Command {
 	return cmd
 }
 
-func requireAttachment(cmd *cobra.Command, d cli.Remote, id, name string) error {
-	meta, err := loadMetadata(cmd, d, id)
+func requireAttachment(cmd *cobra.Command, db cli.Remote, id, name string) error {
+	meta, err := loadMetadata(cmd, db, id)
 	if err != nil {
 		return err
 	}

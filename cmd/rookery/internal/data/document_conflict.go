@@ -52,24 +52,24 @@ type conflictingVersion struct {
 }
 
 func listConflicts(cmd *cobra.Command, db cli.Remote, _ []string) error {
-	var got struct{ Results []json.RawMessage }
-	if err := db.Get(cmd.Context(), "/replication/conflicts", cli.Params("pageSize", cli.PageSize(cmd)), &got); err != nil {
+	var resp struct{ Results []json.RawMessage }
+	if err := db.Get(cmd.Context(), "/replication/conflicts", cli.Params("pageSize", cli.PageSize(cmd)), &resp); err != nil {
 		return err
 	}
-	return cli.ShowResults(cmd, cli.ApplyLimit(cmd, got.Results, "No conflicts."), func(v *conflictingVersion) any {
+	return cli.ShowResults(cmd, cli.ApplyLimit(cmd, resp.Results, "No conflicts."), func(v *conflictingVersion) any {
 		return struct{ ID, Collection, LastModified, Deleted, ChangeVector any }{
 			v.ID, v.Collection, cli.FormatTime(v.LastModified), v.Doc == nil, v.ChangeVector,
 		}
 	}, cli.FullTable)
 }
 
-func getConflictVersions(cmd *cobra.Command, d cli.Remote, id string) ([]conflictingVersion, error) {
-	var got struct{ Results []conflictingVersion }
-	err := d.Get(cmd.Context(), "/replication/conflicts", cli.Params("docId", id), &got)
-	if err == nil && len(got.Results) == 0 {
+func getConflictVersions(cmd *cobra.Command, db cli.Remote, id string) ([]conflictingVersion, error) {
+	var resp struct{ Results []conflictingVersion }
+	err := db.Get(cmd.Context(), "/replication/conflicts", cli.Params("docId", id), &resp)
+	if err == nil && len(resp.Results) == 0 {
 		err = fmt.Errorf("document %q is not in conflict", id)
 	}
-	return got.Results, err
+	return resp.Results, err
 }
 
 func newResolveCommand() *cobra.Command {

@@ -18,20 +18,20 @@ func newCounterCommand() *cobra.Command {
   rookery document counter list http://127.0.0.1:8080/Northwind products/1-A
   rookery document counter delete http://127.0.0.1:8080/Northwind products/1-A Likes`,
 	}
-	var by int64
+	var delta int64
 	increment := cli.DatabaseCommand("increment URL/DATABASE ID NAME", "Add to a counter, and print its new value", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		value, err := changeCounter(cmd, db, args[0], cli.Object{"Type": "Increment", "CounterName": args[1], "Delta": by})
+		value, err := changeCounter(cmd, db, args[0], cli.Object{"Type": "Increment", "CounterName": args[1], "Delta": delta})
 		return cli.PrintIfOK(cmd, err, "%d", value)
 	})
-	increment.Flags().Int64Var(&by, "by", 1, "the number to add; can be negative")
+	increment.Flags().Int64Var(&delta, "by", 1, "the number to add; can be negative")
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/counters",
 			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the counters of a document", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				all, err := getCounters(cmd, db, args[0])
+				counters, err := getCounters(cmd, db, args[0])
 				if err != nil {
 					return err
 				}
-				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, all, "No counters. Create one with rookery document counter increment."))
+				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, counters, "No counters. Create one with rookery document counter increment."))
 			}))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/counters", increment),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/counters",
@@ -45,33 +45,33 @@ type remoteCounter struct {
 	TotalValue  int64
 }
 
-func getCounters(cmd *cobra.Command, d cli.Remote, id string) ([]remoteCounter, error) {
-	if _, err := loadMetadata(cmd, d, id); err != nil {
+func getCounters(cmd *cobra.Command, db cli.Remote, id string) ([]remoteCounter, error) {
+	if _, err := loadMetadata(cmd, db, id); err != nil {
 		return nil, err
 	}
-	var got struct{ Counters []remoteCounter }
-	err := d.Get(cmd.Context(), "/counters", cli.Params("docId", id), &got)
-	return got.Counters, err
+	var resp struct{ Counters []remoteCounter }
+	err := db.Get(cmd.Context(), "/counters", cli.Params("docId", id), &resp)
+	return resp.Counters, err
 }
 
 // changeCounter applies an operation to a counter of a document, and returns the counter's new
 // value.
-func changeCounter(cmd *cobra.Command, d cli.Remote, id string, operation cli.Object) (int64, error) {
-	var got struct{ Counters []remoteCounter }
+func changeCounter(cmd *cobra.Command, db cli.Remote, id string, operation cli.Object) (int64, error) {
+	var resp struct{ Counters []remoteCounter }
 	body := cli.Object{"Documents": []cli.Object{{"DocumentId": id, "Operations": []cli.Object{operation}}}}
-	if err := d.Exchange(cmd.Context(), http.MethodPost, "/counters", nil, body, &got); err != nil || len(got.Counters) == 0 {
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/counters", nil, body, &resp); err != nil || len(resp.Counters) == 0 {
 		return 0, err
 	}
-	return got.Counters[0].TotalValue, nil
+	return resp.Counters[0].TotalValue, nil
 }
 
 func deleteCounter(cmd *cobra.Command, db cli.Remote, args []string) error {
-	all, err := getCounters(cmd, db, args[0])
+	counters, err := getCounters(cmd, db, args[0])
 	if err != nil {
 		return err
 	}
 	var names []string
-	for _, c := range all {
+	for _, c := range counters {
 		if names = append(names, c.CounterName); strings.EqualFold(c.CounterName, args[1]) {
 			_, err := changeCounter(cmd, db, args[0], cli.Object{"Type": "Delete", "CounterName": c.CounterName})
 			return cli.PrintIfOK(cmd, err, "Counter %q deleted.", c.CounterName)

@@ -14,7 +14,7 @@ import (
 )
 
 // withParamFlag adds the flag --param (-p) to cmd. Use parseParameters to read its values.
-func withParameters(cmd *cobra.Command) *cobra.Command {
+func withParamFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringArrayP("param", "p", nil, "parameter as `name=value`; the value is JSON or a plain string; can be repeated")
 	return cmd
 }
@@ -54,25 +54,25 @@ func newDocumentPatchCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var got patchResult
+		var resp patchResult
 		params := cli.Params("id", args[0], "debug", "true", "test", strconv.FormatBool(dryRun))
 		err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params,
-			cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &got)
-		switch got.printOutput(cmd); {
+			cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &resp)
+		switch resp.printOutput(cmd); {
 		case err != nil:
 			return err
-		case got.Status == "DocumentDoesNotExist":
+		case resp.Status == "DocumentDoesNotExist":
 			return fmt.Errorf("document %q does not exist", args[0])
 		case dryRun:
-			return cli.PrintJSON(cmd, got.ModifiedDocument)
-		case got.Status == "NotModified":
+			return cli.PrintJSON(cmd, resp.ModifiedDocument)
+		case resp.Status == "NotModified":
 			return cli.PrintIfOK(cmd, nil, "Document %q unchanged.", args[0])
 		}
 		return cli.PrintIfOK(cmd, nil, "Document %q patched.", args[0])
 	})
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print the changed document without saving it")
 	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/docs",
-		cli.WithLongHelp(withParameters(cmd),
+		cli.WithLongHelp(withParamFlag(cmd),
 			`SCRIPT is JavaScript: this is the document, and args has the parameters. Use @FILE for a file, or "-" for standard input.
 See docs/patching.md.`))
 }
@@ -83,8 +83,8 @@ type byQueryFlags struct {
 	rate                       uint32
 }
 
-func (b *byQueryFlags) command(
-	use, short, dryRunHelp string, do func(cmd *cobra.Command, db cli.Remote, query cli.Object) error,
+func (flags *byQueryFlags) newCommand(
+	use, short, dryRunHelp string, run func(cmd *cobra.Command, db cli.Remote, query cli.Object) error,
 ) *cobra.Command {
 	cmd := cli.DatabaseCommand(use+" URL/DATABASE QUERY", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		values, err := parseParameters(cmd)
@@ -95,20 +95,20 @@ func (b *byQueryFlags) command(
 		if err != nil {
 			return err
 		}
-		return do(cmd, db, cli.Object{"Query": text, "QueryParameters": values})
+		return run(cmd, db, cli.Object{"Query": text, "QueryParameters": values})
 	})
-	cmd.Flags().BoolVar(&b.dryRun, "dry-run", false, dryRunHelp)
-	cmd.Flags().BoolVar(&b.noWait, "no-wait", false, "print the ID of the operation, and let it run on the server")
-	cmd.Flags().BoolVar(&b.allowStale, "allow-stale", false, "do not wait for the index to include all current writes")
-	cmd.Flags().Uint32Var(&b.rate, "rate", 0, "maximum `number` of documents per second (default: no limit)")
-	return cli.WithLongHelp(cli.WithConfirmation(withParameters(cmd)),
+	cmd.Flags().BoolVar(&flags.dryRun, "dry-run", false, dryRunHelp)
+	cmd.Flags().BoolVar(&flags.noWait, "no-wait", false, "print the ID of the operation, and let it run on the server")
+	cmd.Flags().BoolVar(&flags.allowStale, "allow-stale", false, "do not wait for the index to include all current writes")
+	cmd.Flags().Uint32Var(&flags.rate, "rate", 0, "maximum `number` of documents per second (default: no limit)")
+	return cli.WithLongHelp(cli.WithConfirmation(withParamFlag(cmd)),
 		`The documents are changed in many transactions: if you interrupt the command, those that were changed stay changed. Use @FILE to
 read QUERY from a file, or "-" for standard input.`)
 }
 
 // run asks the user to confirm the number of matching documents, unless --yes is set. It then
 // starts the operation, and waits for it unless --no-wait is set.
-func (b *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, count func() (int64, error), done string) error {
+func (flags *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, count func() (int64, error), pastVerb string) error {
 	if yes, _ := cmd.Flags().GetBool("yes"); !yes {
 		n, err := count()
 		if err != nil {
@@ -118,23 +118,23 @@ func (b *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, count func() (in
 			return err
 		}
 	}
-	o.Path, o.Params = "/queries", url.Values{"allowStale": {strconv.FormatBool(b.allowStale)}}
-	if b.rate > 0 {
-		o.Params.Set("maxOpsPerSec", fmt.Sprint(b.rate))
+	o.Path, o.Params = "/queries", url.Values{"allowStale": {strconv.FormatBool(flags.allowStale)}}
+	if flags.rate > 0 {
+		o.Params.Set("maxOpsPerSec", fmt.Sprint(flags.rate))
 	}
-	if b.noWait {
+	if flags.noWait {
 		id, err := o.Start(cmd.Context())
 		return cli.PrintIfOK(cmd, err, "%s", id)
 	}
 	var result struct{ Total int64 }
 	err := o.Run(cmd, &result)
-	return cli.PrintIfOK(cmd, err, "Documents %s: %d.", done, result.Total)
+	return cli.PrintIfOK(cmd, err, "Documents %s: %d.", pastVerb, result.Total)
 }
 
 func newPatchByQueryCommand() *cobra.Command {
-	var b byQueryFlags
+	var flags byQueryFlags
 	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/queries",
-		b.command("patch-by-query", "Change all documents that match a query", "count the matches and print the first one as changed, without saving", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
+		flags.newCommand("patch-by-query", "Change all documents that match a query", "count the matches and print the first one as changed, without saving", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
 			var preview struct {
 				TotalResults int64
 				Patched      *patchResult
@@ -143,8 +143,8 @@ func newPatchByQueryCommand() *cobra.Command {
 				err := db.Exchange(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &preview)
 				return preview.TotalResults, err
 			}
-			if !b.dryRun {
-				return b.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}},
+			if !flags.dryRun {
+				return flags.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}},
 					runPreview, "patched")
 			}
 			if _, err := runPreview(); err != nil {
@@ -159,22 +159,22 @@ func newPatchByQueryCommand() *cobra.Command {
 }
 
 func newDeleteByQueryCommand() *cobra.Command {
-	var b byQueryFlags
+	var flags byQueryFlags
 	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/queries",
-		b.command("delete-by-query", "Delete all documents that match a query", "count the matches without deleting them", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
+		flags.newCommand("delete-by-query", "Delete all documents that match a query", "count the matches without deleting them", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
 			count := func() (int64, error) {
-				var got struct{ TotalResults int64 }
+				var resp struct{ TotalResults int64 }
 				countQuery := cli.Object{
 					"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0,
-					"WaitForNonStaleResults": !b.allowStale,
+					"WaitForNonStaleResults": !flags.allowStale,
 				}
-				err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &got)
-				return got.TotalResults, err
+				err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &resp)
+				return resp.TotalResults, err
 			}
-			if b.dryRun {
+			if flags.dryRun {
 				n, err := count()
 				return cli.PrintIfOK(cmd, err, "Matching documents: %d. Nothing was deleted.", n)
 			}
-			return b.run(cmd, cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}, count, "deleted")
+			return flags.run(cmd, cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}, count, "deleted")
 		}))
 }

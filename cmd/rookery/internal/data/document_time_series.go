@@ -46,25 +46,25 @@ func listTimeSeries(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if _, err := loadMetadata(cmd, db, args[0]); err != nil {
 		return err
 	}
-	var got struct{ TimeSeries []json.RawMessage }
-	if err := db.Get(cmd.Context(), "/timeseries/stats", cli.Params("docId", args[0]), &got); err != nil {
+	var resp struct{ TimeSeries []json.RawMessage }
+	if err := db.Get(cmd.Context(), "/timeseries/stats", cli.Params("docId", args[0]), &resp); err != nil {
 		return err
 	}
-	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, got.TimeSeries, "No time series. Create one with rookery document time-series append."))
+	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, resp.TimeSeries, "No time series. Create one with rookery document time-series append."))
 }
 
 // getTimeSeriesEntries returns the first page of the entries in r, and the total number of entries
 // in r.
 func getTimeSeriesEntries(
-	cmd *cobra.Command, d cli.Remote, id, name string, r *timeRange, pageSize string,
+	cmd *cobra.Command, db cli.Remote, id, name string, r *timeRange, pageSize string,
 ) ([]json.RawMessage, int64, error) {
-	var got struct {
+	var resp struct {
 		Entries      []json.RawMessage
 		TotalResults int64
 	}
-	err := d.Get(cmd.Context(), "/timeseries",
-		cli.Params("docId", id, "name", name, "from", r.From.String(), "to", r.To.String(), "pageSize", pageSize), &got)
-	return got.Entries, got.TotalResults, cli.ReplaceNotFound(err, "time series %q of document %q does not exist", name, id)
+	err := db.Get(cmd.Context(), "/timeseries",
+		cli.Params("docId", id, "name", name, "from", r.From.String(), "to", r.To.String(), "pageSize", pageSize), &resp)
+	return resp.Entries, resp.TotalResults, cli.ReplaceNotFound(err, "time series %q of document %q does not exist", name, id)
 }
 
 func newEntriesCommand() *cobra.Command {
@@ -80,7 +80,7 @@ func newEntriesCommand() *cobra.Command {
 }
 
 func newAppendCommand() *cobra.Command {
-	var at cli.TimeFlag
+	var timestamp cli.TimeFlag
 	var tag string
 	cmd := cli.DatabaseCommand("append URL/DATABASE ID NAME VALUE…", "Add an entry to a time series", cli.NonEmptyArgs(4, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		var values []float64
@@ -91,22 +91,22 @@ func newAppendCommand() *cobra.Command {
 			}
 			values = append(values, value)
 		}
-		if at.IsZero() {
-			at.Time = time.Now()
+		if timestamp.IsZero() {
+			timestamp.Time = time.Now()
 		}
-		entry, verb := cli.Object{"Timestamp": &at, "Values": values}, "Appends"
+		entry, property := cli.Object{"Timestamp": &timestamp, "Values": values}, "Appends"
 		if tag != "" {
 			entry["Tag"] = tag
 		}
 		if strings.HasPrefix(strings.ToUpper(args[1]), "INC:") {
-			verb = "Increments"
+			property = "Increments"
 		}
 		return cli.PrintIfOK(cmd,
 			db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]),
-				cli.Object{"Name": args[1], verb: []cli.Object{entry}}, nil),
+				cli.Object{"Name": args[1], property: []cli.Object{entry}}, nil),
 			"Entry saved.")
 	})
-	cmd.Flags().Var(&at, "time", "time of the entry, "+cli.TimeFlagHelp+" (default: now)")
+	cmd.Flags().Var(&timestamp, "time", "time of the entry, "+cli.TimeFlagHelp+" (default: now)")
 	cmd.Flags().StringVar(&tag, "tag", "", "tag of the entry")
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/timeseries",
 		cli.WithLongHelp(cmd, "It replaces an entry with the same time; in an incremental time series (INC:NAME), it adds to it. Put -- before negative values."))

@@ -49,7 +49,7 @@ or Google Sheets: codes keep their leading zeros, and no text runs as a formula.
 			if err != nil {
 				return err
 			}
-			return exportTo(cmd, db, args[1], &flags)
+			return exportToFile(cmd, db, args[1], &flags)
 		},
 	}
 	flags.register(cmd)
@@ -81,7 +81,7 @@ func formatFromFileName(name string) (format, compression string) {
 	return format, compression
 }
 
-func exportTo(cmd *cobra.Command, db cli.Remote, name string, flags *exportFlags) error {
+func exportToFile(cmd *cobra.Command, db cli.Remote, name string, flags *exportFlags) error {
 	options, err := flags.options()
 	if err != nil {
 		return err

@@ -85,20 +85,20 @@ with --source for the same effect.`,
 		},
 	}
 	flags.register(cmd)
-	set := cmd.Flags()
+	flagSet := cmd.Flags()
 	for _, p := range importParameters {
 		if p.repeated {
-			flags.listParams[p.name] = set.StringArray(flagName(p.name), nil, p.usage)
+			flags.listParams[p.name] = flagSet.StringArray(flagName(p.name), nil, p.usage)
 		} else {
-			flags.stringParams[p.name] = set.String(flagName(p.name), "", p.usage)
+			flags.stringParams[p.name] = flagSet.String(flagName(p.name), "", p.usage)
 		}
 	}
-	set.BoolVar(&flags.dryRun, "dry-run", false, "show how the file would be imported, and write nothing")
-	set.IntVar(&flags.errorsMax, "errors", 0, "number of invalid items to skip before the import stops")
-	set.StringVar(&flags.resume, "resume", "", "resume a stopped import of the first FILE from this marker")
-	set.StringVar(&flags.source, "source", "", "name from which the IDs of rows without one are derived (default: the name of FILE)")
-	set.BoolVar(&flags.newIDs, "new-ids", false, "generate new IDs for rows without one, so that each run adds them again")
-	set.BoolVar(&flags.singlePass, "single-pass", false,
+	flagSet.BoolVar(&flags.dryRun, "dry-run", false, "show how the file would be imported, and write nothing")
+	flagSet.IntVar(&flags.errorsMax, "errors", 0, "number of invalid items to skip before the import stops")
+	flagSet.StringVar(&flags.resume, "resume", "", "resume a stopped import of the first FILE from this marker")
+	flagSet.StringVar(&flags.source, "source", "", "name from which the IDs of rows without one are derived (default: the name of FILE)")
+	flagSet.BoolVar(&flags.newIDs, "new-ids", false, "generate new IDs for rows without one, so that each run adds them again")
+	flagSet.BoolVar(&flags.singlePass, "single-pass", false,
 		"detect the types of CSV columns from the first rows, without reading the whole file first")
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/smuggler/import", cmd)
 }
@@ -135,7 +135,7 @@ type importFile struct {
 
 // resolveFiles checks all named files and chooses their sources. It runs before the first import,
 // so that a misspelled name stops the command before anything is written.
-func (f *importFlags) files(names []string) ([]importFile, error) {
+func (f *importFlags) resolveFiles(names []string) ([]importFile, error) {
 	if f.source != "" && (f.newIDs || len(names) > 1) {
 		return nil, cli.Usagef("--source takes a single file, and cannot be combined with --new-ids")
 	}
@@ -176,25 +176,25 @@ func (f *importFlags) files(names []string) ([]importFile, error) {
 // parse from them.
 func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOptions, error) {
 	params := url.Values{"maxErrors": {strconv.Itoa(f.errorsMax)}}
-	set := func(name, value string) {
+	setIfNotEmpty := func(name, value string) {
 		if value != "" {
 			params.Set(name, value)
 		}
 	}
 	for name, value := range f.stringParams {
-		set(name, *value)
+		setIfNotEmpty(name, *value)
 	}
 	for name, values := range f.listParams {
 		params[name] = slices.Clone(*values)
 	}
-	set("format", f.format)
-	set("source", file.source)
-	set("resume", file.resume)
+	setIfNotEmpty("format", f.format)
+	setIfNotEmpty("source", file.source)
+	setIfNotEmpty("resume", file.resume)
 	if file.size > 0 {
-		set("size", strconv.FormatInt(file.size, 10))
+		setIfNotEmpty("size", strconv.FormatInt(file.size, 10))
 	}
 	if f.dryRun {
-		set("dryRun", "true")
+		setIfNotEmpty("dryRun", "true")
 	}
 	o, err := parseImportOptions(params)
 	return params, o, err

@@ -24,10 +24,10 @@ const (
 // importWatcher polls a running import and keeps its latest report. If the server dies, that report
 // is the only record of how far the import got.
 type importWatcher struct {
-	db   cli.Remote
-	id   url.Values
-	stop func() // stops the polling goroutine and waits for it
-	last importReport
+	db         cli.Remote
+	idParams   url.Values
+	stop       func() // stops the polling goroutine and waits for it
+	lastReport importReport
 }
 
 // watchImport starts polling the import with the given operation ID. It calls onServerLost if the
@@ -36,7 +36,7 @@ type importWatcher struct {
 func watchImport(ctx context.Context, db cli.Remote, id string, file *progressReader, onServerLost func(error)) *importWatcher {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
-	w := &importWatcher{db: db, id: url.Values{"id": {id}}, stop: func() { cancel(); wg.Wait() }}
+	w := &importWatcher{db: db, idParams: url.Values{"id": {id}}, stop: func() { cancel(); wg.Wait() }}
 	wg.Go(func() {
 		for failedPolls, sent := 0, int64(0); sleep(ctx, cli.OperationPollMax); sent = file.bytesRead.Load() {
 			_, err := w.poll(ctx)
@@ -55,13 +55,13 @@ func (w *importWatcher) poll(ctx context.Context) (ended bool, err error) {
 		Status           string
 		Progress, Result importReport
 	}
-	if err := w.db.Get(ctx, "/operations/state", w.id, &state); err != nil {
+	if err := w.db.Get(ctx, "/operations/state", w.idParams, &state); err != nil {
 		return false, err
 	}
 	if state.Status == "Completed" {
-		w.last = state.Result
+		w.lastReport = state.Result
 	} else if state.Progress.Mark != "" {
-		w.last = state.Progress
+		w.lastReport = state.Progress
 	}
 	return state.Status != "InProgress", nil
 }
@@ -69,14 +69,14 @@ func (w *importWatcher) poll(ctx context.Context) (ended bool, err error) {
 // cancelAndWait cancels an import whose request has failed, waits for it to end, and returns its
 // latest report. Call it after w.stop. If final is false, the server may have written more than the
 // report shows.
-func (w *importWatcher) cancelAndWait(ctx context.Context) (last *importReport, final bool) {
+func (w *importWatcher) cancelAndWait(ctx context.Context) (lastReport *importReport, final bool) {
 	ctx, cancel := context.WithTimeout(ctx, importOutcomeTimeout)
 	defer cancel()
 	// Ignore the error: if the server is down, the import has ended too.
-	_ = cli.Operation{Remote: w.db}.Cancel(ctx, w.id)
+	_ = cli.Operation{Remote: w.db}.Cancel(ctx, w.idParams)
 	for {
 		if ended, err := w.poll(ctx); ended || err != nil || !sleep(ctx, cli.OperationPollMin) {
-			return &w.last, ended
+			return &w.lastReport, ended
 		}
 	}
 }

@@ -58,8 +58,8 @@ func printProblems(w io.Writer, file importFile, r *importReport, limit int) {
 		}
 		fmt.Fprintf(w, "%s:%d:%d: %s%s: %s\n", file.name, p.Line, p.Column, p.Kind, id, appendFlagHints(p.Message))
 	}
-	if more := r.ProblemCount - int64(len(shown)); more > 0 {
-		fmt.Fprintf(w, "%s: and %d more\n", file.name, more)
+	if omitted := r.ProblemCount - int64(len(shown)); omitted > 0 {
+		fmt.Fprintf(w, "%s: and %d more\n", file.name, omitted)
 	}
 }
 
@@ -123,23 +123,23 @@ var formatTitles = map[string]string{
 func printDryRun(w io.Writer, file importFile, r *importReport) {
 	fmt.Fprintf(w, "Dry run of %s. Nothing is written.\n\n", file.name)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	setting := func(name, value, flag string) {
+	printSetting := func(name, value, flag string) {
 		if value != "" {
 			fmt.Fprintf(table, "%s\t%s\t%s\n", name, cli.OneLine(value), flag)
 		}
 	}
-	setting("Format", cmp.Or(formatTitles[r.Format], r.Format), "--format")
-	setting("Source format", r.Origin, "--from")
+	printSetting("Format", cmp.Or(formatTitles[r.Format], r.Format), "--format")
+	printSetting("Source format", r.Origin, "--from")
 	if t := r.Table; t != nil {
 		header := "none"
 		if t.HeaderLine > 0 {
 			header = fmt.Sprint("line ", t.HeaderLine)
 		}
-		setting("Encoding", t.Encoding, "--encoding")
-		setting("Delimiter", strings.Replace(strconv.Quote(t.Delimiter), `"\t"`, "tab", 1), "--delimiter")
-		setting("Header", header, "--header")
-		setting("Decimal separator", map[string]string{".": "point", ",": "comma"}[t.Decimal], "--decimal")
-		setting("Date order", t.DateOrder, "--date-order")
+		printSetting("Encoding", t.Encoding, "--encoding")
+		printSetting("Delimiter", strings.Replace(strconv.Quote(t.Delimiter), `"\t"`, "tab", 1), "--delimiter")
+		printSetting("Header", header, "--header")
+		printSetting("Decimal separator", map[string]string{".": "point", ",": "comma"}[t.Decimal], "--decimal")
+		printSetting("Date order", t.DateOrder, "--date-order")
 	}
 	if len(r.Columns) > 0 {
 		fmt.Fprintln(table, "\nCOLUMN\tFIELD\tTYPE\tEMPTY\tSAMPLES\tWHY")

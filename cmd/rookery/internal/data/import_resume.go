@@ -18,8 +18,8 @@ import (
 
 // printResumeHint prints how far an interrupted import got, and the command that resumes it. If
 // final is false, the server may have written more than lastReport shows.
-func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []importFile, last *importReport, final bool) {
-	mark, _ := dump.ParseMark(cmp.Or(last.Mark, file.resume)) // Without a marker, the import starts over.
+func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []importFile, lastReport *importReport, final bool) {
+	mark, _ := dump.ParseMark(cmp.Or(lastReport.Mark, file.resume)) // Without a marker, the import starts over.
 	if file.resume = ""; mark.Items > 0 {
 		file.resume = mark.String()
 	}
@@ -36,10 +36,10 @@ func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []im
 	if !final && r.flags.newIDs {
 		fmt.Fprintln(w, "Because of --new-ids, rows without an ID that were written after that will be stored twice.")
 	}
-	invalid := last.ProblemCount > int64(r.flags.errorsMax)
+	stoppedOnInvalid := lastReport.ProblemCount > int64(r.flags.errorsMax)
 	instruction := "To resume, run"
 	switch {
-	case invalid:
+	case stoppedOnInvalid:
 		instruction = "Correct the invalid item, then run"
 	case mark.Items == 0:
 		instruction = "To try again, run"
@@ -48,7 +48,7 @@ func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []im
 		instruction += " this with the same input, from its beginning"
 	}
 	fmt.Fprintf(w, "%s:\n\n  %s\n\n", instruction, r.resumeCommand(file, remaining))
-	if invalid {
+	if stoppedOnInvalid {
 		fmt.Fprint(w, "To skip invalid items instead, add --errors 100. To list them all, add --dry-run.\n\n")
 	}
 }

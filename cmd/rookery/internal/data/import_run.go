@@ -34,7 +34,7 @@ type importRun struct {
 // importAll imports the named files in order, and stops at the first error. A dry run continues
 // with the next file, unless it was interrupted or the error is a usage error.
 func (r *importRun) importAll(names []string) error {
-	files, err := r.flags.files(names)
+	files, err := r.flags.resolveFiles(names)
 	if err != nil {
 		return err
 	}
@@ -73,14 +73,14 @@ func (r *importRun) importOne(ctx context.Context, file importFile, remaining []
 			return err
 		})
 		if err != nil {
-			return orInterrupted(ctx, err)
+			return replaceIfInterrupted(ctx, err)
 		}
 	}
 	return r.withFile(file, "import", func(content *progressReader) error {
 		if r.flags.dryRun {
-			return orInterrupted(ctx, r.dryRun(ctx, file, content, params))
+			return replaceIfInterrupted(ctx, r.dryRun(ctx, file, content, params))
 		}
-		return r.write(ctx, file, remaining, content, params)
+		return r.uploadAndReport(ctx, file, remaining, content, params)
 	})
 }
 
@@ -101,7 +101,7 @@ func (r *importRun) withFile(file importFile, verb string, fn func(*progressRead
 }
 
 // replaceIfInterrupted replaces a non-nil err with "interrupted" if ctx is canceled.
-func orInterrupted(ctx context.Context, err error) error {
+func replaceIfInterrupted(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return errors.New("interrupted")
 	}
@@ -110,10 +110,10 @@ func orInterrupted(ctx context.Context, err error) error {
 
 // uploadAndReport uploads a file and prints what was written, whether the import succeeds, fails or
 // is interrupted.
-func (r *importRun) write(ctx context.Context, file importFile, remaining []importFile, content *progressReader, params url.Values) error {
+func (r *importRun) uploadAndReport(ctx context.Context, file importFile, remaining []importFile, content *progressReader, params url.Values) error {
 	id, err := r.db.ReserveOperationID(ctx)
 	if err != nil {
-		return orInterrupted(ctx, err)
+		return replaceIfInterrupted(ctx, err)
 	}
 	params.Set("operationId", id)
 	sendCtx, cancelSend := context.WithCancelCause(ctx)
@@ -139,16 +139,16 @@ func (r *importRun) write(ctx context.Context, file importFile, remaining []impo
 		} else {
 			r.printResumeHint(w, file, remaining, remoteErr.Import, true)
 		}
-		return errors.New(withoutResumeAdvice(remoteErr.Message))
+		return errors.New(stripResumeAdvice(remoteErr.Message))
 	case responded && remoteErr.StatusCode < http.StatusInternalServerError:
 		return err // The server rejected the request before it wrote anything.
 	}
-	err = orInterrupted(ctx, simplifyConnectionError(err))
-	last, final := watcher.cancelAndWait(r.cmd.Context())
-	if last.Mark != "" {
-		printImportReport(w, file, last)
+	err = replaceIfInterrupted(ctx, simplifyConnectionError(err))
+	lastReport, final := watcher.cancelAndWait(r.cmd.Context())
+	if lastReport.Mark != "" {
+		printImportReport(w, file, lastReport)
 	}
-	r.printResumeHint(w, file, remaining, last, final)
+	r.printResumeHint(w, file, remaining, lastReport, final)
 	return err
 }
 
@@ -165,7 +165,7 @@ func simplifyConnectionError(err error) error {
 
 // stripResumeAdvice removes the server's advice on resuming from message. That advice is meant for
 // callers of the HTTP API.
-func withoutResumeAdvice(message string) string {
+func stripResumeAdvice(message string) string {
 	message, _, _ = strings.Cut(message, transfer.ResumeAdvice)
 	return cli.OneLine(message)
 }

@@ -25,7 +25,7 @@ func TestImport_ResumeCommandKeepsEachSource(t *testing.T) {
 	if err := run.cmd.ParseFlags([]string{"--column", "a,b=text", "--column=#2=skip", "--resume=1:2", "--single-pass", "--null="}); err != nil {
 		t.Fatal(err)
 	}
-	files, err := run.flags.files([]string{"a/it's.csv", "b/it's.csv"})
+	files, err := run.flags.resolveFiles([]string{"a/it's.csv", "b/it's.csv"})
 	if err != nil {
 		t.Fatal(err)
 	}

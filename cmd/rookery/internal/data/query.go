@@ -52,11 +52,11 @@ A collection or field that no document has gets a hint with the nearest name.`,
 			}
 			text := args[1]
 			if text == "-" {
-				all, err := io.ReadAll(cmd.InOrStdin())
+				input, err := io.ReadAll(cmd.InOrStdin())
 				if err != nil {
 					return fmt.Errorf("read the query: %w", err)
 				}
-				text = string(all)
+				text = string(input)
 			}
 			qr, err := newQueryRunner(cmd, db, flags)
 			if err != nil {
@@ -83,14 +83,14 @@ type queryRunner struct {
 	flags      queryFlags
 	params     map[string]json.RawMessage
 	out        io.Writer // receives results
-	notes      io.Writer // receives all other output
+	stderr     io.Writer // receives all other output
 	isTerminal bool      // whether out is a terminal
 }
 
 func newQueryRunner(cmd *cobra.Command, db cli.Remote, flags queryFlags) (*queryRunner, error) {
-	qr := &queryRunner{db: db, flags: flags, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr(), params: map[string]json.RawMessage{}}
+	qr := &queryRunner{db: db, flags: flags, out: cmd.OutOrStdout(), stderr: cmd.ErrOrStderr(), params: map[string]json.RawMessage{}}
 	qr.isTerminal = cli.IsTerminal(qr.out)
-	qr.out, qr.notes = cli.TerminalSafe(qr.out), cli.TerminalSafe(qr.notes)
+	qr.out, qr.stderr = cli.TerminalSafe(qr.out), cli.TerminalSafe(qr.stderr)
 	if err := qr.setOutput(flags.output); err != nil {
 		return nil, err
 	}
@@ -168,14 +168,14 @@ func (qr *queryRunner) runQuery(ctx context.Context, text string) error {
 	if qr.flags.output == "ndjson" && qr.flags.wait == 0 && !qr.flags.timings {
 		return qr.stream(ctx, text)
 	}
-	var got queryResponse
-	if err := qr.post(ctx, "/queries", nil, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) }); err != nil {
+	var resp queryResponse
+	if err := qr.post(ctx, "/queries", nil, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&resp) }); err != nil {
 		return err
 	}
-	if err := cli.PrintRows(qr.out, qr.flags.output, got.Results); err != nil {
+	if err := cli.PrintRows(qr.out, qr.flags.output, resp.Results); err != nil {
 		return err
 	}
-	qr.printSummary(&got)
+	qr.printSummary(&resp)
 	return nil
 }
 
@@ -197,20 +197,20 @@ func (n *queryNotes) writeTo(w io.Writer) {
 	}
 }
 
-func (qr *queryRunner) printSummary(got *queryResponse) {
+func (qr *queryRunner) printSummary(resp *queryResponse) {
 	stale := ""
-	if got.IsStale {
+	if resp.IsStale {
 		stale = " (stale: recent writes are not indexed yet)"
 	}
-	fmt.Fprintf(qr.notes, "%d of %d results in %d ms from %s%s\n", len(got.Results), got.TotalResults, got.DurationInMs,
-		got.IndexName, stale)
-	if len(got.Includes) > 0 {
-		fmt.Fprintf(qr.notes, "%d documents included\n", len(got.Includes))
+	fmt.Fprintf(qr.stderr, "%d of %d results in %d ms from %s%s\n", len(resp.Results), resp.TotalResults, resp.DurationInMs,
+		resp.IndexName, stale)
+	if len(resp.Includes) > 0 {
+		fmt.Fprintf(qr.stderr, "%d documents included\n", len(resp.Includes))
 	}
-	if got.Timings != nil {
-		got.Timings.writeTo(qr.notes, "all", 0)
+	if resp.Timings != nil {
+		resp.Timings.writeTo(qr.stderr, "all", 0)
 	}
-	got.writeTo(qr.notes)
+	resp.writeTo(qr.stderr)
 }
 
 // post sends a query with its parameters, and calls read with the body of a successful response.
@@ -248,7 +248,7 @@ func (qr *queryRunner) stream(ctx context.Context, text string) error {
 			if err != nil {
 				return errors.Join(out.Flush(), fmt.Errorf("the response ended early: %w", err))
 			}
-			line.Stats.writeTo(qr.notes)
+			line.Stats.writeTo(qr.stderr)
 			if line.Item != nil {
 				_, _ = out.Write(line.Item)
 				if err := out.WriteByte('\n'); err != nil {
@@ -264,22 +264,22 @@ type indexExplanation struct{ Index, Reason string }
 
 // explain prints which indexes could serve a query, without running it.
 func (qr *queryRunner) explain(ctx context.Context, text string) error {
-	var got struct {
+	var resp struct {
 		Results   []indexExplanation
 		IndexName string // the index that would serve the query; empty if none exists yet
 	}
-	err := qr.post(ctx, "/queries", url.Values{"debug": {"explain"}}, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) })
+	err := qr.post(ctx, "/queries", url.Values{"debug": {"explain"}}, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&resp) })
 	if err != nil {
 		return err
 	}
-	for _, r := range got.Results {
+	for _, r := range resp.Results {
 		fmt.Fprintf(qr.out, "%s: %s\n", r.Index, r.Reason)
 	}
 	switch {
-	case got.IndexName == "":
-		fmt.Fprintln(qr.notes, "running the query creates an auto-index for it")
-	case !slices.ContainsFunc(got.Results, func(r indexExplanation) bool { return r.Index == got.IndexName }):
-		fmt.Fprintf(qr.out, "%s: answers the query, no other index is considered\n", got.IndexName)
+	case resp.IndexName == "":
+		fmt.Fprintln(qr.stderr, "running the query creates an auto-index for it")
+	case !slices.ContainsFunc(resp.Results, func(r indexExplanation) bool { return r.Index == resp.IndexName }):
+		fmt.Fprintf(qr.out, "%s: answers the query, no other index is considered\n", resp.IndexName)
 	}
 	return nil
 }

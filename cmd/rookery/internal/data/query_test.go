@@ -12,7 +12,7 @@ import (
 func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
-	f := func(want string, args ...string) {
+	wantOutput := func(want string, args ...string) {
 		t.Helper()
 		out, _, err := program.Run(t, "", append([]string{"query", url}, args...)...)
 		if err != nil {
@@ -22,42 +22,42 @@ func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 			t.Errorf("%q (-got +want):\n%s", args, diff)
 		}
 	}
-	heavy := "from Herons where Weight > $least order by Name"
-	f("id(),Name,Weight,Seen\nherons/1,Ash,1.5,\"[\"\"Bern\"\"]\"\nherons/2,\"Birch, the younger\",2,\n", heavy, "-p", "least=1", "-o", "csv")
-	f("id()      Name                Weight  Seen\nherons/1  Ash                 1.5     [\"Bern\"]\nherons/2  Birch, the younger  2       \n",
-		heavy, "-p", "least=1", "-o", "table")
-	f("", heavy, "-p", "least=5", "-o", "table")
-	f("", heavy, "-p", "least=5", "-o", "csv")
-	f("\ufeff'@id,'@collection,Name\r\nherons/3,Herons,Cedar\r\n", "from Herons where Name = 'Cedar' select Name", "-o", "spreadsheet")
-	f("[]\n", heavy, "-p", "least=5", "-o", "json")
+	weightQuery := "from Herons where Weight > $least order by Name"
+	wantOutput("id(),Name,Weight,Seen\nherons/1,Ash,1.5,\"[\"\"Bern\"\"]\"\nherons/2,\"Birch, the younger\",2,\n", weightQuery, "-p", "least=1", "-o", "csv")
+	wantOutput("id()      Name                Weight  Seen\nherons/1  Ash                 1.5     [\"Bern\"]\nherons/2  Birch, the younger  2       \n",
+		weightQuery, "-p", "least=1", "-o", "table")
+	wantOutput("", weightQuery, "-p", "least=5", "-o", "table")
+	wantOutput("", weightQuery, "-p", "least=5", "-o", "csv")
+	wantOutput("\ufeff'@id,'@collection,Name\r\nherons/3,Herons,Cedar\r\n", "from Herons where Name = 'Cedar' select Name", "-o", "spreadsheet")
+	wantOutput("[]\n", weightQuery, "-p", "least=5", "-o", "json")
 	// A value that is not JSON is a string.
-	f("id(),Name\nherons/3,Cedar\n", "from Herons where Name = $name select Name", "-p", "$name=Cedar", "-o", "csv")
-	f("collection/Herons: the query needs no index: it reads the documents themselves\n", "from Herons", "--explain")
-	f("Auto/Herons/ByNameAndWeight: it does not index Seen\n", "from Herons where Seen = 'Bern'", "--explain")
-	out, notes, err := program.Run(t, heavy, "query", url, "-", "-p", "least=1")
-	if err != nil || strings.Count(out, "\n") != 2 || !strings.HasPrefix(out, `{"Name":"Ash","Weight":1.5,`) || notes != "" {
-		t.Errorf("from standard input: stdout %q, stderr %q, error %v; want two lines of JSON", out, notes, err)
+	wantOutput("id(),Name\nherons/3,Cedar\n", "from Herons where Name = $name select Name", "-p", "$name=Cedar", "-o", "csv")
+	wantOutput("collection/Herons: the query needs no index: it reads the documents themselves\n", "from Herons", "--explain")
+	wantOutput("Auto/Herons/ByNameAndWeight: it does not index Seen\n", "from Herons where Seen = 'Bern'", "--explain")
+	out, stderr, err := program.Run(t, weightQuery, "query", url, "-", "-p", "least=1")
+	if err != nil || strings.Count(out, "\n") != 2 || !strings.HasPrefix(out, `{"Name":"Ash","Weight":1.5,`) || stderr != "" {
+		t.Errorf("from standard input: stdout %q, stderr %q, error %v; want two lines of JSON", out, stderr, err)
 	}
 }
 
-func TestQuery_ReportsErrors(t *testing.T) {
+func TestQuery_ReportsInvalidInputAndConnectionErrors(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
-	f := func(want string, args ...string) {
+	wantError := func(want string, args ...string) {
 		t.Helper()
 		out, _, err := program.Run(t, "", append([]string{"query"}, args...)...)
 		if err == nil || !strings.Contains(err.Error(), want) || out != "" {
 			t.Errorf("%q: got %q and %v, want an error with %q", args, out, err, want)
 		}
 	}
-	f("line 1, column 22", url, "from Herons where x >")
-	f("parameter $x", url, "from Herons where Name = $x")
-	f(`"xml" is not an output format`, url, "from Herons", "-o", "xml")
-	f(`"x" is not a parameter`, url, "from Herons", "-p", "x")
-	f("the query is empty", url, " ")
-	f("has no database name", strings.TrimSuffix(url, "shop"), "from Herons")
-	f("cannot connect to http://127.0.0.1:1: ", "http://127.0.0.1:1/shop", "from Herons")
-	f("missing", strings.TrimSuffix(url, "shop")+"missing", "from Herons")
+	wantError("line 1, column 22", url, "from Herons where x >")
+	wantError("parameter $x", url, "from Herons where Name = $x")
+	wantError(`"xml" is not an output format`, url, "from Herons", "-o", "xml")
+	wantError(`"x" is not a parameter`, url, "from Herons", "-p", "x")
+	wantError("the query is empty", url, " ")
+	wantError("has no database name", strings.TrimSuffix(url, "shop"), "from Herons")
+	wantError("cannot connect to http://127.0.0.1:1: ", "http://127.0.0.1:1/shop", "from Herons")
+	wantError("missing", strings.TrimSuffix(url, "shop")+"missing", "from Herons")
 }
 
 func TestShell_RunsPipedInput(t *testing.T) {
@@ -81,48 +81,48 @@ from Nobody reads this;
 	}
 }
 
-func TestIsComplete(t *testing.T) {
-	f := func(text string, want bool) {
+func TestIsComplete_WaitsForOpenBracketsAndQuotes(t *testing.T) {
+	check := func(text string, want bool) {
 		t.Helper()
 		if got := isComplete(text); got != want {
 			t.Errorf("isComplete(%q) = %t, want %t", text, got, want)
 		}
 	}
-	f("", true)
-	f("from Orders", true)
-	f("from Orders where (a = 1", false)
-	f("from Orders where (a = 1\n)", true)
-	f("from Orders where a = 'x", false)
-	f(`from Orders where a = '(\'{'`, true)
-	f(`from "a`, false)
-	f("from Orders \\", false)
-	f("from Orders // (", true)
-	f("from Orders // (\nselect {", false)
-	f("from Orders)", true) // This is invalid, but more input would not fix it.
+	check("", true)
+	check("from Orders", true)
+	check("from Orders where (a = 1", false)
+	check("from Orders where (a = 1\n)", true)
+	check("from Orders where a = 'x", false)
+	check(`from Orders where a = '(\'{'`, true)
+	check(`from "a`, false)
+	check("from Orders \\", false)
+	check("from Orders // (", true)
+	check("from Orders // (\nselect {", false)
+	check("from Orders)", true) // This is invalid, but more input would not fix it.
 }
 
-func TestComplete(t *testing.T) {
-	v := completer{collections: []string{"Orders", "Others"}, indexes: []string{"Orders/ByCity"}, fields: map[string][]string{
+func TestComplete_SuggestsNamesFieldsAndKeywords(t *testing.T) {
+	c := completer{collections: []string{"Orders", "Others"}, indexes: []string{"Orders/ByCity"}, fields: map[string][]string{
 		"from 'orders'": {"Freight", "ShipTo", "ShipTo.City"}, "from index 'orders/bycity'": {"City"},
 	}}
-	f := func(text string, want ...string) {
+	wantCandidates := func(text string, want ...string) {
 		t.Helper()
-		word, got := v.complete(t.Context(), text)
+		word, got := c.complete(t.Context(), text)
 		if diff := cmp.Diff(got, want); diff != "" || !strings.HasSuffix(text, word) {
 			t.Errorf("complete(%q) replaces %q; candidates (-got +want):\n%s", text, word, diff)
 		}
 	}
-	f("fr", "from", "from index")
-	f("from O", "Orders", "Others")
-	f("from index ", "'Orders/ByCity'")
-	f("from index 'orders/By", "'Orders/ByCity'")
-	f(`from index "O`, `"Orders/ByCity"`)
-	f("from index 'Orders/ByCity' where (ci", "City")
-	f("from Orders where ship", "ShipTo", "ShipTo.City")
-	f("from Orders where ShipTo.c", "ShipTo.City")
-	f("from 'Orders' order by fr", "Freight", "from", "from index")
-	f("from Orders where s", "ShipTo", "ShipTo.City", "select", "score()", "search(", "spatial.circle(",
+	wantCandidates("fr", "from", "from index")
+	wantCandidates("from O", "Orders", "Others")
+	wantCandidates("from index ", "'Orders/ByCity'")
+	wantCandidates("from index 'orders/By", "'Orders/ByCity'")
+	wantCandidates(`from index "O`, `"Orders/ByCity"`)
+	wantCandidates("from index 'Orders/ByCity' where (ci", "City")
+	wantCandidates("from Orders where ship", "ShipTo", "ShipTo.City")
+	wantCandidates("from Orders where ShipTo.c", "ShipTo.City")
+	wantCandidates("from 'Orders' order by fr", "Freight", "from", "from index")
+	wantCandidates("from Orders where s", "ShipTo", "ShipTo.City", "select", "score()", "search(", "spatial.circle(",
 		"spatial.distance(", "spatial.within(", "startsWith(", "suggest(", "sum(")
-	f("from Orders as o where o.fr", "o.Freight")
-	f(".schema ot", "Others")
+	wantCandidates("from Orders as o where o.fr", "o.Freight")
+	wantCandidates(".schema ot", "Others")
 }

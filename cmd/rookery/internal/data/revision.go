@@ -60,13 +60,13 @@ const revisionHelp = `REVISION is a change vector, or a number from "rookery rev
 func (m *metadata) isDelete() bool { return strings.Contains(m.Flags, "DeleteRevision") }
 
 func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
-	var got struct{ Results []metadataEnvelope }
+	var resp struct{ Results []metadataEnvelope }
 	if err := db.Get(cmd.Context(), "/revisions",
-		cli.Params("id", args[0], "metadataOnly", "true", "pageSize", cli.PageSize(cmd)), &got); err != nil {
+		cli.Params("id", args[0], "metadataOnly", "true", "pageSize", cli.PageSize(cmd)), &resp); err != nil {
 		return err
 	}
-	rows := make([]struct{ Number, LastModified, Deleted, ChangeVector any }, len(got.Results))
-	for i, r := range got.Results {
+	rows := make([]struct{ Number, LastModified, Deleted, ChangeVector any }, len(resp.Results))
+	for i, r := range resp.Results {
 		rows[i].Number, rows[i].LastModified, rows[i].Deleted, rows[i].ChangeVector = i+1, r.Metadata.LastModified, r.Metadata.isDelete(), r.Metadata.ChangeVector
 	}
 	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows,
@@ -74,12 +74,12 @@ func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
 }
 
 func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
-	var got struct{ Results []metadataEnvelope }
-	if err := db.Get(cmd.Context(), "/revisions/bin", cli.Params("pageSize", cli.PageSize(cmd)), &got); err != nil {
+	var resp struct{ Results []metadataEnvelope }
+	if err := db.Get(cmd.Context(), "/revisions/bin", cli.Params("pageSize", cli.PageSize(cmd)), &resp); err != nil {
 		return err
 	}
-	rows := make([]struct{ ID, Collection, DeletedAt string }, len(got.Results))
-	for i, r := range got.Results {
+	rows := make([]struct{ ID, Collection, DeletedAt string }, len(resp.Results))
+	for i, r := range resp.Results {
 		rows[i].ID, rows[i].Collection, rows[i].DeletedAt = r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified
 	}
 	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No deleted documents with revisions."))
@@ -87,22 +87,22 @@ func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
 
 // getRevision returns a revision of a document, and its metadata. The argument revision is a change
 // vector, or a number where 1 is the newest revision.
-func getRevision(cmd *cobra.Command, d cli.Remote, id, revision string) (json.RawMessage, metadata, error) {
+func getRevision(cmd *cobra.Command, db cli.Remote, id, revision string) (json.RawMessage, metadata, error) {
 	params := cli.Params("changeVector", revision)
 	if n, err := strconv.ParseUint(revision, 10, 31); err == nil && n > 0 {
 		params = cli.Params("id", id, "start", fmt.Sprint(n-1), "pageSize", "1")
 	} else if !strings.Contains(revision, ":") {
 		return nil, metadata{}, cli.Usagef("%q is not a revision: expected a number from 1, or a change vector", revision)
 	}
-	var got struct{ Results []json.RawMessage }
+	var resp struct{ Results []json.RawMessage }
 	var envelope metadataEnvelope
-	err := d.Get(cmd.Context(), "/revisions", params, &got)
-	if err == nil && len(got.Results) > 0 && json.Unmarshal(got.Results[0], &envelope) == nil &&
+	err := db.Get(cmd.Context(), "/revisions", params, &resp)
+	if err == nil && len(resp.Results) > 0 && json.Unmarshal(resp.Results[0], &envelope) == nil &&
 		strings.EqualFold(envelope.Metadata.ID, id) {
-		return got.Results[0], envelope.Metadata, nil
+		return resp.Results[0], envelope.Metadata, nil
 	}
-	missing := fmt.Errorf("document %q has no revision %s: 'rookery revision list' shows them", id, revision)
-	return nil, metadata{}, cmp.Or(cli.ReplaceNotFound(err, "%w", missing), missing)
+	notFoundErr := fmt.Errorf("document %q has no revision %s: 'rookery revision list' shows them", id, revision)
+	return nil, metadata{}, cmp.Or(cli.ReplaceNotFound(err, "%w", notFoundErr), notFoundErr)
 }
 
 func restoreRevision(cmd *cobra.Command, db cli.Remote, args []string) error {
@@ -162,29 +162,29 @@ with none, all are kept.`)
 
 var revisionConfigFlags = []string{"enable", "disable", "keep", "keep-for", "purge-on-delete"}
 
-func withCollections(cmd *cobra.Command, names *[]string) *cobra.Command {
+func withCollectionAndYesFlags(cmd *cobra.Command, names *[]string) *cobra.Command {
 	cmd.Flags().StringArrayVar(names, "collection", nil, "only this `collection`; can be repeated")
 	return cli.WithConfirmation(cmd)
 }
 
 func newRevertCommand() *cobra.Command {
-	var at cli.TimeFlag
+	var pointInTime cli.TimeFlag
 	var collections []string
 	cmd := cli.DatabaseCommand("revert URL/DATABASE", "Revert all documents that have revisions to a point in time", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		if err := cli.Confirm(cmd, "revert %s of %q to %s, and delete documents that were created later",
-			cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name, cli.FormatTime(at.Time)); err != nil {
+			cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name, cli.FormatTime(pointInTime.Time)); err != nil {
 			return err
 		}
 		var result struct{ RevertedDocuments int64 }
 		err := cli.Operation{
-			Name: "revert", Remote: db, Path: "/revisions/revert", Body: cli.Object{"Time": &at, "Collections": collections},
+			Name: "revert", Remote: db, Path: "/revisions/revert", Body: cli.Object{"Time": &pointInTime, "Collections": collections},
 		}.Run(cmd, &result)
 		return cli.PrintIfOK(cmd, err, "Documents reverted: %d.", result.RevertedDocuments)
 	})
-	cmd.Flags().Var(&at, "time", "the point in time, "+cli.TimeFlagHelp)
+	cmd.Flags().Var(&pointInTime, "time", "the point in time, "+cli.TimeFlagHelp)
 	_ = cmd.MarkFlagRequired("time") // This cannot fail, because the flag exists.
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/revisions/revert",
-		withCollections(cmd, &collections))
+		withCollectionAndYesFlags(cmd, &collections))
 }
 
 func newEnforceCommand() *cobra.Command {
@@ -202,7 +202,7 @@ func newEnforceCommand() *cobra.Command {
 		return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.RemovedRevisions)
 	})
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/revisions/config/enforce",
-		cli.WithLongHelp(withCollections(cmd, &collections), "Otherwise, the revisions of a document are only deleted when it changes."))
+		cli.WithLongHelp(withCollectionAndYesFlags(cmd, &collections), "Otherwise, the revisions of a document are only deleted when it changes."))
 }
 
 func newRevisionDeleteCommand() *cobra.Command {

@@ -80,23 +80,23 @@ func collectionNames(ctx context.Context, db cli.Remote) ([]string, error) {
 }
 
 // showSchemas prints the schema of one collection, or of all collections if collection is empty.
-func showSchemas(ctx context.Context, out, notes io.Writer, db cli.Remote, collection string, flags schemaFlags) error {
-	all, err := collectionNames(ctx, db)
+func showSchemas(ctx context.Context, out, stderr io.Writer, db cli.Remote, collection string, flags schemaFlags) error {
+	collections, err := collectionNames(ctx, db)
 	if err != nil {
 		return err
 	}
-	names := all
+	names := collections
 	if collection != "" {
 		names = []string{collection}
-	} else if len(all) == 0 {
-		fmt.Fprintln(notes, "The database has no documents. Add some with 'rookery import'.")
+	} else if len(collections) == 0 {
+		fmt.Fprintln(stderr, "The database has no documents. Add some with 'rookery import'.")
 	}
 	for i, name := range names {
 		s, err := readSchema(ctx, db, name, flags.sample)
 		switch {
 		case err != nil:
 		case s.Documents == 0 && collection != "":
-			err = noCollectionError(collection, all)
+			err = noCollectionError(collection, collections)
 		case flags.json:
 			err = s.printJSON(out)
 		default:
@@ -112,8 +112,8 @@ func showSchemas(ctx context.Context, out, notes io.Writer, db cli.Remote, colle
 	return nil
 }
 
-func noCollectionError(name string, all []string) error {
-	if suggestion := spelling.Suggest(name, all...); suggestion != "" {
+func noCollectionError(name string, collections []string) error {
+	if suggestion := spelling.Suggest(name, collections...); suggestion != "" {
 		return fmt.Errorf("the collection %q has no documents: did you mean %q?", name, suggestion)
 	}
 	return fmt.Errorf("the collection %q has no documents: leave out the name to see all collections", name)

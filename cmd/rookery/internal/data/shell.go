@@ -82,7 +82,7 @@ func (s *shell) runInteractive(ctx context.Context) error {
 	if name, err := historyFile(); err == nil {
 		editor.History.AddFromFile("queries", name)
 	}
-	fmt.Fprintln(s.notes, "Type a query, for example: from Orders limit 5. Type .help for help, Ctrl-D to exit.")
+	fmt.Fprintln(s.stderr, "Type a query, for example: from Orders limit 5. Type .help for help, Ctrl-D to exit.")
 	for {
 		text, err := editor.Readline()
 		if errors.Is(err, io.EOF) {
@@ -98,7 +98,7 @@ func (s *shell) runInteractive(ctx context.Context) error {
 			return nil
 		}
 		if err != nil {
-			fmt.Fprintln(s.notes, err)
+			fmt.Fprintln(s.stderr, err)
 		}
 	}
 }
@@ -177,14 +177,14 @@ const shellHelp = `.output FORMAT  set the output format: table, json, ndjson, c
 func (s *shell) runCommand(ctx context.Context, name, rest string) error {
 	switch name {
 	case "help":
-		fmt.Fprint(s.notes, shellHelp)
+		fmt.Fprint(s.stderr, shellHelp)
 	case "output":
 		return s.setOutput(rest)
 	case "param":
 		return s.setParam(rest)
 	case "params":
 		for name, value := range s.params {
-			fmt.Fprintf(s.notes, "$%s = %s\n", name, value)
+			fmt.Fprintf(s.stderr, "$%s = %s\n", name, value)
 		}
 	case "explain":
 		if rest == "" {
@@ -193,7 +193,7 @@ func (s *shell) runCommand(ctx context.Context, name, rest string) error {
 		return s.explain(ctx, rest)
 	case "timings":
 		s.flags.timings = !s.flags.timings
-		fmt.Fprintf(s.notes, "timings: %t\n", s.flags.timings)
+		fmt.Fprintf(s.stderr, "timings: %t\n", s.flags.timings)
 	case "collections", "indexes":
 		if err := s.completer.loadFrom(ctx, s.db); err != nil {
 			return err
@@ -206,7 +206,7 @@ func (s *shell) runCommand(ctx context.Context, name, rest string) error {
 			fmt.Fprintln(s.out, name)
 		}
 	case "schema":
-		return showSchemas(ctx, s.out, s.notes, s.db, strings.Trim(rest, `'";`), schemaFlags{sample: schema.SampleDefault})
+		return showSchemas(ctx, s.out, s.stderr, s.db, strings.Trim(rest, `'";`), schemaFlags{sample: schema.SampleDefault})
 	case "quit", "exit":
 		return errQuit
 	default:

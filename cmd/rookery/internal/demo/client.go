@@ -66,23 +66,23 @@ func (c *demoClient) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // recordWrite adds a write to the statistics. It returns a message for the user, or "" if there is
 // nothing to report.
-func (c *demoClient) recordWrite(waited time.Duration, err error) (message string) {
+func (c *demoClient) recordWrite(latency time.Duration, err error) (message string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t := &c.stats
+	stats := &c.stats
 	switch {
-	case err != nil && t.failing:
+	case err != nil && stats.failing:
 	case err != nil:
 		message = fmt.Sprintf("the client got an error: %v", err)
-	case t.failing || t.lastNode != "" && t.lastNode != c.lastResponder:
-		message = fmt.Sprintf("the client writes to node %s now, after %d ms", c.lastResponder, waited.Milliseconds())
-	case waited > slowWriteThreshold:
-		message = fmt.Sprintf("the client waited for node %s for %d ms", c.lastResponder, waited.Milliseconds())
+	case stats.failing || stats.lastNode != "" && stats.lastNode != c.lastResponder:
+		message = fmt.Sprintf("the client writes to node %s now, after %d ms", c.lastResponder, latency.Milliseconds())
+	case latency > slowWriteThreshold:
+		message = fmt.Sprintf("the client waited for node %s for %d ms", c.lastResponder, latency.Milliseconds())
 	}
-	if t.failing, t.longestWait = err != nil, max(t.longestWait, waited); t.failing {
-		t.errors++
+	if stats.failing, stats.longestWait = err != nil, max(stats.longestWait, latency); stats.failing {
+		stats.errors++
 	} else {
-		t.written, t.lastNode = t.written+1, c.lastResponder
+		stats.written, stats.lastNode = stats.written+1, c.lastResponder
 	}
 	return message
 }

@@ -42,12 +42,12 @@ var shortTimeouts = []string{
 
 // demoNode is one node of the demo.
 type demoNode struct {
-	tag         string
-	cfg         config.Config
-	url         string
-	running     *launch.Node // nil if the node was killed
-	faults      *faultInjector
-	ballastDocs int // number of documents that were written to fill its disk
+	tag        string
+	cfg        config.Config
+	url        string
+	running    *launch.Node // nil if the node was killed
+	faults     *faultInjector
+	fillerDocs int // number of documents that were written to fill its disk
 }
 
 // clusterDemo is a cluster of nodes in this process.
@@ -112,20 +112,20 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 			// unreachable is the point of the demo.
 			d.logs = launch.NewLogs(io.Discard, cfg)
 		}
-		node := &demoNode{tag: tag, cfg: cfg, faults: newFaultInjector(d.links.From(tag))}
+		node := &demoNode{tag: tag, cfg: cfg, faults: newFaultInjector(d.links.NodeNetwork(tag))}
 		if err := d.startNode(node); err != nil {
 			return err
 		}
 		d.nodes = append(d.nodes, node)
-		switch first := d.nodes[0].running.Server; {
+		switch seedServer := d.nodes[0].running.Server; {
 		case i == 0 && cfg.Secured():
 			var token string
-			_, token, err = first.Security().NewJoinToken(ctx, security.JoinToken{Name: "demo"}, security.TokenLifetime)
+			_, token, err = seedServer.Security().NewJoinToken(ctx, security.JoinToken{Name: "demo"}, security.TokenLifetime)
 			joinSettings = []string{"--Cluster.Join=" + node.url, launch.TokenSetting + token}
 		case cfg.Secured():
 			err = waitUntilJoined(ctx, node.running)
 		case i > 0:
-			_, err = first.Membership().AddNode(ctx, "", node.url, tag, false)
+			_, err = seedServer.Membership().AddNode(ctx, "", node.url, tag, false)
 		}
 		if err != nil {
 			return err
@@ -165,17 +165,17 @@ func (d *clusterDemo) adminCertFile() string {
 // createDatabases creates the sample database on all nodes and, if there are enough nodes, the
 // database Sessions on two of them. It then prints how to reach the cluster.
 func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) error {
-	first, n := d.nodes[0].url, len(d.nodes)
+	seedURL, n := d.nodes[0].url, len(d.nodes)
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
 	if _, err := cli.Call(ctx, http.MethodPut,
-		fmt.Sprintf("%s/admin/databases?name=%s&replicationFactor=%d", first, demoDatabase, n), record); err != nil {
+		fmt.Sprintf("%s/admin/databases?name=%s&replicationFactor=%d", seedURL, demoDatabase, n), record); err != nil {
 		return err
 	}
-	if _, err := cli.Call(ctx, http.MethodPost, first+"/databases/"+demoDatabase+"/studio/sample-data", ""); err != nil {
+	if _, err := cli.Call(ctx, http.MethodPost, seedURL+"/databases/"+demoDatabase+"/studio/sample-data", ""); err != nil {
 		return err
 	}
 	if n > sessionsReplicas {
-		if err := createSessions(ctx, first); err != nil {
+		if err := createSessions(ctx, seedURL); err != nil {
 			return err
 		}
 	}
@@ -187,11 +187,11 @@ func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) 
 		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that it loses. One of its documents expires each second.\n",
 			sessionsDatabase)
 	}
-	fmt.Fprintf(d.out, "\nNodes and replication: %s/studio/#/cluster\n", first)
+	fmt.Fprintf(d.out, "\nNodes and replication: %s/studio/#/cluster\n", seedURL)
 	if pfx := d.adminCertFile(); pfx != "" {
 		ca := filepath.Join(filepath.Dir(pfx), security.AuthoritiesFile)
 		fmt.Fprintf(d.out, "\nFor the Studio, import %s into your browser, and trust %s. For commands:\n\n  export ROOKERY_CERT=%[1]s\n  %[3]s cluster status %s\n",
-			pfx, ca, os.Args[0], first)
+			pfx, ca, os.Args[0], seedURL)
 	}
 	return nil
 }
@@ -213,7 +213,7 @@ func (d *clusterDemo) startNode(node *demoNode) error {
 	if err != nil {
 		return err
 	}
-	d.links.Name(running.Server.Cluster().NodeAddress(), node.tag)
+	d.links.RegisterName(running.Server.Cluster().NodeAddress(), node.tag)
 	node.running = running
 	if node.url == "" { // On the first start, remember the port that was bound, so that restarts keep the same URL.
 		node.url = running.URL

@@ -16,10 +16,10 @@ import (
 
 // demoSession drives a running demo through its standard input and output.
 type demoSession struct {
-	t        *testing.T
-	commands io.Writer
-	lines    chan string
-	seen     []string
+	t          *testing.T
+	commands   io.Writer
+	lines      chan string
+	transcript []string
 }
 
 // startDemoCluster starts a demo with three nodes, and returns once its client is writing.
@@ -48,10 +48,10 @@ func startDemoCluster(t *testing.T, flags ...string) *demoSession {
 	t.Cleanup(func() {
 		_ = commands.Close()
 		for line := range s.lines {
-			s.seen = append(s.seen, line)
+			s.transcript = append(s.transcript, line)
 		}
 		if t.Failed() {
-			t.Log(strings.Join(s.seen, "\n"))
+			t.Log(strings.Join(s.transcript, "\n"))
 		}
 	})
 	s.expect(" leads; the client has written")
@@ -67,7 +67,7 @@ func (s *demoSession) expect(patterns ...string) {
 			if !ok {
 				s.t.Fatalf("the demo ended without printing %q", patterns)
 			}
-			s.seen = append(s.seen, line)
+			s.transcript = append(s.transcript, line)
 			patterns = slices.DeleteFunc(patterns, func(p string) bool { return regexp.MustCompile(p).MatchString(line) })
 		case <-timeout:
 			s.t.Fatalf("timed out waiting for the demo to print %q", patterns)
@@ -78,7 +78,7 @@ func (s *demoSession) expect(patterns ...string) {
 // run enters a console command, and waits for output that matches the patterns.
 func (s *demoSession) run(command string, patterns ...string) {
 	s.t.Helper()
-	s.seen = append(s.seen, "> "+command)
+	s.transcript = append(s.transcript, "> "+command)
 	if _, err := fmt.Fprintln(s.commands, command); err != nil {
 		s.t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func (s *demoSession) run(command string, patterns ...string) {
 func TestDemoCluster_ReportsEffectOfEachCommand(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
-	f := func(name string, flags ...string) {
+	runScenario := func(name string, flags ...string) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startDemoCluster(t, flags...)
@@ -100,8 +100,8 @@ func TestDemoCluster_ReportsEffectOfEachCommand(t *testing.T) {
 			s.run("kill Z", "choose one of A to C")
 			s.run("slow-disk", "such as: slow-disk B")
 			s.run("resume", "pause a node first")
-			for _, wrong := range []string{"cut", "cut A B C", "cut A a", "cut >", "cut A > B > C"} {
-				s.run(wrong, "such as: cut A B")
+			for _, invalidCommand := range []string{"cut", "cut A B C", "cut A a", "cut >", "cut A > B > C"} {
+				s.run(invalidCommand, "such as: cut A B")
 			}
 			s.run("cut B>C", "messages from node B to node C are lost")
 			s.run("destroy A", "unknown command: destroy A")
@@ -112,8 +112,8 @@ func TestDemoCluster_ReportsEffectOfEachCommand(t *testing.T) {
 			s.run("quit", "^the client has written") // Quitting works even with these faults in effect.
 		})
 	}
-	f("plain")
-	f("secured", "--secure")
+	runScenario("plain")
+	runScenario("secured", "--secure")
 }
 
 // The demo's output matches the failover guide, except for node tags, numbers, and the parts that

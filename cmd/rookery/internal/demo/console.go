@@ -21,13 +21,13 @@ const (
 	reportDelay = 2 * time.Second
 	// fillerBatchBytesMax and fillerBatchBytesMin bound the size of the batches of filler documents
 	// (the collection Ballast) that use up a database's preallocated space on a full disk.
-	ballastBatchBytesMax, ballastBatchBytesMin = 1 << 20, 64
+	fillerBatchBytesMax, fillerBatchBytesMin = 1 << 20, 64
 	// fillerDocumentBytes is small enough to fit into one page, so that single free pages are used
 	// up too.
-	ballastDocumentBytes = 7 << 10
+	fillerDocumentBytes = 7 << 10
 	// fillerDocumentsMax bounds the number of filler documents. Files preallocate only some
 	// megabytes.
-	ballastDocumentsMax = 20_000
+	fillerDocumentsMax = 20_000
 )
 
 const consoleHelp = `Commands:
@@ -120,7 +120,7 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 	defer d.mu.Unlock()
 	switch {
 	case command == "cut":
-		return d.cut(names)
+		return d.partition(names)
 	case command == "heal" && len(names) == 0:
 		return d.heal(ctx)
 	case command == "resume" && len(names) == 0:
@@ -130,7 +130,7 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 	case len(names) != 1:
 		return fmt.Errorf("%s needs one node, such as: %[1]s B", command)
 	}
-	node, err := d.findNode(names[0])
+	node, err := d.findNodeLocked(names[0])
 	switch {
 	case err != nil:
 		return err
@@ -153,7 +153,7 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 }
 
 // findNodeLocked returns the node with the given tag or role. The caller must hold d.mu.
-func (d *clusterDemo) findNode(name string) (*demoNode, error) {
+func (d *clusterDemo) findNodeLocked(name string) (*demoNode, error) {
 	tag := name
 	switch name {
 	case "leader":
@@ -175,31 +175,31 @@ func (d *clusterDemo) findNode(name string) (*demoNode, error) {
 
 // partition implements the console command "cut", which partitions the network. The words name one
 // or two nodes. A ">" before, between or after them limits the partition to one direction.
-func (d *clusterDemo) cut(words []string) error {
-	usage := errors.New("cut needs one node or two different ones, such as: cut A B, or cut A > B for one direction")
+func (d *clusterDemo) partition(words []string) error {
+	usageErr := errors.New("cut needs one node or two different ones, such as: cut A B, or cut A > B for one direction")
 	arrow := slices.Index(words, ">")
 	from, to := words[:min(1, len(words))], words[min(1, len(words)):]
 	if arrow >= 0 {
 		from, to = words[:arrow], words[arrow+1:]
 	}
 	if len(from) > 1 || len(to) > 1 || len(from)+len(to) == 0 {
-		return usage
+		return usageErr
 	}
-	ends, names := [2][]*demoNode{d.nodes, d.nodes}, [2]string{"the other nodes", "the other nodes"}
+	sides, names := [2][]*demoNode{d.nodes, d.nodes}, [2]string{"the other nodes", "the other nodes"}
 	for i, named := range [][]string{from, to} {
 		if len(named) == 1 {
-			node, err := d.findNode(named[0])
+			node, err := d.findNodeLocked(named[0])
 			if err != nil {
 				return err
 			}
-			ends[i], names[i] = []*demoNode{node}, "node "+node.tag
+			sides[i], names[i] = []*demoNode{node}, "node "+node.tag
 		}
 	}
 	if names[0] == names[1] {
-		return usage
+		return usageErr
 	}
-	for _, a := range ends[0] {
-		for _, b := range ends[1] {
+	for _, a := range sides[0] {
+		for _, b := range sides[1] {
 			if arrow < 0 {
 				d.links.Cut(a.tag, b.tag)
 			} else {
@@ -213,7 +213,7 @@ func (d *clusterDemo) cut(words []string) error {
 	case len(to) == 0:
 		fmt.Fprintf(d.out, "%s is cut off from all others\n", names[0])
 	default:
-		fmt.Fprintf(d.out, "the link between %s and %s is cut\n", ends[0][0].tag, ends[1][0].tag)
+		fmt.Fprintf(d.out, "the link between %s and %s is cut\n", sides[0][0].tag, sides[1][0].tag)
 	}
 	return nil
 }
@@ -244,14 +244,14 @@ func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 		return fmt.Errorf("node %s takes no writes that could fill its disk: heal it first", node.tag)
 	}
 	node.faults.fillDisk()
-	for size := ballastBatchBytesMax; size >= ballastBatchBytesMin && node.ballastDocs < ballastDocumentsMax; {
-		count := max(1, size/ballastDocumentBytes)
+	for size := fillerBatchBytesMax; size >= fillerBatchBytesMin && node.fillerDocs < fillerDocumentsMax; {
+		count := max(1, size/fillerDocumentBytes)
 		put := `"Type":"PUT","Document":{"Text":"` + strings.Repeat("x", size/count) + `","@metadata":{"@collection":"Ballast"}}`
-		if changeBallast(ctx, node, put, node.ballastDocs, node.ballastDocs+count) != nil {
+		if changeFillerDocuments(ctx, node, put, node.fillerDocs, node.fillerDocs+count) != nil {
 			size /= 2
 			continue
 		}
-		node.ballastDocs += count
+		node.fillerDocs += count
 	}
 	fmt.Fprintf(d.out, "the disk of node %s is full\n", node.tag)
 	return nil
@@ -259,7 +259,7 @@ func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 
 // changeFillerDocuments applies a command to the node's filler documents with numbers in [from,
 // to), in one batch.
-func changeBallast(ctx context.Context, node *demoNode, command string, from, to int) error {
+func changeFillerDocuments(ctx context.Context, node *demoNode, command string, from, to int) error {
 	var commands []string
 	for i := from; i < to; i++ {
 		commands = append(commands, fmt.Sprintf(`{"Id":"ballast/%s/%d",%s}`, node.tag, i, command))
@@ -282,8 +282,8 @@ func (d *clusterDemo) heal(ctx context.Context) error {
 	fmt.Fprintln(d.out, "all links and disks work")
 	for _, node := range d.nodes {
 		// If the delete fails, the next heal tries again.
-		if node.ballastDocs > 0 && changeBallast(ctx, node, `"Type":"DELETE"`, 0, node.ballastDocs) == nil {
-			node.ballastDocs = 0
+		if node.fillerDocs > 0 && changeFillerDocuments(ctx, node, `"Type":"DELETE"`, 0, node.fillerDocs) == nil {
+			node.fillerDocs = 0
 		}
 	}
 	return nil

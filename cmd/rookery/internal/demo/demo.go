@@ -133,7 +133,7 @@ func runExamples(ctx context.Context, out io.Writer, base string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Database %s created with sample data:\n%s\n", demoDatabase, indent(counts))
+	fmt.Fprintf(out, "Database %s created with sample data:\n%s\n", demoDatabase, indentJSON(counts))
 	for _, q := range demoQueries {
 		body, err := json.Marshal(map[string]string{"Query": q})
 		if err != nil {
@@ -185,17 +185,17 @@ func printQueryResult(out io.Writer, query string, response []byte) error {
 	}
 	fmt.Fprintf(out, "> %s\n  %d of %d results, %d ms\n", query, len(result.Results), result.TotalResults, result.DurationInMs)
 	for _, row := range result.Results {
-		fmt.Fprintf(out, "  %s\n", shorten(row))
+		fmt.Fprintf(out, "  %s\n", truncateToLine(row))
 	}
 	for id, doc := range result.Includes {
-		fmt.Fprintf(out, "  included %s: %s\n", id, shorten(doc))
+		fmt.Fprintf(out, "  included %s: %s\n", id, truncateToLine(doc))
 	}
 	fmt.Fprintln(out)
 	return nil
 }
 
 // truncateToLine truncates a document to fit on one line.
-func shorten(doc []byte) string {
+func truncateToLine(doc []byte) string {
 	const lineRunes = 140
 	runes := []rune(string(doc))
 	if len(runes) <= lineRunes {
@@ -204,7 +204,7 @@ func shorten(doc []byte) string {
 	return string(runes[:lineRunes]) + "…"
 }
 
-func indent(text []byte) string {
+func indentJSON(text []byte) string {
 	var b bytes.Buffer
 	if err := json.Indent(&b, text, "", "  "); err != nil {
 		return string(text)

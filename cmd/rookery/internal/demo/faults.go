@@ -36,8 +36,8 @@ func (f *faultInjector) install(o *node.Options) {
 		o.Listeners[i] = pausableListener{l, f}
 	}
 	listen := o.ListenNodes
-	o.ListenNodes = func(last string) (net.Listener, string, error) {
-		l, address, err := listen(last)
+	o.ListenNodes = func(previousAddress string) (net.Listener, string, error) {
+		l, address, err := listen(previousAddress)
 		if err != nil {
 			return nil, "", err
 		}
@@ -51,7 +51,7 @@ func (f *faultInjector) diskFault(op errorfs.Op) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case f.diskResumed != nil && op.In(errorfs.MutatingKinds()...):
+	case f.diskResumed != nil && op.HasKind(errorfs.MutatingKinds()...):
 		return &errorfs.WaitError{Until: f.diskResumed}
 	case f.diskFull && op.Kind == errorfs.Allocate:
 		return vfs.ErrNoSpace
@@ -130,10 +130,10 @@ func (f *faultInjector) waitWhilePaused(done <-chan struct{}) {
 // pauses.
 func (f *faultInjector) Dial(ctx context.Context, address string) (net.Conn, error) {
 	f.waitWhilePaused(ctx.Done())
-	return f.pausable(f.network.Dial(ctx, address))
+	return f.wrapConn(f.network.Dial(ctx, address))
 }
 
-func (f *faultInjector) pausable(conn net.Conn, err error) (net.Conn, error) {
+func (f *faultInjector) wrapConn(conn net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ type pausableListener struct {
 	faults *faultInjector
 }
 
-func (l pausableListener) Accept() (net.Conn, error) { return l.faults.pausable(l.Listener.Accept()) }
+func (l pausableListener) Accept() (net.Conn, error) { return l.faults.wrapConn(l.Listener.Accept()) }
 
 // pausableConn blocks reads and writes while its node is paused. No data is lost.
 type pausableConn struct {

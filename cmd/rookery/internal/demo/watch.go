@@ -65,28 +65,28 @@ type clusterView struct {
 
 // viewLocked combines the views of the nodes that are running and not paused. The caller must hold
 // d.mu.
-func (d *clusterDemo) viewLocked() (v clusterView) {
+func (d *clusterDemo) viewLocked() (view clusterView) {
 	term := uint64(0)
 	for _, node := range d.nodes {
 		if paused, _, _ := node.faults.active(); paused || node.running == nil {
 			continue
 		}
 		c := node.running.Server.Cluster()
-		if current := c.State(); v.state == nil || current.Index > v.state.Index {
-			v.state = current
+		if current := c.State(); view.state == nil || current.Index > view.state.Index {
+			view.state = current
 		}
 		if l := c.Leadership(); l.Role == raft.Leader && l.Term > term {
-			v.leader, term = node.tag, l.Term
-			v.election = cluster.LeaderChange{Term: l.Term, Leader: node.tag, Former: l.Former, Reason: l.Reason}
+			view.leader, term = node.tag, l.Term
+			view.election = cluster.LeaderChange{Term: l.Term, Leader: node.tag, Former: l.Former, Reason: l.Reason}
 		}
 	}
-	if v.state == nil {
-		return v
+	if view.state == nil {
+		return view
 	}
-	if db, ok := v.state.Database(sessionsDatabase); ok {
-		v.owner = db.Task(state.TaskName{Kind: "Expiration", Name: "Expiration"}).Holder
+	if db, ok := view.state.Database(sessionsDatabase); ok {
+		view.owner = db.Task(state.TaskName{Kind: "Expiration", Name: "Expiration"}).Holder
 	}
-	return v
+	return view
 }
 
 // printEvents prints elections, observer decisions and changes of the expiration task's owner,
@@ -103,24 +103,24 @@ func (d *clusterDemo) printEvents(ctx context.Context) {
 			return
 		}
 		d.mu.Lock()
-		v := d.viewLocked()
+		view := d.viewLocked()
 		d.mu.Unlock()
-		if v.election.Term > term {
+		if view.election.Term > term {
 			if term > 0 {
-				fmt.Fprintln(d.out, "election:", v.election)
+				fmt.Fprintln(d.out, "election:", view.election)
 			}
-			term = v.election.Term
+			term = view.election.Term
 		}
-		if v.state == nil || v.state.Index <= index {
+		if view.state == nil || view.state.Index <= index {
 			continue
 		}
-		for _, decision := range v.state.Decisions() {
+		for _, decision := range view.state.Decisions() {
 			if index > 0 && decision.Index > index {
 				fmt.Fprintln(d.out, "observer:", decision.Text())
 			}
 		}
-		if index = v.state.Index; v.owner != "" && v.owner != owner {
-			owner = v.owner
+		if index = view.state.Index; view.owner != "" && view.owner != owner {
+			owner = view.owner
 			fmt.Fprintf(d.out, "task: node %s deletes the expired documents of %s\n", owner, sessionsDatabase)
 		}
 	}
@@ -132,10 +132,10 @@ func (d *clusterDemo) printEvents(ctx context.Context) {
 func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	v, stats := d.viewLocked(), d.client.snapshot()
+	view, stats := d.viewLocked(), d.client.snapshot()
 	leader := "no node leads, so databases cannot be created or changed"
-	if recovered = v.leader != ""; recovered {
-		leader = "node " + v.leader + " leads"
+	if recovered = view.leader != ""; recovered {
+		leader = "node " + view.leader + " leads"
 	}
 	counts := make([]string, len(d.nodes))
 	for i, node := range d.nodes {
@@ -143,15 +143,15 @@ func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 		counts[i], recovered = node.tag+" "+text, recovered && count >= stats.written
 	}
 	text := fmt.Sprintf("  %s; %v; the nodes have: %s\n", leader, stats, strings.Join(counts, ", "))
-	if v.state != nil {
-		for db := range v.state.Databases() {
-			t := &db.Topology
-			recovered = recovered && len(t.Members) == len(t.Nodes()) && len(t.Members) == t.ReplicationFactor
+	if view.state != nil {
+		for db := range view.state.Databases() {
+			topology := &db.Topology
+			recovered = recovered && len(topology.Members) == len(topology.Nodes()) && len(topology.Members) == topology.ReplicationFactor
 			// Recovery also requires that the client is back at the preferred node.
-			recovered = recovered && (db.Name != demoDatabase || stats.lastNode == t.Members[0])
-			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(t))
+			recovered = recovered && (db.Name != demoDatabase || stats.lastNode == topology.Members[0])
+			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(topology))
 		}
-		recovered = recovered && !slices.ContainsFunc(v.state.Nodes, func(n state.Node) bool { return n.IsAway() })
+		recovered = recovered && !slices.ContainsFunc(view.state.Nodes, func(n state.Node) bool { return n.IsAway() })
 	}
 	fmt.Fprint(d.out, text)
 	return recovered

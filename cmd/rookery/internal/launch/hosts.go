@@ -36,8 +36,8 @@ func certificateHosts(cfg config.Config) []string {
 // machineAddresses returns the addresses at which other machines may reach this one, IPv4 first.
 func machineAddresses() []string {
 	var v4, v6 []string
-	all, _ := net.InterfaceAddrs() // Without addresses, the node is still reachable by name.
-	for _, a := range all {
+	addrs, _ := net.InterfaceAddrs() // Without addresses, the node is still reachable by name.
+	for _, a := range addrs {
 		switch network, ok := a.(*net.IPNet); {
 		case !ok || !network.IP.IsGlobalUnicast():
 		case network.IP.To4() != nil:

@@ -60,20 +60,22 @@ func Start(opts Options) (*Node, error) {
 	}
 	url := advertisedURL(cfg, listeners[0].Addr())
 	options := node.Options{
-		Config:      cfg,
-		Logger:      log,
-		Logs:        opts.Logs,
-		Version:     cmp.Or(opts.Version, release.Version()),
-		URL:         url,
-		Listeners:   listeners,
-		Machine:     applyMemoryLimit(cfg, log),
-		Studio:      studio.Handler(),
-		ListenNodes: func(last string) (net.Listener, string, error) { return listenForPeers(cfg, last) },
-		Stop:        opts.RequestStop,
-		Hosts:       certificateHosts(cfg),
-		OpenTarget:  remote.Connect,
-		Drivers:     drivers.All(),
-		Consumers:   drivers.Consumers(),
+		Config:    cfg,
+		Logger:    log,
+		Logs:      opts.Logs,
+		Version:   cmp.Or(opts.Version, release.Version()),
+		URL:       url,
+		Listeners: listeners,
+		Machine:   applyMemoryLimit(cfg, log),
+		Studio:    studio.Handler(),
+		ListenNodes: func(previousAddress string) (net.Listener, string, error) {
+			return listenForPeers(cfg, previousAddress)
+		},
+		Stop:       opts.RequestStop,
+		Hosts:      certificateHosts(cfg),
+		OpenTarget: remote.Connect,
+		Drivers:    drivers.All(),
+		Consumers:  drivers.Consumers(),
 	}
 	if opts.Customize != nil {
 		opts.Customize(&options)
@@ -97,19 +99,19 @@ func lookupHost(host string) ([]netip.Addr, error) {
 // listenAll binds all server URLs. If one fails, it closes the others.
 func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
 	var listeners []net.Listener
-	for _, e := range cfg.ServerURLs {
-		l, err := listen.TCP(e.Address())
+	for _, endpoint := range cfg.ServerURLs {
+		l, err := listen.TCP(endpoint.Address())
 		if listen.IsAddrInUse(err) {
 			err = errcode.PortInUse.Errorf("address already in use")
 		}
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("bind %s: %w", e, err), node.CloseAll(listeners))
+			return nil, errors.Join(fmt.Errorf("bind %s: %w", endpoint, err), node.CloseAll(listeners))
 		}
 		// Also listen on ::1 for the default address: users type localhost, and many clients try
 		// ::1 first. An address that was set explicitly is bound exactly as given.
-		if cfg.Origin("ServerUrl").Source == config.Default && e.Host == "127.0.0.1" {
+		if cfg.Origin("ServerUrl").Source == config.Default && endpoint.Host == "127.0.0.1" {
 			if l, err = listen.WithIPv6(l); err != nil {
-				log.Warn("another program has this port on ::1: use 127.0.0.1 instead of localhost", "url", e.String())
+				log.Warn("another program has this port on ::1: use 127.0.0.1 instead of localhost", "url", endpoint.String())
 			}
 		}
 		listeners = append(listeners, l)
@@ -133,27 +135,27 @@ func ServerURLSetting(address string) string {
 // the address to advertise. It uses the configured TCP URL, or else the host of the first server
 // URL. If no port is configured, it prefers the port of previousAddress, the address of the
 // previous run, and falls back to any free port.
-func listenForPeers(cfg config.Config, last string) (net.Listener, string, error) {
-	e := cfg.ServerURLs[0]
-	e.Port = 0
+func listenForPeers(cfg config.Config, previousAddress string) (net.Listener, string, error) {
+	endpoint := cfg.ServerURLs[0]
+	endpoint.Port = 0
 	if len(cfg.TCPURLs) > 0 {
-		e = cfg.TCPURLs[0]
+		endpoint = cfg.TCPURLs[0]
 	}
 	var l net.Listener
 	var err error
-	if _, port, splitErr := net.SplitHostPort(last); splitErr == nil && e.Port == 0 {
-		l, err = listen.TCP(net.JoinHostPort(e.Host, port))
+	if _, port, splitErr := net.SplitHostPort(previousAddress); splitErr == nil && endpoint.Port == 0 {
+		l, err = listen.TCP(net.JoinHostPort(endpoint.Host, port))
 	}
 	if l == nil || err != nil {
-		l, err = listen.TCP(e.Address())
+		l, err = listen.TCP(endpoint.Address())
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("bind %s for other nodes: %w", e.Address(), err)
+		return nil, "", fmt.Errorf("bind %s for other nodes: %w", endpoint.Address(), err)
 	}
 	if u, err := url.Parse(cfg.PublicTCPURL); err == nil && u.Host != "" {
 		return l, u.Host, nil
 	}
-	host := e.Host
+	host := endpoint.Host
 	if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
 		if u, err := url.Parse(advertisedURL(cfg, l.Addr())); err == nil {
 			host = u.Hostname()
@@ -168,23 +170,23 @@ func advertisedURL(cfg config.Config, bound net.Addr) string {
 	if cfg.PublicURL != "" {
 		return strings.TrimRight(cfg.PublicURL, "/")
 	}
-	e := cfg.ServerURLs[0]
+	endpoint := cfg.ServerURLs[0]
 	if tcp, ok := bound.(*net.TCPAddr); ok {
-		e.Port = tcp.Port
+		endpoint.Port = tcp.Port
 	}
-	if addr, err := netip.ParseAddr(e.Host); err == nil && addr.IsUnspecified() {
-		e.Host = "127.0.0.1"
-		if addrs := machineAddresses(); e.IsTLS() && len(addrs) > 0 {
-			e.Host = addrs[0]
+	if addr, err := netip.ParseAddr(endpoint.Host); err == nil && addr.IsUnspecified() {
+		endpoint.Host = "127.0.0.1"
+		if addrs := machineAddresses(); endpoint.IsTLS() && len(addrs) > 0 {
+			endpoint.Host = addrs[0]
 		}
 	}
-	return e.String()
+	return endpoint.String()
 }
 
 // NewLogs returns a log that writes text lines to w. Its level starts at Logs.Mode, and can change
 // while the node runs.
 func NewLogs(w io.Writer, cfg config.Config) *logbuffer.Handler {
-	level, _ := logbuffer.LevelOf(cfg.Logs.Mode.String()) // Package config accepts only valid modes.
+	level, _ := logbuffer.ParseMode(cfg.Logs.Mode.String()) // Package config accepts only valid modes.
 	return logbuffer.New(slog.NewTextHandler(w, nil), level)
 }
 

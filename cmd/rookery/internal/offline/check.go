@@ -60,7 +60,7 @@ const placeholderDatabaseID = "AAAAAAAAAAAAAAAAAAAAAA"
 func check(out io.Writer, fsys vfs.FS, dir string) error {
 	dirs, err := findEnvironments(fsys, dir)
 	if err == nil {
-		dirs, err = withIndexes(fsys, dirs)
+		dirs, err = addIndexDirs(fsys, dirs)
 	}
 	if err != nil {
 		return err
@@ -124,22 +124,22 @@ func reportAll(problems iter.Seq[error], report func(error)) {
 
 // addIndexDirs returns the directories of environments, each followed by the directories of its
 // indexes.
-func withIndexes(fsys vfs.FS, dirs []string) ([]string, error) {
-	var all []string
+func addIndexDirs(fsys vfs.FS, dirs []string) ([]string, error) {
+	var result []string
 	for _, dir := range dirs {
 		indexes, err := walkEnvironments(fsys, path.Join(dir, database.IndexesDirName))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		all = append(all, dir)
-		all = append(all, slices.DeleteFunc(indexes, index.IsRemovedDirectory)...)
+		result = append(result, dir)
+		result = append(result, slices.DeleteFunc(indexes, index.IsRemovedDirectory)...)
 	}
-	return all, nil
+	return result, nil
 }
 
 // encryptionKeyDir returns the directory that holds the key of the environment in dir. An index is
 // encrypted with the key of its database.
-func keyDirOf(fsys vfs.FS, dir string) string {
+func encryptionKeyDir(fsys vfs.FS, dir string) string {
 	parent := path.Dir(path.Clean(dir))
 	if path.Base(parent) != database.IndexesDirName {
 		return dir
@@ -186,7 +186,7 @@ func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, nam
 
 // openReadOnly opens one environment read-only, with its encryption key if it has a key file.
 func openReadOnly(fsys vfs.FS, dir string) (*storage.Env, error) {
-	encryption, err := loadEncryption(fsys, keyDirOf(fsys, dir))
+	encryption, err := loadEncryption(fsys, encryptionKeyDir(fsys, dir))
 	if err != nil {
 		return nil, err
 	}
@@ -196,18 +196,18 @@ func openReadOnly(fsys vfs.FS, dir string) (*storage.Env, error) {
 // loadEncryption returns the encryption options for the environment in dir, or nil if it has no key
 // file.
 func loadEncryption(fsys vfs.FS, dir string) (*storage.Encryption, error) {
-	c, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
+	cfg, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
 	if err != nil {
 		return nil, err
 	}
-	c.DataDir = path.Dir(path.Dir(dir)) // The data directory is the parent of the directory of all databases.
+	cfg.DataDir = path.Dir(path.Dir(dir)) // The data directory is the parent of the directory of all databases.
 	db := keyring.Database{Name: path.Base(dir), Dir: dir}
-	k := server.OpenKeyring(c, fsys, rand.Reader, time.Now)
-	defer k.Close()
-	if has, err := k.Has(db); err != nil || !has {
+	keys := server.OpenKeyring(cfg, fsys, rand.Reader, time.Now)
+	defer keys.Close()
+	if has, err := keys.Has(db); err != nil || !has {
 		return nil, err
 	}
-	key, err := k.Load(context.Background(), db)
+	key, err := keys.Load(context.Background(), db)
 	if err != nil {
 		return nil, err
 	}

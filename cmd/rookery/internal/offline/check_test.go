@@ -58,19 +58,19 @@ func createIndexedDataDir(t *testing.T, encrypted bool) (dataDir, indexDir strin
 
 // replaceEntry commits a new value for an entry of a tree, so that all page checksums stay valid.
 // An empty key selects the first entry, and a nil value deletes the entry.
-func replaceEntry(t *testing.T, dir, name, key string, value []byte) {
+func replaceEntry(t *testing.T, dir, treeName, key string, value []byte) {
 	t.Helper()
-	encryption, err := loadEncryption(vfs.OS(), keyDirOf(vfs.OS(), dir))
+	encryption, err := loadEncryption(vfs.OS(), encryptionKeyDir(vfs.OS(), dir))
 	clitest.Must(t, err)
 	env, err := storage.Open(storage.Options{FS: vfs.OS(), Dir: dir, Now: time.Now, Rand: node.NewRand(), Encryption: encryption})
 	clitest.Must(t, err)
 	defer func() { clitest.Must(t, env.Close()) }()
 	clitest.Must(t, env.Update(func(tx *storage.WriteTx) error {
-		tree, err := tx.WriteTree(name)
+		tree, err := tx.WriteTree(treeName)
 		clitest.Must(t, err)
 		c := tree.View().Cursor()
 		if !c.Seek([]byte(key)) {
-			t.Fatalf("tree %s has no entry %q", name, key)
+			t.Fatalf("tree %s has no entry %q", treeName, key)
 		}
 		if value == nil {
 			_, err = tree.Delete(bytes.Clone(c.Key()))
@@ -96,7 +96,7 @@ func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 				}
 			}
 			index := strings.TrimPrefix(indexDir, dataDir)
-			f := func(environment, tree, key string, value []byte, want string) {
+			wantProblem := func(environment, tree, key string, value []byte, want string) {
 				t.Helper()
 				dir := filepath.ToSlash(t.TempDir())
 				clitest.Must(t, os.CopyFS(dir, os.DirFS(dataDir)))
@@ -109,16 +109,16 @@ func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 					t.Errorf("damage in %s: got %v, want a problem with %q\n%s", tree, err, want, &out)
 				}
 			}
-			f(index, "inverted/terms", "", nil, "is not found by")
-			f(index, "inverted/ids", "", nil, "is not among those of its document")
-			f(index, "reduce-documents", "", nil, "of other documents")
-			f(index, "reduce-keys", "", nil, "its key does not lead to it")
-			f(index, "referrers", "", nil, `the reference from "orders/0" to "users/1" is missing`)
-			f(index, "links", "", nil, "3 entries for 2 references")
-			f(index, "index", "progress", []byte{0xff}, "progress")
-			f(index, "index", "definition", []byte("s{"), "read the definition")
-			f("/System", "raft.log", "", []byte{1}, "entry")
-			f("/System", "value-counts", "", []byte{9, 9}, "values of the cluster")
+			wantProblem(index, "inverted/terms", "", nil, "is not found by")
+			wantProblem(index, "inverted/ids", "", nil, "is not among those of its document")
+			wantProblem(index, "reduce-documents", "", nil, "of other documents")
+			wantProblem(index, "reduce-keys", "", nil, "its key does not lead to it")
+			wantProblem(index, "referrers", "", nil, `the reference from "orders/0" to "users/1" is missing`)
+			wantProblem(index, "links", "", nil, "3 entries for 2 references")
+			wantProblem(index, "index", "progress", []byte{0xff}, "progress")
+			wantProblem(index, "index", "definition", []byte("s{"), "read the definition")
+			wantProblem("/System", "raft.log", "", []byte{1}, "entry")
+			wantProblem("/System", "value-counts", "", []byte{9, 9}, "values of the cluster")
 		})
 	}
 }

@@ -19,7 +19,7 @@ import (
 
 // newInspectIOCommand returns "inspect io", which draws a timeline from an export of I/O events.
 func newInspectIOCommand() *cobra.Command {
-	var picture iometrics.Timeline
+	var timeline iometrics.Timeline
 	cmd := &cobra.Command{
 		Use:   "io FILE|URL",
 		Short: "Draw a timeline of a database's disk I/O",
@@ -31,16 +31,16 @@ URL is the URL of a database on a running server.`,
   rookery inspect io io-metrics.ndjson --width 150`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return inspectIO(cmd, args[0], picture)
+			return inspectIO(cmd, args[0], timeline)
 		},
 	}
-	cmd.Flags().IntVar(&picture.Width, "width", 100, "width of the timeline in columns, 10 to 1000")
-	cmd.Flags().DurationVar(&picture.Last, "last", time.Duration(0), "draw only this much time before the last event; 0 draws everything")
+	cmd.Flags().IntVar(&timeline.Width, "width", 100, "width of the timeline in columns, 10 to 1000")
+	cmd.Flags().DurationVar(&timeline.Last, "last", time.Duration(0), "draw only this much time before the last event; 0 draws everything")
 	return cli.UsesFiles(cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/io-metrics",
 		cli.WithCredentials(cmd)))
 }
 
-func inspectIO(cmd *cobra.Command, source string, picture iometrics.Timeline) error {
+func inspectIO(cmd *cobra.Command, source string, timeline iometrics.Timeline) error {
 	r, err := openExport(cmd.Context(), source, cmd.InOrStdin())
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func inspectIO(cmd *cobra.Command, source string, picture iometrics.Timeline) er
 	if err != nil {
 		return err
 	}
-	return picture.Draw(cmd.OutOrStdout(), export)
+	return timeline.Draw(cmd.OutOrStdout(), export)
 }
 
 // openExport opens an export of I/O events from a file, from standard input, or from a server.

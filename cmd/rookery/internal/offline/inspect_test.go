@@ -14,7 +14,7 @@ import (
 )
 
 // The sizes in the lines above "= data file" add up to the size of the data file.
-func TestInspectStorage_AddsUp(t *testing.T) {
+func TestInspectStorage_PartsAddUpToDataFileSize(t *testing.T) {
 	t.Parallel()
 	disk := newDiskWithDatabase(t, "data/Databases/shop")
 	for _, details := range []bool{false, true} {
@@ -22,10 +22,10 @@ func TestInspectStorage_AddsUp(t *testing.T) {
 		if err := inspectStorage(&out, disk, "data", details); err != nil {
 			t.Fatal(err)
 		}
-		var sum, file int64
+		var sum, fileBytes int64
 		for line := range strings.Lines(out.String()) {
 			number := regexp.MustCompile(`^ *(-?\d+) `).FindStringSubmatch(line)
-			if number == nil || file != 0 {
+			if number == nil || fileBytes != 0 {
 				continue
 			}
 			n, err := strconv.ParseInt(number[1], 10, 64)
@@ -33,13 +33,13 @@ func TestInspectStorage_AddsUp(t *testing.T) {
 				t.Fatal(err)
 			}
 			if strings.HasSuffix(line, "= data file\n") {
-				file = n
+				fileBytes = n
 			} else {
 				sum += n
 			}
 		}
-		if sum != file || file == 0 {
-			t.Errorf("the parts add up to %d bytes, want the nonzero size of the data file, %d:\n%s", sum, file, out.String())
+		if sum != fileBytes || fileBytes == 0 {
+			t.Errorf("the parts add up to %d bytes, want the nonzero size of the data file, %d:\n%s", sum, fileBytes, out.String())
 		}
 		if got := strings.Contains(out.String(), "%"); got != details {
 			t.Errorf("details = %v: want percentages if and only if details is set:\n%s", details, out.String())
@@ -62,7 +62,7 @@ func TestInspect_ShowsOnePage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f := func(page, want, wantError string) {
+	check := func(page, want, wantError string) {
 		t.Helper()
 		var out bytes.Buffer
 		cmd := newInspectCommand()
@@ -77,7 +77,7 @@ func TestInspect_ShowsOnePage(t *testing.T) {
 			t.Errorf("page %s: got %v, want %q", page, err, wantError)
 		}
 	}
-	f("0", "page 0: reserved", "")
-	f("2", "page 2: bitmap", "")
-	f("1000000", "", "page 1000000 is beyond the end")
+	check("0", "page 0: reserved", "")
+	check("2", "page 2: bitmap", "")
+	check("1000000", "", "page 1000000 is beyond the end")
 }

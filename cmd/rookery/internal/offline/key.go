@@ -66,13 +66,13 @@ func newKeyPrintCommand() *cobra.Command {
 		long: `Print the encryption key of a database as base64. Anyone with this key can read the database files, so you must confirm
 with --yes-show. To pass the key to salvage:
   rookery key print Shop --yes-show --DataDir=DIR | rookery salvage --key-file - DIR OUT`,
-		flags: map[string]bool{"--yes-show": false},
-		args:  1,
-		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error {
-			if !c.has("--yes-show") {
+		flags:    map[string]bool{"--yes-show": false},
+		argCount: 1,
+		run: func(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
+			if !invocation.has("--yes-show") {
 				return cli.Usagef("this prints the key in plain text: add --yes-show to confirm")
 			}
-			sealed, err := k.Load(cmd.Context(), server.KeyringDatabase(c.config, c.args[0]))
+			sealed, err := k.Load(cmd.Context(), server.KeyringDatabase(invocation.config, invocation.args[0]))
 			if err != nil {
 				return err
 			}
@@ -90,19 +90,19 @@ func newKeyStoreCommand() *cobra.Command {
 		long: `Store an encryption key from standard input (32 bytes, or 44 characters of base64) for a new encrypted database, or for a
 database whose key file is lost. An existing key is only replaced with --replace. Data that was encrypted with the replaced
 key can no longer be read.`,
-		flags: map[string]bool{"--replace": false},
-		args:  1,
-		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error {
+		flags:    map[string]bool{"--replace": false},
+		argCount: 1,
+		run: func(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
 			var key [cli.KeyBytes]byte
 			defer clear(key[:])
-			if err := readKeyFrom(cmd.InOrStdin(), &key, "standard input"); err != nil {
+			if err := readKey(cmd.InOrStdin(), &key, "standard input"); err != nil {
 				return err
 			}
 			store := k.Store
-			if c.has("--replace") {
+			if invocation.has("--replace") {
 				store = k.Replace
 			}
-			return store(cmd.Context(), server.KeyringDatabase(c.config, c.args[0]), &key)
+			return store(cmd.Context(), server.KeyringDatabase(invocation.config, invocation.args[0]), &key)
 		},
 	}))
 }
@@ -119,37 +119,37 @@ If a program or the environment provides the master key, rotate it in three step
   update the master key in your program or environment
   rookery key rotate --finish    database keys now accept only the new master key`,
 		flags: map[string]bool{"--to": true, "--finish": false},
-		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error {
-			return rotateMasterKey(cmd, k, c)
+		run: func(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
+			return rotateMasterKey(cmd, k, invocation)
 		},
 	}))
 }
 
-func rotateMasterKey(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error {
+func rotateMasterKey(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
 	out := cmd.ErrOrStderr()
 	switch {
-	case c.has("--to") && c.has("--finish"):
+	case invocation.has("--to") && invocation.has("--finish"):
 		return cli.Usagef("--to starts a rotation, --finish completes it: use only one of them")
-	case c.has("--finish"):
+	case invocation.has("--finish"):
 		n, err := k.DropOtherMasterKeys(cmd.Context())
 		if err == nil {
 			fmt.Fprintf(out, "%d keys are now protected by the master key in the settings only\n", n)
 		}
 		return err
-	case !c.has("--to"):
+	case !invocation.has("--to"):
 		return k.Rotate(cmd.Context())
 	}
-	var next [cli.KeyBytes]byte
-	defer clear(next[:])
-	file, err := os.Open(c.flags["--to"])
+	var newMasterKey [cli.KeyBytes]byte
+	defer clear(newMasterKey[:])
+	file, err := os.Open(invocation.flags["--to"])
 	if err != nil {
 		return err
 	}
 	defer func() { _ = file.Close() }()
-	if err := readKeyFrom(file, &next, fmt.Sprintf("file %q", file.Name())); err != nil {
+	if err := readKey(file, &newMasterKey, fmt.Sprintf("file %q", file.Name())); err != nil {
 		return err
 	}
-	n, err := k.AddMasterKey(cmd.Context(), &next)
+	n, err := k.AddMasterKey(cmd.Context(), &newMasterKey)
 	if err == nil {
 		fmt.Fprintf(out, "%d keys are protected by both master keys; update the master key in your settings, then run rookery key rotate --finish\n",
 			n)
@@ -162,9 +162,9 @@ type keyringCommandSpec struct {
 	use, short, long string
 	// flags maps the command's own flags to whether they take a value. All other flags are
 	// settings.
-	flags map[string]bool
-	args  int // the required number of arguments
-	run   func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error
+	flags    map[string]bool
+	argCount int // the required number of arguments
+	run      func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error
 }
 
 // keyringInvocation is the parsed command line of a keyring command.
@@ -201,7 +201,7 @@ func newKeyringCommand(spec keyringCommandSpec) *cobra.Command {
 // parseKeyringInvocation separates the command's own flags and arguments in args from the rest,
 // which it parses as settings of the form --Key=Value.
 func parseKeyringInvocation(spec keyringCommandSpec, args []string) (keyringInvocation, error) {
-	c := keyringInvocation{flags: map[string]string{}}
+	invocation := keyringInvocation{flags: map[string]string{}}
 	var settings []string
 	for i := 0; i < len(args); i++ {
 		name, value, hasValue := strings.Cut(args[i], "=")
@@ -209,11 +209,11 @@ func parseKeyringInvocation(spec keyringCommandSpec, args []string) (keyringInvo
 		switch {
 		case isOwnFlag && takesValue && !hasValue:
 			if i++; i == len(args) {
-				return c, cli.Usagef("%s needs a value", name)
+				return invocation, cli.Usagef("%s needs a value", name)
 			}
-			c.flags[name] = args[i]
+			invocation.flags[name] = args[i]
 		case isOwnFlag:
-			c.flags[name] = value
+			invocation.flags[name] = value
 		case strings.HasPrefix(args[i], "-"):
 			settings = append(settings, args[i])
 			if (args[i] == "-c" || args[i] == "--config-path") && i+1 < len(args) {
@@ -221,17 +221,17 @@ func parseKeyringInvocation(spec keyringCommandSpec, args []string) (keyringInvo
 				settings = append(settings, args[i])
 			}
 		default:
-			c.args = append(c.args, args[i])
+			invocation.args = append(invocation.args, args[i])
 		}
 	}
 	var err error
-	if c.config, _, err = config.Parse(settings, os.Environ(), os.ReadFile); err != nil {
-		return c, launch.ExplainSettingError(err)
+	if invocation.config, _, err = config.Parse(settings, os.Environ(), os.ReadFile); err != nil {
+		return invocation, launch.ExplainSettingError(err)
 	}
-	if len(c.args) != spec.args {
-		return c, cli.Usagef("accepts %d arg(s), received %d: rookery key %s", spec.args, len(c.args), spec.use)
+	if len(invocation.args) != spec.argCount {
+		return invocation, cli.Usagef("accepts %d arg(s), received %d: rookery key %s", spec.argCount, len(invocation.args), spec.use)
 	}
-	return c, nil
+	return invocation, nil
 }
 
 // withKeyring locks the data directory, and calls fn with its keyring. It fails if a server is
@@ -253,7 +253,7 @@ func printKey(out io.Writer, key *[cli.KeyBytes]byte) error {
 
 // readKey reads a key from r, which must contain nothing else. The source names r in error
 // messages.
-func readKeyFrom(r io.Reader, key *[cli.KeyBytes]byte, source string) error {
+func readKey(r io.Reader, key *[cli.KeyBytes]byte, source string) error {
 	text, err := io.ReadAll(io.LimitReader(r, keyTextBytesMax))
 	defer clear(text)
 	if err != nil {

@@ -53,7 +53,7 @@ Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command
 			dir, out := filepath.ToSlash(filepath.Clean(args[0])), filepath.ToSlash(filepath.Clean(args[1]))
 			encryption, err := readSalvageKey(flags.keyFile, cmd.InOrStdin())
 			if err != nil {
-				return salvageFailed(err)
+				return wrapSalvageFailure(err)
 			}
 			s := salvager{w: cmd.ErrOrStderr(), fs: vfs.OS(), flags: flags, encryption: encryption}
 			return s.salvageAll(dir, out)
@@ -110,7 +110,7 @@ func (e *salvageError) ExitCode() int { return e.code }
 
 // wrapSalvageFailure wraps err with the exit code 2, which means that salvage could not do its
 // work. It returns nil if err is nil.
-func salvageFailed(err error) error {
+func wrapSalvageFailure(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -133,7 +133,7 @@ type salvager struct {
 func (s *salvager) salvageAll(dir, out string) error {
 	subdirs, err := findDatabaseDirs(s.fs, dir)
 	if err != nil {
-		return salvageFailed(err)
+		return wrapSalvageFailure(err)
 	}
 	damaged, failed := false, 0
 	for _, subdir := range subdirs {
@@ -147,7 +147,7 @@ func (s *salvager) salvageAll(dir, out string) error {
 		case err == nil:
 			damaged = damaged || report.HasDamage()
 		case subdir == "":
-			return salvageFailed(err)
+			return wrapSalvageFailure(err)
 		default:
 			failed++
 			fmt.Fprintf(s.w, "%s\n  not salvaged: %v\n", path.Join(dir, subdir), errors.Unwrap(err))
@@ -155,7 +155,7 @@ func (s *salvager) salvageAll(dir, out string) error {
 	}
 	switch {
 	case failed > 0:
-		return salvageFailed(&partialSalvageError{failed: failed, total: len(subdirs)})
+		return wrapSalvageFailure(&partialSalvageError{failed: failed, total: len(subdirs)})
 	case damaged:
 		return &salvageError{err: errDamaged, code: cli.ExitFailure}
 	}

@@ -22,7 +22,7 @@ import (
 // salvaged, even if others fail.
 func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
-	fill := func(name string, key *[salvage.KeyBytes]byte) {
+	createDatabase := func(name string, key *[salvage.KeyBytes]byte) {
 		t.Helper()
 		o := database.Options{
 			Name: name, Dir: "data/Databases/" + name, FS: disk, NodeTag: "A", DatabaseID: placeholderDatabaseID,
@@ -46,29 +46,29 @@ func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
 		}
 	}
 	key := [salvage.KeyBytes]byte{7}
-	fill("a-plain", nil)
-	fill("b-secret", new(key)) // Pass a copy, because sealing wipes the key.
-	fill("c-plain", nil)
-	fill("d-other", &[salvage.KeyBytes]byte{8})
-	f := func(label string, encryption encryptionFunc, lost string, saved ...string) {
+	createDatabase("a-plain", nil)
+	createDatabase("b-secret", new(key)) // Pass a copy, because sealing wipes the key.
+	createDatabase("c-plain", nil)
+	createDatabase("d-other", &[salvage.KeyBytes]byte{8})
+	check := func(label string, encryption encryptionFunc, wantFailedCount string, wantSalvaged ...string) {
 		t.Helper()
 		var output strings.Builder
 		out := "out " + label
 		s := salvager{w: &output, fs: disk, encryption: encryption}
 		err := s.salvageAll("data", out)
-		if coded, ok := errors.AsType[*salvageError](err); !ok || coded.code != cli.ExitUsage || !strings.Contains(err.Error(), lost+" of 4") {
-			t.Errorf("%s: got %v, want that %s of 4 databases were not salvaged", label, err, lost)
+		if salvageErr, ok := errors.AsType[*salvageError](err); !ok || salvageErr.code != cli.ExitUsage || !strings.Contains(err.Error(), wantFailedCount+" of 4") {
+			t.Errorf("%s: got %v, want that %s of 4 databases were not salvaged", label, err, wantFailedCount)
 		}
-		for _, name := range saved {
+		for _, name := range wantSalvaged {
 			dump, err := vfs.ReadFile(disk, path.Join(out, "Databases", name, salvage.DocumentsName))
 			if err != nil || len(dump) == 0 {
 				t.Errorf("%s: %s was not salvaged: %v\n%s", label, name, err, output.String())
 			}
 		}
-		if n := strings.Count(output.String(), "not salvaged: "); n != 4-len(saved) {
-			t.Errorf("%s: %d databases are reported as not salvaged, want %d:\n%s", label, n, 4-len(saved), output.String())
+		if n := strings.Count(output.String(), "not salvaged: "); n != 4-len(wantSalvaged) {
+			t.Errorf("%s: %d databases are reported as not salvaged, want %d:\n%s", label, n, 4-len(wantSalvaged), output.String())
 		}
 	}
-	f("without a key", nil, "2", "a-plain", "c-plain")
-	f("with one key", salvage.WithKey(key), "1", "a-plain", "b-secret", "c-plain")
+	check("without a key", nil, "2", "a-plain", "c-plain")
+	check("with one key", salvage.WithKey(key), "1", "a-plain", "b-secret", "c-plain")
 }

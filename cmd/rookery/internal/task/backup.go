@@ -66,17 +66,17 @@ func newBackupCommand() *cobra.Command {
 
 // newScheduleActionCommand returns a command that looks up a backup schedule of a database by name,
 // and calls action with its task ID.
-func newScheduleActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, id string) error) *cobra.Command {
+func newScheduleActionCommand(verb, short string, action func(cmd *cobra.Command, db cli.Remote, id string) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		all, err := getBackups(cmd.Context(), db)
+		status, err := getBackupStatus(cmd.Context(), db)
 		if err != nil {
 			return err
 		}
-		task := all.find(args[0])
+		task := status.find(args[0])
 		if task == nil {
-			return fmt.Errorf("database %s has no backup schedule %q: it has %s", db.Name, args[0], cli.JoinOrNone(all.names()))
+			return fmt.Errorf("database %s has no backup schedule %q: it has %s", db.Name, args[0], cli.JoinOrNone(status.names()))
 		}
-		return do(cmd, db, task.TaskID.String())
+		return action(cmd, db, task.TaskID.String())
 	})
 }
 

@@ -51,9 +51,9 @@ func newBackupCreateCommand() *cobra.Command {
 
 type scheduleFlags struct {
 	backupFlags
-	full, incremental, zone string
-	noLog, replace          bool
-	keep, keepLog, lock     cli.DurationFlag
+	full, incremental, timeZone string
+	noContinuous, replace       bool
+	keep, keepLog, objectLock   cli.DurationFlag
 }
 
 func newBackupScheduleCommand() *cobra.Command {
@@ -69,12 +69,12 @@ func (f *scheduleFlags) register(cmd *cobra.Command) {
 	f.backupFlags.register(cmd)
 	cmd.Flags().StringVar(&f.full, "full", "0 2 * * *", "cron expression for full backups")
 	cmd.Flags().StringVar(&f.incremental, "incremental", "", "cron expression for incremental backups")
-	cmd.Flags().StringVar(&f.zone, "time-zone", "UTC", "time zone of the cron expressions, such as Europe/Berlin")
-	cmd.Flags().BoolVar(&f.noLog, "no-continuous", false, "do not ship the log between snapshots")
+	cmd.Flags().StringVar(&f.timeZone, "time-zone", "UTC", "time zone of the cron expressions, such as Europe/Berlin")
+	cmd.Flags().BoolVar(&f.noContinuous, "no-continuous", false, "do not ship the log between snapshots")
 	cmd.Flags().BoolVar(&f.replace, "replace", false, "replace the schedule that has this name, with all its options")
 	cmd.Flags().Var(&f.keep, "keep", "remove backups that are older than this, such as 30d")
 	cmd.Flags().Var(&f.keepLog, "keep-log", "with --keep: how far back every transaction can be restored")
-	cmd.Flags().Var(&f.lock, "object-lock", "have S3 or Azure refuse to delete files for this long")
+	cmd.Flags().Var(&f.objectLock, "object-lock", "have S3 or Azure refuse to delete files for this long")
 }
 
 // scheduleDefinition returns the request body that defines a backup schedule.
@@ -86,7 +86,7 @@ func (f *scheduleFlags) scheduleDefinition(cmd *cobra.Command, remote cli.Remote
 	if err != nil {
 		return nil, err
 	}
-	body["Name"], body["Continuous"], body["TimeZone"], body["ObjectLockFor"] = name, !f.logical && !f.noLog, f.zone, f.lock
+	body["Name"], body["Continuous"], body["TimeZone"], body["ObjectLockFor"] = name, !f.logical && !f.noContinuous, f.timeZone, f.objectLock
 	body["FullBackupFrequency"], body["IncrementalBackupFrequency"] = f.full, f.incremental
 	if f.keep > 0 {
 		body["RetentionPolicy"] = map[string]cli.DurationFlag{"MinimumBackupAgeToKeep": f.keep, "PointInTimeFor": f.keepLog}
@@ -94,7 +94,7 @@ func (f *scheduleFlags) scheduleDefinition(cmd *cobra.Command, remote cli.Remote
 	return body, nil
 }
 
-func errScheduleExists(name string) error {
+func scheduleExistsError(name string) error {
 	return fmt.Errorf("the schedule %q exists: to replace it with all its options, add --replace", name)
 }
 
@@ -103,16 +103,16 @@ func (f *scheduleFlags) runSchedule(cmd *cobra.Command, db cli.Remote, args []st
 	if err != nil {
 		return err
 	}
-	all, err := getBackups(cmd.Context(), db)
+	status, err := getBackupStatus(cmd.Context(), db)
 	if err != nil {
 		return err
 	}
 	outcome := "created"
-	if old := all.find(args[0]); old != nil {
+	if existing := status.find(args[0]); existing != nil {
 		if !f.replace { // Require --replace, because options that are omitted, such as the key, would be lost.
-			return errScheduleExists(old.Name)
+			return scheduleExistsError(existing.Name)
 		}
-		body["TaskId"], outcome = old.TaskID, "replaced"
+		body["TaskId"], outcome = existing.TaskID, "replaced"
 	}
 	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/periodic-backup", nil, body, nil); err != nil {
 		return err

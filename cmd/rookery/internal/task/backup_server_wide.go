@@ -36,7 +36,7 @@ func newServerWideCommand() *cobra.Command {
 			return err
 		}
 		if exists && !f.replace {
-			return errScheduleExists(args[0])
+			return scheduleExistsError(args[0])
 		}
 		body["ExcludedDatabases"] = excluded
 		return cli.PrintIfOK(cmd,
@@ -66,22 +66,22 @@ type serverWideSchedule struct {
 }
 
 func listServerWide(cmd *cobra.Command, server cli.Remote, _ []string) error {
-	var got struct{ Results []json.RawMessage }
-	if err := server.Get(cmd.Context(), serverWidePath+"/tasks", cli.Params("type", "Backup"), &got); err != nil {
+	var resp struct{ Results []json.RawMessage }
+	if err := server.Get(cmd.Context(), serverWidePath+"/tasks", cli.Params("type", "Backup"), &resp); err != nil {
 		return err
 	}
 	emptyNote := "No server-wide schedules. Create one with rookery backup server-wide schedule."
-	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, emptyNote), func(s *serverWideSchedule) any {
+	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, resp.Results, emptyNote), func(s *serverWideSchedule) any {
 		return struct{ Name, Type, Full, Incremental, Disabled, Excluded any }{
 			s.Name, s.BackupType, s.FullBackupFrequency, s.IncrementalBackupFrequency, s.Disabled, strings.Join(s.ExcludedDatabases, ","),
 		}
 	}, cli.FullTable)
 }
 
-func hasServerWideBackup(cmd *cobra.Command, d cli.Remote, name string) (bool, error) {
-	var got struct{ Results []json.RawMessage }
-	err := d.Get(cmd.Context(), serverWidePath+"/tasks", cli.Params("type", "Backup", "name", name), &got)
-	return len(got.Results) > 0, err
+func hasServerWideBackup(cmd *cobra.Command, server cli.Remote, name string) (bool, error) {
+	var resp struct{ Results []json.RawMessage }
+	err := server.Get(cmd.Context(), serverWidePath+"/tasks", cli.Params("type", "Backup", "name", name), &resp)
+	return len(resp.Results) > 0, err
 }
 
 func newServerWideActionCommand(verb, short, method, route string) *cobra.Command {

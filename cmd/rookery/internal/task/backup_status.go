@@ -36,9 +36,9 @@ type targetStatus struct {
 	UnprotectedSec            *float64
 }
 
-func getBackups(ctx context.Context, d cli.Remote) (all backupStatus, err error) {
-	err = d.Get(ctx, "/admin/backups", nil, &all)
-	return all, err
+func getBackupStatus(ctx context.Context, db cli.Remote) (status backupStatus, err error) {
+	err = db.Get(ctx, "/admin/backups", nil, &status)
+	return status, err
 }
 
 func (b *backupStatus) find(name string) *scheduleStatus {
@@ -59,7 +59,7 @@ func (b *backupStatus) names() (list []string) {
 
 // rows returns a table row for each target of each schedule.
 func (b *backupStatus) rows() (rows []any) {
-	type line struct {
+	type tableRow struct {
 		Schedule, State, Node, Target string
 		LastFull                      string `json:"Last full"`
 		Until                         string `json:"Restorable until"`
@@ -68,22 +68,22 @@ func (b *backupStatus) rows() (rows []any) {
 		NextFull                      string `json:"Next full"`
 	}
 	for _, task := range b.Tasks {
-		l := line{
+		row := tableRow{
 			Schedule: task.Name, State: task.State, Node: task.Owner, Drill: cli.FormatTime(task.LastProven),
 			NextFull: cli.FormatTime(task.NextFull),
 		}
 		if task.Running != nil {
-			l.State = "Running: " + strings.ToLower(task.Running.Kind)
+			row.State = "Running: " + strings.ToLower(task.Running.Kind)
 		}
 		if len(task.Targets) == 0 {
-			rows = append(rows, l)
+			rows = append(rows, row)
 		}
 		for _, t := range task.Targets {
-			l.Target, l.LastFull, l.Until, l.Unprotected = t.Location, cli.FormatTime(t.LastFull), cli.FormatTime(t.RestorableUntil), ""
+			row.Target, row.LastFull, row.Until, row.Unprotected = t.Location, cli.FormatTime(t.LastFull), cli.FormatTime(t.RestorableUntil), ""
 			if t.UnprotectedSec != nil {
-				l.Unprotected = (time.Duration(*t.UnprotectedSec) * time.Second).String()
+				row.Unprotected = (time.Duration(*t.UnprotectedSec) * time.Second).String()
 			}
-			rows = append(rows, l)
+			rows = append(rows, row)
 		}
 	}
 	return rows
@@ -93,20 +93,20 @@ func newBackupStatusCommand() *cobra.Command {
 	var check bool
 	cmd := cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE", "Show the schedules of a database, their targets and warnings", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		var text json.RawMessage
-		var all backupStatus
+		var status backupStatus
 		if err := db.Get(cmd.Context(), "/admin/backups", nil, &text); err != nil {
 			return err
 		}
-		if err := json.Unmarshal(text, &all); err != nil {
+		if err := json.Unmarshal(text, &status); err != nil {
 			return err
 		}
-		if err := cli.ShowResponse(cmd, text, all.rows()); err != nil {
+		if err := cli.ShowResponse(cmd, text, status.rows()); err != nil {
 			return err
 		}
-		for _, w := range all.Warnings {
+		for _, w := range status.Warnings {
 			cli.PrintWarnings(cmd.ErrOrStderr(), []string{cli.OneLine(w.Text)})
 		}
-		if check && len(all.Warnings) > 0 {
+		if check && len(status.Warnings) > 0 {
 			return errors.New("the backups need attention")
 		}
 		return nil
@@ -139,27 +139,27 @@ type restorePoint struct {
 }
 
 func (p *restorePoints) rows() (rows []any) {
-	type line struct{ Database, Kind, From, To, Timeline, Transactions, File string }
+	type tableRow struct{ Database, Kind, From, To, Timeline, Transactions, File string }
 	for _, d := range p.Databases {
 		for _, b := range d.Backups {
-			l := line{Database: d.Name, Kind: b.Kind, From: cli.FormatExactTime(b.Time), Timeline: b.Timeline, File: b.FileName}
+			row := tableRow{Database: d.Name, Kind: b.Kind, From: cli.FormatExactTime(b.Time), Timeline: b.Timeline, File: b.FileName}
 			if !b.Full {
-				l.Kind += ", incremental"
+				row.Kind += ", incremental"
 			}
 			if b.Transaction > 0 {
-				l.Transactions = fmt.Sprint(b.Transaction)
+				row.Transactions = fmt.Sprint(b.Transaction)
 			}
-			rows = append(rows, l)
+			rows = append(rows, row)
 		}
 		for i, s := range append(d.Spans, d.Gaps...) {
-			l := line{
+			row := tableRow{
 				d.Name, "Every transaction", cli.FormatExactTime(s.From.Time), cli.FormatExactTime(s.To.Time),
 				s.Timeline, fmt.Sprintf("%d to %d", s.From.Transaction, s.To.Transaction), "",
 			}
 			if i >= len(d.Spans) {
-				l.Kind = "Gap"
+				row.Kind = "Gap"
 			}
-			rows = append(rows, l)
+			rows = append(rows, row)
 		}
 	}
 	return rows

@@ -33,30 +33,30 @@ func (f *targetFlags) register(cmd *cobra.Command) {
 
 // destination parses a target location for use by the server at address, and adds the credentials.
 func (f *targetFlags) destination(address, location string) (objstore.Destination, error) {
-	d, err := objstore.ParseURL(location)
+	dest, err := objstore.ParseURL(location)
 	switch {
 	case err != nil:
-	case d.Local != nil && cli.IsLoopbackURL(address) && !strings.HasPrefix(location, "/"):
+	case dest.Local != nil && cli.IsLoopbackURL(address) && !strings.HasPrefix(location, "/"):
 		// Make a relative path absolute, because the server has a different working directory.
-		d.Local.FolderPath, err = filepath.Abs(d.Local.FolderPath)
-	case d.S3 != nil:
-		d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.AwsSessionToken = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
-		d.S3.AwsRegionName = cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
-		d.S3.CustomServerURL = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
-		d.S3.ForcePathStyle = d.S3.CustomServerURL != ""
-		if d.S3.AwsAccessKey == "" || d.S3.AwsSecretKey == "" {
+		dest.Local.FolderPath, err = filepath.Abs(dest.Local.FolderPath)
+	case dest.S3 != nil:
+		dest.S3.AwsAccessKey, dest.S3.AwsSecretKey, dest.S3.AwsSessionToken = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
+		dest.S3.AwsRegionName = cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+		dest.S3.CustomServerURL = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
+		dest.S3.ForcePathStyle = dest.S3.CustomServerURL != ""
+		if dest.S3.AwsAccessKey == "" || dest.S3.AwsSecretKey == "" {
 			err = cli.Usagef("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 		}
-	case d.Azure != nil:
-		d.Azure.AccountKey, d.Azure.SasToken = os.Getenv("AZURE_STORAGE_KEY"), os.Getenv("AZURE_STORAGE_SAS_TOKEN")
-		d.Azure.CustomServerURL = os.Getenv("AZURE_STORAGE_SERVICE_ENDPOINT")
-		if d.Azure.AccountKey == "" && d.Azure.SasToken == "" {
+	case dest.Azure != nil:
+		dest.Azure.AccountKey, dest.Azure.SasToken = os.Getenv("AZURE_STORAGE_KEY"), os.Getenv("AZURE_STORAGE_SAS_TOKEN")
+		dest.Azure.CustomServerURL = os.Getenv("AZURE_STORAGE_SERVICE_ENDPOINT")
+		if dest.Azure.AccountKey == "" && dest.Azure.SasToken == "" {
 			err = cli.Usagef("no credentials for Azure: set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN")
 		}
-	case d.SFTP != nil:
-		err = f.addSFTP(d.SFTP)
+	case dest.SFTP != nil:
+		err = f.addSFTP(dest.SFTP)
 	}
-	return d, err
+	return dest, err
 }
 
 func (f *targetFlags) addSFTP(s *objstore.SFTPSettings) error {
@@ -77,8 +77,8 @@ func (f *targetFlags) addSFTP(s *objstore.SFTPSettings) error {
 }
 
 // targetSettings returns the settings of dest for its kind of target.
-func settingsOf(d objstore.Destination) any {
-	return map[objstore.Kind]any{objstore.Local: d.Local, objstore.S3: d.S3, objstore.Azure: d.Azure, objstore.SFTP: d.SFTP}[d.Kind()]
+func targetSettings(dest objstore.Destination) any {
+	return map[objstore.Kind]any{objstore.Local: dest.Local, objstore.S3: dest.S3, objstore.Azure: dest.Azure, objstore.SFTP: dest.SFTP}[dest.Kind()]
 }
 
 // definition returns the properties of a backup definition that specify its targets and its
@@ -86,30 +86,30 @@ func settingsOf(d objstore.Destination) any {
 func (f *targetFlags) definition(cmd *cobra.Command, address string, locations []string) (map[string]any, error) {
 	body := map[string]any{}
 	for _, location := range locations {
-		d, err := f.destination(address, location)
+		dest, err := f.destination(address, location)
 		if err != nil {
 			return nil, err
 		}
-		property := string(d.Kind()) + "Settings"
+		property := string(dest.Kind()) + "Settings"
 		if body[property] != nil {
-			return nil, cli.Usagef("two targets of the kind %s: a backup can have one of each kind", d.Kind())
+			return nil, cli.Usagef("two targets of the kind %s: a backup can have one of each kind", dest.Kind())
 		}
-		body[property] = settingsOf(d)
+		body[property] = targetSettings(dest)
 	}
 	return body, f.addKey(cmd, body)
 }
 
 // source returns the properties of a restore request that specify which backups to read.
 func (f *targetFlags) source(cmd *cobra.Command, address, location string) (map[string]any, error) {
-	d, err := f.destination(address, location)
+	dest, err := f.destination(address, location)
 	if err != nil {
 		return nil, err
 	}
-	body := map[string]any{"Type": d.Kind()}
-	if d.Local != nil {
-		body["BackupLocation"] = d.Local.FolderPath
+	body := map[string]any{"Type": dest.Kind()}
+	if dest.Local != nil {
+		body["BackupLocation"] = dest.Local.FolderPath
 	} else {
-		body["Settings"] = settingsOf(d)
+		body["Settings"] = targetSettings(dest)
 	}
 	return body, f.addKey(cmd, body)
 }

@@ -49,10 +49,10 @@ func newConnectionStringCommand() *cobra.Command {
 }
 
 func newConnectionStringActionCommand(
-	verb, short string, do func(cmd *cobra.Command, db cli.Remote, name, kind string) error,
+	verb, short string, action func(cmd *cobra.Command, db cli.Remote, name, kind string) error,
 ) *cobra.Command {
 	var kind string
-	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error { return do(cmd, db, args[0], kind) })
+	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error { return action(cmd, db, args[0], kind) })
 	cmd.Flags().StringVar(&kind, "type", "", "Raven, Sql, Olap, ElasticSearch or Queue, if two have the name")
 	return cmd
 }
@@ -65,14 +65,14 @@ type connectionInfo struct {
 }
 
 func listConnectionStrings(cmd *cobra.Command, db cli.Remote, _ []string) error {
-	var got struct{ Results []json.RawMessage }
-	if err := db.Get(cmd.Context(), connectionStringsPath, nil, &got); err != nil {
+	var resp struct{ Results []json.RawMessage }
+	if err := db.Get(cmd.Context(), connectionStringsPath, nil, &resp); err != nil {
 		return err
 	}
-	if len(got.Results) == 0 {
+	if len(resp.Results) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "No connection strings. Create one with 'rookery connection-string put'.")
 	}
-	return cli.ShowResults(cmd, got.Results, func(c *connectionInfo) any {
+	return cli.ShowResults(cmd, resp.Results, func(c *connectionInfo) any {
 		return struct{ Name, Type, Driver, Location, UsedBy string }{
 			c.Name, c.Type, cmp.Or(c.Target.Driver, "none"), c.Target.Location, strings.Join(c.UsedBy, ", "),
 		}
@@ -80,17 +80,17 @@ func listConnectionStrings(cmd *cobra.Command, db cli.Remote, _ []string) error 
 }
 
 func showConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) error {
-	var got map[string]json.RawMessage
-	var all []connectionInfo
-	if err := db.Get(cmd.Context(), connectionStringsPath, cli.Params("type", kind), &got); err != nil {
+	var resp map[string]json.RawMessage
+	var connections []connectionInfo
+	if err := db.Get(cmd.Context(), connectionStringsPath, cli.Params("type", kind), &resp); err != nil {
 		return err
 	}
-	if err := json.Unmarshal(got["Results"], &all); err != nil {
+	if err := json.Unmarshal(resp["Results"], &connections); err != nil {
 		return err
 	}
 	var names []string
 	var found connectionInfo
-	for _, c := range all {
+	for _, c := range connections {
 		switch names = append(names, c.Name); {
 		case !strings.EqualFold(c.Name, name):
 		case found.Name != "":
@@ -99,11 +99,11 @@ func showConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) 
 			found = c
 		}
 	}
-	var ofType map[string]json.RawMessage
-	if found.Name == "" || json.Unmarshal(got[found.Type+"ConnectionStrings"], &ofType) != nil {
+	var byName map[string]json.RawMessage
+	if found.Name == "" || json.Unmarshal(resp[found.Type+"ConnectionStrings"], &byName) != nil {
 		return fmt.Errorf("connection string %q does not exist%s", name, cli.DidYouMean(name, names))
 	}
-	return cli.PrintJSON(cmd, ofType[found.Name])
+	return cli.PrintJSON(cmd, byName[found.Name])
 }
 
 func testConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) error {

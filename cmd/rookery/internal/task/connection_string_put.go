@@ -41,30 +41,30 @@ type connectionSystem struct {
 }
 
 func connectionSystems() []connectionSystem {
-	login := []string{"user", "password-file"}
-	sql := func(flag, product, factory, userKey string) connectionSystem {
+	loginFlags := []string{"user", "password-file"}
+	sqlSystem := func(flag, product, factory, userKey string) connectionSystem {
 		usage := fmt.Sprintf("a %s database: `text` such as 'Server=HOST;Database=NAME', or %s://HOST/NAME", product, flag)
-		return connectionSystem{flag, usage, append(login, "option"), func(f *connectionFlags, _ *cobra.Command, _ cli.Remote, text string) (connection.String, error) {
-			return f.sql(text, factory, userKey)
+		return connectionSystem{flag, usage, append(loginFlags, "option"), func(f *connectionFlags, _ *cobra.Command, _ cli.Remote, text string) (connection.String, error) {
+			return f.buildSQL(text, factory, userKey)
 		}}
 	}
 	return []connectionSystem{
-		sql("postgres", "PostgreSQL", "Npgsql", "Username"),
-		sql("mysql", "MySQL or MariaDB", "MySqlConnector.MySqlConnectorFactory", "User ID"),
-		sql("sqlserver", "SQL Server", "Microsoft.Data.SqlClient", "User ID"),
+		sqlSystem("postgres", "PostgreSQL", "Npgsql", "Username"),
+		sqlSystem("mysql", "MySQL or MariaDB", "MySqlConnector.MySqlConnectorFactory", "User ID"),
+		sqlSystem("sqlserver", "SQL Server", "Microsoft.Data.SqlClient", "User ID"),
 		{
 			"rookery", "a Rookery or RavenDB database: `URL/DATABASE`, or one for each node with commas between",
 			[]string{"target-key-file", "target-cert", "target-ca"},
-			(*connectionFlags).rookery,
+			(*connectionFlags).buildRookery,
 		},
-		{"kafka", "a Kafka cluster: `HOST:PORT`, or several with commas between", append(login, "option"), (*connectionFlags).kafka},
-		{"rabbitmq", "a RabbitMQ server: `URL` such as amqps://HOST/VHOST", login, (*connectionFlags).rabbitMQ},
+		{"kafka", "a Kafka cluster: `HOST:PORT`, or several with commas between", append(loginFlags, "option"), (*connectionFlags).buildKafka},
+		{"rabbitmq", "a RabbitMQ server: `URL` such as amqps://HOST/VHOST", loginFlags, (*connectionFlags).buildRabbitMQ},
 		{
 			"elasticsearch", "an Elasticsearch or OpenSearch node: `URL`, or several with commas between",
-			append(login, "target-key-file"), (*connectionFlags).elasticsearch,
+			append(loginFlags, "target-key-file"), (*connectionFlags).buildElasticsearch,
 		},
-		{"parquet", "the `target` for Parquet files", []string{"ssh-key", "host-key"}, (*connectionFlags).parquet},
-		{"file", "a JSON `file` with a whole connection string, as 'show' prints it; - reads standard input", nil, (*connectionFlags).file},
+		{"parquet", "the `target` for Parquet files", []string{"ssh-key", "host-key"}, (*connectionFlags).buildParquet},
+		{"file", "a JSON `file` with a whole connection string, as 'show' prints it; - reads standard input", nil, (*connectionFlags).buildFromFile},
 	}
 }
 
@@ -102,13 +102,13 @@ func newConnectionStringPutCommand() *cobra.Command {
 }
 
 func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c connection.String, err error) {
-	all := connectionSystems()
-	chosen := slices.DeleteFunc(slices.Clone(all), func(s connectionSystem) bool { return !cmd.Flags().Changed(s.flag) })
+	systems := connectionSystems()
+	chosen := slices.DeleteFunc(slices.Clone(systems), func(s connectionSystem) bool { return !cmd.Flags().Changed(s.flag) })
 	if len(chosen) != 1 {
 		return c, cli.Usagef("give one of --postgres, --mysql, --sqlserver, --rookery, --kafka, --rabbitmq, --elasticsearch, --parquet and --file")
 	}
 	system := chosen[0]
-	for _, other := range all {
+	for _, other := range systems {
 		for _, flag := range other.allowedFlags {
 			if cmd.Flags().Changed(flag) && !slices.Contains(system.allowedFlags, flag) {
 				return c, cli.Usagef("--%s does not go with --%s", flag, system.flag)
@@ -155,7 +155,7 @@ func (f *connectionFlags) optionPairs() (pairs [][2]string, err error) {
 	return pairs, nil
 }
 
-func (f *connectionFlags) sql(text, factory, userKey string) (c connection.String, err error) {
+func (f *connectionFlags) buildSQL(text, factory, userKey string) (c connection.String, err error) {
 	var pairs [][2]string
 	if scheme, _, ok := strings.Cut(text, "://"); ok && !strings.Contains(scheme, "=") {
 		if pairs, err = f.pairsFromURL(text, factory); err != nil {
@@ -191,7 +191,7 @@ func (f *connectionFlags) pairsFromURL(text, factory string) ([][2]string, error
 	return pairs, nil
 }
 
-func (f *connectionFlags) rookery(_ *cobra.Command, _ cli.Remote, list string) (connection.String, error) {
+func (f *connectionFlags) buildRookery(_ *cobra.Command, _ cli.Remote, list string) (connection.String, error) {
 	c := connection.String{Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: f.key}}
 	for address := range strings.SplitSeq(list, ",") {
 		remote, err := cli.ParseDatabaseURL(strings.TrimSpace(address))
@@ -218,7 +218,7 @@ func (f *connectionFlags) rookery(_ *cobra.Command, _ cli.Remote, list string) (
 	return c, nil
 }
 
-func (f *connectionFlags) kafka(_ *cobra.Command, _ cli.Remote, servers string) (connection.String, error) {
+func (f *connectionFlags) buildKafka(_ *cobra.Command, _ cli.Remote, servers string) (connection.String, error) {
 	options := map[string]string{}
 	if f.user != "" || f.password != "" {
 		options = map[string]string{
@@ -236,7 +236,7 @@ func (f *connectionFlags) kafka(_ *cobra.Command, _ cli.Remote, servers string) 
 	}, err
 }
 
-func (f *connectionFlags) rabbitMQ(_ *cobra.Command, _ cli.Remote, address string) (connection.String, error) {
+func (f *connectionFlags) buildRabbitMQ(_ *cobra.Command, _ cli.Remote, address string) (connection.String, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "amqp" && u.Scheme != "amqps" {
 		return connection.String{}, cli.Usagef("--rabbitmq is not a URL like amqps://USER@HOST/VHOST")
@@ -251,7 +251,7 @@ func (f *connectionFlags) rabbitMQ(_ *cobra.Command, _ cli.Remote, address strin
 	}, nil
 }
 
-func (f *connectionFlags) elasticsearch(_ *cobra.Command, _ cli.Remote, nodes string) (connection.String, error) {
+func (f *connectionFlags) buildElasticsearch(_ *cobra.Command, _ cli.Remote, nodes string) (connection.String, error) {
 	c := connection.String{
 		Type:            connection.ElasticSearch,
 		ElasticSettings: connection.ElasticSettings{Nodes: strings.Split(strings.ReplaceAll(nodes, " ", ""), ",")},
@@ -269,14 +269,14 @@ func (f *connectionFlags) elasticsearch(_ *cobra.Command, _ cli.Remote, nodes st
 	return c, nil
 }
 
-func (f *connectionFlags) parquet(_ *cobra.Command, db cli.Remote, location string) (connection.String, error) {
+func (f *connectionFlags) buildParquet(_ *cobra.Command, db cli.Remote, location string) (connection.String, error) {
 	dest, err := f.targets.destination(db.BaseURL, location)
 	return connection.String{
 		Type: connection.Olap, Settings: objstore.Settings{Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP},
 	}, err
 }
 
-func (f *connectionFlags) file(cmd *cobra.Command, _ cli.Remote, name string) (connection.String, error) {
+func (f *connectionFlags) buildFromFile(cmd *cobra.Command, _ cli.Remote, name string) (connection.String, error) {
 	text, err := cli.ReadFileOrStdin(cmd.InOrStdin(), name)
 	if err != nil {
 		return connection.String{}, err

@@ -10,41 +10,41 @@ import (
 func TestConnectionString_PutsAndTests(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)
-	f := func(stdin, want, verb string, args ...string) string {
+	wantOutput := func(stdin, want, verb string, args ...string) string {
 		t.Helper()
 		command := []string{"connection-string", verb, address}
 		if group, verb, ok := strings.Cut(verb, " "); ok {
 			command = []string{group, verb, address}
 		}
-		out, notes, err := program.Run(t, stdin, append(command, args...)...)
+		out, stderr, err := program.Run(t, stdin, append(command, args...)...)
 		if err != nil {
-			notes += err.Error()
+			stderr += err.Error()
 		}
-		if !strings.Contains(out+notes, want) || strings.Contains(out+notes, "hunter") {
-			t.Errorf("%s %q: stdout %q, stderr %q; want them to contain %q and no password", verb, args, out, notes, want)
+		if !strings.Contains(out+stderr, want) || strings.Contains(out+stderr, "hunter") {
+			t.Errorf("%s %q: stdout %q, stderr %q; want them to contain %q and no password", verb, args, out, stderr, want)
 		}
 		return out
 	}
-	f("", "No connection strings", "list")
-	f("hunter;2\n", "saved: db.example.com:5433/dw", "put", "dw", "--postgres", "postgres://etl@db.example.com:5433/dw",
+	wantOutput("", "No connection strings", "list")
+	wantOutput("hunter;2\n", "saved: db.example.com:5433/dw", "put", "dw", "--postgres", "postgres://etl@db.example.com:5433/dw",
 		"--password-file", "-", "--option", "SSL Mode=Require")
-	shown := f("", `"Server=db.example.com;Port=5433;Database=dw;Username=etl;Password=***;SSL Mode=Require"`, "show", "DW")
-	f(shown, "saved", "put", "dw", "--file", "-")
-	f(shown, "send the secret itself", "put", "copy", "--file", "-")
-	f("hunter/2", "saved: amqps://mq.example.com/v", "put", "dw", "--rabbitmq", "amqps://u@mq.example.com/v", "--password-file", "-")
-	f("", "add --type", "show", "dw")
-	f("", "amqps://u:***@mq", "show", "dw", "--type", "queue")
-	f("", "--user does not go with --parquet", "put", "x", "--parquet", "/x", "--user", "u")
-	f("", "give one of", "put", "x")
+	shown := wantOutput("", `"Server=db.example.com;Port=5433;Database=dw;Username=etl;Password=***;SSL Mode=Require"`, "show", "DW")
+	wantOutput(shown, "saved", "put", "dw", "--file", "-")
+	wantOutput(shown, "send the secret itself", "put", "copy", "--file", "-")
+	wantOutput("hunter/2", "saved: amqps://mq.example.com/v", "put", "dw", "--rabbitmq", "amqps://u@mq.example.com/v", "--password-file", "-")
+	wantOutput("", "add --type", "show", "dw")
+	wantOutput("", "amqps://u:***@mq", "show", "dw", "--type", "queue")
+	wantOutput("", "--user does not go with --parquet", "put", "x", "--parquet", "/x", "--user", "u")
+	wantOutput("", "give one of", "put", "x")
 
-	f("", "saved", "put", "self", "--rookery", address)
-	f("", "Rookery", "test", "self") // A connection to the server itself does not need Outgoing.AllowLoopback.
-	f(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`,
+	wantOutput("", "saved", "put", "self", "--rookery", address)
+	wantOutput("", "Rookery", "test", "self") // A connection to the server itself does not need Outgoing.AllowLoopback.
+	wantOutput(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`,
 		"copy", "etl put", "copy", "--file", "-")
-	f("", "/databases/shop,copy", "list", "-o", "csv")
-	f("", ",RavenEtl,http://", "task list", "-o", "csv")
-	f("", `"ConnectionStringName": "self"`, "task history", "copy")
-	f("", `is used by "copy"`, "delete", "self")
-	f("", "Task copy deleted.", "task delete", "ravenetl/copy")
-	f("", "deleted", "delete", "self")
+	wantOutput("", "/databases/shop,copy", "list", "-o", "csv")
+	wantOutput("", ",RavenEtl,http://", "task list", "-o", "csv")
+	wantOutput("", `"ConnectionStringName": "self"`, "task history", "copy")
+	wantOutput("", `is used by "copy"`, "delete", "self")
+	wantOutput("", "Task copy deleted.", "task delete", "ravenetl/copy")
+	wantOutput("", "deleted", "delete", "self")
 }

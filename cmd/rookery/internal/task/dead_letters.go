@@ -15,7 +15,7 @@ import (
 // deadLetterKind describes the dead letters of one kind of task: subscriptions, ETL tasks or queue
 // sinks.
 type deadLetterKind struct {
-	owner string // the noun for the task in help texts
+	taskNoun string // the noun for the task in help texts
 
 	listPath         string            // the route that lists dead letters, relative to the database
 	changePath       string            // the parent of the routes "retry" and "discard"
@@ -130,6 +130,6 @@ func newDeadLetterChangeCommand(kind deadLetterKind, verb, short, label string) 
 		return cli.PrintIfOK(cmd, err, "%s: %d.", label, result.Count)
 	}
 	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME [ID...]", short, cobra.MinimumNArgs(2), change)
-	cmd.Flags().BoolVar(&all, "all", false, "all dead letters of the "+kind.owner)
+	cmd.Flags().BoolVar(&all, "all", false, "all dead letters of the "+kind.taskNoun)
 	return cli.Requires(kind.changePermission, "POST /databases/{db}"+path, cmd)
 }

@@ -44,7 +44,7 @@ func newETLCommand() *cobra.Command {
 		newETLDeleteCommand(),
 	)
 	cmd.AddCommand(deadLetterCommands[etlDeadLetter](deadLetterKind{
-		owner:            "task",
+		taskNoun:         "task",
 		listPath:         "/etl/dead-letters",
 		changePath:       "/admin/etl/dead-letters",
 		changePermission: access.AdminDatabase,
@@ -121,53 +121,53 @@ func (t *transformStatus) row() any {
 }
 
 // getETLStats decodes the server's report on the named task into result.
-func getETLStats(ctx context.Context, d cli.Remote, name string, result any) error {
-	var got struct{ Results []json.RawMessage }
-	if err := d.Get(ctx, "/etl/stats", url.Values{"name": {name}}, &got); err != nil {
+func getETLStats(ctx context.Context, db cli.Remote, name string, result any) error {
+	var resp struct{ Results []json.RawMessage }
+	if err := db.Get(ctx, "/etl/stats", url.Values{"name": {name}}, &resp); err != nil {
 		return err
 	}
-	if len(got.Results) != 1 {
+	if len(resp.Results) != 1 {
 		return fmt.Errorf("there is no ETL task %q", name)
 	}
-	return json.Unmarshal(got.Results[0], result)
+	return json.Unmarshal(resp.Results[0], result)
 }
 
 // getETLConfiguration returns the definition of a task.
-func getETLConfiguration(ctx context.Context, d cli.Remote, t etlStatus) (json.RawMessage, error) {
-	var got struct{ Configuration json.RawMessage }
-	err := d.Get(ctx, "/task", url.Values{"taskName": {t.TaskName}, "type": {t.TaskType}}, &got)
-	return got.Configuration, err
+func getETLConfiguration(ctx context.Context, db cli.Remote, task etlStatus) (json.RawMessage, error) {
+	var resp struct{ Configuration json.RawMessage }
+	err := db.Get(ctx, "/task", url.Values{"taskName": {task.TaskName}, "type": {task.TaskType}}, &resp)
+	return resp.Configuration, err
 }
 
 // newETLActionCommand returns a command that looks up an ETL task by name, and calls action with
 // it.
-func newETLActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, t etlStatus) error) *cobra.Command {
+func newETLActionCommand(verb, short string, action func(cmd *cobra.Command, db cli.Remote, task etlStatus) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		var t etlStatus
-		if err := getETLStats(cmd.Context(), db, args[0], &t); err != nil {
+		var task etlStatus
+		if err := getETLStats(cmd.Context(), db, args[0], &task); err != nil {
 			return err
 		}
-		return do(cmd, db, t)
+		return action(cmd, db, task)
 	})
 }
 
 func newETLListCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/etl/stats",
 		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List ETL tasks with their owners and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			var got struct{ Results []json.RawMessage }
-			if err := db.Get(cmd.Context(), "/etl/stats", nil, &got); err != nil {
+			var resp struct{ Results []json.RawMessage }
+			if err := db.Get(cmd.Context(), "/etl/stats", nil, &resp); err != nil {
 				return err
 			}
 			return cli.ShowResults(cmd,
-				cli.NoteIfEmpty(cmd, got.Results, "No ETL tasks. Create one with rookery etl put."), (*etlStatus).row,
+				cli.NoteIfEmpty(cmd, resp.Results, "No ETL tasks. Create one with rookery etl put."), (*etlStatus).row,
 				cli.FullTable)
 		})))
 }
 
 func newETLShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/task",
-		newETLActionCommand("show", "Print the definition of an ETL task, as put --file takes it", func(cmd *cobra.Command, db cli.Remote, t etlStatus) error {
-			text, err := getETLConfiguration(cmd.Context(), db, t)
+		newETLActionCommand("show", "Print the definition of an ETL task, as put --file takes it", func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
+			text, err := getETLConfiguration(cmd.Context(), db, task)
 			if err != nil {
 				return err
 			}
@@ -178,12 +178,12 @@ func newETLShowCommand() *cobra.Command {
 func newETLStatusCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/etl/stats",
 		cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE NAME", "Show how each transform of an ETL task stands", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			var got struct{ Transforms []json.RawMessage }
-			if err := getETLStats(cmd.Context(), db, args[0], &got); err != nil {
+			var resp struct{ Transforms []json.RawMessage }
+			if err := getETLStats(cmd.Context(), db, args[0], &resp); err != nil {
 				return err
 			}
 			var notes []string
-			err := cli.ShowResults(cmd, got.Transforms, func(t *transformStatus) any {
+			err := cli.ShowResults(cmd, resp.Transforms, func(t *transformStatus) any {
 				if t.Note != "" {
 					notes = append(notes, t.Name+": "+t.Note)
 				}
@@ -198,9 +198,9 @@ func newETLStatusCommand() *cobra.Command {
 
 func newETLResetCommand() *cobra.Command {
 	var transform, from string
-	cmd := newETLActionCommand("reset", "Send all documents again, or go on from another point", func(cmd *cobra.Command, db cli.Remote, t etlStatus) error {
-		params := cli.Params("configurationName", t.TaskName, "transformationName", transform, "from", from)
-		subject := fmt.Sprintf("ETL task %q", t.TaskName)
+	cmd := newETLActionCommand("reset", "Send all documents again, or go on from another point", func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
+		params := cli.Params("configurationName", task.TaskName, "transformationName", transform, "from", from)
+		subject := fmt.Sprintf("ETL task %q", task.TaskName)
 		if transform != "" {
 			subject = fmt.Sprintf("Transform %q of %s", transform, subject)
 		}
@@ -214,9 +214,9 @@ func newETLResetCommand() *cobra.Command {
 
 func newETLDeleteCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
-		newETLActionCommand("delete", "Delete an ETL task with its dead letters; what it has sent stays", func(cmd *cobra.Command, db cli.Remote, t etlStatus) error {
-			params := url.Values{"id": {strconv.FormatUint(t.TaskID, 10)}, "type": {t.TaskType}}
+		newETLActionCommand("delete", "Delete an ETL task with its dead letters; what it has sent stays", func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
+			params := url.Values{"id": {strconv.FormatUint(task.TaskID, 10)}, "type": {task.TaskType}}
 			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
-				"ETL task %q deleted.", t.TaskName)
+				"ETL task %q deleted.", task.TaskName)
 		}))
 }

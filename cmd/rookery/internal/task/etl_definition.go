@@ -41,20 +41,20 @@ type etlObject = map[string]any
 
 // definition returns the definition from --file or from the existing task, with the other flags
 // applied. It also returns the ID of the named task, or 0 if there is none.
-func (f *etlFlags) configuration(cmd *cobra.Command, db cli.Remote, name string) (def etlObject, id uint64, err error) {
-	var all struct{ Results []etlStatus }
-	if err := db.Get(cmd.Context(), "/etl/stats", nil, &all); err != nil {
+func (f *etlFlags) definition(cmd *cobra.Command, db cli.Remote, name string) (def etlObject, id uint64, err error) {
+	var stats struct{ Results []etlStatus }
+	if err := db.Get(cmd.Context(), "/etl/stats", nil, &stats); err != nil {
 		return nil, 0, err
 	}
-	text, i := json.RawMessage("{}"), slices.IndexFunc(all.Results, func(t etlStatus) bool { return strings.EqualFold(t.TaskName, name) })
+	text, i := json.RawMessage("{}"), slices.IndexFunc(stats.Results, func(t etlStatus) bool { return strings.EqualFold(t.TaskName, name) })
 	if i >= 0 {
-		id = all.Results[i].TaskID
+		id = stats.Results[i].TaskID
 	}
 	switch {
 	case f.file != "":
 		text, err = cli.ReadJSON(cmd, f.file)
 	case i >= 0:
-		text, err = getETLConfiguration(cmd.Context(), db, all.Results[i])
+		text, err = getETLConfiguration(cmd.Context(), db, stats.Results[i])
 	case f.to == "" || len(f.collections) == 0:
 		err = cli.Usagef("there is no ETL task %q: define it with --to and --collection, or with --file", name)
 	}
@@ -130,7 +130,7 @@ func newETLPutCommand() *cobra.Command {
 	var flags etlFlags
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/etl",
 		flags.register(cli.DatabaseCommand("put URL/DATABASE NAME", "Create or change an ETL task", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			def, id, err := flags.configuration(cmd, db, args[0])
+			def, id, err := flags.definition(cmd, db, args[0])
 			if err != nil {
 				return err
 			}

@@ -47,7 +47,7 @@ func newETLTestCommand() *cobra.Command {
 	var files []string
 	var deleted, asJSON bool
 	cmd := cli.DatabaseCommand("test URL/DATABASE NAME [ID...]", "Show what an ETL task would send, without sending it", cli.NonEmptyArgs(2, 102), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		def, _, err := flags.configuration(cmd, db, args[0])
+		def, _, err := flags.definition(cmd, db, args[0])
 		if err != nil {
 			return err
 		}
@@ -64,14 +64,14 @@ func newETLTestCommand() *cobra.Command {
 		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, request, &text); err != nil {
 			return err
 		}
-		var got struct{ Results []etlDryRunResult }
-		if err := json.Unmarshal(text, &got); err != nil {
+		var resp struct{ Results []etlDryRunResult }
+		if err := json.Unmarshal(text, &resp); err != nil {
 			return err
 		}
 		var buf bytes.Buffer
 		failed := 0
-		for i := range got.Results {
-			failed += got.Results[i].writeTo(&buf)
+		for i := range resp.Results {
+			failed += resp.Results[i].writeTo(&buf)
 		}
 		if asJSON {
 			err = cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
@@ -155,22 +155,22 @@ func newETLCheckCommand() *cobra.Command {
 	var flags etlFlags
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/check",
 		flags.register(cli.DatabaseCommand("check URL/DATABASE NAME", "Check that the destination of an ETL task answers and has what the task needs", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			def, _, err := flags.configuration(cmd, db, args[0])
+			def, _, err := flags.definition(cmd, db, args[0])
 			if err != nil {
 				return err
 			}
-			var got struct {
+			var resp struct {
 				Results []struct {
 					Transform, Server, Error, Guarantee, Note string
 					Reachable                                 bool
 					Missing                                   []string
 				}
 			}
-			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/check", nil, def, &got); err != nil {
+			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/check", nil, def, &resp); err != nil {
 				return err
 			}
 			w := cli.TerminalSafe(cmd.OutOrStdout())
-			for _, r := range got.Results {
+			for _, r := range resp.Results {
 				if !r.Reachable {
 					return fmt.Errorf("the destination is not reachable: %s", r.Error)
 				}

@@ -38,7 +38,7 @@ func newQueueSinkCommand() *cobra.Command {
 		newQueueSinkDeleteCommand(),
 	)
 	cmd.AddCommand(deadLetterCommands[queueSinkDeadLetter](deadLetterKind{
-		owner:            "sink",
+		taskNoun:         "sink",
 		listPath:         "/queue-sink/dead-letters",
 		changePath:       "/admin/queue-sink/dead-letters",
 		changePermission: access.AdminDatabase,
@@ -84,12 +84,12 @@ func (s *queueSinkStatus) row() any {
 
 // getQueueSinks returns the raw status of all queue sinks. It also returns the ID of the named
 // sink, or 0 if there is none.
-func getQueueSinks(ctx context.Context, d cli.Remote, name string) (all []json.RawMessage, id uint64, err error) {
-	var got struct{ Tasks []json.RawMessage }
-	if err := d.Get(ctx, "/tasks/status", nil, &got); err != nil {
+func getQueueSinks(ctx context.Context, db cli.Remote, name string) (sinks []json.RawMessage, id uint64, err error) {
+	var resp struct{ Tasks []json.RawMessage }
+	if err := db.Get(ctx, "/tasks/status", nil, &resp); err != nil {
 		return nil, 0, err
 	}
-	for _, text := range got.Tasks {
+	for _, text := range resp.Tasks {
 		var s queueSinkStatus
 		if err := json.Unmarshal(text, &s); err != nil {
 			return nil, 0, err
@@ -97,28 +97,28 @@ func getQueueSinks(ctx context.Context, d cli.Remote, name string) (all []json.R
 		if s.Kind != "QueueSink" {
 			continue
 		}
-		if all = append(all, text); strings.EqualFold(s.Name, name) {
+		if sinks = append(sinks, text); strings.EqualFold(s.Name, name) {
 			id = s.TaskID
 		}
 	}
-	return all, id, nil
+	return sinks, id, nil
 }
 
-func getQueueSinkDefinition(ctx context.Context, d cli.Remote, name string) (json.RawMessage, error) {
-	var got struct{ Configuration json.RawMessage }
-	err := d.Get(ctx, "/task", url.Values{"taskName": {name}, "type": {"QueueSink"}}, &got)
-	return got.Configuration, err
+func getQueueSinkDefinition(ctx context.Context, db cli.Remote, name string) (json.RawMessage, error) {
+	var resp struct{ Configuration json.RawMessage }
+	err := db.Get(ctx, "/task", url.Values{"taskName": {name}, "type": {"QueueSink"}}, &resp)
+	return resp.Configuration, err
 }
 
 func newQueueSinkListCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/tasks/status",
 		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List queue sinks with their owners and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			all, _, err := getQueueSinks(cmd.Context(), db, "")
+			sinks, _, err := getQueueSinks(cmd.Context(), db, "")
 			if err != nil {
 				return err
 			}
 			return cli.ShowResults(cmd,
-				cli.NoteIfEmpty(cmd, all, "No queue sinks. Create one with rookery queue-sink put."),
+				cli.NoteIfEmpty(cmd, sinks, "No queue sinks. Create one with rookery queue-sink put."),
 				(*queueSinkStatus).row, cli.FullTable)
 		})))
 }

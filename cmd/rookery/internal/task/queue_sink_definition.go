@@ -134,15 +134,15 @@ func newQueueSinkTestCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var got queueSinkDryRunResult
+		var result queueSinkDryRunResult
 		request := map[string]any{
 			"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": id, "Key": key,
 			"Headers": headers, "Tombstone": tombstone,
 		}
-		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &got); err != nil {
+		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &result); err != nil {
 			return err
 		}
-		return got.print(cmd)
+		return result.print(cmd)
 	})
 	flags.register(cmd).Long += "\nIt ends with 1 if the message would become a dead letter."
 	cmd.Flags().StringVar(&message, "message", "", "the `text` of the message, @FILE, or - for standard input")

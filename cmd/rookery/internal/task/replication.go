@@ -99,11 +99,11 @@ func (t *replicationTask) row() any {
 
 // getReplicationTasks returns the replication tasks of a database, both decoded and as raw JSON.
 func getReplicationTasks(cmd *cobra.Command, db cli.Remote) (tasks []replicationTask, raw []json.RawMessage, err error) {
-	var got struct{ Tasks []json.RawMessage }
-	if err := db.Get(cmd.Context(), "/tasks/status", nil, &got); err != nil {
+	var resp struct{ Tasks []json.RawMessage }
+	if err := db.Get(cmd.Context(), "/tasks/status", nil, &resp); err != nil {
 		return nil, nil, err
 	}
-	for _, text := range got.Tasks {
+	for _, text := range resp.Tasks {
 		var t replicationTask
 		if err := json.Unmarshal(text, &t); err != nil {
 			return nil, nil, err

@@ -76,7 +76,7 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 	if f.certificate != "" {
 		return f.registerFile(cmd, db, hub)
 	}
-	existing, err := findAccesses(cmd, db, hub, f.Name)
+	existing, err := findHubCertificates(cmd, db, hub, f.Name)
 	switch {
 	case err != nil:
 		return err
@@ -86,8 +86,8 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 		return fmt.Errorf("%s has a certificate, whose key is not stored: for a new file, grant another name, or revoke this one first",
 			f.Name)
 	}
-	for _, old := range existing {
-		if err := f.registerCertificate(cmd, db, hub, old.Certificate); err != nil {
+	for _, registered := range existing {
+		if err := f.registerCertificate(cmd, db, hub, registered.Certificate); err != nil {
 			return err
 		}
 	}
@@ -120,15 +120,15 @@ func (f *grantFlags) registerFile(cmd *cobra.Command, db cli.Remote, hub string)
 // certificate. It writes the file first, so that it never registers a certificate whose key is
 // lost.
 func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mode string) (err error) {
-	b := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(mode), URLs: f.urls}
+	bundle := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(mode), URLs: f.urls}
 	var generated struct{ PublicKey, Certificate string }
 	params := url.Values{"name": {f.Name}, "validDays": {strconv.Itoa(int(f.days))}}
 	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil,
 		&generated); err != nil {
 		return err
 	}
-	if b.Certificate = generated.Certificate; len(b.URLs) == 0 {
-		if b.URLs, err = advertisedURLs(cmd, db); err != nil {
+	if bundle.Certificate = generated.Certificate; len(bundle.URLs) == 0 {
+		if bundle.URLs, err = advertisedURLs(cmd, db); err != nil {
 			return err
 		}
 	}
@@ -137,10 +137,10 @@ func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mo
 		if err != nil {
 			return err
 		}
-		b.Authority = string(text)
+		bundle.Authority = string(text)
 	}
 	out := cmp.Or(f.out, strings.NewReplacer("/", "-", `\`, "-").Replace(f.Name)+".sink")
-	if err := b.write(out); err != nil {
+	if err := bundle.write(out); err != nil {
 		return err
 	}
 	if err := f.registerCertificate(cmd, db, hub, generated.PublicKey); err != nil {
@@ -148,7 +148,7 @@ func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mo
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(),
 		"Wrote %s, which has a private key and leads to %s.\nOn the sink's side, run: rookery replication sink add URL/DATABASE %[1]s\n",
-		out, strings.Join(b.URLs, ", "))
+		out, strings.Join(bundle.URLs, ", "))
 	return err
 }
 
@@ -184,20 +184,20 @@ func advertisedURLs(cmd *cobra.Command, db cli.Remote) (urls []string, err error
 	return urls, nil
 }
 
-func listAccesses(cmd *cobra.Command, db cli.Remote, hub string) ([]json.RawMessage, error) {
-	var got struct{ Results []json.RawMessage }
-	err := db.Get(cmd.Context(), hubAccessPath, url.Values{"name": {hub}}, &got)
-	return got.Results, err
+func listHubCertificates(cmd *cobra.Command, db cli.Remote, hub string) ([]json.RawMessage, error) {
+	var resp struct{ Results []json.RawMessage }
+	err := db.Get(cmd.Context(), hubAccessPath, url.Values{"name": {hub}}, &resp)
+	return resp.Results, err
 }
 
-type registeredAccess struct{ Name, Thumbprint, Certificate string }
+type hubCertificate struct{ Name, Thumbprint, Certificate string }
 
 // findHubCertificates returns the registered certificates of a hub whose name or thumbprint is
 // name.
-func findAccesses(cmd *cobra.Command, db cli.Remote, hub, name string) (found []registeredAccess, err error) {
-	raw, err := listAccesses(cmd, db, hub)
+func findHubCertificates(cmd *cobra.Command, db cli.Remote, hub, name string) (found []hubCertificate, err error) {
+	raw, err := listHubCertificates(cmd, db, hub)
 	for _, text := range raw {
-		var a registeredAccess
+		var a hubCertificate
 		if err := json.Unmarshal(text, &a); err != nil {
 			return nil, err
 		}
@@ -211,7 +211,7 @@ func findAccesses(cmd *cobra.Command, db cli.Remote, hub, name string) (found []
 func newHubAccessCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/tasks/pull-replication/hub/access",
 		cli.WithOutput(cli.DatabaseCommand("access URL/DATABASE HUB", "List the certificates that a hub lets in", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			raw, err := listAccesses(cmd, db, args[0])
+			raw, err := listHubCertificates(cmd, db, args[0])
 			if err != nil {
 				return err
 			}
@@ -222,7 +222,7 @@ func newHubAccessCommand() *cobra.Command {
 func newHubRevokeCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks/pull-replication/hub/access",
 		cli.DatabaseCommand("revoke URL/DATABASE HUB NAME|THUMBPRINT", "Lock a sink out, and end its connection", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			found, err := findAccesses(cmd, db, args[0], args[1])
+			found, err := findHubCertificates(cmd, db, args[0], args[1])
 			if err != nil {
 				return err
 			}

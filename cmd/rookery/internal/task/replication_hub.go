@@ -18,7 +18,7 @@ const hubPath = "/admin/tasks/pull-replication/hub"
 
 // parseLinkMode converts the value of --mode to the replication mode of the API.
 func parseLinkMode(word string) (string, error) {
-	return cli.Choose(word, [2]string{"hub-to-sink", "HubToSink"}, [2]string{"sink-to-hub", "SinkToHub"},
+	return cli.ParseChoice(word, [2]string{"hub-to-sink", "HubToSink"}, [2]string{"sink-to-hub", "SinkToHub"},
 		[2]string{"both", "HubToSink,SinkToHub"})
 }
 
@@ -53,7 +53,7 @@ func newHubCreateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		id, err := idToReplace(cmd, db, hubType, args[0], replace)
+		id, err := findTaskIDToReplace(cmd, db, hubType, args[0], replace)
 		if err != nil {
 			return err
 		}
@@ -90,8 +90,8 @@ func newHubCreateCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/tasks/pull-replication/hub", cmd)
 }
 
-func isSecured(d cli.Remote) bool {
-	u, err := url.Parse(d.BaseURL)
+func isSecured(db cli.Remote) bool {
+	u, err := url.Parse(db.BaseURL)
 	return err == nil && u.Scheme == "https"
 }
 

@@ -118,23 +118,23 @@ type linkTask struct {
 
 // put stores the connection string and the task. If the server rejects the task, put deletes the
 // connection string again if it was new.
-func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l linkTask) error {
-	name := cmp.Or(f.name, l.defaultName)
-	id, err := idToReplace(cmd, db, l.kind, name, f.replace)
+func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, task linkTask) error {
+	name := cmp.Or(f.name, task.defaultName)
+	id, err := findTaskIDToReplace(cmd, db, task.kind, name, f.replace)
 	if err != nil {
 		return err
 	}
 	isNew := false
 	if f.connectionString == "" {
-		if isNew, err = f.putConnectionString(cmd, db, name, l.peer); err != nil {
+		if isNew, err = f.putConnectionString(cmd, db, name, task.peer); err != nil {
 			return err
 		}
 	}
-	l.definition["TaskId"], l.definition["Name"], l.definition["ConnectionStringName"] = id, name, cmp.Or(f.connectionString, name)
+	task.definition["TaskId"], task.definition["Name"], task.definition["ConnectionStringName"] = id, name, cmp.Or(f.connectionString, name)
 	if f.node != "" {
-		l.definition["MentorNode"] = f.node
+		task.definition["MentorNode"] = f.node
 	}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, l.path, nil, map[string]any{l.property: l.definition}, nil); err != nil {
+	if err := db.Exchange(cmd.Context(), http.MethodPost, task.path, nil, map[string]any{task.property: task.definition}, nil); err != nil {
 		if isNew {
 			err = errors.Join(err, deletePeerConnection(cmd, db, name))
 		}
@@ -150,28 +150,28 @@ func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l linkTask) error {
 
 // findTaskIDToReplace returns the ID of the named task, or 0 if there is none. If the task exists,
 // it fails unless the task is of the given kind and replace is true.
-func idToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, replace bool) (uint64, error) {
-	switch old, err := findReplicationTask(cmd, db, name); {
+func findTaskIDToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, replace bool) (uint64, error) {
+	switch existing, err := findReplicationTask(cmd, db, name); {
 	case errors.Is(err, errNoReplicationTask):
 		return 0, nil
 	case err != nil:
 		return 0, err
-	case old.Kind != kind:
-		return 0, fmt.Errorf("a task of the type %q is named %s: choose another name", replicationRoles[old.Kind], old.Name)
+	case existing.Kind != kind:
+		return 0, fmt.Errorf("a task of the type %q is named %s: choose another name", replicationRoles[existing.Kind], existing.Name)
 	case !replace:
-		return 0, fmt.Errorf("task %s exists: choose another name, or add --replace", old.Name)
+		return 0, fmt.Errorf("task %s exists: choose another name, or add --replace", existing.Name)
 	default:
-		return old.TaskID, nil
+		return existing.TaskID, nil
 	}
 }
 
 func (f *linkFlags) putConnectionString(cmd *cobra.Command, db cli.Remote, name string, peer peerConnection) (isNew bool, err error) {
-	var old struct{ RavenConnectionStrings map[string]any }
+	var existing struct{ RavenConnectionStrings map[string]any }
 	if err := db.Get(cmd.Context(), "/admin/connection-strings",
-		url.Values{"connectionStringName": {name}, "type": {"Raven"}}, &old); err != nil {
+		url.Values{"connectionStringName": {name}, "type": {"Raven"}}, &existing); err != nil {
 		return false, err
 	}
-	if isNew = len(old.RavenConnectionStrings) == 0; !isNew && !f.replace {
+	if isNew = len(existing.RavenConnectionStrings) == 0; !isNew && !f.replace {
 		return false, fmt.Errorf("connection string %s exists: use it with --connection-string, choose another --name, or add --replace",
 			name)
 	}
@@ -188,18 +188,18 @@ func deletePeerConnection(cmd *cobra.Command, db cli.Remote, name string) error 
 // that describes the outcome. It does not wait for a replaced task, whose status may still belong
 // to the old definition.
 func (f *linkFlags) waitForConnection(cmd *cobra.Command, db cli.Remote, name string, replaced bool) string {
-	const unknown = "'rookery replication list' shows its status."
+	const statusHint = "'rookery replication list' shows its status."
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
 	for deadline := time.Now().Add(f.wait); !replaced && time.Now().Before(deadline); <-ticker.C {
 		switch t, err := findReplicationTask(cmd, db, name); {
 		case err != nil:
-			return unknown
+			return statusHint
 		case t.Details.Status == "Retrying":
 			return "It is not connected, and keeps trying: " + t.Details.Reason
 		case t.Details.Note != "":
 			return t.Details.Note
 		}
 	}
-	return unknown
+	return statusHint
 }

@@ -75,11 +75,11 @@ func newSinkCommand() *cobra.Command {
 }
 
 func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
-	var b sinkBundle
+	var bundle sinkBundle
 	var peer peerConnection
 	switch {
 	case len(args) == 1 && !cli.LooksLikeURL(args[0]):
-		b, peer, err = f.fromFile(args[0])
+		bundle, peer, err = f.loadBundle(args[0])
 	case len(f.urls) > 0:
 		err = cli.Usagef("--url replaces the addresses in a file: without one, give them as arguments")
 	default:
@@ -88,19 +88,19 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 	if err != nil {
 		return err
 	}
-	hub := cmp.Or(f.hub, b.HubName)
+	hub := cmp.Or(f.hub, bundle.HubName)
 	if hub == "" {
 		return cli.Usagef("name the hub with --hub")
 	}
-	mode := cmp.Or(b.Mode, "HubToSink")
+	mode := cmp.Or(bundle.Mode, "HubToSink")
 	if f.mode != "" {
 		if mode, err = parseLinkMode(f.mode); err != nil {
 			return err
 		}
 	}
 	sink := map[string]any{"HubName": hub, "Mode": mode, "AllowedHubToSinkPaths": f.hubToSink, "AllowedSinkToHubPaths": f.sinkToHub}
-	if b.Certificate != "" {
-		sink["AccessName"], sink["CertificateWithPrivateKey"] = b.AccessName, b.Certificate
+	if bundle.Certificate != "" {
+		sink["AccessName"], sink["CertificateWithPrivateKey"] = bundle.AccessName, bundle.Certificate
 	} else if f.certFile+f.keyFile != "" {
 		// Clear the certificate of a replaced task, which would take precedence over these
 		// credentials.
@@ -112,15 +112,15 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 	})
 }
 
-func (f *sinkFlags) fromFile(name string) (b sinkBundle, peer peerConnection, err error) {
+func (f *sinkFlags) loadBundle(name string) (bundle sinkBundle, peer peerConnection, err error) {
 	if f.certFile+f.keyFile != "" {
-		return b, peer, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")
+		return bundle, peer, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")
 	}
-	if b, err = readSinkBundle(name); err != nil {
-		return b, peer, err
+	if bundle, err = readSinkBundle(name); err != nil {
+		return bundle, peer, err
 	}
-	if peer = (peerConnection{Database: b.Database, URLs: b.URLs, Authority: b.Authority}); len(f.urls) > 0 {
+	if peer = (peerConnection{Database: bundle.Database, URLs: bundle.URLs, Authority: bundle.Authority}); len(f.urls) > 0 {
 		peer.URLs = f.urls
 	}
-	return b, peer, f.readCredentials(&peer)
+	return bundle, peer, f.readCredentials(&peer)
 }

@@ -37,21 +37,21 @@ The new one starts with its tasks paused. With --id or --collection, documents c
   rookery restore http://127.0.0.1:8080/Northwind-may s3://backups/northwind --time "2030-05-01 14:29:30"
   rookery restore http://127.0.0.1:8080/Northwind /backups --id orders/1-A`
 	f.register(cmd)
-	set := cmd.Flags()
-	set.StringVar(&f.time, "time", "", "restore the state at this time, which is local unless it has a zone, or so long ago, such as 90m")
-	set.Uint64Var(&f.transaction, "transaction", 0, "restore the state after this transaction")
-	set.BoolVar(&f.orEarlier, "or-earlier", false, "if the backups lack that point, take the nearest one before it")
-	set.StringVar(&f.timeline, "timeline", "", "timeline of the point, if the target has several")
-	set.StringVar(&f.file, "file", "", "restore up to the backup with this file name")
-	set.StringVar(&f.source, "source", "", "name of the database that was backed up, if the target has several")
-	set.IntVar(&f.replicas, "replicas", 1, "replication factor of the new database")
-	set.StringVar(&f.databaseKey, "database-key", "", "`file` with the key that encrypts the new database")
-	set.BoolVar(&f.unencrypted, "unencrypted", false, "do not encrypt the new database, even if the original was")
-	set.BoolVar(&f.skipIndexes, "skip-indexes", false, "leave out the indexes")
-	set.StringArrayVar(&f.ids, "id", nil, "restore only this document; can be repeated")
-	set.StringVar(&f.collection, "collection", "", "restore only this collection")
-	set.BoolVar(&f.preview, "preview", false, "with --id or --collection: print the documents as JSON, and change nothing")
-	set.BoolVar(&f.onlyMissing, "only-missing", false, "with --id or --collection: keep the documents that exist")
+	flagSet := cmd.Flags()
+	flagSet.StringVar(&f.time, "time", "", "restore the state at this time, which is local unless it has a zone, or so long ago, such as 90m")
+	flagSet.Uint64Var(&f.transaction, "transaction", 0, "restore the state after this transaction")
+	flagSet.BoolVar(&f.orEarlier, "or-earlier", false, "if the backups lack that point, take the nearest one before it")
+	flagSet.StringVar(&f.timeline, "timeline", "", "timeline of the point, if the target has several")
+	flagSet.StringVar(&f.file, "file", "", "restore up to the backup with this file name")
+	flagSet.StringVar(&f.source, "source", "", "name of the database that was backed up, if the target has several")
+	flagSet.IntVar(&f.replicas, "replicas", 1, "replication factor of the new database")
+	flagSet.StringVar(&f.databaseKey, "database-key", "", "`file` with the key that encrypts the new database")
+	flagSet.BoolVar(&f.unencrypted, "unencrypted", false, "do not encrypt the new database, even if the original was")
+	flagSet.BoolVar(&f.skipIndexes, "skip-indexes", false, "leave out the indexes")
+	flagSet.StringArrayVar(&f.ids, "id", nil, "restore only this document; can be repeated")
+	flagSet.StringVar(&f.collection, "collection", "", "restore only this collection")
+	flagSet.BoolVar(&f.preview, "preview", false, "with --id or --collection: print the documents as JSON, and change nothing")
+	flagSet.BoolVar(&f.onlyMissing, "only-missing", false, "with --id or --collection: keep the documents that exist")
 	cmd.MarkFlagsMutuallyExclusive("time", "transaction", "file")
 	cmd.MarkFlagsMutuallyExclusive("database-key", "unencrypted", "id", "collection")
 	for _, databaseFlag := range []string{"replicas", "skip-indexes"} {
@@ -109,7 +109,7 @@ func (f *restoreFlags) restoreDatabase(cmd *cobra.Command, db cli.Remote, body m
 	}).Run(cmd, &result); err != nil {
 		return err
 	}
-	cli.WarnOfSingleReplica(cmd, db)
+	cli.WarnIfSingleReplica(cmd, db)
 	out, point := cmd.OutOrStdout(), cli.FormatExactTime(result.Time)
 	if result.Transaction > 0 {
 		point += fmt.Sprintf(" (transaction %d)", result.Transaction)

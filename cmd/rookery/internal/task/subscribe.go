@@ -33,9 +33,9 @@ const fromUsage = "where to start: beginning, now, a time such as 2030-01-02T15:
 
 // subscriber holds the state of one invocation of "rookery subscribe".
 type subscriber struct {
-	definition client.Subscription
-	options    client.WorkerOptions
-	out, notes io.Writer
+	definition  client.Subscription
+	options     client.WorkerOptions
+	out, stderr io.Writer
 }
 
 // NewSubscribeCommand returns the command "subscribe", which the help lists with the data commands.
@@ -59,7 +59,7 @@ func NewSubscribeCommand() *cobra.Command {
 			} else if s.definition.Name == "" {
 				return cli.Usagef("nothing to subscribe to: pass a query, or the --name of a subscription")
 			}
-			s.definition.From, s.out, s.notes = startPoint(s.definition.From), cmd.OutOrStdout(), cmd.ErrOrStderr()
+			s.definition.From, s.out, s.stderr = parseStartPosition(s.definition.From), cmd.OutOrStdout(), cmd.ErrOrStderr()
 			return s.run(cmd.Context(), db)
 		},
 	}
@@ -75,7 +75,7 @@ func NewSubscribeCommand() *cobra.Command {
 }
 
 // parseStartPosition converts the value of --from to a start position of the API.
-func startPoint(text string) string {
+func parseStartPosition(text string) string {
 	switch strings.ToLower(text) {
 	case "beginning":
 		return client.FromBeginning
@@ -131,7 +131,7 @@ func (s *subscriber) consume(ctx context.Context, store *client.Store) error {
 		// Clean up unless the server rejected the request: an interrupted request may still have
 		// created the subscription.
 		if _, rejected := errors.AsType[*client.ServerError](err); !rejected {
-			defer s.remove(ctx, store)
+			defer s.deleteTemporary(ctx, store)
 		}
 	} else {
 		err = s.createOrResume(ctx, store.Subscriptions())
@@ -139,7 +139,7 @@ func (s *subscriber) consume(ctx context.Context, store *client.Store) error {
 	if err != nil {
 		return err
 	}
-	s.options.OnRetry = func(err error) { fmt.Fprintf(s.notes, "Retrying: %s\n", cli.OneLine(err.Error())) }
+	s.options.OnRetry = func(err error) { fmt.Fprintf(s.stderr, "Retrying: %s\n", cli.OneLine(err.Error())) }
 	terminal := cli.IsTerminal(s.out)
 	return client.Consume(ctx, store, s.definition.Name, s.options, func(_ context.Context, b *client.Batch[json.RawMessage]) error {
 		// Use the command's context, not the batch's, so that a lost connection does not cut off a
@@ -151,27 +151,27 @@ func (s *subscriber) consume(ctx context.Context, store *client.Store) error {
 // createOrResume creates the named subscription if it does not exist. It refuses to change an
 // existing subscription, because other workers may rely on it.
 func (s *subscriber) createOrResume(ctx context.Context, subscriptions client.Subscriptions) error {
-	want := s.definition
-	have, err := subscriptions.State(ctx, want.Name)
+	requested := s.definition
+	existing, err := subscriptions.State(ctx, requested.Name)
 	_, missing := errors.AsType[*client.SubscriptionMissingError](err)
 	switch {
-	case missing && want.Query != "":
-		_, err = subscriptions.Create(ctx, want)
+	case missing && requested.Query != "":
+		_, err = subscriptions.Create(ctx, requested)
 	case err != nil:
-	case cmp.Or(want.Query, have.Query) != have.Query:
+	case cmp.Or(requested.Query, existing.Query) != existing.Query:
 		err = fmt.Errorf("subscription %q has the query %q: leave out the query, or change it with rookery subscription update",
-			have.Name, have.Query)
-	case want.Deletes && !have.Deletes:
-		err = fmt.Errorf("subscription %q does not deliver deletes: turn them on with rookery subscription update --deletes", have.Name)
+			existing.Name, existing.Query)
+	case requested.Deletes && !existing.Deletes:
+		err = fmt.Errorf("subscription %q does not deliver deletes: turn them on with rookery subscription update --deletes", existing.Name)
 	}
 	return err
 }
 
-func (s *subscriber) remove(ctx context.Context, store *client.Store) {
+func (s *subscriber) deleteTemporary(ctx context.Context, store *client.Store) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTimeout)
 	defer cancel()
 	if err := store.Subscriptions().Delete(ctx, s.definition.Name); err != nil {
-		fmt.Fprintf(s.notes, "Subscription %s may be left: remove it with rookery subscription delete (%s)\n",
+		fmt.Fprintf(s.stderr, "Subscription %s may be left: remove it with rookery subscription delete (%s)\n",
 			s.definition.Name, cli.OneLine(err.Error()))
 	}
 }
@@ -182,7 +182,7 @@ func (s *subscriber) formatBatch(b *client.Batch[json.RawMessage], terminal bool
 	var lines []byte
 	for _, item := range b.Items {
 		if item.Err != nil {
-			fmt.Fprintf(s.notes, "Skipped %q: %s\n", item.ID, cli.OneLine(item.Err.Error()))
+			fmt.Fprintf(s.stderr, "Skipped %q: %s\n", item.ID, cli.OneLine(item.Err.Error()))
 			continue
 		}
 		lines = append(append(lines, item.JSON...), '\n')

@@ -44,7 +44,7 @@ func newSubscriptionCommand() *cobra.Command {
 		newSubscriptionDropCommand(),
 	)
 	cmd.AddCommand(deadLetterCommands[subscriptionDeadLetter](deadLetterKind{
-		owner:            "subscription",
+		taskNoun:         "subscription",
 		listPath:         "/subscriptions/dead-letters",
 		changePath:       "/subscriptions/dead-letters",
 		changePermission: access.WriteDatabase,
@@ -98,28 +98,28 @@ func (s *subscriptionStatus) row() any {
 func newSubscriptionListCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/subscriptions/status",
 		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List subscriptions with their owners, workers and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			var got struct{ Results []json.RawMessage }
-			if err := db.Get(cmd.Context(), "/subscriptions/status", nil, &got); err != nil {
+			var resp struct{ Results []json.RawMessage }
+			if err := db.Get(cmd.Context(), "/subscriptions/status", nil, &resp); err != nil {
 				return err
 			}
-			if len(got.Results) == 0 {
+			if len(resp.Results) == 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(), "No subscriptions. Create one with rookery subscription create.")
 			}
-			return cli.ShowResults(cmd, got.Results, (*subscriptionStatus).row, cli.FullTable)
+			return cli.ShowResults(cmd, resp.Results, (*subscriptionStatus).row, cli.FullTable)
 		})))
 }
 
 func newSubscriptionShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/subscriptions/status",
 		newSubscriptionActionCommand("show", "Print the definition, workers and recent errors of a subscription", func(cmd *cobra.Command, db cli.Remote, name string) error {
-			var got struct{ Results []json.RawMessage }
-			if err := db.Get(cmd.Context(), "/subscriptions/status", url.Values{"name": {name}}, &got); err != nil {
+			var resp struct{ Results []json.RawMessage }
+			if err := db.Get(cmd.Context(), "/subscriptions/status", url.Values{"name": {name}}, &resp); err != nil {
 				return err
 			}
-			if len(got.Results) != 1 {
+			if len(resp.Results) != 1 {
 				return fmt.Errorf("there is no subscription %q", name)
 			}
-			return cli.PrintJSON(cmd, cli.EscapeControls(got.Results[0]))
+			return cli.PrintJSON(cmd, cli.EscapeControls(resp.Results[0]))
 		}))
 }
 
@@ -164,13 +164,13 @@ func newSubscriptionDropCommand() *cobra.Command {
 
 // requireWorker returns an error unless the worker with the given ID is connected. Dropping a
 // misspelled ID would report success.
-func requireWorker(ctx context.Context, d cli.Remote, name, id string) error {
+func requireWorker(ctx context.Context, db cli.Remote, name, id string) error {
 	type worker struct{ ID string }
-	var got struct{ Results []struct{ Workers []worker } }
-	if err := d.Get(ctx, "/subscriptions/status", url.Values{"name": {name}}, &got); err != nil {
+	var resp struct{ Results []struct{ Workers []worker } }
+	if err := db.Get(ctx, "/subscriptions/status", url.Values{"name": {name}}, &resp); err != nil {
 		return err
 	}
-	if len(got.Results) != 1 || !slices.Contains(got.Results[0].Workers, worker{id}) {
+	if len(resp.Results) != 1 || !slices.Contains(resp.Results[0].Workers, worker{id}) {
 		return fmt.Errorf("subscription %q has no worker %q: rookery subscription show lists the IDs", name, id)
 	}
 	return nil
@@ -180,11 +180,11 @@ var errNoSubscriptionName = cli.Usagef("the name of the subscription is empty: r
 
 // newSubscriptionActionCommand returns a command whose arguments are a database and the name of a
 // subscription.
-func newSubscriptionActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name string) error) *cobra.Command {
+func newSubscriptionActionCommand(verb, short string, action func(cmd *cobra.Command, db cli.Remote, name string) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		if args[0] == "" { // Some routes would treat an empty name as all subscriptions.
 			return errNoSubscriptionName
 		}
-		return do(cmd, db, args[0])
+		return action(cmd, db, args[0])
 	})
 }

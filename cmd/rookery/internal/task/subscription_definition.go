@@ -89,7 +89,7 @@ func subscriptionFlagValue(cmd *cobra.Command, name string, zero any) (any, erro
 	}
 	text, err := cmd.Flags().GetString(name)
 	if name == "from" {
-		text = startPoint(text)
+		text = parseStartPosition(text)
 	}
 	return text, err
 }
@@ -104,9 +104,9 @@ func newSubscriptionCreateCommand() *cobra.Command {
 			if definition["Name"], definition["Query"] = args[0], args[1]; len(webhook) > 0 {
 				definition["Webhook"] = webhook
 			}
-			var got struct{ Name string }
-			err = db.Exchange(cmd.Context(), http.MethodPut, "/subscriptions", nil, definition, &got)
-			return cli.PrintIfOK(cmd, err, "Subscription %q created.", got.Name)
+			var resp struct{ Name string }
+			err = db.Exchange(cmd.Context(), http.MethodPut, "/subscriptions", nil, definition, &resp)
+			return cli.PrintIfOK(cmd, err, "Subscription %q created.", resp.Name)
 		})))
 }
 

@@ -98,22 +98,22 @@ func newTaskListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var got struct {
+			var resp struct {
 				NodeTag   string
 				HasLeader bool
 				Tasks     []json.RawMessage
 			}
-			if err := remote.Get(cmd.Context(), path, nil, &got); err != nil {
+			if err := remote.Get(cmd.Context(), path, nil, &resp); err != nil {
 				return err
 			}
-			if !got.HasLeader {
-				fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has no leader: this list may be out of date.\n", got.NodeTag)
+			if !resp.HasLeader {
+				fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has no leader: this list may be out of date.\n", resp.NodeTag)
 			}
-			if len(got.Tasks) == 0 {
+			if len(resp.Tasks) == 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(),
 					"No tasks. Create a subscription, a backup or an ETL task, or configure expiration, refresh, time series policies or conflict resolution to get one.")
 			}
-			return cli.ShowResults(cmd, got.Tasks, (*taskStatus).row, "table")
+			return cli.ShowResults(cmd, resp.Tasks, (*taskStatus).row, "table")
 		},
 	}))
 }
@@ -130,7 +130,7 @@ func taskListRoute(text string) (cli.Remote, string, error) {
 
 // newTaskActionCommand returns a command that posts to /admin/tasks/ followed by route. Its
 // arguments are the database, the task and, if argCount is 3, a node.
-func newTaskActionCommand(use, short, route, done string, argCount int) *cobra.Command {
+func newTaskActionCommand(use, short, route, pastVerb string, argCount int) *cobra.Command {
 	return cli.DatabaseCommand(use, short, cobra.ExactArgs(argCount), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		params := url.Values{"name": args[:1], "node": args[1:]}
 		for _, name := range []string{"from", "pin"} {
@@ -146,7 +146,7 @@ func newTaskActionCommand(use, short, route, done string, argCount int) *cobra.C
 		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&got), resp.Body.Close()); err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, done,
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, pastVerb,
 			cmp.Or(got.Task.Owner, "none"), got.Task.Why)
 		return err
 	})

@@ -28,13 +28,13 @@ func newTaskDeleteCommand() *cobra.Command {
 
 // findOngoingTask finds a task by its name or by KIND/NAME. It rejects a task that comes from the
 // database's configuration, such as expiration.
-func findOngoingTask(cmd *cobra.Command, d cli.Remote, name string) (found taskStatus, err error) {
-	var got struct{ Tasks []taskStatus }
-	if err := d.Get(cmd.Context(), "/tasks/status", nil, &got); err != nil {
+func findOngoingTask(cmd *cobra.Command, db cli.Remote, name string) (found taskStatus, err error) {
+	var resp struct{ Tasks []taskStatus }
+	if err := db.Get(cmd.Context(), "/tasks/status", nil, &resp); err != nil {
 		return found, err
 	}
 	var names []string
-	for _, t := range got.Tasks {
+	for _, t := range resp.Tasks {
 		switch names = append(names, t.Name); {
 		case !strings.EqualFold(t.Name, name) && !strings.EqualFold(t.Kind+"/"+t.Name, name):
 		case found.Name != "":
@@ -56,10 +56,10 @@ func findOngoingTask(cmd *cobra.Command, d cli.Remote, name string) (found taskS
 func newTaskHistoryCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/tasks/history",
 		cli.DatabaseCommand("history URL/DATABASE TASK", "Print the last definitions of an ETL, queue sink or replication task", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			var got struct{ Results json.RawMessage }
-			if err := db.Get(cmd.Context(), "/admin/tasks/history", cli.Params("name", args[0]), &got); err != nil {
+			var resp struct{ Results json.RawMessage }
+			if err := db.Get(cmd.Context(), "/admin/tasks/history", cli.Params("name", args[0]), &resp); err != nil {
 				return err
 			}
-			return cli.PrintJSON(cmd, got.Results)
+			return cli.PrintJSON(cmd, resp.Results)
 		}))
 }

@@ -13,78 +13,78 @@ type file struct {
 	name  string
 }
 
-func (h *file) ReadAt(p []byte, off int64) (int, error) {
-	err := h.fs.begin(Op{Kind: ReadAt, Name: h.name, Off: off, Bytes: int64(len(p))})
-	return transfer(h.inner.ReadAt, p, off, err)
+func (f *file) ReadAt(p []byte, off int64) (int, error) {
+	err := f.fs.begin(Op{Kind: ReadAt, Name: f.name, Off: off, Bytes: int64(len(p))})
+	return transfer(f.inner.ReadAt, p, off, err)
 }
 
-func (h *file) WriteAt(p []byte, off int64) (int, error) {
-	err := h.fs.begin(Op{Kind: WriteAt, Name: h.name, Off: off, Bytes: int64(len(p))})
-	return transfer(h.inner.WriteAt, p, off, err)
+func (f *file) WriteAt(p []byte, off int64) (int, error) {
+	err := f.fs.begin(Op{Kind: WriteAt, Name: f.name, Off: off, Bytes: int64(len(p))})
+	return transfer(f.inner.WriteAt, p, off, err)
 }
 
 // transfer calls readOrWrite, subject to the injected error err. It transfers all of p if err is
 // nil, a prefix if err is a *PartialError, and nothing otherwise.
-func transfer(do func([]byte, int64) (int, error), p []byte, off int64, err error) (int, error) {
+func transfer(readOrWrite func([]byte, int64) (int, error), p []byte, off int64, err error) (int, error) {
 	if err == nil {
-		return do(p, off)
+		return readOrWrite(p, off)
 	}
 	partial, ok := errors.AsType[*PartialError](err)
 	if !ok {
 		return 0, err
 	}
-	n, inner := do(p[:min(partial.Bytes, len(p))], off)
-	if inner != nil {
-		return n, inner
+	n, innerErr := readOrWrite(p[:min(partial.Bytes, len(p))], off)
+	if innerErr != nil {
+		return n, innerErr
 	}
 	return n, partial.Err
 }
 
-func (h *file) Size() (int64, error) {
-	if err := h.fs.beginAtomic(Op{Kind: Size, Name: h.name}); err != nil {
+func (f *file) Size() (int64, error) {
+	if err := f.fs.beginAtomic(Op{Kind: Size, Name: f.name}); err != nil {
 		return 0, err
 	}
-	return h.inner.Size()
+	return f.inner.Size()
 }
 
-func (h *file) Truncate(size int64) error {
-	if err := h.fs.beginAtomic(Op{Kind: Truncate, Name: h.name, Bytes: size}); err != nil {
+func (f *file) Truncate(size int64) error {
+	if err := f.fs.beginAtomic(Op{Kind: Truncate, Name: f.name, Bytes: size}); err != nil {
 		return err
 	}
-	return h.inner.Truncate(size)
+	return f.inner.Truncate(size)
 }
 
-func (h *file) Discard(off, length int64) error {
-	if err := h.fs.beginAtomic(Op{Kind: Discard, Name: h.name, Off: off, Bytes: length}); err != nil {
+func (f *file) Discard(off, length int64) error {
+	if err := f.fs.beginAtomic(Op{Kind: Discard, Name: f.name, Off: off, Bytes: length}); err != nil {
 		return err
 	}
-	return h.inner.Discard(off, length)
+	return f.inner.Discard(off, length)
 }
 
-func (h *file) Allocate(off, length int64) error {
-	if err := h.fs.beginAtomic(Op{Kind: Allocate, Name: h.name, Off: off, Bytes: length}); err != nil {
+func (f *file) Allocate(off, length int64) error {
+	if err := f.fs.beginAtomic(Op{Kind: Allocate, Name: f.name, Off: off, Bytes: length}); err != nil {
 		return err
 	}
-	return h.inner.Allocate(off, length)
+	return f.inner.Allocate(off, length)
 }
 
-func (h *file) Sync() error {
-	if err := h.fs.beginAtomic(Op{Kind: Sync, Name: h.name}); err != nil {
+func (f *file) Sync() error {
+	if err := f.fs.beginAtomic(Op{Kind: Sync, Name: f.name}); err != nil {
 		return err
 	}
-	return h.inner.Sync()
+	return f.inner.Sync()
 }
 
-func (h *file) Map(length int64) (vfs.Mapping, error) {
-	if err := h.fs.beginAtomic(Op{Kind: Map, Name: h.name, Bytes: length}); err != nil {
+func (f *file) Map(length int64) (vfs.Mapping, error) {
+	if err := f.fs.beginAtomic(Op{Kind: Map, Name: f.name, Bytes: length}); err != nil {
 		return nil, err
 	}
-	return h.inner.Map(length)
+	return f.inner.Map(length)
 }
 
 // Close closes the underlying file even if an error is injected, because close(2) also releases the
 // descriptor when it fails.
-func (h *file) Close() error {
-	err := h.fs.beginAtomic(Op{Kind: Close, Name: h.name})
-	return errors.Join(err, h.inner.Close())
+func (f *file) Close() error {
+	err := f.fs.beginAtomic(Op{Kind: Close, Name: f.name})
+	return errors.Join(err, f.inner.Close())
 }

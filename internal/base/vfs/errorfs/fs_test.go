@@ -61,7 +61,7 @@ func runAllOps(disk vfs.FS) []error {
 	return errs
 }
 
-func withDirectory(t *testing.T) vfs.FS {
+func newDiskWithDir(t *testing.T) vfs.FS {
 	t.Helper()
 	disk := memfs.New()
 	if err := disk.MkdirAll("d"); err != nil {
@@ -71,12 +71,12 @@ func withDirectory(t *testing.T) vfs.FS {
 }
 
 func TestFail_EachOperationInTurn(t *testing.T) {
-	clean := errorfs.New(withDirectory(t))
+	clean := errorfs.New(newDiskWithDir(t))
 	if err := errors.Join(runAllOps(clean)...); err != nil {
 		t.Fatal(err)
 	}
 	for n := range clean.OpCount() {
-		disk := errorfs.New(withDirectory(t))
+		disk := errorfs.New(newDiskWithDir(t))
 		var failed errorfs.Op
 		nth := errorfs.Nth(n, syscall.EIO)
 		disk.Fail(func(op errorfs.Op) error {
@@ -124,9 +124,9 @@ func TestFail_SyncLeavesDataUnsynced(t *testing.T) {
 func TestFail_PartialWrite(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	f := open(t, disk, "f")
-	step := func(rule error, wantN int, wantErr error, want string) {
+	checkWrite := func(injected error, wantN int, wantErr error, want string) {
 		t.Helper()
-		disk.Fail(errorfs.Nth(0, rule, errorfs.WriteAt))
+		disk.Fail(errorfs.Nth(0, injected, errorfs.WriteAt))
 		n, err := f.WriteAt([]byte("bytes"), 0)
 		if n != wantN || !errors.Is(err, wantErr) {
 			t.Errorf("WriteAt = %d, %v; want %d, %v", n, err, wantN, wantErr)
@@ -136,10 +136,10 @@ func TestFail_PartialWrite(t *testing.T) {
 			t.Errorf("ReadFile = %q, %v; want %q", got, err, want)
 		}
 	}
-	step(vfs.ErrNoSpace, 0, vfs.ErrNoSpace, "")
-	step(&errorfs.PartialError{Bytes: 3, Err: vfs.ErrNoSpace}, 3, vfs.ErrNoSpace, "byt")
-	step(&errorfs.PartialError{Bytes: 4}, 4, nil, "byte")
-	step(&errorfs.PartialError{Bytes: 99, Err: syscall.EIO}, 5, syscall.EIO, "bytes")
+	checkWrite(vfs.ErrNoSpace, 0, vfs.ErrNoSpace, "")
+	checkWrite(&errorfs.PartialError{Bytes: 3, Err: vfs.ErrNoSpace}, 3, vfs.ErrNoSpace, "byt")
+	checkWrite(&errorfs.PartialError{Bytes: 4}, 4, nil, "byte")
+	checkWrite(&errorfs.PartialError{Bytes: 99, Err: syscall.EIO}, 5, syscall.EIO, "bytes")
 }
 
 func TestFail_BlockedOperationDoesNotBlockOthers(t *testing.T) {
@@ -167,7 +167,7 @@ func TestFail_BlockedOperationDoesNotBlockOthers(t *testing.T) {
 	}
 }
 
-func TestOpCount_ByKind(t *testing.T) {
+func TestOpCount_CountsByKind(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	f := open(t, disk, "f")
 	for range 3 {

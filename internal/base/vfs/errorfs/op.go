@@ -59,6 +59,6 @@ type Op struct {
 }
 
 // HasKind reports whether o has one of the given kinds. With no kinds, it returns true.
-func (o Op) In(kinds ...Kind) bool {
+func (o Op) HasKind(kinds ...Kind) bool {
 	return len(kinds) == 0 || slices.Contains(kinds, o.Kind)
 }

@@ -38,13 +38,13 @@ type Gate struct {
 
 // BlockNext returns a gate that blocks the next operation for which match returns true. It replaces
 // the current rule.
-func (f *FS) Hold(wanted func(Op) bool) Gate {
-	reached, open, held := make(chan struct{}), make(chan error), false
+func (f *FS) BlockNext(match func(Op) bool) Gate {
+	reached, open, blocked := make(chan struct{}), make(chan error), false
 	f.Fail(func(op Op) error {
-		if held || !wanted(op) {
+		if blocked || !match(op) {
 			return nil
 		}
-		held = true
+		blocked = true
 		close(reached)
 		return &WaitError{Until: open}
 	})
@@ -54,20 +54,20 @@ func (f *FS) Hold(wanted func(Op) bool) Gate {
 // Nth returns a rule that fails one operation with err: the one with index n, counting from 0,
 // among operations of the given kinds. With no kinds, all operations count.
 func Nth(n int, err error, kinds ...Kind) Rule {
-	return counted(err, kinds, func(i int) bool { return i == n })
+	return countingRule(err, kinds, func(i int) bool { return i == n })
 }
 
 // From is like Nth but also fails all later operations of the given kinds.
 func From(n int, err error, kinds ...Kind) Rule {
-	return counted(err, kinds, func(i int) bool { return i >= n })
+	return countingRule(err, kinds, func(i int) bool { return i >= n })
 }
 
 // countingRule returns a rule that numbers the operations of the given kinds from 0, and fails an
 // operation with err if fails returns true for its number.
-func counted(err error, kinds []Kind, fails func(i int) bool) Rule {
+func countingRule(err error, kinds []Kind, fails func(i int) bool) Rule {
 	next := 0
 	return func(op Op) error {
-		if !op.In(kinds...) {
+		if !op.HasKind(kinds...) {
 			return nil
 		}
 		i := next

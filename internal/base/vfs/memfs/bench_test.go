@@ -10,7 +10,7 @@ import (
 
 // newBenchDisk returns a disk that resembles a small storage environment: a 2 MiB data file with 64
 // unsynced pages, and a 1 MiB journal with 100 records.
-func environment(b *testing.B) *memfs.FS {
+func newBenchDisk(b *testing.B) *memfs.FS {
 	b.Helper()
 	disk := memfs.New(memfs.Record())
 	must(b, disk.MkdirAll("db"))
@@ -34,7 +34,7 @@ func environment(b *testing.B) *memfs.FS {
 // BenchmarkCrashAt builds a crash image at each operation in turn, and uses it as recovery would,
 // by mapping the data file and reading the journal.
 func BenchmarkCrashAt(b *testing.B) {
-	disk := environment(b)
+	disk := newBenchDisk(b)
 	buf := make([]byte, 1<<20)
 	for _, mode := range memfs.CrashModes() {
 		b.Run(fmt.Sprintf("mode=%v", mode), func(b *testing.B) {

@@ -44,13 +44,13 @@ func (f *FS) AfterCrash(mode CrashMode, seed uint64, opts ...Option) *FS {
 	if f.recording {
 		return f.crashAtLocked(f.opCount, mode, seed, opts)
 	}
-	invariant.Assert(!f.crashless, "AfterCrash on a disk made with WithoutCrashes")
+	invariant.Assert(!f.crashesDisabled, "AfterCrash on a disk made with WithoutCrashes")
 	return newImage(crash{disk: f.disk, inFlight: f.inFlight, mode: mode, seed: seededRand(seed)}, opts)
 }
 
 func newImage(c crash, opts []Option) *FS {
-	f := configured(opts)
-	f.disk = c.image(true, !f.crashless)
+	f := newFS(opts)
+	f.disk = c.image(true, !f.crashesDisabled)
 	f.startRecording()
 	return f
 }
@@ -78,14 +78,14 @@ func (c crash) imageDir(result *disk, dir *node, entries map[*node]map[string]*n
 	result.nodes[image.id] = image
 	names := entries[dir]
 	if names == nil {
-		names = dir.durable
+		names = dir.durableEntries
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		child := c.imageNode(result, names[name], entries)
 		child.parent, child.name = image, name
-		image.names[name] = child
+		image.entries[name] = child
 		if result.crashable {
-			image.durable[name] = child
+			image.durableEntries[name] = child
 		}
 	}
 	return image
@@ -95,8 +95,8 @@ func (c crash) imageNode(result *disk, n *node, entries map[*node]map[string]*no
 	if n.isDir {
 		return c.imageDir(result, n, entries)
 	}
-	bytes := c.survivingContent(n)
-	image := &node{id: result.nextID(), size: int64(len(bytes.bytes)), current: bytes}
+	data := c.survivingContent(n)
+	image := &node{id: result.nextID(), size: int64(len(data.bytes)), current: data}
 	if result.crashable {
 		image.synced = image.current.share()
 	}
@@ -111,28 +111,28 @@ func (c crash) imageNode(result *disk, n *node, entries map[*node]map[string]*no
 func (c crash) survivingEntries() map[*node]map[string]*node {
 	pending := c.disk.pending
 	if c.inFlight != nil {
-		if o := c.disk.dirChangeFor(c.inFlight); o.node != nil {
-			pending = append(slices.Clip(pending), o)
+		if change := c.disk.newDirChange(c.inFlight); change.node != nil {
+			pending = append(slices.Clip(pending), change)
 		}
 	}
 	result := map[*node]map[string]*node{}
 	names := func(dir *node) map[string]*node {
 		if result[dir] == nil {
-			result[dir] = maps.Clone(dir.durable)
+			result[dir] = maps.Clone(dir.durableEntries)
 		}
 		return result[dir]
 	}
 	stopped := map[*node]bool{}
-	for i, o := range pending {
-		happens := true
-		for _, dir := range o.dirs() {
-			happens = happens && !stopped[dir] && c.survives(dir, i, len(pending))
+	for i, change := range pending {
+		survives := true
+		for _, dir := range change.dirs() {
+			survives = survives && !stopped[dir] && c.survives(dir, i, len(pending))
 		}
-		if happens {
-			o.apply(names)
+		if survives {
+			change.apply(names)
 			continue
 		}
-		for _, dir := range o.dirs() {
+		for _, dir := range change.dirs() {
 			stopped[dir] = true
 		}
 	}
@@ -148,14 +148,14 @@ func (c crash) survives(dir *node, i, n int) bool {
 		return true
 	case RandomSubset, Torn:
 	}
-	return i < int(c.seed.draw(rollEntries, dir.id, 0)%uint64(n+1))
+	return i < int(c.seed.draw(purposeEntries, dir.id, 0)%uint64(n+1))
 }
 
 // survivingContent returns the content of the file n after the crash.
 func (c crash) survivingContent(n *node) content {
 	writes := n.writes
 	if c.inFlightModifies(n) {
-		writes = append(slices.Clip(writes), n.change(c.inFlight))
+		writes = append(slices.Clip(writes), n.newPendingWrite(c.inFlight))
 	}
 	if len(writes) == 0 {
 		return n.synced.share()

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-const seeds = 64 // enough to see every outcome of a fair choice
+const seedCount = 64 // enough to see every outcome of a fair choice
 
 // failer is *testing.T or *rapid.T.
 type failer interface {
@@ -77,7 +77,7 @@ func runLengthEncode(data []byte) string {
 func outcomes(t failer, disk *memfs.FS, mode memfs.CrashMode) map[string]bool {
 	t.Helper()
 	seen := map[string]bool{}
-	for seed := range uint64(seeds) {
+	for seed := range uint64(seedCount) {
 		seen[dump(t, disk.AfterCrash(mode, seed))] = true
 	}
 	return seen
@@ -129,7 +129,7 @@ func TestAfterCrash_UnsyncedBlocksSurviveIndependently(t *testing.T) {
 		"f: 4096×\"a\" 4096×\"o\"\n", "f: 4096×\"o\" 4096×\"b\"\n")
 }
 
-func TestAfterCrash_TornTearsAtSectors(t *testing.T) {
+func TestAfterCrash_TornModeSplitsWritesAtSectors(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 1024)
 	write(t, open(t, disk, "f", vfs.Write), fill('n', 1024), 0)
@@ -219,7 +219,7 @@ func TestAfterCrash_TruncateBeforeWriteThroughIsDurable(t *testing.T) {
 	}
 }
 
-func TestAfterCrash_CallersMayReuseTheirBytes(t *testing.T) {
+func TestAfterCrash_CallersMayReuseWriteBuffers(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	for name, opts := range map[string][]memfs.Option{"plain": nil, "recording": {memfs.Record()}, "dying": {memfs.DieAtOp(4)}} {
 		for _, mode := range []vfs.Mode{vfs.Write, vfs.Write | vfs.WriteThrough} {
@@ -270,7 +270,7 @@ func TestAfterCrash_RenameBetweenDirectoriesIsAtomic(t *testing.T) {
 	wantOutcomes(t, disk, memfs.Torn, "to/y:\n", "from/z:\nto/y:\n")
 }
 
-func TestAfterCrash_DirectoriesAreDurableAtOnce(t *testing.T) {
+func TestAfterCrash_MkdirAllIsDurableImmediately(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	must(t, disk.MkdirAll("a/b"))
@@ -288,12 +288,12 @@ func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		disk := newSyncedDisk(t, rapid.IntRange(0, sizeMax).Draw(t, "size"), memfs.Record())
 		f := open(t, disk, "f", vfs.Write)
-		now := func() []byte {
+		readFile := func() []byte {
 			data, err := vfs.ReadFile(disk, "f")
 			must(t, err)
 			return data
 		}
-		past := [][]byte{now()} // since the last sync
+		past := [][]byte{readFile()} // since the last sync
 		for i := range rapid.IntRange(0, 8).Draw(t, "ops") {
 			off := int64(rapid.IntRange(0, sizeMax-1).Draw(t, "off"))
 			switch rapid.SampledFrom([]string{"write", "write", "write", "truncate", "allocate", "sync"}).Draw(t, "op") {
@@ -307,18 +307,18 @@ func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 				must(t, f.Sync())
 				past = nil
 			}
-			past = append(past, now())
+			past = append(past, readFile())
 		}
 		seed := rapid.Uint64().Draw(t, "seed")
 		for _, mode := range memfs.CrashModes() {
-			left, err := vfs.ReadFile(disk.AfterCrash(mode, seed), "f")
+			survived, err := vfs.ReadFile(disk.AfterCrash(mode, seed), "f")
 			must(t, err)
-			wantPastState(t, mode, left, past)
+			wantPastState(t, mode, survived, past)
 		}
 	})
 }
 
-func wantPastState(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte) {
+func wantPastState(t *rapid.T, mode memfs.CrashMode, survived []byte, past [][]byte) {
 	switch mode {
 	case memfs.SyncedOnly:
 		past = past[:1]
@@ -329,12 +329,12 @@ func wantPastState(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte)
 	for _, p := range past {
 		sizes[len(p)] = true
 	}
-	if !sizes[len(left)] {
-		t.Fatalf("%v: length after the crash = %d, want a length that the file has had since its last sync", mode, len(left))
+	if !sizes[len(survived)] {
+		t.Fatalf("%v: length after the crash = %d, want a length that the file has had since its last sync", mode, len(survived))
 	}
-	for at := 0; at < len(left); at += 512 {
-		sector := left[at:min(at+512, len(left))]
-		if !anySector(past, sector, at) {
+	for at := 0; at < len(survived); at += 512 {
+		sector := survived[at:min(at+512, len(survived))]
+		if !sectorInPastState(past, sector, at) {
 			t.Fatalf("%v: the sector at %d never had this content: %s", mode, at, runLengthEncode(sector))
 		}
 	}
@@ -343,7 +343,7 @@ func wantPastState(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte)
 // sectorInPastState reports whether any state in past had sector at offset off, treating each state
 // as padded with zeros. A later truncation removes the end of a state, even if the writes before
 // that truncation never reached the disk.
-func anySector(past [][]byte, sector []byte, off int) bool {
+func sectorInPastState(past [][]byte, sector []byte, off int) bool {
 	for i, p := range past {
 		for _, later := range past[i:] {
 			p = p[:min(len(p), len(later))]

@@ -26,9 +26,9 @@ type disk struct {
 // links node as newName in the directory to. For a creation, from is nil; for a removal, to is nil;
 // a rename has both.
 type dirChange struct {
-	from, to        *node
-	oldName, toName string
-	node            *node
+	from, to         *node
+	oldName, newName string
+	node             *node
 }
 
 func newDisk(readable, crashable bool) *disk {
@@ -55,7 +55,7 @@ func (d *disk) apply(op *Op) {
 	case SyncDir:
 		d.syncDir(d.nodes[op.dir])
 	case Write, Truncate, Allocate:
-		d.change(d.nodes[op.node], op)
+		d.applyFileChange(d.nodes[op.node], op)
 	case Sync:
 		if d.crashable {
 			d.nodes[op.node].sync()
@@ -66,8 +66,8 @@ func (d *disk) apply(op *Op) {
 	}
 }
 
-func (d *disk) change(n *node, op *Op) {
-	w := n.change(op)
+func (d *disk) applyFileChange(n *node, op *Op) {
+	w := n.newPendingWrite(op)
 	if d.readable {
 		n.applyToCurrent(w)
 	}
@@ -82,18 +82,18 @@ func (d *disk) change(n *node, op *Op) {
 
 // newDirChange returns the directory change that op makes. If op creates a node, each call
 // allocates a new one.
-func (d *disk) dirChangeFor(op *Op) dirChange {
+func (d *disk) newDirChange(op *Op) dirChange {
 	switch op.Kind {
 	case Create:
-		return dirChange{to: d.nodes[op.dir], toName: op.entry, node: &node{id: op.node}}
+		return dirChange{to: d.nodes[op.dir], newName: op.entry, node: &node{id: op.node}}
 	case Mkdir:
-		return dirChange{to: d.nodes[op.dir], toName: op.entry, node: newDirectory(op.node)}
+		return dirChange{to: d.nodes[op.dir], newName: op.entry, node: newDirectory(op.node)}
 	case Remove:
 		return dirChange{from: d.nodes[op.dir], oldName: op.entry, node: d.nodes[op.node]}
 	case Rename:
 		return dirChange{
 			from: d.nodes[op.dir], oldName: op.entry,
-			to: d.nodes[op.newDir], toName: op.newEntry, node: d.nodes[op.node],
+			to: d.nodes[op.newDir], newName: op.newEntry, node: d.nodes[op.node],
 		}
 	default: // op changes no directory
 		return dirChange{}
@@ -101,30 +101,30 @@ func (d *disk) dirChangeFor(op *Op) dirChange {
 }
 
 func (d *disk) link(op *Op) {
-	name := d.dirChangeFor(op)
-	n := name.node
+	change := d.newDirChange(op)
+	n := change.node
 	d.nodes[n.id] = n
 	d.lastID = max(d.lastID, n.id)
-	n.parent, n.name = name.to, name.toName
-	d.applyDirChange(name)
+	n.parent, n.name = change.to, change.newName
+	d.applyDirChange(change)
 	if op.Kind == Mkdir {
-		d.syncDir(name.to)
+		d.syncDir(change.to)
 	}
 }
 
 func (d *disk) unlink(op *Op) {
-	name := d.dirChangeFor(op)
-	d.drop(name.node)
-	d.applyDirChange(name)
+	change := d.newDirChange(op)
+	d.drop(change.node)
+	d.applyDirChange(change)
 }
 
 func (d *disk) move(op *Op) {
-	name := d.dirChangeFor(op)
-	if replaced := name.to.names[name.toName]; replaced != nil {
+	change := d.newDirChange(op)
+	if replaced := change.to.entries[change.newName]; replaced != nil {
 		d.drop(replaced)
 	}
-	name.node.parent, name.node.name = name.to, name.toName
-	d.applyDirChange(name)
+	change.node.parent, change.node.name = change.to, change.newName
+	d.applyDirChange(change)
 }
 
 // drop unlinks n from the tree. Open files can continue to use it.
@@ -133,10 +133,10 @@ func (d *disk) drop(n *node) {
 	n.parent = nil
 }
 
-func (d *disk) applyDirChange(name dirChange) {
-	name.apply(func(dir *node) map[string]*node { return dir.names })
+func (d *disk) applyDirChange(change dirChange) {
+	change.apply(func(dir *node) map[string]*node { return dir.entries })
 	if d.crashable {
-		d.pending = append(d.pending, name)
+		d.pending = append(d.pending, change)
 	}
 }
 
@@ -146,7 +146,7 @@ func (c dirChange) apply(names func(dir *node) map[string]*node) {
 		delete(names(c.from), c.oldName)
 	}
 	if c.to != nil {
-		names(c.to)[c.toName] = c.node
+		names(c.to)[c.newName] = c.node
 	}
 }
 
@@ -169,24 +169,24 @@ func (d *disk) syncDir(dir *node) {
 	if len(d.pending) == 0 {
 		return
 	}
-	need := map[*node]bool{dir: true}
+	affected := map[*node]bool{dir: true}
 	durable := make([]bool, len(d.pending))
 	for i := len(d.pending) - 1; i >= 0; i-- {
 		dirs := d.pending[i].dirs()
-		durable[i] = slices.ContainsFunc(dirs, func(dir *node) bool { return need[dir] })
+		durable[i] = slices.ContainsFunc(dirs, func(dir *node) bool { return affected[dir] })
 		if durable[i] {
 			for _, dir := range dirs {
-				need[dir] = true
+				affected[dir] = true
 			}
 		}
 	}
 	rest := d.pending[:0]
-	for i, o := range d.pending {
+	for i, change := range d.pending {
 		if !durable[i] {
-			rest = append(rest, o)
+			rest = append(rest, change)
 			continue
 		}
-		o.apply(func(dir *node) map[string]*node { return dir.durable })
+		change.apply(func(dir *node) map[string]*node { return dir.durableEntries })
 	}
 	clear(d.pending[len(rest):])
 	d.pending = rest

@@ -41,30 +41,30 @@ func (h *file) WriteAt(p []byte, off int64) (int, error) {
 	if err := h.checkWritable("write", off); err != nil || len(p) == 0 {
 		return 0, err
 	}
-	fits, full := h.fittingPrefix(p, off)
-	if len(fits) == 0 {
-		return 0, full
+	prefix, noSpaceErr := h.fittingPrefix(p, off)
+	if len(prefix) == 0 {
+		return 0, noSpaceErr
 	}
-	op := h.op(Write)
-	op.Off, op.Bytes, op.Through = off, int64(len(fits)), h.mode&vfs.WriteThrough != 0
-	op.data = fits
+	op := h.newOp(Write)
+	op.Off, op.Bytes, op.Through = off, int64(len(prefix)), h.mode&vfs.WriteThrough != 0
+	op.data = prefix
 	if h.retainsData(op.Through) {
-		op.data = slices.Clone(fits)
+		op.data = slices.Clone(prefix)
 	}
-	if err := h.fs.do(op); err != nil {
+	if err := h.fs.execute(op); err != nil {
 		return 0, err
 	}
-	return len(fits), full
+	return len(prefix), noSpaceErr
 }
 
 // fittingPrefix returns p if it fits on the disk. Otherwise it returns as many whole blocks of p as
 // fit, and an error that wraps vfs.ErrNoSpace.
 func (h *file) fittingPrefix(p []byte, off int64) ([]byte, error) {
 	end := off + int64(len(p))
-	if h.fs.free() >= end-h.node.size {
+	if h.fs.freeBytes() >= end-h.node.size {
 		return p, nil
 	}
-	room := max(h.node.size+max(h.fs.free(), 0)-off, 0) / blockBytes * blockBytes
+	room := max(h.node.size+max(h.fs.freeBytes(), 0)-off, 0) / blockBytes * blockBytes
 	return p[:min(room, int64(len(p)))], pathError("write", h.node.path(), vfs.ErrNoSpace)
 }
 
@@ -92,12 +92,12 @@ func (h *file) Truncate(size int64) error {
 	if size == h.node.size {
 		return nil
 	}
-	if size-h.node.size > max(h.fs.free(), 0) {
+	if size-h.node.size > max(h.fs.freeBytes(), 0) {
 		return pathError("truncate", h.node.path(), vfs.ErrNoSpace)
 	}
-	op := h.op(Truncate)
+	op := h.newOp(Truncate)
 	op.Bytes = size
-	return h.fs.do(op)
+	return h.fs.execute(op)
 }
 
 // Allocate only extends the file, because memory needs no reservation.
@@ -107,12 +107,12 @@ func (h *file) Allocate(off, length int64) error {
 	if err := h.checkWritable("allocate", min(off, length)); err != nil {
 		return err
 	}
-	if off+length-h.node.size > max(h.fs.free(), 0) {
+	if off+length-h.node.size > max(h.fs.freeBytes(), 0) {
 		return pathError("allocate", h.node.path(), vfs.ErrNoSpace)
 	}
-	op := h.op(Allocate)
+	op := h.newOp(Allocate)
 	op.Off, op.Bytes = off, length
-	return h.fs.do(op)
+	return h.fs.execute(op)
 }
 
 // Discard writes zeros. The disk does not track blocks, so no space is freed.
@@ -131,7 +131,7 @@ func (h *file) Sync() error {
 	if err := h.check("sync", 0); err != nil {
 		return err
 	}
-	return h.fs.do(h.op(Sync))
+	return h.fs.execute(h.newOp(Sync))
 }
 
 // Map returns the file's own bytes, so the mapping reflects later writes until the file grows. See
@@ -161,7 +161,7 @@ func (h *file) Close() error {
 	return nil
 }
 
-func (h *file) op(kind Kind) Op {
+func (h *file) newOp(kind Kind) Op {
 	return Op{Kind: kind, Name: h.node.path(), node: h.node.id}
 }
 

@@ -17,11 +17,11 @@ import (
 
 // FS is an in-memory vfs.FS. Names are cleaned, so "db" and "/db" are the same.
 type FS struct {
-	dieAt        int // operation at which the power is cut; -1 for never
-	onPowerCut   func()
-	recording    bool
-	crashless    bool
-	sizeBytesMax int64 // 0 means no limit
+	dieAt           int // operation at which the power is cut; -1 for never
+	onPowerCut      func()
+	recording       bool
+	crashesDisabled bool
+	sizeBytesMax    int64 // 0 means no limit
 
 	mu       sync.RWMutex // guards the fields below and all nodes, but not mapped bytes
 	disk     *disk
@@ -33,14 +33,14 @@ type FS struct {
 
 // New returns an empty file system.
 func New(opts ...Option) *FS {
-	f := configured(opts)
-	f.disk = newDisk(true, !f.crashless)
+	f := newFS(opts)
+	f.disk = newDisk(true, !f.crashesDisabled)
 	f.startRecording()
 	return f
 }
 
 // newFS returns an FS with the given options. The caller must set its disk.
-func configured(opts []Option) *FS {
+func newFS(opts []Option) *FS {
 	f := &FS{dieAt: -1}
 	for _, opt := range opts {
 		opt(f)
@@ -81,7 +81,7 @@ func (f *FS) UsedBytes() int64 {
 
 // execute assigns op its sequence number, applies it and logs it. It fails if the power has been
 // cut.
-func (f *FS) do(op Op) error {
+func (f *FS) execute(op Op) error {
 	op.Seq = f.opCount
 	if f.inFlight == nil && op.Seq == f.dieAt {
 		f.inFlight = &op
@@ -103,7 +103,7 @@ func (f *FS) log(op Op) {
 		f.ops = append(f.ops, op)
 		return
 	}
-	if f.crashless {
+	if f.crashesDisabled {
 		return
 	}
 	op.data = nil
@@ -148,7 +148,7 @@ func (f *FS) create(name string) (*node, error) {
 		return nil, errNotDirectory
 	}
 	id := f.disk.lastID + 1
-	if err := f.do(Op{Kind: Create, Name: clean(name), node: id, dir: dir.id, entry: path.Base(clean(name))}); err != nil {
+	if err := f.execute(Op{Kind: Create, Name: clean(name), node: id, dir: dir.id, entry: path.Base(clean(name))}); err != nil {
 		return nil, err
 	}
 	return f.disk.nodes[id], nil
@@ -159,17 +159,17 @@ func (f *FS) create(name string) (*node, error) {
 func (f *FS) MkdirAll(dir string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	at, name := f.disk.root, ""
-	for _, part := range parts(dir) {
+	current, name := f.disk.root, ""
+	for _, part := range splitPath(dir) {
 		name = path.Join(name, part)
-		if at.names[part] == nil {
-			op := Op{Kind: Mkdir, Name: name, node: f.disk.lastID + 1, dir: at.id, entry: part}
-			if err := f.do(op); err != nil {
+		if current.entries[part] == nil {
+			op := Op{Kind: Mkdir, Name: name, node: f.disk.lastID + 1, dir: current.id, entry: part}
+			if err := f.execute(op); err != nil {
 				return err
 			}
 		}
-		at = at.names[part]
-		if !at.isDir {
+		current = current.entries[part]
+		if !current.isDir {
 			return pathError("mkdir", name, fmt.Errorf("%w: %w", errNotDirectory, fs.ErrExist))
 		}
 	}
@@ -192,10 +192,10 @@ func (f *FS) remove(n *node) error {
 	if n == f.disk.root {
 		return pathError("remove", name, fs.ErrInvalid)
 	}
-	if len(n.names) > 0 {
+	if len(n.entries) > 0 {
 		return pathError("remove", name, errNotEmpty)
 	}
-	err := f.do(Op{Kind: Remove, Name: name, node: n.id, dir: n.parent.id, entry: n.name})
+	err := f.execute(Op{Kind: Remove, Name: name, node: n.id, dir: n.parent.id, entry: n.name})
 	f.releaseIfUnreachable(n)
 	return err
 }
@@ -215,8 +215,8 @@ func (f *FS) RemoveAll(name string) error {
 }
 
 func (f *FS) removeTree(n *node) error {
-	for _, child := range slices.Sorted(maps.Keys(n.names)) {
-		if err := f.removeTree(n.names[child]); err != nil {
+	for _, child := range slices.Sorted(maps.Keys(n.entries)) {
+		if err := f.removeTree(n.entries[child]); err != nil {
 			return err
 		}
 	}
@@ -244,14 +244,14 @@ func (f *FS) Rename(oldName, newName string) error {
 		return pathError("rename", newName, err)
 	}
 	entry := path.Base(clean(newName))
-	replaced := to.names[entry]
+	replaced := to.entries[entry]
 	if replaced == n {
 		return nil
 	}
 	if err := checkRename(n, to, replaced); err != nil {
 		return pathError("rename", newName, err)
 	}
-	err = f.do(Op{
+	err = f.execute(Op{
 		Kind: Rename, Name: n.path(), NewName: clean(newName),
 		node: n.id, dir: n.parent.id, entry: n.name, newDir: to.id, newEntry: entry,
 	})
@@ -290,7 +290,7 @@ func (f *FS) List(dir string) ([]string, error) {
 	if err != nil {
 		return nil, pathError("list", dir, err)
 	}
-	return slices.Sorted(maps.Keys(n.names)), nil
+	return slices.Sorted(maps.Keys(n.entries)), nil
 }
 
 // Stat implements vfs.FS.
@@ -315,7 +315,7 @@ func (f *FS) SyncDir(dir string) error {
 	if err != nil {
 		return pathError("sync", dir, err)
 	}
-	return f.do(Op{Kind: SyncDir, Name: n.path(), dir: n.id})
+	return f.execute(Op{Kind: SyncDir, Name: n.path(), dir: n.id})
 }
 
 // Lock implements vfs.FS.
@@ -329,7 +329,7 @@ func (f *FS) Lock(name string) (io.Closer, error) {
 	if n.locked {
 		return nil, &vfs.LockedError{Name: name}
 	}
-	if err := f.do(Op{Kind: Lock, Name: n.path(), node: n.id}); err != nil {
+	if err := f.execute(Op{Kind: Lock, Name: n.path(), node: n.id}); err != nil {
 		return nil, err
 	}
 	n.locked = true
@@ -356,16 +356,16 @@ func (l *lock) Close() error {
 }
 
 func (f *FS) find(name string) (*node, error) {
-	at := f.disk.root
-	for _, part := range parts(name) {
-		if !at.isDir {
+	current := f.disk.root
+	for _, part := range splitPath(name) {
+		if !current.isDir {
 			return nil, errNotDirectory
 		}
-		if at = at.names[part]; at == nil {
+		if current = current.entries[part]; current == nil {
 			return nil, fs.ErrNotExist
 		}
 	}
-	return at, nil
+	return current, nil
 }
 
 // clean returns the path of name from the root, without a leading slash.
@@ -373,7 +373,7 @@ func clean(name string) string {
 	return strings.TrimPrefix(path.Clean("/"+name), "/")
 }
 
-func parts(name string) []string {
+func splitPath(name string) []string {
 	name = clean(name)
 	if name == "" {
 		return nil
@@ -387,7 +387,7 @@ func pathError(verb, name string, err error) error {
 
 // freeBytes returns the free space on the disk. It is negative if the capacity was lowered below
 // the space in use.
-func (f *FS) free() int64 {
+func (f *FS) freeBytes() int64 {
 	if f.sizeBytesMax == 0 {
 		return math.MaxInt64
 	}

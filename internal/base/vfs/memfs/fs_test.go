@@ -14,23 +14,23 @@ import (
 func TestSizeBytesMax_RejectsGrowthBeyondCapacity(t *testing.T) {
 	disk := newSyncedDisk(t, 8192, memfs.SizeBytesMax(12*1024))
 	f := open(t, disk, "f", vfs.Write)
-	full := func(err error) {
+	wantNoSpace := func(err error) {
 		t.Helper()
 		if !errors.Is(err, vfs.ErrNoSpace) || fault.Of(err) != fault.Unavailable {
 			t.Fatalf("got %v, want vfs.ErrNoSpace", err)
 		}
 	}
 	n, err := f.WriteAt(fill('n', 8192), 8192)
-	full(err)
+	wantNoSpace(err)
 	if n != 4096 { // a full disk accepts the whole blocks that fit
 		t.Errorf("wrote %d bytes, want 4096", n)
 	}
-	full(f.Truncate(20_000))
-	full(f.Allocate(0, 20_000))
+	wantNoSpace(f.Truncate(20_000))
+	wantNoSpace(f.Allocate(0, 20_000))
 	write(t, f, fill('x', 8192), 0) // overwriting needs no space
 	other := create(t, disk, "g")   // neither does creating a file
 	n, err = other.WriteAt([]byte("x"), 0)
-	full(err)
+	wantNoSpace(err)
 	if n != 0 {
 		t.Errorf("wrote %d bytes, want 0", n)
 	}

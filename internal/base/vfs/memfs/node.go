@@ -8,8 +8,8 @@ type node struct {
 	parent *node  // current parent; nil for the root and after removal
 	name   string // most recent name in parent
 
-	names   map[string]*node // current entries of a directory
-	durable map[string]*node // entries that survive a power cut
+	entries        map[string]*node // current entries of a directory
+	durableEntries map[string]*node // entries that survive a power cut
 
 	size    int64          // current length of a file
 	current content        // current bytes; empty unless the disk is readable
@@ -29,7 +29,7 @@ type pendingWrite struct {
 }
 
 func newDirectory(id int) *node {
-	return &node{id: id, isDir: true, names: map[string]*node{}, durable: map[string]*node{}}
+	return &node{id: id, isDir: true, entries: map[string]*node{}, durableEntries: map[string]*node{}}
 }
 
 // path returns the path of n from the root, without a leading slash.
@@ -41,7 +41,7 @@ func (n *node) path() string {
 }
 
 // newPendingWrite returns the effect of op on n.
-func (n *node) change(op *Op) pendingWrite {
+func (n *node) newPendingWrite(op *Op) pendingWrite {
 	switch op.Kind {
 	case Write:
 		return pendingWrite{off: op.Off, data: op.data, size: max(n.size, op.Off+op.Bytes)}

@@ -24,7 +24,7 @@ func Record() Option {
 // WithoutCrashes disables crash simulation, which halves the memory usage and makes writes cheaper.
 // Operations are not logged, and AfterCrash panics.
 func WithoutCrashes() Option {
-	return func(f *FS) { f.crashless = true }
+	return func(f *FS) { f.crashesDisabled = true }
 }
 
 // SizeBytesMax limits the total size of all files to n bytes; 0 means no limit. See also

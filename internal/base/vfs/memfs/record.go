@@ -7,7 +7,7 @@ type recording struct {
 	start *disk // the disk before the first operation
 	disk  *disk // the disk after the operations replayed so far
 	// number of operations that have been applied to disk
-	done int
+	replayed int
 }
 
 // CrashAt is like AfterCrash but cuts the power during operation op of the recorded run. All
@@ -26,11 +26,11 @@ func (f *FS) CrashAt(op int, mode CrashMode, seed uint64, opts ...Option) *FS {
 func (f *FS) crashAtLocked(at int, mode CrashMode, seed uint64, opts []Option) *FS {
 	invariant.Assert(at >= 0 && at <= f.opCount, "crash at operation %d of %d", at, f.opCount)
 	r := &f.recorded
-	if r.disk == nil || at < r.done {
+	if r.disk == nil || at < r.replayed {
 		r.rewind()
 	}
-	for ; r.done < at; r.done++ {
-		r.disk.apply(&f.ops[r.done])
+	for ; r.replayed < at; r.replayed++ {
+		r.disk.apply(&f.ops[r.replayed])
 	}
 	inFlight := f.inFlight
 	if at < f.opCount {
@@ -40,7 +40,7 @@ func (f *FS) crashAtLocked(at int, mode CrashMode, seed uint64, opts []Option) *
 }
 
 func (r *recording) rewind() {
-	r.done = 0
+	r.replayed = 0
 	// nothing is pending at the start, so this is a plain copy with the same IDs
 	r.disk = crash{disk: r.start}.image(false, true)
 }
@@ -54,6 +54,6 @@ func (f *FS) startRecording() {
 	f.recorded.start = crash{disk: f.disk}.image(false, true)
 	f.disk.crashable = false
 	for _, n := range f.disk.nodes {
-		n.synced, n.durable = content{}, nil
+		n.synced, n.durableEntries = content{}, nil
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // runWorkload runs a mix of operations, and stops at the first error.
-func workload(disk vfs.FS) error {
+func runWorkload(disk vfs.FS) error {
 	steps := []func() error{
 		func() error { return disk.MkdirAll("db/journals") },
 		func() error { return vfs.WriteFileDurable(disk, "db/header", fill('h', 600)) },
@@ -58,19 +58,19 @@ func writeBlocks(disk vfs.FS, name string, n int) error {
 	return errors.Join(err, f.Close())
 }
 
-func recorded(t *testing.T) *memfs.FS {
+func recordWorkload(t *testing.T) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.Record())
-	must(t, workload(disk))
+	must(t, runWorkload(disk))
 	return disk
 }
 
 func TestCrashAt_MatchesDieAtOp(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := recorded(t)
+	disk := recordWorkload(t)
 	for i := range disk.OpCount() + 1 {
 		dying := memfs.New(memfs.DieAtOp(i))
-		if err := workload(dying); (err != nil) != (i < disk.OpCount()) || err != nil && !errors.Is(err, memfs.ErrPowerCut) {
+		if err := runWorkload(dying); (err != nil) != (i < disk.OpCount()) || err != nil && !errors.Is(err, memfs.ErrPowerCut) {
 			t.Fatalf("power cut at operation %d: got error %v, want ErrPowerCut unless the workload ends first", i, err)
 		}
 		if got := dying.OpCount(); got != i {
@@ -89,7 +89,7 @@ func TestCrashAt_MatchesDieAtOp(t *testing.T) {
 
 func TestCrashAt_SupportsDescendingOrder(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := recorded(t)
+	disk := recordWorkload(t)
 	var forward []string
 	for i := range disk.OpCount() + 1 {
 		forward = append(forward, dump(t, disk.CrashAt(i, memfs.Torn, 7)))
@@ -103,16 +103,16 @@ func TestCrashAt_SupportsDescendingOrder(t *testing.T) {
 
 func TestCrashAt_RecordsAgainAfterCrash(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	again := recorded(t).CrashAt(9, memfs.AllWritten, 0, memfs.Record())
-	before := dump(t, again)
-	if got := dump(t, again.CrashAt(0, memfs.SyncedOnly, 0)); got != before {
+	image := recordWorkload(t).CrashAt(9, memfs.AllWritten, 0, memfs.Record())
+	before := dump(t, image)
+	if got := dump(t, image.CrashAt(0, memfs.SyncedOnly, 0)); got != before {
 		t.Fatalf("before the first operation: -want +got\n%s", cmp.Diff(before, got))
 	}
-	must(t, workload(again))
-	if got, want := dump(t, again.CrashAt(again.OpCount(), memfs.AllWritten, 0)), dump(t, again); got != want {
+	must(t, runWorkload(image))
+	if got, want := dump(t, image.CrashAt(image.OpCount(), memfs.AllWritten, 0)), dump(t, image); got != want {
 		t.Fatalf("after the last operation: -want +got\n%s", cmp.Diff(want, got))
 	}
-	if got := dump(t, again.CrashAt(0, memfs.SyncedOnly, 0)); got != before {
+	if got := dump(t, image.CrashAt(0, memfs.SyncedOnly, 0)); got != before {
 		t.Fatalf("back to the first operation: -want +got\n%s", cmp.Diff(before, got))
 	}
 }
@@ -220,7 +220,7 @@ func unsafeWriter(syncFile, syncDir, rename bool) func(vfs.FS, string, []byte) e
 
 func TestOps_AreInOrder(t *testing.T) {
 	disk := memfs.New()
-	must(t, workload(disk))
+	must(t, runWorkload(disk))
 	var got []string
 	for i, op := range disk.Ops() {
 		if op.Seq != i {

@@ -11,23 +11,23 @@ type crashPlan struct {
 
 	unitBytes int64 // size of the units that survive or are lost as a whole
 	// keepChance is the probability, in 256ths, that a unit was written back after its last write.
-	keepChance uint64
-	all, none  bool
-	seed       seededRand
-	node       int
+	keepChance        uint64
+	keepAll, keepNone bool
+	seed              seededRand
+	node              int
 }
 
 // plan draws the crashPlan for the file n with the given pending writes. The probability that a
 // unit survives varies from file to file, so that some images keep nearly all units and others
 // nearly none.
 func (c crash) plan(n *node, writes []pendingWrite) crashPlan {
-	p := crashPlan{seed: c.seed, node: n.id, all: c.mode == AllWritten, none: c.mode == SyncedOnly}
+	p := crashPlan{seed: c.seed, node: n.id, keepAll: c.mode == AllWritten, keepNone: c.mode == SyncedOnly}
 	p.unitBytes = blockBytes
 	if c.mode == Torn {
 		p.unitBytes = sectorBytes
 	}
 	chances := [...]uint64{128, 16, 240, 64, 192, 250, 6, 128}
-	p.keepChance = chances[c.seed.draw(rollChance, n.id, 0)%uint64(len(chances))]
+	p.keepChance = chances[c.seed.draw(purposeChance, n.id, 0)%uint64(len(chances))]
 	upTo := p.drawLength(writes)
 	p.writesEnd = firstShrink(writes, upTo)
 	p.size = sizeAfter(int64(len(n.synced.bytes)), writes, upTo, p.writesEnd)
@@ -38,26 +38,26 @@ func (c crash) plan(n *node, writes []pendingWrite) crashPlan {
 // write makes all earlier shrinks durable, because its own length is durable and changes of length
 // are journaled in order.
 func (p *crashPlan) drawLength(writes []pendingWrite) int {
-	low, cut := 0, 0
+	countMin, afterLastShrink := 0, 0
 	for i, w := range writes {
 		if w.shrinks {
-			cut = i + 1
+			afterLastShrink = i + 1
 		}
 		if w.through {
-			low = cut
+			countMin = afterLastShrink
 		}
 	}
 	switch {
-	case p.none:
-		return low
-	case p.all:
+	case p.keepNone:
+		return countMin
+	case p.keepAll:
 		return len(writes)
 	}
-	roll := p.seed.draw(rollLength, p.node, 0)
-	if roll&1 == 0 { // favor the full length; otherwise most images of growing files would be short
+	random := p.seed.draw(purposeLength, p.node, 0)
+	if random&1 == 0 { // favor the full length; otherwise most images of growing files would be short
 		return len(writes)
 	}
-	return low + int((roll>>1)%uint64(len(writes)-low+1))
+	return countMin + int((random>>1)%uint64(len(writes)-countMin+1))
 }
 
 // firstShrink returns the index of the first shrinking write at or after from, or len(writes) if
@@ -74,28 +74,28 @@ func firstShrink(writes []pendingWrite, from int) int {
 // sizeAfter returns the length of the file after the first upTo writes. The result covers at least
 // the write-through writes since the last shrink.
 func sizeAfter(size int64, writes []pendingWrite, upTo, writesEnd int) int64 {
-	var forcedEnd int64
+	var durableEnd int64
 	for i, w := range writes[:writesEnd] {
 		if i < upTo {
 			size = w.size
 		}
 		if w.shrinks {
-			forcedEnd = 0
+			durableEnd = 0
 		}
 		if w.through {
-			forcedEnd = max(forcedEnd, w.off+int64(len(w.data)))
+			durableEnd = max(durableEnd, w.off+int64(len(w.data)))
 		}
 	}
-	return max(size, forcedEnd)
+	return max(size, durableEnd)
 }
 
 // writeSurvivingUnits copies to dst the units of w, the write with index i, that reached the disk.
-func (p *crashPlan) writeSurvivingUnits(left *content, w pendingWrite, i int) {
-	if p.none {
+func (p *crashPlan) writeSurvivingUnits(dst *content, w pendingWrite, i int) {
+	if p.keepNone {
 		return
 	}
-	if p.all {
-		left.write(w.data, w.off)
+	if p.keepAll {
+		dst.write(w.data, w.off)
 		return
 	}
 	end := w.off + int64(len(w.data))
@@ -103,7 +103,7 @@ func (p *crashPlan) writeSurvivingUnits(left *content, w pendingWrite, i int) {
 		unit := at / p.unitBytes
 		next := min((unit+1)*p.unitBytes, end)
 		if p.unitSurvives(unit, i) {
-			left.write(w.data[at-w.off:next-w.off], at)
+			dst.write(w.data[at-w.off:next-w.off], at)
 		}
 		at = next
 	}
@@ -112,11 +112,11 @@ func (p *crashPlan) writeSurvivingUnits(left *content, w pendingWrite, i int) {
 // unitSurvives reports whether the unit was written back at or after write i. Each unit was last
 // written back either after the final write or just before a randomly chosen one.
 func (p *crashPlan) unitSurvives(unit int64, i int) bool {
-	roll := p.seed.draw(rollUnit, p.node, unit)
-	if roll&255 < p.keepChance {
+	random := p.seed.draw(purposeUnit, p.node, unit)
+	if random&255 < p.keepChance {
 		return true
 	}
-	return i < int((roll>>8)%uint64(p.writesEnd))
+	return i < int((random>>8)%uint64(p.writesEnd))
 }
 
 // seededRand is a stateless source of pseudorandom numbers. Each result depends only on the seed
@@ -126,10 +126,10 @@ type seededRand uint64
 // The purposes of draws. They keep draws for different purposes independent even if the other
 // arguments are equal.
 const (
-	rollEntries = iota + 1
-	rollChance
-	rollLength
-	rollUnit
+	purposeEntries = iota + 1
+	purposeChance
+	purposeLength
+	purposeUnit
 )
 
 // draw hashes the seed and the arguments with the SplitMix64 finalizer (Steele, Lea and Flood,

@@ -21,22 +21,22 @@ func Run(t *testing.T, open func(t testing.TB) (fsys vfs.FS, dir string)) {
 		name string
 		run  func(d *disk)
 	}{
-		{"Open reports missing and existing files", openModes},
-		{"Files read back what was written", readBack},
-		{"Read-only files reject writes", readOnly},
-		{"Closed files return ErrClosed", closedFile},
-		{"Truncate shrinks and extends with zeros", truncate},
-		{"Allocate only grows", allocate},
-		{"Discard keeps the length and adjacent data", discard},
-		{"Mappings show later writes and outlive the file", mapping},
-		{"Mappings do not reach beyond the end", mapBeyond},
-		{"WriteThrough data is readable at any offset", writeThrough},
-		{"Directories can be listed, nested and removed", directories},
-		{"Rename replaces, and moves between directories", rename},
-		{"Removed files can still be used while open", removedWhileOpen},
-		{"Lock is exclusive until closed", lock},
-		{"WriteFileDurable replaces the contents", writeFileDurable},
-		{"Concurrent access to disjoint ranges is safe", concurrent},
+		{"Open reports missing and existing files", testOpenModes},
+		{"Files read back what was written", testReadBack},
+		{"Read-only files reject writes", testReadOnly},
+		{"Closed files return ErrClosed", testClosedFile},
+		{"Truncate shrinks and extends with zeros", testTruncate},
+		{"Allocate only grows", testAllocate},
+		{"Discard keeps the length and adjacent data", testDiscard},
+		{"Mappings show later writes and outlive the file", testMapping},
+		{"Mappings do not reach beyond the end", testMapBeyondEnd},
+		{"WriteThrough data is readable at any offset", testWriteThrough},
+		{"Directories can be listed, nested and removed", testDirectories},
+		{"Rename replaces, and moves between directories", testRename},
+		{"Removed files can still be used while open", testRemovedWhileOpen},
+		{"Lock is exclusive until closed", testLock},
+		{"WriteFileDurable replaces the contents", testWriteFileDurable},
+		{"Concurrent access to disjoint ranges is safe", testConcurrentAccess},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -71,7 +71,7 @@ func (d *disk) open(name string, mode vfs.Mode) vfs.File {
 }
 
 // createFile creates the named file with the given content.
-func (d *disk) put(name, content string) {
+func (d *disk) createFile(name, content string) {
 	d.Helper()
 	f := d.open(name, vfs.Write|vfs.Create)
 	d.write(f, content, 0)
@@ -89,14 +89,14 @@ func (d *disk) wantFile(name, want string) {
 	d.Helper()
 	got, err := vfs.ReadFile(d, d.path(name))
 	d.must(err)
-	d.want(string(got), want)
+	d.wantEqual(string(got), want)
 }
 
 func (d *disk) wantSize(f vfs.File, want int64) {
 	d.Helper()
 	got, err := f.Size()
 	d.must(err)
-	d.want(got, want)
+	d.wantEqual(got, want)
 }
 
 func (d *disk) wantNames(dir string, want ...string) {
@@ -106,10 +106,10 @@ func (d *disk) wantNames(dir string, want ...string) {
 	if len(got) == 0 && len(want) == 0 {
 		return
 	}
-	d.want(got, want)
+	d.wantEqual(got, want)
 }
 
-func (d *disk) want(got, want any) {
+func (d *disk) wantEqual(got, want any) {
 	d.Helper()
 	if diff := cmp.Diff(want, got); diff != "" {
 		d.Fatalf("-want +got\n%s", diff)
@@ -123,14 +123,14 @@ func (d *disk) wantError(err, want error) {
 	}
 }
 
-func (d *disk) wantSomeError(err error) {
+func (d *disk) wantAnyError(err error) {
 	d.Helper()
 	if err == nil {
 		d.Fatal("got no error, want one")
 	}
 }
 
-func openModes(d *disk) {
+func testOpenModes(d *disk) {
 	_, err := d.Open(d.path("none"), 0)
 	d.wantError(err, fs.ErrNotExist)
 	_, err = d.Open(d.path("none"), vfs.Write)
@@ -140,7 +140,7 @@ func openModes(d *disk) {
 	_, err = d.Stat(d.path("none"))
 	d.wantError(err, fs.ErrNotExist)
 	_, err = d.Open(d.dir, 0)
-	d.wantSomeError(err)
+	d.wantAnyError(err)
 
 	d.must(d.open("one", vfs.Write|vfs.Create|vfs.Exclusive).Close())
 	_, err = d.Open(d.path("one"), vfs.Write|vfs.Create|vfs.Exclusive)
@@ -151,7 +151,7 @@ func openModes(d *disk) {
 	d.wantFile("one", "kept")
 }
 
-func readBack(d *disk) {
+func testReadBack(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.write(f, "world", 7)
 	d.write(f, "hello", 0)
@@ -162,34 +162,34 @@ func readBack(d *disk) {
 
 	p := make([]byte, 5)
 	n, err := f.ReadAt(p, 7)
-	d.want(n, 5)
-	d.want(string(p), "world")
+	d.wantEqual(n, 5)
+	d.wantEqual(string(p), "world")
 	if err != nil && !errors.Is(err, io.EOF) {
 		d.Fatal(err)
 	}
 	n, err = f.ReadAt(p, 9)
-	d.want(n, 3)
+	d.wantEqual(n, 3)
 	d.wantError(err, io.EOF)
 	n, err = f.ReadAt(p, 50)
-	d.want(n, 0)
+	d.wantEqual(n, 0)
 	d.wantError(err, io.EOF)
 	_, err = f.ReadAt(p, -1)
-	d.wantSomeError(err)
+	d.wantAnyError(err)
 	info, err := d.Stat(d.path("file"))
 	d.must(err)
-	d.want(info, vfs.Info{SizeBytes: 12})
+	d.wantEqual(info, vfs.Info{SizeBytes: 12})
 }
 
-func readOnly(d *disk) {
-	d.put("file", "bytes")
+func testReadOnly(d *disk) {
+	d.createFile("file", "bytes")
 	f := d.open("file", 0)
 	_, err := f.WriteAt([]byte("x"), 0)
-	d.wantSomeError(err)
-	d.wantSomeError(f.Truncate(1))
+	d.wantAnyError(err)
+	d.wantAnyError(f.Truncate(1))
 	d.wantFile("file", "bytes")
 }
 
-func closedFile(d *disk) {
+func testClosedFile(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.must(f.Close())
 	_, err := f.ReadAt(make([]byte, 1), 0)
@@ -203,7 +203,7 @@ func closedFile(d *disk) {
 	d.wantError(f.Close(), fs.ErrClosed)
 }
 
-func truncate(d *disk) {
+func testTruncate(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.write(f, "0123456789", 0)
 	d.must(f.Truncate(4))
@@ -215,7 +215,7 @@ func truncate(d *disk) {
 	d.wantFile("file", "")
 }
 
-func allocate(d *disk) {
+func testAllocate(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.write(f, "bytes", 0)
 	d.must(f.Allocate(2, 8))
@@ -226,7 +226,7 @@ func allocate(d *disk) {
 	d.wantSize(f, 1<<20+1<<16)
 }
 
-func discard(d *disk) {
+func testDiscard(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.must(f.Truncate(3 * vfs.AlignBytes))
 	d.write(f, "before", vfs.AlignBytes-6)
@@ -235,43 +235,43 @@ func discard(d *disk) {
 	d.wantSize(f, 3*vfs.AlignBytes)
 	all, err := vfs.ReadFile(d, d.path("file"))
 	d.must(err)
-	d.want(string(all[vfs.AlignBytes-6:vfs.AlignBytes])+string(all[2*vfs.AlignBytes:][:6]), "beforebehind")
+	d.wantEqual(string(all[vfs.AlignBytes-6:vfs.AlignBytes])+string(all[2*vfs.AlignBytes:][:6]), "beforebehind")
 }
 
-func mapping(d *disk) {
+func testMapping(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.must(f.Truncate(3 * vfs.AlignBytes))
 	d.write(f, "before", vfs.AlignBytes)
 	m, err := f.Map(2 * vfs.AlignBytes)
 	d.must(err)
-	d.want(len(m.Bytes()), 2*vfs.AlignBytes)
-	d.want(string(m.Bytes()[vfs.AlignBytes:][:6]), "before")
+	d.wantEqual(len(m.Bytes()), 2*vfs.AlignBytes)
+	d.wantEqual(string(m.Bytes()[vfs.AlignBytes:][:6]), "before")
 	d.write(f, "after", vfs.AlignBytes)
-	d.want(string(m.Bytes()[vfs.AlignBytes:][:6]), "aftere")
+	d.wantEqual(string(m.Bytes()[vfs.AlignBytes:][:6]), "aftere")
 	d.must(f.Close())
 	d.must(d.Remove(d.path("file")))
-	d.want(string(m.Bytes()[vfs.AlignBytes:][:6]), "aftere")
+	d.wantEqual(string(m.Bytes()[vfs.AlignBytes:][:6]), "aftere")
 	d.must(m.Close())
 	d.must(m.Close()) // closing twice is not an error
 }
 
-func mapBeyond(d *disk) {
+func testMapBeyondEnd(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.write(f, "bytes", 0)
 	_, err := f.Map(6)
-	var beyond *vfs.MapRangeError
-	if !errors.As(err, &beyond) || fault.Of(err) != fault.Corrupt {
+	var rangeErr *vfs.MapRangeError
+	if !errors.As(err, &rangeErr) || fault.Of(err) != fault.Corrupt {
 		d.Fatalf("got %v, want *MapRangeError", err)
 	}
 	_, err = f.Map(-1)
-	d.wantSomeError(err)
+	d.wantAnyError(err)
 	m, err := f.Map(0)
 	d.must(err)
-	d.want(len(m.Bytes()), 0)
+	d.wantEqual(len(m.Bytes()), 0)
 	d.must(m.Close())
 }
 
-func writeThrough(d *disk) {
+func testWriteThrough(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create|vfs.WriteThrough)
 	d.must(f.Allocate(0, 4*vfs.AlignBytes))
 	p := vfs.AlignedBytes(2 * vfs.AlignBytes)
@@ -281,16 +281,16 @@ func writeThrough(d *disk) {
 	for _, off := range []int64{vfs.AlignBytes, 3 * vfs.AlignBytes} { // the second write extends the file
 		n, err := f.WriteAt(p, off)
 		d.must(err)
-		d.want(n, len(p))
+		d.wantEqual(n, len(p))
 	}
 	d.wantSize(f, 5*vfs.AlignBytes)
 	got := make([]byte, 100)
 	_, err := f.ReadAt(got, vfs.AlignBytes+7) // reads need no alignment
 	d.must(err)
-	d.want(bytes.Equal(got, p[7:107]), true)
+	d.wantEqual(bytes.Equal(got, p[7:107]), true)
 	m, err := f.Map(5 * vfs.AlignBytes)
 	d.must(err)
-	d.want(bytes.Equal(m.Bytes()[3*vfs.AlignBytes:], p), true)
+	d.wantEqual(bytes.Equal(m.Bytes()[3*vfs.AlignBytes:], p), true)
 	d.must(m.Close())
 	d.must(f.Sync())
 }

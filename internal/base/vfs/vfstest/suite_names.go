@@ -10,21 +10,21 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-func directories(d *disk) {
+func testDirectories(d *disk) {
 	d.must(d.MkdirAll(d.path("a/b/c")))
 	d.must(d.MkdirAll(d.path("a/b/c")))
-	d.put("a/z", "z")
-	d.put("a/y", "y")
+	d.createFile("a/z", "z")
+	d.createFile("a/y", "y")
 	d.wantNames("a", "b", "y", "z")
 	d.wantNames("a/b/c")
 	info, err := d.Stat(d.path("a/b"))
 	d.must(err)
-	d.want(info, vfs.Info{IsDir: true})
+	d.wantEqual(info, vfs.Info{IsDir: true})
 	d.must(d.SyncDir(d.path("a")))
 
-	d.wantSomeError(d.Remove(d.path("a")))           // not empty
-	d.wantSomeError(d.MkdirAll(d.path("a/z/below"))) // a file is in the way
-	d.wantSomeError(d.MkdirAll(d.path("a/z")))
+	d.wantAnyError(d.Remove(d.path("a")))           // not empty
+	d.wantAnyError(d.MkdirAll(d.path("a/z/below"))) // a file is in the way
+	d.wantAnyError(d.MkdirAll(d.path("a/z")))
 	_, err = d.List(d.path("none"))
 	d.wantError(err, fs.ErrNotExist)
 	d.wantError(d.SyncDir(d.path("none")), fs.ErrNotExist)
@@ -38,10 +38,10 @@ func directories(d *disk) {
 	d.wantNames("")
 }
 
-func rename(d *disk) {
+func testRename(d *disk) {
 	d.must(d.MkdirAll(d.path("to")))
-	d.put("one", "1")
-	d.put("two", "2")
+	d.createFile("one", "1")
+	d.createFile("two", "2")
 	d.must(d.Rename(d.path("one"), d.path("two")))
 	d.wantFile("two", "1")
 	d.must(d.Rename(d.path("two"), d.path("two")))
@@ -53,42 +53,42 @@ func rename(d *disk) {
 
 	d.must(d.Rename(d.path("to"), d.path("moved")))
 	d.wantFile("moved/three", "1")
-	d.put("file", "f")
-	d.wantSomeError(d.Rename(d.path("file"), d.path("moved")))
-	d.wantSomeError(d.Rename(d.path("moved"), d.path("moved/below")))
+	d.createFile("file", "f")
+	d.wantAnyError(d.Rename(d.path("file"), d.path("moved")))
+	d.wantAnyError(d.Rename(d.path("moved"), d.path("moved/below")))
 }
 
-func removedWhileOpen(d *disk) {
+func testRemovedWhileOpen(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.write(f, "old", 0)
 	d.must(d.Remove(d.path("file")))
-	d.put("file", "other")
+	d.createFile("file", "other")
 	d.write(f, "new", 0)
 	got := make([]byte, 3)
 	if n, _ := f.ReadAt(got, 0); n != 3 {
 		d.Fatalf("read %d bytes of a removed file, want 3", n)
 	}
-	d.want(string(got), "new")
+	d.wantEqual(string(got), "new")
 	d.wantFile("file", "other")
 	d.must(f.Close())
 }
 
-func lock(d *disk) {
-	held, err := d.Lock(d.path("lock"))
+func testLock(d *disk) {
+	first, err := d.Lock(d.path("lock"))
 	d.must(err)
 	_, err = d.Lock(d.path("lock"))
 	var locked *vfs.LockedError
 	if !errors.As(err, &locked) || fault.Of(err) != fault.Unavailable {
 		d.Fatalf("got %v, want *LockedError", err)
 	}
-	d.want(locked.Name, d.path("lock"))
-	d.must(held.Close())
-	again, err := d.Lock(d.path("lock"))
+	d.wantEqual(locked.Name, d.path("lock"))
+	d.must(first.Close())
+	second, err := d.Lock(d.path("lock"))
 	d.must(err)
-	d.must(again.Close())
+	d.must(second.Close())
 }
 
-func writeFileDurable(d *disk) {
+func testWriteFileDurable(d *disk) {
 	d.must(vfs.WriteFileDurable(d, d.path("file"), []byte("a long first version")))
 	d.must(vfs.WriteFileDurable(d, d.path("file"), []byte("second")))
 	d.wantFile("file", "second")
@@ -98,35 +98,35 @@ func writeFileDurable(d *disk) {
 
 // testConcurrentAccess writes some pages from several goroutines, while others read the remaining
 // pages through ReadAt and through a mapping. It is meant to run under the race detector.
-func concurrent(d *disk) {
+func testConcurrentAccess(d *disk) {
 	const pages = 8
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.must(f.Truncate(pages * vfs.AlignBytes))
 	m, err := f.Map(pages * vfs.AlignBytes)
 	d.must(err)
-	var tasks sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range pages / 2 {
-		written, quiet := int64(2*i)*vfs.AlignBytes, int64(2*i+1)*vfs.AlignBytes
-		tasks.Go(func() {
+		writeOff, readOff := int64(2*i)*vfs.AlignBytes, int64(2*i+1)*vfs.AlignBytes
+		wg.Go(func() {
 			for round := range 50 {
 				page := bytes.Repeat([]byte{byte(round)}, vfs.AlignBytes)
-				if _, err := f.WriteAt(page, written); err != nil {
+				if _, err := f.WriteAt(page, writeOff); err != nil {
 					d.Error(err)
 				}
 			}
 		})
-		tasks.Go(func() {
+		wg.Go(func() {
 			page := make([]byte, vfs.AlignBytes)
 			for range 50 {
-				if _, err := f.ReadAt(page, quiet); err != nil {
+				if _, err := f.ReadAt(page, readOff); err != nil {
 					d.Error(err)
 				}
-				if !bytes.Equal(page, m.Bytes()[quiet:quiet+vfs.AlignBytes]) {
+				if !bytes.Equal(page, m.Bytes()[readOff:readOff+vfs.AlignBytes]) {
 					d.Error("the mapping and ReadAt differ")
 				}
 			}
 		})
 	}
-	tasks.Wait()
+	wg.Wait()
 	d.must(m.Close())
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
-	f := func(name string, mode vfs.Mode, op func(vfs.File) error, want bool) {
+	check := func(name string, mode vfs.Mode, op func(vfs.File) error, want bool) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			slow := errorfs.New(memfs.New())
@@ -22,7 +22,7 @@ func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer file.Close()
-			gate, done := slow.Hold(func(errorfs.Op) bool { return true }), make(chan error)
+			gate, done := slow.BlockNext(func(errorfs.Op) bool { return true }), make(chan error)
 			go func() { done <- op(file) }()
 			if <-time.After(999 * time.Millisecond); disk.Stalled() {
 				t.Errorf("%s is reported as stalled before the limit", name)
@@ -40,11 +40,11 @@ func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
 		})
 	}
 	write := func(bytes int) func(vfs.File) error {
-		return func(f vfs.File) error { _, err := f.WriteAt(vfs.AlignedBytes(bytes), 0); return err }
+		return func(check vfs.File) error { _, err := check.WriteAt(vfs.AlignedBytes(bytes), 0); return err }
 	}
-	f("a durable write", vfs.WriteThrough, write(vfs.AlignBytes), true)
-	f("a large durable write", vfs.WriteThrough, write(12<<20), false)
-	f("an allocation", 0, func(f vfs.File) error { return f.Allocate(0, 1<<10) }, true)
-	f("a buffered write", 0, write(vfs.AlignBytes), false)
-	f("a sync", 0, vfs.File.Sync, false)
+	check("a durable write", vfs.WriteThrough, write(vfs.AlignBytes), true)
+	check("a large durable write", vfs.WriteThrough, write(12<<20), false)
+	check("an allocation", 0, func(check vfs.File) error { return check.Allocate(0, 1<<10) }, true)
+	check("a buffered write", 0, write(vfs.AlignBytes), false)
+	check("a sync", 0, vfs.File.Sync, false)
 }

@@ -101,8 +101,8 @@ func (g *Group) AppendEntry(dst []byte, name string, parts Parts) []byte {
 }
 
 func (g *Group) replicaIndex(id string) int {
-	for i, known := range g.Replicas {
-		if known == id {
+	for i, replica := range g.Replicas {
+		if replica == id {
 			return i
 		}
 	}
@@ -115,8 +115,8 @@ func (g *Group) DecodeParts(src []byte) (parts Parts, ok bool) {
 	parts = make(Parts, 0, len(g.Replicas))
 	for len(src) > 0 {
 		p := Part{}
-		var number, first, length, removed uint64
-		if number, src, ok = uvarint(src); !ok || number >= uint64(len(g.Replicas)) {
+		var replicaIndex, first, length, removed uint64
+		if replicaIndex, src, ok = uvarint(src); !ok || replicaIndex >= uint64(len(g.Replicas)) {
 			return nil, false
 		}
 		if first, src, ok = uvarint(src); !ok || first > math.MaxInt64 {
@@ -131,7 +131,7 @@ func (g *Group) DecodeParts(src []byte) (parts Parts, ok bool) {
 		if removed, src, ok = uvarint(src); !ok || removed > length+1 {
 			return nil, false
 		}
-		p.Copy, p.First, p.Last = g.Replicas[number], int64(first), int64(first+length)
+		p.Copy, p.First, p.Last = g.Replicas[replicaIndex], int64(first), int64(first+length)
 		if removed > 0 {
 			p.Removed = p.First + int64(removed-1)
 			if p.RemovedSum, src, ok = varint(src); !ok {

@@ -36,18 +36,18 @@ func (g *Group) Find(key []byte) (Position, bool) {
 }
 
 // Put inserts or replaces a counter at the given position.
-func (g *Group) Put(at Position, name string, parts Parts) {
-	g.Entries = slices.Replace(g.Entries, at.Start, at.End, g.AppendEntry(nil, name, parts)...)
+func (g *Group) Put(pos Position, name string, parts Parts) {
+	g.Entries = slices.Replace(g.Entries, pos.Start, pos.End, g.AppendEntry(nil, name, parts)...)
 }
 
 // Middle returns the offset at which the second half of the entries starts, or 0 if there is only
 // one entry.
 func (g *Group) Middle() int {
 	for rest := g.Entries; len(rest) > 0; {
-		at := len(g.Entries) - len(rest)
+		offset := len(g.Entries) - len(rest)
 		_, after, ok := NextEntry(rest)
-		if !ok || at > 0 && 2*(len(g.Entries)-len(after)) > len(g.Entries) {
-			return at
+		if !ok || offset > 0 && 2*(len(g.Entries)-len(after)) > len(g.Entries) {
+			return offset
 		}
 		rest = after
 	}

@@ -32,23 +32,23 @@ func (p *Part) isLive() bool { return p.Last > p.Removed }
 type Parts []Part
 
 // Live reports whether the counter exists. A deleted counter keeps its parts, for merges.
-func (c Parts) Live() bool {
-	return slices.ContainsFunc(c, func(p Part) bool { return p.isLive() })
+func (ps Parts) Live() bool {
+	return slices.ContainsFunc(ps, func(p Part) bool { return p.isLive() })
 }
 
 // Total returns the value of the counter: the sum of all additions that were not removed. If the
 // parts of several replicas together overflow 64 bits, the total saturates and exact is false.
-func (c Parts) Total() (total int64, exact bool) { return c.totalWith(0) }
+func (ps Parts) Total() (total int64, exact bool) { return ps.totalWithDelta(0) }
 
-// totalWith is like Total, but adds delta.
-func (c Parts) totalWith(delta int64) (total int64, exact bool) {
+// totalWithDelta is like Total, but adds delta.
+func (ps Parts) totalWithDelta(delta int64) (total int64, exact bool) {
 	high, low := delta>>32, delta&math.MaxUint32 // sum the two halves separately, so that the sums cannot overflow
 	add := func(n, sign int64) {
 		high += sign * (n >> 32)
 		low += sign * (n & math.MaxUint32)
 	}
-	for i := range c {
-		if p := &c[i]; p.isLive() {
+	for i := range ps {
+		if p := &ps[i]; p.isLive() {
 			add(p.Sum, 1)
 			add(p.RemovedSum, -1)
 		}
@@ -65,58 +65,58 @@ func (c Parts) totalWith(delta int64) (total int64, exact bool) {
 
 // ByReplica yields the value of each live part with its replica ID. A value that overflows 64 bits
 // saturates.
-func (c Parts) ByReplica(yield func(replicaID string, value int64) bool) {
-	for i := range c {
-		if value, _ := c[i : i+1].Total(); c[i].isLive() && !yield(c[i].Copy, value) {
+func (ps Parts) ByReplica(yield func(replicaID string, value int64) bool) {
+	for i := range ps {
+		if value, _ := ps[i : i+1].Total(); ps[i].isLive() && !yield(ps[i].Copy, value) {
 			return
 		}
 	}
 }
 
 // find returns the index of a replica's part, or the index at which it would be inserted.
-func (c Parts) find(replicaID string) (i int, ok bool) {
-	return slices.BinarySearchFunc(c, replicaID, func(p Part, id string) int { return strings.Compare(p.Copy, id) })
+func (ps Parts) find(replicaID string) (i int, ok bool) {
+	return slices.BinarySearchFunc(ps, replicaID, func(p Part, id string) int { return strings.Compare(p.Copy, id) })
 }
 
 // Fits reports whether a replica can add delta without overflow. If the total is already out of
 // range, a delta toward the range is allowed.
-func (c Parts) Fits(replicaID string, delta int64) bool {
-	if i, ok := c.find(replicaID); ok && c[i].isLive() {
-		if sum := c[i].Sum + delta; (sum > c[i].Sum) != (delta > 0) && delta != 0 {
+func (ps Parts) Fits(replicaID string, delta int64) bool {
+	if i, ok := ps.find(replicaID); ok && ps[i].isLive() {
+		if sum := ps[i].Sum + delta; (sum > ps[i].Sum) != (delta > 0) && delta != 0 {
 			return false
 		}
 	}
-	total, exact := c.totalWith(delta)
+	total, exact := ps.totalWithDelta(delta)
 	return exact || delta == 0 || (total > 0) != (delta > 0)
 }
 
 // Add adds delta to a replica's part, as the write with the given etag. The caller must have
 // checked delta with Fits.
-func (c Parts) Add(replicaID string, delta, etag int64) Parts {
-	i, ok := c.find(replicaID)
+func (ps Parts) Add(replicaID string, delta, etag int64) Parts {
+	i, ok := ps.find(replicaID)
 	if !ok {
-		c = slices.Insert(c, i, Part{Copy: replicaID})
+		ps = slices.Insert(ps, i, Part{Copy: replicaID})
 	}
-	p := &c[i]
+	p := &ps[i]
 	if !p.isLive() {
 		*p = Part{Copy: replicaID, First: etag}
 	}
 	p.Sum += delta
 	p.Last = etag
-	return c
+	return ps
 }
 
 // Remove deletes all additions that ps contains. Concurrent additions on other replicas survive.
-func (c Parts) Remove() {
-	for i := range c {
-		c[i].Removed, c[i].RemovedSum = c[i].Last, c[i].Sum
+func (ps Parts) Remove() {
+	for i := range ps {
+		ps[i].Removed, ps[i].RemovedSum = ps[i].Last, ps[i].Sum
 	}
 }
 
 // Merge returns the counter that includes all additions and deletes of ps and other. It is
 // commutative, associative and idempotent.
-func (c Parts) Merge(other Parts) Parts {
-	merged := slices.Clone(c)
+func (ps Parts) Merge(other Parts) Parts {
+	merged := slices.Clone(ps)
 	for _, p := range other {
 		if i, ok := merged.find(p.Copy); ok {
 			merged[i] = mergePart(merged[i], p)
@@ -145,16 +145,16 @@ func mergePart(a, b Part) Part {
 }
 
 // Problem describes why ps is invalid, or returns "" if it is valid.
-func (c Parts) Problem() string {
-	for i := range c {
-		if i > 0 && c[i-1].Copy >= c[i].Copy {
+func (ps Parts) Problem() string {
+	for i := range ps {
+		if i > 0 && ps[i-1].Copy >= ps[i].Copy {
 			return "parts out of order"
 		}
-		if reason := c[i].problem(); reason != "" {
+		if reason := ps[i].problem(); reason != "" {
 			return reason
 		}
 	}
-	if len(c) == 0 {
+	if len(ps) == 0 {
 		return "no parts"
 	}
 	return ""

@@ -38,7 +38,7 @@ func Problem(r *row.Row) string {
 	if len(g.Entries) == 0 {
 		return "a group without counters"
 	}
-	last := r.Field(FieldFirst)
+	previousKey := r.Field(FieldFirst)
 	for rest := g.Entries; len(rest) > 0; {
 		e, after, ok := NextEntry(rest)
 		if !ok {
@@ -48,13 +48,13 @@ func Problem(r *row.Row) string {
 			return "no counter can have the name of one"
 		}
 		key := docrow.AppendFolded(nil, e.Name)
-		if c := bytes.Compare(last, key); c > 0 || c == 0 && len(rest) != len(g.Entries) {
+		if c := bytes.Compare(previousKey, key); c > 0 || c == 0 && len(rest) != len(g.Entries) {
 			return fmt.Sprintf("the counter %q is out of order", e.Name)
 		}
 		if _, ok := g.DecodeParts(e.Parts); !ok {
 			return fmt.Sprintf("the parts of the counter %q make no sense", e.Name)
 		}
-		last, rest = key, after
+		previousKey, rest = key, after
 	}
 	return ""
 }

@@ -40,7 +40,7 @@ func Problem(r *row.Row) string {
 	if _, err := changevector.Parse(string(r.Field(FieldVector))); err != nil {
 		return fmt.Sprintf("its change vector is none: %v", err)
 	}
-	if _, err := changevector.Parse(OriginOf(r.Field(FieldFlags)).Vector); err != nil {
+	if _, err := changevector.Parse(ReadOrigin(r.Field(FieldFlags)).Vector); err != nil {
 		return fmt.Sprintf("its origin has an invalid change vector: %v", err)
 	}
 	return ""
@@ -94,8 +94,8 @@ func IDProblem(id string) string {
 // KeyProblem validates the start of the key of an extension row, which must be a lowercase document
 // ID followed by a zero byte. It returns a description of the problem, or "".
 func KeyProblem(key []byte) string {
-	id, _, closed := bytes.Cut(key, []byte{0})
-	if !closed || len(id) == 0 || len(id) > 3*IDBytesMax/2 || !utf8.Valid(id) || IDProblem(string(id)) != "" ||
+	id, _, terminated := bytes.Cut(key, []byte{0})
+	if !terminated || len(id) == 0 || len(id) > 3*IDBytesMax/2 || !utf8.Valid(id) || IDProblem(string(id)) != "" ||
 		!bytes.Equal(AppendFolded(nil, id), id) {
 		return "no document can have its key"
 	}

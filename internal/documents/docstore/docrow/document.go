@@ -39,7 +39,7 @@ func Decode(r *row.Row) Document {
 		ID:           string(r.Field(FieldID)),
 		Etag:         Etag(r),
 		ChangeVector: string(r.Field(FieldVector)),
-		LastModified: TimeOf(int64(binary.BigEndian.Uint64(r.Field(FieldTime)))),
+		LastModified: TicksToTime(int64(binary.BigEndian.Uint64(r.Field(FieldTime)))),
 		Flags:        flags,
 		Extensions:   extensions,
 		Collection:   string(r.Field(FieldCollection)),

@@ -27,11 +27,11 @@ const (
 
 // These flags are internal to the store. DecodeFlags omits them, and clients never see them.
 const (
-	// Dated is set on a document whose metadata schedules an action, such as its expiration.
-	Dated Flags = 1 << 31
-	// First is set on the revision of a document's initial version: the document did not exist
+	// HasSchedule is set on a document whose metadata schedules an action, such as its expiration.
+	HasSchedule Flags = 1 << 31
+	// FirstRevision is set on the revision of a document's initial version: the document did not exist
 	// before it.
-	First Flags = 1 << 30
+	FirstRevision Flags = 1 << 30
 	// Forced is set on a revision that was requested explicitly, not created by a policy.
 	Forced Flags = 1 << 29
 
@@ -40,9 +40,9 @@ const (
 	// again, or a document or tombstone that resulted from merging two versions.
 	Late Flags = 1 << 28
 
-	// Begins is set on the first row with a flags field that a command writes, if the database has
+	// BeginsCommand is set on the first row with a flags field that a command writes, if the database has
 	// other replicas. They must apply all writes of the command atomically.
-	Begins Flags = 1 << 27
+	BeginsCommand Flags = 1 << 27
 
 	// HasOrigin is set on a document, tombstone or conflicting version whose flags field ends with
 	// an Origin.
@@ -52,7 +52,7 @@ const (
 	// tentative delete.
 	Cleanup Flags = 1 << 25
 
-	internalFlags = Dated | First | Forced | Late | Begins | HasOrigin | Cleanup
+	internalFlags = HasSchedule | FirstRevision | Forced | Late | BeginsCommand | HasOrigin | Cleanup
 )
 
 // AllFlags returns the flags of an encoded flags field, including the internal ones.

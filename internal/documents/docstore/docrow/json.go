@@ -42,19 +42,19 @@ func (d Document) AppendMetadataOnlyWith(dst, extra []byte) []byte {
 	return append(dst, '}')
 }
 
-// AppendNamedMetadata is like AppendMetadataOnly, but gives a document without a collection the
+// AppendMetadataWithCollection is like AppendMetadataOnly, but gives a document without a collection the
 // collection @empty. It is for scripts, queries and indexes, which compare collection names.
-func (d Document) AppendNamedMetadata(dst []byte) []byte {
+func (d Document) AppendMetadataWithCollection(dst []byte) []byte {
 	var collection []byte
 	if clientMeta, _ := d.Data.Root().Field(MetadataName); d.Collection == EmptyCollection {
-		if _, given := clientMeta.Field(CollectionName); !given {
-			collection = noCollection
+		if _, hasCollection := clientMeta.Field(CollectionName); !hasCollection {
+			collection = emptyCollectionProperty
 		}
 	}
 	return d.AppendMetadataOnlyWith(dst, collection)
 }
 
-var noCollection = []byte(`,"` + CollectionName + `":"` + EmptyCollection + `"`)
+var emptyCollectionProperty = []byte(`,"` + CollectionName + `":"` + EmptyCollection + `"`)
 
 // appendMetadata appends the metadata object: the properties of clientMeta (null if there are
 // none), then the server's, then extra.

@@ -16,7 +16,7 @@ var extensionKinds = map[uint8]string{
 
 // DescribeExtensionKind describes what rows of the given kind hold. ok is false for documents,
 // tombstones and unknown kinds.
-func DescribeExtensionKind(kind uint8) (what string, ok bool) {
-	what, ok = extensionKinds[kind]
-	return what, ok
+func DescribeExtensionKind(kind uint8) (description string, ok bool) {
+	description, ok = extensionKinds[kind]
+	return description, ok
 }

@@ -64,7 +64,7 @@ func WithOrigin(field []byte, o Origin) []byte {
 }
 
 // ReadOrigin returns the origin in a flags field, which must be one that DecodeFlags accepts.
-func OriginOf(field []byte) Origin {
+func ReadOrigin(field []byte) Origin {
 	if !HasAnyFlag(field, HasOrigin) {
 		return Origin{}
 	}

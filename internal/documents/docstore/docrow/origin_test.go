@@ -15,7 +15,7 @@ func FuzzDecodeFlags(f *testing.F) {
 		if !ok || flags != docrow.Resolved|lists.Flags() || !bytes.Equal(got.Counters, lists.Counters) {
 			f.Errorf("DecodeFlags = flags %v, counters %s, ok %v; want the encoded values and true", flags, got.Counters, ok)
 		}
-		if got := docrow.OriginOf(field); got != origin {
+		if got := docrow.ReadOrigin(field); got != origin {
 			f.Errorf("got origin %v, want %v", got, origin)
 		}
 		f.Add(field)
@@ -23,7 +23,7 @@ func FuzzDecodeFlags(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, field []byte) {
 		_, _, ok := docrow.DecodeFlags(field)
-		origin := docrow.OriginOf(field)
+		origin := docrow.ReadOrigin(field)
 		if !ok {
 			return
 		}

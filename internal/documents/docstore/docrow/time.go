@@ -8,11 +8,13 @@ const ticksPerSecond = int64(time.Second / tick)
 
 const tick = 100 * time.Nanosecond
 
-// TicksOf converts t to ticks, rounding down. It supports the years 1 to 9999.
-func TicksOf(t time.Time) int64 { return t.Unix()*ticksPerSecond + int64(t.Nanosecond())/int64(tick) }
+// TimeToTicks converts t to ticks, rounding down. It supports the years 1 to 9999.
+func TimeToTicks(t time.Time) int64 {
+	return t.Unix()*ticksPerSecond + int64(t.Nanosecond())/int64(tick)
+}
 
-// TimeOf converts ticks to a UTC time.
-func TimeOf(ticks int64) time.Time {
+// TicksToTime converts ticks to a UTC time.
+func TicksToTime(ticks int64) time.Time {
 	seconds, rest := ticks/ticksPerSecond, ticks%ticksPerSecond
 	return time.Unix(seconds, rest*int64(tick)).UTC()
 }

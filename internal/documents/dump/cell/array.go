@@ -20,7 +20,7 @@ type arrayParser struct {
 // classifyArray returns the kinds of an array's elements, or Word if the cell is not an array.
 func classifyArray(cell []byte) Kinds {
 	a := arrayParser{rest: cell}
-	if !a.list(1) || len(a.rest) > 0 {
+	if !a.parseList(1) || len(a.rest) > 0 {
 		return Word
 	}
 	if a.found&^MultiElement == 0 { // all elements are NULL
@@ -42,7 +42,7 @@ func Elements(k Kinds) Kinds {
 // for a set of kinds that includes the cell's.
 func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
 	a := arrayParser{rest: cell, elements: elements, out: dst}
-	if !a.list(1) || len(a.rest) > 0 {
+	if !a.parseList(1) || len(a.rest) > 0 {
 		return dst, false
 	}
 	return a.out, true
@@ -60,7 +60,7 @@ func (a *arrayParser) accept(c, written byte) bool {
 	return true
 }
 
-func (a *arrayParser) list(depth int) bool {
+func (a *arrayParser) parseList(depth int) bool {
 	if depth > arrayDepthMax || !a.accept('{', '[') {
 		return false
 	}
@@ -71,11 +71,11 @@ func (a *arrayParser) list(depth int) bool {
 		var ok bool
 		switch a.rest[0] {
 		case '{':
-			ok = a.list(depth + 1)
+			ok = a.parseList(depth + 1)
 		case '"':
-			ok = a.quoted()
+			ok = a.parseQuoted()
 		default:
-			ok = a.bare()
+			ok = a.parseUnquoted()
 		}
 		if !ok || !a.accept(',', ',') {
 			return ok && a.accept('}', ']')
@@ -85,7 +85,7 @@ func (a *arrayParser) list(depth int) bool {
 	return false
 }
 
-func (a *arrayParser) quoted() bool {
+func (a *arrayParser) parseQuoted() bool {
 	var text []byte
 	for i := 1; i < len(a.rest); i++ {
 		if a.rest[i] == '"' {
@@ -103,7 +103,7 @@ func (a *arrayParser) quoted() bool {
 	return false
 }
 
-func (a *arrayParser) bare() bool {
+func (a *arrayParser) parseUnquoted() bool {
 	n := bytes.IndexAny(a.rest, ",{}\" \\\t\r\n") // PostgreSQL quotes elements that contain any of these
 	if n <= 0 {
 		return false

@@ -27,19 +27,19 @@ func FuzzCell(f *testing.F) {
 		if isJSON := kind.Has(cell.JSONNumbers | cell.Boolean | cell.Null | cell.Structure | cell.EmptyBraces | cell.JSONString); isJSON != c.IsJSON(text) {
 			t.Fatalf("Classify() = %b, which disagrees with IsJSON", kind)
 		}
-		converted := func(out []byte, ok bool) jsondoc.Doc {
+		parseOutput := func(out []byte, ok bool) jsondoc.Doc {
 			doc, err := jsondoc.Parse(out)
 			if ok && err != nil || !ok && len(out) > 0 {
 				t.Fatalf("conversion = %q, %t, and parsing it gave %v; want valid JSON on success and no output on failure", out, ok, err)
 			}
 			return doc
 		}
-		converted(cell.AppendAmount(nil, text, '.'))
-		converted(cell.AppendAmount(nil, text, ','))
-		if kind.Has(cell.Arrays) && converted(cell.AppendArray(nil, text, cell.Elements(kind))) == nil {
+		parseOutput(cell.AppendAmount(nil, text, '.'))
+		parseOutput(cell.AppendAmount(nil, text, ','))
+		if kind.Has(cell.Arrays) && parseOutput(cell.AppendArray(nil, text, cell.Elements(kind))) == nil {
 			t.Fatal("AppendArray() failed for a cell that is classified as an array")
 		}
-		if date := converted(cell.AppendDate(nil, text, cell.MonthFirst)); date != nil && kind != cell.ISODate {
+		if date := parseOutput(cell.AppendDate(nil, text, cell.MonthFirst)); date != nil && kind != cell.ISODate {
 			if _, err := timestamp.ParseDate(date.Root().Str()); err != nil {
 				t.Fatal(err)
 			}

@@ -12,7 +12,7 @@ import (
 type date struct {
 	kind                 Kinds
 	year, month, day     int
-	timed, zoned         bool
+	hasTime, hasZone     bool
 	hour, minute, second int
 	fraction             []byte // including the decimal point
 	offset               int    // seconds east of UTC
@@ -21,14 +21,14 @@ type date struct {
 // AppendDate appends a date as a JSON string in ISO 8601. order is DayFirst or MonthFirst, or 0 to
 // accept only unambiguous dates. A date that is already in ISO 8601 is unchanged. Any other date
 // with a time zone is converted to UTC, so that dates sort as strings.
-func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
+func AppendDate(dst, cell []byte, order Kinds) (_ []byte, ok bool) {
 	d, ok := parseDate(cell)
 	switch {
-	case !ok, d.kind == EitherFirst && first == 0 && d.day != d.month, d.kind.Has(DayFirst|MonthFirst) && first != 0 && d.kind != first:
+	case !ok, d.kind == EitherFirst && order == 0 && d.day != d.month, d.kind.Has(DayFirst|MonthFirst) && order != 0 && d.kind != order:
 		return dst, false
 	case d.kind == ISODate:
 		return append(append(append(dst, '"'), cell...), '"'), true
-	case d.kind == EitherFirst && first == MonthFirst:
+	case d.kind == EitherFirst && order == MonthFirst:
 		d.day, d.month = d.month, d.day
 	}
 	at := time.Date(d.year, time.Month(d.month), d.day, d.hour, d.minute, d.second-d.offset, 0, time.UTC)
@@ -36,12 +36,12 @@ func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
 		return dst, false
 	}
 	dst = append(dst, '"')
-	if !d.timed {
+	if !d.hasTime {
 		return append(at.AppendFormat(dst, time.DateOnly), '"'), true
 	}
 	start := len(dst)
 	dst = append(at.AppendFormat(dst, "2006-01-02T15:04:05"), d.fraction...)
-	if d.zoned { // use seven fractional digits, as clients do
+	if d.hasZone { // use seven fractional digits, as clients do
 		if d.fraction == nil {
 			dst = append(dst, '.')
 		}
@@ -54,12 +54,12 @@ func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
 }
 
 // dateScanner parses a date. failed is set once an expected part is missing, and stays set.
-type scanner struct {
+type dateScanner struct {
 	rest   []byte
 	failed bool
 }
 
-func (s *scanner) number(digitsMin, digitsMax int) (value int) {
+func (s *dateScanner) scanNumber(digitsMin, digitsMax int) (value int) {
 	n := min(countDigits(s.rest), digitsMax)
 	for _, c := range s.rest[:n] {
 		value = value*10 + int(c-'0')
@@ -69,7 +69,7 @@ func (s *scanner) number(digitsMin, digitsMax int) (value int) {
 }
 
 // accept consumes and returns the next byte if it is in oneOf. Otherwise it returns 0.
-func (s *scanner) accept(oneOf string) byte {
+func (s *dateScanner) accept(oneOf string) byte {
 	if len(s.rest) == 0 || strings.IndexByte(oneOf, s.rest[0]) < 0 {
 		return 0
 	}
@@ -78,13 +78,13 @@ func (s *scanner) accept(oneOf string) byte {
 	return c
 }
 
-func (s *scanner) expect(oneOf string) byte {
+func (s *dateScanner) expect(oneOf string) byte {
 	c := s.accept(oneOf)
 	s.failed = s.failed || c == 0
 	return c
 }
 
-func (s *scanner) word() []byte {
+func (s *dateScanner) scanWord() []byte {
 	n := 0
 	for n < len(s.rest) && isLetter(s.rest[n]) {
 		n++
@@ -96,7 +96,7 @@ func (s *scanner) word() []byte {
 
 // parseMonth returns the number of the month with the given English name or three-letter
 // abbreviation, or 0.
-func monthOf(name []byte) int {
+func parseMonth(name []byte) int {
 	for m := time.January; m <= time.December && len(name) >= 3; m++ {
 		if full := m.String(); name[0]|0x20 == full[0]|0x20 &&
 			(strings.EqualFold(string(name), full[:3]) || strings.EqualFold(string(name), full)) {
@@ -111,10 +111,10 @@ func parseDate(cell []byte) (d date, ok bool) {
 	if len(cell) < len("1/1/2024") {
 		return d, false
 	}
-	s := scanner{rest: cell}
-	s.day(&d)
+	s := dateScanner{rest: cell}
+	s.scanDate(&d)
 	if !s.failed && len(s.rest) > 0 {
-		s.time(&d)
+		s.scanTime(&d)
 	}
 	if s.failed || len(s.rest) > 0 || d.year == 0 || d.month < 1 || d.month > 12 || d.day < 1 || d.hour > 23 ||
 		d.minute > 59 || d.second > 59 {
@@ -123,64 +123,64 @@ func parseDate(cell []byte) (d date, ok bool) {
 	return d, d.day <= 28 || time.Date(d.year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Day() == d.day
 }
 
-func (s *scanner) day(d *date) {
+func (s *dateScanner) scanDate(d *date) {
 	d.kind = SpelledDate
 	switch n := countDigits(s.rest); n {
 	case 0: // Jan 31, 2024
-		d.month = monthOf(s.word())
+		d.month = parseMonth(s.scanWord())
 		s.expect(" ")
-		d.day = s.number(1, 2)
+		d.day = s.scanNumber(1, 2)
 		s.accept(",")
 		s.expect(" ")
-		d.year = s.number(4, 4)
+		d.year = s.scanNumber(4, 4)
 	case 4: // 2024-01-31
 		before := len(s.rest)
-		d.year = s.number(4, 4)
-		mark := s.expect("-/.")
-		d.month = s.number(1, 2)
-		s.failed = s.expect("-/.") != mark || s.failed
-		d.day = s.number(1, 2)
-		if mark == '-' && before-len(s.rest) == len(time.DateOnly) {
+		d.year = s.scanNumber(4, 4)
+		separator := s.expect("-/.")
+		d.month = s.scanNumber(1, 2)
+		s.failed = s.expect("-/.") != separator || s.failed
+		d.day = s.scanNumber(1, 2)
+		if separator == '-' && before-len(s.rest) == len(time.DateOnly) {
 			d.kind = ISODate
 		}
 	default:
-		s.dayWithYearLast(d)
+		s.scanDateWithYearLast(d)
 	}
 }
 
-func (s *scanner) dayWithYearLast(d *date) {
-	d.day = s.number(1, 2)
-	mark := s.expect("-/. ")
+func (s *dateScanner) scanDateWithYearLast(d *date) {
+	d.day = s.scanNumber(1, 2)
+	separator := s.expect("-/. ")
 	if countDigits(s.rest) == 0 { // 31 Jan 2024
-		d.month = monthOf(s.word())
+		d.month = parseMonth(s.scanWord())
 	} else {
-		d.kind, d.month, s.failed = EitherFirst, s.number(1, 2), s.failed || mark == ' '
+		d.kind, d.month, s.failed = EitherFirst, s.scanNumber(1, 2), s.failed || separator == ' '
 		if d.day > 12 {
 			d.kind = DayFirst
 		} else if d.month > 12 {
 			d.kind, d.day, d.month = MonthFirst, d.month, d.day
 		}
 	}
-	s.failed = s.expect("-/. ") != mark || s.failed
-	d.year = s.number(4, 4)
+	s.failed = s.expect("-/. ") != separator || s.failed
+	d.year = s.scanNumber(4, 4)
 }
 
-func (s *scanner) time(d *date) {
+func (s *dateScanner) scanTime(d *date) {
 	s.accept(",")
 	iso := s.expect(" T") == 'T'
-	d.timed, d.hour = true, s.number(1, 2)
+	d.hasTime, d.hour = true, s.scanNumber(1, 2)
 	s.expect(":")
-	d.minute = s.number(2, 2)
+	d.minute = s.scanNumber(2, 2)
 	seconds := s.accept(":") != 0
 	if seconds {
-		d.second = s.number(2, 2)
+		d.second = s.scanNumber(2, 2)
 		if from := s.rest; s.accept(".") != 0 {
-			s.number(1, 9)
+			s.scanNumber(1, 9)
 			d.fraction = from[:len(from)-len(s.rest)]
 		}
 	}
 	spaced := s.accept(" ") != 0
-	hoursOnly := s.zone(d)
+	hoursOnly := s.scanZone(d)
 	switch {
 	case d.kind != ISODate, iso && seconds && !spaced && !hoursOnly:
 	case hoursOnly && !iso:
@@ -192,25 +192,25 @@ func (s *scanner) time(d *date) {
 
 // scanZone parses the time zone or AM/PM after the time of day. It reports whether it found an
 // offset without minutes.
-func (s *scanner) zone(d *date) (hoursOnly bool) {
+func (s *dateScanner) scanZone(d *date) (hoursOnly bool) {
 	if sign := s.accept("+-"); sign != 0 {
-		d.zoned, d.offset = true, 3600*s.number(2, 2)
+		d.hasZone, d.offset = true, 3600*s.scanNumber(2, 2)
 		if hoursOnly = len(s.rest) == 0; !hoursOnly {
 			s.accept(":")
-			d.offset += 60 * s.number(2, 2)
+			d.offset += 60 * s.scanNumber(2, 2)
 		}
 		if s.accept(":") != 0 { // seconds occur in local mean time, which predates time zones
-			d.offset += s.number(2, 2)
+			d.offset += s.scanNumber(2, 2)
 		}
 		if s.failed = s.failed || d.offset >= 24*3600; sign == '-' {
 			d.offset = -d.offset
 		}
 		return hoursOnly
 	}
-	switch word := string(bytes.ToUpper(s.word())); word {
+	switch word := string(bytes.ToUpper(s.scanWord())); word {
 	case "":
 	case "Z", "UTC":
-		d.zoned = true
+		d.hasZone = true
 	case "AM", "PM":
 		s.failed = s.failed || d.hour < 1 || d.hour > 12
 		if d.hour %= 12; word == "PM" {

@@ -135,7 +135,7 @@ func classifyWord(cell []byte) Kinds {
 	case "infinity", "-infinity":
 		return InfiniteTime
 	}
-	if len(cell) >= len("May 1 2024") && len(cell) <= shortBytesMax && monthOf(cell[:3]) != 0 {
+	if len(cell) >= len("May 1 2024") && len(cell) <= shortBytesMax && parseMonth(cell[:3]) != 0 {
 		if d, ok := parseDate(cell); ok {
 			return d.kind
 		}
@@ -171,9 +171,9 @@ func (c *Classifier) IsJSON(cell []byte) bool {
 	if last := cell[len(cell)-1]; last == ' ' || last == '\t' || last == '\n' || last == '\r' {
 		return false
 	}
-	const keptBytesMax = 4 << 20 // larger buffers are released
+	const reusedBufferBytesMax = 4 << 20 // larger buffers are released
 	doc, err := c.parser.Append(c.scratch[:0], cell)
-	if c.scratch = doc; cap(doc) > keptBytesMax {
+	if c.scratch = doc; cap(doc) > reusedBufferBytesMax {
 		*c = Classifier{}
 	}
 	return err == nil

@@ -13,7 +13,7 @@ import (
 var minusSign = []byte("\u2212")
 
 // groupSeparators are the thousands separators other than the comma and the point.
-var groupMarks = [][]byte{[]byte(" "), []byte("'"), []byte("\u00a0"), []byte("\u202f"), []byte("\u2019")}
+var groupSeparators = [][]byte{[]byte(" "), []byte("'"), []byte("\u00a0"), []byte("\u202f"), []byte("\u2019")}
 
 // AppendNumber converts a formatted number to a JSON number and appends it. The cell uses the given
 // decimal separator, and may group its digits in threes. ok is false if the cell is not such a
@@ -26,26 +26,26 @@ func AppendNumber(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 	} else if rest, negative := bytes.CutPrefix(cell, []byte{'-'}); negative {
 		cell, dst = rest, append(dst, '-')
 	}
-	whole, fraction, hasFraction := bytes.Cut(cell, []byte{decimal})
+	integer, fraction, hasFraction := bytes.Cut(cell, []byte{decimal})
 	if hasFraction && (len(fraction) == 0 || countDigits(fraction) < len(fraction)) {
 		return fail()
 	}
-	n := countDigits(whole)
-	if n == 0 || n > 1 && whole[0] == '0' {
+	n := countDigits(integer)
+	if n == 0 || n > 1 && integer[0] == '0' {
 		return fail()
 	}
-	dst, whole = append(dst, whole[:n]...), whole[n:]
-	if len(whole) > 0 {
-		mark := groupMark(whole, decimal)
-		if mark == nil || n > 3 || dst[len(dst)-n] == '0' {
+	dst, integer = append(dst, integer[:n]...), integer[n:]
+	if len(integer) > 0 {
+		separator := leadingGroupSeparator(integer, decimal)
+		if separator == nil || n > 3 || dst[len(dst)-n] == '0' {
 			return fail()
 		}
-		for len(whole) > 0 {
-			group, marked := bytes.CutPrefix(whole, mark)
-			if !marked || countDigits(group) < 3 {
+		for len(integer) > 0 {
+			group, hasSeparator := bytes.CutPrefix(integer, separator)
+			if !hasSeparator || countDigits(group) < 3 {
 				return fail()
 			}
-			dst, whole = append(dst, group[:3]...), group[3:]
+			dst, integer = append(dst, group[:3]...), group[3:]
 		}
 	}
 	if hasFraction {
@@ -55,24 +55,24 @@ func AppendNumber(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 }
 
 // leadingGroupSeparator returns the thousands separator that text starts with, or nil.
-func groupMark(text []byte, decimal byte) []byte {
+func leadingGroupSeparator(text []byte, decimal byte) []byte {
 	if c := text[0]; c != decimal && (c == ',' || c == '.') {
 		return text[:1]
 	}
-	i := slices.IndexFunc(groupMarks, func(mark []byte) bool { return bytes.HasPrefix(text, mark) })
+	i := slices.IndexFunc(groupSeparators, func(separator []byte) bool { return bytes.HasPrefix(text, separator) })
 	if i < 0 {
 		return nil
 	}
-	return groupMarks[i]
+	return groupSeparators[i]
 }
 
 // classifyJSONNumber returns the kind of a JSON number or of digits with a leading zero. For any
 // other cell it returns 0.
 func classifyJSONNumber(cell []byte) Kinds {
 	kind := classifyDigits(cell)
-	const surelyFinite = 200 // a number up to this length is finite if its exponent has at most two digits
+	const finiteLengthMax = 200 // a number up to this length is finite if its exponent has at most two digits
 	if n := len(cell); kind.Has(JSONNumbers) &&
-		(n > surelyFinite || kind != Integer && n > 4 && countDigits(cell[n-3:]) == 3 && bytes.ContainsAny(cell, "eE")) {
+		(n > finiteLengthMax || kind != Integer && n > 4 && countDigits(cell[n-3:]) == 3 && bytes.ContainsAny(cell, "eE")) {
 		// 12e4567 is too large for a document, and is probably a hash
 		if _, err := jsondoc.Parse(cell); err != nil {
 			return 0

@@ -27,7 +27,7 @@ type Attachment struct {
 	Data              []byte
 }
 
-func invalid(format string, args ...any) error {
+func invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
@@ -52,14 +52,14 @@ type Converter struct {
 	scratch   []byte
 }
 
-const metadata = "@metadata"
+const metadataName = "@metadata"
 
 // Convert converts an object. name is the key under which the enclosing object of the file holds v,
 // or empty. Convert returns an error of kind fault.Invalid, a *FileError, or a *jsondoc.SyntaxError
 // for a result that is too large.
 func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error) {
-	const keptBytesMax = 4 << 20 // larger buffers are released
-	if cap(c.text) > keptBytesMax {
+	const reusedBufferBytesMax = 4 << 20 // larger buffers are released
+	if cap(c.text) > reusedBufferBytesMax {
 		c.text, c.doc, c.scratch, c.parser = nil, nil, nil, jsondoc.Parser{}
 	}
 	c.text, d.ID = c.text[:0], escapeID(name, false)
@@ -69,7 +69,7 @@ func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error
 	if d.Doc, err = c.parse(); err != nil {
 		return Document{}, err
 	}
-	if existingID, _ := d.Doc.Root().Path(metadata + ".@id"); c.NoIDs || existingID.Str() != "" {
+	if existingID, _ := d.Doc.Root().Path(metadataName + ".@id"); c.NoIDs || existingID.Str() != "" {
 		d.ID = ""
 		return d, nil
 	}
@@ -95,12 +95,12 @@ func (c *Converter) parse() (_ jsondoc.Doc, err error) {
 
 // withID returns doc with the given ID in its metadata. doc must have been parsed from c.text.
 func (c *Converter) withID(doc jsondoc.Doc, id string) (jsondoc.Doc, error) {
-	if _, ok := doc.Root().Field(metadata); ok {
-		return jsondoc.Set(doc, []string{metadata, "@id"}, jsondoc.AppendString(nil, id))
+	if _, ok := doc.Root().Field(metadataName); ok {
+		return jsondoc.Set(doc, []string{metadataName, "@id"}, jsondoc.AppendString(nil, id))
 	}
 	c.text = c.text[:len(c.text)-1]
 	c.appendComma()
-	c.text = append(jsondoc.AppendString(append(c.text, `"`+metadata+`":{"@id":`...), id), "}}"...)
+	c.text = append(jsondoc.AppendString(append(c.text, `"`+metadataName+`":{"@id":`...), id), "}}"...)
 	return c.parse()
 }
 
@@ -146,7 +146,7 @@ func Plain(c *Converter, v jsondoc.Value, _ *Document) error {
 // key.
 func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 	c.text = v.AppendJSON(c.text)
-	if existingID, _ := v.Path(metadata + ".@id"); !c.usesDialectKey() || existingID.Str() != "" {
+	if existingID, _ := v.Path(metadataName + ".@id"); !c.usesDialectKey() || existingID.Str() != "" {
 		return nil
 	}
 	key, _ := v.Field("id")
@@ -178,6 +178,6 @@ func stringField(v jsondoc.Value, name string) string {
 // isTrue reports whether the value at a path is true.
 func isTrue(v jsondoc.Value, path string) bool {
 	field, _ := v.Path(path)
-	is, _ := field.Bool()
-	return is
+	value, _ := field.Bool()
+	return value
 }

@@ -10,7 +10,7 @@ import (
 // Couch is the dialect for CouchDB. It accepts documents, and the rows of _all_docs and _changes.
 func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 	if _, isDocument := v.Field("_id"); isDocument || !isCouchRow(v) {
-		return c.couchDocument(v, d)
+		return c.convertCouchDocument(v, d)
 	}
 	doc, included := v.Field("doc")
 	switch {
@@ -23,9 +23,9 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 			Msg: "the file lists CouchDB's IDs without their documents: export it again with _all_docs?include_docs=true&attachments=true",
 		}
 	case doc.Kind() != jsondoc.Object:
-		return invalid("the doc of row %s is not an object", Quote(stringField(v, "id")))
+		return invalidf("the doc of row %s is not an object", Quote(stringField(v, "id")))
 	default:
-		return c.couchDocument(doc, d)
+		return c.convertCouchDocument(doc, d)
 	}
 	return nil
 }
@@ -33,13 +33,13 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 var deletedDocuments = Finding{What: "deleted documents skipped"}
 
 func isCouchRow(v jsondoc.Value) bool {
-	_, keyed := v.Field("key")
-	_, valued := v.Field("value")
-	return keyed && (valued && hasKind(v, "id", jsondoc.String) || hasKind(v, "error", jsondoc.String)) ||
+	_, hasKey := v.Field("key")
+	_, hasValue := v.Field("value")
+	return hasKey && (hasValue && hasKind(v, "id", jsondoc.String) || hasKind(v, "error", jsondoc.String)) ||
 		hasKind(v, "id", jsondoc.String) && hasKind(v, "changes", jsondoc.Array)
 }
 
-func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
+func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 	id := stringField(v, "_id")
 	switch {
 	case isTrue(v, "_deleted"):
@@ -57,7 +57,7 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 		name, value := v.Entry(i)
 		switch string(name.Raw()) {
 		case `"_id"`:
-			if _, hasMetadata := v.Field(metadata); id != "" && c.usesDialectKey() {
+			if _, hasMetadata := v.Field(metadataName); id != "" && c.usesDialectKey() {
 				d.ID, d.Unique = escapeID(id, false), true
 				if c.Log.Count(Finding{What: "IDs taken from _id"}); !hasMetadata {
 					continue
@@ -77,7 +77,7 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 			continue
 		case `"_attachments"`:
 			if value.Kind() == jsondoc.Object {
-				if err := c.couchAttachments(name, value, d); err != nil {
+				if err := c.extractCouchAttachments(name, value, d); err != nil {
 					return err
 				}
 				continue
@@ -92,15 +92,15 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 
 // extractCouchAttachments moves the attachments that have content into d. Stubs remain in the
 // document, to show what is missing.
-func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) error {
-	stubs := false
+func (c *Converter) extractCouchAttachments(field, list jsondoc.Value, d *Document) error {
+	hasStubs := false
 	for i := range list.Len() {
 		name, a := list.Entry(i)
 		data, _ := a.Field("data")
 		if data.Kind() != jsondoc.String {
-			if !stubs {
+			if !hasStubs {
 				c.appendName(field)
-				c.text, stubs = append(c.text, '{'), true
+				c.text, hasStubs = append(c.text, '{'), true
 			}
 			c.appendName(name)
 			c.text = a.AppendJSON(c.text)
@@ -112,12 +112,12 @@ func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) err
 		}
 		content, err := base64.StdEncoding.AppendDecode(nil, data.Bytes(nil))
 		if err != nil {
-			return invalid("attachment %s is not valid Base64: %v", Quote(name.Str()), err)
+			return invalidf("attachment %s is not valid Base64: %v", Quote(name.Str()), err)
 		}
 		d.Attachments = append(d.Attachments, Attachment{Name: name.Str(), ContentType: stringField(a, "content_type"), Data: content})
 		c.Log.Count(Finding{What: "inline attachments converted to attachments"})
 	}
-	if stubs {
+	if hasStubs {
 		c.text = append(c.text, '}')
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 
 // Dynamo is the dialect for DynamoDB JSON. It accepts items, either bare or wrapped in {"Item":…}.
 func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
-	if item, ok := exportedItem(v); ok {
+	if item, ok := unwrapExportedItem(v); ok {
 		v = item
 	} else if hasKind(v, "Keys", jsondoc.Object) && hasKind(v, "Metadata", jsondoc.Object) && !IsDynamoItem(v) {
 		return &FileError{Msg: "the file is an incremental export of DynamoDB: import a full export instead"}
@@ -17,21 +17,21 @@ func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
 	for i := range v.Len() {
 		name, value := v.Entry(i)
 		c.appendName(name)
-		if err := c.attribute(value); err != nil {
-			return invalid("attribute %s: %v", Quote(name.Str()), err)
+		if err := c.appendAttribute(value); err != nil {
+			return invalidf("attribute %s: %v", Quote(name.Str()), err)
 		}
 	}
 	c.text = append(c.text, '}')
 	c.Log.Count(Finding{What: "DynamoDB items converted to plain JSON"})
 	if c.usesDialectKey() {
-		c.dynamoID(v, d)
+		c.setDynamoID(v, d)
 	}
 	return nil
 }
 
 // setDynamoID derives the ID only from attributes whose names are unambiguous. The file does not
 // declare the table's key, and with only half of a key, items would overwrite each other.
-func (c *Converter) dynamoID(item jsondoc.Value, d *Document) {
+func (c *Converter) setDynamoID(item jsondoc.Value, d *Document) {
 	for _, names := range [][2]string{{"PK", "SK"}, {"pk", "sk"}} {
 		if partition, sort := keyAttribute(item, names[0]), keyAttribute(item, names[1]); partition != "" && sort != "" {
 			d.ID = escapeID(partition, true) + "/" + escapeID(sort, true)
@@ -54,13 +54,13 @@ func keyAttribute(item jsondoc.Value, name string) string {
 
 // unwrapExportedItem unwraps the item in a line of an export, and reports whether v is such a line.
 // A bare item whose only attribute is named Item is not such a line.
-func exportedItem(v jsondoc.Value) (jsondoc.Value, bool) {
+func unwrapExportedItem(v jsondoc.Value) (jsondoc.Value, bool) {
 	item, _ := v.Field("Item")
-	return item, v.Len() == 1 && item.Kind() == jsondoc.Object && (typeOf(item) == "" || IsDynamoItem(item))
+	return item, v.Len() == 1 && item.Kind() == jsondoc.Object && (attributeType(item) == "" || IsDynamoItem(item))
 }
 
 // attributeType returns the type tag of an attribute value, or "" if v is not an attribute value.
-func typeOf(v jsondoc.Value) string {
+func attributeType(v jsondoc.Value) string {
 	if v.Kind() != jsondoc.Object || v.Len() != 1 {
 		return ""
 	}
@@ -83,21 +83,21 @@ func typeOf(v jsondoc.Value) string {
 	return name.Str()
 }
 
-func (c *Converter) attribute(v jsondoc.Value) error {
-	kind := typeOf(v)
+func (c *Converter) appendAttribute(v jsondoc.Value) error {
+	kind := attributeType(v)
 	if kind == "" {
-		return invalid(`%s is not a DynamoDB value such as {"S":"text"}`, Quote(string(v.Raw())))
+		return invalidf(`%s is not a DynamoDB value such as {"S":"text"}`, Quote(string(v.Raw())))
 	}
 	if len(kind) == 2 {
 		c.Log.Count(Finding{What: "sets converted to arrays"})
 	}
 	switch v = v.At(0); kind {
 	case "M", "L":
-		return c.appendEach(v, (*Converter).attribute)
+		return c.appendEach(v, (*Converter).appendAttribute)
 	case "NS":
-		return c.appendEach(v, (*Converter).dynamoNumber)
+		return c.appendEach(v, (*Converter).appendDynamoNumber)
 	case "N":
-		return c.dynamoNumber(v)
+		return c.appendDynamoNumber(v)
 	case "NULL":
 		c.text = append(c.text, "null"...)
 		return nil
@@ -108,9 +108,9 @@ func (c *Converter) attribute(v jsondoc.Value) error {
 	return nil
 }
 
-func (c *Converter) dynamoNumber(v jsondoc.Value) error {
+func (c *Converter) appendDynamoNumber(v jsondoc.Value) error {
 	if !c.appendNumber(strings.TrimSpace(v.Str())) {
-		return invalid("%s is not a number", Quote(v.Str()))
+		return invalidf("%s is not a number", Quote(v.Str()))
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (c *Converter) dynamoNumber(v jsondoc.Value) error {
 // IsDynamoItem reports whether all fields of an object are attribute values.
 func IsDynamoItem(v jsondoc.Value) bool {
 	for value := range v.Items() {
-		if typeOf(value) == "" {
+		if attributeType(value) == "" {
 			return false
 		}
 	}
@@ -128,7 +128,7 @@ func IsDynamoItem(v jsondoc.Value) bool {
 // IsDynamo reports whether the first values of a file are lines of a DynamoDB export.
 func IsDynamo(sample []jsondoc.Value) bool {
 	for _, v := range sample {
-		item, ok := exportedItem(v)
+		item, ok := unwrapExportedItem(v)
 		if keys, _ := v.Field("Keys"); !ok && hasKind(v, "Metadata", jsondoc.Object) {
 			item, ok = keys, true // an incremental export, which Dynamo rejects
 		}

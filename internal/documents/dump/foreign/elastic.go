@@ -7,7 +7,7 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 	if !isHit(v) {
 		if hasKind(v, "_index", jsondoc.String) && hasKind(v, "_id", jsondoc.String) {
-			return invalid("the hit has no _source")
+			return invalidf("the hit has no _source")
 		}
 		return Plain(c, v, d)
 	}

@@ -23,13 +23,13 @@ func keyText(v jsondoc.Value) (string, bool) {
 // escapeID percent-encodes the characters that are invalid in an ID. For a part of a composite key
 // it also encodes slashes and percent signs, so that different keys yield different IDs.
 func escapeID(text string, composite bool) string {
-	encoded := func(r rune) bool { return r < ' ' || r == 0x7f || r == '\\' || composite && (r == '/' || r == '%') }
-	if !strings.ContainsFunc(text, encoded) {
+	needsEscape := func(r rune) bool { return r < ' ' || r == 0x7f || r == '\\' || composite && (r == '/' || r == '%') }
+	if !strings.ContainsFunc(text, needsEscape) {
 		return text
 	}
 	var id []byte
 	for _, c := range []byte(text) {
-		if encoded(rune(c)) {
+		if needsEscape(rune(c)) {
 			id = fmt.Appendf(id, "%%%02X", c)
 		} else {
 			id = append(id, c)
@@ -49,7 +49,7 @@ func escapeTrailingSeparator(id string) string {
 
 // idFromKey returns the ID for a key: the text of a scalar, or the values of an object or array
 // joined by slashes.
-func idOf(key jsondoc.Value) string {
+func idFromKey(key jsondoc.Value) string {
 	if key.Kind() != jsondoc.Object && key.Kind() != jsondoc.Array {
 		text, _ := keyText(key)
 		return escapeID(text, false)
@@ -76,7 +76,7 @@ func idFromPaths(doc jsondoc.Value, paths []string) (string, error) {
 		}
 		text, ok := keyText(v)
 		if !ok {
-			return "", invalid("the document has no string or number in %s, which is part of its key", Quote(path))
+			return "", invalidf("the document has no string or number in %s, which is part of its key", Quote(path))
 		}
 		parts[i] = escapeID(text, len(paths) > 1)
 	}

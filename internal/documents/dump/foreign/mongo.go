@@ -16,18 +16,18 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 		c.appendName(name)
 		start := len(c.text)
 		if err := c.appendExtended(value); err != nil {
-			return invalid("field %s: %v", Quote(name.Str()), err)
+			return invalidf("field %s: %v", Quote(name.Str()), err)
 		}
 		if string(name.Raw()) != `"_id"` || !c.usesDialectKey() {
 			continue
 		}
 		if d.ID, d.Unique = c.mongoID(c.text[start:]); d.ID == "" {
-			return invalid("_id is %s, which gives no ID", value.Raw())
+			return invalidf("_id is %s, which gives no ID", value.Raw())
 		}
 		c.Log.Count(Finding{What: "IDs taken from _id"})
 		// An ObjectId or UUID is removed from the document. Other keys are kept, because the ID
 		// does not preserve their type or parts.
-		if _, hasMetadata := v.Field(metadata); d.Unique && !hasMetadata {
+		if _, hasMetadata := v.Field(metadataName); d.Unique && !hasMetadata {
 			c.text = c.text[:before]
 		}
 	}
@@ -41,7 +41,7 @@ func (c *Converter) mongoID(key []byte) (id string, unique bool) {
 	if c.scratch, err = c.parser.Append(c.scratch[:0], key); err != nil {
 		return "", false
 	}
-	id = idOf(jsondoc.Doc(c.scratch).Root())
+	id = idFromKey(jsondoc.Doc(c.scratch).Root())
 	return id, key[0] == '"' && (isObjectID(id) || isUUID(id))
 }
 
@@ -53,7 +53,7 @@ func (c *Converter) appendExtended(v jsondoc.Value) error {
 		c.text = v.AppendJSON(c.text)
 		return nil
 	}
-	if name, ok := wrapperOf(v); ok {
+	if name, ok := typeWrapperName(v); ok {
 		return c.unwrap(name, v)
 	}
 	if v.Len() == 2 && hasKind(v, "$ref", jsondoc.String) {
@@ -77,7 +77,7 @@ func (c *Converter) appendDBRef(collection string, key jsondoc.Value) error {
 	}
 	id, unique := c.mongoID(c.text[start:])
 	if id == "" {
-		return invalid("the $id of a DBRef is %s, which gives no ID", key.Raw())
+		return invalidf("the $id of a DBRef is %s, which gives no ID", key.Raw())
 	}
 	if !unique {
 		id = strings.ToLower(collection) + "/" + id
@@ -89,7 +89,7 @@ func (c *Converter) appendDBRef(collection string, key jsondoc.Value) error {
 
 // typeWrapperName returns the name of the type wrapper, such as $oid, if v is one. An object with
 // additional fields is ordinary data, such as a stored query.
-func wrapperOf(v jsondoc.Value) (name string, ok bool) {
+func typeWrapperName(v jsondoc.Value) (name string, ok bool) {
 	switch {
 	case v.Kind() != jsondoc.Object:
 	case v.Len() == 1:
@@ -112,7 +112,7 @@ func HasExtendedJSON(v jsondoc.Value) bool {
 	if !mayBeExtended(v) {
 		return false
 	}
-	if name, ok := wrapperOf(v); ok && name != "$regex" && name != "$code" { // these two are common in other data
+	if name, ok := typeWrapperName(v); ok && name != "$regex" && name != "$code" { // these two are common in other data
 		return true
 	}
 	for inner := range v.Items() {
@@ -126,12 +126,12 @@ func HasExtendedJSON(v jsondoc.Value) bool {
 // IsMongo reports whether the first documents of a file come from mongoexport. An _id alone is not
 // enough: some document must also have a type wrapper.
 func IsMongo(sample []jsondoc.Value) bool {
-	typed := false
+	hasWrapper := false
 	for _, v := range sample {
 		if _, ok := v.Field("_id"); !ok {
 			return false
 		}
-		typed = typed || HasExtendedJSON(v)
+		hasWrapper = hasWrapper || HasExtendedJSON(v)
 	}
-	return typed
+	return hasWrapper
 }

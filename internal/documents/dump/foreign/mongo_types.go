@@ -19,7 +19,7 @@ func (c *Converter) unwrap(name string, wrapper jsondoc.Value) error {
 	case "$oid":
 		ok = isObjectID(v.Str()) && c.appendString(v.Str(), "ObjectIds converted to strings")
 	case "$uuid":
-		ok = isUUID(v.Str()) && c.appendString(v.Str(), uuids)
+		ok = isUUID(v.Str()) && c.appendString(v.Str(), uuidsConverted)
 	case "$date":
 		ok = c.appendDate(v)
 	case "$numberInt", "$numberLong", "$numberDouble", "$numberDecimal":
@@ -32,9 +32,9 @@ func (c *Converter) unwrap(name string, wrapper jsondoc.Value) error {
 		}
 	case "$regularExpression":
 		ok = hasKind(v, "pattern", jsondoc.String) &&
-			c.appendString("/"+stringField(v, "pattern")+"/"+stringField(v, "options"), expressions)
+			c.appendString("/"+stringField(v, "pattern")+"/"+stringField(v, "options"), regexpsConverted)
 	case "$regex":
-		ok = c.appendString("/"+v.Str()+"/"+stringField(wrapper, "$options"), expressions)
+		ok = c.appendString("/"+v.Str()+"/"+stringField(wrapper, "$options"), regexpsConverted)
 	case "$symbol", "$code":
 		ok = v.Kind() == jsondoc.String && c.appendString(v.Str(), "symbols and JavaScript code converted to strings")
 	case "$timestamp":
@@ -53,14 +53,14 @@ func (c *Converter) unwrap(name string, wrapper jsondoc.Value) error {
 		c.Log.Count(Finding{What: "MinKey and MaxKey values kept as objects"})
 	}
 	if !ok {
-		return invalid("%s is not a valid %s", Quote(strings.Trim(string(v.Raw()), `"`)), name)
+		return invalidf("%s is not a valid %s", Quote(strings.Trim(string(v.Raw()), `"`)), name)
 	}
 	return nil
 }
 
 const (
-	uuids       = "UUIDs converted to strings"
-	expressions = "regular expressions converted to strings of the form /pattern/options"
+	uuidsConverted   = "UUIDs converted to strings"
+	regexpsConverted = "regular expressions converted to strings of the form /pattern/options"
 )
 
 // appendString appends a string, and counts the conversion that what describes. It always returns
@@ -122,7 +122,7 @@ func (c *Converter) appendBinary(data, subtype string) bool {
 	}
 	switch b := c.scratch; {
 	case kind == 4 && len(b) == 16:
-		return c.appendString(fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), uuids)
+		return c.appendString(fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), uuidsConverted)
 	case kind == 3:
 		return c.appendString(data, "legacy UUIDs (subtype 3), whose byte order depends on the driver, converted to Base64 strings")
 	case kind != 0:

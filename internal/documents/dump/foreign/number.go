@@ -10,29 +10,29 @@ import (
 // returns false.
 func (c *Converter) appendNumber(text string) bool {
 	sign, rest := cutSign(text)
-	whole, rest := cutDigits(rest)
+	integer, rest := cutDigits(rest)
 	fraction := ""
 	if strings.HasPrefix(rest, ".") {
 		fraction, rest = cutDigits(rest[1:])
 	}
-	if whole == "" && fraction == "" || rest != "" && !isExponent(rest) {
+	if integer == "" && fraction == "" || rest != "" && !isExponent(rest) {
 		return false
 	}
 	if _, err := strconv.ParseFloat(text, 64); err != nil { // too large for a document
 		return c.appendString(text, "numbers beyond 1.8e308 converted to strings")
 	}
-	if whole = strings.TrimLeft(whole, "0"); whole == "" {
-		whole = "0"
+	if integer = strings.TrimLeft(integer, "0"); integer == "" {
+		integer = "0"
 	}
 	if sign == "-" {
 		c.text = append(c.text, '-')
 	}
-	c.text = append(c.text, whole...)
+	c.text = append(c.text, integer...)
 	if fraction != "" {
 		c.text = append(append(c.text, '.'), fraction...)
 	}
 	c.text = append(c.text, rest...)
-	if len(whole)+len(strings.TrimRight(fraction, "0")) > 17 || fraction == "" && rest == "" && len(whole) > 15 {
+	if len(integer)+len(strings.TrimRight(fraction, "0")) > 17 || fraction == "" && rest == "" && len(integer) > 15 {
 		c.Log.Count(longNumbers)
 	}
 	return true

@@ -22,7 +22,7 @@ func RavenIndex(c *Converter, v jsondoc.Value, d *Document) error {
 		c.Log.Count(Finding{What: "auto-indexes skipped (queries create them again)"})
 		return nil
 	case definition.Kind() != jsondoc.Object:
-		return invalid("the Definition of an index is not an object")
+		return invalidf("the Definition of an index is not an object")
 	}
 	return Plain(c, definition, d)
 }
@@ -35,7 +35,7 @@ func RavenValue(c *Converter, v jsondoc.Value, d *Document) error {
 	}
 	value, err := jsondoc.Parse([]byte(stringField(v, "Value")))
 	if err != nil {
-		return invalid("the Value of %s is not JSON: %v", Quote(stringField(v, "Key")), err)
+		return invalidf("the Value of %s is not JSON: %v", Quote(stringField(v, "Key")), err)
 	}
 	c.text = jsondoc.AppendString(append(c.text, `{"Key":`...), stringField(v, "Key"))
 	c.text = append(value.AppendJSON(append(c.text, `,"Value":`...)), '}')
@@ -73,30 +73,30 @@ func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 		return nil
 	}
 	c.text = append(jsondoc.AppendString(append(c.text, `{"Id":`...), id), `,"Counters":{`...)
-	empty := len(c.text)
+	emptyLen := len(c.text)
 	for name, parts := range values.Fields() {
 		if parts.Kind() == jsondoc.String {
 			continue
 		}
-		total, ok := sumOfParts(parts)
+		total, ok := sumCounterParts(parts)
 		if !ok {
 			c.Log.CountNamed(unreadable, id)
 			continue
 		}
-		if written := stringField(names, name); written != "" {
-			name = written
+		if originalName := stringField(names, name); originalName != "" {
+			name = originalName
 		}
 		c.appendComma()
 		c.text = strconv.AppendInt(append(jsondoc.AppendString(c.text, name), ':'), total, 10)
 		c.Log.Count(Finding{What: "counters imported as the sum of their nodes' values"})
 	}
-	if c.text = append(c.text, "}}"...); len(c.text) == empty+2 {
+	if c.text = append(c.text, "}}"...); len(c.text) == emptyLen+2 {
 		c.text = c.text[:0]
 	}
 	return nil
 }
 
-func sumOfParts(parts jsondoc.Value) (int64, bool) {
+func sumCounterParts(parts jsondoc.Value) (int64, bool) {
 	if parts.Kind() != jsondoc.Array || parts.Len()%2 != 0 {
 		return 0, false
 	}
@@ -148,11 +148,11 @@ func ravenDocumentID(v jsondoc.Value) string {
 // RavenBlob reports whether raw bytes follow an item, and returns their size, which is negative if
 // the item does not declare it. If hash is set, the bytes are the content of an attachment.
 // Otherwise they are a time series segment.
-func RavenBlob(v jsondoc.Value) (hash string, size int64, follows bool) {
-	length, follows := v.Field("@raven-blob-size")
-	if kind, _ := v.Path(metadata + ".@export-type"); kind.Str() == "Attachment" {
+func RavenBlob(v jsondoc.Value) (hash string, size int64, hasBlob bool) {
+	length, hasBlob := v.Field("@raven-blob-size")
+	if kind, _ := v.Path(metadataName + ".@export-type"); kind.Str() == "Attachment" {
 		length, _ = v.Field("Size")
-		if hash, follows = stringField(v, "Hash"), true; hash == "" {
+		if hash, hasBlob = stringField(v, "Hash"), true; hash == "" {
 			return "", -1, true
 		}
 	}
@@ -160,5 +160,5 @@ func RavenBlob(v jsondoc.Value) (hash string, size int64, follows bool) {
 	if !ok {
 		size = -1
 	}
-	return hash, size, follows
+	return hash, size, hasBlob
 }

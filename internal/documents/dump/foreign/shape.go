@@ -22,7 +22,7 @@ type Shape struct {
 
 // DetectShape inspects the first document of a file that is not being converted. It returns false
 // if nothing is suspicious.
-func ShapeOf(v jsondoc.Value) (Shape, bool) {
+func DetectShape(v jsondoc.Value) (Shape, bool) {
 	if verb, _ := BulkAction(v); verb != "" {
 		return Shape{
 			Finding{
@@ -37,40 +37,40 @@ func ShapeOf(v jsondoc.Value) (Shape, bool) {
 			Finding{`the values look like DynamoDB's, such as {"S":"text"}, and were not converted`, `set the origin to "dynamodb"`}, true,
 		}, true
 	}
-	var found []string
+	var descriptions []string
 	var paths []string
 	size := 0
 	findLists(v, "", 0, func(path string, list jsondoc.Value) {
 		if size += len(list.Raw()); len(paths) < examplesMax {
 			paths = append(paths, Quote(path))
-			found = append(found, fmt.Sprintf("%d in %s", list.Len(), Quote(path)))
+			descriptions = append(descriptions, fmt.Sprintf("%d in %s", list.Len(), Quote(path)))
 		}
 	})
-	sure := isEnvelope(v)
-	if len(paths) == 0 || !sure && 2*size < len(v.Raw()) {
+	certain := isEnvelope(v)
+	if len(paths) == 0 || !certain && 2*size < len(v.Raw()) {
 		return Shape{}, false
 	}
-	what := "a list of objects was imported as one document (" + strings.Join(found, ", ") + ")"
+	what := "a list of objects was imported as one document (" + strings.Join(descriptions, ", ") + ")"
 	if paths[0] == Quote(RootPath) {
 		what = fmt.Sprintf("an object with %d objects in it was imported as one document", v.Len())
 	}
-	return Shape{Finding{what, "to import each as its own document, set the path to " + strings.Join(paths, " or ")}, sure}, true
+	return Shape{Finding{what, "to import each as its own document, set the path to " + strings.Join(paths, " or ")}, certain}, true
 }
 
 // findLists calls visit for each outermost array of objects, and each outermost object whose values
 // are similar objects.
-func findLists(v jsondoc.Value, path string, depth int, found func(path string, list jsondoc.Value)) {
+func findLists(v jsondoc.Value, path string, depth int, visit func(path string, list jsondoc.Value)) {
 	switch {
 	case isList(v) && path == "":
-		found(RootPath, v)
+		visit(RootPath, v)
 	case isList(v):
-		found(path[1:], v)
+		visit(path[1:], v)
 	case v.Kind() == jsondoc.Object && depth < shapeDepthMax:
 		for name, inner := range v.Fields() {
 			if name == "" || strings.ContainsAny(name, ".'[] ") {
 				name = "'" + strings.ReplaceAll(name, "'", "''") + "'"
 			}
-			findLists(inner, path+"."+name, depth+1, found)
+			findLists(inner, path+"."+name, depth+1, visit)
 		}
 	}
 }

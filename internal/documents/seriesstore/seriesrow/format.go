@@ -90,6 +90,6 @@ func DecodeRound(to []byte) uint32 {
 // SplitSeriesKey splits a series key into its parts. ok is false if the key is malformed.
 func SplitSeriesKey(seriesKey []byte) (document, name string, ok bool) {
 	document, rest, ok := strings.Cut(string(seriesKey), "\x00")
-	name, end, closed := strings.Cut(rest, "\x00")
-	return document, name, ok && closed && end == "" && document != "" && name != ""
+	name, trailing, terminated := strings.Cut(rest, "\x00")
+	return document, name, ok && terminated && trailing == "" && document != "" && name != ""
 }

@@ -43,20 +43,20 @@ func (af *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
 		af.addText(a, v.Bytes(buf[:0]))
 	case jsondoc.Number:
 		af.terms, af.positions = appendTerm(af.terms, v, true), append(af.positions, 1)
-		af.addText(a, numberOf(v).appendText(buf[:0]))
+		af.addText(a, numberFromJSON(v).appendText(buf[:0]))
 	default:
 		af.addText(a, v.Raw())
 	}
 }
 
 func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
-	last, first := 0, uint64(1)
+	lastPosition, firstBit := 0, uint64(1)
 	for t := range a.Terms(s) {
 		af.terms = appendPlainTerm(af.terms, t.Text, true)
-		af.positions = binary.AppendUvarint(af.positions, uint64(t.Position-last)<<1|first)
-		last, first = t.Position, 0
+		af.positions = binary.AppendUvarint(af.positions, uint64(t.Position-lastPosition)<<1|firstBit)
+		lastPosition, firstBit = t.Position, 0
 	}
-	if first == 1 {
+	if firstBit == 1 {
 		af.terms, af.positions = append(af.terms, markEmpty), append(af.positions, 1)
 	}
 }
@@ -69,11 +69,11 @@ type termPosition struct {
 }
 
 // appendPositions appends, in document order, the occurrences in data of the terms for which
-// indexOf returns a non-negative index.
-func positionsOf(dst []termPosition, c *fieldData, indexOf func(term []byte) int) ([]termPosition, error) {
-	at := termPosition{}
-	encoded := c.positions
-	for rest := c.terms; len(rest) > 0; {
+// dataPageIndex returns a non-negative index.
+func appendPositions(dst []termPosition, data *fieldData, indexOf func(term []byte) int) ([]termPosition, error) {
+	pos := termPosition{}
+	encoded := data.positions
+	for rest := data.terms; len(rest) > 0; {
 		term, after, err := cutTerm(rest)
 		if err != nil {
 			return dst, err
@@ -83,11 +83,11 @@ func positionsOf(dst []termPosition, c *fieldData, indexOf func(term []byte) int
 			return dst, errRecord
 		}
 		if delta&1 != 0 {
-			at.value, at.position = at.value+1, 0
+			pos.value, pos.position = pos.value+1, 0
 		}
-		at.position += int(delta >> 1)
-		if at.queryTerm = indexOf(term); at.queryTerm >= 0 {
-			dst = append(dst, at)
+		pos.position += int(delta >> 1)
+		if pos.queryTerm = indexOf(term); pos.queryTerm >= 0 {
+			dst = append(dst, pos)
 		}
 		encoded, rest = encoded[size:], after
 	}

@@ -26,9 +26,9 @@ func newOrders(b *testing.B, count int) *orders {
 	o := &orders{}
 	var parser jsondoc.Parser
 	for i := range count {
-		at := time.Unix(1_500_000_000+int64(i)*60+random.Int64N(60), 0).UTC().Format("2006-01-02T15:04:05.0000000")
+		orderedAt := time.Unix(1_500_000_000+int64(i)*60+random.Int64N(60), 0).UTC().Format("2006-01-02T15:04:05.0000000")
 		text := fmt.Appendf(nil, `{"Company":"companies/%d-A","OrderedAt":%q,"Total":%d.%d,"Country":"Country %d"}`,
-			random.IntN(1000), at, random.IntN(100_000), random.IntN(100), random.IntN(100))
+			random.IntN(1000), orderedAt, random.IntN(100_000), random.IntN(100), random.IntN(100))
 		doc, err := parser.Append(nil, text)
 		if err != nil {
 			b.Fatal(err)
@@ -39,21 +39,21 @@ func newOrders(b *testing.B, count int) *orders {
 }
 
 // put buffers document i with the given number of fields.
-func (o *orders) put(b *testing.B, w *inverted.Writer, i, fields int) {
+func (o *orders) put(b *testing.B, w *inverted.Writer, i, fieldCount int) {
 	b.Helper()
 	var all [4]entry.Field
 	names := [4]string{"Company", "Total", "OrderedAt", "Country"}
 	root := o.docs[i].Root()
-	for k := range fields {
+	for k := range fieldCount {
 		value, _ := root.Field(names[k])
 		all[k] = entry.Field{Name: names[k], Value: value}
 	}
-	if err := w.Put(o.ids[i], []entry.Entry{{Fields: all[:fields]}}); err != nil {
+	if err := w.Put(o.ids[i], []entry.Entry{{Fields: all[:fieldCount]}}); err != nil {
 		b.Fatal(err)
 	}
 }
 
-func openBench(b *testing.B) (*storage.Env, *inverted.Writer) {
+func openBenchIndex(b *testing.B) (*storage.Env, *inverted.Writer) {
 	b.Helper()
 	env, err := storage.Open(storage.Options{FS: vfs.OS(), Dir: b.TempDir(), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
 	if err != nil {
@@ -68,11 +68,11 @@ func openBench(b *testing.B) (*storage.Env, *inverted.Writer) {
 	return env, w
 }
 
-func build(b *testing.B, env *storage.Env, w *inverted.Writer, o *orders, batch, fields int) {
+func buildIndex(b *testing.B, env *storage.Env, w *inverted.Writer, o *orders, batchSize, fieldCount int) {
 	b.Helper()
 	for i := range o.ids {
-		o.put(b, w, i, fields)
-		if w.DocumentCount() == batch || i+1 == len(o.ids) {
+		o.put(b, w, i, fieldCount)
+		if w.DocumentCount() == batchSize || i+1 == len(o.ids) {
 			if err := env.Update(w.Flush); err != nil {
 				b.Fatal(err)
 			}
@@ -86,16 +86,16 @@ func BenchmarkBuild(b *testing.B) {
 	for _, fields := range []int{1, 2, 3} {
 		for _, batch := range []int{4096, 16384, 65536} {
 			b.Run(fmt.Sprintf("fields=%d/batch=%d", fields, batch), func(b *testing.B) {
-				var took time.Duration
+				var elapsed time.Duration
 				n := 0
 				for b.Loop() {
-					env, w := openBench(b)
+					env, w := openBenchIndex(b)
 					start := cpuTime()
-					build(b, env, w, o, batch, fields)
-					took += cpuTime() - start
+					buildIndex(b, env, w, o, batch, fields)
+					elapsed += cpuTime() - start
 					n += len(o.ids)
 				}
-				b.ReportMetric(float64(n)/took.Seconds(), "docs/s")
+				b.ReportMetric(float64(n)/elapsed.Seconds(), "docs/s")
 				b.ReportMetric(0, "ns/op")
 			})
 		}
@@ -106,15 +106,15 @@ func BenchmarkBuild(b *testing.B) {
 // of 200,000.
 func BenchmarkChange(b *testing.B) {
 	o := newOrders(b, 300_000)
-	const known = 200_000
-	first := &orders{ids: o.ids[:known], docs: o.docs[:known]}
-	env, w := openBench(b)
-	build(b, env, w, first, 16384, 2)
-	next, changed := known, 0
+	const initialCount = 200_000
+	initial := &orders{ids: o.ids[:initialCount], docs: o.docs[:initialCount]}
+	env, w := openBenchIndex(b)
+	buildIndex(b, env, w, initial, 16384, 2)
+	next, changed := initialCount, 0
 	for _, batch := range []int{1, 10, 50} {
 		run := func(name string, put func()) {
 			b.Run(fmt.Sprintf("%s/batch=%d", name, batch), func(b *testing.B) {
-				var flushed, all time.Duration
+				var flushTime, totalTime time.Duration
 				n := 0
 				for b.Loop() {
 					start := cpuTime()
@@ -128,23 +128,23 @@ func BenchmarkChange(b *testing.B) {
 					if err := w.Flush(tx); err != nil {
 						b.Fatal(err)
 					}
-					flushed += cpuTime() - start
+					flushTime += cpuTime() - start
 					if err := tx.Commit(); err != nil {
 						b.Fatal(err)
 					}
-					all += cpuTime() - start
+					totalTime += cpuTime() - start
 					n += batch
 				}
-				b.ReportMetric(float64(flushed.Nanoseconds())/float64(n), "ns/doc")
-				b.ReportMetric(float64(all.Nanoseconds())/float64(n), "committed-ns/doc")
+				b.ReportMetric(float64(flushTime.Nanoseconds())/float64(n), "ns/doc")
+				b.ReportMetric(float64(totalTime.Nanoseconds())/float64(n), "committed-ns/doc")
 				b.ReportMetric(0, "ns/op")
 			})
 		}
 		run("new", func() { o.put(b, w, next%len(o.ids), 2); next++ })
 		run("changed", func() {
 			changed += 7919
-			o.docs[changed%known] = o.docs[(changed*31)%known]
-			o.put(b, w, changed%known, 2)
+			o.docs[changed%initialCount] = o.docs[(changed*31)%initialCount]
+			o.put(b, w, changed%initialCount, 2)
 		})
 	}
 }
@@ -153,13 +153,13 @@ func BenchmarkChange(b *testing.B) {
 // full-text field.
 func BenchmarkBuildFullText(b *testing.B) {
 	random := rand.New(rand.NewPCG(1, 2))
-	common := rand.NewZipf(random, 1.1, 8, 20_000)
+	zipf := rand.NewZipf(random, 1.1, 8, 20_000)
 	const count = 50_000
 	docs := make([]jsondoc.Doc, count)
 	for i := range docs {
 		text := []byte{'"'}
 		for range 30 {
-			text = fmt.Appendf(text, "word%d ", common.Uint64())
+			text = fmt.Appendf(text, "word%d ", zipf.Uint64())
 		}
 		doc, err := jsondoc.Parse(append(text, '"'))
 		if err != nil {
@@ -167,10 +167,10 @@ func BenchmarkBuildFullText(b *testing.B) {
 		}
 		docs[i] = doc
 	}
-	var took time.Duration
+	var elapsed time.Duration
 	n := 0
 	for b.Loop() {
-		env, w := openBench(b)
+		env, w := openBenchIndex(b)
 		start := cpuTime()
 		for i, doc := range docs {
 			field := entry.Field{Name: "text", Value: doc.Root(), Options: &entry.Options{Indexing: entry.Search}}
@@ -183,9 +183,9 @@ func BenchmarkBuildFullText(b *testing.B) {
 				}
 			}
 		}
-		took += cpuTime() - start
+		elapsed += cpuTime() - start
 		n += count
 	}
-	b.ReportMetric(float64(n)/took.Seconds(), "docs/s")
+	b.ReportMetric(float64(n)/elapsed.Seconds(), "docs/s")
 	b.ReportMetric(0, "ns/op")
 }

@@ -36,7 +36,7 @@ func (c postingChange) isAdd() bool   { return c&1 != 0 }
 func (c postingChange) block() uint32 { return c.row() >> blockBits }
 
 // offset returns the position of the row within its block.
-func (c postingChange) low() uint16 { return uint16(c.row() & (blockRows - 1)) }
+func (c postingChange) offset() uint16 { return uint16(c.row() & (blockRows - 1)) }
 
 // appendBlock appends the block that results from applying changes to old. The changes must be
 // sorted and belong to that block. A row that is both removed and added is present afterwards.
@@ -50,14 +50,14 @@ func appendBlock(dst, old []byte, changes []postingChange) []byte {
 		for i++; i < len(changes) && changes[i].row() == c.row(); i++ {
 			c = changes[i] // the addition sorts after the removal and wins
 		}
-		for len(old) > 0 && binary.LittleEndian.Uint16(old) < c.low() {
+		for len(old) > 0 && binary.LittleEndian.Uint16(old) < c.offset() {
 			dst, old = append(dst, old[0], old[1]), old[2:]
 		}
-		if len(old) > 0 && binary.LittleEndian.Uint16(old) == c.low() {
+		if len(old) > 0 && binary.LittleEndian.Uint16(old) == c.offset() {
 			old = old[2:]
 		}
 		if c.isAdd() {
-			dst = binary.LittleEndian.AppendUint16(dst, c.low())
+			dst = binary.LittleEndian.AppendUint16(dst, c.offset())
 		}
 	}
 	return append(dst, old...)
@@ -70,7 +70,7 @@ func appendBitmapBlock(dst, old []byte, changes []postingChange) []byte {
 	var rows bitmap
 	rows.add(old)
 	for i, c := range changes {
-		word, bit := c.low()/64, uint64(1)<<(c.low()%64)
+		word, bit := c.offset()/64, uint64(1)<<(c.offset()%64)
 		if c.isAdd() {
 			rows[word] |= bit
 		} else if i+1 == len(changes) || changes[i+1].row() != c.row() {

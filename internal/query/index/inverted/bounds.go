@@ -2,7 +2,7 @@ package inverted
 
 // impliedBounds returns a range such that every row that matches q has a value of f within it, or
 // nil if no such range is known. A scan in the order of f can start and end at these bounds.
-func boundsOf(q Query, f *Field) *termRange {
+func impliedBounds(q Query, f *Field) *termRange {
 	r := &termRange{field: f}
 	if f.isFullText() || !r.narrow(q) {
 		return nil

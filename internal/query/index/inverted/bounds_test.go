@@ -16,28 +16,28 @@ import (
 // in the middle.
 func TestSearch_OrderByRangeField(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		x, m := newIndex(t), model{}
-		defer func() { x.close(t) }()
+		idx, m := newIndex(t), model{}
+		defer func() { idx.close(t) }()
 		arrays := rapid.Bool().Draw(t, "arrays") // a single array disables the bounds of the scan
 		for i := range 40 {
 			id, row := fmt.Sprintf("D/%d", i), map[string]any{"row": i, "b": i % 3}
-			if value := rapid.SampledFrom(values()); arrays {
+			if value := rapid.SampledFrom(sampleValues()); arrays {
 				row["a"] = rapid.SliceOfN(value, 0, 2).Draw(t, "items")
 			} else if i%8 > 0 {
 				row["a"] = value.Draw(t, "value")
 			}
-			m[strings.ToLower(id)] = []jsondoc.Doc{doc(t, row)}
-			x.put(t, id, m[strings.ToLower(id)]...)
+			m[strings.ToLower(id)] = []jsondoc.Doc{toDoc(t, row)}
+			idx.put(t, id, m[strings.ToLower(id)]...)
 		}
-		x.flush(t)
+		idx.flush(t)
 		for range 20 {
-			var all inverted.And
+			var query inverted.And
 			for range rapid.IntRange(1, 2).Draw(t, "conditions") {
-				value := doc(t, rapid.SampledFrom(values()).Draw(t, "bound")).Root()
+				value := toDoc(t, rapid.SampledFrom(sampleValues()).Draw(t, "bound")).Root()
 				if rapid.IntRange(0, 5).Draw(t, "equal") == 0 {
-					all.Terms = append(all.Terms, inverted.Equal{Field: "a", Value: value})
+					query.Terms = append(query.Terms, inverted.Equal{Field: "a", Value: value})
 				} else {
-					all.Terms = append(all.Terms, drawRange(t, "a", value))
+					query.Terms = append(query.Terms, drawRange(t, "a", value))
 				}
 			}
 			orders := []inverted.Order{{
@@ -46,7 +46,7 @@ func TestSearch_OrderByRangeField(t *testing.T) {
 				Descending: rapid.Bool().Draw(t, "descending"),
 				Nulls:      rapid.SampledFrom([]inverted.Nulls{inverted.NullsDefault, inverted.NullsFirst, inverted.NullsLast}).Draw(t, "nulls"),
 			}, {By: inverted.ByValue, Field: "b"}}
-			wantSame(t, x, m, all, orders)
+			wantSearchMatchesModel(t, idx, m, query, orders)
 		}
 	})
 }
@@ -55,13 +55,13 @@ func TestSearch_OrderByRangeField(t *testing.T) {
 // range is.
 func TestSearch_OrderedScanStartsAtRange(t *testing.T) {
 	const rows = 4000
-	x := newIndex(t)
-	defer x.close(t)
+	idx := newIndex(t)
+	defer idx.close(t)
 	for i := range rows {
-		x.put(t, fmt.Sprintf("d/%d", i), doc(t, map[string]any{"a": i, "text": "no", "exact": fmt.Sprintf("n%05d", i)}))
+		idx.put(t, fmt.Sprintf("d/%d", i), toDoc(t, map[string]any{"a": i, "text": "no", "exact": fmt.Sprintf("n%05d", i)}))
 	}
-	x.flush(t)
-	f := func(field string, low, high any, by inverted.SortType, descending bool) {
+	idx.flush(t)
+	checkFirstPage := func(field string, low, high any, by inverted.SortType, descending bool) {
 		t.Helper()
 		q := inverted.Range{Field: field}
 		for _, bound := range []struct {
@@ -69,11 +69,11 @@ func TestSearch_OrderedScanStartsAtRange(t *testing.T) {
 			to    **jsondoc.Value
 		}{{low, &q.Low}, {high, &q.High}} {
 			if bound.value != nil {
-				v := doc(t, bound.value).Root()
+				v := toDoc(t, bound.value).Root()
 				*bound.to = &v
 			}
 		}
-		x.MustView(t, func(tx storage.Tx) {
+		idx.MustView(t, func(tx storage.Tx) {
 			r, err := inverted.NewReader(tx)
 			if err != nil {
 				t.Fatal(err)
@@ -100,10 +100,10 @@ func TestSearch_OrderedScanStartsAtRange(t *testing.T) {
 	}
 	for _, descending := range []bool{false, true} {
 		for _, by := range []inverted.SortType{inverted.ByValue, inverted.ByLong, inverted.ByDouble} {
-			f("a", rows*3/4, nil, by, descending)
-			f("a", nil, rows/4-1, by, descending)
+			checkFirstPage("a", rows*3/4, nil, by, descending)
+			checkFirstPage("a", nil, rows/4-1, by, descending)
 		}
-		f("exact", "n03000", nil, inverted.ByValue, descending)
-		f("exact", nil, "n00999", inverted.ByValue, descending)
+		checkFirstPage("exact", "n03000", nil, inverted.ByValue, descending)
+		checkFirstPage("exact", nil, "n00999", inverted.ByValue, descending)
 	}
 }

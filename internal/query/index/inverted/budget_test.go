@@ -13,25 +13,25 @@ import (
 // A search that is too expensive fails with a *BudgetError, and a canceled one fails with the
 // context's error.
 func TestSearch_StopsOnBudgetOrCancel(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
+	idx := newIndex(t)
+	defer idx.close(t)
 	for i := range 3000 {
-		x.put(t, string(rune('a'+i%26))+string(rune('0'+i)), doc(t, map[string]any{"a": i, "text": "word and word"}))
+		idx.put(t, string(rune('a'+i%26))+string(rune('0'+i)), toDoc(t, map[string]any{"a": i, "text": "word and word"}))
 	}
-	x.flush(t)
-	many := inverted.Or{}
+	idx.flush(t)
+	manyValues := inverted.Or{}
 	for i := range 3000 {
-		many.Terms = append(many.Terms, inverted.Equal{Field: "a", Value: doc(t, i).Root()})
+		manyValues.Terms = append(manyValues.Terms, inverted.Equal{Field: "a", Value: toDoc(t, i).Root()})
 	}
-	f := func(name string, q inverted.Request) {
+	checkStops := func(name string, request inverted.Request) {
 		t.Helper()
-		x.MustView(t, func(tx storage.Tx) {
+		idx.MustView(t, func(tx storage.Tx) {
 			r, err := inverted.NewReader(tx)
 			if err != nil {
 				t.Fatal(err)
 			}
-			run := func(ctx context.Context) error {
-				result, err := r.Search(ctx, q)
+			search := func(ctx context.Context) error {
+				result, err := r.Search(ctx, request)
 				if err != nil {
 					return err
 				}
@@ -40,24 +40,24 @@ func TestSearch_StopsOnBudgetOrCancel(t *testing.T) {
 				}
 				return nil
 			}
-			if err := run(t.Context()); err != nil {
+			if err := search(t.Context()); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
-			q.TermsMax = 2500
+			request.TermsMax = 2500
 			var budget *inverted.BudgetError
-			if err := run(t.Context()); !errors.As(err, &budget) || budget.Terms != 2500 || fault.Of(err) != fault.TooLarge {
+			if err := search(t.Context()); !errors.As(err, &budget) || budget.Terms != 2500 || fault.Of(err) != fault.TooLarge {
 				t.Errorf("%s with a budget: error = %v, want a *BudgetError for 2500 terms", name, err)
 			}
-			q.TermsMax = 0
+			request.TermsMax = 0
 			canceled, cancel := context.WithCancel(t.Context())
 			cancel()
-			if err := run(canceled); !errors.Is(err, context.Canceled) {
+			if err := search(canceled); !errors.Is(err, context.Canceled) {
 				t.Errorf("%s after cancellation: error = %v, want context.Canceled", name, err)
 			}
 		})
 	}
-	f("many values", inverted.Request{Query: many})
-	f("a leading wildcard", inverted.Request{Query: inverted.Match{Field: "a", Pattern: inverted.Suffix, Text: "7"}})
-	f("sorting all rows", inverted.Request{Order: []inverted.Order{{By: inverted.ByAlphaNumeric, Field: "a"}}})
-	f("many phrases", inverted.Request{Query: inverted.Search{Field: "text", Text: `"word and word"`}})
+	checkStops("many values", inverted.Request{Query: manyValues})
+	checkStops("a leading wildcard", inverted.Request{Query: inverted.Match{Field: "a", Pattern: inverted.Suffix, Text: "7"}})
+	checkStops("sorting all rows", inverted.Request{Order: []inverted.Order{{By: inverted.ByAlphaNumeric, Field: "a"}}})
+	checkStops("many phrases", inverted.Request{Query: inverted.Search{Field: "text", Text: `"word and word"`}})
 }

@@ -50,8 +50,8 @@ func (c *checker) report(err error) {
 	}
 }
 
-func (c *checker) reportf(what, why string, args ...any) {
-	c.report(&FormatError{What: what, Why: fmt.Sprintf(why, args...)})
+func (c *checker) reportf(what, format string, args ...any) {
+	c.report(&FormatError{What: what, Reason: fmt.Sprintf(format, args...)})
 }
 
 func (c *checker) checkFields() {
@@ -157,7 +157,7 @@ func (c *checker) expectCount(row uint32, field uint16, term []byte, n int) {
 	block := countEntry{row: row}.block()
 	stored, _, err := c.terms.Get(appendBlockNumber(postingKeyPrefix(field, term), block|countsFlag))
 	c.report(err)
-	for found := range countsIn(block, stored) {
+	for found := range decodeCounts(block, stored) {
 		if found.row == row && found.n == min(n, countMax) {
 			return
 		}
@@ -198,10 +198,10 @@ func (c *checker) checkTerms() {
 		case blockNumber(key[len(key)-blockBytes:]) >= countsFlag:
 			counts += len(value) / countBytes
 		default:
-			if why := checkBlock(value); why != "" {
-				c.reportf("term", "%q: %s", key, why)
+			if reason := checkBlock(value); reason != "" {
+				c.reportf("term", "%q: %s", key, reason)
 			}
-			found += rowsIn(value)
+			found += countBlockRows(value)
 		}
 	}
 	c.report(cursor.Err())
@@ -231,7 +231,7 @@ func (c *checker) checkFree(tx storage.Tx) {
 	var key [4]byte
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
 		binary.BigEndian.PutUint32(key[:], uint32(cursor.Key()))
-		if _, taken, err := c.rows.Get(key[:]); taken || err != nil {
+		if _, inUse, err := c.rows.Get(key[:]); inUse || err != nil {
 			c.report(err)
 			c.reportf("free row", "%d is taken", cursor.Key())
 		}

@@ -6,12 +6,12 @@ import "errors"
 // all rows with a matching term.
 type termMatcher interface {
 	matches(term []byte) bool
-	collect(s *searcher, g *rowSetBuilder) error
+	collect(s *searcher, builder *rowSetBuilder) error
 }
 
 // newTermMatcher returns q as a termMatcher. It returns nil if q is another kind of query, or if no
 // row has the field.
-func (s *searcher) termMatcherFor(q Query) (v termMatcher, f *Field, err error) {
+func (s *searcher) newTermMatcher(q Query) (matcher termMatcher, f *Field, err error) {
 	switch q := q.(type) {
 	case Range:
 		if f, err = s.field(q.Field); f != nil {
@@ -19,8 +19,8 @@ func (s *searcher) termMatcherFor(q Query) (v termMatcher, f *Field, err error) 
 		}
 	case Match:
 		if f, err = s.field(q.Field); f != nil {
-			v, err := newPattern(f, &q)
-			return v, f, err
+			matcher, err := newPattern(f, &q)
+			return matcher, f, err
 		}
 	case Fuzzy:
 		if f, err = s.field(q.Field); f != nil {
@@ -32,17 +32,17 @@ func (s *searcher) termMatcherFor(q Query) (v termMatcher, f *Field, err error) 
 
 // evalAnd evaluates a conjunction. It starts with the cheapest operands and stops evaluating once
 // no rows remain.
-func (s *searcher) and(terms []Query) (rowSet, error) {
+func (s *searcher) evalAnd(terms []Query) (rowSet, error) {
 	var rows rowSet
 	started := false
 	for _, cost := range []int{costLow, costHigh, costDeferred} {
 		for _, q := range terms {
-			if costOf(q) != cost {
+			if costClass(q) != cost {
 				continue
 			}
 			var err error
 			if !started {
-				rows, err = s.rowsOf(q)
+				rows, err = s.evalQuery(q)
 			} else if rows.count > 0 {
 				rows, err = s.filterRows(rows, q)
 			}
@@ -53,7 +53,7 @@ func (s *searcher) and(terms []Query) (rowSet, error) {
 		}
 	}
 	if !started {
-		return s.rowsOf(All{})
+		return s.evalQuery(All{})
 	}
 	return rows, nil
 }
@@ -65,7 +65,7 @@ const (
 	costDeferred // evaluated last, when the other operands have left few rows
 )
 
-func costOf(q Query) int {
+func costClass(q Query) int {
 	switch q.(type) {
 	case Equal, IDs, None:
 		return costLow
@@ -79,26 +79,26 @@ func costOf(q Query) int {
 // long as that is cheaper than reading the record of each row.
 func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 	if not, ok := q.(Not); ok {
-		others, err := s.filterRows(rows, not.Term)
-		return rows.without(others), err
+		matches, err := s.filterRows(rows, not.Term)
+		return rows.without(matches), err
 	}
-	v, f, err := s.termMatcherFor(q)
+	matcher, f, err := s.newTermMatcher(q)
 	if err != nil {
 		return rowSet{}, err
 	}
-	if v == nil {
-		others, err := s.rowsOf(q)
-		return rows.and(others), err
+	if matcher == nil {
+		matches, err := s.evalQuery(q)
+		return rows.and(matches), err
 	}
 	const rowCost = 8 // reading a record costs as much as scanning this many terms
 	s.scanAllowance = rows.count * rowCost
-	g := newRowSetBuilder(s.rowLimit)
-	err = v.collect(s, g)
+	builder := newRowSetBuilder(s.rowLimit)
+	err = matcher.collect(s, builder)
 	s.scanAllowance = 0
 	if errors.Is(err, errRecordsCheaper) {
-		return s.filterByRecords(rows, f, v)
+		return s.filterByRecords(rows, f, matcher)
 	}
-	return rows.and(g.build()), err
+	return rows.and(builder.build()), err
 }
 
 // errRecordsCheaper aborts a term scan that has become more expensive than reading the records of
@@ -107,27 +107,27 @@ var errRecordsCheaper = errors.New("dearer than a look at the rows")
 
 // filterByRecords returns the subset of rows that have a matching term, by reading the record of
 // each row.
-func (s *searcher) filterByRecords(rows rowSet, f *Field, v termMatcher) (rowSet, error) {
+func (s *searcher) filterByRecords(rows rowSet, f *Field, matcher termMatcher) (rowSet, error) {
 	var matching []uint32
 	for row := range rows.all() {
 		r, err := s.loadRecord(row)
 		if err != nil {
 			return rowSet{}, err
 		}
-		c, _, err := r.field(f.number)
+		data, _, err := r.field(f.number)
 		if err != nil {
 			return rowSet{}, err
 		}
-		for rest := c.terms; len(rest) > 0; {
+		for rest := data.terms; len(rest) > 0; {
 			var term []byte
 			if term, rest, err = cutTerm(rest); err != nil {
 				return rowSet{}, err
 			}
-			if v.matches(term) {
+			if matcher.matches(term) {
 				matching = append(matching, row)
 				break
 			}
 		}
 	}
-	return listSet(matching), nil
+	return newListSet(matching), nil
 }

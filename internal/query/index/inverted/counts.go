@@ -45,7 +45,7 @@ func appendCounts(dst, old []byte, changes []countEntry) []byte {
 func countOffset(b []byte) uint32 { return (uint32(b[0]) | uint32(b[1])<<8) & (1<<countBlockBits - 1) }
 
 // decodeCounts yields the counts in a stored block.
-func countsIn(block uint32, stored []byte) iter.Seq[countEntry] {
+func decodeCounts(block uint32, stored []byte) iter.Seq[countEntry] {
 	return func(yield func(countEntry) bool) {
 		for ; len(stored) >= countBytes; stored = stored[countBytes:] {
 			v := uint32(stored[0]) | uint32(stored[1])<<8 | uint32(stored[2])<<16
@@ -74,7 +74,7 @@ func decodeLengthStats(src []byte) (l lengthStats, err error) {
 		return l, nil
 	}
 	if len(src) != 16 {
-		return l, &FormatError{What: "number of words", Why: "a length that there is not"}
+		return l, &FormatError{What: "number of words", Reason: "a length that there is not"}
 	}
 	return lengthStats{int64(binary.LittleEndian.Uint64(src)), int64(binary.LittleEndian.Uint64(src[8:]))}, nil
 }

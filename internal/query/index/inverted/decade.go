@@ -20,27 +20,27 @@ type decade struct {
 // makeDecades returns all decades. Zero has a decade of its own, because the numbers just above it
 // are written in scientific notation.
 func makeDecades() []decade {
-	all := []decade{
+	decades := []decade{
 		{from: 0, to: math.SmallestNonzeroFloat64, digits: 1},
 		{from: math.SmallestNonzeroFloat64, to: exponentBelow, scientific: true},
 		{from: exponentBelow, to: 10, digits: 1},
 	}
 	from := 10.0
 	for digits := 2; from < exponentFrom; digits++ {
-		all = append(all, decade{from: from, to: from * 10, digits: digits})
+		decades = append(decades, decade{from: from, to: from * 10, digits: digits})
 		from *= 10
 	}
-	return append(all, decade{from: exponentFrom, to: math.Inf(1), scientific: true})
+	return append(decades, decade{from: exponentFrom, to: math.Inf(1), scientific: true})
 }
 
-// numberRuns returns the sorted runs for the numbers of a field; see searcher.runs.
+// numberRuns returns the sorted runs for the numbers of a field; see searcher.sortedRuns.
 func (s *searcher) numberRuns(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
 	smallest, largest, ok, err := s.numberRange(f)
 	if !ok || err != nil {
 		return nil, err
 	}
 	var runs []*sortedRun
-	scientific := &sortedRun{s: s, f: f, reverse: reverse, terms: &termIterator{}}
+	scientific := &sortedRun{searcher: s, field: f, reverse: reverse, terms: &termIterator{}}
 	for _, negative := range []bool{true, false} {
 		low, high := smallest, largest // bounds of the absolute values
 		if negative {
@@ -50,7 +50,7 @@ func (s *searcher) numberRuns(f *Field, from []byte, reverse bool) ([]*sortedRun
 			if negative && d.from == 0 || high.compare(floatNumber(d.from)) < 0 || low.compare(floatNumber(d.to)) >= 0 {
 				continue
 			}
-			r := &sortedRun{s: s, f: f, reverse: reverse, terms: s.iterateDecade(f, d, negative, reverse, d.start(from, negative))}
+			r := &sortedRun{searcher: s, field: f, reverse: reverse, terms: s.iterateDecade(f, d, negative, reverse, d.scanStart(from, negative))}
 			if d.scientific {
 				err = scientific.bufferFrom(r, from)
 			} else {
@@ -84,8 +84,8 @@ func (s *searcher) numberRange(f *Field) (smallest, largest number, ok bool, err
 	if !first.next() || !last.next() {
 		return smallest, largest, false, errors.Join(first.err, last.err)
 	}
-	smallest, _ = numberOfTerm(first.term)
-	largest, ok = numberOfTerm(last.term)
+	smallest, _ = termNumber(first.term)
+	largest, ok = termNumber(last.term)
 	return smallest, largest, ok, nil
 }
 
@@ -105,7 +105,7 @@ func (s *searcher) iterateDecade(f *Field, d decade, negative, reverse bool, sta
 
 // scanStart returns an absolute value at which to start a scan of the decade for texts that are at
 // least text. The value is close to the first such number, and never after it.
-func (d *decade) start(text []byte, negative bool) number {
+func (d *decade) scanStart(text []byte, negative bool) number {
 	first := floatNumber(d.from)
 	if negative && len(text) > 0 {
 		if text[0] > '-' {
@@ -126,7 +126,7 @@ func (d *decade) start(text []byte, negative bool) number {
 	if n == 0 || d.scientific {
 		return first
 	}
-	return d.padded(text[:n], n < len(text) && text[n] > d.maxByteAt(n))
+	return d.padDigits(text[:n], n < len(text) && text[n] > d.maxByteAt(n))
 }
 
 // allowsByte reports whether byte i of an unsigned number in the decade can be c.
@@ -146,7 +146,7 @@ func (d *decade) maxByteAt(i int) byte {
 
 // padDigits returns the smallest number of the decade that starts with digits. If above is set, it
 // returns the first number after all numbers that start with digits.
-func (d *decade) padded(digits []byte, above bool) number {
+func (d *decade) padDigits(digits []byte, above bool) number {
 	const exactDigits = 15 // a float64 always has this many exact digits
 	if len(digits) > d.digits && d.digits > exactDigits {
 		digits = digits[:d.digits] // drop the fraction, which could round an integer up

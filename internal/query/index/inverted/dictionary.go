@@ -16,10 +16,10 @@ type dictionary struct {
 }
 
 type dictionaryEntry struct {
-	head, tail uint64 // first and last 8 bytes; they cover most terms, which avoids reading the arena
-	term       span
-	hash       uint32
-	events     uint32 // number of changes to the term; writeValues reuses it as a write position
+	head, tail  uint64 // first and last 8 bytes; they cover most terms, which avoids reading the arena
+	term        span
+	hash        uint32
+	changeCount uint32 // number of changes to the term; writeValues reuses it as a write position
 }
 
 // termSeed is random because users control the terms: with a known hash, an attacker could make
@@ -35,29 +35,29 @@ func (d *dictionary) reset() {
 
 // intern returns the number of a term, assigning a new one if necessary, and counts one change to
 // it.
-func (d *dictionary) intern(arena []byte, at span) uint32 {
+func (d *dictionary) intern(arena []byte, termSpan span) uint32 {
 	if 2*len(d.terms) >= len(d.slots) {
 		d.grow()
 	}
-	term := arena[at.off : at.off+at.bytes]
-	hash, head, tail := uint32(maphash.Bytes(termSeed, term)), headOf(term), tailOf(term)
+	term := arena[termSpan.off : termSpan.off+termSpan.bytes]
+	hash, head, tail := uint32(maphash.Bytes(termSeed, term)), termHead(term), termTail(term)
 	mask := uint32(len(d.slots) - 1)
 	i := hash & mask
 	for ; d.slots[i] != 0; i = (i + 1) & mask {
 		existing := &d.terms[d.slots[i]-1]
-		if existing.head == head && existing.tail == tail && existing.term.bytes == at.bytes &&
-			(at.bytes <= 16 || existing.hash == hash && bytes.Equal(term, arena[existing.term.off:existing.term.off+existing.term.bytes])) {
-			existing.events++
+		if existing.head == head && existing.tail == tail && existing.term.bytes == termSpan.bytes &&
+			(termSpan.bytes <= 16 || existing.hash == hash && bytes.Equal(term, arena[existing.term.off:existing.term.off+existing.term.bytes])) {
+			existing.changeCount++
 			return d.slots[i] - 1
 		}
 	}
-	d.terms = append(d.terms, dictionaryEntry{head: head, tail: tail, hash: hash, term: at, events: 1})
+	d.terms = append(d.terms, dictionaryEntry{head: head, tail: tail, hash: hash, term: termSpan, changeCount: 1})
 	d.slots[i] = uint32(len(d.terms))
 	return d.slots[i] - 1
 }
 
 // termTail returns the last eight bytes of a term, or 0 if termHead already covers the whole term.
-func tailOf(term []byte) uint64 {
+func termTail(term []byte) uint64 {
 	if len(term) <= 8 {
 		return 0
 	}
@@ -80,7 +80,7 @@ func (d *dictionary) grow() {
 }
 
 // sortedNumbers returns the numbers of all terms, in term order.
-func (d *dictionary) sorted(numbers []uint32, arena []byte) []uint32 {
+func (d *dictionary) sortedNumbers(numbers []uint32, arena []byte) []uint32 {
 	numbers = numbers[:0]
 	for n := range d.terms {
 		numbers = append(numbers, uint32(n))

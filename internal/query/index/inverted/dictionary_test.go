@@ -11,7 +11,7 @@ import (
 )
 
 // newTermArena copies terms into an arena.
-func termsIn(terms []string) (arena []byte, spans []span) {
+func newTermArena(terms []string) (arena []byte, spans []span) {
 	for _, term := range terms {
 		spans = append(spans, span{uint32(len(arena)), uint32(len(term))})
 		arena = append(arena, term...)
@@ -24,7 +24,7 @@ func termsIn(terms []string) (arena []byte, spans []span) {
 func TestDictionary_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		terms := rapid.SliceOfN(rapid.StringMatching(`\x00{0,10}[\x00ab]{1,2}\x00{0,10}`), 0, 300).Draw(t, "terms")
-		arena, spans := termsIn(terms)
+		arena, spans := newTermArena(terms)
 		var d dictionary
 		model := map[string]uint32{}
 		for i, term := range terms {
@@ -49,19 +49,19 @@ func TestDictionary_WithstandsACollisionFlood(t *testing.T) {
 			terms = append(terms, string(buf))
 		}
 	}
-	arena, spans := termsIn(terms)
+	arena, spans := newTermArena(terms)
 	var d dictionary
-	for _, at := range spans {
-		d.intern(arena, at)
+	for _, termSpan := range spans {
+		d.intern(arena, termSpan)
 	}
-	steps := 0
+	probes := 0
 	for i, n := range d.slots {
 		if n > 0 {
-			steps += 1 + int((uint32(i)-d.terms[n-1].hash)%slots)
+			probes += 1 + int((uint32(i)-d.terms[n-1].hash)%slots)
 		}
 	}
-	if t.Logf("%.1f probes per term", float64(steps)/count); len(d.slots) != slots || steps > 5*count {
-		t.Errorf("%d probes for %d terms in %d slots, want at most 5 per term and 2048 slots", steps, count, len(d.slots))
+	if t.Logf("%.1f probes per term", float64(probes)/count); len(d.slots) != slots || probes > 5*count {
+		t.Errorf("%d probes for %d terms in %d slots, want at most 5 per term and 2048 slots", probes, count, len(d.slots))
 	}
 }
 
@@ -72,14 +72,14 @@ func BenchmarkDictionary(b *testing.B) {
 	for i := range words {
 		words[i] = fmt.Sprint("word", zipf.Uint64())
 	}
-	arena, spans := termsIn(words)
+	arena, spans := newTermArena(words)
 	b.Run("own", func(b *testing.B) {
 		var d dictionary
 		b.ReportAllocs()
 		for b.Loop() {
 			d.reset()
-			for _, at := range spans {
-				d.intern(arena, at)
+			for _, termSpan := range spans {
+				d.intern(arena, termSpan)
 			}
 		}
 	})
@@ -89,8 +89,8 @@ func BenchmarkDictionary(b *testing.B) {
 		for b.Loop() {
 			clear(numbers)
 			events = events[:0]
-			for _, at := range spans {
-				term := arena[at.off : at.off+at.bytes]
+			for _, termSpan := range spans {
+				term := arena[termSpan.off : termSpan.off+termSpan.bytes]
 				n, known := numbers[string(term)]
 				if !known {
 					n, events = uint32(len(events)), append(events, 0)

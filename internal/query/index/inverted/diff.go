@@ -8,7 +8,7 @@ import (
 // fieldChanges holds the posting changes of one field in a batch.
 type fieldChanges struct {
 	terms                dictionary
-	events               []termChange
+	termChanges          []termChange
 	present, multiValued []postingChange
 	boosted              []postingChange
 
@@ -19,31 +19,31 @@ type fieldChanges struct {
 func (c *fieldChanges) reset() {
 	c.terms.reset()
 	*c = fieldChanges{
-		terms: c.terms, events: c.events[:0], present: c.present[:0], multiValued: c.multiValued[:0],
+		terms: c.terms, termChanges: c.termChanges[:0], present: c.present[:0], multiValued: c.multiValued[:0],
 		boosted: c.boosted[:0], lengths: c.lengths[:0],
 	}
 }
 
 // hasChanges reports whether the field has any changes.
 func (c *fieldChanges) hasChanges() bool {
-	return len(c.events)+len(c.present)+len(c.boosted)+len(c.multiValued) > 0
+	return len(c.termChanges)+len(c.present)+len(c.boosted)+len(c.multiValued) > 0
 }
 
 // recordLength records that a row gains or loses a field with the given number of words.
-func (c *fieldChanges) recordLength(event postingChange, words int) {
-	if event.isAdd() {
-		c.lengths = append(c.lengths, countEntry{event.row(), words})
+func (c *fieldChanges) recordLength(change postingChange, words int) {
+	if change.isAdd() {
+		c.lengths = append(c.lengths, countEntry{change.row(), words})
 		c.total.rows, c.total.words = c.total.rows+1, c.total.words+int64(words)
 		return
 	}
-	c.lengths = append(c.lengths, countEntry{event.row(), 0})
+	c.lengths = append(c.lengths, countEntry{change.row(), 0})
 	c.total.rows, c.total.words = c.total.rows-1, c.total.words-int64(words)
 }
 
 // termChange adds a row to the posting list of a term, or removes it.
 type termChange struct {
-	term  uint32 // the term's number in the dictionary
-	event postingChange
+	term   uint32 // the term's number in the dictionary
+	change postingChange
 }
 
 // diffRows computes the posting changes between the stored records and the buffered ones.
@@ -65,7 +65,7 @@ func (f *flushState) diffRows() {
 }
 
 func (f *flushState) diffDocument(doc *replacement) {
-	rows := f.numbers[doc.first : doc.first+doc.count]
+	rows := f.rowNumbers[doc.firstRecord : doc.firstRecord+doc.recordCount]
 	if (len(doc.old) > 1 || len(rows) > 1) && len(doc.old) != len(rows) {
 		multiValued := &f.changed[metaField].multiValued
 		if len(doc.old) > 1 {
@@ -76,46 +76,46 @@ func (f *flushState) diffDocument(doc *replacement) {
 		}
 	}
 	for i := range max(len(rows), len(doc.old)) {
-		var old, fresh []byte
+		var old, updated []byte
 		if i < len(doc.old) {
-			old = f.record(doc.old[i])
+			old = f.storedRecord(doc.old[i])
 		}
 		if i < len(rows) {
-			record := int(doc.first) + i
-			fresh = f.w.at(f.w.records[record])
-			if f.unchanged[record] = bytes.Equal(old, fresh); f.unchanged[record] {
+			record := int(doc.firstRecord) + i
+			updated = f.w.at(f.w.records[record])
+			if f.unchanged[record] = bytes.Equal(old, updated); f.unchanged[record] {
 				continue
 			}
-			f.diffRecords(rows[i], old, fresh, f.w.records[record].off)
+			f.diffRecords(rows[i], old, updated, f.w.records[record].off)
 			continue
 		}
 		f.diffRecords(doc.old[i], old, nil, 0)
 	}
 }
 
-func appendChanges(dst []postingChange, rows []uint32, event func(uint32) postingChange) []postingChange {
+func appendChanges(dst []postingChange, rows []uint32, newChange func(uint32) postingChange) []postingChange {
 	for _, row := range rows {
-		dst = append(dst, event(row))
+		dst = append(dst, newChange(row))
 	}
 	return dst
 }
 
 // storedRecord returns the stored record of a row that must exist. The result points into a page.
-func (f *flushState) record(row uint32) []byte {
+func (f *flushState) storedRecord(row uint32) []byte {
 	if f.err != nil {
 		return nil
 	}
 	f.key = binary.BigEndian.AppendUint32(f.key[:0], row)
 	record, ok, err := f.rows.Get(f.key)
 	if f.err = err; !ok && err == nil {
-		f.err = &FormatError{What: "row", Why: "a document has one that is not there"}
+		f.err = &FormatError{What: "row", Reason: "a document has one that is not there"}
 	}
 	return record
 }
 
 // diffRecords records the changes to one row. old is nil for a new row, and updated is nil for a
 // deleted row. off is the offset of updated in the arena.
-func (f *flushState) diffRecords(row uint32, old, fresh []byte, off uint32) {
+func (f *flushState) diffRecords(row uint32, old, updated []byte, off uint32) {
 	if f.err != nil {
 		return
 	}
@@ -125,28 +125,28 @@ func (f *flushState) diffRecords(row uint32, old, fresh []byte, off uint32) {
 	} else if before, f.err = decodeRecord(old); f.err != nil {
 		return
 	}
-	if fresh == nil {
+	if updated == nil {
 		f.changed[metaField].present = append(f.changed[metaField].present, removePosting(row))
-	} else if after, f.err = decodeRecord(fresh); f.err != nil {
+	} else if after, f.err = decodeRecord(updated); f.err != nil {
 		return
 	}
 	f.recordBoosts(removePosting(row), &before)
 	f.recordBoosts(addPosting(row), &after)
-	f.diffFields(row, &before, &after, off+uint32(len(fresh)-len(after.fields)))
+	f.diffFields(row, &before, &after, off+uint32(len(updated)-len(after.fields)))
 }
 
 // recordBoosts records that a row gains or loses the boosts in r. Most rows have none.
-func (f *flushState) recordBoosts(event postingChange, r *record) {
+func (f *flushState) recordBoosts(change postingChange, r *record) {
 	boosted := r.boost != 0
 	for rest := r.fields; len(rest) > 0 && f.err == nil; {
-		var c fieldData
-		if c, rest, f.err = cutField(rest); c.boost != 0 {
+		var data fieldData
+		if data, rest, f.err = cutField(rest); data.boost != 0 {
 			boosted = true
-			f.changed[c.field].boosted = append(f.changed[c.field].boosted, event)
+			f.changed[data.field].boosted = append(f.changed[data.field].boosted, change)
 		}
 	}
 	if boosted {
-		f.changed[metaField].boosted = append(f.changed[metaField].boosted, event)
+		f.changed[metaField].boosted = append(f.changed[metaField].boosted, change)
 	}
 }
 
@@ -154,64 +154,64 @@ func (f *flushState) recordBoosts(event postingChange, r *record) {
 // the arena.
 func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off uint32) {
 	for rest := newRecord.fields; len(rest) > 0; {
-		c, after, err := cutField(rest)
+		data, after, err := cutField(rest)
 		if f.err = err; err != nil {
 			return
 		}
 		end := off + uint32(len(rest)-len(after))
-		old, _, err := oldRecord.field(c.field)
+		old, _, err := oldRecord.field(data.field)
 		if f.err = err; err != nil {
 			return
 		}
-		if !bytes.Equal(old.terms, c.terms) {
+		if !bytes.Equal(old.terms, data.terms) {
 			f.removeTerms(row, &old)
-			f.addTerms(row, &c, end-uint32(len(c.terms)))
+			f.addTerms(row, &data, end-uint32(len(data.terms)))
 		}
 		rest, off = after, end
 	}
 	for rest := oldRecord.fields; len(rest) > 0; {
-		c, after, err := cutField(rest)
+		data, after, err := cutField(rest)
 		if f.err = err; err != nil {
 			return
 		}
-		if _, kept, err := newRecord.field(c.field); !kept {
+		if _, kept, err := newRecord.field(data.field); !kept {
 			f.err = err
-			f.removeTerms(row, &c)
+			f.removeTerms(row, &data)
 		}
 		rest = after
 	}
 }
 
 // addTerms records that a row gains the terms of data, which are in the arena at off.
-func (f *flushState) addTerms(row uint32, c *fieldData, off uint32) {
-	f.recordTerms(addPosting(row), c, off)
+func (f *flushState) addTerms(row uint32, data *fieldData, off uint32) {
+	f.recordTerms(addPosting(row), data, off)
 }
 
 // removeTerms records that a row loses the terms of data. The terms point into a page, so
 // removeTerms copies them to the arena.
-func (f *flushState) removeTerms(row uint32, c *fieldData) {
-	if len(c.terms) == 0 {
+func (f *flushState) removeTerms(row uint32, data *fieldData) {
+	if len(data.terms) == 0 {
 		return
 	}
 	off := len(f.w.arena)
-	if off+len(c.terms) > arenaBytesMax {
-		f.err = &RowError{ID: "", Why: "the batch replaces too much at once", TooLarge: true}
+	if off+len(data.terms) > arenaBytesMax {
+		f.err = &RowError{ID: "", Reason: "the batch replaces too much at once", TooLarge: true}
 		return
 	}
-	f.w.arena = append(f.w.arena, c.terms...)
-	f.recordTerms(removePosting(row), c, uint32(off))
+	f.w.arena = append(f.w.arena, data.terms...)
+	f.recordTerms(removePosting(row), data, uint32(off))
 }
 
-func (f *flushState) recordTerms(event postingChange, c *fieldData, off uint32) {
-	changed := &f.changed[c.field]
+func (f *flushState) recordTerms(change postingChange, data *fieldData, off uint32) {
+	changed := &f.changed[data.field]
 	count := 0
-	for rest := c.terms; len(rest) > 0; count++ {
+	for rest := data.terms; len(rest) > 0; count++ {
 		term, after, err := cutTerm(rest)
 		if f.err = err; err != nil {
 			return
 		}
-		at := span{off, uint32(len(term))}
-		off += at.bytes
+		termSpan := span{off, uint32(len(term))}
+		off += termSpan.bytes
 		if term[0] == markShape { // a shape has no postings; it is found through its grid cells
 			rest = after
 			continue
@@ -219,24 +219,24 @@ func (f *flushState) recordTerms(event postingChange, c *fieldData, off uint32) 
 		if isLong(term) {
 			start := len(f.w.arena)
 			f.w.arena = appendTruncated(f.w.arena, term)
-			at = f.w.spanFrom(start)
+			termSpan = f.w.spanFrom(start)
 		}
-		changed.events = append(changed.events, termChange{changed.terms.intern(f.w.arena, at), event})
+		changed.termChanges = append(changed.termChanges, termChange{changed.terms.intern(f.w.arena, termSpan), change})
 		rest = after
 	}
 	if count > 0 {
-		changed.present = append(changed.present, event)
+		changed.present = append(changed.present, change)
 	}
 	if count > 1 {
-		changed.multiValued = append(changed.multiValued, event)
+		changed.multiValued = append(changed.multiValued, change)
 	}
-	if count > 0 && f.w.byNumber[c.field].isFullText() {
-		changed.recordLength(event, count)
+	if count > 0 && f.w.byNumber[data.field].isFullText() {
+		changed.recordLength(change, count)
 	}
 }
 
 // termHead returns the first eight bytes of a term as an integer with the same sort order.
-func headOf(term []byte) uint64 {
+func termHead(term []byte) uint64 {
 	if len(term) >= 8 {
 		return binary.BigEndian.Uint64(term)
 	}

@@ -7,19 +7,19 @@ import (
 )
 
 // FormatError reports stored data that is not in the format of this package.
-type FormatError struct{ What, Why string }
+type FormatError struct{ What, Reason string }
 
 func (*FormatError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *FormatError) Error() string { return fmt.Sprintf("index: %s: %s", e.What, e.Why) }
+func (e *FormatError) Error() string { return fmt.Sprintf("index: %s: %s", e.What, e.Reason) }
 
-var errTerm = &FormatError{What: "term", Why: "it is none that there can be"}
+var errTerm = &FormatError{What: "term", Reason: "it is none that there can be"}
 
 // RowError reports an entry of a document that cannot be indexed. Nothing of the document was
 // buffered.
 type RowError struct {
-	ID, Field, Why string
-	TooLarge       bool // a limit was exceeded, as opposed to invalid data
+	ID, Field, Reason string
+	TooLarge          bool // a limit was exceeded, as opposed to invalid data
 }
 
 func (e *RowError) Kind() fault.Kind {
@@ -31,9 +31,9 @@ func (e *RowError) Kind() fault.Kind {
 
 func (e *RowError) Error() string {
 	if e.Field == "" {
-		return fmt.Sprintf("document %q cannot be indexed: %s", e.ID, e.Why)
+		return fmt.Sprintf("document %q cannot be indexed: %s", e.ID, e.Reason)
 	}
-	return fmt.Sprintf("field %q of document %q cannot be indexed: %s", e.Field, e.ID, e.Why)
+	return fmt.Sprintf("field %q of document %q cannot be indexed: %s", e.Field, e.ID, e.Reason)
 }
 
 // BudgetError reports a search that was aborted because it scanned too many terms.

@@ -7,7 +7,7 @@ import (
 )
 
 // EncodeTerm returns the term of a value.
-func TermOf(v jsondoc.Value) []byte { return appendTerm(nil, v, false) }
+func EncodeTerm(v jsondoc.Value) []byte { return appendTerm(nil, v, false) }
 
 // DecodeRecord decodes every part of a record.
 func DecodeRecord(record []byte) error {
@@ -16,20 +16,20 @@ func DecodeRecord(record []byte) error {
 		return err
 	}
 	for rest := r.fields; len(rest) > 0; {
-		var c fieldData
-		if c, rest, err = cutField(rest); err != nil {
+		var data fieldData
+		if data, rest, err = cutField(rest); err != nil {
 			return err
 		}
-		for terms := c.terms; len(terms) > 0; {
+		for terms := data.terms; len(terms) > 0; {
 			var term []byte
 			if term, terms, err = cutTerm(terms); err != nil {
 				return err
 			}
-			textOfTerm(nil, term)
-			numberOfTerm(term)
+			termText(nil, term)
+			termNumber(term)
 		}
-		if c.positions != nil {
-			if _, err := positionsOf(nil, &c, func([]byte) int { return 0 }); err != nil {
+		if data.positions != nil {
+			if _, err := appendPositions(nil, &data, func([]byte) int { return 0 }); err != nil {
 				return err
 			}
 		}
@@ -45,10 +45,10 @@ func ChangeBlock(old []byte, removed, added []uint32) []byte {
 }
 
 // DecodeBlock returns the rows of block 0 and the result of checkBlock.
-func RowsOfBlock(stored []byte) (rows []uint32, problem string) {
-	g := newRowSetBuilder(blockRows)
-	g.addBlock(0, stored)
-	s := g.build()
+func DecodeBlock(stored []byte) (rows []uint32, problem string) {
+	builder := newRowSetBuilder(blockRows)
+	builder.addBlock(0, stored)
+	s := builder.build()
 	return slices.Collect(s.all()), checkBlock(stored)
 }
 
@@ -64,12 +64,12 @@ func ChangeCounts(old []byte, set map[uint32]int) []byte {
 }
 
 // DecodeCounts returns the counts in block 0.
-func Counts(stored []byte) map[uint32]int {
-	all := map[uint32]int{}
-	for c := range countsIn(0, stored) {
-		all[c.row] = c.n
+func DecodeCounts(stored []byte) map[uint32]int {
+	counts := map[uint32]int{}
+	for c := range decodeCounts(0, stored) {
+		counts[c.row] = c.n
 	}
-	return all
+	return counts
 }
 
 // EagerTotalCache returns a TotalCache that is active for an index of any size.

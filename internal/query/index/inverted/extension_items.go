@@ -8,7 +8,7 @@ import "bytes"
 // document IDs. An index holds either documents or extension items, never both.
 
 // trimItemSuffix returns the document ID: id without the suffix of an extension item.
-func documentOf(id []byte) []byte {
+func trimItemSuffix(id []byte) []byte {
 	document, _, _ := bytes.Cut(id, []byte{0})
 	return document
 }
@@ -21,7 +21,7 @@ func (r *Reader) hasExtensionItems() (bool, error) {
 
 // appendDocumentRows appends the rows of a document, or of all its extension items. id must be
 // lowercase.
-func (r *Reader) appendRowsOf(dst []uint32, id []byte) ([]uint32, error) {
+func (r *Reader) appendDocumentRows(dst []uint32, id []byte) ([]uint32, error) {
 	stored, ok, err := r.ids.Get(id)
 	if err != nil {
 		return dst, err
@@ -46,7 +46,7 @@ func (s *searcher) multiRowDocuments() (rowSet, error) {
 	case err != nil:
 		return rowSet{}, err
 	case extensions:
-		return s.rowsOf(All{})
+		return s.evalQuery(All{})
 	case s.RowCount() == s.DocumentCount():
 		return rowSet{}, nil
 	}

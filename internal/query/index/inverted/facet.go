@@ -89,13 +89,13 @@ func (r *Result) Bucket(q Query, sums ...string) (Bucket, error) {
 
 // countByTerms counts by scanning the terms of the field, which is cheaper if many rows match.
 func (s *searcher) countByTerms(f *Field, rows rowSet) ([]Bucket, error) {
-	w := orderedScan{searcher: s, rows: rows, order: ordering{{Order: Order{By: ByText}, field: f}}}
+	scan := orderedScan{searcher: s, rows: rows, order: ordering{{Order: Order{By: ByText}, field: f}}}
 	multiValued, err := s.rowsWithMeta(markMultiValued, f.number)
 	if err != nil {
 		return nil, err
 	}
-	w.multiValued = multiValued.and(rows)
-	none, err := w.withoutValue()
+	scan.multiValued = multiValued.and(rows)
+	missing, err := scan.rowsWithoutValue()
 	if err != nil {
 		return nil, err
 	}
@@ -104,23 +104,23 @@ func (s *searcher) countByTerms(f *Field, rows rowSet) ([]Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := newRowSetBuilder(s.rowLimit)
-	g.addSet(none)
-	g.addSet(nulls.and(rows))
-	var all []Bucket
-	if n := g.build().count; n > 0 {
-		all = append(all, Bucket{Null: true, Rows: n})
+	builder := newRowSetBuilder(s.rowLimit)
+	builder.addSet(missing)
+	builder.addSet(nulls.and(rows))
+	var buckets []Bucket
+	if n := builder.build().count; n > 0 {
+		buckets = append(buckets, Bucket{Null: true, Rows: n})
 	}
 	texts, err := s.iterateTexts(f, nil, false)
 	if err != nil {
 		return nil, err
 	}
 	for texts.next() {
-		if n := w.matchingRows(texts.blocks).count; n > 0 {
-			all = append(all, Bucket{Text: string(texts.text), Rows: n})
+		if n := scan.matchingRows(texts.blocks).count; n > 0 {
+			buckets = append(buckets, Bucket{Text: string(texts.text), Rows: n})
 		}
 	}
-	return all, texts.err()
+	return buckets, texts.err()
 }
 
 // facetCollector assigns rows to buckets by reading the record of each row.
@@ -129,7 +129,7 @@ type facetCollector struct {
 	aggregated []*Field // nil for a field that no row has
 	buckets    map[string]*Bucket
 	null       *Bucket
-	into       []*Bucket // buffer for the buckets of the current row
+	rowBuckets []*Bucket // buffer for the buckets of the current row
 }
 
 func (s *searcher) newFacetCollector(sums []string) (*facetCollector, error) {
@@ -146,17 +146,17 @@ func (s *searcher) newFacetCollector(sums []string) (*facetCollector, error) {
 
 // addRows adds each row to the buckets for its values in field. If field is nil, all rows go into
 // one bucket.
-func (c *facetCollector) addRows(rows rowSet, by *Field) error {
+func (c *facetCollector) addRows(rows rowSet, field *Field) error {
 	for row := range rows.all() {
 		r, err := c.loadRecord(row)
 		if err != nil {
 			return err
 		}
-		into, err := c.bucketsOf(&r, by)
+		buckets, err := c.findBuckets(&r, field)
 		if err != nil {
 			return err
 		}
-		if err := c.addRow(&r, into); err != nil {
+		if err := c.addRow(&r, buckets); err != nil {
 			return err
 		}
 	}
@@ -164,15 +164,15 @@ func (c *facetCollector) addRows(rows rowSet, by *Field) error {
 }
 
 // findBuckets returns the buckets that a row belongs to, without duplicates.
-func (c *facetCollector) bucketsOf(r *record, by *Field) (into []*Bucket, err error) {
-	into = c.into[:0]
+func (c *facetCollector) findBuckets(r *record, field *Field) (buckets []*Bucket, err error) {
+	buckets = c.rowBuckets[:0]
 	var terms []byte
-	if by != nil {
-		cell, _, err := r.field(by.number)
+	if field != nil {
+		data, _, err := r.field(field.number)
 		if err != nil {
 			return nil, err
 		}
-		terms = cell.terms
+		terms = data.terms
 	}
 	var buf [64]byte
 	for len(terms) > 0 {
@@ -180,22 +180,22 @@ func (c *facetCollector) bucketsOf(r *record, by *Field) (into []*Bucket, err er
 		if term, terms, err = cutTerm(terms); err != nil {
 			return nil, err
 		}
-		b := c.bucket(textOfTerm(buf[:0], term))
-		if !slices.Contains(into, b) {
-			into = append(into, b)
+		b := c.ensureBucket(termText(buf[:0], term))
+		if !slices.Contains(buckets, b) {
+			buckets = append(buckets, b)
 		}
 	}
-	if len(into) == 0 {
-		into = append(into, c.bucket(nil, false))
+	if len(buckets) == 0 {
+		buckets = append(buckets, c.ensureBucket(nil, false))
 	}
-	c.into = into
-	return into, nil
+	c.rowBuckets = buckets
+	return buckets, nil
 }
 
 // ensureBucket returns the bucket for text, or the null bucket if hasValue is false. It creates the
 // bucket if necessary.
-func (c *facetCollector) bucket(text []byte, ok bool) *Bucket {
-	if !ok {
+func (c *facetCollector) ensureBucket(text []byte, hasValue bool) *Bucket {
+	if !hasValue {
 		if c.null == nil {
 			c.null = &Bucket{Null: true, Aggregates: make([]Aggregate, len(c.aggregated))}
 		}
@@ -210,25 +210,25 @@ func (c *facetCollector) bucket(text []byte, ok bool) *Bucket {
 }
 
 // addRow adds a row and its numbers to the given buckets.
-func (c *facetCollector) addRow(r *record, into []*Bucket) error {
-	for _, b := range into {
+func (c *facetCollector) addRow(r *record, buckets []*Bucket) error {
+	for _, b := range buckets {
 		b.Rows++
 	}
 	for i, f := range c.aggregated {
 		if f == nil {
 			continue
 		}
-		cell, _, err := r.field(f.number)
+		data, _, err := r.field(f.number)
 		if err != nil {
 			return err
 		}
-		for rest := cell.terms; len(rest) > 0; {
+		for rest := data.terms; len(rest) > 0; {
 			var term []byte
 			if term, rest, err = cutTerm(rest); err != nil {
 				return err
 			}
-			if n, ok := numberOfTerm(term); ok {
-				for _, b := range into {
+			if n, ok := termNumber(term); ok {
+				for _, b := range buckets {
 					b.Aggregates[i].add(n.approx)
 				}
 			}
@@ -239,19 +239,19 @@ func (c *facetCollector) addRow(r *record, into []*Bucket) error {
 
 // sortedBuckets returns the buckets in order, with the compensation applied to their totals.
 func (c *facetCollector) sortedBuckets() []Bucket {
-	all := make([]Bucket, 0, len(c.buckets)+1)
+	buckets := make([]Bucket, 0, len(c.buckets)+1)
 	if c.null != nil {
-		all = append(all, *c.null)
+		buckets = append(buckets, *c.null)
 	}
 	for _, b := range c.buckets {
-		all = append(all, *b)
+		buckets = append(buckets, *b)
 	}
-	slices.SortFunc(all[len(all)-len(c.buckets):], func(a, b Bucket) int { return strings.Compare(a.Text, b.Text) })
-	for i := range all {
-		for k := range all[i].Aggregates {
-			sum := &all[i].Aggregates[k]
+	slices.SortFunc(buckets[len(buckets)-len(c.buckets):], func(a, b Bucket) int { return strings.Compare(a.Text, b.Text) })
+	for i := range buckets {
+		for k := range buckets[i].Aggregates {
+			sum := &buckets[i].Aggregates[k]
 			sum.Total, sum.compensation = sum.Total+sum.compensation, 0
 		}
 	}
-	return all
+	return buckets
 }

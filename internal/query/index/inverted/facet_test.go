@@ -17,49 +17,49 @@ import (
 )
 
 // buckets computes the expected buckets by scanning all rows.
-func (m model) buckets(q inverted.Query, field string, sums []string) []inverted.Bucket {
-	all := map[string]*inverted.Bucket{}
+func (m model) buckets(q inverted.Query, field string, aggregatedFields []string) []inverted.Bucket {
+	byKey := map[string]*inverted.Bucket{}
 	for _, row := range m.rows() {
-		if !row.holds(q) {
+		if !row.matches(q) {
 			continue
 		}
-		into := map[string]bool{}
+		keys := map[string]bool{}
 		for _, v := range row.values(field) {
-			text, ok := textOf(v, isExact(field))
-			into[bucketKey(text, ok)] = true
+			text, ok := comparableText(v, isExact(field))
+			keys[bucketKey(text, ok)] = true
 		}
-		if len(into) == 0 {
-			into[bucketKey("", false)] = true
+		if len(keys) == 0 {
+			keys[bucketKey("", false)] = true
 		}
-		for k := range into {
-			b := all[k]
+		for k := range keys {
+			b := byKey[k]
 			if b == nil {
-				b = &inverted.Bucket{Text: strings.TrimPrefix(k, "1"), Null: k == "0", Aggregates: make([]inverted.Aggregate, len(sums))}
+				b = &inverted.Bucket{Text: strings.TrimPrefix(k, "1"), Null: k == "0", Aggregates: make([]inverted.Aggregate, len(aggregatedFields))}
 				if b.Null {
 					b.Text = ""
 				}
-				all[k] = b
+				byKey[k] = b
 			}
 			b.Rows++
-			for i, name := range sums {
+			for i, name := range aggregatedFields {
 				for _, v := range row.values(name) {
 					if x, ok := v.Float64(); ok {
-						addTo(&b.Aggregates[i], x)
+						addToAggregate(&b.Aggregates[i], x)
 					}
 				}
 			}
 		}
 	}
 	var list []inverted.Bucket
-	for _, k := range slices.Sorted(mapKeys(all)) {
-		list = append(list, *all[k])
+	for _, k := range slices.Sorted(mapKeys(byKey)) {
+		list = append(list, *byKey[k])
 	}
 	return list
 }
 
 // bucketKey returns a map key for a bucket. The key of the null bucket sorts before all others.
-func bucketKey(text string, ok bool) string {
-	if !ok {
+func bucketKey(text string, hasText bool) string {
+	if !hasText {
 		return "0"
 	}
 	return "1" + text
@@ -75,39 +75,39 @@ func mapKeys(all map[string]*inverted.Bucket) func(func(string) bool) {
 	}
 }
 
-func addTo(s *inverted.Aggregate, x float64) {
-	if s.Count == 0 || x < s.Min {
-		s.Min = x
+func addToAggregate(agg *inverted.Aggregate, x float64) {
+	if agg.Count == 0 || x < agg.Min {
+		agg.Min = x
 	}
-	if s.Count == 0 || x > s.Max {
-		s.Max = x
+	if agg.Count == 0 || x > agg.Max {
+		agg.Max = x
 	}
-	s.Count, s.Total = s.Count+1, s.Total+x
+	agg.Count, agg.Total = agg.Count+1, agg.Total+x
 }
 
 func TestBuckets_MatchFullScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		x, m := newIndex(t), model{}
-		defer func() { x.close(t) }()
+		idx, m := newIndex(t), model{}
+		defer func() { idx.close(t) }()
 		for i := range rapid.IntRange(1, 40).Draw(t, "documents") {
 			var rows []jsondoc.Doc
 			for range rapid.SampledFrom([]int{1, 1, 1, 2}).Draw(t, "rows") {
 				row := map[string]any{"row": 1}
-				for _, field := range fields {
+				for _, field := range fieldNames {
 					if rapid.IntRange(0, 3).Draw(t, "has") > 0 {
 						row[field] = drawValue(t)
 					}
 				}
-				rows = append(rows, doc(t, row))
+				rows = append(rows, toDoc(t, row))
 			}
 			id := string(rune('a' + i))
-			x.put(t, id, rows...)
+			idx.put(t, id, rows...)
 			m[id] = rows
 		}
-		x.flush(t)
-		field, q := rapid.SampledFrom(append(fields, "missing")).Draw(t, "field"), drawQuery(t, 1)
-		near := cmp.Options{cmpopts.EquateApprox(1e-9, 0), cmpopts.IgnoreUnexported(inverted.Aggregate{}), cmpopts.EquateEmpty()}
-		x.MustView(t, func(tx storage.Tx) {
+		idx.flush(t)
+		field, q := rapid.SampledFrom(append(fieldNames, "missing")).Draw(t, "field"), drawQuery(t, 1)
+		cmpOptions := cmp.Options{cmpopts.EquateApprox(1e-9, 0), cmpopts.IgnoreUnexported(inverted.Aggregate{}), cmpopts.EquateEmpty()}
+		idx.MustView(t, func(tx storage.Tx) {
 			r, err := inverted.NewReader(tx)
 			if err != nil {
 				t.Fatal(err)
@@ -116,13 +116,13 @@ func TestBuckets_MatchFullScan(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, sums := range [][]string{nil, {"a", "missing"}} {
-				got, err := result.Buckets(field, sums...)
+			for _, aggregatedFields := range [][]string{nil, {"a", "missing"}} {
+				got, err := result.Buckets(field, aggregatedFields...)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if diff := cmp.Diff(got, m.buckets(q, field, sums), near); diff != "" && !hasHuge(got) {
-					t.Fatalf("%s of %#v with %v (-got +want):\n%s", field, q, sums, diff)
+				if diff := cmp.Diff(got, m.buckets(q, field, aggregatedFields), cmpOptions); diff != "" && !hasHugeValues(got) {
+					t.Fatalf("%s of %#v with %v (-got +want):\n%s", field, q, aggregatedFields, diff)
 				}
 			}
 		})
@@ -131,30 +131,30 @@ func TestBuckets_MatchFullScan(t *testing.T) {
 
 // hasHugeValues reports whether a sum includes numbers so large that they absorb the others in any
 // order of addition.
-func hasHuge(buckets []inverted.Bucket) bool {
+func hasHugeValues(buckets []inverted.Bucket) bool {
 	return slices.ContainsFunc(buckets, func(b inverted.Bucket) bool {
 		return slices.ContainsFunc(b.Aggregates, func(s inverted.Aggregate) bool { return math.Max(-s.Min, s.Max) > 1e15 })
 	})
 }
 
-func TestBucket_WithCondition(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
+func TestBucket_AggregatesRowsMatchingCondition(t *testing.T) {
+	idx := newIndex(t)
+	defer idx.close(t)
 	for i, id := range []string{"a", "b", "c", "d"} {
-		x.put(t, id, doc(t, map[string]any{"a": i, "b": float64(i) + 0.1}))
+		idx.put(t, id, toDoc(t, map[string]any{"a": i, "b": float64(i) + 0.1}))
 	}
-	x.flush(t)
-	x.MustView(t, func(tx storage.Tx) {
+	idx.flush(t)
+	idx.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
 		if err != nil {
 			t.Fatal(err)
 		}
-		low := doc(t, 1).Root()
+		low := toDoc(t, 1).Root()
 		result, err := r.Search(t.Context(), inverted.Request{Query: inverted.Range{Field: "a", Low: &low}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		high := doc(t, 2).Root()
+		high := toDoc(t, 2).Root()
 		got, err := result.Bucket(inverted.Range{Field: "a", High: &high}, "b")
 		if err != nil || got.Rows != 2 || got.Aggregates[0].Total != 3.2 || got.Aggregates[0].Min != 1.1 ||
 			got.Aggregates[0].Max != 2.1 || got.Aggregates[0].Mean() != 1.6 {

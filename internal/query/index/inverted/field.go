@@ -81,8 +81,8 @@ func (f *Field) appendQueryTerm(dst []byte, v jsondoc.Value) []byte {
 // appendField appends the encoding of f in the fields tree.
 func appendField(dst []byte, f *Field) []byte {
 	var flags byte
-	for i, on := range []bool{f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.Arrays} {
-		if on {
+	for i, isSet := range []bool{f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.Arrays} {
+		if isSet {
 			flags |= 1 << i
 		}
 	}
@@ -96,14 +96,14 @@ func appendField(dst []byte, f *Field) []byte {
 
 func appendSpatial(dst []byte, o *entry.Spatial) []byte {
 	var flags byte
-	for i, on := range []bool{o.Cartesian, o.Miles, o.BoxesOnly} {
-		if on {
+	for i, isSet := range []bool{o.Cartesian, o.Miles, o.BoxesOnly} {
+		if isSet {
 			flags |= 1 << i
 		}
 	}
 	dst = append(dst, flags, byte(o.Level))
-	for _, side := range []float64{o.MinX, o.MaxX, o.MinY, o.MaxY} {
-		dst = appendFloat(dst, side)
+	for _, bound := range []float64{o.MinX, o.MaxX, o.MinY, o.MaxY} {
+		dst = appendFloat(dst, bound)
 	}
 	return dst
 }
@@ -115,14 +115,14 @@ func decodeSpatial(src []byte) *entry.Spatial {
 		Cartesian: src[0]&spatialCartesian != 0, Miles: src[0]&spatialMiles != 0, BoxesOnly: src[0]&spatialBoxes != 0,
 		Level: int(src[1]),
 	}
-	for i, side := range []*float64{&o.MinX, &o.MaxX, &o.MinY, &o.MaxY} {
-		*side = math.Float64frombits(binary.LittleEndian.Uint64(src[2+8*i:]))
+	for i, bound := range []*float64{&o.MinX, &o.MaxX, &o.MinY, &o.MaxY} {
+		*bound = math.Float64frombits(binary.LittleEndian.Uint64(src[2+8*i:]))
 	}
 	return o
 }
 
 func decodeField(name, src []byte) (*Field, error) {
-	errFormat := &FormatError{What: "field " + string(name), Why: "its options cannot be read"}
+	errFormat := &FormatError{What: "field " + string(name), Reason: "its options cannot be read"}
 	if len(src) < 4 || src[2] > byte(entry.No) {
 		return nil, errFormat
 	}

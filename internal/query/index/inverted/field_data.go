@@ -23,7 +23,7 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	}
 	if !f.Arrays && (len(v.More) > 0 || v.Value.Kind() == jsondoc.Array) {
 		f.Arrays = true
-		w.changed = append(w.changed, f)
+		w.changedFields = append(w.changedFields, f)
 	}
 	var err error
 	start := len(body)

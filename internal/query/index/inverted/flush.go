@@ -21,20 +21,20 @@ type flushState struct {
 	fields, ids, rows, terms *btree.Tree
 	freeRows                 *btree.FixedTree
 
-	docs      []replacement // sorted by ID, without duplicates
-	numbers   []uint32      // row numbers; parallel to w.records
-	unchanged []bool        // parallel to w.records: the stored record is identical
-	old       []uint32      // backing array for the previous rows of the documents
-	deleted   []uint32      // rows that this flush deletes
-	free      []uint32      // reusable numbers of rows deleted earlier; the first freeUsed are taken
-	freeUsed  int
-	next      uint32 // the lowest row number that was never used
-	changed   []fieldChanges
+	docs       []replacement // sorted by ID, without duplicates
+	rowNumbers []uint32      // row numbers; parallel to w.records
+	unchanged  []bool        // parallel to w.records: the stored record is identical
+	old        []uint32      // backing array for the previous rows of the documents
+	deleted    []uint32      // rows that this flush deletes
+	free       []uint32      // reusable numbers of rows deleted earlier; the first freeUsed are taken
+	freeUsed   int
+	nextRow    uint32 // the lowest row number that was never used
+	changed    []fieldChanges
 
 	scratch, value, key []byte
 	changes             []postingChange
 	counts              []countEntry
-	events              []postingChange // the changes to all terms of one field, grouped by term
+	groupedChanges      []postingChange // the changes to all terms of one field, grouped by term
 	sortedTerms         []uint32        // dictionary numbers, in term order
 }
 
@@ -56,7 +56,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.writeRows()
 	f.writeTerms()
 	if f.err == nil {
-		w.totals.open(tx)
+		w.totals.allocateIfLarge(tx)
 	}
 	w.arena, w.docs, w.records = w.arena[:0], w.docs[:0], w.records[:0]
 	err := f.err
@@ -76,7 +76,7 @@ func (f *flushState) begin(w *Writer, tx *storage.WriteTx) {
 	if f.err == nil {
 		f.freeRows, f.err = tx.WriteFixedTree(freeName, 0)
 	}
-	f.numbers = slices.Grow(f.numbers[:0], len(w.records))[:len(w.records)]
+	f.rowNumbers = slices.Grow(f.rowNumbers[:0], len(w.records))[:len(w.records)]
 	f.unchanged = slices.Grow(f.unchanged[:0], len(w.records))[:len(w.records)]
 	clear(f.unchanged)
 	f.old, f.deleted = f.old[:0], f.deleted[:0]
@@ -85,12 +85,12 @@ func (f *flushState) begin(w *Writer, tx *storage.WriteTx) {
 // saveFields writes the new fields and the changed ones.
 func (f *flushState) saveFields() {
 	w := f.w
-	for _, field := range slices.Concat(w.byNumber[w.savedFields:], w.changed) {
+	for _, field := range slices.Concat(w.byNumber[w.savedFields:], w.changedFields) {
 		if f.err == nil {
 			f.err = f.fields.Put([]byte(field.Name), appendField(nil, field))
 		}
 	}
-	w.savedFields, w.changed = len(w.byNumber), nil
+	w.savedFields, w.changedFields = len(w.byNumber), nil
 }
 
 // sortDocuments sorts the documents by ID. Of several Puts for one document, it keeps the last.
@@ -110,8 +110,8 @@ func (f *flushState) sortDocuments() {
 // of its previous nth row, and otherwise gets a new one. It processes the documents in ID order and
 // updates the ids tree as it goes.
 func (f *flushState) assignRowNumbers() {
-	for i := range f.numbers {
-		f.numbers[i] = unassignedRow // until it is assigned below
+	for i := range f.rowNumbers {
+		f.rowNumbers[i] = unassignedRow // until it is assigned below
 	}
 	f.loadFreeRows()
 	hasDocuments := f.err == nil && f.ids.State().Entries > 0
@@ -124,7 +124,7 @@ func (f *flushState) assignRowNumbers() {
 		if hasDocuments {
 			f.findRows(doc, id)
 		}
-		rows := f.numbers[doc.first : doc.first+doc.count]
+		rows := f.rowNumbers[doc.firstRecord : doc.firstRecord+doc.recordCount]
 		kept := copy(rows, doc.old)
 		f.deleted = append(f.deleted, doc.old[kept:]...)
 		for k := kept; k < len(rows); k++ {
@@ -167,7 +167,7 @@ func (f *flushState) writeID(id []byte, rows []uint32) {
 // appendRows decodes a value of the ids tree and appends its row numbers.
 func appendRows(dst []uint32, rows []byte) ([]uint32, error) {
 	if len(rows) == 0 || len(rows)%4 != 0 {
-		return dst, &FormatError{What: "rows of a document", Why: "a length that there is not"}
+		return dst, &FormatError{What: "rows of a document", Reason: "a length that there is not"}
 	}
 	for ; len(rows) > 0; rows = rows[4:] {
 		dst = append(dst, binary.BigEndian.Uint32(rows))
@@ -178,19 +178,19 @@ func appendRows(dst []uint32, rows []byte) ([]uint32, error) {
 // loadFreeRows loads as many free row numbers as the batch may need, and finds the lowest number
 // that was never used.
 func (f *flushState) loadFreeRows() {
-	f.free, f.freeUsed, f.next = f.free[:0], 0, 0
+	f.free, f.freeUsed, f.nextRow = f.free[:0], 0, 0
 	if f.err != nil {
 		return
 	}
 	rows := f.rows.View().Cursor()
 	if rows.Last() {
-		f.next = binary.BigEndian.Uint32(rows.Key()) + 1
+		f.nextRow = binary.BigEndian.Uint32(rows.Key()) + 1
 	}
 	free := f.freeRows.View().Cursor()
 	if free.Last() {
-		f.next = max(f.next, uint32(free.Key())+1)
+		f.nextRow = max(f.nextRow, uint32(free.Key())+1)
 	}
-	for ok := free.First(); ok && len(f.free) < len(f.numbers); ok = free.Next() {
+	for ok := free.First(); ok && len(f.free) < len(f.rowNumbers); ok = free.Next() {
 		f.free = append(f.free, uint32(free.Key()))
 	}
 	f.err = errors.Join(rows.Err(), free.Err())
@@ -201,12 +201,12 @@ func (f *flushState) allocateRow() uint32 {
 		f.freeUsed++
 		return f.free[f.freeUsed-1]
 	}
-	if f.next == unassignedRow {
-		f.err = &RowError{Why: fmt.Sprintf("the index has %d rows already", uint32(RowsMax)), TooLarge: true}
+	if f.nextRow == unassignedRow {
+		f.err = &RowError{Reason: fmt.Sprintf("the index has %d rows already", uint32(RowsMax)), TooLarge: true}
 		return unassignedRow
 	}
-	f.next++
-	return f.next - 1
+	f.nextRow++
+	return f.nextRow - 1
 }
 
 // removeUsedFreeRows removes the reused row numbers from the free tree.
@@ -225,7 +225,7 @@ func (f *flushState) writeRows() {
 	}
 	order := f.recordsToWrite()
 	for _, i := range order {
-		f.key = binary.BigEndian.AppendUint32(f.key[:0], f.numbers[i])
+		f.key = binary.BigEndian.AppendUint32(f.key[:0], f.rowNumbers[i])
 		if f.err = f.rows.Put(f.key, f.w.at(f.w.records[i])); f.err != nil {
 			return
 		}
@@ -244,12 +244,12 @@ func (f *flushState) writeRows() {
 
 // recordsToWrite returns the indexes of the records that must be written, sorted by row number.
 func (f *flushState) recordsToWrite() []uint32 {
-	order := make([]uint32, 0, len(f.numbers))
-	for i, number := range f.numbers {
+	order := make([]uint32, 0, len(f.rowNumbers))
+	for i, number := range f.rowNumbers {
 		if number != unassignedRow && !f.unchanged[i] {
 			order = append(order, uint32(i))
 		}
 	}
-	slices.SortFunc(order, func(a, b uint32) int { return cmp.Compare(f.numbers[a], f.numbers[b]) })
+	slices.SortFunc(order, func(a, b uint32) int { return cmp.Compare(f.rowNumbers[a], f.rowNumbers[b]) })
 	return order
 }

@@ -31,15 +31,15 @@ func TestFormat_RecordMatchesDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := newIndex(t)
-	defer x.close(t)
+	idx := newIndex(t)
+	defer idx.close(t)
 	d, err := jsondoc.Parse([]byte(`{"first":"Ab","second":7}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	x.put(t, "orders/1-A", d)
-	x.flush(t)
-	x.MustView(t, func(tx storage.Tx) {
+	idx.put(t, "orders/1-A", d)
+	idx.flush(t)
+	idx.MustView(t, func(tx storage.Tx) {
 		rows, _ := tx.Tree("inverted/rows")
 		got, _, err := rows.Get([]byte{0, 0, 0, 0})
 		if err != nil || !bytes.Equal(got, want) {
@@ -51,13 +51,13 @@ func TestFormat_RecordMatchesDocs(t *testing.T) {
 // Terms sort like their values, and no term is a prefix of another.
 func TestTerm_SortsLikeItsValue(t *testing.T) {
 	number := rapid.OneOf(rapid.Int64().AsAny(), rapid.Int64Range(1<<53-9, 1<<53+9).AsAny(), rapid.Float64().AsAny(),
-		rapid.Float64Range(-20, 20).AsAny(), rapid.SampledFrom(values()))
+		rapid.Float64Range(-20, 20).AsAny(), rapid.SampledFrom(sampleValues()))
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := doc(t, number.Draw(t, "a")).Root(), doc(t, number.Draw(t, "b")).Root()
-		x, y := inverted.TermOf(a), inverted.TermOf(b)
+		a, b := toDoc(t, number.Draw(t, "a")).Root(), toDoc(t, number.Draw(t, "b")).Root()
+		x, y := inverted.EncodeTerm(a), inverted.EncodeTerm(b)
 		want, comparable := 0, a.IsNull() == b.IsNull() && (a.Kind() == jsondoc.Number) == (b.Kind() == jsondoc.Number)
 		if comparable && !a.IsNull() {
-			want, _ = compareAs(a, b, false)
+			want, _ = compareWithQueryValue(a, b, false)
 		}
 		if comparable && bytes.Compare(x, y) != want {
 			t.Fatalf("%s and %s: %x and %x, want order %d", a.Raw(), b.Raw(), x, y, want)
@@ -88,7 +88,7 @@ func TestBlock_MatchesASet(t *testing.T) {
 				want[r] = true
 			}
 			block = inverted.ChangeBlock(block, removed, added)
-			got, problem := inverted.RowsOfBlock(block)
+			got, problem := inverted.DecodeBlock(block)
 			if len(want) == 0 != (len(block) == 0) || len(want) > 0 && problem != "" || !slices.Equal(got, slices.Sorted(maps.Keys(want))) {
 				t.Fatalf("%s: got %v, want %v", problem, got, slices.Sorted(maps.Keys(want)))
 			}
@@ -105,7 +105,7 @@ func TestCounts_MatchAMap(t *testing.T) {
 			maps.Copy(want, set)
 			maps.DeleteFunc(want, func(_ uint32, n int) bool { return n == 0 })
 			block = inverted.ChangeCounts(block, set)
-			if diff := cmp.Diff(inverted.Counts(block), want); diff != "" {
+			if diff := cmp.Diff(inverted.DecodeCounts(block), want); diff != "" {
 				t.Fatal(diff)
 			}
 		}
@@ -114,12 +114,12 @@ func TestCounts_MatchAMap(t *testing.T) {
 
 // Decoding any input terminates without a panic.
 func FuzzRecord(f *testing.F) {
-	x := newIndex(f)
-	x.put(f, "a", doc(f, map[string]any{
+	idx := newIndex(f)
+	idx.put(f, "a", toDoc(f, map[string]any{
 		"a": []any{"x", 1, nil, "a\x00b", int64(1)<<60 + 1}, "text": []any{"the red fox", "", nil, 7}, "row": map[string]any{"a": 1},
 	}))
-	x.flush(f)
-	x.MustView(f, func(tx storage.Tx) {
+	idx.flush(f)
+	idx.MustView(f, func(tx storage.Tx) {
 		rows, _ := tx.Tree("inverted/rows")
 		record, _, err := rows.Get([]byte{0, 0, 0, 0})
 		if err != nil || inverted.DecodeRecord(record) != nil {
@@ -131,17 +131,17 @@ func FuzzRecord(f *testing.F) {
 }
 
 // A block that contains all of its rows takes one byte and decodes to every row.
-func TestBlock_Full(t *testing.T) {
+func TestBlock_FullBlockTakesOneByte(t *testing.T) {
 	all := make([]uint32, 8192)
 	for i := range all {
 		all[i] = uint32(i)
 	}
 	block := inverted.ChangeBlock(nil, nil, all)
-	if got, problem := inverted.RowsOfBlock(block); len(block) != 1 || problem != "" || !slices.Equal(got, all) {
+	if got, problem := inverted.DecodeBlock(block); len(block) != 1 || problem != "" || !slices.Equal(got, all) {
 		t.Errorf("full block: %d bytes, %d rows, problem %s; want 1 byte, 8192 rows and no problem", len(block), len(got), problem)
 	}
 	block = inverted.ChangeBlock(block, all[7:8], nil)
-	if got, problem := inverted.RowsOfBlock(block); problem != "" || len(got) != 8191 || got[7] != 8 {
+	if got, problem := inverted.DecodeBlock(block); problem != "" || len(got) != 8191 || got[7] != 8 {
 		t.Errorf("after removing row 7: %d rows, problem %s; want 8191 rows and no problem", len(got), problem)
 	}
 	if block = inverted.ChangeBlock(block, nil, all[7:8]); len(block) != 1 {
@@ -150,21 +150,21 @@ func TestBlock_Full(t *testing.T) {
 }
 
 // The index has more rows than fit in one block, and some of them are then deleted.
-func TestSearch_SeveralBlocks(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
-	row := doc(t, map[string]any{"a": "x"})
+func TestSearch_CountsRowsAcrossBlocks(t *testing.T) {
+	idx := newIndex(t)
+	defer idx.close(t)
+	row := toDoc(t, map[string]any{"a": "x"})
 	id := func(i int) string {
 		return "d/" + strings.Repeat("0", i%3) + string(rune('A'+i%20)) + "/" + string(rune(0x4E00+i))
 	}
 	const count = 9000
 	for i := range count {
-		x.put(t, id(i), row)
+		idx.put(t, id(i), row)
 	}
-	x.flush(t)
+	idx.flush(t)
 	wantTotal := func(q inverted.Query, want int) {
 		t.Helper()
-		x.read(t, func(r *inverted.Reader) {
+		idx.withReader(t, func(r *inverted.Reader) {
 			result, err := r.Search(t.Context(), inverted.Request{Query: q, Order: []inverted.Order{{By: inverted.ByText, Field: "a"}, {By: inverted.ByID}}})
 			if err != nil {
 				t.Fatal(err)
@@ -180,19 +180,19 @@ func TestSearch_SeveralBlocks(t *testing.T) {
 			}
 		})
 	}
-	equal := inverted.Equal{Field: "a", Value: doc(t, "X").Root()}
+	equal := inverted.Equal{Field: "a", Value: toDoc(t, "X").Root()}
 	wantTotal(equal, count)
 	wantTotal(inverted.Exists{Field: "a"}, count)
 	wantTotal(inverted.Not{Term: equal}, 0)
 	for i := range 100 {
-		if err := x.w.Delete(id(i * 7)); err != nil {
+		if err := idx.writer.Delete(id(i * 7)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	x.flush(t)
+	idx.flush(t)
 	wantTotal(equal, count-100)
-	x.put(t, "new", doc(t, map[string]any{"a": "y"}))
-	x.flush(t)
+	idx.put(t, "new", toDoc(t, map[string]any{"a": "y"}))
+	idx.flush(t)
 	wantTotal(inverted.All{}, count-99)
 	wantTotal(inverted.Not{Term: equal}, 1)
 }

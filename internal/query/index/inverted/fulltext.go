@@ -10,7 +10,7 @@ import (
 // searchWords returns the rows that contain any of the words, or all of them if q.AllWords is set.
 func (s *searcher) searchWords(f *Field, q *Search) (rowSet, error) {
 	if !f.isFullText() {
-		return rowSet{}, notFullText(f)
+		return rowSet{}, newNotFullTextError(f)
 	}
 	found := newRowSetBuilder(s.rowLimit)
 	var rows rowSet
@@ -33,27 +33,27 @@ func (s *searcher) searchWords(f *Field, q *Search) (rowSet, error) {
 	return found.build(), nil
 }
 
-func notFullText(f *Field) error {
+func newNotFullTextError(f *Field) error {
 	return &QueryError{Field: f.Name, Why: "it is not indexed for full text: give it the option Indexing: Search"}
 }
 
 // searchWord returns the rows that contain a word, a wildcard match or a phrase.
 func (s *searcher) searchWord(f *Field, w *text.Word) (rowSet, error) {
-	g := newRowSetBuilder(s.rowLimit)
+	builder := newRowSetBuilder(s.rowLimit)
 	term := w.Terms[0].Text
 	switch {
 	case w.Prefix || w.Suffix:
-		err := wildcardPattern(f, w).collect(s, g)
-		return g.build(), err
+		err := wildcardPattern(f, w).collect(s, builder)
+		return builder.build(), err
 	case len(w.Terms) == 1:
-		err := s.collectTerm(g, f.number, appendPlainTerm(nil, term, true))
-		return g.build(), err
+		err := s.collectTerm(builder, f.number, appendPlainTerm(nil, term, true))
+		return builder.build(), err
 	}
 	terms := make([][]byte, len(w.Terms))
 	for i, t := range w.Terms {
 		terms[i] = appendPlainTerm(nil, t.Text, true)
 	}
-	return s.withPositions(f, terms, func(positions []termPosition) bool { return hasPhrase(positions, w.Terms) })
+	return s.rowsWithPositions(f, terms, func(positions []termPosition) bool { return hasPhrase(positions, w.Terms) })
 }
 
 // wildcardPattern returns the pattern for a word with * at one or both ends.
@@ -69,12 +69,12 @@ func wildcardPattern(f *Field, w *text.Word) *pattern {
 }
 
 // rowsWithPositions returns the rows that contain all terms at positions that satisfy accept.
-func (s *searcher) withPositions(f *Field, terms [][]byte, accept func([]termPosition) bool) (rowSet, error) {
-	rows, err := s.withAllTerms(f, terms)
+func (s *searcher) rowsWithPositions(f *Field, terms [][]byte, accept func([]termPosition) bool) (rowSet, error) {
+	rows, err := s.rowsWithAllTerms(f, terms)
 	if err != nil {
 		return rowSet{}, err
 	}
-	wanted := func(term []byte) int {
+	termIndex := func(term []byte) int {
 		return slices.IndexFunc(terms, func(t []byte) bool { return bytes.Equal(t, term) })
 	}
 	var matching []uint32
@@ -84,22 +84,22 @@ func (s *searcher) withPositions(f *Field, terms [][]byte, accept func([]termPos
 		if err != nil {
 			return rowSet{}, err
 		}
-		c, _, err := r.field(f.number)
+		data, _, err := r.field(f.number)
 		if err != nil {
 			return rowSet{}, err
 		}
-		if positions, err = positionsOf(positions[:0], &c, wanted); err != nil {
+		if positions, err = appendPositions(positions[:0], &data, termIndex); err != nil {
 			return rowSet{}, err
 		}
 		if accept(positions) {
 			matching = append(matching, row)
 		}
 	}
-	return listSet(matching), nil
+	return newListSet(matching), nil
 }
 
 // rowsWithAllTerms returns the rows that contain all terms.
-func (s *searcher) withAllTerms(f *Field, terms [][]byte) (rows rowSet, err error) {
+func (s *searcher) rowsWithAllTerms(f *Field, terms [][]byte) (rows rowSet, err error) {
 	for i, term := range terms {
 		matches, err := s.rowsWithTerm(f.number, term)
 		if err != nil {
@@ -120,14 +120,14 @@ func (s *searcher) withAllTerms(f *Field, terms [][]byte) (rows rowSet, err erro
 func hasPhrase(positions []termPosition, phrase []text.Term) bool {
 	has := func(want termPosition) bool { return slices.Contains(positions, want) }
 	if len(positions) > 16 {
-		all := make(map[termPosition]bool, len(positions))
+		set := make(map[termPosition]bool, len(positions))
 		for _, p := range positions {
-			all[p] = true
+			set[p] = true
 		}
-		has = func(want termPosition) bool { return all[want] }
+		has = func(want termPosition) bool { return set[want] }
 	}
 	// A term that occurs twice in the phrase is identified by its first index.
-	first := func(i int) int {
+	firstIndex := func(i int) int {
 		return slices.IndexFunc(phrase, func(t text.Term) bool { return bytes.Equal(t.Text, phrase[i].Text) })
 	}
 	for _, start := range positions {
@@ -136,7 +136,7 @@ func hasPhrase(positions []termPosition, phrase []text.Term) bool {
 		}
 		matches := true
 		for i := range phrase {
-			matches = matches && has(termPosition{start.value, start.position + phrase[i].Position, first(i)})
+			matches = matches && has(termPosition{start.value, start.position + phrase[i].Position, firstIndex(i)})
 		}
 		if matches {
 			return true
@@ -149,7 +149,7 @@ func hasPhrase(positions []termPosition, phrase []text.Term) bool {
 // other words among them.
 func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 	if !f.isFullText() {
-		return rowSet{}, notFullText(f)
+		return rowSet{}, newNotFullTextError(f)
 	}
 	var terms [][]byte
 	for _, word := range f.analyzer.Search(q.Search.Text) {
@@ -163,7 +163,7 @@ func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 			}
 		}
 	}
-	return s.withPositions(f, terms, func(positions []termPosition) bool { return withinDistance(positions, len(terms), q.Distance) })
+	return s.rowsWithPositions(f, terms, func(positions []termPosition) bool { return withinDistance(positions, len(terms), q.Distance) })
 }
 
 // withinDistance reports whether all of the words occur in one value with at most distance other

@@ -30,7 +30,7 @@ func drawTexts(t *rapid.T) any {
 func drawTextQuery(t *rapid.T) inverted.Query {
 	if rapid.IntRange(0, 3).Draw(t, "similar") == 0 {
 		return inverted.Fuzzy{
-			Field: rapid.SampledFrom(fields).Draw(t, "field"), Text: rapid.SampledFrom([]string{"ab", "A10", "7", "12.4", "tru", ""}).Draw(t, "text"),
+			Field: rapid.SampledFrom(fieldNames).Draw(t, "field"), Text: rapid.SampledFrom([]string{"ab", "A10", "7", "12.4", "tru", ""}).Draw(t, "text"),
 			Similarity: rapid.SampledFrom([]float64{0, 0.5, 0.75, 1}).Draw(t, "similarity"),
 		}
 	}
@@ -38,14 +38,14 @@ func drawTextQuery(t *rapid.T) inverted.Query {
 		"fox", "RED", "fo*", "*x", "*o*", "the", `"red fox"`, `"fox red fox"`, `"red of hen"`, `"fox fox"`,
 		"ana@mail.example", "mail", strings.Repeat("long", 80), "7", "*",
 	}
-	near := rapid.IntRange(0, 3).Draw(t, "near") == 0
-	if near {
+	isProximity := rapid.IntRange(0, 3).Draw(t, "near") == 0
+	if isProximity {
 		words = []string{"fox", "red", "hen", "the", `"red fox"`, "ox"}
 	}
 	q := inverted.Search{
 		Field: "text", AllWords: rapid.Bool().Draw(t, "all words"), Text: strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 3).Draw(t, "search words"), " "),
 	}
-	if near {
+	if isProximity {
 		return inverted.Proximity{Search: q, Distance: rapid.IntRange(0, 4).Draw(t, "distance")}
 	}
 	return q
@@ -56,22 +56,22 @@ func (r modelRow) matchesText(q inverted.Query) bool {
 	switch q := q.(type) {
 	case inverted.Fuzzy:
 		return slices.ContainsFunc(r.values(q.Field), func(v jsondoc.Value) bool {
-			have, ok := textOf(v, isExact(q.Field))
+			candidate, ok := comparableText(v, isExact(q.Field))
 			target := q.Text
 			if !isExact(q.Field) {
 				target = strings.ToLower(target)
 			}
-			return ok && text.Similarity([]byte(have), []byte(target)) >= q.Similarity
+			return ok && text.Similarity([]byte(candidate), []byte(target)) >= q.Similarity
 		})
 	case inverted.Search:
 		words := text.Default().Search(q.Text)
-		has := func(w text.Word) bool {
-			return slices.ContainsFunc(r.texts(q.Field), func(line []text.Term) bool { return hasWord(line, w) })
+		containsWord := func(w text.Word) bool {
+			return slices.ContainsFunc(r.analyzedLines(q.Field), func(line []text.Term) bool { return hasWord(line, w) })
 		}
 		if q.AllWords {
-			return len(words) > 0 && !slices.ContainsFunc(words, func(w text.Word) bool { return !has(w) })
+			return len(words) > 0 && !slices.ContainsFunc(words, func(w text.Word) bool { return !containsWord(w) })
 		}
-		return slices.ContainsFunc(words, has)
+		return slices.ContainsFunc(words, containsWord)
 	case inverted.Proximity:
 		wanted := map[string]bool{}
 		for _, w := range text.Default().Search(q.Search.Text) {
@@ -79,14 +79,14 @@ func (r modelRow) matchesText(q inverted.Query) bool {
 				wanted[string(term.Text)] = true
 			}
 		}
-		return len(wanted) > 0 && slices.ContainsFunc(r.texts(q.Search.Field), func(line []text.Term) bool { return areNear(line, wanted, q.Distance) })
+		return len(wanted) > 0 && slices.ContainsFunc(r.analyzedLines(q.Search.Field), func(line []text.Term) bool { return containsTermsWithinDistance(line, wanted, q.Distance) })
 	}
 	panic("BUG: unexpected query type")
 }
 
-func (r modelRow) texts(field string) (all [][]text.Term) {
+func (r modelRow) analyzedLines(field string) (all [][]text.Term) {
 	for _, v := range r.values(field) {
-		s, ok := textOf(v, true)
+		s, ok := comparableText(v, true)
 		if v.Kind() == jsondoc.String {
 			s = v.Str()
 		}
@@ -106,11 +106,11 @@ func (r modelRow) texts(field string) (all [][]text.Term) {
 func hasWord(line []text.Term, w text.Word) bool {
 	target := string(w.Terms[0].Text)
 	for _, term := range line {
-		have := string(term.Text)
+		candidate := string(term.Text)
 		switch {
-		case w.Prefix && w.Suffix && strings.Contains(have, target),
-			w.Prefix && !w.Suffix && strings.HasPrefix(have, target),
-			w.Suffix && !w.Prefix && strings.HasSuffix(have, target):
+		case w.Prefix && w.Suffix && strings.Contains(candidate, target),
+			w.Prefix && !w.Suffix && strings.HasPrefix(candidate, target),
+			w.Suffix && !w.Prefix && strings.HasSuffix(candidate, target):
 			return true
 		case w.Prefix || w.Suffix:
 			continue
@@ -129,7 +129,7 @@ func hasWord(line []text.Term, w text.Word) bool {
 
 // containsTermsWithinDistance reports whether line has all wanted terms with at most distance other
 // words among them. It tries every window that is short enough.
-func areNear(line []text.Term, wanted map[string]bool, distance int) bool {
+func containsTermsWithinDistance(line []text.Term, wanted map[string]bool, distance int) bool {
 	for i := range line {
 		found := map[string]bool{}
 		for _, term := range line[i:] {

@@ -19,13 +19,13 @@ func (r *Result) Hits() iter.Seq2[Hit, error] { return r.HitsFrom(0) }
 // Records are looked up in batches, but never ahead of Request.ExpectedHits.
 func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 	return func(yield func(Hit, error) bool) {
-		g := hitBatchPool.Get().(*hitBatch)
-		g.result, g.start, g.rows = r, start, g.buf[:0]
-		defer g.release()
+		batch := hitBatchPool.Get().(*hitBatch)
+		batch.result, batch.start, batch.rows = r, start, batch.buf[:0]
+		defer batch.release()
 		position := -1
 		for row, err := range r.rows {
 			if err != nil {
-				if g.flush(yield) {
+				if batch.flush(yield) {
 					yield(Hit{}, err)
 				}
 				return
@@ -35,17 +35,17 @@ func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 			if position < start && !hasSiblings {
 				continue
 			}
-			found := pendingHit{row: row, position: position, hasSiblings: hasSiblings, score: 1}
+			pending := pendingHit{row: row, position: position, hasSiblings: hasSiblings, score: 1}
 			if r.scores != nil && position >= start {
 				// the score is cached only while this is the last ranked row
-				found.score, found.err = r.scores.scoreOf(row)
+				pending.score, pending.err = r.scores.rowScore(row)
 			}
-			g.rows = append(g.rows, found)
-			if (len(g.rows) == len(g.buf) || position >= r.expectedHits-1 && r.expectedHits > 0) && !g.flush(yield) {
+			batch.rows = append(batch.rows, pending)
+			if (len(batch.rows) == len(batch.buf) || position >= r.expectedHits-1 && r.expectedHits > 0) && !batch.flush(yield) {
 				return
 			}
 		}
-		g.flush(yield)
+		batch.flush(yield)
 	}
 }
 
@@ -91,11 +91,11 @@ func (b *hitBatch) flush(yield func(Hit, error) bool) bool {
 			yield(Hit{}, err)
 			return false
 		}
-		id := string(documentOf(record.id))
-		if rows[i].hasSiblings && !b.isFirst(id, rows[i].position) {
+		id := string(trimItemSuffix(record.id))
+		if rows[i].hasSiblings && !b.markSeen(id, rows[i].position) {
 			continue
 		}
-		hit, err := r.hit(&rows[i], id, &record)
+		hit, err := r.buildHit(&rows[i], id, &record)
 		if !yield(hit, err) || err != nil {
 			return false
 		}
@@ -112,7 +112,7 @@ func (b *hitBatch) record(i int, row uint32) (record, error) {
 
 // markSeen records a row of a document with several rows, and reports whether the row is yielded as
 // that document's hit.
-func (b *hitBatch) isFirst(id string, position int) bool {
+func (b *hitBatch) markSeen(id string, position int) bool {
 	if b.seen == nil {
 		b.seen = map[string]bool{}
 	}
@@ -125,8 +125,8 @@ func (b *hitBatch) isFirst(id string, position int) bool {
 }
 
 // buildHit builds the Hit for a row.
-func (r *Result) hit(found *pendingHit, id string, rec *record) (Hit, error) {
-	hit, err := Hit{Row: uint64(found.row), ID: id, Score: found.score}, found.err
+func (r *Result) buildHit(pending *pendingHit, id string, rec *record) (Hit, error) {
+	hit, err := Hit{Row: uint64(pending.row), ID: id, Score: pending.score}, pending.err
 	if r.distance != nil && err == nil {
 		hit.Distance, err = r.distance.distance(rec)
 	}

@@ -13,11 +13,11 @@ func (s *searcher) searchID(q Query) (rows rowSet, ok bool, err error) {
 	switch q := q.(type) {
 	case Exists:
 		if ok = q.Field == FieldID; ok {
-			rows, err = s.rowsOf(All{})
+			rows, err = s.evalQuery(All{})
 		}
 	case Equal:
 		if ok = q.Field == FieldID; ok && q.Value.Kind() == jsondoc.String {
-			rows, err = s.withIDs([]string{q.Value.Str()})
+			rows, err = s.rowsWithIDs([]string{q.Value.Str()})
 		}
 	case Range:
 		if ok = q.Field == FieldID; ok {
@@ -69,7 +69,7 @@ func (s *searcher) idsMatching(q *Match) (rowSet, error) {
 // collectIDs scans the document IDs starting at from, and returns the rows of the IDs that match
 // accepts. It stops when match reports that no more matches can follow.
 func (s *searcher) collectIDs(from []byte, match func(id []byte) (match, more bool)) (rowSet, error) {
-	g := newRowSetBuilder(s.rowLimit)
+	builder := newRowSetBuilder(s.rowLimit)
 	var rows []uint32
 	cursor := s.ids.Cursor()
 	ok := false
@@ -82,11 +82,11 @@ func (s *searcher) collectIDs(from []byte, match func(id []byte) (match, more bo
 		if err := s.spend(1); err != nil {
 			return rowSet{}, err
 		}
-		take, more := match(documentOf(cursor.Key()))
+		matches, more := match(trimItemSuffix(cursor.Key()))
 		if !more {
 			break
 		}
-		if !take {
+		if !matches {
 			continue
 		}
 		var err error
@@ -94,8 +94,8 @@ func (s *searcher) collectIDs(from []byte, match func(id []byte) (match, more bo
 			return rowSet{}, err
 		}
 		for _, row := range rows {
-			g.add(row)
+			builder.add(row)
 		}
 	}
-	return g.build(), cursor.Err()
+	return builder.build(), cursor.Err()
 }

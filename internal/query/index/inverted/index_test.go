@@ -15,77 +15,77 @@ import (
 )
 
 // testFieldOptions returns the field options for tests. The stored field "row" distinguishes rows.
-func options() map[string]entry.Options {
+func testFieldOptions() map[string]entry.Options {
 	return map[string]entry.Options{"exact": {Indexing: entry.Exact}, "text": {Indexing: entry.Search}, "row": {Indexing: entry.No, Stored: true}}
 }
 
 // testIndex is an inverted index in its own storage environment.
-type index struct {
+type testIndex struct {
 	*storagetest.Env
-	w              *inverted.Writer
+	writer         *inverted.Writer
 	extensionItems bool // whether put stores each row as a separate extension item of its document
 }
 
-func newIndex(t rapid.TB) *index {
+func newIndex(t rapid.TB) *testIndex {
 	t.Helper()
-	x := &index{Env: storagetest.NewEnv(t)}
-	x.newWriter(t)
-	return x
+	idx := &testIndex{Env: storagetest.NewEnv(t)}
+	idx.resetWriter(t)
+	return idx
 }
 
-func (x *index) newWriter(t rapid.TB) {
+func (idx *testIndex) resetWriter(t rapid.TB) {
 	t.Helper()
-	x.MustView(t, func(tx storage.Tx) {
+	idx.MustView(t, func(tx storage.Tx) {
 		var err error
-		if x.w, err = inverted.NewWriter(tx, options()); err != nil {
+		if idx.writer, err = inverted.NewWriter(tx, testFieldOptions()); err != nil {
 			t.Fatal(err)
 		}
 	})
 }
 
-func (x *index) reopen(t rapid.TB) {
+func (idx *testIndex) reopen(t rapid.TB) {
 	t.Helper()
-	x.check(t)
-	x.Reopen(t)
-	x.newWriter(t)
+	idx.check(t)
+	idx.Reopen(t)
+	idx.resetWriter(t)
 }
 
 // close checks the index and closes it.
-func (x *index) close(t rapid.TB) {
+func (idx *testIndex) close(t rapid.TB) {
 	t.Helper()
-	x.check(t)
-	x.MustClose(t)
+	idx.check(t)
+	idx.MustClose(t)
 }
 
-func (x *index) check(t rapid.TB) {
+func (idx *testIndex) check(t rapid.TB) {
 	t.Helper()
-	x.MustView(t, func(tx storage.Tx) {
+	idx.MustView(t, func(tx storage.Tx) {
 		for err := range inverted.Check(tx) {
 			t.Error(err)
 		}
 	})
 }
 
-func (x *index) flush(t rapid.TB) {
+func (idx *testIndex) flush(t rapid.TB) {
 	t.Helper()
-	x.MustUpdate(t, x.w.Flush)
+	idx.MustUpdate(t, idx.writer.Flush)
 }
 
 // put buffers the rows of a document. Each row is an object of its fields.
-func (x *index) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
+func (idx *testIndex) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
 	t.Helper()
 	var err error
-	if x.extensionItems {
-		for i, row := range entriesOf(append(rows, make([]jsondoc.Doc, rowsMax-len(rows))...)) {
-			part := fmt.Sprintf("%s\x00%d", id, i)
+	if idx.extensionItems {
+		for i, row := range toEntries(append(rows, make([]jsondoc.Doc, rowsMax-len(rows))...)) {
+			itemID := fmt.Sprintf("%s\x00%d", id, i)
 			if i < len(rows) {
-				err = errors.Join(err, x.w.Put(part, []entry.Entry{row}))
+				err = errors.Join(err, idx.writer.Put(itemID, []entry.Entry{row}))
 			} else {
-				err = errors.Join(err, x.w.Delete(part))
+				err = errors.Join(err, idx.writer.Delete(itemID))
 			}
 		}
 	} else {
-		err = x.w.Put(id, entriesOf(rows))
+		err = idx.writer.Put(id, toEntries(rows))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +97,7 @@ const rowsMax = 3
 
 // toEntries converts rows to index entries, with a boost on every second row. A nil row gives an
 // empty entry.
-func entriesOf(rows []jsondoc.Doc) []entry.Entry {
+func toEntries(rows []jsondoc.Doc) []entry.Entry {
 	entries := make([]entry.Entry, len(rows))
 	for i, row := range rows {
 		if row == nil {
@@ -114,7 +114,7 @@ func entriesOf(rows []jsondoc.Doc) []entry.Entry {
 }
 
 // toDoc converts v to a document through JSON.
-func doc(t rapid.TB, v any) jsondoc.Doc {
+func toDoc(t rapid.TB, v any) jsondoc.Doc {
 	t.Helper()
 	text, err := json.Marshal(v)
 	if err != nil {

@@ -25,17 +25,17 @@ func postingKeyPrefix(field uint16, term []byte) []byte {
 }
 
 // collectTerm adds the rows that have a term to builder.
-func (s *searcher) collectTerm(g *rowSetBuilder, field uint16, term []byte) error {
-	return s.collectPostings(g, postingKeyPrefix(field, term))
+func (s *searcher) collectTerm(builder *rowSetBuilder, field uint16, term []byte) error {
+	return s.collectPostings(builder, postingKeyPrefix(field, term))
 }
 
 // collectPostings is like collectTerm, but takes the term's key prefix.
-func (s *searcher) collectPostings(g *rowSetBuilder, key []byte) error {
+func (s *searcher) collectPostings(builder *rowSetBuilder, key []byte) error {
 	for b, err := range s.postingBlocks(key) {
 		if err != nil {
 			return err
 		}
-		g.addBlock(b.number, b.rows)
+		builder.addBlock(b.number, b.rows)
 	}
 	return s.spend(lookupCost)
 }
@@ -43,7 +43,7 @@ func (s *searcher) collectPostings(g *rowSetBuilder, key []byte) error {
 // collectKeyRange adds the rows of all keys in [from, to) to builder. It reads a leaf at a time,
 // because a range often covers half of the index. Keys hold only a prefix of a long term, so match
 // decides whether such a term is included.
-func (s *searcher) collectKeyRange(g *rowSetBuilder, f *Field, from, to []byte, match func(term []byte) bool) error {
+func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []byte, match func(term []byte) bool) error {
 	cursor := s.terms.Cursor()
 	var leaf [256]btree.Pair
 	for ok := cursor.Seek(from); ok; ok = cursor.Next() {
@@ -66,7 +66,7 @@ func (s *searcher) collectKeyRange(g *rowSetBuilder, f *Field, from, to []byte, 
 					continue
 				}
 			}
-			g.addBlock(blockNumber(e.Key[end:]), e.Value)
+			builder.addBlock(blockNumber(e.Key[end:]), e.Value)
 		}
 		if err := s.spend(n); err != nil || last {
 			return errors.Join(err, cursor.Err())
@@ -77,13 +77,13 @@ func (s *searcher) collectKeyRange(g *rowSetBuilder, f *Field, from, to []byte, 
 
 // collectNumbers adds the rows that have a number whose text is accepted by match. It starts at the
 // text from, and ends each sorted run when match reports that no more matches can follow.
-func (s *searcher) collectNumbers(g *rowSetBuilder, f *Field, from []byte, match func(text []byte) (match, more bool)) error {
+func (s *searcher) collectNumbers(builder *rowSetBuilder, f *Field, from []byte, match func(text []byte) (match, more bool)) error {
 	runs, err := s.numberRuns(f, from, false)
 	for _, r := range runs {
 		for err == nil && r.next() {
-			take, more := match(r.text)
-			if take {
-				g.addBlocks(r.blocks)
+			matches, more := match(r.text)
+			if matches {
+				builder.addBlocks(r.blocks)
 			}
 			if !more {
 				break
@@ -103,21 +103,21 @@ func (s *searcher) fullTerm(f *Field, truncated []byte, row uint32) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	c, _, err := record.field(f.number)
+	data, _, err := record.field(f.number)
 	if err != nil {
 		return nil, err
 	}
-	var short []byte
-	for rest := c.terms; len(rest) > 0; {
+	var candidate []byte
+	for rest := data.terms; len(rest) > 0; {
 		var term []byte
 		if term, rest, err = cutTerm(rest); err != nil {
 			return nil, err
 		}
 		if isLong(term) {
-			if short = appendTruncated(short[:0], term); bytes.Equal(short, truncated) {
+			if candidate = appendTruncated(candidate[:0], term); bytes.Equal(candidate, truncated) {
 				return term, nil
 			}
 		}
 	}
-	return nil, &FormatError{What: "row", Why: "it lacks a term that leads to it"}
+	return nil, &FormatError{What: "row", Reason: "it lacks a term that leads to it"}
 }

@@ -67,43 +67,43 @@ func compileRegex(f *Field, pattern string) (*regexp.Regexp, error) {
 // matches reports whether the text of a term matches the pattern.
 func (p *pattern) matches(term []byte) bool {
 	var buf [64]byte
-	s, ok := textOfTerm(buf[:0], term)
+	s, ok := termText(buf[:0], term)
 	return ok && p.matchText(s)
 }
 
 // collect adds the rows that have a matching text to builder.
-func (p *pattern) collect(s *searcher, g *rowSetBuilder) error {
+func (p *pattern) collect(s *searcher, builder *rowSetBuilder) error {
 	from, to := fieldKey(p.field.number, []byte{markText}), fieldKey(p.field.number, []byte{markText + 1})
 	if p.prefix != nil {
-		begin := appendPlainTerm(nil, p.prefix, true)
-		from = fieldKey(p.field.number, begin[:min(len(begin)-2, termBytesMax)])
+		prefixTerm := appendPlainTerm(nil, p.prefix, true)
+		from = fieldKey(p.field.number, prefixTerm[:min(len(prefixTerm)-2, termBytesMax)])
 		to = prefixEnd(from)
 	}
-	if err := p.collectStrings(s, g, from, to); err != nil {
+	if err := p.collectStrings(s, builder, from, to); err != nil {
 		return err
 	}
-	return s.collectNumbers(g, p.field, p.prefix, func(text []byte) (matches, more bool) {
+	return s.collectNumbers(builder, p.field, p.prefix, func(text []byte) (matches, more bool) {
 		matches = p.matchText(text)
 		return matches, matches || p.prefix == nil
 	})
 }
 
-func (p *pattern) collectStrings(s *searcher, g *rowSetBuilder, from, to []byte) error {
+func (p *pattern) collectStrings(s *searcher, builder *rowSetBuilder, from, to []byte) error {
 	if p.prefix != nil { // every term in the key range matches; only long terms have to be tested
-		return s.collectKeyRange(g, p.field, from, to, p.matches)
+		return s.collectKeyRange(builder, p.field, from, to, p.matches)
 	}
-	w := s.iterateTerms(from, to, false)
-	for w.next() {
-		err, term := s.spend(matchCost), w.term
+	it := s.iterateTerms(from, to, false)
+	for it.next() {
+		err, term := s.spend(matchCost), it.term
 		if err == nil && isLong(term) {
-			term, err = s.fullTerm(p.field, term, w.firstRow())
+			term, err = s.fullTerm(p.field, term, it.anyRow())
 		}
 		if err != nil {
 			return err
 		}
 		if p.matches(term) {
-			g.addBlocks(w.blocks)
+			builder.addBlocks(it.blocks)
 		}
 	}
-	return w.err
+	return it.err
 }

@@ -17,9 +17,9 @@ import (
 type model map[string][]jsondoc.Doc // by lowercase ID; each row is an object of its fields
 
 type modelRow struct {
-	id     string
-	fields jsondoc.Value
-	all    []jsondoc.Doc // all rows of the same document
+	id           string
+	fields       jsondoc.Value
+	documentRows []jsondoc.Doc // all rows of the same document
 }
 
 func (m model) rows() []modelRow {
@@ -35,7 +35,7 @@ func (m model) rows() []modelRow {
 // search returns the IDs of the documents with a matching row, and the number of matching rows.
 func (m model) search(q inverted.Query) (ids []string, rows int) {
 	for _, row := range m.rows() {
-		if row.holds(q) {
+		if row.matches(q) {
 			ids = append(ids, row.id)
 		}
 	}
@@ -68,8 +68,8 @@ func flatten(all []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 	return all
 }
 
-func (r modelRow) holds(q inverted.Query) bool {
-	any := func(field string, accept func(jsondoc.Value) bool) bool {
+func (r modelRow) matches(q inverted.Query) bool {
+	anyValue := func(field string, accept func(jsondoc.Value) bool) bool {
 		return slices.ContainsFunc(r.values(field), accept)
 	}
 	switch q := q.(type) {
@@ -78,30 +78,33 @@ func (r modelRow) holds(q inverted.Query) bool {
 	case inverted.None:
 		return false
 	case inverted.And:
-		return !slices.ContainsFunc(q.Terms, func(q inverted.Query) bool { return !r.holds(q) })
+		return !slices.ContainsFunc(q.Terms, func(q inverted.Query) bool { return !r.matches(q) })
 	case inverted.Or:
-		return slices.ContainsFunc(q.Terms, r.holds)
+		return slices.ContainsFunc(q.Terms, r.matches)
 	case inverted.Not:
-		return !r.holds(q.Term)
+		return !r.matches(q.Term)
 	case inverted.Boost:
-		return r.holds(q.Term)
+		return r.matches(q.Term)
 	case inverted.Intersect:
 		return !slices.ContainsFunc(q.Terms, func(q inverted.Query) bool {
-			return !slices.ContainsFunc(r.all, func(d jsondoc.Doc) bool { return modelRow{r.id, d.Root(), r.all}.holds(q) })
+			return !slices.ContainsFunc(r.documentRows, func(d jsondoc.Doc) bool { return modelRow{r.id, d.Root(), r.documentRows}.matches(q) })
 		})
 	case inverted.IDs:
 		return slices.ContainsFunc(q.IDs, func(id string) bool { return strings.ToLower(id) == r.id })
 	case inverted.Exists:
 		return r.has(q.Field)
 	case inverted.Equal:
-		return any(q.Field, func(v jsondoc.Value) bool { c, ok := compareAs(v, q.Value, isExact(q.Field)); return ok && c == 0 })
+		return anyValue(q.Field, func(v jsondoc.Value) bool {
+			c, ok := compareWithQueryValue(v, q.Value, isExact(q.Field))
+			return ok && c == 0
+		})
 	case inverted.Range:
 		if q.Low == nil && q.High == nil {
 			return r.has(q.Field)
 		}
-		return any(q.Field, func(v jsondoc.Value) bool { return isInside(v, &q) })
+		return anyValue(q.Field, func(v jsondoc.Value) bool { return inRange(v, &q) })
 	case inverted.Match:
-		return any(q.Field, func(v jsondoc.Value) bool { return matchesPattern(v, &q) })
+		return anyValue(q.Field, func(v jsondoc.Value) bool { return matchesPattern(v, &q) })
 	}
 	return r.matchesText(q)
 }
@@ -109,14 +112,14 @@ func (r modelRow) holds(q inverted.Query) bool {
 // isExact reports whether a test field is case-sensitive.
 func isExact(field string) bool { return field == "exact" }
 
-func isInside(v jsondoc.Value, q *inverted.Range) bool {
+func inRange(v jsondoc.Value, q *inverted.Range) bool {
 	if q.Low != nil {
-		if c, ok := compareAs(v, *q.Low, isExact(q.Field)); !ok || c < 0 || c == 0 && q.LowOpen {
+		if c, ok := compareWithQueryValue(v, *q.Low, isExact(q.Field)); !ok || c < 0 || c == 0 && q.LowOpen {
 			return false
 		}
 	}
 	if q.High != nil {
-		if c, ok := compareAs(v, *q.High, isExact(q.Field)); !ok || c > 0 || c == 0 && q.HighOpen {
+		if c, ok := compareWithQueryValue(v, *q.High, isExact(q.Field)); !ok || c > 0 || c == 0 && q.HighOpen {
 			return false
 		}
 	}
@@ -124,7 +127,7 @@ func isInside(v jsondoc.Value, q *inverted.Range) bool {
 }
 
 func matchesPattern(v jsondoc.Value, q *inverted.Match) bool {
-	text, ok := textOf(v, isExact(q.Field))
+	text, ok := comparableText(v, isExact(q.Field))
 	target := q.Text
 	if !isExact(q.Field) {
 		target = strings.ToLower(target)
@@ -148,22 +151,22 @@ func matchesPattern(v jsondoc.Value, q *inverted.Match) bool {
 
 // compareWithQueryValue compares v with queryValue according to the kind of queryValue. ok is false
 // if they are not comparable.
-func compareAs(v, w jsondoc.Value, exact bool) (c int, ok bool) {
-	switch w.Kind() {
+func compareWithQueryValue(v, queryValue jsondoc.Value, exact bool) (c int, ok bool) {
+	switch queryValue.Kind() {
 	case jsondoc.Null:
 		return 0, v.IsNull()
 	case jsondoc.Number:
 		if v.Kind() != jsondoc.Number {
 			return 0, false
 		}
-		return valueOf(v).Cmp(valueOf(w)), true
+		return toRat(v).Cmp(toRat(queryValue)), true
 	}
-	have, ok := textOf(v, exact)
-	want, _ := textOf(w, exact)
-	return strings.Compare(have, want), ok
+	text, ok := comparableText(v, exact)
+	queryText, _ := comparableText(queryValue, exact)
+	return strings.Compare(text, queryText), ok
 }
 
-func valueOf(v jsondoc.Value) *big.Rat {
+func toRat(v jsondoc.Value) *big.Rat {
 	if i, ok := v.Int64(); ok {
 		return new(big.Rat).SetInt64(i)
 	}
@@ -172,7 +175,7 @@ func valueOf(v jsondoc.Value) *big.Rat {
 }
 
 // comparableText returns the text by which the index compares v. It returns false for null.
-func textOf(v jsondoc.Value, exact bool) (string, bool) {
+func comparableText(v jsondoc.Value, exact bool) (string, bool) {
 	var text string
 	switch v.Kind() {
 	case jsondoc.Null:
@@ -197,7 +200,7 @@ func textOf(v jsondoc.Value, exact bool) (string, bool) {
 
 // numberText formats a number as encoding/json does, which follows JavaScript.
 func numberText(v jsondoc.Value) string {
-	if value := valueOf(v); value.IsInt() && value.Num().IsInt64() {
+	if value := toRat(v); value.IsInt() && value.Num().IsInt64() {
 		return value.Num().String()
 	}
 	f, _ := v.Float64()
@@ -208,7 +211,7 @@ func numberText(v jsondoc.Value) string {
 // compareRows compares two rows by the given orders.
 func compareRows(a, b modelRow, orders []inverted.Order) int {
 	for _, o := range orders {
-		c := compareBy(a, b, o)
+		c := compareByOrder(a, b, o)
 		if o.Descending {
 			c = -c
 		}
@@ -219,24 +222,24 @@ func compareRows(a, b modelRow, orders []inverted.Order) int {
 	return 0
 }
 
-func compareBy(a, b modelRow, o inverted.Order) int {
+func compareByOrder(a, b modelRow, o inverted.Order) int {
 	if o.By == inverted.ByID {
 		return strings.Compare(a.id, b.id)
 	}
-	first := func(r modelRow) (text string, value *big.Rat, ok bool) {
+	firstSortValue := func(r modelRow) (text string, value *big.Rat, ok bool) {
 		for _, v := range r.values(o.Field) {
 			if o.By == inverted.ByLong || o.By == inverted.ByDouble || o.By == inverted.ByValue && v.Kind() == jsondoc.Number {
 				if v.Kind() == jsondoc.Number {
-					return "", valueOf(v), true
+					return "", toRat(v), true
 				}
-			} else if text, ok := textOf(v, isExact(o.Field)); ok {
+			} else if text, ok := comparableText(v, isExact(o.Field)); ok {
 				return text, nil, true
 			}
 		}
 		return "", nil, false
 	}
-	textA, valueA, okA := first(a)
-	textB, valueB, okB := first(b)
+	textA, valueA, okA := firstSortValue(a)
+	textB, valueB, okB := firstSortValue(b)
 	switch {
 	case okA != okB && o.Nulls != inverted.NullsDefault: // an explicit null order is not reversed by Descending
 		c := cmp.Compare(btoi(okA), btoi(okB))
@@ -253,7 +256,7 @@ func compareBy(a, b modelRow, o inverted.Order) int {
 	case o.By == inverted.ByAlphaNumeric:
 		return compareAlphaNumeric(textA, textB)
 	case o.By == inverted.ByLong:
-		valueA, valueB = truncated(valueA), truncated(valueB)
+		valueA, valueB = truncateToInteger(valueA), truncateToInteger(valueB)
 	}
 	return valueA.Cmp(valueB)
 }
@@ -265,25 +268,25 @@ func btoi(b bool) int {
 	return 0
 }
 
-func truncated(value *big.Rat) *big.Rat {
+func truncateToInteger(value *big.Rat) *big.Rat {
 	return new(big.Rat).SetInt(new(big.Int).Quo(value.Num(), value.Denom()))
 }
 
-var pieces = regexp.MustCompile(`[0-9]+|[^0-9]`)
+var tokenPattern = regexp.MustCompile(`[0-9]+|[^0-9]`)
 
 // compareAlphaNumeric compares strings token by token, where a run of digits is one token.
 func compareAlphaNumeric(a, b string) int {
-	as, bs := pieces.FindAllString(a, -1), pieces.FindAllString(b, -1)
-	for i := range min(len(as), len(bs)) {
-		x, isNumber := new(big.Int).SetString(as[i], 10)
-		y, isNumber2 := new(big.Int).SetString(bs[i], 10)
-		c := strings.Compare(as[i], bs[i])
-		if isNumber && isNumber2 {
+	aTokens, bTokens := tokenPattern.FindAllString(a, -1), tokenPattern.FindAllString(b, -1)
+	for i := range min(len(aTokens), len(bTokens)) {
+		x, aIsNumber := new(big.Int).SetString(aTokens[i], 10)
+		y, bIsNumber := new(big.Int).SetString(bTokens[i], 10)
+		c := strings.Compare(aTokens[i], bTokens[i])
+		if aIsNumber && bIsNumber {
 			c = x.Cmp(y)
 		}
 		if c != 0 {
 			return c
 		}
 	}
-	return cmp.Compare(len(as), len(bs))
+	return cmp.Compare(len(aTokens), len(bTokens))
 }

@@ -11,9 +11,9 @@ import (
 
 // A path that leads to several values puts the additional ones in entry.Field.More. A search finds
 // each of the values.
-func TestPut_FieldWithMoreValues(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
+func TestPut_IndexesEveryValueOfField(t *testing.T) {
+	idx := newIndex(t)
+	defer idx.close(t)
 	var values []jsondoc.Value
 	for _, text := range []string{`"one"`, `"two"`, `"three"`} {
 		doc, err := jsondoc.Parse([]byte(text))
@@ -26,11 +26,11 @@ func TestPut_FieldWithMoreValues(t *testing.T) {
 	for _, name := range []string{"plain", "exact", "text"} {
 		fields = append(fields, entry.Field{Name: name, Value: values[0], More: values[1:]})
 	}
-	if err := x.w.Put("a", []entry.Entry{{Fields: fields}}); err != nil {
+	if err := idx.writer.Put("a", []entry.Entry{{Fields: fields}}); err != nil {
 		t.Fatal(err)
 	}
-	x.flush(t)
-	x.MustView(t, func(tx storage.Tx) {
+	idx.flush(t)
+	idx.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
 		if err != nil {
 			t.Fatal(err)

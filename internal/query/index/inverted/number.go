@@ -45,7 +45,7 @@ func floatNumber(f float64) number {
 }
 
 // numberFromJSON returns the value of a JSON number.
-func numberOf(v jsondoc.Value) number {
+func numberFromJSON(v jsondoc.Value) number {
 	if bytes.IndexByte(v.Raw(), '.') < 0 { // avoids the allocation of a failed integer parse
 		if i, ok := v.Int64(); ok {
 			return intNumber(i)
@@ -91,7 +91,7 @@ func (n number) appendText(dst []byte) []byte {
 	if i, ok := n.int64(); ok {
 		return strconv.AppendInt(dst, i, 10)
 	}
-	if size := math.Abs(n.approx); size >= exponentBelow && size < exponentFrom {
+	if magnitude := math.Abs(n.approx); magnitude >= exponentBelow && magnitude < exponentFrom {
 		return strconv.AppendFloat(dst, n.approx, 'f', -1, 64)
 	}
 	dst = strconv.AppendFloat(dst, n.approx, 'e', -1, 64)
@@ -121,7 +121,7 @@ func decodeNumber(src []byte) (n number, rest []byte, err error) {
 		return number{approx: approx}, rest, err
 	}
 	if len(rest) < 2 {
-		return number{}, src, &FormatError{What: "number", Why: "it ends early"}
+		return number{}, src, &FormatError{What: "number", Reason: "it ends early"}
 	}
 	return number{approx, int16(int(binary.BigEndian.Uint16(rest)) - residualBias)}, rest[2:], nil
 }

@@ -23,32 +23,32 @@ type orderKey struct {
 	bounds *termRange // bounds of the field's values in the matches, if known; only for the first key
 }
 
-func (s *searcher) ordering(orders []Order) (ordering, error) {
-	all := make(ordering, len(orders))
+func (s *searcher) newOrdering(orders []Order) (ordering, error) {
+	keys := make(ordering, len(orders))
 	for i, o := range orders {
-		all[i].Order = o
+		keys[i].Order = o
 		switch o.By {
 		case ByText, ByLong, ByDouble, ByAlphaNumeric, ByKey, ByValue:
 			f, err := s.field(o.Field)
 			if err != nil {
 				return nil, err
 			}
-			all[i].field = f
+			keys[i].field = f
 		case ByDistance:
 			f, err := s.field(o.Field)
 			if err != nil {
 				return nil, err
 			}
 			if f != nil && f.Options.Spatial == nil {
-				return nil, notSpatial(f)
+				return nil, notSpatialError(f)
 			}
-			all[i].field = f
+			keys[i].field = f
 		case ByRandom, ByID, ByScore:
 		default:
 			return nil, &QueryError{Field: o.Field, Why: "the index cannot order by that"}
 		}
 	}
-	return all, nil
+	return keys, nil
 }
 
 // sortRows yields rows in the order o, with ties in row order. It scans the terms of the first key
@@ -116,29 +116,29 @@ const (
 func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
 	switch {
 	case o.By == ByID:
-		return appendPlainTerm(dst, documentOf(r.id), true), nil
+		return appendPlainTerm(dst, trimItemSuffix(r.id), true), nil
 	case o.By == ByScore:
-		score, err := o.scores.scoreOf(row)
+		score, err := o.scores.rowScore(row)
 		return appendScore(dst, score), err
 	case o.By == ByRandom:
-		return binary.BigEndian.AppendUint64(dst, randomOf(o.Seed, row)), nil
+		return binary.BigEndian.AppendUint64(dst, randomSortKey(o.Seed, row)), nil
 	case o.field == nil:
 		return append(dst, keyMissing), nil
 	case o.By == ByDistance:
 		d, err := o.distance(r)
 		return sortkey.AppendFloat64(dst, d), err
 	}
-	c, _, err := r.field(o.field.number)
+	data, _, err := r.field(o.field.number)
 	if err != nil {
 		return dst, err
 	}
-	for rest := c.terms; len(rest) > 0; {
+	for rest := data.terms; len(rest) > 0; {
 		var term []byte
 		if term, rest, err = cutTerm(rest); err != nil {
 			return dst, err
 		}
-		if to, ok, err := o.appendTermKey(dst, term); ok || err != nil {
-			return to, err
+		if key, ok, err := o.appendTermKey(dst, term); ok || err != nil {
+			return key, err
 		}
 	}
 	return append(dst, keyMissing), nil
@@ -157,7 +157,7 @@ func (o *orderKey) hasValue(key []byte) bool {
 }
 
 // randomSortKey returns a pseudo-random sort key that depends only on seed and row.
-func randomOf(seed string, row uint32) uint64 {
+func randomSortKey(seed string, row uint32) uint64 {
 	var key [4]byte
 	binary.BigEndian.PutUint32(key[:], row)
 	return xxh3.HashSeed(key[:], xxh3.HashString(seed))
@@ -166,7 +166,7 @@ func randomOf(seed string, row uint32) uint64 {
 // appendTermKey appends the sort key for a term. ok is false if the term has none in this order.
 func (o *orderKey) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error) {
 	if o.By == ByLong || o.By == ByDouble {
-		n, ok := numberOfTerm(term)
+		n, ok := termNumber(term)
 		if !ok {
 			return dst, false, nil
 		}
@@ -179,7 +179,7 @@ func (o *orderKey) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error
 		return append(append(dst, keyPresent), term...), true, nil
 	}
 	var buf [64]byte
-	text, ok := textOfTerm(buf[:0], term)
+	text, ok := termText(buf[:0], term)
 	if !ok {
 		return dst, false, nil
 	}

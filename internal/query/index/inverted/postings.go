@@ -27,7 +27,7 @@ func (f *flushState) writeTerms() {
 		f.writeLengths(uint16(number), &f.changed[number])
 	}
 	for number := range f.changed {
-		if c := &f.changed[number]; len(c.events) > 0 {
+		if c := &f.changed[number]; len(c.termChanges) > 0 {
 			f.writeValues(fieldKey(uint16(number), nil), c, f.w.byNumber[number].isFullText())
 		}
 	}
@@ -35,29 +35,29 @@ func (f *flushState) writeTerms() {
 
 // writeValues updates the posting lists of one field. If withCounts is set, it also updates the
 // term frequencies.
-func (f *flushState) writeValues(prefix []byte, c *fieldChanges, counts bool) {
-	f.sortedTerms = c.terms.sorted(f.sortedTerms, f.w.arena)
+func (f *flushState) writeValues(prefix []byte, c *fieldChanges, withCounts bool) {
+	f.sortedTerms = c.terms.sortedNumbers(f.sortedTerms, f.w.arena)
 	next := uint32(0)
 	for _, n := range f.sortedTerms { // a counting sort groups the changes by term
 		term := &c.terms.terms[n]
-		term.events, next = next, next+term.events
+		term.changeCount, next = next, next+term.changeCount
 	}
-	f.events = slices.Grow(f.events[:0], len(c.events))[:len(c.events)]
-	for _, e := range c.events {
+	f.groupedChanges = slices.Grow(f.groupedChanges[:0], len(c.termChanges))[:len(c.termChanges)]
+	for _, e := range c.termChanges {
 		term := &c.terms.terms[e.term]
-		f.events[term.events] = e.event
-		term.events++
+		f.groupedChanges[term.changeCount] = e.change
+		term.changeCount++
 	}
 	start := uint32(0)
 	for _, n := range f.sortedTerms {
 		term := &c.terms.terms[n]
-		events := f.events[start:term.events]
-		start = term.events
-		slices.Sort(events)
-		f.netChanges(events)
+		changes := f.groupedChanges[start:term.changeCount]
+		start = term.changeCount
+		slices.Sort(changes)
+		f.computeNetChanges(changes)
 		prefix = append(prefix[:fieldBytes], f.w.at(term.term)...)
 		f.writeBlocks(prefix, f.changes)
-		if counts {
+		if withCounts {
 			f.writeCounts(prefix, f.counts)
 		}
 		if f.err != nil {
@@ -69,25 +69,25 @@ func (f *flushState) writeValues(prefix []byte, c *fieldChanges, counts bool) {
 // computeNetChanges reduces the sorted changes of one term to their net effect. It sets f.changes
 // to the postings to add or remove, and f.counts to the frequencies that change and are or were
 // greater than one.
-func (f *flushState) netChanges(events []postingChange) {
+func (f *flushState) computeNetChanges(changes []postingChange) {
 	f.changes, f.counts = f.changes[:0], f.counts[:0]
-	for i := 0; i < len(events); {
-		row, had, has := events[i].row(), 0, 0
-		for ; i < len(events) && events[i].row() == row; i++ {
-			if events[i].isAdd() {
-				has++
+	for i := 0; i < len(changes); {
+		row, oldCount, newCount := changes[i].row(), 0, 0
+		for ; i < len(changes) && changes[i].row() == row; i++ {
+			if changes[i].isAdd() {
+				newCount++
 			} else {
-				had++
+				oldCount++
 			}
 		}
 		switch {
-		case had == 0:
+		case oldCount == 0:
 			f.changes = append(f.changes, addPosting(row))
-		case has == 0:
+		case newCount == 0:
 			f.changes = append(f.changes, removePosting(row))
 		}
-		if had != has && (had > 1 || has > 1) {
-			f.counts = append(f.counts, countEntry{row, storedFrequency(has)})
+		if oldCount != newCount && (oldCount > 1 || newCount > 1) {
+			f.counts = append(f.counts, countEntry{row, storedFrequency(newCount)})
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (r *termRange) matches(term []byte) bool {
 		return term[0] == markNumber && r.containsTerm(term)
 	case term[0] == markNumber:
 		var buf [64]byte
-		text, _ := textOfTerm(buf[:0], term)
+		text, _ := termText(buf[:0], term)
 		r.buf = appendPlainTerm(r.buf[:0], text, true)
 		return r.containsTerm(r.buf)
 	}
@@ -63,28 +63,28 @@ func (r *termRange) isAbove(term []byte) bool {
 }
 
 // collect adds the rows that have a value in the range to builder.
-func (r *termRange) collect(s *searcher, g *rowSetBuilder) error {
+func (r *termRange) collect(s *searcher, builder *rowSetBuilder) error {
 	switch {
 	case r.isUnbounded():
-		return s.collectTerm(g, metaField, metaTerm(markPresent, r.field.number))
+		return s.collectTerm(builder, metaField, metaTerm(markPresent, r.field.number))
 	case r.isNumeric():
-		return r.collectKind(s, g, markNumber)
+		return r.collectKind(s, builder, markNumber)
 	}
-	if err := r.collectKind(s, g, markText); err != nil {
+	if err := r.collectKind(s, builder, markText); err != nil {
 		return err
 	}
 	var from []byte
 	if r.low != nil {
-		from, _ = textOfTerm(nil, r.low)
+		from, _ = termText(nil, r.low)
 	}
-	return s.collectNumbers(g, r.field, from, func(text []byte) (matches, more bool) {
+	return s.collectNumbers(builder, r.field, from, func(text []byte) (matches, more bool) {
 		r.buf = appendPlainTerm(r.buf[:0], text, true)
 		return r.containsTerm(r.buf), !r.isAbove(r.buf)
 	})
 }
 
 // collectKind adds the rows that have a term with the given marker in the range.
-func (r *termRange) collectKind(s *searcher, g *rowSetBuilder, mark byte) error {
+func (r *termRange) collectKind(s *searcher, builder *rowSetBuilder, mark byte) error {
 	from, to := r.keyRange(mark)
-	return s.collectKeyRange(g, r.field, from, to, r.containsTerm)
+	return s.collectKeyRange(builder, r.field, from, to, r.containsTerm)
 }

@@ -27,11 +27,11 @@ func NewReader(tx storage.Tx) (*Reader, error) {
 	}{{fieldsName, &r.fields}, {idsName, &r.ids}, {rowsName, &r.rows}, {termsName, &r.terms}} {
 		*tree.view, _ = tx.Tree(tree.name)
 	}
-	last := r.rows.Cursor()
-	if last.Last() {
-		r.rowLimit = binary.BigEndian.Uint32(last.Key()) + 1
+	cursor := r.rows.Cursor()
+	if cursor.Last() {
+		r.rowLimit = binary.BigEndian.Uint32(cursor.Key()) + 1
 	}
-	return r, last.Err()
+	return r, cursor.Err()
 }
 
 // RowCount returns the number of rows.
@@ -43,7 +43,7 @@ func (r *Reader) DocumentCount() int { return int(r.ids.Entries()) }
 // Fields returns every field that any row has or ever had, sorted by name.
 func (r *Reader) Fields() ([]*Field, error) { return readFields(r.fields) }
 
-func fieldsOf(tx storage.Tx) ([]*Field, error) {
+func loadFields(tx storage.Tx) ([]*Field, error) {
 	view, _ := tx.Tree(fieldsName)
 	return readFields(view)
 }
@@ -87,11 +87,11 @@ func (r *Reader) Stored(row uint64, field string) (v jsondoc.Value, ok bool, err
 	if err != nil {
 		return v, false, err
 	}
-	c, ok, err := record.field(binary.BigEndian.Uint16(encoded))
-	if !ok || err != nil || c.stored == nil {
+	data, ok, err := record.field(binary.BigEndian.Uint16(encoded))
+	if !ok || err != nil || data.stored == nil {
 		return v, false, err
 	}
-	return c.stored.Root(), true, nil
+	return data.stored.Root(), true, nil
 }
 
 // record returns the record of a row that must exist.
@@ -103,7 +103,7 @@ func (r *Reader) record(row uint32) (record, error) {
 		return record{}, err
 	}
 	if !ok {
-		return record{}, &FormatError{What: "row", Why: "terms lead to one that is not there"}
+		return record{}, &FormatError{What: "row", Reason: "terms lead to one that is not there"}
 	}
 	return decodeRecord(stored)
 }

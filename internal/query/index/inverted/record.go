@@ -60,7 +60,7 @@ func decodeRecord(src []byte) (r record, err error) {
 	return r, nil
 }
 
-var errRecord = &FormatError{What: "row", Why: "it ends early"}
+var errRecord = &FormatError{What: "row", Reason: "it ends early"}
 
 // cutBytes splits a length-prefixed byte string off src.
 func cutBytes(src []byte) (b, rest []byte, err error) {
@@ -83,43 +83,43 @@ func cutBoost(src []byte, flags byte) (boost float64, rest []byte, err error) {
 }
 
 // cutField decodes the first of the encoded fields of a record and returns the rest.
-func cutField(fields []byte) (c fieldData, rest []byte, err error) {
+func cutField(fields []byte) (data fieldData, rest []byte, err error) {
 	head, size := binary.Uvarint(fields)
 	if size <= 0 || head>>fieldFlagBits > FieldsMax {
-		return c, nil, errRecord
+		return data, nil, errRecord
 	}
 	body, rest, err := cutBytes(fields[size:])
 	if err != nil {
-		return c, nil, err
+		return data, nil, err
 	}
-	c.field, c.raw = uint16(head>>fieldFlagBits), fields[:len(fields)-len(rest)]
-	if c.boost, body, err = cutBoost(body, byte(head)); err != nil {
-		return c, nil, err
+	data.field, data.raw = uint16(head>>fieldFlagBits), fields[:len(fields)-len(rest)]
+	if data.boost, body, err = cutBoost(body, byte(head)); err != nil {
+		return data, nil, err
 	}
 	if head&flagStored != 0 {
 		stored, after, err := cutBytes(body)
 		if err != nil {
-			return c, nil, err
+			return data, nil, err
 		}
-		c.stored, body = stored, after
+		data.stored, body = stored, after
 	}
 	if head&flagPositions != 0 {
-		if c.positions, body, err = cutBytes(body); err != nil {
-			return c, nil, err
+		if data.positions, body, err = cutBytes(body); err != nil {
+			return data, nil, err
 		}
 	}
-	c.terms = body
-	return c, rest, nil
+	data.terms = body
+	return data, rest, nil
 }
 
 // field returns the data of a field. ok is false if the record does not have it.
-func (r *record) field(field uint16) (c fieldData, ok bool, err error) {
+func (r *record) field(field uint16) (data fieldData, ok bool, err error) {
 	for rest := r.fields; len(rest) > 0; {
-		if c, rest, err = cutField(rest); err != nil {
+		if data, rest, err = cutField(rest); err != nil {
 			return fieldData{}, false, err
 		}
-		if c.field == field {
-			return c, true, nil
+		if data.field == field {
+			return data, true, nil
 		}
 	}
 	return fieldData{}, false, nil

@@ -29,35 +29,35 @@ type Result struct {
 //
 // The error is a *QueryError if the index cannot evaluate the request, or a *BudgetError if it is
 // too expensive.
-func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
-	s := newSearcher(ctx, r, q.TermsMax)
-	if result, err := s.searchSingleTerm(&q); result != nil || err != nil {
+func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
+	s := newSearcher(ctx, r, req.TermsMax)
+	if result, err := s.searchSingleTerm(&req); result != nil || err != nil {
 		return result, err
 	}
-	order, err := s.ordering(q.Order)
+	order, err := s.newOrdering(req.Order)
 	if err != nil {
 		return nil, err
 	}
-	rows, err := s.rowsOf(q.Query)
+	rows, err := s.evalQuery(req.Query)
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{Total: rows.count, search: s, matches: rows, expectedHits: q.ExpectedHits}
-	if order, err = s.attachScorer(result, q.Query, rows, order); err != nil {
+	result := &Result{Total: rows.count, search: s, matches: rows, expectedHits: req.ExpectedHits}
+	if order, err = s.attachScorer(result, req.Query, rows, order); err != nil {
 		return nil, err
 	}
 	if i := slices.IndexFunc(order, func(o orderKey) bool { return o.By == ByDistance }); i >= 0 {
 		result.distance = &order[i]
 	}
 	if len(order) > 0 && order[0].field != nil {
-		order[0].bounds = boundsOf(q.Query, order[0].field)
+		order[0].bounds = impliedBounds(req.Query, order[0].field)
 	}
 	if len(order) == 1 && order[0].By == ByScore && !order[0].Descending {
-		result.rows = result.scores.ranked(q.ExpectedHits)
+		result.rows = result.scores.ranked(req.ExpectedHits)
 	} else {
 		result.rows = s.sortRows(rows, order)
 	}
-	if !q.KeepDuplicates {
+	if !req.KeepDuplicates {
 		multiRow, err := s.multiRowDocuments()
 		if err != nil {
 			return nil, err
@@ -70,15 +70,15 @@ func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
 // attachScorer creates the scorer of r if scores differ between rows or are requested. It returns
 // the ordering to use, which is by score if o is empty and there are scores.
 func (s *searcher) attachScorer(r *Result, q Query, rows rowSet, o ordering) (ordering, error) {
-	wanted := hasScores(q) || slices.ContainsFunc(o, func(o orderKey) bool { return o.By == ByScore })
-	if !wanted && len(o) == 0 {
+	needsScores := hasScores(q) || slices.ContainsFunc(o, func(o orderKey) bool { return o.By == ByScore })
+	if !needsScores && len(o) == 0 {
 		boosted, err := s.rowsWithMeta(markBoosted, metaField)
 		if err != nil {
 			return nil, err
 		}
-		wanted = boosted.count > 0
+		needsScores = boosted.count > 0
 	}
-	if !wanted {
+	if !needsScores {
 		return o, nil
 	}
 	var err error
@@ -108,5 +108,5 @@ func (r *Result) ClauseScorer(q Query) (func(row uint64) (float64, error), error
 	if err != nil {
 		return nil, err
 	}
-	return func(row uint64) (float64, error) { return clause.scoreOf(uint32(row)) }, nil
+	return func(row uint64) (float64, error) { return clause.rowScore(uint32(row)) }, nil
 }

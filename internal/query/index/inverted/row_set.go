@@ -60,15 +60,15 @@ func (r *rowSetBuilder) addBlock(block uint32, rows []byte) {
 	if r.bits == nil {
 		r.toBitmap()
 	}
-	to := r.bits[min(int(base/64), len(r.bits)):]
+	words := r.bits[min(int(base/64), len(r.bits)):]
 	if len(rows) == 1 {
-		for i := range min(len(to), blockRows/64) {
-			to[i] = math.MaxUint64
+		for i := range min(len(words), blockRows/64) {
+			words[i] = math.MaxUint64
 		}
 		return
 	}
-	for i := range min(len(to), blockRows/64) {
-		to[i] |= binary.LittleEndian.Uint64(rows[i*8:])
+	for i := range min(len(words), blockRows/64) {
+		words[i] |= binary.LittleEndian.Uint64(rows[i*8:])
 	}
 }
 
@@ -110,8 +110,8 @@ func (r *rowSetBuilder) addIntersection(b postingBlock, s *rowSet) {
 	var rows bitmap
 	rows.add(b.rows)
 	for i, word := range rows {
-		if at := int(base/64) + i; s.bits != nil && at < len(s.bits) {
-			word &= s.bits[at]
+		if wordIndex := int(base/64) + i; s.bits != nil && wordIndex < len(s.bits) {
+			word &= s.bits[wordIndex]
 		}
 		for ; word != 0; word &= word - 1 {
 			if row := base + uint32(i*64+bits.TrailingZeros64(word)); s.has(row) {
@@ -175,7 +175,7 @@ func countBits(words []uint64) int {
 	return n
 }
 
-func listSet(rows []uint32) rowSet { return rowSet{list: rows, count: len(rows)} }
+func newListSet(rows []uint32) rowSet { return rowSet{list: rows, count: len(rows)} }
 
 func (s *rowSet) has(row uint32) bool {
 	if s.bits != nil {
@@ -222,19 +222,19 @@ func (s rowSet) without(t rowSet) rowSet {
 	if s.bits == nil {
 		return s.filter(t, false)
 	}
-	left := slices.Clone(s.bits)
+	remaining := slices.Clone(s.bits)
 	for _, row := range t.list {
-		left[row/64] &^= 1 << (row % 64)
+		remaining[row/64] &^= 1 << (row % 64)
 	}
-	return rowSet{bits: left, count: countBits(left)}
+	return rowSet{bits: remaining, count: countBits(remaining)}
 }
 
 func (s rowSet) combine(t rowSet, op func(a, b uint64) uint64) rowSet {
-	both := make([]uint64, len(s.bits))
-	for i := range both {
-		both[i] = op(s.bits[i], t.bits[i])
+	words := make([]uint64, len(s.bits))
+	for i := range words {
+		words[i] = op(s.bits[i], t.bits[i])
 	}
-	return rowSet{bits: both, count: countBits(both)}
+	return rowSet{bits: words, count: countBits(words)}
 }
 
 // filter returns the intersection of s and t if keepCommon is set, and otherwise the rows of s that
@@ -251,7 +251,7 @@ func (s rowSet) filter(t rowSet, keepCommon bool) rowSet {
 				rows = append(rows, row)
 			}
 		}
-		return listSet(rows)
+		return newListSet(rows)
 	}
 	others := t.list
 	for _, row := range s.list {
@@ -260,7 +260,7 @@ func (s rowSet) filter(t rowSet, keepCommon bool) rowSet {
 			rows = append(rows, row)
 		}
 	}
-	return listSet(rows)
+	return newListSet(rows)
 }
 
 // gallop returns the number of rows in list that are less than row. It uses an exponential search,

@@ -17,29 +17,29 @@ func (r *Reader) RowTerms(row uint64) ([]FieldTerms, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all []FieldTerms
+	var result []FieldTerms
 	for _, f := range fields {
-		c, ok, err := stored.field(f.number)
+		data, ok, err := stored.field(f.number)
 		if err != nil {
 			return nil, err
 		}
 		if !ok {
 			continue
 		}
-		v := FieldTerms{Field: f.Name}
-		for rest := c.terms; len(rest) > 0; {
+		fieldTerms := FieldTerms{Field: f.Name}
+		for rest := data.terms; len(rest) > 0; {
 			var term []byte
 			if term, rest, err = cutTerm(rest); err != nil {
 				return nil, err
 			}
 			var buf [64]byte
-			if text, ok := textOfTerm(buf[:0], term); ok {
-				v.Texts = append(v.Texts, string(text))
+			if text, ok := termText(buf[:0], term); ok {
+				fieldTerms.Texts = append(fieldTerms.Texts, string(text))
 			} else if term[0] == markNull {
-				v.Texts = append(v.Texts, NullText)
+				fieldTerms.Texts = append(fieldTerms.Texts, NullText)
 			}
 		}
-		all = append(all, v)
+		result = append(result, fieldTerms)
 	}
-	return all, nil
+	return result, nil
 }

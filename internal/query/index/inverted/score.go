@@ -70,17 +70,17 @@ func hasScores(q Query) bool {
 
 // newScorer returns a scorer for q over rows, all of which must match q.
 func (s *searcher) newScorer(q Query, rows rowSet) (*scorer, error) {
-	c := &scorer{searcher: s, rows: windowedSet{rowSet: rows}}
+	sc := &scorer{searcher: s, rows: windowedSet{rowSet: rows}}
 	boosted, err := s.rowsWithMeta(markBoosted, metaField)
 	if err != nil {
 		return nil, err
 	}
-	c.boosted.rowSet = boosted.and(rows)
-	return c, c.add(q, rows, 1)
+	sc.boosted.rowSet = boosted.and(rows)
+	return sc, sc.add(q, rows, 1)
 }
 
 // rowScore returns the score of a row, or 0 if it is not among the scorer's rows.
-func (s *scorer) scoreOf(row uint32) (float64, error) {
+func (s *scorer) rowScore(row uint32) (float64, error) {
 	if s.last.valid && s.last.row == row {
 		return s.last.score, nil
 	}
@@ -104,11 +104,11 @@ func (s *scorer) add(q Query, within rowSet, factor float64) error {
 	case Boost:
 		return s.add(q.Term, within, factor*q.Factor)
 	case And:
-		return s.addEach(q.Terms, within, factor)
+		return s.addConjunction(q.Terms, within, factor)
 	case Or:
-		return s.addAny(q.Terms, within, factor)
+		return s.addDisjunction(q.Terms, within, factor)
 	case Intersect:
-		return s.addAny(q.Terms, within, factor)
+		return s.addDisjunction(q.Terms, within, factor)
 	case Search:
 		f, err := s.field(q.Field)
 		if f == nil || err != nil {
@@ -116,18 +116,18 @@ func (s *scorer) add(q Query, within rowSet, factor float64) error {
 		}
 		return s.addWords(f, q.Text, within, factor)
 	}
-	rows, err := s.rowsOf(q)
+	rows, err := s.evalQuery(q)
 	if err != nil {
 		return err
 	}
-	f, err := s.fieldOf(q)
+	f, err := s.clauseField(q)
 	if err != nil {
 		return err
 	}
 	return s.addClause(clauseScorer{rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count), field: f})
 }
 
-func (s *scorer) addEach(terms []Query, within rowSet, factor float64) error {
+func (s *scorer) addConjunction(terms []Query, within rowSet, factor float64) error {
 	for _, q := range terms {
 		if err := s.add(q, within, factor); err != nil {
 			return err
@@ -139,17 +139,17 @@ func (s *scorer) addEach(terms []Query, within rowSet, factor float64) error {
 // addDisjunction adds the operands of a disjunction, each only for the rows that it matches. An
 // operand that is a conjunction must be restricted to its matches here; a single clause restricts
 // itself.
-func (s *scorer) addAny(terms []Query, within rowSet, factor float64) error {
+func (s *scorer) addDisjunction(terms []Query, within rowSet, factor float64) error {
 	for _, q := range terms {
-		inside := within
+		operandRows := within
 		if and, ok := q.(And); ok {
-			rows, err := s.rowsOf(and)
+			rows, err := s.evalQuery(and)
 			if err != nil {
 				return err
 			}
-			inside = within.and(rows)
+			operandRows = within.and(rows)
 		}
-		if err := s.add(q, inside, factor); err != nil {
+		if err := s.add(q, operandRows, factor); err != nil {
 			return err
 		}
 	}
@@ -157,7 +157,7 @@ func (s *scorer) addAny(terms []Query, within rowSet, factor float64) error {
 }
 
 // clauseField returns the field of a single clause, or nil if it has none.
-func (s *scorer) fieldOf(q Query) (*Field, error) {
+func (s *scorer) clauseField(q Query) (*Field, error) {
 	name := ""
 	switch q := q.(type) {
 	case Equal:
@@ -181,7 +181,7 @@ func (s *scorer) idf(rows int) float64 {
 
 // addWords adds a clause for each word of a search.
 func (s *scorer) addWords(f *Field, query string, within rowSet, factor float64) error {
-	norms, err := s.normsOf(f)
+	norms, err := s.loadNorms(f)
 	if err != nil {
 		return err
 	}
@@ -190,11 +190,11 @@ func (s *scorer) addWords(f *Field, query string, within rowSet, factor float64)
 		if err != nil {
 			return err
 		}
-		p := clauseScorer{
+		clause := clauseScorer{
 			rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count),
-			freqs: s.frequenciesOf(f, &word), norms: norms, field: f,
+			freqs: s.newFrequencyReader(f, &word), norms: norms, field: f,
 		}
-		if err := s.addClause(p); err != nil {
+		if err := s.addClause(clause); err != nil {
 			return err
 		}
 	}
@@ -202,22 +202,22 @@ func (s *scorer) addWords(f *Field, query string, within rowSet, factor float64)
 }
 
 // addClause adds a clause and computes the upper bound of its score.
-func (s *scorer) addClause(p clauseScorer) error {
-	if p.field != nil {
-		boosts, err := s.rowsWithMeta(markBoosted, p.field.number)
+func (s *scorer) addClause(clause clauseScorer) error {
+	if clause.field != nil {
+		boosts, err := s.rowsWithMeta(markBoosted, clause.field.number)
 		if err != nil {
 			return err
 		}
-		p.boosts.rowSet = boosts.and(p.rows.rowSet)
+		clause.boosts.rowSet = boosts.and(clause.rows.rowSet)
 	}
-	p.maxScore = max(0, p.weight)
-	if p.norms != nil {
-		p.maxScore *= bm25K1 + 1
+	clause.maxScore = max(0, clause.weight)
+	if clause.norms != nil {
+		clause.maxScore *= bm25K1 + 1
 	}
-	if p.boosts.count > 0 || s.boosted.count > 0 || math.IsNaN(p.maxScore) {
-		p.maxScore = math.Inf(1)
+	if clause.boosts.count > 0 || s.boosted.count > 0 || math.IsNaN(clause.maxScore) {
+		clause.maxScore = math.Inf(1)
 	}
-	s.clauses = append(s.clauses, p)
+	s.clauses = append(s.clauses, clause)
 	return nil
 }
 
@@ -242,40 +242,40 @@ func (s *scorer) scoreWindow(rows *window) error {
 	}
 	boosted := s.boosted.window(s.window)
 	boosted = boosted.and(rows)
-	for low := range boosted.all() {
-		r, err := s.record(s.window*windowRows + low)
+	for offset := range boosted.all() {
+		r, err := s.record(s.window*windowRows + offset)
 		if err != nil {
 			return err
 		}
 		if r.boost != 0 {
-			s.scores[low] *= r.boost
+			s.scores[offset] *= r.boost
 		}
 	}
 	return nil
 }
 
 // scoreClause adds the contribution of one clause to the scores of the given rows.
-func (s *scorer) scoreClause(p *clauseScorer, rows *window) error {
-	common := p.current.and(rows)
+func (s *scorer) scoreClause(clause *clauseScorer, rows *window) error {
+	common := clause.current.and(rows)
 	if common == (window{}) {
 		return nil
 	}
-	if p.boosts.count > 0 {
-		return s.scoreBoostedClause(p, &common, rows)
+	if clause.boosts.count > 0 {
+		return s.scoreBoostedClause(clause, &common, rows)
 	}
-	if p.norms == nil {
-		for low := range common.all() {
-			s.scores[low] += p.weight
+	if clause.norms == nil {
+		for offset := range common.all() {
+			s.scores[offset] += clause.weight
 		}
 		return nil
 	}
-	if err := p.load(s.window, rows); err != nil {
+	if err := clause.load(s.window, rows); err != nil {
 		return err
 	}
 	for i, word := range common {
 		for ; word != 0; word &= word - 1 {
-			low := uint32(i*64 + bits.TrailingZeros64(word))
-			s.scores[low] += p.weight * p.tfFactor(low)
+			offset := uint32(i*64 + bits.TrailingZeros64(word))
+			s.scores[offset] += clause.weight * clause.tfFactor(offset)
 		}
 	}
 	return nil
@@ -283,28 +283,28 @@ func (s *scorer) scoreClause(p *clauseScorer, rows *window) error {
 
 // scoreBoostedClause is like scoreClause for a field with boosts. common is the subset of rows that
 // match the clause.
-func (s *scorer) scoreBoostedClause(p *clauseScorer, common, rows *window) error {
-	if err := p.load(s.window, rows); err != nil {
+func (s *scorer) scoreBoostedClause(clause *clauseScorer, common, rows *window) error {
+	if err := clause.load(s.window, rows); err != nil {
 		return err
 	}
-	boosts := p.boosts.window(s.window)
-	for low := range common.all() {
-		score := p.weight
-		if p.norms != nil {
-			score *= p.tfFactor(low)
+	boosts := clause.boosts.window(s.window)
+	for offset := range common.all() {
+		score := clause.weight
+		if clause.norms != nil {
+			score *= clause.tfFactor(offset)
 		}
-		if boosts.has(low) {
-			r, err := s.record(s.window*windowRows + low)
+		if boosts.has(offset) {
+			r, err := s.record(s.window*windowRows + offset)
 			if err != nil {
 				return err
 			}
-			data, _, err := r.field(p.field.number)
+			data, _, err := r.field(clause.field.number)
 			if err != nil {
 				return err
 			}
 			score *= data.boost
 		}
-		s.scores[low] += score
+		s.scores[offset] += score
 	}
 	return nil
 }
@@ -319,41 +319,41 @@ func (s *clauseScorer) load(n uint32, rows *window) error {
 
 // tfFactor returns the BM25 term frequency factor of the row at offset in the current window. The
 // factor is less than 1 + bm25K1.
-func (s *clauseScorer) tfFactor(low uint32) float64 {
-	n := float64(max(1, s.freqs.counts[low]))
-	return n * (bm25K1 + 1) / (n + s.norms.norm(low))
+func (s *clauseScorer) tfFactor(offset uint32) float64 {
+	n := float64(max(1, s.freqs.counts[offset]))
+	return n * (bm25K1 + 1) / (n + s.norms.norm(offset))
 }
 
 // norm returns the BM25 length normalization of the row at offset in the current window.
-func (n *fieldNorms) norm(low uint32) float64 {
-	words := max(1, int(n.counts[low]))
+func (n *fieldNorms) norm(offset uint32) float64 {
+	words := max(1, int(n.counts[offset]))
 	if words < len(n.cache) {
 		return n.cache[words]
 	}
-	return n.normOf(words)
+	return n.computeNorm(words)
 }
 
-func (n *fieldNorms) normOf(words int) float64 {
+func (n *fieldNorms) computeNorm(words int) float64 {
 	return bm25K1 * (1 - bm25B + bm25B*float64(words)/n.mean)
 }
 
 // loadNorms returns the length normalization for a field.
-func (s *searcher) normsOf(f *Field) (*fieldNorms, error) {
+func (s *searcher) loadNorms(f *Field) (*fieldNorms, error) {
 	stored, _, err := s.terms.Get(appendBlockNumber(fieldKey(metaField, metaTerm(markTotalLength, f.number)), countsFlag))
 	if err != nil {
 		return nil, err
 	}
 	total, err := decodeLengthStats(stored)
-	all := &fieldNorms{countReader: s.newCountReader(metaField, metaTerm(markLength, f.number)), mean: max(1, total.mean())}
-	for words := range all.cache {
-		all.cache[words] = all.normOf(words)
+	norms := &fieldNorms{countReader: s.newCountReader(metaField, metaTerm(markLength, f.number)), mean: max(1, total.mean())}
+	for words := range norms.cache {
+		norms.cache[words] = norms.computeNorm(words)
 	}
-	return all, err
+	return norms, err
 }
 
 // newFrequencyReader returns a reader for the frequencies of a word. Wildcards and phrases always
 // have a frequency of 1.
-func (s *searcher) frequenciesOf(f *Field, w *text.Word) *countReader {
+func (s *searcher) newFrequencyReader(f *Field, w *text.Word) *countReader {
 	if len(w.Terms) == 1 && !w.Prefix && !w.Suffix {
 		return s.newCountReader(f.number, appendPlainTerm(nil, w.Terms[0].Text, true))
 	}

@@ -11,10 +11,10 @@ import (
 
 // rankedIDs returns the IDs of the matching documents in order. An ID is prefixed with + if its
 // score equals the previous one.
-func (x *index) rankedIDs(t *testing.T, q inverted.Query, orders ...inverted.Order) string {
+func (idx *testIndex) rankedIDs(t *testing.T, q inverted.Query, orders ...inverted.Order) string {
 	t.Helper()
 	var ids []string
-	x.MustView(t, func(tx storage.Tx) {
+	idx.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
 		if err != nil {
 			t.Fatal(err)
@@ -23,23 +23,23 @@ func (x *index) rankedIDs(t *testing.T, q inverted.Query, orders ...inverted.Ord
 		if err != nil {
 			t.Fatal(err)
 		}
-		last := 0.0
+		previousScore := 0.0
 		for hit, err := range result.Hits() {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(ids) > 0 && hit.Score == last {
+			if len(ids) > 0 && hit.Score == previousScore {
 				hit.ID = "+" + hit.ID
 			}
-			ids, last = append(ids, hit.ID), hit.Score
+			ids, previousScore = append(ids, hit.ID), hit.Score
 		}
 	})
 	return strings.Join(ids, " ")
 }
 
-func TestSearch_BestFirst(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
+func TestSearch_OrdersByScore(t *testing.T) {
+	idx := newIndex(t)
+	defer idx.close(t)
 	for id, text := range map[string]string{
 		"once":  "the fox and a hen and a cow",
 		"twice": "the fox and a fox and a cow",
@@ -48,41 +48,41 @@ func TestSearch_BestFirst(t *testing.T) {
 		"owl":   "an owl and a cow",
 		"none":  "a cow",
 	} {
-		x.put(t, id, doc(t, map[string]any{"text": text, "a": len(text), "b": "x"}))
+		idx.put(t, id, toDoc(t, map[string]any{"text": text, "a": len(text), "b": "x"}))
 	}
-	x.flush(t)
+	idx.flush(t)
 	search := func(words string) inverted.Query { return inverted.Search{Field: "text", Text: words} }
-	f := func(q inverted.Query, want string, orders ...inverted.Order) {
+	wantRanking := func(q inverted.Query, want string, orders ...inverted.Order) {
 		t.Helper()
-		if got := x.rankedIDs(t, q, orders...); got != want {
+		if got := idx.rankedIDs(t, q, orders...); got != want {
 			t.Errorf("%+v: got %s, want %s", q, got, want)
 		}
 	}
 	// A short text ranks above a long one, and two occurrences of a word rank above one.
-	f(search("fox"), "short twice once")
+	wantRanking(search("fox"), "short twice once")
 	// Rare words score higher than frequent ones.
-	f(search("owl cow"), "owl other none once +twice")
-	f(search("fox hen"), "once other short twice")
+	wantRanking(search("owl cow"), "owl other none once +twice")
+	wantRanking(search("fox hen"), "once other short twice")
 	// A query boost can reverse the order, and does not affect other clauses.
-	f(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.Boost{Term: search("owl"), Factor: 9}}}, "other +owl short twice once")
+	wantRanking(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.Boost{Term: search("owl"), Factor: 9}}}, "other +owl short twice once")
 	// The clauses of an And score only where the whole And matches.
-	f(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.And{Terms: []inverted.Query{search("hen"), search("owl")}}}}, "other short twice once")
+	wantRanking(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.And{Terms: []inverted.Query{search("hen"), search("owl")}}}}, "other short twice once")
 	// Without a search, all rows have the same score unless scores are requested.
-	f(inverted.Exists{Field: "b"}, x.rankedIDs(t, inverted.All{}))
-	f(search("fox"), "once twice short", inverted.Order{By: inverted.ByScore, Descending: true})
-	f(search("fox"), "short once twice", inverted.Order{By: inverted.ByLong, Field: "a"})
+	wantRanking(inverted.Exists{Field: "b"}, idx.rankedIDs(t, inverted.All{}))
+	wantRanking(search("fox"), "once twice short", inverted.Order{By: inverted.ByScore, Descending: true})
+	wantRanking(search("fox"), "short once twice", inverted.Order{By: inverted.ByLong, Field: "a"})
 }
 
 // Index-time boosts affect the ranking of every query that has no explicit order.
-func TestSearch_BoostedRows(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
-	row := doc(t, map[string]any{"a": "x", "text": "red fox"}).Root()
+func TestSearch_AppliesIndexTimeBoosts(t *testing.T) {
+	idx := newIndex(t)
+	defer idx.close(t)
+	row := toDoc(t, map[string]any{"a": "x", "text": "red fox"}).Root()
 	value, _ := row.Field("a")
 	words, _ := row.Field("text")
 	put := func(id string, rowBoost, fieldBoost float64) {
 		t.Helper()
-		err := x.w.Put(id, []entry.Entry{{Boost: rowBoost, Fields: []entry.Field{{Name: "a", Value: value}, {Name: "text", Value: words, Boost: fieldBoost}}}})
+		err := idx.writer.Put(id, []entry.Entry{{Boost: rowBoost, Fields: []entry.Field{{Name: "a", Value: value}, {Name: "text", Value: words, Boost: fieldBoost}}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -90,17 +90,17 @@ func TestSearch_BoostedRows(t *testing.T) {
 	put("plain", 0, 1)
 	put("row", 2, 0)
 	put("field", 1, 3)
-	x.flush(t)
+	idx.flush(t)
 	equal := inverted.Equal{Field: "a", Value: value}
-	if got, want := x.rankedIDs(t, equal), "row field +plain"; got != want {
+	if got, want := idx.rankedIDs(t, equal), "row field +plain"; got != want {
 		t.Errorf("by value: got %s, want %s", got, want)
 	}
-	if got, want := x.rankedIDs(t, inverted.Search{Field: "text", Text: "fox"}), "field row plain"; got != want {
+	if got, want := idx.rankedIDs(t, inverted.Search{Field: "text", Text: "fox"}), "field row plain"; got != want {
 		t.Errorf("by word: got %s, want %s", got, want)
 	}
 	put("row", 0.5, 0)
-	x.flush(t)
-	if got, want := x.rankedIDs(t, equal), "field +plain row"; got != want {
+	idx.flush(t)
+	if got, want := idx.rankedIDs(t, equal), "field +plain row"; got != want {
 		t.Errorf("after a change: got %s, want %s", got, want)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func valueOfText(b *testing.B, text string) jsondoc.Value {
+func parseValue(b *testing.B, text string) jsondoc.Value {
 	b.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
@@ -20,14 +20,14 @@ func valueOfText(b *testing.B, text string) jsondoc.Value {
 // BenchmarkSearch measures a search for the first 25 hits among 100,000 orders, including the
 // transaction.
 func BenchmarkSearch(b *testing.B) {
-	env, w := openBench(b)
-	build(b, env, w, newOrders(b, 100_000), 16384, 4)
+	env, w := openBenchIndex(b)
+	buildIndex(b, env, w, newOrders(b, 100_000), 16384, 4)
 	if err := env.Flush(); err != nil {
 		b.Fatal(err)
 	}
-	company, country := valueOfText(b, `"companies/7-A"`), valueOfText(b, `"Country 3"`)
-	low, high, middle := valueOfText(b, "1000"), valueOfText(b, "2000"), valueOfText(b, "50000")
-	day, next := valueOfText(b, `"2017-07-20"`), valueOfText(b, `"2017-07-21"`)
+	company, country := parseValue(b, `"companies/7-A"`), parseValue(b, `"Country 3"`)
+	low, high, middle := parseValue(b, "1000"), parseValue(b, "2000"), parseValue(b, "50000")
+	day, nextDay := parseValue(b, `"2017-07-20"`), parseValue(b, `"2017-07-21"`)
 	byTotal := []inverted.Order{{By: inverted.ByDouble, Field: "Total", Descending: true}}
 	for _, bench := range []struct {
 		name string
@@ -41,7 +41,7 @@ func BenchmarkSearch(b *testing.B) {
 			"range-in-order/matches=50000",
 			inverted.Request{Query: inverted.Range{Field: "Total", Low: &middle}, Order: []inverted.Order{{By: inverted.ByValue, Field: "Total"}}},
 		},
-		{"day/matches=1440", inverted.Request{Query: inverted.Range{Field: "OrderedAt", Low: &day, High: &next}}},
+		{"day/matches=1440", inverted.Request{Query: inverted.Range{Field: "OrderedAt", Low: &day, High: &nextDay}}},
 		{
 			"equal-and-range/matches=50",
 			inverted.Request{

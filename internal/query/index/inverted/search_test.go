@@ -18,7 +18,7 @@ import (
 
 // sampleValues returns a small set of values, so that many rows share them. They cluster around the
 // boundaries of the encodings.
-func values() []any {
+func sampleValues() []any {
 	long := strings.Repeat("long ", 60)
 	all := []any{
 		nil, true, false, "", "a", "A", "ab", "Ab", "b", "ä", "Äb", "a\x00", "a\x00b", "true", "a10", "a9", "a09b", "a9b", "é", "日本", "zz",
@@ -39,7 +39,7 @@ func values() []any {
 }
 
 func drawValue(t *rapid.T) any {
-	value := rapid.SampledFrom(values())
+	value := rapid.SampledFrom(sampleValues())
 	if rapid.IntRange(0, 7).Draw(t, "kind") > 0 {
 		return value.Draw(t, "value")
 	}
@@ -50,11 +50,11 @@ func drawValue(t *rapid.T) any {
 	return items
 }
 
-var fields = []string{"a", "b", "exact"}
+var fieldNames = []string{"a", "b", "exact"}
 
 func drawQuery(t *rapid.T, depth int) inverted.Query {
-	field := rapid.SampledFrom(append(fields, "missing")).Draw(t, "field")
-	value := doc(t, rapid.SampledFrom(values()).Draw(t, "value")).Root()
+	field := rapid.SampledFrom(append(fieldNames, "missing")).Draw(t, "field")
+	value := toDoc(t, rapid.SampledFrom(sampleValues()).Draw(t, "value")).Root()
 	kind := rapid.IntRange(0, 16).Draw(t, "query")
 	if depth == 0 {
 		kind = min(kind, 10)
@@ -73,7 +73,7 @@ func drawQuery(t *rapid.T, depth int) inverted.Query {
 	case 5, 6:
 		return drawMatch(t, field)
 	case 7:
-		return inverted.Exists{Field: rapid.SampledFrom(append(fields, "text")).Draw(t, "existing")}
+		return inverted.Exists{Field: rapid.SampledFrom(append(fieldNames, "text")).Draw(t, "existing")}
 	case 8:
 		return rapid.SampledFrom([]inverted.Query{inverted.All{}, inverted.None{}, inverted.IDs{IDs: []string{"D/1", "d/2", "x", ""}}}).Draw(t, "simple")
 	case 9, 10:
@@ -95,11 +95,11 @@ func drawRange(t *rapid.T, field string, low jsondoc.Value) inverted.Query {
 	if k := low.Kind(); k == jsondoc.Null || k == jsondoc.Object {
 		return q
 	}
-	high := rapid.SampledFrom(values()).Filter(func(v any) bool {
-		k := doc(t, v).Root().Kind()
+	high := rapid.SampledFrom(sampleValues()).Filter(func(v any) bool {
+		k := toDoc(t, v).Root().Kind()
 		return k != jsondoc.Null && k != jsondoc.Object && (k == jsondoc.Number) == (low.Kind() == jsondoc.Number)
 	}).Draw(t, "high")
-	bound := doc(t, high).Root()
+	bound := toDoc(t, high).Root()
 	switch rapid.IntRange(0, 3).Draw(t, "sides") {
 	case 0:
 		q.Low = &low
@@ -118,7 +118,7 @@ func drawMatch(t *rapid.T, field string) inverted.Query {
 		}
 	}
 	text := ""
-	if value, ok := rapid.SampledFrom(values()).Draw(t, "text").(string); ok {
+	if value, ok := rapid.SampledFrom(sampleValues()).Draw(t, "text").(string); ok {
 		from := rapid.IntRange(0, len(value)).Draw(t, "from")
 		text = strings.ToValidUTF8(value[from:rapid.IntRange(from, len(value)).Draw(t, "to")], "")
 	}
@@ -133,7 +133,7 @@ func drawOrders(t *rapid.T) []inverted.Order {
 			By: rapid.SampledFrom([]inverted.SortType{
 				inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric, inverted.ByID,
 			}).Draw(t, "by"),
-			Field:      rapid.SampledFrom(append(fields, "missing")).Draw(t, "field"),
+			Field:      rapid.SampledFrom(append(fieldNames, "missing")).Draw(t, "field"),
 			Descending: rapid.Bool().Draw(t, "descending"),
 			Nulls:      rapid.SampledFrom([]inverted.Nulls{inverted.NullsDefault, inverted.NullsFirst, inverted.NullsLast}).Draw(t, "nulls"),
 		}
@@ -144,17 +144,17 @@ func drawOrders(t *rapid.T) []inverted.Order {
 // right order.
 func TestSearch_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		x, m := newIndex(t), model{}
-		x.extensionItems = rapid.Bool().Draw(t, "extension items")
-		defer func() { x.close(t) }()
-		n := 0
+		idx, m := newIndex(t), model{}
+		idx.extensionItems = rapid.Bool().Draw(t, "extension items")
+		defer func() { idx.close(t) }()
+		rowNumber := 0
 		put := func(t *rapid.T) {
 			id := fmt.Sprintf("D/%d", rapid.IntRange(0, 30).Draw(t, "id"))
 			var rows []jsondoc.Doc
 			for range rapid.SampledFrom([]int{0, 1, 1, 1, 1, 2, rowsMax}).Draw(t, "rows") {
-				n++
-				row := map[string]any{"row": n}
-				for _, field := range fields {
+				rowNumber++
+				row := map[string]any{"row": rowNumber}
+				for _, field := range fieldNames {
 					if rapid.IntRange(0, 3).Draw(t, "has") > 0 {
 						row[field] = drawValue(t)
 					}
@@ -162,29 +162,29 @@ func TestSearch_MatchesModel(t *testing.T) {
 				if rapid.Bool().Draw(t, "has text") {
 					row["text"] = drawTexts(t)
 				}
-				rows = append(rows, doc(t, row))
+				rows = append(rows, toDoc(t, row))
 			}
-			x.put(t, id, rows...)
+			idx.put(t, id, rows...)
 			m[strings.ToLower(id)] = rows
 		}
 		t.Repeat(map[string]func(*rapid.T){
-			"put": func(t *rapid.T) { put(t); x.flush(t) },
+			"put": func(t *rapid.T) { put(t); idx.flush(t) },
 			"put many": func(t *rapid.T) {
 				for range rapid.IntRange(2, 20).Draw(t, "documents") {
 					put(t)
 				}
-				x.flush(t)
+				idx.flush(t)
 			},
 			"rewrite": func(t *rapid.T) { // rewriting the same rows must change nothing
 				for id, rows := range m {
-					x.put(t, id, rows...)
+					idx.put(t, id, rows...)
 				}
-				x.flush(t)
+				idx.flush(t)
 			},
-			"reopen": func(t *rapid.T) { x.reopen(t) },
+			"reopen": func(t *rapid.T) { idx.reopen(t) },
 			"": func(t *rapid.T) {
-				wantSame(t, x, m, drawQuery(t, 2), drawOrders(t))
-				wantTerms(t, x, m)
+				wantSearchMatchesModel(t, idx, m, drawQuery(t, 2), drawOrders(t))
+				wantTermsMatchModel(t, idx, m)
 			},
 		})
 	})
@@ -192,7 +192,7 @@ func TestSearch_MatchesModel(t *testing.T) {
 
 // wantSearchMatchesModel checks that a search returns the same documents and totals as the model,
 // in an order that is consistent with orders.
-func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted.Order) {
+func wantSearchMatchesModel(t *rapid.T, idx *testIndex, m model, q inverted.Query, orders []inverted.Order) {
 	t.Helper()
 	wantIDs, wantRows := m.search(q)
 	byNumber := map[int64]modelRow{}
@@ -201,12 +201,12 @@ func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted
 		i, _ := n.Int64()
 		byNumber[i] = row
 	}
-	x.MustView(t, func(tx storage.Tx) {
+	idx.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
 		if err != nil {
 			t.Fatal(err)
 		}
-		ids, total, duplicates := hitsOf(t, r, inverted.Request{Query: q, Order: orders})
+		ids, total, duplicates := searchIDs(t, r, inverted.Request{Query: q, Order: orders})
 		slices.Sort(ids)
 		if diff := cmp.Diff(ids, wantIDs); diff != "" || total != wantRows || total != len(ids)+duplicates {
 			t.Fatalf("%#v\ndocuments (-got +want):\n%s%d rows, want %d; %d duplicates", q, diff, total, wantRows, duplicates)
@@ -215,7 +215,7 @@ func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted
 		if err != nil {
 			t.Fatal(err)
 		}
-		var last *modelRow
+		var previous *modelRow
 		count := 0
 		for hit, err := range result.Hits() {
 			if err != nil {
@@ -227,10 +227,10 @@ func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted
 			}
 			n, _ := stored.Int64()
 			row, ok := byNumber[n]
-			if !ok || row.id != hit.ID || last != nil && compareRows(*last, row, orders) > 0 {
-				t.Fatalf("%#v %+v\nrow %d of %s: %s comes after %s", q, orders, n, hit.ID, row.fields.Raw(), last.fields.Raw())
+			if !ok || row.id != hit.ID || previous != nil && compareRows(*previous, row, orders) > 0 {
+				t.Fatalf("%#v %+v\nrow %d of %s: %s comes after %s", q, orders, n, hit.ID, row.fields.Raw(), previous.fields.Raw())
 			}
-			last = &row
+			previous = &row
 			count++
 		}
 		if count != wantRows {
@@ -239,9 +239,9 @@ func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted
 	})
 }
 
-func hitsOf(t *rapid.T, r *inverted.Reader, q inverted.Request) (ids []string, total, duplicates int) {
+func searchIDs(t *rapid.T, r *inverted.Reader, request inverted.Request) (ids []string, total, duplicates int) {
 	t.Helper()
-	result, err := r.Search(t.Context(), q)
+	result, err := r.Search(t.Context(), request)
 	if err != nil {
 		t.Fatal(err)
 	}

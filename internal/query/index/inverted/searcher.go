@@ -79,7 +79,7 @@ func (s *searcher) field(name string) (*Field, error) {
 }
 
 // evalQuery returns the rows that match q.
-func (s *searcher) rowsOf(q Query) (rowSet, error) {
+func (s *searcher) evalQuery(q Query) (rowSet, error) {
 	if rows, ok, err := s.searchID(q); ok {
 		return rows, err
 	}
@@ -89,41 +89,41 @@ func (s *searcher) rowsOf(q Query) (rowSet, error) {
 	case None:
 		return rowSet{}, nil
 	case And:
-		return s.and(q.Terms)
+		return s.evalAnd(q.Terms)
 	case Or:
-		return s.or(q.Terms)
+		return s.evalOr(q.Terms)
 	case Not:
-		return s.not(q)
+		return s.evalNot(q)
 	case Boost:
-		return s.rowsOf(q.Term)
+		return s.evalQuery(q.Term)
 	case Intersect:
 		return s.intersect(q.Terms)
 	case IDs:
-		return s.withIDs(q.IDs)
+		return s.rowsWithIDs(q.IDs)
 	case Exists:
-		return s.inField(q.Field, func(f *Field) (rowSet, error) { return s.rowsWithMeta(markPresent, f.number) })
+		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.rowsWithMeta(markPresent, f.number) })
 	case Equal:
-		return s.inField(q.Field, func(f *Field) (rowSet, error) { return s.equal(f, q.Value) })
+		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.evalEqual(f, q.Value) })
 	case Spatial:
-		return s.inField(q.Field, func(f *Field) (rowSet, error) { return s.searchSpatial(f, &q) })
+		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.searchSpatial(f, &q) })
 	case Search:
-		return s.inField(q.Field, func(f *Field) (rowSet, error) { return s.searchWords(f, &q) })
+		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.searchWords(f, &q) })
 	case Proximity:
-		return s.inField(q.Search.Field, func(f *Field) (rowSet, error) { return s.searchProximity(f, &q) })
+		return s.evalOnField(q.Search.Field, func(f *Field) (rowSet, error) { return s.searchProximity(f, &q) })
 	case Range, Match, Fuzzy:
-		v, _, err := s.termMatcherFor(q)
-		if v == nil || err != nil {
+		matcher, _, err := s.newTermMatcher(q)
+		if matcher == nil || err != nil {
 			return rowSet{}, err
 		}
-		g := newRowSetBuilder(s.rowLimit)
-		err = v.collect(s, g)
-		return g.build(), err
+		builder := newRowSetBuilder(s.rowLimit)
+		err = matcher.collect(s, builder)
+		return builder.build(), err
 	}
 	return rowSet{}, &QueryError{Why: fmt.Sprintf("an index cannot answer %T", q)}
 }
 
 // evalOnField calls find with the named field. If no row has the field, it returns the empty set.
-func (s *searcher) inField(name string, find func(*Field) (rowSet, error)) (rowSet, error) {
+func (s *searcher) evalOnField(name string, find func(*Field) (rowSet, error)) (rowSet, error) {
 	f, err := s.field(name)
 	if f == nil || err != nil {
 		return rowSet{}, err
@@ -133,60 +133,60 @@ func (s *searcher) inField(name string, find func(*Field) (rowSet, error)) (rowS
 
 // rowsWithTerm returns the rows that have a term.
 func (s *searcher) rowsWithTerm(field uint16, term []byte) (rowSet, error) {
-	g := newRowSetBuilder(s.rowLimit)
-	err := s.collectTerm(g, field, term)
-	return g.build(), err
+	builder := newRowSetBuilder(s.rowLimit)
+	err := s.collectTerm(builder, field, term)
+	return builder.build(), err
 }
 
-func (s *searcher) or(terms []Query) (rowSet, error) {
-	g := newRowSetBuilder(s.rowLimit)
+func (s *searcher) evalOr(terms []Query) (rowSet, error) {
+	builder := newRowSetBuilder(s.rowLimit)
 	for _, q := range terms {
-		if err := s.collectQuery(g, q); err != nil {
+		if err := s.collectQuery(builder, q); err != nil {
 			return rowSet{}, err
 		}
 	}
-	return g.build(), nil
+	return builder.build(), nil
 }
 
 // collectQuery adds the rows that match q to builder. Equal is by far the most common operand of
 // Or, and is collected without an intermediate set.
-func (s *searcher) collectQuery(g *rowSetBuilder, q Query) error {
+func (s *searcher) collectQuery(builder *rowSetBuilder, q Query) error {
 	if equal, ok := q.(Equal); ok && equal.Field != FieldID {
 		f, err := s.field(equal.Field)
 		if f == nil || err != nil {
 			return err
 		}
-		return s.collectEqual(g, f, equal.Value)
+		return s.collectEqual(builder, f, equal.Value)
 	}
-	rows, err := s.rowsOf(q)
+	rows, err := s.evalQuery(q)
 	if err != nil {
 		return err
 	}
-	g.addSet(rows)
+	builder.addSet(rows)
 	return nil
 }
 
-func (s *searcher) not(q Not) (rowSet, error) {
+func (s *searcher) evalNot(q Not) (rowSet, error) {
 	if inner, ok := q.Term.(Not); ok {
-		return s.rowsOf(inner.Term)
+		return s.evalQuery(inner.Term)
 	}
 	const rowsPerTerm = 100 // rows that can be processed in the time of one term
 	if err := s.spend(int(s.rowLimit / rowsPerTerm)); err != nil {
 		return rowSet{}, err
 	}
-	all, err := s.rowsOf(All{})
+	all, err := s.evalQuery(All{})
 	if err != nil {
 		return rowSet{}, err
 	}
-	rows, err := s.rowsOf(q.Term)
+	rows, err := s.evalQuery(q.Term)
 	if err != nil {
 		return rowSet{}, err
 	}
 	return all.without(rows), nil
 }
 
-func (s *searcher) withIDs(ids []string) (rowSet, error) {
-	g := newRowSetBuilder(s.rowLimit)
+func (s *searcher) rowsWithIDs(ids []string) (rowSet, error) {
+	builder := newRowSetBuilder(s.rowLimit)
 	var rows []uint32
 	for _, id := range ids {
 		if err := s.spend(lookupCost); err != nil {
@@ -196,38 +196,38 @@ func (s *searcher) withIDs(ids []string) (rowSet, error) {
 			continue
 		}
 		var err error
-		if rows, err = s.appendRowsOf(rows[:0], appendFolded(nil, []byte(id))); err != nil {
+		if rows, err = s.appendDocumentRows(rows[:0], appendFolded(nil, []byte(id))); err != nil {
 			return rowSet{}, err
 		}
 		for _, row := range rows {
-			g.add(row)
+			builder.add(row)
 		}
 	}
-	return g.build(), nil
+	return builder.build(), nil
 }
 
-func (s *searcher) equal(f *Field, v jsondoc.Value) (rowSet, error) {
-	g := newRowSetBuilder(s.rowLimit)
-	err := s.collectEqual(g, f, v)
-	return g.build(), err
+func (s *searcher) evalEqual(f *Field, v jsondoc.Value) (rowSet, error) {
+	builder := newRowSetBuilder(s.rowLimit)
+	err := s.collectEqual(builder, f, v)
+	return builder.build(), err
 }
 
 // collectEqual adds the rows that have a value equal to v. A string also equals the number that has
 // the same text.
-func (s *searcher) collectEqual(g *rowSetBuilder, f *Field, v jsondoc.Value) error {
+func (s *searcher) collectEqual(builder *rowSetBuilder, f *Field, v jsondoc.Value) error {
 	term := f.appendQueryTerm(nil, v)
-	if err := s.collectTerm(g, f.number, term); err != nil || term[0] != markText {
+	if err := s.collectTerm(builder, f.number, term); err != nil || term[0] != markText {
 		return err
 	}
-	if number, ok := numberWithText(term); ok {
-		return s.collectTerm(g, f.number, number)
+	if number, ok := equivalentNumberTerm(term); ok {
+		return s.collectTerm(builder, f.number, number)
 	}
 	return nil
 }
 
 // equivalentNumberTerm takes a string term and returns the term of the number that has the same
 // text, if there is such a number.
-func numberWithText(term []byte) (number []byte, ok bool) {
+func equivalentNumberTerm(term []byte) (number []byte, ok bool) {
 	const digitsMax = 32 // more than any number needs: 23 characters, or 21 zeros and a sign
 	if len(term) > digitsMax || term[1] != '-' && term[1]-'0' > 9 {
 		return nil, false

@@ -15,9 +15,9 @@ import (
 
 // searchSingleTerm runs req on the fast path. It returns nil if req is another kind of request, or
 // if scores or duplicate documents make the rows depend on each other.
-func (s *searcher) searchSingleTerm(q *Request) (*Result, error) {
-	equal, ok := q.Query.(Equal)
-	if !ok || len(q.Order) > 0 || equal.Field == FieldID {
+func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
+	equal, ok := req.Query.(Equal)
+	if !ok || len(req.Order) > 0 || equal.Field == FieldID {
 		return nil, nil
 	}
 	f, err := s.field(equal.Field)
@@ -26,11 +26,11 @@ func (s *searcher) searchSingleTerm(q *Request) (*Result, error) {
 	}
 	term := f.appendQueryTerm(nil, equal.Value)
 	if term[0] == markText {
-		if _, alsoNumber := numberWithText(term); alsoNumber {
+		if _, alsoNumber := equivalentNumberTerm(term); alsoNumber {
 			return nil, nil
 		}
 	}
-	if plain, err := s.rowsAreIndependent(q.KeepDuplicates); !plain || err != nil {
+	if independent, err := s.rowsAreIndependent(req.KeepDuplicates); !independent || err != nil {
 		return nil, err
 	}
 	key := postingKeyPrefix(f.number, term)
@@ -38,7 +38,7 @@ func (s *searcher) searchSingleTerm(q *Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Total: total, search: s, expectedHits: q.ExpectedHits, termKey: key, rows: s.postings(key)}, s.spend(lookupCost)
+	return &Result{Total: total, search: s, expectedHits: req.ExpectedHits, termKey: key, rows: s.postings(key)}, s.spend(lookupCost)
 }
 
 // countPostings returns the number of rows of the term with the given key prefix.
@@ -105,7 +105,7 @@ func (s *searcher) postings(key []byte) iter.Seq2[uint32, error] {
 				yield(0, err)
 				return
 			}
-			if !b.each(yield) {
+			if !b.yieldRows(yield) {
 				return
 			}
 		}
@@ -113,7 +113,7 @@ func (s *searcher) postings(key []byte) iter.Seq2[uint32, error] {
 }
 
 // yieldRows yields the rows of the block. It returns false if the consumer stopped.
-func (b postingBlock) each(yield func(uint32, error) bool) bool {
+func (b postingBlock) yieldRows(yield func(uint32, error) bool) bool {
 	base := b.number << blockBits
 	if !isBitmapBlock(b.rows) {
 		for rows := b.rows; len(rows) > 1; rows = rows[2:] {
@@ -154,10 +154,10 @@ func (r *Result) matchSet() (rowSet, error) {
 	if r.termKey == nil {
 		return r.matches, nil
 	}
-	g := newRowSetBuilder(r.search.rowLimit)
-	if err := r.search.collectPostings(g, r.termKey); err != nil {
+	builder := newRowSetBuilder(r.search.rowLimit)
+	if err := r.search.collectPostings(builder, r.termKey); err != nil {
 		return rowSet{}, err
 	}
-	r.matches, r.termKey = g.build(), nil
+	r.matches, r.termKey = builder.build(), nil
 	return r.matches, nil
 }

@@ -40,13 +40,13 @@ type sortHeap []sortEntry
 func (s *searcher) sortByHeap(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
 		var last *sortEntry
-		for left := rows.count; left > 0; {
-			h, err := s.heapAfter(last, rows, o)
+		for remaining := rows.count; remaining > 0; {
+			h, err := s.buildHeap(last, rows, o)
 			if err != nil {
 				yield(0, err)
 				return
 			}
-			for left -= len(h); len(h) > 0; {
+			for remaining -= len(h); len(h) > 0; {
 				next := h.pop()
 				if last = &next; !yield(next.row, nil) {
 					return
@@ -58,7 +58,7 @@ func (s *searcher) sortByHeap(rows rowSet, o ordering) iter.Seq2[uint32, error] 
 
 // buildHeap returns a heap of the first rows that sort after last, or the first rows overall if
 // last is nil. The heap has at least heapRowsMax rows, if that many remain.
-func (s *searcher) heapAfter(last *sortEntry, rows rowSet, o ordering) (sortHeap, error) {
+func (s *searcher) buildHeap(last *sortEntry, rows rowSet, o ordering) (sortHeap, error) {
 	rowsMax := heapRowsMax()
 	h := make(sortHeap, 0, min(rows.count, 2*rowsMax))
 	var arena, key []byte
@@ -68,7 +68,7 @@ func (s *searcher) heapAfter(last *sortEntry, rows rowSet, o ordering) (sortHeap
 		if key, err = s.appendKey(key[:0], row, o); err != nil {
 			return nil, err
 		}
-		next := sortEntry{headOf(key), key, row}
+		next := sortEntry{termHead(key), key, row}
 		if last != nil && next.compare(last) <= 0 || cutoff != nil && next.compare(cutoff) > 0 {
 			continue
 		}
@@ -93,7 +93,7 @@ func (s *searcher) heapAfter(last *sortEntry, rows rowSet, o ordering) (sortHeap
 
 // copyToArena appends key to the arena and returns the copy. Earlier copies stay valid if the arena
 // is reallocated.
-func copyToArena(arena, key []byte) (_, kept []byte) {
+func copyToArena(arena, key []byte) (_, copied []byte) {
 	start := len(arena)
 	arena = append(arena, key...)
 	return arena, arena[start:len(arena):len(arena)]

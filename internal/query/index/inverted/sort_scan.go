@@ -31,8 +31,8 @@ func (o *orderKey) canScan() bool {
 // the remaining keys.
 func (s *searcher) sortByScan(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
-		w := orderedScan{searcher: s, rows: rows, order: o, yield: yield}
-		if err := w.run(); err != nil && !w.stopped {
+		scan := orderedScan{searcher: s, rows: rows, order: o, yield: yield}
+		if err := scan.run(); err != nil && !scan.stopped {
 			yield(0, err)
 		}
 	}
@@ -100,11 +100,11 @@ func (o *orderedScan) steps() (steps []func() error, complete bool) {
 }
 
 func (o *orderedScan) emitWithoutValue() error {
-	without, err := o.withoutValue()
+	rows, err := o.rowsWithoutValue()
 	if err != nil {
 		return err
 	}
-	return o.emit(without)
+	return o.emit(rows)
 }
 
 // emit yields rows that are equal in the first sort key, sorted by the remaining keys.
@@ -136,20 +136,20 @@ func (o *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
 		return err
 	}
 	rows := o.matchingRows(blocks)
-	elsewhere, err := o.filterByKey(rows.and(o.multiValued), func(first []byte) bool { return !bytes.Equal(first, key) })
+	inOtherGroups, err := o.filterByKey(rows.and(o.multiValued), func(first []byte) bool { return !bytes.Equal(first, key) })
 	if err != nil || rows.count == 0 {
 		return err
 	}
-	return o.emit(rows.without(elsewhere))
+	return o.emit(rows.without(inOtherGroups))
 }
 
 // matchingRows returns the rows in blocks that match the query.
 func (o *orderedScan) matchingRows(blocks []postingBlock) rowSet {
-	g := newRowSetBuilder(o.rowLimit)
+	builder := newRowSetBuilder(o.rowLimit)
 	for _, b := range blocks {
-		g.addIntersection(b, &o.rows)
+		builder.addIntersection(b, &o.rows)
 	}
-	return g.build()
+	return builder.build()
 }
 
 // filterByKey returns the subset of rows whose first sort key satisfies accept.
@@ -167,19 +167,19 @@ func (o *orderedScan) filterByKey(rows rowSet, accept func(key []byte) bool) (ro
 			accepted = append(accepted, row)
 		}
 	}
-	return listSet(accepted), nil
+	return newListSet(accepted), nil
 }
 
 // rowsWithoutValue returns the matches that have nothing to sort by: no value at all, or only
 // values of other kinds.
-func (o *orderedScan) withoutValue() (rowSet, error) {
+func (o *orderedScan) rowsWithoutValue() (rowSet, error) {
 	f := o.order[0].field
 	present, err := o.rowsWithMeta(markPresent, f.number)
 	if err != nil {
 		return rowSet{}, err
 	}
-	g := newRowSetBuilder(o.rowLimit)
-	g.addSet(o.rows.without(present))
+	builder := newRowSetBuilder(o.rowLimit)
+	builder.addSet(o.rows.without(present))
 	kinds := []byte{markNull, markEmpty}
 	if by := o.order[0].By; by != ByText && by != ByValue {
 		kinds = append(kinds, markText)
@@ -191,18 +191,18 @@ func (o *orderedScan) withoutValue() (rowSet, error) {
 				return rowSet{}, err
 			}
 			rows := o.matchingRows(others.blocks)
-			none, err := o.filterByKey(rows.and(o.multiValued), func(key []byte) bool { return key[0] == keyMissing })
+			missing, err := o.filterByKey(rows.and(o.multiValued), func(key []byte) bool { return key[0] == keyMissing })
 			if err != nil {
 				return rowSet{}, err
 			}
-			g.addSet(rows.without(o.multiValued))
-			g.addSet(none)
+			builder.addSet(rows.without(o.multiValued))
+			builder.addSet(missing)
 		}
 		if others.err != nil {
 			return rowSet{}, others.err
 		}
 	}
-	return g.build(), nil
+	return builder.build(), nil
 }
 
 func (o *orderedScan) scanTexts() error {
@@ -225,7 +225,7 @@ func (o *orderedScan) scanTexts() error {
 func (o *orderedScan) scanStrings() error {
 	first := &o.order[0]
 	from, to := o.keyRange(markText)
-	texts := &sortedRun{s: o.searcher, f: first.field, reverse: first.Descending, terms: o.iterateTerms(from, to, first.Descending)}
+	texts := &sortedRun{searcher: o.searcher, field: first.field, reverse: first.Descending, terms: o.iterateTerms(from, to, first.Descending)}
 	var key []byte
 	for !o.stopped && texts.next() {
 		key = appendPlainTerm(append(key[:0], keyPresent), texts.text, true)
@@ -280,9 +280,9 @@ func (o *orderedScan) scanIDs() error {
 	var document []byte
 	for ok := first(); ok && !o.stopped; ok = next() {
 		err := o.spend(1)
-		if of := documentOf(ids.Key()); err == nil && !bytes.Equal(of, document) {
+		if id := trimItemSuffix(ids.Key()); err == nil && !bytes.Equal(id, document) {
 			err = o.emitMatching(rows)
-			rows, document = rows[:0], append(document[:0], of...)
+			rows, document = rows[:0], append(document[:0], id...)
 		}
 		if err == nil {
 			rows, err = appendRows(rows, ids.Value())
@@ -299,11 +299,11 @@ func (o *orderedScan) scanIDs() error {
 
 // emitMatching yields the subset of rows that match the query.
 func (o *orderedScan) emitMatching(rows []uint32) error {
-	g := newRowSetBuilder(o.rowLimit)
+	builder := newRowSetBuilder(o.rowLimit)
 	for _, row := range rows {
 		if o.rows.has(row) {
-			g.add(row)
+			builder.add(row)
 		}
 	}
-	return o.emit(g.build())
+	return o.emit(builder.build())
 }

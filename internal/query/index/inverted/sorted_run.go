@@ -13,8 +13,8 @@ type sortedRun struct {
 	text   []byte // valid until the next call to next
 	blocks []postingBlock
 
-	s        *searcher
-	f        *Field
+	searcher *searcher
+	field    *Field
 	terms    *termIterator
 	reverse  bool           // descending by text; terms may iterate in the opposite direction
 	peeked   bool           // terms is positioned on a term that has not been returned yet
@@ -44,7 +44,7 @@ func (r *sortedRun) next() bool {
 	if r.buf == nil {
 		r.buf = make([]byte, 0, 64)
 	}
-	text, ok := textOfTerm(r.buf, r.terms.term)
+	text, ok := termText(r.buf, r.terms.term)
 	if !ok {
 		r.terms.err = errTerm
 		return false
@@ -61,7 +61,7 @@ func (r *sortedRun) advance() bool {
 		return true
 	}
 	if r.terms.err == nil {
-		r.terms.err = r.s.spend(1)
+		r.terms.err = r.searcher.spend(1)
 	}
 	return r.terms.err == nil && r.terms.next()
 }
@@ -71,12 +71,12 @@ func (r *sortedRun) advance() bool {
 func (r *sortedRun) bufferLongTerms() bool {
 	prefix := r.terms.term[:termBytesMax]
 	for {
-		full, err := r.s.fullTerm(r.f, r.terms.term, r.terms.firstRow())
+		full, err := r.searcher.fullTerm(r.field, r.terms.term, r.terms.anyRow())
 		if err != nil {
 			r.terms.err = err
 			return false
 		}
-		text, _ := textOfTerm(nil, full)
+		text, _ := termText(nil, full)
 		r.buffered = append(r.buffered, bufferedTerm{text, slices.Clone(r.terms.blocks)})
 		if !r.advance() {
 			break
@@ -101,13 +101,13 @@ func (r *sortedRun) sortBuffered() {
 
 // sortedRuns returns the sorted runs of a field. They cover the texts that are at least from, or
 // all texts if from is empty or reverse is set.
-func (s *searcher) runs(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
-	texts, err := s.stringRun(f, from, reverse)
+func (s *searcher) sortedRuns(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
+	stringRun, err := s.stringRun(f, from, reverse)
 	if err != nil {
 		return nil, err
 	}
-	numbers, err := s.numberRuns(f, from, reverse)
-	return append(numbers, texts), err
+	numberRuns, err := s.numberRuns(f, from, reverse)
+	return append(numberRuns, stringRun), err
 }
 
 // stringRun returns the run of the field's string terms.
@@ -118,7 +118,7 @@ func (s *searcher) stringRun(f *Field, from []byte, reverse bool) (*sortedRun, e
 		first = first[:min(len(first), termBytesMax)]
 	}
 	r := &sortedRun{
-		s: s, f: f, reverse: reverse, terms: s.iterateTerms(fieldKey(f.number, first), fieldKey(f.number, []byte{markText + 1}), reverse),
+		searcher: s, field: f, reverse: reverse, terms: s.iterateTerms(fieldKey(f.number, first), fieldKey(f.number, []byte{markText + 1}), reverse),
 	}
 	return r, r.skipBelow(from)
 }

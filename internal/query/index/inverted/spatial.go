@@ -17,7 +17,7 @@ type spatialFilter struct {
 
 func newSpatialFilter(f *Field, q *Spatial) (*spatialFilter, error) {
 	if f.Options.Spatial == nil {
-		return nil, notSpatial(f)
+		return nil, notSpatialError(f)
 	}
 	shape := geo.Circle(geo.Point{X: q.Longitude, Y: q.Latitude}, q.Radius)
 	if q.WKT != "" {
@@ -29,7 +29,7 @@ func newSpatialFilter(f *Field, q *Spatial) (*spatialFilter, error) {
 	return &spatialFilter{field: f, relation: q.Relation, shape: f.normalizeShape(shape, q.Unit), space: f.space()}, nil
 }
 
-func notSpatial(f *Field) error {
+func notSpatialError(f *Field) error {
 	return &QueryError{Field: f.Name, Why: "it has no places: make them with CreateSpatialField or spatial.point"}
 }
 
@@ -55,42 +55,42 @@ func (f *spatialFilter) matchesPoint(p geo.Point) bool {
 
 // searchSpatial returns the rows that match a Spatial query.
 func (s *searcher) searchSpatial(f *Field, q *Spatial) (rowSet, error) {
-	r, err := newSpatialFilter(f, q)
+	filter, err := newSpatialFilter(f, q)
 	if err != nil {
 		return rowSet{}, err
 	}
-	g := newRowSetBuilder(s.rowLimit)
-	cells := f.grid().Cover(r.space.Boxes(r.shape))
-	if err := s.collectPoints(g, r, cells); err != nil {
+	matches := newRowSetBuilder(s.rowLimit)
+	cells := f.grid().Cover(filter.space.Boxes(filter.shape))
+	if err := s.collectPoints(matches, filter, cells); err != nil {
 		return rowSet{}, err
 	}
-	if err := s.collectShapes(g, r, cells); err != nil || q.Relation != Disjoint {
-		return g.build(), err
+	if err := s.collectShapes(matches, filter, cells); err != nil || q.Relation != Disjoint {
+		return matches.build(), err
 	}
 	nulls, err := s.rowsWithTerm(f.number, []byte{markNull})
 	if err != nil {
 		return rowSet{}, err
 	}
 	present, err := s.rowsWithMeta(markPresent, f.number)
-	return present.without(nulls).without(g.build()), err
+	return present.without(nulls).without(matches.build()), err
 }
 
 // collectPoints adds the rows with a matching point. The term of a point holds its coordinates, so
 // no record is read.
-func (s *searcher) collectPoints(g *rowSetBuilder, r *spatialFilter, cells []geo.Cell) error {
+func (s *searcher) collectPoints(matches *rowSetBuilder, filter *spatialFilter, cells []geo.Cell) error {
 	for _, c := range cells {
-		from, to := s.cellKey(r.field, markPoint, c.First), s.cellKey(r.field, markPoint, c.Last())
-		w := s.iterateTerms(from, prefixEnd(to), false)
-		for w.next() {
+		from, to := s.cellKey(filter.field, markPoint, c.First), s.cellKey(filter.field, markPoint, c.Last())
+		iter := s.iterateTerms(from, prefixEnd(to), false)
+		for iter.next() {
 			if err := s.spend(1); err != nil {
 				return err
 			}
-			if r.matchesPoint(pointOf(w.term)) {
-				g.addBlocks(w.blocks)
+			if filter.matchesPoint(decodePoint(iter.term)) {
+				matches.addBlocks(iter.blocks)
 			}
 		}
-		if w.err != nil {
-			return w.err
+		if iter.err != nil {
+			return iter.err
 		}
 	}
 	return nil
@@ -107,62 +107,62 @@ func (s *searcher) cellKey(f *Field, mark byte, cell uint64) []byte {
 // collectShapes adds the rows with a matching shape. The candidates are the rows with a cell that
 // is inside or an ancestor of one of the query's cells. Each candidate is verified against the
 // shapes in its record.
-func (s *searcher) collectShapes(g *rowSetBuilder, r *spatialFilter, cells []geo.Cell) error {
-	if w := s.iterateTerms(fieldKey(r.field.number, []byte{markCell}), fieldKey(r.field.number, []byte{markCell + 1}), false); !w.next() {
-		return w.err // the common case: the field has only points
+func (s *searcher) collectShapes(matches *rowSetBuilder, filter *spatialFilter, cells []geo.Cell) error {
+	if iter := s.iterateTerms(fieldKey(filter.field.number, []byte{markCell}), fieldKey(filter.field.number, []byte{markCell + 1}), false); !iter.next() {
+		return iter.err // the common case: the field has only points
 	}
 	candidates := newRowSetBuilder(s.rowLimit)
 	for _, c := range cells {
-		w := s.iterateTerms(s.cellKey(r.field, markCell, c.First), prefixEnd(s.cellKey(r.field, markCell, c.Last())), false)
-		for w.next() {
+		iter := s.iterateTerms(s.cellKey(filter.field, markCell, c.First), prefixEnd(s.cellKey(filter.field, markCell, c.Last())), false)
+		for iter.next() {
 			if err := s.spend(1); err != nil {
 				return err
 			}
-			candidates.addBlocks(w.blocks)
+			candidates.addBlocks(iter.blocks)
 		}
-		if w.err != nil {
-			return w.err
+		if iter.err != nil {
+			return iter.err
 		}
 		for level := range c.Level {
-			if err := s.collectTerm(candidates, r.field.number, appendCellTerm(nil, c.Parent(level))); err != nil {
+			if err := s.collectTerm(candidates, filter.field.number, appendCellTerm(nil, c.Parent(level))); err != nil {
 				return err
 			}
 		}
 	}
 	rows := candidates.build()
 	for row := range rows.all() {
-		shapes, err := s.shapesOf(r.field, row)
+		shapes, err := s.loadShapes(filter.field, row)
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(shapes, r.matchesShape) {
-			g.add(row)
+		if slices.ContainsFunc(shapes, filter.matchesShape) {
+			matches.add(row)
 		}
 	}
 	return nil
 }
 
 // loadShapes returns the shapes that a row has in field f.
-func (s *searcher) shapesOf(f *Field, row uint32) (shapes []*geo.Shape, err error) {
+func (s *searcher) loadShapes(f *Field, row uint32) (shapes []*geo.Shape, err error) {
 	record, err := s.loadRecord(row)
 	if err != nil {
 		return nil, err
 	}
-	return f.shapesIn(&record, math.MaxInt)
+	return f.decodeShapes(&record, math.MaxInt)
 }
 
 // decodeShapes returns at most limit shapes that a record has in the field.
-func (f *Field) shapesIn(r *record, limit int) (shapes []*geo.Shape, err error) {
-	c, _, err := r.field(f.number)
+func (f *Field) decodeShapes(r *record, limit int) (shapes []*geo.Shape, err error) {
+	data, _, err := r.field(f.number)
 	if err != nil {
 		return nil, err
 	}
-	for rest := c.terms; len(rest) > 0 && len(shapes) < limit; {
+	for rest := data.terms; len(rest) > 0 && len(shapes) < limit; {
 		var term []byte
 		if term, rest, err = cutTerm(rest); err != nil {
 			return nil, err
 		}
-		shape, err := f.shapeOf(term)
+		shape, err := f.decodeShape(term)
 		if err != nil {
 			return nil, err
 		}
@@ -179,7 +179,7 @@ func (o *orderKey) distance(r *record) (float64, error) {
 	if o.field == nil {
 		return math.Inf(1), nil
 	}
-	shapes, err := o.field.shapesIn(r, 1)
+	shapes, err := o.field.decodeShapes(r, 1)
 	if err != nil || len(shapes) == 0 {
 		return math.Inf(1), err
 	}

@@ -46,8 +46,8 @@ func (f *Field) appendSpatialTerms(dst []byte, v jsondoc.Value) ([]byte, error) 
 	case jsondoc.Array:
 		if isPoint(v) {
 			latitude, ok := v.At(0).Float64()
-			longitude, ok2 := v.At(1).Float64()
-			if !ok || !ok2 {
+			longitude, hasLongitude := v.At(1).Float64()
+			if !ok || !hasLongitude {
 				return dst, nil
 			}
 			return f.appendPoint(dst, geo.Point{X: longitude, Y: latitude})
@@ -83,7 +83,7 @@ func (f *Field) appendPoint(dst []byte, p geo.Point) ([]byte, error) {
 }
 
 // decodePoint decodes the point in a markPoint term.
-func pointOf(term []byte) geo.Point {
+func decodePoint(term []byte) geo.Point {
 	return geo.Point{
 		X: math.Float64frombits(binary.BigEndian.Uint64(term[9:])), Y: math.Float64frombits(binary.BigEndian.Uint64(term[17:])),
 	}
@@ -120,10 +120,10 @@ func (f *Field) normalizeShape(s *geo.Shape, unit Unit) *geo.Shape {
 }
 
 // decodeShape decodes the shape in a markPoint or markShape term. It returns nil for other terms.
-func (f *Field) shapeOf(term []byte) (*geo.Shape, error) {
+func (f *Field) decodeShape(term []byte) (*geo.Shape, error) {
 	switch term[0] {
 	case markPoint:
-		return geo.PointShape(pointOf(term)), nil
+		return geo.PointShape(decodePoint(term)), nil
 	case markShape:
 		text, _, err := sortkey.DecodeString(nil, term[1:])
 		if err != nil {

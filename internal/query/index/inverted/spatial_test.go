@@ -19,23 +19,23 @@ import (
 )
 
 // putLocation buffers a document with one spatial field.
-func (x *index) putLocation(t rapid.TB, id string, place any, options *entry.Options) error {
+func (idx *testIndex) putLocation(t rapid.TB, id string, location any, options *entry.Options) error {
 	t.Helper()
-	return x.w.Put(id, []entry.Entry{{Fields: []entry.Field{{Name: "place", Value: doc(t, place).Root(), Spatial: true, Options: options}}}})
+	return idx.writer.Put(id, []entry.Entry{{Fields: []entry.Field{{Name: "place", Value: toDoc(t, location).Root(), Spatial: true, Options: options}}}})
 }
 
 // A field can compare shapes by their bounding boxes. An edge crosses the antimeridian if that is
 // the shorter path.
 func TestSearch_BoundingBoxesAndAntimeridian(t *testing.T) {
-	f := func(boxes bool, place, queryShape string, want int) {
+	wantMatches := func(boxesOnly bool, indexedShape, queryShape string, want int) {
 		t.Helper()
-		x := newIndex(t)
-		defer x.close(t)
-		if err := x.putLocation(t, "a", place, &entry.Options{Spatial: &entry.Spatial{BoxesOnly: boxes}}); err != nil {
+		idx := newIndex(t)
+		defer idx.close(t)
+		if err := idx.putLocation(t, "a", indexedShape, &entry.Options{Spatial: &entry.Spatial{BoxesOnly: boxesOnly}}); err != nil {
 			t.Fatal(err)
 		}
-		x.flush(t)
-		x.MustView(t, func(tx storage.Tx) {
+		idx.flush(t)
+		idx.MustView(t, func(tx storage.Tx) {
 			r, err := inverted.NewReader(tx)
 			if err != nil {
 				t.Fatal(err)
@@ -45,21 +45,21 @@ func TestSearch_BoundingBoxesAndAntimeridian(t *testing.T) {
 				t.Fatal(err)
 			}
 			if found.Total != want {
-				t.Errorf("%s and %s, boxes %t: got %d, want %d", place, queryShape, boxes, found.Total, want)
+				t.Errorf("%s and %s, boxes %t: got %d, want %d", indexedShape, queryShape, boxesOnly, found.Total, want)
 			}
 		})
 	}
-	const corner, empty = "POLYGON ((0 0, 0 5, 1 5, 1 1, 5 1, 5 0, 0 0))", "ENVELOPE (2, 4, 4, 2)"
-	f(false, corner, empty, 0)
-	f(true, corner, empty, 1)
-	f(true, "POINT (3 3)", corner, 1)
-	f(true, corner, "POINT (6 3)", 0)
+	const lShape, insideBend = "POLYGON ((0 0, 0 5, 1 5, 1 1, 5 1, 5 0, 0 0))", "ENVELOPE (2, 4, 4, 2)"
+	wantMatches(false, lShape, insideBend, 0)
+	wantMatches(true, lShape, insideBend, 1)
+	wantMatches(true, "POINT (3 3)", lShape, 1)
+	wantMatches(true, lShape, "POINT (6 3)", 0)
 	const fiji = "POLYGON ((175 -20, -175 -20, -175 -10, 175 -10, 175 -20))"
-	for _, boxes := range []bool{false, true} {
-		f(boxes, fiji, "POINT (-178 -15)", 1)
-		f(boxes, "POINT (178 -15)", fiji, 1)
-		f(boxes, "POINT (0 -15)", fiji, 0)
-		f(boxes, fiji, "CIRCLE (0 -15 d=1000)", 0)
+	for _, boxesOnly := range []bool{false, true} {
+		wantMatches(boxesOnly, fiji, "POINT (-178 -15)", 1)
+		wantMatches(boxesOnly, "POINT (178 -15)", fiji, 1)
+		wantMatches(boxesOnly, "POINT (0 -15)", fiji, 0)
+		wantMatches(boxesOnly, fiji, "CIRCLE (0 -15 d=1000)", 0)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := newIndex(t)
 		defer func() { x.close(t) }()
-		places := map[string]*geo.Shape{}
+		shapes := map[string]*geo.Shape{}
 		for i := range rapid.IntRange(1, 30).Draw(t, "documents") {
 			text := shape.Draw(t, "place")
 			s, err := geo.Parse(text)
@@ -95,7 +95,7 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			places[fmt.Sprint(i%25)] = s
+			shapes[fmt.Sprint(i%25)] = s
 			if rapid.IntRange(0, 4).Draw(t, "flush") == 0 {
 				x.flush(t)
 			}
@@ -109,7 +109,7 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 			t.Fatal(err)
 		}
 		var want []string
-		for id, place := range places {
+		for id, place := range shapes {
 			earth := geo.Space{}
 			if relation == inverted.Within && earth.Within(place, queryShape) || relation == inverted.Contains && earth.Within(queryShape, place) ||
 				relation == inverted.Intersects && earth.Intersects(place, queryShape) ||
@@ -123,21 +123,21 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			near := inverted.Order{By: inverted.ByDistance, Field: "place", Latitude: 3, Longitude: 4}
+			byDistance := inverted.Order{By: inverted.ByDistance, Field: "place", Latitude: 3, Longitude: 4}
 			result, err := r.Search(t.Context(), inverted.Request{
-				Query: inverted.Spatial{Field: "place", Relation: relation, WKT: text}, Order: []inverted.Order{near},
+				Query: inverted.Spatial{Field: "place", Relation: relation, WKT: text}, Order: []inverted.Order{byDistance},
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
 			var got []string
-			last := 0.0
+			previous := 0.0
 			for hit, err := range result.Hits() {
-				distance := geo.Space{}.Distance(places[hit.ID].Center(), geo.Point{X: 4, Y: 3})
-				if err != nil || hit.Distance != distance || distance < last {
-					t.Fatalf("%v: %s is %f km away, want %f; the previous hit was at %f", err, hit.ID, hit.Distance, distance, last)
+				distance := geo.Space{}.Distance(shapes[hit.ID].Center(), geo.Point{X: 4, Y: 3})
+				if err != nil || hit.Distance != distance || distance < previous {
+					t.Fatalf("%v: %s is %f km away, want %f; the previous hit was at %f", err, hit.ID, hit.Distance, distance, previous)
 				}
-				got, last = append(got, hit.ID), distance
+				got, previous = append(got, hit.ID), distance
 			}
 			slices.Sort(got)
 			if diff := cmp.Diff(got, want); diff != "" {
@@ -148,46 +148,46 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 }
 
 func TestSearch_SpatialUnits(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
+	idx := newIndex(t)
+	defer idx.close(t)
 	miles := &entry.Options{Spatial: &entry.Spatial{Miles: true}}
 	for id, place := range map[string]any{"here": []float64{50, 8}, "near": []float64{50, 9}, "far": "POINT (12 50)", "none": []any{nil, 8}, "null": nil} {
-		if err := x.putLocation(t, id, place, miles); err != nil {
+		if err := idx.putLocation(t, id, place, miles); err != nil {
 			t.Fatal(err)
 		}
 	}
-	x.flush(t)
-	f := func(radius float64, unit inverted.Unit, want string) {
+	idx.flush(t)
+	wantWithinRadius := func(radius float64, unit inverted.Unit, want string) {
 		t.Helper()
 		q := inverted.Spatial{Field: "place", Latitude: 50, Longitude: 8, Radius: radius, Unit: unit}
-		if got := x.rankedIDs(t, q, inverted.Order{By: inverted.ByDistance, Field: "place", Latitude: 50, Longitude: 8}); strings.ReplaceAll(got, "+", "") != want {
+		if got := idx.rankedIDs(t, q, inverted.Order{By: inverted.ByDistance, Field: "place", Latitude: 50, Longitude: 8}); strings.ReplaceAll(got, "+", "") != want {
 			t.Errorf("%v of unit %d: got %s, want %s", radius, unit, got, want)
 		}
 	}
-	f(72, inverted.Kilometers, "here near") // at this latitude, a degree of longitude is 71.5 km or 44.4 miles
-	f(71, inverted.Kilometers, "here")
-	f(45, inverted.UnitOfField, "here near")
-	f(44, inverted.Miles, "here")
+	wantWithinRadius(72, inverted.Kilometers, "here near") // at this latitude, a degree of longitude is 71.5 km or 44.4 miles
+	wantWithinRadius(71, inverted.Kilometers, "here")
+	wantWithinRadius(45, inverted.UnitOfField, "here near")
+	wantWithinRadius(44, inverted.Miles, "here")
 	rounded := []inverted.Order{{By: inverted.ByDistance, Field: "place", Latitude: 50, Longitude: 8, RoundTo: 100}, {By: inverted.ByID, Descending: true}}
-	if got, want := strings.ReplaceAll(x.rankedIDs(t, inverted.All{}, rounded...), "+", ""), "near here far null none"; got != want {
+	if got, want := strings.ReplaceAll(idx.rankedIDs(t, inverted.All{}, rounded...), "+", ""), "near here far null none"; got != want {
 		t.Errorf("rounded: got %s, want %s", got, want)
 	}
 }
 
 func TestWriter_RejectsInvalidLocations(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
-	f := func(place any, want string) {
+	idx := newIndex(t)
+	defer idx.close(t)
+	wantError := func(place any, want string) {
 		t.Helper()
-		if err := x.putLocation(t, "a", place, nil); err == nil || err.Error() != want || fault.Of(err) != fault.Invalid {
+		if err := idx.putLocation(t, "a", place, nil); err == nil || err.Error() != want || fault.Of(err) != fault.Invalid {
 			t.Errorf("%v: got %v, want %s", place, err, want)
 		}
 	}
 	const prefix = `field "place" of document "a" cannot be indexed: `
-	f("here", prefix+"shape, character 1: want a kind of shape, such as POINT or POLYGON")
-	f(7, prefix+"a place is a text in WKT, or an array of latitude and longitude, not a number")
-	f([]float64{math.Pi * 100, 1}, prefix+"there is no latitude 314.1592653589793 with longitude 1")
-	if x.w.DocumentCount() != 0 {
+	wantError("here", prefix+"shape, character 1: want a kind of shape, such as POINT or POLYGON")
+	wantError(7, prefix+"a place is a text in WKT, or an array of latitude and longitude, not a number")
+	wantError([]float64{math.Pi * 100, 1}, prefix+"there is no latitude 314.1592653589793 with longitude 1")
+	if idx.writer.DocumentCount() != 0 {
 		t.Error("part of a rejected document was buffered")
 	}
 }

@@ -21,7 +21,7 @@ func (r *Reader) DocumentTerms(id, field string) ([]TermStats, error) {
 	if f == nil || err != nil || id == "" || len(id) > IDBytesMax {
 		return nil, err
 	}
-	rows, err := r.appendRowsOf(nil, appendFolded(nil, []byte(id)))
+	rows, err := r.appendDocumentRows(nil, appendFolded(nil, []byte(id)))
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
@@ -31,11 +31,11 @@ func (r *Reader) DocumentTerms(id, field string) ([]TermStats, error) {
 		if err != nil {
 			return nil, err
 		}
-		c, _, err := record.field(f.number)
+		data, _, err := record.field(f.number)
 		if err != nil {
 			return nil, err
 		}
-		for rest := c.terms; len(rest) > 0; {
+		for rest := data.terms; len(rest) > 0; {
 			var term []byte
 			if term, rest, err = cutTerm(rest); err != nil {
 				return nil, err
@@ -64,24 +64,24 @@ func (r *Reader) AnalyzeText(field, s string) ([]TermStats, error) {
 
 // termStats looks up the document frequency of each term.
 func (r *Reader) termStats(f *Field, freqs map[string]int) ([]TermStats, error) {
-	all := make([]TermStats, 0, len(freqs))
+	stats := make([]TermStats, 0, len(freqs))
 	for term, n := range freqs {
 		key := postingKeyPrefix(f.number, []byte(term))
-		w := r.iterateTerms(key, prefixEnd(key), false)
+		iter := r.iterateTerms(key, prefixEnd(key), false)
 		rows := 0
-		if w.next() {
-			for _, b := range w.blocks {
-				rows += rowsIn(b.rows)
+		if iter.next() {
+			for _, b := range iter.blocks {
+				rows += countBlockRows(b.rows)
 			}
 		}
-		if w.err != nil {
-			return nil, w.err
+		if iter.err != nil {
+			return nil, iter.err
 		}
-		s, _ := textOfTerm(nil, []byte(term))
-		all = append(all, TermStats{Text: string(s), TermFreq: n, DocFreq: rows})
+		s, _ := termText(nil, []byte(term))
+		stats = append(stats, TermStats{Text: string(s), TermFreq: n, DocFreq: rows})
 	}
-	slices.SortFunc(all, func(a, b TermStats) int { return strings.Compare(a.Text, b.Text) })
-	return all, nil
+	slices.SortFunc(stats, func(a, b TermStats) int { return strings.Compare(a.Text, b.Text) })
+	return stats, nil
 }
 
 // TextRange is a range of byte offsets in a text.
@@ -95,18 +95,18 @@ func (r *Reader) MatchOffsets(field, s string, q Query) ([]TextRange, error) {
 		return nil, err
 	}
 	words := appendSearchWords(nil, f, q)
-	var marks []TextRange
+	var ranges []TextRange
 	for t := range f.analyzer.Terms([]byte(s)) {
 		if !slices.ContainsFunc(words, func(w text.Word) bool { return matchesWord(t.Text, &w) }) {
 			continue
 		}
-		if last := len(marks) - 1; last >= 0 && t.Start < marks[last].End { // overlapping tokens of the same word
-			marks[last].End = max(marks[last].End, t.End)
+		if last := len(ranges) - 1; last >= 0 && t.Start < ranges[last].End { // overlapping tokens of the same word
+			ranges[last].End = max(ranges[last].End, t.End)
 			continue
 		}
-		marks = append(marks, TextRange{t.Start, t.End})
+		ranges = append(ranges, TextRange{t.Start, t.End})
 	}
-	return marks, nil
+	return ranges, nil
 }
 
 // appendSearchWords appends the words that q searches for in a field.
@@ -121,17 +121,17 @@ func appendSearchWords(words []text.Word, f *Field, q Query) []text.Word {
 	case Boost:
 		words = appendSearchWords(words, f, q.Term)
 	case And:
-		words = appendSearchWordsOfAll(words, f, q.Terms)
+		words = appendSubquerySearchWords(words, f, q.Terms)
 	case Or:
-		words = appendSearchWordsOfAll(words, f, q.Terms)
+		words = appendSubquerySearchWords(words, f, q.Terms)
 	case Intersect:
-		words = appendSearchWordsOfAll(words, f, q.Terms)
+		words = appendSubquerySearchWords(words, f, q.Terms)
 	}
 	return words
 }
 
-func appendSearchWordsOfAll(words []text.Word, f *Field, terms []Query) []text.Word {
-	for _, q := range terms {
+func appendSubquerySearchWords(words []text.Word, f *Field, subqueries []Query) []text.Word {
+	for _, q := range subqueries {
 		words = appendSearchWords(words, f, q)
 	}
 	return words

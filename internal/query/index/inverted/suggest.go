@@ -86,9 +86,9 @@ type suggestion struct {
 
 // topSuggestions keeps the best suggestions seen so far.
 type topSuggestions struct {
-	order func(a, b suggestion) int
-	limit int
-	all   []suggestion
+	order      func(a, b suggestion) int
+	limit      int
+	candidates []suggestion
 }
 
 func suggestionOrder(byFrequency bool) func(a, b suggestion) int {
@@ -103,22 +103,22 @@ func suggestionOrder(byFrequency bool) func(a, b suggestion) int {
 
 // add adds a candidate. To amortize the cost of sorting, it truncates the list only when the list
 // has twice the limit, and more than 64, candidates.
-func (s *topSuggestions) add(a suggestion) {
-	if s.all = append(s.all, a); len(s.all) >= min(2*s.limit, math.MaxInt32) && len(s.all) > 64 {
+func (s *topSuggestions) add(candidate suggestion) {
+	if s.candidates = append(s.candidates, candidate); len(s.candidates) >= min(2*s.limit, math.MaxInt32) && len(s.candidates) > 64 {
 		s.truncate()
 	}
 }
 
 func (s *topSuggestions) truncate() {
-	slices.SortFunc(s.all, s.order)
-	s.all = s.all[:min(len(s.all), s.limit)]
+	slices.SortFunc(s.candidates, s.order)
+	s.candidates = s.candidates[:min(len(s.candidates), s.limit)]
 }
 
 func (s *topSuggestions) terms() []Term {
 	s.truncate()
-	terms := make([]Term, len(s.all))
-	for i, a := range s.all {
-		terms[i] = a.Term
+	terms := make([]Term, len(s.candidates))
+	for i, candidate := range s.candidates {
+		terms[i] = candidate.Term
 	}
 	return terms
 }

@@ -23,7 +23,7 @@ func appendTerm(dst []byte, v jsondoc.Value, exact bool) []byte {
 	case jsondoc.Null:
 		return append(dst, markNull)
 	case jsondoc.Number:
-		return appendNumber(append(dst, markNumber), numberOf(v))
+		return appendNumber(append(dst, markNumber), numberFromJSON(v))
 	case jsondoc.String:
 		var buf [64]byte
 		return appendTextTerm(dst, v.Bytes(buf[:0]), exact)
@@ -35,8 +35,8 @@ func appendTerm(dst []byte, v jsondoc.Value, exact bool) []byte {
 // appendTextTerm appends the term of a string. A date is first converted to its canonical form.
 func appendTextTerm(dst, text []byte, exact bool) []byte {
 	var buf [timestamp.TextBytes]byte
-	if at, ok := timestamp.AppendCanonical(buf[:0], text); ok {
-		text = at
+	if canonical, ok := timestamp.AppendCanonical(buf[:0], text); ok {
+		text = canonical
 	}
 	return appendPlainTerm(dst, text, exact)
 }
@@ -93,7 +93,7 @@ func cutTerm(terms []byte) (term, rest []byte, err error) {
 
 // termText returns the text of a term, without copying if possible. ok is false if the term has no
 // text.
-func textOfTerm(buf, term []byte) (text []byte, ok bool) {
+func termText(buf, term []byte) (text []byte, ok bool) {
 	switch term[0] {
 	case markNumber:
 		n, _, err := decodeNumber(term[1:])
@@ -109,7 +109,7 @@ func textOfTerm(buf, term []byte) (text []byte, ok bool) {
 }
 
 // termNumber returns the number in a term, if it is a number term.
-func numberOfTerm(term []byte) (n number, ok bool) {
+func termNumber(term []byte) (n number, ok bool) {
 	if term[0] != markNumber {
 		return n, false
 	}

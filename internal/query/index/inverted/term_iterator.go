@@ -41,14 +41,14 @@ func prefixEnd(key []byte) []byte {
 
 // iterateTerms returns an iterator over the terms in the key range [from, to).
 func (r *Reader) iterateTerms(from, to []byte, reverse bool) *termIterator {
-	w := &termIterator{cursor: r.terms.Cursor(), from: from, to: to, reverse: reverse}
+	it := &termIterator{cursor: r.terms.Cursor(), from: from, to: to, reverse: reverse}
 	if !reverse {
-		w.cursor.Seek(from)
-		return w
+		it.cursor.Seek(from)
+		return it
 	}
-	w.cursor.Seek(to)
-	w.cursor.Prev()
-	return w
+	it.cursor.Seek(to)
+	it.cursor.Prev()
+	return it
 }
 
 // next advances to the next term. It returns false at the end, or after an error, which is in
@@ -57,7 +57,7 @@ func (i *termIterator) next() bool {
 	i.term, i.blocks = nil, i.blocks[:0]
 	for ; i.cursor.Valid(); i.step() {
 		key := i.cursor.Key()
-		if !i.isInside(key) {
+		if !i.inRange(key) {
 			break
 		}
 		if len(key) <= fieldBytes+blockBytes {
@@ -86,7 +86,7 @@ func (i *termIterator) step() {
 	}
 }
 
-func (i *termIterator) isInside(key []byte) bool {
+func (i *termIterator) inRange(key []byte) bool {
 	if i.reverse {
 		return bytes.Compare(key, i.from) >= 0
 	}
@@ -96,7 +96,7 @@ func (i *termIterator) isInside(key []byte) bool {
 func blockNumber(b []byte) uint32 { return uint32(b[0])<<16 | uint32(b[1])<<8 | uint32(b[2]) }
 
 // anyRow returns some row that has the current term.
-func (i *termIterator) firstRow() uint32 {
+func (i *termIterator) anyRow() uint32 {
 	return i.blocks[0].number<<blockBits | uint32(firstInBlock(i.blocks[0].rows))
 }
 

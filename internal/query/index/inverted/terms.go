@@ -33,41 +33,41 @@ func (r *Reader) Terms(ctx context.Context, field, after string) iter.Seq2[Term,
 
 func (s *searcher) listTerms(f *Field, after string, yield func(Term) bool) error {
 	if after == "" {
-		null, err := s.rowsWithTerm(f.number, []byte{markNull})
-		if err != nil || null.count > 0 && !yield(Term{NullText, null.count}) {
+		nullRows, err := s.rowsWithTerm(f.number, []byte{markNull})
+		if err != nil || nullRows.count > 0 && !yield(Term{NullText, nullRows.count}) {
 			return err
 		}
 	}
 	if after == NullText {
 		after = ""
 	}
-	all, err := s.iterateTexts(f, []byte(after), false)
+	texts, err := s.iterateTexts(f, []byte(after), false)
 	if err != nil {
 		return err
 	}
-	for all.next() {
-		if after != "" && string(all.text) == after {
+	for texts.next() {
+		if after != "" && string(texts.text) == after {
 			continue
 		}
-		if !yield(Term{string(all.text), all.count(s.rowLimit)}) {
+		if !yield(Term{string(texts.text), texts.count(s.rowLimit)}) {
 			return nil
 		}
 	}
-	return all.err()
+	return texts.err()
 }
 
 // countBlockRows returns the number of rows in a stored block. Its length identifies its encoding:
 // one byte for a full block, bitmapBytes for a bitmap, and otherwise two bytes per row.
-func rowsIn(rows []byte) int {
-	switch len(rows) {
+func countBlockRows(block []byte) int {
+	switch len(block) {
 	case 1:
 		return blockRows
 	case bitmapBytes:
 		n := 0
 		for i := 0; i < bitmapBytes; i += 8 {
-			n += bits.OnesCount64(binary.LittleEndian.Uint64(rows[i:]))
+			n += bits.OnesCount64(binary.LittleEndian.Uint64(block[i:]))
 		}
 		return n
 	}
-	return len(rows) / 2
+	return len(block) / 2
 }

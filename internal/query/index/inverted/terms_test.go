@@ -21,7 +21,7 @@ func (m model) terms(field, after string) []inverted.Term {
 	for _, row := range m.rows() {
 		seen := map[string]bool{}
 		for _, v := range row.values(field) {
-			text, ok := textOf(v, isExact(field))
+			text, ok := comparableText(v, isExact(field))
 			if !ok && !seen["null"] {
 				nulls++
 			}
@@ -48,14 +48,14 @@ func (m model) terms(field, after string) []inverted.Term {
 	return all
 }
 
-func wantTerms(t *rapid.T, x *index, m model) {
+func wantTermsMatchModel(t *rapid.T, idx *testIndex, m model) {
 	t.Helper()
-	field := rapid.SampledFrom(fields).Draw(t, "field of terms")
+	field := rapid.SampledFrom(fieldNames).Draw(t, "field of terms")
 	after := ""
 	if known := m.terms(field, ""); len(known) > 0 && rapid.Bool().Draw(t, "start after a term") {
 		after = rapid.SampledFrom(known).Draw(t, "after").Text + rapid.SampledFrom([]string{"", "", "0", "5", "\x00", "."}).Draw(t, "suffix")
 	}
-	x.MustView(t, func(tx storage.Tx) {
+	idx.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
 		if err != nil {
 			t.Fatal(err)
@@ -74,21 +74,21 @@ func wantTerms(t *rapid.T, x *index, m model) {
 }
 
 // newSampleIndex returns an index with a few texts.
-func newSampleIndex(t *testing.T) *index {
+func newSampleIndex(t *testing.T) *testIndex {
 	t.Helper()
-	x := newIndex(t)
+	idx := newIndex(t)
 	for id, text := range map[string]string{
 		"a": "Red foxes and red hens", "b": "a red fox", "c": "the grey fox", "d": "a heron and a fix",
 	} {
-		x.put(t, id, doc(t, map[string]any{"text": text, "a": strings.Fields(text)}))
+		idx.put(t, id, toDoc(t, map[string]any{"text": text, "a": strings.Fields(text)}))
 	}
-	x.flush(t)
-	return x
+	idx.flush(t)
+	return idx
 }
 
-func (x *index) read(t *testing.T, fn func(*inverted.Reader)) {
+func (idx *testIndex) withReader(t *testing.T, fn func(*inverted.Reader)) {
 	t.Helper()
-	x.MustView(t, func(tx storage.Tx) {
+	idx.MustView(t, func(tx storage.Tx) {
 		r, err := inverted.NewReader(tx)
 		if err != nil {
 			t.Fatal(err)
@@ -98,11 +98,11 @@ func (x *index) read(t *testing.T, fn func(*inverted.Reader)) {
 }
 
 func TestReader_Suggest(t *testing.T) {
-	x := newSampleIndex(t)
-	defer x.close(t)
-	f := func(field, word string, opts inverted.FuzzyOptions, want string) {
+	idx := newSampleIndex(t)
+	defer idx.close(t)
+	wantSuggestions := func(field, word string, opts inverted.FuzzyOptions, want string) {
 		t.Helper()
-		x.read(t, func(r *inverted.Reader) {
+		idx.withReader(t, func(r *inverted.Reader) {
 			terms, err := r.Suggest(t.Context(), field, word, opts)
 			got := make([]string, len(terms))
 			for i, term := range terms {
@@ -113,20 +113,20 @@ func TestReader_Suggest(t *testing.T) {
 			}
 		})
 	}
-	f("text", "fux", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fox2 fix1")
-	f("text", "FOX", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fix1") // the word itself is excluded
-	f("text", "fix", inverted.FuzzyOptions{SimilarityMin: 0.5, ByFrequency: true, ResultsMax: 1}, "fox2")
-	f("a", "hero", inverted.FuzzyOptions{SimilarityMin: 0.5}, "heron1 hens1")
-	f("text", "foxe", inverted.FuzzyOptions{Distance: inverted.JaroWinkler, SimilarityMin: 0.9}, "foxes1 fox2")
-	f("text", "foxe", inverted.FuzzyOptions{Distance: inverted.NGram, SimilarityMin: 0.7}, "foxes1 fox2")
-	f("missing", "x", inverted.FuzzyOptions{}, "")
+	wantSuggestions("text", "fux", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fox2 fix1")
+	wantSuggestions("text", "FOX", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fix1") // the word itself is excluded
+	wantSuggestions("text", "fix", inverted.FuzzyOptions{SimilarityMin: 0.5, ByFrequency: true, ResultsMax: 1}, "fox2")
+	wantSuggestions("a", "hero", inverted.FuzzyOptions{SimilarityMin: 0.5}, "heron1 hens1")
+	wantSuggestions("text", "foxe", inverted.FuzzyOptions{Distance: inverted.JaroWinkler, SimilarityMin: 0.9}, "foxes1 fox2")
+	wantSuggestions("text", "foxe", inverted.FuzzyOptions{Distance: inverted.NGram, SimilarityMin: 0.7}, "foxes1 fox2")
+	wantSuggestions("missing", "x", inverted.FuzzyOptions{}, "")
 }
 
 func TestReader_TermStats(t *testing.T) {
-	x := newSampleIndex(t)
-	defer x.close(t)
-	x.read(t, func(r *inverted.Reader) {
-		f := func(got []inverted.TermStats, err error) func(want ...inverted.TermStats) {
+	idx := newSampleIndex(t)
+	defer idx.close(t)
+	idx.withReader(t, func(r *inverted.Reader) {
+		wantStats := func(got []inverted.TermStats, err error) func(want ...inverted.TermStats) {
 			return func(want ...inverted.TermStats) {
 				t.Helper()
 				if diff := cmp.Diff(got, want); diff != "" || err != nil {
@@ -134,25 +134,25 @@ func TestReader_TermStats(t *testing.T) {
 				}
 			}
 		}
-		f(r.DocumentTerms("A", "text"))(inverted.TermStats{"foxes", 1, 1}, inverted.TermStats{"hens", 1, 1}, inverted.TermStats{"red", 2, 2})
-		f(r.AnalyzeText("text", "the fox's fox, a cow"))(inverted.TermStats{"cow", 1, 0}, inverted.TermStats{"fox", 2, 2})
-		f(r.DocumentTerms("a", "missing"))()
-		f(r.DocumentTerms("z", "text"))()
-		f(r.AnalyzeText("a", "fox"))()
+		wantStats(r.DocumentTerms("A", "text"))(inverted.TermStats{"foxes", 1, 1}, inverted.TermStats{"hens", 1, 1}, inverted.TermStats{"red", 2, 2})
+		wantStats(r.AnalyzeText("text", "the fox's fox, a cow"))(inverted.TermStats{"cow", 1, 0}, inverted.TermStats{"fox", 2, 2})
+		wantStats(r.DocumentTerms("a", "missing"))()
+		wantStats(r.DocumentTerms("z", "text"))()
+		wantStats(r.AnalyzeText("a", "fox"))()
 	})
 }
 
 func TestReader_MatchOffsets(t *testing.T) {
-	x := newSampleIndex(t)
-	defer x.close(t)
-	f := func(text string, q inverted.Query, want string) {
+	idx := newSampleIndex(t)
+	defer idx.close(t)
+	wantHighlighted := func(text string, q inverted.Query, want string) {
 		t.Helper()
-		x.read(t, func(r *inverted.Reader) {
-			marks, err := r.MatchOffsets("text", text, q)
+		idx.withReader(t, func(r *inverted.Reader) {
+			ranges, err := r.MatchOffsets("text", text, q)
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, mark := range slices.Backward(marks) {
+			for _, mark := range slices.Backward(ranges) {
 				text = text[:mark.Start] + "[" + text[mark.Start:mark.End] + "]" + text[mark.End:]
 			}
 			if text != want {
@@ -161,19 +161,19 @@ func TestReader_MatchOffsets(t *testing.T) {
 		})
 	}
 	search := inverted.Search{Field: "text", Text: "fox re*"}
-	f("The Red fox's hen", search, "The [Red] [fox's] hen")
-	f("The Red fox", inverted.And{Terms: []inverted.Query{inverted.Boost{Term: search}, inverted.Not{Term: inverted.Search{Field: "text", Text: "the"}}}},
+	wantHighlighted("The Red fox's hen", search, "The [Red] [fox's] hen")
+	wantHighlighted("The Red fox", inverted.And{Terms: []inverted.Query{inverted.Boost{Term: search}, inverted.Not{Term: inverted.Search{Field: "text", Text: "the"}}}},
 		"The [Red] [fox]")
-	f("The Red fox", inverted.Search{Field: "other", Text: "fox"}, "The Red fox")
+	wantHighlighted("The Red fox", inverted.Search{Field: "other", Text: "fox"}, "The Red fox")
 }
 
 // The largest int64 has no successor at which the scan could start.
 func TestReader_TermsAfterMaxInt64(t *testing.T) {
-	x := newIndex(t)
-	defer x.close(t)
-	x.put(t, "d", doc(t, map[string]any{"a": []any{9223372036854775808.0, "a"}}))
-	x.flush(t)
-	x.read(t, func(r *inverted.Reader) {
+	idx := newIndex(t)
+	defer idx.close(t)
+	idx.put(t, "d", toDoc(t, map[string]any{"a": []any{9223372036854775808.0, "a"}}))
+	idx.flush(t)
+	idx.withReader(t, func(r *inverted.Reader) {
 		n := 0
 		for term, err := range r.Terms(t.Context(), "a", "92233720368547758070") {
 			if n++; err != nil || n == 1 && term.Text != "9223372036854776000" {

@@ -13,17 +13,17 @@ type textIterator struct {
 	blocks []postingBlock
 
 	active []*sortedRun // the runs that are positioned on a term
-	all    []*sortedRun
+	runs   []*sortedRun
 }
 
 // iterateTexts returns an iterator over the texts that are at least from, or over all texts if from
 // is empty or reverse is set.
 func (s *searcher) iterateTexts(f *Field, from []byte, reverse bool) (*textIterator, error) {
-	runs, err := s.runs(f, from, reverse)
+	runs, err := s.sortedRuns(f, from, reverse)
 	if err != nil {
 		return nil, err
 	}
-	t := &textIterator{all: runs}
+	t := &textIterator{runs: runs}
 	for _, r := range runs {
 		if r.next() {
 			t.active = append(t.active, r)
@@ -62,20 +62,20 @@ func (t *textIterator) next() bool {
 // count returns the number of rows with the current text. A row that has it both as a number and as
 // a string counts once.
 func (t *textIterator) count(rowLimit uint32) int {
-	g, n := newRowSetBuilder(rowLimit), 0
+	builder, n := newRowSetBuilder(rowLimit), 0
 	for i, b := range t.blocks {
-		n += rowsIn(b.rows)
+		n += countBlockRows(b.rows)
 		if i > 0 && b.number <= t.blocks[i-1].number {
-			return g.addBlocks(t.blocks).build().count
+			return builder.addBlocks(t.blocks).build().count
 		}
 	}
 	return n
 }
 
 func (t *textIterator) err() error {
-	var all error
-	for _, r := range t.all {
-		all = errors.Join(all, r.terms.err)
+	var joined error
+	for _, r := range t.runs {
+		joined = errors.Join(joined, r.terms.err)
 	}
-	return all
+	return joined
 }

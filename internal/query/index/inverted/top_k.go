@@ -29,19 +29,19 @@ type scoredRow struct {
 }
 
 // compare orders rows by descending score, and then by row number.
-func (r scoredRow) compare(b scoredRow) int {
+func (r scoredRow) compare(other scoredRow) int {
 	switch {
-	case r.score > b.score:
+	case r.score > other.score:
 		return -1
-	case r.score < b.score:
+	case r.score < other.score:
 		return 1
-	case r.score != b.score || r.score == 0: // NaN or zero: order them exactly as appendScore does
+	case r.score != other.score || r.score == 0: // NaN or zero: order them exactly as appendScore does
 		var x, y [8]byte
-		if c := bytes.Compare(appendScore(x[:0], r.score), appendScore(y[:0], b.score)); c != 0 {
+		if c := bytes.Compare(appendScore(x[:0], r.score), appendScore(y[:0], other.score)); c != 0 {
 			return c
 		}
 	}
-	return cmp.Compare(r.row, b.row)
+	return cmp.Compare(r.row, other.row)
 }
 
 // defaultTopK is the number of rows to find in the first pass if the caller gives no estimate. It
@@ -61,9 +61,9 @@ func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 		if n <= 0 {
 			n = defaultTopK()
 		}
-		for left := s.rows.count; left > 0; n *= 8 { // a caller that takes more than expected usually takes many
+		for remaining := s.rows.count; remaining > 0; n *= 8 { // a caller that takes more than expected usually takes many
 			n = min(n, heapRowsMax())
-			best, err := s.topAfter(s.last, n)
+			best, err := s.nextBest(s.last, n)
 			if err != nil {
 				yield(0, err)
 				return
@@ -73,7 +73,7 @@ func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 					return
 				}
 			}
-			if left -= len(best); len(best) < n {
+			if remaining -= len(best); len(best) < n {
 				return
 			}
 		}
@@ -82,12 +82,12 @@ func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 
 // nextBest returns the best n rows that rank after last, or the best n overall if last is not
 // valid.
-func (s *scorer) topAfter(last scoredRow, n int) ([]scoredRow, error) {
+func (s *scorer) nextBest(last scoredRow, n int) ([]scoredRow, error) {
 	best := make([]scoredRow, 0, min(s.rows.count, 2*n))
 	pruner := s.newPruner()
-	for at, ok := s.rows.next(0); ok; at, ok = s.rows.next(at + 1) {
-		s.moveToWindow(at)
-		rows := s.rows.window(at)
+	for windowNumber, ok := s.rows.next(0); ok; windowNumber, ok = s.rows.next(windowNumber + 1) {
+		s.moveToWindow(windowNumber)
+		rows := s.rows.window(windowNumber)
 		pruner.prune(&rows)
 		if err := s.spend(1 + countBits(rows[:])); err != nil {
 			return nil, err
@@ -98,15 +98,15 @@ func (s *scorer) topAfter(last scoredRow, n int) ([]scoredRow, error) {
 		if err := s.scoreWindow(&rows); err != nil {
 			return nil, err
 		}
-		for low := range rows.all() {
-			next := scoredRow{s.scores[low], at*windowRows + low, true}
-			if next.score < pruner.threshold.score && pruner.threshold.valid {
+		for offset := range rows.all() {
+			candidate := scoredRow{s.scores[offset], windowNumber*windowRows + offset, true}
+			if candidate.score < pruner.threshold.score && pruner.threshold.valid {
 				continue // the common case
 			}
-			if pruner.threshold.valid && next.compare(pruner.threshold) > 0 || last.valid && next.compare(last) <= 0 {
+			if pruner.threshold.valid && candidate.compare(pruner.threshold) > 0 || last.valid && candidate.compare(last) <= 0 {
 				continue
 			}
-			if best = append(best, next); len(best) == 2*n {
+			if best = append(best, candidate); len(best) == 2*n {
 				best = topN(best, n)
 				pruner.raiseThreshold(best[n-1])
 			}
@@ -133,59 +133,59 @@ type topKPruner struct {
 const prunerClausesMax = 6
 
 func (s *scorer) newPruner() *topKPruner {
-	h := &topKPruner{sufficient: []uint{0}}
+	pruner := &topKPruner{sufficient: []uint{0}}
 	for i := range s.clauses {
-		h.clauses = append(h.clauses, &s.clauses[i])
+		pruner.clauses = append(pruner.clauses, &s.clauses[i])
 	}
-	slices.SortStableFunc(h.clauses, func(a, b *clauseScorer) int { return cmp.Compare(b.maxScore, a.maxScore) })
-	if len(h.clauses) > prunerClausesMax {
-		for _, p := range h.clauses[prunerClausesMax:] {
-			h.restMax += p.maxScore
+	slices.SortStableFunc(pruner.clauses, func(a, b *clauseScorer) int { return cmp.Compare(b.maxScore, a.maxScore) })
+	if len(pruner.clauses) > prunerClausesMax {
+		for _, clause := range pruner.clauses[prunerClausesMax:] {
+			pruner.restMax += clause.maxScore
 		}
-		h.clauses = h.clauses[:prunerClausesMax]
+		pruner.clauses = pruner.clauses[:prunerClausesMax]
 	}
-	return h
+	return pruner
 }
 
 // raiseThreshold sets a new kth best row and recomputes the minimal sufficient subsets.
-func (k *topKPruner) raiseThreshold(threshold scoredRow) {
-	k.threshold, k.sufficient = threshold, k.sufficient[:0]
-	for subset := range uint(1) << len(k.clauses) {
-		minimal := k.canCompete(subset)
-		for left := subset; left != 0; left &= left - 1 {
-			minimal = minimal && !k.canCompete(subset&^(left&-left))
+func (p *topKPruner) raiseThreshold(threshold scoredRow) {
+	p.threshold, p.sufficient = threshold, p.sufficient[:0]
+	for subset := range uint(1) << len(p.clauses) {
+		minimal := p.canCompete(subset)
+		for remaining := subset; remaining != 0; remaining &= remaining - 1 {
+			minimal = minimal && !p.canCompete(subset&^(remaining&-remaining))
 		}
 		if minimal {
-			k.sufficient = append(k.sufficient, subset)
+			p.sufficient = append(p.sufficient, subset)
 		}
 	}
 }
 
 // canCompete reports whether a row that matches only this subset of clauses can score above the
 // threshold. An equal score is not enough, because the later row loses the tie.
-func (k *topKPruner) canCompete(subset uint) bool {
+func (p *topKPruner) canCompete(subset uint) bool {
 	const rounding = 1 + 1e-9 // allows for rounding differences that depend on the order of addition
-	bound := k.restMax
+	bound := p.restMax
 	for ; subset != 0; subset &= subset - 1 {
-		bound += k.clauses[bits.TrailingZeros(subset)].maxScore
+		bound += p.clauses[bits.TrailingZeros(subset)].maxScore
 	}
-	return k.threshold.score <= 0 || math.IsNaN(k.threshold.score) || bound*rounding > k.threshold.score
+	return p.threshold.score <= 0 || math.IsNaN(p.threshold.score) || bound*rounding > p.threshold.score
 }
 
 // prune removes the non-competitive rows from rows, which must belong to the current window of the
 // clauses.
-func (k *topKPruner) prune(rows *window) {
-	if len(k.sufficient) == 1 && k.sufficient[0] == 0 {
+func (p *topKPruner) prune(rows *window) {
+	if len(p.sufficient) == 1 && p.sufficient[0] == 0 {
 		return
 	}
 	for i := range rows {
 		competitive := uint64(0)
-		for _, subset := range k.sufficient {
-			all := rows[i]
+		for _, subset := range p.sufficient {
+			intersection := rows[i]
 			for ; subset != 0; subset &= subset - 1 {
-				all &= k.clauses[bits.TrailingZeros(subset)].current[i]
+				intersection &= p.clauses[bits.TrailingZeros(subset)].current[i]
 			}
-			competitive |= all
+			competitive |= intersection
 		}
 		rows[i] = competitive
 	}

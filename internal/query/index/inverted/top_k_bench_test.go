@@ -13,7 +13,7 @@ import (
 )
 
 // appendZipfWords appends words with a Zipf distribution, as in natural language.
-func drawWords(dst []byte, seed uint64, count int) []byte {
+func appendZipfWords(dst []byte, seed uint64, count int) []byte {
 	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, seed)), 1.1, 4, 30_000)
 	for range count {
 		dst = fmt.Appendf(dst, "w%d ", zipf.Uint64())
@@ -23,10 +23,10 @@ func drawWords(dst []byte, seed uint64, count int) []byte {
 
 // BenchmarkSearchBest measures a top-10 search for a few words in 100,000 texts of 100 words each.
 func BenchmarkSearchBest(b *testing.B) {
-	env, w := openBench(b)
+	env, w := openBenchIndex(b)
 	const count = 100_000
 	for i := range uint64(count) {
-		doc, err := jsondoc.Parse(append(drawWords([]byte{'"'}, i, 100), '"'))
+		doc, err := jsondoc.Parse(append(appendZipfWords([]byte{'"'}, i, 100), '"'))
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -50,8 +50,8 @@ func BenchmarkSearchBest(b *testing.B) {
 			start := cpuTime()
 			for b.Loop() {
 				seed++
-				q := inverted.Request{Query: inverted.Search{Field: "text", Text: string(drawWords(nil, seed, words))}, ExpectedHits: 10}
-				err := env.View(func(tx *storage.ReadTx) error { return takeTen(b, tx, q) })
+				q := inverted.Request{Query: inverted.Search{Field: "text", Text: string(appendZipfWords(nil, seed, words))}, ExpectedHits: 10}
+				err := env.View(func(tx *storage.ReadTx) error { return readTopTen(b, tx, q) })
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -61,13 +61,13 @@ func BenchmarkSearchBest(b *testing.B) {
 	}
 }
 
-func takeTen(b *testing.B, tx *storage.ReadTx, q inverted.Request) error {
+func readTopTen(b *testing.B, tx *storage.ReadTx, request inverted.Request) error {
 	b.Helper()
 	r, err := inverted.NewReader(tx)
 	if err != nil {
 		return err
 	}
-	result, err := r.Search(b.Context(), q)
+	result, err := r.Search(b.Context(), request)
 	if err != nil {
 		return err
 	}

@@ -18,10 +18,10 @@ import (
 
 // rankingModel is a full-text index with a model of its rows, which computes scores row by row from
 // the BM25 formula.
-type ranking struct {
-	x     *index
-	rows  []rankedRow
-	words int // total length of all texts
+type rankingModel struct {
+	idx        *testIndex
+	rows       []rankedRow
+	totalWords int // total length of all texts
 }
 
 type rankedRow struct {
@@ -33,9 +33,9 @@ type rankedRow struct {
 }
 
 // newRankingModel indexes enough rows for several windows, with both very common and rare words.
-func newRanking(t *testing.T, boosted bool) *ranking {
+func newRankingModel(t *testing.T, boosted bool) *rankingModel {
 	t.Helper()
-	r := &ranking{x: newIndex(t)}
+	r := &rankingModel{idx: newIndex(t)}
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range 1700 {
 		row := rankedRow{id: fmt.Sprintf("d/%d", i), kind: string(rune('a' + random.IntN(3))), boost: 1, fieldBoost: 1}
@@ -45,17 +45,17 @@ func newRanking(t *testing.T, boosted bool) *ranking {
 		if boosted && i%5 == 0 {
 			row.boost, row.fieldBoost = 0.5+random.Float64(), 3*random.Float64()
 		}
-		r.rows, r.words = append(r.rows, row), r.words+len(row.words)
+		r.rows, r.totalWords = append(r.rows, row), r.totalWords+len(row.words)
 		fields := []entry.Field{
-			{Name: "text", Value: doc(t, strings.Join(row.words, " ")).Root(), Boost: row.fieldBoost},
-			{Name: "a", Value: doc(t, row.kind).Root()},
+			{Name: "text", Value: toDoc(t, strings.Join(row.words, " ")).Root(), Boost: row.fieldBoost},
+			{Name: "a", Value: toDoc(t, row.kind).Root()},
 		}
-		if err := r.x.w.Put(row.id, []entry.Entry{{Boost: row.boost, Fields: fields}}); err != nil {
+		if err := r.idx.writer.Put(row.id, []entry.Entry{{Boost: row.boost, Fields: fields}}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r.x.flush(t)
-	r.x.MustView(t, func(tx storage.Tx) {
+	r.idx.flush(t)
+	r.idx.MustView(t, func(tx storage.Tx) {
 		reader, err := inverted.NewReader(tx)
 		if err != nil {
 			t.Fatal(err)
@@ -76,28 +76,28 @@ func newRanking(t *testing.T, boosted bool) *ranking {
 	return r
 }
 
-func (r *ranking) holds(row *rankedRow, q inverted.Query) bool {
-	holds := func(q inverted.Query) bool { return r.holds(row, q) }
+func (r *rankingModel) matches(row *rankedRow, q inverted.Query) bool {
+	matches := func(q inverted.Query) bool { return r.matches(row, q) }
 	switch q := q.(type) {
 	case inverted.Equal:
 		return row.kind == q.Value.Str()
 	case inverted.Search:
 		return slices.ContainsFunc(strings.Fields(q.Text), func(w string) bool { return slices.Contains(row.words, w) })
 	case inverted.And:
-		return !slices.ContainsFunc(q.Terms, func(q inverted.Query) bool { return !holds(q) })
+		return !slices.ContainsFunc(q.Terms, func(q inverted.Query) bool { return !matches(q) })
 	case inverted.Or:
-		return slices.ContainsFunc(q.Terms, holds)
+		return slices.ContainsFunc(q.Terms, matches)
 	case inverted.Boost:
-		return holds(q.Term)
+		return matches(q.Term)
 	}
 	panic("BUG: unexpected query type")
 }
 
 // idf returns the inverse document frequency of q.
-func (r *ranking) idf(q inverted.Query) float64 {
+func (r *rankingModel) idf(q inverted.Query) float64 {
 	n := 0.0
 	for _, row := range r.rows {
-		if r.holds(&row, q) {
+		if r.matches(&row, q) {
 			n++
 		}
 	}
@@ -109,7 +109,7 @@ type clauseScore func(row *rankedRow) float64
 
 // clauses returns the clauses of q in the order in which their scores are added. Words are scored
 // by BM25 with k1 = 1.2 and b = 0.75.
-func (r *ranking) clauses(q inverted.Query, factor float64) (all []clauseScore) {
+func (r *rankingModel) clauses(q inverted.Query, factor float64) (clauses []clauseScore) {
 	switch q := q.(type) {
 	case inverted.Equal:
 		weight := factor * r.idf(q)
@@ -117,38 +117,38 @@ func (r *ranking) clauses(q inverted.Query, factor float64) (all []clauseScore) 
 	case inverted.Search:
 		for word := range strings.FieldsSeq(q.Text) {
 			weight := factor * r.idf(inverted.Search{Text: word})
-			all = append(all, func(row *rankedRow) float64 {
+			clauses = append(clauses, func(row *rankedRow) float64 {
 				n := 0.0
 				for _, w := range row.words {
 					if w == word {
 						n++
 					}
 				}
-				return weight * (n * 2.2 / (n + 1.2*(0.25+0.75*float64(len(row.words))/(float64(r.words)/float64(len(r.rows)))))) * row.fieldBoost
+				return weight * (n * 2.2 / (n + 1.2*(0.25+0.75*float64(len(row.words))/(float64(r.totalWords)/float64(len(r.rows)))))) * row.fieldBoost
 			})
 		}
 	case inverted.Boost:
 		return r.clauses(q.Term, factor*q.Factor)
 	case inverted.And:
 		for _, q := range q.Terms {
-			all = append(all, r.clauses(q, factor)...)
+			clauses = append(clauses, r.clauses(q, factor)...)
 		}
 	case inverted.Or:
 		for _, q := range q.Terms {
-			for _, part := range r.clauses(q, factor) {
-				all = append(all, func(row *rankedRow) float64 {
-					if !r.holds(row, q) {
+			for _, clause := range r.clauses(q, factor) {
+				clauses = append(clauses, func(row *rankedRow) float64 {
+					if !r.matches(row, q) {
 						return 0
 					}
-					return part(row)
+					return clause(row)
 				})
 			}
 		}
 	}
-	return all
+	return clauses
 }
 
-func (r *ranking) drawQuery(t *rapid.T, depth int) inverted.Query {
+func (r *rankingModel) drawQuery(t *rapid.T, depth int) inverted.Query {
 	terms := func() (terms []inverted.Query) {
 		for range rapid.IntRange(1, 3).Draw(t, "terms") {
 			terms = append(terms, r.drawQuery(t, depth-1))
@@ -164,7 +164,7 @@ func (r *ranking) drawQuery(t *rapid.T, depth int) inverted.Query {
 	case kind == 2 && depth > 0:
 		return inverted.Boost{Term: r.drawQuery(t, depth-1), Factor: rapid.SampledFrom([]float64{0, 0.1, 2, 9}).Draw(t, "factor")}
 	case kind == 3 && depth < 2:
-		return inverted.Equal{Field: "a", Value: doc(t, rapid.SampledFrom([]string{"a", "b", "x"}).Draw(t, "kind")).Root()}
+		return inverted.Equal{Field: "a", Value: toDoc(t, rapid.SampledFrom([]string{"a", "b", "x"}).Draw(t, "kind")).Root()}
 	}
 	var words []string
 	for range rapid.IntRange(1, 8).Draw(t, "words") {
@@ -178,8 +178,8 @@ func (r *ranking) drawQuery(t *rapid.T, depth int) inverted.Query {
 func TestSearch_RanksByBM25(t *testing.T) {
 	for _, boosted := range []bool{false, true} {
 		t.Run(fmt.Sprintf("boosted=%t", boosted), func(t *testing.T) {
-			r := newRanking(t, boosted)
-			defer r.x.close(t)
+			r := newRankingModel(t, boosted)
+			defer r.idx.close(t)
 			rapid.Check(t, func(t *rapid.T) {
 				r.wantRanked(t, r.drawQuery(t, 2), rapid.IntRange(0, 12).Draw(t, "expected hits"), rapid.IntRange(1, 50).Draw(t, "taken"))
 			})
@@ -189,22 +189,22 @@ func TestSearch_RanksByBM25(t *testing.T) {
 
 // wantRanked searches with ExpectedHits set to expected, and compares the first taken hits with the
 // model.
-func (r *ranking) wantRanked(t *rapid.T, q inverted.Query, expected, taken int) {
+func (r *rankingModel) wantRanked(t *rapid.T, q inverted.Query, expected, taken int) {
 	t.Helper()
 	var want []inverted.Hit
 	clauses := r.clauses(q, 1)
 	for _, row := range r.rows {
-		if !r.holds(&row, q) {
+		if !r.matches(&row, q) {
 			continue
 		}
 		score := 0.0
-		for _, part := range clauses {
-			score += part(&row)
+		for _, clause := range clauses {
+			score += clause(&row)
 		}
 		want = append(want, inverted.Hit{Row: row.number, ID: row.id, Score: score * row.boost})
 	}
 	slices.SortFunc(want, func(a, b inverted.Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.Row, b.Row)) })
-	r.x.MustView(t, func(tx storage.Tx) {
+	r.idx.MustView(t, func(tx storage.Tx) {
 		reader, err := inverted.NewReader(tx)
 		if err != nil {
 			t.Fatal(err)

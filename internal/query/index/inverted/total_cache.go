@@ -29,8 +29,8 @@ type totalTable struct {
 }
 
 type totalSlot struct {
-	changed atomic.Uint64 // the last transaction that changed a term in this slot, or is about to
-	total   atomic.Pointer[cachedTotal]
+	changedTxID atomic.Uint64 // the last transaction that changed a term in this slot, or is about to
+	total       atomic.Pointer[cachedTotal]
 }
 
 type cachedTotal struct {
@@ -43,7 +43,7 @@ type cachedTotal struct {
 // then on, every Writer of the environment must use c.
 func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
 	w.totals = c
-	c.open(tx)
+	c.allocateIfLarge(tx)
 }
 
 // UseCache makes r use c. tx is the transaction that r was created from.
@@ -51,7 +51,7 @@ func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) { r.totals, r.txID 
 
 // allocateIfLarge allocates the table once the index is large enough. No transaction after tx may
 // have started.
-func (c *TotalCache) open(tx storage.Tx) {
+func (c *TotalCache) allocateIfLarge(tx storage.Tx) {
 	if c == nil || c.current() != nil {
 		return
 	}
@@ -72,7 +72,7 @@ func (t *totalTable) slot(key []byte) *totalSlot { return &t.slots[xxh3.Hash(key
 // invalidate records that a transaction changes the rows of a term.
 func (t *totalTable) invalidate(key []byte, txID storage.TxID) {
 	if t != nil {
-		t.slot(key).changed.Store(uint64(txID))
+		t.slot(key).changedTxID.Store(uint64(txID))
 	}
 }
 
@@ -85,7 +85,7 @@ func (t *totalTable) get(key []byte, txID storage.TxID) (rows int, ok bool) {
 	// Load the total before changedTxID, so that changedTxID covers every change that the total
 	// reflects.
 	cached := slot.total.Load()
-	if cached == nil || cached.key != string(key) || !t.isUnchangedAfter(slot, min(txID, cached.txID)) {
+	if cached == nil || cached.key != string(key) || !t.isUnchangedSinceTx(slot, min(txID, cached.txID)) {
 		return 0, false
 	}
 	return cached.rows, true
@@ -96,11 +96,11 @@ func (t *totalTable) put(key []byte, txID storage.TxID, rows int) {
 	if t == nil {
 		return
 	}
-	if slot := t.slot(key); t.isUnchangedAfter(slot, txID) {
+	if slot := t.slot(key); t.isUnchangedSinceTx(slot, txID) {
 		slot.total.Store(&cachedTotal{key: string(key), rows: rows, txID: txID})
 	}
 }
 
-func (t *totalTable) isUnchangedAfter(slot *totalSlot, tx storage.TxID) bool {
-	return max(t.since, storage.TxID(slot.changed.Load())) <= tx
+func (t *totalTable) isUnchangedSinceTx(slot *totalSlot, tx storage.TxID) bool {
+	return max(t.since, storage.TxID(slot.changedTxID.Load())) <= tx
 }

@@ -15,28 +15,28 @@ func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 	const documents, values, seed = 8300, 3, 1
 	t.Log("seed", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
-	x, cache := newIndex(t), inverted.EagerTotalCache()
-	defer x.close(t)
+	idx, cache := newIndex(t), inverted.EagerTotalCache()
+	defer idx.close(t)
 	newWriter := func() {
-		x.newWriter(t)
-		x.MustView(t, func(tx storage.Tx) { x.w.UseCache(cache, tx) })
+		idx.resetWriter(t)
+		idx.MustView(t, func(tx storage.Tx) { idx.writer.UseCache(cache, tx) })
 	}
 	newWriter()
-	var has [documents]int
-	put := func(i, value int) { x.put(t, fmt.Sprintf("d/%04d", i), doc(t, map[string]int{"a": value})) }
-	for i := range has {
-		has[i] = i % values
-		put(i, has[i])
+	var committedValues [documents]int
+	put := func(i, value int) { idx.put(t, fmt.Sprintf("d/%04d", i), toDoc(t, map[string]int{"a": value})) }
+	for i := range committedValues {
+		committedValues[i] = i % values
+		put(i, committedValues[i])
 	}
-	x.flush(t)
+	idx.flush(t)
 
 	type snapshot struct {
 		tx     *storage.ReadTx
 		totals [values]int
 	}
-	var open []snapshot
+	var snapshots []snapshot
 	defer func() {
-		for _, s := range open {
+		for _, s := range snapshots {
 			s.tx.Close()
 		}
 	}()
@@ -46,34 +46,34 @@ func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 		put(i, value)
 		switch random.IntN(3) {
 		case 0:
-			x.flush(t)
-			has[i] = value
+			idx.flush(t)
+			committedValues[i] = value
 		case 1:
-			x.MustUpdate(t, x.w.Detach(nil).Flush)
-			has[i] = value
+			idx.MustUpdate(t, idx.writer.Detach(nil).Flush)
+			committedValues[i] = value
 		default:
-			flushAndRollBack(t, x)
+			flushAndRollBack(t, idx)
 			newWriter()
 		}
-		tx, err := x.Read()
+		tx, err := idx.Read()
 		if err != nil {
 			t.Fatal(err)
 		}
 		latest := snapshot{tx: tx}
-		for _, value := range has {
+		for _, value := range committedValues {
 			latest.totals[value]++
 		}
-		if open = append(open, latest); len(open) > 4 {
-			open[0].tx.Close()
-			open = open[1:]
+		if snapshots = append(snapshots, latest); len(snapshots) > 4 {
+			snapshots[0].tx.Close()
+			snapshots = snapshots[1:]
 		}
 		for range 8 {
-			s, value := open[random.IntN(len(open))], random.IntN(values)
-			total, known := cachedTotal(t, s.tx, cache, value)
+			s, value := snapshots[random.IntN(len(snapshots))], random.IntN(values)
+			total, wasCached := searchTotal(t, s.tx, cache, value)
 			if total != s.totals[value] {
 				t.Fatalf("step %d: %d rows have %d in snapshot %d, want %d", step, total, value, s.tx.ID(), s.totals[value])
 			}
-			cacheHits += btoi(known)
+			cacheHits += btoi(wasCached)
 		}
 	}
 	if cacheHits < 300 {
@@ -81,31 +81,31 @@ func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 	}
 }
 
-func flushAndRollBack(t *testing.T, x *index) {
+func flushAndRollBack(t *testing.T, idx *testIndex) {
 	t.Helper()
-	tx, err := x.Write()
+	tx, err := idx.Write()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer tx.Rollback()
-	if err := x.w.Flush(tx); err != nil {
+	if err := idx.writer.Flush(tx); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // searchTotal returns the number of rows with a value in field a, and whether the total was cached.
-func cachedTotal(t *testing.T, tx *storage.ReadTx, cache *inverted.TotalCache, value int) (total int, known bool) {
+func searchTotal(t *testing.T, tx *storage.ReadTx, cache *inverted.TotalCache, value int) (total int, wasCached bool) {
 	t.Helper()
 	r, err := inverted.NewReader(tx)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.UseCache(cache, tx)
-	q := inverted.Equal{Field: "a", Value: doc(t, value).Root()}
-	known = r.HasCachedTotal(q)
+	q := inverted.Equal{Field: "a", Value: toDoc(t, value).Root()}
+	wasCached = r.HasCachedTotal(q)
 	result, err := r.Search(t.Context(), inverted.Request{Query: q})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return result.Total, known
+	return result.Total, wasCached
 }

@@ -15,12 +15,12 @@ const windowRows = 1 << countBlockBits
 // window has one bit for each row of a window.
 type window [windowRows / 64]uint64
 
-func (w *window) has(low uint32) bool { return w[low/64]&(1<<(low%64)) != 0 }
+func (w *window) has(offset uint32) bool { return w[offset/64]&(1<<(offset%64)) != 0 }
 
 // and returns the rows that are in both w and other.
-func (w *window) and(v *window) (common window) {
+func (w *window) and(other *window) (common window) {
 	for i := range w {
-		common[i] = w[i] & v[i]
+		common[i] = w[i] & other[i]
 	}
 	return common
 }
@@ -52,8 +52,8 @@ func (w *windowedSet) window(n uint32) (rows window) {
 	}
 	w.seek(n)
 	for i := w.pos; i < len(w.list) && w.list[i]/windowRows == n; i++ {
-		low := w.list[i] % windowRows
-		rows[low/64] |= 1 << (low % 64)
+		offset := w.list[i] % windowRows
+		rows[offset/64] |= 1 << (offset % 64)
 	}
 	return rows
 }
@@ -104,8 +104,8 @@ func (r *countReader) load(number uint32, rows *window) error {
 	r.window, r.rows, r.loaded = number, *rows, err == nil
 	const searchCost = 8 // searching for one count costs as much as decoding this many
 	if countBits(rows[:])*searchCost < len(stored)/countBytes {
-		for low := range rows.all() {
-			r.counts[low] = countIn(stored, low)
+		for offset := range rows.all() {
+			r.counts[offset] = lookupCount(stored, offset)
 		}
 		return err
 	}
@@ -120,18 +120,18 @@ func (r *countReader) load(number uint32, rows *window) error {
 // lookupCount returns the count of a row in a stored block, or 0 if it has none. If all rows have a
 // count, the index of the row's entry equals the row's offset. Each missing count can move the
 // entry down by one, which bounds the binary search.
-func countIn(stored []byte, low uint32) uint16 {
+func lookupCount(stored []byte, offset uint32) uint16 {
 	count := len(stored) / countBytes
-	from, to := max(0, int(low)-(windowRows-count)), min(int(low), count-1)
+	from, to := max(0, int(offset)-(windowRows-count)), min(int(offset), count-1)
 	for from < to {
 		middle := (from + to) / 2
-		if countOffset(stored[middle*countBytes:]) < low {
+		if countOffset(stored[middle*countBytes:]) < offset {
 			from = middle + 1
 		} else {
 			to = middle
 		}
 	}
-	if from > to || countOffset(stored[from*countBytes:]) != low {
+	if from > to || countOffset(stored[from*countBytes:]) != offset {
 		return 0
 	}
 	return uint16(stored[from*countBytes+1])>>1 | uint16(stored[from*countBytes+2])<<7

@@ -16,11 +16,11 @@ import (
 // remembers which fields are stored in the trees, so the caller must create a new Writer if the
 // transaction of a Flush does not commit. It is not safe for concurrent use.
 type Writer struct {
-	declared    map[string]entry.Options
-	fields      map[string]*Field
-	byNumber    []*Field // the first is nil, because number 0 is metaField
-	savedFields int      // number of entries of byNumber that are stored in the trees
-	changed     []*Field // stored fields that must be rewritten
+	fieldOptions  map[string]entry.Options
+	fields        map[string]*Field
+	byNumber      []*Field // the first is nil, because number 0 is metaField
+	savedFields   int      // number of entries of byNumber that are stored in the trees
+	changedFields []*Field // stored fields that must be rewritten
 
 	arena   []byte       // holds the IDs and records
 	docs    []pendingDoc // in call order
@@ -38,23 +38,23 @@ type span struct{ off, bytes uint32 }
 
 // pendingDoc is a buffered document whose rows will be replaced.
 type pendingDoc struct {
-	id    span
-	first uint32 // index of its first record
-	count uint32 // number of records; 0 deletes the document
+	id          span
+	firstRecord uint32 // index of its first record
+	recordCount uint32 // number of records; 0 deletes the document
 }
 
 // NewWriter returns a Writer for the index in tx. options applies to the fields whose entries carry
 // no options; a field that is not in the map gets the zero Options.
 func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error) {
-	w := &Writer{declared: options, fields: map[string]*Field{}, byNumber: []*Field{nil}}
-	all, err := fieldsOf(tx)
+	w := &Writer{fieldOptions: options, fields: map[string]*Field{}, byNumber: []*Field{nil}}
+	fields, err := loadFields(tx)
 	if err != nil {
 		return nil, err
 	}
-	w.byNumber = append(w.byNumber, make([]*Field, len(all))...)
-	for _, f := range all {
+	w.byNumber = append(w.byNumber, make([]*Field, len(fields))...)
+	for _, f := range fields {
 		if int(f.number) >= len(w.byNumber) || w.byNumber[f.number] != nil {
-			return nil, &FormatError{What: "field " + f.Name, Why: "its number is not its own"}
+			return nil, &FormatError{What: "field " + f.Name, Reason: "its number is not its own"}
 		}
 		w.fields[f.Name], w.byNumber[f.number] = f, f
 	}
@@ -94,9 +94,9 @@ func (w *Writer) Delete(id string) error { return w.Put(id, nil) }
 // A *RowError means that the document cannot be indexed. Nothing is then buffered, and the document
 // keeps its rows.
 func (w *Writer) Put(id string, entries []entry.Entry) error {
-	arena, records := len(w.arena), len(w.records)
+	arenaLen, recordCount := len(w.arena), len(w.records)
 	if err := w.buffer(id, entries); err != nil {
-		w.arena, w.records = w.arena[:arena], w.records[:records]
+		w.arena, w.records = w.arena[:arenaLen], w.records[:recordCount]
 		return err
 	}
 	return nil
@@ -104,11 +104,11 @@ func (w *Writer) Put(id string, entries []entry.Entry) error {
 
 func (w *Writer) buffer(id string, entries []entry.Entry) error {
 	if len(id) == 0 || len(id) > IDBytesMax {
-		return &RowError{ID: id[:min(len(id), IDBytesMax)], Why: fmt.Sprintf("ids have 1 to %d bytes", IDBytesMax), TooLarge: id != ""}
+		return &RowError{ID: id[:min(len(id), IDBytesMax)], Reason: fmt.Sprintf("ids have 1 to %d bytes", IDBytesMax), TooLarge: id != ""}
 	}
 	start := len(w.arena)
 	w.arena = appendFolded(w.arena, []byte(id))
-	doc := pendingDoc{id: w.spanFrom(start), first: uint32(len(w.records)), count: uint32(len(entries))}
+	doc := pendingDoc{id: w.spanFrom(start), firstRecord: uint32(len(w.records)), recordCount: uint32(len(entries))}
 	for i := range entries {
 		start := len(w.arena)
 		if err := w.appendRecord(doc.id, id, &entries[i]); err != nil {
@@ -134,10 +134,10 @@ func (w *Writer) appendRecord(foldedID span, id string, e *entry.Entry) error {
 			return err
 		}
 		if err := w.appendFieldData(f, &e.Fields[i]); err != nil {
-			return &RowError{ID: id, Field: f.Name, Why: err.Error()}
+			return &RowError{ID: id, Field: f.Name, Reason: err.Error()}
 		}
 		if len(w.arena) > BatchBytesMax {
-			return &RowError{ID: id, Why: "the batch is full", TooLarge: true}
+			return &RowError{ID: id, Reason: "the batch is full", TooLarge: true}
 		}
 	}
 	return nil
@@ -150,18 +150,18 @@ func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 		return f, nil
 	}
 	if ok {
-		return nil, &RowError{Field: v.Name, Why: "another document has it with other options"}
+		return nil, &RowError{Field: v.Name, Reason: "another document has it with other options"}
 	}
 	if v.Name == "" || len(v.Name) > FieldNameBytesMax {
 		return nil, &RowError{
-			Field: v.Name[:min(len(v.Name), FieldNameBytesMax)],
-			Why:   fmt.Sprintf("names have 1 to %d bytes", FieldNameBytesMax), TooLarge: v.Name != "",
+			Field:  v.Name[:min(len(v.Name), FieldNameBytesMax)],
+			Reason: fmt.Sprintf("names have 1 to %d bytes", FieldNameBytesMax), TooLarge: v.Name != "",
 		}
 	}
 	if len(w.byNumber) > FieldsMax {
-		return nil, &RowError{Field: v.Name, Why: fmt.Sprintf("the index has %d fields already", FieldsMax), TooLarge: true}
+		return nil, &RowError{Field: v.Name, Reason: fmt.Sprintf("the index has %d fields already", FieldsMax), TooLarge: true}
 	}
-	f = &Field{Name: v.Name, number: uint16(len(w.byNumber)), Options: w.declared[v.Name]}
+	f = &Field{Name: v.Name, number: uint16(len(w.byNumber)), Options: w.fieldOptions[v.Name]}
 	if v.Options != nil {
 		f.Options = *v.Options
 	}
@@ -169,7 +169,7 @@ func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 		f.Options.Spatial = &entry.Spatial{}
 	}
 	if f.prepare() != nil {
-		return nil, &RowError{Field: v.Name, Why: fmt.Sprintf("there is no analyzer called %q", f.Options.Analyzer)}
+		return nil, &RowError{Field: v.Name, Reason: fmt.Sprintf("there is no analyzer called %q", f.Options.Analyzer)}
 	}
 	w.fields[v.Name] = f
 	w.byNumber = append(w.byNumber, f)

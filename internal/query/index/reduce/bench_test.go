@@ -19,7 +19,7 @@ import (
 )
 
 // newOrders returns 1,024 orders that are spread over the given number of companies.
-func orders(b *testing.B, companies int) []jsondoc.Value {
+func newOrders(b *testing.B, companies int) []jsondoc.Value {
 	b.Helper()
 	random := rand.New(rand.NewPCG(1, 1))
 	all := make([]jsondoc.Value, 1024)
@@ -33,7 +33,7 @@ func orders(b *testing.B, companies int) []jsondoc.Value {
 
 // mapOrder returns the map result of an order. one is the JSON number 1, which is parsed in
 // advance.
-func rowsOf(doc jsondoc.Value, one jsondoc.Value) []entry.Entry {
+func mapOrder(doc jsondoc.Value, one jsondoc.Value) []entry.Entry {
 	company, _ := doc.Field("Company")
 	weight, _ := doc.Field("Weight")
 	return []entry.Entry{
@@ -49,9 +49,9 @@ func cpuTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-func flush(b *testing.B, e *storagetest.Env, w flusher) {
+func flushWriter(b *testing.B, env *storagetest.Env, w flusher) {
 	b.Helper()
-	must(b, e.Update(func(tx *storage.WriteTx) error {
+	must(b, env.Update(func(tx *storage.WriteTx) error {
 		return w.Flush(context.Background(), tx, func(reduce.Change) error { return nil })
 	}))
 }
@@ -60,14 +60,14 @@ func flush(b *testing.B, e *storagetest.Env, w flusher) {
 func BenchmarkTotals_Build(b *testing.B) {
 	for _, batch := range []int{1, 50, 5000} {
 		b.Run(fmt.Sprintf("batch=%d", batch), func(b *testing.B) {
-			e, w, docs := storagetest.NewEnv(b), reduce.NewTotalsWriter(totalsOf([]string{"Company"}, "Freight")), orders(b, 800)
+			env, w, docs := storagetest.NewEnv(b), reduce.NewTotalsWriter(newTotals([]string{"Company"}, "Freight")), newOrders(b, 800)
 			b.ReportAllocs()
 			n, start := 0, cpuTime()
 			for b.Loop() {
 				_, err := w.Put("orders/"+strconv.Itoa(n)+"-a", docs[n%len(docs)], jsondoc.Value{})
 				must(b, err)
 				if n++; n%batch == 0 {
-					flush(b, e, w)
+					flushWriter(b, env, w)
 				}
 			}
 			b.ReportMetric(float64(cpuTime()-start)/float64(n), "cpu-ns/op")
@@ -77,13 +77,13 @@ func BenchmarkTotals_Build(b *testing.B) {
 
 // BenchmarkRows_Build is like BenchmarkTotals_Build, with stored rows and a reduce function.
 func BenchmarkRows_Build(b *testing.B) {
-	e, w, docs, one := storagetest.NewEnv(b), reduce.NewRowWriter(&sums{}), orders(b, 800), parse(b, "1")
+	env, w, docs, one := storagetest.NewEnv(b), reduce.NewRowWriter(&sumReducer{}), newOrders(b, 800), parse(b, "1")
 	b.ReportAllocs()
 	n, start := 0, cpuTime()
 	for b.Loop() {
-		must(b, w.Put(b.Context(), "orders/"+strconv.Itoa(n)+"-a", rowsOf(docs[n%len(docs)], one)))
+		must(b, w.Put(b.Context(), "orders/"+strconv.Itoa(n)+"-a", mapOrder(docs[n%len(docs)], one)))
 		if n++; n%5000 == 0 {
-			flush(b, e, w)
+			flushWriter(b, env, w)
 		}
 	}
 	b.ReportMetric(float64(cpuTime()-start)/float64(n), "cpu-ns/op")
@@ -93,27 +93,27 @@ func BenchmarkRows_Build(b *testing.B) {
 func BenchmarkRows_Update(b *testing.B) {
 	for _, size := range []int{10, 10_000, 1_000_000} {
 		b.Run(fmt.Sprintf("group=%d", size), func(b *testing.B) {
-			f := &sums{}
-			e, w, docs, one := storagetest.NewEnv(b), reduce.NewRowWriter(f), orders(b, 1), parse(b, "1")
+			reducer := &sumReducer{}
+			env, w, docs, one := storagetest.NewEnv(b), reduce.NewRowWriter(reducer), newOrders(b, 1), parse(b, "1")
 			for n := range size {
-				must(b, w.Put(b.Context(), strconv.Itoa(n), rowsOf(docs[n%len(docs)], one)))
+				must(b, w.Put(b.Context(), strconv.Itoa(n), mapOrder(docs[n%len(docs)], one)))
 				if n%10_000 == 9999 {
-					flush(b, e, w)
+					flushWriter(b, env, w)
 				}
 			}
-			flush(b, e, w)
-			*f = sums{}
+			flushWriter(b, env, w)
+			*reducer = sumReducer{}
 			random := rand.New(rand.NewPCG(1, 1))
 			b.ReportAllocs()
 			n, start := 0, cpuTime()
 			for b.Loop() {
 				n++
-				must(b, w.Put(b.Context(), strconv.Itoa(random.IntN(size)), rowsOf(docs[random.IntN(len(docs))], one)))
-				flush(b, e, w)
+				must(b, w.Put(b.Context(), strconv.Itoa(random.IntN(size)), mapOrder(docs[random.IntN(len(docs))], one)))
+				flushWriter(b, env, w)
 			}
 			b.ReportMetric(float64(cpuTime()-start)/float64(n), "cpu-ns/op")
-			b.ReportMetric(float64(f.calls)/float64(n), "reduces/op")
-			b.ReportMetric(float64(f.rows)/float64(n), "rows/op")
+			b.ReportMetric(float64(reducer.calls)/float64(n), "reduces/op")
+			b.ReportMetric(float64(reducer.rows)/float64(n), "rows/op")
 		})
 	}
 }

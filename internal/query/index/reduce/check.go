@@ -12,27 +12,27 @@ import (
 func (v View) Check() iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{view: v, yield: yield, expected: map[GroupID]*contributions{}}
-		c.readDocuments()
-		c.readGroups()
+		c.checkDocuments()
+		c.checkGroups()
 		for group := range c.expected {
 			c.report(documentsTree, group, "documents have rows of a group that is not there")
 		}
-		if c.entries > 0 || v.groups.Entries() > 0 {
-			c.entries++ // the entry for the ID counters
+		if c.reachedEntries > 0 || v.groups.Entries() > 0 {
+			c.reachedEntries++ // the entry for the ID counters
 		}
-		if c.entries != v.groups.Entries() {
-			c.report(groupsTree, 0, fmt.Sprintf("%d entries, of which groups have %d", v.groups.Entries(), c.entries))
+		if c.reachedEntries != v.groups.Entries() {
+			c.report(groupsTree, 0, fmt.Sprintf("%d entries, of which groups have %d", v.groups.Entries(), c.reachedEntries))
 		}
 	}
 }
 
 // checker holds the state of one Check.
 type checker struct {
-	view     View
-	yield    func(error) bool
-	stopped  bool
-	expected map[GroupID]*contributions // from documentsTree, for the groups that are not checked yet
-	entries  uint64                     // entries of groupsTree that were reached
+	view           View
+	yield          func(error) bool
+	stopped        bool
+	expected       map[GroupID]*contributions // from documentsTree, for the groups that are not checked yet
+	reachedEntries uint64                     // entries of groupsTree that were reached
 }
 
 // contributions sums up what the documents have contributed to one group.
@@ -43,11 +43,11 @@ type contributions struct {
 	count  int64
 }
 
-func (c *checker) report(tree string, group GroupID, why string) {
-	c.fail(&CorruptError{Tree: tree, Group: group, Why: why})
+func (c *checker) report(tree string, group GroupID, reason string) {
+	c.yieldError(&CorruptError{Tree: tree, Group: group, Reason: reason})
 }
 
-func (c *checker) fail(err error) {
+func (c *checker) yieldError(err error) {
 	if err != nil && !c.stopped {
 		c.stopped = !c.yield(err)
 	}
@@ -55,18 +55,18 @@ func (c *checker) fail(err error) {
 
 // hashDocumentNumber is the finalizer of SplitMix64. A sum of such hashes identifies a set of
 // documents.
-func mix(x uint64) uint64 {
+func hashDocumentNumber(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
 	return x ^ x>>31
 }
 
-func (c *checker) readDocuments() {
+func (c *checker) checkDocuments() {
 	cursor := c.view.documents.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
 		d := decoder{src: cursor.Value()}
 		number, last := d.uint(), GroupID(0)
-		for d.more() {
+		for d.hasMore() {
 			group, data := GroupID(d.uint()), d.bytes()
 			if group <= last {
 				c.report(documentsTree, group, fmt.Sprintf("document %q has its groups out of order", cursor.Key()))
@@ -77,23 +77,23 @@ func (c *checker) readDocuments() {
 			}
 			c.expected[group].add(number, data)
 		}
-		c.fail(d.end(documentsTree))
+		c.yieldError(d.err(documentsTree))
 		if last == 0 {
 			c.report(documentsTree, 0, fmt.Sprintf("document %q has no rows", cursor.Key()))
 		}
 	}
-	c.fail(cursor.Err())
+	c.yieldError(cursor.Err())
 }
 
 func (c *contributions) add(document uint64, data []byte) {
 	c.rows++
-	c.digest += mix(document)
+	c.digest += hashDocumentNumber(document)
 	if len(data) == 0 {
 		return
 	}
 	d := decoder{src: data}
 	c.count += int64(d.uint())
-	for i := 0; d.more(); i++ {
+	for i := 0; d.hasMore(); i++ {
 		if i == len(c.totals) {
 			c.totals = append(c.totals, decimal{})
 		}
@@ -101,17 +101,17 @@ func (c *contributions) add(document uint64, data []byte) {
 	}
 }
 
-func (c *checker) readGroups() {
+func (c *checker) checkGroups() {
 	groups := 0
 	for r, err := range c.view.records(0) {
-		if c.fail(err); err != nil || c.stopped {
+		if c.yieldError(err); err != nil || c.stopped {
 			return
 		}
 		groups++
-		c.entries++
+		c.reachedEntries++
 		value, ok, err := c.view.keys.Get(lookupKey(nil, r.key))
-		c.fail(err)
-		if g, _ := decodeGroup(value); err == nil && (!ok || g != r.group) {
+		c.yieldError(err)
+		if g, _ := decodeGroupID(value); err == nil && (!ok || g != r.group) {
 			c.report(keysTree, r.group, "its key does not lead to it")
 		}
 		want := c.expected[r.group]
@@ -133,11 +133,11 @@ func (c *checker) readGroups() {
 
 func (c *checker) checkTotals(r groupRecord, want *contributions) {
 	d := decoder{src: r.state}
-	same := int64(d.uint()) == want.count
-	for _, w := range want.totals {
-		same = same && bytes.Equal(d.decimal().appendText(nil), w.appendText(nil))
+	equal := int64(d.uint()) == want.count
+	for _, total := range want.totals {
+		equal = equal && bytes.Equal(d.decimal().appendText(nil), total.appendText(nil))
 	}
-	if !same || d.bad || d.more() {
+	if !equal || d.truncated || d.hasMore() {
 		c.report(groupsTree, r.group, "its totals are not those of its documents")
 	}
 }
@@ -148,7 +148,7 @@ func (c *checker) checkRows(r groupRecord, want *contributions) {
 		c.report(groupsTree, r.group, "it has no root")
 		return
 	}
-	c.readNode(r.group, r.state[0], r.state[1:], &found, 0)
+	c.checkNode(r.group, r.state[0], r.state[1:], &found, 0)
 	if found.rows != want.rows || found.digest != want.digest {
 		c.report(groupsTree, r.group, fmt.Sprintf("%d rows, of other documents than the %d that gave some", found.rows, want.rows))
 	}
@@ -156,9 +156,9 @@ func (c *checker) checkRows(r groupRecord, want *contributions) {
 
 // checkNode adds the rows under a node to found, and returns the highest document number in the
 // node. last is the highest document number before the node.
-func (c *checker) readNode(group GroupID, level uint8, src []byte, found *contributions, last uint64) uint64 {
+func (c *checker) checkNode(group GroupID, level uint8, src []byte, found *contributions, last uint64) uint64 {
 	items, err := decodeItems(level, src)
-	if c.fail(err); err != nil || c.stopped {
+	if c.yieldError(err); err != nil || c.stopped {
 		return last
 	}
 	for _, it := range items {
@@ -170,13 +170,13 @@ func (c *checker) readNode(group GroupID, level uint8, src []byte, found *contri
 			last = it.number
 			continue
 		}
-		value, ok, err := c.view.groups.Get(appendNode(nil, group, it.node))
-		c.fail(err)
+		value, ok, err := c.view.groups.Get(appendNodeKey(nil, group, it.node))
+		c.yieldError(err)
 		if err == nil && !ok {
 			c.report(groupsTree, group, "a node that is not there")
 		}
-		c.entries++
-		last = max(c.readNode(group, level-1, value, found, last), it.number)
+		c.reachedEntries++
+		last = max(c.checkNode(group, level-1, value, found, last), it.number)
 	}
 	return last
 }

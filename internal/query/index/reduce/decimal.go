@@ -36,8 +36,8 @@ var powersOfTen = [...]int64{
 // parseDecimal parses a JSON number. Numbers of up to 18 digits, which always fit in an int64, take
 // the fast path.
 func parseDecimal(text []byte) decimal {
-	var a decimal
-	i, digits, point := 0, 0, 0
+	var d decimal
+	i, digits, afterPoint := 0, 0, 0
 	if len(text) > 0 && text[0] == '-' {
 		i++
 	}
@@ -45,26 +45,26 @@ func parseDecimal(text []byte) decimal {
 		c := text[i]
 		switch {
 		case c == '.':
-			point = 1
+			afterPoint = 1
 		case c >= '0' && c <= '9':
 			if digits++; digits > 18 {
 				return parseWide(text)
 			}
-			a.digits = 10*a.digits + int64(c-'0')
-			a.exponent -= int32(point)
+			d.digits = 10*d.digits + int64(c-'0')
+			d.exponent -= int32(afterPoint)
 		default: // the exponent; jsondoc allows an extreme one only for zero and for tiny numbers
 			e, err := strconv.Atoi(string(text[i+1:]))
-			if a.digits == 0 || err != nil || e < -400 || e > 400 {
+			if d.digits == 0 || err != nil || e < -400 || e > 400 {
 				return parseWide(text)
 			}
-			a.exponent += int32(e)
+			d.exponent += int32(e)
 			i = len(text)
 		}
 	}
 	if text[0] == '-' {
-		a.digits = -a.digits
+		d.digits = -d.digits
 	}
-	return a
+	return d
 }
 
 // parseWide is the slow path of parseDecimal, for numbers with many digits or an extreme exponent.
@@ -74,13 +74,13 @@ func parseWide(text []byte) decimal {
 		return decimal{}
 	}
 	digits := make([]byte, 0, digitsMax+1)
-	exponent, point, i := 0, 0, 0
+	exponent, afterPoint, i := 0, 0, 0
 	for ; i < len(text) && text[i]|0x20 != 'e' && len(digits) <= digitsMax; i++ {
 		if text[i] == '.' {
-			point = 1
+			afterPoint = 1
 			continue
 		}
-		exponent -= point
+		exponent -= afterPoint
 		digits = append(digits, text[i])
 	}
 	if len(digits) > digitsMax || math.Abs(f) < 1e-300 {
@@ -96,15 +96,15 @@ func parseWide(text []byte) decimal {
 
 // decimalFromBig returns digits × 10^exponent, using the int64 form if possible.
 func decimalFromBig(digits *big.Int, exponent int32) decimal {
-	ten, rest := big.NewInt(10), new(big.Int)
+	ten, remainder := big.NewInt(10), new(big.Int)
 	for !digits.IsInt64() {
 		// Removing a trailing decimal zero needs a factor of 2 and saves less than 4 bits. Give up
 		// if even the best case does not fit in 64 bits.
 		if digits.BitLen()-4*int(digits.TrailingZeroBits()) > 64 {
 			return decimal{exponent: exponent, wide: digits}
 		}
-		shorter, _ := new(big.Int).QuoRem(digits, ten, rest)
-		if rest.Sign() != 0 {
+		shorter, _ := new(big.Int).QuoRem(digits, ten, remainder)
+		if remainder.Sign() != 0 {
 			return decimal{exponent: exponent, wide: digits}
 		}
 		digits, exponent = shorter, exponent+1
@@ -126,28 +126,28 @@ func (d decimal) negate() decimal {
 	return d
 }
 
-func (d decimal) add(b decimal) decimal {
+func (d decimal) add(other decimal) decimal {
 	switch {
-	case d.wide != nil || b.wide != nil:
-		return d.addWide(b)
-	case b.digits == 0:
+	case d.wide != nil || other.wide != nil:
+		return d.addWide(other)
+	case other.digits == 0:
 		return d
 	case d.digits == 0:
-		return b
-	case d.exponent < b.exponent:
-		d, b = b, d
+		return other
+	case d.exponent < other.exponent:
+		d, other = other, d
 	}
-	shift := int(d.exponent - b.exponent)
+	shift := int(d.exponent - other.exponent)
 	if shift >= len(powersOfTen) {
-		return d.addWide(b)
+		return d.addWide(other)
 	}
 	high, low := bits.Mul64(magnitude(d.digits), uint64(powersOfTen[shift]))
 	scaled := d.digits * powersOfTen[shift]
-	sum := scaled + b.digits
-	if high != 0 || low > math.MaxInt64 || (scaled^sum)&(b.digits^sum) < 0 {
-		return d.addWide(b)
+	sum := scaled + other.digits
+	if high != 0 || low > math.MaxInt64 || (scaled^sum)&(other.digits^sum) < 0 {
+		return d.addWide(other)
 	}
-	return decimal{digits: sum, exponent: b.exponent}
+	return decimal{digits: sum, exponent: other.exponent}
 }
 
 func magnitude(x int64) uint64 {
@@ -157,16 +157,16 @@ func magnitude(x int64) uint64 {
 	return uint64(x)
 }
 
-func (d decimal) addWide(b decimal) decimal {
-	if d.exponent < b.exponent {
-		d, b = b, d
+func (d decimal) addWide(other decimal) decimal {
+	if d.exponent < other.exponent {
+		d, other = other, d
 	}
-	scale := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.exponent-b.exponent)), nil)
-	sum := scale.Mul(scale, d.big())
-	return decimalFromBig(sum.Add(sum, b.big()), b.exponent)
+	scale := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.exponent-other.exponent)), nil)
+	sum := scale.Mul(scale, d.bigDigits())
+	return decimalFromBig(sum.Add(sum, other.bigDigits()), other.exponent)
 }
 
-func (d decimal) big() *big.Int {
+func (d decimal) bigDigits() *big.Int {
 	if d.wide != nil {
 		return d.wide
 	}
@@ -201,8 +201,8 @@ func (d decimal) appendText(dst []byte) []byte {
 func appendRounded(dst, digits []byte, exponent int) []byte {
 	f, _ := strconv.ParseFloat(string(digits)+"e"+strconv.Itoa(exponent), 64)
 	text := strconv.AppendFloat(nil, min(f, math.MaxFloat64), 'e', -1, 64)
-	a := parseDecimal(text)
-	return appendDigits(dst, strconv.AppendInt(nil, a.digits, 10), int(a.exponent))
+	rounded := parseDecimal(text)
+	return appendDigits(dst, strconv.AppendInt(nil, rounded.digits, 10), int(rounded.exponent))
 }
 
 // appendDigits appends digits × 10^exponent in the style of JavaScript: in plain notation if that
@@ -239,14 +239,14 @@ func appendDigits(dst, digits []byte, exponent int) []byte {
 // varint of twice the exponent, plus one for a wide number. A narrow number continues with its
 // digits as a varint. A wide number continues with a uvarint of twice its byte length, plus one if
 // it is negative, and then its big-endian magnitude.
-func appendEncodedDecimal(dst []byte, a decimal) []byte {
-	if a.wide == nil {
-		return binary.AppendVarint(binary.AppendVarint(dst, 2*int64(a.exponent)), a.digits)
+func appendEncodedDecimal(dst []byte, d decimal) []byte {
+	if d.wide == nil {
+		return binary.AppendVarint(binary.AppendVarint(dst, 2*int64(d.exponent)), d.digits)
 	}
-	dst = binary.AppendVarint(dst, 2*int64(a.exponent)+1)
-	magnitude := a.wide.Bytes()
+	dst = binary.AppendVarint(dst, 2*int64(d.exponent)+1)
+	magnitude := d.wide.Bytes()
 	head := 2 * uint64(len(magnitude))
-	if a.wide.Sign() < 0 {
+	if d.wide.Sign() < 0 {
 		head++
 	}
 	return append(binary.AppendUvarint(dst, head), magnitude...)
@@ -258,20 +258,20 @@ func (d *decoder) decimal() decimal {
 		d.fail() // arithmetic on such a number could take forever
 		return decimal{}
 	}
-	a := decimal{exponent: int32(head >> 1)}
+	result := decimal{exponent: int32(head >> 1)}
 	if head&1 == 0 {
-		a.digits = d.int()
-		return a
+		result.digits = d.int()
+		return result
 	}
 	n := d.uint()
 	if n/2 > min(uint64(len(d.src)), exponentMax) {
 		d.fail()
 		return decimal{}
 	}
-	a.wide = new(big.Int).SetBytes(d.src[:n/2])
+	result.wide = new(big.Int).SetBytes(d.src[:n/2])
 	d.src = d.src[n/2:]
 	if n&1 == 1 {
-		a.wide.Neg(a.wide)
+		result.wide.Neg(result.wide)
 	}
-	return a
+	return result
 }

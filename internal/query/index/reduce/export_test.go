@@ -4,23 +4,23 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
 // CanonicalDecimal round-trips a JSON number through its stored form, and returns it as a sum would
 // be written.
-func Canonical(number []byte) string {
+func CanonicalDecimal(number []byte) string {
 	d := decoder{src: appendEncodedDecimal(nil, parseDecimal(number))}
 	a := d.decimal()
-	if d.bad || d.more() {
+	if d.truncated || d.hasMore() {
 		panic("a stored decimal does not round-trip")
 	}
 	return string(a.appendText(nil))
 }
 
 // AddWithRoundTrip returns a + b, computed as a + c + b - c.
-func Added(a, b, c []byte) string {
+func AddWithRoundTrip(a, b, c []byte) string {
 	x := parseDecimal(c)
 	return string(parseDecimal(a).add(x).add(parseDecimal(b)).add(x.negate()).appendText(nil))
 }
 
 // EncodeKey returns the group key for v.
-func KeyOf(v jsondoc.Value) []byte { return AppendKey(nil, v) }
+func EncodeKey(v jsondoc.Value) []byte { return AppendKey(nil, v) }
 
 // KeyText returns the JSON text of a key.
 func KeyText(key []byte) (text, rest []byte, err error) { return appendKeyText(nil, key) }

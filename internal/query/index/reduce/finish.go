@@ -9,21 +9,21 @@ import (
 
 // finishGroups updates every group of the batch in ID order, and calls onChange for each group
 // whose result has changed.
-func (w *Writer) finishGroups(ctx context.Context, changed func(Change) error) error {
-	order := make([]int, 0, len(w.groups.all))
-	for i, g := range w.groups.all {
+func (w *Writer) finishGroups(ctx context.Context, onChange func(Change) error) error {
+	order := make([]int, 0, len(w.groups.entries))
+	for i, g := range w.groups.entries {
 		if g.id != 0 {
 			order = append(order, i)
 		}
 	}
-	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(w.groups.all[a].id, w.groups.all[b].id) })
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(w.groups.entries[a].id, w.groups.entries[b].id) })
 	for _, i := range order {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		change, notify, err := w.finishGroup(ctx, i)
 		if err == nil && notify {
-			err = changed(change)
+			err = onChange(change)
 		}
 		if err != nil {
 			return err
@@ -34,40 +34,40 @@ func (w *Writer) finishGroups(ctx context.Context, changed func(Change) error) e
 
 // finishGroup updates one group. It returns the group's new state and reports whether the caller
 // must be notified of it.
-func (w *Writer) finishGroup(ctx context.Context, i int) (c Change, changed bool, err error) {
-	g := &w.groups.all[i]
-	key := appendGroup(w.scratch.key[:0], g.id)
+func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed bool, err error) {
+	g := &w.groups.entries[i]
+	key := appendGroupKey(w.scratch.key[:0], g.id)
 	w.scratch.key = key
 	stored, found, err := w.store.groups.Get(key)
 	if err != nil {
-		return c, false, err
+		return change, false, err
 	}
 	stored = append(w.scratch.groups[:0], stored...) // copy the value: the aggregator may modify the tree
 	w.scratch.groups = stored
-	r := record{key: g.key}
+	rec := record{key: g.key}
 	if found {
-		if r, err = decodeRecord(stored); err != nil {
-			return c, false, err
+		if rec, err = decodeRecord(stored); err != nil {
+			return change, false, err
 		}
 	}
-	before := r.result
-	alive, reduceErr, err := w.aggregator.finish(ctx, &w.store, i, g.id, &r)
+	oldResult := rec.result
+	hasRows, reduceErr, err := w.aggregator.finish(ctx, &w.store, i, g.id, &rec)
 	if err != nil {
-		return c, false, err
+		return change, false, err
 	}
-	c = Change{Group: g.id, Key: r.key, Err: reduceErr}
-	if !alive {
-		return c, len(before) > 0, w.deleteGroup(key, r.key)
+	change = Change{Group: g.id, Key: rec.key, Err: reduceErr}
+	if !hasRows {
+		return change, len(oldResult) > 0, w.deleteGroup(key, rec.key)
 	}
-	value := appendRecord(w.scratch.value[:0], r)
+	value := appendRecord(w.scratch.value[:0], rec)
 	w.scratch.value = value
 	if !found || !bytes.Equal(value, stored) {
 		err = w.store.groups.Put(key, value)
 	}
 	if reduceErr == nil {
-		c.Row = r.result
+		change.Row = rec.result
 	}
-	return c, reduceErr != nil || !bytes.Equal(before, r.result), err
+	return change, reduceErr != nil || !bytes.Equal(oldResult, rec.result), err
 }
 
 // deleteGroup deletes a group that has no rows left.

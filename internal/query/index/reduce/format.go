@@ -47,11 +47,13 @@ const (
 )
 
 // appendGroupKey appends the key under which groupsTree stores a group: its ID.
-func appendGroup(dst []byte, g GroupID) []byte { return binary.BigEndian.AppendUint64(dst, uint64(g)) }
+func appendGroupKey(dst []byte, g GroupID) []byte {
+	return binary.BigEndian.AppendUint64(dst, uint64(g))
+}
 
 // appendNodeKey appends the key under which groupsTree stores a node.
-func appendNode(dst []byte, g GroupID, node uint64) []byte {
-	return binary.BigEndian.AppendUint64(appendGroup(dst, g), node)
+func appendNodeKey(dst []byte, g GroupID, node uint64) []byte {
+	return binary.BigEndian.AppendUint64(appendGroupKey(dst, g), node)
 }
 
 func appendBytes(dst, b []byte) []byte {
@@ -76,14 +78,14 @@ func decodeRecord(src []byte) (record, error) {
 		r.result = result
 	}
 	r.state = d.src
-	return r, d.end(groupsTree)
+	return r, d.err(groupsTree)
 }
 
 // decoder reads the fields of a value in order. After the first truncated field, all reads return
 // zero.
 type decoder struct {
-	src []byte
-	bad bool
+	src       []byte
+	truncated bool
 }
 
 func (d *decoder) uint() uint64 {
@@ -117,14 +119,14 @@ func (d *decoder) bytes() []byte {
 	return b
 }
 
-func (d *decoder) more() bool { return len(d.src) > 0 }
+func (d *decoder) hasMore() bool { return len(d.src) > 0 }
 
-func (d *decoder) fail() { d.src, d.bad = nil, true }
+func (d *decoder) fail() { d.src, d.truncated = nil, true }
 
 // err returns an error if a value of the named tree was truncated.
-func (d *decoder) end(tree string) error {
-	if d.bad {
-		return &CorruptError{Tree: tree, Why: "a value that ends too early"}
+func (d *decoder) err(tree string) error {
+	if d.truncated {
+		return &CorruptError{Tree: tree, Reason: "a value that ends too early"}
 	}
 	return nil
 }
@@ -134,12 +136,12 @@ func appendUint(dst []byte, x uint64) []byte { return binary.AppendUvarint(dst, 
 // idCounters holds the last assigned document number, group ID and node ID.
 type idCounters struct{ document, group, node uint64 }
 
-func appendIDCounters(dst []byte, n idCounters) []byte {
-	return appendUint(appendUint(appendUint(dst, n.document), n.group), n.node)
+func appendIDCounters(dst []byte, counters idCounters) []byte {
+	return appendUint(appendUint(appendUint(dst, counters.document), counters.group), counters.node)
 }
 
 func decodeIDCounters(src []byte) (idCounters, error) {
 	d := decoder{src: src}
-	n := idCounters{document: d.uint(), group: d.uint(), node: d.uint()}
-	return n, d.end(groupsTree)
+	counters := idCounters{document: d.uint(), group: d.uint(), node: d.uint()}
+	return counters, d.err(groupsTree)
 }

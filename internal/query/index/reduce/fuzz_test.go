@@ -11,27 +11,27 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
 
-func TestCanonical(t *testing.T) {
-	f := func(number, want string) {
+func TestDecimal_HasCanonicalText(t *testing.T) {
+	wantCanonical := func(number, want string) {
 		t.Helper()
-		if got := reduce.Canonical([]byte(number)); got != want {
+		if got := reduce.CanonicalDecimal([]byte(number)); got != want {
 			t.Errorf("%s: got %s, want %s", number, got, want)
 		}
 	}
-	f("0", "0")
-	f("-0.00", "0")
-	f("0e99999", "0")
-	f("1e-99999", "0")
-	f("12.50", "12.5")
-	f("1200", "1200")
-	f("1.2E+3", "1200")
-	f("-0.001", "-0.001")
-	f("0.00000012", "1.2e-7")
-	f("-9223372036854775808", "-9223372036854775808")
-	f("123456789012345678901234567890", "123456789012345678901234567890")
-	f("1.7976931348623157e308", "1.7976931348623157e308")
-	f("5e-324", "5e-324")
-	f("0.1000000000000000055511151231257827021181583404541015625", "0.1") // more than digitsMax digits
+	wantCanonical("0", "0")
+	wantCanonical("-0.00", "0")
+	wantCanonical("0e99999", "0")
+	wantCanonical("1e-99999", "0")
+	wantCanonical("12.50", "12.5")
+	wantCanonical("1200", "1200")
+	wantCanonical("1.2E+3", "1200")
+	wantCanonical("-0.001", "-0.001")
+	wantCanonical("0.00000012", "1.2e-7")
+	wantCanonical("-9223372036854775808", "-9223372036854775808")
+	wantCanonical("123456789012345678901234567890", "123456789012345678901234567890")
+	wantCanonical("1.7976931348623157e308", "1.7976931348623157e308")
+	wantCanonical("5e-324", "5e-324")
+	wantCanonical("0.1000000000000000055511151231257827021181583404541015625", "0.1") // more than digitsMax digits
 }
 
 // FuzzAmount checks that a decimal keeps its value and has one canonical text, and that adding and
@@ -47,24 +47,24 @@ func FuzzAmount(f *testing.F) {
 			}
 			a, b = strings.TrimSpace(a), strings.TrimSpace(b)
 		}
-		text := reduce.Canonical([]byte(a))
-		if again := reduce.Canonical([]byte(text)); again != text {
+		text := reduce.CanonicalDecimal([]byte(a))
+		if again := reduce.CanonicalDecimal([]byte(text)); again != text {
 			t.Fatalf("the canonical text of %s is %s, which changes again to %s; want it to be stable", a, text, again)
 		}
 		want, _ := strconv.ParseFloat(a, 64)
 		if got, err := strconv.ParseFloat(text, 64); err != nil || got != want {
 			t.Fatalf("the canonical text of %s is %s (error %v), want the same float64 value", a, text, err)
 		}
-		if x, y := exact(a), exact(text); len(a) < 20 && want != 0 && x.Cmp(y) != 0 {
+		if x, y := parseRat(a), parseRat(text); len(a) < 20 && want != 0 && x.Cmp(y) != 0 {
 			t.Fatalf("the canonical text of %s is %s, want exactly the same value", a, text)
 		}
-		if got, want := reduce.Added([]byte(a), []byte("0"), []byte(b)), text; got != want {
+		if got, want := reduce.AddWithRoundTrip([]byte(a), []byte("0"), []byte(b)), text; got != want {
 			t.Fatalf("%s + %s - %s = %s, want the first operand", a, b, b, got)
 		}
 	})
 }
 
-func exact(number string) *big.Rat {
+func parseRat(number string) *big.Rat {
 	r, ok := new(big.Rat).SetString(number)
 	if !ok {
 		panic(number)
@@ -82,13 +82,13 @@ func FuzzKey(f *testing.F) {
 		if err != nil {
 			return
 		}
-		key := reduce.KeyOf(doc.Root())
+		key := reduce.EncodeKey(doc.Root())
 		got, rest, err := reduce.KeyText(key)
 		if err != nil || len(rest) > 0 {
 			t.Fatalf("KeyText for %s: rest = %x, error = %v; want neither", text, rest, err)
 		}
 		again, err := jsondoc.Parse(got)
-		if err != nil || !bytes.Equal(reduce.KeyOf(again.Root()), key) {
+		if err != nil || !bytes.Equal(reduce.EncodeKey(again.Root()), key) {
 			t.Fatalf("the key of %s decodes to %s (error %v), want a value with the same key", text, got, err)
 		}
 	})

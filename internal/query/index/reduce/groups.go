@@ -8,17 +8,17 @@ import (
 // groupTable holds the groups that a batch touches. They are looked up by key while documents are
 // put, and by ID when the previous rows of documents are removed.
 type groupTable struct {
-	all   []group
-	byKey map[string]int
-	byID  map[GroupID]int
-	keys  arena
+	entries []group
+	byKey   map[string]int
+	byID    map[GroupID]int
+	keys    arena
 }
 
 // group is an entry of a groupTable.
 type group struct {
-	key  []byte  // nil if only the ID is known
-	id   GroupID // 0 until it has been looked up
-	used bool    // whether a row of the batch belongs to the group
+	key        []byte  // nil if only the ID is known
+	id         GroupID // 0 until it has been looked up
+	hasNewRows bool    // whether a row of the batch belongs to the group
 }
 
 // indexByKey returns the index of the group with the given key, adding the group if necessary.
@@ -27,28 +27,28 @@ func (g *groupTable) indexByKey(key []byte) int {
 		return i
 	}
 	key = g.keys.copy(key)
-	g.all = append(g.all, group{key: key})
-	g.byKey[string(key)] = len(g.all) - 1
-	return len(g.all) - 1
+	g.entries = append(g.entries, group{key: key})
+	g.byKey[string(key)] = len(g.entries) - 1
+	return len(g.entries) - 1
 }
 
 // indexByID returns the index of the group with the given ID, adding the group if necessary.
-func (g *groupTable) indexByID(n GroupID) int {
-	if i, ok := g.byID[n]; ok {
+func (g *groupTable) indexByID(id GroupID) int {
+	if i, ok := g.byID[id]; ok {
 		return i
 	}
-	g.all = append(g.all, group{id: n})
-	g.byID[n] = len(g.all) - 1
-	return len(g.all) - 1
+	g.entries = append(g.entries, group{id: id})
+	g.byID[id] = len(g.entries) - 1
+	return len(g.entries) - 1
 }
 
 func (g *groupTable) reset() {
-	g.all = resetSlice(g.all)
+	g.entries = resetSlice(g.entries)
 	g.byKey, g.byID = map[string]int{}, map[GroupID]int{}
 	g.keys.reset()
 }
 
-func decodeGroup(src []byte) (GroupID, bool) {
+func decodeGroupID(src []byte) (GroupID, bool) {
 	if len(src) != groupBytes {
 		return 0, false
 	}
@@ -68,8 +68,8 @@ func resetSlice[T any](s []T) []T {
 
 // arena holds copies of short byte slices until it is reset.
 type arena struct {
-	block []byte
-	first []byte // the first block, which reset reuses
+	block      []byte
+	firstBlock []byte // the first block, which reset reuses
 }
 
 // arenaBytes is the size of an arena block.
@@ -85,8 +85,8 @@ func (a *arena) copy(b []byte) []byte {
 func (a *arena) reserve(n int) []byte {
 	if cap(a.block)-len(a.block) < n {
 		a.block = make([]byte, 0, max(n, arenaBytes))
-		if a.first == nil {
-			a.first = a.block
+		if a.firstBlock == nil {
+			a.firstBlock = a.block
 		}
 	}
 	return a.block[len(a.block):]
@@ -103,8 +103,8 @@ func (a *arena) commit(b []byte) []byte {
 }
 
 func (a *arena) reset() {
-	if cap(a.first) > arenaBytes {
-		a.first = nil
+	if cap(a.firstBlock) > arenaBytes {
+		a.firstBlock = nil
 	}
-	a.block = a.first[:0]
+	a.block = a.firstBlock[:0]
 }

@@ -34,7 +34,7 @@ func AppendKey(dst []byte, v jsondoc.Value) []byte {
 		var buf [64]byte
 		return sortkey.AppendString(sortkey.AppendKind(dst, sortkey.String), v.Bytes(buf[:0]))
 	case jsondoc.Array:
-		dst = appendArray(dst, v.Len())
+		dst = appendArrayHeader(dst, v.Len())
 		for item := range v.Items() {
 			dst = AppendKey(dst, item)
 		}
@@ -47,7 +47,7 @@ func AppendKey(dst []byte, v jsondoc.Value) []byte {
 }
 
 // appendArrayHeader appends the header of an array with n items.
-func appendArray(dst []byte, n int) []byte {
+func appendArrayHeader(dst []byte, n int) []byte {
 	return binary.BigEndian.AppendUint32(append(dst, arrayMark), uint32(n))
 }
 
@@ -80,7 +80,7 @@ func appendKeyText(dst, key []byte) (text, rest []byte, err error) {
 
 func appendArrayText(dst, key []byte) (text, rest []byte, err error) {
 	if len(key) < 4 {
-		return dst, nil, &CorruptError{Tree: keysTree, Why: "an array without its length"}
+		return dst, nil, &CorruptError{Tree: keysTree, Reason: "an array without its length"}
 	}
 	n, rest := binary.BigEndian.Uint32(key), key[4:]
 	dst = append(dst, '[')

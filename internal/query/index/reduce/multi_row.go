@@ -31,20 +31,20 @@ func appendMultiRow(dst []byte, result jsondoc.Doc, rows []row) []byte {
 
 // splitMultiRow splits the data of an item. value is the single row or, if isResult is set, the
 // result of several rows. In the latter case, rows holds the original rows if they are stored.
-func splitMultiRow(data []byte) (one jsondoc.Doc, rows decoder, isResult bool) {
+func splitMultiRow(data []byte) (value jsondoc.Doc, rows decoder, isResult bool) {
 	if len(data) == 0 || data[0] != multiRowMark {
 		return data, decoder{}, false
 	}
 	rows = decoder{src: data[1:]}
-	one = rows.bytes()
-	return one, rows, true
+	value = rows.bytes()
+	return value, rows, true
 }
 
 // stripRows removes the original rows from multi-row items, leaving their results. It modifies
 // items in place.
 func stripRows(items []item) {
 	for i, it := range items {
-		if _, rows, _ := splitMultiRow(it.data); rows.more() {
+		if _, rows, _ := splitMultiRow(it.data); rows.hasMore() {
 			items[i].data = it.data[:len(it.data)-len(rows.src)]
 		}
 	}

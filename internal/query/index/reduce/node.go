@@ -43,7 +43,7 @@ func appendItems(dst []byte, level uint8, items []item) []byte {
 func decodeItems(level uint8, src []byte) ([]item, error) {
 	items := make([]item, 0, len(src)/64+1)
 	d := decoder{src: src}
-	for d.more() {
+	for d.hasMore() {
 		it := item{number: d.uint()}
 		if level > 0 {
 			it.node = d.uint()
@@ -51,7 +51,7 @@ func decodeItems(level uint8, src []byte) ([]item, error) {
 		it.data = d.bytes()
 		items = append(items, it)
 	}
-	return items, d.end(groupsTree)
+	return items, d.err(groupsTree)
 }
 
 // child is a node whose parent is being rebuilt. items is nil unless it was loaded.
@@ -64,7 +64,7 @@ type child struct {
 
 // mergeSmallChildren merges children that have shrunk below nodeBytesMin with a neighbor, so that
 // small nodes do not accumulate.
-func (t *treeAggregator) mergeSmall(level uint8, children []child) ([]child, error) {
+func (t *treeAggregator) mergeSmallChildren(level uint8, children []child) ([]child, error) {
 	for i := 0; i < len(children) && len(children) > 1; {
 		if c := children[i]; !c.shrunk || itemsSize(c.items) >= nodeBytesMin {
 			i++
@@ -86,7 +86,7 @@ func (t *treeAggregator) merge(level uint8, a, b child) (child, error) {
 	for _, c := range [...]*child{&a, &b} {
 		if !c.loaded {
 			var err error
-			if c.items, err = t.load(level, c.node); err != nil {
+			if c.items, err = t.loadNode(level, c.node); err != nil {
 				return child{}, err
 			}
 		}
@@ -114,7 +114,7 @@ func (t *treeAggregator) writeChildren(level uint8, children []child) ([]item, e
 		// children are split evenly.
 		for rest, node, n := c.items, c.node, 0; len(rest) > 0; rest, node = rest[n:], 0 {
 			n = splitPoint(rest, i == len(children)-1)
-			it, err := t.write(level, node, rest[:n])
+			it, err := t.writeNode(level, node, rest[:n])
 			if err != nil {
 				return nil, err
 			}
@@ -134,9 +134,9 @@ func splitPoint(items []item, fill bool) int {
 	if !fill {
 		capacity = total / (total/nodeBytesMax + 1)
 	}
-	taken := 0
+	usedBytes := 0
 	for n, it := range items {
-		if taken += itemBytes + len(it.data); taken > capacity && n >= nodeItemsMin {
+		if usedBytes += itemBytes + len(it.data); usedBytes > capacity && n >= nodeItemsMin {
 			return n
 		}
 	}
@@ -154,33 +154,33 @@ func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8
 		level++
 	}
 	for level > 0 && len(items) == 1 {
-		below, err := t.load(level-1, items[0].node)
-		if err != nil || itemsSize(below) > capacity && len(below) > nodeItemsMin {
+		childItems, err := t.loadNode(level-1, items[0].node)
+		if err != nil || itemsSize(childItems) > capacity && len(childItems) > nodeItemsMin {
 			return level, items, err
 		}
 		if err := t.deleteNode(items[0].node); err != nil {
 			return 0, nil, err
 		}
-		level, items = level-1, below
+		level, items = level-1, childItems
 	}
 	return level, items, nil
 }
 
 // loadNode returns the items of a node. Their data is in t.memory.
-func (t *treeAggregator) load(level uint8, node uint64) ([]item, error) {
-	t.key = appendNode(t.key[:0], t.group, node)
+func (t *treeAggregator) loadNode(level uint8, node uint64) ([]item, error) {
+	t.key = appendNodeKey(t.key[:0], t.group, node)
 	value, ok, err := t.tree.Get(t.key)
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
-		return nil, &CorruptError{Tree: groupsTree, Group: t.group, Why: "a node that is not there"}
+		return nil, &CorruptError{Tree: groupsTree, Group: t.group, Reason: "a node that is not there"}
 	}
 	return decodeItems(level, t.memory.copy(value))
 }
 
 // writeNode writes a node, allocating an ID if node is 0, and returns the item for its parent.
-func (t *treeAggregator) write(level uint8, node uint64, items []item) (item, error) {
+func (t *treeAggregator) writeNode(level uint8, node uint64, items []item) (item, error) {
 	if node == 0 {
 		t.counters.node++
 		node = t.counters.node
@@ -189,13 +189,13 @@ func (t *treeAggregator) write(level uint8, node uint64, items []item) (item, er
 	if err != nil {
 		return item{}, err
 	}
-	t.key = appendNode(t.key[:0], t.group, node)
+	t.key = appendNodeKey(t.key[:0], t.group, node)
 	t.value = appendItems(t.value[:0], level, items)
 	return item{number: items[0].number, node: node, data: result}, t.tree.Put(t.key, t.value)
 }
 
 func (t *treeAggregator) deleteNode(node uint64) error {
-	t.key = appendNode(t.key[:0], t.group, node)
+	t.key = appendNodeKey(t.key[:0], t.group, node)
 	_, err := t.tree.Delete(t.key)
 	return err
 }

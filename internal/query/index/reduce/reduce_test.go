@@ -21,34 +21,34 @@ import (
 
 // sumReducer is a reduce function that groups by K and computes Count, Sum and Max. It fails for
 // rows with a field named Bad.
-type sums struct {
+type sumReducer struct {
 	calls, rows int
 	failIf      func(rows []jsondoc.Value) bool
 }
 
-var errBad = errors.New("a bad row")
+var errBadRow = errors.New("a bad row")
 
-func (*sums) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
+func (*sumReducer) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
 	k, _ := row.Field("K")
 	return append(dst, k), nil
 }
 
-func (s *sums) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
+func (s *sumReducer) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
 	s.calls++
 	s.rows += len(rows)
 	if s.failIf != nil && s.failIf(rows) {
-		return nil, errBad
+		return nil, errBadRow
 	}
 	var key jsondoc.Value
 	var count, sum, largest int64
 	for i, r := range rows {
 		if _, bad := r.Field("Bad"); bad {
-			return nil, errBad
+			return nil, errBadRow
 		}
 		key, _ = r.Field("K")
-		count += number(r, "Count")
-		sum += number(r, "Sum")
-		if m := number(r, "Max"); i == 0 || m > largest {
+		count += intField(r, "Count")
+		sum += intField(r, "Sum")
+		if m := intField(r, "Max"); i == 0 || m > largest {
 			largest = m
 		}
 	}
@@ -56,7 +56,7 @@ func (s *sums) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]by
 	return p.Append(dst, fmt.Appendf(nil, `{"K":%s,"Count":%d,"Sum":%d,"Max":%d}`, key.Raw(), count, sum, largest))
 }
 
-func number(r jsondoc.Value, name string) int64 {
+func intField(r jsondoc.Value, name string) int64 {
 	v, _ := r.Field(name)
 	n, _ := v.Int64()
 	return n
@@ -69,18 +69,18 @@ type testDocument []struct {
 	bad bool
 }
 
-func (th testDocument) rows() (rows []entry.Entry) {
-	for _, it := range th {
+func (testDoc testDocument) rows() (rows []entry.Entry) {
+	for _, it := range testDoc {
 		text := fmt.Sprintf(`{"K":%q,"Count":1,"Sum":%d,"Max":%d}`, it.key, it.n, it.n)
 		doc, _ := jsondoc.Parse([]byte(text))
-		var e entry.Entry
+		var env entry.Entry
 		for name, v := range doc.Root().Fields() {
-			e.Fields = append(e.Fields, entry.Field{Name: name, Value: v})
+			env.Fields = append(env.Fields, entry.Field{Name: name, Value: v})
 		}
 		if it.bad {
-			e.Fields = append(e.Fields, entry.Field{Name: "Bad"})
+			env.Fields = append(env.Fields, entry.Field{Name: "Bad"})
 		}
-		rows = append(rows, e)
+		rows = append(rows, env)
 	}
 	return rows
 }
@@ -105,21 +105,21 @@ type flusher interface {
 // resultTracker applies the reported changes to a copy of the results, as an index does.
 type resultTracker map[reduce.GroupID]string
 
-func (r resultTracker) flush(t rapid.TB, e *storagetest.Env, w flusher) {
+func (r resultTracker) flush(t rapid.TB, env *storagetest.Env, w flusher) {
 	t.Helper()
 	last := reduce.GroupID(0)
-	must(t, e.Update(func(tx *storage.WriteTx) error {
+	must(t, env.Update(func(tx *storage.WriteTx) error {
 		return w.Flush(context.Background(), tx, func(c reduce.Change) error {
 			if c.Group <= last {
 				t.Errorf("group %d was reported after %d", c.Group, last)
 			}
 			last = c.Group
-			before, was := r[c.Group]
+			before, existed := r[c.Group]
 			delete(r, c.Group)
 			if c.Row != nil {
 				r[c.Group] = string(c.Row.Text())
 			}
-			if c.Err == nil && (!was && c.Row == nil || was && c.Row != nil && before == r[c.Group]) {
+			if c.Err == nil && (!existed && c.Row == nil || existed && c.Row != nil && before == r[c.Group]) {
 				t.Errorf("group %d was reported without a change: %s", c.Group, c.Row.Text())
 			}
 			return nil
@@ -128,9 +128,9 @@ func (r resultTracker) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 }
 
 // check compares the reported results with the stored ones and with want, and runs View.Check.
-func (r resultTracker) check(t rapid.TB, e *storagetest.Env, want []string) {
+func (r resultTracker) check(t rapid.TB, env *storagetest.Env, want []string) {
 	t.Helper()
-	must(t, e.View(func(tx *storage.ReadTx) error {
+	must(t, env.View(func(tx *storage.ReadTx) error {
 		v := reduce.NewView(tx)
 		for err := range v.Check() {
 			t.Errorf("check: %v", err)
@@ -155,10 +155,10 @@ func (r resultTracker) check(t rapid.TB, e *storagetest.Env, want []string) {
 }
 
 // reduceFromScratch reduces all rows of all documents at once.
-func fromScratch(docs map[string]testDocument) (results []string) {
+func reduceFromScratch(docs map[string]testDocument) (results []string) {
 	byKey := map[string][]jsondoc.Value{}
-	for _, th := range docs {
-		for i, r := range th.rows() {
+	for _, testDoc := range docs {
+		for i, r := range testDoc.rows() {
 			text := []byte("{")
 			for _, f := range r.Fields {
 				text = append(append(strconv.AppendQuote(text, f.Name), ':'), f.Value.AppendJSON(nil)...)
@@ -169,11 +169,11 @@ func fromScratch(docs map[string]testDocument) (results []string) {
 			if err != nil {
 				panic(err)
 			}
-			byKey[th[i].key] = append(byKey[th[i].key], doc.Root())
+			byKey[testDoc[i].key] = append(byKey[testDoc[i].key], doc.Root())
 		}
 	}
 	for _, rows := range byKey {
-		if doc, err := new(sums).Reduce(context.Background(), nil, rows); err == nil {
+		if doc, err := new(sumReducer).Reduce(context.Background(), nil, rows); err == nil {
 			results = append(results, string(jsondoc.Doc(doc).Text()))
 		}
 	}
@@ -183,10 +183,10 @@ func fromScratch(docs map[string]testDocument) (results []string) {
 // After any sequence of changes, the results equal a reduce over all rows at once.
 func TestRows_EqualRecomputation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		e := storagetest.NewEnv(t)
-		defer e.MustClose(t)
-		w, tracker, docs := reduce.NewRowWriter(&sums{}), resultTracker{}, map[string]testDocument{}
-		spread := rapid.SampledFrom([]int{1, 3, 50}).Draw(t, "groups")
+		env := storagetest.NewEnv(t)
+		defer env.MustClose(t)
+		w, tracker, docs := reduce.NewRowWriter(&sumReducer{}), resultTracker{}, map[string]testDocument{}
+		groupCount := rapid.SampledFrom([]int{1, 3, 50}).Draw(t, "groups")
 		rowsMax := rapid.SampledFrom([]int{3, 3, 30}).Draw(t, "rows")
 		badOneIn := rapid.SampledFrom([]int{0, 0, 300}).Draw(t, "bad")
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
@@ -194,34 +194,34 @@ func TestRows_EqualRecomputation(t *testing.T) {
 			"put": func(t *rapid.T) {
 				for range rapid.SampledFrom([]int{1, 10, 300}).Draw(t, "documents") {
 					id := "things/" + strconv.Itoa(random.IntN(2000))
-					th := make(testDocument, random.IntN(rowsMax))
-					for i := range th {
-						th[i].key, th[i].n = strconv.Itoa(random.IntN(spread)), random.IntN(1000)
-						th[i].bad = badOneIn > 0 && random.IntN(badOneIn) == 0
+					testDoc := make(testDocument, random.IntN(rowsMax))
+					for i := range testDoc {
+						testDoc[i].key, testDoc[i].n = strconv.Itoa(random.IntN(groupCount)), random.IntN(1000)
+						testDoc[i].bad = badOneIn > 0 && random.IntN(badOneIn) == 0
 					}
-					err := w.Put(t.Context(), id, th.rows())
+					err := w.Put(t.Context(), id, testDoc.rows())
 					if err == nil {
-						docs[id] = th
+						docs[id] = testDoc
 					}
 				}
 			},
 			"delete": func(t *rapid.T) {
-				part := rapid.SampledFrom([]int{1, 2, 50}).Draw(t, "delete one in")
+				deleteOneIn := rapid.SampledFrom([]int{1, 2, 50}).Draw(t, "delete one in")
 				for _, id := range slices.Sorted(maps.Keys(docs)) {
-					if random.IntN(part) == 0 {
+					if random.IntN(deleteOneIn) == 0 {
 						delete(docs, id)
 						w.Delete(id)
 					}
 				}
 			},
 			"restart": func(t *rapid.T) {
-				tracker.flush(t, e, w)
-				e.Reopen(t)
-				w = reduce.NewRowWriter(&sums{})
+				tracker.flush(t, env, w)
+				env.Reopen(t)
+				w = reduce.NewRowWriter(&sumReducer{})
 			},
 			"": func(t *rapid.T) {
-				tracker.flush(t, e, w)
-				tracker.check(t, e, fromScratch(docs))
+				tracker.flush(t, env, w)
+				tracker.check(t, env, reduceFromScratch(docs))
 			},
 		})
 	})
@@ -230,9 +230,9 @@ func TestRows_EqualRecomputation(t *testing.T) {
 // A transient failure of the function for some rows, such as a timeout, leaves no permanent gap:
 // the next change to the group retries the failed node.
 func TestRows_RetriesFailedNodes(t *testing.T) {
-	f := &sums{}
-	e, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(f), resultTracker{}
-	defer e.MustClose(t)
+	reducer := &sumReducer{}
+	env, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(reducer), resultTracker{}
+	defer env.MustClose(t)
 	docs := map[string]testDocument{}
 	put := func(i, n int) {
 		id := fmt.Sprintf("%04d", i)
@@ -242,29 +242,29 @@ func TestRows_RetriesFailedNodes(t *testing.T) {
 	for i := range 2000 {
 		put(i, 1)
 	}
-	tracker.flush(t, e, w)
-	tracker.check(t, e, fromScratch(docs))
+	tracker.flush(t, env, w)
+	tracker.check(t, env, reduceFromScratch(docs))
 
-	f.failIf = func(rows []jsondoc.Value) bool { return number(rows[0], "Sum") == 2 }
+	reducer.failIf = func(rows []jsondoc.Value) bool { return intField(rows[0], "Sum") == 2 }
 	put(0, 2)
-	tracker.flush(t, e, w)
-	tracker.check(t, e, nil)
+	tracker.flush(t, env, w)
+	tracker.check(t, env, nil)
 
-	f.failIf = nil
+	reducer.failIf = nil
 	put(1999, 3)
-	tracker.flush(t, e, w)
-	tracker.check(t, e, fromScratch(docs))
+	tracker.flush(t, env, w)
+	tracker.check(t, env, reduceFromScratch(docs))
 }
 
 // averageReducer computes a naive average, as users often write it. It is wrong when applied to its
 // own results, because it ignores their weights.
-type averages struct{ sums }
+type averageReducer struct{ sumReducer }
 
-func (*averages) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
+func (*averageReducer) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
 	var count, sum int64
 	for _, r := range rows {
-		count += number(r, "Count")
-		sum += number(r, "Sum")
+		count += intField(r, "Count")
+		sum += intField(r, "Sum")
 	}
 	key, _ := rows[0].Field("K")
 	var p jsondoc.Parser
@@ -274,24 +274,24 @@ func (*averages) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]
 // The function receives all rows of a small group at once, from however many documents, and never
 // receives the result for one document alone.
 func TestRows_SmallGroupsAreReducedOnce(t *testing.T) {
-	e, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(&averages{}), resultTracker{}
-	defer e.MustClose(t)
-	document := func(key string, from, to int) (th testDocument) {
+	env, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(&averageReducer{}), resultTracker{}
+	defer env.MustClose(t)
+	document := func(key string, from, to int) (testDoc testDocument) {
 		for n := from; n < to; n++ {
-			th = append(th, testDocument{{key: key, n: n}}...)
+			testDoc = append(testDoc, testDocument{{key: key, n: n}}...)
 		}
-		return th
+		return testDoc
 	}
 	must(t, w.Put(t.Context(), "a", document("few", 180, 185).rows()))
 	must(t, w.Put(t.Context(), "b", document("few", 185, 191).rows()))
 	must(t, w.Put(t.Context(), "c", document("few", 191, 192).rows()))
 	must(t, w.Put(t.Context(), "d", document("many of one", 1000, 3001).rows()))
-	tracker.flush(t, e, w)
-	tracker.check(t, e, []string{`{"K":"few","Count":12,"Sum":185}`, `{"K":"many of one","Count":2001,"Sum":2000}`})
+	tracker.flush(t, env, w)
+	tracker.check(t, env, []string{`{"K":"few","Count":12,"Sum":185}`, `{"K":"many of one","Count":2001,"Sum":2000}`})
 	must(t, w.Put(t.Context(), "b", document("few", 185, 190).rows()))
 	w.Delete("c")
-	tracker.flush(t, e, w)
-	tracker.check(t, e, []string{`{"K":"few","Count":10,"Sum":184}`, `{"K":"many of one","Count":2001,"Sum":2000}`})
+	tracker.flush(t, env, w)
+	tracker.check(t, env, []string{`{"K":"few","Count":10,"Sum":184}`, `{"K":"many of one","Count":2001,"Sum":2000}`})
 }
 
 func TestGroupID_NamesSortLikeIDs(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 // group.
 type RowWriter struct {
 	Writer
-	trees treeAggregator
-	key   []jsondoc.Value
-	bytes []byte
-	text  []byte
+	trees      treeAggregator
+	keyValues  []jsondoc.Value
+	encodedKey []byte
+	text       []byte
 }
 
 // NewRowWriter returns a RowWriter that reduces with f.
@@ -32,40 +32,40 @@ func NewRowWriter(f Function) *RowWriter {
 // Rows of one document with the same key are reduced immediately. If the function fails, Put
 // returns its error, and the document keeps its previous rows.
 func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) error {
-	from := len(w.rows)
+	firstRow := len(w.rows)
 	err := w.putRows(rows)
-	if err == nil && len(w.rows) > from+1 {
-		err = w.combineRows(ctx, from)
+	if err == nil && len(w.rows) > firstRow+1 {
+		err = w.combineRows(ctx, firstRow)
 	}
 	if err != nil {
-		w.rows = w.rows[:from]
+		w.rows = w.rows[:firstRow]
 		return err
 	}
-	w.add(id, from)
+	w.addDocument(id, firstRow)
 	return nil
 }
 
 func (w *RowWriter) putRows(rows []entry.Entry) error {
 	for _, e := range rows {
-		data, err := w.document(e)
+		data, err := w.encodeEntry(e)
 		if err != nil {
 			return err
 		}
-		if w.key, err = w.trees.function.AppendKey(w.key[:0], data.Root()); err != nil {
+		if w.keyValues, err = w.trees.function.AppendKey(w.keyValues[:0], data.Root()); err != nil {
 			return err
 		}
-		w.bytes = w.bytes[:0]
-		for _, v := range w.key {
-			w.bytes = AppendKey(w.bytes, v)
+		w.encodedKey = w.encodedKey[:0]
+		for _, v := range w.keyValues {
+			w.encodedKey = AppendKey(w.encodedKey, v)
 		}
-		w.rows = append(w.rows, row{group: w.groups.indexByKey(w.bytes), data: data})
-		w.Writer.bytes += len(data) + 32
+		w.rows = append(w.rows, row{group: w.groups.indexByKey(w.encodedKey), data: data})
+		w.Writer.batchBytes += len(data) + 32
 	}
 	return nil
 }
 
 // encodeEntry encodes an entry as an object, which is stored in w.data.
-func (w *RowWriter) document(e entry.Entry) (jsondoc.Doc, error) {
+func (w *RowWriter) encodeEntry(e entry.Entry) (jsondoc.Doc, error) {
 	text := append(w.text[:0], '{')
 	for i, f := range e.Fields {
 		if i > 0 {
@@ -81,8 +81,8 @@ func (w *RowWriter) document(e entry.Entry) (jsondoc.Doc, error) {
 }
 
 // combineRows combines the rows that a document has for the same group into one; see multi_row.go.
-func (w *RowWriter) combineRows(ctx context.Context, from int) error {
-	rows := w.rows[from:]
+func (w *RowWriter) combineRows(ctx context.Context, firstRow int) error {
+	rows := w.rows[firstRow:]
 	slices.SortStableFunc(rows, func(a, b row) int { return a.group - b.group })
 	kept := rows[:0]
 	for len(rows) > 0 {
@@ -90,7 +90,7 @@ func (w *RowWriter) combineRows(ctx context.Context, from int) error {
 		for n < len(rows) && rows[n].group == rows[0].group {
 			n++
 		}
-		one := rows[0]
+		combined := rows[0]
 		if n > 1 {
 			w.trees.values = w.trees.values[:0]
 			for _, r := range rows[:n] {
@@ -101,11 +101,11 @@ func (w *RowWriter) combineRows(ctx context.Context, from int) error {
 			if err != nil {
 				return err
 			}
-			one.data = w.data.commit(appendMultiRow(w.data.reserve(len(result)+nodeBytesMax), result, rows[:n]))
-			w.Writer.bytes += len(one.data)
+			combined.data = w.data.commit(appendMultiRow(w.data.reserve(len(result)+nodeBytesMax), result, rows[:n]))
+			w.Writer.batchBytes += len(combined.data)
 		}
-		kept, rows = append(kept, one), rows[n:]
+		kept, rows = append(kept, combined), rows[n:]
 	}
-	w.rows = w.rows[:from+len(kept)]
+	w.rows = w.rows[:firstRow+len(kept)]
 	return nil
 }

@@ -55,14 +55,14 @@ func (t *totalsAggregator) replace(group int, _ uint64, old, data []byte) error 
 		t.counts = append(t.counts, 0)
 		t.sums = append(t.sums, make([]decimal, len(t.def.Sums))...)
 	}
-	for i, b := range [...][]byte{old, data} {
-		if len(b) == 0 {
+	for i, contribution := range [...][]byte{old, data} {
+		if len(contribution) == 0 {
 			continue
 		}
-		d := decoder{src: b}
+		d := decoder{src: contribution}
 		t.add(group, &d, i == 0)
-		if d.bad {
-			return d.end(documentsTree)
+		if d.truncated {
+			return d.err(documentsTree)
 		}
 	}
 	return nil
@@ -77,24 +77,24 @@ func (t *totalsAggregator) add(group int, d *decoder, subtract bool) {
 	t.counts[group] += n
 	sums := t.sums[group*len(t.def.Sums):][:len(t.def.Sums)]
 	for i := range sums {
-		a := d.decimal()
+		amount := d.decimal()
 		if subtract {
-			a = a.negate()
+			amount = amount.negate()
 		}
-		sums[i] = sums[i].add(a)
+		sums[i] = sums[i].add(amount)
 	}
 }
 
-func (t *totalsAggregator) finish(_ context.Context, _ *store, group int, _ GroupID, r *record) (alive bool, reduceErr, err error) {
+func (t *totalsAggregator) finish(_ context.Context, _ *store, group int, _ GroupID, r *record) (hasRows bool, reduceErr, err error) {
 	if len(r.state) > 0 {
 		d := decoder{src: r.state}
-		if t.add(group, &d, false); d.bad {
-			return false, nil, d.end(groupsTree)
+		if t.add(group, &d, false); d.truncated {
+			return false, nil, d.err(groupsTree)
 		}
 	}
 	count, sums := t.counts[group], t.sums[group*len(t.def.Sums):][:len(t.def.Sums)]
 	if count < 0 {
-		return false, nil, &CorruptError{Tree: groupsTree, Why: "a group that lost more rows than it had"}
+		return false, nil, &CorruptError{Tree: groupsTree, Reason: "a group that lost more rows than it had"}
 	}
 	if count == 0 {
 		return false, nil, nil
@@ -107,8 +107,8 @@ func (t *totalsAggregator) finish(_ context.Context, _ *store, group int, _ Grou
 
 func appendTotals(dst []byte, count int64, sums []decimal) []byte {
 	dst = appendUint(dst, uint64(count))
-	for _, a := range sums {
-		dst = appendEncodedDecimal(dst, a)
+	for _, sum := range sums {
+		dst = appendEncodedDecimal(dst, sum)
 	}
 	return dst
 }
@@ -116,23 +116,23 @@ func appendTotals(dst []byte, count int64, sums []decimal) []byte {
 // render builds the result of a group. The result is valid until the next call.
 func (t *totalsAggregator) render(key []byte, count int64, sums []decimal) (jsondoc.Doc, error) {
 	text, separator := t.text[:0], byte('{')
-	name := func(s string) {
+	appendName := func(s string) {
 		text = append(jsondoc.AppendString(append(text, separator), s), ':')
 		separator = ','
 	}
 	for _, k := range t.def.Keys {
-		name(k.Name)
+		appendName(k.Name)
 		var err error
 		if text, key, err = appendKeyText(text, key); err != nil {
 			return nil, err
 		}
 	}
 	if t.def.Count != "" {
-		name(t.def.Count)
+		appendName(t.def.Count)
 		text = strconv.AppendInt(text, count, 10)
 	}
 	for i, s := range t.def.Sums {
-		name(s.Name)
+		appendName(s.Name)
 		text = sums[i].appendText(text)
 	}
 	t.text = append(text, '}')

@@ -17,7 +17,7 @@ import (
 )
 
 // newTotals returns a definition with the given key paths, a count, and a sum for each of sums.
-func totalsOf(keys []string, sums ...string) reduce.Totals {
+func newTotals(keys []string, sums ...string) reduce.Totals {
 	def := reduce.Totals{Count: "Count"}
 	for _, k := range keys {
 		def.Keys = append(def.Keys, reduce.Key{Name: k, Path: k})
@@ -37,28 +37,28 @@ func parse(t testing.TB, text string) jsondoc.Value {
 	return doc.Root()
 }
 
-func TestTotals(t *testing.T) {
-	f := func(def reduce.Totals, documents []string, want ...string) {
+func TestTotals_CountsAndSumsByKey(t *testing.T) {
+	wantResults := func(def reduce.Totals, documents []string, want ...string) {
 		t.Helper()
-		e, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewTotalsWriter(def)
-		defer e.MustClose(t)
+		env, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewTotalsWriter(def)
+		defer env.MustClose(t)
 		for i, d := range documents {
 			_, err := w.Put(strconv.Itoa(i), parse(t, d), jsondoc.Value{})
 			must(t, err)
 		}
-		tracker.flush(t, e, w)
-		tracker.check(t, e, want)
+		tracker.flush(t, env, w)
+		tracker.check(t, env, want)
 	}
 
 	// Numbers group by value regardless of notation, strings are case-sensitive, and a missing
 	// value is null.
-	f(totalsOf([]string{"K"}),
+	wantResults(newTotals([]string{"K"}),
 		[]string{`{"K":1}`, `{"K":1.0}`, `{"K":10e-1}`, `{"K":"1"}`, `{"K":"a"}`, `{"K":"A"}`, `{"K":null}`, `{}`, `{"K":true}`, `{"K":{"b":1}}`},
 		`{"K":1,"Count":3}`, `{"K":"1","Count":1}`, `{"K":"a","Count":1}`, `{"K":"A","Count":1}`, `{"K":null,"Count":2}`,
 		`{"K":true,"Count":1}`, `{"K":{"b":1},"Count":1}`)
 
 	// Sums are exact and ignore values that are not numbers.
-	f(totalsOf([]string{"K"}, "N"),
+	wantResults(newTotals([]string{"K"}, "N"),
 		[]string{
 			`{"N":0.1}`, `{"N":0.2}`, `{"N":"5"}`, `{"N":null}`, `{}`, `{"N":[1,2,[3]]}`, `{"K":1,"N":9007199254740993}`,
 			`{"K":1,"N":9223372036854775807}`, `{"K":1,"N":1e-3}`,
@@ -67,7 +67,7 @@ func TestTotals(t *testing.T) {
 
 	// Each array item counts as one row with its own sums, and several keys come from the same
 	// item.
-	f(totalsOf([]string{"Lines[].P", "Lines[].Q"}, "Lines[].N", "Freight"),
+	wantResults(newTotals([]string{"Lines[].P", "Lines[].Q"}, "Lines[].N", "Freight"),
 		[]string{
 			`{"Freight":10,"Lines":[{"P":"a","Q":1,"N":1},{"P":"a","Q":2,"N":2},{"P":"a","Q":1,"N":4}]}`,
 			`{"Freight":5,"Lines":[]}`, `{"Freight":7,"Lines":{"P":"a","Q":2,"N":8}}`,
@@ -77,11 +77,11 @@ func TestTotals(t *testing.T) {
 		`{"Lines[].P":null,"Lines[].Q":null,"Count":1,"sum(Lines[].N)":0,"sum(Freight)":5}`)
 
 	// Unrelated arrays produce a cross product.
-	f(totalsOf([]string{"A", "B.C"}), []string{`{"A":[1,2],"B":{"C":["x",["y"]]}}`},
+	wantResults(newTotals([]string{"A", "B.C"}), []string{`{"A":[1,2],"B":{"C":["x",["y"]]}}`},
 		`{"A":1,"B.C":"x","Count":1}`, `{"A":1,"B.C":"y","Count":1}`, `{"A":2,"B.C":"x","Count":1}`, `{"A":2,"B.C":"y","Count":1}`)
 
 	// A whole array is one key.
-	f(reduce.Totals{Keys: []reduce.Key{{Name: "Tags", Path: "Lines[].P", Whole: true}, {Name: "K", Path: "K"}}, Count: "n"},
+	wantResults(reduce.Totals{Keys: []reduce.Key{{Name: "Tags", Path: "Lines[].P", Whole: true}, {Name: "K", Path: "K"}}, Count: "n"},
 		[]string{`{"K":1,"Lines":[{"P":"a"},{"P":2.0}]}`, `{"K":1,"Lines":[{"P":"a"},{"P":2}]}`, `{"K":1,"Lines":[{"P":2},{"P":"a"}]}`, `{"K":1}`},
 		`{"Tags":["a",2],"K":1,"n":2}`, `{"Tags":[2,"a"],"K":1,"n":1}`, `{"Tags":null,"K":1,"n":1}`)
 }
@@ -91,22 +91,22 @@ func TestTotals(t *testing.T) {
 func TestTotals_EqualRecomputation(t *testing.T) {
 	numbers := []string{"1", "0.1", "-2.75", "1e300", "-1e300", "1e-300", "123456789012345678901234567890", "9223372036854775807", "-0.0", "3.0e2", `"x"`}
 	rapid.Check(t, func(t *rapid.T) {
-		e := storagetest.NewEnv(t)
-		defer e.MustClose(t)
-		def := totalsOf([]string{"Items.K"}, "Items.N", "N")
+		env := storagetest.NewEnv(t)
+		defer env.MustClose(t)
+		def := newTotals([]string{"Items.K"}, "Items.N", "N")
 		w, tracker, docs := reduce.NewTotalsWriter(def), resultTracker{}, map[string]jsondoc.Value{}
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
-		spread := rapid.SampledFrom([]int{1, 30}).Draw(t, "groups")
-		number := func() string { return numbers[random.IntN(len(numbers))] }
+		groupCount := rapid.SampledFrom([]int{1, 30}).Draw(t, "groups")
+		randomNumber := func() string { return numbers[random.IntN(len(numbers))] }
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
 				for range rapid.SampledFrom([]int{1, 100}).Draw(t, "documents") {
-					text := `{"N":` + number() + `,"Items":[`
+					text := `{"N":` + randomNumber() + `,"Items":[`
 					for i := range random.IntN(4) {
 						if i > 0 {
 							text += ","
 						}
-						text += fmt.Sprintf(`{"K":"%d","N":%s}`, random.IntN(spread), number())
+						text += fmt.Sprintf(`{"K":"%d","N":%s}`, random.IntN(groupCount), randomNumber())
 					}
 					doc, err := jsondoc.Parse([]byte(text + "]}"))
 					must(t, err)
@@ -125,15 +125,15 @@ func TestTotals_EqualRecomputation(t *testing.T) {
 				}
 			},
 			"restart": func(t *rapid.T) {
-				tracker.flush(t, e, w)
-				e.Reopen(t)
+				tracker.flush(t, env, w)
+				env.Reopen(t)
 				w = reduce.NewTotalsWriter(def)
 			},
 			"": func(t *rapid.T) {
-				tracker.flush(t, e, w)
+				tracker.flush(t, env, w)
 				var got []string
 				for _, result := range tracker {
-					got = append(got, rounded(t, result))
+					got = append(got, formatResult(t, result))
 				}
 				want := totalsFromScratch(docs)
 				slices.Sort(got)
@@ -141,7 +141,7 @@ func TestTotals_EqualRecomputation(t *testing.T) {
 				if !slices.Equal(got, want) {
 					t.Errorf("got  %q\nwant %q", got, want)
 				}
-				tracker.check(t, e, slices.Collect(maps.Values(tracker)))
+				tracker.check(t, env, slices.Collect(maps.Values(tracker)))
 			},
 		})
 	})
@@ -150,12 +150,12 @@ func TestTotals_EqualRecomputation(t *testing.T) {
 // totalsFromScratch recomputes all totals with exact fractions.
 func totalsFromScratch(docs map[string]jsondoc.Value) (results []string) {
 	type group struct {
-		count        int
-		items, whole big.Rat
+		count            int
+		items, documents big.Rat
 	}
 	groups := map[string]*group{}
-	for _, th := range docs {
-		items, _ := th.Field("Items")
+	for _, doc := range docs {
+		items, _ := doc.Field("Items")
 		for i := range max(items.Len(), 1) {
 			item, key := jsondoc.Value{}, "null"
 			if items.Len() > 0 {
@@ -170,10 +170,10 @@ func totalsFromScratch(docs map[string]jsondoc.Value) (results []string) {
 			}
 			g.count++
 			for _, part := range []struct {
-				of    jsondoc.Value
-				total *big.Rat
-			}{{item, &g.items}, {th, &g.whole}} {
-				n, _ := part.of.Field("N")
+				source jsondoc.Value
+				total  *big.Rat
+			}{{item, &g.items}, {doc, &g.documents}} {
+				n, _ := part.source.Field("N")
 				if x, ok := new(big.Rat).SetString(string(n.Raw())); ok {
 					part.total.Add(part.total, x)
 				}
@@ -181,18 +181,18 @@ func totalsFromScratch(docs map[string]jsondoc.Value) (results []string) {
 		}
 	}
 	for key, g := range groups {
-		results = append(results, fmt.Sprintf("%s %d %s %s", key, g.count, float(&g.items), float(&g.whole)))
+		results = append(results, fmt.Sprintf("%s %d %s %s", key, g.count, formatRat(&g.items), formatRat(&g.documents)))
 	}
 	return results
 }
 
-func float(r *big.Rat) string {
+func formatRat(r *big.Rat) string {
 	f, _ := r.Float64()
 	return strconv.FormatFloat(f+0, 'g', -1, 64)
 }
 
 // formatResult converts a result to the format of totalsFromScratch, which rounds sums to float64.
-func rounded(t *rapid.T, result string) string {
+func formatResult(t *rapid.T, result string) string {
 	doc, err := jsondoc.Parse([]byte(result))
 	must(t, err)
 	v := doc.Root()

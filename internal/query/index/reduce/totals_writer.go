@@ -11,13 +11,13 @@ import (
 // TotalsWriter maintains Totals over documents.
 type TotalsWriter struct {
 	Writer
-	totals totalsAggregator
-	steps  []step          // the path segments of all keys, parents first
-	bound  []jsondoc.Value // the document, followed by the current value of each step
-	meta   jsondoc.Value
-	keys   []valueSource
-	sums   []valueSource
-	key    []byte
+	totals      totalsAggregator
+	steps       []step          // the path segments of all keys, parents first
+	boundValues []jsondoc.Value // the document, followed by the current value of each step
+	meta        jsondoc.Value
+	keys        []valueSource
+	sums        []valueSource
+	key         []byte
 }
 
 // step is one segment of the path to a key. Several keys may share it.
@@ -29,8 +29,8 @@ type step struct {
 // valueSource locates values by a path relative to an element of TotalsWriter.boundValues. For a
 // key that is not Whole, the path is empty.
 type valueSource struct {
-	from int
-	path string
+	valueIndex int
+	path       string
 }
 
 // metadataName is the field whose full value is not in the body of a document.
@@ -45,20 +45,20 @@ func NewTotalsWriter(def Totals) *TotalsWriter {
 		source := w.pathRoot(k.Path)
 		for name := ""; source.path != "" && !k.Whole; {
 			name, source.path = jsondoc.CutPath(source.path)
-			source.from = w.step(source.from, name)
+			source.valueIndex = w.addStep(source.valueIndex, name)
 		}
 		w.keys = append(w.keys, source)
 	}
 	for _, s := range def.Sums {
 		w.sums = append(w.sums, w.followKeySteps(w.pathRoot(s.Path)))
 	}
-	w.bound = make([]jsondoc.Value, len(w.steps)+1)
+	w.boundValues = make([]jsondoc.Value, len(w.steps)+1)
 	return w
 }
 
 // addStep returns the index in boundValues of the named step under parent, adding the step if
 // necessary.
-func (w *TotalsWriter) step(parent int, name string) int {
+func (w *TotalsWriter) addStep(parent int, name string) int {
 	i := slices.Index(w.steps, step{parent, name})
 	if i < 0 {
 		i = len(w.steps)
@@ -70,22 +70,22 @@ func (w *TotalsWriter) step(parent int, name string) int {
 // pathRoot returns the start of a path: the document or its metadata.
 func (w *TotalsWriter) pathRoot(path string) valueSource {
 	if name, rest := jsondoc.CutPath(path); name == metadataName {
-		return valueSource{from: w.step(0, name), path: rest}
+		return valueSource{valueIndex: w.addStep(0, name), path: rest}
 	}
 	return valueSource{path: path}
 }
 
 // followKeySteps advances source along its path for as long as it shares steps with the keys.
-func (w *TotalsWriter) followKeySteps(p valueSource) valueSource {
-	for p.path != "" {
-		name, rest := jsondoc.CutPath(p.path)
-		i := slices.Index(w.steps, step{p.from, name})
+func (w *TotalsWriter) followKeySteps(source valueSource) valueSource {
+	for source.path != "" {
+		name, rest := jsondoc.CutPath(source.path)
+		i := slices.Index(w.steps, step{source.valueIndex, name})
 		if i < 0 {
 			break
 		}
-		p.from, p.path = i+1, rest
+		source.valueIndex, source.path = i+1, rest
 	}
-	return p
+	return source
 }
 
 // Put replaces the previous contributions of a document, and returns the number of rows that it now
@@ -96,47 +96,47 @@ func (w *TotalsWriter) followKeySteps(p valueSource) valueSource {
 // Put returns a fault.TooLarge error if the document's arrays produce more than rowsMax rows. The
 // document then keeps its previous contributions.
 func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err error) {
-	from := len(w.rows)
-	w.bound[0], w.meta = doc, meta
-	if err := w.expand(0, from); err != nil {
-		w.rows = w.rows[:from]
+	firstRow := len(w.rows)
+	w.boundValues[0], w.meta = doc, meta
+	if err := w.expand(0, firstRow); err != nil {
+		w.rows = w.rows[:firstRow]
 		return 0, err
 	}
-	if rows = len(w.rows) - from; rows > 1 {
-		w.combineRows(from)
+	if rows = len(w.rows) - firstRow; rows > 1 {
+		w.combineRows(firstRow)
 	}
-	w.add(id, from)
+	w.addDocument(id, firstRow)
 	return rows, nil
 }
 
 // expand emits the rows for every combination of values of the steps from i on, with the earlier
 // steps bound. The rows of the document start at index firstRow.
-func (w *TotalsWriter) expand(i, from int) error {
+func (w *TotalsWriter) expand(i, firstRow int) error {
 	if i == len(w.steps) {
-		return w.emitRow(from)
+		return w.emitRow(firstRow)
 	}
 	s := &w.steps[i]
 	field := w.meta
 	if s.parent != 0 || s.name != metadataName || field.IsNull() {
-		field, _ = w.bound[s.parent].Member(s.name)
+		field, _ = w.boundValues[s.parent].Member(s.name)
 	}
-	found, err := w.bindEach(i, field, from)
+	found, err := w.bindEach(i, field, firstRow)
 	if err != nil || found {
 		return err
 	}
-	w.bound[i+1] = jsondoc.Value{}
-	return w.expand(i+1, from)
+	w.boundValues[i+1] = jsondoc.Value{}
+	return w.expand(i+1, firstRow)
 }
 
 // bindEach binds step i to v, or to each of its items in turn, and expands the remaining steps. It
 // reports whether there was any value.
-func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, from int) (found bool, err error) {
+func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, firstRow int) (found bool, err error) {
 	if v.Kind() != jsondoc.Array {
-		w.bound[i+1] = v
-		return true, w.expand(i+1, from)
+		w.boundValues[i+1] = v
+		return true, w.expand(i+1, firstRow)
 	}
 	for item := range v.Items() {
-		itemFound, err := w.bindEach(i, item, from)
+		itemFound, err := w.bindEach(i, item, firstRow)
 		if err != nil {
 			return true, err
 		}
@@ -146,40 +146,40 @@ func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, from int) (found bool, e
 }
 
 // emitRow adds a row for the current values of the steps.
-func (w *TotalsWriter) emitRow(from int) error {
-	if len(w.rows)-from == rowsMax {
+func (w *TotalsWriter) emitRow(firstRow int) error {
+	if len(w.rows)-firstRow == rowsMax {
 		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)
 	}
 	w.key = w.key[:0]
 	for i, k := range w.totals.def.Keys {
 		if k.Whole {
-			w.key = appendWhole(w.key, w.bound[w.keys[i].from], w.keys[i].path)
+			w.key = appendWholeArrayKey(w.key, w.boundValues[w.keys[i].valueIndex], w.keys[i].path)
 		} else {
-			w.key = AppendKey(w.key, w.bound[w.keys[i].from])
+			w.key = AppendKey(w.key, w.boundValues[w.keys[i].valueIndex])
 		}
 	}
 	data := appendUint(w.data.reserve(16*(len(w.sums)+1)), 1)
 	for _, s := range w.sums {
-		data = appendEncodedDecimal(data, sum(w.bound[s.from], s.path))
+		data = appendEncodedDecimal(data, sumAtPath(w.boundValues[s.valueIndex], s.path))
 	}
-	w.bytes += len(data) + 32
+	w.batchBytes += len(data) + 32
 	w.rows = append(w.rows, row{group: w.groups.indexByKey(w.key), data: w.data.commit(data)})
 	return nil
 }
 
 // appendWholeArrayKey appends all values at path as one array, or null if there are none.
-func appendWhole(dst []byte, doc jsondoc.Value, path string) []byte {
+func appendWholeArrayKey(dst []byte, doc jsondoc.Value, path string) []byte {
 	n := 0
 	doc.Walk(path, func(jsondoc.Value) bool { n++; return true })
 	if n == 0 {
 		return AppendKey(dst, jsondoc.Value{})
 	}
-	dst = appendArray(dst, n)
+	dst = appendArrayHeader(dst, n)
 	doc.Walk(path, func(v jsondoc.Value) bool { dst = AppendKey(dst, v); return true })
 	return dst
 }
 
-func sum(v jsondoc.Value, path string) (total decimal) {
+func sumAtPath(v jsondoc.Value, path string) (total decimal) {
 	v.Walk(path, func(v jsondoc.Value) bool {
 		if v.Kind() == jsondoc.Number {
 			total = total.add(parseDecimal(v.Raw()))
@@ -190,8 +190,8 @@ func sum(v jsondoc.Value, path string) (total decimal) {
 }
 
 // combineRows sums the rows that a document has for the same group into one.
-func (w *TotalsWriter) combineRows(from int) {
-	rows := w.rows[from:]
+func (w *TotalsWriter) combineRows(firstRow int) {
+	rows := w.rows[firstRow:]
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.group, b.group) })
 	kept := rows[:1]
 	for _, r := range rows[1:] {
@@ -207,5 +207,5 @@ func (w *TotalsWriter) combineRows(from int) {
 		}
 		last.data = w.data.commit(data)
 	}
-	w.rows = w.rows[:from+len(kept)]
+	w.rows = w.rows[:firstRow+len(kept)]
 }

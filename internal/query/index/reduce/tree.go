@@ -71,7 +71,7 @@ func (t *treeAggregator) replace(group int, document uint64, _, data []byte) err
 }
 
 // groupChanges returns the changes to a group, ordered by document number.
-func (t *treeAggregator) changesOf(group int) []rowChange {
+func (t *treeAggregator) groupChanges(group int) []rowChange {
 	byGroup := func(c rowChange, group int) int { return cmp.Compare(c.group, group) }
 	if !t.sorted {
 		slices.SortFunc(t.changes, func(a, b rowChange) int {
@@ -84,17 +84,17 @@ func (t *treeAggregator) changesOf(group int) []rowChange {
 	return t.changes[from:to]
 }
 
-func (t *treeAggregator) finish(ctx context.Context, s *store, group int, number GroupID, r *record) (alive bool, reduceErr, err error) {
-	t.tree, t.counters, t.ctx, t.group, t.reduceErr = s.groups, &s.counters, ctx, number, nil
+func (t *treeAggregator) finish(ctx context.Context, s *store, group int, id GroupID, r *record) (hasRows bool, reduceErr, err error) {
+	t.tree, t.counters, t.ctx, t.group, t.reduceErr = s.groups, &s.counters, ctx, id, nil
 	t.memory.reset()
-	level, before := uint8(0), []item(nil)
+	level, oldItems := uint8(0), []item(nil)
 	if len(r.state) > 0 {
 		level = r.state[0]
-		if before, err = decodeItems(level, r.state[1:]); err != nil {
+		if oldItems, err = decodeItems(level, r.state[1:]); err != nil {
 			return false, nil, err
 		}
 	}
-	items, err := t.apply(level, before, t.changesOf(group))
+	items, err := t.apply(level, oldItems, t.groupChanges(group))
 	if err != nil {
 		return false, nil, err
 	}
@@ -103,7 +103,7 @@ func (t *treeAggregator) finish(ctx context.Context, s *store, group int, number
 	if level == 0 && itemsSize(items) > capacity {
 		stripRows(items)
 	}
-	if itemsEqual(before, items) && len(r.result) > 0 {
+	if itemsEqual(oldItems, items) && len(r.result) > 0 {
 		return true, nil, nil
 	}
 	if level, items, err = t.fitRoot(level, items, capacity); err != nil || len(items) == 0 {
@@ -132,7 +132,7 @@ func (t *treeAggregator) apply(level uint8, items []item, changes []rowChange) (
 		}
 		children, changes = append(children, c), changes[n:]
 	}
-	children, err := t.mergeSmall(level-1, children)
+	children, err := t.mergeSmallChildren(level-1, children)
 	if err != nil {
 		return nil, err
 	}
@@ -144,18 +144,18 @@ func (t *treeAggregator) applyToChild(level uint8, it item, changes []rowChange)
 	if len(changes) == 0 && len(it.data) > 0 {
 		return child{item: it}, nil
 	}
-	before, err := t.load(level, it.node)
+	oldItems, err := t.loadNode(level, it.node)
 	if err != nil {
 		return child{}, err
 	}
-	items, err := t.apply(level, before, changes)
+	items, err := t.apply(level, oldItems, changes)
 	if level == 0 {
 		stripRows(items)
 	}
-	if err != nil || itemsEqual(before, items) && len(it.data) > 0 {
+	if err != nil || itemsEqual(oldItems, items) && len(it.data) > 0 {
 		return child{item: it}, err
 	}
-	return child{item: it, items: items, loaded: true, shrunk: itemsSize(items) < itemsSize(before)}, nil
+	return child{item: it, items: items, loaded: true, shrunk: itemsSize(items) < itemsSize(oldItems)}, nil
 }
 
 // mergeRows applies changes to rows. Both must be ordered by document number.
@@ -186,14 +186,14 @@ func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, er
 		if len(it.data) == 0 {
 			return nil, nil
 		}
-		one, rows, isResult := splitMultiRow(it.data)
+		value, rows, isResult := splitMultiRow(it.data)
 		if len(items) == 1 && (isResult || level > 0) {
-			return one, nil
+			return value, nil
 		}
-		if !rows.more() {
-			t.values = append(t.values, one.Root())
+		if !rows.hasMore() {
+			t.values = append(t.values, value.Root())
 		}
-		for rows.more() {
+		for rows.hasMore() {
 			t.values = append(t.values, jsondoc.Doc(rows.bytes()).Root())
 		}
 	}

@@ -58,23 +58,23 @@ const (
 func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) {
 	c := in.View.documents.Cursor()
 	// Visit the document and each of its extension items.
-	for ok := c.Seek([]byte(id)); ok && documentOf(c.Key()) == id; ok = c.Next() {
+	for ok := c.Seek([]byte(id)); ok && documentIDFromKey(c.Key()) == id; ok = c.Next() {
 		d := decoder{src: c.Value()}
-		for number := d.uint(); d.more() && len(paths) < pathsMax; {
+		for number := d.uint(); d.hasMore() && len(paths) < pathsMax; {
 			group, data := GroupID(d.uint()), d.bytes()
-			w, ok, err := in.path(group, number)
+			treePath, ok, err := in.buildPath(group, number)
 			if err == nil && !ok {
-				err = &CorruptError{Tree: groupsTree, Group: group, Why: "a document has rows of a group that is not there"}
+				err = &CorruptError{Tree: groupsTree, Group: group, Reason: "a document has rows of a group that is not there"}
 			}
 			if err == nil {
-				err = in.setMapResult(&w, number, data)
+				err = in.setMapResult(&treePath, number, data)
 			}
 			if err != nil {
 				return nil, err
 			}
-			paths = append(paths, w)
+			paths = append(paths, treePath)
 		}
-		if err := d.end(documentsTree); err != nil {
+		if err := d.err(documentsTree); err != nil {
 			return nil, err
 		}
 	}
@@ -86,7 +86,7 @@ func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) 
 
 // documentIDFromKey returns the document ID in a key. For an extension item, a zero byte and a hash
 // follow the ID.
-func documentOf(key []byte) string {
+func documentIDFromKey(key []byte) string {
 	id, _, _ := bytes.Cut(key, []byte{0})
 	return string(id)
 }
@@ -96,37 +96,37 @@ func documentOf(key []byte) string {
 const pathsMax = 64
 
 // setMapResult sets treePath.MapResult to the contribution of the document with the given number.
-func (in *Inspector) setMapResult(w *TreePath, number uint64, data []byte) (err error) {
+func (in *Inspector) setMapResult(treePath *TreePath, number uint64, data []byte) (err error) {
 	if in.Totals != nil {
-		w.MapResult, err = in.Totals.contributionJSON(w.key, data)
+		treePath.MapResult, err = in.Totals.contributionJSON(treePath.key, data)
 		return err
 	}
-	leaf := w.Nodes[len(w.Nodes)-1]
+	leaf := treePath.Nodes[len(treePath.Nodes)-1]
 	i := slices.IndexFunc(leaf.Items, func(it NodeItem) bool { return it.Number == number })
 	if i < 0 {
-		return &CorruptError{Tree: groupsTree, Why: "a row that is not where it should be"}
+		return &CorruptError{Tree: groupsTree, Reason: "a row that is not where it should be"}
 	}
-	w.MapResult = leaf.Items[i].Value.AppendJSON(nil)
+	treePath.MapResult = leaf.Items[i].Value.AppendJSON(nil)
 	return nil
 }
 
 // PathToGroup returns the path to the result of the group with the given key, or false if there is
 // no such group. If itemNumber is the Number of an item, the path leads through that item; if it is
 // 0, the path has only the root.
-func (in *Inspector) PathToGroup(key []jsondoc.Value, through uint64) (w TreePath, ok bool, err error) {
+func (in *Inspector) PathToGroup(key []jsondoc.Value, itemNumber uint64) (treePath TreePath, ok bool, err error) {
 	var k []byte
 	for _, v := range key {
 		k = AppendKey(k, v)
 	}
 	value, ok, err := in.View.keys.Get(lookupKey(nil, k))
 	if err != nil || !ok {
-		return w, false, err
+		return treePath, false, err
 	}
-	group, _ := decodeGroup(value)
-	if w, ok, err = in.path(group, through); err == nil {
+	group, _ := decodeGroupID(value)
+	if treePath, ok, err = in.buildPath(group, itemNumber); err == nil {
 		err = in.resolveDocumentIDs()
 	}
-	return w, ok, err
+	return treePath, ok, err
 }
 
 // FirstGroups returns the keys and results of the first count groups, without nodes.
@@ -165,54 +165,54 @@ func keyText(key []byte) (text []byte, err error) {
 
 // buildPath returns the path from the root of a group to the leaf for documentNumber, or only the
 // root if documentNumber is 0.
-func (in *Inspector) path(group GroupID, through uint64) (w TreePath, ok bool, err error) {
-	value, ok, err := in.View.groups.Get(appendGroup(nil, group))
+func (in *Inspector) buildPath(group GroupID, documentNumber uint64) (treePath TreePath, ok bool, err error) {
+	value, ok, err := in.View.groups.Get(appendGroupKey(nil, group))
 	if err != nil || !ok {
-		return w, false, err
+		return treePath, false, err
 	}
 	r, err := decodeRecord(value)
 	if err != nil {
-		return w, false, err
+		return treePath, false, err
 	}
-	w.Result, w.key = r.result, r.key
-	if w.Key, err = keyText(r.key); err != nil || in.Totals != nil || len(r.state) == 0 {
-		return w, err == nil, err
+	treePath.Result, treePath.key = r.result, r.key
+	if treePath.Key, err = keyText(r.key); err != nil || in.Totals != nil || len(r.state) == 0 {
+		return treePath, err == nil, err
 	}
 	level, state := r.state[0], r.state[1:]
 	for {
 		items, err := decodeItems(level, state)
 		if err != nil {
-			return w, false, err
+			return treePath, false, err
 		}
-		node, err := in.node(group, level, items)
+		node, err := in.describeNode(group, level, items)
 		if err != nil {
-			return w, false, err
+			return treePath, false, err
 		}
-		if through == 0 || level == 0 {
-			w.Nodes = append(w.Nodes, node)
-			return w, true, nil
+		if documentNumber == 0 || level == 0 {
+			treePath.Nodes = append(treePath.Nodes, node)
+			return treePath, true, nil
 		}
 		node.Chosen = 0
-		for node.Chosen+1 < len(items) && items[node.Chosen+1].number <= through {
+		for node.Chosen+1 < len(items) && items[node.Chosen+1].number <= documentNumber {
 			node.Chosen++
 		}
-		w.Nodes = append(w.Nodes, node)
-		if state, err = in.load(group, items[node.Chosen].node); err != nil {
-			return w, false, err
+		treePath.Nodes = append(treePath.Nodes, node)
+		if state, err = in.loadNode(group, items[node.Chosen].node); err != nil {
+			return treePath, false, err
 		}
 		level--
 	}
 }
 
-func (in *Inspector) load(group GroupID, node uint64) ([]byte, error) {
-	value, ok, err := in.View.groups.Get(appendNode(nil, group, node))
+func (in *Inspector) loadNode(group GroupID, node uint64) ([]byte, error) {
+	value, ok, err := in.View.groups.Get(appendNodeKey(nil, group, node))
 	if err == nil && !ok {
-		err = &CorruptError{Tree: groupsTree, Group: group, Why: "a node that is not there"}
+		err = &CorruptError{Tree: groupsTree, Group: group, Reason: "a node that is not there"}
 	}
 	return value, err
 }
 
-func (in *Inspector) node(group GroupID, level uint8, items []item) (Node, error) {
+func (in *Inspector) describeNode(group GroupID, level uint8, items []item) (Node, error) {
 	n := Node{Level: int(level), Chosen: -1, Items: make([]NodeItem, len(items))}
 	for i, it := range items {
 		n.Items[i] = NodeItem{Number: it.number, Rows: 1}
@@ -240,7 +240,7 @@ func (in *Inspector) countRows(group GroupID, level uint8, node uint64) (rows in
 	if in.nodesRead++; in.nodesRead > countedNodesMax {
 		return 0, nil
 	}
-	state, err := in.load(group, node)
+	state, err := in.loadNode(group, node)
 	if err != nil {
 		return 0, err
 	}
@@ -249,11 +249,11 @@ func (in *Inspector) countRows(group GroupID, level uint8, node uint64) (rows in
 		return len(items), err
 	}
 	for _, it := range items {
-		below, err := in.countRows(group, level-1, it.node)
-		if err != nil || below == 0 {
+		childRows, err := in.countRows(group, level-1, it.node)
+		if err != nil || childRows == 0 {
 			return 0, err
 		}
-		rows += below
+		rows += childRows
 	}
 	return rows, nil
 }
@@ -267,7 +267,7 @@ func (in *Inspector) resolveDocumentIDs() error {
 		d := decoder{src: c.Value()}
 		number := d.uint()
 		for _, row := range in.unresolved[number] {
-			row.Document = documentOf(c.Key())
+			row.Document = documentIDFromKey(c.Key())
 		}
 		delete(in.unresolved, number)
 	}
@@ -283,7 +283,7 @@ func (t *Totals) contributionJSON(key, data []byte) ([]byte, error) {
 	for i := range sums {
 		sums[i] = d.decimal()
 	}
-	if err := d.end(documentsTree); err != nil {
+	if err := d.err(documentsTree); err != nil {
 		return nil, err
 	}
 	aggregator := totalsAggregator{def: *t}

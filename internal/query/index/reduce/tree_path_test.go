@@ -12,20 +12,20 @@ import (
 
 // On every path, each result equals the reduction of the items below it, and the row counts match.
 func TestInspector_ExplainsResults(t *testing.T) {
-	e, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewRowWriter(&sums{})
-	defer e.MustClose(t)
+	env, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewRowWriter(&sumReducer{})
+	defer env.MustClose(t)
 	const documents = 3000
 	for i := range documents {
-		th := testDocument{{key: "many", n: i}}
+		doc := testDocument{{key: "many", n: i}}
 		if i%1000 == 0 {
-			th = append(th, testDocument{{key: "few", n: 1}}...)
+			doc = append(doc, testDocument{{key: "few", n: 1}}...)
 		}
-		must(t, w.Put(t.Context(), fmt.Sprintf("things/%d", i), th.rows()))
+		must(t, w.Put(t.Context(), fmt.Sprintf("things/%d", i), doc.rows()))
 	}
-	tracker.flush(t, e, w)
-	must(t, e.View(func(tx *storage.ReadTx) error {
-		g := reduce.Inspector{View: reduce.NewView(tx)}
-		paths, err := g.PathsFromDocument("things/1000")
+	tracker.flush(t, env, w)
+	must(t, env.View(func(tx *storage.ReadTx) error {
+		inspector := reduce.Inspector{View: reduce.NewView(tx)}
+		paths, err := inspector.PathsFromDocument("things/1000")
 		must(t, err)
 		if len(paths) != 2 {
 			t.Fatalf("PathsFromDocument returned %d paths, want 2", len(paths))
@@ -39,25 +39,25 @@ func TestInspector_ExplainsResults(t *testing.T) {
 
 		key, err := jsondoc.Parse([]byte(`["many"]`))
 		must(t, err)
-		root, ok, err := g.PathToGroup([]jsondoc.Value{key.Root().At(0)}, 0)
+		root, ok, err := inspector.PathToGroup([]jsondoc.Value{key.Root().At(0)}, 0)
 		must(t, err)
 		if !ok || len(root.Nodes) != 1 || root.Nodes[0].Chosen != -1 {
 			t.Fatalf("got %+v, want one path with only the root and the expected results", root)
 		}
 		last := root.Nodes[0].Items[len(root.Nodes[0].Items)-1]
-		through, _, err := g.PathToGroup([]jsondoc.Value{key.Root().At(0)}, last.Number)
+		itemPath, _, err := inspector.PathToGroup([]jsondoc.Value{key.Root().At(0)}, last.Number)
 		must(t, err)
-		checkPath(t, &through, through.Nodes[len(through.Nodes)-1].Items[0].Document)
-		if through.Nodes[0].Chosen != len(root.Nodes[0].Items)-1 {
-			t.Errorf("the path to the last item goes through item %d, want the last one", through.Nodes[0].Chosen)
+		checkPath(t, &itemPath, itemPath.Nodes[len(itemPath.Nodes)-1].Items[0].Document)
+		if itemPath.Nodes[0].Chosen != len(root.Nodes[0].Items)-1 {
+			t.Errorf("the path to the last item goes through item %d, want the last one", itemPath.Nodes[0].Chosen)
 		}
-		if _, ok, err := g.PathToGroup([]jsondoc.Value{key.Root()}, 0); ok || err != nil {
+		if _, ok, err := inspector.PathToGroup([]jsondoc.Value{key.Root()}, 0); ok || err != nil {
 			t.Errorf("PathToGroup(unknown key) found a group or failed: %v", err)
 		}
-		if first, err := g.FirstGroups(1); err != nil || len(first) != 1 || string(first[0].Key) != `["few"]` {
+		if first, err := inspector.FirstGroups(1); err != nil || len(first) != 1 || string(first[0].Key) != `["few"]` {
 			t.Errorf("FirstGroups(1) = %+v, %v; want the group few", first, err)
 		}
-		if paths, err := g.PathsFromDocument("things"); err != nil || len(paths) > 0 {
+		if paths, err := inspector.PathsFromDocument("things"); err != nil || len(paths) > 0 {
 			t.Errorf("PathsFromDocument(unknown ID) = %+v, %v; want no paths", paths, err)
 		}
 		return nil
@@ -68,38 +68,38 @@ func TestInspector_ExplainsResults(t *testing.T) {
 // of document.
 func checkPath(t *testing.T, path *reduce.TreePath, document string) {
 	t.Helper()
-	above := path.Result
+	parentResult := path.Result
 	for i, n := range path.Nodes {
 		var count, sum int64
-		rows, named := 0, false
+		rows, hasDocument := 0, false
 		for _, it := range n.Items {
-			count, sum, rows = count+number(it.Value.Root(), "Count"), sum+number(it.Value.Root(), "Sum"), rows+it.Rows
-			named = named || document != "" && it.Document == document
+			count, sum, rows = count+intField(it.Value.Root(), "Count"), sum+intField(it.Value.Root(), "Sum"), rows+it.Rows
+			hasDocument = hasDocument || document != "" && it.Document == document
 		}
-		if want := above.Root(); count != number(want, "Count") || sum != number(want, "Sum") || rows != int(count) {
+		if want := parentResult.Root(); count != intField(want, "Count") || sum != intField(want, "Sum") || rows != int(count) {
 			t.Errorf("level %d: got %d rows, count %d and sum %d, want them to match the parent's result %s", n.Level, rows, count, sum, want.Raw())
 		}
-		if n.Level != len(path.Nodes)-1-i || named != (n.Level == 0) {
-			t.Errorf("node %d has level %d, contains the document = %v; want descending levels, and the document only at level 0", i, n.Level, named)
+		if n.Level != len(path.Nodes)-1-i || hasDocument != (n.Level == 0) {
+			t.Errorf("node %d has level %d, contains the document = %v; want descending levels, and the document only at level 0", i, n.Level, hasDocument)
 		}
 		if n.Chosen >= 0 {
-			above = n.Items[n.Chosen].Value
+			parentResult = n.Items[n.Chosen].Value
 		}
 	}
 }
 
 func TestInspector_ExplainsTotals(t *testing.T) {
-	def := totalsOf([]string{"K"}, "N")
-	e, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewTotalsWriter(def)
-	defer e.MustClose(t)
+	def := newTotals([]string{"K"}, "N")
+	env, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewTotalsWriter(def)
+	defer env.MustClose(t)
 	for id, text := range map[string]string{"a": `{"K":1,"N":2.5}`, "b": `{"K":1,"N":4}`} {
 		_, err := w.Put(id, parse(t, text), jsondoc.Value{})
 		must(t, err)
 	}
-	tracker.flush(t, e, w)
-	must(t, e.View(func(tx *storage.ReadTx) error {
-		g := reduce.Inspector{View: reduce.NewView(tx), Totals: &def}
-		paths, err := g.PathsFromDocument("a")
+	tracker.flush(t, env, w)
+	must(t, env.View(func(tx *storage.ReadTx) error {
+		inspector := reduce.Inspector{View: reduce.NewView(tx), Totals: &def}
+		paths, err := inspector.PathsFromDocument("a")
 		must(t, err)
 		if len(paths) != 1 || string(paths[0].MapResult) != `{"K":1,"Count":1,"sum(N)":2.5}` ||
 			string(paths[0].Result.Text()) != `{"K":1,"Count":2,"sum(N)":6.5}` {

@@ -32,7 +32,7 @@ func (v View) DocumentCount() int { return int(v.documents.Entries()) }
 // a storage error.
 func (v View) Result(g GroupID) (jsondoc.Doc, bool, error) {
 	var key [groupBytes]byte
-	value, ok, err := v.groups.Get(appendGroup(key[:0], g))
+	value, ok, err := v.groups.Get(appendGroupKey(key[:0], g))
 	if err != nil || !ok || g == 0 {
 		return nil, false, err
 	}
@@ -46,7 +46,7 @@ func (v View) Finder() func(GroupID) (jsondoc.Doc, bool, error) {
 	cursor := v.groups.Cursor()
 	var key [groupBytes]byte
 	return func(g GroupID) (jsondoc.Doc, bool, error) {
-		want := appendGroup(key[:0], g)
+		want := appendGroupKey(key[:0], g)
 		if !cursor.Valid() || !cursor.Next() || !bytes.Equal(cursor.Key(), want) {
 			if !cursor.Seek(want) || !bytes.Equal(cursor.Key(), want) {
 				return nil, false, cursor.Err()
@@ -79,10 +79,10 @@ func (v View) records(after GroupID) iter.Seq2[groupRecord, error] {
 	return func(yield func(groupRecord, error) bool) {
 		cursor := v.groups.Cursor()
 		var key [groupBytes]byte
-		for cursor.Seek(appendGroup(key[:0], after+1)) {
-			group, ok := decodeGroup(cursor.Key())
+		for cursor.Seek(appendGroupKey(key[:0], after+1)) {
+			group, ok := decodeGroupID(cursor.Key())
 			if !ok {
-				yield(groupRecord{}, &CorruptError{Tree: groupsTree, Group: after + 1, Why: "nodes of a group that is not there"})
+				yield(groupRecord{}, &CorruptError{Tree: groupsTree, Group: after + 1, Reason: "nodes of a group that is not there"})
 				return
 			}
 			r, err := decodeRecord(cursor.Value())

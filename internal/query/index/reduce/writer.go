@@ -19,7 +19,7 @@ type Writer struct {
 	rows       []row
 	data       arena
 	groups     groupTable
-	bytes      int
+	batchBytes int
 	store      store // valid during Flush
 	scratch    struct{ key, value, groups []byte }
 }
@@ -33,7 +33,7 @@ type aggregator interface {
 	// finish applies the recorded changes to r, the record of a group, and reports whether the
 	// group still has rows. reduceErr is an error of the reduce function, which leaves the group
 	// without a result.
-	finish(ctx context.Context, s *store, group int, number GroupID, r *record) (alive bool, failed, err error)
+	finish(ctx context.Context, s *store, group int, id GroupID, r *record) (hasRows bool, reduceErr, err error)
 	// reset discards all recorded changes.
 	reset()
 	// needsOldData reports whether replace needs old, which must then be stored with the document.
@@ -59,10 +59,10 @@ type store struct {
 }
 
 // Delete removes all contributions of a document. id must be lowercase, as for Put.
-func (w *Writer) Delete(id string) { w.add(id, len(w.rows)) }
+func (w *Writer) Delete(id string) { w.addDocument(id, len(w.rows)) }
 
 // Bytes returns the approximate memory used by the current batch.
-func (w *Writer) Bytes() int { return w.bytes }
+func (w *Writer) Bytes() int { return w.batchBytes }
 
 // Flush writes the batch to tx, and calls onChange for each group whose result has changed, in ID
 // order. Change.Row is valid only during the call. If a document was put several times, the last
@@ -70,33 +70,33 @@ func (w *Writer) Bytes() int { return w.bytes }
 //
 // Errors of the reduce function are reported in Change.Err. Flush itself returns a *CorruptError,
 // or an error from storage, ctx or onChange; the caller must then discard the transaction.
-func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, changed func(Change) error) error {
+func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, onChange func(Change) error) error {
 	defer w.reset()
-	if err := w.open(tx); err != nil {
+	if err := w.openTrees(tx); err != nil {
 		return err
 	}
 	w.sortDocuments()
-	before := w.store.counters
+	oldCounters := w.store.counters
 	if err := w.assignGroupIDs(); err != nil {
 		return err
 	}
 	if err := w.replaceRows(ctx); err != nil {
 		return err
 	}
-	if err := w.finishGroups(ctx, changed); err != nil || w.store.counters == before {
+	if err := w.finishGroups(ctx, onChange); err != nil || w.store.counters == oldCounters {
 		return err
 	}
 	return w.store.groups.Put(idCountersKey[:], appendIDCounters(nil, w.store.counters))
 }
 
 // addDocument buffers a document whose rows start at index from.
-func (w *Writer) add(id string, from int) {
+func (w *Writer) addDocument(id string, from int) {
 	w.documents = append(w.documents, document{id: id, from: from, to: len(w.rows)})
-	w.bytes += len(id) + 64
+	w.batchBytes += len(id) + 64
 }
 
 func (w *Writer) reset() {
-	w.documents, w.rows, w.bytes = resetSlice(w.documents), resetSlice(w.rows), 0
+	w.documents, w.rows, w.batchBytes = resetSlice(w.documents), resetSlice(w.rows), 0
 	w.scratch.key, w.scratch.value, w.scratch.groups = resetSlice(w.scratch.key), resetSlice(w.scratch.value), resetSlice(w.scratch.groups)
 	w.data.reset()
 	w.groups.reset()
@@ -104,7 +104,7 @@ func (w *Writer) reset() {
 	w.store = store{}
 }
 
-func (w *Writer) open(tx *storage.WriteTx) (err error) {
+func (w *Writer) openTrees(tx *storage.WriteTx) (err error) {
 	if w.store.documents, err = tx.WriteTree(documentsTree); err != nil {
 		return err
 	}
@@ -140,16 +140,16 @@ func (w *Writer) sortDocuments() {
 // assignGroupIDs looks up the groups of the buffered rows in key order, and assigns IDs to new
 // groups.
 func (w *Writer) assignGroupIDs() error {
-	used := make([]int, 0, len(w.groups.all))
+	used := make([]int, 0, len(w.groups.entries))
 	for _, d := range w.documents {
 		for _, r := range w.rows[d.from:d.to] {
-			if g := &w.groups.all[r.group]; !g.used {
-				g.used = true
+			if g := &w.groups.entries[r.group]; !g.hasNewRows {
+				g.hasNewRows = true
 				used = append(used, r.group)
 			}
 		}
 	}
-	slices.SortFunc(used, func(a, b int) int { return bytes.Compare(w.groups.all[a].key, w.groups.all[b].key) })
+	slices.SortFunc(used, func(a, b int) int { return bytes.Compare(w.groups.entries[a].key, w.groups.entries[b].key) })
 	for _, i := range used {
 		if err := w.assignGroupID(i); err != nil {
 			return err
@@ -159,20 +159,20 @@ func (w *Writer) assignGroupIDs() error {
 }
 
 func (w *Writer) assignGroupID(i int) error {
-	g := &w.groups.all[i]
+	g := &w.groups.entries[i]
 	key := lookupKey(w.scratch.key, g.key)
 	value, ok, err := w.store.keys.Get(key)
 	if err != nil {
 		return err
 	}
 	if ok {
-		if g.id, ok = decodeGroup(value); !ok {
-			return &CorruptError{Tree: keysTree, Why: "a key without the number of its group"}
+		if g.id, ok = decodeGroupID(value); !ok {
+			return &CorruptError{Tree: keysTree, Reason: "a key without the number of its group"}
 		}
 	} else {
 		w.store.counters.group++
 		g.id = GroupID(w.store.counters.group)
-		if err := w.store.keys.Put(key, appendGroup(nil, g.id)); err != nil {
+		if err := w.store.keys.Put(key, appendGroupKey(nil, g.id)); err != nil {
 			return err
 		}
 	}
@@ -203,7 +203,7 @@ func (w *Writer) replaceDocument(d document) error {
 	}
 	rows := w.rows[d.from:d.to]
 	if len(rows) > 1 {
-		slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(w.groups.all[a.group].id, w.groups.all[b.group].id) })
+		slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(w.groups.entries[a.group].id, w.groups.entries[b.group].id) })
 	}
 	old := decoder{src: stored}
 	number := uint64(0)
@@ -232,15 +232,15 @@ func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, er
 	value := appendUint(w.scratch.value[:0], document)
 	keepData := w.aggregator.needsOldData()
 	for _, r := range rows {
-		number := w.groups.all[r.group].id
-		before, err := w.removeOldRows(document, old, number)
+		groupID := w.groups.entries[r.group].id
+		oldData, err := w.removeOldRows(document, old, groupID)
 		if err != nil {
 			return nil, err
 		}
-		if err := w.aggregator.replace(r.group, document, before, r.data); err != nil {
+		if err := w.aggregator.replace(r.group, document, oldData, r.data); err != nil {
 			return nil, err
 		}
-		value = appendUint(value, uint64(number))
+		value = appendUint(value, uint64(groupID))
 		if keepData {
 			value = appendBytes(value, r.data)
 		} else {
@@ -254,20 +254,20 @@ func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, er
 
 // removeOldRows removes a document's old rows from the groups with IDs below stopAt, and returns
 // its old contribution to the group stopAt. If stopAt is 0, it removes all remaining rows.
-func (w *Writer) removeOldRows(document uint64, old *decoder, to GroupID) ([]byte, error) {
-	for old.more() {
+func (w *Writer) removeOldRows(document uint64, old *decoder, stopAt GroupID) ([]byte, error) {
+	for old.hasMore() {
 		rest := old.src
-		number, data := GroupID(old.uint()), old.bytes()
+		groupID, data := GroupID(old.uint()), old.bytes()
 		switch {
-		case old.bad:
-			return nil, old.end(documentsTree)
-		case number == to:
+		case old.truncated:
+			return nil, old.err(documentsTree)
+		case groupID == stopAt:
 			return data, nil
-		case to != 0 && number > to:
+		case stopAt != 0 && groupID > stopAt:
 			old.src = rest
 			return nil, nil
 		}
-		if err := w.aggregator.replace(w.groups.indexByID(number), document, data, nil); err != nil {
+		if err := w.aggregator.replace(w.groups.indexByID(groupID), document, data, nil); err != nil {
 			return nil, err
 		}
 	}

@@ -48,7 +48,7 @@ func FromParts(low uint64, high uint32, scale uint8, negative bool) Decimal {
 func (d Decimal) coefficient() uint192 { return uint192{low: d.low, mid: uint64(d.high)} }
 
 // alignScales returns the coefficients of d and e, converted to a common scale.
-func aligned(d, e Decimal) (x, y uint192, scale int) {
+func alignScales(d, e Decimal) (x, y uint192, scale int) {
 	x, y, scale = d.coefficient(), e.coefficient(), int(max(d.scale, e.scale))
 	return x.mulPow10(scale - int(d.scale)), y.mulPow10(scale - int(e.scale)), scale
 }
@@ -67,7 +67,7 @@ func (d Decimal) Cmp(e Decimal) int {
 		}
 		return 1
 	}
-	x, y, _ := aligned(d, e)
+	x, y, _ := alignScales(d, e)
 	if d.negative {
 		return y.compare(x)
 	}
@@ -76,7 +76,7 @@ func (d Decimal) Cmp(e Decimal) int {
 
 // Add returns d + e. ok is false on overflow.
 func (d Decimal) Add(e Decimal) (sum Decimal, ok bool) {
-	x, y, scale := aligned(d, e)
+	x, y, scale := alignScales(d, e)
 	switch {
 	case d.negative == e.negative:
 		return fit(x.add(y), scale, d.negative, false)
@@ -131,7 +131,7 @@ func quoWide(x, y uint192, scale int, negative bool) (Decimal, bool) {
 // Rem returns the remainder of the truncated division d / e; e must not be 0. The result has the
 // sign of d.
 func (d Decimal) Rem(e Decimal) Decimal {
-	x, y, scale := aligned(d, e)
+	x, y, scale := alignScales(d, e)
 	rem := new(big.Int).Rem(x.big(), y.big())
 	// This cannot fail: the remainder is no larger than either operand and has the scale of one of
 	// them.

@@ -53,10 +53,10 @@ func (u uint192) truncate(digits int, sticky bool) (uint192, discarded) {
 
 // roundsAway reports whether mode r rounds a number away from zero, given its truncated coefficient
 // and the digits that were dropped.
-func (r Rounding) roundsAway(w uint192, dropped discarded, negative bool) bool {
+func (r Rounding) roundsAway(coeff uint192, dropped discarded, negative bool) bool {
 	switch r {
 	case ToEven:
-		return dropped == aboveHalf || dropped == half && w.low&1 == 1
+		return dropped == aboveHalf || dropped == half && coeff.low&1 == 1
 	case AwayFromZero:
 		return dropped >= half
 	case Down:
@@ -71,21 +71,21 @@ func (r Rounding) roundsAway(w uint192, dropped discarded, negative bool) bool {
 // fit returns coeff / 10^scale, rounded half to even to the precision of a Decimal. sticky is true
 // if the exact value has further nonzero digits after the last digit of coeff. fit returns false on
 // overflow, or if rounding leaves fewer than float64Digits digits.
-func fit(w uint192, scale int, negative, sticky bool) (Decimal, bool) {
+func fit(coeff uint192, scale int, negative, sticky bool) (Decimal, bool) {
 	if scale < 0 {
-		if w.bitLen()-scale*4 > 192 && w != (uint192{}) {
+		if coeff.bitLen()-scale*4 > 192 && coeff != (uint192{}) {
 			return Decimal{}, false
 		}
-		w, scale = w.mulPow10(-scale), 0
+		coeff, scale = coeff.mulPow10(-scale), 0
 	}
 	drop := max(0, scale-ScaleMax)
-	if over := w.bitLen() - bitsMax; over > 0 {
+	if excessBits := coeff.bitLen() - bitsMax; excessBits > 0 {
 		// 30103/100000 approximates log10(2). This is a lower bound; one more digit may be needed.
-		drop = max(drop, (over-1)*30103/100000+1)
+		drop = max(drop, (excessBits-1)*30103/100000+1)
 	}
-	kept, dropped := w, exact
+	kept, dropped := coeff, exact
 	for drop > 0 {
-		if kept, dropped = w.truncate(drop, sticky); ToEven.roundsAway(kept, dropped, false) {
+		if kept, dropped = coeff.truncate(drop, sticky); ToEven.roundsAway(kept, dropped, false) {
 			kept = kept.add(uint192{low: 1})
 		}
 		if kept.bitLen() <= bitsMax {
@@ -100,18 +100,18 @@ func fit(w uint192, scale int, negative, sticky bool) (Decimal, bool) {
 }
 
 // normalize returns coeff / 10^scale with the trailing zeros of the fraction removed.
-func normalize(w uint192, scale int, negative bool) Decimal {
-	for scale > 0 && w.low&1 == 0 {
-		shorter, rem := w.quo(10)
+func normalize(coeff uint192, scale int, negative bool) Decimal {
+	for scale > 0 && coeff.low&1 == 0 {
+		shorter, rem := coeff.quo(10)
 		if rem != 0 {
 			break
 		}
-		w, scale = shorter, scale-1
+		coeff, scale = shorter, scale-1
 	}
-	if w == (uint192{}) {
+	if coeff == (uint192{}) {
 		return Decimal{}
 	}
-	return Decimal{low: w.low, high: uint32(w.mid), scale: uint8(scale), negative: negative}
+	return Decimal{low: coeff.low, high: uint32(coeff.mid), scale: uint8(scale), negative: negative}
 }
 
 // Round returns d rounded to at most the given number of decimal places.
@@ -120,9 +120,9 @@ func (d Decimal) Round(places int, mode Rounding) (Decimal, bool) {
 	if drop <= 0 {
 		return d, true
 	}
-	w, dropped := d.coefficient().truncate(drop, false)
-	if mode.roundsAway(w, dropped, d.negative) {
-		w = w.add(uint192{low: 1})
+	coeff, dropped := d.coefficient().truncate(drop, false)
+	if mode.roundsAway(coeff, dropped, d.negative) {
+		coeff = coeff.add(uint192{low: 1})
 	}
-	return fit(w, places, d.negative, false)
+	return fit(coeff, places, d.negative, false)
 }

@@ -44,7 +44,7 @@ func (d Decimal) String() string { return string(d.Append(nil)) }
 // Parse parses a number in JSON syntax. ok is false if s is not a number, is too large, or is so
 // small that a float64 would be more precise.
 func Parse(s string) (d Decimal, ok bool) {
-	var w uint192
+	var coeff uint192
 	i, scale, sawPoint, sticky, sawDigit := 0, 0, false, false, false
 	negative := len(s) > 0 && s[0] == '-'
 	if negative {
@@ -60,14 +60,14 @@ func Parse(s string) (d Decimal, ok bool) {
 			break
 		}
 		sawDigit = true
-		if w.bitLen() > 128 { // coeff already has more digits than a Decimal keeps
+		if coeff.bitLen() > 128 { // coeff already has more digits than a Decimal keeps
 			sticky = sticky || c != '0'
 			if !sawPoint {
 				scale--
 			}
 			continue
 		}
-		w = w.mulPow10(1).add(uint192{low: uint64(c - '0')})
+		coeff = coeff.mulPow10(1).add(uint192{low: uint64(c - '0')})
 		if sawPoint {
 			scale++
 		}
@@ -75,15 +75,15 @@ func Parse(s string) (d Decimal, ok bool) {
 	if i < len(s) && s[i]|0x20 == 'e' {
 		e, err := strconv.Atoi(s[i+1:])
 		if err != nil || e < -400 || e > 400 {
-			return Decimal{}, sawDigit && err == nil && w == (uint192{})
+			return Decimal{}, sawDigit && err == nil && coeff == (uint192{})
 		}
 		scale, i = scale-e, len(s)
 	}
 	if !sawDigit || i < len(s) {
 		return Decimal{}, false
 	}
-	if w == (uint192{}) {
+	if coeff == (uint192{}) {
 		return Decimal{}, true
 	}
-	return fit(w, scale, negative, sticky)
+	return fit(coeff, scale, negative, sticky)
 }

@@ -94,8 +94,8 @@ func (u uint192) big() *big.Int {
 
 // uint192FromBig converts n, which must be non-negative and fit in 192 bits.
 func uint192FromBig(n *big.Int) uint192 {
-	word := func(at uint) uint64 {
-		part := new(big.Int).Rsh(n, at)
+	word := func(shift uint) uint64 {
+		part := new(big.Int).Rsh(n, shift)
 		return part.And(part, new(big.Int).SetUint64(1<<64-1)).Uint64()
 	}
 	return uint192{word(0), word(64), word(128)}

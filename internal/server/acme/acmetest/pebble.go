@@ -88,13 +88,13 @@ func Start(tb testing.TB) *Pebble {
 
 // Await polls done until it returns true, and fails the test after a minute. It is for other
 // processes and timer-driven loops, which offer no event to wait for.
-func Await(tb testing.TB, what string, done func() bool) {
+func Await(tb testing.TB, description string, done func() bool) {
 	tb.Helper()
-	for limit := time.After(time.Minute); !done(); {
+	for deadline := time.After(time.Minute); !done(); {
 		select {
 		case <-time.After(20 * time.Millisecond):
-		case <-limit:
-			tb.Fatal("still waiting for " + what)
+		case <-deadline:
+			tb.Fatal("still waiting for " + description)
 		}
 	}
 }

@@ -67,9 +67,9 @@ func (c *RawConn) Receive(method string) Response {
 // Want is like Receive, but fails the test unless the response has this status.
 func (c *RawConn) Want(status int, method string) Response {
 	c.t.Helper()
-	a := c.Receive(method)
-	if a.Status != status {
-		c.t.Fatalf("status %d, want %d: %s", a.Status, status, a.Body)
+	resp := c.Receive(method)
+	if resp.Status != status {
+		c.t.Fatalf("status %d, want %d: %s", resp.Status, status, resp.Body)
 	}
-	return a
+	return resp
 }

@@ -42,7 +42,7 @@ type Contract struct {
 	doc       map[string]any
 	requests  *jsonschema.Compiler
 	responses *jsonschema.Compiler
-	seen      map[string]bool // routes that have returned a successful response
+	succeeded map[string]bool // routes that have returned a successful response
 }
 
 // NewContract returns the contract of all routes.
@@ -52,7 +52,7 @@ func NewContract() (*Contract, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Contract{seen: map[string]bool{}}
+	c := &Contract{succeeded: map[string]bool{}}
 	if err := json.Unmarshal(text, &c.doc); err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func closeObjects(v any) {
 			closeObjects(item)
 		}
 	case map[string]any:
-		if _, open := v["additionalProperties"]; v["type"] == "object" && v["properties"] != nil && !open {
+		if _, isSet := v["additionalProperties"]; v["type"] == "object" && v["properties"] != nil && !isSet {
 			v["additionalProperties"] = false
 		}
 		for _, item := range v {
@@ -124,14 +124,14 @@ func foldEnumCase(v any) {
 }
 
 // Check returns a description of each deviation of trip from the OpenAPI document.
-func (c *Contract) Check(x *RoundTrip) (problems []string) {
+func (c *Contract) Check(trip *RoundTrip) (problems []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	path, query, _ := strings.Cut(x.Target, "?")
+	path, query, _ := strings.Cut(trip.Target, "?")
 	path, _ = url.PathUnescape(path)
-	route := FindRoute(x.Method, path)
+	route := FindRoute(trip.Method, path)
 	if route == "" {
-		if x.Status < http.StatusBadRequest {
+		if trip.Status < http.StatusBadRequest {
 			problems = append(problems, "no route is described")
 		}
 		return problems
@@ -142,12 +142,12 @@ func (c *Contract) Check(x *RoundTrip) (problems []string) {
 		return []string{"the route is not in the document"}
 	}
 	pointer := "/paths/" + escapePointer(template) + "/" + openapi.OperationKey(method)
-	if x.Status < http.StatusBadRequest {
-		c.seen[route] = true
+	if trip.Status < http.StatusBadRequest {
+		c.succeeded[route] = true
 		problems = append(problems, c.checkQuery(op, query)...)
-		problems = append(problems, c.checkBody(op, pointer, x)...)
+		problems = append(problems, c.checkBody(op, pointer, trip)...)
 	}
-	return append(problems, c.checkResponse(op, pointer, x)...)
+	return append(problems, c.checkResponse(op, pointer, trip)...)
 }
 
 func (c *Contract) checkQuery(op map[string]any, query string) (problems []string) {
@@ -198,36 +198,36 @@ func matchesSchema(s map[string]any, v string) bool {
 	return !ok || slices.Contains(values, any(v))
 }
 
-func (c *Contract) checkBody(op map[string]any, pointer string, x *RoundTrip) []string {
-	if x.Body == "" || x.BodyCut {
+func (c *Contract) checkBody(op map[string]any, pointer string, trip *RoundTrip) []string {
+	if trip.Body == "" || trip.BodyCut {
 		return nil
 	}
 	content, ok := lookup(op, "requestBody", "content").(map[string]any)
 	if !ok {
 		return nil // the route ignores the body
 	}
-	return validate(c.requests, "the request body", content, pointer+"/requestBody/content", x.Type, x.Body)
+	return validate(c.requests, "the request body", content, pointer+"/requestBody/content", trip.Type, trip.Body)
 }
 
-func (c *Contract) checkResponse(op map[string]any, pointer string, x *RoundTrip) []string {
-	status := strconv.Itoa(x.Status)
+func (c *Contract) checkResponse(op map[string]any, pointer string, trip *RoundTrip) []string {
+	status := strconv.Itoa(trip.Status)
 	response, ok := lookup(op, "responses", status).(map[string]any)
-	if !ok && x.Status < http.StatusBadRequest {
+	if !ok && trip.Status < http.StatusBadRequest {
 		return []string{"status " + status + " is not described"}
 	}
-	if x.Answer == "" || x.Cut {
+	if trip.Answer == "" || trip.Cut {
 		return nil
 	}
-	if !ok || x.Status >= http.StatusBadRequest && strings.Contains(x.Answer, `"Type":`) {
+	if !ok || trip.Status >= http.StatusBadRequest && strings.Contains(trip.Answer, `"Type":`) {
 		status = "default"
 		response, _ = lookup(op, "responses", status).(map[string]any)
 	}
 	content, _ := response["content"].(map[string]any)
-	return validate(c.responses, "the response", content, pointer+"/responses/"+status+"/content", x.AnswerType, x.Answer)
+	return validate(c.responses, "the response", content, pointer+"/responses/"+status+"/content", trip.AnswerType, trip.Answer)
 }
 
 // validate checks a body against the schema of its media type, if there is one.
-func validate(c *jsonschema.Compiler, what string, content map[string]any, pointer, contentType, body string) []string {
+func validate(c *jsonschema.Compiler, subject string, content map[string]any, pointer, contentType, body string) []string {
 	media, _, _ := mime.ParseMediaType(contentType)
 	mediaSpec, ok := content[media].(map[string]any)
 	if !ok && content["*/*"] != nil {
@@ -240,7 +240,7 @@ func validate(c *jsonschema.Compiler, what string, content map[string]any, point
 		}
 	}
 	if !ok {
-		return []string{fmt.Sprintf("%s is %q, which is not described", what, contentType)}
+		return []string{fmt.Sprintf("%s is %q, which is not described", subject, contentType)}
 	}
 	if mediaSpec["schema"] == nil || media != "application/json" {
 		return nil
@@ -251,10 +251,10 @@ func validate(c *jsonschema.Compiler, what string, content map[string]any, point
 	}
 	value, err := jsonschema.UnmarshalJSON(strings.NewReader(body))
 	if err != nil {
-		return []string{what + " is not valid JSON: " + err.Error()}
+		return []string{subject + " is not valid JSON: " + err.Error()}
 	}
 	if err := schema.Validate(value); err != nil {
-		return []string{what + ": " + err.Error()}
+		return []string{subject + ": " + err.Error()}
 	}
 	return nil
 }
@@ -291,13 +291,13 @@ func FindRoute(method, path string) string {
 func (c *Contract) SeenCount() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.seen)
+	return len(c.succeeded)
 }
 
 var sharedContract = sync.OnceValues(NewContract)
 
 // checkRoundTrip fails the test if a request or its response deviates from the OpenAPI document.
-func checkRoundTrip(t testing.TB, x *RoundTrip) {
+func checkRoundTrip(t testing.TB, trip *RoundTrip) {
 	t.Helper()
 	if t.Name() == "TestMultiGet_BrokenElementsFailAlone" { // That test gets 200 for deliberately invalid requests.
 		return
@@ -306,7 +306,7 @@ func checkRoundTrip(t testing.TB, x *RoundTrip) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, problem := range c.Check(x) {
-		t.Errorf("%s %s: %d does not match the route table: %s", x.Method, x.Target, x.Status, problem)
+	for _, problem := range c.Check(trip) {
+		t.Errorf("%s %s: %d does not match the route table: %s", trip.Method, trip.Target, trip.Status, problem)
 	}
 }

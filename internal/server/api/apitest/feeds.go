@@ -24,9 +24,9 @@ var WebSocketHeaders = []string{
 }
 
 // ReadUntil returns the first message from next that contains substring.
-func ReadUntil(next func() string, part string) string {
+func ReadUntil(next func() string, substring string) string {
 	for {
-		if text := next(); strings.Contains(text, part) {
+		if text := next(); strings.Contains(text, substring) {
 			return text
 		}
 	}
@@ -99,7 +99,7 @@ func (n *Node) WantSockets(want int) {
 
 // StartBlockedQuery starts a query that waits for a stopped index, and returns the channel that
 // receives its response.
-func (n *Node) HoldQuery() <-chan Response {
+func (n *Node) StartBlockedQuery() <-chan Response {
 	n.T.Helper()
 	n.Want(http.StatusCreated, "PUT", DocsPath+"?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where Name = 'Ada'","WaitForNonStaleResults":true}`)

@@ -43,13 +43,13 @@ func OrderJSON(i int) string {
 type DiscardWriter struct{ Headers http.Header }
 
 // Header returns Headers.
-func (s *DiscardWriter) Header() http.Header { return s.Headers }
+func (w *DiscardWriter) Header() http.Header { return w.Headers }
 
 // Write discards p.
-func (s *DiscardWriter) Write(p []byte) (int, error) { return len(p), nil }
+func (w *DiscardWriter) Write(p []byte) (int, error) { return len(p), nil }
 
 // WriteHeader does nothing.
-func (s *DiscardWriter) WriteHeader(int) {}
+func (w *DiscardWriter) WriteHeader(int) {}
 
 // NextOperationID reserves an operation ID in db1.
 func (n *Node) NextOperationID() string {
@@ -67,31 +67,31 @@ func (n *Node) Put(id, collection string) {
 const SizesSorter = `{"Sorters":[{"Name":"Sizes","Code":"// small ones first\nsize => ['s', 'm', 'l'].indexOf(size)"}]}`
 
 // RemoteChangeVector is the change vector of a write on another replica.
-const ForeignVector = "B:1-1123456789012345678901"
+const RemoteChangeVector = "B:1-1123456789012345678901"
 
 // AddConflict adds a conflicting version of a document, as if another replica had sent it.
 func (n *Node) AddConflict(t testing.TB, id string) {
 	t.Helper()
-	n.AddVersion(t, id, `{"v":2}`)
+	n.AddConflictVersion(t, id, `{"v":2}`)
 }
 
 // AddConflictVersion is like AddConflict, but text is the JSON of the conflicting version. An empty
 // text adds a deletion.
-func (n *Node) AddVersion(t testing.TB, id, text string) {
+func (n *Node) AddConflictVersion(t testing.TB, id, text string) {
 	t.Helper()
 	db, err := n.Server.Database(t.Context(), "db1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := docstore.Version{
-		Document: docstore.Document{ID: id, ChangeVector: ForeignVector, LastModified: time.Unix(1e9, 0)}, Deleted: text == "",
+	version := docstore.Version{
+		Document: docstore.Document{ID: id, ChangeVector: RemoteChangeVector, LastModified: time.Unix(1e9, 0)}, Deleted: text == "",
 	}
 	if text != "" {
-		if in.Data, err = jsondoc.Parse([]byte(text)); err != nil {
+		if version.Data, err = jsondoc.Parse([]byte(text)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	cmd := database.AddConflict{In: in}
+	cmd := database.AddConflict{In: version}
 	if err := db.Do(t.Context(), &cmd); err != nil || !cmd.Added {
 		t.Fatalf("AddConflict: Added = %v, error = %v; want true, nil", cmd.Added, err)
 	}
@@ -126,9 +126,9 @@ func WaitForIndex(n *Node, name string) {
 func (n *Node) AwaitOperation(path string, id any) Response {
 	n.T.Helper()
 	for {
-		a := n.Want(http.StatusOK, "GET", fmt.Sprintf("%s/state?id=%.0f", path, id), "")
-		if a.Get(n.T, "Status") != "InProgress" {
-			return a
+		resp := n.Want(http.StatusOK, "GET", fmt.Sprintf("%s/state?id=%.0f", path, id), "")
+		if resp.Get(n.T, "Status") != "InProgress" {
+			return resp
 		}
 		if err := n.T.Context().Err(); err != nil {
 			n.T.Fatal(err)
@@ -153,13 +153,13 @@ func StartWithShops(t *testing.T) *Node {
 
 // AwaitStartedOperation is like AwaitOperation for an operation of db1. started is the response
 // that contains the operation's ID.
-func (n *Node) AwaitStarted(started Response) Response {
+func (n *Node) AwaitStartedOperation(started Response) Response {
 	n.T.Helper()
 	id, _ := started.Get(n.T, "OperationId").(float64)
 	for {
-		a := n.Want(http.StatusOK, "GET", fmt.Sprintf("/databases/db1/operations/state?id=%.0f", id), "")
-		if a.Get(n.T, "Status") != "InProgress" {
-			return a
+		resp := n.Want(http.StatusOK, "GET", fmt.Sprintf("/databases/db1/operations/state?id=%.0f", id), "")
+		if resp.Get(n.T, "Status") != "InProgress" {
+			return resp
 		}
 	}
 }
@@ -168,8 +168,8 @@ func (n *Node) AwaitStarted(started Response) Response {
 // the snapshot, and the snapshot's State property.
 func (n *Node) LeaseSnapshot() (header []string, state string) {
 	n.T.Helper()
-	a := n.Want(http.StatusCreated, "POST", SnapshotsPath, "")
-	token, _ := a.Get(n.T, "Token").(string)
-	state, _ = a.Get(n.T, "State").(string)
+	resp := n.Want(http.StatusCreated, "POST", SnapshotsPath, "")
+	token, _ := resp.Get(n.T, "Token").(string)
+	state, _ = resp.Get(n.T, "State").(string)
 	return []string{"Rookery-Snapshot", token}, state
 }

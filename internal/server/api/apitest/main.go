@@ -25,7 +25,7 @@ func Main(m *testing.M, routes []web.Route, exempt ...string) int {
 	}
 	for _, rt := range routes {
 		pattern := rt.Method + " " + rt.Path
-		if !c.seen[pattern] && !slices.Contains(exempt, pattern) {
+		if !c.succeeded[pattern] && !slices.Contains(exempt, pattern) {
 			fmt.Fprintf(os.Stderr, "no test of this package gets a successful response from %s: add one\n", pattern)
 			code = 1
 		}

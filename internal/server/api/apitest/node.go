@@ -147,11 +147,11 @@ func (n *Node) Do(method, path, body string, headers ...string) Response {
 // Want is like Do, but fails the test unless the response has this status.
 func (n *Node) Want(status int, method, path, body string, headers ...string) Response {
 	n.T.Helper()
-	a := n.Do(method, path, body, headers...)
-	if a.Status != status {
-		n.T.Fatalf("%s %s: status %d, want %d: %s", method, path, a.Status, status, a.Body)
+	resp := n.Do(method, path, body, headers...)
+	if resp.Status != status {
+		n.T.Fatalf("%s %s: status %d, want %d: %s", method, path, resp.Status, status, resp.Body)
 	}
-	return a
+	return resp
 }
 
 // Options lets the tests of a feature package configure the API without importing package api,
@@ -175,12 +175,12 @@ func NewWithFeedTiming(o api.Options, batchInterval, pingInterval, writeTimeout 
 // only checks that their successful responses match their descriptions.
 func WantAsAdmin(t *testing.T, n *nodetest.Node, status int, method, path, body string) Response {
 	t.Helper()
-	x := &RoundTrip{Method: method, Target: path, Body: body, Status: status, Answer: n.Want(n.Admin, status, method, path, body)}
-	if x.Answer != "" {
-		x.AnswerType = "application/json"
+	trip := &RoundTrip{Method: method, Target: path, Body: body, Status: status, Answer: n.Want(n.Admin, status, method, path, body)}
+	if trip.Answer != "" {
+		trip.AnswerType = "application/json"
 	}
-	checkRoundTrip(t, x)
-	return Response{Status: status, Body: x.Answer}
+	checkRoundTrip(t, trip)
+	return Response{Status: status, Body: trip.Answer}
 }
 
 // StartFullNode starts a secured node on the real disk. It skips the test in short mode.

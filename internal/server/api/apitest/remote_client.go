@@ -40,118 +40,118 @@ type RemoteClient struct {
 	Disconnected bool // the request is canceled, so a refusal is not delayed
 }
 
-var remoteClients atomic.Uint32
+var remoteClientCount atomic.Uint32
 
 // NewRemoteClient returns a client with a new address that sends headers, which are pairs of name
 // and value.
 func (n *Node) NewRemoteClient(t *testing.T, headers ...string) RemoteClient {
 	t.Helper()
 	return RemoteClient{
-		t: t, Handler: n.Handler, Origin: OwnOrigin, RemoteAddr: fmt.Sprintf("[2001:db8:%x::1]:1", remoteClients.Add(1)), Headers: headers,
+		t: t, Handler: n.Handler, Origin: OwnOrigin, RemoteAddr: fmt.Sprintf("[2001:db8:%x::1]:1", remoteClientCount.Add(1)), Headers: headers,
 	}
 }
 
 // WithHeaders returns a copy of c that also sends headers.
-func (v RemoteClient) WithHeaders(headers ...string) RemoteClient {
-	v.Headers = slices.Concat(v.Headers, headers)
-	return v
+func (c RemoteClient) WithHeaders(headers ...string) RemoteClient {
+	c.Headers = slices.Concat(c.Headers, headers)
+	return c
 }
 
 // WithToken returns a copy of c that sends a bearer token.
-func (v RemoteClient) WithToken(token string) RemoteClient {
-	return v.WithHeaders("Authorization", "Bearer "+token)
+func (c RemoteClient) WithToken(token string) RemoteClient {
+	return c.WithHeaders("Authorization", "Bearer "+token)
 }
 
 // Do sends a request.
-func (v RemoteClient) Do(method, path, body string) Response {
-	v.t.Helper()
-	ctx, cancel := context.WithCancel(context.WithValue(v.t.Context(), http.LocalAddrContextKey, &net.TCPAddr{}))
+func (c RemoteClient) Do(method, path, body string) Response {
+	c.t.Helper()
+	ctx, cancel := context.WithCancel(context.WithValue(c.t.Context(), http.LocalAddrContextKey, &net.TCPAddr{}))
 	defer cancel()
-	if v.Disconnected {
+	if c.Disconnected {
 		cancel()
 	}
-	req, w := httptest.NewRequestWithContext(ctx, method, v.Origin+path, strings.NewReader(body)), httptest.NewRecorder()
-	for pair := range slices.Chunk(v.Headers, 2) {
+	req, w := httptest.NewRequestWithContext(ctx, method, c.Origin+path, strings.NewReader(body)), httptest.NewRecorder()
+	for pair := range slices.Chunk(c.Headers, 2) {
 		req.Header.Set(pair[0], pair[1])
 	}
-	if req.RemoteAddr = v.RemoteAddr; v.Cert != nil {
-		req.TLS = &tls.ConnectionState{PeerCertificates: []*x509.Certificate{v.Cert}}
+	if req.RemoteAddr = c.RemoteAddr; c.Cert != nil {
+		req.TLS = &tls.ConnectionState{PeerCertificates: []*x509.Certificate{c.Cert}}
 	}
-	v.Handler.ServeHTTP(w, req)
+	c.Handler.ServeHTTP(w, req)
 	return Response{w.Code, w.Header(), w.Body.String()}
 }
 
 // Want sends a request, and fails the test unless the response has this status and matches the
 // route's description.
-func (v RemoteClient) Want(status int, method, path, body string) Response {
-	v.t.Helper()
-	a := v.Do(method, path, body)
-	if a.Status != status {
-		v.t.Fatalf("%s %s: status %d, want %d: %s", method, path, a.Status, status, a.Body)
+func (c RemoteClient) Want(status int, method, path, body string) Response {
+	c.t.Helper()
+	resp := c.Do(method, path, body)
+	if resp.Status != status {
+		c.t.Fatalf("%s %s: status %d, want %d: %s", method, path, resp.Status, status, resp.Body)
 	}
-	checkRoundTrip(v.t, &RoundTrip{
-		Method: method, Target: path, Body: body, Status: a.Status, AnswerType: a.Header.Get("Content-Type"), Answer: a.Body,
+	checkRoundTrip(c.t, &RoundTrip{
+		Method: method, Target: path, Body: body, Status: resp.Status, AnswerType: resp.Header.Get("Content-Type"), Answer: resp.Body,
 	})
-	return a
+	return resp
 }
 
 // WantRefused checks that a request is refused with the given error code and exception class.
 // Clients use the class to decide whether to log in again.
-func (v RemoteClient) WantRefused(class string, m *errcode.Descriptor, method, path, body string) Response {
-	v.t.Helper()
-	a := v.Want(http.StatusForbidden, method, path, body)
-	a.WantError(v.t, class+"Exception", "["+m.Code+"]")
-	return a
+func (c RemoteClient) WantRefused(class string, code *errcode.Descriptor, method, path, body string) Response {
+	c.t.Helper()
+	resp := c.Want(http.StatusForbidden, method, path, body)
+	resp.WantError(c.t, class+"Exception", "["+code.Code+"]")
+	return resp
 }
 
 // WantUnauthenticated checks that authentication fails with the given error code.
-func (v RemoteClient) WantUnauthenticated(m *errcode.Descriptor) {
-	v.t.Helper()
-	v.WantRefused("Authentication", m, "GET", WhoAmIPath, "")
+func (c RemoteClient) WantUnauthenticated(code *errcode.Descriptor) {
+	c.t.Helper()
+	c.WantRefused("Authentication", code, "GET", WhoAmIPath, "")
 }
 
 // LoginRequest returns the request that logs in with key, and a function that extracts the token
 // from the response.
-func (v RemoteClient) LoginRequest(key string) (path, body string, token func([]byte) string) {
-	v.t.Helper()
-	public, err := base64.StdEncoding.DecodeString(v.Want(200, "GET", LoginKeyPath, "").Get(v.t, "PublicKey").(string))
+func (c RemoteClient) LoginRequest(key string) (path, body string, token func([]byte) string) {
+	c.t.Helper()
+	public, err := base64.StdEncoding.DecodeString(c.Want(200, "GET", LoginKeyPath, "").Get(c.t, "PublicKey").(string))
 	if err != nil {
-		v.t.Fatal(err)
+		c.t.Fatal(err)
 	}
-	message, token := logintest.Request(v.t, key, public, v.Origin)
-	return "/login?origin=" + v.Origin, string(message), token
+	message, token := logintest.Request(c.t, key, public, c.Origin)
+	return "/login?origin=" + c.Origin, string(message), token
 }
 
 // Token logs in with key and returns the bearer token.
-func (v RemoteClient) Token(key string) string {
-	v.t.Helper()
-	path, body, token := v.LoginRequest(key)
-	return token([]byte(v.Want(200, "POST", path, body).Body))
+func (c RemoteClient) Token(key string) string {
+	c.t.Helper()
+	path, body, token := c.LoginRequest(key)
+	return token([]byte(c.Want(200, "POST", path, body).Body))
 }
 
 // WantLoginFailure checks that a login with key fails with the given error code.
-func (v RemoteClient) WantLoginFailure(m *errcode.Descriptor, key string) Response {
-	v.t.Helper()
-	path, body, _ := v.LoginRequest(key)
-	return v.WantRefused("Authentication", m, "POST", path, body)
+func (c RemoteClient) WantLoginFailure(code *errcode.Descriptor, key string) Response {
+	c.t.Helper()
+	path, body, _ := c.LoginRequest(key)
+	return c.WantRefused("Authentication", code, "POST", path, body)
 }
 
 // SignIn starts a Studio session with key, and returns a client that sends its cookie.
-func (v RemoteClient) SignIn(key string) (studio RemoteClient, cookie *http.Cookie) {
-	v.t.Helper()
-	v = v.WithHeaders("Sec-Fetch-Site", "same-origin")
-	cookie, err := http.ParseSetCookie(v.Want(204, "POST", "/studio-session", `{"Key":"`+key+`"}`).Header.Get("Set-Cookie"))
+func (c RemoteClient) SignIn(key string) (studio RemoteClient, cookie *http.Cookie) {
+	c.t.Helper()
+	c = c.WithHeaders("Sec-Fetch-Site", "same-origin")
+	cookie, err := http.ParseSetCookie(c.Want(204, "POST", "/studio-session", `{"Key":"`+key+`"}`).Header.Get("Set-Cookie"))
 	if err != nil {
-		v.t.Fatal(err)
+		c.t.Fatal(err)
 	}
-	return v.WithHeaders("Cookie", cookie.Name+"="+cookie.Value), cookie
+	return c.WithHeaders("Cookie", cookie.Name+"="+cookie.Value), cookie
 }
 
 // CreateAPIKey creates an API key. properties holds additional JSON properties for the request
 // body.
 func (n *Node) CreateAPIKey(properties string) (id, key string) {
-	a := n.Want(http.StatusCreated, "POST", APIKeysPath, `{"Account":"shop",`+properties+`}`)
-	return a.Get(n.T, "Id").(string), a.Get(n.T, "Key").(string)
+	resp := n.Want(http.StatusCreated, "POST", APIKeysPath, `{"Account":"shop",`+properties+`}`)
+	return resp.Get(n.T, "Id").(string), resp.Get(n.T, "Key").(string)
 }
 
 // AdvanceClock moves the node's clock forward by d.

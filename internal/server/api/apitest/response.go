@@ -50,15 +50,15 @@ func (r Response) WantField(t testing.TB, want any, path ...any) {
 
 // WantError fails the test unless the body is an error of this exception class whose text contains
 // substring.
-func (r Response) WantError(t testing.TB, class, part string) {
+func (r Response) WantError(t testing.TB, class, substring string) {
 	t.Helper()
 	typ, _ := r.Get(t, "Type").(string)
 	if !strings.HasSuffix(typ, "."+class) {
 		t.Errorf("Type = %q, want the class %s", typ, class)
 	}
 	text, _ := r.Get(t, "Error").(string)
-	if !strings.Contains(text, part) || !strings.HasPrefix(text, typ) {
-		t.Errorf("Error = %q, want it to begin with the type and contain %q", text, part)
+	if !strings.Contains(text, substring) || !strings.HasPrefix(text, typ) {
+		t.Errorf("Error = %q, want it to begin with the type and contain %q", text, substring)
 	}
 }
 

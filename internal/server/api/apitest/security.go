@@ -19,9 +19,9 @@ import (
 
 // CallerKind is a kind of caller, and a column of testdata/access.tsv.
 type CallerKind struct {
-	Name       string
-	Permission string              // its permission for the database db1
-	Sign       func(*http.Request) // adds its credentials to a request that came over TLS
+	Name         string
+	Permission   string              // its permission for the database db1
+	Authenticate func(*http.Request) // adds its credentials to a request that came over TLS
 }
 
 // CallerKinds registers and returns every kind of caller. A new kind of credential needs a line
@@ -58,13 +58,13 @@ func WithCertificate(c *x509.Certificate) func(*http.Request) {
 
 // DoTLS calls h with a request that appears to have come over TLS. headers are pairs of name and
 // value.
-func (n *Node) DoTLS(h http.Handler, sign func(*http.Request), method, path, body string, headers ...string) Response {
+func (n *Node) DoTLS(h http.Handler, authenticate func(*http.Request), method, path, body string, headers ...string) Response {
 	req, w := httptest.NewRequestWithContext(n.T.Context(), method, path, strings.NewReader(body)), httptest.NewRecorder()
 	req.TLS = new(tls.ConnectionState)
 	for i := 0; i+1 < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
 	}
-	sign(req)
+	authenticate(req)
 	h.ServeHTTP(w, req)
 	return Response{w.Code, w.Header(), w.Body.String()}
 }
@@ -84,8 +84,8 @@ func CertificateBody(c *x509.Certificate, clearance, permissions string) string 
 
 // RegisterCertificate registers a new certificate that is valid for one hour, starting at the
 // current time plus startsIn.
-func (n *Node) RegisterCertificate(after time.Duration, clearance, permissions string) *x509.Certificate {
-	c := nodetest.ForeignCertificate(n.T, time.Now().Add(after)).Leaf
+func (n *Node) RegisterCertificate(startsIn time.Duration, clearance, permissions string) *x509.Certificate {
+	c := nodetest.ForeignCertificate(n.T, time.Now().Add(startsIn)).Leaf
 	n.Want(http.StatusNoContent, "PUT", CertificatesPath, CertificateBody(c, clearance, permissions))
 	return c
 }

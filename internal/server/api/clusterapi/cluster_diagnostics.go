@@ -13,14 +13,14 @@ import (
 // no entries, because they contain user data.
 func (h *handler) getClusterLog(r *web.Request) error {
 	c := h.server.Cluster()
-	lead, applied := c.Leadership(), c.State().Index
+	leadership, applied := c.Leadership(), c.State().Index
 	first, last, err := c.LogRange(r.HTTP.Context())
 	if err != nil {
 		return err
 	}
 	r.Str(`{"Role":`)
-	r.Quote(string(lead.Role))
-	r.IntField(`,"Term":`, int64(lead.Term))
+	r.Quote(string(leadership.Role))
+	r.IntField(`,"Term":`, int64(leadership.Term))
 	r.IntField(`,"FirstEntryIndex":`, int64(first))
 	r.IntField(`,"LastLogEntryIndex":`, int64(last))
 	r.IntField(`,"AppliedIndex":`, int64(applied))
@@ -50,8 +50,8 @@ func (h *handler) pingNodes(r *web.Request) error {
 	var pings sync.WaitGroup
 	for i, n := range nodes {
 		pings.Go(func() {
-			took, err := c.Ping(r.HTTP.Context(), n)
-			results[i] = pingResult{NodeTag: n.Tag, URL: n.URL, DurationInMs: took.Milliseconds()}
+			elapsed, err := c.Ping(r.HTTP.Context(), n)
+			results[i] = pingResult{NodeTag: n.Tag, URL: n.URL, DurationInMs: elapsed.Milliseconds()}
 			if err != nil {
 				results[i].Error = err.Error()
 			}

@@ -11,7 +11,7 @@ import (
 // getClusterTopology returns the nodes, the leader, and the state of this node's connections to its
 // peers.
 func (h *handler) getClusterTopology(r *web.Request) error {
-	st, lead := h.server.Cluster().State(), h.server.Cluster().Leadership()
+	st, leadership := h.server.Cluster().State(), h.server.Cluster().Leadership()
 	r.Str(`{"Topology":{"TopologyId":`)
 	r.Quote(st.ClusterID)
 	r.Str(`,"AllNodes":`)
@@ -28,21 +28,21 @@ func (h *handler) getClusterTopology(r *web.Request) error {
 	r.IntField(`,"Etag":`, int64(st.TopologyEtag))
 	r.IntField(`},"Etag":`, int64(st.TopologyEtag))
 	r.Str(`,"Leader":`)
-	if lead.Leader == "" {
+	if leadership.Leader == "" {
 		r.Str(`null`)
 	} else {
-		r.Quote(lead.Leader)
+		r.Quote(leadership.Leader)
 	}
-	r.IntField(`,"LeaderShipDuration":`, h.now().Sub(lead.Since).Milliseconds())
+	r.IntField(`,"LeaderShipDuration":`, h.now().Sub(leadership.Since).Milliseconds())
 	r.Str(`,"CurrentState":`)
-	r.Quote(string(lead.Role))
+	r.Quote(string(leadership.Role))
 	r.Str(`,"NodeTag":`)
 	r.Quote(h.server.NodeTag())
 	r.Str(`,"ServerRole":`)
 	r.Quote(roleName(st, h.server.NodeTag()))
-	r.IntField(`,"CurrentTerm":`, int64(lead.Term))
+	r.IntField(`,"CurrentTerm":`, int64(leadership.Term))
 	r.Str(`,"NodeLicenseDetails":{},"LastStateChangeReason":`)
-	r.Quote(clusterStatus(st, lead))
+	r.Quote(describeLeadership(st, leadership))
 	r.Str(`,"Status":{`)
 	for i, p := range h.server.Cluster().Peers(r.HTTP.Context()) {
 		writePeerStatus(r.Response, i, p)
@@ -64,7 +64,7 @@ func writePeerStatus(r *web.Response, i int, p cluster.Peer) {
 	r.Bool(p.Connected)
 	r.TimeField(`,"LastSent":`, p.LastSent)
 	r.TimeField(`,"LastReply":`, p.LastReply)
-	r.IntField(`,"LastMatchingIndex":`, int64(p.Matches))
+	r.IntField(`,"LastMatchingIndex":`, int64(p.MatchIndex))
 	r.Str(`,"ErrorDetails":`)
 	if p.Err == nil {
 		r.Str(`null}`)
@@ -107,14 +107,14 @@ func roleName(st *state.State, tag string) string {
 }
 
 // describeLeadership returns a short description of the cluster's leadership.
-func clusterStatus(st *state.State, lead cluster.Leadership) string {
+func describeLeadership(st *state.State, leadership cluster.Leadership) string {
 	switch {
 	case len(st.Nodes) == 1:
 		return "leader of a single node cluster"
-	case lead.Leader == "":
+	case leadership.Leader == "":
 		return "no leader"
 	}
-	return "node " + lead.Leader + " leads"
+	return "node " + leadership.Leader + " leads"
 }
 
 // putNode adds a node to the cluster.
@@ -132,7 +132,7 @@ func (h *handler) putNode(r *web.Request) error {
 }
 
 // changeNodeURL changes the URL of a node.
-func (h *handler) moveNode(r *web.Request) error {
+func (h *handler) changeNodeURL(r *web.Request) error {
 	tag, nodeURL := r.Params.Get("nodeTag"), r.Params.Get("url")
 	if tag == "" || nodeURL == "" {
 		return &web.InvalidError{What: "parameters nodeTag and url", Want: "the tag of a node and the new URL of its HTTP API"}
@@ -204,11 +204,11 @@ func (h *handler) writeMemberResult(r *web.Request, result cluster.MemberResult,
 	r.Str(`,"NodeTag":`)
 	r.Quote(result.Tag)
 	r.Str(`,"RemovedDatabases":[`)
-	for i, o := range result.Outcomes {
+	for i, outcome := range result.Outcomes {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		r.Quote(o.Name)
+		r.Quote(outcome.Name)
 	}
 	r.Str(`]`)
 	r.Warnings(warnings)
@@ -328,12 +328,12 @@ func (h *handler) modifyTopology(r *web.Request) error {
 
 // changeGroup proposes a change to the database group that the name parameter selects, and writes
 // the resulting topology.
-func (h *handler) changeGroup(r *web.Request, command func(name string) (state.Command, error)) error {
+func (h *handler) changeGroup(r *web.Request, newCommand func(name string) (state.Command, error)) error {
 	name := r.Params.Get("name")
 	if name == "" {
 		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
 	}
-	cmd, err := command(name)
+	cmd, err := newCommand(name)
 	if err != nil {
 		return err
 	}

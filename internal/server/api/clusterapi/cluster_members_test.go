@@ -44,7 +44,7 @@ func startMember(t *testing.T, seed uint64) *apitest.Node {
 
 // waitForState waits until the cluster state on n satisfies done. description names the condition
 // in the failure message.
-func waitForState(n *apitest.Node, what string, done func(*state.State) bool) {
+func waitForState(n *apitest.Node, description string, done func(*state.State) bool) {
 	n.T.Helper()
 	for {
 		st, changed := n.Server.Cluster().Changed()
@@ -54,22 +54,22 @@ func waitForState(n *apitest.Node, what string, done func(*state.State) bool) {
 		select {
 		case <-changed:
 		case <-n.T.Context().Done():
-			n.T.Fatalf("gave up waiting until %s", what)
+			n.T.Fatalf("gave up waiting until %s", description)
 		}
 	}
 }
 
 // This test takes a node through its life cycle as an operator would: the node joins, changes its
 // role in the cluster and in a database group, and is removed.
-func TestCluster_Members(t *testing.T) {
+func TestCluster_NodeLifeCycle(t *testing.T) {
 	t.Parallel()
 	a, b := startMember(t, 1), startMember(t, 2)
 	b.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
 	waitForState(b, "b has no databases", func(s *state.State) bool { return s.DatabaseCount() == 0 })
-	role := func(want state.Role) func(*state.State) bool {
+	hasRole := func(want state.Role) func(*state.State) bool {
 		return func(s *state.State) bool { n, _ := s.Node("B"); return n.Role == want }
 	}
-	members := func(want int) func(*state.State) bool {
+	hasMemberCount := func(want int) func(*state.State) bool {
 		return func(s *state.State) bool {
 			d, _ := s.Database("db1")
 			return d != nil && len(d.Topology.Members) == want
@@ -78,17 +78,17 @@ func TestCluster_Members(t *testing.T) {
 
 	a.Want(http.StatusBadRequest, "PUT", "/admin/cluster/node?tag=FRGN&url="+b.URL, "")
 	a.Want(http.StatusOK, "PUT", "/admin/cluster/node?url="+b.URL, "").WantField(t, "B", "NodeTag")
-	waitForState(a, "B votes", role(state.Member))
+	waitForState(a, "B votes", hasRole(state.Member))
 	a.Want(http.StatusOK, "POST", "/admin/cluster/demote?nodeTag=B", "")
-	waitForState(a, "B is a watcher", role(state.Watcher))
+	waitForState(a, "B is a watcher", hasRole(state.Watcher))
 	a.Want(http.StatusOK, "POST", "/admin/cluster/promote?nodeTag=B", "")
-	waitForState(a, "B votes again", role(state.Member))
+	waitForState(a, "B votes again", hasRole(state.Member))
 	a.Want(http.StatusBadRequest, "POST", "/admin/cluster/node?nodeTag=B&url="+a.URL, "")
 	a.Want(http.StatusOK, "POST", "/admin/cluster/node?nodeTag=B&url="+b.URL, "").WantField(t, "B", "NodeTag")
 
 	a.Want(http.StatusCreated, "PUT", "/admin/databases/node?name=db1&node=B", "")
 	a.Want(http.StatusCreated, "POST", "/admin/databases/promote?name=db1&node=B", "")
-	waitForState(a, "B has db1", members(2))
+	waitForState(a, "B has db1", hasMemberCount(2))
 	a.Want(http.StatusCreated, "POST", "/admin/databases/reorder?name=db1", `{"MembersOrder":["B","A"]}`)
 	waitForState(a, "B comes first", func(s *state.State) bool { d, _ := s.Database("db1"); return d.Topology.Members[0] == "B" })
 	for i := range 20 { // A write that waits for replication is on both nodes when the response arrives.

@@ -15,7 +15,7 @@ import (
 )
 
 // clusterStatusResponse describes the whole cluster as this node sees it. Sizes are in bytes.
-type clusterMetrics struct {
+type clusterStatusResponse struct {
 	NodeTag   string
 	Leader    *string
 	Term      uint64
@@ -90,15 +90,15 @@ const peerStatusTimeout = 500 * time.Millisecond
 
 // getClusterStatus returns the status of all nodes and databases, and recent events.
 func (h *handler) getClusterStatus(r *web.Request) error {
-	o := h.monitor.ClusterOverview()
-	metrics := clusterMetrics{
-		NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{},
+	overview := h.monitor.ClusterOverview()
+	status := clusterStatusResponse{
+		NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(overview.Leader), Term: overview.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{},
 	}
-	metrics.Events, _ = h.monitor.Events(eventlog.Query{Limit: statusEventsMax})
-	metrics.Upgrade = h.server.Cluster().Upgrade()
-	for _, n := range o.Nodes {
+	status.Events, _ = h.monitor.Events(eventlog.Query{Limit: statusEventsMax})
+	status.Upgrade = h.server.Cluster().Upgrade()
+	for _, n := range overview.Nodes {
 		node := clusterNode{
-			Tag: n.Tag, URL: h.nodeURL(r, o.State, n.Tag), Role: roleName(o.State, n.Tag), Responds: n.Responsive,
+			Tag: n.Tag, URL: h.nodeURL(r, overview.State, n.Tag), Role: roleName(overview.State, n.Tag), Responds: n.Responsive,
 			LastHeard: web.NilIfZero(n.LastReport),
 			Started:   web.NilIfZero(n.Record.Started), Version: n.Record.Version,
 			Problems: append([]gossip.Problem{}, n.Record.Problems...),
@@ -109,22 +109,22 @@ func (h *handler) getClusterStatus(r *web.Request) error {
 			},
 		}
 		node.Unreached = append([]string{}, n.Record.Unreached...)
-		member, _ := o.State.Node(n.Tag)
+		member, _ := overview.State.Node(n.Tag)
 		node.AwaySince, node.Draining = web.NilIfZero(member.AwaySince), member.Draining
-		if n.Tag == o.Leader {
+		if n.Tag == overview.Leader {
 			node.Role = "Leader"
 		}
 		if n.Err != nil {
 			node.Error = web.NilIfEmpty(n.Err.Error())
 		}
-		metrics.Nodes = append(metrics.Nodes, node)
+		status.Nodes = append(status.Nodes, node)
 	}
-	metrics.ObserverSuspended = o.State.ObserverSuspended()
-	h.addConnectionErrors(r.HTTP.Context(), metrics.Nodes)
-	for d := range o.State.Databases() {
-		metrics.Databases = append(metrics.Databases, databaseStatus(&o, d))
+	status.ObserverSuspended = overview.State.ObserverSuspended()
+	h.addConnectionErrors(r.HTTP.Context(), status.Nodes)
+	for d := range overview.State.Databases() {
+		status.Databases = append(status.Databases, databaseStatus(&overview, d))
 	}
-	return r.JSON(metrics)
+	return r.JSON(status)
 }
 
 // addConnectionErrors sets the Error of each unresponsive node to the reason why this node cannot
@@ -146,29 +146,29 @@ func (h *handler) addConnectionErrors(ctx context.Context, nodes []clusterNode) 
 
 // databaseStatus combines the topology of d with the status that its nodes report for their
 // replicas.
-func databaseStatus(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
+func databaseStatus(overview *monitor.ClusterOverview, d *state.Database) clusterDatabase {
 	status := clusterDatabase{
 		Name: d.Name, Disabled: d.Disabled, Members: append([]string{}, d.Topology.Members...),
 		Promotables: append([]string{}, d.Topology.Promotables...),
 		Replicas:    []clusterReplica{}, Links: []clusterLink{},
-		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, o.State.DeletingNodes(d.Name)...),
-		CatchingUp:        catchUpStatuses(o, d),
+		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, overview.State.DeletingNodes(d.Name)...),
+		CatchingUp:        catchUpStatuses(overview, d),
 		ReplicationFactor: d.Topology.ReplicationFactor, DynamicNodesDistribution: d.Topology.Dynamic,
 		SurvivesNodeLoss: survivesNodeLoss(d),
 	}
 	for _, tag := range d.Topology.Nodes() {
-		n, _ := o.Node(tag)
+		n, _ := overview.Node(tag)
 		i := slices.IndexFunc(n.Record.Databases, func(r gossip.Database) bool { return r.Name == d.Name })
 		if i < 0 {
 			continue // The node has not reported, or does not have the database open.
 		}
 		replica := n.Record.Databases[i]
 		status.Replicas = append(status.Replicas, clusterReplica{Node: tag, LastEtag: replica.Etag, Documents: replica.Documents})
-		for _, l := range replica.Links {
-			if d.Topology.Has(l.To) {
+		for _, link := range replica.Links {
+			if d.Topology.Has(link.To) {
 				status.Links = append(status.Links, clusterLink{
-					From: tag, To: l.To, Connected: !l.IsDown && n.Responsive, Pending: l.Items, PendingBytes: l.Bytes,
-					LagInMs: l.Lag.Milliseconds(), Reason: web.NilIfEmpty(lagReason(o, d, n, l)),
+					From: tag, To: link.To, Connected: !link.IsDown && n.Responsive, Pending: link.Items, PendingBytes: link.Bytes,
+					LagInMs: link.Lag.Milliseconds(), Reason: web.NilIfEmpty(lagReason(overview, d, n, link)),
 				})
 			}
 		}
@@ -178,14 +178,14 @@ func databaseStatus(o *monitor.ClusterOverview, d *state.Database) clusterDataba
 
 // lagReason explains why the target of link lags behind the replica on node from. It returns "" if
 // the target is up to date, or if nothing is known to be wrong with the link.
-func lagReason(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, l gossip.Link) string {
-	to, _ := o.Node(l.To)
+func lagReason(overview *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, link gossip.Link) string {
+	to, _ := overview.Node(link.To)
 	switch {
 	case !from.Responsive:
 		return fmt.Sprintf("Node %s does not respond.", from.Tag)
 	case !to.Responsive:
 		return fmt.Sprintf("Node %s does not respond.", to.Tag)
-	case l.Items == 0 && !l.IsDown:
+	case link.Items == 0 && !link.IsDown:
 		return ""
 	}
 	for _, p := range to.Record.Problems {
@@ -193,8 +193,8 @@ func lagReason(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeO
 			return fmt.Sprintf("Node %s: %s", to.Tag, p.Text)
 		}
 	}
-	if l.Error == "" && slices.Contains(d.Topology.Promotables, l.To) {
+	if link.Error == "" && slices.Contains(d.Topology.Promotables, link.To) {
 		return "The replica is new."
 	}
-	return l.Error
+	return link.Error
 }

@@ -19,27 +19,27 @@ func (h *handler) postCompact(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	c, err := readCompactionRequest(body)
+	req, err := readCompactionRequest(body)
 	if err != nil {
 		return err
 	}
-	record, ok := h.server.Cluster().State().Database(c.database)
+	record, ok := h.server.Cluster().State().Database(req.database)
 	if !ok {
-		return &state.DatabaseMissingError{Name: c.database}
+		return &state.DatabaseMissingError{Name: req.database}
 	}
-	c.database = record.Name
-	if len(c.indexes) > 0 {
-		db, err := h.server.Database(r.HTTP.Context(), c.database)
+	req.database = record.Name
+	if len(req.indexes) > 0 {
+		db, err := h.server.Database(r.HTTP.Context(), req.database)
 		if err != nil {
 			return err
 		}
-		if _, err := db.Indexes().ByNames(c.indexes); err != nil {
+		if _, err := db.Indexes().ByNames(req.indexes); err != nil {
 			return dbdef.MapMissingIndex(err)
 		}
 	}
 	id, err := h.server.Operations().Start(
 		operation.Spec{Kind: "DatabaseCompact", Description: record.Name},
-		func(ctx context.Context, report func(any)) (any, error) { return h.compact(ctx, c, report) },
+		func(ctx context.Context, report func(any)) (any, error) { return h.compact(ctx, req, report) },
 	)
 	if err != nil {
 		return err
@@ -56,25 +56,25 @@ type compactionRequest struct {
 	indexes   []string
 }
 
-func readCompactionRequest(body jsondoc.Value) (c compactionRequest, err error) {
-	if c.database, err = web.StringField(body, "DatabaseName"); err != nil {
-		return c, err
+func readCompactionRequest(body jsondoc.Value) (req compactionRequest, err error) {
+	if req.database, err = web.StringField(body, "DatabaseName"); err != nil {
+		return req, err
 	}
-	if c.database == "" {
-		return c, &web.InvalidError{What: "property DatabaseName", Want: "the name of a database"}
+	if req.database == "" {
+		return req, &web.InvalidError{What: "property DatabaseName", Want: "the name of a database"}
 	}
-	if c.documents, err = web.BoolField(body, "Documents"); err != nil {
-		return c, err
+	if req.documents, err = web.BoolField(body, "Documents"); err != nil {
+		return req, err
 	}
-	if c.indexes, err = web.StringsField(body, "Indexes"); err != nil {
-		return c, err
+	if req.indexes, err = web.StringsField(body, "Indexes"); err != nil {
+		return req, err
 	}
-	if !c.documents && len(c.indexes) == 0 {
-		return c, &web.InvalidError{
+	if !req.documents && len(req.indexes) == 0 {
+		return req, &web.InvalidError{
 			What: "property Documents", JSON: "false", Want: "true, or names in Indexes: there is nothing else to compact",
 		}
 	}
-	return c, nil
+	return req, nil
 }
 
 // compactionProgress is the progress report of a running compaction.
@@ -93,10 +93,10 @@ type compactionResult struct {
 	BytesBefore, BytesAfter                           int64
 }
 
-func (h *handler) compact(ctx context.Context, c compactionRequest, report func(any)) (any, error) {
+func (h *handler) compact(ctx context.Context, req compactionRequest, report func(any)) (any, error) {
 	var summary compactionResult
-	if c.documents {
-		result, err := h.server.Compact(ctx, c.database, func(p database.CompactionProgress) {
+	if req.documents {
+		result, err := h.server.Compact(ctx, req.database, func(p database.CompactionProgress) {
 			report(compactionProgress{
 				Message: string(p.Stage), TreeName: p.Structure, GlobalProgress: p.Entries, GlobalTotal: p.Total,
 				BytesBefore: p.BytesBefore, BytesCopied: p.Bytes,
@@ -106,30 +106,30 @@ func (h *handler) compact(ctx context.Context, c compactionRequest, report func(
 			return nil, err
 		}
 		summary = compactionResult{
-			Message: fmt.Sprintf("database %q now takes %d bytes, before it took %d", c.database,
+			Message: fmt.Sprintf("database %q now takes %d bytes, before it took %d", req.database,
 				result.BytesAfter, result.BytesBefore),
 			SizeBeforeCompactionInMb: result.BytesBefore >> 20, SizeAfterCompactionInMb: result.BytesAfter >> 20,
 			BytesBefore: result.BytesBefore, BytesAfter: result.BytesAfter,
 		}
 	}
-	if len(c.indexes) == 0 {
+	if len(req.indexes) == 0 {
 		return summary, nil
 	}
 	if summary.Message != "" {
 		summary.Message += "; "
 	}
-	summary.Message += "indexes being rebuilt: " + strings.Join(c.indexes, ", ")
-	return summary, h.compactIndexes(ctx, c)
+	summary.Message += "indexes being rebuilt: " + strings.Join(req.indexes, ", ")
+	return summary, h.compactIndexes(ctx, req)
 }
 
 // compactIndexes starts rebuilding the indexes side by side, in new files. The old indexes keep
 // serving queries until the new ones have caught up.
-func (h *handler) compactIndexes(ctx context.Context, c compactionRequest) error {
-	db, err := h.server.Database(ctx, c.database)
+func (h *handler) compactIndexes(ctx context.Context, req compactionRequest) error {
+	db, err := h.server.Database(ctx, req.database)
 	if err != nil {
 		return err
 	}
-	for _, name := range c.indexes {
+	for _, name := range req.indexes {
 		if err := db.Indexes().ResetSideBySide(name); err != nil {
 			return dbdef.MapMissingIndex(err)
 		}

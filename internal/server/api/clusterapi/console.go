@@ -63,7 +63,7 @@ func (h *handler) postConsole(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	statements, err := readStatements(script)
+	statements, err := parseStatements(script)
 	if err != nil {
 		return err
 	}

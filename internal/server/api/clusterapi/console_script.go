@@ -32,20 +32,20 @@ type statement struct {
 }
 
 // parseStatements splits a script into statements at semicolons, and tokenizes each statement.
-func readStatements(script string) (list []statement, err error) {
+func parseStatements(script string) (list []statement, err error) {
 	var tokens []token
-	begin, rest := script, script
+	statementStart, rest := script, script
 	for {
 		rest = strings.TrimSpace(rest)
 		if rest == "" || rest[0] == ';' {
 			if tokens != nil {
-				list = append(list, statement{tokens, strings.TrimSpace(begin[:len(begin)-len(rest)])})
+				list = append(list, statement{tokens, strings.TrimSpace(statementStart[:len(statementStart)-len(rest)])})
 			}
 			if rest == "" {
 				return list, nil
 			}
 			rest, tokens = rest[1:], nil
-			begin = rest
+			statementStart = rest
 			continue
 		}
 		var tok token
@@ -80,7 +80,7 @@ func nextToken(text string) (tok token, rest string, err error) {
 var patternTokens = sync.OnceValue(func() [][]token {
 	patterns := make([][]token, len(consoleStatements))
 	for i, s := range consoleStatements {
-		list, err := readStatements(s.pattern)
+		list, err := parseStatements(s.pattern)
 		if err != nil || len(list) != 1 {
 			panic(fmt.Sprintf("BUG: %q is not one statement: %v", s.pattern, err))
 		}

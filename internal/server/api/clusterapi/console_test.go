@@ -18,38 +18,38 @@ func scriptBody(script string) string { return `{"Script":` + strconv.Quote(scri
 func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(script string, result any) {
+	wantResult := func(script string, result any) {
 		t.Helper()
 		n.Want(http.StatusOK, "POST", consolePath, scriptBody(script)).WantField(t, result, "Result")
 	}
-	f(`server.ServerStore.EnsureNotPassiveAsync(null, "A").Wait();`, nil)
-	f(` server . ServerStore.EnsureNotPassiveAsync( null,'A' )
+	wantResult(`server.ServerStore.EnsureNotPassiveAsync(null, "A").Wait();`, nil)
+	wantResult(` server . ServerStore.EnsureNotPassiveAsync( null,'A' )
 		.Wait() ;; server.ServerStore.ValidateFixedPort=false`, nil)
-	f(`server.ServerStore.WaitForTopology(0, server.ServerStore.ServerShutdown).Wait();`, nil)
-	f(`return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, true)
+	wantResult(`server.ServerStore.WaitForTopology(0, server.ServerStore.ServerShutdown).Wait();`, nil)
+	wantResult(`return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, true)
 	index := n.Want(http.StatusOK, "GET", "/cluster/topology", "").Get(t, "Etag")
-	f(fmt.Sprintf(`server.ServerStore.Cluster.WaitForIndexNotification("%v").Wait()`, index), nil)
+	wantResult(fmt.Sprintf(`server.ServerStore.Cluster.WaitForIndexNotification("%v").Wait()`, index), nil)
 }
 
 // A script with one unsupported statement has no effect at all.
 func TestConsole_RejectsOtherScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(status int, script, wantMessage string) {
+	wantError := func(status int, script, wantMessage string) {
 		t.Helper()
 		class := map[int]string{http.StatusBadRequest: "BadRequestException", http.StatusNotImplemented: "NotSupportedException"}
 		n.Want(status, "POST", consolePath, scriptBody(script)).WantError(t, class[status], wantMessage)
 	}
 	const silence = `server.ServerStore.Initialized = false; `
-	f(http.StatusNotImplemented, silence+`server.ServerStore.DatabasesLandlord.UnloadAll()`, "server.ServerStore.DatabasesLandlord.UnloadAll()")
-	f(http.StatusNotImplemented, silence+`return 1 + 1`, "return 1 + 1")
-	f(http.StatusNotImplemented, silence+`server.ServerStore.ValidateFixedPort = true`, "ValidateFixedPort = true is not supported")
-	f(http.StatusNotImplemented, silence+`server.Dispose`, "server.Dispose")
-	f(http.StatusNotImplemented, `server.Dispose()`, "end the program") // the node is embedded in the test process
-	f(http.StatusBadRequest, silence+`server.ServerStore.EnsureNotPassiveAsync(null, "A`, "string")
-	f(http.StatusBadRequest, `server.ServerStore.EnsureNotPassiveAsync(null, "B").Wait()`, "as which it has started")
-	f(http.StatusBadRequest, `server.ServerStore.Cluster.WaitForIndexNotification("x").Wait()`, "RaftCommandIndex")
-	f(http.StatusBadRequest, ` ; `, "Script")
+	wantError(http.StatusNotImplemented, silence+`server.ServerStore.DatabasesLandlord.UnloadAll()`, "server.ServerStore.DatabasesLandlord.UnloadAll()")
+	wantError(http.StatusNotImplemented, silence+`return 1 + 1`, "return 1 + 1")
+	wantError(http.StatusNotImplemented, silence+`server.ServerStore.ValidateFixedPort = true`, "ValidateFixedPort = true is not supported")
+	wantError(http.StatusNotImplemented, silence+`server.Dispose`, "server.Dispose")
+	wantError(http.StatusNotImplemented, `server.Dispose()`, "end the program") // the node is embedded in the test process
+	wantError(http.StatusBadRequest, silence+`server.ServerStore.EnsureNotPassiveAsync(null, "A`, "string")
+	wantError(http.StatusBadRequest, `server.ServerStore.EnsureNotPassiveAsync(null, "B").Wait()`, "as which it has started")
+	wantError(http.StatusBadRequest, `server.ServerStore.Cluster.WaitForIndexNotification("x").Wait()`, "RaftCommandIndex")
+	wantError(http.StatusBadRequest, ` ; `, "Script")
 	n.Want(http.StatusBadRequest, "POST", "/admin/console", scriptBody(`server.Dispose()`)).WantError(t, "BadRequestException", "serverScript")
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "")
 }
@@ -60,9 +60,9 @@ func TestConsole_SilencesANode(t *testing.T) {
 	n.Want(http.StatusOK, "POST", consolePath, scriptBody(`server.ServerStore.InitializationCompleted.Reset(true); server.ServerStore.Initialized = false;
 		var leader = server.ServerStore.Engine.CurrentLeader; if (leader) leader.StepDown();`))
 	for _, path := range []string{"/databases/db1/stats", "/topology?name=db1", "/databases/nope/stats"} {
-		a := n.Want(http.StatusServiceUnavailable, "GET", path, "")
-		a.WantError(t, "DatabaseLoadFailureException", "restart it")
-		if a.Header.Get("Database-Missing") != "" {
+		resp := n.Want(http.StatusServiceUnavailable, "GET", path, "")
+		resp.WantError(t, "DatabaseLoadFailureException", "restart it")
+		if resp.Header.Get("Database-Missing") != "" {
 			t.Errorf("%s: Database-Missing is set, so clients would not fail over", path)
 		}
 	}

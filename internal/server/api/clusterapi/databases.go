@@ -110,7 +110,7 @@ func writeDatabaseRecord(r *web.Response, db *state.Database) {
 }
 
 // getRecordByPath returns the record of the database named in the path.
-func (h *handler) getOwnRecord(r *web.Request) error {
+func (h *handler) getRecordByPath(r *web.Request) error {
 	db, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
@@ -151,7 +151,7 @@ func (h *handler) putDatabase(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	h.logIgnored(name, checked.Warnings)
+	h.logIgnoredProperties(name, checked.Warnings)
 	return h.writeDatabaseResult(r, name, result, checked.Warnings...)
 }
 
@@ -159,7 +159,7 @@ func (h *handler) putDatabase(r *web.Request) error {
 // argument with the server's settings, the validation callbacks and, for an update, the stored
 // record.
 func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.Result, error) {
-	if etag, updates := recordEtag(r.Header); updates {
+	if etag, isUpdate := recordEtag(r.Header); isUpdate {
 		stored, ok := h.server.Cluster().State().Database(check.Name)
 		// The client may have read the record from a node that is ahead of this one.
 		if !ok || stored.Etag != etag {
@@ -230,7 +230,7 @@ func (h *handler) definitionChecker(ctx context.Context, record []byte) func(pro
 
 // logIgnoredProperties logs the parts of a record that have no effect, because client libraries do
 // not show warnings.
-func (h *handler) logIgnored(database string, warnings []string) {
+func (h *handler) logIgnoredProperties(database string, warnings []string) {
 	if len(warnings) > 0 {
 		h.log.Warn("parts of a database record have no effect", "db", database, "warnings", warnings)
 	}
@@ -282,10 +282,10 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 	if cmd.Names, err = namesField(body, "DatabaseNames"); err != nil {
 		return err
 	}
-	if cmd.FromNodes, err = nodesField(body); err != nil {
+	if cmd.FromNodes, err = fromNodesField(body); err != nil {
 		return err
 	}
-	result, pending, err := h.server.DeleteDatabases(r.HTTP.Context(), r.RaftRequestID(), cmd, confirmationWait(body))
+	result, pending, err := h.server.DeleteDatabases(r.HTTP.Context(), r.RaftRequestID(), cmd, confirmationTimeout(body))
 	if err != nil {
 		return err
 	}
@@ -310,7 +310,7 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 // confirmationTimeout reads the property TimeToWaitForConfirmation, and returns 0 if it is absent.
 // The value is a time span or a number of milliseconds. One client sends nanoseconds, so a number
 // that is implausibly large for milliseconds is read as nanoseconds.
-func confirmationWait(v jsondoc.Value) time.Duration {
+func confirmationTimeout(v jsondoc.Value) time.Duration {
 	const nanosecondsThreshold = 100_000_000
 	f, ok := v.Field("TimeToWaitForConfirmation")
 	if !ok {
@@ -325,7 +325,7 @@ func confirmationWait(v jsondoc.Value) time.Duration {
 	case !ok || n <= 0:
 		return 0
 	case n >= nanosecondsThreshold:
-		return timespan.Of(n, time.Nanosecond)
+		return timespan.FromUnits(n, time.Nanosecond)
 	}
 	return time.Duration(n) * time.Millisecond
 }
@@ -344,7 +344,7 @@ func namesField(v jsondoc.Value, name string) ([]string, error) {
 
 // fromNodesField reads the property FromNodes, which clients send as null, one tag, or an array of
 // tags.
-func nodesField(v jsondoc.Value) ([]string, error) {
+func fromNodesField(v jsondoc.Value) ([]string, error) {
 	f, ok := v.Field("FromNodes")
 	switch {
 	case !ok || f.Kind() == jsondoc.Null:
@@ -451,7 +451,7 @@ func (h *handler) putSettings(r *web.Request) error {
 		return err
 	}
 	if warnings := config.IgnoredInDatabase(parsed); len(warnings) > 0 {
-		h.logIgnored(r.DBName, warnings)
+		h.logIgnoredProperties(r.DBName, warnings)
 		r.SetHeader("Rookery-Warning", strings.Map(web.SanitizeHeaderRune, joinWarnings(warnings)))
 	}
 	r.NoContent()
@@ -493,10 +493,10 @@ type backupSummary struct {
 }
 
 func (h *handler) backupSummaryJSON(st *state.State, d *state.Database) []byte {
-	all := h.backups.SavedStatus(st, d)
-	summary := backupSummary{HasSchedule: all.HasSchedule, LastProven: web.NilIfZero(all.LastProven)}
-	if len(all.Warnings) > 0 {
-		summary.Warning = &all.Warnings[0].Text
+	status := h.backups.SavedStatus(st, d)
+	summary := backupSummary{HasSchedule: status.HasSchedule, LastProven: web.NilIfZero(status.LastProven)}
+	if len(status.Warnings) > 0 {
+		summary.Warning = &status.Warnings[0].Text
 	}
 	return state.MustMarshal(summary)
 }

@@ -19,12 +19,12 @@ func TestDatabases_LockPreventsDeletion(t *testing.T) {
 func TestDatabases_LifeCycle(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Shop&replicationFactor=1&raft-request-id=r1",
+	resp := n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Shop&replicationFactor=1&raft-request-id=r1",
 		`{"DatabaseName":"Shop","Settings":{"Indexing.Static.SearchEngineType":"Lucene","Odd":"1"},"Disabled":false}`, "ETag", `"undefined"`)
-	a.WantField(t, "Shop", "Name")
-	a.WantField(t, "A", "Topology", "Members", 0)
-	a.WantField(t, n.URL, "NodesAddedTo", 0)
-	if index, _ := a.Get(t, "RaftCommandIndex").(float64); index < 1 {
+	resp.WantField(t, "Shop", "Name")
+	resp.WantField(t, "A", "Topology", "Members", 0)
+	resp.WantField(t, n.URL, "NodesAddedTo", 0)
+	if index, _ := resp.Get(t, "RaftCommandIndex").(float64); index < 1 {
 		t.Errorf("RaftCommandIndex = %v, want at least 1", index)
 	}
 	n.Want(http.StatusConflict, "PUT", "/admin/databases?name=SHOP", `{"DatabaseName":"SHOP"}`).WantError(t, "ConcurrencyException", "exists")

@@ -32,7 +32,7 @@ type eventPage struct {
 
 // getEvents lists this node's event log.
 func (h *handler) getEvents(r *web.Request) error {
-	q, err := eventQuery(r)
+	q, err := readEventQuery(r)
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (h *handler) getEvents(r *web.Request) error {
 	return r.JSON(page)
 }
 
-func eventQuery(r *web.Request) (eventlog.Query, error) {
+func readEventQuery(r *web.Request) (eventlog.Query, error) {
 	size, err1 := r.IntParam("pageSize", eventsPageSize)
 	before, err2 := r.IntParam("before", 0)
 	after, err3 := r.IntParam("after", 0)
@@ -89,9 +89,9 @@ func eventQuery(r *web.Request) (eventlog.Query, error) {
 // parameter in errors.
 func parseEnum[W ~string](param, text string, values []W) (W, error) {
 	names := make([]string, len(values))
-	for i, w := range values {
-		if names[i] = string(w); strings.EqualFold(text, names[i]) {
-			return w, nil
+	for i, value := range values {
+		if names[i] = string(value); strings.EqualFold(text, names[i]) {
+			return value, nil
 		}
 	}
 	return "", &web.InvalidError{What: "parameter " + param, Value: text, Want: fmt.Sprint("one of ", strings.Join(names, ", "))}

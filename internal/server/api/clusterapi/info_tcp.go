@@ -39,7 +39,7 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	port := h.subscriptions.WorkerPortOf(r.HTTP.Context(), owner, localAddr(r))
+	port := h.subscriptions.FindWorkerPort(r.HTTP.Context(), owner, localAddr(r))
 	if port.Address == "" {
 		return &web.UnsupportedError{
 			What: "a TCP worker on a node without a TCP port, such as an embedded one,",
@@ -57,7 +57,7 @@ func (h *handler) writeWorkerPort(r *web.Request, p subscriptions.WorkerPort) {
 	if p.Address == "" {
 		r.Str(`null`)
 	} else {
-		r.Quote("tcp://" + h.addressFor(r, p))
+		r.Quote("tcp://" + h.clientFacingAddress(r, p))
 	}
 	r.Str(`,"Urls":[],"Certificate":`)
 	if p.Certificate == nil {
@@ -77,18 +77,18 @@ func (h *handler) writeWorkerPort(r *web.Request, p subscriptions.WorkerPort) {
 // clientFacingAddress returns the address at which this client can reach p. Without public URLs in
 // its settings, a node in a container or behind NAT does not know its external name, so it uses the
 // Host header of the request.
-func (h *handler) addressFor(r *web.Request, p subscriptions.WorkerPort) string {
+func (h *handler) clientFacingAddress(r *web.Request, p subscriptions.WorkerPort) string {
 	settings := h.server.Config()
 	if p.NodeTag != h.server.NodeTag() || settings.PublicURL != "" || settings.PublicTCPURL != "" || r.HTTP.Host == "" {
 		return p.Address
 	}
 	if settings.SharesTLSPort() && r.HTTP.TLS != nil {
-		if address, err := membership.TLSAddressOf("https://" + r.HTTP.Host); err == nil {
+		if address, err := membership.TLSAddress("https://" + r.HTTP.Host); err == nil {
 			return address
 		}
 	}
 	host, port, _ := net.SplitHostPort(p.Address)
-	if requestHost := web.HostOf(r.HTTP.Host); security.IsLoopback(host) && !security.IsLoopback(requestHost) &&
+	if requestHost := web.HostWithoutPort(r.HTTP.Host); security.IsLoopback(host) && !security.IsLoopback(requestHost) &&
 		!strings.HasSuffix(requestHost, ".localhost") {
 		return net.JoinHostPort(requestHost, port)
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 // A node without a leader responds with a status that makes clients fail over.
-func TestCluster_WithoutALeader(t *testing.T) {
+func TestCluster_RespondsWith503WithoutLeader(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
 	clustertest.Bootstrap(t, disk, "data/System", "A", state.Node{Tag: "A"}, state.Node{Tag: "B"}, state.Node{Tag: "C"})
@@ -33,15 +33,15 @@ func TestCluster_WithoutALeader(t *testing.T) {
 	}
 	defer func() { _ = s.Close() }()
 	logBuffer := logbuffer.New(slog.DiscardHandler, slog.LevelWarn)
-	handler, got := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: slog.New(logBuffer), Logs: logBuffer}), httptest.NewRecorder()
-	handler.ServeHTTP(got, httptest.NewRequest(http.MethodPut, "/admin/databases?name=db", strings.NewReader(`{"DatabaseName":"db"}`)))
-	if got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "Cluster.NoLeaderException") {
-		t.Errorf("got %d %s, want 503 with NoLeaderException", got.Code, got.Body)
+	handler, recorder := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: slog.New(logBuffer), Logs: logBuffer}), httptest.NewRecorder()
+	handler.ServeHTTP(recorder, httptest.NewRequest(http.MethodPut, "/admin/databases?name=db", strings.NewReader(`{"DatabaseName":"db"}`)))
+	if recorder.Code != http.StatusServiceUnavailable || !strings.Contains(recorder.Body.String(), "Cluster.NoLeaderException") {
+		t.Errorf("got %d %s, want 503 with NoLeaderException", recorder.Code, recorder.Body)
 	}
 }
 
 // A client can replace the list of a database's nodes, but cannot remove the only replica.
-func TestModifyTopology(t *testing.T) {
+func TestModifyTopology_ValidatesMembers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const path = "/admin/databases/topology/modify?name=db1"

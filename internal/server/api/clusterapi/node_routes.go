@@ -21,7 +21,7 @@ func withUpdateReasonParams(params ...openapi.Param) []openapi.Param {
 }
 
 func (h *handler) nodeRoutes() []web.Route {
-	forceChange := openapi.Param{"force", "bool", "make the change even if the nodes that respond are no majority afterwards"}
+	forceParam := openapi.Param{"force", "bool", "make the change even if the nodes that respond are no majority afterwards"}
 	return web.InGroup("Node and cluster", []web.Route{
 		{
 			Method: "GET", Path: "/", Permission: access.Anyone,
@@ -155,7 +155,7 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/cluster/node", Permission: access.AdminCluster,
-			Handler: h.moveNode,
+			Handler: h.changeNodeURL,
 			Summary: "Changes the URL of a node that cannot announce its new one itself. Nodes normally do so when they start.",
 			Query: []openapi.Param{
 				{"nodeTag", "string", "tag of the node"}, {"url", "string", "new URL of its HTTP API"}, web.RequestIDParam,
@@ -166,7 +166,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "DELETE", Path: "/admin/cluster/node", Permission: access.AdminCluster,
 			Handler:   h.deleteNode,
 			Summary:   "Removes a node from the cluster and from all database groups. Databases without another replica leave the cluster.",
-			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceChange, web.RequestIDParam},
+			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceParam, web.RequestIDParam},
 			Responses: []string{"200 MembersChanged", "204"},
 		},
 		{
@@ -201,7 +201,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Query: []openapi.Param{
 				{"nodeTag", "string", "tag of the node"},
 				{"url", "string", "URL of the new node, if it differs"},
-				forceChange, web.RequestIDParam,
+				forceParam, web.RequestIDParam,
 			},
 			Responses: []string{"200 MembersChanged", "204"},
 		},
@@ -209,14 +209,14 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "POST", Path: "/admin/cluster/promote", Permission: access.AdminCluster,
 			Handler:   h.promoteNode,
 			Summary:   "Lets a watcher vote.",
-			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceChange, web.RequestIDParam},
+			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceParam, web.RequestIDParam},
 			Responses: []string{"200 MembersChanged", "204"},
 		},
 		{
 			Method: "POST", Path: "/admin/cluster/demote", Permission: access.AdminCluster,
 			Handler:   h.demoteNode,
 			Summary:   "Makes a member a watcher, which does not vote.",
-			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceChange, web.RequestIDParam},
+			Query:     []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceParam, web.RequestIDParam},
 			Responses: []string{"200 MembersChanged", "204"},
 		},
 		{

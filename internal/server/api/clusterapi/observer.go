@@ -20,7 +20,7 @@ func (h *handler) getDecisions(r *web.Request) error {
 		Database, Node  *string
 		Reason, Message string
 	}
-	st, lead, database := h.server.Cluster().State(), h.server.Cluster().Leadership(), r.Params.Get("database")
+	st, leadership, database := h.server.Cluster().State(), h.server.Cluster().Leadership(), r.Params.Get("database")
 	list := []decision{}
 	for _, d := range slices.Backward(st.Decisions()) {
 		if database == "" || state.Key(database) == state.Key(d.Database) {
@@ -35,7 +35,7 @@ func (h *handler) getDecisions(r *web.Request) error {
 		Term        uint64
 		Suspended   bool
 		ObserverLog []decision
-	}{web.NilIfEmpty(lead.Leader), lead.Term, st.ObserverSuspended(), list})
+	}{web.NilIfEmpty(leadership.Leader), leadership.Term, st.ObserverSuspended(), list})
 }
 
 // suspendObserver suspends or resumes the observer's changes to database groups.
@@ -94,20 +94,20 @@ func (h *handler) getMaintenanceStats(r *web.Request) error {
 		ReportedAt *time.Time
 		Databases  map[string]replica
 	}
-	o, stats := h.monitor.ClusterOverview(), map[string]node{}
-	for i, n := range o.Nodes {
+	overview, stats := h.monitor.ClusterOverview(), map[string]node{}
+	for i, n := range overview.Nodes {
 		entry := node{Status: "Ok", ReportedAt: web.NilIfZero(n.LastReport), Databases: map[string]replica{}}
 		switch {
-		case o.State.Nodes[i].IsAway():
+		case overview.State.Nodes[i].IsAway():
 			entry.Status = "Away"
 		case h.monitor.IsSuspect(n):
 			entry.Status = "Suspect"
 		}
-		for d := range o.State.Databases() {
+		for d := range overview.State.Databases() {
 			if !d.Topology.Has(n.Tag) {
 				continue
 			}
-			status, problem := replicaStatus(&o, d, n.Tag)
+			status, problem := replicaStatus(&overview, d, n.Tag)
 			rep := replica{Role: replicaRole(d, n.Tag), Status: status, Error: web.NilIfEmpty(problem)}
 			if j := slices.IndexFunc(n.Record.Databases, func(reported gossip.Database) bool { return reported.Name == d.Name }); j >= 0 {
 				rep.LastEtag, rep.Documents = n.Record.Databases[j].Etag, n.Record.Databases[j].Documents
@@ -129,13 +129,13 @@ func replicaRole(d *state.Database, tag string) string {
 	return "Member"
 }
 
-func replicaStatus(o *monitor.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
-	member, _ := o.State.Node(tag)
-	n, _ := o.Node(tag)
+func replicaStatus(overview *monitor.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
+	member, _ := overview.State.Node(tag)
+	n, _ := overview.Node(tag)
 	if !n.Responsive || member.IsAway() && !n.LastReport.After(member.AwaySince) {
 		return state.StatusNotResponding, ""
 	}
-	return observer.StatusOf(d, tag, &n.Record)
+	return observer.ReplicaStatus(d, tag, &n.Record)
 }
 
 // catchUpStatus describes a promotable or rehab replica in the cluster status.
@@ -146,12 +146,12 @@ type catchUpStatus struct {
 	Reason           *string // why the replica was demoted
 }
 
-func catchUpStatuses(o *monitor.ClusterOverview, d *state.Database) []catchUpStatus {
+func catchUpStatuses(overview *monitor.ClusterOverview, d *state.Database) []catchUpStatus {
 	list := []catchUpStatus{}
 	for _, tag := range slices.Concat(d.Topology.Promotables, d.Topology.Rehabs) {
-		status, _ := replicaStatus(o, d, tag)
+		status, _ := replicaStatus(overview, d, tag)
 		list = append(list, catchUpStatus{
-			Node: tag, Role: replicaRole(d, tag), Mentor: web.NilIfEmpty(o.State.Mentor(d, tag)),
+			Node: tag, Role: replicaRole(d, tag), Mentor: web.NilIfEmpty(overview.State.Mentor(d, tag)),
 			Replaces: web.NilIfEmpty(d.Topology.Replacements[tag]),
 			Status:   status, Reason: web.NilIfEmpty(d.Topology.Demotions[tag].Reason),
 		})

@@ -17,11 +17,11 @@ func (h *handler) requestedOperation(r *web.Request) (operation.Status, error) {
 	if err != nil {
 		return operation.Status{}, err
 	}
-	s, err := h.server.Operations().Status(r.OperationScope(), id)
-	if err == nil && !r.CanSeeOperation(s) {
+	status, err := h.server.Operations().Status(r.OperationScope(), id)
+	if err == nil && !r.CanSeeOperation(status) {
 		return operation.Status{}, &operation.MissingError{ID: id}
 	}
-	return s, err
+	return status, err
 }
 
 // getNextOperationID reserves an operation ID, which the client sends with the request that starts
@@ -36,25 +36,25 @@ func (h *handler) getNextOperationID(r *web.Request) error {
 
 // getOperationState returns the progress or the outcome of an operation.
 func (h *handler) getOperationState(r *web.Request) error {
-	s, err := h.requestedOperation(r)
+	status, err := h.requestedOperation(r)
 	if err != nil {
-		s, err = h.backupOperation(r, err, false)
+		status, err = h.remoteBackupOperation(r, err, false)
 	}
 	if err != nil {
 		return err
 	}
-	return render.OperationState(h.env, r, s)
+	return render.OperationState(h.env, r, status)
 }
 
 // getOperations lists running and recently finished operations, oldest first.
 func (h *handler) getOperations(r *web.Request) error {
 	r.Str(`{"Results":[`)
 	list := h.server.Operations().List(r.OperationScope())
-	for i, s := range slices.DeleteFunc(list, func(s operation.Status) bool { return !r.CanSeeOperation(s) }) {
+	for i, status := range slices.DeleteFunc(list, func(status operation.Status) bool { return !r.CanSeeOperation(status) }) {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		if err := h.writeOperationEntry(r, s); err != nil {
+		if err := h.writeOperationEntry(r, status); err != nil {
 			return err
 		}
 	}
@@ -62,24 +62,24 @@ func (h *handler) getOperations(r *web.Request) error {
 	return nil
 }
 
-func (h *handler) writeOperationEntry(r *web.Request, s operation.Status) error {
-	r.IntField(`{"Id":`, int64(s.ID))
+func (h *handler) writeOperationEntry(r *web.Request, status operation.Status) error {
+	r.IntField(`{"Id":`, int64(status.ID))
 	r.Str(`,"Kind":`)
-	r.Quote(s.Kind)
+	r.Quote(status.Kind)
 	r.Str(`,"Description":`)
-	r.Quote(s.Description)
+	r.Quote(status.Description)
 	r.Str(`,"StartTime":`)
-	r.Quote(s.StartedAt.UTC().Format(time.RFC3339Nano))
+	r.Quote(status.StartedAt.UTC().Format(time.RFC3339Nano))
 	r.Str(`,"EndTime":`)
-	if s.EndedAt.IsZero() {
+	if status.EndedAt.IsZero() {
 		r.Str(`null`)
 	} else {
-		r.Quote(s.EndedAt.UTC().Format(time.RFC3339Nano))
+		r.Quote(status.EndedAt.UTC().Format(time.RFC3339Nano))
 	}
 	r.Str(`,"Killed":`)
-	r.Bool(s.Cancelling || s.State == operation.Canceled)
+	r.Bool(status.Cancelling || status.State == operation.Canceled)
 	r.Str(`,"State":`)
-	if err := render.OperationState(h.env, r, s); err != nil {
+	if err := render.OperationState(h.env, r, status); err != nil {
 		return err
 	}
 	r.Str(`}`)
@@ -89,11 +89,11 @@ func (h *handler) writeOperationEntry(r *web.Request, s operation.Status) error 
 // killOperation requests the cancellation of an operation. The operation's state shows whether it
 // took effect.
 func (h *handler) killOperation(r *web.Request) error {
-	s, err := h.requestedOperation(r)
+	status, err := h.requestedOperation(r)
 	if err == nil {
-		err = h.server.Operations().Kill(r.OperationScope(), s.ID)
+		err = h.server.Operations().Kill(r.OperationScope(), status.ID)
 	} else {
-		_, err = h.backupOperation(r, err, true)
+		_, err = h.remoteBackupOperation(r, err, true)
 	}
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func (h *handler) killOperation(r *web.Request) error {
 // therefore looks the operation up on that node, and cancels it if cancel is set. It returns
 // lookupErr if lookupErr does not report a missing operation, or if the caller is not an
 // administrator of the request's database.
-func (h *handler) backupOperation(r *web.Request, lookupErr error, cancel bool) (operation.Status, error) {
+func (h *handler) remoteBackupOperation(r *web.Request, lookupErr error, cancel bool) (operation.Status, error) {
 	if r.DB == nil || !web.IsError[*operation.MissingError](lookupErr) || !r.Caller.May(access.AdminDatabase, r.DBName) {
 		return operation.Status{}, lookupErr
 	}

@@ -10,21 +10,21 @@ import (
 
 func TestDescriptions_MatchSecuredClusterResponses(t *testing.T) {
 	t.Parallel()
-	a := apitest.StartFullNode(t)
-	apitest.WantAsAdmin(t, a, http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`)
-	apitest.WantAsAdmin(t, a, http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"feed","Query":"from Orders"}`)
-	if port := apitest.WantAsAdmin(t, a, http.StatusOK, "GET", "/info/remote-task/tcp?database=db1&remote-task=feed", ""); !strings.Contains(port.Body, `"tcp://127.0.0.1:`) {
-		t.Errorf("remote-task/tcp returned %s, want a tcp:// URL on 127.0.0.1", port.Body)
+	node := apitest.StartFullNode(t)
+	apitest.WantAsAdmin(t, node, http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`)
+	apitest.WantAsAdmin(t, node, http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"feed","Query":"from Orders"}`)
+	if resp := apitest.WantAsAdmin(t, node, http.StatusOK, "GET", "/info/remote-task/tcp?database=db1&remote-task=feed", ""); !strings.Contains(resp.Body, `"tcp://127.0.0.1:`) {
+		t.Errorf("remote-task/tcp returned %s, want a tcp:// URL on 127.0.0.1", resp.Body)
 	}
 
-	last := a.Grow(2)[2]
+	last := node.Grow(2)[2]
 	tag := last.Server.NodeTag()
 	drain := "/admin/cluster/drain?nodeTag=" + tag
-	apitest.WantAsAdmin(t, a, http.StatusOK, "POST", drain, "").WantField(t, true, "Draining")
-	apitest.WantAsAdmin(t, a, http.StatusOK, "GET", drain, "").WantField(t, true, "Draining")
-	apitest.WantAsAdmin(t, a, http.StatusOK, "DELETE", drain, "").WantField(t, false, "Draining")
+	apitest.WantAsAdmin(t, node, http.StatusOK, "POST", drain, "").WantField(t, true, "Draining")
+	apitest.WantAsAdmin(t, node, http.StatusOK, "GET", drain, "").WantField(t, true, "Draining")
+	apitest.WantAsAdmin(t, node, http.StatusOK, "DELETE", drain, "").WantField(t, false, "Draining")
 	last.Close()
-	apitest.WantAsAdmin(t, a, http.StatusOK, "POST", "/admin/cluster/replace?nodeTag="+tag, "").WantField(t, tag, "NodeTag")
+	apitest.WantAsAdmin(t, node, http.StatusOK, "POST", "/admin/cluster/replace?nodeTag="+tag, "").WantField(t, tag, "NodeTag")
 }
 
 func TestRoot_NamesTheProduct(t *testing.T) {

@@ -163,13 +163,13 @@ func (h *handler) databaseAdminRoutes() []web.Route {
 }
 
 func (h *handler) operationRoutes() []web.Route {
-	id := []openapi.Param{{"id!", "int", "the operation's id"}, web.NodeTagParam}
+	idParams := []openapi.Param{{"id!", "int", "the operation's id"}, web.NodeTagParam}
 	return web.InGroup("Operations", []web.Route{
 		{
 			Method: "GET", Path: "/operations/state", Permission: access.Operate,
 			Handler:   h.getOperationState,
 			Summary:   "Returns the state of a server operation.",
-			Query:     id,
+			Query:     idParams,
 			Responses: []string{"200 Operation"},
 		},
 		{
@@ -188,7 +188,7 @@ func (h *handler) operationRoutes() []web.Route {
 			Method: "POST", Path: "/admin/operations/kill", Permission: access.Operate,
 			Handler:   h.killOperation,
 			Summary:   "Cancels a server operation.",
-			Query:     id,
+			Query:     idParams,
 			Responses: []string{"204"},
 		},
 		{
@@ -201,7 +201,7 @@ func (h *handler) operationRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/operations/state", Permission: access.ReadDatabase,
 			Handler:   h.getOperationState,
 			Summary:   "Returns the state of a database operation.",
-			Query:     id,
+			Query:     idParams,
 			Responses: []string{"200 Operation"},
 		},
 		{
@@ -214,7 +214,7 @@ func (h *handler) operationRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/operations/kill", Permission: access.WriteDatabase,
 			Handler:   h.killOperation,
 			Summary:   "Cancels a database operation.",
-			Query:     id,
+			Query:     idParams,
 			Responses: []string{"204"},
 		},
 	})
@@ -236,7 +236,7 @@ func (h *handler) databaseRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/admin/record", Permission: access.AdminDatabase,
-			Handler:   h.getOwnRecord,
+			Handler:   h.getRecordByPath,
 			Summary:   "The record of a database.",
 			Responses: []string{"200 DatabaseRecord"},
 		},

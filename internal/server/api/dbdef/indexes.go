@@ -14,15 +14,15 @@ import (
 
 // SaveIndexes validates index definitions, and saves the changed ones in the database record. It
 // returns the Raft index of the change, or the current Raft index if nothing changed.
-func SaveIndexes(env *web.Env, r *web.Request, list []*index.Definition) (raftIndex uint64, err error) {
-	set := r.DB.Indexes()
-	for _, d := range list {
-		if err := set.Check(d); err != nil {
+func SaveIndexes(env *web.Env, r *web.Request, definitions []*index.Definition) (raftIndex uint64, err error) {
+	indexes := r.DB.Indexes()
+	for _, d := range definitions {
+		if err := indexes.Check(d); err != nil {
 			return 0, &CompileError{Name: d.Name, Cause: err}
 		}
 	}
 	raftIndex = env.Server.Cluster().State().Index
-	changed, err := set.FilterChanged(list)
+	changed, err := indexes.FilterChanged(definitions)
 	if err != nil {
 		return 0, err
 	}
@@ -38,21 +38,21 @@ func SaveIndexes(env *web.Env, r *web.Request, list []*index.Definition) (raftIn
 
 // ParseIndexes parses a body of the form {"Indexes":[...]}.
 func ParseIndexes(text []byte) ([]*index.Definition, error) {
-	var in struct{ Indexes []json.RawMessage }
-	if err := json.Unmarshal(text, &in); err != nil || len(in.Indexes) == 0 {
+	var body struct{ Indexes []json.RawMessage }
+	if err := json.Unmarshal(text, &body); err != nil || len(body.Indexes) == 0 {
 		return nil, &web.InvalidError{
 			What: "the request body", JSON: web.Truncate(string(text)), Want: "an object with Indexes, an array of definitions",
 		}
 	}
-	var list []*index.Definition
-	for _, text := range in.Indexes {
+	var definitions []*index.Definition
+	for _, text := range body.Indexes {
 		d, err := index.ParseDefinition(text)
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, d)
+		definitions = append(definitions, d)
 	}
-	return list, nil
+	return definitions, nil
 }
 
 // ProposeIndexes proposes cmd to the cluster for the request's database.

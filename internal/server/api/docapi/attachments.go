@@ -41,7 +41,7 @@ func (h *handler) putAttachment(r *web.Request) error {
 		return err
 	}
 	cmd := database.PutAttachment{In: bundle.PutAttachment{
-		DocumentID: id, Name: name, ContentType: r.Params.Get("contentType"), Expected: readExpected(r), Content: content,
+		DocumentID: id, Name: name, ContentType: r.Params.Get("contentType"), Expected: readPrecondition(r), Content: content,
 	}}
 	if err := r.DB.Do(r.HTTP.Context(), &cmd); err != nil {
 		return err
@@ -73,7 +73,7 @@ func (h *handler) deleteAttachment(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := r.DB.Do(r.HTTP.Context(), &database.DeleteAttachment{DocumentID: id, Name: name, Expected: readExpected(r)}); err != nil {
+	if err := r.DB.Do(r.HTTP.Context(), &database.DeleteAttachment{DocumentID: id, Name: name, Expected: readPrecondition(r)}); err != nil {
 		return err
 	}
 	r.NoContent()
@@ -109,7 +109,7 @@ func (h *handler) postAttachment(r *web.Request) error {
 // attachmentRef identifies an attachment of a document or of one of its revisions.
 type attachmentRef struct {
 	id, name     string
-	ofRevision   bool
+	isRevision   bool
 	changeVector string // identifies the revision, if isRevision is set
 }
 
@@ -125,7 +125,7 @@ func parseAttachmentRef(v jsondoc.Value, id, name string) (attachmentRef, error)
 	case "", "Document":
 		return ref, nil
 	case "Revision":
-		ref.ofRevision = true
+		ref.isRevision = true
 		ref.changeVector, err = web.StringField(v, "ChangeVector")
 		return ref, err
 	}
@@ -134,8 +134,8 @@ func parseAttachmentRef(v jsondoc.Value, id, name string) (attachmentRef, error)
 
 // find looks up the attachment. ok is false if it does not exist.
 func (ref *attachmentRef) find(tx *storage.ReadTx, store *bundle.Store) (a bundle.Attachment, ok bool, err error) {
-	if ref.ofRevision {
-		return store.AttachmentOfRevision(tx, ref.id, ref.name, ref.changeVector)
+	if ref.isRevision {
+		return store.RevisionAttachment(tx, ref.id, ref.name, ref.changeVector)
 	}
 	return store.Attachment(tx, ref.id, ref.name)
 }
@@ -143,8 +143,8 @@ func (ref *attachmentRef) find(tx *storage.ReadTx, store *bundle.Store) (a bundl
 // An attachment can be an HTML page. These header values keep a browser from running its scripts,
 // which could otherwise call the server with the viewer's credentials.
 var (
-	noSniff          = []string{"nosniff"}
-	attachmentPolicy = []string{"script-src 'none'; object-src 'none'; base-uri 'none'; form-action 'none'"}
+	noSniff       = []string{"nosniff"}
+	attachmentCSP = []string{"script-src 'none'; object-src 'none'; base-uri 'none'; form-action 'none'"}
 )
 
 // sendAttachment responds with the content of an attachment, or with 404. http.ServeContent handles
@@ -162,24 +162,24 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 		return err
 	}
 	if !ok {
-		return &noAttachmentError{id: ref.id, name: ref.name}
+		return &attachmentNotFoundError{id: ref.id, name: ref.name}
 	}
 	if r.NotModified(a.ChangeVector) {
 		return nil
 	}
 	content, err := r.DB.OpenContent(a.Hash)
 	if fault.Of(err) == fault.NotFound { // deleted since the lookup
-		return &noAttachmentError{id: ref.id, name: ref.name}
+		return &attachmentNotFoundError{id: ref.id, name: ref.name}
 	}
 	if err != nil {
 		return err
 	}
 	defer content.Close()
 	r.SetHeader("Attachment-Hash", a.Hash.String())
-	r.SetHeader("Attachment-Size", itoa64(a.Length))
+	r.SetHeader("Attachment-Size", formatInt64(a.Length))
 	r.CopyHeaders()
 	header := r.Writer.Header()
-	header["X-Content-Type-Options"], header["Content-Security-Policy"] = noSniff, attachmentPolicy
+	header["X-Content-Type-Options"], header["Content-Security-Policy"] = noSniff, attachmentCSP
 	header["Content-Type"] = nil // nil keeps net/http from guessing a type
 	if a.ContentType != "" {
 		header["Content-Type"] = []string{a.ContentType}

@@ -38,26 +38,26 @@ func (h *handler) postAttachments(r *web.Request) error {
 	}); err != nil {
 		return err
 	}
-	list := web.Response{}
-	list.Str(`{"Attachments":[`)
+	manifest := web.Response{}
+	manifest.Str(`{"Attachments":[`)
 	for i, a := range found {
 		if i > 0 {
-			list.Str(`,`)
+			manifest.Str(`,`)
 		}
 		if a == nil {
-			list.Str(`null`)
+			manifest.Str(`null`)
 			continue
 		}
-		writeAttachmentDetails(&list, refs[i].id, a)
+		writeAttachmentDetails(&manifest, refs[i].id, a)
 	}
-	list.Str(`]}`)
+	manifest.Str(`]}`)
 
 	parts := multipart.NewWriter(r.Writer)
 	r.ContentType = parts.FormDataContentType()
 	r.WriteHeader(-1)
 	r.HeadersSent = true
 	if err := writePart(parts, "main", "application/json; charset=utf-8", func(w io.Writer) error {
-		_, err := w.Write(list.Buf)
+		_, err := w.Write(manifest.Buf)
 		return err
 	}); err != nil {
 		return err

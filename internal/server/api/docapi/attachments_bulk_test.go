@@ -17,13 +17,13 @@ func TestAttachments_BulkReturnsMetadataThenContents(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	n.Want(http.StatusCreated, "PUT", path+"?id=a&name=one", "first content")
 	n.Want(http.StatusCreated, "PUT", path+"?id=a&name=two", "second content")
-	a := n.Want(http.StatusOK, "POST", path+"/bulk",
+	resp := n.Want(http.StatusOK, "POST", path+"/bulk",
 		`{"Attachments":[{"DocumentId":"a","Name":"two"},{"DocumentId":"a","Name":"none"},{"DocumentId":"a","Name":"one"}]}`)
 	offset := 0
 	for _, part := range []string{`"Name":"two"`, `,null,`, `"Name":"one"`, "second content", "first content"} {
-		i := strings.Index(a.Body[offset:], part)
+		i := strings.Index(resp.Body[offset:], part)
 		if i < 0 {
-			t.Fatalf("no %q after byte %d of %s", part, offset, a.Body)
+			t.Fatalf("no %q after byte %d of %s", part, offset, resp.Body)
 		}
 		offset += i
 	}

@@ -33,26 +33,26 @@ func TestBulkDocs_RejectsMalformedForms(t *testing.T) {
 	n := apitest.Start(t)
 	defer n.CheckStorage()
 	const commands = `{"Type":"PUT","Id":"a","Document":{}},{"Type":"AttachmentPUT","Id":"a","Name":"x"}`
-	f := func(status int, class, part, body, contentType string) {
+	wantRejected := func(status int, class, substring, body, contentType string) {
 		t.Helper()
-		n.Want(status, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType).WantError(t, class, part)
+		n.Want(status, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType).WantError(t, class, substring)
 		n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfDocuments")
 		n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfUniqueAttachments")
 	}
-	const bad = "BadRequestException"
+	const badRequest = "BadRequestException"
 	body, contentType := multipartBatch(commands)
-	f(400, bad, "contents for 0 of 1", body, contentType)
+	wantRejected(400, badRequest, "contents for 0 of 1", body, contentType)
 	body, contentType = multipartBatch(commands, "x", "y")
-	f(400, bad, "more parts than its 1", body, contentType)
+	wantRejected(400, badRequest, "more parts than its 1", body, contentType)
 	body, contentType = multipartBatch(commands, strings.Repeat("long", 300_000))
-	f(400, bad, "read request body", body[:len(body)-90], contentType) // truncated in the content
-	f(400, bad, "form-data", body[:20], contentType)                   // truncated in the first part's header
-	f(400, bad, "no boundary", body, "multipart/form-data")
-	f(400, bad, "no first part", body, "multipart/form-data; boundary=other")
-	f(400, bad, "not main", strings.Replace(body, `"main"`, `"other"`, 1), contentType)
-	f(400, bad, "a part of a multipart/form-data body", `{"Commands":[`+commands+`]}`, "text/json")
+	wantRejected(400, badRequest, "read request body", body[:len(body)-90], contentType) // truncated in the content
+	wantRejected(400, badRequest, "form-data", body[:20], contentType)                   // truncated in the first part's header
+	wantRejected(400, badRequest, "no boundary", body, "multipart/form-data")
+	wantRejected(400, badRequest, "no first part", body, "multipart/form-data; boundary=other")
+	wantRejected(400, badRequest, "not main", strings.Replace(body, `"main"`, `"other"`, 1), contentType)
+	wantRejected(400, badRequest, "a part of a multipart/form-data body", `{"Commands":[`+commands+`]}`, "text/json")
 	body, contentType = multipartBatch(commands+`,{"Type":"AttachmentPUT","Id":"nobody","Name":"x"}`, "x", "y")
-	f(500, "DocumentDoesNotExistException", "nobody", body, contentType)
+	wantRejected(500, "DocumentDoesNotExistException", "nobody", body, contentType)
 }
 
 // A copy cannot overwrite an existing attachment, and the error says so.
@@ -72,9 +72,9 @@ func TestBulkDocs_AttachesToServerGeneratedIDs(t *testing.T) {
 	n := apitest.Start(t)
 	defer n.CheckStorage()
 	body, contentType := multipartBatch(`{"Type":"PUT","Id":"users/","Document":{}},{"Type":"AttachmentPUT","Id":"users/","Name":"x"}`, "content")
-	a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
-	id, _ := a.Get(t, "Results", 0, "@id").(string)
-	a.WantField(t, id, "Results", 1, "Id")
+	resp := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
+	id, _ := resp.Get(t, "Results", 0, "@id").(string)
+	resp.WantField(t, id, "Results", 1, "Id")
 	if got := n.Want(http.StatusOK, "GET", attachmentsPath+"?name=X&id="+id, ""); got.Body != "content" || got.Header["Content-Type"] != nil {
 		t.Errorf("attachment = %q with headers %v, want \"content\" without a Content-Type", got.Body, got.Header)
 	}
@@ -95,26 +95,26 @@ func TestAttachments_BlockScriptsInBrowsers(t *testing.T) {
 }
 
 // Range requests follow RFC 9110. An unsatisfiable range gets the usual JSON error.
-func TestAttachments_Ranges(t *testing.T) {
+func TestAttachments_ServeByteRanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x", `0123456789`)
-	f := func(status int, rangeHeader, body string) {
+	checkRange := func(status int, rangeHeader, body string) {
 		t.Helper()
-		a := n.Want(status, "GET", attachmentsPath+"?id=a&name=x", "", "Range", rangeHeader)
+		resp := n.Want(status, "GET", attachmentsPath+"?id=a&name=x", "", "Range", rangeHeader)
 		if status == http.StatusRequestedRangeNotSatisfiable {
-			a.WantError(t, "BadRequestException", body)
-		} else if a.Body != body {
-			t.Errorf("%s: got %q, want %q", rangeHeader, a.Body, body)
+			resp.WantError(t, "BadRequestException", body)
+		} else if resp.Body != body {
+			t.Errorf("%s: got %q, want %q", rangeHeader, resp.Body, body)
 		}
 	}
-	f(206, "bytes=2-4", "234")
-	f(206, "bytes=8-", "89")
-	f(206, "bytes=-1", "9")
-	f(200, "pages=1-2", "0123456789")
-	f(416, "bytes=10-", "10 bytes")
-	f(416, "bytes=4-2", "bytes=4-2")
+	checkRange(206, "bytes=2-4", "234")
+	checkRange(206, "bytes=8-", "89")
+	checkRange(206, "bytes=-1", "9")
+	checkRange(200, "pages=1-2", "0123456789")
+	checkRange(416, "bytes=10-", "10 bytes")
+	checkRange(416, "bytes=4-2", "bytes=4-2")
 }
 
 // A bulk response has one part with the metadata, and one part for each attachment that exists.
@@ -124,23 +124,23 @@ func TestAttachments_BulkResponseIsMultipart(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x&contentType=text/x", `first`)
 	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=y", ``)
-	a := n.Want(http.StatusOK, "POST", attachmentsPath+"/bulk",
+	resp := n.Want(http.StatusOK, "POST", attachmentsPath+"/bulk",
 		`{"Attachments":[{"DocumentId":"a","Name":"x"},{"DocumentId":"a","Name":"z"},{"DocumentId":"a","Name":"y"}]}`)
 	n.Want(http.StatusBadRequest, "POST", attachmentsPath+"/bulk", `{"Attachments":[{"DocumentId":"a"}]}`).WantError(t, "BadRequestException", "DocumentId and Name")
-	_, params, err := mime.ParseMediaType(a.Header.Get("Content-Type"))
+	_, params, err := mime.ParseMediaType(resp.Header.Get("Content-Type"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got []string
-	for r := multipart.NewReader(strings.NewReader(a.Body), params["boundary"]); ; {
-		part, err := r.NextPart()
+	for r := multipart.NewReader(strings.NewReader(resp.Body), params["boundary"]); ; {
+		formPart, err := r.NextPart()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		text, err := io.ReadAll(part)
+		text, err := io.ReadAll(formPart)
 		if err != nil {
 			t.Fatal(err)
 		}

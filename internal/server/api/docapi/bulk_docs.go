@@ -77,7 +77,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	reads, hasReadSet, err := decodeReadSet(r, body)
+	readSet, hasReadSet, err := decodeReadSet(r, body)
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err := b.readContents(); err != nil {
 		return err
 	}
-	if err := b.run(commands, reads, hasReadSet, &wait); err != nil {
+	if err := b.run(commands, readSet, hasReadSet, &wait); err != nil {
 		return err
 	}
 	// Release the buffers only on success. After an error, such as a client disconnect, the write
@@ -120,32 +120,32 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 
 // run commits commands, waits for the replicas and indexes that the client requested, and writes
 // the response.
-func (b *bulkRequest) run(commands []bulkCommand, reads database.ReadSet, hasReadSet bool, wait *batchWait) error {
+func (b *bulkRequest) run(commands []bulkCommand, readSet database.ReadSet, hasReadSet bool, wait *batchWait) error {
 	r := b.r
-	once, err := readIdempotency(r, func(stored *web.Response) { writeBatchResults(stored, commands) })
+	idempotency, err := readIdempotency(r, func(stored *web.Response) { writeBatchResults(stored, commands) })
 	if err != nil {
 		return err
 	}
-	batch := database.Batch{Reads: reads, Idempotency: once, Commands: make([]database.Command, len(commands))}
+	batch := database.Batch{Reads: readSet, Idempotency: idempotency, Commands: make([]database.Command, len(commands))}
 	for i, c := range commands {
 		batch.Commands[i] = c.cmd
 	}
-	if len(commands) > 0 || hasReadSet || once != nil {
+	if len(commands) > 0 || hasReadSet || idempotency != nil {
 		if err := b.h.executor.Do(r.HTTP.Context(), r.DB, &batch); err != nil {
 			return err
 		}
 		collections := writtenCollections(batch.Commands)
-		if once != nil && once.Replayed {
+		if idempotency != nil && idempotency.Replayed {
 			collections = nil
 		}
-		wait.replicas.position = r.DB.PositionOf(&batch)
+		wait.replicas.position = r.DB.BatchPosition(&batch)
 		if err := wait.await(r, collections); err != nil {
 			return err
 		}
 	}
 	r.Status = http.StatusCreated
-	if once != nil {
-		return respondWithReceipt(r, once)
+	if idempotency != nil {
+		return respondWithReceipt(r, idempotency)
 	}
 	writeBatchResults(r.Response, commands)
 	return nil

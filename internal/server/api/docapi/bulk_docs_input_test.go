@@ -13,73 +13,73 @@ import (
 func TestBulkDocs_RejectsInvalidCommands(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(status int, class, part, commands string) {
+	wantCommandError := func(status int, class, substring, commands string) {
 		t.Helper()
-		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"first","Document":{}},`+commands+`]}`).WantError(t, class, part)
+		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"first","Document":{}},`+commands+`]}`).WantError(t, class, substring)
 		n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=first", "")
 	}
-	const bad = "BadRequestException"
-	f(400, bad, `entry 1 of Commands: a command is null`, `null`)
-	f(400, bad, "entry 1 of Commands", `[]`)
-	f(400, bad, `property Type is missing`, `{}`)
-	f(400, bad, `property Type is 5`, `{"Type":5}`)
-	f(400, bad, `property Type is "Put it"`, `{"Type":"Put it"}`)
-	f(400, bad, `entry 2 of Commands: property Id is 7`, `{"Type":"DELETE","Id":"x"},{"Type":"PUT","Id":7,"Document":{}}`)
-	f(400, bad, "property Id", `{"Type":"DELETE"}`)
-	f(400, bad, "property Id", `{"Type":"DELETE","Id":null}`)
-	f(400, bad, "property Id", `{"Type":"DELETE","Id":["x"]}`)
-	f(400, bad, "property ChangeVector", `{"Type":"PUT","Id":"x","Document":{},"ChangeVector":12}`)
-	f(400, bad, "property ChangeVector", `{"Type":"DELETE","Id":"x","ChangeVector":{}}`)
-	f(400, bad, "property IdPrefixed", `{"Type":"DELETE","Id":"x","IdPrefixed":"true"}`)
-	f(501, "NotSupportedException", "prefix", `{"Type":"DELETE","Id":"x","IdPrefixed":true,"ChangeVector":"A:1-x"}`)
-	f(400, bad, "property Document", `{"Type":"PUT","Id":"x","Document":null}`)
-	f(400, bad, "property Document", `{"Type":"PUT","Id":"x","Document":[]}`)
-	f(400, bad, "@metadata", `{"Type":"PUT","Id":"x","Document":{"@metadata":"y"}}`)
-	f(400, bad, "identity", `{"Type":"PUT","Id":"|","Document":{}}`)
-	f(400, bad, `property ForceRevisionCreationStrategy is "After"`, `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":"After"}`)
-	f(400, bad, "property Id of a ForceRevisionCreation", `{"Type":"ForceRevisionCreation"}`)
+	const badRequest = "BadRequestException"
+	wantCommandError(400, badRequest, `entry 1 of Commands: a command is null`, `null`)
+	wantCommandError(400, badRequest, "entry 1 of Commands", `[]`)
+	wantCommandError(400, badRequest, `property Type is missing`, `{}`)
+	wantCommandError(400, badRequest, `property Type is 5`, `{"Type":5}`)
+	wantCommandError(400, badRequest, `property Type is "Put it"`, `{"Type":"Put it"}`)
+	wantCommandError(400, badRequest, `entry 2 of Commands: property Id is 7`, `{"Type":"DELETE","Id":"x"},{"Type":"PUT","Id":7,"Document":{}}`)
+	wantCommandError(400, badRequest, "property Id", `{"Type":"DELETE"}`)
+	wantCommandError(400, badRequest, "property Id", `{"Type":"DELETE","Id":null}`)
+	wantCommandError(400, badRequest, "property Id", `{"Type":"DELETE","Id":["x"]}`)
+	wantCommandError(400, badRequest, "property ChangeVector", `{"Type":"PUT","Id":"x","Document":{},"ChangeVector":12}`)
+	wantCommandError(400, badRequest, "property ChangeVector", `{"Type":"DELETE","Id":"x","ChangeVector":{}}`)
+	wantCommandError(400, badRequest, "property IdPrefixed", `{"Type":"DELETE","Id":"x","IdPrefixed":"true"}`)
+	wantCommandError(501, "NotSupportedException", "prefix", `{"Type":"DELETE","Id":"x","IdPrefixed":true,"ChangeVector":"A:1-x"}`)
+	wantCommandError(400, badRequest, "property Document", `{"Type":"PUT","Id":"x","Document":null}`)
+	wantCommandError(400, badRequest, "property Document", `{"Type":"PUT","Id":"x","Document":[]}`)
+	wantCommandError(400, badRequest, "@metadata", `{"Type":"PUT","Id":"x","Document":{"@metadata":"y"}}`)
+	wantCommandError(400, badRequest, "identity", `{"Type":"PUT","Id":"|","Document":{}}`)
+	wantCommandError(400, badRequest, `property ForceRevisionCreationStrategy is "After"`, `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":"After"}`)
+	wantCommandError(400, badRequest, "property Id of a ForceRevisionCreation", `{"Type":"ForceRevisionCreation"}`)
 	const unsaved = "Can't force revision creation - the document was not saved on the server yet"
-	f(400, "RavenException", unsaved, `{"Type":"ForceRevisionCreation","Id":"x"}`)
-	f(400, "RavenException", unsaved, `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":"Before"}`)
-	f(400, bad, "ForceRevisionCreationStrategy", `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":1}`)
-	f(400, bad, "property Patch is missing", `{"Type":"PATCH","Id":"x"}`)
-	f(400, bad, "property Id of a patch", `{"Type":"PATCH","Patch":{"Script":"this.a = 1"}}`)
-	f(400, bad, "property CreateIfMissing is 5", `{"Type":"PATCH","Id":"x","Patch":{"Script":"this.a = 1"},"CreateIfMissing":5}`)
-	f(400, bad, "property Ids", `{"Type":"BatchPATCH","Patch":{"Script":"this.a = 1"}}`)
-	f(400, bad, "property Ids is 5", `{"Type":"BatchPATCH","Patch":{"Script":"this.a = 1"},"Ids":[5]}`)
-	f(400, bad, "TransactionMode ClusterWide", `{"Type":"CompareExchangePUT","Id":"x","Index":0,"Document":{"Object":1}}`)
-	f(400, bad, "TransactionMode ClusterWide", `{"Type":"CompareExchangeDELETE","Id":"x","Index":7}`)
-	wantBodyError := func(status int, class, part, body string) {
+	wantCommandError(400, "RavenException", unsaved, `{"Type":"ForceRevisionCreation","Id":"x"}`)
+	wantCommandError(400, "RavenException", unsaved, `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":"Before"}`)
+	wantCommandError(400, badRequest, "ForceRevisionCreationStrategy", `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":1}`)
+	wantCommandError(400, badRequest, "property Patch is missing", `{"Type":"PATCH","Id":"x"}`)
+	wantCommandError(400, badRequest, "property Id of a patch", `{"Type":"PATCH","Patch":{"Script":"this.a = 1"}}`)
+	wantCommandError(400, badRequest, "property CreateIfMissing is 5", `{"Type":"PATCH","Id":"x","Patch":{"Script":"this.a = 1"},"CreateIfMissing":5}`)
+	wantCommandError(400, badRequest, "property Ids", `{"Type":"BatchPATCH","Patch":{"Script":"this.a = 1"}}`)
+	wantCommandError(400, badRequest, "property Ids is 5", `{"Type":"BatchPATCH","Patch":{"Script":"this.a = 1"},"Ids":[5]}`)
+	wantCommandError(400, badRequest, "TransactionMode ClusterWide", `{"Type":"CompareExchangePUT","Id":"x","Index":0,"Document":{"Object":1}}`)
+	wantCommandError(400, badRequest, "TransactionMode ClusterWide", `{"Type":"CompareExchangeDELETE","Id":"x","Index":7}`)
+	wantBodyError := func(status int, class, substring, body string) {
 		t.Helper()
-		n.Want(status, "POST", apitest.BulkDocsPath, body).WantError(t, class, part)
+		n.Want(status, "POST", apitest.BulkDocsPath, body).WantError(t, class, substring)
 	}
-	const parse = "Documents.DocumentParseException"
-	wantBodyError(400, parse, "empty", ``)
-	wantBodyError(400, bad, "a JSON object", `[]`)
-	wantBodyError(400, bad, "property Commands is missing", `{"Commands":null}`)
-	wantBodyError(400, bad, `property Commands is {}`, `{"Commands":{}}`)
-	wantBodyError(400, bad, "property TransactionMode", `{"Commands":[],"TransactionMode":1}`)
-	wantBodyError(400, parse, `line 1, column 16: property "Commands" appears twice`, `{"Commands":[],"Commands":[]}`)
-	wantBodyError(400, parse, "line 2, column 3", "{\"Commands\":\n[ }")
+	const parseError = "Documents.DocumentParseException"
+	wantBodyError(400, parseError, "empty", ``)
+	wantBodyError(400, badRequest, "a JSON object", `[]`)
+	wantBodyError(400, badRequest, "property Commands is missing", `{"Commands":null}`)
+	wantBodyError(400, badRequest, `property Commands is {}`, `{"Commands":{}}`)
+	wantBodyError(400, badRequest, "property TransactionMode", `{"Commands":[],"TransactionMode":1}`)
+	wantBodyError(400, parseError, `line 1, column 16: property "Commands" appears twice`, `{"Commands":[],"Commands":[]}`)
+	wantBodyError(400, parseError, "line 2, column 3", "{\"Commands\":\n[ }")
 }
 
 func TestBulkDocs_AcceptsClientVariations(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(results int, body string) apitest.Response {
+	wantResults := func(results int, body string) apitest.Response {
 		t.Helper()
-		a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", "text/plain;charset=UTF-8")
-		if got, _ := a.Get(t, "Results").([]any); len(got) != results {
-			t.Errorf("%d results, want %d: %s", len(got), results, a.Body)
+		resp := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", "text/plain;charset=UTF-8")
+		if got, _ := resp.Get(t, "Results").([]any); len(got) != results {
+			t.Errorf("%d results, want %d: %s", len(got), results, resp.Body)
 		}
-		return a
+		return resp
 	}
-	f(0, `{"Commands":[]}`)
-	f(0, `{"Commands":[],"TransactionMode":"SingleNode","Unknown":{"a":[1]}}`)
-	f(0, `{"Commands":[],"TransactionMode":null}`)
-	f(1, `{"Commands":[{"Unknown":[{}],"Document":{"v":1},"OriginalChangeVector":"A:1-x","ChangeVector":null,"Id":"a","ForceRevisionCreationStrategy":"None","Type":"put"}]}`)
-	f(1, `{"Commands":[{"Document":{"v":1},"Id":"gone","Type":"Delete"}]}`).WantField(t, false, "Results", 0, "Deleted")
-	if id, _ := f(1, `{"Commands":[{"Id":null,"Document":{},"Type":"PUT"}]}`).Get(t, "Results", 0, "@id").(string); strings.Count(id, "-") != 4 {
+	wantResults(0, `{"Commands":[]}`)
+	wantResults(0, `{"Commands":[],"TransactionMode":"SingleNode","Unknown":{"a":[1]}}`)
+	wantResults(0, `{"Commands":[],"TransactionMode":null}`)
+	wantResults(1, `{"Commands":[{"Unknown":[{}],"Document":{"v":1},"OriginalChangeVector":"A:1-x","ChangeVector":null,"Id":"a","ForceRevisionCreationStrategy":"None","Type":"put"}]}`)
+	wantResults(1, `{"Commands":[{"Document":{"v":1},"Id":"gone","Type":"Delete"}]}`).WantField(t, false, "Results", 0, "Deleted")
+	if id, _ := wantResults(1, `{"Commands":[{"Id":null,"Document":{},"Type":"PUT"}]}`).Get(t, "Results", 0, "@id").(string); strings.Count(id, "-") != 4 {
 		t.Errorf("the id for null is %q, want a GUID", id)
 	}
 	n.Want(http.StatusCreated, "POST",
@@ -102,10 +102,10 @@ func TestBulkDocs_AcceptsClientVariations(t *testing.T) {
 }
 
 // Later commands see the effects of earlier commands in the same batch.
-func TestBulkDocs_SameIDTwice(t *testing.T) {
+func TestBulkDocs_CommandsSeeEarlierWritesToSameID(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(status int, commands string) apitest.Response {
+	postBatch := func(status int, commands string) apitest.Response {
 		t.Helper()
 		return n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`)
 	}
@@ -113,30 +113,30 @@ func TestBulkDocs_SameIDTwice(t *testing.T) {
 		return fmt.Sprintf(`{"Type":"PUT","Id":"a","Document":{"v":%d}%s}`, v, more)
 	}
 	const remove = `{"Type":"DELETE","Id":"A"}`
-	first, _ := f(201, put(1, `,"ChangeVector":""`)+","+put(2, "")).Get(t, "Results", 0, "@change-vector").(string)
+	first, _ := postBatch(201, put(1, `,"ChangeVector":""`)+","+put(2, "")).Get(t, "Results", 0, "@change-vector").(string)
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
-	f(409, put(3, `,"ChangeVector":"`+first+`"`)).WantError(t, "ConcurrencyException", first)
+	postBatch(409, put(3, `,"ChangeVector":"`+first+`"`)).WantError(t, "ConcurrencyException", first)
 	second := strings.Trim(n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "").Header.Get("ETag"), `"`)
 	// The first put changes the change vector, so the second put conflicts.
-	f(409, put(3, `,"ChangeVector":"`+second+`"`)+","+put(4, `,"ChangeVector":"`+second+`"`))
-	f(409, put(3, "")+","+put(4, `,"ChangeVector":""`))
+	postBatch(409, put(3, `,"ChangeVector":"`+second+`"`)+","+put(4, `,"ChangeVector":"`+second+`"`))
+	postBatch(409, put(3, "")+","+put(4, `,"ChangeVector":""`))
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
 
-	a := f(201, remove+","+put(5, `,"ChangeVector":""`)+","+remove+","+remove)
-	a.WantField(t, true, "Results", 0, "Deleted")
-	a.WantField(t, true, "Results", 2, "Deleted")
-	a.WantField(t, false, "Results", 3, "Deleted")
+	resp := postBatch(201, remove+","+put(5, `,"ChangeVector":""`)+","+remove+","+remove)
+	resp.WantField(t, true, "Results", 0, "Deleted")
+	resp.WantField(t, true, "Results", 2, "Deleted")
+	resp.WantField(t, false, "Results", 3, "Deleted")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=a", "")
 
 	// Moving a document to another collection requires a delete first, which may be in the same
 	// batch.
 	inOrders := `{"Type":"PUT","Id":"a","Document":{"@metadata":{"@collection":"Orders"}}}`
-	f(201, `{"Type":"PUT","Id":"a","Document":{"@metadata":{"@collection":"Users"}}}`)
-	f(400, inOrders).WantError(t, "DocumentCollectionMismatchException", "Users")
-	f(201, remove+","+inOrders).WantField(t, "Orders", "Results", 1, "@collection")
+	postBatch(201, `{"Type":"PUT","Id":"a","Document":{"@metadata":{"@collection":"Users"}}}`)
+	postBatch(400, inOrders).WantError(t, "DocumentCollectionMismatchException", "Users")
+	postBatch(201, remove+","+inOrders).WantField(t, "Orders", "Results", 1, "@collection")
 }
 
-func TestBulkDocs_TenThousandCommands(t *testing.T) {
+func TestBulkDocs_AppliesTenThousandCommandsAtomically(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	var body strings.Builder
@@ -147,8 +147,8 @@ func TestBulkDocs_TenThousandCommands(t *testing.T) {
 	commands := body.String()[1:]
 	n.Want(http.StatusConflict, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`,{"Type":"DELETE","Id":"many/7","ChangeVector":"A:1-x"}]}`)
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfDocuments")
-	a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`)
-	a.WantField(t, "many/9999", "Results", count-1, "@id")
+	resp := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`)
+	resp.WantField(t, "many/9999", "Results", count-1, "@id")
 	n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats", "").WantField(t, float64(count), "Collections", "Many")
 	page := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith=many/&start=9990&pageSize=1000000", "")
 	if got, _ := page.Get(t, "Results").([]any); len(got) != 10 {

@@ -13,18 +13,18 @@ import (
 func TestBulkDocs_RespondsInClientFormat(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?", `{"Commands":[
+	resp := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?", `{"Commands":[
 		{"Id":"users/1-A","Document":{"name":"x","@metadata":{"@collection":"Users","Raven-Node-Type":"User","@nested-object-types":{}}},"Type":"PUT"},
 		{"ChangeVector":null,"Id":"users/","Document":{"@metadata":{"@collection":"Users"}},"Type":"PUT"},
 		{"Id":"users/1-A","ChangeVector":null,"Type":"DELETE"},
 		{"Id":"nobody","Type":"DELETE"}]}`)
-	a.WantField(t, "PUT", "Results", 0, "Type")
-	a.WantField(t, "users/1-A", "Results", 0, "@id")
-	a.WantField(t, "Users", "Results", 0, "@collection")
-	a.WantField(t, "users/0000000000000000002-A", "Results", 1, "@id")
-	a.WantField(t, "users/1-A", "Results", 2, "Id")
-	a.WantField(t, true, "Results", 2, "Deleted")
-	a.WantField(t, false, "Results", 3, "Deleted")
+	resp.WantField(t, "PUT", "Results", 0, "Type")
+	resp.WantField(t, "users/1-A", "Results", 0, "@id")
+	resp.WantField(t, "Users", "Results", 0, "@collection")
+	resp.WantField(t, "users/0000000000000000002-A", "Results", 1, "@id")
+	resp.WantField(t, "users/1-A", "Results", 2, "Id")
+	resp.WantField(t, true, "Results", 2, "Deleted")
+	resp.WantField(t, false, "Results", 3, "Deleted")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=users/1-A", "")
 }
 
@@ -32,18 +32,18 @@ func TestBulkDocs_IsAllOrNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
-	f := func(status int, class, commands string) {
+	wantRejected := func(status int, class, commands string) {
 		t.Helper()
 		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`).WantError(t, class, "")
 		n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 	}
 	putB := `{"Type":"PUT","Id":"b","Document":{}}`
-	f(409, "ConcurrencyException", putB+`,{"Type":"PUT","Id":"a","ChangeVector":"","Document":{"v":2}}`)
-	f(409, "ConcurrencyException", putB+`,{"Type":"DELETE","Id":"a","ChangeVector":"A:99-x"}`)
-	f(400, "BadRequestException", putB+`,{"Type":"PUT","Id":"a"}`)
-	f(400, "BadRequestException", putB+`,{"Type":"Fly","Id":"a"}`)
-	f(500, "JavaScriptException", putB+`,{"Type":"PATCH","Id":"a","Patch":{"Script":"this.v=2; throw 5"}}`)
+	wantRejected(409, "ConcurrencyException", putB+`,{"Type":"PUT","Id":"a","ChangeVector":"","Document":{"v":2}}`)
+	wantRejected(409, "ConcurrencyException", putB+`,{"Type":"DELETE","Id":"a","ChangeVector":"A:99-x"}`)
+	wantRejected(400, "BadRequestException", putB+`,{"Type":"PUT","Id":"a"}`)
+	wantRejected(400, "BadRequestException", putB+`,{"Type":"Fly","Id":"a"}`)
+	wantRejected(500, "JavaScriptException", putB+`,{"Type":"PATCH","Id":"a","Patch":{"Script":"this.v=2; throw 5"}}`)
 	n.Want(400, "POST", apitest.BulkDocsPath, `{"Commands":[`+putB+`],"TransactionMode":"Wider"}`).WantError(t, "BadRequestException", "ClusterWide")
 	n.Want(400, "POST", apitest.BulkDocsPath, `{"commands":[]}`).WantError(t, "BadRequestException", "Commands")
 }
@@ -71,14 +71,14 @@ func TestBulkDocs_RejectedBatchDoesNotAffectOthers(t *testing.T) {
 	var wg sync.WaitGroup
 	for i := range writers {
 		wg.Go(func() {
-			id, expect := fmt.Sprintf("doc/%d", i), "null"
+			id, changeVector := fmt.Sprintf("doc/%d", i), "null"
 			if i == 37 {
-				id, expect = "taken", `"A:99-x"`
+				id, changeVector = "taken", `"A:99-x"`
 			}
 			// The first put of each batch is valid, so that the rejected batch fails after it has
 			// made a change.
 			body := fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"first/%d","Document":{}},{"Type":"PUT","Id":%q,"ChangeVector":%s,"Document":{}}]}`,
-				i, id, expect)
+				i, id, changeVector)
 			req, err := http.NewRequestWithContext(t.Context(), "POST", n.URL+apitest.BulkDocsPath, strings.NewReader(body))
 			if err != nil {
 				t.Error(err)

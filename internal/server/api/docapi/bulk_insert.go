@@ -21,43 +21,43 @@ import (
 // waiting for the end of the body, because clients finish their request only after they receive the
 // response.
 func (h *handler) postBulkInsert(r *web.Request) error {
-	b, err := h.runBulkInsert(r)
+	insert, err := h.runBulkInsert(r)
 	if err != nil {
 		h.env.Dispatcher.Fail(r, err)
 	} else {
 		r.NoContent()
 	}
 	r.RespondEarly()
-	b.cleanup()
+	insert.cleanup()
 	return nil
 }
 
 // runBulkInsert runs a bulk insert to its end. It returns the bulkInsert even on error; the caller
 // must call cleanup after it has responded.
 func (h *handler) runBulkInsert(r *web.Request) (*bulkInsert, error) {
-	b := &bulkInsert{
+	insert := &bulkInsert{
 		h: h, r: r, db: r.DB, full: make(chan *insertBatch), partial: make(chan *insertBatch, 1), free: make(chan *insertBatch, 2),
 		stopped: make(chan struct{}), separator: h.executor.Separator(r.DB),
 	}
 	var err error
-	if b.skipUnchanged, err = r.BoolParam("skipOverwriteIfUnchanged"); err != nil {
-		return b, err
+	if insert.skipUnchanged, err = r.BoolParam("skipOverwriteIfUnchanged"); err != nil {
+		return insert, err
 	}
-	if b.body, err = r.BodyStream(); err != nil {
-		return b, err
+	if insert.body, err = r.BodyStream(); err != nil {
+		return insert, err
 	}
 	operations := h.server.Operations()
 	var id operation.ID
 	if r.Params.Get("id") == "" {
 		id = operations.Reserve(r.OperationScope())
 	} else if id, err = r.OperationID(); err != nil {
-		return b, err
+		return insert, err
 	}
 	spec := r.OperationSpec("BulkInsert", "Bulk insert into "+r.OperationScope())
 	// The request's context is canceled as soon as the connection closes, but the commands received
 	// until then must still be stored. The reader notices the closed connection by itself.
-	_, err = operations.Run(context.WithoutCancel(r.HTTP.Context()), id, spec, web.AsLoad(r.DB, b.run))
-	return b, err
+	_, err = operations.Run(context.WithoutCancel(r.HTTP.Context()), id, spec, web.Throttled(r.DB, insert.run))
+	return insert, err
 }
 
 // cleanup waits for the reader, discards whatever the client still sends, and releases the
@@ -118,7 +118,7 @@ type insertProgress struct {
 // run is the body of the operation. Batches that were stored are not rolled back if it fails later.
 func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
 	report(b.progress)
-	b.reader.Go(b.read)
+	b.reader.Go(b.readBatches)
 	err := b.storeAll(ctx, report)
 	close(b.stopped)
 	if err != nil {
@@ -138,7 +138,7 @@ func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 		select {
 		case next, more := <-b.full:
 			if !more {
-				return cmp.Or(b.finish(ctx, prev, report), b.readErr)
+				return cmp.Or(b.awaitBatch(ctx, prev, report), b.readErr)
 			}
 			batch = next
 		case <-ticker.C:
@@ -149,12 +149,12 @@ func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 			}
 		case <-prev.done():
 		case <-b.db.Closing():
-			return cmp.Or[error](b.finish(ctx, prev, report), &database.ClosedError{Name: b.db.Name()})
+			return cmp.Or[error](b.awaitBatch(ctx, prev, report), &database.ClosedError{Name: b.db.Name()})
 		case <-ctx.Done():
-			return cmp.Or(b.finish(ctx, prev, report), ctx.Err())
+			return cmp.Or(b.awaitBatch(ctx, prev, report), ctx.Err())
 		}
 		next := b.submit(ctx, batch, prev)
-		if err := b.finish(ctx, prev, report); err != nil {
+		if err := b.awaitBatch(ctx, prev, report); err != nil {
 			if next != nil {
 				_ = next.pending.Wait() // fails because prev failed
 			}
@@ -194,26 +194,26 @@ func (b *bulkInsert) submit(ctx context.Context, batch *insertBatch, prev *infli
 	if prev != nil {
 		after = prev.pending
 	}
-	s := &inflightBatch{batch: batch, dbBatch: database.Batch{Commands: batch.commands, Failed: -1}}
-	s.pending = b.db.Begin(ctx, &s.dbBatch, after)
-	return s
+	inflight := &inflightBatch{batch: batch, dbBatch: database.Batch{Commands: batch.commands, Failed: -1}}
+	inflight.pending = b.db.Begin(ctx, &inflight.dbBatch, after)
+	return inflight
 }
 
 // awaitBatch waits for inflight, which may be nil, and adds it to the progress. If one of its
 // commands is rejected, awaitBatch stores the preceding commands in a new transaction, so that the
 // client can rely on everything before the failed command being stored.
-func (b *bulkInsert) finish(ctx context.Context, s *inflightBatch, report func(any)) error {
-	if s == nil {
+func (b *bulkInsert) awaitBatch(ctx context.Context, inflight *inflightBatch, report func(any)) error {
+	if inflight == nil {
 		return nil
 	}
-	batch, err := s.batch, s.pending.Wait()
+	batch, err := inflight.batch, inflight.pending.Wait()
 	if err == nil {
 		b.progress.add(batch, len(batch.commands))
 		b.recycle(batch)
 		report(b.progress)
 		return nil
 	}
-	failed := s.dbBatch.Failed
+	failed := inflight.dbBatch.Failed
 	if failed < 0 || ctx.Err() != nil {
 		return err
 	}
@@ -241,7 +241,7 @@ func (p *insertProgress) add(batch *insertBatch, n int) {
 	p.BatchCount++
 	p.Total += int64(n)
 	for _, pos := range batch.positions[:n] {
-		*pos.kind.counter(p)++
+		*pos.kind.progressCounter(p)++
 	}
 	p.LastProcessedID = batch.positions[n-1].id
 }
@@ -270,15 +270,15 @@ func (e *BulkInsertError) Unwrap() error { return e.err }
 
 // readBatches decodes the stream into batches and sends them on b.full. It returns at the end of
 // the stream, on an error, or soon after b.stopped is closed.
-func (b *bulkInsert) read() {
+func (b *bulkInsert) readBatches() {
 	defer close(b.full)
 	b.filling = b.nextBatch()
-	in := bulkinsert.NewReader(b)
-	in.SetCommandBytesMax(b.r.BodyBytesMax())
+	stream := bulkinsert.NewReader(b)
+	stream.SetCommandBytesMax(b.r.BodyBytesMax())
 	for {
-		c, err := in.Next()
+		command, err := stream.Next()
 		if err == nil {
-			err = b.decode(in, c)
+			err = b.decode(stream, command)
 		}
 		if err == nil && !b.filling.isFull() {
 			continue

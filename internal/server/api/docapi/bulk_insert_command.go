@@ -19,24 +19,24 @@ type insertBatch struct {
 	commands  []database.Command
 	positions []insertPosition // parallel to commands
 	// backing array for the puts in commands; never reallocated, because commands point into it
-	puts    []database.Put
-	data    []byte // backing buffer for the documents of puts
-	parser  jsondoc.Parser
-	bytes   int                 // total size of the commands
-	uploads []*database.Uploads // attachment uploads, closed when the batch is stored or discarded
+	puts      []database.Put
+	data      []byte // backing buffer for the documents of puts
+	parser    jsondoc.Parser
+	sizeBytes int                 // total size of the commands
+	uploads   []*database.Uploads // attachment uploads, closed when the batch is stored or discarded
 }
 
 // insertPosition identifies a command within its stream, for errors and progress reports.
 type insertPosition struct {
-	no   int
-	off  int64
-	id   string
-	kind insertKind
+	number int
+	offset int64
+	id     string
+	kind   insertKind
 }
 
 // wrap adds the position of the command to err.
 func (p *insertPosition) wrap(err error) error {
-	return fmt.Errorf("command %d of the stream (%s of %q, byte %d): %w", p.no, p.kind, p.id, p.off, err)
+	return fmt.Errorf("command %d of the stream (%s of %q, byte %d): %w", p.number, p.kind, p.id, p.offset, err)
 }
 
 // insertKind is the type of a bulk insert command.
@@ -55,7 +55,7 @@ func (k insertKind) String() string {
 }
 
 // progressCounter returns the field of p that counts commands of this kind.
-func (k insertKind) counter(p *insertProgress) *int64 {
+func (k insertKind) progressCounter(p *insertProgress) *int64 {
 	return [...]*int64{&p.DocumentsProcessed, &p.CountersProcessed, &p.TimeSeriesProcessed, &p.AttachmentsProcessed}[k]
 }
 
@@ -65,7 +65,7 @@ func newInsertBatch() *insertBatch {
 
 // isFull reports whether the batch has reached its count or size limit.
 func (b *insertBatch) isFull() bool {
-	return len(b.commands) >= insertCountMax || b.bytes >= insertBytesMax
+	return len(b.commands) >= insertCountMax || b.sizeBytes >= insertBytesMax
 }
 
 // reset empties the batch and closes its uploads. It drops the data buffer if a huge document made
@@ -75,7 +75,7 @@ func (b *insertBatch) reset() {
 		u.Close()
 	}
 	clear(b.uploads)
-	b.uploads, b.bytes = b.uploads[:0], 0
+	b.uploads, b.sizeBytes = b.uploads[:0], 0
 	clear(b.commands)
 	clear(b.positions)
 	clear(b.puts)
@@ -87,28 +87,28 @@ func (b *insertBatch) reset() {
 
 func (b *insertBatch) add(c bulkinsert.Command, kind insertKind, id string, cmd database.Command) {
 	b.commands = append(b.commands, cmd)
-	b.bytes += cmd.SizeBytes()
-	b.positions = append(b.positions, insertPosition{no: c.No, off: c.Off, id: id, kind: kind})
+	b.sizeBytes += cmd.SizeBytes()
+	b.positions = append(b.positions, insertPosition{number: c.Number, offset: c.Offset, id: id, kind: kind})
 }
 
 // decode decodes c and adds it to the current batch. It first tries the fast path for puts.
-func (b *bulkInsert) decode(in *bulkinsert.Reader, c bulkinsert.Command) error {
-	if id, document, ok := cutPut(c.Text); ok && b.put(c, string(id), document) == nil {
+func (b *bulkInsert) decode(stream *bulkinsert.Reader, c bulkinsert.Command) error {
+	if id, document, ok := cutPut(c.Text); ok && b.addPut(c, string(id), document) == nil {
 		return nil
 	}
 	doc, err := parseLenient(c.Text)
 	if err != nil {
-		return fmt.Errorf("command %d of the stream, byte %d: %w", c.No, c.Off, err)
+		return fmt.Errorf("command %d of the stream, byte %d: %w", c.Number, c.Offset, err)
 	}
-	if err := b.decodeObject(in, c, doc.Root()); err != nil {
+	if err := b.decodeObject(stream, c, doc.Root()); err != nil {
 		id, _ := web.StringField(doc.Root(), "Id")
-		return fmt.Errorf("command %d of the stream (%q, byte %d): %w", c.No, id, c.Off, err)
+		return fmt.Errorf("command %d of the stream (%q, byte %d): %w", c.Number, id, c.Offset, err)
 	}
 	return nil
 }
 
 // decodeObject is the general path of decode, for any command that cutPut cannot handle.
-func (b *bulkInsert) decodeObject(in *bulkinsert.Reader, c bulkinsert.Command, v jsondoc.Value) error {
+func (b *bulkInsert) decodeObject(stream *bulkinsert.Reader, c bulkinsert.Command, v jsondoc.Value) error {
 	typ, err := web.StringField(v, "Type")
 	if err != nil {
 		return err
@@ -125,19 +125,19 @@ func (b *bulkInsert) decodeObject(in *bulkinsert.Reader, c bulkinsert.Command, v
 		if !ok {
 			return &web.InvalidError{What: "property Document of a PUT", Want: "a JSON object"}
 		}
-		return b.put(c, id, document.Raw())
+		return b.addPut(c, id, document.Raw())
 	case "counters":
-		return b.putCounters(c, id, v)
+		return b.addCounters(c, id, v)
 	case "timeseriesbulkinsert":
-		return b.putSeries(c, id, v)
+		return b.addSeries(c, id, v)
 	case "attachmentput":
-		return b.putAttachment(in, c, id, v)
+		return b.addAttachment(stream, c, id, v)
 	}
 	return &web.InvalidError{What: "property Type", Value: typ, Want: "PUT, Counters, TimeSeriesBulkInsert, AttachmentPUT or HeartBeat"}
 }
 
 // addPut adds a document put to the current batch.
-func (b *bulkInsert) put(c bulkinsert.Command, id string, document []byte) error {
+func (b *bulkInsert) addPut(c bulkinsert.Command, id string, document []byte) error {
 	batch := b.filling
 	start := len(batch.data)
 	data, err := batch.parser.Append(batch.data, document)

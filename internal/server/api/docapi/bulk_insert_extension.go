@@ -15,7 +15,7 @@ import (
 
 // addCounters adds a Counters command to the current batch. The command has the same format as in
 // bulk_docs.
-func (b *bulkInsert) putCounters(c bulkinsert.Command, id string, v jsondoc.Value) error {
+func (b *bulkInsert) addCounters(c bulkinsert.Command, id string, v jsondoc.Value) error {
 	counters, ok := v.Field("Counters")
 	if !ok {
 		return &web.InvalidError{What: "property Counters", Want: "an object with DocumentId and Operations"}
@@ -28,7 +28,7 @@ func (b *bulkInsert) putCounters(c bulkinsert.Command, id string, v jsondoc.Valu
 }
 
 // addSeries adds a command that appends to a time series to the current batch.
-func (b *bulkInsert) putSeries(c bulkinsert.Command, id string, v jsondoc.Value) error {
+func (b *bulkInsert) addSeries(c bulkinsert.Command, id string, v jsondoc.Value) error {
 	series, ok := v.Field("TimeSeries")
 	if !ok || series.Kind() != jsondoc.Object {
 		return &web.InvalidError{What: "property TimeSeries", Want: "an object with Name and Appends"}
@@ -69,19 +69,19 @@ func decodeCompactEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
 	if v.Kind() != jsondoc.Array || v.Len() < 3 {
 		return e, false
 	}
-	at, ok1 := v.At(0).Int64()
-	n, ok2 := v.At(1).Int64()
+	millis, timeOK := v.At(0).Int64()
+	valueCount, countOK := v.At(1).Int64()
 	rest := v.Len() - 2
-	if !ok1 || !ok2 || n < 1 || int64(rest) != n && int64(rest) != n+1 {
+	if !timeOK || !countOK || valueCount < 1 || int64(rest) != valueCount && int64(rest) != valueCount+1 {
 		return e, false
 	}
-	e.At, e.Values = timeseries.Instant(at), make([]float64, n)
+	e.At, e.Values = timeseries.Instant(millis), make([]float64, valueCount)
 	for i := range e.Values {
 		if e.Values[i], ok = decodeSeriesValue(v.At(2 + i)); !ok {
 			return e, false
 		}
 	}
-	if int64(rest) > n {
+	if int64(rest) > valueCount {
 		tag := v.At(v.Len() - 1)
 		e.Tag, ok = tag.Str(), tag.Kind() == jsondoc.String || tag.IsNull()
 		return e, ok
@@ -91,7 +91,7 @@ func decodeCompactEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
 
 // addAttachment adds an attachment to the current batch. The content follows the command in the
 // stream as raw bytes. Long content is written to the database as it arrives.
-func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, id string, v jsondoc.Value) error {
+func (b *bulkInsert) addAttachment(stream *bulkinsert.Reader, c bulkinsert.Command, id string, v jsondoc.Value) error {
 	name, err := requiredStringField(v, "Name", "the attachment's name")
 	if err != nil {
 		return err
@@ -111,7 +111,7 @@ func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, 
 		}
 	}
 	uploads := b.db.NewUploads()
-	content, err := uploads.Read(b.r.HTTP.Context(), in.Raw(n))
+	content, err := uploads.Read(b.r.HTTP.Context(), stream.Raw(n))
 	if err != nil {
 		uploads.Close()
 		return err

@@ -54,11 +54,11 @@ func (h *handler) readBatchWait(r *web.Request) (w batchWait, err error) {
 		if name == "" {
 			continue
 		}
-		x, err := r.DB.Indexes().Index(name)
+		idx, err := r.DB.Indexes().Index(name)
 		if err != nil {
 			return w, dbdef.MapMissingIndex(err)
 		}
-		w.indexes.named = append(w.indexes.named, x)
+		w.indexes.named = append(w.indexes.named, idx)
 	}
 	return w, nil
 }
@@ -69,17 +69,17 @@ func (w indexWait) await(r *web.Request, collections []string) error {
 	if w.timeout == 0 {
 		return nil
 	}
-	list := w.named
-	if list == nil {
-		list = r.DB.Indexes().ForCollections(collections)
+	indexes := w.named
+	if indexes == nil {
+		indexes = r.DB.Indexes().ForCollections(collections)
 	}
 	ctx, cancel := context.WithTimeout(r.HTTP.Context(), w.timeout)
 	defer cancel()
 	var stale []string
-	for _, x := range list {
+	for _, idx := range indexes {
 		// An index that has failed or was removed does not count as stale.
-		if x.Wait(ctx) != nil && ctx.Err() != nil {
-			stale = append(stale, x.Name())
+		if idx.Wait(ctx) != nil && ctx.Err() != nil {
+			stale = append(stale, idx.Name())
 		}
 	}
 	if len(stale) > 0 && w.failOnTimeout {

@@ -14,12 +14,12 @@ import (
 // getChanges serves the changes WebSocket, on which a client subscribes to changes and receives
 // notifications.
 func (h *handler) getChanges(r *web.Request) error {
-	f := changesFeed{
+	feed := changesFeed{
 		handler: h,
 		db:      r.DB, operations: h.server.Operations(), timing: h.env.FeedTiming, subscription: changes.NewSubscription(),
 		message: web.Request{Response: &web.Response{}, Header: r.Header, Caller: r.Caller},
 	}
-	return h.env.ServeWebSocket(r, f.listen, f.run)
+	return h.env.ServeWebSocket(r, feed.listen, feed.run)
 }
 
 // changesFeed is the connection of one client that watches a database. The goroutine that causes a
@@ -30,7 +30,7 @@ type changesFeed struct {
 	operations   *operation.Registry
 	timing       web.FeedTiming
 	subscription *changes.Subscription
-	list         []changes.Change // buffer for the changes taken from subscription; reused
+	pending      []changes.Change // buffer for the changes taken from subscription; reused
 	// message is reused for every outgoing message. Its response buffer holds the text; its headers
 	// and caller are copied from the client's request.
 	message web.Request
@@ -61,11 +61,11 @@ func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
 // returns an error that closes the socket with that reason.
 func (f *changesFeed) sendPending(send web.SendFunc) error {
 	for {
-		list, err := f.subscription.Take(f.list)
+		list, err := f.subscription.Take(f.pending)
 		if err != nil {
 			return &web.CloseError{Status: websocket.StatusTryAgainLater, Reason: err.Error()}
 		}
-		f.list = list
+		f.pending = list
 		if len(list) == 0 {
 			return nil
 		}

@@ -24,7 +24,7 @@ func (f *changesFeed) listen(ctx context.Context, conn *websocket.Conn) error {
 		if kind != websocket.MessageText {
 			return &web.CloseError{Status: websocket.StatusUnsupportedData, Reason: "commands are text"}
 		}
-		command, err := readCommand(text)
+		command, err := parseChangesCommand(text)
 		if err == nil {
 			err = f.subscription.Do(command)
 		}
@@ -36,7 +36,7 @@ func (f *changesFeed) listen(ctx context.Context, conn *websocket.Conn) error {
 
 // parseChangesCommand parses a command such as
 // {"CommandId":1,"Command":"watch-doc","Param":"users/1","Params":[…]}.
-func readCommand(text []byte) (changes.Command, error) {
+func parseChangesCommand(text []byte) (changes.Command, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
 		return changes.Command{}, err

@@ -13,21 +13,21 @@ func TestChanges_ReportIndexLifecycle(t *testing.T) {
 	n := startWithLongFeedTimeouts(t)
 	apitest.PutUsers(n, "Ada")
 	w := newWatcher(n)
-	w.do("watch-index", "users/byname")
-	f := func(status int, method, path, body string, events ...string) {
+	w.runCommand("watch-index", "users/byname")
+	wantEvents := func(status int, method, path, body string, events ...string) {
 		t.Helper()
 		n.Want(status, method, "/databases/db1/"+path, body)
 		w.readUntil(events[len(events)-1])
-		w.want(events...)
+		w.wantNotifications(events...)
 	}
-	f(http.StatusCreated, "PUT", "indexes", `{"Indexes":[`+apitest.UsersByName+`]}`, "IndexAdded Users/ByName", "BatchCompleted Users/ByName")
-	f(http.StatusNoContent, "POST", "indexes/set-priority", `{"IndexNames":["Users/ByName"],"Priority":"High"}`, "PriorityChanged Users/ByName")
-	f(http.StatusNoContent, "POST", "indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedError"}`, "LockModeChanged Users/ByName")
-	f(http.StatusNoContent, "POST", "admin/indexes/disable?name=Users/ByName", "", "IndexDemotedToDisabled Users/ByName")
-	f(http.StatusNoContent, "POST", "admin/indexes/enable?name=Users/ByName", "", "IndexPromotedFromIdle Users/ByName")
-	f(http.StatusNoContent, "POST", "admin/indexes/stop?name=Users/ByName", "", "IndexPaused Users/ByName")
-	f(http.StatusNoContent, "POST", "admin/indexes/start?name=Users/ByName", "", "IndexPromotedFromIdle Users/ByName")
-	f(http.StatusNoContent, "DELETE", "indexes?name=Users/ByName", "", "IndexRemoved Users/ByName")
+	wantEvents(http.StatusCreated, "PUT", "indexes", `{"Indexes":[`+apitest.UsersByName+`]}`, "IndexAdded Users/ByName", "BatchCompleted Users/ByName")
+	wantEvents(http.StatusNoContent, "POST", "indexes/set-priority", `{"IndexNames":["Users/ByName"],"Priority":"High"}`, "PriorityChanged Users/ByName")
+	wantEvents(http.StatusNoContent, "POST", "indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedError"}`, "LockModeChanged Users/ByName")
+	wantEvents(http.StatusNoContent, "POST", "admin/indexes/disable?name=Users/ByName", "", "IndexDemotedToDisabled Users/ByName")
+	wantEvents(http.StatusNoContent, "POST", "admin/indexes/enable?name=Users/ByName", "", "IndexPromotedFromIdle Users/ByName")
+	wantEvents(http.StatusNoContent, "POST", "admin/indexes/stop?name=Users/ByName", "", "IndexPaused Users/ByName")
+	wantEvents(http.StatusNoContent, "POST", "admin/indexes/start?name=Users/ByName", "", "IndexPromotedFromIdle Users/ByName")
+	wantEvents(http.StatusNoContent, "DELETE", "indexes?name=Users/ByName", "", "IndexRemoved Users/ByName")
 }
 
 // A client that caches aggressively gets one notification for each transaction, without details of
@@ -36,12 +36,12 @@ func TestChanges_InvalidateAggressiveCache(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
 	w := newWatcher(n)
-	w.do("watch-aggressive-caching")
+	w.runCommand("watch-aggressive-caching")
 	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs",
 		`{"Commands":[{"Type":"PUT","Id":"a/1","Document":{}},{"Type":"PUT","Id":"a/2","Document":{}}]}`)
-	w.want("AggressiveCacheChange")
-	w.want()
-	w.do("unwatch-aggressive-caching")
+	w.wantNotifications("AggressiveCacheChange")
+	w.wantNotifications()
+	w.runCommand("unwatch-aggressive-caching")
 	n.Put("a/1", "")
-	w.want()
+	w.wantNotifications()
 }

@@ -51,8 +51,8 @@ func (f *changesFeed) beginElement(text string) {
 }
 
 // appendStringField appends prefix, which is literal JSON such as `,"Name":`, and the quoted value.
-func (f *changesFeed) appendStringField(name, value string) {
-	f.message.Str(name)
+func (f *changesFeed) appendStringField(prefix, value string) {
+	f.message.Str(prefix)
 	f.message.Quote(value)
 }
 

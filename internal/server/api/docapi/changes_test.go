@@ -30,7 +30,7 @@ type watcher struct {
 	t             testing.TB
 	conn          *websocket.Conn
 	lastCommandID int // ID of the last command sent
-	got           []string
+	received      []string
 }
 
 func newWatcher(n *apitest.Node) *watcher {
@@ -59,7 +59,7 @@ func (w *watcher) send(text string) {
 }
 
 // runCommand sends a command and reads until it is confirmed.
-func (w *watcher) do(command string, names ...string) {
+func (w *watcher) runCommand(command string, names ...string) {
 	w.t.Helper()
 	w.lastCommandID++
 	text := fmt.Sprintf(`{"CommandId":%d,"Command":%q,"Param":null}`, w.lastCommandID, command)
@@ -74,7 +74,7 @@ func (w *watcher) do(command string, names ...string) {
 }
 
 // notification is one element of the JSON arrays that the server sends.
-type message struct {
+type notification struct {
 	Type      string
 	CommandId int //nolint:revive // the name on the wire
 	Value     struct {
@@ -87,7 +87,7 @@ type message struct {
 	}
 }
 
-func (m message) String() string {
+func (m notification) String() string {
 	switch m.Type {
 	case "Confirm":
 		return fmt.Sprintf("Confirm %d", m.CommandId)
@@ -108,12 +108,12 @@ func (w *watcher) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var list []message
+	var list []notification
 	if err := json.Unmarshal(text, &list); err != nil || len(list) == 0 {
 		return fmt.Errorf("%w: %q", errors.Join(err, errors.New("not an array of messages")), text)
 	}
 	for _, m := range list {
-		w.got = append(w.got, m.String())
+		w.received = append(w.received, m.String())
 	}
 	return nil
 }
@@ -121,25 +121,25 @@ func (w *watcher) read(ctx context.Context) error {
 // readUntil reads messages until element has been received.
 func (w *watcher) readUntil(element string) {
 	w.t.Helper()
-	for !slices.Contains(w.got, element) {
+	for !slices.Contains(w.received, element) {
 		if err := w.read(w.t.Context()); err != nil {
-			w.t.Fatalf("waiting for %q after %q: %v", element, w.got, err)
+			w.t.Fatalf("waiting for %q after %q: %v", element, w.received, err)
 		}
 	}
 }
 
 // wantNotifications sends a final command and waits for its confirmation. It then compares
 // everything received so far, except confirmations, with want.
-func (w *watcher) want(want ...string) {
+func (w *watcher) wantNotifications(want ...string) {
 	w.t.Helper()
-	w.do("watch-topology-change")
+	w.runCommand("watch-topology-change")
 	var got []string
-	for _, m := range w.got {
+	for _, m := range w.received {
 		if !strings.HasPrefix(m, "Confirm") {
 			got = append(got, m)
 		}
 	}
-	w.got = nil
+	w.received = nil
 	if diff := cmp.Diff(want, got); diff != "" {
 		w.t.Errorf("notifications (-want +got):\n%s", diff)
 	}
@@ -167,7 +167,7 @@ func TestChanges_ReportEveryKindOfWrite(t *testing.T) {
 	n := startWithLongFeedTimeouts(t)
 	n.Put("users/0", "Users") // completes before the watch starts, so it is not reported
 	w := newWatcher(n)
-	w.do("watch-docs")
+	w.runCommand("watch-docs")
 	n.Put("users/1", "Users")
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=USERS/1", "")
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=nobody", "")
@@ -178,7 +178,7 @@ func TestChanges_ReportEveryKindOfWrite(t *testing.T) {
 		{"Type":"PUT","Id":"b/1","Document":{}},{"Type":"PUT","Id":"a/2","ChangeVector":"A:1-0123456789012345678901","Document":{}}]}`)
 	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"DELETE","Id":"A/","IdPrefixed":true}]}`)
 	n.Want(http.StatusOK, "GET", "/databases/db1/hilo/next?tag=users", "")
-	w.want(
+	w.wantNotifications(
 		"Put users/1 of Users at A:2", "Delete users/1 of Users at A:3",
 		"Put a/1 of @empty at A:4", "Put a/2 of @empty at A:5", "Put a/1 of @empty at A:6", "Delete users/0 of Users at A:7",
 		"Delete a/1 of @empty at A:8", "Delete a/2 of @empty at A:9",
@@ -192,24 +192,24 @@ func TestChanges_FilterByWatch(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
 	w, other := newWatcher(n), newWatcher(n)
-	w.do("watch-doc", "Users/1")
-	w.do("watch-prefix", "USERS/1")
-	w.do("watch-collection", "oRDERS")
-	other.do("watch-doc", "orders/1")
+	w.runCommand("watch-doc", "Users/1")
+	w.runCommand("watch-prefix", "USERS/1")
+	w.runCommand("watch-collection", "oRDERS")
+	other.runCommand("watch-doc", "orders/1")
 	n.Put("users/1", "Users")
 	n.Put("users/10", "Users")
 	n.Put("users/2", "Users")
 	n.Put("orders/1", "Orders")
-	w.want("Put users/1 of Users at A:1", "Put users/10 of Users at A:2", "Put orders/1 of Orders at A:4")
-	other.want("Put orders/1 of Orders at A:4")
-	w.do("unwatch-prefix", "users/1")
-	w.do("unwatch-collection", "Orders")
-	w.do("unwatch-collection", "Orders")
-	w.do("")
+	w.wantNotifications("Put users/1 of Users at A:1", "Put users/10 of Users at A:2", "Put orders/1 of Orders at A:4")
+	other.wantNotifications("Put orders/1 of Orders at A:4")
+	w.runCommand("unwatch-prefix", "users/1")
+	w.runCommand("unwatch-collection", "Orders")
+	w.runCommand("unwatch-collection", "Orders")
+	w.runCommand("")
 	n.Put("users/10", "Users")
 	n.Put("users/1", "Users")
 	n.Put("orders/1", "Orders")
-	w.want("Put users/1 of Users at A:6")
+	w.wantNotifications("Put users/1 of Users at A:6")
 	for _, names := range [][]string{
 		{"watch-indexes"},
 		{"watch-index", "a"},
@@ -224,10 +224,10 @@ func TestChanges_FilterByWatch(t *testing.T) {
 		{"watch-operations"},
 		{"watch-aggressive-caching"},
 	} {
-		w.do(names[0], names[1:]...)
-		w.do("un"+names[0], names[1:]...)
+		w.runCommand(names[0], names[1:]...)
+		w.runCommand("un"+names[0], names[1:]...)
 	}
-	w.want()
+	w.wantNotifications()
 }
 
 // With many concurrent writers whose batches overtake each other, every watcher sees the changes in
@@ -235,31 +235,31 @@ func TestChanges_FilterByWatch(t *testing.T) {
 func TestChanges_ArriveInCommitOrder(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
-	const writers, each = 8, 40
-	watching := []*watcher{newWatcher(n), newWatcher(n)}
-	watching[0].do("watch-docs")
-	watching[1].do("watch-prefix", "d")
-	var all sync.WaitGroup
+	const writers, writesPerWriter = 8, 40
+	watchers := []*watcher{newWatcher(n), newWatcher(n)}
+	watchers[0].runCommand("watch-docs")
+	watchers[1].runCommand("watch-prefix", "d")
+	var wg sync.WaitGroup
 	for i := range writers {
-		all.Go(func() {
-			for range each {
+		wg.Go(func() {
+			for range writesPerWriter {
 				n.Do("PUT", fmt.Sprintf("%s?id=d%d", apitest.DocsPath, i), `{}`)
 			}
 		})
 	}
-	all.Wait()
-	for _, w := range watching {
-		w.do("watch-topology-change")
-		at := 0
-		for _, m := range w.got {
+	wg.Wait()
+	for _, w := range watchers {
+		w.runCommand("watch-topology-change")
+		etag := 0
+		for _, m := range w.received {
 			if strings.HasPrefix(m, "Put") {
-				if at++; !strings.HasSuffix(m, fmt.Sprintf(" at A:%d", at)) {
-					t.Fatalf("got notification %s, want change vector A:%d", m, at)
+				if etag++; !strings.HasSuffix(m, fmt.Sprintf(" at A:%d", etag)) {
+					t.Fatalf("got notification %s, want change vector A:%d", m, etag)
 				}
 			}
 		}
-		if at != writers*each {
-			t.Errorf("%d changes, want %d", at, writers*each)
+		if etag != writers*writesPerWriter {
+			t.Errorf("%d changes, want %d", etag, writers*writesPerWriter)
 		}
 	}
 }
@@ -269,8 +269,8 @@ func TestChanges_ArriveInCommitOrder(t *testing.T) {
 func TestChanges_ReportOperationProgress(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
-	all, one := newWatcher(n), newWatcher(n)
-	all.do("watch-operations")
+	allWatcher, singleWatcher := newWatcher(n), newWatcher(n)
+	allWatcher.runCommand("watch-operations")
 	resume := make(chan struct{})
 	work := func(_ context.Context, report func(any)) (any, error) {
 		report("half")
@@ -288,22 +288,22 @@ func TestChanges_ReportOperationProgress(t *testing.T) {
 	start("")
 	start("other")
 	id := start("db1")
-	one.do("watch-operation", fmt.Sprint(id))
+	singleWatcher.runCommand("watch-operation", fmt.Sprint(id))
 	for range 3 { // progress is sent repeatedly while the operation runs
-		one.got = nil
-		one.readUntil("operation InProgress half <nil>")
+		singleWatcher.received = nil
+		singleWatcher.readUntil("operation InProgress half <nil>")
 	}
 	close(resume)
-	one.readUntil("operation Completed half whole")
-	all.readUntil("operation Completed half whole")
-	one.got = nil
-	one.do("unwatch-operation", fmt.Sprint(id))
-	one.do("watch-operation", fmt.Sprint(id)) // a late watcher gets the final state
-	one.readUntil("operation Completed half whole")
-	one.got = nil
-	one.do("watch-operation", "1")
-	one.do("watch-operation", fmt.Sprint(n.Server.Operations().Reserve("db1")))
-	one.want()
+	singleWatcher.readUntil("operation Completed half whole")
+	allWatcher.readUntil("operation Completed half whole")
+	singleWatcher.received = nil
+	singleWatcher.runCommand("unwatch-operation", fmt.Sprint(id))
+	singleWatcher.runCommand("watch-operation", fmt.Sprint(id)) // a late watcher gets the final state
+	singleWatcher.readUntil("operation Completed half whole")
+	singleWatcher.received = nil
+	singleWatcher.runCommand("watch-operation", "1")
+	singleWatcher.runCommand("watch-operation", fmt.Sprint(n.Server.Operations().Reserve("db1")))
+	singleWatcher.wantNotifications()
 }
 
 // An invalid command closes the connection with a status and a reason, and without a message of
@@ -311,29 +311,29 @@ func TestChanges_ReportOperationProgress(t *testing.T) {
 func TestChanges_InvalidCommandClosesConnection(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
-	f := func(text string, status websocket.StatusCode, part string) {
+	wantClosed := func(text string, status websocket.StatusCode, substring string) {
 		t.Helper()
 		w := newWatcher(n)
 		w.send(text)
 		got, reason := w.readUntilClosed()
-		if got != status || !strings.Contains(reason, part) || len(w.got) > 0 {
-			t.Errorf("%.80s: closed with %v %q after notifications %q, want the expected status and reason, and no notifications", text, got, reason, w.got)
+		if got != status || !strings.Contains(reason, substring) || len(w.received) > 0 {
+			t.Errorf("%.80s: closed with %v %q after notifications %q, want the expected status and reason, and no notifications", text, got, reason, w.received)
 		}
 	}
 	policy := websocket.StatusPolicyViolation
-	f(`{"CommandId":1,"Command":"watch-everything"}`, policy, "no such command")
-	f(`{"CommandId":1,"Command":"unwatch"}`, policy, "no such command")
-	f(`{"CommandId":1,"Command":"watch-doc","Param":null}`, policy, "Param is missing")
-	f(`{"CommandId":1,"Command":"watch-document-counter","Params":["a"]}`, policy, "Params")
-	f(`{"CommandId":1,"Command":"watch-document-counter","Params":["a",1]}`, policy, "Params")
-	f(`{"CommandId":1,"Command":"watch-operation","Param":"seven"}`, policy, "number")
-	f(`{"CommandId":1,"Command":"watch-doc","Param":"`+strings.Repeat("x", 513)+`"}`, policy, "512")
-	f(`{"CommandId":"1","Command":"watch-docs"}`, policy, "CommandId")
-	f(`{"Command":"watch-docs"}`, policy, "CommandId")
-	f(`{"CommandId":1,"Command":7}`, policy, "Command")
-	f(`[]`, policy, "object")
-	f(`{"CommandId":`, policy, "")
-	f(`"`+strings.Repeat("x", 8<<10)+`"`, websocket.StatusMessageTooBig, "")
+	wantClosed(`{"CommandId":1,"Command":"watch-everything"}`, policy, "no such command")
+	wantClosed(`{"CommandId":1,"Command":"unwatch"}`, policy, "no such command")
+	wantClosed(`{"CommandId":1,"Command":"watch-doc","Param":null}`, policy, "Param is missing")
+	wantClosed(`{"CommandId":1,"Command":"watch-document-counter","Params":["a"]}`, policy, "Params")
+	wantClosed(`{"CommandId":1,"Command":"watch-document-counter","Params":["a",1]}`, policy, "Params")
+	wantClosed(`{"CommandId":1,"Command":"watch-operation","Param":"seven"}`, policy, "number")
+	wantClosed(`{"CommandId":1,"Command":"watch-doc","Param":"`+strings.Repeat("x", 513)+`"}`, policy, "512")
+	wantClosed(`{"CommandId":"1","Command":"watch-docs"}`, policy, "CommandId")
+	wantClosed(`{"Command":"watch-docs"}`, policy, "CommandId")
+	wantClosed(`{"CommandId":1,"Command":7}`, policy, "Command")
+	wantClosed(`[]`, policy, "object")
+	wantClosed(`{"CommandId":`, policy, "")
+	wantClosed(`"`+strings.Repeat("x", 8<<10)+`"`, websocket.StatusMessageTooBig, "")
 	w := newWatcher(n)
 	if err := w.conn.Write(t.Context(), websocket.MessageBinary, []byte(`{"CommandId":1,"Command":"watch-docs"}`)); err != nil {
 		t.Fatal(err)
@@ -369,9 +369,9 @@ func TestChanges_LimitNumberOfWatches(t *testing.T) {
 func TestChanges_DisconnectSlowClient(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
-	quick, slow := newWatcher(n), newWatcher(n)
-	slow.do("watch-docs")
-	quick.do("watch-doc", "a")
+	fast, slow := newWatcher(n), newWatcher(n)
+	slow.runCommand("watch-docs")
+	fast.runCommand("watch-doc", "a")
 	db, err := n.Server.Database(t.Context(), "db1")
 	if err != nil {
 		t.Fatal(err)
@@ -381,11 +381,11 @@ func TestChanges_DisconnectSlowClient(t *testing.T) {
 		db.Changes().Publish([]changes.Change{long})
 	}
 	n.Put("a", "")
-	quick.want("Put a of @empty at A:1")
+	fast.wantNotifications("Put a of @empty at A:1")
 	if status, reason := slow.readUntilClosed(); status != websocket.StatusTryAgainLater || !strings.Contains(reason, "read again") {
 		t.Errorf("unexpected close status %v or reason %q", status, reason)
 	}
-	for _, m := range slow.got {
+	for _, m := range slow.received {
 		if strings.HasPrefix(m, "Put a of") {
 			t.Errorf("got a notification after changes were lost")
 		}
@@ -418,24 +418,24 @@ func TestChanges_EndWhenDatabaseCloses(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
 	w := newWatcher(n)
-	w.do("watch-docs")
+	w.runCommand("watch-docs")
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	if status, reason := w.readUntilClosed(); status != websocket.StatusGoingAway || !strings.Contains(reason, "closed") {
 		t.Errorf("unexpected close status %v or reason %q", status, reason)
 	}
 	n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...).WantError(t, "DatabaseDisabledException", "db1")
 	n.Want(http.StatusOK, "POST", "/admin/databases/enable", `{"DatabaseNames":["db1"]}`)
-	again := newWatcher(n)
-	again.do("watch-docs")
+	reconnected := newWatcher(n)
+	reconnected.runCommand("watch-docs")
 	n.Put("a", "")
-	again.want("Put a of @empty at A:1")
+	reconnected.wantNotifications("Put a of @empty at A:1")
 	n.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
-	if status, _ := again.readUntilClosed(); status != websocket.StatusGoingAway {
+	if status, _ := reconnected.readUntilClosed(); status != websocket.StatusGoingAway {
 		t.Errorf("closed with %v, want StatusGoingAway", status)
 	}
-	a := n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...)
-	a.WantError(t, "DatabaseDoesNotExistException", "db1")
-	if got := a.Header.Get("Database-Missing"); got != "db1" {
+	resp := n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...)
+	resp.WantError(t, "DatabaseDoesNotExistException", "db1")
+	if got := resp.Header.Get("Database-Missing"); got != "db1" {
 		t.Errorf("Database-Missing header = %q, want db1", got)
 	}
 	n.WantSockets(0)

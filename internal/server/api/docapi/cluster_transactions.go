@@ -31,18 +31,18 @@ type clusterOutcome struct {
 	*web.Response
 	index        uint64
 	changeVector string // change vector of a document that only this transaction has written
-	at           time.Time
+	now          time.Time
 	tx           *storage.ReadTx
 	store        *docstore.Store
 }
 
 // clusterCommandKind is a type of command in a cluster-wide batch, with its decoder.
-type clusterKind struct {
+type clusterCommandKind struct {
 	name   string
 	decode func(b *clusterBatch, v jsondoc.Value) error
 }
 
-var clusterKinds = [...]clusterKind{
+var clusterCommandKinds = [...]clusterCommandKind{
 	{"PUT", (*clusterBatch).decodePut},
 	{"DELETE", (*clusterBatch).decodeDelete},
 	{"CompareExchangePUT", (*clusterBatch).decodeExchangePut},
@@ -51,34 +51,34 @@ var clusterKinds = [...]clusterKind{
 
 // postClusterWide runs the batch in body as one cluster-wide transaction.
 func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error) {
-	b := clusterBatch{separator: h.executor.Separator(r.DB), cmd: values.Transaction{Name: r.DBName}}
-	if b.cmd.Unguarded, err = r.BoolParam("disableAtomicDocumentWrites"); err != nil {
+	batch := clusterBatch{separator: h.executor.Separator(r.DB), cmd: values.Transaction{Name: r.DBName}}
+	if batch.cmd.Unguarded, err = r.BoolParam("disableAtomicDocumentWrites"); err != nil {
 		return err
 	}
-	if err := b.decode(body); err != nil {
+	if err := batch.decode(body); err != nil {
 		return err
 	}
-	result, db, err := h.clusterTx.Transact(r.HTTP.Context(), r.RaftRequestID(), b.cmd, b.originalVectors)
+	result, db, err := h.clusterTx.Transact(r.HTTP.Context(), r.RaftRequestID(), batch.cmd, batch.originalVectors)
 	if err != nil {
 		return err
 	}
 	r.DB, r.Status = db, http.StatusCreated
 	return r.View(func(tx *storage.ReadTx) error {
-		o := clusterOutcome{
+		outcome := clusterOutcome{
 			Response: r.Response, index: result.Index, changeVector: h.transactionChangeVector(r, result.Index),
-			at: h.now(), tx: tx, store: r.DB.Store().Documents(),
+			now: h.now(), tx: tx, store: r.DB.Store().Documents(),
 		}
-		o.Str(`{"Results":[`)
-		for i, writeResult := range b.resultWriters {
+		outcome.Str(`{"Results":[`)
+		for i, writeResult := range batch.resultWriters {
 			if i > 0 {
-				o.Str(`,`)
+				outcome.Str(`,`)
 			}
-			if err := writeResult(&o); err != nil {
+			if err := writeResult(&outcome); err != nil {
 				return err
 			}
 		}
-		o.IntField(`],"TransactionIndex":`, int64(result.Index))
-		o.Str(`}`)
+		outcome.IntField(`],"TransactionIndex":`, int64(result.Index))
+		outcome.Str(`}`)
 		return nil
 	})
 }
@@ -86,7 +86,7 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 // transactionChangeVector returns the change vector of a write by the cluster-wide transaction at
 // the given Raft index.
 func (h *handler) transactionChangeVector(r *web.Request, index uint64) string {
-	return docstore.ClusterTxTag + ":" + strconv.FormatUint(index, 10) + "-" + render.CompareExchangeVector(h.env, r)
+	return docstore.ClusterTxTag + ":" + strconv.FormatUint(index, 10) + "-" + render.ClusterTransactionID(h.env, r)
 }
 
 func (b *clusterBatch) decode(body jsondoc.Value) error {
@@ -112,8 +112,8 @@ func (b *clusterBatch) decodeCommand(v jsondoc.Value) error {
 	if err != nil {
 		return err
 	}
-	names := make([]string, len(clusterKinds))
-	for i, k := range clusterKinds {
+	names := make([]string, len(clusterCommandKinds))
+	for i, k := range clusterCommandKinds {
 		if strings.EqualFold(k.name, typ) {
 			return k.decode(b, v)
 		}
@@ -175,9 +175,9 @@ func (b *clusterBatch) decodePut(v jsondoc.Value) error {
 	if err := docstore.CheckPut(id, in.Data); err != nil {
 		return err
 	}
-	b.add(values.DocumentWrite{ID: id, Document: in.Data.Text(), SaveBefore: in.SaveBefore}, original, func(o *clusterOutcome) error {
-		w, err := o.written(id)
-		writePutResult(o.Response, &database.Put{Out: w})
+	b.addDocument(values.DocumentWrite{ID: id, Document: in.Data.Text(), SaveBefore: in.SaveBefore}, original, func(o *clusterOutcome) error {
+		result, err := o.putResult(id)
+		writePutResult(o.Response, &database.Put{Out: result})
 		return err
 	})
 	return nil
@@ -195,26 +195,26 @@ func (b *clusterBatch) decodeDelete(v jsondoc.Value) error {
 	if err != nil {
 		return err
 	}
-	b.add(values.DocumentWrite{ID: id}, original, func(o *clusterOutcome) error {
-		t, ok, err := o.store.Tombstone(o.tx, id)
-		ok = ok && o.includesTransaction(t.ChangeVector)
-		if !ok {
-			t.ChangeVector = ""
+	b.addDocument(values.DocumentWrite{ID: id}, original, func(o *clusterOutcome) error {
+		tombstone, deleted, err := o.store.Tombstone(o.tx, id)
+		deleted = deleted && o.includesTransaction(tombstone.ChangeVector)
+		if !deleted {
+			tombstone.ChangeVector = ""
 		}
-		writeDeleteResult(o.Response, id, ok, t.ChangeVector)
+		writeDeleteResult(o.Response, id, deleted, tombstone.ChangeVector)
 		return err
 	})
 	return nil
 }
 
-func (b *clusterBatch) add(d values.DocumentWrite, original string, writeResult func(*clusterOutcome) error) {
+func (b *clusterBatch) addDocument(d values.DocumentWrite, original string, writeResult func(*clusterOutcome) error) {
 	b.cmd.Documents = append(b.cmd.Documents, d)
 	b.originalVectors = append(b.originalVectors, original)
 	b.resultWriters = append(b.resultWriters, writeResult)
 }
 
 func (b *clusterBatch) decodeExchangePut(v jsondoc.Value) error {
-	key, index, err := b.exchangeKey(v)
+	key, index, err := b.readExchangeKey(v)
 	if err != nil {
 		return err
 	}
@@ -232,12 +232,12 @@ func (b *clusterBatch) decodeExchangePut(v jsondoc.Value) error {
 }
 
 func (b *clusterBatch) decodeExchangeDelete(v jsondoc.Value) error {
-	key, index, err := b.exchangeKey(v)
+	key, index, err := b.readExchangeKey(v)
 	b.addExchange("CompareExchangeDELETE", values.ExchangeWrite{Key: key, Index: index})
 	return err
 }
 
-func (b *clusterBatch) exchangeKey(v jsondoc.Value) (key string, index uint64, err error) {
+func (b *clusterBatch) readExchangeKey(v jsondoc.Value) (key string, index uint64, err error) {
 	if key, err = b.readID(v); err != nil {
 		return "", 0, err
 	}
@@ -245,11 +245,11 @@ func (b *clusterBatch) exchangeKey(v jsondoc.Value) (key string, index uint64, e
 	return key, uint64(n), err
 }
 
-func (b *clusterBatch) addExchange(typ string, x values.ExchangeWrite) {
-	b.cmd.Exchanges = append(b.cmd.Exchanges, x)
+func (b *clusterBatch) addExchange(typ string, write values.ExchangeWrite) {
+	b.cmd.Exchanges = append(b.cmd.Exchanges, write)
 	b.resultWriters = append(b.resultWriters, func(o *clusterOutcome) error {
 		o.Str(`{"Type":"` + typ + `","Key":`)
-		o.Quote(x.Key)
+		o.Quote(write.Key)
 		o.IntField(`,"Index":`, int64(o.index))
 		o.Str(`}`)
 		return nil
@@ -259,19 +259,19 @@ func (b *clusterBatch) addExchange(typ string, x values.ExchangeWrite) {
 // putResult returns the version of a document that the transaction wrote. If another write has
 // replaced the document since, the result has an older change vector than that write, so a client
 // that relies on the result will detect the other write.
-func (o *clusterOutcome) written(id string) (database.PutResult, error) {
+func (o *clusterOutcome) putResult(id string) (database.PutResult, error) {
 	doc, ok, err := o.store.Get(o.tx, id)
-	w := database.PutResult{
-		ID: id, Collection: docstore.EmptyCollection, ChangeVector: o.changeVector, LastModified: o.at,
+	result := database.PutResult{
+		ID: id, Collection: docstore.EmptyCollection, ChangeVector: o.changeVector, LastModified: o.now,
 		Flags: docstore.FromClusterTransaction,
 	}
 	if ok {
-		w.ID, w.Collection = doc.ID, doc.Collection
+		result.ID, result.Collection = doc.ID, doc.Collection
 	}
 	if ok && doc.Flags&docstore.FromClusterTransaction != 0 && o.includesTransaction(doc.ChangeVector) {
-		w.ChangeVector, w.LastModified, w.Flags = doc.ChangeVector, doc.LastModified, doc.Flags
+		result.ChangeVector, result.LastModified, result.Flags = doc.ChangeVector, doc.LastModified, doc.Flags
 	}
-	return w, err
+	return result, err
 }
 
 // includesTransaction reports whether changeVector belongs to this transaction or to a later write
@@ -298,7 +298,7 @@ func ViewWithGuards(
 	if !clusterWide || r.SnapshotToken != "" || r.Tx != nil {
 		return r.View(func(tx *storage.ReadTx) error { return read(tx, nil) })
 	}
-	return env.ClusterTx.View(r.HTTP.Context(), r.DBName, ids, &r.Holding, func(v clustertx.Snapshot) error {
+	return env.ClusterTx.View(r.HTTP.Context(), r.DBName, ids, &r.SnapshotHold, func(v clustertx.Snapshot) error {
 		r.DB = v.DB
 		return read(v.Tx, &LoadGuards{v.Guards})
 	})
@@ -313,7 +313,7 @@ type orphanedGuard struct {
 
 // findOrphaned returns the guards that still exist for the IDs whose documents were not found. The
 // session needs these guards to create the documents again. g may be nil.
-func (g *LoadGuards) orphaned(found []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
+func (g *LoadGuards) findOrphaned(found []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
 	if g == nil {
 		return nil
 	}

@@ -11,15 +11,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-var kindNames = [...]string{
+var jsonKindNames = [...]string{
 	jsondoc.Null: "Null", jsondoc.Bool: "Boolean", jsondoc.Number: "Number", jsondoc.String: "String",
 	jsondoc.Array: "Array", jsondoc.Object: "Object",
 }
 
 // describeCollection samples a collection, or all documents if name is empty.
-func describeCollection(r *web.Request, name string, o schema.Options) (d *schema.Description, err error) {
+func describeCollection(r *web.Request, name string, opts schema.Options) (d *schema.Description, err error) {
 	err = r.View(func(tx *storage.ReadTx) error {
-		d, err = schema.Describe(r.HTTP.Context(), schema.Collection{Tx: tx, Store: r.DB.Store().Documents(), Name: name}, o)
+		d, err = schema.Describe(r.HTTP.Context(), schema.Collection{Tx: tx, Store: r.DB.Store().Documents(), Name: name}, opts)
 		return err
 	})
 	return d, err
@@ -39,7 +39,7 @@ func (h *handler) getSchema(r *web.Request) error {
 			Want: "a number of documents from 1 to " + strconv.Itoa(schema.SampleMax),
 		}
 	}
-	d, err := describeCollection(r, name, schema.Options{Sample: sample})
+	description, err := describeCollection(r, name, schema.Options{Sample: sample})
 	if err != nil {
 		return err
 	}
@@ -49,11 +49,11 @@ func (h *handler) getSchema(r *web.Request) error {
 		Types   map[string]int
 		Samples []json.RawMessage
 	}
-	fields := make([]field, len(d.Fields))
-	for i, f := range d.Fields {
+	fields := make([]field, len(description.Fields))
+	for i, f := range description.Fields {
 		fields[i] = field{Path: f.Path, Count: f.Count, Types: map[string]int{}, Samples: f.Samples}
 		for _, t := range f.Types {
-			fields[i].Types[strings.ToLower(kindNames[t.Kind])] = t.Count
+			fields[i].Types[strings.ToLower(jsonKindNames[t.Kind])] = t.Count
 		}
 	}
 	return r.JSON(struct {
@@ -62,13 +62,13 @@ func (h *handler) getSchema(r *web.Request) error {
 		Sampled    int
 		Truncated  bool
 		Fields     []field
-	}{d.Collection, d.Documents, d.Sampled, d.Truncated, fields})
+	}{description.Collection, description.Documents, description.Sampled, description.Truncated, fields})
 }
 
 // getCollectionFields returns the fields of the documents in a collection, or of all documents, for
 // autocompletion. It uses a small sample, because the user is waiting while typing.
 func (h *handler) getCollectionFields(r *web.Request) error {
-	d, err := describeCollection(r, r.Params.Get("collection"), schema.Options{Sample: completionSampleSize, Metadata: true})
+	description, err := describeCollection(r, r.Params.Get("collection"), schema.Options{Sample: completionSampleSize, Metadata: true})
 	if err != nil {
 		return err
 	}
@@ -77,16 +77,16 @@ func (h *handler) getCollectionFields(r *web.Request) error {
 		Types     []string
 		Documents int
 	}
-	fields := make([]field, len(d.Fields))
-	for i, f := range d.Fields {
+	fields := make([]field, len(description.Fields))
+	for i, f := range description.Fields {
 		fields[i] = field{Name: f.Path, Documents: f.Count}
 		for _, t := range f.Types {
-			fields[i].Types = append(fields[i].Types, kindNames[t.Kind])
+			fields[i].Types = append(fields[i].Types, jsonKindNames[t.Kind])
 		}
 	}
 	return r.JSON(struct {
 		DocumentsSampled int
 		Fields           []field
 		IsCut            bool // the list of fields is truncated
-	}{d.Sampled, fields, d.Truncated})
+	}{description.Sampled, fields, description.Truncated})
 }

@@ -54,8 +54,8 @@ func lookupExchanges(v *values.View, keys []string, includeMissing bool) iter.Se
 	}
 }
 
-func (h *handler) writeExchangeList(r *web.Request, list iter.Seq2[values.CompareExchange, error], start, size int) error {
-	vector := render.CompareExchangeVector(h.env, r)
+func (h *handler) writeExchangeList(r *web.Request, list iter.Seq2[values.CompareExchange, error], start, pageSize int) error {
+	clusterTxID := render.ClusterTransactionID(h.env, r)
 	r.Str(`{"Results":[`)
 	n := 0
 	for value, err := range list {
@@ -65,13 +65,13 @@ func (h *handler) writeExchangeList(r *web.Request, list iter.Seq2[values.Compar
 		if n++; n <= start {
 			continue
 		}
-		if n-start > size {
+		if n-start > pageSize {
 			break
 		}
 		if n > start+1 {
 			r.Str(`,`)
 		}
-		render.CompareExchange(r.Response, value, vector)
+		render.CompareExchange(r.Response, value, clusterTxID)
 		if err := r.FlushIfFull(); err != nil {
 			return err
 		}
@@ -185,10 +185,10 @@ func (h *handler) proposeExchange(r *web.Request, cmd state.Command) error {
 //
 // A missing key is written with the index -1, so that clients need not request it again. Atomic
 // guards are omitted, because clients treat a guard among the included values as an error.
-func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDocument, paths []string, first bool) error {
-	vector, seen := render.CompareExchangeVector(h.env, r), map[string]bool{}
+func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDocument, paths []string, objectEmpty bool) error {
+	clusterTxID, seen := render.ClusterTransactionID(h.env, r), map[string]bool{}
 	return h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
-		for key := range stringsAt(found, paths) {
+		for key := range stringsAtPaths(found, paths) {
 			folded := strings.ToLower(key)
 			if seen[folded] || values.IsGuardKey(key) {
 				continue
@@ -201,20 +201,20 @@ func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDoc
 			if !ok {
 				value = values.CompareExchange{Key: key}
 			}
-			if !first {
+			if !objectEmpty {
 				r.Str(`,`)
 			}
-			first = false
+			objectEmpty = false
 			r.Quote(value.Key)
 			r.Str(`:`)
-			render.CompareExchange(r.Response, value, vector)
+			render.CompareExchange(r.Response, value, clusterTxID)
 		}
 		return nil
 	})
 }
 
 // stringsAtPaths yields the strings at paths in the found documents.
-func stringsAt(found []render.LoadedDocument, paths []string) iter.Seq[string] {
+func stringsAtPaths(found []render.LoadedDocument, paths []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for i := range found {
 			if !found[i].Found {

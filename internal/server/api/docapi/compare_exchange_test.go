@@ -14,15 +14,15 @@ const cmpxchgPath = "/databases/db1/cmpxchg"
 func TestCompareExchange_PutGetDelete(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1", ` {"Object": {"n": 1.50, "s":"<&>"}, "@metadata":{"x":[1]}} `)
-	a.WantField(t, true, "Successful")
-	index, _ := a.Get(t, "Index").(float64)
-	if want := fmt.Sprintf(`{"Index":%v,"Value":{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}},"Successful":true}`, index); a.Body != want {
-		t.Errorf("got  %s\nwant %s", a.Body, want)
+	resp := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1", ` {"Object": {"n": 1.50, "s":"<&>"}, "@metadata":{"x":[1]}} `)
+	resp.WantField(t, true, "Successful")
+	index, _ := resp.Get(t, "Index").(float64)
+	if want := fmt.Sprintf(`{"Index":%v,"Value":{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}},"Successful":true}`, index); resp.Body != want {
+		t.Errorf("got  %s\nwant %s", resp.Body, want)
 	}
-	if again := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1",
-		`{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}}`); again.Body != a.Body {
-		t.Errorf("retry with the same request ID = %s, want the first response", again.Body)
+	if retried := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1",
+		`{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}}`); retried.Body != resp.Body {
+		t.Errorf("retry with the same request ID = %s, want the first response", retried.Body)
 	}
 	conflict := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0", `{"Object":null}`)
 	conflict.WantField(t, false, "Successful")
@@ -32,8 +32,8 @@ func TestCompareExchange_PutGetDelete(t *testing.T) {
 	for _, object := range []string{`null`, `7`, `"x"`, `[1]`, `false`} {
 		key := cmpxchgPath + "?key=" + strings.NewReplacer(`"`, "q", "[", "l", "]", "l").Replace(object)
 		n.Want(http.StatusOK, "PUT", key+"&index=0", `{"Object":`+object+`}`).WantField(t, true, "Successful")
-		if a := n.Want(http.StatusOK, "GET", key, ""); !strings.Contains(a.Body, `"Value":{"Object":`+object+`}`) {
-			t.Errorf("%s came back as %s", object, a.Body)
+		if resp := n.Want(http.StatusOK, "GET", key, ""); !strings.Contains(resp.Body, `"Value":{"Object":`+object+`}`) {
+			t.Errorf("%s came back as %s", object, resp.Body)
 		}
 	}
 	n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=none&index=0", `{}`).WantField(t, nil, "Value", "Object")
@@ -44,8 +44,8 @@ func TestCompareExchange_PutGetDelete(t *testing.T) {
 	if cv, _ := got.Get(t, "Results", 1, "ChangeVector").(string); !strings.HasPrefix(cv, fmt.Sprintf("RAFT:%v-", index)) {
 		t.Errorf("change vector = %q, want RAFT: and the index of the value", cv)
 	}
-	if a := n.Want(http.StatusOK, "GET", cmpxchgPath+"?key=nope", ""); a.Body != `{"Results":[]}` {
-		t.Errorf("GET of a missing key = %s, want no results", a.Body)
+	if resp := n.Want(http.StatusOK, "GET", cmpxchgPath+"?key=nope", ""); resp.Body != `{"Results":[]}` {
+		t.Errorf("GET of a missing key = %s, want no results", resp.Body)
 	}
 	missing := n.Want(http.StatusOK, "DELETE", cmpxchgPath+"?key=nope&index=0", "")
 	missing.WantField(t, false, "Successful")
@@ -59,39 +59,39 @@ func TestCompareExchange_PutGetDelete(t *testing.T) {
 	deleted.WantField(t, 1.5, "Value", "Object", "n")
 }
 
-func TestCompareExchange_Lists(t *testing.T) {
+func TestCompareExchange_ListsByPrefixAndByKeys(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, key := range []string{"b/3", "b/1", "a", "B/2", "c"} {
 		n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key="+key, `{"Object":1}`)
 	}
-	f := func(query, want string) {
+	wantKeys := func(query, want string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "GET", cmpxchgPath+query, "")
-		list, _ := a.Get(t, "Results").([]any)
+		resp := n.Want(http.StatusOK, "GET", cmpxchgPath+query, "")
+		list, _ := resp.Get(t, "Results").([]any)
 		var keys []string
 		for i := range list {
-			key, _ := a.Get(t, "Results", i, "Key").(string)
+			key, _ := resp.Get(t, "Results", i, "Key").(string)
 			keys = append(keys, key)
 		}
 		if got := strings.Join(keys, " "); got != want {
 			t.Errorf("%s: %q, want %q", query, got, want)
 		}
 	}
-	f("", "a b/1 B/2 b/3 c")
-	f("?startsWith=b", "b/1 B/2 b/3")
-	f("?startsWith=b&start=1&pageSize=1", "B/2")
-	f("?startsWith=b&pageSize=0", "")
-	f("?startsWith=b&start=3", "")
-	f("?startsWith=x", "")
-	f("?key=c&key=a&key=c", "c a c")
-	f("?key=c&key=none", "c none")
-	f("?key=none", "")
-	const some = cmpxchgPath + "?key=c&key=none"
-	if a := n.Want(http.StatusOK, "GET", some, ""); !strings.HasSuffix(a.Body, `,{"Key":"none","Index":-1,"ChangeVector":null,"Value":null}]}`) {
-		t.Errorf("response = %s, want the missing key with index -1", a.Body)
+	wantKeys("", "a b/1 B/2 b/3 c")
+	wantKeys("?startsWith=b", "b/1 B/2 b/3")
+	wantKeys("?startsWith=b&start=1&pageSize=1", "B/2")
+	wantKeys("?startsWith=b&pageSize=0", "")
+	wantKeys("?startsWith=b&start=3", "")
+	wantKeys("?startsWith=x", "")
+	wantKeys("?key=c&key=a&key=c", "c a c")
+	wantKeys("?key=c&key=none", "c none")
+	wantKeys("?key=none", "")
+	const withMissingKey = cmpxchgPath + "?key=c&key=none"
+	if resp := n.Want(http.StatusOK, "GET", withMissingKey, ""); !strings.HasSuffix(resp.Body, `,{"Key":"none","Index":-1,"ChangeVector":null,"Value":null}]}`) {
+		t.Errorf("response = %s, want the missing key with index -1", resp.Body)
 	}
-	if old := n.Want(http.StatusOK, "GET", some, "", "Raven-Client-Version", "4.0.0"); strings.Contains(old.Body, "none") {
+	if old := n.Want(http.StatusOK, "GET", withMissingKey, "", "Raven-Client-Version", "4.0.0"); strings.Contains(old.Body, "none") {
 		t.Errorf("response to a version 4 client = %s, want the missing key omitted", old.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 5.0, "CountOfCompareExchange")
@@ -102,23 +102,23 @@ func TestCompareExchange_Lists(t *testing.T) {
 func TestCompareExchange_RejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(status int, class, part, query, body string) {
+	wantError := func(status int, class, substring, query, body string) {
 		t.Helper()
-		n.Want(status, "PUT", cmpxchgPath+query, body).WantError(t, class, part)
+		n.Want(status, "PUT", cmpxchgPath+query, body).WantError(t, class, substring)
 	}
-	f(400, "BadRequestException", "key", "", `{"Object":1}`)
-	f(400, "BadRequestException", "index", "?key=k&index=x", `{"Object":1}`)
-	f(400, "BadRequestException", "index", "?key=k&index=-1", `{"Object":1}`)
-	f(400, "BadRequestException", "object", "?key=k", `[1]`)
-	f(400, "BadRequestException", `{"Object":{"a":1}}`, "?key=k", `{"a":1}`)
-	f(400, "BadRequestException", "@metadata", "?key=k", `{"Object":1,"@metadata":7}`)
-	f(400, "BadRequestException", "@expires", "?key=k", `{"Object":1,"@metadata":{"@expires":"soon"}}`)
-	f(400, "BadRequestException", "@metadata", "?key=k", `{"Object":1,"@metadata":{"@expires":7}}`)
-	f(400, "DocumentParseException", "", "?key=k", `{"Object":`)
-	f(400, "CompareExchangeKeyTooBigException", "512", "?key="+strings.Repeat("k", 513), `{"Object":1}`)
-	f(413, "BadRequestException", "16777216", "?key=k", `{"Object":"`+strings.Repeat("x", 16<<20)+`"}`)
-	if a := n.Want(http.StatusOK, "GET", cmpxchgPath, ""); a.Body != `{"Results":[]}` {
-		t.Errorf("values after rejected puts = %s, want none", a.Body)
+	wantError(400, "BadRequestException", "key", "", `{"Object":1}`)
+	wantError(400, "BadRequestException", "index", "?key=k&index=x", `{"Object":1}`)
+	wantError(400, "BadRequestException", "index", "?key=k&index=-1", `{"Object":1}`)
+	wantError(400, "BadRequestException", "object", "?key=k", `[1]`)
+	wantError(400, "BadRequestException", `{"Object":{"a":1}}`, "?key=k", `{"a":1}`)
+	wantError(400, "BadRequestException", "@metadata", "?key=k", `{"Object":1,"@metadata":7}`)
+	wantError(400, "BadRequestException", "@expires", "?key=k", `{"Object":1,"@metadata":{"@expires":"soon"}}`)
+	wantError(400, "BadRequestException", "@metadata", "?key=k", `{"Object":1,"@metadata":{"@expires":7}}`)
+	wantError(400, "DocumentParseException", "", "?key=k", `{"Object":`)
+	wantError(400, "CompareExchangeKeyTooBigException", "512", "?key="+strings.Repeat("k", 513), `{"Object":1}`)
+	wantError(413, "BadRequestException", "16777216", "?key=k", `{"Object":"`+strings.Repeat("x", 16<<20)+`"}`)
+	if resp := n.Want(http.StatusOK, "GET", cmpxchgPath, ""); resp.Body != `{"Results":[]}` {
+		t.Errorf("values after rejected puts = %s, want none", resp.Body)
 	}
 }
 
@@ -129,14 +129,14 @@ func TestCompareExchange_IncludedWithDocuments(t *testing.T) {
 		n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key="+key, `{"Object":1}`)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=u", `{"email":"EMAILS/a","all":["emails/a","emails/b","nope",7,"rvn-atomic/x"]}`)
-	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=u&cmpxchg=email&cmpxchg=all[]", "")
-	values, _ := a.Get(t, "CompareExchangeValueIncludes").(map[string]any)
+	resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=u&cmpxchg=email&cmpxchg=all[]", "")
+	values, _ := resp.Get(t, "CompareExchangeValueIncludes").(map[string]any)
 	if len(values) != 3 {
-		t.Errorf("response = %s, want 3 included values", a.Body)
+		t.Errorf("response = %s, want 3 included values", resp.Body)
 	}
-	a.WantField(t, -1.0, "CompareExchangeValueIncludes", "nope", "Index")
-	a.WantField(t, "emails/b", "CompareExchangeValueIncludes", "emails/b", "Key")
-	a.WantField(t, "EMAILS/a", "Results", 0, "email")
+	resp.WantField(t, -1.0, "CompareExchangeValueIncludes", "nope", "Index")
+	resp.WantField(t, "emails/b", "CompareExchangeValueIncludes", "emails/b", "Key")
+	resp.WantField(t, "EMAILS/a", "Results", 0, "email")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=nope&cmpxchg=email", "")
 }
 
@@ -150,8 +150,8 @@ func TestIdentities_NextSeedList(t *testing.T) {
 	n.Want(http.StatusOK, "POST", identityPath+"seed?name=users%7C&value=1990", "").WantField(t, 1990.0, "NewSeedValue")
 	n.Want(http.StatusOK, "POST", identityPath+"seed?name=users%7C&value=5", "").WantField(t, 1990.0, "NewSeedValue")
 	n.Want(http.StatusOK, "POST", identityPath+"seed?name=users%7C&value=5&force=true", "").WantField(t, 5.0, "NewSeedValue")
-	if a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/identities", ""); a.Body != `{"users|":5}` {
-		t.Errorf("identities = %s, want only users| with 5", a.Body)
+	if resp := n.Want(http.StatusOK, "GET", "/databases/db1/debug/identities", ""); resp.Body != `{"users|":5}` {
+		t.Errorf("identities = %s, want only users| with 5", resp.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 1.0, "CountOfIdentities")
 	n.Want(http.StatusBadRequest, "POST", identityPath+"next", "").WantError(t, "BadRequestException", "name")
@@ -163,20 +163,20 @@ func TestIdentities_NextSeedList(t *testing.T) {
 func TestIdentities_CompleteIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	ids := func(body string) string {
+	putAndJoinIDs := func(body string) string {
 		t.Helper()
-		a := n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+body+`]}`)
-		list, _ := a.Get(t, "Results").([]any)
+		resp := n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+body+`]}`)
+		list, _ := resp.Get(t, "Results").([]any)
 		var out []string
 		for i := range list {
-			id, _ := a.Get(t, "Results", i, "@id").(string)
+			id, _ := resp.Get(t, "Results", i, "@id").(string)
 			out = append(out, id)
 		}
 		return strings.Join(out, " ")
 	}
 	const user = `{"Type":"PUT","Id":"users|","Document":{"@metadata":{"@collection":"Users"}}}`
 	before := n.Server.Cluster().State().Index
-	if got := ids(user + `,{"Type":"PUT","Id":"x","Document":{}},` + user +
+	if got := putAndJoinIDs(user + `,{"Type":"PUT","Id":"x","Document":{}},` + user +
 		`,{"Type":"PUT","Id":"Orders|","Document":{}}`); got != "users/1 x users/2 Orders/1" {
 		t.Errorf("IDs = %s, want users/1 x users/2 Orders/1", got)
 	}
@@ -186,23 +186,23 @@ func TestIdentities_CompleteIDs(t *testing.T) {
 
 	// A document that already has the next ID is not overwritten; that number is skipped.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"kept":true,"@metadata":{"@collection":"Users"}}`)
-	if got := ids(user); got != "users/4" {
+	if got := putAndJoinIDs(user); got != "users/4" {
 		t.Errorf("ID = %s, want users/4", got)
 	}
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/3", "").WantField(t, true, "Results", 0, "kept")
 
 	// A failed batch leaves a gap in the numbers.
 	n.Want(http.StatusConflict, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+user+`,{"Type":"PUT","Id":"x","ChangeVector":"","Document":{}}]}`)
-	if got := ids(user); got != "users/6" {
+	if got := putAndJoinIDs(user); got != "users/6" {
 		t.Errorf("ID after a failed batch = %s, want users/6", got)
 	}
 
 	// IDs use the separator from the client configuration.
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":"}`)
-	if got := ids(user + `,{"Type":"PUT","Id":"a/","Document":{}}`); got != "users:7 a/" {
+	if got := putAndJoinIDs(user + `,{"Type":"PUT","Id":"a/","Document":{}}`); got != "users:7 a/" {
 		t.Errorf("IDs = %s, want them completed with the separator ':'", got)
 	}
-	if got := ids(`{"Type":"PUT","Id":"a:","Document":{}}`); !strings.HasPrefix(got, "a:000000000000000") {
+	if got := putAndJoinIDs(`{"Type":"PUT","Id":"a:","Document":{}}`); !strings.HasPrefix(got, "a:000000000000000") {
 		t.Errorf("IDs = %s, want them completed with the separator ':'", got)
 	}
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":","Disabled":true}`)

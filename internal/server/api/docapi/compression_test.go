@@ -11,35 +11,35 @@ import (
 func TestCompression_AppliesToSubsequentWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const config = "/databases/db1/documents-compression/config"
-	if none := n.Want(http.StatusOK, "GET", config, ""); none.Body != "null" {
-		t.Errorf("unexpected compression configuration response: %s", none.Body)
+	const configPath = "/databases/db1/documents-compression/config"
+	if initial := n.Want(http.StatusOK, "GET", configPath, ""); initial.Body != "null" {
+		t.Errorf("unexpected compression configuration response: %s", initial.Body)
 	}
 	body := `{"text":"` + strings.Repeat("again and ", 60) + `","@metadata":{"@collection":"Users"}}`
-	sizes := func() (stored, before float64) {
+	sizes := func() (stored, uncompressed float64) {
 		t.Helper()
 		stats := n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats/detailed", "")
 		stored, _ = stats.Get(t, "Collections", "Users", "DocumentsSize", "SizeInBytes").(float64)
-		before, _ = stats.Get(t, "Collections", "Users", "DocumentsSizeBeforeCompression", "SizeInBytes").(float64)
-		return stored, before
+		uncompressed, _ = stats.Get(t, "Collections", "Users", "DocumentsSizeBeforeCompression", "SizeInBytes").(float64)
+		return stored, uncompressed
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", body)
-	if stored, before := sizes(); stored != before || stored == 0 {
-		t.Errorf("without compression, stored size = %v, want the uncompressed size %v", stored, before)
+	if stored, uncompressed := sizes(); stored != uncompressed || stored == 0 {
+		t.Errorf("without compression, stored size = %v, want the uncompressed size %v", stored, uncompressed)
 	}
-	set := n.Want(http.StatusOK, "POST", "/databases/db1/admin/documents-compression/config", `{"Collections":["uSErs"],"CompressRevisions":false}`)
-	if index, _ := set.Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("unexpected compression configuration response: %s", set.Body)
+	resp := n.Want(http.StatusOK, "POST", "/databases/db1/admin/documents-compression/config", `{"Collections":["uSErs"],"CompressRevisions":false}`)
+	if index, _ := resp.Get(t, "RaftCommandIndex").(float64); index < 1 {
+		t.Errorf("unexpected compression configuration response: %s", resp.Body)
 	}
-	n.Want(http.StatusOK, "GET", config, "").WantField(t, "uSErs", "Collections", 0)
+	n.Want(http.StatusOK, "GET", configPath, "").WantField(t, "uSErs", "Collections", 0)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", body)
-	if stored, before := sizes(); stored >= before/2 {
-		t.Errorf("with compression, stored size = %v, want less than half of %v", stored, before)
+	if stored, uncompressed := sizes(); stored >= uncompressed/2 {
+		t.Errorf("with compression, stored size = %v, want less than half of %v", stored, uncompressed)
 	}
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, strings.Repeat("again and ", 60), "Results", 0, "text")
 
 	for _, bad := range []string{`{"Collections":[""]}`, `{"Collections":"Users"}`, `[]`} {
 		n.Want(http.StatusBadRequest, "POST", "/databases/db1/admin/documents-compression/config", bad)
 	}
-	n.Want(http.StatusOK, "GET", config, "").WantField(t, "uSErs", "Collections", 0)
+	n.Want(http.StatusOK, "GET", configPath, "").WantField(t, "uSErs", "Collections", 0)
 }

@@ -12,7 +12,7 @@ func TestConfigurations_RoundTrip(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const db = "/databases/db1"
-	for _, x := range []struct{ get, post, body, property string }{
+	for _, tc := range []struct{ get, post, body, property string }{
 		{"/expiration/config", "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`, "DeleteFrequencyInSec"},
 		{"/refresh/config", "/admin/refresh/config", `{"Disabled":true,"RefreshFrequencyInSec":100}`, "RefreshFrequencyInSec"},
 		{
@@ -20,12 +20,12 @@ func TestConfigurations_RoundTrip(t *testing.T) {
 			`{"Collections":{"Users":{"RawPolicy":{"RetentionTime":{"Value":12,"Unit":"Month"}}}}}`, "Collections",
 		},
 	} {
-		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Body; got != "null" {
-			t.Errorf("%s = %s before it was stored, want null", x.get, got)
+		if got := n.Want(http.StatusOK, "GET", db+tc.get, "").Body; got != "null" {
+			t.Errorf("%s = %s before it was stored, want null", tc.get, got)
 		}
-		n.Want(http.StatusOK, "POST", db+x.post, x.body)
-		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Get(t, x.property); got == nil {
-			t.Errorf("%s has no %s after it was put", x.get, x.property)
+		n.Want(http.StatusOK, "POST", db+tc.post, tc.body)
+		if got := n.Want(http.StatusOK, "GET", db+tc.get, "").Get(t, tc.property); got == nil {
+			t.Errorf("%s has no %s after it was put", tc.get, tc.property)
 		}
 	}
 	policy := `{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":60,"Unit":"Month"}}`

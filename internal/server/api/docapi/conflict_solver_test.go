@@ -41,10 +41,10 @@ func awaitResolved(n *apitest.Node, id string) {
 
 // The configuration applies to existing and future conflicts. They are resolved by the script of
 // their collection, or else to the latest version.
-func TestConflictSolver(t *testing.T) {
+func TestConflictSolver_ResolvesByScriptOrToLatest(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const solver = "/admin/replication/conflicts/solver?name=db1"
+	const solverPath = "/admin/replication/conflicts/solver?name=db1"
 	for _, id := range []string{"carts/1", "carts/2", "carts/3", "others/1"} {
 		collection := "Carts"
 		if id == "others/1" {
@@ -52,13 +52,13 @@ func TestConflictSolver(t *testing.T) {
 		}
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"items":["a"],"@metadata":{"@collection":"`+collection+`"}}`)
 	}
-	n.AddVersion(t, "carts/1", `{"items":["b"],"@metadata":{"@collection":"Carts"}}`)
-	n.AddVersion(t, "carts/2", "")
-	n.AddVersion(t, "carts/3", `{"items":[],"broken":true,"@metadata":{"@collection":"Carts"}}`)
-	n.AddVersion(t, "others/1", `{"items":["old"],"@metadata":{"@collection":"Others"}}`)
+	n.AddConflictVersion(t, "carts/1", `{"items":["b"],"@metadata":{"@collection":"Carts"}}`)
+	n.AddConflictVersion(t, "carts/2", "")
+	n.AddConflictVersion(t, "carts/3", `{"items":[],"broken":true,"@metadata":{"@collection":"Carts"}}`)
+	n.AddConflictVersion(t, "others/1", `{"items":["old"],"@metadata":{"@collection":"Others"}}`)
 
-	n.Want(http.StatusInternalServerError, "POST", solver, `{"ResolveByCollection":{"carts":{"Script":"return ("}}}`).WantError(t, "JavaScriptException", "line 1, column 9")
-	n.Want(http.StatusOK, "POST", solver, `{"ResolveToLatest":true,"ResolveByCollection":{"carts":{"Script":"`+strings.Join([]string{
+	n.Want(http.StatusInternalServerError, "POST", solverPath, `{"ResolveByCollection":{"carts":{"Script":"return ("}}}`).WantError(t, "JavaScriptException", "line 1, column 9")
+	n.Want(http.StatusOK, "POST", solverPath, `{"ResolveToLatest":true,"ResolveByCollection":{"carts":{"Script":"`+strings.Join([]string{
 		"if (hasTombstone) return resolveToTombstone;",
 		"if (docs.some(d => d.broken)) throw new Error('broken');",
 		"return { items: docs.flatMap(d => d.items).sort(), '@metadata': docs[0]['@metadata'] };",
@@ -81,8 +81,8 @@ func TestConflictSolver(t *testing.T) {
 		}
 	}
 
-	n.Want(http.StatusOK, "POST", solver, `{"ResolveToLatest":false}`)
+	n.Want(http.StatusOK, "POST", solverPath, `{"ResolveToLatest":false}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=others/2", `{}`)
-	n.AddVersion(t, "others/2", `{"items":["b"]}`)
+	n.AddConflictVersion(t, "others/2", `{"items":["b"]}`)
 	n.Want(http.StatusConflict, "GET", apitest.DocsPath+"?id=others/2", "")
 }

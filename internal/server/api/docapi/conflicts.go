@@ -34,24 +34,24 @@ func (h *handler) getConflicts(r *web.Request) error {
 			r.Quote(id)
 		}
 		r.Str(`,"Results":[`)
-		var largest, n int64
+		var largestEtag, count int64
 		for v, err := range versions {
 			if err != nil {
 				return err
 			}
-			if largest > 0 {
+			if largestEtag > 0 {
 				r.Str(`,`)
 			}
-			largest = v.Etag
-			n++
+			largestEtag = v.Etag
+			count++
 			// Show when the body was written, which is the time that a person needs to compare
 			// versions.
 			v.LastModified = docstore.RankTime(&v)
 			r.Buf = v.AppendJSON(r.Buf)
 		}
-		r.IntField(`],"LargestEtag":`, largest)
+		r.IntField(`],"LargestEtag":`, largestEtag)
 		if id != "" {
-			r.IntField(`,"TotalResults":`, n)
+			r.IntField(`,"TotalResults":`, count)
 		}
 		r.Str(`}`)
 		return nil
@@ -68,14 +68,14 @@ func (h *handler) postConflictSolver(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	c, err := resolution.Parse(text)
-	if err == nil && c != nil {
-		err = c.Check(h.server.Scripts())
+	solver, err := resolution.Parse(text)
+	if err == nil && solver != nil {
+		err = solver.Check(h.server.Scripts())
 	}
 	if err != nil {
 		return err
 	}
-	if c == nil {
+	if solver == nil {
 		text = []byte("null")
 	}
 	result, err := h.server.PutRecordFields(r.HTTP.Context(), r.RaftRequestID(), state.PutRecordFields{

@@ -44,57 +44,57 @@ func TestPutDocument_RejectsInvalidContent(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
-	f := func(class, part, body string) {
+	wantRejected := func(class, substring, body string) {
 		t.Helper()
-		n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a", body).WantError(t, class, part)
+		n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a", body).WantError(t, class, substring)
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 	}
-	const parse, bad = "Documents.DocumentParseException", "BadRequestException"
-	f(parse, "line 1, column 1: the text is empty", "")
-	f(parse, "the text is empty", " \n")
-	f(parse, "byte order mark", "\ufeff{}")
-	f(parse, "UTF-16", "\xff\xfe{\x00}\x00")
-	f(parse, "not UTF-8", "{\"s\":\"\xff\"}")
-	f(parse, "not UTF-8", "{\"s\":\"\xed\xa0\x80\"}") // a surrogate outside an escape
-	f(parse, `line 2, column 2: property "a" appears twice`, "{\"a\":1,\n \"a\":2}")
-	f(parse, "128 deep", `{"a":`+strings.Repeat(`[`, 128)+"1"+strings.Repeat(`]`, 128)+`}`)
-	f(parse, "1e400", `{"n":1e400}`)
-	f(parse, "line 1", `{"n":01}`)
-	f(parse, "line 1", `{"n":+1}`)
-	f(parse, "line 1", `{"n":NaN}`)
-	f(parse, "line 1", `{"a":1,}`)
-	f(parse, "line 1", `{'a':1}`)
-	f(parse, "line 1", `{"a":"`+"\n"+`"}`)
-	f(parse, "cut off", `{"a":1`)
-	f(parse, "nothing more behind", `{} {}`)
-	f(bad, "object", `[1]`)
-	f(bad, "object", `null`)
-	f(bad, "object", `"text"`)
-	f(bad, "@metadata", `{"@metadata":1}`)
-	f(bad, "@metadata", `{"@metadata":[]}`)
-	f(bad, "@collection", `{"@metadata":{"@collection":1}}`)
-	f(bad, "@collection", `{"@metadata":{"@collection":{}}}`)
-	f(bad, "control character", `{"@metadata":{"@collection":"a\u0000b"}}`)
+	const parseError, badRequest = "Documents.DocumentParseException", "BadRequestException"
+	wantRejected(parseError, "line 1, column 1: the text is empty", "")
+	wantRejected(parseError, "the text is empty", " \n")
+	wantRejected(parseError, "byte order mark", "\ufeff{}")
+	wantRejected(parseError, "UTF-16", "\xff\xfe{\x00}\x00")
+	wantRejected(parseError, "not UTF-8", "{\"s\":\"\xff\"}")
+	wantRejected(parseError, "not UTF-8", "{\"s\":\"\xed\xa0\x80\"}") // a surrogate outside an escape
+	wantRejected(parseError, `line 2, column 2: property "a" appears twice`, "{\"a\":1,\n \"a\":2}")
+	wantRejected(parseError, "128 deep", `{"a":`+strings.Repeat(`[`, 128)+"1"+strings.Repeat(`]`, 128)+`}`)
+	wantRejected(parseError, "1e400", `{"n":1e400}`)
+	wantRejected(parseError, "line 1", `{"n":01}`)
+	wantRejected(parseError, "line 1", `{"n":+1}`)
+	wantRejected(parseError, "line 1", `{"n":NaN}`)
+	wantRejected(parseError, "line 1", `{"a":1,}`)
+	wantRejected(parseError, "line 1", `{'a':1}`)
+	wantRejected(parseError, "line 1", `{"a":"`+"\n"+`"}`)
+	wantRejected(parseError, "cut off", `{"a":1`)
+	wantRejected(parseError, "nothing more behind", `{} {}`)
+	wantRejected(badRequest, "object", `[1]`)
+	wantRejected(badRequest, "object", `null`)
+	wantRejected(badRequest, "object", `"text"`)
+	wantRejected(badRequest, "@metadata", `{"@metadata":1}`)
+	wantRejected(badRequest, "@metadata", `{"@metadata":[]}`)
+	wantRejected(badRequest, "@collection", `{"@metadata":{"@collection":1}}`)
+	wantRejected(badRequest, "@collection", `{"@metadata":{"@collection":{}}}`)
+	wantRejected(badRequest, "control character", `{"@metadata":{"@collection":"a\u0000b"}}`)
 	n.Want(http.StatusNotImplemented, "PUT", apitest.DocsPath+"?id=a", "\x1f\x8b", "Content-Encoding", "br").WantError(t, "NotSupportedException", "br")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "identity", "Content-Type", "text/plain;charset=UTF-16")
 }
 
 // Metadata properties that the server owns are ignored in a put. All others are stored unchanged.
-func TestPutDocument_Metadata(t *testing.T) {
+func TestPutDocument_IgnoresServerOwnedMetadata(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{
 		"@id":"other","@change-vector":"A:99-x","@last-modified":"1999-01-01","@flags":"HasAttachments","@index-score":1,"@projection":true,
 		"@attachments":[{"name":"x","hash":"h","contentType":"","size":1}],"@counters":["likes"],"@timeseries":["HR"],
 		"@collection":"Users","Raven-Node-Type":null,"@nested-object-types":{"a.0":"date"},"@expires":"2030-01-01","@odd":1,"text":"","no":false,"l":[0,{}]}}`)
-	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
-	if !strings.Contains(a.Body, `"@metadata":{"@collection":"Users","Raven-Node-Type":null,"@nested-object-types":{"a.0":"date"},`+
+	resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+	if !strings.Contains(resp.Body, `"@metadata":{"@collection":"Users","Raven-Node-Type":null,"@nested-object-types":{"a.0":"date"},`+
 		`"@expires":"2030-01-01","@odd":1,"text":"","no":false,"l":[0,{}],"@change-vector":"A:1-`) {
-		t.Errorf("metadata came back as %s, want the client's properties unchanged", a.Body)
+		t.Errorf("metadata came back as %s, want the client's properties unchanged", resp.Body)
 	}
-	a.WantField(t, "a", "Results", 0, "@metadata", "@id")
+	resp.WantField(t, "a", "Results", 0, "@metadata", "@id")
 	for _, dropped := range []string{"@flags", "@attachments", "@counters", "@timeseries", "@index-score", "@projection"} {
-		a.WantField(t, nil, "Results", 0, "@metadata", dropped)
+		resp.WantField(t, nil, "Results", 0, "@metadata", dropped)
 	}
 	for _, body := range []string{
 		`{}`, `{"@metadata":{}}`, `{"@metadata":{"@collection":null}}`, `{"@metadata":{"@collection":""}}`, `{"@metadata":{"@collection":"@empty"}}`,

@@ -24,7 +24,7 @@ func (h *handler) getCounters(r *web.Request) error {
 	}
 	names := r.Params.All("counter")
 	return r.View(func(tx *storage.ReadTx) error {
-		list := counterList{Response: r.Response, full: full}
+		list := counterList{Response: r.Response, perReplica: full}
 		r.Str(`{"Counters":[`)
 		err := list.appendStored(tx, r.DB.Store(), id, names)
 		r.Str(`]}`)
@@ -54,17 +54,17 @@ func (h *handler) postCounters(r *web.Request) error {
 		return err
 	}
 	var batch database.Batch
-	writes := false
+	hasWrites := false
 	for item := range documents.Items() {
 		c, err := decodeCounterOps(item)
 		if err != nil {
 			return err
 		}
 		batch.Commands = append(batch.Commands, c)
-		writes = writes || changesCounters(c)
+		hasWrites = hasWrites || modifiesCounters(c)
 	}
-	list := counterList{Response: r.Response, full: full}
-	if writes {
+	list := counterList{Response: r.Response, perReplica: full}
+	if hasWrites {
 		if err := r.DB.Do(r.HTTP.Context(), &batch); err != nil {
 			return err
 		}
@@ -92,7 +92,7 @@ func (h *handler) postCounters(r *web.Request) error {
 	})
 }
 
-func changesCounters(c *database.ChangeCounters) bool {
+func modifiesCounters(c *database.ChangeCounters) bool {
 	for _, op := range c.Ops {
 		if op.Kind != counter.Get {
 			return true
@@ -162,12 +162,12 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 // counterList appends counters to a JSON array in the response.
 type counterList struct {
 	*web.Response
-	full     bool // whether to include the value of each replica
-	nonEmpty bool // whether the array already has an element
+	perReplica bool // whether to include the value of each replica
+	nonEmpty   bool // whether the array already has an element
 }
 
 // beginElement writes the comma that precedes every element but the first.
-func (l *counterList) comma() {
+func (l *counterList) beginElement() {
 	if l.nonEmpty {
 		l.Str(`,`)
 	}
@@ -178,9 +178,9 @@ func (l *counterList) comma() {
 // is empty, it appends all counters of the document.
 func (l *counterList) appendStored(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
 	before, wasNonEmpty := len(l.Buf), l.nonEmpty
-	l.comma()
+	l.beginElement()
 	start := len(l.Buf)
-	if l.Buf, err = store.AppendCounters(l.Buf, tx, id, names, l.full); len(l.Buf) == start {
+	if l.Buf, err = store.AppendCounters(l.Buf, tx, id, names, l.perReplica); len(l.Buf) == start {
 		l.Buf, l.nonEmpty = l.Buf[:before], wasNonEmpty
 	}
 	return err
@@ -193,7 +193,7 @@ func (l *counterList) appendOutcomes(c *database.ChangeCounters) {
 		switch {
 		case op.Kind == counter.Delete:
 		case !out.Exists:
-			l.comma()
+			l.beginElement()
 			l.Str(`null`)
 		default:
 			l.appendOutcome(c, i)
@@ -210,8 +210,8 @@ func (l *counterList) appendOutcome(c *database.ChangeCounters, i int) {
 }
 
 func (l *counterList) appendCounter(id string, c *counter.Counter) {
-	l.comma()
-	l.Buf = bundle.AppendCounter(l.Buf, id, c, l.full)
+	l.beginElement()
+	l.Buf = bundle.AppendCounter(l.Buf, id, c, l.perReplica)
 }
 
 // decodeCounters decodes a Counters command of a batch.

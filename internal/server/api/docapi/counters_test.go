@@ -12,24 +12,24 @@ func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
-	a := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/1", `{"Type":"Increment","CounterName":"Likes","Delta":3},
+	resp := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/1", `{"Type":"Increment","CounterName":"Likes","Delta":3},
 		{"Type":"increment","CounterName":"likes"},{"Type":"Delete","CounterName":"none"},{"Type":"Get","CounterName":"none"},{"Type":"Put","CounterName":"b","Delta":-7}`))
-	a.WantField(t, 3.0, "Counters", 0, "TotalValue")
-	a.WantField(t, 4.0, "Counters", 1, "TotalValue")
+	resp.WantField(t, 3.0, "Counters", 0, "TotalValue")
+	resp.WantField(t, 4.0, "Counters", 1, "TotalValue")
 	// The name is spelled as in the request, because clients look it up that way.
-	a.WantField(t, "likes", "Counters", 1, "CounterName")
-	a.WantField(t, nil, "Counters", 2)
-	a.WantField(t, -7.0, "Counters", 3, "TotalValue")
+	resp.WantField(t, "likes", "Counters", 1, "CounterName")
+	resp.WantField(t, nil, "Counters", 2)
+	resp.WantField(t, -7.0, "Counters", 3, "TotalValue")
 
-	some := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=USERS/1&counter=likes&counter=&counter=x&counter=LIKES&full=true", "")
-	some.WantField(t, 4.0, "Counters", 0, "TotalValue")
-	some.WantField(t, "likes", "Counters", 0, "CounterName")
+	named := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=USERS/1&counter=likes&counter=&counter=x&counter=LIKES&full=true", "")
+	named.WantField(t, 4.0, "Counters", 0, "TotalValue")
+	named.WantField(t, "likes", "Counters", 0, "CounterName")
 	n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/1", "").WantField(t, "Likes", "Counters", 1, "CounterName")
-	if !strings.Contains(some.Body, `"CounterValues":{"A-`) || !strings.HasSuffix(some.Body, `},null,null]}`) {
-		t.Errorf("unexpected counters in the response: %s", some.Body)
+	if !strings.Contains(named.Body, `"CounterValues":{"A-`) || !strings.HasSuffix(named.Body, `},null,null]}`) {
+		t.Errorf("unexpected counters in the response: %s", named.Body)
 	}
-	if none := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/9", ""); none.Body != `{"Counters":[]}` {
-		t.Errorf("unexpected counters in the response: %s", none.Body)
+	if missing := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/9", ""); missing.Body != `{"Counters":[]}` {
+		t.Errorf("unexpected counters in the response: %s", missing.Body)
 	}
 	// A POST that only reads is not a write, and does not require the document to exist.
 	posted := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/9", `{"Type":"Get","CounterName":"likes"}`))
@@ -43,26 +43,26 @@ func TestCounters_RejectInvalidOperations(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	f := func(status int, class, part, body string) {
+	wantError := func(status int, class, substring, body string) {
 		t.Helper()
-		n.Want(status, "POST", apitest.CountersPath, body).WantError(t, class, part)
+		n.Want(status, "POST", apitest.CountersPath, body).WantError(t, class, substring)
 	}
-	const bad = "BadRequestException"
-	f(400, bad, "property Documents", `{}`)
-	f(400, bad, "a JSON object", `{"Documents":[1]}`)
-	f(400, bad, "property DocumentId", `{"Documents":[{"Operations":[]}]}`)
-	f(400, bad, "property Operations", `{"Documents":[{"DocumentId":"a"}]}`)
-	f(400, bad, "a JSON object", apitest.CounterOps("a", `1`))
-	f(400, bad, "property Type", apitest.CounterOps("a", `{"Type":"None","CounterName":"x"}`))
-	f(400, bad, "property Delta", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"x","Delta":1.5}`))
-	f(400, bad, "property Delta", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"x","Delta":9223372036854775808}`))
-	f(400, bad, "counter name", apitest.CounterOps("a", `{"Type":"Increment","Delta":1}`))
-	f(413, bad, "limit is 512", apitest.CounterOps("a", `{"Type":"Put","CounterName":"`+strings.Repeat("x", 513)+`","Delta":1}`))
-	f(500, "DocumentDoesNotExistException", "Document b does not exist", apitest.CounterOps("b", `{"Type":"Delete","CounterName":"x"}`))
+	const badRequest = "BadRequestException"
+	wantError(400, badRequest, "property Documents", `{}`)
+	wantError(400, badRequest, "a JSON object", `{"Documents":[1]}`)
+	wantError(400, badRequest, "property DocumentId", `{"Documents":[{"Operations":[]}]}`)
+	wantError(400, badRequest, "property Operations", `{"Documents":[{"DocumentId":"a"}]}`)
+	wantError(400, badRequest, "a JSON object", apitest.CounterOps("a", `1`))
+	wantError(400, badRequest, "property Type", apitest.CounterOps("a", `{"Type":"None","CounterName":"x"}`))
+	wantError(400, badRequest, "property Delta", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"x","Delta":1.5}`))
+	wantError(400, badRequest, "property Delta", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"x","Delta":9223372036854775808}`))
+	wantError(400, badRequest, "counter name", apitest.CounterOps("a", `{"Type":"Increment","Delta":1}`))
+	wantError(413, badRequest, "limit is 512", apitest.CounterOps("a", `{"Type":"Put","CounterName":"`+strings.Repeat("x", 513)+`","Delta":1}`))
+	wantError(500, "DocumentDoesNotExistException", "Document b does not exist", apitest.CounterOps("b", `{"Type":"Delete","CounterName":"x"}`))
 	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Put","CounterName":"x","Delta":-9223372036854775808}`))
-	f(400, "CounterOverflowException", "64 bits",
+	wantError(400, "CounterOverflowException", "64 bits",
 		apitest.CounterOps("a", `{"Type":"Increment","CounterName":"y"},{"Type":"Increment","CounterName":"x","Delta":-1}`))
-	n.Want(http.StatusBadRequest, "GET", apitest.CountersPath, "").WantError(t, bad, "parameter docId")
+	n.Want(http.StatusBadRequest, "GET", apitest.CountersPath, "").WantError(t, badRequest, "parameter docId")
 	if after := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=a", ""); strings.Contains(after.Body, `"y"`) {
 		t.Errorf("a rejected batch changed a counter: %s", after.Body)
 	}
@@ -72,14 +72,14 @@ func TestCounters_RejectInvalidOperations(t *testing.T) {
 func TestBulkDocs_ChangesCounters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"a","Document":{}},
+	resp := n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"a","Document":{}},
 		{"Type":"Counters","Id":"a","Counters":{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"x","Delta":2},{"Type":"Increment","CounterName":"gone"},
 			{"Type":"Increment","CounterName":"X","Delta":3},{"Type":"Delete","CounterName":"gone"},{"Type":"Get","CounterName":"none"}]}}]}`)
-	a.WantField(t, 5.0, "Results", 1, "CountersDetail", "Counters", 0, "TotalValue")
-	if strings.Count(a.Body, "TotalValue") != 1 || strings.Contains(a.Body, "null,") || strings.Contains(a.Body, ",null") {
-		t.Errorf("unexpected counters in the response: %s", a.Body)
+	resp.WantField(t, 5.0, "Results", 1, "CountersDetail", "Counters", 0, "TotalValue")
+	if strings.Count(resp.Body, "TotalValue") != 1 || strings.Contains(resp.Body, "null,") || strings.Contains(resp.Body, ",null") {
+		t.Errorf("unexpected counters in the response: %s", resp.Body)
 	}
-	vector := a.Get(t, "Results", 1, "DocumentChangeVector")
+	vector := resp.Get(t, "Results", 1, "DocumentChangeVector")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, vector, "Results", 0, "@metadata", "@change-vector")
 }
 
@@ -93,11 +93,11 @@ func TestGetDocuments_IncludesCounters(t *testing.T) {
 	etags := map[string]bool{}
 	for _, value := range []float64{1, 2, 3} {
 		n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"x"}`))
-		a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=A&id=b&id=none&counter=x&counter=y", "")
-		a.WantField(t, value, "CounterIncludes", "a", 0, "TotalValue")
-		a.WantField(t, nil, "CounterIncludes", "a", 1)
-		a.WantField(t, nil, "CounterIncludes", "b", 0)
-		etags[a.Header.Get("ETag")] = true
+		resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=A&id=b&id=none&counter=x&counter=y", "")
+		resp.WantField(t, value, "CounterIncludes", "a", 0, "TotalValue")
+		resp.WantField(t, nil, "CounterIncludes", "a", 1)
+		resp.WantField(t, nil, "CounterIncludes", "b", 0)
+		etags[resp.Header.Get("ETag")] = true
 	}
 	if len(etags) != 3 {
 		t.Errorf("ETags = %v, want 3 different values", etags)

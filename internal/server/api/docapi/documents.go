@@ -113,7 +113,7 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 			r.NotModified(combinedEtag(found, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
 			return nil
 		}
-		orphanedGuards := guards.orphaned(found, ids)
+		orphanedGuards := guards.findOrphaned(found, ids)
 		if len(ids) == 1 && !found[0].Found && len(orphanedGuards) == 0 {
 			r.Status, r.ETag = http.StatusNotFound, ""
 		}
@@ -248,7 +248,7 @@ func (h *handler) putDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	cmd := database.Put{In: docstore.Put{ID: r.Params.Get("id"), Expected: readExpected(r), Data: doc}}
+	cmd := database.Put{In: docstore.Put{ID: r.Params.Get("id"), Expected: readPrecondition(r), Data: doc}}
 	if err := h.executor.Do(r.HTTP.Context(), r.DB, &cmd); err != nil {
 		return err
 	}
@@ -267,7 +267,7 @@ func (h *handler) deleteDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	cmd := database.Delete{ID: id, Expected: readExpected(r)}
+	cmd := database.Delete{ID: id, Expected: readPrecondition(r)}
 	if err := r.DB.Do(r.HTTP.Context(), &cmd); err != nil {
 		return err
 	}
@@ -287,7 +287,7 @@ func requiredID(r *web.Request) (string, error) {
 // readPrecondition converts the conditional headers of r into the precondition of a write. If-Match
 // normally holds a change vector. As in standard HTTP, "If-Match: *" requires that the document
 // exists, and "If-None-Match: *" that it does not.
-func readExpected(r *web.Request) docstore.Expected {
+func readPrecondition(r *web.Request) docstore.Expected {
 	cv, ok := r.IfMatch()
 	switch {
 	case web.FirstValue(r.Header["If-Match"]) == "*":
@@ -310,4 +310,4 @@ func expectedFromChangeVector(cv string, present bool) docstore.Expected {
 	return docstore.At(cv)
 }
 
-func itoa64(n int64) string { return strconv.FormatInt(n, 10) }
+func formatInt64(n int64) string { return strconv.FormatInt(n, 10) }

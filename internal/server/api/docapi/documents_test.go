@@ -38,8 +38,8 @@ func TestGetDocuments_ByID(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"v":2,"ref":"a","list":[{"r":"c"},{"r":"missing"},{"r":7}]}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{"v":3}`)
 
-	one := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
-	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=a", "", "If-None-Match", one.Header.Get("ETag"))
+	single := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=a", "", "If-None-Match", single.Header.Get("ETag"))
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=zzz", "")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=", "")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=zzz", "", "If-None-Match", `"404 Response"`)
@@ -57,9 +57,9 @@ func TestGetDocuments_ByID(t *testing.T) {
 	posted.WantField(t, 2.0, "Results", 0, "v")
 	posted.WantField(t, nil, "Results", 1)
 
-	with := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?&include=ref&include=list[].r&id=b", "")
-	with.WantField(t, 1.0, "Includes", "a", "v")
-	with.WantField(t, 3.0, "Includes", "c", "v")
+	withIncludes := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?&include=ref&include=list[].r&id=b", "")
+	withIncludes.WantField(t, 1.0, "Includes", "a", "v")
+	withIncludes.WantField(t, 3.0, "Includes", "c", "v")
 	// A document that was requested directly is not included again.
 	both := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?&include=ref&id=b&id=a", "")
 	both.WantField(t, nil, "Includes", "a")
@@ -75,35 +75,35 @@ func TestGetDocuments_ByPrefix(t *testing.T) {
 	for _, id := range []string{"users/1", "users/10", "users/2", "Users/3", "orders/1"} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{}`)
 	}
-	f := func(query string, want ...string) {
+	wantIDs := func(query string, want ...string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?"+query, "")
-		results, _ := a.Get(t, "Results").([]any)
+		resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?"+query, "")
+		results, _ := resp.Get(t, "Results").([]any)
 		if len(results) != len(want) {
-			t.Fatalf("%s: %d results, want %d: %s", query, len(results), len(want), a.Body)
+			t.Fatalf("%s: %d results, want %d: %s", query, len(results), len(want), resp.Body)
 		}
 		for i, id := range want {
-			a.WantField(t, id, "Results", i, "@metadata", "@id")
+			resp.WantField(t, id, "Results", i, "@metadata", "@id")
 		}
 	}
-	f("startsWith=users%2F", "users/1", "users/10", "users/2", "Users/3")
-	f("startsWith=users%2F&start=1&pageSize=2", "users/10", "users/2")
-	f("startsWith=users%2F&matches=1*%7C3", "users/1", "users/10", "Users/3")
-	f("startsWith=users%2F&matches=&exclude=1*&start=0&pageSize=25&startAfter=", "users/2", "Users/3")
-	f("startsWith=users%2F&startAfter=users/10", "users/2", "Users/3")
-	f("startsWith=nothing")
-	f("startsWith=users%2F&pageSize=0")
+	wantIDs("startsWith=users%2F", "users/1", "users/10", "users/2", "Users/3")
+	wantIDs("startsWith=users%2F&start=1&pageSize=2", "users/10", "users/2")
+	wantIDs("startsWith=users%2F&matches=1*%7C3", "users/1", "users/10", "Users/3")
+	wantIDs("startsWith=users%2F&matches=&exclude=1*&start=0&pageSize=25&startAfter=", "users/2", "Users/3")
+	wantIDs("startsWith=users%2F&startAfter=users/10", "users/2", "Users/3")
+	wantIDs("startsWith=nothing")
+	wantIDs("startsWith=users%2F&pageSize=0")
 	// Without IDs or a prefix, the most recently written documents come first.
-	f("start=0&pageSize=2", "orders/1", "Users/3")
-	f("start=4&pageSize=2", "users/1")
+	wantIDs("start=0&pageSize=2", "orders/1", "Users/3")
+	wantIDs("start=4&pageSize=2", "users/1")
 }
 
-func TestHeadDocument(t *testing.T) {
+func TestHeadDocument_ReturnsChangeVectorAsETag(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	a := n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "")
-	cv := strings.Trim(a.Header.Get("ETag"), `"`)
+	resp := n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "")
+	cv := strings.Trim(resp.Header.Get("ETag"), `"`)
 	if cv == "" {
 		t.Fatal("the HEAD response has no ETag")
 	}
@@ -130,8 +130,8 @@ func TestPutDocument_ChecksIfMatch(t *testing.T) {
 func TestPutDocument_CompletesIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/", `{}`)
-	a.WantField(t, "users/0000000000000000001-A", "Id")
+	resp := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/", `{}`)
+	resp.WantField(t, "users/0000000000000000001-A", "Id")
 	guid, _ := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=", `{}`).Get(t, "Id").(string)
 	if len(guid) != 36 || strings.Count(guid, "-") != 4 {
 		t.Errorf("generated ID %q, want a GUID", guid)
@@ -141,19 +141,19 @@ func TestPutDocument_CompletesIDs(t *testing.T) {
 func TestPutDocument_RejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(id, body string, status int, class, part string) {
+	wantError := func(id, body string, status int, class, substring string) {
 		t.Helper()
-		a := n.Want(status, "PUT", apitest.DocsPath+"?id="+id, body)
-		a.WantError(t, class, part)
+		resp := n.Want(status, "PUT", apitest.DocsPath+"?id="+id, body)
+		resp.WantError(t, class, substring)
 	}
-	f("a", "{\n  \"x\": }", 400, "DocumentParseException", "line 2, column 8")
-	f("a", `{"x":1,"x":2}`, 400, "DocumentParseException", "x")
-	f("a", `{"x":"`+"\xff"+`"}`, 400, "DocumentParseException", "UTF-8")
-	f("a", strings.Repeat(`{"a":`, 200)+"1"+strings.Repeat("}", 200), 400, "DocumentParseException", "128")
-	f("a", `[1]`, 400, "BadRequestException", "object")
-	f("a", ``, 400, "DocumentParseException", "")
-	f(strings.Repeat("x", 513), `{}`, 413, "BadRequestException", "512")
-	f(`a%5Cb`, `{}`, 400, "BadRequestException", `\`)
+	wantError("a", "{\n  \"x\": }", 400, "DocumentParseException", "line 2, column 8")
+	wantError("a", `{"x":1,"x":2}`, 400, "DocumentParseException", "x")
+	wantError("a", `{"x":"`+"\xff"+`"}`, 400, "DocumentParseException", "UTF-8")
+	wantError("a", strings.Repeat(`{"a":`, 200)+"1"+strings.Repeat("}", 200), 400, "DocumentParseException", "128")
+	wantError("a", `[1]`, 400, "BadRequestException", "object")
+	wantError("a", ``, 400, "DocumentParseException", "")
+	wantError(strings.Repeat("x", 513), `{}`, 413, "BadRequestException", "512")
+	wantError(`a%5Cb`, `{}`, 400, "BadRequestException", `\`)
 	n.Want(400, "PUT", apitest.DocsPath+"?id=%7C", `{}`).WantError(t, "BadRequestException", "identity")
 	n.Want(400, "PUT", apitest.DocsPath, `{}`).WantError(t, "BadRequestException", "id")
 	n.Want(200, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfDocuments")

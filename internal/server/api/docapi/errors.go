@@ -28,10 +28,10 @@ func (e *tooFewReplicasError) Kind() fault.Kind { return fault.Timeout }
 func (e *tooFewReplicasError) Error() string {
 	if e.others == 0 {
 		return fmt.Sprintf("the batch must be replicated to %s, but this database has no replicas: nothing was written",
-			otherNodes(e.wanted))
+			formatOtherNodes(e.wanted))
 	}
 	return fmt.Sprintf("the batch must be replicated to %s, but this database is on only %s: nothing was written",
-		otherNodes(e.wanted), otherNodes(e.others))
+		formatOtherNodes(e.wanted), formatOtherNodes(e.others))
 }
 
 // replicationTimeoutError reports that a batch was committed on this node, but too few other nodes
@@ -45,10 +45,10 @@ func (e *replicationTimeoutError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *replicationTimeoutError) Error() string {
 	return fmt.Sprintf("the batch was written, but could not verify that it was replicated to %s within %v: %d confirmed it; the others receive it when they can be reached",
-		otherNodes(e.wanted), e.timeout, e.confirmed)
+		formatOtherNodes(e.wanted), e.timeout, e.confirmed)
 }
 
-func otherNodes(n int) string {
+func formatOtherNodes(n int) string {
 	if n == 1 {
 		return "1 other node"
 	}
@@ -57,11 +57,11 @@ func otherNodes(n int) string {
 
 // attachmentNotFoundError reports a request for an attachment that does not exist. Clients turn it
 // into null.
-type noAttachmentError struct{ id, name string }
+type attachmentNotFoundError struct{ id, name string }
 
-func (e *noAttachmentError) Kind() fault.Kind { return fault.NotFound }
+func (e *attachmentNotFoundError) Kind() fault.Kind { return fault.NotFound }
 
-func (e *noAttachmentError) Error() string {
+func (e *attachmentNotFoundError) Error() string {
 	return fmt.Sprintf("attachment %q does not exist on document %q", e.name, e.id)
 }
 

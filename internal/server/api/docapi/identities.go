@@ -20,7 +20,7 @@ func (h *handler) postNextIdentity(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	r.IntField(`{"NewIdentityValue":`, firstNumber(result))
+	r.IntField(`{"NewIdentityValue":`, identityValue(result))
 	r.Str(`}`)
 	return nil
 }
@@ -49,14 +49,14 @@ func (h *handler) postSeedIdentity(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	r.IntField(`{"NewSeedValue":`, firstNumber(result))
+	r.IntField(`{"NewSeedValue":`, identityValue(result))
 	r.Str(`}`)
 	return nil
 }
 
 // identityValue returns the single identity value in result. It returns 0 if there is none, which
 // happens when the request ID was already used for a different kind of request.
-func firstNumber(result cluster.Result) int64 {
+func identityValue(result cluster.Result) int64 {
 	if len(result.Numbers) == 0 {
 		return 0
 	}

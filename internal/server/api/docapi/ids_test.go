@@ -46,15 +46,15 @@ func TestIDs_CompletedByTheServer(t *testing.T) {
 }
 
 // An invalid ID is rejected by a put, and treated as a missing document by reads.
-func TestIDs_Invalid(t *testing.T) {
+func TestIDs_InvalidAreRejectedOrMissing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(status int, part, id string) {
+	checkInvalidID := func(status int, substring, id string) {
 		t.Helper()
 		path := apitest.DocsPath + "?id=" + id
-		n.Want(status, "PUT", path, `{}`).WantError(t, "BadRequestException", part)
+		n.Want(status, "PUT", path, `{}`).WantError(t, "BadRequestException", substring)
 		n.Want(status, "POST", apitest.BulkDocsPath,
-			`{"Commands":[{"Type":"PUT","Id":`+jsonStringFromQuery(id)+`,"Document":{}}]}`).WantError(t, "BadRequestException", part)
+			`{"Commands":[{"Type":"PUT","Id":`+jsonStringFromQuery(id)+`,"Document":{}}]}`).WantError(t, "BadRequestException", substring)
 		n.Want(http.StatusNotFound, "GET", path, "")
 		n.Want(http.StatusNotFound, "HEAD", path, "")
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=x&id="+id, "").WantField(t, nil, "Results", 1)
@@ -62,12 +62,12 @@ func TestIDs_Invalid(t *testing.T) {
 		n.Want(http.StatusNoContent, "DELETE", path, "")
 		n.Want(http.StatusConflict, "DELETE", path, "", "If-Match", `"A:1-x"`)
 	}
-	f(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("x", 513))
-	f(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("x", 5000))
-	f(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("%C3%A9", 256)+"x")
-	f(http.StatusBadRequest, "control character", "a%00b")
-	f(http.StatusBadRequest, "control character", "a%0Ab")
-	f(http.StatusBadRequest, "backslash", "a%5Cb")
+	checkInvalidID(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("x", 513))
+	checkInvalidID(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("x", 5000))
+	checkInvalidID(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("%C3%A9", 256)+"x")
+	checkInvalidID(http.StatusBadRequest, "control character", "a%00b")
+	checkInvalidID(http.StatusBadRequest, "control character", "a%0Ab")
+	checkInvalidID(http.StatusBadRequest, "backslash", "a%5Cb")
 	n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a%FFb", `{}`).WantError(t, "BadRequestException", "UTF-8")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=a%FFb", "")
 	n.Want(http.StatusBadRequest, "HEAD", apitest.DocsPath+"?id=", "")

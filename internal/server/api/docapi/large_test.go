@@ -22,16 +22,16 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 	n := apitest.Start(t)
 	text := strings.Repeat("0123456789abcdef", size/16)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"Text":"`+text+`","@metadata":{"Mine":1}}`)
-	heap := func() uint64 {
+	heapBytes := func() uint64 {
 		runtime.GC()
 		runtime.GC() // the second cycle frees the contents of sync.Pools
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		return m.HeapAlloc
 	}
-	f := func(path string) {
+	checkPath := func(path string) {
 		t.Helper()
-		before := heap()
+		before := heapBytes()
 		var responses []*http.Response
 		for range clients {
 			resp, err := n.Client.Get(n.URL + path)
@@ -41,10 +41,10 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 			defer func() { _ = resp.Body.Close() }()
 			responses = append(responses, resp) //nolint:bodyclose // the body is closed above
 		}
-		current := heap()
+		current := heapBytes()
 		// Retry until the server has filled the socket buffers and blocks.
 		for tries := 0; current > before+size && tries < 300; tries++ {
-			current = heap()
+			current = heapBytes()
 		}
 		if current > before+size {
 			t.Errorf("%s: the heap grew for %d slow clients by %d bytes, want at most the document size %d", path, clients, current-before, size)
@@ -59,7 +59,7 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 			}
 		}
 	}
-	f(apitest.DocsPath + "?id=large")
-	f("/databases/db1/queries?query=from+@all_docs")
-	f("/databases/db1/streams/docs?startsWith=l")
+	checkPath(apitest.DocsPath + "?id=large")
+	checkPath("/databases/db1/queries?query=from+@all_docs")
+	checkPath("/databases/db1/streams/docs?startsWith=l")
 }

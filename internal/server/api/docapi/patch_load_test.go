@@ -68,8 +68,8 @@ func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 		}
 	}
 	t.Logf("longest waits: %v", longest)
-	if a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=victim", ""); !strings.Contains(a.Body, `{"v":0,`) {
-		t.Errorf("document after the failed patches = %s, want it unchanged", a.Body)
+	if resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=victim", ""); !strings.Contains(resp.Body, `{"v":0,`) {
+		t.Errorf("document after the failed patches = %s, want it unchanged", resp.Body)
 	}
 	n.CheckStorage()
 }
@@ -85,28 +85,28 @@ func BenchmarkPatch(b *testing.B) {
 			n := apitest.Start(b)
 			const batch, clients = 100, 8
 			filler := strings.Repeat(`,"A property":"and some text that is a value"`, 20)
-			for c := range clients {
+			for client := range clients {
 				var puts []string
 				for i := range batch {
-					puts = append(puts, fmt.Sprintf(`{"Type":"PUT","Id":"d/%d/%d","Document":{"value":0%s}}`, c, i, uniqueNames(filler)))
+					puts = append(puts, fmt.Sprintf(`{"Type":"PUT","Id":"d/%d/%d","Document":{"value":0%s}}`, client, i, uniqueNames(filler)))
 				}
 				n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[`+strings.Join(puts, ",")+`]}`)
 			}
 			b.ResetTimer()
-			var all sync.WaitGroup
-			for c := range clients {
-				all.Go(func() {
+			var wg sync.WaitGroup
+			for client := range clients {
+				wg.Go(func() {
 					for round := 1; round <= b.N/batch/clients+1; round++ {
 						var patches []string
 						for i := range batch {
 							patches = append(patches,
-								fmt.Sprintf(`{"Type":"PATCH","Id":"d/%d/%d","Patch":{"Script":"%s","Values":{"v":%d}}}`, c, i, script, round))
+								fmt.Sprintf(`{"Type":"PATCH","Id":"d/%d/%d","Patch":{"Script":"%s","Values":{"v":%d}}}`, client, i, script, round))
 						}
 						n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[`+strings.Join(patches, ",")+`]}`)
 					}
 				})
 			}
-			all.Wait()
+			wg.Wait()
 			b.ReportMetric(float64((b.N/batch/clients+1)*batch*clients)/b.Elapsed().Seconds(), "patches/s")
 		})
 	}

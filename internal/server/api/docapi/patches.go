@@ -20,38 +20,38 @@ func (h *handler) patchDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	c := database.Patch{In: patch.Request{ID: id, Expected: readExpected(r), Show: patch.Show{Modified: true}}}
-	if err := h.readPatch(r, body, &c.In); err != nil {
+	cmd := database.Patch{In: patch.Request{ID: id, Expected: readPrecondition(r), Show: patch.Show{Modified: true}}}
+	if err := h.readPatch(r, body, &cmd.In); err != nil {
 		return err
 	}
-	if c.In.SkipMismatch, err = r.BoolParam("skipPatchIfChangeVectorMismatch"); err != nil {
+	if cmd.In.SkipMismatch, err = r.BoolParam("skipPatchIfChangeVectorMismatch"); err != nil {
 		return err
 	}
 	debug, err := r.BoolParam("debug")
 	if err != nil {
 		return err
 	}
-	test, err := r.BoolParam("test")
+	dryRun, err := r.BoolParam("test")
 	if err != nil {
 		return err
 	}
 	respond := func(resp *web.Response) {
 		resp.Str(`{"Status":`)
-		render.PatchResponse(resp, &c.Out, debug || test)
+		render.PatchResponse(resp, &cmd.Out, debug || dryRun)
 	}
-	once, err := readIdempotency(r, respond)
+	idempotency, err := readIdempotency(r, respond)
 	switch {
 	case err != nil:
-	case test:
-		c.In.Show.Original = true
-		err = r.DB.DryRunPatch(r.HTTP.Context(), &c)
-	case once != nil:
-		if err := r.DB.Do(r.HTTP.Context(), &database.Batch{Commands: []database.Command{&c}, Idempotency: once}); err != nil {
+	case dryRun:
+		cmd.In.Show.Original = true
+		err = r.DB.DryRunPatch(r.HTTP.Context(), &cmd)
+	case idempotency != nil:
+		if err := r.DB.Do(r.HTTP.Context(), &database.Batch{Commands: []database.Command{&cmd}, Idempotency: idempotency}); err != nil {
 			return err
 		}
-		return respondWithReceipt(r, once)
+		return respondWithReceipt(r, idempotency)
 	default:
-		err = r.DB.Do(r.HTTP.Context(), &c)
+		err = r.DB.Do(r.HTTP.Context(), &cmd)
 	}
 	if err != nil {
 		return err
@@ -88,26 +88,26 @@ func readJSONPatch(v jsondoc.Value, c *patch.Change) (err error) {
 
 // scriptField reads a property of the form {"Script":…,"Values":{…}}. It returns the zero value if
 // the property is absent or null.
-func scriptField(v jsondoc.Value, name string) (c patch.Change, err error) {
-	f, ok := v.Field(name)
+func scriptField(v jsondoc.Value, name string) (change patch.Change, err error) {
+	field, ok := v.Field(name)
 	switch {
-	case !ok || f.IsNull():
-		return c, nil
-	case f.Kind() != jsondoc.Object:
-		return c, web.FieldError(name, f, `an object with a "Script"`)
+	case !ok || field.IsNull():
+		return change, nil
+	case field.Kind() != jsondoc.Object:
+		return change, web.FieldError(name, field, `an object with a "Script"`)
 	}
-	if c.Script, err = web.StringField(f, "Script"); err != nil {
-		return c, err
+	if change.Script, err = web.StringField(field, "Script"); err != nil {
+		return change, err
 	}
-	values, ok := f.Field("Values")
+	values, ok := field.Field("Values")
 	switch {
 	case !ok || values.IsNull() || values.Kind() == jsondoc.Object && values.Len() == 0:
-		return c, nil
+		return change, nil
 	case values.Kind() != jsondoc.Object:
-		return c, web.FieldError("Values", values, "a JSON object")
+		return change, web.FieldError("Values", values, "a JSON object")
 	}
-	c.Args = values.Doc()
-	return c, nil
+	change.Args = values.Doc()
+	return change, nil
 }
 
 // decodeJSONPatch decodes a JsonPatch command of a batch.

@@ -14,30 +14,30 @@ func TestPatch_ReportsStatusAndModifiedDocument(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=Users/1", `{"n":9007199254740993,"x":1.50,"@metadata":{"@collection":"Users"}}`)
-	f := func(id, body, status, want string) apitest.Response {
+	checkPatch := func(id, body, status, want string) apitest.Response {
 		t.Helper()
-		a := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id="+id, body)
-		a.WantField(t, status, "Status")
-		if _, text, _ := strings.Cut(a.Body, `"ModifiedDocument":`); !strings.HasPrefix(text, want) {
+		resp := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id="+id, body)
+		resp.WantField(t, status, "Status")
+		if _, text, _ := strings.Cut(resp.Body, `"ModifiedDocument":`); !strings.HasPrefix(text, want) {
 			t.Errorf("%s: got %s, want %s", body, text, want)
 		}
-		return a
+		return resp
 	}
-	a := f("users/1", `{"Patch":{"Script":"this.v = args.v","Values":{"v":{"Foo":1.0}}}}`, "Patched",
+	resp := checkPatch("users/1", `{"Patch":{"Script":"this.v = args.v","Values":{"v":{"Foo":1.0}}}}`, "Patched",
 		`{"n":9007199254740993,"x":1.50,"@metadata":{"@collection":"Users","@change-vector":"A:2-`)
-	a.WantField(t, "Users", "Collection")
-	a.WantField(t, a.Get(t, "ModifiedDocument", "@metadata", "@change-vector"), "ChangeVector")
-	f("users/1", `{"Patch":{"Script":"this.v.Foo = 1"}}`, "NotModified", `{"n":9007199254740993`)
-	f("users/2", `{"Patch":{"Script":"this.v = 1","Values":{}},"PatchIfMissing":null}`, "DocumentDoesNotExist", `null`)
-	f("users/2", `{"Patch":{"Script":"this.v = 1"},"PatchIfMissing":{"Script":"this.v = args.a","Values":{"a":7}}}`, "Created", `{"v":7`)
+	resp.WantField(t, "Users", "Collection")
+	resp.WantField(t, resp.Get(t, "ModifiedDocument", "@metadata", "@change-vector"), "ChangeVector")
+	checkPatch("users/1", `{"Patch":{"Script":"this.v.Foo = 1"}}`, "NotModified", `{"n":9007199254740993`)
+	checkPatch("users/2", `{"Patch":{"Script":"this.v = 1","Values":{}},"PatchIfMissing":null}`, "DocumentDoesNotExist", `null`)
+	checkPatch("users/2", `{"Patch":{"Script":"this.v = 1"},"PatchIfMissing":{"Script":"this.v = args.a","Values":{"a":7}}}`, "Created", `{"v":7`)
 
 	// A stale change vector fails the patch, or skips it if the client requests that.
-	old := `"A:1-x"`
+	staleVector := `"A:1-x"`
 	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=users/1", `{"Patch":{"Script":"this.v = 2"}}`, "If-Match",
-		old).WantError(t, "ConcurrencyException", "users/1")
-	s := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=users/1&skipPatchIfChangeVectorMismatch=true",
-		`{"Patch":{"Script":"this.v = 2"}}`, "If-Match", old)
-	s.WantField(t, "Skipped", "Status")
+		staleVector).WantError(t, "ConcurrencyException", "users/1")
+	skipped := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=users/1&skipPatchIfChangeVectorMismatch=true",
+		`{"Patch":{"Script":"this.v = 2"}}`, "If-Match", staleVector)
+	skipped.WantField(t, "Skipped", "Status")
 	n.CheckStorage()
 }
 
@@ -45,13 +45,13 @@ func TestPatch_TestModeDoesNotWrite(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
-	a := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a&test=true", `{"Patch":{"Script":"output('v is', this.v); this.v++; put('b', {w: this.v})"}}`)
-	a.WantField(t, "Patched", "Status")
-	a.WantField(t, 1.0, "OriginalDocument", "v")
-	a.WantField(t, 2.0, "ModifiedDocument", "v")
-	a.WantField(t, "v is 1", "Debug", "Info", 0)
-	a.WantField(t, "put", "Debug", "Actions", 0, "Name")
-	a.WantField(t, "b", "Debug", "Actions", 0, "Arguments", 0)
+	resp := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a&test=true", `{"Patch":{"Script":"output('v is', this.v); this.v++; put('b', {w: this.v})"}}`)
+	resp.WantField(t, "Patched", "Status")
+	resp.WantField(t, 1.0, "OriginalDocument", "v")
+	resp.WantField(t, 2.0, "ModifiedDocument", "v")
+	resp.WantField(t, "v is 1", "Debug", "Info", 0)
+	resp.WantField(t, "put", "Debug", "Actions", 0, "Name")
+	resp.WantField(t, "b", "Debug", "Actions", 0, "Arguments", 0)
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
 }
@@ -60,18 +60,18 @@ func TestPatch_ReportsScriptErrors(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
-	f := func(script, part string) {
+	wantScriptError := func(script, substring string) {
 		t.Helper()
-		a := n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"`+script+`"}}`)
-		a.WantError(t, "JavaScriptException", part)
+		resp := n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"`+script+`"}}`)
+		resp.WantError(t, "JavaScriptException", substring)
 	}
-	f(`this.x = = 1`, "script, line 1, column 10: unexpected token in expression: '='\n  this.x = = 1\n           ^")
-	f(`let a;\nthis.v = a; a.b = 1`, "script, line 2, column 14: TypeError: cannot set property 'b' of undefined\n  this.v = a; a.b = 1\n")
-	f(`throw 5`, "script: 5")
-	f(`for (;;) {}`, "over the limit on steps of 10000 steps")
-	f(`counterRaw(this, 'likes')`, "counterRaw() is not offered")
-	f(`incrementCounter(this, 'likes', 1.5)`, "integers")
-	f(`put('b', 5)`, "put(): the document must be an object")
+	wantScriptError(`this.x = = 1`, "script, line 1, column 10: unexpected token in expression: '='\n  this.x = = 1\n           ^")
+	wantScriptError(`let a;\nthis.v = a; a.b = 1`, "script, line 2, column 14: TypeError: cannot set property 'b' of undefined\n  this.v = a; a.b = 1\n")
+	wantScriptError(`throw 5`, "script: 5")
+	wantScriptError(`for (;;) {}`, "over the limit on steps of 10000 steps")
+	wantScriptError(`counterRaw(this, 'likes')`, "counterRaw() is not offered")
+	wantScriptError(`incrementCounter(this, 'likes', 1.5)`, "integers")
+	wantScriptError(`put('b', 5)`, "put(): the document must be an object")
 	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"put('b', {}, 'A:1-x')"}}`).WantError(t, "ConcurrencyException", "b")
 	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this['@metadata'] = {'@collection': 'Users'}"}}`).
 		WantError(t, "DocumentCollectionMismatchException", "Users")
@@ -80,10 +80,10 @@ func TestPatch_ReportsScriptErrors(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 }
 
-func TestBulk_PatchesSeeEarlierCommands(t *testing.T) {
+func TestBulkDocs_PatchesSeeEarlierCommands(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[
+	resp := n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[
 		{"Type":"PUT","Id":"c/1","Document":{"v":1,"@metadata":{"@collection":"C"}}},
 		{"Type":"PATCH","Id":"c/1","Patch":{"Script":"this.v++\nthis.w = args.w","Values":{"w":"x"}},"ReturnDocument":true},
 		{"Type":"PATCH","Id":"c/1","Patch":{"Script":"this.v++"}},
@@ -93,12 +93,12 @@ func TestBulk_PatchesSeeEarlierCommands(t *testing.T) {
 		{"Type":"BatchPATCH","Ids":[{"Id":"c/1"},{"Id":"c/2"},{"Id":"c/4"}],"Patch":{"Script":"this.v += 10"}}]}`)
 	for i, want := range []string{"", "Patched", "Patched", "Created", "Patched", "DocumentDoesNotExist"} {
 		if i > 0 {
-			a.WantField(t, want, "Results", i, "PatchStatus")
+			resp.WantField(t, want, "Results", i, "PatchStatus")
 		}
 	}
-	a.WantField(t, 2.0, "Results", 1, "ModifiedDocument", "v")
-	a.WantField(t, nil, "Results", 2, "ModifiedDocument")
-	a.WantField(t, "BatchPATCH", "Results", 6, "Type")
+	resp.WantField(t, 2.0, "Results", 1, "ModifiedDocument", "v")
+	resp.WantField(t, nil, "Results", 2, "ModifiedDocument")
+	resp.WantField(t, "BatchPATCH", "Results", 6, "Type")
 	got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=c/1&id=c/2&id=c/4", "")
 	got.WantField(t, 13.0, "Results", 0, "v")
 	got.WantField(t, 16.0, "Results", 1, "v")
@@ -125,37 +125,37 @@ func TestPatch_ReadsAndWritesOtherDocuments(t *testing.T) {
 		`this.meta = [getMetadata(this)['@id'], getMetadata(this)['@collection'], typeof lastModified(this), id(b)]`,
 		`this.exchange = [cmpxchg('k').max, cmpxchg('none')]`,
 	}, `\n`)+`"}}`)
-	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
-	if want := `"b":9007199254740993,"none":null`; !strings.Contains(a.Body, want) {
-		t.Errorf("got %s, want %s", a.Body, want)
+	resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+	if want := `"b":9007199254740993,"none":null`; !strings.Contains(resp.Body, want) {
+		t.Errorf("got %s, want %s", resp.Body, want)
 	}
-	if want := `"again":1,"second":true,"gone":[true,null,false],"meta":["a","As","number","b"],"exchange":[3,null]`; !strings.Contains(a.Body, want) {
-		t.Errorf("got %s, want %s", a.Body, want)
+	if want := `"again":1,"second":true,"gone":[true,null,false],"meta":["a","As","number","b"],"exchange":[3,null]`; !strings.Contains(resp.Body, want) {
+		t.Errorf("got %s, want %s", resp.Body, want)
 	}
-	createdID, _ := a.Get(t, "Results", 0, "made").(string)
+	createdID, _ := resp.Get(t, "Results", 0, "made").(string)
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+createdID, "").WantField(t, 1.0, "Results", 0, "w")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
 	n.CheckStorage()
 }
 
-func TestJSONPatch(t *testing.T) {
+func TestJSONPatch_AppliesOperationsAtomically(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":9007199254740993,"l":[1]}`)
-	a := n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[
+	resp := n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[
 		{"Type":"JsonPatch","Id":"a","ReturnDocument":true,"JsonPatch":{"Operations":[{"op":"add","path":"/l/0","value":0},{"op":"copy","from":"/v","path":"/w"}]}},
 		{"Type":"JsonPatch","Id":"none","JsonPatch":{"Operations":[{"op":"remove","path":"/a"}]}}]}`)
-	a.WantField(t, "Patched", "Results", 0, "PatchStatus")
-	a.WantField(t, "DocumentDoesNotExist", "Results", 1, "PatchStatus")
-	if want := `"ModifiedDocument":{"v":9007199254740993,"l":[0,1],"w":9007199254740993,`; !strings.Contains(a.Body, want) {
-		t.Errorf("got %s, want %s", a.Body, want)
+	resp.WantField(t, "Patched", "Results", 0, "PatchStatus")
+	resp.WantField(t, "DocumentDoesNotExist", "Results", 1, "PatchStatus")
+	if want := `"ModifiedDocument":{"v":9007199254740993,"l":[0,1],"w":9007199254740993,`; !strings.Contains(resp.Body, want) {
+		t.Errorf("got %s, want %s", resp.Body, want)
 	}
-	f := func(status int, class, operations string) {
+	wantError := func(status int, class, operations string) {
 		t.Helper()
 		n.Want(status, "PATCH", apitest.DocsPath+"?id=a", `{"JsonPatch":{"Operations":`+operations+`}}`).WantError(t, class, "JSON patch, operation ")
 	}
-	f(http.StatusConflict, "ConcurrencyException", `[{"op":"remove","path":"/v"},{"op":"test","path":"/l/0","value":1}]`)
-	f(http.StatusBadRequest, "BadRequestException", `[{"op":"remove","path":"/x"}]`)
+	wantError(http.StatusConflict, "ConcurrencyException", `[{"op":"remove","path":"/v"},{"op":"test","path":"/l/0","value":1}]`)
+	wantError(http.StatusBadRequest, "BadRequestException", `[{"op":"remove","path":"/x"}]`)
 	n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", `{"JsonPatch":{"Operations":[{"op":"remove","path":"/v"}]}}`).WantField(t, "Patched", "Status")
 	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"JsonPatch":5}`)
 }
@@ -163,40 +163,40 @@ func TestJSONPatch(t *testing.T) {
 func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	run := func(status int, id, script string) apitest.Response {
+	runPatch := func(status int, id, script string) apitest.Response {
 		t.Helper()
 		return n.Want(status, "PATCH", apitest.DocsPath+"?id="+id, `{"Patch":{"Script":"`+script+`"},"PatchIfMissing":{"Script":"`+script+`"}}`)
 	}
 	// A patch can create a document and its time series together, and returns the final change
 	// vector.
-	a := run(http.StatusOK, "a",
+	resp := runPatch(http.StatusOK, "a",
 		`this.v = 1; const s = timeseries(this, 'HR'); s.append('2024-01-01', 60, 'watch'); s.append(new Date(Date.UTC(2024, 0, 2)), [61, 1.5])`)
-	a.WantField(t, "Created", "Status")
-	a.WantField(t, "HR", "ModifiedDocument", "@metadata", "@timeseries", 0)
+	resp.WantField(t, "Created", "Status")
+	resp.WantField(t, "HR", "ModifiedDocument", "@metadata", "@timeseries", 0)
 	got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
-	got.WantField(t, a.Get(t, "ChangeVector"), "Results", 0, "@metadata", "@change-vector")
-	run(http.StatusOK, "a", `const s = timeseries(this, 'hr'); this.all = s.get().map((e) => e.Value); this.one = s.get('2024-01-02')[0]; this.count = s.getStats().Count`)
+	got.WantField(t, resp.Get(t, "ChangeVector"), "Results", 0, "@metadata", "@change-vector")
+	runPatch(http.StatusOK, "a", `const s = timeseries(this, 'hr'); this.all = s.get().map((e) => e.Value); this.one = s.get('2024-01-02')[0]; this.count = s.getStats().Count`)
 	if want, got := `"all":[60,61],"one":{"Timestamp":"2024-01-02T00:00:00.0000000Z","Value":61,"Values":[61,1.5]},"count":2`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
 		t.Errorf("got %s, want %s", got.Body, want)
 	}
-	run(http.StatusOK, "a", `timeseries(this, 'HR').delete(null, '2024-01-01'); timeseries(this, 'INC:Visits').increment(5); timeseries('a', 'INC:Visits').increment('2024-01-01', 2)`)
-	run(http.StatusOK, "a", `this.left = [timeseries(this, 'HR').getStats().Count, timeseries(this, 'INC:Visits').get().map((e) => e.Value), timeseries(this, 'none').get()]`)
+	runPatch(http.StatusOK, "a", `timeseries(this, 'HR').delete(null, '2024-01-01'); timeseries(this, 'INC:Visits').increment(5); timeseries('a', 'INC:Visits').increment('2024-01-01', 2)`)
+	runPatch(http.StatusOK, "a", `this.left = [timeseries(this, 'HR').getStats().Count, timeseries(this, 'INC:Visits').get().map((e) => e.Value), timeseries(this, 'none').get()]`)
 	if want, got := `"left":[1,[2,5],[]]`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
 		t.Errorf("got %s, want %s", got.Body, want)
 	}
-	run(http.StatusInternalServerError, "a", `timeseries(this, 'HR').append('soon', 1)`).WantError(t, "JavaScriptException", "no date")
-	run(http.StatusInternalServerError, "a", `const s = timeseries(this, 'HR'); s.append('2024-01-05', 1); s.get()`).WantError(t, "JavaScriptException", "before you change it")
+	runPatch(http.StatusInternalServerError, "a", `timeseries(this, 'HR').append('soon', 1)`).WantError(t, "JavaScriptException", "no date")
+	runPatch(http.StatusInternalServerError, "a", `const s = timeseries(this, 'HR'); s.append('2024-01-05', 1); s.get()`).WantError(t, "JavaScriptException", "before you change it")
 
-	run(http.StatusOK, "a", `incrementCounter(this, 'likes', 5); incrementCounter(this, 'Likes'); this.likes = [counter('a', 'likes'), counter(this, 'none')]`).
+	runPatch(http.StatusOK, "a", `incrementCounter(this, 'likes', 5); incrementCounter(this, 'Likes'); this.likes = [counter('a', 'likes'), counter(this, 'none')]`).
 		WantField(t, "likes", "ModifiedDocument", "@metadata", "@counters", 0)
-	run(http.StatusOK, "a", `this.likes.push(counter(this, 'likes')); deleteCounter(this, 'likes'); this.likes.push(counter(this, 'likes')); incrementCounter(this, 'likes', 2)`)
+	runPatch(http.StatusOK, "a", `this.likes.push(counter(this, 'likes')); deleteCounter(this, 'likes'); this.likes.push(counter(this, 'likes')); incrementCounter(this, 'likes', 2)`)
 	if want, got := `"likes":[6,null,6,null]`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
 		t.Errorf("got %s, want %s", got.Body, want)
 	}
-	run(http.StatusOK, "a", `this.likes = counter(this, 'likes')`).WantField(t, 2.0, "ModifiedDocument", "likes")
+	runPatch(http.StatusOK, "a", `this.likes = counter(this, 'likes')`).WantField(t, 2.0, "ModifiedDocument", "likes")
 
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/attachments?id=a&name=photo.png", "bytes")
-	run(http.StatusOK, "b", `attachments(this, 'copy.png').copyFrom('a', 'photo.png'); attachments('a', 'photo.png').delete()`).
+	runPatch(http.StatusOK, "b", `attachments(this, 'copy.png').copyFrom('a', 'photo.png'); attachments('a', 'photo.png').delete()`).
 		WantField(t, "copy.png", "ModifiedDocument", "@metadata", "@attachments", 0, "Name")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, nil, "Results", 0, "@metadata", "@attachments")
 	n.CheckStorage()
@@ -210,17 +210,17 @@ func TestPatch_MovesADocumentToAnotherCollection(t *testing.T) {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"v":1,"@metadata":{"@collection":"Old","own":2}}`)
 	}
 	const move = `del(id(this)); this['@metadata']['@collection'] = 'New'; this.v++; put(id(this), this);`
-	for _, test := range []string{"&test=true", ""} {
-		a := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a"+test, `{"Patch":{"Script":"`+move+`"}}`)
-		a.WantField(t, "Patched", "Status")
+	for _, testParam := range []string{"&test=true", ""} {
+		resp := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a"+testParam, `{"Patch":{"Script":"`+move+`"}}`)
+		resp.WantField(t, "Patched", "Status")
 	}
-	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", "/databases/db1/queries",
+	n.AwaitStartedOperation(n.Want(http.StatusAccepted, "PATCH", "/databases/db1/queries",
 		`{"Query":{"Query":"from Old as c update { del(id(c)); c['@metadata']['@collection'] = 'New'; c.v++; put(id(c), c); }"}}`)).WantField(t, "Completed", "Status")
 	for _, id := range []string{"a", "b"} {
-		a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+id, "")
-		a.WantField(t, "New", "Results", 0, "@metadata", "@collection")
-		a.WantField(t, 2.0, "Results", 0, "@metadata", "own")
-		a.WantField(t, 2.0, "Results", 0, "v")
+		resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+id, "")
+		resp.WantField(t, "New", "Results", 0, "@metadata", "@collection")
+		resp.WantField(t, 2.0, "Results", 0, "@metadata", "own")
+		resp.WantField(t, 2.0, "Results", 0, "v")
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats", "").WantField(t, 2.0, "Collections", "New")
 	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this['@metadata']['@collection'] = 'Old'"}}`).

@@ -14,7 +14,7 @@ const studioPath = "/databases/db1/studio/collections/"
 func TestSchema_ReportsTypesAndSamples(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const schema = "/databases/db1/collections/schema"
+	const schemaPath = "/databases/db1/collections/schema"
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"Lines":[{"Price":1.5},{"Price":null}],"@metadata":{"@collection":"Orders"}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"Lines":[],"a.b":true,"@metadata":{"@collection":"Orders"}}`)
 	for query, want := range map[string]string{
@@ -23,16 +23,16 @@ func TestSchema_ReportsTypesAndSamples(t *testing.T) {
 			`{"Path":"'a.b'","Count":1,"Types":{"boolean":1},"Samples":[true]}]}`,
 		"?name=None": `{"Collection":"None","Documents":0,"Sampled":0,"Truncated":false,"Fields":[]}`,
 	} {
-		if got := n.Want(http.StatusOK, "GET", schema+query, "").Body; got != want {
+		if got := n.Want(http.StatusOK, "GET", schemaPath+query, "").Body; got != want {
 			t.Errorf("%s:\n got %s\nwant %s", query, got, want)
 		}
 	}
 	for _, query := range []string{"", "?name=a&sample=0", "?name=a&sample=10001", "?name=a&sample=all"} {
-		n.Want(http.StatusBadRequest, "GET", schema+query, "")
+		n.Want(http.StatusBadRequest, "GET", schemaPath+query, "")
 	}
 }
 
-func TestPreview_IsATableOfDocuments(t *testing.T) {
+func TestPreview_ReturnsPagedRowsWithTruncatedValues(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	put := func(id, text string) {
@@ -46,29 +46,29 @@ func TestPreview_IsATableOfDocuments(t *testing.T) {
 	long := strings.Repeat("é", 200)
 	put("users/long", `{"Text":"`+long+`","List":["`+long+`"],"a.b":1,"@metadata":{"@collection":"Users"}}`)
 
-	a := n.Want(http.StatusOK, "GET", studioPath+"preview", "")
-	a.WantField(t, 61.0, "TotalResults")
-	a.WantField(t, "users/long", "Results", 0, "Id")
-	a.WantField(t, strings.Repeat("é", 128), "Results", 0, "Values", "Text")
-	a.WantField(t, nil, "Results", 0, "Values", "List")
-	a.WantField(t, "List", "Results", 0, "Cut", 1)
-	a.WantField(t, "'a.b'", "AvailableColumns", 2)
-	a.WantField(t, "orders/29", "Results", 1, "Id")
-	if again := n.Want(http.StatusNotModified, "GET", studioPath+"preview", "", "If-None-Match", a.Header.Get("ETag")); again.Body != "" {
-		t.Errorf("304 with a body: %s", again.Body)
+	resp := n.Want(http.StatusOK, "GET", studioPath+"preview", "")
+	resp.WantField(t, 61.0, "TotalResults")
+	resp.WantField(t, "users/long", "Results", 0, "Id")
+	resp.WantField(t, strings.Repeat("é", 128), "Results", 0, "Values", "Text")
+	resp.WantField(t, nil, "Results", 0, "Values", "List")
+	resp.WantField(t, "List", "Results", 0, "Cut", 1)
+	resp.WantField(t, "'a.b'", "AvailableColumns", 2)
+	resp.WantField(t, "orders/29", "Results", 1, "Id")
+	if cached := n.Want(http.StatusNotModified, "GET", studioPath+"preview", "", "If-None-Match", resp.Header.Get("ETag")); cached.Body != "" {
+		t.Errorf("304 with a body: %s", cached.Body)
 	}
 
-	a = n.Want(http.StatusOK, "GET", studioPath+"preview?collection=uSERS&start=11&pageSize=2&column=Address.City&column=None&column='a.b'", "")
-	a.WantField(t, 31.0, "TotalResults")
-	a.WantField(t, "users/19", "Results", 0, "Id")
-	a.WantField(t, "Users", "Results", 0, "Collection")
-	a.WantField(t, "Paris", "Results", 0, "Values", "Address.City")
-	if len(a.Get(t, "Results").([]any)) != 2 || len(a.Get(t, "Results", 0, "Values").(map[string]any)) != 1 {
-		t.Errorf("want two rows with one value each: %s", a.Body)
+	resp = n.Want(http.StatusOK, "GET", studioPath+"preview?collection=uSERS&start=11&pageSize=2&column=Address.City&column=None&column='a.b'", "")
+	resp.WantField(t, 31.0, "TotalResults")
+	resp.WantField(t, "users/19", "Results", 0, "Id")
+	resp.WantField(t, "Users", "Results", 0, "Collection")
+	resp.WantField(t, "Paris", "Results", 0, "Values", "Address.City")
+	if len(resp.Get(t, "Results").([]any)) != 2 || len(resp.Get(t, "Results", 0, "Values").(map[string]any)) != 1 {
+		t.Errorf("want two rows with one value each: %s", resp.Body)
 	}
-	for _, beyond := range []string{"collection=Users&start=31", "collection=None", "start=9223372036854775807", "pageSize=0"} {
-		if a := n.Want(http.StatusOK, "GET", studioPath+"preview?"+beyond, ""); len(a.Get(t, "Results").([]any)) != 0 {
-			t.Errorf("%s: got %s, want no results", beyond, a.Body)
+	for _, emptyPageQuery := range []string{"collection=Users&start=31", "collection=None", "start=9223372036854775807", "pageSize=0"} {
+		if resp := n.Want(http.StatusOK, "GET", studioPath+"preview?"+emptyPageQuery, ""); len(resp.Get(t, "Results").([]any)) != 0 {
+			t.Errorf("%s: got %s, want no results", emptyPageQuery, resp.Body)
 		}
 	}
 	n.Want(http.StatusBadRequest, "GET", studioPath+"preview?"+strings.Repeat("column=a&", 129), "").WantError(t, "BadRequestException", "at most 128")
@@ -92,9 +92,9 @@ func TestFields_ListsSampledFields(t *testing.T) {
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=orders/1", `{"Total":1,"@metadata":{"@collection":"Orders"}}`)
 	got := map[string]string{}
-	a := n.Want(http.StatusOK, "GET", studioPath+"fields?collection=users", "")
-	a.WantField(t, 64.0, "DocumentsSampled")
-	for _, f := range a.Get(t, "Fields").([]any) {
+	resp := n.Want(http.StatusOK, "GET", studioPath+"fields?collection=users", "")
+	resp.WantField(t, 64.0, "DocumentsSampled")
+	for _, f := range resp.Get(t, "Fields").([]any) {
 		f := f.(map[string]any)
 		got[f["Name"].(string)] = fmt.Sprint(f["Types"], f["Documents"])
 	}
@@ -120,9 +120,9 @@ func TestFields_TruncatesLongList(t *testing.T) {
 	deep := strings.Repeat(`{"a":`, 100) + "1" + strings.Repeat("}", 100)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=1", `{`+text.String()+`"last":1}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=2", deep)
-	a := n.Want(http.StatusOK, "GET", studioPath+"fields", "")
-	a.WantField(t, true, "IsCut")
-	if fields := len(a.Get(t, "Fields").([]any)); fields < 128 || fields > 2048 {
+	resp := n.Want(http.StatusOK, "GET", studioPath+"fields", "")
+	resp.WantField(t, true, "IsCut")
+	if fields := len(resp.Get(t, "Fields").([]any)); fields < 128 || fields > 2048 {
 		t.Errorf("got %d fields, want 128 to 2048", fields)
 	}
 }

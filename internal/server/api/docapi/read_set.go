@@ -99,13 +99,13 @@ func decodeStateEtag(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 		}
 	}
 	if id != r.DB.ID() {
-		return 0, fmt.Errorf("state %q: %w", name, &database.LeaseOverError{})
+		return 0, fmt.Errorf("state %q: %w", name, &database.LeaseEndedError{})
 	}
 	return etag, nil
 }
 
 // WriteReadSetConflict appends to an error body the parts of a read set that have changed.
-func WriteReadSetConflict(r *web.Request, e *database.MovedError) {
+func WriteReadSetConflict(r *web.Request, e *database.ReadSetChangedError) {
 	// Repeat the first document at the top level, for clients that only understand a conflict on a
 	// single document.
 	if len(e.Documents) > 0 {
@@ -128,7 +128,7 @@ func WriteReadSetConflict(r *web.Request, e *database.MovedError) {
 	r.Str(`}`)
 }
 
-func writeChangedDocument(r *web.Request, prefix string, d database.MovedDocument) {
+func writeChangedDocument(r *web.Request, prefix string, d database.ChangedDocument) {
 	r.Str(prefix + `"Id":`)
 	r.Quote(d.ID)
 	r.Str(`,"ExpectedChangeVector":`)

@@ -9,42 +9,42 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestGetDocuments_Pages(t *testing.T) {
+func TestGetDocuments_AppliesPagingParameters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for i := range 30 {
 		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=p/%02d", apitest.DocsPath, i), `{"@metadata":{"@collection":"P"}}`)
 	}
-	f := func(query string, want int) {
+	wantCount := func(query string, want int) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "GET", apitest.DocsPath+query, "")
-		if got, _ := a.Get(t, "Results").([]any); len(got) != want {
+		resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+query, "")
+		if got, _ := resp.Get(t, "Results").([]any); len(got) != want {
 			t.Errorf("%s: %d results, want %d", query, len(got), want)
 		}
 	}
-	f("", 25)
-	f("?", 25)
-	f("?&&", 25)
-	f("?start=&pageSize=", 25)
-	f("?pageSize=0", 0)
-	f("?startsWith=p/&pageSize=0", 0)
-	f("?start=29&pageSize=25", 1)
-	f("?start=30", 0)
-	f("?start=9223372036854775807&pageSize=9223372036854775807", 0)
-	f("?startsWith=p/&start=9223372036854775807&pageSize=9223372036854775807", 0)
-	f("?startsWith=p/&pageSize=9223372036854775807", 30)
-	f("?pageSize=2147483647", 30)
-	f("?startsWith=p/&matches=*&exclude=*", 0)
-	f("?startsWith=p/&matches=0?|1?", 20)
-	f("?startsWith=p/&exclude=0*%7C%7C1*", 10)
-	f("?startsWith=P/&startAfter=P/28", 1)
-	f("?startsWith=p/&startAfter=zzz", 0)
-	f("?startsWith=", 25)
-	f("?startsWith=q&startsWith=p/", 0) // the first value wins
-	f("?STARTSWITH=p/&PageSize=3", 3)
-	wantRejected := func(query, part string) {
+	wantCount("", 25)
+	wantCount("?", 25)
+	wantCount("?&&", 25)
+	wantCount("?start=&pageSize=", 25)
+	wantCount("?pageSize=0", 0)
+	wantCount("?startsWith=p/&pageSize=0", 0)
+	wantCount("?start=29&pageSize=25", 1)
+	wantCount("?start=30", 0)
+	wantCount("?start=9223372036854775807&pageSize=9223372036854775807", 0)
+	wantCount("?startsWith=p/&start=9223372036854775807&pageSize=9223372036854775807", 0)
+	wantCount("?startsWith=p/&pageSize=9223372036854775807", 30)
+	wantCount("?pageSize=2147483647", 30)
+	wantCount("?startsWith=p/&matches=*&exclude=*", 0)
+	wantCount("?startsWith=p/&matches=0?|1?", 20)
+	wantCount("?startsWith=p/&exclude=0*%7C%7C1*", 10)
+	wantCount("?startsWith=P/&startAfter=P/28", 1)
+	wantCount("?startsWith=p/&startAfter=zzz", 0)
+	wantCount("?startsWith=", 25)
+	wantCount("?startsWith=q&startsWith=p/", 0) // the first value wins
+	wantCount("?STARTSWITH=p/&PageSize=3", 3)
+	wantRejected := func(query, substring string) {
 		t.Helper()
-		n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+query, "").WantError(t, "BadRequestException", part)
+		n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+query, "").WantError(t, "BadRequestException", substring)
 	}
 	wantRejected("?start=-1", "parameter start")
 	wantRejected("?pageSize=-1", "parameter pageSize")
@@ -55,12 +55,12 @@ func TestGetDocuments_Pages(t *testing.T) {
 	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?startsWith=a&counter=x", "").WantError(t, "NotSupportedException", "not supported in this version")
 	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?startsWith=a&cmpxchg=x", "").WantError(t, "NotSupportedException", "not supported in this version")
 
-	q := "/databases/db1/queries"
-	n.Want(http.StatusOK, "POST", q, `{"Query":"from P","PageSize":0}`).WantField(t, 30.0, "TotalResults")
-	n.Want(http.StatusOK, "POST", q, `{"Query":"from P","Start":9223372036854775807,"PageSize":9223372036854775807}`).WantField(t, 30.0, "TotalResults")
-	n.Want(http.StatusOK, "POST", q, `{"Query":"from P limit 9223372036854775807, 9223372036854775807","Start":9223372036854775807}`)
-	n.Want(http.StatusOK, "GET", q+"?&query=from+P+limit+2&start=1", "").WantField(t, 30.0, "TotalResults")
-	n.Want(http.StatusBadRequest, "GET", q+"?&query=from+P&start=1;2", "").WantError(t, "BadRequestException", `"1;2"`)
+	queriesPath := "/databases/db1/queries"
+	n.Want(http.StatusOK, "POST", queriesPath, `{"Query":"from P","PageSize":0}`).WantField(t, 30.0, "TotalResults")
+	n.Want(http.StatusOK, "POST", queriesPath, `{"Query":"from P","Start":9223372036854775807,"PageSize":9223372036854775807}`).WantField(t, 30.0, "TotalResults")
+	n.Want(http.StatusOK, "POST", queriesPath, `{"Query":"from P limit 9223372036854775807, 9223372036854775807","Start":9223372036854775807}`)
+	n.Want(http.StatusOK, "GET", queriesPath+"?&query=from+P+limit+2&start=1", "").WantField(t, 30.0, "TotalResults")
+	n.Want(http.StatusBadRequest, "GET", queriesPath+"?&query=from+P&start=1;2", "").WantError(t, "BadRequestException", `"1;2"`)
 }
 
 func TestGetDocuments_Includes(t *testing.T) {
@@ -73,37 +73,37 @@ func TestGetDocuments_Includes(t *testing.T) {
 	} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, text)
 	}
-	f := func(paths string, want ...string) {
+	wantIncludes := func(paths string, want ...string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?&"+paths+"&id=a", "")
-		got, _ := a.Get(t, "Includes").(map[string]any)
+		resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?&"+paths+"&id=a", "")
+		got, _ := resp.Get(t, "Includes").(map[string]any)
 		if len(got) != len(want) {
 			t.Errorf("%s: included %v, want %v", paths, got, want)
 		}
 		for _, id := range want {
-			a.WantField(t, id, "Includes", id, "@metadata", "@id")
+			resp.WantField(t, id, "Includes", id, "@metadata", "@id")
 		}
 	}
-	f("include=one", "b") // keyed by the stored spelling of the ID
-	f("include=many", "b", "c", "d")
-	f("include=many[]", "b", "c", "d")
-	f("include=self")
-	f("include=deep.list.ref", "c", "d")
-	f("include=deep.list[].ref", "c", "d")
-	f("include='a.b'.c", "d")
-	f("include=%27a.b%27.c&include=one&include=one", "b", "d")
-	f("include=no&include=n&include=empty&include=obj&include=lone&include=nothing&include=&include=.&include=[]&include=one.next&include")
-	f("include='&include=''&include='a&include=a.b.c&include=" + strings.Repeat("x.", 2000))
+	wantIncludes("include=one", "b") // keyed by the stored spelling of the ID
+	wantIncludes("include=many", "b", "c", "d")
+	wantIncludes("include=many[]", "b", "c", "d")
+	wantIncludes("include=self")
+	wantIncludes("include=deep.list.ref", "c", "d")
+	wantIncludes("include=deep.list[].ref", "c", "d")
+	wantIncludes("include='a.b'.c", "d")
+	wantIncludes("include=%27a.b%27.c&include=one&include=one", "b", "d")
+	wantIncludes("include=no&include=n&include=empty&include=obj&include=lone&include=nothing&include=&include=.&include=[]&include=one.next&include")
+	wantIncludes("include='&include=''&include='a&include=a.b.c&include=" + strings.Repeat("x.", 2000))
 	// A missing document is still 404 when includes are requested.
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=zzz&include=one", "")
 	// The ETag changes when an included document changes.
-	one := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&include=one", "").Header.Get("ETag")
-	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=a&include=one", "", "If-None-Match", one)
+	etag := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&include=one", "").Header.Get("ETag")
+	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=a&include=one", "", "If-None-Match", etag)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"v":2}`)
-	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&include=one", "", "If-None-Match", one)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&include=one", "", "If-None-Match", etag)
 }
 
-func TestConditions(t *testing.T) {
+func TestDocuments_HonorConditionalHeaders(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	put := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
@@ -115,15 +115,15 @@ func TestConditions(t *testing.T) {
 	for _, nonMatching := range []string{"", `""`, `"`, `"A:9-x"`, "404 response", strings.ToLower(cv), `"x", "y"`, `"x", "` + cv} {
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", "If-None-Match", nonMatching)
 	}
-	f := func(status int, method, header, value string) {
+	wantStatus := func(status int, method, header, value string) {
 		t.Helper()
 		n.Want(status, method, apitest.DocsPath+"?id=a", `{"v":2}`, header, value)
 	}
 	for _, wrong := range []string{"", `""`, `" "`, "A:9-x", `"A:9-x"`, "invalidCV", `"*"`, `"`, strings.Repeat("x", 5000)} {
-		f(http.StatusConflict, "PUT", "If-Match", wrong)
-		f(http.StatusConflict, "DELETE", "If-Match", wrong)
+		wantStatus(http.StatusConflict, "PUT", "If-Match", wrong)
+		wantStatus(http.StatusConflict, "DELETE", "If-Match", wrong)
 	}
-	f(http.StatusConflict, "PUT", "If-None-Match", "*") // requires that the document does not exist
+	wantStatus(http.StatusConflict, "PUT", "If-None-Match", "*") // requires that the document does not exist
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{}`, "If-None-Match", "*")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{}`, "If-Match", `""`)
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=missing", "", "If-Match", `""`)
@@ -132,16 +132,16 @@ func TestConditions(t *testing.T) {
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{}`, "If-Match", "*")
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=c", "", "If-Match", "*")
-	f(http.StatusCreated, "PUT", "If-Match", cv)
+	wantStatus(http.StatusCreated, "PUT", "If-Match", cv)
 	cv = strings.Trim(n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "").Header.Get("ETag"), `"`)
-	f(http.StatusNoContent, "DELETE", "If-Match", `"`+cv+`"`)
+	wantStatus(http.StatusNoContent, "DELETE", "If-Match", `"`+cv+`"`)
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a", "", "Known-Raft-Index", "x").WantError(t, "BadRequestException", "Known-Raft-Index")
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a", "", "Known-Raft-Index", "-1")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=b", "", "Known-Raft-Index", `"1"`)
 }
 
 // HEAD returns the same headers as GET, for both existing and missing resources.
-func TestHead_HasTheHeadersOfGet(t *testing.T) {
+func TestHead_ReturnsSameHeadersAsGet(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)

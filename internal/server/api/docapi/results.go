@@ -64,17 +64,17 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.Loaded
 					return true
 				}
 				seen[key] = true
-				var f render.LoadedDocument
-				loadErr = f.Load(tx, store, id)
+				var included render.LoadedDocument
+				loadErr = included.Load(tx, store, id)
 				if c, ok := errors.AsType[*docstore.InConflictError](loadErr); ok {
-					f = render.LoadedDocument{Doc: docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}, Found: true, Conflicted: true}
+					included = render.LoadedDocument{Doc: docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}, Found: true, Conflicted: true}
 					loadErr = nil
 				}
 				if loadErr != nil {
 					return false
 				}
-				if f.Found {
-					related = append(related, f)
+				if included.Found {
+					related = append(related, included)
 				}
 				return true
 			})

@@ -48,12 +48,12 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 }
 
 // respondWithReceipt responds to a write with the response stored in its receipt.
-func respondWithReceipt(r *web.Request, o *database.Idempotency) error {
-	if o.Out.Response == nil {
-		return &responseLostError{id: o.ID}
+func respondWithReceipt(r *web.Request, idempotency *database.Idempotency) error {
+	if idempotency.Out.Response == nil {
+		return &responseLostError{id: idempotency.ID}
 	}
-	r.SetHeader(web.PositionHeader, o.Out.Position)
-	r.Raw(o.Out.Response)
+	r.SetHeader(web.PositionHeader, idempotency.Out.Position)
+	r.Raw(idempotency.Out.Response)
 	return nil
 }
 

@@ -26,8 +26,8 @@ func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", counterDocPath, `{"N":0}`)
 	first := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1")
-	if again := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1"); again.Body != first.Body {
-		t.Errorf("the retry got %s, want %s", again.Body, first.Body)
+	if retried := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1"); retried.Body != first.Body {
+		t.Errorf("the retry got %s, want %s", retried.Body, first.Body)
 	}
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/2")
 	n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1").WantError(t, "BadRequestException", "older than write 2")
@@ -47,7 +47,7 @@ func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	n.CheckStorage()
 }
 
-func TestWriteID_Errors(t *testing.T) {
+func TestWriteID_RejectsInvalidAndUnsupportedUses(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, id := range []string{"", "w", "w/x", "/1", strings.Repeat("w", receipt.WriterBytesMax+1) + "/1"} {
@@ -90,9 +90,9 @@ func TestWriteID_AnAbandonedWriteIsRolledBack(t *testing.T) {
 // withClosedConn returns a request context whose connection the peer has closed.
 func withClosedConn(t *testing.T) context.Context {
 	t.Helper()
-	other := httptest.NewServer(nil)
-	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", other.Listener.Addr().String())
-	if other.Close(); err != nil {
+	peer := httptest.NewServer(nil)
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", peer.Listener.Addr().String())
+	if peer.Close(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })

@@ -42,9 +42,9 @@ type revertProgress struct {
 	Warnings                                              map[string]string
 }
 
-func newRevertProgress(d history.RevertProgress) revertProgress {
+func newRevertProgress(progress history.RevertProgress) revertProgress {
 	return revertProgress{
-		ScannedRevisions: d.Revisions, ScannedDocuments: d.Documents, RevertedDocuments: d.Changed, Warnings: map[string]string{},
+		ScannedRevisions: progress.Revisions, ScannedDocuments: progress.Documents, RevertedDocuments: progress.Changed, Warnings: map[string]string{},
 	}
 }
 
@@ -55,25 +55,25 @@ func (h *handler) postRevert(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	in := history.RevertOptions{}
-	if in.To, err = dateField(body, "Time", time.Time{}); err != nil {
+	opts := history.RevertOptions{}
+	if opts.To, err = dateField(body, "Time", time.Time{}); err != nil {
 		return err
 	}
-	if in.To.IsZero() {
+	if opts.To.IsZero() {
 		return &web.InvalidError{What: "property Time", Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}
 	seconds, err := web.IntField(body, "WindowInSec", int(revertWindowDefault/time.Second))
 	if err != nil {
 		return err
 	}
-	in.Window = time.Duration(min(int64(seconds), revertWindowSecondsMax)) * time.Second
-	if in.Collections, err = web.StringsField(body, "Collections"); err != nil {
+	opts.Window = time.Duration(min(int64(seconds), revertWindowSecondsMax)) * time.Second
+	if opts.Collections, err = web.StringsField(body, "Collections"); err != nil {
 		return err
 	}
 	db := r.DB
-	return h.env.StartOperation(r, "DatabaseRevert", "Revert to "+in.To.UTC().Format(time.RFC3339), func(ctx context.Context, report func(any)) (any, error) {
-		done, err := history.RevertTo(ctx, db, in, func(d history.RevertProgress) { report(newRevertProgress(d)) })
-		return newRevertProgress(done), err
+	return h.env.StartOperation(r, "DatabaseRevert", "Revert to "+opts.To.UTC().Format(time.RFC3339), func(ctx context.Context, report func(any)) (any, error) {
+		final, err := history.RevertTo(ctx, db, opts, func(d history.RevertProgress) { report(newRevertProgress(d)) })
+		return newRevertProgress(final), err
 	})
 }
 
@@ -91,20 +91,20 @@ func (h *handler) postEnforceRevisions(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var in docstore.EnforceOptions
-	if in.Collections, err = web.StringsField(body, "Collections"); err != nil {
+	var opts docstore.EnforceOptions
+	if opts.Collections, err = web.StringsField(body, "Collections"); err != nil {
 		return err
 	}
-	if in.IncludeForced, err = web.BoolField(body, "IncludeForceCreated"); err != nil {
+	if opts.IncludeForced, err = web.BoolField(body, "IncludeForceCreated"); err != nil {
 		return err
 	}
-	progress := func(d history.RemoveProgress) any {
+	newProgress := func(d history.RemoveProgress) any {
 		return removalProgress{ScannedDocuments: d.Documents, RemovedRevisions: d.Revisions, Warnings: map[string]string{}}
 	}
 	db := r.DB
 	return h.env.StartOperation(r, "EnforceRevisionConfiguration", "Enforce revisions configuration", func(ctx context.Context, report func(any)) (any, error) {
-		done, err := history.Enforce(ctx, db, in, func(d history.RemoveProgress) { report(progress(d)) })
-		return progress(done), err
+		final, err := history.Enforce(ctx, db, opts, func(d history.RemoveProgress) { report(newProgress(d)) })
+		return newProgress(final), err
 	})
 }
 

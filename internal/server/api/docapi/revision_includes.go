@@ -16,9 +16,9 @@ func wantsRevisions(p web.Params) bool { return p.Has("revisions") || p.Has("rev
 // way is returned once. The parameter "revisionsBefore" adds the revision of each found document
 // that was current at that date. Missing revisions are omitted.
 func includeRevisions(
-	tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, p web.Params,
+	tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, params web.Params,
 ) ([]render.IncludedRevision, error) {
-	if !wantsRevisions(p) {
+	if !wantsRevisions(params) {
 		return nil, nil
 	}
 	var list []render.IncludedRevision
@@ -28,15 +28,15 @@ func includeRevisions(
 		if !found[i].Found {
 			continue
 		}
-		for _, path := range p.All("revisions") {
+		for _, path := range params.All("revisions") {
 			found[i].Doc.Data.Root().Walk(path, func(v jsondoc.Value) bool {
 				if v.Kind() != jsondoc.String || seen[v.Str()] {
 					return true
 				}
 				seen[v.Str()] = true
-				var r render.IncludedRevision
-				if r.Found.Doc, r.Found.Found, loadErr = store.RevisionAt(tx, v.Str()); r.Found.Found {
-					list = append(list, r)
+				var revision render.IncludedRevision
+				if revision.Revision.Doc, revision.Revision.Found, loadErr = store.RevisionAt(tx, v.Str()); revision.Revision.Found {
+					list = append(list, revision)
 				}
 				return loadErr == nil
 			})
@@ -45,13 +45,13 @@ func includeRevisions(
 			}
 		}
 	}
-	dated, err := revisionsAsOf(tx, store, found, p.Get("revisionsBefore"))
+	dated, err := loadRevisionsAtDate(tx, store, found, params.Get("revisionsBefore"))
 	return append(list, dated...), err
 }
 
 // loadRevisionsAtDate returns the revision of each found document that was current at the date
 // before. It returns nil if before is empty.
-func revisionsAsOf(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, before string) ([]render.IncludedRevision, error) {
+func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, before string) ([]render.IncludedRevision, error) {
 	if before == "" {
 		return nil, nil
 	}
@@ -64,12 +64,12 @@ func revisionsAsOf(tx storage.Tx, store *docstore.Store, found []render.LoadedDo
 		if !found[i].Found {
 			continue
 		}
-		r := render.IncludedRevision{Before: before}
-		if r.Found.Doc, r.Found.Found, err = store.RevisionBefore(tx, found[i].Doc.ID, at); err != nil {
+		revision := render.IncludedRevision{Before: before}
+		if revision.Revision.Doc, revision.Revision.Found, err = store.RevisionBefore(tx, found[i].Doc.ID, at); err != nil {
 			return nil, err
 		}
-		if r.Found.Found {
-			list = append(list, r)
+		if revision.Revision.Found {
+			list = append(list, revision)
 		}
 	}
 	return list, nil
@@ -79,7 +79,7 @@ func revisionsAsOf(tx storage.Tx, store *docstore.Store, found []render.LoadedDo
 func revisionDocuments(list []render.IncludedRevision) []render.LoadedDocument {
 	found := make([]render.LoadedDocument, len(list))
 	for i := range list {
-		found[i] = list[i].Found
+		found[i] = list[i].Revision
 	}
 	return found
 }

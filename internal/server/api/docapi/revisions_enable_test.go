@@ -12,20 +12,22 @@ import (
 func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 	t.Parallel()
 	const (
-		hr    = `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`
-		all   = `{"Name":"HR","Deletes":[{"From":null,"To":null}]}`
-		other = `{"Name":"BP","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`
+		appendHR    = `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`
+		deleteAllHR = `{"Name":"HR","Deletes":[{"From":null,"To":null}]}`
+		appendBP    = `{"Name":"BP","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`
 	)
 	for name, change := range map[string]func(*apitest.Node){
 		"put": func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`) },
 		"patch": func(n *apitest.Node) {
 			n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this.v = 2"}}`)
 		},
-		"delete":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "") },
-		"attach":        func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x", "new") },
-		"detach":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", attachmentsPath+"?id=a&name=x", "") },
-		"append":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", other) },
-		"delete series": func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", all) },
+		"delete": func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "") },
+		"attach": func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x", "new") },
+		"detach": func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", attachmentsPath+"?id=a&name=x", "") },
+		"append": func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", appendBP) },
+		"delete series": func(n *apitest.Node) {
+			n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", deleteAllHR)
+		},
 		"increment counter": func(n *apitest.Node) {
 			n.Want(http.StatusOK, "POST", apitest.CountersPath,
 				apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes","Delta":5},{"Type":"Increment","CounterName":"new"}`))
@@ -39,7 +41,7 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 			n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 			n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x", "old")
 			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes","Delta":3}`))
-			n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", hr)
+			n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", appendHR)
 			before := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 			n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{"MinimumRevisionsToKeep":5}}`)
 			change(n)
@@ -55,8 +57,8 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 			list.WantField(t, 1.0, "Results", 1, "@metadata", "@timeseries-snapshot", "HR", "Count")
 			list.WantField(t, nil, "Results", 1, "@metadata", "@timeseries-snapshot", "BP")
 			vector, _ := before.Get(t, "Results", 0, "@metadata", "@change-vector").(string)
-			if x := n.Want(http.StatusOK, "POST", attachmentsPath+"?id=a&name=x", `{"Type":"Revision","ChangeVector":"`+vector+`"}`); x.Body != "old" {
-				t.Errorf("attachment of the revision = %q, want \"old\"", x.Body)
+			if attachment := n.Want(http.StatusOK, "POST", attachmentsPath+"?id=a&name=x", `{"Type":"Revision","ChangeVector":"`+vector+`"}`); attachment.Body != "old" {
+				t.Errorf("attachment of the revision = %q, want \"old\"", attachment.Body)
 			}
 		})
 	}
@@ -67,20 +69,20 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 func TestRevisions_KeepLastVersionWrittenWhileDisabled(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	set := func(on bool, v string) {
+	configureAndPut := func(enabled bool, v string) {
 		t.Helper()
 		config := `{"Default":{"Disabled":true}}`
-		if on {
+		if enabled {
 			config = `{"Default":{}}`
 		}
 		n.Want(http.StatusOK, "POST", revisionsConfigPath, config)
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":`+v+`}`)
 	}
-	set(true, "1")
-	set(true, "2")
-	set(false, "3")
-	set(false, "4")
-	set(true, "5")
+	configureAndPut(true, "1")
+	configureAndPut(true, "2")
+	configureAndPut(false, "3")
+	configureAndPut(false, "4")
+	configureAndPut(true, "5")
 	list := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a", "")
 	list.WantField(t, 4.0, "TotalResults")
 	for i, v := range []float64{5, 4, 2, 1} {

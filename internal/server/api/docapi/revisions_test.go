@@ -16,19 +16,19 @@ const (
 func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	if none := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); none.Body != "null" {
-		t.Errorf("unexpected revisions response: %s", none.Body)
+	if empty := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); empty.Body != "null" {
+		t.Errorf("unexpected revisions response: %s", empty.Body)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":0,"@metadata":{"@collection":"Users"}}`)
-	set := n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Collections":{"uSErs":{"MinimumRevisionsToKeep":3}}}`)
-	if index, _ := set.Get(t, "RaftCommandIndex").(float64); index < 1 {
-		t.Errorf("unexpected revisions response: %s", set.Body)
+	configured := n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Collections":{"uSErs":{"MinimumRevisionsToKeep":3}}}`)
+	if index, _ := configured.Get(t, "RaftCommandIndex").(float64); index < 1 {
+		t.Errorf("unexpected revisions response: %s", configured.Body)
 	}
 	n.Want(http.StatusOK, "GET", revisionsPath+"/config", "").WantField(t, 3.0, "Collections", "uSErs", "MinimumRevisionsToKeep")
 	var vectors []string
 	for _, v := range []string{"1", "2", "3", "4"} {
-		a := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":`+v+`,"@metadata":{"@collection":"Users"}}`)
-		vector, _ := a.Get(t, "ChangeVector").(string)
+		resp := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":`+v+`,"@metadata":{"@collection":"Users"}}`)
+		vector, _ := resp.Get(t, "ChangeVector").(string)
 		vectors = append(vectors, vector)
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=other/"+v, `{}`)
 	}
@@ -47,14 +47,14 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=users/1", "").WantField(t, 3.0, "RevisionsCount")
 	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=other/1", "").WantField(t, 0.0, "RevisionsCount")
 
-	some := n.Want(http.StatusOK, "GET", revisionsPath+"?changeVector="+escapeAll(vectors[3])+"&changeVector=A:99&changeVector="+escapeAll(vectors[1]), "")
-	some.WantField(t, 4.0, "Results", 0, "v")
-	some.WantField(t, nil, "Results", 1)
-	some.WantField(t, 2.0, "Results", 2, "v")
+	byVector := n.Want(http.StatusOK, "GET", revisionsPath+"?changeVector="+escapeAll(vectors[3])+"&changeVector=A:99&changeVector="+escapeAll(vectors[1]), "")
+	byVector.WantField(t, 4.0, "Results", 0, "v")
+	byVector.WantField(t, nil, "Results", 1)
+	byVector.WantField(t, 2.0, "Results", 2, "v")
 	n.Want(http.StatusNotFound, "GET", revisionsPath+"?changeVector=invalid", "")
-	for _, some := range []string{"?id=users/1", "?changeVector=" + escapeAll(vectors[3])} {
-		if a := n.Want(http.StatusNotImplemented, "GET", revisionsPath+some+"&include=Company", ""); !strings.Contains(a.Body, "include with revisions") {
-			t.Errorf("response = %s, want an error about include with revisions", a.Body)
+	for _, byVector := range []string{"?id=users/1", "?changeVector=" + escapeAll(vectors[3])} {
+		if resp := n.Want(http.StatusNotImplemented, "GET", revisionsPath+byVector+"&include=Company", ""); !strings.Contains(resp.Body, "include with revisions") {
+			t.Errorf("response = %s, want an error about include with revisions", resp.Body)
 		}
 	}
 
@@ -62,18 +62,18 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	stats.WantField(t, 3.0, "CountOfRevisionDocuments")
 }
 
-func TestRevisions_ByDateAndInBin(t *testing.T) {
+func TestRevisions_LoadByDateAndListBin(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 	first := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Get(t, "Results", 0, "@metadata", "@last-modified").(string)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
-	at := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before="+first, "")
-	at.WantField(t, 1.0, "Results", 0, "v")
-	none := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before=2001-01-01T00:00:00", "")
-	if none.Body != `{"Results":[]}` {
-		t.Errorf("unexpected revisions response: %s", none.Body)
+	atDate := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before="+first, "")
+	atDate.WantField(t, 1.0, "Results", 0, "v")
+	empty := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before=2001-01-01T00:00:00", "")
+	if empty.Body != `{"Results":[]}` {
+		t.Errorf("unexpected revisions response: %s", empty.Body)
 	}
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "")
 	bin := n.Want(http.StatusOK, "GET", revisionsPath+"/bin?pageSize=5", "")
@@ -95,22 +95,22 @@ func TestRevisions_ByDateAndInBin(t *testing.T) {
 func TestRevisions_RejectsInvalidConfigurations(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(part, body string) {
+	wantRejected := func(substring, body string) {
 		t.Helper()
-		a := n.Want(http.StatusBadRequest, "POST", revisionsConfigPath, body)
-		a.WantField(t, "System.InvalidOperationException", "Type")
-		if !strings.Contains(a.Body, part) {
-			t.Errorf("got %s, want %q in it", a.Body, part)
+		resp := n.Want(http.StatusBadRequest, "POST", revisionsConfigPath, body)
+		resp.WantField(t, "System.InvalidOperationException", "Type")
+		if !strings.Contains(resp.Body, substring) {
+			t.Errorf("got %s, want %q in it", resp.Body, substring)
 		}
-		if none := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); none.Body != "null" {
-			t.Errorf("%s: the rejected configuration was stored: %s", body, none.Body)
+		if empty := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); empty.Body != "null" {
+			t.Errorf("%s: the rejected configuration was stored: %s", body, empty.Body)
 		}
 	}
-	f("is listed twice", `{"Collections":{"users":{},"USERS":{}}}`)
-	f("MinimumRevisionsToKeep is -1", `{"Default":{"MinimumRevisionsToKeep":-1}}`)
-	f(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"soon"}}`)
-	f(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"1.-5:00:00"}}`)
-	f("configuration of revisions", `{"Default":[]}`)
+	wantRejected("is listed twice", `{"Collections":{"users":{},"USERS":{}}}`)
+	wantRejected("MinimumRevisionsToKeep is -1", `{"Default":{"MinimumRevisionsToKeep":-1}}`)
+	wantRejected(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"soon"}}`)
+	wantRejected(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"1.-5:00:00"}}`)
+	wantRejected("configuration of revisions", `{"Default":[]}`)
 }
 
 func TestRevisions_HugeAgeKeepsAll(t *testing.T) {
@@ -128,12 +128,12 @@ func TestBulkDocs_SavesRevisions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
-	f := func(created bool, commands string) {
+	wantRevisionCreated := func(created bool, commands string) {
 		t.Helper()
 		n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`).WantField(t, created, "Results", 0, "RevisionCreated")
 	}
-	f(true, `{"Type":"ForceRevisionCreation","Id":"A"}`)
-	f(false, `{"Type":"ForceRevisionCreation","Id":"a"}`)
+	wantRevisionCreated(true, `{"Type":"ForceRevisionCreation","Id":"A"}`)
+	wantRevisionCreated(false, `{"Type":"ForceRevisionCreation","Id":"a"}`)
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":2}}]}`)
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath,
 		`{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":3},"ForceRevisionCreationStrategy":"Before"}]}`)
@@ -150,20 +150,20 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	first := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`).Get(t, "ChangeVector").(string)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"old":{"cv":["`+first+`","none","`+first+`"]}}`)
-	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "")
-	a.WantField(t, 1.0, "RevisionIncludes", 0, "Revision", "v")
-	a.WantField(t, first, "RevisionIncludes", 0, "ChangeVector")
-	a.WantField(t, "a", "RevisionIncludes", 0, "Id")
-	if list, _ := a.Get(t, "RevisionIncludes").([]any); len(list) != 1 {
-		t.Errorf("unexpected revisions response: %s", a.Body)
+	resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "")
+	resp.WantField(t, 1.0, "RevisionIncludes", 0, "Revision", "v")
+	resp.WantField(t, first, "RevisionIncludes", 0, "ChangeVector")
+	resp.WantField(t, "a", "RevisionIncludes", 0, "Id")
+	if list, _ := resp.Get(t, "RevisionIncludes").([]any); len(list) != 1 {
+		t.Errorf("unexpected revisions response: %s", resp.Body)
 	}
-	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "", "If-None-Match", a.Header.Get("ETag"))
+	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "", "If-None-Match", resp.Header.Get("ETag"))
 	const later = "2100-01-01T00:00:00.0000000Z"
 	dated := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&id=zzz&revisionsBefore="+later, "")
 	dated.WantField(t, later, "RevisionIncludes", 0, "Before")
 	dated.WantField(t, 2.0, "RevisionIncludes", 0, "Revision", "v")
-	if none := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&revisionsBefore=2001-01-01T00:00:00Z", ""); !strings.HasSuffix(none.Body, `"RevisionIncludes":[]}`) {
-		t.Errorf("unexpected revisions response: %s", none.Body)
+	if empty := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&revisionsBefore=2001-01-01T00:00:00Z", ""); !strings.HasSuffix(empty.Body, `"RevisionIncludes":[]}`) {
+		t.Errorf("unexpected revisions response: %s", empty.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a&revisionsBefore=soon", "").WantError(t, "BadRequestException", "revisionsBefore")
 }
@@ -175,15 +175,15 @@ func TestQueries_IncludeRevisionsByPath(t *testing.T) {
 	first := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1,"@metadata":{"@collection":"Us"}}`).Get(t, "ChangeVector").(string)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2,"old":{"cv":["`+first+`"]},"@metadata":{"@collection":"Us"}}`)
 	for _, include := range []string{"old.cv", "u.old.cv", "'old.cv'", "'u.old.cv'", "$path", "$vector"} {
-		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath,
+		resp := n.Want(http.StatusOK, "POST", apitest.QueriesPath,
 			`{"Query":"from Us as u include revisions(`+include+`)","QueryParameters":{"path":["none","old.cv"],"vector":"`+first+`"}}`)
-		a.WantField(t, 1.0, "RevisionIncludes", 0, "Revision", "v")
+		resp.WantField(t, 1.0, "RevisionIncludes", 0, "Revision", "v")
 	}
 	for _, include := range []string{"revisions('2024-13-01')", "revisions('2024-01-01'), counters()", "counters('likes')", "timeseries('HeartRate')"} {
 		text := "from Us group by v include " + include + " select key()"
-		if a := n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, `{"Query":"`+text+`"}`); !strings.Contains(a.Body, "cannot be included") &&
-			!strings.Contains(a.Body, "neither a date") {
-			t.Errorf("%s: got %s, want an error about the include", text, a.Body)
+		if resp := n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, `{"Query":"`+text+`"}`); !strings.Contains(resp.Body, "cannot be included") &&
+			!strings.Contains(resp.Body, "neither a date") {
+			t.Errorf("%s: got %s, want an error about the include", text, resp.Body)
 		}
 	}
 }

@@ -110,7 +110,7 @@ func (h *handler) databaseRoutes() []web.Route {
 }
 
 func (h *handler) documentRoutes() []web.Route {
-	related := []openapi.Param{
+	includeParams := []openapi.Param{
 		{"include", "string[]", "paths of properties with document IDs; includes these documents (Includes)"},
 		{"revisions", "string[]", "paths of properties with change vectors; includes their revisions (RevisionIncludes)"},
 		{"revisionsBefore", "time", "a date; includes the latest revisions up to that date (RevisionIncludes)"},
@@ -147,7 +147,7 @@ func (h *handler) documentRoutes() []web.Route {
 				{"exclude", "string", "patterns of IDs to exclude"},
 				{"startAfter", "string", "start after this ID"},
 				web.StartParam, web.PageSizeParam,
-			}, related...),
+			}, includeParams...),
 			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
 			Responses: []string{"200 Documents", "304", "404 Documents"},
 		},
@@ -155,7 +155,7 @@ func (h *handler) documentRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/docs", Permission: access.ReadDatabase,
 			Handler:   h.postDocuments,
 			Summary:   "Returns documents by ID, with the IDs in the request body.",
-			Query:     append([]openapi.Param{{"loadHash", "string", "for HTTP caches; ignored by the server"}}, related...),
+			Query:     append([]openapi.Param{{"loadHash", "string", "for HTTP caches; ignored by the server"}}, includeParams...),
 			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
 			Bodies:    []string{"{Ids: (string | null)[]}"},
 			Responses: []string{"200 Documents", "304", "404 Documents"},

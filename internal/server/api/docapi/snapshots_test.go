@@ -11,7 +11,7 @@ import (
 )
 
 // Every read with a snapshot token sees the state at the time the snapshot was opened.
-func TestSnapshot_EveryReadSeesIt(t *testing.T) {
+func TestSnapshot_AppliesToEveryReadRoute(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":1,"@metadata":{"@collection":"Users"}}`)
@@ -28,10 +28,10 @@ func TestSnapshot_EveryReadSeesIt(t *testing.T) {
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=users/2", "")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"v":2,"@metadata":{"@collection":"Users"}}`)
 
-	inner := `{"Requests":[{"Url":"/databases/db1/docs","Query":"?id=users/1"},{"Url":"/databases/db1/queries","Query":"?query=from Users"}]}`
-	for _, old := range []bool{true, false} {
+	multiGetBody := `{"Requests":[{"Url":"/databases/db1/docs","Query":"?id=users/1"},{"Url":"/databases/db1/queries","Query":"?query=from Users"}]}`
+	for _, useSnapshot := range []bool{true, false} {
 		headers, v, count := []string(nil), 2.0, 2.0
-		if old {
+		if useSnapshot {
 			headers, v = snapshotHeader, 1.0
 		}
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "", headers...).WantField(t, v, "Results", 0, "v")
@@ -42,11 +42,11 @@ func TestSnapshot_EveryReadSeesIt(t *testing.T) {
 		n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users"}`, headers...).WantField(t, v, "Results", 1, "v")
 		n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats", "", headers...).WantField(t, count, "CountOfDocuments")
 		n.Want(http.StatusOK, "GET", apitest.SeriesPath+"/stats?docId=users/1", "", headers...).WantField(t, v, "TimeSeries", 0, "NumberOfEntries")
-		lazy := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", inner, headers...)
-		lazy.WantField(t, v, "Results", 0, "Result", "Results", 0, "v")
-		lazy.WantField(t, v, "Results", 1, "Result", "Results", 1, "v")
+		multiGet := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", multiGetBody, headers...)
+		multiGet.WantField(t, v, "Results", 0, "Result", "Results", 0, "v")
+		multiGet.WantField(t, v, "Results", 1, "Result", "Results", 1, "v")
 		status := http.StatusNotFound
-		if old {
+		if useSnapshot {
 			status = http.StatusOK
 		}
 		n.Want(status, "HEAD", apitest.DocsPath+"?id=users/2", "", headers...)
@@ -60,7 +60,7 @@ func TestSnapshot_ExpiredTokenIsAnError(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	wantSnapshotOver := func(headers []string) {
+	wantSnapshotEnded := func(headers []string) {
 		t.Helper()
 		for _, req := range [][3]string{
 			{"GET", apitest.DocsPath + "?id=a", ""},
@@ -76,12 +76,12 @@ func TestSnapshot_ExpiredTokenIsAnError(t *testing.T) {
 			n.Want(http.StatusPreconditionFailed, req[0], req[1], req[2], headers...).WantError(t, "SnapshotOverException", "open a new snapshot")
 		}
 	}
-	wantSnapshotOver([]string{"Rookery-Snapshot", "guessed"})
+	wantSnapshotEnded([]string{"Rookery-Snapshot", "guessed"})
 	n.Want(http.StatusBadRequest, "PUT", apitest.SnapshotsPath, "").WantError(t, "BadRequestException", "header Rookery-Snapshot is missing")
 	n.Want(http.StatusBadRequest, "DELETE", apitest.SnapshotsPath, "").WantError(t, "BadRequestException", "header Rookery-Snapshot is missing")
 	ended, _ := n.LeaseSnapshot()
 	n.Want(http.StatusNoContent, "DELETE", apitest.SnapshotsPath, "", ended...)
-	wantSnapshotOver(ended)
+	wantSnapshotEnded(ended)
 
 	expired, _ := n.LeaseSnapshot()
 	n.ClockOffset.Add(int64(9 * time.Second))
@@ -91,12 +91,12 @@ func TestSnapshot_ExpiredTokenIsAnError(t *testing.T) {
 	// The extension is capped at 30 s after the snapshot was opened.
 	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
 	n.ClockOffset.Add(int64(time.Second))
-	wantSnapshotOver(expired)
+	wantSnapshotEnded(expired)
 
 	closed, _ := n.LeaseSnapshot()
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	n.Want(http.StatusOK, "POST", "/admin/databases/enable", `{"DatabaseNames":["db1"]}`)
-	wantSnapshotOver(closed)
+	wantSnapshotEnded(closed)
 }
 
 // Routes that cannot read from a snapshot reject the header.
@@ -121,15 +121,15 @@ func TestSnapshot_RejectedOnUnsupportedRoutes(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a", "", "Rookery-Snapshot", "")
 	n.Want(http.StatusBadRequest, "POST", apitest.SnapshotsPath+"?seconds=31", "")
 	n.Want(http.StatusBadRequest, "POST", apitest.SnapshotsPath+"?seconds=0", "")
-	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/stats"}]}`, snapshotHeader...)
-	a.WantField(t, 400.0, "Results", 0, "StatusCode")
-	a = n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/docs","Headers":{"Rookery-Snapshot":"x"}}]}`)
-	a.WantField(t, 400.0, "Results", 0, "StatusCode")
+	resp := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/stats"}]}`, snapshotHeader...)
+	resp.WantField(t, 400.0, "Results", 0, "StatusCode")
+	resp = n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/docs","Headers":{"Rookery-Snapshot":"x"}}]}`)
+	resp.WantField(t, 400.0, "Results", 0, "StatusCode")
 }
 
 // A batch commits only if nothing in its read set has changed. Otherwise, the error lists
 // everything that has changed.
-func TestBulkDocs_ReadSet(t *testing.T) {
+func TestBulkDocs_RejectsBatchIfReadSetChanged(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, id := range []string{"a", "b", "c"} {
@@ -141,29 +141,29 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 		v, _ := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+id, "").Get(t, "Results", 0, "@metadata", "@change-vector").(string)
 		return v
 	}
-	va, vb := vector("a"), vector("b")
+	vectorA, vectorB := vector("a"), vector("b")
 	save := func(status int, reads string) apitest.Response {
 		t.Helper()
 		return n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"out","Document":{}}],"ReadSet":`+reads+`}`)
 	}
-	read := `{"Documents":[{"Id":"A","ChangeVector":"` + va + `"},{"Id":"b","ChangeVector":"` + vb + `"},{"Id":"new"}]}`
-	save(http.StatusCreated, read)
-	all := `"State":"` + state + `","Prefixes":["x/"],"Collections":["letters"]`
-	save(http.StatusCreated, `{`+all+`}`)
+	documentReads := `{"Documents":[{"Id":"A","ChangeVector":"` + vectorA + `"},{"Id":"b","ChangeVector":"` + vectorB + `"},{"Id":"new"}]}`
+	save(http.StatusCreated, documentReads)
+	rangeReads := `"State":"` + state + `","Prefixes":["x/"],"Collections":["letters"]`
+	save(http.StatusCreated, `{`+rangeReads+`}`)
 
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{"@collection":"Letters"}}`)
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=b", "")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=new", `{}`)
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=out", "")
-	a := save(http.StatusConflict, read)
-	a.WantError(t, "ConcurrencyException", "and 2 more")
-	a.WantField(t, "A", "Id")
-	a.WantField(t, va, "Moved", "Documents", 0, "ExpectedChangeVector")
-	a.WantField(t, "", "Moved", "Documents", 1, "ActualChangeVector")
-	a.WantField(t, vector("new"), "Moved", "Documents", 2, "ActualChangeVector")
-	a = save(http.StatusConflict, `{`+all+`}`)
-	a.WantField(t, "letters", "Moved", "Collections", 0)
-	if list, _ := a.Get(t, "Moved", "Prefixes").([]any); len(list) != 0 {
+	resp := save(http.StatusConflict, documentReads)
+	resp.WantError(t, "ConcurrencyException", "and 2 more")
+	resp.WantField(t, "A", "Id")
+	resp.WantField(t, vectorA, "Moved", "Documents", 0, "ExpectedChangeVector")
+	resp.WantField(t, "", "Moved", "Documents", 1, "ActualChangeVector")
+	resp.WantField(t, vector("new"), "Moved", "Documents", 2, "ActualChangeVector")
+	resp = save(http.StatusConflict, `{`+rangeReads+`}`)
+	resp.WantField(t, "letters", "Moved", "Collections", 0)
+	if list, _ := resp.Get(t, "Moved", "Prefixes").([]any); len(list) != 0 {
 		t.Errorf("nothing is under x/, but %v is reported as changed", list)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=X/1", `{}`)
@@ -174,17 +174,17 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 	_, databaseID, _ := strings.Cut(state, "-")
 	// The state is ahead of the database, as if the replica's files had been replaced by an older
 	// copy since the read.
-	a = save(http.StatusConflict, `{"State":"999-`+databaseID+`","Prefixes":["y/"],"Collections":["none"]}`)
-	a.WantField(t, "y/", "Moved", "Prefixes", 0)
-	a.WantField(t, "none", "Moved", "Collections", 0)
+	resp = save(http.StatusConflict, `{"State":"999-`+databaseID+`","Prefixes":["y/"],"Collections":["none"]}`)
+	resp.WantField(t, "y/", "Moved", "Prefixes", 0)
+	resp.WantField(t, "none", "Moved", "Collections", 0)
 
-	for _, bad := range []string{
+	for _, invalid := range []string{
 		`[]`, `{"Documents":{}}`, `{"Documents":[1]}`, `{"Documents":[{"ChangeVector":"x"}]}`, `{"Prefixes":["x"]}`,
 		`{"Prefixes":[""],"State":"` + state + `"}`,
 		`{"Collections":["x"],"State":"1"}`, `{"Collections":[1],"State":"` + state + `"}`,
 		`{"Documents":[` + strings.Repeat(`{"Id":"a"},`, 10_000) + `{"Id":"a"}]}`,
 	} {
-		save(http.StatusBadRequest, bad)
+		save(http.StatusBadRequest, invalid)
 	}
 	save(http.StatusPreconditionFailed, `{"Collections":["x"],"State":"1-0123456789012345678901"}`)
 	snapshotHeader, _ := n.LeaseSnapshot()
@@ -193,7 +193,7 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 }
 
 // Snapshots behave the same when pages are read into memory instead of being mapped.
-func TestSnapshot_WithoutMmap(t *testing.T) {
+func TestSnapshot_KeepsOldStateWithoutMmap(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.ForceUsing32BitsPager=true")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)

@@ -80,7 +80,7 @@ func (h *handler) getTimeSeriesStats(r *web.Request) error {
 		r.Quote(id)
 		r.Str(`,"TimeSeries":[`)
 		first := true
-		for s, err := range r.DB.Store().SeriesOf(tx, id) {
+		for s, err := range r.DB.Store().SeriesRecords(tx, id) {
 			if err != nil {
 				return err
 			}
@@ -139,7 +139,7 @@ type seriesQuery struct {
 	id                     string
 	start, remaining       int // entries still to skip and still to return; reduced as ranges are written
 	paged                  bool
-	full                   bool // whether to include each node's contribution to an incremental series
+	perNode                bool // whether to include each node's contribution to an incremental series
 	withDocument, withTags bool
 }
 
@@ -154,7 +154,7 @@ func readSeriesQuery(r *web.Request) (q seriesQuery, err error) {
 		return q, err
 	}
 	q.paged = q.start > 0 || q.remaining < math.MaxInt32
-	for name, flag := range map[string]*bool{"full": &q.full, "includeDocument": &q.withDocument, "includeTags": &q.withTags} {
+	for name, flag := range map[string]*bool{"full": &q.perNode, "includeDocument": &q.withDocument, "includeTags": &q.withTags} {
 		if *flag, err = r.BoolParam(name); err != nil {
 			return q, err
 		}
@@ -169,12 +169,12 @@ type requestedRange struct {
 	from, to timeseries.Instant
 }
 
-func parseRange(name, from, to string) (w requestedRange, err error) {
-	w = requestedRange{name: name}
-	if w.from, err = parseInstant("parameter from", from, timeseries.InstantMin); err == nil {
-		w.to, err = parseInstant("parameter to", to, timeseries.InstantMax)
+func parseRange(name, from, to string) (rng requestedRange, err error) {
+	rng = requestedRange{name: name}
+	if rng.from, err = parseInstant("parameter from", from, timeseries.InstantMin); err == nil {
+		rng.to, err = parseInstant("parameter to", to, timeseries.InstantMax)
 	}
-	return w, err
+	return rng, err
 }
 
 func parseInstant(what, text string, fallback timeseries.Instant) (timeseries.Instant, error) {
@@ -191,21 +191,21 @@ func parseInstant(what, text string, fallback timeseries.Instant) (timeseries.In
 
 // parseRanges reads the repeated parameters name, from and to. It groups the ranges by series, in
 // order of first appearance.
-func parseRanges(p web.Params) ([][]requestedRange, error) {
+func parseRanges(params web.Params) ([][]requestedRange, error) {
 	var list []requestedRange
-	for i, q := range p {
-		if !strings.EqualFold(q.Name, "name") {
+	for i, param := range params {
+		if !strings.EqualFold(param.Name, "name") {
 			continue
 		}
 		end := i + 1
-		for end < len(p) && !strings.EqualFold(p[end].Name, "name") {
+		for end < len(params) && !strings.EqualFold(params[end].Name, "name") {
 			end++
 		}
-		w, err := parseRange(q.Value, p[i+1:end].Get("from"), p[i+1:end].Get("to"))
+		rng, err := parseRange(param.Value, params[i+1:end].Get("from"), params[i+1:end].Get("to"))
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, w)
+		list = append(list, rng)
 	}
 	if len(list) == 0 {
 		return nil, &web.InvalidError{What: "parameter name", Want: "the name of a time series, with from and to behind it"}

@@ -39,18 +39,18 @@ func (h *handler) putTimeSeriesPolicy(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var p timeseries.Policy
-	if err := json.Unmarshal(text, &p); err != nil {
+	var policy timeseries.Policy
+	if err := json.Unmarshal(text, &policy); err != nil {
 		return &web.InvalidError{
 			What: "the request body", JSON: web.Truncate(string(text)),
 			Want: "a policy with Name, RetentionTime and AggregationTime: " + err.Error(),
 		}
 	}
 	return h.updateCollectionPolicies(r, func(c *timeseries.CollectionConfiguration) error {
-		if strings.EqualFold(p.Name, timeseries.RawPolicyName) {
-			return c.SetRawPolicy(timeseries.RawPolicy{Name: timeseries.RawPolicyName, RetentionTime: p.RetentionTime})
+		if strings.EqualFold(policy.Name, timeseries.RawPolicyName) {
+			return c.SetRawPolicy(timeseries.RawPolicy{Name: timeseries.RawPolicyName, RetentionTime: policy.RetentionTime})
 		}
-		return c.SetPolicy(p)
+		return c.SetPolicy(policy)
 	})
 }
 
@@ -72,18 +72,18 @@ func (h *handler) postTimeSeriesNames(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var in struct {
+	var request struct {
 		Collection, TimeSeries string
 		ValueNames             []string
 		Update                 bool
 	}
-	if err := json.Unmarshal(text, &in); err != nil || in.Collection == "" || in.TimeSeries == "" {
+	if err := json.Unmarshal(text, &request); err != nil || request.Collection == "" || request.TimeSeries == "" {
 		return &web.InvalidError{
 			What: "the request body", JSON: web.Truncate(string(text)), Want: "an object with Collection, TimeSeries and ValueNames",
 		}
 	}
 	return h.updateSeriesConfiguration(r, func(c *timeseries.Configuration) error {
-		return c.NameValues(in.Collection, in.TimeSeries, in.ValueNames, in.Update)
+		return c.NameValues(request.Collection, request.TimeSeries, request.ValueNames, request.Update)
 	})
 }
 

@@ -18,16 +18,16 @@ const allSeries = "@all_timeseries"
 // range, the most recent period, or the most recent entries.
 type seriesInclude struct {
 	requestedRange
-	last  timeseries.TimeValue // length of the most recent period; zero if unused
-	count int                  // number of most recent entries; zero if unused
+	lastPeriod timeseries.TimeValue // length of the most recent period; zero if unused
+	lastCount  int                  // number of most recent entries; zero if unused
 }
 
 // parseSeriesIncludes reads the three forms of time series includes. Each starts with a parameter
 // that names the series, followed by its other parameters.
-func parseSeriesIncludes(p web.Params) (list []seriesInclude, err error) {
-	for i, q := range p {
+func parseSeriesIncludes(params web.Params) (list []seriesInclude, err error) {
+	for i, param := range params {
 		var decode func(name string, rest web.Params) (seriesInclude, error)
-		switch strings.ToLower(q.Name) {
+		switch strings.ToLower(param.Name) {
 		case "timeseries":
 			decode = decodeRangeInclude
 		case "timeseriestime":
@@ -37,7 +37,7 @@ func parseSeriesIncludes(p web.Params) (list []seriesInclude, err error) {
 		default:
 			continue
 		}
-		include, err := decode(q.Value, p[i+1:])
+		include, err := decode(param.Value, params[i+1:])
 		if err != nil {
 			return nil, err
 		}
@@ -53,19 +53,19 @@ func decodeRangeInclude(name string, rest web.Params) (seriesInclude, error) {
 
 func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
 	n, err := parseLastCount(rest, "timeType", "timeValue")
-	include := seriesInclude{requestedRange: requestedRange{name: name}, last: timeseries.TimeValue{Value: int32(n)}}
+	include := seriesInclude{requestedRange: requestedRange{name: name}, lastPeriod: timeseries.TimeValue{Value: int32(n)}}
 	if err == nil {
-		err = include.last.Unit.UnmarshalText([]byte(rest.Get("timeUnit")))
+		err = include.lastPeriod.Unit.UnmarshalText([]byte(rest.Get("timeUnit")))
 	}
-	if err == nil && include.last.Unit == timeseries.None {
-		include.last = timeseries.Unlimited()
+	if err == nil && include.lastPeriod.Unit == timeseries.None {
+		include.lastPeriod = timeseries.Unlimited()
 	}
 	return include, err
 }
 
 func decodeCountInclude(name string, rest web.Params) (seriesInclude, error) {
 	n, err := parseLastCount(rest, "countType", "countValue")
-	return seriesInclude{requestedRange: requestedRange{name: name}, count: n}, err
+	return seriesInclude{requestedRange: requestedRange{name: name}, lastCount: n}, err
 }
 
 // parseLastCount checks that the parameter typeParam is "Last", and returns the positive integer in
@@ -115,7 +115,7 @@ func resolveSeriesIncludes(r *web.Request, tx *storage.ReadTx, id string, includ
 		names := []string{include.name}
 		if include.name == allSeries {
 			names = names[:0]
-			for s, err := range r.DB.Store().SeriesOf(tx, id) {
+			for s, err := range r.DB.Store().SeriesRecords(tx, id) {
 				if err != nil {
 					return nil, err
 				}
@@ -138,7 +138,7 @@ func resolveSeriesIncludes(r *web.Request, tx *storage.ReadTx, id string, includ
 func resolveRange(r *web.Request, tx *storage.ReadTx, id, name string, include seriesInclude) (requestedRange, error) {
 	rng := include.requestedRange
 	rng.name = name
-	if include.count == 0 && include.last == (timeseries.TimeValue{}) {
+	if include.lastCount == 0 && include.lastPeriod == (timeseries.TimeValue{}) {
 		return rng, nil
 	}
 	rng.from, rng.to = timeseries.InstantMin, timeseries.InstantMax
@@ -146,10 +146,10 @@ func resolveRange(r *web.Request, tx *storage.ReadTx, id, name string, include s
 	if err != nil || !ok {
 		return rng, err
 	}
-	if include.count > 0 {
-		rng.from, _, err = view.StartOfLastN(include.count)
+	if include.lastCount > 0 {
+		rng.from, _, err = view.StartOfLastN(include.lastCount)
 	} else {
-		rng.from = include.last.Before(record.End)
+		rng.from = include.lastPeriod.Before(record.End)
 	}
 	return rng, err
 }
@@ -157,14 +157,14 @@ func resolveRange(r *web.Request, tx *storage.ReadTx, id, name string, include s
 // groupByName groups ranges by series, in order of first appearance.
 func groupByName(list []requestedRange) (groups [][]requestedRange) {
 	groupIndex := map[string]int{}
-	for _, w := range list {
-		key := timeseries.FoldName(w.name)
+	for _, rng := range list {
+		key := timeseries.FoldName(rng.name)
 		i, ok := groupIndex[key]
 		if !ok {
 			i = len(groups)
 			groupIndex[key], groups = i, append(groups, nil)
 		}
-		groups[i] = append(groups[i], w)
+		groups[i] = append(groups[i], rng)
 	}
 	return groups
 }

@@ -48,7 +48,7 @@ func writeSeriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, rng re
 	if err != nil {
 		return err
 	}
-	w := seriesWriter{Request: r, q: q, isRollup: timeseries.IsRollup(rng.name), tags: map[string]bool{}}
+	w := seriesWriter{Request: r, query: q, isRollup: timeseries.IsRollup(rng.name), tags: map[string]bool{}}
 	r.Str(`{"Entries":[`)
 	if ok {
 		if err := w.writeEntries(view, rng); err != nil {
@@ -111,7 +111,7 @@ func timeOfEntry(view timeseries.View, rng requestedRange, offset int) (at times
 // seriesWriter appends the entries of one range.
 type seriesWriter struct {
 	*web.Request
-	q        *seriesQuery
+	query    *seriesQuery
 	isRollup bool
 	// number of entries written
 	count       int
@@ -121,10 +121,10 @@ type seriesWriter struct {
 }
 
 func (w *seriesWriter) writeEntries(view timeseries.View, rng requestedRange) error {
-	if timeseries.KindOf(rng.name) == timeseries.Incremental && w.q.full {
+	if timeseries.KindOf(rng.name) == timeseries.Incremental && w.query.perNode {
 		return w.writeSums(view, rng)
 	}
-	for e, err := range view.Page(rng.from, rng.to, w.q.start, w.q.remaining) {
+	for e, err := range view.Page(rng.from, rng.to, w.query.start, w.query.remaining) {
 		if err != nil {
 			return err
 		}
@@ -143,10 +143,10 @@ func (w *seriesWriter) writeSums(view timeseries.View, rng requestedRange) error
 		if err != nil {
 			return err
 		}
-		if seen++; seen <= w.q.start {
+		if seen++; seen <= w.query.start {
 			continue
 		}
-		if w.count == w.q.remaining {
+		if w.count == w.query.remaining {
 			return nil
 		}
 		w.writeEntry(sum.Entry, sum.Nodes)
@@ -165,7 +165,7 @@ func (w *seriesWriter) writeEntry(e timeseries.Entry, nodes map[string][]float64
 	}
 	w.count++
 	w.last = e.At
-	if e.Tag != "" && w.q.withTags {
+	if e.Tag != "" && w.query.withTags {
 		w.tags[e.Tag] = true
 	}
 	w.Str(`{`)
@@ -195,72 +195,72 @@ func (w *seriesWriter) writeNodeValues(nodes map[string][]float64) {
 // requested. Missing documents are skipped.
 func (w *seriesWriter) writeIncludes(tx *storage.ReadTx) error {
 	ids := make([]string, 0, len(w.tags)+1)
-	if w.q.withDocument {
-		ids = append(ids, w.q.id)
+	if w.query.withDocument {
+		ids = append(ids, w.query.id)
 	}
 	for tag := range w.tags {
 		ids = append(ids, tag)
 	}
 	var found []render.LoadedDocument
 	for _, id := range ids {
-		var f render.LoadedDocument
-		if err := f.Load(tx, w.DB.Store().Documents(), id); err != nil {
+		var doc render.LoadedDocument
+		if err := doc.Load(tx, w.DB.Store().Documents(), id); err != nil {
 			return err
 		}
-		if f.Found {
-			found = append(found, f)
+		if doc.Found {
+			found = append(found, doc)
 		}
 	}
 	return render.Includes(w.Response, found)
 }
 
-func writeInstant(r *web.Response, name string, at timeseries.Instant) {
-	r.Str(name)
+func writeInstant(r *web.Response, prefix string, at timeseries.Instant) {
+	r.Str(prefix)
 	r.Quote(at.String())
 }
 
 // decodeSeriesChange decodes the appends, increments and deletes for one series. The format is the
 // same in a standalone request and in a batch.
-func decodeSeriesChange(id string, v jsondoc.Value) (in bundle.SeriesChange, err error) {
-	in.ID = id
-	if in.Name, err = web.StringField(v, "Name"); err != nil {
-		return in, err
+func decodeSeriesChange(id string, v jsondoc.Value) (change bundle.SeriesChange, err error) {
+	change.ID = id
+	if change.Name, err = web.StringField(v, "Name"); err != nil {
+		return change, err
 	}
-	if in.Appends, err = decodeSeriesEntries(v, "Appends"); err != nil {
-		return in, err
+	if change.Appends, err = decodeSeriesEntries(v, "Appends"); err != nil {
+		return change, err
 	}
-	if in.Increments, err = decodeSeriesEntries(v, "Increments"); err != nil {
-		return in, err
+	if change.Increments, err = decodeSeriesEntries(v, "Increments"); err != nil {
+		return change, err
 	}
 	list, err := web.OptionalArrayField(v, "Deletes")
 	if err != nil {
-		return in, err
+		return change, err
 	}
 	for item := range list.Items() {
-		r, err := decodeSeriesRange(item)
+		rng, err := decodeSeriesRange(item)
 		if err != nil {
-			return in, err
+			return change, err
 		}
-		in.Deletes = append(in.Deletes, r)
+		change.Deletes = append(change.Deletes, rng)
 	}
-	return in, nil
+	return change, nil
 }
 
 // decodeSeriesRange decodes the properties From and To. A null or absent property leaves that end
 // of the range open.
-func decodeSeriesRange(v jsondoc.Value) (r bundle.SeriesRange, err error) {
+func decodeSeriesRange(v jsondoc.Value) (rng bundle.SeriesRange, err error) {
 	from, err := web.StringField(v, "From")
 	if err != nil {
-		return r, err
+		return rng, err
 	}
 	to, err := web.StringField(v, "To")
 	if err != nil {
-		return r, err
+		return rng, err
 	}
-	if r.From, err = parseInstant("property From", from, timeseries.InstantMin); err == nil {
-		r.To, err = parseInstant("property To", to, timeseries.InstantMax)
+	if rng.From, err = parseInstant("property From", from, timeseries.InstantMin); err == nil {
+		rng.To, err = parseInstant("property To", to, timeseries.InstantMax)
 	}
-	return r, err
+	return rng, err
 }
 
 func decodeSeriesEntries(v jsondoc.Value, name string) ([]timeseries.Entry, error) {
@@ -316,7 +316,7 @@ func decodeSeriesValue(v jsondoc.Value) (float64, bool) {
 		return math.NaN(), true
 	case jsondoc.String:
 		for _, f := range [...]float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
-			if v.Str() == bundle.NonFinite(f) {
+			if v.Str() == bundle.FormatNonFinite(f) {
 				return f, true
 			}
 		}

@@ -54,24 +54,24 @@ func TestTimeSeries_PagingSpansRanges(t *testing.T) {
 		{"Type":"TimeSeriesCopy","Id":"users/1","Name":"HR","DestinationId":"users/1","DestinationName":"B P","From":null,"To":null},
 		{"Type":"TimeSeriesWithIncrements","Id":"users/1","TimeSeries":{"Name":"INC:Likes","Increments":[
 			{"Timestamp":"2024-01-01T00:00:00Z","Values":[2]},{"Timestamp":"2024-01-01T00:00:00Z","Values":[3,-1]}]}}]}`)
-	r := n.Want(http.StatusOK, "GET",
+	ranges := n.Want(http.StatusOK, "GET",
 		apitest.SeriesPath+"/ranges?docId=users/1&start=1&pageSize=2&name=HR&from=&to=&name=B%20P&from=&to=&name=none&from=&to=&includeTags=true",
 		"")
-	r.WantField(t, 2.0, "Values", "HR", 0, "Entries", 0, "Values", 0)
-	r.WantField(t, 1.0, "Values", "B P", 0, "Entries", 0, "Values", 0)
-	r.WantField(t, "x", "Values", "B P", 0, "Includes", "watches/1", "brand")
-	r.WantField(t, "2024-01-01T00:00:00.0000000Z", "Values", "B P", 0, "To")
-	r.WantField(t, nil, "Values", "none")
+	ranges.WantField(t, 2.0, "Values", "HR", 0, "Entries", 0, "Values", 0)
+	ranges.WantField(t, 1.0, "Values", "B P", 0, "Entries", 0, "Values", 0)
+	ranges.WantField(t, "x", "Values", "B P", 0, "Includes", "watches/1", "brand")
+	ranges.WantField(t, "2024-01-01T00:00:00.0000000Z", "Values", "B P", 0, "To")
+	ranges.WantField(t, nil, "Values", "none")
 	all := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"/ranges?docId=users/1&name=none&name=HR", "")
 	all.WantField(t, 0.0, "Values", "none", 0, "TotalResults")
 	all.WantField(t, 2.0, "Values", "HR", 0, "TotalResults")
 	n.Want(http.StatusNotFound, "GET", apitest.SeriesPath+"/ranges?docId=none&name=HR", "")
 	n.Want(http.StatusBadRequest, "GET", apitest.SeriesPath+"/ranges?docId=users/1", "")
 
-	inc := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"?docId=users/1&name=INC:Likes&full=true", "")
-	inc.WantField(t, 5.0, "Entries", 0, "Values", 0)
-	inc.WantField(t, -1.0, "Entries", 0, "Values", 1)
-	inc.WantField(t, "TC:INC", "Entries", 0, "Tag")
+	incremental := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"?docId=users/1&name=INC:Likes&full=true", "")
+	incremental.WantField(t, 5.0, "Entries", 0, "Values", 0)
+	incremental.WantField(t, -1.0, "Entries", 0, "Values", 1)
+	incremental.WantField(t, "TC:INC", "Entries", 0, "Tag")
 }
 
 // Clients cache the entries that they read, and treat From and To as the range that their cache
@@ -84,7 +84,7 @@ func TestTimeSeries_PagesReportCoveredRange(t *testing.T) {
 		{"Timestamp":"2024-01-01T00:01:00Z","Values":[1]},{"Timestamp":"2024-01-01T00:02:00Z","Values":[2]}]}`)
 	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1",
 		`{"Name":"INC:a","Increments":[{"Timestamp":"2024-01-01T00:01:00Z","Values":[1]}]}`)
-	f := func(query, want string) {
+	wantBody := func(query, want string) {
 		t.Helper()
 		if got := n.Want(http.StatusOK, "GET", apitest.SeriesPath+query, "").Body; got != want {
 			t.Errorf("%s:\ngot  %s\nwant %s", query, got, want)
@@ -94,16 +94,16 @@ func TestTimeSeries_PagesReportCoveredRange(t *testing.T) {
 		HR    = "?docId=users/1&name=HR"
 		entry = `{"Entries":[{"Timestamp":"2024-01-01T00:01:00.0000000Z","Tag":null,"Values":[1],"IsRollup":false}],`
 	)
-	f(HR+"&start=1&pageSize=1", entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":3}`)
-	f(HR+"&start=1&to=2024-01-01T00:01:30Z", entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:30.0000000Z","TotalResults":2}`)
+	wantBody(HR+"&start=1&pageSize=1", entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":3}`)
+	wantBody(HR+"&start=1&to=2024-01-01T00:01:30Z", entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:30.0000000Z","TotalResults":2}`)
 	// Pages that start beyond the last entry.
-	f(HR+"&start=20", `{"Entries":[],"From":"2024-01-01T00:02:00.0010000Z","To":null,"TotalResults":3}`)
-	f("?docId=users/1&name=INC:a&start=20", `{"Entries":[],"From":"2024-01-01T00:01:00.0010000Z","To":null,"TotalResults":1}`)
+	wantBody(HR+"&start=20", `{"Entries":[],"From":"2024-01-01T00:02:00.0010000Z","To":null,"TotalResults":3}`)
+	wantBody("?docId=users/1&name=INC:a&start=20", `{"Entries":[],"From":"2024-01-01T00:01:00.0010000Z","To":null,"TotalResults":1}`)
 	// Pages of size zero.
-	f(HR+"&pageSize=0", `{"Entries":[],"From":null,"To":"1969-12-31T23:59:59.9990000Z","TotalResults":3}`)
-	f(HR+"&start=1&pageSize=0", `{"Entries":[],"From":"1970-01-01T00:00:00.0010000Z","To":"2024-01-01T00:00:59.9990000Z","TotalResults":3}`)
-	f("/ranges"+HR+"&from=&to=&pageSize=0", `{"Id":"users/1","Values":{}}`)
-	f("/ranges"+HR+"&from=2024-01-01T00:01:00Z&to=2024-01-01T00:01:00Z&name=HR&pageSize=1",
+	wantBody(HR+"&pageSize=0", `{"Entries":[],"From":null,"To":"1969-12-31T23:59:59.9990000Z","TotalResults":3}`)
+	wantBody(HR+"&start=1&pageSize=0", `{"Entries":[],"From":"1970-01-01T00:00:00.0010000Z","To":"2024-01-01T00:00:59.9990000Z","TotalResults":3}`)
+	wantBody("/ranges"+HR+"&from=&to=&pageSize=0", `{"Id":"users/1","Values":{}}`)
+	wantBody("/ranges"+HR+"&from=2024-01-01T00:01:00Z&to=2024-01-01T00:01:00Z&name=HR&pageSize=1",
 		`{"Id":"users/1","Values":{"HR":[`+entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":1}]}}`)
 }
 
@@ -125,20 +125,20 @@ func TestTimeSeries_RejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
-	post := func(status int, body string) {
+	wantStatus := func(status int, body string) {
 		t.Helper()
 		n.Want(status, "POST", apitest.SeriesPath+"?docId=users/1", body)
 	}
-	post(http.StatusBadRequest, `{"Name":"HR@x@y","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1,2,3,4,5,6]}]}`)
-	post(http.StatusBadRequest, `{"Name":"HR@","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1,2,3,4,5,6]}]}`)
+	wantStatus(http.StatusBadRequest, `{"Name":"HR@x@y","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1,2,3,4,5,6]}]}`)
+	wantStatus(http.StatusBadRequest, `{"Name":"HR@","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1,2,3,4,5,6]}]}`)
 	n.Want(http.StatusBadRequest, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR@x","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`).
 		WantError(t, "InvalidOperationException", "six for each original one")
-	post(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[]}]}`)
-	post(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"x","Values":[1]}]}`)
-	post(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":["x"]}]}`)
-	post(http.StatusBadRequest, `{"Name":"HR","Increments":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
-	post(http.StatusBadRequest, `{"Name":"INC:a","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
-	post(http.StatusBadRequest, `{"Name":"HR","Appends":{}}`)
+	wantStatus(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[]}]}`)
+	wantStatus(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"x","Values":[1]}]}`)
+	wantStatus(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":["x"]}]}`)
+	wantStatus(http.StatusBadRequest, `{"Name":"HR","Increments":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
+	wantStatus(http.StatusBadRequest, `{"Name":"INC:a","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
+	wantStatus(http.StatusBadRequest, `{"Name":"HR","Appends":{}}`)
 	n.Want(http.StatusBadRequest, "POST", apitest.SeriesPath, `{}`)
 	n.Want(http.StatusBadRequest, "GET", apitest.SeriesPath+"?docId=users/1", "")
 	n.Want(http.StatusBadRequest, "GET", apitest.SeriesPath+"?docId=users/1&name=HR&from=x", "")

@@ -16,16 +16,16 @@ func TestChangeFeed_ListsConsumers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := db.OpenConsumer(t.Context(), `test/"a"`)
+	consumer, err := db.OpenConsumer(t.Context(), `test/"a"`)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Close()
+	defer consumer.Close()
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
 	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/docs?id=a", "")
-	c.SetStallReason("disk full")
+	consumer.SetStallReason("disk full")
 	want := `{"Consumers":[{"Name":"test/\"a\"","Position":0,"TombstonesHeldBack":1,"Status":"disk full"}]}`
-	if a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/change-feed", ""); a.Body != want {
-		t.Errorf("got  %s\nwant %s", a.Body, want)
+	if resp := n.Want(http.StatusOK, "GET", "/databases/db1/debug/change-feed", ""); resp.Body != want {
+		t.Errorf("got  %s\nwant %s", resp.Body, want)
 	}
 }

@@ -16,11 +16,11 @@ import (
 
 // debugFile describes a file in a debug package: its name, a description of its contents, and the
 // route whose response it holds.
-type infoFile struct{ name, description, route string }
+type debugFile struct{ name, description, route string }
 
 // nodeDebugFiles and databaseDebugFiles must expose no documents and no secrets. That is why the
 // database record, which may hold passwords, is not included.
-var nodeInfoFiles = []infoFile{
+var nodeDebugFiles = []debugFile{
 	{"version.json", "server version", "/build/version"},
 	{"node.json", "node, operating system and CPU", "/cluster/node-info"},
 	{"cluster.json", "cluster topology", "/cluster/topology"},
@@ -32,7 +32,7 @@ var nodeInfoFiles = []infoFile{
 	{"databases.json", "database names", "/databases?namesOnly=true"},
 }
 
-var databaseInfoFiles = []infoFile{
+var databaseDebugFiles = []debugFile{
 	{"stats.json", "database statistics", "/stats/detailed"},
 	{"collections.json", "collection sizes", "/collections/stats/detailed"},
 	{"settings.json", "database settings, without secrets", "/admin/configuration/settings"},
@@ -64,22 +64,22 @@ func (h *handler) getInfoPackage(r *web.Request) error {
 			names = append(names, db.Name())
 		}
 	}
-	return h.serveInfoPackage(r, "node", func(p *infoPackage) {
-		p.addRoutes("", "", nodeInfoFiles)
+	return h.serveDebugPackage(r, "node", func(p *debugPackage) {
+		p.addRoutes("", "", nodeDebugFiles)
 		p.addFile("log.txt", "recent log messages", func(w io.Writer) error { return h.writeLog(w, time.Time{}, h.now().Add(time.Hour)) })
 		p.addFile("queries.json", "running queries, without parameter values", func(w io.Writer) error { return json.NewEncoder(w).Encode(h.queriesWithoutValues()) })
 		p.addFile("goroutines.txt", "stack traces of all goroutines", func(w io.Writer) error { return pprof.Lookup("goroutine").WriteTo(w, 1) })
 		p.addFile("heap.pprof", "heap profile", func(w io.Writer) error { return pprof.Lookup("heap").WriteTo(w, 0) })
 		for _, name := range names {
-			p.addRoutes("databases/"+url.PathEscape(name)+"/", "/databases/"+url.PathEscape(name), databaseInfoFiles)
+			p.addRoutes("databases/"+url.PathEscape(name)+"/", "/databases/"+url.PathEscape(name), databaseDebugFiles)
 		}
 	})
 }
 
 // getDatabaseInfoPackage returns the debug package of only the database in the path.
 func (h *handler) getDatabaseInfoPackage(r *web.Request) error {
-	return h.serveInfoPackage(r, r.DB.Name(), func(p *infoPackage) {
-		p.addRoutes("", "/databases/"+url.PathEscape(r.DB.Name()), databaseInfoFiles)
+	return h.serveDebugPackage(r, r.DB.Name(), func(p *debugPackage) {
+		p.addRoutes("", "/databases/"+url.PathEscape(r.DB.Name()), databaseDebugFiles)
 	})
 }
 
@@ -96,8 +96,8 @@ func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
 
 // serveDebugPackage responds with the archive that fill builds, or with only a list of its files if
 // the parameter list is set. subject becomes part of the file name.
-func (h *handler) serveInfoPackage(r *web.Request, subject string, fill func(*infoPackage)) error {
-	p := infoPackage{handler: h, outer: r}
+func (h *handler) serveDebugPackage(r *web.Request, subject string, fill func(*debugPackage)) error {
+	p := debugPackage{handler: h, request: r}
 	listOnly, err := r.BoolParam("list")
 	if err != nil {
 		return err
@@ -118,9 +118,9 @@ func (h *handler) serveInfoPackage(r *web.Request, subject string, fill func(*in
 
 // debugPackage is a debug package that is being written. If a file cannot be produced, its error is
 // written in place of the contents. Only a client disconnect aborts the archive.
-type infoPackage struct {
+type debugPackage struct {
 	handler *handler
-	outer   *web.Request
+	request *web.Request
 	archive *zip.Writer // nil if files are only listed
 	listed  []listedFile
 	err     error
@@ -131,10 +131,10 @@ type listedFile struct{ Name, Holds string }
 
 // addRoutes adds a file below dir for each entry of list, with the response of the route at
 // pathPrefix + route.
-func (p *infoPackage) addRoutes(dir, pathPrefix string, list []infoFile) {
+func (p *debugPackage) addRoutes(dir, pathPrefix string, list []debugFile) {
 	for _, file := range list {
 		p.addFile(dir+file.name, file.description, func(w io.Writer) error {
-			text, err := p.handler.dispatchGet(p.outer, pathPrefix+file.route)
+			text, err := p.handler.dispatchGet(p.request, pathPrefix+file.route)
 			if err == nil {
 				_, err = w.Write(text)
 			}
@@ -143,13 +143,13 @@ func (p *infoPackage) addRoutes(dir, pathPrefix string, list []infoFile) {
 	}
 }
 
-func (p *infoPackage) addFile(name, description string, write func(io.Writer) error) {
+func (p *debugPackage) addFile(name, description string, write func(io.Writer) error) {
 	if p.archive == nil {
 		p.listed = append(p.listed, listedFile{name, description})
 		return
 	}
 	if p.err == nil {
-		p.err = p.outer.HTTP.Context().Err()
+		p.err = p.request.HTTP.Context().Err()
 	}
 	if p.err != nil {
 		return

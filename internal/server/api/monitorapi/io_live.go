@@ -12,21 +12,21 @@ import (
 // The feed polls the recorders, so they need no list of subscribers. If the client is too slow, a
 // message reports how many events it missed.
 func (h *handler) getLiveIOMetrics(r *web.Request) error {
-	f := ioFeed{db: r.DB, seen: map[*iometrics.Recorder]uint64{}}
+	f := ioFeed{db: r.DB, lastSent: map[*iometrics.Recorder]uint64{}}
 	return h.env.ServeFeed(r, &web.Feed{Poll: f.sendNew, KeepAlive: f.keepAlive, Done: r.DB.Closing(), CloseReason: web.DatabaseClosing})
 }
 
 // ioFeed tracks which I/O events one client has received.
 type ioFeed struct {
-	db      *database.DB
-	seen    map[*iometrics.Recorder]uint64 // sequence number of the last event sent
-	events  []iometrics.Event              // reused buffer
-	message web.Response                   // reused buffer
+	db       *database.DB
+	lastSent map[*iometrics.Recorder]uint64 // sequence number of the last event sent
+	events   []iometrics.Event              // reused buffer
+	message  web.Response                   // reused buffer
 }
 
 // sendNew sends all events that the client has not received yet, in as many messages as needed.
 func (f *ioFeed) sendNew(send web.SendFunc) error {
-	for f.collect(false) {
+	for f.buildMessage(false) {
 		if err := send(f.message.Buf); err != nil {
 			return err
 		}
@@ -37,22 +37,22 @@ func (f *ioFeed) sendNew(send web.SendFunc) error {
 // buildMessage builds a message from the next events, and reports whether there were any. If
 // includeIdle is set, it also lists environments without new events, because an operation that
 // hangs produces no event.
-func (f *ioFeed) collect(includeIdle bool) (hasEvents bool) {
+func (f *ioFeed) buildMessage(includeIdle bool) (hasEvents bool) {
 	// A new map drops the environments that no longer exist.
-	seen := make(map[*iometrics.Recorder]uint64, len(f.seen))
+	lastSent := make(map[*iometrics.Recorder]uint64, len(f.lastSent))
 	f.message.Reset()
 	f.message.Str(`{"Environments":[`)
 	count, remaining := 0, feedEventsMax
 	for _, env := range f.db.Environments() {
-		after := f.seen[env.IO]
-		seen[env.IO] = after
+		after := f.lastSent[env.IO]
+		lastSent[env.IO] = after
 		if remaining == 0 {
 			continue // its events go into the next message
 		}
 		events, lost := env.IO.Since(after, remaining, f.events[:0])
 		f.events = events
 		remaining -= len(events)
-		seen[env.IO] += lost + uint64(len(events))
+		lastSent[env.IO] += lost + uint64(len(events))
 		hasEvents = hasEvents || len(events) > 0
 		if len(events) == 0 && !includeIdle {
 			continue
@@ -67,13 +67,13 @@ func (f *ioFeed) collect(includeIdle bool) (hasEvents bool) {
 		f.message.Str(`}`)
 	}
 	f.message.Str(`]}`)
-	f.seen = seen
+	f.lastSent = lastSent
 	return hasEvents
 }
 
 // keepAlive sends a message even if there are no new events, so that the client sees the operations
 // in progress.
 func (f *ioFeed) keepAlive(send web.SendFunc) error {
-	f.collect(true)
+	f.buildMessage(true)
 	return send(f.message.Buf)
 }

@@ -38,7 +38,7 @@ type liveMessage struct {
 // liveClient reads the live I/O feed and checks that no event is missing or duplicated.
 type liveClient struct {
 	conn          *websocket.Conn
-	last          uint64
+	lastSequence  uint64
 	lost          uint64
 	journalBytes  int64 // total size of the journal writes seen
 	emptyMessages int   // consecutive messages without events
@@ -60,7 +60,7 @@ func dialLive(n *apitest.Node) *liveClient {
 }
 
 // readMessage reads one message.
-func (c *liveClient) next(ctx context.Context) error {
+func (c *liveClient) readMessage(ctx context.Context) error {
 	_, text, err := c.conn.Read(ctx)
 	if err != nil {
 		return err
@@ -71,16 +71,16 @@ func (c *liveClient) next(ctx context.Context) error {
 	}
 	c.emptyMessages++
 	for _, env := range m.Environments {
-		c.last += env.Lost
+		c.lastSequence += env.Lost
 		c.lost += env.Lost
 		for _, op := range env.Running {
 			c.runningOp = op.Type
 		}
 		for _, e := range env.Events {
 			c.emptyMessages = 0
-			c.last++
-			if e.Sequence != c.last || env.Name != "documents" {
-				return fmt.Errorf("got event %d of %s, want event %d", e.Sequence, env.Name, c.last)
+			c.lastSequence++
+			if e.Sequence != c.lastSequence || env.Name != "documents" {
+				return fmt.Errorf("got event %d of %s, want event %d", e.Sequence, env.Name, c.lastSequence)
 			}
 			if e.Type == "JournalWrite" {
 				c.journalBytes += e.Size
@@ -93,12 +93,12 @@ func (c *liveClient) next(ctx context.Context) error {
 // readInBackground reads in a goroutine until it has seen the event with sequence number last. The
 // test may set last later; 0 means not set yet. Keep-alive messages make the goroutine check last
 // again when no more events arrive.
-func (c *liveClient) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
+func (c *liveClient) readInBackground(ctx context.Context, last *atomic.Uint64) <-chan error {
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		for err == nil && (last.Load() == 0 || c.last < last.Load()) {
-			err = c.next(ctx)
+		for err == nil && (last.Load() == 0 || c.lastSequence < last.Load()) {
+			err = c.readMessage(ctx)
 		}
 		done <- err
 	}()
@@ -114,12 +114,12 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	var last atomic.Uint64
 	var clients []*liveClient
 	var results []<-chan error
-	join := func() {
-		v := dialLive(n)
-		clients, results = append(clients, v), append(results, v.watch(t.Context(), &last))
+	addClient := func() {
+		client := dialLive(n)
+		clients, results = append(clients, client), append(results, client.readInBackground(t.Context(), &last))
 	}
-	join()
-	join()
+	addClient()
+	addClient()
 	stalled := n.OpenStalledSocket(livePath)
 	var writers sync.WaitGroup
 	for w := range 4 {
@@ -129,10 +129,10 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 			}
 		})
 	}
-	join()
+	addClient()
 	writers.Wait()
-	last.Store(recorder(n).Last())
-	join()
+	last.Store(ioRecorder(n).Last())
+	addClient()
 	db, err := n.Server.Database(t.Context(), "db1")
 	if err != nil {
 		t.Fatal(err)
@@ -141,14 +141,14 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, v := range clients {
+	for i, client := range clients {
 		if err := <-results[i]; err != nil {
 			t.Fatalf("client %d: %v", i, err)
 		}
-		if v.journalBytes != stats.Storage.JournaledBytes || v.lost != 0 {
-			t.Errorf("client %d saw %d bytes of journal writes and lost %d events, want %d and none", i, v.journalBytes, v.lost, stats.Storage.JournaledBytes)
+		if client.journalBytes != stats.Storage.JournaledBytes || client.lost != 0 {
+			t.Errorf("client %d saw %d bytes of journal writes and lost %d events, want %d and none", i, client.journalBytes, client.lost, stats.Storage.JournaledBytes)
 		}
-		_ = v.conn.CloseNow()
+		_ = client.conn.CloseNow()
 	}
 	// The stalled client does not answer pings, so the server drops it. The client notices that
 	// once it reads.
@@ -164,11 +164,11 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 func TestLive_ReportsStalledOperation(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	v := dialLive(n)
-	op := recorder(n).Begin(iometrics.Sync, "data", 0)
+	client := dialLive(n)
+	op := ioRecorder(n).Begin(iometrics.Sync, "data", 0)
 	defer op.Done(nil)
-	for v.runningOp != "Sync" {
-		if err := v.next(t.Context()); err != nil {
+	for client.runningOp != "Sync" {
+		if err := client.readMessage(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -178,11 +178,11 @@ func TestLive_ReportsStalledOperation(t *testing.T) {
 func TestLive_EndsWhenDatabaseCloses(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	v := dialLive(n)
+	client := dialLive(n)
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	var err error
 	for err == nil {
-		err = v.next(t.Context())
+		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusGoingAway {
 		t.Errorf("the feed ended with %v, which is not the expected close status", err)
@@ -195,13 +195,13 @@ func TestLive_EndsWhenDatabaseCloses(t *testing.T) {
 func TestLive_RejectsClientMessages(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	v := dialLive(n)
-	if err := v.conn.Write(t.Context(), websocket.MessageText, []byte("hello")); err != nil {
+	client := dialLive(n)
+	if err := client.conn.Write(t.Context(), websocket.MessageText, []byte("hello")); err != nil {
 		t.Fatal(err)
 	}
 	var err error
 	for err == nil {
-		err = v.next(t.Context())
+		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
 		t.Errorf("the feed ended with %v, which is not the expected close status", err)
@@ -247,11 +247,11 @@ func TestLive_LimitsOpenSockets(t *testing.T) {
 	}
 	n.Want(http.StatusServiceUnavailable, "GET", livePath, "", "Connection", "Upgrade", "Upgrade", "websocket",
 		"Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==").WantError(t, "DatabaseLoadFailureException", "WebSockets are open")
-	for _, v := range clients {
-		_ = v.conn.CloseNow()
+	for _, client := range clients {
+		_ = client.conn.CloseNow()
 	}
 	n.WantSockets(0)
-	if err := dialLive(n).next(t.Context()); err != nil {
+	if err := dialLive(n).readMessage(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

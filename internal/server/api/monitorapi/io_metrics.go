@@ -187,10 +187,10 @@ func writeIORunning(r *web.Response, list []iometrics.Running) {
 
 // exportIOMetrics responds with an export file in the format of docs/format/iometrics.md.
 func (h *handler) exportIOMetrics(r *web.Request) error {
-	taken := h.now().UTC()
+	now := h.now().UTC()
 	r.ContentType = "application/x-ndjson"
-	r.SetHeader("Content-Disposition", `attachment; filename="io-metrics-`+taken.Format("20060102T150405Z")+`.ndjson"`)
-	r.Buf = iometrics.AppendHead(r.Buf, iometrics.Export{Database: r.DB.Name(), Node: h.server.NodeTag(), Taken: taken})
+	r.SetHeader("Content-Disposition", `attachment; filename="io-metrics-`+now.Format("20060102T150405Z")+`.ndjson"`)
+	r.Buf = iometrics.AppendHead(r.Buf, iometrics.Export{Database: r.DB.Name(), Node: h.server.NodeTag(), Taken: now})
 	count := 0
 	for _, env := range r.DB.Environments() {
 		events, lost := env.IO.Since(0, iometrics.EventsMax, nil)
@@ -208,13 +208,13 @@ func (h *handler) exportIOMetrics(r *web.Request) error {
 }
 
 // writeDuration appends prefix, which is literal JSON such as `,"Age":`, and d in milliseconds.
-func writeDuration(r *web.Response, name string, d time.Duration) {
-	r.Str(name)
+func writeDuration(r *web.Response, prefix string, d time.Duration) {
+	r.Str(prefix)
 	r.Buf = iometrics.AppendMilliseconds(r.Buf, d)
 }
 
 // writeTime appends prefix, which is literal JSON such as `,"Start":`, and t in UTC.
-func writeTime(r *web.Response, name string, t time.Time) {
-	r.Str(name)
+func writeTime(r *web.Response, prefix string, t time.Time) {
+	r.Str(prefix)
 	r.Buf = iometrics.AppendTime(r.Buf, t)
 }

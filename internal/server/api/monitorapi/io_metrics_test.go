@@ -15,7 +15,7 @@ import (
 )
 
 // ioRecorder returns the I/O recorder of db1's documents environment.
-func recorder(n *apitest.Node) *iometrics.Recorder {
+func ioRecorder(n *apitest.Node) *iometrics.Recorder {
 	n.T.Helper()
 	db, err := n.Server.Database(n.T.Context(), "db1")
 	if err != nil {
@@ -30,33 +30,33 @@ func TestIOMetrics_MatchRecorder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
-	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics", "")
-	last, _ := a.Get(t, "Environments", 0, "LastSequence").(float64) // the next journal may be created concurrently
-	a.WantField(t, "db1", "Database")
-	a.WantField(t, "A", "Node")
-	a.WantField(t, "documents", "Environments", 0, "Name")
-	a.WantField(t, "Documents", "Environments", 0, "Type")
-	a.WantField(t, "data/Databases/db1", "Environments", 0, "Path")
-	a.WantField(t, "JournalWrite", "Environments", 0, "Totals", 0, "Type")
-	a.WantField(t, 1.0, "Environments", 0, "Totals", 0, "Count")
-	a.WantField(t, 4096.0, "Environments", 0, "Totals", 0, "Size")
-	a.WantField(t, "JournalWrite", "Environments", 0, "History", 0, "Type")
-	a.WantField(t, 1000.0, "Environments", 0, "SlowAfter")
+	resp := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics", "")
+	last, _ := resp.Get(t, "Environments", 0, "LastSequence").(float64) // the next journal may be created concurrently
+	resp.WantField(t, "db1", "Database")
+	resp.WantField(t, "A", "Node")
+	resp.WantField(t, "documents", "Environments", 0, "Name")
+	resp.WantField(t, "Documents", "Environments", 0, "Type")
+	resp.WantField(t, "data/Databases/db1", "Environments", 0, "Path")
+	resp.WantField(t, "JournalWrite", "Environments", 0, "Totals", 0, "Type")
+	resp.WantField(t, 1.0, "Environments", 0, "Totals", 0, "Count")
+	resp.WantField(t, 4096.0, "Environments", 0, "Totals", 0, "Size")
+	resp.WantField(t, "JournalWrite", "Environments", 0, "History", 0, "Type")
+	resp.WantField(t, 1000.0, "Environments", 0, "SlowAfter")
 	listed := 0
-	var journal any
-	files, _ := a.Get(t, "Environments", 0, "Files").([]any)
+	var journalEventType any
+	files, _ := resp.Get(t, "Environments", 0, "Files").([]any)
 	for i := range files {
-		recent, _ := a.Get(t, "Environments", 0, "Files", i, "Recent").([]any)
+		recent, _ := resp.Get(t, "Environments", 0, "Files", i, "Recent").([]any)
 		listed += len(recent)
-		if name, _ := a.Get(t, "Environments", 0, "Files", i, "File").(string); strings.HasSuffix(name, ".journal") {
-			journal = recent[0].(map[string]any)["Type"]
+		if name, _ := resp.Get(t, "Environments", 0, "Files", i, "File").(string); strings.HasSuffix(name, ".journal") {
+			journalEventType = recent[0].(map[string]any)["Type"]
 		}
 	}
-	if listed < int(last) || last < 20 || journal != "JournalWrite" {
-		t.Errorf("%d of %v events are listed and the journal's event has type %v, want all of at least 20 events and JournalWrite: %s", listed, last, journal, a.Body)
+	if listed < int(last) || last < 20 || journalEventType != "JournalWrite" {
+		t.Errorf("%d of %v events are listed and the journal's event has type %v, want all of at least 20 events and JournalWrite: %s", listed, last, journalEventType, resp.Body)
 	}
 	firstPage := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?pageSize=1", "")
-	if got, _ := firstPage.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(firstPage.Body) > len(a.Body)-1000 {
+	if got, _ := firstPage.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(firstPage.Body) > len(resp.Body)-1000 {
 		t.Errorf("the newest event is %v, want at least %v and a shorter response: %s", got, last, firstPage.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?format=png", "").WantError(t, "BadRequestException", "json or file")
@@ -70,17 +70,17 @@ func TestIOMetrics_ExportRoundTrips(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for range 2000 { // enough to exceed the response buffer, so the response is streamed
-		recorder(n).Begin(iometrics.Sync, "a file with a \"long\" name, to make the answer long", 12345).Done(errors.New("full"))
+		ioRecorder(n).Begin(iometrics.Sync, "a file with a \"long\" name, to make the answer long", 12345).Done(errors.New("full"))
 	}
-	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?format=file", "")
-	if d := a.Header.Get("Content-Disposition"); !strings.HasPrefix(d, `attachment; filename="io-metrics-20`) {
+	resp := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?format=file", "")
+	if d := resp.Header.Get("Content-Disposition"); !strings.HasPrefix(d, `attachment; filename="io-metrics-20`) {
 		t.Errorf("Content-Disposition = %s, want an attachment named io-metrics-<time>", d)
 	}
-	got, err := iometrics.ReadExport(strings.NewReader(a.Body))
+	got, err := iometrics.ReadExport(strings.NewReader(resp.Body))
 	if err != nil {
 		t.Fatal(err)
 	}
-	events, lost := recorder(n).Since(0, iometrics.EventsMax, nil)
+	events, lost := ioRecorder(n).Since(0, iometrics.EventsMax, nil)
 	if n := len(got.Environments[0].Events); n >= 2000 && n <= len(events) {
 		events = events[:n] // the next journal may have been created since
 	}
@@ -98,15 +98,15 @@ func TestPerfMetrics_CountTransactionsAndBatches(t *testing.T) {
 	for range 2 {
 		n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
 	}
-	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/perf-metrics", "")
-	a.WantField(t, 2.0, "Transactions", "Count")
-	a.WantField(t, 8192.0, "Transactions", "Size")
-	a.WantField(t, 2.0, "Batches", "Count")
-	a.WantField(t, 2.0, "Batches", "Commands")
-	a.WantField(t, 0.0, "Batches", "Refused")
-	a.WantField(t, 1.0, "Batches", "LargestBatch")
-	a.WantField(t, 1.0, "Batches", "Recent", 1, "Commands")
-	a.WantField(t, 0.0, "Queue", "Waiting")
+	resp := n.Want(http.StatusOK, "GET", "/databases/db1/debug/perf-metrics", "")
+	resp.WantField(t, 2.0, "Transactions", "Count")
+	resp.WantField(t, 8192.0, "Transactions", "Size")
+	resp.WantField(t, 2.0, "Batches", "Count")
+	resp.WantField(t, 2.0, "Batches", "Commands")
+	resp.WantField(t, 0.0, "Batches", "Refused")
+	resp.WantField(t, 1.0, "Batches", "LargestBatch")
+	resp.WantField(t, 1.0, "Batches", "Recent", 1, "Commands")
+	resp.WantField(t, 0.0, "Queue", "Waiting")
 }
 
 // TestTransactionInfo_ListsOpenTransactions checks that an open read transaction is listed with the
@@ -121,14 +121,14 @@ func TestTransactionInfo_ListsOpenTransactions(t *testing.T) {
 	}
 	err = db.View(func(tx *storage.ReadTx) error {
 		n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
-		a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/txinfo", "")
-		a.WantField(t, "Read", "Environments", 0, "Transactions", 0, "Kind")
-		a.WantField(t, float64(tx.ID()), "Environments", 0, "Transactions", 0, "Id")
+		resp := n.Want(http.StatusOK, "GET", "/databases/db1/debug/txinfo", "")
+		resp.WantField(t, "Read", "Environments", 0, "Transactions", 0, "Kind")
+		resp.WantField(t, float64(tx.ID()), "Environments", 0, "Transactions", 0, "Id")
 		// Background work of the new database may read the same snapshot.
-		if count, _ := a.Get(t, "Environments", 0, "Transactions", 0, "Count").(float64); count < 1 {
+		if count, _ := resp.Get(t, "Environments", 0, "Transactions", 0, "Count").(float64); count < 1 {
 			t.Errorf("Count of the read transaction = %v, want at least 1", count)
 		}
-		if age, _ := a.Get(t, "Environments", 0, "Transactions", 0, "Age").(float64); age <= 0 {
+		if age, _ := resp.Get(t, "Environments", 0, "Transactions", 0, "Age").(float64); age <= 0 {
 			t.Errorf("Age of the read transaction = %v, want more than 0", age)
 		}
 		return nil
@@ -145,14 +145,14 @@ func TestPerformanceHints_ReportSlowIO(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusOK, "GET", "/databases/db1/debug/performance-hints", "").WantField(t, 0.0, "TotalResults")
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "Storage", "SlowIO")
-	op := recorder(n).Begin(iometrics.Sync, "data", 0)
+	op := ioRecorder(n).Begin(iometrics.Sync, "data", 0)
 	n.ClockOffset.Store(int64(2 * time.Second))
 	op.Done(nil)
-	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/performance-hints", "")
-	a.WantField(t, 1.0, "TotalResults")
-	a.WantField(t, "SlowIO", "Results", 0, "Type")
-	a.WantField(t, "db1", "Results", 0, "Database")
-	a.WantField(t, "documents", "Results", 0, "Environment")
-	a.WantField(t, "Sync", "Results", 0, "Recent", 0, "Type")
+	resp := n.Want(http.StatusOK, "GET", "/databases/db1/debug/performance-hints", "")
+	resp.WantField(t, 1.0, "TotalResults")
+	resp.WantField(t, "SlowIO", "Results", 0, "Type")
+	resp.WantField(t, "db1", "Results", 0, "Database")
+	resp.WantField(t, "documents", "Results", 0, "Environment")
+	resp.WantField(t, "Sync", "Results", 0, "Recent", 0, "Type")
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "Storage", "SlowIO")
 }

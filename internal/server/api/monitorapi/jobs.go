@@ -29,8 +29,8 @@ func (h *handler) getJobs(r *web.Request) error {
 	return nil
 }
 
-func writeJobRun(r *web.Response, name string, run job.Run) {
-	r.Str(name)
+func writeJobRun(r *web.Response, prefix string, run job.Run) {
+	r.Str(prefix)
 	if run.Start.IsZero() {
 		r.Str(`null`)
 		return

@@ -28,8 +28,8 @@ func TestJobs_ReportRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		quiet := slog.New(slog.DiscardHandler)
-		s, err := server.Open(server.Options{Config: c, FS: memfs.New(memfs.WithoutCrashes()), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: quiet})
+		logger := slog.New(slog.DiscardHandler)
+		s, err := server.Open(server.Options{Config: c, FS: memfs.New(memfs.WithoutCrashes()), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: logger})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,8 +38,8 @@ func TestJobs_ReportRuns(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		h := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: quiet, Logs: logbuffer.New(slog.DiscardHandler, slog.LevelWarn)})
-		do := func(method, path, body string) string {
+		h := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: logger, Logs: logbuffer.New(slog.DiscardHandler, slog.LevelWarn)})
+		request := func(method, path, body string) string {
 			t.Helper()
 			w := httptest.NewRecorder()
 			h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body)))
@@ -48,12 +48,12 @@ func TestJobs_ReportRuns(t *testing.T) {
 			}
 			return w.Body.String()
 		}
-		do("PUT", "/admin/databases?name=db1", `{"DatabaseName":"db1"}`)
-		do("PUT", "/databases/db1/docs?id=a", `{"@metadata":{"@expires":"2000-01-01T00:00:00Z"}}`)
+		request("PUT", "/admin/databases?name=db1", `{"DatabaseName":"db1"}`)
+		request("PUT", "/databases/db1/docs?id=a", `{"@metadata":{"@expires":"2000-01-01T00:00:00Z"}}`)
 		time.Sleep(time.Second) //nolint:forbidigo // virtual time
-		do("POST", "/databases/db1/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`)
+		request("POST", "/databases/db1/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`)
 		synctest.Wait()
-		_, jobs, _ := strings.Cut(do("GET", "/databases/db1/debug/jobs", ""), `{"Name":"Expiration"`)
+		_, jobs, _ := strings.Cut(request("GET", "/databases/db1/debug/jobs", ""), `{"Name":"Expiration"`)
 		jobs, _, _ = strings.Cut(jobs, `,{"Name":"TombstoneCleanup"`)
 		want := `,"RunsOn":"OneNode","Enabled":true,"NextRun":"2000-01-01T00:01:41.0000000Z","LastRun":{"Start":"2000-01-01T00:00:01.0000000Z","Duration":0,"Processed":1},"LastFailure":null},` +
 			`{"Name":"Refresh","RunsOn":"OneNode","Enabled":false,"NextRun":null,"LastRun":null,"LastFailure":null}`

@@ -26,7 +26,7 @@ type logConfiguration struct {
 // getLogConfiguration returns the log configuration.
 func (h *handler) getLogConfiguration(r *web.Request) error {
 	var c logConfiguration
-	if stored := h.logging.Load(); stored != nil {
+	if stored := h.logConfig.Load(); stored != nil {
 		c = *stored
 	}
 	for _, mode := range logbuffer.Modes() {
@@ -43,28 +43,28 @@ func (h *handler) getLogConfiguration(r *web.Request) error {
 
 // postLogConfiguration changes the log configuration until the server restarts.
 func (h *handler) postLogConfiguration(r *web.Request) error {
-	var in struct {
+	var request struct {
 		Mode          string
 		RetentionTime *string
 		RetentionSize *int64
 		Compress      bool
 		Persist       bool
 	}
-	if err := r.DecodeBody(&in, "an object with Mode"); err != nil {
+	if err := r.DecodeBody(&request, "an object with Mode"); err != nil {
 		return err
 	}
-	if in.Persist {
+	if request.Persist {
 		return &web.UnsupportedError{What: "Persist", Hint: "set Logs.Mode in the settings to keep it"}
 	}
-	level, ok := logbuffer.LevelOf(in.Mode)
+	level, ok := logbuffer.ParseMode(request.Mode)
 	if !ok {
-		return &web.InvalidError{What: "property Mode", Value: in.Mode, Want: "None, Operations or Information"}
+		return &web.InvalidError{What: "property Mode", Value: request.Mode, Want: "None, Operations or Information"}
 	}
-	stored := &logConfiguration{RetentionSize: in.RetentionSize, Compress: in.Compress}
-	if in.RetentionTime != nil {
-		stored.RetentionTime = *in.RetentionTime
+	stored := &logConfiguration{RetentionSize: request.RetentionSize, Compress: request.Compress}
+	if request.RetentionTime != nil {
+		stored.RetentionTime = *request.RetentionTime
 	}
-	h.logging.Store(stored)
+	h.logConfig.Store(stored)
 	h.logs.SetLevel(level)
 	r.NoContent()
 	return nil
@@ -80,16 +80,16 @@ type logLine struct {
 // getLogWatch streams log lines over a WebSocket, starting with the buffered lines, regardless of
 // the log level.
 func (h *handler) getLogWatch(r *web.Request) error {
-	_, seen := h.logs.Lines().Since(0, 0, nil) // Start at the oldest buffered line.
+	_, lastSent := h.logs.Lines().Since(0, 0, nil) // Start at the oldest buffered line.
 	var list []logbuffer.Line
 	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {
 		for {
 			var lost uint64
-			list, lost = h.logs.Lines().Since(seen, watchedBatch, list[:0])
+			list, lost = h.logs.Lines().Since(lastSent, watchedBatchMax, list[:0])
 			if len(list) == 0 {
 				return nil
 			}
-			seen += lost + uint64(len(list))
+			lastSent += lost + uint64(len(list))
 			lines := make([]logLine, len(list))
 			for i, l := range list {
 				lines[i] = logLine{At: l.At, Level: l.Level.String(), Text: l.Text}

@@ -83,7 +83,7 @@ func writeMemoryStatus(r *web.Response, limit memory.Limit, s memory.Status, spa
 		r.IntField(`,"Available":`, c.AvailableBytes)
 		r.Str(`}`)
 	}
-	r.IntField(`],"TimesGivenBack":`, int64(s.GivenBack))
+	r.IntField(`],"TimesGivenBack":`, int64(s.Releases))
 	r.IntField(`,"AddressSpace":{"Used":`, space.UsedBytes)
 	r.IntField(`,"Limit":`, space.LimitBytes)
 	r.Str(`,"Warning":`)

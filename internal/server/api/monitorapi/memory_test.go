@@ -15,16 +15,16 @@ import (
 func TestMemoryStats_ReportBreakdown(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusOK, "GET", "/admin/debug/memory/stats", "")
-	a.WantField(t, "normal", "Severity")
-	a.WantField(t, "HeapInUse", "Parts", 0, "Name")
-	a.WantField(t, true, "Parts", 0, "InMemory")
-	a.WantField(t, "db1", "Databases", 0, "Name")
-	a.WantField(t, false, "AddressSpace", "Warning")
-	if heap, _ := a.Get(t, "Parts", 0, "Bytes").(float64); heap < 1 {
+	resp := n.Want(http.StatusOK, "GET", "/admin/debug/memory/stats", "")
+	resp.WantField(t, "normal", "Severity")
+	resp.WantField(t, "HeapInUse", "Parts", 0, "Name")
+	resp.WantField(t, true, "Parts", 0, "InMemory")
+	resp.WantField(t, "db1", "Databases", 0, "Name")
+	resp.WantField(t, false, "AddressSpace", "Warning")
+	if heap, _ := resp.Get(t, "Parts", 0, "Bytes").(float64); heap < 1 {
 		t.Errorf("HeapInUse = %v, want more than 0", heap)
 	}
-	parts, _ := a.Get(t, "Parts").([]any)
+	parts, _ := resp.Get(t, "Parts").([]any)
 	sum := 0.0
 	for _, p := range parts {
 		if part, _ := p.(map[string]any); part["InMemory"] == true {
@@ -32,14 +32,14 @@ func TestMemoryStats_ReportBreakdown(t *testing.T) {
 			sum += bytes
 		}
 	}
-	untouched, _ := a.Get(t, "Untouched").(float64)
-	if explained, _ := a.Get(t, "Explained").(float64); explained != sum-untouched || len(parts) != 10 {
+	untouched, _ := resp.Get(t, "Untouched").(float64)
+	if explained, _ := resp.Get(t, "Explained").(float64); explained != sum-untouched || len(parts) != 10 {
 		t.Errorf("%d parts with %v bytes in memory, Explained = %v; want 10 parts, and Explained to be their sum minus Untouched", len(parts), sum, explained)
 	}
-	if batch, _ := a.Get(t, "Profile", "Batch").(float64); batch != 16<<20 {
+	if batch, _ := resp.Get(t, "Profile", "Batch").(float64); batch != 16<<20 {
 		t.Errorf("Profile.Batch = %v, want 16 MiB", batch)
 	}
-	if list, ok := a.Get(t, "Changes").([]any); !ok || len(list) != 0 {
+	if list, ok := resp.Get(t, "Changes").([]any); !ok || len(list) != 0 {
 		t.Errorf("Changes = %v, want an empty array", list)
 	}
 }
@@ -52,11 +52,11 @@ func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 	}
 	machine := memory.Detect(os.DirFS("/"))
 	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
-	a := n.Want(http.StatusOK, "GET", "/admin/stats/history", "")
-	a.WantField(t, nil, "Results", 0, "Process") // CPU usage is relative to the previous sample, and there is none
-	heap, _ := a.Get(t, "Results", 0, "Heap").(float64)
-	goroutines, _ := a.Get(t, "Results", 0, "Goroutines").(float64)
+	resp := n.Want(http.StatusOK, "GET", "/admin/stats/history", "")
+	resp.WantField(t, nil, "Results", 0, "Process") // CPU usage is relative to the previous sample, and there is none
+	heap, _ := resp.Get(t, "Results", 0, "Heap").(float64)
+	goroutines, _ := resp.Get(t, "Results", 0, "Goroutines").(float64)
 	if heap < 1<<16 || goroutines < 2 {
-		t.Errorf("first sample = %s, want a heap of at least 64 KiB and at least 2 goroutines", a.Body)
+		t.Errorf("first sample = %s, want a heap of at least 64 KiB and at least 2 goroutines", resp.Body)
 	}
 }

@@ -38,7 +38,7 @@ type processorMetrics struct {
 type memoryMetrics struct {
 	Resident, Limit, Available int64
 	Severity                   string
-	Parts                      []partMetrics
+	Parts                      []memoryPartMetrics
 }
 
 // runtimeMetrics holds metrics of the Go runtime. Collections and Paused are totals since the
@@ -50,7 +50,7 @@ type runtimeMetrics struct {
 	Paused      float64 // total time of garbage collection pauses
 }
 
-type partMetrics struct {
+type memoryPartMetrics struct {
 	Name  string
 	Bytes int64
 }
@@ -122,41 +122,41 @@ func (h *handler) getLiveNodeMetrics(r *web.Request) error {
 // readMetrics returns the latest sample as JSON, with its sequence number. It takes a new sample if
 // the cached sample is older than the feeds' batch interval. The caller must not modify text.
 func (h *handler) readMetrics() (text []byte, seq uint64, err error) {
-	f := &h.metrics
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	cache := &h.metrics
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
 	now := time.Now()
-	if f.text != nil && now.Sub(f.sampledAt) < h.env.FeedTiming.BatchInterval {
-		return f.text, f.seq, nil
+	if cache.text != nil && now.Sub(cache.sampledAt) < h.env.FeedTiming.BatchInterval {
+		return cache.text, cache.seq, nil
 	}
-	since := f.sampledAt
-	if f.text == nil {
+	since := cache.sampledAt
+	if cache.text == nil {
 		since = h.startedAt
 	}
 	metrics := nodeMetrics{Time: now.UTC(), Interval: web.Milliseconds(now.Sub(since))}
 	seconds := max(now.Sub(since), time.Microsecond).Seconds()
-	f.sampleCPU(&metrics, h.monitor)
+	cache.sampleCPU(&metrics, h.monitor)
 	metrics.Memory = sampleMemory(h.monitor)
-	metrics.Runtime = newRuntimeMetrics(memory.ReadNow(os.DirFS("/")))
-	f.sampleRequests(&metrics.Requests, h.traffic, seconds)
-	open := h.server.OpenDatabases()
-	f.sampleIO(&metrics, open, seconds)
-	if metrics.Databases, err = h.databaseMetrics(open); err != nil {
+	metrics.Runtime = newRuntimeMetrics(memory.TakeReading(os.DirFS("/")))
+	cache.sampleRequests(&metrics.Requests, h.traffic, seconds)
+	databases := h.server.OpenDatabases()
+	cache.sampleIO(&metrics, databases, seconds)
+	if metrics.Databases, err = h.sampleDatabases(databases); err != nil {
 		return nil, 0, err
 	}
-	if f.text, err = json.Marshal(metrics); err != nil {
+	if cache.text, err = json.Marshal(metrics); err != nil {
 		return nil, 0, err
 	}
-	f.sampledAt = now
-	f.seq++
-	return f.text, f.seq, nil
+	cache.sampledAt = now
+	cache.seq++
+	return cache.text, cache.seq, nil
 }
 
-func (f *metricsCache) sampleCPU(metrics *nodeMetrics, s *monitor.Service) {
+func (c *metricsCache) sampleCPU(metrics *nodeMetrics, s *monitor.Service) {
 	times, _ := s.CPUTimes()
 	metrics.Processor.Cores = runtime.NumCPU()
-	metrics.Processor.Process, metrics.Processor.Machine = times.SharesSince(f.prevCPU)
-	f.prevCPU = times
+	metrics.Processor.Process, metrics.Processor.Machine = times.SharesSince(c.prevCPU)
+	c.prevCPU = times
 }
 
 func newRuntimeMetrics(r memory.Reading) runtimeMetrics {
@@ -164,7 +164,7 @@ func newRuntimeMetrics(r memory.Reading) runtimeMetrics {
 }
 
 // processSampleMetrics is one entry in the history of process samples.
-type sampleMetrics struct {
+type processSampleMetrics struct {
 	Time                time.Time
 	Resident, Available int64
 	Process, Machine    *float64
@@ -173,10 +173,10 @@ type sampleMetrics struct {
 
 // getStatsHistory returns the CPU and memory usage of the process over the last 30 minutes.
 func (h *handler) getStatsHistory(r *web.Request) error {
-	history := struct{ Results []sampleMetrics }{[]sampleMetrics{}}
+	history := struct{ Results []processSampleMetrics }{[]processSampleMetrics{}}
 	var prev monitor.CPUTimes
 	for i, m := range h.monitor.ProcessSamples() {
-		sample := sampleMetrics{
+		sample := processSampleMetrics{
 			Time: m.At, Resident: m.ResidentBytes, Available: m.AvailableBytes, runtimeMetrics: newRuntimeMetrics(m.Reading),
 		}
 		if i > 0 {
@@ -192,19 +192,19 @@ func sampleMemory(s *monitor.Service) memoryMetrics {
 	report, status := s.MemoryReport(), s.MemoryStatus()
 	m := memoryMetrics{
 		Resident: report.ResidentBytes, Limit: s.MemoryLimit().Bytes, Available: status.AvailableBytes,
-		Severity: status.Severity.String(), Parts: []partMetrics{},
+		Severity: status.Severity.String(), Parts: []memoryPartMetrics{},
 	}
 	for _, p := range memoryParts(report) {
 		if p.inMemory {
-			m.Parts = append(m.Parts, partMetrics{p.name, p.bytes})
+			m.Parts = append(m.Parts, memoryPartMetrics{p.name, p.bytes})
 		}
 	}
 	return m
 }
 
-func (f *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, seconds float64) {
-	cur, prev := t.currentTotals(), f.prevRequests
-	f.prevRequests = cur
+func (c *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, seconds float64) {
+	cur, prev := t.currentTotals(), c.prevRequests
+	c.prevRequests = cur
 	metrics.Running, metrics.Total, metrics.Unsecured = t.running.Load(), cur.count, t.Unsecured.Load()
 	metrics.PerSecond, metrics.FailedPerSecond = float64(cur.count-prev.count)/seconds, float64(cur.failed-prev.failed)/seconds
 	metrics.ReceivedPerSecond, metrics.SentPerSecond = float64(cur.received-prev.received)/seconds, float64(cur.sent-prev.sent)/seconds
@@ -214,16 +214,16 @@ func (f *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, secon
 		n += cur.histogram[i]
 	}
 	if n > 0 {
-		metrics.AverageDuration = web.Milliseconds(cur.time-prev.time) / float64(n)
+		metrics.AverageDuration = web.Milliseconds(cur.duration-prev.duration) / float64(n)
 	}
 	metrics.P50, metrics.P95, metrics.P99 = web.Milliseconds(cur.histogram.Quantile(0.5)), web.Milliseconds(cur.histogram.Quantile(0.95)), web.Milliseconds(cur.histogram.Quantile(0.99))
 }
 
 // sampleIO computes the disk I/O rates of the open databases since the previous sample. The I/O of
 // a database that was closed in the meantime is omitted.
-func (f *metricsCache) sampleIO(metrics *nodeMetrics, open []*database.DB, seconds float64) {
+func (c *metricsCache) sampleIO(metrics *nodeMetrics, databases []*database.DB, seconds float64) {
 	cur := map[iometrics.Kind]iometrics.Totals{}
-	for _, db := range open {
+	for _, db := range databases {
 		for _, env := range db.Environments() {
 			for _, t := range env.IO.Totals() {
 				sum := cur[t.Kind]
@@ -234,7 +234,7 @@ func (f *metricsCache) sampleIO(metrics *nodeMetrics, open []*database.DB, secon
 	}
 	metrics.IO = []ioMetricsSummary{}
 	for kind, t := range cur {
-		prev := f.prevIO[kind]
+		prev := c.prevIO[kind]
 		if t.Count <= prev.Count {
 			continue
 		}
@@ -245,16 +245,16 @@ func (f *metricsCache) sampleIO(metrics *nodeMetrics, open []*database.DB, secon
 		})
 	}
 	slices.SortFunc(metrics.IO, func(a, b ioMetricsSummary) int { return strings.Compare(a.Type, b.Type) })
-	f.prevIO = cur
+	c.prevIO = cur
 }
 
-func (h *handler) databaseMetrics(open []*database.DB) ([]databaseMetrics, error) {
-	list := make([]databaseMetrics, 0, len(open))
+func (h *handler) sampleDatabases(databases []*database.DB) ([]databaseMetrics, error) {
+	list := make([]databaseMetrics, 0, len(databases))
 	queries := map[string]int{}
 	for _, q := range h.executor.Running().List("") {
 		queries[q.Database]++
 	}
-	for _, db := range open {
+	for _, db := range databases {
 		s, err := db.Stats()
 		if err != nil {
 			continue // the database is closing
@@ -262,9 +262,9 @@ func (h *handler) databaseMetrics(open []*database.DB) ([]databaseMetrics, error
 		d := databaseMetrics{
 			Name: db.Name(), Documents: s.Documents.Documents, Size: db.DiskBytes(), Queries: queries[db.Name()],
 		}
-		for _, x := range db.Indexes().All() {
+		for _, idx := range db.Indexes().All() {
 			d.Indexes++
-			if s, err := x.Stats(); err == nil {
+			if s, err := idx.Stats(); err == nil {
 				d.IndexErrors += s.StoredFailures
 				if s.Stale {
 					d.StaleIndexes++
@@ -305,7 +305,7 @@ func (h *handler) getLiveStats(r *web.Request) error {
 	db := r.DB
 	var last []byte
 	return h.env.ServeFeed(r, &web.Feed{Done: db.Closing(), CloseReason: web.DatabaseClosing, Poll: func(send web.SendFunc) error {
-		progress, err := databaseProgress(db)
+		progress, err := readDatabaseProgress(db)
 		if err != nil {
 			return err
 		}
@@ -318,7 +318,7 @@ func (h *handler) getLiveStats(r *web.Request) error {
 	}})
 }
 
-func databaseProgress(db *database.DB) (progressMetrics, error) {
+func readDatabaseProgress(db *database.DB) (progressMetrics, error) {
 	s, err := db.Stats()
 	if err != nil {
 		return progressMetrics{}, err
@@ -327,8 +327,8 @@ func databaseProgress(db *database.DB) (progressMetrics, error) {
 		CountOfDocuments: s.Documents.Documents, LastEtag: s.Documents.LastEtag, Indexed: db.Indexes().Mapped(),
 		WritesQueued: s.WritesQueued, Indexes: []indexProgress{},
 	}
-	for _, x := range db.Indexes().All() {
-		s, err := x.DetailedStats()
+	for _, idx := range db.Indexes().All() {
+		s, err := idx.DetailedStats()
 		entry := indexProgress{
 			Name: s.Name, State: string(s.State), Paused: s.Paused, Stale: s.Stale, Entries: s.Entries,
 			Errors: s.StoredFailures, MappedPerSecond: s.MappedPerSecond,

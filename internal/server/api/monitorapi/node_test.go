@@ -14,33 +14,33 @@ import (
 func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	next, other := n.OpenSocket("/admin/traffic-watch"), n.OpenSocket("/admin/traffic-watch?resourceName=other")
+	nextMessage, nextOtherMessage := n.OpenSocket("/admin/traffic-watch"), n.OpenSocket("/admin/traffic-watch?resourceName=other")
 	stalled := n.OpenStalledSocket("/admin/traffic-watch")
 	defer func() { _ = stalled.Close() }()
 	waitForWatchers(n, 3)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"a":1}`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users"}`)
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=none", "")
-	text := apitest.ReadUntil(next, `/databases/db1/docs?id=a"`)
-	for _, part := range []string{
+	text := apitest.ReadUntil(nextMessage, `/databases/db1/docs?id=a"`)
+	for _, substring := range []string{
 		`"HttpMethod":"PUT"`, `"ResponseStatusCode":201`, `"DatabaseName":"db1"`, `"RequestSizeInBytes":7`, `"ClientIP":"127.0.0.1"`,
 	} {
-		if !strings.Contains(text, part) {
-			t.Errorf("%s is missing from the traffic message %s", part, text)
+		if !strings.Contains(text, substring) {
+			t.Errorf("%s is missing from the traffic message %s", substring, text)
 		}
 	}
 	if !strings.Contains(text, `"CustomInfo":"from Users"`) {
-		apitest.ReadUntil(next, `"CustomInfo":"from Users"`)
+		apitest.ReadUntil(nextMessage, `"CustomInfo":"from Users"`)
 	}
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/queries", `{"Query":"from Users where"}`)
-	apitest.ReadUntil(next, `"CustomInfo":"from Users where"`)
+	apitest.ReadUntil(nextMessage, `"CustomInfo":"from Users where"`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where id() = 'x`+strings.Repeat("y", 3000)+`'"}`)
-	if got := apitest.ReadUntil(next, "xyyy"); strings.Count(got, `"IsCut":true`) != 1 || strings.Contains(got, strings.Repeat("y", 2048)) {
+	if got := apitest.ReadUntil(nextMessage, "xyyy"); strings.Count(got, `"IsCut":true`) != 1 || strings.Contains(got, strings.Repeat("y", 2048)) {
 		t.Errorf("record of a long query = %s, want it truncated and marked with IsCut", got)
 	}
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=other", `{"DatabaseName":"other"}`)
 	n.Want(http.StatusOK, "GET", "/databases/other/docs", "")
-	if got := apitest.ReadUntil(other, "Requests"); strings.Contains(got, "db1") || !strings.Contains(got, "/databases/other/docs") {
+	if got := apitest.ReadUntil(nextOtherMessage, "Requests"); strings.Contains(got, "db1") || !strings.Contains(got, "/databases/other/docs") {
 		t.Errorf("traffic of the database other = %s, want only its own requests", got)
 	}
 }
@@ -58,21 +58,21 @@ func waitForWatchers(n *apitest.Node, want int64) {
 func TestLogs_AreWatchedAndConfigured(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	const configuration = "/admin/logs/configuration"
-	n.Want(http.StatusOK, "GET", configuration, "").WantField(t, "Operations", "CurrentMode")
-	n.Want(http.StatusNoContent, "POST", configuration, `{"Mode":"Information","RetentionTime":"1000.00:00:00","RetentionSize":1048576,"Compress":true}`)
-	a := n.Want(http.StatusOK, "GET", configuration, "")
-	a.WantField(t, "Information", "CurrentMode")
-	a.WantField(t, "Operations", "Mode")
-	a.WantField(t, "1000.00:00:00", "RetentionTime")
-	a.WantField(t, 1048576.0, "RetentionSize")
-	a.WantField(t, true, "Compress")
-	n.Want(http.StatusBadRequest, "POST", configuration, `{"Mode":"Loud"}`).WantError(t, "BadRequestException", "None, Operations or Information")
-	n.Want(http.StatusNotImplemented, "POST", configuration, `{"Mode":"None","Persist":true}`)
+	const configPath = "/admin/logs/configuration"
+	n.Want(http.StatusOK, "GET", configPath, "").WantField(t, "Operations", "CurrentMode")
+	n.Want(http.StatusNoContent, "POST", configPath, `{"Mode":"Information","RetentionTime":"1000.00:00:00","RetentionSize":1048576,"Compress":true}`)
+	resp := n.Want(http.StatusOK, "GET", configPath, "")
+	resp.WantField(t, "Information", "CurrentMode")
+	resp.WantField(t, "Operations", "Mode")
+	resp.WantField(t, "1000.00:00:00", "RetentionTime")
+	resp.WantField(t, 1048576.0, "RetentionSize")
+	resp.WantField(t, true, "Compress")
+	n.Want(http.StatusBadRequest, "POST", configPath, `{"Mode":"Loud"}`).WantError(t, "BadRequestException", "None, Operations or Information")
+	n.Want(http.StatusNotImplemented, "POST", configPath, `{"Mode":"None","Persist":true}`)
 
-	next := n.OpenSocket("/admin/logs/watch")
+	nextMessage := n.OpenSocket("/admin/logs/watch")
 	n.Log.Info("something happens", "db", "db1")
-	apitest.ReadUntil(next, `msg=\"something happens\" db=db1`)
+	apitest.ReadUntil(nextMessage, `msg=\"something happens\" db=db1`)
 	files := n.GetArchive("/admin/logs/download")
 	if !strings.Contains(files["log.txt"], "something happens") {
 		t.Errorf("downloaded files = %v, want log.txt with the logged message", files)
@@ -86,10 +86,10 @@ func TestLogs_AreWatchedAndConfigured(t *testing.T) {
 func TestMetrics_ReportNodeActivity(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	next := n.OpenSocket("/admin/stats/live")
-	next()
+	nextMessage := n.OpenSocket("/admin/stats/live")
+	nextMessage()
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"a":1}`)
-	text := apitest.ReadUntil(next, `"Documents":1`)
+	text := apitest.ReadUntil(nextMessage, `"Documents":1`)
 	var got struct {
 		Memory    struct{ Parts []any }
 		Requests  struct{ Total, PerSecond, P99 float64 }
@@ -108,48 +108,48 @@ func TestMetrics_ReportNodeActivity(t *testing.T) {
 func TestLiveStats_FollowIndexes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	next := n.OpenSocket("/databases/db1/stats/live")
-	if got := next(); got != `{"CountOfDocuments":0,"LastEtag":0,"Indexed":0,"WritesQueued":0,"Indexes":[]}` {
+	nextMessage := n.OpenSocket("/databases/db1/stats/live")
+	if got := nextMessage(); got != `{"CountOfDocuments":0,"LastEtag":0,"Indexed":0,"WritesQueued":0,"Indexes":[]}` {
 		t.Errorf("statistics of an empty database = %s, want all zero", got)
 	}
-	response := n.HoldQuery()
-	apitest.ReadUntil(next, `"Name":"Auto/Users/ByName","State":"Normal","Paused":true,"Stale":true,"Entries":1,"Errors":0`)
+	response := n.StartBlockedQuery()
+	apitest.ReadUntil(nextMessage, `"Name":"Auto/Users/ByName","State":"Normal","Paused":true,"Stale":true,"Entries":1,"Errors":0`)
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/start", "")
-	apitest.ReadUntil(next, `"Paused":false,"Stale":false,"Entries":2`)
+	apitest.ReadUntil(nextMessage, `"Paused":false,"Stale":false,"Entries":2`)
 	<-response
 }
 
 func TestSettings_ReportSource(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Cluster.OperationTimeoutInSec=7")
-	find := func(path, key string) string {
+	describeSetting := func(path, key string) string {
 		t.Helper()
-		var in struct {
+		var decoded struct {
 			Settings []struct{ Key, Value, Default, Source string }
 		}
-		if err := json.Unmarshal([]byte(n.Want(http.StatusOK, "GET", path, "").Body), &in); err != nil {
+		if err := json.Unmarshal([]byte(n.Want(http.StatusOK, "GET", path, "").Body), &decoded); err != nil {
 			t.Fatal(err)
 		}
-		for _, s := range in.Settings {
+		for _, s := range decoded.Settings {
 			if s.Key == key {
 				return strings.Join([]string{s.Value, s.Default, s.Source}, " ")
 			}
 		}
 		return "missing"
 	}
-	f := func(path, key, want string) {
+	wantSetting := func(path, key, want string) {
 		t.Helper()
-		if got := find(path, key); got != want {
+		if got := describeSetting(path, key); got != want {
 			t.Errorf("%s of %s: got %q, want %q", key, path, got, want)
 		}
 	}
 	const nodePath, databasePath = "/admin/configuration/settings", "/databases/db1/admin/configuration/settings"
-	f(nodePath, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
-	f(nodePath, "RunInMemory", "false false Default")
+	wantSetting(nodePath, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
+	wantSetting(nodePath, "RunInMemory", "false false Default")
 	n.Want(http.StatusNoContent, "PUT", databasePath, `{"Indexing.MapTimeoutInSec":"9","Etl.Sql.Password":"hidden"}`)
-	f(databasePath, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
-	f(databasePath, "Etl.Sql.Password", "***  DatabaseRecord")
-	if got := find(databasePath, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
+	wantSetting(databasePath, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
+	wantSetting(databasePath, "Etl.Sql.Password", "***  DatabaseRecord")
+	if got := describeSetting(databasePath, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
 		t.Errorf("overridden setting = %q, want the value 9 from DatabaseRecord", got)
 	}
 }
@@ -158,12 +158,12 @@ func TestSettings_ReportSource(t *testing.T) {
 func TestSettings_DatabaseOverridesApplyAfterReload(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const settings = "/databases/db1/admin/configuration/settings"
+	const settingsPath = "/databases/db1/admin/configuration/settings"
 	const twentySteps = `{"Patch":{"Script":"for (let i = 0; i < 20; i++);"}}`
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	n.Want(http.StatusBadRequest, "PUT", settings, `{"patching.maxstepsforscript":"many"}`).WantError(t, "BadRequestException", "Patching.MaxStepsForScript")
-	n.Want(http.StatusNoContent, "PUT", settings, `{"patching.maxstepsforscript":"10","DataDir":"elsewhere"}`)
-	body := n.Want(http.StatusOK, "GET", settings, "").Body
+	n.Want(http.StatusBadRequest, "PUT", settingsPath, `{"patching.maxstepsforscript":"many"}`).WantError(t, "BadRequestException", "Patching.MaxStepsForScript")
+	n.Want(http.StatusNoContent, "PUT", settingsPath, `{"patching.maxstepsforscript":"10","DataDir":"elsewhere"}`)
+	body := n.Want(http.StatusOK, "GET", settingsPath, "").Body
 	for _, want := range []string{
 		`{"Key":"Patching.MaxStepsForScript","Value":"10","Default":"10000","Source":"DatabaseRecord",`,
 		`{"Key":"DataDir","Value":"elsewhere","Default":"rookery-data","Source":"DatabaseRecord",`,

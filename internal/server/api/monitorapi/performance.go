@@ -11,23 +11,23 @@ import (
 // getPerfMetrics returns metrics about a database's transactions and the batches of commands that
 // they committed, and the recorded write stalls.
 func (h *handler) getPerfMetrics(r *web.Request) error {
-	s, err := r.DB.Stats()
+	stats, err := r.DB.Stats()
 	if err != nil {
 		return err
 	}
-	b := r.DB.Batches()
-	r.IntField(`{"Transactions":{"Count":`, int64(s.Storage.Commits))
-	r.IntField(`,"Size":`, s.Storage.JournaledBytes)
-	r.IntField(`},"Queue":{"Waiting":`, int64(s.WritesQueued))
-	r.IntField(`},"Batches":{"Count":`, int64(b.Count))
-	r.IntField(`,"Commands":`, int64(b.Commands))
-	r.IntField(`,"Refused":`, int64(b.Refused))
-	r.IntField(`,"LargestBatch":`, int64(b.Largest))
-	r.IntField(`,"Size":`, b.Bytes)
-	writeDurations(r.Response, b.Time, b.Longest, b.Count)
-	writeHistogram(r.Response, &b.Histogram)
+	batches := r.DB.Batches()
+	r.IntField(`{"Transactions":{"Count":`, int64(stats.Storage.Commits))
+	r.IntField(`,"Size":`, stats.Storage.JournaledBytes)
+	r.IntField(`},"Queue":{"Waiting":`, int64(stats.WritesQueued))
+	r.IntField(`},"Batches":{"Count":`, int64(batches.Count))
+	r.IntField(`,"Commands":`, int64(batches.Commands))
+	r.IntField(`,"Refused":`, int64(batches.Refused))
+	r.IntField(`,"LargestBatch":`, int64(batches.Largest))
+	r.IntField(`,"Size":`, batches.Bytes)
+	writeDurations(r.Response, batches.Time, batches.Longest, batches.Count)
+	writeHistogram(r.Response, &batches.Histogram)
 	r.Str(`,"Recent":[`)
-	for i, run := range b.Recent {
+	for i, run := range batches.Recent {
 		r.Comma(i)
 		writeBatchRun(r.Response, run)
 		r.Str(`}`)

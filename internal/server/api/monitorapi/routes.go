@@ -17,9 +17,9 @@ import (
 
 // Options holds the sources that the routes report on.
 type Options struct {
-	Traffic        *Traffic
-	Logs           *logbuffer.Handler
-	ProcessorTimes monitor.CPUTimes // the baseline for the first reading of CPU usage
+	Traffic  *Traffic
+	Logs     *logbuffer.Handler
+	CPUTimes monitor.CPUTimes // the baseline for the first reading of CPU usage
 }
 
 // handler holds the dependencies of this package's routes.
@@ -35,7 +35,7 @@ type handler struct {
 	metrics   metricsCache
 	startedAt time.Time
 	logs      *logbuffer.Handler
-	logging   atomic.Pointer[logConfiguration] // nil until a client sets it
+	logConfig atomic.Pointer[logConfiguration] // nil until a client sets it
 }
 
 // Routes returns the routes for statistics, logs, traffic and debug packages.
@@ -48,7 +48,7 @@ func Routes(env *web.Env, o Options) []web.Route {
 		executor:  env.Executor,
 		now:       env.Now,
 		traffic:   o.Traffic,
-		metrics:   metricsCache{prevCPU: o.ProcessorTimes},
+		metrics:   metricsCache{prevCPU: o.CPUTimes},
 		startedAt: time.Now(),
 		logs:      o.Logs,
 	}

@@ -24,7 +24,7 @@ func (h *handler) getStats(r *web.Request) error {
 // getDetailedStats is like getStats, but adds the counts of identities, compare-exchange values and
 // deleted time series ranges.
 func (h *handler) getDetailedStats(r *web.Request) error {
-	s, err := writeStats(r)
+	stats, err := writeStats(r)
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (h *handler) getDetailedStats(r *web.Request) error {
 		r.IntField(`,"CountOfIdentities":`, counts.Identities)
 		r.IntField(`,"CountOfCompareExchange":`, counts.CompareExchange)
 		r.Str(`,"CountOfCompareExchangeTombstones":0`)
-		r.IntField(`,"CountOfTimeSeriesDeletedRanges":`, s.Series.DeletedRanges)
+		r.IntField(`,"CountOfTimeSeriesDeletedRanges":`, stats.Series.DeletedRanges)
 		r.Str(`}`)
 		return err
 	})
@@ -42,48 +42,48 @@ func (h *handler) getDetailedStats(r *web.Request) error {
 // writeStats appends the database statistics as a JSON object, without the closing brace. Features
 // that this version does not have are reported as 0.
 func writeStats(r *web.Request) (database.Stats, error) {
-	s, err := r.DB.Stats()
+	stats, err := r.DB.Stats()
 	if err != nil {
-		return s, err
+		return stats, err
 	}
 	indexes := r.DB.Indexes().All()
-	r.IntField(`{"LastDocEtag":`, s.Documents.LastDocumentEtag)
-	r.IntField(`,"LastDatabaseEtag":`, s.Documents.LastEtag)
+	r.IntField(`{"LastDocEtag":`, stats.Documents.LastDocumentEtag)
+	r.IntField(`,"LastDatabaseEtag":`, stats.Documents.LastEtag)
 	r.IntField(`,"CountOfIndexes":`, int64(len(indexes)))
-	r.IntField(`,"CountOfDocuments":`, s.Documents.Documents)
-	r.IntField(`,"CountOfRevisionDocuments":`, s.Documents.Revisions)
-	r.IntField(`,"CountOfDocumentsConflicts":`, s.Documents.Conflicts)
-	r.IntField(`,"CountOfTombstones":`, s.Documents.Tombstones)
-	r.IntField(`,"CountOfConflicts":`, s.Documents.Versions)
-	r.IntField(`,"CountOfAttachments":`, s.Attachments.Attachments)
-	r.IntField(`,"CountOfUniqueAttachments":`, s.Attachments.Unique)
-	r.IntField(`,"CountOfCounterEntries":`, s.Counters)
-	r.IntField(`,"CountOfTimeSeriesSegments":`, s.Series.Segments)
-	last, err := render.IndexList(r.Response, indexes)
+	r.IntField(`,"CountOfDocuments":`, stats.Documents.Documents)
+	r.IntField(`,"CountOfRevisionDocuments":`, stats.Documents.Revisions)
+	r.IntField(`,"CountOfDocumentsConflicts":`, stats.Documents.Conflicts)
+	r.IntField(`,"CountOfTombstones":`, stats.Documents.Tombstones)
+	r.IntField(`,"CountOfConflicts":`, stats.Documents.Versions)
+	r.IntField(`,"CountOfAttachments":`, stats.Attachments.Attachments)
+	r.IntField(`,"CountOfUniqueAttachments":`, stats.Attachments.Unique)
+	r.IntField(`,"CountOfCounterEntries":`, stats.Counters)
+	r.IntField(`,"CountOfTimeSeriesSegments":`, stats.Series.Segments)
+	lastIndexed, err := render.IndexList(r.Response, indexes)
 	if err != nil {
-		return s, err
+		return stats, err
 	}
 	r.Str(`,"DatabaseChangeVector":`)
-	r.Quote(s.Documents.ChangeVector)
+	r.Quote(stats.Documents.ChangeVector)
 	r.Str(`,"DatabaseId":`)
 	r.Quote(r.DB.ID())
-	r.IntField(`,"NumberOfTransactionMergerQueueOperations":`, int64(s.WritesQueued))
+	r.IntField(`,"NumberOfTransactionMergerQueueOperations":`, int64(stats.WritesQueued))
 	r.Str(`,"Is64Bit":`)
 	r.Bool(strconv.IntSize == 64)
 	r.Str(`,"Pager":"Rookery.MappedFile"`)
-	r.TimeField(`,"LastIndexingTime":`, last)
+	r.TimeField(`,"LastIndexingTime":`, lastIndexed)
 	r.Str(`,"SizeOnDisk":`)
 	writeSize(r.Response, r.DB.DiskBytes())
 	r.Str(`,"TempBuffersSizeOnDisk":`)
 	writeSize(r.Response, 0)
 	r.Str(`,"Storage":{"TransactionId":`)
-	r.Int(int64(s.Storage.Tx))
-	r.IntField(`,"DataFileBytes":`, s.Storage.DataBytes)
-	r.IntField(`,"JournalFileBytes":`, (s.Storage.Journals.Bytes + s.Storage.Journals.SpareBytes))
-	r.IntField(`,"UnflushedBytes":`, s.Storage.UnflushedBytes)
-	r.IntField(`,"SlowIO":`, int64(s.Storage.SlowIO))
+	r.Int(int64(stats.Storage.Tx))
+	r.IntField(`,"DataFileBytes":`, stats.Storage.DataBytes)
+	r.IntField(`,"JournalFileBytes":`, (stats.Storage.Journals.Bytes + stats.Storage.Journals.SpareBytes))
+	r.IntField(`,"UnflushedBytes":`, stats.Storage.UnflushedBytes)
+	r.IntField(`,"SlowIO":`, int64(stats.Storage.SlowIO))
 	r.Str(`}`)
-	return s, nil
+	return stats, nil
 }
 
 // getCollectionStats returns the number of documents in each collection.

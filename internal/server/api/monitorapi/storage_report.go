@@ -146,8 +146,8 @@ func newStructureReport(in storage.StructureReport, details bool) structureRepor
 	if details {
 		out.UsedSpaceInBytes, out.Density = &in.UsedBytes, &in.Density
 		if in.SectionPages > 0 {
-			u := rowsReport(in.Rows)
-			out.Rows = &u
+			rows := rowsReport(in.Rows)
+			out.Rows = &rows
 		}
 	}
 	return out

@@ -9,32 +9,32 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestStorageReport(t *testing.T) {
+func TestStorageReport_AccountsForDataFile(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for i := range 20 {
 		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=users/", i), `{"pad":"`+strings.Repeat("x", 1000*i)+`"}`)
 	}
 	for _, path := range []string{"/databases/db1/debug/storage/report", "/databases/db1/debug/storage/all-environments/report"} {
-		a := n.Want(http.StatusOK, "GET", path, "")
-		a.WantField(t, "documents", "Results", 0, "Name")
-		a.WantField(t, "Documents", "Results", 0, "Type")
-		a.WantField(t, "@catalog", "Results", 0, "Report", "Structures", 0, "Name")
-		number := func(name string) float64 {
-			v, _ := a.Get(t, "Results", 0, "Report", "DataFile", name).(float64)
+		resp := n.Want(http.StatusOK, "GET", path, "")
+		resp.WantField(t, "documents", "Results", 0, "Name")
+		resp.WantField(t, "Documents", "Results", 0, "Type")
+		resp.WantField(t, "@catalog", "Results", 0, "Report", "Structures", 0, "Name")
+		dataFileField := func(name string) float64 {
+			v, _ := resp.Get(t, "Results", 0, "Report", "DataFile", name).(float64)
 			return v
 		}
-		parts := number("UsedSpaceInBytes") + number("FreeSpaceInBytes") + number("PreallocatedSpaceInBytes")
-		if total := number("AllocatedSpaceInBytes") + number("BeyondFileInBytes"); parts != total || total == 0 {
-			t.Errorf("used, free and preallocated space = %v bytes, want the nonzero total %v: %s", parts, total, a.Body)
+		parts := dataFileField("UsedSpaceInBytes") + dataFileField("FreeSpaceInBytes") + dataFileField("PreallocatedSpaceInBytes")
+		if total := dataFileField("AllocatedSpaceInBytes") + dataFileField("BeyondFileInBytes"); parts != total || total == 0 {
+			t.Errorf("used, free and preallocated space = %v bytes, want the nonzero total %v: %s", parts, total, resp.Body)
 		}
-		if strings.Contains(a.Body, "Density") {
-			t.Errorf("got details without requesting them: %s", a.Body)
+		if strings.Contains(resp.Body, "Density") {
+			t.Errorf("got details without requesting them: %s", resp.Body)
 		}
-		d := n.Want(http.StatusOK, "GET", path+"?details=true", "")
+		detailed := n.Want(http.StatusOK, "GET", path+"?details=true", "")
 		for _, want := range []string{`"Density":`, `"RowBytes":`, `"documents.etag"`} {
-			if !strings.Contains(d.Body, want) {
-				t.Errorf("%s is missing from the detailed report %s", want, d.Body)
+			if !strings.Contains(detailed.Body, want) {
+				t.Errorf("%s is missing from the detailed report %s", want, detailed.Body)
 			}
 		}
 	}
@@ -46,14 +46,14 @@ func TestStorageReport(t *testing.T) {
 func TestEnvironments_IncludeIndexes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	next := n.OpenSocket(livePath)
+	nextMessage := n.OpenSocket(livePath)
 	apitest.PutUsers(n, "Ada", "Bob")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
 	apitest.WaitForIndex(n, "Users/ByName")
-	apitest.ReadUntil(next, `"Name":"Users/ByName","Type":"Index"`)
-	const report, io = "/databases/db1/debug/storage/report", "/databases/db1/debug/io-metrics"
-	n.Want(http.StatusOK, "GET", io, "").WantField(t, "Users/ByName", "Environments", 1, "Name")
-	all := n.Want(http.StatusOK, "GET", report, "")
+	apitest.ReadUntil(nextMessage, `"Name":"Users/ByName","Type":"Index"`)
+	const reportPath, ioPath = "/databases/db1/debug/storage/report", "/databases/db1/debug/io-metrics"
+	n.Want(http.StatusOK, "GET", ioPath, "").WantField(t, "Users/ByName", "Environments", 1, "Name")
+	all := n.Want(http.StatusOK, "GET", reportPath, "")
 	all.WantField(t, "documents", "Results", 0, "Name")
 	all.WantField(t, "Index", "Results", 1, "Type")
 	stats := n.Want(http.StatusOK, "GET", "/databases/db1/stats", "")
@@ -64,12 +64,12 @@ func TestEnvironments_IncludeIndexes(t *testing.T) {
 	if total, documents := stat("SizeOnDisk", "SizeInBytes"), stat("Storage", "DataFileBytes")+stat("Storage", "JournalFileBytes"); total <= documents || documents == 0 {
 		t.Errorf("size on disk = %v, want more than the %v bytes of the documents environment", total, documents)
 	}
-	one := n.Want(http.StatusOK, "GET", report+"?name=users/byname&details=true", "")
-	one.WantField(t, "Users/ByName", "Results", 0, "Name")
-	if !strings.Contains(one.Body, `"Density":`) || strings.Contains(one.Body, "documents.etag") {
-		t.Errorf("report of the index = %s, want details and no structures of documents", one.Body)
+	indexOnly := n.Want(http.StatusOK, "GET", reportPath+"?name=users/byname&details=true", "")
+	indexOnly.WantField(t, "Users/ByName", "Results", 0, "Name")
+	if !strings.Contains(indexOnly.Body, `"Density":`) || strings.Contains(indexOnly.Body, "documents.etag") {
+		t.Errorf("report of the index = %s, want details and no structures of documents", indexOnly.Body)
 	}
-	if got := n.Want(http.StatusOK, "GET", report+"?name=none", "").Body; got != `{"Results":[]}` {
+	if got := n.Want(http.StatusOK, "GET", reportPath+"?name=none", "").Body; got != `{"Results":[]}` {
 		t.Errorf("report of an unknown environment = %s, want no results", got)
 	}
 }

@@ -32,7 +32,7 @@ type Traffic struct {
 type requestTotals struct {
 	count, failed  uint64 // failed counts 5xx and aborted responses
 	received, sent int64  // body bytes
-	time           time.Duration
+	duration       time.Duration
 	histogram      iometrics.Histogram
 }
 
@@ -71,7 +71,7 @@ func (t *Traffic) Begin() time.Time {
 func (t *Traffic) End(r *web.Request, start time.Time, completed bool) {
 	elapsed := time.Since(start)
 	t.running.Add(-1)
-	id := t.count(r, start.Add(elapsed), elapsed, completed)
+	id := t.addToTotals(r, start.Add(elapsed), elapsed, completed)
 	if t.watchers.Load() == 0 {
 		return
 	}
@@ -82,9 +82,9 @@ func (t *Traffic) End(r *web.Request, start time.Time, completed bool) {
 	t.recent.Add(requestRecord{
 		TimeStamp: start.UTC(), RequestID: id, HTTPMethod: r.Method,
 		ElapsedMilliseconds: float64(elapsed) / float64(time.Millisecond), ResponseStatusCode: r.SentStatus(),
-		RequestURI: truncateUTF8(uri, watchedTextBytes), DatabaseName: r.DBName,
-		CustomInfo: truncateUTF8(r.QueryText, watchedTextBytes), ClientIP: r.ClientIP(),
-		IsCut:              max(len(uri), len(r.QueryText)) > watchedTextBytes,
+		RequestURI: truncateUTF8(uri, watchedTextBytesMax), DatabaseName: r.DBName,
+		CustomInfo: truncateUTF8(r.QueryText, watchedTextBytesMax), ClientIP: r.ClientIP(),
+		IsCut:              max(len(uri), len(r.QueryText)) > watchedTextBytesMax,
 		RequestSizeInBytes: max(0, r.ContentLength), ResponseSizeInBytes: r.SentBytes,
 	})
 }
@@ -105,7 +105,7 @@ func redactQuery(query string) string {
 
 // addToTotals adds a finished request to the totals and to the per-second history, and returns the
 // ID of the request.
-func (t *Traffic) count(r *web.Request, ended time.Time, elapsed time.Duration, completed bool) (id uint64) {
+func (t *Traffic) addToTotals(r *web.Request, ended time.Time, elapsed time.Duration, completed bool) (id uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.perSecond.add(r, ended, elapsed)
@@ -116,7 +116,7 @@ func (t *Traffic) count(r *web.Request, ended time.Time, elapsed time.Duration, 
 	t.totals.received += max(0, r.ContentLength)
 	t.totals.sent += r.SentBytes
 	if !r.Hijacked { // a WebSocket's lifetime is up to the client and is not a latency
-		t.totals.time += elapsed
+		t.totals.duration += elapsed
 		t.totals.histogram.Add(elapsed)
 	}
 	return t.totals.count
@@ -141,15 +141,15 @@ func truncateUTF8(s string, maxBytes int) string {
 // parameter "resourceName" restricts the stream to one database.
 func (h *handler) getTrafficWatch(r *web.Request) error {
 	dbName := r.Params.Get("resourceName")
-	t := h.traffic
-	lastSeen := t.recent.Last()
-	t.watchers.Add(1)
-	defer t.watchers.Add(-1)
+	traffic := h.traffic
+	lastSeen := traffic.recent.Last()
+	traffic.watchers.Add(1)
+	defer traffic.watchers.Add(-1)
 	var list []requestRecord
 	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {
 		for {
 			var lost uint64
-			list, lost = t.recent.Since(lastSeen, watchedBatch, list[:0])
+			list, lost = traffic.recent.Since(lastSeen, watchedBatchMax, list[:0])
 			if len(list) == 0 {
 				return nil
 			}

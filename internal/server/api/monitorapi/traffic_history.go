@@ -21,7 +21,7 @@ type requestSum struct {
 	requestGroup
 	second                int64 // Unix time
 	count, received, sent int64
-	time                  time.Duration
+	duration              time.Duration
 }
 
 // requestHistory holds the sums of the most recent seconds in which requests finished. It is not
@@ -62,7 +62,7 @@ func (h *requestHistory) add(r *web.Request, ended time.Time, elapsed time.Durat
 	sum.received += max(0, r.ContentLength)
 	sum.sent += r.SentBytes
 	if !r.Hijacked {
-		sum.time += elapsed
+		sum.duration += elapsed
 	}
 }
 
@@ -116,7 +116,7 @@ func (h *handler) getTrafficHistory(r *web.Request) error {
 		}
 		result := requestSumResponse{
 			Time: time.Unix(s.second, 0).UTC(), DatabaseName: s.database, ResponseStatusCode: s.status,
-			Count: s.count, RequestSizeInBytes: s.received, ResponseSizeInBytes: s.sent, ElapsedMilliseconds: web.Milliseconds(s.time),
+			Count: s.count, RequestSizeInBytes: s.received, ResponseSizeInBytes: s.sent, ElapsedMilliseconds: web.Milliseconds(s.duration),
 		}
 		if s.route != nil {
 			result.HTTPMethod, result.Route = s.route.Method, s.route.Path

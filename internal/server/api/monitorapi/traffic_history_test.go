@@ -14,7 +14,7 @@ import (
 func TestTrafficHistory_AggregatesRequests(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(query string, want map[string]int) {
+	wantCounts := func(query string, want map[string]int) {
 		t.Helper()
 		var resp struct {
 			Results []struct {
@@ -41,19 +41,19 @@ func TestTrafficHistory_AggregatesRequests(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/DB1/docs?id=A", "")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
 	want := map[string]int{"db1 PUT /databases/{db}/docs 201": 1, "db1 GET /databases/{db}/docs 200": 2, "db1 GET /databases/{db}/docs 404": 1}
-	f("?resourceName=DB1", want)
+	wantCounts("?resourceName=DB1", want)
 
 	// The names of databases that do not exist are not recorded.
 	n.Want(http.StatusServiceUnavailable, "GET", "/databases/one/docs?id=a", "")
 	n.Want(http.StatusServiceUnavailable, "GET", "/databases/two/docs?id=a", "")
-	f("?resourceName=db1", want)
+	wantCounts("?resourceName=db1", want)
 	want[" GET /databases/{db}/docs 503"] = 2
-	f("", want)
+	wantCounts("", want)
 	n.Want(http.StatusBadRequest, "GET", "/admin/traffic-history?seconds=many", "")
 }
 
 // A server without Options.Machine, such as this one, takes no samples.
-func TestHistories_MayBeEmpty(t *testing.T) {
+func TestStatsHistory_SucceedsWithoutSamples(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/history", "")

@@ -54,19 +54,19 @@ func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 
 // postAnalyzerTest returns the terms that an analyzer's code produces for a text.
 func (h *handler) postAnalyzerTest(r *web.Request) error {
-	var in struct{ Name, Code, Text string }
-	if err := r.DecodeBody(&in, "an object with Code and Text"); err != nil {
+	var request struct{ Name, Code, Text string }
+	if err := r.DecodeBody(&request, "an object with Code and Text"); err != nil {
 		return err
 	}
-	if in.Code == "" {
+	if request.Code == "" {
 		return &web.InvalidError{What: "property Code", Want: `a recipe such as {"Tokenizer": "Standard", "Filters": ["LowerCase"]}`}
 	}
-	if len(in.Text) > analyzedBytesMax {
+	if len(request.Text) > analyzedBytesMax {
 		return &web.InvalidError{
-			What: "property Text", Value: web.Truncate(in.Text), Want: fmt.Sprintf("at most %d KiB", analyzedBytesMax>>10),
+			What: "property Text", Value: web.Truncate(request.Text), Want: fmt.Sprintf("at most %d KiB", analyzedBytesMax>>10),
 		}
 	}
-	terms, truncated, err := index.DryRunAnalyzer(in.Name, in.Code, in.Text, analyzedTermsMax)
+	terms, truncated, err := index.DryRunAnalyzer(request.Name, request.Code, request.Text, analyzedTermsMax)
 	if err != nil {
 		return err
 	}
@@ -79,25 +79,25 @@ func (h *handler) postAnalyzerTest(r *web.Request) error {
 // putCode stores the analyzers or sorters in the body. If check rejects any of them, it stores
 // none.
 func (h *handler) putCode(r *web.Request, kind state.CodeKind, check func(state.Code) error) error {
-	var in map[state.CodeKind][]state.Code
+	var request map[state.CodeKind][]state.Code
 	want := "an object with " + string(kind) + ", an array of objects with Name and Code"
-	if err := r.DecodeBody(&in, want); err != nil {
+	if err := r.DecodeBody(&request, want); err != nil {
 		return err
 	}
-	if len(in[kind]) == 0 {
+	if len(request[kind]) == 0 {
 		return &web.InvalidError{What: "property " + string(kind) + " of the body", Want: want}
 	}
-	put := map[string]state.Code{}
-	for _, c := range in[kind] {
+	byName := map[string]state.Code{}
+	for _, c := range request[kind] {
 		if c.Name == "" || c.Code == "" {
 			return &web.InvalidError{What: "the Name or the Code of one of " + string(kind), Want: "both"}
 		}
 		if err := check(c); err != nil {
 			return err
 		}
-		put[c.Name] = c
+		byName[c.Name] = c
 	}
-	text, err := json.Marshal(put)
+	text, err := json.Marshal(byName)
 	if err != nil {
 		return err
 	}

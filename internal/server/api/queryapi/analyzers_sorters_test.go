@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestSorters(t *testing.T) {
+func TestSorters_OrderResultsAndRejectInvalidCode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for i, size := range []string{`"L"`, `"s"`, `"M"`, `"S"`, `null`} {
@@ -17,9 +17,9 @@ func TestSorters(t *testing.T) {
 	}
 	wantOrder := func(want ...string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'sizes') desc, id()"}`)
+		resp := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'sizes') desc, id()"}`)
 		for i, id := range want {
-			a.WantField(t, id, "Results", i, "@metadata", "@id")
+			resp.WantField(t, id, "Results", i, "@metadata", "@id")
 		}
 	}
 	wantMissing := func() {
@@ -49,10 +49,10 @@ func TestSorters(t *testing.T) {
 		t.Errorf("server-wide sorters after the delete = %s, want none", got)
 	}
 
-	wantRejected := func(code, part string) {
+	wantRejected := func(code, substring string) {
 		t.Helper()
 		n.Want(http.StatusInternalServerError, "PUT", "/databases/db1/admin/sorters", fmt.Sprintf(`{"Sorters":[{"Name":"X","Code":%q}]}`, code)).
-			WantError(t, "SorterCompilationException", part)
+			WantError(t, "SorterCompilationException", substring)
 	}
 	wantRejected("using Lucene.Net.Search;\npublic class X : FieldComparator { }", "a sorter is a JavaScript function")
 	wantRejected("x => {\n  return (x;\n}", "line 2")
@@ -64,22 +64,22 @@ func TestSorters(t *testing.T) {
 		`{"Query":"from Shirts order by custom(Size, 'Y')"}`).WantError(t, "SorterCompilationException", "it returned an object")
 }
 
-func TestAnalyzers(t *testing.T) {
+func TestAnalyzers_ApplyToIndexesAndRejectInvalidCode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const class = `using Lucene.Net.Analysis;\npublic class Folded : Analyzer {\n  public override TokenStream TokenStream(string field, TextReader reader) {\n` +
 		`    return new ASCIIFoldingFilter(new LowerCaseFilter(new WhitespaceTokenizer(reader)));\n  }\n}`
-	const put = `{"Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Folded"}}}]}`
+	const indexBody = `{"Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Folded"}}}]}`
 	wantMatches := func(want float64, words string) {
 		t.Helper()
 		n.Want(http.StatusOK, "POST", apitest.QueriesPath,
 			`{"Query":"from index 'I' where search(name, '`+words+`')","WaitForNonStaleResults":true}`).WantField(t, want, "TotalResults")
 	}
 	apitest.PutUsers(n, "Zoë Ångström", "Zoe")
-	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", put).WantError(t, "IndexCompilationException",
+	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", indexBody).WantError(t, "IndexCompilationException",
 		"Cannot find analyzer type 'Folded' for field: name")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", put)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", indexBody)
 	wantMatches(2, "ZOE")
 	wantMatches(1, "angst*")
 	// The index is rebuilt when its analyzer is replaced.
@@ -94,9 +94,9 @@ func TestAnalyzers(t *testing.T) {
 	wantMatches(1, "zoe")
 	n.Want(http.StatusOK, "RESET", "/databases/db1/indexes?name=I", "")
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats?name=I", "").WantField(t, "Error", "Results", 0, "State")
-	errors := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/errors?name=I", "")
-	if got, _ := errors.Get(t, "Results", 0, "Errors", 0, "Error").(string); got == "" {
-		t.Errorf("index errors = %s, want an error for the missing analyzer", errors.Body)
+	indexErrors := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/errors?name=I", "")
+	if got, _ := indexErrors.Get(t, "Results", 0, "Errors", 0, "Error").(string); got == "" {
+		t.Errorf("index errors = %s, want an error for the missing analyzer", indexErrors.Body)
 	}
 	// A server-wide analyzer with that name makes the index work again.
 	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
@@ -108,10 +108,10 @@ func TestAnalyzers(t *testing.T) {
 		t.Errorf("server-wide analyzers after the delete = %s, want none", remaining.Body)
 	}
 
-	wantRejected := func(code, part string) {
+	wantRejected := func(code, substring string) {
 		t.Helper()
 		n.Want(http.StatusInternalServerError, "PUT", "/databases/db1/admin/analyzers", fmt.Sprintf(`{"Analyzers":[{"Name":"X","Code":%q}]}`, code)).
-			WantError(t, "AnalyzerCompilationException", part)
+			WantError(t, "AnalyzerCompilationException", substring)
 	}
 	wantRejected(`{"Tokenizer":"Words"}`, "there is no tokenizer")
 	wantRejected("class X : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new MyFilter(r); } }", "line 2, column")
@@ -124,8 +124,8 @@ func TestAnalyzers(t *testing.T) {
 func waitForReplacement(n *apitest.Node) {
 	n.T.Helper()
 	for {
-		a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats", "")
-		if all, _ := a.Get(n.T, "Results").([]any); len(all) < 2 {
+		resp := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats", "")
+		if all, _ := resp.Get(n.T, "Results").([]any); len(all) < 2 {
 			return
 		}
 	}
@@ -137,30 +137,30 @@ func TestAnalyzers_ReportServerWide(t *testing.T) {
 	const recipe = `"Code":"{\"Tokenizer\":\"Letter\"}"`
 	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"All",`+recipe+`},{"Name":"Both",`+recipe+`}]}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"BOTH",`+recipe+`}]}`)
-	a := n.Want(http.StatusOK, "GET", "/databases/db1/analyzers", "")
-	a.WantField(t, true, "Analyzers", 0, "ServerWide")
-	a.WantField(t, false, "Analyzers", 1, "ServerWide")
+	resp := n.Want(http.StatusOK, "GET", "/databases/db1/analyzers", "")
+	resp.WantField(t, true, "Analyzers", 0, "ServerWide")
+	resp.WantField(t, false, "Analyzers", 1, "ServerWide")
 	n.Want(http.StatusOK, "GET", "/admin/analyzers", "").WantField(t, true, "Analyzers", 1, "ServerWide")
 }
 
 func TestAnalyzers_DryRunReturnsTerms(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	try := func(status int, code, text string) apitest.Response {
+	postDryRun := func(status int, code, text string) apitest.Response {
 		t.Helper()
 		return n.Want(status, "POST", "/databases/db1/analyzers/test", fmt.Sprintf(`{"Name":"Mine","Code":%q,"Text":%q}`, code, text))
 	}
-	f := func(code, text, want string) {
+	wantTerms := func(code, text, want string) {
 		t.Helper()
-		if got := strings.TrimSpace(try(http.StatusOK, code, text).Body); got != want {
+		if got := strings.TrimSpace(postDryRun(http.StatusOK, code, text).Body); got != want {
 			t.Errorf("%s on %q: got %s, want %s", code, text, got, want)
 		}
 	}
 	const folded = `{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["der"]},"AsciiFolding"]}`
-	f(folded, "Der Bär, müde", `{"Terms":["bar","mude"],"Truncated":false}`)
-	f(folded, "", `{"Terms":[],"Truncated":false}`)
-	f(folded, strings.Repeat("a ", 1001), `{"Terms":[`+strings.Repeat(`"a",`, 999)+`"a"],"Truncated":true}`)
-	try(http.StatusInternalServerError, `{"Tokenizer":"Words"}`, "a").WantError(t, "AnalyzerCompilationException", `no tokenizer "Words"`)
-	try(http.StatusBadRequest, "", "a").WantError(t, "BadRequestException", "property Code")
-	try(http.StatusBadRequest, folded, strings.Repeat("a", 64<<10+1)).WantError(t, "BadRequestException", "64 KiB")
+	wantTerms(folded, "Der Bär, müde", `{"Terms":["bar","mude"],"Truncated":false}`)
+	wantTerms(folded, "", `{"Terms":[],"Truncated":false}`)
+	wantTerms(folded, strings.Repeat("a ", 1001), `{"Terms":[`+strings.Repeat(`"a",`, 999)+`"a"],"Truncated":true}`)
+	postDryRun(http.StatusInternalServerError, `{"Tokenizer":"Words"}`, "a").WantError(t, "AnalyzerCompilationException", `no tokenizer "Words"`)
+	postDryRun(http.StatusBadRequest, "", "a").WantError(t, "BadRequestException", "property Code")
+	postDryRun(http.StatusBadRequest, folded, strings.Repeat("a", 64<<10+1)).WantError(t, "BadRequestException", "64 KiB")
 }

@@ -28,7 +28,7 @@ type documentResult struct {
 
 // readUpdate reads and plans the update query in the body, and applies the parameter that lifts the
 // step limit of its script.
-func (h *handler) readUpdate(r *web.Request) (u *executor.Update, err error) {
+func (h *handler) readUpdate(r *web.Request) (update *executor.Update, err error) {
 	body, err := r.ReadObject()
 	if err != nil {
 		return nil, err
@@ -37,101 +37,101 @@ func (h *handler) readUpdate(r *web.Request) (u *executor.Update, err error) {
 	if !ok || inner.Kind() != jsondoc.Object {
 		return nil, web.FieldError("Query", inner, `an object with a "Query"`)
 	}
-	in, err := readQuery(inner)
+	req, err := readQuery(inner)
 	if err != nil {
 		return nil, err
 	}
-	r.QueryText = in.Text
-	if u, err = h.executor.Update(executor.Source{DB: r.DB}, in); err != nil {
+	r.QueryText = req.Text
+	if update, err = h.executor.Update(executor.Source{DB: r.DB}, req); err != nil {
 		return nil, err
 	}
-	u.AnySteps, err = r.BoolParam("ignoreMaxStepsForScript")
-	return u, err
+	update.IgnoreStepLimit, err = r.BoolParam("ignoreMaxStepsForScript")
+	return update, err
 }
 
 // patchByQuery starts an operation that runs a script on every document that a query matches.
 func (h *handler) patchByQuery(r *web.Request) error {
-	u, err := h.readUpdate(r)
+	update, err := h.readUpdate(r)
 	if err != nil {
 		return err
 	}
-	return h.startByQuery(r, &u.Change, "UpdateByQuery")
+	return h.startByQuery(r, &update.Change, "UpdateByQuery")
 }
 
 // dryRunPatchByQuery is a dry run of patchByQuery. It returns the number of documents that would be
 // patched, and the effect of the script on one of them.
-func (h *handler) testByQuery(r *web.Request) error {
-	u, err := h.readUpdate(r)
+func (h *handler) dryRunPatchByQuery(r *web.Request) error {
+	update, err := h.readUpdate(r)
 	if err != nil {
 		return err
 	}
-	t, err := u.DryRun(r.HTTP.Context(), r.Params.Get("id"))
+	result, err := update.DryRun(r.HTTP.Context(), r.Params.Get("id"))
 	if err != nil {
 		return err
 	}
-	r.IntField(`{"TotalResults":`, t.Total)
+	r.IntField(`{"TotalResults":`, result.Total)
 	r.Str(`,"IndexName":`)
-	r.Quote(t.IndexName)
+	r.Quote(result.IndexName)
 	r.Str(`,"IsStale":`)
-	r.Bool(t.Stale)
-	writeHints(r.Response, t.Hints)
-	if t.ID == "" {
+	r.Bool(result.Stale)
+	writeHints(r.Response, result.Hints)
+	if result.ID == "" {
 		r.Str(`,"Id":null,"Patched":null}`)
 		return nil
 	}
 	r.Str(`,"Id":`)
-	r.Quote(t.ID)
+	r.Quote(result.ID)
 	r.Str(`,"Patched":{"Status":`)
-	render.PatchResponse(r.Response, &t.Outcome, true)
+	render.PatchResponse(r.Response, &result.Outcome, true)
 	r.Str(`}`)
 	return nil
 }
 
 // deleteByQuery starts an operation that deletes every document that a query matches.
 func (h *handler) deleteByQuery(r *web.Request) error {
-	in, err := ReadQueryFromBody(r)
+	req, err := ReadQueryFromBody(r)
 	if err != nil {
 		return err
 	}
-	r.QueryText = in.Text
-	c, err := h.executor.Delete(executor.Source{DB: r.DB}, in)
+	r.QueryText = req.Text
+	change, err := h.executor.Delete(executor.Source{DB: r.DB}, req)
 	if err != nil {
 		return err
 	}
-	return h.startByQuery(r, c, "DeleteByQuery")
+	return h.startByQuery(r, change, "DeleteByQuery")
 }
 
 // startByQuery reads the options that patches and deletes by query share into change, and starts
 // the operation.
-func (h *handler) startByQuery(r *web.Request, c *executor.Change, kind string) (err error) {
-	if c.AllowStale, err = r.BoolParam("allowStale"); err != nil {
+func (h *handler) startByQuery(r *web.Request, change *executor.Change, kind string) (err error) {
+	if change.AllowStale, err = r.BoolParam("allowStale"); err != nil {
 		return err
 	}
 	details, err := r.BoolParam("details")
 	if err != nil {
 		return err
 	}
-	if c.DocumentsPerSecond, err = r.IntParam("maxOpsPerSec", 0); err != nil {
+	if change.DocumentsPerSecond, err = r.IntParam("maxOpsPerSec", 0); err != nil {
 		return err
 	}
 	if text := r.Params.Get("staleTimeout"); text != "" {
-		if c.StaleTimeout, err = parseTimeout("staleTimeout", text); err != nil {
+		if change.StaleTimeout, err = parseTimeout("staleTimeout", text); err != nil {
 			return err
 		}
 	}
 	return h.env.StartOperation(r, kind, r.QueryText, func(ctx context.Context, report func(any)) (any, error) {
 		var result byQueryResult
 		if details {
-			c.OnChanged = func(d executor.ChangeResult) { result.Details = append(result.Details, documentResult(d)) }
+			change.OnChanged = func(d executor.ChangeResult) { result.Details = append(result.Details, documentResult(d)) }
 		}
-		total, err := c.Run(ctx, func(p executor.Progress) { report(p) })
+		total, err := change.Run(ctx, func(p executor.Progress) { report(p) })
 		if stale, ok := errors.AsType[*executor.StaleError](err); ok {
 			return nil, &staleError{stale}
 		}
 		if err != nil {
 			return nil, err
 		}
-		result.Total, result.Hints = total, c.Hints
+		result.Total, result.Hints = total, change.Hints
 		return result, nil
 	})
 }

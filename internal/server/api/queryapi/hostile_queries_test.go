@@ -19,20 +19,20 @@ func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 	tiertest.Medium(t)
 	// Not parallel: it loads all cores and measures response times.
 	n := apitest.Start(t)
-	fillWords(t, n)
+	storeWordDocuments(t, n)
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`)
-	var ended atomic.Bool
-	others := make(chan int)
+	var hostileDone atomic.Bool
+	otherCount := make(chan int)
 	go func() {
-		answered := 0
-		for ; !ended.Load(); answered++ {
-			if a := n.Do("POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`); a.Status != http.StatusOK ||
-				!strings.Contains(a.Body, `"TotalResults":1,`) {
-				t.Errorf("concurrently with hostile queries: status %d: %s", a.Status, a.Body)
+		succeeded := 0
+		for ; !hostileDone.Load(); succeeded++ {
+			if resp := n.Do("POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`); resp.Status != http.StatusOK ||
+				!strings.Contains(resp.Body, `"TotalResults":1,`) {
+				t.Errorf("concurrently with hostile queries: status %d: %s", resp.Status, resp.Body)
 				break
 			}
 		}
-		others <- answered
+		otherCount <- succeeded
 	}()
 	for _, q := range hostileQueries() {
 		body, err := json.Marshal(map[string]any{"Query": q.text, "QueryParameters": q.params, "Start": q.start, "PageSize": 10})
@@ -40,20 +40,20 @@ func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 		start := time.Now()
-		a := n.Do("POST", apitest.QueriesPath, string(body))
-		t.Logf("%-26s %6d ms, status %d", q.name, time.Since(start).Milliseconds(), a.Status)
-		if want := max(q.status, http.StatusOK); a.Status != want || want != http.StatusOK && !strings.Contains(a.Body, q.wantError) {
-			t.Errorf("%s: got status %d, want %d and %q: %.300s", q.name, a.Status, want, q.wantError, a.Body)
+		resp := n.Do("POST", apitest.QueriesPath, string(body))
+		t.Logf("%-26s %6d ms, status %d", q.name, time.Since(start).Milliseconds(), resp.Status)
+		if want := max(q.status, http.StatusOK); resp.Status != want || want != http.StatusOK && !strings.Contains(resp.Body, q.wantError) {
+			t.Errorf("%s: got status %d, want %d and %q: %.300s", q.name, resp.Status, want, q.wantError, resp.Body)
 		}
 	}
-	ended.Store(true)
-	if answered := <-others; answered < 10 {
-		t.Errorf("%d other queries succeeded during the hostile queries, want at least 10", answered)
+	hostileDone.Store(true)
+	if succeeded := <-otherCount; succeeded < 10 {
+		t.Errorf("%d other queries succeeded during the hostile queries, want at least 10", succeeded)
 	}
 }
 
 // storeWordDocuments stores documents with thousands of distinct strings.
-func fillWords(t *testing.T, n *apitest.Node) {
+func storeWordDocuments(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	const documents, batch = 4000, 1000
 	for start := 0; start < documents; start += batch {

@@ -20,21 +20,21 @@ type dryRunRequest struct {
 // postIndexTest builds a temporary index from a sample of documents and returns its contents.
 // Nothing is stored.
 func (h *handler) postIndexTest(r *web.Request) error {
-	in, err := h.readDryRunRequest(r)
+	request, err := h.readDryRunRequest(r)
 	if err != nil {
 		return err
 	}
-	set := r.DB.Indexes()
-	if err := set.Check(in.definition); err != nil {
-		return &dbdef.CompileError{Name: in.definition.Name, Cause: err}
+	indexes := r.DB.Indexes()
+	if err := indexes.Check(request.definition); err != nil {
+		return &dbdef.CompileError{Name: request.definition.Name, Cause: err}
 	}
-	return set.DryRun(r.HTTP.Context(), in.definition, in.sample, func(t *index.DryRun) error {
-		if err := writeDryRun(r, t); err != nil || in.query == nil {
+	return indexes.DryRun(r.HTTP.Context(), request.definition, request.sample, func(dryRun *index.DryRun) error {
+		if err := writeDryRun(r, dryRun); err != nil || request.query == nil {
 			r.Str(`,"QueryResults":null}`)
 			return err
 		}
 		r.Str(`,"QueryResults":`)
-		if err := h.queryDryRun(r, t, in.query); err != nil {
+		if err := h.queryDryRun(r, dryRun, request.query); err != nil {
 			return err
 		}
 		r.Str(`}`)
@@ -42,51 +42,51 @@ func (h *handler) postIndexTest(r *web.Request) error {
 	})
 }
 
-func (h *handler) readDryRunRequest(r *web.Request) (in dryRunRequest, err error) {
+func (h *handler) readDryRunRequest(r *web.Request) (request dryRunRequest, err error) {
 	body, err := r.ReadObject()
 	if err != nil {
-		return in, err
+		return request, err
 	}
 	definition, _ := body.Field("Definition")
 	if definition.Kind() != jsondoc.Object {
-		return in, web.FieldError("Definition", definition, "the definition of an index")
+		return request, web.FieldError("Definition", definition, "the definition of an index")
 	}
-	if in.definition, err = index.ParseDefinition(definition.AppendJSON(nil)); err != nil {
-		return in, err
+	if request.definition, err = index.ParseDefinition(definition.AppendJSON(nil)); err != nil {
+		return request, err
 	}
-	if in.sample.Count, err = web.IntField(body, "Documents", dryRunDocumentsDefault); err != nil {
-		return in, err
+	if request.sample.Count, err = web.IntField(body, "Documents", dryRunDocumentsDefault); err != nil {
+		return request, err
 	}
-	if in.sample.IDs, err = web.StringsField(body, "Ids"); err != nil {
-		return in, err
+	if request.sample.IDs, err = web.StringsField(body, "Ids"); err != nil {
+		return request, err
 	}
 	if req, err := web.StringField(body, "Query"); req == "" || err != nil {
-		return in, err
+		return request, err
 	}
 	req, err := readQuery(body)
 	if err != nil {
-		return in, err
+		return request, err
 	}
-	if in.query, err = PlanQuery(h.env, r, req); err == nil && !strings.EqualFold(in.query.Plan.Index(), in.definition.Name) {
+	if request.query, err = PlanQuery(h.env, r, req); err == nil && !strings.EqualFold(request.query.Plan.Index(), request.definition.Name) {
 		err = &web.InvalidError{
-			What: "property Query", Value: req.Text, Want: "a query of the index that is tested: from index '" + in.definition.Name + "'",
+			What: "property Query", Value: req.Text, Want: "a query of the index that is tested: from index '" + request.definition.Name + "'",
 		}
 	}
-	return in, err
+	return request, err
 }
 
 // writeDryRun appends the results of the maps and the reduce as a JSON object, without the closing
 // brace.
-func writeDryRun(r *web.Request, t *index.DryRun) error {
-	r.IntField(`{"Documents":`, int64(t.Documents))
+func writeDryRun(r *web.Request, dryRun *index.DryRun) error {
+	r.IntField(`{"Documents":`, int64(dryRun.Documents))
 	r.Str(`,"EndedBy":`)
-	r.Quote(t.End.String())
+	r.Quote(dryRun.End.String())
 	r.Str(`,"Fields":`)
-	if err := r.JSON(t.FieldNames); err != nil {
+	if err := r.JSON(dryRun.FieldNames); err != nil {
 		return err
 	}
 	r.Str(`,"MapResults":[`)
-	for i, d := range t.Mapped {
+	for i, d := range dryRun.Mapped {
 		r.Comma(i)
 		r.Str(`{"Document":`)
 		r.Quote(d.ID)
@@ -95,15 +95,15 @@ func writeDryRun(r *web.Request, t *index.DryRun) error {
 		r.Str(`}`)
 	}
 	r.Str(`],"ReduceResults":`)
-	if t.IsMapReduce() {
-		writeRawArray(r.Response, t.Reduced)
+	if dryRun.IsMapReduce() {
+		writeRawArray(r.Response, dryRun.Reduced)
 	} else {
 		r.Str(`null`)
 	}
 	r.Str(`,"AllReduceResults":`)
-	r.Bool(t.AllReduced)
+	r.Bool(dryRun.AllReduced)
 	r.Str(`,"Errors":`)
-	writeFailures(r.Response, t.Failures)
+	writeFailures(r.Response, dryRun.Failures)
 	return nil
 }
 
@@ -119,9 +119,9 @@ func writeRawArray(r *web.Response, texts [][]byte) {
 
 // queryDryRun runs the query of a dryRunRequest against the temporary index, and appends its
 // result.
-func (h *handler) queryDryRun(r *web.Request, t *index.DryRun, q *executor.Query) error {
+func (h *handler) queryDryRun(r *web.Request, dryRun *index.DryRun, q *executor.Query) error {
 	start := h.now()
-	q.Source.Index = executor.BorrowIndexSnapshot(t.Snapshot)
+	q.Source.Index = executor.BorrowIndexSnapshot(dryRun.Snapshot)
 	return withQueryView(r, q, func(v executor.View) error {
 		result, err := v.Run()
 		if err != nil {

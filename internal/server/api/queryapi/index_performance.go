@@ -39,9 +39,9 @@ type stepPerformance struct {
 
 // readIndexPerformance returns at most limit entries of an index's batch history, starting after
 // the entry with sequence number after.
-func performanceAfter(x index.Listed, after uint64, limit int) indexPerformance {
-	list, lost := x.Batches(after, limit, nil)
-	perf := indexPerformance{Name: x.Definition().Name, Lost: lost, Performance: []batchPerformance{}}
+func readIndexPerformance(idx index.Listed, after uint64, limit int) indexPerformance {
+	list, lost := idx.Batches(after, limit, nil)
+	perf := indexPerformance{Name: idx.Definition().Name, Lost: lost, Performance: []batchPerformance{}}
 	for i := range list {
 		perf.Performance = append(perf.Performance, newBatchPerformance(after+lost+uint64(i)+1, &list[i]))
 	}
@@ -72,14 +72,14 @@ func newBatchPerformance(id uint64, s *index.BatchStats) batchPerformance {
 
 // getIndexPerformance returns the statistics of the most recent batches of the requested indexes.
 func (h *handler) getIndexPerformance(r *web.Request) error {
-	list, err := namedIndexes(r)
+	list, err := requestedIndexes(r)
 	if err != nil {
 		return err
 	}
 	r.Str(`{"Results":[`)
-	for i, x := range list {
+	for i, idx := range list {
 		r.Comma(i)
-		if err := r.JSON(performanceAfter(x, 0, index.HistoryMax)); err != nil {
+		if err := r.JSON(readIndexPerformance(idx, 0, index.HistoryMax)); err != nil {
 			return err
 		}
 	}
@@ -93,19 +93,19 @@ func (h *handler) getLiveIndexPerformance(r *web.Request) error {
 	names := slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" })
 	lastSent := map[*index.Index]uint64{}
 	return h.env.ServeFeed(r, &web.Feed{Done: r.DB.Closing(), CloseReason: web.DatabaseClosing, Poll: func(send web.SendFunc) error {
-		seen := make(map[*index.Index]uint64, len(lastSent)) // rebuilt on each poll, to drop deleted indexes
+		nextLastSent := make(map[*index.Index]uint64, len(lastSent)) // rebuilt on each poll, to drop deleted indexes
 		updates := []indexPerformance{}
-		for _, x := range r.DB.Indexes().All() {
-			if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, x.Definition().Name) }) {
+		for _, idx := range r.DB.Indexes().All() {
+			if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, idx.Definition().Name) }) {
 				continue
 			}
-			p := performanceAfter(x, lastSent[x.Index], index.HistoryMax)
-			seen[x.Index] = lastSent[x.Index] + p.Lost + uint64(len(p.Performance))
+			p := readIndexPerformance(idx, lastSent[idx.Index], index.HistoryMax)
+			nextLastSent[idx.Index] = lastSent[idx.Index] + p.Lost + uint64(len(p.Performance))
 			if len(p.Performance) > 0 {
 				updates = append(updates, p)
 			}
 		}
-		lastSent = seen
+		lastSent = nextLastSent
 		if len(updates) == 0 {
 			return nil
 		}

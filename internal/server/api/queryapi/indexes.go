@@ -65,11 +65,11 @@ func (h *handler) getIndexes(r *web.Request) error {
 	}
 	list = list[min(start, len(list)):]
 	r.Str(`{"Results":[`)
-	for i, x := range list[:min(size, len(list))] {
+	for i, idx := range list[:min(size, len(list))] {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		if d := x.Definition(); namesOnly {
+		if d := idx.Definition(); namesOnly {
 			r.Quote(d.Name)
 		} else {
 			r.Raw(d.ClientJSON())
@@ -81,12 +81,12 @@ func (h *handler) getIndexes(r *web.Request) error {
 
 // deleteIndex deletes an index. It succeeds even if the index does not exist.
 func (h *handler) deleteIndex(r *web.Request) error {
-	name, err := indexName(r)
+	name, err := requiredIndexName(r)
 	if err != nil {
 		return err
 	}
-	local, err := r.DB.Indexes().DeleteProvisional(name)
-	if err == nil && !local {
+	wasProvisional, err := r.DB.Indexes().DeleteProvisional(name)
+	if err == nil && !wasProvisional {
 		_, err = dbdef.ProposeIndexes(h.env, r, state.PutIndexes{Remove: []string{strings.TrimPrefix(name, index.ReplacementPrefix)}})
 	}
 	if err != nil {
@@ -96,7 +96,7 @@ func (h *handler) deleteIndex(r *web.Request) error {
 	return nil
 }
 
-func indexName(r *web.Request) (string, error) {
+func requiredIndexName(r *web.Request) (string, error) {
 	name := r.Params.Get("name")
 	if name == "" {
 		return "", &web.InvalidError{What: "parameter name", Want: "the name of an index"}
@@ -106,7 +106,7 @@ func indexName(r *web.Request) (string, error) {
 
 // resetIndex rebuilds an index, in place or side by side.
 func (h *handler) resetIndex(r *web.Request) error {
-	name, err := indexName(r)
+	name, err := requiredIndexName(r)
 	if err != nil {
 		return err
 	}

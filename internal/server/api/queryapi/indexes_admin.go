@@ -12,14 +12,14 @@ import (
 // postIndexLock sets the lock mode of indexes, which determines how changes to their definitions
 // are handled.
 func (h *handler) postIndexLock(r *web.Request) error {
-	var in struct {
+	var request struct {
 		IndexNames []string
 		Mode       index.LockMode
 	}
-	if err := r.DecodeBody(&in, "an object with IndexNames and Mode"); err != nil {
+	if err := r.DecodeBody(&request, "an object with IndexNames and Mode"); err != nil {
 		return err
 	}
-	return h.changeDefinitions(r, in.IndexNames, func(d *index.Definition) { d.LockMode = in.Mode }, func(a *index.AutoDefinition) error {
+	return h.changeDefinitions(r, request.IndexNames, func(d *index.Definition) { d.LockMode = request.Mode }, func(a *index.AutoDefinition) error {
 		return &web.InvalidError{What: "property IndexNames", Value: a.Name, Want: "names of indexes other than auto-indexes"}
 	})
 }
@@ -27,15 +27,15 @@ func (h *handler) postIndexLock(r *web.Request) error {
 // postIndexPriority sets the priority of indexes, which determines how they share the machine's
 // resources.
 func (h *handler) postIndexPriority(r *web.Request) error {
-	var in struct {
+	var request struct {
 		IndexNames []string
 		Priority   index.Priority
 	}
-	if err := r.DecodeBody(&in, "an object with IndexNames and Priority"); err != nil {
+	if err := r.DecodeBody(&request, "an object with IndexNames and Priority"); err != nil {
 		return err
 	}
-	return h.changeDefinitions(r, in.IndexNames, func(d *index.Definition) { d.Priority = in.Priority }, func(a *index.AutoDefinition) error {
-		a.Priority = in.Priority
+	return h.changeDefinitions(r, request.IndexNames, func(d *index.Definition) { d.Priority = request.Priority }, func(a *index.AutoDefinition) error {
+		a.Priority = request.Priority
 		return nil
 	})
 }
@@ -49,7 +49,7 @@ func (h *handler) postDisableIndex(r *web.Request) error {
 }
 
 func (h *handler) setIndexState(r *web.Request, state index.State) error {
-	name, err := indexName(r)
+	name, err := requiredIndexName(r)
 	if err != nil {
 		return err
 	}
@@ -78,25 +78,25 @@ func (h *handler) changeDefinitions(
 	var static []*index.Definition
 	automatic := map[string]json.RawMessage{}
 	for _, name := range names {
-		d, a, err := r.DB.Indexes().DesiredDefinition(name)
+		definition, auto, err := r.DB.Indexes().DesiredDefinition(name)
 		if err != nil {
 			return dbdef.MapMissingIndex(err)
 		}
-		if a != nil {
-			changed := *a
+		if auto != nil {
+			changed := *auto
 			if err := changeAutomatic(&changed); err != nil {
 				return err
 			}
-			automatic[a.Name] = changed.JSON()
+			automatic[auto.Name] = changed.JSON()
 			continue
 		}
-		changed := *d
+		changed := *definition
 		change(&changed)
-		parsed, err := index.ParseDefinition(changed.JSON()) // rejects an unknown lock mode or priority
+		validated, err := index.ParseDefinition(changed.JSON()) // rejects an unknown lock mode or priority
 		if err != nil {
 			return err
 		}
-		static = append(static, parsed)
+		static = append(static, validated)
 	}
 	text, err := json.Marshal(automatic)
 	if err != nil {
@@ -121,18 +121,18 @@ func (h *handler) postStartIndexes(r *web.Request) error {
 
 // applyToIndexes calls applyToOne with the index in the parameter "name". If the parameter is
 // absent, it calls applyToAll with the database's index set.
-func applyToIndexes(r *web.Request, one func(*index.Index), all func(*index.Set)) error {
+func applyToIndexes(r *web.Request, applyToOne func(*index.Index), applyToAll func(*index.Set)) error {
 	name := r.Params.Get("name")
 	if name == "" {
-		all(r.DB.Indexes())
+		applyToAll(r.DB.Indexes())
 		r.NoContent()
 		return nil
 	}
-	x, err := r.DB.Indexes().Index(name)
+	idx, err := r.DB.Indexes().Index(name)
 	if err != nil {
 		return dbdef.MapMissingIndex(err)
 	}
-	one(x)
+	applyToOne(idx)
 	r.NoContent()
 	return nil
 }

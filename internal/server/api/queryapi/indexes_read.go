@@ -18,14 +18,14 @@ func (h *handler) getIndexStatus(r *web.Request) error {
 	r.Str(`{"Status":`)
 	r.Quote(map[bool]string{false: "Running", true: "Paused"}[set.Paused()])
 	r.Str(`,"Indexes":[`)
-	for i, x := range set.All() {
+	for i, idx := range set.All() {
 		if i > 0 {
 			r.Str(`,`)
 		}
 		r.Str(`{"Name":`)
-		r.Quote(x.Definition().Name)
+		r.Quote(idx.Definition().Name)
 		r.Str(`,"Status":`)
-		r.Quote(x.Status())
+		r.Quote(idx.Status())
 		r.Str(`}`)
 	}
 	r.Str(`]}`)
@@ -33,26 +33,26 @@ func (h *handler) getIndexStatus(r *web.Request) error {
 }
 
 // requestedIndexes returns the indexes in the "name" parameters, or all indexes if there are none.
-func namedIndexes(r *web.Request) ([]index.Listed, error) {
+func requestedIndexes(r *web.Request) ([]index.Listed, error) {
 	return r.DB.Indexes().ByNames(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
 }
 
 // getIndexStats returns the statistics of the requested indexes, or of all indexes by default.
 func (h *handler) getIndexStats(r *web.Request) error {
-	list, err := namedIndexes(r)
+	list, err := requestedIndexes(r)
 	if err != nil {
 		return err
 	}
 	r.Str(`{"Results":[`)
-	for i, x := range list {
+	for i, idx := range list {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		s, err := x.DetailedStats()
+		s, err := idx.DetailedStats()
 		if err != nil {
 			return err
 		}
-		writeIndexStats(r.Response, &s, x.Status())
+		writeIndexStats(r.Response, &s, idx.Status())
 	}
 	r.Str(`]}`)
 	return nil
@@ -107,8 +107,8 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 
 // writeStringOrNull appends prefix, which is literal JSON such as `,"Name":`, and the quoted value.
 // It appends null for an empty value.
-func writeStringOrNull(r *web.Response, name, value string) {
-	r.Str(name)
+func writeStringOrNull(r *web.Response, prefix, value string) {
+	r.Str(prefix)
 	if value == "" {
 		r.Str(`null`)
 	} else {
@@ -118,21 +118,21 @@ func writeStringOrNull(r *web.Response, name, value string) {
 
 // getIndexErrors lists the indexing errors of the requested indexes.
 func (h *handler) getIndexErrors(r *web.Request) error {
-	list, err := namedIndexes(r)
+	list, err := requestedIndexes(r)
 	if err != nil {
 		return err
 	}
 	r.Str(`{"Results":[`)
-	for i, x := range list {
+	for i, idx := range list {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		failures, err := x.Failures()
+		failures, err := idx.Failures()
 		if err != nil {
 			return err
 		}
 		r.Str(`{"Name":`)
-		r.Quote(x.Definition().Name)
+		r.Quote(idx.Definition().Name)
 		r.Str(`,"Errors":`)
 		writeFailures(r.Response, failures)
 		r.Str(`}`)
@@ -158,12 +158,12 @@ func writeFailures(r *web.Response, list []index.Failure) {
 
 // deleteIndexErrors clears the indexing errors of the requested indexes.
 func (h *handler) deleteIndexErrors(r *web.Request) error {
-	list, err := namedIndexes(r)
+	list, err := requestedIndexes(r)
 	if err != nil {
 		return dbdef.MapMissingIndex(err)
 	}
-	for _, x := range list {
-		if err := x.ClearFailures(); err != nil {
+	for _, idx := range list {
+		if err := idx.ClearFailures(); err != nil {
 			return err
 		}
 	}
@@ -173,7 +173,7 @@ func (h *handler) deleteIndexErrors(r *web.Request) error {
 
 // getIndexTerms lists the terms of an index field in sorted order.
 func (h *handler) getIndexTerms(r *web.Request) error {
-	name, err := indexName(r)
+	name, err := requiredIndexName(r)
 	if err != nil {
 		return err
 	}
@@ -185,11 +185,11 @@ func (h *handler) getIndexTerms(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	x, err := r.DB.Indexes().Index(name)
+	idx, err := r.DB.Indexes().Index(name)
 	if err != nil {
 		return err
 	}
-	snapshot, err := x.OpenSnapshot()
+	snapshot, err := idx.OpenSnapshot()
 	if err != nil {
 		return err
 	}
@@ -210,21 +210,21 @@ func (h *handler) getIndexTerms(r *web.Request) error {
 const isArraySuffix = "_IsArray"
 
 // writeTerms appends at most limit terms of field, separated by commas.
-func writeTerms(r *web.Request, rows *inverted.Reader, field string, limit int) error {
+func writeTerms(r *web.Request, reader *inverted.Reader, field string, limit int) error {
 	n := 0
 	if limit == 0 {
 		return nil
 	}
 	if baseField, ok := strings.CutSuffix(field, isArraySuffix); ok {
-		info, err := rows.Field(field)
+		info, err := reader.Field(field)
 		if err == nil && info == nil {
-			if info, err = rows.Field(baseField); info != nil && info.Arrays && r.Params.Get("fromValue") == "" {
+			if info, err = reader.Field(baseField); info != nil && info.Arrays && r.Params.Get("fromValue") == "" {
 				r.Str(`"true"`)
 			}
 			return err
 		}
 	}
-	for term, err := range rows.Terms(r.HTTP.Context(), field, r.Params.Get("fromValue")) {
+	for term, err := range reader.Terms(r.HTTP.Context(), field, r.Params.Get("fromValue")) {
 		if err != nil {
 			return err
 		}

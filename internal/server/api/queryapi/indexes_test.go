@@ -16,13 +16,13 @@ func TestIndexes_PutReadAndDelete(t *testing.T) {
 	put := n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
 	put.WantField(t, "Users/ByName", "Results", 0, "Index")
 	apitest.WaitForIndex(n, "Users/ByName")
-	again := n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes?raft-request-id=x", `{"Indexes":[`+apitest.UsersByName+`]}`)
-	if again.Body == "" {
+	repeated := n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes?raft-request-id=x", `{"Indexes":[`+apitest.UsersByName+`]}`)
+	if repeated.Body == "" {
 		t.Error("empty response to putting the same definition again")
 	}
-	one := n.Want(http.StatusOK, "GET", "/databases/db1/indexes?name=users/byname", "")
-	one.WantField(t, "Map", "Results", 0, "Type")
-	one.WantField(t, "Yes", "Results", 0, "Fields", "name", "Storage")
+	definition := n.Want(http.StatusOK, "GET", "/databases/db1/indexes?name=users/byname", "")
+	definition.WantField(t, "Map", "Results", 0, "Type")
+	definition.WantField(t, "Yes", "Results", 0, "Fields", "name", "Storage")
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes?start=0&pageSize=10&namesOnly=true", "").WantField(t, "Users/ByName", "Results", 0)
 	n.Want(http.StatusOK, "POST", "/databases/db1/indexes/has-changed", apitest.UsersByName).WantField(t, false, "Changed")
 	n.Want(http.StatusOK, "POST", "/databases/db1/indexes/has-changed", strings.Replace(apitest.UsersByName, "* 2", "* 3", 1)).WantField(t, true, "Changed")
@@ -79,17 +79,17 @@ func TestIndexes_RejectQueriesOnUnknownFields(t *testing.T) {
 	wantOK("from index 'Kept' select name")
 }
 
-func TestIndexes_States(t *testing.T) {
+func TestIndexes_ChangeStatePriorityAndLockMode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes",
 		`{"Indexes":[`+apitest.UsersByName+`,`+strings.Replace(apitest.UsersByName, "ByName", "Other", 1)+`]}`)
 	wantStatus := func(all, byName, other string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/status", "")
-		a.WantField(t, all, "Status")
-		a.WantField(t, byName, "Indexes", 0, "Status")
-		a.WantField(t, other, "Indexes", 1, "Status")
+		resp := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/status", "")
+		resp.WantField(t, all, "Status")
+		resp.WantField(t, byName, "Indexes", 0, "Status")
+		resp.WantField(t, other, "Indexes", 1, "Status")
 	}
 	post := func(action string) {
 		t.Helper()
@@ -113,10 +113,10 @@ func TestIndexes_States(t *testing.T) {
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedIgnore"}`)
 	changed := `{"Indexes":[` + strings.Replace(apitest.UsersByName, "* 2", "* 3", 1) + `]}`
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", changed)
-	d := n.Want(http.StatusOK, "GET", "/databases/db1/indexes?name=Users/ByName", "")
-	d.WantField(t, "High", "Results", 0, "Priority")
-	if !strings.Contains(d.Body, "* 2") {
-		t.Errorf("a locked index has changed: %s", d.Body)
+	definition := n.Want(http.StatusOK, "GET", "/databases/db1/indexes?name=Users/ByName", "")
+	definition.WantField(t, "High", "Results", 0, "Priority")
+	if !strings.Contains(definition.Body, "* 2") {
+		t.Errorf("a locked index has changed: %s", definition.Body)
 	}
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedError"}`)
 	n.Want(http.StatusConflict, "PUT", "/databases/db1/indexes", changed)
@@ -144,24 +144,24 @@ func TestIndexes_BatchWaitsForIndexing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
-	const batch = "/databases/db1/bulk_docs?waitForIndexesTimeout=00:00:15"
+	const longWaitPath = "/databases/db1/bulk_docs?waitForIndexesTimeout=00:00:15"
 	put := func(i int) string {
 		return fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"users/%d","Document":{"name":"Ada","@metadata":{"@collection":"Users"}}}]}`, i)
 	}
 	for i := range 20 {
-		n.Want(http.StatusCreated, "POST", batch+"&waitForSpecificIndex="+[]string{"", "users/byname"}[i%2], put(i))
-		a := n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from index 'Users/ByName' where name = 'ada'"}`)
-		a.WantField(t, false, "IsStale")
-		a.WantField(t, float64(i+1), "TotalResults")
+		n.Want(http.StatusCreated, "POST", longWaitPath+"&waitForSpecificIndex="+[]string{"", "users/byname"}[i%2], put(i))
+		resp := n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from index 'Users/ByName' where name = 'ada'"}`)
+		resp.WantField(t, false, "IsStale")
+		resp.WantField(t, float64(i+1), "TotalResults")
 	}
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "")
-	const short = "/databases/db1/bulk_docs?waitForIndexesTimeout=00:00:00.0010000"
-	n.Want(http.StatusCreated, "POST", short+"&waitForIndexThrow=false", put(100))
-	n.Want(http.StatusInternalServerError, "POST", short+"&waitForIndexThrow=true", put(101)).
+	const shortWaitPath = "/databases/db1/bulk_docs?waitForIndexesTimeout=00:00:00.0010000"
+	n.Want(http.StatusCreated, "POST", shortWaitPath+"&waitForIndexThrow=false", put(100))
+	n.Want(http.StatusInternalServerError, "POST", shortWaitPath+"&waitForIndexThrow=true", put(101)).
 		WantError(t, "RavenTimeoutException", "was written, but could not verify that all indexes were updated within 1ms; stale indexes: Users/ByName")
 	// The batch does not wait, because it writes to no collection that the index covers.
-	n.Want(http.StatusCreated, "POST", short, `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}]}`)
-	n.Want(http.StatusBadRequest, "POST", batch+"&waitForSpecificIndex=None", put(102)).WantError(t, "IndexDoesNotExistException", "None")
+	n.Want(http.StatusCreated, "POST", shortWaitPath, `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}]}`)
+	n.Want(http.StatusBadRequest, "POST", longWaitPath+"&waitForSpecificIndex=None", put(102)).WantError(t, "IndexDoesNotExistException", "None")
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/docs?id=users/102", "")
 }
 
@@ -183,19 +183,19 @@ func TestIndexes_ErrorsAreListed(t *testing.T) {
 func TestIndexes_RejectInvalidDefinitions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(definition, want string) {
+	wantRejected := func(definition, want string) {
 		t.Helper()
-		a := n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[`+definition+`]}`)
-		a.WantField(t, "Raven.Client.Exceptions.Documents.Compilation.IndexCompilationException", "Type")
-		if !strings.Contains(a.Body, want) {
-			t.Errorf("%s: want %s in %s", definition, want, a.Body)
+		resp := n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[`+definition+`]}`)
+		resp.WantField(t, "Raven.Client.Exceptions.Documents.Compilation.IndexCompilationException", "Type")
+		if !strings.Contains(resp.Body, want) {
+			t.Errorf("%s: want %s in %s", definition, want, resp.Body)
 		}
 	}
-	f(`{"Name":"I","Maps":["from u in docs.Users select { A = u.A }"]}`, `cannot create index \"I\"`)
-	f(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"Fields":{"A":{"Analyzer":"Mine"}}}`, "Cannot find analyzer type 'Mine' for field: A")
-	f(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"AdditionalAssemblies":[{"PackageName":"P","PackageVersion":"1"}]}`,
+	wantRejected(`{"Name":"I","Maps":["from u in docs.Users select { A = u.A }"]}`, `cannot create index \"I\"`)
+	wantRejected(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"Fields":{"A":{"Analyzer":"Mine"}}}`, "Cannot find analyzer type 'Mine' for field: A")
+	wantRejected(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"AdditionalAssemblies":[{"PackageName":"P","PackageVersion":"1"}]}`,
 		"Cannot load NuGet package 'P'")
-	f(`{"Name":"Auto/I","Maps":["from u in docs.Users select new { u.A }"]}`, "reserved for auto-indexes")
+	wantRejected(`{"Name":"Auto/I","Maps":["from u in docs.Users select new { u.A }"]}`, "reserved for auto-indexes")
 }
 
 // Decimals that an index computes are returned with all their digits, even if a float64 cannot hold
@@ -209,15 +209,15 @@ func TestIndexes_SelectExactDecimals(t *testing.T) {
 		{"Name":"Map","Maps":["from o in docs.WhereEntityIs(\"Orders\", \"Bills\") where o.Total > 1 select new { Gross = o.Total * 1.19m }"],"Fields":{"Gross":{"Storage":"Yes"}}},
 		{"Name":"Sums","Maps":["from o in docs.WhereEntityIs(\"Orders\", \"Bills\") select new { o.Company, o.Total }"],
 			"Reduce":"from r in results group r by r.Company into g select new { Company = g.Key, Total = g.Sum(x => x.Total) }"}]}`)
-	f := func(query, want string) {
+	wantResult := func(query, want string) {
 		t.Helper()
 		if got := n.Want(http.StatusOK, "POST", "/databases/db1/queries",
 			fmt.Sprintf(`{"Query":%q,"WaitForNonStaleResults":true}`, query)); !strings.Contains(got.Body, want) {
 			t.Errorf("%s: got %s, want %s", query, got.Body, want)
 		}
 	}
-	f("from index 'Map' select Gross", `"Gross":14691357892469135.7891`)
-	f("from index 'Sums' as s select { Sum: s.Total }", `"Sum":12345678901234567.99`)
-	f("from index 'Sums'", `"Total":12345678901234567.99`)
-	f("from index 'Sums' select Total as Sum", `"Sum":12345678901234567.99`)
+	wantResult("from index 'Map' select Gross", `"Gross":14691357892469135.7891`)
+	wantResult("from index 'Sums' as s select { Sum: s.Total }", `"Sum":12345678901234567.99`)
+	wantResult("from index 'Sums'", `"Total":12345678901234567.99`)
+	wantResult("from index 'Sums' select Total as Sum", `"Sum":12345678901234567.99`)
 }

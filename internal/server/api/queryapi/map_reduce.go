@@ -12,15 +12,15 @@ import (
 // paths in the reduce tree from one document up to the results that it contributes to, or from one
 // result down. If the request names neither, it lists results.
 func (h *handler) getMapReduce(r *web.Request) error {
-	name, err := indexName(r)
+	name, err := requiredIndexName(r)
 	if err != nil {
 		return err
 	}
-	x, err := r.DB.Indexes().Index(name)
+	idx, err := r.DB.Indexes().Index(name)
 	if err != nil {
 		return err
 	}
-	snapshot, err := x.OpenSnapshot()
+	snapshot, err := idx.OpenSnapshot()
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePa
 		}
 		return inspector.FirstGroups(min(size, mapReduceResultsMax))
 	}
-	through, err := r.IntParam("through", 0)
+	itemNumber, err := r.IntParam("through", 0)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePa
 			parts = append(parts, part)
 		}
 	}
-	path, ok, err := inspector.PathToGroup(parts, uint64(through))
+	path, ok, err := inspector.PathToGroup(parts, uint64(itemNumber))
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -94,8 +94,8 @@ func restoreCasing(tx storage.Tx, store *docstore.Store, paths []reduce.TreePath
 	for _, path := range paths {
 		for _, n := range path.Nodes {
 			for i := range n.Items {
-				if it := &n.Items[i]; it.Document != "" {
-					if it.Document, err = store.StoredID(tx, it.Document); err != nil {
+				if item := &n.Items[i]; item.Document != "" {
+					if item.Document, err = store.StoredID(tx, item.Document); err != nil {
 						return err
 					}
 				}
@@ -116,13 +116,13 @@ func writeTreePath(r *web.Response, path *reduce.TreePath) {
 		r.IntField(`{"Level":`, int64(n.Level))
 		r.IntField(`,"Chosen":`, int64(n.Chosen))
 		r.Str(`,"Items":[`)
-		for i, it := range n.Items {
+		for i, item := range n.Items {
 			r.Comma(i)
-			r.IntField(`{"Number":`, int64(it.Number))
-			writeStringOrNull(r, `,"Document":`, it.Document)
-			r.IntField(`,"Rows":`, int64(it.Rows))
-			writeValueOrNull(r, `,"Value":`, it.Value.Text())
-			r.IntField(`,"Size":`, int64(len(it.Value.Text())))
+			r.IntField(`{"Number":`, int64(item.Number))
+			writeStringOrNull(r, `,"Document":`, item.Document)
+			r.IntField(`,"Rows":`, int64(item.Rows))
+			writeValueOrNull(r, `,"Value":`, item.Value.Text())
+			r.IntField(`,"Size":`, int64(len(item.Value.Text())))
 			r.Str(`}`)
 		}
 		r.Str(`]}`)
@@ -132,11 +132,11 @@ func writeTreePath(r *web.Response, path *reduce.TreePath) {
 
 // writeValueOrNull appends prefix, which is literal JSON such as `,"Value":`, and value. It appends
 // null if value is empty or longer than mapReduceBytesMax.
-func writeValueOrNull(r *web.Response, name string, row []byte) {
-	r.Str(name)
-	if len(row) == 0 || len(row) > mapReduceBytesMax {
+func writeValueOrNull(r *web.Response, prefix string, value []byte) {
+	r.Str(prefix)
+	if len(value) == 0 || len(value) > mapReduceBytesMax {
 		r.Str(`null`)
 		return
 	}
-	r.Raw(row)
+	r.Raw(value)
 }

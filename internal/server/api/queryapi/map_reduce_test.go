@@ -17,12 +17,12 @@ func TestMapReduce_ReturnsReduceTreePaths(t *testing.T) {
 		"Reduce":"groupBy(r => r.name).aggregate(g => ({ name: g.key, n: g.values.reduce((sum, r) => sum + r.n, 0) }))"}]}`)
 	apitest.WaitForIndex(n, "Names")
 	const path = "/databases/db1/indexes/map-reduce?name="
-	a := n.Want(http.StatusOK, "GET", path+"names&docId=USERS/3", "")
-	a.WantField(t, 2.0, "CountOfResults")
-	a.WantField(t, "Ada", "Results", 0, "Key", 0)
-	a.WantField(t, 2.0, "Results", 0, "Result", "n")
-	a.WantField(t, 1.0, "Results", 0, "Row", "n")
-	a.WantField(t, "users/1", "Results", 0, "Nodes", 0, "Items", 0, "Document")
+	resp := n.Want(http.StatusOK, "GET", path+"names&docId=USERS/3", "")
+	resp.WantField(t, 2.0, "CountOfResults")
+	resp.WantField(t, "Ada", "Results", 0, "Key", 0)
+	resp.WantField(t, 2.0, "Results", 0, "Result", "n")
+	resp.WantField(t, 1.0, "Results", 0, "Row", "n")
+	resp.WantField(t, "users/1", "Results", 0, "Nodes", 0, "Items", 0, "Document")
 	n.Want(http.StatusOK, "GET", path+"Names&through=1&key="+url.QueryEscape(`["Bob"]`), "").WantField(t, "users/2", "Results", 0, "Nodes", 0, "Items", 0, "Document")
 	n.Want(http.StatusOK, "GET", path+"Names&pageSize=1", "").WantField(t, "Ada", "Results", 0, "Key", 0)
 	n.Want(http.StatusBadRequest, "GET", path+"Names&key=Bob", "").WantError(t, "BadRequestException", `["London"]`)
@@ -37,6 +37,6 @@ func TestMapReduce_ReturnsReduceTreePaths(t *testing.T) {
 	}
 
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users group by name select name, count()","WaitForNonStaleResults":true}`)
-	a = n.Want(http.StatusOK, "GET", path+"Auto/Users/ByCountReducedByname&docId=users/1", "")
-	a.WantField(t, 1.0, "Results", 0, "Row", "Count")
+	resp = n.Want(http.StatusOK, "GET", path+"Auto/Users/ByCountReducedByname&docId=users/1", "")
+	resp.WantField(t, 1.0, "Results", 0, "Row", "Count")
 }

@@ -16,85 +16,85 @@ import (
 
 // postQuery runs the query in the body.
 func (h *handler) postQuery(r *web.Request) error {
-	in, err := ReadQueryFromBody(r)
+	req, err := ReadQueryFromBody(r)
 	if err != nil {
 		return err
 	}
-	return h.runQuery(r, in)
+	return h.runQuery(r, req)
 }
 
 // ReadQueryFromBody reads the query of a POST request.
-func ReadQueryFromBody(r *web.Request) (in executor.Request, err error) {
+func ReadQueryFromBody(r *web.Request) (req executor.Request, err error) {
 	body, err := r.ReadObject()
 	if err != nil {
-		return in, err
+		return req, err
 	}
 	return readQuery(body)
 }
 
 // readQuery reads the query text, its parameters and its options from a request body.
-func readQuery(body jsondoc.Value) (in executor.Request, err error) {
+func readQuery(body jsondoc.Value) (req executor.Request, err error) {
 	text, err := web.StringField(body, "Query")
 	if err != nil {
-		return in, err
+		return req, err
 	}
-	if in = executor.NewRequest(text, nil); text == "" {
-		return in, &web.InvalidError{What: "property Query of the body", Want: "a query text"}
+	if req = executor.NewRequest(text, nil); text == "" {
+		return req, &web.InvalidError{What: "property Query of the body", Want: "a query text"}
 	}
 	if v, ok := body.Field("QueryParameters"); ok && v.Kind() != jsondoc.Null {
 		if v.Kind() != jsondoc.Object {
-			return in, web.FieldError("QueryParameters", v, "an object from names to values")
+			return req, web.FieldError("QueryParameters", v, "an object from names to values")
 		}
-		in.Parameters = v.Doc()
+		req.Parameters = v.Doc()
 	}
-	if in.Page.Start, err = web.IntField(body, "Start", 0); err != nil {
-		return in, err
+	if req.Page.Start, err = web.IntField(body, "Start", 0); err != nil {
+		return req, err
 	}
-	if in.Page.Size, err = web.IntField(body, "PageSize", in.Page.Size); err != nil {
-		return in, err
+	if req.Page.Size, err = web.IntField(body, "PageSize", req.Page.Size); err != nil {
+		return req, err
 	}
-	if in.Page.KeepDuplicates, err = web.BoolField(body, "SkipDuplicateChecking"); err != nil {
-		return in, err
+	if req.Page.KeepDuplicates, err = web.BoolField(body, "SkipDuplicateChecking"); err != nil {
+		return req, err
 	}
-	if in.Freshness, err = readFreshness(body); err != nil {
-		return in, err
+	if req.Freshness, err = readFreshness(body); err != nil {
+		return req, err
 	}
 	behavior, err := web.StringField(body, "ProjectionBehavior")
-	if err == nil && in.Page.Fields.UnmarshalText([]byte(behavior)) != nil {
+	if err == nil && req.Page.Fields.UnmarshalText([]byte(behavior)) != nil {
 		err = &web.InvalidError{
 			What: "property ProjectionBehavior of the body", Value: behavior,
 			Want: "Default, FromIndex, FromIndexOrThrow, FromDocument or FromDocumentOrThrow",
 		}
 	}
-	return in, err
+	return req, err
 }
 
 // getQuery runs the query in the URL, for people with a browser or curl.
 func (h *handler) getQuery(r *web.Request) error {
-	in, err := ReadQueryFromURL(r)
+	req, err := ReadQueryFromURL(r)
 	if err != nil {
 		return err
 	}
-	return h.runQuery(r, in)
+	return h.runQuery(r, req)
 }
 
 // ReadQueryFromURL reads the query of a GET request.
-func ReadQueryFromURL(r *web.Request) (in executor.Request, err error) {
-	if in = executor.NewRequest(r.Params.Get("query"), nil); in.Text == "" {
-		return in, &web.InvalidError{What: "parameter query", Want: "a query text"}
+func ReadQueryFromURL(r *web.Request) (req executor.Request, err error) {
+	if req = executor.NewRequest(r.Params.Get("query"), nil); req.Text == "" {
+		return req, &web.InvalidError{What: "parameter query", Want: "a query text"}
 	}
 	if text := r.Params.Get("parameters"); text != "" {
-		if in.Parameters, err = jsondoc.Parse([]byte(text)); err != nil || in.Parameters.Root().Kind() != jsondoc.Object {
-			return in, &web.InvalidError{
+		if req.Parameters, err = jsondoc.Parse([]byte(text)); err != nil || req.Parameters.Root().Kind() != jsondoc.Object {
+			return req, &web.InvalidError{
 				What: "parameter parameters", Value: web.Truncate(text), Want: "a JSON object from names to values",
 			}
 		}
 	}
-	if in.Page.Start, err = r.IntParam("start", 0); err != nil {
-		return in, err
+	if req.Page.Start, err = r.IntParam("start", 0); err != nil {
+		return req, err
 	}
-	in.Page.Size, err = r.IntParam("pageSize", in.Page.Size)
-	return in, err
+	req.Page.Size, err = r.IntParam("pageSize", req.Page.Size)
+	return req, err
 }
 
 // querySource returns the database, snapshot and index from which the queries of r read.
@@ -103,9 +103,9 @@ func querySource(r *web.Request) executor.Source {
 }
 
 // PlanQuery parses a query and plans its execution.
-func PlanQuery(env *web.Env, r *web.Request, in executor.Request) (*executor.Query, error) {
-	r.QueryText = in.Text
-	return env.Executor.Query(querySource(r), in)
+func PlanQuery(env *web.Env, r *web.Request, req executor.Request) (*executor.Query, error) {
+	r.QueryText = req.Text
+	return env.Executor.Query(querySource(r), req)
 }
 
 // withQueryView calls fn with the snapshots that q reads. fn may stream results to the client.
@@ -124,13 +124,13 @@ func withQueryView(r *web.Request, q *executor.Query, fn func(executor.View) err
 }
 
 // runQuery parses and plans a query, runs it on one snapshot, and writes the response.
-func (h *handler) runQuery(r *web.Request, in executor.Request) error {
+func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 	metadataOnly, err := r.BoolParam("metadataOnly")
 	if err != nil {
 		return err
 	}
 	start := h.now()
-	q, err := PlanQuery(h.env, r, in)
+	q, err := PlanQuery(h.env, r, req)
 	if err != nil {
 		return err
 	}
@@ -292,16 +292,16 @@ func writeIndexTime(r *web.Response, t time.Time) {
 // writeRows appends the results of a query, separated by commas, and flushes the response as it
 // fills.
 func writeRows(r *web.Response, result *query.Result, metadataOnly bool) error {
-	first := true
+	isFirst := true
 	var row query.Row // reused, because a Row is large and AppendRow takes its address
 	for next, err := range result.Rows() {
 		if err != nil {
 			return err
 		}
-		if !first {
+		if !isFirst {
 			r.Str(`,`)
 		}
-		first = false
+		isFirst = false
 		row = next
 		if metadataOnly {
 			r.Buf = row.AppendMetadataOnly(r.Buf)

@@ -22,29 +22,29 @@ func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 	if err := render.Includes(r.Response, found); err != nil {
 		return err
 	}
-	in := result.Included()
-	if in.Counters != nil {
+	included := result.Included()
+	if included.Counters != nil {
 		if err := writeCounterIncludes(r, result); err != nil {
 			return err
 		}
 	}
-	if in.Series != nil {
+	if included.Series != nil {
 		r.Str(`,"TimeSeriesIncludes":`)
 		if r.Buf, err = result.AppendSeries(r.Buf, r.FlushBuf); err != nil {
 			return err
 		}
 	}
-	if in.Revisions != nil {
-		list := make([]render.IncludedRevision, len(in.Revisions))
-		for i, rev := range in.Revisions {
-			list[i] = render.IncludedRevision{Before: rev.Before, Found: render.LoadedDocument{Doc: rev.Revision, Found: true}}
+	if included.Revisions != nil {
+		list := make([]render.IncludedRevision, len(included.Revisions))
+		for i, rev := range included.Revisions {
+			list[i] = render.IncludedRevision{Before: rev.Before, Revision: render.LoadedDocument{Doc: rev.Revision, Found: true}}
 		}
 		if err := render.RevisionIncludes(r.Response, list); err != nil {
 			return err
 		}
 	}
-	if in.Keys != nil {
-		return h.writeCompareExchangeIncludes(r, in.Keys)
+	if included.Keys != nil {
+		return h.writeCompareExchangeIncludes(r, included.Keys)
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func writeCounterIncludes(r *web.Request, result *query.Result) (err error) {
 // writeCompareExchangeIncludes appends the included compare-exchange values by key. A missing key
 // is listed with a null value, so that clients know that it does not exist.
 func (h *handler) writeCompareExchangeIncludes(r *web.Request, keys []string) error {
-	vector := render.CompareExchangeVector(h.env, r)
+	clusterTxID := render.ClusterTransactionID(h.env, r)
 	r.Str(`,"CompareExchangeValueIncludes":{`)
 	err := h.server.Cluster().ViewValues(r.DBName, func(v *values.View) error {
 		for i, key := range keys {
@@ -78,7 +78,7 @@ func (h *handler) writeCompareExchangeIncludes(r *web.Request, keys []string) er
 				return err
 			}
 			if ok {
-				render.CompareExchange(r.Response, value, vector)
+				render.CompareExchange(r.Response, value, clusterTxID)
 				continue
 			}
 			r.Str(`{"Key":`)

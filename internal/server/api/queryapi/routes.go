@@ -139,7 +139,7 @@ func (h *handler) queryRoutes() []web.Route {
 		},
 		{
 			Method: "PATCH", Path: "/databases/{db}/queries/test", Permission: access.WriteDatabase,
-			Handler: h.testByQuery,
+			Handler: h.dryRunPatchByQuery,
 			Summary: "Tests a patch by query on one document, without saving anything.",
 			Query:   []openapi.Param{{"id", "string", "ID of the document to test on (default: the first match)"}, ignoreMaxSteps},
 			Bodies:  []string{"{Query: Query}"},

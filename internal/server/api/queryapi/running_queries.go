@@ -17,13 +17,13 @@ func (h *handler) getRunningQueries(r *web.Request) error {
 // getLiveRunningQueries streams the list of running queries over a WebSocket. While no query is
 // running, it sends the empty list only once.
 func (h *handler) getLiveRunningQueries(r *web.Request) error {
-	f := web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing}
+	feed := web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing}
 	scope := r.OperationScope()
 	if r.DB != nil {
-		f.Done, f.CloseReason = r.DB.Closing(), web.DatabaseClosing
+		feed.Done, feed.CloseReason = r.DB.Closing(), web.DatabaseClosing
 	}
 	sentEmpty := false
-	f.Poll = func(send web.SendFunc) error {
+	feed.Poll = func(send web.SendFunc) error {
 		list := render.ListRunningQueries(h.env, scope)
 		if len(list) == 0 && sentEmpty {
 			return nil
@@ -35,7 +35,7 @@ func (h *handler) getLiveRunningQueries(r *web.Request) error {
 		}
 		return send(text)
 	}
-	return h.env.ServeFeed(r, &f)
+	return h.env.ServeFeed(r, &feed)
 }
 
 // killQuery kills a running query.

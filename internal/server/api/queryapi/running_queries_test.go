@@ -23,12 +23,12 @@ func waitForRunning(n *apitest.Node, want int) apitest.Response {
 	n.T.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for {
-		a := n.Want(http.StatusOK, "GET", runningPath, "")
-		if strings.Count(a.Body, `"QueryId"`) == want {
-			return a
+		resp := n.Want(http.StatusOK, "GET", runningPath, "")
+		if strings.Count(resp.Body, `"QueryId"`) == want {
+			return resp
 		}
 		if time.Now().After(deadline) {
-			n.T.Fatalf("want %d running queries: %s", want, a.Body)
+			n.T.Fatalf("want %d running queries: %s", want, resp.Body)
 		}
 		runtime.Gosched()
 	}
@@ -40,7 +40,7 @@ func TestRunningQueries_ListAndKill(t *testing.T) {
 	if got := waitForRunning(n, 0).Body; got != `{"Results":[]}` {
 		t.Errorf("no query is running, but got %s", got)
 	}
-	response := n.HoldQuery()
+	response := n.StartBlockedQuery()
 	listed := waitForRunning(n, 1)
 	listed.WantField(t, "db1", "Results", 0, "DatabaseName")
 	listed.WantField(t, "from Users where Name = $name", "Results", 0, "RunningQueries", 0, "QueryInfo", "Query")
@@ -48,16 +48,16 @@ func TestRunningQueries_ListAndKill(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/debug/queries/running", "").WantField(t, "db1", "Results", 0, "DatabaseName")
 	id := fmt.Sprint(listed.Get(t, "Results", 0, "RunningQueries", 0, "QueryId"))
 
-	const kill = "/databases/db1/debug/queries/kill?id="
-	n.Want(http.StatusBadRequest, "POST", kill, "").WantError(t, "BadRequestException", "QueryId")
-	n.Want(http.StatusNotFound, "POST", kill+"999", "").WantError(t, "RavenException", "query 999")
-	n.Want(http.StatusNotFound, "POST", kill+id+"&indexName=Other", "")
-	n.Want(http.StatusNoContent, "POST", kill+id, "")
-	a := <-response
-	if a.Status != http.StatusInternalServerError {
-		t.Errorf("the killed query returned status %d: %s", a.Status, a.Body)
+	const killPath = "/databases/db1/debug/queries/kill?id="
+	n.Want(http.StatusBadRequest, "POST", killPath, "").WantError(t, "BadRequestException", "QueryId")
+	n.Want(http.StatusNotFound, "POST", killPath+"999", "").WantError(t, "RavenException", "query 999")
+	n.Want(http.StatusNotFound, "POST", killPath+id+"&indexName=Other", "")
+	n.Want(http.StatusNoContent, "POST", killPath+id, "")
+	resp := <-response
+	if resp.Status != http.StatusInternalServerError {
+		t.Errorf("the killed query returned status %d: %s", resp.Status, resp.Body)
 	}
-	a.WantError(t, "RavenException", "query "+id+" was killed")
+	resp.WantError(t, "RavenException", "query "+id+" was killed")
 	waitForRunning(n, 0)
 }
 
@@ -94,9 +94,9 @@ func TestRunningQueries_KillWithStalledClient(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=big", `{"Text":"`+strings.Repeat("x", 1<<20)+`","@metadata":{"@collection":"Big"}}`)
 	req := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/databases/db1/streams/queries?query=from+Big", nil)
 	client := &stalledClient{header: http.Header{}, blocked: make(chan struct{}), expired: make(chan struct{})}
-	ended := make(chan any, 1)
+	panicValue := make(chan any, 1)
 	go func() {
-		defer func() { ended <- recover() }()
+		defer func() { panicValue <- recover() }()
 		n.Handler.ServeHTTP(client, req)
 	}()
 	<-client.blocked
@@ -104,7 +104,7 @@ func TestRunningQueries_KillWithStalledClient(t *testing.T) {
 	listed.WantField(t, true, "Results", 0, "RunningQueries", 0, "IsStreaming")
 	listed.WantField(t, "collection/Big", "Results", 0, "RunningQueries", 0, "IndexName")
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/debug/queries/kill?id="+fmt.Sprint(listed.Get(t, "Results", 0, "RunningQueries", 0, "QueryId")), "")
-	if abortErr, _ := (<-ended).(error); !errors.Is(abortErr, http.ErrAbortHandler) {
+	if abortErr, _ := (<-panicValue).(error); !errors.Is(abortErr, http.ErrAbortHandler) {
 		t.Errorf("the handler ended with %v, want ErrAbortHandler", abortErr)
 	}
 	waitForRunning(n, 0)
@@ -113,16 +113,16 @@ func TestRunningQueries_KillWithStalledClient(t *testing.T) {
 func TestRunningQueries_LiveFeed(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	next := n.OpenSocket("/debug/queries/running/live")
-	if got := next(); got != `{"Results":[]}` {
+	nextMessage := n.OpenSocket("/debug/queries/running/live")
+	if got := nextMessage(); got != `{"Results":[]}` {
 		t.Errorf("no query is running, but got %s", got)
 	}
 	if got := n.OpenSocket(runningPath + "/live")(); got != `{"Results":[]}` {
 		t.Errorf("no query is running in db1, but got %s", got)
 	}
-	response := n.HoldQuery()
-	apitest.ReadUntil(next, `"Query":"from Users where Name = $name"`)
+	response := n.StartBlockedQuery()
+	apitest.ReadUntil(nextMessage, `"Query":"from Users where Name = $name"`)
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/start", "")
 	(<-response).WantField(t, 1.0, "TotalResults")
-	apitest.ReadUntil(next, `{"Results":[]}`)
+	apitest.ReadUntil(nextMessage, `{"Results":[]}`)
 }

@@ -35,36 +35,36 @@ func TestSameAnswer_Shops(t *testing.T) {
 	disk := memfs.New()
 	n, stop := openShopNode(t, disk)
 	defer func() { stop() }()
-	databases, queries, cuts := 0, 0, 0
-	defer func() { t.Logf("%d queries on %d databases, %d power cuts", queries, databases, cuts) }()
+	databases, queries, powerCuts := 0, 0, 0
+	defer func() { t.Logf("%d queries on %d databases, %d power cuts", queries, databases, powerCuts) }()
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
-		s := createShop(t, n, fmt.Sprintf("shop%d", databases))
+		shop := createShop(t, n, fmt.Sprintf("shop%d", databases))
 		// Usually index all fields up front. Otherwise each query may widen the auto-index, which
 		// is slow.
 		if rapid.IntRange(0, 4).Draw(t, "widen index per query") < 4 {
-			s.runQuery(t, &shoptest.Query{Text: shoptest.AllFieldsQuery, Params: "{}", Size: 1})
+			shop.runQuery(t, &shoptest.Query{Text: shoptest.AllFieldsQuery, Params: "{}", Size: 1})
 		}
 		for range rapid.IntRange(1, 4).Draw(t, "rounds") {
-			s.mutate(t)
+			shop.mutate(t)
 			switch rapid.IntRange(0, 15).Draw(t, "event") {
 			case 13, 14:
-				s.reopen(t)
+				shop.reopen(t)
 			case 15:
 				crashed := disk.AfterCrash(rapid.SampledFrom(memfs.CrashModes()).Draw(t, "power cut"), rapid.Uint64().Draw(t, "seed"))
 				stop()
 				disk = crashed
 				n, stop = openShopNode(t, disk)
-				s.node = n
-				cuts++
+				shop.node = n
+				powerCuts++
 			}
 			for range 30 {
-				q := s.model.DrawQuery(t)
-				q.Check(t, s.runQuery(t, &q))
+				q := shop.model.DrawQuery(t)
+				q.Check(t, shop.runQuery(t, &q))
 				queries++
 			}
 		}
-		s.want(t, http.StatusOK, "DELETE", "/admin/databases", fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, s.name))
+		shop.mustRequest(t, http.StatusOK, "DELETE", "/admin/databases", fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, shop.name))
 	})
 }
 
@@ -98,7 +98,7 @@ type shopDatabase struct {
 func createShop(t rapid.TB, n *apitest.Node, name string) *shopDatabase {
 	t.Helper()
 	s := &shopDatabase{modelDatabase: modelDatabase{node: n, name: name}}
-	s.want(t, http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))
+	s.mustRequest(t, http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))
 	return s
 }
 
@@ -122,7 +122,7 @@ func (s *shopDatabase) write(t rapid.TB, writes []shoptest.Write) {
 			commands[i] = fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"PUT","Document":%s}`, w.ID, w.Text)
 		}
 	}
-	s.want(t, http.StatusCreated, "POST", "/databases/"+s.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+	s.mustRequest(t, http.StatusCreated, "POST", "/databases/"+s.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
 }
 
 // putIndex creates or updates an index.
@@ -136,7 +136,7 @@ func (s *shopDatabase) putIndex(t rapid.TB, d shoptest.Definition) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.want(t, http.StatusCreated, "PUT", "/databases/"+s.name+"/admin/indexes", string(text))
+	s.mustRequest(t, http.StatusCreated, "PUT", "/databases/"+s.name+"/admin/indexes", string(text))
 }
 
 // runQuery runs q against the database and returns its results.
@@ -159,7 +159,7 @@ func (s *shopDatabase) runQuery(t rapid.TB, q *shoptest.Query) shoptest.Got {
 		TotalResults int
 		IsStale      bool
 	}
-	body := s.want(t, http.StatusOK, "POST", "/databases/"+s.name+"/queries", string(text))
+	body := s.mustRequest(t, http.StatusOK, "POST", "/databases/"+s.name+"/queries", string(text))
 	if err := json.Unmarshal([]byte(body), &resp); err != nil {
 		t.Fatalf("%s: %v: %s", text, err, body)
 	}

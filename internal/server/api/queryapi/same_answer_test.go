@@ -21,7 +21,7 @@ import (
 // results with a model that evaluates the query on each document. During the test, auto-indexes are
 // created and widened, documents change, databases are reloaded, and results are read in pages.
 // Queries on fields that no document has are repeated after changes that may have added the fields.
-func TestSameAnswer_WholeDatabases(t *testing.T) {
+func TestSameAnswer_WholeDatabasesMatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	n := apitest.Start(t)
@@ -29,25 +29,25 @@ func TestSameAnswer_WholeDatabases(t *testing.T) {
 	defer func() { t.Logf("%d queries on %d databases", queries, databases) }()
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
-		l := &modelDatabase{node: n, name: fmt.Sprintf("library%d", databases), model: querytest.Model{}}
-		body := fmt.Sprintf(`{"DatabaseName":%q}`, l.name)
-		l.want(t, http.StatusCreated, "PUT", "/admin/databases?name="+l.name, body)
-		l.checkQuery(t, l.model.DrawQuery(t)) // the collection does not exist yet
+		db := &modelDatabase{node: n, name: fmt.Sprintf("library%d", databases), model: querytest.Model{}}
+		body := fmt.Sprintf(`{"DatabaseName":%q}`, db.name)
+		db.mustRequest(t, http.StatusCreated, "PUT", "/admin/databases?name="+db.name, body)
+		db.checkQuery(t, db.model.DrawQuery(t)) // the collection does not exist yet
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
-			l.mutateDocuments(t)
+			db.mutateDocuments(t)
 			if rapid.IntRange(0, 2).Draw(t, "reopen") == 2 {
-				l.reopen(t)
+				db.reopen(t)
 			}
-			batch := l.hinted[:min(len(l.hinted), 3)]
-			for l.hinted = nil; len(batch) < 8; {
-				batch = append(batch, l.model.DrawQuery(t))
+			batch := db.hinted[:min(len(db.hinted), 3)]
+			for db.hinted = nil; len(batch) < 8; {
+				batch = append(batch, db.model.DrawQuery(t))
 			}
 			for _, q := range batch {
-				l.checkQuery(t, q)
+				db.checkQuery(t, q)
 				queries++
 			}
 		}
-		l.want(t, http.StatusOK, "DELETE", "/admin/databases", fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, l.name))
+		db.mustRequest(t, http.StatusOK, "DELETE", "/admin/databases", fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, db.name))
 	})
 }
 
@@ -62,7 +62,7 @@ type modelDatabase struct {
 
 // mustRequest calls the node's handler directly and returns the response body. It fails the current
 // run unless the response has the given status.
-func (d *modelDatabase) want(t rapid.TB, status int, method, path, body string) string {
+func (d *modelDatabase) mustRequest(t rapid.TB, status int, method, path, body string) string {
 	t.Helper()
 	recorder := httptest.NewRecorder()
 	d.node.Handler.ServeHTTP(recorder, httptest.NewRequest(method, path, strings.NewReader(body)))
@@ -76,7 +76,7 @@ func (d *modelDatabase) want(t rapid.TB, status int, method, path, body string) 
 func (d *modelDatabase) reopen(t rapid.TB) {
 	t.Helper()
 	for _, verb := range []string{"disable", "enable"} {
-		d.want(t, http.StatusOK, "POST", "/admin/databases/"+verb, fmt.Sprintf(`{"DatabaseNames":[%q]}`, d.name))
+		d.mustRequest(t, http.StatusOK, "POST", "/admin/databases/"+verb, fmt.Sprintf(`{"DatabaseNames":[%q]}`, d.name))
 	}
 }
 
@@ -99,7 +99,7 @@ func (d *modelDatabase) mutateDocuments(t *rapid.T) {
 		d.model[id] = querytest.DrawDocument(t)
 		commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"PUT","Document":%s}`, id, d.model[id].Text()))
 	}
-	d.want(t, http.StatusCreated, "POST", "/databases/"+d.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+	d.mustRequest(t, http.StatusCreated, "POST", "/databases/"+d.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
 }
 
 // checkQuery reads all pages of a query's results and compares them with the model.
@@ -129,7 +129,7 @@ func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 			IsStale                      bool
 			Hints                        []schema.Hint
 		}
-		body := d.want(t, http.StatusOK, "POST", "/databases/"+d.name+"/queries", string(text))
+		body := d.mustRequest(t, http.StatusOK, "POST", "/databases/"+d.name+"/queries", string(text))
 		if err := json.Unmarshal([]byte(body), &page); err != nil {
 			t.Fatal(err)
 		}

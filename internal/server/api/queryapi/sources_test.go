@@ -25,13 +25,13 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 		{"Name":"Entries","Maps":["from s in timeSeries from e in s.Entries select new { e.Value }"]}]}`)
 	apitest.WaitForIndex(n, "Counters")
 	apitest.WaitForIndex(n, "Entries")
-	f := func(query string, want ...string) {
+	wantEntries := func(query string, want ...string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"`+query+`"}`)
-		a.WantField(t, float64(len(want)), "TotalResults")
-		rows, _ := a.Get(t, "Results").([]any)
+		resp := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"`+query+`"}`)
+		resp.WantField(t, float64(len(want)), "TotalResults")
+		rows, _ := resp.Get(t, "Results").([]any)
 		if len(rows) != len(want) {
-			t.Fatalf("%s: wrong number of results in %s", query, a.Body)
+			t.Fatalf("%s: wrong number of results in %s", query, resp.Body)
 		}
 		for i, row := range rows {
 			row, _ := row.(map[string]any)
@@ -42,11 +42,11 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 			}
 		}
 	}
-	f("from index 'Counters' order by v as long", `{"name":"A","v":1}`, `{"name":"A","v":7}`, `{"name":"B","v":9}`)
-	f("from index 'Counters' as c where v > 5 order by v as long select c", `{"name":"A","v":7}`, `{"name":"B","v":9}`)
-	f("from index 'Entries' order by Value as long", `{"Value":3}`, `{"Value":4}`)
+	wantEntries("from index 'Counters' order by v as long", `{"name":"A","v":1}`, `{"name":"A","v":7}`, `{"name":"B","v":9}`)
+	wantEntries("from index 'Counters' as c where v > 5 order by v as long select c", `{"name":"A","v":7}`, `{"name":"B","v":9}`)
+	wantEntries("from index 'Entries' order by Value as long", `{"Value":3}`, `{"Value":4}`)
 
-	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath,
+	n.AwaitStartedOperation(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath,
 		`{"Query":{"Query":"from index 'Counters' where v > 5 update { this.seen = (this.seen || 0) + 1 }"}}`)).
 		WantField(t, 1.0, "Result", "Total")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=cats/1", "").WantField(t, 1.0, "Results", 0, "seen")
@@ -57,7 +57,7 @@ func TestIndexTerms_ReportArrayFields(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes",
 		`{"Indexes":[{"Name":"I","Maps":["map('Cats', c => ({names: c.names, one: c.one, few: c.few}))"]}]}`)
-	f := func(field, want string) {
+	wantTerms := func(field, want string) {
 		t.Helper()
 		apitest.WaitForIndex(n, "I")
 		if got := toJSON(t, n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=I&field="+field, "").Get(t, "Terms")); got != want {
@@ -65,13 +65,13 @@ func TestIndexTerms_ReportArrayFields(t *testing.T) {
 		}
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=cats/1", `{"names":[],"one":"x","few":"y","@metadata":{"@collection":"Cats"}}`)
-	f("names_IsArray", `["true"]`)
-	f("few_IsArray", `[]`)
+	wantTerms("names_IsArray", `["true"]`)
+	wantTerms("few_IsArray", `[]`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=cats/2", `{"few":["z"],"@metadata":{"@collection":"Cats"}}`)
-	f("few_IsArray", `["true"]`)
-	f("few", `["y","z"]`)
-	f("one_IsArray", `[]`)
-	f("none_IsArray", `[]`)
+	wantTerms("few_IsArray", `["true"]`)
+	wantTerms("few", `["y","z"]`)
+	wantTerms("one_IsArray", `[]`)
+	wantTerms("none_IsArray", `[]`)
 }
 
 func toJSON(t *testing.T, v any) string {

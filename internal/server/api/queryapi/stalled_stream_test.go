@@ -20,33 +20,33 @@ func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.MaxHeldBackInMb=16")
 	letters, rng := make([]byte, 1<<20), rand.New(rand.NewPCG(5, 6))
-	store := func(id string) { // new random letters each time, which barely compress
+	putRandom := func(id string) { // new random letters each time, which barely compress
 		t.Helper()
 		for i := range letters {
 			letters[i] = 'A' + byte(rng.IntN(26))
 		}
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"Text":"`+string(letters)+`"}`)
 	}
-	store("big")
+	putRandom("big")
 	const path = "/databases/db1/streams/docs"
 	client := &stalledClient{header: http.Header{}, blocked: make(chan struct{}), expired: make(chan struct{})}
-	ended := make(chan any, 1)
+	panicValue := make(chan any, 1)
 	go func() {
-		defer func() { ended <- recover() }()
+		defer func() { panicValue <- recover() }()
 		n.Handler.ServeHTTP(client, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 	}()
 	<-client.blocked
-	const info = "/databases/db1/debug/txinfo"
+	const txInfoPath = "/databases/db1/debug/txinfo"
 	for range 4 {
-		store("big")
+		putRandom("big")
 	}
-	resp := n.Want(http.StatusOK, "GET", info, "")
+	resp := n.Want(http.StatusOK, "GET", txInfoPath, "")
 	if request, _ := resp.Get(t, "Readers", 0, "Request").(string); !strings.HasPrefix(request, "GET "+path) {
 		t.Errorf("the reader is listed as %q, want the stream request", request)
 	}
 	for _, jsonPath := range [][]any{{"Readers", 0, "HeldBytes"}, {"Environments", 0, "Transactions", 0, "HeldBytes"}} {
-		if held, _ := resp.Get(t, jsonPath...).(float64); held < 2<<20 || held > 8<<20 {
-			t.Errorf("%v = %v after 4 MiB were written, want 2 to 8 MiB", jsonPath, held)
+		if retained, _ := resp.Get(t, jsonPath...).(float64); retained < 2<<20 || retained > 8<<20 {
+			t.Errorf("%v = %v after 4 MiB were written, want 2 to 8 MiB", jsonPath, retained)
 		}
 	}
 	select {
@@ -55,17 +55,17 @@ func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 	default:
 	}
 	for range 40 {
-		store("more")
+		putRandom("more")
 	}
 	select {
 	case <-client.expired:
 	default:
 		t.Fatal("the stream was not aborted")
 	}
-	if abortErr, _ := (<-ended).(error); !errors.Is(abortErr, http.ErrAbortHandler) {
+	if abortErr, _ := (<-panicValue).(error); !errors.Is(abortErr, http.ErrAbortHandler) {
 		t.Errorf("the handler ended with %v, want ErrAbortHandler", abortErr)
 	}
-	if readers, _ := n.Want(http.StatusOK, "GET", info, "").Get(t, "Readers").([]any); len(readers) > 0 {
+	if readers, _ := n.Want(http.StatusOK, "GET", txInfoPath, "").Get(t, "Readers").([]any); len(readers) > 0 {
 		t.Errorf("readers after the abort = %v, want none", readers)
 	}
 	if logText := n.GetArchive("/admin/logs/download")["log.txt"]; !strings.Contains(logText, "Storage.MaxHeldBackInMb") {

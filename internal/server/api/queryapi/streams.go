@@ -64,7 +64,7 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 	if size, err = r.IntParam("pageSize", int(web.MaxInt)); err != nil {
 		return err
 	}
-	after, err := r.IntParam("fromEtag", 0)
+	fromEtag, err := r.IntParam("fromEtag", 0)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 		store := r.DB.Store()
 		docs := render.SkipTake(store.ByPrefix(tx, q), 0, size)
 		if r.Params.Has("fromEtag") {
-			docs = render.SkipTake(store.Since(tx, int64(after), 0), q.Start, size)
+			docs = render.SkipTake(store.Since(tx, int64(fromEtag), 0), q.Start, size)
 		}
 		if format == streamCSV {
 			return writeCSV(r, func(emit func(row []byte) error) error {
@@ -105,28 +105,28 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 
 // postQueryStream streams the results of the query in the body.
 func (h *handler) postQueryStream(r *web.Request) error {
-	in, err := ReadQueryFromBody(r)
+	req, err := ReadQueryFromBody(r)
 	if err != nil {
 		return err
 	}
-	return h.streamQuery(r, in)
+	return h.streamQuery(r, req)
 }
 
 // getQueryStream streams the results of the query in the URL.
 func (h *handler) getQueryStream(r *web.Request) error {
-	in, err := ReadQueryFromURL(r)
+	req, err := ReadQueryFromURL(r)
 	if err != nil {
 		return err
 	}
-	return h.streamQuery(r, in)
+	return h.streamQuery(r, req)
 }
 
-func (h *handler) streamQuery(r *web.Request, in executor.Request) error {
+func (h *handler) streamQuery(r *web.Request, req executor.Request) error {
 	format, err := readStreamFormat(r)
 	if err != nil {
 		return err
 	}
-	q, err := PlanQuery(h.env, r, in)
+	q, err := PlanQuery(h.env, r, req)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 // all rows have been seen, so a first pass collects them. This way, memory use does not depend on
 // the number of rows. The "field" parameters can name the columns instead.
 func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) error {
-	columns, err := dump.ColumnsOf(r.Params.All("field")...)
+	columns, err := dump.NewColumns(r.Params.All("field")...)
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) e
 			return err
 		}
 		names := dump.WithoutMetadata(columns.Names())
-		if columns, err = dump.ColumnsOf(names...); err != nil || len(names) == 0 {
+		if columns, err = dump.NewColumns(names...); err != nil || len(names) == 0 {
 			return err
 		}
 	} else if spreadsheet == nil { // whether strings need quotes to keep their type depends on all values

@@ -17,9 +17,9 @@ const streamsPath = "/databases/db1/streams"
 
 // lineIDs returns the document IDs in a JSON Lines response. If item is not empty, each document is
 // in the property with that name.
-func lineIDs(t *testing.T, a apitest.Response, item string) (ids []string) {
+func lineIDs(t *testing.T, resp apitest.Response, item string) (ids []string) {
 	t.Helper()
-	for line := range strings.Lines(a.Body) {
+	for line := range strings.Lines(resp.Body) {
 		var doc map[string]any
 		if err := json.Unmarshal([]byte(line), &doc); err != nil {
 			t.Fatalf("line %q: %v", line, err)
@@ -34,56 +34,56 @@ func lineIDs(t *testing.T, a apitest.Response, item string) (ids []string) {
 	return ids
 }
 
-func TestStreams_Documents(t *testing.T) {
+func TestStreams_SelectAndFormatDocuments(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, id := range []string{"users/2", "users/1", "orders/1", "users/3"} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Any"}}`)
 	}
-	f := func(query string, want ...string) {
+	wantIDs := func(query string, want ...string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=jsonl&"+query, "")
-		if diff := cmp.Diff(want, lineIDs(t, a, "")); diff != "" {
+		resp := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=jsonl&"+query, "")
+		if diff := cmp.Diff(want, lineIDs(t, resp, "")); diff != "" {
 			t.Errorf("%s: streamed IDs (-want +got): %s", query, diff)
 		}
 	}
-	f("startsWith=USERS/", "users/1", "users/2", "users/3")
-	f("startsWith=users/&startAfter=users/1&pageSize=1&", "users/2")
-	f("startsWith=users/&start=1&exclude=3", "users/2")
-	f("startsWith=users/&pageSize=0")
-	f("startsWith=users/&matches=4")
-	f("", "orders/1", "users/1", "users/2", "users/3")
-	f("fromEtag=1", "users/1", "orders/1", "users/3")
-	a := n.Want(http.StatusOK, "GET", streamsPath+"/docs?startsWith=users/", "")
-	a.WantField(t, "users/3", "Results", 2, "@metadata", "@id")
-	if !strings.HasPrefix(a.Body, `{"Results":[{`) || !strings.HasSuffix(a.Body, `}]}`) {
-		t.Errorf("some clients expect the brackets at fixed positions: %s", a.Body)
+	wantIDs("startsWith=USERS/", "users/1", "users/2", "users/3")
+	wantIDs("startsWith=users/&startAfter=users/1&pageSize=1&", "users/2")
+	wantIDs("startsWith=users/&start=1&exclude=3", "users/2")
+	wantIDs("startsWith=users/&pageSize=0")
+	wantIDs("startsWith=users/&matches=4")
+	wantIDs("", "orders/1", "users/1", "users/2", "users/3")
+	wantIDs("fromEtag=1", "users/1", "orders/1", "users/3")
+	resp := n.Want(http.StatusOK, "GET", streamsPath+"/docs?startsWith=users/", "")
+	resp.WantField(t, "users/3", "Results", 2, "@metadata", "@id")
+	if !strings.HasPrefix(resp.Body, `{"Results":[{`) || !strings.HasSuffix(resp.Body, `}]}`) {
+		t.Errorf("some clients expect the brackets at fixed positions: %s", resp.Body)
 	}
 	if got, want := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=csv&startsWith=users/&pageSize=2", "").Body, "@id,@collection\nusers/1,Any\nusers/2,Any\n"; got != want {
 		t.Errorf("as CSV: got %q, want %q", got, want)
 	}
-	if got, want := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=array&startsWith=users/", "").Body, strings.TrimSuffix(strings.TrimPrefix(a.Body, `{"Results":`), `}`); got != want {
+	if got, want := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=array&startsWith=users/", "").Body, strings.TrimSuffix(strings.TrimPrefix(resp.Body, `{"Results":`), `}`); got != want {
 		t.Errorf("as an array: got %s, want %s", got, want)
 	}
 	n.Want(http.StatusBadRequest, "GET", streamsPath+"/docs?format=xml", "").WantError(t, "BadRequestException", "jsonl")
 }
 
-func TestStreams_CSV(t *testing.T) {
+func TestStreams_WriteQueryResultsAsCSV(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for id, body := range map[string]string{"a": `"Name":"Ann, the first","Of":{"City":"Bern"}`, "b": `"Name":"Bob","Age":7`} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/"+id, `{`+body+`,"@metadata":{"@collection":"Users"}}`)
 	}
-	f := func(query, want string) {
+	wantCSV := func(query, want string) {
 		t.Helper()
 		got := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&query="+url.QueryEscape(query), "").Body
 		if got != want {
 			t.Errorf("%s: got %q, want %q", query, got, want)
 		}
 	}
-	f("from Users order by Name", "@id,@collection,Name,Of.City,Age\nusers/a,Users,\"Ann, the first\",Bern,\nusers/b,Users,Bob,,7\n")
-	f("from Users order by Name desc select Name as Who limit 1", "@id,@collection,Who\nusers/b,Users,Bob\n")
-	f("from Nobody", "")
+	wantCSV("from Users order by Name", "@id,@collection,Name,Of.City,Age\nusers/a,Users,\"Ann, the first\",Bern,\nusers/b,Users,Bob,,7\n")
+	wantCSV("from Users order by Name desc select Name as Who limit 1", "@id,@collection,Who\nusers/b,Users,Bob\n")
+	wantCSV("from Nobody", "")
 	if got := n.Want(http.StatusOK, "GET",
 		streamsPath+"/queries?format=csv&field=Of.City&field=Name&query="+url.QueryEscape("from Users order by Name"),
 		"").Body; got != "Of.City,Name\nBern,\"Ann, the first\"\n,Bob\n" {
@@ -109,18 +109,18 @@ func TestStreams_CSV(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", withParameters+"[1]", "").WantError(t, "BadRequestException", `parameter parameters is "[1]": expected a JSON object`)
 }
 
-func TestStreams_Queries(t *testing.T) {
+func TestStreams_WriteQueryResultsAsJSON(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, id := range []string{"users/2", "users/1"} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Users"}}`)
 	}
-	a := n.Want(http.StatusOK, "POST", streamsPath+"/queries?format=jsonl", `{"Query":"from 'Users'","PageSize":2147483647,"QueryParameters":{}}`)
-	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(t, a, "Item")); diff != "" {
+	resp := n.Want(http.StatusOK, "POST", streamsPath+"/queries?format=jsonl", `{"Query":"from 'Users'","PageSize":2147483647,"QueryParameters":{}}`)
+	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(t, resp, "Item")); diff != "" {
 		t.Error(diff)
 	}
-	if !strings.HasPrefix(a.Body, `{"Stats":{"ResultEtag":`) {
-		t.Errorf("stream = %s, want the statistics on the first line", a.Body)
+	if !strings.HasPrefix(resp.Body, `{"Stats":{"ResultEtag":`) {
+		t.Errorf("stream = %s, want the statistics on the first line", resp.Body)
 	}
 	// The formats for files have no envelope around the results.
 	lines, array := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK,
@@ -131,17 +131,17 @@ func TestStreams_Queries(t *testing.T) {
 	if want := "[" + strings.ReplaceAll(strings.TrimSpace(lines.Body), "\n", ",") + "]"; array.Body != want {
 		t.Errorf("as an array: got %s, want %s", array.Body, want)
 	}
-	a = n.Want(http.StatusOK, "GET", streamsPath+"/queries?query=from+Users&pageSize=1", "")
-	a.WantField(t, 2.0, "TotalResults")
-	a.WantField(t, "users/2", "Results", 0, "@metadata", "@id")
+	resp = n.Want(http.StatusOK, "GET", streamsPath+"/queries?query=from+Users&pageSize=1", "")
+	resp.WantField(t, 2.0, "TotalResults")
+	resp.WantField(t, "users/2", "Results", 0, "@metadata", "@id")
 	n.Want(http.StatusBadRequest, "POST", streamsPath+"/queries?format=jsonl", `{"Query":"from"}`).WantError(t, "InvalidQueryException", "line 1")
 	// The includes come last, when all results are known.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"boss":"users/1","@metadata":{"@collection":"Users"}}`)
-	const included = `{"Query":"from Users where id() = 'users/3' select boss include boss"}`
-	a = n.Want(http.StatusOK, "POST", streamsPath+"/queries?format=jsonl", included)
-	rows := strings.Split(strings.TrimSpace(a.Body), "\n")
+	const includeQuery = `{"Query":"from Users where id() = 'users/3' select boss include boss"}`
+	resp = n.Want(http.StatusOK, "POST", streamsPath+"/queries?format=jsonl", includeQuery)
+	rows := strings.Split(strings.TrimSpace(resp.Body), "\n")
 	if last := rows[len(rows)-1]; !strings.HasPrefix(last, `{"Includes":{"users/1":{"@metadata":`) {
 		t.Errorf("last line = %s, want the includes", last)
 	}
-	n.Want(http.StatusOK, "POST", streamsPath+"/queries", included).WantField(t, "users/1", "Includes", "users/1", "@metadata", "@id")
+	n.Want(http.StatusOK, "POST", streamsPath+"/queries", includeQuery).WantField(t, "users/1", "Includes", "users/1", "@metadata", "@id")
 }

@@ -10,7 +10,7 @@ import (
 
 // CompareExchange appends a compare-exchange value. A nil Value means that the key does not exist.
 // clusterTxID is the result of ClusterTransactionID.
-func CompareExchange(r *web.Response, value values.CompareExchange, vector string) {
+func CompareExchange(r *web.Response, value values.CompareExchange, clusterTxID string) {
 	r.Str(`{"Key":`)
 	r.Quote(value.Key)
 	if value.Value == nil {
@@ -19,7 +19,7 @@ func CompareExchange(r *web.Response, value values.CompareExchange, vector strin
 	}
 	r.IntField(`,"Index":`, int64(value.Index))
 	r.Str(`,"ChangeVector":`)
-	r.Quote(docstore.ClusterTxTag + ":" + strconv.FormatUint(value.Index, 10) + "-" + vector)
+	r.Quote(docstore.ClusterTxTag + ":" + strconv.FormatUint(value.Index, 10) + "-" + clusterTxID)
 	r.Str(`,"Value":`)
 	r.Raw(value.Value)
 	r.Str(`}`)
@@ -27,7 +27,7 @@ func CompareExchange(r *web.Response, value values.CompareExchange, vector strin
 
 // ClusterTransactionID returns the ID that follows the Raft index in the change vectors of the
 // database's compare-exchange values and cluster-wide transactions.
-func CompareExchangeVector(env *web.Env, r *web.Request) string {
+func ClusterTransactionID(env *web.Env, r *web.Request) string {
 	d, ok := env.Server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return ""

@@ -50,26 +50,26 @@ type LoadedDocument struct {
 }
 
 // Load looks up the document with the given ID.
-func (f *LoadedDocument) Load(tx storage.Tx, store *docstore.Store, id string) (err error) {
-	f.Doc, f.Found, err = GetDocument(tx, store, id)
+func (d *LoadedDocument) Load(tx storage.Tx, store *docstore.Store, id string) (err error) {
+	d.Doc, d.Found, err = GetDocument(tx, store, id)
 	return err
 }
 
 // Document appends d, or null if it was not found.
-func Document(r *web.Response, f *LoadedDocument, metadataOnly bool) error {
+func Document(r *web.Response, d *LoadedDocument, metadataOnly bool) error {
 	switch {
-	case !f.Found:
+	case !d.Found:
 		r.Str(`null`)
-	case f.Conflicted:
+	case d.Conflicted:
 		r.Str(`{"@metadata":{"@id":`)
-		r.Quote(f.Doc.ID)
+		r.Quote(d.Doc.ID)
 		r.Str(`,"@change-vector":`) // clients reject the whole response without it
-		r.Quote(f.Doc.ChangeVector)
+		r.Quote(d.Doc.ChangeVector)
 		r.Str(`,"@conflict":true}}`)
 	case metadataOnly:
-		r.Buf = f.Doc.AppendMetadataOnly(r.Buf)
+		r.Buf = d.Doc.AppendMetadataOnly(r.Buf)
 	default:
-		r.Buf = f.Doc.AppendJSON(r.Buf)
+		r.Buf = d.Doc.AppendJSON(r.Buf)
 	}
 	return r.FlushIfFull()
 }
@@ -121,13 +121,13 @@ func SkipTake[T any](all iter.Seq2[T, error], skip, take int) iter.Seq2[T, error
 		if take == 0 {
 			return
 		}
-		for doc, err := range all {
+		for element, err := range all {
 			if err == nil && n < skip {
 				n++
 				continue
 			}
 			n++
-			if !yield(doc, err) || n-skip >= take {
+			if !yield(element, err) || n-skip >= take {
 				return
 			}
 		}

@@ -29,11 +29,11 @@ func IndexState(r *web.Response, s *index.Stats) {
 // time.
 func IndexList(r *web.Response, list []index.Listed) (last time.Time, err error) {
 	r.Str(`,"Indexes":[`)
-	for i, x := range list {
+	for i, idx := range list {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		s, err := x.Stats()
+		s, err := idx.Stats()
 		if err != nil {
 			return last, err
 		}

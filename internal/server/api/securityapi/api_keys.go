@@ -34,16 +34,16 @@ type apiKeyDefinition struct {
 	CreatedAt, NotAfter, LastUsed *string
 }
 
-func newAPIKeyDefinition(k security.APIKey, text string) apiKeyDefinition {
-	orNull := func(t time.Time) *string {
+func newAPIKeyDefinition(k security.APIKey, keyText string) apiKeyDefinition {
+	timeOrNull := func(t time.Time) *string {
 		if t.IsZero() {
 			return nil
 		}
 		return new(string(timestamp.Append(nil, t)))
 	}
 	return apiKeyDefinition{
-		ID: k.ID, Key: text, Account: k.Account, Name: k.Name, SecurityClearance: k.Clearance, Permissions: permissionsOf(k.Grant),
-		CreatedAt: orNull(k.CreatedAt), NotAfter: orNull(k.NotAfter), LastUsed: orNull(k.LastUsed),
+		ID: k.ID, Key: keyText, Account: k.Account, Name: k.Name, SecurityClearance: k.Clearance, Permissions: databasePermissions(k.Grant),
+		CreatedAt: timeOrNull(k.CreatedAt), NotAfter: timeOrNull(k.NotAfter), LastUsed: timeOrNull(k.LastUsed),
 	}
 }
 
@@ -55,44 +55,44 @@ func (h *handler) apiKeys(r *web.Request) (*security.Keys, error) {
 	return h.server.Security().Keys(r.Caller, r.RaftRequestID()), nil
 }
 
-func readAPIKeyRequest(r *web.Request) (k apiKeyRequest, err error) {
+func readAPIKeyRequest(r *web.Request) (request apiKeyRequest, err error) {
 	body, err := r.ReadObject()
 	if err != nil {
-		return k, err
+		return request, err
 	}
-	if err := json.Unmarshal(body.Raw(), &k); err != nil {
-		return k, &security.RequestError{Reason: "the body does not describe an API key: " + err.Error()}
+	if err := json.Unmarshal(body.Raw(), &request); err != nil {
+		return request, &security.RequestError{Reason: "the body does not describe an API key: " + err.Error()}
 	}
-	if k.Key != "" {
-		return k, &security.RequestError{Reason: "you cannot choose an API key: leave out the property Key, and the server generates one"}
+	if request.Key != "" {
+		return request, &security.RequestError{Reason: "you cannot choose an API key: leave out the property Key, and the server generates one"}
 	}
-	return k, nil
+	return request, nil
 }
 
 // postAPIKey creates a key. Its response is the only place where the key ever appears.
 func (h *handler) postAPIKey(r *web.Request) error {
 	keys, err1 := h.apiKeys(r)
-	in, err2 := readAPIKeyRequest(r)
+	request, err2 := readAPIKeyRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
 	if r.HTTP.TLS == nil && r.Caller.Via != access.ViaUnsecured {
 		return &security.RequestError{Reason: "anyone on the network could read the new API key: create it at the server's https address"}
 	}
-	notAfter, err := time.Parse(time.RFC3339, in.NotAfter)
+	notAfter, err := time.Parse(time.RFC3339, request.NotAfter)
 	// The zero time would mean that the key never expires, and JSON cannot encode years after 9999.
-	if in.NotAfter != "" && (err != nil || notAfter.IsZero() || notAfter.UTC().Year() > 9999) {
-		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
+	if request.NotAfter != "" && (err != nil || notAfter.IsZero() || notAfter.UTC().Year() > 9999) {
+		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(request.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
 	}
-	created, text, err := keys.Create(r.HTTP.Context(), security.APIKey{
-		Grant: in.grant(), Account: in.Account, Name: in.Name, NotAfter: notAfter.UTC(),
+	created, keyText, err := keys.Create(r.HTTP.Context(), security.APIKey{
+		Grant: request.grant(), Account: request.Account, Name: request.Name, NotAfter: notAfter.UTC(),
 	})
 	if err != nil {
 		return err
 	}
 	r.Status = http.StatusCreated
 	r.SetHeader("Cache-Control", "no-store")
-	return r.JSON(newAPIKeyDefinition(created, text))
+	return r.JSON(newAPIKeyDefinition(created, keyText))
 }
 
 func (h *handler) getAPIKeys(r *web.Request) error {
@@ -109,12 +109,12 @@ func (h *handler) getAPIKeys(r *web.Request) error {
 
 func (h *handler) editAPIKey(r *web.Request) error {
 	keys, err1 := h.apiKeys(r)
-	in, err2 := readAPIKeyRequest(r)
+	request, err2 := readAPIKeyRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
 	r.NoContent()
-	return keys.Edit(r.HTTP.Context(), in.ID, in.Name, in.grant())
+	return keys.Edit(r.HTTP.Context(), request.ID, request.Name, request.grant())
 }
 
 func (h *handler) deleteAPIKey(r *web.Request) error {

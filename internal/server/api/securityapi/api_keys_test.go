@@ -27,7 +27,7 @@ func forgeKey(id string) string {
 }
 
 // The subtests share one node, because the first start of a secured node is slow.
-func TestAPIKeys(t *testing.T) {
+func TestAPIKeys_AuthenticateOnSecuredNode(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	for name, test := range map[string]func(*testing.T, *apitest.Node){
@@ -60,21 +60,21 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this 
 	}
 	client := n.NewRemoteClient(t)
 	app, other := client.WithToken(client.Token(key)), client.WithToken(client.Token(second))
-	me := app.Want(200, "GET", apitest.WhoAmIPath, "")
-	me.WantField(t, "shop/old", "Name")
-	me.WantField(t, "key", "Via")
+	whoami := app.Want(200, "GET", apitest.WhoAmIPath, "")
+	whoami.WantField(t, "shop/old", "Name")
+	whoami.WantField(t, "key", "Via")
 	app.WantRefused("Authorization", errcode.NotPermitted, "PUT", apitest.DocsPath+"?id=a", "{}")
 	n.Want(204, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+id+`","SecurityClearance":"ValidUser","Permissions":{"db1":"ReadWrite"}}`)
 	app.Want(201, "PUT", apitest.DocsPath+"?id=a", "{}")
 
-	stored := func() bool {
+	isUseRecorded := func() bool {
 		if err := n.Server.Security().PublishKeyUse(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		uses := n.Server.Cluster().State().Security("api-key-use")
 		return uses != nil && uses.Records[id].Value != nil
 	}
-	if lastUsed() == nil || !stored() {
+	if lastUsed() == nil || !isUseRecorded() {
 		t.Error("the key's use was not recorded")
 	}
 	if record := string(n.Server.Cluster().State().Security("api-key").Records[id].Value); strings.Contains(record, strings.Split(key, "-")[2]) {
@@ -84,7 +84,7 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this 
 	app.WantUnauthenticated(errcode.BearerRefused)
 	client.WantLoginFailure(errcode.KeyRefused, key)
 	other.Want(200, "GET", apitest.DocsPath+"?id=a", "")
-	if stored() {
+	if isUseRecorded() {
 		t.Error("the record of the key's use remains after the key was deleted")
 	}
 }
@@ -116,18 +116,18 @@ func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // t
 	path, body, open := client.LoginRequest(key)
 	token := open([]byte(client.Want(200, "POST", path, body).Body))
 	replayed := client.WantRefused("Authentication", errcode.KeyRefused, "POST", path, body)
-	for _, a := range []apitest.Response{
+	for _, resp := range []apitest.Response{
 		client.WantLoginFailure(errcode.KeyRefused, forgeKey(id)),
 		client.WantLoginFailure(errcode.KeyRefused, login.NewKey().Text()), client.Want(403, "POST", path, "short"),
 	} {
-		if a.Body != replayed.Body {
-			t.Errorf("rejections differ, want identical responses:\n%s\n%s", a.Body, replayed.Body)
+		if resp.Body != replayed.Body {
+			t.Errorf("rejections differ, want identical responses:\n%s\n%s", resp.Body, replayed.Body)
 		}
 	}
 	client = n.NewRemoteClient(t)
 	keyID, _ := login.ParseID(id)
-	for _, bad := range []string{"", token[1:], login.NewToken(login.Bearer, keyID, time.Now().Add(time.Hour), nil).Text()} {
-		client.WithToken(bad).WantUnauthenticated(errcode.BearerRefused)
+	for _, invalid := range []string{"", token[1:], login.NewToken(login.Bearer, keyID, time.Now().Add(time.Hour), nil).Text()} {
+		client.WithToken(invalid).WantUnauthenticated(errcode.BearerRefused)
 	}
 	client.WithToken(key).WantUnauthenticated(errcode.KeyAsToken)
 	client.WithToken("bad").Want(200, "GET", "/build/version", "")
@@ -137,25 +137,25 @@ func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // t
 }
 
 func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
-	own, key := n.CreateAPIKey(apitest.OperatorGrant)
-	admin, adminKey := n.CreateAPIKey(`"SecurityClearance":"ClusterAdmin"`)
+	ownID, key := n.CreateAPIKey(apitest.OperatorGrant)
+	adminID, adminKey := n.CreateAPIKey(`"SecurityClearance":"ClusterAdmin"`)
 	client := n.NewRemoteClient(t)
 	client = client.WithToken(client.Token(key))
 	client.Want(403, "POST", apitest.APIKeysPath, `{"Account":"me","SecurityClearance":"ClusterAdmin"}`)
-	client.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+own+`","SecurityClearance":"ClusterAdmin"}`)
-	client.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+admin+`",`+apitest.ReaderGrant+`}`)
-	client.Want(403, "DELETE", apitest.APIKeysPath+"?id="+admin, "")
-	for _, id := range []string{own, "", strings.Repeat("0", 32)} {
+	client.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+ownID+`","SecurityClearance":"ClusterAdmin"}`)
+	client.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+adminID+`",`+apitest.ReaderGrant+`}`)
+	client.Want(403, "DELETE", apitest.APIKeysPath+"?id="+adminID, "")
+	for _, id := range []string{ownID, "", strings.Repeat("0", 32)} {
 		client.Want(400, "DELETE", apitest.APIKeysPath+"?id="+id, "")
 	}
-	if a := client.Want(400, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+adminKey+`",`+apitest.ReaderGrant+`}`); strings.Contains(a.Body, admin) {
+	if resp := client.Want(400, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+adminKey+`",`+apitest.ReaderGrant+`}`); strings.Contains(resp.Body, adminID) {
 		t.Error("the error message quotes an API key")
 	}
-	for _, bad := range []string{
+	for _, invalid := range []string{
 		`"Account":""`, `"Name":"a\nb"`, `"Key":"chosen"`, `"SecurityClearance":"ClusterNode"`, `"Permissions":{"db1":"All"}`, `"Permissions":1`,
 		`"NotAfter":"soon"`, `"NotAfter":"2001-01-01T00:00:00Z"`, `"NotAfter":"0001-01-01T00:00:00Z"`, `"NotAfter":"9999-12-31T23:59:59-01:00"`,
 	} {
-		client.Want(400, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,`+bad+`}`)
+		client.Want(400, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,`+invalid+`}`)
 	}
 	client.Want(201, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,"NotAfter":null}`).WantField(t, "me", "Name")
 	client.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "http://127.0.0.1:0", "UnsecuredUrls", 0)
@@ -168,14 +168,14 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	if !cookie.Secure || !cookie.HttpOnly || cookie.SameSite != http.SameSiteStrictMode || !strings.HasPrefix(cookie.Name, "__Host-") || cookie.Path != "/" {
 		t.Errorf("cookie = %s, want Secure, HttpOnly, SameSite=Strict, Path=/ and the prefix __Host-", cookie)
 	}
-	if me := studio.Want(200, "GET", apitest.WhoAmIPath, ""); me.Get(t, "Via") != "session" || len(me.Get(t, "UnsecuredUrls").([]any)) > 0 {
-		t.Errorf("whoami = %s, want Via session and no unsecured URLs", me.Body)
+	if whoami := studio.Want(200, "GET", apitest.WhoAmIPath, ""); whoami.Get(t, "Via") != "session" || len(whoami.Get(t, "UnsecuredUrls").([]any)) > 0 {
+		t.Errorf("whoami = %s, want Via session and no unsecured URLs", whoami.Body)
 	}
 	studio.WithHeaders("Sec-Fetch-Site", "", "Origin", apitest.OwnOrigin).Want(200, "GET", apitest.WhoAmIPath, "")
-	for _, from := range [][2]string{{"same-site", apitest.OwnOrigin + ":1"}, {"cross-site", "https://other"}, {"", "http://node"}, {"", ""}} {
-		page := studio.WithHeaders("Sec-Fetch-Site", from[0], "Origin", from[1])
+	for _, origin := range [][2]string{{"same-site", apitest.OwnOrigin + ":1"}, {"cross-site", "https://other"}, {"", "http://node"}, {"", ""}} {
+		page := studio.WithHeaders("Sec-Fetch-Site", origin[0], "Origin", origin[1])
 		page.WantRefused("Authorization", errcode.NoCredentials, "GET", apitest.WhoAmIPath, "")
-		if from[1] != "" {
+		if origin[1] != "" {
 			page.Want(403, "POST", "/studio-session", `{"Key":"`+key+`"}`)
 		}
 	}
@@ -184,12 +184,12 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	client.WantRefused("Authentication", errcode.KeyFormat, "POST", "/studio-session", `{"Key":"`+key[:100]+`"}`)
 	client.WantRefused("Authentication", errcode.KeyRefused, "POST", "/studio-session", `{"Key":"`+forgeKey(id)+`"}`)
 
-	colleague, _ := client.SignIn(key)
+	otherSession, _ := client.SignIn(key)
 	if got := studio.Want(204, "DELETE", "/studio-session", "").Header.Get("Set-Cookie"); !strings.Contains(got, "Max-Age=0") {
 		t.Errorf("Set-Cookie after signing out = %q, want Max-Age=0", got)
 	}
 	studio.WantUnauthenticated(errcode.SessionEnded)
-	colleague.Want(200, "GET", apitest.WhoAmIPath, "")
+	otherSession.Want(200, "GET", apitest.WhoAmIPath, "")
 	studio.Cert = n.RegisterCertificate(0, "Operator", "")
 	studio.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "certificate", "Via")
 	studio.Cert = nil
@@ -234,11 +234,11 @@ func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper 
 	} {
 		client := n.NewRemoteClient(t)
 		for i := range 12 {
-			impatient := client.WithHeaders("X-Forwarded-For", fmt.Sprint("192.0.2.", i), "X-Real-Ip", fmt.Sprint("192.0.2.", i))
-			impatient.Disconnected = true
-			fail(impatient)
+			disconnected := client.WithHeaders("X-Forwarded-For", fmt.Sprint("192.0.2.", i), "X-Real-Ip", fmt.Sprint("192.0.2.", i))
+			disconnected.Disconnected = true
+			fail(disconnected)
 		}
-		ctx, hangUp := context.WithCancel(t.Context())
+		ctx, cancel := context.WithCancel(t.Context())
 		const flood = 17
 		statuses := make(chan int, flood)
 		for range flood {
@@ -254,7 +254,7 @@ func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper 
 		}
 		// A valid key from the same address still works.
 		client.WithToken(client.Token(key)).Want(200, "GET", apitest.WhoAmIPath, "")
-		hangUp()
+		cancel()
 		for range flood - 1 {
 			<-statuses
 		}

@@ -63,18 +63,18 @@ func (h *handler) requireSecurity(feature string) (*security.Service, error) {
 	return h.server.Security(), nil
 }
 
-func readCertificateRequest(r *web.Request) (c certificateRequest, err error) {
+func readCertificateRequest(r *web.Request) (request certificateRequest, err error) {
 	body, err := r.ReadObject()
 	if err != nil {
-		return c, err
+		return request, err
 	}
-	if err := json.Unmarshal(body.Raw(), &c); err != nil {
-		return c, &security.RequestError{Reason: "the body does not describe a certificate: " + err.Error()}
+	if err := json.Unmarshal(body.Raw(), &request); err != nil {
+		return request, &security.RequestError{Reason: "the body does not describe a certificate: " + err.Error()}
 	}
-	if c.TwoFactorAuthenticationKey != "" {
-		return c, &web.UnsupportedError{What: "two-factor authentication", Hint: "leave out TwoFactorAuthenticationKey"}
+	if request.TwoFactorAuthenticationKey != "" {
+		return request, &web.UnsupportedError{What: "two-factor authentication", Hint: "leave out TwoFactorAuthenticationKey"}
 	}
-	return c, nil
+	return request, nil
 }
 
 // postCertificate creates and registers a client certificate, and returns its files in a ZIP
@@ -83,31 +83,31 @@ func (h *handler) postCertificate(r *web.Request) error {
 	// The request ID is not passed, because a retry generates a new key pair, which must be
 	// registered too.
 	registry, err1 := h.certificates(r, "")
-	in, err2 := readCertificateRequest(r)
+	request, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	notAfter, err := time.Parse(time.RFC3339, in.NotAfter)
-	if err != nil && in.NotAfter != "" {
-		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
+	notAfter, err := time.Parse(time.RFC3339, request.NotAfter)
+	if err != nil && request.NotAfter != "" {
+		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(request.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
 	}
-	pair, err := registry.Issue(in.Name, in.grant(), notAfter)
+	pair, err := registry.Issue(request.Name, request.grant(), notAfter)
 	if err != nil {
 		return err
 	}
-	files, err := certificateArchive(pair, in.Password)
+	files, err := buildCertificateArchive(pair, request.Password)
 	if err != nil {
 		return err
 	}
 	r.Status, r.ContentType = http.StatusCreated, "application/zip"
 	r.SetHeader("Cache-Control", "no-store")
 	r.Raw(files)
-	return registry.Put(r.HTTP.Context(), in.Name, pair.Leaf, in.grant())
+	return registry.Put(r.HTTP.Context(), request.Name, pair.Leaf, request.grant())
 }
 
 // buildCertificateArchive returns a ZIP archive with the certificate and its key in the formats
 // that the official clients expect. The password protects only the PFX file.
-func certificateArchive(pair *cert.Pair, password string) ([]byte, error) {
+func buildCertificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 	pfx, err := pair.PFX(password)
 	if err != nil {
 		return nil, &security.RequestError{Reason: "a PFX file cannot have this password: " + err.Error()}
@@ -135,26 +135,26 @@ func certificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 // putCertificate registers a client certificate that was issued elsewhere.
 func (h *handler) putCertificate(r *web.Request) error {
 	registry, err1 := h.certificates(r, r.RaftRequestID())
-	in, err2 := readCertificateRequest(r)
+	request, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	c, issuers, err := cert.ParseChain(in.Certificate, in.Password, "the property Certificate")
+	c, issuers, err := cert.ParseChain(request.Certificate, request.Password, "the property Certificate")
 	if err != nil {
 		return err
 	}
 	r.NoContent()
-	return registry.Put(r.HTTP.Context(), in.Name, c, in.grant(), issuers...)
+	return registry.Put(r.HTTP.Context(), request.Name, c, request.grant(), issuers...)
 }
 
 func (h *handler) editCertificate(r *web.Request) error {
 	registry, err1 := h.certificates(r, r.RaftRequestID())
-	in, err2 := readCertificateRequest(r)
+	request, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
 	r.NoContent()
-	return registry.Edit(r.HTTP.Context(), in.Thumbprint, in.Name, in.grant())
+	return registry.Edit(r.HTTP.Context(), request.Thumbprint, request.Name, request.grant())
 }
 
 func (h *handler) deleteCertificate(r *web.Request) error {
@@ -192,7 +192,7 @@ func (h *handler) getCertificates(r *web.Request) error {
 		pin := sha256.Sum256(c.RawSubjectPublicKeyInfo)
 		results[i] = certificateDefinition{
 			Name: list[i].Name, Thumbprint: list[i].Thumbprint, SecurityClearance: list[i].Clearance,
-			Permissions: permissionsOf(list[i].Grant),
+			Permissions: databasePermissions(list[i].Grant),
 			NotBefore:   string(timestamp.Append(nil, c.NotBefore)), NotAfter: string(timestamp.Append(nil, c.NotAfter)),
 			PublicKeyPinningHash: pin[:],
 		}
@@ -205,7 +205,7 @@ func (h *handler) getCertificates(r *web.Request) error {
 
 // databasePermissions returns the access levels of g by database. The map is never nil, so it is
 // encoded as an object.
-func permissionsOf(g access.Grant) map[string]access.Level {
+func databasePermissions(g access.Grant) map[string]access.Level {
 	if g.Databases == nil {
 		return map[string]access.Level{}
 	}
@@ -215,8 +215,8 @@ func permissionsOf(g access.Grant) map[string]access.Level {
 // getWhoAmI returns the caller's identity and permissions. For operators, it also lists the URLs at
 // which the node requires no credentials.
 func (h *handler) getWhoAmI(r *web.Request) error {
-	c, unsecuredURLs := &r.Caller, []string{}
-	if settings := h.server.Config(); c.May(access.Operate, "") && settings.PlainHTTPIsOpen() && !settings.Embedded {
+	caller, unsecuredURLs := &r.Caller, []string{}
+	if settings := h.server.Config(); caller.May(access.Operate, "") && settings.PlainHTTPIsOpen() && !settings.Embedded {
 		for _, e := range settings.ServerURLs {
 			if !e.IsTLS() {
 				unsecuredURLs = append(unsecuredURLs, e.String())
@@ -224,8 +224,8 @@ func (h *handler) getWhoAmI(r *web.Request) error {
 		}
 	}
 	return r.JSON(map[string]any{
-		"Name": c.Name, "Thumbprint": c.ID, "SecurityClearance": c.Clearance, "Permissions": permissionsOf(c.Grant),
-		"Via": c.Via, "UnsecuredUrls": unsecuredURLs,
+		"Name": caller.Name, "Thumbprint": caller.ID, "SecurityClearance": caller.Clearance, "Permissions": databasePermissions(caller.Grant),
+		"Via": caller.Via, "UnsecuredUrls": unsecuredURLs,
 		"Secured": h.server.Security() != nil,
 	})
 }

@@ -16,28 +16,28 @@ func TestCertificates_OperatorCannotEscalatePrivileges(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	operator, admin := n.RegisterCertificate(0, "Operator", ""), n.RegisterCertificate(0, "ClusterAdmin", "")
-	edit := func(c *x509.Certificate, clearance string) string {
+	editBody := func(c *x509.Certificate, clearance string) string {
 		return fmt.Sprintf(`{"Name":"edited","Thumbprint":%q,"SecurityClearance":%q}`, cert.Thumbprint(c), clearance)
 	}
-	f := func(want int, method, path, body string) {
+	wantStatus := func(want int, method, path, body string) {
 		t.Helper()
 		if got := n.StatusWithCertificate(n.Handler, operator, method, apitest.CertificatesPath+path, body); got != want {
 			t.Errorf("%s %s: status %d, want %d", method, path, got, want)
 		}
 	}
-	f(403, "POST", "", `{"Name":"me","SecurityClearance":"ClusterAdmin"}`)
-	f(403, "PUT", "", apitest.CertificateBody(operator, "ClusterNode", ""))
-	f(403, "PUT", "", apitest.CertificateBody(admin, "ValidUser", ""))
-	f(403, "POST", "/edit", edit(operator, "ClusterAdmin"))
-	f(403, "POST", "/edit", edit(admin, "ValidUser"))
-	f(403, "DELETE", "?thumbprint="+cert.Thumbprint(admin), "")
-	f(400, "DELETE", "?thumbprint="+cert.Thumbprint(operator), "")
-	f(400, "DELETE", "?thumbprint=typo", "")
-	f(400, "POST", "", `{"Name":"late","SecurityClearance":"ValidUser","NotAfter":"2001-01-01T00:00:00Z"}`)
-	f(400, "PUT", "", `{"Name":"none","SecurityClearance":"ValidUser","Certificate":"AAAA"}`)
+	wantStatus(403, "POST", "", `{"Name":"me","SecurityClearance":"ClusterAdmin"}`)
+	wantStatus(403, "PUT", "", apitest.CertificateBody(operator, "ClusterNode", ""))
+	wantStatus(403, "PUT", "", apitest.CertificateBody(admin, "ValidUser", ""))
+	wantStatus(403, "POST", "/edit", editBody(operator, "ClusterAdmin"))
+	wantStatus(403, "POST", "/edit", editBody(admin, "ValidUser"))
+	wantStatus(403, "DELETE", "?thumbprint="+cert.Thumbprint(admin), "")
+	wantStatus(400, "DELETE", "?thumbprint="+cert.Thumbprint(operator), "")
+	wantStatus(400, "DELETE", "?thumbprint=typo", "")
+	wantStatus(400, "POST", "", `{"Name":"late","SecurityClearance":"ValidUser","NotAfter":"2001-01-01T00:00:00Z"}`)
+	wantStatus(400, "PUT", "", `{"Name":"none","SecurityClearance":"ValidUser","Certificate":"AAAA"}`)
 
-	n.Want(http.StatusNoContent, "POST", apitest.CertificatesPath+"/edit", edit(operator, "ValidUser"))
-	f(403, "GET", "", "")
+	n.Want(http.StatusNoContent, "POST", apitest.CertificatesPath+"/edit", editBody(operator, "ValidUser"))
+	wantStatus(403, "GET", "", "")
 	n.Want(http.StatusCreated, "POST", apitest.CertificatesPath, `{"Name":"app","SecurityClearance":"Operator","NotAfter":"2099-01-01T00:00:00Z"}`)
 	n.Want(http.StatusOK, "GET", apitest.CertificatesPath+"?name=app", "").WantField(t, "2099-01-01T00:00:00.0000000Z", "Results", 0, "NotAfter")
 	n.Want(http.StatusOK, "GET", "/certificates/whoami", "").WantField(t, "ClusterAdmin", "SecurityClearance")

@@ -27,7 +27,7 @@ func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 	if got := generated.Header.Get("Content-Type") + "|" + generated.Header.Get("Cache-Control"); got != "text/plain; charset=utf-8|no-store" {
 		t.Error(got)
 	}
-	if again := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", ""); again.Body == generated.Body {
+	if second := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", ""); second.Body == generated.Body {
 		t.Error("two requests generated the same key")
 	}
 	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=Secret&node=A", generated.Body)
@@ -55,18 +55,18 @@ func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 func TestSecrets_RejectInvalidKeys(t *testing.T) {
 	t.Parallel()
 	n := startWithEncryption(t)
-	good := base64.StdEncoding.EncodeToString(make([]byte, 32))
-	n.Want(http.StatusBadRequest, "POST", "/admin/secrets", good).WantError(t, "BadRequestException", "name")
-	n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=a%2Fb", good)
-	n.Want(http.StatusNotImplemented, "POST", "/admin/secrets?name=a&node=B", good).WantError(t, "NotSupportedException", "node B")
-	for _, body := range []string{"", "hunter2", good + good, strings.Repeat("!", 44), `"` + good + `"`} {
-		a := n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=a", body)
-		a.WantError(t, "BadRequestException", "the request body")
-		if strings.Contains(a.Body, "hunter2") {
-			t.Errorf("the response quotes the request body: %s", a.Body)
+	validKey := base64.StdEncoding.EncodeToString(make([]byte, 32))
+	n.Want(http.StatusBadRequest, "POST", "/admin/secrets", validKey).WantError(t, "BadRequestException", "name")
+	n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=a%2Fb", validKey)
+	n.Want(http.StatusNotImplemented, "POST", "/admin/secrets?name=a&node=B", validKey).WantError(t, "NotSupportedException", "node B")
+	for _, body := range []string{"", "hunter2", validKey + validKey, strings.Repeat("!", 44), `"` + validKey + `"`} {
+		resp := n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=a", body)
+		resp.WantError(t, "BadRequestException", "the request body")
+		if strings.Contains(resp.Body, "hunter2") {
+			t.Errorf("the response quotes the request body: %s", resp.Body)
 		}
 	}
-	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=a", good+"\n")
+	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=a", validKey+"\n")
 }
 
 // TestSecrets_RequireTLSByDefault checks that a server without TLS neither returns nor accepts

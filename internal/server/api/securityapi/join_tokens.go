@@ -34,19 +34,19 @@ func (h *handler) postJoinToken(r *web.Request) error {
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	in := struct {
+	request := struct {
 		Name, Role  string
 		ValidForSec int32
 		MaxUses     int
 	}{Role: memberRole, ValidForSec: int32(security.TokenLifetime / time.Second)}
-	if err := json.Unmarshal(body.Raw(), &in); err != nil {
+	if err := json.Unmarshal(body.Raw(), &request); err != nil {
 		return &security.RequestError{Reason: "the body does not describe a join token: " + err.Error()}
 	}
-	if in.Role != memberRole && in.Role != watcherRole {
-		return &web.InvalidError{What: "property Role", Value: web.Truncate(in.Role), Want: "Member or Watcher"}
+	if request.Role != memberRole && request.Role != watcherRole {
+		return &web.InvalidError{What: "property Role", Value: web.Truncate(request.Role), Want: "Member or Watcher"}
 	}
-	spec := security.JoinToken{Name: in.Name, CreatedBy: r.Caller.Name, Watcher: in.Role == watcherRole, MaxUses: in.MaxUses}
-	created, token, err := sec.NewJoinToken(r.HTTP.Context(), spec, time.Duration(in.ValidForSec)*time.Second)
+	spec := security.JoinToken{Name: request.Name, CreatedBy: r.Caller.Name, Watcher: request.Role == watcherRole, MaxUses: request.MaxUses}
+	created, token, err := sec.NewJoinToken(r.HTTP.Context(), spec, time.Duration(request.ValidForSec)*time.Second)
 	if err != nil {
 		return err
 	}

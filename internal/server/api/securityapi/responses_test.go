@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-func TestDescriptions_OfServerCertificates(t *testing.T) {
+func TestDescriptions_MatchServerCertificateResponses(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "server.pfx")
 	if err := os.WriteFile(file, serverPFX(t), 0o600); err != nil {
@@ -53,20 +53,20 @@ func serverPFX(t *testing.T) []byte {
 	return pfx
 }
 
-func TestDescriptions_OfJoinTokensAndTheAuthority(t *testing.T) {
+func TestDescriptions_MatchJoinTokenAndAuthorityResponses(t *testing.T) {
 	t.Parallel()
-	a := apitest.StartFullNode(t)
+	n := apitest.StartFullNode(t)
 	const tokens, authority = "/admin/join-tokens", "/admin/certificates/authority"
-	id := apitest.WantAsAdmin(t, a, http.StatusCreated, "POST", tokens, `{"Name":"one","MaxUses":1}`).Get(t, "Id")
-	apitest.WantAsAdmin(t, a, http.StatusOK, "GET", tokens, "").WantField(t, id, "Results", 0, "Id")
-	apitest.WantAsAdmin(t, a, http.StatusNoContent, "DELETE", fmt.Sprint(tokens, "?id=", id), "")
+	id := apitest.WantAsAdmin(t, n, http.StatusCreated, "POST", tokens, `{"Name":"one","MaxUses":1}`).Get(t, "Id")
+	apitest.WantAsAdmin(t, n, http.StatusOK, "GET", tokens, "").WantField(t, id, "Results", 0, "Id")
+	apitest.WantAsAdmin(t, n, http.StatusNoContent, "DELETE", fmt.Sprint(tokens, "?id=", id), "")
 
-	if before := apitest.WantAsAdmin(t, a, http.StatusOK, "GET", authority, ""); before.Body == apitest.WantAsAdmin(t, a, http.StatusOK, "POST", authority+"/rotate", "").Body {
+	if before := apitest.WantAsAdmin(t, n, http.StatusOK, "GET", authority, ""); before.Body == apitest.WantAsAdmin(t, n, http.StatusOK, "POST", authority+"/rotate", "").Body {
 		t.Errorf("authorities after a rotation = %s, want them changed", before.Body)
 	}
 }
 
-func TestDescriptions_OfSecretsAndTheAuditLog(t *testing.T) {
+func TestDescriptions_MatchSecretAndAuditResponses(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartFullNode(t)
 	const secrets = "/admin/secret-store"

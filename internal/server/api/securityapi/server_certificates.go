@@ -23,12 +23,12 @@ func (h *handler) requireTLS() (*security.Service, error) {
 
 func (h *handler) replaceServerCertificate(r *web.Request) error {
 	sec, err1 := h.requireTLS()
-	in, err2 := readCertificateRequest(r)
+	request, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
 	r.NoContent()
-	return sec.Replace(r.HTTP.Context(), r.RaftRequestID(), in.Certificate, in.Password)
+	return sec.Replace(r.HTTP.Context(), r.RaftRequestID(), request.Certificate, request.Password)
 }
 
 func (h *handler) refreshServerCertificate(r *web.Request) error {

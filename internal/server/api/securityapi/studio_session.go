@@ -24,11 +24,11 @@ func (h *handler) postStudioSession(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var in struct{ Key string }
+	var request struct{ Key string }
 	// The decoder's error is ignored because it could quote part of the key. A body without a key
 	// is then rejected like a wrong key.
-	_ = json.Unmarshal(body, &in)
-	value, caller, err := h.server.Security().SignIn(r.HTTP.Context(), r.HTTP.RemoteAddr, in.Key)
+	_ = json.Unmarshal(body, &request)
+	value, caller, err := h.server.Security().SignIn(r.HTTP.Context(), r.HTTP.RemoteAddr, request.Key)
 	if r.Caller = caller; err != nil {
 		return err
 	}

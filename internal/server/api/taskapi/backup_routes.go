@@ -50,8 +50,8 @@ func (h *handler) restoreRoutes() []web.Route {
 func (h *handler) backupRoutes() []web.Route {
 	task, database := openapi.Param{"taskId!", "int", "the ID of the backup task"}, openapi.Param{"name!", "string", "the name of the database"}
 	kind, name := openapi.Param{"type", "string", "Backup (the default) or Replication"}, openapi.Param{"name!", "string", "the name of the server-wide task"}
-	const changed = "{Name: string, TaskId: int, RaftCommandIndex: int}"
-	definitionBody, started := []string{"BackupDefinition"}, []string{
+	const changedResponse = "{Name: string, TaskId: int, RaftCommandIndex: int}"
+	definitionBody, startedResponses := []string{"BackupDefinition"}, []string{
 		"200 {ResponsibleNode: string, OperationNodeTag: string, OperationId: int}",
 	}
 	return web.InGroup("Backups", []web.Route{
@@ -62,7 +62,7 @@ func (h *handler) backupRoutes() []web.Route {
 			Summary:   "Creates a backup task, or replaces the one with the TaskId.",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    definitionBody,
-			Responses: []string{"201 " + changed},
+			Responses: []string{"201 " + changedResponse},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/admin/periodic-backup/config", Permission: access.AdminDatabase,
@@ -90,21 +90,21 @@ func (h *handler) backupRoutes() []web.Route {
 			Handler:   h.startDrill,
 			Summary:   "Runs a restore drill of a task's newest backup.",
 			Query:     []openapi.Param{task},
-			Responses: started,
+			Responses: startedResponses,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/backups/verify", Permission: access.AdminDatabase,
 			Handler:   h.startVerification,
 			Summary:   "Reads all files of a task again, and compares their checksums.",
 			Query:     []openapi.Param{task},
-			Responses: started,
+			Responses: startedResponses,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/backup/database", Permission: access.AdminDatabase,
 			Handler:   h.startBackup,
 			Summary:   "Runs a backup task now.",
 			Query:     []openapi.Param{task, {"isFullBackup", "bool", "false makes an incremental backup; true by default"}},
-			Responses: started,
+			Responses: startedResponses,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/backup", Permission: access.AdminDatabase,
@@ -112,7 +112,7 @@ func (h *handler) backupRoutes() []web.Route {
 			Summary:   "Makes one full backup on this node, without a task.",
 			Query:     []openapi.Param{{"operationId", "int", "a reserved ID for the operation"}},
 			Bodies:    definitionBody,
-			Responses: started,
+			Responses: startedResponses,
 		},
 		{
 			// These two handlers, for the definition and the status, check the caller's access to
@@ -154,21 +154,21 @@ func (h *handler) backupRoutes() []web.Route {
 			Summary:   "Creates a backup task for all databases, or replaces the one with the TaskId or Name.",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    definitionBody,
-			Responses: []string{"200 " + changed},
+			Responses: []string{"200 " + changedResponse},
 		},
 		{
 			Method: "DELETE", Path: "/admin/configuration/server-wide/backup", Permission: access.Operate,
 			Handler:   h.deleteServerWideBackup,
 			Summary:   "Does the same, for older clients.",
 			Query:     []openapi.Param{name, web.RequestIDParam},
-			Responses: []string{"200 " + changed},
+			Responses: []string{"200 " + changedResponse},
 		},
 		{
 			Method: "DELETE", Path: "/admin/configuration/server-wide/task", Permission: access.Operate,
 			Handler:   h.deleteServerWideTask,
 			Summary:   "Deletes a server-wide task. Its backups and documents stay.",
 			Query:     []openapi.Param{kind, name, web.RequestIDParam},
-			Responses: []string{"200 " + changed},
+			Responses: []string{"200 " + changedResponse},
 		},
 		{
 			Method: "GET", Path: "/admin/configuration/server-wide/tasks", Permission: access.Operate,

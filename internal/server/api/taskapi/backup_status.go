@@ -15,7 +15,7 @@ import (
 )
 
 // backupTaskStatus is the JSON form of a backup task in Rookery's own backup route.
-type backupMetrics struct {
+type backupTaskStatus struct {
 	TaskID                     uint64 `json:"TaskId"`
 	Name                       string
 	ServerWide, Disabled, Live bool
@@ -35,14 +35,14 @@ type backupMetrics struct {
 
 // getBackups returns the status of all backup tasks of a database.
 func (h *handler) getBackups(r *web.Request) error {
-	all, err := h.backups.Status(r.HTTP.Context(), r.DBName)
+	status, err := h.backups.Status(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return err
 	}
-	tasks := make([]backupMetrics, len(all.Tasks))
-	for i, t := range all.Tasks {
-		s, def := &t.Status, backups.RedactedBackup(all.Record, t.Backup)
-		tasks[i] = backupMetrics{
+	tasks := make([]backupTaskStatus, len(status.Tasks))
+	for i, t := range status.Tasks {
+		s, def := &t.Status, backups.RedactedBackup(status.Record, t.Backup)
+		tasks[i] = backupTaskStatus{
 			TaskID: t.ID, Name: t.Name, ServerWide: t.ServerWide, Disabled: def.Disabled, Live: t.Live,
 			State: t.Task.State, Owner: web.NilIfEmpty(t.Task.Owner.Tag), Why: t.Task.Owner.Why,
 			Definition: def, LastFull: web.NilIfZero(s.LastFull()), LastIncremental: web.NilIfZero(s.LastIncremental()),
@@ -50,36 +50,36 @@ func (h *handler) getBackups(r *web.Request) error {
 			LastError:  s.Failure(h.now()), Running: s.Running, Targets: s.Report(),
 			Drills: append([]schedule.DrillResult{}, s.Drills...), Verification: s.Verification,
 		}
-		m := &tasks[i]
+		result := &tasks[i]
 		if timetable, err := def.Timetable(); err == nil && !def.Disabled {
 			next := s.AfterRunning()
-			m.NextFull, m.NextIncremental = web.NilIfZero(next.Due(timetable, schedule.Full)), web.NilIfZero(next.Due(timetable, schedule.Incremental))
-			if m.DelayUntil = web.NilIfZero(next.DelayUntil); next.Failures > 0 {
-				m.RetryAt = web.NilIfZero(next.RetryAt)
+			result.NextFull, result.NextIncremental = web.NilIfZero(next.Due(timetable, schedule.Full)), web.NilIfZero(next.Due(timetable, schedule.Incremental))
+			if result.DelayUntil = web.NilIfZero(next.DelayUntil); next.Failures > 0 {
+				result.RetryAt = web.NilIfZero(next.RetryAt)
 			}
 		}
-		if m.State == job.Active && m.LastError != nil { // the owner has not saved the failure yet
-			m.State = job.Failing
+		if result.State == job.Active && result.LastError != nil { // the owner has not saved the failure yet
+			result.State = job.Failing
 		}
 	}
 	return r.JSON(struct {
 		Now        time.Time
 		LastProven *time.Time
 		Warnings   []schedule.Warning
-		Tasks      []backupMetrics
-	}{h.now().UTC(), web.NilIfZero(all.LastProven), all.Warnings, tasks})
+		Tasks      []backupTaskStatus
+	}{h.now().UTC(), web.NilIfZero(status.LastProven), status.Warnings, tasks})
 }
 
 // getPeriodicBackupStatus returns the status of a backup task in the format of the official
 // clients.
 func (h *handler) getPeriodicBackupStatus(r *web.Request) error {
-	all, t, err := h.namedBackup(r, access.ReadDatabase)
+	backupStatus, t, err := h.findRequestedBackup(r, access.ReadDatabase)
 	if err != nil && !web.IsError[*state.BackupMissingError](err) {
 		return err
 	}
 	var status map[string]any // null until the first backup has finished or failed
 	if err == nil && (t.Status.Last != nil || t.Status.Error != nil) {
-		status = periodicBackupStatus(all.Record, t)
+		status = periodicBackupStatus(backupStatus.Record, t)
 	}
 	return r.JSON(map[string]any{"Status": status, "IsSharded": false})
 }
@@ -90,16 +90,16 @@ func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 	status := map[string]any{
 		"TaskId": t.ID, "BackupType": def.BackupType, "IsFull": last.Kind == schedule.Full,
 		"IsEncrypted": isEncrypted(d, def), "NodeTag": web.NilIfEmpty(last.Node),
-		"DelayUntil": clientTime(s.DelayUntil), "OriginalBackupTime": clientTime(s.DelayedFrom),
-		"LastFullBackup": clientTime(s.LastFull()), "LastIncrementalBackup": clientTime(s.LastIncremental()),
-		"LastFullBackupInternal": clientTime(s.LastFull()), "LastIncrementalBackupInternal": clientTime(s.LastIncremental()),
+		"DelayUntil": formatClientTime(s.DelayUntil), "OriginalBackupTime": formatClientTime(s.DelayedFrom),
+		"LastFullBackup": formatClientTime(s.LastFull()), "LastIncrementalBackup": formatClientTime(s.LastIncremental()),
+		"LastFullBackupInternal": formatClientTime(s.LastFull()), "LastIncrementalBackupInternal": formatClientTime(s.LastIncremental()),
 		"LocalBackup": nil, "UploadToS3": nil, "UploadToAzure": nil, "UploadToGlacier": nil, "UploadToFtp": nil, "UploadToGoogleCloud": nil,
 		"LastEtag": nil, "LastDatabaseChangeVector": nil, "LastRaftIndex": map[string]any{"LastEtag": nil}, "FolderName": nil,
 		"DurationInMs": last.Duration.Milliseconds(), "LocalRetentionDurationInMs": nil,
 		"Version": t.Task.Progress.Processed, "Error": nil, "LastOperationId": last.OperationID,
 	}
 	if s.Error != nil {
-		status["Error"] = map[string]any{"Exception": s.Error.Message, "At": clientTime(s.Error.At)}
+		status["Error"] = map[string]any{"Exception": s.Error.Message, "At": formatClientTime(s.Error.At)}
 	}
 	for _, dest := range s.Targets {
 		if newest := dest.Newest(); newest != nil && status["FolderName"] == nil {
@@ -116,7 +116,7 @@ func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 
 func periodicTargetStatus(t schedule.Target) map[string]any {
 	status := map[string]any{
-		"LastFullBackup": clientTime(schedule.TimeOf(t.LastFull)), "LastIncrementalBackup": clientTime(schedule.TimeOf(t.LastIncremental)),
+		"LastFullBackup": formatClientTime(schedule.TimeOf(t.LastFull)), "LastIncrementalBackup": formatClientTime(schedule.TimeOf(t.LastIncremental)),
 		"FullBackupDurationInMs": nil, "IncrementalBackupDurationInMs": nil, "Exception": web.NilIfEmpty(t.Error),
 	}
 	if t.LastFull != nil {
@@ -156,7 +156,7 @@ func (h *handler) backupAsOngoingTask(d *state.Database, t backups.Task) map[str
 		"MentorNode": def.MentorNode, "PinToMentorNode": def.PinToMentorNode, "Error": nil,
 		"BackupType": def.BackupType, "BackupUploadMode": cmp.Or(def.BackupUploadMode, "Default"), "BackupDestinations": def.TargetKinds(),
 		"RetentionPolicy": def.RetentionPolicy, "IsEncrypted": isEncrypted(d, def),
-		"LastFullBackup": clientTime(s.LastFull()), "LastIncrementalBackup": clientTime(s.LastIncremental()),
+		"LastFullBackup": formatClientTime(s.LastFull()), "LastIncrementalBackup": formatClientTime(s.LastIncremental()),
 		"LastExecutingNodeTag": web.NilIfEmpty(cmp.Or(s.Last, &schedule.Run{}).Node), "OnGoingBackup": nil, "NextBackup": nil,
 	}
 	switch {
@@ -174,15 +174,15 @@ func (h *handler) backupAsOngoingTask(d *state.Database, t backups.Task) map[str
 	}
 	if run := s.Running; run != nil && (run.Kind == schedule.Full || run.Kind == schedule.Incremental) {
 		info["OnGoingBackup"] = map[string]any{
-			"StartTime": clientTime(run.Started), "IsFull": run.Kind == schedule.Full,
+			"StartTime": formatClientTime(run.Started), "IsFull": run.Kind == schedule.Full,
 			"RunningBackupTaskId": cmp.Or(uint64(run.OperationID), t.ID),
 		}
 	}
 	if timetable, err := def.Timetable(); err == nil && !def.Disabled {
 		if kind, at := s.AfterRunning().Next(timetable, now); !at.IsZero() {
 			info["NextBackup"] = map[string]any{
-				"TimeSpan": timespan.Span(at.Sub(now)), "DateTime": clientTime(at), "IsFull": kind == schedule.Full,
-				"OriginalBackupTime": clientTime(s.DelayedFrom),
+				"TimeSpan": timespan.Span(at.Sub(now)), "DateTime": formatClientTime(at), "IsFull": kind == schedule.Full,
+				"OriginalBackupTime": formatClientTime(s.DelayedFrom),
 			}
 		}
 	}

@@ -44,7 +44,7 @@ func readBackupTask(r *web.Request) (backupdef.Task, error) {
 	return task, err
 }
 
-func newBackupChange(r *web.Request) backups.ChangeOptions {
+func backupChangeOptions(r *web.Request) backups.ChangeOptions {
 	return backups.ChangeOptions{RequestID: r.RaftRequestID(), ByOperator: r.Caller.May(access.Operate, "")}
 }
 
@@ -60,7 +60,7 @@ func readBackupRef(r *web.Request) (taskconfig.Ref, error) {
 
 // readDatabaseParam reads a database name from the parameter param, for routes that have no
 // database in their path. It returns an error if the caller lacks the permission on that database.
-func namedDatabase(r *web.Request, param string, permission access.Permission) (string, error) {
+func readDatabaseParam(r *web.Request, param string, permission access.Permission) (string, error) {
 	name := r.Params.Get(param)
 	if name == "" {
 		return "", &web.InvalidError{What: "parameter " + param, Want: "the database's name"}
@@ -74,16 +74,16 @@ func (h *handler) putBackupTask(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	changed, err := h.backups.Put(r.HTTP.Context(), r.DBName, task, newBackupChange(r))
+	changed, err := h.backups.Put(r.HTTP.Context(), r.DBName, task, backupChangeOptions(r))
 	if err != nil {
 		return err
 	}
 	r.Status = http.StatusCreated
-	return writeChangedBackup(r, changed)
+	return writeTaskConfigResult(r, changed)
 }
 
 // writeTaskConfigResult writes the response to a change of a backup task or of a server-wide task.
-func writeChangedBackup(r *web.Request, changed taskconfig.Result) error {
+func writeTaskConfigResult(r *web.Request, changed taskconfig.Result) error {
 	return r.JSON(struct {
 		Name             string
 		TaskID           uint64 `json:"TaskId"`
@@ -93,28 +93,28 @@ func writeChangedBackup(r *web.Request, changed taskconfig.Result) error {
 
 // getBackupTask returns the definition of a backup task, with its secrets redacted.
 func (h *handler) getBackupTask(r *web.Request) error {
-	all, task, err := h.namedBackup(r, access.AdminDatabase)
+	status, task, err := h.findRequestedBackup(r, access.AdminDatabase)
 	if err != nil {
 		return err
 	}
-	return r.JSON(backups.RedactedBackup(all.Record, task.Backup))
+	return r.JSON(backups.RedactedBackup(status.Record, task.Backup))
 }
 
 // findRequestedBackup returns the task that the parameters "name" (the database) and "taskId"
 // identify, along with the status of all backups of that database.
-func (h *handler) namedBackup(r *web.Request, permission access.Permission) (all backups.Status, task backups.Task, err error) {
-	name, err := namedDatabase(r, "name", permission)
+func (h *handler) findRequestedBackup(r *web.Request, permission access.Permission) (status backups.Status, task backups.Task, err error) {
+	name, err := readDatabaseParam(r, "name", permission)
 	if err != nil {
-		return all, task, err
+		return status, task, err
 	}
 	ref, err := readBackupRef(r)
 	if err == nil {
-		all, err = h.backups.Status(r.HTTP.Context(), name)
+		status, err = h.backups.Status(r.HTTP.Context(), name)
 	}
 	if err == nil {
-		task, err = all.Find(ref)
+		task, err = status.Find(ref)
 	}
-	return all, task, err
+	return status, task, err
 }
 
 // getBackupLimits returns the backup targets that this node allows.
@@ -174,7 +174,7 @@ func (h *handler) backUpOnce(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	id, err := h.backups.StartOnce(r.HTTP.Context(), r.DBName, task.Definition, newBackupChange(r).ByOperator, operation.ID(reserved))
+	id, err := h.backups.StartOnce(r.HTTP.Context(), r.DBName, task.Definition, backupChangeOptions(r).ByOperator, operation.ID(reserved))
 	if err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (h *handler) backUpOnce(r *web.Request) error {
 
 // delayBackup postpones the running backup of a task.
 func (h *handler) delayBackup(r *web.Request) error {
-	name, err := namedDatabase(r, "database", access.AdminDatabase)
+	name, err := readDatabaseParam(r, "database", access.AdminDatabase)
 	if err != nil {
 		return err
 	}
@@ -209,7 +209,7 @@ func (h *handler) testBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	result, err := h.backups.Test(r.HTTP.Context(), r.DBName, task, newBackupChange(r).ByOperator)
+	result, err := h.backups.Test(r.HTTP.Context(), r.DBName, task, backupChangeOptions(r).ByOperator)
 	if err != nil {
 		return err
 	}
@@ -221,11 +221,11 @@ func (h *handler) putServerWideBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	changed, err := h.backups.PutServerWide(r.HTTP.Context(), task, newBackupChange(r))
+	changed, err := h.backups.PutServerWide(r.HTTP.Context(), task, backupChangeOptions(r))
 	if err != nil {
 		return err
 	}
-	return writeChangedBackup(r, changed)
+	return writeTaskConfigResult(r, changed)
 }
 
 func checkServerWideType(r *web.Request) error {
@@ -235,7 +235,7 @@ func checkServerWideType(r *web.Request) error {
 	return nil
 }
 
-func serverWideName(r *web.Request) (string, error) {
+func readServerWideName(r *web.Request) (string, error) {
 	name := r.Params.Get("name")
 	if err := checkServerWideType(r); err != nil || name != "" {
 		return name, err
@@ -255,7 +255,7 @@ func (h *handler) getServerWideBackups(r *web.Request) error {
 }
 
 func (h *handler) toggleServerWideBackup(r *web.Request) error {
-	name, err := serverWideName(r)
+	name, err := readServerWideName(r)
 	if err != nil {
 		return err
 	}
@@ -263,7 +263,7 @@ func (h *handler) toggleServerWideBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := h.backups.SetServerWideDisabled(r.HTTP.Context(), name, disable, newBackupChange(r)); err != nil {
+	if _, err := h.backups.SetServerWideDisabled(r.HTTP.Context(), name, disable, backupChangeOptions(r)); err != nil {
 		return err
 	}
 	r.NoContent() // some clients fail if the response has a body
@@ -271,13 +271,13 @@ func (h *handler) toggleServerWideBackup(r *web.Request) error {
 }
 
 func (h *handler) deleteServerWideBackup(r *web.Request) error {
-	name, err := serverWideName(r)
+	name, err := readServerWideName(r)
 	if err != nil {
 		return err
 	}
-	changed, err := h.backups.DeleteServerWide(r.HTTP.Context(), name, newBackupChange(r))
+	changed, err := h.backups.DeleteServerWide(r.HTTP.Context(), name, backupChangeOptions(r))
 	if err != nil {
 		return err
 	}
-	return writeChangedBackup(r, changed)
+	return writeTaskConfigResult(r, changed)
 }

@@ -29,15 +29,15 @@ func startBackupNode(t *testing.T) *apitest.Node {
 func runBackup(n *apitest.Node, path, body string) apitest.Response {
 	n.T.Helper()
 	id := n.Want(http.StatusOK, "POST", path, body).Get(n.T, "OperationId")
-	done := n.AwaitOperation("/databases/db1/operations", id)
-	done.WantField(n.T, "Completed", "Status")
-	return done
+	result := n.AwaitOperation("/databases/db1/operations", id)
+	result.WantField(n.T, "Completed", "Status")
+	return result
 }
 
 func wantNoTasks(n *apitest.Node, path string) {
 	n.T.Helper()
-	if a := n.Want(http.StatusOK, "GET", path, ""); !strings.Contains(a.Body, `"Tasks":[]`) {
-		n.T.Errorf("GET %s = %s, want no tasks", path, a.Body)
+	if resp := n.Want(http.StatusOK, "GET", path, ""); !strings.Contains(resp.Body, `"Tasks":[]`) {
+		n.T.Errorf("GET %s = %s, want no tasks", path, resp.Body)
 	}
 }
 
@@ -47,11 +47,11 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	n.Want(http.StatusOK, "GET", backupsPath, "").WantField(t, "NoSchedule", "Warnings", 0, "Kind")
 	id := n.Want(http.StatusCreated, "POST", putBackupPath,
 		`{"Name":"<b> 😀/%",`+rareSchedule+`,"BackupType":"Snapshot","SkipDrill":true,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`).Get(t, "TaskId")
-	task, status := fmt.Sprint("taskId=", id), fmt.Sprint("/periodic-backup/status?name=db1&taskId=", id)
-	n.Want(http.StatusOK, "GET", status, "").WantField(t, nil, "Status")
-	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=true&"+task, "").WantField(t, "Full", "Result", "Kind")
-	n.Want(http.StatusOK, "GET", status, "").WantField(t, true, "Status", "IsEncrypted")
-	n.Want(http.StatusConflict, "POST", "/admin/backup-task/delay?database=db1&duration=01:00:00&"+task, "")
+	taskParam, statusPath := fmt.Sprint("taskId=", id), fmt.Sprint("/periodic-backup/status?name=db1&taskId=", id)
+	n.Want(http.StatusOK, "GET", statusPath, "").WantField(t, nil, "Status")
+	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=true&"+taskParam, "").WantField(t, "Full", "Result", "Kind")
+	n.Want(http.StatusOK, "GET", statusPath, "").WantField(t, true, "Status", "IsEncrypted")
+	n.Want(http.StatusConflict, "POST", "/admin/backup-task/delay?database=db1&duration=01:00:00&"+taskParam, "")
 
 	// The definition and the database record that contains it can be read and written back.
 	record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "")
@@ -61,31 +61,31 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	if list := record.Get(t, "PeriodicBackups").([]any); len(list) != 1 {
 		t.Errorf("PeriodicBackups of the record = %v, want 1 task", list)
 	}
-	redacted := n.Want(http.StatusOK, "GET", "/periodic-backup?name=db1&"+task, "").Body
+	redacted := n.Want(http.StatusOK, "GET", "/periodic-backup?name=db1&"+taskParam, "").Body
 	n.Want(http.StatusCreated, "POST", putBackupPath, strings.Replace(redacted, `😀/%`, "new", 1)).WantField(t, id, "TaskId")
 	// The backup can be incremental only if the key is unchanged.
-	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+task, "").WantField(t, "Incremental", "Result", "Kind")
+	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+taskParam, "").WantField(t, "Incremental", "Result", "Kind")
 
 	for _, path := range []string{
-		backupsPath, status, "/databases", "/admin/stats", "/databases/db1/tasks", "/databases/db1/tasks/status",
+		backupsPath, statusPath, "/databases", "/admin/stats", "/databases/db1/tasks", "/databases/db1/tasks/status",
 		"/databases/db1/admin/record", "/databases/db1/admin/periodic-backup/config",
 		fmt.Sprint("/databases/db1/task?type=Backup&key=", id),
 	} {
-		if a := n.Want(http.StatusOK, "GET", path, ""); strings.Contains(a.Body, backupKey) {
+		if resp := n.Want(http.StatusOK, "GET", path, ""); strings.Contains(resp.Body, backupKey) {
 			t.Errorf("the response of %s contains the encryption key", path)
 		}
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/tasks/status", "").WantField(t, "<b> new", "Tasks", 0, "Name")
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/admin/tasks/restart?name=%3Cb%3E+new", "")
 	n.Want(http.StatusOK, "POST", fmt.Sprint("/databases/db1/admin/tasks/state?type=Backup&disable=true&key=", id), "")
-	n.Want(http.StatusConflict, "POST", "/databases/db1/admin/backup/database?"+task, "")
+	n.Want(http.StatusConflict, "POST", "/databases/db1/admin/backup/database?"+taskParam, "")
 	n.Want(http.StatusOK, "GET", "/databases", "").WantField(t, false, "Databases", 0, "Backup", "HasSchedule")
 	n.Want(http.StatusOK, "DELETE", fmt.Sprint("/databases/db1/admin/tasks?type=Backup&id=", id), "")
 	n.Want(http.StatusNotFound, "DELETE", fmt.Sprint("/databases/db1/admin/tasks?type=Backup&id=", id), "")
 	n.Want(http.StatusNotFound, "GET", fmt.Sprint("/databases/db1/task?type=Backup&key=", id), "")
 }
 
-func TestBackups_RefuseBadDefinitions(t *testing.T) {
+func TestBackups_RejectInvalidDefinitions(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	for body, want := range map[string]string{
@@ -114,21 +114,21 @@ func TestBackups_RefuseBadDefinitions(t *testing.T) {
 func TestBackups_LegacyRecordEntriesAreKeptButNotRun(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
-	const old = `{"TaskId":5,"Name":"old",` + rareSchedule + `}`
-	stored := state.CreateDatabase{Name: "db2", Record: []byte(`{"PeriodicBackups":[` + old + `]}`)}
+	const legacyTask = `{"TaskId":5,"Name":"old",` + rareSchedule + `}`
+	stored := state.CreateDatabase{Name: "db2", Record: []byte(`{"PeriodicBackups":[` + legacyTask + `]}`)}
 	if _, err := n.Server.CreateDatabase(t.Context(), "", stored); err != nil {
 		t.Fatal(err)
 	}
-	if record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db2", ""); !strings.Contains(record.Body, `"PeriodicBackups":[`+old+`]`) {
+	if record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db2", ""); !strings.Contains(record.Body, `"PeriodicBackups":[`+legacyTask+`]`) {
 		t.Errorf("record = %s, want the legacy PeriodicBackups unchanged", record.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "").WantField(t, "NotRunning", "Warnings", 0, "Kind")
 	wantNoTasks(n, "/databases/db2/tasks/status")
-	n.Want(http.StatusCreated, "POST", "/databases/db2/admin/periodic-backup", old)
+	n.Want(http.StatusCreated, "POST", "/databases/db2/admin/periodic-backup", legacyTask)
 	n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "").WantField(t, "NotProven", "Warnings", 0, "Kind")
 }
 
-func TestBackups_ServerWide(t *testing.T) {
+func TestBackups_ServerWideTaskAppliesUnlessExcluded(t *testing.T) {
 	t.Parallel()
 	const serverWide = "/admin/configuration/server-wide/"
 	n := startBackupNode(t)

@@ -15,20 +15,20 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 	if strings.Contains(file, backupKey) || !strings.Contains(file, `"Key":"***"`) {
 		t.Errorf("export = %s, want the key redacted", file)
 	}
-	f := func(db, file, note string) {
+	importAndWantNote := func(db, file, note string) {
 		t.Helper()
 		if report := n.Want(http.StatusOK, "POST", "/databases/"+db+"/smuggler/import", file).Body; !strings.Contains(report, note) {
 			t.Errorf("got %s, want %q", report, note)
 		}
 	}
 	// Exports of other servers contain the key itself.
-	f("db2", strings.Replace(file, "***", backupKey, 1), "was imported disabled")
+	importAndWantNote("db2", strings.Replace(file, "***", backupKey, 1), "was imported disabled")
 	got := n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "")
 	got.WantField(t, true, "Tasks", 0, "Disabled")
 	got.WantField(t, "0 0 29 2 */7", "Tasks", 0, "Definition", "FullBackupFrequency")
 	got.WantField(t, "***", "Tasks", 0, "Definition", "BackupEncryptionSettings", "Key")
 
-	f("db1", file, "was skipped")
+	importAndWantNote("db1", file, "was skipped")
 	n.Want(http.StatusOK, "GET", backupsPath, "").WantField(t, false, "Tasks", 0, "Disabled")
-	f("db2", `{"BuildVersion":1,"DatabaseRecord":{"PeriodicBackups":[{"Name":"x","FullBackupFrequency":"never"}]}}`, "was skipped")
+	importAndWantNote("db2", `{"BuildVersion":1,"DatabaseRecord":{"PeriodicBackups":[{"Name":"x","FullBackupFrequency":"never"}]}}`, "was skipped")
 }

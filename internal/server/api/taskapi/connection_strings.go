@@ -36,7 +36,7 @@ func readConnectionString(r *web.Request) (*connection.String, error) {
 }
 
 // readConnectionType reads the parameter "type". It returns "" if the parameter is absent.
-func connectionType(r *web.Request) (string, error) {
+func readConnectionType(r *web.Request) (string, error) {
 	text := r.Params.Get("type")
 	typ, ok := connection.ParseType(text)
 	if !ok && text != "" && !strings.EqualFold(text, "None") {
@@ -47,11 +47,11 @@ func connectionType(r *web.Request) (string, error) {
 
 // findRequestedConnection returns the name and type of the stored connection string that the
 // request refers to. The request may omit the type if only one connection string has the name.
-func (h *handler) namedConnection(r *web.Request, param string) (name state.ConnectionName, err error) {
+func (h *handler) findRequestedConnection(r *web.Request, param string) (name state.ConnectionName, err error) {
 	if name.Name = cmp.Or(r.Params.Get(param), r.Params.Get("name")); name.Name == "" {
 		return name, &web.InvalidError{What: "parameter " + param, Want: "the name of a connection string"}
 	}
-	if name.Type, err = connectionType(r); err != nil || name.Type != "" {
+	if name.Type, err = readConnectionType(r); err != nil || name.Type != "" {
 		return name, err
 	}
 	d, err := h.server.Record(r.HTTP.Context(), r.DBName)
@@ -70,7 +70,7 @@ func (h *handler) namedConnection(r *web.Request, param string) (name state.Conn
 		name.Type = c.Type
 	}
 	if name.Type == "" {
-		return name, d.MissingConnection(name)
+		return name, d.MissingConnectionError(name)
 	}
 	return name, nil
 }
@@ -100,7 +100,7 @@ type connectionUsage struct {
 }
 
 func (h *handler) getConnectionStrings(r *web.Request) error {
-	typeFilter, err := connectionType(r)
+	typeFilter, err := readConnectionType(r)
 	if err != nil {
 		return err
 	}
@@ -112,29 +112,29 @@ func (h *handler) getConnectionStrings(r *web.Request) error {
 	excluded := func(typ, candidate string) bool {
 		return typeFilter != "" && typ != typeFilter || name != "" && !strings.EqualFold(name, candidate)
 	}
-	resp, uses := map[string]any{}, []connectionUsage{}
+	resp, usages := map[string]any{}, []connectionUsage{}
 	for _, typ := range state.ConnectionTypes {
 		byName := ongoing.RedactedConnections(d, typ)
 		maps.DeleteFunc(byName, func(candidate string, _ json.RawMessage) bool { return excluded(typ, candidate) })
-		resp[state.RecordConnections(typ)] = byName
+		resp[state.ConnectionStringsProperty(typ)] = byName
 	}
 	for _, c := range d.ConnectionStrings {
 		if !excluded(c.Type, c.Name) {
 			redacted := ongoing.RedactedConnection(d, c)
 			driver, _ := redacted.Driver() // A stored connection string is listed even if its driver is unknown.
-			uses = append(uses, connectionUsage{
+			usages = append(usages, connectionUsage{
 				c.Name, c.Type,
 				taskTarget{web.NilIfEmpty(driver), redacted.Location()},
-				append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide,
+				append([]string{}, d.TasksUsingConnection(c.ConnectionName)...), c.ServerWide,
 			})
 		}
 	}
-	resp["Results"] = uses
+	resp["Results"] = usages
 	return r.JSON(resp)
 }
 
 func (h *handler) deleteConnectionString(r *web.Request) error {
-	name, err := h.namedConnection(r, "connectionString")
+	name, err := h.findRequestedConnection(r, "connectionString")
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (h *handler) testConnectionString(r *web.Request) (err error) {
 		return err
 	}
 	if test.Sent, err = readConnectionString(r); err == nil && test.Sent == nil {
-		test.Stored, err = h.namedConnection(r, "name")
+		test.Stored, err = h.findRequestedConnection(r, "name")
 	}
 	if err != nil {
 		return err

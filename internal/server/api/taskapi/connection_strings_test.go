@@ -27,24 +27,24 @@ const (
 // error and report.
 type leakyDestination struct {
 	load.Destination
-	o        load.Options
+	options  load.Options
 	attempts chan<- string
 }
 
 func (d leakyDestination) Check(context.Context) load.Report {
-	text := d.o.Connection.ConnectionString
+	text := d.options.Connection.ConnectionString
 	return load.Report{
 		Reachable: strings.HasSuffix(text, "=hunter2"), Error: text, Missing: []string{text},
-		Note: fmt.Sprint("own certificate ", d.o.Certificate != nil, ", TLS ", d.o.RequireTLS),
+		Note: fmt.Sprint("own certificate ", d.options.Certificate != nil, ", TLS ", d.options.RequireTLS),
 	}
 }
 
 func (d leakyDestination) Begin(context.Context, uint64) (load.Resume, error) {
 	select {
-	case d.attempts <- d.o.Connection.ConnectionString:
+	case d.attempts <- d.options.Connection.ConnectionString:
 	default:
 	}
-	return load.Resume{}, errors.New("cannot connect to " + d.o.Connection.ConnectionString)
+	return load.Resume{}, errors.New("cannot connect to " + d.options.Connection.ConnectionString)
 }
 
 func (leakyDestination) Close() {}
@@ -56,17 +56,19 @@ func startWithLeakyDestination(t *testing.T, settings ...string) (n *apitest.Nod
 		t.Fatal(err)
 	}
 	texts := make(chan string, 64) // more than the number of attempts in any test
-	driver := func(o load.Options) (load.Destination, error) { return leakyDestination{o: o, attempts: texts}, nil }
+	driver := func(o load.Options) (load.Destination, error) {
+		return leakyDestination{options: o, attempts: texts}, nil
+	}
 	o := server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.PostgreSQL: driver, load.Rookery: driver}}
 	return apitest.StartWithOptions(t, apitest.NewHandler, o), texts
 }
 
-func wantNoSecret(t *testing.T, a apitest.Response) apitest.Response {
+func wantNoSecret(t *testing.T, resp apitest.Response) apitest.Response {
 	t.Helper()
-	if strings.Contains(a.Body, "hunter") {
-		t.Errorf("the response contains a secret: %s", a.Body)
+	if strings.Contains(resp.Body, "hunter") {
+		t.Errorf("the response contains a secret: %s", resp.Body)
 	}
-	return a
+	return resp
 }
 
 func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
@@ -88,9 +90,9 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	n.Want(http.StatusOK, "PUT", connectionStringsPath, strings.Replace(masked, "=dw", "=other", 1))
 	wantNoSecret(t, n.Want(http.StatusOK, "POST", connectionStringsPath+"/test?name=dw", "")).WantField(t, true, "Reachable")
 	wantNoSecret(t, n.Want(http.StatusOK, "POST", connectionStringsPath+"/test", masked)).WantField(t, true, "Reachable")
-	elsewhere := strings.Replace(masked, "=db", "=elsewhere", 1)
-	n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, elsewhere).WantError(t, "BadRequestException", "send the secret itself")
-	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test", elsewhere)
+	otherHost := strings.Replace(masked, "=db", "=elsewhere", 1)
+	n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, otherHost).WantError(t, "BadRequestException", "send the secret itself")
+	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test", otherHost)
 	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test",
 		strings.Replace(warehouse, "Npgsql", "System.Data.SqlClient", 1)).WantError(t, "BadRequestException", "does not include")
 	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test?name=d&type=Sql", "").WantError(t,
@@ -98,7 +100,7 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	n.Want(http.StatusOK, "DELETE", connectionStringsPath+"?connectionString=dw", "")
 }
 
-func TestOngoingTasks_LifeCycle(t *testing.T) {
+func TestOngoingTasks_AreCreatedChangedAndDeleted(t *testing.T) {
 	t.Parallel()
 	const db = "/databases/db1"
 	n, attempts := startWithLeakyDestination(t)
@@ -117,8 +119,8 @@ func TestOngoingTasks_LifeCycle(t *testing.T) {
 
 	update, renamed := fmt.Sprint(db, "/admin/etl?raft-request-id=r1&id=", first), strings.Replace(warehouseTask, `"orders"`, `"sales"`, 1)
 	id := n.Do("PUT", update, renamed).Get(t, "TaskId")
-	if again := n.Do("PUT", update, renamed).Get(t, "TaskId"); id == nil || id == first || again != id {
-		t.Fatalf("task IDs = %v (created), %v (updated), %v (update retried); want a new ID for the update and the same ID for its retry", first, id, again)
+	if retriedID := n.Do("PUT", update, renamed).Get(t, "TaskId"); id == nil || id == first || retriedID != id {
+		t.Fatalf("task IDs = %v (created), %v (updated), %v (update retried); want a new ID for the update and the same ID for its retry", first, id, retriedID)
 	}
 	n.Want(http.StatusNotFound, "GET", fmt.Sprint(db, "/task?type=SqlEtl&key=", first), "")
 	n.Want(http.StatusNotFound, "GET", db+"/task?type=RavenEtl&taskName=sales", "")
@@ -151,7 +153,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	if _, err := n.Server.PutRecordFields(t.Context(), "", legacy); err != nil {
 		t.Fatal(err)
 	}
-	putBack := func(status int, from, to string) (stored *state.Database) {
+	replaceInRecord := func(status int, from, to string) (stored *state.Database) {
 		t.Helper()
 		read := wantNoSecret(t, n.Want(http.StatusOK, "GET", record, ""))
 		if !strings.Contains(read.Body, from) {
@@ -161,16 +163,16 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 		stored, _ = n.Server.Cluster().State().Database("db1")
 		return stored
 	}
-	d := putBack(http.StatusCreated, `"SqlConnectionStrings":{`, `"SqlConnectionStrings":{"dw":`+warehouse+`,`)
+	d := replaceInRecord(http.StatusCreated, `"SqlConnectionStrings":{`, `"SqlConnectionStrings":{"dw":`+warehouse+`,`)
 	if len(d.ConnectionStrings) != 1 || strings.Contains(string(d.AppendRecord(nil, nil)), "hunter") {
 		t.Fatalf("record = %s, want one connection string, with its password moved out of the record", d.AppendRecord(nil, nil))
 	}
 	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
-	before := putBack(http.StatusConflict, "loadToOrders({})", "loadToOrders(this)")
-	putBack(http.StatusBadRequest, "Host=db", "Host=elsewhere")
+	before := replaceInRecord(http.StatusConflict, "loadToOrders({})", "loadToOrders(this)")
+	replaceInRecord(http.StatusBadRequest, "Host=db", "Host=elsewhere")
 	// Typed clients drop unknown properties and add null properties.
-	putBack(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`)
-	after := putBack(http.StatusCreated, "", "")
+	replaceInRecord(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`)
+	after := replaceInRecord(http.StatusCreated, "", "")
 	if got, want := state.MustMarshal([]any{after.Ongoing, after.ConnectionStrings}), state.MustMarshal([]any{before.Ongoing, before.ConnectionStrings}); string(got) != string(want) {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -193,8 +195,8 @@ func TestTransfer_ImportsOngoingTasksDisabled(t *testing.T) {
 	file := wantNoSecret(t, n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "")).Body
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
 	for _, want := range []string{"was imported disabled", "already exists"} {
-		if done := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file); !strings.Contains(done.Body, want) {
-			t.Errorf("got %s, want %q", done.Body, want)
+		if result := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file); !strings.Contains(result.Body, want) {
+			t.Errorf("got %s, want %q", result.Body, want)
 		}
 	}
 	info := n.Want(http.StatusOK, "GET", "/databases/db2/task?type=SqlEtl&taskName=orders", "")
@@ -214,38 +216,38 @@ func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 	callers := map[string]func(*http.Request){}
 	for _, c := range n.CallerKinds(t) {
-		callers[c.Name] = c.Sign
+		callers[c.Name] = c.Authenticate
 	}
-	as := func(caller string, status int, method, path, body string) apitest.Response {
+	requestAs := func(caller string, status int, method, path, body string) apitest.Response {
 		t.Helper()
-		a := n.DoTLS(n.Handler, callers[caller], method, path, body)
-		if a.Status != status {
-			t.Fatalf("%s: %s %s: status %d, want %d: %s", caller, method, path, a.Status, status, a.Body)
+		resp := n.DoTLS(n.Handler, callers[caller], method, path, body)
+		if resp.Status != status {
+			t.Fatalf("%s: %s %s: status %d, want %d: %s", caller, method, path, resp.Status, status, resp.Body)
 		}
-		return a
+		return resp
 	}
 	const raven, lake = `{"Name":"b","Type":"Raven","Database":"db2","TopologyDiscoveryUrls":["https://b"]}`, `{"Name":"lake","Type":"Olap","LocalSettings":{"FolderPath":"/lake"}}`
-	f := func(caller, body string, asNode bool) {
+	wantNodeCertificate := func(caller, body string, usesNodeCertificate bool) {
 		t.Helper()
-		want := fmt.Sprint("own certificate ", asNode, ", TLS false")
-		as(caller, 200, "POST", connectionStringsPath+"/test", body).WantField(t, want, "Note")
-		as(caller, 200, "PUT", connectionStringsPath, body)
-		as("admin", 200, "POST", connectionStringsPath+"/test?name=b", "").WantField(t, want, "Note")
+		want := fmt.Sprint("own certificate ", usesNodeCertificate, ", TLS false")
+		requestAs(caller, 200, "POST", connectionStringsPath+"/test", body).WantField(t, want, "Note")
+		requestAs(caller, 200, "PUT", connectionStringsPath, body)
+		requestAs("admin", 200, "POST", connectionStringsPath+"/test?name=b", "").WantField(t, want, "Note")
 	}
-	f("admin", raven, false)
-	f("operator", raven, true)
-	f("admin", raven, true)
-	f("admin", strings.Replace(raven, "db2", "db3", 1), false)
-	f("admin", raven, false)
+	wantNodeCertificate("admin", raven, false)
+	wantNodeCertificate("operator", raven, true)
+	wantNodeCertificate("admin", raven, true)
+	wantNodeCertificate("admin", strings.Replace(raven, "db2", "db3", 1), false)
+	wantNodeCertificate("admin", raven, false)
 
-	as("admin", 403, "PUT", connectionStringsPath, lake)
-	as("admin", 403, "POST", connectionStringsPath+"/test", lake)
-	as("admin", 403, "PUT", connectionStringsPath, strings.Replace(warehouse, "Host=db", "Host=/run/postgresql", 1))
-	as("admin", 200, "PUT", connectionStringsPath, warehouse)
+	requestAs("admin", 403, "PUT", connectionStringsPath, lake)
+	requestAs("admin", 403, "POST", connectionStringsPath+"/test", lake)
+	requestAs("admin", 403, "PUT", connectionStringsPath, strings.Replace(warehouse, "Host=db", "Host=/run/postgresql", 1))
+	requestAs("admin", 200, "PUT", connectionStringsPath, warehouse)
 	if d, _ := n.Server.Cluster().State().Database("db1"); strings.Contains(string(d.ConnectionStrings[1].Secrets), "hunter") {
 		t.Error("the cluster state contains the password in plaintext")
 	}
-	if log := wantNoSecret(t, as("cluster admin", 200, "GET", "/admin/audit", "")).Body; !strings.Contains(log, "db:5432/dw") {
+	if log := wantNoSecret(t, requestAs("cluster admin", 200, "GET", "/admin/audit", "")).Body; !strings.Contains(log, "db:5432/dw") {
 		t.Errorf("the audit log does not contain the destination db:5432/dw: %.500s", log)
 	}
 }

@@ -17,7 +17,7 @@ type deadLetterHandler struct {
 	// find returns the dead letters of the task that the request names.
 	find func(*web.Request) (deadletter.List, error)
 	// readState returns the state of the entries to list. If it is nil, all entries are listed.
-	state func(*web.Request) (deadletter.State, error)
+	readState func(*web.Request) (deadletter.State, error)
 	// write writes one page of entries and the total number of entries.
 	write func(r *web.Request, page []deadletter.Entry, total int) error
 	now   func() time.Time
@@ -29,8 +29,8 @@ func (d deadLetterHandler) list(r *web.Request) error {
 		return err
 	}
 	state := deadletter.AnyState
-	if d.state != nil {
-		if state, err = d.state(r); err != nil {
+	if d.readState != nil {
+		if state, err = d.readState(r); err != nil {
 			return err
 		}
 	}
@@ -51,20 +51,20 @@ func (d deadLetterHandler) list(r *web.Request) error {
 }
 
 func (d deadLetterHandler) retry(r *web.Request) error {
-	return d.change(r, func(l deadletter.List, s deadletter.Selection) (int, error) {
+	return d.changeSelected(r, func(l deadletter.List, s deadletter.Selection) (int, error) {
 		return l.Retry(r.HTTP.Context(), s, d.now())
 	})
 }
 
 func (d deadLetterHandler) discard(r *web.Request) error {
-	return d.change(r, func(l deadletter.List, s deadletter.Selection) (int, error) {
+	return d.changeSelected(r, func(l deadletter.List, s deadletter.Selection) (int, error) {
 		return l.Discard(r.HTTP.Context(), s)
 	})
 }
 
 // changeSelected calls apply with the entries that the request selects, and responds with their
 // number.
-func (d deadLetterHandler) change(r *web.Request, apply func(deadletter.List, deadletter.Selection) (int, error)) error {
+func (d deadLetterHandler) changeSelected(r *web.Request, apply func(deadletter.List, deadletter.Selection) (int, error)) error {
 	selection, err := readSelection(r)
 	if err != nil {
 		return err
@@ -89,35 +89,35 @@ func (d deadLetterHandler) change(r *web.Request, apply func(deadletter.List, de
 
 // readSelection reads which entries to change. An empty request is an error, so that it is never
 // taken to mean all entries.
-func readSelection(r *web.Request) (s deadletter.Selection, err error) {
+func readSelection(r *web.Request) (selection deadletter.Selection, err error) {
 	const want = `either {"Ids":["orders/1"]} or {"All":true}`
 	if r.ContentLength == 0 {
-		return s, &web.InvalidError{What: "the request body", Want: want}
+		return selection, &web.InvalidError{What: "the request body", Want: want}
 	}
 	body, err := r.ReadObject()
 	if err != nil {
-		return s, err
+		return selection, err
 	}
-	if s.All, err = web.BoolField(body, "All"); err != nil {
-		return s, err
+	if selection.All, err = web.BoolField(body, "All"); err != nil {
+		return selection, err
 	}
 	ids, hasIDs := body.Field("Ids")
-	if hasIDs = hasIDs && !ids.IsNull(); hasIDs == s.All {
-		return s, &web.InvalidError{What: "the request body", JSON: web.Truncate(string(body.Raw())), Want: want}
+	if hasIDs = hasIDs && !ids.IsNull(); hasIDs == selection.All {
+		return selection, &web.InvalidError{What: "the request body", JSON: web.Truncate(string(body.Raw())), Want: want}
 	}
-	if s.All {
-		return s, nil
+	if selection.All {
+		return selection, nil
 	}
 	if ids, err = web.ArrayField(body, "Ids", "document IDs"); err != nil {
-		return s, err
+		return selection, err
 	}
 	for id := range ids.Items() {
 		if id.Kind() != jsondoc.String {
-			return s, web.FieldError("Ids", ids, "an array of document IDs")
+			return selection, web.FieldError("Ids", ids, "an array of document IDs")
 		}
-		s.IDs = append(s.IDs, id.Str())
+		selection.IDs = append(selection.IDs, id.Str())
 	}
-	return s, nil
+	return selection, nil
 }
 
 // subscriptionDeadLetters returns the dead letters of the subscription that the request names.
@@ -132,7 +132,7 @@ func (h *handler) subscriptionDeadLetters(r *web.Request) (deadletter.List, erro
 	}
 	def, ok := d.Subscription(name)
 	if !ok {
-		return deadletter.List{}, &subscription.MissingError{Name: name}
+		return deadletter.List{}, &subscription.NotFoundError{Name: name}
 	}
 	return deadletter.List{DB: r.DB, Task: def.ID}, nil
 }
@@ -151,7 +151,7 @@ func (h *handler) etlDeadLetters(r *web.Request) (deadletter.List, error) {
 // queueSinkDeadLetters returns the dead letters of the queue sink that the request names, or of one
 // of its scripts.
 func (h *handler) queueSinkDeadLetters(r *web.Request) (deadletter.List, error) {
-	sink, err := h.namedQueueSink(r, "the name of a queue sink")
+	sink, err := h.findRequestedQueueSink(r, "the name of a queue sink")
 	return deadletter.List{DB: r.DB, Task: sink.Key, Script: r.Params.Get("script")}, err
 }
 

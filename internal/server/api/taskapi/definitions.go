@@ -30,7 +30,7 @@ func (h *handler) definitionKinds(r *web.Request) ([]*deploy.Kind, error) {
 		return nil, err
 	}
 	d := deployment{h, r, record}
-	return slices.Concat([]*deploy.Kind{d.policies(), d.analyzers(), d.sorters(), d.indexes(), d.subscriptionKind(), d.backupKind()},
+	return slices.Concat([]*deploy.Kind{d.policyKind(), d.analyzerKind(), d.sorterKind(), d.indexKind(), d.subscriptionKind(), d.backupKind()},
 		d.ongoingKinds()), nil
 }
 
@@ -55,16 +55,16 @@ func (h *handler) postDefinitions(r *web.Request) error {
 	if err = cmp.Or(err, dryErr, pruneErr); err != nil {
 		return err
 	}
-	var in struct{ Definitions []deploy.File }
+	var request struct{ Definitions []deploy.File }
 	switch {
-	case json.Unmarshal(text, &in) != nil || in.Definitions == nil:
+	case json.Unmarshal(text, &request) != nil || request.Definitions == nil:
 		// The error does not quote the body, because a file may contain a secret by mistake.
 		return &web.InvalidError{What: "the request body", Want: "an object with Definitions, an array of objects with File and Definition"}
-	case len(in.Definitions) > deploy.FilesMax:
+	case len(request.Definitions) > deploy.FilesMax:
 		return &web.InvalidError{
-			What: "the length of Definitions", Value: strconv.Itoa(len(in.Definitions)), Want: "at most " + strconv.Itoa(deploy.FilesMax),
+			What: "the length of Definitions", Value: strconv.Itoa(len(request.Definitions)), Want: "at most " + strconv.Itoa(deploy.FilesMax),
 		}
-	case prune && len(in.Definitions) == 0:
+	case prune && len(request.Definitions) == 0:
 		return &web.InvalidError{
 			What: "the length of Definitions", Value: "0", Want: "at least one with prune, which would delete all others",
 		}
@@ -73,7 +73,7 @@ func (h *handler) postDefinitions(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	plan, err := deploy.NewPlan(kinds, in.Definitions, prune)
+	plan, err := deploy.NewPlan(kinds, request.Definitions, prune)
 	if err != nil {
 		return err
 	}

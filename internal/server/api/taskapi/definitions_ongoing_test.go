@@ -12,8 +12,8 @@ import (
 
 func TestDefinitions_OngoingTasksRoundTrip(t *testing.T) {
 	t.Parallel()
-	from, to := startBackupNode(t), startBackupNode(t)
-	for _, n := range []*apitest.Node{from, to} {
+	source, target := startBackupNode(t), startBackupNode(t)
+	for _, n := range []*apitest.Node{source, target} {
 		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
 			`{"Name":"far","Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://far.invalid"]}`)
 		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
@@ -28,17 +28,17 @@ func TestDefinitions_OngoingTasksRoundTrip(t *testing.T) {
 		"hubs/e.json", `{"Name":"e","Disabled":true,"DelayReplicationFor":"00:01:00"}`,
 		"sinks/f.json", `{"Name":"f","Disabled":true,"ConnectionStringName":"far","HubName":"Orders"}`,
 	)
-	deploy(from, "", files, true, "Create etl/a", "Create etl/b", "Create queue-sinks/c", "Create replications/d", "Create hubs/e", "Create sinks/f")
-	deploy(from, "?prune=true", files, true)
-	exported := from.Want(http.StatusOK, "GET", definitionsPath, "").Body
-	deploy(from, "?prune=true", exported, true)
-	to.Want(http.StatusOK, "POST", definitionsPath, strings.ReplaceAll(exported, `"Definition":{`, `"Definition":{"Disabled":true,`))
-	if diff := cmp.Diff(exported, to.Want(http.StatusOK, "GET", definitionsPath, "").Body); diff != "" {
+	deploy(source, "", files, true, "Create etl/a", "Create etl/b", "Create queue-sinks/c", "Create replications/d", "Create hubs/e", "Create sinks/f")
+	deploy(source, "?prune=true", files, true)
+	exported := source.Want(http.StatusOK, "GET", definitionsPath, "").Body
+	deploy(source, "?prune=true", exported, true)
+	target.Want(http.StatusOK, "POST", definitionsPath, strings.ReplaceAll(exported, `"Definition":{`, `"Definition":{"Disabled":true,`))
+	if diff := cmp.Diff(exported, target.Want(http.StatusOK, "GET", definitionsPath, "").Body); diff != "" {
 		t.Error(diff)
 	}
 
 	changed := strings.NewReplacer("Orders", "Users", "00:01:00", "00:02:00").Replace(exported)
-	deploy(to, "", changed, true, "Update etl/a", "Update etl/b", "Update queue-sinks/c", "Update replications/d", "Update hubs/e", "Update sinks/f")
-	deploy(to, "?prune=true", changed, true)
-	to.Want(http.StatusOK, "GET", "/databases/db1/task?type=RavenEtl&taskName=a", "").WantField(t, "Disabled", "TaskState")
+	deploy(target, "", changed, true, "Update etl/a", "Update etl/b", "Update queue-sinks/c", "Update replications/d", "Update hubs/e", "Update sinks/f")
+	deploy(target, "?prune=true", changed, true)
+	target.Want(http.StatusOK, "GET", "/databases/db1/task?type=RavenEtl&taskName=a", "").WantField(t, "Disabled", "TaskState")
 }

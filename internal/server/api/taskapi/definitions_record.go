@@ -16,7 +16,7 @@ import (
 
 // policyKind returns the kind for the settings that are fields of the database record, such as
 // expiration and revisions.
-func (d deployment) policies() *deploy.Kind {
+func (d deployment) policyKind() *deploy.Kind {
 	return &deploy.Kind{
 		Name: "Setting", Folder: "settings", NamedByFile: true,
 		List: func() (list []deploy.Stored, _ error) {
@@ -52,20 +52,20 @@ func (d deployment) normalizePolicy(name string, text []byte, _ *deploy.Stored) 
 	return dbdef.CheckPolicy(d.env, name, text)
 }
 
-func (d deployment) analyzers() *deploy.Kind {
-	return d.code(state.Analyzers, func(c state.Code) error { return index.CheckAnalyzer(c.Name, c.Code) })
+func (d deployment) analyzerKind() *deploy.Kind {
+	return d.codeKind(state.Analyzers, func(c state.Code) error { return index.CheckAnalyzer(c.Name, c.Code) })
 }
 
-func (d deployment) sorters() *deploy.Kind {
-	return d.code(state.Sorters, func(c state.Code) error {
+func (d deployment) sorterKind() *deploy.Kind {
+	return d.codeKind(state.Sorters, func(c state.Code) error {
 		return query.CheckSorter(d.r.HTTP.Context(), d.server.Scripts(), c.Name, c.Code)
 	})
 }
 
 // codeKind returns the kind for analyzers or sorters. It covers only the database's own, not the
 // server-wide ones.
-func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *deploy.Kind {
-	read := func(text []byte) (c state.Code, err error) {
+func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) *deploy.Kind {
+	parse := func(text []byte) (c state.Code, err error) {
 		if json.Unmarshal(text, &c) != nil || c.Code == "" {
 			err = &web.InvalidError{What: "property Code", Want: "a string"}
 		}
@@ -84,7 +84,7 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 			return list, err
 		},
 		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
-			c, err := read(text)
+			c, err := parse(text)
 			if err == nil {
 				err = check(c)
 			}
@@ -94,7 +94,7 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 		Apply: func(c *deploy.Change) error {
 			cmd := state.PutCode{Name: d.record.Name, Kind: kind, Remove: []string{c.Name}}
 			if c.Action != deploy.Delete {
-				code, _ := read(c.Text()) // Normalize has already parsed this text
+				code, _ := parse(c.Text()) // Normalize has already parsed this text
 				cmd.Put, cmd.Remove = state.MustMarshal(map[string]state.Code{code.Name: code}), nil
 			}
 			_, err := d.server.PutCode(d.r.HTTP.Context(), "", cmd)
@@ -105,8 +105,8 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 
 // indexKind returns the kind for static indexes. The lock mode is local to a deployment environment
 // (staging, production), because administrators use it to protect an index from deployments.
-func (d deployment) indexes() *deploy.Kind {
-	set := d.r.DB.Indexes()
+func (d deployment) indexKind() *deploy.Kind {
+	indexes := d.r.DB.Indexes()
 	return &deploy.Kind{
 		Name: "Index", Folder: "indexes", OmitZero: true, Local: []string{"LockMode", "State", "Type", "SourceType"},
 		Initial:  []string{"LockMode"},
@@ -134,7 +134,7 @@ func (d deployment) indexes() *deploy.Kind {
 			cmd := state.PutIndexes{Name: d.record.Name, Remove: []string{c.Name}}
 			if c.Action != deploy.Delete {
 				def, _ := index.ParseDefinition(c.Text()) // Normalize has already parsed this text
-				if err := set.Check(def); err != nil {
+				if err := indexes.Check(def); err != nil {
 					return &dbdef.CompileError{Name: def.Name, Cause: err}
 				}
 				cmd.Static, cmd.Remove = index.DefinitionsJSON([]*index.Definition{def}), nil
@@ -168,8 +168,8 @@ func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 	// An analyzer that the same plan creates does not exist yet, so validate with a built-in
 	// analyzer.
 	for name, field := range def.Fields {
-		if slices.ContainsFunc(all, func(o *deploy.Change) bool {
-			return o.Kind == "Analyzer" && strings.EqualFold(o.Name, field.Analyzer)
+		if slices.ContainsFunc(all, func(other *deploy.Change) bool {
+			return other.Kind == "Analyzer" && strings.EqualFold(other.Name, field.Analyzer)
 		}) {
 			field.Analyzer = "StandardAnalyzer"
 			def.Fields[name] = field

@@ -28,9 +28,9 @@ var (
 // startDisabled disables a task that c creates. It is for tasks whose definition contains their
 // destination: a copy of a production database must not start writing to the original's
 // destinations on its own. toReview names what the user should check before enabling the task.
-func startDisabled(c *deploy.Change, what string) {
+func startDisabled(c *deploy.Change, toReview string) {
 	if c.Action == deploy.Create {
-		c.Wanted["Disabled"], c.Note = true, "it starts disabled: check "+what+" for this environment, then resume it"
+		c.Wanted["Disabled"], c.Note = true, "it starts disabled: check "+toReview+" for this environment, then resume it"
 	}
 }
 
@@ -59,7 +59,7 @@ func redactWebhook(o deploy.Object) {
 	hook, _ := o["Webhook"].(deploy.Object)
 	address, _ := hook["Url"].(string)
 	if u, err := url.Parse(address); address != "" && (err != nil || hook["SecretName"] == nil || u.RawQuery != "" || u.User != nil) {
-		hook["Url"] = web.OriginOfWebhook(address) + redactedPath
+		hook["Url"] = web.WebhookOrigin(address) + redactedPath
 	}
 }
 
@@ -72,7 +72,7 @@ func (d deployment) parseSubscription(name string, text []byte) (state.Subscript
 	}
 	old, exists := d.record.Subscription(name)
 	if address, _ := doc.Root().Path("Webhook.Url"); strings.HasSuffix(address.Str(), redactedPath) {
-		if old.Webhook == nil || web.OriginOfWebhook(old.Webhook.URL)+redactedPath != address.Str() {
+		if old.Webhook == nil || web.WebhookOrigin(old.Webhook.URL)+redactedPath != address.Str() {
 			return old, &state.InvalidCommandError{
 				Field: "Webhook.Url", Why: "has *** in the place of its path, which may be a credential: create the subscription here once, with the whole address",
 			}
@@ -135,14 +135,14 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 // backupKind returns the kind for the database's own backup tasks. Server-wide tasks belong to the
 // cluster and are not included.
 func (d deployment) backupKind() *deploy.Kind {
-	change := func(c *deploy.Change, checkOnly bool) (err error) {
-		by := backups.ChangeOptions{ByOperator: d.r.Caller.May(access.Operate, ""), CheckOnly: checkOnly}
+	applyChange := func(c *deploy.Change, checkOnly bool) (err error) {
+		opts := backups.ChangeOptions{ByOperator: d.r.Caller.May(access.Operate, ""), CheckOnly: checkOnly}
 		if c.Action == deploy.Delete {
-			_, err = d.backups.Delete(d.r.HTTP.Context(), d.record.Name, taskconfig.Ref{Name: c.Name}, by)
+			_, err = d.backups.Delete(d.r.HTTP.Context(), d.record.Name, taskconfig.Ref{Name: c.Name}, opts)
 			return err
 		}
 		task, _ := backupdef.Parse(c.Text()) // Normalize has already parsed this text
-		_, err = d.backups.Put(d.r.HTTP.Context(), d.record.Name, task, by)
+		_, err = d.backups.Put(d.r.HTTP.Context(), d.record.Name, task, opts)
 		return err
 	}
 	return &deploy.Kind{
@@ -165,9 +165,9 @@ func (d deployment) backupKind() *deploy.Kind {
 		},
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
 			startDisabled(c, "its destination and credentials")
-			return change(c, true)
+			return applyChange(c, true)
 		},
-		Apply: func(c *deploy.Change) error { return change(c, false) },
+		Apply: func(c *deploy.Change) error { return applyChange(c, false) },
 	}
 }
 
@@ -183,7 +183,7 @@ func (d deployment) ongoingKinds() []*deploy.Kind {
 // ongoingKind returns the kind for ongoing tasks of the given types. If there are several types,
 // they must be the ETL types.
 func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Kind {
-	read := func(text []byte) (_ ongoing.Change, err error) {
+	parse := func(text []byte) (_ ongoing.Change, err error) {
 		kind := types[0]
 		if len(types) > 1 {
 			if kind, err = ongoing.ETLKind(d.record, text); err != nil {
@@ -203,7 +203,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 			return list, nil
 		},
 		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
-			c, err := read(text)
+			c, err := parse(text)
 			if err != nil {
 				return nil, err
 			}
@@ -218,7 +218,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 					Name: other.Name, Why: "exists with the type " + other.Kind + ": delete it first, or choose another name",
 				}
 			}
-			change, _ := read(c.Text()) // Normalize has already parsed this text
+			change, _ := parse(c.Text()) // Normalize has already parsed this text
 			return d.ongoing.Check(d.record, change)
 		},
 		Apply: func(c *deploy.Change) (err error) {
@@ -226,7 +226,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 				_, err = d.ongoing.Delete(d.r.HTTP.Context(), "", d.record.Name, taskconfig.Ref{Name: c.Name})
 				return err
 			}
-			change, _ := read(c.Text())
+			change, _ := parse(c.Text())
 			_, err = d.ongoing.Put(d.r.HTTP.Context(), d.record.Name, change)
 			return err
 		},

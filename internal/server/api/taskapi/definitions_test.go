@@ -26,7 +26,7 @@ func definitionsBody(pairs ...string) string {
 
 // deploy posts definition files, and checks that the action, file and note of each change start
 // with the corresponding element of want. It returns the ID of the plan.
-func deploy(n *apitest.Node, params, body string, applied bool, want ...string) string {
+func deploy(n *apitest.Node, params, body string, wantApplied bool, want ...string) string {
 	n.T.Helper()
 	var resp struct {
 		Changes []struct{ Action, File, Note string }
@@ -42,7 +42,7 @@ func deploy(n *apitest.Node, params, body string, applied bool, want ...string) 
 			got[i] = want[i]
 		}
 	}
-	if diff := cmp.Diff(want, got); diff != "" || resp.Applied != applied {
+	if diff := cmp.Diff(want, got); diff != "" || resp.Applied != wantApplied {
 		n.T.Fatalf("unexpected plan: Applied = %v, changes (-want +got):\n%s", resp.Applied, diff)
 	}
 	return resp.Plan
@@ -52,7 +52,7 @@ const ordersIndex = `{"Name":"Orders/ByName","Maps":["from o in docs.Orders sele
 
 func TestDefinitions_RoundTrip(t *testing.T) {
 	t.Parallel()
-	from, to := startBackupNode(t), startBackupNode(t)
+	source, target := startBackupNode(t), startBackupNode(t)
 	files := definitionsBody(
 		"indexes/a.json", `{"Name":"Orders/ByName","Maps":["from o in docs.Orders select new { o.Name }"],"Fields":{"Name":{"Indexing":"Search","Analyzer":"Folded"}}}`,
 		"analyzers/b.json", `{"Name":"Folded","Code":"{\"Tokenizer\":\"Standard\",\"Filters\":[\"LowerCase\"]}"}`,
@@ -64,28 +64,28 @@ func TestDefinitions_RoundTrip(t *testing.T) {
 		"settings/conflict-resolution.json", `{"ResolveToLatest":false}`,
 		"settings/time-series.json", `{"Collections":{"Orders":{"RawPolicy":{"RetentionTime":{"Value":60,"Unit":"Second"}}}}}`,
 	)
-	deploy(from, "", files, true, "Create settings/Revisions.json", "Create settings/conflict", "Create settings/time",
+	deploy(source, "", files, true, "Create settings/Revisions.json", "Create settings/conflict", "Create settings/time",
 		"Create analyzers/b", "Create sorters/c", "Create indexes/a",
 		"Create subscriptions/d", "Create subscriptions/e.json it starts disabled", "Create backups/f.json it starts disabled")
-	deploy(from, "?prune=true", files, true)
+	deploy(source, "?prune=true", files, true)
 
-	exported := from.Want(http.StatusOK, "GET", definitionsPath, "").Body
-	to.Want(http.StatusOK, "POST", definitionsPath, exported)
-	if diff := cmp.Diff(exported, to.Want(http.StatusOK, "GET", definitionsPath, "").Body); diff != "" {
+	exported := source.Want(http.StatusOK, "GET", definitionsPath, "").Body
+	target.Want(http.StatusOK, "POST", definitionsPath, exported)
+	if diff := cmp.Diff(exported, target.Want(http.StatusOK, "GET", definitionsPath, "").Body); diff != "" {
 		t.Error(diff)
 	}
 	for task, state := range map[string]string{
 		"Backup&taskName=rare": "Disabled", "Subscription&taskName=hook": "Disabled", "Subscription&taskName=new": "Enabled",
 	} {
-		to.Want(http.StatusOK, "GET", "/databases/db1/task?type="+task, "").WantField(t, state, "TaskState")
+		target.Want(http.StatusOK, "GET", "/databases/db1/task?type="+task, "").WantField(t, state, "TaskState")
 	}
 
-	deploy(to, "?prune=true", definitionsBody("settings/expiration.json", `{}`), true, "Create settings/expiration",
+	deploy(target, "?prune=true", definitionsBody("settings/expiration.json", `{}`), true, "Create settings/expiration",
 		"Delete backups/rare", "Delete subscriptions/hook", "Delete subscriptions/new",
 		"Delete indexes/Orders_ByName.json", "Delete sorters/Sizes", "Delete analyzers/Folded",
 		"Delete settings/conflict", "Delete settings/revisions", "Delete settings/time")
-	deploy(to, "", definitionsBody("settings/expiration.json", `{}`), true)
-	to.Want(http.StatusBadRequest, "POST", definitionsPath+"?prune=true", definitionsBody())
+	deploy(target, "", definitionsBody("settings/expiration.json", `{}`), true)
+	target.Want(http.StatusBadRequest, "POST", definitionsPath+"?prune=true", definitionsBody())
 }
 
 func TestDefinitions_OneInvalidFileChangesNothing(t *testing.T) {

@@ -165,9 +165,9 @@ func newTransformMetrics(s etl.Status) transformMetrics {
 	if s.LastError.Message != "" {
 		m.LastError = &s.LastError
 	}
-	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+	milliseconds := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 	for _, b := range s.Batches {
-		m.Batches = append(m.Batches, batchMetrics{b.Start, b.Documents, b.Rows, b.Bytes, b.Failed, ms(b.Transform), ms(b.Load)})
+		m.Batches = append(m.Batches, batchMetrics{b.Start, b.Documents, b.Rows, b.Bytes, b.Failed, milliseconds(b.Transform), milliseconds(b.Load)})
 	}
 	return m
 }

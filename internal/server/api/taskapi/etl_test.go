@@ -22,8 +22,8 @@ const (
 	rejectBadOrders    = `\nif (this.Bad) throw new Error('bad order');\nloadToOrders(this);`
 )
 
-func salesTask(script, more string) string {
-	return `{"Name":"sales","ConnectionStringName":"dw","Transforms":[{"Name":"main","Collections":["Orders"],"Script":"` + script + `"}]` + more + `}`
+func salesTask(script, extraProperties string) string {
+	return `{"Name":"sales","ConnectionStringName":"dw","Transforms":[{"Name":"main","Collections":["Orders"],"Script":"` + script + `"}]` + extraProperties + `}`
 }
 
 // startETLNode starts a node whose connection string "dw" points to an in-memory store.
@@ -50,17 +50,17 @@ func putOrderForETL(n *apitest.Node, number int, bad bool) {
 func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
 	n.T.Helper()
 	for timeout := time.After(time.Minute); ; {
-		a, has := n.Want(http.StatusOK, "GET", path, ""), true
+		resp, hasAll := n.Want(http.StatusOK, "GET", path, ""), true
 		for _, part := range parts {
-			has = has && strings.Contains(a.Body, part)
+			hasAll = hasAll && strings.Contains(resp.Body, part)
 		}
-		if has {
-			return a
+		if hasAll {
+			return resp
 		}
 		select {
 		case <-time.After(5 * time.Millisecond):
 		case <-timeout:
-			n.T.Fatalf("timed out waiting for %s to contain %q: %s", path, parts, a.Body)
+			n.T.Fatalf("timed out waiting for %s to contain %q: %s", path, parts, resp.Body)
 		}
 	}
 }
@@ -116,25 +116,25 @@ func TestETL_RejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n, _ := startETLNode(t)
 	n.Want(http.StatusOK, "PUT", etlPath, salesTask("", ""))
-	f := func(status int, method, path, body, want string) {
+	wantError := func(status int, method, path, body, want string) {
 		t.Helper()
-		if a := n.Do(method, path, body); a.Status != status || !strings.Contains(a.Body, want) {
-			t.Errorf("%s %s: got %d %s, want %d and %q", method, path, a.Status, a.Body, status, want)
+		if resp := n.Do(method, path, body); resp.Status != status || !strings.Contains(resp.Body, want) {
+			t.Errorf("%s %s: got %d %s, want %d and %q", method, path, resp.Status, resp.Body, status, want)
 		}
 	}
-	other := func(script string) string { return strings.Replace(salesTask(script, ""), "sales", "other", 1) }
-	f(http.StatusBadRequest, "PUT", etlPath, `{"ConnectionStringName":"dw","Transforms":[{}]}`, "Transforms[0].Collections")
-	f(http.StatusBadRequest, "PUT", etlPath, other("loadToOrders("), "line 1")
-	f(http.StatusBadRequest, "PUT", etlPath, strings.Replace(other(""), `"dw"`, `"wd"`, 1), "no connection string")
-	f(http.StatusBadRequest, "PUT", etlPath, `{"ConnectionStringName":"wd"}`, "; there is")
-	f(http.StatusBadRequest, "PUT", etlPath+"?id=x", other(""), "parameter id")
-	f(http.StatusConflict, "PUT", etlPath, salesTask("", ""), "sales")
-	f(http.StatusBadRequest, "RESET", etlPath, "", "configurationName")
-	f(http.StatusBadRequest, "RESET", etlPath+"?configurationName=sales&from=soon", "", "not a starting point")
-	f(http.StatusNotFound, "RESET", etlPath+"?configurationName=sales&transformationName=x", "", "the task has main")
-	f(http.StatusNotFound, "GET", "/databases/db1/etl/stats?name=x", "", "does not exist")
-	f(http.StatusBadRequest, "GET", "/databases/db1/etl/dead-letters", "", "parameter name")
-	f(http.StatusBadRequest, "POST", etlPath+"/test", "{}", "Configuration")
-	f(http.StatusNotFound, "POST", etlPath+"/test?name=sales", `{"DocumentIds":["orders/9"]}`, "orders/9")
-	f(http.StatusBadRequest, "POST", etlPath+"/check", "", "a task as it is put")
+	otherTask := func(script string) string { return strings.Replace(salesTask(script, ""), "sales", "other", 1) }
+	wantError(http.StatusBadRequest, "PUT", etlPath, `{"ConnectionStringName":"dw","Transforms":[{}]}`, "Transforms[0].Collections")
+	wantError(http.StatusBadRequest, "PUT", etlPath, otherTask("loadToOrders("), "line 1")
+	wantError(http.StatusBadRequest, "PUT", etlPath, strings.Replace(otherTask(""), `"dw"`, `"wd"`, 1), "no connection string")
+	wantError(http.StatusBadRequest, "PUT", etlPath, `{"ConnectionStringName":"wd"}`, "; there is")
+	wantError(http.StatusBadRequest, "PUT", etlPath+"?id=x", otherTask(""), "parameter id")
+	wantError(http.StatusConflict, "PUT", etlPath, salesTask("", ""), "sales")
+	wantError(http.StatusBadRequest, "RESET", etlPath, "", "configurationName")
+	wantError(http.StatusBadRequest, "RESET", etlPath+"?configurationName=sales&from=soon", "", "not a starting point")
+	wantError(http.StatusNotFound, "RESET", etlPath+"?configurationName=sales&transformationName=x", "", "the task has main")
+	wantError(http.StatusNotFound, "GET", "/databases/db1/etl/stats?name=x", "", "does not exist")
+	wantError(http.StatusBadRequest, "GET", "/databases/db1/etl/dead-letters", "", "parameter name")
+	wantError(http.StatusBadRequest, "POST", etlPath+"/test", "{}", "Configuration")
+	wantError(http.StatusNotFound, "POST", etlPath+"/test?name=sales", `{"DocumentIds":["orders/9"]}`, "orders/9")
+	wantError(http.StatusBadRequest, "POST", etlPath+"/check", "", "a task as it is put")
 }

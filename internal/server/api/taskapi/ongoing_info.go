@@ -52,41 +52,41 @@ func newOngoingMetrics(t ongoing.Status) *ongoingMetrics {
 }
 
 // ongoingInfo returns an ongoing task in the format of the official clients.
-func (h *handler) ongoingInfo(r *web.Request, d *state.Database, def state.OngoingTask) map[string]any {
+func (h *handler) ongoingInfo(r *web.Request, record *state.Database, def state.OngoingTask) map[string]any {
 	clusterState := h.server.Cluster().State()
-	t := h.ongoing.Status(clusterState, d, def)
-	owner, _ := clusterState.Node(t.Status.Owner.Tag)
-	configuration := ongoing.TaskJSON(d, def)
+	status := h.ongoing.Status(clusterState, record, def)
+	owner, _ := clusterState.Node(status.Status.Owner.Tag)
+	configuration := ongoing.TaskJSON(record, def)
 	// Official clients derive EtlType from the task type, and the Node.js client throws if it is
 	// present.
 	if r.Header["Raven-Client-Version"] != nil {
-		m := taskdef.PropertiesOf(configuration)
-		delete(m, "EtlType")
-		configuration = state.MustMarshal(m)
+		properties := taskdef.DecodeProperties(configuration)
+		delete(properties, "EtlType")
+		configuration = state.MustMarshal(properties)
 	}
 	info := map[string]any{
-		"TaskId": t.ID, "TaskType": t.Kind, "TaskName": t.Name, "TaskState": "Enabled", "TaskConnectionStatus": "Active",
+		"TaskId": status.ID, "TaskType": status.Kind, "TaskName": status.Name, "TaskState": "Enabled", "TaskConnectionStatus": "Active",
 		"ResponsibleNode": responsibleNode{
 			NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag),
 		},
-		"MentorNode": web.NilIfEmpty(t.Status.Task.Mentor), "PinToMentorNode": t.Status.Task.Pinned,
-		"Error": web.NilIfEmpty(t.Details.Reason), "Configuration": configuration,
+		"MentorNode": web.NilIfEmpty(status.Status.Task.Mentor), "PinToMentorNode": status.Status.Task.Pinned,
+		"Error": web.NilIfEmpty(status.Details.Reason), "Configuration": configuration,
 	}
 	switch {
-	case t.Status.Task.Paused:
+	case status.Status.Task.Paused:
 		info["TaskState"], info["TaskConnectionStatus"] = "Disabled", "NotActive"
 	case owner.Tag == "":
 		info["TaskConnectionStatus"] = "None"
 	case owner.Tag != h.server.NodeTag():
 		info["TaskConnectionStatus"] = "NotOnThisNode"
-	case t.Details.Status == ongoing.Retrying:
+	case status.Details.Status == ongoing.Retrying:
 		info["TaskConnectionStatus"] = "Reconnect"
 	}
-	if !t.Status.Task.Paused {
+	if !status.Status.Task.Paused {
 		info["TaskState"] = taskStateFromScripts(configuration)
 	}
-	addDestination(info, d, def)
-	h.ongoing.AddProperties(d, t, info)
+	addDestination(info, record, def)
+	h.ongoing.AddProperties(record, status, info)
 	return info
 }
 

@@ -72,15 +72,15 @@ func ongoingRef(r *web.Request, ref taskconfig.Ref) taskconfig.Ref {
 }
 
 func (h *handler) getOngoingBackup(r *web.Request, ref taskconfig.Ref) error {
-	all, err := h.backups.Status(r.HTTP.Context(), r.DBName)
+	status, err := h.backups.Status(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return err
 	}
-	task, err := all.Find(ref)
+	task, err := status.Find(ref)
 	if err != nil {
 		return &taskNotFoundError{message: err.Error()}
 	}
-	return r.JSON(h.backupAsOngoingTask(all.Record, task))
+	return r.JSON(h.backupAsOngoingTask(status.Record, task))
 }
 
 func (h *handler) getOngoingTask(r *web.Request) error {
@@ -149,7 +149,7 @@ func (h *handler) subscriptionTasks(r *web.Request, ref taskconfig.Ref) ([]subsc
 	clusterState, tasks := h.server.Cluster().State(), make([]subscriptionTask, len(list))
 	for i, s := range list {
 		owner, _ := clusterState.Node(s.Status.Owner.Tag)
-		t := subscriptionTask{
+		task := subscriptionTask{
 			TaskID: s.ID, TaskType: state.SubscriptionKind, TaskName: s.Name, TaskState: "Enabled",
 			TaskConnectionStatus: "NotActive", subscriptionState: newSubscriptionState(r, s),
 			ResponsibleNode: responsibleNode{
@@ -157,19 +157,19 @@ func (h *handler) subscriptionTasks(r *web.Request, ref taskconfig.Ref) ([]subsc
 			},
 		}
 		switch {
-		case t.Disabled:
-			t.TaskState = "Disabled"
+		case task.Disabled:
+			task.TaskState = "Disabled"
 		case owner.Tag == "":
-			t.TaskConnectionStatus = "None"
+			task.TaskConnectionStatus = "None"
 		case owner.Tag != h.server.NodeTag():
-			t.TaskConnectionStatus = "NotOnThisNode"
+			task.TaskConnectionStatus = "NotOnThisNode"
 		case len(hub.Status(s.Name).Workers) > 0:
-			t.TaskConnectionStatus = "Active"
+			task.TaskConnectionStatus = "Active"
 		}
 		if s.Status.Progress.Failing {
-			t.Error = &s.Status.Progress.LastError.Message
+			task.Error = &s.Status.Progress.LastError.Message
 		}
-		tasks[i] = t
+		tasks[i] = task
 	}
 	return tasks, nil
 }
@@ -185,7 +185,7 @@ func (h *handler) toggleOngoingTask(r *web.Request) error {
 		return err
 	}
 	if isBackupRequest(r) {
-		changed, err := h.backups.SetDisabled(r.HTTP.Context(), r.DBName, ref, disable, newBackupChange(r))
+		changed, err := h.backups.SetDisabled(r.HTTP.Context(), r.DBName, ref, disable, backupChangeOptions(r))
 		if err != nil {
 			return err
 		}
@@ -223,7 +223,7 @@ func (h *handler) deleteOngoingTask(r *web.Request) error {
 		return err
 	}
 	if isBackupRequest(r) {
-		changed, err := h.backups.Delete(r.HTTP.Context(), r.DBName, ref, newBackupChange(r))
+		changed, err := h.backups.Delete(r.HTTP.Context(), r.DBName, ref, backupChangeOptions(r))
 		if err != nil {
 			return err
 		}

@@ -49,7 +49,7 @@ func (h *handler) dryRunQueueSink(r *web.Request) error {
 		return err
 	}
 	if len(body.Configuration) == 0 || string(body.Configuration) == "null" {
-		stored, err := h.namedQueueSink(r, "the name of a queue sink, or else a Configuration in the body")
+		stored, err := h.findRequestedQueueSink(r, "the name of a queue sink, or else a Configuration in the body")
 		if err != nil {
 			return err
 		}
@@ -59,14 +59,14 @@ func (h *handler) dryRunQueueSink(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	m := consume.Message{
+	message := consume.Message{
 		Queue: body.Queue, ID: body.ID, Key: body.Key, Headers: body.Headers, Time: h.now(), Body: body.Message, Tombstone: body.Tombstone,
 	}
 	// A JSON string holds the message text. Any other JSON value is the message itself.
 	if text := ""; json.Unmarshal(body.Message, &text) == nil {
-		m.Body = []byte(text)
+		message.Body = []byte(text)
 	}
-	result, err := h.ongoing.TestQueueSink(r.HTTP.Context(), r.DBName, queuesink.Options{DB: r.DB, Definition: def}, body.Script, m)
+	result, err := h.ongoing.TestQueueSink(r.HTTP.Context(), r.DBName, queuesink.Options{DB: r.DB, Definition: def}, body.Script, message)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (h *handler) dryRunQueueSink(r *web.Request) error {
 
 // findRequestedQueueSink returns the queue sink in the parameter "name". want describes the
 // expected value in the error for a missing parameter.
-func (h *handler) namedQueueSink(r *web.Request, want string) (state.OngoingTask, error) {
+func (h *handler) findRequestedQueueSink(r *web.Request, want string) (state.OngoingTask, error) {
 	name := r.Params.Get("name")
 	if name == "" {
 		return state.OngoingTask{}, &web.InvalidError{What: "parameter name", Want: want}

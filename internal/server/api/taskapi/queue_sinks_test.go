@@ -36,7 +36,7 @@ func (b fakeBroker) Acknowledge(context.Context) error {
 	return nil
 }
 
-func TestQueueSink_Routes(t *testing.T) {
+func TestQueueSink_StoresMessagesAndDeadLetters(t *testing.T) {
 	t.Parallel()
 	const sinkPath = "/databases/db1/admin/queue-sink"
 	broker := fakeBroker{messages: make(chan string), acks: make(chan struct{}, 1)}
@@ -47,14 +47,14 @@ func TestQueueSink_Routes(t *testing.T) {
 	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{
 		Config: cfg, FS: memfs.New(), Consumers: consume.Drivers{"RabbitMQ": func(consume.Options) (consume.Consumer, error) { return broker, nil }},
 	})
-	sink := func(more string) string {
-		return `{"Name":"in","ConnectionStringName":"mq",` + more + `"Scripts":[{"Queues":["q"],"Script":"put('users/' + this.N, this)"}]}`
+	sinkJSON := func(extraProperties string) string {
+		return `{"Name":"in","ConnectionStringName":"mq",` + extraProperties + `"Scripts":[{"Queues":["q"],"Script":"put('users/' + this.N, this)"}]}`
 	}
-	n.Want(http.StatusBadRequest, "PUT", sinkPath, sink("")).WantError(t, "BadRequestException", `"mq"`)
+	n.Want(http.StatusBadRequest, "PUT", sinkPath, sinkJSON("")).WantError(t, "BadRequestException", `"mq"`)
 	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings",
 		`{"Name":"mq","Type":"Queue","BrokerType":"RabbitMq","RabbitMqConnectionSettings":{"ConnectionString":"amqp://u:p@mq/"}}`)
-	n.Want(http.StatusBadRequest, "PUT", sinkPath, sink(`"BrokerType":"Kafka",`)).WantError(t, "BadRequestException", "is for RabbitMq")
-	id := n.Want(http.StatusOK, "PUT", sinkPath, sink(`"MentorName":"A",`)).Get(t, "TaskId")
+	n.Want(http.StatusBadRequest, "PUT", sinkPath, sinkJSON(`"BrokerType":"Kafka",`)).WantError(t, "BadRequestException", "is for RabbitMq")
+	id := n.Want(http.StatusOK, "PUT", sinkPath, sinkJSON(`"MentorName":"A",`)).Get(t, "TaskId")
 	info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=QueueSink&taskName=in", "")
 	info.WantField(t, "RabbitMq", "Configuration", "BrokerType")
 	info.WantField(t, "A", "MentorNode")
@@ -62,7 +62,7 @@ func TestQueueSink_Routes(t *testing.T) {
 	for _, message := range []string{`"{\"N\":7}"`, `{"N":7}`} {
 		n.Want(http.StatusOK, "POST", sinkPath+"/test?name=in", `{"Message":`+message+`}`).WantField(t, "users/7", "Commands", 0, "Id")
 	}
-	n.Want(http.StatusOK, "POST", sinkPath+"/test", `{"Configuration":`+sink("")+`,"Message":"{"}`).WantField(t, 0.0, "Error", "Line")
+	n.Want(http.StatusOK, "POST", sinkPath+"/test", `{"Configuration":`+sinkJSON("")+`,"Message":"{"}`).WantField(t, 0.0, "Error", "Line")
 	n.Want(http.StatusBadRequest, "POST", sinkPath+"/test?name=in", `{"Script":"other","Message":"{}"}`)
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/docs?id=users/7", "")
 
@@ -72,7 +72,7 @@ func TestQueueSink_Routes(t *testing.T) {
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/docs?id=users/1", "")
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/admin/tasks/restart?name=in", "").WantError(t, "BadRequestException", "RabbitMQ keeps no message")
-	n.Want(http.StatusOK, "PUT", fmt.Sprint(sinkPath, "?id=", id), sink(`"Disabled":true,`)).WantField(t, id, "TaskId")
+	n.Want(http.StatusOK, "PUT", fmt.Sprint(sinkPath, "?id=", id), sinkJSON(`"Disabled":true,`)).WantField(t, id, "TaskId")
 	n.Want(http.StatusOK, "GET", "/databases/db1/queue-sink/dead-letters?name=in", "").WantField(t, "broken", "Results", 0, "Input")
 	n.Want(http.StatusOK, "POST", sinkPath+"/dead-letters/discard?name=in", `{"All":true}`).WantField(t, 1.0, "Count")
 	n.Want(http.StatusOK, "POST", sinkPath+"/dead-letters/retry?name=in", `{"All":true}`).WantField(t, 0.0, "Count")

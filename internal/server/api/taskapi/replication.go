@@ -10,25 +10,25 @@ func (h *handler) getReplication(r *web.Request) error {
 		return err
 	}
 	r.Str(`{"Links":[`)
-	for i, l := range links {
+	for i, link := range links {
 		r.Comma(i)
 		r.Str(`{"Node":`)
-		r.Quote(l.Tag)
+		r.Quote(link.Tag)
 		r.Str(`,"Connected":`)
-		r.Bool(l.Connected)
-		r.IntField(`,"ConfirmedEtag":`, l.Confirmed)
-		r.IntField(`,"Pending":`, l.Behind.Items)
-		r.IntField(`,"PendingBytes":`, l.Behind.Bytes)
-		r.IntField(`,"LagInMs":`, l.Behind.Duration.Milliseconds())
-		r.IntField(`,"TombstonesHeldBack":`, l.HeldBack)
+		r.Bool(link.Connected)
+		r.IntField(`,"ConfirmedEtag":`, link.Confirmed)
+		r.IntField(`,"Pending":`, link.Behind.Items)
+		r.IntField(`,"PendingBytes":`, link.Behind.Bytes)
+		r.IntField(`,"LagInMs":`, link.Behind.Duration.Milliseconds())
+		r.IntField(`,"TombstonesHeldBack":`, link.HeldTombstones)
 		r.Str(`,"Overdue":`)
-		r.Bool(l.Overdue)
+		r.Bool(link.Overdue)
 		r.Str(`,"Error":`)
-		if l.Err == nil {
+		if link.Err == nil {
 			r.Str(`null}`)
 			continue
 		}
-		r.Quote(l.Err.Error())
+		r.Quote(link.Err.Error())
 		r.Str(`}`)
 	}
 	r.Str(`]}`)

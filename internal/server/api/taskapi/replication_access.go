@@ -18,7 +18,7 @@ import (
 // sinkCertificateDaysMax limits the validity of a generated sink certificate to a hundred years.
 const sinkCertificateDaysMax = 36_500
 
-func hubName(r *web.Request) (string, error) {
+func readHubName(r *web.Request) (string, error) {
 	name := r.Params.Get("name")
 	if name == "" {
 		return "", &web.InvalidError{What: "parameter name", Want: "the name of a hub"}
@@ -29,37 +29,37 @@ func hubName(r *web.Request) (string, error) {
 // putHubAccess registers a certificate for one hub. Its errors never quote the body, which may
 // contain a private key by mistake.
 func (h *handler) putHubAccess(r *web.Request) error {
-	hub, err1 := hubName(r)
+	hub, err1 := readHubName(r)
 	text, err2 := r.ReadBody()
 	defer clear(text)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	var in struct {
+	var request struct {
 		Name        string
 		Certificate []byte `json:"CertificateBase64"`
 		repldef.Paths
 	}
-	if json.Unmarshal(text, &in) != nil || len(in.Certificate) == 0 {
+	if json.Unmarshal(text, &request) != nil || len(request.Certificate) == 0 {
 		return &web.InvalidError{
 			What: "the request body", Want: "an object with Name, a certificate in CertificateBase64, and lists of paths",
 		}
 	}
-	c, err := cert.Parse(in.Certificate, "", "the property CertificateBase64")
+	c, err := cert.Parse(request.Certificate, "", "the property CertificateBase64")
 	if err != nil {
 		return err
 	}
 	if r.Audit != nil {
 		r.Audit.Target += " Thumbprint=" + cert.Thumbprint(c) + " HubToSink=" +
-			web.Truncate(fmt.Sprintf("%q", in.HubToSink)) + " SinkToHub=" +
-			web.Truncate(fmt.Sprintf("%q", in.SinkToHub))
+			web.Truncate(fmt.Sprintf("%q", request.HubToSink)) + " SinkToHub=" +
+			web.Truncate(fmt.Sprintf("%q", request.SinkToHub))
 	}
 	r.NoContent()
-	return h.ongoing.PutHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, in.Name, c, in.Paths)
+	return h.ongoing.PutHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, request.Name, c, request.Paths)
 }
 
 func (h *handler) deleteHubAccess(r *web.Request) error {
-	hub, err := hubName(r)
+	hub, err := readHubName(r)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ type hubAccess struct {
 }
 
 func (h *handler) getHubAccesses(r *web.Request) error {
-	hub, err1 := hubName(r)
+	hub, err1 := readHubName(r)
 	start, err2 := r.IntParam("start", 0)
 	size, err3 := r.IntParam("pageSize", int(web.MaxInt))
 	if err := cmp.Or(err1, err2, err3); err != nil {

@@ -21,12 +21,12 @@ func startWithLoopback(t *testing.T) *apitest.Node {
 func awaitResponse(n *apitest.Node, path, part string) apitest.Response {
 	n.T.Helper()
 	for deadline := time.Now().Add(time.Minute); ; <-time.After(2 * time.Millisecond) {
-		a := n.Do("GET", path, "")
-		if strings.Contains(a.Body, part) {
-			return a
+		resp := n.Do("GET", path, "")
+		if strings.Contains(resp.Body, part) {
+			return resp
 		}
 		if time.Now().After(deadline) {
-			n.T.Fatalf("timed out waiting for GET %s to contain %s: %s", path, part, a.Body)
+			n.T.Fatalf("timed out waiting for GET %s to contain %s: %s", path, part, resp.Body)
 		}
 	}
 }
@@ -37,13 +37,13 @@ func TestExternalReplication_WaitsForItsDestination(t *testing.T) {
 	putRavenConnectionString(n, "db1", "other", n.URL, "db2")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
 	n.Want(http.StatusOK, "POST", externalReplicationPath, `{"Watcher":{"Name":"ext","ConnectionStringName":"other"}}`)
-	const info = "/databases/db1/task?type=Replication&taskName=ext"
-	awaitResponse(n, info, "does not exist").WantField(t, nil, "DestinationUrl")
+	const infoPath = "/databases/db1/task?type=Replication&taskName=ext"
+	awaitResponse(n, infoPath, "does not exist").WantField(t, nil, "DestinationUrl")
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2&replicationFactor=1", `{"DatabaseName":"db2"}`)
 	awaitResponse(n, "/databases/db2/docs?id=a", `"@id":"a"`)
-	a := awaitResponse(n, info, `"TaskConnectionStatus":"Active"`)
-	a.WantField(t, n.URL, "DestinationUrl")
-	a.WantField(t, "00:00:00", "DelayReplicationFor")
+	resp := awaitResponse(n, infoPath, `"TaskConnectionStatus":"Active"`)
+	resp.WantField(t, n.URL, "DestinationUrl")
+	resp.WantField(t, "00:00:00", "DelayReplicationFor")
 }
 
 func TestHub_EndsItsConnectionsWhenDisabled(t *testing.T) {
@@ -54,8 +54,8 @@ func TestHub_EndsItsConnectionsWhenDisabled(t *testing.T) {
 	putRavenConnectionString(n, "db2", "hub", n.URL, "db1")
 	n.Want(http.StatusOK, "POST", "/databases/db2/admin/tasks/sink-pull-replication",
 		`{"PullReplicationAsSink":{"ConnectionStringName":"hub","HubName":"h","Mode":"HubToSink,SinkToHub"}}`)
-	const hub = "/databases/db1/tasks/pull-replication/hub?name=h"
-	awaitResponse(n, hub, `"DestinationDatabase":"db2"`).WantField(t, "HubToSink", "OngoingTasks", 0, "Mode")
+	const hubPath = "/databases/db1/tasks/pull-replication/hub?name=h"
+	awaitResponse(n, hubPath, `"DestinationDatabase":"db2"`).WantField(t, "HubToSink", "OngoingTasks", 0, "Mode")
 	awaitResponse(n, "/databases/db2/tasks/status", "The hub allows only HubToSink")
 
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/state?type=PullReplicationAsHub&taskName=h&disable=true", "")

@@ -7,7 +7,7 @@ import (
 )
 
 func (h *handler) replicationRoutes() []web.Route {
-	changed, requestID := []string{
+	changedResponses, requestID := []string{
 		"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}", "404 Failure",
 	}, []openapi.Param{web.RequestIDParam}
 	hub, noContent := openapi.Param{"name!", "string", "the name of the hub"}, []string{"204"}
@@ -27,7 +27,7 @@ func (h *handler) replicationRoutes() []web.Route {
 			Summary:   "Creates an external replication, or replaces the one with the TaskId.",
 			Query:     requestID,
 			Bodies:    []string{"{Watcher: ExternalReplication}"},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/tasks/pull-replication/hub", Permission: access.AdminDatabase,
@@ -35,7 +35,7 @@ func (h *handler) replicationRoutes() []web.Route {
 			Summary:   "Creates a hub, or replaces the one with the TaskId or Name.",
 			Query:     requestID,
 			Bodies:    []string{"ReplicationHub"},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/tasks/pull-replication/hub", Permission: access.ReadDatabase,
@@ -84,7 +84,7 @@ func (h *handler) replicationRoutes() []web.Route {
 			Summary:   "Creates a sink, or replaces the one with the TaskId.",
 			Query:     requestID,
 			Bodies:    []string{"{PullReplicationAsSink: ReplicationSink}"},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 		{
 			// The handler authorizes the caller itself.

@@ -63,10 +63,10 @@ func (h *handler) putReplicationTask(r *web.Request, kind, property string) erro
 // jsonProperty returns the value of a property of a JSON object, or nil if there is none. Names
 // match case-insensitively, and an exact match takes precedence.
 func jsonProperty(text []byte, name string) json.RawMessage {
-	var all map[string]json.RawMessage
-	_ = json.Unmarshal(text, &all) // a value that is not an object has no properties
-	for key, value := range all {
-		if key == name || all[name] == nil && strings.EqualFold(key, name) {
+	var properties map[string]json.RawMessage
+	_ = json.Unmarshal(text, &properties) // a value that is not an object has no properties
+	for key, value := range properties {
+		if key == name || properties[name] == nil && strings.EqualFold(key, name) {
 			return value
 		}
 	}
@@ -145,7 +145,7 @@ func (h *handler) putServerWideReplication(r *web.Request) error {
 	if r.Audit != nil { // the URLs have been validated and contain no credentials
 		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + web.Truncate(string(jsonProperty(text, "TopologyDiscoveryUrls"))))
 	}
-	return writeChangedBackup(r, changed)
+	return writeTaskConfigResult(r, changed)
 }
 
 // isReplicationRequest reports whether a request for a server-wide task refers to a replication.
@@ -169,7 +169,7 @@ func (h *handler) toggleServerWideTask(r *web.Request) error {
 	if !isReplicationRequest(r) {
 		return h.toggleServerWideBackup(r)
 	}
-	name, err1 := serverWideName(r)
+	name, err1 := readServerWideName(r)
 	disable, err2 := disableParam(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
@@ -183,7 +183,7 @@ func (h *handler) deleteServerWideTask(r *web.Request) error {
 	if !isReplicationRequest(r) {
 		return h.deleteServerWideBackup(r)
 	}
-	name, err := serverWideName(r)
+	name, err := readServerWideName(r)
 	if err != nil {
 		return err
 	}
@@ -191,5 +191,5 @@ func (h *handler) deleteServerWideTask(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return writeChangedBackup(r, changed)
+	return writeTaskConfigResult(r, changed)
 }

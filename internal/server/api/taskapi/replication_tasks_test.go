@@ -21,11 +21,11 @@ const (
 	sinkTaskPath            = "/databases/db1/admin/tasks/sink-pull-replication"
 )
 
-func putRavenConnectionString(n *apitest.Node, database, name, url, other string) {
+func putRavenConnectionString(n *apitest.Node, database, name, url, targetDatabase string) {
 	n.T.Helper()
-	body := fmt.Sprintf(`{"Name":%q,"Type":"Raven","Database":%q,"TopologyDiscoveryUrls":[%q]}`, name, other, url)
-	if a := n.Do("PUT", "/databases/"+database+"/admin/connection-strings", body); a.Status >= 300 {
-		n.T.Fatal(a.Body)
+	body := fmt.Sprintf(`{"Name":%q,"Type":"Raven","Database":%q,"TopologyDiscoveryUrls":[%q]}`, name, targetDatabase, url)
+	if resp := n.Do("PUT", "/databases/"+database+"/admin/connection-strings", body); resp.Status >= 300 {
+		n.T.Fatal(resp.Body)
 	}
 }
 
@@ -33,28 +33,28 @@ func TestReplicationTasks_RejectInvalidDefinitions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	putRavenConnectionString(n, "db1", "other", n.URL, "db2")
-	f := func(method, path, body, part string) {
+	wantRejected := func(method, path, body, substring string) {
 		t.Helper()
-		if a := n.DoTLS(n.Handler, func(*http.Request) {}, method, path, body); a.Status < 400 || a.Status >= 500 ||
-			!strings.Contains(a.Body, part) || strings.Contains(a.Body, "c2VjcmV0") {
-			t.Errorf("%s: status %d, want a 4xx error with %q and no secret: %s", body, a.Status, part, a.Body)
+		if resp := n.DoTLS(n.Handler, func(*http.Request) {}, method, path, body); resp.Status < 400 || resp.Status >= 500 ||
+			!strings.Contains(resp.Body, substring) || strings.Contains(resp.Body, "c2VjcmV0") {
+			t.Errorf("%s: status %d, want a 4xx error with %q and no secret: %s", body, resp.Status, substring, resp.Body)
 		}
 	}
 	sink := func(properties string) string {
 		return `{"PullReplicationAsSink":{"ConnectionStringName":"other",` + properties + `}}`
 	}
-	f("POST", externalReplicationPath, `{"ConnectionStringName":"other"}`, "Watcher")
-	f("POST", externalReplicationPath, `{"Watcher":{"ConnectionStringName":"typo"}}`, "typo")
-	f("POST", externalReplicationPath, `{"Watcher":{"ConnectionStringName":"other","DelayReplicationFor":"1h"}}`, "hh:mm:ss")
-	f("PUT", hubTaskPath, `{}`, "Name")
-	f("PUT", hubTaskPath, `{"Name":"h","Mode":"Both"}`, "HubToSink,SinkToHub")
-	f("PUT", hubTaskPath, `{"Name":"h","WithFiltering":true}`, "secured server")
-	f("PUT", hubTaskPath, `{"Name":"h","PreventDeletionsMode":"Yes"}`, "PreventSinkToHubDeletions")
-	f("POST", sinkTaskPath, sink(`"Mode":"HubToSink"`), "HubName")
-	f("POST", sinkTaskPath, sink(`"HubName":"h","Mode":"None"`), "nothing would be replicated")
-	f("POST", sinkTaskPath, sink(`"HubName":"h","AllowedHubToSinkPaths":["a*/b"]`), "last character")
-	f("POST", sinkTaskPath, sink(`"HubName":"h","CertificateWithPrivateKey":"c2VjcmV0"`), "cannot read CertificateWithPrivateKey")
-	f("GET", hubAccessPath+"?name=h", "", "has no hub")
+	wantRejected("POST", externalReplicationPath, `{"ConnectionStringName":"other"}`, "Watcher")
+	wantRejected("POST", externalReplicationPath, `{"Watcher":{"ConnectionStringName":"typo"}}`, "typo")
+	wantRejected("POST", externalReplicationPath, `{"Watcher":{"ConnectionStringName":"other","DelayReplicationFor":"1h"}}`, "hh:mm:ss")
+	wantRejected("PUT", hubTaskPath, `{}`, "Name")
+	wantRejected("PUT", hubTaskPath, `{"Name":"h","Mode":"Both"}`, "HubToSink,SinkToHub")
+	wantRejected("PUT", hubTaskPath, `{"Name":"h","WithFiltering":true}`, "secured server")
+	wantRejected("PUT", hubTaskPath, `{"Name":"h","PreventDeletionsMode":"Yes"}`, "PreventSinkToHubDeletions")
+	wantRejected("POST", sinkTaskPath, sink(`"Mode":"HubToSink"`), "HubName")
+	wantRejected("POST", sinkTaskPath, sink(`"HubName":"h","Mode":"None"`), "nothing would be replicated")
+	wantRejected("POST", sinkTaskPath, sink(`"HubName":"h","AllowedHubToSinkPaths":["a*/b"]`), "last character")
+	wantRejected("POST", sinkTaskPath, sink(`"HubName":"h","CertificateWithPrivateKey":"c2VjcmV0"`), "cannot read CertificateWithPrivateKey")
+	wantRejected("GET", hubAccessPath+"?name=h", "", "has no hub")
 }
 
 func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
@@ -68,7 +68,7 @@ func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
 	}
 	key, public := base64.StdEncoding.EncodeToString(pfx), base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
 	var id any = 0
-	f := func(properties string, want any) {
+	putAndWantPublicKey := func(properties string, want any) {
 		t.Helper()
 		body := fmt.Sprintf(`{"PullReplicationAsSink":{"TaskId":%v,"Name":"s","Disabled":true,"ConnectionStringName":"other","HubDefinitionName":"h"%s}}`,
 			id, properties)
@@ -76,15 +76,15 @@ func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
 		info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=PullReplicationAsSink&taskName=s", "")
 		info.WantField(t, want, "CertificatePublicKey")
 		info.WantField(t, "h", "HubName")
-		if all := info.Body + n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body; strings.Contains(all, key[100:140]) ||
-			strings.Contains(all, "sesame") {
-			t.Errorf("a response contains the key or its password: %s", all)
+		if responses := info.Body + n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body; strings.Contains(responses, key[100:140]) ||
+			strings.Contains(responses, "sesame") {
+			t.Errorf("a response contains the key or its password: %s", responses)
 		}
 	}
-	f(fmt.Sprintf(`,"CertificateWithPrivateKey":%q,"CertificatePassword":"sesame"`, key), public)
-	f(``, public)
-	f(`,"CertificateWithPrivateKey":"***","CertificatePassword":"***"`, public)
-	f(`,"CertificateWithPrivateKey":null`, nil)
+	putAndWantPublicKey(fmt.Sprintf(`,"CertificateWithPrivateKey":%q,"CertificatePassword":"sesame"`, key), public)
+	putAndWantPublicKey(``, public)
+	putAndWantPublicKey(`,"CertificateWithPrivateKey":"***","CertificatePassword":"***"`, public)
+	putAndWantPublicKey(`,"CertificateWithPrivateKey":null`, nil)
 }
 
 func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
@@ -106,21 +106,21 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	}
 	// checkConnect expects the connection to be admitted if wantError is empty. An admitted request
 	// still fails in the next step, because it has no WebSocket key.
-	f := func(clientCert *x509.Certificate, query, refusal string) {
+	checkConnect := func(clientCert *x509.Certificate, query, wantError string) {
 		t.Helper()
-		a := n.DoTLS(n.Handler, apitest.WithCertificate(clientCert), "GET", "/replication/connect?"+query, "", "Upgrade", "websocket")
-		if admitted := a.Header.Get("Rookery-Replication") != ""; admitted != (refusal == "") || !strings.Contains(a.Body, refusal) {
-			t.Errorf("%s: admitted = %v, want the error %q (empty means admitted): %s", query, admitted, refusal, a.Body)
+		resp := n.DoTLS(n.Handler, apitest.WithCertificate(clientCert), "GET", "/replication/connect?"+query, "", "Upgrade", "websocket")
+		if admitted := resp.Header.Get("Rookery-Replication") != ""; admitted != (wantError == "") || !strings.Contains(resp.Body, wantError) {
+			t.Errorf("%s: admitted = %v, want the error %q (empty means admitted): %s", query, admitted, wantError, resp.Body)
 		}
 	}
 	const stores, open = "database=db1&hub=stores&mode=", "database=db1&hub=open&mode="
-	f(sink, stores+"HubToSink", "refuses these credentials")
+	checkConnect(sink, stores+"HubToSink", "refuses these credentials")
 	grant(sink)
-	f(sink, stores+"HubToSink", "")
-	f(sink, stores+"SinkToHub", "its access allows HubToSink")
-	f(sink, open+"HubToSink", "refuses these credentials")
-	f(sink, "database=missing&hub=open&mode=HubToSink", "refuses these credentials")
-	f(sink, "database=db1", "unregistered-certificate")
+	checkConnect(sink, stores+"HubToSink", "")
+	checkConnect(sink, stores+"SinkToHub", "its access allows HubToSink")
+	checkConnect(sink, open+"HubToSink", "refuses these credentials")
+	checkConnect(sink, "database=missing&hub=open&mode=HubToSink", "refuses these credentials")
+	checkConnect(sink, "database=db1", "unregistered-certificate")
 	for _, path := range []string{"/databases", "/databases/db1/docs?id=a/1", "/topology?name=db1"} {
 		if status := n.StatusWithCertificate(n.Handler, sink, "GET", path, ""); status != http.StatusForbidden {
 			t.Errorf("a sink certificate gets status %d from %s, want 403", status, path)
@@ -128,13 +128,13 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	}
 
 	reader, writer, admin := n.RegisterCertificate(0, "ValidUser", `"db1":"Read"`), n.RegisterCertificate(0, "ValidUser", `"db1":"ReadWrite"`), n.RegisterCertificate(0, "ClusterAdmin", "")
-	f(reader, "database=db1", "not-permitted")
-	f(writer, "database=db1", "")
-	f(writer, "database=db1&databaseId=another", "does not exist")
-	f(reader, open+"HubToSink", "")
-	f(reader, open+"SinkToHub", "its access allows HubToSink")
-	f(writer, open+"SinkToHub", "")
-	f(admin, stores+"HubToSink", "it filters")
+	checkConnect(reader, "database=db1", "not-permitted")
+	checkConnect(writer, "database=db1", "")
+	checkConnect(writer, "database=db1&databaseId=another", "does not exist")
+	checkConnect(reader, open+"HubToSink", "")
+	checkConnect(reader, open+"SinkToHub", "its access allows HubToSink")
+	checkConnect(writer, open+"SinkToHub", "")
+	checkConnect(admin, stores+"HubToSink", "it filters")
 
 	// Registering a user's certificate at a hub, or revoking it there, does not affect the user's
 	// other permissions.
@@ -146,16 +146,16 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	if status := n.StatusWithCertificate(n.Handler, admin, "GET", "/admin/certificates", ""); status != http.StatusOK {
 		t.Errorf("the administrator gets status %d, want 200", status)
 	}
-	f(sink, stores+"HubToSink", "refuses these credentials")
+	checkConnect(sink, stores+"HubToSink", "refuses these credentials")
 
 	expired := nodetest.ForeignCertificate(t, time.Now().Add(-2*time.Hour)).Leaf
 	grant(expired)
-	f(expired, stores+"HubToSink", "certificate-expired")
+	checkConnect(expired, stores+"HubToSink", "certificate-expired")
 
 	grant(sink) // a new hub with the same name does not inherit the access
 	n.Want(http.StatusOK, "DELETE", "/databases/db1/admin/tasks?type=PullReplicationAsHub&taskName=stores", "")
 	n.Want(http.StatusOK, "PUT", hubTaskPath, `{"Name":"stores"}`)
-	f(sink, stores+"HubToSink", "refuses these credentials")
+	checkConnect(sink, stores+"HubToSink", "refuses these credentials")
 }
 
 func TestServerWideReplication_ReachesEachDatabase(t *testing.T) {
@@ -168,7 +168,7 @@ func TestServerWideReplication_ReachesEachDatabase(t *testing.T) {
 	n.Want(http.StatusNoContent, "POST", serverWide+"state"+selector+"&disable=false", "")
 	n.Want(http.StatusOK, "GET", serverWide+"tasks"+selector, "").WantField(t, false, "Results", 0, "Disabled")
 	n.Want(http.StatusOK, "DELETE", serverWide+"task"+selector, "")
-	if a := n.Want(http.StatusOK, "GET", serverWide+"tasks"+selector, ""); a.Body != `{"Results":[]}` {
-		t.Errorf("server-wide tasks after the delete = %s, want none", a.Body)
+	if resp := n.Want(http.StatusOK, "GET", serverWide+"tasks"+selector, ""); resp.Body != `{"Results":[]}` {
+		t.Errorf("server-wide tasks after the delete = %s, want none", resp.Body)
 	}
 }

@@ -14,22 +14,22 @@ import (
 
 // postRestorePoints lists the restore points in a backup location.
 func (h *handler) postRestorePoints(r *web.Request) error {
-	source, err := readPointsSource(r)
+	source, err := readRestorePointsSource(r)
 	if err != nil {
 		return err
 	}
-	b, err := h.backups.Open(r.HTTP.Context(), source)
+	backup, err := h.backups.Open(r.HTTP.Context(), source)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = b.Close() }() // read-only, so the error does not matter
-	return r.JSON(b.Points())
+	defer func() { _ = backup.Close() }() // read-only, so the error does not matter
+	return r.JSON(backup.Points())
 }
 
 // readRestorePointsSource reads the backup location of a request for restore points. It accepts
 // Rookery's format, and RavenDB's, which has a parameter "type" and the settings of a target as its
 // body.
-func readPointsSource(r *web.Request) (s restore.Source, err error) {
+func readRestorePointsSource(r *web.Request) (s restore.Source, err error) {
 	if s.Type = r.Params.Get("type"); s.Type == "" {
 		err = readRestoreRequest(r, &s)
 		return s, err
@@ -79,7 +79,7 @@ func (h *handler) resumeRestoredTasks(r *web.Request) error {
 //
 // An unknown property is rejected unless its value is empty. Otherwise, a misspelled PointInTime
 // would silently restore the newest point.
-func readRestoreRequest(r *web.Request, into any) error {
+func readRestoreRequest(r *web.Request, dst any) error {
 	text, err := r.ReadBody()
 	defer clear(text)
 	if err != nil {
@@ -99,9 +99,9 @@ func readRestoreRequest(r *web.Request, into any) error {
 	if err != nil {
 		return err
 	}
-	d := json.NewDecoder(bytes.NewReader(filtered))
-	d.DisallowUnknownFields()
-	if err := d.Decode(into); err != nil {
+	decoder := json.NewDecoder(bytes.NewReader(filtered))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(dst); err != nil {
 		if name, unknown := strings.CutPrefix(err.Error(), "json: unknown field "); unknown {
 			return restore.Invalidf("property %s is not supported: check its spelling, or leave it out", web.Truncate(name))
 		}

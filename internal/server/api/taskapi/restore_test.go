@@ -34,8 +34,8 @@ func TestRestore_ListsPointsRestoresAndResumes(t *testing.T) {
 		`{"DatabaseName":"b","BackupEncryptionSettings":"` + backupKey + `"}`,
 		`{"DatabaseName":"b","Type":"S3","Settings":{"AwsSecretKey":["` + backupKey + `"]}}`,
 	} {
-		if a := n.Want(http.StatusBadRequest, "POST", "/admin/restore/database", body); strings.Contains(a.Body, backupKey[:12]) {
-			t.Errorf("the error quotes a secret: %s", a.Body)
+		if resp := n.Want(http.StatusBadRequest, "POST", "/admin/restore/database", body); strings.Contains(resp.Body, backupKey[:12]) {
+			t.Errorf("the error quotes a secret: %s", resp.Body)
 		}
 	}
 }

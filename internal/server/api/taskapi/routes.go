@@ -58,7 +58,7 @@ func Routes(env *web.Env) []web.Route {
 
 func (h *handler) taskRoutes() []web.Route {
 	name := openapi.Param{"name!", "string", "the name of a task, such as Expiration"}
-	changed := []string{"200 {RaftCommandIndex: int, Task: Task}", "404 Failure"}
+	changedResponses := []string{"200 {RaftCommandIndex: int, Task: Task}", "404 Failure"}
 	return web.InGroup("Tasks", []web.Route{
 		{
 			Method: "GET", Path: "/admin/cluster/tasks", Permission: access.Operate,
@@ -77,14 +77,14 @@ func (h *handler) taskRoutes() []web.Route {
 			Handler:   h.pauseTask,
 			Summary:   "Pauses a task.",
 			Query:     []openapi.Param{name, web.RequestIDParam},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/tasks/resume", Permission: access.AdminDatabase,
 			Handler:   h.resumeTask,
 			Summary:   "Resumes a paused task.",
 			Query:     []openapi.Param{name, web.RequestIDParam},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/tasks/restart", Permission: access.AdminDatabase,
@@ -93,7 +93,7 @@ func (h *handler) taskRoutes() []web.Route {
 			Query: []openapi.Param{
 				name, {"from", "string", "beginning (the default), or a position if the task is Seekable"}, web.RequestIDParam,
 			},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/tasks/assign", Permission: access.AdminDatabase,
@@ -105,7 +105,7 @@ func (h *handler) taskRoutes() []web.Route {
 				{"pin", "bool", "never run the task on another node"},
 				web.RequestIDParam,
 			},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/admin/tasks/history", Permission: access.AdminDatabase,
@@ -120,7 +120,7 @@ func (h *handler) taskRoutes() []web.Route {
 func (h *handler) ongoingTaskRoutes() []web.Route {
 	kind, name := openapi.Param{"type!", "string", validTaskTypes}, openapi.Param{"taskName", "string", "the name of the task"}
 	key := openapi.Param{"key", "string", "its ID, in place of the name"}
-	changed := []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}"}
+	changedResponses := []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}"}
 	return web.InGroup("Tasks", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/tasks", Permission: access.ReadDatabase,
@@ -142,14 +142,14 @@ func (h *handler) ongoingTaskRoutes() []web.Route {
 			Handler:   h.toggleOngoingTask,
 			Summary:   "Disables or enables an ongoing task.",
 			Query:     []openapi.Param{kind, name, key, {"disable!", "bool", "false enables it"}, web.RequestIDParam},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/admin/tasks", Permission: access.AdminDatabase,
 			Handler:   h.deleteOngoingTask,
 			Summary:   "Deletes an ongoing task. Backups, and what it has sent, stay.",
 			Query:     []openapi.Param{kind, name, {"id", "string", "its ID, in place of the name"}, web.RequestIDParam},
-			Responses: changed,
+			Responses: changedResponses,
 		},
 	})
 }

@@ -42,12 +42,12 @@ func (h *handler) postSampleData(r *web.Request) error {
 			}
 		}
 	}
-	s, err := r.DB.Stats()
+	stats, err := r.DB.Stats()
 	if err != nil {
 		return err
 	}
-	if s.Documents.Documents > 0 {
-		return &notEmptyError{documents: s.Documents.Documents}
+	if stats.Documents.Documents > 0 {
+		return &notEmptyError{documents: stats.Documents.Documents}
 	}
 	var batch database.Batch
 	for id, text := range sampledata.Documents() {
@@ -59,16 +59,16 @@ func (h *handler) postSampleData(r *web.Request) error {
 	}
 	uploads := r.DB.NewUploads()
 	defer uploads.Close()
-	for p := range sampledata.Pictures() {
-		content, err := uploads.Read(r.HTTP.Context(), bytes.NewReader(p.Content))
+	for picture := range sampledata.Pictures() {
+		content, err := uploads.Read(r.HTTP.Context(), bytes.NewReader(picture.Content))
 		if err != nil {
 			return err
 		}
 		batch.Commands = append(batch.Commands, &database.PutAttachment{In: bundle.PutAttachment{
-			DocumentID: p.DocumentID, Name: p.Name, ContentType: sampledata.PictureType, Content: content,
+			DocumentID: picture.DocumentID, Name: picture.Name, ContentType: sampledata.PictureType, Content: content,
 		}})
 		if withRevisions {
-			batch.Commands = append(batch.Commands, &database.SaveRevision{ID: p.DocumentID})
+			batch.Commands = append(batch.Commands, &database.SaveRevision{ID: picture.DocumentID})
 		}
 	}
 	if err := r.DB.Do(r.HTTP.Context(), &batch); err != nil {

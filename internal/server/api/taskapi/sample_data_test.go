@@ -18,12 +18,12 @@ func TestSampleData_FillsAnEmptyDatabaseOnce(t *testing.T) {
 	stats.WantField(t, 17.0, "CountOfUniqueAttachments")
 	stats.WantField(t, 17.0, "CountOfRevisionDocuments")
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/studio/sample-data", "").WantError(t, "BadRequestException", "1059")
-	q := n.Want(http.StatusOK, "POST", "/databases/db1/queries?queryHash=1", `{"Query":"from Orders include Company limit 2"}`)
-	q.WantField(t, 830.0, "TotalResults")
-	if got := len(q.Get(t, "Results").([]any)); got != 2 {
+	resp := n.Want(http.StatusOK, "POST", "/databases/db1/queries?queryHash=1", `{"Query":"from Orders include Company limit 2"}`)
+	resp.WantField(t, 830.0, "TotalResults")
+	if got := len(resp.Get(t, "Results").([]any)); got != 2 {
 		t.Errorf("%d results, want 2", got)
 	}
-	if got := len(q.Get(t, "Includes").(map[string]any)); got == 0 {
+	if got := len(resp.Get(t, "Includes").(map[string]any)); got == 0 {
 		t.Error("the query included no documents, want the companies of the orders")
 	}
 }

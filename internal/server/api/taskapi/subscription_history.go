@@ -9,7 +9,7 @@ import (
 
 // getSubscriptionHistory returns the recent samples of a subscription's deliveries and lag.
 func (h *handler) getSubscriptionHistory(r *web.Request) error {
-	ref, err := subscriptionRef(r, "name")
+	ref, err := readSubscriptionRef(r, "name")
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func (h *handler) getSubscriptionHistory(r *web.Request) error {
 	for i, s := range list {
 		results[i] = sample{Time: s.At, Delivered: s.Value.Delivered}
 		if s.Value.LagKnown {
-			results[i].Lag = lagAt(s.Value.Lag, s.At)
+			results[i].Lag = newSubscriptionLag(s.Value.Lag, s.At)
 		}
 	}
 	return r.JSON(struct {
@@ -37,7 +37,7 @@ func (h *handler) getSubscriptionHistory(r *web.Request) error {
 }
 
 // newSubscriptionLag returns the JSON form of lag, with its age measured at the given time.
-func lagAt(lag job.Lag, at time.Time) *subscriptionLag {
+func newSubscriptionLag(lag job.Lag, at time.Time) *subscriptionLag {
 	result := &subscriptionLag{Documents: lag.Items, AtLeast: lag.More}
 	if !lag.Since.IsZero() {
 		result.Seconds = float64(max(0, at.Sub(lag.Since)).Milliseconds()) / 1000

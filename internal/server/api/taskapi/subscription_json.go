@@ -41,25 +41,25 @@ type webhookState struct {
 // newSubscriptionState returns the JSON form of s. It redacts the webhook URL unless the caller is
 // a database administrator.
 func newSubscriptionState(r *web.Request, s subscriptions.Subscription) subscriptionState {
-	t, p := s.Status.Task, s.Status.Progress
+	task, progress := s.Status.Task, s.Status.Progress
 	result := subscriptionState{
 		SubscriptionID: s.ID, SubscriptionName: s.Name, Query: s.Query,
 		ChangeVectorForNextBatchStartingPoint: web.NilIfEmpty(s.Status.DisplayPosition()),
-		MentorNode:                            web.NilIfEmpty(t.Mentor), NodeTag: web.NilIfEmpty(s.Status.Owner.Tag),
-		PinToMentorNode: t.Pinned, Disabled: t.Paused,
-		LastBatchAckTime: clientTime(p.At), LastClientConnectionTime: clientTime(p.ConnectedAt), RaftCommandIndex: s.Etag,
+		MentorNode:                            web.NilIfEmpty(task.Mentor), NodeTag: web.NilIfEmpty(s.Status.Owner.Tag),
+		PinToMentorNode: task.Pinned, Disabled: task.Paused,
+		LastBatchAckTime: formatClientTime(progress.At), LastClientConnectionTime: formatClientTime(progress.ConnectedAt), RaftCommandIndex: s.Etag,
 		Deletes: s.Deletes, Delayed: s.Delayed, OrderBy: web.NilIfEmpty(s.OrderBy), Retries: s.Retries,
-		VisibilityTimeout: clientSpan(s.VisibilityTimeout), RetryAfter: clientSpan(s.RetryAfter),
-		RetryAfterMax: clientSpan(s.RetryAfterMax),
+		VisibilityTimeout: formatClientSpan(s.VisibilityTimeout), RetryAfter: formatClientSpan(s.RetryAfter),
+		RetryAfterMax: formatClientSpan(s.RetryAfterMax),
 	}
 	if w := s.Webhook; w != nil {
 		result.Webhook = &webhookState{
 			URL: w.URL, SecretName: web.NilIfEmpty(w.SecretName),
 			PreviousSecretName: web.NilIfEmpty(w.PreviousSecretName), MaxDocs: w.MaxDocs,
-			Timeout: clientSpan(w.Timeout),
+			Timeout: formatClientSpan(w.Timeout),
 		}
 		if !r.Caller.May(access.AdminDatabase, r.DBName) {
-			result.Webhook.URL = web.OriginOfWebhook(w.URL) + redactedPath
+			result.Webhook.URL = web.WebhookOrigin(w.URL) + redactedPath
 		}
 	}
 	return result
@@ -70,7 +70,7 @@ const redactedPath = "/***"
 
 // formatClientTime formats a time in the only format that all official clients can parse. It
 // returns nil for the zero time.
-func clientTime(at time.Time) *string {
+func formatClientTime(at time.Time) *string {
 	if at.IsZero() {
 		return nil
 	}
@@ -78,7 +78,7 @@ func clientTime(at time.Time) *string {
 }
 
 // formatClientSpan formats a duration as [d.]hh:mm:ss[.fffffff]. It returns nil for 0.
-func clientSpan(d time.Duration) *string {
+func formatClientSpan(d time.Duration) *string {
 	if d == 0 {
 		return nil
 	}
@@ -190,7 +190,7 @@ func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 
 // parseSubscriptionChange parses the body of a request that creates or updates a subscription.
 func parseSubscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.Change, error) {
-	c := subscriptions.Change{Define: func(old state.Subscription) (state.Subscription, error) {
+	change := subscriptions.Change{Define: func(old state.Subscription) (state.Subscription, error) {
 		def, err := mergeSubscription(body, old)
 		if err == nil {
 			err = checkWebhookPermission(r, old, def)
@@ -200,25 +200,25 @@ func parseSubscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.
 	var from, mentor string
 	var disabled, pinned bool
 	props := propertyReader{object: body}
-	props.readString("Name", &c.Name)
+	props.readString("Name", &change.Name)
 	if props.readString("ChangeVector", &from) && from != "DoNotChange" {
-		c.From = &from
+		change.From = &from
 	}
 	if props.readString("MentorNode", &mentor) {
-		c.Mentor = new(strings.ToUpper(mentor))
+		change.Mentor = new(strings.ToUpper(mentor))
 	}
 	if props.readBool("Disabled", &disabled) {
-		c.Disabled = &disabled
+		change.Disabled = &disabled
 	}
 	if props.readBool("PinToMentorNode", &pinned) {
-		c.Pinned = &pinned
+		change.Pinned = &pinned
 	}
 	if v, present := props.lookup("Id"); present {
 		id, ok := v.Int64()
 		props.check(ok && id >= 0, "Id", v, "the SubscriptionId of a subscription")
-		c.ID = uint64(max(0, id))
+		change.ID = uint64(max(0, id))
 	}
-	return c, props.err
+	return change, props.err
 }
 
 // checkWebhookPermission returns an error if any of the definitions has a webhook and the caller is

@@ -8,7 +8,7 @@ import (
 
 func (h *handler) subscriptionRoutes() []web.Route {
 	name, id := openapi.Param{"name", "string", "the name of the subscription, in any case"}, openapi.Param{"id", "int", "its SubscriptionId, in place of the name"}
-	const changed = "{Name: string, SubscriptionId: int, RaftCommandIndex: int}"
+	const changedResponse = "{Name: string, SubscriptionId: int, RaftCommandIndex: int}"
 	return web.InGroup("Subscriptions", []web.Route{
 		{
 			// Creating, updating or deleting a subscription with a webhook needs
@@ -18,7 +18,7 @@ func (h *handler) subscriptionRoutes() []web.Route {
 			Summary:   "Creates a subscription. If the name has the same query and options already, nothing changes.",
 			Query:     []openapi.Param{{"id", "int", "update the subscription with this ID instead, if there is one"}, web.RequestIDParam},
 			Bodies:    []string{"SubscriptionDefinition"},
-			Responses: []string{"201 " + changed, "200 " + changed},
+			Responses: []string{"201 " + changedResponse, "200 " + changedResponse},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/update", Permission: access.WriteDatabase,
@@ -26,7 +26,7 @@ func (h *handler) subscriptionRoutes() []web.Route {
 			Summary:   "Changes, renames, disables or restarts a subscription.",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    []string{"SubscriptionDefinition"},
-			Responses: []string{"200 " + changed, "304"},
+			Responses: []string{"200 " + changedResponse, "304"},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/subscriptions", Permission: access.WriteDatabase,
@@ -102,9 +102,9 @@ func (h *handler) subscriptionRoutes() []web.Route {
 
 func (h *handler) workerRoutes() []web.Route {
 	const (
-		at        = "POST /databases/{db}/subscriptions/"
-		failed    = "{Failed?: {Id: string, Error?: string, RetryAfter?: string}[]}"
-		selection = "{Ids?: string[], All?: bool}"
+		at           = "POST /databases/{db}/subscriptions/"
+		failuresBody = "{Failed?: {Id: string, Error?: string, RetryAfter?: string}[]}"
+		selection    = "{Ids?: string[], All?: bool}"
 	)
 	var (
 		name     = openapi.Param{"name!", "string", "the name of the subscription"}
@@ -112,9 +112,9 @@ func (h *handler) workerRoutes() []web.Route {
 		maxDocs  = openapi.Param{"maxDocs", "int", "the most documents in a batch"}
 		workerID = openapi.Param{"workerId", "string", "the worker's name in the status"}
 	)
-	withRefusals := func(responses ...string) []string { return append(responses, "307 Failure", "409 Failure") }
+	withWorkerErrors := func(responses ...string) []string { return append(responses, "307 Failure", "409 Failure") }
 	deadLetters := deadLetterHandler{
-		find: h.subscriptionDeadLetters, state: deadLetterStateParam, write: writeSubscriptionDeadLetters, now: h.now,
+		find: h.subscriptionDeadLetters, readState: deadLetterStateParam, write: writeSubscriptionDeadLetters, now: h.now,
 	}
 	return web.InGroup("Subscriptions", []web.Route{
 		{
@@ -133,7 +133,7 @@ func (h *handler) workerRoutes() []web.Route {
 				},
 				{"closeWhenNoDocsLeft", "bool", "end the stream when the worker has caught up"},
 			},
-			Responses: withRefusals("200 application/x-ndjson"),
+			Responses: withWorkerErrors("200 application/x-ndjson"),
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/next", Permission: access.WriteDatabase,
@@ -144,8 +144,8 @@ func (h *handler) workerRoutes() []web.Route {
 				{"ack", "string", "the ID of a batch to acknowledge first; the body may name its failed documents"},
 				{"wait", "string", "how long to wait for documents: seconds, or a time span such as 00:00:30; no wait by default"},
 			},
-			Bodies: []string{failed},
-			Responses: withRefusals("200 {Batch: string, Items: {Item: object, Try: int, Exception?: string}[], Includes?: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object}",
+			Bodies: []string{failuresBody},
+			Responses: withWorkerErrors("200 {Batch: string, Items: {Item: object, Try: int, Exception?: string}[], Includes?: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object}",
 				"204"),
 		},
 		{
@@ -153,8 +153,8 @@ func (h *handler) workerRoutes() []web.Route {
 			Handler:   h.ackBatch,
 			Summary:   "Acknowledges a batch, except for the documents that failed.",
 			Query:     []openapi.Param{name, batch},
-			Bodies:    []string{failed},
-			Responses: withRefusals("204"),
+			Bodies:    []string{failuresBody},
+			Responses: withWorkerErrors("204"),
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/extend", Permission: access.WriteDatabase,
@@ -165,7 +165,7 @@ func (h *handler) workerRoutes() []web.Route {
 					"by", "string", "how long from now: seconds, or a time span such as 00:00:30; the visibility timeout by default",
 				},
 			},
-			Responses: withRefusals("204"),
+			Responses: withWorkerErrors("204"),
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/subscriptions/dead-letters", Permission: access.ReadDatabase,

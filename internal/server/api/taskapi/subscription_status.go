@@ -46,7 +46,7 @@ type subscriptionFailure struct {
 }
 
 func (h *handler) getSubscriptionStatus(r *web.Request) error {
-	ref, err := subscriptionFilter(r, "name")
+	ref, err := readSubscriptionFilter(r, "name")
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func newSubscriptionStatus(r *web.Request, s *subscriptions.LiveStatus, now time
 	}
 	status.State, status.Reason = summarizeState(s)
 	if lag := s.Status.Lag; lag != nil {
-		status.Lag = lagAt(*lag, now)
+		status.Lag = newSubscriptionLag(*lag, now)
 	}
 	for _, w := range s.OwnerStatus.Workers {
 		status.Workers = append(status.Workers, workerStatus{
@@ -92,18 +92,18 @@ func newSubscriptionStatus(r *web.Request, s *subscriptions.LiveStatus, now time
 // summarizeState returns a one-word state of a subscription, and the reason for that state unless
 // it is obvious.
 func summarizeState(s *subscriptions.LiveStatus) (state, reason string) {
-	owner, p := s.Status.Owner, s.Status.Progress
+	owner, progress := s.Status.Owner, s.Status.Progress
 	switch {
-	case s.Status.Task.Paused && p.Failing:
-		return "Disabled", p.LastError.Message
+	case s.Status.Task.Paused && progress.Failing:
+		return "Disabled", progress.LastError.Message
 	case s.Status.Task.Paused:
 		return "Disabled", ""
 	case owner.Tag == "":
 		return "Stopped", owner.Why
 	case s.OwnerErr != nil:
 		return "Stopped", s.OwnerErr.Error()
-	case !s.OwnerStatus.Running && p.Failing:
-		return "Retrying", p.LastError.Message
+	case !s.OwnerStatus.Running && progress.Failing:
+		return "Retrying", progress.LastError.Message
 	case !s.OwnerStatus.Running && s.Status.State == job.Moving:
 		return "Stopped", "it is moving from node " + s.Status.Task.Holder + " to node " + owner.Tag
 	case !s.OwnerStatus.Running:
@@ -121,7 +121,7 @@ func summarizeState(s *subscriptions.LiveStatus) (state, reason string) {
 // getSubscriptionConnections lists the workers of a subscription in the format of the official
 // clients.
 func (h *handler) getSubscriptionConnections(r *web.Request) error {
-	ref, err := subscriptionRef(r, "name")
+	ref, err := readSubscriptionRef(r, "name")
 	if err != nil {
 		return err
 	}

@@ -55,18 +55,18 @@ func (t subscriptionTransfer) Put(ctx context.Context, item jsondoc.Value) (note
 	if def.Webhook != nil && !disabled {
 		notes, disabled = append(notes, "has a webhook and was disabled: check its address and secret, then enable it"), true
 	}
-	c := subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Disabled: &disabled}
-	c.Define = func(old state.Subscription) (state.Subscription, error) {
+	change := subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Disabled: &disabled}
+	change.Define = func(old state.Subscription) (state.Subscription, error) {
 		def.ID, def.Etag, def.Name = old.ID, old.Etag, old.Name
 		return def, checkWebhookPermission(t.request, old, def)
 	}
-	if _, err = t.service.Update(ctx, "", t.request.DBName, c, false); web.IsError[*state.SubscriptionMissingError](err) {
-		if subscriptions.HasWritesOf(t.request.DB, from) {
-			c.From = &from
+	if _, err = t.service.Update(ctx, "", t.request.DBName, change, false); web.IsError[*state.SubscriptionMissingError](err) {
+		if subscriptions.HasAllWrites(t.request.DB, from) {
+			change.From = &from
 		} else if from != "" {
 			notes = append(notes, "starts from the beginning, as its position belongs to another database")
 		}
-		_, err = t.service.Create(ctx, "", t.request.DBName, c)
+		_, err = t.service.Create(ctx, "", t.request.DBName, change)
 	}
 	if err != nil {
 		return nil, err

@@ -16,19 +16,19 @@ import (
 
 // putSubscription creates a subscription, or updates the subscription in the parameter "id".
 func (h *handler) putSubscription(r *web.Request) error {
-	c, _, err := readSubscriptionChange(r)
+	change, _, err := readSubscriptionChange(r)
 	if err != nil {
 		return err
 	}
-	ref, err := subscriptionFilter(r, "name")
+	ref, err := readSubscriptionFilter(r, "name")
 	if err != nil {
 		return err
 	}
 	var changed subscriptions.Result
-	if c.ID = ref.ID; c.ID != 0 {
-		changed, err = h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, true)
+	if change.ID = ref.ID; change.ID != 0 {
+		changed, err = h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, change, true)
 	} else {
-		changed, err = h.subscriptions.Create(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c)
+		changed, err = h.subscriptions.Create(r.HTTP.Context(), r.RaftRequestID(), r.DBName, change)
 	}
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (h *handler) putSubscription(r *web.Request) error {
 }
 
 func (h *handler) updateSubscription(r *web.Request) error {
-	c, body, err := readSubscriptionChange(r)
+	change, body, err := readSubscriptionChange(r)
 	if err != nil {
 		return err
 	}
@@ -48,10 +48,10 @@ func (h *handler) updateSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if c.Ref == (taskconfig.Ref{}) {
+	if change.Ref == (taskconfig.Ref{}) {
 		return &web.InvalidError{What: "property Name", Want: "the name of a subscription, or its ID in the property Id"}
 	}
-	changed, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, createNew)
+	changed, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, change, createNew)
 	if err != nil {
 		return err
 	}
@@ -67,8 +67,8 @@ func readSubscriptionChange(r *web.Request) (subscriptions.Change, jsondoc.Value
 	if err != nil {
 		return subscriptions.Change{}, body, err
 	}
-	c, err := parseSubscriptionChange(r, body)
-	return c, body, err
+	change, err := parseSubscriptionChange(r, body)
+	return change, body, err
 }
 
 func writeChangedSubscription(r *web.Request, changed subscriptions.Result) error {
@@ -82,7 +82,7 @@ func writeChangedSubscription(r *web.Request, changed subscriptions.Result) erro
 // deleteSubscription deletes a subscription. It succeeds even if the subscription does not exist,
 // so that the request can be retried.
 func (h *handler) deleteSubscription(r *web.Request) error {
-	ref, err := subscriptionRef(r, "taskName")
+	ref, err := readSubscriptionRef(r, "taskName")
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (h *handler) deleteSubscription(r *web.Request) error {
 
 // readSubscriptionFilter reads the parameter "id" and the name in the parameter nameParam. Both are
 // optional.
-func subscriptionFilter(r *web.Request, nameParam string) (taskconfig.Ref, error) {
+func readSubscriptionFilter(r *web.Request, nameParam string) (taskconfig.Ref, error) {
 	text := r.Params.Get("id")
 	id, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
 	if err != nil {
@@ -106,8 +106,8 @@ func subscriptionFilter(r *web.Request, nameParam string) (taskconfig.Ref, error
 }
 
 // readSubscriptionRef is like readSubscriptionFilter, but requires an ID or a name.
-func subscriptionRef(r *web.Request, nameParam string) (taskconfig.Ref, error) {
-	ref, err := subscriptionFilter(r, nameParam)
+func readSubscriptionRef(r *web.Request, nameParam string) (taskconfig.Ref, error) {
+	ref, err := readSubscriptionFilter(r, nameParam)
 	if err == nil && ref == (taskconfig.Ref{}) {
 		err = &web.InvalidError{What: "parameter " + nameParam, Want: "the name of a subscription"}
 	}
@@ -115,7 +115,7 @@ func subscriptionRef(r *web.Request, nameParam string) (taskconfig.Ref, error) {
 }
 
 func (h *handler) getSubscriptionState(r *web.Request) error {
-	ref, err := subscriptionRef(r, "name")
+	ref, err := readSubscriptionRef(r, "name")
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (h *handler) getSubscriptions(r *web.Request) error {
 	start, startErr := r.IntParam("start", 0)
 	size, sizeErr := r.IntParam("pageSize", state.SubscriptionsMax)
 	running, runningErr := r.BoolParam("running")
-	ref, err := subscriptionFilter(r, "name")
+	ref, err := readSubscriptionFilter(r, "name")
 	if err = cmp.Or(startErr, sizeErr, runningErr, err); err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (h *handler) subscriptionsWithWorkers(ctx context.Context, database string,
 }
 
 func (h *handler) dropSubscriptionWorkers(r *web.Request) error {
-	ref, err := subscriptionRef(r, "name")
+	ref, err := readSubscriptionRef(r, "name")
 	if err != nil {
 		return err
 	}
@@ -218,9 +218,9 @@ func readDryRunIDs(body jsondoc.Value) (ids []string, err error) {
 	return ids, nil
 }
 
-func writeSubscriptionDryRun(r *web.Request, t *subscription.DryRun) {
+func writeSubscriptionDryRun(r *web.Request, result *subscription.DryRun) {
 	r.Str(`{"Results":[`)
-	for i, item := range t.Items {
+	for i, item := range result.Items {
 		if i > 0 {
 			r.Str(`,`)
 		}
@@ -235,16 +235,16 @@ func writeSubscriptionDryRun(r *web.Request, t *subscription.DryRun) {
 		r.Str(`}`)
 	}
 	r.Str(`]`)
-	if t.Includes == nil {
+	if result.Includes == nil {
 		r.Str(`,"Includes":{}`)
 	}
 	names := []string{"Includes", "CounterIncludes", "IncludedCounterNames", "TimeSeriesIncludes"}
-	for i, text := range [][]byte{t.Includes, t.CounterIncludes, t.IncludedCounterNames, t.TimeSeriesIncludes} {
+	for i, text := range [][]byte{result.Includes, result.CounterIncludes, result.IncludedCounterNames, result.TimeSeriesIncludes} {
 		if text != nil {
 			r.Str(`,"` + names[i] + `":`)
 			r.Raw(text)
 		}
 	}
-	r.IntField(`,"Scanned":`, t.Scanned)
-	r.Str(`,"Complete":` + strconv.FormatBool(t.Complete) + `}`)
+	r.IntField(`,"Scanned":`, result.Scanned)
+	r.Str(`,"Complete":` + strconv.FormatBool(result.Complete) + `}`)
 }

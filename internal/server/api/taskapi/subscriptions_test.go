@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func subscriptionState(n *apitest.Node, name string) apitest.Response {
+func getSubscriptionState(n *apitest.Node, name string) apitest.Response {
 	n.T.Helper()
 	return n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"/state?name="+url.QueryEscape(name), "")
 }
@@ -20,9 +20,9 @@ func subscriptionState(n *apitest.Node, name string) apitest.Response {
 func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	wantRejected := func(body, class, part string) {
+	wantRejected := func(body, class, substring string) {
 		t.Helper()
-		n.Want(http.StatusBadRequest, "PUT", apitest.SubscriptionsPath, body).WantError(t, class, part)
+		n.Want(http.StatusBadRequest, "PUT", apitest.SubscriptionsPath, body).WantError(t, class, substring)
 	}
 	wantRejected(`{"Name":"a"}`, "BadRequestException", "Query: is empty")
 	wantRejected(`{"Query":"from Orders order by Total"}`, "SubscriptionException", "order by")
@@ -43,7 +43,7 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	id := n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, body).Get(t, "SubscriptionId")
 	n.Want(http.StatusOK, "PUT", apitest.SubscriptionsPath, body).WantField(t, id, "SubscriptionId")
 	wantRejected(fmt.Sprintf(`{"Name":%q,"Query":"from Users"}`, strings.ToUpper(name)), "SubscriptionException", "already exists")
-	got := subscriptionState(n, strings.ToLower(name))
+	got := getSubscriptionState(n, strings.ToLower(name))
 	for property, want := range map[string]any{
 		"SubscriptionName": name, "SubscriptionId": id, "Query": "from  Orders\r\nwhere Total > 1",
 		"ChangeVectorForNextBatchStartingPoint": nil, "NodeTag": "A", "Disabled": false,
@@ -57,8 +57,8 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`, "ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").RecordETag(t))
 	n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?start=1&pageSize=1", "").WantField(t, name, "Results", 0, "SubscriptionName")
 	for _, query := range []string{"start=3", "pageSize=0", "name=other", "running=true"} {
-		if a := n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?"+query, ""); a.Body != `{"Results":[]}` {
-			t.Errorf("subscriptions?%s = %s, want no results", query, a.Body)
+		if resp := n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?"+query, ""); resp.Body != `{"Results":[]}` {
+			t.Errorf("subscriptions?%s = %s, want no results", query, resp.Body)
 		}
 	}
 	for range 2 {
@@ -88,7 +88,7 @@ func TestSubscriptions_AreUpdated(t *testing.T) {
 	wantLag("a", 1)
 
 	update(http.StatusOK, `{"Id":%v,"Name":"b","Retries":2,"MentorNode":"a","PinToMentorNode":true}`, id).WantField(t, "b", "Name")
-	got := subscriptionState(n, "b")
+	got := getSubscriptionState(n, "b")
 	for property, want := range map[string]any{
 		"SubscriptionId": id, "Query": "from Orders", "Deletes": true, "Retries": 2.0, "MentorNode": "A", "PinToMentorNode": true,
 	} {
@@ -96,7 +96,7 @@ func TestSubscriptions_AreUpdated(t *testing.T) {
 	}
 	wantLag("b", 1)
 	update(http.StatusOK, `{"Name":"b","ChangeVector":"","MentorNode":""}`)
-	subscriptionState(n, "b").WantField(t, false, "PinToMentorNode")
+	getSubscriptionState(n, "b").WantField(t, false, "PinToMentorNode")
 	wantLag("b", 2)
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/restart?name=Subscription/b&from=now", "").WantField(t, 0.0, "Task", "Lag", "Items")
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/admin/tasks/restart?name=b&from=soon", "")
@@ -107,7 +107,7 @@ func TestSubscriptions_AreUpdated(t *testing.T) {
 	for _, status := range []int{http.StatusOK, http.StatusNotModified} {
 		update(status, `{"Id":1000,"Query":"from Users","CreateNew":true}`)
 	}
-	subscriptionState(n, "1000")
+	getSubscriptionState(n, "1000")
 }
 
 // Concurrent updates of different options all take effect.
@@ -119,14 +119,14 @@ func TestSubscriptions_ConcurrentUpdatesAreNotLost(t *testing.T) {
 	for property, value := range want {
 		updates.Go(func() {
 			body := fmt.Sprintf(`{"Name":"a","Query":"from Orders","CreateNew":true,%q:%#v}`, property, value)
-			if a := n.Do("POST", apitest.SubscriptionsPath+"/update", body); a.Status != http.StatusOK {
-				t.Errorf("%s: status %d: %s", body, a.Status, a.Body)
+			if resp := n.Do("POST", apitest.SubscriptionsPath+"/update", body); resp.Status != http.StatusOK {
+				t.Errorf("%s: status %d: %s", body, resp.Status, resp.Body)
 			}
 		})
 	}
 	updates.Wait()
 	for property, value := range want {
-		subscriptionState(n, "a").WantField(t, value, property)
+		getSubscriptionState(n, "a").WantField(t, value, property)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestSubscriptions_AreExportedAndImported(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=orders/1", `{"@metadata":{"@collection":"Orders"}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"a","Query":"from Orders","ChangeVector":"LastDocument","RetryAfter":"00:01:00"}`)
 	n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"hook","Query":"from Nothing","Webhook":{"Url":"`+n.URL+`/hook"}}`)
-	position := subscriptionState(n, "a").Get(t, "ChangeVectorForNextBatchStartingPoint")
+	position := getSubscriptionState(n, "a").Get(t, "ChangeVectorForNextBatchStartingPoint")
 	file := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?compression=none", "").Body
 
 	report := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file)
@@ -175,7 +175,7 @@ func TestSubscriptions_AreExportedAndImported(t *testing.T) {
 
 	n.Want(http.StatusNoContent, "DELETE", apitest.SubscriptionsPath+"?taskName=a", "")
 	n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import?operateOnTypes=Subscriptions", file)
-	subscriptionState(n, "a").WantField(t, position, "ChangeVectorForNextBatchStartingPoint")
+	getSubscriptionState(n, "a").WantField(t, position, "ChangeVectorForNextBatchStartingPoint")
 	n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", `{"BuildVersion":1,"Subscriptions":[{"SubscriptionName":"x","Query":"from"}]}`).
 		WantField(t, 1.0, "Items", "Subscriptions", "SkippedCount")
 }

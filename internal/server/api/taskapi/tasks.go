@@ -40,24 +40,24 @@ type taskLag struct {
 }
 
 func (h *handler) taskMetrics(d *state.Database, s job.TaskStatus) taskMetrics {
-	t, p := s.Task, s.Progress
+	task, progress := s.Task, s.Progress
 	m := taskMetrics{
-		Database: d.Name, Name: t.Name, Kind: t.Kind, Key: t.Key(), State: s.State, Owner: web.NilIfEmpty(s.Owner.Tag),
-		Why: s.Owner.Why, Holder: web.NilIfEmpty(t.Holder), Term: t.Term,
-		PreferredNode: web.NilIfEmpty(t.Mentor), Pinned: t.Pinned, Paused: t.Paused,
-		Position: web.NilIfEmpty(s.DisplayPosition()), Seekable: s.Seekable, Processed: p.Processed,
-		LastProgress: web.NilIfZero(p.At),
+		Database: d.Name, Name: task.Name, Kind: task.Kind, Key: task.Key(), State: s.State, Owner: web.NilIfEmpty(s.Owner.Tag),
+		Why: s.Owner.Why, Holder: web.NilIfEmpty(task.Holder), Term: task.Term,
+		PreferredNode: web.NilIfEmpty(task.Mentor), Pinned: task.Pinned, Paused: task.Paused,
+		Position: web.NilIfEmpty(s.DisplayPosition()), Seekable: s.Seekable, Processed: progress.Processed,
+		LastProgress: web.NilIfZero(progress.At),
 	}
 	if s.Lag != nil {
 		m.Lag = &taskLag{Items: s.Lag.Items, More: s.Lag.More, Since: web.NilIfZero(s.Lag.Since)}
 	}
-	if p.LastError.Message != "" {
-		m.LastError = &p.LastError
+	if progress.LastError.Message != "" {
+		m.LastError = &progress.LastError
 	}
-	if t.IsOngoing() {
+	if task.IsOngoing() {
 		m.Position = nil // set below if the task's kind can display its position
 	}
-	if def, _ := d.OngoingByName(t.Name); def.Task() == t.TaskName {
+	if def, _ := d.OngoingByName(task.Name); def.Task() == task.TaskName {
 		ongoing := h.ongoing.Describe(d, def, s)
 		m.ongoingMetrics, m.Position, m.Seekable = newOngoingMetrics(ongoing), web.NilIfEmpty(ongoing.Position), ongoing.Status.Seekable
 	}

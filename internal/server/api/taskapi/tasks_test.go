@@ -19,10 +19,10 @@ func TestTasks_AreListedAndChanged(t *testing.T) {
 	n.Want(http.StatusOK, "POST", db+"/admin/expiration/config", `{"DeleteFrequencyInSec":1000}`)
 	n.Want(http.StatusOK, "POST", "/admin/replication/conflicts/solver?name=db1", `{"ResolveToLatest":false}`)
 	for _, path := range []string{db + "/tasks/status", "/admin/cluster/tasks"} {
-		a := n.Want(http.StatusOK, "GET", path, "")
-		a.WantField(t, "Active", "Tasks", 0, "State")
-		a.WantField(t, "A", "Tasks", 0, "Owner")
-		a.WantField(t, "ConflictResolution", "Tasks", 1, "Name")
+		resp := n.Want(http.StatusOK, "GET", path, "")
+		resp.WantField(t, "Active", "Tasks", 0, "State")
+		resp.WantField(t, "A", "Tasks", 0, "Owner")
+		resp.WantField(t, "ConflictResolution", "Tasks", 1, "Name")
 	}
 
 	post(http.StatusOK, "pause?name=expiration").WantField(t, "Paused", "Task", "State")

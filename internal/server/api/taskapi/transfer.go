@@ -50,32 +50,32 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an export inside multi_get"}
 	}
-	o := transfer.ExportOptions{Now: h.now(), Subscriptions: subscriptionTransfer{h.subscriptions, r}}
-	if o.Options, err = transferOptions(r, options); err != nil {
+	opts := transfer.ExportOptions{Now: h.now(), Subscriptions: subscriptionTransfer{h.subscriptions, r}}
+	if opts.Options, err = transferOptions(r, options); err != nil {
 		return err
 	}
 	if !r.Caller.May(access.AdminDatabase, r.DBName) {
-		o.OperateOnDatabaseRecordType = slices.DeleteFunc(o.OperateOnDatabaseRecordType, func(part string) bool { return !slices.Contains(readableRecordParts, part) })
+		opts.OperateOnDatabaseRecordType = slices.DeleteFunc(opts.OperateOnDatabaseRecordType, func(part string) bool { return !slices.Contains(readableRecordParts, part) })
 	}
-	if o.Form, o.Delimiter, err = readFileFormat(r); err != nil {
+	if opts.Form, opts.Delimiter, err = readFileFormat(r); err != nil {
 		return err
 	}
-	if o.Form == dump.AnyFormat {
-		o.Form = dump.Dump
+	if opts.Form == dump.AnyFormat {
+		opts.Form = dump.Dump
 	}
-	if o.Spreadsheet, err = render.ReadCSVOptions(r, o.Form == dump.CSV); err != nil {
+	if opts.Spreadsheet, err = render.ReadCSVOptions(r, opts.Form == dump.CSV); err != nil {
 		return err
 	}
 	if names := r.Params.Get("columns"); names != "" {
-		o.Columns = strings.Split(names, ",")
+		opts.Columns = strings.Split(names, ",")
 	}
-	if o.CompressionAlgorithm, err = readCompression(r, o.CompressionAlgorithm); err != nil {
+	if opts.CompressionAlgorithm, err = readCompression(r, opts.CompressionAlgorithm); err != nil {
 		return err
 	}
-	out := &exportWriter{request: r, form: o.Form}
+	out := &exportWriter{request: r, format: opts.Form}
 	_, err = h.runTransfer(r, "DatabaseExport", func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
 		defer interruptOnCancel(ctx, r.Conn.SetDeadline, 0)()
-		result, err := transfer.Export(ctx, r.DB, h.executor.ClusterAccess(r.DB), out, o, report)
+		result, err := transfer.Export(ctx, r.DB, h.executor.ClusterAccess(r.DB), out, opts, report)
 		if err == nil {
 			// The operation must not complete before the whole file has been sent.
 			err = http.NewResponseController(r.Writer).Flush()
@@ -89,13 +89,13 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 // still be sent instead.
 type exportWriter struct {
 	request *web.Request
-	form    dump.Format
+	format  dump.Format
 }
 
-func (e *exportWriter) Write(p []byte) (int, error) {
-	if r := e.request; !r.HeadersSent {
+func (w *exportWriter) Write(p []byte) (int, error) {
+	if r := w.request; !r.HeadersSent {
 		extension := "ravendbdump"
-		switch r.ContentType = "application/octet-stream"; e.form {
+		switch r.ContentType = "application/octet-stream"; w.format {
 		case dump.CSV:
 			r.ContentType, extension = "text/csv; charset=utf-8", "csv"
 		case dump.Lines:
@@ -106,7 +106,7 @@ func (e *exportWriter) Write(p []byte) (int, error) {
 		r.WriteHeader(-1)
 		r.HeadersSent = true
 	}
-	return e.request.Writer.Write(p)
+	return w.request.Writer.Write(p)
 }
 
 // postImport imports a file into the database. The file is either the body, or a part of a
@@ -119,26 +119,26 @@ func (h *handler) postImport(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	o, err := h.importOptions(r, options)
+	opts, err := h.importOptions(r, options)
 	if err != nil {
 		return err
 	}
 	work := func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
 		defer interruptOnCancel(ctx, http.NewResponseController(r.Writer).SetReadDeadline, canceledImportGrace)()
-		return transfer.Import(ctx, r.DB, h.executor.ClusterAccess(r.DB), file, o, report)
+		return transfer.Import(ctx, r.DB, h.executor.ClusterAccess(r.DB), file, opts, report)
 	}
-	if !o.DryRun {
-		work = web.AsLoad(r.DB, work)
+	if !opts.DryRun {
+		work = web.Throttled(r.DB, work)
 	}
 	var result any
 	// A dry run does not run as an operation unless the client reserved an ID: dry runs are
 	// frequent, and would push the operations that changed data out of the list.
-	if o.DryRun && !r.Params.Has("operationId") {
+	if opts.DryRun && !r.Params.Has("operationId") {
 		result, err = work(r.HTTP.Context(), func(transfer.Report) {})
 	} else {
 		result, err = h.runTransfer(r, "DatabaseImport", work)
 	}
-	if err != nil || o.Limit > 0 {
+	if err != nil || opts.Limit > 0 {
 		drainImport(r)
 	}
 	if err != nil {
@@ -171,14 +171,14 @@ func openImportFile(r *web.Request) (file io.Reader, options []byte, err error) 
 	if params["boundary"] == "" {
 		return nil, nil, &web.FormError{Reason: "its Content-Type has no boundary"}
 	}
-	form := multipart.NewReader(body, params["boundary"])
+	parts := multipart.NewReader(body, params["boundary"])
 	for {
-		part, err := form.NextRawPart()
+		part, err := parts.NextRawPart()
 		if err != nil {
 			return nil, nil, web.WrapFormError("it has no part with a file", err)
 		}
 		if part.FormName() != "importOptions" { // clients use different names for the file part
-			return &formFile{file: web.ClientReader{Reader: part}, form: form}, options, nil
+			return &formFile{file: web.ClientReader{Reader: part}, parts: parts}, options, nil
 		}
 		if options, err = io.ReadAll(io.LimitReader(part, dump.OptionsBytesMax+1)); err != nil {
 			return nil, nil, web.WrapFormError("its part importOptions", err)
@@ -189,9 +189,9 @@ func openImportFile(r *web.Request) (file io.Reader, options []byte, err error) 
 // formFile reads the file part of a multipart form. If another part follows, Read returns an error
 // instead of io.EOF, because options that arrive after the file are too late to apply.
 type formFile struct {
-	file io.Reader
-	form *multipart.Reader
-	err  error
+	file  io.Reader
+	parts *multipart.Reader
+	err   error
 }
 
 func (f *formFile) Read(p []byte) (n int, err error) {
@@ -202,7 +202,7 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 		return n, err
 	}
 	f.err = io.EOF
-	if part, err := f.form.NextRawPart(); err == nil {
+	if part, err := f.parts.NextRawPart(); err == nil {
 		f.err = &web.FormError{
 			Reason: fmt.Sprintf("part %q comes after the file: send importOptions first, and each file in its own request",
 				part.FormName()),
@@ -212,58 +212,58 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 }
 
 // importOptions combines the options from the form with the URL parameters.
-func (h *handler) importOptions(r *web.Request, text []byte) (o transfer.ImportOptions, err error) {
-	o.Now, o.Subscriptions = h.now(), subscriptionTransfer{h.subscriptions, r}
-	if o.Options, err = transferOptions(r, text); err != nil {
-		return o, err
+func (h *handler) importOptions(r *web.Request, text []byte) (opts transfer.ImportOptions, err error) {
+	opts.Now, opts.Subscriptions = h.now(), subscriptionTransfer{h.subscriptions, r}
+	if opts.Options, err = transferOptions(r, text); err != nil {
+		return opts, err
 	}
-	err = o.SetParameters(r.Params.All)
-	return o, err
+	err = opts.SetParameters(r.Params.All)
+	return opts, err
 }
 
 // transferOptions parses the options of an export or import. URL parameters override the
 // corresponding properties.
-func transferOptions(r *web.Request, text []byte) (o dump.Options, err error) {
-	if o = dump.DefaultOptions(); len(text) > 0 {
-		if o, err = dump.ParseOptions(text); err != nil {
-			return o, err
+func transferOptions(r *web.Request, text []byte) (opts dump.Options, err error) {
+	if opts = dump.DefaultOptions(); len(text) > 0 {
+		if opts, err = dump.ParseOptions(text); err != nil {
+			return opts, err
 		}
 	}
-	if o.EncryptionKey != "" {
-		return o, &web.UnsupportedError{What: "encrypting exports", Hint: "encrypt the file with a tool such as age"}
+	if opts.EncryptionKey != "" {
+		return opts, &web.UnsupportedError{What: "encrypting exports", Hint: "encrypt the file with a tool such as age"}
 	}
-	if o.MaxReadOpsPerSecond > 0 {
-		return o, &web.UnsupportedError{What: "MaxReadOpsPerSecond"}
+	if opts.MaxReadOpsPerSecond > 0 {
+		return opts, &web.UnsupportedError{What: "MaxReadOpsPerSecond"}
 	}
 	if kinds := r.Params.Get("operateOnTypes"); kinds != "" {
-		if o.OperateOnTypes, err = dump.ParseKinds(kinds); err != nil {
-			return o, err
+		if opts.OperateOnTypes, err = dump.ParseKinds(kinds); err != nil {
+			return opts, err
 		}
 	}
 	if names := r.Params.All("collections"); len(names) > 0 {
-		o.Collections = names
+		opts.Collections = names
 	}
-	return o, nil
+	return opts, nil
 }
 
 // readFileFormat reads the parameters "format" and "delimiter".
-func readFileFormat(r *web.Request) (form dump.Format, delimiter byte, err error) {
-	forms := map[string]dump.Format{"": dump.AnyFormat, "dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "csv": dump.CSV}
+func readFileFormat(r *web.Request) (format dump.Format, delimiter byte, err error) {
+	formats := map[string]dump.Format{"": dump.AnyFormat, "dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "csv": dump.CSV}
 	name := r.Params.Get("format")
-	form, ok := forms[strings.ToLower(name)]
+	format, ok := formats[strings.ToLower(name)]
 	if !ok {
-		return form, 0, &web.InvalidError{What: "parameter format", Value: name, Want: "dump, lines or csv"}
+		return format, 0, &web.InvalidError{What: "parameter format", Value: name, Want: "dump, lines or csv"}
 	}
 	if text := r.Params.Get("delimiter"); text != "" {
 		if text == `\t` || strings.EqualFold(text, "tab") {
 			text = "\t"
 		}
 		if len(text) != 1 {
-			return form, 0, &web.InvalidError{What: "parameter delimiter", Value: text, Want: `one character, or "tab"`}
+			return format, 0, &web.InvalidError{What: "parameter delimiter", Value: text, Want: `one character, or "tab"`}
 		}
 		delimiter = text[0]
 	}
-	return form, delimiter, nil
+	return format, delimiter, nil
 }
 
 // readCompression reads the parameter "compression". It returns fallback if the parameter is

@@ -66,7 +66,7 @@ func describeDatabase(n *apitest.Node, name string) []string {
 			for c, err := range store.Counters(tx, d.ID) {
 				add("counter %s %s %d %v", d.ID, c.Name, c.Total, err)
 			}
-			for r, err := range store.SeriesOf(tx, d.ID) {
+			for r, err := range store.SeriesRecords(tx, d.ID) {
 				add("series %s %s %d %v", d.ID, r.Name, r.Entries, err)
 				view, _, _, _ := store.Series(tx, d.ID, r.Name)
 				for e, err := range view.Range(timeseries.InstantMin, timeseries.InstantMax) {
@@ -100,8 +100,8 @@ func describeDatabase(n *apitest.Node, name string) []string {
 		n.T.Fatal(err)
 	}
 	record, _ := n.Server.Cluster().State().Database(name)
-	for _, part := range []string{"Revisions", "Expiration", "TimeSeries", "DocumentsCompression", "Refresh", "Indexes", "Analyzers", "Sorters"} {
-		add("record %s %s", part, record.Field(part))
+	for _, substring := range []string{"Revisions", "Expiration", "TimeSeries", "DocumentsCompression", "Refresh", "Indexes", "Analyzers", "Sorters"} {
+		add("record %s %s", substring, record.Field(substring))
 	}
 	if record.Client != nil {
 		add("client separator %c", record.Client.Separator())
@@ -141,9 +141,9 @@ func fillDatabase(n *apitest.Node) {
 		`{"Name":"INC:Views","Increments":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
 	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/4",
 		`{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
-	n.AddVersion(n.T, "users/4", `{"Name":"Lee","@metadata":{"@collection":"Users"}}`)
+	n.AddConflictVersion(n.T, "users/4", `{"Name":"Lee","@metadata":{"@collection":"Users"}}`)
 	put("users/5", `{"Name":"Max","@metadata":{"@collection":"Users"}}`)
-	n.AddVersion(n.T, "users/5", "")
+	n.AddConflictVersion(n.T, "users/5", "")
 	n.Want(http.StatusOK, "POST", db+"/identity/seed?name=users&value=7", "")
 	n.Want(http.StatusOK, "PUT", db+"/cmpxchg?key=emails/ada&index=0", `{"Object":{"id":"users/1"},"@metadata":{"own":1}}`)
 	n.Want(http.StatusOK, "PUT", db+"/cmpxchg?key=n&index=0", `{"Object":null}`)
@@ -166,17 +166,17 @@ func TestTransfer_CopiesEverything(t *testing.T) {
 	fillDatabase(n)
 	createDatabase(n, "db2")
 	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "")
-	done := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file.Body)
+	report := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file.Body)
 	want := describeDatabase(n, "db1")
 	if diff := cmp.Diff(want, describeDatabase(n, "db2")); diff != "" {
-		t.Errorf("the copy differs (-want +got):\n%s\nreport: %s", diff, done.Body)
+		t.Errorf("the copy differs (-want +got):\n%s\nreport: %s", diff, report.Body)
 	}
-	done.WantField(t, 0.0, "ProblemCount")
-	done.WantField(t, 5.0, "Items", "Attachments", "WrittenCount")
-	done.WantField(t, 2.0, "Items", "Conflicts", "WrittenCount")
+	report.WantField(t, 0.0, "ProblemCount")
+	report.WantField(t, 5.0, "Items", "Attachments", "WrittenCount")
+	report.WantField(t, 2.0, "Items", "Conflicts", "WrittenCount")
 
 	// Importing the same file again changes nothing, whether from the start or from the marker.
-	marker, _ := done.Get(t, "Mark").(string)
+	marker, _ := report.Get(t, "Mark").(string)
 	for _, from := range []string{"", marker} {
 		n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+from, file.Body)
 		if diff := cmp.Diff(want, describeDatabase(n, "db2")); diff != "" {
@@ -191,12 +191,12 @@ func TestTransfer_CopiesEverything(t *testing.T) {
 func TestExport_ReadsOptionsFromURL(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
-	a := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?format=lines&collections=Shops&options="+
+	resp := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?format=lines&collections=Shops&options="+
 		url.QueryEscape(`{"TransformScript":"if (this.Size > 20) throw 'skip'; this.Seen = true;"}`), "")
-	if got := strings.Count(a.Body, `"Seen":true`); got != 2 || strings.Contains(a.Body, "Bonn") || strings.Contains(a.Body, "Ada") {
-		t.Errorf("export = %s, want only the two shops in Ulm, with Seen set by the script", a.Body)
+	if got := strings.Count(resp.Body, `"Seen":true`); got != 2 || strings.Contains(resp.Body, "Bonn") || strings.Contains(resp.Body, "Ada") {
+		t.Errorf("export = %s, want only the two shops in Ulm, with Seen set by the script", resp.Body)
 	}
-	if got := a.Header.Get("Content-Disposition"); got != "attachment; filename=db1.jsonl" {
+	if got := resp.Header.Get("Content-Disposition"); got != "attachment; filename=db1.jsonl" {
 		t.Errorf("Content-Disposition = %q, want an attachment named db1.jsonl", got)
 	}
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/smuggler/export?options={", "")
@@ -255,21 +255,21 @@ func TestTransfer_ResumesWhereItStopped(t *testing.T) {
 	fillDatabase(n)
 	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "").Body
 	createDatabase(n, "db2")
-	lines, marker, stops := strings.SplitAfter(file, "\n"), "", 0
+	lines, marker, interruptions := strings.SplitAfter(file, "\n"), "", 0
 	for i, line := range lines {
 		if !strings.HasPrefix(line, "{") || i == 0 {
 			continue
 		}
 		broken := strings.Join(lines[:i], "") + "{,}" + strings.Repeat(" ", len(line)-4) + "\n" + strings.Join(lines[i+1:], "")
-		a := n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume="+marker, broken)
-		a.WantField(t, 1.0, "Import", "ProblemCount")
-		a.WantField(t, float64(i+1), "Import", "Problems", 0, "Line")
-		marker, _ = a.Get(t, "Import", "Mark").(string)
-		stops++
+		resp := n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume="+marker, broken)
+		resp.WantField(t, 1.0, "Import", "ProblemCount")
+		resp.WantField(t, float64(i+1), "Import", "Problems", 0, "Line")
+		marker, _ = resp.Get(t, "Import", "Mark").(string)
+		interruptions++
 	}
 	n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+marker, file)
-	if diff := cmp.Diff(describeDatabase(n, "db1"), describeDatabase(n, "db2")); diff != "" || stops < 20 {
-		t.Errorf("%d interruptions, want at least 20 and an identical copy (-want +got):\n%s", stops, diff)
+	if diff := cmp.Diff(describeDatabase(n, "db1"), describeDatabase(n, "db2")); diff != "" || interruptions < 20 {
+		t.Errorf("%d interruptions, want at least 20 and an identical copy (-want +got):\n%s", interruptions, diff)
 	}
 	n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume=3:77", file).WantError(t, "BadRequestException", "does not match this file")
 }
@@ -277,45 +277,45 @@ func TestTransfer_ResumesWhereItStopped(t *testing.T) {
 func TestTransfer_RejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(status int, part, path, body string, headers ...string) {
+	wantResponse := func(status int, substring, path, body string, headers ...string) {
 		t.Helper()
-		if a := n.Want(status, "POST", "/databases/db1/smuggler/"+path, body, headers...); !strings.Contains(a.Body, part) {
-			t.Errorf("%s: got %s, want %q in it", path, a.Body, part)
+		if resp := n.Want(status, "POST", "/databases/db1/smuggler/"+path, body, headers...); !strings.Contains(resp.Body, substring) {
+			t.Errorf("%s: got %s, want %q in it", path, resp.Body, substring)
 		}
 	}
-	f(400, "parameter format", "export?format=xml", "")
-	f(400, "parameter format", "export?spreadsheet=true", "")
-	f(400, "parameter decimal", "export?format=csv&spreadsheet=true&decimal=x", "")
-	f(200, "\ufeff'@id;'@collection\r\n", "export?format=csv&spreadsheet=true&decimal=,&collections=Nobody", "")
-	f(400, "parameter compression", "export?compression=lz4", "")
-	f(400, "parameter delimiter", "export?format=csv&delimiter=ab", "")
-	f(200, "@id\t@collection", "export?format=csv&delimiter=tab", "")
-	f(400, "parameter decimal", "import?decimal=;", "a\n1\n")
-	f(200, `column \"a\": values such as \"1,5\" were imported as text (1)`, "import", "a|b\n1,5|2\n")
-	f(200, `"Notes":null`, "import?decimal=,", "a;b\n1,5;2\n")
-	f(400, `unknown item type \"Everything\" (available types: Indexes,Documents,`, "export", `{"OperateOnTypes":"Everything"}`)
-	f(501, "encrypting exports", "export", `{"EncryptionKey":"abc"}`)
-	f(500, "line 1", "export", `{"TransformScript":"this is no script"}`)
-	f(409, "operation ID 7", "export?operationId=7", "")
-	f(200, "@id,@collection\n", "export?format=csv&collections=Nobody", "")
-	f(400, "not a valid marker", "import?resume=x", "{}")
-	f(400, "line 2, column 6: item 1 (Documents): expected a value", "import", "{\"a\":1}\n{\"a\":tru}\n")
+	wantResponse(400, "parameter format", "export?format=xml", "")
+	wantResponse(400, "parameter format", "export?spreadsheet=true", "")
+	wantResponse(400, "parameter decimal", "export?format=csv&spreadsheet=true&decimal=x", "")
+	wantResponse(200, "\ufeff'@id;'@collection\r\n", "export?format=csv&spreadsheet=true&decimal=,&collections=Nobody", "")
+	wantResponse(400, "parameter compression", "export?compression=lz4", "")
+	wantResponse(400, "parameter delimiter", "export?format=csv&delimiter=ab", "")
+	wantResponse(200, "@id\t@collection", "export?format=csv&delimiter=tab", "")
+	wantResponse(400, "parameter decimal", "import?decimal=;", "a\n1\n")
+	wantResponse(200, `column \"a\": values such as \"1,5\" were imported as text (1)`, "import", "a|b\n1,5|2\n")
+	wantResponse(200, `"Notes":null`, "import?decimal=,", "a;b\n1,5;2\n")
+	wantResponse(400, `unknown item type \"Everything\" (available types: Indexes,Documents,`, "export", `{"OperateOnTypes":"Everything"}`)
+	wantResponse(501, "encrypting exports", "export", `{"EncryptionKey":"abc"}`)
+	wantResponse(500, "line 1", "export", `{"TransformScript":"this is no script"}`)
+	wantResponse(409, "operation ID 7", "export?operationId=7", "")
+	wantResponse(200, "@id,@collection\n", "export?format=csv&collections=Nobody", "")
+	wantResponse(400, "not a valid marker", "import?resume=x", "{}")
+	wantResponse(400, "line 2, column 6: item 1 (Documents): expected a value", "import", "{\"a\":1}\n{\"a\":tru}\n")
 	// The closing quote shows that the message does not continue with advice to resume.
-	f(400, `column \"@id\": is listed twice (rename or skip column #2)"`, "import", "@id,@id\n1,2\n")
-	f(400, "idPrefix", "import?idPrefix=users", "{}")
-	f(400, "no part with a file", "import", "--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
-	f(400, `part \"importOptions\" comes after the file`, "import",
+	wantResponse(400, `column \"@id\": is listed twice (rename or skip column #2)"`, "import", "@id,@id\n1,2\n")
+	wantResponse(400, "idPrefix", "import?idPrefix=users", "{}")
+	wantResponse(400, "no part with a file", "import", "--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
+	wantResponse(400, `part \"importOptions\" comes after the file`, "import",
 		"--x\r\nContent-Disposition: form-data; name=file\r\n\r\n{\"@metadata\":{\"@id\":\"late\"}}\r\n"+
 			"--x\r\nContent-Disposition: form-data; name=importOptions\r\n\r\n{}\r\n--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=late", "")
-	f(400, "line 1", "import", `{"BuildVersion":1,"Docs":[{"n":1}]}`)
-	f(400, "not a 64-bit integer", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"a","Counters":{"x":1.5}}]}`)
-	f(400, "does not exist", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"missing","Counters":{"x":1}}]}`)
-	f(200, `"ErroredCount":2`, "import?maxErrors=2",
+	wantResponse(400, "line 1", "import", `{"BuildVersion":1,"Docs":[{"n":1}]}`)
+	wantResponse(400, "not a 64-bit integer", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"a","Counters":{"x":1.5}}]}`)
+	wantResponse(400, "does not exist", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"missing","Counters":{"x":1}}]}`)
+	wantResponse(200, `"ErroredCount":2`, "import?maxErrors=2",
 		`{"BuildVersion":1,"TimeSeries":[{"Id":"missing","Name":"x","Entries":[]},{"Id":"a","Name":"","Entries":[[1]]}]}`)
-	f(200, `this version does not support them`, "import", `{"BuildVersion":1,"ReplicationHubCertificates":[{"Name":"x"}],"Later":[]}`)
-	f(200, `index \"x\" was skipped: map 1 of 1`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x","Maps":["from"]}],"Docs":[]}`)
-	f(200, `index \"x\" was skipped: cannot create index \"x\": it has no map`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x"}]}`)
+	wantResponse(200, `this version does not support them`, "import", `{"BuildVersion":1,"ReplicationHubCertificates":[{"Name":"x"}],"Later":[]}`)
+	wantResponse(200, `index \"x\" was skipped: map 1 of 1`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x","Maps":["from"]}],"Docs":[]}`)
+	wantResponse(200, `index \"x\" was skipped: cannot create index \"x\": it has no map`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x"}]}`)
 }
 
 // The database record is in the format that other servers export. Analyzers and sorters that can
@@ -330,10 +330,10 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 "Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Folded"}}},
 	{"Name":"J","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Own"}}}]}`
 	names := func(kind string) (names []any) {
-		a := n.Want(http.StatusOK, "GET", "/databases/db1/"+strings.ToLower(kind), "")
-		list, _ := a.Get(t, kind).([]any)
+		resp := n.Want(http.StatusOK, "GET", "/databases/db1/"+strings.ToLower(kind), "")
+		list, _ := resp.Get(t, kind).([]any)
 		for i := range list {
-			names = append(names, a.Get(t, kind, i, "Name"))
+			names = append(names, resp.Get(t, kind, i, "Name"))
 		}
 		return names
 	}
@@ -352,25 +352,25 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 	wantNames("Sorters", "Size")
 
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"There","Code":"{\"Tokenizer\":\"Keyword\"}"}]}`)
-	done := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", file)
+	report := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", file)
 	wantNames("Analyzers", "Folded", "There")
 	wantNames("Sorters", "Size")
-	done.WantField(t, 1.0, "Items", "Indexes", "WrittenCount")
-	done.WantField(t, 1.0, "Items", "Indexes", "SkippedCount")
-	for i, part := range []string{
+	report.WantField(t, 1.0, "Items", "Indexes", "WrittenCount")
+	report.WantField(t, 1.0, "Items", "Indexes", "SkippedCount")
+	for i, substring := range []string{
 		`left out: analyzer "Own"`, `left out: sorter "Mine": sorters in C# are not supported`,
 		"record were left out: LockMode, SqlConnectionStrings", `index "J" was skipped: `,
 	} {
-		if note, _ := done.Get(t, "Notes", i).(string); !strings.Contains(note, part) {
-			t.Errorf("note %d is %q, want %q in it", i, note, part)
+		if note, _ := report.Get(t, "Notes", i).(string); !strings.Contains(note, substring) {
+			t.Errorf("note %d is %q, want %q in it", i, note, substring)
 		}
 	}
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/smuggler/import", `{"BuildVersion":1,"DatabaseRecord":{"Sorters":[1]}}`).WantError(t,
 		"BadRequestException", "Sorters of the database record are no object")
 
-	bare := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", `{"RemoveAnalyzers":true,"OperateOnTypes":"Indexes"}`)
-	if !strings.Contains(bare.Body, `"Name":"I"`) || strings.Contains(bare.Body, "Analyzer") {
-		t.Errorf("export with RemoveAnalyzers = %s, want index I without its analyzer", bare.Body)
+	withoutAnalyzers := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", `{"RemoveAnalyzers":true,"OperateOnTypes":"Indexes"}`)
+	if !strings.Contains(withoutAnalyzers.Body, `"Name":"I"`) || strings.Contains(withoutAnalyzers.Body, "Analyzer") {
+		t.Errorf("export with RemoveAnalyzers = %s, want index I without its analyzer", withoutAnalyzers.Body)
 	}
 }
 
@@ -379,19 +379,19 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 func TestImport_CancelRespondsToClientStillSending(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	c, id := n.Dial(t), n.NextOperationID()
-	c.Send("POST /databases/db1/smuggler/import?operationId=" + id + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
+	conn, id := n.Dial(t), n.NextOperationID()
+	conn.Send("POST /databases/db1/smuggler/import?operationId=" + id + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
 	lines := strings.Repeat(`{"n":1}`+"\n", 10_000)
-	c.SendChunk(lines)
+	conn.SendChunk(lines)
 	for !strings.Contains(n.Want(http.StatusOK, "GET", "/databases/db1/operations", "").Body, `"DatabaseImport"`) {
 	}
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/operations/kill?id="+id, "")
 	for range 300 { // more than the connection's buffers hold
-		c.SendChunk(lines)
+		conn.SendChunk(lines)
 	}
-	c.Send("0\r\n\r\n")
-	if a := c.Receive("POST"); a.Status != http.StatusBadRequest || !strings.Contains(a.Body, "it was canceled") {
-		t.Errorf("canceled import: status %d: %s, want 400 and the cancellation as the reason", a.Status, a.Body)
+	conn.Send("0\r\n\r\n")
+	if resp := conn.Receive("POST"); resp.Status != http.StatusBadRequest || !strings.Contains(resp.Body, "it was canceled") {
+		t.Errorf("canceled import: status %d: %s, want 400 and the cancellation as the reason", resp.Status, resp.Body)
 	}
 }
 
@@ -405,9 +405,9 @@ func TestTransfer_SkipsAttachmentsWithoutContent(t *testing.T) {
 {"n":1,"@metadata":{"@attachments":[{"Name":"x","Hash":"` + hash +
 		`","ContentType":"","Size":5}],"@counters":["c"],"@id":"a","@last-modified":"2001-09-09T01:46:40.0000000Z"}}
 ]}`
-	a := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", file)
-	if note, _ := a.Get(t, "Notes", 0).(string); !strings.Contains(note, `attachment "x" was skipped`) {
-		t.Errorf("report = %s, want a note about the skipped attachment", a.Body)
+	resp := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", file)
+	if note, _ := resp.Get(t, "Notes", 0).(string); !strings.Contains(note, `attachment "x" was skipped`) {
+		t.Errorf("report = %s, want a note about the skipped attachment", resp.Body)
 	}
 	got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 	got.WantField(t, "2001-09-09T01:46:40.0000000Z", "Results", 0, "@metadata", "@last-modified")

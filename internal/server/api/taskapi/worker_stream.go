@@ -16,11 +16,11 @@ import (
 // streamSubscription connects the client as a worker, and streams batches to it for as long as it
 // reads the response.
 func (h *handler) streamSubscription(r *web.Request) error {
-	options, err := workerOptions(r)
+	options, err := readWorkerOptions(r)
 	if err != nil {
 		return err
 	}
-	explicit, err := acksExplicitly(r)
+	explicit, err := readExplicitAck(r)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ type workerStream struct {
 	explicitAck bool // if false, a batch is acknowledged as soon as it is written
 	control     *http.ResponseController
 	conn        net.Conn // may be nil
-	lastBatch   string
+	lastBatchID string
 
 	// writeLock holds an element while lines are being written, so that a heartbeat cannot land in
 	// the middle of a line. It is a channel rather than a mutex because a write may block for a
@@ -87,7 +87,7 @@ func (s *workerStream) run(ctx context.Context) error {
 		err = context.Cause(ctx)
 	}
 	if web.IsError[*subscription.ClosedError](err) {
-		s.worker.Release(s.lastBatch) // a server shutdown must not count as a failure of the documents
+		s.worker.Release(s.lastBatchID) // a server shutdown must not count as a failure of the documents
 	}
 	return err
 }
@@ -97,12 +97,12 @@ func (s *workerStream) deliverBatch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.lastBatch = batch.ID
+	s.lastBatchID = batch.ID
 	if err := s.send(batch); err != nil || s.explicitAck {
 		return err
 	}
 	if web.PeerClosed(s.conn) { // the first write to a closed connection still succeeds
-		return errWorkerGone
+		return errWorkerDisconnected
 	}
 	if err := s.worker.Ack(ctx, batch.ID, nil); !web.IsError[*subscription.BatchExpiredError](err) {
 		return err
@@ -110,7 +110,7 @@ func (s *workerStream) deliverBatch(ctx context.Context) error {
 	return nil
 }
 
-var errWorkerGone = errors.New("the worker's connection is lost")
+var errWorkerDisconnected = errors.New("the worker's connection is lost")
 
 // send writes a batch, in several writes if it is large, and flushes once at the end.
 func (s *workerStream) send(batch *subscription.Batch) error {
@@ -161,14 +161,14 @@ func (s *workerStream) write() error {
 		r.Buf = nil // do not keep the buffer of one large document for the life of the stream
 	}
 	if err != nil {
-		return errWorkerGone
+		return errWorkerDisconnected
 	}
 	return nil
 }
 
 func (s *workerStream) flush() error {
 	if s.write() != nil || s.control.Flush() != nil {
-		return errWorkerGone
+		return errWorkerDisconnected
 	}
 	return nil
 }
@@ -210,7 +210,7 @@ func (s *workerStream) watch(ctx context.Context, cancel context.CancelCauseFunc
 			if !deadpeer.Detect(s.conn) {
 				continue
 			}
-			cancel(errWorkerGone)
+			cancel(errWorkerDisconnected)
 			s.r.Interrupt()
 			return
 		case <-ctx.Done():
@@ -228,7 +228,7 @@ func (s *workerStream) watch(ctx context.Context, cancel context.CancelCauseFunc
 // writeCloseLine appends a final line with the reason why the stream ended, unless the worker has
 // already disconnected.
 func (h *handler) writeCloseLine(r *web.Request, reason error) {
-	if errors.Is(reason, errWorkerGone) || r.HTTP.Context().Err() != nil {
+	if errors.Is(reason, errWorkerDisconnected) || r.HTTP.Context().Err() != nil {
 		return
 	}
 	// SetDeadline fails only for writers that do not support deadlines, which never block.
@@ -243,7 +243,7 @@ func (h *handler) writeCloseLine(r *web.Request, reason error) {
 		r.Quote(redirect.nodeURL)
 	}
 	r.Str(`,"CanReconnect":`)
-	r.Bool(!web.IsError[*subscription.MissingError](reason) && !web.IsError[*subscription.InUseError](reason) &&
+	r.Bool(!web.IsError[*subscription.NotFoundError](reason) && !web.IsError[*subscription.InUseError](reason) &&
 		!web.IsError[*subscription.InvalidError](reason) && (!isClosed || closed.CanReconnect))
 	if isClosed && closed.NoDocsLeft {
 		r.Str(`,"NoDocsLeft":true`)

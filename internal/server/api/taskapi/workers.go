@@ -20,7 +20,7 @@ import (
 // nextBatch returns the next batch. It first acknowledges the previous batch if the request has its
 // ID.
 func (h *handler) nextBatch(r *web.Request) error {
-	options, err := workerOptions(r)
+	options, err := readWorkerOptions(r)
 	if err != nil {
 		return err
 	}
@@ -53,11 +53,11 @@ func (h *handler) nextBatch(r *web.Request) error {
 			r.NoContent()
 			return err
 		}
-		return writeWholeBatch(r.Response, batch)
+		return writePolledBatch(r.Response, batch)
 	})
 }
 
-func writeWholeBatch(r *web.Response, batch *subscription.Batch) error {
+func writePolledBatch(r *web.Response, batch *subscription.Batch) error {
 	r.Str(`{"Batch":`)
 	r.Quote(batch.ID)
 	r.Str(`,"Items":[`)
@@ -148,7 +148,7 @@ func (e *RedirectError) Unwrap() error { return e.error }
 // redirectToOwner wraps err in a *RedirectError if err names another node as the owner and that
 // node's URL is known. Otherwise it returns err.
 func (h *handler) redirectToOwner(r *web.Request, err error) error {
-	notOwner, ok := errors.AsType[*subscription.ElsewhereError](err)
+	notOwner, ok := errors.AsType[*subscription.NotOwnerError](err)
 	if !ok {
 		return err
 	}
@@ -159,29 +159,29 @@ func (h *handler) redirectToOwner(r *web.Request, err error) error {
 	return &RedirectError{error: err, nodeURL: owner.URL, Location: strings.TrimSuffix(owner.URL, "/") + r.HTTP.URL.RequestURI()}
 }
 
-func workerOptions(r *web.Request) (o subscription.WorkerOptions, err error) {
-	o = subscription.WorkerOptions{ID: r.Params.Get("workerId"), Protocol: "HTTP", Address: r.HTTP.RemoteAddr}
+func readWorkerOptions(r *web.Request) (opts subscription.WorkerOptions, err error) {
+	opts = subscription.WorkerOptions{ID: r.Params.Get("workerId"), Protocol: "HTTP", Address: r.HTTP.RemoteAddr}
 	strategy := r.Params.Get("strategy")
 	for _, known := range []subscription.Strategy{
 		subscription.OpenIfFree, subscription.TakeOver, subscription.WaitForFree, subscription.Concurrent,
 	} {
 		if strings.EqualFold(strategy, string(known)) {
-			o.Strategy = known
+			opts.Strategy = known
 		}
 	}
-	if strategy != "" && o.Strategy == "" {
-		return o, &web.InvalidError{
+	if strategy != "" && opts.Strategy == "" {
+		return opts, &web.InvalidError{
 			What: "parameter strategy", Value: web.Truncate(strategy), Want: "OpenIfFree, TakeOver, WaitForFree or Concurrent",
 		}
 	}
-	if o.MaxDocs, err = r.IntParam("maxDocs", 0); err != nil {
-		return o, err
+	if opts.MaxDocs, err = r.IntParam("maxDocs", 0); err != nil {
+		return opts, err
 	}
-	o.CloseWhenNoDocsLeft, err = r.BoolParam("closeWhenNoDocsLeft")
-	return o, err
+	opts.CloseWhenNoDocsLeft, err = r.BoolParam("closeWhenNoDocsLeft")
+	return opts, err
 }
 
-func acksExplicitly(r *web.Request) (bool, error) {
+func readExplicitAck(r *web.Request) (bool, error) {
 	text := r.Params.Get("ack")
 	explicit := strings.EqualFold(text, "explicit")
 	if !explicit && text != "" && !strings.EqualFold(text, "sent") {
@@ -211,7 +211,7 @@ func batchParam(r *web.Request) (string, error) {
 func secondsParam(r *web.Request, name string) (time.Duration, error) {
 	text := r.Params.Get(name)
 	if seconds, err := strconv.ParseUint(text, 10, 63); err == nil {
-		return timespan.Of(int64(seconds), time.Second), nil
+		return timespan.FromUnits(int64(seconds), time.Second), nil
 	}
 	span, err := r.TimeSpanParam(name)
 	if err != nil {
@@ -256,25 +256,25 @@ func readFailures(r *web.Request) (failed []subscription.Failure, err error) {
 	return failed, err
 }
 
-func readFailure(item jsondoc.Value) (f subscription.Failure, err error) {
+func readFailure(item jsondoc.Value) (failure subscription.Failure, err error) {
 	if item.Kind() != jsondoc.Object {
-		return f, &web.InvalidError{
+		return failure, &web.InvalidError{
 			What: "it", JSON: web.Truncate(string(item.Raw())), Want: `an object such as {"Id":"orders/1","Error":"out of stock"}`,
 		}
 	}
-	if f.ID, err = web.StringField(item, "Id"); err != nil {
-		return f, err
+	if failure.ID, err = web.StringField(item, "Id"); err != nil {
+		return failure, err
 	}
-	if f.ID == "" {
-		return f, &web.InvalidError{What: "property Id", Want: "the ID of a document in the batch"}
+	if failure.ID == "" {
+		return failure, &web.InvalidError{What: "property Id", Want: "the ID of a document in the batch"}
 	}
-	if f.Error, err = web.StringField(item, "Error"); err != nil {
-		return f, err
+	if failure.Error, err = web.StringField(item, "Error"); err != nil {
+		return failure, err
 	}
-	after, err := web.StringField(item, "RetryAfter")
+	retryAfter, err := web.StringField(item, "RetryAfter")
 	var ok bool
-	if f.RetryAfter, ok = web.ParseOptionalSpan(after); !ok {
-		return f, &web.InvalidError{What: "property RetryAfter", Value: web.Truncate(after), Want: "a time span such as 00:00:30"}
+	if failure.RetryAfter, ok = web.ParseOptionalSpan(retryAfter); !ok {
+		return failure, &web.InvalidError{What: "property RetryAfter", Value: web.Truncate(retryAfter), Want: "a time span such as 00:00:30"}
 	}
-	return f, err
+	return failure, err
 }

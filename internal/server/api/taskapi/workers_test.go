@@ -18,40 +18,40 @@ func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"a/ %","Query":"from Orders","Retries":1}`)
-	const name = "?name=A%2F+%25"
+	const nameParam = "?name=A%2F+%25"
 	for _, id := range []string{"a", "b", "c"} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Orders"}}`)
 	}
-	batch, _ := n.Want(http.StatusOK, "POST", workersPath+"next"+name+"&wait=60", "").Get(t, "Batch").(string)
-	n.Want(http.StatusNoContent, "POST", workersPath+"extend"+name+"&by=600&batch="+batch, "")
-	n.Want(http.StatusNoContent, "POST", workersPath+"ack"+name+"&batch="+batch, `{"Failed":[{"Id":"a","Error":"<no>"},{"Id":"B"}]}`)
-	page := n.Want(http.StatusOK, "GET", workersPath+"dead-letters"+name+"&start=1&pageSize=1", "")
+	batch, _ := n.Want(http.StatusOK, "POST", workersPath+"next"+nameParam+"&wait=60", "").Get(t, "Batch").(string)
+	n.Want(http.StatusNoContent, "POST", workersPath+"extend"+nameParam+"&by=600&batch="+batch, "")
+	n.Want(http.StatusNoContent, "POST", workersPath+"ack"+nameParam+"&batch="+batch, `{"Failed":[{"Id":"a","Error":"<no>"},{"Id":"B"}]}`)
+	page := n.Want(http.StatusOK, "GET", workersPath+"dead-letters"+nameParam+"&start=1&pageSize=1", "")
 	page.WantField(t, 2.0, "TotalResults")
 	page.WantField(t, "<no>", "Results", 0, "Error")
-	n.Want(http.StatusOK, "POST", workersPath+"dead-letters/discard"+name, `{"Ids":["a","c"]}`).WantField(t, 1.0, "Count")
-	n.Want(http.StatusOK, "POST", workersPath+"dead-letters/retry"+name, `{"All":true}`).WantField(t, 1.0, "Count")
-	n.Want(http.StatusOK, "POST", workersPath+"next"+name+"&wait=60", "").WantField(t, "b", "Items", 0, "Item", "@metadata", "@id")
+	n.Want(http.StatusOK, "POST", workersPath+"dead-letters/discard"+nameParam, `{"Ids":["a","c"]}`).WantField(t, 1.0, "Count")
+	n.Want(http.StatusOK, "POST", workersPath+"dead-letters/retry"+nameParam, `{"All":true}`).WantField(t, 1.0, "Count")
+	n.Want(http.StatusOK, "POST", workersPath+"next"+nameParam+"&wait=60", "").WantField(t, "b", "Items", 0, "Item", "@metadata", "@id")
 
-	f := func(method, path, body, want string) {
+	wantRejected := func(method, path, body, want string) {
 		t.Helper()
 		n.Want(http.StatusBadRequest, method, workersPath+path, body).WantError(t, "BadRequestException", want)
 	}
-	f("POST", "stream", "", "parameter name is missing")
-	f("POST", "stream"+name+"&ack=never", "", "sent or explicit")
-	f("POST", "stream"+name+"&strategy=Mine", "", "OpenIfFree")
-	f("POST", "stream"+name+"&maxDocs=-1", "", "non-negative")
-	f("POST", "next"+name+"&wait=soon", "", "seconds, or a time span")
-	f("POST", "next"+name, `{"Failed":[{"Id":"a"}]}`, "parameter ack is missing")
-	f("POST", "ack"+name, "", "parameter batch is missing")
-	f("POST", "ack"+name+"&batch=1", `{"Failed":{}}`, "an array")
-	f("POST", "ack"+name+"&batch=1", `{"Failed":["a"]}`, "entry 0 of Failed")
-	f("POST", "ack"+name+"&batch=1", `{"Failed":[{"Id":"a"},{}]}`, "entry 1 of Failed: property Id is missing")
-	f("POST", "ack"+name+"&batch=1", `{"Failed":[{"Id":"a","RetryAfter":"1m"}]}`, "a time span")
-	f("GET", "dead-letters"+name+"&state=All", "", "Dead or Retrying")
+	wantRejected("POST", "stream", "", "parameter name is missing")
+	wantRejected("POST", "stream"+nameParam+"&ack=never", "", "sent or explicit")
+	wantRejected("POST", "stream"+nameParam+"&strategy=Mine", "", "OpenIfFree")
+	wantRejected("POST", "stream"+nameParam+"&maxDocs=-1", "", "non-negative")
+	wantRejected("POST", "next"+nameParam+"&wait=soon", "", "seconds, or a time span")
+	wantRejected("POST", "next"+nameParam, `{"Failed":[{"Id":"a"}]}`, "parameter ack is missing")
+	wantRejected("POST", "ack"+nameParam, "", "parameter batch is missing")
+	wantRejected("POST", "ack"+nameParam+"&batch=1", `{"Failed":{}}`, "an array")
+	wantRejected("POST", "ack"+nameParam+"&batch=1", `{"Failed":["a"]}`, "entry 0 of Failed")
+	wantRejected("POST", "ack"+nameParam+"&batch=1", `{"Failed":[{"Id":"a"},{}]}`, "entry 1 of Failed: property Id is missing")
+	wantRejected("POST", "ack"+nameParam+"&batch=1", `{"Failed":[{"Id":"a","RetryAfter":"1m"}]}`, "a time span")
+	wantRejected("GET", "dead-letters"+nameParam+"&state=All", "", "Dead or Retrying")
 	for _, body := range []string{"", `{}`, `{"All":false}`, `{"All":true,"Ids":[]}`} {
-		f("POST", "dead-letters/discard"+name, body, `{"All":true}`)
+		wantRejected("POST", "dead-letters/discard"+nameParam, body, `{"All":true}`)
 	}
-	f("POST", "dead-letters/retry"+name, `{"Ids":[1]}`, "document IDs")
+	wantRejected("POST", "dead-letters/retry"+nameParam, `{"Ids":[1]}`, "document IDs")
 	n.Want(http.StatusBadRequest, "GET", workersPath+"dead-letters?name=none", "").WantError(t, "SubscriptionDoesNotExistException", "none")
 }
 

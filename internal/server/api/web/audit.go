@@ -25,11 +25,11 @@ const auditedBodyBytesMax = 4 << 20
 
 // AuditEntry returns an audit entry with the caller, the route and the target of r.
 func (r *Request) AuditEntry() audit.Entry {
-	e := audit.Entry{
+	entry := audit.Entry{
 		Caller: r.Caller.Name, Credential: r.Caller.ID, Via: string(r.Caller.Via), From: r.ClientIP(), Action: r.Method + " " + r.Path,
 	}
 	if r.Route != nil {
-		e.Action = r.Route.Method + " " + r.Route.Path
+		entry.Action = r.Route.Method + " " + r.Route.Path
 	}
 	database, _, isDatabaseRoute := SplitDatabase(r.Path)
 	var target []string
@@ -50,8 +50,8 @@ func (r *Request) AuditEntry() audit.Entry {
 			}
 		}
 	}
-	e.Target = strings.Join(target, " ")
-	return e
+	entry.Target = strings.Join(target, " ")
+	return entry
 }
 
 // isTaskRoute reports whether the IDs in the parameters of a route identify tasks or subscriptions,
@@ -91,7 +91,7 @@ func (r *Request) AuditBody(text []byte) {
 			add("Indexes=" + listNames(value))
 		case name == "Webhook" && value.Kind() == jsondoc.Object:
 			if address, ok := value.Field("Url"); ok {
-				add("Webhook=" + OriginOfWebhook(address.Str()))
+				add("Webhook=" + WebhookOrigin(address.Str()))
 			}
 		}
 	}
@@ -135,7 +135,7 @@ func describeRestoreSource(body []byte) string {
 }
 
 // WebhookOrigin returns the scheme and host of a webhook's URL, whose other parts may be secret.
-func OriginOfWebhook(address string) string {
+func WebhookOrigin(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
 		return ""

@@ -15,14 +15,14 @@ func (r *Request) ReadBody() ([]byte, error) { return r.readBodyInto(nil) }
 // ParseBody calls parse with the whole body. The text is valid only until parse returns.
 func (r *Request) ParseBody(parse func(text []byte) error) error {
 	buf := GetBuffer()
-	err := r.parseBodyIn(buf, parse)
+	err := r.parseBodyWithBuffer(buf, parse)
 	PutBuffer(buf, *buf)
 	return err
 }
 
 // parseBodyWithBuffer is like ParseBody, but reads the body into buf. The buffer grows if necessary
 // and never shrinks, because large responses reuse its capacity after small requests.
-func (r *Request) parseBodyIn(buf *[]byte, parse func(text []byte) error) error {
+func (r *Request) parseBodyWithBuffer(buf *[]byte, parse func(text []byte) error) error {
 	text, err := r.readBodyInto(*buf)
 	if err == nil {
 		err = r.ReserveParseMemory(len(text))
@@ -77,8 +77,8 @@ func (r *Request) BodyStream() (io.Reader, error) {
 // that it is not taken for a failure of the server.
 type ClientReader struct{ io.Reader }
 
-func (s ClientReader) Read(p []byte) (int, error) {
-	n, err := s.Reader.Read(p)
+func (r ClientReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
 	// errors.Is is not used, because a wrapped io.EOF reports a failure, not the end of the data.
 	if err != nil && err != io.EOF {
 		err = &BodyReadError{Cause: err}
@@ -91,23 +91,23 @@ func (s ClientReader) Read(p []byte) (int, error) {
 // client cannot claim much memory by announcing a false length.
 func (r *Request) readSized(in io.Reader, buf []byte) ([]byte, error) {
 	length := int(r.ContentLength)
-	b := buf[:0:min(length, cap(buf))]
-	if cap(b) < min(length, bodyPreallocBytes) {
-		b = make([]byte, 0, min(length, bodyPreallocBytes))
+	body := buf[:0:min(length, cap(buf))]
+	if cap(body) < min(length, bodyPreallocBytes) {
+		body = make([]byte, 0, min(length, bodyPreallocBytes))
 	}
 	for {
-		n, err := io.ReadFull(in, b[len(b):cap(b)])
-		b = b[:len(b)+n]
+		n, err := io.ReadFull(in, body[len(body):cap(body)])
+		body = body[:len(body)+n]
 		if errors.Is(err, io.EOF) { // the body ended exactly between two reads
 			err = io.ErrUnexpectedEOF
 		}
 		if err != nil {
 			return nil, &BodyReadError{Cause: err}
 		}
-		if len(b) == length {
-			return b, nil
+		if len(body) == length {
+			return body, nil
 		}
-		if b, err = r.grow(b, min(length, 8*len(b))); err != nil {
+		if body, err = r.grow(body, min(length, 8*len(body))); err != nil {
 			return nil, err
 		}
 	}
@@ -115,22 +115,22 @@ func (r *Request) readSized(in io.Reader, buf []byte) ([]byte, error) {
 
 // ReadAll reads in, which is the body or a part of it, to its end. It reuses the memory of buf.
 func (r *Request) ReadAll(in io.Reader, buf []byte) ([]byte, error) {
-	b, limit := buf[:0], r.BodyBytesMax()
-	if cap(b) < bodyInitialBytes {
-		b = make([]byte, 0, bodyInitialBytes)
+	data, limit := buf[:0], r.BodyBytesMax()
+	if cap(data) < bodyInitialBytes {
+		data = make([]byte, 0, bodyInitialBytes)
 	}
 	for {
-		n, err := in.Read(b[len(b):cap(b)])
-		b = b[:len(b)+n]
+		n, err := in.Read(data[len(data):cap(data)])
+		data = data[:len(data)+n]
 		switch {
-		case int64(len(b)) > limit:
-			return nil, &bodyTooLargeError{bytes: int64(len(b)), limit: limit}
+		case int64(len(data)) > limit:
+			return nil, &bodyTooLargeError{bytes: int64(len(data)), limit: limit}
 		case errors.Is(err, io.EOF):
-			return b, nil
+			return data, nil
 		case err != nil:
 			return nil, &BodyReadError{Cause: err}
-		case len(b) == cap(b):
-			if b, err = r.grow(b, 2*len(b)); err != nil {
+		case len(data) == cap(data):
+			if data, err = r.grow(data, 2*len(data)); err != nil {
 				return nil, err
 			}
 		}
@@ -273,12 +273,12 @@ func (r *Request) ReadRawObject() (json.RawMessage, error) {
 }
 
 // DecodeBody unmarshals the body. If that fails, the error says that want was expected.
-func (r *Request) DecodeBody(into any, want string) error {
+func (r *Request) DecodeBody(dst any, want string) error {
 	text, err := r.ReadBody()
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(text, into); err != nil {
+	if err := json.Unmarshal(text, dst); err != nil {
 		return &InvalidError{What: "the request body", JSON: Truncate(string(text)), Want: want}
 	}
 	return nil

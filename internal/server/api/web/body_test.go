@@ -10,11 +10,11 @@ import (
 // The buffer for a body is reused for responses, so a short request must not reduce its capacity.
 func TestParseBody_PreservesBufferCapacity(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ capacity, body, want int }{{100, 10, 100}, {100, 100, 100}, {10, 100, 100}, {100, 0, 100}} {
-		body := strings.Repeat("x", c.body)
-		buf, text, err := web.ParseBodyIn(make([]byte, 0, c.capacity), body)
-		if err != nil || text != body || cap(buf) != c.want {
-			t.Errorf("%d bytes into %d: got %q, capacity %d, %v, want capacity %d", c.body, c.capacity, text, cap(buf), err, c.want)
+	for _, tc := range []struct{ capacity, body, want int }{{100, 10, 100}, {100, 100, 100}, {10, 100, 100}, {100, 0, 100}} {
+		body := strings.Repeat("x", tc.body)
+		buf, text, err := web.ParseBodyWithBuffer(make([]byte, 0, tc.capacity), body)
+		if err != nil || text != body || cap(buf) != tc.want {
+			t.Errorf("%d bytes into %d: got %q, capacity %d, %v, want capacity %d", tc.body, tc.capacity, text, cap(buf), err, tc.want)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func (r *Request) decompressBody(in io.Reader) (body io.Reader, compressed bool,
 	}
 	list, err := r.encodings()
 	for _, encoding := range slices.Backward(list) {
-		body = &decompressingReader{in: body, encoding: encoding}
+		body = &decompressingReader{compressed: body, encoding: encoding}
 	}
 	return body, len(list) > 0, err
 }
@@ -85,23 +85,23 @@ func (r *Request) decompressBody(in io.Reader) (body io.Reader, compressed bool,
 // decompressingReader decompresses the data of another reader. It does not read from that reader
 // before the first call to Read.
 type decompressingReader struct {
-	in       io.Reader
-	encoding string
-	out      io.Reader
-	err      error
+	compressed io.Reader
+	encoding   string
+	decoder    io.Reader
+	err        error
 }
 
 func (r *decompressingReader) Read(p []byte) (n int, err error) {
-	if r.out == nil && r.err == nil {
-		if r.out, r.err = decompressors[r.encoding](r.in); errors.Is(r.err, io.EOF) {
+	if r.decoder == nil && r.err == nil {
+		if r.decoder, r.err = decompressors[r.encoding](r.compressed); errors.Is(r.err, io.EOF) {
 			r.err = io.ErrUnexpectedEOF // empty input is not valid compressed data
 		}
 	}
 	if r.err != nil {
 		return 0, r.err
 	}
-	n, r.err = r.out.Read(p)
-	if closer, ok := r.out.(*zstd.Decoder); ok && r.err != nil {
+	n, r.err = r.decoder.Read(p)
+	if closer, ok := r.decoder.(*zstd.Decoder); ok && r.err != nil {
 		closer.Close()
 	}
 	return n, r.err

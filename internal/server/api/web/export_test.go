@@ -18,9 +18,9 @@ func ParsePairs(raw string) [][2]string {
 
 // ParseBodyWithBuffer reads body into buf. It returns the buffer that is left for the response, and
 // the text that was read.
-func ParseBodyIn(buf []byte, body string) (left []byte, text string, err error) {
+func ParseBodyWithBuffer(buf []byte, body string) (responseBuf []byte, text string, err error) {
 	r := Request{Body: strings.NewReader(body), ContentLength: int64(len(body))}
-	err = r.parseBodyIn(&buf, func(b []byte) error { text = string(b); return nil })
+	err = r.parseBodyWithBuffer(&buf, func(b []byte) error { text = string(b); return nil })
 	return buf, text, err
 }
 

@@ -47,7 +47,7 @@ type Feed struct {
 func (f *Feed) Run(ctx context.Context, conn *websocket.Conn, timing FeedTiming) {
 	err := f.loop(ctx, conn, timing)
 	if closeErr, ok := errors.AsType[*CloseError](err); ok {
-		closeWith(conn, closeErr.Status, closeErr.Reason)
+		closeSocket(conn, closeErr.Status, closeErr.Reason)
 	}
 }
 

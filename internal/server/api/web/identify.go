@@ -84,7 +84,7 @@ func BearerToken(r *http.Request) (token string, ok bool) {
 }
 
 // HostWithoutPort returns the host of a Host header, without port and brackets.
-func HostOf(header string) string {
+func HostWithoutPort(header string) string {
 	if end := strings.LastIndexByte(header, ']'); end > 0 && header[0] == '[' {
 		return header[1:end]
 	}

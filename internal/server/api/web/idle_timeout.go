@@ -41,14 +41,14 @@ func (w *IdleTimeoutWriter) Write(p []byte) (n int, err error) {
 	if w.deadlineFixed.Load() {
 		return w.ResponseWriter.Write(p)
 	}
-	control, step := http.NewResponseController(w.ResponseWriter), writeChunkBytes
+	control, chunkBytes := http.NewResponseController(w.ResponseWriter), writeChunkBytes
 	conn := w.conn()
 	canWatch := canInspectSendQueue(conn)
 	if !canWatch {
-		step = unwatchedChunkBytes
+		chunkBytes = unwatchedChunkBytes
 	}
 	for {
-		part := p[n:min(len(p), n+step)]
+		part := p[n:min(len(p), n+chunkBytes)]
 		w.extendDeadline(control)
 		stop := func() {}
 		if canWatch {
@@ -141,32 +141,32 @@ type IdleTimeoutReader struct {
 // WithIdleTimeout wraps in, which is the body of r or a part of it. The caller must call Done on
 // the result.
 func (r *Request) WithIdleTimeout(in io.Reader) IdleTimeoutReader {
-	p := IdleTimeoutReader{in: in}
+	reader := IdleTimeoutReader{in: in}
 	if r.Response != nil && r.Conn.ResponseWriter != nil {
-		p.w, p.timeout = r.Conn.ResponseWriter, r.Conn.Timeout
+		reader.w, reader.timeout = r.Conn.ResponseWriter, r.Conn.Timeout
 	}
-	return p
+	return reader
 }
 
-func (p *IdleTimeoutReader) Read(b []byte) (int, error) {
-	if p.w != nil {
+func (r *IdleTimeoutReader) Read(b []byte) (int, error) {
+	if r.w != nil {
 		// SetReadDeadline fails only for readers that do not support deadlines, which never block.
-		p.deadlineSet = http.NewResponseController(p.w).SetReadDeadline(time.Now().Add(p.timeout)) == nil
+		r.deadlineSet = http.NewResponseController(r.w).SetReadDeadline(time.Now().Add(r.timeout)) == nil
 	}
-	n, err := p.in.Read(b)
+	n, err := r.in.Read(b)
 	if err != nil && errors.Is(err, os.ErrDeadlineExceeded) {
-		err = &stalledError{action: "sent nothing of the request body", timeout: p.timeout}
+		err = &stalledError{action: "sent nothing of the request body", timeout: r.timeout}
 		// keep the expired deadline, so that the server does not wait for the rest of the body
-		p.deadlineSet = false
+		r.deadlineSet = false
 	}
 	return n, err
 }
 
 // Done clears the read deadline, because net/http keeps reading the connection to detect its end
 // while the handler runs.
-func (p *IdleTimeoutReader) Done() {
-	if p.deadlineSet {
-		_ = http.NewResponseController(p.w).SetReadDeadline(time.Time{}) // setting it succeeded before
+func (r *IdleTimeoutReader) Done() {
+	if r.deadlineSet {
+		_ = http.NewResponseController(r.w).SetReadDeadline(time.Time{}) // setting it succeeded before
 	}
 }
 

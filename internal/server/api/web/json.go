@@ -30,8 +30,8 @@ func Milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Mi
 
 // TimeField appends prefix, which is literal JSON such as `,"Start":`, and t. It appends null for
 // the zero time and the Unix epoch.
-func (r *Response) TimeField(name string, t time.Time) {
-	r.Str(name)
+func (r *Response) TimeField(prefix string, t time.Time) {
+	r.Str(prefix)
 	if t.IsZero() || t.Unix() == 0 {
 		r.Str(`null`)
 		return
@@ -85,7 +85,7 @@ func (r *Response) Warnings(list []string) {
 func appendQuoted(dst []byte, s string) []byte { return jsondoc.AppendString(dst, s) }
 
 // IntField appends prefix, which is literal JSON such as `,"Count":`, and n.
-func (r *Response) IntField(name string, n int64) {
-	r.Str(name)
+func (r *Response) IntField(prefix string, n int64) {
+	r.Str(prefix)
 	r.Int(n)
 }

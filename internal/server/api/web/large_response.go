@@ -32,8 +32,8 @@ func NewResponseBudget(memoryBytes int64) *ResponseBudget {
 type LargeText struct{ parts [3][]byte }
 
 // NewLargeText returns the text that consists of the three parts. It does not copy them.
-func NewLargeText(before, between, after []byte) *LargeText {
-	return &LargeText{[3][]byte{before, between, after}}
+func NewLargeText(head, middle, tail []byte) *LargeText {
+	return &LargeText{[3][]byte{head, middle, tail}}
 }
 
 // Len returns the length of the text in bytes.

@@ -13,7 +13,7 @@ import (
 
 // StartOperation starts an operation on the request's database, and responds with its ID.
 func (env *Env) StartOperation(r *Request, kind, description string, work operation.Work) error {
-	id, err := env.Server.Operations().Start(r.OperationSpec(kind, description), AsLoad(r.DB, work))
+	id, err := env.Server.Operations().Start(r.OperationSpec(kind, description), Throttled(r.DB, work))
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (env *Env) WriteOperationStarted(r *Request, id operation.ID) {
 // Throttled wraps the work of an operation that writes to db in database.DB.RunLoad. Its writes
 // slow down while the majority of the replicas lags, and it completes only when the write concern
 // is satisfied.
-func AsLoad[Progress, Result any](
+func Throttled[Progress, Result any](
 	db *database.DB, work func(context.Context, func(Progress)) (Result, error),
 ) func(context.Context, func(Progress)) (Result, error) {
 	return func(ctx context.Context, report func(Progress)) (result Result, err error) {

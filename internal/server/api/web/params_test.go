@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-func TestParseParams(t *testing.T) {
+func TestParseParams_AcceptsClientQuirks(t *testing.T) {
 	t.Parallel()
-	f := func(raw string, want ...string) {
+	check := func(raw string, want ...string) {
 		t.Helper()
 		var pairs [][2]string
 		for i := 0; i < len(want); i += 2 {
@@ -22,23 +22,23 @@ func TestParseParams(t *testing.T) {
 			t.Errorf("%q (-got +want):\n%s", raw, diff)
 		}
 	}
-	f("")
-	f("&")
-	f("&&&id=a&&", "id", "a")
-	f("&first-topology-update", "first-topology-update", "")
-	f("id=", "id", "")
-	f("=a", "", "a")
-	f("id=b&include=x&id=a", "id", "b", "include", "x", "id", "a") // the order is preserved
-	f("id=a=b==", "id", "a=b==")
-	f("id=a;b&x;y=1", "id", "a;b", "x;y", "1") // a semicolon is not a separator
-	f("id=users%2F2+x%2By", "id", "users/2 x+y")
-	f("id=a b", "id", "a b")
-	f("id=%zz+1", "id", "%zz 1") // an invalid escape is kept as is
-	f("id=%4", "id", "%4")
-	f("id=%", "id", "%")
-	f("id=%C3%A9&id=é", "id", "é", "id", "é")
-	f("a%3Db=c%26d", "a=b", "c&d")
-	f("include=lines[].product&x=?", "include", "lines[].product", "x", "?")
+	check("")
+	check("&")
+	check("&&&id=a&&", "id", "a")
+	check("&first-topology-update", "first-topology-update", "")
+	check("id=", "id", "")
+	check("=a", "", "a")
+	check("id=b&include=x&id=a", "id", "b", "include", "x", "id", "a") // the order is preserved
+	check("id=a=b==", "id", "a=b==")
+	check("id=a;b&x;y=1", "id", "a;b", "x;y", "1") // a semicolon is not a separator
+	check("id=users%2F2+x%2By", "id", "users/2 x+y")
+	check("id=a b", "id", "a b")
+	check("id=%zz+1", "id", "%zz 1") // an invalid escape is kept as is
+	check("id=%4", "id", "%4")
+	check("id=%", "id", "%")
+	check("id=%C3%A9&id=é", "id", "é", "id", "é")
+	check("a%3Db=c%26d", "a=b", "c&d")
+	check("include=lines[].product&x=?", "include", "lines[].product", "x", "?")
 }
 
 // FuzzParseParams checks that parsing never panics, and that escaping and parsing the result again
@@ -52,12 +52,12 @@ func FuzzParseParams(f *testing.F) {
 		if n := strings.Count(raw, "&") + 1; len(got) > n {
 			t.Fatalf("got %d parameters, want at most the %d parts of the query string", len(got), n)
 		}
-		var again strings.Builder
+		var escaped strings.Builder
 		for _, p := range got {
-			again.WriteString("&" + escape(p[0]) + "=" + escape(p[1]))
+			escaped.WriteString("&" + escape(p[0]) + "=" + escape(p[1]))
 		}
-		if twice := web.ParsePairs(again.String()); !slices.Equal(twice, got) {
-			t.Fatalf("escaped again: got %q, want %q", twice, got)
+		if reparsed := web.ParsePairs(escaped.String()); !slices.Equal(reparsed, got) {
+			t.Fatalf("escaped again: got %q, want %q", reparsed, got)
 		}
 	})
 }

@@ -46,7 +46,7 @@ type Response struct {
 	Budget       *ResponseBudget       // nil for inner requests
 	trackedBytes int64                 // bytes counted in Budget
 	Source       *database.DB          // the database that the response is read from, or nil
-	Holding      database.SnapshotHold // tracks the snapshot that the response is read from
+	SnapshotHold database.SnapshotHold // tracks the snapshot that the response is read from
 	Reread       RereadFunc            // rereads large documents among the rows of a query
 	RunningQuery *running.Query        // the query that produces the response while it runs, or nil
 }
@@ -131,8 +131,8 @@ func (r *Response) flushBuffer() error {
 // registerSnapshotHolder adds the request to the database's list of snapshot holders, because from
 // now on it keeps its snapshot open while it waits for the client.
 func (r *Response) registerSnapshotHolder() {
-	if req := r.Conn.Request; req != nil && !r.Holding.IsRegistered() {
-		r.Holding.Register(req.Method+" "+req.URL.Path+" from "+req.RemoteAddr, r.StartedAt, r.Interrupt)
+	if req := r.Conn.Request; req != nil && !r.SnapshotHold.IsRegistered() {
+		r.SnapshotHold.Register(req.Method+" "+req.URL.Path+" from "+req.RemoteAddr, r.StartedAt, r.Interrupt)
 	}
 }
 
@@ -148,7 +148,7 @@ func (r *Response) writeChunks(data []byte) error {
 		data = data[n:]
 		r.SentBytes += int64(n)
 		r.waited += time.Since(start)
-		if abortErr := r.Holding.Err(); abortErr != nil {
+		if abortErr := r.SnapshotHold.Err(); abortErr != nil {
 			return abortErr
 		}
 		if err != nil {
@@ -176,14 +176,14 @@ func (r *Response) Resume() {
 }
 
 // Send writes the rest of the response. omitBody is set for a HEAD request.
-func (r *Response) Send(head bool) {
+func (r *Response) Send(omitBody bool) {
 	if r.Hijacked {
 		return
 	}
 	if !r.HeadersSent {
 		r.WriteHeader(len(r.Buf))
 	}
-	if head || len(r.Buf) == 0 {
+	if omitBody || len(r.Buf) == 0 {
 		return
 	}
 	// Write errors are ignored below: the client has disconnected or was disconnected, so they

@@ -20,16 +20,16 @@ type Router struct {
 func NewRouter(list []Route) *Router {
 	r := &Router{exact: map[string]*Route{}, database: map[string]*Route{}, methods: map[string]string{}}
 	for i := range list {
-		rt := &list[i]
-		if rt.Permission == 0 {
-			panic("BUG: " + rt.Method + " " + rt.Path + " declares no permission")
+		route := &list[i]
+		if route.Permission == 0 {
+			panic("BUG: " + route.Method + " " + route.Path + " declares no permission")
 		}
-		if rest, ok := strings.CutPrefix(rt.Path, databasePrefix+"{db}"); ok {
-			r.database[rt.Method+rest] = rt
-			r.addMethod("{db}"+rest, rt.Method)
+		if rest, ok := strings.CutPrefix(route.Path, databasePrefix+"{db}"); ok {
+			r.database[route.Method+rest] = route
+			r.addMethod("{db}"+rest, route.Method)
 		} else {
-			r.exact[rt.Method+rt.Path] = rt
-			r.addMethod(rt.Path, rt.Method)
+			r.exact[route.Method+route.Path] = route
+			r.addMethod(route.Path, route.Method)
 		}
 	}
 	return r
@@ -44,32 +44,32 @@ func (r *Router) addMethod(path, method string) {
 
 // Find returns the route, and the database name if the path has one. If there is no route, allowed
 // lists the methods that the path supports. A HEAD request falls back to the GET route.
-func (r *Router) Find(method, path string) (rt *Route, database, allowed string) {
+func (r *Router) Find(method, path string) (route *Route, database, allowed string) {
 	if len(path) > 1 {
 		path = strings.TrimRight(path, "/")
 	}
 	if name, rest, ok := SplitDatabase(path); ok {
-		rt, allowed = r.lookup(r.database, "{db}", method, rest)
-		return rt, name, allowed
+		route, allowed = r.lookup(r.database, "{db}", method, rest)
+		return route, name, allowed
 	}
 	if path == "" {
 		path = "/"
 	}
-	rt, allowed = r.lookup(r.exact, "", method, path)
-	return rt, "", allowed
+	route, allowed = r.lookup(r.exact, "", method, path)
+	return route, "", allowed
 }
 
-func (r *Router) lookup(in map[string]*Route, prefix, method, path string) (rt *Route, allowed string) {
-	if rt, ok := in[method+path]; ok {
-		return rt, ""
+func (r *Router) lookup(routes map[string]*Route, prefix, method, path string) (route *Route, allowed string) {
+	if route, ok := routes[method+path]; ok {
+		return route, ""
 	}
 	path = strings.ToLower(path)
-	rt, ok := in[method+path]
+	route, ok := routes[method+path]
 	if !ok && method == http.MethodHead {
-		rt, ok = in[http.MethodGet+path]
+		route, ok = routes[http.MethodGet+path]
 	}
 	if ok {
-		return rt, ""
+		return route, ""
 	}
 	return nil, r.methods[prefix+path]
 }

@@ -45,7 +45,7 @@ func (env *Env) ServeWebSocket(
 	defer func() { _ = conn.CloseNow() }()
 	write(ctx, conn)
 	if closeErr, ok := errors.AsType[*CloseError](context.Cause(ctx)); ok {
-		closeWith(conn, closeErr.Status, closeErr.Reason)
+		closeSocket(conn, closeErr.Status, closeErr.Reason)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (e *CloseError) Error() string { return e.Reason }
 
 // closeSocket closes conn with a status and a reason. It truncates the reason to the 123 bytes that
 // fit in a close frame.
-func closeWith(conn *websocket.Conn, status websocket.StatusCode, reason string) {
+func closeSocket(conn *websocket.Conn, status websocket.StatusCode, reason string) {
 	const reasonBytesMax = 123
 	if len(reason) > reasonBytesMax {
 		reason = strings.ToValidUTF8(reason[:reasonBytesMax], "")

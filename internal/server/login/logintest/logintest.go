@@ -17,7 +17,7 @@ import (
 
 // Request returns a login request for the API key, encrypted to the server's public key, and a
 // function that extracts the token from the response.
-func Request(tb testing.TB, key string, server []byte, origin string) (message []byte, token func(response []byte) string) {
+func Request(tb testing.TB, key string, serverKey []byte, origin string) (message []byte, token func(response []byte) string) {
 	tb.Helper()
 	const label = "rookery login 1 request"
 	parts := strings.Split(key, "-")
@@ -30,8 +30,8 @@ func Request(tb testing.TB, key string, server []byte, origin string) (message [
 	derive := hmac.New(sha256.New, seed)
 	derive.Write([]byte("rookery key 1 sign"))
 	fields := slices.Concat(id, ephemeral.PublicKey().Bytes())
-	signature := ed25519.Sign(ed25519.NewKeyFromSeed(derive.Sum(nil)), slices.Concat([]byte(label), server, fields, []byte(origin)))
-	return Seal(tb, server, slices.Concat(fields, signature)), func(response []byte) string {
+	signature := ed25519.Sign(ed25519.NewKeyFromSeed(derive.Sum(nil)), slices.Concat([]byte(label), serverKey, fields, []byte(origin)))
+	return Seal(tb, serverKey, slices.Concat(fields, signature)), func(response []byte) string {
 		tb.Helper()
 		plain, err := hpke.Open(ephemeral, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte("rookery login 1 response"), response)
 		must(tb, err)
@@ -40,13 +40,13 @@ func Request(tb testing.TB, key string, server []byte, origin string) (message [
 }
 
 // Seal encrypts the content of a request to the server's public key, which requires no credentials.
-func Seal(tb testing.TB, server, content []byte) []byte {
+func Seal(tb testing.TB, serverKey, content []byte) []byte {
 	tb.Helper()
-	to, err := hpke.DHKEM(ecdh.X25519()).NewPublicKey(server)
+	recipient, err := hpke.DHKEM(ecdh.X25519()).NewPublicKey(serverKey)
 	must(tb, err)
-	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte("rookery login 1 request"), content)
+	sealed, err := hpke.Seal(recipient, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte("rookery login 1 request"), content)
 	must(tb, err)
-	hint := sha256.Sum256(server)
+	hint := sha256.Sum256(serverKey)
 	return slices.Concat(hint[:8], sealed)
 }
 

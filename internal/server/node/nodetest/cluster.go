@@ -9,7 +9,7 @@ import (
 )
 
 // CreateToken creates a join token, with body as the request body.
-func (n *Node) Token(body string) string {
+func (n *Node) CreateToken(body string) string {
 	n.tb.Helper()
 	var created struct{ Token string }
 	must(n.tb, json.Unmarshal([]byte(n.Want(n.Admin, http.StatusCreated, "POST", "/admin/join-tokens", body)), &created))
@@ -30,12 +30,12 @@ func (n *Node) StartJoining(dir, token string, change func(*node.Options), setti
 // until every node sees that all nodes are voters and have reported their certificates.
 func (n *Node) Grow(count int) []*Node {
 	n.tb.Helper()
-	nodes, token := []*Node{n}, n.Token("{}")
+	nodes, token := []*Node{n}, n.CreateToken("{}")
 	for range count {
 		nodes = append(nodes, n.StartJoining(n.tb.TempDir(), token, nil))
 	}
-	for _, one := range nodes {
-		one.AwaitVoters(len(nodes))
+	for _, member := range nodes {
+		member.AwaitVoters(len(nodes))
 	}
 	return nodes
 }
@@ -45,8 +45,8 @@ func (n *Node) Grow(count int) []*Node {
 func (n *Node) AwaitVoters(count int) {
 	n.tb.Helper()
 	n.Await("all nodes vote", func() bool {
-		for _, one := range n.Server.Security().Nodes() {
-			if !one.Current {
+		for _, member := range n.Server.Security().Nodes() {
+			if !member.Current {
 				return false
 			}
 		}
@@ -56,26 +56,26 @@ func (n *Node) AwaitVoters(count int) {
 
 // Await waits until cond returns true, and fails the test with description after 30 seconds. It
 // only reevaluates cond when the cluster state changes.
-func (n *Node) Await(what string, cond func() bool) {
+func (n *Node) Await(description string, cond func() bool) {
 	n.tb.Helper()
-	for limit := time.After(30 * time.Second); ; {
+	for timeout := time.After(30 * time.Second); ; {
 		_, changed := n.Server.Cluster().Changed()
 		if cond() {
 			return
 		}
 		select {
 		case <-changed:
-		case <-limit:
-			n.tb.Fatalf("timed out waiting until %s:\n%+v\n%+v\n%s", what, n.Server.Cluster().State().Nodes,
+		case <-timeout:
+			n.tb.Fatalf("timed out waiting until %s:\n%+v\n%+v\n%s", description, n.Server.Cluster().State().Nodes,
 				n.Server.Security().Nodes(), n.Log.Await(n.tb, ""))
 		}
 	}
 }
 
 // CatchUp waits until n has applied the current cluster state of the node other.
-func (n *Node) CatchUp(with *Node) {
+func (n *Node) CatchUp(other *Node) {
 	n.tb.Helper()
-	index := with.Server.Cluster().State().Index
+	index := other.Server.Cluster().State().Index
 	n.Await("the node has caught up", func() bool { return n.Server.Cluster().State().Index >= index })
 	// the server opens databases shortly after they appear in the state
 	must(n.tb, n.Server.AwaitIndex(n.tb.Context(), index))

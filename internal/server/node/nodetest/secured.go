@@ -77,13 +77,13 @@ func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ..
 
 // ForeignCertificate returns a client certificate from an unrelated CA, valid for one hour starting
 // at notBefore.
-func ForeignCertificate(tb testing.TB, from time.Time) *cert.Pair {
+func ForeignCertificate(tb testing.TB, notBefore time.Time) *cert.Pair {
 	tb.Helper()
-	ca, err := cert.NewAuthority(from)
+	ca, err := cert.NewAuthority(notBefore)
 	must(tb, err)
 	key, err := cert.NewKey()
 	must(tb, err)
-	pair, err := ca.IssueClient("stranger", key, from, from.Add(time.Hour))
+	pair, err := ca.IssueClient("stranger", key, notBefore, notBefore.Add(time.Hour))
 	must(tb, err)
 	return pair
 }
@@ -118,11 +118,11 @@ func (n *Node) Want(client *cert.Pair, status int, method, path, body string, he
 	resp, err := (&http.Transport{TLSClientConfig: n.TLS(client), DisableKeepAlives: true}).RoundTrip(req)
 	must(n.tb, err)
 	defer func() { _ = resp.Body.Close() }()
-	text, err := io.ReadAll(resp.Body)
+	respBody, err := io.ReadAll(resp.Body)
 	if must(n.tb, err); resp.StatusCode != status {
-		n.tb.Fatalf("%s %s: status %d, want %d: %s", method, path, resp.StatusCode, status, text)
+		n.tb.Fatalf("%s %s: status %d, want %d: %s", method, path, resp.StatusCode, status, respBody)
 	}
-	return string(text)
+	return string(respBody)
 }
 
 // Log captures the log output of a node.
@@ -143,7 +143,7 @@ func (l *Log) Write(line []byte) (int, error) {
 // Await waits until the log contains part, and returns the whole log.
 func (l *Log) Await(tb testing.TB, part string) string {
 	tb.Helper()
-	for limit := time.After(time.Minute); ; {
+	for timeout := time.After(time.Minute); ; {
 		l.mu.Lock()
 		text, changed := l.text.String(), l.changed
 		l.mu.Unlock()
@@ -152,7 +152,7 @@ func (l *Log) Await(tb testing.TB, part string) string {
 		}
 		select {
 		case <-changed:
-		case <-limit:
+		case <-timeout:
 			tb.Fatalf("timed out waiting for %q in the log:\n%s", part, text)
 		}
 	}

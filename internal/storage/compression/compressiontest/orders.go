@@ -25,26 +25,26 @@ func (o *Orders) Next() []byte {
 	var b strings.Builder
 	r := o.random
 	fmt.Fprintf(&b, `{"%s":"companies/%d-A","%s":"employees/%d-A","%s":"1997-%02d-%02dT00:00:00.0000000"`,
-		o.field(0), r.IntN(5000), o.field(1), r.IntN(100), o.field(2), 1+r.IntN(12), 1+r.IntN(28))
+		o.fieldName(0), r.IntN(5000), o.fieldName(1), r.IntN(100), o.fieldName(2), 1+r.IntN(12), 1+r.IntN(28))
 	fmt.Fprintf(&b, `,"%s":{"%s":"%d %s %s","%s":"%s","%s":"%d","%s":%f,"%s":%f},"%s":[`,
-		o.field(3), o.field(4), r.IntN(999), o.word(), o.word(), o.field(5), o.word(), o.field(6), r.IntN(99999),
-		o.field(7), r.Float64()*90, o.field(8), r.Float64()*90, o.field(9))
+		o.fieldName(3), o.fieldName(4), r.IntN(999), o.randomWord(), o.randomWord(), o.fieldName(5), o.randomWord(), o.fieldName(6), r.IntN(99999),
+		o.fieldName(7), r.Float64()*90, o.fieldName(8), r.Float64()*90, o.fieldName(9))
 	for i := range 8 + r.IntN(3) {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		fmt.Fprintf(&b, `{"%s":"products/%d-A","%s":"%s %s","%s":%d.%02d,"%s":%d}`, o.field(10), r.IntN(77),
-			o.field(11), o.word(), o.word(), o.field(12), r.IntN(100), r.IntN(100), o.field(13), 1+r.IntN(60))
+		fmt.Fprintf(&b, `{"%s":"products/%d-A","%s":"%s %s","%s":%d.%02d,"%s":%d}`, o.fieldName(10), r.IntN(77),
+			o.fieldName(11), o.randomWord(), o.randomWord(), o.fieldName(12), r.IntN(100), r.IntN(100), o.fieldName(13), 1+r.IntN(60))
 	}
 	b.WriteString(`]}`)
 	return []byte(b.String())
 }
 
 // randomWord returns one of the era's 64 words at random.
-func (o *Orders) word() string { return o.makeWord(100+o.random.IntN(64), 2) }
+func (o *Orders) randomWord() string { return o.makeWord(100+o.random.IntN(64), 2) }
 
 // fieldName returns the era's nth field name.
-func (o *Orders) field(n int) string { return o.makeWord(n, 3) }
+func (o *Orders) fieldName(n int) string { return o.makeWord(n, 3) }
 
 // makeWord returns a word with the given number of syllables that depends only on the era and n.
 func (o *Orders) makeWord(n, syllables int) string {

@@ -9,7 +9,7 @@ import (
 )
 
 func BenchmarkEncode(b *testing.B) {
-	d := trained(b, 1)
+	d := trainDictionary(b, 1)
 	for name, e := range map[string]*zdict.Encoder{"none": newEncoder(b, nil), "trained": newEncoder(b, &d)} {
 		b.Run(fmt.Sprintf("value=order/dictionary=%s", name), func(b *testing.B) {
 			values := compressiontest.NewOrders(2).Many(256)
@@ -28,7 +28,7 @@ func BenchmarkEncode(b *testing.B) {
 }
 
 func BenchmarkDecode(b *testing.B) {
-	d := trained(b, 1)
+	d := trainDictionary(b, 1)
 	for _, wipe := range []bool{false, true} {
 		b.Run(fmt.Sprintf("value=order/dictionary=trained/wipe=%v", wipe), func(b *testing.B) {
 			dec, err := zdict.NewDecoder(&d, zdict.DecoderOptions{Wipe: wipe})

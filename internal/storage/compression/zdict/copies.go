@@ -38,14 +38,14 @@ func AppendCopies(dst []byte, c Copies, sealer Sealer) ([]byte, error) {
 	}
 	start := len(dst)
 	dst = append(dst, make([]byte, copiesHeaderBytes)...)
-	head := dst[start:]
-	copy(head[copiesMagicOff:], copiesMagic)
-	binary.LittleEndian.PutUint32(head[copiesVersionOff:], copiesVersion)
+	header := dst[start:]
+	copy(header[copiesMagicOff:], copiesMagic)
+	binary.LittleEndian.PutUint32(header[copiesVersionOff:], copiesVersion)
 	if sealer == nil {
 		dst = append(dst, body...)
 	} else {
-		binary.LittleEndian.PutUint32(head[copiesFlagsOff:], flagSealed)
-		associated := slices.Clone(head[:copiesAssociatedBytes])
+		binary.LittleEndian.PutUint32(header[copiesFlagsOff:], flagSealed)
+		associated := slices.Clone(header[:copiesAssociatedBytes])
 		var err error
 		if dst, err = sealer.Seal(dst, body, associated); err != nil {
 			return dst[:start], err
@@ -53,7 +53,7 @@ func AppendCopies(dst []byte, c Copies, sealer Sealer) ([]byte, error) {
 		clear(body)
 	}
 	file := dst[start:]
-	binary.LittleEndian.PutUint64(file[copiesBodyOff:], uint64(len(file)-copiesHeaderBytes))
+	binary.LittleEndian.PutUint64(file[copiesBodyLengthOff:], uint64(len(file)-copiesHeaderBytes))
 	binary.LittleEndian.PutUint64(file[copiesChecksumOff:], checksum(file, copiesChecksumOff))
 	invariant.Assert(len(file) <= CopiesBytesMax, "copies of dictionaries have %d bytes", len(file))
 	return dst, nil
@@ -65,10 +65,10 @@ func AppendCopies(dst []byte, c Copies, sealer Sealer) ([]byte, error) {
 // encrypted and sealer is nil, or vice versa.
 func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	if len(file) < copiesHeaderBytes || string(file[:len(copiesMagic)]) != copiesMagic {
-		return Copies{}, badCopies("they do not begin as they must")
+		return Copies{}, corruptCopiesError("they do not begin as they must")
 	}
 	if binary.LittleEndian.Uint64(file[copiesChecksumOff:]) != checksum(file, copiesChecksumOff) {
-		return Copies{}, badCopies("the checksum does not agree")
+		return Copies{}, corruptCopiesError("the checksum does not agree")
 	}
 	flags := binary.LittleEndian.Uint32(file[copiesFlagsOff:])
 	body := file[copiesHeaderBytes:]
@@ -77,9 +77,9 @@ func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	case version > copiesVersion:
 		return Copies{}, &NewerFormatError{What: "file with copies of dictionaries", Found: version, Readable: copiesVersion}
 	case version != copiesVersion || flags&^flagSealed != 0:
-		return Copies{}, badCopies("they are of an unknown version")
-	case binary.LittleEndian.Uint64(file[copiesBodyOff:]) != uint64(len(body)):
-		return Copies{}, badCopies("the length does not agree")
+		return Copies{}, corruptCopiesError("they are of an unknown version")
+	case binary.LittleEndian.Uint64(file[copiesBodyLengthOff:]) != uint64(len(body)):
+		return Copies{}, corruptCopiesError("the length does not agree")
 	case (flags == flagSealed) != (sealer != nil):
 		return Copies{}, &SealedError{Sealed: flags == flagSealed}
 	case sealer == nil:
@@ -87,7 +87,7 @@ func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	}
 	plain, err := sealer.Unseal(nil, body, file[:copiesAssociatedBytes])
 	if err != nil {
-		return Copies{}, badCopies("they cannot be decrypted: " + err.Error())
+		return Copies{}, corruptCopiesError("they cannot be decrypted: " + err.Error())
 	}
 	return decodeBody(plain)
 }
@@ -95,19 +95,19 @@ func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 // decodeBody decodes the plaintext body of a file. The result aliases body.
 func decodeBody(body []byte) (Copies, error) {
 	if len(body) < bodyHeaderBytes {
-		return Copies{}, badCopies("the body is too short")
+		return Copies{}, corruptCopiesError("the body is too short")
 	}
 	c := Copies{Next: binary.LittleEndian.Uint32(body[bodyNextOff:])}
 	count := binary.LittleEndian.Uint32(body[bodyCountOff:])
 	body = body[bodyHeaderBytes:]
 	for range count { // each iteration consumes input, so a bogus count fails quickly
 		if len(body) < lengthBytes {
-			return Copies{}, badCopies("a dictionary is missing")
+			return Copies{}, corruptCopiesError("a dictionary is missing")
 		}
 		n := uint64(binary.LittleEndian.Uint32(body))
 		body = body[lengthBytes:]
 		if n > uint64(len(body)) {
-			return Copies{}, badCopies("a dictionary is cut off")
+			return Copies{}, corruptCopiesError("a dictionary is cut off")
 		}
 		d, err := DecodeDictionary(body[:n:n])
 		if err != nil {
@@ -117,7 +117,7 @@ func decodeBody(body []byte) (Copies, error) {
 		body = body[n:]
 	}
 	if len(body) > 0 {
-		return Copies{}, badCopies("something follows the last dictionary")
+		return Copies{}, corruptCopiesError("something follows the last dictionary")
 	}
 	return c, nil
 }
@@ -135,6 +135,6 @@ func MergeCopies(a, b Copies) Copies {
 	return merged
 }
 
-func badCopies(reason string) error {
+func corruptCopiesError(reason string) error {
 	return &CorruptError{What: "file with copies of dictionaries", Reason: reason}
 }

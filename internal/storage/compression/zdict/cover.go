@@ -58,11 +58,11 @@ func coverContent(samples [][]byte, size, segmentBytes int) []byte {
 
 func newCover(samples [][]byte) *cover {
 	c := &cover{counts: make([]uint32, 1<<coverHashBits), window: make([]uint16, 1<<coverHashBits)}
-	last := make([]uint32, 1<<coverHashBits) // by hash: the last sample that was counted
+	lastSample := make([]uint32, 1<<coverHashBits) // by hash: the last sample that was counted
 	for i, s := range samples {
-		for at := 0; at+hashReadBytes <= len(s); at++ {
-			if h := coverHash(s[at:]); last[h] != uint32(i+1) {
-				last[h] = uint32(i + 1)
+		for pos := 0; pos+hashReadBytes <= len(s); pos++ {
+			if h := coverHash(s[pos:]); lastSample[h] != uint32(i+1) {
+				lastSample[h] = uint32(i + 1)
 				c.counts[h]++
 			}
 		}
@@ -82,18 +82,18 @@ func (c *cover) bestSegment(from, to, segmentBytes int) []byte {
 	windowLen := segmentBytes - coverStringBytes + 1 // number of substrings in a segment
 	begin, score := from, uint64(0)
 	bestBegin, bestEnd, bestScore := from, from, uint64(0)
-	for at := from; at+hashReadBytes <= to; at++ {
-		h := coverHash(c.text[at:])
+	for pos := from; pos+hashReadBytes <= to; pos++ {
+		h := coverHash(c.text[pos:])
 		if c.window[h] == 0 {
 			score += uint64(c.counts[h])
 		}
 		c.window[h]++
-		if at-begin == windowLen {
+		if pos-begin == windowLen {
 			score -= c.evictFromWindow(begin)
 			begin++
 		}
 		if score > bestScore {
-			bestBegin, bestEnd, bestScore = begin, at+1, score
+			bestBegin, bestEnd, bestScore = begin, pos+1, score
 		}
 	}
 	for ; begin+hashReadBytes <= to; begin++ {
@@ -102,13 +102,13 @@ func (c *cover) bestSegment(from, to, segmentBytes int) []byte {
 	if bestScore == 0 {
 		return nil
 	}
-	return c.take(bestBegin, bestEnd)
+	return c.takeSegment(bestBegin, bestEnd)
 }
 
 // evictFromWindow removes the substring that starts at pos from the window, and returns the score
 // that the window loses.
-func (c *cover) evictFromWindow(at int) uint64 {
-	h := coverHash(c.text[at:])
+func (c *cover) evictFromWindow(pos int) uint64 {
+	h := coverHash(c.text[pos:])
 	if c.window[h]--; c.window[h] == 0 {
 		return uint64(c.counts[h])
 	}
@@ -117,15 +117,15 @@ func (c *cover) evictFromWindow(at int) uint64 {
 
 // takeSegment returns the text of the substrings that start in [begin, end), trimmed of substrings
 // with a zero count at either end, and zeroes their counts.
-func (c *cover) take(begin, end int) []byte {
+func (c *cover) takeSegment(begin, end int) []byte {
 	for begin < end && c.counts[coverHash(c.text[begin:])] == 0 {
 		begin++
 	}
 	for end > begin && c.counts[coverHash(c.text[end-1:])] == 0 {
 		end--
 	}
-	for at := begin; at < end; at++ {
-		c.counts[coverHash(c.text[at:])] = 0
+	for pos := begin; pos < end; pos++ {
+		c.counts[coverHash(c.text[pos:])] = 0
 	}
 	return c.text[begin : end+coverStringBytes-1]
 }

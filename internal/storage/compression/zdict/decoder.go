@@ -13,16 +13,16 @@ import (
 // It pools a few zstd decoders, each of which takes about as much memory as the dictionary. Once
 // the pool is warm, decoding does not allocate if dst is large enough.
 type Decoder struct {
-	id    uint32
-	bytes []byte // the dictionary, or nil for none
-	idle  chan *decoderState
-	wipe  bool
-	scrub scrubFrames
+	id          uint32
+	dictionary  []byte // the dictionary, or nil for none
+	idle        chan *decoderState
+	wipe        bool
+	scrubFrames scrubFrames
 }
 
 // decoderState holds the resources for one call at a time.
 type decoderState struct {
-	z       *zstd.Decoder
+	decoder *zstd.Decoder
 	frame   []byte // the value, rebuilt as a full zstd frame
 	longest int    // length of the longest value since the last scrub
 	scratch []byte // output buffer for scrub, up to 256 KiB
@@ -49,26 +49,26 @@ func NewDecoder(d *Dictionary, opts DecoderOptions) (*Decoder, error) {
 		if err := checkID(d); err != nil {
 			return nil, err
 		}
-		dec.id, dec.bytes = d.ID, slices.Clone(d.Bytes)
+		dec.id, dec.dictionary = d.ID, slices.Clone(d.Bytes)
 	}
-	u, err := dec.newState()
+	state, err := dec.newState()
 	if err != nil {
 		return nil, err
 	}
-	dec.put(u)
+	dec.putState(state)
 	return dec, nil
 }
 
 func (d *Decoder) newState() (*decoderState, error) {
 	options := []zstd.DOption{zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderLowmem(true)}
-	if d.bytes != nil {
-		options = append(options, zstd.WithDecoderDicts(d.bytes))
+	if d.dictionary != nil {
+		options = append(options, zstd.WithDecoderDicts(d.dictionary))
 	}
 	z, err := zstd.NewReader(nil, options...)
 	if err != nil {
-		return nil, badDictionary(err.Error())
+		return nil, corruptDictionaryError(err.Error())
 	}
-	return &decoderState{z: z}, nil
+	return &decoderState{decoder: z}, nil
 }
 
 // ID returns the dictionary's ID, or 0 for none.
@@ -88,34 +88,34 @@ func (d *Decoder) Append(dst, stored []byte) ([]byte, error) {
 		return append(dst, body...), nil
 	}
 	if h.Fast {
-		return appendFast(dst, h, body)
+		return appendFastDecoded(dst, h, body)
 	}
 	if h.Dictionary != d.id {
 		return dst, &UnknownDictionaryError{ID: h.Dictionary}
 	}
-	u, err := d.take()
+	state, err := d.takeState()
 	if err != nil {
 		return dst, err
 	}
-	defer d.put(u)
-	return u.append(dst, h, body)
+	defer d.putState(state)
+	return state.appendDecoded(dst, h, body)
 }
 
-func (d *Decoder) take() (*decoderState, error) {
+func (d *Decoder) takeState() (*decoderState, error) {
 	select {
-	case u := <-d.idle:
-		return u, nil
+	case state := <-d.idle:
+		return state, nil
 	default:
 		return d.newState()
 	}
 }
 
-func (d *Decoder) put(u *decoderState) {
+func (d *Decoder) putState(state *decoderState) {
 	if d.wipe {
-		u.scrub(&d.scrub)
+		state.scrub(&d.scrubFrames)
 	}
 	select {
-	case d.idle <- u:
+	case d.idle <- state:
 	default: // the pool is full
 	}
 }
@@ -128,7 +128,7 @@ const (
 	frameDictionary = 0b11
 )
 
-func (s *decoderState) append(dst []byte, h Header, body []byte) ([]byte, error) {
+func (s *decoderState) appendDecoded(dst []byte, h Header, body []byte) ([]byte, error) {
 	frame := binary.LittleEndian.AppendUint32(s.frame[:0], frameMagic)
 	if h.Dictionary == 0 {
 		frame = append(frame, frameHeader)
@@ -145,13 +145,13 @@ func (s *decoderState) append(dst []byte, h Header, body []byte) ([]byte, error)
 	grown := slices.Grow(dst, h.RawBytes+decodeSlackBytes)
 	// The capacity is capped, so a value that expands beyond its declared length fails instead of
 	// growing the buffer.
-	out, err := s.z.DecodeAll(frame, grown[start:start:start+h.RawBytes+decodeSlackBytes])
+	out, err := s.decoder.DecodeAll(frame, grown[start:start:start+h.RawBytes+decodeSlackBytes])
 	s.longest = max(s.longest, h.RawBytes)
 	if err != nil {
-		return dst, badValue(err.Error())
+		return dst, corruptValueError(err.Error())
 	}
 	if len(out) != h.RawBytes {
-		return dst, badValue("it is not as long as it says")
+		return dst, corruptValueError("it is not as long as it says")
 	}
 	return grown[:start+len(out)], nil
 }

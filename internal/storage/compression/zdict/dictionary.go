@@ -23,14 +23,14 @@ func AppendDictionary(dst []byte, d Dictionary) []byte {
 	invariant.Assert(len(d.Name) <= NameBytesMax && len(d.Bytes) <= DictionaryBytesMax, "dictionary %d is too large", d.ID)
 	start := len(dst)
 	dst = append(dst, make([]byte, recordHeaderBytes)...)
-	head := dst[start:]
-	head[recordVersionOff] = recordVersion
-	binary.LittleEndian.PutUint32(head[recordIDOff:], d.ID)
-	binary.LittleEndian.PutUint64(head[recordTrainedOff:], uint64(d.Trained.UnixMilli()))
-	binary.LittleEndian.PutUint32(head[recordSamplesOff:], d.Samples)
-	binary.LittleEndian.PutUint32(head[recordRatioOff:], uint32(d.Ratio*1000+0.5))
-	binary.LittleEndian.PutUint32(head[recordNameBytesOff:], uint32(len(d.Name)))
-	binary.LittleEndian.PutUint32(head[recordDictBytesOff:], uint32(len(d.Bytes)))
+	header := dst[start:]
+	header[recordVersionOff] = recordVersion
+	binary.LittleEndian.PutUint32(header[recordIDOff:], d.ID)
+	binary.LittleEndian.PutUint64(header[recordTrainedOff:], uint64(d.Trained.UnixMilli()))
+	binary.LittleEndian.PutUint32(header[recordSamplesOff:], d.Samples)
+	binary.LittleEndian.PutUint32(header[recordRatioOff:], uint32(d.Ratio*1000+0.5))
+	binary.LittleEndian.PutUint32(header[recordNameBytesOff:], uint32(len(d.Name)))
+	binary.LittleEndian.PutUint32(header[recordDictBytesOff:], uint32(len(d.Bytes)))
 	dst = append(dst, d.Name...)
 	dst = append(dst, d.Bytes...)
 	record := dst[start:]
@@ -42,32 +42,32 @@ func AppendDictionary(dst []byte, d Dictionary) []byte {
 // other fields are copied. It may return a *CorruptError or *NewerFormatError.
 func DecodeDictionary(src []byte) (Dictionary, error) {
 	if len(src) < recordHeaderBytes {
-		return Dictionary{}, badDictionary("it is shorter than its header")
+		return Dictionary{}, corruptDictionaryError("it is shorter than its header")
 	}
 	if checksum(src, recordChecksumOff) == binary.LittleEndian.Uint64(src[recordChecksumOff:]) && src[recordVersionOff] > recordVersion {
 		return Dictionary{}, &NewerFormatError{What: "dictionary", Found: uint32(src[recordVersionOff]), Readable: recordVersion}
 	}
 	if src[recordVersionOff] != recordVersion || src[recordZeroOff]|src[recordZeroOff+1]|src[recordZeroOff+2] != 0 {
-		return Dictionary{}, badDictionary("it is of an unknown version")
+		return Dictionary{}, corruptDictionaryError("it is of an unknown version")
 	}
-	name := uint64(binary.LittleEndian.Uint32(src[recordNameBytesOff:]))
-	bytes := uint64(binary.LittleEndian.Uint32(src[recordDictBytesOff:]))
-	if name > NameBytesMax || bytes > DictionaryBytesMax || recordHeaderBytes+name+bytes != uint64(len(src)) {
-		return Dictionary{}, badDictionary("its lengths do not agree")
+	nameBytes := uint64(binary.LittleEndian.Uint32(src[recordNameBytesOff:]))
+	dictBytes := uint64(binary.LittleEndian.Uint32(src[recordDictBytesOff:]))
+	if nameBytes > NameBytesMax || dictBytes > DictionaryBytesMax || recordHeaderBytes+nameBytes+dictBytes != uint64(len(src)) {
+		return Dictionary{}, corruptDictionaryError("its lengths do not agree")
 	}
 	if binary.LittleEndian.Uint64(src[recordChecksumOff:]) != checksum(src, recordChecksumOff) {
-		return Dictionary{}, badDictionary("its checksum does not agree")
+		return Dictionary{}, corruptDictionaryError("its checksum does not agree")
 	}
 	d := Dictionary{
 		ID:      binary.LittleEndian.Uint32(src[recordIDOff:]),
 		Trained: time.UnixMilli(int64(binary.LittleEndian.Uint64(src[recordTrainedOff:]))).UTC(),
 		Samples: binary.LittleEndian.Uint32(src[recordSamplesOff:]),
 		Ratio:   float64(binary.LittleEndian.Uint32(src[recordRatioOff:])) / 1000,
-		Name:    string(src[recordHeaderBytes : recordHeaderBytes+name]),
-		Bytes:   src[recordHeaderBytes+name:],
+		Name:    string(src[recordHeaderBytes : recordHeaderBytes+nameBytes]),
+		Bytes:   src[recordHeaderBytes+nameBytes:],
 	}
 	if d.ID == 0 {
-		return Dictionary{}, badDictionary("it has no id")
+		return Dictionary{}, corruptDictionaryError("it has no id")
 	}
 	return d, nil
 }
@@ -80,4 +80,6 @@ func checksum(b []byte, off int) uint64 {
 	return h.Sum64()
 }
 
-func badDictionary(reason string) error { return &CorruptError{What: "dictionary", Reason: reason} }
+func corruptDictionaryError(reason string) error {
+	return &CorruptError{What: "dictionary", Reason: reason}
+}

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-func TestDictionary_KeepsEveryField(t *testing.T) {
-	want := trained(t, 0x01020304)
+func TestDictionary_RoundTripsEveryField(t *testing.T) {
+	want := trainDictionary(t, 0x01020304)
 	got, err := zdict.DecodeDictionary(zdict.AppendDictionary(nil, want))
 	if err != nil {
 		t.Fatal(err)
@@ -24,8 +24,8 @@ func TestDictionary_KeepsEveryField(t *testing.T) {
 	}
 }
 
-func TestDictionary_FindsEveryFlippedBit(t *testing.T) {
-	d := trained(t, 1)
+func TestDictionary_DetectsEveryFlippedBit(t *testing.T) {
+	d := trainDictionary(t, 1)
 	d.Bytes = d.Bytes[:50]
 	b := zdict.AppendDictionary(nil, d)
 	for bit := range len(b) * 8 {
@@ -38,8 +38,8 @@ func TestDictionary_FindsEveryFlippedBit(t *testing.T) {
 }
 
 func TestCopies_RoundTrip(t *testing.T) {
-	want := zdict.Copies{Next: 9, Dictionaries: []zdict.Dictionary{trained(t, 1), trained(t, 8)}}
-	f := func(sealer zdict.Sealer) {
+	want := zdict.Copies{Next: 9, Dictionaries: []zdict.Dictionary{trainDictionary(t, 1), trainDictionary(t, 8)}}
+	check := func(sealer zdict.Sealer) {
 		t.Helper()
 		file, err := zdict.AppendCopies(nil, want, sealer)
 		if err != nil {
@@ -53,14 +53,14 @@ func TestCopies_RoundTrip(t *testing.T) {
 			t.Errorf("copies (-got +want):\n%s", diff)
 		}
 	}
-	f(nil)
-	f(xorSealer{key: 0x5a})
+	check(nil)
+	check(xorSealer{key: 0x5a})
 }
 
 // An encrypted file contains no fragments of the samples, and an unencrypted file is rejected when
 // a Sealer is set.
 func TestCopies_AreSealed(t *testing.T) {
-	c := zdict.Copies{Next: 2, Dictionaries: []zdict.Dictionary{trained(t, 1)}}
+	c := zdict.Copies{Next: 2, Dictionaries: []zdict.Dictionary{trainDictionary(t, 1)}}
 	sealed, err := zdict.AppendCopies(nil, c, xorSealer{key: 0x5a})
 	if err != nil {
 		t.Fatal(err)
@@ -69,15 +69,15 @@ func TestCopies_AreSealed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const piece = `"companies/`
-	if !contains(plaintext, piece) || contains(sealed, piece) {
-		t.Errorf("%q is in the unencrypted file: %v, in the sealed file: %v; want true, false", piece, contains(plaintext, piece), contains(sealed, piece))
+	const fragment = `"companies/`
+	if !contains(plaintext, fragment) || contains(sealed, fragment) {
+		t.Errorf("%q is in the unencrypted file: %v, in the sealed file: %v; want true, false", fragment, contains(plaintext, fragment), contains(sealed, fragment))
 	}
-	var refused *zdict.SealedError
-	if _, err := zdict.DecodeCopies(sealed, nil); !errors.As(err, &refused) || !refused.Sealed || fault.Of(err) != fault.Forbidden {
+	var sealedErr *zdict.SealedError
+	if _, err := zdict.DecodeCopies(sealed, nil); !errors.As(err, &sealedErr) || !sealedErr.Sealed || fault.Of(err) != fault.Forbidden {
 		t.Errorf("sealed file without a key: got %v, want *SealedError", err)
 	}
-	if _, err := zdict.DecodeCopies(plaintext, xorSealer{key: 0x5a}); !errors.As(err, &refused) || refused.Sealed {
+	if _, err := zdict.DecodeCopies(plaintext, xorSealer{key: 0x5a}); !errors.As(err, &sealedErr) || sealedErr.Sealed {
 		t.Errorf("unencrypted file with a key: got %v, want *SealedError", err)
 	}
 	if _, err := zdict.DecodeCopies(sealed, xorSealer{key: 0x5b}); fault.Of(err) != fault.Corrupt {
@@ -94,9 +94,9 @@ type brokenSealer struct{ xorSealer }
 
 func (brokenSealer) Seal(dst, _, _ []byte) ([]byte, error) { return dst, errBroken }
 
-func contains(b []byte, piece string) bool {
-	for i := range len(b) - len(piece) {
-		if string(b[i:i+len(piece)]) == piece {
+func contains(b []byte, fragment string) bool {
+	for i := range len(b) - len(fragment) {
+		if string(b[i:i+len(fragment)]) == fragment {
 			return true
 		}
 	}
@@ -104,10 +104,10 @@ func contains(b []byte, piece string) bool {
 }
 
 func TestMergeCopies_PrefersNewerFile(t *testing.T) {
-	d := func(id uint32, name string) zdict.Dictionary { return zdict.Dictionary{ID: id, Name: name} }
-	older := zdict.Copies{Next: 3, Dictionaries: []zdict.Dictionary{d(1, "a"), d(2, "older")}}
-	newer := zdict.Copies{Next: 4, Dictionaries: []zdict.Dictionary{d(2, "newer"), d(3, "c")}}
-	want := zdict.Copies{Next: 4, Dictionaries: []zdict.Dictionary{d(1, "a"), d(2, "newer"), d(3, "c")}}
+	dictionary := func(id uint32, name string) zdict.Dictionary { return zdict.Dictionary{ID: id, Name: name} }
+	older := zdict.Copies{Next: 3, Dictionaries: []zdict.Dictionary{dictionary(1, "a"), dictionary(2, "older")}}
+	newer := zdict.Copies{Next: 4, Dictionaries: []zdict.Dictionary{dictionary(2, "newer"), dictionary(3, "c")}}
+	want := zdict.Copies{Next: 4, Dictionaries: []zdict.Dictionary{dictionary(1, "a"), dictionary(2, "newer"), dictionary(3, "c")}}
 	for _, got := range []zdict.Copies{zdict.MergeCopies(older, newer), zdict.MergeCopies(newer, older)} {
 		if diff := cmp.Diff(got, want); diff != "" {
 			t.Errorf("merged (-got +want):\n%s", diff)
@@ -118,7 +118,7 @@ func TestMergeCopies_PrefersNewerFile(t *testing.T) {
 // FuzzDecodeCopies checks that DecodeCopies never panics, and that every file it accepts encodes to
 // the same bytes. It fixes the checksum first, because no input would get past it otherwise.
 func FuzzDecodeCopies(f *testing.F) {
-	d := trained(f, 1)
+	d := trainDictionary(f, 1)
 	d.Bytes = d.Bytes[:64]
 	file, err := zdict.AppendCopies(nil, zdict.Copies{Next: 2, Dictionaries: []zdict.Dictionary{d, d}}, nil)
 	if err != nil {
@@ -131,15 +131,15 @@ func FuzzDecodeCopies(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := zdict.AppendCopies(nil, c, nil)
-		if err != nil || string(again) != string(b) {
-			t.Errorf("%q encodes again as %q, %v, want the same bytes", b, again, err)
+		encoded, err := zdict.AppendCopies(nil, c, nil)
+		if err != nil || string(encoded) != string(b) {
+			t.Errorf("%q encodes again as %q, %v, want the same bytes", b, encoded, err)
 		}
 	})
 }
 
 func FuzzDecodeDictionary(f *testing.F) {
-	d := trained(f, 1)
+	d := trainDictionary(f, 1)
 	f.Add(zdict.AppendDictionary(nil, d))
 	d.Bytes = d.Bytes[:64]
 	f.Add(zdict.AppendDictionary(nil, d))
@@ -149,8 +149,8 @@ func FuzzDecodeDictionary(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again := zdict.AppendDictionary(nil, d); string(again) != string(b) {
-			t.Errorf("%q encodes again as %q, want the same bytes", b, again)
+		if encoded := zdict.AppendDictionary(nil, d); string(encoded) != string(b) {
+			t.Errorf("%q encodes again as %q, want the same bytes", b, encoded)
 		}
 		dec, err := zdict.NewDecoder(&d, zdict.DecoderOptions{})
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 // allocate.
 type Encoder struct {
 	id      uint32
-	z       *zstd.Encoder
+	encoder *zstd.Encoder
 	longest int    // length of the longest value since the last Scrub
 	scratch []byte // output buffer for Scrub
 }
@@ -25,7 +25,7 @@ type Encoder struct {
 func NewEncoder(d *Dictionary) (*Encoder, error) {
 	e := &Encoder{}
 	options := []zstd.EOption{
-		zstd.WithEncoderLevel(level), zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true),
+		zstd.WithEncoderLevel(encoderLevel), zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true),
 		zstd.WithEncoderCRC(false), // pages and rows have their own checksums
 		zstd.WithSingleSegment(true),
 	}
@@ -39,8 +39,8 @@ func NewEncoder(d *Dictionary) (*Encoder, error) {
 		options = append(options, zstd.WithWindowSize(dictionaryWindowBytes), zstd.WithEncoderDict(d.Bytes))
 	}
 	var err error
-	if e.z, err = zstd.NewWriter(nil, options...); err != nil {
-		return nil, badDictionary(err.Error())
+	if e.encoder, err = zstd.NewWriter(nil, options...); err != nil {
+		return nil, corruptDictionaryError(err.Error())
 	}
 	return e, nil
 }
@@ -50,10 +50,10 @@ func NewEncoder(d *Dictionary) (*Encoder, error) {
 func checkID(d *Dictionary) error {
 	info, err := zstd.InspectDictionary(d.Bytes)
 	if err != nil {
-		return badDictionary(err.Error())
+		return corruptDictionaryError(err.Error())
 	}
 	if info.ID() != d.ID || d.ID == 0 {
-		return badDictionary(fmt.Sprintf("it is number %d and calls itself %d", d.ID, info.ID()))
+		return corruptDictionaryError(fmt.Sprintf("it is number %d and calls itself %d", d.ID, info.ID()))
 	}
 	return nil
 }
@@ -69,13 +69,13 @@ func (e *Encoder) Append(dst, value []byte) []byte {
 	}
 	e.longest = max(e.longest, len(value))
 	start := len(dst)
-	dst = e.z.EncodeAll(value, slices.Grow(dst, len(value)+encodeOverheadBytes))
+	dst = e.encoder.EncodeAll(value, slices.Grow(dst, len(value)+encodeOverheadBytes))
 	body := frameBody(dst[start:], e.id, len(value))
 	// The stored header is never longer than zstd's frame header, so the blocks can be moved down
 	// in place.
-	head := appendHeader(dst[:start], e.id, len(value))
-	invariant.Assert(len(head)-start+len(body) <= len(dst)-start, "header of a compressed value has %d bytes", len(head)-start)
-	dst = append(head, body...)
+	header := appendHeader(dst[:start], e.id, len(value))
+	invariant.Assert(len(header)-start+len(body) <= len(dst)-start, "header of a compressed value has %d bytes", len(header)-start)
+	dst = append(header, body...)
 	if len(dst)-start > len(value)-len(value)/savingsDivisor {
 		return AppendPlain(dst[:start], value)
 	}

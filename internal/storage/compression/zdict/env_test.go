@@ -10,7 +10,7 @@ import (
 )
 
 // trainDictionary returns a dictionary for the first era of orders.
-func trained(t testing.TB, id uint32) zdict.Dictionary {
+func trainDictionary(t testing.TB, id uint32) zdict.Dictionary {
 	t.Helper()
 	got, err := zdict.Train(id, compressiontest.NewOrders(1).Many(512), nil)
 	if err != nil {

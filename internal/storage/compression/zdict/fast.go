@@ -37,25 +37,25 @@ func DecodeFast(dst, stored []byte) ([]byte, error) {
 	case !h.Fast:
 		return dst, &UnknownDictionaryError{ID: h.Dictionary}
 	}
-	return appendFast(dst, h, body)
+	return appendFastDecoded(dst, h, body)
 }
 
 func decodeFastHeader(block []byte) (h Header, rest []byte, err error) {
 	raw, err := s2.DecodedLen(block)
 	if err != nil || raw == 0 || raw > RawBytesMax {
-		return h, nil, badValue("its length is malformed")
+		return h, nil, corruptValueError("its length is malformed")
 	}
 	if raw/fastExpansionMax > len(block) {
-		return h, nil, badValue("it could not become as long as it says")
+		return h, nil, corruptValueError("it could not become as long as it says")
 	}
 	return Header{Compressed: true, Fast: true, RawBytes: raw}, block, nil
 }
 
-func appendFast(dst []byte, h Header, block []byte) ([]byte, error) {
+func appendFastDecoded(dst []byte, h Header, block []byte) ([]byte, error) {
 	start := len(dst)
 	grown := slices.Grow(dst, h.RawBytes)
 	if _, err := s2.Decode(grown[start:start+h.RawBytes], block); err != nil {
-		return dst, badValue(err.Error())
+		return dst, corruptValueError(err.Error())
 	}
 	return grown[:start+h.RawBytes], nil
 }

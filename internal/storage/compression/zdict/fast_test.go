@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-func TestEncodeFast_MatchesRawValues(t *testing.T) {
+func TestEncodeFast_RoundTripsRandomValues(t *testing.T) {
 	set, err := zdict.NewSet()
 	if err != nil {
 		t.Fatal(err)
@@ -23,17 +23,17 @@ func TestEncodeFast_MatchesRawValues(t *testing.T) {
 		if len(stored) > len(value)+1 {
 			t.Fatalf("a value of %d bytes is stored as %d, want at most one more", len(value), len(stored))
 		}
-		for what, decode := range map[string]func(dst, stored []byte) ([]byte, error){"DecodeFast": zdict.DecodeFast, "Set.Append": set.Append} {
+		for name, decode := range map[string]func(dst, stored []byte) ([]byte, error){"DecodeFast": zdict.DecodeFast, "Set.Append": set.Append} {
 			got, err := decode([]byte("before"), stored)
 			if err != nil || string(got) != "before"+string(value) {
-				t.Fatalf("%s: a value of %d bytes decoded to %d bytes, %v, want the original", what, len(value), len(got)-len("before"), err)
+				t.Fatalf("%s: a value of %d bytes decoded to %d bytes, %v, want the original", name, len(value), len(got)-len("before"), err)
 			}
 		}
 	})
 }
 
 func TestDecodeFast_RejectsDictionaryAndMalformedValues(t *testing.T) {
-	d := trained(t, 7)
+	d := trainDictionary(t, 7)
 	got, err := zdict.DecodeFast([]byte("before"), newEncoder(t, &d).Append(nil, compressiontest.NewOrders(2).Next()))
 	var unknown *zdict.UnknownDictionaryError
 	if !errors.As(err, &unknown) || unknown.ID != 7 || string(got) != "before" {

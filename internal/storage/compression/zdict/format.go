@@ -77,7 +77,7 @@ const (
 	copiesMagicOff        = 0
 	copiesVersionOff      = 8
 	copiesFlagsOff        = 12
-	copiesBodyOff         = 16
+	copiesBodyLengthOff   = 16
 	copiesChecksumOff     = 24
 	copiesHeaderBytes     = 32
 	copiesAssociatedBytes = 16

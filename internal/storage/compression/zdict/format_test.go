@@ -13,7 +13,7 @@ import (
 )
 
 // The offsets in docs/format/compression.md must match the constants in the code.
-func TestFormat_AgreesWithTheDocument(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	text, err := os.ReadFile("../../../../docs/format/compression.md")
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 		},
 		{
 			row(copiesMagicOff, 8, "magic"), row(copiesVersionOff, 4, "version"), row(copiesFlagsOff, 4, "flags"),
-			row(copiesBodyOff, 8, "body"), row(copiesChecksumOff, 8, "checksum"), fmt.Sprintf("%d … body", copiesHeaderBytes),
+			row(copiesBodyLengthOff, 8, "body"), row(copiesChecksumOff, 8, "checksum"), fmt.Sprintf("%d … body", copiesHeaderBytes),
 		},
 		{row(bodyNextOff, 4, "next"), row(bodyCountOff, 4, "number"), fmt.Sprintf("%d … records", bodyHeaderBytes)},
 	}
@@ -42,7 +42,7 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 		fmt.Sprintf("kind: 0x%X", kindFast), fmt.Sprintf("magic: %q", copiesMagic),
 		fmt.Sprintf("version: %d", recordVersion), fmt.Sprintf("version: %d", copiesVersion), fmt.Sprintf("%d = the body is encrypted", flagSealed),
 		fmt.Sprintf("bytes 0 to %d", copiesAssociatedBytes-1), CopyNames()[0], CopyNames()[1],
-		fmt.Sprintf("at most %d |", NameBytesMax), "at most " + thousands(DictionaryBytesMax), "1 to " + thousands(RawBytesMax),
+		fmt.Sprintf("at most %d |", NameBytesMax), "at most " + formatThousands(DictionaryBytesMax), "1 to " + formatThousands(RawBytesMax),
 	} {
 		if !strings.Contains(string(text), phrase) {
 			t.Errorf("docs/format/compression.md does not contain %q", phrase)
@@ -100,7 +100,7 @@ func documentedExample(t *testing.T, text string) []byte {
 }
 
 // formatThousands formats n with thousands separators.
-func thousands(n int) string {
+func formatThousands(n int) string {
 	digits := slices.Collect(strings.SplitSeq(fmt.Sprint(n), ""))
 	for i := len(digits) - 3; i > 0; i -= 3 {
 		digits = slices.Insert(digits, i, ",")

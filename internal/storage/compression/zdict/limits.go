@@ -59,5 +59,5 @@ const (
 
 	// encoderLevel is the zstd compression level. With a dictionary, the fastest level also gave
 	// smaller output, with a third of the memory.
-	level = zstd.SpeedFastest
+	encoderLevel = zstd.SpeedFastest
 )

@@ -17,7 +17,7 @@ func (e *Encoder) Scrub() {
 	if e.longest == 0 {
 		return
 	}
-	e.scratch = e.z.EncodeAll(scrubText(min(e.longest, windowBytes)), e.scratch[:0])
+	e.scratch = e.encoder.EncodeAll(scrubText(min(e.longest, windowBytes)), e.scratch[:0])
 	e.longest = 0
 }
 
@@ -26,9 +26,9 @@ func (s *decoderState) scrub(frames *scrubFrames) {
 	if s.longest == 0 {
 		return
 	}
-	text, frame := frames.frameFor(s.longest)
-	s.scratch = slices.Grow(s.scratch[:0], text+decodeSlackBytes)
-	if _, err := s.z.DecodeAll(frame, s.scratch); err != nil {
+	textBytes, frame := frames.dummyFrame(s.longest)
+	s.scratch = slices.Grow(s.scratch[:0], textBytes+decodeSlackBytes)
+	if _, err := s.decoder.DecodeAll(frame, s.scratch); err != nil {
 		invariant.Assert(false, "cannot decode the scrub frame: %v", err)
 	}
 	clear(s.frame[:cap(s.frame)])
@@ -64,15 +64,15 @@ type scrubFrames struct {
 
 // dummyFrame returns the dummy frame for values of n bytes, and its decompressed length. A
 // decoder's buffers hold at most one block, so n is capped at that size.
-func (s *scrubFrames) frameFor(n int) (textBytes int, frame []byte) {
-	class := bits.Len(uint(min(n, blockBytesMax) - 1))
-	text := max(1<<10, 2<<class)
+func (s *scrubFrames) dummyFrame(n int) (textBytes int, frame []byte) {
+	sizeClass := bits.Len(uint(min(n, blockBytesMax) - 1))
+	length := max(1<<10, 2<<sizeClass)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.frames[class] == nil {
+	if s.frames[sizeClass] == nil {
 		e, err := NewEncoder(nil)
 		invariant.Assert(err == nil, "encoder without dictionary: %v", err)
-		s.frames[class] = e.z.EncodeAll(scrubText(1<<class), nil)
+		s.frames[sizeClass] = e.encoder.EncodeAll(scrubText(1<<sizeClass), nil)
 	}
-	return text, s.frames[class]
+	return length, s.frames[sizeClass]
 }

@@ -25,7 +25,7 @@ func markedValues() [][]byte {
 
 // TestScrub_ErasesValuesFromMemory searches all memory reachable from an encoder and a decoder, up
 // to the capacity of each buffer.
-func TestScrub_LeavesNothingOfValues(t *testing.T) {
+func TestScrub_ErasesValuesFromMemory(t *testing.T) {
 	samples := make([][]byte, 100)
 	for i := range samples {
 		samples[i] = []byte(strings.Repeat(`{"Name":"Ada","City":"London","No":`, 2+i%5) + string(rune('a'+i%26)))
@@ -50,7 +50,7 @@ func TestScrub_LeavesNothingOfValues(t *testing.T) {
 		seenDirty := 0
 		for i, value := range markedValues() {
 			stored := enc.Append(nil, value)
-			if found := find(enc, marker); found != "" {
+			if found := findInMemory(enc, marker); found != "" {
 				seenDirty++
 			}
 			for range 2 {
@@ -61,14 +61,14 @@ func TestScrub_LeavesNothingOfValues(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if find(plain, marker) != "" {
+			if findInMemory(plain, marker) != "" {
 				seenDirty++
 			}
-			if found := find(wiping, marker); found != "" {
+			if found := findInMemory(wiping, marker); found != "" {
 				t.Errorf("value %d, dictionary %v: the decoder still has the marker in %s", i, d != nil, found)
 			}
 			enc.Scrub()
-			if found := find(enc, marker); found != "" {
+			if found := findInMemory(enc, marker); found != "" {
 				t.Errorf("value %d, dictionary %v: the encoder still has the marker in %s", i, d != nil, found)
 			}
 		}
@@ -80,7 +80,7 @@ func TestScrub_LeavesNothingOfValues(t *testing.T) {
 
 // findInMemory returns the field path of a byte slice or array that is reachable from root and
 // contains text, or "" if there is none.
-func find(root any, text string) string {
+func findInMemory(root any, text string) string {
 	w := walker{text: text, seen: map[unsafe.Pointer]bool{}}
 	w.walk(reflect.ValueOf(root), reflect.TypeOf(root).String())
 	return w.found
@@ -128,16 +128,16 @@ func (w *walker) walkSlice(v reflect.Value, path string) {
 	if v.Cap() == 0 {
 		return
 	}
-	whole := v.Slice(0, v.Cap())
+	fullCapacity := v.Slice(0, v.Cap())
 	if v.Type().Elem().Kind() == reflect.Uint8 {
-		if bytes.Contains(whole.Bytes(), []byte(w.text)) {
+		if bytes.Contains(fullCapacity.Bytes(), []byte(w.text)) {
 			w.found = path
 		}
 		return
 	}
 	if !isScalar(v.Type().Elem()) {
-		for i := range whole.Len() {
-			w.walk(whole.Index(i), path+"[]")
+		for i := range fullCapacity.Len() {
+			w.walk(fullCapacity.Index(i), path+"[]")
 		}
 	}
 }

@@ -42,7 +42,7 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error
 	var best TrainResult
 	// Short segments suit varied values, and long segments suit uniform ones, so try both.
 	for _, segmentBytes := range []int{256, 1024} {
-		t, err := trainWith(id, train, heldOut, segmentBytes)
+		t, err := trainWithSegmentSize(id, train, heldOut, segmentBytes)
 		if err != nil {
 			return TrainResult{}, err
 		}
@@ -67,10 +67,10 @@ func splitSamples(samples [][]byte) (train, heldOut [][]byte) {
 	return train, heldOut
 }
 
-func trainWith(id uint32, train, heldOut [][]byte, segmentBytes int) (TrainResult, error) {
+func trainWithSegmentSize(id uint32, train, heldOut [][]byte, segmentBytes int) (TrainResult, error) {
 	content := coverContent(train, DictionaryBytes, segmentBytes)
 	bytes, err := zstd.BuildDict(zstd.BuildDictOptions{
-		ID: id, Contents: train, History: content, Offsets: [3]int{1, 4, 8}, Level: level,
+		ID: id, Contents: train, History: content, Offsets: [3]int{1, 4, 8}, Level: encoderLevel,
 	})
 	if err != nil {
 		return TrainResult{}, &UntrainableError{Err: err}

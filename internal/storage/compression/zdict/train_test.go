@@ -10,7 +10,7 @@ import (
 )
 
 func TestTrain_ImprovesCompressionRatio(t *testing.T) {
-	d := trained(t, 1)
+	d := trainDictionary(t, 1)
 	ratio := func(e *zdict.Encoder, orders *compressiontest.Orders) float64 {
 		raw, stored := 0, 0
 		for _, v := range orders.Many(500) {
@@ -19,66 +19,66 @@ func TestTrain_ImprovesCompressionRatio(t *testing.T) {
 		}
 		return float64(raw) / float64(stored)
 	}
-	without := ratio(newEncoder(t, nil), compressiontest.NewOrders(9))
-	with := ratio(newEncoder(t, &d), compressiontest.NewOrders(9))
+	plainRatio := ratio(newEncoder(t, nil), compressiontest.NewOrders(9))
+	trainedRatio := ratio(newEncoder(t, &d), compressiontest.NewOrders(9))
 	drifted := compressiontest.NewOrders(9)
 	drifted.Era = 1
-	after := ratio(newEncoder(t, &d), drifted)
-	t.Logf("ratio: %.2f without a dictionary, %.2f with, %.2f with it after a drift", without, with, after)
-	if with < 2*without || with < 4 {
-		t.Errorf("ratio %.2f with the dictionary, %.2f without, want at least 4 and twice as much", with, without)
+	driftedRatio := ratio(newEncoder(t, &d), drifted)
+	t.Logf("ratio: %.2f without a dictionary, %.2f with, %.2f with it after a drift", plainRatio, trainedRatio, driftedRatio)
+	if trainedRatio < 2*plainRatio || trainedRatio < 4 {
+		t.Errorf("ratio %.2f with the dictionary, %.2f without, want at least 4 and twice as much", trainedRatio, plainRatio)
 	}
-	if after > with/1.5 {
-		t.Errorf("ratio after a drift = %.2f, before = %.2f, want it lower by a factor of 1.5", after, with)
+	if driftedRatio > trainedRatio/1.5 {
+		t.Errorf("ratio after a drift = %.2f, before = %.2f, want it lower by a factor of 1.5", driftedRatio, trainedRatio)
 	}
-	if d.Ratio < with*0.9 || d.Ratio > with*1.1 {
-		t.Errorf("training estimated a ratio of %.2f, but it is %.2f", d.Ratio, with)
+	if d.Ratio < trainedRatio*0.9 || d.Ratio > trainedRatio*1.1 {
+		t.Errorf("training estimated a ratio of %.2f, but it is %.2f", d.Ratio, trainedRatio)
 	}
 }
 
 func TestTrain_SameSamplesGiveSameDictionary(t *testing.T) {
-	if !bytes.Equal(trained(t, 5).Bytes, trained(t, 5).Bytes) {
+	if !bytes.Equal(trainDictionary(t, 5).Bytes, trainDictionary(t, 5).Bytes) {
 		t.Error("equal samples made different dictionaries")
 	}
 }
 
 // Any kind of samples must produce either a working dictionary or an *UntrainableError.
-func TestTrain_TakesSamplesOfAnyKind(t *testing.T) {
+func TestTrain_HandlesDegenerateSamples(t *testing.T) {
 	orders := compressiontest.NewOrders(1)
-	many := func(n int, make func(i int) []byte) [][]byte {
+	generate := func(n int, sample func(i int) []byte) [][]byte {
 		all := [][]byte{}
 		for i := range n {
-			all = append(all, make(i))
+			all = append(all, sample(i))
 		}
 		return all
 	}
-	f := func(what string, samples [][]byte, wantError bool) {
+	check := func(name string, samples [][]byte, wantError bool) {
 		t.Helper()
 		got, err := zdict.Train(3, samples, nil)
 		if wantError || err != nil {
 			if _, ok := errors.AsType[*zdict.UntrainableError](err); !ok {
-				t.Errorf("%s: got %v, want *UntrainableError", what, err)
+				t.Errorf("%s: got %v, want *UntrainableError", name, err)
 			}
 			return
 		}
 		d := zdict.Dictionary{ID: 3, Bytes: got.Bytes}
 		enc, dec := newEncoder(t, &d), newDecoder(t, &d)
 		for _, v := range samples {
-			if back, err := dec.Append(nil, enc.Append(nil, v)); err != nil || !bytes.Equal(back, v) {
-				t.Fatalf("%s: a sample does not round-trip (error: %v)", what, err)
+			if decoded, err := dec.Append(nil, enc.Append(nil, v)); err != nil || !bytes.Equal(decoded, v) {
+				t.Fatalf("%s: a sample does not round-trip (error: %v)", name, err)
 			}
 		}
 	}
-	f("none", nil, true)
-	f("too few", orders.Many(zdict.SamplesMin-1), true)
-	f("just enough", orders.Many(zdict.SamplesMin), false)
-	f("empty", many(100, func(int) []byte { return nil }), true)
-	f("noise", many(100, func(int) []byte { return orders.Noise(500) }), false)
-	f("all the same", many(100, func(int) []byte { return []byte("the same value again and again, whatever the number") }), false)
-	f("one byte each", many(100, func(i int) []byte { return []byte{byte(i)} }), true)
-	f("one letter", many(100, func(i int) []byte { return bytes.Repeat([]byte{'a'}, 100+i) }), false)
-	f("two letters", many(100, func(i int) []byte { return bytes.Repeat([]byte{'a', 'b'}, 50+i) }), false)
-	f("longer than SampleBytesMax", many(100, func(int) []byte { return bytes.Repeat(orders.Next(), 5) }), false)
+	check("none", nil, true)
+	check("too few", orders.Many(zdict.SamplesMin-1), true)
+	check("just enough", orders.Many(zdict.SamplesMin), false)
+	check("empty", generate(100, func(int) []byte { return nil }), true)
+	check("noise", generate(100, func(int) []byte { return orders.Noise(500) }), false)
+	check("all the same", generate(100, func(int) []byte { return []byte("the same value again and again, whatever the number") }), false)
+	check("one byte each", generate(100, func(i int) []byte { return []byte{byte(i)} }), true)
+	check("one letter", generate(100, func(i int) []byte { return bytes.Repeat([]byte{'a'}, 100+i) }), false)
+	check("two letters", generate(100, func(i int) []byte { return bytes.Repeat([]byte{'a', 'b'}, 50+i) }), false)
+	check("longer than SampleBytesMax", generate(100, func(int) []byte { return bytes.Repeat(orders.Next(), 5) }), false)
 }
 
 func FuzzTrain(f *testing.F) {
@@ -98,8 +98,8 @@ func FuzzTrain(f *testing.F) {
 			return
 		}
 		d := zdict.Dictionary{ID: 1, Bytes: got.Bytes}
-		if back, err := newDecoder(t, &d).Append(nil, newEncoder(t, &d).Append(nil, text)); err != nil || !bytes.Equal(back, text) {
-			t.Fatalf("a value of %d bytes decoded to %d bytes, %v, want the original", len(text), len(back), err)
+		if decoded, err := newDecoder(t, &d).Append(nil, newEncoder(t, &d).Append(nil, text)); err != nil || !bytes.Equal(decoded, text) {
+			t.Fatalf("a value of %d bytes decoded to %d bytes, %v, want the original", len(text), len(decoded), err)
 		}
 	})
 }

@@ -28,33 +28,33 @@ func AppendPlain(dst, value []byte) []byte {
 // RawBytes never exceeds what the body could expand to, nor RawBytesMax unless the value is plain.
 func DecodeHeader(stored []byte) (h Header, body []byte, err error) {
 	if len(stored) == 0 {
-		return h, nil, badValue("it is empty")
+		return h, nil, corruptValueError("it is empty")
 	}
 	switch body = stored[1:]; stored[0] {
 	case kindPlain:
 		return Header{RawBytes: len(body)}, body, nil
 	case kindCompressed:
-		return decodeCompressed(body)
+		return decodeCompressedHeader(body)
 	case kindFast:
 		return decodeFastHeader(body)
 	default:
-		return h, nil, badValue("it is of an unknown kind")
+		return h, nil, corruptValueError("it is of an unknown kind")
 	}
 }
 
-func decodeCompressed(body []byte) (h Header, rest []byte, err error) {
+func decodeCompressedHeader(body []byte) (h Header, rest []byte, err error) {
 	id, n := binary.Uvarint(body)
 	if n <= 0 || id > 1<<32-1 {
-		return h, nil, badValue("its dictionary's id is malformed")
+		return h, nil, corruptValueError("its dictionary's id is malformed")
 	}
 	body = body[n:]
 	raw, n := binary.Uvarint(body)
 	if n <= 0 || raw == 0 || raw > RawBytesMax {
-		return h, nil, badValue("its length is malformed")
+		return h, nil, corruptValueError("its length is malformed")
 	}
 	body = body[n:]
 	if blocks := uint64(len(body)) / blockStoredBytesMin; raw > blocks*blockBytesMax {
-		return h, nil, badValue("it could not become as long as it says")
+		return h, nil, corruptValueError("it could not become as long as it says")
 	}
 	return Header{Compressed: true, Dictionary: uint32(id), RawBytes: int(raw)}, body, nil
 }
@@ -66,4 +66,6 @@ func appendHeader(dst []byte, id uint32, rawBytes int) []byte {
 	return binary.AppendUvarint(dst, uint64(rawBytes))
 }
 
-func badValue(reason string) error { return &CorruptError{What: "compressed value", Reason: reason} }
+func corruptValueError(reason string) error {
+	return &CorruptError{What: "compressed value", Reason: reason}
+}

@@ -18,73 +18,73 @@ import (
 )
 
 func TestValue_RoundTrips(t *testing.T) {
-	d := trained(t, 300)
+	d := trainDictionary(t, 300)
 	orders := compressiontest.NewOrders(2)
 	pairs := []struct {
 		enc *zdict.Encoder
 		dec *zdict.Decoder
 	}{{newEncoder(t, nil), newDecoder(t, nil)}, {newEncoder(t, &d), newDecoder(t, &d)}}
-	f := func(what string, value []byte, wantCompressed bool) {
+	check := func(name string, value []byte, wantCompressed bool) {
 		t.Helper()
 		for _, p := range pairs {
 			stored := p.enc.Append([]byte("before"), value)
 			if string(stored[:6]) != "before" {
-				t.Fatalf("%s: the existing contents of dst were overwritten", what)
+				t.Fatalf("%s: the existing contents of dst were overwritten", name)
 			}
 			stored = stored[6:]
 			h, _, err := zdict.DecodeHeader(stored)
 			if err != nil {
-				t.Fatalf("%s: %v", what, err)
+				t.Fatalf("%s: %v", name, err)
 			}
 			want := zdict.Header{RawBytes: len(value), Compressed: wantCompressed}
 			if wantCompressed {
 				want.Dictionary = p.enc.ID()
 			}
 			if diff := cmp.Diff(h, want); diff != "" {
-				t.Errorf("%s: header (-got +want):\n%s", what, diff)
+				t.Errorf("%s: header (-got +want):\n%s", name, diff)
 			}
 			got, err := p.dec.Append([]byte("before"), stored)
 			if err != nil || string(got[:6]) != "before" || !bytes.Equal(got[6:], value) {
-				t.Errorf("%s: a value of %d bytes decoded to %d bytes, %v, want the original", what, len(value), len(got)-6, err)
+				t.Errorf("%s: a value of %d bytes decoded to %d bytes, %v, want the original", name, len(value), len(got)-6, err)
 			}
 			if len(stored) > len(value)+1 {
-				t.Errorf("%s: %d bytes are stored as %d, want at most one more", what, len(value), len(stored))
+				t.Errorf("%s: %d bytes are stored as %d, want at most one more", name, len(value), len(stored))
 			}
 		}
 	}
 	order := orders.Next()
-	f("order", order, true)
-	f("empty", nil, false)
-	f("one byte", []byte{7}, false)
-	f("below CompressBytesMin", bytes.Repeat([]byte("a"), zdict.CompressBytesMin-1), false)
-	f("just long enough", bytes.Repeat([]byte("a"), zdict.CompressBytesMin), true)
-	f("noise", orders.Noise(5000), false)
-	f("noise longer than a block", orders.Noise(300_000), false)
-	f("long, across blocks", bytes.Repeat(order, 1000), true)
+	check("order", order, true)
+	check("empty", nil, false)
+	check("one byte", []byte{7}, false)
+	check("below CompressBytesMin", bytes.Repeat([]byte("a"), zdict.CompressBytesMin-1), false)
+	check("just long enough", bytes.Repeat([]byte("a"), zdict.CompressBytesMin), true)
+	check("noise", orders.Noise(5000), false)
+	check("noise longer than a block", orders.Noise(300_000), false)
+	check("long, across blocks", bytes.Repeat(order, 1000), true)
 	if testing.Short() { // the remaining cases need four times their size in memory, too much for small machines
 		return
 	}
-	f("RawBytesMax", make([]byte, zdict.RawBytesMax), true)
-	f("too long", make([]byte, zdict.RawBytesMax+1), false)
+	check("RawBytesMax", make([]byte, zdict.RawBytesMax), true)
+	check("too long", make([]byte, zdict.RawBytesMax+1), false)
 }
 
-func TestValue_BecomesTheSameBytesEachTime(t *testing.T) {
-	d := trained(t, 1)
+func TestValue_EncodesDeterministically(t *testing.T) {
+	d := trainDictionary(t, 1)
 	orders := compressiontest.NewOrders(3)
-	e, again := newEncoder(t, &d), newEncoder(t, &d)
+	e, otherEncoder := newEncoder(t, &d), newEncoder(t, &d)
 	for range 200 {
 		v := orders.Next()
 		first := e.Append(nil, v)
 		e.Append(nil, orders.Next()) // encoding another value in between must not affect the output
-		if !bytes.Equal(first, e.Append(nil, v)) || !bytes.Equal(first, again.Append(nil, v)) {
+		if !bytes.Equal(first, e.Append(nil, v)) || !bytes.Equal(first, otherEncoder.Append(nil, v)) {
 			t.Fatal("encoding the same value twice gave different bytes")
 		}
 	}
 }
 
-func TestDecoder_MatchesRawValues(t *testing.T) {
-	d := trained(t, 7)
-	enc, none := newEncoder(t, &d), newEncoder(t, nil)
+func TestDecoder_RoundTripsRandomValues(t *testing.T) {
+	d := trainDictionary(t, 7)
+	enc, plainEncoder := newEncoder(t, &d), newEncoder(t, nil)
 	set, err := zdict.NewSet()
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +99,7 @@ func TestDecoder_MatchesRawValues(t *testing.T) {
 		value = append(value, rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "noise")...)
 		e := enc
 		if rapid.Bool().Draw(t, "without dictionary") {
-			e = none
+			e = plainEncoder
 		}
 		got, err := set.Append(nil, e.Append(nil, value))
 		if err != nil || !bytes.Equal(got, value) {
@@ -109,7 +109,7 @@ func TestDecoder_MatchesRawValues(t *testing.T) {
 }
 
 func TestDecoder_IsSafeForConcurrentUse(t *testing.T) {
-	d := trained(t, 1)
+	d := trainDictionary(t, 1)
 	dec := newDecoder(t, &d)
 	values := compressiontest.NewOrders(4).Many(64)
 	stored := make([][]byte, len(values))
@@ -117,9 +117,9 @@ func TestDecoder_IsSafeForConcurrentUse(t *testing.T) {
 	for i, v := range values {
 		stored[i] = enc.Append(nil, v)
 	}
-	var running sync.WaitGroup
+	var wg sync.WaitGroup
 	for g := range 8 {
-		running.Go(func() {
+		wg.Go(func() {
 			var dst []byte
 			for i := range 300 {
 				n := (i*7 + g) % len(values)
@@ -131,11 +131,11 @@ func TestDecoder_IsSafeForConcurrentUse(t *testing.T) {
 			}
 		})
 	}
-	running.Wait()
+	wg.Wait()
 }
 
 func TestDecoder_RejectsWrongDictionary(t *testing.T) {
-	one, two := trained(t, 1), trained(t, 2)
+	one, two := trainDictionary(t, 1), trainDictionary(t, 2)
 	stored := newEncoder(t, &one).Append(nil, compressiontest.NewOrders(5).Next())
 	var unknown *zdict.UnknownDictionaryError
 	if _, err := newDecoder(t, &two).Append(nil, stored); !errors.As(err, &unknown) || unknown.ID != 1 || fault.Of(err) != fault.Corrupt {
@@ -169,7 +169,7 @@ func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 		}
 		return body
 	}(bomb)
-	f := func(what string, declared uint64, body []byte, allocMax uint64) {
+	wantRejected := func(name string, declared uint64, body []byte, allocMax uint64) {
 		t.Helper()
 		stored := binary.AppendUvarint([]byte{0xC1, 0}, declared)
 		stored = append(stored, body...)
@@ -179,19 +179,19 @@ func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 		_, err := dec.Append(nil, stored)
 		runtime.ReadMemStats(&after)
 		if fault.Of(err) != fault.Corrupt {
-			t.Errorf("%s: got %v, want corrupt", what, err)
+			t.Errorf("%s: got %v, want corrupt", name, err)
 		}
 		if got := after.TotalAlloc - before.TotalAlloc; got > allocMax {
-			t.Errorf("%s: %d bytes were allocated, want at most %d", what, got, allocMax)
+			t.Errorf("%s: %d bytes were allocated, want at most %d", name, got, allocMax)
 		}
 	}
-	const fixed = 1 << 20 // the decoder's own memory
-	f("decompression bomb with a small declared length", 100, body, fixed)
-	f("short body with a large declared length", zdict.RawBytesMax, body[:40], fixed)
-	f("declared length above RawBytesMax", zdict.RawBytesMax+1, body, fixed)
-	f("trailing second frame", 64, append([]byte{3, 2, 0, 'a'}, secondFrame(t)...), fixed)
+	const decoderBytes = 1 << 20 // the decoder's own memory
+	wantRejected("decompression bomb with a small declared length", 100, body, decoderBytes)
+	wantRejected("short body with a large declared length", zdict.RawBytesMax, body[:40], decoderBytes)
+	wantRejected("declared length above RawBytesMax", zdict.RawBytesMax+1, body, decoderBytes)
+	wantRejected("trailing second frame", 64, append([]byte{3, 2, 0, 'a'}, secondFrame(t)...), decoderBytes)
 	// the race detector doubles the allocation
-	f("body shorter than the declared length", zdict.RawBytesMax, body[:len(body)-4], 2*zdict.RawBytesMax+fixed)
+	wantRejected("body shorter than the declared length", zdict.RawBytesMax, body[:len(body)-4], 2*zdict.RawBytesMax+decoderBytes)
 }
 
 // secondFrame returns a complete zstd frame that expands to 32 MiB.
@@ -206,7 +206,7 @@ func secondFrame(t *testing.T) []byte {
 }
 
 func FuzzDecodeValue(f *testing.F) {
-	d := trained(f, 1)
+	d := trainDictionary(f, 1)
 	set, err := zdict.NewSet()
 	if err != nil {
 		f.Fatal(err)

@@ -18,11 +18,11 @@ import (
 )
 
 var (
-	noon     = time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
-	shop     = Owner{DatabaseID: "shop-id", Task: 7}
-	goodKey  = NewKey(&[KeyBytes]byte{1})
-	otherKey = NewKey(&[KeyBytes]byte{2})
-	packings = []Packing{{S2, nil}, {Zstd, nil}, {NoCompression, nil}, {S2, goodKey}, {Zstd, goodKey}, {NoCompression, goodKey}}
+	noon      = time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
+	shopOwner = Owner{DatabaseID: "shop-id", Task: 7}
+	goodKey   = NewKey(&[KeyBytes]byte{1})
+	otherKey  = NewKey(&[KeyBytes]byte{2})
+	packings  = []Packing{{S2, nil}, {Zstd, nil}, {NoCompression, nil}, {S2, goodKey}, {Zstd, goodKey}, {NoCompression, goodKey}}
 )
 
 const secretText = "the clear text of a document"
@@ -34,7 +34,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func ok(t testing.TB, err error) {
+func noError(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -43,14 +43,14 @@ func ok(t testing.TB, err error) {
 
 func wantDamage(t *testing.T, err error, name string) {
 	t.Helper()
-	if d, is := errors.AsType[*DamagedError](err); !is || d.Name != name {
+	if d, ok := errors.AsType[*DamagedError](err); !ok || d.Name != name {
 		t.Fatalf("got %v, want damage of %q", err, name)
 	}
 }
 
 // samplePages returns pages that compress about as well as documents. For every fifth seed they are
 // random bytes.
-func somePages(seed uint64, n int) []byte {
+func samplePages(seed uint64, n int) []byte {
 	b := bytes.Repeat([]byte(secretText), n*PageBytes/len(secretText)+1)[:n*PageBytes]
 	noise := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})
 	if seed%5 == 4 {
@@ -62,7 +62,7 @@ func somePages(seed uint64, n int) []byte {
 	return b
 }
 
-func record(tx storage.TxID) storage.LogRecord {
+func sampleRecord(tx storage.TxID) storage.LogRecord {
 	at := storage.LogPoint{Tx: tx, Hash: uint64(tx) * 31, Time: noon.Add(time.Duration(tx) * time.Second)}
 	return storage.LogRecord{LogPoint: at, Prev: uint64(tx-1) * 31, Bytes: fmt.Appendf(nil, "%s %d", secretText, tx)}
 }
@@ -70,90 +70,90 @@ func record(tx storage.TxID) storage.LogRecord {
 func packLog(p Packing, first, last storage.TxID) (LogFile, []byte) {
 	w := NewLogWriter(p)
 	for tx := first; tx <= last; tx++ {
-		_ = must(0, w.Add(record(tx)))
+		_ = must(0, w.Add(sampleRecord(tx)))
 	}
 	return w.Finish()
 }
 
 // sampleTarget is a target with one of each kind of file.
-type sample struct {
+type sampleTarget struct {
 	*targettest.Memory
 	packing                    Packing
 	timeline                   Timeline
 	full, incremental, logical Manifest
 }
 
-func newSample(t testing.TB, p Packing) *sample {
+func newSampleTarget(t testing.TB, p Packing) *sampleTarget {
 	t.Helper()
-	s := &sample{Memory: targettest.New(), packing: p}
-	s.timeline = Timeline{Owner: shop, Database: "Shop / 🛒", Node: "A", Encrypted: p.Key != nil}
+	s := &sampleTarget{Memory: targettest.New(), packing: p}
+	s.timeline = Timeline{Owner: shopOwner, Database: "Shop / 🛒", Node: "A", Encrypted: p.Key != nil}
 	s.timeline.Start(noon, nil)
-	ok(t, s.timeline.Put(t.Context(), s, p.Key, time.Time{}))
+	noError(t, s.timeline.Put(t.Context(), s, p.Key, time.Time{}))
 	s.full = Manifest{
-		Kind: Snapshot, Owner: shop, Database: s.timeline.Database, Node: "A", Timeline: s.timeline.Name(), Time: noon,
+		Kind: Snapshot, Owner: shopOwner, Database: s.timeline.Database, Node: "A", Timeline: s.timeline.Name(), Time: noon,
 		Encrypted: p.Key != nil, Continuous: true,
 	}
 	s.incremental, s.logical = s.full, s.full
 	s.full.StartChain(noon, nil)
-	s.full.Documents, s.full.Indexes = s.environment(t, &s.full, "", 0, 3), []Environment{*s.environment(t, &s.full, "orders.1f", 0, 1)}
-	s.full.Cluster = s.stream(t, func(f Stream) string { return s.full.ClusterName(f) })
-	ok(t, s.full.Put(t.Context(), s, p.Key))
+	s.full.Documents, s.full.Indexes = s.putEnvironment(t, &s.full, "", 0, 3), []Environment{*s.putEnvironment(t, &s.full, "orders.1f", 0, 1)}
+	s.full.Cluster = s.putStream(t, func(f Stream) string { return s.full.ClusterName(f) })
+	noError(t, s.full.Put(t.Context(), s, p.Key))
 	s.incremental.Follow(&s.full, noon, nil)
-	s.incremental.Documents = s.environment(t, &s.incremental, "", 3, 6)
-	ok(t, s.incremental.Put(t.Context(), s, p.Key))
+	s.incremental.Documents = s.putEnvironment(t, &s.incremental, "", 3, 6)
+	noError(t, s.incremental.Put(t.Context(), s, p.Key))
 	s.logical.Kind, s.logical.Timeline = Logical, ""
 	s.logical.StartChain(noon.Add(time.Second), nil)
-	s.logical.Export = s.stream(t, func(Stream) string { return s.logical.ExportName() })
-	ok(t, s.logical.Put(t.Context(), s, p.Key))
-	s.ship(t, 4, 9)
+	s.logical.Export = s.putStream(t, func(Stream) string { return s.logical.ExportName() })
+	noError(t, s.logical.Put(t.Context(), s, p.Key))
+	s.putLogFile(t, 4, 9)
 	f, b, err := s.timeline.PackCluster(ClusterFile{Index: 12, Time: noon, Tx: 9}, []byte(secretText), p)
-	ok(t, err)
-	ok(t, PutBytes(t.Context(), s, f.Object, b, time.Time{}))
+	noError(t, err)
+	noError(t, PutBytes(t.Context(), s, f.Object, b, time.Time{}))
 	return s
 }
 
-func (s *sample) ship(t testing.TB, first, last storage.TxID) LogFile {
+func (s *sampleTarget) putLogFile(t testing.TB, first, last storage.TxID) LogFile {
 	t.Helper()
 	f, b := packLog(s.packing, first, last)
 	f.Name = s.timeline.LogName(f)
-	ok(t, PutBytes(t.Context(), s, f.Object, b, time.Time{}))
+	noError(t, PutBytes(t.Context(), s, f.Object, b, time.Time{}))
 	return f
 }
 
-func (s *sample) stream(t testing.TB, name func(Stream) string) *Stream {
+func (s *sampleTarget) putStream(t testing.TB, name func(Stream) string) *Stream {
 	t.Helper()
 	var b bytes.Buffer
 	w := NewStreamWriter(&b, s.packing)
 	_ = must(w.Write([]byte(secretText)))
 	f := must(w.Finish())
 	f.Name = name(f)
-	ok(t, PutBytes(t.Context(), s, f.Object, b.Bytes(), time.Time{}))
+	noError(t, PutBytes(t.Context(), s, f.Object, b.Bytes(), time.Time{}))
 	return &f
 }
 
-func (s *sample) environment(t testing.TB, m *Manifest, name string, since, start storage.TxID) *Environment {
+func (s *sampleTarget) putEnvironment(t testing.TB, m *Manifest, name string, since, start storage.TxID) *Environment {
 	t.Helper()
 	w := NewPartWriter(s.packing)
-	ok(t, w.Add(2, somePages(uint64(start), 1)))
+	noError(t, w.Add(2, samplePages(uint64(start), 1)))
 	part, b := w.Finish()
 	part.Name = m.PartName(part)
-	ok(t, PutBytes(t.Context(), s, part.Object, b, time.Time{}))
+	noError(t, PutBytes(t.Context(), s, part.Object, b, time.Time{}))
 	tail, b := packLog(s.packing, start+1, start+2)
 	tail.Name = m.TailName(tail)
-	ok(t, PutBytes(t.Context(), s, tail.Object, b, time.Time{}))
+	noError(t, PutBytes(t.Context(), s, tail.Object, b, time.Time{}))
 	return &Environment{
-		Name: name, Header: []byte("header"), Since: since, Start: record(start).LogPoint,
-		End: record(start + 2).LogPoint, Parts: []Part{part}, Tail: []LogFile{tail},
+		Name: name, Header: []byte("header"), Since: since, Start: sampleRecord(start).LogPoint,
+		End: sampleRecord(start + 2).LogPoint, Parts: []Part{part}, Tail: []LogFile{tail},
 	}
 }
 
 func TestPart_RoundTrip(t *testing.T) {
 	for seed, packing := range packings {
-		rng, m := rand.New(rand.NewPCG(uint64(seed), 0)), targettest.New()
+		rng, target := rand.New(rand.NewPCG(uint64(seed), 0)), targettest.New()
 		w, reader := NewPartWriter(packing), PartReader{}
 		for round, pages := range []int{1, 150, 8} { // reuses the writer and the reader
 			want, got := map[storage.PageNo]string{}, map[storage.PageNo]string{}
-			into := func(all map[storage.PageNo]string) func(storage.PageNo, []byte) error {
+			collectPages := func(all map[storage.PageNo]string) func(storage.PageNo, []byte) error {
 				return func(no storage.PageNo, b []byte) error {
 					for page := range slices.Chunk(b, PageBytes) {
 						all[no], no = string(page), no+1
@@ -162,17 +162,17 @@ func TestPart_RoundTrip(t *testing.T) {
 				}
 			}
 			for w.Pages() < pages {
-				no, b := storage.PageNo(rng.IntN(200)), somePages(rng.Uint64N(1000), min(1+rng.IntN(20), pages-w.Pages()))
-				ok(t, errors.Join(w.Add(no, b), into(want)(no, b)))
+				no, b := storage.PageNo(rng.IntN(200)), samplePages(rng.Uint64N(1000), min(1+rng.IntN(20), pages-w.Pages()))
+				noError(t, errors.Join(w.Add(no, b), collectPages(want)(no, b)))
 			}
 			part, b := w.Finish()
 			part.Name = fmt.Sprint(round)
-			ok(t, PutBytes(t.Context(), m, part.Object, b, time.Time{}))
-			ok(t, reader.Read(t.Context(), m, packing.Key, part, into(got)))
-			x := must(OpenPart(t.Context(), m, packing.Key, part))
-			frames := append(must(x.ReadFrames(t.Context(), m, 0, 1)), must(x.ReadFrames(t.Context(), m, 1, 99))...)
+			noError(t, PutBytes(t.Context(), target, part.Object, b, time.Time{}))
+			noError(t, reader.Read(t.Context(), target, packing.Key, part, collectPages(got)))
+			index := must(OpenPart(t.Context(), target, packing.Key, part))
+			frames := append(must(index.ReadFrames(t.Context(), target, 0, 1)), must(index.ReadFrames(t.Context(), target, 1, 99))...)
 			for no := range storage.PageNo(230) {
-				frame, off, found := x.Locate(no)
+				frame, off, found := index.Locate(no)
 				if got[no] != want[no] || found != (want[no] != "") || found && string(frames[frame][off:][:PageBytes]) != want[no] {
 					t.Fatalf("packing %d, part %d: page %d differs", seed, round, no)
 				}
@@ -184,17 +184,17 @@ func TestPart_RoundTrip(t *testing.T) {
 // A range read cannot check the part's SHA-256, so every byte must be covered by another checksum.
 func TestPart_RangeReadsDetectEachChangedByte(t *testing.T) {
 	for _, packing := range []Packing{{}, {Zstd, goodKey}} {
-		w, m := NewPartWriter(packing), targettest.New()
-		ok(t, w.Add(5, make([]byte, PageBytes)))
+		w, target := NewPartWriter(packing), targettest.New()
+		noError(t, w.Add(5, make([]byte, PageBytes)))
 		part, b := w.Finish()
 		part.Name = "part"
 		for i := range b {
 			changed := slices.Clone(b)
 			changed[i] ^= 1 << (i % 8)
-			m.SetFile("part", changed)
-			x, err := OpenPart(t.Context(), m, packing.Key, part)
+			target.SetFile("part", changed)
+			index, err := OpenPart(t.Context(), target, packing.Key, part)
 			if err == nil {
-				_, err = x.ReadFrames(t.Context(), m, 0, 1)
+				_, err = index.ReadFrames(t.Context(), target, 0, 1)
 			}
 			wantDamage(t, err, "part")
 		}
@@ -211,15 +211,15 @@ func TestStages_KeepOverlappingPartsApart(t *testing.T) {
 func TestStream_RoundTripsAndDetectsDamage(t *testing.T) {
 	for _, packing := range packings {
 		for _, size := range []int{0, 1, FrameBytes, 2*FrameBytes + 5} {
-			want, m := somePages(1, 17)[:size], targettest.New()
+			want, target := samplePages(1, 17)[:size], targettest.New()
 			var b bytes.Buffer
 			w := NewStreamWriter(&b, packing)
 			_, _ = must(w.Write(want[:size/3])), must(w.Write(want[size/3:]))
 			s := must(w.Finish())
 			s.Name = "s"
 			read := func(stored []byte) ([]byte, error) {
-				m.SetFile("s", append([]byte{}, stored...))
-				r, err := OpenStream(t.Context(), m, packing.Key, s)
+				target.SetFile("s", append([]byte{}, stored...))
+				r, err := OpenStream(t.Context(), target, packing.Key, s)
 				if err != nil {
 					return nil, err
 				}
@@ -240,8 +240,8 @@ func TestStream_RoundTripsAndDetectsDamage(t *testing.T) {
 }
 
 func TestLog_YieldsEachRecordOnce(t *testing.T) {
-	s := newSample(t, Packing{Key: goodKey})
-	a, b, c := s.ship(t, 2, 6), s.ship(t, 4, 8), s.ship(t, 10, 11)
+	s := newSampleTarget(t, Packing{Key: goodKey})
+	a, b, c := s.putLogFile(t, 2, 6), s.putLogFile(t, 4, 8), s.putLogFile(t, 10, 11)
 	read := func(l Log) (string, error) {
 		var txs []storage.TxID
 		l.Encrypted = true
@@ -249,18 +249,18 @@ func TestLog_YieldsEachRecordOnce(t *testing.T) {
 			if err != nil {
 				return "", err
 			}
-			if diff := cmp.Diff(record(r.Tx), r); diff != "" {
+			if diff := cmp.Diff(sampleRecord(r.Tx), r); diff != "" {
 				t.Error(diff)
 			}
 			txs = append(txs, r.Tx)
 		}
 		return fmt.Sprint(txs), nil
 	}
-	after := record(2).LogPoint
+	after := sampleRecord(2).LogPoint
 	if got := must(read(Log{After: after, Files: []LogFile{a, b}, UpTo: 7})); got != "[3 4 5 6 7]" {
 		t.Error(got)
 	}
-	if got := must(read(Log{After: after, Files: []LogFile{a, b}, UpTo: 7, NotAfter: record(5).Time})); got != "[3 4 5]" {
+	if got := must(read(Log{After: after, Files: []LogFile{a, b}, UpTo: 7, NotAfter: sampleRecord(5).Time})); got != "[3 4 5]" {
 		t.Error(got)
 	}
 	_, err := read(Log{After: after, Files: []LogFile{a, b, c}, UpTo: 11})
@@ -270,18 +270,18 @@ func TestLog_YieldsEachRecordOnce(t *testing.T) {
 	_, err = read(Log{After: storage.LogPoint{Tx: 2, Hash: 1}, Files: []LogFile{a}, UpTo: 4})
 	wantDamage(t, err, a.Name)
 	s.packing.Key = nil
-	plain := s.ship(t, 2, 6)
+	plain := s.putLogFile(t, 2, 6)
 	_, err = read(Log{After: after, Files: []LogFile{plain}, UpTo: 4})
 	wantDamage(t, err, plain.Name)
 }
 
 func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
 	for _, packing := range []Packing{{}, {Key: goodKey}} {
-		s := newSample(t, packing)
+		s := newSampleTarget(t, packing)
 		for tx := range storage.TxID(50) {
-			s.ship(t, 10+tx, 10+tx)
+			s.putLogFile(t, 10+tx, 10+tx)
 		}
-		ok(t, s.timeline.Put(t.Context(), s, packing.Key, time.Time{})) // a second Put writes nothing
+		noError(t, s.timeline.Put(t.Context(), s, packing.Key, time.Time{})) // a second Put writes nothing
 		s.SetFile("notes.txt", []byte("a user's"))
 		before := len(s.Calls())
 		c := must(List(t.Context(), s, packing.Key))
@@ -312,11 +312,11 @@ func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
 }
 
 func TestList_AcceptsMovedChain(t *testing.T) {
-	s := newSample(t, Packing{Key: goodKey})
+	s := newSampleTarget(t, Packing{Key: goodKey})
 	for _, folder := range []string{"", "old/renamed/"} {
 		moved := targettest.New()
 		for _, name := range s.Names() {
-			if rest, in := strings.CutPrefix(name, s.full.Folder+"/"); in {
+			if rest, inChain := strings.CutPrefix(name, s.full.Folder+"/"); inChain {
 				moved.SetFile(folder+rest, s.File(name))
 			}
 		}
@@ -325,20 +325,20 @@ func TestList_AcceptsMovedChain(t *testing.T) {
 			t.Fatalf("List = %+v, want exactly the stored backups and files, with nothing unreadable or unclaimed", c)
 		}
 		for _, o := range c.Backups[0].Objects() {
-			ok(t, Check(t.Context(), moved, o))
+			noError(t, Check(t.Context(), moved, o))
 		}
 	}
 }
 
 func TestList_ConfirmsMissingFilesByName(t *testing.T) {
-	s := newSample(t, Packing{})
+	s := newSampleTarget(t, Packing{})
 	name := s.full.Documents.Parts[0].Name
 	b := s.File(name)
 	s.SetFile(name, nil)
 	if faults := must(List(t.Context(), s, nil)).Backups[0].Faults; len(faults) != 1 || faults[0].Name != name || faults[0].Damage != Missing {
 		t.Errorf("Faults = %v, want the part reported as missing only while it does not exist", faults)
 	}
-	ok(t, PutBytes(t.Context(), s, Describe(name, b), b, time.Time{}))
+	noError(t, PutBytes(t.Context(), s, Describe(name, b), b, time.Time{}))
 	s.SetFaults(targettest.Every(targettest.List, targettest.Stale))
 	if faults := must(List(t.Context(), s, nil)).Backups[0].Faults; len(faults) > 0 {
 		t.Errorf("Faults = %v, want the part reported as missing only while it does not exist", faults)
@@ -351,16 +351,16 @@ func TestList_ConfirmsMissingFilesByName(t *testing.T) {
 
 func TestPutVerified_DetectsLostAndChangedFiles(t *testing.T) {
 	for _, f := range []targettest.Fault{targettest.Lose, targettest.Shorten, targettest.Flip} {
-		m, b := targettest.New(), []byte(secretText)
-		m.SetFaults(targettest.At(0, f))
-		wantDamage(t, PutBytes(t.Context(), m, Describe("f", b), b, time.Time{}), "f")
+		target, b := targettest.New(), []byte(secretText)
+		target.SetFaults(targettest.At(0, f))
+		wantDamage(t, PutBytes(t.Context(), target, Describe("f", b), b, time.Time{}), "f")
 	}
 }
 
 func TestKey_ReportsWrongOrMissingKey(t *testing.T) {
-	s := newSample(t, Packing{NoCompression, goodKey})
+	s := newSampleTarget(t, Packing{NoCompression, goodKey})
 	for _, name := range s.Names() {
-		if b := s.File(name); bytes.Contains(b, []byte(secretText)) || bytes.Contains(b, []byte(shop.DatabaseID)) {
+		if b := s.File(name); bytes.Contains(b, []byte(secretText)) || bytes.Contains(b, []byte(shopOwner.DatabaseID)) {
 			t.Errorf("%s has clear text", name)
 		}
 	}
@@ -384,17 +384,17 @@ func TestKey_ReportsWrongOrMissingKey(t *testing.T) {
 }
 
 // editAndRehash edits a document and updates its hash, as an attacker who knows the format could.
-func resealed(name string, b []byte, old, with string) []byte {
-	rest := bytes.Replace(b[documentHashed:], []byte(old), []byte(with), 1)
+func editAndRehash(name string, b []byte, old, replacement string) []byte {
+	rest := bytes.Replace(b[documentHashEnd:], []byte(old), []byte(replacement), 1)
 	return append([]byte(documentStart+documentSum(name, rest)), rest...)
 }
 
 func TestManifest_RejectsForeignNamesAndDamage(t *testing.T) {
-	s := newSample(t, Packing{})
+	s := newSampleTarget(t, Packing{})
 	name := s.full.Name()
 	b, id := s.File(name), string(s.full.ID)
 	part := strings.TrimPrefix(s.full.Documents.Parts[0].Name, s.full.Folder+"/")
-	_ = must(DecodeManifest(name, resealed(name, b, part, id+".pages/other"), nil))
+	_ = must(DecodeManifest(name, editAndRehash(name, b, part, id+".pages/other"), nil))
 	for _, edit := range [][2]string{
 		{part, "../" + part},
 		{part, "/" + part},
@@ -412,7 +412,7 @@ func TestManifest_RejectsForeignNamesAndDamage(t *testing.T) {
 		{`"Encrypted": false,` + "\n \"", `"Encrypted": true,"`},
 		{`"Snapshot"`, `"Other"`},
 	} {
-		_, err := DecodeManifest(name, resealed(name, b, edit[0], edit[1]), nil)
+		_, err := DecodeManifest(name, editAndRehash(name, b, edit[0], edit[1]), nil)
 		wantDamage(t, err, name)
 	}
 	_, err := DecodeManifest(s.incremental.Name(), b, nil)
@@ -425,8 +425,8 @@ func TestManifest_RejectsForeignNamesAndDamage(t *testing.T) {
 		_, err = DecodeManifest(name, b[:i], nil)
 		wantDamage(t, err, name)
 	}
-	_, err = DecodeManifest(name, resealed(name, b, `"Format":1,`, `"Format":2,"Content":7,`), nil)
-	if newer, is := errors.AsType[*NewerFormatError](err); !is || newer.Found != 2 {
+	_, err = DecodeManifest(name, editAndRehash(name, b, `"Format":1,`, `"Format":2,"Content":7,`), nil)
+	if newer, ok := errors.AsType[*NewerFormatError](err); !ok || newer.Found != 2 {
 		t.Errorf("DecodeManifest of format 2 = %v, want *NewerFormatError", err)
 	}
 }
@@ -434,7 +434,7 @@ func TestManifest_RejectsForeignNamesAndDamage(t *testing.T) {
 func TestID_NeverCollidesAndSortsAfterItsParent(t *testing.T) {
 	seen := map[string]bool{}
 	random := rand.NewChaCha8([32]byte{})
-	parent := Manifest{Kind: Logical, Owner: shop, Database: strings.Repeat("../%🛒", 99), Node: "A"}
+	parent := Manifest{Kind: Logical, Owner: shopOwner, Database: strings.Repeat("../%🛒", 99), Node: "A"}
 	for i := range 100 {
 		parent.StartChain(noon, random)
 		child := parent

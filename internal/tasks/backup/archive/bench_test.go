@@ -12,20 +12,20 @@ import (
 // BenchmarkPart measures single-core throughput for writing and reading pages, including the file's
 // SHA-256.
 func BenchmarkPart(b *testing.B) {
-	pages := somePages(1, PartPages)
+	pages := samplePages(1, PartPages)
 	for _, packing := range packings {
 		name := fmt.Sprintf("compression=%s/encrypted=%t", [...]string{"s2", "zstd", "none"}[packing.Compression], packing.Key != nil)
 		w := NewPartWriter(packing)
 		write := func() (Part, []byte) {
 			for no := 0; no < PartPages; no += framePages {
-				ok(b, w.Add(storage.PageNo(no), pages[no*PageBytes:][:FrameBytes]))
+				noError(b, w.Add(storage.PageNo(no), pages[no*PageBytes:][:FrameBytes]))
 			}
 			return w.Finish()
 		}
 		part, file := write()
 		part.Name = "part"
-		m := targettest.New()
-		m.SetFile(part.Name, file)
+		target := targettest.New()
+		target.SetFile(part.Name, file)
 		b.Run("write/"+name, func(b *testing.B) {
 			b.SetBytes(int64(len(pages)))
 			b.ReportAllocs()
@@ -38,7 +38,7 @@ func BenchmarkPart(b *testing.B) {
 			b.ReportAllocs()
 			var r PartReader
 			for b.Loop() {
-				ok(b, r.Read(b.Context(), m, packing.Key, part, func(storage.PageNo, []byte) error { return nil }))
+				noError(b, r.Read(b.Context(), target, packing.Key, part, func(storage.PageNo, []byte) error { return nil }))
 			}
 		})
 	}
@@ -46,7 +46,7 @@ func BenchmarkPart(b *testing.B) {
 
 // BenchmarkList lists a week of log files, one for every 5 seconds.
 func BenchmarkList(b *testing.B) {
-	s := newSample(b, Packing{})
+	s := newSampleTarget(b, Packing{})
 	for tx := range storage.TxID(7 * 24 * 720) {
 		at := noon.Add(time.Duration(tx) * 5 * time.Second)
 		s.SetFile(s.timeline.LogName(LogFile{Object: Describe("", []byte{1}), First: 10 + tx, Last: 10 + tx, Earliest: at, Time: at}), []byte{1})

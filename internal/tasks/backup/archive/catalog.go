@@ -19,7 +19,7 @@ type Catalog struct {
 	Backups    []*Backup    // oldest first
 	Logs       []*LogFolder // oldest first
 	Unreadable []Unreadable
-	Loose      []Loose
+	Loose      []UnclaimedFiles
 	Other      []objstore.Object // all other files: each chain's README.txt, and files that Rookery did not write
 }
 
@@ -53,7 +53,7 @@ type Unreadable struct {
 
 // UnclaimedFiles holds the files of one backup that no manifest names. The backup is still running,
 // was interrupted, or has a lost or unreadable manifest.
-type Loose struct {
+type UnclaimedFiles struct {
 	ID     ID
 	Folder string
 	Files  []objstore.Object
@@ -70,11 +70,11 @@ func List(ctx context.Context, t objstore.Target, key *Key) (*Catalog, error) {
 // folder, in a subfolder or under another name, does not belong to the task, which must not count
 // it, add to it or delete it.
 func ListOwn(ctx context.Context, t objstore.Target, key *Key, o Owner) (*Catalog, error) {
-	var last string // the listing is grouped by folder
+	var lastFolder string // the listing is grouped by folder
 	var isOwn bool
 	return list(ctx, t, key, func(name string) bool {
-		if folder, _, _ := strings.Cut(name, "/"); folder != last {
-			last, isOwn = folder, isFolderOf(o, folder)
+		if folder, _, _ := strings.Cut(name, "/"); folder != lastFolder {
+			lastFolder, isOwn = folder, isOwnFolder(o, folder)
 		}
 		return isOwn
 	})
@@ -84,7 +84,7 @@ func ListOwn(ctx context.Context, t objstore.Target, key *Key, o Owner) (*Catalo
 type lister struct {
 	Catalog
 	logs      map[string]*LogFolder
-	loose     map[string]*Loose // by folder and ID
+	unclaimed map[string]*UnclaimedFiles // by folder and ID
 	documents []listedDocument
 }
 
@@ -97,14 +97,14 @@ type listedDocument struct {
 	err    error
 }
 
-func list(ctx context.Context, t objstore.Target, key *Key, wanted func(name string) bool) (*Catalog, error) {
-	l := lister{logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
+func list(ctx context.Context, t objstore.Target, key *Key, include func(name string) bool) (*Catalog, error) {
+	l := lister{logs: map[string]*LogFolder{}, unclaimed: map[string]*UnclaimedFiles{}}
 	count := 0
 	for o, err := range t.List(ctx, "") {
 		if err != nil {
 			return nil, fmt.Errorf("list %s: %w", t.Location(), err)
 		}
-		if !wanted(o.Name) {
+		if !include(o.Name) {
 			continue
 		}
 		if count++; count > FilesMax {
@@ -126,10 +126,10 @@ func list(ctx context.Context, t objstore.Target, key *Key, wanted func(name str
 
 // add classifies one listed file by its name.
 func (l *lister) add(o objstore.Object) {
-	folder, base := folderOf(o.Name), path.Base(o.Name)
+	folder, base := parentFolder(o.Name), path.Base(o.Name)
 	if id, ending, ok := cutID(base); ok {
 		if !isManifestSuffix(ending) {
-			l.addLoose(id, folder, o)
+			l.addUnclaimed(id, folder, o)
 		} else {
 			l.documents = append(l.documents, listedDocument{id: id, name: o.Name})
 		}
@@ -141,22 +141,22 @@ func (l *lister) add(o objstore.Object) {
 			return
 		}
 	}
-	if log := l.logFolder(folderOf(folder)); log != nil && log.add(o, base) {
+	if log := l.logFolder(parentFolder(folder)); log != nil && log.add(o, base) {
 		return
 	}
 	if id, ending, ok := cutID(path.Base(folder)); ok && (ending == pagesSuffix || ending == tailSuffix) {
-		l.addLoose(id, folderOf(folder), o)
+		l.addUnclaimed(id, parentFolder(folder), o)
 		return
 	}
 	l.Other = append(l.Other, o)
 }
 
-func (l *lister) addLoose(id ID, folder string, o objstore.Object) {
-	at := join(folder, string(id))
-	if l.loose[at] == nil {
-		l.loose[at] = &Loose{ID: id, Folder: folder}
+func (l *lister) addUnclaimed(id ID, folder string, o objstore.Object) {
+	key := join(folder, string(id))
+	if l.unclaimed[key] == nil {
+		l.unclaimed[key] = &UnclaimedFiles{ID: id, Folder: folder}
 	}
-	l.loose[at].Files = append(l.loose[at].Files, o)
+	l.unclaimed[key].Files = append(l.unclaimed[key].Files, o)
 }
 
 // logFolder returns the LogFolder for folder, creating it on first use. It returns nil if the
@@ -185,7 +185,7 @@ func (f *LogFolder) add(o objstore.Object, base string) bool {
 		return false
 	}
 	if o.Size != written.Size {
-		f.Faults = append(f.Faults, written.sizeFault(o.Size))
+		f.Faults = append(f.Faults, written.sizeError(o.Size))
 	}
 	return true
 }
@@ -193,10 +193,10 @@ func (f *LogFolder) add(o objstore.Object, base string) bool {
 func (l *lister) readDocuments(ctx context.Context, t objstore.Target, key *Key) error {
 	var wg sync.WaitGroup
 	failures := make([]error, min(listFetchers, len(l.documents)))
-	for first := range failures {
+	for worker := range failures {
 		wg.Go(func() {
-			for i := first; i < len(l.documents) && failures[first] == nil; i += len(failures) {
-				failures[first] = l.documents[i].read(ctx, t, key)
+			for i := worker; i < len(l.documents) && failures[worker] == nil; i += len(failures) {
+				failures[worker] = l.documents[i].read(ctx, t, key)
 			}
 		})
 	}
@@ -250,17 +250,17 @@ func fetchDocument(ctx context.Context, t objstore.Target, name string) ([]byte,
 // claim removes the files of a backup from the unclaimed files, and records a fault for each one
 // that is missing or has the wrong size.
 func (l *lister) claim(ctx context.Context, t objstore.Target, b *Backup) error {
-	loose := cmp.Or(l.loose[join(b.Folder, string(b.ID))], &Loose{})
-	sizes := make(map[string]int64, len(loose.Files))
-	for _, o := range loose.Files {
+	unclaimed := cmp.Or(l.unclaimed[join(b.Folder, string(b.ID))], &UnclaimedFiles{})
+	sizes := make(map[string]int64, len(unclaimed.Files))
+	for _, o := range unclaimed.Files {
 		sizes[o.Name] = o.Size
 	}
-	named := map[string]bool{}
+	inManifest := map[string]bool{}
 	for _, o := range b.Objects() {
 		size, listed := sizes[o.Name]
-		named[o.Name] = true
+		inManifest[o.Name] = true
 		if listed && size != o.Size {
-			b.Faults = append(b.Faults, o.sizeFault(size))
+			b.Faults = append(b.Faults, o.sizeError(size))
 		}
 		if listed {
 			continue
@@ -276,7 +276,7 @@ func (l *lister) claim(ctx context.Context, t objstore.Target, b *Backup) error 
 		}
 		b.Faults = append(b.Faults, &DamagedError{Name: o.Name, Damage: Missing})
 	}
-	loose.Files = slices.DeleteFunc(loose.Files, func(o objstore.Object) bool { return named[o.Name] })
+	unclaimed.Files = slices.DeleteFunc(unclaimed.Files, func(o objstore.Object) bool { return inManifest[o.Name] })
 	return nil
 }
 
@@ -293,12 +293,12 @@ func Exists(ctx context.Context, t objstore.Target, name string) (bool, error) {
 }
 
 func (l *lister) sort() {
-	for _, loose := range l.loose {
-		if len(loose.Files) > 0 {
-			l.Loose = append(l.Loose, *loose)
+	for _, group := range l.unclaimed {
+		if len(group.Files) > 0 {
+			l.Loose = append(l.Loose, *group)
 		}
 	}
-	slices.SortFunc(l.Loose, func(a, b Loose) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
+	slices.SortFunc(l.Loose, func(a, b UnclaimedFiles) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
 	slices.SortFunc(l.Backups, func(a, b *Backup) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
 	slices.SortFunc(l.Unreadable, func(a, b Unreadable) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Name, b.Name)) })
 	slices.SortFunc(l.Logs, func(a, b *LogFolder) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
@@ -312,7 +312,7 @@ func (l *lister) sort() {
 // returns the one that extends furthest, and among those the one with the most files.
 func (c *Catalog) Log(timeline string) (best *LogFolder) {
 	for _, log := range c.Logs {
-		if log.ID.Short() == timeline && (best == nil || slices.Compare(log.extent(), best.extent()) > 0) {
+		if log.ID.Short() == timeline && (best == nil || slices.Compare(log.rank(), best.rank()) > 0) {
 			best = log
 		}
 	}
@@ -321,7 +321,7 @@ func (c *Catalog) Log(timeline string) (best *LogFolder) {
 
 // rank returns the values by which Catalog.Log compares copies of a log: the last transaction, the
 // last index of cluster data, and the number of log files less the number of faults.
-func (f *LogFolder) extent() []uint64 {
+func (f *LogFolder) rank() []uint64 {
 	var tx, index uint64
 	if n := len(f.Files); n > 0 {
 		tx = uint64(f.Files[n-1].Last)
@@ -339,15 +339,15 @@ func ReadmeName(folder string) string { return join(folder, readmeFile) }
 func (c *Catalog) WithFaults(faults ...*DamagedError) *Catalog {
 	result := *c
 	result.Backups, result.Logs = nil, nil
-	within := func(prefix string) []*DamagedError {
+	faultsWithPrefix := func(prefix string) []*DamagedError {
 		return slices.DeleteFunc(slices.Clone(faults), func(f *DamagedError) bool { return !strings.HasPrefix(f.Name, prefix) })
 	}
 	for _, b := range c.Backups {
-		result.Backups = append(result.Backups, &Backup{Manifest: b.Manifest, File: b.File, Faults: within(b.name("."))})
+		result.Backups = append(result.Backups, &Backup{Manifest: b.Manifest, File: b.File, Faults: faultsWithPrefix(b.nameWithSuffix("."))})
 	}
 	for _, log := range c.Logs {
 		copied := *log
-		copied.Faults = within(log.Folder + "/")
+		copied.Faults = faultsWithPrefix(log.Folder + "/")
 		result.Logs = append(result.Logs, &copied)
 	}
 	return &result

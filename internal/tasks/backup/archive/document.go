@@ -15,9 +15,9 @@ import (
 //
 //	{"SHA256":"<of the file's own name, a line feed, and all that follows>","Format":1,"Content":{…}}
 const (
-	documentStart  = `{"SHA256":"`
-	documentFormat = `","Format":`
-	documentHashed = len(documentStart) + 2*sha256.Size
+	documentStart   = `{"SHA256":"`
+	documentFormat  = `","Format":`
+	documentHashEnd = len(documentStart) + 2*sha256.Size
 )
 
 // document is the envelope of a manifest or timeline file. It has either Content, in clear text, or
@@ -54,21 +54,21 @@ func encodeDocument(name string, v any, key *Key) (Object, []byte, error) {
 }
 
 func decodeDocument(name string, b []byte, key *Key, v any) (encrypted bool, err error) {
-	if len(b) < documentHashed || !bytes.HasPrefix(b, []byte(documentStart)) ||
-		string(b[len(documentStart):documentHashed]) != documentSum(name, b[documentHashed:]) {
+	if len(b) < documentHashEnd || !bytes.HasPrefix(b, []byte(documentStart)) ||
+		string(b[len(documentStart):documentHashEnd]) != documentSum(name, b[documentHashEnd:]) {
 		if !bytes.HasSuffix(b, []byte("}\n")) && bytes.HasPrefix([]byte(documentStart), b[:min(len(b), len(documentStart))]) {
 			return false, &DamagedError{Name: name, Damage: Shortened, Detail: "its end is missing"}
 		}
-		return false, damaged(name, "it does not match its SHA-256: it was changed or renamed, or Rookery did not write it")
+		return false, newDamagedError(name, "it does not match its SHA-256: it was changed or renamed, or Rookery did not write it")
 	}
-	digits, _, _ := bytes.Cut(bytes.TrimPrefix(b[documentHashed:], []byte(documentFormat)), []byte(","))
+	digits, _, _ := bytes.Cut(bytes.TrimPrefix(b[documentHashEnd:], []byte(documentFormat)), []byte(","))
 	version, err := strconv.Atoi(string(digits))
 	if err == nil && version > Version {
 		return false, &NewerFormatError{Name: name, Found: version}
 	}
 	var d document
 	if err != nil || json.Unmarshal(b, &d) != nil {
-		return false, damaged(name, "it is not valid JSON")
+		return false, newDamagedError(name, "it is not valid JSON")
 	}
 	if encrypted = d.Encrypted != nil; encrypted {
 		if d.Content, err = decryptDocument(name, d.Encrypted, key); err != nil {
@@ -76,7 +76,7 @@ func decodeDocument(name string, b []byte, key *Key, v any) (encrypted bool, err
 		}
 	}
 	if err := json.Unmarshal(d.Content, v); err != nil {
-		return encrypted, damaged(name, "its content is invalid: %v", err)
+		return encrypted, newDamagedError(name, "its content is invalid: %v", err)
 	}
 	return encrypted, nil
 }
@@ -87,14 +87,14 @@ func decryptDocument(name string, b []byte, key *Key) ([]byte, error) {
 		return nil, err
 	}
 	if u.aead == nil {
-		return nil, damaged(name, "its content is not encrypted")
+		return nil, newDamagedError(name, "its content is not encrypted")
 	}
-	if b, err = u.openFrames(b[headerBytes:], 0, ManifestBytesMax); err != nil {
+	if b, err = u.decodeFrames(b[headerBytes:], 0, ManifestBytesMax); err != nil {
 		return nil, err
 	}
 	b, ok := bytes.CutPrefix(b, []byte(path.Base(name)+"\n"))
 	if !ok {
-		return nil, damaged(name, "it was written under another name")
+		return nil, newDamagedError(name, "it was written under another name")
 	}
 	return b, nil
 }

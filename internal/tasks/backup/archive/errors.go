@@ -33,7 +33,7 @@ func (e *DamagedError) Error() string {
 	return text
 }
 
-func damaged(name, format string, args ...any) error {
+func newDamagedError(name, format string, args ...any) error {
 	return &DamagedError{Name: name, Damage: Changed, Detail: fmt.Sprintf(format, args...)}
 }
 

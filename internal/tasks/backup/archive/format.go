@@ -8,23 +8,23 @@ const Version = 1
 const (
 	magic = "rookbkup"
 
-	versionOff  = 8  // 2 bytes
-	contentOff  = 10 // 1 byte
-	cipherOff   = 11 // 1 byte: a crypt.Algorithm, 0 without encryption
-	keyIDOff    = 16 // 8 bytes
-	saltOff     = 24 // 32 bytes
-	headSumOff  = 56 // 8 bytes: XXH3-64 of the preceding bytes
-	headerBytes = 64
+	versionOff   = 8  // 2 bytes
+	contentOff   = 10 // 1 byte
+	cipherOff    = 11 // 1 byte: a crypt.Algorithm, 0 without encryption
+	keyIDOff     = 16 // 8 bytes
+	saltOff      = 24 // 32 bytes
+	headerSumOff = 56 // 8 bytes: XXH3-64 of the preceding bytes
+	headerBytes  = 64
 )
 
 // A frame consists of these fields, followed by the stored bytes.
 const (
-	frameSumOff    = 0  // 8 bytes: XXH3-64 of the rest of the frame, with the frame's number as the seed
-	storedOff      = 8  // 4 bytes: length of the stored bytes
-	rawOff         = 12 // 4 bytes: length before compression
-	codecOff       = 16 // 1 byte
-	flagsOff       = 17 // 1 byte
-	frameHeadBytes = 18
+	frameSumOff      = 0  // 8 bytes: XXH3-64 of the rest of the frame, with the frame's number as the seed
+	storedLengthOff  = 8  // 4 bytes: length of the stored bytes
+	rawLengthOff     = 12 // 4 bytes: length before compression
+	codecOff         = 16 // 1 byte
+	flagsOff         = 17 // 1 byte
+	frameHeaderBytes = 18
 
 	lastFrame = 1 // flag of a file's last frame
 )
@@ -49,10 +49,10 @@ const (
 
 // A record in a log file consists of these fields, followed by its bytes.
 const (
-	recordTxOff     = 0  // 8 bytes
-	recordHashOff   = 8  // 8 bytes
-	recordPrevOff   = 16 // 8 bytes
-	recordTimeOff   = 24 // 8 bytes: nanoseconds since 1970, 0 if unknown
-	recordLengthOff = 32 // 4 bytes
-	recordHeadBytes = 36
+	recordTxOff       = 0  // 8 bytes
+	recordHashOff     = 8  // 8 bytes
+	recordPrevOff     = 16 // 8 bytes
+	recordTimeOff     = 24 // 8 bytes: nanoseconds since 1970, 0 if unknown
+	recordLengthOff   = 32 // 4 bytes
+	recordHeaderBytes = 36
 )

@@ -51,65 +51,65 @@ var (
 type packer struct {
 	compression Compression
 	aead        cipher.AEAD
-	frames      uint64
+	frameCount  uint64
 	nonce       [crypt.NonceBytes]byte
 }
 
 // start begins a file, and appends its header.
-func (p *packer) start(dst []byte, packing Packing, c contentType) []byte {
+func (p *packer) start(dst []byte, packing Packing, content contentType) []byte {
 	*p = packer{compression: packing.Compression}
-	var h [headerBytes]byte
-	copy(h[:], magic)
-	le.PutUint16(h[versionOff:], Version)
-	h[contentOff] = byte(c)
+	var header [headerBytes]byte
+	copy(header[:], magic)
+	le.PutUint16(header[versionOff:], Version)
+	header[contentOff] = byte(content)
 	if k := packing.Key; k != nil {
-		h[cipherOff] = byte(crypt.Preferred())
-		copy(h[keyIDOff:], k.id[:])
+		header[cipherOff] = byte(crypt.Preferred())
+		copy(header[keyIDOff:], k.id[:])
 		// never from a seeded source: a repeated salt would reveal the contents
-		fillRandom(nil, h[saltOff:headSumOff])
-		p.aead = k.cipherFor(crypt.Preferred(), h[:headSumOff])
+		fillRandom(nil, header[saltOff:headerSumOff])
+		p.aead = k.fileCipher(crypt.Preferred(), header[:headerSumOff])
 	}
-	le.PutUint64(h[headSumOff:], xxh3.Hash(h[:headSumOff]))
-	return append(dst, h[:]...)
+	le.PutUint64(header[headerSumOff:], xxh3.Hash(header[:headerSumOff]))
+	return append(dst, header[:]...)
 }
 
 // appendFrame compresses raw, which has at most FrameBytes, directly into dst, and encrypts it in
 // place.
 func (p *packer) appendFrame(dst, raw []byte, flags byte) []byte {
-	at := len(dst)
-	body := at + frameHeadBytes
-	if need := frameHeadBytes + s2.MaxEncodedLen(len(raw)) + crypt.TagBytes; cap(dst)-at < need {
-		dst = slices.Grow(dst, max(need, at))
+	start := len(dst)
+	body := start + frameHeaderBytes
+	if need := frameHeaderBytes + s2.MaxEncodedLen(len(raw)) + crypt.TagBytes; cap(dst)-start < need {
+		dst = slices.Grow(dst, max(need, start))
 	}
 	dst, codec := p.compress(dst[:body], raw)
 	stored := len(dst) - body
 	if p.aead != nil {
 		stored += crypt.TagBytes
 	}
-	head := dst[at:body]
-	le.PutUint32(head[storedOff:], uint32(stored))
-	le.PutUint32(head[rawOff:], uint32(len(raw)))
+	head := dst[start:body]
+	le.PutUint32(head[storedLengthOff:], uint32(stored))
+	le.PutUint32(head[rawLengthOff:], uint32(len(raw)))
 	head[codecOff], head[flagsOff] = codec, flags
 	if p.aead != nil {
-		le.PutUint64(p.nonce[:], p.frames)
+		le.PutUint64(p.nonce[:], p.frameCount)
 		dst = slices.Grow(dst, crypt.TagBytes)
-		p.aead.Seal(dst[body:body], p.nonce[:], dst[body:], dst[at+storedOff:body])
+		p.aead.Seal(dst[body:body], p.nonce[:], dst[body:], dst[start+storedLengthOff:body])
 		dst = dst[:body+stored]
 	}
-	le.PutUint64(dst[at+frameSumOff:], xxh3.HashSeed(dst[at+storedOff:], p.frames))
-	p.frames++
+	le.PutUint64(dst[start+frameSumOff:], xxh3.HashSeed(dst[start+storedLengthOff:], p.frameCount))
+	p.frameCount++
 	return dst
 }
 
 func (p *packer) compress(dst, raw []byte) ([]byte, byte) {
-	at := len(dst)
+	start := len(dst)
 	switch p.compression {
 	case S2:
-		if n := len(s2.Encode(dst[at:cap(dst)], raw)); n < len(raw) {
-			return dst[:at+n], s2Codec
+		if n := len(s2.Encode(dst[start:cap(dst)], raw)); n < len(raw) {
+			return dst[:start+n], s2Codec
 		}
 	case Zstd:
-		if out := zstdEncoder().EncodeAll(raw, dst); len(out)-at < len(raw) {
+		if out := zstdEncoder().EncodeAll(raw, dst); len(out)-start < len(raw) {
 			return out, zstdCodec
 		}
 	case NoCompression:
@@ -124,45 +124,45 @@ type unpacker struct {
 }
 
 // newUnpacker validates a file's header, and returns an unpacker for its frames.
-func newUnpacker(name string, h []byte, key *Key, c contentType) (unpacker, error) {
+func newUnpacker(name string, header []byte, key *Key, content contentType) (unpacker, error) {
 	u := unpacker{name: name}
 	switch {
-	case len(h) < headerBytes:
+	case len(header) < headerBytes:
 		return u, &DamagedError{Name: name, Damage: Shortened, Detail: "it ends within its header"}
-	case string(h[:len(magic)]) != magic || le.Uint64(h[headSumOff:]) != xxh3.Hash(h[:headSumOff]):
-		return u, damaged(name, "its header is invalid")
-	case le.Uint16(h[versionOff:]) > Version:
-		return u, &NewerFormatError{Name: name, Found: int(le.Uint16(h[versionOff:]))}
-	case contentType(h[contentOff]) != c:
-		return u, damaged(name, "it is another kind of file")
+	case string(header[:len(magic)]) != magic || le.Uint64(header[headerSumOff:]) != xxh3.Hash(header[:headerSumOff]):
+		return u, newDamagedError(name, "its header is invalid")
+	case le.Uint16(header[versionOff:]) > Version:
+		return u, &NewerFormatError{Name: name, Found: int(le.Uint16(header[versionOff:]))}
+	case contentType(header[contentOff]) != content:
+		return u, newDamagedError(name, "it is another kind of file")
 	}
-	a := crypt.Algorithm(h[cipherOff])
-	if a == 0 {
+	algorithm := crypt.Algorithm(header[cipherOff])
+	if algorithm == 0 {
 		return u, nil
 	}
-	if !a.Known() {
-		return u, damaged(name, "its cipher is unknown")
+	if !algorithm.Known() {
+		return u, newDamagedError(name, "its cipher is unknown")
 	}
-	if needed := hex.EncodeToString(h[keyIDOff:saltOff]); needed != key.ID() {
+	if needed := hex.EncodeToString(header[keyIDOff:saltOff]); needed != key.ID() {
 		return u, &KeyError{Name: name, Needed: needed, Given: key.ID()}
 	}
-	u.aead = key.cipherFor(a, h[:headSumOff])
+	u.aead = key.fileCipher(algorithm, header[:headerSumOff])
 	return u, nil
 }
 
 // frameLength returns the length of the frame that begins with head.
 func (u unpacker) frameLength(head []byte) (int, error) {
-	if len(head) < frameHeadBytes {
-		return 0, u.shortened()
+	if len(head) < frameHeaderBytes {
+		return 0, u.shortenedError()
 	}
-	stored := le.Uint32(head[storedOff:])
-	if stored > FrameBytes+crypt.TagBytes || le.Uint32(head[rawOff:]) > FrameBytes {
-		return 0, damaged(u.name, "a frame has an invalid length")
+	stored := le.Uint32(head[storedLengthOff:])
+	if stored > FrameBytes+crypt.TagBytes || le.Uint32(head[rawLengthOff:]) > FrameBytes {
+		return 0, newDamagedError(u.name, "a frame has an invalid length")
 	}
-	return frameHeadBytes + int(stored), nil
+	return frameHeaderBytes + int(stored), nil
 }
 
-func (u unpacker) shortened() error {
+func (u unpacker) shortenedError() error {
 	return &DamagedError{Name: u.name, Damage: Shortened, Detail: "it ends before its last frame"}
 }
 
@@ -173,28 +173,28 @@ type frameBuffers struct {
 }
 
 // decodeFrame decodes frame number n, which is at the start of src. raw points into src or bufs.
-func (u unpacker) open(bufs *frameBuffers, src []byte, n uint64) (raw, rest []byte, last bool, err error) {
+func (u unpacker) decodeFrame(bufs *frameBuffers, src []byte, n uint64) (raw, rest []byte, last bool, err error) {
 	length, err := u.frameLength(src)
 	if err != nil {
 		return nil, nil, false, err
 	}
 	if len(src) < length {
-		return nil, nil, false, u.shortened()
+		return nil, nil, false, u.shortenedError()
 	}
-	if le.Uint64(src[frameSumOff:]) != xxh3.HashSeed(src[storedOff:length], n) {
-		return nil, nil, false, damaged(u.name, "frame %d does not match its checksum", n)
+	if le.Uint64(src[frameSumOff:]) != xxh3.HashSeed(src[storedLengthOff:length], n) {
+		return nil, nil, false, newDamagedError(u.name, "frame %d does not match its checksum", n)
 	}
-	stored := src[frameHeadBytes:length]
+	stored := src[frameHeaderBytes:length]
 	if u.aead != nil {
 		le.PutUint64(bufs.nonce[:], n)
-		if bufs.decrypted, err = u.aead.Open(bufs.decrypted[:0], bufs.nonce[:], stored, src[storedOff:frameHeadBytes]); err != nil {
-			return nil, nil, false, damaged(u.name, "frame %d was changed after it was encrypted", n)
+		if bufs.decrypted, err = u.aead.Open(bufs.decrypted[:0], bufs.nonce[:], stored, src[storedLengthOff:frameHeaderBytes]); err != nil {
+			return nil, nil, false, newDamagedError(u.name, "frame %d was changed after it was encrypted", n)
 		}
 		stored = bufs.decrypted
 	}
-	raw, ok := bufs.decompress(stored, src[codecOff], int(le.Uint32(src[rawOff:])))
+	raw, ok := bufs.decompress(stored, src[codecOff], int(le.Uint32(src[rawLengthOff:])))
 	if !ok {
-		return nil, nil, false, damaged(u.name, "frame %d cannot be decompressed", n)
+		return nil, nil, false, newDamagedError(u.name, "frame %d cannot be decompressed", n)
 	}
 	return raw, src[length:], src[flagsOff]&lastFrame != 0, nil
 }
@@ -228,23 +228,23 @@ func (p *packer) appendFrames(dst, raw []byte) []byte {
 
 // decodeFrames returns the decoded contents of src, which holds the frames from number n to the end
 // of a file.
-func (u unpacker) openFrames(src []byte, n uint64, bytesMax int) ([]byte, error) {
+func (u unpacker) decodeFrames(src []byte, n uint64, bytesMax int) ([]byte, error) {
 	var bufs frameBuffers
 	var all []byte
 	for ; ; n++ {
-		raw, rest, last, err := u.open(&bufs, src, n)
+		raw, rest, last, err := u.decodeFrame(&bufs, src, n)
 		if err != nil {
 			return nil, err
 		}
 		if len(raw) > bytesMax-len(all) {
-			return nil, damaged(u.name, "it holds more than %d bytes", bytesMax)
+			return nil, newDamagedError(u.name, "it holds more than %d bytes", bytesMax)
 		}
 		if cap(all)-len(all) < len(raw) {
 			all = slices.Grow(all, max(len(raw), min(len(all), bytesMax-len(all))))
 		}
 		all, src = append(all, raw...), rest
 		if last && len(src) > 0 {
-			return nil, damaged(u.name, "bytes follow its last frame")
+			return nil, newDamagedError(u.name, "bytes follow its last frame")
 		}
 		if last {
 			return all, nil

@@ -18,13 +18,13 @@ func withChecksums(b []byte) []byte {
 	if b = slices.Clone(b); len(b) < headerBytes {
 		return b
 	}
-	le.PutUint64(b[headSumOff:], xxh3.Hash(b[:headSumOff]))
+	le.PutUint64(b[headerSumOff:], xxh3.Hash(b[:headerSumOff]))
 	for rest, n := b[headerBytes:], uint64(0); ; n++ {
 		length, err := unpacker{}.frameLength(rest)
 		if err != nil || length > len(rest) {
 			return b
 		}
-		le.PutUint64(rest[frameSumOff:], xxh3.HashSeed(rest[storedOff:length], n))
+		le.PutUint64(rest[frameSumOff:], xxh3.HashSeed(rest[storedLengthOff:length], n))
 		rest = rest[length:]
 	}
 }
@@ -32,8 +32,8 @@ func withChecksums(b []byte) []byte {
 func FuzzPart(f *testing.F) {
 	for _, packing := range []Packing{{S2, nil}, {Zstd, nil}, {S2, goodKey}} {
 		w := NewPartWriter(packing)
-		ok(f, w.Add(3, make([]byte, 9*PageBytes)))
-		ok(f, w.Add(1, make([]byte, PageBytes)))
+		noError(f, w.Add(3, make([]byte, 9*PageBytes)))
+		noError(f, w.Add(1, make([]byte, PageBytes)))
 		p, b := w.Finish()
 		f.Add(b, p.Pages, p.IndexOff)
 	}
@@ -76,17 +76,17 @@ func FuzzStream(f *testing.F) {
 			return
 		}
 		got, err := io.ReadAll(r)
-		want, other := r.openFrames(b[headerBytes:], 0, FileBytesMax)
-		if (err == nil) != (other == nil) || err == nil && !bytes.Equal(got, want) {
-			t.Fatalf("decoding as a stream (%v) and all at once (%v) gave different results", err, other)
+		want, framesErr := r.decodeFrames(b[headerBytes:], 0, FileBytesMax)
+		if (err == nil) != (framesErr == nil) || err == nil && !bytes.Equal(got, want) {
+			t.Fatalf("decoding as a stream (%v) and all at once (%v) gave different results", err, framesErr)
 		}
 	})
 }
 
 func FuzzDocument(f *testing.F) {
-	s := newSample(f, Packing{})
+	s := newSampleTarget(f, Packing{})
 	for _, name := range []string{s.full.Name(), s.logical.Name(), s.timeline.FileName()} {
-		f.Add(name, s.File(name)[documentHashed:])
+		f.Add(name, s.File(name)[documentHashEnd:])
 	}
 	f.Fuzz(func(t *testing.T, name string, rest []byte) {
 		b := append([]byte(documentStart+documentSum(name, rest)), rest...)
@@ -96,7 +96,7 @@ func FuzzDocument(f *testing.F) {
 			return
 		}
 		for _, o := range m.Objects() {
-			if inside, in := strings.CutPrefix(o.Name, join(m.Folder, "")); !in || path.Clean("/"+inside) != "/"+inside {
+			if relative, inFolder := strings.CutPrefix(o.Name, join(m.Folder, "")); !inFolder || path.Clean("/"+relative) != "/"+relative {
 				t.Fatalf("manifest %q names %q, want a clean path inside its folder", name, o.Name)
 			}
 		}
@@ -105,13 +105,13 @@ func FuzzDocument(f *testing.F) {
 }
 
 func FuzzNames(f *testing.F) {
-	for _, name := range newSample(f, Packing{}).Names() {
+	for _, name := range newSampleTarget(f, Packing{}).Names() {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
-		l := lister{logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
+		l := lister{logs: map[string]*LogFolder{}, unclaimed: map[string]*UnclaimedFiles{}}
 		l.add(objstore.Object{Name: name})
-		places := len(l.Other) + len(l.loose) + len(l.documents)
+		places := len(l.Other) + len(l.unclaimed) + len(l.documents)
 		for _, log := range l.Logs {
 			places += len(log.Files) + len(log.Cluster)
 		}

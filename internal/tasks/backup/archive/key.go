@@ -40,7 +40,7 @@ type Key struct {
 // NewKey returns the Key for the given bytes. It does not retain b.
 func NewKey(b *[KeyBytes]byte) *Key {
 	k := &Key{}
-	root := derive(b, nil, rootInfo)
+	root := deriveKey(b, nil, rootInfo)
 	copy(k.root[:], root)
 	clear(root)
 	k.id = crypt.MasterID(&k.root)
@@ -89,8 +89,8 @@ func (k *Key) Unwrap(databaseKey *[KeyBytes]byte, wrapped []byte) error {
 
 // fileCipher returns the cipher of one file. No two files have the same salt, so a nonce has to be
 // unique only within a file.
-func (k *Key) cipherFor(a crypt.Algorithm, salt []byte) cipher.AEAD {
-	key := derive(&k.root, salt, fileInfo)
+func (k *Key) fileCipher(a crypt.Algorithm, salt []byte) cipher.AEAD {
+	key := deriveKey(&k.root, salt, fileInfo)
 	defer clear(key)
 	if a == crypt.ChaCha20Poly1305 {
 		aead, err := chacha20poly1305.New(key)
@@ -104,7 +104,7 @@ func (k *Key) cipherFor(a crypt.Algorithm, salt []byte) cipher.AEAD {
 	return aead
 }
 
-func derive(from *[KeyBytes]byte, salt []byte, info string) []byte {
+func deriveKey(from *[KeyBytes]byte, salt []byte, info string) []byte {
 	key, err := hkdf.Key(sha256.New, from[:], salt, info, KeyBytes)
 	invariant.Assert(err == nil, "HKDF: %v", err)
 	return key

@@ -28,10 +28,10 @@ type LogFile struct {
 
 func (f LogFile) baseName() string {
 	return fmt.Sprintf("%016d-%016d-%d-%d-%d-%d-%s%s",
-		f.First, f.Last, digit(f.AfterGap), nanoseconds(f.Earliest), nanoseconds(f.Time), f.Size, f.SHA256[:sumDigits], logSuffix)
+		f.First, f.Last, boolToDigit(f.AfterGap), encodeTime(f.Earliest), encodeTime(f.Time), f.Size, f.SHA256[:sumDigits], logSuffix)
 }
 
-func digit(b bool) int {
+func boolToDigit(b bool) int {
 	if b {
 		return 1
 	}
@@ -41,7 +41,7 @@ func digit(b bool) int {
 func parseLogName(name, base string) (LogFile, bool) {
 	var n [6]int64
 	sum, ok := parseNumbers(n[:], base, logSuffix)
-	f := LogFile{Object{name, n[5], sum}, storage.TxID(n[0]), storage.TxID(n[1]), timeOf(n[3]), timeOf(n[4]), n[2] == 1}
+	f := LogFile{Object{name, n[5], sum}, storage.TxID(n[0]), storage.TxID(n[1]), decodeTime(n[3]), decodeTime(n[4]), n[2] == 1}
 	return f, ok && f.First > 0 && f.First <= f.Last
 }
 
@@ -85,23 +85,23 @@ func (w *LogWriter) Add(r storage.LogRecord) error {
 		return &TooLargeError{What: "bytes in one log file", Max: FileBytesMax * 3 / 4}
 	case w.rawBytes == 0:
 		w.framer.reset(w.packing, logContent)
-		w.file = LogFile{First: r.Tx, Earliest: timeOf(nanoseconds(r.Time))}
+		w.file = LogFile{First: r.Tx, Earliest: decodeTime(encodeTime(r.Time))}
 	case r.Tx != w.file.Last+1 || r.Prev != w.hash:
 		return fmt.Errorf("BUG: transaction %d does not follow %d in a log file", r.Tx, w.file.Last)
 	}
-	var head [recordHeadBytes]byte
+	var head [recordHeaderBytes]byte
 	le.PutUint64(head[recordTxOff:], uint64(r.Tx))
 	le.PutUint64(head[recordHashOff:], r.Hash)
 	le.PutUint64(head[recordPrevOff:], r.Prev)
-	le.PutUint64(head[recordTimeOff:], uint64(nanoseconds(r.Time)))
+	le.PutUint64(head[recordTimeOff:], uint64(encodeTime(r.Time)))
 	le.PutUint32(head[recordLengthOff:], uint32(len(r.Bytes)))
 	w.framer.write(head[:])
 	w.framer.write(r.Bytes)
-	w.file.Last, w.file.Time, w.hash = r.Tx, timeOf(nanoseconds(r.Time)), r.Hash
+	w.file.Last, w.file.Time, w.hash = r.Tx, decodeTime(encodeTime(r.Time)), r.Hash
 	if w.file.Time.Before(w.file.Earliest) {
 		w.file.Earliest = w.file.Time
 	}
-	w.rawBytes += recordHeadBytes + len(r.Bytes)
+	w.rawBytes += recordHeaderBytes + len(r.Bytes)
 	return nil
 }
 
@@ -139,9 +139,9 @@ func unpackUnlisted(name string, b []byte, key *Key, c contentType) ([]byte, err
 		return nil, err
 	}
 	if key != nil && u.aead == nil {
-		return nil, damaged(name, "it is not encrypted, although its backup is")
+		return nil, newDamagedError(name, "it is not encrypted, although its backup is")
 	}
-	return u.openFrames(b[headerBytes:], 0, FileBytesMax)
+	return u.decodeFrames(b[headerBytes:], 0, FileBytesMax)
 }
 
 func decodeLog(file []byte, key *Key, f LogFile) ([]storage.LogRecord, error) {
@@ -153,14 +153,14 @@ func decodeLog(file []byte, key *Key, f LogFile) ([]storage.LogRecord, error) {
 	var last storage.LogRecord
 	var earliest time.Time
 	for len(b) > 0 {
-		if len(b) < recordHeadBytes || uint64(le.Uint32(b[recordLengthOff:])) > uint64(len(b)-recordHeadBytes) {
-			return nil, damaged(f.Name, "it ends within a record")
+		if len(b) < recordHeaderBytes || uint64(le.Uint32(b[recordLengthOff:])) > uint64(len(b)-recordHeaderBytes) {
+			return nil, newDamagedError(f.Name, "it ends within a record")
 		}
-		end := recordHeadBytes + int(le.Uint32(b[recordLengthOff:]))
-		r := storage.LogRecord{Prev: le.Uint64(b[recordPrevOff:]), Bytes: b[recordHeadBytes:end:end]}
-		r.Tx, r.Hash, r.Time = storage.TxID(le.Uint64(b[recordTxOff:])), le.Uint64(b[recordHashOff:]), timeOf(int64(le.Uint64(b[recordTimeOff:])))
+		end := recordHeaderBytes + int(le.Uint32(b[recordLengthOff:]))
+		r := storage.LogRecord{Prev: le.Uint64(b[recordPrevOff:]), Bytes: b[recordHeaderBytes:end:end]}
+		r.Tx, r.Hash, r.Time = storage.TxID(le.Uint64(b[recordTxOff:])), le.Uint64(b[recordHashOff:]), decodeTime(int64(le.Uint64(b[recordTimeOff:])))
 		if r.Tx != f.First+storage.TxID(len(records)) || len(records) > 0 && r.Prev != last.Hash {
-			return nil, damaged(f.Name, "transaction %d is out of order", r.Tx)
+			return nil, newDamagedError(f.Name, "transaction %d is out of order", r.Tx)
 		}
 		if len(records) == 0 || r.Time.Before(earliest) {
 			earliest = r.Time
@@ -168,7 +168,7 @@ func decodeLog(file []byte, key *Key, f LogFile) ([]storage.LogRecord, error) {
 		records, last, b = append(records, r), r, b[end:]
 	}
 	if len(records) == 0 || last.Tx != f.Last || !last.Time.Equal(f.Time) || !earliest.Equal(f.Earliest) {
-		return nil, damaged(f.Name, "its records are not those that its name says")
+		return nil, newDamagedError(f.Name, "its records are not those that its name says")
 	}
 	return records, nil
 }
@@ -188,13 +188,13 @@ type Log struct {
 // hash chain is broken, or the files end early. The caller may retain the records.
 func (l Log) Records(ctx context.Context, t objstore.Target, key *Key) iter.Seq2[storage.LogRecord, error] {
 	return func(yield func(storage.LogRecord, error) bool) {
-		if err := l.each(ctx, t, key, yield); err != nil {
+		if err := l.yieldRecords(ctx, t, key, yield); err != nil {
 			yield(storage.LogRecord{}, err)
 		}
 	}
 }
 
-func (l Log) each(ctx context.Context, t objstore.Target, key *Key, yield func(storage.LogRecord, error) bool) error {
+func (l Log) yieldRecords(ctx context.Context, t objstore.Target, key *Key, yield func(storage.LogRecord, error) bool) error {
 	if !l.Encrypted {
 		key = nil // the caller's key may belong to another backup in the folder
 	}
@@ -208,28 +208,28 @@ func (l Log) each(ctx context.Context, t objstore.Target, key *Key, yield func(s
 		}
 		l.UpTo = min(l.UpTo, records[len(records)-1].Tx)
 	}
-	at, name := l.After, ""
-	for i := 0; i < len(l.Files) && at.Tx < l.UpTo; i++ {
+	last, name := l.After, ""
+	for i := 0; i < len(l.Files) && last.Tx < l.UpTo; i++ {
 		name = l.Files[i].Name
 		records, err := ReadLogFile(ctx, t, key, l.Files[i])
 		if err != nil {
 			return err
 		}
 		for _, r := range records {
-			if r.Tx <= at.Tx || r.Tx > l.UpTo {
+			if r.Tx <= last.Tx || r.Tx > l.UpTo {
 				continue
 			}
-			if r.Tx != at.Tx+1 || r.Prev != at.Hash {
-				return damaged(name, "its transaction %d does not follow transaction %d of the files before it", r.Tx, at.Tx)
+			if r.Tx != last.Tx+1 || r.Prev != last.Hash {
+				return newDamagedError(name, "its transaction %d does not follow transaction %d of the files before it", r.Tx, last.Tx)
 			}
-			if at = r.LogPoint; !yield(r, nil) {
+			if last = r.LogPoint; !yield(r, nil) {
 				return nil
 			}
 		}
 	}
-	if at.Tx < l.UpTo {
+	if last.Tx < l.UpTo {
 		return &DamagedError{
-			Name: name, Damage: Shortened, Detail: fmt.Sprintf("the log ends with transaction %d, before %d", at.Tx, l.UpTo),
+			Name: name, Damage: Shortened, Detail: fmt.Sprintf("the log ends with transaction %d, before %d", last.Tx, l.UpTo),
 		}
 	}
 	return nil

@@ -108,9 +108,9 @@ func (m *Manifest) Full() bool { return m.Parent == "" }
 // Name returns the name of the manifest's own file.
 func (m *Manifest) Name() string {
 	if m.Kind == Logical {
-		return m.name(logicalManifestSuffix)
+		return m.nameWithSuffix(logicalManifestSuffix)
 	}
-	return m.name(officialSuffix(m.Kind, m.Full(), m.Encrypted))
+	return m.nameWithSuffix(officialSuffix(m.Kind, m.Full(), m.Encrypted))
 }
 
 // FileName returns the name by which users and official clients know the backup, without its
@@ -124,33 +124,33 @@ func (m *Manifest) ExportName() string { return join(m.Folder, m.FileName()) }
 
 // PartName returns the name for a part of any environment of this backup.
 func (m *Manifest) PartName(p Part) string {
-	return m.name(fmt.Sprintf("%s/%08d-%08d-%s.part", pagesSuffix, p.First, p.Last, p.SHA256[:sumDigits]))
+	return m.nameWithSuffix(fmt.Sprintf("%s/%08d-%08d-%s.part", pagesSuffix, p.First, p.Last, p.SHA256[:sumDigits]))
 }
 
 // TailName returns the name for a file of any environment's Tail.
 func (m *Manifest) TailName(f LogFile) string {
-	return m.name(fmt.Sprintf("%s/%d-%d-%s%s", tailSuffix, f.First, f.Last, f.SHA256[:sumDigits], logSuffix))
+	return m.nameWithSuffix(fmt.Sprintf("%s/%d-%d-%s%s", tailSuffix, f.First, f.Last, f.SHA256[:sumDigits], logSuffix))
 }
 
 // ClusterName returns the file name for m.Cluster. The name includes the file's hash, so that a
 // resumed backup can store newer data.
 func (m *Manifest) ClusterName(s Stream) string {
-	return m.name("." + s.SHA256[:sumDigits] + clusterSuffix)
+	return m.nameWithSuffix("." + s.SHA256[:sumDigits] + clusterSuffix)
 }
 
-func (m *Manifest) name(suffix string) string { return join(m.Folder, string(m.ID)+suffix) }
+func (m *Manifest) nameWithSuffix(suffix string) string { return join(m.Folder, string(m.ID)+suffix) }
 
 // Objects returns all files of this backup except the manifest.
 func (m *Manifest) Objects() []Object {
 	var all []Object
-	m.eachObject(func(o *Object) { all = append(all, *o) })
+	m.forEachObject(func(o *Object) { all = append(all, *o) })
 	return all
 }
 
 // Bytes returns the total size of Objects.
 func (m *Manifest) Bytes() int64 {
 	var n int64
-	m.eachObject(func(o *Object) { n += o.Size })
+	m.forEachObject(func(o *Object) { n += o.Size })
 	return n
 }
 
@@ -165,7 +165,7 @@ func (m *Manifest) environments() []*Environment {
 	return all
 }
 
-func (m *Manifest) eachObject(visit func(*Object)) {
+func (m *Manifest) forEachObject(visit func(*Object)) {
 	for _, e := range m.environments() {
 		for i := range e.Parts {
 			visit(&e.Parts[i].Object)
@@ -205,7 +205,7 @@ func (m *Manifest) Encode(key *Key) (Object, []byte, error) {
 		err = json.Unmarshal(b, &stored)
 	}
 	stored.Folder = ""
-	stored.eachObject(func(o *Object) { o.Name = strings.TrimPrefix(o.Name, join(m.Folder, "")) })
+	stored.forEachObject(func(o *Object) { o.Name = strings.TrimPrefix(o.Name, join(m.Folder, "")) })
 	if err == nil {
 		err = stored.check(key != nil)
 	}
@@ -224,19 +224,19 @@ func DecodeManifest(name string, b []byte, key *Key) (*Manifest, error) {
 		return nil, err
 	}
 	if err := m.check(encrypted); err != nil {
-		return nil, damaged(name, "%v", err)
+		return nil, newDamagedError(name, "%v", err)
 	}
-	if m.Folder = folderOf(name); m.Name() != name {
-		return nil, damaged(name, "it describes another backup")
+	if m.Folder = parentFolder(name); m.Name() != name {
+		return nil, newDamagedError(name, "it describes another backup")
 	}
-	m.eachObject(func(o *Object) { o.Name = join(m.Folder, o.Name) })
+	m.forEachObject(func(o *Object) { o.Name = join(m.Folder, o.Name) })
 	return m, nil
 }
 
 // check validates a manifest in its stored form.
 func (m *Manifest) check(encrypted bool) error {
 	switch {
-	case !m.ID.valid() || !m.ID.IsOf(m.Owner) || !m.Full() && (!m.Parent.valid() || m.Parent >= m.ID):
+	case !m.ID.valid() || !m.ID.BelongsTo(m.Owner) || !m.Full() && (!m.Parent.valid() || m.Parent >= m.ID):
 		return errors.New("its ID or that of its parent is invalid")
 	case m.Encrypted != encrypted:
 		return errors.New("it is wrong about its own encryption")
@@ -248,7 +248,7 @@ func (m *Manifest) check(encrypted bool) error {
 		return errors.New("it is neither a complete logical backup nor a complete snapshot")
 	}
 	var err error
-	m.eachObject(func(o *Object) {
+	m.forEachObject(func(o *Object) {
 		if err == nil && (!m.ownsName(o.Name) || o.Size < 0 || len(o.SHA256) != 64 || !isHex(o.SHA256)) {
 			err = fmt.Errorf("file %q is not one of this backup, or has no size or SHA-256", o.Name)
 		}
@@ -282,15 +282,15 @@ func (e *Environment) check(full bool) error {
 			return err
 		}
 	}
-	at := e.Start.Tx
+	lastTx := e.Start.Tx
 	for _, f := range e.Tail {
-		if f.First != at+1 || f.Last < f.First {
-			return fmt.Errorf("log file %q does not follow transaction %d", f.Name, at)
+		if f.First != lastTx+1 || f.Last < f.First {
+			return fmt.Errorf("log file %q does not follow transaction %d", f.Name, lastTx)
 		}
-		at = f.Last
+		lastTx = f.Last
 	}
-	if at != e.End.Tx {
-		return fmt.Errorf("its log ends with transaction %d instead of %d", at, e.End.Tx)
+	if lastTx != e.End.Tx {
+		return fmt.Errorf("its log ends with transaction %d instead of %d", lastTx, e.End.Tx)
 	}
 	return nil
 }
@@ -313,7 +313,7 @@ func Merge(chain []*Backup) (documents Environment, indexes []Environment, err e
 			if e.Since != 0 {
 				parent, ok := previous[e.Name]
 				if !ok || parent.Start.Tx < e.Since {
-					return Environment{}, nil, damaged(b.Name(), "it builds on pages that the backup before it does not have")
+					return Environment{}, nil, newDamagedError(b.Name(), "it builds on pages that the backup before it does not have")
 				}
 				merged.Since, merged.Parts = 0, append(parent.Parts, e.Parts...)
 			}

@@ -64,12 +64,12 @@ func (id ID) Time() time.Time {
 func (id ID) Short() string { return string(id[min(len(id), randomOff):]) }
 
 // BelongsTo reports whether the ID has the tag of o.
-func (id ID) IsOf(o Owner) bool {
+func (id ID) BelongsTo(o Owner) bool {
 	return len(id) == idBytes && string(id[ownerTagOff:randomOff-1]) == o.Tag()
 }
 
 // BelongsToDatabase reports whether the ID has the tag of any task of the database.
-func (id ID) IsOfDatabase(databaseID string) bool {
+func (id ID) BelongsToDatabase(databaseID string) bool {
 	return len(id) == idBytes && string(id[ownerTagOff:][:databaseTagBytes]) == Owner{DatabaseID: databaseID}.Tag()[:databaseTagBytes]
 }
 
@@ -106,9 +106,9 @@ func folderName(id ID, database, node, suffix string) string {
 }
 
 // isOwnFolder reports whether folder has a name that o could have generated.
-func isFolderOf(o Owner, folder string) bool {
+func isOwnFolder(o Owner, folder string) bool {
 	id, rest, ok := cutID(folder)
-	return ok && id.IsOf(o) &&
+	return ok && id.BelongsTo(o) &&
 		(strings.HasSuffix(rest, snapshotsSuffix) || strings.HasSuffix(rest, exportsSuffix) || strings.HasSuffix(rest, timelineSuffix))
 }
 
@@ -157,7 +157,7 @@ func isSafeElement(name string) bool {
 }
 
 // parentFolder returns the folder of a name, which is empty at the root of the target.
-func folderOf(name string) string {
+func parentFolder(name string) string {
 	folder, _ := path.Split(name)
 	return strings.TrimSuffix(folder, "/")
 }
@@ -170,7 +170,7 @@ func join(folder, name string) string {
 }
 
 // encodeTime encodes a time for storage, as nanoseconds since 1970; 0 means unknown.
-func nanoseconds(t time.Time) int64 {
+func encodeTime(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}
@@ -178,7 +178,7 @@ func nanoseconds(t time.Time) int64 {
 }
 
 // decodeTime is the inverse of encodeTime.
-func timeOf(nanoseconds int64) time.Time {
+func decodeTime(nanoseconds int64) time.Time {
 	if nanoseconds <= 0 {
 		return time.Time{}
 	}

@@ -121,38 +121,38 @@ func readError(name string, err error) error {
 }
 
 func isMissing(err error) bool {
-	_, is := errors.AsType[*objstore.MissingError](err)
-	return is
+	_, ok := errors.AsType[*objstore.MissingError](err)
+	return ok
 }
 
 // checkedReader compares the size and SHA-256 of a file with want while the file is read.
 type checkedReader struct {
 	io.ReadCloser
-	want Object
-	hash hash.Hash
-	read int64
+	want      Object
+	hash      hash.Hash
+	readBytes int64
 }
 
 func (r *checkedReader) Read(b []byte) (int, error) {
 	n, err := r.ReadCloser.Read(b)
-	r.read += int64(n)
+	r.readBytes += int64(n)
 	r.hash.Write(b[:n])
 	switch {
-	case r.read > r.want.Size:
-		return 0, damaged(r.want.Name, "it is longer than the %d bytes that were written", r.want.Size)
+	case r.readBytes > r.want.Size:
+		return 0, newDamagedError(r.want.Name, "it is longer than the %d bytes that were written", r.want.Size)
 	case err == nil:
 		return n, nil
 	case err != io.EOF:
 		return n, readError(r.want.Name, err)
-	case r.read < r.want.Size:
-		return n, r.want.sizeFault(r.read)
+	case r.readBytes < r.want.Size:
+		return n, r.want.sizeError(r.readBytes)
 	case len(r.want.SHA256) < sumDigits || !strings.HasPrefix(hex.EncodeToString(r.hash.Sum(nil)), r.want.SHA256):
-		return n, damaged(r.want.Name, "its SHA-256 is not the one that was written")
+		return n, newDamagedError(r.want.Name, "its SHA-256 is not the one that was written")
 	}
 	return n, io.EOF
 }
 
-func (o Object) sizeFault(found int64) *DamagedError {
+func (o Object) sizeError(found int64) *DamagedError {
 	damage := Shortened
 	if found > o.Size {
 		damage = Changed

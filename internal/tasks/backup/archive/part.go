@@ -75,7 +75,7 @@ func (w *PartWriter) Finish() (Part, []byte) {
 		index = binary.AppendUvarint(binary.AppendUvarint(index, uint64(e.first)), uint64(e.pages))
 	}
 	for at := headerBytes; at < len(f.out); {
-		length := frameHeadBytes + int(le.Uint32(f.out[at+storedOff:]))
+		length := frameHeaderBytes + int(le.Uint32(f.out[at+storedLengthOff:]))
 		index, at = binary.AppendUvarint(index, uint64(length)), at+length
 	}
 	part := w.part
@@ -85,7 +85,7 @@ func (w *PartWriter) Finish() (Part, []byte) {
 	return part, f.out
 }
 
-func (p Part) frames() int { return (p.Pages + framePages - 1) / framePages }
+func (p Part) frameCount() int { return (p.Pages + framePages - 1) / framePages }
 
 func (p Part) check() error {
 	if p.Pages <= 0 || p.Pages > partPagesMax || p.First > p.Last || p.Last >= pageNoMax || p.IndexOff < headerBytes ||
@@ -137,12 +137,12 @@ func decodeIndex(p Part, header, frames []byte, key *Key) (*PartIndex, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := u.openFrames(frames, uint64(p.frames()), (2*p.Pages+p.frames()+1)*binary.MaxVarintLen64)
+	b, err := u.decodeFrames(frames, uint64(p.frameCount()), (2*p.Pages+p.frameCount()+1)*binary.MaxVarintLen64)
 	if err != nil {
 		return nil, err
 	}
 	ok := true
-	next := func(lo, hi uint64) uint64 {
+	readUvarint := func(lo, hi uint64) uint64 {
 		v, n := binary.Uvarint(b)
 		if ok = ok && n > 0 && v >= lo && v <= hi; !ok {
 			return 0
@@ -150,39 +150,39 @@ func decodeIndex(p Part, header, frames []byte, key *Key) (*PartIndex, error) {
 		b = b[n:]
 		return v
 	}
-	x := &PartIndex{part: p, unpacker: u, offsets: []int64{headerBytes}}
+	index := &PartIndex{part: p, unpacker: u, offsets: []int64{headerBytes}}
 	pages := 0
-	for count := next(1, uint64(p.Pages)); count > 0 && ok; count-- {
-		first := next(uint64(p.First), uint64(p.Last))
-		n := int(next(1, min(uint64(p.Pages-pages), uint64(p.Last)-first+1)))
-		x.extents, pages = append(x.extents, extent{storage.PageNo(first), n}), pages+n
+	for count := readUvarint(1, uint64(p.Pages)); count > 0 && ok; count-- {
+		first := readUvarint(uint64(p.First), uint64(p.Last))
+		n := int(readUvarint(1, min(uint64(p.Pages-pages), uint64(p.Last)-first+1)))
+		index.extents, pages = append(index.extents, extent{storage.PageNo(first), n}), pages+n
 	}
-	for i := 0; i < p.frames() && ok; i++ {
-		x.offsets = append(x.offsets, x.offsets[i]+int64(next(frameHeadBytes, 2*FrameBytes)))
+	for i := 0; i < p.frameCount() && ok; i++ {
+		index.offsets = append(index.offsets, index.offsets[i]+int64(readUvarint(frameHeaderBytes, 2*FrameBytes)))
 	}
-	if !ok || len(b) > 0 || pages != p.Pages || x.offsets[p.frames()] != p.IndexOff {
-		return nil, damaged(p.Name, "its index does not match its manifest")
+	if !ok || len(b) > 0 || pages != p.Pages || index.offsets[p.frameCount()] != p.IndexOff {
+		return nil, newDamagedError(p.Name, "its index does not match its manifest")
 	}
-	return x, nil
+	return index, nil
 }
 
 // Locate returns the frame that holds a page, and the page's offset within the decoded frame. ok is
 // false if the part does not contain the page.
 func (x *PartIndex) Locate(no storage.PageNo) (frame, off int, ok bool) {
-	before := x.part.Pages
+	pagesBefore := x.part.Pages
 	for i := len(x.extents) - 1; i >= 0; i-- {
 		e := x.extents[i]
-		before -= e.pages
+		pagesBefore -= e.pages
 		if no >= e.first && no-e.first < storage.PageNo(e.pages) {
-			at := before + int(no-e.first)
-			return at / framePages, at % framePages * PageBytes, true
+			position := pagesBefore + int(no-e.first)
+			return position / framePages, position % framePages * PageBytes, true
 		}
 	}
 	return 0, 0, false
 }
 
 // Frames returns the number of frames that have pages.
-func (x *PartIndex) Frames() int { return x.part.frames() }
+func (x *PartIndex) Frames() int { return x.part.frameCount() }
 
 // ReadFrames fetches up to count frames, starting with number first, in one range request. It
 // returns the pages of each frame, which the caller may retain. Each frame is checked against its
@@ -195,17 +195,17 @@ func (x *PartIndex) ReadFrames(ctx context.Context, t objstore.Target, first, co
 	}
 	frames := make([][]byte, end-first)
 	for i := range frames {
-		if frames[i], b, err = x.openPages(&frameBuffers{}, b, first+i); err != nil {
+		if frames[i], b, err = x.decodePages(&frameBuffers{}, b, first+i); err != nil {
 			return nil, err
 		}
 	}
 	return frames, nil
 }
 
-func (x *PartIndex) openPages(bufs *frameBuffers, b []byte, frame int) (pages, rest []byte, err error) {
-	pages, rest, _, err = x.open(bufs, b, uint64(frame))
+func (x *PartIndex) decodePages(bufs *frameBuffers, b []byte, frame int) (pages, rest []byte, err error) {
+	pages, rest, _, err = x.decodeFrame(bufs, b, uint64(frame))
 	if err == nil && len(pages) != min(framePages, x.part.Pages-frame*framePages)*PageBytes {
-		err = damaged(x.name, "frame %d has the wrong number of pages", frame)
+		err = newDamagedError(x.name, "frame %d has the wrong number of pages", frame)
 	}
 	return pages, rest, err
 }
@@ -239,40 +239,40 @@ func (r *PartReader) Read(
 const batchBytes = 1 << 20
 
 func (r *PartReader) unpack(b []byte, key *Key, p Part, write func(storage.PageNo, []byte) error) error {
-	x, err := decodeIndex(p, b, b[p.IndexOff:], key)
+	index, err := decodeIndex(p, b, b[p.IndexOff:], key)
 	if err != nil {
 		return err
 	}
-	if size := min(batchBytes, p.frames()*FrameBytes); len(r.pages) < size {
+	if size := min(batchBytes, p.frameCount()*FrameBytes); len(r.pages) < size {
 		r.pages = make([]byte, size)
 	}
 	b = b[headerBytes:p.IndexOff]
-	var ready []byte
+	var decoded []byte
 	frame := 0
-	for _, e := range x.extents {
+	for _, e := range index.extents {
 		for e.pages > 0 {
-			if len(ready) == 0 {
-				if ready, b, err = r.openBatch(x, b, frame); err != nil {
+			if len(decoded) == 0 {
+				if decoded, b, err = r.decodeBatch(index, b, frame); err != nil {
 					return err
 				}
-				frame += len(ready) / FrameBytes
+				frame += len(decoded) / FrameBytes
 			}
-			n := min(e.pages, len(ready)/PageBytes)
-			if err := write(e.first, ready[:n*PageBytes]); err != nil {
+			n := min(e.pages, len(decoded)/PageBytes)
+			if err := write(e.first, decoded[:n*PageBytes]); err != nil {
 				return err
 			}
-			e, ready = extent{e.first + storage.PageNo(n), e.pages - n}, ready[n*PageBytes:]
+			e, decoded = extent{e.first + storage.PageNo(n), e.pages - n}, decoded[n*PageBytes:]
 		}
 	}
 	return nil
 }
 
 // decodeBatch decodes consecutive frames into r.pages until it is full.
-func (r *PartReader) openBatch(x *PartIndex, b []byte, frame int) (pages, rest []byte, err error) {
+func (r *PartReader) decodeBatch(index *PartIndex, b []byte, frame int) (pages, rest []byte, err error) {
 	at := 0
-	for ; at < len(r.pages) && frame < x.Frames(); frame++ {
+	for ; at < len(r.pages) && frame < index.Frames(); frame++ {
 		r.bufs.raw = r.pages[at : at : at+FrameBytes]
-		if pages, b, err = x.openPages(&r.bufs, b, frame); err != nil {
+		if pages, b, err = index.decodePages(&r.bufs, b, frame); err != nil {
 			return nil, nil, err
 		}
 		if &pages[0] != &r.pages[at] { // an uncompressed frame is not decoded in place

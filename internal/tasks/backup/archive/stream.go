@@ -42,7 +42,7 @@ func NewStreamWriter(w io.Writer, p Packing) *StreamWriter {
 // Write appends b to the stream. After an error, all further calls fail.
 func (s *StreamWriter) Write(b []byte) (int, error) {
 	if !s.stream.Packed {
-		s.put(b)
+		s.writeStored(b)
 	} else {
 		for chunk := range slices.Chunk(b, FrameBytes) {
 			s.framer.write(chunk)
@@ -67,11 +67,11 @@ func (s *StreamWriter) Finish() (Stream, error) {
 }
 
 func (s *StreamWriter) drain() {
-	s.put(s.framer.out)
+	s.writeStored(s.framer.out)
 	s.framer.out = s.framer.out[:0]
 }
 
-func (s *StreamWriter) put(b []byte) {
+func (s *StreamWriter) writeStored(b []byte) {
 	if s.err == nil && len(b) > 0 {
 		s.hash.Write(b)
 		s.stream.Size += int64(len(b))
@@ -102,7 +102,7 @@ type streamReader struct {
 	unpacker
 	bufs          frameBuffers
 	frame, unread []byte
-	frames        uint64
+	frameCount    uint64
 	err           error
 }
 
@@ -117,7 +117,7 @@ func newStreamReader(name string, r io.Reader, key *Key) (*streamReader, error) 
 
 func (s *streamReader) Read(b []byte) (int, error) {
 	for len(s.unread) == 0 && s.err == nil {
-		s.err = s.next()
+		s.err = s.readFrame()
 	}
 	if len(s.unread) == 0 {
 		return 0, s.err
@@ -128,8 +128,8 @@ func (s *streamReader) Read(b []byte) (int, error) {
 }
 
 // readFrame decodes the next frame into s.unread. With the last frame it returns io.EOF.
-func (s *streamReader) next() error {
-	s.frame = s.frame[:frameHeadBytes]
+func (s *streamReader) readFrame() error {
+	s.frame = s.frame[:frameHeaderBytes]
 	if err := s.fill(s.frame); err != nil {
 		return err
 	}
@@ -137,19 +137,19 @@ func (s *streamReader) next() error {
 	if err != nil {
 		return err
 	}
-	s.frame = slices.Grow(s.frame, length-frameHeadBytes)[:length]
-	if err := s.fill(s.frame[frameHeadBytes:]); err != nil {
+	s.frame = slices.Grow(s.frame, length-frameHeaderBytes)[:length]
+	if err := s.fill(s.frame[frameHeaderBytes:]); err != nil {
 		return err
 	}
-	raw, _, last, err := s.open(&s.bufs, s.frame, s.frames)
+	raw, _, last, err := s.decodeFrame(&s.bufs, s.frame, s.frameCount)
 	if err != nil {
 		return err
 	}
-	s.frames++
+	s.frameCount++
 	if last { // Reading the end of the file verifies its hash. Do that before returning the last bytes.
 		var one [1]byte
 		if _, err = io.ReadFull(s.r, one[:]); err == nil {
-			return damaged(s.name, "bytes follow its last frame")
+			return newDamagedError(s.name, "bytes follow its last frame")
 		}
 		if !errors.Is(err, io.EOF) {
 			return err
@@ -166,7 +166,7 @@ func (s *streamReader) fill(b []byte) error {
 		n, err := s.r.Read(b)
 		b = b[n:]
 		if err == io.EOF && len(b) > 0 {
-			return s.shortened()
+			return s.shortenedError()
 		}
 		if err != nil && err != io.EOF {
 			return err

@@ -79,9 +79,9 @@ func DecodeTimeline(name string, b []byte, key *Key) (*Timeline, error) {
 	if err != nil {
 		return nil, err
 	}
-	tl.Folder = folderOf(name)
-	if id, _, ok := cutID(path.Base(tl.Folder)); !ok || id != tl.ID || !id.IsOf(tl.Owner) || tl.Encrypted != encrypted {
-		return nil, damaged(name, "it describes another timeline")
+	tl.Folder = parentFolder(name)
+	if id, _, ok := cutID(path.Base(tl.Folder)); !ok || id != tl.ID || !id.BelongsTo(tl.Owner) || tl.Encrypted != encrypted {
+		return nil, newDamagedError(name, "it describes another timeline")
 	}
 	return tl, nil
 }
@@ -118,13 +118,13 @@ func (tl *Timeline) PackCluster(f ClusterFile, data []byte, p Packing) (ClusterF
 // label returns the common prefix of the file's name and its contents. Repeating it in the contents
 // lets encryption authenticate the name.
 func (f ClusterFile) label() string {
-	return fmt.Sprintf("%016d-%d-%d-%d-%d-", f.Index, f.Previous, digit(f.Delta), f.Tx, nanoseconds(f.Time))
+	return fmt.Sprintf("%016d-%d-%d-%d-%d-", f.Index, f.Previous, boolToDigit(f.Delta), f.Tx, encodeTime(f.Time))
 }
 
 func parseClusterName(name, base string) (ClusterFile, bool) {
 	var n [6]int64
 	sum, ok := parseNumbers(n[:], base, clusterSuffix)
-	f := ClusterFile{Object{name, n[5], sum}, uint64(n[0]), uint64(n[1]), n[2] == 1, timeOf(n[4]), storage.TxID(n[3])}
+	f := ClusterFile{Object{name, n[5], sum}, uint64(n[0]), uint64(n[1]), n[2] == 1, decodeTime(n[4]), storage.TxID(n[3])}
 	return f, ok && n[2] <= 1 && f.Previous < f.Index
 }
 
@@ -140,7 +140,7 @@ func ReadClusterFile(ctx context.Context, t objstore.Target, key *Key, f Cluster
 	}
 	data, ok := bytes.CutPrefix(b, []byte(f.label()))
 	if !ok {
-		return nil, damaged(f.Name, "it was written under another name")
+		return nil, newDamagedError(f.Name, "it was written under another name")
 	}
 	return data, nil
 }

@@ -93,7 +93,7 @@ func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return "invalid backup definition: " + e.Reason }
 
-func invalid(format string, args ...any) error {
+func newInvalidError(format string, args ...any) error {
 	return &InvalidError{Reason: fmt.Sprintf(format, args...)}
 }
 
@@ -102,18 +102,18 @@ func invalid(format string, args ...any) error {
 func Parse(text []byte) (t Task, err error) {
 	err = json.Unmarshal(text, &t)
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		got, _, _ := strings.Cut(typeErr.Value, " ") // drop the value itself, which may be a secret
+		jsonType, _, _ := strings.Cut(typeErr.Value, " ") // drop the value itself, which may be a secret
 		if typeErr.Field == "" {
-			return t, invalid("it must be a JSON object, not a JSON %s", got)
+			return t, newInvalidError("it must be a JSON object, not a JSON %s", jsonType)
 		}
-		return t, invalid("%s cannot be this %s (at byte %d)",
-			strings.TrimPrefix(strings.TrimPrefix(typeErr.Field, "Definition."), "Settings."), got, typeErr.Offset)
+		return t, newInvalidError("%s cannot be this %s (at byte %d)",
+			strings.TrimPrefix(strings.TrimPrefix(typeErr.Field, "Definition."), "Settings."), jsonType, typeErr.Offset)
 	}
 	if _, ok := errors.AsType[*timespan.SyntaxError](err); ok {
-		return t, invalid("%v", err)
+		return t, newInvalidError("%v", err)
 	}
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return t, invalid("it is not valid JSON at byte %d", syntaxErr.Offset)
+		return t, newInvalidError("it is not valid JSON at byte %d", syntaxErr.Offset)
 	}
 	if err != nil {
 		return t, err
@@ -145,7 +145,7 @@ func normalizeEnum(property string, value *string, choices ...string) error {
 	if i := slices.IndexFunc(choices, func(c string) bool { return strings.EqualFold(c, *value) }); i >= 0 {
 		*value = choices[i]
 	} else if *value != "" {
-		return invalid("%s must be one of %s", property, strings.Join(choices, ", "))
+		return newInvalidError("%s must be one of %s", property, strings.Join(choices, ", "))
 	}
 	return nil
 }
@@ -158,11 +158,11 @@ func (d *Definition) Validate() error {
 	case timesErr != nil || keyErr != nil:
 		return cmp.Or(timesErr, keyErr)
 	case d.Continuous && d.BackupType != Snapshot:
-		return invalid("Continuous needs the BackupType Snapshot")
+		return newInvalidError("Continuous needs the BackupType Snapshot")
 	case d.MaxBytesPerSec < 0:
-		return invalid("MaxBytesPerSec must be 0 for no limit, or more")
+		return newInvalidError("MaxBytesPerSec must be 0 for no limit, or more")
 	case r != nil && r.MinimumChains < 0:
-		return invalid("RetentionPolicy.MinimumChains must be 0 or more")
+		return newInvalidError("RetentionPolicy.MinimumChains must be 0 or more")
 	}
 	return nil
 }
@@ -173,9 +173,9 @@ func (d *Definition) ValidateRun() error {
 	case err != nil:
 		return err
 	case len(d.Enabled()) == 0:
-		return invalid("it has no enabled target: add LocalSettings, S3Settings, AzureSettings or SftpSettings")
+		return newInvalidError("it has no enabled target: add LocalSettings, S3Settings, AzureSettings or SftpSettings")
 	case d.ObjectLockFor.Duration() > 0 && !slices.ContainsFunc(d.Enabled(), objstore.Destination.CanLock):
-		return invalid("ObjectLockFor needs an S3 or Azure target, because the others cannot lock files")
+		return newInvalidError("ObjectLockFor needs an S3 or Azure target, because the others cannot lock files")
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func (d *Definition) ValidateRun() error {
 // ValidateSchedule is like ValidateRun, and also checks that an enabled task would ever run.
 func (d *Definition) ValidateSchedule() error {
 	if times, err := d.Timetable(); err == nil && times.Full == nil && times.Incremental == nil && !d.Continuous {
-		return invalid(`it would never run: set FullBackupFrequency (such as "0 2 * * *"), IncrementalBackupFrequency or Continuous`)
+		return newInvalidError(`it would never run: set FullBackupFrequency (such as "0 2 * * *"), IncrementalBackupFrequency or Continuous`)
 	}
 	return d.ValidateRun()
 }
@@ -208,12 +208,12 @@ func (d *Definition) ProvidedKey() (*[KeyBytes]byte, error) {
 	case e == nil || e.EncryptionMode != UseProvidedKey && e.Key == "":
 		return nil, nil
 	case e.EncryptionMode != UseProvidedKey:
-		return nil, invalid("BackupEncryptionSettings has a Key and the EncryptionMode %s: set that to UseProvidedKey, or remove the key",
+		return nil, newInvalidError("BackupEncryptionSettings has a Key and the EncryptionMode %s: set that to UseProvidedKey, or remove the key",
 			e.EncryptionMode)
 	}
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(e.Key))
 	if err != nil || len(key) != KeyBytes {
-		return nil, invalid("BackupEncryptionSettings.Key must be %d random bytes in Base64, such as from: openssl rand -base64 %[1]d",
+		return nil, newInvalidError("BackupEncryptionSettings.Key must be %d random bytes in Base64, such as from: openssl rand -base64 %[1]d",
 			KeyBytes)
 	}
 	return (*[KeyBytes]byte)(key), nil
@@ -230,7 +230,7 @@ func (d *Definition) TargetKinds() []string {
 
 // UnusedName generates an unused name for a task that has none, in the form that official clients
 // expect.
-func (d *Definition) FreeName(isTaken func(name string) bool) string {
+func (d *Definition) UnusedName(isTaken func(name string) bool) string {
 	base := d.BackupType + " w/o destinations"
 	if kinds := d.TargetKinds(); len(kinds) > 0 {
 		base = d.BackupType + " to " + strings.Join(kinds, ", ")

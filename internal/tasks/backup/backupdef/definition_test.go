@@ -70,9 +70,9 @@ func TestDefinition_KeepsItsSecretsWhenSentBack(t *testing.T) {
 		t.Fatalf("redacted definition = %s, want no secrets and the other values unchanged", text)
 	}
 	joined, err := parse(t, text).Join(secrets)
-	back, backErr := parse(t, text).WithSecretsOf(redacted, secrets)
-	if err != nil || backErr != nil || asJSON(t, joined) != asJSON(t, d) || asJSON(t, back) != asJSON(t, d) || back.ValidateSchedule() != nil {
-		t.Errorf("Join = %s, %v; WithSecretsOf = %s, %v; want the original definition from both", asJSON(t, joined), err, asJSON(t, back), backErr)
+	sentBack, sentBackErr := parse(t, text).WithSecretsOf(redacted, secrets)
+	if err != nil || sentBackErr != nil || asJSON(t, joined) != asJSON(t, d) || asJSON(t, sentBack) != asJSON(t, d) || sentBack.ValidateSchedule() != nil {
+		t.Errorf("Join = %s, %v; WithSecretsOf = %s, %v; want the original definition from both", asJSON(t, joined), err, asJSON(t, sentBack), sentBackErr)
 	}
 	if _, err := redacted.Join(nil); err == nil {
 		t.Error("Join without secrets succeeded, want an error")
@@ -107,7 +107,7 @@ func TestPrivileges_ListsOnlyChangedTargets(t *testing.T) {
 	}
 }
 
-func TestLongestInterval(t *testing.T) {
+func TestLongestInterval_OverestimatesByAtMostADay(t *testing.T) {
 	for text, days := range map[string]time.Duration{"* * * * *": 1, "0 2 * * MON,TUE": 6, "@monthly": 31} {
 		times, err := backupdef.ParseTimes("", &text, time.UTC)
 		if got := times.LongestInterval(time.Unix(1_900_000_000, 0)); err != nil || got < days*24*time.Hour || got > (days+1)*24*time.Hour {

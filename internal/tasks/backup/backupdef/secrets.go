@@ -30,7 +30,7 @@ func (d Definition) Join(secrets Secrets) (Definition, error) {
 		if secret, ok := secrets[property]; ok {
 			return secret, nil
 		}
-		return value, invalid("%s is not stored, because backups do not contain credentials or keys: edit the task and enter it", property)
+		return value, newInvalidError("%s is not stored, because backups do not contain credentials or keys: edit the task and enter it", property)
 	})
 }
 
@@ -44,7 +44,7 @@ func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition
 		case e.EncryptionMode != UseProvidedKey: // only the mode was changed
 			key = ""
 		case key == "":
-			return d, invalid("%s is %s, which only stands for a stored key: send the key itself", keyProperty, redact.Mask)
+			return d, newInvalidError("%s is %s, which only stands for a stored key: send the key itself", keyProperty, redact.Mask)
 		}
 		d.BackupEncryptionSettings = &Encryption{EncryptionMode: e.EncryptionMode, Key: key}
 	}
@@ -53,13 +53,13 @@ func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition
 }
 
 // mapSecrets returns a copy of d in which each secret is replaced by the result of replace.
-func (d Definition) mapSecrets(f func(property, value string) (string, error)) (_ Definition, err error) {
-	if d.Settings, err = d.MapSecrets(f); err != nil {
+func (d Definition) mapSecrets(replace func(property, value string) (string, error)) (_ Definition, err error) {
+	if d.Settings, err = d.MapSecrets(replace); err != nil {
 		return d, err
 	}
 	if e := d.BackupEncryptionSettings; e != nil && e.Key != "" {
 		d.BackupEncryptionSettings = &Encryption{EncryptionMode: e.EncryptionMode}
-		d.BackupEncryptionSettings.Key, err = f(keyProperty, e.Key)
+		d.BackupEncryptionSettings.Key, err = replace(keyProperty, e.Key)
 	}
 	return d, err
 }
@@ -74,7 +74,7 @@ func (d *Definition) Privileges(old *Definition) []connection.Privilege {
 // InDatabase returns a server-wide definition as the administrators of one database see it: with
 // the database's folder in each target, and with the details that only operators may know redacted.
 func (d Definition) InDatabase(folder string) Definition {
-	inside := func(dir *string, script **objstore.Script) {
+	adaptTarget := func(dir *string, script **objstore.Script) {
 		if *script != nil && (*script).Arguments != "" {
 			*script = &objstore.Script{Exec: (*script).Exec, Arguments: redact.Mask, TimeoutInMs: (*script).TimeoutInMs}
 		}
@@ -86,17 +86,17 @@ func (d Definition) InDatabase(folder string) Definition {
 	d.Settings = d.Redacted() // copies the settings of all targets except Local
 	if d.Local != nil {
 		d.Local = new(*d.Local)
-		inside(&d.Local.FolderPath, &d.Local.Script)
+		adaptTarget(&d.Local.FolderPath, &d.Local.Script)
 	}
 	if d.S3 != nil {
 		d.S3.AwsAccessKey = redact.Mask
-		inside(&d.S3.RemoteFolderName, &d.S3.Script)
+		adaptTarget(&d.S3.RemoteFolderName, &d.S3.Script)
 	}
 	if d.Azure != nil {
-		inside(&d.Azure.RemoteFolderName, &d.Azure.Script)
+		adaptTarget(&d.Azure.RemoteFolderName, &d.Azure.Script)
 	}
 	if d.SFTP != nil {
-		inside(&d.SFTP.RemoteFolderName, &d.SFTP.Script)
+		adaptTarget(&d.SFTP.RemoteFolderName, &d.SFTP.Script)
 	}
 	return d
 }

@@ -20,7 +20,7 @@ type Times struct {
 
 // Timetable parses the backup frequencies of d.
 func (d *Definition) Timetable() (Timetable, error) {
-	zone, err := cron.Zone(d.TimeZone)
+	zone, err := cron.LoadZone(d.TimeZone)
 	if err != nil {
 		return Timetable{}, fmt.Errorf("TimeZone: %w", err)
 	}

@@ -44,12 +44,12 @@ func Configure(t testing.TB, db *database.DB) {
 func Fill(t testing.TB, db *database.DB, r *rand.Rand) {
 	t.Helper()
 	Configure(t, db)
-	a := generator{Rand: r}
-	var all database.Batch
-	for _, id := range ids {
-		all.Commands = append(all.Commands, a.putOf(id))
+	g := generator{Rand: r}
+	var batch database.Batch
+	for _, id := range documentIDs {
+		batch.Commands = append(batch.Commands, g.putCommand(id))
 	}
-	must(t, db.Do(t.Context(), &all))
+	must(t, db.Do(t.Context(), &batch))
 	Change(t, db, r, 100)
 }
 
@@ -65,27 +65,27 @@ func Change(t testing.TB, db *database.DB, r *rand.Rand, n int) {
 // not an error if the change does not apply to the current data, such as a counter of a deleted
 // document.
 func ChangeOnce(ctx context.Context, db *database.DB, r *rand.Rand) error {
-	a := generator{Rand: r, uploads: db.NewUploads()}
-	defer a.uploads.Close()
-	cmd, err := a.command(ctx)
+	g := generator{Rand: r, uploads: db.NewUploads()}
+	defer g.uploads.Close()
+	cmd, err := g.command(ctx)
 	if err != nil {
 		return err
 	}
 	err = db.Do(ctx, cmd)
-	if is[*docstore.CollectionMismatchError](err) || is[*docstore.MissingDocumentError](err) ||
-		is[*docstore.UnsavedError](err) || is[*attachment.MissingError](err) || fault.Of(err) == fault.Conflict {
+	if isErrorType[*docstore.CollectionMismatchError](err) || isErrorType[*docstore.MissingDocumentError](err) ||
+		isErrorType[*docstore.UnsavedError](err) || isErrorType[*attachment.MissingError](err) || fault.Of(err) == fault.Conflict {
 		return nil
 	}
 	return err
 }
 
-func is[E error](err error) bool {
+func isErrorType[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
 }
 
 // documentIDs is a short list, so that changes often hit the same document.
-var ids = []string{
+var documentIDs = []string{
 	"users/1", "users/2", "Users/3", "users/4", "users/Zoë 100%", "users/🐦/<b>", "orders/1", "orders/2", "orders/3", "orders/4", "orders/5",
 	"notes/1", "notes/2", "notes/\"3\"", "things/1", "things/2", "things/3", "loose/1", "loose/2",
 }
@@ -96,15 +96,15 @@ type generator struct {
 	uploads *database.Uploads
 }
 
-func pick[T any](a *generator, list ...T) T { return list[a.IntN(len(list))] }
+func pick[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
 
 func (g *generator) command(ctx context.Context) (database.Command, error) {
-	id := pick(g, ids...)
+	id := pick(g, documentIDs...)
 	switch n := g.IntN(100); {
 	case n < 22:
-		return g.putOf(id), nil
+		return g.putCommand(id), nil
 	case n < 25:
-		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, g.putOf(id), g.putOf(pick(g, ids...))}}, nil
+		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, g.putCommand(id), g.putCommand(pick(g, documentIDs...))}}, nil
 	case n < 30:
 		return &database.Delete{ID: id}, nil
 	case n < 42:
@@ -113,7 +113,7 @@ func (g *generator) command(ctx context.Context) (database.Command, error) {
 		return &database.DeleteAttachment{DocumentID: id, Name: g.attachmentName()}, nil
 	case n < 48:
 		return &database.MoveAttachment{
-			In: bundle.AttachmentTransfer{DocumentID: id, Name: g.attachmentName(), ToID: pick(g, ids...), ToName: g.attachmentName()},
+			In: bundle.AttachmentTransfer{DocumentID: id, Name: g.attachmentName(), ToID: pick(g, documentIDs...), ToName: g.attachmentName()},
 		}, nil
 	case n < 62:
 		return g.changeCounters(id), nil
@@ -161,7 +161,7 @@ func (g *generator) body(collection string) jsondoc.Doc {
 
 // putCommand returns a command that stores a random document. If the document is moved to the
 // collection Things, the command deletes it first.
-func (g *generator) putOf(id string) database.Command {
+func (g *generator) putCommand(id string) database.Command {
 	collection := g.collection(id)
 	put := &database.Put{In: docstore.Put{ID: id, Data: g.body(collection)}}
 	if collection == "Things" && !strings.HasPrefix(id, "things/") {
@@ -212,26 +212,26 @@ func (g *generator) instant() timeseries.Instant {
 // changeSeries writes or deletes time series entries. The values do not compress, so that a series
 // gets several segments.
 func (g *generator) changeSeries(id string) database.Command {
-	in := bundle.SeriesChange{ID: id, Name: pick(g, "Pulse", "Pulse", "pulse", "INC:Hits")}
+	change := bundle.SeriesChange{ID: id, Name: pick(g, "Pulse", "Pulse", "pulse", "INC:Hits")}
 	from := g.instant()
 	if g.IntN(3) == 0 {
-		in.Deletes = []bundle.SeriesRange{pick(g,
+		change.Deletes = []bundle.SeriesRange{pick(g,
 			bundle.SeriesRange{From: from, To: from + 400*minute}, bundle.SeriesRange{From: from, To: from + 3*minute},
 			bundle.SeriesRange{From: timeseries.InstantMin, To: timeseries.InstantMax})}
-		return &database.ChangeSeries{In: in}
+		return &database.ChangeSeries{In: change}
 	}
 	for i := range pick(g, 1, 5, 5, 40, 500) {
 		e := timeseries.Entry{At: from + timeseries.Instant(i)*minute, Values: []float64{g.Float64()}}
-		if timeseries.KindOf(in.Name) == timeseries.Incremental {
-			in.Increments = append(in.Increments, e)
+		if timeseries.KindOf(change.Name) == timeseries.Incremental {
+			change.Increments = append(change.Increments, e)
 			continue
 		}
 		if e.Tag = pick(g, "", "watch"); g.IntN(50) == 0 {
 			e.Values = append(e.Values, pick(g, math.Inf(1), 1e300, -0.1))
 		}
-		in.Appends = append(in.Appends, e)
+		change.Appends = append(change.Appends, e)
 	}
-	return &database.ChangeSeries{In: in}
+	return &database.ChangeSeries{In: change}
 }
 
 // rollUp applies a policy, which deletes old entries without leaving a deleted range.
@@ -247,7 +247,7 @@ func (g *generator) conflict(id string) database.Command {
 	tag, collection := pick(g, "X", "Y"), g.collection(id)
 	v := docstore.Version{Deleted: g.IntN(4) == 0, Document: docstore.Document{
 		ID: id, Collection: collection,
-		ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+g.Int64N(1<<40), idOf("replica "+tag)),
+		ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+g.Int64N(1<<40), deriveID("replica "+tag)),
 		LastModified: g.instant().Time(),
 	}}
 	if !v.Deleted {

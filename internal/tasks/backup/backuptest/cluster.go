@@ -28,7 +28,7 @@ func Cluster(t testing.TB, names ...string) *cluster.Cluster {
 	must(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	for _, name := range names {
-		Propose(t, c, state.CreateDatabase{Name: name, Record: json.RawMessage(Record), DatabaseID: idOf(name), ReplicationFactor: 1})
+		Propose(t, c, state.CreateDatabase{Name: name, Record: json.RawMessage(Record), DatabaseID: deriveID(name), ReplicationFactor: 1})
 	}
 	return c
 }
@@ -44,25 +44,25 @@ func Propose(t testing.TB, c *cluster.Cluster, cmd state.Command) cluster.Result
 // ChangeCluster makes n random changes to the compare-exchange values and identities of a database.
 func ChangeCluster(t testing.TB, c *cluster.Cluster, name string, r *rand.Rand, n int) {
 	t.Helper()
-	a := &generator{Rand: r}
+	g := &generator{Rand: r}
 	for range n {
-		key := pick(a, "locks/", "Locks/", "emails/ü %/") + fmt.Sprint(a.IntN(6))
+		key := pick(g, "locks/", "Locks/", "emails/ü %/") + fmt.Sprint(g.IntN(6))
 		var current values.CompareExchange
 		must(t, c.ViewValues(name, func(v *values.View) (err error) {
 			current, _, err = v.Get(key)
 			return err
 		}))
-		switch a.IntN(5) {
+		switch g.IntN(5) {
 		case 0:
 			Propose(t, c, values.NextIdentities{
-				Name: name, Takes: []values.IdentityRequest{{Identity: pick(a, "users|", "Orders|"), Count: 1 + a.Int64N(9)}},
+				Name: name, Takes: []values.IdentityRequest{{Identity: pick(g, "users|", "Orders|"), Count: 1 + g.Int64N(9)}},
 			})
 		case 1:
 			Propose(t, c, values.DeleteCompareExchange{Name: name, Key: key, Index: current.Index})
 		default:
-			metadata := pick(a, "", `{"Note":"<&>"}`, `{"@expires":"2199-01-01T00:00:00.0000000Z"}`)
+			metadata := pick(g, "", `{"Note":"<&>"}`, `{"@expires":"2199-01-01T00:00:00.0000000Z"}`)
 			put, err := values.NewPutCompareExchange(name, key, current.Index,
-				fmt.Appendf(nil, `{"N":%d}`, a.IntN(1000)), json.RawMessage(metadata))
+				fmt.Appendf(nil, `{"N":%d}`, g.IntN(1000)), json.RawMessage(metadata))
 			must(t, err)
 			Propose(t, c, put)
 		}

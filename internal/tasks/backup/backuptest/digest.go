@@ -78,38 +78,38 @@ func digest(t testing.TB, db *database.DB, exact bool) (c Contents) {
 		for problem := range db.Store().Check(tx) {
 			t.Errorf("check of %s: %v", db.Name(), problem)
 		}
-		c = DigestOf(t, db.Store(), tx, exact)
+		c = DigestTx(t, db.Store(), tx, exact)
 		return nil
 	}))
 	return c
 }
 
 // DigestTx computes Digest or ExactDigest within tx, without checking the database.
-func DigestOf(t testing.TB, store *bundle.Store, tx storage.Tx, exact bool) Contents {
+func DigestTx(t testing.TB, store *bundle.Store, tx storage.Tx, exact bool) Contents {
 	t.Helper()
-	s := digester{t: t, store: store, tx: tx, exact: exact, found: Contents{}, contents: map[blob.Hash]string{}}
+	di := digester{t: t, store: store, tx: tx, exact: exact, result: Contents{}, blobDigests: map[blob.Hash]string{}}
 	for d, err := range store.Since(tx, 0, 0) {
 		must(t, err)
-		s.found["document "+d.ID] = s.describe(&d) +
+		di.result["document "+d.ID] = di.describe(&d) +
 			fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
-		s.extensions(d.ID, d.Extensions.Attachments)
+		di.addExtensions(d.ID, d.Extensions.Attachments)
 	}
-	s.revisions()
-	s.conflicts()
+	di.addRevisions()
+	di.addConflicts()
 	if exact {
-		s.tombstones()
+		di.addTombstones()
 	}
-	return s.found
+	return di.result
 }
 
 // digester accumulates a digest.
 type digester struct {
-	t        testing.TB
-	store    *bundle.Store
-	tx       storage.Tx
-	exact    bool
-	found    Contents
-	contents map[blob.Hash]string
+	t           testing.TB
+	store       *bundle.Store
+	tx          storage.Tx
+	exact       bool
+	result      Contents
+	blobDigests map[blob.Hash]string
 }
 
 func (di *digester) describe(d *docstore.Document) string {
@@ -124,7 +124,7 @@ func (di *digester) describe(d *docstore.Document) string {
 	return text
 }
 
-func (di *digester) revisions() {
+func (di *digester) addRevisions() {
 	counts := map[string]int{}
 	for d, err := range di.store.RevisionsSince(di.tx, 0) {
 		must(di.t, err)
@@ -133,37 +133,37 @@ func (di *digester) revisions() {
 			d.Collection = "its body's" // a version that lost a conflict is stored under the winner's collection
 		}
 		key := fmt.Sprintf("revision %d of %s", counts[id], id)
-		di.found[key] = di.describe(&d) +
+		di.result[key] = di.describe(&d) +
 			fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
-		di.attachments(key, d.Extensions.Attachments)
+		di.addAttachments(key, d.Extensions.Attachments)
 	}
 }
 
-func (di *digester) conflicts() {
+func (di *digester) addConflicts() {
 	for versions, err := range di.store.InConflict(di.tx, "") {
 		must(di.t, err)
 		id, isAlive := strings.ToLower(versions[0].ID), false
 		var attachments []byte
 		for i := range versions {
 			v := &versions[i]
-			di.found["version "+v.ChangeVector+" of "+id] = di.describe(&v.Document)
+			di.result["version "+v.ChangeVector+" of "+id] = di.describe(&v.Document)
 			if isAlive = isAlive || !v.Deleted; v.Extensions.Attachments != nil {
 				attachments = v.Extensions.Attachments
 			}
 		}
 		if isAlive || di.exact {
-			di.extensions(id, attachments)
+			di.addExtensions(id, attachments)
 		}
 	}
 }
 
-func (di *digester) extensions(id string, attachments []byte) {
-	di.attachments(id, attachments)
+func (di *digester) addExtensions(id string, attachments []byte) {
+	di.addAttachments(id, attachments)
 	for c, err := range di.store.Counters(di.tx, id) {
 		must(di.t, err)
-		di.found["counter "+c.Name+" of "+id] = fmt.Sprint(c.Total)
+		di.result["counter "+c.Name+" of "+id] = fmt.Sprint(c.Total)
 	}
-	for r, err := range di.store.SeriesOf(di.tx, id) {
+	for r, err := range di.store.SeriesRecords(di.tx, id) {
 		must(di.t, err)
 		view, _, _, err := di.store.Series(di.tx, id, r.Name)
 		must(di.t, err)
@@ -178,17 +178,17 @@ func (di *digester) extensions(id string, attachments []byte) {
 				fmt.Fprintf(h, " %x", math.Float64bits(v))
 			}
 		}
-		di.found["series "+r.Name+" of "+id] = fmt.Sprintf("%d entries from %d to %d, %s", r.Entries, r.Start, r.End, sumOf(h))
+		di.result["series "+r.Name+" of "+id] = fmt.Sprintf("%d entries from %d to %d, %s", r.Entries, r.Start, r.End, shortSum(h))
 	}
 }
 
 // addAttachments reads and hashes the contents, because the stored hashes do not prove that the
 // contents are intact.
-func (di *digester) attachments(owner string, text []byte) {
+func (di *digester) addAttachments(owner string, text []byte) {
 	list, err := attachment.ParseList(text)
 	must(di.t, err)
 	for _, a := range list {
-		if di.contents[a.Hash] == "" {
+		if di.blobDigests[a.Hash] == "" {
 			b, ok, err := di.store.Blobs().Get(di.tx, a.Hash)
 			must(di.t, err)
 			h := sha256.New()
@@ -197,21 +197,21 @@ func (di *digester) attachments(owner string, text []byte) {
 				must(di.t, err)
 				h.Write(chunk)
 			}
-			di.contents[a.Hash] = fmt.Sprintf("stored=%t %s", ok, sumOf(h))
+			di.blobDigests[a.Hash] = fmt.Sprintf("stored=%t %s", ok, shortSum(h))
 		}
-		di.found["attachment "+a.Name+" of "+owner] = fmt.Sprintf("%q, %d bytes, %s", a.ContentType, a.Length, di.contents[a.Hash])
+		di.result["attachment "+a.Name+" of "+owner] = fmt.Sprintf("%q, %d bytes, %s", a.ContentType, a.Length, di.blobDigests[a.Hash])
 	}
 }
 
-func (di *digester) tombstones() {
-	for gone, err := range di.store.Tombstones(di.tx, 0) {
+func (di *digester) addTombstones() {
+	for tombstone, err := range di.store.Tombstones(di.tx, 0) {
 		must(di.t, err)
-		di.found["tombstone "+gone.ID] = fmt.Sprintf("%+v", gone)
+		di.result["tombstone "+tombstone.ID] = fmt.Sprintf("%+v", tombstone)
 	}
 	for r, err := range di.store.DeletedRanges(di.tx, 0) {
 		must(di.t, err)
-		di.found[fmt.Sprint("deleted range ", r.Etag)] = fmt.Sprintf("%+v", r)
+		di.result[fmt.Sprint("deleted range ", r.Etag)] = fmt.Sprintf("%+v", r)
 	}
 }
 
-func sumOf(h hash.Hash) string { return fmt.Sprintf("%.8x", h.Sum(nil)) }
+func shortSum(h hash.Hash) string { return fmt.Sprintf("%.8x", h.Sum(nil)) }

@@ -16,7 +16,7 @@ import (
 // from name.
 func Options(fsys vfs.FS, name string) database.Options {
 	return database.Options{
-		Name: name, Dir: name, FS: fsys, NodeTag: "A", DatabaseID: idOf(name), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+		Name: name, Dir: name, FS: fsys, NodeTag: "A", DatabaseID: deriveID(name), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 		TrainAfterDocuments: 16, Storage: database.StorageOptions{JournalBytesMin: 64 << 10},
 	}
 }
@@ -67,7 +67,7 @@ func IndexDigest(t testing.TB, db *database.DB) Contents {
 }
 
 // deriveID derives from name a database ID in the format of change vectors.
-func idOf(name string) string {
+func deriveID(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return base64.RawStdEncoding.EncodeToString(sum[:16])
 }

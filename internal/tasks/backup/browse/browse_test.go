@@ -35,22 +35,22 @@ func must(t testing.TB, err error) {
 
 // takeSnapshot backs up db in small parts, as a full backup if parent is nil. beforeTail runs after
 // the pages are copied and before the log tail is copied.
-func snapshot(t *testing.T, db *database.DB, to *targettest.Memory, parent *archive.Manifest, meanwhile func()) *archive.Manifest {
+func takeSnapshot(t *testing.T, db *database.DB, target *targettest.Memory, parent *archive.Manifest, beforeTail func()) *archive.Manifest {
 	t.Helper()
-	x, err := db.Env().Export()
+	export, err := db.Env().Export()
 	must(t, err)
-	defer x.Close()
-	e := &archive.Environment{Identity: db.Env().Identity(), Header: x.Header(), Start: x.Start(), End: x.Start()}
-	m := &archive.Manifest{
-		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: e,
+	defer export.Close()
+	env := &archive.Environment{Identity: db.Env().Identity(), Header: export.Header(), Start: export.Start(), End: export.Start()}
+	manifest := &archive.Manifest{
+		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: env,
 	}
-	if m.StartChain(m.Time, nil); parent != nil {
-		m.Follow(parent, m.Time, nil)
-		e.Since = parent.Documents.Start.Tx
+	if manifest.StartChain(manifest.Time, nil); parent != nil {
+		manifest.Follow(parent, manifest.Time, nil)
+		env.Since = parent.Documents.Start.Tx
 	}
 	parts, log := archive.NewPartWriter(archive.Packing{}), archive.NewLogWriter(archive.Packing{})
 	for buf, more := make([]byte, archive.FrameBytes), true; more; {
-		no, pages, err := x.Next(e.Since, buf)
+		no, pages, err := export.Next(env.Since, buf)
 		if more = !errors.Is(err, io.EOF); more {
 			must(t, err)
 		}
@@ -59,39 +59,39 @@ func snapshot(t *testing.T, db *database.DB, to *targettest.Memory, parent *arch
 		}
 		if parts.Pages() >= 100 || !more && parts.Pages() > 0 {
 			p, b := parts.Finish()
-			p.Name = m.PartName(p)
-			to.SetFile(p.Name, append([]byte(nil), b...))
-			e.Parts = append(e.Parts, p)
+			p.Name = manifest.PartName(p)
+			target.SetFile(p.Name, append([]byte(nil), b...))
+			env.Parts = append(env.Parts, p)
 		}
 	}
-	meanwhile()
-	for r, err := range x.Tail() {
+	beforeTail()
+	for r, err := range export.Tail() {
 		must(t, errors.Join(err, log.Add(r)))
-		e.End = r.LogPoint
+		env.End = r.LogPoint
 	}
 	if log.Bytes() > 0 {
 		f, b := log.Finish()
-		f.Name = m.TailName(f)
-		to.SetFile(f.Name, b)
-		e.Tail = append(e.Tail, f)
+		f.Name = manifest.TailName(f)
+		target.SetFile(f.Name, b)
+		env.Tail = append(env.Tail, f)
 	}
-	must(t, m.Put(t.Context(), to, nil))
-	return m
+	must(t, manifest.Put(t.Context(), target, nil))
+	return manifest
 }
 
 // newestPointOptions returns the options that open the newest restore point of a target.
-func newest(t *testing.T, from *targettest.Memory, encryption *storage.Encryption) browse.Options {
+func newestPointOptions(t *testing.T, target *targettest.Memory, encryption *storage.Encryption) browse.Options {
 	t.Helper()
-	c, err := archive.List(t.Context(), from, nil)
+	c, err := archive.List(t.Context(), target, nil)
 	must(t, err)
 	p, err := plan.Find(c, plan.Request{})
 	must(t, err)
-	o := browse.Options{Target: from, Path: p, Database: backuptest.Options(memfs.New(memfs.WithoutCrashes()), "scratch")}
+	o := browse.Options{Target: target, Path: p, Database: backuptest.Options(memfs.New(memfs.WithoutCrashes()), "scratch")}
 	o.Database.Encryption = encryption
 	return o
 }
 
-func open(t *testing.T, o browse.Options) *browse.Backup {
+func openBackup(t *testing.T, o browse.Options) *browse.Backup {
 	t.Helper()
 	b, err := browse.Open(t.Context(), o)
 	must(t, err)
@@ -105,7 +105,7 @@ func open(t *testing.T, o browse.Options) *browse.Backup {
 
 // forEachSeed calls test for several random databases, half of them encrypted. Each database has a
 // backup of its current state: a full and an incremental snapshot.
-func eachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup)) {
+func forEachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup)) {
 	t.Helper()
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
@@ -114,11 +114,11 @@ func eachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *rand.R
 				encryption = storagetest.Encryption(crypt.Preferred(), 1)
 			}
 			db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop", func(o *database.Options) { o.Encryption = encryption })
-			rng, to := rand.New(rand.NewPCG(seed, 2)), targettest.New()
+			rng, target := rand.New(rand.NewPCG(seed, 2)), targettest.New()
 			change := func() { backuptest.Change(t, db, rng, 20) }
 			backuptest.Fill(t, db, rng)
-			snapshot(t, db, to, snapshot(t, db, to, nil, change), change)
-			test(t, db, rng, open(t, newest(t, to, encryption)))
+			takeSnapshot(t, db, target, takeSnapshot(t, db, target, nil, change), change)
+			test(t, db, rng, openBackup(t, newestPointOptions(t, target, encryption)))
 		})
 		if testing.Short() {
 			return
@@ -126,15 +126,15 @@ func eachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *rand.R
 	}
 }
 
-func TestOpen_ShowsTheDatabase(t *testing.T) {
-	eachSeed(t, func(t *testing.T, db *database.DB, _ *rand.Rand, b *browse.Backup) {
+func TestOpen_MatchesOriginalDatabase(t *testing.T) {
+	forEachSeed(t, func(t *testing.T, db *database.DB, _ *rand.Rand, b *browse.Backup) {
 		t.Helper()
 		backuptest.Equal(t, backuptest.ExactDigest(t, b.DB), backuptest.ExactDigest(t, db))
 	})
 }
 
 // recoverableContents returns the data that Recover restores, for the documents that keep accepts.
-func contents(t *testing.T, db *database.DB, keep func(id string) bool) backuptest.Contents {
+func recoverableContents(t *testing.T, db *database.DB, keep func(id string) bool) backuptest.Contents {
 	t.Helper()
 	c, store := backuptest.Contents{}, db.Store()
 	digest := backuptest.Digest(t, db)
@@ -152,7 +152,7 @@ func contents(t *testing.T, db *database.DB, keep func(id string) bool) backupte
 					c[strings.ToLower(key)] = text
 				}
 			}
-			for r, err := range store.SeriesOf(tx, id) {
+			for r, err := range store.SeriesRecords(tx, id) {
 				must(t, err)
 				series, _, _, err := store.Series(tx, id, r.Name)
 				must(t, err)
@@ -172,7 +172,7 @@ func contents(t *testing.T, db *database.DB, keep func(id string) bool) backupte
 	return c
 }
 
-func all(string) bool { return true }
+func anyID(string) bool { return true }
 
 // recoverAll recovers each collection, and sums the restored documents.
 func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing bool) (sum browse.Result) {
@@ -190,20 +190,20 @@ func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing b
 }
 
 func TestRecover_RecoversEverythingAndIsIdempotent(t *testing.T) {
-	eachSeed(t, func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup) {
+	forEachSeed(t, func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup) {
 		t.Helper()
-		want := contents(t, b.DB, all)
+		want := recoverableContents(t, b.DB, anyID)
 		inBackup := func(id string) bool { return want[id] != "" }
 		backuptest.Change(t, db, rng, 60)
-		later := contents(t, db, func(id string) bool { return !inBackup(id) })
+		later := recoverableContents(t, db, func(id string) bool { return !inBackup(id) })
 		if r := recoverAll(t, b, db, false); r.Restored == 0 {
 			t.Error("the first recovery restored no documents, want some")
 		}
-		got := contents(t, db, inBackup)
+		got := recoverableContents(t, db, inBackup)
 		// Recover keeps time series entries that were added after the backup.
 		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "entry ") && want[key] == "" })
 		backuptest.Equal(t, got, want)
-		backuptest.Equal(t, contents(t, db, func(id string) bool { return !inBackup(id) }), later)
+		backuptest.Equal(t, recoverableContents(t, db, func(id string) bool { return !inBackup(id) }), later)
 
 		before := backuptest.ExactDigest(t, db)
 		if r := recoverAll(t, b, db, false); r.Restored > 0 {
@@ -217,11 +217,11 @@ func TestRecover_RecoversEverythingAndIsIdempotent(t *testing.T) {
 			}
 		}
 		recoverAll(t, b, db, true)
-		backuptest.Equal(t, contents(t, db, inBackup), want)
+		backuptest.Equal(t, recoverableContents(t, db, inBackup), want)
 	})
 }
 
-func put(t *testing.T, id, text string) *database.Put {
+func newPut(t *testing.T, id, text string) *database.Put {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{"Text":"` + text + `","@metadata":{"@collection":"Users"}}`))
 	must(t, err)
@@ -229,22 +229,22 @@ func put(t *testing.T, id, text string) *database.Put {
 }
 
 // newUsersBackup returns a database with count documents of 2 KB, and a target with its snapshot.
-func users(t *testing.T, count int) (*database.DB, *targettest.Memory) {
+func newUsersBackup(t *testing.T, count int) (*database.DB, *targettest.Memory) {
 	t.Helper()
-	db, to := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop"), targettest.New()
+	db, target := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop"), targettest.New()
 	var batch database.Batch
 	for i := range count {
-		batch.Commands = append(batch.Commands, put(t, fmt.Sprint("users/", i), hex.EncodeToString(targettest.Random(byte(i), 1000))))
+		batch.Commands = append(batch.Commands, newPut(t, fmt.Sprint("users/", i), hex.EncodeToString(targettest.Random(byte(i), 1000))))
 	}
 	must(t, db.Do(t.Context(), &batch))
-	snapshot(t, db, to, nil, func() {})
-	return db, to
+	takeSnapshot(t, db, target, nil, func() {})
+	return db, target
 }
 
 func TestRecover_ByIDSavesReplacedVersionAsRevision(t *testing.T) {
-	db, from := users(t, 3)
-	b := open(t, newest(t, from, nil))
-	must(t, errors.Join(db.Do(t.Context(), put(t, "users/0", "later")), db.Do(t.Context(), &database.Delete{ID: "users/1"})))
+	db, target := newUsersBackup(t, 3)
+	b := openBackup(t, newestPointOptions(t, target, nil))
+	must(t, errors.Join(db.Do(t.Context(), newPut(t, "users/0", "later")), db.Do(t.Context(), &database.Delete{ID: "users/1"})))
 	in := browse.Recovery{Selection: browse.Selection{IDs: []string{"users/0", "USERS/1", "users/1", "users/2", "users/9"}}, OnlyMissing: true}
 	for _, want := range []string{
 		"{Total:4 Restored:1 Unchanged:0 Kept:2 Skipped:0 NotFound:[users/9]}", "{Total:4 Restored:1 Unchanged:2 Kept:0 Skipped:0 NotFound:[users/9]}",
@@ -260,38 +260,38 @@ func TestRecover_ByIDSavesReplacedVersionAsRevision(t *testing.T) {
 	}
 }
 
-func TestOpen_FetchesLittleAndReportsDamage(t *testing.T) {
-	db, from := users(t, 1600)
-	o := newest(t, from, nil)
-	recoverOne := func(in browse.Selection) error {
-		b, err := browse.Open(t.Context(), o)
+func TestOpen_MakesFewRequestsAndReportsDamage(t *testing.T) {
+	db, target := newUsersBackup(t, 1600)
+	options := newestPointOptions(t, target, nil)
+	openAndRecover := func(in browse.Selection) error {
+		b, err := browse.Open(t.Context(), options)
 		if err == nil {
 			_, err = browse.Recover(t.Context(), b.DB, db, browse.Recovery{Selection: in})
 			err = errors.Join(err, b.Close())
 		}
 		return err
 	}
-	one, before := browse.Selection{IDs: []string{"users/1500"}}, len(from.Calls())
-	must(t, recoverOne(one))
-	calls := len(from.Calls()) - before
+	oneDocument, before := browse.Selection{IDs: []string{"users/1500"}}, len(target.Calls())
+	must(t, openAndRecover(oneDocument))
+	calls := len(target.Calls()) - before
 	if calls > 20 {
 		t.Errorf("recovering one document took %d requests, want at most 20", calls)
 	}
 	for no := range calls {
-		from.SetFaults(targettest.From(len(from.Calls())+no, targettest.FailBefore))
-		if err := recoverOne(one); err == nil {
+		target.SetFaults(targettest.From(len(target.Calls())+no, targettest.FailBefore))
+		if err := openAndRecover(oneDocument); err == nil {
 			t.Errorf("no error although the target fails from request %d on", no)
 		}
 	}
-	from.SetFaults(nil)
-	name := o.Path.Documents.Parts[3].Name
-	file := append([]byte(nil), from.File(name)...)
+	target.SetFaults(nil)
+	name := options.Path.Documents.Parts[3].Name
+	file := append([]byte(nil), target.File(name)...)
 	file[len(file)/2]++
-	from.SetFile(name, file)
-	if damaged, ok := errors.AsType[*archive.DamagedError](recoverOne(browse.Selection{Collection: "users"})); !ok || damaged.Name != name {
+	target.SetFile(name, file)
+	if damaged, ok := errors.AsType[*archive.DamagedError](openAndRecover(browse.Selection{Collection: "users"})); !ok || damaged.Name != name {
 		t.Errorf("after corrupting %s: got %v, want a DamagedError for that file", name, damaged)
 	}
-	if left := o.Database.FS.(*memfs.FS).Files(); len(left) > 0 {
+	if left := options.Database.FS.(*memfs.FS).Files(); len(left) > 0 {
 		t.Errorf("remaining scratch files = %q, want none", left)
 	}
 }

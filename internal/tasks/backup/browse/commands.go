@@ -112,14 +112,14 @@ func (c *recoverCommand) SizeBytes() int { return len(c.Data) }
 
 // putEntriesCommand is the command that writes entries of a time series. It runs after the
 // recoverCommand of its document.
-type putEntries struct {
+type putEntriesCommand struct {
 	document *recoverCommand
 	name     string
 	entries  []timeseries.Entry
 }
 
 // Run writes the entries that differ from the live series, unless the live document was kept.
-func (c *putEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c *putEntriesCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if c.document.kept {
 		return nil
 	}
@@ -145,12 +145,12 @@ func (c *putEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // differences returns the entries that are missing or different in the live series. For an
 // incremental series, it returns the amounts to add.
-func (c *putEntries) differences(tx storage.Tx, store *bundle.Store) (list []timeseries.Entry, err error) {
+func (c *putEntriesCommand) differences(tx storage.Tx, store *bundle.Store) (list []timeseries.Entry, err error) {
 	if len(c.entries) == 0 {
 		return nil, nil
 	}
 	live := map[timeseries.Instant]timeseries.Entry{}
-	for e, err := range entriesOf(tx, store, c.document.ID, c.name, c.entries[0].At, c.entries[len(c.entries)-1].At) {
+	for e, err := range seriesEntries(tx, store, c.document.ID, c.name, c.entries[0].At, c.entries[len(c.entries)-1].At) {
 		if err != nil {
 			return nil, err
 		}
@@ -178,6 +178,6 @@ func (c *putEntries) differences(tx storage.Tx, store *bundle.Store) (list []tim
 }
 
 // SizeBytes returns the size of the equivalent database.RestoreSeries command.
-func (c *putEntries) SizeBytes() int {
+func (c *putEntriesCommand) SizeBytes() int {
 	return (&database.RestoreSeries{ID: c.document.ID, Name: c.name, Entries: c.entries}).SizeBytes()
 }

@@ -71,20 +71,20 @@ func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 		FS: options.FS, dataName: path.Join(options.Dir, storage.DataFileName),
 		backup: newPageReader(ctx, o.Target, o.Key, documents.Parts), written: map[storage.PageNo]int64{},
 	}
-	files, err := storage.NewAssembly(options.FS, options.Dir)
+	assembly, err := storage.NewAssembly(options.FS, options.Dir)
 	if err != nil {
 		return err
 	}
-	defer files.Abort()
+	defer assembly.Abort()
 	for record, err := range o.Path.Log.Records(ctx, o.Target, o.Key) {
 		if err == nil {
-			err = files.AddRecord(record.Bytes)
+			err = assembly.AddRecord(record.Bytes)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if err := files.Finish(documents.Header); err != nil {
+	if err := assembly.Finish(documents.Header); err != nil {
 		return err
 	}
 	if b.DB, err = database.OpenReadOnly(options); err != nil {

@@ -28,7 +28,7 @@ type pageReader struct {
 // openPart is a part whose index has been fetched.
 type openPart struct {
 	*archive.PartIndex
-	next, readAhead int // the frame that follows the last fetch, and the size limit of that fetch in frames
+	nextFrame, readAhead int // the frame that follows the last fetch, and the size limit of that fetch in frames
 }
 
 type frameID struct{ part, number int }
@@ -44,19 +44,19 @@ func newPageReader(ctx context.Context, t objstore.Target, key *archive.Key, par
 
 // readPage fills p with the page numbered no. A page that no part contains was free, and reads as
 // zeros.
-func (r *pageReader) read(p []byte, no storage.PageNo) error {
+func (r *pageReader) readPage(p []byte, no storage.PageNo) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i := range slices.Backward(r.parts) {
 		if no < r.parts[i].First || no > r.parts[i].Last {
 			continue
 		}
-		part, err := r.open(i)
+		part, err := r.loadPartIndex(i)
 		if err != nil {
 			return err
 		}
 		if number, off, ok := part.Locate(no); ok {
-			b, err := r.frame(part, frameID{i, number})
+			b, err := r.loadFrame(part, frameID{i, number})
 			if err == nil {
 				copy(p, b[off:])
 			}
@@ -68,7 +68,7 @@ func (r *pageReader) read(p []byte, no storage.PageNo) error {
 }
 
 // loadPartIndex returns part i, and fetches its index on first use.
-func (r *pageReader) open(i int) (*openPart, error) {
+func (r *pageReader) loadPartIndex(i int) (*openPart, error) {
 	if r.opened[i] == nil {
 		index, err := archive.OpenPart(r.ctx, r.target, r.key, r.parts[i])
 		if err != nil {
@@ -81,12 +81,12 @@ func (r *pageReader) open(i int) (*openPart, error) {
 
 // loadFrame returns the pages of a frame. On a cache miss it also fetches some of the following
 // frames. The read-ahead doubles while reads are sequential.
-func (r *pageReader) frame(part *openPart, id frameID) ([]byte, error) {
+func (r *pageReader) loadFrame(part *openPart, id frameID) ([]byte, error) {
 	if e := r.frames[id]; e != nil {
 		r.lru.MoveToFront(e)
 		return e.Value.(*frame).bytes, nil
 	}
-	if id.number != part.next {
+	if id.number != part.nextFrame {
 		part.readAhead = 0
 	}
 	part.readAhead = min(max(2*part.readAhead, readAheadFramesMin), readAheadFramesMax)
@@ -98,7 +98,7 @@ func (r *pageReader) frame(part *openPart, id frameID) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	part.next = id.number + len(fetched)
+	part.nextFrame = id.number + len(fetched)
 	for i, b := range fetched {
 		f := &frame{frameID{id.part, id.number + i}, b}
 		r.frames[f.id] = r.lru.PushFront(f)

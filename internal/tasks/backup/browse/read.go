@@ -26,7 +26,7 @@ type backupDocument struct {
 }
 
 // documentReader reads the documents of a selection in batches.
-type reader struct {
+type documentReader struct {
 	db        *database.DB
 	remaining Selection // remaining.IDs are the IDs that have not been read yet
 	etag      int64     // etag of the last document read from the collection
@@ -37,29 +37,29 @@ type reader struct {
 }
 
 // nextBatch returns the next batch of documents. A batch may be empty before the reader is done.
-func (r *reader) next() (list []*backupDocument, err error) {
+func (r *documentReader) nextBatch() (list []*backupDocument, err error) {
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		var size int
-		take := func(d docstore.Document) (more bool, err error) {
-			s, err := r.load(tx, d)
-			list, size = append(list, s), size+len(d.Data)
+		visit := func(d docstore.Document) (more bool, err error) {
+			loaded, err := r.load(tx, d)
+			list, size = append(list, loaded), size+len(d.Data)
 			return err == nil && len(list) < batchDocumentsMax && max(int64(size), tx.HeldBytes()) < batchBytesMax, err
 		}
 		if r.remaining.Collection != "" {
-			return r.fromCollection(tx, take)
+			return r.visitCollection(tx, visit)
 		}
-		return r.byIDs(tx, take)
+		return r.visitIDs(tx, visit)
 	})
 	return list, err
 }
 
-func (r *reader) fromCollection(tx *storage.ReadTx, take func(docstore.Document) (bool, error)) error {
+func (r *documentReader) visitCollection(tx *storage.ReadTx, visit func(docstore.Document) (bool, error)) error {
 	for d, err := range r.db.Store().InCollection(tx, r.remaining.Collection, r.etag) {
 		if err != nil {
 			return err
 		}
 		r.etag = d.Etag
-		if more, err := take(d); !more {
+		if more, err := visit(d); !more {
 			return err
 		}
 	}
@@ -67,7 +67,7 @@ func (r *reader) fromCollection(tx *storage.ReadTx, take func(docstore.Document)
 	return nil
 }
 
-func (r *reader) byIDs(tx *storage.ReadTx, take func(docstore.Document) (bool, error)) error {
+func (r *documentReader) visitIDs(tx *storage.ReadTx, visit func(docstore.Document) (bool, error)) error {
 	for len(r.remaining.IDs) > 0 {
 		id := r.remaining.IDs[0]
 		r.remaining.IDs = r.remaining.IDs[1:]
@@ -80,7 +80,7 @@ func (r *reader) byIDs(tx *storage.ReadTx, take func(docstore.Document) (bool, e
 		case !found:
 			r.notFound = append(r.notFound, id)
 		default:
-			if more, err := take(d); !more {
+			if more, err := visit(d); !more {
 				return err
 			}
 		}
@@ -90,20 +90,20 @@ func (r *reader) byIDs(tx *storage.ReadTx, take func(docstore.Document) (bool, e
 }
 
 func isConflict(err error) bool {
-	_, is := errors.AsType[*docstore.InConflictError](err)
-	return is
+	_, ok := errors.AsType[*docstore.InConflictError](err)
+	return ok
 }
 
 // load copies d out of the transaction, together with its attachment list, counters and time series
 // names.
-func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *backupDocument, err error) {
-	s = &backupDocument{
+func (r *documentReader) load(tx *storage.ReadTx, d docstore.Document) (loaded *backupDocument, err error) {
+	loaded = &backupDocument{
 		Document: docstore.Document{
 			ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data),
 		},
 	}
-	s.clusterWide = strings.Contains(d.ChangeVector, docstore.ClusterTxTag+":")
-	if s.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {
+	loaded.clusterWide = strings.Contains(d.ChangeVector, docstore.ClusterTxTag+":")
+	if loaded.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {
 		return nil, err
 	}
 	if d.Extensions.Counters != nil {
@@ -111,22 +111,22 @@ func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *backupDocumen
 			if err != nil {
 				return nil, err
 			}
-			s.counters = append(s.counters, counter.Op{Kind: counter.Put, Name: c.Name, Value: c.Total})
+			loaded.counters = append(loaded.counters, counter.Op{Kind: counter.Put, Name: c.Name, Value: c.Total})
 		}
 	}
 	if d.Extensions.TimeSeries != nil {
-		for record, err := range r.db.Store().SeriesOf(tx, d.ID) {
+		for record, err := range r.db.Store().SeriesRecords(tx, d.ID) {
 			if err != nil {
 				return nil, err
 			}
-			s.series = append(s.series, record.Name)
+			loaded.series = append(loaded.series, record.Name)
 		}
 	}
-	return s, nil
+	return loaded, nil
 }
 
 // distinctIDs returns ids without duplicates, ignoring case.
-func distinct(ids []string) (list []string) {
+func distinctIDs(ids []string) (list []string) {
 	seen := map[string]bool{}
 	for _, id := range ids {
 		if key := string(docstore.Folded(id)); !seen[key] {
@@ -138,7 +138,7 @@ func distinct(ids []string) (list []string) {
 
 // seriesEntries yields one entry for each timestamp of a series. For an incremental series it
 // yields the sum, without a tag.
-func entriesOf(tx storage.Tx, store *bundle.Store, id, name string, from, to timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
+func seriesEntries(tx storage.Tx, store *bundle.Store, id, name string, from, to timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
 	return func(yield func(timeseries.Entry, error) bool) {
 		series, _, found, err := store.Series(tx, id, name)
 		switch {

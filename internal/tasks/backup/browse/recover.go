@@ -50,14 +50,14 @@ func (r Result) Processed() int64 {
 //
 // Each document is written atomically, except that long time series follow in later transactions.
 // After an error, the result reports what was done, and running Recover again does the rest.
-func Recover(ctx context.Context, from, into *database.DB, in Recovery) (Result, error) {
-	in.IDs = distinct(in.IDs)
-	r := &recovery{Recovery: in, from: from, into: into, uploads: into.NewUploads(), contents: map[blob.Hash]*bundle.Content{}}
+func Recover(ctx context.Context, from, into *database.DB, request Recovery) (Result, error) {
+	request.IDs = distinctIDs(request.IDs)
+	r := &recoverer{Recovery: request, from: from, into: into, uploads: into.NewUploads(), contents: map[blob.Hash]*bundle.Content{}}
 	defer func() { r.uploads.Close() }()
-	err := r.count()
-	for documents := (&reader{db: from, remaining: in.Selection}); err == nil && !documents.done; {
+	err := r.countTotal()
+	for documents := (&documentReader{db: from, remaining: request.Selection}); err == nil && !documents.done; {
 		var list []*backupDocument
-		list, err = documents.next()
+		list, err = documents.nextBatch()
 		r.result.NotFound, r.result.Skipped, documents.inConflict = documents.notFound, r.result.Skipped+documents.inConflict, 0
 		for i := 0; i < len(list) && err == nil; i++ {
 			err = r.add(ctx, list[i])
@@ -70,21 +70,21 @@ func Recover(ctx context.Context, from, into *database.DB, in Recovery) (Result,
 }
 
 // recoverer holds the state of one call to Recover.
-type recovery struct {
+type recoverer struct {
 	Recovery
 	from, into *database.DB
 	result     Result
 
 	// The contents of the next transaction.
-	batch    database.Batch
-	bytes    int
-	guarded  []string          // IDs for Recovery.Guard
-	complete []*recoverCommand // documents whose last command is in batch
-	uploads  *database.Uploads
-	contents map[blob.Hash]*bundle.Content
+	batch       database.Batch
+	batchBytes  int
+	guarded     []string          // IDs for Recovery.Guard
+	fullyQueued []*recoverCommand // documents whose last command is in batch
+	uploads     *database.Uploads
+	contents    map[blob.Hash]*bundle.Content
 }
 
-func (r *recovery) count() error {
+func (r *recoverer) countTotal() error {
 	if r.result.Total = int64(len(r.IDs)); r.Collection == "" {
 		return nil
 	}
@@ -95,13 +95,13 @@ func (r *recovery) count() error {
 }
 
 // add queues the commands of a document.
-func (r *recovery) add(ctx context.Context, d *backupDocument) error {
+func (r *recoverer) add(ctx context.Context, d *backupDocument) error {
 	if d.Flags&docstore.Artificial != 0 {
 		r.result.Skipped++
 		return nil
 	}
-	put := &recoverCommand{backupDocument: d, onlyMissing: r.OnlyMissing || d.Collection == docstore.HiLoCollection, contents: r.content}
-	exists, attached, err := r.current(d.ID)
+	put := &recoverCommand{backupDocument: d, onlyMissing: r.OnlyMissing || d.Collection == docstore.HiLoCollection, contents: r.lookUpContent}
+	exists, attached, err := r.readLiveDocument(d.ID)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (r *recovery) add(ctx context.Context, d *backupDocument) error {
 			}
 		}
 	}
-	r.queue(put)
+	r.enqueue(put)
 	if r.Guard != nil && (d.clusterWide || r.HadGuard != nil && r.HadGuard(d.ID)) {
 		r.guarded = append(r.guarded, d.ID)
 	}
@@ -125,13 +125,13 @@ func (r *recovery) add(ctx context.Context, d *backupDocument) error {
 			return fmt.Errorf("time series %q of document %q: %w", name, d.ID, err)
 		}
 	}
-	r.complete = append(r.complete, put)
+	r.fullyQueued = append(r.fullyQueued, put)
 	return nil
 }
 
 // readLiveDocument reports whether the document exists in the destination, and returns its
 // attachments, so that the caller need not fetch data that is already there.
-func (r *recovery) current(id string) (exists bool, attached []bundle.Attachment, err error) {
+func (r *recoverer) readLiveDocument(id string) (exists bool, attached []bundle.Attachment, err error) {
 	err = r.into.View(func(tx *storage.ReadTx) error {
 		d, found, err := r.into.Store().Get(tx, id)
 		if exists = found || isConflict(err); err == nil {
@@ -145,7 +145,7 @@ func (r *recovery) current(id string) (exists bool, attached []bundle.Attachment
 }
 
 // upload copies the content of an attachment ahead of the transaction that attaches it.
-func (r *recovery) upload(ctx context.Context, h blob.Hash) error {
+func (r *recoverer) upload(ctx context.Context, h blob.Hash) error {
 	if r.contents[h] != nil {
 		return nil
 	}
@@ -159,25 +159,25 @@ func (r *recovery) upload(ctx context.Context, h blob.Hash) error {
 		// lookUpContent checks the actual hash, so content whose hash differs from h is never
 		// attached.
 		r.contents[h] = &content
-		r.bytes += len(content.Rest)
+		r.batchBytes += len(content.Rest)
 	}
 	return err
 }
 
 // lookUpContent returns the uploaded content with hash h. It serves as a bundle.ContentLookup.
-func (r *recovery) content(h blob.Hash) (bundle.Content, bool) {
+func (r *recoverer) lookUpContent(h blob.Hash) (bundle.Content, bool) {
 	if c := r.contents[h]; c != nil && c.Hash == h {
 		return *c, true
 	}
 	return bundle.Content{}, false
 }
 
-func (r *recovery) addSeries(ctx context.Context, put *recoverCommand, name string) error {
+func (r *recoverer) addSeries(ctx context.Context, put *recoverCommand, name string) error {
 	for from, more := timeseries.InstantMin, true; more; {
-		c := &putEntries{document: put, name: name}
+		c := &putEntriesCommand{document: put, name: name}
 		err := r.from.View(func(tx *storage.ReadTx) error {
 			more = false
-			for e, err := range entriesOf(tx, r.from.Store(), put.ID, name, from, timeseries.InstantMax) {
+			for e, err := range seriesEntries(tx, r.from.Store(), put.ID, name, from, timeseries.InstantMax) {
 				if err != nil {
 					return err
 				}
@@ -189,7 +189,7 @@ func (r *recovery) addSeries(ctx context.Context, put *recoverCommand, name stri
 			}
 			return nil
 		})
-		if r.queue(c); err == nil && r.bytes >= batchBytesMax {
+		if r.enqueue(c); err == nil && r.batchBytes >= batchBytesMax {
 			err = r.commit(ctx)
 		}
 		if err != nil {
@@ -199,12 +199,12 @@ func (r *recovery) addSeries(ctx context.Context, put *recoverCommand, name stri
 	return nil
 }
 
-func (r *recovery) queue(c database.Command) {
-	r.batch.Commands, r.bytes = append(r.batch.Commands, c), r.bytes+c.SizeBytes()
+func (r *recoverer) enqueue(c database.Command) {
+	r.batch.Commands, r.batchBytes = append(r.batch.Commands, c), r.batchBytes+c.SizeBytes()
 }
 
 // commit writes the queued commands in one transaction, and updates the result.
-func (r *recovery) commit(ctx context.Context) error {
+func (r *recoverer) commit(ctx context.Context) error {
 	var contents []*bundle.Content
 	for _, c := range r.contents {
 		contents = append(contents, c)
@@ -220,7 +220,7 @@ func (r *recovery) commit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, put := range r.complete {
+	for _, put := range r.fullyQueued {
 		switch {
 		case put.kept:
 			r.result.Kept++
@@ -232,7 +232,7 @@ func (r *recovery) commit(ctx context.Context) error {
 	}
 	r.uploads.Close()
 	clear(r.contents)
-	r.batch, r.bytes, r.complete, r.uploads = database.Batch{}, 0, nil, r.into.NewUploads()
+	r.batch, r.batchBytes, r.fullyQueued, r.uploads = database.Batch{}, 0, nil, r.into.NewUploads()
 	if r.Progress != nil {
 		r.Progress(r.result)
 	}

@@ -46,7 +46,7 @@ type remoteFile struct {
 
 // forEachPage calls fn for each page of p, which starts at file offset off, and returns the number
 // of bytes processed.
-func eachPage(p []byte, off int64, fn func(page []byte, no storage.PageNo) error) (n int, err error) {
+func forEachPage(p []byte, off int64, fn func(page []byte, no storage.PageNo) error) (n int, err error) {
 	if off%pageBytes != 0 || len(p)%pageBytes != 0 {
 		return 0, fmt.Errorf("BUG: %d bytes at %d of a backup's data file are not whole pages", len(p), off)
 	}
@@ -61,15 +61,15 @@ func eachPage(p []byte, off int64, fn func(page []byte, no storage.PageNo) error
 func (f *remoteFile) ReadAt(p []byte, off int64) (int, error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	return eachPage(p, off, func(page []byte, no storage.PageNo) error {
+	return forEachPage(p, off, func(page []byte, no storage.PageNo) error {
 		if int64(no)*pageBytes >= f.size {
 			return io.EOF
 		}
-		if at, ok := f.written[no]; ok {
-			_, err := f.scratch.ReadAt(page, at)
+		if offset, ok := f.written[no]; ok {
+			_, err := f.scratch.ReadAt(page, offset)
 			return err
 		}
-		return hideEOF(f.backup.read(page, no))
+		return hideEOF(f.backup.readPage(page, no))
 	})
 }
 
@@ -85,15 +85,15 @@ func hideEOF(err error) error {
 func (f *remoteFile) WriteAt(p []byte, off int64) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return eachPage(p, off, func(page []byte, no storage.PageNo) error {
-		at, ok := f.written[no]
+	return forEachPage(p, off, func(page []byte, no storage.PageNo) error {
+		offset, ok := f.written[no]
 		if !ok {
-			at = int64(len(f.written)) * pageBytes
+			offset = int64(len(f.written)) * pageBytes
 		}
-		if _, err := f.scratch.WriteAt(page, at); err != nil {
+		if _, err := f.scratch.WriteAt(page, offset); err != nil {
 			return err
 		}
-		f.written[no], f.size = at, max(f.size, int64(no+1)*pageBytes)
+		f.written[no], f.size = offset, max(f.size, int64(no+1)*pageBytes)
 		return nil
 	})
 }

@@ -51,34 +51,34 @@ type ApplyOptions struct {
 // schedules are always paused; pausing the other tasks is up to the caller. The returned notes
 // describe for the user how the result differs from the original. After an error the database is
 // unusable.
-func (d *Data) Apply(ctx context.Context, into ApplyOptions) (notes []string, err error) {
-	record, err := into.Cluster.Record()
+func (d *Data) Apply(ctx context.Context, options ApplyOptions) (notes []string, err error) {
+	record, err := options.Cluster.Record()
 	if err != nil {
 		return nil, err
 	}
-	a := &applier{Data: d, ApplyOptions: into, name: record.Name, id: record.ID, newTaskIDs: map[uint64]uint64{}}
+	a := &applier{Data: d, ApplyOptions: options, databaseName: record.Name, databaseID: record.ID, newTaskIDs: map[uint64]uint64{}}
 	for _, step := range [...]struct {
-		what string
-		do   func(context.Context) error
+		name string
+		run  func(context.Context) error
 	}{
 		{"documents of cluster-wide transactions", a.takeInventory},
 		{"changes up to the restore point", a.rollForward},
-		{"cluster-wide transactions", a.transactions},
-		{"position in the original's transactions", a.learnTransactions},
-		{"atomic guards", a.guards},
+		{"cluster-wide transactions", a.restoreTransactions},
+		{"position in the original's transactions", a.markTransactionsKnown},
+		{"atomic guards", a.restoreGuards},
 		{"change feed", a.releaseHolds},
-		{"compare-exchange values", a.values},
-		{"identities", a.identities},
-		{"database record", a.record},
-		{"server-wide analyzers and sorters", a.code},
-		{"subscriptions", a.subscriptions},
-		{"ETL, queue sinks and replication", a.ongoing},
+		{"compare-exchange values", a.restoreValues},
+		{"identities", a.restoreIdentities},
+		{"database record", a.restoreRecord},
+		{"server-wide analyzers and sorters", a.restoreAnalyzersAndSorters},
+		{"subscriptions", a.restoreSubscriptions},
+		{"ETL, queue sinks and replication", a.restoreOngoingTasks},
 		{"dead letters", func(ctx context.Context) error { return deadletter.Renumber(ctx, a.DB, a.newTaskIDs) }},
-		{"tasks", a.tasks},
-		{"lock mode", a.lock},
+		{"tasks", a.restorePausedTasksAndBackups},
+		{"lock mode", a.restoreLockMode},
 	} {
-		if err := step.do(ctx); err != nil {
-			return nil, fmt.Errorf("restore the %s: %w", step.what, err)
+		if err := step.run(ctx); err != nil {
+			return nil, fmt.Errorf("restore the %s: %w", step.name, err)
 		}
 	}
 	return a.notes, nil
@@ -88,22 +88,22 @@ func (d *Data) Apply(ctx context.Context, into ApplyOptions) (notes []string, er
 type applier struct {
 	*Data
 	ApplyOptions
-	name, id  string
-	notes     []string
-	inventory inventory
+	databaseName, databaseID string
+	notes                    []string
+	inventory                inventory
 	// newTaskIDs maps the old ID of each subscription, and the old Key of each ongoing task, to its
 	// new value.
 	newTaskIDs map[uint64]uint64
 }
 
-func (a *applier) note(format string, args ...any) {
+func (a *applier) addNote(format string, args ...any) {
 	a.notes = append(a.notes, fmt.Sprintf(format, args...))
 }
 
 // restoreTransactions writes the documents of the cluster-wide transactions whose values are in the
 // backup. The database skips transactions that it has already applied.
-func (a *applier) transactions(ctx context.Context) error {
-	list := a.entriesOf(transactionKind)
+func (a *applier) restoreTransactions(ctx context.Context) error {
+	list := a.sortedEntries(transactionKind)
 	// The keys are decimal numbers in text order, so a stable sort by length gives numeric order.
 	slices.SortStableFunc(list, func(a, b entry) int { return cmp.Compare(len(a.Key), len(b.Key)) })
 	for i := range list {
@@ -137,17 +137,17 @@ func (a *applier) releaseHolds(ctx context.Context) error {
 	return a.DB.RemoveConsumers(ctx, bundle.BackupConsumerPrefix, func(string, int64) bool { return true })
 }
 
-func (a *applier) values(ctx context.Context) error {
-	list := a.entriesOf(valueKind)
+func (a *applier) restoreValues(ctx context.Context) error {
+	list := a.sortedEntries(valueKind)
 	for len(list) > 0 {
-		cmd, size := values.Transaction{Name: a.name}, 0
+		cmd, size := values.Transaction{Name: a.databaseName}, 0
 		for ; len(list) > 0 && len(cmd.Exchanges) < valuesCountMax &&
 			(size == 0 || size+len(list[0].Value) <= valuesBytesMax); list = list[1:] {
-			x, err := decode[exchange](&list[0])
+			value, err := decode[exchangeValue](&list[0])
 			if err != nil {
 				return err
 			}
-			cmd.Exchanges, size = append(cmd.Exchanges, values.ExchangeWrite{Key: list[0].Key, Value: x.Value, Expires: x.Expires}), size+len(list[0].Value)
+			cmd.Exchanges, size = append(cmd.Exchanges, values.ExchangeWrite{Key: list[0].Key, Value: value.Value, Expires: value.Expires}), size+len(list[0].Value)
 		}
 		if err := a.Cluster.Propose(ctx, cmd); err != nil {
 			return err
@@ -156,11 +156,11 @@ func (a *applier) values(ctx context.Context) error {
 	return nil
 }
 
-func (a *applier) identities(ctx context.Context) error {
-	for _, e := range a.entriesOf(identityKind) {
+func (a *applier) restoreIdentities(ctx context.Context) error {
+	for _, e := range a.sortedEntries(identityKind) {
 		last, err := decode[int64](&e)
 		if err == nil {
-			err = a.Cluster.Propose(ctx, values.SeedIdentity{Name: a.name, Identity: e.Key, Value: last})
+			err = a.Cluster.Propose(ctx, values.SeedIdentity{Name: a.databaseName, Identity: e.Key, Value: last})
 		}
 		if err != nil {
 			return err
@@ -173,33 +173,33 @@ func (a *applier) identities(ctx context.Context) error {
 // none.
 func (d *Data) RecordField(name string) json.RawMessage { return d.get(recordFieldKind, name) }
 
-func (a *applier) record(ctx context.Context) error {
+func (a *applier) restoreRecord(ctx context.Context) error {
 	var commands []state.Command
 	fields := map[string]json.RawMessage{}
-	for _, e := range a.entriesOf(recordFieldKind) {
+	for _, e := range a.sortedEntries(recordFieldKind) {
 		switch {
 		case e.Key == "LockMode" || excludedFields[e.Key] != "" || a.SkipIndexes && slices.Contains(indexFields, e.Key):
 		case e.Key == "Settings":
-			commands = append(commands, state.PutSettings{Name: a.name, Settings: e.Value})
+			commands = append(commands, state.PutSettings{Name: a.databaseName, Settings: e.Value})
 		case e.Key == "Client":
-			commands = append(commands, state.PutClientConfiguration{Name: a.name, Configuration: e.Value})
+			commands = append(commands, state.PutClientConfiguration{Name: a.databaseName, Configuration: e.Value})
 		default:
 			fields[e.Key] = e.Value
 		}
 	}
-	for _, cmd := range append(commands, state.PutRecordFields{Name: a.name, Fields: state.MustMarshal(fields)}) {
+	for _, cmd := range append(commands, state.PutRecordFields{Name: a.databaseName, Fields: state.MustMarshal(fields)}) {
 		if err := a.Cluster.Propose(ctx, cmd); err != nil {
 			return err
 		}
 	}
-	for _, e := range a.entriesOf(omittedKind) {
-		a.note("%s of the database record was not restored: it may contain credentials, so only encrypted backups have it.", e.Key)
+	for _, e := range a.sortedEntries(omittedKind) {
+		a.addNote("%s of the database record was not restored: it may contain credentials, so only encrypted backups have it.", e.Key)
 	}
 	return nil
 }
 
-func (a *applier) code(ctx context.Context) error {
-	for _, e := range a.entriesOf(codeKind) {
+func (a *applier) restoreAnalyzersAndSorters(ctx context.Context) error {
+	for _, e := range a.sortedEntries(codeKind) {
 		needed, err := decode[map[string]json.RawMessage](&e)
 		if err != nil {
 			return err
@@ -209,21 +209,21 @@ func (a *applier) code(ctx context.Context) error {
 			available = append(available, a.State.Code(nil, state.CodeKind(e.Key)))
 		}
 		for _, text := range available {
-			var have map[string]json.RawMessage
-			_ = json.Unmarshal(text, &have) // a value that is not an object has no entries
-			for known := range have {
-				maps.DeleteFunc(needed, func(name string, _ json.RawMessage) bool { return strings.EqualFold(name, known) })
+			var existing map[string]json.RawMessage
+			_ = json.Unmarshal(text, &existing) // a value that is not an object has no entries
+			for existingName := range existing {
+				maps.DeleteFunc(needed, func(name string, _ json.RawMessage) bool { return strings.EqualFold(name, existingName) })
 			}
 		}
 		if len(needed) == 0 {
 			continue
 		}
 		if err := a.Cluster.Propose(ctx, state.PutCode{
-			Name: a.name, Kind: state.CodeKind(e.Key), Put: state.MustMarshal(needed),
+			Name: a.databaseName, Kind: state.CodeKind(e.Key), Put: state.MustMarshal(needed),
 		}); err != nil {
 			return err
 		}
-		a.note("Server-wide %s that this cluster lacks now belong to the database: %s.", strings.ToLower(e.Key),
+		a.addNote("Server-wide %s that this cluster lacks now belong to the database: %s.", strings.ToLower(e.Key),
 			strings.Join(slices.Sorted(maps.Keys(needed)), ", "))
 	}
 	return nil
@@ -231,16 +231,16 @@ func (a *applier) code(ctx context.Context) error {
 
 // restoreSubscriptions recreates the subscriptions at their saved positions. Positions consist of
 // change vectors, which every restore preserves.
-func (a *applier) subscriptions(ctx context.Context) error {
-	for _, e := range a.entriesOf(subscriptionKind) {
+func (a *applier) restoreSubscriptions(ctx context.Context) error {
+	for _, e := range a.sortedEntries(subscriptionKind) {
 		def, err := decode[state.Subscription](&e)
 		if err != nil {
 			return err
 		}
-		old := def.ID
+		oldID := def.ID
 		def.ID, def.Etag = 0, 0
-		cmd := state.CreateSubscription{Name: a.name, DatabaseID: a.id, Subscription: def}
-		if cmd.Progress, err = a.seal(def.Task(), a.get(progressKind, e.Key)); err != nil {
+		cmd := state.CreateSubscription{Name: a.databaseName, DatabaseID: a.databaseID, Subscription: def}
+		if cmd.Progress, err = a.encryptProgress(def.Task(), a.get(progressKind, e.Key)); err != nil {
 			return err
 		}
 		if err := a.Cluster.Propose(ctx, cmd); err != nil {
@@ -254,26 +254,26 @@ func (a *applier) subscriptions(ctx context.Context) error {
 		if !ok {
 			return &state.SubscriptionMissingError{Name: def.Name}
 		}
-		a.newTaskIDs[old] = created.ID
+		a.newTaskIDs[oldID] = created.ID
 	}
 	return nil
 }
 
 // restoreOngoingTasks recreates the ongoing tasks. Like subscriptions, they resume at their saved
 // positions, once the user has recreated their connection strings.
-func (a *applier) ongoing(ctx context.Context) error {
-	for _, e := range a.entriesOf(ongoingKind) {
+func (a *applier) restoreOngoingTasks(ctx context.Context) error {
+	for _, e := range a.sortedEntries(ongoingKind) {
 		old, err := decode[ongoingTask](&e)
 		if err != nil {
 			return err
 		}
 		def := state.OngoingTask{Kind: old.Kind, Name: e.Key, ConnectionString: old.ConnectionString, Definition: old.Definition}
-		progress, err := a.seal(def.Task(), a.get(ongoingProgressKind, e.Key))
+		progress, err := a.encryptProgress(def.Task(), a.get(ongoingProgressKind, e.Key))
 		if err != nil {
 			return err
 		}
 		if err := a.Cluster.Propose(ctx, state.PutOngoingTask{
-			Name: a.name, DatabaseID: a.id, Task: def, Paused: &old.Paused, Progress: progress, Copied: true,
+			Name: a.databaseName, DatabaseID: a.databaseID, Task: def, Paused: &old.Paused, Progress: progress, Copied: true,
 		}); err != nil {
 			return err
 		}
@@ -286,14 +286,14 @@ func (a *applier) ongoing(ctx context.Context) error {
 			return &state.OngoingMissingError{TaskName: def.Task()}
 		}
 		if a.newTaskIDs[old.Key] = created.Key; def.ConnectionString.Name != "" {
-			a.note("Task %q needs the connection string %q of type %s, which backups do not contain: create it before you resume the task.",
+			a.addNote("Task %q needs the connection string %q of type %s, which backups do not contain: create it before you resume the task.",
 				def.Name, def.ConnectionString.Name, def.ConnectionString.Type)
 		}
 	}
 	return nil
 }
 
-func (a *applier) seal(task state.TaskName, progress []byte) ([]byte, error) {
+func (a *applier) encryptProgress(task state.TaskName, progress []byte) ([]byte, error) {
 	if a.Keys == nil || len(progress) == 0 {
 		return progress, nil
 	}
@@ -303,31 +303,31 @@ func (a *applier) seal(task state.TaskName, progress []byte) ([]byte, error) {
 	}
 	keys := a.Keys()
 	defer keys.Wipe()
-	return keys.AppendValue(nil, progress, &nonce, task.SealedFor()), nil
+	return keys.AppendValue(nil, progress, &nonce, task.AssociatedData()), nil
 }
 
-func (a *applier) tasks(ctx context.Context) error {
-	for _, e := range a.entriesOf(pausedKind) {
+func (a *applier) restorePausedTasksAndBackups(ctx context.Context) error {
+	for _, e := range a.sortedEntries(pausedKind) {
 		task, err := decode[state.TaskName](&e)
 		if err == nil {
-			err = a.Cluster.Propose(ctx, state.ChangeTask{Name: a.name, DatabaseID: a.id, Task: task, Paused: new(true)})
+			err = a.Cluster.Propose(ctx, state.ChangeTask{Name: a.databaseName, DatabaseID: a.databaseID, Task: task, Paused: new(true)})
 		}
 		if err != nil {
 			return err
 		}
 	}
-	for _, e := range a.entriesOf(backupKind) {
+	for _, e := range a.sortedEntries(backupKind) {
 		if err := a.Cluster.Propose(ctx, state.PutBackup{
-			Name: a.name, DatabaseID: a.id, Backup: state.Backup{Name: e.Key, Definition: e.Value}, Paused: new(true),
+			Name: a.databaseName, DatabaseID: a.databaseID, Backup: state.Backup{Name: e.Key, Definition: e.Value}, Paused: new(true),
 		}); err != nil {
 			return err
 		}
-		a.note("Backup task %q is disabled: check its targets, enter its credentials and key again if it has any, and save it.", e.Key)
+		a.addNote("Backup task %q is disabled: check its targets, enter its credentials and key again if it has any, and save it.", e.Key)
 	}
 	return nil
 }
 
-func (a *applier) lock(ctx context.Context) error {
+func (a *applier) restoreLockMode(ctx context.Context) error {
 	e := entry{Kind: recordFieldKind, Value: a.RecordField("LockMode")}
 	if e.Value == nil {
 		return nil
@@ -336,5 +336,5 @@ func (a *applier) lock(ctx context.Context) error {
 	if err != nil || mode == state.Unlock {
 		return err
 	}
-	return a.Cluster.Propose(ctx, state.SetLockMode{Names: []string{a.name}, Mode: mode})
+	return a.Cluster.Propose(ctx, state.SetLockMode{Names: []string{a.databaseName}, Mode: mode})
 }

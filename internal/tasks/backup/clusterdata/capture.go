@@ -38,21 +38,21 @@ type Source struct {
 // Mark summarizes a capture, so that the next one can be a delta. It is immutable, and takes about
 // 50 bytes for each compare-exchange value and atomic guard.
 type Mark struct {
-	id, sum string
+	databaseID, checksum string
 	// the indexes of the last Raft log entries that are reflected in the values and in the cluster
 	// state
-	index, stateIndex           uint64
-	small, values, transactions versions
+	valuesIndex, stateIndex            uint64
+	smallEntries, values, transactions versions
 }
 
 // Index orders the captures of one node: a later capture with different data has a higher index. It
 // is the sum of the log indexes of the values and of the state, because each tracks only its own
 // last entry, and the two are not read at the same instant.
-func (m *Mark) Index() uint64 { return m.index + m.stateIndex }
+func (m *Mark) Index() uint64 { return m.valuesIndex + m.stateIndex }
 
 // ValuesIndex returns the index of the last Raft log entry that is reflected in the captured
 // values.
-func (m *Mark) ValuesIndex() uint64 { return m.index }
+func (m *Mark) ValuesIndex() uint64 { return m.valuesIndex }
 
 // versions maps each entry to a number that changes when the entry does.
 type versions map[entryID]uint64
@@ -66,32 +66,32 @@ type versions map[entryID]uint64
 // Errors are *ClearTextError, *state.DatabaseMissingError, and the errors of w.
 func Capture(src Source, since *Mark, lastClusterTx uint64, w io.Writer) (*Mark, error) {
 	c := capture{Source: src, out: newEncoder(w), mark: &Mark{}}
-	err := src.view(func(current *state.State, d *state.Database, v *values.View) (err error) {
-		if d.Encrypted && !src.Encrypted && !src.ClearText {
-			return &ClearTextError{Database: d.Name}
+	err := src.view(func(current *state.State, record *state.Database, v *values.View) (err error) {
+		if record.Encrypted && !src.Encrypted && !src.ClearText {
+			return &ClearTextError{Database: record.Name}
 		}
-		if since == nil || since.id != d.ID {
+		if since == nil || since.databaseID != record.ID {
 			since = &Mark{}
 		}
-		c.mark.id, c.mark.stateIndex = d.ID, current.Index
-		if c.mark.index, err = v.Index(); err != nil {
+		c.mark.databaseID, c.mark.stateIndex = record.ID, current.Index
+		if c.mark.valuesIndex, err = v.Index(); err != nil {
 			return err
 		}
-		if err := c.begin(d, v, since); err != nil {
+		if err := c.writeHead(record, v, since); err != nil {
 			return err
 		}
-		small, err := src.smallEntries(current, d, v)
+		small, err := src.listSmallEntries(current, record, v)
 		if err != nil {
 			return err
 		}
-		c.mark.small = c.write(small, since.small)
-		if err := c.values(v, since); err != nil {
+		c.mark.smallEntries = c.writeDelta(small, since.smallEntries)
+		if err := c.writeValues(v, since); err != nil {
 			return err
 		}
-		return c.transactions(v, lastClusterTx, since)
+		return c.writeTransactions(v, lastClusterTx, since)
 	})
 	if err == nil {
-		c.mark.sum, err = c.out.end()
+		c.mark.checksum, err = c.out.finish()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("capture the cluster data of database %q: %w", src.Database, err)
@@ -102,14 +102,14 @@ func Capture(src Source, since *Mark, lastClusterTx uint64, w io.Writer) (*Mark,
 // Changed reports whether a new capture may differ from since. It reads no compare-exchange values.
 func Changed(src Source, since *Mark) (changed bool, err error) {
 	err = src.view(func(current *state.State, d *state.Database, v *values.View) error {
-		if changed = since == nil || since.id != d.ID || src.Cluster.ValuesChanged(d.ID) > since.index; changed {
+		if changed = since == nil || since.databaseID != d.ID || src.Cluster.ValuesChanged(d.ID) > since.valuesIndex; changed {
 			return nil
 		}
 		if changed = src.Changes != nil && src.Changes.HasChanges(); changed {
 			return nil
 		}
-		small, err := src.smallEntries(current, d, v)
-		changed = !maps.Equal(versionsOf(small), since.small)
+		small, err := src.listSmallEntries(current, d, v)
+		changed = !maps.Equal(hashVersions(small), since.smallEntries)
 		return err
 	})
 	return changed, err
@@ -133,8 +133,8 @@ func (s *Source) view(read func(*state.State, *state.Database, *values.View) err
 }
 
 // listSmallEntries returns all entries except compare-exchange values and transactions.
-func (s *Source) smallEntries(current *state.State, d *state.Database, v *values.View) ([]entry, error) {
-	list, err := recordEntries(d, s.Encrypted)
+func (s *Source) listSmallEntries(current *state.State, record *state.Database, v *values.View) ([]entry, error) {
+	list, err := recordEntries(record, s.Encrypted)
 	if err != nil {
 		return nil, err
 	}
@@ -143,14 +143,14 @@ func (s *Source) smallEntries(current *state.State, d *state.Database, v *values
 			list = append(list, entry{Kind: codeKind, Key: string(k), Value: code})
 		}
 	}
-	for _, t := range d.Tasks {
+	for _, t := range record.Tasks {
 		if t.Paused && t.Kind != state.BackupKind && !t.IsOngoing() {
-			list = append(list, entryOf(pausedKind, t.Kind+"/"+t.Name, t.TaskName))
+			list = append(list, newEntry(pausedKind, t.Kind+"/"+t.Name, t.TaskName))
 		}
 	}
-	for _, def := range d.Subscriptions {
-		list = append(list, entryOf(subscriptionKind, def.Name, def))
-		progress, err := s.progressOf(d.Task(def.Task()))
+	for _, def := range record.Subscriptions {
+		list = append(list, newEntry(subscriptionKind, def.Name, def))
+		progress, err := s.decryptProgress(record.Task(def.Task()))
 		if err != nil {
 			return nil, err
 		}
@@ -158,19 +158,19 @@ func (s *Source) smallEntries(current *state.State, d *state.Database, v *values
 			list = append(list, entry{Kind: progressKind, Key: def.Name, Value: progress})
 		}
 	}
-	for _, b := range d.Backups {
+	for _, b := range record.Backups {
 		if !b.ServerWide {
 			list = append(list, entry{Kind: backupKind, Key: b.Name, Value: bytes.TrimSpace(b.Definition)})
 		}
 	}
-	if list, err = s.appendOngoing(list, d); err != nil {
+	if list, err = s.appendOngoing(list, record); err != nil {
 		return nil, err
 	}
 	for identity, err := range v.Identities() {
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, entryOf(identityKind, identity.Name, identity.Last))
+		list = append(list, newEntry(identityKind, identity.Name, identity.Last))
 	}
 	return list, nil
 }
@@ -181,11 +181,11 @@ func (s *Source) appendOngoing(list []entry, d *state.Database) ([]entry, error)
 			continue
 		}
 		task := d.Task(def.Task())
-		progress, err := s.progressOf(task)
+		progress, err := s.decryptProgress(task)
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, entryOf(ongoingKind, def.Name, ongoingTask{
+		list = append(list, newEntry(ongoingKind, def.Name, ongoingTask{
 			Key: def.Key, Kind: def.Kind, Paused: task.Paused, ConnectionString: def.ConnectionString, Definition: def.Definition,
 		}))
 		if len(progress) > 0 {
@@ -195,7 +195,7 @@ func (s *Source) appendOngoing(list []entry, d *state.Database) ([]entry, error)
 	return list, nil
 }
 
-func (s *Source) progressOf(t state.Task) ([]byte, error) {
+func (s *Source) decryptProgress(t state.Task) ([]byte, error) {
 	text, ok := t.Progress, true
 	if len(text) == 0 {
 		return nil, nil
@@ -203,7 +203,7 @@ func (s *Source) progressOf(t state.Task) ([]byte, error) {
 	if s.Keys != nil {
 		keys := s.Keys()
 		defer keys.Wipe()
-		text, ok = keys.OpenValue(nil, text, t.SealedFor())
+		text, ok = keys.OpenValue(nil, text, t.AssociatedData())
 	}
 	if !ok || !json.Valid(text) {
 		return nil, fmt.Errorf("the position of task %q cannot be read with the key of this replica", t.Name)
@@ -211,7 +211,7 @@ func (s *Source) progressOf(t state.Task) ([]byte, error) {
 	return bytes.TrimSpace(text), nil
 }
 
-func versionsOf(list []entry) versions {
+func hashVersions(list []entry) versions {
 	all := make(versions, len(list))
 	for i := range list {
 		sum := sha256.Sum256(list[i].Value)
@@ -228,10 +228,10 @@ type capture struct {
 }
 
 // writeHead writes the head and the recorded changes.
-func (c *capture) begin(d *state.Database, v *values.View, since *Mark) error {
+func (c *capture) writeHead(d *state.Database, v *values.View, since *Mark) error {
 	h := head{
 		Version: version, Database: d.Name, DatabaseID: d.ID, DecisionID: d.Topology.ClusterTransactionID,
-		Index: c.mark.index, Base: since.sum, Guards: true,
+		Index: c.mark.valuesIndex, Base: since.checksum, Guards: true,
 	}
 	var changes []values.Change
 	if c.Changes != nil {
@@ -241,7 +241,7 @@ func (c *capture) begin(d *state.Database, v *values.View, since *Mark) error {
 		}
 		h.ChangesAfter, changes = &after, list
 	}
-	e := entryOf(headKind, "", h)
+	e := newEntry(headKind, "", h)
 	c.out.add(&e)
 	for i := range changes {
 		e = changeEntry(&changes[i])
@@ -252,10 +252,10 @@ func (c *capture) begin(d *state.Database, v *values.View, since *Mark) error {
 
 // writeDelta writes the entries of list that differ from before, and a removal for each entry that
 // no longer exists. It returns the versions of list.
-func (c *capture) write(list []entry, before versions) versions {
-	current := versionsOf(list)
+func (c *capture) writeDelta(list []entry, before versions) versions {
+	current := hashVersions(list)
 	for i := range list {
-		if n := list[i].id(); before[n] != current[n] {
+		if id := list[i].id(); before[id] != current[id] {
 			c.out.add(&list[i])
 		}
 	}
@@ -265,9 +265,9 @@ func (c *capture) write(list []entry, before versions) versions {
 
 func (c *capture) writeRemoved(before, current versions) {
 	var removed []string
-	for n := range before {
-		if _, ok := current[n]; !ok {
-			removed = append(removed, hex.EncodeToString(n[:]))
+	for id := range before {
+		if _, ok := current[id]; !ok {
+			removed = append(removed, hex.EncodeToString(id[:]))
 		}
 	}
 	slices.Sort(removed)
@@ -277,8 +277,8 @@ func (c *capture) writeRemoved(before, current versions) {
 }
 
 // writeValues writes the compare-exchange values and the atomic guards.
-func (c *capture) values(v *values.View, since *Mark) error {
-	if since.values != nil && c.Cluster.ValuesChanged(since.id) <= since.index {
+func (c *capture) writeValues(v *values.View, since *Mark) error {
+	if since.values != nil && c.Cluster.ValuesChanged(since.databaseID) <= since.valuesIndex {
 		c.mark.values = since.values
 		return nil
 	}
@@ -288,11 +288,11 @@ func (c *capture) values(v *values.View, since *Mark) error {
 			return err
 		}
 		e := valueKeyEntry(value.Key)
-		n, revision := e.id(), value.Index
+		id, version := e.id(), value.Index
 		if e.Kind == guardKind {
-			revision = 1 // a restore needs to know only that the guard exists
+			version = 1 // a restore needs to know only that the guard exists
 		}
-		if c.mark.values[n] = revision; since.values[n] == revision {
+		if c.mark.values[id] = version; since.values[id] == version {
 			continue
 		}
 		e = valueEntry(&value)
@@ -302,15 +302,15 @@ func (c *capture) values(v *values.View, since *Mark) error {
 	return nil
 }
 
-func (c *capture) transactions(v *values.View, after uint64, since *Mark) error {
+func (c *capture) writeTransactions(v *values.View, after uint64, since *Mark) error {
 	c.mark.transactions = versions{}
 	for t, err := range v.Pending(after) {
 		if err != nil {
 			return err
 		}
 		e := entry{Kind: transactionKind, Key: strconv.FormatUint(t.Index, 10)}
-		n := e.id()
-		if c.mark.transactions[n] = t.Index; since.transactions[n] == 0 {
+		id := e.id()
+		if c.mark.transactions[id] = t.Index; since.transactions[id] == 0 {
 			e.Value = state.MustMarshal(t)
 			c.out.add(&e)
 		}

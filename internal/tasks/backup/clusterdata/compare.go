@@ -35,9 +35,9 @@ func (d *Data) Compare(src Source) (c Comparison, err error) {
 			if value.Index > d.head.Index || values.IsGuardKey(value.Key) {
 				continue
 			}
-			var x exchange
-			if json.Unmarshal(d.get(valueKind, value.Key), &x) == nil &&
-				bytes.Equal(x.Value, bytes.TrimSpace(value.Value)) && x.Expires.Equal(value.Expires) {
+			var captured exchangeValue
+			if json.Unmarshal(d.get(valueKind, value.Key), &captured) == nil &&
+				bytes.Equal(captured.Value, bytes.TrimSpace(value.Value)) && captured.Expires.Equal(value.Expires) {
 				c.Values++
 			} else {
 				c.Different++

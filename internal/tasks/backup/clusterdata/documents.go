@@ -21,7 +21,7 @@ func scanDocuments(ctx context.Context, db *database.DB, visit func(id string, v
 	var after int64
 	scan := func(tx *storage.ReadTx) (more bool, err error) {
 		rows := 0
-		for c, err := range db.Store().Feed(tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones)) {
+		for c, err := range db.Store().Feed(tx, after, bundle.NewKinds(bundle.Documents, bundle.Tombstones)) {
 			if err != nil {
 				return false, err
 			}
@@ -81,7 +81,7 @@ type inventory struct {
 	// original was itself restored.
 	newest changevector.Vector
 	// newerDocuments lists the documents and tombstones that are newer than the cluster data.
-	ahead []writtenDocument
+	newerDocuments []writtenDocument
 }
 
 // writtenDocument is a document with the index of the last transaction that wrote it.
@@ -100,7 +100,7 @@ func (a *applier) takeInventory(ctx context.Context) error {
 				a.inventory.newest = changevector.Merge(a.inventory.newest, docstore.ClusterTxsUpTo(e.DatabaseID, e.Etag))
 			}
 			if e.DatabaseID == a.head.DecisionID && uint64(e.Etag) > a.head.Index {
-				a.inventory.ahead = append(a.inventory.ahead, writtenDocument{id: id, index: uint64(e.Etag)})
+				a.inventory.newerDocuments = append(a.inventory.newerDocuments, writtenDocument{id: id, index: uint64(e.Etag)})
 			}
 		}
 	})
@@ -108,21 +108,21 @@ func (a *applier) takeInventory(ctx context.Context) error {
 
 // restoreGuards restores the atomic guards. They get new indexes, as all compare-exchange values
 // do.
-func (a *applier) guards(ctx context.Context) error {
+func (a *applier) restoreGuards(ctx context.Context) error {
 	if !a.head.Guards {
 		return GuardDocuments(ctx, a.Cluster, a.DB)
 	}
 	var guards []values.MissingGuard
-	for _, e := range a.entriesOf(guardKind) {
+	for _, e := range a.sortedEntries(guardKind) {
 		guards = append(guards, values.MissingGuard{ID: e.Key})
 	}
-	return values.RestoreGuards(ctx, a.name, guards, a.Cluster.Propose)
+	return values.RestoreGuards(ctx, a.databaseName, guards, a.Cluster.Propose)
 }
 
 // markTransactionsKnown records that the database contains the original's transactions. No further
 // transactions will arrive under the original's ID, and the replicas of the restored database keep
 // a tombstone until they all know every entry of its change vector.
-func (a *applier) learnTransactions(ctx context.Context) error {
+func (a *applier) markTransactionsKnown(ctx context.Context) error {
 	if a.OlderNodes {
 		return nil
 	}

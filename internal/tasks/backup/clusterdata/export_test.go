@@ -11,8 +11,8 @@ var IncludedFields, SecretFields, ExcludedFields = includedFields, secretFields,
 func CaptureWithoutGuards(decisionID string, index uint64) []byte {
 	var file bytes.Buffer
 	out := newEncoder(&file)
-	h := entryOf(headKind, "", head{Version: 1, DecisionID: decisionID, Index: index})
+	h := newEntry(headKind, "", head{Version: 1, DecisionID: decisionID, Index: index})
 	out.add(&h)
-	_, _ = out.end() // writing to a bytes.Buffer cannot fail
+	_, _ = out.finish() // writing to a bytes.Buffer cannot fail
 	return file.Bytes()
 }

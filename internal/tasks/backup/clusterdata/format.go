@@ -81,7 +81,7 @@ type ongoingTask struct {
 }
 
 // exchangeValue is a compare-exchange value as a capture stores it.
-type exchange struct {
+type exchangeValue struct {
 	Value   json.RawMessage
 	Expires time.Time `json:",omitzero"`
 	Index   uint64    `json:",omitempty"` // index in the original's log; older versions omitted it
@@ -133,7 +133,7 @@ func changeEntry(c *values.Change) entry {
 	for _, x := range c.Values {
 		stored.Values = append(stored.Values, changedValue{Key: x.Key, Value: x.Value, Expires: x.Expires.UTC()})
 	}
-	return entryOf(changeKind, strconv.FormatUint(c.Index, 10), stored)
+	return newEntry(changeKind, strconv.FormatUint(c.Index, 10), stored)
 }
 
 func decodeChange(e *entry) (values.Change, error) {
@@ -159,7 +159,7 @@ func (e *entry) id() entryID {
 }
 
 // hashInto adds the entry to a checksum.
-func (e *entry) addTo(h hash.Hash) {
+func (e *entry) hashInto(h hash.Hash) {
 	for _, part := range [...][]byte{[]byte(e.Kind), []byte(e.Key), e.Value} {
 		h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
 		h.Write(part)
@@ -175,21 +175,21 @@ type encoder struct {
 
 func newEncoder(w io.Writer) *encoder { return &encoder{out: bufio.NewWriter(w), sum: sha256.New()} }
 
-func (w *encoder) add(e *entry) {
-	e.addTo(w.sum)
-	w.line = jsondoc.AppendString(append(w.line[:0], `{"Kind":"`+e.Kind+`","Key":`...), e.Key)
-	w.line = append(append(append(w.line, `,"Value":`...), e.Value...), "}\n"...)
-	_, _ = w.out.Write(w.line)
+func (enc *encoder) add(e *entry) {
+	e.hashInto(enc.sum)
+	enc.line = jsondoc.AppendString(append(enc.line[:0], `{"Kind":"`+e.Kind+`","Key":`...), e.Key)
+	enc.line = append(append(append(enc.line, `,"Value":`...), e.Value...), "}\n"...)
+	_, _ = enc.out.Write(enc.line)
 }
 
 var null = json.RawMessage("null")
 
-func (w *encoder) end() (sum string, err error) {
-	sum = hex.EncodeToString(w.sum.Sum(nil))
-	w.add(&entry{Kind: endKind, Key: sum, Value: null})
-	return sum, w.out.Flush()
+func (enc *encoder) finish() (sum string, err error) {
+	sum = hex.EncodeToString(enc.sum.Sum(nil))
+	enc.add(&entry{Kind: endKind, Key: sum, Value: null})
+	return sum, enc.out.Flush()
 }
 
-func entryOf(k kind, key string, value any) entry {
+func newEntry(k kind, key string, value any) entry {
 	return entry{Kind: k, Key: key, Value: state.MustMarshal(value)}
 }

@@ -18,10 +18,10 @@ import (
 // Data is the result of applying a full capture and the deltas that follow it. It is held entirely
 // in memory. The zero value is ready for Add.
 type Data struct {
-	head    head
-	sum     string
-	entries map[entryID]entry
-	later   []*Data // captures after the restore point; see AddLater
+	head     head
+	checksum string
+	entries  map[entryID]entry
+	later    []*Data // captures after the restore point; see AddLater
 
 	// These fields are set only in an element of later. Such a capture is read by itself, without
 	// the captures that it builds on.
@@ -45,25 +45,25 @@ func Read(captures ...io.Reader) (*Data, error) {
 // Add reads the next capture to its end. A full capture replaces all data. After an error d is
 // unusable. Errors are *DamagedError, *NewerFormatError, and the errors of r.
 func (d *Data) Add(r io.Reader) error {
-	in, sum := json.NewDecoder(r), sha256.New()
+	decoder, sum := json.NewDecoder(r), sha256.New()
 	for line := 1; ; line++ {
 		var e entry
-		if err := in.Decode(&e); err != nil {
+		if err := decoder.Decode(&e); err != nil {
 			return decodeError(line, err)
 		}
 		if (line == 1) != (e.Kind == headKind) {
 			return &DamagedError{Reason: fmt.Sprintf("entry %d is out of place", line)}
 		}
 		if e.Kind == endKind {
-			if d.sum = hex.EncodeToString(sum.Sum(nil)); d.sum != e.Key {
+			if d.checksum = hex.EncodeToString(sum.Sum(nil)); d.checksum != e.Key {
 				return &DamagedError{Reason: "its checksum differs"}
 			}
-			if _, err := in.Token(); !errors.Is(err, io.EOF) {
+			if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 				return decodeError(line+1, cmp.Or[error](err, &DamagedError{Reason: "something follows its end"}))
 			}
 			return nil
 		}
-		e.addTo(sum)
+		e.hashInto(sum)
 		if err := d.addEntry(&e); err != nil {
 			return err
 		}
@@ -97,18 +97,18 @@ func (d *Data) addEntry(e *entry) error {
 			d.entries, d.removed = map[entryID]entry{}, map[entryID]bool{}
 		case h.Base == "":
 			d.entries = map[entryID]entry{}
-		case h.Base != d.sum:
+		case h.Base != d.checksum:
 			return &DamagedError{Reason: "the part before it is missing"}
 		}
 		d.head = h
 	case removedKind:
-		n, err := hex.DecodeString(e.Key)
-		if err != nil || len(n) != len(entryID{}) {
+		id, err := hex.DecodeString(e.Key)
+		if err != nil || len(id) != len(entryID{}) {
 			return &DamagedError{Reason: "a removed entry has no name"}
 		}
-		delete(d.entries, entryID(n))
+		delete(d.entries, entryID(id))
 		if d.isLater {
-			d.removed[entryID(n)] = true
+			d.removed[entryID(id)] = true
 		}
 	case changeKind:
 		if !d.isLater {
@@ -134,16 +134,18 @@ func (d *Data) Counts() (values, identities, subscriptions int) {
 	return counts[valueKind], counts[identityKind], counts[subscriptionKind]
 }
 
-func compare(a, b entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) }
+func compareEntries(a, b entry) int {
+	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key))
+}
 
 // sortedEntries returns the entries of a kind, sorted by key.
-func (d *Data) entriesOf(k kind) (list []entry) {
+func (d *Data) sortedEntries(k kind) (list []entry) {
 	for _, e := range d.entries {
 		if e.Kind == k {
 			list = append(list, e)
 		}
 	}
-	slices.SortFunc(list, compare)
+	slices.SortFunc(list, compareEntries)
 	return list
 }
 
@@ -167,9 +169,9 @@ func (d *Data) HasGuard(id string) bool { return d.get(guardKind, strings.ToLowe
 // several. It ignores pending transactions, which depend on the state of the documents.
 func (d *Data) Digest() string {
 	sum := sha256.New()
-	for _, e := range slices.SortedFunc(maps.Values(d.entries), compare) {
+	for _, e := range slices.SortedFunc(maps.Values(d.entries), compareEntries) {
 		if e.Kind != transactionKind {
-			e.addTo(sum)
+			e.hashInto(sum)
 		}
 	}
 	return hex.EncodeToString(sum.Sum(nil))

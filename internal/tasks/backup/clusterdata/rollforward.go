@@ -29,8 +29,8 @@ type Point struct {
 	Time     time.Time    // and no later than this time; zero means any time
 }
 
-func (p Point) includes(m values.CommitPoint) bool {
-	return m.Tx < p.BeforeTx && (p.Time.IsZero() || !m.Time.After(p.Time))
+func (p Point) includes(commit values.CommitPoint) bool {
+	return commit.Tx < p.BeforeTx && (p.Time.IsZero() || !commit.Time.After(p.Time))
 }
 
 // AddLater reads a capture that follows the restore point, for the changes that it lists. The
@@ -69,20 +69,20 @@ func (a *applier) rollForward(context.Context) error {
 		}
 	}
 	replayed := map[uint64]bool{}
-	at := a.head.Index
+	reached := a.head.Index
 	for _, next := range a.later {
-		if at < next.changesAfter() && at < end {
+		if reached < next.changesAfter() && reached < end {
 			a.bridgeGap(next, end)
 		}
 		for i := range next.changes {
-			if c := &next.changes[i]; at < c.Index && c.Index <= end {
+			if c := &next.changes[i]; reached < c.Index && c.Index <= end {
 				a.replay(c)
 				replayed[c.Index] = true
 			}
 		}
-		at = max(at, next.head.Index)
+		reached = max(reached, next.head.Index)
 	}
-	a.reportUnlisted(slices.DeleteFunc(a.inventory.ahead, func(d writtenDocument) bool { return replayed[d.index] }))
+	a.reportUnlisted(slices.DeleteFunc(a.inventory.newerDocuments, func(d writtenDocument) bool { return replayed[d.index] }))
 	return nil
 }
 
@@ -95,10 +95,10 @@ func (d *Data) replay(c *values.Change) {
 		}
 	}
 	for _, identity := range c.Identities {
-		d.put(entryOf(identityKind, identity.Name, identity.Last))
+		d.put(newEntry(identityKind, identity.Name, identity.Last))
 	}
 	if c.Transaction != nil {
-		d.put(entryOf(transactionKind, strconv.FormatUint(c.Index, 10), c.Transaction))
+		d.put(newEntry(transactionKind, strconv.FormatUint(c.Index, 10), c.Transaction))
 	}
 }
 
@@ -114,15 +114,15 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 			changedLater[e.id()] = true
 		}
 	}
-	for n, e := range next.entries {
+	for id, e := range next.entries {
 		switch {
 		case e.Kind == identityKind: // an identity that is too high only leaves IDs unused
 			d.put(e)
-		case changedLater[n] || e.Kind != valueKind && e.Kind != guardKind:
+		case changedLater[id] || e.Kind != valueKind && e.Kind != guardKind:
 		case gapEnd <= end:
 			d.put(e)
 		case e.Kind == valueKind:
-			if x, err := decode[exchange](&e); err == nil && x.Index != 0 && x.Index <= end {
+			if x, err := decode[exchangeValue](&e); err == nil && x.Index != 0 && x.Index <= end {
 				d.put(e)
 			}
 		}
@@ -130,10 +130,10 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 	if gapEnd > end {
 		return
 	}
-	maps.DeleteFunc(d.entries, func(n entryID, e entry) bool {
-		_, present := next.entries[n]
-		deleted := next.removed[n] || next.head.Base == "" && !present
-		return deleted && !changedLater[n] && (e.Kind == valueKind || e.Kind == guardKind)
+	maps.DeleteFunc(d.entries, func(id entryID, e entry) bool {
+		_, present := next.entries[id]
+		deleted := next.removed[id] || next.head.Base == "" && !present
+		return deleted && !changedLater[id] && (e.Kind == valueKind || e.Kind == guardKind)
 	})
 }
 
@@ -150,7 +150,7 @@ func (a *applier) reportUnlisted(documents []writtenDocument) {
 			a.put(guardEntry(d.id))
 		}
 	}
-	a.note("The backup has no record of the compare-exchange values of the last cluster-wide transactions (%d) before "+
+	a.addNote("The backup has no record of the compare-exchange values of the last cluster-wide transactions (%d) before "+
 		"this point. Their documents were restored, but their values may be missing or older: check them, or "+
 		"restore a point that is a few seconds earlier or later.", len(transactions))
 }

@@ -20,21 +20,21 @@ import (
 
 // recordChanges makes the following captures list changes. The nth change is applied after commit
 // n.
-func (s *shop) record() {
+func (f *fixture) recordChanges() {
 	var tx storage.TxID
-	s.Changes = s.Cluster.RecordValues(recordOf(s.t, s.Cluster, "shop").ID, func() values.CommitPoint {
+	f.Changes = f.Cluster.RecordValues(findRecord(f.t, f.Cluster, "shop").ID, func() values.CommitPoint {
 		tx++
 		return values.CommitPoint{Tx: tx, Time: time.Unix(int64(tx), 0).UTC()}
 	})
-	s.t.Cleanup(s.Changes.Close)
+	f.t.Cleanup(f.Changes.Close)
 }
 
 // signUp commits a transaction that writes the documents users/n and orders/n and the value
 // emails/n.
-func (s *shop) signUp(n int) uint64 {
-	s.t.Helper()
+func (f *fixture) signUp(n int) uint64 {
+	f.t.Helper()
 	body := json.RawMessage(`{}`)
-	return backuptest.Propose(s.t, s.Cluster, values.Transaction{
+	return backuptest.Propose(f.t, f.Cluster, values.Transaction{
 		Name:      "shop",
 		Exchanges: []values.ExchangeWrite{{Key: fmt.Sprint("emails/", n), Value: json.RawMessage(`{"Object":1}`)}},
 		Documents: []values.DocumentWrite{{ID: fmt.Sprint("users/", n), Document: body}, {ID: fmt.Sprint("orders/", n), Document: body}},
@@ -43,33 +43,33 @@ func (s *shop) signUp(n int) uint64 {
 
 // openWithReplicatedUser returns a database that has only the document users/n of the transaction
 // at index, as if replication had delivered it.
-func (s *shop) withUser(n int, index uint64) *database.DB {
-	s.t.Helper()
-	db := openCopy(s.t)
+func (f *fixture) openWithReplicatedUser(n int, index uint64) *database.DB {
+	f.t.Helper()
+	db := openCopy(f.t)
 	data, err := jsondoc.Parse([]byte(`{}`))
-	must(s.t, err)
-	at := docstore.ClusterTx{Index: int64(index), ID: recordOf(s.t, s.Cluster, "shop").Topology.ClusterTransactionID}
-	must(s.t, db.Do(s.t.Context(), &database.Put{In: docstore.Put{ID: fmt.Sprint("users/", n), Data: data, ClusterTx: at}}))
+	must(f.t, err)
+	clusterTx := docstore.ClusterTx{Index: int64(index), ID: findRecord(f.t, f.Cluster, "shop").Topology.ClusterTransactionID}
+	must(f.t, db.Do(f.t.Context(), &database.Put{In: docstore.Put{ID: fmt.Sprint("users/", n), Data: data, ClusterTx: clusterTx}}))
 	return db
 }
 
 // restoreAndRollForward restores the first capture, and rolls it forward with the other captures.
 // It returns the keys of all values and guards.
-func (s *shop) restoreFirst(into clusterdata.ApplyOptions) (keys string, notes []string) {
-	s.t.Helper()
-	data, err := read(s.files[0])
-	must(s.t, err)
-	for _, file := range s.files[1:] {
-		must(s.t, data.AddLater(bytes.NewReader(file)))
+func (f *fixture) restoreAndRollForward(options clusterdata.ApplyOptions) (keys string, notes []string) {
+	f.t.Helper()
+	data, err := readCaptures(f.captures[0])
+	must(f.t, err)
+	for _, file := range f.captures[1:] {
+		must(f.t, data.AddLater(bytes.NewReader(file)))
 	}
-	c := backuptest.Cluster(s.t)
-	backuptest.Propose(s.t, c, state.CreateDatabase{Name: "copy"})
-	into.Cluster = clusterdata.ForDatabase(c, "copy")
-	notes, err = data.Apply(s.t.Context(), into)
-	must(s.t, err)
-	must(s.t, c.ViewValues("copy", func(v *values.View) error {
+	c := backuptest.Cluster(f.t)
+	backuptest.Propose(f.t, c, state.CreateDatabase{Name: "copy"})
+	options.Cluster = clusterdata.ForDatabase(c, "copy")
+	notes, err = data.Apply(f.t.Context(), options)
+	must(f.t, err)
+	must(f.t, c.ViewValues("copy", func(v *values.View) error {
 		for value, err := range v.List("") {
-			must(s.t, err)
+			must(f.t, err)
 			keys += " " + value.Key
 		}
 		return nil
@@ -78,35 +78,35 @@ func (s *shop) restoreFirst(into clusterdata.ApplyOptions) (keys string, notes [
 }
 
 func TestApply_RollsForwardToThePoint(t *testing.T) {
-	s := newShop(t)
-	s.record()
-	s.capture()
-	index := s.signUp(1)
-	s.propose(values.DeleteCompareExchange{Name: "shop", Key: "emails/1", Index: index})
-	s.capture()
+	f := newFixture(t)
+	f.recordChanges()
+	f.capture()
+	index := f.signUp(1)
+	f.propose(values.DeleteCompareExchange{Name: "shop", Key: "emails/1", Index: index})
+	f.capture()
 	const guards = "rvn-atomic/orders/1 rvn-atomic/users/1"
-	f := func(point clusterdata.Point, want string, wantDocuments int) {
+	check := func(point clusterdata.Point, want string, wantDocuments int) {
 		t.Helper()
 		db := openCopy(t)
-		got, _ := s.restoreFirst(clusterdata.ApplyOptions{DB: db, Point: point})
+		got, _ := f.restoreAndRollForward(clusterdata.ApplyOptions{DB: db, Point: point})
 		if documents := backuptest.Digest(t, db); got != want || len(documents) != wantDocuments {
 			t.Errorf("%+v: got %q and %v, want %q and %d documents", point, got, documents, want, wantDocuments)
 		}
 	}
-	f(clusterdata.Point{BeforeTx: 1}, "", 0)
-	f(clusterdata.Point{BeforeTx: 2}, "emails/1 "+guards, 2)
-	f(clusterdata.Point{BeforeTx: 9, Time: time.Unix(1, 0)}, "emails/1 "+guards, 2)
-	f(clusterdata.Point{BeforeTx: 9}, guards, 2)
+	check(clusterdata.Point{BeforeTx: 1}, "", 0)
+	check(clusterdata.Point{BeforeTx: 2}, "emails/1 "+guards, 2)
+	check(clusterdata.Point{BeforeTx: 9, Time: time.Unix(1, 0)}, "emails/1 "+guards, 2)
+	check(clusterdata.Point{BeforeTx: 9}, guards, 2)
 }
 
 func TestApply_CompletesTransactionThatReplicationDeliveredEarly(t *testing.T) {
-	s := newShop(t)
-	s.record()
-	s.capture()
-	db := s.withUser(1, s.signUp(1))
-	s.signUp(2)
-	s.capture()
-	got, notes := s.restoreFirst(clusterdata.ApplyOptions{DB: db})
+	f := newFixture(t)
+	f.recordChanges()
+	f.capture()
+	db := f.openWithReplicatedUser(1, f.signUp(1))
+	f.signUp(2)
+	f.capture()
+	got, notes := f.restoreAndRollForward(clusterdata.ApplyOptions{DB: db})
 	if want := "emails/1 rvn-atomic/orders/1 rvn-atomic/users/1"; got != want || len(notes) > 0 {
 		t.Errorf("got %q with notes %q, want %q", got, notes, want)
 	}
@@ -117,23 +117,23 @@ func TestApply_CompletesTransactionThatReplicationDeliveredEarly(t *testing.T) {
 
 // A crash loses the recorded changes, so the next capture has only the resulting values.
 func TestApply_BridgesAndReportsUnlistedChanges(t *testing.T) {
-	s := newShop(t)
-	s.capture()
-	db := s.withUser(1, s.signUp(1))
-	s.signUp(2)
-	s.mark = nil
-	s.record()
-	s.capture()
-	got, notes := s.restoreFirst(clusterdata.ApplyOptions{DB: db})
+	f := newFixture(t)
+	f.capture()
+	db := f.openWithReplicatedUser(1, f.signUp(1))
+	f.signUp(2)
+	f.mark = nil
+	f.recordChanges()
+	f.capture()
+	got, notes := f.restoreAndRollForward(clusterdata.ApplyOptions{DB: db})
 	if want := "emails/1 rvn-atomic/users/1"; got != want || !strings.Contains(fmt.Sprint(notes), "may be missing") {
 		t.Errorf("got %q with notes %q, want %q and a warning", got, notes, want)
 	}
 }
 
 func TestApply_DerivesGuardsThatAnOlderBackupLacks(t *testing.T) {
-	s := newShop(t)
-	s.files = [][]byte{clusterdata.CaptureWithoutGuards(recordOf(t, s.Cluster, "shop").Topology.ClusterTransactionID, 20)}
-	if got, notes := s.restoreFirst(clusterdata.ApplyOptions{DB: s.withUser(1, 10)}); got != "rvn-atomic/users/1" || len(notes) > 0 {
+	f := newFixture(t)
+	f.captures = [][]byte{clusterdata.CaptureWithoutGuards(findRecord(t, f.Cluster, "shop").Topology.ClusterTransactionID, 20)}
+	if got, notes := f.restoreAndRollForward(clusterdata.ApplyOptions{DB: f.openWithReplicatedUser(1, 10)}); got != "rvn-atomic/users/1" || len(notes) > 0 {
 		t.Errorf("restored keys = %q, notes = %q; want the guard of users/1 and no notes", got, notes)
 	}
 }

@@ -38,7 +38,7 @@ func BenchmarkLogical(b *testing.B) {
 	src := logical.Source{DB: openOnDisk(b, "shop"), Cluster: backuptest.Cluster(b, "shop")}
 	_, err := transfer.Import(b.Context(), src.DB, nil, &lines, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, func(transfer.Report) {})
 	must(b, err)
-	rate := func(b *testing.B) {
+	reportRate := func(b *testing.B) {
 		b.Helper()
 		b.ReportMetric(float64(benchDocuments*b.N)/b.Elapsed().Seconds(), "docs/s")
 	}
@@ -56,7 +56,7 @@ func BenchmarkLogical(b *testing.B) {
 			for b.Loop() {
 				write(b)
 			}
-			rate(b)
+			reportRate(b)
 			b.ReportMetric(float64(file.Len())/1e6, "MB")
 		})
 		b.Run("restore/"+name, func(b *testing.B) {
@@ -66,7 +66,7 @@ func BenchmarkLogical(b *testing.B) {
 				must(b, logical.Restore(b.Context(), db, logical.RestoreOptions{}, func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(file.Bytes())), nil }))
 				must(b, db.Close())
 			}
-			rate(b)
+			reportRate(b)
 		})
 	}
 }

@@ -30,12 +30,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-func (c *chain) do(commands ...database.Command) {
+func (c *chain) apply(commands ...database.Command) {
 	c.t.Helper()
 	must(c.t, c.src.DB.Do(c.t.Context(), &database.Batch{Commands: commands}))
 }
 
-func put(id, text string) database.Command {
+func newPut(id, text string) database.Command {
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
 		panic(err)
@@ -43,7 +43,7 @@ func put(id, text string) database.Command {
 	return &database.Put{In: docstore.Put{ID: id, Data: doc}}
 }
 
-func appendEntries(id string, from, count int) database.Command {
+func newSeriesAppend(id string, from, count int) database.Command {
 	in := bundle.SeriesChange{ID: id, Name: "Pulse"}
 	for i := from; i < from+count; i++ {
 		in.Appends = append(in.Appends, timeseries.Entry{At: timeseries.Instant(i) * 1000, Values: []float64{math.Sqrt(float64(i))}})
@@ -57,37 +57,37 @@ func (c *chain) attach(id string, size int64) {
 	defer uploads.Close()
 	content, err := uploads.Read(c.t.Context(), io.LimitReader(rand.NewChaCha8([32]byte{}), size))
 	must(c.t, err)
-	c.do(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: "film", Content: content}})
+	c.apply(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: "film", Content: content}})
 }
 
-func (c *chain) wantRestored() {
+func (c *chain) wantRestoreMatchesSource() {
 	c.t.Helper()
-	backuptest.Equal(c.t, c.restored(len(c.files)), backuptest.Digest(c.t, c.src.DB))
+	backuptest.Equal(c.t, c.restoredDigest(len(c.files)), backuptest.Digest(c.t, c.src.DB))
 }
 
-const user = `{"@metadata":{"@collection":"Users"}}`
+const userJSON = `{"@metadata":{"@collection":"Users"}}`
 
 func TestWrite_IncrementalHasOnlyChanges(t *testing.T) {
 	c := newChain(t)
 	backuptest.Configure(t, c.src.DB)
-	c.do(put("users/1", user), appendEntries("users/1", 0, 10_000))
+	c.apply(newPut("users/1", userJSON), newSeriesAppend("users/1", 0, 10_000))
 	c.attach("users/1", 500_000)
 	c.backUp()
 	if r := c.backUp(); !r.Unchanged {
 		t.Errorf("backup without changes = %+v, want Unchanged", r)
 	}
-	c.do(put("users/1", `{"N":2,"@metadata":{"@collection":"Users"}}`), appendEntries("users/1", 10_000, 1))
+	c.apply(newPut("users/1", `{"N":2,"@metadata":{"@collection":"Users"}}`), newSeriesAppend("users/1", 10_000, 1))
 	if r := c.backUp(); r.Unchanged || r.TextBytes > 20_000 {
 		t.Errorf("backup of one revision and one entry = %+v, want a change of at most 20,000 bytes", r)
 	}
-	c.wantRestored()
+	c.wantRestoreMatchesSource()
 }
 
 // remoteDeleteCommand simulates a delete on another replica, which has not seen the counters and
 // time series.
-type deleteElsewhere struct{ id string }
+type remoteDeleteCommand struct{ id string }
 
-func (c deleteElsewhere) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c remoteDeleteCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	d, _, err := store.Get(tx, c.id)
 	if err != nil {
 		return err
@@ -101,51 +101,51 @@ func (c deleteElsewhere) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return err
 }
 
-func (deleteElsewhere) SizeBytes() int { return 0 }
+func (remoteDeleteCommand) SizeBytes() int { return 0 }
 
 func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
-	for _, fullAfter := range []bool{false, true} {
+	for _, fullBackupAfterDelete := range []bool{false, true} {
 		c := newChain(t)
-		c.do(put("users/1", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{
+		c.apply(newPut("users/1", userJSON), newSeriesAppend("users/1", 0, 3), &database.ChangeCounters{
 			ID: "users/1", Ops: []counter.Op{{Kind: counter.Put, Name: "Likes", Value: 7}},
 		})
-		if !fullAfter {
+		if !fullBackupAfterDelete {
 			c.backUp()
 		}
-		c.do(deleteElsewhere{"users/1"})
+		c.apply(remoteDeleteCommand{"users/1"})
 		c.backUp()
 		c.backUp()
-		c.do(put("users/1", user))
+		c.apply(newPut("users/1", userJSON))
 		if got := backuptest.Digest(t, c.src.DB)["counter Likes of users/1"]; got != "7" {
 			t.Fatalf("counter of the recreated document = %q, want 7", got)
 		}
 		c.backUp()
-		c.wantRestored()
+		c.wantRestoreMatchesSource()
 	}
 }
 
 func TestWrite_RequiresFullBackup(t *testing.T) {
-	f := func(reason string, disrupt func(c *chain)) {
+	wantFullNeeded := func(reason string, disrupt func(c *chain)) {
 		t.Helper()
 		c := newChain(t)
-		c.do(put("users/1", user), put("users/2", user), put("users/3", user))
+		c.apply(newPut("users/1", userJSON), newPut("users/2", userJSON), newPut("users/3", userJSON))
 		c.backUp()
-		c.do(&database.Delete{ID: "users/1"}, &database.Delete{ID: "users/2"})
+		c.apply(&database.Delete{ID: "users/1"}, &database.Delete{ID: "users/2"})
 		disrupt(c)
-		_, err := c.try()
+		_, err := c.tryBackUp()
 		if wantError[*logical.FullNeededError](t, err); !strings.Contains(err.Error(), reason) {
 			t.Errorf("got %v, want %q", err, reason)
 		}
 		c.point, c.files = logical.Point{}, nil
 		c.backUp()
-		c.do(&database.Delete{ID: "users/3"})
+		c.apply(&database.Delete{ID: "users/3"})
 		c.backUp()
-		c.wantRestored()
+		c.wantRestoreMatchesSource()
 	}
-	f("another replica", func(c *chain) { c.point.Replica = strings.Repeat("B", 22) })
-	f("does not know the last backup", func(c *chain) { c.point.Etag++ }) // as if older files had been copied back
-	f("no longer known", func(c *chain) { must(t, logical.Release(t.Context(), c.src.DB, func(string) bool { return true })) })
-	f("no longer known", func(c *chain) {
+	wantFullNeeded("another replica", func(c *chain) { c.point.Replica = strings.Repeat("B", 22) })
+	wantFullNeeded("does not know the last backup", func(c *chain) { c.point.Etag++ }) // as if older files had been copied back
+	wantFullNeeded("no longer known", func(c *chain) { must(t, logical.Release(t.Context(), c.src.DB, func(string) bool { return true })) })
+	wantFullNeeded("no longer known", func(c *chain) {
 		cleaner := tombstone.Cleaner{DB: c.src.DB, BackupHeldMax: 1}
 		_, _ = cleaner.Pass(t.Context())
 		if removed, err := cleaner.Pass(t.Context()); err != nil || removed != 2 {
@@ -175,12 +175,12 @@ func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 				if writes++; writes > 6000 {
 					t.Fatal("the backup did not finish within 6000 writes")
 				}
-				c.do(put(fmt.Sprint("pads/", writes%200), fmt.Sprintf(`{"N":%d,"Pad":%q}`, writes, base64.StdEncoding.EncodeToString(noise))))
+				c.apply(newPut(fmt.Sprint("pads/", writes%200), fmt.Sprintf(`{"N":%d,"Pad":%q}`, writes, base64.StdEncoding.EncodeToString(noise))))
 			}
 		}
 		var want backuptest.Contents
 		attempts := 0
-		c.writer = func(file io.Writer) io.Writer {
+		c.wrapWriter = func(file io.Writer) io.Writer {
 			want = backuptest.Digest(t, c.src.DB)
 			// the second attempt reads the scratch copy, so these writes must not be in the backup
 			if attempts++; attempts%2 == 0 {
@@ -196,7 +196,7 @@ func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 			if r := c.backUp(); !r.Scratch {
 				t.Fatalf("after %d writes the backup did not use a scratch copy", writes)
 			}
-			backuptest.Equal(t, c.restored(len(c.files)), want)
+			backuptest.Equal(t, c.restoredDigest(len(c.files)), want)
 		}
 		if left, err := c.src.FS.List("temp"); err != nil || len(left) > 0 || len(c.src.DB.Env().LogHolds()) > 0 {
 			t.Errorf("temporary files = %v, %v; want no files and no log holds", left, err)
@@ -205,7 +205,7 @@ func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 }
 
 func TestRestore_SelectsDocuments(t *testing.T) {
-	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
+	forEachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
 		t.Helper()
 		c := newChain(t)
 		backuptest.Fill(t, c.src.DB, r)
@@ -213,59 +213,59 @@ func TestRestore_SelectsDocuments(t *testing.T) {
 		backuptest.Change(t, c.src.DB, r, 30)
 		c.backUp()
 		all := backuptest.Digest(t, c.src.DB)
-		f := func(o logical.RestoreOptions, id, other string) {
+		check := func(o logical.RestoreOptions, selectedID, excludedID string) {
 			t.Helper()
-			db, err := restore(t, o, c.files...)
+			db, err := restoreFiles(t, o, c.files...)
 			must(t, err)
 			got, want := backuptest.Digest(t, db), maps.Clone(all)
 			for key := range got {
-				if strings.Contains(key, other) {
+				if strings.Contains(key, excludedID) {
 					t.Errorf("%s was restored, but is not in the selection", key)
 				}
 			}
-			isOther := func(key, _ string) bool { return !strings.Contains(key, id) }
+			isOther := func(key, _ string) bool { return !strings.Contains(key, selectedID) }
 			maps.DeleteFunc(got, isOther)
 			maps.DeleteFunc(want, isOther)
 			backuptest.Equal(t, got, want)
 		}
-		f(logical.RestoreOptions{IDs: []string{"USERS/1", "users/none"}}, "users/1", "users/2")
-		f(logical.RestoreOptions{Collection: "things"}, "things/", "\x00")
+		check(logical.RestoreOptions{IDs: []string{"USERS/1", "users/none"}}, "users/1", "users/2")
+		check(logical.RestoreOptions{Collection: "things"}, "things/", "\x00")
 	})
 }
 
 func TestRestore_RejectsInvalidChain(t *testing.T) {
 	c := newChain(t)
-	c.do(put("users/1", user))
+	c.apply(newPut("users/1", userJSON))
 	c.attach("users/1", 10)
 	for range 3 {
-		c.do(put("users/1", user))
+		c.apply(newPut("users/1", userJSON))
 		c.backUp()
 	}
 	full, first, second := c.files[0], c.files[1], c.files[2]
-	f := func(want string, files ...[]byte) {
+	wantRestoreError := func(want string, files ...[]byte) {
 		t.Helper()
-		if _, err := restore(t, logical.RestoreOptions{}, files...); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := restoreFiles(t, logical.RestoreOptions{}, files...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	f("file 1 of the backup: it is an incremental backup", first)
-	f("file 2 of the backup: it continues at etag", full, second)
-	f("it is a full backup", full, full)
-	f("it is an export", full, []byte(`{"BuildVersion":54117}`))
-	f("file 1 of the backup", full[:len(full)-3])
-	f("newer server", bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1))
-	f("it should give", bytes.Replace(full, []byte(`"Documents":`), []byte(`"Documents":1`), 1))
-	f("content", bytes.Replace(full, []byte(`"Attachments":[`), []byte(`"Others":[`), 1))
+	wantRestoreError("file 1 of the backup: it is an incremental backup", first)
+	wantRestoreError("file 2 of the backup: it continues at etag", full, second)
+	wantRestoreError("it is a full backup", full, full)
+	wantRestoreError("it is an export", full, []byte(`{"BuildVersion":54117}`))
+	wantRestoreError("file 1 of the backup", full[:len(full)-3])
+	wantRestoreError("newer server", bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1))
+	wantRestoreError("it should give", bytes.Replace(full, []byte(`"Documents":`), []byte(`"Documents":1`), 1))
+	wantRestoreError("content", bytes.Replace(full, []byte(`"Attachments":[`), []byte(`"Others":[`), 1))
 }
 
-func TestWrite_IsAnExport(t *testing.T) {
+func TestWrite_OutputCanBeImported(t *testing.T) {
 	c := newChain(t)
 	r := rand.New(rand.NewPCG(3, 3))
 	backuptest.Fill(t, c.src.DB, r)
 	backuptest.ChangeCluster(t, c.src.Cluster, "shop", r, 10)
 	c.src.Compression = dump.Gzip
 	result := c.backUp()
-	db, cluster := open(t, "copy"), backuptest.Cluster(t, "copy")
+	db, cluster := openDB(t, "copy"), backuptest.Cluster(t, "copy")
 	o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}
 	report, err := transfer.Import(t.Context(), db, clusterdata.ForDatabase(cluster, "copy"), bytes.NewReader(c.files[0]), o, func(transfer.Report) {})
 	must(t, err)
@@ -281,16 +281,16 @@ func TestWrite_IsAnExport(t *testing.T) {
 func FuzzRestore(f *testing.F) {
 	c := newChain(f)
 	backuptest.Configure(f, c.src.DB)
-	c.do(put("users/1", user), put("users/2", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{
+	c.apply(newPut("users/1", userJSON), newPut("users/2", userJSON), newSeriesAppend("users/1", 0, 3), &database.ChangeCounters{
 		ID: "users/1", Ops: []counter.Op{{Kind: counter.Put, Name: "Likes", Value: 7}},
 	})
 	c.attach("users/1", 10)
 	c.backUp()
-	c.do(&database.Delete{ID: "users/2"}, put("users/1", user), appendEntries("users/1", 2, 3))
+	c.apply(&database.Delete{ID: "users/2"}, newPut("users/1", userJSON), newSeriesAppend("users/1", 2, 3))
 	c.backUp()
 	f.Add(c.files[0], c.files[1])
 	f.Fuzz(func(t *testing.T, full, increment []byte) {
-		if db, err := restore(t, logical.RestoreOptions{}, full, increment); err == nil {
+		if db, err := restoreFiles(t, logical.RestoreOptions{}, full, increment); err == nil {
 			backuptest.Digest(t, db)
 		}
 	})

@@ -49,16 +49,16 @@ func Release(ctx context.Context, db *database.DB, shouldRelease func(hold strin
 
 // createMissingHolds creates the holds that do not exist yet. A new hold retains all tombstones
 // until its first Advance.
-func register(ctx context.Context, db *database.DB, holds []string) error {
-	var at map[string]int64
+func createMissingHolds(ctx context.Context, db *database.DB, holds []string) error {
+	var positions map[string]int64
 	if err := db.View(func(tx *storage.ReadTx) (err error) {
-		at, err = positions(tx, db.Store())
+		positions, err = holdPositions(tx, db.Store())
 		return err
 	}); err != nil {
 		return err
 	}
 	for _, hold := range holds {
-		if _, ok := at[hold]; ok {
+		if _, ok := positions[hold]; ok {
 			continue
 		}
 		c, err := db.OpenConsumer(ctx, bundle.BackupConsumerPrefix+hold)
@@ -70,17 +70,17 @@ func register(ctx context.Context, db *database.DB, holds []string) error {
 	return nil
 }
 
-func positions(tx storage.Tx, store *bundle.Store) (map[string]int64, error) {
-	at := map[string]int64{}
+func holdPositions(tx storage.Tx, store *bundle.Store) (map[string]int64, error) {
+	positions := map[string]int64{}
 	for c, err := range store.Consumers(tx) {
 		if err != nil {
 			return nil, err
 		}
 		if hold, ok := strings.CutPrefix(c.Name, bundle.BackupConsumerPrefix); ok {
-			at[hold] = c.Position
+			positions[hold] = c.Position
 		}
 	}
-	return at, nil
+	return positions, nil
 }
 
 // checkIncremental returns a *FullNeededError unless the state in tx records all changes since the
@@ -96,7 +96,7 @@ func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Poi
 	case len(holds) == 0:
 		return &FullNeededError{Reason: "deletes were not kept for this backup"}
 	}
-	at, err := positions(tx, db.Store())
+	positions, err := holdPositions(tx, db.Store())
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Poi
 		return err
 	}
 	for _, hold := range holds {
-		if etag, ok := at[hold]; !ok || purgedUpTo > after.Etag {
+		if etag, ok := positions[hold]; !ok || purgedUpTo > after.Etag {
 			return &FullNeededError{Reason: "the deletes since the last backup are no longer known"}
 		} else if etag != after.Etag {
 			return &FullNeededError{Reason: "the database does not know the last backup in the target"}

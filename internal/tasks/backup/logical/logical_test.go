@@ -34,35 +34,35 @@ func wantError[E error](t *testing.T, err error) {
 	}
 }
 
-func open(t testing.TB, name string, change ...func(*database.Options)) *database.DB {
+func openDB(t testing.TB, name string, configure ...func(*database.Options)) *database.DB {
 	t.Helper()
-	db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, change...)
+	db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, configure...)
 	must(t, db.Indexes().ApplyDefinitions(nil, nil)) // all tombstones are retained until the indexes are known
 	return db
 }
 
 // chain is a database and its backups.
 type chain struct {
-	t      testing.TB
-	src    logical.Source
-	point  logical.Point
-	files  [][]byte
-	writer func(io.Writer) io.Writer // wraps the writer of each file; may be nil
+	t          testing.TB
+	src        logical.Source
+	point      logical.Point
+	files      [][]byte
+	wrapWriter func(io.Writer) io.Writer // wraps the writer of each file; may be nil
 }
 
-func newChain(t testing.TB, change ...func(*database.Options)) *chain {
+func newChain(t testing.TB, configure ...func(*database.Options)) *chain {
 	t.Helper()
 	return &chain{t: t, src: logical.Source{
-		DB: open(t, "shop", change...), Cluster: backuptest.Cluster(t, "shop"), Holds: []string{"1/local"},
+		DB: openDB(t, "shop", configure...), Cluster: backuptest.Cluster(t, "shop"), Holds: []string{"1/local"},
 		FS: memfs.New(memfs.WithoutCrashes()), TempDir: "temp", Compression: dump.Plain,
 	}}
 }
 
-func (c *chain) try() (logical.Result, error) {
+func (c *chain) tryBackUp() (logical.Result, error) {
 	var file bytes.Buffer
 	r, err := logical.Write(c.t.Context(), c.src, c.point, func(uint64) (io.Writer, error) {
-		if file.Reset(); c.writer != nil {
-			return c.writer(&file), nil
+		if file.Reset(); c.wrapWriter != nil {
+			return c.wrapWriter(&file), nil
 		}
 		return &file, nil
 	})
@@ -78,14 +78,14 @@ func (c *chain) backUp() logical.Result {
 	c.t.Helper()
 	_, err := c.src.DB.CleanTombstones(c.t.Context(), math.MaxInt64)
 	must(c.t, err)
-	r, err := c.try()
+	r, err := c.tryBackUp()
 	must(c.t, err)
 	return r
 }
 
-func restore(t testing.TB, o logical.RestoreOptions, files ...[]byte) (*database.DB, error) {
+func restoreFiles(t testing.TB, o logical.RestoreOptions, files ...[]byte) (*database.DB, error) {
 	t.Helper()
-	db := open(t, "copy")
+	db := openDB(t, "copy")
 	backuptest.Configure(t, db) // the restore must ignore these policies
 	var list []logical.File
 	for _, file := range files {
@@ -94,16 +94,16 @@ func restore(t testing.TB, o logical.RestoreOptions, files ...[]byte) (*database
 	return db, logical.Restore(t.Context(), db, o, list...)
 }
 
-func (c *chain) restored(files int) backuptest.Contents {
+func (c *chain) restoredDigest(fileCount int) backuptest.Contents {
 	c.t.Helper()
-	db, err := restore(c.t, logical.RestoreOptions{}, c.files[:files]...)
+	db, err := restoreFiles(c.t, logical.RestoreOptions{}, c.files[:fileCount]...)
 	must(c.t, err)
 	defer db.Close()
 	return backuptest.Digest(c.t, db)
 }
 
 // forEachSeed runs a test for count seeds, or for ROOKERY_BACKUP_DATABASES seeds if that is set.
-func eachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand)) {
+func forEachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand)) {
 	t.Helper()
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_BACKUP_DATABASES")); err == nil {
 		count = n
@@ -116,7 +116,7 @@ func eachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand)) {
 }
 
 func TestRestore_EqualsRandomDatabase(t *testing.T) {
-	eachSeed(t, 50, func(t *testing.T, r *rand.Rand) {
+	forEachSeed(t, 50, func(t *testing.T, r *rand.Rand) {
 		t.Helper()
 		c := newChain(t)
 		c.src.Compression = []dump.Compression{dump.Gzip, dump.Zstd}[r.IntN(2)]
@@ -134,15 +134,15 @@ func TestRestore_EqualsRandomDatabase(t *testing.T) {
 			backuptest.Change(t, c.src.DB, r, []int{0, 1, 10, 30, 60}[r.IntN(5)])
 		}
 		c.backUp()
-		backuptest.Equal(t, c.restored(middle), wantMiddle)
-		backuptest.Equal(t, c.restored(len(c.files)), backuptest.Digest(t, c.src.DB))
+		backuptest.Equal(t, c.restoredDigest(middle), wantMiddle)
+		backuptest.Equal(t, c.restoredDigest(len(c.files)), backuptest.Digest(t, c.src.DB))
 	})
 }
 
 // A writer records the digest after each of its changes, by etag. Each backup must equal one of
 // those states.
 func TestWrite_IsConsistentUnderLoad(t *testing.T) {
-	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
+	forEachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
 		t.Helper()
 		c := newChain(t)
 		db := c.src.DB
@@ -151,31 +151,31 @@ func TestWrite_IsConsistentUnderLoad(t *testing.T) {
 		recordState := func() error {
 			return db.View(func(tx *storage.ReadTx) error {
 				etag, err := db.Store().LastEtag(tx)
-				states[etag] = backuptest.DigestOf(t, db.Store(), tx, false)
+				states[etag] = backuptest.DigestTx(t, db.Store(), tx, false)
 				return err
 			})
 		}
 		etags := []int64{c.backUp().Point.Etag}
 		must(t, recordState())
 		var writer sync.WaitGroup
-		turns := make(chan struct{}, 8)
+		changeRequests := make(chan struct{}, 8)
 		writer.Go(func() {
-			for range turns {
+			for range changeRequests {
 				if err := errors.Join(backuptest.ChangeOnce(t.Context(), db, r), recordState()); err != nil {
 					t.Error(err)
 				}
 			}
 		})
-		c.src.Progress = func(logical.Progress) { turns <- struct{}{} }
+		c.src.Progress = func(logical.Progress) { changeRequests <- struct{}{} }
 		func() {
 			defer writer.Wait()
-			defer close(turns)
+			defer close(changeRequests)
 			for range 3 {
 				etags = append(etags, c.backUp().Point.Etag)
 			}
 		}()
 		for i, etag := range etags {
-			backuptest.Equal(t, c.restored(i+1), states[etag])
+			backuptest.Equal(t, c.restoredDigest(i+1), states[etag])
 		}
 	})
 }

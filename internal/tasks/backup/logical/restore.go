@@ -52,34 +52,34 @@ func (e *FileError) Error() string { return fmt.Sprintf("file %d of the backup: 
 // imported in order.
 //
 // Errors are *FileError. After an error the database is unusable.
-func Restore(ctx context.Context, into *database.DB, o RestoreOptions, files ...File) error {
-	fileOptions := transfer.RestoreOptions{Cluster: o.Cluster, Subscriptions: o.Subscriptions, SkipIndexes: o.SkipIndexes}
-	if len(o.IDs) > 0 || o.Collection != "" {
-		s := newSelection(o.IDs, o.Collection)
-		if err := eachFile(files, func(r io.Reader) error { return s.scan(ctx, r) }); err != nil {
+func Restore(ctx context.Context, into *database.DB, options RestoreOptions, files ...File) error {
+	fileOptions := transfer.RestoreOptions{Cluster: options.Cluster, Subscriptions: options.Subscriptions, SkipIndexes: options.SkipIndexes}
+	if len(options.IDs) > 0 || options.Collection != "" {
+		s := newSelection(options.IDs, options.Collection)
+		if err := forEachFile(files, func(r io.Reader) error { return s.scan(ctx, r) }); err != nil {
 			return err
 		}
 		fileOptions.Keep = s.filter()
 	}
-	note := o.Note
+	note := options.Note
 	if note == nil {
 		note = func(string) {}
 	}
-	err := eachFile(files, func(r io.Reader) error {
-		header, report, err := transfer.Restore(ctx, into, r, fileOptions, adaptProgress(o.Progress))
+	err := forEachFile(files, func(r io.Reader) error {
+		header, report, err := transfer.Restore(ctx, into, r, fileOptions, adaptProgress(options.Progress))
 		for _, text := range report.Notes {
 			note(text)
 		}
 		fileOptions.Previous = header
 		return err
 	})
-	if err == nil && o.Cluster != nil && len(files) > 1 && fileOptions.Previous != nil {
+	if err == nil && options.Cluster != nil && len(files) > 1 && fileOptions.Previous != nil {
 		note("The backup has no cluster data, so compare-exchange values, indexes and configuration that were deleted after the full backup are back.")
 	}
 	return err
 }
 
-func eachFile(files []File, read func(io.Reader) error) error {
+func forEachFile(files []File, read func(io.Reader) error) error {
 	for i, open := range files {
 		r, err := open()
 		if err == nil {

@@ -13,12 +13,12 @@ import (
 )
 
 // copyBufferBytes is the total size of the pages that are read at once.
-const copyBytes = 1 << 20
+const copyBufferBytes = 1 << 20
 
 // writeFromScratchCopy copies the database's files the way a snapshot does, which does not require
 // the database to retain old pages in memory, and then exports that copy. The copy of an encrypted
 // database is encrypted.
-func (s *Source) writeFromScratch(ctx context.Context, clusterTxID string, after Point, begin BeginFunc) (r Result, err error) {
+func (s *Source) writeFromScratchCopy(ctx context.Context, clusterTxID string, after Point, begin BeginFunc) (r Result, err error) {
 	dir := path.Join(s.TempDir, "logical-"+rand.Text())
 	defer func() { err = errors.Join(err, s.FS.RemoveAll(dir)) }()
 	var w io.Writer
@@ -41,26 +41,26 @@ func (s *Source) writeFromScratch(ctx context.Context, clusterTxID string, after
 // copyTo copies the database's files to dir. It calls onEnd once the last commit of the copy is
 // known.
 func (s *Source) copyTo(ctx context.Context, dir, clusterTxID string, onEnd func(lastClusterTx uint64) error) error {
-	x, err := s.DB.Env().Export()
+	export, err := s.DB.Env().Export()
 	if err != nil {
 		return err
 	}
-	defer x.Close()
-	a, err := storage.NewAssembly(s.FS, dir)
+	defer export.Close()
+	assembly, err := storage.NewAssembly(s.FS, dir)
 	if err != nil {
 		return err
 	}
-	defer a.Abort()
-	if err := s.copyPages(ctx, x, a); err != nil {
+	defer assembly.Abort()
+	if err := s.copyPages(ctx, export, assembly); err != nil {
 		return err
 	}
 	lastClusterTx, err := s.DB.LastClusterTx(clusterTxID)
 	if err != nil {
 		return err
 	}
-	for record, err := range x.Tail() {
+	for record, err := range export.Tail() {
 		if err == nil {
-			err = cmp.Or(ctx.Err(), a.AddRecord(record.Bytes))
+			err = cmp.Or(ctx.Err(), assembly.AddRecord(record.Bytes))
 		}
 		if err != nil {
 			return err
@@ -69,24 +69,24 @@ func (s *Source) copyTo(ctx context.Context, dir, clusterTxID string, onEnd func
 	if err := onEnd(uint64(lastClusterTx)); err != nil {
 		return err
 	}
-	return a.Finish(x.Header())
+	return assembly.Finish(export.Header())
 }
 
-func (s *Source) copyPages(ctx context.Context, x *storage.Export, a *storage.Assembly) error {
-	buf := make([]byte, copyBytes)
+func (s *Source) copyPages(ctx context.Context, export *storage.Export, assembly *storage.Assembly) error {
+	buf := make([]byte, copyBufferBytes)
 	for {
-		no, pages, err := x.Next(0, buf)
+		no, pages, err := export.Next(0, buf)
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err == nil && len(pages) > 0 {
-			err = a.WritePages(no, pages)
+			err = assembly.WritePages(no, pages)
 		}
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		if s.Progress != nil {
-			s.Progress(Progress{Message: "Copying the database to read one state of it.", Bytes: x.ReadBytes()})
+			s.Progress(Progress{Message: "Copying the database to read one state of it.", Bytes: export.ReadBytes()})
 		}
 	}
 }

@@ -18,11 +18,11 @@ type selection struct {
 	ids        map[string]bool // lower case
 	// attachmentHashes has the hashes of each document's attachments, by lower-case ID. They are
 	// collected in advance because, in a file, the contents precede the documents that use them.
-	contents map[string]map[string]bool
+	attachmentHashes map[string]map[string]bool
 }
 
 func newSelection(ids []string, collection string) *selection {
-	s := &selection{collection: collection, ids: map[string]bool{}, contents: map[string]map[string]bool{}}
+	s := &selection{collection: collection, ids: map[string]bool{}, attachmentHashes: map[string]map[string]bool{}}
 	for _, id := range ids {
 		s.ids[string(docstore.Folded(id))] = true
 	}
@@ -50,7 +50,7 @@ func (s *selection) scan(ctx context.Context, r io.Reader) error {
 		if err != nil {
 			return err
 		}
-		id := idOf(&item)
+		id := documentID(&item)
 		if s.collection != "" && inCollection.Keep(item.Kind, item.Doc) {
 			s.ids[id] = true
 		}
@@ -63,19 +63,19 @@ func (s *selection) scan(ctx context.Context, r io.Reader) error {
 }
 
 func (s *selection) addAttachments(id string, attachments jsondoc.Value) {
-	if s.contents[id] == nil {
-		s.contents[id] = map[string]bool{}
+	if s.attachmentHashes[id] == nil {
+		s.attachmentHashes[id] = map[string]bool{}
 	}
 	for a := range attachments.Items() {
 		hash, _ := a.Field("Hash")
-		s.contents[id][hash.Str()] = true
+		s.attachmentHashes[id][hash.Str()] = true
 	}
 }
 
 // filter returns a function that reports whether an item belongs to the selection.
 func (s *selection) filter() func(*dump.Item) bool {
 	needed := map[string]bool{}
-	for id, hashes := range s.contents {
+	for id, hashes := range s.attachmentHashes {
 		if s.ids[id] {
 			maps.Copy(needed, hashes)
 		}
@@ -85,13 +85,13 @@ func (s *selection) filter() func(*dump.Item) bool {
 			hash, _ := item.Doc.Root().Field("Hash")
 			return needed[hash.Str()]
 		}
-		return s.ids[idOf(item)]
+		return s.ids[documentID(item)]
 	}
 }
 
 // documentID returns the lower-case ID of the document that an item belongs to, or "" if there is
 // none.
-func idOf(item *dump.Item) string {
+func documentID(item *dump.Item) string {
 	path := "Id"
 	if item.Kind == dump.Documents || item.Kind == dump.RevisionDocuments {
 		path = "@metadata.@id"

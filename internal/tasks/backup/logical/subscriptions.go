@@ -15,27 +15,27 @@ import (
 // subscriptionExporter exports subscription definitions in the format that an import reads. It
 // omits their positions, which are meaningless after an import; a restore takes them from the
 // cluster data.
-type subscriptions struct{ cluster clusterdata.Cluster }
+type subscriptionExporter struct{ cluster clusterdata.Cluster }
 
 // All yields the definition of each subscription as JSON.
-func (s subscriptions) All(context.Context) iter.Seq2[[]byte, error] {
+func (s subscriptionExporter) All(context.Context) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		d, err := s.cluster.Record()
+		record, err := s.cluster.Record()
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		for _, def := range d.Subscriptions {
+		for _, def := range record.Subscriptions {
 			item := map[string]any{
-				"SubscriptionId": def.ID, "SubscriptionName": def.Name, "Query": def.Query, "Disabled": d.Task(def.Task()).Paused,
+				"SubscriptionId": def.ID, "SubscriptionName": def.Name, "Query": def.Query, "Disabled": record.Task(def.Task()).Paused,
 				"Deletes": def.Deletes, "Delayed": def.Delayed, "OrderBy": def.OrderBy, "Retries": def.Retries,
-				"VisibilityTimeout": formatSpan(def.VisibilityTimeout), "RetryAfter": formatSpan(def.RetryAfter),
-				"RetryAfterMax": formatSpan(def.RetryAfterMax),
+				"VisibilityTimeout": formatTimeSpan(def.VisibilityTimeout), "RetryAfter": formatTimeSpan(def.RetryAfter),
+				"RetryAfterMax": formatTimeSpan(def.RetryAfterMax),
 			}
 			if w := def.Webhook; w != nil {
 				item["Webhook"] = map[string]any{
 					"Url": w.URL, "SecretName": w.SecretName, "PreviousSecretName": w.PreviousSecretName,
-					"MaxDocs": w.MaxDocs, "Timeout": formatSpan(w.Timeout),
+					"MaxDocs": w.MaxDocs, "Timeout": formatTimeSpan(w.Timeout),
 				}
 			}
 			if !yield(state.MustMarshal(item), nil) {
@@ -46,12 +46,12 @@ func (s subscriptions) All(context.Context) iter.Seq2[[]byte, error] {
 }
 
 // Put always fails, because a backup only reads subscriptions.
-func (subscriptions) Put(context.Context, jsondoc.Value) ([]string, error) {
+func (subscriptionExporter) Put(context.Context, jsondoc.Value) ([]string, error) {
 	return nil, errors.ErrUnsupported
 }
 
 // formatTimeSpan formats a duration as d.hh:mm:ss.fffffff, and returns nil for 0.
-func formatSpan(d time.Duration) *string {
+func formatTimeSpan(d time.Duration) *string {
 	if d == 0 {
 		return nil
 	}

@@ -75,7 +75,7 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 		return Result{}, &clusterdata.ClearTextError{Database: record.Name}
 	}
 	if after.IsZero() {
-		if err := register(ctx, src.DB, src.Holds); err != nil {
+		if err := createMissingHolds(ctx, src.DB, src.Holds); err != nil {
 			return Result{}, err
 		}
 	}
@@ -87,10 +87,10 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 		return begin(lastClusterTx)
 	}
 	result, err := src.write(ctx, src.DB, after, beginAndRelease)
-	if _, moved := errors.AsType[*transfer.MovedError](err); moved {
+	if _, moved := errors.AsType[*transfer.SnapshotLostError](err); moved {
 		release()
 		release = src.Cluster.HoldTransactions(record.ID)
-		return src.writeFromScratch(ctx, record.Topology.ClusterTransactionID, after, beginAndRelease)
+		return src.writeFromScratchCopy(ctx, record.Topology.ClusterTransactionID, after, beginAndRelease)
 	}
 	return result, err
 }
@@ -98,7 +98,7 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 // write exports db, which is the database or its scratch copy.
 func (s *Source) write(ctx context.Context, db *database.DB, after Point, begin BeginFunc) (r Result, err error) {
 	dbCluster := clusterdata.ForDatabase(s.Cluster, s.DB.Name())
-	o := transfer.BackupOptions{After: after, Compression: s.Compression, Subscriptions: subscriptions{dbCluster}}
+	o := transfer.BackupOptions{After: after, Compression: s.Compression, Subscriptions: subscriptionExporter{dbCluster}}
 	o.Begin = func(tx *storage.ReadTx, h *transfer.Header) (io.Writer, error) {
 		if err := checkIncremental(tx, db, s.Holds, &after); err != nil {
 			return nil, err

@@ -8,17 +8,17 @@ import (
 )
 
 // UnrestorableError reports that the requested point cannot be restored.
-type NoPointError struct {
+type UnrestorableError struct {
 	Reason        string
 	Cause         error  // the error of the file that prevents the restore, if one is known
 	Before, After *Point // the nearest restore points, if there are any
 }
 
-func (*NoPointError) Kind() fault.Kind { return fault.NotFound }
+func (*UnrestorableError) Kind() fault.Kind { return fault.NotFound }
 
-func (e *NoPointError) Unwrap() error { return e.Cause }
+func (e *UnrestorableError) Unwrap() error { return e.Cause }
 
-func (e *NoPointError) Error() string {
+func (e *UnrestorableError) Error() string {
 	text := e.Reason
 	if e.Cause != nil {
 		text += ": " + e.Cause.Error()

@@ -12,32 +12,32 @@ import (
 
 // filterCatalog returns the part of a catalog that matches request. It fails unless that part
 // belongs to exactly one database.
-func filterCatalog(c *archive.Catalog, w Request) (*archive.Catalog, error) {
+func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error) {
 	chosen := &archive.Catalog{Logs: c.Logs}
 	for _, u := range c.Unreadable {
-		if !u.Timeline && w.matchesFolder(path.Dir(u.Name)) {
+		if !u.Timeline && request.matchesFolder(path.Dir(u.Name)) {
 			chosen.Unreadable = append(chosen.Unreadable, u)
 		}
 	}
 	var ids, descriptions []string
 	for _, b := range c.Backups {
-		if !w.matches(b) {
+		if !request.matches(b) {
 			continue
 		}
 		chosen.Backups = append(chosen.Backups, b)
-		if !slices.Contains(ids, b.DatabaseID) && (w.LastFileName == "" || w.namesBackup(b.ID)) {
+		if !slices.Contains(ids, b.DatabaseID) && (request.LastFileName == "" || request.namesBackup(b.ID)) {
 			ids, descriptions = append(ids, b.DatabaseID), append(descriptions, fmt.Sprintf("%q (ID %s)", b.Database, b.DatabaseID))
 		}
 	}
 	if len(ids) == 0 {
-		return nil, notFoundError(c, chosen, w)
+		return nil, notFoundError(c, chosen, request)
 	}
 	for _, u := range chosen.Unreadable {
 		// An unreadable manifest of another database makes the request ambiguous, unless the user
 		// gave a key that does not decrypt it: the user then means a database that the key
 		// decrypts.
-		key, isKeyError := errors.AsType[*archive.KeyError](u.Err)
-		if len(ids) == 1 && !w.isSpecific() && !u.ID.IsOfDatabase(ids[0]) && (!isKeyError || key.Given == "") {
+		keyErr, isKeyError := errors.AsType[*archive.KeyError](u.Err)
+		if len(ids) == 1 && !request.isSpecific() && !u.ID.BelongsToDatabase(ids[0]) && (!isKeyError || keyErr.Given == "") {
 			return nil, &AmbiguousError{append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err))}
 		}
 	}
@@ -45,10 +45,10 @@ func filterCatalog(c *archive.Catalog, w Request) (*archive.Catalog, error) {
 		return nil, &AmbiguousError{descriptions}
 	}
 	chosen.Backups = slices.DeleteFunc(chosen.Backups, func(b *archive.Backup) bool { return b.DatabaseID != ids[0] })
-	chosen.Unreadable = slices.DeleteFunc(chosen.Unreadable, func(u archive.Unreadable) bool { return !u.ID.IsOfDatabase(ids[0]) })
-	for _, loose := range c.Loose {
-		if loose.ID.IsOfDatabase(ids[0]) && w.matchesFolder(loose.Folder) {
-			chosen.Loose = append(chosen.Loose, loose)
+	chosen.Unreadable = slices.DeleteFunc(chosen.Unreadable, func(u archive.Unreadable) bool { return !u.ID.BelongsToDatabase(ids[0]) })
+	for _, unfinished := range c.Loose {
+		if unfinished.ID.BelongsToDatabase(ids[0]) && request.matchesFolder(unfinished.Folder) {
+			chosen.Loose = append(chosen.Loose, unfinished)
 		}
 	}
 	return chosen, nil
@@ -76,28 +76,28 @@ func (r Request) namesBackup(id archive.ID) bool {
 	return base == string(id)
 }
 
-func notFoundError(all, chosen *archive.Catalog, w Request) error {
+func notFoundError(all, chosen *archive.Catalog, request Request) error {
 	for _, u := range slices.Backward(chosen.Unreadable) {
-		if w.LastFileName == "" || w.namesBackup(u.ID) {
+		if request.LastFileName == "" || request.namesBackup(u.ID) {
 			return u.Err
 		}
 	}
 	switch {
 	case len(all.Backups) > 0:
-		newest := (&link{Backup: all.Backups[len(all.Backups)-1]}).point()
-		return &NoPointError{
+		newest := (&chainLink{Backup: all.Backups[len(all.Backups)-1]}).point()
+		return &UnrestorableError{
 			Reason: fmt.Sprintf("this location has no backup with %s; its newest is %s, of database %q",
-				w.describeFilter(), newest, all.Backups[len(all.Backups)-1].Database),
+				request.describeFilter(), newest, all.Backups[len(all.Backups)-1].Database),
 		}
 	case len(all.Loose) > 0:
-		return &NoPointError{
+		return &UnrestorableError{
 			Reason: fmt.Sprintf("backup %s has no manifest: it is not finished, or its manifest was deleted",
 				all.Loose[len(all.Loose)-1].ID),
 		}
 	case len(all.Logs) > 0:
-		return &NoPointError{Reason: "this location has a log, but no snapshot to apply it to"}
+		return &UnrestorableError{Reason: "this location has a log, but no snapshot to apply it to"}
 	}
-	return &NoPointError{Reason: "this location has no backups: give the folder of a backup, or the folder that contains it"}
+	return &UnrestorableError{Reason: "this location has no backups: give the folder of a backup, or the folder that contains it"}
 }
 
 func (r Request) describeFilter() string {

@@ -74,8 +74,8 @@ func (p Path) Objects() []archive.Object {
 	for _, f := range p.Cluster {
 		all = append(all, f.Object)
 	}
-	if own := p.Last().Cluster; own != nil && len(p.Cluster) == 0 {
-		all = append(all, own.Object)
+	if backupCluster := p.Last().Cluster; backupCluster != nil && len(p.Cluster) == 0 {
+		all = append(all, backupCluster.Object)
 	}
 	return all
 }
@@ -83,35 +83,35 @@ func (p Path) Objects() []archive.Object {
 // Find returns the files for a restore. It fails with an *UnrestorableError, an *AmbiguousError, an
 // error of kind fault.Invalid, or the error of a manifest that cannot be read. It relies on the
 // catalog alone: a file of the right size can still turn out to be damaged.
-func Find(c *archive.Catalog, w Request) (Path, error) {
-	if w.Tx != 0 && !w.Time.IsZero() || w.LastFileName != "" && (w.Tx != 0 || !w.Time.IsZero()) {
+func Find(c *archive.Catalog, request Request) (Path, error) {
+	if request.Tx != 0 && !request.Time.IsZero() || request.LastFileName != "" && (request.Tx != 0 || !request.Time.IsZero()) {
 		return Path{}, fault.Errorf(fault.Invalid,
 			"a restore point is a time, a transaction or a file name: give only one of them")
 	}
-	c, err := filterCatalog(c, w)
+	c, err := filterCatalog(c, request)
 	if err != nil {
 		return Path{}, err
 	}
-	f := finder{view: newView(c), catalog: c, request: w}
-	var at route
-	var noPoint *NoPointError
+	f := finder{view: newView(c), catalog: c, request: request}
+	var r route
+	var unrestorable *UnrestorableError
 	switch {
-	case w.LastFileName != "":
-		at, noPoint = f.byName()
-	case w.Tx != 0:
-		at, noPoint = f.byTx()
-	case !w.Time.IsZero():
-		at, noPoint = f.byTime()
+	case request.LastFileName != "":
+		r, unrestorable = f.findByName()
+	case request.Tx != 0:
+		r, unrestorable = f.findByTx()
+	case !request.Time.IsZero():
+		r, unrestorable = f.findByTime()
 	default:
-		at, noPoint = f.newest()
+		r, unrestorable = f.findNewest()
 	}
-	if noPoint != nil {
-		if !w.OrEarlier || noPoint.Before == nil {
-			return Path{}, noPoint
+	if unrestorable != nil {
+		if !request.OrEarlier || unrestorable.Before == nil {
+			return Path{}, unrestorable
 		}
-		at, f.notes = f.routeToPoint(*noPoint.Before), append(f.notes, noPoint.Error()+". That earlier point was taken.")
+		r, f.notes = f.routeToPoint(*unrestorable.Before), append(f.notes, unrestorable.Error()+". That earlier point was taken.")
 	}
-	return f.path(at)
+	return f.buildPath(r)
 }
 
 // finder holds the state of one call to Find.
@@ -124,47 +124,47 @@ type finder struct {
 
 // route is a restore point, with the backup and the log files that lead to it.
 type route struct {
-	link       *link
+	link       *chainLink
 	timeline   *timeline // nil if only the backup is restored, without a log
 	point      Point
 	files      []archive.LogFile
 	endsInFile bool // the point is inside the last of files, at Request.Time
 }
 
-func (f *finder) byName() (route, *NoPointError) {
+func (f *finder) findByName() (route, *UnrestorableError) {
 	// filterCatalog has checked that the backup exists.
-	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return f.request.namesBackup(l.ID) })]
-	if l.broken != nil {
-		return route{}, f.withNearest(l.point().Time, &NoPointError{
-			Reason: "backup " + l.FileName() + " cannot be restored", Cause: l.broken,
+	l := f.links[slices.IndexFunc(f.links, func(l *chainLink) bool { return f.request.namesBackup(l.ID) })]
+	if l.restoreErr != nil {
+		return route{}, f.addNearestPoints(l.point().Time, &UnrestorableError{
+			Reason: "backup " + l.FileName() + " cannot be restored", Cause: l.restoreErr,
 		})
 	}
 	return route{link: l, point: l.point()}, nil
 }
 
-func (f *finder) byTx() (route, *NoPointError) {
+func (f *finder) findByTx() (route, *UnrestorableError) {
 	if len(f.timelines) == 0 {
-		return route{}, &NoPointError{
+		return route{}, &UnrestorableError{
 			Reason: "these are logical backups, which cannot be restored to a transaction: choose one by its file name",
 		}
 	}
 	t, tx := f.timelines[len(f.timelines)-1], f.request.Tx
-	if at, ok := t.routeToTx(tx); ok {
-		return at, nil
+	if r, ok := t.routeToTx(tx); ok {
+		return r, nil
 	}
-	noPoint := &NoPointError{Reason: fmt.Sprintf("transaction %d of timeline %s cannot be restored", tx, t.name)}
+	unrestorable := &UnrestorableError{Reason: fmt.Sprintf("transaction %d of timeline %s cannot be restored", tx, t.name)}
 	if len(f.timelines) > 1 {
-		noPoint.Reason += " (that is the newest timeline; name another if you mean that)"
+		unrestorable.Reason += " (that is the newest timeline; name another if you mean that)"
 	}
 	for _, s := range t.spans() {
 		if s.To.Tx < tx {
-			noPoint.Before = &s.To
-		} else if noPoint.After == nil {
-			noPoint.After = &s.From
+			unrestorable.Before = &s.To
+		} else if unrestorable.After == nil {
+			unrestorable.After = &s.From
 		}
 	}
-	noPoint.Cause = f.blockingFault(t, noPoint.Before, tx)
-	return route{}, noPoint
+	unrestorable.Cause = f.blockingDamage(t, unrestorable.Before, tx)
+	return route{}, unrestorable
 }
 
 func (t *timeline) routeToTx(tx storage.TxID) (route, bool) {
@@ -172,43 +172,43 @@ func (t *timeline) routeToTx(tx storage.TxID) (route, bool) {
 	if i < 0 {
 		return route{}, false
 	}
-	at := route{link: t.usable[i], timeline: t, point: t.usable[i].point()}
+	r := route{link: t.usable[i], timeline: t, point: t.usable[i].point()}
 	var ok bool
-	if at.files, ok = t.files(at.link.end(), tx); len(at.files) > 0 {
-		at.point = Point{Timeline: t.name, Tx: tx}
-		if last := at.files[len(at.files)-1]; last.Last == tx {
-			at.point.Time = last.Time
+	if r.files, ok = t.coveringLogFiles(r.link.lastTx(), tx); len(r.files) > 0 {
+		r.point = Point{Timeline: t.name, Tx: tx}
+		if last := r.files[len(r.files)-1]; last.Last == tx {
+			r.point.Time = last.Time
 		}
 	}
-	return at, ok
+	return r, ok
 }
 
 // routeToPoint returns the route to a point that is known to be restorable.
 func (f *finder) routeToPoint(p Point) route {
 	for _, t := range f.timelines {
 		if t.name == p.Timeline {
-			at, _ := t.routeToTx(p.Tx)
-			return at
+			r, _ := t.routeToTx(p.Tx)
+			return r
 		}
 	}
-	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return l.broken == nil && l.FileName() == p.FileName })]
+	l := f.links[slices.IndexFunc(f.links, func(l *chainLink) bool { return l.restoreErr == nil && l.FileName() == p.FileName })]
 	return route{link: l, point: p}
 }
 
 // blockingDamage returns the error of a damaged file between the restorable point before and tx, or
 // nil if none is known.
-func (f *finder) blockingFault(t *timeline, before *Point, tx storage.TxID) error {
+func (f *finder) blockingDamage(t *timeline, before *Point, tx storage.TxID) error {
 	var after storage.TxID
 	if before != nil {
 		after = before.Tx
 	}
 	for _, l := range slices.Backward(t.links) {
-		if l.broken != nil && l.end() <= tx && (before == nil || l.end() > after) {
-			return l.broken
+		if l.restoreErr != nil && l.lastTx() <= tx && (before == nil || l.lastTx() > after) {
+			return l.restoreErr
 		}
 	}
 	for _, file := range t.log.Files {
-		if err := f.fault(file.Name); err != nil && file.Last > after && file.First <= tx {
+		if err := f.fileDamage(file.Name); err != nil && file.Last > after && file.First <= tx {
 			return err
 		}
 	}
@@ -218,38 +218,38 @@ func (f *finder) blockingFault(t *timeline, before *Point, tx storage.TxID) erro
 	return nil
 }
 
-func (f *finder) byTime() (route, *NoPointError) {
+func (f *finder) findByTime() (route, *UnrestorableError) {
 	when := f.request.Time
 	for _, t := range slices.Backward(f.timelines) {
-		if at, ok := t.routeToTime(when); ok {
-			return at, nil
+		if r, ok := t.routeToTime(when); ok {
+			return r, nil
 		}
 	}
 	for _, l := range slices.Backward(f.links) {
-		if l.broken == nil && l.point().Time.Equal(when) {
+		if l.restoreErr == nil && l.point().Time.Equal(when) {
 			return route{link: l, point: l.point()}, nil
 		}
 	}
-	noPoint := f.withNearest(when, &NoPointError{
+	unrestorable := f.addNearestPoints(when, &UnrestorableError{
 		Reason: fmt.Sprintf("the backups do not have the database's state at %s", formatTime(when)),
 	})
-	if noPoint.After == nil && noPoint.Before != nil {
-		noPoint.Reason = fmt.Sprintf("the backups end before %s, and cannot tell whether anything was written in between", formatTime(when))
+	if unrestorable.After == nil && unrestorable.Before != nil {
+		unrestorable.Reason = fmt.Sprintf("the backups end before %s, and cannot tell whether anything was written in between", formatTime(when))
 	}
 	for _, t := range f.timelines {
-		if noPoint.Before == nil || noPoint.Before.Timeline == t.name {
-			noPoint.Cause = f.blockingFault(t, noPoint.Before, t.lastNotAfter(when))
+		if unrestorable.Before == nil || unrestorable.Before.Timeline == t.name {
+			unrestorable.Cause = f.blockingDamage(t, unrestorable.Before, t.lastPossibleTx(when))
 		}
 		if last := t.links[len(t.links)-1]; last.Continuous && last.Folder == "" {
-			noPoint.Reason += " (this is the folder of one chain; the log is in its parent folder)"
+			unrestorable.Reason += " (this is the folder of one chain; the log is in its parent folder)"
 		}
 	}
-	return route{}, noPoint
+	return route{}, unrestorable
 }
 
 // findLogFile returns the log file that has the last transaction committed no later than when, or a
 // zero LogFile if there is none.
-func (t *timeline) fileAt(when time.Time) archive.LogFile {
+func (t *timeline) findLogFile(when time.Time) archive.LogFile {
 	var found archive.LogFile
 	for _, f := range t.log.Files {
 		if !f.Earliest.After(when) && f.Last > found.Last {
@@ -260,11 +260,11 @@ func (t *timeline) fileAt(when time.Time) archive.LogFile {
 }
 
 // lastPossibleTx returns the last transaction that may have committed no later than when.
-func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
-	tx := t.fileAt(when).Last
+func (t *timeline) lastPossibleTx(when time.Time) storage.TxID {
+	tx := t.findLogFile(when).Last
 	for _, l := range t.links {
 		if !l.stateTime().After(when) {
-			tx = max(tx, l.end())
+			tx = max(tx, l.lastTx())
 		}
 	}
 	return tx
@@ -273,19 +273,19 @@ func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
 // routeToTime returns the route to the state at the given time. It succeeds only if the files prove
 // that no transaction committed between the point and that time.
 func (t *timeline) routeToTime(when time.Time) (route, bool) {
-	tx, file := t.lastNotAfter(when), t.fileAt(when)
-	exact := slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx && !l.stateTime().After(when) })
+	tx, file := t.lastPossibleTx(when), t.findLogFile(when)
+	exact := slices.ContainsFunc(t.links, func(l *chainLink) bool { return l.lastTx() == tx && !l.stateTime().After(when) })
 	if !exact && file.Last == 0 {
 		return route{}, false
 	}
 	if !exact && file.Time.After(when) {
 		return t.routeIntoFile(file, when)
 	}
-	at, ok := t.routeToTx(tx)
+	r, ok := t.routeToTx(tx)
 	proven := !t.idleUntil[tx].Before(when) || file.Last == tx && file.Time.Equal(when) ||
 		slices.ContainsFunc(t.log.Files, func(f archive.LogFile) bool { return f.First <= tx+1 && tx < f.Last }) ||
-		slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx+1 && l.Documents.End.Time.After(when) })
-	return at, ok && proven
+		slices.ContainsFunc(t.links, func(l *chainLink) bool { return l.lastTx() == tx+1 && l.Documents.End.Time.After(when) })
+	return r, ok && proven
 }
 
 // routeIntoFile returns the route to the state at the given time, which falls inside a log file.
@@ -295,8 +295,8 @@ func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, b
 		return route{}, false
 	}
 	for _, l := range slices.Backward(t.usable) {
-		if l.end() <= file.First || l.end() < file.Last && !l.stateTime().After(when) {
-			files, ok := t.files(l.end(), file.First-1)
+		if l.lastTx() <= file.First || l.lastTx() < file.Last && !l.stateTime().After(when) {
+			files, ok := t.coveringLogFiles(l.lastTx(), file.First-1)
 			return route{
 				link: l, timeline: t, point: Point{Timeline: t.name, Tx: file.Last - 1, Time: when},
 				files: append(files, file), endsInFile: true,
@@ -308,17 +308,17 @@ func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, b
 
 // addNearestPoints records in unrestorable the restore points nearest to the given time, and
 // returns unrestorable.
-func (f *finder) withNearest(when time.Time, noPoint *NoPointError) *NoPointError {
+func (f *finder) addNearestPoints(when time.Time, unrestorable *UnrestorableError) *UnrestorableError {
 	consider := func(p Point) {
-		if !p.Time.After(when) && (noPoint.Before == nil || !p.Time.Before(noPoint.Before.Time)) {
-			noPoint.Before = &p
+		if !p.Time.After(when) && (unrestorable.Before == nil || !p.Time.Before(unrestorable.Before.Time)) {
+			unrestorable.Before = &p
 		}
-		if p.Time.After(when) && (noPoint.After == nil || p.Time.Before(noPoint.After.Time)) {
-			noPoint.After = &p
+		if p.Time.After(when) && (unrestorable.After == nil || p.Time.Before(unrestorable.After.Time)) {
+			unrestorable.After = &p
 		}
 	}
 	for _, l := range f.links {
-		if l.broken == nil {
+		if l.restoreErr == nil {
 			consider(l.point())
 		}
 	}
@@ -328,7 +328,7 @@ func (f *finder) withNearest(when time.Time, noPoint *NoPointError) *NoPointErro
 			consider(s.To)
 		}
 	}
-	return noPoint
+	return unrestorable
 }
 
 // newestPoint returns the latest restorable point, or nil if there is none. Within a timeline it
@@ -340,12 +340,12 @@ func (v *view) newestPoint() *Point {
 			best = &p
 		}
 	}
-	hasUsableChild := map[*link]bool{}
+	hasUsableChild := map[*chainLink]bool{}
 	for _, l := range v.links {
-		hasUsableChild[l.parent] = hasUsableChild[l.parent] || l.broken == nil
+		hasUsableChild[l.parent] = hasUsableChild[l.parent] || l.restoreErr == nil
 	}
 	for _, l := range v.links {
-		if l.Kind == archive.Logical && l.broken == nil && !hasUsableChild[l] {
+		if l.Kind == archive.Logical && l.restoreErr == nil && !hasUsableChild[l] {
 			consider(l.point())
 		}
 	}
@@ -359,68 +359,68 @@ func (v *view) newestPoint() *Point {
 
 // findNewest returns the route to the newest restorable point. It fails if the catalog shows a
 // later backup or transaction that cannot be restored, so that a restore never loses data silently.
-func (f *finder) newest() (route, *NoPointError) {
+func (f *finder) findNewest() (route, *UnrestorableError) {
 	best := f.newestPoint()
 	if best == nil {
-		return route{}, &NoPointError{Reason: "no backup can be restored", Cause: f.links[len(f.links)-1].broken}
+		return route{}, &UnrestorableError{Reason: "no backup can be restored", Cause: f.links[len(f.links)-1].restoreErr}
 	}
-	at := f.routeToPoint(*best)
-	at.point.Time = later(at.point.Time, best.Time)
-	refuse := func(reason string, cause error) (route, *NoPointError) {
-		return route{}, &NoPointError{Reason: reason, Cause: cause, Before: best}
+	r := f.routeToPoint(*best)
+	r.point.Time = maxTime(r.point.Time, best.Time)
+	refuse := func(reason string, cause error) (route, *UnrestorableError) {
+		return route{}, &UnrestorableError{Reason: reason, Cause: cause, Before: best}
 	}
 	const newestBroken = "the newest backup cannot be restored"
 	for _, t := range f.timelines {
-		if end := t.last(); t == at.timeline && end > best.Tx {
+		if end := t.lastKnownTx(); t == r.timeline && end > best.Tx {
 			return refuse(fmt.Sprintf("the newest transaction, %d, cannot be restored, because backups or log files before it are damaged or missing",
 				end),
-				f.blockingFault(t, best, end))
-		} else if n := len(t.log.Files); t != at.timeline && n > 0 && t.log.Files[n-1].Time.After(best.Time) && !t.reaches(end) {
-			return refuse(fmt.Sprintf("the newest transactions, in timeline %s, cannot be restored", t.name), f.blockingFault(t, nil, end))
+				f.blockingDamage(t, best, end))
+		} else if n := len(t.log.Files); t != r.timeline && n > 0 && t.log.Files[n-1].Time.After(best.Time) && !t.canRestore(end) {
+			return refuse(fmt.Sprintf("the newest transactions, in timeline %s, cannot be restored", t.name), f.blockingDamage(t, nil, end))
 		}
 	}
 	for _, l := range slices.Backward(f.links) {
-		if l.broken != nil && (at.timeline == nil || l.Timeline != at.timeline.name) &&
-			(l.Time.After(best.Time) || l.ID > at.link.ID && len(at.files) == 0) {
-			return refuse(newestBroken, l.broken)
+		if l.restoreErr != nil && (r.timeline == nil || l.Timeline != r.timeline.name) &&
+			(l.Time.After(best.Time) || l.ID > r.link.ID && len(r.files) == 0) {
+			return refuse(newestBroken, l.restoreErr)
 		}
 	}
 	for _, u := range slices.Backward(f.catalog.Unreadable) {
-		if u.ID > at.link.ID && (len(at.files) == 0 || !u.ID.Time().Before(best.Time.Truncate(time.Millisecond))) {
+		if u.ID > r.link.ID && (len(r.files) == 0 || !u.ID.Time().Before(best.Time.Truncate(time.Millisecond))) {
 			return refuse(newestBroken, u.Err)
 		}
 	}
-	f.noteUnfinished(at)
-	return at, nil
+	f.noteUnfinished(r)
+	return r, nil
 }
 
-func (t *timeline) reaches(tx storage.TxID) bool {
+func (t *timeline) canRestore(tx storage.TxID) bool {
 	i := t.baseIndex(tx)
 	return i >= 0 && t.furthestPoint(t.usable[i]).Tx >= tx
 }
 
 // noteUnfinished adds notes about files that are later than the newest point, but apparently never
 // formed a restore point.
-func (f *finder) noteUnfinished(at route) {
-	for _, loose := range f.catalog.Loose {
-		if loose.ID > at.link.ID && !slices.ContainsFunc(f.links, func(l *link) bool { return l.ID == loose.ID }) {
+func (f *finder) noteUnfinished(r route) {
+	for _, unfinished := range f.catalog.Loose {
+		if unfinished.ID > r.link.ID && !slices.ContainsFunc(f.links, func(l *chainLink) bool { return l.ID == unfinished.ID }) {
 			f.notes = append(f.notes,
-				fmt.Sprintf("A later backup, %s, has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
+				fmt.Sprintf("A later backup, %s, has no manifest: it is not finished, or its manifest was deleted.", unfinished.ID))
 		}
 	}
 	for _, log := range f.catalog.Logs {
 		n := len(log.Files)
-		if n > 0 && !f.request.isNarrow() && log.ID.IsOfDatabase(at.link.DatabaseID) && log.Files[n-1].Time.After(at.point.Time) &&
+		if n > 0 && !f.request.hasChainOrTimeline() && log.ID.BelongsToDatabase(r.link.DatabaseID) && log.Files[n-1].Time.After(r.point.Time) &&
 			!slices.ContainsFunc(f.timelines, func(t *timeline) bool { return t.name == log.ID.Short() }) {
 			f.notes = append(f.notes,
 				fmt.Sprintf("Timeline %s has later transactions, up to %s, but no finished snapshot to apply them to.",
 					log.ID.Short(), formatTime(log.Files[n-1].Time)))
 		}
 	}
-	if at.link.Continuous && at.link.Folder == "" {
+	if r.link.Continuous && r.link.Folder == "" {
 		f.notes = append(f.notes,
 			"This is the folder of one chain. Later transactions can be in the log: give the parent folder to restore them too.")
 	}
 }
 
-func (r Request) isNarrow() bool { return r.Chain != "" || r.Timeline != "" }
+func (r Request) hasChainOrTimeline() bool { return r.Chain != "" || r.Timeline != "" }

@@ -18,42 +18,42 @@ import (
 const day = 24 * time.Hour
 
 var (
-	start = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
-	shop  = archive.Owner{DatabaseID: "shop-id", Task: 1}
+	startTime = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+	shopOwner = archive.Owner{DatabaseID: "shop-id", Task: 1}
 )
 
 // history simulates a database with a backup task. It records the true commit times, and maintains
 // the catalog that a listing would return.
 type history struct {
 	archive.Catalog
-	rng      *rand.Rand
-	random   *rand.ChaCha8
-	now      time.Time
-	owner    archive.Owner
-	commits  map[string][]time.Time // commit times by timeline and transaction
-	timeline archive.Timeline
-	shipped  storage.TxID
-	last     map[archive.Kind]*archive.Backup
-	index    uint64 // index of the last cluster data
-	files    int
+	rng          *rand.Rand
+	random       *rand.ChaCha8
+	now          time.Time
+	owner        archive.Owner
+	commits      map[string][]time.Time // commit times by timeline and transaction
+	timeline     archive.Timeline
+	shipped      storage.TxID
+	lastBackups  map[archive.Kind]*archive.Backup
+	clusterIndex uint64 // index of the last cluster data
+	fileCount    int
 }
 
 func newHistory(seed uint64) *history {
 	h := &history{
-		rng: rand.New(rand.NewPCG(seed, 0)), random: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}), now: start, owner: shop,
+		rng: rand.New(rand.NewPCG(seed, 0)), random: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}), now: startTime, owner: shopOwner,
 	}
-	h.commits, h.last = map[string][]time.Time{}, map[archive.Kind]*archive.Backup{}
-	h.branch()
+	h.commits, h.lastBackups = map[string][]time.Time{}, map[archive.Kind]*archive.Backup{}
+	h.startTimeline()
 	return h
 }
 
 // forEachSeed calls run for a number of seeds: shortCount under -short, 15 times as many otherwise,
 // and ROOKERY_PLAN_HISTORIES if that is set.
-func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64)) {
+func forEachSeed(t *testing.T, shortCount int, run func(t *testing.T, seed uint64)) {
 	t.Helper()
-	n := 15 * short
+	n := 15 * shortCount
 	if testing.Short() {
-		n = short
+		n = shortCount
 	}
 	if set, err := strconv.Atoi(os.Getenv("ROOKERY_PLAN_HISTORIES")); err == nil {
 		n = set
@@ -69,44 +69,44 @@ func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64)) {
 	}
 }
 
-func (h *history) tx() storage.TxID { return storage.TxID(len(h.commits[h.timeline.Name()]) - 1) }
+func (h *history) lastTx() storage.TxID { return storage.TxID(len(h.commits[h.timeline.Name()]) - 1) }
 
-func (h *history) at(tx storage.TxID) storage.LogPoint {
+func (h *history) logPoint(tx storage.TxID) storage.LogPoint {
 	return storage.LogPoint{Tx: tx, Time: h.commits[h.timeline.Name()][tx]}
 }
 
-func (h *history) wait(d time.Duration) { h.now = h.now.Add(d) }
+func (h *history) advanceClock(d time.Duration) { h.now = h.now.Add(d) }
 
 func (h *history) commit(n int) {
 	for range n {
-		h.wait(time.Second)
+		h.advanceClock(time.Second)
 		h.commits[h.timeline.Name()] = append(h.commits[h.timeline.Name()], h.now)
 	}
 }
 
-func (h *history) branch() {
-	h.wait(time.Second)
+func (h *history) startTimeline() {
+	h.advanceClock(time.Second)
 	h.timeline = archive.Timeline{Owner: h.owner, Database: "Shop", Node: "A"}
 	h.timeline.Start(h.now, h.random)
 	h.commits[h.timeline.Name()] = []time.Time{h.now}
 	h.commit(1)
-	h.shipped, h.last[archive.Snapshot], h.index = h.tx(), nil, 0
+	h.shipped, h.lastBackups[archive.Snapshot], h.clusterIndex = h.lastTx(), nil, 0
 }
 
-func (h *history) object(folder string, id archive.ID) archive.Object {
-	h.files++
-	return archive.Object{Name: fmt.Sprintf("%s/%s.%d", folder, id, h.files), Size: 1}
+func (h *history) newObject(folder string, id archive.ID) archive.Object {
+	h.fileCount++
+	return archive.Object{Name: fmt.Sprintf("%s/%s.%d", folder, id, h.fileCount), Size: 1}
 }
 
-func (h *history) log() *archive.LogFolder {
+func (h *history) currentLog() *archive.LogFolder {
 	if h.Log(h.timeline.Name()) == nil {
-		line := h.timeline
-		h.Logs = append(h.Logs, &archive.LogFolder{ID: line.ID, Folder: line.Folder, Timeline: &line, File: archive.Object{Name: line.FileName()}})
+		timeline := h.timeline
+		h.Logs = append(h.Logs, &archive.LogFolder{ID: timeline.ID, Folder: timeline.Folder, Timeline: &timeline, File: archive.Object{Name: timeline.FileName()}})
 	}
 	return h.Log(h.timeline.Name())
 }
 
-func (h *history) logFile(o archive.Object, first, last storage.TxID) archive.LogFile {
+func (h *history) newLogFile(o archive.Object, first, last storage.TxID) archive.LogFile {
 	times := h.commits[h.timeline.Name()][first : last+1]
 	return archive.LogFile{Object: o, First: first, Last: last, Earliest: slices.MinFunc(times, time.Time.Compare), Time: times[len(times)-1]}
 }
@@ -114,64 +114,64 @@ func (h *history) logFile(o archive.Object, first, last storage.TxID) archive.Lo
 // ship adds a log file with the new transactions, and up to overlap transactions that were already
 // shipped.
 func (h *history) ship(overlap storage.TxID) {
-	if first := h.shipped + 1 - min(overlap, h.shipped); h.shipped < h.tx() {
-		log := h.log()
-		log.Files = append(log.Files, h.logFile(h.object(log.Folder, ""), first, h.tx()))
+	if first := h.shipped + 1 - min(overlap, h.shipped); h.shipped < h.lastTx() {
+		log := h.currentLog()
+		log.Files = append(log.Files, h.newLogFile(h.newObject(log.Folder, ""), first, h.lastTx()))
 		slices.SortFunc(log.Files, func(a, b archive.LogFile) int {
 			return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last))
 		})
-		h.shipped = h.tx()
+		h.shipped = h.lastTx()
 	}
 }
 
 func (h *history) shipCluster(delta bool) {
-	log := h.log()
-	h.wait(time.Second)
-	f := archive.ClusterFile{Object: h.object(log.Folder, ""), Index: uint64(h.files), Previous: h.index, Delta: delta && h.index > 0, Time: h.now, Tx: h.tx()}
-	log.Cluster, h.index = append(log.Cluster, f), f.Index
+	log := h.currentLog()
+	h.advanceClock(time.Second)
+	f := archive.ClusterFile{Object: h.newObject(log.Folder, ""), Index: uint64(h.fileCount), Previous: h.clusterIndex, Delta: delta && h.clusterIndex > 0, Time: h.now, Tx: h.lastTx()}
+	log.Cluster, h.clusterIndex = append(log.Cluster, f), f.Index
 }
 
 // addBackup adds a backup, and commits concurrentCommits transactions while it runs.
-func (h *history) backup(kind archive.Kind, full bool, during int) *archive.Backup {
-	h.wait(time.Second)
+func (h *history) addBackup(kind archive.Kind, full bool, concurrentCommits int) *archive.Backup {
+	h.advanceClock(time.Second)
 	b := &archive.Backup{Manifest: archive.Manifest{Kind: kind, Owner: h.owner, Database: "Shop", Node: "A"}}
-	parent := h.last[kind]
+	parent := h.lastBackups[kind]
 	if full = full || parent == nil || !slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.ID == parent.ID }); full {
 		b.StartChain(h.now, h.random)
 		h.Other = append(h.Other, objstore.Object{Name: archive.ReadmeName(b.Folder)})
 	} else {
 		b.Follow(&parent.Manifest, h.now, h.random)
 	}
-	first := h.tx()
-	h.commit(during)
-	h.wait(time.Second)
-	b.Time, b.Cluster, b.ClusterIndex = h.now, &archive.Stream{Object: h.object(b.Folder, b.ID)}, uint64(h.files)
+	first := h.lastTx()
+	h.commit(concurrentCommits)
+	h.advanceClock(time.Second)
+	b.Time, b.Cluster, b.ClusterIndex = h.now, &archive.Stream{Object: h.newObject(b.Folder, b.ID)}, uint64(h.fileCount)
 	if kind == archive.Logical {
-		b.Export = &archive.Stream{Object: h.object(b.Folder, b.ID)}
+		b.Export = &archive.Stream{Object: h.newObject(b.Folder, b.ID)}
 	} else {
 		b.Timeline = h.timeline.Name()
-		b.Documents = &archive.Environment{Start: h.at(first), End: h.at(h.tx()), Parts: []archive.Part{{Object: h.object(b.Folder, b.ID)}}}
-		if during > 0 {
-			b.Documents.Tail = []archive.LogFile{h.logFile(h.object(b.Folder, b.ID), first+1, h.tx())}
+		b.Documents = &archive.Environment{Start: h.logPoint(first), End: h.logPoint(h.lastTx()), Parts: []archive.Part{{Object: h.newObject(b.Folder, b.ID)}}}
+		if concurrentCommits > 0 {
+			b.Documents.Tail = []archive.LogFile{h.newLogFile(h.newObject(b.Folder, b.ID), first+1, h.lastTx())}
 		}
 		if !full {
 			b.Documents.Since = parent.Documents.Start.Tx
 		}
 	}
-	h.Backups, h.last[kind] = append(h.Backups, b), b
+	h.Backups, h.lastBackups[kind] = append(h.Backups, b), b
 	slices.SortFunc(h.Backups, func(a, b *archive.Backup) int { return cmp.Compare(a.ID, b.ID) })
 	return b
 }
 
-func (h *history) lose(names ...string) { h.Catalog = *without(&h.Catalog, names) }
+func (h *history) deleteFiles(names ...string) { h.Catalog = *catalogWithout(&h.Catalog, names) }
 
 func (h *history) corruptManifest(b *archive.Backup) {
-	h.lose(b.Name())
+	h.deleteFiles(b.Name())
 	h.Unreadable = append(h.Unreadable, archive.Unreadable{ID: b.ID, Name: b.Name(), Err: &archive.DamagedError{Name: b.Name(), Damage: archive.Changed}})
 }
 
 // randomStep performs a random action. Damage and clocks that go back occur only if faulty is set.
-func (h *history) step(faulty bool) {
+func (h *history) randomStep(faulty bool) {
 	switch n := h.rng.IntN(40); {
 	case n < 14:
 		h.commit(1 + h.rng.IntN(3))
@@ -179,31 +179,31 @@ func (h *history) step(faulty bool) {
 	case n < 16:
 		h.commit(1)
 	case n < 22:
-		h.wait(time.Duration(h.rng.Int64N(int64(3 * day))))
+		h.advanceClock(time.Duration(h.rng.Int64N(int64(3 * day))))
 	case n < 28:
-		h.backup(archive.Snapshot, n < 25, h.rng.IntN(3))
+		h.addBackup(archive.Snapshot, n < 25, h.rng.IntN(3))
 	case n < 30:
-		h.backup(archive.Logical, n < 29, 0)
+		h.addBackup(archive.Logical, n < 29, 0)
 	case n < 33:
 		h.shipCluster(n > 30)
 	case n == 33:
-		h.branch()
+		h.startTimeline()
 	case n == 34: // the target was unreachable for too long
 		h.commit(2)
-		h.shipped = h.tx()
+		h.shipped = h.lastTx()
 	case n == 35: // an interrupted backup
-		before := h.last[archive.Snapshot]
-		h.lose(h.backup(archive.Snapshot, h.rng.IntN(2) == 0, 1).Name())
-		h.last[archive.Snapshot] = before
+		before := h.lastBackups[archive.Snapshot]
+		h.deleteFiles(h.addBackup(archive.Snapshot, h.rng.IntN(2) == 0, 1).Name())
+		h.lastBackups[archive.Snapshot] = before
 	case !faulty:
 	case n == 36:
-		h.wait(-time.Duration(h.rng.Int64N(int64(2 * day))))
+		h.advanceClock(-time.Duration(h.rng.Int64N(int64(2 * day))))
 	case n == 37 && len(h.Backups) > 0:
 		h.corruptManifest(h.Backups[h.rng.IntN(len(h.Backups))])
 	default:
-		all := slices.DeleteFunc(namesOf(&h.Catalog), h.isClusterFile)
+		all := slices.DeleteFunc(fileNames(&h.Catalog), h.isClusterFile)
 		if len(all) > 0 {
-			h.lose(all[h.rng.IntN(len(all))])
+			h.deleteFiles(all[h.rng.IntN(len(all))])
 		}
 	}
 }
@@ -215,11 +215,11 @@ func (h *history) isClusterFile(name string) bool {
 }
 
 // fileNames returns the names of the files that exist.
-func namesOf(c *archive.Catalog) []string {
+func fileNames(c *archive.Catalog) []string {
 	var all []string
 	for _, b := range c.Backups {
 		all = append(all, b.Name())
-		for _, o := range present(b) {
+		for _, o := range existingFiles(b) {
 			all = append(all, o.Name)
 		}
 	}
@@ -234,8 +234,8 @@ func namesOf(c *archive.Catalog) []string {
 			all = append(all, f.Name)
 		}
 	}
-	for _, loose := range c.Loose {
-		for _, o := range loose.Files {
+	for _, unfinished := range c.Loose {
+		for _, o := range unfinished.Files {
 			all = append(all, o.Name)
 		}
 	}
@@ -245,7 +245,7 @@ func namesOf(c *archive.Catalog) []string {
 	return all
 }
 
-func present(b *archive.Backup) (files []objstore.Object) {
+func existingFiles(b *archive.Backup) (files []objstore.Object) {
 	for _, o := range b.Objects() {
 		if !slices.ContainsFunc(b.Faults, func(f *archive.DamagedError) bool { return f.Name == o.Name }) {
 			files = append(files, objstore.Object{Name: o.Name})
@@ -255,26 +255,26 @@ func present(b *archive.Backup) (files []objstore.Object) {
 }
 
 // catalogWithout returns the catalog that a listing would return after the named files are deleted.
-func without(c *archive.Catalog, names []string) *archive.Catalog {
-	gone := func(o objstore.Object) bool { return slices.Contains(names, o.Name) }
-	remaining := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), gone)}
+func catalogWithout(c *archive.Catalog, names []string) *archive.Catalog {
+	isDeleted := func(o objstore.Object) bool { return slices.Contains(names, o.Name) }
+	remaining := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), isDeleted)}
 	all := slices.Clone(c.Loose)
 	for _, b := range c.Backups {
 		if slices.Contains(names, b.Name()) {
-			all = append(all, archive.Loose{ID: b.ID, Folder: b.Folder, Files: present(b)})
+			all = append(all, archive.UnclaimedFiles{ID: b.ID, Folder: b.Folder, Files: existingFiles(b)})
 			continue
 		}
 		after := *b
-		for _, o := range present(b) {
-			if gone(o) {
+		for _, o := range existingFiles(b) {
+			if isDeleted(o) {
 				after.Faults = append(slices.Clone(after.Faults), &archive.DamagedError{Name: o.Name, Damage: archive.Missing})
 			}
 		}
 		remaining.Backups = append(remaining.Backups, &after)
 	}
-	for _, loose := range all {
-		if loose.Files = slices.DeleteFunc(slices.Clone(loose.Files), gone); len(loose.Files) > 0 {
-			remaining.Loose = append(remaining.Loose, loose)
+	for _, unfinished := range all {
+		if unfinished.Files = slices.DeleteFunc(slices.Clone(unfinished.Files), isDeleted); len(unfinished.Files) > 0 {
+			remaining.Loose = append(remaining.Loose, unfinished)
 		}
 	}
 	for _, log := range c.Logs {
@@ -294,26 +294,26 @@ func without(c *archive.Catalog, names []string) *archive.Catalog {
 // bruteForceRestorable is the reference planner: it combines every snapshot with every log file
 // until it finds no more restorable transactions.
 func bruteForceRestorable(c *archive.Catalog, timeline string) map[storage.TxID]bool {
-	can := map[storage.TxID]bool{}
+	restorable := map[storage.TxID]bool{}
 	for _, b := range c.Backups {
 		if b.Timeline == timeline && len(b.Faults) == 0 && hasAllPages(c, b) {
-			can[b.Documents.End.Tx] = true
+			restorable[b.Documents.End.Tx] = true
 		}
 	}
 	for more := c.Log(timeline) != nil; more; {
 		more = false
 		for _, f := range c.Log(timeline).Files {
 			for tx := f.First; tx <= f.Last; tx++ {
-				if can[tx-1] && !can[tx] {
-					can[tx], more = true, true
+				if restorable[tx-1] && !restorable[tx] {
+					restorable[tx], more = true, true
 				}
 			}
 		}
 	}
-	return can
+	return restorable
 }
 
 func hasAllPages(c *archive.Catalog, b *archive.Backup) bool {
-	return slices.Contains(present(b), objstore.Object{Name: b.Documents.Parts[0].Name}) &&
+	return slices.Contains(existingFiles(b), objstore.Object{Name: b.Documents.Parts[0].Name}) &&
 		(b.Full() || slices.ContainsFunc(c.Backups, func(p *archive.Backup) bool { return p.ID == b.Parent && hasAllPages(c, p) }))
 }

@@ -38,8 +38,8 @@ func (l Loss) String() string {
 
 // LossOf returns the restore points that damage makes unrestorable, assuming that no other file of
 // a backup or log is damaged.
-func LossOf(c *archive.Catalog, f *archive.DamagedError) Loss {
-	before, after := Points(c.WithFaults()), Points(c.WithFaults(f))
+func LossOf(c *archive.Catalog, damage *archive.DamagedError) Loss {
+	before, after := Points(c.WithFaults()), Points(c.WithFaults(damage))
 	var loss Loss
 	for i, b := range after.Backups {
 		if b.Problem != nil && before.Backups[i].Problem == nil {

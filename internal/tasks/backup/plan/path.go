@@ -9,12 +9,12 @@ import (
 )
 
 // buildPath returns the Path with all files that a route needs.
-func (f *finder) path(at route) (Path, error) {
-	p := Path{Backups: at.link.chain(), Point: at.point, Request: f.request, Notes: f.notes}
+func (f *finder) buildPath(r route) (Path, error) {
+	p := Path{Backups: r.link.chain(), Point: r.point, Request: f.request, Notes: f.notes}
 	for _, u := range f.catalog.Unreadable {
 		p.Notes = append(p.Notes, fmt.Sprintf("Not used: %v.", u.Err))
 	}
-	if at.link.Kind == archive.Logical {
+	if r.link.Kind == archive.Logical {
 		return p, nil
 	}
 	documents, indexes, err := archive.Merge(p.Backups)
@@ -23,45 +23,45 @@ func (f *finder) path(at route) (Path, error) {
 	}
 	p.Documents = documents
 	for _, e := range indexes {
-		if err := cmp.Or(f.partsFault(&e), f.tailFault(&e)); err != nil {
+		if err := cmp.Or(f.partsDamage(&e), f.tailDamage(&e)); err != nil {
 			p.Notes = append(p.Notes, fmt.Sprintf("An index will be rebuilt, because %v.", err))
 		} else {
 			p.Indexes = append(p.Indexes, e)
 		}
 	}
-	p.Log = documents.TailLog(at.link.Encrypted)
-	p.Log.Files, p.Log.UpTo = slices.Concat(documents.Tail, at.files), at.point.Tx
-	if at.endsInFile {
+	p.Log = documents.TailLog(r.link.Encrypted)
+	p.Log.Files, p.Log.UpTo = slices.Concat(documents.Tail, r.files), r.point.Tx
+	if r.endsInFile {
 		p.Log.NotAfter = f.request.Time
 	}
-	if at.timeline == nil {
+	if r.timeline == nil {
 		return p, nil
 	}
-	if p.Cluster, err = f.clusterFiles(at); err != nil {
+	if p.Cluster, err = f.clusterFiles(r); err != nil {
 		if !f.request.OrEarlier {
-			own := at.link.point()
-			return Path{}, &NoPointError{
-				Reason: "the cluster data of this point cannot be restored (backup " + own.FileName + " has its own)",
-				Cause:  err, Before: &own,
+			backupPoint := r.link.point()
+			return Path{}, &UnrestorableError{
+				Reason: "the cluster data of this point cannot be restored (backup " + backupPoint.FileName + " has its own)",
+				Cause:  err, Before: &backupPoint,
 			}
 		}
-		p.Notes = append(p.Notes, fmt.Sprintf("The cluster data is that of backup %s, because %v.", at.link.FileName(), err))
+		p.Notes = append(p.Notes, fmt.Sprintf("The cluster data is that of backup %s, because %v.", r.link.FileName(), err))
 	}
-	p.LaterCluster = f.laterClusterFiles(at, &p)
+	p.LaterCluster = f.laterClusterFiles(r, &p)
 	return p, nil
 }
 
 // laterClusterFiles returns up to two files that follow the cluster data of p. The first was
 // captured after the point. The second is needed because replication can deliver a document just
 // after the first capture has waited for the Raft log.
-func (f *finder) laterClusterFiles(at route, p *Path) (files []archive.ClusterFile) {
+func (f *finder) laterClusterFiles(r route, p *Path) (files []archive.ClusterFile) {
 	const filesMax = 2
-	after := at.link.ClusterIndex
+	after := r.link.ClusterIndex
 	if n := len(p.Cluster); n > 0 {
 		after = p.Cluster[n-1].Index
 	}
-	for _, file := range at.timeline.log.Cluster {
-		if file.Index > after && len(files) < filesMax && f.fault(file.Name) == nil {
+	for _, file := range r.timeline.log.Cluster {
+		if file.Index > after && len(files) < filesMax && f.fileDamage(file.Name) == nil {
 			files = append(files, file)
 		}
 	}
@@ -71,19 +71,19 @@ func (f *finder) laterClusterFiles(at route, p *Path) (files []archive.ClusterFi
 // clusterFiles returns the files of the newest cluster data that was captured before the
 // transaction that follows the point, so that no value refers to a document that the restored
 // database lacks. It returns no files if the backup's own cluster data is the newest.
-func (f *finder) clusterFiles(at route) ([]archive.ClusterFile, error) {
-	all, when := at.timeline.log.Cluster, f.request.Time
+func (f *finder) clusterFiles(r route) ([]archive.ClusterFile, error) {
+	all, when := r.timeline.log.Cluster, f.request.Time
 	i := len(all) - 1
-	for i >= 0 && (all[i].Tx > at.point.Tx || !when.IsZero() && all[i].Time.After(when)) {
+	for i >= 0 && (all[i].Tx > r.point.Tx || !when.IsZero() && all[i].Time.After(when)) {
 		i--
 	}
-	if i < 0 || at.link.Cluster != nil && all[i].Index <= at.link.ClusterIndex && (when.IsZero() || !at.link.Time.After(when)) {
+	if i < 0 || r.link.Cluster != nil && all[i].Index <= r.link.ClusterIndex && (when.IsZero() || !r.link.Time.After(when)) {
 		return nil, nil
 	}
 	var files []archive.ClusterFile
 	for {
 		file := all[i]
-		if err := f.fault(file.Name); err != nil {
+		if err := f.fileDamage(file.Name); err != nil {
 			return nil, err
 		}
 		if files = append(files, file); !file.Delta {
@@ -94,7 +94,7 @@ func (f *finder) clusterFiles(at route) ([]archive.ClusterFile, error) {
 			i--
 		}
 		if i < 0 || all[i].Index != file.Previous {
-			return nil, MissingCluster(at.timeline.log, file)
+			return nil, MissingCluster(r.timeline.log, file)
 		}
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 )
 
-func wantFindError(t *testing.T, h *history, w plan.Request, phrases ...string) {
+func wantFindError(t *testing.T, h *history, request plan.Request, phrases ...string) {
 	t.Helper()
-	_, err := plan.Find(&h.Catalog, w)
+	_, err := plan.Find(&h.Catalog, request)
 	for _, phrase := range phrases {
 		if err == nil || !strings.Contains(err.Error(), phrase) {
 			t.Errorf("Find() = %v, want an error that contains %q", err, phrase)
@@ -22,23 +22,23 @@ func wantFindError(t *testing.T, h *history, w plan.Request, phrases ...string) 
 
 func TestFind_ReportsGapAndNearestPoints(t *testing.T) {
 	h := newHistory(1)
-	h.backup(archive.Snapshot, true, 0)
+	h.addBackup(archive.Snapshot, true, 0)
 	for range 3 {
 		h.commit(2)
 		h.ship(0)
 	}
-	h.lose(h.Logs[0].Files[1].Name)
-	before := "earlier restore point is transaction 3 of timeline " + h.timeline.Name() + " at 2026-12-01T00:00:06Z"
-	wantFindError(t, h, plan.Request{}, "the newest transaction, 7, cannot be restored", before)
+	h.deleteFiles(h.Logs[0].Files[1].Name)
+	earlierPhrase := "earlier restore point is transaction 3 of timeline " + h.timeline.Name() + " at 2026-12-01T00:00:06Z"
+	wantFindError(t, h, plan.Request{}, "the newest transaction, 7, cannot be restored", earlierPhrase)
 	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || !gaps[0].Open {
 		t.Errorf("Gaps = %+v, want one gap after transaction 3, open until a later backup closes it", gaps)
 	}
-	h.backup(archive.Snapshot, false, 0)
-	wantFindError(t, h, plan.Request{Tx: 6}, before, "later restore point is transaction 7")
-	wantFindError(t, h, plan.Request{Time: h.at(4).Time}, before, "later restore point is transaction 7")
+	h.addBackup(archive.Snapshot, false, 0)
+	wantFindError(t, h, plan.Request{Tx: 6}, earlierPhrase, "later restore point is transaction 7")
+	wantFindError(t, h, plan.Request{Time: h.logPoint(4).Time}, earlierPhrase, "later restore point is transaction 7")
 	wantFindError(t, h, plan.Request{Time: h.now.Add(time.Hour)}, "the backups end before", "earlier restore point is transaction 7")
 	wantFindError(t, h, plan.Request{Time: h.now, Tx: 3}, "only one of them")
-	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || gaps[0].Open || gaps[0].From.Time != h.at(3).Time || gaps[0].To.Time != h.at(7).Time {
+	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || gaps[0].Open || gaps[0].From.Time != h.logPoint(3).Time || gaps[0].To.Time != h.logPoint(7).Time {
 		t.Errorf("Gaps = %+v, want one gap after transaction 3, open until a later backup closes it", gaps)
 	}
 }
@@ -47,9 +47,9 @@ func TestFind_NeverSkipsADamagedBackup(t *testing.T) {
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
 		for _, full := range []bool{true, false} {
 			h := newHistory(1)
-			first := h.backup(kind, true, 0)
-			second := h.backup(kind, full, 1)
-			h.lose(second.Objects()[0].Name)
+			first := h.addBackup(kind, true, 0)
+			second := h.addBackup(kind, full, 1)
+			h.deleteFiles(second.Objects()[0].Name)
 			wantFindError(t, h, plan.Request{}, second.Objects()[0].Name, "earlier restore point")
 			h.corruptManifest(second)
 			wantFindError(t, h, plan.Request{}, second.Name(), "earlier restore point")
@@ -63,29 +63,29 @@ func TestFind_NeverSkipsADamagedBackup(t *testing.T) {
 
 func TestFind_RebuildsADamagedIndexButRefusesDamagedClusterData(t *testing.T) {
 	h := newHistory(1)
-	b := h.backup(archive.Snapshot, true, 0)
-	b.Indexes = []archive.Environment{{Name: "a", Parts: []archive.Part{{Object: h.object(b.Folder, b.ID)}}}, {Name: "b"}}
-	h.lose(b.Indexes[0].Parts[0].Name)
+	b := h.addBackup(archive.Snapshot, true, 0)
+	b.Indexes = []archive.Environment{{Name: "a", Parts: []archive.Part{{Object: h.newObject(b.Folder, b.ID)}}}, {Name: "b"}}
+	h.deleteFiles(b.Indexes[0].Parts[0].Name)
 	h.shipCluster(false)
 	h.shipCluster(true)
 	if p, err := plan.Find(&h.Catalog, plan.Request{}); err != nil || len(p.Indexes) != 1 || len(p.Notes) != 1 || len(p.Cluster) != 2 {
 		t.Errorf("Find() = %+v, %v; want 1 index, 1 note and 2 files of cluster data", p, err)
 	}
-	h.lose(h.Logs[0].Cluster[0].Name)
+	h.deleteFiles(h.Logs[0].Cluster[0].Name)
 	wantFindError(t, h, plan.Request{}, "cluster data", "is missing", b.FileName())
 }
 
 func TestFind_RequiresOneDatabase(t *testing.T) {
 	h := newHistory(1)
 	wantFindError(t, h, plan.Request{}, "has no backups")
-	first := h.backup(archive.Logical, true, 0)
+	first := h.addBackup(archive.Logical, true, 0)
 	h.owner.DatabaseID = "other-id"
-	second := h.backup(archive.Logical, true, 0)
+	second := h.addBackup(archive.Logical, true, 0)
 	wantFindError(t, h, plan.Request{Database: "shop"}, "several databases", "shop-id", "other-id")
 	wantFindError(t, h, plan.Request{Database: "shoq"}, `no backup with database "shoq"`)
-	for _, w := range []plan.Request{{Database: "shop-id"}, {Chain: first.Folder}, {LastFileName: first.FileName()}} {
-		if p, err := plan.Find(&h.Catalog, w); err != nil || p.Last().ID != first.ID {
-			t.Errorf("Find(%+v) returned error %v or another backup, want the first backup", w, err)
+	for _, request := range []plan.Request{{Database: "shop-id"}, {Chain: first.Folder}, {LastFileName: first.FileName()}} {
+		if p, err := plan.Find(&h.Catalog, request); err != nil || p.Last().ID != first.ID {
+			t.Errorf("Find(%+v) returned error %v or another backup, want the first backup", request, err)
 		}
 	}
 	h.corruptManifest(second)
@@ -95,25 +95,25 @@ func TestFind_RequiresOneDatabase(t *testing.T) {
 func TestRetain_RemovesFilesOutsideTheRule(t *testing.T) {
 	h := newHistory(1)
 	for i := range 30 { // a full backup each week, an incremental one each day
-		h.backup(archive.Snapshot, i%7 == 0, 0)
+		h.addBackup(archive.Snapshot, i%7 == 0, 0)
 		h.shipCluster(false)
 		h.commit(1)
 		h.ship(0)
-		h.wait(day)
+		h.advanceClock(day)
 	}
 	locked := h.Backups[0]
 	locked.KeepUntil = h.now.Add(time.Hour)
 	rule := plan.Rule{MinAge: 10 * day, PointInTimeFor: 3*day + time.Hour}
-	h.lose(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}, h.now).Files()...)
+	h.deleteFiles(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shopOwner, Timeline: h.timeline.Name()}, h.now).Files()...)
 	if len(h.Backups) != 7+9 || h.Backups[0].ID != locked.ID || len(h.Logs[0].Files) != 3 || len(h.Logs[0].Cluster) != 4 ||
 		len(plan.Points(&h.Catalog).Gaps) > 0 {
 		t.Errorf("%d backups, %d log files and %d files of cluster data remain; want 16, 3 and 4, the locked backup, and no gaps", len(h.Backups), len(h.Logs[0].Files), len(h.Logs[0].Cluster))
 	}
-	h.branch()
-	last := h.backup(archive.Snapshot, true, 0)
-	h.wait(99 * day)
-	h.lose(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}, h.now).Files()...)
-	if names := namesOf(&h.Catalog); slices.ContainsFunc(names, func(name string) bool { return !strings.HasPrefix(name, last.Folder) }) {
+	h.startTimeline()
+	last := h.addBackup(archive.Snapshot, true, 0)
+	h.advanceClock(99 * day)
+	h.deleteFiles(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shopOwner, Timeline: h.timeline.Name()}, h.now).Files()...)
+	if names := fileNames(&h.Catalog); slices.ContainsFunc(names, func(name string) bool { return !strings.HasPrefix(name, last.Folder) }) {
 		t.Errorf("remaining files = %q, want only the last chain", names)
 	}
 }
@@ -123,16 +123,16 @@ func BenchmarkPlan(b *testing.B) {
 	h := newHistory(1)
 	for i := range 7 * day / (5 * time.Second) {
 		if i%720 == 0 {
-			h.backup(archive.Snapshot, i%(24*720) == 0, 0)
+			h.addBackup(archive.Snapshot, i%(24*720) == 0, 0)
 		}
 		h.commit(5)
-		h.log().Files = append(h.log().Files, h.logFile(h.object("log", ""), h.tx()-4, h.tx()))
+		h.currentLog().Files = append(h.currentLog().Files, h.newLogFile(h.newObject("log", ""), h.lastTx()-4, h.lastTx()))
 	}
 	for b.Loop() {
-		if _, err := plan.Find(&h.Catalog, plan.Request{Time: start.Add(3 * day)}); err != nil {
+		if _, err := plan.Find(&h.Catalog, plan.Request{Time: startTime.Add(3 * day)}); err != nil {
 			b.Fatal(err)
 		}
 		plan.Points(&h.Catalog)
-		plan.Retain(&h.Catalog, plan.Rule{MinAge: 2 * day, PointInTimeFor: day}, plan.TaskInfo{Owner: shop}, h.now)
+		plan.Retain(&h.Catalog, plan.Rule{MinAge: 2 * day, PointInTimeFor: day}, plan.TaskInfo{Owner: shopOwner}, h.now)
 	}
 }

@@ -22,14 +22,14 @@ type Point struct {
 
 // String describes the point with everything that is needed to request it.
 func (p Point) String() string {
-	at := ""
+	timeText := ""
 	if !p.Time.IsZero() {
-		at = " at " + formatTime(p.Time)
+		timeText = " at " + formatTime(p.Time)
 	}
 	if p.Timeline == "" {
-		return fmt.Sprintf("backup %s%s", p.FileName, at)
+		return fmt.Sprintf("backup %s%s", p.FileName, timeText)
 	}
-	return fmt.Sprintf("transaction %d of timeline %s%s", p.Tx, p.Timeline, at)
+	return fmt.Sprintf("transaction %d of timeline %s%s", p.Tx, p.Timeline, timeText)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
@@ -75,22 +75,22 @@ type Overview struct {
 // Points returns the restore points of a catalog.
 func Points(c *archive.Catalog) Overview {
 	v := newView(c)
-	var o Overview
+	var overview Overview
 	for _, u := range c.Unreadable {
-		o.Problems = append(o.Problems, u.Err)
+		overview.Problems = append(overview.Problems, u.Err)
 	}
 	for _, l := range v.links {
-		o.Backups = append(o.Backups, Backup{Backup: l.Backup, Point: l.point(), Problem: l.broken})
+		overview.Backups = append(overview.Backups, Backup{Backup: l.Backup, Point: l.point(), Problem: l.restoreErr})
 		for _, f := range l.Faults {
-			o.Problems = append(o.Problems, f)
+			overview.Problems = append(overview.Problems, f)
 		}
-		if !l.Full() && l.parent == nil && !slices.Contains(o.Problems, l.broken) {
-			o.Problems = append(o.Problems, l.broken)
+		if !l.Full() && l.parent == nil && !slices.Contains(overview.Problems, l.restoreErr) {
+			overview.Problems = append(overview.Problems, l.restoreErr)
 		}
 	}
 	for _, log := range c.Logs {
 		for _, f := range log.Faults {
-			o.Problems = append(o.Problems, f)
+			overview.Problems = append(overview.Problems, f)
 		}
 	}
 	for _, t := range v.timelines {
@@ -100,16 +100,16 @@ func Points(c *archive.Catalog) Overview {
 			info.Parent = t.log.Timeline.Parent
 		}
 		spans := t.spans()
-		o.Timelines, o.Spans, o.Gaps = append(o.Timelines, info), append(o.Spans, spans...), append(o.Gaps, t.gaps(spans)...)
+		overview.Timelines, overview.Spans, overview.Gaps = append(overview.Timelines, info), append(overview.Spans, spans...), append(overview.Gaps, t.gaps(spans)...)
 	}
-	return o
+	return overview
 }
 
 func (t *timeline) spans() []Span {
 	var spans []Span
 	for _, l := range t.usable {
 		to := t.furthestPoint(l)
-		if n := len(spans); n > 0 && l.end() <= spans[n-1].To.Tx {
+		if n := len(spans); n > 0 && l.lastTx() <= spans[n-1].To.Tx {
 			if to.Tx >= spans[n-1].To.Tx {
 				spans[n-1].To = to
 			}

@@ -29,18 +29,18 @@ func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID
 	if p.Last().Kind == archive.Logical {
 		return 0
 	}
-	at, end := p.Log.After.Tx, p.Log.UpTo
+	reached, end := p.Log.After.Tx, p.Log.UpTo
 	for _, f := range p.Log.Files {
-		if f.First > at+1 {
-			t.Fatalf("the path to %v has a hole after %d", p.Point, at)
+		if f.First > reached+1 {
+			t.Fatalf("the path to %v has a hole after %d", p.Point, reached)
 		}
-		at = max(at, f.Last)
+		reached = max(reached, f.Last)
 	}
 	for !p.Log.NotAfter.IsZero() && h.commits[p.Point.Timeline][end].After(p.Log.NotAfter) {
 		end--
 	}
-	if at < end || end < p.Documents.End.Tx || len(p.Documents.Parts) != len(p.Backups) {
-		t.Fatalf("the path to %v ends at %d, with files up to %d, from a snapshot of %d", p.Point, end, at, p.Documents.End.Tx)
+	if reached < end || end < p.Documents.End.Tx || len(p.Documents.Parts) != len(p.Backups) {
+		t.Fatalf("the path to %v ends at %d, with files up to %d, from a snapshot of %d", p.Point, end, reached, p.Documents.End.Tx)
 	}
 	for i, f := range p.Cluster {
 		if f.Tx > p.Log.UpTo || f.Delta != (i > 0) || i > 0 && f.Previous != p.Cluster[i-1].Index {
@@ -50,7 +50,7 @@ func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID
 	return end
 }
 
-func requestFor(p plan.Point) plan.Request {
+func newRequest(p plan.Point) plan.Request {
 	if p.Timeline == "" {
 		return plan.Request{LastFileName: p.FileName}
 	}
@@ -60,17 +60,17 @@ func requestFor(p plan.Point) plan.Request {
 func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, points ...plan.Point) {
 	t.Helper()
 	for _, point := range points {
-		p, err := plan.Find(c, requestFor(point))
+		p, err := plan.Find(c, newRequest(point))
 		if err != nil || h.replay(t, names, p) != point.Tx {
 			t.Fatalf("Find(%v) = %v, %v; want that point", point, p.Point, err)
 		}
 	}
 }
 
-func (h *history) mustOfferGoodPoints(t *testing.T, names []string, err error) {
+func (h *history) mustSuggestRestorablePoints(t *testing.T, names []string, err error) {
 	t.Helper()
-	if noPoint, ok := errors.AsType[*plan.NoPointError](err); ok {
-		for _, p := range []*plan.Point{noPoint.Before, noPoint.After} {
+	if unrestorable, ok := errors.AsType[*plan.UnrestorableError](err); ok {
+		for _, p := range []*plan.Point{unrestorable.Before, unrestorable.After} {
 			if p != nil {
 				h.mustFind(t, &h.Catalog, names, *p)
 			}
@@ -96,44 +96,44 @@ func listedPoints(c *archive.Catalog) []plan.Point {
 }
 
 func TestFind_AgreesWithPointsAndBruteForce(t *testing.T) {
-	eachSeed(t, 15, func(t *testing.T, seed uint64) {
+	forEachSeed(t, 15, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h := newHistory(seed)
 		for range 50 {
-			h.step(true)
+			h.randomStep(true)
 		}
-		names, points := namesOf(&h.Catalog), listedPoints(&h.Catalog)
+		names, points := fileNames(&h.Catalog), listedPoints(&h.Catalog)
 		for timeline, commits := range h.commits {
-			can := bruteForceRestorable(&h.Catalog, timeline)
+			restorable := bruteForceRestorable(&h.Catalog, timeline)
 			for tx := storage.TxID(1); int(tx) <= len(commits); tx++ {
 				p, err := plan.Find(&h.Catalog, plan.Request{Timeline: timeline, Tx: tx})
-				if listed := slices.Contains(points, plan.Point{Timeline: timeline, Tx: tx}); can[tx] != (err == nil) || can[tx] != listed {
-					t.Fatalf("transaction %d: restorable %t, listed %t, Find error %v; want all three to agree", tx, can[tx], listed, err)
+				if listed := slices.Contains(points, plan.Point{Timeline: timeline, Tx: tx}); restorable[tx] != (err == nil) || restorable[tx] != listed {
+					t.Fatalf("transaction %d: restorable %t, listed %t, Find error %v; want all three to agree", tx, restorable[tx], listed, err)
 				}
 				if err == nil && h.replay(t, names, p) != tx {
 					t.Fatalf("Find(transaction %d) = %v, want that transaction", tx, p.Point)
 				}
-				h.mustOfferGoodPoints(t, names, err)
+				h.mustSuggestRestorablePoints(t, names, err)
 			}
 		}
 	})
 }
 
-func TestFind_GivesTheStateAtATimeOrRefuses(t *testing.T) {
+func TestFind_ByTimeReturnsExactStateOrFails(t *testing.T) {
 	found, refused := 0, 0
-	eachSeed(t, 10, func(t *testing.T, seed uint64) {
+	forEachSeed(t, 10, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h, faulty := newHistory(seed), seed%2 == 1
 		for range 50 {
-			h.step(faulty)
+			h.randomStep(faulty)
 		}
-		names, spans := namesOf(&h.Catalog), plan.Points(&h.Catalog).Spans
+		names, spans := fileNames(&h.Catalog), plan.Points(&h.Catalog).Spans
 		for _, commit := range slices.Concat(slices.Collect(maps.Values(h.commits))...) {
 			for _, when := range []time.Time{commit.Add(-1), commit, commit.Add(time.Hour)} {
 				p, err := plan.Find(&h.Catalog, plan.Request{Time: when})
 				if err != nil {
 					refused++
-					h.mustOfferGoodPoints(t, names, err)
+					h.mustSuggestRestorablePoints(t, names, err)
 					if !faulty && slices.ContainsFunc(spans, func(s plan.Span) bool { return !when.Before(s.From.Time) && !when.After(s.To.Time) }) {
 						t.Fatalf("Find(%v) = %v, want success, because a span covers that time", when, err)
 					}
@@ -153,18 +153,18 @@ func TestFind_GivesTheStateAtATimeOrRefuses(t *testing.T) {
 }
 
 func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
-	eachSeed(t, 60, func(t *testing.T, seed uint64) {
+	forEachSeed(t, 60, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h := newHistory(seed)
 		for range 30 {
-			h.step(true)
+			h.randomStep(true)
 		}
-		names := namesOf(&h.Catalog)
+		names := fileNames(&h.Catalog)
 		p, err := plan.Find(&h.Catalog, plan.Request{})
-		h.mustOfferGoodPoints(t, names, err)
-		if earlier, err2 := plan.Find(&h.Catalog, plan.Request{OrEarlier: true}); (err2 == nil) != (len(listedPoints(&h.Catalog)) > 0) ||
-			err != nil && err2 == nil && len(earlier.Notes) == 0 {
-			t.Fatalf("Find() = %v; with OrEarlier: notes %v, error %v; want a fallback with a note if any point is restorable", err, earlier.Notes, err2)
+		h.mustSuggestRestorablePoints(t, names, err)
+		if earlier, earlierErr := plan.Find(&h.Catalog, plan.Request{OrEarlier: true}); (earlierErr == nil) != (len(listedPoints(&h.Catalog)) > 0) ||
+			err != nil && earlierErr == nil && len(earlier.Notes) == 0 {
+			t.Fatalf("Find() = %v; with OrEarlier: notes %v, error %v; want a fallback with a note if any point is restorable", err, earlier.Notes, earlierErr)
 		}
 		if err != nil || p.Last().Kind == archive.Logical {
 			return
@@ -180,30 +180,30 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 
 func TestRetain_KeepsRequiredPoints(t *testing.T) {
 	removed := 0
-	eachSeed(t, 6, func(t *testing.T, seed uint64) {
+	forEachSeed(t, 6, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h := newHistory(seed)
 		rule := plan.Rule{MinAge: time.Duration(h.rng.IntN(4)) * 2 * day, MinimumChains: h.rng.IntN(3), PointInTimeFor: time.Duration(h.rng.IntN(4)) * 2 * day}
 		for range 6 {
 			for range 15 {
-				h.step(seed%2 == 1)
+				h.randomStep(seed%2 == 1)
 			}
-			task := plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}
+			task := plan.TaskInfo{Owner: shopOwner, Timeline: h.timeline.Name()}
 			if len(h.Backups) > 0 {
 				task.Keep = []archive.ID{h.Backups[h.rng.IntN(len(h.Backups))].ID}
 			}
 			files := plan.Retain(&h.Catalog, rule, task, h.now).Files()
-			remaining := without(&h.Catalog, files)
-			h.mustKeep(t, remaining, rule, task)
+			remaining := catalogWithout(&h.Catalog, files)
+			h.mustSatisfyRule(t, remaining, rule, task)
 			if again := plan.Retain(remaining, rule, task, h.now).Files(); len(again) > 0 {
 				t.Fatalf("a second Retain deletes %q, want nothing", again)
 			}
 			points, problems := listedPoints(remaining), len(plan.Points(&h.Catalog).Problems)
 			for n := range len(files) {
-				c := without(&h.Catalog, files[:n+1])
-				h.mustFind(t, c, namesOf(c), points...)
-				if now := plan.Points(c).Problems; len(now) > problems {
-					t.Fatalf("problems after deleting %s = %v, want no new ones", files[n], now)
+				c := catalogWithout(&h.Catalog, files[:n+1])
+				h.mustFind(t, c, fileNames(c), points...)
+				if problemsAfter := plan.Points(c).Problems; len(problemsAfter) > problems {
+					t.Fatalf("problems after deleting %s = %v, want no new ones", files[n], problemsAfter)
 				}
 			}
 			other := task
@@ -220,9 +220,9 @@ func TestRetain_KeepsRequiredPoints(t *testing.T) {
 }
 
 // mustSatisfyRule checks that the remaining files satisfy the rule.
-func (h *history) mustKeep(t *testing.T, remaining *archive.Catalog, rule plan.Rule, task plan.TaskInfo) {
+func (h *history) mustSatisfyRule(t *testing.T, remaining *archive.Catalog, rule plan.Rule, task plan.TaskInfo) {
 	t.Helper()
-	names := namesOf(remaining)
+	names := fileNames(remaining)
 	for _, p := range listedPoints(&h.Catalog) {
 		log := h.Log(p.Timeline)
 		if log != nil && slices.ContainsFunc(log.Files, func(f archive.LogFile) bool {
@@ -251,7 +251,7 @@ func (h *history) mustKeep(t *testing.T, remaining *archive.Catalog, rule plan.R
 		h.mustFind(t, remaining, names, newest.Point)
 	}
 	for _, u := range h.Unreadable {
-		for _, name := range namesOf(&h.Catalog) {
+		for _, name := range fileNames(&h.Catalog) {
 			if path.Dir(name) == path.Dir(u.Name) && !slices.Contains(names, name) {
 				t.Fatalf("%s was deleted although its folder has an unreadable manifest", name)
 			}

@@ -62,7 +62,7 @@ type Retention struct {
 // chain is the backups in one folder.
 type chain struct {
 	folder     string
-	links      []*link
+	links      []*chainLink
 	unreadable bool // the folder has an unreadable manifest
 	kept       bool
 }
@@ -87,9 +87,9 @@ func Retain(c *archive.Catalog, rule Rule, task TaskInfo, now time.Time) Retenti
 	chains := r.collectChains()
 	r.keepByRule(chains)
 	newest := r.newestPoint()
-	needed := map[string]*link{}
+	logBases := map[string]*chainLink{}
 	for _, t := range r.timelines {
-		needed[t.name] = r.keepForLog(t, t.name == task.Timeline || newest != nil && newest.Timeline == t.name)
+		logBases[t.name] = r.keepChainsForLog(t, t.name == task.Timeline || newest != nil && newest.Timeline == t.name)
 	}
 	for _, l := range r.links {
 		if newest != nil && l.FileName() == newest.FileName {
@@ -103,7 +103,7 @@ func Retain(c *archive.Catalog, rule Rule, task TaskInfo, now time.Time) Retenti
 	}
 	r.removeUnfinished()
 	for _, log := range c.Logs {
-		r.trimLog(log, needed[log.ID.Short()])
+		r.trimLog(log, logBases[log.ID.Short()])
 	}
 	return r.Retention
 }
@@ -112,10 +112,10 @@ func filterByOwner(c *archive.Catalog, o archive.Owner) *archive.Catalog {
 	return &archive.Catalog{
 		Backups: slices.DeleteFunc(slices.Clone(c.Backups), func(b *archive.Backup) bool { return b.Owner != o }),
 		Logs: slices.DeleteFunc(slices.Clone(c.Logs), func(l *archive.LogFolder) bool {
-			return !l.ID.IsOf(o) || l.Timeline != nil && l.Timeline.Owner != o
+			return !l.ID.BelongsTo(o) || l.Timeline != nil && l.Timeline.Owner != o
 		}),
-		Unreadable: slices.DeleteFunc(slices.Clone(c.Unreadable), func(u archive.Unreadable) bool { return !u.ID.IsOf(o) }),
-		Loose:      slices.DeleteFunc(slices.Clone(c.Loose), func(l archive.Loose) bool { return !l.ID.IsOf(o) }),
+		Unreadable: slices.DeleteFunc(slices.Clone(c.Unreadable), func(u archive.Unreadable) bool { return !u.ID.BelongsTo(o) }),
+		Loose:      slices.DeleteFunc(slices.Clone(c.Loose), func(l archive.UnclaimedFiles) bool { return !l.ID.BelongsTo(o) }),
 		Other:      c.Other,
 	}
 }
@@ -142,21 +142,21 @@ func (r *retainer) collectChains() []*chain {
 }
 
 func (r *retainer) keepByRule(chains []*chain) {
-	all := r.rule.MinAge <= 0 && r.rule.MinimumChains <= 0
-	wanted := max(r.rule.MinimumChains, 1)
+	keepAll := r.rule.MinAge <= 0 && r.rule.MinimumChains <= 0
+	stillNeeded := max(r.rule.MinimumChains, 1)
 	for _, ch := range slices.Backward(chains) {
 		// Until enough undamaged chains are found, keep damaged chains too: they may be the only
 		// backups left.
-		ch.kept = ch.kept || all || wanted > 0 || slices.ContainsFunc(ch.links, func(l *link) bool {
+		ch.kept = ch.kept || keepAll || stillNeeded > 0 || slices.ContainsFunc(ch.links, func(l *chainLink) bool {
 			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) ||
 				slices.Contains(r.task.Keep, l.ID) || r.isPinned(l)
 		})
-		if !ch.unreadable && !slices.ContainsFunc(ch.links, func(l *link) bool { return l.broken != nil }) {
-			wanted--
+		if !ch.unreadable && !slices.ContainsFunc(ch.links, func(l *chainLink) bool { return l.restoreErr != nil }) {
+			stillNeeded--
 		}
 	}
-	for _, loose := range r.catalog.Loose {
-		if ch := r.chains[loose.Folder]; ch != nil && slices.Contains(r.task.Keep, loose.ID) {
+	for _, unfinished := range r.catalog.Loose {
+		if ch := r.chains[unfinished.Folder]; ch != nil && slices.Contains(r.task.Keep, unfinished.ID) {
 			ch.kept = true
 		}
 	}
@@ -165,7 +165,7 @@ func (r *retainer) keepByRule(chains []*chain) {
 // keepChainsForLog keeps the chains that are needed to restore a timeline's transactions in the
 // recovery window, and its newest point if withNewest is set. It returns the snapshot after which
 // the log is needed, or nil if none of the log is needed.
-func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
+func (r *retainer) keepChainsForLog(t *timeline, withNewest bool) *chainLink {
 	from := len(t.usable)
 	if withNewest {
 		from = max(from-1, 0)
@@ -180,7 +180,7 @@ func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
 		r.chains[l.Folder].kept = true
 	}
 	if r.rule.PointInTimeFor <= 0 {
-		if i := slices.IndexFunc(t.usable, func(l *link) bool { return r.chains[l.Folder].kept }); i >= 0 {
+		if i := slices.IndexFunc(t.usable, func(l *chainLink) bool { return r.chains[l.Folder].kept }); i >= 0 {
 			from = i
 		}
 	}
@@ -190,7 +190,7 @@ func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
 	return t.usable[from]
 }
 
-func (r *retainer) isPinned(l *link) bool { return slices.Contains(r.task.Pinned, l.ID) }
+func (r *retainer) isPinned(l *chainLink) bool { return slices.Contains(r.task.Pinned, l.ID) }
 
 func (r *retainer) inRecoveryWindow(f archive.LogFile) bool {
 	return r.rule.PointInTimeFor > 0 && r.now.Sub(f.Time) < r.rule.PointInTimeFor
@@ -215,18 +215,18 @@ func (r *retainer) removeChain(ch *chain) {
 // deletions.
 func (r *retainer) removeUnfinished() {
 	keptFolders := map[string]bool{}
-	for _, loose := range r.catalog.Loose {
-		ch := r.chains[loose.Folder]
+	for _, unfinished := range r.catalog.Loose {
+		ch := r.chains[unfinished.Folder]
 		// Keep the files of a backup that has lost its manifest if a later backup builds on it: an
 		// operator may put the manifest back.
-		orphaned := ch != nil && ch.kept &&
-			(ch.unreadable || slices.ContainsFunc(ch.links, func(l *link) bool { return l.Parent == loose.ID && l.parent == nil }))
-		if orphaned || slices.Contains(r.task.Keep, loose.ID) || (ch == nil || ch.kept) && r.now.Sub(loose.ID.Time()) < UnfinishedAgeMax {
-			keptFolders[loose.Folder] = true
+		hasDependents := ch != nil && ch.kept &&
+			(ch.unreadable || slices.ContainsFunc(ch.links, func(l *chainLink) bool { return l.Parent == unfinished.ID && l.parent == nil }))
+		if hasDependents || slices.Contains(r.task.Keep, unfinished.ID) || (ch == nil || ch.kept) && r.now.Sub(unfinished.ID.Time()) < UnfinishedAgeMax {
+			keptFolders[unfinished.Folder] = true
 			continue
 		}
-		removal := Removal{What: "the unfinished backup " + string(loose.ID)}
-		for _, o := range loose.Files {
+		removal := Removal{What: "the unfinished backup " + string(unfinished.ID)}
+		for _, o := range unfinished.Files {
 			removal.Files = append(removal.Files, o.Name)
 		}
 		r.Remove = append(r.Remove, removal)
@@ -234,7 +234,7 @@ func (r *retainer) removeUnfinished() {
 	for _, o := range r.catalog.Other {
 		folder := path.Dir(o.Name)
 		id := archive.FolderID(folder)
-		if o.Name == archive.ReadmeName(folder) && id.IsOf(r.task.Owner) && r.chains[folder] == nil &&
+		if o.Name == archive.ReadmeName(folder) && id.BelongsTo(r.task.Owner) && r.chains[folder] == nil &&
 			!keptFolders[folder] && r.now.Sub(id.Time()) >= UnfinishedAgeMax {
 			r.Remove = append(r.Remove, Removal{What: "the empty chain " + folder, Files: []string{o.Name}})
 		}
@@ -243,13 +243,13 @@ func (r *retainer) removeUnfinished() {
 
 // trimLog plans the removal of the start of a log, up to the snapshot base, or of the entire log if
 // base is nil.
-func (r *retainer) trimLog(log *archive.LogFolder, from *link) {
-	if r.mustKeepWholeLog(log, from) {
+func (r *retainer) trimLog(log *archive.LogFolder, base *chainLink) {
+	if r.mustKeepEntireLog(log, base) {
 		return
 	}
 	upTo := ^storage.TxID(0)
-	if from != nil {
-		upTo = from.end()
+	if base != nil {
+		upTo = base.lastTx()
 	}
 	removal := Removal{What: "the start of the log " + log.Folder}
 	for _, f := range log.Files {
@@ -261,21 +261,21 @@ func (r *retainer) trimLog(log *archive.LogFolder, from *link) {
 	if len(removal.Files) > 0 {
 		r.Remove = append(r.Remove, removal)
 	}
-	r.trimCluster(log, from)
-	if from == nil && log.File.Name != "" && !r.hasKeptChain(log.ID.Short()) {
+	r.trimCluster(log, base)
+	if base == nil && log.File.Name != "" && !r.hasKeptChain(log.ID.Short()) {
 		r.Remove = append(r.Remove, Removal{What: "the timeline " + log.ID.Short(), Files: []string{log.File.Name}})
 	}
 }
 
-func (r *retainer) mustKeepWholeLog(log *archive.LogFolder, from *link) bool {
+func (r *retainer) mustKeepEntireLog(log *archive.LogFolder, base *chainLink) bool {
 	for _, u := range r.catalog.Unreadable {
 		// An unreadable manifest may be the one that the log builds on. An unreadable timeline file
 		// may have a later format.
-		if u.Timeline && u.ID == log.ID || !u.Timeline && r.mayBuildOn(log, from, u) {
+		if u.Timeline && u.ID == log.ID || !u.Timeline && r.mayNeedUnreadableBackup(log, base, u) {
 			return true
 		}
 	}
-	if from != nil {
+	if base != nil {
 		return false
 	}
 	name := log.ID.Short()
@@ -290,8 +290,8 @@ func (r *retainer) mustKeepWholeLog(log *archive.LogFolder, from *link) bool {
 
 // mayNeedUnreadableBackup reports whether transactions that must stay restorable could need the
 // backup with the unreadable manifest u.
-func (r *retainer) mayBuildOn(log *archive.LogFolder, from *link, u archive.Unreadable) bool {
-	if from != nil && u.ID > from.ID {
+func (r *retainer) mayNeedUnreadableBackup(log *archive.LogFolder, base *chainLink, u archive.Unreadable) bool {
+	if base != nil && u.ID > base.ID {
 		return false
 	}
 	if _, isKeyError := errors.AsType[*archive.KeyError](u.Err); isKeyError && log.Timeline != nil && u.ID < log.ID {
@@ -301,21 +301,21 @@ func (r *retainer) mayBuildOn(log *archive.LogFolder, from *link, u archive.Unre
 		return true
 	}
 	i := slices.IndexFunc(log.Files, r.inRecoveryWindow)
-	return i >= 0 && (from == nil || from.end() >= log.Files[i].First)
+	return i >= 0 && (base == nil || base.lastTx() >= log.Files[i].First)
 }
 
 func (r *retainer) hasKeptChain(timeline string) bool {
-	return slices.ContainsFunc(r.links, func(l *link) bool { return l.Timeline == timeline && r.chains[l.Folder].kept })
+	return slices.ContainsFunc(r.links, func(l *chainLink) bool { return l.Timeline == timeline && r.chains[l.Folder].kept })
 }
 
 // trimCluster plans the removal of the cluster data before the last full file that is older than
 // all points that must stay restorable. A delta is deleted before the file that it builds on.
-func (r *retainer) trimCluster(log *archive.LogFolder, from *link) {
+func (r *retainer) trimCluster(log *archive.LogFolder, base *chainLink) {
 	files := log.Cluster
-	if from != nil {
+	if base != nil {
 		n := len(files) - 1
-		for n > 0 && (files[n].Delta || r.fault(files[n].Name) != nil || files[n].Tx > from.end() ||
-			files[n].Time.After(r.recoveryWindowStart(from))) {
+		for n > 0 && (files[n].Delta || r.fileDamage(files[n].Name) != nil || files[n].Tx > base.lastTx() ||
+			files[n].Time.After(r.recoveryWindowStart(base))) {
 			n--
 		}
 		files = files[:max(n, 0)]
@@ -333,9 +333,9 @@ func (r *retainer) trimCluster(log *archive.LogFolder, from *link) {
 	}
 }
 
-func (r *retainer) recoveryWindowStart(from *link) time.Time {
-	if r.rule.PointInTimeFor <= 0 || r.isPinned(from) {
-		return from.Time
+func (r *retainer) recoveryWindowStart(base *chainLink) time.Time {
+	if r.rule.PointInTimeFor <= 0 || r.isPinned(base) {
+		return base.Time
 	}
 	return r.now.Add(-r.rule.PointInTimeFor)
 }

@@ -12,24 +12,24 @@ import (
 
 // view is a catalog, indexed for planning.
 type view struct {
-	links     []*link     // oldest first
-	timelines []*timeline // the timelines that have a snapshot, oldest first
-	faults    map[string]*archive.DamagedError
+	links        []*chainLink // oldest first
+	timelines    []*timeline  // the timelines that have a snapshot, oldest first
+	damageByFile map[string]*archive.DamagedError
 }
 
 // chainLink is a backup within its chain.
-type link struct {
+type chainLink struct {
 	*archive.Backup
-	parent   *link
-	broken   error // why the backup cannot be restored; nil if it can
-	chainErr error // why no incremental backup that builds on this one can be restored
+	parent     *chainLink
+	restoreErr error // why the backup cannot be restored; nil if it can
+	chainErr   error // why no incremental backup that builds on this one can be restored
 }
 
 // timeline holds the snapshots and the log of one timeline.
 type timeline struct {
 	name   string
-	links  []*link // sorted by their last transaction
-	usable []*link // the links that can be restored
+	links  []*chainLink // sorted by their last transaction
+	usable []*chainLink // the links that can be restored
 	log    *archive.LogFolder
 	intact []archive.LogFile // the log files that have the right size
 	runs   []logRun
@@ -44,22 +44,22 @@ type logRun struct {
 }
 
 func newView(c *archive.Catalog) *view {
-	v := &view{faults: map[string]*archive.DamagedError{}}
+	v := &view{damageByFile: map[string]*archive.DamagedError{}}
 	for _, log := range c.Logs {
-		v.addFaults(log.Faults)
+		v.addDamage(log.Faults)
 	}
 	type key struct {
 		folder string
 		id     archive.ID
 	}
-	links, unreadable := map[key]*link{}, map[archive.ID]error{}
+	links, unreadable := map[key]*chainLink{}, map[archive.ID]error{}
 	for _, u := range c.Unreadable {
 		unreadable[u.ID] = u.Err
 	}
 	timelines := map[string]*timeline{}
 	for _, b := range c.Backups { // a parent's ID sorts before its child's
-		v.addFaults(b.Faults)
-		l := &link{Backup: b, parent: links[key{b.Folder, b.Parent}]}
+		v.addDamage(b.Faults)
+		l := &chainLink{Backup: b, parent: links[key{b.Folder, b.Parent}]}
 		v.checkLink(l, unreadable[b.Parent])
 		links[key{b.Folder, b.ID}], v.links = l, append(v.links, l)
 		if b.Kind != archive.Snapshot {
@@ -72,20 +72,20 @@ func newView(c *archive.Catalog) *view {
 		timelines[b.Timeline].links = append(timelines[b.Timeline].links, l)
 	}
 	for _, t := range v.timelines {
-		t.buildIndex(v.faults)
+		t.buildIndex(v.damageByFile)
 	}
 	return v
 }
 
-func (v *view) addFaults(faults []*archive.DamagedError) {
+func (v *view) addDamage(faults []*archive.DamagedError) {
 	for _, f := range faults {
-		v.faults[f.Name] = f
+		v.damageByFile[f.Name] = f
 	}
 }
 
 // checkLink sets the errors that prevent a backup from being restored. An incremental backup needs
 // only the pages or the export of its parent. Indexes are ignored, because they can be rebuilt.
-func (v *view) checkLink(l *link, parentUnreadable error) {
+func (v *view) checkLink(l *chainLink, parentUnreadable error) {
 	switch {
 	case l.Full():
 	case l.parent == nil || l.parent.Kind != l.Kind:
@@ -94,37 +94,37 @@ func (v *view) checkLink(l *link, parentUnreadable error) {
 		l.chainErr = l.parent.chainErr
 	}
 	if l.Export != nil {
-		l.chainErr = cmp.Or(l.chainErr, v.fault(l.Export.Name))
+		l.chainErr = cmp.Or(l.chainErr, v.fileDamage(l.Export.Name))
 	}
 	if l.Documents != nil && len(l.Faults) > 0 {
-		l.chainErr = cmp.Or(l.chainErr, v.partsFault(l.Documents))
-		l.broken = v.tailFault(l.Documents)
+		l.chainErr = cmp.Or(l.chainErr, v.partsDamage(l.Documents))
+		l.restoreErr = v.tailDamage(l.Documents)
 	}
 	if l.Cluster != nil {
-		l.broken = cmp.Or(l.broken, v.fault(l.Cluster.Name))
+		l.restoreErr = cmp.Or(l.restoreErr, v.fileDamage(l.Cluster.Name))
 	}
-	l.broken = cmp.Or(l.chainErr, l.broken)
+	l.restoreErr = cmp.Or(l.chainErr, l.restoreErr)
 }
 
-func (v *view) fault(name string) error {
-	if f := v.faults[name]; f != nil {
+func (v *view) fileDamage(name string) error {
+	if f := v.damageByFile[name]; f != nil {
 		return f
 	}
 	return nil
 }
 
-func (v *view) partsFault(e *archive.Environment) error {
+func (v *view) partsDamage(e *archive.Environment) error {
 	for _, p := range e.Parts {
-		if err := v.fault(p.Name); err != nil {
+		if err := v.fileDamage(p.Name); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (v *view) tailFault(e *archive.Environment) error {
+func (v *view) tailDamage(e *archive.Environment) error {
 	for _, f := range e.Tail {
-		if err := v.fault(f.Name); err != nil {
+		if err := v.fileDamage(f.Name); err != nil {
 			return err
 		}
 	}
@@ -132,16 +132,16 @@ func (v *view) tailFault(e *archive.Environment) error {
 }
 
 func (t *timeline) buildIndex(faults map[string]*archive.DamagedError) {
-	slices.SortStableFunc(t.links, func(a, b *link) int { return cmp.Compare(a.end(), b.end()) })
+	slices.SortStableFunc(t.links, func(a, b *chainLink) int { return cmp.Compare(a.lastTx(), b.lastTx()) })
 	t.idleUntil = map[storage.TxID]time.Time{}
 	for _, l := range t.links {
-		t.idleUntil[l.end()] = later(t.idleUntil[l.end()], l.Time)
-		if l.broken == nil {
+		t.idleUntil[l.lastTx()] = maxTime(t.idleUntil[l.lastTx()], l.Time)
+		if l.restoreErr == nil {
 			t.usable = append(t.usable, l)
 		}
 	}
 	for _, f := range t.log.Cluster {
-		t.idleUntil[f.Tx] = later(t.idleUntil[f.Tx], f.Time)
+		t.idleUntil[f.Tx] = maxTime(t.idleUntil[f.Tx], f.Time)
 	}
 	t.intact = t.log.Files
 	if len(t.log.Faults) > 0 {
@@ -156,7 +156,7 @@ func (t *timeline) buildIndex(faults map[string]*archive.DamagedError) {
 	}
 }
 
-func later(a, b time.Time) time.Time {
+func maxTime(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
 	}
@@ -164,26 +164,26 @@ func later(a, b time.Time) time.Time {
 }
 
 // lastTx returns the last transaction of a snapshot.
-func (l *link) end() storage.TxID { return l.Documents.End.Tx }
+func (l *chainLink) lastTx() storage.TxID { return l.Documents.End.Tx }
 
 // stateTime returns when the database reached the state of the backup, as far as that is known.
-func (l *link) stateTime() time.Time {
+func (l *chainLink) stateTime() time.Time {
 	if l.Documents == nil || l.Documents.End.Time.IsZero() {
 		return l.Time
 	}
 	return l.Documents.End.Time
 }
 
-func (l *link) point() Point {
+func (l *chainLink) point() Point {
 	p := Point{Time: l.Time, FileName: l.FileName()}
 	if l.Documents != nil {
-		p.Timeline, p.Tx, p.Time = l.Timeline, l.end(), later(l.Time, l.stateTime())
+		p.Timeline, p.Tx, p.Time = l.Timeline, l.lastTx(), maxTime(l.Time, l.stateTime())
 	}
 	return p
 }
 
 // chain returns the backups that a restore to l reads, starting with the full backup.
-func (l *link) chain() []*archive.Backup {
+func (l *chainLink) chain() []*archive.Backup {
 	var chain []*archive.Backup
 	for ; l != nil; l = l.parent {
 		chain = append(chain, l.Backup)
@@ -196,23 +196,23 @@ func (l *link) chain() []*archive.Backup {
 // snapshots are later. If the log leads to tx from any snapshot, it also leads there from this
 // snapshot.
 func (t *timeline) baseIndex(tx storage.TxID) int {
-	return sort.Search(len(t.usable), func(i int) bool { return t.usable[i].end() > tx }) - 1
+	return sort.Search(len(t.usable), func(i int) bool { return t.usable[i].lastTx() > tx }) - 1
 }
 
 // furthestPoint returns the last point to which the log leads from a snapshot.
-func (t *timeline) furthestPoint(l *link) Point {
+func (t *timeline) furthestPoint(l *chainLink) Point {
 	p := l.point()
 	i := sort.Search(len(t.runs), func(i int) bool { return t.runs[i].last.Last > p.Tx })
 	if i < len(t.runs) && t.runs[i].first <= p.Tx+1 {
 		p = Point{Timeline: t.name, Tx: t.runs[i].last.Last, Time: t.runs[i].last.Time}
 	}
-	p.Time = later(p.Time, t.idleUntil[p.Tx])
+	p.Time = maxTime(p.Time, t.idleUntil[p.Tx])
 	return p
 }
 
 // coveringLogFiles returns the fewest intact log files that cover the transactions in (after,
 // upTo]. ok is false if there is a hole.
-func (t *timeline) files(after, upTo storage.TxID) (files []archive.LogFile, ok bool) {
+func (t *timeline) coveringLogFiles(after, upTo storage.TxID) (files []archive.LogFile, ok bool) {
 	for i := 0; after < upTo; {
 		best := archive.LogFile{Last: after}
 		for ; i < len(t.intact) && t.intact[i].First <= after+1; i++ {
@@ -229,8 +229,8 @@ func (t *timeline) files(after, upTo storage.TxID) (files []archive.LogFile, ok 
 }
 
 // lastKnownTx returns the last transaction that any file of the timeline mentions, intact or not.
-func (t *timeline) last() storage.TxID {
-	tx := t.links[len(t.links)-1].end()
+func (t *timeline) lastKnownTx() storage.TxID {
+	tx := t.links[len(t.links)-1].lastTx()
 	for _, f := range t.log.Files {
 		tx = max(tx, f.Last)
 	}

@@ -39,7 +39,7 @@ type Options struct {
 // Open lists the backups at s, and reads their manifests. An empty or missing folder is not an
 // error.
 func Open(ctx context.Context, o Options, s Source) (*Backup, error) {
-	if err := s.check(); err != nil {
+	if err := s.validate(); err != nil {
 		return nil, err
 	}
 	b := &Backup{source: s}
@@ -85,13 +85,13 @@ func (b *Backup) Close() error {
 // Find returns the path to the point that the Source specifies. It returns the same errors as
 // plan.Find.
 func (b *Backup) Find() (plan.Path, error) {
-	at, err := b.source.time()
+	pointInTime, err := b.source.parsePointInTime()
 	if err != nil {
 		return plan.Path{}, err
 	}
 	p, err := plan.Find(b.Catalog, plan.Request{
-		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: at, Tx: storage.TxID(b.source.Transaction),
-		LastFileName: b.lastFile(),
+		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: pointInTime, Tx: storage.TxID(b.source.Transaction),
+		LastFileName: b.selectedFileName(),
 		OrEarlier:    b.source.OrEarlier,
 	})
 	if err == nil {
@@ -102,7 +102,7 @@ func (b *Backup) Find() (plan.Path, error) {
 
 // selectedFileName returns the name of the backup that the Source selects, if any. A location that
 // is a file selects that file, unless another point is given.
-func (b *Backup) lastFile() string {
+func (b *Backup) selectedFileName() string {
 	if b.source.PointInTime != "" || b.source.Transaction != 0 {
 		return ""
 	}
@@ -139,7 +139,7 @@ func ParseKey(key *[archive.KeyBytes]byte, text, property string) error {
 // ClusterData passes each file of p's cluster data to add: a full file, then deltas. There are no
 // files if the backup was taken without a cluster.
 func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
-	key := b.keyOf(p.Last())
+	key := b.decryptionKey(p.Last())
 	for _, f := range p.Cluster {
 		data, err := archive.ReadClusterFile(ctx, b.Target, key, f)
 		if err == nil {
@@ -149,8 +149,8 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reade
 			return err
 		}
 	}
-	if own := p.Last().Cluster; own != nil && len(p.Cluster) == 0 {
-		r, err := archive.OpenStream(ctx, b.Target, key, *own)
+	if backupCluster := p.Last().Cluster; backupCluster != nil && len(p.Cluster) == 0 {
+		r, err := archive.OpenStream(ctx, b.Target, key, *backupCluster)
 		if err != nil {
 			return err
 		}
@@ -163,7 +163,7 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reade
 // restore can proceed without them and reports any data that is then missing.
 func (b *Backup) LaterClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
 	for _, f := range p.LaterCluster {
-		data, err := archive.ReadClusterFile(ctx, b.Target, b.keyOf(p.Last()), f)
+		data, err := archive.ReadClusterFile(ctx, b.Target, b.decryptionKey(p.Last()), f)
 		if err == nil {
 			err = add(bytes.NewReader(data))
 		}
@@ -189,10 +189,10 @@ func DrainAndCheck(r io.Reader, err error) error {
 // OpenExport opens the export of one of a path's logical backups. The reader ends with an
 // *archive.DamagedError if the file differs from what was written.
 func (b *Backup) OpenExport(ctx context.Context, backup *archive.Backup) (io.ReadCloser, error) {
-	return archive.OpenStream(ctx, b.Target, b.keyOf(backup), *backup.Export)
+	return archive.OpenStream(ctx, b.Target, b.decryptionKey(backup), *backup.Export)
 }
 
-func (b *Backup) keyOf(backup *archive.Backup) *archive.Key {
+func (b *Backup) decryptionKey(backup *archive.Backup) *archive.Key {
 	if !backup.Encrypted {
 		return nil
 	}

@@ -34,24 +34,24 @@ func BenchmarkFiles(b *testing.B) {
 	db := backuptest.Open(b, vfs.OS(), "Shop", func(o *database.Options) { o.Dir, o.Storage = dir+"/shop", database.StorageOptions{} })
 	putOrders(b, db, count)
 	folder := objstore.NewFolder(vfs.OS(), dir+"/backups")
-	snapshot(b, db.Env(), folder, nil, archive.PartPages, func() {})
+	takeSnapshot(b, db.Env(), folder, nil, archive.PartPages, func() {})
 	must(b, db.Close())
-	p := newest(b, folder)
-	var restoring, copying time.Duration
+	p := findNewest(b, folder)
+	var restoreTime, copyTime time.Duration
 	var bytes int64
 	for b.Loop() {
-		began := time.Now()
+		start := time.Now()
 		_, err := restore.Files(b.Context(), folder, p, nil, vfs.OS(), dir+"/restored", nil)
 		must(b, err)
-		restoring += time.Since(began)
-		began = time.Now()
+		restoreTime += time.Since(start)
+		start = time.Now()
 		bytes += copyFile(b, dir+"/restored/"+storage.DataFileName, dir+"/restored/copy")
-		copying += time.Since(began)
+		copyTime += time.Since(start)
 		must(b, os.RemoveAll(dir+"/restored"))
 	}
-	b.ReportMetric(float64(bytes)/1e6/restoring.Seconds(), "restore-MB/s")
-	b.ReportMetric(float64(bytes)/1e6/copying.Seconds(), "copy-MB/s")
-	b.ReportMetric(copying.Seconds()/restoring.Seconds(), "of-copy")
+	b.ReportMetric(float64(bytes)/1e6/restoreTime.Seconds(), "restore-MB/s")
+	b.ReportMetric(float64(bytes)/1e6/copyTime.Seconds(), "copy-MB/s")
+	b.ReportMetric(copyTime.Seconds()/restoreTime.Seconds(), "of-copy")
 }
 
 func putOrders(b *testing.B, db *database.DB, count int) {

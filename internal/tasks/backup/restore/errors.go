@@ -14,8 +14,8 @@ func Invalidf(format string, args ...any) error {
 
 // joinNames joins up to listedNamesMax names for an error message.
 func joinNames(names []string) string {
-	text := strings.Join(names[:min(len(names), namedMax)], ", ")
-	if more := len(names) - namedMax; more > 0 {
+	text := strings.Join(names[:min(len(names), listedNamesMax)], ", ")
+	if more := len(names) - listedNamesMax; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text

@@ -41,8 +41,8 @@ func (b *Backup) Exports() []Export {
 	var all []Export
 	files := slices.Clone(b.Catalog.Other)
 	if len(b.Catalog.Backups)+len(b.Catalog.Unreadable) == 0 {
-		for _, loose := range b.Catalog.Loose {
-			files = append(files, loose.Files...)
+		for _, unfinished := range b.Catalog.Loose {
+			files = append(files, unfinished.Files...)
 		}
 	}
 	for _, o := range files {
@@ -50,9 +50,9 @@ func (b *Backup) Exports() []Export {
 		if suffix == "" {
 			continue
 		}
-		const stamp = "2006-01-02-15-04-05"
+		const timeLayout = "2006-01-02-15-04-05"
 		e, base := Export{Object: o, Full: !strings.Contains(suffix, "incremental"), suffix: suffix}, path.Base(o.Name)
-		e.Time, _ = time.Parse(stamp, base[:min(len(base), len(stamp))]) // zero if the name has no timestamp
+		e.Time, _ = time.Parse(timeLayout, base[:min(len(base), len(timeLayout))]) // zero if the name has no timestamp
 		e.Database, e.Node = parseFolderName(path.Base(cmp.Or(e.Folder(), b.Target.Location())))
 		all = append(all, e)
 	}
@@ -77,25 +77,25 @@ func parseFolderName(folder string) (database, node string) {
 // FindExports returns a full export and the incremental exports that follow it, if the Source
 // refers to exports. It returns nil if the Source refers to a backup with a manifest.
 func (b *Backup) FindExports() ([]Export, error) {
-	s, c := &b.source, b.Catalog
-	name := b.lastFile()
+	source, catalog := &b.source, b.Catalog
+	name := b.selectedFileName()
 	name = name[strings.LastIndexAny(name, `/\`)+1:]
 	all := slices.DeleteFunc(b.Exports(), func(e Export) bool {
-		return s.SourceDatabase != "" && !strings.EqualFold(e.Database, s.SourceDatabase)
+		return source.SourceDatabase != "" && !strings.EqualFold(e.Database, source.SourceDatabase)
 	})
 	last := len(all) - 1
 	for last >= 0 && name != "" && path.Base(all[last].Name) != name {
 		last--
 	}
-	hasOwn := len(c.Unreadable) > 0 && s.SourceDatabase == ""
-	for _, own := range c.Backups {
-		hasOwn = hasOwn || s.SourceDatabase == "" || strings.EqualFold(own.Database, s.SourceDatabase)
+	hasManifest := len(catalog.Unreadable) > 0 && source.SourceDatabase == ""
+	for _, backup := range catalog.Backups {
+		hasManifest = hasManifest || source.SourceDatabase == "" || strings.EqualFold(backup.Database, source.SourceDatabase)
 	}
-	if last < 0 || name == "" && hasOwn {
+	if last < 0 || name == "" && hasManifest {
 		return nil, nil
 	}
 	b.pin.resolve("") // Exports belong to no chain.
-	if s.PointInTime != "" || s.Transaction != 0 || s.Timeline != "" {
+	if source.PointInTime != "" || source.Transaction != 0 || source.Timeline != "" {
 		return nil, Invalidf("these are export files, which cannot be restored to a time or a transaction: choose one with LastFileNameToRestore")
 	}
 	var databases []string
@@ -108,11 +108,11 @@ func (b *Backup) FindExports() ([]Export, error) {
 		return nil, Invalidf("this location has backups of several databases: %s. Choose one with SourceDatabase, or give the folder of one backup",
 			joinNames(databases))
 	}
-	return chainOf(all[:last+1])
+	return exportChain(all[:last+1])
 }
 
 // exportChain returns the last export, preceded by the exports in its folder that it builds on.
-func chainOf(all []Export) (chain []Export, err error) {
+func exportChain(all []Export) (chain []Export, err error) {
 	last := all[len(all)-1]
 	for _, e := range slices.Backward(all) {
 		if e.Folder() != last.Folder() {

@@ -85,7 +85,7 @@ func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	return Result{Progress: run.done, Point: point, Notes: notes}, nil
+	return Result{Progress: run.progress, Point: point, Notes: notes}, nil
 }
 
 // CheckFormat returns a *storage.NewerFormatError for a snapshot that was written by a later
@@ -118,29 +118,29 @@ func RequiredBytes(p plan.Path) (bytes int64) {
 // copier holds the state of one call to Copy.Run.
 type copier struct {
 	Copy
-	readers [fetchers]archive.PartReader
+	readers [concurrentFetchesMax]archive.PartReader
 
-	mu   sync.Mutex // guards progress, and serializes the calls to Copy.Progress
-	done Progress
+	mu       sync.Mutex // guards progress, and serializes the calls to Copy.Progress
+	progress Progress
 }
 
 func (c *copier) addToTotal(parts []archive.Part, log []archive.LogFile) {
-	c.done.TotalFiles += len(parts) + len(log)
+	c.progress.TotalFiles += len(parts) + len(log)
 	for _, p := range parts {
-		c.done.TotalBytes += p.Size
+		c.progress.TotalBytes += p.Size
 	}
 	for _, f := range log {
-		c.done.TotalBytes += f.Size
+		c.progress.TotalBytes += f.Size
 	}
 }
 
 func (c *copier) addDone(o archive.Object) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.done.Files++
-	c.done.Bytes += o.Size
+	c.progress.Files++
+	c.progress.Bytes += o.Size
 	if c.Progress != nil {
-		c.Progress(c.done)
+		c.Progress(c.progress)
 	}
 }
 
@@ -148,44 +148,44 @@ func (c *copier) addDone(o archive.Object) {
 func (c *copier) writeEnvironment(
 	ctx context.Context, dir string, e archive.Environment, log archive.Log,
 ) (last storage.LogPoint, err error) {
-	a, err := storage.NewAssembly(c.FS, dir)
+	assembly, err := storage.NewAssembly(c.FS, dir)
 	if err != nil {
 		return last, err
 	}
-	defer a.Abort()
+	defer assembly.Abort()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var records sync.WaitGroup
 	records.Go(func() {
 		var err error
-		if last, err = c.writeRecords(ctx, a, log); err != nil {
+		if last, err = c.writeRecords(ctx, assembly, log); err != nil {
 			fail(err)
 		}
 	})
 	for _, parts := range archive.Stages(e.Parts) {
-		c.writePages(ctx, fail, a, parts)
+		c.writePages(ctx, fail, assembly, parts)
 	}
 	records.Wait()
 	if err := context.Cause(ctx); err != nil { // the first error; later ones only report the cancellation
 		return last, err
 	}
-	return last, a.Finish(e.Header)
+	return last, assembly.Finish(e.Header)
 }
 
 // writePages concurrently writes parts that have no page in common.
-func (c *copier) writePages(ctx context.Context, fail func(error), a *storage.Assembly, parts []archive.Part) {
+func (c *copier) writePages(ctx context.Context, fail func(error), assembly *storage.Assembly, parts []archive.Part) {
 	queue := make(chan archive.Part, len(parts)) // filled before the workers start
 	for _, p := range parts {
 		queue <- p
 	}
 	close(queue)
 	var workers sync.WaitGroup
-	for i := range min(fetchers, len(parts)) {
+	for i := range min(concurrentFetchesMax, len(parts)) {
 		workers.Go(func() {
 			for p := range queue {
 				err := ctx.Err()
 				if err == nil {
-					err = c.readers[i].Read(ctx, c.Target, c.Key, p, a.WritePages)
+					err = c.readers[i].Read(ctx, c.Target, c.Key, p, assembly.WritePages)
 				}
 				if err != nil {
 					fail(err)
@@ -198,20 +198,20 @@ func (c *copier) writePages(ctx context.Context, fail func(error), a *storage.As
 	workers.Wait()
 }
 
-func (c *copier) writeRecords(ctx context.Context, a *storage.Assembly, log archive.Log) (storage.LogPoint, error) {
-	last, left := log.After, log.Files
+func (c *copier) writeRecords(ctx context.Context, assembly *storage.Assembly, log archive.Log) (storage.LogPoint, error) {
+	last, remaining := log.After, log.Files
 	for r, err := range log.Records(ctx, c.Target, c.Key) {
 		if err == nil {
-			err = a.AddRecord(r.Bytes)
+			err = assembly.AddRecord(r.Bytes)
 		}
 		if err != nil {
 			return last, err
 		}
-		for last = r.LogPoint; len(left) > 0 && left[0].Last <= last.Tx; left = left[1:] {
-			c.addDone(left[0].Object)
+		for last = r.LogPoint; len(remaining) > 0 && remaining[0].Last <= last.Tx; remaining = remaining[1:] {
+			c.addDone(remaining[0].Object)
 		}
 	}
-	for _, f := range left { // the point is inside this file
+	for _, f := range remaining { // the point is inside this file
 		c.addDone(f.Object)
 	}
 	return last, nil

@@ -30,22 +30,22 @@ func must(t testing.TB, err error) {
 
 // takeSnapshot backs up env in parts of partPages pages, as a full backup if parent is nil.
 // beforeTail runs after the pages are copied and before the log tail is copied.
-func snapshot(t testing.TB, env *storage.Env, to objstore.Target, parent *archive.Manifest, partPages int, meanwhile func()) *archive.Manifest {
+func takeSnapshot(t testing.TB, env *storage.Env, target objstore.Target, parent *archive.Manifest, partPages int, beforeTail func()) *archive.Manifest {
 	t.Helper()
-	x, err := env.Export()
+	export, err := env.Export()
 	must(t, err)
-	defer x.Close()
-	e := &archive.Environment{Identity: env.Identity(), Header: x.Header(), Start: x.Start(), End: x.Start()}
-	m := &archive.Manifest{
-		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: e,
+	defer export.Close()
+	archived := &archive.Environment{Identity: env.Identity(), Header: export.Header(), Start: export.Start(), End: export.Start()}
+	manifest := &archive.Manifest{
+		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: archived,
 	}
-	if m.StartChain(m.Time, nil); parent != nil {
-		m.Follow(parent, m.Time, nil)
-		e.Since = parent.Documents.Start.Tx
+	if manifest.StartChain(manifest.Time, nil); parent != nil {
+		manifest.Follow(parent, manifest.Time, nil)
+		archived.Since = parent.Documents.Start.Tx
 	}
 	parts, log := archive.NewPartWriter(archive.Packing{}), archive.NewLogWriter(archive.Packing{})
 	for buf, more := make([]byte, archive.FrameBytes), true; more; {
-		no, pages, err := x.Next(e.Since, buf)
+		no, pages, err := export.Next(archived.Since, buf)
 		if more = !errors.Is(err, io.EOF); more {
 			must(t, err)
 		}
@@ -54,29 +54,29 @@ func snapshot(t testing.TB, env *storage.Env, to objstore.Target, parent *archiv
 		}
 		if parts.Pages() >= partPages || !more && parts.Pages() > 0 {
 			p, b := parts.Finish()
-			p.Name = m.PartName(p)
-			must(t, archive.PutBytes(t.Context(), to, p.Object, b, time.Time{}))
-			e.Parts = append(e.Parts, p)
+			p.Name = manifest.PartName(p)
+			must(t, archive.PutBytes(t.Context(), target, p.Object, b, time.Time{}))
+			archived.Parts = append(archived.Parts, p)
 		}
 	}
-	meanwhile()
-	for r, err := range x.Tail() {
+	beforeTail()
+	for r, err := range export.Tail() {
 		must(t, errors.Join(err, log.Add(r)))
-		e.End = r.LogPoint
+		archived.End = r.LogPoint
 	}
 	if log.Bytes() > 0 {
 		f, b := log.Finish()
-		f.Name = m.TailName(f)
-		must(t, archive.PutBytes(t.Context(), to, f.Object, b, time.Time{}))
-		e.Tail = append(e.Tail, f)
+		f.Name = manifest.TailName(f)
+		must(t, archive.PutBytes(t.Context(), target, f.Object, b, time.Time{}))
+		archived.Tail = append(archived.Tail, f)
 	}
-	must(t, m.Put(t.Context(), to, nil))
-	return m
+	must(t, manifest.Put(t.Context(), target, nil))
+	return manifest
 }
 
-func newest(t testing.TB, from objstore.Target) plan.Path {
+func findNewest(t testing.TB, target objstore.Target) plan.Path {
 	t.Helper()
-	c, err := archive.List(t.Context(), from, nil)
+	c, err := archive.List(t.Context(), target, nil)
 	must(t, err)
 	p, err := plan.Find(c, plan.Request{})
 	must(t, err)
@@ -85,14 +85,14 @@ func newest(t testing.TB, from objstore.Target) plan.Path {
 
 // newChain returns a database, a target with a full and an incremental snapshot of it, and the path
 // to its current state.
-func chain(t *testing.T) (*database.DB, *targettest.Memory, plan.Path) {
+func newChain(t *testing.T) (*database.DB, *targettest.Memory, plan.Path) {
 	t.Helper()
-	db, rng, to := backuptest.Open(t, memfs.New(), "Shop"), rand.New(rand.NewPCG(1, 2)), targettest.New()
+	db, rng, target := backuptest.Open(t, memfs.New(), "Shop"), rand.New(rand.NewPCG(1, 2)), targettest.New()
 	change := func() { backuptest.Change(t, db, rng, 10) }
 	change()
-	full := snapshot(t, db.Env(), to, nil, 8, change)
-	snapshot(t, db.Env(), to, full, 8, change)
-	return db, to, newest(t, to)
+	full := takeSnapshot(t, db.Env(), target, nil, 8, change)
+	takeSnapshot(t, db.Env(), target, full, 8, change)
+	return db, target, findNewest(t, target)
 }
 
 func wantNoDatabase(t *testing.T, disk vfs.FS) {
@@ -103,10 +103,10 @@ func wantNoDatabase(t *testing.T, disk vfs.FS) {
 }
 
 func TestFiles_RestoresTheDatabase(t *testing.T) {
-	db, from, p := chain(t)
+	db, target, p := newChain(t)
 	disk := memfs.New()
 	var last restore.Progress
-	result, err := restore.Files(t.Context(), from, p, nil, disk, "copy", func(p restore.Progress) { last = p })
+	result, err := restore.Files(t.Context(), target, p, nil, disk, "copy", func(p restore.Progress) { last = p })
 	must(t, err)
 	if result.Point.Tx != p.Point.Tx || last != result.Progress || last.Files != len(p.Objects()) || last.Bytes != last.TotalBytes {
 		t.Errorf("result %+v, last progress %+v, want %v in %d files", result, last, p.Point, len(p.Objects()))
@@ -116,19 +116,19 @@ func TestFiles_RestoresTheDatabase(t *testing.T) {
 }
 
 func TestFiles_NamesTheDamagedFile(t *testing.T) {
-	_, intact, p := chain(t)
+	_, intact, p := newChain(t)
 	for i, o := range p.Objects() {
-		from, disk := intact.Clone(), memfs.New(memfs.WithoutCrashes())
-		switch b := append([]byte(nil), from.File(o.Name)...); i % 3 {
+		target, disk := intact.Clone(), memfs.New(memfs.WithoutCrashes())
+		switch b := append([]byte(nil), target.File(o.Name)...); i % 3 {
 		case 0:
 			b[len(b)/2] ^= 1
-			from.SetFile(o.Name, b)
+			target.SetFile(o.Name, b)
 		case 1:
-			from.SetFile(o.Name, b[:len(b)-1])
+			target.SetFile(o.Name, b[:len(b)-1])
 		default:
-			must(t, from.Remove(t.Context(), o.Name))
+			must(t, target.Remove(t.Context(), o.Name))
 		}
-		_, err := restore.Files(t.Context(), from, p, nil, disk, "copy", nil)
+		_, err := restore.Files(t.Context(), target, p, nil, disk, "copy", nil)
 		if damaged, ok := errors.AsType[*archive.DamagedError](err); !ok || damaged.Name != o.Name {
 			t.Errorf("damage of kind %d in %s: Files() = %v, want a DamagedError for that file", i%3, o.Name, err)
 		}
@@ -137,18 +137,18 @@ func TestFiles_NamesTheDamagedFile(t *testing.T) {
 }
 
 func TestFiles_StopsWhenCanceled(t *testing.T) {
-	_, from, p := chain(t)
+	_, target, p := newChain(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err := restore.Files(ctx, from, p, nil, disk, "copy", func(restore.Progress) { cancel() }); !errors.Is(err, context.Canceled) {
+	if _, err := restore.Files(ctx, target, p, nil, disk, "copy", func(restore.Progress) { cancel() }); !errors.Is(err, context.Canceled) {
 		t.Errorf("Files() = %v, want context.Canceled", err)
 	}
 	wantNoDatabase(t, disk)
 }
 
 func TestFiles_RejectsNewerFormatBeforeWriting(t *testing.T) {
-	_, _, p := chain(t)
+	_, _, p := newChain(t)
 	p.Documents.Identity.Format = storage.FormatVersion + 1
 	disk := memfs.New()
 	if _, err := restore.Files(t.Context(), nil, p, nil, disk, "copy", nil); !errors.As(err, new(*storage.NewerFormatError)) || len(disk.Files()) > 0 {

@@ -4,7 +4,7 @@ const (
 	// concurrentFetchesMax is the number of parts that are fetched concurrently. Each part is held
 	// in memory until its hash is verified, so this limits a restore to about 130 MiB plus one log
 	// file.
-	fetchers = 4
+	concurrentFetchesMax = 4
 	// listedNamesMax limits the databases or files that an error lists.
-	namedMax = 20
+	listedNamesMax = 20
 )

@@ -32,35 +32,35 @@ func (p *Pins) acquire() *pin {
 	if p == nil {
 		return nil
 	}
-	n := &pin{pins: p, resolved: make(chan struct{})}
+	newPin := &pin{pins: p, resolved: make(chan struct{})}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.held == nil {
 		p.held = map[*pin]struct{}{}
 	}
-	p.held[n] = struct{}{}
-	return n
+	p.held[newPin] = struct{}{}
+	return newPin
 }
 
 // resolve records the chosen backup. Only the first call has an effect.
-func (n *pin) resolve(id archive.ID) {
-	if n == nil {
+func (p *pin) resolve(id archive.ID) {
+	if p == nil {
 		return
 	}
-	n.once.Do(func() {
-		n.id = id
-		close(n.resolved)
+	p.once.Do(func() {
+		p.id = id
+		close(p.resolved)
 	})
 }
 
-func (n *pin) release() {
-	if n == nil {
+func (p *pin) release() {
+	if p == nil {
 		return
 	}
-	n.resolve("")
-	n.pins.mu.Lock()
-	defer n.pins.mu.Unlock()
-	delete(n.pins.held, n)
+	p.resolve("")
+	p.pins.mu.Lock()
+	defer p.pins.mu.Unlock()
+	delete(p.pins.held, p)
 }
 
 // List returns the pinned backups. It waits for restores that are still choosing theirs, and fails
@@ -70,14 +70,14 @@ func (p *Pins) List(ctx context.Context) ([]archive.ID, error) {
 	held := slices.Collect(maps.Keys(p.held))
 	p.mu.Unlock()
 	var ids []archive.ID
-	for _, n := range held {
+	for _, heldPin := range held {
 		select {
-		case <-n.resolved:
+		case <-heldPin.resolved:
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		if n.id != "" {
-			ids = append(ids, n.id)
+		if heldPin.id != "" {
+			ids = append(ids, heldPin.id)
 		}
 	}
 	return ids, nil

@@ -83,22 +83,22 @@ type OfficialPoint struct {
 // Points lists the restore points of the Source's database, or of all databases if it names none.
 func (b *Backup) Points() *Points {
 	p := &Points{Location: b.Target.Location(), Databases: []*DatabasePoints{}, Problems: []string{}, List: []OfficialPoint{}}
-	all := plan.Points(b.Catalog)
-	for _, err := range all.Problems {
+	overview := plan.Points(b.Catalog)
+	for _, err := range overview.Problems {
 		_, isKeyError := errors.AsType[*archive.KeyError](err)
 		p.Problems, p.NeedsKey = append(p.Problems, err.Error()), p.NeedsKey || isKeyError
 	}
-	for _, one := range all.Backups {
-		d := p.database(one.DatabaseID, one.Database)
-		d.Encrypted, d.Backups = one.DatabaseEncrypted, append(d.Backups, BackupPoint{
-			Chain: one.Folder, FileName: one.FileName(), Kind: one.Kind, Full: one.Full(), Encrypted: one.Encrypted,
-			Time: one.Point.Time, Timeline: one.Timeline,
-			Transaction: uint64(one.Point.Tx), NodeTag: one.Node, TaskID: one.Task, Bytes: one.Bytes(), Problem: errorText(one.Problem),
+	for _, backup := range overview.Backups {
+		d := p.findOrAddDatabase(backup.DatabaseID, backup.Database)
+		d.Encrypted, d.Backups = backup.DatabaseEncrypted, append(d.Backups, BackupPoint{
+			Chain: backup.Folder, FileName: backup.FileName(), Kind: backup.Kind, Full: backup.Full(), Encrypted: backup.Encrypted,
+			Time: backup.Point.Time, Timeline: backup.Timeline,
+			Transaction: uint64(backup.Point.Tx), NodeTag: backup.Node, TaskID: backup.Task, Bytes: backup.Bytes(), Problem: errorText(backup.Problem),
 		})
 	}
-	p.addTimelines(all)
+	p.addTimelines(overview)
 	for _, e := range b.Exports() {
-		d := p.database("", e.Database)
+		d := p.findOrAddDatabase("", e.Database)
 		d.Backups = append(d.Backups, BackupPoint{
 			Chain: e.Folder(), FileName: path.Base(e.Name), Kind: archive.Logical, Full: e.Full, Time: e.Time,
 			NodeTag: e.Node, Bytes: e.Size, Problem: errorText(e.Problem()),
@@ -113,7 +113,7 @@ func (b *Backup) Points() *Points {
 
 // findOrAddDatabase returns the entry for a database, adding it if necessary. A database without an
 // ID is identified by its name.
-func (p *Points) database(id, name string) *DatabasePoints {
+func (p *Points) findOrAddDatabase(id, name string) *DatabasePoints {
 	for _, d := range p.Databases {
 		if d.ID == id && (id != "" || d.Name == name) {
 			return d
@@ -124,21 +124,21 @@ func (p *Points) database(id, name string) *DatabasePoints {
 	return d
 }
 
-func (p *Points) addTimelines(all plan.Overview) {
-	for _, s := range all.Spans {
-		d := p.database(s.DatabaseID, "")
-		d.Spans = append(d.Spans, spanOf(s.From, s.To, false))
+func (p *Points) addTimelines(overview plan.Overview) {
+	for _, s := range overview.Spans {
+		d := p.findOrAddDatabase(s.DatabaseID, "")
+		d.Spans = append(d.Spans, newSpan(s.From, s.To, false))
 	}
-	for _, g := range all.Gaps {
-		d := p.database(g.DatabaseID, "")
-		d.Gaps = append(d.Gaps, spanOf(g.From, g.To, g.Open))
+	for _, g := range overview.Gaps {
+		d := p.findOrAddDatabase(g.DatabaseID, "")
+		d.Gaps = append(d.Gaps, newSpan(g.From, g.To, g.Open))
 	}
-	for _, t := range all.Timelines {
+	for _, t := range overview.Timelines {
 		timeline := Timeline{ID: t.Name, NodeTag: t.Node}
 		if from := t.Parent; from != nil {
 			timeline.Parent = &Branch{DatabaseID: from.DatabaseID, Timeline: from.Timeline, Transaction: uint64(from.Point.Tx)}
 		}
-		d := p.database(t.DatabaseID, "")
+		d := p.findOrAddDatabase(t.DatabaseID, "")
 		d.Timelines = append(d.Timelines, timeline)
 	}
 }
@@ -163,7 +163,7 @@ func (p *Points) addOfficial() {
 	slices.SortStableFunc(p.List, func(x, y OfficialPoint) int { return y.DateTime.Compare(x.DateTime) })
 }
 
-func spanOf(from, to plan.Point, open bool) Span {
+func newSpan(from, to plan.Point, open bool) Span {
 	return Span{Timeline: from.Timeline, From: SpanBound{uint64(from.Tx), from.Time}, To: SpanBound{uint64(to.Tx), to.Time}, Open: open}
 }
 

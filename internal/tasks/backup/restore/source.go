@@ -55,7 +55,7 @@ func (s *Source) Destination() (d objstore.Destination, file string, err error) 
 		if strings.Contains(s.BackupLocation, "://") { // do not quote it: it may contain a password
 			return d, "", Invalidf("BackupLocation is a folder on the server, not a URL: give Type and Settings for a remote target")
 		}
-		d = objstore.InFolder(filepath.ToSlash(s.BackupLocation))
+		d = objstore.LocalDestination(filepath.ToSlash(s.BackupLocation))
 		file = cutFile(&d.Local.FolderPath, ".")
 		return d, file, nil
 	case "s3":
@@ -120,7 +120,7 @@ func backupSuffix(name string) string {
 }
 
 // validate rejects conflicting properties.
-func (s *Source) check() error {
+func (s *Source) validate() error {
 	points := 0
 	for _, given := range []bool{s.PointInTime != "", s.Transaction != 0, s.LastFileNameToRestore != ""} {
 		if given {
@@ -135,12 +135,12 @@ func (s *Source) check() error {
 	case mode != "" && mode != "None" && mode != "UseDatabaseKey" && mode != "UseProvidedKey":
 		return Invalidf("BackupEncryptionSettings.EncryptionMode must be None, UseDatabaseKey or UseProvidedKey")
 	}
-	_, err := s.time()
+	_, err := s.parsePointInTime()
 	return err
 }
 
 // parsePointInTime parses PointInTime, and returns zero if it is empty.
-func (s *Source) time() (time.Time, error) {
+func (s *Source) parsePointInTime() (time.Time, error) {
 	if s.PointInTime == "" {
 		return time.Time{}, nil
 	}

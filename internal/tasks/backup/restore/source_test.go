@@ -11,16 +11,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-func sourceOf(t *testing.T, text string) (s restore.Source) {
+func parseSource(t *testing.T, text string) (s restore.Source) {
 	t.Helper()
 	must(t, json.Unmarshal([]byte(text), &s))
 	return s
 }
 
 func TestSource_Destination(t *testing.T) {
-	f := func(source, want string) {
+	check := func(source, want string) {
 		t.Helper()
-		s := sourceOf(t, source)
+		s := parseSource(t, source)
 		d, file, err := s.Destination()
 		var got string
 		if err != nil {
@@ -32,21 +32,21 @@ func TestSource_Destination(t *testing.T) {
 			t.Errorf("source %s: got %q, want it to contain %q", source, got, want)
 		}
 	}
-	f(`{"BackupLocation":"/b"}`, "/b | .")
-	f(`{"BackupLocation":"/b/2030.ravendb-Shop-A-snapshot"}`, "/b/2030.ravendb-Shop-A-snapshot | .")
-	f(`{"BackupLocation":"/b/c/2030.ravendb-snapshot"}`, "/b/c | 2030.ravendb-snapshot.")
-	f(`{"BackupLocation":"/2030.ravendb-full-backup"}`, "/ | 2030.ravendb-full-backup.")
-	f(`{"Type":"S3","Settings":{"BucketName":"b","RemoteFolderName":"c/2030.ravendb-encrypted-incremental-backup"}}`,
+	check(`{"BackupLocation":"/b"}`, "/b | .")
+	check(`{"BackupLocation":"/b/2030.ravendb-Shop-A-snapshot"}`, "/b/2030.ravendb-Shop-A-snapshot | .")
+	check(`{"BackupLocation":"/b/c/2030.ravendb-snapshot"}`, "/b/c | 2030.ravendb-snapshot.")
+	check(`{"BackupLocation":"/2030.ravendb-full-backup"}`, "/ | 2030.ravendb-full-backup.")
+	check(`{"Type":"S3","Settings":{"BucketName":"b","RemoteFolderName":"c/2030.ravendb-encrypted-incremental-backup"}}`,
 		"s3://b/c | 2030.ravendb-encrypted-incremental-backup.")
-	f(`{}`, "BackupLocation is missing")
-	f(`{"BackupLocation":"sftp://me:secret@host/b"}`, "not a URL")
-	f(`{"Type":"S3"}`, "needs Settings")
-	f(`{"Type":"Sftp","Settings":{"Port":"22"}}`, "Port is string, expected an integer")
-	f(`{"Type":"GoogleCloud"}`, "not supported")
-	f(`{"Type":"Tape"}`, "must be Local, S3, Azure or Sftp")
+	check(`{}`, "BackupLocation is missing")
+	check(`{"BackupLocation":"sftp://me:secret@host/b"}`, "not a URL")
+	check(`{"Type":"S3"}`, "needs Settings")
+	check(`{"Type":"Sftp","Settings":{"Port":"22"}}`, "Port is string, expected an integer")
+	check(`{"Type":"GoogleCloud"}`, "not supported")
+	check(`{"Type":"Tape"}`, "must be Local, S3, Azure or Sftp")
 }
 
-func TestFindExports(t *testing.T) {
+func TestFindExports_SelectsChainOrReportsError(t *testing.T) {
 	folder := targettest.New()
 	for _, name := range []string{
 		"2030-01-01.ravendb-My-Shop-A-backup/2030-01-01-00-00-00.ravendb-full-backup",
@@ -58,10 +58,10 @@ func TestFindExports(t *testing.T) {
 	} {
 		folder.SetFile(name, []byte("x"))
 	}
-	f := func(properties, want string) {
+	check := func(properties, want string) {
 		t.Helper()
 		open := func(context.Context, objstore.Destination) (objstore.Target, error) { return folder, nil }
-		b, err := restore.Open(t.Context(), restore.Options{Open: open}, sourceOf(t, `{"BackupLocation":"/b"`+properties+`}`))
+		b, err := restore.Open(t.Context(), restore.Options{Open: open}, parseSource(t, `{"BackupLocation":"/b"`+properties+`}`))
 		var chain []restore.Export
 		if err == nil {
 			chain, err = b.FindExports()
@@ -77,14 +77,14 @@ func TestFindExports(t *testing.T) {
 			t.Errorf("source %s: got %q, want it to contain %q", properties, got, want)
 		}
 	}
-	f(``, "several databases: My-Shop, Lost, Other")
-	f(`,"SourceDatabase":"my-shop"`, "days: 1 2 2.")
-	f(`,"LastFileNameToRestore":"x/2030-01-02-00-00-00.ravendb-incremental-backup"`, "days: 1 2.")
-	f(`,"SourceDatabase":"Nobody"`, "days:.")
-	f(`,"SourceDatabase":"Lost"`, "no full backup before it")
-	f(`,"SourceDatabase":"Other"`, "only logical backups")
-	f(`,"SourceDatabase":"My-Shop","Transaction":3`, "cannot be restored to a time")
-	f(`,"Transaction":3,"PointInTime":"2030-01-01T00:00:00Z"`, "only one of")
-	f(`,"PointInTime":"2030-01-01 00:00"`, "with its zone")
-	f(`,"BackupEncryptionSettings":{"Key":"short"}`, "32 random bytes")
+	check(``, "several databases: My-Shop, Lost, Other")
+	check(`,"SourceDatabase":"my-shop"`, "days: 1 2 2.")
+	check(`,"LastFileNameToRestore":"x/2030-01-02-00-00-00.ravendb-incremental-backup"`, "days: 1 2.")
+	check(`,"SourceDatabase":"Nobody"`, "days:.")
+	check(`,"SourceDatabase":"Lost"`, "no full backup before it")
+	check(`,"SourceDatabase":"Other"`, "only logical backups")
+	check(`,"SourceDatabase":"My-Shop","Transaction":3`, "cannot be restored to a time")
+	check(`,"Transaction":3,"PointInTime":"2030-01-01T00:00:00Z"`, "only one of")
+	check(`,"PointInTime":"2030-01-01 00:00"`, "with its zone")
+	check(`,"BackupEncryptionSettings":{"Key":"short"}`, "32 random bytes")
 }

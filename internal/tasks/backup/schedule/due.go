@@ -30,7 +30,7 @@ func (s Status) Resume(b state.Backup, now time.Time) Status {
 // that was once years ahead would stop all backups until then.
 func (s *Status) resetFutureTimes(now time.Time) {
 	for _, t := range []*time.Time{&s.FullUntil, &s.IncrementalUntil, &s.RetryAt} {
-		if t.Sub(now) > futureMax {
+		if t.Sub(now) > clockSkewMax {
 			*t = now
 		}
 	}
@@ -38,10 +38,10 @@ func (s *Status) resetFutureTimes(now time.Time) {
 
 // Due returns when the next scheduled backup of a kind is due, or zero if there is none. The time
 // is in the past if a backup was missed.
-func (s *Status) Due(times backupdef.Timetable, kind Kind) time.Time {
-	at := times.Full.Next(s.FullUntil)
+func (s *Status) Due(timetable backupdef.Timetable, kind Kind) time.Time {
+	at := timetable.Full.Next(s.FullUntil)
 	if kind == Incremental {
-		at = times.Incremental.Next(s.IncrementalUntil)
+		at = timetable.Incremental.Next(s.IncrementalUntil)
 	}
 	if s.Owed == kind && (at.IsZero() || s.RetryAt.Before(at)) {
 		at = s.RetryAt
@@ -49,14 +49,14 @@ func (s *Status) Due(times backupdef.Timetable, kind Kind) time.Time {
 	if at.IsZero() {
 		return at
 	}
-	return later(at, s.DelayUntil)
+	return maxTime(at, s.DelayUntil)
 }
 
 // Next returns the next scheduled backup; at is zero if there is none. Any number of missed backups
 // are replaced by a single backup, which is full if any of the missed ones was full.
-func (s *Status) Next(times backupdef.Timetable, now time.Time) (kind Kind, at time.Time) {
-	full, incremental := s.Due(times, Full), s.Due(times, Incremental)
-	if incremental.IsZero() || !full.IsZero() && !full.After(later(now, incremental)) {
+func (s *Status) Next(timetable backupdef.Timetable, now time.Time) (kind Kind, at time.Time) {
+	full, incremental := s.Due(timetable, Full), s.Due(timetable, Incremental)
+	if incremental.IsZero() || !full.IsZero() && !full.After(maxTime(now, incremental)) {
 		return Full, full
 	}
 	return Incremental, incremental
@@ -64,10 +64,10 @@ func (s *Status) Next(times backupdef.Timetable, now time.Time) (kind Kind, at t
 
 // markDone records a backup that started at startedAt, and so covers all backups of its kind that
 // were due until then. A full backup also covers the incremental backups.
-func (s *Status) markDone(kind Kind, began time.Time) {
-	s.IncrementalUntil = later(s.IncrementalUntil, began)
+func (s *Status) markDone(kind Kind, startedAt time.Time) {
+	s.IncrementalUntil = maxTime(s.IncrementalUntil, startedAt)
 	if kind == Full {
-		s.FullUntil = later(s.FullUntil, began)
+		s.FullUntil = maxTime(s.FullUntil, startedAt)
 	}
 	if kind == Full || s.Owed == Incremental {
 		s.Owed, s.RetryAt = "", time.Time{}

@@ -12,12 +12,12 @@ const (
 	sleepMax = time.Minute
 	// clockSkewMax is how far in the future a time in a status may be before it is attributed to a
 	// wrong clock.
-	futureMax = 24 * time.Hour
+	clockSkewMax = 24 * time.Hour
 	// saveInterval is how often a status is written to the Raft log when only its metrics have
 	// changed.
-	saveEvery = time.Minute
+	saveInterval = time.Minute
 	// staleAfter is the age of a saved status at which its owner is assumed to have stopped.
-	staleAfter = 3 * saveEvery
+	staleAfter = 3 * saveInterval
 	// unprotectedMax is how far the continuous log may lag without a warning.
 	unprotectedMax = 10 * time.Second
 	// gapWarningPeriod is how long a gap is still reported as a warning after it was closed.

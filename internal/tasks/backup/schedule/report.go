@@ -46,18 +46,18 @@ func (s *Status) Report() []TargetReport {
 	list := make([]TargetReport, len(s.Targets))
 	for i, t := range s.Targets {
 		r := TargetReport{
-			Target: t.Target, Location: t.Location, LastFull: orNil(TimeOf(t.LastFull)),
-			LastIncremental: orNil(TimeOf(t.LastIncremental)), RestorableUntil: orNil(t.RestorableUntil),
-			Gaps: []GapReport{}, Bytes: t.SentBytes, Error: orNil(t.Error),
+			Target: t.Target, Location: t.Location, LastFull: nilIfZero(TimeOf(t.LastFull)),
+			LastIncremental: nilIfZero(TimeOf(t.LastIncremental)), RestorableUntil: nilIfZero(t.RestorableUntil),
+			Gaps: []GapReport{}, Bytes: t.SentBytes, Error: nilIfZero(t.Error),
 		}
 		if last := t.Newest(); last != nil {
-			r.Folder, r.FileName = orNil(last.Folder), orNil(last.File)
+			r.Folder, r.FileName = nilIfZero(last.Folder), nilIfZero(last.File)
 		}
 		if t.Continuous {
 			r.UnprotectedSec = new(t.UnprotectedFor.Round(time.Millisecond).Seconds())
 		}
 		for _, g := range t.Gaps {
-			r.Gaps = append(r.Gaps, GapReport{From: g.From, To: orNil(g.To), Reason: g.Reason})
+			r.Gaps = append(r.Gaps, GapReport{From: g.From, To: nilIfZero(g.To), Reason: g.Reason})
 		}
 		list[i] = r
 	}
@@ -74,7 +74,7 @@ func (t *Target) LocalFile() *LocalFile {
 	return &LocalFile{BackupDirectory: path.Join(t.Location, last.Folder), FileName: last.File}
 }
 
-func resultOf(result backup.Result, s Status) Result {
+func newResult(result backup.Result, s Status) Result {
 	r := Result{Kind: Incremental, DurationInMs: result.Duration.Milliseconds(), Targets: s.Report(), Drill: newestDrill(s, result.Started)}
 	if result.Full {
 		r.Kind = Full
@@ -92,11 +92,11 @@ func newestDrill(s Status, since time.Time) *DrillResult {
 	return &s.Drills[0]
 }
 
-func progressOf(p backup.Progress) Progress {
+func convertProgress(p backup.Progress) Progress {
 	return Progress{Phase: string(p.Stage), DoneBytes: p.ReadBytes, TotalBytes: p.TotalBytes, SentBytes: p.SentBytes}
 }
 
-func orNil[T comparable](value T) *T {
+func nilIfZero[T comparable](value T) *T {
 	var zero T
 	if value == zero {
 		return nil

@@ -26,9 +26,9 @@ type Runner interface {
 // ConfigOf returns the Runner configuration for a valid definition, without the task's ID, name,
 // key and targets.
 func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
-	times, _ := d.Timetable()
+	timetable, _ := d.Timetable()
 	c := backup.Config{
-		Kind: archive.Logical, Continuous: d.Continuous, Incremental: times.Incremental != nil,
+		Kind: archive.Logical, Continuous: d.Continuous, Incremental: timetable.Incremental != nil,
 		BytesPerSecond: d.MaxBytesPerSec, Drill: !d.SkipDrill,
 		AllowClearText: d.EncryptionMode(true) == backupdef.NoEncryption, LockFor: d.ObjectLockFor.Duration(),
 	}
@@ -36,7 +36,7 @@ func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
 		c.Kind = archive.Snapshot
 	}
 	if c.LockFor > 0 {
-		c.FullEvery = times.Full.LongestInterval(now)
+		c.FullEvery = timetable.Full.LongestInterval(now)
 	}
 	if r := d.RetentionPolicy; r != nil && !r.Disabled {
 		c.Retention = plan.Rule{
@@ -57,45 +57,45 @@ func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
 // NewRunner returns a Runner whose backups and drills all wait for o.AcquireSlot, which is
 // required.
 func NewRunner(o backup.Options, c backup.Config) Runner {
-	return &runner{Runner: backup.New(o, c), o: o, c: c}
+	return &slotRunner{Runner: backup.New(o, c), options: o, config: c}
 }
 
 // slotRunner is a *backup.Runner that acquires one of the node's backup slots for each backup and
 // drill.
-type runner struct {
+type slotRunner struct {
 	*backup.Runner
-	o backup.Options
-	c backup.Config
+	options backup.Options
+	config  backup.Config
 }
 
-func (r *runner) Backup(ctx context.Context, full bool, progress func(backup.Progress)) (backup.Result, error) {
-	done, err := r.o.AcquireSlot(ctx)
+func (r *slotRunner) Backup(ctx context.Context, full bool, progress func(backup.Progress)) (backup.Result, error) {
+	release, err := r.options.AcquireSlot(ctx)
 	if err != nil {
 		return backup.Result{}, err
 	}
-	defer done()
+	defer release()
 	return r.Runner.Backup(ctx, full, progress)
 }
 
-func (r *runner) Drill(ctx context.Context) error {
-	done, err := r.o.AcquireSlot(ctx)
+func (r *slotRunner) Drill(ctx context.Context) error {
+	release, err := r.options.AcquireSlot(ctx)
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer release()
 	return r.Runner.Drill(ctx)
 }
 
-func (r *runner) RunBackground(ctx context.Context) {
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	watching.Go(func() { r.Watch(ctx) })
-	if !r.c.Continuous {
+func (r *slotRunner) RunBackground(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { r.Watch(ctx) })
+	if !r.config.Continuous {
 		return
 	}
 	// Ship retries target failures by itself, so an error means that it has rejected the
 	// definition.
 	if err := r.Ship(ctx); err != nil && ctx.Err() == nil {
-		r.o.OnBackup(backup.Result{}, err)
+		r.options.OnBackup(backup.Result{}, err)
 	}
 }

@@ -39,7 +39,7 @@ type Operations interface {
 	// IsClosing reports whether the node is canceling all operations because it is shutting down.
 	IsClosing() bool
 	// IsReserved reports whether an ID is reserved, and its operation can still be run.
-	IsWaiting(id int64) bool
+	IsReserved(id int64) bool
 }
 
 // Ownership is this node's ownership of a task. *job.Task implements it.
@@ -54,10 +54,10 @@ type Ownership interface {
 
 // Set holds the backup tasks of one open database. It is safe for concurrent use.
 type Set struct {
-	o       Options
-	closing context.Context //nolint:containedctx // ends one-time backups and sweeps, which no caller waits for
-	close   context.CancelFunc
-	running sync.WaitGroup // one-time backups and sweeps
+	options  Options
+	closeCtx context.Context //nolint:containedctx // ends one-time backups and sweeps, which no caller waits for
+	cancel   context.CancelFunc
+	running  sync.WaitGroup // one-time backups and sweeps
 
 	mu       sync.Mutex // guards the fields below
 	owned    map[uint64]*task
@@ -68,15 +68,15 @@ type Set struct {
 
 // New returns a Set with no running tasks.
 func New(o Options) *Set {
-	s := &Set{o: o, owned: map[uint64]*task{}, changed: make(chan struct{})}
-	s.closing, s.close = context.WithCancel(context.Background())
+	s := &Set{options: o, owned: map[uint64]*task{}, changed: make(chan struct{})}
+	s.closeCtx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
 
 // Close cancels one-time backups and waits for them. Call it before the database is closed.
 func (s *Set) Close() {
 	s.mu.Lock()
-	s.close()
+	s.cancel()
 	s.mu.Unlock()
 	s.running.Wait()
 }
@@ -84,8 +84,8 @@ func (s *Set) Close() {
 // Run runs a schedule until ctx is done. It first waits for any earlier Run with the same ID to
 // return; such a Run can still be active after a task was renamed.
 func (s *Set) Run(ctx context.Context, b state.Backup, ownership Ownership) error {
-	t := newTask(&s.o, b, ownership)
-	err := s.await(ctx, func() bool {
+	t := newTask(&s.options, b, ownership)
+	err := s.waitUntil(ctx, func() bool {
 		if s.sweeping || s.owned[b.ID] != nil {
 			return false
 		}
@@ -110,7 +110,7 @@ func (s *Set) notifyLocked() {
 }
 
 // waitUntil calls isDone with s.mu held, immediately and after each change, until it returns true.
-func (s *Set) await(ctx context.Context, isDone func() bool) error {
+func (s *Set) waitUntil(ctx context.Context, isDone func() bool) error {
 	for {
 		s.mu.Lock()
 		done, changed := isDone(), s.changed
@@ -134,7 +134,7 @@ func (s *Set) await(ctx context.Context, isDone func() bool) error {
 func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
 	var t *task
 	for previous := t; ; previous = t {
-		err := s.await(ctx, func() bool {
+		err := s.waitUntil(ctx, func() bool {
 			t = s.owned[id]
 			return t != nil && t != previous && t.def.Etag >= etag
 		})
@@ -146,7 +146,7 @@ func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, err
 			}
 		}
 		if err != nil {
-			return 0, &NotHeldError{Node: s.o.NodeTag}
+			return 0, &NotStartedError{Node: s.options.NodeTag}
 		}
 		if operation, err := t.enqueue(kind); operation != 0 || err != nil {
 			return operation, err
@@ -169,21 +169,21 @@ func (s *Set) IsPending(operation int64) bool {
 
 // Delay cancels the running backup of a task, and schedules it again after the given duration. It
 // returns false if no backup is running.
-func (s *Set) Delay(id uint64, by time.Duration) bool {
-	t := s.find(id)
-	return t != nil && t.delay(by)
+func (s *Set) Delay(id uint64, delay time.Duration) bool {
+	t := s.ownedTask(id)
+	return t != nil && t.delay(delay)
 }
 
 // Status returns the current status of a task, if this node owns it. It also saves the status if it
 // has changed significantly.
 func (s *Set) Status(id uint64) (Status, bool) {
-	if t := s.find(id); t != nil {
+	if t := s.ownedTask(id); t != nil {
 		return t.updateStatus(func(*Status) {}), true
 	}
 	return Status{}, false
 }
 
-func (s *Set) find(id uint64) *task {
+func (s *Set) ownedTask(id uint64) *task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.owned[id]
@@ -197,14 +197,14 @@ func (s *Set) ReleaseExcept(ids []uint64) {
 	defer s.mu.Unlock()
 	keep := slices.AppendSeq(append([]uint64{0}, ids...), maps.Keys(s.owned)) // one-time backups have the ID 0
 	slices.Sort(keep)
-	if keep = slices.Compact(keep); s.sweeping || slices.Equal(keep, s.lastKept) || s.closing.Err() != nil {
+	if keep = slices.Compact(keep); s.sweeping || slices.Equal(keep, s.lastKept) || s.closeCtx.Err() != nil {
 		return
 	}
 	s.sweeping = true
 	s.running.Go(func() {
-		err := s.o.Sweep(s.closing, func(id uint64) bool { return slices.Contains(keep, id) })
+		err := s.options.Sweep(s.closeCtx, func(id uint64) bool { return slices.Contains(keep, id) })
 		if err != nil {
-			s.o.Logger.Debug("failed to release the holds of a former backup task", "db", s.o.Database, "err", err)
+			s.options.Logger.Debug("failed to release the holds of a former backup task", "db", s.options.Database, "err", err)
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -220,32 +220,32 @@ func (s *Set) ReleaseExcept(ids []uint64) {
 func (s *Set) RunOnce(operation int64, r Runner) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closing.Err() != nil {
-		s.o.Operations.Cancel(operation)
+	if s.closeCtx.Err() != nil {
+		s.options.Operations.Cancel(operation)
 		r.Close()
 		return
 	}
 	s.running.Go(func() {
 		defer r.Close()
-		err := s.o.Operations.Run(s.closing, operation, Full, "one-time backup", func(ctx context.Context, report func(any)) (any, error) {
+		err := s.options.Operations.Run(s.closeCtx, operation, Full, "one-time backup", func(ctx context.Context, report func(any)) (any, error) {
 			report(Progress{Phase: phaseWaiting})
-			result, err := r.Backup(ctx, true, func(p backup.Progress) { report(progressOf(p)) })
+			result, err := r.Backup(ctx, true, func(p backup.Progress) { report(convertProgress(p)) })
 			var status Status
-			status.observe(r.Status(), s.o.Now())
-			return resultOf(result, status), err
+			status.mergeRunnerStatus(r.Status(), s.options.Now())
+			return newResult(result, status), err
 		})
 		if err != nil {
-			s.o.Operations.Cancel(operation) // in case it never started
+			s.options.Operations.Cancel(operation) // in case it never started
 		}
 	})
 }
 
 // NotStartedError reports a task that its owner has not started yet.
-type NotHeldError struct{ Node string }
+type NotStartedError struct{ Node string }
 
-func (e *NotHeldError) Kind() fault.Kind { return fault.Unavailable }
+func (e *NotStartedError) Kind() fault.Kind { return fault.Unavailable }
 
-func (e *NotHeldError) Error() string {
+func (e *NotStartedError) Error() string {
 	return fmt.Sprintf("node %s owns the backup task, but has not started it yet: check that the cluster has a leader, and try again",
 		e.Node)
 }

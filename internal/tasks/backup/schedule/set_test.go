@@ -32,25 +32,25 @@ type fixture struct {
 	fenced                  bool
 	openErr                 error
 	log                     backup.LogStatus
-	last                    int64
+	lastOperationID         int64
 	reserved                map[int64]bool
 	cancels                 map[int64]context.CancelFunc
-	kept                    []string
+	sweepResults            []string
 }
 
-func withFixture(t *testing.T, frequencies string, test func(w *fixture)) {
+func withFixture(t *testing.T, frequencies string, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &fixture{t: t, reserved: map[int64]bool{}, cancels: map[int64]context.CancelFunc{}}
-		w.def = state.Backup{ID: 7, Etag: 7, Name: "b", CreatedAt: time.Now(), Definition: []byte("{" + frequencies + "}")}
-		w.set = New(Options{Database: "db", NodeTag: "A", Now: time.Now, Logger: slog.New(slog.DiscardHandler), Operations: w, Open: w.open, Sweep: w.sweep})
-		defer w.set.Close()
-		test(w)
+		f := &fixture{t: t, reserved: map[int64]bool{}, cancels: map[int64]context.CancelFunc{}}
+		f.def = state.Backup{ID: 7, Etag: 7, Name: "b", CreatedAt: time.Now(), Definition: []byte("{" + frequencies + "}")}
+		f.set = New(Options{Database: "db", NodeTag: "A", Now: time.Now, Logger: slog.New(slog.DiscardHandler), Operations: f, Open: f.open, Sweep: f.sweep})
+		defer f.set.Close()
+		test(f)
 	})
 }
 
 // startOwning runs the task until the returned function is called.
-func (f *fixture) own() (stop func()) {
+func (f *fixture) startOwning() (stop func()) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { _ = f.set.Run(ctx, f.def, f) })
@@ -76,10 +76,10 @@ func (f *fixture) wantRuns(runs string) {
 	})
 }
 
-func (f *fixture) withLock(do func()) {
+func (f *fixture) withLock(fn func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	do()
+	fn()
 }
 
 func (f *fixture) status() Status {
@@ -93,11 +93,11 @@ func (f *fixture) open(b state.Backup, _ func(context.Context) error, _ func(bac
 	}
 	task, _ := backupdef.Parse(b.Definition)
 	times, err = task.Timetable()
-	return fakeRunner{w: f}, times, err
+	return fakeRunner{f: f}, times, err
 }
 
 func (f *fixture) sweep(_ context.Context, keep func(uint64) bool) error {
-	f.withLock(func() { f.kept = append(f.kept, fmt.Sprint(keep(f.def.ID))) })
+	f.withLock(func() { f.sweepResults = append(f.sweepResults, fmt.Sprint(keep(f.def.ID))) })
 	return nil
 }
 
@@ -117,12 +117,12 @@ func (f *fixture) Confirm(context.Context) (err error) {
 }
 
 func (f *fixture) Reserve() (id int64) {
-	f.withLock(func() { f.last++; id, f.reserved[f.last] = f.last, true })
+	f.withLock(func() { f.lastOperationID++; id, f.reserved[f.lastOperationID] = f.lastOperationID, true })
 	return id
 }
 
 func (f *fixture) Run(ctx context.Context, id int64, _ Kind, _ string, work func(context.Context, func(any)) (any, error)) error {
-	if !f.IsWaiting(id) {
+	if !f.IsReserved(id) {
 		return errors.New("canceled")
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -140,25 +140,25 @@ func (f *fixture) Cancel(id int64) {
 	})
 }
 
-func (f *fixture) IsWaiting(id int64) (is bool) {
-	f.withLock(func() { is = f.reserved[id] })
-	return is
+func (f *fixture) IsReserved(id int64) (result bool) {
+	f.withLock(func() { result = f.reserved[id] })
+	return result
 }
-func (f *fixture) IsClosing() (is bool) { f.withLock(func() { is = f.closing }); return is }
+func (f *fixture) IsClosing() (result bool) { f.withLock(func() { result = f.closing }); return result }
 
 type fakeRunner struct {
 	Runner
-	w *fixture
+	f *fixture
 }
 
 func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progress)) (result backup.Result, err error) {
 	result = backup.Result{Full: full, Started: time.Now()}
-	r.w.withLock(func() {
-		r.w.runs = append(r.w.runs, map[bool]string{true: "full ", false: "incremental "}[full]+time.Now().UTC().Format(time.TimeOnly))
-		if r.w.failures > 0 {
-			r.w.failures, err = r.w.failures-1, errors.New("no room")
+	r.f.withLock(func() {
+		r.f.runs = append(r.f.runs, map[bool]string{true: "full ", false: "incremental "}[full]+time.Now().UTC().Format(time.TimeOnly))
+		if r.f.failures > 0 {
+			r.f.failures, err = r.f.failures-1, errors.New("no room")
 		}
-		if r.w.partialFailure {
+		if r.f.partialFailure {
 			result.Targets = []backup.TargetResult{{Summary: backup.Summary{Method: backup.MethodFull}}, {Error: "no room"}}
 		}
 	})
@@ -173,7 +173,7 @@ func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progres
 }
 
 func (r fakeRunner) Status() (s backup.Status) {
-	r.w.withLock(func() { s.Targets = []backup.TargetStatus{{Target: "Local", Location: "/b", Log: new(r.w.log)}} })
+	r.f.withLock(func() { s.Targets = []backup.TargetStatus{{Target: "Local", Location: "/b", Log: new(r.f.log)}} })
 	if log := s.Targets[0].Log; log.Time.IsZero() { // Unless a test sets the log status, all commits are shipped.
 		log.Time = time.Now()
 	}
@@ -184,138 +184,138 @@ func (fakeRunner) RunBackground(context.Context) {}
 func (fakeRunner) Close()                        {}
 
 const (
-	twoHourly = `"FullBackupFrequency":"0 */2 * * *"`
-	both      = twoHourly + `,"IncrementalBackupFrequency":"0 * * * *"`
+	twoHourly          = `"FullBackupFrequency":"0 */2 * * *"`
+	twoHourlyAndHourly = twoHourly + `,"IncrementalBackupFrequency":"0 * * * *"`
 )
 
 func TestTask_RunsOnceForEachDueTime(t *testing.T) {
-	withFixture(t, both, func(w *fixture) {
-		stop := w.own()
-		w.sleepUntil("02:01:00")
+	withFixture(t, twoHourlyAndHourly, func(f *fixture) {
+		stop := f.startOwning()
+		f.sleepUntil("02:01:00")
 		stop()
-		stop = w.own() // the next owner
-		w.sleepUntil("04:00:30")
-		w.wantRuns("incremental 01:00:00, full 02:00:00, incremental 03:00:00, full 04:00:00")
+		stop = f.startOwning() // the next owner
+		f.sleepUntil("04:00:30")
+		f.wantRuns("incremental 01:00:00, full 02:00:00, incremental 03:00:00, full 04:00:00")
 		stop() // in the middle of the backup
-		stop = w.own()
-		w.sleepUntil("04:30:00")
-		w.wantRuns("full 04:00:30")
+		stop = f.startOwning()
+		f.sleepUntil("04:30:00")
+		f.wantRuns("full 04:00:30")
 		stop()
-		w.sleepUntil("11:30:00")
-		defer w.own()()
-		w.sleepUntil("12:30:00")
-		w.wantRuns("full 11:30:00, full 12:00:00")
-		w.withLock(func() { w.fenced = true })
-		w.sleepUntil("13:01:00")
-		w.wantRuns("")
+		f.sleepUntil("11:30:00")
+		defer f.startOwning()()
+		f.sleepUntil("12:30:00")
+		f.wantRuns("full 11:30:00, full 12:00:00")
+		f.withLock(func() { f.fenced = true })
+		f.sleepUntil("13:01:00")
+		f.wantRuns("")
 	})
 }
 
 func TestTask_RetriesWithBackoff(t *testing.T) {
-	withFixture(t, twoHourly, func(w *fixture) {
-		w.failures = 10
-		stop := w.own()
-		w.sleepUntil("02:03:00")
-		w.wantRuns("full 02:00:00, full 02:00:10, full 02:00:30, full 02:01:10, full 02:02:30")
-		s := w.status()
+	withFixture(t, twoHourly, func(f *fixture) {
+		f.failures = 10
+		stop := f.startOwning()
+		f.sleepUntil("02:03:00")
+		f.wantRuns("full 02:00:00, full 02:00:10, full 02:00:30, full 02:01:10, full 02:02:30")
+		s := f.status()
 		if got := s.Warnings("b", time.Now()); len(got) != 1 || got[0].Text != `Backup task "b": the last backup failed: no room.` {
 			t.Errorf("Warnings() = %v, want one about the failed backup", got)
 		}
 		stop()
-		stop = w.own()
-		w.sleepUntil("03:30:00")
-		w.wantRuns("full 02:05:10, full 02:10:30, full 02:21:10, full 02:42:30, full 03:12:30")
+		stop = f.startOwning()
+		f.sleepUntil("03:30:00")
+		f.wantRuns("full 02:05:10, full 02:10:30, full 02:21:10, full 02:42:30, full 03:12:30")
 		stop()
-		w.def.Etag++ // a user has fixed the definition
-		defer w.own()()
-		w.sleepUntil("03:59:00")
-		if w.wantRuns("full 03:30:00"); w.status().Error != nil {
-			t.Errorf("Error after a successful backup = %v, want nil", w.status().Error)
+		f.def.Etag++ // a user has fixed the definition
+		defer f.startOwning()()
+		f.sleepUntil("03:59:00")
+		if f.wantRuns("full 03:30:00"); f.status().Error != nil {
+			t.Errorf("Error after a successful backup = %v, want nil", f.status().Error)
 		}
-		w.withLock(func() { w.failures, w.partialFailure = 1, true })
-		w.sleepUntil("05:00:00")
-		w.wantRuns("full 04:00:00, incremental 04:00:10")
+		f.withLock(func() { f.failures, f.partialFailure = 1, true })
+		f.sleepUntil("05:00:00")
+		f.wantRuns("full 04:00:00, incremental 04:00:10")
 	})
 }
 
-func TestTask_IsCanceledDelayedAndRunNow(t *testing.T) {
-	withFixture(t, both, func(w *fixture) {
-		stop := w.own()
-		w.sleepUntil("01:00:30")
-		w.Cancel(w.status().Running.OperationID)
-		w.sleepUntil("02:00:30")
-		if !w.set.Delay(w.def.ID, 90*time.Minute) {
+func TestTask_CancelDelayAndManualStart(t *testing.T) {
+	withFixture(t, twoHourlyAndHourly, func(f *fixture) {
+		stop := f.startOwning()
+		f.sleepUntil("01:00:30")
+		f.Cancel(f.status().Running.OperationID)
+		f.sleepUntil("02:00:30")
+		if !f.set.Delay(f.def.ID, 90*time.Minute) {
 			t.Error("Delay() = false, want true")
 		}
-		w.sleepUntil("03:40:00")
-		w.wantRuns("incremental 01:00:00, full 02:00:00, full 03:30:30")
+		f.sleepUntil("03:40:00")
+		f.wantRuns("incremental 01:00:00, full 02:00:00, full 03:30:30")
 		var ids [3]int64
 		for i := range ids {
-			ids[i], _ = w.set.Start(w.t.Context(), w.def.ID, w.def.Etag, Full)
+			ids[i], _ = f.set.Start(f.t.Context(), f.def.ID, f.def.Etag, Full)
 			synctest.Wait()
 		}
-		if ids[0] == ids[1] || ids[1] != ids[2] || !w.set.IsPending(ids[1]) {
+		if ids[0] == ids[1] || ids[1] != ids[2] || !f.set.IsPending(ids[1]) {
 			t.Errorf("the operations are %v, want one that runs and one that waits", ids)
 		}
-		w.sleepUntil("04:00:30")
-		w.wantRuns("full 03:40:00, full 03:41:00, full 04:00:00")
-		w.withLock(func() { w.closing = true })
-		w.withLock(func() { w.fenced = true })
-		w.Cancel(w.status().Running.OperationID)
+		f.sleepUntil("04:00:30")
+		f.wantRuns("full 03:40:00, full 03:41:00, full 04:00:00")
+		f.withLock(func() { f.closing = true })
+		f.withLock(func() { f.fenced = true })
+		f.Cancel(f.status().Running.OperationID)
 		synctest.Wait()
 		stop()
-		w.withLock(func() { w.closing, w.fenced = false, false })
-		defer w.own()()
-		w.wantRuns("full 04:00:30") // a shutdown does not skip the backup
+		f.withLock(func() { f.closing, f.fenced = false, false })
+		defer f.startOwning()()
+		f.wantRuns("full 04:00:30") // a shutdown does not skip the backup
 	})
 }
 
 func TestTask_RetriesOpenUntilItSucceeds(t *testing.T) {
-	withFixture(t, twoHourly, func(w *fixture) {
-		w.openErr = errors.New("no key")
-		defer w.own()()
-		w.sleepUntil("02:10:30")
-		if _, err := w.set.Start(w.t.Context(), w.def.ID, w.def.Etag, Full); err == nil || w.status().Error.Message != "no key" {
-			t.Errorf("Start() = %v with status %+v, want the error of Open in both", err, w.status())
+	withFixture(t, twoHourly, func(f *fixture) {
+		f.openErr = errors.New("no key")
+		defer f.startOwning()()
+		f.sleepUntil("02:10:30")
+		if _, err := f.set.Start(f.t.Context(), f.def.ID, f.def.Etag, Full); err == nil || f.status().Error.Message != "no key" {
+			t.Errorf("Start() = %v with status %+v, want the error of Open in both", err, f.status())
 		}
-		w.withLock(func() { w.openErr = nil })
-		w.sleepUntil("02:30:00")
-		w.wantRuns("full 02:11:00")
+		f.withLock(func() { f.openErr = nil })
+		f.sleepUntil("02:30:00")
+		f.wantRuns("full 02:11:00")
 	})
 }
 
 func TestTask_SavesOnlySignificantChanges(t *testing.T) {
-	withFixture(t, `"Continuous":true`, func(w *fixture) {
-		defer w.own()()
+	withFixture(t, `"Continuous":true`, func(f *fixture) {
+		defer f.startOwning()()
 		for lag := range 30 {
-			w.withLock(func() {
-				w.log = backup.LogStatus{Time: time.Now(), UnprotectedFor: time.Duration(lag) * time.Second}
+			f.withLock(func() {
+				f.log = backup.LogStatus{Time: time.Now(), UnprotectedFor: time.Duration(lag) * time.Second}
 			})
-			s := w.status()
+			s := f.status()
 			if warned := len(s.Warnings("b", time.Now())) > 0; warned != (lag >= 10) {
 				t.Errorf("with a lag of %d s, Warnings() = %v; want a warning only from 10 s on", lag, s.Warnings("b", time.Now()))
 			}
 			<-time.After(time.Second)
 		}
-		if w.advances != 3 {
-			t.Errorf("the status was saved %d times, want 3: at the start, with its target, and with the warning", w.advances)
+		if f.advances != 3 {
+			t.Errorf("the status was saved %d times, want 3: at the start, with its target, and with the warning", f.advances)
 		}
 	})
 }
 
 func TestSet_ReleasesHoldsOfRemovedTasks(t *testing.T) {
-	withFixture(t, twoHourly, func(w *fixture) {
-		keep := func(ids ...uint64) {
-			w.set.ReleaseExcept(ids)
+	withFixture(t, twoHourly, func(f *fixture) {
+		releaseExcept := func(ids ...uint64) {
+			f.set.ReleaseExcept(ids)
 			synctest.Wait()
 		}
-		stop := w.own()
-		keep() // the task is still running
+		stop := f.startOwning()
+		releaseExcept() // the task is still running
 		stop()
-		keep(w.def.ID) // as when the leader is lost for a moment
-		keep()
-		keep()
-		if got := strings.Join(w.kept, " "); got != "true false" {
+		releaseExcept(f.def.ID) // as when the leader is lost for a moment
+		releaseExcept()
+		releaseExcept()
+		if got := strings.Join(f.sweepResults, " "); got != "true false" {
 			t.Errorf("the sweeps kept the task's holds: got %s, want true false", got)
 		}
 	})

@@ -128,7 +128,7 @@ func ParseStatus(position string, id uint64) (s Status) {
 	return s
 }
 
-func (s *Status) position() string {
+func (s *Status) encode() string {
 	text, _ := json.Marshal(s) // cannot fail: a Status has only plain values
 	return string(text)
 }
@@ -145,7 +145,7 @@ func (s Status) fingerprint() string {
 		t.RestorableUntil, t.SentBytes, t.UnprotectedFor = time.Time{}, 0, min(t.UnprotectedFor/unprotectedMax, 1)
 		t.UnprotectedSince = time.Time{}
 	}
-	return s.position()
+	return s.encode()
 }
 
 // Extrapolate returns a saved status as of now, for use where no Runner keeps it current. Unless
@@ -207,22 +207,22 @@ func (t *Target) matches(reported backup.TargetStatus) bool {
 
 // LastProven returns when a drill last passed in one of the task's targets.
 func (s *Status) LastProven() time.Time {
-	return s.newest(func(t *Target) time.Time { return t.LastProven })
+	return s.latestTargetTime(func(t *Target) time.Time { return t.LastProven })
 }
 
 // LastFull returns the time of the newest full backup.
 func (s *Status) LastFull() time.Time {
-	return s.newest(func(t *Target) time.Time { return TimeOf(t.LastFull) })
+	return s.latestTargetTime(func(t *Target) time.Time { return TimeOf(t.LastFull) })
 }
 
 // LastIncremental returns the time of the newest incremental backup.
 func (s *Status) LastIncremental() time.Time {
-	return s.newest(func(t *Target) time.Time { return TimeOf(t.LastIncremental) })
+	return s.latestTargetTime(func(t *Target) time.Time { return TimeOf(t.LastIncremental) })
 }
 
-func (s *Status) newest(timeOf func(*Target) time.Time) (newest time.Time) {
+func (s *Status) latestTargetTime(timeOf func(*Target) time.Time) (newest time.Time) {
 	for i := range s.Targets {
-		newest = later(newest, timeOf(&s.Targets[i]))
+		newest = maxTime(newest, timeOf(&s.Targets[i]))
 	}
 	return newest
 }
@@ -245,7 +245,7 @@ func (t *Target) Newest() *backup.Summary {
 
 // mergeRunnerStatus merges a Runner's status into s. A Runner knows only what its own node did, so
 // the results of earlier owners for the same target are kept.
-func (s *Status) observe(runnerStatus backup.Status, at time.Time) {
+func (s *Status) mergeRunnerStatus(runnerStatus backup.Status, at time.Time) {
 	targets := make([]Target, len(runnerStatus.Targets))
 	for i, reported := range runnerStatus.Targets {
 		t := &targets[i]
@@ -254,35 +254,35 @@ func (s *Status) observe(runnerStatus backup.Status, at time.Time) {
 		} else {
 			t.UnprotectedSince = s.unprotectedSinceOfRemoved(runnerStatus.Targets)
 		}
-		t.observe(reported)
-		t.observeProtection(reported.Log, at)
+		t.mergeTargetStatus(reported)
+		t.updateUnprotectedTime(reported.Log, at)
 		if v := reported.LastVerification; v != nil {
 			if t.VerifyError = truncate(v.Error); s.Verification == nil || v.Time.After(s.Verification.At) {
-				s.Verification = new(verificationOf(v))
+				s.Verification = new(newVerification(v))
 			}
 		}
 		if d := reported.LastDrill; d != nil && d.Time.After(t.LastDrill.At) {
-			t.LastDrill = drillResultOf(reported.Target, d)
+			t.LastDrill = newDrillResult(reported.Target, d)
 			s.Drills = append([]DrillResult{t.LastDrill}, s.Drills[:min(len(s.Drills), drillsMax-1)]...)
 		}
 	}
 	s.Targets = targets
-	s.LastBackup = later(s.LastFull(), s.LastIncremental())
+	s.LastBackup = maxTime(s.LastFull(), s.LastIncremental())
 }
 
-func (t *Target) observe(reported backup.TargetStatus) {
-	t.Target, t.Location, t.SentBytes, t.LastProven = reported.Target, truncate(reported.Location), reported.SentBytes, later(t.LastProven, reported.LastProven)
+func (t *Target) mergeTargetStatus(reported backup.TargetStatus) {
+	t.Target, t.Location, t.SentBytes, t.LastProven = reported.Target, truncate(reported.Location), reported.SentBytes, maxTime(t.LastProven, reported.LastProven)
 	if !TimeOf(reported.LastFull).Before(TimeOf(t.LastFull)) {
 		t.LastFull = reported.LastFull
 	}
 	if !TimeOf(reported.LastIncremental).Before(TimeOf(t.LastIncremental)) {
 		t.LastIncremental = reported.LastIncremental
 	}
-	t.RestorableUntil, t.Damaged = later(t.RestorableUntil, TimeOf(t.Newest())), firstNames(reported.Damaged)
+	t.RestorableUntil, t.Damaged = maxTime(t.RestorableUntil, TimeOf(t.Newest())), truncateNames(reported.Damaged)
 	t.Continuous, t.Gaps, t.Error, t.LogFailsSince = reported.Log != nil, nil, "", time.Time{}
 	failure := reported.Error
 	if log := reported.Log; log != nil {
-		t.RestorableUntil, failure = later(t.RestorableUntil, log.Time), cmp.Or(failure, log.Error)
+		t.RestorableUntil, failure = maxTime(t.RestorableUntil, log.Time), cmp.Or(failure, log.Error)
 		if log.Error != nil {
 			t.LogFailsSince = log.Error.Since
 		}
@@ -303,7 +303,7 @@ func (t *Target) observe(reported backup.TargetStatus) {
 // node owned the task. Until the Runner has caught up, the time that the previous Runner left in
 // the status is used. After that the Runner's own time is used, which may move back when the Runner
 // finds damage in the target.
-func (t *Target) observeProtection(log *backup.LogStatus, now time.Time) {
+func (t *Target) updateUnprotectedTime(log *backup.LogStatus, now time.Time) {
 	if log == nil {
 		t.UnprotectedFor, t.UnprotectedSince = 0, time.Time{}
 		return
@@ -322,7 +322,7 @@ func (t *Target) observeProtection(log *backup.LogStatus, now time.Time) {
 	t.UnprotectedFor, t.UnprotectedSince = now.Sub(inherited), inherited
 }
 
-func drillResultOf(target string, d *backup.Drill) DrillResult {
+func newDrillResult(target string, d *backup.Drill) DrillResult {
 	r := DrillResult{At: d.Time, Target: target, Ok: d.Error == "", Summary: truncate(d.Summary), DurationInMs: d.Duration.Milliseconds()}
 	if !r.Ok {
 		r.Error = new(truncate(d.Error))
@@ -330,14 +330,14 @@ func drillResultOf(target string, d *backup.Drill) DrillResult {
 	return r
 }
 
-func verificationOf(v *backup.Verification) Verification {
+func newVerification(v *backup.Verification) Verification {
 	return Verification{
 		At: v.Time, Ok: v.Error == "", Files: int64(v.Files), Bytes: v.Bytes,
-		Damaged: append([]string{}, firstNames(v.Damaged)...), Error: orNil(truncate(v.Error)),
+		Damaged: append([]string{}, truncateNames(v.Damaged)...), Error: nilIfZero(truncate(v.Error)),
 	}
 }
 
-func firstNames(names []string) (first []string) {
+func truncateNames(names []string) (first []string) {
 	for _, name := range names[:min(len(names), damagedMax)] {
 		first = append(first, truncate(name))
 	}
@@ -351,7 +351,7 @@ func truncate(text string) string {
 	return strings.ToValidUTF8(text[:textBytesMax], "") + "…"
 }
 
-func later(a, b time.Time) time.Time {
+func maxTime(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
 	}

@@ -7,29 +7,29 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup"
 )
 
-func minute(n int) time.Time { return time.Date(2030, 1, 1, 0, n, 0, 0, time.UTC) }
+func atMinute(n int) time.Time { return time.Date(2030, 1, 1, 0, n, 0, 0, time.UTC) }
 
 // reportLog makes s observe a Runner with one target at minute now. The Runner counts unprotected
 // time from minute since. It has shipped the commits up to then if shipped is set, and otherwise
 // nothing.
 func reportLog(s *Status, location string, now, since int, shipped bool) {
-	log := &backup.LogStatus{UnprotectedFor: minute(now).Sub(minute(since))}
+	log := &backup.LogStatus{UnprotectedFor: atMinute(now).Sub(atMinute(since))}
 	if shipped {
-		log.Time = minute(since)
+		log.Time = atMinute(since)
 	}
-	s.observe(backup.Status{Targets: []backup.TargetStatus{{Target: "Local", Location: location, Log: log}}}, minute(now))
+	s.mergeRunnerStatus(backup.Status{Targets: []backup.TargetStatus{{Target: "Local", Location: location, Log: log}}}, atMinute(now))
 }
 
-func wantUnprotected(t *testing.T, when string, s Status, minutes time.Duration) {
+func wantUnprotected(t *testing.T, stage string, s Status, minutes time.Duration) {
 	t.Helper()
 	if got, want := s.Targets[0].UnprotectedFor, minutes*time.Minute; got != want {
-		t.Errorf("%s: unprotected for %v, want %v", when, got, want)
+		t.Errorf("%s: unprotected for %v, want %v", stage, got, want)
 	}
 }
 
 func TestStatus_UnprotectedTimeOutlivesTheRunner(t *testing.T) {
 	var s Status
-	newRunner := func() { s = ParseStatus(s.position(), 0) }
+	newRunner := func() { s = ParseStatus(s.encode(), 0) }
 	reportLog(&s, "/a", 1, 0, false)
 	newRunner()
 	reportLog(&s, "/a", 3, 2, false)
@@ -60,7 +60,7 @@ func TestStatus_UnprotectedTimeOutlivesTheRunner(t *testing.T) {
 }
 
 func TestStatus_UnprotectedTimeContinuesFromAnOlderBuild(t *testing.T) {
-	s := Status{Targets: []Target{{Target: "Local", Location: "/a", Continuous: true, RestorableUntil: minute(1)}}}
+	s := Status{Targets: []Target{{Target: "Local", Location: "/a", Continuous: true, RestorableUntil: atMinute(1)}}}
 	reportLog(&s, "/a", 5, 5, false)
 	wantUnprotected(t, "on a new owner", s, 4)
 }
@@ -68,11 +68,11 @@ func TestStatus_UnprotectedTimeContinuesFromAnOlderBuild(t *testing.T) {
 func TestStatus_SavedUnprotectedTimeGrows(t *testing.T) {
 	var s Status
 	reportLog(&s, "/a", 10, 0, false)
-	wantUnprotected(t, "between two saves", s.Extrapolate(minute(11), false), 11)
-	if got := s.Extrapolate(minute(11), false).Targets[0].Error; got != "" {
+	wantUnprotected(t, "between two saves", s.Extrapolate(atMinute(11), false), 11)
+	if got := s.Extrapolate(atMinute(11), false).Targets[0].Error; got != "" {
 		t.Errorf("got the error %q for a status that was just saved", got)
 	}
-	wantUnprotected(t, "after the owner was lost", s.Extrapolate(minute(30), true), 30)
+	wantUnprotected(t, "after the owner was lost", s.Extrapolate(atMinute(30), true), 30)
 	reportLog(&s, "/a", 40, 40, true)
-	wantUnprotected(t, "while the log is shipped", s.Extrapolate(minute(41), false), 0)
+	wantUnprotected(t, "while the log is shipped", s.Extrapolate(atMinute(41), false), 0)
 }

@@ -17,7 +17,7 @@ const phaseWaiting = "Waiting"
 
 // task is one schedule while this node owns it.
 type task struct {
-	o         *Options
+	options   *Options
 	def       state.Backup
 	ownership Ownership
 	opened    chan struct{} // closed after the first attempt to open the task
@@ -43,25 +43,25 @@ type request struct {
 }
 
 func newTask(o *Options, b state.Backup, ownership Ownership) *task {
-	t := &task{o: o, def: b, ownership: ownership, opened: make(chan struct{}), wake: make(chan struct{}, 1)}
+	t := &task{options: o, def: b, ownership: ownership, opened: make(chan struct{}), wake: make(chan struct{}, 1)}
 	t.status = ParseStatus(ownership.Position(), b.ID).Resume(b, t.now())
 	// A run that was in progress ended with the previous owner, and is still due.
 	t.status.Node, t.status.Running = o.NodeTag, nil
 	return t
 }
 
-func (t *task) now() time.Time { return t.o.Now().UTC() }
+func (t *task) now() time.Time { return t.options.Now().UTC() }
 
 // run is the main loop of a task. It returns when ctx is done.
 func (t *task) run(ctx context.Context) {
-	runner, times := t.open(ctx)
+	runner, timetable := t.open(ctx)
 	if runner == nil {
 		return
 	}
 	var background sync.WaitGroup
 	background.Go(func() { runner.RunBackground(ctx) })
 	for ctx.Err() == nil {
-		if r, at := t.next(times); r.kind == "" {
+		if r, at := t.nextRequest(timetable); r.kind == "" {
 			t.sleep(ctx, at)
 		} else if !t.execute(ctx, runner, r) {
 			t.sleep(ctx, t.now().Add(time.Second))
@@ -70,7 +70,7 @@ func (t *task) run(ctx context.Context) {
 	background.Wait()
 	t.updateStatus(func(*Status) {
 		for _, r := range t.requests {
-			t.o.Operations.Cancel(r.operation)
+			t.options.Operations.Cancel(r.operation)
 		}
 		t.requests, t.runner, t.savedAt = nil, nil, time.Time{}
 	})
@@ -83,17 +83,17 @@ func (t *task) open(ctx context.Context) (Runner, backupdef.Timetable) {
 	markOpened := sync.OnceFunc(func() { close(t.opened) })
 	defer markOpened()
 	for ctx.Err() == nil {
-		runner, times, err := t.o.Open(t.def, t.ownership.Confirm, t.onRunnerBackup)
+		runner, timetable, err := t.options.Open(t.def, t.ownership.Confirm, t.onRunnerBackup)
 		t.updateStatus(func(s *Status) {
 			if t.runner, t.openErr = runner, err; err != nil {
-				t.fail(s, err)
+				t.recordFailure(s, err)
 			} else if s.Unopened {
 				s.Error = nil
 			}
 			s.Unopened = err != nil
 		})
 		if markOpened(); err == nil {
-			return runner, times
+			return runner, timetable
 		}
 		t.sleep(ctx, time.Time{})
 	}
@@ -102,7 +102,7 @@ func (t *task) open(ctx context.Context) (Runner, backupdef.Timetable) {
 
 // nextRequest returns the request to run now. If there is none, r is zero, and at is when the next
 // backup is due.
-func (t *task) next(times backupdef.Timetable) (r request, at time.Time) {
+func (t *task) nextRequest(timetable backupdef.Timetable) (r request, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.requests) > 0 {
@@ -112,11 +112,11 @@ func (t *task) next(times backupdef.Timetable) (r request, at time.Time) {
 	}
 	now := t.now()
 	t.status.resetFutureTimes(now)
-	kind, at := t.status.Next(times, now)
+	kind, at := t.status.Next(timetable, now)
 	if at.IsZero() || at.After(now) {
 		return r, at
 	}
-	return request{kind: kind, operation: t.o.Operations.Reserve(), scheduled: true}, at
+	return request{kind: kind, operation: t.options.Operations.Reserve(), scheduled: true}, at
 }
 
 // sleep waits until the given time, which may be zero, but at most for sleepMax. It returns early
@@ -142,21 +142,21 @@ func (t *task) execute(ownerCtx context.Context, runner Runner, r request) (star
 	// taken this backup.
 	if t.ownership.Confirm(ownerCtx) == nil {
 		// the operation records the error
-		_ = t.o.Operations.Run(ownerCtx, r.operation, r.kind, t.def.Name, func(ctx context.Context, report func(any)) (any, error) {
+		_ = t.options.Operations.Run(ownerCtx, r.operation, r.kind, t.def.Name, func(ctx context.Context, report func(any)) (any, error) {
 			started = true
-			return t.work(ctx, ownerCtx, runner, r, report)
+			return t.runOperation(ctx, ownerCtx, runner, r, report)
 		})
 	}
 	if !started {
-		t.o.Operations.Cancel(r.operation)
+		t.options.Operations.Cancel(r.operation)
 	}
 	return started || !r.scheduled
 }
 
 // runOperation is the body of an operation. It returns after the outcome is saved in the cluster,
 // so that a client that waited for the operation sees the outcome on any node.
-func (t *task) work(ctx, ownerCtx context.Context, runner Runner, r request, report func(any)) (result any, err error) {
-	run := Run{Kind: r.kind, OperationID: r.operation, Node: t.o.NodeTag, Started: t.now()}
+func (t *task) runOperation(ctx, ownerCtx context.Context, runner Runner, r request, report func(any)) (result any, err error) {
+	run := Run{Kind: r.kind, OperationID: r.operation, Node: t.options.NodeTag, Started: t.now()}
 	setProgress := func(p Progress) {
 		report(p)
 		t.mu.Lock()
@@ -169,7 +169,7 @@ func (t *task) work(ctx, ownerCtx context.Context, runner Runner, r request, rep
 	defer func() {
 		t.updateStatus(func(s *Status) { s.Running, t.delayBy = nil, 0 })
 		if err := t.ownership.Save(ownerCtx); err != nil && ownerCtx.Err() == nil {
-			t.o.Logger.Debug("failed to save the status of a backup task", "db", t.o.Database, "task", t.def.Name, "err", err)
+			t.options.Logger.Debug("failed to save the status of a backup task", "db", t.options.Database, "task", t.def.Name, "err", err)
 		}
 	}()
 	switch r.kind {
@@ -182,15 +182,15 @@ func (t *task) work(ctx, ownerCtx context.Context, runner Runner, r request, rep
 		return t.verify(ctx, runner)
 	default:
 	}
-	backupResult, err := runner.Backup(ctx, r.kind == Full, func(p backup.Progress) { setProgress(progressOf(p)) })
+	backupResult, err := runner.Backup(ctx, r.kind == Full, func(p backup.Progress) { setProgress(convertProgress(p)) })
 	status := t.updateStatus(func(s *Status) {
-		switch outcome := outcomeOf(backupResult, err); {
-		case outcome == complete || ctx.Err() == nil:
+		switch outcome := classifyBackup(backupResult, err); {
+		case outcome == outcomeComplete || ctx.Err() == nil:
 			t.recordBackup(s, r, run, backupResult, err)
 		case t.delayBy > 0:
 			s.DelayUntil, s.DelayedFrom = t.now().Add(t.delayBy), run.Started
 			s.scheduleRetry(r.kind, t.now())
-		case ownerCtx.Err() == nil && !t.o.Operations.IsClosing() && r.scheduled:
+		case ownerCtx.Err() == nil && !t.options.Operations.IsClosing() && r.scheduled:
 			// a user canceled the backup, so do not start it again
 			s.markDone(r.kind, t.now())
 		}
@@ -198,7 +198,7 @@ func (t *task) work(ctx, ownerCtx context.Context, runner Runner, r request, rep
 	if err != nil && ctx.Err() != nil {
 		err = ctx.Err()
 	}
-	return resultOf(backupResult, status), err
+	return newResult(backupResult, status), err
 }
 
 func (t *task) verify(ctx context.Context, runner Runner) (Verification, error) {
@@ -209,7 +209,7 @@ func (t *task) verify(ctx context.Context, runner Runner) (Verification, error) 
 	if verification.Time = t.now(); err != nil {
 		verification.Error = err.Error()
 	}
-	v := verificationOf(&verification)
+	v := newVerification(&verification)
 	t.updateStatus(func(s *Status) { s.Verification = &v })
 	return v, err
 }
@@ -218,46 +218,46 @@ func (t *task) verify(ctx context.Context, runner Runner) (Verification, error) 
 type outcome int
 
 const (
-	failedEverywhere outcome = iota
-	partial
-	complete // also if the drill failed: another backup would not help, and drills have their own warning
+	outcomeFailed outcome = iota
+	outcomePartial
+	outcomeComplete // also if the drill failed: another backup would not help, and drills have their own warning
 )
 
-func outcomeOf(r backup.Result, err error) outcome {
+func classifyBackup(r backup.Result, err error) outcome {
 	switch {
 	case err == nil:
-		return complete
-	case !slices.ContainsFunc(r.Targets, succeeded):
-		return failedEverywhere
-	case slices.ContainsFunc(r.Targets, func(t backup.TargetResult) bool { return !succeeded(t) }):
-		return partial
+		return outcomeComplete
+	case !slices.ContainsFunc(r.Targets, targetSucceeded):
+		return outcomeFailed
+	case slices.ContainsFunc(r.Targets, func(t backup.TargetResult) bool { return !targetSucceeded(t) }):
+		return outcomePartial
 	}
-	return complete
+	return outcomeComplete
 }
 
-func succeeded(t backup.TargetResult) bool { return t.Error == "" && t.Method != "" }
+func targetSucceeded(t backup.TargetResult) bool { return t.Error == "" && t.Method != "" }
 
 // recordBackup updates s for a finished backup, and schedules a retry if a scheduled backup failed.
 func (t *task) recordBackup(s *Status, r request, run Run, backupResult backup.Result, err error) {
-	began, outcome := later(run.Started, backupResult.Started), outcomeOf(backupResult, err)
+	startedAt, outcome := maxTime(run.Started, backupResult.Started), classifyBackup(backupResult, err)
 	if run.Duration = backupResult.Duration; backupResult.Full {
 		run.Kind = Full
 	}
 	s.Last = &run
-	if outcome == complete {
-		s.markDone(r.kind, began)
+	if outcome == outcomeComplete {
+		s.markDone(r.kind, startedAt)
 		s.Error, s.Failures = nil, 0
 		t.ownership.Count(1)
 		return
 	}
-	if t.fail(s, err); !r.scheduled { // the requester gets the error, and there is no retry
+	if t.recordFailure(s, err); !r.scheduled { // the requester gets the error, and there is no retry
 		return
 	}
-	s.markDone(r.kind, began)
+	s.markDone(r.kind, startedAt)
 	s.Failures++
 	// Retry incrementally, so that the healthy targets do not get a full backup each time. A target
 	// without a chain gets a full one anyway.
-	if outcome == partial {
+	if outcome == outcomePartial {
 		r.kind = Incremental
 	}
 	s.scheduleRetry(r.kind, t.now().Add(s.retryDelay()))
@@ -275,12 +275,12 @@ func (t *task) onRunnerBackup(backupResult backup.Result, err error) {
 	if backupResult.Full && !slices.ContainsFunc(backupResult.Targets, func(t backup.TargetResult) bool { return t.Method != backup.MethodFull }) {
 		kind = Full
 	}
-	t.recordBackup(&t.status, request{kind: kind}, Run{Kind: kind, Node: t.o.NodeTag, Started: backupResult.Started}, backupResult, err)
+	t.recordBackup(&t.status, request{kind: kind}, Run{Kind: kind, Node: t.options.NodeTag, Started: backupResult.Started}, backupResult, err)
 }
 
-func (t *task) fail(s *Status, err error) {
+func (t *task) recordFailure(s *Status, err error) {
 	if text := truncate(err.Error()); s.Error == nil || s.Error.Message != text || !s.Unopened {
-		s.Error = &Failure{At: t.now(), Node: t.o.NodeTag, Message: text}
+		s.Error = &Failure{At: t.now(), Node: t.options.NodeTag, Message: text}
 	}
 }
 
@@ -294,13 +294,13 @@ func (t *task) updateStatus(update func(*Status)) Status {
 	var runnerProgress *backup.Progress // set during a backup that the Runner started by itself
 	if t.runner != nil {
 		now := t.runner.Status()
-		s.observe(now, t.now())
+		s.mergeRunnerStatus(now, t.now())
 		runnerProgress = now.Running
 	}
 	update(s)
-	if fingerprint, now := s.fingerprint(), t.now(); fingerprint != t.savedFingerprint || now.Sub(t.savedAt).Abs() >= saveEvery {
+	if fingerprint, now := s.fingerprint(), t.now(); fingerprint != t.savedFingerprint || now.Sub(t.savedAt).Abs() >= saveInterval {
 		t.savedFingerprint, t.savedAt = fingerprint, now
-		t.ownership.Advance(s.position())
+		t.ownership.Advance(s.encode())
 	}
 	var failure error
 	if f := s.Failure(t.now()); f != nil {
@@ -315,7 +315,7 @@ func (t *task) updateStatus(update func(*Status)) Status {
 		t.runnerIdleAt = t.now()
 	}
 	if reported.Running == nil && runnerProgress != nil {
-		reported.Running = &Run{Kind: Incremental, Node: t.o.NodeTag, Started: t.runnerIdleAt, Progress: progressOf(*runnerProgress)}
+		reported.Running = &Run{Kind: Incremental, Node: t.options.NodeTag, Started: t.runnerIdleAt, Progress: convertProgress(*runnerProgress)}
 		if runnerProgress.Full {
 			reported.Running.Kind = Full
 		}
@@ -331,12 +331,12 @@ func (t *task) enqueue(kind Kind) (operation int64, err error) {
 		return 0, t.openErr
 	}
 	if i := slices.IndexFunc(t.requests, func(r request) bool { return r.kind == kind }); i >= 0 {
-		if t.o.Operations.IsWaiting(t.requests[i].operation) {
+		if t.options.Operations.IsReserved(t.requests[i].operation) {
 			return t.requests[i].operation, nil
 		}
 		t.requests = slices.Delete(t.requests, i, i+1)
 	}
-	operation = t.o.Operations.Reserve()
+	operation = t.options.Operations.Reserve()
 	t.requests = append(t.requests, request{kind: kind, operation: operation})
 	select {
 	case t.wake <- struct{}{}:
@@ -353,6 +353,6 @@ func (t *task) delay(by time.Duration) bool {
 		return false
 	}
 	t.delayBy = by
-	t.o.Operations.Cancel(running.OperationID)
+	t.options.Operations.Cancel(running.OperationID)
 	return true
 }

@@ -24,7 +24,7 @@ const (
 )
 
 // kindsBySeverity lists the kinds of warnings, worst first.
-var worstFirst = []WarningKind{Failed, DrillFailed, VerifyFailed, Unprotected, NotRunning, Gap, NoSchedule, NotProven}
+var kindsBySeverity = []WarningKind{Failed, DrillFailed, VerifyFailed, Unprotected, NotRunning, Gap, NoSchedule, NotProven}
 
 // Warning is a problem with backups that an operator should investigate.
 type Warning struct {
@@ -35,7 +35,9 @@ type Warning struct {
 
 // SortWarnings sorts warnings by severity, worst first.
 func SortWarnings(list []Warning) {
-	slices.SortStableFunc(list, func(a, b Warning) int { return slices.Index(worstFirst, a.Kind) - slices.Index(worstFirst, b.Kind) })
+	slices.SortStableFunc(list, func(a, b Warning) int {
+		return slices.Index(kindsBySeverity, a.Kind) - slices.Index(kindsBySeverity, b.Kind)
+	})
 }
 
 // Warnings returns the warnings for an enabled task, at most one of each kind.

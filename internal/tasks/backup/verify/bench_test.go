@@ -22,7 +22,7 @@ func BenchmarkDrill(b *testing.B) {
 		f := newFixture(b, 1, encrypted, func(o *database.Options) { o.Storage.TxPageBytesMax = 32 << 20 })
 		f.cluster = backuptest.Cluster(b, "shop")
 		for from := 0; from < documents; from += 1000 {
-			f.do(func(tx *storage.WriteTx, s *bundle.Store) (err error) {
+			f.write(func(tx *storage.WriteTx, s *bundle.Store) (err error) {
 				for i := from; i < from+1000 && err == nil; i++ {
 					_, err = s.Put(tx, docstore.Put{
 						ID: fmt.Sprint("orders/", i), Data: must(jsondoc.Parse(fmt.Appendf(nil, `{"Text":"%01000d"}`, f.rng.Uint64()))),
@@ -31,7 +31,7 @@ func BenchmarkDrill(b *testing.B) {
 				return err
 			})
 		}
-		size := f.snapshot(true).Documents.DataBytes
+		size := f.takeSnapshot(true).Documents.DataBytes
 		for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
 			name := f.backup(kind, true).FileName()
 			b.Run(fmt.Sprintf("kind=%s/encrypted=%t", kind, encrypted), func(b *testing.B) {

@@ -84,7 +84,7 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 		timeline := archive.Timeline{Folder: log.Folder}
 		found = append(found, findingWithoutLoss(&archive.DamagedError{Name: timeline.FileName(), Damage: archive.Missing}))
 	}
-	hole := func(first, last storage.TxID) {
+	addHole := func(first, last storage.TxID) {
 		d := &archive.DamagedError{
 			Name: fmt.Sprintf("%s/*/%016d-*", log.Folder, first), Damage: archive.Missing,
 			Detail: fmt.Sprintf("no file has transactions %d to %d", first, last),
@@ -93,32 +93,32 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	}
 	// Retention deletes the log up to a snapshot that is older than LogSince. So the log must exist
 	// from the last such snapshot, or else from the first snapshot.
-	var at storage.TxID
-	started := false
+	var covered storage.TxID
+	hasStart := false
 	for _, b := range c.Backups {
-		if b.Timeline == log.ID.Short() && (!started || !b.Time.After(e.LogSince)) {
-			at, started = max(at, b.Documents.End.Tx), true
+		if b.Timeline == log.ID.Short() && (!hasStart || !b.Time.After(e.LogSince)) {
+			covered, hasStart = max(covered, b.Documents.End.Tx), true
 		}
 	}
 
-	if started = started && !e.LogSince.IsZero(); len(log.Files) > 0 && (!started || log.Files[0].First <= at) {
-		at = log.Files[0].First - 1
+	if hasStart = hasStart && !e.LogSince.IsZero(); len(log.Files) > 0 && (!hasStart || log.Files[0].First <= covered) {
+		covered = log.Files[0].First - 1
 	}
 	for _, f := range log.Files {
-		if f.First > at+1 && !f.AfterGap {
-			hole(at+1, f.First-1)
+		if f.First > covered+1 && !f.AfterGap {
+			addHole(covered+1, f.First-1)
 		}
-		at = max(at, f.Last)
+		covered = max(covered, f.Last)
 	}
 	if len(log.Files) == 0 { // the newest snapshot may have made the whole log unnecessary
 		for _, b := range c.Backups {
 			if b.Timeline == log.ID.Short() {
-				at = max(at, b.Documents.End.Tx)
+				covered = max(covered, b.Documents.End.Tx)
 			}
 		}
 	}
-	if log.ID.Short() == e.Timeline && e.Tx > at {
-		hole(at+1, e.Tx)
+	if log.ID.Short() == e.Timeline && e.Tx > covered {
+		addHole(covered+1, e.Tx)
 	}
 	return found
 }

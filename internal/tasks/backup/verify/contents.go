@@ -40,7 +40,7 @@ func (d *drill) verifyContents(ctx context.Context, lists [][]byte) error {
 			if err := d.restored.View(func(tx *storage.ReadTx) error { return d.verifyContent(ctx, tx, a.Hash) }); err != nil {
 				return err
 			}
-			if len(d.verified) == contentsMax {
+			if len(d.verified) == verifiedHashesMax {
 				clear(d.verified)
 			}
 			d.verified[a.Hash] = true
@@ -57,7 +57,7 @@ func (d *drill) verifyContent(ctx context.Context, tx *storage.ReadTx, hash blob
 	}
 	if !ok { // a revision from another replica can refer to content that never arrived
 		return d.DB.View(func(tx *storage.ReadTx) error {
-			if has, err := d.DB.Store().HasContent(tx, hash); err != nil || !has {
+			if exists, err := d.DB.Store().HasContent(tx, hash); err != nil || !exists {
 				return err
 			}
 			return mismatchf("it lacks the content of an attachment")

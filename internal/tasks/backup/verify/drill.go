@@ -105,15 +105,15 @@ func Drill(ctx context.Context, o DrillOptions) (DrillResult, error) {
 	if err != nil {
 		err = fmt.Errorf("restore drill from %s: %w", o.Target.Location(), err)
 	}
-	d.conclude(err)
+	d.summarize(err)
 	return d.DrillResult, err
 }
 
 func (d *drill) run(ctx context.Context) (err error) {
-	if err := d.plan(ctx); err != nil {
+	if err := d.findPath(ctx); err != nil {
 		return err
 	}
-	s, err := openScratch(d.FS, ScratchDir(d.TempDir, d.Owner))
+	scratchDir, err := openScratch(d.FS, ScratchDir(d.TempDir, d.Owner))
 	if err != nil {
 		return err
 	}
@@ -121,11 +121,11 @@ func (d *drill) run(ctx context.Context) (err error) {
 		if d.restored != nil {
 			_ = d.restored.Close() // errors of the scratch copy no longer matter
 		}
-		err = errors.Join(err, s.close())
+		err = errors.Join(err, scratchDir.close())
 	}()
-	d.scratch = d.DB.CopyOptions(throttledFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, s.copyDir())
+	d.scratch = d.DB.CopyOptions(throttledFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, scratchDir.copyDir())
 	d.scratch.Storage.NoMapping, d.scratch.Storage.IgnoreInvalidJournal, d.scratch.Storage.SlowIOAfter = true, false, time.Hour
-	if err := d.chooseSample(s.dir); err != nil {
+	if err := d.chooseSample(scratchDir.dir); err != nil {
 		return err
 	}
 	d.reportStage("Restoring")
@@ -133,7 +133,7 @@ func (d *drill) run(ctx context.Context) (err error) {
 		return err
 	}
 	d.reportStage("Checking")
-	if err := d.check(); err != nil {
+	if err := d.checkAllPages(); err != nil {
 		return err
 	}
 	d.reportStage("Comparing")
@@ -149,7 +149,7 @@ func (d *drill) reportStage(stage string) {
 	}
 }
 
-func (d *drill) plan(ctx context.Context) error {
+func (d *drill) findPath(ctx context.Context) error {
 	c, err := archive.ListOwn(ctx, d.Target, d.Key, d.Owner)
 	if err != nil {
 		return err
@@ -224,7 +224,7 @@ func (d *drill) restore(ctx context.Context) (err error) {
 }
 
 // checkAllPages walks all pages of the copy and of its indexes.
-func (d *drill) check() error {
+func (d *drill) checkAllPages() error {
 	if d.Sampled {
 		return nil
 	}
@@ -270,11 +270,11 @@ func (d *drill) compareCluster(ctx context.Context) error {
 			return err
 		}
 	}
-	if own := d.path.Last().Cluster; len(d.path.Cluster) == 0 {
-		if own == nil {
+	if backupCluster := d.path.Last().Cluster; len(d.path.Cluster) == 0 {
+		if backupCluster == nil {
 			return nil
 		}
-		r, err := archive.OpenStream(ctx, d.Target, d.Key, *own)
+		r, err := archive.OpenStream(ctx, d.Target, d.Key, *backupCluster)
 		if err != nil {
 			return err
 		}
@@ -295,13 +295,13 @@ func (d *drill) compareCluster(ctx context.Context) error {
 
 func (d *drill) compare(ctx context.Context) error {
 	last := d.path.Last()
-	var at logical.Point
+	var backupEnd logical.Point
 	var err error
 	if last.Kind == archive.Logical {
-		err = json.Unmarshal(last.Resume, &at)
+		err = json.Unmarshal(last.Resume, &backupEnd)
 	} else {
-		at.Replica = last.ReplicaID
-		at.Etag, err = lastEtag(d.restored)
+		backupEnd.Replica = last.ReplicaID
+		backupEnd.Etag, err = lastEtag(d.restored)
 	}
 	if err != nil {
 		return fmt.Errorf("find the last etag of %s: %w", d.FileName, err)
@@ -310,14 +310,14 @@ func (d *drill) compare(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case at.Replica != d.DB.ID():
+	case backupEnd.Replica != d.DB.ID():
 		d.unprovenReason = "another replica made the backup, so it cannot be compared with this one"
-	case current < at.Etag:
+	case current < backupEnd.Etag:
 		d.unprovenReason = "the backup is ahead of the database, so they cannot be compared"
 	case last.Kind == archive.Logical:
-		return d.compareItems(ctx, at.Etag)
+		return d.compareItems(ctx, backupEnd.Etag)
 	default:
-		return d.compareRows(ctx, at.Etag)
+		return d.compareRows(ctx, backupEnd.Etag)
 	}
 	return nil
 }
@@ -330,7 +330,7 @@ func lastEtag(db *database.DB) (etag int64, err error) {
 	return etag, err
 }
 
-func (d *drill) conclude(err error) {
+func (d *drill) summarize(err error) {
 	c := d.Compared
 	if d.unprovenReason == "" && c.Documents+c.Other == 0 && (d.Sampled || d.ChangedSince > 0 && c.Values == 0) {
 		d.unprovenReason = "all that was read of it has changed since, so nothing could be compared"
@@ -341,12 +341,12 @@ func (d *drill) conclude(err error) {
 	case d.unprovenReason != "":
 		d.Summary = fmt.Sprintf("Restored %s, but %s.", d.Point, d.unprovenReason)
 	default:
-		what := "Restored and checked"
+		action := "Restored and checked"
 		if d.Sampled {
-			what = fmt.Sprintf("Read a sample, 1/%d, of", sampleFraction)
+			action = fmt.Sprintf("Read a sample, 1/%d, of", sampleFraction)
 		}
 		d.Proven = true
 		d.Summary = fmt.Sprintf("%s %s. Equal to the database: %d documents, %d other items, %d attachment contents, %d compare-exchange values. Changed since, and not compared: %d.",
-			what, d.Point, c.Documents, c.Other, c.Attachments, c.Values, d.ChangedSince)
+			action, d.Point, c.Documents, c.Other, c.Attachments, c.Values, d.ChangedSince)
 	}
 }

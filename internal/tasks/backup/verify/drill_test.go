@@ -25,15 +25,15 @@ import (
 )
 
 // commandFunc adapts a function to database.Command.
-type command func(tx *storage.WriteTx, s *bundle.Store) error
+type commandFunc func(tx *storage.WriteTx, s *bundle.Store) error
 
-func (c command) Run(tx *storage.WriteTx, s *bundle.Store) error { return c(tx, s) }
-func (command) SizeBytes() int                                   { return 0 }
+func (c commandFunc) Run(tx *storage.WriteTx, s *bundle.Store) error { return c(tx, s) }
+func (commandFunc) SizeBytes() int                                   { return 0 }
 
-func (f *fixture) do(c command) { ok(f.t, f.db.Do(f.t.Context(), c)) }
+func (f *fixture) write(c commandFunc) { noError(f.t, f.db.Do(f.t.Context(), c)) }
 
-func (f *fixture) store(id, text string) {
-	f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+func (f *fixture) putDocument(id, text string) {
+	f.write(func(tx *storage.WriteTx, s *bundle.Store) error {
 		_, err := s.Put(tx, docstore.Put{ID: id, Data: must(jsondoc.Parse([]byte(text)))})
 		return err
 	})
@@ -41,14 +41,14 @@ func (f *fixture) store(id, text string) {
 
 func (f *fixture) backup(kind archive.Kind, full bool) *archive.Manifest {
 	if kind == archive.Logical {
-		return f.logical(full)
+		return f.takeLogicalBackup(full)
 	}
-	return f.snapshot(full)
+	return f.takeSnapshot(full)
 }
 
 func wantError[E error](t *testing.T, err error, phrase string) {
 	t.Helper()
-	if _, is := errors.AsType[E](err); !is || !strings.Contains(err.Error(), phrase) {
+	if _, ok := errors.AsType[E](err); !ok || !strings.Contains(err.Error(), phrase) {
 		t.Errorf("got %v, want a %T with %q", err, *new(E), phrase)
 	}
 }
@@ -61,26 +61,26 @@ func TestDrill_ReportsNoFalseMismatch(t *testing.T) {
 			f.cluster = backuptest.Cluster(t, "shop")
 			if testing.Short() {
 				backuptest.Configure(t, f.db)
-				f.change(30)
+				f.makeChanges(30)
 			} else {
 				backuptest.Fill(t, f.db, f.rng)
 			}
 			backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 10)
-			f.store("stays", `{}`)
+			f.putDocument("stays", `{}`)
 			f.backup(kind, true)
 			stats := must(f.db.Stats())
 			if r := f.mustProve(); r.Compared.Documents != stats.Documents.Documents || r.ChangedSince != 0 || r.Compared.Other == 0 || r.Sampled {
 				t.Fatalf("want an unsampled drill that compares all %d documents and some other rows, got %+v", stats.Documents.Documents, r)
 			}
-			f.change(20)
+			f.makeChanges(20)
 			f.backup(kind, false)
 			backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 5)
 			for range iterations("", 1, 4) {
-				f.change(20)
-				stop := f.keepWriting()
+				f.makeChanges(20)
+				stop := f.startWriter()
 				_, err := f.drill()
 				stop()
-				ok(t, err)
+				noError(t, err)
 			}
 			if r := f.mustProve(); r.ChangedSince == 0 {
 				t.Error(r.Summary)
@@ -90,7 +90,7 @@ func TestDrill_ReportsNoFalseMismatch(t *testing.T) {
 }
 
 // startWriter writes, deletes and purges in the background until stop is called.
-func (f *fixture) keepWriting() (stop func()) {
+func (f *fixture) startWriter() (stop func()) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	rng := rand.New(rand.NewPCG(f.rng.Uint64(), 0))
 	var wg sync.WaitGroup
@@ -98,7 +98,7 @@ func (f *fixture) keepWriting() (stop func()) {
 		for i := 0; i < iterations("", 10, 200) && ctx.Err() == nil; i++ {
 			err := backuptest.ChangeOnce(f.t.Context(), f.db, rng)
 			if err == nil && i%10 == 0 {
-				err = f.db.Do(f.t.Context(), command(func(tx *storage.WriteTx, s *bundle.Store) error {
+				err = f.db.Do(f.t.Context(), commandFunc(func(tx *storage.WriteTx, s *bundle.Store) error {
 					_, err := s.PurgeTombstones(tx, bundle.PurgeLimitsAt(1<<60), 1000)
 					return err
 				}))
@@ -113,20 +113,20 @@ func (f *fixture) keepWriting() (stop func()) {
 
 func TestDrill_AcceptsSplitCounterGroup(t *testing.T) {
 	f := newFixture(t, 1, false)
-	f.store("a", `{}`)
-	add := func(from, to int) {
+	f.putDocument("a", `{}`)
+	addCounters := func(from, to int) {
 		for i := from; i < to; i++ {
-			f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+			f.write(func(tx *storage.WriteTx, s *bundle.Store) error {
 				_, err := s.ChangeCounters(tx, "b", []counter.Op{{Kind: counter.Increment, Name: fmt.Sprintf("%0200d", i), Value: 1}})
 				return err
 			})
 		}
 	}
-	f.store("b", `{}`)
-	add(0, 1)
+	f.putDocument("b", `{}`)
+	addCounters(0, 1)
 	for i := 1; must(f.db.Stats()).Counters == 1; i++ { // until the group is split
-		f.snapshot(true)
-		add(i, i+1)
+		f.takeSnapshot(true)
+		addCounters(i, i+1)
 	}
 	if r := f.mustProve(); r.Compared.Documents != 1 || r.Compared.Other != 1 {
 		t.Error(r.Summary)
@@ -137,48 +137,48 @@ func TestDrill_AcceptsSplitCounterGroup(t *testing.T) {
 func TestDrill_FindsDifferences(t *testing.T) {
 	increment := func(by int64) func(*fixture) {
 		return func(f *fixture) {
-			f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+			f.write(func(tx *storage.WriteTx, s *bundle.Store) error {
 				_, err := s.ChangeCounters(tx, "a", []counter.Op{{Kind: counter.Increment, Name: "n", Value: by}})
 				return err
 			})
 		}
 	}
-	store := func(id, text string) func(*fixture) { return func(f *fixture) { f.store(id, text) } }
+	store := func(id, text string) func(*fixture) { return func(f *fixture) { f.putDocument(id, text) } }
 	remove := func(f *fixture) {
-		f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+		f.write(func(tx *storage.WriteTx, s *bundle.Store) error {
 			_, _, err := s.Delete(tx, "a", docstore.Any())
 			return err
 		})
 	}
-	skip := func(f *fixture) {
-		f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+	skipEtag := func(f *fixture) {
+		f.write(func(tx *storage.WriteTx, s *bundle.Store) error {
 			_, _, err := s.AllocateEtag(tx)
 			return err
 		})
 	}
 	c := backuptest.Cluster(t, "shop")
 	for _, test := range []struct {
-		kind         archive.Kind
-		real, copied func(*fixture)
-		want         string
+		kind               archive.Kind
+		onDatabase, onTwin func(*fixture)
+		want               string
 	}{
 		{archive.Snapshot, store("b", `{"N":1}`), store("b", `{"N":2}`), "its document with etag 2 differs"},
-		{archive.Snapshot, store("b", `{}`), skip, "it lacks the document with etag 2"},
-		{archive.Snapshot, skip, store("b", `{}`), "a document with etag 2 that the database did not have"},
-		{archive.Snapshot, remove, skip, "it lacks the tombstone"},
+		{archive.Snapshot, store("b", `{}`), skipEtag, "it lacks the document with etag 2"},
+		{archive.Snapshot, skipEtag, store("b", `{}`), "a document with etag 2 that the database did not have"},
+		{archive.Snapshot, remove, skipEtag, "it lacks the tombstone"},
 		{archive.Snapshot, increment(1), increment(2), "its counter group"},
 		{archive.Logical, store("b", `{"N":1}`), store("b", `{"N":2}`), "document with etag 2"},
-		{archive.Logical, store("b", `{}`), skip, "document with etag 2"},
+		{archive.Logical, store("b", `{}`), skipEtag, "document with etag 2"},
 		{archive.Logical, increment(1), increment(2), "counter group"},
 	} {
 		f, twin := newFixture(t, 1, false, stopClock), newFixture(t, 1, false, stopClock)
-		f.store("a", `{}`)
-		twin.store("a", `{}`)
-		test.real(f)
-		test.copied(twin)
+		f.putDocument("a", `{}`)
+		twin.putDocument("a", `{}`)
+		test.onDatabase(f)
+		test.onTwin(twin)
 		twin.target, twin.cluster = f.target, c
 		twin.backup(test.kind, true)
-		f.store("later", `{}`)
+		f.putDocument("later", `{}`)
 		_, err := f.drill()
 		wantError[*verify.MismatchError](t, err, test.want)
 	}
@@ -186,13 +186,13 @@ func TestDrill_FindsDifferences(t *testing.T) {
 
 func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 	f := newFixture(t, 2, false)
-	f.change(20)
+	f.makeChanges(20)
 	backuptest.AddIndexes(t, f.db)
 	backuptest.IndexDigest(t, f.db)
 	f.startLog()
-	m := f.snapshot(true)
-	f.change(5)
-	log := f.ship()
+	m := f.takeSnapshot(true)
+	f.makeChanges(5)
+	log := f.shipLog()
 	if r := f.mustProve(); r.Point.Tx != log.Last || r.Backup != m.ID {
 		t.Errorf("Drill() = %+v, want the snapshot and the last shipped transaction", r)
 	}
@@ -205,8 +205,8 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 		}
 		f.target.SetFile(name, before)
 	}
-	f.skip = func(no storage.PageNo) bool { return no > 8 }
-	f.snapshot(true)
+	f.omitPage = func(no storage.PageNo) bool { return no > 8 }
+	f.takeSnapshot(true)
 	if _, err := f.drill(); err == nil {
 		t.Error("Drill() succeeded for a backup without most of its pages, want an error")
 	}
@@ -214,15 +214,15 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 
 func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	f := newFixture(t, 1, false)
-	f.snapshot(true)
+	f.takeSnapshot(true)
 	f.mustProve() // an empty database cannot differ
-	f.store("a", `{}`)
-	f.snapshot(true)
+	f.putDocument("a", `{}`)
+	f.takeSnapshot(true)
 	other := backuptest.Open(t, f.temp, "other")
 	if r, err := f.drill(func(o *verify.DrillOptions) { o.DB = other }); err != nil || r.Proven || !strings.Contains(r.Summary, "another replica") {
 		t.Error(r.Summary)
 	}
-	f.store("a", `{}`)
+	f.putDocument("a", `{}`)
 	if r, err := f.drill(); err != nil || r.Proven || r.ChangedSince != 1 {
 		t.Error(r.Summary)
 	}
@@ -231,11 +231,11 @@ func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 func TestDrill_SixteenSamplesCoverEverything(t *testing.T) {
 	f := newFixture(t, 3, true)
 	for i := range 20 {
-		f.store(fmt.Sprint(i), `{}`)
+		f.putDocument(fmt.Sprint(i), `{}`)
 	}
-	f.change(iterations("", 5, 60))
-	f.snapshot(true)
-	whole := f.mustProve().Compared
+	f.makeChanges(iterations("", 5, 60))
+	f.takeSnapshot(true)
+	total := f.mustProve().Compared
 	var sum verify.Compared
 	for round := range 16 {
 		r, err := f.drill(func(o *verify.DrillOptions) { o.SampleAboveBytes, o.Round = 1, round })
@@ -244,20 +244,20 @@ func TestDrill_SixteenSamplesCoverEverything(t *testing.T) {
 		}
 		sum.Documents, sum.Other = sum.Documents+r.Compared.Documents, sum.Other+r.Compared.Other
 	}
-	if sum.Documents != whole.Documents || sum.Other != whole.Other {
-		t.Errorf("got %+v, want %+v", sum, whole)
+	if sum.Documents != total.Documents || sum.Other != total.Other {
+		t.Errorf("got %+v, want %+v", sum, total)
 	}
 }
 
 func TestDrill_StopsOnCancelOrTargetFailure(t *testing.T) {
 	f := newFixture(t, 4, false)
-	f.change(10)
-	f.snapshot(true)
-	ok(t, f.temp.MkdirAll(verify.ScratchDir("temp", owner)+"/copy/journals")) // left by a crash
+	f.makeChanges(10)
+	f.takeSnapshot(true)
+	noError(t, f.temp.MkdirAll(verify.ScratchDir("temp", owner)+"/copy/journals")) // left by a crash
 	for _, stage := range []string{"Restoring", "Checking", "Comparing"} {
 		ctx, cancel := context.WithCancel(t.Context())
-		r, err := verify.Drill(ctx, verify.DrillOptions{Target: f.target, Owner: owner, DB: f.db, FS: f.temp, TempDir: "temp", Progress: func(now string) {
-			if now == stage {
+		r, err := verify.Drill(ctx, verify.DrillOptions{Target: f.target, Owner: owner, DB: f.db, FS: f.temp, TempDir: "temp", Progress: func(current string) {
+			if current == stage {
 				cancel()
 			}
 		}})
@@ -267,9 +267,9 @@ func TestDrill_StopsOnCancelOrTargetFailure(t *testing.T) {
 		}
 	}
 	for no := range 3 {
-		m := f.target.Clone()
-		m.SetFaults(targettest.At(no, targettest.FailAfter))
-		if _, err := f.drill(func(o *verify.DrillOptions) { o.Target = m }); !errors.Is(err, targettest.ErrInjected) {
+		target := f.target.Clone()
+		target.SetFaults(targettest.At(no, targettest.FailAfter))
+		if _, err := f.drill(func(o *verify.DrillOptions) { o.Target = target }); !errors.Is(err, targettest.ErrInjected) {
 			t.Errorf("failure in call %d: Drill() = %v, want ErrInjected", no, err)
 		}
 	}
@@ -283,23 +283,23 @@ func stopClock(o *database.Options) {
 type smallDisk struct {
 	vfs.FS
 	free    int64
-	written func([]byte)
+	onWrite func([]byte)
 }
 
 func (d smallDisk) FreeBytes(string) (int64, bool) { return d.free, true }
 
 func (d smallDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := d.FS.Open(name, mode)
-	return watchedFile{f, d.written}, err
+	return watchedFile{f, d.onWrite}, err
 }
 
 type watchedFile struct {
 	vfs.File
-	written func([]byte)
+	onWrite func([]byte)
 }
 
 func (f watchedFile) WriteAt(b []byte, off int64) (int, error) {
-	f.written(b)
+	f.onWrite(b)
 	return f.File.WriteAt(b, off)
 }
 
@@ -308,9 +308,9 @@ func TestDrill_ChecksFreeSpaceAndWritesNoClearText(t *testing.T) {
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
 		f := newFixture(t, 1, true)
 		f.cluster = backuptest.Cluster(t, "shop")
-		f.store("a", `{"Text":"`+text+`"}`)
+		f.putDocument("a", `{"Text":"`+text+`"}`)
 		f.backup(kind, true)
-		disk := smallDisk{FS: f.temp, free: 1 << 30, written: func(b []byte) {
+		disk := smallDisk{FS: f.temp, free: 1 << 30, onWrite: func(b []byte) {
 			if bytes.Contains(b, []byte(text)) {
 				t.Errorf("a drill of a backup of kind %s writes clear text", kind)
 			}
@@ -331,7 +331,7 @@ func TestDrill_ComparesClusterValues(t *testing.T) {
 	f.cluster = backuptest.Cluster(t, "shop")
 	backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 30)
 	backuptest.ChangeCluster(t, twin, "shop", f.rng, 45)
-	f.snapshot(true)
+	f.takeSnapshot(true)
 	if r := f.mustProve(); r.Compared.Values == 0 {
 		t.Error(r.Summary)
 	}

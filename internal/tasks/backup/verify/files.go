@@ -73,32 +73,32 @@ func (r *Report) Err() error {
 // target could not be read, or that the key decrypts none of its backups. Backups and retention may
 // run concurrently.
 func Files(ctx context.Context, t objstore.Target, key *archive.Key, o Options) (Report, error) {
-	r := Report{Location: t.Location()}
-	c, err := o.list(ctx, t, key)
+	report := Report{Location: t.Location()}
+	catalog, err := o.list(ctx, t, key)
 	if err != nil {
-		return r, err
+		return report, err
 	}
-	found, err := o.Expect.checkCatalog(ctx, t, c)
+	found, err := o.Expect.checkCatalog(ctx, t, catalog)
 	if err != nil {
-		return r, err
+		return report, err
 	}
-	read, err := r.read(ctx, t, c, found, o)
+	readFindings, err := report.readFiles(ctx, t, catalog, found, o)
 	if err != nil {
-		return r, err
+		return report, err
 	}
-	if len(found)+len(read) > 0 {
+	if len(found)+len(readFindings) > 0 {
 		// A listing is not atomic, and retention may have been running. Report only the problems
 		// that a second listing confirms.
-		if c, err = o.list(ctx, t, key); err != nil {
-			return r, err
+		if catalog, err = o.list(ctx, t, key); err != nil {
+			return report, err
 		}
-		second, err := o.Expect.checkCatalog(ctx, t, c)
+		second, err := o.Expect.checkCatalog(ctx, t, catalog)
 		if err != nil {
-			return r, err
+			return report, err
 		}
-		r.add(c, confirmed(c, found, second, read))
+		report.addProblems(catalog, confirmFindings(catalog, found, second, readFindings))
 	}
-	return r, r.warn(c)
+	return report, report.addWarnings(catalog)
 }
 
 func (o *Options) list(ctx context.Context, t objstore.Target, key *archive.Key) (*archive.Catalog, error) {
@@ -110,7 +110,7 @@ func (o *Options) list(ctx context.Context, t objstore.Target, key *archive.Key)
 
 // hashedObjects returns all files whose hash is recorded in a manifest or in their name, sorted by
 // name.
-func objects(c *archive.Catalog) []archive.Object {
+func hashedObjects(c *archive.Catalog) []archive.Object {
 	var all []archive.Object
 	for _, b := range c.Backups {
 		all = append(all, b.Objects()...)
@@ -127,7 +127,7 @@ func objects(c *archive.Catalog) []archive.Object {
 	return slices.Compact(all)
 }
 
-func namesOf(findings []finding) map[string]bool {
+func findingNames(findings []finding) map[string]bool {
 	names := map[string]bool{}
 	for _, f := range findings {
 		names[f.Name] = true
@@ -135,8 +135,8 @@ func namesOf(findings []finding) map[string]bool {
 	return names
 }
 
-func (r *Report) read(ctx context.Context, t objstore.Target, c *archive.Catalog, known []finding, o Options) ([]finding, error) {
-	all, skip := objects(c), namesOf(known)
+func (r *Report) readFiles(ctx context.Context, t objstore.Target, c *archive.Catalog, known []finding, o Options) ([]finding, error) {
+	all, skip := hashedObjects(c), findingNames(known)
 	for _, file := range all {
 		r.TotalFiles, r.TotalBytes = r.TotalFiles+1, r.TotalBytes+file.Size
 	}
@@ -167,10 +167,10 @@ func (r *Report) read(ctx context.Context, t objstore.Target, c *archive.Catalog
 
 // confirmFindings returns the findings that both listings show, and the findings for files that
 // failed to read and are still needed.
-func confirmed(c *archive.Catalog, first, second, read []finding) []finding {
-	inFirst, inSecond, needed := namesOf(first), namesOf(second), objects(c)
+func confirmFindings(c *archive.Catalog, first, second, readFindings []finding) []finding {
+	inFirst, inSecond, needed := findingNames(first), findingNames(second), hashedObjects(c)
 	all := slices.DeleteFunc(second, func(f finding) bool { return !inFirst[f.Name] })
-	for _, f := range read {
+	for _, f := range readFindings {
 		if _, ok := slices.BinarySearchFunc(needed, f.Name, func(o archive.Object, name string) int { return cmp.Compare(o.Name, name) }); ok || inSecond[f.Name] {
 			all = append(all, f)
 		}
@@ -179,7 +179,7 @@ func confirmed(c *archive.Catalog, first, second, read []finding) []finding {
 	return slices.CompactFunc(all, func(a, b finding) bool { return a.Name == b.Name })
 }
 
-func (r *Report) add(c *archive.Catalog, findings []finding) {
+func (r *Report) addProblems(c *archive.Catalog, findings []finding) {
 	r.ProblemCount = len(findings)
 	for _, f := range findings[:min(len(findings), ProblemsMax)] {
 		p := Problem{File: f.Name, Damage: f.Damage, Affects: f.loss(c), Message: f.Error() + "."}
@@ -190,7 +190,7 @@ func (r *Report) add(c *archive.Catalog, findings []finding) {
 	}
 }
 
-func (r *Report) warn(c *archive.Catalog) error {
+func (r *Report) addWarnings(c *archive.Catalog) error {
 	unreadable := map[archive.ID]bool{}
 	for _, u := range c.Unreadable {
 		unreadable[u.ID] = true
@@ -202,10 +202,10 @@ func (r *Report) warn(c *archive.Catalog) error {
 		}
 		r.Warnings = append(r.Warnings, fmt.Sprintf("Not verified: %v.", u.Err))
 	}
-	for _, loose := range c.Loose {
-		if !unreadable[loose.ID] && !slices.ContainsFunc(c.Backups, func(b *archive.Backup) bool { return b.ID == loose.ID }) {
+	for _, unfinished := range c.Loose {
+		if !unreadable[unfinished.ID] && !slices.ContainsFunc(c.Backups, func(b *archive.Backup) bool { return b.ID == unfinished.ID }) {
 			r.Warnings = append(r.Warnings,
-				fmt.Sprintf("Backup %s has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
+				fmt.Sprintf("Backup %s has no manifest: it is not finished, or its manifest was deleted.", unfinished.ID))
 		}
 	}
 	if len(c.Backups) == 0 {

@@ -21,17 +21,17 @@ func newFullFixture(t *testing.T, encrypted bool) *fixture {
 	t.Helper()
 	f := newFixture(t, 1, encrypted)
 	f.cluster, f.expect.LogSince = backuptest.Cluster(t, "shop"), time.Now()
-	f.change(0)
+	f.makeChanges(0)
 	f.startLog()
 	for i := range 4 {
-		f.snapshot(i%3 == 0)
+		f.takeSnapshot(i%3 == 0)
 		if i < 2 {
-			f.logical(i == 0)
+			f.takeLogicalBackup(i == 0)
 		}
 		for range 2 {
-			f.change(0)
-			f.change(0)
-			f.ship()
+			f.makeChanges(0)
+			f.makeChanges(0)
+			f.shipLog()
 		}
 		backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 2)
 		f.shipCluster()
@@ -62,7 +62,7 @@ func (f *fixture) corrupt(b []byte, names []string) []byte {
 	return b
 }
 
-func TestFiles_FindsEachFault(t *testing.T) {
+func TestFiles_DetectsEachFault(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		f := newFullFixture(t, encrypted)
 		if r := f.verify(); r.Err() != nil || len(r.Warnings) > 0 || r.Files != r.TotalFiles || r.Files == 0 {
@@ -117,23 +117,23 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 	}
 
 	t.Run("cursor visits each file once", func(t *testing.T) {
-		whole, files, calls := f.verify(), 0, 0
+		fullReport, files, calls := f.verify(), 0, 0
 		o := verify.Options{Owner: &owner, BudgetBytes: 1}
 		for calls == 0 || o.Cursor != "" {
 			r := must(verify.Files(t.Context(), f.target, nil, o))
 			o.Cursor, files, calls = r.Cursor, files+r.Files, calls+1
 		}
-		if files != whole.Files || calls != files {
-			t.Errorf("read %d of %d files in %d calls, want all files, one per call", files, whole.Files, calls)
+		if files != fullReport.Files || calls != files {
+			t.Errorf("read %d of %d files in %d calls, want all files, one per call", files, fullReport.Files, calls)
 		}
 	})
 
 	t.Run("a bad download is not damage", func(t *testing.T) {
 		for _, fault := range []targettest.Fault{targettest.Flip, targettest.Lose, targettest.Stale, targettest.FailAfter} {
 			for no := 0; no < 40; no += 7 {
-				m := f.target.Clone()
-				m.SetFaults(targettest.At(no, fault))
-				if r, err := verify.Files(t.Context(), m, nil, verify.Options{Expect: f.expect}); r.Err() != nil ||
+				target := f.target.Clone()
+				target.SetFaults(targettest.At(no, fault))
+				if r, err := verify.Files(t.Context(), target, nil, verify.Options{Expect: f.expect}); r.Err() != nil ||
 					err != nil && !errors.Is(err, targettest.ErrInjected) {
 					t.Errorf("fault %d in call %d: damage = %v, error = %v; want no damage", fault, no, r.Err(), err)
 				}
@@ -147,14 +147,14 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 			plan.Rule{MinimumChains: 1, PointInTimeFor: time.Second},
 			plan.TaskInfo{Owner: owner, Timeline: f.timeline.Name()}, now).Files()
 		for no := 0; no < 45; no += 4 {
-			m := f.target.Clone()
-			m.SetFaults(func(c targettest.Call) targettest.Fault {
-				for i := 0; c.No == no && i < len(files)*(no+5)/45; i++ {
-					m.SetFile(files[min(i, len(files)-1)], nil)
+			target := f.target.Clone()
+			target.SetFaults(func(c targettest.Call) targettest.Fault {
+				for i := 0; c.Index == no && i < len(files)*(no+5)/45; i++ {
+					target.SetFile(files[min(i, len(files)-1)], nil)
 				}
 				return targettest.None
 			})
-			if r := must(verify.Files(t.Context(), m, nil, verify.Options{
+			if r := must(verify.Files(t.Context(), target, nil, verify.Options{
 				Expect: verify.Expect{Timeline: f.expect.Timeline, Tx: f.expect.Tx, LogSince: now},
 			})); r.Err() != nil || len(files) == 0 {
 				t.Errorf("deleting up to %d files during call %d: damage = %v, want none", len(files), no, r.Err())
@@ -166,12 +166,12 @@ func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 func TestFiles_AcceptsGapsAndRequiresKey(t *testing.T) {
 	f := newFixture(t, 1, true)
 	f.startLog()
-	f.snapshot(true)
+	f.takeSnapshot(true)
 	for range 2 {
-		f.change(3)
+		f.makeChanges(3)
 		f.startLog() // the log up to here is never shipped
-		f.change(3)
-		f.ship()
+		f.makeChanges(3)
+		f.shipLog()
 	}
 	if r := f.verify(); r.Err() != nil {
 		t.Error(r.Err())

@@ -35,7 +35,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func ok(t testing.TB, err error) {
+func noError(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -56,27 +56,27 @@ func iterations(variable string, short, normal int) int {
 
 // fixture is a database with a minimal backup writer into which a test can inject errors.
 type fixture struct {
-	t        testing.TB
-	rng      *mathrand.Rand
-	db       *database.DB
-	cluster  *cluster.Cluster // may be nil
-	target   *targettest.Memory
-	key      *archive.Key
-	temp     vfs.FS
-	timeline archive.Timeline
-	hold     *storage.LogHold
-	mark     *clusterdata.Mark
-	index    uint64
-	last     map[archive.Kind]*archive.Manifest
-	expect   verify.Expect
+	t             testing.TB
+	rng           *mathrand.Rand
+	db            *database.DB
+	cluster       *cluster.Cluster // may be nil
+	target        *targettest.Memory
+	key           *archive.Key
+	temp          vfs.FS
+	timeline      archive.Timeline
+	hold          *storage.LogHold
+	mark          *clusterdata.Mark
+	clusterIndex  uint64
+	lastManifests map[archive.Kind]*archive.Manifest
+	expect        verify.Expect
 	// omitPage selects pages to omit from a snapshot.
-	skip func(storage.PageNo) bool
+	omitPage func(storage.PageNo) bool
 }
 
-func newFixture(t testing.TB, seed uint64, encrypted bool, change ...func(*database.Options)) *fixture {
+func newFixture(t testing.TB, seed uint64, encrypted bool, configure ...func(*database.Options)) *fixture {
 	t.Helper()
-	f := &fixture{t: t, rng: mathrand.New(mathrand.NewPCG(seed, 0)), target: targettest.New(), temp: memfs.New(), last: map[archive.Kind]*archive.Manifest{}}
-	f.db = backuptest.Open(t, memfs.New(), "shop", append(change, func(o *database.Options) {
+	f := &fixture{t: t, rng: mathrand.New(mathrand.NewPCG(seed, 0)), target: targettest.New(), temp: memfs.New(), lastManifests: map[archive.Kind]*archive.Manifest{}}
+	f.db = backuptest.Open(t, memfs.New(), "shop", append(configure, func(o *database.Options) {
 		if encrypted {
 			f.key = archive.NewKey(&[archive.KeyBytes]byte{7})
 			o.Encryption = &storage.Encryption{
@@ -90,119 +90,119 @@ func newFixture(t testing.TB, seed uint64, encrypted bool, change ...func(*datab
 	return f
 }
 
-func (f *fixture) put(o archive.Object, b []byte) {
-	ok(f.t, archive.PutBytes(f.t.Context(), f.target, o, b, time.Time{}))
+func (f *fixture) putObject(o archive.Object, b []byte) {
+	noError(f.t, archive.PutBytes(f.t.Context(), f.target, o, b, time.Time{}))
 }
 
-func (f *fixture) source() clusterdata.Source {
+func (f *fixture) clusterSource() clusterdata.Source {
 	return clusterdata.Source{Cluster: f.cluster, Database: "shop", Encrypted: f.key != nil}
 }
 
-func (f *fixture) begin(kind archive.Kind, full bool) *archive.Manifest {
+func (f *fixture) beginBackup(kind archive.Kind, full bool) *archive.Manifest {
 	m := &archive.Manifest{Kind: kind, Owner: owner, Database: "shop", Node: "A", ReplicaID: f.db.ID(), Encrypted: f.key != nil}
 	// A synthetic time keeps the IDs in order, however fast the test runs.
 	now := f.timeline.ID.Time().Add(time.Duration(len(f.expect.Backups)) * time.Millisecond)
 	if full {
 		m.StartChain(now, nil)
 	} else {
-		m.Follow(f.last[kind], now, nil)
+		m.Follow(f.lastManifests[kind], now, nil)
 	}
 	return m
 }
 
-func (f *fixture) finish(m *archive.Manifest) *archive.Manifest {
+func (f *fixture) finishBackup(m *archive.Manifest) *archive.Manifest {
 	if m.Time = time.Now(); f.cluster != nil {
 		var b bytes.Buffer
 		w := archive.NewStreamWriter(&b, archive.Packing{Key: f.key})
-		m.ClusterIndex = must(clusterdata.Capture(f.source(), nil, 0, w)).Index()
+		m.ClusterIndex = must(clusterdata.Capture(f.clusterSource(), nil, 0, w)).Index()
 		s := must(w.Finish())
 		s.Name, m.Cluster = m.ClusterName(s), &s
-		f.put(s.Object, b.Bytes())
+		f.putObject(s.Object, b.Bytes())
 	}
-	ok(f.t, m.Put(f.t.Context(), f.target, f.key))
-	f.last[m.Kind], f.expect.Backups = m, append(f.expect.Backups, m.Name())
+	noError(f.t, m.Put(f.t.Context(), f.target, f.key))
+	f.lastManifests[m.Kind], f.expect.Backups = m, append(f.expect.Backups, m.Name())
 	return m
 }
 
-func (f *fixture) snapshot(full bool) *archive.Manifest {
-	m := f.begin(archive.Snapshot, full)
+func (f *fixture) takeSnapshot(full bool) *archive.Manifest {
+	m := f.beginBackup(archive.Snapshot, full)
 	var since storage.TxID
 	if !full {
-		since = f.last[archive.Snapshot].Documents.Start.Tx
+		since = f.lastManifests[archive.Snapshot].Documents.Start.Tx
 	}
 	for _, e := range f.db.Environments() {
 		if e.Env() != f.db.Env() {
-			index := f.export(m, e.Env(), 0)
+			index := f.exportEnv(m, e.Env(), 0)
 			index.Name = strconv.Itoa(len(m.Indexes))
 			m.Indexes = append(m.Indexes, *index)
 		}
 	}
-	m.Timeline, m.Documents = f.timeline.Name(), f.export(m, f.db.Env(), since)
-	return f.finish(m)
+	m.Timeline, m.Documents = f.timeline.Name(), f.exportEnv(m, f.db.Env(), since)
+	return f.finishBackup(m)
 }
 
-func (f *fixture) export(m *archive.Manifest, env *storage.Env, since storage.TxID) *archive.Environment {
-	x := must(env.Export())
-	defer x.Close()
+func (f *fixture) exportEnv(m *archive.Manifest, env *storage.Env, since storage.TxID) *archive.Environment {
+	export := must(env.Export())
+	defer export.Close()
 	e := &archive.Environment{
-		Identity: env.Identity(), Header: x.Header(), Since: since, Start: x.Start(), End: x.Start(), DataBytes: int64(x.Pages()) * archive.PageBytes,
+		Identity: env.Identity(), Header: export.Header(), Since: since, Start: export.Start(), End: export.Start(), DataBytes: int64(export.Pages()) * archive.PageBytes,
 	}
 	w, buf := archive.NewPartWriter(archive.Packing{Key: f.key}), make([]byte, archive.FrameBytes)
 	for done := false; !done; {
-		no, pages, err := x.Next(since, buf)
-		if done = errors.Is(err, io.EOF); !done && len(must(pages, err)) > 0 && (f.skip == nil || !f.skip(no)) {
-			ok(f.t, w.Add(no, pages))
+		no, pages, err := export.Next(since, buf)
+		if done = errors.Is(err, io.EOF); !done && len(must(pages, err)) > 0 && (f.omitPage == nil || !f.omitPage(no)) {
+			noError(f.t, w.Add(no, pages))
 		}
 		if w.Pages() >= 32 || done && w.Pages() > 0 {
 			part, b := w.Finish()
 			part.Name = m.PartName(part)
-			f.put(part.Object, b)
+			f.putObject(part.Object, b)
 			e.Parts = append(e.Parts, part)
 		}
 	}
 	log := archive.NewLogWriter(archive.Packing{Key: f.key})
-	for r, err := range x.Tail() {
-		ok(f.t, errors.Join(err, log.Add(r)))
+	for r, err := range export.Tail() {
+		noError(f.t, errors.Join(err, log.Add(r)))
 		e.End = r.LogPoint
 	}
 	if log.Bytes() > 0 {
 		tail, b := log.Finish()
 		tail.Name = m.TailName(tail)
-		f.put(tail.Object, b)
+		f.putObject(tail.Object, b)
 		e.Tail = append(e.Tail, tail)
 	}
 	return e
 }
 
-func (f *fixture) logical(full bool) *archive.Manifest {
-	m := f.begin(archive.Logical, full)
+func (f *fixture) takeLogicalBackup(full bool) *archive.Manifest {
+	m := f.beginBackup(archive.Logical, full)
 	var after logical.Point
 	if !full {
-		ok(f.t, json.Unmarshal(f.last[archive.Logical].Resume, &after))
+		noError(f.t, json.Unmarshal(f.lastManifests[archive.Logical].Resume, &after))
 	}
 	var b bytes.Buffer
 	w := archive.NewStreamWriter(&b, archive.Packing{Compression: archive.NoCompression, Key: f.key})
 	src := logical.Source{DB: f.db, Cluster: f.cluster, Holds: []string{"test"}, Encrypted: f.key != nil}
 	result := must(logical.Write(f.t.Context(), src, after, func(uint64) (io.Writer, error) { return w, nil }))
-	ok(f.t, logical.Advance(f.t.Context(), f.db, "test", result.Point))
+	noError(f.t, logical.Advance(f.t.Context(), f.db, "test", result.Point))
 	s := must(w.Finish())
 	s.Name, m.Export, m.Resume = m.ExportName(), &s, must(json.Marshal(result.Point))
-	f.put(s.Object, b.Bytes())
-	return f.finish(m)
+	f.putObject(s.Object, b.Bytes())
+	return f.finishBackup(m)
 }
 
 // startLog starts log shipping at the last commit.
 func (f *fixture) startLog() {
 	f.hold = must(f.db.Env().HoldLog("test", f.db.Env().LastCommit()))
-	ok(f.t, f.timeline.Put(f.t.Context(), f.target, f.key, time.Time{}))
+	noError(f.t, f.timeline.Put(f.t.Context(), f.target, f.key, time.Time{}))
 }
 
-func (f *fixture) ship() archive.LogFile {
+func (f *fixture) shipLog() archive.LogFile {
 	w := archive.NewLogWriter(archive.Packing{Key: f.key})
-	var at storage.LogPoint
+	var last storage.LogPoint
 	for r, err := range f.hold.Records() {
-		ok(f.t, errors.Join(err, w.Add(r)))
-		at = r.LogPoint
+		noError(f.t, errors.Join(err, w.Add(r)))
+		last = r.LogPoint
 	}
 	if w.Bytes() == 0 {
 		return archive.LogFile{}
@@ -210,32 +210,32 @@ func (f *fixture) ship() archive.LogFile {
 	file, b := w.Finish()
 	file.AfterGap = f.expect.Tx+1 != file.First
 	file.Name = f.timeline.LogName(file)
-	f.put(file.Object, b)
-	ok(f.t, f.hold.Advance(at))
-	f.expect.Timeline, f.expect.Tx = f.timeline.Name(), at.Tx
+	f.putObject(file.Object, b)
+	noError(f.t, f.hold.Advance(last))
+	f.expect.Timeline, f.expect.Tx = f.timeline.Name(), last.Tx
 	return file
 }
 
 func (f *fixture) shipCluster() {
 	var data bytes.Buffer
 	delta := f.mark != nil
-	if f.mark = must(clusterdata.Capture(f.source(), f.mark, 0, &data)); f.mark.Index() == f.index {
+	if f.mark = must(clusterdata.Capture(f.clusterSource(), f.mark, 0, &data)); f.mark.Index() == f.clusterIndex {
 		f.t.Fatal("the cluster has not changed")
 	}
 	file, b, err := f.timeline.PackCluster(archive.ClusterFile{
-		Index: f.mark.Index(), Previous: f.index, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx,
+		Index: f.mark.Index(), Previous: f.clusterIndex, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx,
 	},
 		data.Bytes(), archive.Packing{Key: f.key})
-	ok(f.t, err)
-	f.put(file.Object, b)
-	f.index, f.expect.ClusterIndex = file.Index, file.Index
+	noError(f.t, err)
+	f.putObject(file.Object, b)
+	f.clusterIndex, f.expect.ClusterIndex = file.Index, file.Index
 }
 
 // drill runs a drill, and checks that it leaves no files behind.
-func (f *fixture) drill(change ...func(*verify.DrillOptions)) (verify.DrillResult, error) {
+func (f *fixture) drill(configure ...func(*verify.DrillOptions)) (verify.DrillResult, error) {
 	f.t.Helper()
-	o := verify.DrillOptions{Target: f.target, Key: f.key, Owner: owner, DB: f.db, Cluster: f.source(), FS: f.temp, TempDir: "temp", BytesPerSecond: -1}
-	for _, c := range change {
+	o := verify.DrillOptions{Target: f.target, Key: f.key, Owner: owner, DB: f.db, Cluster: f.clusterSource(), FS: f.temp, TempDir: "temp", BytesPerSecond: -1}
+	for _, c := range configure {
 		c(&o)
 	}
 	r, err := verify.Drill(f.t.Context(), o)
@@ -245,9 +245,9 @@ func (f *fixture) drill(change ...func(*verify.DrillOptions)) (verify.DrillResul
 	return r, err
 }
 
-func (f *fixture) mustProve(change ...func(*verify.DrillOptions)) verify.DrillResult {
+func (f *fixture) mustProve(configure ...func(*verify.DrillOptions)) verify.DrillResult {
 	f.t.Helper()
-	r, _ := f.drill(change...)
+	r, _ := f.drill(configure...)
 	if !r.Proven {
 		f.t.Fatal(r.Summary)
 	}
@@ -255,7 +255,7 @@ func (f *fixture) mustProve(change ...func(*verify.DrillOptions)) verify.DrillRe
 }
 
 // makeChanges makes n random changes, some of which may do nothing, and one that is sure to commit.
-func (f *fixture) change(n int) {
+func (f *fixture) makeChanges(n int) {
 	backuptest.Change(f.t, f.db, f.rng, n)
-	f.store("changed", `{}`)
+	f.putDocument("changed", `{}`)
 }

@@ -32,19 +32,19 @@ type item struct {
 // compareItems compares the database with a restored logical backup that ends at backupEtag. The
 // restore has already checked the numbers of documents, revisions and conflicts against the backup,
 // so the copy has no extra items of these kinds.
-func (d *drill) compareItems(ctx context.Context, last int64) error {
-	kinds := bundle.KindsOf(bundle.Documents, bundle.Revisions, bundle.Conflicts, bundle.Counters, bundle.TimeSeries)
-	for after := int64(0); after < last; {
+func (d *drill) compareItems(ctx context.Context, backupEtag int64) error {
+	kinds := bundle.NewKinds(bundle.Documents, bundle.Revisions, bundle.Conflicts, bundle.Counters, bundle.TimeSeries)
+	for after := int64(0); after < backupEtag; {
 		var items []item
 		var lists [][]byte
 		var err error
-		after, err = visit(d.DB, after, last, kinds, func(tx *storage.ReadTx, c *bundle.Change) (err error) {
+		after, err = visitChanges(d.DB, after, backupEtag, kinds, func(tx *storage.ReadTx, c *bundle.Change) (err error) {
 			lists = appendAttachmentList(lists, c)
-			items, err = appendItems(items, d.DB.Store(), tx, c, last)
+			items, err = appendItems(items, d.DB.Store(), tx, c, backupEtag)
 			return err
 		})
 		for i := 0; err == nil && i < len(items); i++ {
-			err = d.compareItem(&items[i], last)
+			err = d.compareItem(&items[i], backupEtag)
 		}
 		if err == nil {
 			err = d.verifyContents(ctx, lists)
@@ -58,11 +58,11 @@ func (d *drill) compareItems(ctx context.Context, last int64) error {
 	return err
 }
 
-func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change, last int64) ([]item, error) {
+func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change, backupEtag int64) ([]item, error) {
 	it := item{rowID: rowID{c.Etag, c.Kind}}
 	if c.Kind != bundle.Counters && c.Kind != bundle.TimeSeries {
 		doc, err := s.ChangeFeed().DocumentOfRow(tx, &c.Row)
-		it.id, it.name, it.sum = doc.ID, doc.ChangeVector, sumOfDocument(c.Kind, &doc)
+		it.id, it.name, it.sum = doc.ID, doc.ChangeVector, hashDocument(c.Kind, &doc)
 		return append(items, it), err
 	}
 	key, _, _ := bytes.Cut(c.Row.Field(0), []byte{0}) // both kinds of row begin with the document's ID
@@ -73,7 +73,7 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 		return items, nil
 	}
-	if err != nil || !ok || doc.Etag > last {
+	if err != nil || !ok || doc.Etag > backupEtag {
 		return items, err
 	}
 	var names []string
@@ -90,7 +90,7 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 		}
 	}
 	for _, it.name = range names {
-		if it.sum, err = it.sumIn(s, tx); err != nil {
+		if it.sum, err = it.computeHash(s, tx); err != nil {
 			return nil, err
 		}
 		items = append(items, it)
@@ -99,21 +99,21 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 }
 
 // compareItem compares an item with its counterpart in the restored copy.
-func (d *drill) compareItem(it *item, last int64) error {
+func (d *drill) compareItem(it *item, backupEtag int64) error {
 	var sum xxh3.Uint128
 	err := d.restored.View(func(tx *storage.ReadTx) (err error) {
-		sum, err = it.sumIn(d.restored.Store(), tx)
+		sum, err = it.computeHash(d.restored.Store(), tx)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	if sum == it.sum {
-		d.count(it.kind)
+		d.countEqual(it.kind)
 		return nil
 	}
 	if it.kind == bundle.TimeSeries {
-		if changed, err := d.seriesChanged(it, last); changed || err != nil {
+		if changed, err := d.seriesChanged(it, backupEtag); changed || err != nil {
 			return err
 		}
 	}
@@ -126,7 +126,7 @@ func (d *drill) compareItem(it *item, last int64) error {
 func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 	upTo, err := lastEtag(d.DB)
 	for err == nil && !changed && after < upTo {
-		after, err = visit(d.DB, after, upTo, bundle.KindsOf(bundle.TimeSeries, bundle.DeletedRanges), func(_ *storage.ReadTx, c *bundle.Change) error {
+		after, err = visitChanges(d.DB, after, upTo, bundle.NewKinds(bundle.TimeSeries, bundle.DeletedRanges), func(_ *storage.ReadTx, c *bundle.Change) error {
 			id, name, _ := seriesrow.SplitSeriesKey(c.Row.Field(seriesrow.FieldSeriesKey))
 			changed = changed || id == it.id && name == it.name
 			return nil
@@ -137,7 +137,7 @@ func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 
 // computeHash returns the hash of the item in the given store, or zero if the store does not have
 // it.
-func (it *item) sumIn(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
+func (it *item) computeHash(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
 	switch it.kind {
 	case bundle.Counters:
 		c, ok, err := s.Counter(tx, it.id, it.name)
@@ -146,20 +146,20 @@ func (it *item) sumIn(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err err
 		}
 		return sum, err
 	case bundle.TimeSeries:
-		return it.sumOfEntries(s, tx)
+		return it.hashEntries(s, tx)
 	case bundle.Revisions:
-		if doc, ok, err := s.RevisionAt(tx, it.name); err != nil || ok && sumOfDocument(it.kind, &doc) == it.sum {
+		if doc, ok, err := s.RevisionAt(tx, it.name); err != nil || ok && hashDocument(it.kind, &doc) == it.sum {
 			return it.sum, err
 		}
 		for doc, err := range s.Revisions(tx, it.id) { // several revisions can have the same change vector
-			if err != nil || sumOfDocument(it.kind, &doc) == it.sum {
+			if err != nil || hashDocument(it.kind, &doc) == it.sum {
 				return it.sum, err
 			}
 		}
 	case bundle.Conflicts:
 		for v, err := range s.Versions(tx, it.id) {
 			if err != nil || v.ChangeVector == it.name {
-				return sumOfDocument(it.kind, &v.Document), err
+				return hashDocument(it.kind, &v.Document), err
 			}
 		}
 	default:
@@ -167,12 +167,12 @@ func (it *item) sumIn(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err err
 		if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict || !ok && err == nil {
 			return sum, nil
 		}
-		return sumOfDocument(it.kind, &doc), err
+		return hashDocument(it.kind, &doc), err
 	}
 	return sum, nil
 }
 
-func (it *item) sumOfEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
+func (it *item) hashEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
 	view, _, ok, err := s.Series(tx, it.id, it.name)
 	if err != nil || !ok {
 		return sum, err
@@ -196,7 +196,7 @@ func (it *item) sumOfEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, 
 	return sum, nil
 }
 
-func sumOfDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
+func hashDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
 	h := xxh3.New()
 	fmt.Fprintf(h, "%q %s %d ", strings.ToLower(d.ID), d.ChangeVector, d.LastModified.UnixNano())
 	// The loser of a conflict is stored under the winner's collection, but a restore stores it

@@ -14,7 +14,7 @@ const (
 	visitRowsMax   = 2048    // rows that visitChanges reads in one transaction: about a millisecond
 	visitBytesMax  = 8 << 20 // bytes of rows or decrypted pages at which visitChanges stops earlier
 	// attachment hashes remembered as verified; beyond this, some contents are read twice
-	contentsMax = 1 << 20
+	verifiedHashesMax = 1 << 20
 	// kept free, plus a tenth of the copy's size, as the database may be on the same disk
 	reserveBytes = 256 << 20
 )

@@ -22,7 +22,7 @@ var kindNames = map[bundle.Kind]string{
 
 // visitChanges calls read for the changes with etags in (after, upTo], as many as fit in one short
 // transaction. It returns the etag that it reached.
-func visit(
+func visitChanges(
 	db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*storage.ReadTx, *bundle.Change) error,
 ) (reached int64, err error) {
 	reached = upTo
@@ -63,14 +63,14 @@ type rowDigest struct {
 // digestRow returns the digest of a row. The hash omits the three parts that the database changes
 // without a new etag: the flag that marks a document's expiration as tracked, the attachments of a
 // conflicting version, and the counters that move out of a group when it is split.
-func digestOf(h *xxh3.Hasher, c *bundle.Change) rowDigest {
+func digestRow(h *xxh3.Hasher, c *bundle.Change) rowDigest {
 	d := rowDigest{rowID: rowID{c.Etag, c.Kind}}
 	h.Reset()
 	for i := range c.Row.Fields() {
 		field := c.Row.Field(i)
 		switch {
 		case c.Kind == bundle.Documents && i == docrow.FieldFlags && len(field) > 0:
-			_, _ = h.Write([]byte{field[0] &^ byte(docrow.Dated>>24)})
+			_, _ = h.Write([]byte{field[0] &^ byte(docrow.HasSchedule>>24)})
 			field = field[1:]
 		case c.Kind == bundle.Conflicts && i == docrow.FieldFlags, c.Kind == bundle.Counters && i == countrow.FieldFirst:
 			continue
@@ -100,13 +100,13 @@ func (d rowDigest) matches(copied rowDigest) bool {
 }
 
 // compareRows compares the database with a restored snapshot that ends at backupEtag.
-func (d *drill) compareRows(ctx context.Context, last int64) error {
+func (d *drill) compareRows(ctx context.Context, backupEtag int64) error {
 	if !d.Sampled {
-		return d.compareWindow(ctx, 0, last, last)
+		return d.compareWindow(ctx, 0, backupEtag, backupEtag)
 	}
-	window := min(max(last/(16*sampleFraction), 1), windowEtagsMax)
-	for after := int64(uint(d.Round)%sampleFraction) * window; after < last; after += sampleFraction * window {
-		if err := d.compareWindow(ctx, after, min(after+window, last), last); err != nil {
+	window := min(max(backupEtag/(16*sampleFraction), 1), windowEtagsMax)
+	for after := int64(uint(d.Round)%sampleFraction) * window; after < backupEtag; after += sampleFraction * window {
+		if err := d.compareWindow(ctx, after, min(after+window, backupEtag), backupEtag); err != nil {
 			return err
 		}
 	}
@@ -115,13 +115,13 @@ func (d *drill) compareRows(ctx context.Context, last int64) error {
 
 // compareWindow compares the rows with etags in (after, upTo]. It reads the copy first, and never
 // during a transaction on the running database, because the copy is throttled and may be remote.
-func (d *drill) compareWindow(ctx context.Context, after, upTo, last int64) error {
+func (d *drill) compareWindow(ctx context.Context, after, upTo, backupEtag int64) error {
 	h, copied := xxh3.New(), map[rowID]rowDigest{}
 	for after < upTo {
 		clear(copied)
 		var lists [][]byte
-		reached, err := visit(d.restored, after, upTo, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error {
-			row := digestOf(h, c)
+		reached, err := visitChanges(d.restored, after, upTo, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error {
+			row := digestRow(h, c)
 			if c.Kind == bundle.Documents {
 				row.id = string(c.Row.Field(docrow.FieldKey))
 			}
@@ -129,10 +129,10 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, last int64) erro
 			return nil
 		})
 		for err == nil && after < reached {
-			after, err = visit(d.DB, after, reached, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error { return d.matchRow(copied, digestOf(h, c)) })
+			after, err = visitChanges(d.DB, after, reached, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error { return d.matchRow(copied, digestRow(h, c)) })
 		}
 		if err == nil {
-			err = d.checkUnmatched(copied, last)
+			err = d.checkUnmatched(copied, backupEtag)
 		}
 		if err == nil {
 			err = d.verifyContents(ctx, lists)
@@ -155,11 +155,11 @@ func (d *drill) matchRow(copied map[rowID]rowDigest, row rowDigest) error {
 		return mismatchf("its %s with etag %d differs from the database's", kindNames[row.kind], row.etag)
 	}
 	delete(copied, row.rowID)
-	d.count(row.kind)
+	d.countEqual(row.kind)
 	return nil
 }
 
-func (d *drill) count(kind bundle.Kind) {
+func (d *drill) countEqual(kind bundle.Kind) {
 	if kind == bundle.Documents {
 		d.Compared.Documents++
 	} else {
@@ -170,7 +170,7 @@ func (d *drill) count(kind bundle.Kind) {
 // checkUnmatched checks the rows that only the copy has. For a document, the running database must
 // have written or deleted it after the backup. Other rows can disappear without a tombstone, as
 // purged revisions do, but only if the database has committed since the backup.
-func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, last int64) error {
+func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, backupEtag int64) error {
 	d.ChangedSince += int64(len(unmatched))
 	commit := d.restored.Env().LastCommit()
 	for _, row := range unmatched {
@@ -181,7 +181,7 @@ func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, last int64) error 
 			continue
 		}
 		err := d.DB.View(func(tx *storage.ReadTx) error {
-			written, err := writtenAfter(d.DB.Store(), tx, row.id, last)
+			written, err := isWrittenAfter(d.DB.Store(), tx, row.id, backupEtag)
 			if err == nil && !written {
 				return mismatchf("it has a document with etag %d that the database did not have", row.etag)
 			}
@@ -195,7 +195,7 @@ func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, last int64) error 
 }
 
 // isWrittenAfter reports whether a document was, or may have been, written or deleted after etag.
-func writtenAfter(s *bundle.Store, tx storage.Tx, id string, etag int64) (bool, error) {
+func isWrittenAfter(s *bundle.Store, tx storage.Tx, id string, etag int64) (bool, error) {
 	for _, err := range s.Versions(tx, id) {
 		return true, err
 	}

@@ -19,19 +19,19 @@ func TestDigest_IgnoresOnlyFlagsThatChangeWithoutAnEtag(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return digestOf(xxh3.New(), &bundle.Change{Kind: kind, Row: r})
+		return digestRow(xxh3.New(), &bundle.Change{Kind: kind, Row: r})
 	}
 	for _, c := range []struct {
-		kind  bundle.Kind
-		flags docrow.Flags
-		same  bool
+		kind      bundle.Kind
+		flags     docrow.Flags
+		wantMatch bool
 	}{
-		{bundle.Documents, docrow.Dated, true},
+		{bundle.Documents, docrow.HasSchedule, true},
 		{bundle.Documents, docrow.HasRevisions, false},
-		{bundle.Revisions, docrow.Dated, false},
+		{bundle.Revisions, docrow.HasSchedule, false},
 		{bundle.Conflicts, docrow.HasRevisions, true},
 	} {
-		if got := digest(c.kind, c.flags).matches(digest(c.kind, 0)); got != c.same {
+		if got := digest(c.kind, c.flags).matches(digest(c.kind, 0)); got != c.wantMatch {
 			t.Errorf("%+v: matches() = %t, want wantMatch", c, got)
 		}
 	}

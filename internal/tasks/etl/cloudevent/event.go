@@ -38,52 +38,52 @@ type Event struct {
 type Builder struct {
 	source string
 	// distinguishes this transform's event IDs from the event IDs of the task's other transforms
-	suffix   string
-	deletes  []etldef.Queue // the queues that receive deletes
-	noScript bool           // there is no script, so a document goes to the queue named after its collection
+	idSuffix     string
+	deleteQueues []etldef.Queue // the queues that receive deletes
+	noScript     bool           // there is no script, so a document goes to the queue named after its collection
 }
 
 // NewBuilder returns the Builder for a destination. The error is of kind fault.Invalid.
 func NewBuilder(o load.Options) (*Builder, error) {
-	m := &Builder{source: o.Source, noScript: strings.TrimSpace(o.Transform.Script) == ""}
+	builder := &Builder{source: o.Source, noScript: strings.TrimSpace(o.Transform.Script) == ""}
 	if all := o.Definition.Transforms; len(all) > 0 && all[0].Name != o.Transform.Name {
-		m.suffix = "/" + url.PathEscape(o.Transform.Name)
+		builder.idSuffix = "/" + url.PathEscape(o.Transform.Name)
 	}
 	for i, q := range o.Definition.Queues {
 		if q.SendDeletes && q.DeleteProcessedDocuments {
 			return nil, Invalidf("Queues[%d]: use either SendDeletes or DeleteProcessedDocuments: with both, a delete would follow each message",
 				i)
 		}
-		if at := slices.IndexFunc(o.Targets, func(name string) bool { return strings.EqualFold(name, q.Name) }); at >= 0 {
-			q.Name = o.Targets[at] // brokers are case-sensitive, but definitions are not
+		if target := slices.IndexFunc(o.Targets, func(name string) bool { return strings.EqualFold(name, q.Name) }); target >= 0 {
+			q.Name = o.Targets[target] // brokers are case-sensitive, but definitions are not
 		} else if !o.AnyTarget {
 			continue
 		}
 		if q.SendDeletes {
-			m.deletes = append(m.deletes, q)
+			builder.deleteQueues = append(builder.deleteQueues, q)
 		}
 	}
-	return m, nil
+	return builder, nil
 }
 
 // Events returns the events of a batch in order. It is deterministic. check returns the reason why
 // the broker would reject an event. The error is a *load.RefusedError.
-func (bu *Builder) Events(b *load.Batch, check func(*Event) error) ([]Event, error) {
-	events, refused := make([]Event, 0, len(b.Changes)), Refusals{}
-	for i := range b.Changes {
-		c, first := &b.Changes[i], len(events)
+func (b *Builder) Events(batch *load.Batch, check func(*Event) error) ([]Event, error) {
+	events, refused := make([]Event, 0, len(batch.Changes)), Refusals{}
+	for i := range batch.Changes {
+		c, first := &batch.Changes[i], len(events)
 		for _, row := range c.Rows {
 			events = append(events, Event{
 				Target: row.Target, RoutingKey: row.RoutingKey, Body: row.Body.Text(), Attributes: row.Attributes,
 			})
 		}
 		if c.Deleted {
-			events = bu.appendDeletes(events, c)
+			events = b.appendDeletes(events, c)
 		}
 		for n := range events[first:] {
 			e := &events[first+n]
 			e.Change = i
-			bu.complete(e, c, n)
+			b.fillDefaults(e, c, n)
 			if err := cmp.Or(e.checkSize(), check(e)); err != nil {
 				refused[i] = err
 			}
@@ -92,9 +92,9 @@ func (bu *Builder) Events(b *load.Batch, check func(*Event) error) ([]Event, err
 	return events, refused.Err(false)
 }
 
-func (bu *Builder) appendDeletes(events []Event, c *load.Change) []Event {
-	for _, q := range bu.deletes {
-		if bu.noScript {
+func (b *Builder) appendDeletes(events []Event, c *load.Change) []Event {
+	for _, q := range b.deleteQueues {
+		if b.noScript {
 			if !strings.EqualFold(q.Name, c.Collection) {
 				continue
 			}
@@ -110,12 +110,12 @@ func (bu *Builder) appendDeletes(events []Event, c *load.Change) []Event {
 }
 
 // fillDefaults fills in the attributes that the script has not set, for the nth event of a change.
-func (bu *Builder) complete(e *Event, c *load.Change, nth int) {
-	id := c.ChangeVector + bu.suffix
+func (b *Builder) fillDefaults(e *Event, c *load.Change, nth int) {
+	id := c.ChangeVector + b.idSuffix
 	if nth > 0 {
 		id += "#" + strconv.Itoa(nth)
 	}
-	e.ID, e.Type, e.Source, e.PartitionKey = cmp.Or(e.ID, id), cmp.Or(e.Type, PutType), cmp.Or(e.Source, bu.source), cmp.Or(e.PartitionKey, c.ID)
+	e.ID, e.Type, e.Source, e.PartitionKey = cmp.Or(e.ID, id), cmp.Or(e.Type, PutType), cmp.Or(e.Source, b.source), cmp.Or(e.PartitionKey, c.ID)
 	if e.Time.IsZero() {
 		e.Time = c.LastModified
 	}
@@ -134,9 +134,9 @@ type Header struct{ Name, Value string }
 
 // Headers returns the non-empty attributes of e, with prefix added to each name.
 func (e *Event) Headers(prefix string) []Header {
-	at := ""
+	timestamp := ""
 	if !e.Time.IsZero() {
-		at = e.Time.UTC().Format(time.RFC3339Nano)
+		timestamp = e.Time.UTC().Format(time.RFC3339Nano)
 	}
 	headers := make([]Header, 0, 8)
 	for _, h := range [...]Header{
@@ -144,7 +144,7 @@ func (e *Event) Headers(prefix string) []Header {
 		{"id", e.ID},
 		{"source", e.Source},
 		{"type", e.Type},
-		{"time", at},
+		{"time", timestamp},
 		{"partitionkey", e.PartitionKey},
 		{"dataschema", e.DataSchema},
 		{"subject", e.Subject},

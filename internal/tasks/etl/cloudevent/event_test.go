@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-func TestEvents(t *testing.T) {
+func TestEvents_SetsIDsRoutesDeletesAndLimitsSize(t *testing.T) {
 	body, _ := jsondoc.Parse([]byte(`{}`))
 	batch := &load.Batch{Changes: []load.Change{
 		{
@@ -25,13 +25,13 @@ func TestEvents(t *testing.T) {
 		},
 		{ID: "orders/2", Collection: "Orders", ChangeVector: "A:2", Deleted: true, Replaces: true},
 	}}
-	f := func(o load.Options, want ...string) {
+	wantEvents := func(o load.Options, want ...string) {
 		t.Helper()
-		m, err := cloudevent.NewBuilder(o)
+		builder, err := cloudevent.NewBuilder(o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		events, err := m.Events(batch, func(*cloudevent.Event) error { return nil })
+		events, err := builder.Events(batch, func(*cloudevent.Event) error { return nil })
 		var got []string
 		for _, e := range events {
 			got = append(got, fmt.Sprint(e.Target, " ", e.ID, " ", e.PartitionKey, " ", strings.TrimPrefix(e.Type, "ravendb.etl.")))
@@ -43,17 +43,17 @@ func TestEvents(t *testing.T) {
 	puts := []string{"a A:1 orders/1 put", "a A:1#1 orders/1 put", "b own k put"}
 	first, second := etldef.Transform{Name: "first", Script: "1"}, etldef.Transform{Name: "2 nd", Script: "1"}
 	def := etldef.Definition{Transforms: []etldef.Transform{first, second}}
-	f(load.Options{Definition: def, Transform: first}, puts...)
-	f(load.Options{Definition: def, Transform: second}, "a A:1/2%20nd orders/1 put", "a A:1/2%20nd#1 orders/1 put", "b own k put")
+	wantEvents(load.Options{Definition: def, Transform: first}, puts...)
+	wantEvents(load.Options{Definition: def, Transform: second}, "a A:1/2%20nd orders/1 put", "a A:1/2%20nd#1 orders/1 put", "b own k put")
 
 	// Deletes go to the queues that have SendDeletes set and that the script can name.
 	def.Queues = []etldef.Queue{{Name: "A", SendDeletes: true}, {Name: "b"}, {Name: "orders", SendDeletes: true}}
-	f(load.Options{Definition: def, Transform: first, Targets: []string{"a", "b"}}, append(puts, "a A:2 orders/2 delete")...)
-	f(load.Options{Definition: def, Transform: etldef.Transform{Name: "first"}, AnyTarget: true}, append(puts, "Orders A:2 orders/2 delete")...)
+	wantEvents(load.Options{Definition: def, Transform: first, Targets: []string{"a", "b"}}, append(puts, "a A:2 orders/2 delete")...)
+	wantEvents(load.Options{Definition: def, Transform: etldef.Transform{Name: "first"}, AnyTarget: true}, append(puts, "Orders A:2 orders/2 delete")...)
 
-	m, _ := cloudevent.NewBuilder(load.Options{})
+	builder, _ := cloudevent.NewBuilder(load.Options{})
 	batch.Changes[0].Rows[1].Attributes.Subject = strings.Repeat("x", 1<<16)
-	_, err := m.Events(batch, func(*cloudevent.Event) error { return nil })
+	_, err := builder.Events(batch, func(*cloudevent.Event) error { return nil })
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 || refused.Changes[0] == nil {
 		t.Errorf("Events() with long attributes = %v, want the first change refused", err)
 	}

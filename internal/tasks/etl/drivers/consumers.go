@@ -7,12 +7,12 @@ import (
 
 // Consumers returns the brokers from which the queue sinks of this build can read.
 func Consumers() consume.Drivers {
-	all, b := consume.Drivers{}, any(build{})
-	if with, ok := b.(interface{ kafkaConsumer() consume.Driver }); ok {
-		all[load.Kafka] = with.kafkaConsumer()
+	all, b := consume.Drivers{}, any(includedDrivers{})
+	if provider, ok := b.(interface{ kafkaConsumer() consume.Driver }); ok {
+		all[load.Kafka] = provider.kafkaConsumer()
 	}
-	if with, ok := b.(interface{ rabbitmqConsumer() consume.Driver }); ok {
-		all[load.RabbitMQ] = with.rabbitmqConsumer()
+	if provider, ok := b.(interface{ rabbitmqConsumer() consume.Driver }); ok {
+		all[load.RabbitMQ] = provider.rabbitmqConsumer()
 	}
 	return all
 }

@@ -6,34 +6,34 @@ import "github.com/rookerydb/rookery/internal/tasks/etl/load"
 // build tag can exclude:
 //
 //	func (includedDrivers) kafka() load.Driver { return kafka.NewDestination }
-type build struct{}
+type includedDrivers struct{}
 
 // All returns the destinations of this build.
 func All() load.Drivers {
-	all, b := load.Drivers{}, any(build{})
-	if with, ok := b.(interface{ rookery() load.Driver }); ok {
-		all[load.Rookery] = with.rookery()
+	all, b := load.Drivers{}, any(includedDrivers{})
+	if provider, ok := b.(interface{ rookery() load.Driver }); ok {
+		all[load.Rookery] = provider.rookery()
 	}
-	if with, ok := b.(interface{ postgres() load.Driver }); ok {
-		all[load.PostgreSQL] = with.postgres()
+	if provider, ok := b.(interface{ postgres() load.Driver }); ok {
+		all[load.PostgreSQL] = provider.postgres()
 	}
-	if with, ok := b.(interface{ mysql() load.Driver }); ok {
-		all[load.MySQL] = with.mysql()
+	if provider, ok := b.(interface{ mysql() load.Driver }); ok {
+		all[load.MySQL] = provider.mysql()
 	}
-	if with, ok := b.(interface{ sqlserver() load.Driver }); ok {
-		all[load.SQLServer] = with.sqlserver()
+	if provider, ok := b.(interface{ sqlserver() load.Driver }); ok {
+		all[load.SQLServer] = provider.sqlserver()
 	}
-	if with, ok := b.(interface{ parquet() load.Driver }); ok {
-		all[load.Parquet] = with.parquet()
+	if provider, ok := b.(interface{ parquet() load.Driver }); ok {
+		all[load.Parquet] = provider.parquet()
 	}
-	if with, ok := b.(interface{ elasticsearch() load.Driver }); ok {
-		all[load.Elasticsearch] = with.elasticsearch()
+	if provider, ok := b.(interface{ elasticsearch() load.Driver }); ok {
+		all[load.Elasticsearch] = provider.elasticsearch()
 	}
-	if with, ok := b.(interface{ kafka() load.Driver }); ok {
-		all[load.Kafka] = with.kafka()
+	if provider, ok := b.(interface{ kafka() load.Driver }); ok {
+		all[load.Kafka] = provider.kafka()
 	}
-	if with, ok := b.(interface{ rabbitmq() load.Driver }); ok {
-		all[load.RabbitMQ] = with.rabbitmq()
+	if provider, ok := b.(interface{ rabbitmq() load.Driver }); ok {
+		all[load.RabbitMQ] = provider.rabbitmq()
 	}
 	return all
 }

@@ -5,4 +5,4 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-func (build) elasticsearch() load.Driver { return elasticsearch.New }
+func (includedDrivers) elasticsearch() load.Driver { return elasticsearch.New }

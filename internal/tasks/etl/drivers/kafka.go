@@ -8,6 +8,6 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-func (build) kafka() load.Driver { return kafka.NewDestination }
+func (includedDrivers) kafka() load.Driver { return kafka.NewDestination }
 
-func (build) kafkaConsumer() consume.Driver { return kafka.NewConsumer }
+func (includedDrivers) kafkaConsumer() consume.Driver { return kafka.NewConsumer }

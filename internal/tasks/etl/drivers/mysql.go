@@ -7,4 +7,4 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/mysql"
 )
 
-func (build) mysql() load.Driver { return mysql.New }
+func (includedDrivers) mysql() load.Driver { return mysql.New }

@@ -7,4 +7,4 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/parquet"
 )
 
-func (build) parquet() load.Driver { return parquet.New }
+func (includedDrivers) parquet() load.Driver { return parquet.New }

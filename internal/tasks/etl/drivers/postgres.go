@@ -7,4 +7,4 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/postgres"
 )
 
-func (build) postgres() load.Driver { return postgres.New }
+func (includedDrivers) postgres() load.Driver { return postgres.New }

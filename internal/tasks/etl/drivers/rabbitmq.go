@@ -8,6 +8,6 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-func (build) rabbitmq() load.Driver { return rabbitmq.NewDestination }
+func (includedDrivers) rabbitmq() load.Driver { return rabbitmq.NewDestination }
 
-func (build) rabbitmqConsumer() consume.Driver { return rabbitmq.NewConsumer }
+func (includedDrivers) rabbitmqConsumer() consume.Driver { return rabbitmq.NewConsumer }

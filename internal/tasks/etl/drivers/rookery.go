@@ -5,4 +5,4 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/rookery"
 )
 
-func (build) rookery() load.Driver { return rookery.New }
+func (includedDrivers) rookery() load.Driver { return rookery.New }

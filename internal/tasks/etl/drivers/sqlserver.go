@@ -7,4 +7,4 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sqlserver"
 )
 
-func (build) sqlserver() load.Driver { return sqlserver.New }
+func (includedDrivers) sqlserver() load.Driver { return sqlserver.New }

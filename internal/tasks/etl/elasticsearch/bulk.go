@@ -18,29 +18,29 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 	d.version++
 	r, refused := batch.(rendered), map[int]error{}
 	for _, name := range slices.Sorted(maps.Keys(r)) {
-		w := r[name]
-		field, err := d.prepare(ctx, w.index)
+		ops := r[name]
+		field, err := d.prepare(ctx, ops.index)
 		if err != nil {
 			return err
 		}
-		if err := d.send(ctx, w.index, w.entries, refused); err != nil {
+		if err := d.send(ctx, ops.index, ops.entries, refused); err != nil {
 			return err
 		}
-		for _, query := range w.outdated(field, refused) {
-			if err := d.remove(ctx, w.index, query); err != nil {
+		for _, query := range ops.outdatedQueries(field, refused) {
+			if err := d.deleteMatching(ctx, ops.index, query); err != nil {
 				return err
 			}
 		}
 	}
 	if len(refused) > 0 {
-		return refusal(refused, true)
+		return newRefusedError(refused, true)
 	}
 	return nil
 }
 
 // send writes entries in as few requests as their size allows, and adds the entries that the server
 // rejects to refused.
-func (d *destination) send(ctx context.Context, x index, entries []entry, refused map[int]error) error {
+func (d *destination) send(ctx context.Context, idx index, entries []entry, refused map[int]error) error {
 	var body []byte
 	first := 0
 	for i, e := range entries {
@@ -53,7 +53,7 @@ func (d *destination) send(ctx context.Context, x index, entries []entry, refuse
 			body = append(append(body, e.source...), '\n')
 		}
 		if i+1 == len(entries) || len(body)+len(entries[i+1].source) > requestBytes {
-			if err := d.bulk(ctx, x, body, entries[first:i+1], refused); err != nil {
+			if err := d.sendBulk(ctx, idx, body, entries[first:i+1], refused); err != nil {
 				return err
 			}
 			body, first = nil, i+1 // do not reuse the buffer: the transport may still be reading it
@@ -62,20 +62,20 @@ func (d *destination) send(ctx context.Context, x index, entries []entry, refuse
 	return nil
 }
 
-func (d *destination) bulk(ctx context.Context, x index, body []byte, entries []entry, refused map[int]error) error {
+func (d *destination) sendBulk(ctx context.Context, idx index, body []byte, entries []entry, refused map[int]error) error {
 	var response struct {
 		Items []map[string]struct {
 			Status int
 			Error  *serverError
 		}
 	}
-	switch err := d.client.do(ctx, http.MethodPost, x.path("/_bulk?filter_path=items.*.status,items.*.error"), body, &response); {
-	case statusOf(err) == http.StatusRequestEntityTooLarge:
+	switch err := d.client.do(ctx, http.MethodPost, idx.path("/_bulk?filter_path=items.*.status,items.*.error"), body, &response); {
+	case httpStatus(err) == http.StatusRequestEntityTooLarge:
 		return &load.RefusedError{Err: err}
 	case err != nil:
 		return err
 	case len(response.Items) != len(entries):
-		return notElasticsearch(d.client.nodes[d.client.current])
+		return notElasticsearchError(d.client.nodes[d.client.current])
 	}
 	for i, item := range response.Items {
 		for _, result := range item {
@@ -87,9 +87,9 @@ func (d *destination) bulk(ctx context.Context, x index, body []byte, entries []
 				return &load.BusyError{Err: result.Error}
 			case result.Status == http.StatusConflict:
 				return fmt.Errorf("index %s has a newer version of %s: another task writes it, or this node's clock is behind",
-					x.name, entries[i].id)
+					idx.name, entries[i].id)
 			default:
-				return fmt.Errorf("index %s: %w", x.name, result.Error)
+				return fmt.Errorf("index %s: %w", idx.name, result.Error)
 			}
 		}
 	}
@@ -98,18 +98,18 @@ func (d *destination) bulk(ctx context.Context, x index, body []byte, entries []
 
 // deleteMatching deletes the entries that match a query. It does not use _delete_by_query, which
 // accepts no version.
-func (d *destination) remove(ctx context.Context, x index, query object) error {
+func (d *destination) deleteMatching(ctx context.Context, idx index, query object) error {
 	search := marshal(object{"query": query, "size": hitsMax, "_source": false, "track_total_hits": false})
 	for {
 		var refreshed struct {
 			Shards struct{ Failed int } `json:"_shards"`
 		}
 		// Refresh first, or the search could miss the previous batch.
-		if err := d.client.do(ctx, http.MethodPost, x.path("/_refresh"), nil, &refreshed); err != nil {
+		if err := d.client.do(ctx, http.MethodPost, idx.path("/_refresh"), nil, &refreshed); err != nil {
 			return err
 		}
 		if refreshed.Shards.Failed > 0 {
-			return errors.New("index " + x.name + " has shards that cannot be refreshed")
+			return errors.New("index " + idx.name + " has shards that cannot be refreshed")
 		}
 		var found struct {
 			Hits struct {
@@ -119,14 +119,14 @@ func (d *destination) remove(ctx context.Context, x index, query object) error {
 			}
 		}
 		if err := d.client.do(ctx, http.MethodPost,
-			x.path("/_search?allow_partial_search_results=false&filter_path=hits.hits._id"), search, &found); err != nil {
+			idx.path("/_search?allow_partial_search_results=false&filter_path=hits.hits._id"), search, &found); err != nil {
 			return err
 		}
 		deletes := make([]entry, len(found.Hits.Hits))
 		for i, hit := range found.Hits.Hits {
 			deletes[i].id = hit.ID
 		}
-		if err := d.send(ctx, x, deletes, nil); err != nil || len(deletes) < hitsMax {
+		if err := d.send(ctx, idx, deletes, nil); err != nil || len(deletes) < hitsMax {
 			return err
 		}
 	}

@@ -57,9 +57,9 @@ func (e *serverError) Error() string {
 }
 
 // httpStatus returns the HTTP status of a server error, or 0 for any other error.
-func statusOf(err error) int {
-	if f, ok := errors.AsType[*serverError](err); ok {
-		return f.Status
+func httpStatus(err error) int {
+	if serverErr, ok := errors.AsType[*serverError](err); ok {
+		return serverErr.Status
 	}
 	return 0
 }
@@ -128,8 +128,8 @@ func addCertificates(config *tls.Config, list []string) error {
 // unless that is nil. path must be escaped.
 func (c *client) do(ctx context.Context, method, path string, body []byte, result any) (err error) {
 	for range c.nodes {
-		err = c.try(ctx, c.nodes[c.current], method, path, body, result)
-		if status := statusOf(err); err == nil || ctx.Err() != nil || status > 0 && status < http.StatusBadGateway {
+		err = c.doOnNode(ctx, c.nodes[c.current], method, path, body, result)
+		if status := httpStatus(err); err == nil || ctx.Err() != nil || status > 0 && status < http.StatusBadGateway {
 			return err
 		}
 		c.current = (c.current + 1) % len(c.nodes)
@@ -137,7 +137,7 @@ func (c *client) do(ctx context.Context, method, path string, body []byte, resul
 	return err
 }
 
-func (c *client) try(ctx context.Context, node *url.URL, method, path string, body []byte, result any) error {
+func (c *client) doOnNode(ctx context.Context, node *url.URL, method, path string, body []byte, result any) error {
 	request, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(node.String(), "/")+path, bytes.NewReader(body))
 	if err != nil {
 		return invalidf("the URL of %s cannot be used", node.Host)
@@ -147,8 +147,8 @@ func (c *client) try(ctx context.Context, node *url.URL, method, path string, bo
 		request.Header.Set("Authorization", c.authorization)
 	}
 	response, err := c.http.Do(request)
-	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return fmt.Errorf("%s does not answer: %w", node.Host, failed.Err)
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		return fmt.Errorf("%s does not answer: %w", node.Host, urlErr.Err)
 	}
 	defer response.Body.Close() //nolint:errcheck // opened for reading only
 	text, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax))
@@ -165,11 +165,11 @@ func (c *client) try(ctx context.Context, node *url.URL, method, path string, bo
 		}
 		return &errorBody.Error
 	case result != nil && json.Unmarshal(text, result) != nil:
-		return notElasticsearch(node)
+		return notElasticsearchError(node)
 	}
 	return nil
 }
 
-func notElasticsearch(node *url.URL) error {
+func notElasticsearchError(node *url.URL) error {
 	return fmt.Errorf("%s does not answer as Elasticsearch does", node.Host)
 }

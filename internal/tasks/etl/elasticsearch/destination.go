@@ -13,12 +13,12 @@ import (
 )
 
 type destination struct {
-	o       load.Options
+	options load.Options
 	client  *client
 	indexes map[string]index // the indexes that the script can name, by lower-case name
 
-	version int64             // external version of the last batch
-	fields  map[string]string // for each index prepared since Begin, the field that identifies a document's entries
+	version  int64             // external version of the last batch
+	idFields map[string]string // for each index prepared since Begin, the field that identifies a document's entries
 }
 
 // New is the load.Driver for Elasticsearch.
@@ -27,7 +27,7 @@ func New(o load.Options) (load.Destination, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &destination{o: o, client: c, indexes: map[string]index{}}
+	d := &destination{options: o, client: c, indexes: map[string]index{}}
 	names := slices.Clone(o.Targets)
 	switch {
 	case o.Transform.Script == "":
@@ -38,33 +38,33 @@ func New(o load.Options) (load.Destination, error) {
 		}
 	}
 	for _, name := range names {
-		x, err := d.newIndex(name)
+		idx, err := d.newIndex(name)
 		if err != nil {
 			return nil, err
 		}
-		d.indexes[x.name] = x
+		d.indexes[idx.name] = idx
 	}
 	return d, nil
 }
 
 func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {
-	d.version, d.fields = max(d.version, d.o.Now().UnixMicro()), map[string]string{}
-	_, err := d.product(ctx)
+	d.version, d.idFields = max(d.version, d.options.Now().UnixMicro()), map[string]string{}
+	_, err := d.fetchProduct(ctx)
 	return load.Resume{Guarantee: load.Idempotent}, err
 }
 
 // fetchProduct returns the server's name and version.
-func (d *destination) product(ctx context.Context) (string, error) {
+func (d *destination) fetchProduct(ctx context.Context) (string, error) {
 	var root struct {
 		Version struct{ Number, Distribution string }
 	}
 	switch err := d.client.do(ctx, http.MethodGet, "/", nil, &root); {
-	case statusOf(err) == http.StatusForbidden: // the task does not need the privilege to monitor the cluster
+	case httpStatus(err) == http.StatusForbidden: // the task does not need the privilege to monitor the cluster
 		return "Elasticsearch", nil
 	case err != nil:
 		return "", err
 	case root.Version.Number == "":
-		return "", notElasticsearch(d.client.nodes[d.client.current])
+		return "", notElasticsearchError(d.client.nodes[d.client.current])
 	case root.Version.Distribution == "opensearch":
 		return fmt.Sprintf("OpenSearch %.20s", root.Version.Number), nil
 	}
@@ -72,19 +72,19 @@ func (d *destination) product(ctx context.Context) (string, error) {
 }
 
 func (d *destination) Check(ctx context.Context) load.Report {
-	product, err := d.product(ctx)
+	product, err := d.fetchProduct(ctx)
 	if err != nil {
 		return load.Report{Error: err.Error()}
 	}
 	report := load.Report{Reachable: true, Server: product, Guarantee: load.Idempotent}
 	for _, name := range slices.Sorted(maps.Keys(d.indexes)) {
-		x := d.indexes[name]
-		_, err := d.findField(ctx, x)
-		isNew := statusOf(err) == http.StatusNotFound
+		idx := d.indexes[name]
+		_, err := d.findField(ctx, idx)
+		isNew := httpStatus(err) == http.StatusNotFound
 		if err != nil && !isNew {
 			report.Missing = append(report.Missing, fmt.Sprintf("Index %s cannot be used: %v.", name, err))
 		}
-		if missing := d.missingPrivileges(ctx, x, isNew); len(missing) > 0 {
+		if missing := d.missingPrivileges(ctx, idx, isNew); len(missing) > 0 {
 			report.Missing = append(report.Missing,
 				fmt.Sprintf("The account lacks the privileges %s on index %s: add them to its role.", strings.Join(missing, ", "), name))
 		}
@@ -94,9 +94,9 @@ func (d *destination) Check(ctx context.Context) load.Report {
 
 // missingPrivileges returns the privileges that the account lacks on an index. It returns none if
 // the server cannot report them, as without security and in OpenSearch.
-func (d *destination) missingPrivileges(ctx context.Context, x index, isNew bool) []string {
+func (d *destination) missingPrivileges(ctx context.Context, idx index, isNew bool) []string {
 	needed := []string{"index", "view_index_metadata"}
-	if !x.insertOnly {
+	if !idx.insertOnly {
 		needed = append(needed, "delete", "read", "maintenance")
 	}
 	if isNew {
@@ -104,10 +104,10 @@ func (d *destination) missingPrivileges(ctx context.Context, x index, isNew bool
 	}
 	var response struct{ Index map[string]map[string]bool }
 	if d.client.do(ctx, http.MethodPost, "/_security/user/_has_privileges",
-		marshal(object{"index": []object{{"names": []string{x.name}, "privileges": needed}}}), &response) != nil {
+		marshal(object{"index": []object{{"names": []string{idx.name}, "privileges": needed}}}), &response) != nil {
 		return nil
 	}
-	return slices.DeleteFunc(needed, func(name string) bool { return response.Index[x.name][name] })
+	return slices.DeleteFunc(needed, func(name string) bool { return response.Index[idx.name][name] })
 }
 
 func (d *destination) Close() { d.client.http.CloseIdleConnections() }

@@ -28,14 +28,14 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func options(urls ...string) load.Options {
+func newOptions(urls ...string) load.Options {
 	o := load.Options{Targets: []string{"Orders", "Log"}}
 	o.Connection.Nodes, o.Transform.Script, o.Now, o.Policy.AllowLoopback = urls, "loadToOrders(this)", time.Now, true
 	o.Definition.ElasticIndexes = []etldef.Index{{IndexName: "orders", DocumentIDProperty: "Id"}, {IndexName: "LOG", InsertOnlyMode: true}}
 	return o
 }
 
-func order(id string, targets ...string) load.Change {
+func orderChange(id string, targets ...string) load.Change {
 	c := load.Change{ID: id, ChangeVector: "A:1-x", Replaces: true}
 	for _, name := range targets {
 		c.Rows = append(c.Rows, load.Row{Target: name, Body: must(jsondoc.Parse([]byte(`{"Total":1.50}`)))})
@@ -45,7 +45,7 @@ func order(id string, targets ...string) load.Change {
 
 // startServer starts a server that responds to each path that ends in a key of responses with that
 // entry's status and body.
-func serve(t *testing.T, responses map[string]string) string {
+func startServer(t *testing.T, responses map[string]string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -65,9 +65,9 @@ func serve(t *testing.T, responses map[string]string) string {
 	return server.URL
 }
 
-func open(t *testing.T, urls ...string) load.Destination {
+func openDestination(t *testing.T, urls ...string) load.Destination {
 	t.Helper()
-	o := options(urls...)
+	o := newOptions(urls...)
 	o.Connection.Authentication = &connection.ElasticAuthentication{APIKey: &connection.ElasticAPIKey{ID: "id", Key: "key"}}
 	d := must(elasticsearch.New(o))
 	t.Cleanup(d.Close)
@@ -75,7 +75,7 @@ func open(t *testing.T, urls ...string) load.Destination {
 }
 
 func TestRender_NamesEntriesSoThatRepeatsOverwrite(t *testing.T) {
-	r := must(open(t, "http://search.invalid").Render(&load.Batch{Changes: []load.Change{order("Orders/1", "Orders", "orders", "Log"), order("orders/gone")}}))
+	r := must(openDestination(t, "http://search.invalid").Render(&load.Batch{Changes: []load.Change{orderChange("Orders/1", "Orders", "orders", "Log"), orderChange("orders/gone")}}))
 	var got []string
 	for _, s := range r.Steps() {
 		got = append(got, strings.Join([]string{s.Action, s.Target, s.Headers["_id"], s.Text}, " "))
@@ -94,10 +94,10 @@ func TestRender_NamesEntriesSoThatRepeatsOverwrite(t *testing.T) {
 func TestRender_KeepsEachSearchWithinTheServersLimit(t *testing.T) {
 	var b load.Batch
 	for i := range 4000 {
-		b.Changes = append(b.Changes, order(fmt.Sprint("orders/", i), "Orders", "Orders", "Orders"))
+		b.Changes = append(b.Changes, orderChange(fmt.Sprint("orders/", i), "Orders", "Orders", "Orders"))
 	}
 	var got [][2]int
-	for _, s := range must(open(t, "http://search.invalid").Render(&b)).Steps() {
+	for _, s := range must(openDestination(t, "http://search.invalid").Render(&b)).Steps() {
 		if documents, kept, ok := strings.Cut(s.Text, "must_not"); ok {
 			got = append(got, [2]int{strings.Count(documents, "orders/"), strings.Count(kept, "orders/")})
 		}
@@ -114,7 +114,7 @@ func TestNew_RejectsInvalidOptions(t *testing.T) {
 		"AllowEtlOnNonEncryptedChannel":  func(o *load.Options) { o.RequireTLS = true },
 		"cannot be the name of an index": func(o *load.Options) { o.Targets = []string{"orders,*"} },
 	} {
-		o := options("http://search.invalid")
+		o := newOptions("http://search.invalid")
 		change(&o)
 		if _, err := elasticsearch.New(o); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -123,23 +123,23 @@ func TestNew_RejectsInvalidOptions(t *testing.T) {
 }
 
 func TestLoad_ClassifiesErrors(t *testing.T) {
-	items := func(status int, kind string) string {
+	bulkResponse := func(status int, kind string) string {
 		return fmt.Sprintf(`200 {"items":[{"index":{"status":201}},{"index":{"status":%d,"error":{"type":%q,"reason":"no"}}}]}`, status, kind)
 	}
 	for response, want := range map[string]string{
-		items(400, "mapper_parsing_exception"):          "refused map[1:mapper_parsing_exception: no], loaded true",
-		items(400, "index_closed_exception"):            "index orders: index_closed_exception: no",
-		items(429, "es_rejected_execution_exception"):   "busy for 0s",
-		items(409, "version_conflict_engine_exception"): "index orders has a newer version of orders/2",
+		bulkResponse(400, "mapper_parsing_exception"):          "refused map[1:mapper_parsing_exception: no], loaded true",
+		bulkResponse(400, "index_closed_exception"):            "index orders: index_closed_exception: no",
+		bulkResponse(429, "es_rejected_execution_exception"):   "busy for 0s",
+		bulkResponse(409, "version_conflict_engine_exception"): "index orders has a newer version of orders/2",
 		"413 ":                        "refused map[], loaded false",
 		"429 {}":                      "busy for 7s",
 		"200 {}":                      "does not answer as Elasticsearch does",
 		"500 what is nobody's to see": "Elasticsearch answered 500 Internal Server Error",
 	} {
-		d := open(t, serve(t, map[string]string{"/": "503 ", "/_field_caps": "503 "}), serve(t, map[string]string{"/_bulk": response}))
+		d := openDestination(t, startServer(t, map[string]string{"/": "503 ", "/_field_caps": "503 "}), startServer(t, map[string]string{"/_bulk": response}))
 		must(d.Begin(t.Context(), 1))
 		err := d.Load(t.Context(),
-			must(d.Render(&load.Batch{Changes: []load.Change{order("orders/1", "Orders"), order("orders/2", "Orders")}})),
+			must(d.Render(&load.Batch{Changes: []load.Change{orderChange("orders/1", "Orders"), orderChange("orders/2", "Orders")}})),
 			load.Checkpoint{})
 		got := fmt.Sprint(err)
 		if refused, ok := errors.AsType[*load.RefusedError](err); ok {
@@ -153,8 +153,8 @@ func TestLoad_ClassifiesErrors(t *testing.T) {
 	}
 }
 
-func TestCheck_NamesWhatIsMissing(t *testing.T) {
-	report := open(t, serve(t, map[string]string{
+func TestCheck_ReportsMissingKeywordFieldAndPrivileges(t *testing.T) {
+	report := openDestination(t, startServer(t, map[string]string{
 		"/_field_caps":     `200 {"fields":{"Id":{"text":{}}}}`,
 		"/_has_privileges": `200 {"index":{"log":{"index":true,"view_index_metadata":true},"orders":{"index":true,"view_index_metadata":true,"read":true}}}`,
 	})).Check(t.Context())

@@ -19,70 +19,70 @@ type index struct {
 	insertOnly bool
 }
 
-func (x index) path(rest string) string { return "/" + url.PathEscape(x.name) + rest }
+func (idx index) path(rest string) string { return "/" + url.PathEscape(idx.name) + rest }
 
 // newIndex rejects the names that the server would reject. In a URL path, some of them would
 // address several indexes, or another endpoint.
 func (d *destination) newIndex(name string) (index, error) {
-	x := index{name: strings.ToLower(name), idProperty: defaultIDProperty}
-	if name == "" || len(x.name) > 255 || strings.ContainsAny(name, `\/*?"<>|,#: `) || strings.ContainsAny(name[:1], "-_+.") {
-		return x, invalidf(`%q cannot be the name of an index: it has 1 to 255 bytes, none of \ / * ? " < > | , # : or a space, and does not start with - _ + or a dot`,
+	idx := index{name: strings.ToLower(name), idProperty: defaultIDProperty}
+	if name == "" || len(idx.name) > 255 || strings.ContainsAny(name, `\/*?"<>|,#: `) || strings.ContainsAny(name[:1], "-_+.") {
+		return idx, invalidf(`%q cannot be the name of an index: it has 1 to 255 bytes, none of \ / * ? " < > | , # : or a space, and does not start with - _ + or a dot`,
 			name)
 	}
-	for _, declared := range d.o.Definition.ElasticIndexes {
+	for _, declared := range d.options.Definition.ElasticIndexes {
 		if strings.EqualFold(declared.IndexName, name) {
-			x.idProperty, x.insertOnly = cmp.Or(declared.DocumentIDProperty, x.idProperty), declared.InsertOnlyMode
+			idx.idProperty, idx.insertOnly = cmp.Or(declared.DocumentIDProperty, idx.idProperty), declared.InsertOnlyMode
 		}
 	}
-	return x, nil
+	return idx, nil
 }
 
 // prepare creates an index if it is missing, and returns the keyword field that holds document IDs.
-func (d *destination) prepare(ctx context.Context, x index) (string, error) {
-	if field, ok := d.fields[x.name]; ok {
+func (d *destination) prepare(ctx context.Context, idx index) (string, error) {
+	if field, ok := d.idFields[idx.name]; ok {
 		return field, nil
 	}
-	mapping := object{"properties": object{x.idProperty: object{"type": "keyword"}}}
-	field, err := d.findField(ctx, x)
+	mapping := object{"properties": object{idx.idProperty: object{"type": "keyword"}}}
+	field, err := d.findField(ctx, idx)
 	switch {
-	case statusOf(err) == http.StatusNotFound:
-		err = d.client.do(ctx, http.MethodPut, x.path(""), marshal(object{"mappings": mapping}), nil)
+	case httpStatus(err) == http.StatusNotFound:
+		err = d.client.do(ctx, http.MethodPut, idx.path(""), marshal(object{"mappings": mapping}), nil)
 		// another transform has just created it
-		if f, ok := errors.AsType[*serverError](err); ok && f.Type == "resource_already_exists_exception" {
-			field, err = d.findField(ctx, x)
+		if serverErr, ok := errors.AsType[*serverError](err); ok && serverErr.Type == "resource_already_exists_exception" {
+			field, err = d.findField(ctx, idx)
 		}
 	case err == nil && field == "":
-		err = d.client.do(ctx, http.MethodPut, x.path("/_mapping"), marshal(mapping), nil)
+		err = d.client.do(ctx, http.MethodPut, idx.path("/_mapping"), marshal(mapping), nil)
 	}
 	if err != nil {
-		return "", fmt.Errorf("index %s: %w", x.name, err)
+		return "", fmt.Errorf("index %s: %w", idx.name, err)
 	}
-	d.fields[x.name] = cmp.Or(field, x.idProperty)
-	return d.fields[x.name], nil
+	d.idFields[idx.name] = cmp.Or(field, idx.idProperty)
+	return d.idFields[idx.name], nil
 }
 
 // findField returns the ID property or its subfield, whichever is a keyword. It returns "" if the
 // index does not have the property yet.
-func (d *destination) findField(ctx context.Context, x index) (string, error) {
+func (d *destination) findField(ctx context.Context, idx index) (string, error) {
 	var response struct {
 		Fields map[string]map[string]struct{}
 	}
-	subfield := x.idProperty + ".keyword"
-	if err := d.client.do(ctx, http.MethodGet, x.path("/_field_caps?fields="+url.QueryEscape(x.idProperty+","+subfield)),
+	subfield := idx.idProperty + ".keyword"
+	if err := d.client.do(ctx, http.MethodGet, idx.path("/_field_caps?fields="+url.QueryEscape(idx.idProperty+","+subfield)),
 		nil, &response); err != nil {
 		return "", err
 	}
-	for _, field := range []string{x.idProperty, subfield} {
+	for _, field := range []string{idx.idProperty, subfield} {
 		if _, ok := response.Fields[field]["keyword"]; ok {
 			return field, nil
 		}
 	}
 	switch {
-	case len(response.Fields[x.idProperty]) == 0:
+	case len(response.Fields[idx.idProperty]) == 0:
 		return "", nil
-	case x.insertOnly: // entries are never looked up
-		return x.idProperty, nil
+	case idx.insertOnly: // entries are never looked up
+		return idx.idProperty, nil
 	}
 	return "", fmt.Errorf("its field %s is not a keyword, so the entries of a document cannot be found: choose another DocumentIdProperty",
-		x.idProperty)
+		idx.idProperty)
 }

@@ -30,59 +30,59 @@ type entry struct {
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	r, refused := rendered{}, map[int]error{}
 	for i := range b.Changes {
-		if err := d.render(r, i, &b.Changes[i]); err != nil {
+		if err := d.renderChange(r, i, &b.Changes[i]); err != nil {
 			refused[i] = err
 		}
 	}
 	if len(refused) > 0 {
-		return nil, refusal(refused, false)
+		return nil, newRefusedError(refused, false)
 	}
 	return r, nil
 }
 
-func refusal(changes map[int]error, loaded bool) error {
+func newRefusedError(changes map[int]error, loaded bool) error {
 	return &load.RefusedError{Changes: changes, Loaded: loaded, Err: changes[slices.Min(slices.Collect(maps.Keys(changes)))]}
 }
 
-func (r rendered) of(x index) *indexOps {
-	if r[x.name] == nil {
-		r[x.name] = &indexOps{index: x, replaced: map[int]string{}}
+func (r rendered) getOrAdd(idx index) *indexOps {
+	if r[idx.name] == nil {
+		r[idx.name] = &indexOps{index: idx, replaced: map[int]string{}}
 	}
-	return r[x.name]
+	return r[idx.name]
 }
 
-func (d *destination) render(r rendered, i int, c *load.Change) error {
+func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 	id, indexes := strings.ToLower(c.ID), d.indexes // document IDs are case-insensitive, but terms are not
-	if _, ok := indexes[strings.ToLower(c.Collection)]; !ok && d.o.Transform.Script == "" {
-		x, err := d.newIndex(c.Collection)
+	if _, ok := indexes[strings.ToLower(c.Collection)]; !ok && d.options.Transform.Script == "" {
+		idx, err := d.newIndex(c.Collection)
 		if err != nil {
 			return err
 		}
 		indexes = maps.Clone(indexes)
-		indexes[x.name] = x
+		indexes[idx.name] = idx
 	}
-	replaces := func(x index) bool { return c.Replaces && !c.Revision && !x.insertOnly }
+	replaces := func(idx index) bool { return c.Replaces && !c.Revision && !idx.insertOnly }
 	counts := map[string]int{}
 	for _, row := range c.Rows {
-		x, ok := indexes[strings.ToLower(row.Target)]
+		idx, ok := indexes[strings.ToLower(row.Target)]
 		if !ok {
 			return fmt.Errorf("index %q is not in ElasticIndexes: add it there, so that deletes reach it", row.Target)
 		}
-		body, err := jsondoc.Set(row.Body, []string{x.idProperty}, jsondoc.AppendString(nil, id))
+		body, err := jsondoc.Set(row.Body, []string{idx.idProperty}, jsondoc.AppendString(nil, id))
 		if err != nil {
 			return err
 		}
 		version := c.ChangeVector
-		if replaces(x) {
+		if replaces(idx) {
 			version = ""
 		}
-		w := r.of(x)
-		w.entries = append(w.entries, entry{change: i, id: entryID(id, version, counts[x.name]), source: body.Text()})
-		counts[x.name]++
+		ops := r.getOrAdd(idx)
+		ops.entries = append(ops.entries, entry{change: i, id: entryID(id, version, counts[idx.name]), source: body.Text()})
+		counts[idx.name]++
 	}
-	for _, x := range indexes {
-		if replaces(x) {
-			r.of(x).replaced[i] = id
+	for _, idx := range indexes {
+		if replaces(idx) {
+			r.getOrAdd(idx).replaced[i] = id
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func entryID(document, version string, n int) string {
 
 // outdatedQueries returns queries for the entries that documents produced earlier but no longer
 // produce, skipping refused changes. A document is never split across queries.
-func (o *indexOps) outdated(field string, refused map[int]error) (queries []object) {
+func (o *indexOps) outdatedQueries(field string, refused map[int]error) (queries []object) {
 	entryIDs := map[int][]string{}
 	for _, e := range o.entries {
 		entryIDs[e.change] = append(entryIDs[e.change], e.id)
@@ -138,11 +138,11 @@ func (o *indexOps) outdated(field string, refused map[int]error) (queries []obje
 func (r rendered) Steps() []load.Step {
 	var steps []load.Step
 	for _, name := range slices.Sorted(maps.Keys(r)) {
-		w := r[name]
-		for _, e := range w.entries {
+		ops := r[name]
+		for _, e := range ops.entries {
 			steps = append(steps, load.Step{Action: "index", Target: name, Headers: map[string]string{"_id": e.id}, Text: string(e.source)})
 		}
-		for _, query := range w.outdated(w.idProperty, nil) {
+		for _, query := range ops.outdatedQueries(ops.idProperty, nil) {
 			steps = append(steps, load.Step{Action: "delete", Target: name, Text: string(marshal(object{"query": query}))})
 		}
 	}

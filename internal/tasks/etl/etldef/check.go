@@ -15,14 +15,14 @@ import (
 // cluster validates.
 func (d *Definition) Check() error {
 	if d.ConnectionStringName == "" {
-		return invalid("ConnectionStringName", "name the connection string of the destination")
+		return invalidf("ConnectionStringName", "name the connection string of the destination")
 	}
 	return cmp.Or(d.checkTransforms(), d.checkTargets(), d.checkOptions())
 }
 
 func (d *Definition) checkTransforms() error {
 	if len(d.Transforms) == 0 {
-		return invalid("Transforms", `add at least one, such as {"Collections":["Orders"],"Script":"loadToOrders(this)"}`)
+		return invalidf("Transforms", `add at least one, such as {"Collections":["Orders"],"Script":"loadToOrders(this)"}`)
 	}
 	if err := checkNames("Transforms[%d].Name", d.Transforms, TransformsMax, func(t Transform) string { return t.Name }); err != nil {
 		return err
@@ -35,25 +35,25 @@ func (d *Definition) checkTransforms() error {
 	return nil
 }
 
-func (t *Transform) check(at string) error {
+func (t *Transform) check(property string) error {
 	switch {
 	case len(t.Name) > NameBytesMax:
-		return invalid(at+".Name", "it is longer than %d bytes", NameBytesMax)
+		return invalidf(property+".Name", "it is longer than %d bytes", NameBytesMax)
 	case t.ApplyToAllDocuments && len(t.Collections) > 0:
-		return invalid(at, "use either Collections or ApplyToAllDocuments")
+		return invalidf(property, "use either Collections or ApplyToAllDocuments")
 	case !t.ApplyToAllDocuments && len(t.Collections) == 0:
-		return invalid(at+".Collections", "name at least one collection, or set ApplyToAllDocuments")
+		return invalidf(property+".Collections", "name at least one collection, or set ApplyToAllDocuments")
 	case slices.ContainsFunc(t.Collections, func(c string) bool { return strings.EqualFold(c, "@failed-deliveries") }):
-		return invalid(at+".Collections", "@failed-deliveries cannot be a source, as the task itself writes to it")
+		return invalidf(property+".Collections", "@failed-deliveries cannot be a source, as the task itself writes to it")
 	}
-	return checkNames(at+".Collections[%d]", t.Collections, CollectionsMax, func(c string) string { return c })
+	return checkNames(property+".Collections[%d]", t.Collections, CollectionsMax, func(c string) string { return c })
 }
 
 func (d *Definition) checkTargets() error {
-	table := func(t Table) string { return t.TableName }
+	tableName := func(t Table) string { return t.TableName }
 	err := cmp.Or(
-		checkNames("SqlTables[%d].TableName", d.Tables, TargetsMax, table),
-		checkNames("OlapTables[%d].TableName", d.OlapTables, TargetsMax, table),
+		checkNames("SqlTables[%d].TableName", d.Tables, TargetsMax, tableName),
+		checkNames("OlapTables[%d].TableName", d.OlapTables, TargetsMax, tableName),
 		checkNames("ElasticIndexes[%d].IndexName", d.ElasticIndexes, TargetsMax, func(x Index) string { return x.IndexName }),
 		checkNames("Queues[%d].Name", d.Queues, TargetsMax, func(q Queue) string { return q.Name }),
 	)
@@ -61,7 +61,7 @@ func (d *Definition) checkTargets() error {
 		return err
 	}
 	if len(d.Tables) == 0 {
-		return invalid("SqlTables", `declare each table that the scripts load to, such as {"TableName":"orders","DocumentIdColumn":"id"}`)
+		return invalidf("SqlTables", `declare each table that the scripts load to, such as {"TableName":"orders","DocumentIdColumn":"id"}`)
 	}
 	for i, t := range d.Tables {
 		if err := checkName(fmt.Sprintf("SqlTables[%d].DocumentIdColumn", i), t.DocumentIDColumn); err != nil {
@@ -80,17 +80,17 @@ func (d *Definition) checkOptions() error {
 		return nil
 	}
 	if d.Format != "" && !strings.EqualFold(d.Format, "Parquet") {
-		return invalid("Format", "%.64q is not supported: use Parquet", d.Format)
+		return invalidf("Format", "%.64q is not supported: use Parquet", d.Format)
 	}
 	if _, err := cron.Parse(d.Schedule()); err != nil {
-		return invalid("RunFrequency", "%v", err)
+		return invalidf("RunFrequency", "%v", err)
 	}
 	return nil
 }
 
 func checkSeconds(property string, seconds *int) error {
 	if seconds != nil && (*seconds < 0 || *seconds > timeoutSecondsMax) {
-		return invalid(property, "use 0 to %d seconds, not %d", timeoutSecondsMax, *seconds)
+		return invalidf(property, "use 0 to %d seconds, not %d", timeoutSecondsMax, *seconds)
 	}
 	return nil
 }
@@ -99,15 +99,15 @@ func checkSeconds(property string, seconds *int) error {
 // unique, ignoring case. property contains a %d for the index.
 func checkNames[T any](property string, list []T, limit int, nameOf func(T) string) error {
 	if len(list) > limit {
-		return invalid(property[:strings.LastIndex(property, "[")], "there are %d, and the limit is %d", len(list), limit)
+		return invalidf(property[:strings.LastIndex(property, "[")], "there are %d, and the limit is %d", len(list), limit)
 	}
 	for i, item := range list {
-		at, name := fmt.Sprintf(property, i), nameOf(item)
-		if err := checkName(at, name); err != nil {
+		itemProperty, name := fmt.Sprintf(property, i), nameOf(item)
+		if err := checkName(itemProperty, name); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(list[:i], func(other T) bool { return strings.EqualFold(nameOf(other), name) }) {
-			return invalid(at, "%q is there twice; names are case-insensitive", name)
+			return invalidf(itemProperty, "%q is there twice; names are case-insensitive", name)
 		}
 	}
 	return nil
@@ -116,11 +116,11 @@ func checkNames[T any](property string, list []T, limit int, nameOf func(T) stri
 func checkName(property, name string) error {
 	switch {
 	case strings.TrimSpace(name) == "":
-		return invalid(property, "it must not be empty")
+		return invalidf(property, "it must not be empty")
 	case len(name) > TargetBytesMax:
-		return invalid(property, "it is longer than %d bytes", TargetBytesMax)
+		return invalidf(property, "it is longer than %d bytes", TargetBytesMax)
 	case strings.ContainsFunc(name, unicode.IsControl):
-		return invalid(property, "%q has a control character", name)
+		return invalidf(property, "%q has a control character", name)
 	}
 	return nil
 }

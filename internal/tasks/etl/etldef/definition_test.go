@@ -8,10 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
-const plain = `"ConnectionStringName":"dw","Transforms":[{"Collections":["Orders"]}]`
+const minimalProperties = `"ConnectionStringName":"dw","Transforms":[{"Collections":["Orders"]}]`
 
 func TestCheck_NamesTheInvalidProperty(t *testing.T) {
-	f := func(properties, want string) {
+	check := func(properties, want string) {
 		t.Helper()
 		d, err := etldef.Parse([]byte("{" + properties + "}"))
 		if err == nil {
@@ -21,36 +21,36 @@ func TestCheck_NamesTheInvalidProperty(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", properties, err, want)
 		}
 	}
-	transforms := func(list string) string { return `"ConnectionStringName":"dw","Transforms":[` + list + `]` }
-	f(plain, "")
-	f(plain+`,"EtlType":"olap","Queues":null,"Unknown":1`, "")
-	f(``, "ConnectionStringName: name the")
-	f(plain+`,"EtlType":"Snowflake"`, `EtlType: "Snowflake" is not supported`)
-	f(transforms(``), "Transforms: add at least one")
-	f(transforms(`{"Collections":"Orders"}`), "Collections: use an array, not string")
-	f(transforms(`{}`), "Transforms[0].Collections: name at least one")
-	f(transforms(`{"Collections":["a"],"ApplyToAllDocuments":true}`), "use either")
-	f(transforms(`{"Collections":["a","A"]}`), `Transforms[0].Collections[1]: "A" is there twice`)
-	f(transforms(`{"Collections":["@Failed-Deliveries"]}`), "cannot be a source")
-	f(transforms(`{"Name":"a","Collections":["a"]},{"Name":"A","Collections":["a"]}`), `Transforms[1].Name: "A" is there twice`)
-	f(transforms(strings.Repeat(`{},`, etldef.TransformsMax)+`{}`), "Transforms: there are 17, and the limit is 16")
-	f(plain+`,"EtlType":"Sql"`, "SqlTables: declare each table")
-	f(plain+`,"EtlType":"Sql","SqlTables":[{"TableName":"t"}]`, "SqlTables[0].DocumentIdColumn: it must not be empty")
-	f(plain+`,"Queues":[{"Name":"a\nb"}]`, "control character")
-	f(plain+`,"CommandTimeout":-1`, "CommandTimeout: use 0 to")
-	f(plain+`,"EtlType":"Olap","RunFrequency":"61 * * * *"`, "RunFrequency: invalid cron expression")
-	f(plain+`,"EtlType":"Olap","Format":"Csv"`, "use Parquet")
+	withTransforms := func(list string) string { return `"ConnectionStringName":"dw","Transforms":[` + list + `]` }
+	check(minimalProperties, "")
+	check(minimalProperties+`,"EtlType":"olap","Queues":null,"Unknown":1`, "")
+	check(``, "ConnectionStringName: name the")
+	check(minimalProperties+`,"EtlType":"Snowflake"`, `EtlType: "Snowflake" is not supported`)
+	check(withTransforms(``), "Transforms: add at least one")
+	check(withTransforms(`{"Collections":"Orders"}`), "Collections: use an array, not string")
+	check(withTransforms(`{}`), "Transforms[0].Collections: name at least one")
+	check(withTransforms(`{"Collections":["a"],"ApplyToAllDocuments":true}`), "use either")
+	check(withTransforms(`{"Collections":["a","A"]}`), `Transforms[0].Collections[1]: "A" is there twice`)
+	check(withTransforms(`{"Collections":["@Failed-Deliveries"]}`), "cannot be a source")
+	check(withTransforms(`{"Name":"a","Collections":["a"]},{"Name":"A","Collections":["a"]}`), `Transforms[1].Name: "A" is there twice`)
+	check(withTransforms(strings.Repeat(`{},`, etldef.TransformsMax)+`{}`), "Transforms: there are 17, and the limit is 16")
+	check(minimalProperties+`,"EtlType":"Sql"`, "SqlTables: declare each table")
+	check(minimalProperties+`,"EtlType":"Sql","SqlTables":[{"TableName":"t"}]`, "SqlTables[0].DocumentIdColumn: it must not be empty")
+	check(minimalProperties+`,"Queues":[{"Name":"a\nb"}]`, "control character")
+	check(minimalProperties+`,"CommandTimeout":-1`, "CommandTimeout: use 0 to")
+	check(minimalProperties+`,"EtlType":"Olap","RunFrequency":"61 * * * *"`, "RunFrequency: invalid cron expression")
+	check(minimalProperties+`,"EtlType":"Olap","Format":"Csv"`, "use Parquet")
 }
 
 func TestParse_FillsInNames(t *testing.T) {
-	d, err := etldef.Parse([]byte("{" + plain + "}"))
+	d, err := etldef.Parse([]byte("{" + minimalProperties + "}"))
 	if err != nil || d.Transforms[0].Name != "Script #1" || !d.QuoteTables {
 		t.Fatalf("Parse() = %+v, %v; want the default name and QuoteTables", d, err)
 	}
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add([]byte("{" + plain + `,"EtlType":"Olap","RunFrequency":"0 * * * *"}`))
+	f.Add([]byte("{" + minimalProperties + `,"EtlType":"Olap","RunFrequency":"0 * * * *"}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		d, err := etldef.Parse(text)
 		if err == nil {

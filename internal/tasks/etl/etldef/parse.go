@@ -27,7 +27,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("invalid ETL task: %s: %s", e.Member, e.Reason)
 }
 
-func invalid(property, format string, args ...any) error {
+func invalidf(property, format string, args ...any) error {
 	return &Error{Member: property, Reason: fmt.Sprintf(format, args...)}
 }
 
@@ -42,14 +42,14 @@ func Parse(text []byte) (Definition, error) {
 	d := Definition{QuoteTables: true, ParameterizeDeletes: true}
 	if err := json.Unmarshal(text, &d); err != nil {
 		if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			return d, invalid(typeErr.Field, "use %s, not %s", describeKind(typeErr.Type.Kind().String()), typeErr.Value)
+			return d, invalidf(typeErr.Field, "use %s, not %s", describeKind(typeErr.Type.Kind().String()), typeErr.Value)
 		}
-		return d, invalid("", "%v", err)
+		return d, invalidf("", "%v", err)
 	}
 	if d.EtlType != "" {
 		i := slices.IndexFunc(Types(), func(t connection.Type) bool { return strings.EqualFold(string(t), string(d.EtlType)) })
 		if i < 0 {
-			return d, invalid("EtlType", "%.64q is not supported: use Raven, Sql, Olap, ElasticSearch or Queue", d.EtlType)
+			return d, invalidf("EtlType", "%.64q is not supported: use Raven, Sql, Olap, ElasticSearch or Queue", d.EtlType)
 		}
 		d.EtlType = Types()[i]
 	}

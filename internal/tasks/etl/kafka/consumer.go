@@ -16,7 +16,7 @@ import (
 // consumer reads all partitions of its topics, starting at the offsets that the sink has stored.
 type consumer struct {
 	*settings
-	o consume.Options
+	options consume.Options
 
 	reader      *kgo.Client
 	topics      map[string]*topic
@@ -47,7 +47,7 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 			return nil, err
 		}
 	}
-	return &consumer{settings: s, o: o}, nil
+	return &consumer{settings: s, options: o}, nil
 }
 
 func (c *consumer) readsCommitted() bool {
@@ -63,13 +63,13 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 	versions := kversion.Stable() // later versions of these two requests identify topics only by ID
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
-	c.reader, err = c.client(
+	c.reader, err = c.newClient(
 		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
 		// An offset that is out of range must fail, so that the next Open reports the missing
 		// records.
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchMaxBytes(int32(c.number("fetch.max.bytes", fetchBytesDefault))),
-		kgo.FetchMaxPartitionBytes(int32(c.number("max.partition.fetch.bytes", 1<<20))),
+		kgo.FetchMaxBytes(int32(c.intOption("fetch.max.bytes", fetchBytesDefault))),
+		kgo.FetchMaxPartitionBytes(int32(c.intOption("max.partition.fetch.bytes", 1<<20))),
 		kgo.MetadataMinAge(250*time.Millisecond), kgo.MaxVersions(versions),
 	)
 	if err != nil {
@@ -82,7 +82,7 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 // Receive returns the next batch of messages, which may be empty. It also checks for new partitions
 // once per refreshInterval.
 func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
-	if time.Since(c.refreshedAt) >= refreshEvery {
+	if time.Since(c.refreshedAt) >= refreshInterval {
 		if err := c.refreshPartitions(ctx, nil); err != nil {
 			return consume.Batch{}, err
 		}
@@ -92,12 +92,12 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 		c.markers = c.markers[n:]
 		return consume.Batch{Messages: markers, Backlog: c.backlog()}, nil
 	}
-	pollCtx, cancel := context.WithDeadline(ctx, c.refreshedAt.Add(refreshEvery))
+	pollCtx, cancel := context.WithDeadline(ctx, c.refreshedAt.Add(refreshInterval))
 	defer cancel()
 	fetches := c.reader.PollRecords(pollCtx, consume.BatchMax)
-	for _, failed := range fetches.Errors() {
-		if !errors.Is(failed.Err, pollCtx.Err()) {
-			return consume.Batch{}, cmp.Or(ctx.Err(), topicError(failed.Topic, "Read", failed.Err))
+	for _, fetchErr := range fetches.Errors() {
+		if !errors.Is(fetchErr.Err, pollCtx.Err()) {
+			return consume.Batch{}, cmp.Or(ctx.Err(), topicError(fetchErr.Topic, "Read", fetchErr.Err))
 		}
 	}
 	var b consume.Batch
@@ -106,7 +106,7 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 			t := c.topics[r.Topic]
 			p := t.partitions[r.Partition]
 			p.next, p.end = r.Offset+1, f.HighWatermark
-			b.Messages = append(b.Messages, messageOf(r, t.logID))
+			b.Messages = append(b.Messages, newMessage(r, t.logID))
 		}
 	})
 	b.Backlog = c.backlog()
@@ -122,14 +122,14 @@ func (c *consumer) backlog() (n int64) {
 	return n
 }
 
-func messageOf(r *kgo.Record, logID string) consume.Message {
+func newMessage(r *kgo.Record, logID string) consume.Message {
 	m := consume.Message{
 		Queue: r.Topic, Place: &consume.Position{Log: logID, Partition: r.Partition, Offset: r.Offset}, Marker: r.Attrs.IsControl(),
 	}
 	if m.Marker {
 		return m
 	}
-	m.Key, m.Headers, m.Time, m.Body, m.Tombstone = string(r.Key), headersOf(r), r.Timestamp, r.Value, r.Value == nil
+	m.Key, m.Headers, m.Time, m.Body, m.Tombstone = string(r.Key), headerMap(r), r.Timestamp, r.Value, r.Value == nil
 	if m.ID = m.Headers[headerPrefix+"id"]; m.ID != "" {
 		m.Source = m.Headers[headerPrefix+"source"]
 	} else {

@@ -19,7 +19,7 @@ import (
 // destination sends each batch in one transaction.
 type destination struct {
 	*settings
-	o        load.Options
+	options  load.Options
 	builder  *cloudevent.Builder
 	producer *kgo.Client // nil before Begin, and after a failure
 }
@@ -39,24 +39,26 @@ func NewDestination(o load.Options) (load.Destination, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &destination{settings: s, o: o, builder: builder}, nil
+	return &destination{settings: s, options: o, builder: builder}, nil
 }
 
 // transactionalID returns the producer's transactional ID. It is the same on all nodes, so that the
 // broker fences the previous producer. The transactional.id option is only a prefix, because tasks
 // that share a connection string must not fence each other.
 func (d *destination) transactionalID() string {
-	return cmp.Or(d.parsedOptions["transactional.id"], "rookery") + "-" + d.o.Task
+	return cmp.Or(d.parsedOptions["transactional.id"], "rookery") + "-" + d.options.Task
 }
 
-func (d *destination) messageBytes() int { return d.number("message.max.bytes", messageBytesDefault) }
+func (d *destination) messageBytes() int {
+	return d.intOption("message.max.bytes", messageBytesDefault)
+}
 
 func (d *destination) timeout() time.Duration {
-	return time.Duration(d.number("transaction.timeout.ms", int(transactionTimeoutDefault.Milliseconds()))) * time.Millisecond
+	return time.Duration(d.intOption("transaction.timeout.ms", int(transactionTimeoutDefault.Milliseconds()))) * time.Millisecond
 }
 
 func (d *destination) createsTopics() bool {
-	return !d.o.Definition.SkipAutomaticQueueDeclaration && d.parsedOptions["allow.auto.create.topics"] != "false"
+	return !d.options.Definition.SkipAutomaticQueueDeclaration && d.parsedOptions["allow.auto.create.topics"] != "false"
 }
 
 var codecs = map[string]kgo.CompressionCodec{
@@ -71,7 +73,7 @@ func (d *destination) producerOptions() []kgo.Opt {
 	all := []kgo.Opt{
 		kgo.TransactionalID(d.transactionalID()), kgo.TransactionTimeout(d.timeout()),
 		kgo.ProducerBatchMaxBytes(int32(d.messageBytes())), kgo.ProducerBatchCompression(codecs[d.parsedOptions["compression.type"]]),
-		kgo.ProducerLinger(time.Duration(d.number("linger.ms", 5)) * time.Millisecond),
+		kgo.ProducerLinger(time.Duration(d.intOption("linger.ms", 5)) * time.Millisecond),
 		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(hasher)),
 		kgo.MetadataMinAge(250 * time.Millisecond), // so that a newly created topic is found quickly
 	}
@@ -85,12 +87,12 @@ func (d *destination) producerOptions() []kgo.Opt {
 // its open transaction.
 func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {
 	d.Close()
-	producer, err := d.client(d.producerOptions()...)
+	producer, err := d.newClient(d.producerOptions()...)
 	if err != nil {
 		return load.Resume{}, err
 	}
 	d.producer = producer
-	if _, err = describe(ctx, producer, nil); err == nil {
+	if _, err = describeTopics(ctx, producer, nil); err == nil {
 		err = d.withTimeout(ctx, func(ctx context.Context) error {
 			_, _, err := producer.ProducerID(ctx)
 			return err
@@ -106,11 +108,11 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 // withTimeout runs work with the transaction timeout. When that expires it closes the producer,
 // because records in flight ignore the context.
 func (d *destination) withTimeout(ctx context.Context, work func(context.Context) error) error {
-	limited, cancel := context.WithTimeout(ctx, d.timeout())
+	timeoutCtx, cancel := context.WithTimeout(ctx, d.timeout())
 	defer cancel()
 	producer, closed := d.producer, make(chan struct{})
-	stop := context.AfterFunc(limited, func() { producer.Close(); close(closed) })
-	err := work(limited)
+	stop := context.AfterFunc(timeoutCtx, func() { producer.Close(); close(closed) })
+	err := work(timeoutCtx)
 	if stop() {
 		return err
 	}
@@ -120,30 +122,30 @@ func (d *destination) withTimeout(ctx context.Context, work func(context.Context
 }
 
 // Load sends the events of a batch in one transaction.
-func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
+func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	events, _ := r.(rendered)
 	if len(events) == 0 {
 		return nil
 	}
 	if d.producer == nil {
-		if _, err := d.Begin(ctx, at.Term); err != nil {
+		if _, err := d.Begin(ctx, checkpoint.Term); err != nil {
 			return err
 		}
 	}
-	err := d.withTimeout(ctx, func(ctx context.Context) error { return d.transact(ctx, events) })
+	err := d.withTimeout(ctx, func(ctx context.Context) error { return d.produceInTransaction(ctx, events) })
 	if err != nil {
 		d.Close() // a new producer is the only recovery that works after every kind of failure
 	}
 	return d.addHint(err)
 }
 
-func (d *destination) transact(ctx context.Context, events rendered) error {
+func (d *destination) produceInTransaction(ctx context.Context, events rendered) error {
 	if err := d.producer.BeginTransaction(); err != nil {
 		return err
 	}
 	records, changes := make([]*kgo.Record, len(events)), make(map[*kgo.Record]int, len(events))
 	for i := range events {
-		records[i] = recordOf(&events[i])
+		records[i] = newRecord(&events[i])
 		changes[records[i]] = events[i].Change
 	}
 	results := d.producer.ProduceSync(ctx, records...)
@@ -174,7 +176,7 @@ func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*
 			}
 		case errors.Is(r.Err, kerr.InvalidRecord):
 			return &load.RefusedError{Err: topicError(topic, "Write", r.Err)}
-		case (errors.Is(r.Err, kerr.UnknownTopicOrPartition) || errors.Is(r.Err, kerr.TopicAuthorizationFailed)) && d.isComputed(topic):
+		case (errors.Is(r.Err, kerr.UnknownTopicOrPartition) || errors.Is(r.Err, kerr.TopicAuthorizationFailed)) && d.isComputedTopic(topic):
 			refused[changes[r.Record]] = topicError(topic, "Write", r.Err)
 		case other == nil:
 			other = topicError(topic, "Write", r.Err)
@@ -185,8 +187,8 @@ func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*
 
 // isComputedTopic reports whether the name of a topic comes from a document. If a missing topic is
 // named in the definition instead, the task waits for the topic to be created.
-func (d *destination) isComputed(topic string) bool {
-	return !slices.Contains(d.o.Targets, topic) && !slices.Contains(d.o.Transform.Collections, topic)
+func (d *destination) isComputedTopic(topic string) bool {
+	return !slices.Contains(d.options.Targets, topic) && !slices.Contains(d.options.Transform.Collections, topic)
 }
 
 // addHint adds advice to an error. A fenced producer is not reported as load.ErrFenced, because the

@@ -31,5 +31,5 @@ const (
 	commitTimeout = 2 * time.Second
 	// refreshInterval is how often a consumer checks for new partitions, which also detects
 	// unreachable brokers.
-	refreshEvery = 10 * time.Second
+	refreshInterval = 10 * time.Second
 )

@@ -23,30 +23,30 @@ type topicPartition struct {
 
 // The special timestamps with which ListOffsets requests the ends of a partition.
 const (
-	latest   = -1
-	earliest = -2
+	latestTimestamp   = -1
+	earliestTimestamp = -2
 )
 
 // refreshPartitions starts reading the partitions that are new to the consumer. stored is nil
 // except on the first call.
 func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]consume.Offsets) error {
-	cluster, err := describe(ctx, c.reader, c.o.Queues)
+	cluster, err := describeTopics(ctx, c.reader, c.options.Queues)
 	if err != nil {
 		return err
 	}
 	c.refreshedAt = time.Now()
 	var added []topicPartition
-	unread := map[string]bool{} // topics without stored offsets
+	newTopics := map[string]bool{} // topics without stored offsets
 	for i := range cluster.Topics {
 		described := &cluster.Topics[i]
-		name, logID := nameOf(described), logIDOf(cluster, described)
+		name, logID := topicName(described), topicLogID(cluster, described)
 		if err := kerr.ErrorForCode(described.ErrorCode); err != nil {
 			return topicError(name, "Read", err)
 		}
 		t := c.topics[name]
 		if t == nil {
 			t = &topic{logID: logID, partitions: map[int32]*partition{}}
-			c.topics[name], unread[name] = t, stored[name].Log == ""
+			c.topics[name], newTopics[name] = t, stored[name].Log == ""
 		}
 		if t.logID != logID {
 			return fmt.Errorf("topic %q was deleted and created again: the sink reads it from its beginning", name)
@@ -60,12 +60,12 @@ func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]cons
 	if len(added) == 0 {
 		return nil
 	}
-	return c.assign(ctx, added, stored, unread)
+	return c.assign(ctx, added, stored, newTopics)
 }
 
 // topicLogID returns an ID that distinguishes a topic from other topics of the same name: its topic
 // ID, or the cluster ID if the brokers are too old to have topic IDs.
-func logIDOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
+func topicLogID(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
 	switch {
 	case t.TopicID != [16]byte{}:
 		return hex.EncodeToString(t.TopicID[:])
@@ -78,21 +78,21 @@ func logIDOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) stri
 // assign chooses the start offsets of partitions, and starts reading them. A partition that is
 // added to a topic later is read from its beginning.
 func (c *consumer) assign(
-	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, unread map[string]bool,
+	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, newTopics map[string]bool,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	first, err := c.listOffsets(ctx, partitions, earliest)
+	first, err := c.listOffsets(ctx, partitions, earliestTimestamp)
 	if err != nil {
 		return err
 	}
-	end, err := c.listOffsets(ctx, partitions, latest)
+	end, err := c.listOffsets(ctx, partitions, latestTimestamp)
 	if err != nil {
 		return err
 	}
 	groupOffsets, err := c.groupOffsets(ctx,
 		slices.DeleteFunc(slices.Clone(partitions), func(tp topicPartition) bool {
-			return !unread[tp.topic] || stored[tp.topic].Start != consume.Configured
+			return !newTopics[tp.topic] || stored[tp.topic].Start != consume.Configured
 		}))
 	if err != nil {
 		return err
@@ -103,7 +103,7 @@ func (c *consumer) assign(
 		next, isStored := stored[tp.topic].Next[tp.partition]
 		if isStored = isStored && stored[tp.topic].Log == t.logID; !isStored {
 			var inGroup bool
-			if next, inGroup = groupOffsets[tp]; !inGroup && unread[tp.topic] && c.skipsBacklog(stored[tp.topic].Start) {
+			if next, inGroup = groupOffsets[tp]; !inGroup && newTopics[tp.topic] && c.skipsBacklog(stored[tp.topic].Start) {
 				next = end[tp]
 			}
 			next = min(max(next, first[tp]), end[tp])
@@ -136,14 +136,14 @@ func (c *consumer) skipsBacklog(start consume.Start) bool {
 	return slices.Contains([]string{"latest", "largest", "end"}, c.parsedOptions["auto.offset.reset"])
 }
 
-func (c *consumer) listOffsets(ctx context.Context, partitions []topicPartition, when int64) (map[topicPartition]int64, error) {
+func (c *consumer) listOffsets(ctx context.Context, partitions []topicPartition, timestamp int64) (map[topicPartition]int64, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	for _, tp := range partitions {
 		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != tp.topic {
 			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: tp.topic})
 		}
 		p, t := kmsg.NewListOffsetsRequestTopicPartition(), &request.Topics[len(request.Topics)-1]
-		p.Partition, p.Timestamp = tp.partition, when
+		p.Partition, p.Timestamp = tp.partition, timestamp
 		t.Partitions = append(t.Partitions, p)
 	}
 	response, err := request.RequestWith(ctx, c.reader)
@@ -196,14 +196,14 @@ func (c *consumer) groupOffsets(ctx context.Context, partitions []topicPartition
 	return offsets, nil
 }
 
-func (c *consumer) group() string { return cmp.Or(c.parsedOptions["group.id"], c.o.Name) }
+func (c *consumer) group() string { return cmp.Or(c.parsedOptions["group.id"], c.options.Name) }
 
 // Acknowledge commits the current offsets to the consumer group. The sink does not depend on those
 // offsets, so a failed commit is only logged.
 func (c *consumer) Acknowledge(ctx context.Context) error {
 	err := c.commit(ctx)
 	if err != nil && !c.warned && ctx.Err() == nil {
-		c.node.Logger.Warn("offsets not committed to the consumer group", "group", c.group(), "err", c.o.Connection.Redact(err))
+		c.node.Logger.Warn("offsets not committed to the consumer group", "group", c.group(), "err", c.options.Connection.Redact(err))
 	}
 	c.warned = err != nil
 	return ctx.Err()
@@ -213,16 +213,16 @@ func (c *consumer) commit(ctx context.Context) error {
 	request := kmsg.NewPtrOffsetCommitRequest() // without a generation, as from a consumer outside the group
 	request.Group = c.group()
 	for name, t := range c.topics {
-		moved := kmsg.OffsetCommitRequestTopic{Topic: name}
+		topicRequest := kmsg.OffsetCommitRequestTopic{Topic: name}
 		for number, p := range t.partitions {
 			if p.next != p.committed {
 				offset := kmsg.NewOffsetCommitRequestTopicPartition()
 				offset.Partition, offset.Offset = number, p.next
-				moved.Partitions = append(moved.Partitions, offset)
+				topicRequest.Partitions = append(topicRequest.Partitions, offset)
 			}
 		}
-		if len(moved.Partitions) > 0 {
-			request.Topics = append(request.Topics, moved)
+		if len(topicRequest.Partitions) > 0 {
+			request.Topics = append(request.Topics, topicRequest)
 		}
 	}
 	if len(request.Topics) == 0 {

@@ -18,9 +18,9 @@ type optionSpec struct {
 }
 
 var (
-	boolean      = optionSpec{values: []string{"true", "false"}}
-	size         = optionSpec{from: bytesMin, to: bytesMax}
-	milliseconds = optionSpec{from: 1000, to: 900_000}
+	booleanSpec      = optionSpec{values: []string{"true", "false"}}
+	sizeSpec         = optionSpec{from: bytesMin, to: bytesMax}
+	millisecondsSpec = optionSpec{from: 1000, to: 900_000}
 )
 
 // optionSpecs lists the supported options. A connection string serves both producers and consumers,
@@ -40,20 +40,20 @@ var optionSpecs = map[string]optionSpec{
 
 	"acks":                     {values: []string{"all", "-1"}},
 	"enable.idempotence":       {values: []string{"true"}},
-	"allow.auto.create.topics": boolean,
+	"allow.auto.create.topics": booleanSpec,
 	"compression.type":         {values: []string{"none", "gzip", "snappy", "lz4", "zstd"}},
 	"partitioner":              {values: []string{"murmur2_random", "consistent_random"}},
-	"message.max.bytes":        size,
+	"message.max.bytes":        sizeSpec,
 	"linger.ms":                {to: 1000},
-	"transaction.timeout.ms":   milliseconds,
+	"transaction.timeout.ms":   millisecondsSpec,
 	"transactional.id":         {},
 
 	"group.id":                  {},
 	"auto.offset.reset":         {values: []string{"earliest", "smallest", "beginning", "latest", "largest", "end"}},
 	"enable.auto.commit":        {values: []string{"false"}},
 	"isolation.level":           {values: []string{"read_committed", "read_uncommitted"}},
-	"fetch.max.bytes":           size,
-	"max.partition.fetch.bytes": size,
+	"fetch.max.bytes":           sizeSpec,
+	"max.partition.fetch.bytes": sizeSpec,
 }
 
 // aliases maps librdkafka's alternative option names to the canonical ones.
@@ -81,38 +81,38 @@ type parsedOptions map[string]string
 
 // parseOptions validates options. Its errors quote no values, since any of them may be a secret.
 func parseOptions(given map[string]string) (parsedOptions, error) {
-	c := parsedOptions{}
-	for _, spelled := range slices.Sorted(maps.Keys(given)) {
-		name, value := strings.ToLower(spelled), given[spelled]
+	parsed := parsedOptions{}
+	for _, givenName := range slices.Sorted(maps.Keys(given)) {
+		name, value := strings.ToLower(givenName), given[givenName]
 		if canonical, ok := aliases[name]; ok {
 			name = canonical
 		}
-		o, ok := optionSpecs[name]
+		spec, ok := optionSpecs[name]
 		if !ok {
-			return nil, cloudevent.Invalidf("ConnectionOptions: %.80q is not supported: %s", spelled, hint(name))
+			return nil, cloudevent.Invalidf("ConnectionOptions: %.80q is not supported: %s", givenName, unsupportedHint(name))
 		}
-		if _, twice := c[name]; twice {
+		if _, duplicate := parsed[name]; duplicate {
 			return nil, cloudevent.Invalidf("ConnectionOptions: %s is set twice", name)
 		}
-		if o.values != nil {
-			plain := strings.NewReplacer("_", "", "-", "") // Confluent's clients write SaslSsl and ScramSha256
-			at := slices.IndexFunc(o.values, func(w string) bool {
-				return strings.EqualFold(w, value) || w[0] != '-' && strings.EqualFold(plain.Replace(w), value)
+		if spec.values != nil {
+			stripper := strings.NewReplacer("_", "", "-", "") // Confluent's clients write SaslSsl and ScramSha256
+			i := slices.IndexFunc(spec.values, func(w string) bool {
+				return strings.EqualFold(w, value) || w[0] != '-' && strings.EqualFold(stripper.Replace(w), value)
 			})
-			if at < 0 {
-				return nil, cloudevent.Invalidf("ConnectionOptions: %s must be %s", name, strings.Join(o.values, " or "))
+			if i < 0 {
+				return nil, cloudevent.Invalidf("ConnectionOptions: %s must be %s", name, strings.Join(spec.values, " or "))
 			}
-			value = o.values[at]
+			value = spec.values[i]
 		}
-		if n, err := strconv.Atoi(value); o.to > 0 && (err != nil || n < o.from || n > o.to) {
-			return nil, cloudevent.Invalidf("ConnectionOptions: %s must be a number from %d to %d", name, o.from, o.to)
+		if n, err := strconv.Atoi(value); spec.to > 0 && (err != nil || n < spec.from || n > spec.to) {
+			return nil, cloudevent.Invalidf("ConnectionOptions: %s must be a number from %d to %d", name, spec.from, spec.to)
 		}
-		c[name] = value
+		parsed[name] = value
 	}
-	return c, nil
+	return parsed, nil
 }
 
-func hint(name string) string {
+func unsupportedHint(name string) string {
 	if text, ok := hints[name]; ok {
 		return text
 	}
@@ -127,7 +127,7 @@ func hint(name string) string {
 }
 
 // intOption returns the value of a numeric option, or fallback if it is not set.
-func (o parsedOptions) number(name string, fallback int) int {
+func (o parsedOptions) intOption(name string, fallback int) int {
 	if n, err := strconv.Atoi(o[name]); err == nil {
 		return n
 	}

@@ -21,7 +21,7 @@ type rendered []cloudevent.Event
 // topic.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	events, err := d.builder.Events(b, func(e *cloudevent.Event) error {
-		if n, limit := sizeOf(recordOf(e)), d.messageBytes(); n > limit {
+		if n, limit := recordBytes(newRecord(e)), d.messageBytes(); n > limit {
 			return fmt.Errorf("the message for topic %q has %d bytes, and the limit is %d: send less, or raise message.max.bytes in ConnectionOptions and max.message.bytes of the topic",
 				e.Target, n, limit)
 		}
@@ -33,7 +33,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return rendered(events), nil
 }
 
-func recordOf(e *cloudevent.Event) *kgo.Record {
+func newRecord(e *cloudevent.Event) *kgo.Record {
 	r := &kgo.Record{Topic: e.Target, Key: []byte(e.PartitionKey)}
 	for _, h := range e.Headers(headerPrefix) {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Name, Value: []byte(h.Value)})
@@ -44,7 +44,7 @@ func recordOf(e *cloudevent.Event) *kgo.Record {
 	return r
 }
 
-func sizeOf(r *kgo.Record) int {
+func recordBytes(r *kgo.Record) int {
 	n := batchOverheadBytes + len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
 		n += headerOverheadBytes + len(h.Key) + len(h.Value)
@@ -57,8 +57,8 @@ func sizeOf(r *kgo.Record) int {
 func (events rendered) Steps() []load.Step {
 	steps := make([]load.Step, len(events))
 	for i := range events {
-		r := recordOf(&events[i])
-		steps[i] = load.Step{Action: "produce", Target: r.Topic, Text: string(r.Value), Headers: headersOf(r)}
+		r := newRecord(&events[i])
+		steps[i] = load.Step{Action: "produce", Target: r.Topic, Text: string(r.Value), Headers: headerMap(r)}
 		if r.Value == nil {
 			steps[i].Action = "tombstone"
 		}
@@ -67,7 +67,7 @@ func (events rendered) Steps() []load.Step {
 }
 
 // headerMap returns the last value of each header.
-func headersOf(r *kgo.Record) map[string]string {
+func headerMap(r *kgo.Record) map[string]string {
 	headers := make(map[string]string, len(r.Headers))
 	for _, h := range r.Headers {
 		headers[h.Key] = string(h.Value)

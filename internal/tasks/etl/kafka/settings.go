@@ -34,16 +34,16 @@ func parseSettings(k *connection.KafkaSettings, node connection.Node) (s *settin
 		k = &connection.KafkaSettings{}
 	}
 	s = &settings{node: node}
-	if s.seeds, err = seedsOf(k.BootstrapServers); err != nil {
+	if s.seeds, err = parseSeeds(k.BootstrapServers); err != nil {
 		return nil, err
 	}
 	if s.parsedOptions, err = parseOptions(k.ConnectionOptions); err != nil {
 		return nil, err
 	}
-	return s, cmp.Or(s.readTLS(k.UseRavenCertificate), s.readSASL())
+	return s, cmp.Or(s.configureTLS(k.UseRavenCertificate), s.configureSASL())
 }
 
-func seedsOf(servers string) ([]string, error) {
+func parseSeeds(servers string) ([]string, error) {
 	seeds := strings.FieldsFunc(servers, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 	for i, seed := range seeds {
 		if !strings.Contains(seed, ":") {
@@ -61,11 +61,11 @@ func seedsOf(servers string) ([]string, error) {
 	return seeds, nil
 }
 
-func (s *settings) readTLS(ownCertificate bool) error {
+func (s *settings) configureTLS(useNodeCertificate bool) error {
 	authority, certificate, key := s.parsedOptions["ssl.ca.pem"], s.parsedOptions["ssl.certificate.pem"], s.parsedOptions["ssl.key.pem"]
-	if protocol := s.parsedOptions["security.protocol"]; !strings.HasSuffix(protocol, "ssl") && (protocol != "" || !ownCertificate) {
+	if protocol := s.parsedOptions["security.protocol"]; !strings.HasSuffix(protocol, "ssl") && (protocol != "" || !useNodeCertificate) {
 		switch {
-		case ownCertificate || authority+certificate+key != "":
+		case useNodeCertificate || authority+certificate+key != "":
 			return cloudevent.Invalidf("ConnectionOptions: certificates need security.protocol SSL or SASL_SSL")
 		case s.node.RequireTLS:
 			return cloudevent.Invalidf("the database is encrypted, and this connection is not: set security.protocol to SSL or SASL_SSL, or AllowEtlOnNonEncryptedChannel in the task")
@@ -79,10 +79,10 @@ func (s *settings) readTLS(ownCertificate bool) error {
 		}
 	}
 	switch {
-	case ownCertificate && certificate+key != "":
+	case useNodeCertificate && certificate+key != "":
 		return cloudevent.Invalidf("use either UseRavenCertificate or ssl.certificate.pem")
-	case ownCertificate:
-		s.tls.GetClientCertificate = s.ownCertificate
+	case useNodeCertificate:
+		s.tls.GetClientCertificate = s.nodeCertificate
 	case certificate+key != "":
 		pair, err := tls.X509KeyPair([]byte(certificate), []byte(key))
 		if err != nil {
@@ -93,7 +93,7 @@ func (s *settings) readTLS(ownCertificate bool) error {
 	return nil
 }
 
-func (s *settings) ownCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+func (s *settings) nodeCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 	if s.node.Certificate != nil {
 		if own := s.node.Certificate(); own != nil {
 			return own, nil
@@ -102,12 +102,12 @@ func (s *settings) ownCertificate(*tls.CertificateRequestInfo) (*tls.Certificate
 	return nil, errors.New("UseRavenCertificate needs a secured server, and a connection string that an operator has put: or use ssl.certificate.pem and ssl.key.pem")
 }
 
-func (s *settings) readSASL() error {
+func (s *settings) configureSASL() error {
 	mechanism, user, password := s.parsedOptions["sasl.mechanism"], s.parsedOptions["sasl.username"], s.parsedOptions["sasl.password"]
-	switch wanted := strings.HasPrefix(s.parsedOptions["security.protocol"], "sasl"); {
-	case !wanted && mechanism+user+password != "":
+	switch usesSASL := strings.HasPrefix(s.parsedOptions["security.protocol"], "sasl"); {
+	case !usesSASL && mechanism+user+password != "":
 		return cloudevent.Invalidf("ConnectionOptions: a login needs security.protocol SASL_SSL or SASL_PLAINTEXT")
-	case !wanted:
+	case !usesSASL:
 	case mechanism == "" || user == "" || password == "":
 		return cloudevent.Invalidf("ConnectionOptions: SASL needs sasl.mechanism, sasl.username and sasl.password")
 	case mechanism == "plain":
@@ -121,7 +121,7 @@ func (s *settings) readSASL() error {
 }
 
 // newClient creates a client, which connects on first use.
-func (s *settings) client(more ...kgo.Opt) (*kgo.Client, error) {
+func (s *settings) newClient(extra ...kgo.Opt) (*kgo.Client, error) {
 	all := []kgo.Opt{
 		kgo.SeedBrokers(s.seeds...), kgo.Dialer(s.dial), kgo.ClientID(cmp.Or(s.parsedOptions["client.id"], "rookery")),
 		kgo.DisableClientMetrics(), kgo.RequestRetries(3),
@@ -129,7 +129,7 @@ func (s *settings) client(more ...kgo.Opt) (*kgo.Client, error) {
 	if s.sasl != nil {
 		all = append(all, kgo.SASL(s.sasl))
 	}
-	return kgo.NewClient(append(all, more...)...)
+	return kgo.NewClient(append(all, extra...)...)
 }
 
 // dial opens every connection, including those to brokers that other brokers advertise.

@@ -18,7 +18,7 @@ import (
 )
 
 // newOptions returns options with the given ConnectionOptions, each written as name=value.
-func optionsWith(servers string, options ...string) (o load.Options) {
+func newOptions(servers string, options ...string) (o load.Options) {
 	o.Connection.Kafka = &connection.KafkaSettings{BootstrapServers: servers, ConnectionOptions: map[string]string{}}
 	for _, option := range options {
 		name, value, _ := strings.Cut(option, "=")
@@ -28,37 +28,37 @@ func optionsWith(servers string, options ...string) (o load.Options) {
 }
 
 func TestNewDestination_ChecksTheConnectionString(t *testing.T) {
-	f := func(o load.Options, want string) {
+	check := func(o load.Options, want string) {
 		t.Helper()
 		_, err := kafka.NewDestination(o)
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "hunter2") || err != nil && fault.Of(err) != fault.Invalid {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	f(optionsWith("a, b:1,[::1]:2", "security.protocol=SaslSsl", "sasl.mechanisms=SCRAM-SHA-512", "sasl.username=u",
+	check(newOptions("a, b:1,[::1]:2", "security.protocol=SaslSsl", "sasl.mechanisms=SCRAM-SHA-512", "sasl.username=u",
 		"sasl.password=hunter2", "acks=-1", "compression.codec=zstd"),
 		"<nil>")
-	f(optionsWith("SSL://a:1"), "server 1 is not host:port")
-	f(optionsWith("a", "sasl.pasword=hunter2"), "did you mean sasl.password?")
-	f(optionsWith("a", "frobnicate=1"), "the options are acks, ")
-	f(optionsWith("a", "ssl.ca.location=ca.pem"), "put the text of the file into ssl.ca.pem")
-	f(optionsWith("a", "plugin.library.paths=x"), "a file of the node")
-	f(optionsWith("a", "acks=1"), "acks must be all or -1")
-	f(optionsWith("a", "message.max.bytes=hunter2"), "must be a number from")
-	f(optionsWith("a", "compression.type=lz4", "compression.codec=lz4"), "set twice")
-	f(optionsWith("a", "sasl.password=hunter2"), "a login needs security.protocol")
-	f(optionsWith("a", "security.protocol=ssl", "ssl.key.pem=hunter2"), "a certificate and its unencrypted key")
+	check(newOptions("SSL://a:1"), "server 1 is not host:port")
+	check(newOptions("a", "sasl.pasword=hunter2"), "did you mean sasl.password?")
+	check(newOptions("a", "frobnicate=1"), "the options are acks, ")
+	check(newOptions("a", "ssl.ca.location=ca.pem"), "put the text of the file into ssl.ca.pem")
+	check(newOptions("a", "plugin.library.paths=x"), "a file of the node")
+	check(newOptions("a", "acks=1"), "acks must be all or -1")
+	check(newOptions("a", "message.max.bytes=hunter2"), "must be a number from")
+	check(newOptions("a", "compression.type=lz4", "compression.codec=lz4"), "set twice")
+	check(newOptions("a", "sasl.password=hunter2"), "a login needs security.protocol")
+	check(newOptions("a", "security.protocol=ssl", "ssl.key.pem=hunter2"), "a certificate and its unencrypted key")
 
-	o := optionsWith("a")
+	o := newOptions("a")
 	o.RequireTLS = true
-	f(o, "the database is encrypted")
-	o = optionsWith("a")
+	check(o, "the database is encrypted")
+	o = newOptions("a")
 	o.Targets = []string{"a b"}
-	f(o, "not a valid topic name")
+	check(o, "not a valid topic name")
 }
 
-func TestRender(t *testing.T) {
-	o := optionsWith("a", "message.max.bytes=1000")
+func TestRender_ProducesRecordsAndRefusesInvalidOnes(t *testing.T) {
+	o := newOptions("a", "message.max.bytes=1000")
 	o.Source, o.Targets, o.Transform.Script, o.Definition.Queues = "/s", []string{"t"}, "1", []etldef.Queue{{Name: "t", SendDeletes: true}}
 	d, err := kafka.NewDestination(o)
 	if err != nil {

@@ -14,10 +14,10 @@ import (
 )
 
 func checkTopic(name string) error {
-	isOther := func(r rune) bool {
+	isInvalid := func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '.' && r != '_' && r != '-'
 	}
-	if name == "" || name == "." || name == ".." || len(name) > topicBytesMax || strings.ContainsFunc(name, isOther) {
+	if name == "" || name == "." || name == ".." || len(name) > topicBytesMax || strings.ContainsFunc(name, isInvalid) {
 		return cloudevent.Invalidf(`%.80q is not a valid topic name: use up to %d letters, digits, ".", "_" and "-"`, name, topicBytesMax)
 	}
 	return nil
@@ -25,7 +25,7 @@ func checkTopic(name string) error {
 
 // describeTopics requests the partitions of topics and the account's permissions on them. It
 // creates no topics.
-func describe(ctx context.Context, client *kgo.Client, topics []string) (*kmsg.MetadataResponse, error) {
+func describeTopics(ctx context.Context, client *kgo.Client, topics []string) (*kmsg.MetadataResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request := kmsg.NewPtrMetadataRequest()
@@ -41,7 +41,7 @@ func describe(ctx context.Context, client *kgo.Client, topics []string) (*kmsg.M
 	return response, nil
 }
 
-func nameOf(t *kmsg.MetadataResponseTopic) string {
+func topicName(t *kmsg.MetadataResponseTopic) string {
 	if t.Topic == nil {
 		return ""
 	}

@@ -26,7 +26,7 @@ type Destination interface {
 	Render(b *Batch) (Rendered, error)
 	// Load sends the result of Render, which may have no changes. A nil error means that all of it
 	// is durable at the destination.
-	Load(ctx context.Context, r Rendered, at Checkpoint) error
+	Load(ctx context.Context, r Rendered, checkpoint Checkpoint) error
 	// Close closes the connections.
 	Close()
 }

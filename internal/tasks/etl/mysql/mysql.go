@@ -90,7 +90,7 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 	return session, nil
 }
 
-var kinds = map[string]sql.Kind{
+var columnKinds = map[string]sql.Kind{
 	"bit": sql.Integer, "tinyint": sql.Integer, "smallint": sql.Integer, "mediumint": sql.Integer, "int": sql.Integer,
 	"bigint": sql.Integer, "decimal": sql.Decimal,
 	"date": sql.Date, "datetime": sql.Timestamp, "timestamp": sql.Timestamp,
@@ -111,7 +111,7 @@ func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Co
 		declared, _, _ := strings.Cut(row[1], " ") // such as "datetime(6)" or "bigint unsigned"
 		name, size, _ := strings.Cut(declared, "(")
 		digits, _ := strconv.Atoi(strings.TrimSuffix(size, ")"))
-		all = append(all, sql.Column{Name: row[0], Kind: kinds[name], Digits: digits})
+		all = append(all, sql.Column{Name: row[0], Kind: columnKinds[name], Digits: digits})
 	}
 	return all, err
 }

@@ -11,19 +11,19 @@ var update = flag.Bool("update", false, "rewrite the goldens")
 
 const baseConnectionString = "Server=db;Database=dw;User ID=u;"
 
-func TestRender_Shop(t *testing.T) {
+func TestRender_MatchesGolden(t *testing.T) {
 	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
 }
 
-func TestSyntax(t *testing.T) {
-	f := func(text, want string) {
+func TestSyntax_ParsesConnectionStrings(t *testing.T) {
+	check := func(text, want string) {
 		t.Helper()
 		sqltest.WantSettings(t, &syntax, sqltest.Options(text), want)
 	}
-	f("Data Source=db;Initial Catalog=dw;Uid=etl;Pwd=p;SslMode=None;CharSet=utf8;AllowLoadLocalInfile=false", "[db:3306] dw etl p disable")
-	f("mariadb://etl:p@db:3307/dw?ssl-mode=VERIFY_IDENTITY", "[db:3307] dw etl p verify-full")
-	f("Server=db;User=u", "has no Database")
-	f(baseConnectionString+"Protocol=Unix", "sockets and pipes")
-	f(baseConnectionString+"AllowLoadLocalInfile=true", "not supported")
-	f(baseConnectionString+"ServerRsaPublicKeyFile=key.pem", "cannot use files")
+	check("Data Source=db;Initial Catalog=dw;Uid=etl;Pwd=p;SslMode=None;CharSet=utf8;AllowLoadLocalInfile=false", "[db:3306] dw etl p disable")
+	check("mariadb://etl:p@db:3307/dw?ssl-mode=VERIFY_IDENTITY", "[db:3307] dw etl p verify-full")
+	check("Server=db;User=u", "has no Database")
+	check(baseConnectionString+"Protocol=Unix", "sockets and pipes")
+	check(baseConnectionString+"AllowLoadLocalInfile=true", "not supported")
+	check(baseConnectionString+"ServerRsaPublicKeyFile=key.pem", "cannot use files")
 }

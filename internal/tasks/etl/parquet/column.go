@@ -28,7 +28,7 @@ const (
 // kindNames are the names of the kinds in a task definition.
 var kindNames = [...]string{"null", "boolean", "int64", "double", "timestamp", "string", "json", "binary"}
 
-func (k kind) node() pq.Node {
+func (k kind) schemaNode() pq.Node {
 	switch k {
 	case kindBoolean:
 		return pq.Leaf(pq.BooleanType)
@@ -47,7 +47,7 @@ func (k kind) node() pq.Node {
 	}
 }
 
-func kindOf(v jsondoc.Value) kind {
+func inferKind(v jsondoc.Value) kind {
 	switch v.Kind() {
 	case jsondoc.Null:
 		return kindNull
@@ -135,7 +135,7 @@ func (c *column) observe(k kind, isExact bool) error {
 }
 
 // convert converts v, which must not be null, to the column's type.
-func (c *column) value(v jsondoc.Value) pq.Value {
+func (c *column) convert(v jsondoc.Value) pq.Value {
 	switch c.kind {
 	case kindBoolean:
 		b, _ := v.Bool()

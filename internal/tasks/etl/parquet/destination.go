@@ -17,7 +17,7 @@ import (
 const probeFileName = "_rookery-check"
 
 type destination struct {
-	o       load.Options
+	options load.Options
 	tables  map[string]tableOptions // the tables of the definition, by lower-case name
 	targets []objstore.Target       // opened by Begin
 }
@@ -44,13 +44,13 @@ func New(o load.Options) (load.Destination, error) {
 				config)
 		}
 	}
-	d := &destination{o: o, tables: map[string]tableOptions{}}
+	d := &destination{options: o, tables: map[string]tableOptions{}}
 	for _, t := range o.Definition.OlapTables {
-		l, err := newTableOptions(t)
+		tableOpts, err := newTableOptions(t)
 		if err != nil {
 			return nil, err
 		}
-		d.tables[strings.ToLower(t.TableName)] = l
+		d.tables[strings.ToLower(t.TableName)] = tableOpts
 	}
 	return d, nil
 }
@@ -68,8 +68,8 @@ func isPlainHTTP(config objstore.Destination) bool {
 
 func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {
 	d.Close()
-	for _, config := range d.o.Connection.Enabled() {
-		t, err := d.o.Files.Open(ctx, config)
+	for _, config := range d.options.Connection.Enabled() {
+		t, err := d.options.Files.Open(ctx, config)
 		if err != nil {
 			return load.Resume{}, err
 		}
@@ -80,10 +80,10 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 
 func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{Guarantee: load.AtLeastOnce}
-	noRetry := d.o.Files
+	noRetry := d.options.Files
 	noRetry.Backoff = objstore.Backoff{Attempts: 1} // a user is waiting for the result
 	var locations []string
-	for _, config := range d.o.Connection.Enabled() {
+	for _, config := range d.options.Connection.Enabled() {
 		t, err := noRetry.Open(ctx, config)
 		if err == nil {
 			locations = append(locations, t.Location())

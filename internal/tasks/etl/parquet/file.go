@@ -41,9 +41,9 @@ func newFile(folder, idColumn string, columns []column, rows []row) (*file, erro
 }
 
 func (f *file) write(out io.Writer) error {
-	group := pq.Group{f.idColumn: pq.String(), secondsColumn: pq.Int(64), timeColumn: kindTimestamp.node()}
+	group := pq.Group{f.idColumn: pq.String(), secondsColumn: pq.Int(64), timeColumn: kindTimestamp.schemaNode()}
 	for _, c := range f.columns {
-		group[c.name] = pq.Optional(c.kind.node())
+		group[c.name] = pq.Optional(c.kind.schemaNode())
 	}
 	schema := pq.NewSchema("row", group)
 	columnIndexes := map[string]int{}
@@ -71,7 +71,7 @@ func (f *file) write(out io.Writer) error {
 			} else if v, _ := r.Body.Root().Field(c.name); v.IsNull() {
 				put(c.name, pq.NullValue(), 0)
 			} else {
-				put(c.name, c.value(v), 1)
+				put(c.name, c.convert(v), 1)
 			}
 		}
 		if _, err := w.WriteRows(values); err != nil {
@@ -93,9 +93,9 @@ func readAttachment(blob load.Attachment) ([]byte, error) {
 }
 
 // Steps returns one step for each file, with its schema and rows.
-func (all files) Steps() []load.Step {
-	steps := make([]load.Step, len(all))
-	for i, f := range all {
+func (batch files) Steps() []load.Step {
+	steps := make([]load.Step, len(batch))
+	for i, f := range batch {
 		step := load.Step{Action: "write", Target: f.name, Columns: []string{f.idColumn, secondsColumn, timeColumn}}
 		step.Text = fmt.Sprintf("%s string, %s int64, %s timestamp", f.idColumn, secondsColumn, timeColumn)
 		for _, c := range f.columns {

@@ -30,16 +30,16 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func options(dir string, tables ...etldef.Table) load.Options {
+func newOptions(dir string, tables ...etldef.Table) load.Options {
 	o := load.Options{Targets: []string{"Sales"}}
 	o.Connection.Local, o.Definition.OlapTables, o.Transform.Script = &objstore.LocalSettings{FolderPath: dir}, tables, "loadToSales(this)"
 	return o
 }
 
-func open(t *testing.T, tables ...etldef.Table) (d load.Destination, dir string) {
+func openDestination(t *testing.T, tables ...etldef.Table) (d load.Destination, dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	d = must(parquet.New(options(dir, tables...)))
+	d = must(parquet.New(newOptions(dir, tables...)))
 	t.Cleanup(d.Close)
 	must(d.Begin(t.Context(), 1))
 	return d, dir
@@ -55,7 +55,7 @@ func salesBatch(bodies ...string) *load.Batch {
 	return &b
 }
 
-func send(t *testing.T, d load.Destination, b *load.Batch) {
+func renderAndLoad(t *testing.T, d load.Destination, b *load.Batch) {
 	t.Helper()
 	if err := d.Load(t.Context(), must(d.Render(b)), load.Checkpoint{}); err != nil {
 		t.Fatal(err)
@@ -108,8 +108,8 @@ func TestColumns_WidenWithoutLoss(t *testing.T) {
 		for value := range strings.FieldsSeq(values) {
 			bodies = append(bodies, `{"V":`+value+`}`)
 		}
-		d, dir := open(t)
-		send(t, d, salesBatch(bodies...))
+		d, dir := openDestination(t)
+		renderAndLoad(t, d, salesBatch(bodies...))
 		if got := readColumn(dir, "V")["Sales"]; got != want {
 			t.Errorf("%s became %q, want %q", values, got, want)
 		}
@@ -117,8 +117,8 @@ func TestColumns_WidenWithoutLoss(t *testing.T) {
 }
 
 func TestDeclaredColumns_KeepTypeAndRejectMismatches(t *testing.T) {
-	d, dir := open(t, etldef.Table{TableName: "sales", DocumentIDColumn: "Order", Columns: map[string]string{"Total": "double", "Note": "String"}})
-	send(t, d, salesBatch(`{"Total":1,"Order":"from the script"}`))
+	d, dir := openDestination(t, etldef.Table{TableName: "sales", DocumentIDColumn: "Order", Columns: map[string]string{"Total": "double", "Note": "String"}})
+	renderAndLoad(t, d, salesBatch(`{"Total":1,"Order":"from the script"}`))
 	got := []string{readColumn(dir, "Total")["Sales"], readColumn(dir, "Note")["Sales"], readColumn(dir, "Order")["Sales"]}
 	if diff := cmp.Diff([]string{"DOUBLE 1", "STRING <null>", "STRING orders/0"}, got); diff != "" {
 		t.Error(diff)
@@ -128,20 +128,20 @@ func TestDeclaredColumns_KeepTypeAndRejectMismatches(t *testing.T) {
 		!strings.Contains(fmt.Sprint(refused.Changes[1]), "Total is declared as double") {
 		t.Errorf("got %v, want the second document refused", err)
 	}
-	if _, err := parquet.New(options(dir, etldef.Table{TableName: "Sales", Columns: map[string]string{"Total": "money"}})); err == nil || !strings.Contains(err.Error(), "int64, double") {
+	if _, err := parquet.New(newOptions(dir, etldef.Table{TableName: "Sales", Columns: map[string]string{"Total": "money"}})); err == nil || !strings.Contains(err.Error(), "int64, double") {
 		t.Errorf("got %v, want the types listed", err)
 	}
 }
 
 func TestPartitions_StayInTheirFolder(t *testing.T) {
-	d, dir := open(t)
+	d, dir := openDestination(t)
 	b := salesBatch(`{}`, `{}`, `{}`, `{}`)
 	for i, value := range []string{"2026", "../../x", "", "2026"} {
 		b.Changes[i].Rows[0].Partitions = []load.Partition{{Name: "year", Value: value}}
 	}
 	b.Changes = append(b.Changes, load.Change{ID: "orders/gone", Deleted: true, Replaces: true}, load.Change{ID: "orders/kept", Deleted: true})
-	send(t, d, b)
-	send(t, d, b) // repeating the batch adds no file
+	renderAndLoad(t, d, b)
+	renderAndLoad(t, d, b) // repeating the batch adds no file
 	want := map[string]string{
 		"Sales/year=2026": "STRING orders/0 orders/3", "Sales/year=%2E.%2F..%2Fx": "STRING orders/1",
 		"Sales/year=__HIVE_DEFAULT_PARTITION__": "STRING orders/2",
@@ -157,14 +157,14 @@ func TestPartitions_StayInTheirFolder(t *testing.T) {
 	}
 }
 
-func TestSteps_ShowWhatIsWritten(t *testing.T) {
-	d, dir := open(t)
+func TestSteps_MatchWrittenFile(t *testing.T) {
+	d, dir := openDestination(t)
 	b := salesBatch(`{"Total":1,"Logo":null}`, `{"Total":"none"}`)
 	b.Changes[0].Rows[0].Blobs = map[string]load.Attachment{
 		"Logo": {Name: "logo", Size: 3, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("PNG")), nil }},
 	}
 	step := must(d.Render(b)).Steps()[0]
-	send(t, d, b)
+	renderAndLoad(t, d, b)
 	if _, err := os.Stat(filepath.Join(dir, step.Target)); err != nil {
 		t.Error(err)
 	}
@@ -179,7 +179,7 @@ func TestSteps_ShowWhatIsWritten(t *testing.T) {
 }
 
 func TestCheck_LeavesNoFiles(t *testing.T) {
-	d, dir := open(t)
+	d, dir := openDestination(t)
 	if report := d.Check(t.Context()); !report.Reachable || len(must(os.ReadDir(dir))) > 0 {
 		t.Errorf("got %+v and %v, want a reachable and empty folder", report, must(os.ReadDir(dir)))
 	}

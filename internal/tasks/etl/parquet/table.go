@@ -31,19 +31,19 @@ type tableOptions struct {
 }
 
 func newTableOptions(t etldef.Table) (tableOptions, error) {
-	l := tableOptions{idColumn: t.DocumentIDColumn, declared: map[string]kind{}}
-	if l.idColumn == secondsColumn || l.idColumn == timeColumn {
-		return l, objstore.Invalidf("table %s: DocumentIdColumn cannot be %s, which has the time", t.TableName, l.idColumn)
+	options := tableOptions{idColumn: t.DocumentIDColumn, declared: map[string]kind{}}
+	if options.idColumn == secondsColumn || options.idColumn == timeColumn {
+		return options, objstore.Invalidf("table %s: DocumentIdColumn cannot be %s, which has the time", t.TableName, options.idColumn)
 	}
 	for name, typeName := range t.Columns {
 		k := slices.IndexFunc(kindNames[:], func(known string) bool { return strings.EqualFold(known, typeName) })
 		if k <= int(kindNull) {
-			return l, objstore.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name,
+			return options, objstore.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name,
 				typeName, strings.Join(kindNames[1:], ", "))
 		}
-		l.declared[name] = kind(k)
+		options.declared[name] = kind(k)
 	}
-	return l, nil
+	return options, nil
 }
 
 // table holds the rows of a batch that share one schema.
@@ -75,7 +75,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 			err = cmp.Or(err, add(escapePathSegment(c.Rows[j].Target), row{c, &c.Rows[j]}))
 		}
 		if c.Deleted && c.Replaces {
-			for _, name := range d.tablesOf(c) {
+			for _, name := range d.candidateTables(c) {
 				err = cmp.Or(err, add(deletesFolder+"/"+escapePathSegment(name), row{c, &load.Row{Target: name}}))
 			}
 		}
@@ -108,13 +108,13 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 }
 
 // candidateTables returns the tables that may contain rows of the document c.
-func (d *destination) tablesOf(c *load.Change) []string {
-	names := slices.Clone(d.o.Targets)
+func (d *destination) candidateTables(c *load.Change) []string {
+	names := slices.Clone(d.options.Targets)
 	switch {
-	case d.o.Transform.Script == "":
+	case d.options.Transform.Script == "":
 		names = append(names, c.Collection)
-	case d.o.AnyTarget:
-		for _, t := range d.o.Definition.OlapTables {
+	case d.options.AnyTarget:
+		for _, t := range d.options.Definition.OlapTables {
 			names = append(names, t.TableName)
 		}
 	}
@@ -155,7 +155,7 @@ func (t *table) add(folder string, r row) error {
 	}
 	if r.Body != nil {
 		for name, value := range r.Body.Root().Fields() {
-			if err := t.observe(name, r, kindOf(value), isExactDouble(value)); err != nil {
+			if err := t.observe(name, r, inferKind(value), isExactDouble(value)); err != nil {
 				return err
 			}
 		}

@@ -30,7 +30,7 @@ func BenchmarkCopy(b *testing.B) {
 	for b.Loop() {
 		r, _ := d.Render(batch)
 		statements, _ := r.(sql.Statements)
-		if err := (&copyEncoder{w: io.Discard}).write(statements[len(statements)-1], columns); err != nil {
+		if err := (&copyEncoder{w: io.Discard}).encodeRows(statements[len(statements)-1], columns); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -25,15 +25,15 @@ var copyLine = regexp.MustCompile(`(?m)^COPY [^\n]*?, line (\d+)(?:, column ([^\
 // Insert streams the rows of st to the server with COPY, encoding them while the server reads.
 func (s session) Insert(ctx context.Context, st *sql.Statement, columns []sql.Column) error {
 	pr, pw := io.Pipe()
-	written := make(chan error, 1)
+	encodeDone := make(chan error, 1)
 	go func() {
-		err := (&copyEncoder{w: pw}).write(st, columns)
+		err := (&copyEncoder{w: pw}).encodeRows(st, columns)
 		pw.CloseWithError(err)
-		written <- err
+		encodeDone <- err
 	}()
 	_, err := s.conn.CopyFrom(ctx, errorHidingReader{pr}, st.Text)
 	_ = pr.Close() // never fails
-	if encodeErr := <-written; encodeErr != nil && !errors.Is(encodeErr, io.ErrClosedPipe) {
+	if encodeErr := <-encodeDone; encodeErr != nil && !errors.Is(encodeErr, io.ErrClosedPipe) {
 		return encodeErr
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && classifyError(err) == sql.BadRow {
@@ -64,7 +64,7 @@ type copyEncoder struct {
 	buf, scratch []byte
 }
 
-func (e *copyEncoder) write(s *sql.Statement, columns []sql.Column) error {
+func (e *copyEncoder) encodeRows(s *sql.Statement, columns []sql.Column) error {
 	for row := range s.Rows {
 		e.buf = appendEscaped(e.buf, s.Rows[row].ID)
 		for i := 1; i < len(columns); i++ {
@@ -165,7 +165,7 @@ func appendArray(dst []byte, array jsondoc.Value) []byte {
 	return append(dst, '}')
 }
 
-func appendList(dst []byte, texts []string) []byte {
+func appendStringArray(dst []byte, texts []string) []byte {
 	dst = append(dst, '{')
 	for i, text := range texts {
 		if i > 0 {

@@ -59,7 +59,7 @@ func New(o load.Options) (load.Destination, error) {
 }
 
 // columnKinds maps PostgreSQL type names to column kinds.
-var kinds = map[string]sql.Kind{
+var columnKinds = map[string]sql.Kind{
 	"int2": sql.Integer, "int4": sql.Integer, "int8": sql.Integer, "numeric": sql.Decimal, "date": sql.Date,
 	"timestamp": sql.Timestamp, "bytea": sql.Binary,
 }
@@ -72,7 +72,7 @@ WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER
 		return nil, nil
 	}
 	for _, row := range rows {
-		c := sql.Column{Name: row[0], Kind: kinds[row[1]], Digits: 6}
+		c := sql.Column{Name: row[0], Kind: columnKinds[row[1]], Digits: 6}
 		if row[2] == "A" {
 			c.Kind = sql.Array
 		}

@@ -14,13 +14,13 @@ var update = flag.Bool("update", false, "rewrite the goldens")
 
 const baseConnectionString = "Host=db;Username=u;"
 
-func TestRender_Shop(t *testing.T) {
+func TestRender_MatchesGolden(t *testing.T) {
 	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
 }
 
 func TestRender_ResolvesTablesAndRejectsBadRows(t *testing.T) {
 	var o load.Options
-	f := func(want string, rows ...string) {
+	checkAndResetOptions := func(want string, rows ...string) {
 		t.Helper()
 		got := sqltest.Steps(t, New, o, &load.Batch{Changes: []load.Change{sqltest.Change(t, "1", rows...)}})
 		if !strings.HasPrefix(got, want) {
@@ -29,60 +29,60 @@ func TestRender_ResolvesTablesAndRejectsBadRows(t *testing.T) {
 		o = sqltest.Options(baseConnectionString)
 	}
 	o = sqltest.Options(baseConnectionString)
-	f(`the table "Order" is not in SqlTables: did you mean "Orders"?`, `Order {}`)
-	f(`table Orders: column "a": the text has the character U+0000`, `Orders {"a":"\u0000"}`)
-	f(`table Orders: column "a": the text has half of a surrogate pair`, `Orders {"a":"\ud83d"}`)
-	f(`table Orders: the row has the column "a" twice`, `Orders {"a":1,"A":2}`)
-	f(`table Orders: "a\x00" cannot be the name of a column`, `Orders {"a\u0000":1}`)
-	f(`table Orders: "" cannot be the name of a column`, `Orders {"":1}`)
+	checkAndResetOptions(`the table "Order" is not in SqlTables: did you mean "Orders"?`, `Order {}`)
+	checkAndResetOptions(`table Orders: column "a": the text has the character U+0000`, `Orders {"a":"\u0000"}`)
+	checkAndResetOptions(`table Orders: column "a": the text has half of a surrogate pair`, `Orders {"a":"\ud83d"}`)
+	checkAndResetOptions(`table Orders: the row has the column "a" twice`, `Orders {"a":1,"A":2}`)
+	checkAndResetOptions(`table Orders: "a\x00" cannot be the name of a column`, `Orders {"a\u0000":1}`)
+	checkAndResetOptions(`table Orders: "" cannot be the name of a column`, `Orders {"":1}`)
 
 	// A transform deletes only from the tables that its script can load to.
 	o.AnyTarget, o.Targets, o.Transform.Script = false, []string{"orders"}, "loadToorders({})"
-	f(`DELETE FROM "orders"`)
+	checkAndResetOptions(`DELETE FROM "orders"`)
 	o.Transform.Collections = []string{"Orders"}
-	f(`DELETE FROM "orders"`)
+	checkAndResetOptions(`DELETE FROM "orders"`)
 	o.Targets, o.Transform.Script = []string{"Bills"}, "loadToBills({})"
-	f(`the table "Bills" is not in SqlTables: add it there`)
+	checkAndResetOptions(`the table "Bills" is not in SqlTables: add it there`)
 
 	o.Definition.Tables[1].TableName = `"My.""Sales".Lines`
-	f(`DELETE FROM "My.""Sales"."lines" WHERE`)
+	checkAndResetOptions(`DELETE FROM "My.""Sales"."lines" WHERE`)
 	o.Definition.Tables[1].TableName = `x; DROP TABLE y`
-	f(`DELETE FROM "x; drop table y" WHERE`)
+	checkAndResetOptions(`DELETE FROM "x; drop table y" WHERE`)
 	o.Definition.Tables[0].TableName = `old.lines`
-	f(`SqlTables has "Lines" in several schemas`, `Lines {}`)
+	checkAndResetOptions(`SqlTables has "Lines" in several schemas`, `Lines {}`)
 	for _, name := range []string{`a.b.c`, `a.`, `"a`, `"a"b`} {
 		o.Definition.Tables[0].TableName = name
-		f(`SqlTables: "`)
+		checkAndResetOptions(`SqlTables: "`)
 	}
 }
 
-func TestSyntax(t *testing.T) {
+func TestSyntax_ParsesConnectionStrings(t *testing.T) {
 	requireTLS := false
-	f := func(text, want string) {
+	check := func(text, want string) {
 		t.Helper()
 		o := sqltest.Options(text)
 		o.RequireTLS = requireTLS
 		sqltest.WantSettings(t, &syntax, o, want)
 	}
-	f("Host=db;Port=5433;Database=dw;Username=etl;Password=p;Pooling=true;Search Path=a,b", "[db:5433] dw etl p prefer")
-	f("server=a,b:1,[::1]; User Id=etl; PWD='a;b'; SslMode=VerifyFull;Integrated Security=false", "[a:5432 b:1 [::1]:5432]  etl a;b verify-full")
-	f("postgresql://e%40x:p%2F+@a,b:1/dw?sslmode=verify-ca&connect_timeout=3", "[a:5432 b:1] dw e@x p/+ verify-ca")
-	f("postgres://u:a/secret@db/dw", "percent-encode")
-	f("postgres://u:secret@%2Fvar%2Frun/dw", "sockets")
-	f("Host=/var/run/postgresql;Username=u", "sockets")
-	f("Host=db", "has no Username")
-	f(baseConnectionString+"Port=secret", "from 1 to 65535")
-	f(baseConnectionString+"SSL Mode=secret", "use Disable, Prefer")
-	f(baseConnectionString+"Pasword=secret", `did you mean "password"?`)
-	f(baseConnectionString+"Password=a;secret=b", "after the password")
-	f(baseConnectionString+"Integrated Security=true", "does not log in as itself")
-	f(baseConnectionString+"Root Certificate=/etc/ssl/ca.pem", "cannot name a file")
+	check("Host=db;Port=5433;Database=dw;Username=etl;Password=p;Pooling=true;Search Path=a,b", "[db:5433] dw etl p prefer")
+	check("server=a,b:1,[::1]; User Id=etl; PWD='a;b'; SslMode=VerifyFull;Integrated Security=false", "[a:5432 b:1 [::1]:5432]  etl a;b verify-full")
+	check("postgresql://e%40x:p%2F+@a,b:1/dw?sslmode=verify-ca&connect_timeout=3", "[a:5432 b:1] dw e@x p/+ verify-ca")
+	check("postgres://u:a/secret@db/dw", "percent-encode")
+	check("postgres://u:secret@%2Fvar%2Frun/dw", "sockets")
+	check("Host=/var/run/postgresql;Username=u", "sockets")
+	check("Host=db", "has no Username")
+	check(baseConnectionString+"Port=secret", "from 1 to 65535")
+	check(baseConnectionString+"SSL Mode=secret", "use Disable, Prefer")
+	check(baseConnectionString+"Pasword=secret", `did you mean "password"?`)
+	check(baseConnectionString+"Password=a;secret=b", "after the password")
+	check(baseConnectionString+"Integrated Security=true", "does not log in as itself")
+	check(baseConnectionString+"Root Certificate=/etc/ssl/ca.pem", "cannot name a file")
 	for _, key := range []string{"Passfile", "service", "SSL Key", "sslcert"} {
-		f(baseConnectionString+key+"=x", "cannot use files")
+		check(baseConnectionString+key+"=x", "cannot use files")
 	}
 	requireTLS = true
-	f(baseConnectionString, "[db:5432]  u  require")
-	f(baseConnectionString+"SSL Mode=Disable", "AllowEtlOnNonEncryptedChannel")
+	check(baseConnectionString, "[db:5432]  u  require")
+	check(baseConnectionString+"SSL Mode=Disable", "AllowEtlOnNonEncryptedChannel")
 }
 
 func FuzzSyntax(f *testing.F) {

@@ -111,7 +111,7 @@ func encodeParameters(args []any) [][]byte {
 		case int64:
 			texts[i] = strconv.AppendInt(nil, arg, 10)
 		case []string:
-			texts[i] = appendList(nil, arg)
+			texts[i] = appendStringArray(nil, arg)
 		default:
 			panic(fmt.Sprintf("BUG: a parameter of type %T", arg))
 		}

@@ -41,7 +41,7 @@ func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (
 		switch value := query.Get(name); name {
 		case "heartbeat":
 			seconds, _ := strconv.Atoi(value) // ParseURI has validated it
-			a.heartbeat = timespan.Of(int64(seconds), time.Second)
+			a.heartbeat = timespan.FromUnits(int64(seconds), time.Second)
 		case "auth_mechanism":
 			if !strings.EqualFold(value, "plain") {
 				return nil, cloudevent.Invalidf("ConnectionString: auth_mechanism must be plain: log in with a user and a password")
@@ -58,9 +58,9 @@ func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (
 	return a, nil
 }
 
-func checkName(what, name string) error {
+func checkName(kind, name string) error {
 	if len(name) > nameBytesMax {
-		return cloudevent.Invalidf("the %s %.40q… has %d bytes, and RabbitMQ takes %d", what, name, len(name), nameBytesMax)
+		return cloudevent.Invalidf("the %s %.40q… has %d bytes, and RabbitMQ takes %d", kind, name, len(name), nameBytesMax)
 	}
 	return nil
 }

@@ -12,31 +12,31 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/rabbitmq"
 )
 
-func destinationAt(url string, requireTLS bool) (load.Destination, error) {
+func newDestination(url string, requireTLS bool) (load.Destination, error) {
 	o := load.Options{Node: connection.Node{RequireTLS: requireTLS}}
 	o.Connection.RabbitMQ = &connection.RabbitMQSettings{ConnectionString: url}
 	return rabbitmq.NewDestination(o)
 }
 
 func TestNewDestination_ValidatesURL(t *testing.T) {
-	f := func(url string, requireTLS bool, want string) {
+	check := func(url string, requireTLS bool, want string) {
 		t.Helper()
-		_, err := destinationAt(url, requireTLS)
+		_, err := newDestination(url, requireTLS)
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 			t.Errorf("%s: got %s, want %s", url, got, want)
 		}
 	}
-	f("amqps://u:hunter2@mq/shop?heartbeat=5", true, "<nil>")
-	f("amqp://u:hunter2@mq/", true, "use amqps://")
-	f("amqp://u:hunter2/x@mq/", false, "percent-encode")
-	f("amqp:///", false, "write amqp://")
-	f("amqps://mq/?cacertfile=ca.pem", false, "names a file of the node")
-	f("amqp://mq/?heartbeet=5", false, `"heartbeet" is not supported`)
-	f("amqp://mq/?auth_mechanism=external", false, "must be plain")
+	check("amqps://u:hunter2@mq/shop?heartbeat=5", true, "<nil>")
+	check("amqp://u:hunter2@mq/", true, "use amqps://")
+	check("amqp://u:hunter2/x@mq/", false, "percent-encode")
+	check("amqp:///", false, "write amqp://")
+	check("amqps://mq/?cacertfile=ca.pem", false, "names a file of the node")
+	check("amqp://mq/?heartbeet=5", false, `"heartbeet" is not supported`)
+	check("amqp://mq/?auth_mechanism=external", false, "must be plain")
 }
 
 func TestRender_EnforcesAMQPLimits(t *testing.T) {
-	d, _ := destinationAt("amqp://mq/", false)
+	d, _ := newDestination("amqp://mq/", false)
 	body, _ := jsondoc.Parse([]byte(`{}`))
 	long := strings.Repeat("x", 256)
 	put := func(exchange, key string) load.Change {

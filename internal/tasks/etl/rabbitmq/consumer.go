@@ -23,15 +23,15 @@ import (
 // and only then reports the error.
 type consumer struct {
 	*address
-	o consume.Options
+	options consume.Options
 
-	session    *session
-	channels   []*amqp.Channel // one for each subscription
-	active     int             // subscriptions whose end Receive has not seen yet
-	failure    error           // non-nil while draining
-	events     chan queueEvent
-	stop       chan struct{}
-	forwarders sync.WaitGroup
+	session             *session
+	channels            []*amqp.Channel // one for each subscription
+	activeSubscriptions int             // subscriptions whose end Receive has not seen yet
+	failure             error           // non-nil while draining
+	events              chan queueEvent
+	stop                chan struct{}
+	forwarders          sync.WaitGroup
 
 	// lastUnacked has, for each queue, the last delivery that Receive returned and that is not yet
 	// acknowledged.
@@ -65,23 +65,23 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 			return nil, err
 		}
 	}
-	return &consumer{address: a, o: o}, nil
+	return &consumer{address: a, options: o}, nil
 }
 
 // Open connects, checks that all queues exist, and then subscribes to them.
 func (c *consumer) Open(ctx context.Context, _ map[string]consume.Offsets) (err error) {
-	if c.session, err = c.connect(ctx, c.o.Name); err != nil {
+	if c.session, err = c.connect(ctx, c.options.Name); err != nil {
 		return err
 	}
 	c.events, c.stop, c.lastUnacked = make(chan queueEvent), make(chan struct{}), map[string]amqp.Delivery{}
-	c.channels, c.active, c.failure, c.hadBacklog = nil, 0, nil, false
+	c.channels, c.activeSubscriptions, c.failure, c.hadBacklog = nil, 0, nil, false
 	waiting, err := c.countMessages(ctx)
 	if err != nil {
 		return err
 	}
-	for _, queue := range c.o.Queues {
+	for _, queue := range c.options.Queues {
 		if err := c.session.withTimeout(ctx, requestTimeout, func() error { return c.subscribe(queue) }); err != nil {
-			if c.active == 0 {
+			if c.activeSubscriptions == 0 {
 				return c.queueError(queue, err)
 			}
 			c.drain(ctx, c.queueError(queue, err))
@@ -125,7 +125,7 @@ func (c *consumer) subscribe(queue string) error {
 		return err
 	}
 	c.channels = append(c.channels, ch)
-	c.active++
+	c.activeSubscriptions++
 	c.forwarders.Go(func() {
 		for event := (queueEvent{queue: queue}); event.err == nil; {
 			var open bool
@@ -175,7 +175,7 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 	timer := time.NewTimer(countInterval)
 	defer timer.Stop()
-	for collecting := true; collecting && c.active > 0 && len(b.Messages) < consume.BatchMax; {
+	for collecting := true; collecting && c.activeSubscriptions > 0 && len(b.Messages) < consume.BatchMax; {
 		select {
 		case event := <-c.events:
 			if event.err != nil {
@@ -185,7 +185,7 @@ func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 			if len(b.Messages) == 0 {
 				timer.Reset(batchLinger)
 			}
-			b.Messages, c.lastUnacked[event.queue] = append(b.Messages, messageOf(event.queue, &event.delivery)), event.delivery
+			b.Messages, c.lastUnacked[event.queue] = append(b.Messages, newMessage(event.queue, &event.delivery)), event.delivery
 			b.Redelivered = b.Redelivered || event.delivery.Redelivered
 		case <-timer.C:
 			collecting = false
@@ -198,7 +198,7 @@ func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 			c.drain(ctx, err)
 		}
 	}
-	if c.failure != nil && (c.session.conn.IsClosed() || c.active == 0 && len(b.Messages) == 0) {
+	if c.failure != nil && (c.session.conn.IsClosed() || c.activeSubscriptions == 0 && len(b.Messages) == 0) {
 		return consume.Batch{}, c.failure
 	}
 	b.Backlog, b.Draining = c.backlog, c.failure != nil
@@ -207,7 +207,7 @@ func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 
 // endSubscription handles the last event of a queue while b is being collected.
 func (c *consumer) endSubscription(ctx context.Context, last *queueEvent, b *consume.Batch) {
-	c.active--
+	c.activeSubscriptions--
 	c.drain(ctx, last.err)
 	if last.closed {
 		b.Messages = slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Queue == last.queue })
@@ -221,7 +221,7 @@ func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, e
 	c.backlog, c.countedAt = 0, time.Now()
 	waiting = map[string]int{}
 	declare := func(ch *amqp.Channel) error {
-		for _, name := range c.o.Queues {
+		for _, name := range c.options.Queues {
 			queue, err := ch.QueueDeclarePassive(name, true, false, false, false, nil)
 			if err != nil {
 				return c.queueError(name, err)
@@ -235,7 +235,7 @@ func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, e
 	return waiting, err
 }
 
-func messageOf(queue string, d *amqp.Delivery) consume.Message {
+func newMessage(queue string, d *amqp.Delivery) consume.Message {
 	m := consume.Message{
 		Queue: queue, ID: d.MessageId, Key: d.RoutingKey, Headers: headerStrings(d.Headers), Time: d.Timestamp, Body: d.Body,
 	}

@@ -15,7 +15,7 @@ import (
 // default exchange, a queue.
 type route struct{ exchange, queue string }
 
-func routeOf(e *cloudevent.Event) route {
+func eventRoute(e *cloudevent.Event) route {
 	if e.Target == "" {
 		return route{queue: e.RoutingKey}
 	}
@@ -74,11 +74,11 @@ func (d *destination) declareAll(ctx context.Context, events rendered) error {
 		clear(d.declared)
 	}
 	prepare, refused := d.session.declare, cloudevent.Refusals{}
-	if d.o.Definition.SkipAutomaticQueueDeclaration {
+	if d.options.Definition.SkipAutomaticQueueDeclaration {
 		prepare = d.session.checkExists
 	}
 	for i := range events {
-		r := routeOf(&events[i])
+		r := eventRoute(&events[i])
 		err, known := d.declared[r]
 		if !known {
 			err = d.session.withTimeout(ctx, requestTimeout, func() error { return prepare(r) })
@@ -88,7 +88,7 @@ func (d *destination) declareAll(ctx context.Context, events rendered) error {
 			continue
 		}
 		inDefinition := r.exchange != "" &&
-			(slices.Contains(d.o.Targets, r.exchange) || slices.Contains(d.o.Transform.Collections, r.exchange))
+			(slices.Contains(d.options.Targets, r.exchange) || slices.Contains(d.options.Transform.Collections, r.exchange))
 		switch {
 		case hasReplyCode(err, amqp.NotFound):
 			err = fmt.Errorf("%s does not exist: declare it, or turn off SkipAutomaticQueueDeclaration", r)
@@ -108,7 +108,7 @@ func (d *destination) declareAll(ctx context.Context, events rendered) error {
 // Check connects to the broker and checks that the account can publish to each exchange of the
 // transform.
 func (d *destination) Check(ctx context.Context) load.Report {
-	s, err := d.connect(ctx, d.o.Source)
+	s, err := d.connect(ctx, d.options.Source)
 	if err != nil {
 		return load.Report{Error: err.Error()}
 	}
@@ -116,7 +116,7 @@ func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{
 		Reachable: true, Server: fmt.Sprint(s.conn.Properties["product"], " ", s.conn.Properties["version"]), Guarantee: load.AtLeastOnce,
 	}
-	for _, exchange := range d.o.Targets {
+	for _, exchange := range d.options.Targets {
 		var missing string
 		err := s.withTimeout(ctx, requestTimeout, func() (err error) {
 			missing, err = d.checkExchangeAccess(s, exchange)
@@ -143,7 +143,7 @@ func (d *destination) checkExchangeAccess(s *session, exchange string) (string, 
 	switch {
 	case exists && err != nil:
 		return "", err
-	case !exists && d.o.Definition.SkipAutomaticQueueDeclaration:
+	case !exists && d.options.Definition.SkipAutomaticQueueDeclaration:
 		return fmt.Sprintf("Exchange %q does not exist: declare it, or turn off SkipAutomaticQueueDeclaration.", exchange), nil
 	}
 	// The broker checks the permission at once, but routes only on commit, which is never sent.

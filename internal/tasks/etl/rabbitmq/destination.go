@@ -17,7 +17,7 @@ import (
 // destination publishes persistent messages and waits for the publisher confirms.
 type destination struct {
 	*address
-	o       load.Options
+	options load.Options
 	builder *cloudevent.Builder
 
 	session  *session // nil before Begin and after a failure
@@ -42,14 +42,14 @@ func NewDestination(o load.Options) (load.Destination, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &destination{address: a, o: o, builder: builder}, nil
+	return &destination{address: a, options: o, builder: builder}, nil
 }
 
 // Begin connects and opens a channel in confirm mode. RabbitMQ offers no way to fence a previous
 // owner.
 func (d *destination) Begin(ctx context.Context, _ uint64) (_ load.Resume, err error) {
 	d.Close()
-	if d.session, err = d.connect(ctx, d.o.Source); err != nil {
+	if d.session, err = d.connect(ctx, d.options.Source); err != nil {
 		return load.Resume{}, err
 	}
 	err = d.session.withTimeout(ctx, requestTimeout, func() (err error) {
@@ -69,13 +69,13 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (_ load.Resume, err e
 
 // Load declares the routes of the batch, publishes its events, and waits for the confirms. Changes
 // whose messages reached no queue are refused.
-func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
+func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	events, _ := r.(rendered)
 	if len(events) == 0 {
 		return nil
 	}
 	if d.session == nil || d.channel.IsClosed() {
-		if _, err := d.Begin(ctx, at.Term); err != nil {
+		if _, err := d.Begin(ctx, checkpoint.Term); err != nil {
 			return err
 		}
 	}
@@ -105,7 +105,7 @@ func (d *destination) publish(events rendered) (err error) {
 	for i := range events {
 		e := &events[i]
 		const mandatory = true // the broker returns a message that reaches no queue
-		if confirms[i], err = d.channel.PublishWithDeferredConfirm(e.Target, e.RoutingKey, mandatory, false, publishingOf(e)); err != nil {
+		if confirms[i], err = d.channel.PublishWithDeferredConfirm(e.Target, e.RoutingKey, mandatory, false, newPublishing(e)); err != nil {
 			return closeReason(d.closed, err)
 		}
 	}
@@ -139,7 +139,7 @@ func (d *destination) collectReturned(events rendered, unroutable cloudevent.Ref
 	}
 }
 
-var sizeLimit = regexp.MustCompile(`message size \d+ is larger than (?:configured )?max size (\d+)`)
+var sizeLimitPattern = regexp.MustCompile(`message size \d+ is larger than (?:configured )?max size (\d+)`)
 
 // convertError classifies a publishing error: the broker is busy, it refused some of the events, or
 // publishing failed for another reason.
@@ -153,7 +153,7 @@ func (d *destination) convertError(err error, events rendered) error {
 		return fmt.Errorf("publish: %w", err)
 	}
 	refused := cloudevent.Refusals{}
-	if match := sizeLimit.FindStringSubmatch(err.Error()); match != nil {
+	if match := sizeLimitPattern.FindStringSubmatch(err.Error()); match != nil {
 		limit, _ := strconv.Atoi(match[1]) // the pattern matches only digits
 		for i := range events {
 			if err := checkSize(&events[i], limit); err != nil {

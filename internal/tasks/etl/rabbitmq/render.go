@@ -53,7 +53,7 @@ func messageID(e *cloudevent.Event) string {
 	return hex.EncodeToString(sum[:])
 }
 
-func publishingOf(e *cloudevent.Event) amqp.Publishing {
+func newPublishing(e *cloudevent.Event) amqp.Publishing {
 	p := amqp.Publishing{
 		Headers: amqp.Table{}, ContentType: cloudevent.ContentType, DeliveryMode: amqp.Persistent, MessageId: messageID(e), Body: e.Body,
 	}
@@ -68,7 +68,7 @@ func publishingOf(e *cloudevent.Event) amqp.Publishing {
 func (events rendered) Steps() []load.Step {
 	steps := make([]load.Step, len(events))
 	for i := range events {
-		p := publishingOf(&events[i])
+		p := newPublishing(&events[i])
 		headers := headerStrings(p.Headers)
 		headers["routing-key"], headers["message-id"], headers["content-type"], headers["delivery-mode"] = events[i].RoutingKey, p.MessageId, p.ContentType, "persistent"
 		steps[i] = load.Step{Action: "publish", Target: events[i].Target, Text: string(p.Body), Headers: headers}

@@ -31,7 +31,7 @@ func (a *address) connect(ctx context.Context, name string) (*session, error) {
 	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: a.node.RootCAs, ServerName: cmp.Or(a.ServerName, a.Host)}
 	timeout := requestTimeout
 	if a.ConnectionTimeout > 0 {
-		timeout = min(timespan.Of(int64(a.ConnectionTimeout), time.Millisecond), confirmTimeout)
+		timeout = min(timespan.FromUnits(int64(a.ConnectionTimeout), time.Millisecond), confirmTimeout)
 	}
 	dialCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -76,13 +76,13 @@ func (s *session) withTimeout(ctx context.Context, timeout time.Duration, work f
 
 // withTempChannel calls fn with a new channel, because the broker closes any channel on which it
 // rejects a request.
-func (s *session) withTempChannel(do func(ch *amqp.Channel) error) error {
+func (s *session) withTempChannel(fn func(ch *amqp.Channel) error) error {
 	ch, err := s.conn.Channel()
 	if err != nil {
 		return err
 	}
 	defer ch.Close() //nolint:errcheck // every request on it has been answered
-	return do(ch)
+	return fn(ch)
 }
 
 func (s *session) close() {

@@ -11,16 +11,16 @@ import (
 
 // BenchmarkLoad renders and loads batches of 4,096 new documents of 1 KB.
 func BenchmarkLoad(b *testing.B) {
-	s := newTestDatabase(b, nodetest.Start(b, b.TempDir()), 1)
-	o := s.owner(s.options("", "Orders"), 1)
+	db := newTestDatabase(b, nodetest.Start(b, b.TempDir()), 1)
+	o := db.newOwner(db.newOptions("", "Orders"), 1)
 	o.begin()
 	line := `{"Product":"products/11-A","Name":"Queso Cabrales","Price":14.5,"Quantity":12}`
-	one := order("", `{"Lines":[`+strings.Repeat(line+",", 11)+line+`],"@metadata":{"@collection":"Orders"}}`, "Orders")
+	template := orderChange("", `{"Lines":[`+strings.Repeat(line+",", 11)+line+`],"@metadata":{"@collection":"Orders"}}`, "Orders")
 	changes, sent := make([]load.Change, 4096), 0
 	for b.Loop() {
 		for i := range changes {
 			sent++
-			changes[i], changes[i].ID = one, fmt.Sprint("orders/", sent)
+			changes[i], changes[i].ID = template, fmt.Sprint("orders/", sent)
 		}
 		must(b, o.send("", changes...))
 	}

@@ -36,16 +36,16 @@ func fold(name string) string { return string(docstore.Folded(name)) }
 // lookUpExisting looks up the documents on which the commands may depend. It returns nil if the
 // commands are correct as they are. If lookUpAll is true, it looks up the IDs in c.optionalLookups
 // regardless of the destination's statistics.
-func (d *destination) lookUpExisting(ctx context.Context, c *commands, all bool) (existingDocuments, error) {
-	if all = all || len(c.optionalLookups) <= unconditionalLookupMax; !all {
+func (d *destination) lookUpExisting(ctx context.Context, c *commands, lookUpAll bool) (existingDocuments, error) {
+	if lookUpAll = lookUpAll || len(c.optionalLookups) <= unconditionalLookupMax; !lookUpAll {
 		s, err := d.fetchStats(ctx, d.node)
 		if err != nil {
 			return nil, err
 		}
-		all = s.CountOfAttachments+s.CountOfCounterEntries+s.CountOfTimeSeriesSegments > 0
+		lookUpAll = s.CountOfAttachments+s.CountOfCounterEntries+s.CountOfTimeSeriesSegments > 0
 	}
 	ids := c.requiredLookups
-	if all {
+	if lookUpAll {
 		ids = slices.Concat(ids, c.optionalLookups)
 	}
 	if len(ids) == 0 {

@@ -22,7 +22,7 @@ func newCopier(from, to *testDatabase, options load.Options) (copyChanges func(s
 	must(t, err)
 	t.Cleanup(cursor.Close)
 	options.Targets, options.AnyTarget = compiled.Targets()
-	o := to.owner(options, 1)
+	o := to.newOwner(options, 1)
 	o.begin()
 	return func(size int) {
 		t.Helper()
@@ -46,12 +46,12 @@ func newCopier(from, to *testDatabase, options load.Options) (copyChanges func(s
 
 func (td *testDatabase) put(id, collection, properties string) {
 	td.t.Helper()
-	td.commands(fmt.Sprintf(`{"Type":"PUT","Id":%q,"Document":{%s,"@metadata":{"@collection":%q}}}`, id, properties, collection))
+	td.runCommands(fmt.Sprintf(`{"Type":"PUT","Id":%q,"Document":{%s,"@metadata":{"@collection":%q}}}`, id, properties, collection))
 }
 
 func (td *testDatabase) changeCounter(id, operation, name string) {
 	td.t.Helper()
-	td.commands(fmt.Sprintf(`{"Type":"Counters","Id":%q,"Counters":{"DocumentId":%[1]q,"Operations":[{"Type":%q,"CounterName":%q,"Delta":2}]}}`,
+	td.runCommands(fmt.Sprintf(`{"Type":"Counters","Id":%q,"Counters":{"DocumentId":%[1]q,"Operations":[{"Type":%q,"CounterName":%q,"Delta":2}]}}`,
 		id, operation, name))
 }
 
@@ -60,14 +60,14 @@ func (td *testDatabase) changeCounter(id, operation, name string) {
 func (td *testDatabase) changeSeries(id, name, operation string, day int) {
 	td.t.Helper()
 	at := fmt.Sprintf(`"2030-01-%02dT00:00:00Z"`, day)
-	td.commands(fmt.Sprintf(`{"Type":"TimeSeries","Id":%q,"TimeSeries":{"Name":%q,%q:[{"Timestamp":%s,"From":%[4]s,"To":%[4]s,"Values":[%d]}]}}`,
+	td.runCommands(fmt.Sprintf(`{"Type":"TimeSeries","Id":%q,"TimeSeries":{"Name":%q,%q:[{"Timestamp":%s,"From":%[4]s,"To":%[4]s,"Values":[%d]}]}}`,
 		id, name, operation, at, day))
 }
 
-func testCopy(to *testDatabase) {
+func testCopiesExtensions(to *testDatabase) {
 	t := to.t
 	from := newTestDatabase(t, to.node, 1)
-	options := to.options("")
+	options := to.newOptions("")
 	options.Transform.ApplyToAllDocuments = true
 	copyChanges := newCopier(from, to, options)
 	copyAndCompare := func(size int) {
@@ -76,13 +76,13 @@ func testCopy(to *testDatabase) {
 		to.wantContents(from.contents())
 	}
 	from.put("Orders/1", "Orders", `"n":1`)
-	from.commands(`{"Type":"PUT","Id":"loose","Document":{}}`)
+	from.runCommands(`{"Type":"PUT","Id":"loose","Document":{}}`)
 	from.changeCounter("orders/1", "Increment", "Likes")
 	from.changeCounter("orders/1", "Increment", "gone")
 	from.changeSeries("orders/1", "Heat", "Appends", 1)
 	from.changeSeries("orders/1", "INC:Views", "Increments", 1)
-	from.want(201, "PUT", "/attachments?id=orders/1&name=a", "one")
-	from.want(201, "PUT", "/attachments?id=orders/1&name=b", "two")
+	from.mustRequest(201, "PUT", "/attachments?id=orders/1&name=a", "one")
+	from.mustRequest(201, "PUT", "/attachments?id=orders/1&name=b", "two")
 	copyAndCompare(1)
 	to.wantContents(`Orders/1 Orders{"n":1} a:one b:two gone=2 Likes=2 Heat[{[1]}] INC:Views[{[1]}]`, "loose -{}")
 
@@ -93,21 +93,21 @@ func testCopy(to *testDatabase) {
 	copyAndCompare(100)
 	from.changeSeries("orders/1", "heat", "Deletes", 1)
 	from.changeCounter("orders/1", "Delete", "gone")
-	from.want(201, "PUT", "/attachments?id=orders/1&name=a", "new")
-	from.want(204, "DELETE", "/attachments?id=orders/1&name=b", "")
+	from.mustRequest(201, "PUT", "/attachments?id=orders/1&name=a", "new")
+	from.mustRequest(204, "DELETE", "/attachments?id=orders/1&name=b", "")
 	copyAndCompare(100)
 	to.wantContents(`Orders/1 Orders{"n":1} a:new Likes=4 Heat[{[2]} {[3]}] INC:Views[{[2]}]`, "loose -{}")
 
-	from.commands(`{"Type":"DELETE","Id":"orders/1"},{"Type":"DELETE","Id":"loose"}`)
+	from.runCommands(`{"Type":"DELETE","Id":"orders/1"},{"Type":"DELETE","Id":"loose"}`)
 	from.put("Orders/1", "Quotes", `"n":2`)
 	from.changeSeries("orders/1", "Heat", "Appends", 9)
 	copyAndCompare(1)
 }
 
-func testScript(to *testDatabase) {
+func testScriptSelectsExtensions(to *testDatabase) {
 	t := to.t
 	from := newTestDatabase(t, to.node, 1)
-	copyChanges := newCopier(from, to, to.options(`
+	copyChanges := newCopier(from, to, to.newOptions(`
 		if (this.open) {
 			loadToOrders({});
 			loadToCopies({likes: loadCounter('likes'), file: loadAttachment('a'), names: getCounters(), none: hasTimeSeries('no')})
@@ -116,7 +116,7 @@ func testScript(to *testDatabase) {
 		function loadCountersOfOrdersBehavior(id, name) { return name === 'likes' }
 		function loadTimeSeriesOfOrdersBehavior(id, name) { return {from: new Date('2030-01-02T00:00:00Z')} }`))
 	from.put("o", "Orders", `"open":false`)
-	from.want(201, "PUT", "/attachments?id=o&name=a", "one")
+	from.mustRequest(201, "PUT", "/attachments?id=o&name=a", "one")
 	for day := 1; day <= 2; day++ { // On day 1 the changes arrive before their document, on day 2 without it.
 		from.changeCounter("o", "Increment", "likes")
 		from.changeCounter("o", "Increment", "secret")
@@ -133,7 +133,7 @@ func testScript(to *testDatabase) {
 	from.changeSeries("o", "heat", "Appends", 3)
 	copyChanges(1)
 	to.wantContents("o Orders{} likes=6 heat[{[2]} {[3]}]", derived)
-	from.commands(`{"Type":"DELETE","Id":"o"}`)
+	from.runCommands(`{"Type":"DELETE","Id":"o"}`)
 	copyChanges(1)
 	to.wantContents()
 }

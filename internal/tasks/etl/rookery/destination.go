@@ -14,9 +14,9 @@ import (
 
 // destination loads batches into a remote database over HTTP.
 type destination struct {
-	o      load.Options
-	client *remote.Client
-	ids    idScheme
+	options load.Options
+	client  *remote.Client
+	ids     idScheme
 
 	nodes          []string // URLs of the database's nodes, in topology order
 	node           string   // the node in use; empty before Begin
@@ -40,7 +40,7 @@ func New(o load.Options) (load.Destination, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &destination{o: o, client: client, ids: newIDScheme(&o)}, nil
+	return &destination{options: o, client: client, ids: newIDScheme(&o)}, nil
 }
 
 // Close closes the HTTP client.
@@ -58,11 +58,11 @@ func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, erro
 	}
 	var failures []error
 	for _, node := range d.nodes {
-		at, err := d.claim(ctx, node, term)
+		stored, err := d.claim(ctx, node, term)
 		if err == nil {
 			d.node = node
 			guarantee, note := d.guarantee()
-			return load.Resume{Position: at.Position, Guarantee: guarantee, Note: note}, nil
+			return load.Resume{Position: stored.Position, Guarantee: guarantee, Note: note}, nil
 		}
 		if errors.Is(err, load.ErrFenced) || ctx.Err() != nil {
 			return load.Resume{}, err
@@ -88,7 +88,7 @@ func (d *destination) Check(ctx context.Context) (report load.Report) {
 	case isRefused && hasErrorType(refused, "DatabaseDoesNotExistException"):
 		return load.Report{
 			Reachable: true, Missing: []string{
-				fmt.Sprintf("There is no database %q at the destination: create it there.", d.o.Connection.Database),
+				fmt.Sprintf("There is no database %q at the destination: create it there.", d.options.Connection.Database),
 			},
 		}
 	case err != nil:
@@ -100,7 +100,7 @@ func (d *destination) Check(ctx context.Context) (report load.Report) {
 		if isRefused && refused.Status == http.StatusForbidden {
 			report.Missing = append(report.Missing,
 				fmt.Sprintf("The key or certificate may not write to %q: give it ReadWrite access at the destination.",
-					d.o.Connection.Database))
+					d.options.Connection.Database))
 		} else if err != nil {
 			continue
 		}
@@ -130,17 +130,17 @@ func (d *destination) serverVersion(ctx context.Context, node string) string {
 // checkNoLoop returns an error if the destination is the source database itself and the transform
 // would read the documents that it writes.
 func (d *destination) checkNoLoop(ctx context.Context) error {
-	if d.o.SourceID == "" || !d.ids.mayKeepIDs() ||
-		!strings.HasPrefix(strings.ToLower(d.o.Source), strings.ToLower("/databases/"+d.o.Connection.Database+"/")) {
+	if d.options.SourceID == "" || !d.ids.mayKeepIDs() ||
+		!strings.HasPrefix(strings.ToLower(d.options.Source), strings.ToLower("/databases/"+d.options.Connection.Database+"/")) {
 		return nil
 	}
 	isSource := func(node string) bool {
 		s, err := d.fetchStats(ctx, node)
-		return err == nil && s.DatabaseID == d.o.SourceID
+		return err == nil && s.DatabaseID == d.options.SourceID
 	}
 	if slices.ContainsFunc(d.nodes, isSource) {
 		return &remote.SettingsError{Reason: fmt.Sprintf("the destination is the source database itself, and the transform %q would read what it writes: "+
-			"name its collections and load to others, or choose another database", d.o.Transform.Name)}
+			"name its collections and load to others, or choose another database", d.options.Transform.Name)}
 	}
 	return nil
 }

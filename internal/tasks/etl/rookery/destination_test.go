@@ -15,108 +15,108 @@ import (
 )
 
 // The cases share one node, and each uses its own databases.
-func TestDestination(t *testing.T) {
+func TestDestination_OnRealNode(t *testing.T) {
 	n := nodetest.Start(t, t.TempDir())
 	for name, test := range map[string]func(*testDatabase){
-		"repeat": testRepeat, "fence": testFence, "refused": testRefused, "lost response": testLostResponse, "moved": testMoved, "check": testCheck,
-		"copy": testCopy, "script": testScript,
+		"repeat": testRepeatIsIdempotent, "fence": testFencesOldOwner, "refused": testRefusesInvalidChanges, "lost response": testLostAndErrorResponses, "moved": testDocumentInOtherCollection, "check": testCheckReportsProblems,
+		"copy": testCopiesExtensions, "script": testScriptSelectsExtensions,
 	} {
 		t.Run(name, func(t *testing.T) { test(newTestDatabase(t, n, 1)) })
 	}
 }
 
-func testRepeat(s *testDatabase) {
-	t := s.t
-	options := s.options("script", "Orders", "Lines")
+func testRepeatIsIdempotent(db *testDatabase) {
+	t := db.t
+	options := db.newOptions("script", "Orders", "Lines")
 	options.Transform.DocumentIDPostfix = "/eu"
-	o := s.owner(options, 1)
+	o := db.newOwner(options, 1)
 	if resume := o.begin(); resume != (load.Resume{Guarantee: load.ExactlyOnce}) {
 		t.Errorf("Begin() = %+v, want ExactlyOnce for one node and Idempotent for several", resume)
 	}
-	first := order("o/1", `{"n":1.50,"@metadata":{"@collection":"Old","@id":"x"}}`, "Lines", "Orders", "Lines")
+	first := orderChange("o/1", `{"n":1.50,"@metadata":{"@collection":"Old","@id":"x"}}`, "Lines", "Orders", "Lines")
 	first.Rows[1].Counters = []load.Counter{{Name: "likes", Value: 5}}
 	first.Rows[1].Series = []load.Series{{Name: "INC:views", Entries: []load.Entry{{At: time.Unix(1, 0), Values: []float64{2}}}}}
 	for range 2 {
-		must(t, o.send("1", first, order("o/10", `{}`, "Lines")))
-		s.wantContents(`o/1/eu Orders{"n":1.50} likes=5 INC:views[{[2]}]`, `o/1/eu/lines/1 Lines{"n":1.50}`,
+		must(t, o.send("1", first, orderChange("o/10", `{}`, "Lines")))
+		db.wantContents(`o/1/eu Orders{"n":1.50} likes=5 INC:views[{[2]}]`, `o/1/eu/lines/1 Lines{"n":1.50}`,
 			`o/1/eu/lines/2 Lines{"n":1.50}`, `o/10/eu/lines/1 Lines{}`)
 	}
-	must(t, o.send("2", order("o/1", `{"n":2}`, "Lines")))
-	s.wantContents(`o/1/eu/lines/1 Lines{"n":2}`, `o/10/eu/lines/1 Lines{}`)
+	must(t, o.send("2", orderChange("o/1", `{"n":2}`, "Lines")))
+	db.wantContents(`o/1/eu/lines/1 Lines{"n":2}`, `o/10/eu/lines/1 Lines{}`)
 
-	kept := order("o/10", `{"n":3}`, "Lines")
+	kept := orderChange("o/10", `{"n":3}`, "Lines")
 	kept.Replaces = false
 	for range 2 {
 		must(t, o.send("3", kept, load.Change{ID: "o/1", Collection: "Orders", Deleted: true, Replaces: true}))
 	}
-	if got := s.contents(); !strings.HasPrefix(got, "o/10/eu/lines/1 Lines{}\no/10/eu/lines/1-") || strings.Count(got, "\n") != 1 {
+	if got := db.contents(); !strings.HasPrefix(got, "o/10/eu/lines/1 Lines{}\no/10/eu/lines/1-") || strings.Count(got, "\n") != 1 {
 		t.Errorf("contents after a change that replaces nothing:\n%s", got)
 	}
 }
 
-func testFence(s *testDatabase) {
-	t := s.t
-	old, next := s.owner(s.options("", "Orders"), 1), s.owner(s.options("", "Orders"), 2)
+func testFencesOldOwner(db *testDatabase) {
+	t := db.t
+	old, next := db.newOwner(db.newOptions("", "Orders"), 1), db.newOwner(db.newOptions("", "Orders"), 2)
 	old.begin()
-	must(t, old.send("one", order("o", `{"n":1}`, "Orders")))
+	must(t, old.send("one", orderChange("o", `{"n":1}`, "Orders")))
 	if resume := next.begin(); resume.Position != "one" {
 		t.Errorf("the next owner resumes at %q, want the old owner's position", resume.Position)
 	}
-	if err := old.send("two", order("o", `{"n":2}`, "Orders")); !errors.Is(err, load.ErrFenced) {
+	if err := old.send("two", orderChange("o", `{"n":2}`, "Orders")); !errors.Is(err, load.ErrFenced) {
 		t.Errorf("Load() of the old owner = %v, want ErrFenced", err)
 	}
 	if _, err := old.Begin(t.Context(), 1); !errors.Is(err, load.ErrFenced) {
 		t.Errorf("Begin() of the old owner = %v, want ErrFenced", err)
 	}
-	s.wantContents(`o Orders{"n":1}`)
+	db.wantContents(`o Orders{"n":1}`)
 
-	s.want(204, "DELETE", "/docs?id=@etl/task", "")
+	db.mustRequest(204, "DELETE", "/docs?id=@etl/task", "")
 	if err := next.send("three"); err == nil || errors.Is(err, load.ErrFenced) || next.begin().Position != "" {
 		t.Errorf("Load() without the position document = %v, want an error other than ErrFenced", err)
 	}
 	must(t, next.send("three"))
 }
 
-func testRefused(s *testDatabase) {
-	t := s.t
-	o := s.owner(s.options("script", "Orders", "Lines"), 1)
+func testRefusesInvalidChanges(db *testDatabase) {
+	t := db.t
+	o := db.newOwner(db.newOptions("script", "Orders", "Lines"), 1)
 	o.begin()
-	f := func(wrong load.Change, isNamed bool, want string) {
+	wantRefused := func(invalid load.Change, wantIdentified bool, want string) {
 		t.Helper()
-		err := o.send("moved", order("good", `{}`, "Orders"), wrong)
+		err := o.send("moved", orderChange("good", `{}`, "Orders"), invalid)
 		if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !strings.Contains(err.Error(), want) ||
-			refused.Changes[0] != nil || isNamed && refused.Changes[1] == nil {
+			refused.Changes[0] != nil || wantIdentified && refused.Changes[1] == nil {
 			t.Errorf("got %#v: %[1]v, want %s", err, want)
 		}
 	}
-	f(order(strings.Repeat("x", 510), `{}`, "Lines"), true, "has 518 bytes, and the limit is 512")
-	nameless, overflow := order("o", `{}`, "Orders"), order("o", `{}`, "Orders")
+	wantRefused(orderChange(strings.Repeat("x", 510), `{}`, "Lines"), true, "has 518 bytes, and the limit is 512")
+	nameless, overflow := orderChange("o", `{}`, "Orders"), orderChange("o", `{}`, "Orders")
 	nameless.Rows[0].Attachments = []load.Attachment{{Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("")), nil }}}
-	f(nameless, true, "Name")
+	wantRefused(nameless, true, "Name")
 	overflow.Rows[0].Series = []load.Series{{Name: "s", Entries: []load.Entry{{At: time.Unix(1, 0), Values: make([]float64, 33)}}}}
-	f(overflow, false, "33 values")
+	wantRefused(overflow, false, "33 values")
 
-	changed := order("o", `{}`, "Orders")
+	changed := orderChange("o", `{}`, "Orders")
 	changed.Rows[0].Attachments = []load.Attachment{{Name: "a", Open: func() (io.ReadCloser, error) { return nil, load.ErrChanged }}}
 	if err := o.send("moved", changed); !errors.Is(err, load.ErrChanged) {
 		t.Errorf("Load() with a deleted attachment = %v, want ErrChanged", err)
 	}
-	if s.wantContents(); o.begin().Position != "" {
+	if db.wantContents(); o.begin().Position != "" {
 		t.Error("the position has moved, although every batch failed")
 	}
 }
 
-func testLostResponse(s *testDatabase) {
-	t := s.t
-	p, options := s.proxy(), s.options("", "Orders")
+func testLostAndErrorResponses(db *testDatabase) {
+	t := db.t
+	p, options := db.startProxy(), db.newOptions("", "Orders")
 	options.Connection.URLs = []string{p.url + "/nothing", p.url}
-	o := s.owner(options, 1)
+	o := db.newOwner(options, 1)
 	o.begin()
 	p.interceptNext(func(_ http.ResponseWriter, forward func(http.ResponseWriter)) {
 		forward(httptest.NewRecorder())
 		panic(http.ErrAbortHandler)
 	})
-	if err := o.send("one", order("o", `{}`, "Orders")); err == nil || o.begin().Position != "one" {
+	if err := o.send("one", orderChange("o", `{}`, "Orders")); err == nil || o.begin().Position != "one" {
 		t.Errorf("Load() with a lost response = %v; want an error, and the batch's position stored", err)
 	}
 	p.interceptNext(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
@@ -129,60 +129,63 @@ func testLostResponse(s *testDatabase) {
 	p.interceptNext(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
 		http.Error(w, "private", http.StatusBadRequest)
 	})
-	err := o.send("two", order("o", `{}`, "Orders"))
+	err := o.send("two", orderChange("o", `{}`, "Orders"))
 	if _, refused := errors.AsType[*load.RefusedError](err); refused || err == nil || strings.Contains(err.Error(), "private") {
 		t.Errorf("Load() after a proxy's status 400 = %v, want an error that is not a refusal and does not quote the body", err)
 	}
-	s.wantContents(`o Orders{}`)
+	db.wantContents(`o Orders{}`)
 }
 
 // A large batch is sent without a lookup, and hits a document that is in another collection.
-func testMoved(s *testDatabase) {
-	t := s.t
-	s.commands(`{"Type":"PUT","Id":"o/7","Document":{"@metadata":{"@collection":"Quotes"}}},{"Type":"PUT","Id":"other","Document":{"@metadata":{"@collection":"Quotes"}}}`)
-	o := s.owner(s.options("", "Orders"), 1)
+func testDocumentInOtherCollection(db *testDatabase) {
+	t := db.t
+	db.runCommands(`{"Type":"PUT","Id":"o/7","Document":{"@metadata":{"@collection":"Quotes"}}},{"Type":"PUT","Id":"other","Document":{"@metadata":{"@collection":"Quotes"}}}`)
+	o := db.newOwner(db.newOptions("", "Orders"), 1)
 	o.begin()
 	changes := []load.Change{{ID: "other", Collection: "Orders", Deleted: true, Replaces: true}}
 	for i := range 200 {
-		changes = append(changes, order(fmt.Sprint("o/", i), `{}`, "Orders"))
+		changes = append(changes, orderChange(fmt.Sprint("o/", i), `{}`, "Orders"))
 	}
 	must(t, o.send("", changes...))
-	if got := s.contents(); !strings.Contains(got, "o/7 Orders") || !strings.Contains(got, "other Quotes") {
+	if got := db.contents(); !strings.Contains(got, "o/7 Orders") || !strings.Contains(got, "other Quotes") {
 		t.Errorf("want o/7 in Orders and other in Quotes, got:\n%s", got)
 	}
 }
 
-func testCheck(s *testDatabase) {
+func testCheckReportsProblems(s *testDatabase) {
 	t := s.t
-	f := func(change func(*load.Options), want string) {
+	wantReport := func(change func(*load.Options), want string) {
 		t.Helper()
-		options := s.options("", "Orders")
+		options := s.newOptions("", "Orders")
 		change(&options)
-		if got := fmt.Sprintf("%+v", s.owner(options, 1).Check(t.Context())); !strings.Contains(got, want) {
+		if got := fmt.Sprintf("%+v", s.newOwner(options, 1).Check(t.Context())); !strings.Contains(got, want) {
 			t.Errorf("Check() = %s, want %s", got, want)
 		}
 	}
-	f(func(*load.Options) {}, "{Reachable:true Server:Rookery test Error: Missing:[] Guarantee:ExactlyOnce")
-	f(func(o *load.Options) { o.Connection.Database = "none" }, `Missing:[There is no database "none"`)
-	f(func(o *load.Options) { o.Connection.Certificate = "" }, "Reachable:false")
-	f(func(o *load.Options) { o.Policy.AllowLoopback = false }, "Reachable:false")
+	wantReport(func(*load.Options) {}, "{Reachable:true Server:Rookery test Error: Missing:[] Guarantee:ExactlyOnce")
+	wantReport(func(o *load.Options) { o.Connection.Database = "none" }, `Missing:[There is no database "none"`)
+	wantReport(func(o *load.Options) { o.Connection.Certificate = "" }, "Reachable:false")
+	wantReport(func(o *load.Options) { o.Policy.AllowLoopback = false }, "Reachable:false")
 
 	created := s.node.Want(s.node.Admin, 201, "POST", "/admin/api-keys",
 		`{"Account":"etl","Name":"reader","SecurityClearance":"ValidUser","Permissions":{"`+s.name+`":"Read"}}`)
 	key, _, _ := strings.Cut(created[strings.Index(created, "rk1-"):], `"`)
-	f(func(o *load.Options) { o.Connection.Certificate, o.Connection.APIKey = "", key }, "Missing:[The key or certificate may not write")
+	wantReport(func(o *load.Options) { o.Connection.Certificate, o.Connection.APIKey = "", key }, "Missing:[The key or certificate may not write")
 
 	db, err := s.node.Server.Database(t.Context(), s.name)
 	must(t, err)
-	itself := func(o *load.Options) { o.Source, o.SourceID = "/databases/"+s.name+"/etl/copy", db.ID() }
-	f(itself, "would read what it writes")
-	f(func(o *load.Options) { itself(o); o.Transform.Script, o.Targets = "script", []string{"Lines"} }, "Missing:[]")
-	options := s.options("", "Orders")
-	itself(&options)
-	if _, err := s.owner(options, 1).Begin(t.Context(), 1); err == nil {
+	useSourceAsDestination := func(o *load.Options) { o.Source, o.SourceID = "/databases/"+s.name+"/etl/copy", db.ID() }
+	wantReport(useSourceAsDestination, "would read what it writes")
+	wantReport(func(o *load.Options) {
+		useSourceAsDestination(o)
+		o.Transform.Script, o.Targets = "script", []string{"Lines"}
+	}, "Missing:[]")
+	options := s.newOptions("", "Orders")
+	useSourceAsDestination(&options)
+	if _, err := s.newOwner(options, 1).Begin(t.Context(), 1); err == nil {
 		t.Error("Begin() accepted a loop")
 	}
-	if got := s.want(200, "GET", "/stats", ""); !strings.Contains(got, `"LastDatabaseEtag":0`) {
+	if got := s.mustRequest(200, "GET", "/stats", ""); !strings.Contains(got, `"LastDatabaseEtag":0`) {
 		t.Errorf("Check() modified the database: %s", got)
 	}
 }
@@ -192,25 +195,25 @@ func TestDestination_FailsOverToAnotherNode(t *testing.T) {
 		t.Skip("starts three nodes")
 	}
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
-	s := newTestDatabase(t, nodes[0], 3)
-	o := s.owner(s.options("", "Orders"), 1)
+	db := newTestDatabase(t, nodes[0], 3)
+	o := db.newOwner(db.newOptions("", "Orders"), 1)
 	if resume := o.begin(); resume.Guarantee != load.Idempotent {
 		t.Errorf("Begin() = %+v, want ExactlyOnce for one node and Idempotent for several", resume)
 	}
-	must(t, o.send("one", order("o/1", `{}`, "Orders")))
-	topology := s.node.Want(s.node.Admin, 200, "GET", "/topology?name="+s.name, "")
+	must(t, o.send("one", orderChange("o/1", `{}`, "Orders")))
+	topology := db.node.Want(db.node.Admin, 200, "GET", "/topology?name="+db.name, "")
 	for _, n := range nodes {
 		if strings.Contains(topology, `[{"Url":"`+n.URL+`"`) {
 			n.Close()
 		} else {
-			s.node = n
+			db.node = n
 		}
 	}
-	if err := o.send("two", order("o/2", `{}`, "Orders")); err == nil {
+	if err := o.send("two", orderChange("o/2", `{}`, "Orders")); err == nil {
 		t.Fatal("a stopped node accepted a batch")
 	}
 	o.begin()
-	must(t, o.send("two", order("o/2", `{}`, "Orders")))
+	must(t, o.send("two", orderChange("o/2", `{}`, "Orders")))
 	if position := o.begin().Position; position != "two" {
 		t.Errorf("position after the failover = %q, want two", position)
 	}

@@ -45,14 +45,14 @@ func isContentError(e *remote.RefusedError) bool {
 			"ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException")
 }
 
-var entryNumber = regexp.MustCompile(`^entry (\d+) of Commands: `)
+var entryNumberPattern = regexp.MustCompile(`^entry (\d+) of Commands: `)
 
 // refusedError converts e to a *load.RefusedError. It identifies the change if the server's message
 // has the number of its command. The first command of the request writes the position, and is not
 // in c.list.
 func (c *commands) refusedError(e *remote.RefusedError) error {
 	refused := &load.RefusedError{Err: e}
-	if m := entryNumber.FindStringSubmatch(e.Message); m != nil {
+	if m := entryNumberPattern.FindStringSubmatch(e.Message); m != nil {
 		if n, _ := strconv.Atoi(m[1]); n >= 1 && n <= len(c.list) {
 			refused.Changes = map[int]error{c.list[n-1].change: errors.New(e.Message[len(m[0]):])}
 		}

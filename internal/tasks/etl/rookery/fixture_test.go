@@ -42,29 +42,29 @@ var databaseCount atomic.Int64
 
 func newTestDatabase(t testing.TB, n *nodetest.Node, replicas int) *testDatabase {
 	t.Helper()
-	s := &testDatabase{t: t, node: n, name: fmt.Sprint("db", databaseCount.Add(1))}
-	n.Want(n.Admin, 201, "PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", s.name, replicas), `{"DatabaseName":"`+s.name+`"}`)
-	return s
+	td := &testDatabase{t: t, node: n, name: fmt.Sprint("db", databaseCount.Add(1))}
+	n.Want(n.Admin, 201, "PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", td.name, replicas), `{"DatabaseName":"`+td.name+`"}`)
+	return td
 }
 
-func (td *testDatabase) want(status int, method, path, body string) string {
+func (td *testDatabase) mustRequest(status int, method, path, body string) string {
 	td.t.Helper()
 	return td.node.Want(td.node.Admin, status, method, "/databases/"+td.name+path, body)
 }
 
-func (td *testDatabase) commands(list string) {
+func (td *testDatabase) runCommands(list string) {
 	td.t.Helper()
-	td.want(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
+	td.mustRequest(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
 }
 
 // newOptions returns the options for a transform that reads Orders and loads into td.
-func (td *testDatabase) options(script string, targets ...string) load.Options {
+func (td *testDatabase) newOptions(script string, targets ...string) load.Options {
 	pair, err := td.node.Admin.PEM()
 	must(td.t, err)
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: td.node.Admin.Issuers[0].Raw})
-	to := connection.RavenSettings{Database: td.name, URLs: []string{td.node.URL}, Certificate: string(pair), Authority: string(authority)}
+	settings := connection.RavenSettings{Database: td.name, URLs: []string{td.node.URL}, Certificate: string(pair), Authority: string(authority)}
 	return load.Options{
-		Connection: connection.String{Type: connection.Raven, RavenSettings: to}, Definition: etldef.Definition{EtlType: connection.Raven},
+		Connection: connection.String{Type: connection.Raven, RavenSettings: settings}, Definition: etldef.Definition{EtlType: connection.Raven},
 		Transform: etldef.Transform{Name: "t", Collections: []string{"Orders"}, Script: script}, Targets: targets,
 		Task: "task", Source: "/databases/Shop/etl/copy", Node: connection.Node{Policy: egress.Policy{AllowLoopback: true}, Now: time.Now},
 	}
@@ -73,21 +73,21 @@ func (td *testDatabase) options(script string, targets ...string) load.Options {
 // owner is a destination used by the task's owner in one term.
 type owner struct {
 	load.Destination
-	t  testing.TB
-	at load.Checkpoint
+	t          testing.TB
+	checkpoint load.Checkpoint
 }
 
-func (td *testDatabase) owner(o load.Options, term uint64) *owner {
+func (td *testDatabase) newOwner(o load.Options, term uint64) *owner {
 	td.t.Helper()
 	d, err := rookery.New(o)
 	must(td.t, err)
 	td.t.Cleanup(d.Close)
-	return &owner{Destination: d, t: td.t, at: load.Checkpoint{Term: term}}
+	return &owner{Destination: d, t: td.t, checkpoint: load.Checkpoint{Term: term}}
 }
 
 func (o *owner) begin() load.Resume {
 	o.t.Helper()
-	resume, err := o.Begin(o.t.Context(), o.at.Term)
+	resume, err := o.Begin(o.t.Context(), o.checkpoint.Term)
 	must(o.t, err)
 	return resume
 }
@@ -97,12 +97,12 @@ func (o *owner) send(position string, changes ...load.Change) error {
 	if err != nil {
 		return err
 	}
-	o.at.Number, o.at.Position = o.at.Number+1, position
-	return o.Load(o.t.Context(), rendered, o.at)
+	o.checkpoint.Number, o.checkpoint.Position = o.checkpoint.Number+1, position
+	return o.Load(o.t.Context(), rendered, o.checkpoint)
 }
 
 // orderChange returns a change with one row for each target.
-func order(id, body string, targets ...string) load.Change {
+func orderChange(id, body string, targets ...string) load.Change {
 	doc, _ := jsondoc.Parse([]byte(body))
 	c := load.Change{ID: id, Collection: "Orders", ChangeVector: body, Replaces: true}
 	for _, target := range targets {
@@ -123,33 +123,33 @@ func (td *testDatabase) wantContents(want ...string) {
 func (td *testDatabase) contents() string {
 	td.t.Helper()
 	var all struct{ Results []map[string]json.RawMessage }
-	must(td.t, json.Unmarshal([]byte(td.want(200, "GET", "/docs?pageSize=1000", "")), &all))
+	must(td.t, json.Unmarshal([]byte(td.mustRequest(200, "GET", "/docs?pageSize=1000", "")), &all))
 	var lines []string
 	for _, doc := range all.Results {
-		var m struct {
+		var metadata struct {
 			ID          string                  `json:"@id"`
 			Collection  string                  `json:"@collection"`
 			Attachments []struct{ Name string } `json:"@attachments"`
 			Counters    []string                `json:"@counters"`
 			Series      []string                `json:"@timeseries"`
 		}
-		if must(td.t, json.Unmarshal(doc["@metadata"], &m)); m.Collection == "@etl" {
+		if must(td.t, json.Unmarshal(doc["@metadata"], &metadata)); metadata.Collection == "@etl" {
 			continue
 		}
 		delete(doc, "@metadata")
 		body, _ := json.Marshal(doc)
-		line, id := fmt.Sprintf("%s %s%s", m.ID, cmp.Or(m.Collection, "-"), body), url.QueryEscape(m.ID)
-		for _, a := range m.Attachments {
-			line += fmt.Sprintf(" %s:%s", a.Name, td.want(200, "GET", "/attachments?id="+id+"&name="+a.Name, ""))
+		line, id := fmt.Sprintf("%s %s%s", metadata.ID, cmp.Or(metadata.Collection, "-"), body), url.QueryEscape(metadata.ID)
+		for _, a := range metadata.Attachments {
+			line += fmt.Sprintf(" %s:%s", a.Name, td.mustRequest(200, "GET", "/attachments?id="+id+"&name="+a.Name, ""))
 		}
-		for _, name := range m.Counters {
+		for _, name := range metadata.Counters {
 			var found struct{ Counters []struct{ TotalValue int64 } }
-			must(td.t, json.Unmarshal([]byte(td.want(200, "GET", "/counters?docId="+id+"&counter="+name, "")), &found))
+			must(td.t, json.Unmarshal([]byte(td.mustRequest(200, "GET", "/counters?docId="+id+"&counter="+name, "")), &found))
 			line += fmt.Sprintf(" %s=%d", name, found.Counters[0].TotalValue)
 		}
-		for _, name := range m.Series {
+		for _, name := range metadata.Series {
 			var found struct{ Entries []struct{ Values []float64 } }
-			must(td.t, json.Unmarshal([]byte(td.want(200, "GET", "/timeseries?docId="+id+"&name="+name, "")), &found))
+			must(td.t, json.Unmarshal([]byte(td.mustRequest(200, "GET", "/timeseries?docId="+id+"&name="+name, "")), &found))
 			line += fmt.Sprintf(" %s%v", name, found.Entries)
 		}
 		lines = append(lines, line)
@@ -164,11 +164,11 @@ type proxy struct {
 	next atomic.Pointer[func(w http.ResponseWriter, forward func(w http.ResponseWriter))]
 }
 
-func (td *testDatabase) proxy() *proxy {
-	to, err := url.Parse(td.node.URL)
+func (td *testDatabase) startProxy() *proxy {
+	target, err := url.Parse(td.node.URL)
 	must(td.t, err)
 	transport := &http.Transport{TLSClientConfig: td.node.TLS(td.node.Admin)}
-	reverse := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }, Transport: transport}
+	reverse := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }, Transport: transport}
 	p := &proxy{}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		forward := func(w http.ResponseWriter) { reverse.ServeHTTP(w, r) }

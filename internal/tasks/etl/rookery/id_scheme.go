@@ -25,25 +25,25 @@ type idScheme struct {
 }
 
 func newIDScheme(o *load.Options) idScheme {
-	n := idScheme{keepsAll: o.AnyTarget}
+	scheme := idScheme{keepsAll: o.AnyTarget}
 	for _, target := range o.Targets {
 		if o.Transform.ApplyToAllDocuments || containsFold(o.Transform.Collections, target) {
-			n.keptCollections = append(n.keptCollections, target)
+			scheme.keptCollections = append(scheme.keptCollections, target)
 		}
 		isOther := func(collection string) bool { return !strings.EqualFold(collection, target) }
 		derives := strings.TrimSpace(o.Transform.Script) != "" &&
 			(o.Transform.ApplyToAllDocuments || slices.ContainsFunc(o.Transform.Collections, isOther))
-		if derives && !slices.Contains(n.derivedInfixes, infix(target)) {
-			n.derivedInfixes = append(n.derivedInfixes, infix(target))
+		if derives && !slices.Contains(scheme.derivedInfixes, derivedInfix(target)) {
+			scheme.derivedInfixes = append(scheme.derivedInfixes, derivedInfix(target))
 		}
 	}
-	return n
+	return scheme
 }
 
-func infix(collection string) string { return "/" + fold(collection) + "/" }
+func derivedInfix(collection string) string { return "/" + fold(collection) + "/" }
 
 func containsFold(names []string, name string) bool {
-	return slices.ContainsFunc(names, func(each string) bool { return strings.EqualFold(each, name) })
+	return slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
 }
 
 func (s *idScheme) mayKeepIDs() bool { return s.keepsAll || len(s.keptCollections) > 0 }
@@ -56,7 +56,7 @@ func (s *idScheme) keepsIDsIn(collection string) bool {
 // If the change does not replace earlier versions, the ID includes a hash of the change vector, so
 // that each version has its own documents.
 func derivedID(id string, c *load.Change, collection string, number int) string {
-	id += infix(collection) + strconv.Itoa(number)
+	id += derivedInfix(collection) + strconv.Itoa(number)
 	if c.Replaces {
 		return id
 	}

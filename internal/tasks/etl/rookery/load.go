@@ -16,27 +16,27 @@ import (
 
 // Load sends the batch and its position in one bulk_docs request. If a document turns out to be in
 // another collection at the destination, Load looks up all documents and tries once more.
-func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
+func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	rendered, ok := r.(*commands)
 	if !ok || d.node == "" {
 		return errors.New("the destination was not begun, or has not rendered the batch")
 	}
 	timeout := defaultLoadTimeout
-	if seconds := d.o.Definition.LoadRequestTimeoutInSec; seconds != nil && *seconds > 0 {
+	if seconds := d.options.Definition.LoadRequestTimeoutInSec; seconds != nil && *seconds > 0 {
 		timeout = time.Duration(*seconds) * time.Second
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	sent, err := d.tryLoad(ctx, rendered, at, false)
+	sent, err := d.tryLoad(ctx, rendered, checkpoint, false)
 	if isServerError(err, collectionMismatch) { // A document has moved to another collection.
-		sent, err = d.tryLoad(ctx, rendered, at, true)
+		sent, err = d.tryLoad(ctx, rendered, checkpoint, true)
 	}
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)
 	switch {
 	case !isRefused || sent == nil:
 		return err
 	case hasErrorType(refused, "ConcurrencyException"):
-		return d.conflictError(ctx, at.Term, err)
+		return d.conflictError(ctx, checkpoint.Term, err)
 	case isContentError(refused) && len(sent.list) > 0:
 		return sent.refusedError(refused)
 	}
@@ -45,7 +45,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 
 // tryLoad adapts the commands to the documents at the destination, and sends them. It returns the
 // commands that it sent, or nil if it failed before sending.
-func (d *destination) tryLoad(ctx context.Context, c *commands, at load.Checkpoint, lookUpAll bool) (*commands, error) {
+func (d *destination) tryLoad(ctx context.Context, c *commands, checkpoint load.Checkpoint, lookUpAll bool) (*commands, error) {
 	existing, err := d.lookUpExisting(ctx, c, lookUpAll)
 	if err == nil && existing != nil {
 		c, err = d.render(c.batch, existing)
@@ -53,7 +53,7 @@ func (d *destination) tryLoad(ctx context.Context, c *commands, at load.Checkpoi
 	if err != nil {
 		return nil, err
 	}
-	return c, d.postBatch(ctx, d.node, d.batchPrefix(at, &d.positionVector), c)
+	return c, d.postBatch(ctx, d.node, d.batchPrefix(checkpoint, &d.positionVector), c)
 }
 
 // postBatch sends a batch, and records the new change vector of the position document.
@@ -70,15 +70,15 @@ func (d *destination) postBatch(ctx context.Context, node string, prefix []byte,
 	}
 	if len(c.contents) == 0 {
 		req.ContentLength = int64(len(prefix) + len(c.text) + len(batchSuffix))
-		return d.commit(req, "application/json")
+		return d.sendBatchRequest(req, "application/json")
 	}
-	multi := startMultipartBody(body, c.contents)
-	req.Body = multi.reader
-	err = d.commit(req, multi.contentType)
-	return cmp.Or(multi.wait(), err)
+	multipartRequest := startMultipartBody(body, c.contents)
+	req.Body = multipartRequest.reader
+	err = d.sendBatchRequest(req, multipartRequest.contentType)
+	return cmp.Or(multipartRequest.wait(), err)
 }
 
-func (d *destination) commit(req *http.Request, contentType string) error {
+func (d *destination) sendBatchRequest(req *http.Request, contentType string) error {
 	resp, err := d.send(req, contentType)
 	if err != nil {
 		return err

@@ -23,16 +23,16 @@ func startMultipartBody(commands io.Reader, contents []load.Attachment) *multipa
 	reader, writer := io.Pipe()
 	buffered := bufio.NewWriterSize(writer, 64<<10)
 	parts := multipart.NewWriter(buffered)
-	f := &multipartBody{reader: reader, contentType: parts.FormDataContentType(), done: make(chan error, 1)}
+	body := &multipartBody{reader: reader, contentType: parts.FormDataContentType(), done: make(chan error, 1)}
 	go func() {
 		err := writeMultipart(parts, commands, contents)
 		if err == nil {
 			err = buffered.Flush()
 		}
 		_ = writer.CloseWithError(err) // never fails
-		f.done <- err
+		body.done <- err
 	}()
-	return f
+	return body
 }
 
 // wait stops the writing goroutine and waits for it. It returns the error from reading an

@@ -22,11 +22,11 @@ var errNoDatabaseServer = errors.New("the response is not that of a database ser
 func (d *destination) discover(ctx context.Context) error {
 	var failures []error
 	var tried []string
-	for _, address := range slices.Concat(d.o.Connection.URLs, d.nodes) {
+	for _, address := range slices.Concat(d.options.Connection.URLs, d.nodes) {
 		if address = strings.TrimRight(address, "/"); slices.Contains(tried, address) {
 			continue
 		}
-		nodes, err := d.topology(ctx, address)
+		nodes, err := d.fetchTopology(ctx, address)
 		if err == nil {
 			d.nodes = nodes
 			return nil
@@ -40,37 +40,37 @@ func (d *destination) discover(ctx context.Context) error {
 
 // fetchTopology returns the nodes of the database, members first. Every owner of a task uses the
 // first node that responds, so that all owners read and write the same copy of the position.
-func (d *destination) topology(ctx context.Context, address string) (nodes []string, err error) {
+func (d *destination) fetchTopology(ctx context.Context, address string) (nodes []string, err error) {
 	var response struct {
 		Nodes []struct{ URL, ServerRole string }
 	}
-	if err := d.requestJSON(ctx, http.MethodGet, address+"/topology?name="+url.QueryEscape(d.o.Connection.Database), nil,
+	if err := d.requestJSON(ctx, http.MethodGet, address+"/topology?name="+url.QueryEscape(d.options.Connection.Database), nil,
 		&response); err != nil {
 		return nil, err
 	}
 	if len(response.Nodes) == 0 {
 		return nil, errNoDatabaseServer
 	}
-	for _, members := range []bool{true, false} {
+	for _, wantMembers := range []bool{true, false} {
 		for _, n := range response.Nodes {
 			u, err := url.Parse(n.URL)
 			isSafe := err == nil && u.Host != "" &&
 				(u.Scheme == "https" || u.Scheme == "http" && !strings.HasPrefix(strings.ToLower(address), "https:"))
-			if isSafe && (n.ServerRole == "Member") == members && len(nodes) < nodesMax {
+			if isSafe && (n.ServerRole == "Member") == wantMembers && len(nodes) < nodesMax {
 				nodes = append(nodes, u.Scheme+"://"+u.Host+strings.TrimRight(u.EscapedPath(), "/"))
 			}
 		}
 	}
 	// Behind a tunnel or a proxy, the server may not know the address at which it is reached.
 	if len(response.Nodes) == 1 || len(nodes) == 0 {
-		return d.singleNode(ctx, address, nodes), nil
+		return d.chooseSingleNode(ctx, address, nodes), nil
 	}
 	return nodes, nil
 }
 
 // chooseSingleNode chooses the address for a database with one node. It prefers address, which
 // returned the topology, provided that the database is hosted there.
-func (d *destination) singleNode(ctx context.Context, address string, nodes []string) []string {
+func (d *destination) chooseSingleNode(ctx context.Context, address string, nodes []string) []string {
 	if len(nodes) == 0 || nodes[0] == address {
 		return []string{address}
 	}
@@ -81,7 +81,7 @@ func (d *destination) singleNode(ctx context.Context, address string, nodes []st
 }
 
 func (d *destination) url(node, path string) string {
-	return node + "/databases/" + url.PathEscape(d.o.Connection.Database) + path
+	return node + "/databases/" + url.PathEscape(d.options.Connection.Database) + path
 }
 
 // databaseStats is the part of a replica's statistics that the destination needs.
@@ -131,5 +131,5 @@ func (d *destination) send(req *http.Request, contentType string) (*http.Respons
 	if err != nil || resp.StatusCode/100 == 2 {
 		return resp, err
 	}
-	return nil, wrapIfBusy(remote.Refusal(resp), resp.Header.Get("Retry-After"))
+	return nil, wrapIfBusy(remote.ReadRefusal(resp), resp.Header.Get("Retry-After"))
 }

@@ -17,8 +17,8 @@ var allTime = load.Range{From: timeseries.InstantMin.Time(), To: timeseries.Inst
 // deleteStaleExtensions deletes the attachments, counters and time series that the existing
 // document has and the row does not. For a revision it deletes only attachments, because a revision
 // carries no information about counters and time series.
-func (r *renderer) deleteStaleParts(id string, c *load.Change, row *load.Row, existing *existingDocument) {
-	for _, name := range namesNotIn(existing.attachments, row.Attachments, func(a *load.Attachment) string { return a.Name }) {
+func (r *renderer) deleteStaleExtensions(id string, c *load.Change, row *load.Row, existing *existingDocument) {
+	for _, name := range missingNames(existing.attachments, row.Attachments, func(a *load.Attachment) string { return a.Name }) {
 		r.beginCommand("AttachmentDELETE", c.Collection, id)
 		r.text = append(jsondoc.AppendString(append(r.text, `,"Name":`...), name), '}')
 		delete(existing.attachments, name)
@@ -27,11 +27,11 @@ func (r *renderer) deleteStaleParts(id string, c *load.Change, row *load.Row, ex
 		return
 	}
 	var deleted []load.Counter
-	for _, name := range namesNotIn(existing.counters, row.Counters, func(c *load.Counter) string { return c.Name }) {
+	for _, name := range missingNames(existing.counters, row.Counters, func(c *load.Counter) string { return c.Name }) {
 		deleted = append(deleted, load.Counter{Name: name, Deleted: true})
 	}
 	r.writeCounters(id, c.Collection, deleted, existing)
-	for _, name := range namesNotIn(existing.series, row.Series, func(s *load.Series) string { return s.Name }) {
+	for _, name := range missingNames(existing.series, row.Series, func(s *load.Series) string { return s.Name }) {
 		// Keep the rollups of a series that the row has: the destination created them.
 		if raw, _, isRollup := timeseries.SplitRollup(name); !isRollup ||
 			!slices.ContainsFunc(row.Series, func(s load.Series) bool { return fold(s.Name) == raw }) {
@@ -42,20 +42,20 @@ func (r *renderer) deleteStaleParts(id string, c *load.Change, row *load.Row, ex
 }
 
 // missingNames returns, sorted, the keys of names that are not the name of any element of list.
-func namesNotIn[V, T any](names map[string]V, list []T, nameOf func(*T) string) []string {
+func missingNames[V, T any](names map[string]V, list []T, nameOf func(*T) string) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	left := maps.Clone(names)
+	remaining := maps.Clone(names)
 	for i := range list {
-		delete(left, fold(nameOf(&list[i])))
+		delete(remaining, fold(nameOf(&list[i])))
 	}
-	return slices.Sorted(maps.Keys(left))
+	return slices.Sorted(maps.Keys(remaining))
 }
 
 // putAttachments writes commands for the attachments that the destination does not already have.
-func (r *renderer) putAttachments(id, collection string, all []load.Attachment, existing *existingDocument) {
-	for _, a := range all {
+func (r *renderer) putAttachments(id, collection string, attachments []load.Attachment, existing *existingDocument) {
+	for _, a := range attachments {
 		if existing != nil {
 			if existing.attachments[fold(a.Name)] == (attachmentInfo{a.Hash, a.ContentType}) && a.Hash != "" {
 				continue
@@ -93,13 +93,13 @@ func (r *renderer) putCountersAndSeries(
 	return nil
 }
 
-func (r *renderer) writeCounters(id, collection string, all []load.Counter, existing *existingDocument) {
-	if len(all) == 0 {
+func (r *renderer) writeCounters(id, collection string, counters []load.Counter, existing *existingDocument) {
+	if len(counters) == 0 {
 		return
 	}
 	r.beginCommand("Counters", collection, id)
 	r.text = append(jsondoc.AppendString(append(r.text, `,"FromEtl":true,"Counters":{"DocumentId":`...), id), `,"Operations":[`...)
-	for _, c := range all {
+	for _, c := range counters {
 		r.text = jsondoc.AppendString(append(r.text, `{"CounterName":`...), c.Name)
 		if c.Deleted {
 			r.text = append(r.text, `,"Type":"Delete"},`...)

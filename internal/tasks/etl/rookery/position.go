@@ -29,7 +29,7 @@ type position struct {
 	} `json:"@metadata"`
 }
 
-func (d *destination) positionID() string { return docstore.EtlCollection + "/" + d.o.Task }
+func (d *destination) positionID() string { return docstore.EtlCollection + "/" + d.options.Task }
 
 // readPosition reads the position document from node. It returns the zero position if there is
 // none.
@@ -47,8 +47,8 @@ func (d *destination) readPosition(ctx context.Context, node string) (position, 
 
 // batchPrefix returns the start of a request body, up to and including the command that writes the
 // position. That command fails unless the document has the expected change vector; nil matches any.
-func (d *destination) batchPrefix(at load.Checkpoint, expected *string) []byte {
-	p := position{Source: d.o.Source, Transform: d.o.Transform.Name, Term: at.Term, Batch: at.Number, Position: at.Position}
+func (d *destination) batchPrefix(checkpoint load.Checkpoint, expected *string) []byte {
+	p := position{Source: d.options.Source, Transform: d.options.Transform.Name, Term: checkpoint.Term, Batch: checkpoint.Number, Position: checkpoint.Position}
 	p.Metadata.Collection = docstore.EtlCollection
 	text, _ := json.Marshal(struct { // cannot fail for strings and numbers
 		Type         string
@@ -63,34 +63,34 @@ const batchSuffix = `]}`
 
 // claim writes term into the position document on node, which fences previous owners: any batch
 // that they still send to that node fails. It returns the position that was stored before.
-func (d *destination) claim(ctx context.Context, node string, term uint64) (at position, err error) {
+func (d *destination) claim(ctx context.Context, node string, term uint64) (stored position, err error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	for range claimAttemptsMax {
-		at, err = d.readPosition(ctx, node)
-		expected := &at.Metadata.ChangeVector
+		stored, err = d.readPosition(ctx, node)
+		expected := &stored.Metadata.ChangeVector
 		switch {
 		case isServerError(err, "DocumentConflictException"):
 			// The position was written on two nodes, and the database keeps conflicts. Overwrite it
 			// unconditionally.
 			expected = nil
 		case err != nil:
-			return at, err
-		case at.Term > term:
-			return at, load.ErrFenced
+			return stored, err
+		case stored.Term > term:
+			return stored, load.ErrFenced
 		}
-		err = d.postBatch(ctx, node, d.batchPrefix(load.Checkpoint{Term: term, Position: at.Position}, expected), &commands{})
+		err = d.postBatch(ctx, node, d.batchPrefix(load.Checkpoint{Term: term, Position: stored.Position}, expected), &commands{})
 		if !isServerError(err, "ConcurrencyException") {
 			break
 		}
 	}
-	return at, err
+	return stored, err
 }
 
 // conflictError returns the error for a position that did not have the expected change vector:
 // load.ErrFenced if a later term has claimed it.
 func (d *destination) conflictError(ctx context.Context, term uint64, conflict error) error {
-	if at, err := d.readPosition(ctx, d.node); err == nil && at.Term > term {
+	if stored, err := d.readPosition(ctx, d.node); err == nil && stored.Term > term {
 		return load.ErrFenced
 	}
 	return fmt.Errorf("the document %s at the destination was changed by someone else: %w", d.positionID(), conflict)

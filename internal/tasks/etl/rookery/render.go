@@ -48,7 +48,7 @@ func (c *commands) Steps() []load.Step {
 // renderer writes the commands of a batch.
 type renderer struct {
 	*commands
-	d *destination
+	dest *destination
 	// existing is the known state of the destination, updated as commands are written. It is nil if
 	// nothing was looked up.
 	existing existingDocuments
@@ -73,7 +73,7 @@ func (d *destination) render(b *load.Batch, existing existingDocuments) (*comman
 		}
 	}
 	r := renderer{
-		commands: &commands{batch: b, text: make([]byte, 0, size), list: make([]command, 0, len(b.Changes))}, d: d, existing: existing,
+		commands: &commands{batch: b, text: make([]byte, 0, size), list: make([]command, 0, len(b.Changes))}, dest: d, existing: existing,
 	}
 	refused := &load.RefusedError{Changes: map[int]error{}}
 	for r.change = range b.Changes {
@@ -93,20 +93,20 @@ func (d *destination) render(b *load.Batch, existing existingDocuments) (*comman
 }
 
 func (r *renderer) add(c *load.Change) error {
-	id := c.ID + r.d.o.Transform.DocumentIDPostfix
+	id := c.ID + r.dest.options.Transform.DocumentIDPostfix
 	if c.Replaces {
-		for _, separator := range r.d.ids.derivedInfixes {
-			if len(id)+len(separator) < idBytesMax { // otherwise no derived ID can exist
-				r.beginCommand("DELETE", strings.Trim(separator, "/"), id+separator)
+		for _, infix := range r.dest.ids.derivedInfixes {
+			if len(id)+len(infix) < idBytesMax { // otherwise no derived ID can exist
+				r.beginCommand("DELETE", strings.Trim(infix, "/"), id+infix)
 				r.text = append(r.text, `,"IdPrefixed":true}`...)
 			}
 		}
 	}
-	hasOwn, numbers := false, map[string]int{}
+	keepsSourceID, numbers := false, map[string]int{}
 	for i := range c.Rows {
 		var err error
 		if row := &c.Rows[i]; strings.EqualFold(row.Target, c.Collection) {
-			hasOwn, err = true, r.putOwn(id, c, row)
+			keepsSourceID, err = true, r.putSourceID(id, c, row)
 		} else {
 			numbers[fold(row.Target)]++
 			err = r.put(derivedID(id, c, row.Target, numbers[fold(row.Target)]), row.Target, row, &existingDocument{})
@@ -115,14 +115,14 @@ func (r *renderer) add(c *load.Change) error {
 			return err
 		}
 	}
-	if c.Replaces && !hasOwn && r.d.ids.mayKeepIDs() && idProblem(id) == "" {
-		r.deleteOwn(id, c)
+	if c.Replaces && !keepsSourceID && r.dest.ids.mayKeepIDs() && idProblem(id) == "" {
+		r.deleteSourceID(id, c)
 	}
 	if len(c.Counters)+len(c.Series) == 0 || idProblem(id) != "" {
 		return nil
 	}
 	r.requiredLookups = append(r.requiredLookups, id)
-	existing := r.existingFor(id)
+	existing := r.findExisting(id)
 	// The script has filtered the document out.
 	if existing != nil && !(existing.exists && strings.EqualFold(existing.collection, c.Collection)) {
 		return nil
@@ -132,7 +132,7 @@ func (r *renderer) add(c *load.Change) error {
 
 // findExisting returns the destination's document with the given ID, or nil if the ID was not
 // looked up.
-func (r *renderer) existingFor(id string) *existingDocument {
+func (r *renderer) findExisting(id string) *existingDocument {
 	if r.existing == nil {
 		return nil
 	}
@@ -154,30 +154,30 @@ func (r *renderer) delete(id, collection string, existing *existingDocument) {
 
 // deleteSourceID deletes the document that has the source's ID. It leaves a document in a
 // collection that the transform does not write, because that document belongs to another writer.
-func (r *renderer) deleteOwn(id string, c *load.Change) {
+func (r *renderer) deleteSourceID(id string, c *load.Change) {
 	r.requiredLookups = append(r.requiredLookups, id)
-	collection, existing := c.Collection, r.existingFor(id)
+	collection, existing := c.Collection, r.findExisting(id)
 	if existing != nil && existing.exists {
 		collection = existing.collection
 	}
-	if r.d.ids.keepsIDsIn(collection) {
+	if r.dest.ids.keepsIDsIn(collection) {
 		r.delete(id, collection, existing)
 	}
 }
 
 // putSourceID writes the document that keeps the source's ID.
-func (r *renderer) putOwn(id string, c *load.Change, row *load.Row) error {
+func (r *renderer) putSourceID(id string, c *load.Change, row *load.Row) error {
 	if len(row.Attachments)+len(row.Series) > 0 {
 		r.requiredLookups = append(r.requiredLookups, id)
 	} else {
 		r.optionalLookups = append(r.optionalLookups, id)
 	}
-	existing := r.existingFor(id)
+	existing := r.findExisting(id)
 	if existing != nil && existing.exists && !strings.EqualFold(existing.collection, c.Collection) {
 		r.delete(id, existing.collection, existing)
 	}
 	if existing != nil && c.Replaces {
-		r.deleteStaleParts(id, c, row, existing)
+		r.deleteStaleExtensions(id, c, row, existing)
 	}
 	return r.put(id, c.Collection, row, existing)
 }

@@ -77,7 +77,7 @@ func (c *checker) checkPositionTable(ctx context.Context) (bool, error) {
 }
 
 func (c *checker) checkTable(ctx context.Context, t *Table) error {
-	_, err := c.describe(ctx, t)
+	_, err := c.describeTable(ctx, t)
 	if missing, ok := errors.AsType[*missingError](err); ok {
 		c.report.Missing = append(c.report.Missing, strings.ToUpper(missing.message[:1])+missing.message[1:])
 		return nil

@@ -84,18 +84,18 @@ func (c Column) appendNumber(dst, number []byte) ([]byte, error) {
 		return nil, fmt.Errorf("column %q: %.40s is out of range", c.Name, number)
 	}
 	mantissa, negative := strings.CutPrefix(mantissa, "-")
-	whole, fraction, _ := strings.Cut(mantissa, ".")
-	digits, point := whole+fraction, len(whole)+exponent
+	integerPart, fraction, _ := strings.Cut(mantissa, ".")
+	digits, point := integerPart+fraction, len(integerPart)+exponent
 	digits = strings.Repeat("0", max(0, -point)) + digits + strings.Repeat("0", max(0, point-len(digits)))
 	point = max(point, 0)
-	whole, fraction = strings.TrimLeft(digits[:point], "0"), strings.TrimRight(digits[point:], "0")
+	integerPart, fraction = strings.TrimLeft(digits[:point], "0"), strings.TrimRight(digits[point:], "0")
 	if fraction != "" && c.Kind == Integer { // MySQL would round it
 		return nil, fmt.Errorf("column %q takes integers, not %.40s", c.Name, number)
 	}
 	if negative {
 		dst = append(dst, '-')
 	}
-	if dst = append(dst, whole...); whole == "" {
+	if dst = append(dst, integerPart...); integerPart == "" {
 		dst = append(dst, '0')
 	}
 	if fraction != "" {

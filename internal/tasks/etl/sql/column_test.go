@@ -9,7 +9,7 @@ import (
 )
 
 func TestColumn_FormatsValuesForItsType(t *testing.T) {
-	f := func(c sql.Column, value, want string) {
+	check := func(c sql.Column, value, want string) {
 		t.Helper()
 		doc, _ := jsondoc.Parse([]byte(value))
 		got, err := c.Append([]byte(">"), doc.Root())
@@ -21,18 +21,18 @@ func TestColumn_FormatsValuesForItsType(t *testing.T) {
 		}
 	}
 	integer, decimal, seconds, millis := sql.Column{Kind: sql.Integer}, sql.Column{Kind: sql.Decimal}, sql.Column{Kind: sql.Timestamp}, sql.Column{Kind: sql.Timestamp, Digits: 3}
-	f(integer, "12.00", "12")
-	f(integer, "1.25E+2", "125")
-	f(integer, "125e-1", "refused")
-	f(integer, "false", "0")
-	f(decimal, "-1.5e-7", "-0.00000015")
-	f(decimal, "1.50", "1.50")
-	f(decimal, "1e-500", "refused")
-	f(sql.Column{}, "1e21", "1e21")
-	f(seconds, `"2024-12-31T23:59:59.9999999Z"`, "2024-12-31T23:59:59")
-	f(millis, `"2024-12-31T23:00:00.1239-02:00"`, "2025-01-01T01:00:00.123")
-	f(millis, `"infinity"`, "infinity")
-	f(sql.Column{Kind: sql.Date}, `"2024-12-31T23:00:00-02:00"`, "2024-12-31")
+	check(integer, "12.00", "12")
+	check(integer, "1.25E+2", "125")
+	check(integer, "125e-1", "refused")
+	check(integer, "false", "0")
+	check(decimal, "-1.5e-7", "-0.00000015")
+	check(decimal, "1.50", "1.50")
+	check(decimal, "1e-500", "refused")
+	check(sql.Column{}, "1e21", "1e21")
+	check(seconds, `"2024-12-31T23:59:59.9999999Z"`, "2024-12-31T23:59:59")
+	check(millis, `"2024-12-31T23:00:00.1239-02:00"`, "2025-01-01T01:00:00.123")
+	check(millis, `"infinity"`, "infinity")
+	check(sql.Column{Kind: sql.Date}, `"2024-12-31T23:00:00-02:00"`, "2024-12-31")
 }
 
 func FuzzColumn_KeepsNumbers(f *testing.F) {

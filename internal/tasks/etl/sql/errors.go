@@ -45,7 +45,7 @@ func (r *refusals) add(change int, err error) {
 	}
 }
 
-func (r *refusals) orNil() error {
+func (r *refusals) asError() error {
 	if r.Err == nil {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // Load runs the statements of a batch and updates the position, in one transaction.
-func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
+func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	if d.session == nil {
 		return errors.New("not connected to the destination")
 	}
@@ -26,7 +26,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	}
 	var failed *Statement
 	err = d.transact(ctx, func() error {
-		err := d.savePosition(ctx, at)
+		err := d.savePosition(ctx, checkpoint)
 		for i := 0; err == nil && i < len(statements); i++ {
 			if failed = statements[i]; failed.Rows == nil {
 				_, err = d.session.Exec(ctx, failed.Text, failed.args...)
@@ -40,7 +40,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 		return err
 	})
 	if err == nil {
-		d.position = at.Position
+		d.position = checkpoint.Position
 	}
 	return d.convertError(err, failed)
 }
@@ -69,7 +69,7 @@ func (d *destination) reconnectIfDropped(ctx context.Context) error {
 // convertError returns a *load.RefusedError if err was caused by the content of documents. s is the
 // statement that failed, or nil if the position update or the commit failed.
 func (d *destination) convertError(err error, s *Statement) error {
-	if _, own := errors.AsType[*bookkeepingError](err); own || err == nil || errors.Is(err, load.ErrFenced) {
+	if _, isBookkeeping := errors.AsType[*bookkeepingError](err); isBookkeeping || err == nil || errors.Is(err, load.ErrFenced) {
 		return err
 	}
 	switch {
@@ -100,7 +100,7 @@ type missingError struct{ message string }
 
 func (e *missingError) Error() string { return e.message }
 
-func (d *destination) describe(ctx context.Context, t *Table) (*tableSchema, error) {
+func (d *destination) describeTable(ctx context.Context, t *Table) (*tableSchema, error) {
 	columns, err := d.dialect.Columns(ctx, d.session, t)
 	if err != nil {
 		return nil, fmt.Errorf("describe the table %s: %w", t.Quoted, err)
@@ -138,20 +138,20 @@ func (d *destination) resolveColumns(ctx context.Context, statements []*Statemen
 			continue
 		}
 		if schemas[s.Table] == nil {
-			if schemas[s.Table], err = d.describe(ctx, s.Table); err != nil {
+			if schemas[s.Table], err = d.describeTable(ctx, s.Table); err != nil {
 				return nil, err
 			}
 		}
-		if all[i], err = d.columnsOf(s, schemas[s.Table]); err != nil {
+		if all[i], err = d.statementColumns(s, schemas[s.Table]); err != nil {
 			for _, row := range s.Rows {
 				refused.add(row.change, err)
 			}
 		}
 	}
-	return all, refused.orNil()
+	return all, refused.asError()
 }
 
-func (d *destination) columnsOf(s *Statement, table *tableSchema) ([]Column, error) {
+func (d *destination) statementColumns(s *Statement, table *tableSchema) ([]Column, error) {
 	columns := make([]Column, len(s.Columns))
 	for i, name := range s.Columns {
 		var ok bool
@@ -159,7 +159,7 @@ func (d *destination) columnsOf(s *Statement, table *tableSchema) ([]Column, err
 			continue
 		}
 		advice := suggestName(name, table.names, ": add it, or leave it out in the script")
-		if _, lower := table.byKey[d.dialect.fold(name)]; lower {
+		if _, existsInLowerCase := table.byKey[d.dialect.fold(name)]; existsInLowerCase {
 			advice += d.caseHint(name)
 		}
 		return nil, fmt.Errorf("the table %s has no column %q%s", s.Table.Quoted, name, advice)

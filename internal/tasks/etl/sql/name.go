@@ -47,7 +47,7 @@ func (d *Dialect) columnKey(column string) string {
 	return strings.ToLower(column)
 }
 
-func validName(name string) bool {
+func isValidName(name string) bool {
 	return name != "" && len(name) <= nameBytesMax && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
@@ -65,7 +65,7 @@ func (d *Dialect) splitName(name string, keepCase bool) (parts []string, ok bool
 				part = d.fold(part)
 			}
 		}
-		if parts = append(parts, part); !validName(part) || rest != "" && rest[0] != '.' {
+		if parts = append(parts, part); !isValidName(part) || rest != "" && rest[0] != '.' {
 			return nil, false
 		}
 		if rest == "" {
@@ -121,22 +121,22 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 		if err != nil {
 			return nil, err
 		}
-		short := strings.ToLower(t.Parts[len(t.Parts)-1])
-		if _, taken := c.byTarget[short]; taken {
-			c.byTarget[short] = nil
+		unqualified := strings.ToLower(t.Parts[len(t.Parts)-1])
+		if _, taken := c.byTarget[unqualified]; taken {
+			c.byTarget[unqualified] = nil
 		} else {
-			c.byTarget[short] = t
+			c.byTarget[unqualified] = t
 		}
 		c.declared = append(c.declared, t)
 	}
 	for _, t := range c.declared {
 		c.byTarget[strings.ToLower(t.Declared)] = t
 	}
-	targets, all := o.Targets, o.AnyTarget
+	targets, usesAllTables := o.Targets, o.AnyTarget
 	if strings.TrimSpace(o.Transform.Script) == "" && len(o.Transform.Collections) > 0 {
 		// A transform without a script uses only the tables of its collections. Otherwise it would
 		// delete the rows that other transforms produced from the same documents.
-		targets, all = o.Transform.Collections, false
+		targets, usesAllTables = o.Transform.Collections, false
 	}
 	named := map[*Table]bool{}
 	for _, target := range targets {
@@ -147,7 +147,7 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 		named[t] = true
 	}
 	for _, t := range c.declared {
-		if all || named[t] {
+		if usesAllTables || named[t] {
 			c.used = append(c.used, t)
 		}
 	}

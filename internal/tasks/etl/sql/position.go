@@ -41,7 +41,7 @@ func (d *destination) Begin(ctx context.Context, term uint64) (resume load.Resum
 		return resume, err
 	}
 	for _, t := range d.catalog.used {
-		if _, err := d.describe(ctx, t); err != nil {
+		if _, err := d.describeTable(ctx, t); err != nil {
 			return resume, err
 		}
 	}
@@ -131,20 +131,20 @@ func (d *destination) readPositionColumn(ctx context.Context, column string) (st
 
 // savePosition updates the task's row. It is the first statement of each batch, and returns
 // load.ErrFenced if a later term has claimed the row.
-func (d *destination) savePosition(ctx context.Context, at load.Checkpoint) error {
+func (d *destination) savePosition(ctx context.Context, checkpoint load.Checkpoint) error {
 	if !d.hasPositionTable {
 		return nil
 	}
 	n, err := d.session.Exec(ctx,
 		d.dialect.bind("UPDATE "+PositionTable+" SET batch = ?, position = ? WHERE task = ? AND term = ? AND batch < ?"),
-		int64(at.Number), at.Position, d.task, int64(at.Term), int64(at.Number))
+		int64(checkpoint.Number), checkpoint.Position, d.task, int64(checkpoint.Term), int64(checkpoint.Number))
 	if err == nil && n > 0 {
 		return nil
 	}
 	if err == nil {
 		var text string
 		text, err = d.readPositionColumn(ctx, "term")
-		if term, _ := strconv.ParseUint(text, 10, 64); term > at.Term {
+		if term, _ := strconv.ParseUint(text, 10, 64); term > checkpoint.Term {
 			return load.ErrFenced
 		}
 	}

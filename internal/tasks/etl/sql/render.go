@@ -17,7 +17,7 @@ import (
 // declared earlier.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	var ids []string
-	r := renderer{d: d, tables: map[*Table]*tableInserts{}}
+	r := renderer{dest: d, tables: map[*Table]*tableInserts{}}
 	var refused refusals
 	for i := range b.Changes {
 		c := &b.Changes[i]
@@ -33,32 +33,32 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 			}
 		}
 	}
-	if err := refused.orNil(); err != nil {
+	if err := refused.asError(); err != nil {
 		return nil, err
 	}
-	var all Statements
+	var statements Statements
 	for _, t := range slices.Backward(d.catalog.used) {
 		if t.InsertOnly {
 			continue
 		}
 		for chunk := range slices.Chunk(ids, d.dialect.IDsMax) {
 			text, args := d.dialect.Delete(t, chunk)
-			all = append(all, &Statement{Table: t, Text: text, args: args})
+			statements = append(statements, &Statement{Table: t, Text: text, args: args})
 		}
 	}
 	for _, t := range d.catalog.declared {
-		if in := r.tables[t]; in != nil {
-			for _, s := range in.statements {
+		if inserts := r.tables[t]; inserts != nil {
+			for _, s := range inserts.statements {
 				s.Text = d.dialect.Insert(s)
 			}
-			all = append(all, in.statements...)
+			statements = append(statements, inserts.statements...)
 		}
 	}
-	return all, nil
+	return statements, nil
 }
 
 type renderer struct {
-	d      *destination
+	dest   *destination
 	tables map[*Table]*tableInserts
 	shape  []byte // concatenated property names of the current row
 
@@ -82,7 +82,7 @@ type openInsert struct {
 // rows of its table.
 func (r *renderer) add(row Row, ordered bool) (err error) {
 	if r.table == nil || r.target != row.row.Target {
-		if r.table, err = r.d.catalog.find(row.row.Target); err != nil {
+		if r.table, err = r.dest.catalog.find(row.row.Target); err != nil {
 			return err
 		}
 		r.target = row.row.Target
@@ -91,27 +91,27 @@ func (r *renderer) add(row Row, ordered bool) (err error) {
 	if err != nil {
 		return fmt.Errorf("table %s: %w", r.table.Declared, err)
 	}
-	in := r.tables[r.table]
-	if in == nil {
-		in = &tableInserts{open: map[string]*openInsert{}}
-		r.tables[r.table] = in
+	inserts := r.tables[r.table]
+	if inserts == nil {
+		inserts = &tableInserts{open: map[string]*openInsert{}}
+		r.tables[r.table] = inserts
 	}
-	g := in.open[string(r.shape)]
-	if g == nil || r.isFull(g, size) || ordered && g.Statement != in.statements[len(in.statements)-1] {
+	insert := inserts.open[string(r.shape)]
+	if insert == nil || r.isFull(insert, size) || ordered && insert.Statement != inserts.statements[len(inserts.statements)-1] {
 		s, err := r.newInsert(row.row.Body.Root())
 		if err != nil {
 			return fmt.Errorf("table %s: %w", r.table.Declared, err)
 		}
-		g = &openInsert{Statement: s}
-		in.open[string(r.shape)], in.statements = g, append(in.statements, s)
+		insert = &openInsert{Statement: s}
+		inserts.open[string(r.shape)], inserts.statements = insert, append(inserts.statements, s)
 	}
-	g.Rows, g.bytes = append(g.Rows, row), g.bytes+size+int64(len(row.ID))
+	insert.Rows, insert.bytes = append(insert.Rows, row), insert.bytes+size+int64(len(row.ID))
 	return nil
 }
 
-func (r *renderer) isFull(g *openInsert, rowBytes int64) bool {
-	d, rows := r.d.dialect, len(g.Rows)+1
-	return d.RowsMax > 0 && (rows > d.RowsMax || rows*len(g.Columns) > d.ParametersMax || g.bytes+rowBytes > StatementBytesMax)
+func (r *renderer) isFull(insert *openInsert, rowBytes int64) bool {
+	d, rows := r.dest.dialect, len(insert.Rows)+1
+	return d.RowsMax > 0 && (rows > d.RowsMax || rows*len(insert.Columns) > d.ParametersMax || insert.bytes+rowBytes > StatementBytesMax)
 }
 
 var (
@@ -143,7 +143,7 @@ func (r *renderer) validateRow(row *load.Row) (int64, error) {
 			continue
 		}
 		switch text := v.Bytes(nil); {
-		case r.d.dialect.NoNUL && bytes.IndexByte(text, 0) >= 0:
+		case r.dest.dialect.NoNUL && bytes.IndexByte(text, 0) >= 0:
 			return 0, fmt.Errorf("column %.100s: %w", name.Raw(), errNUL)
 		case !utf8.Valid(text):
 			return 0, fmt.Errorf("column %.100s: %w", name.Raw(), errSurrogate)
@@ -154,19 +154,19 @@ func (r *renderer) validateRow(row *load.Row) (int64, error) {
 
 // newInsert returns an empty insert statement for rows with the same properties as body.
 func (r *renderer) newInsert(body jsondoc.Value) (*Statement, error) {
-	d, t := r.d.dialect, r.table
+	d, t := r.dest.dialect, r.table
 	s := &Statement{Table: t, Columns: []string{t.IDColumn}}
 	quoted, seen := []string{t.QuotedID}, map[string]bool{}
 	for i := range body.Len() {
 		property, _ := body.Entry(i)
 		name := property.Str()
-		if !r.d.keepCase {
+		if !r.dest.keepCase {
 			name = d.fold(name)
 		}
 		switch key := d.columnKey(name); {
 		case key == d.columnKey(t.IDColumn), name == "@metadata":
 			continue
-		case !validName(name):
+		case !isValidName(name):
 			return nil, fmt.Errorf("%.100q cannot be the name of a column", name)
 		case seen[key]:
 			return nil, fmt.Errorf("the row has the column %q twice, in different cases", name)

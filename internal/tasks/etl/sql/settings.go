@@ -95,29 +95,29 @@ type Syntax struct {
 
 // Parse parses the connection string of o. Errors are of kind fault.Invalid. They quote no value,
 // because a badly escaped password may end up in any of them.
-func (x *Syntax) Parse(o load.Options) (*Settings, error) {
-	pairs, err := x.parsePairs(strings.TrimSpace(o.Connection.ConnectionString))
+func (syn *Syntax) Parse(o load.Options) (*Settings, error) {
+	pairs, err := syn.parsePairs(strings.TrimSpace(o.Connection.ConnectionString))
 	if err != nil {
 		return nil, err
 	}
-	v, err := x.resolveKeys(pairs)
+	values, err := syn.resolveKeys(pairs)
 	if err != nil {
 		return nil, err
 	}
 	s := &Settings{
-		Database: v[Database], User: v[User], Password: v[Password], Application: cmp.Or(v[Application], "Rookery ETL"),
-		roots: o.RootCAs, Values: v,
+		Database: values[Database], User: values[User], Password: values[Password], Application: cmp.Or(values[Application], "Rookery ETL"),
+		roots: o.RootCAs, Values: values,
 	}
 	for _, key := range []Key{Host, User, Database} {
-		if v[key] == "" && (key != Database || x.NeedsDatabase) {
-			return nil, connection.Invalidf("ConnectionString has no %s: write it like %s", key, x.Example)
+		if values[key] == "" && (key != Database || syn.NeedsDatabase) {
+			return nil, connection.Invalidf("ConnectionString has no %s: write it like %s", key, syn.Example)
 		}
 	}
-	if err := cmp.Or(s.parseTimeouts(), s.parseRootCertificate(), x.Finish(s, &o)); err != nil {
+	if err := cmp.Or(s.parseTimeouts(), s.parseRootCertificate(), syn.Finish(s, &o)); err != nil {
 		return nil, err
 	}
 	if s.Hosts == nil {
-		if s.Hosts, err = x.parseHosts(v[Host], v[Port]); err != nil {
+		if s.Hosts, err = syn.parseHosts(values[Host], values[Port]); err != nil {
 			return nil, err
 		}
 	}
@@ -134,26 +134,26 @@ func (x *Syntax) Parse(o load.Options) (*Settings, error) {
 // in the clear.
 var ErrNeedsTLS = connection.Invalidf("ConnectionString turns TLS off, but the database is encrypted: turn it on, or set AllowEtlOnNonEncryptedChannel for the task")
 
-func (x *Syntax) parsePairs(text string) ([]connection.Pair, error) {
+func (syn *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	scheme, rest, isURL := strings.Cut(text, "://")
 	if !isURL || strings.ContainsAny(scheme, "=;") {
 		return connection.Pairs(text)
 	}
-	bad := connection.Invalidf("ConnectionString is not a URL such as %s://user:password@host:%d/database: percent-encode special characters",
-		x.Schemes[0], x.Port)
+	errBadURL := connection.Invalidf("ConnectionString is not a URL such as %s://user:password@host:%d/database: percent-encode special characters",
+		syn.Schemes[0], syn.Port)
 	// The host part may be a list, which package url cannot parse.
 	end := strings.IndexAny(rest+"/", "/?#")
 	start := strings.LastIndexByte(rest[:end], '@') + 1
 	u, err := url.Parse(scheme + "://" + rest[:start] + "host" + rest[end:])
-	if err != nil || !slices.Contains(x.Schemes, u.Scheme) || strings.ContainsAny(rest[end:], "#") ||
+	if err != nil || !slices.Contains(syn.Schemes, u.Scheme) || strings.ContainsAny(rest[end:], "#") ||
 		strings.Contains(u.EscapedPath(), "@") {
-		return nil, bad
+		return nil, errBadURL
 	}
-	hosts, err1 := url.PathUnescape(rest[start:end])
+	hosts, hostsErr := url.PathUnescape(rest[start:end])
 	// As in libpq, a plus sign is not a space.
-	query, err2 := url.ParseQuery(strings.ReplaceAll(u.RawQuery, "+", "%2B"))
-	if errors.Join(err1, err2) != nil {
-		return nil, bad
+	query, queryErr := url.ParseQuery(strings.ReplaceAll(u.RawQuery, "+", "%2B"))
+	if errors.Join(hostsErr, queryErr) != nil {
+		return nil, errBadURL
 	}
 	password, _ := u.User.Password()
 	pairs := []connection.Pair{
@@ -168,9 +168,9 @@ func (x *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	return pairs, nil
 }
 
-func (x *Syntax) resolveKeys(pairs []connection.Pair) (map[Key]string, error) {
+func (syn *Syntax) resolveKeys(pairs []connection.Pair) (map[Key]string, error) {
 	keysByName, values := map[string]Key{}, map[Key]string{}
-	for _, keys := range []map[Key]string{commonKeys, x.Keys} {
+	for _, keys := range []map[Key]string{commonKeys, syn.Keys} {
 		for key, names := range keys {
 			for name := range strings.FieldsSeq(names) {
 				keysByName[name] = key
@@ -253,9 +253,9 @@ func (s *Settings) parseRootCertificate() error {
 }
 
 // parseHosts parses a list such as "db1,db2:5433,[::1]".
-func (x *Syntax) parseHosts(list, port string) (all []Address, _ error) {
+func (syn *Syntax) parseHosts(list, port string) (all []Address, _ error) {
 	for text := range strings.SplitSeq(list, ",") {
-		a, err := ParseAddress(text, cmp.Or(port, strconv.Itoa(int(x.Port))))
+		a, err := ParseAddress(text, cmp.Or(port, strconv.Itoa(int(syn.Port))))
 		if err != nil {
 			return nil, err
 		}

@@ -20,17 +20,17 @@ var le = binary.LittleEndian
 
 // serve implements enough of TDS 7.4 ([MS-TDS]) for a login without TLS, SQL batches, and calls of
 // sp_executesql. It runs no SQL: it passes each statement, with its parameters, to respond.
-func serve(c net.Conn, respond func(statement string) reply) {
-	defer c.Close()
+func serve(conn net.Conn, respond func(statement string) reply) {
+	defer conn.Close()
 	for {
 		var message []byte
 		var header [8]byte // type, status (1 marks the last packet), length
 		for header[1]&1 == 0 {
-			if _, err := io.ReadFull(c, header[:]); err != nil {
+			if _, err := io.ReadFull(conn, header[:]); err != nil {
 				return
 			}
 			packet := make([]byte, binary.BigEndian.Uint16(header[2:])-8)
-			if _, err := io.ReadFull(c, packet); err != nil {
+			if _, err := io.ReadFull(conn, packet); err != nil {
 				return
 			}
 			message = append(message, packet...)
@@ -40,14 +40,14 @@ func serve(c net.Conn, respond func(statement string) reply) {
 		case 18: // PRELOGIN: version 16.0, no encryption
 			out = []byte{0, 0, 11, 0, 6, 1, 0, 17, 0, 1, 255, 16, 0, 0, 0, 0, 0, 2}
 		case 16: // LOGIN7
-			out = reply{}.append([]byte{0xad, 12, 0, 1, 0x74, 0, 0, 4, 1, 'x', 0, 16, 0, 0, 0})
+			out = reply{}.appendTo([]byte{0xad, 12, 0, 1, 0x74, 0, 0, 4, 1, 'x', 0, 16, 0, 0, 0})
 		case 1: // SQL batch; skip its headers
-			out = respond(decodeUTF16(message[le.Uint32(message):])).append(nil)
+			out = respond(decodeUTF16(message[le.Uint32(message):])).appendTo(nil)
 		case 3: // RPC: headers, procedure number, flags, then the statement, its declarations and its parameters
 			values := decodeParameters(message[le.Uint32(message)+6:])
-			out = respond(values[0] + " <- " + strings.Join(values[2:], " ")).append(nil)
+			out = respond(values[0] + " <- " + strings.Join(values[2:], " ")).appendTo(nil)
 		}
-		if _, err := c.Write(append(binary.BigEndian.AppendUint16([]byte{4, 1}, uint16(8+len(out))), append([]byte{0, 0, 1, 0}, out...)...)); err != nil {
+		if _, err := conn.Write(append(binary.BigEndian.AppendUint16([]byte{4, 1}, uint16(8+len(out))), append([]byte{0, 0, 1, 0}, out...)...)); err != nil {
 			return
 		}
 	}
@@ -91,7 +91,7 @@ func decodeParameters(b []byte) (values []string) {
 	return values
 }
 
-func (r reply) append(out []byte) []byte {
+func (r reply) appendTo(out []byte) []byte {
 	if len(r.rows) > 0 {
 		out = le.AppendUint16(append(out, 0x81), uint16(len(r.rows[0])))
 		for range r.rows[0] {

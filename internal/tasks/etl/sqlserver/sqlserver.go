@@ -97,7 +97,7 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 	return session, nil
 }
 
-var kinds = map[string]sql.Kind{
+var columnKinds = map[string]sql.Kind{
 	"bit": sql.Integer, "tinyint": sql.Integer, "smallint": sql.Integer, "int": sql.Integer, "bigint": sql.Integer,
 	"decimal": sql.Decimal, "numeric": sql.Decimal, "money": sql.Decimal, "smallmoney": sql.Decimal,
 	"date": sql.Date, "datetime": sql.Timestamp, "datetime2": sql.Timestamp, "smalldatetime": sql.Timestamp,
@@ -116,7 +116,7 @@ func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Co
 		if row[1] == "datetime" {
 			digits = 3
 		}
-		all = append(all, sql.Column{Name: row[0], Kind: kinds[row[1]], Digits: digits})
+		all = append(all, sql.Column{Name: row[0], Kind: columnKinds[row[1]], Digits: digits})
 	}
 	return all, err
 }

@@ -23,12 +23,12 @@ var update = flag.Bool("update", false, "rewrite the goldens")
 
 const baseConnectionString = "Server=db;User ID=u;"
 
-func TestRender_Shop(t *testing.T) {
+func TestRender_MatchesGolden(t *testing.T) {
 	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
 }
 
 func TestRender_RespectsServerLimits(t *testing.T) {
-	f := func(row string, count, want int) {
+	check := func(row string, count, want int) {
 		t.Helper()
 		b := &load.Batch{}
 		for i := range count {
@@ -40,39 +40,39 @@ func TestRender_RespectsServerLimits(t *testing.T) {
 			t.Errorf("%d rows %.30s make %d inserts, want %d", count, row, got, want)
 		}
 	}
-	f(`Orders {}`, 1001, 2)
-	f(`Orders {"a":1,"b":2,"c":3}`, 1001, 3)
-	f(`Orders {"a":"`+strings.Repeat("x", 400_000)+`"}`, 3, 2)
+	check(`Orders {}`, 1001, 2)
+	check(`Orders {"a":1,"b":2,"c":3}`, 1001, 3)
+	check(`Orders {"a":"`+strings.Repeat("x", 400_000)+`"}`, 3, 2)
 }
 
-func TestSyntax(t *testing.T) {
+func TestSyntax_ParsesConnectionStrings(t *testing.T) {
 	o := load.Options{}
-	f := func(text, want string) {
+	check := func(text, want string) {
 		t.Helper()
 		o.Connection.ConnectionString = text
 		sqltest.WantSettings(t, &syntax, o, want)
 	}
-	f("Server=tcp:db,1444;Initial Catalog=dw;User ID=etl;Password=p;MultipleActiveResultSets=False;Connection Timeout=30", "[db:1444] dw etl p verify-full")
-	f(`Data Source=.\SQLEXPRESS;Failover Partner=b;UID=u;TrustServerCertificate=True`, `[localhost\SQLEXPRESS b:1433]  u  require`)
-	f("sqlserver://u:p@db:1444?database=dw&encrypt=false", "[db:1444] dw u p prefer")
-	f(baseConnectionString+"Encrypt=Strict;TrustServerCertificate=True", "[db:1433]  u  verify-full")
-	f("Server=db;Trusted_Connection=True", "does not log in as itself")
-	f(baseConnectionString+"Authentication=Active Directory Managed Identity", "Entra ID is not supported")
-	f(baseConnectionString+`Server=np:\\.\pipe\sql`, "another protocol")
-	f(baseConnectionString+`Server=(localdb)\v11`, "sockets and pipes")
-	f(baseConnectionString+"AttachDbFilename=a.mdf", "cannot use files")
+	check("Server=tcp:db,1444;Initial Catalog=dw;User ID=etl;Password=p;MultipleActiveResultSets=False;Connection Timeout=30", "[db:1444] dw etl p verify-full")
+	check(`Data Source=.\SQLEXPRESS;Failover Partner=b;UID=u;TrustServerCertificate=True`, `[localhost\SQLEXPRESS b:1433]  u  require`)
+	check("sqlserver://u:p@db:1444?database=dw&encrypt=false", "[db:1444] dw u p prefer")
+	check(baseConnectionString+"Encrypt=Strict;TrustServerCertificate=True", "[db:1433]  u  verify-full")
+	check("Server=db;Trusted_Connection=True", "does not log in as itself")
+	check(baseConnectionString+"Authentication=Active Directory Managed Identity", "Entra ID is not supported")
+	check(baseConnectionString+`Server=np:\\.\pipe\sql`, "another protocol")
+	check(baseConnectionString+`Server=(localdb)\v11`, "sockets and pipes")
+	check(baseConnectionString+"AttachDbFilename=a.mdf", "cannot use files")
 	o.Connection.FactoryName = "System.Data.SqlClient"
-	f(baseConnectionString, "[db:1433]  u  prefer")
+	check(baseConnectionString, "[db:1433]  u  prefer")
 	o.RequireTLS = true
-	f(baseConnectionString, "[db:1433]  u  verify-full")
-	f(baseConnectionString+"Encrypt=False", "AllowEtlOnNonEncryptedChannel")
+	check(baseConnectionString, "[db:1433]  u  verify-full")
+	check(baseConnectionString+"Encrypt=False", "AllowEtlOnNonEncryptedChannel")
 }
 
 // fakeServer records statements, and replies to them based on their prefix. It opens no socket.
 type fakeServer struct {
-	mu      sync.Mutex
-	replies map[string]reply
-	seen    []string
+	mu       sync.Mutex
+	replies  map[string]reply
+	received []string
 }
 
 func newFakeServer(t *testing.T, extraSettings string) (*fakeServer, load.Destination) {
@@ -108,7 +108,7 @@ func newFakeServer(t *testing.T, extraSettings string) (*fakeServer, load.Destin
 func (s *fakeServer) respond(statement string) reply {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.seen = append(s.seen, statement)
+	s.received = append(s.received, statement)
 	for prefix, r := range s.replies {
 		if strings.HasPrefix(statement, prefix) {
 			return r
@@ -122,11 +122,11 @@ func (s *fakeServer) respond(statement string) reply {
 func (s *fakeServer) setReply(prefix string, r reply) (seen []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.replies[prefix], seen, s.seen = r, s.seen, nil
+	s.replies[prefix], seen, s.received = r, s.received, nil
 	return seen
 }
 
-func TestLoad_OverTheWire(t *testing.T) {
+func TestLoad_SendsStatementsAndClassifiesErrors(t *testing.T) {
 	s, d := newFakeServer(t, "Encrypt=False")
 	if resume, err := d.Begin(t.Context(), 7); err != nil || resume != (load.Resume{Position: "stored", Guarantee: load.ExactlyOnce}) {
 		t.Fatalf("Begin() = %+v, %v; want the stored position and ExactlyOnce", resume, err)
@@ -137,11 +137,11 @@ func TestLoad_OverTheWire(t *testing.T) {
 		"File": {Size: 2, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("\x00\xff")), nil }},
 	}
 	r, _ := d.Render(&load.Batch{Changes: []load.Change{c}})
-	send := func(prefix string, answer reply) error {
-		s.setReply(prefix, answer)
+	loadWithReply := func(prefix string, response reply) error {
+		s.setReply(prefix, response)
 		return d.Load(t.Context(), r, load.Checkpoint{Term: 7, Number: 1, Position: "p"})
 	}
-	if err := send("INSERT", reply{count: 2}); err != nil {
+	if err := loadWithReply("INSERT", reply{count: 2}); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(s.setReply("INSERT", reply{})[2:], []string{
@@ -154,20 +154,20 @@ func TestLoad_OverTheWire(t *testing.T) {
 	}); diff != "" {
 		t.Errorf("statements (-got +want):\n%s", diff)
 	}
-	for number, refused := range map[int32]bool{2628: true, 515: true, 50000: true, 1205: false, 208: false, 229: false} {
-		if err := send("INSERT", reply{errorNumber: number}); err == nil || errors.As(err, new(*load.RefusedError)) != refused {
+	for number, wantRefused := range map[int32]bool{2628: true, 515: true, 50000: true, 1205: false, 208: false, 229: false} {
+		if err := loadWithReply("INSERT", reply{errorNumber: number}); err == nil || errors.As(err, new(*load.RefusedError)) != wantRefused {
 			t.Errorf("server error %d: Load() = %T %v, want a RefusedError only for a bad row", number, err, err)
 		}
 		if seen := s.setReply("INSERT", reply{}); !strings.Contains(seen[len(seen)-1], "ROLLBACK") {
 			t.Errorf("server error %d is followed by %q, want a ROLLBACK", number, seen[len(seen)-1])
 		}
 	}
-	if err := send("UPDATE", reply{}); !errors.Is(err, load.ErrFenced) {
+	if err := loadWithReply("UPDATE", reply{}); !errors.Is(err, load.ErrFenced) {
 		t.Errorf("Load() after a later term has claimed the row = %v, want ErrFenced", err)
 	}
 }
 
-func TestCheck_OverTheWire(t *testing.T) {
+func TestCheck_ReportsMissingPrivilegeAndRequiresTLS(t *testing.T) {
 	s, d := newFakeServer(t, "Encrypt=False")
 	s.setReply("DELETE", reply{errorNumber: 229})
 	r := d.Check(t.Context())

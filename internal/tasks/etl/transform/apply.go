@@ -26,18 +26,18 @@ type Result struct {
 
 // run holds the state for transforming one row.
 type run struct {
-	t   *Transformer
-	ctx context.Context //nolint:containedctx // a run is one call of Apply
-	db  *database.DB
-	tx  storage.Tx
-	row *feed.Row
+	transformer *Transformer
+	ctx         context.Context //nolint:containedctx // a run is one call of Apply
+	db          *database.DB
+	tx          storage.Tx
+	row         *feed.Row
 
-	out             Result
-	inBehavior      bool     // a behavior function is running
-	computedTargets []string // targets whose names the script computed; numbered after Transformer.targets
-	loadedParts     []loadedPart
-	bodyBytes       int
-	loadedEntries   int // number of time series entries that the script has loaded
+	out              Result
+	inBehavior       bool     // a behavior function is running
+	computedTargets  []string // targets whose names the script computed; numbered after Transformer.targets
+	loadedExtensions []loadedExtension
+	bodyBytes        int
+	loadedEntries    int // number of time series entries that the script has loaded
 
 	scratch
 }
@@ -57,7 +57,7 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 	if r == nil {
 		r = new(run)
 	}
-	r.t, r.ctx, r.db, r.tx, r.row = t, ctx, db, tx, row
+	r.transformer, r.ctx, r.db, r.tx, r.row = t, ctx, db, tx, row
 	change := load.Change{
 		ID: row.ID, Collection: row.Collection, ChangeVector: row.ChangeVector, LastModified: row.LastModified,
 		Deleted: row.Deleted, Revision: t.transform.Revisions,
@@ -67,8 +67,8 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 	switch {
 	case row.Deleted:
 		err = r.applyDelete()
-	case row.Part != nil:
-		err = r.applyPart()
+	case row.ExtensionChange != nil:
+		err = r.applyExtensionChange()
 	default:
 		err = r.applyDocument()
 	}
@@ -129,7 +129,7 @@ func toStoredForm(doc jsondoc.Doc, collection string) (_ jsondoc.Doc, err error)
 }
 
 func (r *run) applyDelete() (err error) {
-	if r.t.sendsDeletes() {
+	if r.transformer.sendsDeletes() {
 		r.out.Change.Replaces, err = r.wantsDelete()
 	}
 	r.out.Skip = !r.out.Change.Replaces
@@ -139,7 +139,7 @@ func (r *run) applyDelete() (err error) {
 func (r *run) applyDocument() (err error) {
 	change := &r.out.Change
 	// Queue and OLAP destinations only append.
-	if kind := r.t.def.EtlType; r.t.sendsDeletes() && kind != connection.Queue && kind != connection.Olap {
+	if kind := r.transformer.def.EtlType; r.transformer.sendsDeletes() && kind != connection.Queue && kind != connection.Olap {
 		if change.Replaces, err = r.wantsDelete(); err != nil {
 			return err
 		}
@@ -147,8 +147,8 @@ func (r *run) applyDocument() (err error) {
 	if err := r.buildRows(); err != nil {
 		return err
 	}
-	if r.t.isRaven() {
-		err = r.addParts()
+	if r.transformer.isRaven() {
+		err = r.addExtensions()
 	}
 	change.Rows, r.out.Skip = slices.Clone(r.rows), len(r.rows) == 0 && !change.Replaces
 	return err
@@ -156,10 +156,10 @@ func (r *run) applyDocument() (err error) {
 
 // buildRows fills r.rows from the document.
 func (r *run) buildRows() error {
-	if r.t.program == nil {
+	if r.transformer.program == nil {
 		return r.addRow(r.row.Collection, r.row.Data)
 	}
-	if r.t.fastPath != nil && r.runFastPath() {
+	if r.transformer.fastPath != nil && r.runFastPath() {
 		return nil
 	}
 	_, err := r.runScript(script.Input{})
@@ -169,10 +169,10 @@ func (r *run) buildRows() error {
 // runScript runs the program on the document, and returns the program's return value.
 func (r *run) runScript(in script.Input) ([]byte, error) {
 	in.Document, in.ID, in.Host, in.Limits, in.Background = r.row.Data, r.row.ID, r, scriptLimits, true
-	in.UndefinedAsNull, in.PreserveNumberText, in.Seed = r.t.undefinedIsNull(), true, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)
-	result, err := r.t.engine.Run(r.ctx, r.t.program, in)
+	in.UndefinedAsNull, in.PreserveNumberText, in.Seed = r.transformer.undefinedIsNull(), true, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)
+	result, err := r.transformer.engine.Run(r.ctx, r.transformer.program, in)
 	if err != nil {
-		result.Output, err = r.t.convertError(err)
+		result.Output, err = r.transformer.convertError(err)
 	}
 	r.out.Output = append(r.out.Output, result.Output...)
 	return result.Returned, err

@@ -10,87 +10,87 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
-func TestApply_Rows(t *testing.T) {
-	s := newSource(t)
+func TestApply_BuildsRowsAndReportsScriptErrors(t *testing.T) {
+	s := newSourceDB(t)
 	s.put("companies/1", "Companies", `"Name":"Acme"`)
 	s.put("Orders/1", "Orders", `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`)
 	const properties = `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`
-	f := func(def etldef.Definition, source, want string) {
+	check := func(def etldef.Definition, source, want string) {
 		t.Helper()
-		s.task(def, ordersTransform(source)).want(want)
+		s.newTask(def, ordersTransform(source)).wantChanges(want)
 	}
-	f(raven, "", `=Orders/1 Orders{`+properties+`,"@metadata":{"@collection":"Orders"}}`)
-	f(sql, "", `=Orders/1 Orders{`+properties+`}`)
-	f(kafka, "loadToOrders(this)", `+Orders/1 Orders{`+properties+`}`)
-	f(sql, "loadToOrders({id: id(this), big: this.Big, twice: 2 * this.Price, none: this.No.Such, company: load(this.Company).Name, of: getMetadata(this)['@collection']})",
+	check(ravenDef, "", `=Orders/1 Orders{`+properties+`,"@metadata":{"@collection":"Orders"}}`)
+	check(sqlDef, "", `=Orders/1 Orders{`+properties+`}`)
+	check(kafkaDef, "loadToOrders(this)", `+Orders/1 Orders{`+properties+`}`)
+	check(sqlDef, "loadToOrders({id: id(this), big: this.Big, twice: 2 * this.Price, none: this.No.Such, company: load(this.Company).Name, of: getMetadata(this)['@collection']})",
 		`=Orders/1 Orders{"id":"Orders/1","big":12345678901234567890.10,"twice":3,"none":null,"company":"Acme","of":"Orders"}`)
-	f(sql, "const row = {}; for (const l of this.Lines) { row.n = l.n; loadToLines(row) }", `=Orders/1 Lines{"n":1} Lines{"n":2}`)
-	f(sql, "if (this.Price > 2) loadToOrders(this)", `=Orders/1`)
-	f(sql, "loadToOrders({a: varchar(this.Company), b: nvarchar(null, 9), c: [varchar('x')]})",
+	check(sqlDef, "const row = {}; for (const l of this.Lines) { row.n = l.n; loadToLines(row) }", `=Orders/1 Lines{"n":1} Lines{"n":2}`)
+	check(sqlDef, "if (this.Price > 2) loadToOrders(this)", `=Orders/1`)
+	check(sqlDef, "loadToOrders({a: varchar(this.Company), b: nvarchar(null, 9), c: [varchar('x')]})",
 		`=Orders/1 Orders{"a":"companies/1","b":null,"c":["x"]} map[a:{varchar 50} b:{nvarchar 9}]`)
-	f(elastic, "loadTo('orders-' + this.Lines.length, {a: undefined})", `=Orders/1 orders-2{}`)
-	f(olap, "loadToA(partitionBy(['year', 2026], ['at', $customPartitionValue], ['x', this.No]), {}); loadToB(noPartition(), {}); loadToC(partitionBy(new Date(0)), {})",
+	check(elasticDef, "loadTo('orders-' + this.Lines.length, {a: undefined})", `=Orders/1 orders-2{}`)
+	check(olapDef, "loadToA(partitionBy(['year', 2026], ['at', $customPartitionValue], ['x', this.No]), {}); loadToB(noPartition(), {}); loadToC(partitionBy(new Date(0)), {})",
 		`+Orders/1 A{} [{year 2026} {at eu} {x __HIVE_DEFAULT_PARTITION__}] B{} C{} [{_partition 1970-01-01-00-00}]`)
-	f(rabbit, "loadToA({}, 'key', {Id: id(this), Type: 't', Time: new Date(0)}); loadToB({}, {PartitionKey: 7})",
+	check(rabbitDef, "loadToA({}, 'key', {Id: id(this), Type: 't', Time: new Date(0)}); loadToB({}, {PartitionKey: 7})",
 		`+Orders/1 A{} key Orders/1|t||1970 B{} ||7|1`)
 
 	const failed = "*transform.Error "
-	f(sql, "loadToOrders({});\nif (this.Lines[0].n) throw new RangeError('no')", failed+"script, line 2, column 42: RangeError: no")
-	f(sql, "\n\nloadToOrders(this.Lines)", failed+"script, line 3, column 13: loadTo() takes an object, not an array")
-	f(sql, "loadTo(this.Company, {})", failed+`script, line 1, column 7: SqlTables has no "companies/1": add it there`)
-	f(sql, "loadToOrders({}); for (;;);", failed+"script stopped: over the limit on steps of 1000000 steps")
-	f(kafka, "loadToA({}, 'key')", failed+"script, line 1, column 8: only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
-	f(kafka, "loadToA({}, {Key: 1})",
+	check(sqlDef, "loadToOrders({});\nif (this.Lines[0].n) throw new RangeError('no')", failed+"script, line 2, column 42: RangeError: no")
+	check(sqlDef, "\n\nloadToOrders(this.Lines)", failed+"script, line 3, column 13: loadTo() takes an object, not an array")
+	check(sqlDef, "loadTo(this.Company, {})", failed+`script, line 1, column 7: SqlTables has no "companies/1": add it there`)
+	check(sqlDef, "loadToOrders({}); for (;;);", failed+"script stopped: over the limit on steps of 1000000 steps")
+	check(kafkaDef, "loadToA({}, 'key')", failed+"script, line 1, column 8: only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
+	check(kafkaDef, "loadToA({}, {Key: 1})",
 		failed+`script, line 1, column 8: a message has no attribute "Key": there are Id, Type, Source, PartitionKey, DataSchema, Subject, Time`)
-	f(raven, "loadToOrders({}); loadToorders({})",
+	check(ravenDef, "loadToOrders({}); loadToorders({})",
 		failed+"script, line 1, column 31: the document is loaded to its own collection orders twice, and both would have its ID: load the others to another collection")
 
-	k := s.task(sql, ordersTransform("console.log('at', this.Lines[0]); loadToOrders()"))
-	if k.want(failed + "script, line 1, column 47: loadTo() takes an object, not undefined"); !slices.Equal(k.last.Output, []string{`at {"n":1}`}) {
-		t.Errorf("Output = %q, want the line logged before the failure", k.last.Output)
+	task := s.newTask(sqlDef, ordersTransform("console.log('at', this.Lines[0]); loadToOrders()"))
+	if task.wantChanges(failed + "script, line 1, column 47: loadTo() takes an object, not undefined"); !slices.Equal(task.last.Output, []string{`at {"n":1}`}) {
+		t.Errorf("Output = %q, want the line logged before the failure", task.last.Output)
 	}
 }
 
-func TestApply_Deletes(t *testing.T) {
-	s := newSource(t)
-	both := etldef.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});
+func TestApply_SendsDeletesAsBehaviorsSelect(t *testing.T) {
+	s := newSourceDB(t)
+	twoCollections := etldef.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});
 		function deleteDocumentsBehavior(id, collection, deleted) { return collection === 'Quotes' && deleted }
 		function deleteDocumentsOfOrdersBehavior(id, deleted) { return id !== 'kept' }`}
-	k, messages, all := s.task(sql, both), s.task(kafka, ordersTransform("")), s.task(elastic, etldef.Transform{ApplyToAllDocuments: true})
+	task, messages, all := s.newTask(sqlDef, twoCollections), s.newTask(kafkaDef, ordersTransform("")), s.newTask(elasticDef, etldef.Transform{ApplyToAllDocuments: true})
 	s.put("o", "Orders", `"a":1`)
 	s.put("kept", "Orders", `"a":1`)
 	s.put("q", "Quotes", `"a":1`)
 	s.put("own", "@etl", `"a":1`)
-	k.want("=o Orders{}", "+kept Orders{}", "+q Orders{}")
-	all.want(`=o Orders{"a":1}`, `=kept Orders{"a":1}`, `=q Quotes{"a":1}`)
+	task.wantChanges("=o Orders{}", "+kept Orders{}", "+q Orders{}")
+	all.wantChanges(`=o Orders{"a":1}`, `=kept Orders{"a":1}`, `=q Quotes{"a":1}`)
 	for _, id := range []string{"o", "kept", "q"} {
-		s.do(&database.Delete{ID: id})
+		s.mustDo(&database.Delete{ID: id})
 	}
-	k.want("-o", "-q")
-	messages.want()
+	task.wantChanges("-o", "-q")
+	messages.wantChanges()
 	s.put("q", "Orders", `"a":2`)
-	k.want("=q Orders{}")
+	task.wantChanges("=q Orders{}")
 }
 
-func TestApply_Revisions(t *testing.T) {
-	s := newSource(t)
+func TestApply_SendsEachRevision(t *testing.T) {
+	s := newSourceDB(t)
 	s.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	s.put("o", "Orders", `"a":1`)
 	s.put("o", "Orders", `"a":2`)
-	s.do(&database.Delete{ID: "o"})
+	s.mustDo(&database.Delete{ID: "o"})
 	revisions := ordersTransform("loadToOrders({a: this.a})")
 	revisions.Revisions = true
-	s.task(sql, revisions).want(`+o Orders{"a":1}`, `+o Orders{"a":2}`)
-	s.task(raven, revisions).want(`=o Orders{"a":1}`, `=o Orders{"a":2}`, "-o")
+	s.newTask(sqlDef, revisions).wantChanges(`+o Orders{"a":1}`, `+o Orders{"a":2}`)
+	s.newTask(ravenDef, revisions).wantChanges(`=o Orders{"a":1}`, `=o Orders{"a":2}`, "-o")
 }
 
-func TestApplyDocument(t *testing.T) {
-	s := newSource(t)
-	k := s.task(sql, ordersTransform("loadToOrders({a: this.a, id: getMetadata(this)['@id'], file: loadAttachment('x')})"))
-	f := func(text string, deleted bool, want string) {
+func TestApplyDocument_TransformsUnstoredDocument(t *testing.T) {
+	s := newSourceDB(t)
+	task := s.newTask(sqlDef, ordersTransform("loadToOrders({a: this.a, id: getMetadata(this)['@id'], file: loadAttachment('x')})"))
+	check := func(text string, deleted bool, want string) {
 		t.Helper()
 		must(t, s.View(func(tx *storage.ReadTx) error {
-			result, err := k.ApplyDocument(t.Context(), s.DB, tx, []byte(text), deleted)
+			result, err := task.ApplyDocument(t.Context(), s.DB, tx, []byte(text), deleted)
 			got := describe(&result.Change)
 			if err != nil {
 				got = err.Error()
@@ -103,9 +103,9 @@ func TestApplyDocument(t *testing.T) {
 			return nil
 		}))
 	}
-	f(`{"a":1}`, false, `=orders/test Orders{"a":1,"id":"orders/test","file":null}`)
-	f(`{"a":1,"@metadata":{"@id":"o","@collection":"orders"}}`, false, `=o Orders{"a":1,"id":"o","file":null}`)
-	f(`{"@metadata":{"@id":"o"}}`, true, "-o")
-	f(`{"@metadata":{"@collection":"Users"}}`, false, "skipped")
-	f(`[]`, false, "a document is a JSON object")
+	check(`{"a":1}`, false, `=orders/test Orders{"a":1,"id":"orders/test","file":null}`)
+	check(`{"a":1,"@metadata":{"@id":"o","@collection":"orders"}}`, false, `=o Orders{"a":1,"id":"o","file":null}`)
+	check(`{"@metadata":{"@id":"o"}}`, true, "-o")
+	check(`{"@metadata":{"@collection":"Users"}}`, false, "skipped")
+	check(`[]`, false, "a document is a JSON object")
 }

@@ -21,7 +21,7 @@ const (
 	seriesBehavior  = "loadTimeSeries"
 )
 
-var behaviorName = regexp.MustCompile(`^(` + deleteBehavior + `|` + counterBehavior + `|` + seriesBehavior + `)(?:Of(.+))?Behavior$`)
+var behaviorNamePattern = regexp.MustCompile(`^(` + deleteBehavior + `|` + counterBehavior + `|` + seriesBehavior + `)(?:Of(.+))?Behavior$`)
 
 // behavior is a behavior function of the script. It is identified by its index in
 // Transformer.behaviors.
@@ -31,47 +31,47 @@ type behavior struct {
 }
 
 func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
-	for _, f := range info.functions {
-		m := behaviorName.FindStringSubmatch(f.Text)
-		if lower := strings.ToLower(f.Text); m == nil && info.uses[f.Text] == 1 &&
+	for _, function := range info.functions {
+		m := behaviorNamePattern.FindStringSubmatch(function.Text)
+		if lower := strings.ToLower(function.Text); m == nil && info.uses[function.Text] == 1 &&
 			(strings.HasSuffix(lower, "behavior") || strings.HasSuffix(lower, "behaviour")) {
-			return t.errorAt(f, "nothing calls %s. Behavior functions are named deleteDocumentsBehavior, deleteDocumentsOf<Collection>Behavior, "+
-				"loadCountersOf<Collection>Behavior and loadTimeSeriesOf<Collection>Behavior", f.Text)
+			return t.errorAt(function, "nothing calls %s. Behavior functions are named deleteDocumentsBehavior, deleteDocumentsOf<Collection>Behavior, "+
+				"loadCountersOf<Collection>Behavior and loadTimeSeriesOf<Collection>Behavior", function.Text)
 		}
 		if m == nil {
 			continue
 		}
 		b := behavior{kind: m[1], collection: m[2]}
-		if err := t.checkBehavior(f, b); err != nil {
+		if err := t.checkBehavior(function, b); err != nil {
 			return err
 		}
-		t.behaviors, info.behaviors = append(t.behaviors, b), append(info.behaviors, f)
+		t.behaviors, info.behaviors = append(t.behaviors, b), append(info.behaviors, function)
 	}
 	for name, at := range info.first {
-		if behaviorName.MatchString(name) && !slices.ContainsFunc(info.behaviors, func(f javascript.Token) bool { return f.Text == name }) {
+		if behaviorNamePattern.MatchString(name) && !slices.ContainsFunc(info.behaviors, func(function javascript.Token) bool { return function.Text == name }) {
 			return t.errorAt(at, "declare it outside of all brackets, as: function %s(id, ...) { ... }", name)
 		}
 	}
 	return nil
 }
 
-func (t *Transformer) checkBehavior(f javascript.Token, b behavior) error {
+func (t *Transformer) checkBehavior(function javascript.Token, b behavior) error {
 	isCollection := func(name string) bool { return strings.EqualFold(name, b.collection) }
 	switch {
 	case b.collection != "" && !t.transform.ApplyToAllDocuments && !slices.ContainsFunc(t.transform.Collections, isCollection):
-		return t.errorAt(f, "the transform does not read the collection %s%s", b.collection,
+		return t.errorAt(function, "the transform does not read the collection %s%s", b.collection,
 			didYouMean(b.collection, t.transform.Collections...))
 	case b.kind == deleteBehavior && !t.sendsDeletes():
-		return t.errorAt(f, "%s has no use: this task sends no deletes", f.Text)
+		return t.errorAt(function, "%s has no use: this task sends no deletes", function.Text)
 	case b.kind == deleteBehavior:
 	case !t.isRaven():
-		return t.errorAt(f, "%s belongs to ETL of the type %s. Here, loadCounter() and loadTimeSeries() read values when the document changes",
-			f.Text, connection.Raven)
+		return t.errorAt(function, "%s belongs to ETL of the type %s. Here, loadCounter() and loadTimeSeries() read values when the document changes",
+			function.Text, connection.Raven)
 	case t.transform.Revisions:
-		return t.errorAt(f, "%s does not go with Revisions", f.Text)
+		return t.errorAt(function, "%s does not go with Revisions", function.Text)
 	case b.collection != "" && !slices.ContainsFunc(t.targets, isCollection):
-		return t.errorAt(f, "%s needs a call of loadTo%s: it is for documents that keep their ID. For others, use addCounter() and addTimeSeries()",
-			f.Text, b.collection)
+		return t.errorAt(function, "%s needs a call of loadTo%s: it is for documents that keep their ID. For others, use addCounter() and addTimeSeries()",
+			function.Text, b.collection)
 	}
 	return nil
 }
@@ -100,14 +100,14 @@ var trueDoc, _ = jsondoc.Parse([]byte("true"))
 // function is for all collections, and lastArg, which is JSON. If the script has no such function,
 // it returns true if defaultResult is set, and null otherwise.
 func (r *run) callBehavior(kind string, lastArg []byte, defaultResult bool) (jsondoc.Value, error) {
-	f := r.t.findBehavior(kind, r.row.Collection)
-	if f < 0 && defaultResult {
+	index := r.transformer.findBehavior(kind, r.row.Collection)
+	if index < 0 && defaultResult {
 		return trueDoc.Root(), nil
-	} else if f < 0 {
+	} else if index < 0 {
 		return jsondoc.Value{}, nil
 	}
-	text := append(strconv.AppendInt([]byte(`{"f":`), int64(f), 10), `,"a":[`...)
-	if text = append(jsondoc.AppendString(text, r.row.ID), ','); r.t.behaviors[f].collection == "" {
+	text := append(strconv.AppendInt([]byte(`{"f":`), int64(index), 10), `,"a":[`...)
+	if text = append(jsondoc.AppendString(text, r.row.ID), ','); r.transformer.behaviors[index].collection == "" {
 		text = append(jsondoc.AppendString(text, r.row.Collection), ',')
 	}
 	args, err := jsondoc.Parse(append(append(text, lastArg...), "]}"...))
@@ -130,7 +130,7 @@ func isTruthy(v jsondoc.Value) bool {
 }
 
 func (r *run) wantsDelete() (bool, error) {
-	if len(r.t.behaviors) == 0 {
+	if len(r.transformer.behaviors) == 0 {
 		return true, nil
 	}
 	result, err := r.callBehavior(deleteBehavior, strconv.AppendBool(nil, r.row.Deleted), true)
@@ -138,14 +138,14 @@ func (r *run) wantsDelete() (bool, error) {
 }
 
 func (r *run) wantsCounter(name string) (bool, error) {
-	result, err := r.callBehavior(counterBehavior, jsondoc.AppendString(nil, name), r.t.program == nil)
+	result, err := r.callBehavior(counterBehavior, jsondoc.AppendString(nil, name), r.transformer.program == nil)
 	return isTruthy(result), err
 }
 
 // wantedSeriesRange returns the time range of a series to send. ok is false if the series is not
 // sent.
 func (r *run) wantedSeriesRange(name string) (wanted timeRange, ok bool, err error) {
-	result, err := r.callBehavior(seriesBehavior, jsondoc.AppendString(nil, name), r.t.program == nil)
+	result, err := r.callBehavior(seriesBehavior, jsondoc.AppendString(nil, name), r.transformer.program == nil)
 	if err != nil || !isTruthy(result) {
 		return wanted, false, err
 	}
@@ -162,15 +162,15 @@ var allTime = timeRange{timeseries.InstantMin, timeseries.InstantMax}
 
 // parseTimeRange parses two dates. A null date leaves that end of the range open.
 func parseTimeRange(from, to jsondoc.Value) (timeRange, error) {
-	s := allTime
-	for i, end := range []*timeseries.Instant{&s.from, &s.to} {
+	bounds := allTime
+	for i, end := range []*timeseries.Instant{&bounds.from, &bounds.to} {
 		if v := []jsondoc.Value{from, to}[i]; !v.IsNull() {
 			at, err := parseTime(v)
 			if err != nil {
-				return s, err
+				return bounds, err
 			}
 			*end = timeseries.InstantOf(at)
 		}
 	}
-	return s, nil
+	return bounds, nil
 }

@@ -36,8 +36,8 @@ var (
 )
 
 // errorAt returns a *script.ParseError for a token of the script.
-func (t *Transformer) errorAt(at javascript.Token, format string, args ...any) error {
-	before := t.transform.Script[:at.Off]
+func (t *Transformer) errorAt(token javascript.Token, format string, args ...any) error {
+	before := t.transform.Script[:token.Off]
 	column := utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:]) + 1
 	return &script.ParseError{
 		Line: strings.Count(before, "\n") + 1, Col: column, Msg: fmt.Sprintf(format, args...), Source: t.transform.Script,
@@ -114,7 +114,7 @@ func (t *Transformer) resolveTargets(info *scriptInfo) error {
 	}
 	for _, target := range info.targets {
 		if err := t.checkTarget(target.name); err != nil {
-			return t.errorAt(target.at, "%v", err)
+			return t.errorAt(target.token, "%v", err)
 		}
 		if !slices.Contains(t.targets, target.name) {
 			t.targets = append(t.targets, target.name)
@@ -162,8 +162,8 @@ func (t *Transformer) checkTarget(name string) error {
 	}
 	names, property := t.declaredTargets()
 	matches := func(declared string) bool { // A table name may be quoted and qualified with a schema.
-		short := strings.Trim(declared[strings.LastIndexByte(declared, '.')+1:], "\"`[]")
-		return strings.EqualFold(declared, name) || t.def.EtlType == connection.SQL && strings.EqualFold(short, name)
+		unqualified := strings.Trim(declared[strings.LastIndexByte(declared, '.')+1:], "\"`[]")
+		return strings.EqualFold(declared, name) || t.def.EtlType == connection.SQL && strings.EqualFold(unqualified, name)
 	}
 	if property == "" || slices.ContainsFunc(names, matches) {
 		return nil

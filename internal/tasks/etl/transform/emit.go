@@ -36,16 +36,16 @@ func (r *run) Emit(number int, text []byte) (err error) {
 	if r.parsed, err = r.parser.Append(r.parsed[:0], text); err != nil {
 		return errorf("loadTo(): %v", err)
 	}
-	doc, known := jsondoc.Doc(r.parsed), len(r.t.targets)
+	doc, targetCount := jsondoc.Doc(r.parsed), len(r.transformer.targets)
 	switch {
-	case number >= 0 && number < known:
-		return r.addRow(r.t.targets[number], doc)
-	case number >= known && number-known < len(r.computedTargets):
-		return r.addRow(r.computedTargets[number-known], doc)
+	case number >= 0 && number < targetCount:
+		return r.addRow(r.transformer.targets[number], doc)
+	case number >= targetCount && number-targetCount < len(r.computedTargets):
+		return r.addRow(r.computedTargets[number-targetCount], doc)
 	case len(r.rows) == 0:
 	case number == emitPartitions:
 		return setPartitions(&r.rows[len(r.rows)-1], doc.Root())
-	case number == emitRoutingKey && r.t.def.BrokerType != connection.RabbitMQ:
+	case number == emitRoutingKey && r.transformer.def.BrokerType != connection.RabbitMQ:
 		return errorf("only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
 	case number == emitRoutingKey:
 		r.rows[len(r.rows)-1].RoutingKey = doc.Root().Str()
@@ -64,13 +64,13 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 	if len(r.rows) == rowsMax {
 		return errorf("a document can become at most %d rows", rowsMax)
 	}
-	if r.t.isRaven() && strings.EqualFold(target, r.row.Collection) && r.ownRow() != nil {
+	if r.transformer.isRaven() && strings.EqualFold(target, r.row.Collection) && r.sourceIDRow() != nil {
 		return errorf("the document is loaded to its own collection %s twice, and both would have its ID: load the others to another collection",
 			target)
 	}
 	row := load.Row{Target: target}
 	_, hasMetadata := body.Root().Field(docrow.MetadataName)
-	if hasMarkers := r.t.hasMarkers && bytes.Contains(body.Text(), []byte(marker)); hasMarkers || hasMetadata && !r.t.isRaven() {
+	if hasMarkers := r.transformer.hasMarkers && bytes.Contains(body.Text(), []byte(marker)); hasMarkers || hasMetadata && !r.transformer.isRaven() {
 		if r.text, err = r.rewriteBody(r.text[:0], body.Root(), &row, hasMarkers); err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 		}
 		body = r.parsed
 	}
-	if r.bodyBytes += len(body.Text()); r.bodyBytes > rowBytesMax && r.t.program != nil {
+	if r.bodyBytes += len(body.Text()); r.bodyBytes > rowBytesMax && r.transformer.program != nil {
 		return errorf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
 	}
 	row.Body = slices.Clone(body)
@@ -88,7 +88,7 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 }
 
 // sourceIDRow returns the row that keeps the ID of the source document, or nil.
-func (r *run) ownRow() *load.Row {
+func (r *run) sourceIDRow() *load.Row {
 	for i := range r.rows {
 		if strings.EqualFold(r.rows[i].Target, r.row.Collection) {
 			return &r.rows[i]

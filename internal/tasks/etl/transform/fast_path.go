@@ -65,30 +65,30 @@ func parseFastPath(source string) (loads []fastLoad) {
 	return loads
 }
 
-func (ts *tokenStream) parseLoad() (l fastLoad, ok bool) {
+func (ts *tokenStream) parseLoad() (statement fastLoad, ok bool) {
 	name, _ := ts.acceptText(javascript.Name)
-	if l.target, ok = strings.CutPrefix(name, loadPrefix); !ok || !ts.accept("(") {
-		return l, false
+	if statement.target, ok = strings.CutPrefix(name, loadPrefix); !ok || !ts.accept("(") {
+		return statement, false
 	}
-	if l.target == "" {
-		if l.target, ok = ts.acceptText(javascript.String); !ok || !ts.accept(",") {
-			return l, false
+	if statement.target == "" {
+		if statement.target, ok = ts.acceptText(javascript.String); !ok || !ts.accept(",") {
+			return statement, false
 		}
 	}
 	if ts.accept("this", ")") {
-		return l, true
+		return statement, true
 	}
 	for ok = ts.accept("{"); ok; ok = ts.accept(",") {
-		if len(l.columns) > 0 && ts.accept("}", ")") {
-			return l, true
+		if len(statement.columns) > 0 && ts.accept("}", ")") {
+			return statement, true
 		}
 		c, ok := ts.parseColumn()
-		if !ok || slices.ContainsFunc(l.columns, func(other fastColumn) bool { return slices.Equal(other.name, c.name) }) {
-			return l, false
+		if !ok || slices.ContainsFunc(statement.columns, func(other fastColumn) bool { return slices.Equal(other.name, c.name) }) {
+			return statement, false
 		}
-		l.columns = append(l.columns, c)
+		statement.columns = append(statement.columns, c)
 	}
-	return l, len(l.columns) > 0 && ts.accept("}", ")")
+	return statement, len(statement.columns) > 0 && ts.accept("}", ")")
 }
 
 func (ts *tokenStream) parseColumn() (c fastColumn, ok bool) {
@@ -113,13 +113,13 @@ func (ts *tokenStream) parseColumn() (c fastColumn, ok bool) {
 // runFastPath fills r.rows without the engine. It returns false, and adds no rows, if the engine
 // has to run instead. That includes errors, because only the engine can report their position.
 func (r *run) runFastPath() bool {
-	for i := range r.t.fastPath {
-		l := &r.t.fastPath[i]
+	for i := range r.transformer.fastPath {
+		statement := &r.transformer.fastPath[i]
 		body, ok := r.row.Data, true
-		if l.columns != nil {
-			body, ok = r.project(l.columns)
+		if statement.columns != nil {
+			body, ok = r.project(statement.columns)
 		}
-		if !ok || r.addRow(l.target, body) != nil {
+		if !ok || r.addRow(statement.target, body) != nil {
 			clear(r.rows)
 			r.rows, r.bodyBytes = r.rows[:0], 0
 			return false
@@ -141,7 +141,7 @@ func (r *run) project(columns []fastColumn) (_ jsondoc.Doc, ok bool) {
 			}
 			v, exists = v.Field(name)
 		}
-		if !exists && !r.t.undefinedIsNull() {
+		if !exists && !r.transformer.undefinedIsNull() {
 			continue
 		}
 		if len(text) > 1 {

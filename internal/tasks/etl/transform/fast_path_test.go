@@ -13,7 +13,7 @@ func TestApply_FastPathMatchesEngine(t *testing.T) {
 	if strconv.IntSize < 64 {
 		t.Skip("the engine reformats short numbers on 32-bit platforms")
 	}
-	s := newSource(t)
+	s := newSourceDB(t)
 	values := []string{
 		`null`, `1.50`, `1.0`, `-0`, `1e3`, `3000000000`, `12345678901234567890.10`, `"a\né"`, `"2030-01-02T03:04:05"`,
 		`[1.0,{}]`, `{}`, `{"length":2.0,"b":{"1":1,"0":null}}`, `false`,
@@ -33,17 +33,17 @@ func TestApply_FastPathMatchesEngine(t *testing.T) {
 		"loadToOrders({a: this.a + 1})":                                                                                false,
 		"loadToOrders({a: this.a})\n(1)":                                                                               false,
 	} {
-		for _, def := range []etldef.Definition{raven, sql, kafka} {
-			fast, slow := s.task(def, ordersTransform(source)), s.task(def, ordersTransform(source+"\n;;void 0"))
+		for _, def := range []etldef.Definition{ravenDef, sqlDef, kafkaDef} {
+			fast, slow := s.newTask(def, ordersTransform(source)), s.newTask(def, ordersTransform(source+"\n;;void 0"))
 			if fast.HasFastPath() != wantFastPath || slow.HasFastPath() {
 				t.Fatalf("%s: HasFastPath() = %t, want the value in the table, and false with a suffix", source, fast.HasFastPath())
 			}
 			must(t, s.View(func(tx *storage.ReadTx) error {
 				for row, err := range fast.cursor.Read(tx) {
 					must(t, err)
-					a, errA := fast.Apply(t.Context(), s.DB, tx, row)
-					b, errB := slow.Apply(t.Context(), s.DB, tx, row)
-					if a, b := fmt.Sprint(describe(&a.Change), a.Bytes, errA), fmt.Sprint(describe(&b.Change), b.Bytes, errB); a != b {
+					a, fastErr := fast.Apply(t.Context(), s.DB, tx, row)
+					b, slowErr := slow.Apply(t.Context(), s.DB, tx, row)
+					if a, b := fmt.Sprint(describe(&a.Change), a.Bytes, fastErr), fmt.Sprint(describe(&b.Change), b.Bytes, slowErr); a != b {
 						t.Errorf("%s for %s:\n%s\nbut the engine returns\n%s", source, def.EtlType, a, b)
 					}
 				}

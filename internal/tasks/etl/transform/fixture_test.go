@@ -31,12 +31,12 @@ func TestMain(m *testing.M) {
 }
 
 var (
-	raven   = etldef.Definition{EtlType: connection.Raven}
-	sql     = etldef.Definition{EtlType: connection.SQL, Tables: []etldef.Table{{TableName: "Orders"}, {TableName: "sales.Lines"}}}
-	olap    = etldef.Definition{EtlType: connection.Olap, CustomPartitionValue: "eu"}
-	elastic = etldef.Definition{EtlType: connection.ElasticSearch}
-	kafka   = etldef.Definition{EtlType: connection.Queue, BrokerType: connection.Kafka}
-	rabbit  = etldef.Definition{EtlType: connection.Queue, BrokerType: connection.RabbitMQ}
+	ravenDef   = etldef.Definition{EtlType: connection.Raven}
+	sqlDef     = etldef.Definition{EtlType: connection.SQL, Tables: []etldef.Table{{TableName: "Orders"}, {TableName: "sales.Lines"}}}
+	olapDef    = etldef.Definition{EtlType: connection.Olap, CustomPartitionValue: "eu"}
+	elasticDef = etldef.Definition{EtlType: connection.ElasticSearch}
+	kafkaDef   = etldef.Definition{EtlType: connection.Queue, BrokerType: connection.Kafka}
+	rabbitDef  = etldef.Definition{EtlType: connection.Queue, BrokerType: connection.RabbitMQ}
 )
 
 func must(t testing.TB, err error) {
@@ -50,12 +50,12 @@ func ordersTransform(source string) etldef.Transform {
 	return etldef.Transform{Name: "t", Collections: []string{"Orders"}, Script: source}
 }
 
-type source struct {
+type sourceDB struct {
 	*database.DB
 	t testing.TB
 }
 
-func newSource(t testing.TB) source {
+func newSourceDB(t testing.TB) sourceDB {
 	t.Helper()
 	db, err := database.Open(database.Options{
 		Name: "db", Dir: "db", FS: memfs.New(), NodeTag: "A", DatabaseID: "replica000000000000001", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
@@ -63,55 +63,55 @@ func newSource(t testing.TB) source {
 	})
 	must(t, err)
 	t.Cleanup(func() { db.Close() })
-	return source{db, t}
+	return sourceDB{db, t}
 }
 
-func (s source) do(cmd database.Command) {
+func (s sourceDB) mustDo(cmd database.Command) {
 	s.t.Helper()
 	must(s.t, s.Do(context.Background(), cmd))
 }
 
 // put stores a document. properties is its JSON without the enclosing braces.
-func (s source) put(id, collection, properties string) {
+func (s sourceDB) put(id, collection, properties string) {
 	s.t.Helper()
 	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{%s,"@metadata":{"@collection":%q}}`, properties, collection))
 	must(s.t, err)
-	s.do(&database.Put{In: docstore.Put{ID: id, Data: doc}})
+	s.mustDo(&database.Put{In: docstore.Put{ID: id, Data: doc}})
 }
 
 // testTask is a transform with its cursor.
-type task struct {
+type testTask struct {
 	*transform.Transformer
-	s      source
+	db     sourceDB
 	cursor *feed.Cursor
 	last   transform.Result
 }
 
-func (s source) task(def etldef.Definition, t etldef.Transform) *task {
+func (s sourceDB) newTask(def etldef.Definition, t etldef.Transform) *testTask {
 	s.t.Helper()
 	compiled, err := transform.Compile(engine, def, t)
 	must(s.t, err)
 	cursor, err := feed.Open(s.DB, compiled.Source(), "", nil)
 	must(s.t, err)
 	s.t.Cleanup(cursor.Close)
-	return &task{Transformer: compiled, s: s, cursor: cursor}
+	return &testTask{Transformer: compiled, db: s, cursor: cursor}
 }
 
 // wantChanges transforms the rows since the previous call, and compares the results to lines, one
 // for each change.
-func (k *task) want(lines ...string) {
-	t := k.s.t
+func (tt *testTask) wantChanges(lines ...string) {
+	t := tt.db.t
 	t.Helper()
 	var got []string
-	must(t, k.s.View(func(tx *storage.ReadTx) error {
-		for row, err := range k.cursor.Read(tx) {
+	must(t, tt.db.View(func(tx *storage.ReadTx) error {
+		for row, err := range tt.cursor.Read(tx) {
 			must(t, err)
-			if k.last, err = k.Apply(context.Background(), k.s.DB, tx, row); err != nil {
+			if tt.last, err = tt.Apply(context.Background(), tt.db.DB, tx, row); err != nil {
 				got = append(got, fmt.Sprintf("%T %v", err, err))
-			} else if !k.last.Skip {
-				got = append(got, describe(&k.last.Change))
+			} else if !tt.last.Skip {
+				got = append(got, describe(&tt.last.Change))
 			}
-			k.cursor.Done(row.Etag)
+			tt.cursor.Done(row.Etag)
 		}
 		return nil
 	}))
@@ -140,12 +140,12 @@ func describe(c *load.Change) string {
 		for _, a := range row.Attachments {
 			text += fmt.Sprintf(" file %s:%d", a.Name, a.Size)
 		}
-		text += describeParts(row.Counters, row.Series)
+		text += describeExtensions(row.Counters, row.Series)
 	}
-	return text + describeParts(c.Counters, c.Series)
+	return text + describeExtensions(c.Counters, c.Series)
 }
 
-func describeParts(counters []load.Counter, series []load.Series) (text string) {
+func describeExtensions(counters []load.Counter, series []load.Series) (text string) {
 	for _, c := range counters {
 		text += " " + map[bool]string{false: fmt.Sprintf("%s=%d", c.Name, c.Value), true: "no " + c.Name}[c.Deleted]
 	}

@@ -63,7 +63,7 @@ func (r *run) Call(_ context.Context, name string, args []script.Value) (script.
 	case "getTimeSeries":
 		return metadataList(r.row.Extensions.TimeSeries)
 	case "hasAttachment", "loadAttachment", "hasCounter", "loadCounter", "hasTimeSeries", "loadTimeSeries":
-		return r.callPartFunction(c)
+		return r.callExtensionFunction(c)
 	case "addAttachment", "addCounter", "addTimeSeries":
 		return script.Value{}, r.callAddFunction(c)
 	}
@@ -94,15 +94,15 @@ func metadataList(text []byte) (script.Value, error) {
 func (r *run) computedTarget(name string) (script.Value, error) {
 	i := slices.Index(r.computedTargets, name)
 	if i < 0 {
-		if !r.t.anyTarget {
+		if !r.transformer.anyTarget {
 			return nullValue(errorf("the target %q is not written out in the script", name))
 		}
-		if err := r.t.checkTarget(name); err != nil {
+		if err := r.transformer.checkTarget(name); err != nil {
 			return nullValue(err)
 		}
 		i, r.computedTargets = len(r.computedTargets), append(r.computedTargets, name)
 	}
-	return numberValue(int64(len(r.t.targets) + i))
+	return numberValue(int64(len(r.transformer.targets) + i))
 }
 
 // callDocumentFunction implements the functions that take any document ID. For the document being
@@ -130,49 +130,49 @@ func (r *run) callDocumentFunction(c hostCall) (_ script.Value, err error) {
 		}
 		return numberValue(found.Total)
 	}
-	return metadataOf(&doc)
+	return metadataValue(&doc)
 }
 
-func metadataOf(doc *docstore.Document) (script.Value, error) {
-	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
+func metadataValue(doc *docstore.Document) (script.Value, error) {
+	all, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
 	metadata, _ := all.Root().Field(docrow.MetadataName)
 	return script.Value{Doc: metadata.Doc()}, err
 }
 
 // callExtensionFunction implements the functions that take the name of an attachment, a counter or
 // a time series.
-func (r *run) callPartFunction(c hostCall) (script.Value, error) {
+func (r *run) callExtensionFunction(c hostCall) (script.Value, error) {
 	name, err := c.stringArg(0)
 	if err != nil {
 		return nullValue(err)
 	}
-	var l loadedPart
+	var loaded loadedExtension
 	switch c.name {
 	case "hasAttachment", "loadAttachment":
-		l.attachment, err = r.attachment(name)
+		loaded.attachment, err = r.attachment(name)
 	case "hasCounter", "loadCounter":
-		l.counter, err = r.counter(name)
+		loaded.counter, err = r.counter(name)
 	case "hasTimeSeries":
-		l.series, err = r.series(name, timeRange{from: 1})
+		loaded.series, err = r.series(name, timeRange{from: 1})
 	default:
 		var bounds timeRange
 		if bounds, err = parseTimeRange(c.arg(1), c.arg(2)); err == nil {
-			l.series, err = r.series(name, bounds)
+			loaded.series, err = r.series(name, bounds)
 		}
 	}
 	switch {
 	case err != nil:
 		return nullValue(err)
 	case strings.HasPrefix(c.name, "has"):
-		return jsonValue(strconv.AppendBool(nil, l != loadedPart{}))
-	case l == loadedPart{}:
+		return jsonValue(strconv.AppendBool(nil, loaded != loadedExtension{}))
+	case loaded == loadedExtension{}:
 		return nullValue(nil)
-	case l.counter != nil && !r.t.isRaven():
-		return numberValue(l.counter.Value)
-	case l.series != nil && !r.t.isRaven():
-		return jsonValue(appendEntries(nil, l.series.Entries))
+	case loaded.counter != nil && !r.transformer.isRaven():
+		return numberValue(loaded.counter.Value)
+	case loaded.series != nil && !r.transformer.isRaven():
+		return jsonValue(appendEntries(nil, loaded.series.Entries))
 	}
-	return r.newMarker(l)
+	return r.newMarker(loaded)
 }
 
 // callAddFunction implements addAttachment, addCounter and addTimeSeries. The arguments are the
@@ -188,21 +188,21 @@ func (r *run) callAddFunction(c hostCall) (err error) {
 			return err
 		}
 	}
-	rename := func(partName *string) {
+	rename := func(extensionName *string) {
 		if name != "" {
-			*partName = name
+			*extensionName = name
 		}
 	}
-	switch l := r.resolveMarker(arg); {
+	switch loaded := r.resolveMarker(arg); {
 	case arg.IsNull():
-	case c.name == "addAttachment" && l.attachment != nil:
-		row.Attachments = append(row.Attachments, *l.attachment)
+	case c.name == "addAttachment" && loaded.attachment != nil:
+		row.Attachments = append(row.Attachments, *loaded.attachment)
 		rename(&row.Attachments[len(row.Attachments)-1].Name)
-	case c.name == "addCounter" && l.counter != nil:
-		row.Counters = append(row.Counters, *l.counter)
+	case c.name == "addCounter" && loaded.counter != nil:
+		row.Counters = append(row.Counters, *loaded.counter)
 		rename(&row.Counters[len(row.Counters)-1].Name)
-	case c.name == "addTimeSeries" && l.series != nil:
-		added := *l.series
+	case c.name == "addTimeSeries" && loaded.series != nil:
+		added := *loaded.series
 		if rename(&added.Name); r.out.Change.Replaces &&
 			!slices.ContainsFunc(row.Series, func(s load.Series) bool { return strings.EqualFold(s.Name, added.Name) }) {
 			added.Deleted = []load.Range{allTime.toRange()}

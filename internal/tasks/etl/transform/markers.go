@@ -16,26 +16,26 @@ import (
 // loadedExtension is the result of loadAttachment, loadCounter or loadTimeSeries. Exactly one field
 // is set. The script holds a marker object, whose marker property is an index into
 // run.loadedExtensions.
-type loadedPart struct {
+type loadedExtension struct {
 	attachment *load.Attachment
 	counter    *load.Counter
 	series     *load.Series
 }
 
 // newMarker records loaded, and returns the marker object that represents it in the script.
-func (r *run) newMarker(l loadedPart) (script.Value, error) {
-	r.loadedParts = append(r.loadedParts, l)
-	return jsonValue(append(strconv.AppendInt([]byte(`{"`+marker+`":`), int64(len(r.loadedParts)-1), 10), '}'))
+func (r *run) newMarker(loaded loadedExtension) (script.Value, error) {
+	r.loadedExtensions = append(r.loadedExtensions, loaded)
+	return jsonValue(append(strconv.AppendInt([]byte(`{"`+marker+`":`), int64(len(r.loadedExtensions)-1), 10), '}'))
 }
 
 // resolveMarker returns the extension that v represents, or the zero value if v is not the marker
 // of a loaded extension.
-func (r *run) resolveMarker(v jsondoc.Value) loadedPart {
+func (r *run) resolveMarker(v jsondoc.Value) loadedExtension {
 	mark, _ := v.Field(marker)
-	if i, ok := mark.Int64(); ok && i >= 0 && i < int64(len(r.loadedParts)) {
-		return r.loadedParts[i]
+	if i, ok := mark.Int64(); ok && i >= 0 && i < int64(len(r.loadedExtensions)) {
+		return r.loadedExtensions[i]
 	}
-	return loadedPart{}
+	return loadedExtension{}
 }
 
 // rewriteBody appends body in the form that is sent to the destination. It resolves markers, and
@@ -48,7 +48,7 @@ func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasMark
 	start := len(dst)
 	for i := range body.Len() {
 		name, v := body.Entry(i)
-		if !r.t.isRaven() && string(name.Raw()) == `"`+docrow.MetadataName+`"` {
+		if !r.transformer.isRaven() && string(name.Raw()) == `"`+docrow.MetadataName+`"` {
 			continue
 		}
 		if len(dst) > start {
@@ -67,7 +67,7 @@ func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasMark
 // JSON cannot express: attachment contents and column types.
 func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]byte, error) {
 	mark, _ := v.Field(marker)
-	hasBlobs := r.t.def.EtlType == connection.SQL || r.t.def.EtlType == connection.Olap
+	hasBlobs := r.transformer.def.EtlType == connection.SQL || r.transformer.def.EtlType == connection.Olap
 	if a := r.resolveMarker(v).attachment; a != nil && hasBlobs {
 		if row.Blobs == nil {
 			row.Blobs = map[string]load.Attachment{}
@@ -119,13 +119,13 @@ func (r *run) appendMarker(dst []byte, v jsondoc.Value) ([]byte, error) {
 	if len(dst) > rowBytesMax {
 		return dst, errorf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
 	}
-	switch l := r.resolveMarker(v); {
-	case l.attachment != nil:
-		return appendBase64(dst, l.attachment)
-	case l.counter != nil:
-		return strconv.AppendInt(dst, l.counter.Value, 10), nil
-	case l.series != nil:
-		return appendEntries(dst, l.series.Entries), nil
+	switch loaded := r.resolveMarker(v); {
+	case loaded.attachment != nil:
+		return appendBase64(dst, loaded.attachment)
+	case loaded.counter != nil:
+		return strconv.AppendInt(dst, loaded.counter.Value, 10), nil
+	case loaded.series != nil:
+		return appendEntries(dst, loaded.series.Entries), nil
 	}
 	inner, ok := v.Field("Value")
 	if !ok {

@@ -18,28 +18,28 @@ const entryBytes = 64
 // addExtensions adds attachments, counters and time series to the row that keeps the document's ID:
 // all of them if there is no script, and otherwise only the counters and time series that a
 // behavior function selects.
-func (r *run) addParts() (err error) {
-	if own := r.ownRow(); own != nil && r.row.Extensions.Flags() != 0 {
-		if r.t.program == nil {
-			own.Attachments, err = r.attachments()
+func (r *run) addExtensions() (err error) {
+	if row := r.sourceIDRow(); row != nil && r.row.Extensions.Flags() != 0 {
+		if r.transformer.program == nil {
+			row.Attachments, err = r.attachments()
 		}
-		if err == nil && !r.t.transform.Revisions {
-			err = r.addCounters(own)
+		if err == nil && !r.transformer.transform.Revisions {
+			err = r.addCounters(row)
 		}
-		if err == nil && !r.t.transform.Revisions {
-			err = r.addSeries(own)
+		if err == nil && !r.transformer.transform.Revisions {
+			err = r.addSeries(row)
 		}
 	}
 	for i := range r.rows {
 		for _, a := range r.rows[i].Attachments {
 			r.out.Bytes += int(a.Size)
 		}
-		r.addPartBytes(r.rows[i].Counters, r.rows[i].Series)
+		r.addExtensionBytes(r.rows[i].Counters, r.rows[i].Series)
 	}
 	return err
 }
 
-func (r *run) addPartBytes(counters []load.Counter, series []load.Series) {
+func (r *run) addExtensionBytes(counters []load.Counter, series []load.Series) {
 	r.out.Bytes += entryBytes * len(counters)
 	for i := range series {
 		r.out.Bytes += entryBytes * (1 + len(series[i].Entries))
@@ -48,7 +48,7 @@ func (r *run) addPartBytes(counters []load.Counter, series []load.Series) {
 
 // addCounters adds the current values of all wanted counters. This covers counter changes that were
 // not sent because they came before the document, or while the script filtered the document out.
-func (r *run) addCounters(own *load.Row) error {
+func (r *run) addCounters(row *load.Row) error {
 	for c, err := range r.db.Store().Counters(r.tx, r.row.ID) {
 		isWanted := false
 		if err == nil {
@@ -58,7 +58,7 @@ func (r *run) addCounters(own *load.Row) error {
 			return err
 		}
 		if isWanted {
-			own.Counters = append(own.Counters, load.Counter{Name: c.Name, Value: c.Total})
+			row.Counters = append(row.Counters, load.Counter{Name: c.Name, Value: c.Total})
 		}
 	}
 	return nil
@@ -66,8 +66,8 @@ func (r *run) addCounters(own *load.Row) error {
 
 // addSeries adds the names of the wanted series, so that a destination that lacks a series can
 // fetch its entries. A series is sent whole only when the row replaces a change that failed.
-func (r *run) addSeries(own *load.Row) error {
-	for record, err := range r.db.Store().SeriesOf(r.tx, r.row.ID) {
+func (r *run) addSeries(row *load.Row) error {
+	for record, err := range r.db.Store().SeriesRecords(r.tx, r.row.ID) {
 		if err != nil {
 			return err
 		}
@@ -85,18 +85,18 @@ func (r *run) addSeries(own *load.Row) error {
 				return err
 			}
 		}
-		own.Series = append(own.Series, s)
+		row.Series = append(row.Series, s)
 	}
 	return nil
 }
 
 // applyExtensionChange builds the change for counters or a time series that changed independently
 // of their document.
-func (r *run) applyPart() error {
-	change, part := &r.out.Change, r.row.Part
+func (r *run) applyExtensionChange() error {
+	change, part := &r.out.Change, r.row.ExtensionChange
 	r.out.Skip = true
-	if r.t.program != nil &&
-		!slices.ContainsFunc(r.t.targets, func(name string) bool { return strings.EqualFold(name, r.row.Collection) }) {
+	if r.transformer.program != nil &&
+		!slices.ContainsFunc(r.transformer.targets, func(name string) bool { return strings.EqualFold(name, r.row.Collection) }) {
 		return nil
 	}
 	for i := range part.Counters {
@@ -117,19 +117,19 @@ func (r *run) applyPart() error {
 	}
 	if part.BeforeDocument {
 		err := r.buildRows()
-		own := r.ownRow()
-		if err != nil || own == nil {
+		row := r.sourceIDRow()
+		if err != nil || row == nil {
 			return err
 		}
-		change.Rows = []load.Row{{Target: own.Target, Body: own.Body}}
+		change.Rows = []load.Row{{Target: row.Target, Body: row.Body}}
 	}
 	r.out.Skip = false
-	r.addPartBytes(change.Counters, change.Series)
+	r.addExtensionBytes(change.Counters, change.Series)
 	return nil
 }
 
 func (r *run) addChangedSeries() error {
-	part, store := r.row.Part, r.db.Store()
+	part, store := r.row.ExtensionChange, r.db.Store()
 	s := load.Series{Name: part.Series}
 	if _, storedName, ok, err := store.StoredSeries(r.tx, r.row.ID, s.Name); err != nil {
 		return err
@@ -154,15 +154,15 @@ func (r *run) addChangedSeries() error {
 // returns no entries unless part of the series was written before etag, because later writes still
 // arrive as changes.
 func backfillFunc(db *database.DB, id, name string, wanted timeRange, etag int64) func() ([]load.Entry, error) {
-	return func() (all []load.Entry, err error) {
+	return func() (entries []load.Entry, err error) {
 		err = db.View(func(tx *storage.ReadTx) error {
 			hasEarlierWrites, err := db.Store().SeriesWrittenBefore(tx, id, name, etag)
 			if hasEarlierWrites {
-				all, err = readEntries(tx, db.Store(), id, name, wanted)
+				entries, err = readEntries(tx, db.Store(), id, name, wanted)
 			}
 			return err
 		})
-		return all, err
+		return entries, err
 	}
 }
 
@@ -206,16 +206,16 @@ func (r *run) series(name string, bounds timeRange) (*load.Series, error) {
 
 // readEntries reads the entries of a series within bounds. For an incremental series it returns the
 // sums.
-func readEntries(tx storage.Tx, store *bundle.Store, id, name string, bounds timeRange) (all []load.Entry, err error) {
+func readEntries(tx storage.Tx, store *bundle.Store, id, name string, bounds timeRange) (entries []load.Entry, err error) {
 	view, _, ok, err := store.StoredSeries(tx, id, name)
 	if err != nil || !ok || bounds.from > bounds.to {
 		return nil, err
 	}
-	add := func(e timeseries.Entry, failure error) bool {
-		if err = failure; err == nil && len(all) == entriesMax {
+	add := func(e timeseries.Entry, readErr error) bool {
+		if err = readErr; err == nil && len(entries) == entriesMax {
 			err = errorf("the time series %q has more than %d entries to send at once: choose a range of time", name, entriesMax)
 		}
-		all = append(all, load.Entry{At: e.At.Time(), Tag: e.Tag, Values: slices.Clone(e.Values)})
+		entries = append(entries, load.Entry{At: e.At.Time(), Tag: e.Tag, Values: slices.Clone(e.Values)})
 		return err == nil
 	}
 	if timeseries.KindOf(name) == timeseries.Plain {
@@ -223,13 +223,13 @@ func readEntries(tx storage.Tx, store *bundle.Store, id, name string, bounds tim
 	} else {
 		view.Sums(bounds.from, bounds.to)(func(s timeseries.Sum, err error) bool { return add(timeseries.Entry{At: s.At, Values: s.Values}, err) })
 	}
-	return all, err
+	return entries, err
 }
 
 // appendEntries appends a JSON array of entries, in the format that clients use.
-func appendEntries(dst []byte, all []load.Entry) []byte {
+func appendEntries(dst []byte, entries []load.Entry) []byte {
 	dst = append(dst, '[')
-	for i, e := range all {
+	for i, e := range entries {
 		if i > 0 {
 			dst = append(dst, ',')
 		}

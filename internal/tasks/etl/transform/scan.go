@@ -27,14 +27,14 @@ type scriptInfo struct {
 
 // target is the name of a loadTo target, with its position in the script.
 type target struct {
-	name string
-	at   javascript.Token
+	name  string
+	token javascript.Token
 }
 
 func scanScript(source string) *scriptInfo {
-	s := &scriptInfo{first: map[string]javascript.Token{}, uses: map[string]int{}, maybeDefined: map[string]bool{}}
+	info := &scriptInfo{first: map[string]javascript.Token{}, uses: map[string]int{}, maybeDefined: map[string]bool{}}
 	tokens := javascript.Tokens(source)
-	at := func(i int) (t javascript.Token) {
+	tokenAt := func(i int) (t javascript.Token) {
 		if i >= 0 && i < len(tokens) {
 			t = tokens[i]
 		}
@@ -47,34 +47,34 @@ func scanScript(source string) *scriptInfo {
 		if t.Kind != javascript.Name {
 			continue
 		}
-		if s.uses[t.Text]++; s.uses[t.Text] == 1 {
-			s.first[t.Text] = t
+		if info.uses[t.Text]++; info.uses[t.Text] == 1 {
+			info.first[t.Text] = t
 		}
-		before := at(i - 1)
+		before := tokenAt(i - 1)
 		switch {
 		case before.Is(".") || before.Is("?."):
 			continue
 		case slices.Contains([]string{"function", "const", "let", "var", "class"}, before.Text):
-			s.maybeDefined[t.Text], declared[t.Text] = true, true
+			info.maybeDefined[t.Text], declared[t.Text] = true, true
 			if before.Text == "function" && depths[i] == 0 {
-				s.functions = append(s.functions, t)
+				info.functions = append(info.functions, t)
 			}
-		case at(i+1).Is("(") && !at(closers[i+1]+1).Is("{"): // If a brace follows, this is a method definition.
-			s.calls = append(s.calls, t)
+		case tokenAt(i+1).Is("(") && !tokenAt(closers[i+1]+1).Is("{"): // If a brace follows, this is a method definition.
+			info.calls = append(info.calls, t)
 		default:
-			s.maybeDefined[t.Text] = true
+			info.maybeDefined[t.Text] = true
 		}
-		isKey := at(i+1).Is(":") && (before.Is("{") || before.Is(","))
+		isKey := tokenAt(i+1).Is(":") && (before.Is("{") || before.Is(","))
 		if strings.HasPrefix(t.Text, loadPrefix) && !isKey {
 			loads = append(loads, i)
 		}
 	}
 	for _, i := range loads {
 		if !declared[tokens[i].Text] {
-			s.addLoad(tokens[i], at(i+1), at(i+2), at(i+3))
+			info.addLoad(tokens[i], tokenAt(i+1), tokenAt(i+2), tokenAt(i+3))
 		}
 	}
-	return s
+	return info
 }
 
 // matchBrackets returns two values for each token: the index of the matching closing bracket if the

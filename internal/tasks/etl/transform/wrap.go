@@ -66,13 +66,13 @@ func (t *Transformer) wrap(info *scriptInfo) (err error) {
 		t.rewritten.Insertions = nil
 		t.program, err = t.engine.Compile(prologue+t.rewritten.Text()+"\n}", script.Factory)
 	}
-	if parse, ok := errors.AsType[*script.ParseError](err); ok {
-		return &script.ParseError{Line: max(1, parse.Line-1), Col: parse.Col, Msg: parse.Msg, Source: t.transform.Script}
+	if parseErr, ok := errors.AsType[*script.ParseError](err); ok {
+		return &script.ParseError{Line: max(1, parseErr.Line-1), Col: parseErr.Col, Msg: parseErr.Msg, Source: t.transform.Script}
 	}
 	return err
 }
 
-var framePosition = regexp.MustCompile(`script:(\d+):(\d+)`)
+var framePositionPattern = regexp.MustCompile(`script:(\d+):(\d+)`)
 
 // convertError converts the error of a run to an *Error if the script or the document caused it. It
 // also returns the script's output up to the failure.
@@ -82,7 +82,7 @@ func (t *Transformer) convertError(err error) (output []string, _ error) {
 		if thrown.Name != "" && thrown.Name != "Error" {
 			e.Message = thrown.Name + ": " + thrown.Msg
 		}
-		for _, m := range framePosition.FindAllStringSubmatch(thrown.Stack, -1) {
+		for _, m := range framePositionPattern.FindAllStringSubmatch(thrown.Stack, -1) {
 			line, _ := strconv.Atoi(m[1])
 			if column, _ := strconv.Atoi(m[2]); line > 1 {
 				e.Line, e.Column = line-1, t.rewritten.OriginalColumn(line-1, column)

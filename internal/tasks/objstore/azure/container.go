@@ -46,7 +46,7 @@ func (s sender) Do(req *http.Request) (*http.Response, error) { return s.RoundTr
 
 // cachedClient returns the client for s. It creates a new one if the settings have changed, as they
 // do when credentials are renewed.
-func (c *Container) clientFor(s objstore.AzureSettings) (*container.Client, error) {
+func (c *Container) cachedClient(s objstore.AzureSettings) (*container.Client, error) {
 	c.clientMu.Lock()
 	defer c.clientMu.Unlock()
 	if c.client != nil && c.settings == s {
@@ -72,7 +72,7 @@ func (c *Container) clientFor(s objstore.AzureSettings) (*container.Client, erro
 
 func (c *Container) do(ctx context.Context, action, name string, request func(*container.Client) error) error {
 	return c.session.Do(ctx, func(d objstore.Destination) error {
-		client, err := c.clientFor(*d.Azure)
+		client, err := c.cachedClient(*d.Azure)
 		if err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (c *Container) Get(ctx context.Context, name string, from, length int64) (i
 	case resp.Body == nil:
 		return nil, errors.New("the answer has no content")
 	}
-	return transport.RangeReader(resp.Body, valueOf(resp.ContentRange), from, length)
+	return transport.RangeReader(resp.Body, deref(resp.ContentRange), from, length)
 }
 
 // List yields the blobs under prefix, fetching them page by page.
@@ -127,7 +127,7 @@ func (c *Container) List(ctx context.Context, prefix string) iter.Seq2[objstore.
 	}
 	return func(yield func(objstore.Object, error) bool) {
 		options := &container.ListBlobsFlatOptions{Prefix: new(c.prefix + prefix)}
-		for more := true; more; more = valueOf(options.Marker) != "" {
+		for more := true; more; more = deref(options.Marker) != "" {
 			var page container.ListBlobsFlatResponse
 			err := c.do(ctx, "list", "", func(client *container.Client) (err error) {
 				if page, err = client.NewListBlobsFlatPager(options).NextPage(ctx); err == nil && page.Segment == nil {
@@ -140,8 +140,8 @@ func (c *Container) List(ctx context.Context, prefix string) iter.Seq2[objstore.
 				return
 			}
 			for _, item := range page.Segment.BlobItems {
-				name, ours := strings.CutPrefix(valueOf(item.Name), c.prefix)
-				if ours && name != "" && !yield(objstore.Object{Name: name, Size: valueOf(valueOf(item.Properties).ContentLength)}, nil) {
+				name, hasPrefix := strings.CutPrefix(deref(item.Name), c.prefix)
+				if hasPrefix && name != "" && !yield(objstore.Object{Name: name, Size: deref(deref(item.Properties).ContentLength)}, nil) {
 					return
 				}
 			}
@@ -157,12 +157,12 @@ func (c *Container) Remove(ctx context.Context, name string) error {
 		return err
 	}
 	info, err := c.stat(ctx, "delete", name)
-	switch until := valueOf(info.ImmutabilityPolicyExpiresOn); {
+	switch until := deref(info.ImmutabilityPolicyExpiresOn); {
 	case time.Now().Before(until):
 		return &objstore.RefusedError{
 			Location: c.Location(), Action: "delete", Name: name, Reason: "it is locked until " + until.UTC().Format(time.RFC3339),
 		}
-	case valueOf(info.LegalHold):
+	case deref(info.LegalHold):
 		return &objstore.RefusedError{Location: c.Location(), Action: "delete", Name: name, Reason: "it is under a legal hold"}
 	case err == nil:
 		err = c.doBlob(ctx, "delete", name, func(b *blockblob.Client) error {
@@ -186,7 +186,7 @@ func (c *Container) Location() string { return c.session.Destination.Location() 
 func (c *Container) Close() error { return c.transport.Close() }
 
 // deref returns *p, or the zero value if p is nil.
-func valueOf[T any](p *T) (v T) {
+func deref[T any](p *T) (v T) {
 	if p != nil {
 		v = *p
 	}

@@ -40,7 +40,7 @@ func (c *Container) Put(ctx context.Context, name string, content objstore.Conte
 		err = errNameTaken
 	case !missing && !refused:
 	case len(parts) == 1:
-		err = c.putWhole(ctx, name, parts[0], options)
+		err = c.putSingle(ctx, name, parts[0], options)
 	default:
 		err = c.putBlocks(ctx, name, content, options)
 	}
@@ -50,13 +50,13 @@ func (c *Container) Put(ctx context.Context, name string, content objstore.Conte
 	return err
 }
 
-func (c *Container) putWhole(ctx context.Context, name string, whole objstore.Part, options blockblob.CommitBlockListOptions) error {
-	md5, err := whole.MD5()
+func (c *Container) putSingle(ctx context.Context, name string, part objstore.Part, options blockblob.CommitBlockListOptions) error {
+	md5, err := part.MD5()
 	if err != nil {
 		return err
 	}
 	return c.doBlob(ctx, "write", name, func(b *blockblob.Client) error {
-		_, err := b.Upload(ctx, streaming.NopCloser(whole.Reader()), &blockblob.UploadOptions{
+		_, err := b.Upload(ctx, streaming.NopCloser(part.Reader()), &blockblob.UploadOptions{
 			AccessConditions: options.AccessConditions, TransactionalValidation: blob.TransferValidationTypeMD5(md5),
 			ImmutabilityPolicyMode: options.ImmutabilityPolicyMode, ImmutabilityPolicyExpiryTime: options.ImmutabilityPolicyExpiryTime,
 		})
@@ -72,7 +72,7 @@ func (c *Container) putBlocks(ctx context.Context, name string, content objstore
 	}
 	err := c.session.SendParts(ctx, parts, func(ctx context.Context, p objstore.Part, md5 []byte) error {
 		return c.doBlob(ctx, "write", name, func(b *blockblob.Client) error {
-			_, err := b.StageBlock(ctx, ids[p.No], streaming.NopCloser(p.Reader()), &blockblob.StageBlockOptions{TransactionalValidation: blob.TransferValidationTypeMD5(md5)})
+			_, err := b.StageBlock(ctx, ids[p.Index], streaming.NopCloser(p.Reader()), &blockblob.StageBlockOptions{TransactionalValidation: blob.TransferValidationTypeMD5(md5)})
 			return err
 		})
 	})

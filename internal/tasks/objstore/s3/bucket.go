@@ -42,7 +42,7 @@ func New(session *objstore.Session) *Bucket {
 
 // cachedClient returns the client for s. It creates a new one if the settings have changed, as they
 // do when credentials are renewed.
-func (b *Bucket) clientFor(s objstore.S3Settings) (*minio.Core, error) {
+func (b *Bucket) cachedClient(s objstore.S3Settings) (*minio.Core, error) {
 	b.clientMu.Lock()
 	defer b.clientMu.Unlock()
 	if b.client != nil && b.settings == s {
@@ -69,7 +69,7 @@ func (b *Bucket) clientFor(s objstore.S3Settings) (*minio.Core, error) {
 // do makes a request for a file, or for the bucket if name is empty.
 func (b *Bucket) do(ctx context.Context, action, name string, request func(*minio.Core) error) error {
 	return b.session.Do(ctx, func(d objstore.Destination) error {
-		client, err := b.clientFor(*d.S3)
+		client, err := b.cachedClient(*d.S3)
 		if err != nil {
 			return err
 		}
@@ -126,9 +126,9 @@ func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[objstore.Obj
 					return o.Err
 				}
 				options.StartAfter = o.Key // resume here if the request is repeated with renewed credentials
-				name, ours := strings.CutPrefix(o.Key, b.prefix)
+				name, hasPrefix := strings.CutPrefix(o.Key, b.prefix)
 				// web consoles represent folders as empty objects
-				if ours && !strings.HasSuffix(o.Key, "/") && !yield(objstore.Object{Name: name, Size: o.Size}, nil) {
+				if hasPrefix && !strings.HasSuffix(o.Key, "/") && !yield(objstore.Object{Name: name, Size: o.Size}, nil) {
 					return nil
 				}
 			}

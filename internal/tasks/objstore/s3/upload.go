@@ -39,7 +39,7 @@ func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepU
 		err = errNameTaken
 	case !missing && !refused:
 	case len(parts) == 1:
-		err = b.putWhole(ctx, name, c, options)
+		err = b.putSingle(ctx, name, c, options)
 	default:
 		err = b.putParts(ctx, name, parts, options)
 	}
@@ -70,7 +70,7 @@ func (b *Bucket) create(
 	})
 }
 
-func (b *Bucket) putWhole(ctx context.Context, name string, c objstore.Content, options minio.PutObjectOptions) error {
+func (b *Bucket) putSingle(ctx context.Context, name string, c objstore.Content, options minio.PutObjectOptions) error {
 	md5, err := c.Parts(max(c.Size, 1))[0].MD5()
 	if err != nil {
 		return err
@@ -95,8 +95,8 @@ func (b *Bucket) putParts(ctx context.Context, name string, parts []objstore.Par
 	err = b.session.SendParts(ctx, parts, func(ctx context.Context, p objstore.Part, md5 []byte) error {
 		return b.do(ctx, "write", name, func(c *minio.Core) error {
 			options := minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(md5), DisableContentSha256: true}
-			part, err := c.PutObjectPart(ctx, b.name, key, id, p.No+1, p.Reader(), p.Size, options)
-			sent[p.No] = minio.CompletePart{PartNumber: p.No + 1, ETag: part.ETag}
+			part, err := c.PutObjectPart(ctx, b.name, key, id, p.Index+1, p.Reader(), p.Size, options)
+			sent[p.Index] = minio.CompletePart{PartNumber: p.Index + 1, ETag: part.ETag}
 			return err
 		})
 	})
@@ -139,7 +139,7 @@ func (b *Bucket) Sweep(ctx context.Context, before time.Time) error {
 			return err
 		}
 		for _, u := range page.Uploads {
-			if name, ours := strings.CutPrefix(u.Key, b.prefix); ours && strings.Contains(name, ".ravendb-") && u.Initiated.Before(before) {
+			if name, hasPrefix := strings.CutPrefix(u.Key, b.prefix); hasPrefix && strings.Contains(name, ".ravendb-") && u.Initiated.Before(before) {
 				if err := b.abort(ctx, name, u.UploadID); err != nil {
 					return err
 				}

@@ -23,8 +23,8 @@ const chunkBytes = 1 << 20
 
 // Folder is a target in a folder on an SSH server.
 type Folder struct {
-	remote *objstore.Session
-	root   string
+	session *objstore.Session
+	root    string
 	// renameSem is held from the check that a name is free until the rename is done. It protects
 	// against servers whose rename replaces an existing file, although SFTP forbids that.
 	renameSem chan struct{}
@@ -32,14 +32,14 @@ type Folder struct {
 	// sem guards the fields below. It is not a mutex, so that a waiter can give up while another
 	// call logs in.
 	sem         chan struct{}
-	current     *session
+	current     *connection
 	hostKeyType int // index in hostKeyTypes of the type to try first
 }
 
 // New returns the target without connecting to it.
-func New(remote *objstore.Session) *Folder {
+func New(session *objstore.Session) *Folder {
 	return &Folder{
-		remote: remote, root: cmp.Or(remote.Destination.SFTP.RemoteFolderName, "."), renameSem: make(chan struct{}, 1),
+		session: session, root: cmp.Or(session.Destination.SFTP.RemoteFolderName, "."), renameSem: make(chan struct{}, 1),
 		sem: make(chan struct{}, 1),
 	}
 }
@@ -48,7 +48,7 @@ func (f *Folder) path(name string) string { return path.Join(f.root, name) }
 
 // currentConnection returns the shared connection, and opens a new one if there is none or it has
 // broken.
-func (f *Folder) session(ctx context.Context) (*session, error) {
+func (f *Folder) currentConnection(ctx context.Context) (*connection, error) {
 	select {
 	case f.sem <- struct{}{}:
 		defer func() { <-f.sem }()
@@ -56,13 +56,13 @@ func (f *Folder) session(ctx context.Context) (*session, error) {
 		return nil, ctx.Err()
 	}
 	if f.current != nil {
-		if f.current.ended() == nil {
+		if f.current.failure() == nil {
 			return f.current, nil
 		}
 		f.current.close()
 		f.current = nil
 	}
-	err := f.remote.Do(ctx, func(d objstore.Destination) (err error) {
+	err := f.session.Do(ctx, func(d objstore.Destination) (err error) {
 		f.current, err = f.login(ctx, d.SFTP)
 		return err
 	})
@@ -71,11 +71,11 @@ func (f *Folder) session(ctx context.Context) (*session, error) {
 
 // withClient runs a few requests on the current connection, connecting first if necessary.
 func (f *Folder) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
-	s, err := f.session(ctx)
+	conn, err := f.currentConnection(ctx)
 	if err != nil {
 		return err
 	}
-	return s.withClient(ctx, requests)
+	return conn.withClient(ctx, requests)
 }
 
 // stat returns information about a file, or nil if there is no such file.
@@ -95,11 +95,11 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 	if err := objstore.CheckRange(name, from, length); err != nil {
 		return nil, err
 	}
-	s, err := f.session(ctx)
+	conn, err := f.currentConnection(ctx)
 	var file *sftp.File
 	var info fs.FileInfo
 	if err == nil {
-		err = s.withClient(ctx, func(c *sftp.Client) (err error) {
+		err = conn.withClient(ctx, func(c *sftp.Client) (err error) {
 			if info, err = c.Stat(f.path(name)); err == nil && info.IsDir() {
 				return fs.ErrNotExist
 			} else if err == nil {
@@ -123,7 +123,7 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 			return 0, io.EOF
 		} else if len(unread) == 0 {
 			chunk := buf[:min(length, chunkBytes)]
-			if err := s.withClient(ctx, func(*sftp.Client) error { return readFull(file, chunk, from) }); err != nil {
+			if err := conn.withClient(ctx, func(*sftp.Client) error { return readFull(file, chunk, from) }); err != nil {
 				return 0, f.convertError(ctx, "read", name, err)
 			}
 			unread, from, length = chunk, from+int64(len(chunk)), length-int64(len(chunk))
@@ -132,13 +132,13 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 		unread = unread[n:]
 		return n, nil
 	}, func() error {
-		s.closeFile(ctx, file)
+		conn.closeFile(ctx, file)
 		return nil
 	}), nil
 }
 
-func readFull(from io.ReaderAt, p []byte, off int64) error {
-	if n, err := from.ReadAt(p, off); n < len(p) {
+func readFull(r io.ReaderAt, p []byte, off int64) error {
+	if n, err := r.ReadAt(p, off); n < len(p) {
 		return cmp.Or(err, io.ErrUnexpectedEOF)
 	}
 	return nil
@@ -206,7 +206,7 @@ func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 }
 
 // Location returns the sftp:// URL of the folder.
-func (f *Folder) Location() string { return f.remote.Destination.Location() }
+func (f *Folder) Location() string { return f.session.Destination.Location() }
 
 func (f *Folder) Close() error {
 	f.sem <- struct{}{}
@@ -220,13 +220,13 @@ func (f *Folder) Close() error {
 
 func (f *Folder) convertError(ctx context.Context, action, name string, err error) error {
 	status, _ := errors.AsType[*sftp.StatusError](err)
-	_, network := errors.AsType[*net.OpError](err)
+	_, isNetworkError := errors.AsType[*net.OpError](err)
 	switch {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case errors.Is(err, fs.ErrPermission) && !network:
+	case errors.Is(err, fs.ErrPermission) && !isNetworkError:
 		return &objstore.RefusedError{
 			Location: f.Location(), Action: action, Name: name,
 			Reason: "permission denied. Give the user access to RemoteFolderName on that server",

@@ -24,26 +24,26 @@ var hostKeyTypes = [][]string{
 
 var errUnknownHostKey = errors.New("another host key")
 
-func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*session, error) {
+func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*connection, error) {
 	methods, err := authMethods(s)
 	if err != nil {
 		return nil, err
 	}
-	var seen []string
+	var presentedKeys []string
 	config := ssh.ClientConfig{User: s.UserName, Auth: methods, HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
 		if slices.Contains(s.Fingerprints(), ssh.FingerprintSHA256(key)) {
 			return nil
 		}
-		seen = append(seen, fmt.Sprintf("%s (%s)", ssh.FingerprintSHA256(key), key.Type()))
+		presentedKeys = append(presentedKeys, fmt.Sprintf("%s (%s)", ssh.FingerprintSHA256(key), key.Type()))
 		return errUnknownHostKey
 	}}
 	for range hostKeyTypes {
 		config.HostKeyAlgorithms = hostKeyTypes[f.hostKeyType]
-		opened, err := f.connect(ctx, s.Address(), config)
+		conn, err := f.connect(ctx, s.Address(), config)
 		mismatch, _ := errors.AsType[*ssh.AlgorithmNegotiationError](err)
 		switch {
 		case err == nil:
-			return opened, nil
+			return conn, nil
 		case errors.Is(err, errUnknownHostKey), mismatch != nil && mismatch.What == "host key":
 			f.hostKeyType = (f.hostKeyType + 1) % len(hostKeyTypes)
 		case mismatch != nil:
@@ -56,19 +56,19 @@ func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*session,
 			return nil, err
 		}
 	}
-	return nil, f.hostKeyError(s, strings.Join(seen, ", "))
+	return nil, f.hostKeyError(s, strings.Join(presentedKeys, ", "))
 }
 
-func (f *Folder) hostKeyError(s *objstore.SFTPSettings, seen string) error {
+func (f *Folder) hostKeyError(s *objstore.SFTPSettings, presentedKeys string) error {
 	switch {
-	case seen == "":
+	case presentedKeys == "":
 		return objstore.Invalidf("%s has no host key of a current type: give it an Ed25519 key", f.Location())
 	case s.HostKeyFingerprint == "":
 		return objstore.Invalidf("%s shows the host key %s. Compare it with what ssh-keygen -l prints on that server, then set SftpSettings.HostKeyFingerprint to it",
-			f.Location(), seen)
+			f.Location(), presentedKeys)
 	}
 	return objstore.Invalidf("%s shows the host key %s, but SftpSettings.HostKeyFingerprint is %s. Another server may be answering in its place: "+
-		"change the fingerprint only if you know that the key was replaced", f.Location(), seen, s.HostKeyFingerprint)
+		"change the fingerprint only if you know that the key was replaced", f.Location(), presentedKeys, s.HostKeyFingerprint)
 }
 
 func authMethods(s *objstore.SFTPSettings) (methods []ssh.AuthMethod, err error) {
@@ -94,19 +94,19 @@ func authMethods(s *objstore.SFTPSettings) (methods []ssh.AuthMethod, err error)
 	return methods, nil
 }
 
-func (f *Folder) connect(ctx context.Context, address string, config ssh.ClientConfig) (*session, error) {
-	conn, err := f.remote.Policy.Dial(ctx, "tcp", address)
+func (f *Folder) connect(ctx context.Context, address string, config ssh.ClientConfig) (*connection, error) {
+	netConn, err := f.session.Policy.Dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	s := &session{conn: conn, stallTimeout: f.remote.StallTimeout}
-	s.timer = time.AfterFunc(s.stallTimeout, func() { s.end(fmt.Errorf("the connection stalled for %v", s.stallTimeout)) })
-	defer s.timer.Stop()
-	defer context.AfterFunc(ctx, func() { s.end(ctx.Err()) })()
-	if err := s.start(address, &config); err != nil {
-		s.end(err)
-		s.close()
-		return nil, s.ended()
+	c := &connection{netConn: netConn, stallTimeout: f.session.StallTimeout}
+	c.timer = time.AfterFunc(c.stallTimeout, func() { c.fail(fmt.Errorf("the connection stalled for %v", c.stallTimeout)) })
+	defer c.timer.Stop()
+	defer context.AfterFunc(ctx, func() { c.fail(ctx.Err()) })()
+	if err := c.start(address, &config); err != nil {
+		c.fail(err)
+		c.close()
+		return nil, c.failure()
 	}
-	return s, nil
+	return c, nil
 }

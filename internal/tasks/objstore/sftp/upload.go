@@ -30,7 +30,7 @@ func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ tim
 	}
 	temp, taken := path.Join(path.Dir(name), objstore.TemporaryName(time.Now())), false
 	if err = f.upload(ctx, name, temp, c); err == nil {
-		err = f.remote.Backoff.Extended().Do(ctx, f.Location(), func() (err error) {
+		err = f.session.Backoff.Extended().Do(ctx, f.Location(), func() (err error) {
 			taken, err = f.publish(ctx, temp, name)
 			return f.convertError(ctx, "write", name, err)
 		})
@@ -49,56 +49,56 @@ func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ tim
 // upload writes c to temp in parts. After a lost connection it resumes with the part that was not
 // synced yet.
 func (f *Folder) upload(ctx context.Context, name, temp string, c objstore.Content) error {
-	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.remote.Backoff
-	for _, p := range c.Parts(f.remote.PartBytes) {
+	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.session.Backoff
+	for _, p := range c.Parts(f.session.PartBytes) {
 		err := backoff.Do(ctx, f.Location(), func() error {
 			return f.convertError(ctx, "write", name, f.writePart(ctx, f.path(temp), p, off, buf))
 		})
 		if err != nil {
 			return err
 		}
-		off, backoff = off+p.Size, f.remote.Backoff.Extended()
+		off, backoff = off+p.Size, f.session.Backoff.Extended()
 	}
 	return nil
 }
 
 func (f *Folder) writePart(ctx context.Context, name string, p objstore.Part, off int64, buf []byte) error {
-	s, err := f.session(ctx)
+	conn, err := f.currentConnection(ctx)
 	if err != nil {
 		return err
 	}
 	var file *sftp.File
-	err = s.withClient(ctx, func(c *sftp.Client) (err error) {
-		if p.No > 0 {
+	err = conn.withClient(ctx, func(c *sftp.Client) (err error) {
+		if p.Index > 0 {
 			file, err = c.OpenFile(name, os.O_WRONLY)
 		} else {
-			file, err = create(c, name)
+			file, err = createFile(c, name)
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	for done := int64(0); done < p.Size && err == nil; done += chunkBytes {
-		chunk := buf[:min(p.Size-done, chunkBytes)]
-		if err = readFull(p.Reader(), chunk, done); err != nil {
+	for written := int64(0); written < p.Size && err == nil; written += chunkBytes {
+		chunk := buf[:min(p.Size-written, chunkBytes)]
+		if err = readFull(p.Reader(), chunk, written); err != nil {
 			err = objstore.ContentError(err)
 			break
 		}
-		err = s.withClient(ctx, func(*sftp.Client) error {
-			_, err := file.WriteAt(chunk, off+done)
+		err = conn.withClient(ctx, func(*sftp.Client) error {
+			_, err := file.WriteAt(chunk, off+written)
 			return err
 		})
 	}
 	if err == nil {
-		err = s.withClient(ctx, func(c *sftp.Client) error { return errors.Join(syncFile(c, file), file.Close()) })
+		err = conn.withClient(ctx, func(c *sftp.Client) error { return errors.Join(syncFile(c, file), file.Close()) })
 	} else {
-		s.closeFile(ctx, file)
+		conn.closeFile(ctx, file)
 	}
 	return err
 }
 
-func create(c *sftp.Client, name string) (*sftp.File, error) {
+func createFile(c *sftp.Client, name string) (*sftp.File, error) {
 	const flags = os.O_WRONLY | os.O_CREATE
 	file, err := c.OpenFile(name, flags)
 	if errors.Is(err, os.ErrNotExist) {

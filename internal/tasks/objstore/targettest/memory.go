@@ -33,9 +33,9 @@ const (
 
 // Call records one call to a Memory.
 type Call struct {
-	No   int // counts from 0, across all verbs
-	Verb Verb
-	Name string // the file name, or the prefix for List
+	Index int // counts from 0, across all verbs
+	Verb  Verb
+	Name  string // the file name, or the prefix for List
 }
 
 // Fault is a failure to inject into a call. A fault that does not apply to the call's verb has no
@@ -60,11 +60,11 @@ const (
 type Memory struct {
 	location string
 
-	mu     sync.Mutex
-	files  map[string]file
-	last   string
-	calls  []Call
-	faults func(Call) Fault
+	mu      sync.Mutex
+	files   map[string]file
+	lastPut string
+	calls   []Call
+	faults  func(Call) Fault
 }
 
 type file struct {
@@ -93,7 +93,7 @@ func Opener(targets ...*Memory) objstore.Opener {
 }
 
 // Destination returns the destination that Opener resolves to m.
-func (m *Memory) Destination() objstore.Destination { return objstore.InFolder(m.location) }
+func (m *Memory) Destination() objstore.Destination { return objstore.LocalDestination(m.location) }
 
 // SetFaults makes f choose the fault for each later call; nil disables faults. f runs in the
 // caller's goroutine with no lock held, so it may block or use m.
@@ -104,21 +104,21 @@ func (m *Memory) SetFaults(f func(Call) Fault) {
 }
 
 // At injects f into the call with the given Call.Index.
-func At(no int, f Fault) func(Call) Fault {
-	return when(f, func(c Call) bool { return c.No == no })
+func At(index int, f Fault) func(Call) Fault {
+	return injectIf(f, func(c Call) bool { return c.Index == index })
 }
 
 // From injects f into the call with the given Call.Index and into all later calls.
-func From(no int, f Fault) func(Call) Fault {
-	return when(f, func(c Call) bool { return c.No >= no })
+func From(index int, f Fault) func(Call) Fault {
+	return injectIf(f, func(c Call) bool { return c.Index >= index })
 }
 
 // Every injects f into all calls of a verb.
 func Every(v Verb, f Fault) func(Call) Fault {
-	return when(f, func(c Call) bool { return c.Verb == v })
+	return injectIf(f, func(c Call) bool { return c.Verb == v })
 }
 
-func when(f Fault, applies func(Call) bool) func(Call) Fault {
+func injectIf(f Fault, applies func(Call) bool) func(Call) Fault {
 	return func(c Call) Fault {
 		if applies(c) {
 			return f
@@ -177,12 +177,12 @@ func (m *Memory) file(name string) (file, bool) {
 	return f, ok
 }
 
-func (m *Memory) begin(ctx context.Context, v Verb, name string, invalid error) (Fault, error) {
-	if err := errors.Join(invalid, ctx.Err()); err != nil {
+func (m *Memory) beginCall(ctx context.Context, v Verb, name string, argsErr error) (Fault, error) {
+	if err := errors.Join(argsErr, ctx.Err()); err != nil {
 		return None, err
 	}
 	m.mu.Lock()
-	call, faults := Call{No: len(m.calls), Verb: v, Name: name}, m.faults
+	call, faults := Call{Index: len(m.calls), Verb: v, Name: name}, m.faults
 	m.calls = append(m.calls, call)
 	m.mu.Unlock()
 	if faults == nil {
@@ -214,7 +214,7 @@ func (f Fault) damage(b []byte) []byte {
 	return b
 }
 
-func (f Fault) end() error {
+func (f Fault) errAfterEffect() error {
 	if f == FailAfter {
 		return ErrInjected
 	}
@@ -223,7 +223,7 @@ func (f Fault) end() error {
 
 // Put stores a file, after checking that c matches its SHA-256.
 func (m *Memory) Put(ctx context.Context, name string, c objstore.Content, keepUntil time.Time) error {
-	fault, err := m.begin(ctx, Put, name, objstore.CheckName(name))
+	fault, err := m.beginCall(ctx, Put, name, objstore.CheckName(name))
 	if err != nil || fault == Lose {
 		return err
 	}
@@ -237,16 +237,16 @@ func (m *Memory) Put(ctx context.Context, name string, c objstore.Content, keepU
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if old, ok := m.files[name]; !ok {
-		m.files[name], m.last = file{bytes: fault.damage(b), keepUntil: keepUntil}, name
+		m.files[name], m.lastPut = file{bytes: fault.damage(b), keepUntil: keepUntil}, name
 	} else if !bytes.Equal(old.bytes, b) {
 		return &objstore.ExistsError{Location: m.location, Name: name}
 	}
-	return fault.end()
+	return fault.errAfterEffect()
 }
 
 // Get opens a byte range of a file.
 func (m *Memory) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
-	fault, err := m.begin(ctx, Get, name, objstore.CheckRange(name, from, length))
+	fault, err := m.beginCall(ctx, Get, name, objstore.CheckRange(name, from, length))
 	if err != nil {
 		return nil, err
 	}
@@ -267,11 +267,11 @@ func (m *Memory) Get(ctx context.Context, name string, from, length int64) (io.R
 // List yields the files in reverse order, to catch callers that rely on the order.
 func (m *Memory) List(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
 	return func(yield func(objstore.Object, error) bool) {
-		fault, err := m.begin(ctx, List, prefix, objstore.CheckPrefix(prefix))
+		fault, err := m.beginCall(ctx, List, prefix, objstore.CheckPrefix(prefix))
 		var found []objstore.Object
 		m.mu.Lock()
 		for name, f := range m.files {
-			if err == nil && strings.HasPrefix(name, prefix) && (fault != Stale || name != m.last) {
+			if err == nil && strings.HasPrefix(name, prefix) && (fault != Stale || name != m.lastPut) {
 				found = append(found, objstore.Object{Name: name, Size: int64(len(f.bytes))})
 			}
 		}
@@ -293,7 +293,7 @@ func (m *Memory) List(ctx context.Context, prefix string) iter.Seq2[objstore.Obj
 
 // Remove deletes a file unless it is locked.
 func (m *Memory) Remove(ctx context.Context, name string) error {
-	fault, err := m.begin(ctx, Remove, name, objstore.CheckName(name))
+	fault, err := m.beginCall(ctx, Remove, name, objstore.CheckName(name))
 	if err != nil || fault == Lose {
 		return err
 	}
@@ -305,7 +305,7 @@ func (m *Memory) Remove(ctx context.Context, name string) error {
 		}
 	}
 	delete(m.files, name)
-	return fault.end()
+	return fault.errAfterEffect()
 }
 
 // Sweep does nothing, because an upload to memory leaves nothing behind.

@@ -109,15 +109,15 @@ func ConvertError(err error) error {
 	if refused, ok := errors.AsType[*egress.RefusedError](err); ok {
 		return refused
 	}
-	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+	if certErr, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return objstore.Invalidf("the certificate of the backup target is not trusted (%v). Check its host name, or add its certificate authority to those of this machine",
-			bad.Err)
+			certErr.Err)
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
 		return objstore.Invalidf("the backup target does not speak HTTPS on this port: check CustomServerUrl")
 	}
-	if withURL, ok := errors.AsType[*url.Error](err); ok {
-		err = withURL.Err
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		err = urlErr.Err
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		strings.HasPrefix(err.Error(), "Connection closed by foreign host") {

@@ -30,7 +30,7 @@ type Topology struct {
 type Dialer struct {
 	Known Topology
 
-	to        connection.RavenSettings
+	settings  connection.RavenSettings
 	client    *remote.Client
 	anonymous *remote.Client // like client, but without the API key
 }
@@ -43,17 +43,17 @@ type Connection struct {
 }
 
 // New returns a Dialer without connecting. It returns the errors of remote.New.
-func New(to connection.RavenSettings, node connection.Node) (d *Dialer, err error) {
-	d = &Dialer{to: to}
-	d.to.URLs = nil
-	for _, address := range to.URLs {
-		d.to.URLs = append(d.to.URLs, strings.TrimRight(address, "/"))
+func New(settings connection.RavenSettings, node connection.Node) (d *Dialer, err error) {
+	d = &Dialer{settings: settings}
+	d.settings.URLs = nil
+	for _, address := range settings.URLs {
+		d.settings.URLs = append(d.settings.URLs, strings.TrimRight(address, "/"))
 	}
-	if d.client, err = remote.New(to, node); err != nil {
+	if d.client, err = remote.New(settings, node); err != nil {
 		return nil, err
 	}
-	to.APIKey = ""
-	d.anonymous, err = remote.New(to, node)
+	settings.APIKey = ""
+	d.anonymous, err = remote.New(settings, node)
 	return d, err
 }
 
@@ -75,64 +75,64 @@ type attempt struct {
 // an *UnreachableError.
 func (d *Dialer) Connect(ctx context.Context, query url.Values) (*Connection, error) {
 	var queue []attempt
-	for _, address := range slices.Concat([]string{d.Known.Last}, d.to.URLs, d.Known.URLs) {
-		if slices.Contains(d.to.URLs, address) || slices.Contains(d.Known.URLs, address) {
+	for _, address := range slices.Concat([]string{d.Known.Last}, d.settings.URLs, d.Known.URLs) {
+		if slices.Contains(d.settings.URLs, address) || slices.Contains(d.Known.URLs, address) {
 			queue = append(queue, attempt{url: address})
 		}
 	}
-	failed, tried := &UnreachableError{Database: d.to.Database}, map[attempt]bool{}
-	for len(queue) > 0 && len(tried) < len(d.to.URLs)+2*LearnedMax && ctx.Err() == nil {
+	unreachable, tried := &UnreachableError{Database: d.settings.Database}, map[attempt]bool{}
+	for len(queue) > 0 && len(tried) < len(d.settings.URLs)+2*LearnedMax && ctx.Err() == nil {
 		next := queue[0]
 		if queue = queue[1:]; tried[next] {
 			continue
 		}
 		tried[next] = true
-		conn, err := d.try(ctx, next, query)
+		conn, err := d.tryAddress(ctx, next, query)
 		if err == nil {
 			d.Known = Topology{DatabaseID: conn.DatabaseID, URLs: conn.URLs, Last: conn.URL}
 			return conn, nil
 		}
-		if other, ok := errors.AsType[*misdirectedError](err); ok {
-			d.Known.DatabaseID, d.Known.URLs = other.DatabaseID, other.URLs
-			if queue = append(other.attempts(next.url), queue...); other.Otherwise {
+		if misdirected, ok := errors.AsType[*misdirectedError](err); ok {
+			d.Known.DatabaseID, d.Known.URLs = misdirected.DatabaseID, misdirected.URLs
+			if queue = append(misdirected.nextAttempts(next.url), queue...); misdirected.Otherwise {
 				continue
 			}
 		}
-		failed.add(next.url, slices.Contains(d.to.URLs, next.url), err)
+		unreachable.add(next.url, slices.Contains(d.settings.URLs, next.url), err)
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	return nil, failed
+	return nil, unreachable
 }
 
-func (d *Dialer) try(ctx context.Context, a attempt, query url.Values) (*Connection, error) {
-	q, timeout := url.Values{"database": {d.to.Database}}, attemptTimeout
-	maps.Copy(q, query)
+func (d *Dialer) tryAddress(ctx context.Context, a attempt, query url.Values) (*Connection, error) {
+	params, timeout := url.Values{"database": {d.settings.Database}}, attemptTimeout
+	maps.Copy(params, query)
 	if a.force {
-		q.Set("here", "true")
+		params.Set("here", "true")
 	}
-	learned := !slices.Contains(d.to.URLs, a.url)
+	learned := !slices.Contains(d.settings.URLs, a.url)
 	if learned { // Behind a tunnel, a learned address may lead to an unrelated local database with the same name.
-		q.Set("databaseId", d.Known.DatabaseID)
+		params.Set("databaseId", d.Known.DatabaseID)
 		timeout = learnedTimeout
 	}
-	limited, cancel := context.WithTimeout(ctx, timeout)
+	attemptCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	up := &upgradeTransport{client: d.client}
-	socket, _, err := websocket.Dial(limited, a.url+Path+"?"+q.Encode(), &websocket.DialOptions{HTTPClient: &http.Client{Transport: up}}) //nolint:bodyclose // the WebSocket owns the body
+	upgrader := &upgradeTransport{client: d.client}
+	socket, _, err := websocket.Dial(attemptCtx, a.url+Path+"?"+params.Encode(), &websocket.DialOptions{HTTPClient: &http.Client{Transport: upgrader}}) //nolint:bodyclose // the WebSocket owns the body
 	switch {
 	case err == nil:
-		return &Connection{Conn: Stream(ctx, socket), Response: up.response, URL: a.url}, nil
-	case limited.Err() != nil:
+		return &Connection{Conn: Stream(ctx, socket), Response: upgrader.response, URL: a.url}, nil
+	case attemptCtx.Err() != nil:
 		return nil, fmt.Errorf("no response within %v: check the firewall", timeout)
-	case up.err == nil:
+	case upgrader.err == nil:
 		return nil, errors.New("the response does not open a WebSocket: let the proxy pass the headers Upgrade and Connection")
 	}
-	if refusal, ok := errors.AsType[*remote.RefusedError](up.err); ok && !learned {
-		return nil, d.explain(limited, a.url, refusal, up.err)
+	if refusal, ok := errors.AsType[*remote.RefusedError](upgrader.err); ok && !learned {
+		return nil, d.explainRefusal(attemptCtx, a.url, refusal, upgrader.err)
 	}
-	return nil, up.err
+	return nil, upgrader.err
 }
 
 // upgradeTransport sends one WebSocket upgrade request. It turns every unexpected response into an
@@ -148,17 +148,17 @@ func (u *upgradeTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 	if u.err = err; err != nil {
 		return nil, err
 	}
-	answer, ok := parseResponse(resp.Header.Get(ResponseHeader), req.URL.Scheme)
+	handshake, ok := parseResponse(resp.Header.Get(ResponseHeader), req.URL.Scheme)
 	switch {
 	case ok && resp.StatusCode == http.StatusSwitchingProtocols:
-		u.response = answer
+		u.response = handshake
 		return resp, nil
 	case ok && resp.StatusCode == http.StatusMisdirectedRequest:
-		u.err = &misdirectedError{answer}
+		u.err = &misdirectedError{handshake}
 	case resp.StatusCode == http.StatusSwitchingProtocols: // do not read the body, which never ends
 		u.err = &remote.RefusedError{Status: resp.StatusCode}
 	default:
-		u.err = remote.Refusal(resp)
+		u.err = remote.ReadRefusal(resp)
 	}
 	_ = resp.Body.Close() // the body is no longer needed
 	return nil, u.err

@@ -21,10 +21,10 @@ type fakeNode struct {
 	response Response
 }
 
-func startFake(t *testing.T, databaseID string) *fakeNode {
+func startFakeNode(t *testing.T, databaseID string) *fakeNode {
 	t.Helper()
 	f := &fakeNode{response: Response{DatabaseID: databaseID}}
-	f.Server = serve(t, func(w http.ResponseWriter, r *http.Request) {
+	f.Server = startServer(t, func(w http.ResponseWriter, r *http.Request) {
 		if id := r.FormValue("databaseId"); id != "" && id != databaseID {
 			http.Error(w, `{"Type":"DatabaseDoesNotExistException","Message":"no such database"}`, http.StatusServiceUnavailable)
 			return
@@ -39,7 +39,7 @@ func startFake(t *testing.T, databaseID string) *fakeNode {
 	return f
 }
 
-func serve(t *testing.T, handle http.HandlerFunc) *httptest.Server {
+func startServer(t *testing.T, handle http.HandlerFunc) *httptest.Server {
 	t.Helper()
 	s := httptest.NewServer(handle)
 	t.Cleanup(s.Close)
@@ -47,8 +47,8 @@ func serve(t *testing.T, handle http.HandlerFunc) *httptest.Server {
 }
 
 func loopbackOnly() connection.Node {
-	here, _ := egress.ParseRule("127.0.0.1")
-	return connection.Node{Policy: egress.Policy{AllowLoopback: true, Allowed: []egress.Rule{here}}}
+	loopback, _ := egress.ParseRule("127.0.0.1")
+	return connection.Node{Policy: egress.Policy{AllowLoopback: true, Allowed: []egress.Rule{loopback}}}
 }
 
 func newDialer(t *testing.T, node connection.Node, urls ...string) *Dialer {
@@ -75,8 +75,8 @@ func wantConnect(t *testing.T, d *Dialer, outcome string) {
 }
 
 func TestConnect_FailsOverToLearnedAddresses(t *testing.T) {
-	a, b, stranger := startFake(t, "one"), startFake(t, "one"), startFake(t, "another")
-	a.response.URLs = []string{stranger.URL, b.URL}
+	a, b, otherDatabase := startFakeNode(t, "one"), startFakeNode(t, "one"), startFakeNode(t, "another")
+	a.response.URLs = []string{otherDatabase.URL, b.URL}
 	d := newDialer(t, loopbackOnly(), a.URL+"/")
 	wantConnect(t, d, a.URL)
 	a.Close()
@@ -86,7 +86,7 @@ func TestConnect_FailsOverToLearnedAddresses(t *testing.T) {
 }
 
 func TestConnect_UsesPreferredNodeIfReachable(t *testing.T) {
-	tunnel, preferred := startFake(t, "one"), startFake(t, "one")
+	tunnel, preferred := startFakeNode(t, "one"), startFakeNode(t, "one")
 	tunnel.response.URLs, tunnel.response.Why, tunnel.response.Otherwise = []string{preferred.URL}, "the hub prefers B", true
 	d := newDialer(t, loopbackOnly(), tunnel.URL)
 	wantConnect(t, d, preferred.URL)
@@ -97,9 +97,9 @@ func TestConnect_UsesPreferredNodeIfReachable(t *testing.T) {
 }
 
 func TestConnect_ExplainsIncompatibleServer(t *testing.T) {
-	f := func(version string, status int, body, outcome string) {
+	check := func(version string, status int, body, outcome string) {
 		t.Helper()
-		s := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		s := startServer(t, func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/build/version" {
 				_, _ = io.WriteString(w, version)
 				return
@@ -110,14 +110,14 @@ func TestConnect_ExplainsIncompatibleServer(t *testing.T) {
 		wantConnect(t, newDialer(t, loopbackOnly(), s.URL), outcome)
 	}
 	const noRoute = `{"Type":"Raven.Client.Exceptions.Routing.RouteNotFoundException","Message":"no handler"}`
-	f(`{"FullVersion":"7.1.0"}`, 400, noRoute, "use an ETL task")
-	f(`{"FullVersion":"7.1.0","Product":"Rookery"}`, 400, noRoute, "upgrade it")
-	f(``, 500, `{"Message":"private"}`, "500 Internal Server Error, and not that of a database server")
-	f(``, 302, ``, "302 Found")
+	check(`{"FullVersion":"7.1.0"}`, 400, noRoute, "use an ETL task")
+	check(`{"FullVersion":"7.1.0","Product":"Rookery"}`, 400, noRoute, "upgrade it")
+	check(``, 500, `{"Message":"private"}`, "500 Internal Server Error, and not that of a database server")
+	check(``, 302, ``, "302 Found")
 }
 
 func TestConnect_EnforcesPolicyAndTLS(t *testing.T) {
-	a := startFake(t, "one")
+	a := startFakeNode(t, "one")
 	wantConnect(t, newDialer(t, connection.Node{}, a.URL), "Outgoing.AllowLoopback")
 	encrypted := loopbackOnly()
 	encrypted.RequireTLS = true
@@ -134,9 +134,9 @@ func TestParseResponse_DropsUnsafeAddresses(t *testing.T) {
 func FuzzParseAnswer(f *testing.F) {
 	f.Add(Response{DatabaseID: "one", URLs: []string{"https://a"}, Mode: 3}.Header())
 	f.Fuzz(func(t *testing.T, header string) {
-		a, ok := parseResponse(header, "https")
-		if again, _ := parseResponse(a.Header(), "https"); ok && (len(a.URLs) > LearnedMax || fmt.Sprint(again) != fmt.Sprint(a)) {
-			t.Errorf("%+v has too many URLs, or changed in a round trip to %+v", a, again)
+		resp, ok := parseResponse(header, "https")
+		if again, _ := parseResponse(resp.Header(), "https"); ok && (len(resp.URLs) > LearnedMax || fmt.Sprint(again) != fmt.Sprint(resp)) {
+			t.Errorf("%+v has too many URLs, or changed in a round trip to %+v", resp, again)
 		}
 	})
 }

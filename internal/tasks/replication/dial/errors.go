@@ -49,7 +49,7 @@ func (e *misdirectedError) Error() string { return e.Why }
 
 // nextAttempts returns the attempts to make after the node at the address from has sent this
 // response.
-func (e *misdirectedError) attempts(from string) (list []attempt) {
+func (e *misdirectedError) nextAttempts(from string) (list []attempt) {
 	if e.Otherwise {
 		if len(e.URLs) > 0 {
 			list = append(list, attempt{url: e.URLs[0]})
@@ -69,7 +69,7 @@ var (
 
 // explainRefusal asks a server that has refused the connection for its product and version. If they
 // are the cause, it returns an error that says so, and otherwise fallback.
-func (d *Dialer) explain(ctx context.Context, address string, refusal *remote.RefusedError, fallback error) error {
+func (d *Dialer) explainRefusal(ctx context.Context, address string, refusal *remote.RefusedError, fallback error) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/build/version", nil)
 	if err != nil {
 		return fallback

@@ -42,18 +42,18 @@ func (r Response) Header() string {
 
 // parseResponse decodes the value of ResponseHeader. It drops addresses that are malformed or have
 // a scheme other than the request's, so that a response cannot downgrade the connection.
-func parseResponse(header, scheme string) (a Response, ok bool) {
+func parseResponse(header, scheme string) (resp Response, ok bool) {
 	text, err := base64.RawURLEncoding.DecodeString(header)
-	if err != nil || json.Unmarshal(text, &a) != nil || a.DatabaseID == "" ||
-		max(len(a.DatabaseID), len(a.NodeTag), len(a.Why)/2) > textBytesMax {
+	if err != nil || json.Unmarshal(text, &resp) != nil || resp.DatabaseID == "" ||
+		max(len(resp.DatabaseID), len(resp.NodeTag), len(resp.Why)/2) > textBytesMax {
 		return Response{}, false
 	}
-	a.URLs = slices.DeleteFunc(a.URLs[:min(len(a.URLs), LearnedMax)], func(address string) bool {
+	resp.URLs = slices.DeleteFunc(resp.URLs[:min(len(resp.URLs), LearnedMax)], func(address string) bool {
 		u, err := url.Parse(address)
 		return err != nil || len(address) > textBytesMax || u.Scheme != scheme || u.Host == "" || u.User != nil ||
 			u.RawQuery != "" || u.Fragment != ""
 	})
-	return a, true
+	return resp, true
 }
 
 // Stream adapts a WebSocket to a net.Conn, on either side of the connection. It is closed when ctx

@@ -57,9 +57,9 @@ func ParseHub(text []byte) (Hub, error) {
 	case err != nil:
 		return h, err
 	case len(h.Certificates) > 0:
-		return h, invalid("Certificates is not supported: register each certificate as an access of the hub")
+		return h, invalidf("Certificates is not supported: register each certificate as an access of the hub")
 	case h.PreventDeletionsMode != "" && !strings.EqualFold(h.PreventDeletionsMode, "None") && !h.PreventsDeletions():
-		return h, invalid(`PreventDeletionsMode is %.40q: use "None" or %q`, h.PreventDeletionsMode, PreventDeletions)
+		return h, invalidf(`PreventDeletionsMode is %.40q: use "None" or %q`, h.PreventDeletionsMode, PreventDeletions)
 	}
 	return h, nil
 }
@@ -72,10 +72,10 @@ func ParseSink(text []byte) (Sink, error) {
 		return s, err
 	}
 	if s.HubName = cmp.Or(s.HubName, s.HubDefinitionName); strings.TrimSpace(s.HubName) == "" || len(s.HubName) > hubNameBytesMax {
-		return s, invalid("HubName must be the name of a hub in the other database")
+		return s, invalidf("HubName must be the name of a hub in the other database")
 	}
 	if s.Mode == 0 {
-		return s, invalid(`Mode is "None", so nothing would be replicated: use "HubToSink", "SinkToHub" or "HubToSink,SinkToHub", or disable the task`)
+		return s, invalidf(`Mode is "None", so nothing would be replicated: use "HubToSink", "SinkToHub" or "HubToSink,SinkToHub", or disable the task`)
 	}
 	return s, s.Check()
 }
@@ -83,18 +83,18 @@ func ParseSink(text []byte) (Sink, error) {
 func decode(text []byte, into any) error {
 	err := json.Unmarshal(text, into)
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid("%s must not be of the JSON type %s", cmp.Or(e.Field, "the definition"), e.Value)
+		return invalidf("%s must not be of the JSON type %s", cmp.Or(e.Field, "the definition"), e.Value)
 	}
 	// do not wrap err, which quotes the definition and so may reveal a key
 	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return invalid("the definition is not valid JSON at byte %d", e.Offset)
+		return invalidf("the definition is not valid JSON at byte %d", e.Offset)
 	}
 	if _, ok := errors.AsType[*timespan.SyntaxError](err); ok {
-		return invalid("DelayReplicationFor: %v", err)
+		return invalidf("DelayReplicationFor: %v", err)
 	}
 	return err
 }
 
-func invalid(format string, args ...any) error {
+func invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }

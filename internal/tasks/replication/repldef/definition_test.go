@@ -9,22 +9,22 @@ import (
 
 func TestGrant_IntersectsModes(t *testing.T) {
 	const down, up, both = repldef.HubToSink, repldef.SinkToHub, repldef.HubToSink | repldef.SinkToHub
-	f := func(hub repldef.Hub, registered repldef.Paths, wanted, want repldef.Mode) {
+	check := func(hub repldef.Hub, registered repldef.Paths, requested, want repldef.Mode) {
 		t.Helper()
-		if got, err := hub.Grant(hub.RightsOf(registered), wanted); got != want || (err != nil) != (want == 0) {
+		if got, err := hub.Grant(hub.CertificateRights(registered), requested); got != want || (err != nil) != (want == 0) {
 			t.Errorf("%+v with %+v grants %s (%v), want %s", hub, registered, got, err, want)
 		}
 	}
-	none, reads := repldef.Paths{}, repldef.Paths{HubToSink: []string{"a/*"}}
-	f(repldef.Hub{Mode: both}, none, both, both)
-	f(repldef.Hub{Mode: both}, none, up, up)
-	f(repldef.Hub{Mode: down}, none, both, down)
-	f(repldef.Hub{Mode: down}, none, up, 0)
-	f(repldef.Hub{Mode: both, WithFiltering: true}, reads, both, down)
+	noPaths, hubToSinkOnly := repldef.Paths{}, repldef.Paths{HubToSink: []string{"a/*"}}
+	check(repldef.Hub{Mode: both}, noPaths, both, both)
+	check(repldef.Hub{Mode: both}, noPaths, up, up)
+	check(repldef.Hub{Mode: down}, noPaths, both, down)
+	check(repldef.Hub{Mode: down}, noPaths, up, 0)
+	check(repldef.Hub{Mode: both, WithFiltering: true}, hubToSinkOnly, both, down)
 	// turning filtering off does not widen a certificate's rights
-	f(repldef.Hub{Mode: both}, reads, both, down)
+	check(repldef.Hub{Mode: both}, hubToSinkOnly, both, down)
 	// turning it on locks out certificates without paths
-	f(repldef.Hub{Mode: both, WithFiltering: true}, none, both, 0)
+	check(repldef.Hub{Mode: both, WithFiltering: true}, noPaths, both, 0)
 }
 
 func FuzzParse(f *testing.F) {

@@ -14,7 +14,7 @@ type Rights struct {
 
 // CertificateRights returns the rights of a certificate that is registered with the given paths. A
 // certificate that has any paths is limited to them, even if the hub no longer requires filtering.
-func (h Hub) RightsOf(registered Paths) Rights {
+func (h Hub) CertificateRights(registered Paths) Rights {
 	if m := registered.Directions(); m != 0 || h.WithFiltering {
 		return Rights{Mode: m, Paths: registered}
 	}
@@ -23,11 +23,11 @@ func (h Hub) RightsOf(registered Paths) Rights {
 
 // Grant returns the directions that the hub, the caller's rights and the sink all allow. It returns
 // a *ModeError if there are none.
-func (h Hub) Grant(r Rights, wanted Mode) (Mode, error) {
-	if granted := h.Mode & r.Mode & wanted; granted != 0 {
+func (h Hub) Grant(r Rights, requested Mode) (Mode, error) {
+	if granted := h.Mode & r.Mode & requested; granted != 0 {
 		return granted, nil
 	}
-	return 0, &ModeError{Hub: h.Mode, Rights: r.Mode, Wanted: wanted}
+	return 0, &ModeError{Hub: h.Mode, Rights: r.Mode, Wanted: requested}
 }
 
 // ModeError reports that none of the directions that a sink requests is allowed.

@@ -25,7 +25,7 @@ func ParseMode(text string) (m Mode, err error) {
 			m |= SinkToHub
 		case "none":
 		default:
-			return 0, invalid(`Mode is %.40q: use "HubToSink", "SinkToHub" or "HubToSink,SinkToHub"`, text)
+			return 0, invalidf(`Mode is %.40q: use "HubToSink", "SinkToHub" or "HubToSink,SinkToHub"`, text)
 		}
 	}
 	return m, nil

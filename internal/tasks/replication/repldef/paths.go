@@ -32,7 +32,7 @@ func (p Paths) Check() error {
 
 func checkPaths(field string, list []string) error {
 	if _, err := replication.ParsePaths(list); err != nil {
-		return invalid("%s: %v", field, err)
+		return invalidf("%s: %v", field, err)
 	}
 	return nil
 }

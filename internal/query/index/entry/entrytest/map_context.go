@@ -47,8 +47,8 @@ func (c *MapContext) Load(id, collection string) (entry.Item, bool, error) {
 // Peek returns a document if it is in the collection or has no collection.
 func (c *MapContext) Peek(id, collection string) (entry.Item, bool, error) {
 	d, ok := c.Documents[strings.ToLower(id)]
-	in, has := d.Root().Path("@metadata.@collection")
-	if !ok || has && collection != "" && !strings.EqualFold(in.Str(), collection) {
+	actual, hasCollection := d.Root().Path("@metadata.@collection")
+	if !ok || hasCollection && collection != "" && !strings.EqualFold(actual.Str(), collection) {
 		return entry.Item{}, false, nil
 	}
 	return entry.Item{ID: id, Value: d.Root()}, true, nil

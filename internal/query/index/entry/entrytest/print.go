@@ -11,13 +11,13 @@ import (
 // RunMap runs m on the items of a case and returns the entries as text.
 func RunMap(t testing.TB, m entry.Map, c Case) string {
 	t.Helper()
-	w := &MapContext{}
+	mapCtx := &MapContext{}
 	for _, d := range append(c.Loadable, c.Items...) {
-		w.Add(t, d[0], d[1])
+		mapCtx.Add(t, d[0], d[1])
 	}
 	var b strings.Builder
 	for _, item := range c.Items {
-		rows, err := m.Map(t.Context(), entry.Item{ID: item[0], Value: w.Documents[strings.ToLower(item[0])].Root()}, w)
+		rows, err := m.Map(t.Context(), entry.Item{ID: item[0], Value: mapCtx.Documents[strings.ToLower(item[0])].Root()}, mapCtx)
 		if err != nil {
 			fmt.Fprintf(&b, "%s: error: %v\n", item[0], err)
 		}
@@ -25,8 +25,8 @@ func RunMap(t testing.TB, m entry.Map, c Case) string {
 			fmt.Fprintf(&b, "%s:%s\n", item[0], Print(row))
 		}
 	}
-	if len(w.Loads) > 0 {
-		fmt.Fprintf(&b, "loads %s\n", strings.Join(w.Loads, " "))
+	if len(mapCtx.Loads) > 0 {
+		fmt.Fprintf(&b, "loads %s\n", strings.Join(mapCtx.Loads, " "))
 	}
 	return b.String()
 }

@@ -24,12 +24,12 @@ type group struct {
 // RunReduce passes the items of a case to reducer as map results, and returns the keys and reduce
 // results as text. The text also reports if a result changes when the group is first reduced in two
 // halves, or when the result is reduced again on its own.
-func RunReduce(t testing.TB, d Reducer, c Case) string {
+func RunReduce(t testing.TB, reducer Reducer, c Case) string {
 	t.Helper()
 	var groups []*group
 	for _, item := range c.Items {
 		row := Parse(t, item[1]).Root()
-		key, err := keyOf(d, row)
+		key, err := formatGroupKey(reducer, row)
 		if err != nil {
 			return fmt.Sprintf("%s: error: %v", item[0], err)
 		}
@@ -37,27 +37,27 @@ func RunReduce(t testing.TB, d Reducer, c Case) string {
 	}
 	var b strings.Builder
 	for _, g := range groups {
-		all, err := d.Reduce(t.Context(), nil, g.rows)
+		result, err := reducer.Reduce(t.Context(), nil, g.rows)
 		if err != nil {
 			fmt.Fprintf(&b, "%s: error: %v\n", g.key, err)
 			continue
 		}
-		fmt.Fprintf(&b, "%s: %s\n", g.key, jsondoc.Doc(all).Text())
+		fmt.Fprintf(&b, "%s: %s\n", g.key, jsondoc.Doc(result).Text())
 		half := len(g.rows) / 2
 		for _, parts := range [][][]jsondoc.Value{{g.rows}, {g.rows[:half], g.rows[half:]}} {
-			if again := rereduce(t, d, parts); again != string(jsondoc.Doc(all).Text()) {
-				fmt.Fprintf(&b, "%s: in %d parts %s\n", g.key, len(parts), again)
+			if rereduced := rereduce(t, reducer, parts); rereduced != string(jsondoc.Doc(result).Text()) {
+				fmt.Fprintf(&b, "%s: in %d parts %s\n", g.key, len(parts), rereduced)
 			}
 		}
-		if key, _ := keyOf(d, jsondoc.Doc(all).Root()); key != g.key {
+		if key, _ := formatGroupKey(reducer, jsondoc.Doc(result).Root()); key != g.key {
 			fmt.Fprintf(&b, "%s: the result has the key %s\n", g.key, key)
 		}
 	}
 	return b.String()
 }
 
-func keyOf(d Reducer, row jsondoc.Value) (string, error) {
-	values, err := d.AppendKey(nil, row)
+func formatGroupKey(reducer Reducer, row jsondoc.Value) (string, error) {
+	values, err := reducer.AppendKey(nil, row)
 	var parts []string
 	for _, v := range values {
 		text := "null"
@@ -80,20 +80,20 @@ func addToGroup(groups []*group, key string, row jsondoc.Value) []*group {
 }
 
 // rereduce reduces each part, and then reduces their results.
-func rereduce(t testing.TB, d Reducer, parts [][]jsondoc.Value) string {
+func rereduce(t testing.TB, reducer Reducer, parts [][]jsondoc.Value) string {
 	t.Helper()
 	var results []jsondoc.Value
 	for _, rows := range parts {
 		if len(rows) == 0 {
 			continue
 		}
-		out, err := d.Reduce(t.Context(), nil, rows)
+		out, err := reducer.Reduce(t.Context(), nil, rows)
 		if err != nil {
 			return "error: " + err.Error()
 		}
 		results = append(results, jsondoc.Doc(out).Root())
 	}
-	out, err := d.Reduce(t.Context(), nil, results)
+	out, err := reducer.Reduce(t.Context(), nil, results)
 	if err != nil {
 		return "error: " + err.Error()
 	}

@@ -36,12 +36,12 @@ func Run(t *testing.T, pattern string, eval func(t testing.TB, c Case) string) {
 				if got != "" && !strings.HasSuffix(got, "\n") {
 					got += "\n"
 				}
-				if diff := cmp.Diff(c.want, got); diff != "" && !updating() {
+				if diff := cmp.Diff(c.want, got); diff != "" && !isUpdateMode() {
 					t.Errorf("%s\n(-want +got):\n%s", c.input, diff)
 				}
 				blocks = append(blocks, c.input+"----\n"+got)
 			}
-			if !updating() {
+			if !isUpdateMode() {
 				return
 			}
 			if err := os.WriteFile(name, []byte(strings.Join(blocks, "====\n")), 0o600); err != nil {
@@ -53,7 +53,7 @@ func Run(t *testing.T, pattern string, eval func(t testing.TB, c Case) string) {
 
 // isUpdateMode reports whether the test was started with -update. The calling test package must
 // declare that flag.
-func updating() bool {
+func isUpdateMode() bool {
 	f := flag.Lookup("update")
 	return f != nil && f.Value.String() == "true"
 }
@@ -70,7 +70,7 @@ func Read(t testing.TB, name string) []Case {
 		input, want, _ := strings.Cut(block, "----\n")
 		c := Case{input: input, want: want}
 		for line := range strings.Lines(input) {
-			c.add(line)
+			c.addLine(line)
 		}
 		c.Definition = strings.TrimSuffix(c.Definition, "\n")
 		cases = append(cases, c)
@@ -78,7 +78,7 @@ func Read(t testing.TB, name string) []Case {
 	return cases
 }
 
-func (c *Case) add(line string) {
+func (c *Case) addLine(line string) {
 	id, text, _ := strings.Cut(strings.TrimSpace(line[min(len(line), 2):]), " ")
 	switch {
 	case strings.HasPrefix(line, "# ") && c.Definition == "":

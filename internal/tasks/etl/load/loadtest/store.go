@@ -112,12 +112,12 @@ func (s *Store) Driver(o load.Options) (load.Destination, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.open++
-	return &destination{store: s, o: o}, nil
+	return &destination{store: s, options: o}, nil
 }
 
 type destination struct {
-	store *Store
-	o     load.Options
+	store   *Store
+	options load.Options
 }
 
 type rendered struct{ load.Batch }
@@ -188,9 +188,9 @@ func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, erro
 	if s.tasks == nil {
 		s.tasks = map[string]load.Checkpoint{}
 	}
-	last := s.tasks[d.o.Task]
+	last := s.tasks[d.options.Task]
 	if term > last.Term {
-		s.tasks[d.o.Task] = load.Checkpoint{Term: term, Position: last.Position}
+		s.tasks[d.options.Task] = load.Checkpoint{Term: term, Position: last.Position}
 	}
 	switch {
 	case !s.behavior.Fenced:
@@ -201,7 +201,7 @@ func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, erro
 	return load.Resume{Position: last.Position, Guarantee: load.ExactlyOnce}, nil
 }
 
-func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
+func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	s, b := d.store, &r.(*rendered).Batch
 	fault, err := s.injectFault(ctx, b)
 	if err != nil {
@@ -209,20 +209,20 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	last := s.tasks[d.o.Task]
-	if s.behavior.Fenced && (at.Term != last.Term || fault == Late && at.Number <= last.Number) {
+	last := s.tasks[d.options.Task]
+	if s.behavior.Fenced && (checkpoint.Term != last.Term || fault == Late && checkpoint.Number <= last.Number) {
 		return load.ErrFenced
 	}
-	s.check(b, last, at, fault)
-	accepted, refused := s.refuse(b)
+	s.checkContract(b, last, checkpoint, fault)
+	accepted, refused := s.applyRefusals(b)
 	for _, c := range accepted {
-		s.deliveries = append(s.deliveries, Delivery{Change: c, Transform: d.o.Transform.Name, At: at})
+		s.deliveries = append(s.deliveries, Delivery{Change: c, Transform: d.options.Transform.Name, At: checkpoint})
 	}
 	if refused != nil {
 		return refused
 	}
-	if at.Term == last.Term {
-		s.tasks[d.o.Task] = at
+	if checkpoint.Term == last.Term {
+		s.tasks[d.options.Task] = checkpoint
 	}
 	if fault == LostCommit {
 		return errDown
@@ -230,9 +230,9 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	return nil
 }
 
-func (s *Store) check(b *load.Batch, last, at load.Checkpoint, fault Fault) {
-	if at.Term == last.Term && at.Number <= last.Number && fault != Late {
-		s.violations = append(s.violations, fmt.Sprintf("load %d comes after load %d in term %d", at.Number, last.Number, at.Term))
+func (s *Store) checkContract(b *load.Batch, last, checkpoint load.Checkpoint, fault Fault) {
+	if checkpoint.Term == last.Term && checkpoint.Number <= last.Number && fault != Late {
+		s.violations = append(s.violations, fmt.Sprintf("load %d comes after load %d in term %d", checkpoint.Number, last.Number, checkpoint.Term))
 	}
 	seen := map[string]bool{}
 	for _, c := range b.Changes {
@@ -245,7 +245,7 @@ func (s *Store) check(b *load.Batch, last, at load.Checkpoint, fault Fault) {
 	}
 }
 
-func (s *Store) refuse(b *load.Batch) (accepted []load.Change, refused *load.RefusedError) {
+func (s *Store) applyRefusals(b *load.Batch) (accepted []load.Change, refused *load.RefusedError) {
 	reasons := map[int]error{}
 	for i := range b.Changes {
 		if c := &b.Changes[i]; s.behavior.Refuses != nil && s.behavior.Refuses(c) && (!s.behavior.StopsAtFirst || len(reasons) == 0) {

@@ -43,7 +43,7 @@ func Change(t testing.TB, id string, rows ...string) load.Change {
 }
 
 // SampleBatch returns a batch that exercises every feature of statements.
-func Shop(t *testing.T) *load.Batch {
+func SampleBatch(t *testing.T) *load.Batch {
 	t.Helper()
 	b := &load.Batch{Changes: []load.Change{
 		Change(t, "orders/1", `Lines {"Tags":["a"]}`, `orders {"Total":1.50,"Note":"it's"}`, `Log {"File":null}`),
@@ -84,9 +84,9 @@ func Steps(t *testing.T, driver load.Driver, o load.Options, b *load.Batch) stri
 func WantGolden(t *testing.T, driver load.Driver, o load.Options, update bool) {
 	t.Helper()
 	const name = "testdata/shop.golden"
-	got := Steps(t, driver, o, Shop(t))
+	got := Steps(t, driver, o, SampleBatch(t))
 	o.Definition.QuoteTables, o.Definition.ForceQueryRecompile = true, true
-	got += "\n-- with QuoteTables and ForceQueryRecompile\n" + Steps(t, driver, o, Shop(t))
+	got += "\n-- with QuoteTables and ForceQueryRecompile\n" + Steps(t, driver, o, SampleBatch(t))
 	if update {
 		if err := os.WriteFile(name, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
